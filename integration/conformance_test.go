@@ -73,13 +73,13 @@ func TestConformanceDescribed(t *testing.T) {
 	}
 	p.Start()
 	report(t, cases, runCases(p.URL, cases))
-	require.Greater(t, p.Metric("logstore_store_sidecars_read_total", `result="packed"`), 10.0)
-	require.Zero(t, p.Metric("logstore_store_sidecars_read_total", `result="failed"`))
+	require.Greater(t, p.Metric("logstore_store_skipindex_cache_misses_total", `result="packed"`), 10.0)
+	require.Zero(t, p.Metric("logstore_store_skipindex_cache_misses_total", `result="failed"`))
 	require.NoError(t, p.Stop(), p.Log())
 	p.args = append(p.args, "-logstore.sidecar.enabled=false")
 	p.Start()
 	report(t, cases, runCases(p.URL, cases))
-	require.Zero(t, p.Metric("logstore_store_sidecars_read_total"))
+	require.Zero(t, p.Metric("logstore_store_skipindex_cache_misses_total"))
 }
 
 // runCases runs cases concurrently. A serial case waits for all cases before it.

@@ -330,7 +330,7 @@ func TestAnswersWhileMembersFail(t *testing.T) {
 		time.Sleep(pick(7*time.Second, 30*time.Second))
 		f.heal(j)
 		c.WaitRing(3)
-		require.Eventually(t, func() bool { return c.metric("logstore_distributor_single_copies") == 0 }, time.Minute, 100*time.Millisecond,
+		require.Eventually(t, func() bool { return c.metric("logstore_distributor_under_replicated_streams") == 0 }, time.Minute, 100*time.Millisecond,
 			"%s: all lines have a second copy", f.name)
 		time.Sleep(pick(time.Second, 10*time.Second))
 		j.verdict(t, f.name, false)

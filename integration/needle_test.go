@@ -124,7 +124,7 @@ func costs(p *Process) cost {
 	return cost{
 		requests: metric("loki_s3_request_duration_seconds_count"), chunkBytes: metric("loki_chunk_store_fetched_chunk_bytes_total"),
 		blocks: metric("logstore_store_fetched_blocks_total"), chunks: metric("loki_chunk_store_fetched_chunks_total"),
-		packBytes: metric("logstore_store_sidecar_pack_bytes_total"),
+		packBytes: metric("logstore_store_skipindex_bundle_bytes_total"),
 	}
 }
 
@@ -201,7 +201,7 @@ func (m *month) ask(skipIndexes, query string) (answer string, cold, warm cost) 
 	answer, cold = look(m.t, p, m.first, query)
 	again, warm := look(m.t, p, m.first, query)
 	require.Equal(m.t, answer, again)
-	require.Zero(m.t, p.Metric("logstore_store_sidecar_packs_failed_total"))
+	require.Zero(m.t, p.Metric("logstore_store_skipindex_bundle_failures_total"))
 	require.NoError(m.t, p.Stop(), p.Log())
 	return answer, cold, warm
 }

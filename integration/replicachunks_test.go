@@ -34,7 +34,7 @@ func (c *Cluster) chunkFigures() chunkFigures {
 	f := chunkFigures{
 		flushed: c.metric("loki_ingester_chunks_flushed_total"), skipped: c.metric("logstore_store_duplicate_chunks_total"),
 		hedged:    c.metric("logstore_distributor_hedged_writes_total"),
-		described: c.metric("logstore_ingester_described_blocks_total"), undescribed: c.metric("logstore_ingester_undescribed_blocks_total"),
+		described: c.metric("logstore_ingester_skipindex_blocks_built_total"), undescribed: c.metric("logstore_ingester_skipindex_blocks_skipped_total"),
 	}
 	require.NoError(c.t, filepath.WalkDir(filepath.Join(c.S3.Directory("loki-chunks"), "fake"), func(_ string, d os.DirEntry, err error) error {
 		if err != nil || d.IsDir() {

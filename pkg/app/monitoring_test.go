@@ -73,8 +73,9 @@ func exprs(v any, add func(string)) {
 	}
 }
 
-// If a metric is renamed, dashboards and alert rules silently show nothing: every metric in them must exist.
-func TestDashboardsAndAlertsUseRealMetrics(t *testing.T) {
+// newMonitored returns an App that has registered all metrics.
+func newMonitored(t *testing.T) *App {
+	t.Helper()
 	dir := t.TempDir()
 	file := filepath.Join(dir, "loki.yaml")
 	require.NoError(t, os.WriteFile(file, []byte(strings.ReplaceAll(monitored, "DIR", dir)), 0o600))
@@ -84,7 +85,12 @@ func TestDashboardsAndAlertsUseRealMetrics(t *testing.T) {
 	require.NoError(t, err)
 	a, err := New(setup, api.BuildInfo{}, io.Discard)
 	require.NoError(t, err)
+	return a
+}
 
+// If a metric is renamed, dashboards and alert rules silently show nothing: every metric in them must exist.
+func TestDashboardsAndAlertsUseRealMetrics(t *testing.T) {
+	a := newMonitored(t)
 	used := map[string]string{}
 	documents, err := filepath.Glob("../../deploy/monitoring/dashboards/*.json")
 	require.NoError(t, err)

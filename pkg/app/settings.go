@@ -5,10 +5,6 @@ import (
 	"log/slog"
 	"strings"
 
-	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/collectors"
-
-	"logstore/pkg/api"
 	"logstore/pkg/componentconfig"
 	"logstore/pkg/config"
 	"logstore/pkg/membudget"
@@ -36,20 +32,6 @@ func LogSetup(logger *slog.Logger, setup *config.Setup) {
 	for _, w := range setup.Warnings {
 		logger.Warn(w)
 	}
-}
-
-func newRegistry(build api.BuildInfo) *prometheus.Registry {
-	reg := prometheus.NewRegistry()
-	reg.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
-	info := prometheus.NewGauge(prometheus.GaugeOpts{
-		Name: "loki_build_info", Help: "A constant 1 with the version of the binary.",
-		ConstLabels: prometheus.Labels{
-			"version": build.Version, "revision": build.Revision, "branch": build.Branch, "goversion": build.GoVersion,
-		},
-	})
-	info.Set(1)
-	reg.MustRegister(info)
-	return reg
 }
 
 // host returns the properties of this process that its settings depend on.

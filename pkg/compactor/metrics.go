@@ -115,7 +115,7 @@ func newMetrics(r prometheus.Registerer) *metrics {
 		expired:        days("logstore_compactor_day_chunks_marked", "Number of chunks of a day that this process removed from the index; they are deleted after retention_delete_delay."),
 		freed:          days("logstore_compactor_day_chunks_deleted", "Number of chunks of a day that this process deleted from the bucket."),
 		storeBytes:     gauge("logstore_compactor_store_bytes", "Current size of the chunks in the directory in bytes, if max_bytes or max_disk_percent is set."),
-		clockOff:       gauge("logstore_compactor_clock_off_seconds", "Clock skew in seconds: how far the clock of this machine is ahead of the object store's."),
+		clockOff:       gauge("logstore_compactor_clock_skew_seconds", "Clock skew in seconds: how far the clock of this machine is ahead of the object store's."),
 		damaged:        gauge("logstore_compactor_damaged_objects", "Current number of corrupt objects of the compactor in quarantine."),
 	}
 }

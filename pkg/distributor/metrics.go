@@ -60,7 +60,7 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 		appends:          perIngester("loki_distributor_ingester_appends_total", "Total number of pushes sent to an ingester."),
 		appendFailures:   perIngester("loki_distributor_ingester_append_failures_total", "Total number of pushes that an ingester failed to store."),
 		degraded:         count("logstore_distributor_degraded_writes_total", "Total number of under-replicated writes: streams of pushes stored on fewer members than the replication factor."),
-		repaired:         count("logstore_distributor_second_copies_total", "Total number of replayed hints: under-replicated streams of pushes that another member has received since (hinted handoff)."),
+		repaired:         count("logstore_distributor_hints_replayed_total", "Total number of replayed hints: under-replicated streams of pushes that another member has received since (hinted handoff)."),
 		hedged:           count("logstore_distributor_hedged_writes_total", "Total number of hedged writes: the ingester was slow, and the next one was called as well."),
 		cachedStreamHits: count("logstore_distributor_stream_cache_hits_total", "Total number of streams of pushes whose parsed labels were in the cache (hits)."),
 		splits:           count("loki_stream_sharding_count", "Total number of streams of pushes that were sharded because they are too fast for one set of replicas."),
@@ -71,7 +71,7 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 // register registers the gauge of under-replicated streams in the hints.
 func (o *hintStore) register(reg prometheus.Registerer) {
 	promauto.With(reg).NewGaugeFunc(prometheus.GaugeOpts{
-		Name: "logstore_distributor_single_copies", Help: "Current number of hints: under-replicated streams of pushes that another member still has to receive (hinted handoff).",
+		Name: "logstore_distributor_under_replicated_streams", Help: "Current number of hints: under-replicated streams of pushes that another member still has to receive (hinted handoff).",
 	}, func() float64 { return float64(o.count.Load()) })
 }
 

@@ -116,7 +116,7 @@ func TestFlushStoresSkipIndexes(t *testing.T) {
 		require.Equal(t, 40, entries)
 		require.Equal(t, len(blocks), descriptions.known)
 	}
-	require.Zero(t, value(t, n, "logstore_ingester_sidecar_failures_total"))
+	require.Zero(t, value(t, n, "logstore_ingester_skipindex_failures_total"))
 	n.end()
 }
 
@@ -129,7 +129,7 @@ func TestSkipIndexFailureDoesNotFailFlush(t *testing.T) {
 	require.Equal(t, sorted(want), sorted(store.all(t)))
 	require.Equal(t, 1, store.objectCalls, "the chunk is not stored again")
 	require.Empty(t, descriptions.stored)
-	require.InDelta(t, 1, value(t, n, "logstore_ingester_sidecar_failures_total"), 0)
+	require.InDelta(t, 1, value(t, n, "logstore_ingester_skipindex_failures_total"), 0)
 	require.Zero(t, value(t, n, "loki_ingester_chunks_flush_failures_total"))
 	n.end()
 }
@@ -220,7 +220,7 @@ func TestSecondDescribesNothing(t *testing.T) {
 	done, left := described(o)
 	require.Empty(t, done)
 	require.Greater(t, len(left), 3)
-	require.InDelta(t, len(left), value(t, n, "logstore_ingester_undescribed_blocks_total"), 0)
+	require.InDelta(t, len(left), value(t, n, "logstore_ingester_skipindex_blocks_skipped_total"), 0)
 	c, err := o.Read(t.Context(), left[1:3])
 	require.NoError(t, err)
 	require.Len(t, c.Blocks, 2)

@@ -31,7 +31,7 @@ func newMetrics(reg prometheus.Registerer, r *Ring) *metrics {
 			Name: "loki_member_ring_heartbeats_total", Help: "Total number of heartbeats sent by this member.",
 		}),
 		moves: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "logstore_ring_moves_total", Help: "Total number of times that this member replaced tokens because it owned less of the ring than others.",
+			Name: "logstore_ring_token_rebalances_total", Help: "Total number of times that this member replaced tokens because it owned less of the ring than others.",
 		}),
 		forgotten: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "logstore_ring_forgotten_members_total", Help: "Total number of dead members that this one removed from the ring.",
@@ -50,9 +50,9 @@ var (
 	descOldest    = prometheus.NewDesc("loki_ring_oldest_member_timestamp", "Unix time of the oldest heartbeat of the members in a state.", []string{"name", "state"}, nil)
 	descOwnTokens = prometheus.NewDesc("loki_member_ring_tokens_owned", "Number of tokens owned by this member.", []string{"name"}, nil)
 	descToOwn     = prometheus.NewDesc("loki_member_ring_tokens_to_own", "Number of tokens that this member should own.", []string{"name"}, nil)
-	descLacking   = prometheus.NewDesc("logstore_ring_lacking_members", "Number of writable members missing to reach the replication factor.", nil, nil)
+	descLacking   = prometheus.NewDesc("logstore_ring_missing_members", "Number of writable members missing to reach the replication factor.", nil, nil)
 	descUp        = prometheus.NewDesc("logstore_ring_member_up", "Whether a ring member is healthy: 1, or 0.", []string{"member"}, nil)
-	descLabels    = prometheus.NewDesc("logstore_ring_other_labels", "Number of foreign cluster labels in gossip messages of the last ten minutes.", nil, nil)
+	descLabels    = prometheus.NewDesc("logstore_ring_foreign_cluster_labels", "Number of foreign cluster labels in gossip messages of the last ten minutes.", nil, nil)
 	descNodes     = prometheus.NewDesc("loki_memberlist_client_cluster_members_count", "Number of nodes in the gossip cluster, as seen by this one.", nil, nil)
 	descScore     = prometheus.NewDesc("loki_memberlist_client_cluster_node_health_score", "Health score of this node; 0 is healthy.", nil, nil)
 	descQueued    = prometheus.NewDesc("loki_memberlist_client_messages_in_broadcast_queue", "Number of messages in the broadcast queue.", nil, nil)

@@ -56,7 +56,7 @@ func newPoolMetrics(reg prometheus.Registerer, p *Pool) *poolMetrics {
 		duration: f.NewHistogramVec(prometheus.HistogramOpts{
 			Name: "loki_ingester_client_request_duration_seconds", Help: "Duration of calls to other members in seconds.", Buckets: buckets,
 		}, []string{"operation", "status_code"}),
-		lates: f.NewCounter(prometheus.CounterOpts{Name: "logstore_rpc_peer_late_total", Help: "Total number of times that a member became slow to acknowledge pushes."}),
+		lates: f.NewCounter(prometheus.CounterOpts{Name: "logstore_rpc_peer_slow_total", Help: "Total number of times that a member became slow to acknowledge pushes."}),
 		downs: f.NewCounter(prometheus.CounterOpts{Name: "logstore_rpc_peer_failures_total", Help: "Total number of times that a member became unresponsive or went down."}),
 	}
 }

@@ -35,7 +35,7 @@ type divergence struct {
 
 func newDivergence(own func(context.Context) (map[string]string, error), others func(context.Context) []cluster.Answer[map[string]string], reg prometheus.Registerer, log *slog.Logger) *divergence {
 	return &divergence{own: own, others: others, log: log, wake: make(chan struct{}, 1), gauge: promauto.With(reg).NewGauge(prometheus.GaugeOpts{
-		Name: "logstore_ruler_unshared_tenants", Help: "Current number of tenants whose rules differ between members; some of their groups are not evaluated.",
+		Name: "logstore_ruler_divergent_tenants", Help: "Current number of tenants whose rules differ between members; some of their groups are not evaluated.",
 	})}
 }
 

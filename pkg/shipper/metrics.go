@@ -74,7 +74,7 @@ func newMetrics(r prometheus.Registerer) *metrics {
 		},
 		uploadedBytes: f.NewCounter(prometheus.CounterOpts{Name: "logstore_index_uploaded_bytes_total", Help: "Total number of compressed bytes of uploaded index files."}),
 		pendingFiles:  f.NewGauge(prometheus.GaugeOpts{Name: "logstore_index_files_not_uploaded", Help: "Current number of local index files that are not uploaded yet."}),
-		handedOver:    f.NewCounter(prometheus.CounterOpts{Name: "logstore_index_handed_over_files_total", Help: "Total number of index files that could not be uploaded before shutdown and were transferred to other members."}),
+		handedOver:    f.NewCounter(prometheus.CounterOpts{Name: "logstore_index_transferred_files_total", Help: "Total number of index files that could not be uploaded before shutdown and were transferred to other members."}),
 		corruptFiles:  f.NewCounter(prometheus.CounterOpts{Name: "logstore_index_corrupt_files_total", Help: "Total number of index files that were corrupt and quarantined."}),
 		writtenRows:   f.NewCounter(prometheus.CounterOpts{Name: "logstore_index_written_rows_total", Help: "Total number of rows written to head tables."}),
 		rowsOfChunks:  f.NewSummary(prometheus.SummaryOpts{Name: "loki_chunk_store_index_entries_per_chunk", Help: "Number of index rows per chunk in head tables, on average of those written together."}),

@@ -77,15 +77,15 @@ func (s *Bundler) Register(r prometheus.Registerer) {
 	}
 	s.metrics = &bundlerMetrics{
 		chunks: f.NewCounterVec(prometheus.CounterOpts{
-			Name: "logstore_compactor_sidecar_chunks_total",
+			Name: "logstore_compactor_skipindex_chunks_total",
 			Help: "Total number of chunks of past days without a skip index that the compactor read, by result: built, failed.",
 		}, []string{"result"}),
 		left: f.NewGauge(prometheus.GaugeOpts{
-			Name: "logstore_compactor_sidecar_tables_left",
+			Name: "logstore_compactor_skipindex_pending_tables",
 			Help: "Current number of index tables of past days whose skip indexes are not all built and merged yet.",
 		}),
-		merged: counter("logstore_compactor_sidecar_packs_total", "Total number of bundles of skip indexes of past days written by the compactor."),
-		pruned: counter("logstore_compactor_sidecars_pruned_total", "Total number of skip indexes outside of bundles, written by old versions, that the compactor removed."),
+		merged: counter("logstore_compactor_skipindex_bundles_total", "Total number of bundles of skip indexes of past days written by the compactor."),
+		pruned: counter("logstore_compactor_skipindex_removed_total", "Total number of skip indexes outside of bundles, written by old versions, that the compactor removed."),
 	}
 	counter("logstore_compactor_sidecar_packs_joined_total", "Deprecated, always 0. Was the number of bundles of several days.")
 }

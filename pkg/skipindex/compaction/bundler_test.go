@@ -204,7 +204,7 @@ func (w *world) metric(t *testing.T, name string) (sum float64) {
 // left returns how many tables are not finished.
 func (w *world) left(t *testing.T) float64 {
 	t.Helper()
-	return w.metric(t, "logstore_compactor_sidecar_tables_left")
+	return w.metric(t, "logstore_compactor_skipindex_pending_tables")
 }
 
 // finish runs passes until no table is left.
@@ -405,7 +405,7 @@ func TestRecordedBuckets(t *testing.T) {
 			for ; passes == 0 || w.left(t) > 0; passes++ {
 				require.Less(t, passes, before.Chunks)
 				require.NoError(t, w.pass(t))
-				now := w.metric(t, "logstore_compactor_sidecar_chunks_total")
+				now := w.metric(t, "logstore_compactor_skipindex_chunks_total")
 				require.LessOrEqual(t, now-built, float64(perPass))
 				built = now
 			}
@@ -418,7 +418,7 @@ func TestRecordedBuckets(t *testing.T) {
 			require.Equal(t, before.Others, after.Others)
 			require.Equal(t, before.Problems, after.Problems)
 			bundles := w.bundles(t)
-			require.Equal(t, float64(len(bundles)), w.metric(t, "logstore_compactor_sidecar_packs_total"))
+			require.Equal(t, float64(len(bundles)), w.metric(t, "logstore_compactor_skipindex_bundles_total"))
 
 			w.restart(t, perPass)
 			w.gets, w.peeks = 0, 0
@@ -434,7 +434,7 @@ func TestRecordedBuckets(t *testing.T) {
 			w.touchTables(t)
 			w.restart(t, perPass)
 			w.finish(t)
-			require.Zero(t, w.metric(t, "logstore_compactor_sidecar_chunks_total"), "no chunk is read again")
+			require.Zero(t, w.metric(t, "logstore_compactor_skipindex_chunks_total"), "no chunk is read again")
 			w.ripen(t)
 			w.sound(t)
 			for n := range w.bundles(t) {
@@ -463,7 +463,7 @@ func TestUnreadableChunks(t *testing.T) {
 	}
 	w.finish(t)
 	require.Len(t, w.described(t), len(w.chunks(t))-8)
-	require.Equal(t, float64(len(w.chunks(t))), w.metric(t, "logstore_compactor_sidecar_chunks_total"), "each chunk is read once")
+	require.Equal(t, float64(len(w.chunks(t))), w.metric(t, "logstore_compactor_skipindex_chunks_total"), "each chunk is read once")
 }
 
 // TestLateChunks checks that only the chunks that are indexed late are read, and that the old bundles of their day are removed
@@ -480,7 +480,7 @@ func TestLateChunks(t *testing.T) {
 	require.Greater(t, len(late), len(before))
 	w.restart(t, 1000)
 	w.finish(t)
-	require.Equal(t, float64(len(late)-len(before)), w.metric(t, "logstore_compactor_sidecar_chunks_total"))
+	require.Equal(t, float64(len(late)-len(before)), w.metric(t, "logstore_compactor_skipindex_chunks_total"))
 	w.now = w.now.Add(skipstore.BundleGrace - time.Second)
 	require.NoError(t, w.pass(t))
 	require.Subset(t, names(w.bundles(t)), names(old), "the new ones are younger than this")
@@ -522,7 +522,7 @@ func TestDamagedBundles(t *testing.T) {
 			}
 			w.restart(t, 1000)
 			w.finish(t)
-			require.Equal(t, float64(bundles[n].Len()), w.metric(t, "logstore_compactor_sidecar_chunks_total"), "the others are not read")
+			require.Equal(t, float64(bundles[n].Len()), w.metric(t, "logstore_compactor_skipindex_chunks_total"), "the others are not read")
 			w.ripen(t)
 			w.sound(t)
 			require.Len(t, w.bundles(t), len(bundles))
@@ -596,7 +596,7 @@ func TestOldVersions(t *testing.T) {
 	w.finish(t)
 	w.reads(t, reader, want)
 	w.ripen(t)
-	require.Zero(t, w.metric(t, "logstore_compactor_sidecar_chunks_total"), "no chunk is read")
+	require.Zero(t, w.metric(t, "logstore_compactor_skipindex_chunks_total"), "no chunk is read")
 	require.Equal(t, names(days), names(w.bundles(t)))
 	w.sound(t)
 	_, err := w.Bucket.Stat(t.Context(), single)
@@ -612,7 +612,7 @@ func TestOldVersions(t *testing.T) {
 	w.finish(t)
 	w.ripen(t)
 	require.Equal(t, names(days), names(w.bundles(t)))
-	require.Positive(t, w.metric(t, "logstore_compactor_sidecar_chunks_total"))
+	require.Positive(t, w.metric(t, "logstore_compactor_skipindex_chunks_total"))
 }
 
 // TestLargeBundles checks that another bundle is begun before one becomes too large.

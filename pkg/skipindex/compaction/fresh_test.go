@@ -38,7 +38,7 @@ func TestFreshPacksAreMerged(t *testing.T) {
 
 	w.restart(t, 1000)
 	w.finish(t)
-	require.Zero(t, w.metric(t, "logstore_compactor_sidecar_chunks_total"))
+	require.Zero(t, w.metric(t, "logstore_compactor_skipindex_chunks_total"))
 	w.ripen(t)
 	merged := w.bundles(t)
 	require.Less(t, len(merged), len(fresh))

@@ -43,11 +43,11 @@ func (d *described) metric(name string, value ...string) (sum float64) {
 
 // bundleRequests returns the number of requests for bundles, by the part that was read.
 func (d *described) bundleRequests(part string) float64 {
-	return d.metric("logstore_store_sidecar_pack_requests_total", part)
+	return d.metric("logstore_store_skipindex_bundle_requests_total", part)
 }
 
 func (d *described) results(result string) float64 {
-	return d.metric("logstore_store_sidecars_read_total", result)
+	return d.metric("logstore_store_skipindex_cache_misses_total", result)
 }
 
 // bundle stores the skip indexes of chunks in a bundle and returns its name. part is its number.
@@ -144,7 +144,7 @@ func TestSpoiledPacks(t *testing.T) {
 		for i, q := range queries {
 			d.open()
 			require.Equal(t, want[i], d.run(q, 5000), "%s: %s", what, q)
-			require.Equal(t, failures, d.metric("logstore_store_sidecar_packs_failed_total"), "%s: %s", what, q)
+			require.Equal(t, failures, d.metric("logstore_store_skipindex_bundle_failures_total"), "%s: %s", what, q)
 			require.Positive(t, d.results("missing"), "%s: %s", what, q)
 		}
 	}
@@ -166,7 +166,7 @@ func TestSpoiledPacks(t *testing.T) {
 	for i, q := range queries {
 		d.open()
 		require.Equal(t, want[i], d.run(q, 5000), q)
-		require.Equal(t, 1.0, d.metric("logstore_store_sidecar_packs_failed_total"), q)
+		require.Equal(t, 1.0, d.metric("logstore_store_skipindex_bundle_failures_total"), q)
 	}
 	require.NoError(t, d.Delete(d.ctx, wrong.Key()))
 	// A damaged skip index only affects its own chunk.
@@ -195,7 +195,7 @@ func TestSpoiledPacks(t *testing.T) {
 						missing = 1
 					}
 					require.Equal(t, missing, d.results("missing"), "the others are sound")
-					require.Equal(t, missing, d.metric("logstore_store_sidecar_packs_failed_total"))
+					require.Equal(t, missing, d.metric("logstore_store_skipindex_bundle_failures_total"))
 				}
 			}
 		}
@@ -218,7 +218,7 @@ func TestPackThatWentMissing(t *testing.T) {
 	require.NoError(t, d.Delete(d.ctx, name.Key()))
 	require.Equal(t, want, d.run(queries[0], 10))
 	require.Equal(t, float64(len(d.refs)), d.results("missing"))
-	require.Equal(t, 1.0, d.metric("logstore_store_sidecar_packs_failed_total"))
+	require.Equal(t, 1.0, d.metric("logstore_store_skipindex_bundle_failures_total"))
 	require.Equal(t, 1.0, d.bundleRequests("sidecars"), "it is not asked again")
 }
 
@@ -324,7 +324,7 @@ func TestHalvesOfPacks(t *testing.T) {
 				read += size[q]
 			}
 			require.Equal(t, float64(min(i+1, 2)), d.bundleRequests("sidecars"), q)
-			require.Equal(t, float64(read), d.metric("logstore_store_sidecar_pack_bytes_total"), q)
+			require.Equal(t, float64(read), d.metric("logstore_store_skipindex_bundle_bytes_total"), q)
 			if q != needle {
 				require.Zero(t, d.Whole, "columns answer it: %s", q)
 			}
@@ -336,11 +336,11 @@ func TestHalvesOfPacks(t *testing.T) {
 		d.Reset()
 		require.Equal(t, want[both], d.run(both, 5000), q)
 		require.Zero(t, d.Whole)
-		require.Equal(t, float64(size[needle]+size[count]), d.metric("logstore_store_sidecar_pack_bytes_total"), "only the other half is read after %s", q)
+		require.Equal(t, float64(size[needle]+size[count]), d.metric("logstore_store_skipindex_bundle_bytes_total"), "only the other half is read after %s", q)
 	}
 	d.open()
 	require.Equal(t, want[both], d.run(both, 5000))
-	require.Equal(t, float64(size[both]), d.metric("logstore_store_sidecar_pack_bytes_total"))
+	require.Equal(t, float64(size[both]), d.metric("logstore_store_skipindex_bundle_bytes_total"))
 	require.Equal(t, 1.0, d.bundleRequests("sidecars"))
 }
 

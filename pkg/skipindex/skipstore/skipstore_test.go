@@ -274,7 +274,7 @@ func TestSmallChunksAreRemembered(t *testing.T) {
 		require.Equal(t, want[i], d.run(q, 5000), q)
 		read := d.ChunkBytes
 		require.Positive(t, read)
-		require.Positive(t, d.metric("logstore_store_sidecars_read_total", "described"))
+		require.Positive(t, d.metric("logstore_store_skipindex_cache_misses_total", "described"))
 		d.Reset()
 		require.Equal(t, want[i], d.run(q, 5000), q)
 		require.Less(t, d.ChunkBytes*3, read, q)
