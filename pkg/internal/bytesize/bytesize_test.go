@@ -41,7 +41,7 @@ func TestWrite(t *testing.T) {
 		}
 		require.Equal(t, c.limit, FormatLimit(c.n))
 		require.Equal(t, c.shortLimit, ShortLimit(c.n))
-		require.Equal(t, c.plain, Tell(c.n))
+		require.Equal(t, c.plain, FormatIEC(c.n))
 	}
 	for n, want := range map[float64]string{0.5: "0B", 9.6: "10B", 11.47: "12B", 28.51: "28B", 1e30: "1000000000000EB"} {
 		require.Equal(t, want, Short(n))

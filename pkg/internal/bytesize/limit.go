@@ -66,8 +66,8 @@ func ShortLimit(n int64) string {
 	return strings.TrimRight(strings.TrimRight(s, "0"), ".") + units[power-1:power] + "B"
 }
 
-// Tell formats a size in binary units (IEC), where the reader cannot know the rule: 100 B, 1.5 KiB.
-func Tell(n int64) string {
+// FormatIEC formats a size in binary units (IEC), where the reader cannot know the rule: 100 B, 1.5 KiB.
+func FormatIEC(n int64) string {
 	power := powerOf(float64(n), 1024, units[:4])
 	if power == 0 {
 		return fmt.Sprintf("%d B", n)

@@ -80,13 +80,13 @@ func writeReportText(o *cli.IO, r *fsck.Report) error {
 		fmt.Fprintf(&out, "... and %d more\n", n)
 	}
 	fmt.Fprintf(&out, "%s, %s (%s) naming %s; %s (%s) with %d entries\n",
-		plural(int64(r.Tables), "table"), plural(int64(r.IndexFiles), "file"), bytesize.Tell(r.IndexBytes), plural(r.ChunkRefs, "chunk"),
-		plural(int64(r.Chunks), "object"), bytesize.Tell(r.ChunkBytes), r.Entries)
+		plural(int64(r.Tables), "table"), plural(int64(r.IndexFiles), "file"), bytesize.FormatIEC(r.IndexBytes), plural(r.ChunkRefs, "chunk"),
+		plural(int64(r.Chunks), "object"), bytesize.FormatIEC(r.ChunkBytes), r.Entries)
 	out.count(int64(r.Young), "chunk", "not indexed yet, younger than -grace")
 	out.count(int64(r.Leaving), "chunk", "about to be removed: taken out of the index by retention, a delete request or a merge")
 	out.count(int64(r.Redundant), "chunk", "not indexed, whose entries are all in others or deleted: left by a crash, and harmless")
 	if r.Packs > 0 {
-		fmt.Fprintf(&out, "%s with a skip index, in %s (%s)\n", plural(int64(r.Described), "chunk"), plural(int64(r.Packs), "bundle"), bytesize.Tell(r.PackBytes))
+		fmt.Fprintf(&out, "%s with a skip index, in %s (%s)\n", plural(int64(r.Described), "chunk"), plural(int64(r.Packs), "bundle"), bytesize.FormatIEC(r.PackBytes))
 	}
 	out.count(int64(r.Strays), "sidecar", "of an older version: never read, and removed by the compactor")
 	out.count(int64(r.Own), "object", "of logstore's own: locks, manifests, delete requests")

@@ -127,12 +127,12 @@ func (v *bucketView) write(o *cli.IO) error {
 		if d.Compacted {
 			files += " compacted"
 		}
-		head := []string{d.Day, d.Table, d.Store, d.Schema, files, bytesize.Tell(d.IndexBytes)}
+		head := []string{d.Day, d.Table, d.Store, d.Schema, files, bytesize.FormatIEC(d.IndexBytes)}
 		if len(d.Tenants) == 0 {
 			rows = append(rows, append(head, "-", "0", "0 B"))
 		}
 		for _, t := range d.Tenants {
-			rows = append(rows, append(slices.Clone(head), t.Tenant, fmt.Sprint(t.Chunks), bytesize.Tell(t.Bytes)))
+			rows = append(rows, append(slices.Clone(head), t.Tenant, fmt.Sprint(t.Chunks), bytesize.FormatIEC(t.Bytes)))
 			chunks, bytes = chunks+t.Chunks, bytes+t.Bytes
 		}
 	}
@@ -140,9 +140,9 @@ func (v *bucketView) write(o *cli.IO) error {
 		return err
 	}
 	var out text
-	fmt.Fprintf(&out, "%s, %s (%s)\n", plural(int64(len(v.Days)), "day"), plural(chunks, "chunk"), bytesize.Tell(bytes))
-	out.count(int64(v.SkipIndexes), "sidecar", "("+bytesize.Tell(v.SkipIndexBytes)+")")
-	out.count(int64(v.Packs), "pack", "of skip indexes ("+bytesize.Tell(v.PackBytes)+")")
+	fmt.Fprintf(&out, "%s, %s (%s)\n", plural(int64(len(v.Days)), "day"), plural(chunks, "chunk"), bytesize.FormatIEC(bytes))
+	out.count(int64(v.SkipIndexes), "sidecar", "("+bytesize.FormatIEC(v.SkipIndexBytes)+")")
+	out.count(int64(v.Packs), "pack", "of skip indexes ("+bytesize.FormatIEC(v.PackBytes)+")")
 	out.count(int64(v.Own), "object", "of logstore's own")
 	out.count(int64(v.Others), "other object", "such as "+v.Example)
 	return out.write(o)

@@ -244,7 +244,7 @@ func (r *rebuilt) writeText(o *cli.IO) error {
 	if r.Written {
 		did = "indexed"
 	}
-	fmt.Fprintf(&out, "%s (%s) %s, %d copied, %d skipped\n", plural(r.Chunks, "chunk"), bytesize.Tell(r.Bytes), did, r.Copied, len(r.Skipped))
+	fmt.Fprintf(&out, "%s (%s) %s, %d copied, %d skipped\n", plural(r.Chunks, "chunk"), bytesize.FormatIEC(r.Bytes), did, r.Copied, len(r.Skipped))
 	out.count(r.Cleaned, "chunk", "without the lines that delete requests had removed")
 	out.count(int64(r.Leaving), "chunk", "left out: taken out of the index before, and about to be removed")
 	out.count(int64(r.DeleteRequests), "delete request", "copied")
