@@ -15,7 +15,7 @@ type slowOpen struct {
 	opened, goOn chan struct{}
 }
 
-func (d *slowOpen) Open(name string) (wal.Source, error) {
+func (d *slowOpen) Open(name string) (wal.ReadOnlyFile, error) {
 	f, err := d.FS.Open(name)
 	if strings.Contains(name, "parts") {
 		select {

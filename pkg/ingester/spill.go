@@ -127,7 +127,7 @@ func (i *Ingester) segmentFile(seg uint64) (*segmentFile, error) {
 		return nil, err
 	}
 	i.lastFile, i.lastFileSegment = &segmentFile{f}, seg
-	runtime.AddCleanup(i.lastFile, func(f wal.Source) { _ = f.Close() }, f)
+	runtime.AddCleanup(i.lastFile, func(f wal.ReadOnlyFile) { _ = f.Close() }, f)
 	return i.lastFile, nil
 }
 

@@ -42,7 +42,7 @@ type fragment struct {
 
 // segmentFile is a segment that is open for reading pages. It is closed when its last page is garbage collected, and
 // stays readable for running queries after the log has removed it.
-type segmentFile struct{ wal.Source }
+type segmentFile struct{ wal.ReadOnlyFile }
 
 // pageCache is an LRU cache of decompressed pages: streams that are flushed or queried one after the other are in the
 // same pages.

@@ -10,13 +10,13 @@ import (
 
 // countingSource counts the reads at each offset.
 type countingSource struct {
-	wal.Source
+	wal.ReadOnlyFile
 	reads map[int64]int
 }
 
 func (c *countingSource) ReadAt(b []byte, offset int64) (int, error) {
 	c.reads[offset]++
-	return c.Source.ReadAt(b, offset)
+	return c.ReadOnlyFile.ReadAt(b, offset)
 }
 
 // TestGather reads the pages of many streams: each is read once, and each chunk gets the same entries as if it was read alone.
@@ -41,8 +41,8 @@ func TestGather(t *testing.T) {
 			fragments++
 			pages[f.page] = true
 			if file := f.page.file; files[file] == nil {
-				files[file] = &countingSource{Source: file.Source, reads: map[int64]int{}}
-				file.Source = files[file]
+				files[file] = &countingSource{ReadOnlyFile: file.ReadOnlyFile, reads: map[int64]int{}}
+				file.ReadOnlyFile = files[file]
 			}
 		}
 	})

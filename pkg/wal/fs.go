@@ -15,7 +15,7 @@ type FS interface {
 	// List returns the regular files of the directory.
 	List(dir string) ([]FileInfo, error)
 	// Open opens a file for reading. It can be read after it was removed, until it is closed.
-	Open(name string) (Source, error)
+	Open(name string) (ReadOnlyFile, error)
 	// Create creates a file for writing, and truncates an existing one.
 	Create(name string) (File, error)
 	// Truncate cuts a file to size bytes.
@@ -32,8 +32,8 @@ type FileInfo struct {
 	Size int64
 }
 
-// Source is a file opened for reading, in order or at random offsets.
-type Source interface {
+// ReadOnlyFile is a file opened for reading, in order or at random offsets.
+type ReadOnlyFile interface {
 	io.ReadCloser
 	io.ReaderAt
 }
@@ -73,7 +73,7 @@ func (osFS) List(dir string) ([]FileInfo, error) {
 	return infos, nil
 }
 
-func (osFS) Open(name string) (Source, error) { return os.Open(filepath.Clean(name)) }
+func (osFS) Open(name string) (ReadOnlyFile, error) { return os.Open(filepath.Clean(name)) }
 
 func (osFS) Create(name string) (File, error) {
 	return os.OpenFile(filepath.Clean(name), os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o644)

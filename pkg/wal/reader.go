@@ -17,7 +17,7 @@ type Reader struct {
 	segments []segment
 	at       int
 
-	file    Source
+	file    ReadOnlyFile
 	name    string
 	salts   [2]uint32
 	fixed   bool // salts[0] is known to be the salt
@@ -241,7 +241,7 @@ func (r *Reader) gap(from, to uint64) {
 var ErrDamaged = errors.New("the checksum of a record does not match")
 
 // OpenSegment opens a segment for ReadRecord.
-func (l *Log) OpenSegment(seg uint64) (Source, error) {
+func (l *Log) OpenSegment(seg uint64) (ReadOnlyFile, error) {
 	f, err := l.fs.Open(segmentName(l.cfg.Dir, seg))
 	if err != nil {
 		return nil, fmt.Errorf("cannot open a segment: %w", err)
