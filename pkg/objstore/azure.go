@@ -137,7 +137,7 @@ func (n listedName) key() string {
 	return azureKey(n.Text)
 }
 
-func (a azure) page(body []byte, l listing) (page, error) {
+func (a azure) page(body []byte, l listing) (listPage, error) {
 	var answer struct {
 		Blobs struct {
 			Blob []struct {
@@ -153,9 +153,9 @@ func (a azure) page(body []byte, l listing) (page, error) {
 		NextMarker string
 	}
 	if err := xml.Unmarshal(bytes.TrimPrefix(body, []byte("\xef\xbb\xbf")), &answer); err != nil {
-		return page{}, err
+		return listPage{}, err
 	}
-	p := page{next: answer.NextMarker}
+	p := listPage{next: answer.NextMarker}
 	if l.dirs {
 		for _, dir := range answer.Blobs.BlobPrefix {
 			p.dirs = append(p.dirs, dir.Name.key())
@@ -169,7 +169,7 @@ func (a azure) page(body []byte, l listing) (page, error) {
 		}
 		modified, err := time.Parse(http.TimeFormat, b.Properties.Modified)
 		if err != nil {
-			return page{}, err
+			return listPage{}, err
 		}
 		if key := b.Name.key(); !strings.HasSuffix(key, "/") {
 			p.objects = append(p.objects, ObjectInfo{Key: key, Size: b.Properties.Size, ModTime: modified})

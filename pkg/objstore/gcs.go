@@ -105,16 +105,16 @@ func (g gcs) stamped(header http.Header) (checksumMeta, bool) {
 	return checksumMeta{}, false
 }
 
-func (g gcs) page(body []byte, l listing) (page, error) {
+func (g gcs) page(body []byte, l listing) (listPage, error) {
 	var answer struct {
 		NextPageToken string
 		Prefixes      []string
 		Items         []gcsObject
 	}
 	if err := json.Unmarshal(body, &answer); err != nil {
-		return page{}, err
+		return listPage{}, err
 	}
-	p := page{next: answer.NextPageToken}
+	p := listPage{next: answer.NextPageToken}
 	if l.dirs {
 		p.dirs = answer.Prefixes
 		return p, nil

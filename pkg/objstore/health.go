@@ -41,7 +41,7 @@ type healthCheck struct {
 	wanted time.Time
 	// looking is true while a call of look is scheduled, asking while a probe is under way, and mute from the start of
 	// a probe until the store responds or probing ends.
-	looking, asking, mute bool
+	looking, asking, unanswered bool
 	// due is the time for which look is scheduled.
 	due time.Time
 	// why is the error of the last probe, nil if it timed out.
@@ -55,7 +55,7 @@ func newHealthCheck(name string) *healthCheck {
 // waiter is a context that is cancelled once the store has been unresponsive for timeout.
 type waiter struct {
 	timeout time.Duration
-	giveUp  context.CancelCauseFunc
+	cancel  context.CancelCauseFunc
 }
 
 // wait returns a context that ends, with ErrUnavailable as its cause, once the store has been unresponsive for
@@ -66,11 +66,11 @@ func (p *healthCheck) wait(ctx context.Context, timeout time.Duration) (_ contex
 	now := time.Now()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.wanted = now; len(p.waiting) == 0 && !p.mute {
+	if p.wanted = now; len(p.waiting) == 0 && !p.unanswered {
 		p.since = now
 	}
-	if p.mute && now.Sub(p.since) >= timeout {
-		giveUp(p.silentErrorLocked(now.Sub(p.since)))
+	if p.unanswered && now.Sub(p.since) >= timeout {
+		giveUp(p.unresponsiveErrorLocked(now.Sub(p.since)))
 		return ctx, func() {}
 	}
 	p.waiting[w] = struct{}{}
@@ -86,8 +86,8 @@ func (p *healthCheck) wait(ctx context.Context, timeout time.Duration) (_ contex
 	}
 }
 
-// silentErrorLocked returns the error for a store that has been unresponsive for d.
-func (p *healthCheck) silentErrorLocked(d time.Duration) error {
+// unresponsiveErrorLocked returns the error for a store that has been unresponsive for d.
+func (p *healthCheck) unresponsiveErrorLocked(d time.Duration) error {
 	text := ""
 	if p.why != nil {
 		text = ": " + p.why.Error()
@@ -99,13 +99,13 @@ func (p *healthCheck) silentErrorLocked(d time.Duration) error {
 func (p *healthCheck) answered() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.since, p.mute = time.Now(), false
+	p.since, p.unanswered = time.Now(), false
 }
 
-func (p *healthCheck) silent() bool {
+func (p *healthCheck) unresponsive() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.mute && time.Since(p.since) >= ShortUnavailableTimeout
+	return p.unanswered && time.Since(p.since) >= ShortUnavailableTimeout
 }
 
 // look cancels the contexts whose timeout has passed, and starts a probe if it is time.
@@ -119,24 +119,24 @@ func (p *healthCheck) look() {
 			p.since = now
 		}
 	}
-	silent := now.Sub(p.since)
+	idle := now.Sub(p.since)
 	for w := range p.waiting {
-		if p.mute && silent >= w.timeout {
-			w.giveUp(p.silentErrorLocked(silent))
+		if p.unanswered && idle >= w.timeout {
+			w.cancel(p.unresponsiveErrorLocked(idle))
 			delete(p.waiting, w)
 		}
 	}
-	if len(p.waiting) == 0 && (!p.mute || now.Sub(p.wanted) >= askOn) {
-		p.looking, p.mute = false, false
+	if len(p.waiting) == 0 && (!p.unanswered || now.Sub(p.wanted) >= askOn) {
+		p.looking, p.unanswered = false, false
 		return
 	}
-	if silent >= askAfter && !p.asking {
-		p.asking, p.mute = true, true
+	if idle >= askAfter && !p.asking {
+		p.asking, p.unanswered = true, true
 		go p.question()
 	}
 	next := lookEvery
-	if !p.mute {
-		next = max(askAfter-silent, lookEvery)
+	if !p.unanswered {
+		next = max(askAfter-idle, lookEvery)
 	}
 	p.lookLocked(now, next)
 }

@@ -84,8 +84,8 @@ func (a *middleware) ListDirs(ctx context.Context, prefix string, fn func(dir st
 	return listDirsByPages(ctx, a, prefix, fn)
 }
 
-func (a *middleware) listPage(ctx context.Context, l listing) (page, error) {
-	return answerTo(ctx, a, opList, func(ctx context.Context) (page, int, error) {
+func (a *middleware) listPage(ctx context.Context, l listing) (listPage, error) {
+	return answerTo(ctx, a, opList, func(ctx context.Context) (listPage, int, error) {
 		found, err := a.inner.listPage(ctx, l)
 		return found, 0, err
 	})

@@ -6,9 +6,9 @@ import (
 	"fmt"
 )
 
-// page is a part of a listing: objects or directories, and the token of the next page. It is the last page if next is
+// listPage is a part of a listing: objects or directories, and the token of the next listPage. It is the last listPage if next is
 // empty.
-type page struct {
+type listPage struct {
 	objects []ObjectInfo
 	dirs    []string
 	next    string
@@ -25,7 +25,7 @@ type listing struct {
 // must neither repeat nor hold up the callback of a whole List.
 type pager interface {
 	Bucket
-	listPage(ctx context.Context, l listing) (page, error)
+	listPage(ctx context.Context, l listing) (listPage, error)
 }
 
 // pagerOf returns the bucket itself if it can list by pages.
@@ -37,7 +37,7 @@ func pagerOf(b Bucket) pager {
 }
 
 // eachPage calls fn for every page of a listing.
-func eachPage(ctx context.Context, p pager, l listing, fn func(page) error) error {
+func eachPage(ctx context.Context, p pager, l listing, fn func(listPage) error) error {
 	for {
 		found, err := p.listPage(ctx, l)
 		if err != nil {
@@ -58,7 +58,7 @@ func eachPage(ctx context.Context, p pager, l listing, fn func(page) error) erro
 
 // listByPages implements List for a pager.
 func listByPages(ctx context.Context, p pager, prefix string, fn func(ObjectInfo) error) error {
-	return eachPage(ctx, p, listing{prefix: prefix}, func(found page) error {
+	return eachPage(ctx, p, listing{prefix: prefix}, func(found listPage) error {
 		for _, object := range found.objects {
 			if err := fn(object); err != nil {
 				return err
@@ -70,7 +70,7 @@ func listByPages(ctx context.Context, p pager, prefix string, fn func(ObjectInfo
 
 // listDirsByPages implements ListDirs for a pager.
 func listDirsByPages(ctx context.Context, p pager, prefix string, fn func(string) error) error {
-	return eachPage(ctx, p, listing{prefix: prefix, dirs: true}, func(found page) error {
+	return eachPage(ctx, p, listing{prefix: prefix, dirs: true}, func(found listPage) error {
 		for _, dir := range found.dirs {
 			if err := fn(dir); err != nil {
 				return err
@@ -83,8 +83,8 @@ func listDirsByPages(ctx context.Context, p pager, prefix string, fn func(string
 // pagedBucket lists a bucket that has no pages as one page with everything, which takes more memory.
 type pagedBucket struct{ Bucket }
 
-func (b pagedBucket) listPage(ctx context.Context, l listing) (page, error) {
-	var p page
+func (b pagedBucket) listPage(ctx context.Context, l listing) (listPage, error) {
+	var p listPage
 	if l.token != "" {
 		return p, errors.New("BUG: a token for a listing of one page")
 	}

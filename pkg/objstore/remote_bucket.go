@@ -23,7 +23,7 @@ type remoteClient interface {
 	getObject(ctx context.Context, key, part string) (*objectBody, error)
 	statObject(ctx context.Context, key string) (ObjectInfo, error)
 	deleteObject(ctx context.Context, key string) error
-	listPage(ctx context.Context, l listing) (page, error)
+	listPage(ctx context.Context, l listing) (listPage, error)
 }
 
 // connection is what the clients of all stores have in common.

@@ -33,7 +33,7 @@ type provider interface {
 	described(header http.Header, body []byte) (ObjectInfo, error)
 	// stamped returns the checksum of the whole object from the response to get.
 	stamped(header http.Header) (checksumMeta, bool)
-	page(body []byte, l listing) (page, error)
+	page(body []byte, l listing) (listPage, error)
 	// refusal returns the store's code and message for a request that failed.
 	refusal(header http.Header, body []byte) (code, message string)
 	// missingBucket reports whether the bucket does not exist, rather than the object.
@@ -242,22 +242,22 @@ func (b *httpBucket) deleteObject(ctx context.Context, key string) error {
 	return err
 }
 
-func (b *httpBucket) listPage(ctx context.Context, l listing) (page, error) {
+func (b *httpBucket) listPage(ctx context.Context, l listing) (listPage, error) {
 	if !possiblePrefix(l.prefix) || !b.holds(l.prefix) {
-		return page{}, ctx.Err()
+		return listPage{}, ctx.Err()
 	}
 	_, body, err := b.do(ctx, b.list(l))
 	if errors.Is(err, ErrNotFound) {
 		err = &RequestError{Status: http.StatusNotFound, Message: "there is no such bucket"}
 	}
-	var found page
+	var found listPage
 	if err == nil {
 		if found, err = b.page(body, l); err != nil {
 			err = &RequestError{Err: fmt.Errorf("cannot understand the answer: %w", err), temporary: true}
 		}
 	}
 	if err != nil {
-		return page{}, fmt.Errorf("cannot list objects under %q: %w", l.prefix, err)
+		return listPage{}, fmt.Errorf("cannot list objects under %q: %w", l.prefix, err)
 	}
 	return found, nil
 }

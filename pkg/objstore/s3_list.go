@@ -17,9 +17,9 @@ import (
 // ListObjects. Servers that support only this version respond to requests of version 2 as if they were of version 1.
 const afterMark = "after\x00"
 
-func (b *s3Bucket) listPage(ctx context.Context, l listing) (page, error) {
+func (b *s3Bucket) listPage(ctx context.Context, l listing) (listPage, error) {
 	if !possiblePrefix(l.prefix) {
-		return page{}, ctx.Err() // Some servers normalize such a prefix and then find objects.
+		return listPage{}, ctx.Err() // Some servers normalize such a prefix and then find objects.
 	}
 	if after, ok := strings.CutPrefix(l.token, afterMark); ok || b.first.Load() {
 		return b.listFirst(ctx, l, after)
@@ -42,7 +42,7 @@ func (b *s3Bucket) listPage(ctx context.Context, l listing) (page, error) {
 				return found, nil
 			}
 		}
-		return page{}, fmt.Errorf("cannot list objects under %q: %w", l.prefix, err)
+		return listPage{}, fmt.Errorf("cannot list objects under %q: %w", l.prefix, err)
 	}
 	return pageOf(listed{out.Contents, out.CommonPrefixes, out.EncodingType, aws.ToBool(out.IsTruncated), aws.ToString(out.NextContinuationToken)}, l)
 }
@@ -53,7 +53,7 @@ func (e *RequestError) refusesKind() bool {
 }
 
 // listFirst requests a page with version 1 of ListObjects.
-func (b *s3Bucket) listFirst(ctx context.Context, l listing, after string) (page, error) {
+func (b *s3Bucket) listFirst(ctx context.Context, l listing, after string) (listPage, error) {
 	attempt, dog := newIdleTimeout(ctx, b.stallTimeout)
 	defer dog.stop()
 	in := &s3.ListObjectsInput{Bucket: &b.bucket, Prefix: &l.prefix}
@@ -65,7 +65,7 @@ func (b *s3Bucket) listFirst(ctx context.Context, l listing, after string) (page
 	}
 	out, err := b.client.ListObjects(attempt, in, b.home.option)
 	if err != nil {
-		return page{}, fmt.Errorf("cannot list objects under %q: %w", l.prefix, b.failed(ctx, attempt, err))
+		return listPage{}, fmt.Errorf("cannot list objects under %q: %w", l.prefix, b.failed(ctx, attempt, err))
 	}
 	return pageOf(listed{out.Contents, out.CommonPrefixes, out.EncodingType, aws.ToBool(out.IsTruncated), ""}, l)
 }
@@ -91,8 +91,8 @@ func (p *listed) text(key *string) string {
 	return decoded
 }
 
-func pageOf(out listed, l listing) (page, error) {
-	p := page{next: out.next}
+func pageOf(out listed, l listing) (listPage, error) {
+	p := listPage{next: out.next}
 	last := ""
 	if l.dirs {
 		for _, d := range out.prefixes {
@@ -116,7 +116,7 @@ func pageOf(out listed, l listing) (page, error) {
 	case !out.cut:
 		p.next = ""
 	case p.next == "" && last == "":
-		return page{}, fmt.Errorf("cannot list objects under %q: a cut listing has neither a token for its next page nor a key", l.prefix)
+		return listPage{}, fmt.Errorf("cannot list objects under %q: a cut listing has neither a token for its next page nor a key", l.prefix)
 	case p.next == "":
 		p.next = afterMark + last
 	}

@@ -76,7 +76,7 @@ type cursor struct {
 	pager   pager
 	number  int
 	listing listing
-	page    page
+	page    listPage
 	at      int
 	last    bool // there is no page after this one
 }

@@ -35,7 +35,7 @@ func canDoWithout(ctx context.Context) bool {
 // responded at all for timeout. It is for callers that wait for requests of other goroutines. done must be called.
 func WhileAnswering(ctx context.Context, b Bucket, timeout time.Duration) (_ context.Context, done func()) {
 	var all []func()
-	for _, w := range patientsOf(b) {
+	for _, w := range guardsOf(b) {
 		ctx, done = w.health.wait(ctx, timeout)
 		all = append(all, done)
 	}
@@ -48,18 +48,18 @@ func WhileAnswering(ctx context.Context, b Bucket, timeout time.Duration) (_ con
 
 // Unavailable reports whether a store of the bucket is unresponsive, or does not respond to reads of objects.
 func Unavailable(b Bucket) bool {
-	return slices.ContainsFunc(patientsOf(b), func(w *unavailableGuard) bool { return w.health.silent() || w.reads.silent() })
+	return slices.ContainsFunc(guardsOf(b), func(w *unavailableGuard) bool { return w.health.unresponsive() || w.reads.unresponsive() })
 }
 
-func patientsOf(b Bucket) (found []*unavailableGuard) {
+func guardsOf(b Bucket) (found []*unavailableGuard) {
 	switch d := b.(type) {
 	case *unavailableGuard:
 		return []*unavailableGuard{d}
 	case unwrapper:
-		return patientsOf(d.Unwrap())
+		return guardsOf(d.Unwrap())
 	case unwrappers:
 		for _, inner := range d.UnwrapAll() {
-			found = append(found, patientsOf(inner)...)
+			found = append(found, guardsOf(inner)...)
 		}
 	}
 	return found

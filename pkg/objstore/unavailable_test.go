@@ -17,12 +17,12 @@ import (
 // moody is a bucket that accepts requests and does not respond while it is mute. Gets are slow in any case.
 type moody struct {
 	Bucket
-	mute  atomic.Bool
-	stats atomic.Int32
+	unanswered atomic.Bool
+	stats      atomic.Int32
 }
 
 func (b *moody) wait(ctx context.Context) error {
-	for b.mute.Load() {
+	for b.unanswered.Load() {
 		if err := backoff.Sleep(ctx, 10*time.Millisecond); err != nil {
 			return err
 		}
@@ -56,7 +56,7 @@ func withMoody(t *testing.T, test func(t *testing.T, inner *moody, b Bucket)) {
 		inner := &moody{Bucket: directory(t)}
 		require.NoError(t, inner.Put(t.Context(), "a", []byte("body")))
 		defer time.Sleep(time.Minute)
-		defer inner.mute.Store(false)
+		defer inner.unanswered.Store(false)
 		test(t, inner, FailWhenUnavailable(Retried(inner, DefaultBackoffConfig(), slog.New(slog.DiscardHandler), nil)))
 	})
 }
@@ -76,7 +76,7 @@ func TestPatience(t *testing.T) {
 		require.Equal(t, time.Minute, took)
 		require.Less(t, inner.stats.Load(), int32(100), "it is asked about once a second")
 
-		inner.mute.Store(true)
+		inner.unanswered.Store(true)
 		for _, c := range []struct {
 			ctx         context.Context
 			least, most time.Duration
@@ -91,12 +91,12 @@ func TestPatience(t *testing.T) {
 		}
 		require.ErrorContains(t, err, "the object store does not answer: nothing came from "+b.Name()+" for 5")
 
-		inner.mute.Store(false)
+		inner.unanswered.Store(false)
 		time.Sleep(time.Second)
 		_, err = get(short)
 		require.NoError(t, err)
 
-		inner.mute.Store(true)
+		inner.unanswered.Store(true)
 		ctx, cancel := context.WithTimeout(long, time.Second)
 		defer cancel()
 		_, err = get(ctx)
@@ -134,7 +134,7 @@ func TestWhileAnswering(t *testing.T) {
 		ctx, done := WhileAnswering(t.Context(), Prefixed(b, "p/"), UnavailableTimeout)
 		time.Sleep(10 * time.Minute)
 		require.NoError(t, ctx.Err())
-		inner.mute.Store(true)
+		inner.unanswered.Store(true)
 		begin := time.Now()
 		<-ctx.Done()
 		require.ErrorIs(t, context.Cause(ctx), ErrUnavailable)
@@ -152,7 +152,7 @@ func TestPatienceWithDirectories(t *testing.T) {
 	withMoody(t, func(t *testing.T, inner *moody, _ Bucket) {
 		b := FailWhenUnavailable(deaf{inner}).(*unavailableGuard)
 		b.apart = true
-		inner.mute.Store(true)
+		inner.unanswered.Store(true)
 		begin := time.Now()
 		_, err := b.Get(WithUnavailableTimeout(t.Context(), ShortUnavailableTimeout), "a")
 		require.ErrorIs(t, err, ErrUnavailable)
