@@ -43,16 +43,16 @@ type breaker struct {
 	// brought counts the bytes of all values that the server returned.
 	brought atomic.Int64
 
-	mu       sync.Mutex
-	open     bool      // changes together with the registry's count
-	gone     bool      // the server is no longer used
-	key      string    // of the read or write that failed
-	closed   time.Time // when it closed
-	relapses int       // how often in a row it opened soon after it had closed
-	away     time.Time // when the outage began that was logged last; zero once its end was logged
-	lost     int       // calls that were not made since then
-	refusals int       // values that the server refused in a row
-	refused  time.Time // when it refused all writes last
+	mu          sync.Mutex
+	open        bool      // changes together with the registry's count
+	gone        bool      // the server is no longer used
+	key         string    // of the read or write that failed
+	closed      time.Time // when it closed
+	relapses    int       // how often in a row it opened soon after it had closed
+	outageStart time.Time // when the outage began that was logged last; zero once its end was logged
+	lost        int       // calls that were not made since then
+	refusals    int       // values that the server refused in a row
+	refused     time.Time // when it refused all writes last
 }
 
 func newBreaker(g *breakerRegistry, at string, probe func(ctx context.Context, key string) error) *breaker {
@@ -94,9 +94,9 @@ func (b *breaker) failed(key string, err error) {
 	}
 	b.open, b.key = true, key
 	b.guard.count(1)
-	first := b.away.IsZero()
+	first := b.outageStart.IsZero()
 	if first {
-		b.away, b.lost = now, 0
+		b.outageStart, b.lost = now, 0
 	}
 	b.mu.Unlock()
 	if first {
@@ -178,8 +178,8 @@ func (b *breaker) settle(closed time.Time) {
 		b.mu.Unlock()
 		return
 	}
-	down, lost := b.closed.Sub(b.away), b.lost
-	b.away = time.Time{}
+	down, lost := b.closed.Sub(b.outageStart), b.lost
+	b.outageStart = time.Time{}
 	b.mu.Unlock()
 	b.guard.logger.Info("cache available again", "cache", b.guard.name(b.at), "after", down.Round(time.Millisecond), "calls_without_it", lost)
 }

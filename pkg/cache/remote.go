@@ -40,18 +40,18 @@ type server interface {
 	set(ctx context.Context, names []string, values [][]byte, expiration time.Duration) (refused bool, err error)
 }
 
-// part are the keys that one server has.
-type part struct {
+// serverKeys are the keys that one server has.
+type serverKeys struct {
 	server
 	breaker *breaker
 	at      []int // where they are among all keys
 	names   []string
 }
 
-// parts divides keys among their servers, leaving out servers whose breaker is open.
-func (r *remote) parts(ctx context.Context, keys []string) []*part {
-	var out []*part
-	known := map[*breaker]*part{}
+// byServer divides keys among their servers, leaving out servers whose breaker is open.
+func (r *remote) byServer(ctx context.Context, keys []string) []*serverKeys {
+	var out []*serverKeys
+	known := map[*breaker]*serverKeys{}
 	for i, key := range keys {
 		s, b, name := r.locate(ctx, key)
 		if b == nil {
@@ -59,7 +59,7 @@ func (r *remote) parts(ctx context.Context, keys []string) []*part {
 		}
 		p, ok := known[b]
 		if !ok && b.allow() {
-			p = &part{server: s, breaker: b}
+			p = &serverKeys{server: s, breaker: b}
 			out = append(out, p)
 		}
 		if known[b] = p; p != nil {
@@ -81,7 +81,7 @@ func (r *remote) Get(ctx context.Context, keys ...string) [][]byte {
 	out := make([][]byte, len(keys))
 	limited, cancel := context.WithTimeout(ctx, min(ReadBudget, r.timeout))
 	defer cancel()
-	parts := r.parts(limited, keys)
+	parts := r.byServer(limited, keys)
 	if len(parts) == 0 {
 		return out
 	}
@@ -123,7 +123,7 @@ func (r *remote) learn(size int) {
 }
 
 // read reads the keys of one part from its server. asker is the caller's context, ctx has the time limit in addition.
-func (r *remote) read(asker, ctx context.Context, p *part, keys []string, out [][]byte) {
+func (r *remote) read(asker, ctx context.Context, p *serverKeys, keys []string, out [][]byte) {
 	if !p.breaker.allow() {
 		return // the breaker has opened while this read waited for its turn
 	}
@@ -174,7 +174,7 @@ func (r *remote) write(ctx context.Context, batch []pair) {
 		keys[i] = v.key
 	}
 	limited, cancel := context.WithTimeout(ctx, r.timeout)
-	parts := r.parts(limited, keys)
+	parts := r.byServer(limited, keys)
 	cancel()
 	dropped := len(batch)
 	for _, p := range parts {
