@@ -10,10 +10,10 @@ import (
 
 // Overrides has the limits of each tenant. It is safe for concurrent use; reads take no lock and allocate nothing.
 type Overrides struct {
-	current atomic.Pointer[table]
+	current atomic.Pointer[tenantLimits]
 }
 
-type table struct {
+type tenantLimits struct {
 	defaults *Limits
 	tenants  map[string]*Limits
 }
@@ -52,7 +52,7 @@ func (o *Overrides) Reload(tenants map[string]Limits) error {
 
 // Replace replaces the defaults and the limits of all tenants. If one is invalid nothing changes.
 func (o *Overrides) Replace(defaults Limits, tenants map[string]Limits) error {
-	t := &table{tenants: make(map[string]*Limits, len(tenants))}
+	t := &tenantLimits{tenants: make(map[string]*Limits, len(tenants))}
 	var errs []error
 	var err error
 	if t.defaults, err = prepare(defaults); err != nil {
@@ -79,7 +79,7 @@ func (o *Overrides) Set(tenant string, l Limits) error {
 	}
 	for {
 		old := o.current.Load()
-		next := &table{defaults: old.defaults, tenants: maps.Clone(old.tenants)}
+		next := &tenantLimits{defaults: old.defaults, tenants: maps.Clone(old.tenants)}
 		next.tenants[tenant] = ready
 		if o.current.CompareAndSwap(old, next) {
 			return nil
