@@ -28,7 +28,7 @@ var errBadState = errors.New("bad ring state")
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // encodeState encodes entries as a message, compressed if packed is set.
-func encodeState(entries []entry, packed bool) ([]byte, error) {
+func encodeState(entries []memberEntry, packed bool) ([]byte, error) {
 	raw := binary.AppendUvarint(nil, uint64(len(entries)))
 	for _, e := range entries {
 		raw = appendText(raw, e.ID)
@@ -55,7 +55,7 @@ func appendText(b []byte, s string) []byte {
 	return append(binary.AppendUvarint(b, uint64(len(s))), s...)
 }
 
-func appendBody(b []byte, body body) []byte {
+func appendBody(b []byte, body memberDesc) []byte {
 	b = binary.AppendUvarint(b, body.Version)
 	if body.Version == 0 {
 		return b
@@ -76,7 +76,7 @@ func appendBody(b []byte, body body) []byte {
 }
 
 // decodeState reads a message. The entries retain nothing of b.
-func decodeState(b []byte) ([]entry, error) {
+func decodeState(b []byte) ([]memberEntry, error) {
 	if len(b) < stateHeaderSize+4 || string(b[:len(stateMagic)]) != stateMagic {
 		return nil, fmt.Errorf("%w: it does not begin with %s", errBadState, stateMagic)
 	}
@@ -98,12 +98,12 @@ func decodeState(b []byte) ([]entry, error) {
 	return decodeEntries(raw)
 }
 
-func decodeEntries(raw []byte) ([]entry, error) {
+func decodeEntries(raw []byte) ([]memberEntry, error) {
 	r := reader{decbuf.Buf{B: raw}}
 	n := r.count(maxEntries, minEntrySize)
-	out := make([]entry, 0, min(n, 4096))
+	out := make([]memberEntry, 0, min(n, 4096))
 	for range n {
-		e := entry{ID: r.text(), Body: r.body()}
+		e := memberEntry{ID: r.text(), Body: r.body()}
 		e.Beat = r.Uvarint()
 		if err := r.Err(errBadState); err != nil {
 			return nil, err
@@ -134,8 +134,8 @@ func (r *reader) text() string {
 	return string(r.Take(uint64(n)))
 }
 
-func (r *reader) body() body {
-	b := body{Version: r.Uvarint()}
+func (r *reader) body() memberDesc {
+	b := memberDesc{Version: r.Uvarint()}
 	if b.Version == 0 {
 		return b
 	}

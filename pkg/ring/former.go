@@ -12,7 +12,7 @@ import (
 // replaceFormer removes the entries of this member's former names, so that it can reuse their tokens.
 func (r *Ring) replaceFormer(ctx context.Context) {
 	r.mu.Lock()
-	var former []entry
+	var former []memberEntry
 	for _, e := range r.state.entries() {
 		if r.formerLocked(e) {
 			former = append(former, e)
@@ -34,7 +34,7 @@ func (r *Ring) replaceFormer(ctx context.Context) {
 }
 
 // formerLocked reports whether an entry has most of the tokens that this member's last run saved on its disk.
-func (r *Ring) formerLocked(e entry) bool {
+func (r *Ring) formerLocked(e memberEntry) bool {
 	if e.ID == r.cfg.ID || e.Body.Version == 0 || e.Body.State == Left || len(r.keptOnDisk) == 0 {
 		return false
 	}
@@ -51,16 +51,16 @@ func (r *Ring) formerLocked(e entry) bool {
 }
 
 // renameLocked removes a former name of this member from the ring.
-func (r *Ring) renameLocked(e entry) {
+func (r *Ring) renameLocked(e memberEntry) {
 	r.log.Info("instance renamed, taking over its former ring entry", "id", r.cfg.ID, "former", e.ID)
 	r.markLeftLocked(e)
 }
 
 // markLeftLocked sets the state of a member that has ended to LEFT, and broadcasts that.
-func (r *Ring) markLeftLocked(e entry) {
+func (r *Ring) markLeftLocked(e memberEntry) {
 	e.Body.State = Left
 	e.Body.Version = max(uint64(time.Now().UnixMilli()), e.Body.Version+1)
-	for _, c := range r.state.merge([]entry{e}) {
+	for _, c := range r.state.merge([]memberEntry{e}) {
 		r.watchLocked(c, true, time.Now())
 	}
 	r.gossip.broadcast(e)

@@ -182,7 +182,7 @@ func (g *gossip) NotifyMsg(b []byte) {
 	}
 }
 
-func (g *gossip) decode(b []byte) []entry {
+func (g *gossip) decode(b []byte) []memberEntry {
 	entries, err := decodeState(b)
 	if err != nil {
 		g.stats.invalid.Add(1)
@@ -239,11 +239,11 @@ func (m message) Invalidates(o memberlist.Broadcast) bool {
 }
 
 // broadcast sends an entry to all members by gossip.
-func (g *gossip) broadcast(e entry) {
+func (g *gossip) broadcast(e memberEntry) {
 	if g == nil {
 		return
 	}
-	b, err := encodeState([]entry{e}, false)
+	b, err := encodeState([]memberEntry{e}, false)
 	if err != nil {
 		g.log.Error("cannot encode member state", "err", err)
 		return

@@ -42,7 +42,7 @@ func (r *Ring) runHeartbeat(ctx context.Context) error {
 }
 
 // contest checks whether another live process has the member's ID. The later one keeps it, so that both agree.
-func (r *Ring) contest(ctx context.Context, rival entry) error {
+func (r *Ring) contest(ctx context.Context, rival memberEntry) error {
 	if where := r.gossip.answers(ctx, rival.Body.Incarnation); where != "" {
 		r.mu.Lock()
 		r.claimed = false // the entry belongs to the other process now
@@ -102,7 +102,7 @@ func (r *Ring) examine(now time.Time, asleep time.Duration) {
 }
 
 // overdue reports whether a member without a heartbeat for that long is to be removed.
-func (r *Ring) overdue(e entry, age time.Duration) bool {
+func (r *Ring) overdue(e memberEntry, age time.Duration) bool {
 	after := r.cfg.ForgetAfter
 	if after <= 0 || age <= after {
 		return false

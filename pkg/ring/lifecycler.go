@@ -146,7 +146,7 @@ func (r *Ring) claim(ctx context.Context) error {
 	return nil
 }
 
-func (r *Ring) taken(rival entry, where string) error {
+func (r *Ring) taken(rival memberEntry, where string) error {
 	return fmt.Errorf("%w: a process with the instance ID %q lives already, its gRPC server at %s, its gossip at %s: "+
 		"give this member an ID of its own (ingester.lifecycler.id)", ErrTaken, r.cfg.ID, rival.Body.Addr, where)
 }

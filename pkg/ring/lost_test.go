@@ -46,9 +46,9 @@ func TestLostUnseen(t *testing.T) {
 		first.mu.Lock()
 		first.lost = func() { lost++ }
 		first.mu.Unlock()
-		left := entry{ID: "member-9", Body: body{Version: uint64(time.Now().UnixMilli()), Incarnation: 9, State: Left}, Beat: 1}
+		left := memberEntry{ID: "member-9", Body: memberDesc{Version: uint64(time.Now().UnixMilli()), Incarnation: 9, State: Left}, Beat: 1}
 		for range 3 {
-			first.receive([]entry{left})
+			first.receive([]memberEntry{left})
 			time.Sleep(time.Second)
 		}
 		first.end()

@@ -17,7 +17,7 @@ type watched struct {
 }
 
 // receive merges entries of another member and returns the changes, to be broadcast.
-func (r *Ring) receive(entries []entry) (news []entry) {
+func (r *Ring) receive(entries []memberEntry) (news []memberEntry) {
 	now := time.Now()
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -31,7 +31,7 @@ func (r *Ring) receive(entries []entry) (news []entry) {
 			continue
 		}
 		_, known := r.state[e.ID]
-		for _, c := range r.state.merge([]entry{e}) {
+		for _, c := range r.state.merge([]memberEntry{e}) {
 			r.watchLocked(c, known, now)
 			visible = visible || c.newBody
 			news = append(news, r.newsOf(c))
@@ -44,15 +44,15 @@ func (r *Ring) receive(entries []entry) (news []entry) {
 }
 
 // newsOf returns the part of a change that is new: the whole entry, or only the heartbeat.
-func (r *Ring) newsOf(c change) entry {
+func (r *Ring) newsOf(c change) memberEntry {
 	if c.newBody {
 		return c.entry
 	}
-	return entry{ID: c.entry.ID, Beat: c.entry.Beat}
+	return memberEntry{ID: c.entry.ID, Beat: c.entry.Beat}
 }
 
 // obsoleteLocked reports whether an entry is of a member that was removed here: a late heartbeat, or an old tombstone.
-func (r *Ring) obsoleteLocked(e entry, now time.Time) bool {
+func (r *Ring) obsoleteLocked(e memberEntry, now time.Time) bool {
 	if _, known := r.state[e.ID]; known {
 		return false
 	}
@@ -93,7 +93,7 @@ func (r *Ring) watchLocked(c change, known bool, now time.Time) {
 }
 
 // receiveOwnLocked compares an entry of this member from others with its own one.
-func (r *Ring) receiveOwnLocked(e entry) {
+func (r *Ring) receiveOwnLocked(e memberEntry) {
 	if !r.claimed {
 		r.rival, _, _ = r.rival.merged(e)
 		return
@@ -132,7 +132,7 @@ func (r *Ring) beat() {
 	}
 	r.self.Beat = max(uint64(time.Now().UnixMilli()), r.self.Beat+1)
 	r.state[r.cfg.ID] = r.self
-	r.gossip.broadcast(entry{ID: r.cfg.ID, Beat: r.self.Beat})
+	r.gossip.broadcast(memberEntry{ID: r.cfg.ID, Beat: r.self.Beat})
 	r.metrics.heartbeats.Inc()
 }
 
@@ -158,14 +158,14 @@ func (r *Ring) moveTo(s State, tokens []uint32) bool {
 }
 
 // forgetLocked removes a dead member from the ring.
-func (r *Ring) forgetLocked(e entry) {
+func (r *Ring) forgetLocked(e memberEntry) {
 	r.log.Warn("dead member removed from the ring", "member", e.ID, "state", e.Body.State, "addr", e.Body.Addr)
 	r.markLeftLocked(e)
 	r.metrics.forgotten.Inc()
 }
 
 // healthyLocked reports whether a member is healthy as seen by this one.
-func (r *Ring) healthyLocked(e entry, now time.Time) bool {
+func (r *Ring) healthyLocked(e memberEntry, now time.Time) bool {
 	if e.ID == r.cfg.ID {
 		return true
 	}
@@ -180,7 +180,7 @@ func (r *Ring) healthyLocked(e entry, now time.Time) bool {
 }
 
 // memberLocked converts an entry to a Member.
-func (r *Ring) memberLocked(e entry, now time.Time) Member {
+func (r *Ring) memberLocked(e memberEntry, now time.Time) Member {
 	b := e.Body
 	m := Member{
 		ID: e.ID, Addr: b.Addr, HTTPAddr: b.HTTPAddr, Zone: b.Zone, Version: b.Build, State: b.State, Tokens: b.Tokens,
@@ -196,7 +196,7 @@ func (r *Ring) memberLocked(e entry, now time.Time) Member {
 // membersLocked returns the members that have not left, and those that have left and still have a tombstone. This
 // member is included even if it was not announced yet.
 func (r *Ring) membersLocked(now time.Time) (members, left []Member) {
-	add := func(e entry) {
+	add := func(e memberEntry) {
 		if m := r.memberLocked(e, now); m.State == Left {
 			left = append(left, m)
 		} else {

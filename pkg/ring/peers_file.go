@@ -25,7 +25,7 @@ func (r *Ring) loadMembers() {
 		return
 	}
 	var f membersFile
-	var entries []entry
+	var entries []memberEntry
 	ok := atomicfile.Load(r.cfg.MembersFile, r.log, func(text []byte) error {
 		err := json.Unmarshal(text, &f)
 		if err == nil {
@@ -51,11 +51,11 @@ func (r *Ring) loadMembers() {
 }
 
 // bodiesLocked returns the other members that have not left, without their heartbeats.
-func (r *Ring) bodiesLocked() []entry {
-	var out []entry
+func (r *Ring) bodiesLocked() []memberEntry {
+	var out []memberEntry
 	for _, e := range r.state.entries() {
 		if e.ID != r.cfg.ID && e.Body.Version > 0 && e.Body.State != Left {
-			out = append(out, entry{ID: e.ID, Body: e.Body})
+			out = append(out, memberEntry{ID: e.ID, Body: e.Body})
 		}
 	}
 	return out
@@ -70,7 +70,7 @@ func (r *Ring) saveMembers() {
 	now, before, labelBefore := r.bodiesLocked(), r.savedMembers, r.savedLabel
 	r.mu.Unlock()
 	label := r.gossip.nextLabel()
-	if (label == labelBefore || len(now) == 0) && slices.EqualFunc(now, before, func(a, b entry) bool { return a.ID == b.ID && a.Body.Version == b.Body.Version }) {
+	if (label == labelBefore || len(now) == 0) && slices.EqualFunc(now, before, func(a, b memberEntry) bool { return a.ID == b.ID && a.Body.Version == b.Body.Version }) {
 		return
 	}
 	state, err := encodeState(now, false)

@@ -112,7 +112,7 @@ func TestMembersFileFormat(t *testing.T) {
 	cfg := testConfig(nil, 1)
 	cfg.MembersFile = filepath.Join(t.TempDir(), "members")
 	cfg.Gossip.Label, cfg.Gossip.Join = "logstore/test", []string{"loki-1", "loki-2"}
-	state, err := encodeState([]entry{{ID: goldenEntries[0].ID, Body: goldenEntries[0].Body}}, false)
+	state, err := encodeState([]memberEntry{{ID: goldenEntries[0].ID, Body: goldenEntries[0].Body}}, false)
 	require.NoError(t, err)
 	text := `{"label":"logstore/test","join":["loki-1","loki-2"],"state":"` + base64.StdEncoding.EncodeToString(state) + `"}`
 	require.NoError(t, os.WriteFile(cfg.MembersFile, []byte(text), 0o600))

@@ -36,25 +36,25 @@ type Ring struct {
 	dirty       chan struct{}
 	activated   chan struct{} // closed by Activate
 	activate    func()
-	contested   chan entry // entries with this member's ID by another process
+	contested   chan memberEntry // entries with this member's ID by another process
 
 	snapshot atomic.Pointer[snapshot]
 
 	mu        sync.Mutex
 	state     state // of all members; of this one once claimed is set
-	self      entry
-	claimed   bool      // this member's entry was announced
-	leaving   bool      // Leave was called
-	holding   bool      // StayListed was called
-	ready     time.Time // when this member became ACTIVE
-	rival     entry     // entry with this member's ID from before claim; its Body.Version is 0 if there is none
+	self      memberEntry
+	claimed   bool        // this member's entry was announced
+	leaving   bool        // Leave was called
+	holding   bool        // StayListed was called
+	ready     time.Time   // when this member became ACTIVE
+	rival     memberEntry // entry with this member's ID from before claim; its Body.Version is 0 if there is none
 	watch     map[string]*watched
 	few       time.Time // since when there are fewer members than replicas; zero: there are enough
 	fewLogged bool
 	changed   chan struct{} // closed when the snapshot changes
 	gone      bool          // a member has left since the last snapshot
 	// savedMembers and savedLabel are the other members and the cluster label in the file.
-	savedMembers []entry
+	savedMembers []memberEntry
 	savedLabel   string
 }
 
@@ -78,7 +78,7 @@ func New(cfg Config, deps Deps) (*Ring, error) {
 		return nil, fmt.Errorf("cannot make the ring: %w", err)
 	}
 	r := &Ring{
-		cfg: cfg, log: deps.Log, lost: deps.Lost, holds: deps.Holds, dirty: make(chan struct{}, 1), activated: make(chan struct{}), contested: make(chan entry, 1),
+		cfg: cfg, log: deps.Log, lost: deps.Lost, holds: deps.Holds, dirty: make(chan struct{}, 1), activated: make(chan struct{}), contested: make(chan memberEntry, 1),
 		state: state{}, watch: map[string]*watched{}, changed: make(chan struct{}),
 	}
 	if r.log == nil {
@@ -89,7 +89,7 @@ func New(cfg Config, deps Deps) (*Ring, error) {
 	r.incarnation = uint64(now.UnixMilli())<<20 | newRand().Uint64N(1<<20)
 	tokens := loadTokens(cfg.TokensFile, r.log)
 	r.keptOnDisk = tokens
-	r.self = entry{ID: cfg.ID, Body: body{
+	r.self = memberEntry{ID: cfg.ID, Body: memberDesc{
 		Version: uint64(now.UnixMilli()), Incarnation: r.incarnation, Registered: uint64(now.UnixMilli()), Addr: cfg.Addr,
 		HTTPAddr: cfg.HTTPAddr, Zone: cfg.Zone, Build: cfg.Build, Tokens: tokens,
 	}, Beat: uint64(now.UnixMilli())}

@@ -7,19 +7,19 @@ import (
 	"slices"
 )
 
-// entry is the replicated state of one member, a CRDT of two registers that only grow. The body is written at a change
+// memberEntry is the replicated state of one member, a CRDT of two registers that only grow. The body is written at a change
 // of state, the beat at each heartbeat, and merging takes the greater of each. So entries may arrive in any order,
 // twice, or indirectly, and all members that have received the same ones agree.
-type entry struct {
+type memberEntry struct {
 	ID   string
-	Body body
+	Body memberDesc
 	// Beat is the time of the last heartbeat in milliseconds, by the member's own clock. It is compared with earlier
 	// beats of the same member only, so that clocks may differ.
 	Beat uint64
 }
 
-// body is what a member announces of itself. A Version of 0 means that there is no body: only a heartbeat was received.
-type body struct {
+// memberDesc is what a member announces of itself. A Version of 0 means that there is no memberDesc: only a heartbeat was received.
+type memberDesc struct {
 	// Version orders bodies: milliseconds by the writer's clock, and always above the version that it replaces.
 	Version uint64
 	// Incarnation identifies one run of the process and is greater with each start. It distinguishes two live processes
@@ -33,7 +33,7 @@ type body struct {
 }
 
 // compare is a total order of bodies, so that all members choose the same of two different ones.
-func (b body) compare(o body) int {
+func (b memberDesc) compare(o memberDesc) int {
 	if c := cmp.Or(cmp.Compare(b.Version, o.Version), cmp.Compare(b.State, o.State), cmp.Compare(b.Incarnation, o.Incarnation)); c != 0 || b.Version == 0 {
 		return c
 	}
@@ -41,7 +41,7 @@ func (b body) compare(o body) int {
 }
 
 // merged returns the greater body and the greater beat of two entries of one member, and whether each is from o.
-func (e entry) merged(o entry) (out entry, newBody, newBeat bool) {
+func (e memberEntry) merged(o memberEntry) (out memberEntry, newBody, newBeat bool) {
 	out = e
 	if o.Body.compare(e.Body) > 0 {
 		out.Body, newBody = o.Body, true
@@ -53,16 +53,16 @@ func (e entry) merged(o entry) (out entry, newBody, newBeat bool) {
 }
 
 // state is the set of entries by ID.
-type state map[string]entry
+type state map[string]memberEntry
 
 // change is the change of one member by a merge.
 type change struct {
-	entry            entry // after the merge
+	entry            memberEntry // after the merge
 	newBody, newBeat bool
 }
 
 // merge merges entries into the state and returns the changes, in no particular order.
-func (s state) merge(entries []entry) []change {
+func (s state) merge(entries []memberEntry) []change {
 	var out []change
 	for _, e := range entries {
 		old := s[e.ID]
@@ -77,8 +77,8 @@ func (s state) merge(entries []entry) []change {
 }
 
 // entries returns all entries, sorted by ID.
-func (s state) entries() []entry {
-	out := make([]entry, 0, len(s))
+func (s state) entries() []memberEntry {
+	out := make([]memberEntry, 0, len(s))
 	for _, id := range slices.Sorted(maps.Keys(s)) {
 		out = append(out, s[id])
 	}

@@ -12,10 +12,10 @@ import (
 )
 
 // randomEntries returns entries that often conflict: few IDs, few versions, and bodies with small differences.
-func randomEntries(rnd *rand.Rand) []entry {
-	out := make([]entry, rnd.IntN(6))
+func randomEntries(rnd *rand.Rand) []memberEntry {
+	out := make([]memberEntry, rnd.IntN(6))
 	for i := range out {
-		e := entry{ID: string(rune('a' + rnd.IntN(3))), Beat: rnd.Uint64N(4)}
+		e := memberEntry{ID: string(rune('a' + rnd.IntN(3))), Beat: rnd.Uint64N(4)}
 		if e.Body.Version = rnd.Uint64N(4); e.Body.Version > 0 {
 			e.Body.Incarnation, e.Body.State, e.Body.Registered = rnd.Uint64N(2), State(rnd.IntN(5)), rnd.Uint64N(2)
 			e.Body.Addr = []string{"", "x:1", "y:2"}[rnd.IntN(3)]
@@ -30,7 +30,7 @@ func randomEntries(rnd *rand.Rand) []entry {
 	return out
 }
 
-func merged(lists ...[]entry) state {
+func merged(lists ...[]memberEntry) state {
 	s := state{}
 	for _, l := range lists {
 		s.merge(l)
@@ -53,28 +53,28 @@ func TestMergeLaws(t *testing.T) {
 		// What a merge reports as changed is all that another member needs.
 		other := merged(a)
 		for _, change := range merged(a).merge(b) {
-			other.merge([]entry{change.entry})
+			other.merge([]memberEntry{change.entry})
 		}
 		require.Empty(t, cmp.Diff(ab, other))
 	}
 }
 
 func TestLaterBodyWins(t *testing.T) {
-	active := entry{ID: "a", Body: body{Version: 5, State: Active}, Beat: 9}
-	s := merged([]entry{active})
-	require.Empty(t, s.merge([]entry{{ID: "a", Body: body{Version: 4, State: Left}, Beat: 8}}))
-	changes := s.merge([]entry{{ID: "a", Beat: 10}})
+	active := memberEntry{ID: "a", Body: memberDesc{Version: 5, State: Active}, Beat: 9}
+	s := merged([]memberEntry{active})
+	require.Empty(t, s.merge([]memberEntry{{ID: "a", Body: memberDesc{Version: 4, State: Left}, Beat: 8}}))
+	changes := s.merge([]memberEntry{{ID: "a", Beat: 10}})
 	require.Len(t, changes, 1)
 	require.True(t, changes[0].newBeat)
 	require.False(t, changes[0].newBody)
 	require.Equal(t, Active, s["a"].Body.State)
-	s.merge([]entry{{ID: "a", Body: body{Version: 5, State: Left}}})
+	s.merge([]memberEntry{{ID: "a", Body: memberDesc{Version: 5, State: Left}}})
 	require.Equal(t, Left, s["a"].Body.State, "at the same time the further state wins")
 	require.EqualValues(t, 10, s["a"].Beat)
 }
 
-var goldenEntries = []entry{
-	{ID: "loki-1", Beat: 1700000000123, Body: body{
+var goldenEntries = []memberEntry{
+	{ID: "loki-1", Beat: 1700000000123, Body: memberDesc{
 		Version: 1700000000000, Incarnation: 1700000000000 << 20, State: Active, Registered: 1690000000000, Addr: "10.0.0.1:9095",
 		HTTPAddr: "10.0.0.1:3100", Zone: "z", Build: "v1", Tokens: []uint32{0, 7, 1 << 31, 1<<32 - 1},
 	}},

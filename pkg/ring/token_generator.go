@@ -12,15 +12,15 @@ import (
 
 const ringSize = 1 << 32
 
-// span is a range of the ring, (start, start+size], that ends in a token of its owner. Sizes go up to the whole ring.
-type span struct {
+// tokenRange is a range of the ring, (start, start+size], that ends in a token of its owner. Sizes go up to the whole ring.
+type tokenRange struct {
 	start uint32
 	size  uint64
 }
 
 // donor is a member that may give up ranges, with their sum.
 type donor struct {
-	spans []span
+	spans []tokenRange
 	share uint64
 }
 
@@ -53,7 +53,7 @@ func generateTokens(others [][]uint32, own []uint32, n int, rnd *rand.Rand) []ui
 		// A token that took a whole range would be the owner's own.
 		take := min(max(want, 1), s.size-1)
 		out = append(out, s.start+uint32(take))
-		d.spans[i] = span{s.start + uint32(take), s.size - take}
+		d.spans[i] = tokenRange{s.start + uint32(take), s.size - take}
 		d.share -= take
 		mine += take
 	}
@@ -93,7 +93,7 @@ func donorsOf(points []point, n int) (all []*donor, share uint64) {
 			size = ringSize
 		}
 		d := &byOwner[p.owner]
-		d.spans, d.share = append(d.spans, span{last, size}), d.share+size
+		d.spans, d.share = append(d.spans, tokenRange{last, size}), d.share+size
 		last = p.token
 	}
 	for i := range byOwner[:n] {
