@@ -19,7 +19,7 @@ import (
 type Builder struct {
 	head   head
 	blocks []Block
-	table  *table
+	table  *symbolTable
 	// min, max, entries, size and bytes are sums over the closed blocks.
 	min, max             int64
 	entries, size, bytes int
@@ -52,7 +52,7 @@ func (b *Builder) Append(ts int64, line []byte, metadata []model.Pair) error {
 		return nil
 	}
 	if b.table == nil {
-		b.table = new(table)
+		b.table = new(symbolTable)
 	}
 	if !b.head.pairs {
 		b.Cut()

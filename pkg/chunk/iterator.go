@@ -16,22 +16,22 @@ import (
 // given, then of their blocks, then of arrival. Blocks are decompressed when their first entry is due, so that few are
 // in memory at once.
 type Iterator struct {
-	waiting []source
-	open    sources
-	now     []*source // exhausted sources whose batches seen may refer to
+	waiting []blockCursor
+	open    cursorHeap
+	now     []*blockCursor // exhausted sources whose batches seen may refer to
 	seen    []seenEntry
 	// known has the content of the entries with the current timestamp, once there are more than a few.
 	known   map[string]struct{}
 	key     []byte
-	cur     *source
+	cur     *blockCursor
 	pairs   []model.Pair
 	err     error
 	ts      int64
 	started bool
 }
 
-// source is a block of a chunk; batch is nil until it is opened.
-type source struct {
+// blockCursor is a block of a chunk; batch is nil until it is opened.
+type blockCursor struct {
 	block *Block
 	order int
 	batch *Batch
@@ -49,10 +49,10 @@ func Iterate(chunks ...*Chunk) *Iterator {
 	it := &Iterator{}
 	for _, c := range chunks {
 		for i := range c.Blocks {
-			it.waiting = append(it.waiting, source{block: &c.Blocks[i], order: len(it.waiting)})
+			it.waiting = append(it.waiting, blockCursor{block: &c.Blocks[i], order: len(it.waiting)})
 		}
 	}
-	slices.SortStableFunc(it.waiting, func(a, b source) int { return cmp.Compare(a.block.MinTime, b.block.MinTime) })
+	slices.SortStableFunc(it.waiting, func(a, b blockCursor) int { return cmp.Compare(a.block.MinTime, b.block.MinTime) })
 	return it
 }
 
@@ -207,17 +207,17 @@ func (it *Iterator) Close() {
 	it.open, it.waiting, it.cur = nil, nil, nil
 }
 
-// sources is a heap by time of the next entry, then by order.
-type sources []*source
+// cursorHeap is a heap by time of the next entry, then by order.
+type cursorHeap []*blockCursor
 
-func (s sources) Len() int      { return len(s) }
-func (s sources) Swap(i, j int) { s[i], s[j] = s[j], s[i] }
-func (s sources) Less(i, j int) bool {
+func (s cursorHeap) Len() int      { return len(s) }
+func (s cursorHeap) Swap(i, j int) { s[i], s[j] = s[j], s[i] }
+func (s cursorHeap) Less(i, j int) bool {
 	a, b := s[i].batch.Ts[s[i].at], s[j].batch.Ts[s[j].at]
 	return a < b || a == b && s[i].order < s[j].order
 }
-func (s *sources) Push(x any) { *s = append(*s, x.(*source)) }
-func (s *sources) Pop() any {
+func (s *cursorHeap) Push(x any) { *s = append(*s, x.(*blockCursor)) }
+func (s *cursorHeap) Pop() any {
 	old := *s
 	x := old[len(old)-1]
 	*s = old[:len(old)-1]

@@ -155,9 +155,9 @@ func cleanName(s string) string {
 	return b.String()
 }
 
-// table interns the symbols of a chunk that is being built. It is append-only, so that a view of the first n strings
+// symbolTable interns the symbols of a chunk that is being built. It is append-only, so that a view of the first n strings
 // stays valid while it grows. It is not safe for concurrent use, its views are.
-type table struct {
+type symbolTable struct {
 	strings []string
 	// slots is a hash table of indexes into strings plus one, at most three quarters full.
 	slots []uint32
@@ -172,7 +172,7 @@ type table struct {
 var tableSeed = maphash.MakeSeed()
 
 // intern returns the symbol of s, which is copied if it is new.
-func (t *table) intern(s string) uint32 {
+func (t *symbolTable) intern(s string) uint32 {
 	if 4*len(t.strings) >= 3*len(t.slots) {
 		t.rehash()
 	}
@@ -189,7 +189,7 @@ func (t *table) intern(s string) uint32 {
 	return uint32(len(t.strings) - 1)
 }
 
-func (t *table) rehash() {
+func (t *symbolTable) rehash() {
 	t.slots = make([]uint32, max(16, 2*len(t.slots)))
 	mask := uint64(len(t.slots) - 1)
 	for i, s := range t.strings {
@@ -201,7 +201,7 @@ func (t *table) rehash() {
 	}
 }
 
-func (t *table) copy(s string) string {
+func (t *symbolTable) copy(s string) string {
 	if s == "" {
 		return ""
 	}
@@ -216,7 +216,7 @@ func (t *table) copy(s string) string {
 }
 
 // symbols returns an immutable view of the table as it is now; nil if it is empty.
-func (t *table) symbols() *Symbols {
+func (t *symbolTable) symbols() *Symbols {
 	if t == nil || len(t.strings) == 0 {
 		return nil
 	}
@@ -227,7 +227,7 @@ func (t *table) symbols() *Symbols {
 }
 
 // memory returns how many bytes the table holds.
-func (t *table) memory() int {
+func (t *symbolTable) memory() int {
 	if t == nil {
 		return 0
 	}
