@@ -169,8 +169,8 @@ func TestPackOfUnsound(t *testing.T) {
 // TestWith checks that parts of different skip indexes cannot be merged.
 func TestWith(t *testing.T) {
 	for i, change := range []func(o *ChunkIndex){
-		func(o *ChunkIndex) { o.Ref.Checksum++ }, func(o *ChunkIndex) { o.Size++ }, func(o *ChunkIndex) { o.Places[1].Offset++ },
-		func(o *ChunkIndex) { o.Blocks[1].Entries++ }, func(o *ChunkIndex) { o.Blocks[0].MaxTime++ }, func(o *ChunkIndex) { o.Blocks, o.Places = o.Blocks[:1], o.Places[:1] },
+		func(o *ChunkIndex) { o.Ref.Checksum++ }, func(o *ChunkIndex) { o.Size++ }, func(o *ChunkIndex) { o.Metas[1].Offset++ },
+		func(o *ChunkIndex) { o.Blocks[1].Entries++ }, func(o *ChunkIndex) { o.Blocks[0].MaxTime++ }, func(o *ChunkIndex) { o.Blocks, o.Metas = o.Blocks[:1], o.Metas[:1] },
 	} {
 		o, other := testObject(), testObject()
 		require.Equal(t, o.Append(nil), o.With(other).Append(nil))

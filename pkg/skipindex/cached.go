@@ -115,7 +115,7 @@ func (o *ChunkIndex) appendParts(dst []byte, start int, parts Parts) []byte {
 			dst = append(dst, columns...)
 			row = dst[rows+i*recordRow:]
 		}
-		putRow(row, &o.Places[i], b, strip)
+		putRow(row, &o.Metas[i], b, strip)
 		strip += b.filter.size
 	}
 	le.PutUint32(dst[start+atZones:], uint32(len(dst)-start))
@@ -135,7 +135,7 @@ func (o *ChunkIndex) appendParts(dst []byte, start int, parts Parts) []byte {
 	return padded(dst, start)
 }
 
-func putRow(row []byte, p *Place, b *Block, strip uint32) {
+func putRow(row []byte, p *BlockMeta, b *Block, strip uint32) {
 	for i, n := range []int64{b.MinTime, b.MaxTime, b.LineBytes, b.MetaBytes} {
 		le.PutUint64(row[8*i:], uint64(n))
 	}
@@ -293,14 +293,14 @@ func (r Cached) Object() *ChunkIndex {
 	o.SymbolsOffset, o.SymbolsLength = int(le.Uint32(r.b[atSymbols:])), int(le.Uint32(r.b[atSymbols+4:]))
 	r.strips(&own.strips)
 	at, n := r.rows()
-	o.Places, o.Blocks = make([]Place, n), make([]Block, n)
+	o.Metas, o.Blocks = make([]BlockMeta, n), make([]Block, n)
 	for i := range o.Blocks {
 		row := r.b[at+i*recordRow:][:recordRow]
 		b := &o.Blocks[i]
 		r.block(b, row, &own.strips)
 		b.owner = r.owner
 		b.columns = r.columns(row)
-		o.Places[i] = Place{Offset: int(le.Uint32(row[40:])), Length: int(le.Uint32(row[44:])), Size: int(le.Uint32(row[48:])), Sum: le.Uint32(row[52:])}
+		o.Metas[i] = BlockMeta{Offset: int(le.Uint32(row[40:])), Length: int(le.Uint32(row[44:])), Size: int(le.Uint32(row[48:])), Sum: le.Uint32(row[52:])}
 	}
 	return o
 }

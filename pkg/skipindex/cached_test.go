@@ -31,7 +31,7 @@ func TestRecords(t *testing.T) {
 
 		of := r.Object()
 		require.Equal(t, o.Ref, of.Ref)
-		require.Equal(t, o.Places, of.Places)
+		require.Equal(t, o.Metas, of.Metas)
 		require.Len(t, of.Blocks, len(o.Blocks))
 		for i := range o.Blocks {
 			a, b := &o.Blocks[i], &of.Blocks[i]

@@ -36,8 +36,8 @@ const (
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// Place has the position of a block in the chunk object, and its fields in the chunk's table of blocks.
-type Place struct {
+// BlockMeta has the position of a block in the chunk object, and its fields in the chunk's table of blocks.
+type BlockMeta struct {
 	// Offset and Length are the position of the compressed block in the object.
 	Offset, Length int
 	// Sum is the block's CRC-32C.
@@ -57,8 +57,8 @@ type ChunkIndex struct {
 	// SymbolsOffset and SymbolsLength are the position of the chunk's symbols with their checksum. A length of 0 means
 	// that there are none.
 	SymbolsOffset, SymbolsLength int
-	// Places and Blocks have an element for each block of the chunk, in its order.
-	Places []Place
+	// Metas and Blocks have an element for each block of the chunk, in its order.
+	Metas  []BlockMeta
 	Blocks []Block
 }
 
@@ -80,7 +80,7 @@ func (o *ChunkIndex) Append(dst []byte) []byte {
 	dst = binary.AppendUvarint(dst, uint64(o.SymbolsLength))
 	dst = binary.AppendUvarint(dst, uint64(len(o.Blocks)))
 	for i := range o.Blocks {
-		dst = appendRow(dst, &o.Places[i], &o.Blocks[i])
+		dst = appendRow(dst, &o.Metas[i], &o.Blocks[i])
 	}
 	binary.BigEndian.PutUint32(dst[start+5:], uint32(len(dst)-start-frontSize))
 	dst = binary.BigEndian.AppendUint32(dst, sumOf(dst[start:]))
@@ -109,7 +109,7 @@ func (o *ChunkIndex) size() int {
 	return n
 }
 
-func appendRow(dst []byte, p *Place, b *Block) []byte {
+func appendRow(dst []byte, p *BlockMeta, b *Block) []byte {
 	flags := byte(0)
 	if b.Unique {
 		flags |= flagUnique
@@ -315,10 +315,10 @@ func (r *reader) filter(f *filter) bool {
 
 func (r *reader) rows(o *ChunkIndex) []rowSum {
 	count := r.Count(rowSize)
-	o.Places, o.Blocks = make([]Place, count), make([]Block, count)
+	o.Metas, o.Blocks = make([]BlockMeta, count), make([]Block, count)
 	sums := make([]rowSum, count)
 	for i := range sums {
-		p, b := &o.Places[i], &o.Blocks[i]
+		p, b := &o.Metas[i], &o.Blocks[i]
 		flags := r.Byte()
 		b.Unique = flags&flagUnique != 0
 		b.MinTime = r.Varint()

@@ -8,7 +8,7 @@ func (o *ChunkIndex) With(other *ChunkIndex) *ChunkIndex {
 		return a.MinTime == b.MinTime && a.MaxTime == b.MaxTime && a.Entries == b.Entries && a.Unique == b.Unique && a.LineBytes == b.LineBytes && a.MetaBytes == b.MetaBytes &&
 			a.filter.size == b.filter.size && a.filter.flags == b.filter.flags && a.filter.probes == b.filter.probes
 	}
-	if o.Ref != other.Ref || o.Size != other.Size || !slices.Equal(o.Places, other.Places) || !slices.EqualFunc(o.Blocks, other.Blocks, same) {
+	if o.Ref != other.Ref || o.Size != other.Size || !slices.Equal(o.Metas, other.Metas) || !slices.EqualFunc(o.Blocks, other.Blocks, same) {
 		return nil
 	}
 	both := *o

@@ -281,7 +281,7 @@ func testObject() *ChunkIndex {
 	return &ChunkIndex{
 		Ref:  model.ChunkRef{Tenant: "acme", Fingerprint: 0x39f314664f94044d, From: 1700000000000, Through: 1700000002000, Checksum: 0xa2bd1dff},
 		Size: 5000, Version: 4, Encoding: 5, SymbolsOffset: 300, SymbolsLength: 20,
-		Places: []Place{{Offset: 400, Length: 1000, Sum: 7, Size: 1500}, {Offset: 1404, Length: 50, Sum: 9, Size: 6}},
+		Metas:  []BlockMeta{{Offset: 400, Length: 1000, Sum: 7, Size: 1500}, {Offset: 1404, Length: 50, Sum: 9, Size: 6}},
 		Blocks: []Block{Build(s.input(), wide), Build(late.input(), wide)},
 	}
 }

@@ -13,7 +13,7 @@ import (
 // TestDigests compares the summary of a record with the record.
 func TestDigests(t *testing.T) {
 	object := func(blocks int) *ChunkIndex {
-		o := &ChunkIndex{Ref: model.ChunkRef{Tenant: "acme", Checksum: 7}, Places: make([]Place, blocks)}
+		o := &ChunkIndex{Ref: model.ChunkRef{Tenant: "acme", Checksum: 7}, Metas: make([]BlockMeta, blocks)}
 		for i := range blocks {
 			lines := fmt.Sprintf("request f3447836-198d-426f-be24-%012d done", i)
 			o.Blocks = append(o.Blocks, Build(Input{
@@ -68,7 +68,7 @@ func TestDigests(t *testing.T) {
 // TestLargeNumbers has a chunk with more bytes than a summary can represent.
 func TestLargeNumbers(t *testing.T) {
 	b := Block{MaxTime: 9, Entries: 3, Unique: true, LineBytes: 1 << 33}
-	o := &ChunkIndex{Places: make([]Place, 1), Blocks: []Block{b}}
+	o := &ChunkIndex{Metas: make([]BlockMeta, 1), Blocks: []Block{b}}
 	r := OpenCached(AppendCached(nil, &o.Ref, o, Whole, 0), nil)
 	d := r.Summary()
 	_, ok := d.Totals()

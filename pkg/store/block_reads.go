@@ -72,11 +72,11 @@ type blockReads struct {
 func (o *blockReads) Blocks() []skipindex.Block { return o.object.Blocks }
 
 // Size implements logql.BlockIndex.
-func (o *blockReads) Size(block int) int { return o.object.Places[block].Size }
+func (o *blockReads) Size(block int) int { return o.object.Metas[block].Size }
 
 // Sum implements logql.BlockIndex.
 func (o *blockReads) Sum(block int) (sum uint32, length int, ok bool) {
-	p := &o.object.Places[block]
+	p := &o.object.Metas[block]
 	return p.Sum, p.Length, true
 }
 
@@ -91,8 +91,8 @@ func (o *blockReads) Texts() int {
 		return o.object.SymbolsLength
 	}
 	n := int(kb) * 1024
-	for i := range o.object.Places {
-		n -= o.object.Places[i].Size
+	for i := range o.object.Metas {
+		n -= o.object.Metas[i].Size
 	}
 	return max(n, 0)
 }
@@ -138,7 +138,7 @@ func (o *blockReads) Read(ctx context.Context, blocks []int) (*chunk.Chunk, erro
 func (o *blockReads) few(blocks []int) bool {
 	size := 0
 	for _, i := range blocks {
-		size += o.object.Places[i].Length
+		size += o.object.Metas[i].Length
 	}
 	return 2*size <= o.object.Size
 }
@@ -154,7 +154,7 @@ func (o *blockReads) readRanges(ctx context.Context, blocks []int) (*chunk.Chunk
 	}
 	extents := make([]chunk.ByteRange, 0, len(blocks)+1)
 	for _, i := range blocks {
-		p, b := &o.object.Places[i], &o.object.Blocks[i]
+		p, b := &o.object.Metas[i], &o.object.Blocks[i]
 		e := chunk.ByteRange{Offset: p.Offset, Length: p.Length}
 		co.Blocks[i] = chunk.BlockMeta{ByteRange: e, Sum: p.Sum, MinTime: b.MinTime, MaxTime: b.MaxTime, Entries: b.Entries, Size: p.Size}
 		extents = append(extents, e)

@@ -12,7 +12,7 @@ import (
 // TestOutlineTexts checks that the size of the names and values of metadata is computed from the chunk's index entry,
 // or else estimated from its compressed symbols.
 func TestOutlineTexts(t *testing.T) {
-	object := &skipindex.ChunkIndex{SymbolsLength: 700, Places: []skipindex.Place{{Size: 3000}, {Size: 2000}}}
+	object := &skipindex.ChunkIndex{SymbolsLength: 700, Metas: []skipindex.BlockMeta{{Size: 3000}, {Size: 2000}}}
 	sized := schema.ChunkName{Sized: true, KB: 6, Entries: 10}
 	for name, tc := range map[string]struct {
 		name   schema.ChunkName
@@ -22,7 +22,7 @@ func TestOutlineTexts(t *testing.T) {
 		"index":            {sized, object, 6*1024 - 5000},
 		"rounded down":     {schema.ChunkName{Sized: true, KB: 4}, object, 0},
 		"unsized":          {schema.ChunkName{}, object, 700},
-		"without metadata": {sized, &skipindex.ChunkIndex{Places: object.Places}, 0},
+		"without metadata": {sized, &skipindex.ChunkIndex{Metas: object.Metas}, 0},
 	} {
 		o := &blockReads{lc: &chunkRef{name: &tc.name}, object: tc.object}
 		require.Equal(t, tc.want, o.Texts(), name)

@@ -627,7 +627,7 @@ func TestLargeBundles(t *testing.T) {
 	require.Greater(t, block.Bytes(), 3<<20)
 	built := 0
 	w.builder.Build = func(ctx context.Context, name schema.ChunkName) error {
-		o := &skipindex.ChunkIndex{Ref: name.ChunkRef, Size: 100, Places: make([]skipindex.Place, 1), Blocks: make([]skipindex.Block, 1)}
+		o := &skipindex.ChunkIndex{Ref: name.ChunkRef, Size: 100, Metas: make([]skipindex.BlockMeta, 1), Blocks: make([]skipindex.Block, 1)}
 		if built++; built <= 12 {
 			o.Blocks[0] = block
 		}

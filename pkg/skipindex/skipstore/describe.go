@@ -101,7 +101,7 @@ func (c Config) describeShort(opened *chunk.Chunk, o *skipindex.ChunkIndex) erro
 	}
 	b := chunk.GetBatch()
 	defer chunk.PutBatch(b)
-	for i, p := range o.Places {
+	for i, p := range o.Metas {
 		have := o.Blocks[i].Bytes()
 		more := min(room, int(smallShare*float64(p.Length))-have)
 		if p.Length >= c.MinChunk || more <= have/shortGain {
@@ -136,12 +136,12 @@ func describe(opened *chunk.Chunk, size int, ref model.ChunkRef, block func(*chu
 	o := &skipindex.ChunkIndex{
 		Ref: ref, Size: size, Version: outline.Version, Encoding: byte(outline.Encoding),
 		SymbolsOffset: outline.Symbols.Offset, SymbolsLength: outline.Symbols.Length,
-		Places: make([]skipindex.Place, len(outline.Blocks)), Blocks: make([]skipindex.Block, len(outline.Blocks)),
+		Metas: make([]skipindex.BlockMeta, len(outline.Blocks)), Blocks: make([]skipindex.Block, len(outline.Blocks)),
 	}
 	b := chunk.GetBatch()
 	defer chunk.PutBatch(b)
 	for i, p := range outline.Blocks {
-		o.Places[i] = skipindex.Place{Offset: p.Offset, Length: p.Length, Sum: p.Sum, Size: p.Size}
+		o.Metas[i] = skipindex.BlockMeta{Offset: p.Offset, Length: p.Length, Sum: p.Sum, Size: p.Size}
 		if known != nil {
 			var ok bool
 			if o.Blocks[i], ok = known(&opened.Blocks[i]); ok {

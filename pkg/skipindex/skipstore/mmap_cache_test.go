@@ -33,7 +33,7 @@ func shelved(i int) (ref model.ChunkRef, o *skipindex.ChunkIndex) {
 	line := "needle-" + strings.Repeat(string(rune('a'+i%26)), 9)
 	in := skipindex.Input{Buf: []byte(line), Ts: []int64{int64(i) * 1e6}, Start: []uint32{0}, End: []uint32{uint32(len(line))}}
 	b := skipindex.Build(in, skipindex.Options{BitsPerKey: 10, MaxBytes: 1 << 20})
-	return ref, &skipindex.ChunkIndex{Ref: ref, Size: 100, Places: make([]skipindex.Place, 1), Blocks: []skipindex.Block{b}}
+	return ref, &skipindex.ChunkIndex{Ref: ref, Size: 100, Metas: make([]skipindex.BlockMeta, 1), Blocks: []skipindex.Block{b}}
 }
 
 func (s *mmapCache) put(t *testing.T, ref model.ChunkRef, o *skipindex.ChunkIndex) {
@@ -88,14 +88,14 @@ func TestShelfLargeRecords(t *testing.T) {
 	eachMapped(t, 32<<10, func(t *testing.T, s *mmapCache) {
 		ref, o := shelved(1)
 		for range 6 { // each time twice the blocks
-			o.Places, o.Blocks = append(o.Places, o.Places...), append(o.Blocks, o.Blocks...)
+			o.Metas, o.Blocks = append(o.Metas, o.Metas...), append(o.Blocks, o.Blocks...)
 		}
 		s.put(t, ref, o)
 		r, ok := s.find(&ref)
 		require.True(t, ok)
 		require.Len(t, r.Object().Blocks, 64)
 		for range 6 {
-			o.Places, o.Blocks = append(o.Places, o.Places...), append(o.Blocks, o.Blocks...)
+			o.Metas, o.Blocks = append(o.Metas, o.Metas...), append(o.Blocks, o.Blocks...)
 		}
 		other := ref
 		other.Checksum++

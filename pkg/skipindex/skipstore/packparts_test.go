@@ -30,7 +30,7 @@ func (r *rig) largePack() (BundleName, []byte, []model.ChunkRef) {
 	for i := range 2400 {
 		ref := model.ChunkRef{Tenant: "acme", Fingerprint: uint64(i), From: day + int64(i)*30_000, Through: day + int64(i+1)*30_000, Checksum: 7}
 		refs = append(refs, ref)
-		o := &skipindex.ChunkIndex{Ref: ref, Size: 1 << 20, Places: make([]skipindex.Place, 4), Blocks: []skipindex.Block{b, b, b, b}}
+		o := &skipindex.ChunkIndex{Ref: ref, Size: 1 << 20, Metas: make([]skipindex.BlockMeta, 4), Blocks: []skipindex.Block{b, b, b, b}}
 		w.Add(ref, o.Append(nil))
 	}
 	data, middle := w.Bytes()
