@@ -37,15 +37,15 @@ type Cache struct {
 	ring    *mapped.Ring
 	metrics *metrics
 	// The lock of the ring guards places, by the hash of block and column, and byColumn, which counts them by column.
-	places   map[uint64]place
+	places   map[uint64]recordPosition
 	byColumn map[ID]int
 
 	asked doorkeeper
 	queue buildQueue
 }
 
-// place is the position of a record.
-type place struct {
+// recordPosition is the position of a record.
+type recordPosition struct {
 	segment, at uint32
 	column      ID
 }
@@ -62,7 +62,7 @@ func New(cfg Config, reg prometheus.Registerer) *Cache {
 	if limit == 0 {
 		return nil
 	}
-	c := &Cache{places: map[uint64]place{}, byColumn: map[ID]int{}}
+	c := &Cache{places: map[uint64]recordPosition{}, byColumn: map[ID]int{}}
 	c.queue.limit = cfg.QueueBytes
 	c.ring = mapped.NewRing(dir, limit, c.dropped)
 	c.metrics = newMetrics(reg, c)
@@ -78,7 +78,7 @@ func (c *Cache) dropped(number uint32, hashes []uint64) {
 	}
 }
 
-func (c *Cache) removeLocked(hash uint64, p place) {
+func (c *Cache) removeLocked(hash uint64, p recordPosition) {
 	delete(c.places, hash)
 	if c.byColumn[p.column]--; c.byColumn[p.column] == 0 {
 		delete(c.byColumn, p.column)
@@ -126,7 +126,7 @@ func (c *Cache) put(block *BlockID, column ID, data []byte) {
 		if old, ok := c.places[h]; ok {
 			c.removeLocked(h, old)
 		}
-		c.places[h] = place{segment: number, at: uint32(at / recordAlign), column: column}
+		c.places[h] = recordPosition{segment: number, at: uint32(at / recordAlign), column: column}
 		c.byColumn[column]++
 	})
 	if err != nil {
