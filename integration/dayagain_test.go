@@ -87,7 +87,7 @@ func (d *daily) read(periods schema.Periods, day time.Time) {
 	d.t.Helper()
 	ctx := tenant.Inject(d.t.Context(), dailyTenant)
 	all := logql.Selection{Interval: model.Interval{Start: day.UnixNano(), End: day.Add(24 * time.Hour).UnixNano()}}
-	series, err := d.ship.Select(ctx, dailyTenant, all, periods.SpansOf(all.Interval))
+	series, err := d.ship.Select(ctx, dailyTenant, all, periods.DayRangesOf(all.Interval))
 	require.NoError(d.t, err)
 	for _, s := range series {
 		for _, c := range s.Chunks {

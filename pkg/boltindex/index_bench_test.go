@@ -28,7 +28,7 @@ func benchRows(from, to int) []schema.Row {
 		id := schema.SeriesIDOf(lbls)
 		ref := model.ChunkRef{Tenant: "fake", Fingerprint: schema.Fingerprint(lbls), From: 1768089600000, Through: 1768093200000, Checksum: uint32(i)}
 		p.AppendSeries(&b, ref.Tenant, 20464, id, lbls)
-		for _, span := range (schema.Periods{p}).Spans(ref.From, ref.Through) {
+		for _, span := range (schema.Periods{p}).DayRanges(ref.From, ref.Through) {
 			p.AppendChunk(&b, span, id, schema.ChunkName{ChunkRef: ref, Layout: schema.Nested})
 		}
 	}

@@ -184,7 +184,7 @@ func (s *splitter) readTSDB() error {
 
 // append adds the row of a chunk if it overlaps the table's day.
 func (s *splitter) append(b *schema.RowBuffer, id schema.SeriesID, name schema.ChunkName) {
-	for _, span := range s.periods.Spans(name.From, name.Through) {
+	for _, span := range s.periods.DayRanges(name.From, name.Through) {
 		if span.Period == s.o.period && span.Day == s.o.day {
 			s.o.p.AppendChunk(b, span, id, name)
 		}

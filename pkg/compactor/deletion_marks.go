@@ -236,7 +236,7 @@ func (s *garbageCollector) object(ctx context.Context, b objstore.Bucket, key st
 func (s *garbageCollector) unnamed(ctx context.Context, marks []mark) (free []mark, waiting int, err error) {
 	byTable := map[tableID][]int{}
 	for i, m := range marks {
-		for _, span := range s.c.periods.Spans(m.name.From, m.name.Through) {
+		for _, span := range s.c.periods.DayRanges(m.name.From, m.name.Through) {
 			id := tableID{span.Period, span.Day}
 			byTable[id] = append(byTable[id], i)
 		}
@@ -301,7 +301,7 @@ const maxSwept = 8
 // names reports whether a file of the table has a row for the chunk.
 func (o *openTable) names(ps schema.Periods, m mark) (bool, error) {
 	var rows schema.RowBuffer
-	for _, span := range ps.Spans(m.name.From, m.name.Through) {
+	for _, span := range ps.DayRanges(m.name.From, m.name.Through) {
 		if span.Period == o.period && span.Day == o.day {
 			o.p.AppendChunk(&rows, span, m.series, m.name)
 		}

@@ -94,7 +94,7 @@ func writeLargeFile(t *testing.T, bucket objstore.Bucket, p *schema.PeriodConfig
 		}
 		from := start + int64(i/1000)*60_000 + int64(number)
 		ref := model.ChunkRef{Tenant: "fake", Fingerprint: schema.Fingerprint(lbls), From: from, Through: from + 50_000, Checksum: uint32(number*chunks + i)}
-		for _, span := range (schema.Periods{*p}).Spans(ref.From, ref.Through) {
+		for _, span := range (schema.Periods{*p}).DayRanges(ref.From, ref.Through) {
 			p.AppendChunk(&rows, span, id, schema.ChunkName{ChunkRef: ref, Layout: schema.Nested})
 		}
 	}

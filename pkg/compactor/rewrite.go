@@ -84,7 +84,7 @@ func (r *rewriter) chunk(ctx context.Context, id streamID, name schema.ChunkName
 		return ctx.Err()
 	}
 	// A chunk over midnight has rows in two tables. It is not merged, so that each table can be compacted by itself.
-	if r.merge && len(r.c.periods.Spans(name.From, name.Through)) == 1 {
+	if r.merge && len(r.c.periods.DayRanges(name.From, name.Through)) == 1 {
 		r.run = append(r.run, name)
 	}
 	return ctx.Err()
@@ -213,7 +213,7 @@ func (r *rewriter) put(ctx context.Context, id streamID, like *chunk.Chunk, b *c
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for _, span := range r.c.periods.Spans(ref.From, ref.Through) {
+	for _, span := range r.c.periods.DayRanges(ref.From, ref.Through) {
 		// The rows of another day are added when that day's table has its turn: its chunk is rewritten to the same
 		// bytes.
 		if span.Period == r.p.o.period && span.Day == r.p.o.day {

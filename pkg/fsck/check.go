@@ -324,9 +324,9 @@ func verifyBlocks(c *chunk.Chunk) (entries int64, err error) {
 
 // indexed returns the days whose tables reference a chunk, and records the chunk if a table does not. leaving is true
 // if that is because of a deletion mark.
-func (c *checker) indexed(o *Object, young bool) (out []schema.Span, leaving bool) {
+func (c *checker) indexed(o *Object, young bool) (out []schema.DayRange, leaving bool) {
 	missing := ""
-	for _, span := range c.b.Periods.Spans(o.From, o.Through) {
+	for _, span := range c.b.Periods.DayRanges(o.From, o.Through) {
 		table := c.b.Periods[span.Period].Table(span.Day)
 		switch {
 		case !c.opts.Days.Contains(span.Day):
@@ -356,7 +356,7 @@ func (c *checker) indexed(o *Object, young bool) (out []schema.Span, leaving boo
 }
 
 // rowsOf reports a problem if rows are missing in a day whose table references the chunk.
-func (c *checker) rowsOf(name schema.ChunkName, lbls labels.Labels, span schema.Span) {
+func (c *checker) rowsOf(name schema.ChunkName, lbls labels.Labels, span schema.DayRange) {
 	p := &c.b.Periods[span.Period]
 	table, id := p.Table(span.Day), schema.SeriesIDOf(lbls)
 	if has(c.hashes.rows, hashOf(table, tsdbRow(id, name.Key()))) {

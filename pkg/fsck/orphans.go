@@ -81,7 +81,7 @@ func (c *checker) redundant(ctx context.Context, o *Object, others []*Object) (b
 
 // everywhere reports whether the tables of all days that a chunk overlaps reference it.
 func (c *checker) everywhere(name schema.ChunkName) bool {
-	for _, span := range c.b.Periods.Spans(name.From, name.Through) {
+	for _, span := range c.b.Periods.DayRanges(name.From, name.Through) {
 		if c.opts.Days.Contains(span.Day) && !has(c.hashes.named, hashOf(c.b.Periods[span.Period].Table(span.Day), name.Key())) {
 			return false
 		}

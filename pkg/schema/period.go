@@ -203,8 +203,8 @@ func (ps Periods) FindTable(name string) (period int, day int64, ok bool) {
 	return 0, 0, false
 }
 
-// Span is one day of a period, cut to a time range.
-type Span struct {
+// DayRange is one day of a period, cut to a time range.
+type DayRange struct {
 	// Period is the number of the period.
 	Period int
 	// Day counts days since 1970.
@@ -216,10 +216,10 @@ type Span struct {
 	End int64
 }
 
-// Spans returns the days that overlap a time range, both ends inclusive, oldest first. A chunk is indexed in each of
+// DayRanges returns the days that overlap a time range, both ends inclusive, oldest first. A chunk is indexed in each of
 // them.
-func (ps Periods) Spans(from, through int64) []Span {
-	var out []Span
+func (ps Periods) DayRanges(from, through int64) []DayRange {
+	var out []DayRange
 	for i := ps.At(from); i < len(ps); i++ {
 		first, last := ps.Bounds(i)
 		if first > through {
@@ -227,7 +227,7 @@ func (ps Periods) Spans(from, through int64) []Span {
 		}
 		lo, hi := max(from, first), min(through, last)
 		for d := Day(lo); d <= Day(hi); d++ {
-			out = append(out, Span{
+			out = append(out, DayRange{
 				Period: i, Day: d,
 				From: max(lo, d*MillisPerDay), Through: min(hi, (d+1)*MillisPerDay-1),
 				End: min(hi-d*MillisPerDay, MillisPerDay),
@@ -237,12 +237,12 @@ func (ps Periods) Spans(from, through int64) []Span {
 	return out
 }
 
-// SpansOf returns the days that overlap an interval.
-func (ps Periods) SpansOf(i model.Interval) []Span {
+// DayRangesOf returns the days that overlap an interval.
+func (ps Periods) DayRangesOf(i model.Interval) []DayRange {
 	if i.Empty() {
 		return nil
 	}
-	return ps.Spans(model.FloorDiv(i.Start, int64(time.Millisecond)), model.FloorDiv(i.End-1, int64(time.Millisecond)))
+	return ps.DayRanges(model.FloorDiv(i.Start, int64(time.Millisecond)), model.FloorDiv(i.End-1, int64(time.Millisecond)))
 }
 
 // Day returns the number of the day that contains a timestamp.

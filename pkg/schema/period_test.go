@@ -49,25 +49,25 @@ func TestSpans(t *testing.T) {
 	ps := threePeriods(t)
 	d11 := day(t, "2026-01-11").UnixMilli()
 	const d = 20464 // the 11th
-	f := func(from, through int64, want ...Span) {
+	f := func(from, through int64, want ...DayRange) {
 		t.Helper()
-		require.Equal(t, want, ps.Spans(from, through))
+		require.Equal(t, want, ps.DayRanges(from, through))
 	}
-	f(d11, d11, Span{1, d, d11, d11, 0})
-	f(d11-1, d11, Span{0, d - 1, d11 - 1, d11 - 1, MillisPerDay - 1}, Span{1, d, d11, d11, 0})
+	f(d11, d11, DayRange{1, d, d11, d11, 0})
+	f(d11-1, d11, DayRange{0, d - 1, d11 - 1, d11 - 1, MillisPerDay - 1}, DayRange{1, d, d11, d11, 0})
 	f(d11-MillisPerDay, d11+MillisPerDay,
-		Span{0, d - 1, d11 - MillisPerDay, d11 - 1, MillisPerDay - 1},
-		Span{1, d, d11, d11 + MillisPerDay - 1, MillisPerDay - 1},
-		Span{2, d + 1, d11 + MillisPerDay, d11 + MillisPerDay, 0})
+		DayRange{0, d - 1, d11 - MillisPerDay, d11 - 1, MillisPerDay - 1},
+		DayRange{1, d, d11, d11 + MillisPerDay - 1, MillisPerDay - 1},
+		DayRange{2, d + 1, d11 + MillisPerDay, d11 + MillisPerDay, 0})
 	// Within one period, the end on a day that is not the last is the whole day.
 	f(d11-3*MillisPerDay+7, d11-MillisPerDay-1,
-		Span{0, d - 3, d11 - 3*MillisPerDay + 7, d11 - 2*MillisPerDay - 1, MillisPerDay},
-		Span{0, d - 2, d11 - 2*MillisPerDay, d11 - MillisPerDay - 1, MillisPerDay - 1})
-	f(-1, 0, Span{0, -1, -1, -1, MillisPerDay}, Span{0, 0, 0, 0, 0})
+		DayRange{0, d - 3, d11 - 3*MillisPerDay + 7, d11 - 2*MillisPerDay - 1, MillisPerDay},
+		DayRange{0, d - 2, d11 - 2*MillisPerDay, d11 - MillisPerDay - 1, MillisPerDay - 1})
+	f(-1, 0, DayRange{0, -1, -1, -1, MillisPerDay}, DayRange{0, 0, 0, 0, 0})
 
-	require.Empty(t, ps.SpansOf(model.Interval{Start: 5, End: 5}))
-	require.Len(t, ps.SpansOf(model.Interval{Start: d11 * 1e6, End: (d11 + MillisPerDay) * 1e6}), 1)
-	require.Len(t, ps.SpansOf(model.Interval{Start: d11*1e6 - 1, End: d11*1e6 + 1}), 2)
+	require.Empty(t, ps.DayRangesOf(model.Interval{Start: 5, End: 5}))
+	require.Len(t, ps.DayRangesOf(model.Interval{Start: d11 * 1e6, End: (d11 + MillisPerDay) * 1e6}), 1)
+	require.Len(t, ps.DayRangesOf(model.Interval{Start: d11*1e6 - 1, End: d11*1e6 + 1}), 2)
 }
 
 func TestTables(t *testing.T) {

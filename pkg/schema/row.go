@@ -179,7 +179,7 @@ func appendJSONString(dst []byte, s string) []byte {
 }
 
 // AppendChunk appends the row of a chunk in the table of a span's day.
-func (p *PeriodConfig) AppendChunk(b *RowBuffer, span Span, id SeriesID, c ChunkName) {
+func (p *PeriodConfig) AppendChunk(b *RowBuffer, span DayRange, id SeriesID, c ChunkName) {
 	a := b.room(2*len(c.Tenant) + 192)
 	value := valueDash
 	switch start := len(a); {

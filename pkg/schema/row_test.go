@@ -23,7 +23,7 @@ func rowsOf(ps Periods, c ChunkName, lbls labels.Labels) map[string]string {
 	out := map[string]string{}
 	id := SeriesIDOf(lbls)
 	var b RowBuffer
-	for _, span := range ps.Spans(c.From, c.Through) {
+	for _, span := range ps.DayRanges(c.From, c.Through) {
 		ps[span.Period].AppendSeries(&b, c.Tenant, span.Day, id, lbls)
 		ps[span.Period].AppendChunk(&b, span, id, c)
 	}
@@ -135,7 +135,7 @@ func TestParseRow(t *testing.T) {
 		c := ChunkName{ChunkRef: model.ChunkRef{Tenant: "12", Fingerprint: 9, From: 86400000, Through: 86400001, Checksum: 3}, Layout: v.Layout()}
 		var b RowBuffer
 		p.AppendSeries(&b, c.Tenant, 1, id, lbls)
-		p.AppendChunk(&b, (Periods{p}).Spans(c.From, c.Through)[0], id, c)
+		p.AppendChunk(&b, (Periods{p}).DayRanges(c.From, c.Through)[0], id, c)
 		kinds := ""
 		for _, r := range b.Rows {
 			got, err := p.ParseRow(r.Key, r.Value)
@@ -188,7 +188,7 @@ func TestPrefixes(t *testing.T) {
 		} {
 			c := ChunkName{ChunkRef: model.ChunkRef{Tenant: "acme", From: 5 * MillisPerDay, Through: through}}
 			b.Reset()
-			p.AppendChunk(&b, (Periods{p}).Spans(c.From, c.Through)[0], id, c)
+			p.AppendChunk(&b, (Periods{p}).DayRanges(c.From, c.Through)[0], id, c)
 			seek := AppendChunkSeek(AppendChunkPrefix(nil, "acme", 5, id), 5, from[0])
 			require.LessOrEqual(t, bytes.Compare(seek, b.Rows[0].Key), 0)
 			seek = AppendChunkSeek(AppendChunkPrefix(nil, "acme", 5, id), 5, from[1])
@@ -226,7 +226,7 @@ func FuzzParseRow(f *testing.F) {
 		var b RowBuffer
 		lbls := labels.FromStrings("app", "edge")
 		p.AppendSeries(&b, "acme", 20463, SeriesIDOf(lbls), lbls)
-		p.AppendChunk(&b, (Periods{p}).Spans(c.From, c.Through)[0], SeriesIDOf(lbls), c)
+		p.AppendChunk(&b, (Periods{p}).DayRanges(c.From, c.Through)[0], SeriesIDOf(lbls), c)
 		for _, r := range b.Rows {
 			f.Add(r.Key, r.Value)
 		}

@@ -28,7 +28,7 @@ func BenchmarkSelectMany(b *testing.B) {
 			}
 			sel := logql.Selection{Interval: wholeDay, Matchers: []*labels.Matcher{labels.MustNewMatcher(labels.MatchEqual, "app", "x")}}
 			look := func() {
-				found, err := s.Select(b.Context(), "acme", sel, s.periods.SpansOf(wholeDay))
+				found, err := s.Select(b.Context(), "acme", sel, s.periods.DayRangesOf(wholeDay))
 				require.NoError(b, err)
 				require.Len(b, found, n)
 			}

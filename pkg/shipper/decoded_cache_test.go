@@ -53,7 +53,7 @@ func lookups(t *testing.T, s *Shipper, seed uint64, n int) [][]schema.Series {
 			Matchers: []*labels.Matcher{labels.MustNewMatcher(labels.MatchRegexp, "n", fmt.Sprintf("[%d-9]|1.", rng.IntN(10)))},
 		}
 		tenant := []string{"acme", "other"}[rng.IntN(2)]
-		found, err := s.Select(t.Context(), tenant, sel, s.periods.SpansOf(sel.Interval))
+		found, err := s.Select(t.Context(), tenant, sel, s.periods.DayRangesOf(sel.Interval))
 		require.NoError(t, err)
 		for _, x := range found {
 			for _, c := range x.Chunks {
@@ -234,7 +234,7 @@ func TestRowCacheKeepsWhatFilesKnow(t *testing.T) {
 		}
 		s := w.open(w.config())
 		look := func() {
-			series, err := s.Select(t.Context(), "acme", logql.Selection{Interval: wholeDay}, s.periods.SpansOf(wholeDay))
+			series, err := s.Select(t.Context(), "acme", logql.Selection{Interval: wholeDay}, s.periods.DayRangesOf(wholeDay))
 			require.NoError(t, err)
 			require.Len(t, series, streams)
 		}

@@ -43,7 +43,7 @@ type headTable struct {
 type entry struct {
 	series schema.Series
 	chunk  schema.ChunkName
-	span   schema.Span
+	span   schema.DayRange
 }
 
 // commit is the result of one group commit.

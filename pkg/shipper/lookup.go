@@ -205,7 +205,7 @@ func (v *tableView) chunks(f tableFile, from, through int64, series []schema.Ser
 }
 
 // forTables calls fn concurrently for the existing tables of spans, and returns the results.
-func forTables[T any](ctx context.Context, s scope, tenant string, spans []schema.Span, fn func(ctx context.Context, v *tableView) (T, error)) ([]T, error) {
+func forTables[T any](ctx context.Context, s scope, tenant string, spans []schema.DayRange, fn func(ctx context.Context, v *tableView) (T, error)) ([]T, error) {
 	spans, err := s.withTables(ctx, spans)
 	if err != nil {
 		return nil, err
@@ -228,7 +228,7 @@ func forTables[T any](ctx context.Context, s scope, tenant string, spans []schem
 }
 
 // withTables returns the spans whose tables exist. For a few spans it does not check that in the bucket.
-func (s scope) withTables(ctx context.Context, spans []schema.Span) ([]schema.Span, error) {
+func (s scope) withTables(ctx context.Context, spans []schema.DayRange) ([]schema.DayRange, error) {
 	if s.own {
 		return s.ownSpans(spans), nil
 	}
@@ -244,13 +244,13 @@ func queryOf(sel logql.Selection) query {
 }
 
 // Select implements Shipper.Select and Own.Select.
-func (s scope) Select(ctx context.Context, tenant string, sel logql.Selection, spans []schema.Span) ([]schema.Series, error) {
+func (s scope) Select(ctx context.Context, tenant string, sel logql.Selection, spans []schema.DayRange) ([]schema.Series, error) {
 	from, through := millis(sel)
 	return s.selectSpans(ctx, tenant, sel, spans, func(tableKey) (int64, int64) { return from, through })
 }
 
 // Series implements Shipper.Series and Own.Series.
-func (s scope) Series(ctx context.Context, tenant string, sel logql.Selection, spans []schema.Span) ([]schema.Series, error) {
+func (s scope) Series(ctx context.Context, tenant string, sel logql.Selection, spans []schema.DayRange) ([]schema.Series, error) {
 	from, through := millis(sel)
 	return s.selectSpans(ctx, tenant, sel, spans, func(key tableKey) (int64, int64) {
 		next := (key.day + 1) * schema.MillisPerDay
@@ -266,7 +266,7 @@ func (s scope) Series(ctx context.Context, tenant string, sel logql.Selection, s
 
 // selectSpans returns the matching streams with the chunks that overlap the bounds for each table, in milliseconds,
 // both inclusive.
-func (s scope) selectSpans(ctx context.Context, tenant string, sel logql.Selection, spans []schema.Span, bounds func(key tableKey) (from, through int64)) ([]schema.Series, error) {
+func (s scope) selectSpans(ctx context.Context, tenant string, sel logql.Selection, spans []schema.DayRange, bounds func(key tableKey) (from, through int64)) ([]schema.Series, error) {
 	lists, err := forTables(ctx, s, tenant, spans, func(ctx context.Context, v *tableView) ([]schema.Series, error) {
 		from, through := bounds(v.key)
 		return v.series(ctx, queryOf(sel), from, through)
@@ -323,8 +323,8 @@ func millis(sel logql.Selection) (from, through int64) {
 }
 
 // LabelNames implements Shipper.LabelNames and Own.LabelNames.
-func (s scope) LabelNames(ctx context.Context, tenant string, sel logql.Selection, spans []schema.Span) ([]string, error) {
-	var exact, daily []schema.Span
+func (s scope) LabelNames(ctx context.Context, tenant string, sel logql.Selection, spans []schema.DayRange) ([]string, error) {
+	var exact, daily []schema.DayRange
 	for _, span := range spans {
 		if p := &s.periods[span.Period]; p.Schema.HasLabelNames() || p.Store == schema.StoreTSDB {
 			daily = append(daily, span)
@@ -350,7 +350,7 @@ func (s scope) LabelNames(ctx context.Context, tenant string, sel logql.Selectio
 }
 
 // LabelValues implements Shipper.LabelValues and Own.LabelValues.
-func (s scope) LabelValues(ctx context.Context, tenant, name string, sel logql.Selection, spans []schema.Span) ([]string, error) {
+func (s scope) LabelValues(ctx context.Context, tenant, name string, sel logql.Selection, spans []schema.DayRange) ([]string, error) {
 	found, err := forTables(ctx, s, tenant, spans, func(ctx context.Context, v *tableView) (map[string]struct{}, error) {
 		return v.texts(ctx, sel, name)
 	})

@@ -36,7 +36,7 @@ func (c *downloads) prepare(ctx context.Context) error {
 	today := schema.Day(c.now().UnixMilli())
 	from := (today - int64(c.cfg.QueryReadyDays)) * schema.MillisPerDay
 	var keys []tableKey
-	for _, span := range c.periods.Spans(from, c.now().UnixMilli()) {
+	for _, span := range c.periods.DayRanges(from, c.now().UnixMilli()) {
 		if c.periods[span.Period].Store == c.store {
 			keys = append(keys, tableKey{span.Period, span.Day})
 		}

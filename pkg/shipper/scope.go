@@ -24,7 +24,7 @@ func (s *Shipper) Own() Own { return Own{scope{s, true}} }
 // Select returns the streams of a tenant that match, with the chunks that may hold entries of the interval, from the
 // tables of spans. Streams ascend by id and chunks by time, without duplicates. Streams without such a chunk are
 // omitted.
-func (s *Shipper) Select(ctx context.Context, tenant string, sel logql.Selection, spans []schema.Span) (found []schema.Series, err error) {
+func (s *Shipper) Select(ctx context.Context, tenant string, sel logql.Selection, spans []schema.DayRange) (found []schema.Series, err error) {
 	defer func(begin time.Time) { s.metrics.observe(opChunks, begin, err) }(time.Now())
 	return scope{s, false}.Select(ctx, tenant, sel, spans)
 }
@@ -33,7 +33,7 @@ func (s *Shipper) Select(ctx context.Context, tenant string, sel logql.Selection
 // the last nanosecond of the interval. Loki queries a tsdb index day by day: a chunk must begin before the end of the
 // interval, and before the last millisecond of each day except the last. A stream that has only a chunk that begins in
 // that millisecond is missing here, but log queries find it.
-func (s *Shipper) Series(ctx context.Context, tenant string, sel logql.Selection, spans []schema.Span) (found []schema.Series, err error) {
+func (s *Shipper) Series(ctx context.Context, tenant string, sel logql.Selection, spans []schema.DayRange) (found []schema.Series, err error) {
 	defer func(begin time.Time) { s.metrics.observe(opSeries, begin, err) }(time.Now())
 	return scope{s, false}.Series(ctx, tenant, sel, spans)
 }
@@ -42,22 +42,22 @@ func (s *Shipper) Series(ctx context.Context, tenant string, sel logql.Selection
 // schema. From v11 on they are those of the whole day that have each matcher's label, even if the matcher matches the
 // empty string. Before v11 they are those with a chunk within the interval. With store tsdb they are all matching
 // streams of each file that has a chunk within the interval.
-func (s *Shipper) LabelNames(ctx context.Context, tenant string, sel logql.Selection, spans []schema.Span) (found []string, err error) {
+func (s *Shipper) LabelNames(ctx context.Context, tenant string, sel logql.Selection, spans []schema.DayRange) (found []string, err error) {
 	defer func(begin time.Time) { s.metrics.observe(opSeries, begin, err) }(time.Now())
 	return scope{s, false}.LabelNames(ctx, tenant, sel, spans)
 }
 
 // LabelValues returns the values of a label in the matching streams of each day, sorted, without duplicates. As in
 // Loki, streams that lack a matcher's label are omitted, even if the matcher matches the empty string.
-func (s *Shipper) LabelValues(ctx context.Context, tenant, name string, sel logql.Selection, spans []schema.Span) (found []string, err error) {
+func (s *Shipper) LabelValues(ctx context.Context, tenant, name string, sel logql.Selection, spans []schema.DayRange) (found []string, err error) {
 	defer func(begin time.Time) { s.metrics.observe(opSeries, begin, err) }(time.Now())
 	return scope{s, false}.LabelValues(ctx, tenant, name, sel, spans)
 }
 
 // ownSpans returns the spans with local files.
-func (s scope) ownSpans(spans []schema.Span) []schema.Span {
+func (s scope) ownSpans(spans []schema.DayRange) []schema.DayRange {
 	local := s.local.tables()
-	var out []schema.Span
+	var out []schema.DayRange
 	for _, span := range spans {
 		if local[tableKey{span.Period, span.Day}] {
 			out = append(out, span)

@@ -258,7 +258,7 @@ func (s *Shipper) split(entries []schema.IndexEntry) (map[tableKey][]entry, erro
 		}
 		series := schema.Series{ID: schema.SeriesIDOf(e.Labels), Labels: e.Labels}
 		chunk := schema.ChunkName{ChunkRef: e.Ref, Layout: s.periods.LayoutOf(e.Ref.From), Sized: e.Entries > 0, KB: e.KB, Entries: e.Entries}
-		for _, span := range s.periods.Spans(e.Ref.From, e.Ref.Through) {
+		for _, span := range s.periods.DayRanges(e.Ref.From, e.Ref.Through) {
 			key := tableKey{span.Period, span.Day}
 			tables[key] = append(tables[key], entry{series: series, chunk: chunk, span: span})
 		}

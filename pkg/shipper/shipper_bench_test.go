@@ -94,7 +94,7 @@ func BenchmarkSelect(b *testing.B) {
 		reader := benchShipper(b, store, bucket)
 		look := func(b *testing.B, s *Shipper, m *labels.Matcher, want int) {
 			sel := logql.Selection{Interval: wholeDay, Matchers: []*labels.Matcher{m}}
-			series, err := s.Select(b.Context(), "acme", sel, s.periods.SpansOf(wholeDay))
+			series, err := s.Select(b.Context(), "acme", sel, s.periods.DayRangesOf(wholeDay))
 			require.NoError(b, err)
 			require.Len(b, series, want)
 		}

@@ -164,7 +164,7 @@ func put(t *testing.T, s *Shipper, entries ...schema.IndexEntry) {
 var wholeDay = model.Interval{Start: testDay * schema.MillisPerDay * 1e6, End: (testDay + 1) * schema.MillisPerDay * 1e6}
 
 func trySelect(ctx context.Context, s *Shipper, tenant string, i model.Interval, matchers ...*labels.Matcher) ([]string, error) {
-	series, err := s.Select(ctx, tenant, logql.Selection{Matchers: matchers, Interval: i}, s.periods.SpansOf(i))
+	series, err := s.Select(ctx, tenant, logql.Selection{Matchers: matchers, Interval: i}, s.periods.DayRangesOf(i))
 	if err != nil {
 		return nil, err
 	}
@@ -227,10 +227,10 @@ func testReadYourWrites(t *testing.T, store string) {
 		for tenant, want := range map[string][]string{"acme": {"1", "2"}, "beta": {"1"}} {
 			for _, x := range []*Shipper{s, other} {
 				sel := logql.Selection{Interval: wholeDay}
-				values, err := x.LabelValues(t.Context(), tenant, "n", sel, x.periods.SpansOf(wholeDay))
+				values, err := x.LabelValues(t.Context(), tenant, "n", sel, x.periods.DayRangesOf(wholeDay))
 				require.NoError(t, err)
 				require.Equal(t, want, values)
-				names, err := x.LabelNames(t.Context(), tenant, sel, x.periods.SpansOf(wholeDay))
+				names, err := x.LabelNames(t.Context(), tenant, sel, x.periods.DayRangesOf(wholeDay))
 				require.NoError(t, err)
 				require.Equal(t, []string{"app", "half", "n"}, names)
 			}
@@ -290,7 +290,7 @@ func TestPeriods(t *testing.T) {
 			wholeDay, {Start: wholeDay.Start - 1e9, End: wholeDay.Start}, {Start: wholeDay.Start - 1e9, End: wholeDay.Start + 1},
 		} {
 			require.Equal(t, []string{"1 1"}, find(t, s, "acme", i))
-			series, err := s.Select(t.Context(), "acme", logql.Selection{Interval: i}, s.periods.SpansOf(i))
+			series, err := s.Select(t.Context(), "acme", logql.Selection{Interval: i}, s.periods.DayRangesOf(i))
 			require.NoError(t, err)
 			require.Equal(t, layout, series[0].Chunks[0].Layout)
 		}

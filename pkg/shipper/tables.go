@@ -51,11 +51,11 @@ type tableNames struct {
 
 // existing returns the spans whose tables are in the bucket or in local. Its listings are refreshed like those of
 // tables. It returns all spans if there are at most manySpans.
-func (c *downloads) existing(ctx context.Context, spans []schema.Span, local map[tableKey]bool) ([]schema.Span, error) {
+func (c *downloads) existing(ctx context.Context, spans []schema.DayRange, local map[tableKey]bool) ([]schema.DayRange, error) {
 	if len(spans) <= manySpans {
 		return spans, nil
 	}
-	out := make([]schema.Span, 0, manySpans)
+	out := make([]schema.DayRange, 0, manySpans)
 	for len(spans) > 0 {
 		period := spans[0].Period
 		names, err := c.tablesOf(ctx, period)
@@ -74,7 +74,7 @@ func (c *downloads) existing(ctx context.Context, spans []schema.Span, local map
 }
 
 // namesListed returns when the newest listing of the tables of spans began.
-func (c *downloads) namesListed(spans []schema.Span) (newest time.Time) {
+func (c *downloads) namesListed(spans []schema.DayRange) (newest time.Time) {
 	for _, span := range spans {
 		t := &c.names[span.Period]
 		t.mu.Lock()

@@ -43,7 +43,7 @@ func tsdbWorld(t *testing.T, name string) (*world, *Shipper, Config) {
 func selectTSDB(t *testing.T, x *Shipper, sel logql.Selection) []schema.Series {
 	t.Helper()
 	sel.Interval = wholeDay
-	series, err := x.Select(t.Context(), "acme", sel, x.periods.SpansOf(wholeDay))
+	series, err := x.Select(t.Context(), "acme", sel, x.periods.DayRangesOf(wholeDay))
 	require.NoError(t, err)
 	return series
 }
@@ -92,7 +92,7 @@ func TestTSDBTorn(t *testing.T) {
 	key := "index/index_20464/acme/" + filepath.Base(copies[0]) + ".gz"
 	require.NoError(t, w.bucket.Put(t.Context(), key, buf.Bytes()))
 	cfg.CacheLocation = t.TempDir()
-	_, err = w.open(cfg).Select(t.Context(), "acme", logql.Selection{Interval: wholeDay}, w.periods.SpansOf(wholeDay))
+	_, err = w.open(cfg).Select(t.Context(), "acme", logql.Selection{Interval: wholeDay}, w.periods.DayRangesOf(wholeDay))
 	require.ErrorIs(t, err, tsdb.ErrCorrupt)
 	require.ErrorContains(t, err, key)
 }
@@ -149,7 +149,7 @@ func TestStoreOfOldDays(t *testing.T) {
 		s = w.open(w.config())
 		require.Equal(t, []string{"1 1", "2 2"}, find(t, s, "acme", wholeDay))
 		sel := logql.Selection{Interval: wholeDay, Matchers: []*labels.Matcher{labels.MustNewMatcher(labels.MatchEqual, "app", "a")}}
-		values, err := s.LabelValues(t.Context(), "acme", "n", sel, s.periods.SpansOf(wholeDay))
+		values, err := s.LabelValues(t.Context(), "acme", "n", sel, s.periods.DayRangesOf(wholeDay))
 		require.NoError(t, err)
 		require.Equal(t, []string{"1", "2"}, values)
 	})

@@ -74,7 +74,7 @@ func testBucketAwayFromTheStart(t *testing.T, store string) {
 		require.ErrorIs(t, err, errBroken)
 		require.EqualValues(t, 1, w.bucket.lists.Load(), "one lookup asks once")
 
-		own, err := s.Own().Select(logql.WithFetchStats(t.Context(), fetches), "acme", logql.Selection{Interval: day(0)}, s.periods.SpansOf(day(0)))
+		own, err := s.Own().Select(logql.WithFetchStats(t.Context(), fetches), "acme", logql.Selection{Interval: day(0)}, s.periods.DayRangesOf(day(0)))
 		require.NoError(t, err)
 		require.Len(t, own, 1)
 

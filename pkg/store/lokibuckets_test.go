@@ -354,7 +354,7 @@ func derivedRows(t *testing.T, c *lokibuckets.Case, periods schema.Periods, o Ob
 
 func addRows(tables map[string]map[string]string, periods schema.Periods, name schema.ChunkName, lbls labels.Labels) {
 	id := schema.SeriesIDOf(lbls)
-	for _, span := range periods.Spans(name.From, name.Through) {
+	for _, span := range periods.DayRanges(name.From, name.Through) {
 		p := &periods[span.Period]
 		var rows schema.RowBuffer
 		p.AppendSeries(&rows, name.Tenant, span.Day, id, lbls)
@@ -413,14 +413,14 @@ func TestTSDBChunks(t *testing.T) {
 			require.NoError(t, o.Bucket.List(t.Context(), tenantID+"/", func(info objstore.ObjectInfo) error {
 				name, err := schema.ParseChunkPath(info.Key)
 				require.NoError(t, err)
-				for _, span := range periods.Spans(name.From, name.Through) {
+				for _, span := range periods.DayRanges(name.From, name.Through) {
 					want[fmt.Sprint(span.Day, " ", name.Key())]++
 				}
 				return nil
 			}))
 			for day := int64(20463); day <= 20465; day++ {
 				i := model.Interval{Start: day * dayNanos, End: (day + 1) * dayNanos}
-				series, err := s.deps.Index.Select(t.Context(), tenantID, logql.Selection{Interval: i}, periods.SpansOf(i))
+				series, err := s.deps.Index.Select(t.Context(), tenantID, logql.Selection{Interval: i}, periods.DayRangesOf(i))
 				require.NoError(t, err)
 				for _, stream := range series {
 					for _, chunk := range stream.Chunks {

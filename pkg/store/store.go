@@ -24,13 +24,13 @@ type Index interface {
 	// Select returns the matching streams with the chunks that may hold entries of the interval: streams ascending by
 	// id, each once, none without a chunk; chunks each once. The list of streams belongs to the caller; those of chunks
 	// may be shared and must not be changed.
-	Select(ctx context.Context, tenant string, sel logql.Selection, spans []schema.Span) ([]schema.Series, error)
+	Select(ctx context.Context, tenant string, sel logql.Selection, spans []schema.DayRange) ([]schema.Series, error)
 	// Series is Select without the chunks. The end of the interval is inclusive, and the index decides what that means
 	// for a chunk that begins in its last nanosecond, since Loki's two indexes differ in it.
-	Series(ctx context.Context, tenant string, sel logql.Selection, spans []schema.Span) ([]schema.Series, error)
+	Series(ctx context.Context, tenant string, sel logql.Selection, spans []schema.DayRange) ([]schema.Series, error)
 	// LabelNames and LabelValues return sorted lists without duplicates.
-	LabelNames(ctx context.Context, tenant string, sel logql.Selection, spans []schema.Span) ([]string, error)
-	LabelValues(ctx context.Context, tenant, name string, sel logql.Selection, spans []schema.Span) ([]string, error)
+	LabelNames(ctx context.Context, tenant string, sel logql.Selection, spans []schema.DayRange) ([]string, error)
+	LabelValues(ctx context.Context, tenant, name string, sel logql.Selection, spans []schema.DayRange) ([]string, error)
 	// Put indexes new chunks. It returns when the rows of all entries are durable and can be looked up.
 	Put(ctx context.Context, entries []schema.IndexEntry) error
 }
@@ -162,7 +162,7 @@ func (s *Store) object(ctx context.Context, name schema.ChunkName) ([]byte, erro
 }
 
 // lookup is Index.Select or Index.Series.
-type lookup func(ix Index, ctx context.Context, tenant string, sel logql.Selection, spans []schema.Span) ([]schema.Series, error)
+type lookup func(ix Index, ctx context.Context, tenant string, sel logql.Selection, spans []schema.DayRange) ([]schema.Series, error)
 
 // find returns the matching streams of the context's tenant.
 func (s *Store) find(ctx context.Context, sel logql.Selection, look lookup) ([]schema.Series, error) {
@@ -172,7 +172,7 @@ func (s *Store) find(ctx context.Context, sel logql.Selection, look lookup) ([]s
 	}
 	ctx, span := trace.Start(ctx, "index lookup")
 	defer func() { span.End(err) }()
-	series, err := look(s.deps.Index, required(ctx), id, sel, s.deps.Periods.SpansOf(sel.Interval))
+	series, err := look(s.deps.Index, required(ctx), id, sel, s.deps.Periods.DayRangesOf(sel.Interval))
 	return series, err
 }
 
@@ -235,7 +235,7 @@ func (s *Store) LabelNames(ctx context.Context, sel logql.Selection) ([]string, 
 	if err != nil {
 		return nil, err
 	}
-	return s.deps.Index.LabelNames(required(ctx), id, sel, s.deps.Periods.SpansOf(sel.Interval))
+	return s.deps.Index.LabelNames(required(ctx), id, sel, s.deps.Periods.DayRangesOf(sel.Interval))
 }
 
 // LabelValues implements logql.Queryable. The streams of whole days count, and only those that have all labels of the
@@ -245,5 +245,5 @@ func (s *Store) LabelValues(ctx context.Context, name string, sel logql.Selectio
 	if err != nil {
 		return nil, err
 	}
-	return s.deps.Index.LabelValues(required(ctx), id, name, sel, s.deps.Periods.SpansOf(sel.Interval))
+	return s.deps.Index.LabelValues(required(ctx), id, name, sel, s.deps.Periods.DayRangesOf(sel.Interval))
 }
