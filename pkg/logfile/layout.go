@@ -7,7 +7,7 @@ import (
 
 // layout is the position of the timestamp in the lines of a text.
 type layout struct {
-	place place
+	place timePosition
 	sep   byte   // of atField and atColumn
 	count int    // how many of sep precede the timestamp
 	key   string // of atKey, with the = or : after it
@@ -15,14 +15,14 @@ type layout struct {
 	clock bool // times of day without dates
 }
 
-type place uint8
+type timePosition uint8
 
 const (
-	nowhere  place = iota
-	atStart        // perhaps after a bracket or syslog's priority
-	atField        // after count separators
-	atColumn       // the same in a table, whose quoted cells may have separators of their own
-	atKey          // after a key, such as ts=
+	nowhere  timePosition = iota
+	atStart               // perhaps after a bracket or syslog's priority
+	atField               // after count separators
+	atColumn              // the same in a table, whose quoted cells may have separators of their own
+	atKey                 // after a key, such as ts=
 )
 
 // searched limits the position of the timestamp in a line.
