@@ -103,7 +103,7 @@ func (r *read) goWithout(member ring.Member, err error) {
 		r.fetches.Incomplete.Store(true)
 	}
 	if alone {
-		r.fetches.Unheard.Store(true)
+		r.fetches.Unreplicated.Store(true)
 	}
 	if refused {
 		r.fetches.Refused.Store(true)

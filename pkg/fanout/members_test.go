@@ -100,7 +100,7 @@ func TestMembersFail(t *testing.T) {
 			require.NoError(t, err)
 			require.Equal(t, tc.keep, fetches.Missing.Load() == 0)
 			require.Equal(t, tc.incomplete, fetches.Incomplete.Load())
-			require.Equal(t, tc.unheard, fetches.Unheard.Load())
+			require.Equal(t, tc.unheard, fetches.Unreplicated.Load())
 			require.Equal(t, strings.ContainsAny(tc.members, "xy"), fetches.Refused.Load())
 			answered := ""
 			for _, name := range names {

@@ -19,8 +19,8 @@ type FetchStats struct {
 	// Incomplete is set if more members are down than there are spare replicas: what only they hold is not in the
 	// result.
 	Incomplete atomic.Bool
-	// Unheard is set if an unresponsive member may have accepted lines that no other member has.
-	Unheard atomic.Bool
+	// Unreplicated is set if an unresponsive member may have accepted lines that no other member has.
+	Unreplicated atomic.Bool
 	// Refused is set if a running member rejects the requests of this one, because their secrets or clusters differ.
 	Refused atomic.Bool
 	// Unread is set if the bucket is unavailable, so that there is only an old copy of its index, or none: what only

@@ -27,7 +27,7 @@ func warningsOf(f *logql.FetchStats) (list []string) {
 		list = append(list, warnIncomplete)
 	case f.Refused.Load():
 		list = append(list, warnRefused)
-	case f.Unheard.Load():
+	case f.Unreplicated.Load():
 		list = append(list, warnUnheard)
 	}
 	if f.Unread.Load() {
