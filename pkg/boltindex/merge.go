@@ -38,14 +38,14 @@ func Build(path string, buckets map[string][]schema.Row) error {
 // returns. Of rows with equal keys the one of the first file is kept. No file may be closed concurrently.
 func Merge(path string, files ...*File) error {
 	return build(path, func(b *Builder) error {
-		buckets := make(map[string][]Source)
+		buckets := make(map[string][]FileBucket)
 		for _, f := range files {
 			names, err := f.Buckets()
 			if err != nil {
 				return err
 			}
 			for _, name := range names {
-				buckets[name] = append(buckets[name], Source{File: f, Bucket: name})
+				buckets[name] = append(buckets[name], FileBucket{File: f, Bucket: name})
 			}
 		}
 		for _, name := range slices.Sorted(maps.Keys(buckets)) {
@@ -53,7 +53,7 @@ func Merge(path string, files ...*File) error {
 				return err
 			}
 			// Of equal keys the builder keeps the first.
-			if err := mergeSources(buckets[name], b.Add); err != nil {
+			if err := mergeBuckets(buckets[name], b.Add); err != nil {
 				return err
 			}
 		}
@@ -87,8 +87,8 @@ func build(path string, fill func(*Builder) error) error {
 // tempSuffix marks a file that is not complete.
 const tempSuffix = ".temp"
 
-// Source is one bucket of a file.
-type Source struct {
+// FileBucket is one bucket of a file.
+type FileBucket struct {
 	File   *File
 	Bucket string
 }
@@ -96,9 +96,9 @@ type Source struct {
 // MergeRows calls fn with the rows of all sources in ascending order of their keys. Of rows with equal keys it passes
 // only that of the first source. The row points into the mapped file and is valid during the call. No file may be
 // closed concurrently. A bucket that a file does not have counts as empty.
-func MergeRows(sources []Source, fn func(schema.Row) error) error {
+func MergeRows(sources []FileBucket, fn func(schema.Row) error) error {
 	var last []byte
-	return mergeSources(sources, func(row schema.Row) error {
+	return mergeBuckets(sources, func(row schema.Row) error {
 		if last != nil && bytes.Equal(last, row.Key) {
 			return nil
 		}
@@ -107,8 +107,8 @@ func MergeRows(sources []Source, fn func(schema.Row) error) error {
 	})
 }
 
-// mergeSources calls fn with the rows of all sources in ascending order, equal keys in the order of the sources.
-func mergeSources(sources []Source, fn func(schema.Row) error) error {
+// mergeBuckets calls fn with the rows of all sources in ascending order, equal keys in the order of the sources.
+func mergeBuckets(sources []FileBucket, fn func(schema.Row) error) error {
 	return viewAll(sources, nil, func(h mergeHeap) error {
 		heap.Init(&h)
 		for len(h) > 0 {
@@ -127,13 +127,13 @@ func mergeSources(sources []Source, fn func(schema.Row) error) error {
 }
 
 // viewAll opens a read transaction for each source, and calls fn with the cursors of those that have rows.
-func viewAll(sources []Source, h mergeHeap, fn func(mergeHeap) error) error {
+func viewAll(sources []FileBucket, h mergeHeap, fn func(mergeHeap) error) error {
 	if len(sources) == 0 {
 		return fn(h)
 	}
 	return sources[0].File.view(func(tx *bolt.Tx) error {
 		if b := tx.Bucket([]byte(sources[0].Bucket)); b != nil {
-			s := &mergeSource{order: len(h), c: b.Cursor()}
+			s := &mergeCursor{order: len(h), c: b.Cursor()}
 			if s.row.Key, s.row.Value = s.c.First(); s.row.Key != nil {
 				h = append(h, s)
 			}
@@ -142,17 +142,17 @@ func viewAll(sources []Source, h mergeHeap, fn func(mergeHeap) error) error {
 	})
 }
 
-type mergeSource struct {
+type mergeCursor struct {
 	order int
 	c     *bolt.Cursor
 	row   schema.Row
 }
 
-type mergeHeap []*mergeSource
+type mergeHeap []*mergeCursor
 
 func (h mergeHeap) Len() int      { return len(h) }
 func (h mergeHeap) Swap(i, j int) { h[i], h[j] = h[j], h[i] }
-func (h *mergeHeap) Push(x any)   { *h = append(*h, x.(*mergeSource)) }
+func (h *mergeHeap) Push(x any)   { *h = append(*h, x.(*mergeCursor)) }
 func (h *mergeHeap) Pop() any {
 	old := *h
 	x := old[len(old)-1]

@@ -85,7 +85,7 @@ func (t *table) pack(out *output, stamp int64, merged bool) (name string, object
 	}
 	defer func() { _ = file.Close() }()
 	rows := tsdb.NewRows(t.p)
-	if err := boltindex.MergeRows([]boltindex.Source{{File: file, Bucket: boltindex.SharedBucket}}, rows.Add); err != nil {
+	if err := boltindex.MergeRows([]boltindex.FileBucket{{File: file, Bucket: boltindex.SharedBucket}}, rows.Add); err != nil {
 		return "", nil, err
 	}
 	b, err := rows.Index(false)

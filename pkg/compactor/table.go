@@ -153,7 +153,7 @@ type fileCopy struct {
 type compactionGroup struct {
 	// tenant is empty for the common file of all tenants.
 	tenant  string
-	sources []boltindex.Source
+	sources []boltindex.FileBucket
 	// dirty is true if the group must be rewritten even if nothing is removed: it has more than one source, or not a
 	// compacted one.
 	dirty bool
@@ -324,7 +324,7 @@ func (o *openTable) findGroups() error {
 				u = get(strings.TrimPrefix(bucket, tenantMark))
 				u.dirty = true
 			}
-			u.sources = append(u.sources, boltindex.Source{File: c.file, Bucket: bucket})
+			u.sources = append(u.sources, boltindex.FileBucket{File: c.file, Bucket: bucket})
 			u.dirty = u.dirty || len(u.sources) > 1
 			own.dirty = own.dirty || u != own
 		}
