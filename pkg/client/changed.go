@@ -20,7 +20,7 @@ type Change struct {
 }
 
 // Changed compares the lines of a query between two times. read is the number of lines read, of the total.
-func (c *Client) Changed(ctx context.Context, query string, now, other Span, limit int) (list []Change, read, of int64, err error) {
+func (c *Client) Changed(ctx context.Context, query string, now, other TimeRange, limit int) (list []Change, read, of int64, err error) {
 	values := now.with("query", query, "other_start", nanos(other.Start), "other_end", nanos(other.End), "limit", count(limit))
 	body, _, err := c.Do(ctx, Request{Method: http.MethodGet, Path: "/logstore/api/v1/changed", Query: values})
 	if err != nil {

@@ -66,7 +66,7 @@ func TestFlagsBeatTheEnvironment(t *testing.T) {
 	}
 	cl, err = fromFlags(t, nil, "-addr=http://ann:hunter2@127.0.0.1:1", "-retries=0")
 	require.NoError(t, err)
-	_, err = cl.Labels(t.Context(), "", Span{})
+	_, err = cl.Labels(t.Context(), "", TimeRange{})
 	require.ErrorContains(t, err, "cannot reach http://127.0.0.1:1:")
 	require.NotContains(t, err.Error(), "hunter2")
 	require.ErrorContains(t, Advise(err), "\n  nothing listens there")
@@ -87,13 +87,13 @@ func TestRetries(t *testing.T) {
 	cfg.Notify = func(err error, _ time.Duration) { reasons = append(reasons, err.Error()) }
 	c, err := New(cfg)
 	require.NoError(t, err)
-	list, err := c.Labels(t.Context(), "", Span{})
+	list, err := c.Labels(t.Context(), "", TimeRange{})
 	require.NoError(t, err)
 	require.Equal(t, []string{"a"}, list)
 	require.Len(t, reasons, 2)
 	for _, status := range []int{400, 401, 403, 404, 413} {
 		asked, answers = 0, []int{status}
-		_, err = c.Labels(t.Context(), "", Span{})
+		_, err = c.Labels(t.Context(), "", TimeRange{})
 		var refused *StatusError
 		require.ErrorAs(t, err, &refused)
 		require.Equal(t, 1, asked, "%d is not tried again", status)
@@ -101,7 +101,7 @@ func TestRetries(t *testing.T) {
 	asked, answers = 0, []int{500}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	_, err = c.Labels(ctx, "", Span{})
+	_, err = c.Labels(ctx, "", TimeRange{})
 	require.ErrorIs(t, err, context.Canceled)
 	require.Zero(t, asked)
 }

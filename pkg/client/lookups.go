@@ -9,32 +9,32 @@ import (
 	"time"
 )
 
-// Span is the time range of a look-up, from Start (inclusive) to End (exclusive).
-type Span struct{ Start, End time.Time }
+// TimeRange is the time range of a look-up, from Start (inclusive) to End (exclusive).
+type TimeRange struct{ Start, End time.Time }
 
 // with returns the parameters of the time range and others.
-func (s Span) with(pairs ...string) url.Values {
+func (s TimeRange) with(pairs ...string) url.Values {
 	return parameters(append(pairs, "start", nanos(s.Start), "end", nanos(s.End))...)
 }
 
 // Labels returns the names of labels, sorted; query may be a selector that limits the streams, or empty.
-func (c *Client) Labels(ctx context.Context, query string, span Span) ([]string, error) {
+func (c *Client) Labels(ctx context.Context, query string, span TimeRange) ([]string, error) {
 	return c.list(ctx, "/loki/api/v1/labels", query, span)
 }
 
 // LabelValues returns the values of a label, sorted.
-func (c *Client) LabelValues(ctx context.Context, name, query string, span Span) ([]string, error) {
+func (c *Client) LabelValues(ctx context.Context, name, query string, span TimeRange) ([]string, error) {
 	return c.list(ctx, "/loki/api/v1/label/"+url.PathEscape(name)+"/values", query, span)
 }
 
-func (c *Client) list(ctx context.Context, path, query string, span Span) ([]string, error) {
+func (c *Client) list(ctx context.Context, path, query string, span TimeRange) ([]string, error) {
 	var a struct{ Data []string }
 	err := c.get(ctx, path, span.with("query", query), &a)
 	return a.Data, err
 }
 
 // Series returns the label sets of the streams that any of the selectors matches.
-func (c *Client) Series(ctx context.Context, selectors []string, span Span) ([]map[string]string, error) {
+func (c *Client) Series(ctx context.Context, selectors []string, span TimeRange) ([]map[string]string, error) {
 	v := span.with()
 	v["match[]"] = selectors
 	var a struct{ Data []map[string]string }
@@ -51,7 +51,7 @@ type IndexStats struct {
 }
 
 // Stats returns the size of a selector's streams in the index.
-func (c *Client) Stats(ctx context.Context, query string, span Span) (IndexStats, error) {
+func (c *Client) Stats(ctx context.Context, query string, span TimeRange) (IndexStats, error) {
 	var a IndexStats
 	err := c.get(ctx, "/loki/api/v1/index/stats", span.with("query", query), &a)
 	return a, err
@@ -60,7 +60,7 @@ func (c *Client) Stats(ctx context.Context, query string, span Span) (IndexStats
 // VolumeRequest requests the number of bytes by series or by label.
 type VolumeRequest struct {
 	Query string
-	Span
+	TimeRange
 	Limit        int
 	TargetLabels []string
 	// ByLabels groups by label names instead of series.
@@ -91,14 +91,14 @@ type Field struct {
 }
 
 // DetectedFields returns the fields in the newest lineLimit lines of a query, at most limit of them.
-func (c *Client) DetectedFields(ctx context.Context, query string, span Span, limit, lineLimit int) ([]Field, error) {
+func (c *Client) DetectedFields(ctx context.Context, query string, span TimeRange, limit, lineLimit int) ([]Field, error) {
 	var a struct{ Fields []Field }
 	err := c.get(ctx, "/loki/api/v1/detected_fields", span.with("query", query, "limit", count(limit), "line_limit", count(lineLimit)), &a)
 	return a.Fields, err
 }
 
 // DetectedFieldValues returns the values of a field in the newest lineLimit lines of a query, at most limit of them.
-func (c *Client) DetectedFieldValues(ctx context.Context, name, query string, span Span, limit, lineLimit int) ([]string, error) {
+func (c *Client) DetectedFieldValues(ctx context.Context, name, query string, span TimeRange, limit, lineLimit int) ([]string, error) {
 	var a struct{ Values []string }
 	err := c.get(ctx, "/loki/api/v1/detected_field/"+url.PathEscape(name)+"/values", span.with("query", query, "limit", count(limit), "line_limit", count(lineLimit)), &a)
 	return a.Values, err
@@ -113,7 +113,7 @@ type Pattern struct {
 }
 
 // Patterns returns the templates of a selector's lines.
-func (c *Client) Patterns(ctx context.Context, query string, span Span, step time.Duration) ([]Pattern, error) {
+func (c *Client) Patterns(ctx context.Context, query string, span TimeRange, step time.Duration) ([]Pattern, error) {
 	var a struct{ Data []Pattern }
 	err := c.get(ctx, "/loki/api/v1/patterns", span.with("query", query, "step", seconds(step)), &a)
 	return a.Data, err
@@ -140,7 +140,7 @@ func (c *Client) Deletes(ctx context.Context) ([]Delete, error) {
 
 // CreateDelete requests the deletion of the lines of a query and returns the request's ID, or "" if the store
 // returns none. maxInterval splits a request with line filters; 0: the store's default.
-func (c *Client) CreateDelete(ctx context.Context, query string, span Span, maxInterval time.Duration) (string, error) {
+func (c *Client) CreateDelete(ctx context.Context, query string, span TimeRange, maxInterval time.Duration) (string, error) {
 	v := parameters("query", query, "start", unix(span.Start), "end", unix(span.End))
 	if maxInterval > 0 {
 		v.Set("max_interval", maxInterval.String())

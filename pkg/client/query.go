@@ -130,7 +130,7 @@ type queryAnswer struct {
 
 // QueryRange runs a query over a time range.
 func (c *Client) QueryRange(ctx context.Context, r Range) (*Result, error) {
-	v := Span{r.Start, r.End}.with("query", r.Query, "limit", count(r.Limit), "direction", r.Direction, "step", seconds(r.Step), "interval", seconds(r.Interval))
+	v := TimeRange{r.Start, r.End}.with("query", r.Query, "limit", count(r.Limit), "direction", r.Direction, "step", seconds(r.Step), "interval", seconds(r.Interval))
 	if r.Explain {
 		v.Set("explain", "true")
 	}

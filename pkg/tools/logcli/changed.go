@@ -33,12 +33,12 @@ more than it did within the other time is left out. Beyond 100,000 lines a sampl
 			set.Var(&with, "before", "compare with the time that lies this `DURATION` before; the time just before if not given")
 			set.IntVar(&limit, "limit", 20, "maximum number of `DIFFERENCES` to list")
 		},
-		Run: l.over(func(ctx context.Context, io *cli.IO, cl *client.Client, now client.Span, args []string) error {
+		Run: l.over(func(ctx context.Context, io *cli.IO, cl *client.Client, now client.TimeRange, args []string) error {
 			back := time.Duration(with)
 			if back == 0 {
 				back = now.End.Sub(now.Start)
 			}
-			list, read, of, err := cl.Changed(ctx, args[0], now, client.Span{Start: now.Start.Add(-back), End: now.End.Add(-back)}, limit)
+			list, read, of, err := cl.Changed(ctx, args[0], now, client.TimeRange{Start: now.Start.Add(-back), End: now.End.Add(-back)}, limit)
 			if err != nil {
 				return err
 			}

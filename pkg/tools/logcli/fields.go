@@ -28,7 +28,7 @@ func fieldsCommand() *cli.Command {
 			set.IntVar(&f.limit, "limit", 100, "maximum number of `FIELDS`, or values, to list")
 			set.IntVar(&f.lineLimit, "line-limit", 1000, "maximum number of `LINES` to sample, within the store's own limit")
 		},
-		Run: f.over(func(ctx context.Context, io *cli.IO, cl *client.Client, span client.Span, args []string) error {
+		Run: f.over(func(ctx context.Context, io *cli.IO, cl *client.Client, span client.TimeRange, args []string) error {
 			err := f.do(ctx, io, cl, span, args)
 			if n, ok := client.EntriesLimit(err); ok && n < f.lineLimit {
 				f.lineLimit = n
@@ -39,7 +39,7 @@ func fieldsCommand() *cli.Command {
 	}
 }
 
-func (f *fields) do(ctx context.Context, io *cli.IO, cl *client.Client, span client.Span, args []string) error {
+func (f *fields) do(ctx context.Context, io *cli.IO, cl *client.Client, span client.TimeRange, args []string) error {
 	if len(args) == 2 {
 		values, err := cl.DetectedFieldValues(ctx, args[1], args[0], span, f.limit, f.lineLimit)
 		if err != nil {

@@ -32,7 +32,7 @@ func (l *lookup) register(set *flag.FlagSet) {
 }
 
 // over returns the Run function of a command with the time range of the flags.
-func (l *lookup) over(do func(ctx context.Context, io *cli.IO, cl *client.Client, span client.Span, args []string) error) func(context.Context, *cli.IO, []string) error {
+func (l *lookup) over(do func(ctx context.Context, io *cli.IO, cl *client.Client, span client.TimeRange, args []string) error) func(context.Context, *cli.IO, []string) error {
 	return l.run(func(ctx context.Context, io *cli.IO, cl *client.Client, args []string) error {
 		span, err := l.at(time.Now())
 		if err != nil {
@@ -77,9 +77,9 @@ func labelsCommand() *cli.Command {
 			l.register(set)
 			set.StringVar(&selector, "query", "", "only of streams that this `SELECTOR` matches")
 		},
-		Run: l.over(func(ctx context.Context, io *cli.IO, cl *client.Client, span client.Span, args []string) error {
+		Run: l.over(func(ctx context.Context, io *cli.IO, cl *client.Client, span client.TimeRange, args []string) error {
 			var list []string
-			err := inParts(span, time.Millisecond, client.Forward, func(part client.Span) (err error) {
+			err := inParts(span, time.Millisecond, client.Forward, func(part client.TimeRange) (err error) {
 				var found []string
 				if len(args) == 0 {
 					found, err = cl.Labels(ctx, selector, part)
@@ -109,12 +109,12 @@ func seriesCommand() *cli.Command {
 			l.register(set)
 			set.BoolVar(&analyze, "analyze-labels", false, "count the values of each label instead")
 		},
-		Run: l.over(func(ctx context.Context, io *cli.IO, cl *client.Client, span client.Span, args []string) error {
+		Run: l.over(func(ctx context.Context, io *cli.IO, cl *client.Client, span client.TimeRange, args []string) error {
 			if len(args) == 0 {
 				args = []string{"{}"}
 			}
 			byText := map[string]map[string]string{}
-			if err := inParts(span, time.Millisecond, client.Forward, func(part client.Span) error {
+			if err := inParts(span, time.Millisecond, client.Forward, func(part client.TimeRange) error {
 				found, err := cl.Series(ctx, args, part)
 				for _, s := range found {
 					byText[formatLabels(s)] = s
@@ -179,7 +179,7 @@ func statsCommand() *cli.Command {
 		Name: "stats", Args: "SELECTOR", Summary: "show how much a query would read: streams, chunks, bytes, entries",
 		Help:  "The numbers come from the index; no lines are read.\n\n  logstore stats -since=24h '{app=\"web\"}'\n\n" + connectHelp,
 		Flags: l.register,
-		Run: l.over(func(ctx context.Context, io *cli.IO, cl *client.Client, span client.Span, args []string) error {
+		Run: l.over(func(ctx context.Context, io *cli.IO, cl *client.Client, span client.TimeRange, args []string) error {
 			s, err := cl.Stats(ctx, args[0], span)
 			if err != nil {
 				return err
@@ -205,7 +205,7 @@ func patternsCommand() *cli.Command {
 			step = 0
 			set.Var(&step, "step", "`DURATION` between the counts that -json writes")
 		},
-		Run: l.over(func(ctx context.Context, io *cli.IO, cl *client.Client, span client.Span, args []string) error {
+		Run: l.over(func(ctx context.Context, io *cli.IO, cl *client.Client, span client.TimeRange, args []string) error {
 			list, err := cl.Patterns(ctx, args[0], span, time.Duration(step))
 			if err != nil {
 				return err

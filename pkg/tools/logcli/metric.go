@@ -56,10 +56,10 @@ func metricRange(ctx context.Context, cl *client.Client, r client.Range, all *st
 	}
 	// On multiples of the step, counted from 1970, as in the store: otherwise each part would have an extra point.
 	down := func(t time.Time) time.Time { return t.Add(-time.Duration(t.UnixNano() % int64(r.Step))) }
-	points := client.Span{Start: down(r.Start), End: down(r.End.Add(r.Step - 1)).Add(r.Step)}
+	points := client.TimeRange{Start: down(r.Start), End: down(r.End.Add(r.Step - 1)).Add(r.Step)}
 	whole := &client.Result{Type: client.Matrix}
 	series := map[model.Fingerprint]*model.SampleStream{}
-	err = inParts(points, r.Step, client.Forward, func(part client.Span) error {
+	err = inParts(points, r.Step, client.Forward, func(part client.TimeRange) error {
 		// The end has a point, too, and an empty range is rejected.
 		r.Start, r.End = part.Start, part.End.Add(max(-r.Step, part.Start.Sub(part.End)+1))
 		result, err := cl.QueryRange(ctx, r)

@@ -28,12 +28,12 @@ type pager struct {
 
 // run calls emit for each page.
 func (p *pager) run(ctx context.Context, emit func([]client.Entry) error) error {
-	whole := client.Span{Start: p.query.Start, End: p.query.End}
-	return inParts(whole, time.Millisecond, p.query.Direction, func(w client.Span) error { return p.pages(ctx, w, emit) })
+	whole := client.TimeRange{Start: p.query.Start, End: p.query.End}
+	return inParts(whole, time.Millisecond, p.query.Direction, func(w client.TimeRange) error { return p.pages(ctx, w, emit) })
 }
 
 // pages fetches the pages of a time range.
-func (p *pager) pages(ctx context.Context, w client.Span, emit func([]client.Entry) error) error {
+func (p *pager) pages(ctx context.Context, w client.TimeRange, emit func([]client.Entry) error) error {
 	seen := map[entryKey]int{} // entries emitted at the timestamp where pages overlap
 	for p.query.Limit == 0 || p.entries < p.query.Limit {
 		ask := p.pageLimit(seen)
@@ -79,7 +79,7 @@ func (p *pager) pageLimit(seen map[entryKey]int) int {
 	return n
 }
 
-func (p *pager) fetch(ctx context.Context, w client.Span, limit int) ([]client.Entry, error) {
+func (p *pager) fetch(ctx context.Context, w client.TimeRange, limit int) ([]client.Entry, error) {
 	r := p.query
 	r.Start, r.End, r.Limit = w.Start, w.End, limit
 	result, err := p.client.QueryRange(ctx, r)
@@ -102,7 +102,7 @@ func (p *pager) fetch(ctx context.Context, w client.Span, limit int) ([]client.E
 
 // rest returns the time range after a full page. It includes the timestamp at which the page ended, since there may
 // be more entries with it.
-func (p *pager) rest(w client.Span, page []client.Entry) (client.Span, error) {
+func (p *pager) rest(w client.TimeRange, page []client.Entry) (client.TimeRange, error) {
 	at := page[len(page)-1].Timestamp
 	if page[0].Timestamp == at {
 		// The next page would be the same: only a larger one gets past this timestamp.
@@ -113,15 +113,15 @@ func (p *pager) rest(w client.Span, page []client.Entry) (client.Span, error) {
 		p.batch = min(2*len(page), p.most)
 	}
 	if p.query.Direction == client.Forward {
-		return client.Span{Start: time.Unix(0, at), End: w.End}, nil
+		return client.TimeRange{Start: time.Unix(0, at), End: w.End}, nil
 	}
-	return client.Span{Start: w.Start, End: time.Unix(0, at+1)}, nil
+	return client.TimeRange{Start: w.Start, End: time.Unix(0, at+1)}, nil
 }
 
 // maxPage is the largest page for a store that reports no limit.
 const maxPage = 1 << 20
 
-func (p *pager) reached(w client.Span, page []client.Entry) {
+func (p *pager) reached(w client.TimeRange, page []client.Entry) {
 	if p.progress == nil {
 		return
 	}

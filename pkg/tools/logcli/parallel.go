@@ -81,7 +81,7 @@ func far(r client.Range) time.Time {
 // split splits the time range of a query as the flags request, in the order of its direction.
 func (q *query) split(r client.Range) []client.Range {
 	var out []client.Range
-	for _, span := range split(client.Span{Start: r.Start, End: r.End}, time.Duration(q.part), r.Direction) {
+	for _, span := range split(client.TimeRange{Start: r.Start, End: r.End}, time.Duration(q.part), r.Direction) {
 		r.Start, r.End = span.Start, span.End
 		out = append(out, r)
 	}
@@ -89,14 +89,14 @@ func (q *query) split(r client.Range) []client.Range {
 }
 
 // split splits a time range at multiples of a duration, in the order of a direction.
-func split(span client.Span, d time.Duration, direction string) []client.Span {
-	var out []client.Span
+func split(span client.TimeRange, d time.Duration, direction string) []client.TimeRange {
+	var out []client.TimeRange
 	for start := span.Start; start.Before(span.End); {
 		end := start.Truncate(d).Add(d)
 		if end.After(span.End) {
 			end = span.End
 		}
-		out = append(out, client.Span{Start: start, End: end})
+		out = append(out, client.TimeRange{Start: start, End: end})
 		start = end
 	}
 	if direction != client.Forward {

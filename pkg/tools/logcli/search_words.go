@@ -25,7 +25,7 @@ func isWords(text string) bool {
 }
 
 // wordsToQuery returns a text as it is, or the query for its words, which it also prints.
-func (c *conn) wordsToQuery(ctx context.Context, io *cli.IO, cl *client.Client, span client.Span, text string) (string, error) {
+func (c *conn) wordsToQuery(ctx context.Context, io *cli.IO, cl *client.Client, span client.TimeRange, text string) (string, error) {
 	if !isWords(text) {
 		return text, nil
 	}
@@ -38,7 +38,7 @@ func (c *conn) wordsToQuery(ctx context.Context, io *cli.IO, cl *client.Client, 
 
 // searchWords returns the query for lines that contain all words, ignoring case; quoted words stay together. It
 // searches all streams with the label that covers the most bytes.
-func searchWords(ctx context.Context, cl *client.Client, span client.Span, text string) (string, error) {
+func searchWords(ctx context.Context, cl *client.Client, span client.TimeRange, text string) (string, error) {
 	label, err := commonLabel(ctx, cl, span)
 	if err != nil {
 		return "", err
@@ -60,8 +60,8 @@ func searchWords(ctx context.Context, cl *client.Client, span client.Span, text 
 }
 
 // commonLabel returns the label that the most bytes have. If the store has no volume statistics, it compares the label names.
-func commonLabel(ctx context.Context, cl *client.Client, span client.Span) (string, error) {
-	if r, err := cl.Volume(ctx, client.VolumeRequest{Query: "{}", Span: span, ByLabels: true, Limit: 100}); err == nil {
+func commonLabel(ctx context.Context, cl *client.Client, span client.TimeRange) (string, error) {
+	if r, err := cl.Volume(ctx, client.VolumeRequest{Query: "{}", TimeRange: span, ByLabels: true, Limit: 100}); err == nil {
 		best, most := "", 0.0
 		for _, s := range r.Vector {
 			for name := range s.Metric {

@@ -44,7 +44,7 @@ func TestSearchWords(t *testing.T) {
 		}))
 		cl, err := client.New(client.Config{Address: srv.URL})
 		require.NoError(t, err)
-		query, err := searchWords(t.Context(), cl, client.Span{}, c.text)
+		query, err := searchWords(t.Context(), cl, client.TimeRange{}, c.text)
 		require.NoError(t, err)
 		require.Equal(t, c.want, query)
 		srv.Close()

@@ -40,8 +40,8 @@ func (s *span) register(set *flag.FlagSet, since time.Duration) {
 }
 
 // at returns the time range of the flags.
-func (s *span) at(now time.Time) (client.Span, error) {
-	out := client.Span{Start: now.Add(-time.Duration(s.since)), End: now}
+func (s *span) at(now time.Time) (client.TimeRange, error) {
+	out := client.TimeRange{Start: now.Add(-time.Duration(s.since)), End: now}
 	var err error
 	if s.to != "" {
 		if out.End, err = parseTime(s.to, now); err != nil {
@@ -62,14 +62,14 @@ func (s *span) at(now time.Time) (client.Span, error) {
 
 // inParts calls ask for a time range. If the store rejects it as too long, it bisects the range, in the order of a
 // direction. The parts meet at multiples of a unit from the start on.
-func inParts(whole client.Span, unit time.Duration, direction string, ask func(client.Span) error) error {
+func inParts(whole client.TimeRange, unit time.Duration, direction string, ask func(client.TimeRange) error) error {
 	err := ask(whole)
 	half := (whole.End.Sub(whole.Start) / 2).Truncate(unit)
 	if half == 0 || !client.TooLong(err) {
 		return err
 	}
 	middle := whole.Start.Add(half)
-	parts := []client.Span{{Start: whole.Start, End: middle}, {Start: middle, End: whole.End}}
+	parts := []client.TimeRange{{Start: whole.Start, End: middle}, {Start: middle, End: whole.End}}
 	if direction != client.Forward {
 		slices.Reverse(parts)
 	}

@@ -75,7 +75,7 @@ func (v *volume) do(ctx context.Context, io *cli.IO, cl *client.Client, args []s
 		return err
 	}
 	r, err := cl.Volume(ctx, client.VolumeRequest{
-		Query: args[0], Span: span, Limit: v.limit, TargetLabels: v.targets, ByLabels: v.byLabels, Step: time.Duration(v.step),
+		Query: args[0], TimeRange: span, Limit: v.limit, TargetLabels: v.targets, ByLabels: v.byLabels, Step: time.Duration(v.step),
 	})
 	if err != nil {
 		return err
