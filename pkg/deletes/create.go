@@ -68,7 +68,7 @@ func (s *Store) Add(ctx context.Context, tenant string, p Params) (id string, er
 }
 
 // newEvent returns a request with an unused ID: IDs have only 32 bits.
-func (s *Store) newEvent(tenant string, p Params, parts []span, now time.Time) *event {
+func (s *Store) newEvent(tenant string, p Params, parts []timeRange, now time.Time) *event {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	e := &event{Tenant: tenant, Created: now.UnixMilli(), Query: p.Query, Parts: parts, Generation: s.current.after(tenant, now)}
@@ -105,7 +105,7 @@ func (s *Store) Allowed(tenant string) error {
 }
 
 // check validates the parameters and returns the time spans of the request's parts.
-func (s *Store) check(p Params, now time.Time) ([]span, error) {
+func (s *Store) check(p Params, now time.Time) ([]timeRange, error) {
 	if p.End > now.UnixMilli() {
 		return nil, refuse("deletes in the future are not allowed")
 	}

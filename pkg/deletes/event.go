@@ -17,11 +17,11 @@ const (
 
 // event records that a request was created or cancelled.
 type event struct {
-	Tenant  string `json:"tenant"`
-	ID      string `json:"id"`
-	Created int64  `json:"created,omitempty"`
-	Query   string `json:"query,omitempty"`
-	Parts   []span `json:"parts,omitempty"`
+	Tenant  string      `json:"tenant"`
+	ID      string      `json:"id"`
+	Created int64       `json:"created,omitempty"`
+	Query   string      `json:"query,omitempty"`
+	Parts   []timeRange `json:"parts,omitempty"`
 	// Generation is the time of the event in nanoseconds, or one more than that of the tenant's previous event if a
 	// clock was wrong.
 	Generation int64 `json:"generation"`
@@ -68,7 +68,7 @@ func parseEvent(key string, body []byte) (*event, error) {
 }
 
 // apply applies an event to the table.
-func (t *table) apply(e *event) {
+func (t *requestTable) apply(e *event) {
 	if e.cancel {
 		t.cancel(e)
 		return
@@ -83,7 +83,7 @@ func (t *table) apply(e *event) {
 }
 
 // cancel removes the parts that are not processed, or all parts if all are processed.
-func (t *table) cancel(e *event) {
+func (t *requestTable) cancel(e *event) {
 	names := t.named(e.Tenant, e.ID)
 	waiting := 0
 	for _, name := range names {

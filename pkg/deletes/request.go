@@ -89,18 +89,18 @@ func requestID(tenant, query string, created, salt int64) string {
 
 // splitSpan splits [start, end] into parts of at most maxSpan milliseconds; 0 does not split. Adjacent parts share
 // their common bound: otherwise times between two milliseconds would be in neither.
-func splitSpan(start, end, maxSpan int64) []span {
+func splitSpan(start, end, maxSpan int64) []timeRange {
 	if maxSpan <= 0 {
-		return []span{{start, end}}
+		return []timeRange{{start, end}}
 	}
-	var out []span
+	var out []timeRange
 	for from := start; from < end; from += maxSpan {
-		out = append(out, span{from, min(from+maxSpan, end)})
+		out = append(out, timeRange{from, min(from+maxSpan, end)})
 	}
 	return out
 }
 
-type span struct {
+type timeRange struct {
 	Start int64 `json:"start"`
 	End   int64 `json:"end"`
 }

@@ -100,7 +100,7 @@ type Store struct {
 	refreshing chan struct{}
 	// Guarded by refreshing: the table as it was last read, and the events and rewrites by key.
 	object   []byte
-	stored   *table
+	stored   *requestTable
 	events   map[string]*event
 	replaced map[string]*rewrite
 	// damaged are the events and rewrites that cannot be read.
@@ -110,7 +110,7 @@ type Store struct {
 
 	mu sync.RWMutex
 	// current is the table with the events applied, views are derived from it for each tenant.
-	current *table
+	current *requestTable
 	views   map[string]*view
 	// processed is when a part that was waiting before was first read as processed, for parts without a rewrite.
 	processed map[string]time.Time
@@ -258,11 +258,11 @@ func (s *Store) refresh(ctx context.Context) error {
 		s.loadSnapshot()
 	}
 	// An error because the client disconnected does not count as a failed read.
-	told := ctx.Err() == nil || !s.asked
+	counts := ctx.Err() == nil || !s.asked
 	s.asked = true
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if told || err == nil {
+	if counts || err == nil {
 		s.unread = err
 	}
 	return err
@@ -293,7 +293,7 @@ func (s *Store) read(ctx context.Context) error {
 	return errors.Join(damage, bad.err())
 }
 
-func (s *Store) readTable(ctx context.Context) (*table, []byte, error) {
+func (s *Store) readTable(ctx context.Context) (*requestTable, []byte, error) {
 	object, err := s.bucket.Get(ctx, s.tableKey())
 	if errors.Is(err, objstore.ErrNotFound) {
 		if s.object == nil && len(s.stored.parts) == 0 {
@@ -315,7 +315,7 @@ func (s *Store) readTable(ctx context.Context) (*table, []byte, error) {
 }
 
 // eventsMerged returns the table with the events applied, adds before cancels.
-func (s *Store) eventsMerged() *table {
+func (s *Store) eventsMerged() *requestTable {
 	t := s.stored.clone()
 	for _, cancels := range []bool{false, true} {
 		for _, key := range slices.Sorted(maps.Keys(s.events)) {

@@ -220,10 +220,10 @@ func TestRefused(t *testing.T) {
 }
 
 func TestSplitSpan(t *testing.T) {
-	require.Equal(t, []span{{0, 100}}, splitSpan(0, 100, 0))
-	require.Equal(t, []span{{0, 50}, {50, 100}}, splitSpan(0, 100, 50))
-	require.Equal(t, []span{{0, 30}, {30, 60}, {60, 90}, {90, 100}}, splitSpan(0, 100, 30))
-	require.Equal(t, []span{{0, 100}}, splitSpan(0, 100, 100))
+	require.Equal(t, []timeRange{{0, 100}}, splitSpan(0, 100, 0))
+	require.Equal(t, []timeRange{{0, 50}, {50, 100}}, splitSpan(0, 100, 50))
+	require.Equal(t, []timeRange{{0, 30}, {30, 60}, {60, 90}, {90, 100}}, splitSpan(0, 100, 30))
+	require.Equal(t, []timeRange{{0, 100}}, splitSpan(0, 100, 100))
 }
 
 // away is a bucket whose table of delete requests cannot be read.
@@ -336,9 +336,9 @@ func TestMade(t *testing.T) {
 	b := objstoretest.NewMemory()
 	one, two, late := newMember(t, b), newMember(t, b), newMember(t, b)
 	one.broadcast = func(message []byte) { require.NoError(t, two.OnBroadcast(t.Context(), message)) }
-	told := map[*member][]string{}
+	counts := map[*member][]string{}
 	for _, m := range []*member{one, two, late} {
-		m.made = func(f *Filter) { told[m] = append(told[m], f.Part.Query) }
+		m.made = func(f *Filter) { counts[m] = append(counts[m], f.Part.Query) }
 	}
 	one.add(t, `{app="x"}`, -3*time.Hour, -time.Hour)
 	one.add(t, `{app="y"} |= "a"`, -30*time.Hour, -time.Hour)
@@ -346,10 +346,10 @@ func TestMade(t *testing.T) {
 		require.NoError(t, m.Refresh(t.Context()))
 		require.NoError(t, one.MergeEvents(t.Context(), nil, noFence))
 	}
-	for m, got := range told {
+	for m, got := range counts {
 		require.ElementsMatch(t, []string{`{app="x"}`, `{app="y"} |= "a"`, `{app="y"} |= "a"`}, got, "%p", m)
 	}
-	require.Len(t, told, 3)
+	require.Len(t, counts, 3)
 }
 
 // TestReplaced processes a request while readers may still find the old chunks: it hides lines in these and nowhere else,
@@ -364,7 +364,7 @@ func TestReplaced(t *testing.T) {
 	other := newMember(t, b)
 	require.NoError(t, other.Refresh(t.Context()))
 	stream := logql.Stream{Labels: labels.FromStrings("app", "x"), Chunks: []logql.LazyChunk{
-		span{part.Start, part.End}.lc("old"), span{part.Start, part.End}.lc("new"), span{part.Start, part.End}.lc(""),
+		timeRange{part.Start, part.End}.lc("old"), timeRange{part.Start, part.End}.lc("new"), timeRange{part.Start, part.End}.lc(""),
 	}}
 	hidden := func(m *member) string {
 		out := ""
@@ -397,12 +397,12 @@ func TestReplaced(t *testing.T) {
 	}
 }
 
-func (s span) lc(key string) logql.LazyChunk { return keyedChunk{key: key, span: s} }
+func (s timeRange) lc(key string) logql.LazyChunk { return keyedChunk{key: key, span: s} }
 
 type keyedChunk struct {
 	logql.LazyChunk
 	key  string
-	span span
+	span timeRange
 }
 
 func (p keyedChunk) Key() string { return p.key }
@@ -505,8 +505,8 @@ func TestNoted(t *testing.T) {
 	for range 20 {
 		b := objstoretest.NewMemory()
 		one, two := newMember(t, b), newMember(t, b)
-		var told [][]byte
-		one.broadcast = func(message []byte) { told = append(told, message) }
+		var counts [][]byte
+		one.broadcast = func(message []byte) { counts = append(counts, message) }
 		var ids []string
 		for range 40 {
 			one.clock = one.clock.Add(time.Duration(rng.IntN(100)) * time.Minute)
@@ -527,11 +527,11 @@ func TestNoted(t *testing.T) {
 				require.NoError(t, one.MergeEvents(t.Context(), done[:min(len(done), 1)], noFence))
 			}
 			if rng.IntN(3) == 0 {
-				rng.Shuffle(len(told), func(i, j int) { told[i], told[j] = told[j], told[i] })
-				for _, message := range told {
+				rng.Shuffle(len(counts), func(i, j int) { counts[i], counts[j] = counts[j], counts[i] })
+				for _, message := range counts {
 					require.NoError(t, two.OnBroadcast(t.Context(), message))
 				}
-				told = nil
+				counts = nil
 			}
 			if rng.IntN(3) > 0 {
 				continue

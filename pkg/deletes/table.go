@@ -18,8 +18,8 @@ import (
 	"logstore/pkg/schema"
 )
 
-// table is the contents of delete_requests.gz.
-type table struct {
+// requestTable is the contents of delete_requests.gz.
+type requestTable struct {
 	// parts are by Part.Name. byID has the names of the parts of each request, by tenant:id.
 	parts map[string]Part
 	byID  map[string][]string
@@ -27,12 +27,12 @@ type table struct {
 	generations map[string]int64
 }
 
-func newTable() *table {
-	return &table{parts: map[string]Part{}, byID: map[string][]string{}, generations: map[string]int64{}}
+func newTable() *requestTable {
+	return &requestTable{parts: map[string]Part{}, byID: map[string][]string{}, generations: map[string]int64{}}
 }
 
 // put adds or replaces a part.
-func (t *table) put(p Part) {
+func (t *requestTable) put(p Part) {
 	name, id := p.Name(), p.Tenant+":"+p.ID
 	if _, ok := t.parts[name]; !ok {
 		t.byID[id] = append(t.byID[id], name)
@@ -41,7 +41,7 @@ func (t *table) put(p Part) {
 }
 
 // drop removes a part.
-func (t *table) drop(name string) {
+func (t *requestTable) drop(name string) {
 	p, ok := t.parts[name]
 	if !ok {
 		return
@@ -55,10 +55,10 @@ func (t *table) drop(name string) {
 }
 
 // named returns the names of the parts of a request.
-func (t *table) named(tenant, id string) []string { return t.byID[tenant+":"+id] }
+func (t *requestTable) named(tenant, id string) []string { return t.byID[tenant+":"+id] }
 
 // clone returns a copy that can be modified.
-func (t *table) clone() *table {
+func (t *requestTable) clone() *requestTable {
 	c := newTable()
 	maps.Copy(c.parts, t.parts)
 	for k, v := range t.byID {
@@ -69,13 +69,13 @@ func (t *table) clone() *table {
 }
 
 // touch raises a tenant's generation to at least the given one.
-func (t *table) touch(tenant string, generation int64) {
+func (t *requestTable) touch(tenant string, generation int64) {
 	t.generations[tenant] = max(t.generations[tenant], generation)
 }
 
 // after returns the generation of a change that is made now. It is greater than all previous ones, even if clocks of
 // members differ.
-func (t *table) after(tenant string, now time.Time) int64 {
+func (t *requestTable) after(tenant string, now time.Time) int64 {
 	return max(now.UnixNano(), t.generations[tenant]+1)
 }
 
@@ -85,7 +85,7 @@ func (p *Part) digest() uint64 {
 }
 
 // encode returns the object. dir is for a temporary file.
-func (t *table) encode(dir string) ([]byte, error) {
+func (t *requestTable) encode(dir string) ([]byte, error) {
 	var rows []schema.Row
 	for _, p := range t.parts {
 		rows = append(rows, p.rows()...)
@@ -105,7 +105,7 @@ func (t *table) encode(dir string) ([]byte, error) {
 }
 
 // decodeTable reads an object.
-func decodeTable(dir string, object []byte) (*table, error) {
+func decodeTable(dir string, object []byte) (*requestTable, error) {
 	path, err := tempPath(dir)
 	if err != nil {
 		return nil, err
@@ -146,7 +146,7 @@ func decodeTable(dir string, object []byte) (*table, error) {
 }
 
 // add adds a row. Rows of unknown kinds were written by a newer Loki and are ignored.
-func (t *table) add(key, value string, states map[string]string) error {
+func (t *requestTable) add(key, value string, states map[string]string) error {
 	hash, rng, ok := strings.Cut(key, "\x00")
 	if !ok {
 		return fmt.Errorf("%w: row %q", ErrTable, key)
@@ -186,7 +186,7 @@ func tempPath(dir string) (string, error) {
 }
 
 // request returns the request with the given parts, at least one.
-func (t *table) request(names []string) Request {
+func (t *requestTable) request(names []string) Request {
 	first := t.parts[names[0]]
 	r := Request{Tenant: first.Tenant, ID: first.ID, Created: first.Created, Start: first.Start, End: first.End, Query: first.Query, Parts: make([]Part, 0, len(names))}
 	for _, name := range names {
@@ -199,7 +199,7 @@ func (t *table) request(names []string) Request {
 }
 
 // requests returns the requests of one tenant, or of all for "", by creation time.
-func (t *table) requests(tenant string) []Request {
+func (t *requestTable) requests(tenant string) []Request {
 	out := make([]Request, 0, len(t.byID))
 	for id, names := range t.byID {
 		if tenant == "" || strings.HasPrefix(id, tenant+":") {
