@@ -18,8 +18,8 @@ type accumulator interface {
 // pageBuckets is the number of buckets in a page. Pages exist only where there are samples.
 const pageBuckets = 64
 
-// page holds the cells of pageBuckets buckets.
-type page[C any] struct {
+// cellPage holds the cells of pageBuckets buckets.
+type cellPage[C any] struct {
 	has   uint64 // bit i is set if cell i holds samples
 	cells []C
 }
@@ -39,7 +39,7 @@ type cellKind[C any] struct {
 // windowAccumulator is an accumulator with one cell per bucket.
 type windowAccumulator[C any] struct {
 	kind  *cellKind[C]
-	pages []page[C]
+	pages []cellPage[C]
 	// width is the number of cells of a page: fewer than pageBuckets if there are fewer buckets.
 	width int
 }
@@ -49,7 +49,7 @@ func newWindowAccumulator[C any](kind *cellKind[C], buckets int) *windowAccumula
 		// An instant query may have very many series of a single cell: each is one piece of memory.
 		one := &struct {
 			store windowAccumulator[C]
-			pages [1]page[C]
+			pages [1]cellPage[C]
 			cells [1]C
 		}{}
 		one.pages[0].cells = one.cells[:]
@@ -57,7 +57,7 @@ func newWindowAccumulator[C any](kind *cellKind[C], buckets int) *windowAccumula
 		return &one.store
 	}
 	return &windowAccumulator[C]{
-		kind: kind, pages: make([]page[C], (buckets+pageBuckets-1)/pageBuckets), width: min(buckets, pageBuckets),
+		kind: kind, pages: make([]cellPage[C], (buckets+pageBuckets-1)/pageBuckets), width: min(buckets, pageBuckets),
 	}
 }
 

@@ -19,7 +19,7 @@ type entry struct {
 	stream *stream
 	ts     int64
 	// place orders entries of one stream that have the same time.
-	place place
+	place entryPosition
 	// hash is that of the stored line and metadata, to find repeats.
 	hash uint64
 	line string
@@ -28,13 +28,13 @@ type entry struct {
 	size int64
 }
 
-// place is the position of an entry in its stream: the first timestamp of its block, and its number in it.
-type place struct {
+// entryPosition is the position of an entry in its stream: the first timestamp of its block, and its number in it.
+type entryPosition struct {
 	block int64
 	index int
 }
 
-func (p place) compare(o place) int {
+func (p entryPosition) compare(o entryPosition) int {
 	return cmp.Or(cmp.Compare(p.block, o.block), cmp.Compare(p.index, o.index))
 }
 
@@ -109,20 +109,20 @@ type repeatKey struct {
 	hash   uint64
 }
 
-// places finds duplicates. It has the first place of each entry, whichever copy was read first: copies are read
+// firstPositions finds duplicates. It has the first place of each entry, whichever copy was read first: copies are read
 // concurrently, and the order of entries of one timestamp would otherwise differ from run to run.
-type places struct {
-	first map[repeatKey]place
+type firstPositions struct {
+	first map[repeatKey]entryPosition
 	// moved is set once the place of an entry changed, until settle.
 	moved bool
 }
 
-func newPlaces() places { return places{first: map[repeatKey]place{}} }
+func newPlaces() firstPositions { return firstPositions{first: map[repeatKey]entryPosition{}} }
 
 func (e *entry) repeatKey() repeatKey { return repeatKey{e.stream, e.ts, e.hash} }
 
 // repeat reports whether an entry is a duplicate, and records it.
-func (p *places) repeat(e *entry) bool {
+func (p *firstPositions) repeat(e *entry) bool {
 	key := e.repeatKey()
 	first, repeat := p.first[key]
 	if !repeat || e.place.compare(first) < 0 {
@@ -133,10 +133,10 @@ func (p *places) repeat(e *entry) bool {
 }
 
 // drop removes an entry.
-func (p *places) drop(e *entry) { delete(p.first, e.repeatKey()) }
+func (p *firstPositions) drop(e *entry) { delete(p.first, e.repeatKey()) }
 
 // settle sets the first place of entries, which must be all that are collected.
-func (p *places) settle(entries []entry) {
+func (p *firstPositions) settle(entries []entry) {
 	if !p.moved {
 		return
 	}
@@ -152,7 +152,7 @@ type topEntries struct {
 	order   order
 	limit   int
 	acct    *memTracker
-	seen    places
+	seen    firstPositions
 	entries []entry // a heap, the worst on top, once it is full
 	full    bool
 	// tied is how many entries are of the stream and timestamp of the worst one.
@@ -254,7 +254,7 @@ type intervalSampler struct {
 	limit    int
 	interval int64
 	acct     *memTracker
-	seen     places
+	seen     firstPositions
 	pending  []entry // unordered
 	taken    []entry
 	limitAt  atomic.Int64

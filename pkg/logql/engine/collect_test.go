@@ -18,7 +18,7 @@ import (
 func TestCollectorsKeepTheOrderOfCopies(t *testing.T) {
 	st := &stream{labels: labels.FromStrings("app", "a")}
 	copied := func(block int64, index int, hash uint64) entry {
-		return entry{stream: st, ts: 100 + int64(hash/10), place: place{block, index}, hash: hash, line: "line"}
+		return entry{stream: st, ts: 100 + int64(hash/10), place: entryPosition{block, index}, hash: hash, line: "line"}
 	}
 	// In the order of arrival: 1, 2 and 3 have one timestamp, 11 and 12 the next.
 	blocks := [][]entry{

@@ -157,7 +157,7 @@ func (r *logReader) take(item logItem, limit int) (stopped int, err error) {
 			r.held, r.made = r.held+r.made, 0
 		}
 		r.entries = append(r.entries, entry{
-			stream: item.stream, ts: ts, place: place{item.block.MinTime, i},
+			stream: item.stream, ts: ts, place: entryPosition{item.block.MinTime, i},
 			hash: r.dupes.hash(entryRef{r.batch, i}), line: string(line), res: res, size: size,
 		})
 		if len(r.entries) == limit {

@@ -76,14 +76,14 @@ var means = cellKind[mean]{
 	value: func(c mean) float64 { return c.sum.over(c.n).Value / meanScale },
 }
 
-// spread is the cell of variances: how many samples there are, and of their distances to the first one the sum and that
+// varianceCell is the cell of variances: how many samples there are, and of their distances to the first one the sum and that
 // of the squares. A sample as the origin keeps both small.
-type spread struct {
+type varianceCell struct {
 	n, origin    float64
 	sum, squares Sum
 }
 
-func (s *spread) add(v float64) {
+func (s *varianceCell) add(v float64) {
 	s.n++
 	d := twoSum(v, -s.origin)
 	s.sum.add(d.Value)
@@ -93,13 +93,13 @@ func (s *spread) add(v float64) {
 	s.squares.Rest += math.FMA(d.Value, d.Value, -square) + 2*d.Value*d.Rest
 }
 
-func (s *spread) variance() float64 {
+func (s *varianceCell) variance() float64 {
 	square := s.sum.times(s.sum).over(s.n)
 	return max(0, s.squares.Plus(square.negative()).over(s.n).Value)
 }
 
 // mergeSpreads has the samples of b begin at the origin of a.
-func mergeSpreads(a, b spread) spread {
+func mergeSpreads(a, b varianceCell) varianceCell {
 	d, n := twoSum(b.origin, -a.origin), Sum{Value: b.n}
 	moved := d.times(n) // by how much the sum is larger there
 	a.squares = a.squares.Plus(b.squares).Plus(d.times(b.sum).times(Sum{Value: 2})).Plus(d.times(moved))
@@ -108,15 +108,15 @@ func mergeSpreads(a, b spread) spread {
 	return a
 }
 
-func spreads(value func(s spread) float64) cellKind[spread] {
-	return cellKind[spread]{
+func spreads(value func(s varianceCell) float64) cellKind[varianceCell] {
+	return cellKind[varianceCell]{
 		size:  48,
-		first: func(_ int64, v float64) spread { return spread{n: 1, origin: v} },
-		add:   func(c *spread, _ int64, v float64) { c.add(v) },
+		first: func(_ int64, v float64) varianceCell { return varianceCell{n: 1, origin: v} },
+		add:   func(c *varianceCell, _ int64, v float64) { c.add(v) },
 		merge: mergeSpreads,
 		value: value,
 	}
 }
 
-var variances = spreads(func(s spread) float64 { return s.variance() })
-var deviations = spreads(func(s spread) float64 { return math.Sqrt(s.variance()) })
+var variances = spreads(func(s varianceCell) float64 { return s.variance() })
+var deviations = spreads(func(s varianceCell) float64 { return math.Sqrt(s.variance()) })
