@@ -28,7 +28,7 @@ type headTable struct {
 
 	mu sync.Mutex
 	// pending are the entries of the next commit, which closes waiting.done.
-	pending []entry
+	pending []headEntry
 	waiting *commit
 	// turn is a semaphore for the goroutine that commits. It guards the fields below.
 	turn chan struct{}
@@ -39,8 +39,8 @@ type headTable struct {
 	last int64
 }
 
-// entry is a chunk in the table of one day.
-type entry struct {
+// headEntry is a chunk in the table of one day.
+type headEntry struct {
 	series schema.Series
 	chunk  schema.ChunkName
 	span   schema.DayRange
@@ -54,7 +54,7 @@ type commit struct {
 
 // put writes entries and returns when they are on disk and visible to lookups. If the context ends before, they may
 // still be written.
-func (t *headTable) put(ctx context.Context, entries []entry) error {
+func (t *headTable) put(ctx context.Context, entries []headEntry) error {
 	t.mu.Lock()
 	t.pending = append(t.pending, entries...)
 	if t.waiting == nil {
@@ -125,7 +125,7 @@ func (t *headTable) seal(ctx context.Context, before int64) error {
 }
 
 // write commits entries to the file, at most commitEntries at a time.
-func (f *localFile) write(entries []entry) error {
+func (f *localFile) write(entries []headEntry) error {
 	for len(entries) > 0 {
 		n := min(len(entries), commitEntries)
 		if err := f.commit(entries[:n]); err != nil {
@@ -137,7 +137,7 @@ func (f *localFile) write(entries []entry) error {
 }
 
 // commit writes the rows of entries and makes them visible to lookups.
-func (f *localFile) commit(entries []entry) error {
+func (f *localFile) commit(entries []headEntry) error {
 	start := time.Now()
 	rows, count := f.rows(entries)
 	err := f.putRows(rows)
@@ -158,7 +158,7 @@ func (f *localFile) commit(entries []entry) error {
 
 // rows returns the rows of entries by bbolt bucket, and their number. The series and label rows of a stream are written
 // once.
-func (f *localFile) rows(entries []entry) (rows map[string][]schema.Row, count int) {
+func (f *localFile) rows(entries []headEntry) (rows map[string][]schema.Row, count int) {
 	type stream struct {
 		tenant string
 		id     schema.SeriesID

@@ -29,8 +29,8 @@ type tableView struct {
 	tenant string
 	files  []tableFile
 	// packed are the TSDB files.
-	packed  []packedFile
-	release func()
+	tsdbFiles []tenantTSDB
+	release   func()
 }
 
 // openTable opens all files of a table that may have rows of a tenant.
@@ -84,7 +84,7 @@ func (s scope) tryOpenTable(ctx context.Context, key tableKey, tenant string) (*
 		case *boltindex.File:
 			v.files = append(v.files, tableFile{f.path, file})
 		case *tsdbFile:
-			v.packed = append(v.packed, packedFile{tsdbFile: file, object: f.object, tenant: tenant, reader: file.NewReader()})
+			v.tsdbFiles = append(v.tsdbFiles, tenantTSDB{tsdbFile: file, object: f.object, tenant: tenant, reader: file.NewReader()})
 		}
 	}
 	releases = append(releases, r)
@@ -293,23 +293,23 @@ func (v *tableView) series(ctx context.Context, q query, from, through int64) ([
 		}
 	}
 	series = slices.DeleteFunc(series, func(s schema.Series) bool { return len(s.Chunks) == 0 })
-	if len(v.packed) == 0 {
+	if len(v.tsdbFiles) == 0 {
 		return series, nil
 	}
 	lists := [][]schema.Series{series}
-	for i := range v.packed {
-		list, err := v.packed[i].series(ctx, q, from, through, v.s.periods)
+	for i := range v.tsdbFiles {
+		list, err := v.tsdbFiles[i].series(ctx, q, from, through, v.s.periods)
 		if err != nil {
-			return nil, v.packedError(i, err)
+			return nil, v.tsdbError(i, err)
 		}
 		lists = append(lists, list)
 	}
 	return schema.MergeSeries(lists...), nil
 }
 
-func (v *tableView) packedError(i int, err error) error {
+func (v *tableView) tsdbError(i int, err error) error {
 	p := &v.s.periods[v.key.period]
-	return fmt.Errorf("cannot read TSDB index file %s: %w", v.packed[i].object.Key(p.TableKey(p.Table(v.key.day))), err)
+	return fmt.Errorf("cannot read TSDB index file %s: %w", v.tsdbFiles[i].object.Key(p.TableKey(p.Table(v.key.day))), err)
 }
 
 // millis returns the interval in milliseconds, both inclusive, rounded outwards like the bounds of chunks.
@@ -376,13 +376,13 @@ func (v *tableView) texts(ctx context.Context, sel logql.Selection, name string)
 		}
 	}
 	from, through := millis(sel)
-	for i := range v.packed {
-		f := &v.packed[i]
+	for i := range v.tsdbFiles {
+		f := &v.tsdbFiles[i]
 		if !f.touches(from, through) {
 			continue
 		}
 		if err := labelTexts(f, f.query(q), name, found); err != nil {
-			return nil, v.packedError(i, err)
+			return nil, v.tsdbError(i, err)
 		}
 	}
 	return found, nil

@@ -53,14 +53,14 @@ const (
 	announcePause    = 300 * time.Millisecond
 )
 
-// newcomers is that object.
-type newcomers struct {
+// uploaders is that object.
+type uploaders struct {
 	Version int        `json:"version"`
-	Members []newcomer `json:"members"`
+	Members []uploader `json:"members"`
 }
 
-// newcomer is a member, with the time of its first note in milliseconds since 1970.
-type newcomer struct {
+// uploader is a member, with the time of its first note in milliseconds since 1970.
+type uploader struct {
 	Member string `json:"member"`
 	At     int64  `json:"at"`
 }
@@ -163,10 +163,10 @@ func (r *recentUploads) note(ctx context.Context, uploaded []upload) {
 func (r *recentUploads) announce(ctx context.Context) error {
 	for attempt := range announceAttempts {
 		members, err := r.newcomers(ctx)
-		if err != nil || slices.ContainsFunc(members, func(n newcomer) bool { return n.Member == r.member }) {
+		if err != nil || slices.ContainsFunc(members, func(n uploader) bool { return n.Member == r.member }) {
 			return err
 		}
-		b, err := json.Marshal(newcomers{newcomersVersion, append(members, newcomer{r.member, r.now().UnixMilli()})})
+		b, err := json.Marshal(uploaders{newcomersVersion, append(members, uploader{r.member, r.now().UnixMilli()})})
 		if err != nil {
 			return err
 		}
@@ -190,14 +190,14 @@ func (r *recentUploads) announce(ctx context.Context) error {
 }
 
 // newcomers returns the members whose notes a listing may lack.
-func (r *recentUploads) newcomers(ctx context.Context) ([]newcomer, error) {
-	var n newcomers
+func (r *recentUploads) newcomers(ctx context.Context) ([]uploader, error) {
+	var n uploaders
 	found, err := r.get(ctx, newcomersKey, func(b []byte) error { return json.Unmarshal(b, &n) })
 	if !found || n.Version != newcomersVersion {
 		return nil, err
 	}
 	since := r.now().Add(-maxLag).UnixMilli()
-	return slices.DeleteFunc(n.Members, func(n newcomer) bool { return n.At < since }), nil
+	return slices.DeleteFunc(n.Members, func(n uploader) bool { return n.At < since }), nil
 }
 
 // read returns the files of a note. found is false if there is no valid one.

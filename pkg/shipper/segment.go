@@ -114,8 +114,8 @@ func (s *Shipper) mergeFiles(path string, parts []*segment) error {
 	return boltindex.Merge(path, files...)
 }
 
-// pack returns a sealed file as an object of store boltdb-shipper.
-func (f *localFile) pack() ([]byte, error) {
+// marshalBolt returns a sealed file as an object of store boltdb-shipper.
+func (f *localFile) marshalBolt() ([]byte, error) {
 	parts := *f.segments.Load()
 	if len(parts) == 1 {
 		return boltindex.Compress(parts[0].path)

@@ -249,8 +249,8 @@ func (s *Shipper) Put(ctx context.Context, entries []schema.IndexEntry) (err err
 }
 
 // split groups chunks by table.
-func (s *Shipper) split(entries []schema.IndexEntry) (map[tableKey][]entry, error) {
-	tables := make(map[tableKey][]entry)
+func (s *Shipper) split(entries []schema.IndexEntry) (map[tableKey][]headEntry, error) {
+	tables := make(map[tableKey][]headEntry)
 	for i := range entries {
 		e := &entries[i]
 		if e.Ref.Through < e.Ref.From || e.Ref.Tenant == "" {
@@ -260,7 +260,7 @@ func (s *Shipper) split(entries []schema.IndexEntry) (map[tableKey][]entry, erro
 		chunk := schema.ChunkName{ChunkRef: e.Ref, Layout: s.periods.LayoutOf(e.Ref.From), Sized: e.Entries > 0, KB: e.KB, Entries: e.Entries}
 		for _, span := range s.periods.DayRanges(e.Ref.From, e.Ref.Through) {
 			key := tableKey{span.Period, span.Day}
-			tables[key] = append(tables[key], entry{series: series, chunk: chunk, span: span})
+			tables[key] = append(tables[key], headEntry{series: series, chunk: chunk, span: span})
 		}
 	}
 	return tables, nil

@@ -64,7 +64,7 @@ func (s *Shipper) transferOut(ctx context.Context) {
 }
 
 func (s *Shipper) transferFile(ctx context.Context, f *localFile) error {
-	object, err := f.pack()
+	object, err := f.marshalBolt()
 	if err != nil {
 		return err
 	}

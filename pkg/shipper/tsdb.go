@@ -77,8 +77,8 @@ func unpackIndex(object schema.IndexFile, path string, r io.Reader) error {
 	return boltindex.UnpackWith(path, r, object.Compressed(), check)
 }
 
-// packedFile is a TSDB file opened for the lookup of one tenant.
-type packedFile struct {
+// tenantTSDB is a TSDB file opened for the lookup of one tenant.
+type tenantTSDB struct {
 	*tsdbFile
 	object schema.IndexFile
 	tenant string
@@ -88,7 +88,7 @@ type packedFile struct {
 }
 
 // query adds a matcher for the tenant if the file has all tenants.
-func (f *packedFile) query(q query) query {
+func (f *tenantTSDB) query(q query) query {
 	if f.object.Tenant == "" {
 		tenant := labels.MustNewMatcher(labels.MatchEqual, tsdb.TenantLabel, f.tenant)
 		q.matchers = append([]*labels.Matcher{tenant}, q.matchers...)
@@ -96,7 +96,7 @@ func (f *packedFile) query(q query) query {
 	return q
 }
 
-func (f *packedFile) labelsOf(ref uint32) (labels.Labels, error) {
+func (f *tenantTSDB) labelsOf(ref uint32) (labels.Labels, error) {
 	if err := f.reader.Series(ref, &f.last); err != nil {
 		return labels.EmptyLabels(), err
 	}
@@ -104,16 +104,16 @@ func (f *packedFile) labelsOf(ref uint32) (labels.Labels, error) {
 	return lbls, err
 }
 
-func (f *packedFile) stableHash(_ uint32, lbls labels.Labels) uint64 { return labels.StableHash(lbls) }
+func (f *tenantTSDB) stableHash(_ uint32, lbls labels.Labels) uint64 { return labels.StableHash(lbls) }
 
 // touches reports whether the time range of the file overlaps the milliseconds [from, through].
-func (f *packedFile) touches(from, through int64) bool {
+func (f *tenantTSDB) touches(from, through int64) bool {
 	first, last := f.Bounds()
 	return first <= through && last >= from
 }
 
 // series returns the streams with a chunk that overlaps the milliseconds [from, through], ascending by id.
-func (f *packedFile) series(ctx context.Context, q query, from, through int64, periods schema.Periods) ([]schema.Series, error) {
+func (f *tenantTSDB) series(ctx context.Context, q query, from, through int64, periods schema.Periods) ([]schema.Series, error) {
 	if !f.touches(from, through) {
 		return nil, nil
 	}
@@ -161,8 +161,8 @@ func tsdbName(local, uploader string, day int64) string {
 	return tsdb.UploadedName(seconds, uploader+rest)
 }
 
-// packTSDB returns a sealed file as an object of store tsdb, nil if it has no chunks.
-func (f *localFile) packTSDB() ([]byte, error) {
+// marshalTSDB returns a sealed file as an object of store tsdb, nil if it has no chunks.
+func (f *localFile) marshalTSDB() ([]byte, error) {
 	rows := tsdb.NewRows(&f.s.periods[f.period])
 	for _, p := range *f.segments.Load() {
 		file, release, err := p.open(f.s.pool)

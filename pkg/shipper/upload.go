@@ -246,11 +246,11 @@ func (s *Shipper) upload(ctx context.Context, force bool) error {
 
 func (s *Shipper) uploadFile(ctx context.Context, f *localFile) error {
 	p := &s.periods[f.period]
-	pack := f.pack
+	marshal := f.marshalBolt
 	if p.Store == schema.StoreTSDB {
-		pack = f.packTSDB
+		marshal = f.marshalTSDB
 	}
-	object, err := pack()
+	object, err := marshal()
 	if err != nil {
 		return err
 	}
