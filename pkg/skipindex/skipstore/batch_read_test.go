@@ -32,17 +32,17 @@ func TestSingleChunk(t *testing.T) {
 	d.cache = nil
 	d.bundle(0, d.refs[1:]...)
 	d.open()
-	outline := func(i int) bool {
+	blockIndex := func(i int) bool {
 		t.Helper()
 		d.Reset()
 		o, err := d.store.Chunk(d.refs[i]).(logql.BlockIndexer).BlockIndex(d.ctx, skipindex.Filters)
 		require.NoError(t, err)
 		return o != nil
 	}
-	require.True(t, outline(2))
+	require.True(t, blockIndex(2))
 	require.Equal(t, []int{1, 1, 0}, []int{d.Lists, d.Ranges, d.Whole}, "the list and the bundle, which is small")
 	for i := range d.refs {
-		require.Equal(t, i > 0, outline(i))
+		require.Equal(t, i > 0, blockIndex(i))
 		require.Zero(t, d.Lists+d.Ranges+d.Whole)
 	}
 }

@@ -132,15 +132,15 @@ func loadBlock(b *chunk.Batch, block *chunk.Block) error {
 
 // describe builds a skip index from the results of known, or else of block, for each block.
 func describe(opened *chunk.Chunk, size int, ref model.ChunkRef, block func(*chunk.Batch, int) skipindex.Block, known func(*chunk.Block) (skipindex.Block, bool)) (*skipindex.ChunkIndex, error) {
-	outline := opened.BlockIndex()
+	blockIndex := opened.BlockIndex()
 	o := &skipindex.ChunkIndex{
-		Ref: ref, Size: size, Version: outline.Version, Encoding: byte(outline.Encoding),
-		SymbolsOffset: outline.Symbols.Offset, SymbolsLength: outline.Symbols.Length,
-		Metas: make([]skipindex.BlockMeta, len(outline.Blocks)), Blocks: make([]skipindex.Block, len(outline.Blocks)),
+		Ref: ref, Size: size, Version: blockIndex.Version, Encoding: byte(blockIndex.Encoding),
+		SymbolsOffset: blockIndex.Symbols.Offset, SymbolsLength: blockIndex.Symbols.Length,
+		Metas: make([]skipindex.BlockMeta, len(blockIndex.Blocks)), Blocks: make([]skipindex.Block, len(blockIndex.Blocks)),
 	}
 	b := chunk.GetBatch()
 	defer chunk.PutBatch(b)
-	for i, p := range outline.Blocks {
+	for i, p := range blockIndex.Blocks {
 		o.Metas[i] = skipindex.BlockMeta{Offset: p.Offset, Length: p.Length, Sum: p.Sum, Size: p.Size}
 		if known != nil {
 			var ok bool

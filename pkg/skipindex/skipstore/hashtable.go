@@ -21,11 +21,11 @@ func (p *slot) record(seg *mapped.Segment) []byte { return seg.Data[int(p.at)*sk
 
 // hashTables is a hash table of slots with open addressing and linear probing. Hashes are not 0. It is split into
 // several tables, so that none takes long to grow.
-type hashTables struct{ tables [1 << tablesBits]table }
+type hashTables struct{ tables [1 << tablesBits]hashTable }
 
 const tablesBits = 6
 
-func (p *hashTables) table(hash uint64) *table { return &p.tables[hash>>(64-tablesBits)] }
+func (p *hashTables) table(hash uint64) *hashTable { return &p.tables[hash>>(64-tablesBits)] }
 
 // find returns the slot of a hash, nil if there is none. It is valid until the next change.
 func (p *hashTables) find(hash uint64) *slot { return p.table(hash).find(hash) }
@@ -46,8 +46,8 @@ func (p *hashTables) set(s slot) { p.table(s.hash).set(s) }
 // remove removes the slot of a hash, if there is one.
 func (p *hashTables) remove(hash uint64) { p.table(hash).remove(hash) }
 
-// table is one of the hashTables. A slot is at home of its hash, or after it without a free slot in between.
-type table struct {
+// hashTable is one of the hashTables. A slot is at home of its hash, or after it without a free slot in between.
+type hashTable struct {
 	slots []slot
 	used  int
 }
@@ -55,19 +55,19 @@ type table struct {
 const leastTable = 8
 
 // home returns the index at which the search for a hash begins.
-func (t *table) home(hash uint64) int {
+func (t *hashTable) home(hash uint64) int {
 	high, _ := bits.Mul64(hash<<tablesBits, uint64(len(t.slots)))
 	return int(high)
 }
 
-func (t *table) next(i int) int {
+func (t *hashTable) next(i int) int {
 	if i++; i == len(t.slots) {
 		return 0
 	}
 	return i
 }
 
-func (t *table) find(hash uint64) *slot {
+func (t *hashTable) find(hash uint64) *slot {
 	if i := t.index(hash); i >= 0 {
 		return &t.slots[i]
 	}
@@ -75,7 +75,7 @@ func (t *table) find(hash uint64) *slot {
 }
 
 // index returns the index of a hash, -1 if there is none.
-func (t *table) index(hash uint64) int {
+func (t *hashTable) index(hash uint64) int {
 	if t.used == 0 {
 		return -1
 	}
@@ -89,7 +89,7 @@ func (t *table) index(hash uint64) int {
 	}
 }
 
-func (t *table) set(s slot) {
+func (t *hashTable) set(s slot) {
 	if old := t.find(s.hash); old != nil {
 		*old = s
 		return
@@ -101,7 +101,7 @@ func (t *table) set(s slot) {
 }
 
 // add adds a slot with a new hash.
-func (t *table) add(s slot) {
+func (t *hashTable) add(s slot) {
 	i := t.home(s.hash)
 	for t.slots[i].hash != 0 {
 		i = t.next(i)
@@ -110,7 +110,7 @@ func (t *table) add(s slot) {
 	t.used++
 }
 
-func (t *table) grow() {
+func (t *hashTable) grow() {
 	old := t.slots
 	t.slots, t.used = make([]slot, max(leastTable, len(old)+len(old)/2)), 0
 	for i := range old {
@@ -120,7 +120,7 @@ func (t *table) grow() {
 	}
 }
 
-func (t *table) remove(hash uint64) {
+func (t *hashTable) remove(hash uint64) {
 	free := t.index(hash)
 	if free < 0 {
 		return
@@ -136,7 +136,7 @@ func (t *table) remove(hash uint64) {
 }
 
 // distance returns the number of slots from one index to another, with wrap-around.
-func (t *table) distance(from, to int) int {
+func (t *hashTable) distance(from, to int) int {
 	if to < from {
 		return to + len(t.slots) - from
 	}

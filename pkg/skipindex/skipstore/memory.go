@@ -88,7 +88,7 @@ func (s *Store) put(ref model.ChunkRef, o *skipindex.ChunkIndex, parts skipindex
 // results.
 func (s *Store) putAll(found map[model.ChunkRef]foundSkipIndex) {
 	now := s.now().UnixMilli()
-	var b batch
+	var b recordBatch
 	for ref, f := range found {
 		r, none, ok := s.find(&ref)
 		if ok && !none && f.object == nil && r.Parts().Has(skipindex.Whole) {

@@ -61,22 +61,22 @@ func (s *mmapCache) find(ref *model.ChunkRef) (r skipindex.Cached, ok bool) {
 	return r, r.Is(ref)
 }
 
-// batch has records to be added to the cache.
-type batch struct {
+// recordBatch has records to be added to the cache.
+type recordBatch struct {
 	data   []byte
 	hashes []uint64
 	ends   []int
 }
 
 // add appends the record of a chunk.
-func (s *mmapCache) add(b *batch, ref *model.ChunkRef, o *skipindex.ChunkIndex, parts skipindex.Parts, now int64) {
+func (s *mmapCache) add(b *recordBatch, ref *model.ChunkRef, o *skipindex.ChunkIndex, parts skipindex.Parts, now int64) {
 	b.data = skipindex.AppendCached(b.data, ref, o, parts, now)
 	b.hashes, b.ends = append(b.hashes, s.hash(ref)), append(b.ends, len(b.data))
 }
 
 // keep adds the records of a batch to the cache, and replaces those of the same chunks. Records that do not fit or
 // cannot be written are dropped.
-func (s *mmapCache) keep(b *batch) error {
+func (s *mmapCache) keep(b *recordBatch) error {
 	begin, from := 0, 0
 	for i, end := range b.ends {
 		last := i == len(b.ends)-1

@@ -38,7 +38,7 @@ func shelved(i int) (ref model.ChunkRef, o *skipindex.ChunkIndex) {
 
 func (s *mmapCache) put(t *testing.T, ref model.ChunkRef, o *skipindex.ChunkIndex) {
 	t.Helper()
-	var b batch
+	var b recordBatch
 	s.add(&b, &ref, o, skipindex.Whole, 0)
 	require.NoError(t, s.keep(&b))
 }
