@@ -85,9 +85,9 @@ var refused = map[string]bool{
 }
 
 // tenantSources has a source for each tenant.
-type tenantSources map[string]*enginetest.Source
+type tenantSources map[string]*enginetest.Queryable
 
-func (s tenantSources) of(ctx context.Context) *enginetest.Source {
+func (s tenantSources) of(ctx context.Context) *enginetest.Queryable {
 	id, err := tenant.ID(ctx)
 	if err != nil || s[id] == nil {
 		return enginetest.New(enginetest.Options{})

@@ -19,7 +19,7 @@ import (
 )
 
 // querier runs queries on lines in memory.
-type querier struct{ src *enginetest.Source }
+type querier struct{ src *enginetest.Queryable }
 
 func (q querier) Query(ctx context.Context, p engine.Params) (engine.Result, error) {
 	return new(engine.Engine).Run(ctx, q.src, p, engine.Limits{})

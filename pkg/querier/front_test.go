@@ -34,7 +34,7 @@ import (
 // front is a querier with caches over a source that grows, and with a clock of its own.
 type front struct {
 	q       *querier.Querier
-	src     *enginetest.Source
+	src     *enginetest.Queryable
 	log     *dataversion.WriteCounters
 	now     time.Time
 	results *cache.Local
@@ -260,12 +260,12 @@ func TestStartBetweenMilliseconds(t *testing.T) {
 }
 
 // exact is a source whose labels are those of the entries in the interval, to the nanosecond.
-type exact struct{ *enginetest.Source }
+type exact struct{ *enginetest.Queryable }
 
 // Series implements logql.Queryable.
 func (e exact) Series(ctx context.Context, sel logql.Selection) ([]labels.Labels, error) {
 	p := engine.Params{Expr: &syntax.LogQuery{Matchers: sel.Matchers}, Start: sel.Interval.Start, End: sel.Interval.End}
-	res, err := new(engine.Engine).Run(ctx, e.Source, p, engine.Limits{})
+	res, err := new(engine.Engine).Run(ctx, e.Queryable, p, engine.Limits{})
 	if err != nil {
 		return nil, err
 	}

@@ -17,26 +17,26 @@ import (
 
 // silentStore records whether a request may continue without the bucket, as the store does if that does not respond.
 type silentStore struct {
-	*enginetest.Source
+	*enginetest.Queryable
 	answers, asked atomic.Bool
 }
 
 func (s *silentStore) Select(ctx context.Context, sel logql.Selection) ([]logql.Stream, error) {
 	s.answers.Store(logql.MemoryAnswers(ctx))
 	s.asked.Store(true)
-	return s.Source.Select(ctx, sel)
+	return s.Queryable.Select(ctx, sel)
 }
 
 func (s *silentStore) Series(ctx context.Context, sel logql.Selection) ([]labels.Labels, error) {
 	s.answers.Store(logql.MemoryAnswers(ctx))
 	s.asked.Store(true)
-	return s.Source.Series(ctx, sel)
+	return s.Queryable.Series(ctx, sel)
 }
 
 // TestMemoryAnswers checks that requests continue without the bucket if the ingesters have matching streams in any part
 // of the interval, or would have them because all of it is recent.
 func TestMemoryAnswers(t *testing.T) {
-	memory, store := enginetest.New(enginetest.Options{}), &silentStore{Source: enginetest.New(enginetest.Options{})}
+	memory, store := enginetest.New(enginetest.Options{}), &silentStore{Queryable: enginetest.New(enginetest.Options{})}
 	now := time.Now()
 	at := func(ago time.Duration) int64 { return now.Add(-ago).UnixNano() }
 	memory.Add(labels.FromStrings("app", "a"), model.Entry{Timestamp: at(time.Hour), Line: "x"})

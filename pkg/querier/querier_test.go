@@ -32,9 +32,9 @@ import (
 func TestMain(m *testing.M) { leaktest.Main(m) }
 
 // perTenant has a source for each tenant.
-type perTenant map[string]*enginetest.Source
+type perTenant map[string]*enginetest.Queryable
 
-func (p perTenant) of(ctx context.Context) *enginetest.Source {
+func (p perTenant) of(ctx context.Context) *enginetest.Queryable {
 	id, err := tenant.ID(ctx)
 	if err != nil || p[id] == nil {
 		return enginetest.New(enginetest.Options{})
@@ -117,7 +117,7 @@ func newQuerier(t *testing.T, hub *pushes, change func(*limits.Limits), sources 
 
 const second = int64(time.Second)
 
-func fill(s *enginetest.Source, app string, from, n int) {
+func fill(s *enginetest.Queryable, app string, from, n int) {
 	for i := range n {
 		s.Add(labels.FromStrings("app", app), model.Entry{Timestamp: int64(from+i) * second, Line: fmt.Sprintf("level=info n=%d", from+i)})
 	}

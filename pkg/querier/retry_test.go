@@ -22,7 +22,7 @@ import (
 
 // failingSource fails a number of calls, then works.
 type failingSource struct {
-	*enginetest.Source
+	*enginetest.Queryable
 	err    error
 	fails  int64
 	failed atomic.Int64
@@ -40,21 +40,21 @@ func (s *failingSource) Select(ctx context.Context, sel logql.Selection) ([]logq
 	if err := s.attempt(); err != nil {
 		return nil, err
 	}
-	return s.Source.Select(ctx, sel)
+	return s.Queryable.Select(ctx, sel)
 }
 
 func (s *failingSource) LabelNames(ctx context.Context, sel logql.Selection) ([]string, error) {
 	if err := s.attempt(); err != nil {
 		return nil, err
 	}
-	return s.Source.LabelNames(ctx, sel)
+	return s.Queryable.LabelNames(ctx, sel)
 }
 
 func (s *failingSource) Series(ctx context.Context, sel logql.Selection) ([]labels.Labels, error) {
 	if err := s.attempt(); err != nil {
 		return nil, err
 	}
-	return s.Source.Series(ctx, sel)
+	return s.Queryable.Series(ctx, sel)
 }
 
 // askAll returns a request of every kind. Each checks that it finds the only line, "x" of app a.
@@ -115,7 +115,7 @@ func TestWhatIsTriedAgain(t *testing.T) {
 	} {
 		for _, way := range []string{"lines", "labels", "series", "stats", "volume"} {
 			synctest.Test(t, func(t *testing.T) {
-				src := &failingSource{Source: enginetest.New(enginetest.Options{}), err: tc.err, fails: tc.fails}
+				src := &failingSource{Queryable: enginetest.New(enginetest.Options{}), err: tc.err, fails: tc.fails}
 				f := newFront(t, nil)
 				f.use(t, func(_ *limits.Limits, _ *querier.Config, d *querier.Deps) { d.Caches = querier.Caches{} }, src)
 				src.Add(labels.FromStrings("app", "a"), model.Entry{Timestamp: f.now.UnixNano() - 1, Line: "x"})

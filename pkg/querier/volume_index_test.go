@@ -13,7 +13,7 @@ import (
 )
 
 // sizedSource has an index with the sizes of chunks.
-type sizedSource struct{ *enginetest.Source }
+type sizedSource struct{ *enginetest.Queryable }
 
 type sizedChunk struct {
 	logql.LazyChunk
@@ -24,7 +24,7 @@ type sizedChunk struct {
 func (p *sizedChunk) IndexSize() (kb, entries uint32, ok bool) { return p.kb, p.entries, true }
 
 func (s sizedSource) Select(ctx context.Context, sel logql.Selection) ([]logql.Stream, error) {
-	streams, err := s.Source.Select(ctx, sel)
+	streams, err := s.Queryable.Select(ctx, sel)
 	for i := range streams {
 		for k, p := range streams[i].Chunks {
 			c, err := p.Open(ctx)
@@ -43,7 +43,7 @@ func (s sizedSource) Select(ctx context.Context, sel logql.Selection) ([]logql.S
 // TestStatsOfSizedChunks checks that sizes are taken from the index, except for chunks whose entries other chunks have,
 // too: in memory, and after a merge.
 func TestStatsOfSizedChunks(t *testing.T) {
-	filled := func(chunkEntries int) *enginetest.Source {
+	filled := func(chunkEntries int) *enginetest.Queryable {
 		s := enginetest.New(enginetest.Options{BlockEntries: 50, PieceEntries: chunkEntries, Encoding: 9})
 		fill(s, "a", 0, 1000)
 		return s

@@ -27,7 +27,7 @@ import (
 // ingester that joins and leaves. The entries that this one stored remain.
 type world struct {
 	*front
-	logs map[string]*enginetest.Source
+	logs map[string]*enginetest.Queryable
 	// here are the delete requests as this member has read them, there as the others have.
 	here, there *deletes.Store
 	visitor     *dataversion.WriteCounters
@@ -41,7 +41,7 @@ type world struct {
 // tenantLogs has the logs of each tenant.
 type tenantLogs struct {
 	logql.Queryable
-	of map[string]*enginetest.Source
+	of map[string]*enginetest.Queryable
 }
 
 // Select implements logql.Queryable.
@@ -57,7 +57,7 @@ func (l tenantLogs) Select(ctx context.Context, sel logql.Selection) ([]logql.St
 func newWorld(t testing.TB, members int, change func(*limits.Limits, *querier.Config, *querier.Deps)) *world {
 	t.Helper()
 	w := &world{front: newFront(t, nil)}
-	w.logs = map[string]*enginetest.Source{"t": w.src, "u": enginetest.New(halfDescribed)}
+	w.logs = map[string]*enginetest.Queryable{"t": w.src, "u": enginetest.New(halfDescribed)}
 	w.use(t, func(l *limits.Limits, c *querier.Config, d *querier.Deps) {
 		c.MultiTenantQueries = true
 		d.Changes = func(_ context.Context, id string, span model.Interval) ([]dataversion.State, error) {

@@ -34,7 +34,7 @@ func benchLine(r *rand.Rand, level string) string {
 		r.IntN(60), r.IntN(60), r.IntN(1000), level, r.IntN(400), words[r.IntN(len(words))], r.IntN(2000), r.IntN(1<<20), r.Uint64(), r.IntN(50))
 }
 
-func benchSource(b *testing.B) (src *enginetest.Source, bytes int64) {
+func benchSource(b *testing.B) (src *enginetest.Queryable, bytes int64) {
 	b.Helper()
 	src = enginetest.New(enginetest.Options{BlockEntries: 1800, PieceEntries: 10000, Encoding: compress.Snappy})
 	r := rand.New(rand.NewPCG(1, 2))

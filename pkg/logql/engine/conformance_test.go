@@ -33,7 +33,7 @@ import (
 const testdata = "../../../integration/testdata/conformance/"
 
 // tenants queries the sources of several tenants as the querier does: the tenant is a label of the streams.
-type tenants map[string]*enginetest.Source
+type tenants map[string]*enginetest.Queryable
 
 func (t tenants) Select(ctx context.Context, sel logql.Selection) ([]logql.Stream, error) {
 	var out []logql.Stream

@@ -91,8 +91,8 @@ func randomEntries(r *rand.Rand) (entries []model.Entry, streams []labels.Labels
 }
 
 // layouts returns sources of the same entries with many sizes of blocks and chunks, stored once, twice and three times.
-func layouts(entries []model.Entry, streams []labels.Labels) map[string]*enginetest.Source {
-	sources := map[string]*enginetest.Source{}
+func layouts(entries []model.Entry, streams []labels.Labels) map[string]*enginetest.Queryable {
+	sources := map[string]*enginetest.Queryable{}
 	for name, opts := range map[string]enginetest.Options{
 		"one block":       {BlockEntries: 1e6, PieceEntries: 1e6},
 		"fine":            {BlockEntries: 3, PieceEntries: 11},
@@ -431,7 +431,7 @@ func TestAbsenceOfErrors(t *testing.T) {
 
 // brokenSource has a chunk that fails to open.
 type brokenSource struct {
-	*enginetest.Source
+	*enginetest.Queryable
 	open func(ctx context.Context) (*chunk.Chunk, error)
 }
 
@@ -443,7 +443,7 @@ type brokenChunk struct {
 func (p brokenChunk) Open(ctx context.Context) (*chunk.Chunk, error) { return p.open(ctx) }
 
 func (s brokenSource) Select(ctx context.Context, sel logql.Selection) ([]logql.Stream, error) {
-	streams, err := s.Source.Select(ctx, sel)
+	streams, err := s.Queryable.Select(ctx, sel)
 	if len(streams) > 0 {
 		last := &streams[len(streams)-1]
 		last.Chunks[len(last.Chunks)-1] = brokenChunk{last.Chunks[len(last.Chunks)-1], s.open}
@@ -451,7 +451,7 @@ func (s brokenSource) Select(ctx context.Context, sel logql.Selection) ([]logql.
 	return streams, err
 }
 
-func bigSource() *enginetest.Source {
+func bigSource() *enginetest.Queryable {
 	src := enginetest.New(enginetest.Options{BlockEntries: 10, PieceEntries: 100})
 	for i := range 20000 {
 		src.Add(labels.FromStrings("app", "a", "pod", fmt.Sprint(i%20)), model.Entry{Timestamp: int64(i), Line: "line"})

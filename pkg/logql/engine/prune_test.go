@@ -16,7 +16,7 @@ import (
 )
 
 // filled returns a source of 100 blocks of 100 lines, one per second, with a rare word in the line of one second.
-func filled(opts enginetest.Options, needleAt int) *enginetest.Source {
+func filled(opts enginetest.Options, needleAt int) *enginetest.Queryable {
 	opts.BlockEntries, opts.PieceEntries = 100, 2000
 	src := enginetest.New(opts)
 	r := rand.New(rand.NewPCG(1, 2))
@@ -93,7 +93,7 @@ func TestTailOfDescribed(t *testing.T) {
 func idOf(i int) uint64 { return uint64(i) * 0x9e3779b97f4a7c15 }
 
 // manySlow returns a source of 1000 streams with a line every 1000 seconds, each in a different second.
-func manySlow(opts enginetest.Options) *enginetest.Source {
+func manySlow(opts enginetest.Options) *enginetest.Queryable {
 	src := enginetest.New(opts)
 	for i := range 10000 {
 		src.Add(labels.FromStrings("app", fmt.Sprint(i%1000)), model.Entry{Timestamp: int64(i)*1e9 + 1, Line: fmt.Sprintf("level=info msg=done id=%016x", idOf(i))})

@@ -123,7 +123,7 @@ func (j joined) Select(ctx context.Context, sel logql.Selection) ([]logql.Stream
 func TestRepeatsAcrossDays(t *testing.T) {
 	const days, perDay = 8, 24
 	for _, sizes := range [][2]int{{7, 11}, {50, 3}, {5, 160}} {
-		source := func(size int, d *skipindex.Options) *enginetest.Source {
+		source := func(size int, d *skipindex.Options) *enginetest.Queryable {
 			src := enginetest.New(enginetest.Options{PieceEntries: size, Described: d})
 			for i := range 3 {
 				for n := range days * perDay {

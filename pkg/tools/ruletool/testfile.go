@@ -203,7 +203,7 @@ func (s *suite) runTest(ctx context.Context, t *Test) ([]Failure, error) {
 // testbench is the state of a running test: lines, and rule groups.
 type testbench struct {
 	s      *suite
-	source *enginetest.Source
+	source *enginetest.Queryable
 	groups []*timedGroup
 }
 

@@ -38,8 +38,8 @@ type Options struct {
 	Counted bool
 }
 
-// Source holds entries in memory. It is safe for concurrent use once it is filled.
-type Source struct {
+// Queryable holds entries in memory. It is safe for concurrent use once it is filled.
+type Queryable struct {
 	opts    Options
 	mu      sync.Mutex
 	streams map[string]*stream
@@ -56,7 +56,7 @@ type stream struct {
 }
 
 // New returns an empty source.
-func New(opts Options) *Source {
+func New(opts Options) *Queryable {
 	if opts.BlockEntries <= 0 {
 		opts.BlockEntries = 1000
 	}
@@ -66,11 +66,11 @@ func New(opts Options) *Source {
 	if opts.Replicas <= 0 {
 		opts.Replicas = 1
 	}
-	return &Source{opts: opts, streams: map[string]*stream{}}
+	return &Queryable{opts: opts, streams: map[string]*stream{}}
 }
 
 // Add appends an entry to the stream of the labels.
-func (s *Source) Add(l labels.Labels, e model.Entry) {
+func (s *Queryable) Add(l labels.Labels, e model.Entry) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	key := l.String()
@@ -85,7 +85,7 @@ func (s *Source) Add(l labels.Labels, e model.Entry) {
 }
 
 // Select implements logql.Queryable.
-func (s *Source) Select(ctx context.Context, sel logql.Selection) ([]logql.Stream, error) {
+func (s *Queryable) Select(ctx context.Context, sel logql.Selection) ([]logql.Stream, error) {
 	var out []logql.Stream
 	err := s.each(ctx, sel, func(st *stream) error {
 		chunks, err := s.build(st)
@@ -107,7 +107,7 @@ func (s *Source) Select(ctx context.Context, sel logql.Selection) ([]logql.Strea
 }
 
 // each calls fn for the streams that match and have entries in the interval.
-func (s *Source) each(ctx context.Context, sel logql.Selection, fn func(*stream) error) error {
+func (s *Queryable) each(ctx context.Context, sel logql.Selection, fn func(*stream) error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, st := range s.order {
@@ -128,7 +128,7 @@ func (s *Source) each(ctx context.Context, sel logql.Selection, fn func(*stream)
 }
 
 // LabelNames implements logql.Queryable.
-func (s *Source) LabelNames(ctx context.Context, sel logql.Selection) ([]string, error) {
+func (s *Queryable) LabelNames(ctx context.Context, sel logql.Selection) ([]string, error) {
 	seen := map[string]bool{}
 	err := s.each(ctx, sel, func(st *stream) error {
 		st.labels.Range(func(l labels.Label) { seen[l.Name] = true })
@@ -138,7 +138,7 @@ func (s *Source) LabelNames(ctx context.Context, sel logql.Selection) ([]string,
 }
 
 // LabelValues implements logql.Queryable.
-func (s *Source) LabelValues(ctx context.Context, name string, sel logql.Selection) ([]string, error) {
+func (s *Queryable) LabelValues(ctx context.Context, name string, sel logql.Selection) ([]string, error) {
 	seen := map[string]bool{}
 	err := s.each(ctx, sel, func(st *stream) error {
 		if st.labels.Has(name) {
@@ -159,7 +159,7 @@ func sortedKeys(m map[string]bool) []string {
 }
 
 // Series implements logql.Queryable.
-func (s *Source) Series(ctx context.Context, sel logql.Selection) ([]labels.Labels, error) {
+func (s *Queryable) Series(ctx context.Context, sel logql.Selection) ([]labels.Labels, error) {
 	var out []labels.Labels
 	err := s.each(ctx, sel, func(st *stream) error {
 		out = append(out, st.labels)
@@ -169,7 +169,7 @@ func (s *Source) Series(ctx context.Context, sel logql.Selection) ([]labels.Labe
 }
 
 // build splits the entries of a stream into chunks, if that was not done before. The caller holds the lock.
-func (s *Source) build(st *stream) ([]logql.LazyChunk, error) {
+func (s *Queryable) build(st *stream) ([]logql.LazyChunk, error) {
 	if st.chunks != nil {
 		return st.chunks, nil
 	}
@@ -200,7 +200,7 @@ func (s *Source) build(st *stream) ([]logql.LazyChunk, error) {
 	return st.chunks, nil
 }
 
-func (s *Source) chunk(l labels.Labels, entries []model.Entry) (*chunk.Chunk, error) {
+func (s *Queryable) chunk(l labels.Labels, entries []model.Entry) (*chunk.Chunk, error) {
 	version := byte(chunk.Version3)
 	if slices.ContainsFunc(entries, func(e model.Entry) bool { return len(e.Metadata) > 0 }) {
 		version = chunk.Version4
@@ -240,7 +240,7 @@ func (s *Source) chunk(l labels.Labels, entries []model.Entry) (*chunk.Chunk, er
 
 // lc is a chunk in memory.
 type lc struct {
-	source *Source
+	source *Queryable
 	chunk  *chunk.Chunk
 }
 
