@@ -124,17 +124,17 @@ func (p *pushDecoder) decode(message []byte, cache *labelCache) error {
 }
 
 // run reads a run after its kind. Its header is compared with the entries, since the ingester relies on it.
-func (p *pushDecoder) run(d *decoder, rich bool) {
-	r, length := readRunHead(d, rich)
+func (p *pushDecoder) run(d *decoder, withMetadata bool) {
+	r, length := readRunHead(d, withMetadata)
 	r.Data = d.Take(uint64(length))
 	if d.Failed() {
 		return
 	}
-	got := writeapi.Batch{WithMetadata: rich}
+	got := writeapi.Batch{WithMetadata: withMetadata}
 	for rest := r.Data; len(rest) > 0; {
 		var e wire.PushEntry
 		var err error
-		if e, p.pairs, rest, err = writeapi.ReadEntry(rest, rich, p.pairs); err != nil {
+		if e, p.pairs, rest, err = writeapi.ReadEntry(rest, withMetadata, p.pairs); err != nil {
 			d.Fail(err.Error())
 			return
 		}

@@ -277,7 +277,7 @@ func (p *Pool) MayHaveUnreplicatedData(addr string) bool {
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.hinted > 0 || m.unheard
+	return m.hinted > 0 || m.wasUnresponsive
 }
 
 // PendingHints returns the number of streams in the hints of all members, as of their last answers.
@@ -325,7 +325,7 @@ func (p *Pool) fail(m *peer, state PeerState, why error) {
 	if !was || state != suspect {
 		m.downState = state
 	}
-	m.unheard = m.unheard || state == Unresponsive
+	m.wasUnresponsive = m.wasUnresponsive || state == Unresponsive
 	m.down, m.answered = true, false
 	m.kill()
 	m.mu.Unlock()
@@ -347,7 +347,7 @@ func (p *Pool) up(m *peer, hinted uint64) {
 	}
 	m.mu.Lock()
 	was := m.down
-	m.down, m.answered, m.unheard, m.hinted, m.refused = false, true, false, hinted, nil
+	m.down, m.answered, m.wasUnresponsive, m.hinted, m.refused = false, true, false, hinted, nil
 	if was {
 		m.alive, m.kill = context.WithCancel(context.Background())
 	}

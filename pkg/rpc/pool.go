@@ -85,10 +85,10 @@ type peer struct {
 	answered bool
 	// refused is why the member, though running, rejects the calls of this one; nil if it does not.
 	refused error
-	// unheard is set if the member was unresponsive since its last answer; hinted is the number of pending hints in
+	// wasUnresponsive is set if the member was unresponsive since its last answer; hinted is the number of pending hints in
 	// that answer.
-	unheard bool
-	hinted  uint64
+	wasUnresponsive bool
+	hinted          uint64
 	// probed is the time of the last probe while the member was down.
 	probed time.Time
 	// alive ends when the member goes down.

@@ -97,9 +97,9 @@ func appendRun(b []byte, r *writeapi.Batch) []byte {
 }
 
 // readRunHead reads the header of a run after its kind.
-func readRunHead(d *decoder, rich bool) (r writeapi.Batch, length uint32) {
+func readRunHead(d *decoder, withMetadata bool) (r writeapi.Batch, length uint32) {
 	length = d.Le32()
-	r = writeapi.Batch{WithMetadata: rich, Entries: int(d.Le32()), Size: int(d.Le32())}
+	r = writeapi.Batch{WithMetadata: withMetadata, Entries: int(d.Le32()), Size: int(d.Le32())}
 	r.Oldest, r.Newest = int64(d.Le64()), int64(d.Le64())
 	return r, length
 }
@@ -119,7 +119,7 @@ func pushError(member string, answer []byte, err error) error {
 	if err != nil || len(answer) == 0 {
 		return err
 	}
-	refused, err := readRefusals(answer)
+	refused, err := readRejections(answer)
 	if err != nil {
 		return fmt.Errorf("answer of %s to a push: %w", member, err)
 	}
@@ -156,13 +156,13 @@ func (s *Server) handlePush(name string, store func(ctx context.Context, tenant 
 		err = store(ctx, id, d.streams)
 		var refused *writeapi.RejectedError
 		if errors.As(err, &refused) {
-			return appendRefusals(nil, refused), nil
+			return appendRejections(nil, refused), nil
 		}
 		return nil, err
 	})
 }
 
-func appendRefusals(b []byte, refused *writeapi.RejectedError) []byte {
+func appendRejections(b []byte, refused *writeapi.RejectedError) []byte {
 	b = append(b, formatVersion)
 	for i := range refused.Rejections {
 		r := &refused.Rejections[i]
@@ -180,8 +180,8 @@ func appendRefusals(b []byte, refused *writeapi.RejectedError) []byte {
 	return b
 }
 
-// readRefusals is the inverse of appendRefusals. The labels are not sent: the caller has the streams.
-func readRefusals(b []byte) (*writeapi.RejectedError, error) {
+// readRejections is the inverse of appendRefusals. The labels are not sent: the caller has the streams.
+func readRejections(b []byte) (*writeapi.RejectedError, error) {
 	d := newDecoder(b)
 	out := &writeapi.RejectedError{}
 	for !d.Failed() && len(d.B) > 0 {

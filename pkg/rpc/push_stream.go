@@ -387,7 +387,7 @@ func readOutcome(d *decoder, member string) error {
 	case outcomeStored:
 		return nil
 	case outcomeRefused:
-		refused, err := readRefusals(d.Section())
+		refused, err := readRejections(d.Section())
 		if err != nil {
 			d.Fail(err.Error())
 			return nil

@@ -183,7 +183,7 @@ func appendOutcome(answer []byte, p *incoming, refused *writeapi.RejectedError) 
 	if len(own.Rejections) == 0 {
 		return append(answer, outcomeStored)
 	}
-	list := appendRefusals(nil, own)
+	list := appendRejections(nil, own)
 	answer = binary.AppendUvarint(append(answer, outcomeRefused), uint64(len(list)))
 	return append(answer, list...)
 }

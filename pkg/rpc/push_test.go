@@ -123,9 +123,9 @@ func FuzzPush(f *testing.F) {
 }
 
 func FuzzRefusals(f *testing.F) {
-	f.Add(appendRefusals(nil, &writeapi.RejectedError{Rejections: []writeapi.Rejection{{Stream: 1, Kind: writeapi.StreamRate, First: []writeapi.RejectedEntry{{Timestamp: 1}}}}}))
+	f.Add(appendRejections(nil, &writeapi.RejectedError{Rejections: []writeapi.Rejection{{Stream: 1, Kind: writeapi.StreamRate, First: []writeapi.RejectedEntry{{Timestamp: 1}}}}}))
 	f.Fuzz(func(t *testing.T, message []byte) {
-		_, _ = readRefusals(message) // it must not panic
+		_, _ = readRejections(message) // it must not panic
 	})
 }
 
