@@ -87,7 +87,7 @@ func differences(t *testing.T, total int, plant func(*event)) []*Row {
 	quarter := start.Add(45 * time.Minute).UnixNano()
 	req := Request{
 		Query: `{env="prod"}`, Expr: expr, Limit: 50,
-		Now: Span{quarter, start.Add(time.Hour).UnixNano()}, Other: Span{start.UnixNano(), quarter},
+		Now: TimeRange{quarter, start.Add(time.Hour).UnixNano()}, Other: TimeRange{start.UnixNano(), quarter},
 	}
 	var rows []*Row
 	var progress Progress
@@ -186,7 +186,7 @@ func TestPatterns(t *testing.T) {
 	middle := start.Add(20 * time.Minute).UnixNano()
 	req := Request{
 		Query: `{service_name=~".+"}`, Expr: expr, Limit: 50, Patterns: true,
-		Now: Span{middle, start.Add(30 * time.Minute).UnixNano()}, Other: Span{start.UnixNano(), middle},
+		Now: TimeRange{middle, start.Add(30 * time.Minute).UnixNano()}, Other: TimeRange{start.UnixNano(), middle},
 	}
 	var got []string
 	require.NoError(t, Compare(t.Context(), querier{src}, req, func(v any) error {

@@ -53,7 +53,7 @@ const (
 )
 
 // rows returns the differences: new values first, by the time of their first line, then the largest changes.
-func (t *table) rows() []*Row {
+func (t *featureTable) rows() []*Row {
 	var out []*Row
 	for _, s := range t.order {
 		var list []*Row
@@ -96,7 +96,7 @@ func rank(first bool) int {
 }
 
 // compare returns a row for a value if its share changed significantly, and by more than it varied within the other time.
-func (t *table) compare(s *service, f *feature) *Row {
+func (t *featureTable) compare(s *service, f *feature) *Row {
 	rare := f.isRareWarning()
 	if f.field.many || f.field.number && len(f.field.values) > categories || s.now == 0 || len(f.lines) < minLines && !rare {
 		return nil
@@ -128,7 +128,7 @@ func (s *service) shares(f *feature) (now, other float64) {
 	return float64(f.now) / float64(max(1, s.now)), float64(f.other) / float64(max(1, s.other))
 }
 
-func (t *table) row(s *service, f *feature) *Row {
+func (t *featureTable) row(s *service, f *feature) *Row {
 	now, other := s.shares(f)
 	return &Row{
 		Kind: f.field.kind, Service: s.name, Name: f.field.name, Value: f.value, Lines: f.now, OtherLines: f.other, Now: now, Other: other, Course: f.parts[:],
@@ -137,7 +137,7 @@ func (t *table) row(s *service, f *feature) *Row {
 }
 
 // patterns returns a row for each pattern, those with the most lines first.
-func (t *table) patterns() []*Row {
+func (t *featureTable) patterns() []*Row {
 	var out []*Row
 	for _, s := range t.order {
 		for _, f := range s.list {
@@ -151,7 +151,7 @@ func (t *table) patterns() []*Row {
 }
 
 // hasPattern reports whether the service has lines with the pattern of a row.
-func (t *table) hasPattern(r *Row) bool {
+func (t *featureTable) hasPattern(r *Row) bool {
 	s := t.services[r.Service]
 	return s != nil && s.fields[r.Name] != nil && slices.ContainsFunc(s.list, func(f *feature) bool { return f.field.kind == kindPattern && f.value == r.Value })
 }
@@ -170,7 +170,7 @@ func isWrong(level string) bool {
 }
 
 // within returns the minimum and maximum share of a value in tenths of the other time.
-func (t *table) within(s *service, f *feature) (low, high float64) {
+func (t *featureTable) within(s *service, f *feature) (low, high float64) {
 	low, high = math.Inf(1), math.Inf(-1)
 	const tenths = 10
 	for i := range tenths {
@@ -187,7 +187,7 @@ func (t *table) within(s *service, f *feature) (low, high float64) {
 
 // churn returns the number of lines of the most frequent value that was new in the second half of the other time, if new
 // values are usual for the field.
-func (t *table) churn(f *feature) int64 {
+func (t *featureTable) churn(f *feature) int64 {
 	var largest int64
 	n := 0
 	for _, id := range f.field.values {
@@ -205,7 +205,7 @@ func (t *table) churn(f *feature) int64 {
 
 // sinceWhen returns the start of the first part whose share is outside the range of the other time, and that has at least
 // half of the change.
-func (t *table) sinceWhen(s *service, f *feature, low, high float64) int64 {
+func (t *featureTable) sinceWhen(s *service, f *feature, low, high float64) int64 {
 	now, other := s.shares(f)
 	n, half := parts-t.other, math.Abs(now-other)/2
 	for p := t.other; p < parts; p++ {
@@ -232,7 +232,7 @@ func levelOf(f *feature) string {
 }
 
 // compareNumbers returns a row for a field whose distribution of numbers changed.
-func (t *table) compareNumbers(s *service, f *field) *Row {
+func (t *featureTable) compareNumbers(s *service, f *field) *Row {
 	if !f.number || len(f.values) <= categories {
 		return nil
 	}
@@ -405,7 +405,7 @@ func overlap(a, b []int32) (common int) {
 }
 
 // common returns the fields that nearly all lines of a row have, and less than half of the others.
-func (t *table) common(s *service, r *Row) []string {
+func (t *featureTable) common(s *service, r *Row) []string {
 	counts := map[int32]int64{}
 	var all int64
 	for _, i := range r.found {
@@ -435,7 +435,7 @@ func isLevel(name string) bool {
 }
 
 // logQL returns the query that finds the lines of a value.
-func (t *table) logQL(s *service, f *feature) string {
+func (t *featureTable) logQL(s *service, f *feature) string {
 	if f.field.kind == kindPattern {
 		if !strings.Contains(f.value, "<_>") {
 			return fmt.Sprintf("%s |= %s", t.selected(s), strconv.Quote(f.value))
@@ -450,7 +450,7 @@ func (t *table) logQL(s *service, f *feature) string {
 }
 
 // selected is the query of the request for one service alone.
-func (t *table) selected(s *service) string {
+func (t *featureTable) selected(s *service) string {
 	if len(t.order) == 1 || s.name == "" {
 		return t.req.Query
 	}
@@ -460,7 +460,7 @@ func (t *table) selected(s *service) string {
 	return q.String()
 }
 
-func (t *table) parsed(s *service, parser string) string {
+func (t *featureTable) parsed(s *service, parser string) string {
 	q := t.selected(s)
 	if parser != "" && !strings.Contains(t.req.Query, "| "+parser) {
 		q += " | " + parser

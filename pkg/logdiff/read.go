@@ -19,10 +19,10 @@ const (
 	parts = 60
 )
 
-// Span is a time range from Start to End, in nanoseconds since 1970.
-type Span struct{ Start, End int64 }
+// TimeRange is a time range from Start to End, in nanoseconds since 1970.
+type TimeRange struct{ Start, End int64 }
 
-func (s Span) length() int64 { return s.End - s.Start }
+func (s TimeRange) length() int64 { return s.End - s.Start }
 
 // Request selects what is compared.
 type Request struct {
@@ -30,7 +30,7 @@ type Request struct {
 	Query string
 	Expr  *syntax.LogQuery
 	// Now is the time to explain, Other the one that it is compared with.
-	Now, Other Span
+	Now, Other TimeRange
 	// Limit is the maximum number of rows.
 	Limit int
 	// Patterns requests all patterns of the lines, those with the most lines first, instead of what differs.
@@ -52,9 +52,9 @@ type Progress struct {
 	LeftOut []string `json:"left_out,omitempty"`
 }
 
-// part is a part of one of the time ranges, with the number of its lines.
-type part struct {
-	Span
+// timeSlice is a timeSlice of one of the time ranges, with the number of its lines.
+type timeSlice struct {
+	TimeRange
 	now   bool
 	lines int64
 }
@@ -62,7 +62,7 @@ type part struct {
 // stratum is a set of lines with the same sampling rate: one of weight lines is read.
 type stratum struct {
 	query  string
-	parts  []part
+	parts  []timeSlice
 	weight int64
 }
 
@@ -181,8 +181,8 @@ func withoutRecurring(ctx context.Context, q Querier, req Request, rows []*Row) 
 	}
 	end := min(req.Now.Start, req.Other.Start)
 	before := req
-	before.Other = Span{end - min(6*req.Now.length(), max(req.Now.length(), int64(6*time.Hour))), end}
-	s := stratum{fmt.Sprintf("%s | detected_level=~%q", req.Query, wrongLevels), []part{{Span: before.Other, lines: maxEarlier}}, 1}
+	before.Other = TimeRange{end - min(6*req.Now.length(), max(req.Now.length(), int64(6*time.Hour))), end}
+	s := stratum{fmt.Sprintf("%s | detected_level=~%q", req.Query, wrongLevels), []timeSlice{{TimeRange: before.Other, lines: maxEarlier}}, 1}
 	t, err := newTable(before, parts/2, 1)
 	if err != nil {
 		return nil, err
@@ -200,7 +200,7 @@ func withoutRecurring(ctx context.Context, q Querier, req Request, rows []*Row) 
 }
 
 // countBoth counts the lines of a query in the parts of both times.
-func countBoth(ctx context.Context, q Querier, req Request, query string, other int) ([]part, int64, error) {
+func countBoth(ctx context.Context, q Querier, req Request, query string, other int) ([]timeSlice, int64, error) {
 	list, err := count(ctx, q, query, req.Other, other, false)
 	if err != nil {
 		return nil, 0, err
@@ -218,7 +218,7 @@ func countBoth(ctx context.Context, q Querier, req Request, query string, other 
 }
 
 // count splits a time range into parts and counts the lines of each.
-func count(ctx context.Context, q Querier, query string, span Span, n int, now bool) ([]part, error) {
+func count(ctx context.Context, q Querier, query string, span TimeRange, n int, now bool) ([]timeSlice, error) {
 	// Points of a metric query lie on multiples of its step. Its ranges include their end, but not their start: the offset reverses that.
 	step := max(int64(time.Millisecond), (span.length()+int64(n)-1)/int64(n))
 	step += (int64(time.Millisecond) - step%int64(time.Millisecond)) % int64(time.Millisecond)
@@ -241,9 +241,9 @@ func count(ctx context.Context, q Querier, query string, span Span, n int, now b
 			}
 		}
 	}
-	var out []part
+	var out []timeSlice
 	for at := begin; ; at += step {
-		p := part{Span: Span{max(span.Start, at-step), min(span.End, at)}, now: now, lines: counts[at/int64(time.Millisecond)]}
+		p := timeSlice{TimeRange: TimeRange{max(span.Start, at-step), min(span.End, at)}, now: now, lines: counts[at/int64(time.Millisecond)]}
 		if p.Start >= p.End {
 			return out, nil
 		}

@@ -34,8 +34,8 @@ const (
 	kindNumber  = "number"
 )
 
-// table holds the features of the lines that were read.
-type table struct {
+// featureTable holds the features of the lines that were read.
+type featureTable struct {
 	req    Request
 	other  int   // parts of the other time
 	weight int64 // how many lines a line of the sample represents, at most
@@ -97,8 +97,8 @@ type feature struct {
 	lines      []int32 // that were read, ascending
 }
 
-func newTable(req Request, other int, weight int64) (*table, error) {
-	t := &table{req: req, other: other, weight: weight, services: map[string]*service{}}
+func newTable(req Request, other int, weight int64) (*featureTable, error) {
+	t := &featureTable{req: req, other: other, weight: weight, services: map[string]*service{}}
 	var err error
 	if t.json, err = pipeline.Build([]syntax.Stage{&syntax.JSONParser{}}); err != nil {
 		return nil, err
@@ -108,7 +108,7 @@ func newTable(req Request, other int, weight int64) (*table, error) {
 }
 
 // partOf returns the index in Row.Course of a time.
-func (t *table) partOf(at int64, now bool) uint8 {
+func (t *featureTable) partOf(at int64, now bool) uint8 {
 	span, first, n := t.req.Other, 0, t.other
 	if now {
 		span, first, n = t.req.Now, t.other, parts-t.other
@@ -130,7 +130,7 @@ func serviceOf(set labels.Labels) (label, name string) {
 }
 
 // add adds the entries of a stream, each of which represents weight lines.
-func (t *table) add(s *engine.LogStream, now bool, weight int64) {
+func (t *featureTable) add(s *engine.LogStream, now bool, weight int64) {
 	label, name := serviceOf(s.Labels)
 	svc := t.services[name]
 	if svc == nil {
@@ -198,7 +198,7 @@ func isMessage(name string) bool {
 }
 
 // note counts a value of a field for a line.
-func (t *table) note(l *line, svc *service, kind, name, parser, value, level string) {
+func (t *featureTable) note(l *line, svc *service, kind, name, parser, value, level string) {
 	f := svc.fields[name]
 	if f == nil {
 		if len(svc.fields) == maxNames {
@@ -303,7 +303,7 @@ func patternOf(message string) string {
 }
 
 // leftOut returns the fields without numbers that are not compared because they have too many values.
-func (t *table) leftOut() []string {
+func (t *featureTable) leftOut() []string {
 	var out []string
 	for _, s := range t.order {
 		for _, f := range s.order {
