@@ -55,7 +55,7 @@ func deleteListCommand() *cli.Command {
 
 func deleteCreateCommand() *cli.Command {
 	var c conn
-	var s span
+	var s rangeFlags
 	var interval durationFlag
 	return &cli.Command{
 		Name: "create", Args: "QUERY", Summary: "create a request to delete the lines of a query in a time range",

@@ -19,14 +19,14 @@ import (
 // lookup are the flags of commands with a time range and optional JSON output.
 type lookup struct {
 	conn
-	span
+	rangeFlags
 	emptyFlag
 	json bool
 }
 
 func (l *lookup) register(set *flag.FlagSet) {
 	l.conn.register(set)
-	l.span.register(set, time.Hour)
+	l.rangeFlags.register(set, time.Hour)
 	l.emptyFlag.register(set)
 	set.BoolVar(&l.json, "json", false, "write JSON")
 }

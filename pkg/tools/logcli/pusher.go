@@ -32,7 +32,7 @@ type pusher struct {
 	progress *cli.Progress
 	state    *pushState
 
-	batch                   batch
+	batch                   pushBatch
 	span                    timeSpan
 	stored, bytes, requests int
 	refused                 refusals
@@ -48,8 +48,8 @@ func newPusher(p *pushFlags, cl *client.Client, io *cli.IO) *pusher {
 	return &pusher{flags: p, client: cl, io: io, progress: progress}
 }
 
-// batch is the next request.
-type batch struct {
+// pushBatch is the next request.
+type pushBatch struct {
 	streams      map[string]*wire.PushStream
 	order        []string
 	lines, bytes int
@@ -130,7 +130,7 @@ func (p *pusher) add(ctx context.Context, item *pushItem) error {
 
 func (p *pusher) flush(ctx context.Context) error {
 	b := p.batch
-	p.batch = batch{}
+	p.batch = pushBatch{}
 	if b.lines == 0 {
 		return nil
 	}

@@ -16,7 +16,7 @@ import (
 // query are the flags of `query`.
 type query struct {
 	conn
-	span
+	rangeFlags
 	outputFlags
 	emptyFlag
 	limit, batch   int
@@ -71,7 +71,7 @@ A selector before them has no effect. Lines keep their order. Without -limit all
 
 func (q *query) register(set *flag.FlagSet) {
 	q.conn.register(set)
-	q.span.register(set, time.Hour)
+	q.rangeFlags.register(set, time.Hour)
 	q.outputFlags.register(set)
 	q.emptyFlag.register(set)
 	set.IntVar(&q.limit, "limit", defaultLimit, "maximum number of `ENTRIES` to write; 0: all")

@@ -27,7 +27,7 @@ line once, and runs until it is interrupted.
 		Flags: func(set *flag.FlagSet) {
 			*q = query{tail: true, batch: defaultBatch, workers: 1, part: durationFlag(time.Hour)}
 			q.conn.register(set)
-			q.span.register(set, time.Hour)
+			q.rangeFlags.register(set, time.Hour)
 			q.outputFlags.register(set)
 			set.IntVar(&q.limit, "limit", defaultLimit, "number of past `LINES` to show first")
 			set.Var(&q.delay, "delay-for", "delay lines by this `DURATION` of whole seconds, at most 5s, to sort in late ones")

@@ -16,8 +16,8 @@ import (
 	"logstore/pkg/internal/blocks"
 )
 
-// span are the flags of a time range.
-type span struct {
+// rangeFlags are the flags of a time range.
+type rangeFlags struct {
 	since    durationFlag
 	from, to string
 }
@@ -32,7 +32,7 @@ func (d *durationFlag) Set(text string) error {
 	return err
 }
 
-func (s *span) register(set *flag.FlagSet, since time.Duration) {
+func (s *rangeFlags) register(set *flag.FlagSet, since time.Duration) {
 	s.since = durationFlag(since)
 	set.Var(&s.since, "since", "begin so long before now, if there is no -from: a `DURATION` such as 15m, 24h or 7d")
 	set.StringVar(&s.from, "from", "", "start of the time range, a `TIME`: 2026-01-31T12:00:00Z, 2026-01-31T12:00:00 and 2026-01-31 (in this\nmachine's time zone), seconds or nanoseconds since 1970, or 2h for two hours ago")
@@ -40,7 +40,7 @@ func (s *span) register(set *flag.FlagSet, since time.Duration) {
 }
 
 // at returns the time range of the flags.
-func (s *span) at(now time.Time) (client.TimeRange, error) {
+func (s *rangeFlags) at(now time.Time) (client.TimeRange, error) {
 	out := client.TimeRange{Start: now.Add(-time.Duration(s.since)), End: now}
 	var err error
 	if s.to != "" {

@@ -13,7 +13,7 @@ import (
 // volume are the flags of `volume` and `volume-range`.
 type volume struct {
 	conn
-	span
+	rangeFlags
 	outputFlags
 	emptyFlag
 	limit    int
@@ -49,7 +49,7 @@ func volumeRangeCommand() *cli.Command {
 
 func (v *volume) register(set *flag.FlagSet, steps bool) {
 	v.conn.register(set)
-	v.span.register(set, time.Hour)
+	v.rangeFlags.register(set, time.Hour)
 	v.outputFlags.register(set)
 	v.emptyFlag.register(set)
 	set.IntVar(&v.limit, "limit", defaultLimit, "maximum number of `SERIES` to list")
