@@ -16,14 +16,14 @@ import (
 	"logstore/pkg/rules"
 )
 
-// store has the flags for the connection to a running store.
-type store struct {
+// remoteFlags has the flags for the connection to a running remoteFlags.
+type remoteFlags struct {
 	flags client.Flags
 	json  bool
 }
 
 // register adds the flags of every client, and the former names of -addr and -org-id.
-func (s *store) register(set *flag.FlagSet) {
+func (s *remoteFlags) register(set *flag.FlagSet) {
 	s.flags.Register(set)
 	set.Func("url", "another name of -addr: the `ADDRESS` of the store", func(text string) error { return set.Set("addr", text) })
 	set.Func("tenant", "another name of -org-id: the `TENANT` of the rules", func(text string) error { return set.Set("org-id", text) })
@@ -31,7 +31,7 @@ func (s *store) register(set *flag.FlagSet) {
 }
 
 // request sends a request and returns the answer's body.
-func (s *store) request(ctx context.Context, to *cli.IO, method string, body []byte, parts ...string) ([]byte, error) {
+func (s *remoteFlags) request(ctx context.Context, to *cli.IO, method string, body []byte, parts ...string) ([]byte, error) {
 	c, err := s.flags.Client(to.Env, func(err error, pause time.Duration) {
 		to.Notef("%v; trying again in %s", err, pause.Round(10*time.Millisecond))
 	})
@@ -49,7 +49,7 @@ func (s *store) request(ctx context.Context, to *cli.IO, method string, body []b
 }
 
 // show writes the answer of a path as YAML, or as JSON.
-func (s *store) show(ctx context.Context, to *cli.IO, path []string) error {
+func (s *remoteFlags) show(ctx context.Context, to *cli.IO, path []string) error {
 	text, err := s.request(ctx, to, http.MethodGet, nil, path...)
 	if err == nil && !s.json {
 		_, err = to.Stdout.Write(text)
@@ -68,7 +68,7 @@ const remoteHelp = "The store's address comes from -addr or $LOKI_ADDR, the tena
 
 // remoteCommands returns the commands for a running store.
 func remoteCommands() []*cli.Command {
-	s := &store{}
+	s := &remoteFlags{}
 	return []*cli.Command{
 		{
 			Name: "list", Args: "[NAMESPACE]", Summary: "show the rule groups of a running store", Help: remoteHelp, Flags: s.register,
