@@ -22,7 +22,7 @@ var _ logql.IndexedChunk = (*chunkRef)(nil)
 
 // BlockIndex implements logql.BlockIndexer by the chunk's skip index.
 func (p *chunkRef) BlockIndex(ctx context.Context, want skipindex.Parts) (logql.BlockIndex, error) {
-	o, err := p.store.skipIndexes.Read(ctx, p.name.ChunkRef, want, p.family)
+	o, err := p.store.skipIndexes.Read(ctx, p.name.ChunkRef, want, p.queryBatch)
 	if err != nil {
 		return nil, err
 	}

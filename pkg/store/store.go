@@ -188,7 +188,7 @@ func (s *Store) Select(ctx context.Context, sel logql.Selection) ([]logql.Stream
 	}
 	// Two allocations for all, since there may be very many streams of few chunks.
 	streams, list, chunks := make([]logql.Stream, 0, len(series)), make([]chunkRef, named), make([]logql.LazyChunk, 0, named)
-	family := skipstore.NewQueryBatch(func(yield func(model.ChunkRef) bool) {
+	queryBatch := skipstore.NewQueryBatch(func(yield func(model.ChunkRef) bool) {
 		for i := range chunks {
 			if !yield(list[i].name.ChunkRef) {
 				return
@@ -202,7 +202,7 @@ func (s *Store) Select(ctx context.Context, sel logql.Selection) ([]logql.Stream
 			// Rows are of milliseconds; the interval is exact to the nanosecond.
 			if first, last := c.Bounds(); sel.Interval.Overlaps(first, last) {
 				p := &list[len(chunks)]
-				p.store, p.name, p.family = s, c, family
+				p.store, p.name, p.queryBatch = s, c, queryBatch
 				chunks = append(chunks, p)
 			}
 		}
