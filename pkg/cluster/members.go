@@ -102,16 +102,16 @@ func Each(ctx context.Context, members []ring.Member, fn func(ctx context.Contex
 // one is unresponsive: there may be a network partition. That time is 0 if one answers, and if all are down. Isolated
 // has to be called every few seconds.
 func (m *Members) Isolated(ctx context.Context) (others bool, since time.Duration) {
-	silent, all := false, m.List(Everybody)
+	unresponsive, all := false, m.List(Everybody)
 	for _, other := range all {
 		switch m.pool.PeerState(ctx, other.Addr) {
 		case rpc.Up:
 			return true, m.isolatedSince(false)
 		case rpc.Unresponsive:
-			silent = true
+			unresponsive = true
 		}
 	}
-	return len(all) > 0, m.isolatedSince(silent)
+	return len(all) > 0, m.isolatedSince(unresponsive)
 }
 
 func (m *Members) isolatedSince(alone bool) time.Duration {
