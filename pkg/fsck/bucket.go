@@ -124,18 +124,18 @@ type Object struct {
 type Listing struct {
 	// Objects are the chunks that overlap the days.
 	Objects []Object
-	Beside
-	// packs are all bundles, by the days on which their chunks begin.
-	packs map[packDay][]skipstore.ListedBundle
+	OtherObjects
+	// bundles are all bundles, by the days on which their chunks begin.
+	bundles map[bundleDay][]skipstore.ListedBundle
 }
 
-// Beside counts the objects that are neither chunks nor index files.
-type Beside struct {
+// OtherObjects counts the objects that are neither chunks nor index files.
+type OtherObjects struct {
 	// SkipIndexes are those of old versions that are in no bundle: they are never read. Packs are the bundles.
 	SkipIndexes    int   `json:"sidecars"`
 	SkipIndexBytes int64 `json:"sidecar_bytes"`
-	Packs          int   `json:"sidecar_packs"`
-	PackBytes      int64 `json:"sidecar_pack_bytes"`
+	Bundles        int   `json:"sidecar_packs"`
+	BundleBytes    int64 `json:"sidecar_pack_bytes"`
 	// Own are other objects that only logstore writes: locks, manifests, delete requests.
 	Own int `json:"own_objects"`
 	// Others are none of these, such as rules, and Example is one of them.
@@ -143,15 +143,15 @@ type Beside struct {
 	Example string `json:"other_example,omitempty"`
 }
 
-// packDay is a day of chunks in a bucket.
-type packDay struct {
+// bundleDay is a day of chunks in a bucket.
+type bundleDay struct {
 	bucket objstore.Bucket
 	day    int64
 }
 
 // List lists the chunks that overlap the days, and counts the other objects.
 func (b *Bucket) List(ctx context.Context, days Days, progress func(n int64)) (*Listing, error) {
-	l := &Listing{packs: map[packDay][]skipstore.ListedBundle{}}
+	l := &Listing{bundles: map[bundleDay][]skipstore.ListedBundle{}}
 	for name, o := range b.Chunks {
 		err := o.Bucket.List(ctx, "", func(info objstore.ObjectInfo) error {
 			if b.isIndex(info.Key) || takeOwn(l, o.Bucket, info) {
@@ -182,12 +182,12 @@ const ownPrefix = "__logstore__/"
 // takeOwn counts an object, and returns true, if only logstore writes such objects.
 func takeOwn(l *Listing, in objstore.Bucket, info objstore.ObjectInfo) bool {
 	if name, ok := skipstore.ParseBundleKey(info.Key); ok {
-		l.Packs++
-		l.PackBytes += info.Size
+		l.Bundles++
+		l.BundleBytes += info.Size
 		first, last := name.Days()
 		for day := first; day <= last; day++ {
-			d := packDay{in, day}
-			l.packs[d] = append(l.packs[d], skipstore.ListedBundle{BundleName: name, Size: info.Size})
+			d := bundleDay{in, day}
+			l.bundles[d] = append(l.bundles[d], skipstore.ListedBundle{BundleName: name, Size: info.Size})
 		}
 		return true
 	}

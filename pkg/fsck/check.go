@@ -81,7 +81,7 @@ type Report struct {
 	// damaged objects, which may have listed more of them.
 	Leaving      int      `json:"leaving"`
 	DamagedMarks []string `json:"damaged_marks,omitempty"`
-	Beside
+	OtherObjects
 	// Described counts the chunks that have a skip index in a bundle, Strays the skip indexes that are in none.
 	Described   int `json:"described_chunks"`
 	Strays      int `json:"stray_sidecars"`

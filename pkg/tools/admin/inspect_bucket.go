@@ -17,7 +17,7 @@ import (
 // bucketView is the output of inspect bucket.
 type bucketView struct {
 	Days []dayView `json:"days"`
-	fsck.Beside
+	fsck.OtherObjects
 }
 
 type dayView struct {
@@ -111,7 +111,7 @@ func viewBucket(ctx context.Context, b *opened, progress func(int64)) (*bucketVi
 		v := day(k.Day)
 		v.Tenants = append(v.Tenants, *n)
 	}
-	out := &bucketView{Days: []dayView{}, Beside: listing.Beside}
+	out := &bucketView{Days: []dayView{}, OtherObjects: listing.OtherObjects}
 	for _, n := range slices.Sorted(maps.Keys(byDay)) {
 		slices.SortFunc(byDay[n].Tenants, func(a, b tenantView) int { return cmp.Compare(a.Tenant, b.Tenant) })
 		out.Days = append(out.Days, *byDay[n])
@@ -142,7 +142,7 @@ func (v *bucketView) write(o *cli.IO) error {
 	var out text
 	fmt.Fprintf(&out, "%s, %s (%s)\n", plural(int64(len(v.Days)), "day"), plural(chunks, "chunk"), bytesize.FormatIEC(bytes))
 	out.count(int64(v.SkipIndexes), "sidecar", "("+bytesize.FormatIEC(v.SkipIndexBytes)+")")
-	out.count(int64(v.Packs), "pack", "of skip indexes ("+bytesize.FormatIEC(v.PackBytes)+")")
+	out.count(int64(v.Bundles), "pack", "of skip indexes ("+bytesize.FormatIEC(v.BundleBytes)+")")
 	out.count(int64(v.Own), "object", "of logstore's own")
 	out.count(int64(v.Others), "other object", "such as "+v.Example)
 	return out.write(o)
