@@ -48,5 +48,5 @@ func (a *App) flushMembers(ctx context.Context) error {
 	if err := a.flushNow(ctx); err != nil || away == nil {
 		return err
 	}
-	return fmt.Errorf("%w: %w", compactor.ErrAway, away)
+	return fmt.Errorf("%w: %w", compactor.ErrUnresponsive, away)
 }

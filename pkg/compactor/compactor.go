@@ -67,9 +67,9 @@ type Deps struct {
 	Now func() time.Time
 }
 
-// ErrAway is wrapped by errors of Deps.Flush if a member is unresponsive. Its entries would reappear after a delete
+// ErrUnresponsive is wrapped by errors of Deps.Flush if a member is unresponsive. Its entries would reappear after a delete
 // request was processed, so delete requests wait until it responds or is removed from the ring.
-var ErrAway = errors.New("a member does not answer")
+var ErrUnresponsive = errors.New("a member does not answer")
 
 // Compactor runs compaction, retention and delete requests. Only Status may be called concurrently.
 type Compactor struct {

@@ -27,12 +27,12 @@ const filePrefix = "compactor"
 // it: there the last digit of the timestamp marks them. Other timestamps are in whole milliseconds.
 const mergedMark = ".m"
 
-// packs reports whether the table's files are of store tsdb.
-func (t *table) packs() bool { return t.p.Store == schema.StoreTSDB }
+// isTSDB reports whether the table's files are of store tsdb.
+func (t *table) isTSDB() bool { return t.p.Store == schema.StoreTSDB }
 
 // stampOf returns the timestamp in the name of a compacted file. ok is false for every other file.
 func (t *table) stampOf(f schema.IndexFile) (stamp int64, ok bool) {
-	if t.packs() {
+	if t.isTSDB() {
 		stamp, ok = tsdb.ParseCompactedName(f.Name)
 		return stamp, ok && f.Tenant != ""
 	}
@@ -49,7 +49,7 @@ const nanosPerMilli = 1_000_000
 // isMerged reports whether the small chunks of a file's streams were merged.
 func (t *table) isMerged(f schema.IndexFile) bool {
 	stamp, ok := t.stampOf(f)
-	if t.packs() {
+	if t.isTSDB() {
 		return ok && stamp%nanosPerMilli == 1
 	}
 	return ok && strings.HasSuffix(strings.TrimSuffix(f.Name, ".gz"), mergedMark)
@@ -60,7 +60,7 @@ func (t *table) isMerged(f schema.IndexFile) bool {
 // itself.
 func (c *Compactor) newStamp(t *table, merged bool) int64 {
 	stamp := max(c.now().UnixNano(), t.stamp+1)
-	if t.packs() {
+	if t.isTSDB() {
 		stamp = (stamp + nanosPerMilli - 1) / nanosPerMilli * nanosPerMilli
 		if merged {
 			stamp++
@@ -69,9 +69,9 @@ func (c *Compactor) newStamp(t *table, merged bool) int64 {
 	return stamp
 }
 
-// pack returns the name and the object of a group's new file. A TSDB file without chunks has no object.
-func (t *table) pack(out *output, stamp int64, merged bool) (name string, object []byte, err error) {
-	if !t.packs() {
+// marshal returns the name and the object of a group's new file. A TSDB file without chunks has no object.
+func (t *table) marshal(out *output, stamp int64, merged bool) (name string, object []byte, err error) {
+	if !t.isTSDB() {
 		name = filePrefix + "-" + strconv.FormatInt(stamp, 10)
 		if merged {
 			name += mergedMark
@@ -104,7 +104,7 @@ const tenantMark = "/"
 // tsdb the rows of each tenant get a bucket of their own, because each becomes a file.
 func (c *Compactor) toRows(ctx context.Context, o *openTable, f schema.IndexFile, path string) error {
 	isTSDB := tsdb.IsFile(f.Name)
-	if !isTSDB && !o.packs() {
+	if !isTSDB && !o.isTSDB() {
 		return nil
 	}
 	s := &splitter{c: c, o: o, periods: c.periods, f: f, path: path, buckets: map[string]*schema.RowBuffer{}}
@@ -146,7 +146,7 @@ const maxRows = 1 << 20
 // bucket returns the rows of a tenant.
 func (s *splitter) bucket(tenant string) *schema.RowBuffer {
 	name := boltindex.SharedBucket
-	if s.f.Tenant == "" && s.o.packs() {
+	if s.f.Tenant == "" && s.o.isTSDB() {
 		name = tenantMark + tenant
 	}
 	b := s.buckets[name]

@@ -35,7 +35,7 @@ func (c *Compactor) cycle(ctx context.Context) error {
 		c.retentionFailed(ctx, err)
 		return errors.Join(append(errs, err)...)
 	}
-	errs = append(errs, c.tables(ctx, tables, ms, rules), c.mendManifests(ctx, ms, tables))
+	errs = append(errs, c.tables(ctx, tables, ms, rules), c.repairManifests(ctx, ms, tables))
 	if err := ctx.Err(); err != nil {
 		return errors.Join(append(errs, err)...)
 	}
@@ -196,7 +196,7 @@ func (c *Compactor) dueRequests(ctx context.Context, r *ruleset) error {
 	}
 	if fresh && c.deps.Flush != nil {
 		err := c.deps.Flush(ctx)
-		away := errors.Is(err, ErrAway)
+		away := errors.Is(err, ErrUnresponsive)
 		if away && !c.waits {
 			c.logger.Warn("peer unresponsive, delaying delete requests", "err", err)
 		}

@@ -46,7 +46,7 @@ func (j *tableJob) run(ctx context.Context, ms manifests) (err error) {
 	}
 	defer func() {
 		for _, m := range j.damaged {
-			m.mended = err == nil
+			m.repaired = err == nil
 		}
 	}()
 	j.mu.Lock()

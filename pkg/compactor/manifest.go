@@ -41,8 +41,8 @@ type manifest struct {
 	// unread is the error if the manifest could not be read: then it has only its time and its table, from the key. The
 	// table is rewritten if the object is damaged, and skipped if it could not be fetched.
 	unread error
-	// mended is true if the table was rewritten because of a damaged manifest.
-	mended bool
+	// repaired is true if the table was rewritten because of a damaged manifest.
+	repaired bool
 }
 
 // manifests are those of one bucket.
@@ -308,8 +308,8 @@ func (c *Compactor) missing(ctx context.Context, b objstore.Bucket, m *manifest,
 	return "", nil
 }
 
-// mendManifests quarantines the damaged manifests whose tables were rewritten or do not exist.
-func (c *Compactor) mendManifests(ctx context.Context, all bucketManifests, tables []*table) error {
+// repairManifests quarantines the damaged manifests whose tables were rewritten or do not exist.
+func (c *Compactor) repairManifests(ctx context.Context, all bucketManifests, tables []*table) error {
 	var errs []error
 	for b, ms := range all {
 		for _, m := range ms {
@@ -318,7 +318,7 @@ func (c *Compactor) mendManifests(ctx context.Context, all bucketManifests, tabl
 			case m.unread == nil:
 			case !isDamaged(m.unread):
 				errs = append(errs, m.unread)
-			case m.mended || !there:
+			case m.repaired || !there:
 				errs = append(errs, c.quarantine(ctx, b, m.key, m.unread))
 			}
 		}

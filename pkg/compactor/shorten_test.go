@@ -129,7 +129,7 @@ func TestMemberAway(t *testing.T) {
 		away := true
 		w.deps.Flush = func(context.Context) error {
 			if away {
-				return fmt.Errorf("%w: member b", ErrAway)
+				return fmt.Errorf("%w: member b", ErrUnresponsive)
 			}
 			return nil
 		}

@@ -191,7 +191,7 @@ func (out *output) file() schema.IndexFile {
 }
 
 func (c *Compactor) uploadFile(ctx context.Context, o *openTable, out *output, stamp int64, merged bool) error {
-	name, object, err := o.pack(out, stamp, merged)
+	name, object, err := o.marshal(out, stamp, merged)
 	if err != nil || object == nil {
 		return err
 	}
