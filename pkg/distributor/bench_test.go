@@ -62,7 +62,7 @@ func benchmarkPush(b *testing.B, change func(l *limits.Limits)) {
 	lim.IngestionRateMB, lim.IngestionBurstSizeMB = 1e5, 1e5
 	change(&lim)
 	d, _, _, _ := newTestDistributor(b, lim)
-	d.ingester = nowhere{}
+	d.replicas = nowhere{}
 	ctx := tenant.Inject(context.Background(), "bench")
 	bodies := corpus(b, 200)
 	reader := bytes.NewReader(nil)
@@ -105,7 +105,7 @@ func BenchmarkPushOTLP(b *testing.B) {
 	lim.IngestionRateMB, lim.IngestionBurstSizeMB = 1e5, 1e5
 	lim.DiscoverLogLevels, lim.DiscoverServiceName = true, []string{"service_name"}
 	d, _, _, _ := newTestDistributor(b, lim)
-	d.ingester = nowhere{}
+	d.replicas = nowhere{}
 	var body strings.Builder
 	body.WriteString(`{"resourceLogs":[{"resource":{"attributes":[{"key":"service.name","value":{"stringValue":"checkout"}}`)
 	for i := range 19 {
@@ -144,7 +144,7 @@ func (promptPeers) Send(_ context.Context, _, _ string, _ []byte, _ time.Duratio
 // and of the messages.
 func BenchmarkReplicas(b *testing.B) {
 	c := newTestCluster(b, 3, 2)
-	r := c.d.ingester.(*replicatedIngester)
+	r := c.d.replicas.(*replicatedIngester)
 	r.peers, r.local = promptPeers{c}, nowhere{}
 	streams := make([]writeapi.Stream, 3)
 	for i := range streams {

@@ -34,7 +34,7 @@ type Distributor struct {
 	cfg      Config
 	limits   *limits.Overrides
 	members  Members
-	ingester Ingester
+	replicas Ingester
 	// isolated is Deps.Isolated.
 	isolated func(context.Context) (bool, time.Duration)
 	metrics  *metrics
@@ -88,7 +88,7 @@ func New(cfg Config, deps Deps) (*Distributor, error) {
 		validators: sync.Pool{New: func() any { return new(validator) }},
 		tenants:    tenants{byID: map[string]*tenantState{}},
 	}
-	d.ingester = &localIngester{Ingester: deps.Ingester, id: deps.ID, metrics: d.metrics}
+	d.replicas = &localIngester{Ingester: deps.Ingester, id: deps.ID, metrics: d.metrics}
 	if deps.Ring == nil {
 		return d, nil
 	}
@@ -96,7 +96,7 @@ func New(cfg Config, deps Deps) (*Distributor, error) {
 		factor: cfg.ReplicationFactor, timeout: cfg.RemoteTimeout, ring: deps.Ring, peers: deps.Peers, transfer: deps.Transfer, local: deps.Ingester,
 		metrics: d.metrics, log: deps.Log, writes: newReplicatedWrites(),
 	}
-	d.ingester, d.isolated = r, deps.Isolated
+	d.replicas, d.isolated = r, deps.Isolated
 	d.split = &streamSharder{ring: deps.Ring, members: deps.Members, factor: cfg.ReplicationFactor, from: cfg.SplitFrom, splits: d.metrics.splits, log: deps.Log}
 	if cfg.HintsDir != "" && cfg.ReplicationFactor > 1 {
 		hinted, err := openHints(cfg, deps, r)
@@ -113,7 +113,7 @@ func New(cfg Config, deps Deps) (*Distributor, error) {
 
 // Run replays hints, and checks whether this member is isolated, until ctx ends.
 func (d *Distributor) Run(ctx context.Context) error {
-	r, ok := d.ingester.(*replicatedIngester)
+	r, ok := d.replicas.(*replicatedIngester)
 	if !ok || d.isolated == nil {
 		<-ctx.Done()
 		return nil
@@ -130,7 +130,7 @@ func (d *Distributor) Run(ctx context.Context) error {
 
 // PendingHints returns the number of under-replicated streams in the hints of this member.
 func (d *Distributor) PendingHints() int64 {
-	if r, ok := d.ingester.(*replicatedIngester); ok && r.hints != nil {
+	if r, ok := d.replicas.(*replicatedIngester); ok && r.hints != nil {
 		return r.hints.count.Load()
 	}
 	return 0
@@ -179,7 +179,7 @@ func (d *Distributor) push(ctx context.Context, req *wire.PushRequest, span *tra
 	if refused, err := d.refuseAll(t, c, now); refused {
 		return err
 	}
-	return d.store(ctx, t, c)
+	return d.write(ctx, t, c)
 }
 
 // maxPooledMeta bounds the arenas that go back to the pool.
@@ -212,9 +212,9 @@ func (d *Distributor) refuseAll(t *tenantState, c *validator, now time.Time) (bo
 			" reduce log volume or contact your Loki administrator to see if the limit can be increased", t.id, limit, c.keptLines, c.keptBytes)}
 }
 
-// store writes the valid streams to the ingester and merges its rejections with those of the validation.
-func (d *Distributor) store(ctx context.Context, t *tenantState, c *validator) error {
-	err := d.ingester.Push(ctx, t.id, c.streams)
+// write writes the valid streams to the ingester and merges its rejections with those of the validation.
+func (d *Distributor) write(ctx context.Context, t *tenantState, c *validator) error {
+	err := d.replicas.Push(ctx, t.id, c.streams)
 	stored := c.keptLines
 	var refused *writeapi.RejectedError
 	switch {

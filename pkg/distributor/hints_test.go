@@ -133,7 +133,7 @@ func TestAlone(t *testing.T) {
 		require.NoError(t, err)
 		time.Sleep(time.Minute + 2*time.Second)
 		_, err = c.push(t)
-		require.ErrorIs(t, err, ErrAlone)
+		require.ErrorIs(t, err, ErrIsolated)
 		time.Sleep(time.Minute)
 		_, err = c.push(t)
 		require.NoError(t, err)

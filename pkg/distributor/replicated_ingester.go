@@ -60,14 +60,14 @@ type replicatedIngester struct {
 	refuse atomic.Bool
 }
 
-// ErrAlone is the error of pushes to a member that has reached no peer for too long.
-var ErrAlone = fmt.Errorf("%w: this member has reached none of the others for logstore.pushes_alone_for and may be cut off: push to another one", writeapi.ErrUnavailable)
+// ErrIsolated is the error of pushes to a member that has reached no peer for too long.
+var ErrIsolated = fmt.Errorf("%w: this member has reached none of the others for logstore.pushes_alone_for and may be cut off: push to another one", writeapi.ErrUnavailable)
 
 // Push stores the streams on their replicas. A push fails over from a member that fails, or is slow, to the next one of
 // the ring. If fewer members accept it, at least one replica is stored.
 func (r *replicatedIngester) Push(ctx context.Context, tenant string, streams []writeapi.Stream) error {
 	if r.refuse.Load() {
-		return ErrAlone
+		return ErrIsolated
 	}
 	w := newReplicatedWrite(ctx, r, tenant, streams)
 	defer w.release()
@@ -105,8 +105,8 @@ func (w *replicatedWrite) outcome() error {
 	if single > 0 && w.r.hints != nil && w.r.others.Load() {
 		w.r.hints.add(w)
 	}
-	if len(w.refusals) > 0 {
-		return &writeapi.RejectedError{Rejections: w.refusals}
+	if len(w.rejections) > 0 {
+		return &writeapi.RejectedError{Rejections: w.rejections}
 	}
 	return nil
 }
@@ -150,7 +150,7 @@ func (s *localIngester) Push(ctx context.Context, tenant string, streams []write
 // TransferOut stores what the local ingester could not flush on a peer, the first of the ring that accepts it. The
 // streams may be reused when it returns.
 func (d *Distributor) TransferOut(ctx context.Context, tenant string, streams []writeapi.Stream) error {
-	r, ok := d.ingester.(*replicatedIngester)
+	r, ok := d.replicas.(*replicatedIngester)
 	if !ok || r.transfer == nil {
 		return fmt.Errorf("%w: there is no other member", writeapi.ErrUnavailable)
 	}

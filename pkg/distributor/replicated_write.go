@@ -52,8 +52,8 @@ type replicatedWrite struct {
 	waiting []*batch
 	timer   *time.Timer
 
-	refusals []writeapi.Rejection
-	failure  error
+	rejections []writeapi.Rejection
+	failure    error
 
 	// wake receives a value when there are results.
 	wake    chan struct{}
@@ -109,7 +109,7 @@ func (w *replicatedWrite) release() {
 	clear(w.taken[:cap(w.taken)])
 	clear(w.results[:cap(w.results)])
 	pool := w.r.writes
-	w.r, w.ctx, w.streams, w.encoded, w.refusals, w.failure = nil, nil, nil, nil, nil, nil
+	w.r, w.ctx, w.streams, w.encoded, w.rejections, w.failure = nil, nil, nil, nil, nil, nil
 	pool.Put(w)
 }
 
@@ -412,18 +412,18 @@ func (w *replicatedWrite) refuse(b *batch, r writeapi.Rejection) {
 	}
 	r.Stream = b.streams[r.Stream]
 	r.Labels = w.streams[r.Stream].Text
-	for k := range w.refusals {
-		if old := &w.refusals[k]; old.Stream == r.Stream && old.Kind == r.Kind {
+	for k := range w.rejections {
+		if old := &w.rejections[k]; old.Stream == r.Stream && old.Kind == r.Kind {
 			if r.Entries > old.Entries {
 				*old = r
 			}
 			return
 		}
 	}
-	w.refusals = append(w.refusals, r)
+	w.rejections = append(w.rejections, r)
 }
 
 // refused reports whether entries of a stream were refused.
 func (w *replicatedWrite) refused(stream int) bool {
-	return slices.ContainsFunc(w.refusals, func(r writeapi.Rejection) bool { return r.Stream == stream })
+	return slices.ContainsFunc(w.rejections, func(r writeapi.Rejection) bool { return r.Stream == stream })
 }
