@@ -362,7 +362,7 @@ func (a *App) Run(ctx context.Context) error {
 	err = parts.Stop("server", "authentication")
 	a.tasks.End() // no request starts a task any more
 	err = errors.Join(err, parts.Stop("ruler", "remote write", "notifier", "patterns", "compactor", "ingester", "distributor", "shipper"))
-	if a.ingester.HoldsAlone() {
+	if a.ingester.HasUnflushed() {
 		a.ring.StayListed()
 	}
 	err = errors.Join(err, parts.Stop("ring", "rpc", "peers", "deletes", "caches", "limits", "tracing"))

@@ -206,12 +206,12 @@ func testLimits() limits.Limits {
 	return l
 }
 
-func build(t testing.TB, cfg Config, store *memStore, fs wal.FS, other ...Store) *node {
+func build(t testing.TB, cfg Config, store *memStore, fs wal.FS, other ...ChunkStore) *node {
 	t.Helper()
 	lim, err := limits.New(testLimits())
 	require.NoError(t, err)
 	reg := prometheus.NewRegistry()
-	use := Store(store)
+	use := ChunkStore(store)
 	if len(other) > 0 {
 		use = other[0]
 	}
@@ -222,7 +222,7 @@ func build(t testing.TB, cfg Config, store *memStore, fs wal.FS, other ...Store)
 }
 
 // start builds an ingester and waits until it is ready.
-func start(t testing.TB, cfg Config, store *memStore, fs wal.FS, other ...Store) *node {
+func start(t testing.TB, cfg Config, store *memStore, fs wal.FS, other ...ChunkStore) *node {
 	t.Helper()
 	n := build(t, cfg, store, fs, other...)
 	n.run()

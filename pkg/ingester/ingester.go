@@ -23,8 +23,8 @@ import (
 	"logstore/pkg/writeapi"
 )
 
-// Store stores finished chunks. Both methods are idempotent.
-type Store interface {
+// ChunkStore stores finished chunks. Both methods are idempotent.
+type ChunkStore interface {
 	// PutObject stores a chunk object, unless another replica has stored it. It keeps no reference to the bytes.
 	PutObject(ctx context.Context, ref model.ChunkRef, object []byte) (written bool, err error)
 	// PutIndex writes the index rows of chunks whose objects are stored. When it returns nil, queries find them.
@@ -42,7 +42,7 @@ type SkipIndexes interface {
 
 // Deps has the dependencies of an ingester.
 type Deps struct {
-	Store Store
+	Store ChunkStore
 	// SkipIndexes may be nil.
 	SkipIndexes SkipIndexes
 	Limits      *limits.Overrides
@@ -103,7 +103,7 @@ var (
 // Ingester holds the recent entries of all tenants. It is safe for concurrent use.
 type Ingester struct {
 	cfg         Config
-	store       Store
+	store       ChunkStore
 	skipIndexes SkipIndexes
 	limits      *limits.Overrides
 	periods     schema.Periods

@@ -144,11 +144,11 @@ func TestStreamRate(t *testing.T) {
 }
 
 func TestBucketRefills(t *testing.T) {
-	f := func(b *bucket, n int, now time.Duration, want bool) {
+	f := func(b *tokenBucket, n int, now time.Duration, want bool) {
 		t.Helper()
 		require.Equal(t, want, b.take(n, 100, 150, int64(now)))
 	}
-	b := &bucket{}
+	b := &tokenBucket{}
 	f(b, 150, time.Hour, true)
 	f(b, 1, time.Hour, false)
 	f(b, 50, time.Hour+500*time.Millisecond, true)

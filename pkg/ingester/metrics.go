@@ -158,17 +158,17 @@ func (i *Ingester) logFailed(err error) {
 	} else {
 		i.metrics.logFailures.Inc()
 	}
-	now, said := time.Now().UnixNano(), i.walErrorLogged.Load()
+	now, logged := time.Now().UnixNano(), i.walErrorLogged.Load()
 	i.walFailedAt.Store(now)
-	if (said == 0 || now-said > int64(walErrorPeriod)) && i.walErrorLogged.CompareAndSwap(said, now) {
+	if (logged == 0 || now-logged > int64(walErrorPeriod)) && i.walErrorLogged.CompareAndSwap(logged, now) {
 		i.log.Error("cannot write WAL, rejecting pushes", "err", err)
 	}
 }
 
 // logWorks is called after a successful write, and logs the recovery if there was no failure for a while.
 func (i *Ingester) logWorks() {
-	said := i.walErrorLogged.Load()
-	if said != 0 && time.Now().UnixNano()-i.walFailedAt.Load() > int64(5*time.Second) && i.walErrorLogged.CompareAndSwap(said, 0) {
+	logged := i.walErrorLogged.Load()
+	if logged != 0 && time.Now().UnixNano()-i.walFailedAt.Load() > int64(5*time.Second) && i.walErrorLogged.CompareAndSwap(logged, 0) {
 		i.log.Info("WAL writable again, accepting pushes")
 	}
 }

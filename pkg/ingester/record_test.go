@@ -125,7 +125,7 @@ func TestPageRecord(t *testing.T) {
 		require.Equal(t, item.def.id, item.seqs.last())
 	}
 	require.EqualValues(t, size, got[2].fragment.hi)
-	pg := &page{memory: b[skip:], size: size}
+	pg := &spillPage{memory: b[skip:], size: size}
 	data, err := pg.load()
 	require.NoError(t, err)
 	kind, run, _, err := readSmallBatch(data[got[1].fragment.lo:got[1].fragment.hi])
@@ -166,7 +166,7 @@ func FuzzRecords(f *testing.F) {
 			require.LessOrEqual(t, item.fragment.lo, item.fragment.hi)
 		}
 		if err == nil && size < 1<<20 {
-			_, _ = (&page{memory: b[skip:], size: size}).load()
+			_, _ = (&spillPage{memory: b[skip:], size: size}).load()
 		}
 	})
 }

@@ -250,7 +250,7 @@ func (r *replayer) readPage(b []byte, at wal.Position) error {
 	if err != nil {
 		return err
 	}
-	pg := &page{file: file, offset: at.Offset, size: size, skip: skip + 1} // the type precedes what was read
+	pg := &spillPage{file: file, offset: at.Offset, size: size, skip: skip + 1} // the type precedes what was read
 	now := time.Now().UnixNano()
 	for k := range items {
 		r.takeFragment(&items[k], pg, at.Segment, now)
@@ -259,7 +259,7 @@ func (r *replayer) readPage(b []byte, at wal.Position) error {
 }
 
 // takeFragment adds a fragment of a page to its chunk, unless that was flushed or replayed before.
-func (r *replayer) takeFragment(item *pageItem, pg *page, seg uint64, now int64) {
+func (r *replayer) takeFragment(item *pageItem, pg *spillPage, seg uint64, now int64) {
 	rs, f := r.define(item.def), item.fragment
 	if rs.seen.containsAll(item.seqs) {
 		r.left++

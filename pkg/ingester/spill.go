@@ -88,7 +88,7 @@ func (i *Ingester) writeSpill(w *spill) error {
 }
 
 // writePage compresses the page and writes it to the log. The segment is 0 if the page is only in memory.
-func (i *Ingester) writePage(w *spill) (*page, uint64, error) {
+func (i *Ingester) writePage(w *spill) (*spillPage, uint64, error) {
 	var record []byte
 	if i.checkpoints != nil {
 		record = appendPage(record, w)
@@ -98,7 +98,7 @@ func (i *Ingester) writePage(w *spill) (*page, uint64, error) {
 	if err != nil {
 		panic(fmt.Sprintf("BUG: cannot compress a page: %v", err))
 	}
-	pg := &page{size: len(w.data)}
+	pg := &spillPage{size: len(w.data)}
 	i.metrics.spilled(len(w.items), len(w.data))
 	if i.checkpoints != nil {
 		at, err := i.checkpoints.Append(record, wal.AnySegment)

@@ -20,9 +20,9 @@ const pageSize = 512 << 10
 // pageEncoding is the codec of pages. They are read soon and once, so a fast one is best.
 const pageEncoding = compress.Snappy
 
-// page has fragments of many streams, compressed together: in a segment of the log of checkpoints, or in memory if
+// spillPage has fragments of many streams, compressed together: in a segment of the log of checkpoints, or in memory if
 // there is no log.
-type page struct {
+type spillPage struct {
 	file   *segmentFile
 	offset int64
 	// skip is the offset of the compressed bytes in the record, and size their uncompressed size.
@@ -33,7 +33,7 @@ type page struct {
 
 // fragment is a part of a page: batches of one chunk, each as {kind, uv length, bytes}.
 type fragment struct {
-	page   *page
+	page   *spillPage
 	lo, hi uint32
 	// entries, oldest and newest are the number and the time range of the entries.
 	entries        uint32
@@ -48,7 +48,7 @@ type segmentFile struct{ wal.ReadOnlyFile }
 // same pages.
 type pageCache struct {
 	mu    sync.Mutex
-	pages *lru.Cache[*page, *cachedPage]
+	pages *lru.Cache[*spillPage, *cachedPage]
 }
 
 // cachedPage is loaded by the first reader while others wait for its lock (singleflight).
@@ -61,11 +61,11 @@ type cachedPage struct {
 const pageCacheSize = 24 << 20
 
 func (c *pageCache) init() {
-	c.pages = lru.New[*page, *cachedPage](pageCacheSize)
+	c.pages = lru.New[*spillPage, *cachedPage](pageCacheSize)
 }
 
 // get returns the decompressed page, which is read-only.
-func (c *pageCache) get(p *page) ([]byte, error) {
+func (c *pageCache) get(p *spillPage) ([]byte, error) {
 	c.mu.Lock()
 	e, ok := c.pages.Get(p)
 	if !ok {
@@ -99,7 +99,7 @@ func (c *pageCache) fragment(f fragment) ([]byte, error) {
 }
 
 // load reads and decompresses a page.
-func (p *page) load() ([]byte, error) {
+func (p *spillPage) load() ([]byte, error) {
 	var r pageReader
 	return r.read(p)
 }
@@ -108,7 +108,7 @@ func (p *page) load() ([]byte, error) {
 type pageReader struct{ record, data []byte }
 
 // read returns the decompressed page, which is valid until the next one is read.
-func (r *pageReader) read(p *page) ([]byte, error) {
+func (r *pageReader) read(p *spillPage) ([]byte, error) {
 	record := p.memory
 	if p.file != nil {
 		var err error

@@ -38,7 +38,7 @@ type stream struct {
 	// newest is the maximum appended timestamp, initially minTime. Much older entries are late and are added to chunks
 	// of their own, see late.go.
 	newest int64
-	rate   bucket
+	rate   tokenBucket
 	// open is the chunk that new entries are appended to; nil if there is none.
 	open *memChunk
 	// others are the other chunks, oldest first: closed ones, and open ones for late entries.
@@ -193,15 +193,15 @@ func sizeOf(in *writeapi.Stream) int {
 	return size
 }
 
-// bucket is a token bucket that is full at first.
-type bucket struct {
+// tokenBucket is a token tokenBucket that is full at first.
+type tokenBucket struct {
 	// used is the number of tokens that were taken and not refilled, as of the time at.
 	used float64
 	at   int64
 }
 
 // take takes n tokens, all or none, from a bucket with the given rate and burst.
-func (b *bucket) take(n, rate, burst int, now int64) bool {
+func (b *tokenBucket) take(n, rate, burst int, now int64) bool {
 	if now > b.at {
 		b.used = max(0, b.used-float64(rate)*float64(now-b.at)/float64(time.Second))
 		b.at = now

@@ -69,9 +69,9 @@ func (i *Ingester) unflushed(stripe int) []*memChunk {
 	return out
 }
 
-// HoldsAlone reports whether there may be entries that are neither in the bucket nor transferred, including those of a
+// HasUnflushed reports whether there may be entries that are neither in the bucket nor transferred, including those of a
 // log that was not replayed completely.
-func (i *Ingester) HoldsAlone() bool {
+func (i *Ingester) HasUnflushed() bool {
 	if !i.replayed.Load() {
 		return true
 	}

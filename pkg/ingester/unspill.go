@@ -88,7 +88,7 @@ type spilledRef struct {
 // unspill copies the entries of closed chunks from their pages.
 func (i *Ingester) unspill(r *pageReader, g *unspillJob, batch []*memChunk) {
 	var wanted []spilledRef
-	numbers := map[*page]int{}
+	numbers := map[*spillPage]int{}
 	size := 0
 	ends := make([]int, len(batch))
 	for n, p := range batch {

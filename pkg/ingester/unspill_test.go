@@ -29,7 +29,7 @@ func TestGather(t *testing.T) {
 	defer n.spilling.Unlock()
 
 	var chunks []*memChunk
-	pages := map[*page]bool{}
+	pages := map[*spillPage]bool{}
 	files := map[*segmentFile]*countingSource{}
 	fragments := 0
 	n.eachChunk(func(p *memChunk) {
