@@ -85,7 +85,7 @@ type read struct {
 	mu sync.Mutex
 	// lacking are the members that the query continues without.
 	lacking map[string]bool
-	said    bool
+	logged  bool
 }
 
 // goWithout records that the query continues without a member, and what the answer may lack.
@@ -108,8 +108,8 @@ func (r *read) goWithout(member ring.Member, err error) {
 	if refused {
 		r.fetches.Refused.Store(true)
 	}
-	if (tooMany || alone || refused) && !r.said {
-		r.said = true
+	if (tooMany || alone || refused) && !r.logged {
+		r.logged = true
 		r.m.missing.Inc()
 	}
 	if err == nil && !member.Healthy && !alone && !tooMany && !refused {
