@@ -129,7 +129,7 @@ func (r *Ruler) DeleteGroup(ctx context.Context, tenant, namespace, group string
 	if r.deps.Store.objects == nil {
 		return readOnly("DeleteRuleGroup unsupported in rule local store")
 	}
-	_, err := r.delete(ctx, tenant, namespace, func(e entry) bool { return e.group.Name == group })
+	_, err := r.delete(ctx, tenant, namespace, func(e storedGroup) bool { return e.group.Name == group })
 	return err
 }
 
@@ -138,7 +138,7 @@ func (r *Ruler) DeleteNamespace(ctx context.Context, tenant, namespace string) e
 	if r.deps.Store.objects == nil {
 		return readOnly("DeleteNamespace unsupported in rule local store")
 	}
-	n, err := r.delete(ctx, tenant, namespace, func(entry) bool { return true })
+	n, err := r.delete(ctx, tenant, namespace, func(storedGroup) bool { return true })
 	if n == 0 && err == nil {
 		return ErrNamespaceNotFound
 	}
@@ -147,7 +147,7 @@ func (r *Ruler) DeleteNamespace(ctx context.Context, tenant, namespace string) e
 
 // delete removes groups of a namespace and returns how many. If the store cannot be read, that is an error only if no
 // groups are cached.
-func (r *Ruler) delete(ctx context.Context, tenant, namespace string, which func(entry) bool) (int, error) {
+func (r *Ruler) delete(ctx context.Context, tenant, namespace string, which func(storedGroup) bool) (int, error) {
 	r.storeMu.Lock()
 	defer r.storeMu.Unlock()
 	got := r.deps.Store.load(ctx, tenant, true)

@@ -165,8 +165,8 @@ func (r *Ruler) sync(ctx context.Context, why string) {
 }
 
 // wanted returns the groups that this member must evaluate.
-func (r *Ruler) wanted(got *loaded) (map[key]entry, []error) {
-	want := map[key]entry{}
+func (r *Ruler) wanted(got *loaded) (map[key]storedGroup, []error) {
+	want := map[key]storedGroup{}
 	var errs []error
 	for _, id := range slices.Sorted(maps.Keys(got.groups)) {
 		if !r.enabled(id) {
@@ -192,7 +192,7 @@ func (r *Ruler) wanted(got *loaded) (map[key]entry, []error) {
 // stopOthers stops the runners of groups that are not in want. It ends the series of removed groups with staleness
 // markers. The state of the groups is kept: for the new owner, or until a group is back, such as when its file was empty
 // while it was being written.
-func (r *Ruler) stopOthers(ctx context.Context, want map[key]entry, got *loaded) {
+func (r *Ruler) stopOthers(ctx context.Context, want map[key]storedGroup, got *loaded) {
 	var stopped []*runner
 	r.mu.Lock()
 	for k, run := range r.runners {
@@ -227,11 +227,11 @@ func (r *Ruler) stopOthers(ctx context.Context, want map[key]entry, got *loaded)
 }
 
 func (l *loaded) has(k key) bool {
-	return slices.ContainsFunc(l.groups[k.tenant][k.namespace], func(e entry) bool { return e.group.Name == k.group })
+	return slices.ContainsFunc(l.groups[k.tenant][k.namespace], func(e storedGroup) bool { return e.group.Name == k.group })
 }
 
 // startMissing starts the groups of want that do not run, and replaces runners whose group has changed.
-func (r *Ruler) startMissing(ctx context.Context, want map[key]entry) {
+func (r *Ruler) startMissing(ctx context.Context, want map[key]storedGroup) {
 	var state map[string]rules.Snapshot
 	for k, e := range want {
 		text, err := rules.Marshal(e.group)

@@ -36,8 +36,8 @@ type invalid string
 func (e invalid) Error() string        { return string(e) }
 func (e invalid) Is(target error) bool { return target == ErrInvalid }
 
-// entry is a group of a store.
-type entry struct {
+// storedGroup is a group of a store.
+type storedGroup struct {
 	tenant, namespace string
 	group             rules.Group
 	// file is the rule file that has the group; "" if the group is an object of its own.
@@ -47,9 +47,9 @@ type entry struct {
 // Store has the groups of all tenants: files that are only read, and objects that the API may change. It must not be used
 // concurrently: the Ruler serialises the calls.
 type Store struct {
-	sources []*source
-	objects *source // nil: read only
-	former  *former // nil: there is no earlier directory to copy groups from
+	sources []*groupLoader
+	objects *groupLoader // nil: read only
+	former  *former      // nil: there is no earlier directory to copy groups from
 }
 
 // NewLocal returns a read-only store of the rule files in a directory, or of those that match a pattern. With single, all
@@ -59,7 +59,7 @@ func NewLocal(pattern string, single bool) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Store{sources: []*source{newSource(f, single)}}, nil
+	return &Store{sources: []*groupLoader{newSource(f, single)}}, nil
 }
 
 // NewDirectory returns a store of the rule files in a directory, and of the groups that the API writes to the bucket, which
@@ -71,19 +71,19 @@ func NewDirectory(pattern string, b objstore.Bucket, single bool) (*Store, error
 	}
 	s.objects = NewBucket(b, single).objects
 	s.objects.onlyGroups = true // the files are read as such
-	s.sources = append([]*source{s.objects}, s.sources...)
+	s.sources = append([]*groupLoader{s.objects}, s.sources...)
 	return s, nil
 }
 
 // NewBucket returns a store of groups in a bucket.
 func NewBucket(b objstore.Bucket, single bool) *Store {
 	o := newSource(b, single)
-	return &Store{sources: []*source{o}, objects: o}
+	return &Store{sources: []*groupLoader{o}, objects: o}
 }
 
 // loaded is the content of a Store.
 type loaded struct {
-	groups map[string]map[string][]entry // by tenant and namespace, in the order of their names
+	groups map[string]map[string][]storedGroup // by tenant and namespace, in the order of their names
 	count  int
 	errs   []error
 	// stray has the files that belong to no tenant; nil: none.
@@ -111,7 +111,7 @@ func (e unreadError) Unwrap() error { return e.error }
 // load returns the groups of one tenant, or of all if tenant is "". If two sources have the same group, the object has
 // precedence over the file. With onlyNames, the groups may have only their names.
 func (s *Store) load(ctx context.Context, tenant string, onlyNames bool) loaded {
-	out := loaded{groups: map[string]map[string][]entry{}}
+	out := loaded{groups: map[string]map[string][]storedGroup{}}
 	if err := s.takeOver(ctx); err != nil {
 		out.errs = append(out.errs, err)
 	}
@@ -136,7 +136,7 @@ func (s *Store) load(ctx context.Context, tenant string, onlyNames bool) loaded 
 				seen[key] = "the bucket"
 			}
 			if out.groups[e.tenant] == nil {
-				out.groups[e.tenant] = map[string][]entry{}
+				out.groups[e.tenant] = map[string][]storedGroup{}
 			}
 			out.groups[e.tenant][e.namespace] = append(out.groups[e.tenant][e.namespace], e)
 			out.count++

@@ -22,8 +22,8 @@ import (
 // groupsPrefix is the prefix of the keys of all groups.
 const groupsPrefix = "rules/"
 
-// source reads groups from a bucket, or from the files of a directory.
-type source struct {
+// groupLoader reads groups from a bucket, or from the files of a directory.
+type groupLoader struct {
 	bucket    objstore.Bucket
 	directory *directory // the bucket, if it is one
 	// single assigns all groups to the default tenant. onlyGroups ignores rule files.
@@ -36,7 +36,7 @@ type source struct {
 type cachedObject struct {
 	size    int64
 	mod     time.Time
-	entries []entry
+	entries []storedGroup
 	errs    []error
 }
 
@@ -44,12 +44,12 @@ type cachedObject struct {
 // same time: buckets count seconds, and clocks differ.
 const settled = 10 * time.Second
 
-func newSource(b objstore.Bucket, single bool) *source {
+func newSource(b objstore.Bucket, single bool) *groupLoader {
 	f, _ := b.(*directory)
-	return &source{bucket: b, directory: f, single: single, cache: map[string]cachedObject{}, now: time.Now}
+	return &groupLoader{bucket: b, directory: f, single: single, cache: map[string]cachedObject{}, now: time.Now}
 }
 
-func (o *source) where() string {
+func (o *groupLoader) where() string {
 	if o.directory != nil {
 		return o.bucket.Name()
 	}
@@ -77,13 +77,13 @@ func parseKey(key string) (id, namespace, group string, ok bool) {
 }
 
 // isGroup reports whether an object is a single group, and not a rule file.
-func (o *source) isGroup(key string) bool {
+func (o *groupLoader) isGroup(key string) bool {
 	_, _, _, ok := parseKey(key)
 	return ok && o.directory == nil
 }
 
 // fileName returns the name of a file for messages.
-func (o *source) fileName(key string) string {
+func (o *groupLoader) fileName(key string) string {
 	if o.directory != nil {
 		return o.directory.path(key)
 	}
@@ -99,7 +99,7 @@ func isRuleFile(name string) bool {
 }
 
 // prefixOf returns the prefix of a tenant's groups, or of all groups if id is "".
-func (o *source) prefixOf(id string) string {
+func (o *groupLoader) prefixOf(id string) string {
 	if id == "" || o.single {
 		return groupsPrefix
 	}
@@ -107,7 +107,7 @@ func (o *source) prefixOf(id string) string {
 }
 
 // list returns the objects under a prefix, in ascending order.
-func (o *source) list(ctx context.Context, prefix string) ([]objstore.ObjectInfo, error) {
+func (o *groupLoader) list(ctx context.Context, prefix string) ([]objstore.ObjectInfo, error) {
 	var infos []objstore.ObjectInfo
 	err := o.bucket.List(ctx, prefix, func(info objstore.ObjectInfo) error {
 		infos = append(infos, info)
@@ -121,7 +121,7 @@ func (o *source) list(ctx context.Context, prefix string) ([]objstore.ObjectInfo
 
 // withoutStray removes the rule files outside of the directory of the only tenant, if that has some, and returns a
 // strayFilesError for them.
-func (o *source) withoutStray(infos []objstore.ObjectInfo) ([]objstore.ObjectInfo, []error) {
+func (o *groupLoader) withoutStray(infos []objstore.ObjectInfo) ([]objstore.ObjectInfo, []error) {
 	isFile := func(info objstore.ObjectInfo) bool { return !o.isGroup(info.Key) && o.holdsRules(info.Key) }
 	isOwn := func(info objstore.ObjectInfo) bool {
 		return strings.HasPrefix(info.Key, groupsPrefix+tenant.Default+"/")
@@ -146,7 +146,7 @@ func (o *source) withoutStray(infos []objstore.ObjectInfo) ([]objstore.ObjectInf
 
 // load returns the groups of a tenant, or of all tenants if id is "", and the errors of unreadable ones. With onlyNames,
 // the groups of objects have only the names from the key, and the objects are not read. It must not be called concurrently.
-func (o *source) load(ctx context.Context, id string, onlyNames bool) ([]entry, []error) {
+func (o *groupLoader) load(ctx context.Context, id string, onlyNames bool) ([]storedGroup, []error) {
 	prefix := o.prefixOf(id)
 	infos, err := o.list(ctx, prefix)
 	if err != nil {
@@ -158,12 +158,12 @@ func (o *source) load(ctx context.Context, id string, onlyNames bool) ([]entry, 
 		there[info.Key] = true
 	}
 	maps.DeleteFunc(o.cache, func(key string, _ cachedObject) bool { return strings.HasPrefix(key, prefix) && !there[key] })
-	var entries []entry
+	var entries []storedGroup
 	if onlyNames {
 		infos = slices.DeleteFunc(infos, func(info objstore.ObjectInfo) bool {
 			owner, namespace, group, _ := parseKey(info.Key)
 			if o.isGroup(info.Key) {
-				entries = append(entries, entry{tenant: owner, namespace: namespace, group: rules.Group{Name: group}})
+				entries = append(entries, storedGroup{tenant: owner, namespace: namespace, group: rules.Group{Name: group}})
 			}
 			return o.isGroup(info.Key)
 		})
@@ -177,12 +177,12 @@ func (o *source) load(ctx context.Context, id string, onlyNames bool) ([]entry, 
 }
 
 // ofTenant returns the groups of a tenant, or all if id is "".
-func ofTenant(id string, entries []entry) []entry {
-	return slices.DeleteFunc(entries, func(e entry) bool { return id != "" && e.tenant != id })
+func ofTenant(id string, entries []storedGroup) []storedGroup {
+	return slices.DeleteFunc(entries, func(e storedGroup) bool { return id != "" && e.tenant != id })
 }
 
 // cached returns the groups that were read last. It is used while the bucket is unavailable.
-func (o *source) cached(id string) (entries []entry) {
+func (o *groupLoader) cached(id string) (entries []storedGroup) {
 	for _, c := range o.cache {
 		entries = append(entries, c.entries...)
 	}
@@ -192,15 +192,15 @@ func (o *source) cached(id string) (entries []entry) {
 // fetchConcurrency is how many objects are read concurrently.
 const fetchConcurrency = 16
 
-// body is the result of a Get. It is zero for an object that did not have to be read.
-type body struct {
+// fetchedObject is the result of a Get. It is zero for an object that did not have to be read.
+type fetchedObject struct {
 	bytes []byte
 	err   error
 }
 
 // fetch reads the objects that are not in the cache. The result has one body for each object.
-func (o *source) fetch(ctx context.Context, infos []objstore.ObjectInfo) []body {
-	bodies := make([]body, len(infos))
+func (o *groupLoader) fetch(ctx context.Context, infos []objstore.ObjectInfo) []fetchedObject {
+	bodies := make([]fetchedObject, len(infos))
 	var group errgroup.Group
 	group.SetLimit(fetchConcurrency)
 	for i, info := range infos {
@@ -217,19 +217,19 @@ func (o *source) fetch(ctx context.Context, infos []objstore.ObjectInfo) []body 
 }
 
 // holdsRules reports whether an object with this key must be read.
-func (o *source) holdsRules(key string) bool {
+func (o *groupLoader) holdsRules(key string) bool {
 	return o.isGroup(key) || o.directory != nil || !o.onlyGroups && isRuleFile(key)
 }
 
 // fresh returns the cached content of an object, and whether it is up to date.
-func (o *source) fresh(info objstore.ObjectInfo) (cachedObject, bool) {
+func (o *groupLoader) fresh(info objstore.ObjectInfo) (cachedObject, bool) {
 	c, ok := o.cache[info.Key]
 	return c, ok && c.size == info.Size && c.mod.Equal(info.ModTime) && o.now().Sub(info.ModTime) > settled
 }
 
 // read decodes the body of an object that fetch has returned. If the object could not be read, it returns the groups of
 // its last version.
-func (o *source) read(info objstore.ObjectInfo, b body) cachedObject {
+func (o *groupLoader) read(info objstore.ObjectInfo, b fetchedObject) cachedObject {
 	old, fresh := o.fresh(info)
 	switch {
 	case fresh:
@@ -261,7 +261,7 @@ func (o *source) read(info objstore.ObjectInfo, b body) cachedObject {
 }
 
 // decode decodes the object of one group. The name in the object must match that in the key.
-func (o *source) decode(key, id, namespace, group string, body []byte) ([]entry, []error) {
+func (o *groupLoader) decode(key, id, namespace, group string, body []byte) ([]storedGroup, []error) {
 	g, err := decodeGroup(body)
 	if err != nil {
 		if yamlGroup, yamlErr := rules.DecodeGroup(body); yamlErr == nil {
@@ -277,10 +277,10 @@ func (o *source) decode(key, id, namespace, group string, body []byte) ([]entry,
 	if errs := g.Validate(); len(errs) > 0 {
 		return nil, []error{fmt.Errorf("rule group %s: %w", key, errors.Join(errs...))}
 	}
-	return []entry{{tenant: id, namespace: namespace, group: g}}, nil
+	return []storedGroup{{tenant: id, namespace: namespace, group: g}}, nil
 }
 
-func (o *source) set(ctx context.Context, id, namespace string, g *rules.Group) error {
+func (o *groupLoader) set(ctx context.Context, id, namespace string, g *rules.Group) error {
 	object, err := encodeGroup(id, namespace, g)
 	if err != nil {
 		return err
@@ -288,23 +288,23 @@ func (o *source) set(ctx context.Context, id, namespace string, g *rules.Group) 
 	return o.bucket.Put(ctx, groupKey(id, namespace, g.Name), object)
 }
 
-func (o *source) delete(ctx context.Context, id, namespace, group string) error {
+func (o *groupLoader) delete(ctx context.Context, id, namespace, group string) error {
 	delete(o.cache, groupKey(id, namespace, group))
 	return o.bucket.Delete(ctx, groupKey(id, namespace, group))
 }
 
 // parseRules parses a rule file. It replaces invalid groups by their last valid version.
-func parseRules(file, id, namespace string, body []byte, before []entry) ([]entry, []error) {
+func parseRules(file, id, namespace string, body []byte, before []storedGroup) ([]storedGroup, []error) {
 	files, errs := rules.ParseFile(body)
 	for i, err := range errs {
 		errs[i] = fmt.Errorf("%s: %w", file, err)
 	}
-	var entries []entry
+	var entries []storedGroup
 	good := map[string]bool{}
 	for _, f := range files {
 		for _, g := range f.Groups {
 			good[g.Name] = true
-			entries = append(entries, entry{tenant: id, namespace: cmp.Or(f.Namespace, namespace), group: g, file: file})
+			entries = append(entries, storedGroup{tenant: id, namespace: cmp.Or(f.Namespace, namespace), group: g, file: file})
 		}
 	}
 	for _, e := range before {
