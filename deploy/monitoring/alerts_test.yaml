@@ -60,7 +60,7 @@ tests:
   - interval: 1m
     input_series:
       - {series: 'logstore_distributor_degraded_writes_total{pod="a"}', values: '0+5x300'}
-      - {series: 'logstore_ring_other_labels{pod="a"}', values: '1x300'}
+      - {series: 'logstore_ring_foreign_cluster_labels{pod="a"}', values: '1x300'}
       - {series: 'loki_ingester_chunks_flush_failures_total{pod="a"}', values: '0+1x300'}
       - {series: 'logstore_ingester_memory_bytes{pod="a"}', values: '95x300'}
       - {series: 'logstore_ingester_memory_limit_bytes{pod="a"}', values: '100x300'}
@@ -79,7 +79,7 @@ tests:
       - {series: 'loki_compactor_apply_retention_operation_total{pod="a", status="success"}', values: '0+1x10 10x290'}
       - {series: 'logstore_compactor_damaged_objects{pod="a"}', values: '1x300'}
       - {series: 'loki_prometheus_rule_evaluation_failures_total{pod="a", user="acme", rule_group="r"}', values: '0+1x300'}
-      - {series: 'logstore_ruler_unshared_tenants{pod="a"}', values: '1x300'}
+      - {series: 'logstore_ruler_divergent_tenants{pod="a"}', values: '1x300'}
       - {series: 'loki_prometheus_notifications_errors_total{pod="a"}', values: '0+1x300'}
       - {series: 'logstore_tls_certificate_expiry_timestamp_seconds{pod="a", of="http"}', values: '86400x300'}
       - {series: 'logstore_auth_last_reload_successful{pod="a"}', values: '0x300'}

@@ -35,7 +35,7 @@ groups:
           description: >-
             More members are down than there are spare replicas, or a member is silent or refuses calls. The lines come back with it.{{ with query (printf "avg by (member) (logstore_ring_member_up{namespace=\"%s\"}) <= 0.5" $labels.namespace) }} Not answering:{{ range . }} {{ .Labels.member }}{{ end }}.{{ end }}
       - alert: LogstoreSplitByLabel
-        expr: max by (namespace) (logstore_ring_other_labels) > 0
+        expr: max by (namespace) (logstore_ring_foreign_cluster_labels) > 0
         for: 5m
         labels: {severity: critical}
         annotations:
@@ -85,7 +85,7 @@ groups:
           summary: "{{ $value }} object(s) in the bucket are damaged and were quarantined"
           description: Everything else goes on. /compactor/status names them. An index file is made anew by logstore rebuild-index -write -replace; the others can be removed once somebody has looked at them.
       - alert: LogstoreClockOff
-        expr: abs(logstore_compactor_clock_off_seconds) > 300
+        expr: abs(logstore_compactor_clock_skew_seconds) > 300
         labels: {severity: critical}
         annotations:
           summary: The clocks of a member and of the object store disagree
@@ -134,7 +134,7 @@ groups:
           summary: Rules of {{ $labels.rule_group }} of the tenant {{ $labels.user }} fail
           description: Their alerts do not fire. /ui/#/rules shows the error.
       - alert: LogstoreRulesNotShared
-        expr: max by (namespace) (logstore_ruler_unshared_tenants) > 0
+        expr: max by (namespace) (logstore_ruler_divergent_tenants) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
