@@ -53,7 +53,7 @@ const minSlices = 2
 type window struct {
 	*request
 	subexpr *engine.Subexpr
-	kept    *resultsCache
+	cache   *resultsCache
 	// The window is (begin, end], its whole slices are those of numbers [first, last): slice n is (n*length,
 	// (n+1)*length].
 	begin, end, length int64
@@ -76,15 +76,15 @@ func (r *request) sliceWindow(l *engine.Subexpr, large bool) *window {
 		return nil
 	}
 	r.stats.Splits = max(r.stats.Splits, w.last-w.first+2)
-	w.kept = r.openResultsCache(r.q.deps.Caches.Instant, model.Interval{Start: w.first*length + 1, End: w.last*length + 1},
+	w.cache = r.openResultsCache(r.q.deps.Caches.Instant, model.Interval{Start: w.first*length + 1, End: w.last*length + 1},
 		r.lim.MaxCacheFreshnessPerQuery, "instant", l.Over(length).Expr.String(), number(length))
-	if w.kept == nil && !large {
+	if w.cache == nil && !large {
 		return nil
 	}
-	if w.kept != nil {
-		w.kept.step = length // a slice is kept whole or not at all
+	if w.cache != nil {
+		w.cache.step = length // a slice is kept whole or not at all
 	}
-	w.known = w.kept.load(r.ctx, w.numbers())
+	w.known = w.cache.load(r.ctx, w.numbers())
 	return w
 }
 
@@ -131,7 +131,7 @@ func (w *window) value(ctx context.Context, parts, streams int) (engine.Matrix, 
 		return nil, nil, err
 	}
 	warned := slices.Concat(warnings...)
-	if w.kept != nil && len(warned) == 0 {
+	if w.cache != nil && len(warned) == 0 {
 		w.keep(runs, found)
 	}
 	for _, list := range w.known {
@@ -188,8 +188,8 @@ func (w *window) keep(runs []gap, found []engine.Matrix) {
 		for n := run.from; n < run.to; n++ {
 			end := w.endOf(n)
 			first := end - w.length + 1
-			if _, _, ok := w.kept.clip(first, end); ok {
-				w.kept.store(w.first+int64(n), []extent{{first: first, last: end, digest: w.kept.digest(first, end), series: cutMatrix(found[i], end, end)}})
+			if _, _, ok := w.cache.clip(first, end); ok {
+				w.cache.store(w.first+int64(n), []extent{{first: first, last: end, digest: w.cache.digest(first, end), series: cutMatrix(found[i], end, end)}})
 			}
 		}
 	}

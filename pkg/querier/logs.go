@@ -33,7 +33,7 @@ func (r *request) logs() (engine.Result, error) {
 	r.stats.Splits = int64(len(splits))
 	l := &logRun{request: r, splits: splits, left: r.p.Limit}
 	first, last := splits[0], splits[len(splits)-1]
-	l.kept = r.openResultsCache(r.q.deps.Caches.Results, model.Interval{
+	l.cache = r.openResultsCache(r.q.deps.Caches.Results, model.Interval{
 		Start: min(first.number, last.number) * interval, End: (max(first.number, last.number) + 1) * interval,
 	}, r.lim.MaxCacheFreshnessPerQuery, "log", query.String(), number(interval))
 	return l.result()
@@ -42,7 +42,7 @@ func (r *request) logs() (engine.Result, error) {
 // logRun is a log query under way.
 type logRun struct {
 	*request
-	kept   *resultsCache
+	cache  *resultsCache
 	splits []timeSplit
 	// left is how many entries are still wanted; zero means all.
 	left  int
@@ -87,7 +87,7 @@ func (l *logRun) batch(splits []timeSplit) (done bool, warnings []string, err er
 	for i, s := range splits {
 		numbers[i] = s.number
 	}
-	known := l.kept.load(l.ctx, numbers)
+	known := l.cache.load(l.ctx, numbers)
 	for i := 0; i < len(splits); {
 		if covered(known[i], splits[i]) {
 			i++
@@ -140,17 +140,17 @@ func (l *logRun) stretch(splits []timeSplit) (engine.Result, error) {
 
 // keepEmpty caches which of the splits have no line at all, after they were read to their end.
 func (l *logRun) keepEmpty(splits []timeSplit, known [][]extent, streams engine.Streams) {
-	if l.kept == nil || l.incomplete {
+	if l.cache == nil || l.incomplete {
 		return
 	}
 	for i, s := range splits {
-		first, last, ok := l.kept.clip(s.from, s.to-1)
+		first, last, ok := l.cache.clip(s.from, s.to-1)
 		if !ok || hasEntry(streams, s) {
 			continue
 		}
 		list := slices.DeleteFunc(known[i], func(e extent) bool { return e.last >= first && e.first <= last })
-		list = append(list, extent{first: first, last: last, digest: l.kept.digest(first, last)})
-		l.kept.store(s.number, l.kept.joinExtents(list))
+		list = append(list, extent{first: first, last: last, digest: l.cache.digest(first, last)})
+		l.cache.store(s.number, l.cache.joinExtents(list))
 	}
 }
 

@@ -40,7 +40,7 @@ func (r *request) metricRange() (engine.Result, error) {
 	if k != nil {
 		k.before, k.ahead, k.step = int64(before), int64(ahead), g.step
 	}
-	m := &rangeRun{request: r, grid: g, kept: k, interval: interval, splits: splits, window: int64(before + ahead)}
+	m := &rangeRun{request: r, grid: g, cache: k, interval: interval, splits: splits, window: int64(before + ahead)}
 	return m.result()
 }
 
@@ -68,7 +68,7 @@ func stepRangeOf(p *engine.Params) (stepRange, bool) {
 type rangeRun struct {
 	*request
 	grid     stepRange
-	kept     *resultsCache
+	cache    *resultsCache
 	interval int64
 	splits   []stepSplit
 	// window is how much data one step looks at, in nanoseconds.
@@ -86,7 +86,7 @@ func (m *rangeRun) result() (engine.Result, error) {
 	for i, s := range m.splits {
 		numbers[i] = s.number
 	}
-	m.known = m.kept.load(m.ctx, numbers)
+	m.known = m.cache.load(m.ctx, numbers)
 	gaps := m.takeKnown()
 	w := m.weighGaps(gaps)
 	parts := m.q.parts(m.workers, m.lim, w)
@@ -118,7 +118,7 @@ func (m *rangeRun) result() (engine.Result, error) {
 		}
 		m.parts = append(m.parts, matrixPart{first: m.grid.at(run.from), last: m.grid.at(run.to - 1), series: series})
 	}
-	if m.kept != nil && !m.incomplete && len(warnings) == 0 && len(runs) > 0 {
+	if m.cache != nil && !m.incomplete && len(warnings) == 0 && len(runs) > 0 {
 		m.keep(runs, results)
 	}
 	joined := joinMatrix(m.parts)
@@ -210,18 +210,18 @@ func (m *rangeRun) keep(runs []gap, results []engine.Result) {
 			if from >= to {
 				continue
 			}
-			first, last, ok := m.kept.clip(m.grid.at(from), m.grid.at(to-1))
+			first, last, ok := m.cache.clip(m.grid.at(from), m.grid.at(to-1))
 			if !ok {
 				continue
 			}
 			series, _ := results[j].Value.(engine.Matrix)
 			list = append(list, extent{
-				first: first, last: last, digest: m.kept.digest(first, last), series: cutMatrix(series, first, last),
+				first: first, last: last, digest: m.cache.digest(first, last), series: cutMatrix(series, first, last),
 			})
 			grown = true
 		}
 		if grown {
-			m.kept.store(s.number, m.kept.joinExtents(list))
+			m.cache.store(s.number, m.cache.joinExtents(list))
 		}
 	}
 }

@@ -98,10 +98,10 @@ func (r *request) countOnce(ctx context.Context, v VolumeRequest, fn func(s *log
 	if err != nil {
 		return err
 	}
-	return r.tally(ctx, v, streams, fn)
+	return r.scanVolumes(ctx, v, streams, fn)
 }
 
-func (r *request) tally(ctx context.Context, v VolumeRequest, streams []logql.Stream, fn func(s *logql.Stream, t *volumeScan) error) error {
+func (r *request) scanVolumes(ctx context.Context, v VolumeRequest, streams []logql.Stream, fn func(s *logql.Stream, t *volumeScan) error) error {
 	var mu sync.Mutex
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(r.q.cfg.MaxConcurrent)

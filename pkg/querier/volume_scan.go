@@ -129,20 +129,20 @@ func overlapping(chunks []logql.LazyChunk) int {
 	return len(chunks)
 }
 
-// part is a block of a chunk: one that was opened, or one of an outline.
-type part struct {
+// volumeBlock is a block of a chunk: one that was opened, or one of an outline.
+type volumeBlock struct {
 	first, last int64
 	// chunk has the block if the chunk is open; otherwise outline describes it.
-	chunk   *chunk.Chunk
-	outline logql.BlockIndex
-	number  int
+	chunk      *chunk.Chunk
+	blockIndex logql.BlockIndex
+	number     int
 	// size is that of the block, texts its part of the chunk's names and values of metadata.
 	size, texts float64
 }
 
 // shareTexts gives the blocks of a chunk their parts of its names and values of metadata. all is the size of the
 // chunk's blocks.
-func shareTexts(parts []part, texts, all int) {
+func shareTexts(parts []volumeBlock, texts, all int) {
 	if texts == 0 || all == 0 {
 		return
 	}
@@ -152,7 +152,7 @@ func shareTexts(parts []part, texts, all int) {
 }
 
 // densityOf returns how much of names and values comes with a byte.
-func densityOf(parts []part) float64 {
+func densityOf(parts []volumeBlock) float64 {
 	size, texts := 0.0, 0.0
 	for i := range parts {
 		size += parts[i].size
@@ -168,7 +168,7 @@ func densityOf(parts []part) float64 {
 // run counts chunks that may share entries. A block that overlaps no other is counted by itself, by its description if
 // that says enough; others are read side by side, and what is in several of them counts once.
 func (t *volumeScan) run(ctx context.Context, chunks []logql.LazyChunk) error {
-	var parts []part
+	var parts []volumeBlock
 	for _, p := range chunks {
 		if first, last := p.Bounds(); !t.interval.Overlaps(first, last) {
 			continue
@@ -178,8 +178,8 @@ func (t *volumeScan) run(ctx context.Context, chunks []logql.LazyChunk) error {
 			return err
 		}
 	}
-	slices.SortStableFunc(parts, func(a, b part) int { return cmp.Compare(a.first, b.first) })
-	var wanted [][]part
+	slices.SortStableFunc(parts, func(a, b volumeBlock) int { return cmp.Compare(a.first, b.first) })
+	var wanted [][]volumeBlock
 	for len(parts) > 0 {
 		n, last := 1, parts[0].last
 		for ; n < len(parts) && parts[n].first <= last; n++ {
@@ -208,23 +208,23 @@ func (t *volumeScan) run(ctx context.Context, chunks []logql.LazyChunk) error {
 }
 
 // parts appends the blocks of a chunk that touch the interval.
-func (t *volumeScan) parts(ctx context.Context, dst []part, p logql.LazyChunk) ([]part, error) {
+func (t *volumeScan) parts(ctx context.Context, dst []volumeBlock, p logql.LazyChunk) ([]volumeBlock, error) {
 	before, all := len(dst), 0
 	if o, ok := p.(logql.BlockIndexer); ok {
-		outline, err := o.BlockIndex(ctx, skipindex.Columns)
+		blockIndex, err := o.BlockIndex(ctx, skipindex.Columns)
 		if err != nil {
 			return dst, err
 		}
-		if outline != nil {
-			blocks := outline.Blocks()
+		if blockIndex != nil {
+			blocks := blockIndex.Blocks()
 			for i := range blocks {
-				size := outline.Size(i)
+				size := blockIndex.Size(i)
 				all += size
 				if b := &blocks[i]; b.Entries > 0 && t.interval.Overlaps(b.MinTime, b.MaxTime) {
-					dst = append(dst, part{first: b.MinTime, last: b.MaxTime, outline: outline, number: i, size: float64(size)})
+					dst = append(dst, volumeBlock{first: b.MinTime, last: b.MaxTime, blockIndex: blockIndex, number: i, size: float64(size)})
 				}
 			}
-			shareTexts(dst[before:], outline.Texts(), all)
+			shareTexts(dst[before:], blockIndex.Texts(), all)
 			return dst, nil
 		}
 	}
@@ -236,7 +236,7 @@ func (t *volumeScan) parts(ctx context.Context, dst []part, p logql.LazyChunk) (
 		b := &c.Blocks[i]
 		all += b.Size
 		if b.Entries > 0 && t.interval.Overlaps(b.MinTime, b.MaxTime) {
-			dst = append(dst, part{first: b.MinTime, last: b.MaxTime, chunk: c, number: i, size: float64(b.Size)})
+			dst = append(dst, volumeBlock{first: b.MinTime, last: b.MaxTime, chunk: c, number: i, size: float64(b.Size)})
 		}
 	}
 	shareTexts(dst[before:], c.Texts(), all)
@@ -244,29 +244,29 @@ func (t *volumeScan) parts(ctx context.Context, dst []part, p logql.LazyChunk) (
 }
 
 // open reads the blocks of outlines, those of each in one go.
-func open(ctx context.Context, groups [][]part) error {
+func open(ctx context.Context, groups [][]volumeBlock) error {
 	numbers := map[logql.BlockIndex][]int{}
 	for _, group := range groups {
 		for _, p := range group {
 			if p.chunk == nil {
-				numbers[p.outline] = append(numbers[p.outline], p.number)
+				numbers[p.blockIndex] = append(numbers[p.blockIndex], p.number)
 			}
 		}
 	}
 	chunks := make(map[logql.BlockIndex]*chunk.Chunk, len(numbers))
-	for outline, list := range numbers {
+	for blockIndex, list := range numbers {
 		slices.Sort(list)
-		c, err := outline.Read(ctx, list)
+		c, err := blockIndex.Read(ctx, list)
 		if err != nil {
 			return err
 		}
-		chunks[outline] = c
+		chunks[blockIndex] = c
 	}
 	for _, group := range groups {
 		for k := range group {
 			if p := &group[k]; p.chunk == nil {
-				p.number, _ = slices.BinarySearch(numbers[p.outline], p.number)
-				p.chunk = chunks[p.outline]
+				p.number, _ = slices.BinarySearch(numbers[p.blockIndex], p.number)
+				p.chunk = chunks[p.blockIndex]
 			}
 		}
 	}
@@ -274,7 +274,7 @@ func open(ctx context.Context, groups [][]part) error {
 }
 
 // group counts blocks that are open and hang together in time.
-func (t *volumeScan) group(parts []part) error {
+func (t *volumeScan) group(parts []volumeBlock) error {
 	if len(parts) == 1 {
 		return t.block(&parts[0].chunk.Blocks[parts[0].number])
 	}
@@ -334,18 +334,18 @@ type columnMemory struct {
 
 // described counts a block that overlaps no other by its description. It reports false, having counted nothing, if that
 // does not say enough.
-func (t *volumeScan) described(p *part) bool {
-	if p.outline == nil {
+func (t *volumeScan) described(p *volumeBlock) bool {
+	if p.blockIndex == nil {
 		return false
 	}
-	b := &p.outline.Blocks()[p.number]
+	b := &p.blockIndex.Blocks()[p.number]
 	switch {
 	case !b.Unique:
 		return false
 	case t.within(b.MinTime, b.MaxTime):
 		size := b.LineBytes
 		if b.MetaBytes > 0 {
-			if size = int64(p.outline.Size(p.number)); size == 0 {
+			if size = int64(p.blockIndex.Size(p.number)); size == 0 {
 				return false
 			}
 		}

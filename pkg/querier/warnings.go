@@ -11,13 +11,13 @@ import (
 
 // Warnings of an answer that may lack lines, or have some too many.
 const (
-	warnIncomplete = "more members are down than there are spare replicas: lines that are not in the object store yet may be missing"
-	warnUnheard    = "an unresponsive member may have lines that were not replicated: lines that are not in the object store yet may be missing"
-	warnRefused    = "a member rejects the calls of another, as their secrets or cluster labels differ: lines that are not in the object store yet may be missing"
-	warnUnread     = "the object store is unavailable: lines that are only there may be missing"
-	warnUndeleted  = "the delete requests cannot be read: lines that are to be deleted may be among these"
-	warnLost       = "lines may be missing: "
-	warnLostMore   = "lines may be missing: more objects of the store cannot be read than are named here"
+	warnIncomplete   = "more members are down than there are spare replicas: lines that are not in the object store yet may be missing"
+	warnUnreplicated = "an unresponsive member may have lines that were not replicated: lines that are not in the object store yet may be missing"
+	warnRefused      = "a member rejects the calls of another, as their secrets or cluster labels differ: lines that are not in the object store yet may be missing"
+	warnUnread       = "the object store is unavailable: lines that are only there may be missing"
+	warnUndeleted    = "the delete requests cannot be read: lines that are to be deleted may be among these"
+	warnLost         = "lines may be missing: "
+	warnLostMore     = "lines may be missing: more objects of the store cannot be read than are named here"
 )
 
 // warningsOf returns the warnings for what the reads of an answer may have lacked.
@@ -28,7 +28,7 @@ func warningsOf(f *logql.FetchStats) (list []string) {
 	case f.Refused.Load():
 		list = append(list, warnRefused)
 	case f.Unreplicated.Load():
-		list = append(list, warnUnheard)
+		list = append(list, warnUnreplicated)
 	}
 	if f.Unread.Load() {
 		list = append(list, warnUnread)
