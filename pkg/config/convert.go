@@ -120,13 +120,13 @@ func (c *converter) keep(v *yaml.Node, path string, line int) bool {
 		c.change(line, path, "removed", report.Text)
 		return false
 	case KeyRefused:
-		return c.mend(v, path, line, report.Text)
+		return c.repair(v, path, line, report.Text)
 	}
 	return true
 }
 
-// mend changes or removes a rejected key, and reports whether it stays.
-func (c *converter) mend(v *yaml.Node, path string, line int, why string) bool {
+// repair changes or removes a rejected key, and reports whether it stays.
+func (c *converter) repair(v *yaml.Node, path string, line int, why string) bool {
 	switch {
 	case strings.HasPrefix(why, "unknown key"):
 		c.change(line, path, "removed", "No release of Loki has it there ("+why+").")
