@@ -75,7 +75,7 @@ type Settings struct {
 	Index   shipper.Config
 	// IndexStores has the name of the object store of each period's index.
 	IndexStores []string
-	Store       Store
+	Store       ChunkReads
 	Caches      []Cache
 
 	Ingester    ingester.Config

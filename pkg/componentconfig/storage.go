@@ -36,8 +36,8 @@ func IndexStores(cfg *config.Config) []string {
 	return out
 }
 
-// Store configures how chunks in the bucket are read.
-type Store struct {
+// ChunkReads configures how chunks in the bucket are read.
+type ChunkReads struct {
 	// SkipWriteBackOlderThan is the age from which chunks are not cached when queries fetch them.
 	SkipWriteBackOlderThan time.Duration
 	// WithoutLost makes queries skip missing and damaged chunks.
