@@ -134,7 +134,7 @@ func rebuild(ctx context.Context, o *cli.IO, b *opened, parallel int, write, rep
 		return out, err
 	}
 	if !replace {
-		return out, mend(ctx, b, old, listing, out)
+		return out, removeDamaged(ctx, b, old, listing, out)
 	}
 	if len(out.Skipped) > 0 {
 		return out, fmt.Errorf("%s could not be read: the old files are kept", plural(int64(len(out.Skipped)), "chunk"))
@@ -157,8 +157,8 @@ func noteDamaged(o *cli.IO, keys []string) {
 	}
 }
 
-// mend deletes the old files that are damaged or reference missing chunks: the new ones have the rest of their content.
-func mend(ctx context.Context, b *opened, old []fsck.Table, listing *fsck.Listing, out *rebuilt) error {
+// removeDamaged deletes the old files that are damaged or reference missing chunks: the new ones have the rest of their content.
+func removeDamaged(ctx context.Context, b *opened, old []fsck.Table, listing *fsck.Listing, out *rebuilt) error {
 	there := make(map[string]bool, len(listing.Objects))
 	for i := range listing.Objects {
 		there[schema.ContentKey(listing.Objects[i].ChunkRef)] = true
