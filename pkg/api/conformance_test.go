@@ -119,7 +119,7 @@ func loadSources(t *testing.T) tenantSources {
 	all := tenantSources{}
 	require.NoError(t, conformance.EachLine(testdata+"dataset", func(l conformance.Line) error {
 		if all[l.Tenant] == nil {
-			all[l.Tenant] = enginetest.New(enginetest.Options{BlockEntries: 200, PieceEntries: 3000})
+			all[l.Tenant] = enginetest.New(enginetest.Options{BlockEntries: 200, ChunkEntries: 3000})
 		}
 		ts, err := strconv.ParseInt(l.Ts, 10, 64)
 		if err != nil {

@@ -24,7 +24,7 @@ func TestDeletesAgainstPlain(t *testing.T) {
 		r := refeval.NewRandom(seed + n)
 		begin, span := int64(1_700_000_000e9), 10*time.Minute
 		entries := r.Entries(20+r.IntN(60), begin, span)
-		src := enginetest.New(enginetest.Options{BlockEntries: 1 + r.IntN(20), PieceEntries: 30, Live: r.IntN(2) == 0})
+		src := enginetest.New(enginetest.Options{BlockEntries: 1 + r.IntN(20), ChunkEntries: 30, Live: r.IntN(2) == 0})
 		for i := range entries {
 			src.Add(entries[i].Stream, entries[i].Entry)
 		}

@@ -19,7 +19,7 @@ import (
 // TestHideLabels queries labels and series while requests hide all lines of some streams: these streams disappear with the
 // labels that only they have.
 func TestHideLabels(t *testing.T) {
-	src := enginetest.New(enginetest.Options{BlockEntries: 5, PieceEntries: 10})
+	src := enginetest.New(enginetest.Options{BlockEntries: 5, ChunkEntries: 10})
 	add := func(at time.Duration, pairs ...string) {
 		src.Add(labels.FromStrings(pairs...), model.Entry{Timestamp: int64(at), Line: "line"})
 	}

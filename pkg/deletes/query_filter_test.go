@@ -55,7 +55,7 @@ func TestHide(t *testing.T) {
 	const ms = 1_000_000
 	for _, live := range []bool{false, true} {
 		rng := rand.New(rand.NewPCG(1, 2))
-		src := enginetest.New(enginetest.Options{BlockEntries: 7, PieceEntries: 40, Live: live})
+		src := enginetest.New(enginetest.Options{BlockEntries: 7, ChunkEntries: 40, Live: live})
 		type line struct {
 			app  string
 			ts   int64
@@ -100,7 +100,7 @@ func TestHide(t *testing.T) {
 
 // TestHideKeepsTheOrder hides nothing of some blocks and the first lines of one, and checks that all stay in their order.
 func TestHideKeepsTheOrder(t *testing.T) {
-	src := enginetest.New(enginetest.Options{BlockEntries: 5, PieceEntries: 100})
+	src := enginetest.New(enginetest.Options{BlockEntries: 5, ChunkEntries: 100})
 	for i := range int64(40) {
 		e := model.Entry{Timestamp: i / 3 * 1_000_000, Line: fmt.Sprint("n=", i)}
 		if i%2 > 0 {

@@ -45,7 +45,7 @@ type front struct {
 var discard = slog.New(slog.DiscardHandler)
 
 // halfDescribed mixes chunks with and without skip indexes.
-var halfDescribed = enginetest.Options{BlockEntries: 50, PieceEntries: 150, Bare: 2, Described: &skipindex.Options{BitsPerKey: 8, MaxBytes: 1 << 20}}
+var halfDescribed = enginetest.Options{BlockEntries: 50, ChunkEntries: 150, Bare: 2, Described: &skipindex.Options{BitsPerKey: 8, MaxBytes: 1 << 20}}
 
 // bare hides the skip indexes of chunks, so that all of them are read.
 type bare struct{ logql.Queryable }
@@ -307,7 +307,7 @@ func TestKeptLabelsAndSizes(t *testing.T) {
 		l.RecentMetadataQueryWindow = []time.Duration{0, 36 * time.Hour, 300 * time.Hour}[rnd.IntN(3)]
 	}
 	f := newFront(t, relax)
-	f.src = enginetest.New(enginetest.Options{BlockEntries: 50, PieceEntries: 1})
+	f.src = enginetest.New(enginetest.Options{BlockEntries: 50, ChunkEntries: 1})
 	f.use(t, relax, exact{f.src})
 	bare := newFront(t, func(l *limits.Limits, c *querier.Config, d *querier.Deps) {
 		relax(l, c, d)

@@ -44,7 +44,7 @@ func (s sizedSource) Select(ctx context.Context, sel logql.Selection) ([]logql.S
 // too: in memory, and after a merge.
 func TestStatsOfSizedChunks(t *testing.T) {
 	filled := func(chunkEntries int) *enginetest.Queryable {
-		s := enginetest.New(enginetest.Options{BlockEntries: 50, PieceEntries: chunkEntries, Encoding: 9})
+		s := enginetest.New(enginetest.Options{BlockEntries: 50, ChunkEntries: chunkEntries, Encoding: 9})
 		fill(s, "a", 0, 1000)
 		return s
 	}

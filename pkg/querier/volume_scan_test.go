@@ -21,7 +21,7 @@ import (
 func TestTallyOfDescriptions(t *testing.T) {
 	const seed = 7
 	rnd := rand.New(rand.NewPCG(seed, seed))
-	opts := enginetest.Options{BlockEntries: 50, PieceEntries: 400, Encoding: 9}
+	opts := enginetest.Options{BlockEntries: 50, ChunkEntries: 400, Encoding: 9}
 	plain := enginetest.New(opts)
 	opts.Described = &skipindex.Options{BitsPerKey: 6, MaxBytes: 1 << 20}
 	described := enginetest.New(opts)
@@ -114,7 +114,7 @@ func TestTallyOfIdentifiers(t *testing.T) {
 		"described": func(o *enginetest.Options) { o.Described = &skipindex.Options{BitsPerKey: 6, MaxBytes: 1 << 20} },
 	} {
 		t.Run(name, func(t *testing.T) {
-			opts := enginetest.Options{BlockEntries: 100, PieceEntries: 1000, Encoding: 9}
+			opts := enginetest.Options{BlockEntries: 100, ChunkEntries: 1000, Encoding: 9}
 			change(&opts)
 			s := enginetest.New(opts)
 			const entries = 1000

@@ -36,7 +36,7 @@ func benchLine(r *rand.Rand, level string) string {
 
 func benchSource(b *testing.B) (src *enginetest.Queryable, bytes int64) {
 	b.Helper()
-	src = enginetest.New(enginetest.Options{BlockEntries: 1800, PieceEntries: 10000, Encoding: compress.Snappy})
+	src = enginetest.New(enginetest.Options{BlockEntries: 1800, ChunkEntries: 10000, Encoding: compress.Snappy})
 	r := rand.New(rand.NewPCG(1, 2))
 	for i := range benchLines {
 		level := []string{"info", "info", "warn", "error"}[i%4]

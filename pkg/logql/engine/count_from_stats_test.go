@@ -64,7 +64,7 @@ func TestTotalsAgree(t *testing.T) {
 		entries, streams := countedEntries(r, unit)
 		span := entries[len(entries)-1].Timestamp
 		opts := enginetest.Options{
-			BlockEntries: 1 + r.IntN(100), PieceEntries: 1 + r.IntN(400), Replicas: 1 + r.IntN(5)/4, Live: r.IntN(4) == 0,
+			BlockEntries: 1 + r.IntN(100), ChunkEntries: 1 + r.IntN(400), Replicas: 1 + r.IntN(5)/4, Live: r.IntN(4) == 0,
 			Described: described, Bare: []int{0, 0, 1, 3, 7}[r.IntN(5)], Counted: r.IntN(2) == 0,
 		}
 		bare := opts
@@ -129,7 +129,7 @@ func TestTotalsNeedNoOutlines(t *testing.T) {
 
 // BenchmarkTotals counts streams of many chunks that have skip indexes.
 func BenchmarkTotals(b *testing.B) {
-	src := enginetest.New(enginetest.Options{BlockEntries: 10, PieceEntries: 100, Described: described})
+	src := enginetest.New(enginetest.Options{BlockEntries: 10, ChunkEntries: 100, Described: described})
 	for i := range 200 * 600 {
 		src.Add(labels.FromStrings("app", "web", "pod", fmt.Sprint("pod-", i%200)), model.Entry{Timestamp: benchStart + int64(i)*benchSpan/(200*600), Line: "level=info"})
 	}

@@ -94,13 +94,13 @@ func randomEntries(r *rand.Rand) (entries []model.Entry, streams []labels.Labels
 func layouts(entries []model.Entry, streams []labels.Labels) map[string]*enginetest.Queryable {
 	sources := map[string]*enginetest.Queryable{}
 	for name, opts := range map[string]enginetest.Options{
-		"one block":       {BlockEntries: 1e6, PieceEntries: 1e6},
-		"fine":            {BlockEntries: 3, PieceEntries: 11},
-		"twice":           {BlockEntries: 50, PieceEntries: 170, Replicas: 2, Encoding: compress.Snappy},
-		"thrice":          {BlockEntries: 7, PieceEntries: 300, Replicas: 3, Live: true},
-		"live":            {BlockEntries: 1e6, PieceEntries: 1e6, Live: true},
-		"described":       {BlockEntries: 40, PieceEntries: 170, Live: true, Described: described},
-		"described twice": {BlockEntries: 50, PieceEntries: 230, Replicas: 2, Described: described},
+		"one block":       {BlockEntries: 1e6, ChunkEntries: 1e6},
+		"fine":            {BlockEntries: 3, ChunkEntries: 11},
+		"twice":           {BlockEntries: 50, ChunkEntries: 170, Replicas: 2, Encoding: compress.Snappy},
+		"thrice":          {BlockEntries: 7, ChunkEntries: 300, Replicas: 3, Live: true},
+		"live":            {BlockEntries: 1e6, ChunkEntries: 1e6, Live: true},
+		"described":       {BlockEntries: 40, ChunkEntries: 170, Live: true, Described: described},
+		"described twice": {BlockEntries: 50, ChunkEntries: 230, Replicas: 2, Described: described},
 	} {
 		sources[name] = enginetest.New(opts)
 		for i, e := range entries {
@@ -108,7 +108,7 @@ func layouts(entries []model.Entry, streams []labels.Labels) map[string]*enginet
 		}
 	}
 	// Every tenth entry is late.
-	sources["late"] = enginetest.New(enginetest.Options{BlockEntries: 40, PieceEntries: 200, Live: true})
+	sources["late"] = enginetest.New(enginetest.Options{BlockEntries: 40, ChunkEntries: 200, Live: true})
 	for _, late := range []bool{false, true} {
 		for i, e := range entries {
 			if (i%10 == 0) == late {
@@ -207,7 +207,7 @@ func sortedLines(text string, p engine.Params) string {
 
 // TestCounts compares counts with what was stored.
 func TestCounts(t *testing.T) {
-	src := enginetest.New(enginetest.Options{BlockEntries: 10, PieceEntries: 100, Replicas: 2})
+	src := enginetest.New(enginetest.Options{BlockEntries: 10, ChunkEntries: 100, Replicas: 2})
 	for i := range 1000 {
 		src.Add(labels.FromStrings("app", "a", "pod", fmt.Sprint(i%2)), model.Entry{Timestamp: int64(i) * 1e9, Line: "x"})
 	}
@@ -250,7 +250,7 @@ func TestRepeatsInLiveBlocks(t *testing.T) {
 
 // TestTailReadsLittle checks that a query with a small limit opens and reads only the newest data of each stream.
 func TestTailReadsLittle(t *testing.T) {
-	src := enginetest.New(enginetest.Options{BlockEntries: 100, PieceEntries: 1000})
+	src := enginetest.New(enginetest.Options{BlockEntries: 100, ChunkEntries: 1000})
 	const streams, perStream = 50, 5000
 	for i := range streams * perStream {
 		src.Add(labels.FromStrings("app", "a", "pod", fmt.Sprint(i%streams)), model.Entry{Timestamp: int64(i) * 1e6, Line: fmt.Sprint("line ", i)})
@@ -305,7 +305,7 @@ func TestLogOrder(t *testing.T) {
 }
 
 func TestInterval(t *testing.T) {
-	src := enginetest.New(enginetest.Options{BlockEntries: 5, PieceEntries: 20})
+	src := enginetest.New(enginetest.Options{BlockEntries: 5, ChunkEntries: 20})
 	hour := int64(time.Hour)
 	for i := range 120 {
 		src.Add(labels.FromStrings("app", "a", "pod", fmt.Sprint(i%3)), model.Entry{Timestamp: hour + int64(i)*60e9, Line: "x"})
@@ -452,7 +452,7 @@ func (s brokenSource) Select(ctx context.Context, sel logql.Selection) ([]logql.
 }
 
 func bigSource() *enginetest.Queryable {
-	src := enginetest.New(enginetest.Options{BlockEntries: 10, PieceEntries: 100})
+	src := enginetest.New(enginetest.Options{BlockEntries: 10, ChunkEntries: 100})
 	for i := range 20000 {
 		src.Add(labels.FromStrings("app", "a", "pod", fmt.Sprint(i%20)), model.Entry{Timestamp: int64(i), Line: "line"})
 	}
@@ -515,7 +515,7 @@ func TestEqualRangesRunOnce(t *testing.T) {
 
 // TestCountsNeedNoBlocks checks that counts of whole blocks use their metadata and decompress nothing.
 func TestCountsNeedNoBlocks(t *testing.T) {
-	src := enginetest.New(enginetest.Options{BlockEntries: 10, PieceEntries: 100})
+	src := enginetest.New(enginetest.Options{BlockEntries: 10, ChunkEntries: 100})
 	for i := range 20000 {
 		src.Add(labels.FromStrings("app", "a", "pod", fmt.Sprint(i%20)), model.Entry{Timestamp: int64(i), Line: "line"})
 	}
@@ -542,7 +542,7 @@ func TestApproxTopK(t *testing.T) {
 // TestQuantileWithinMemory checks that quantiles are exact while the samples fit into the query's memory limit, and
 // within one percent if they do not.
 func TestQuantileWithinMemory(t *testing.T) {
-	src := enginetest.New(enginetest.Options{BlockEntries: 500, PieceEntries: 5000})
+	src := enginetest.New(enginetest.Options{BlockEntries: 500, ChunkEntries: 5000})
 	const n = 60_000
 	for i := range n {
 		src.Add(labels.FromStrings("app", "a"), model.Entry{Timestamp: int64(i + 1), Line: fmt.Sprintf("v=%d", i)})

@@ -19,7 +19,7 @@ import (
 
 // TestRefusedInTime runs queries that expand small data, and measures what they allocate until they are refused.
 func TestRefusedInTime(t *testing.T) {
-	src := enginetest.New(enginetest.Options{BlockEntries: 5000, PieceEntries: 50_000})
+	src := enginetest.New(enginetest.Options{BlockEntries: 5000, ChunkEntries: 50_000})
 	const n, bound = 20_000, 4 << 20
 	for i := range n {
 		src.Add(labels.FromStrings("app", "a"), model.Entry{Timestamp: int64(i + 1), Line: fmt.Sprintf("line %d", i)})

@@ -22,10 +22,10 @@ var sharply = &skipindex.Options{BitsPerKey: 64, MaxBytes: 1 << 20}
 // plainLayouts are different ways to store the same entries.
 var plainLayouts = []enginetest.Options{
 	{},
-	{BlockEntries: 7, PieceEntries: 20, Encoding: compress.Snappy, Described: sharply},
-	{BlockEntries: 5, PieceEntries: 30, Live: true, Bare: 2, Described: sharply},
-	{BlockEntries: 10, PieceEntries: 25, Replicas: 2, Live: true},
-	{BlockEntries: 10, PieceEntries: 25, Replicas: 2, Described: sharply},
+	{BlockEntries: 7, ChunkEntries: 20, Encoding: compress.Snappy, Described: sharply},
+	{BlockEntries: 5, ChunkEntries: 30, Live: true, Bare: 2, Described: sharply},
+	{BlockEntries: 10, ChunkEntries: 25, Replicas: 2, Live: true},
+	{BlockEntries: 10, ChunkEntries: 25, Replicas: 2, Described: sharply},
 }
 
 // TestAgainstPlain compares the engine with the reference evaluator: random queries over random lines. PLAIN_SEED

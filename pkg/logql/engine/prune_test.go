@@ -17,7 +17,7 @@ import (
 
 // filled returns a source of 100 blocks of 100 lines, one per second, with a rare word in the line of one second.
 func filled(opts enginetest.Options, needleAt int) *enginetest.Queryable {
-	opts.BlockEntries, opts.PieceEntries = 100, 2000
+	opts.BlockEntries, opts.ChunkEntries = 100, 2000
 	src := enginetest.New(opts)
 	r := rand.New(rand.NewPCG(1, 2))
 	for i := range 10000 {

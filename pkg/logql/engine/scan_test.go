@@ -69,7 +69,7 @@ func (p shelvedChunk) BlockIndex(ctx context.Context, want skipindex.Parts) (log
 // of few days: those of a day are loaded once, not once per stream.
 func TestDescriptionsOfADayAreReadOnce(t *testing.T) {
 	const days, streams, perDay = 12, 20, 40
-	src, plain := enginetest.New(enginetest.Options{PieceEntries: perDay / 4, Described: described}), enginetest.New(enginetest.Options{})
+	src, plain := enginetest.New(enginetest.Options{ChunkEntries: perDay / 4, Described: described}), enginetest.New(enginetest.Options{})
 	for i := range streams {
 		l := labels.FromStrings("app", "a", "pod", fmt.Sprint(i))
 		for n := range days * perDay {
@@ -124,7 +124,7 @@ func TestRepeatsAcrossDays(t *testing.T) {
 	const days, perDay = 8, 24
 	for _, sizes := range [][2]int{{7, 11}, {50, 3}, {5, 160}} {
 		source := func(size int, d *skipindex.Options) *enginetest.Queryable {
-			src := enginetest.New(enginetest.Options{PieceEntries: size, Described: d})
+			src := enginetest.New(enginetest.Options{ChunkEntries: size, Described: d})
 			for i := range 3 {
 				for n := range days * perDay {
 					src.Add(labels.FromStrings("app", "a", "pod", fmt.Sprint(i)), model.Entry{

@@ -30,7 +30,7 @@ func lines(n int, t int64, gap time.Duration, line string, stream labels.Labels,
 func TestShortcutsAgainstPlain(t *testing.T) {
 	const begin = int64(1_700_000_000e9)
 	a, leveled := labels.FromStrings("app", "a"), labels.FromStrings("app", "a", "level", "error")
-	small := enginetest.Options{BlockEntries: 7, PieceEntries: 20, Described: sharply}
+	small := enginetest.Options{BlockEntries: 7, ChunkEntries: 20, Described: sharply}
 	logfmt := lines(30, begin, time.Second, "level=error n=7", a)
 	warned := lines(30, begin, time.Second, "x", a, model.Pair{Name: "level", Value: "warn"}, model.Pair{Name: "user", Value: "u"})
 	extracted := lines(30, begin, time.Second, "x", leveled, model.Pair{Name: "level", Value: "warn"})
@@ -83,7 +83,7 @@ func TestShortcutsAgainstPlain(t *testing.T) {
 		{"bounds inside of a piece that is shorter than a millisecond", small, lines(20, begin+500, time.Microsecond, "x", a), begin + 10_000, []string{
 			"count_over_time({app=`a`} [5m])", "sum(bytes_over_time({app=`a`} [5m]))",
 		}},
-		{"pieces that share time", enginetest.Options{BlockEntries: 7, PieceEntries: 20, Replicas: 2, Described: sharply}, logfmt, begin + 60e9, []string{
+		{"pieces that share time", enginetest.Options{BlockEntries: 7, ChunkEntries: 20, Replicas: 2, Described: sharply}, logfmt, begin + 60e9, []string{
 			"count_over_time({app=`a`} [5m])", "sum by (app) (bytes_over_time({app=`a`} [5m]))", "count_over_time({app=`a`} [7s])",
 		}},
 		{"blocks that may hold a line twice", enginetest.Options{Live: true}, warned, begin + 60e9, []string{"sum by (app) (count_over_time({app=`a`} [5m]))"}},
@@ -93,8 +93,8 @@ func TestShortcutsAgainstPlain(t *testing.T) {
 			"sum by (app, user) (count_over_time({app=`a`} [5m]))",
 		}},
 		{"lengths of blocks with metadata", enginetest.Options{BlockEntries: 10}, warned, begin + 60e9, []string{"sum by (app) (bytes_over_time({app=`a`} [5m]))"}},
-		{"blocks that are cut, read", enginetest.Options{BlockEntries: 10, PieceEntries: 1000}, crowd, begin + 60e9, []string{"count_over_time({app=`a`} [5m])"}},
-		{"blocks that are cut, described", enginetest.Options{BlockEntries: 10, PieceEntries: 200, Described: sharply}, crowd, begin + 60e9, []string{"count_over_time({app=`a`} [5m])"}},
+		{"blocks that are cut, read", enginetest.Options{BlockEntries: 10, ChunkEntries: 1000}, crowd, begin + 60e9, []string{"count_over_time({app=`a`} [5m])"}},
+		{"blocks that are cut, described", enginetest.Options{BlockEntries: 10, ChunkEntries: 200, Described: sharply}, crowd, begin + 60e9, []string{"count_over_time({app=`a`} [5m])"}},
 	} {
 		src := enginetest.New(c.layout)
 		for _, e := range c.entries {

@@ -19,9 +19,9 @@ import (
 
 // Options control how entries are stored in chunks.
 type Options struct {
-	// BlockEntries and PieceEntries are the maximum numbers of entries in a block and a chunk; zero means 1000 and
+	// BlockEntries and ChunkEntries are the maximum numbers of entries in a block and a chunk; zero means 1000 and
 	// 10000.
-	BlockEntries, PieceEntries int
+	BlockEntries, ChunkEntries int
 	// Replicas is how many times every entry is stored, in chunks with different boundaries; zero means once.
 	Replicas int
 	// Live leaves the last block of each chunk a head block: not compressed, not sorted, and with its duplicates.
@@ -60,8 +60,8 @@ func New(opts Options) *Queryable {
 	if opts.BlockEntries <= 0 {
 		opts.BlockEntries = 1000
 	}
-	if opts.PieceEntries <= 0 {
-		opts.PieceEntries = 10000
+	if opts.ChunkEntries <= 0 {
+		opts.ChunkEntries = 10000
 	}
 	if opts.Replicas <= 0 {
 		opts.Replicas = 1
@@ -176,7 +176,7 @@ func (s *Queryable) build(st *stream) ([]logql.LazyChunk, error) {
 	for r := range s.opts.Replicas {
 		// Replicas have other boundaries.
 		rest := st.entries
-		for n := max(1, s.opts.PieceEntries*(r+1)/s.opts.Replicas); len(rest) > 0; n = s.opts.PieceEntries {
+		for n := max(1, s.opts.ChunkEntries*(r+1)/s.opts.Replicas); len(rest) > 0; n = s.opts.ChunkEntries {
 			n = min(n, len(rest))
 			c, err := s.chunk(st.labels, rest[:n])
 			if err != nil {
