@@ -367,12 +367,12 @@ func testCadence(t *testing.T, store string) {
 		time.Sleep(16*time.Minute + time.Second)
 		require.Empty(t, w.keys())
 		put(t, s, chunkOf("acme", 2, stream(2)))
-		for range 10 {
+		for range 9 {
 			time.Sleep(time.Minute)
 			require.Equal(t, []string{"1 1", "2 2"}, find(t, s, "acme", wholeDay))
 		}
 		w.bucket.failPut.Store(false)
-		time.Sleep(4 * time.Minute)
+		time.Sleep(maxBackoff) // the pauses have jitter: the last one may have just begun
 		require.Len(t, w.keys(), 1, "the second file's time is not over")
 		for range 60 {
 			time.Sleep(time.Minute)
