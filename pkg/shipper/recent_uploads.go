@@ -45,8 +45,8 @@ const (
 // A stale listing may also lack the first note of a member. So a member that writes its first note adds itself to an
 // object with a fixed key.
 const (
-	newcomersKey     = "__logstore__/uploaders.json"
-	newcomersVersion = 1
+	uploadersKey     = "__logstore__/uploaders.json"
+	uploadersVersion = 1
 	// announceAttempts bounds the attempts of a member to add its name against concurrent writers, and announcePause is
 	// the longest pause between two.
 	announceAttempts = 10
@@ -158,20 +158,20 @@ func (r *recentUploads) note(ctx context.Context, uploaded []upload) {
 	}
 }
 
-// announce adds this member to the newcomers. Concurrent writers may overwrite each other, so it checks the result and
+// announce adds this member to the new uploaders. Concurrent writers may overwrite each other, so it checks the result and
 // retries.
 func (r *recentUploads) announce(ctx context.Context) error {
 	for attempt := range announceAttempts {
-		members, err := r.newcomers(ctx)
+		members, err := r.newUploaders(ctx)
 		if err != nil || slices.ContainsFunc(members, func(n uploader) bool { return n.Member == r.member }) {
 			return err
 		}
-		b, err := json.Marshal(uploaders{newcomersVersion, append(members, uploader{r.member, r.now().UnixMilli()})})
+		b, err := json.Marshal(uploaders{uploadersVersion, append(members, uploader{r.member, r.now().UnixMilli()})})
 		if err != nil {
 			return err
 		}
 		if attempt == 0 && len(members) == 0 {
-			err := r.bucket.Create(ctx, newcomersKey, b)
+			err := r.bucket.Create(ctx, uploadersKey, b)
 			if err == nil {
 				return nil // Create is atomic: later writers read it first.
 			}
@@ -179,7 +179,7 @@ func (r *recentUploads) announce(ctx context.Context) error {
 				continue
 			}
 		}
-		if err := r.bucket.Put(ctx, newcomersKey, b); err != nil {
+		if err := r.bucket.Put(ctx, uploadersKey, b); err != nil {
 			return err
 		}
 		if err := backoff.Sleep(ctx, backoff.Delay(announcePause, announcePause, 0)); err != nil {
@@ -189,11 +189,11 @@ func (r *recentUploads) announce(ctx context.Context) error {
 	return nil
 }
 
-// newcomers returns the members whose notes a listing may lack.
-func (r *recentUploads) newcomers(ctx context.Context) ([]uploader, error) {
+// newUploaders returns the members whose notes a listing may lack.
+func (r *recentUploads) newUploaders(ctx context.Context) ([]uploader, error) {
 	var n uploaders
-	found, err := r.get(ctx, newcomersKey, func(b []byte) error { return json.Unmarshal(b, &n) })
-	if !found || n.Version != newcomersVersion {
+	found, err := r.get(ctx, uploadersKey, func(b []byte) error { return json.Unmarshal(b, &n) })
+	if !found || n.Version != uploadersVersion {
 		return nil, err
 	}
 	since := r.now().Add(-maxLag).UnixMilli()
@@ -295,7 +295,7 @@ func (r *recentUploads) refresh(ctx context.Context) error {
 }
 
 func (r *recentUploads) readAll(ctx context.Context) error {
-	members, err := r.newcomers(ctx)
+	members, err := r.newUploaders(ctx)
 	if err != nil {
 		return err
 	}

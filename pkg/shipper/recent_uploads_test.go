@@ -91,9 +91,9 @@ func testListingLagsAfterStart(t *testing.T, store string) {
 	})
 }
 
-// TestNewcomers has many members write their first note at the same time: all are registered afterwards, though one overwrites
+// TestNewUploaders has many members write their first note at the same time: all are registered afterwards, though one overwrites
 // the registration of another. Registrations expire.
-func TestNewcomers(t *testing.T) {
+func TestNewUploaders(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := objstoretest.NewMemory()
 		member := func(name string) *recentUploads {
@@ -108,7 +108,7 @@ func TestNewcomers(t *testing.T) {
 			require.NoError(t, <-errs)
 		}
 		known := func() (names []string) {
-			all, err := member("x").newcomers(t.Context())
+			all, err := member("x").newUploaders(t.Context())
 			require.NoError(t, err)
 			for _, n := range all {
 				names = append(names, n.Member)
@@ -122,10 +122,10 @@ func TestNewcomers(t *testing.T) {
 		now := time.Now()
 		require.NoError(t, member("you 1").announce(t.Context()))
 		require.Equal(t, []string{"you 1"}, known())
-		body, err := b.Get(t.Context(), newcomersKey)
+		body, err := b.Get(t.Context(), uploadersKey)
 		require.NoError(t, err)
 		require.Equal(t, fmt.Sprintf(`{"version":1,"members":[{"member":"you 1","at":%d}]}`, now.UnixMilli()), string(body))
-		require.NoError(t, b.Put(t.Context(), newcomersKey, []byte(`{"version":2`)))
+		require.NoError(t, b.Put(t.Context(), uploadersKey, []byte(`{"version":2`)))
 		require.Empty(t, known())
 	})
 }
