@@ -134,6 +134,13 @@ func TestLevelOfLongToken(t *testing.T) {
 	require.Less(t, seconds(8000), 40*seconds(1000))
 }
 
+func TestLevelOfTruncatedJSON(t *testing.T) {
+	const head, tail = `{"msg":"info follows","log":{"level":"error"`, `,"origin":{"file":"a.go"}},"n":1}`
+	for n := range len(tail) {
+		require.Equal(t, levelError, testFields().ofLine([]byte(head+tail[:n])), head+tail[:n])
+	}
+}
+
 func TestLevelDepth(t *testing.T) {
 	deep := testFields(func(l *limits.Limits) { l.LogLevelFromJSONMaxDepth = 0 })
 	require.Equal(t, levelFatal, deep.ofJSON([]byte(`{"a":{"b":{"level":"fatal"}}}`)))

@@ -182,9 +182,6 @@ func (j *boundJSON) value(b []byte, i int, k *jsonKey) (int, verdict) {
 		return end, goOn
 	default:
 		end := jsonscan.ValueEnd(b, i)
-		if end < 0 {
-			return j.fail(jsonBadValue)
-		}
 		switch tok := b[i:end]; {
 		case !isWord(tok):
 			return j.fail(jsonBadValue)

@@ -79,9 +79,9 @@ func (j *boundJSONExpr) walk(value []byte, steps int) {
 		default:
 			j.settle(l)
 			// Values that are not needed are parsed as well, for the errors in them count.
-			if text, problem := j.s.jsonText(value); problem != "" {
+			if problem := jsonProblem(value); problem != "" {
 				j.s.setError(errJSON, problem)
-			} else if j.put(&l.key, text) == enough {
+			} else if j.put(&l.key, j.s.jsonText(value)) == enough {
 				j.left = 0
 			}
 		}
@@ -114,17 +114,30 @@ func (j *boundJSONExpr) settle(l *exprLabel) {
 	j.left--
 }
 
-// jsonText returns the text of a value: a string unescaped, nothing for null, others as they are written.
-func (s *lineState) jsonText(value []byte) (text, problem string) {
+// jsonText returns the text of a valid value: a string unescaped, nothing for null, others as they are written.
+func (s *lineState) jsonText(value []byte) string {
 	switch {
-	case len(value) == 0:
-		return "", jsonEndOfInput
 	case value[0] == '"':
-		return s.jsonString(value[1 : len(value)-1]), ""
+		return s.jsonString(value[1 : len(value)-1])
 	case string(value) == "null":
-		return "", ""
-	case value[0] != '{' && value[0] != '[' && !isWord(value):
-		return "", jsonBadValue
+		return ""
 	}
-	return s.cleanText(value), ""
+	return s.cleanText(value)
+}
+
+// jsonProblem returns the error details for a value of jsonscan.Each that is missing, truncated or no JSON; else "".
+func jsonProblem(value []byte) string {
+	switch {
+	case value == nil:
+		return jsonBadString
+	case len(value) == 0:
+		return jsonEndOfInput
+	case value[0] == '{' && jsonscan.ValueEnd(value, 0) < 0:
+		return jsonBadObject
+	case value[0] == '[' && jsonscan.ValueEnd(value, 0) < 0:
+		return jsonBadArray
+	case value[0] != '"' && value[0] != '{' && value[0] != '[' && !isWord(value):
+		return jsonBadValue
+	}
+	return ""
 }

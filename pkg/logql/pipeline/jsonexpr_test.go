@@ -38,7 +38,20 @@ func TestJSONExpressions(t *testing.T) {
 	f("| json a", `{"a":"open}`, failed+" a=")
 	f("| json a, b", `{"a":1 "b":2}`, "a=1 b=2")
 	f("| json a", `{"a":1,"b":tru`, "a=1")
+	f("| json a", `{"k":12"c,"l":[{"x":1],"a":2}`, "a=2")
 	f("| json a | a=`2`", `{"a":1}`, "dropped")
+}
+
+// Container runtimes and max_line_size_truncate cut lines anywhere: the fields before the cut are found.
+func TestJSONExpressionsOfTruncatedLines(t *testing.T) {
+	const head, tail = `{"k8s":{"pod":"web-1","ports":[{"n":80}`, `,{"n":443}],"note":"a \"long\" text"},"msg":"x"}`
+	for n := range len(tail) {
+		line := head + tail[:n]
+		require.Equal(t, "pod=web-1 port=80", through(t, "| json pod=`k8s.pod`, port=`k8s.ports[0].n`", line), line)
+	}
+	// A value that is cut is not taken for a whole one.
+	require.Equal(t, "__error__=JSONParserErr k8s=", through(t, "| json k8s", head))
+	require.Equal(t, "__error__=JSONParserErr pod=", through(t, "| json pod=`k8s.pod`", `{"k8s":{"pod":"we`))
 }
 
 func TestJSONPaths(t *testing.T) {

@@ -104,6 +104,10 @@ func TestUnpack(t *testing.T) {
 	f("plain", failed)
 	f(`{"c":"d","_entry":"x`, failed)
 	f(`{"c":"d","_entry":"x"`, failed)
+	for _, field := range []string{`"c":"d"`, `"c":word,`, `"c":,`, `"c":[1},`, `c:"d",`} {
+		f(`{`+field+` "_entry":"x"}`, failed)
+	}
+	f(`{"_entry":"x"]`, failed)
 	require.Equal(t, "dropped", through(t, "| unpack | c=`x`", `{"c":"d","_entry":"e"}`))
 	require.Equal(t, "a=1 c=d | a=1", through(t, "| unpack | logfmt", `{"c":"d","_entry":"a=1"}`))
 }

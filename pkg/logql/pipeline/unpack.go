@@ -1,6 +1,10 @@
 package pipeline
 
-import "logstore/pkg/internal/jsonscan"
+import (
+	"cmp"
+
+	"logstore/pkg/internal/jsonscan"
+)
 
 const packedEntry = "_entry"
 
@@ -37,10 +41,12 @@ func (u *boundUnpack) process(line []byte) ([]byte, bool) {
 	}
 	u.renew()
 	u.found = u.found[:0]
-	entry, packed := "", false
+	entry, packed, problem := "", false, ""
 	whole := jsonscan.Each(line, func(name, value []byte) bool {
-		switch {
-		case len(value) == 0 || value[0] != '"':
+		switch problem = jsonProblem(value); {
+		case problem != "":
+			return false
+		case value[0] != '"':
 		case string(name) == packedEntry:
 			entry, packed = u.s.jsonString(value[1:len(value)-1]), true
 		default:
@@ -52,8 +58,8 @@ func (u *boundUnpack) process(line []byte) ([]byte, bool) {
 		}
 		return true
 	})
-	if !whole {
-		u.s.setError(errJSON, jsonBadObject)
+	if !whole || problem != "" {
+		u.s.setError(errJSON, cmp.Or(problem, jsonBadObject))
 		return line, true
 	}
 	if !packed {
