@@ -101,7 +101,8 @@ var conversions = map[string]func(string) (float64, error){
 func parseSize(s string) (float64, error) {
 	n, err := bytesize.Parse(s)
 	if err != nil && strings.Contains(s, ",") {
-		n, err = bytesize.Parse(strings.ReplaceAll(s, ",", ""))
+		unit := strings.TrimLeft(s, "0123456789.,")
+		n, err = bytesize.Parse(strings.ReplaceAll(strings.TrimSuffix(s, unit), ",", "") + unit)
 	}
 	if err != nil {
 		return 0, fmt.Errorf("cannot read size %q: %w", truncate.Short(s), err)

@@ -123,7 +123,7 @@ func TestParseSize(t *testing.T) {
 	f("1,024b", 1024)
 	f("1E", 1e18)
 	f("0.5", 0)
-	for _, bad := range []string{"", "big", "-1", "1 x", "1 kilobyte", "1.2.3KB", "KB", "99999EB"} {
+	for _, bad := range []string{"", "big", "-1", "1 x", "1 kilobyte", "1.2.3KB", "KB", "99999EB", "1 K,B"} {
 		_, err := parseSize(bad)
 		require.Error(t, err, bad)
 	}
