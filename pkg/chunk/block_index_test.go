@@ -11,8 +11,8 @@ import (
 	"logstore/pkg/model"
 )
 
-// TestOutline reads single blocks of an object by their byte ranges.
-func TestOutline(t *testing.T) {
+// TestBlockIndex reads single blocks of an object by their byte ranges.
+func TestBlockIndex(t *testing.T) {
 	for _, metadata := range []bool{false, true} {
 		b := NewBuilder(Version3)
 		for i := range 3000 {

@@ -53,7 +53,7 @@ type Deps struct {
 	// Alone reports on shutdown whether no other member reads the bucket; nil means there may be one.
 	Alone func() bool
 	// Flush flushes the entries in the memory of all members to the bucket, before delete requests are processed; it
-	// may be nil. Its error wraps ErrAway if a member is unresponsive.
+	// may be nil. Its error wraps ErrUnresponsive if a member is unresponsive.
 	Flush func(ctx context.Context) error
 	// Disk returns the used bytes and the size of the chunks' disk; it is called if MaxDiskPercent is set.
 	Disk func() (used, size int64, err error)

@@ -175,7 +175,7 @@ func Superseded(ctx context.Context, b objstore.Bucket) (map[string]bool, error)
 	gone := map[string]bool{}
 	for _, m := range ms {
 		if isDamaged(m.unread) {
-			return nil, fmt.Errorf("nobody knows which index files of table %s count: start the store, and its next compaction mends that: %w", m.Table, m.unread)
+			return nil, fmt.Errorf("cannot tell which index files of table %s count: start the store, and its next compaction repairs that: %w", m.Table, m.unread)
 		}
 		if m.unread != nil {
 			return nil, m.unread

@@ -10,6 +10,11 @@
 //     stream.
 //   - Limited: checks each lookup against the tenant's limits.
 //
+// A Select of the engine passes them in this order; app.newQuerier connects them:
+//
+//	Tenants -> Union -+-> deletes.QueryFilter -> Members -> ingester, rpc.RemoteQuerier
+//	                  +-> deletes.QueryFilter -> Limited -> store -> shipper
+//
 // Two more types gather what is stored on all members: DataVersions for the results cache (package dataversion), and
 // Tailer for tails.
 package fanout

@@ -38,11 +38,11 @@ func TestMembersFail(t *testing.T) {
 		// members has a letter for each peer: a responds, d is down, g is down but still healthy in the ring, o is like
 		// g and had hints to replay, s is unresponsive, f returns an error, c has a connection that was closed, x
 		// refuses the call, y refuses even pings.
-		members    string
-		answered   string // members that responded
-		keep       bool   // the result may be cached
-		incomplete bool   // more members failed than there are replicas to spare
-		unheard    bool   // a failed member may have lines that no other has
+		members      string
+		answered     string // members that responded
+		keep         bool   // the result may be cached
+		incomplete   bool   // more members failed than there are replicas to spare
+		unreplicated bool   // a failed member may have lines that no other has
 	}{
 		{"aa", "0aa", true, false, false},
 		{"ac", "0ac", true, false, false},
@@ -100,7 +100,7 @@ func TestMembersFail(t *testing.T) {
 			require.NoError(t, err)
 			require.Equal(t, tc.keep, fetches.Missing.Load() == 0)
 			require.Equal(t, tc.incomplete, fetches.Incomplete.Load())
-			require.Equal(t, tc.unheard, fetches.Unreplicated.Load())
+			require.Equal(t, tc.unreplicated, fetches.Unreplicated.Load())
 			require.Equal(t, strings.ContainsAny(tc.members, "xy"), fetches.Refused.Load())
 			answered := ""
 			for _, name := range names {

@@ -131,7 +131,7 @@ type Listing struct {
 
 // OtherObjects counts the objects that are neither chunks nor index files.
 type OtherObjects struct {
-	// SkipIndexes are those of old versions that are in no bundle: they are never read. Packs are the bundles.
+	// SkipIndexes are those of old versions that are in no bundle: they are never read.
 	SkipIndexes    int   `json:"sidecars"`
 	SkipIndexBytes int64 `json:"sidecar_bytes"`
 	Bundles        int   `json:"sidecar_packs"`

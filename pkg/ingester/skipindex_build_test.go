@@ -181,8 +181,8 @@ func (n *node) sealed() {
 	}, waitLong, waitShort)
 }
 
-// outline returns the block index of the only chunk in memory, or nil if it has none.
-func (n *node) outline() logql.BlockIndex {
+// blockIndex returns the block index of the only chunk in memory, or nil if it has none.
+func (n *node) blockIndex() logql.BlockIndex {
 	n.t.Helper()
 	ctx := tenant.Inject(context.Background(), "t")
 	streams, err := n.Select(ctx, logql.Selection{Interval: model.Interval{Start: minTime, End: -minTime}})
@@ -216,7 +216,7 @@ func TestSecondDescribesNothing(t *testing.T) {
 	n := heldSecond(t, newMemStore(), descriptions, &second)
 	blocksOfLines(n)
 	n.sealed()
-	o := n.outline()
+	o := n.blockIndex()
 	done, left := described(o)
 	require.Empty(t, done)
 	require.Greater(t, len(left), 3)
@@ -239,13 +239,13 @@ func TestSecondBecomesFirst(t *testing.T) {
 	n := heldSecond(t, newMemStore(), descriptions, &second)
 	blocksOfLines(n)
 	n.sealed()
-	_, before := described(n.outline())
+	_, before := described(n.blockIndex())
 	second.Store(false)
 	for k := range 40 {
 		n.push("t", app("a", at(int64(100+k), fmt.Sprintf("line %d %s", k, strings.Repeat("y", 200)))))
 	}
 	n.sealed()
-	o := n.outline()
+	o := n.blockIndex()
 	done, left := described(o)
 	require.Greater(t, len(done), 3)
 	require.Equal(t, before, left)

@@ -60,8 +60,8 @@ func TestGrowingText(t *testing.T) {
 	require.Equal(t, []time.Duration{time.Second, time.Second, time.Minute + time.Second}, at)
 }
 
-// Programs may write an entry in pieces of any size.
-func TestGrowingTextInPieces(t *testing.T) {
+// Programs may write an entry in several writes of any size.
+func TestGrowingTextInSeveralWrites(t *testing.T) {
 	const pause = 1500 * time.Millisecond
 	texts, _ := written(t, Options{}, step{0, "{\n \"time\": \"2025-03-14T08:15:01Z\"\n}\n{\n"}, step{pause, "\"time\":"}, step{pause, "\"2025-03-15T08:15:01Z\"}"})
 	require.Equal(t, []string{`2025-03-14 {"time":"2025-03-14T08:15:01Z"}`, `2025-03-15 {"time":"2025-03-15T08:15:01Z"}`}, texts)

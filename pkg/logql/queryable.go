@@ -46,7 +46,7 @@ type Stream struct {
 
 // LazyChunk is a part of a stream that is opened as a whole: a chunk in the bucket, or what an ingester holds in memory.
 type LazyChunk interface {
-	// Key identifies the content: two pieces of equal, non-empty key hold the same entries. Chunks that exist (or
+	// Key identifies the content: two chunks of equal, non-empty key hold the same entries. Chunks that exist (or
 	// will exist) in the bucket have their object key without tenant and layout, "<fp>/<from>:<through>:<sum>" in hex;
 	// what is still being written has none.
 	Key() string

@@ -19,7 +19,7 @@ func Quarantine(ctx context.Context, b Bucket, key string) (to string, err error
 		err = b.Delete(ctx, key)
 	}
 	if err != nil {
-		return "", fmt.Errorf("cannot set a damaged object aside: %w", err)
+		return "", fmt.Errorf("cannot quarantine a damaged object: %w", err)
 	}
 	return to, nil
 }

@@ -61,9 +61,9 @@ func withMoody(t *testing.T, test func(t *testing.T, inner *moody, b Bucket)) {
 	})
 }
 
-// TestPatience checks that callers wait for a slow store, and give up one that hangs. Later callers then fail at once, until it
+// TestUnavailableTimeout checks that callers wait for a slow store, and give up one that hangs. Later callers then fail at once, until it
 // responds again.
-func TestPatience(t *testing.T) {
+func TestUnavailableTimeout(t *testing.T) {
 	withMoody(t, func(t *testing.T, inner *moody, b Bucket) {
 		short, long := WithUnavailableTimeout(t.Context(), ShortUnavailableTimeout), WithUnavailableTimeout(t.Context(), UnavailableTimeout)
 		get := func(ctx context.Context) (time.Duration, error) {
@@ -111,8 +111,8 @@ func TestPatience(t *testing.T) {
 	})
 }
 
-// TestPatienceSharesQuestions has many callers wait for a slow store: it gets as many probes as for one.
-func TestPatienceSharesQuestions(t *testing.T) {
+// TestUnavailableTimeoutSharesProbes has many callers wait for a slow store: it gets as many probes as for one.
+func TestUnavailableTimeoutSharesProbes(t *testing.T) {
 	withMoody(t, func(t *testing.T, inner *moody, b Bucket) {
 		errs := make(chan error)
 		for range 100 {
@@ -147,8 +147,8 @@ func TestWhileAnswering(t *testing.T) {
 	})
 }
 
-// TestPatienceWithDirectories has the file server of a directory hang, where requests cannot be interrupted.
-func TestPatienceWithDirectories(t *testing.T) {
+// TestUnavailableTimeoutWithDirectories has the file server of a directory hang, where requests cannot be interrupted.
+func TestUnavailableTimeoutWithDirectories(t *testing.T) {
 	withMoody(t, func(t *testing.T, inner *moody, _ Bucket) {
 		b := FailWhenUnavailable(deaf{inner}).(*unavailableGuard)
 		b.apart = true

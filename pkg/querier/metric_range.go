@@ -187,7 +187,7 @@ func (m *rangeRun) cut(gaps []gap, parts int) []gap {
 	return cutGaps(gaps, steps)
 }
 
-// cutGaps cuts off pieces of so many as long as half as many more are left.
+// cutGaps cuts gaps into ranges of length steps. The last range of a gap may be up to half as long again.
 func cutGaps(gaps []gap, length int) []gap {
 	var out []gap
 	for _, g := range gaps {

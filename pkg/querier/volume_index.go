@@ -9,7 +9,7 @@ import (
 
 // takeSized counts chunks that hang together by what their index says, without opening them, and reports whether that
 // suffices. It does not if one of them is unknown to the index, such as what is in memory, or if some were merged to
-// another, which lies beside them for a while. Other pieces of the same time are counted each, as Loki does.
+// another, which lies beside them for a while. Other chunks of the same time are counted each, as Loki does.
 func (t *volumeScan) takeSized(chunks []logql.LazyChunk) bool {
 	sized := make([]logql.IndexedChunk, len(chunks))
 	for i, p := range chunks {
@@ -32,7 +32,7 @@ func (t *volumeScan) takeSized(chunks []logql.LazyChunk) bool {
 }
 
 // addSized goes window by window, as Loki does: a chunk counts in proportion to the part of its time that is in the
-// window, truncated to whole kilobytes and entries. The stream counts once for each window in which pieces of it are
+// window, truncated to whole kilobytes and entries. The stream counts once for each window in which chunks of it are
 // first met.
 func (t *volumeScan) addSized(p logql.IndexedChunk) {
 	kb, entries, _ := p.IndexSize()

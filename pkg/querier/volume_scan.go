@@ -30,7 +30,7 @@ type volumeScan struct {
 	// limits bound what all tallies of a request read.
 	limits engine.Limits
 	// sized counts the chunks that were taken from the index, opened those that were read; seen are the windows in
-	// which pieces of the first kind were met.
+	// which chunks of the first kind were met.
 	sized, opened int64
 	seen          map[int64]bool
 }
@@ -129,10 +129,10 @@ func overlapping(chunks []logql.LazyChunk) int {
 	return len(chunks)
 }
 
-// volumeBlock is a block of a chunk: one that was opened, or one of an outline.
+// volumeBlock is a block of a chunk: one that was opened, or one of a block index.
 type volumeBlock struct {
 	first, last int64
-	// chunk has the block if the chunk is open; otherwise outline describes it.
+	// chunk has the block if the chunk is open; otherwise blockIndex describes it.
 	chunk      *chunk.Chunk
 	blockIndex logql.BlockIndex
 	number     int
@@ -243,7 +243,7 @@ func (t *volumeScan) parts(ctx context.Context, dst []volumeBlock, p logql.LazyC
 	return dst, nil
 }
 
-// open reads the blocks of outlines, those of each in one go.
+// open reads the blocks of block indexes, those of each in one go.
 func open(ctx context.Context, groups [][]volumeBlock) error {
 	numbers := map[logql.BlockIndex][]int{}
 	for _, group := range groups {

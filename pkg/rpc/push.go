@@ -180,7 +180,7 @@ func appendRejections(b []byte, refused *writeapi.RejectedError) []byte {
 	return b
 }
 
-// readRejections is the inverse of appendRefusals. The labels are not sent: the caller has the streams.
+// readRejections is the inverse of appendRejections. The labels are not sent: the caller has the streams.
 func readRejections(b []byte) (*writeapi.RejectedError, error) {
 	d := newDecoder(b)
 	out := &writeapi.RejectedError{}

@@ -376,7 +376,7 @@ func (r *selectReader) chunk(d *decoder) logql.LazyChunk {
 		p.number = d.int()
 		p.blocks = d.blockIDs()
 	default:
-		d.Fail("unknown kind of piece")
+		d.Fail("unknown kind of chunk")
 	}
 	return p
 }

@@ -228,8 +228,8 @@ func TestSlowMemberComesBack(t *testing.T) {
 	require.Eventually(t, func() bool { return p.Health(m.addr) == Healthy }, eventually, tick)
 }
 
-// TestPatience checks that the timeout of a push grows with its size and with the duration of the last pushes, up to a second.
-func TestPatience(t *testing.T) {
+// TestPushTimeout checks that the timeout of a push grows with its size and with the duration of the last pushes, up to a second.
+func TestPushTimeout(t *testing.T) {
 	m := startMember(t, testConfig())
 	p := startPool(t, testConfig(), nil)
 	require.Equal(t, maxPushTimeout, p.PushTimeout(m.addr, 100), "nothing is known")

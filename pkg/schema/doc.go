@@ -5,7 +5,7 @@
 //
 //   - PeriodConfig, Periods: which schema, index store and object store are used from which day on. A time before the
 //     first period belongs to the first period, so every chunk has one.
-//   - Span: one day of one period that a chunk touches. The chunk has rows in the table of each of its spans.
+//   - DayRange: one day of one period that a chunk touches. The chunk has rows in the table of each of these days.
 //   - SeriesID: the SHA-256 of a stream's labels. All rows of a stream have it.
 //   - Row: a key and a value of a table. A RowBuffer holds the rows of many chunks in a few large allocations.
 //   - Layout: one of the two forms of a chunk's object key. The period of the chunk's first timestamp determines the

@@ -28,7 +28,7 @@ type tableView struct {
 	key    tableKey
 	tenant string
 	files  []tableFile
-	// packed are the TSDB files.
+	// tsdbFiles are the files of store tsdb.
 	tsdbFiles []tenantTSDB
 	release   func()
 }

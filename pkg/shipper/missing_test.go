@@ -31,7 +31,7 @@ func (b *ghostBucket) GetRange(ctx context.Context, key string, offset, length i
 func TestLostFile(t *testing.T) { inBothStores(t, testLostFile) }
 
 func testLostFile(t *testing.T, store string) {
-	for name, harm := range map[string]func(w *world, key string, body []byte) (mend func()){
+	for name, harm := range map[string]func(w *world, key string, body []byte) (repair func()){
 		"it is not in the bucket": func(w *world, key string, _ []byte) func() {
 			ghost := &ghostBucket{Bucket: w.bucket.Bucket, ghost: key}
 			w.bucket.Bucket = ghost
@@ -57,7 +57,7 @@ func testLostFile(t *testing.T, store string) {
 				key := w.keys()[0]
 				body, err := w.bucket.Get(t.Context(), key)
 				require.NoError(t, err)
-				mend := harm(w, key, body)
+				repair := harm(w, key, body)
 
 				strict := w.open(w.config())
 				_, err = trySelect(t.Context(), strict, "acme", wholeDay)
@@ -73,7 +73,7 @@ func testLostFile(t *testing.T, store string) {
 					require.Equal(t, []string{"index file " + key + " cannot be read (" + name + "): it held lines of 2026-01-11"}, lost)
 					require.Positive(t, fetches.Missing.Load(), "such an answer is not kept")
 				}
-				mend()
+				repair()
 				time.Sleep(lostRest)
 				found, fetches, err := lookAt(t, s, wholeDay)
 				require.NoError(t, err)

@@ -14,7 +14,7 @@ import (
 )
 
 // ErrCorrupt is returned for bytes that violate FORMAT.md.
-var ErrCorrupt = errors.New("corrupt sidecar")
+var ErrCorrupt = errors.New("corrupt skip index")
 
 // ErrForeign is returned for a valid skip index of another chunk.
 var ErrForeign = errors.New("skip index belongs to another chunk")

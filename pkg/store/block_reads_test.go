@@ -9,9 +9,9 @@ import (
 	"logstore/pkg/skipindex"
 )
 
-// TestOutlineTexts checks that the size of the names and values of metadata is computed from the chunk's index entry,
+// TestBlockIndexTexts checks that the size of the names and values of metadata is computed from the chunk's index entry,
 // or else estimated from its compressed symbols.
-func TestOutlineTexts(t *testing.T) {
+func TestBlockIndexTexts(t *testing.T) {
 	object := &skipindex.ChunkIndex{SymbolsLength: 700, Metas: []skipindex.BlockMeta{{Size: 3000}, {Size: 2000}}}
 	sized := schema.ChunkName{Sized: true, KB: 6, Entries: 10}
 	for name, tc := range map[string]struct {

@@ -22,7 +22,7 @@ type chunkRef struct {
 	store *Store
 	// name belongs to the index, and is not changed.
 	name *schema.ChunkName
-	// family are the chunks of the same Select; nil for one that was made alone.
+	// queryBatch has the chunks of the same Select; nil for one that was made alone.
 	queryBatch *skipstore.QueryBatch
 	// bare is set if a query looked for the chunk's skip index and there was none.
 	bare atomic.Bool

@@ -228,7 +228,7 @@ func FuzzOpen(f *testing.F) {
 		if len(b) > 1<<20 {
 			return
 		}
-		mend(b)
+		setChecksums(b)
 		x, err := Open(b)
 		if err != nil {
 			require.True(t, errors.Is(err, ErrCorrupt), err)
@@ -243,8 +243,8 @@ func FuzzOpen(f *testing.F) {
 	})
 }
 
-// mend sets the checksums of the table of contents and of its sections, so that mutations are not rejected by them.
-func mend(b []byte) {
+// setChecksums sets the checksums of the table of contents and of its sections, so that mutations are not rejected by them.
+func setChecksums(b []byte) {
 	if len(b) < headerSize+tocSize {
 		return
 	}

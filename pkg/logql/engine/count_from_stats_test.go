@@ -105,9 +105,9 @@ func countParams(t *testing.T, r *rand.Rand, query string, span int64) (p engine
 	return p, length
 }
 
-// TestTotalsNeedNoOutlines checks that counts over whole chunks are answered from their totals, and that block indexes
+// TestTotalsNeedNoBlockIndexes checks that counts over whole chunks are answered from their totals, and that block indexes
 // are read only of chunks that cross a bound of the window. There are five chunks of 2000 seconds and 20 blocks each.
-func TestTotalsNeedNoOutlines(t *testing.T) {
+func TestTotalsNeedNoBlockIndexes(t *testing.T) {
 	src := filled(enginetest.Options{Described: described}, -1)
 	for _, c := range []struct {
 		query         string

@@ -240,7 +240,7 @@ func (s *scan) evaluate(set *seriesSet) (*matrix, error) {
 	if err := s.q.acct.hold(int64(cells) * columnBytes); err != nil {
 		return nil, err
 	}
-	// One piece of memory for all columns: there may be very many of few steps.
+	// One allocation for all columns: there may be very many of few steps.
 	columns, values, has := make([]column, len(all)), make([]float64, cells), make([]bool, cells)
 	m.columns = make([]*column, 0, len(all))
 	for i, series := range all {

@@ -14,7 +14,7 @@ import (
 // TenantLabel names the tenant of a stream or a series in the answer to a query of several tenants.
 const TenantLabel = "__tenant_id__"
 
-// stream is a stream of the Source without chunks that are not needed.
+// stream is a stream of the Queryable without chunks that are not needed.
 type stream struct {
 	labels labels.Labels
 	// chunks are ordered by their first timestamp.

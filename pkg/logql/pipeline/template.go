@@ -22,7 +22,7 @@ type formatter struct {
 	json bool
 }
 
-// segment is a piece of a simple template: text, a label or the line.
+// segment is a part of a simple template: text, a label or the line.
 type segment struct {
 	text  string
 	label string

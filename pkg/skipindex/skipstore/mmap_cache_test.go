@@ -51,8 +51,8 @@ func (s *mmapCache) drop(ref *model.ChunkRef) {
 	s.places.remove(h)
 }
 
-// TestShelfKeepsWhatIsUsed fills a cache several times over, and checks that records which are used all the time stay.
-func TestShelfKeepsWhatIsUsed(t *testing.T) {
+// TestMmapCacheKeepsWhatIsUsed fills a cache several times over, and checks that records which are used all the time stay.
+func TestMmapCacheKeepsWhatIsUsed(t *testing.T) {
 	const limit = 128 << 10
 	eachMapped(t, limit, func(t *testing.T, s *mmapCache) {
 		n := 0
@@ -83,8 +83,8 @@ func TestShelfKeepsWhatIsUsed(t *testing.T) {
 	})
 }
 
-// TestShelfLargeRecords checks that a record may be larger than a segment, but not take most of the cache.
-func TestShelfLargeRecords(t *testing.T) {
+// TestMmapCacheLargeRecords checks that a record may be larger than a segment, but not take most of the cache.
+func TestMmapCacheLargeRecords(t *testing.T) {
 	eachMapped(t, 32<<10, func(t *testing.T, s *mmapCache) {
 		ref, o := shelved(1)
 		for range 6 { // each time twice the blocks
@@ -105,8 +105,8 @@ func TestShelfLargeRecords(t *testing.T) {
 	})
 }
 
-// TestShelfWithoutRoom checks that a cache without room keeps nothing.
-func TestShelfWithoutRoom(t *testing.T) {
+// TestMmapCacheWithoutRoom checks that a cache without room keeps nothing.
+func TestMmapCacheWithoutRoom(t *testing.T) {
 	eachMapped(t, 0, func(t *testing.T, s *mmapCache) {
 		ref, o := shelved(1)
 		s.put(t, ref, o)

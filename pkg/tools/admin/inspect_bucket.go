@@ -142,7 +142,7 @@ func (v *bucketView) write(o *cli.IO) error {
 	var out text
 	fmt.Fprintf(&out, "%s, %s (%s)\n", plural(int64(len(v.Days)), "day"), plural(chunks, "chunk"), bytesize.FormatIEC(bytes))
 	out.count(int64(v.SkipIndexes), "sidecar", "("+bytesize.FormatIEC(v.SkipIndexBytes)+")")
-	out.count(int64(v.Bundles), "pack", "of skip indexes ("+bytesize.FormatIEC(v.BundleBytes)+")")
+	out.count(int64(v.Bundles), "bundle", "of skip indexes ("+bytesize.FormatIEC(v.BundleBytes)+")")
 	out.count(int64(v.Own), "object", "of logstore's own")
 	out.count(int64(v.Others), "other object", "such as "+v.Example)
 	return out.write(o)

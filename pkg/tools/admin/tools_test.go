@@ -163,9 +163,9 @@ func TestRebuild(t *testing.T) {
 	}
 }
 
-// TestRebuildMends damages a bucket in several ways at once. Afterwards the index has all that exists, also a chunk
+// TestRebuildRepairs damages a bucket in several ways at once. Afterwards the index has all that exists, also a chunk
 // that is readable in part, and nothing that is lost.
-func TestRebuildMends(t *testing.T) {
+func TestRebuildRepairs(t *testing.T) {
 	for _, name := range []string{"l37-v13-raw", "l37-tsdb-raw"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
