@@ -282,9 +282,9 @@ func (j *judge) freeze(i int) { j.off[i].Store(true); j.c.Members[i].Pause() }
 func (j *judge) thaw(i int)   { j.c.Members[i].Resume(); j.off[i].Store(false) }
 
 func failures() []failing {
-	mend := func(j *judge) { j.c.cables.mend() }
+	heal := func(j *judge) { j.c.cables.heal() }
 	kill := failing{"one is killed", func(j *judge) { j.kill(2) }, func(j *judge) { j.revive(2) }}
-	cut := failing{"one is cut off from the others", func(j *judge) { j.c.cables.split([]int{1}, []int{2, 3}) }, mend}
+	cut := failing{"one is cut off from the others", func(j *judge) { j.c.cables.split([]int{1}, []int{2, 3}) }, heal}
 	freeze := failing{"one is frozen", func(j *judge) { j.freeze(1) }, func(j *judge) { j.thaw(1) }}
 	if !soak() {
 		return []failing{kill, cut}
@@ -297,12 +297,12 @@ func failures() []failing {
 		{"one is not reached by the others", func(j *judge) {
 			j.c.cables.lose(machineIP(2), machineIP(1))
 			j.c.cables.lose(machineIP(3), machineIP(1))
-		}, mend},
+		}, heal},
 		{"one reaches none of the others", func(j *judge) {
 			j.c.cables.lose(machineIP(1), machineIP(2))
 			j.c.cables.lose(machineIP(1), machineIP(3))
-		}, mend},
-		{"two do not see each other", func(j *judge) { j.c.cables.split([]int{1}, []int{2}) }, mend},
+		}, heal},
+		{"two do not see each other", func(j *judge) { j.c.cables.split([]int{1}, []int{2}) }, heal},
 		both(cut, kill), both(cut, freeze), both(kill, freeze),
 		{"one is restarted while it is cut off", func(j *judge) {
 			cut.strike(j)
@@ -310,7 +310,7 @@ func failures() []failing {
 			j.kill(0)
 			j.c.Members[0].Start()
 			j.off[0].Store(false)
-		}, mend},
+		}, heal},
 	}
 }
 

@@ -4,82 +4,125 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
-	"unicode"
 
 	"github.com/stretchr/testify/require"
 )
 
 // retired are words that were specific to this project, with the terms of the glossary that replaced them. Names in
-// buckets, configurations and metrics, and those between members, keep them.
+// buckets and configurations, former names of metrics, and names between members keep them.
 var retired = map[string]string{
-	"piece": "chunk", "sidecar": "skip index", "sidecars": "skip indexes", "owed": "hint", "patience": "unavailable time-out", "pulse": "health check",
-	"shelf": "cache", "folder": "directory", "folders": "directories", "aside": "quarantine", "legs": "subexpressions",
-	"outbound": "HTTP client", "processor time": "CPU time", "order number": "sequence number", "nouns": "terms",
+	"piece": "chunk", "pieces": "chunks", "sidecar": "skip index", "sidecars": "skip indexes", "packer": "bundler", "outline": "block index",
+	"outlines": "block indexes", "owed": "hint", "patience": "unavailable time-out", "pulse": "health check", "unheard": "unresponsive",
+	"shelf": "cache", "folder": "directory", "folders": "directories", "aside": "quarantine", "leg": "subexpression", "legs": "subexpressions",
+	"mend": "repair", "mends": "repairs", "mended": "repaired", "outbound": "HTTP client", "processor time": "CPU time",
+	"order number": "sequence number", "nouns": "terms",
 }
 
-// camel splits an identifier into its words.
-func camel(name string) []string {
-	var out []string
-	start := 0
-	for i, r := range name {
-		if i > start && unicode.IsUpper(r) {
-			out = append(out, strings.ToLower(name[start:i]))
-			start = i
+// typeOwners lists, for words that once named many different things, the packages that may have a type of just that name.
+var typeOwners = map[string][]string{
+	"source": nil, "place": nil, "page": nil, "run": nil,
+	"span":  {"pkg/trace"},
+	"part":  {"pkg/deletes"},
+	"table": {"pkg/compactor", "pkg/fsck"},
+	"store": {"pkg/store", "pkg/deletes", "pkg/patterns", "pkg/ruler", "pkg/skipindex/skipstore"},
+}
+
+var (
+	// retiredInProse does not match parts of paths and keys, and quoted names.
+	retiredInProse = regexp.MustCompile(`(?i)(?:^|[\s(])(` + strings.Join(slices.Sorted(maps.Keys(retired)), "|") + `)(?:$|[\s,;)]|[.:](?:\s|$))`)
+	// wordOfName matches the words of an identifier or a file name.
+	wordOfName = regexp.MustCompile(`[A-Z]?[a-z]+`)
+)
+
+func checkProse(t *testing.T, where, text string) {
+	t.Helper()
+	if m := retiredInProse.FindStringSubmatch(text); m != nil {
+		t.Errorf("%s: %q is retired: write %s", where, m[1], retired[strings.ToLower(m[1])])
+	}
+}
+
+func checkName(t *testing.T, where, name string) {
+	t.Helper()
+	for _, word := range wordOfName.FindAllString(name, -1) {
+		if term := retired[strings.ToLower(word)]; term != "" {
+			t.Errorf("%s: %s has the retired word %q: write %s", where, name, word, term)
 		}
 	}
-	return append(out, strings.ToLower(name[start:]))
 }
 
-// TestGlossary checks that identifiers, comments and documents do not use retired words.
-func TestGlossary(t *testing.T) {
+// TestGlossaryInCode checks file names, identifiers, comments, and the texts of logs, errors and help.
+func TestGlossaryInCode(t *testing.T) {
 	t.Parallel()
-	var words []string
-	for word := range retired {
-		words = append(words, regexp.QuoteMeta(word))
-	}
-	// Parts of paths and keys, and quoted names, are not matched.
-	prose := regexp.MustCompile(`(?i)(?:^|[\s(])(` + strings.Join(words, "|") + `)(?:$|[\s,;)]|[.:](?:\s|$))`)
-	inProse := func(path string, line int, text string) {
-		text = strings.NewReplacer("piece of", "", "pieces of", "").Replace(text)
-		if m := prose.FindStringSubmatch(text); m != nil {
-			t.Errorf("%s:%d: %q is retired: write %s", path, line, m[1], retired[strings.ToLower(m[1])])
-		}
-	}
 	sources(t, func(path, pkg string, _ []string) {
-		files := token.NewFileSet()
-		f, err := parser.ParseFile(files, path, nil, parser.ParseComments|parser.SkipObjectResolution)
-		require.NoError(t, err)
 		if strings.HasSuffix(path, "glossary_test.go") {
 			return
 		}
+		files := token.NewFileSet()
+		f, err := parser.ParseFile(files, path, nil, parser.ParseComments|parser.SkipObjectResolution)
+		require.NoError(t, err)
+		at := func(n ast.Node) string { return files.Position(n.Pos()).String() }
+		product := !strings.HasSuffix(path, "_test.go")
+		checkName(t, path, filepath.Base(path))
 		ast.Inspect(f, func(n ast.Node) bool {
-			if id, ok := n.(*ast.Ident); ok && !id.IsExported() {
-				for _, word := range camel(id.Name) {
-					if term := retired[word]; term != "" {
-						t.Errorf("%s: %s has the retired word %q: write %s", files.Position(id.Pos()), id.Name, word, term)
-					}
+			switch n := n.(type) {
+			case *ast.Ident:
+				checkName(t, at(n), n.Name)
+			case *ast.TypeSpec:
+				if owners, ok := typeOwners[strings.ToLower(n.Name.Name)]; ok && product && !slices.Contains(owners, pkg) {
+					t.Errorf("%s: %s means something else, or too many things: give the type a more specific name", at(n), n.Name.Name)
+				}
+			case *ast.BasicLit:
+				// A single word is a key or a name.
+				if text, err := strconv.Unquote(n.Value); err == nil && product && strings.Contains(text, " ") {
+					checkProse(t, at(n), text)
 				}
 			}
 			return true
 		})
 		for _, group := range f.Comments {
 			for _, c := range group.List {
-				inProse(path, files.Position(c.Pos()).Line, strings.TrimPrefix(c.Text, "//"))
+				checkProse(t, at(c), strings.TrimPrefix(c.Text, "//"))
 			}
 		}
 	})
-	pages, err := filepath.Glob(filepath.Join(root, "docs", "*.md"))
-	require.NoError(t, err)
-	for _, page := range append(pages, filepath.Join(root, "README.md"), filepath.Join(root, "CONTRIBUTING.md")) {
-		text, err := os.ReadFile(page)
-		require.NoError(t, err)
-		for i, line := range strings.Split(string(text), "\n") {
-			inProse(page, i+1, line)
+}
+
+// TestGlossaryInDocuments checks all Markdown files, and the descriptions of flags and keys.
+func TestGlossaryInDocuments(t *testing.T) {
+	t.Parallel()
+	require.NoError(t, filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
+		if err != nil {
+			return err
 		}
-	}
+		if d.IsDir() && slices.Contains([]string{".git", "bin", "data", "dist", "node_modules", "testdata"}, d.Name()) {
+			return fs.SkipDir
+		}
+		if !strings.HasSuffix(path, ".md") && d.Name() != "flags.txt" {
+			return nil
+		}
+		text, err := os.ReadFile(path)
+		for i, line := range strings.Split(string(text), "\n") {
+			checkProse(t, path+":"+strconv.Itoa(i+1), line)
+		}
+		return err
+	}))
+}
+
+func TestGlossaryIsShort(t *testing.T) {
+	t.Parallel()
+	text, err := os.ReadFile(filepath.Join(root, "ARCHITECTURE.md"))
+	require.NoError(t, err)
+	_, glossary, found := strings.Cut(string(text), "| term | meaning |\n")
+	require.True(t, found)
+	glossary, _, _ = strings.Cut(glossary, "\n\n")
+	require.LessOrEqual(t, strings.Count(glossary, "\n| "), 45, "a new term replaces an old one")
 }

@@ -310,7 +310,7 @@ func TestNeedleInAMonth(t *testing.T) {
 
 	m.measure("skip indexes as they were written")
 	m.pack()
-	m.measure("skip indexes in packs of a day")
+	m.measure("skip indexes in bundles of a day")
 	var bareCPU, coldCPU, warmCPU float64
 	for name, query := range queries {
 		got, cold, warm := m.ask("true", query)

@@ -122,7 +122,7 @@ func TestClusterSplits(t *testing.T) {
 func (c *Cluster) heal(t *testing.T, loads ...*load) {
 	t.Helper()
 	begin := time.Now()
-	c.cables.mend()
+	c.cables.heal()
 	c.WaitRing(len(c.Members))
 	for _, l := range loads {
 		l.pushTo(c.Members...)

@@ -176,8 +176,8 @@ func (c *cables) split(one, other []int) {
 	}
 }
 
-// mend removes all cuts.
-func (c *cables) mend() {
+// heal removes all cuts.
+func (c *cables) heal() {
 	c.t.Helper()
 	for _, rule := range c.cuts {
 		c.ip("rule del " + rule + " blackhole")
