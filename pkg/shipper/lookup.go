@@ -211,20 +211,29 @@ func forTables[T any](ctx context.Context, s scope, tenant string, spans []schem
 		return nil, err
 	}
 	out := make([]T, len(spans))
-	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(s.cfg.Parallelism)
-	for i, span := range spans {
-		group.Go(func() error {
-			v, err := s.openTable(ctx, tableKey{span.Period, span.Day}, tenant)
-			if err != nil {
-				return err
-			}
-			defer v.release()
-			out[i], err = fn(ctx, v)
+	return out, forEach(ctx, len(spans), s.cfg.Parallelism, func(ctx context.Context, i int) error {
+		v, err := s.openTable(ctx, tableKey{spans[i].Period, spans[i].Day}, tenant)
+		if err != nil {
 			return err
-		})
+		}
+		defer v.release()
+		out[i], err = fn(ctx, v)
+		return err
+	})
+}
+
+// forEach calls fn for 0 to n-1, with at most parallelism calls at a time, and returns the first error. A single call
+// runs on the caller's goroutine: waking another thread takes longer than most lookups.
+func forEach(ctx context.Context, n, parallelism int, fn func(ctx context.Context, i int) error) error {
+	if n == 1 {
+		return fn(ctx, 0)
 	}
-	return out, group.Wait()
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(parallelism)
+	for i := range n {
+		group.Go(func() error { return fn(ctx, i) })
+	}
+	return group.Wait()
 }
 
 // withTables returns the spans whose tables exist. For a few spans it does not check that in the bucket.

@@ -202,22 +202,19 @@ func (t *remoteTable) openAll(ctx context.Context, remote []*remoteFile, last bo
 			}
 		}
 	}
-	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(t.c.cfg.Parallelism)
-	for i, f := range remote {
-		group.Go(func() error {
-			if t.isLost(ctx, f) {
-				return nil
-			}
-			file, r, err := t.openFile(ctx, f)
-			if err != nil && (t.skipUnavailable(ctx, err) || t.lose(ctx, f, err, last)) {
-				return nil
-			}
-			files[i], releases[i] = openFile{object: f.object, path: f.path, file: file}, r
-			return err
-		})
-	}
-	if err := group.Wait(); err != nil {
+	err := forEach(ctx, len(remote), t.c.cfg.Parallelism, func(ctx context.Context, i int) error {
+		f := remote[i]
+		if t.isLost(ctx, f) {
+			return nil
+		}
+		file, r, err := t.openFile(ctx, f)
+		if err != nil && (t.skipUnavailable(ctx, err) || t.lose(ctx, f, err, last)) {
+			return nil
+		}
+		files[i], releases[i] = openFile{object: f.object, path: f.path, file: file}, r
+		return err
+	})
+	if err != nil {
 		release()
 		return nil, nil, err
 	}
