@@ -68,6 +68,16 @@ func PutBatch(b *Batch) {
 // The block's checksum is verified first. If it fails, the bytes that follow the previous block are tried, since there
 // are chunks with wrong offsets in their table of blocks. The block is lost only if they fail, too.
 func (b *Batch) Decompress(blk *Block) error {
+	return b.decompress(blk, compress.Encoding.AppendDecompress)
+}
+
+// DecompressForScan is Decompress for the scans of queries. It verifies the block's checksum, which detects damage, but
+// not that of a zstd frame's content, which would take 8 % of their CPU time.
+func (b *Batch) DecompressForScan(blk *Block) error {
+	return b.decompress(blk, compress.Encoding.AppendDecompressUnchecked)
+}
+
+func (b *Batch) decompress(blk *Block, appendTo func(e compress.Encoding, dst, src []byte, sizeHint, maxSize int) ([]byte, error)) error {
 	b.Ts, b.Start, b.End, b.Meta = b.Ts[:0], b.Start[:0], b.End[:0], nil
 	b.Buf, b.Symbols = nil, blk.Symbols
 	b.entries, b.offset, b.pairs = blk.Entries, blk.offset, blk.pairs
@@ -88,7 +98,7 @@ func (b *Batch) Decompress(blk *Block) error {
 		return nil
 	}
 	var err error
-	if b.own, err = blk.enc.AppendDecompress(b.own[:0], data, blk.sizeHint(), MaxBlockBytes); err != nil {
+	if b.own, err = appendTo(blk.enc, b.own[:0], data, blk.sizeHint(), MaxBlockBytes); err != nil {
 		return fmt.Errorf("cannot load block at offset %d: %w: %w", blk.offset, ErrCorrupt, err)
 	}
 	b.Buf = b.own

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+
+	"github.com/klauspost/compress/zstd"
 )
 
 // Encoding is the number of a codec in a chunk.
@@ -104,6 +106,16 @@ func (e Encoding) AppendCompress(dst, src []byte) ([]byte, error) {
 // size; a wrong hint costs time, not correctness, and 0 is none. More than maxSize bytes are ErrTooLarge. After an
 // error the original bytes of dst are intact, and those behind them are undefined.
 func (e Encoding) AppendDecompress(dst, src []byte, sizeHint, maxSize int) ([]byte, error) {
+	return e.appendDecompress(zstdDecoder, dst, src, sizeHint, maxSize)
+}
+
+// AppendDecompressUnchecked is AppendDecompress for bytes whose own checksum the caller has verified. It need not verify
+// the checksum of a zstd frame's content, which could only show a fault of the encoder.
+func (e Encoding) AppendDecompressUnchecked(dst, src []byte, sizeHint, maxSize int) ([]byte, error) {
+	return e.appendDecompress(uncheckedZstdDecoder, dst, src, sizeHint, maxSize)
+}
+
+func (e Encoding) appendDecompress(decoder func() *zstd.Decoder, dst, src []byte, sizeHint, maxSize int) ([]byte, error) {
 	maxSize = max(maxSize, 0)
 	if e == None {
 		if len(src) > maxSize {
@@ -119,7 +131,7 @@ func (e Encoding) AppendDecompress(dst, src []byte, sizeHint, maxSize int) ([]by
 	case Snappy:
 		out, err = decompressSnappy(reserve(dst, src, sizeHint, maxSize), src, maxSize)
 	case Zstd:
-		out, err = decompressZstd(reserve(dst, src, sizeHint, maxSize), src, maxSize)
+		out, err = decompressZstd(decoder(), reserve(dst, src, sizeHint, maxSize), src, maxSize)
 	default:
 		return dst, fmt.Errorf("%w: %d", ErrUnknown, uint8(e))
 	}

@@ -19,24 +19,28 @@ var zstdEncoder = sync.OnceValue(func() *zstd.Encoder {
 	return e
 })
 
-// zstdDecoder writes only into the capacity of the destination, so that it does not allocate what a frame header
-// claims.
-var zstdDecoder = sync.OnceValue(func() *zstd.Decoder {
-	d, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(0), zstd.WithDecodeAllCapLimit(true))
-	if err != nil {
-		panic("BUG: zstd decoder options: " + err.Error())
-	}
-	return d
-})
+var zstdDecoder, uncheckedZstdDecoder = lazyZstdDecoder(false), lazyZstdDecoder(true)
+
+// lazyZstdDecoder returns a decoder that writes only into the capacity of the destination, so that it does not allocate
+// what a frame header claims.
+func lazyZstdDecoder(ignoreChecksum bool) func() *zstd.Decoder {
+	return sync.OnceValue(func() *zstd.Decoder {
+		d, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(0), zstd.WithDecodeAllCapLimit(true), zstd.IgnoreChecksum(ignoreChecksum))
+		if err != nil {
+			panic("BUG: zstd decoder options: " + err.Error())
+		}
+		return d
+	})
+}
 
 // decompressZstd decodes into the capacity of dst, which suffices if the size hint is correct. Otherwise it decodes a
 // stream, so that memory grows with the decompressed bytes.
-func decompressZstd(dst, src []byte, maxSize int) ([]byte, error) {
+func decompressZstd(d *zstd.Decoder, dst, src []byte, maxSize int) ([]byte, error) {
 	if len(src) == 0 {
 		return dst, errors.New("empty stream")
 	}
 	room := cap(dst) - len(dst)
-	out, err := zstdDecoder().DecodeAll(src, dst[:len(dst):len(dst)+min(room, maxSize)])
+	out, err := d.DecodeAll(src, dst[:len(dst):len(dst)+min(room, maxSize)])
 	if err == nil {
 		return out, nil
 	}

@@ -305,7 +305,7 @@ func (t *volumeScan) block(blk *chunk.Block) error {
 	}
 	b := chunk.GetBatch()
 	defer chunk.PutBatch(b)
-	if err := b.Decompress(blk); err != nil {
+	if err := b.DecompressForScan(blk); err != nil {
 		return err
 	}
 	if err := t.limits.Budget.Read(int64(len(b.Buf)), t.limits); err != nil {

@@ -49,7 +49,7 @@ type memTracker struct {
 
 // load decompresses the block into the batch and counts its bytes.
 func (a *memTracker) load(b *chunk.Batch, blk *chunk.Block) error {
-	if err := b.Decompress(blk); err != nil {
+	if err := b.DecompressForScan(blk); err != nil {
 		return err
 	}
 	a.blocks.Add(1)
