@@ -80,7 +80,7 @@ type logRun struct {
 	outcomes       chan logOutcome
 	idle           []*logReader
 	stop           context.CancelFunc
-	goroutines     sync.WaitGroup
+	pool           *workerPool
 }
 
 // logOutcome is the result of a goroutine.
@@ -141,7 +141,10 @@ func (q *query) runLog(ctx context.Context, expr *syntax.LogQuery) (Value, error
 	heap.Init(&r.chunks)
 	ctx, r.stop = context.WithCancel(ctx)
 	defer r.stop()
-	defer r.goroutines.Wait()
+	var goroutines sync.WaitGroup
+	r.pool = newWorkerPool(func(work func() error) { goroutines.Go(func() { _ = work() }) })
+	defer goroutines.Wait()
+	defer r.pool.close()
 	if err := r.run(ctx); err != nil {
 		return nil, err
 	}
@@ -212,7 +215,10 @@ func (r *logRun) dispatch(ctx context.Context) {
 			continue
 		}
 		r.opening = append(r.opening, item)
-		r.goroutines.Go(func() { r.outcomes <- r.open(ctx, item) })
+		r.pool.run(func() error {
+			r.outcomes <- r.open(ctx, item)
+			return nil
+		})
 	}
 	for len(r.idle) > 0 && r.blocks.Len() > 0 && !r.collector.settled(r.edge()) && r.wanted(r.blocks.edge()) {
 		if !r.eager && r.order.better(r.waiting(), r.blocks.edge()) {
@@ -222,9 +228,10 @@ func (r *logRun) dispatch(ctx context.Context) {
 		r.reading = append(r.reading, item)
 		reader := r.idle[len(r.idle)-1]
 		r.idle = r.idle[:len(r.idle)-1]
-		r.goroutines.Go(func() {
+		r.pool.run(func() error {
 			entries, err := reader.read(ctx, item)
 			r.outcomes <- logOutcome{item: item, reader: reader, entries: entries, seen: reader.seen, err: err}
+			return nil
 		})
 	}
 }

@@ -68,7 +68,9 @@ func (s *scan) read(ctx context.Context, streams []*stream) (*seriesSet, error) 
 	workers := make([]*worker, s.q.workers)
 	g.Go(func() error {
 		defer close(openings)
-		return s.open(ctx, g, streams, openings)
+		pool := newWorkerPool(g.Go)
+		defer pool.close()
+		return s.open(ctx, pool, streams, openings)
 	})
 	g.Go(func() error {
 		defer close(tasks)
@@ -101,7 +103,7 @@ var atHand = func() chan struct{} {
 // open begins to open chunks. The channel's length bounds those that are open and not yet assembled. Where block
 // indexes can spare reads, all streams' chunks of a day are opened before those of the next: the skip indexes of a
 // day's chunks may be in the same bundles, which are read once if memory holds those of a day or two.
-func (s *scan) open(ctx context.Context, g *errgroup.Group, streams []*stream, openings chan<- *opened) error {
+func (s *scan) open(ctx context.Context, pool *workerPool, streams []*stream, openings chan<- *opened) error {
 	const never = int64(math.MaxInt64)
 	day, from := never, make([]int, len(streams))
 	if s.skip.columns || s.skip.fields || s.skip.filters != 0 {
@@ -111,7 +113,7 @@ func (s *scan) open(ctx context.Context, g *errgroup.Group, streams []*stream, o
 		upcoming := never
 		for i, st := range streams {
 			to := stretch(st.chunks, from[i], day)
-			if err := s.openStretch(ctx, g, st, st.chunks[from[i]:to], openings); err != nil {
+			if err := s.openStretch(ctx, pool, st, st.chunks[from[i]:to], openings); err != nil {
 				return err
 			}
 			if from[i] = to; to < len(st.chunks) {
@@ -141,7 +143,7 @@ func stretch(chunks []boundedChunk, from int, day int64) int {
 
 // openStretch begins to open chunks of a stream that share no timestamp with its others. What is in memory needs no
 // goroutine: in most queries of recent data that is nearly all.
-func (s *scan) openStretch(ctx context.Context, g *errgroup.Group, st *stream, chunks []boundedChunk, openings chan<- *opened) error {
+func (s *scan) openStretch(ctx context.Context, pool *workerPool, st *stream, chunks []boundedChunk, openings chan<- *opened) error {
 	shared := sharedSpans(chunks)
 	for i := range chunks {
 		o := &opened{stream: st, next: math.MaxInt64, done: atHand}
@@ -158,7 +160,7 @@ func (s *scan) openStretch(ctx context.Context, g *errgroup.Group, st *stream, c
 			return ctx.Err()
 		}
 		if read != nil {
-			g.Go(func() error {
+			pool.run(func() error {
 				defer close(o.done)
 				o.spans, o.err = read(ctx)
 				return o.err
