@@ -2,6 +2,7 @@ package tsdb
 
 import (
 	"fmt"
+	"math/bits"
 	"slices"
 	"strings"
 
@@ -86,8 +87,26 @@ func union(lists [][]uint32) []uint32 {
 		return lists[0]
 	}
 	out := slices.Concat(lists...)
-	slices.Sort(out)
-	return slices.Compact(out)
+	if len(out) == 0 {
+		return out
+	}
+	// Sorting is faster only if the numbers are few and far apart.
+	words := int(slices.Max(out)/64) + 1
+	if words > 8*len(out) {
+		slices.Sort(out)
+		return slices.Compact(out)
+	}
+	bitmap := make([]uint64, words)
+	for _, ref := range out {
+		bitmap[ref/64] |= 1 << (ref % 64)
+	}
+	out = out[:0]
+	for i, word := range bitmap {
+		for ; word != 0; word &= word - 1 {
+			out = append(out, uint32(64*i+bits.TrailingZeros64(word)))
+		}
+	}
+	return out
 }
 
 // intersect returns the intersection of two ascending lists. It uses galloping search in the longer one.
