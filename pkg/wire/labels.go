@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	prommodel "github.com/prometheus/common/model"
 	"github.com/prometheus/prometheus/model/labels"
@@ -29,6 +30,36 @@ var labelParser = parser.NewParser(parser.Options{})
 // allowed, and a value may be in back quotes or single quotes. The labels are sorted by name, with duplicates and empty
 // values. They retain nothing of the text.
 func ParseLabels(text string) ([]labels.Label, error) {
+	if set, ok := parseCanonicalLabels(text); ok {
+		return set, nil
+	}
+	return parseAnyLabels(text)
+}
+
+// parseCanonicalLabels is the fast path for what shippers send: {a="b", c="d"} with ascending names and without escapes.
+// Prometheus' parser takes 3 % of the CPU time of ingest if there are many streams.
+func parseCanonicalLabels(text string) (set []labels.Label, ok bool) {
+	rest, ok := strings.CutPrefix(text, "{")
+	if !ok || strings.ContainsAny(rest, "\\\n") || strings.ContainsRune(rest, utf8.RuneError) {
+		return nil, false
+	}
+	set = make([]labels.Label, 0, 8)
+	for rest, last := strings.Clone(rest), ""; ; {
+		name, after, named := strings.Cut(rest, `="`)
+		value, after, ended := strings.Cut(after, `"`)
+		if !named || !ended || name <= last || !isLabelName(name) {
+			return nil, false
+		}
+		if set, last = append(set, labels.Label{Name: name, Value: value}), name; after == "}" {
+			return set, true
+		}
+		if rest, ok = strings.CutPrefix(after, ", "); !ok {
+			return nil, false
+		}
+	}
+}
+
+func parseAnyLabels(text string) ([]labels.Label, error) {
 	if !strings.HasPrefix(strings.TrimLeft(text, " \t\r\n"), "{") {
 		return nil, labelError(`expected "{", found %q`, truncate.Short(text))
 	}

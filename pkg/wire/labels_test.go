@@ -112,3 +112,17 @@ func FuzzLabels(f *testing.F) {
 		require.Equal(t, set, again)
 	})
 }
+
+// FuzzCanonicalLabels checks that the fast path accepts only what Prometheus' parser accepts, with the same result.
+func FuzzCanonicalLabels(f *testing.F) {
+	for _, text := range []string{`{a="b", c=""}`, `{__name__="é}", by=","}`, `{b="1", a="2"}`, `{a="1", a="2"}`, `{a="\n"}`, "{a=\"\xff\"}", "{a=\"\r\x00\"}", `{a="b"} `, `{}`} {
+		f.Add(text)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		if got, ok := parseCanonicalLabels(text); ok {
+			want, err := parseAnyLabels(text)
+			require.NoError(t, err)
+			require.Equal(t, want, got)
+		}
+	})
+}
