@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"logstore/pkg/chunk"
+	"logstore/pkg/internal/backoff"
 	"logstore/pkg/schema"
 	"logstore/pkg/wal"
 )
@@ -55,10 +56,15 @@ func (i *Ingester) runWALTruncator(ctx context.Context) {
 	ticker := time.NewTicker(i.cfg.CheckpointPeriod)
 	defer ticker.Stop()
 	for {
+		begin := time.Now()
 		i.truncateLogs()
+		// A truncation visits all chunks. With very many streams, one for each new segment takes a tenth of the CPU time.
+		pause := min(20*time.Since(begin), time.Second)
 		if size := i.data.Size(); size > i.cfg.WALSize {
 			i.checkpoint(ctx, i.cutoff(size))
 			i.truncateLogs()
+		} else if backoff.Sleep(ctx, pause) != nil {
+			return
 		}
 		select {
 		case <-ticker.C:
