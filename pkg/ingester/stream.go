@@ -193,7 +193,7 @@ func sizeOf(in *writeapi.Stream) int {
 	return size
 }
 
-// tokenBucket is a token tokenBucket that is full at first.
+// tokenBucket is the token bucket of a rate limit. It is full at first.
 type tokenBucket struct {
 	// used is the number of tokens that were taken and not refilled, as of the time at.
 	used float64

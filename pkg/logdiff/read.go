@@ -52,7 +52,7 @@ type Progress struct {
 	LeftOut []string `json:"left_out,omitempty"`
 }
 
-// timeSlice is a timeSlice of one of the time ranges, with the number of its lines.
+// timeSlice is a part of one of the time ranges, with the number of its lines.
 type timeSlice struct {
 	TimeRange
 	now   bool

@@ -6,7 +6,7 @@ import (
 	"fmt"
 )
 
-// listPage is a part of a listing: objects or directories, and the token of the next listPage. It is the last listPage if next is
+// listPage is a part of a listing: objects or directories, and the token of the next page. It is the last page if next is
 // empty.
 type listPage struct {
 	objects []ObjectInfo

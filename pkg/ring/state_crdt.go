@@ -18,7 +18,7 @@ type memberEntry struct {
 	Beat uint64
 }
 
-// memberDesc is what a member announces of itself. A Version of 0 means that there is no memberDesc: only a heartbeat was received.
+// memberDesc is what a member announces of itself. A Version of 0 means that there is none: only a heartbeat was received.
 type memberDesc struct {
 	// Version orders bodies: milliseconds by the writer's clock, and always above the version that it replaces.
 	Version uint64

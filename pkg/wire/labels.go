@@ -37,7 +37,7 @@ func ParseLabels(text string) ([]labels.Label, error) {
 }
 
 // parseCanonicalLabels is the fast path for what shippers send: {a="b", c="d"} with ascending names and without escapes.
-// Prometheus' parser takes 3 % of the CPU time of ingest if there are many streams.
+// With many streams, Prometheus' parser costs 3 % more CPU time for ingest.
 func parseCanonicalLabels(text string) (set []labels.Label, ok bool) {
 	rest, ok := strings.CutPrefix(text, "{")
 	if !ok || strings.ContainsAny(rest, "\\\n") || strings.ContainsRune(rest, utf8.RuneError) {

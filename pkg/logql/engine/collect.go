@@ -109,7 +109,7 @@ type repeatKey struct {
 	hash   uint64
 }
 
-// firstPositions finds duplicates. It has the first place of each entry, whichever copy was read first: copies are read
+// firstPositions finds duplicates. It has the first position of each entry, whichever copy was read first: copies are read
 // concurrently, and the order of entries of one timestamp would otherwise differ from run to run.
 type firstPositions struct {
 	first map[repeatKey]entryPosition

@@ -1,7 +1,7 @@
 package engine
 
-// workerPool reuses goroutines, whose stacks have grown: growing a new one for each chunk takes a tenth of the CPU time of
-// a query over many small chunks. It belongs to one query, and one goroutine submits its jobs.
+// workerPool is the worker pool of one query. It reuses goroutines, whose stacks have grown: growing a new one for each
+// chunk takes a tenth of the CPU time of a query over many small chunks. One goroutine submits its jobs.
 type workerPool struct {
 	jobs chan func() error
 	// start starts a goroutine. The function that it is given returns the first error of a job, and takes no job after it.

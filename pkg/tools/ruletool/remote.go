@@ -16,7 +16,7 @@ import (
 	"logstore/pkg/rules"
 )
 
-// remoteFlags has the flags for the connection to a running remoteFlags.
+// remoteFlags are the flags for the connection to a running store.
 type remoteFlags struct {
 	flags client.Flags
 	json  bool
