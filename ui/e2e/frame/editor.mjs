@@ -6,6 +6,7 @@ import { page } from './page.mjs';
 before(() => push({ apple: 'red' }, [[nano(Date.now() - 5000), 'a line of apples']]));
 
 const list = () => page.locator('.cm-tooltip-autocomplete');
+const enabledList = () => page.locator('.cm-tooltip-autocomplete:not(.cm-tooltip-autocomplete-disabled)');
 const text = () => page.locator('.cm-content').textContent();
 
 async function type(query) {
@@ -42,11 +43,12 @@ test('words are offered as a search, and as the kinds of lines that have them', 
 
 test('Tab takes the first completion, Enter one that was chosen', async () => {
   await type('{appl');
-  await list().getByText('apple', { exact: true }).waitFor();
+  await enabledList().getByText('apple', { exact: true }).waitFor();
   await page.keyboard.press('Tab');
   assert.equal(await text(), '{apple=""}');
   await page.keyboard.press('Control+Space');
-  await list().getByText('red').waitFor();
+  // The list may have been open already. It then stays in sight, disabled, until the new completions have come.
+  await enabledList().getByText('red').waitFor();
   await page.keyboard.press('ArrowDown');
   await page.keyboard.press('Enter');
   assert.match(await text(), /^\{apple="red/);
