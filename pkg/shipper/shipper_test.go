@@ -329,8 +329,9 @@ func testCrash(t *testing.T, store string) {
 	put(t, s, chunkOf("acme", 2, stream(2)))
 	require.NoError(t, s.Flush(t.Context()))
 	keys := w.keys()
-	require.Len(t, keys, 2)
+	require.Len(t, keys, 3)
 	if store == schema.StoreBoltDB {
+		require.Contains(t, keys, "index/index_20463/"+uploader+"-index_20463.gz")
 		require.Contains(t, keys, "index/index_20464/"+uploader+"-"+old[0].Name()+".gz")
 	}
 	require.Equal(t, []string{"1 1", "2 2"}, find(t, s, "acme", wholeDay))
@@ -341,10 +342,8 @@ func testCrash(t *testing.T, store string) {
 	}
 	_, err = os.Stat(filepath.Join(dir, "6"+corruptSuffix))
 	require.NoError(t, err)
-	for _, other := range []string{"unknown_1/7", "index_20463"} {
-		_, err = os.Stat(filepath.Join(cfg.ActiveIndexDirectory, other))
-		require.NoError(t, err, "what is no table is left alone")
-	}
+	_, err = os.Stat(filepath.Join(cfg.ActiveIndexDirectory, "unknown_1", "7"))
+	require.NoError(t, err, "what is no table is left alone")
 }
 
 // TestCadence runs the loop in a synctest bubble: files are uploaded when their quarter of an hour is over, and removed when

@@ -133,11 +133,17 @@ func shortName(name string) string {
 func (s *Shipper) adoptTable(parent string, e fs.DirEntry) error {
 	name := e.Name()
 	period, day, ok := s.periods.FindTable(name)
-	if !ok || !e.IsDir() {
+	if !ok {
 		s.logger.Warn("unknown entry in active index directory, ignoring", "name", name)
 		return nil
 	}
 	dir := filepath.Join(parent, name)
+	if !e.IsDir() {
+		// Loki 1 wrote a table as one file.
+		if err := moveIntoDirectory(dir); err != nil {
+			return err
+		}
+	}
 	files, err := os.ReadDir(dir)
 	if err != nil {
 		return err
@@ -156,6 +162,17 @@ func (s *Shipper) adoptTable(parent string, e fs.DirEntry) error {
 	}
 	_ = os.Remove(dir) // It succeeds if the directory is empty.
 	return nil
+}
+
+// moveIntoDirectory replaces a file by a directory of the same name that contains it.
+func moveIntoDirectory(path string) error {
+	if err := os.Rename(path, path+tempSuffix); err != nil {
+		return err
+	}
+	if err := os.Mkdir(path, 0o777); err != nil {
+		return err
+	}
+	return os.Rename(path+tempSuffix, filepath.Join(path, filepath.Base(path)))
 }
 
 // adoptFile adds a file of an earlier run to the local files. A damaged one is quarantined, so that it does not prevent
