@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"slices"
 	"syscall"
 	"time"
 )
@@ -74,15 +73,14 @@ func pairQuery(ts []*target, m *manifest, q *query, reps int, budget time.Durati
 			wall, cpu = append(wall, samples[0].Wall/samples[1].Wall), append(cpu, max(samples[0].CPU, 1e-6)/max(samples[1].CPU, 1e-6))
 		}
 	}
-	middle := func(v []float64) float64 { return slices.Sorted(slices.Values(v))[len(v)/2] }
-	fmt.Printf("| %s | %d | %.1f | %.1f | %s | %s |\n", q.name, len(wall), middle(ms[0]), middle(ms[1]), medianWithInterval(wall), medianWithInterval(cpu))
+	fmt.Printf("| %s | %d | %.1f | %.1f | %s | %s |\n", q.name, len(wall), med(ms[0]), med(ms[1]), medianWithInterval(wall), medianWithInterval(cpu))
 	return nil
 }
 
 // medianWithInterval formats the median and the order statistics that enclose it with a confidence of 95 %.
 func medianWithInterval(v []float64) string {
-	slices.Sort(v)
+	median := med(v) // sorts v
 	n := len(v)
 	low := max(0, int((float64(n)-1.96*math.Sqrt(float64(n)))/2))
-	return fmt.Sprintf("%.2f (%.2f to %.2f)", (v[(n-1)/2]+v[n/2])/2, v[low], v[n-1-low])
+	return fmt.Sprintf("%.2f (%.2f to %.2f)", median, v[low], v[n-1-low])
 }
