@@ -11,8 +11,6 @@ import (
 	"slices"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"logstore/pkg/objstore"
 	"logstore/pkg/schema"
 )
@@ -129,20 +127,16 @@ func (t *remoteTable) confirmGone(ctx context.Context, found map[schema.IndexFil
 	}
 	t.mu.Unlock()
 	there := make([]bool, len(missing))
-	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(t.c.cfg.Parallelism)
-	for i, object := range missing {
-		group.Go(func() error {
-			_, err := t.bucket().Stat(ctx, object.Key(t.keyPrefix()))
-			there[i] = err == nil
-			if errors.Is(err, objstore.ErrNotFound) {
-				t.c.s.recent.forget(t.key, object)
-				return nil
-			}
-			return err
-		})
-	}
-	if err := group.Wait(); err != nil {
+	err = forEach(ctx, len(missing), t.c.cfg.Parallelism, func(ctx context.Context, i int) error {
+		_, err := t.bucket().Stat(ctx, missing[i].Key(t.keyPrefix()))
+		there[i] = err == nil
+		if errors.Is(err, objstore.ErrNotFound) {
+			t.c.s.recent.forget(t.key, missing[i])
+			return nil
+		}
+		return err
+	})
+	if err != nil {
 		return err
 	}
 	for i, object := range missing {
