@@ -14,11 +14,11 @@ TEST := $(GO) test -count=1 -vet=off -ldflags=-w
 # The newest that Go 1.26 builds.
 GORELEASER := github.com/goreleaser/goreleaser/v2@v2.15.4
 # Packages whose tests also run under the race detector: those with goroutines of their own.
-RACE := ./pkg/wal/... ./pkg/columns/... ./pkg/fanout/... ./pkg/server/... ./pkg/ingester/... ./pkg/distributor/... ./pkg/objstore/... ./pkg/shipper/... ./pkg/compactor/... ./pkg/deletes/... ./pkg/store/... ./pkg/skipindex/skipstore/... ./pkg/logql/engine/... ./pkg/querier/... ./pkg/api/... ./pkg/limits/... ./pkg/app/... ./pkg/ruler/... ./pkg/remotewrite/... ./pkg/alertmanager/... ./pkg/cache/... ./pkg/dataversion/... ./pkg/ring/... ./pkg/rpc/... ./pkg/cluster/... ./pkg/auth/... ./pkg/certs/... ./pkg/trace/...
+RACE := ./pkg/wal/... ./pkg/logql/columns/... ./pkg/querier/fanout/... ./internal/server/... ./pkg/ingester/... ./pkg/distributor/... ./pkg/objstore/... ./pkg/shipper/... ./pkg/compactor/... ./pkg/deletes/... ./pkg/store/... ./pkg/store/skipstore/... ./pkg/logql/engine/... ./pkg/querier/... ./pkg/api/... ./pkg/limits/... ./pkg/app/... ./pkg/ruler/... ./pkg/ruler/remotewrite/... ./pkg/ruler/alertmanager/... ./pkg/cache/... ./pkg/cache/dataversion/... ./pkg/ring/... ./pkg/cluster/rpc/... ./pkg/cluster/... ./pkg/auth/... ./internal/certs/... ./internal/trace/...
 # Left out there, as they take much CPU time and would find nothing: they run in one goroutine, or do at length what others do briefly.
 RACE_SKIP := ^(TestBalance|TestEven|TestEvenAtRest|TestValidConfigurationsStart|TestModel|TestCompactedLikeLoki|TestLargeDay|TestReplicasCutAlike|TestReplicasAgreeAgain|TestWhenChunksAreFlushed|TestDamagedPage|TestDeletesAgainstPlain|TestNoted)$$
 
-# The web page: sources in ui/, built files in pkg/ui/dist, which are committed so that go install needs no Node.
+# The web page: sources in ui/, built files in pkg/api/ui/dist, which are committed so that go install needs no Node.
 .PHONY: ui
 ui: ## builds the web page anew
 	cd ui && { [ -d node_modules ] || npm ci --ignore-scripts --no-audit --no-fund; } && npm run check && npm run build
@@ -42,11 +42,11 @@ tools: ## what the tests need that Go does not bring
 	./scripts/install-test-tools.sh
 
 lint: ## formatting and golangci-lint, which vets, too
-	@test -z "$$(gofmt -l cmd pkg integration deploy bench)" || { gofmt -l cmd pkg integration deploy bench; echo "gofmt the files above"; exit 1; }
+	@test -z "$$(gofmt -l cmd pkg internal integration deploy bench)" || { gofmt -l cmd pkg internal integration deploy bench; echo "gofmt the files above"; exit 1; }
 	$(BIN)/golangci-lint run ./...
 
 unit: ## tests beside the code
-	$(TEST) ./pkg/... ./cmd/...
+	$(TEST) ./pkg/... ./internal/... ./cmd/...
 
 race: ## the concurrent packages under the race detector
 	CGO_ENABLED=1 $(TEST) -race -short -skip '$(RACE_SKIP)' $(RACE)
@@ -86,7 +86,7 @@ released: build ## opens the data of released versions, and looks for all that t
 		$(RELEASED)/check-released.sh $(BIN)/logstore && $(RELEASED)/offers.sh $(BIN)/logstore; fi
 
 bench: ## Go benchmarks; compare two runs with benchstat
-	$(GO) test -run '^$$' -bench . -benchmem ./pkg/...
+	$(GO) test -run '^$$' -bench . -benchmem ./pkg/... ./internal/...
 
 overhead: build ## CPU time of three members for a line, against one member; wants a machine that does nothing else
 	LOGSTORE_BIN=$(BIN)/logstore LOGSTORE_SOAK=1 $(GO) test -v -count 1 -run TestReplicationOverhead ./integration

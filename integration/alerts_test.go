@@ -18,8 +18,8 @@ import (
 
 	"logstore/integration/faultproxy"
 	"logstore/integration/testservers"
+	"logstore/internal/certs/certstest"
 	"logstore/pkg/auth"
-	"logstore/pkg/certs/certstest"
 )
 
 // hastyAlerts returns the alert rules without their `for` durations, and the names of the alerts.

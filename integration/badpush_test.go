@@ -15,7 +15,7 @@ import (
 	"github.com/golang/snappy"
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/wire"
+	"logstore/pkg/push/wire"
 )
 
 // tightLimits is a configuration that rejects bodies of a megabyte.

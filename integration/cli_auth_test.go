@@ -12,8 +12,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"logstore/internal/certs/certstest"
 	"logstore/pkg/auth"
-	"logstore/pkg/certs/certstest"
 )
 
 // secured is a store with TLS and users. Its directory has the files for clients: ca.pem, and a certificate and a key

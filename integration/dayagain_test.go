@@ -19,19 +19,19 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sync/errgroup"
 
-	"logstore/pkg/bucketset"
-	"logstore/pkg/chunk"
+	"logstore/internal/decbuf"
 	"logstore/pkg/config"
-	"logstore/pkg/decbuf"
+	"logstore/pkg/config/bucketset"
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/schema"
+	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql"
 	"logstore/pkg/model"
+	"logstore/pkg/model/tenant"
 	"logstore/pkg/objstore"
-	"logstore/pkg/schema"
 	"logstore/pkg/shipper"
-	"logstore/pkg/skipindex"
-	"logstore/pkg/skipindex/skipstore"
 	"logstore/pkg/store"
-	"logstore/pkg/tenant"
+	"logstore/pkg/store/skipstore"
 )
 
 // daily is a bucket with one day of logs, which it copies to other days: their index and skip indexes are as if the
@@ -259,7 +259,7 @@ func moveSkipIndex(c *describedChunk, by time.Duration) (out describedChunk, err
 	return out, nil
 }
 
-// moveColumns changes the timestamps in the columns of blocks, whose format is in pkg/skipindex/FORMAT.md.
+// moveColumns changes the timestamps in the columns of blocks, whose format is in pkg/format/skipindex/FORMAT.md.
 func moveColumns(columns []byte, by time.Duration) error {
 	r := decbuf.Buf{B: columns}
 	for len(r.B) > 0 {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/wire"
+	"logstore/pkg/push/wire"
 )
 
 // TestDeletesOfMembers sends a delete request to one member, and checks that its lines are hidden on all members

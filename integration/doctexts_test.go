@@ -67,7 +67,7 @@ func TestDocsAlerts(t *testing.T) {
 func sourceTexts(t *testing.T) map[string]*regexp.Regexp {
 	t.Helper()
 	texts := map[string]*regexp.Regexp{}
-	for _, top := range []string{"cmd", "pkg"} {
+	for _, top := range []string{"cmd", "pkg", "internal"} {
 		require.NoError(t, filepath.WalkDir(filepath.Join(root, top), func(path string, d fs.DirEntry, err error) error {
 			if err != nil || d.IsDir() || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
 				return err

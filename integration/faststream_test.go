@@ -13,8 +13,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/integration/testservers"
-	"logstore/pkg/client"
-	"logstore/pkg/wire"
+	"logstore/pkg/push/wire"
+	"logstore/pkg/tools/client"
 )
 
 // TestSplitStream pushes one stream whose rate is far above the limit of a stream without shard_streams, and too high

@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/pkg/model"
-	"logstore/pkg/wire"
+	"logstore/pkg/push/wire"
 )
 
 // grafanaRequest is a request that Grafana's Loki data source or Logs Drilldown sends, with a check of what they need

@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/wire"
+	"logstore/pkg/push/wire"
 )
 
 // TestLayoutIsKept pushes a line and stops the process, and checks that a start is refused with a schema under which

@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/integration/faultproxy"
-	"logstore/pkg/wire"
+	"logstore/pkg/push/wire"
 )
 
 // tenantsOfLimits has a tenant for each query limit.

@@ -13,7 +13,7 @@ import (
 	"github.com/golang/snappy"
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/wire"
+	"logstore/pkg/push/wire"
 )
 
 // unlimited raises the limits that a load at full speed would exceed.

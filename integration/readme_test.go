@@ -35,7 +35,7 @@ func copyOfSource(t *testing.T) string {
 		require.NoError(t, err)
 		writeFile(t, dir, name, string(text))
 	}
-	for _, name := range []string{"cmd", "pkg"} {
+	for _, name := range []string{"cmd", "pkg", "internal"} {
 		require.NoError(t, os.CopyFS(filepath.Join(dir, name), os.DirFS(filepath.Join(root, name))))
 	}
 	return dir

@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/integration/testservers"
-	"logstore/pkg/wire"
+	"logstore/pkg/push/wire"
 )
 
 const rulerConfig = `

@@ -12,8 +12,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"logstore/internal/certs/certstest"
 	"logstore/pkg/auth"
-	"logstore/pkg/certs/certstest"
 )
 
 // secret is contained in every secret of the configuration below.

@@ -15,7 +15,7 @@ import (
 	"github.com/coder/websocket"
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/wire"
+	"logstore/pkg/push/wire"
 )
 
 // tailFrameJSON is a message of a tail.

@@ -13,8 +13,8 @@ import (
 	"github.com/coder/websocket"
 	"github.com/stretchr/testify/require"
 
+	"logstore/internal/certs/certstest"
 	"logstore/pkg/auth"
-	"logstore/pkg/certs/certstest"
 )
 
 // tlsClient returns a client that trusts an authority and presents the certificates.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/wire"
+	"logstore/pkg/push/wire"
 )
 
 // errorLine matches the message of an error in a log.

@@ -20,7 +20,7 @@ import (
 	"github.com/golang/snappy"
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/wire"
+	"logstore/pkg/push/wire"
 )
 
 // workload pushes numbered lines from several writers and records which were acknowledged. Each writer has its own

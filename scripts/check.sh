@@ -5,7 +5,7 @@ cd "$(dirname "$0")/.."
 base=${1:-$(git merge-base HEAD origin/main 2>/dev/null || git merge-base HEAD main 2>/dev/null || echo HEAD)}
 mapfile -t packages < <(
   { git diff --name-only "$base" -- '*.go'; git ls-files --others --exclude-standard -- '*.go'; } |
-    grep -E '^(cmd|pkg)/' | grep -v /testdata/ | xargs -r -n 1 dirname | sort -u | while read -r dir; do
+    grep -E '^(cmd|pkg|internal)/' | grep -v /testdata/ | xargs -r -n 1 dirname | sort -u | while read -r dir; do
       compgen -G "$dir/*.go" >/dev/null && echo "./$dir"
     done
 )

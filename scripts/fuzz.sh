@@ -11,7 +11,9 @@ module=$(go list -m)
 found=$(go env GOCACHE)/fuzz/$module
 export found
 
-mapfile -t targets < <(grep -roH --include='*_test.go' -E '^func Fuzz[A-Za-z0-9_]+' "${2:-pkg}" | sed -E 's|^(.*)/[^/]*:func |\1 |' | sort)
+dirs=(pkg internal)
+[[ $# -lt 2 ]] || dirs=("$2")
+mapfile -t targets < <(grep -roH --include='*_test.go' -E '^func Fuzz[A-Za-z0-9_]+' "${dirs[@]}" | sed -E 's|^(.*)/[^/]*:func |\1 |' | sort)
 mapfile -t packages < <(printf './%s\n' "${targets[@]% *}" | sort -u)
 
 # One binary for each package. Only packages of this module count what an input reaches: with `go test -fuzz`, all dependencies and the

@@ -1,5 +1,5 @@
 // A Vite plugin that writes which source the built files are of: a SHA-256 over the names and contents of the files that
-// decide the result, in the order of their names. The Go test in pkg/ui computes the same.
+// decide the result, in the order of their names. The Go test in pkg/api/ui computes the same.
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';

@@ -11,7 +11,7 @@ export default defineConfig({
   base: './',
   plugins: [preact(), sourceHash(), early],
   build: {
-    outDir: '../pkg/ui/dist',
+    outDir: '../pkg/api/ui/dist',
     emptyOutDir: true,
     target: 'es2022',
     modulePreload: { polyfill: false },

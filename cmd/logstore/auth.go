@@ -13,7 +13,7 @@ import (
 	"golang.org/x/term"
 
 	"logstore/pkg/auth"
-	"logstore/pkg/cli"
+	"logstore/pkg/tools/cli"
 )
 
 // credentials returns the commands that create entries of the users file.

@@ -9,9 +9,9 @@ import (
 	"runtime"
 	"syscall"
 
-	"logstore/pkg/cli"
 	"logstore/pkg/config"
 	"logstore/pkg/tools/admin"
+	"logstore/pkg/tools/cli"
 	"logstore/pkg/tools/configtool"
 	"logstore/pkg/tools/logcli"
 	"logstore/pkg/tools/ruletool"

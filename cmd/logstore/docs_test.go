@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/cli"
+	"logstore/pkg/tools/cli"
 )
 
 var update = flag.Bool("update", false, "write docs/command-line.md anew")

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"logstore/pkg/cli"
-	"logstore/pkg/client"
+	"logstore/pkg/tools/cli"
+	"logstore/pkg/tools/client"
 )
 
 // health checks whether a running store is ready, for health checks of containers without a shell.

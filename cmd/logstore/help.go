@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"io"
 
-	"logstore/pkg/cli"
 	"logstore/pkg/config"
+	"logstore/pkg/tools/cli"
 	"logstore/pkg/tools/logcli"
 )
 

@@ -12,12 +12,12 @@ import (
 	"syscall"
 	_ "time/tzdata" // time zones for templates, on a machine without tzdata
 
+	"logstore/internal/failpoint"
 	"logstore/pkg/api"
 	"logstore/pkg/app"
-	"logstore/pkg/cli"
-	"logstore/pkg/componentconfig"
 	"logstore/pkg/config"
-	"logstore/pkg/failpoint"
+	"logstore/pkg/config/componentconfig"
+	"logstore/pkg/tools/cli"
 )
 
 // Set by the linker, see the Makefile.

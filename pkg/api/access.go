@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"logstore/pkg/auth"
-	"logstore/pkg/tenant"
+	"logstore/pkg/model/tenant"
 )
 
 // Route is a path that is served.

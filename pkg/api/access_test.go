@@ -16,9 +16,9 @@ import (
 	"logstore/pkg/auth"
 	"logstore/pkg/deletes"
 	"logstore/pkg/limits"
+	"logstore/pkg/model/tenant"
 	"logstore/pkg/objstore/objstoretest"
 	"logstore/pkg/ruler"
-	"logstore/pkg/tenant"
 )
 
 // guarded returns an API with users named after their only scope, all of tenant "a"; "all" has every scope.

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"logstore/pkg/internal/truncate"
+	"logstore/internal/truncate"
 )
 
 // index is a page for a person who opened the address in a browser, and a health check for clients that ask for /.

@@ -13,19 +13,19 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/internal/membudget"
+	"logstore/internal/server"
+	"logstore/internal/trace"
 	"logstore/pkg/auth"
 	"logstore/pkg/deletes"
 	"logstore/pkg/limits"
 	"logstore/pkg/logql/engine"
-	"logstore/pkg/membudget"
 	"logstore/pkg/model"
 	"logstore/pkg/patterns"
+	"logstore/pkg/push/wire"
 	"logstore/pkg/querier"
 	"logstore/pkg/ring"
 	"logstore/pkg/ruler"
-	"logstore/pkg/server"
-	"logstore/pkg/trace"
-	"logstore/pkg/wire"
 )
 
 // Config holds the settings of the HTTP surface.

@@ -6,8 +6,8 @@ import (
 	"net/http"
 	"time"
 
-	"logstore/pkg/logdiff"
 	"logstore/pkg/logql/syntax"
+	"logstore/pkg/querier/logdiff"
 )
 
 // defaultChangedLimit is how many differences are returned.

@@ -20,14 +20,14 @@ import (
 	"logstore/integration/conformance"
 	"logstore/pkg/api"
 	"logstore/pkg/cache"
-	"logstore/pkg/dataversion"
-	"logstore/pkg/internal/logqltest/enginetest"
+	"logstore/pkg/cache/dataversion"
 	"logstore/pkg/limits"
 	"logstore/pkg/logql"
+	"logstore/pkg/logql/logqltest/enginetest"
 	"logstore/pkg/model"
+	"logstore/pkg/model/tenant"
+	"logstore/pkg/push/writeapi"
 	"logstore/pkg/querier"
-	"logstore/pkg/tenant"
-	"logstore/pkg/writeapi"
 )
 
 const testdata = "../../integration/testdata/conformance/"

@@ -10,9 +10,9 @@ import (
 
 	"github.com/prometheus/common/model"
 
+	"logstore/internal/truncate"
 	"logstore/pkg/auth"
 	"logstore/pkg/deletes"
-	"logstore/pkg/internal/truncate"
 )
 
 // requestIDHeader has the ID of a new request, since the answer has no body.

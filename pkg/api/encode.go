@@ -10,7 +10,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
-	"logstore/pkg/internal/jsonscan"
+	"logstore/internal/jsonscan"
 	"logstore/pkg/logql/engine"
 )
 

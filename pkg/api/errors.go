@@ -8,14 +8,14 @@ import (
 	"strconv"
 	"time"
 
+	"logstore/internal/membudget"
+	"logstore/internal/redact"
 	"logstore/pkg/auth"
-	"logstore/pkg/internal/redact"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
-	"logstore/pkg/membudget"
+	"logstore/pkg/model/tenant"
+	"logstore/pkg/push/writeapi"
 	"logstore/pkg/querier"
-	"logstore/pkg/tenant"
-	"logstore/pkg/writeapi"
 )
 
 // statusClientClosed is the status that proxies log when a client disconnects before its answer.

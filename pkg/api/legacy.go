@@ -3,7 +3,7 @@ package api
 import (
 	"net/http"
 
-	"logstore/pkg/internal/jsonscan"
+	"logstore/internal/jsonscan"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/querier"

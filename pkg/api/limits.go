@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"net/http"
 
-	"logstore/pkg/tenant"
+	"logstore/pkg/model/tenant"
 )
 
 // publishedLimits returns the limits of the request's tenant that may be published, by their keys.

@@ -18,9 +18,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
 
-	"logstore/pkg/membudget"
+	"logstore/internal/membudget"
+	"logstore/internal/trace"
 	"logstore/pkg/querier"
-	"logstore/pkg/trace"
 )
 
 type metrics struct {

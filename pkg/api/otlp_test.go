@@ -16,7 +16,7 @@ import (
 	"logstore/pkg/api"
 	"logstore/pkg/distributor"
 	"logstore/pkg/limits"
-	"logstore/pkg/wire"
+	"logstore/pkg/push/wire"
 )
 
 type distributorFunc func(ctx context.Context, req *wire.PushRequest) error

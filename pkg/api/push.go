@@ -5,10 +5,10 @@ import (
 	"net/http"
 	"strconv"
 
+	"logstore/internal/membudget"
 	"logstore/pkg/distributor"
-	"logstore/pkg/membudget"
-	"logstore/pkg/tenant"
-	"logstore/pkg/wire"
+	"logstore/pkg/model/tenant"
+	"logstore/pkg/push/wire"
 )
 
 func header(r *http.Request) wire.Header {

@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"logstore/pkg/internal/truncate"
+	"logstore/internal/truncate"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/querier"

@@ -13,9 +13,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 
+	"logstore/internal/server"
 	"logstore/pkg/api"
 	"logstore/pkg/limits"
-	"logstore/pkg/server"
 )
 
 // TestHead checks that HEAD, which probes use, has the status of GET, except for routes that change something.

@@ -6,10 +6,10 @@ import (
 	"net/http"
 	"strings"
 
+	"logstore/internal/truncate"
 	"logstore/pkg/auth"
-	"logstore/pkg/internal/truncate"
 	"logstore/pkg/ruler"
-	"logstore/pkg/rules"
+	"logstore/pkg/ruler/rules"
 )
 
 // maxRuleGroup limits the body of a rule group, in bytes.

@@ -8,11 +8,11 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
-	"logstore/pkg/internal/redact"
-	"logstore/pkg/internal/truncate"
+	"logstore/internal/redact"
+	"logstore/internal/truncate"
 	"logstore/pkg/logql/syntax"
-	"logstore/pkg/rules"
-	"logstore/pkg/tenant"
+	"logstore/pkg/model/tenant"
+	"logstore/pkg/ruler/rules"
 )
 
 // envelope wraps the answers of Prometheus' API.

@@ -4,7 +4,7 @@ import (
 	"net/http"
 	"strconv"
 
-	"logstore/pkg/internal/truncate"
+	"logstore/internal/truncate"
 )
 
 // prepareShutdown shows, sets and removes the marker.

@@ -12,10 +12,10 @@ import (
 	"github.com/coder/websocket"
 	"github.com/prometheus/prometheus/model/labels"
 
-	"logstore/pkg/internal/redact"
+	"logstore/internal/redact"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/model/tenant"
 	"logstore/pkg/querier"
-	"logstore/pkg/tenant"
 )
 
 const (

@@ -4,8 +4,8 @@ import (
 	"net/http"
 	"strings"
 
+	"logstore/pkg/api/ui"
 	"logstore/pkg/auth"
-	"logstore/pkg/ui"
 )
 
 // pagePolicy is the Content-Security-Policy: the page loads only its own files and calls only its own server. Styles are

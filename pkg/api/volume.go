@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"strings"
 
-	"logstore/pkg/internal/bytesize"
+	"logstore/internal/bytesize"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"

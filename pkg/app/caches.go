@@ -7,7 +7,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"logstore/pkg/cache"
-	"logstore/pkg/componentconfig"
+	"logstore/pkg/config/componentconfig"
 )
 
 // caches are all caches of the process. One that is not configured stores nothing.

@@ -8,15 +8,15 @@ import (
 
 	"logstore/pkg/cluster"
 	"logstore/pkg/compactor"
+	"logstore/pkg/compactor/bundler"
 	"logstore/pkg/config"
 	"logstore/pkg/deletes"
-	"logstore/pkg/fsck"
 	"logstore/pkg/logql"
 	"logstore/pkg/model"
 	"logstore/pkg/objstore"
 	"logstore/pkg/ring"
-	"logstore/pkg/skipindex/compaction"
 	"logstore/pkg/store"
+	"logstore/pkg/store/fsck"
 )
 
 // newDeletes builds the store of delete requests. Without retention no compactor processes them, so there is none.
@@ -60,7 +60,7 @@ func (a *App) skipIndexBuilder(index []objstore.Bucket) (func(context.Context) e
 	if err != nil {
 		return nil, err
 	}
-	b := &compaction.Bundler{
+	b := &bundler.Bundler{
 		Bucket: &fsck.Bucket{Periods: a.periods, Index: index, Chunks: chunks, Dir: a.set.SkipIndexesAt.Directory},
 		Build:  a.store.BuildSkipIndex, PerPass: a.set.SkipIndexesAt.PerPass,
 	}

@@ -3,7 +3,7 @@ package app
 import (
 	"strings"
 
-	"logstore/pkg/server"
+	"logstore/internal/server"
 )
 
 // restrictFiles removes the permissions of other users from the files of the store, existing and new ones.

@@ -20,8 +20,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/pkg/api"
-	"logstore/pkg/componentconfig"
 	"logstore/pkg/config"
+	"logstore/pkg/config/componentconfig"
 )
 
 // manyParts enables as many parts of the process as can be combined.

@@ -6,14 +6,14 @@ import (
 	"strings"
 	"time"
 
+	"logstore/pkg/cache/dataversion"
 	"logstore/pkg/cluster"
 	"logstore/pkg/config"
-	"logstore/pkg/dataversion"
-	"logstore/pkg/fanout"
 	"logstore/pkg/logql"
 	"logstore/pkg/model"
+	"logstore/pkg/push/writeapi"
 	"logstore/pkg/querier"
-	"logstore/pkg/writeapi"
+	"logstore/pkg/querier/fanout"
 )
 
 func (a *App) newQuerier() error {

@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"logstore/pkg/remotewrite"
-	"logstore/pkg/rules"
+	"logstore/pkg/ruler/remotewrite"
+	"logstore/pkg/ruler/rules"
 )
 
 // newRemoteWrite builds the remote write of recording rules.

@@ -5,16 +5,16 @@ import (
 	"fmt"
 	"net"
 
-	"logstore/pkg/chunk"
 	"logstore/pkg/cluster"
-	"logstore/pkg/fanout"
+	"logstore/pkg/cluster/rpc"
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/skipindex"
 	"logstore/pkg/ingester"
 	"logstore/pkg/logql"
+	"logstore/pkg/push/writeapi"
+	"logstore/pkg/querier/fanout"
 	"logstore/pkg/ring"
-	"logstore/pkg/rpc"
 	"logstore/pkg/shipper"
-	"logstore/pkg/skipindex"
-	"logstore/pkg/writeapi"
 )
 
 // rpcConfig returns the configuration of calls between members.

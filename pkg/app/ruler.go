@@ -1,9 +1,9 @@
 package app
 
 import (
-	"logstore/pkg/alertmanager"
 	"logstore/pkg/ruler"
-	"logstore/pkg/rules"
+	"logstore/pkg/ruler/alertmanager"
+	"logstore/pkg/ruler/rules"
 )
 
 // newRuler builds the ruler over the querier.

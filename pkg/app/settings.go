@@ -5,10 +5,10 @@ import (
 	"log/slog"
 	"strings"
 
-	"logstore/pkg/componentconfig"
+	"logstore/internal/membudget"
+	"logstore/internal/server"
 	"logstore/pkg/config"
-	"logstore/pkg/membudget"
-	"logstore/pkg/server"
+	"logstore/pkg/config/componentconfig"
 )
 
 // NewLogger returns the process's logger. A level that is given follows the configuration and may be changed later.

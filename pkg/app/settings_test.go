@@ -10,9 +10,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/pkg/cache"
-	"logstore/pkg/componentconfig"
 	"logstore/pkg/config"
-	"logstore/pkg/fanout"
+	"logstore/pkg/config/componentconfig"
+	"logstore/pkg/querier/fanout"
 )
 
 // configured returns a process that has only its settings.

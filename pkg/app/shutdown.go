@@ -8,8 +8,8 @@ import (
 	"os"
 	"sync"
 
-	"logstore/pkg/server"
-	"logstore/pkg/writeapi"
+	"logstore/internal/server"
+	"logstore/pkg/push/writeapi"
 )
 
 // stopRequest lets an HTTP request stop the process.

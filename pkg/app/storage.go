@@ -3,8 +3,8 @@ package app
 import (
 	"context"
 
-	"logstore/pkg/bucketset"
 	"logstore/pkg/cache"
+	"logstore/pkg/config/bucketset"
 	"logstore/pkg/objstore"
 	"logstore/pkg/shipper"
 	"logstore/pkg/store"

@@ -3,8 +3,8 @@ package app
 import (
 	"crypto/tls"
 
-	"logstore/pkg/certs"
-	"logstore/pkg/componentconfig"
+	"logstore/internal/certs"
+	"logstore/pkg/config/componentconfig"
 )
 
 func (a *App) serverTLS(name string, c *certs.ServerConfig) (*tls.Config, error) {

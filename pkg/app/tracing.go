@@ -3,7 +3,7 @@ package app
 import (
 	"os"
 
-	"logstore/pkg/trace"
+	"logstore/internal/trace"
 )
 
 // newTracer builds the tracer, if an exporter is configured.

@@ -4,7 +4,7 @@ import (
 	"net"
 	"strings"
 
-	"logstore/pkg/server"
+	"logstore/internal/server"
 )
 
 // address returns the URL of a path for a user on this machine.

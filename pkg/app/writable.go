@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"logstore/pkg/server"
+	"logstore/internal/server"
 )
 
 // writableEvery is how often the local directories are checked.

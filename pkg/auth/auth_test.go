@@ -22,7 +22,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/crypto/bcrypt"
 
-	"logstore/pkg/tenant"
+	"logstore/pkg/model/tenant"
 )
 
 func hashed(t testing.TB, password string) string {

@@ -8,7 +8,7 @@ import (
 	"net/http"
 	"strings"
 
-	"logstore/pkg/tenant"
+	"logstore/pkg/model/tenant"
 )
 
 // ErrRevoked is wrapped by the cause with which the context of Watch ends. The cause also wraps the reason:

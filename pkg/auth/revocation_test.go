@@ -11,7 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/tenant"
+	"logstore/pkg/model/tenant"
 )
 
 // TestRevocation changes the users while requests run: those that would be refused now are canceled, and no others.

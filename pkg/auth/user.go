@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/crypto/bcrypt"
 
-	"logstore/pkg/tenant"
+	"logstore/pkg/model/tenant"
 )
 
 // Scope is a permission of a user.

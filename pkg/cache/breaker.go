@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"logstore/pkg/internal/backoff"
+	"logstore/internal/backoff"
 )
 
 // Bounds of the pause between two probes of a server that failed, which grows exponentially.

@@ -20,7 +20,7 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/internal/leaktest"
+	"logstore/internal/leaktest"
 )
 
 func TestMain(m *testing.M) { leaktest.Main(m) }

@@ -3,7 +3,7 @@ package cache
 import (
 	"context"
 
-	"logstore/pkg/compress"
+	"logstore/pkg/format/compress"
 )
 
 // Compressed stores values in another cache, compressed with snappy. Its keys are its own, so that members with and

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"logstore/pkg/internal/lru"
+	"logstore/internal/lru"
 )
 
 // LocalConfig describes a cache in this process.

@@ -18,8 +18,8 @@ import (
 	"github.com/bradfitz/gomemcache/memcache"
 	"github.com/cespare/xxhash/v2"
 
-	"logstore/pkg/certs"
-	"logstore/pkg/internal/backoff"
+	"logstore/internal/backoff"
+	"logstore/internal/certs"
 )
 
 // MemcachedConfig describes memcached servers.

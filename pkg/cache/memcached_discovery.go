@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"logstore/pkg/internal/dnsname"
+	"logstore/internal/dnsname"
 )
 
 const defaultMemcachedPort = 11211

@@ -3,7 +3,7 @@ package cache
 import (
 	"context"
 
-	"logstore/pkg/trace"
+	"logstore/internal/trace"
 )
 
 // traced is a cache in another process whose look-ups are spans. Look-ups in this process are too short for spans.

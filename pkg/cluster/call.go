@@ -8,9 +8,9 @@ import (
 	"iter"
 	"time"
 
+	"logstore/pkg/cluster/rpc"
+	"logstore/pkg/push/writeapi"
 	"logstore/pkg/ring"
-	"logstore/pkg/rpc"
-	"logstore/pkg/writeapi"
 )
 
 // Codec encodes and decodes the questions or the answers of a Call.

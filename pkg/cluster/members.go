@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
+	"logstore/pkg/cluster/rpc"
 	"logstore/pkg/ring"
-	"logstore/pkg/rpc"
 )
 
 // Ring lists the members.

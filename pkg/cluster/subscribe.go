@@ -7,9 +7,9 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/pkg/cluster/rpc"
+	"logstore/pkg/push/writeapi"
 	"logstore/pkg/ring"
-	"logstore/pkg/rpc"
-	"logstore/pkg/writeapi"
 )
 
 // Subscriber receives the pushes that other members store.

@@ -12,12 +12,12 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"logstore/pkg/chunk"
 	"logstore/pkg/deletes"
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/schema"
 	"logstore/pkg/limits"
 	"logstore/pkg/model"
 	"logstore/pkg/objstore"
-	"logstore/pkg/schema"
 )
 
 // Chunks reads and writes chunk objects; *store.Store implements it.

@@ -15,12 +15,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/pkg/deletes"
+	"logstore/pkg/format/schema"
+	"logstore/pkg/format/tsdb"
 	"logstore/pkg/limits"
 	"logstore/pkg/model"
 	"logstore/pkg/objstore"
 	"logstore/pkg/objstore/objstoretest"
-	"logstore/pkg/schema"
-	"logstore/pkg/tsdb"
 )
 
 func app(name string) labels.Labels { return labels.FromStrings("app", name, "job", "test") }

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"logstore/pkg/compress"
+	"logstore/pkg/format/compress"
 )
 
 // Config holds the settings of the blocks compactor and logstore.

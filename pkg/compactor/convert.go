@@ -11,10 +11,10 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"logstore/pkg/boltindex"
+	"logstore/pkg/format/boltindex"
+	"logstore/pkg/format/schema"
+	"logstore/pkg/format/tsdb"
 	"logstore/pkg/objstore"
-	"logstore/pkg/schema"
-	"logstore/pkg/tsdb"
 )
 
 // This file has what differs between the index stores: the names and the format of compacted files. Index files of

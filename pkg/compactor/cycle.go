@@ -11,8 +11,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"logstore/pkg/deletes"
+	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
-	"logstore/pkg/schema"
 )
 
 // cycle runs one pass: it removes what is due, then processes every table. The failure of one table does not stop the

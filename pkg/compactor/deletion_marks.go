@@ -16,10 +16,10 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"logstore/pkg/boltindex"
-	"logstore/pkg/internal/truncate"
+	"logstore/internal/truncate"
+	"logstore/pkg/format/boltindex"
+	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
-	"logstore/pkg/schema"
 )
 
 const marksPrefix = "__logstore__/compactor/marks/"

@@ -1,6 +1,6 @@
 package compactor
 
-import "logstore/pkg/failpoint"
+import "logstore/internal/failpoint"
 
 // The places at which a crash would hurt most.
 var (

@@ -9,10 +9,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/failpoint"
+	"logstore/internal/failpoint"
+	"logstore/pkg/format/schema"
 	"logstore/pkg/limits"
 	"logstore/pkg/model"
-	"logstore/pkg/schema"
 )
 
 // TestFailpoints fails the compactor at each failpoint, the first and the second time that it gets there, starts a new

@@ -5,8 +5,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"logstore/pkg/format/schema"
 	"logstore/pkg/model"
-	"logstore/pkg/schema"
 )
 
 // TestGroupSmall checks that small chunks are merged with adjacent ones, and never across a full one.

@@ -13,19 +13,19 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/boltindex"
-	"logstore/pkg/chunk"
-	"logstore/pkg/compress"
 	"logstore/pkg/deletes"
+	"logstore/pkg/format/boltindex"
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/compress"
+	"logstore/pkg/format/schema"
 	"logstore/pkg/limits"
 	"logstore/pkg/logql"
 	"logstore/pkg/model"
+	"logstore/pkg/model/tenant"
 	"logstore/pkg/objstore"
 	"logstore/pkg/objstore/objstoretest"
-	"logstore/pkg/schema"
 	"logstore/pkg/shipper"
 	"logstore/pkg/store"
-	"logstore/pkg/tenant"
 )
 
 // world is a store of one member, with a bucket in memory. It runs in a synctest bubble, whose clock only advances while

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"sync"
 
+	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
-	"logstore/pkg/schema"
 )
 
 // tableJob is the work on one table in a pass.

@@ -16,11 +16,11 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/boltindex"
+	"logstore/pkg/format/boltindex"
+	"logstore/pkg/format/schema"
 	"logstore/pkg/limits"
 	"logstore/pkg/model"
 	"logstore/pkg/objstore"
-	"logstore/pkg/schema"
 )
 
 // The largest day that is tested, with LOGSTORE_SOAK: the number of its index files and of its chunks. Other runs have a

@@ -15,9 +15,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/integration/lokibuckets"
+	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
 	"logstore/pkg/objstore/objstoretest"
-	"logstore/pkg/schema"
 )
 
 // tsdbFiles returns the decompressed index files of a bucket with store tsdb, by table, tenant and name without the time.

@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"logstore/pkg/internal/backoff"
+	"logstore/internal/backoff"
 	"logstore/pkg/objstore"
 )
 

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
-	"logstore/pkg/schema"
 )
 
 const manifestPrefix = "__logstore__/compactor/manifests/"

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"strings"
 
+	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
-	"logstore/pkg/schema"
 )
 
 // Marked calls fn with each chunk that has a deletion mark in the bucket. A chunk that a table still references is in

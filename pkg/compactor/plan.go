@@ -9,9 +9,9 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
-	"logstore/pkg/boltindex"
 	"logstore/pkg/deletes"
-	"logstore/pkg/schema"
+	"logstore/pkg/format/boltindex"
+	"logstore/pkg/format/schema"
 )
 
 // plan is what a pass removes from a compaction group and adds to it.

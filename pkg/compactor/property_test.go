@@ -11,10 +11,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/internal/testseed"
+	"logstore/internal/testseed"
+	"logstore/pkg/format/schema"
 	"logstore/pkg/limits"
 	"logstore/pkg/model"
-	"logstore/pkg/schema"
 )
 
 // modelLine is a line in the naive model.

@@ -9,10 +9,10 @@ import (
 	"sync"
 	"time"
 
-	"logstore/pkg/boltindex"
+	"logstore/pkg/format/boltindex"
+	"logstore/pkg/format/schema"
+	"logstore/pkg/format/tsdb"
 	"logstore/pkg/objstore"
-	"logstore/pkg/schema"
-	"logstore/pkg/tsdb"
 )
 
 // damagedPrefix is the prefix of quarantined objects. They are kept there for inspection, and do not stop other work.

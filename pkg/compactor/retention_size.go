@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"logstore/pkg/schema"
+	"logstore/pkg/format/schema"
 )
 
 // sizeCutoff returns the end, in milliseconds, of the days that must be removed so that the directory is within its

@@ -11,12 +11,12 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"golang.org/x/sync/errgroup"
 
-	"logstore/pkg/chunk"
-	"logstore/pkg/compress"
 	"logstore/pkg/deletes"
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/compress"
+	"logstore/pkg/format/schema"
 	"logstore/pkg/model"
 	"logstore/pkg/objstore"
-	"logstore/pkg/schema"
 )
 
 // maxWaiting bounds the names of chunks that are held until they are worked on.

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"logstore/pkg/schema"
+	"logstore/pkg/format/schema"
 )
 
 // Status is what the compactor's page shows.

@@ -14,11 +14,11 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"logstore/pkg/boltindex"
+	"logstore/pkg/format/boltindex"
+	"logstore/pkg/format/schema"
+	"logstore/pkg/format/tsdb"
 	"logstore/pkg/objstore"
-	"logstore/pkg/schema"
 	"logstore/pkg/shipper"
-	"logstore/pkg/tsdb"
 )
 
 // maxOpen is how many files are merged at a time; more are merged in steps.

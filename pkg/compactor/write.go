@@ -13,9 +13,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"logstore/pkg/boltindex"
+	"logstore/pkg/format/boltindex"
+	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
-	"logstore/pkg/schema"
 )
 
 // output is a compaction group's new file on the local disk.

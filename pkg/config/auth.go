@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"logstore/pkg/auth"
-	"logstore/pkg/tenant"
+	"logstore/pkg/model/tenant"
 )
 
 // Auth is `logstore.auth`: the built-in authentication.

@@ -9,7 +9,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"logstore/pkg/internal/blocks"
+	"logstore/internal/blocks"
 )
 
 // maxNodes and maxDepth bound the size of a file with its aliases expanded, since these can make a small file huge or

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"logstore/pkg/internal/blocks"
+	"logstore/internal/blocks"
 	"logstore/pkg/limits"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"github.com/drone/envsubst"
 
-	"logstore/pkg/internal/textenc"
+	"logstore/internal/textenc"
 )
 
 // LookupEnv returns the value of an environment variable and whether it is set, as os.LookupEnv does.

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.yaml.in/yaml/v3"
 
-	"logstore/pkg/internal/blocks"
+	"logstore/internal/blocks"
 )
 
 // defaultOf converts a default of the table to a YAML value.

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"sync"
 
-	"logstore/pkg/internal/blocks"
+	"logstore/internal/blocks"
 )
 
 // States of a KeyReport.

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"sync"
 
-	"logstore/pkg/internal/blocks"
+	"logstore/internal/blocks"
 )
 
 //go:embed noeffectflags.txt

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/internal/blocks"
+	"logstore/internal/blocks"
 )
 
 func TestFlagBeatsFileBeatsDefault(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"sync"
 
-	"logstore/pkg/internal/blocks"
+	"logstore/internal/blocks"
 )
 
 //go:embed flags.txt

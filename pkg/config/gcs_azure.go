@@ -3,7 +3,7 @@ package config
 import (
 	"time"
 
-	"logstore/pkg/internal/blocks"
+	"logstore/internal/blocks"
 )
 
 // GCS is a bucket of Google Cloud Storage.

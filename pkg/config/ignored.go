@@ -6,7 +6,7 @@ import (
 	"strings"
 	"sync"
 
-	"logstore/pkg/internal/blocks"
+	"logstore/internal/blocks"
 )
 
 // ignoredText lists keys, or blocks with all of their keys, that have a field in Config which no package reads yet. Setting

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"sync"
 
-	"logstore/pkg/internal/didyoumean"
+	"logstore/internal/didyoumean"
 )
 
 //go:embed documented.txt

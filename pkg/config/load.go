@@ -13,7 +13,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"logstore/pkg/internal/textenc"
+	"logstore/internal/textenc"
 )
 
 // Setup is the result of parsing a command line and a configuration file.

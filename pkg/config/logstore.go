@@ -3,7 +3,7 @@ package config
 import (
 	"time"
 
-	"logstore/pkg/trace"
+	"logstore/internal/trace"
 )
 
 // Logstore is the block `logstore`: settings that Loki does not have.

@@ -7,7 +7,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"logstore/pkg/internal/blocks"
+	"logstore/internal/blocks"
 )
 
 // Modes of WriteYAML, those of the API's parameter `mode`.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/internal/blocks"
+	"logstore/internal/blocks"
 	"logstore/pkg/limits"
 )
 

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"logstore/pkg/internal/blocks"
+	"logstore/internal/blocks"
 )
 
 const generatedNote = "<!-- Written by `logstore config reference`; a test holds it to the code. Do not edit. -->\n\n"

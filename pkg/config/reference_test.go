@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/internal/blocks"
+	"logstore/internal/blocks"
 )
 
 // Two pages of docs/ are generated from the code: go test ./pkg/config -run TestReference -update updates them.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"logstore/pkg/internal/blocks"
+	"logstore/internal/blocks"
 	"logstore/pkg/limits"
 	"logstore/pkg/ring"
 )

@@ -13,8 +13,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"logstore/pkg/internal/backoff"
-	"logstore/pkg/internal/blocks"
+	"logstore/internal/backoff"
+	"logstore/internal/blocks"
 	"logstore/pkg/limits"
 )
 

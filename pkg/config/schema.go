@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"logstore/pkg/internal/blocks"
+	"logstore/internal/blocks"
 )
 
 // Index stores of a period.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"logstore/pkg/internal/blocks"
-	"logstore/pkg/tenant"
+	"logstore/internal/blocks"
+	"logstore/pkg/model/tenant"
 )
 
 // unsupported returns an error for a value that must not be ignored: without the feature that it selects, the store would

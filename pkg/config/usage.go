@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"logstore/pkg/internal/blocks"
+	"logstore/internal/blocks"
 )
 
 const usageHead = `logstore stores logs and serves LogQL queries over the API of Grafana Loki.

@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"strings"
 
-	"logstore/pkg/internal/blocks"
-	"logstore/pkg/internal/redact"
+	"logstore/internal/blocks"
+	"logstore/internal/redact"
 	"logstore/pkg/limits"
 	"logstore/pkg/logql/syntax"
 )

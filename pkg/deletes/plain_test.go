@@ -6,14 +6,14 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/internal/logqltest/difftest"
-	"logstore/pkg/internal/logqltest/enginetest"
-	"logstore/pkg/internal/logqltest/refeval"
-	"logstore/pkg/internal/testseed"
+	"logstore/internal/testseed"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/difftest"
+	"logstore/pkg/logql/logqltest/enginetest"
+	"logstore/pkg/logql/logqltest/refeval"
 	"logstore/pkg/logql/syntax"
-	"logstore/pkg/tenant"
+	"logstore/pkg/model/tenant"
 )
 
 // TestDeletesAgainstPlain creates random delete requests for random lines: for every query, the lines that the reference

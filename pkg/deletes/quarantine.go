@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"logstore/pkg/boltindex"
+	"logstore/pkg/format/boltindex"
 	"logstore/pkg/objstore"
 )
 

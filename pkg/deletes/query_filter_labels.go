@@ -9,7 +9,7 @@ import (
 
 	"logstore/pkg/logql"
 	"logstore/pkg/model"
-	"logstore/pkg/tenant"
+	"logstore/pkg/model/tenant"
 )
 
 // maxSelects is the number of requests up to which their streams are selected one by one. For more, all streams of a

@@ -10,10 +10,10 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/internal/logqltest/enginetest"
 	"logstore/pkg/logql"
+	"logstore/pkg/logql/logqltest/enginetest"
 	"logstore/pkg/model"
-	"logstore/pkg/tenant"
+	"logstore/pkg/model/tenant"
 )
 
 // TestHideLabels queries labels and series while requests hide all lines of some streams: these streams disappear with the

@@ -8,11 +8,11 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/chunk"
-	"logstore/pkg/internal/logqltest/enginetest"
+	"logstore/pkg/format/chunk"
 	"logstore/pkg/logql"
+	"logstore/pkg/logql/logqltest/enginetest"
 	"logstore/pkg/model"
-	"logstore/pkg/tenant"
+	"logstore/pkg/model/tenant"
 )
 
 func filterOf(t *testing.T, query string, start, end int64) *Filter {

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"logstore/pkg/schema"
+	"logstore/pkg/format/schema"
 )
 
 // The states of a part.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"logstore/pkg/internal/atomicfile"
+	"logstore/internal/atomicfile"
 )
 
 // snapshot is the local copy of the requests that were read last. A member that starts while the bucket is unavailable

@@ -15,7 +15,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 	"github.com/prometheus/client_golang/prometheus"
 
-	"logstore/pkg/failpoint"
+	"logstore/internal/failpoint"
 	"logstore/pkg/limits"
 	"logstore/pkg/objstore"
 )

@@ -14,8 +14,8 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
-	"logstore/pkg/boltindex"
-	"logstore/pkg/schema"
+	"logstore/pkg/format/boltindex"
+	"logstore/pkg/format/schema"
 )
 
 // requestTable is the contents of delete_requests.gz.

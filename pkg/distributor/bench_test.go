@@ -16,9 +16,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/pkg/limits"
-	"logstore/pkg/tenant"
-	"logstore/pkg/wire"
-	"logstore/pkg/writeapi"
+	"logstore/pkg/model/tenant"
+	"logstore/pkg/push/wire"
+	"logstore/pkg/push/writeapi"
 )
 
 // corpus returns up to n push bodies of the file in PUSH_CORPUS (frames of 24 bytes of header, of which the first four are

@@ -21,9 +21,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/pkg/limits"
-	"logstore/pkg/tenant"
-	"logstore/pkg/wire"
-	"logstore/pkg/writeapi"
+	"logstore/pkg/model/tenant"
+	"logstore/pkg/push/wire"
+	"logstore/pkg/push/writeapi"
 )
 
 // memory is an ingester that keeps entries in memory, by tenant, stream and time.

@@ -10,11 +10,11 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"logstore/internal/trace"
 	"logstore/pkg/limits"
-	"logstore/pkg/tenant"
-	"logstore/pkg/trace"
-	"logstore/pkg/wire"
-	"logstore/pkg/writeapi"
+	"logstore/pkg/model/tenant"
+	"logstore/pkg/push/wire"
+	"logstore/pkg/push/writeapi"
 )
 
 // Ingester stores streams. When Push returns nil or a *writeapi.RejectedError, everything that is not refused is

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"logstore/pkg/tenant"
-	"logstore/pkg/writeapi"
+	"logstore/pkg/model/tenant"
+	"logstore/pkg/push/writeapi"
 )
 
 // The statuses of a PushError, in addition to those that limits configure.

@@ -8,9 +8,9 @@ import (
 	"strconv"
 	"strings"
 
-	"logstore/pkg/internal/jsonscan"
+	"logstore/internal/jsonscan"
 	"logstore/pkg/model"
-	"logstore/pkg/wire"
+	"logstore/pkg/push/wire"
 )
 
 // addGenericFields adds the metadata configured in discover_generic_fields: each from the first of its names that the

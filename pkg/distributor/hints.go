@@ -10,11 +10,11 @@ import (
 	"sync/atomic"
 	"time"
 
-	"logstore/pkg/decbuf"
+	"logstore/internal/decbuf"
+	"logstore/pkg/cluster/rpc"
+	"logstore/pkg/push/writeapi"
 	"logstore/pkg/ring"
-	"logstore/pkg/rpc"
 	"logstore/pkg/wal"
-	"logstore/pkg/writeapi"
 )
 
 const (

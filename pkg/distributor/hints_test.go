@@ -13,10 +13,10 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
+	"logstore/pkg/cluster/rpc"
 	"logstore/pkg/limits"
-	"logstore/pkg/rpc"
-	"logstore/pkg/wire"
-	"logstore/pkg/writeapi"
+	"logstore/pkg/push/wire"
+	"logstore/pkg/push/writeapi"
 )
 
 // restart gives the cluster's first member a new distributor that keeps its hints in dir, like a process that starts there.

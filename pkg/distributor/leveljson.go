@@ -3,7 +3,7 @@ package distributor
 import (
 	"bytes"
 
-	"logstore/pkg/internal/jsonscan"
+	"logstore/internal/jsonscan"
 )
 
 // maxLevelDepth bounds the nesting of objects in which a level is looked for.

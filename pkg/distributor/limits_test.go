@@ -14,9 +14,9 @@ import (
 
 	"logstore/pkg/limits"
 	"logstore/pkg/model"
-	"logstore/pkg/tenant"
-	"logstore/pkg/wire"
-	"logstore/pkg/writeapi"
+	"logstore/pkg/model/tenant"
+	"logstore/pkg/push/wire"
+	"logstore/pkg/push/writeapi"
 )
 
 // stream returns a stream of a push: entries are strings (now, now+1, ...) or wire.PushEntry.

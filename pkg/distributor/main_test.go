@@ -3,7 +3,7 @@ package distributor
 import (
 	"testing"
 
-	"logstore/pkg/internal/leaktest"
+	"logstore/internal/leaktest"
 )
 
 func TestMain(m *testing.M) { leaktest.Main(m) }

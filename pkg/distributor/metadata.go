@@ -3,9 +3,9 @@ package distributor
 import (
 	"fmt"
 
-	"logstore/pkg/internal/truncate"
+	"logstore/internal/truncate"
 	"logstore/pkg/model"
-	"logstore/pkg/wire"
+	"logstore/pkg/push/wire"
 )
 
 const seeLimit = "Please see `limits_config.%s` or contact your Loki administrator to increase it"

@@ -10,8 +10,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil"
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/tenant"
-	"logstore/pkg/wire"
+	"logstore/pkg/model/tenant"
+	"logstore/pkg/push/wire"
 )
 
 // TestPartlyUnreadable pushes bodies of which a part cannot be read: the rest is stored, and the response counts and

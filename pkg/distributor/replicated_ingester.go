@@ -10,9 +10,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"logstore/pkg/cluster/rpc"
+	"logstore/pkg/push/writeapi"
 	"logstore/pkg/ring"
-	"logstore/pkg/rpc"
-	"logstore/pkg/writeapi"
 )
 
 // Ring returns the members that own a stream.

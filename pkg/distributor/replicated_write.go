@@ -8,9 +8,9 @@ import (
 	"sync"
 	"time"
 
+	"logstore/pkg/cluster/rpc"
+	"logstore/pkg/push/writeapi"
 	"logstore/pkg/ring"
-	"logstore/pkg/rpc"
-	"logstore/pkg/writeapi"
 )
 
 // slowAfter is how long after the hedged request a push is abandoned: the member counts as unresponsive.

@@ -11,8 +11,8 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/pkg/limits"
+	"logstore/pkg/push/writeapi"
 	"logstore/pkg/ring"
-	"logstore/pkg/writeapi"
 )
 
 const (

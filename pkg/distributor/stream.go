@@ -9,10 +9,10 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
-	"logstore/pkg/internal/truncate"
+	"logstore/internal/truncate"
 	"logstore/pkg/limits"
 	"logstore/pkg/model"
-	"logstore/pkg/wire"
+	"logstore/pkg/push/wire"
 )
 
 // serviceName is the label with the service of a stream; unknownService is its value if no label has one.

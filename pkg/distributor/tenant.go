@@ -10,7 +10,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"logstore/pkg/limits"
-	"logstore/pkg/wire"
+	"logstore/pkg/push/wire"
 )
 
 const (

@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"time"
 
-	"logstore/pkg/internal/truncate"
+	"logstore/internal/truncate"
 	"logstore/pkg/limits"
 	"logstore/pkg/model"
-	"logstore/pkg/wire"
-	"logstore/pkg/writeapi"
+	"logstore/pkg/push/wire"
+	"logstore/pkg/push/writeapi"
 )
 
 // validator validates and completes the entries of one request. It is pooled with its arenas.

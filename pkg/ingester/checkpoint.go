@@ -6,9 +6,9 @@ import (
 	"sync"
 	"time"
 
-	"logstore/pkg/chunk"
-	"logstore/pkg/internal/backoff"
-	"logstore/pkg/schema"
+	"logstore/internal/backoff"
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/schema"
 	"logstore/pkg/wal"
 )
 

@@ -7,10 +7,10 @@ import (
 	"runtime"
 	"time"
 
-	"logstore/pkg/compress"
-	"logstore/pkg/internal/blocks"
-	"logstore/pkg/membudget"
-	"logstore/pkg/writeapi"
+	"logstore/internal/blocks"
+	"logstore/internal/membudget"
+	"logstore/pkg/format/compress"
+	"logstore/pkg/push/writeapi"
 )
 
 // Keys are the settings with the same names in the block `ingester` of the configuration.

@@ -15,10 +15,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"logstore/pkg/format/schema"
 	"logstore/pkg/model"
-	"logstore/pkg/schema"
+	"logstore/pkg/push/writeapi"
 	"logstore/pkg/wal"
-	"logstore/pkg/writeapi"
 )
 
 // copyDir copies the logs of a running ingester, as a killed process would leave them. Marks are copied last: a mark that is

@@ -14,10 +14,10 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 
+	"logstore/pkg/format/schema"
 	"logstore/pkg/limits"
-	"logstore/pkg/schema"
+	"logstore/pkg/push/writeapi"
 	"logstore/pkg/wal"
-	"logstore/pkg/writeapi"
 )
 
 // A disk is full by its used share alone, or by its share and its free bytes, and stays so until it has improved by some

@@ -7,12 +7,12 @@ import (
 	"sync"
 	"time"
 
-	"logstore/pkg/chunk"
-	"logstore/pkg/compress"
-	"logstore/pkg/failpoint"
-	"logstore/pkg/internal/backoff"
+	"logstore/internal/backoff"
+	"logstore/internal/failpoint"
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/compress"
+	"logstore/pkg/format/schema"
 	"logstore/pkg/model"
-	"logstore/pkg/schema"
 	"logstore/pkg/wal"
 )
 

@@ -18,15 +18,15 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/chunk"
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/schema"
 	"logstore/pkg/limits"
 	"logstore/pkg/logql"
 	"logstore/pkg/model"
-	"logstore/pkg/schema"
-	"logstore/pkg/tenant"
+	"logstore/pkg/model/tenant"
+	"logstore/pkg/push/wire"
+	"logstore/pkg/push/writeapi"
 	"logstore/pkg/wal"
-	"logstore/pkg/wire"
-	"logstore/pkg/writeapi"
 )
 
 // Waits end as soon as their condition holds, so that waitLong is for busy hosts.

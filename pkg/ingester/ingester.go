@@ -13,14 +13,14 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/prometheus/model/labels"
 
-	"logstore/pkg/chunk"
-	"logstore/pkg/dataversion"
+	"logstore/pkg/cache/dataversion"
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/schema"
+	"logstore/pkg/format/skipindex"
 	"logstore/pkg/limits"
 	"logstore/pkg/model"
-	"logstore/pkg/schema"
-	"logstore/pkg/skipindex"
+	"logstore/pkg/push/writeapi"
 	"logstore/pkg/wal"
-	"logstore/pkg/writeapi"
 )
 
 // ChunkStore stores finished chunks. Both methods are idempotent.

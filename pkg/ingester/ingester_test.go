@@ -10,12 +10,12 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/compress"
-	"logstore/pkg/internal/leaktest"
+	"logstore/internal/leaktest"
+	"logstore/pkg/format/compress"
 	"logstore/pkg/logql"
 	"logstore/pkg/model"
-	"logstore/pkg/tenant"
-	"logstore/pkg/writeapi"
+	"logstore/pkg/model/tenant"
+	"logstore/pkg/push/writeapi"
 )
 
 func TestMain(m *testing.M) {

@@ -7,7 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"logstore/pkg/chunk"
+	"logstore/pkg/format/chunk"
 	"logstore/pkg/wal"
 )
 

@@ -9,9 +9,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/schema"
-	"logstore/pkg/wire"
-	"logstore/pkg/writeapi"
+	"logstore/pkg/format/schema"
+	"logstore/pkg/push/wire"
+	"logstore/pkg/push/writeapi"
 )
 
 const hour = int64(time.Hour)

@@ -1,9 +1,9 @@
 package ingester
 
 import (
-	"logstore/pkg/chunk"
-	"logstore/pkg/schema"
-	"logstore/pkg/skipindex"
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/schema"
+	"logstore/pkg/format/skipindex"
 )
 
 // memChunk is a chunk of a stream in memory: its content, the log segments that it needs until it is flushed, and the

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"logstore/pkg/internal/backoff"
+	"logstore/internal/backoff"
 )
 
 // memoryLimit returns the current memory limit of entries.

@@ -11,9 +11,9 @@ import (
 
 	"logstore/pkg/logql"
 	"logstore/pkg/model"
-	"logstore/pkg/tenant"
-	"logstore/pkg/wire"
-	"logstore/pkg/writeapi"
+	"logstore/pkg/model/tenant"
+	"logstore/pkg/push/wire"
+	"logstore/pkg/push/writeapi"
 )
 
 // TestParts pushes a stream in several shards, and another one without: queries and the store get whole streams, also after

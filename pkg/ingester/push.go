@@ -11,12 +11,12 @@ import (
 
 	"encoding/binary"
 
-	"logstore/pkg/chunk"
+	"logstore/internal/trace"
+	"logstore/pkg/format/chunk"
 	"logstore/pkg/limits"
 	"logstore/pkg/model"
-	"logstore/pkg/trace"
+	"logstore/pkg/push/writeapi"
 	"logstore/pkg/wal"
-	"logstore/pkg/writeapi"
 )
 
 // maxPooledRecord is the size of the largest buffer that is kept for the next push.

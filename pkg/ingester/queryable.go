@@ -8,10 +8,10 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
-	"logstore/pkg/chunk"
+	"logstore/internal/trace"
+	"logstore/pkg/format/chunk"
 	"logstore/pkg/logql"
-	"logstore/pkg/tenant"
-	"logstore/pkg/trace"
+	"logstore/pkg/model/tenant"
 )
 
 var _ logql.Queryable = (*Ingester)(nil)

@@ -7,12 +7,12 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
-	"logstore/pkg/chunk"
-	"logstore/pkg/decbuf"
+	"logstore/internal/decbuf"
+	"logstore/pkg/format/chunk"
 	"logstore/pkg/model"
+	"logstore/pkg/push/wire"
+	"logstore/pkg/push/writeapi"
 	"logstore/pkg/wal"
-	"logstore/pkg/wire"
-	"logstore/pkg/writeapi"
 )
 
 // Types of records; on disk: never renumber.

@@ -7,11 +7,11 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/chunk"
-	"logstore/pkg/decbuf"
+	"logstore/internal/decbuf"
+	"logstore/pkg/format/chunk"
 	"logstore/pkg/model"
+	"logstore/pkg/push/writeapi"
 	"logstore/pkg/wal"
-	"logstore/pkg/writeapi"
 )
 
 func TestSeqSet(t *testing.T) {

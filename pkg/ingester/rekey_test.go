@@ -6,9 +6,9 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/chunk"
-	"logstore/pkg/compress"
-	"logstore/pkg/schema"
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/compress"
+	"logstore/pkg/format/schema"
 )
 
 // TestLinesThatWereDeletedBefore stores a chunk with the key of one from which lines were deleted: it gets another key, and

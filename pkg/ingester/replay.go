@@ -10,11 +10,11 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
-	"logstore/pkg/chunk"
-	"logstore/pkg/internal/backoff"
+	"logstore/internal/backoff"
+	"logstore/pkg/format/chunk"
 	"logstore/pkg/model"
+	"logstore/pkg/push/writeapi"
 	"logstore/pkg/wal"
-	"logstore/pkg/writeapi"
 )
 
 const (

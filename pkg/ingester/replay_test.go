@@ -5,10 +5,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/chunk"
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/push/wire"
+	"logstore/pkg/push/writeapi"
 	"logstore/pkg/wal"
-	"logstore/pkg/wire"
-	"logstore/pkg/writeapi"
 )
 
 // TestPageIsCompleteWhenChunksHaveIt reads a chunk's part of a page while the replay is still assigning the other parts, as a

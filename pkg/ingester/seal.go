@@ -1,8 +1,8 @@
 package ingester
 
 import (
-	"logstore/pkg/chunk"
-	"logstore/pkg/skipindex"
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/skipindex"
 )
 
 // sealJob is a block that waits for compression.

@@ -5,7 +5,7 @@ import (
 	"encoding/binary"
 	"slices"
 
-	"logstore/pkg/decbuf"
+	"logstore/internal/decbuf"
 )
 
 // seqSet is a set of sequence numbers, which begin at 1: sorted ranges that are neither adjacent nor overlap. Usually

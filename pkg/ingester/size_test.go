@@ -9,8 +9,8 @@ import (
 
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
-	"logstore/pkg/tenant"
-	"logstore/pkg/writeapi"
+	"logstore/pkg/model/tenant"
+	"logstore/pkg/push/writeapi"
 )
 
 // TestManyStreams counts lines of ten times as many streams, and checks that this takes about ten times the memory.

@@ -3,10 +3,10 @@ package ingester
 import (
 	"context"
 
-	"logstore/pkg/chunk"
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql"
 	"logstore/pkg/model"
-	"logstore/pkg/skipindex"
 )
 
 // buildsSkipIndex reports whether the skip index of the stream's blocks is built when they are sealed. Only the first

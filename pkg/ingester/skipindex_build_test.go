@@ -11,11 +11,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/chunk"
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql"
 	"logstore/pkg/model"
-	"logstore/pkg/skipindex"
-	"logstore/pkg/tenant"
+	"logstore/pkg/model/tenant"
 )
 
 // memSkipIndexes keeps the skip indexes of chunks in memory.

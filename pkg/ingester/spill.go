@@ -5,12 +5,12 @@ import (
 	"runtime"
 	"slices"
 
-	"logstore/pkg/chunk"
-	"logstore/pkg/internal/bufpool"
+	"logstore/internal/bufpool"
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/skipindex"
 	"logstore/pkg/model"
-	"logstore/pkg/skipindex"
+	"logstore/pkg/push/writeapi"
 	"logstore/pkg/wal"
-	"logstore/pkg/writeapi"
 )
 
 // smallBuffers is the buffer pool of small chunks: streams that are spilled repeatedly need many buffers. One that a

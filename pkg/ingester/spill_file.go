@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"logstore/pkg/compress"
-	"logstore/pkg/internal/lru"
+	"logstore/internal/lru"
+	"logstore/pkg/format/compress"
 	"logstore/pkg/wal"
 )
 

@@ -12,8 +12,8 @@ import (
 
 	"logstore/pkg/logql"
 	"logstore/pkg/model"
-	"logstore/pkg/tenant"
-	"logstore/pkg/writeapi"
+	"logstore/pkg/model/tenant"
+	"logstore/pkg/push/writeapi"
 )
 
 // pushMany pushes rounds of entries, beginning with the given one, to very many streams, one of which is fast.

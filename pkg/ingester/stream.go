@@ -10,8 +10,8 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/pkg/limits"
-	"logstore/pkg/wire"
-	"logstore/pkg/writeapi"
+	"logstore/pkg/push/wire"
+	"logstore/pkg/push/writeapi"
 )
 
 // stream is one label set of one tenant, or a shard of it.

@@ -1,7 +1,7 @@
 package ingester
 
 import (
-	"logstore/pkg/writeapi"
+	"logstore/pkg/push/writeapi"
 )
 
 // Observer is called with the streams of a push after they were stored, for live tailing. Rejected entries are

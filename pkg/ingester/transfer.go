@@ -6,11 +6,11 @@ import (
 	"strings"
 	"time"
 
-	"logstore/pkg/chunk"
+	"logstore/pkg/format/chunk"
 	"logstore/pkg/limits"
 	"logstore/pkg/model"
-	"logstore/pkg/wire"
-	"logstore/pkg/writeapi"
+	"logstore/pkg/push/wire"
+	"logstore/pkg/push/writeapi"
 )
 
 // Transfer stores streams on other members, regardless of limits. When it returns nil they are durable there.

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/pkg/model"
-	"logstore/pkg/writeapi"
+	"logstore/pkg/push/writeapi"
 )
 
 // TestHandOver stops an ingester whose store is unavailable: another one has all entries afterwards, also old ones, and a

@@ -3,7 +3,7 @@ package limits
 import (
 	"time"
 
-	"logstore/pkg/internal/blocks"
+	"logstore/internal/blocks"
 )
 
 const day = 24 * time.Hour

@@ -3,7 +3,7 @@ package limits
 import (
 	"reflect"
 
-	"logstore/pkg/internal/blocks"
+	"logstore/internal/blocks"
 )
 
 // Values returns the limits as in Loki's JSON: by their keys, with durations and sizes as text, secrets redacted. The OTLP

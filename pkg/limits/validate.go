@@ -8,7 +8,7 @@ import (
 
 	"github.com/grafana/regexp"
 
-	"logstore/pkg/internal/blocks"
+	"logstore/internal/blocks"
 )
 
 // Validate returns an error for each field with an invalid value, by its key in Loki's configuration.

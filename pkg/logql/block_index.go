@@ -3,8 +3,8 @@ package logql
 import (
 	"context"
 
-	"logstore/pkg/chunk"
-	"logstore/pkg/skipindex"
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/skipindex"
 )
 
 // BlockIndexer is a LazyChunk that may have metadata of its blocks before they are read. A wrapper that changes the

@@ -3,7 +3,7 @@ package logql
 import (
 	"context"
 
-	"logstore/pkg/chunk"
+	"logstore/pkg/format/chunk"
 )
 
 // ReplicaChunk is a LazyChunk in the memory of a member. Others may have the same entries, or some of them.

@@ -13,7 +13,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"logstore/pkg/httpclient"
+	"logstore/internal/httpclient"
 )
 
 const storeAzure = "azure"

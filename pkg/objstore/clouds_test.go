@@ -16,7 +16,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/httpclient"
+	"logstore/internal/httpclient"
 )
 
 func TestAzureTargets(t *testing.T) {

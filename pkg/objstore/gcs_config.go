@@ -12,7 +12,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"logstore/pkg/httpclient"
+	"logstore/internal/httpclient"
 )
 
 const storeGCS = "gcs"

@@ -4,7 +4,7 @@ import (
 	"flag"
 	"testing"
 
-	"logstore/pkg/internal/leaktest"
+	"logstore/internal/leaktest"
 )
 
 func TestMain(m *testing.M) {

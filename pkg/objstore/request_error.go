@@ -8,7 +8,7 @@ import (
 	"net"
 	"net/http"
 
-	"logstore/pkg/internal/redact"
+	"logstore/internal/redact"
 )
 
 // RequestError is an error response of a store, or the failure to get a response.

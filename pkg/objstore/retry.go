@@ -10,7 +10,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"logstore/pkg/internal/backoff"
+	"logstore/internal/backoff"
 )
 
 // BackoffConfig configures how often and after which pauses a failed request is retried.

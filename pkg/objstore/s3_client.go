@@ -15,8 +15,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/prometheus/client_golang/prometheus"
 
-	"logstore/pkg/certs"
-	"logstore/pkg/internal/redact"
+	"logstore/internal/certs"
+	"logstore/internal/redact"
 )
 
 // NewS3 returns the bucket that cfg describes: one S3 client per bucket name, metered and retried, with the objects

@@ -12,7 +12,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 
-	"logstore/pkg/internal/redact"
+	"logstore/internal/redact"
 )
 
 // S3Keys are settings that `storage_config.aws` and `common.storage.s3` of the configuration have by these names.

@@ -18,7 +18,7 @@ import (
 
 	"logstore/integration/faultproxy"
 	"logstore/integration/testservers"
-	"logstore/pkg/internal/testseed"
+	"logstore/internal/testseed"
 	"logstore/pkg/objstore"
 	"logstore/pkg/objstore/objstoretest"
 )

@@ -11,7 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/internal/backoff"
+	"logstore/internal/backoff"
 )
 
 // moody is a bucket that accepts requests and does not respond while it is mute. Gets are slow in any case.

@@ -9,9 +9,9 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
-	"logstore/pkg/internal/atomicfile"
-	"logstore/pkg/tenant"
-	"logstore/pkg/wire"
+	"logstore/internal/atomicfile"
+	"logstore/pkg/model/tenant"
+	"logstore/pkg/push/wire"
 )
 
 // savePeriod is the time between two snapshots: a crash loses what was found since the last one.

@@ -8,13 +8,13 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/pkg/cluster"
+	"logstore/pkg/cluster/rpc"
 	"logstore/pkg/deletes"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
-	"logstore/pkg/rpc"
-	"logstore/pkg/tenant"
-	"logstore/pkg/wire"
-	"logstore/pkg/writeapi"
+	"logstore/pkg/model/tenant"
+	"logstore/pkg/push/wire"
+	"logstore/pkg/push/writeapi"
 )
 
 // maxPatternStreams bounds the streams of a tenant whose lines are mined.

@@ -14,7 +14,7 @@ import (
 	"logstore/pkg/deletes"
 	"logstore/pkg/limits"
 	"logstore/pkg/objstore/objstoretest"
-	"logstore/pkg/writeapi"
+	"logstore/pkg/push/writeapi"
 )
 
 // TestPatternsOverRestart restarts while a delete request is pending: only the patterns of the streams that it affects

@@ -12,13 +12,13 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/chunk"
+	"logstore/pkg/format/chunk"
 	"logstore/pkg/limits"
 	"logstore/pkg/logql"
 	"logstore/pkg/model"
+	"logstore/pkg/model/tenant"
+	"logstore/pkg/push/writeapi"
 	"logstore/pkg/querier"
-	"logstore/pkg/tenant"
-	"logstore/pkg/writeapi"
 )
 
 // hangingSource signals each call on a channel and blocks until the context ends.

@@ -3,7 +3,7 @@ package querier
 import (
 	"regexp"
 
-	"logstore/pkg/decbuf"
+	"logstore/internal/decbuf"
 	"logstore/pkg/logql/syntax"
 )
 

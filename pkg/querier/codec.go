@@ -6,7 +6,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
-	"logstore/pkg/decbuf"
+	"logstore/internal/decbuf"
 	"logstore/pkg/logql/engine"
 )
 

@@ -7,13 +7,13 @@ import (
 	"sync/atomic"
 	"time"
 
+	"logstore/internal/decbuf"
 	"logstore/pkg/cache"
-	"logstore/pkg/decbuf"
-	"logstore/pkg/fanout"
 	"logstore/pkg/limits"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
+	"logstore/pkg/querier/fanout"
 )
 
 // perChunk is a moving average of the bytes that queries read per chunk. Zero means that there was none yet.

@@ -6,12 +6,12 @@ import (
 	"sync"
 	"time"
 
+	"logstore/internal/membudget"
 	"logstore/pkg/deletes"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
-	"logstore/pkg/membudget"
-	"logstore/pkg/tenant"
+	"logstore/pkg/model/tenant"
 )
 
 // DeletePreview counts the lines that delete requests hide, and caches the numbers for a moment, for pages that poll.

@@ -13,11 +13,11 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
-	"logstore/pkg/internal/bytesize"
+	"logstore/internal/bytesize"
+	"logstore/internal/membudget"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/logql/syntax"
-	"logstore/pkg/membudget"
 )
 
 // Field is a field that some of the newest lines of a query have.

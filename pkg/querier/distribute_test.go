@@ -17,16 +17,16 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
+	"logstore/internal/testseed"
 	"logstore/pkg/cache"
-	"logstore/pkg/dataversion"
-	"logstore/pkg/internal/testseed"
+	"logstore/pkg/cache/dataversion"
 	"logstore/pkg/limits"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
+	"logstore/pkg/model/tenant"
 	"logstore/pkg/querier"
-	"logstore/pkg/tenant"
 )
 
 // crew is a set of members that run parts of queries over one source. They are called as through RPC, and may fail.

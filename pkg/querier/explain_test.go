@@ -9,13 +9,13 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/columns"
-	"logstore/pkg/internal/logqltest/enginetest"
+	"logstore/pkg/format/skipindex"
+	"logstore/pkg/logql/columns"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/enginetest"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 	"logstore/pkg/querier"
-	"logstore/pkg/skipindex"
 )
 
 // TestExplain runs a query three times and explains each run: the first one reads lines, the third one columns.

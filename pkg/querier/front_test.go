@@ -17,18 +17,18 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
+	"logstore/internal/testseed"
 	"logstore/pkg/cache"
-	"logstore/pkg/dataversion"
-	"logstore/pkg/internal/logqltest/enginetest"
-	"logstore/pkg/internal/testseed"
+	"logstore/pkg/cache/dataversion"
+	"logstore/pkg/format/skipindex"
 	"logstore/pkg/limits"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/enginetest"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
+	"logstore/pkg/model/tenant"
 	"logstore/pkg/querier"
-	"logstore/pkg/skipindex"
-	"logstore/pkg/tenant"
 )
 
 // front is a querier with caches over a source that grows, and with a clock of its own.

@@ -7,12 +7,12 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
-	"logstore/pkg/fanout"
+	"logstore/internal/membudget"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
-	"logstore/pkg/membudget"
 	"logstore/pkg/model"
-	"logstore/pkg/tenant"
+	"logstore/pkg/model/tenant"
+	"logstore/pkg/querier/fanout"
 )
 
 // LabelRequest is a request for names, values or series. Matchers may be empty.

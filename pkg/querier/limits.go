@@ -7,7 +7,7 @@ import (
 
 	"github.com/prometheus/common/model"
 
-	"logstore/pkg/internal/blocks"
+	"logstore/internal/blocks"
 	"logstore/pkg/limits"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"

@@ -12,7 +12,7 @@ import (
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
-	"logstore/pkg/tenant"
+	"logstore/pkg/model/tenant"
 )
 
 // querierWith returns a querier without sources whose tenant "b" has limits of its own.

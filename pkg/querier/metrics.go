@@ -8,10 +8,10 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
 
+	"logstore/internal/trace"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
-	"logstore/pkg/tenant"
-	"logstore/pkg/trace"
+	"logstore/pkg/model/tenant"
 )
 
 type metrics struct {

@@ -7,13 +7,13 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/internal/logqltest/difftest"
-	"logstore/pkg/internal/logqltest/refeval"
 	"logstore/pkg/limits"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/difftest"
+	"logstore/pkg/logql/logqltest/refeval"
 	"logstore/pkg/logql/syntax"
+	"logstore/pkg/model/tenant"
 	"logstore/pkg/querier"
-	"logstore/pkg/tenant"
 )
 
 // TestAgainstPlain compares a querier with splits, shards, caches and other members to the reference evaluator. Entries

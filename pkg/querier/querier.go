@@ -10,19 +10,19 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"logstore/internal/membudget"
+	"logstore/internal/trace"
 	"logstore/pkg/cache"
-	"logstore/pkg/columns"
-	"logstore/pkg/dataversion"
-	"logstore/pkg/fanout"
+	"logstore/pkg/cache/dataversion"
 	"logstore/pkg/limits"
 	"logstore/pkg/logql"
+	"logstore/pkg/logql/columns"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
-	"logstore/pkg/membudget"
 	"logstore/pkg/model"
+	"logstore/pkg/model/tenant"
 	"logstore/pkg/objstore"
-	"logstore/pkg/tenant"
-	"logstore/pkg/trace"
+	"logstore/pkg/querier/fanout"
 )
 
 // Errors of a query. The HTTP API maps them to status codes.

@@ -6,11 +6,11 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/internal/logqltest/enginetest"
 	"logstore/pkg/limits"
+	"logstore/pkg/logql/logqltest/enginetest"
 	"logstore/pkg/model"
+	"logstore/pkg/model/tenant"
 	"logstore/pkg/querier"
-	"logstore/pkg/tenant"
 )
 
 // TestGuard checks that queries are refused by their text and by their selectors.

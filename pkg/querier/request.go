@@ -8,11 +8,11 @@ import (
 	"sync"
 	"time"
 
+	"logstore/internal/trace"
 	"logstore/pkg/limits"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
-	"logstore/pkg/trace"
 )
 
 // request is one query under way, made of runs of the engine.

@@ -8,13 +8,13 @@ import (
 	"slices"
 	"time"
 
+	"logstore/internal/decbuf"
+	"logstore/internal/trace"
 	"logstore/pkg/cache"
-	"logstore/pkg/dataversion"
-	"logstore/pkg/decbuf"
+	"logstore/pkg/cache/dataversion"
 	"logstore/pkg/limits"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/model"
-	"logstore/pkg/trace"
 )
 
 // extent is the cached result of a time range of one query: the series of a metric query at the steps from first to

@@ -11,14 +11,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/pkg/deletes"
-	"logstore/pkg/internal/logqltest/enginetest"
 	"logstore/pkg/limits"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/enginetest"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
+	"logstore/pkg/model/tenant"
 	"logstore/pkg/querier"
-	"logstore/pkg/tenant"
 )
 
 // paramsOf returns the parameters of a query over an interval before now.

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"time"
 
-	"logstore/pkg/internal/backoff"
+	"logstore/internal/backoff"
+	"logstore/internal/membudget"
 	"logstore/pkg/logql/engine"
-	"logstore/pkg/membudget"
 	"logstore/pkg/objstore"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
-	"logstore/pkg/rules"
+	"logstore/pkg/ruler/rules"
 )
 
 // QueryRule evaluates the query of a rule as the API would.

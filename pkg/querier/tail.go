@@ -12,13 +12,13 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
-	"logstore/pkg/fanout"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
-	"logstore/pkg/wire"
-	"logstore/pkg/writeapi"
+	"logstore/pkg/push/wire"
+	"logstore/pkg/push/writeapi"
+	"logstore/pkg/querier/fanout"
 )
 
 const (

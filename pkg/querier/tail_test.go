@@ -8,7 +8,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/assert"
 
-	"logstore/pkg/wire"
+	"logstore/pkg/push/wire"
 )
 
 // TestTakeWhatCameTogether adds entries and drops others under one lock, as when missed ones are fetched: a frame that

@@ -12,8 +12,8 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"golang.org/x/sync/errgroup"
 
+	"logstore/internal/membudget"
 	"logstore/pkg/logql"
-	"logstore/pkg/membudget"
 	"logstore/pkg/model"
 )
 

@@ -6,10 +6,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/internal/logqltest/enginetest"
 	"logstore/pkg/logql"
+	"logstore/pkg/logql/logqltest/enginetest"
 	"logstore/pkg/model"
-	"logstore/pkg/tenant"
+	"logstore/pkg/model/tenant"
 )
 
 // sizedSource has an index with the sizes of chunks.

@@ -6,11 +6,11 @@ import (
 	"math"
 	"slices"
 
-	"logstore/pkg/chunk"
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/model"
-	"logstore/pkg/skipindex"
 )
 
 // volumeScan counts the entries of one stream per step.

@@ -8,12 +8,12 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/internal/logqltest/enginetest"
+	"logstore/pkg/format/skipindex"
 	"logstore/pkg/limits"
+	"logstore/pkg/logql/logqltest/enginetest"
 	"logstore/pkg/model"
+	"logstore/pkg/model/tenant"
 	"logstore/pkg/querier"
-	"logstore/pkg/skipindex"
-	"logstore/pkg/tenant"
 )
 
 // TestTallyOfDescriptions checks that sizes from skip indexes equal those from the blocks, for any bounds: no chunk is

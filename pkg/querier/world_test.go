@@ -11,16 +11,16 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/dataversion"
+	"logstore/pkg/cache/dataversion"
 	"logstore/pkg/deletes"
-	"logstore/pkg/internal/logqltest/enginetest"
 	"logstore/pkg/limits"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/enginetest"
 	"logstore/pkg/model"
+	"logstore/pkg/model/tenant"
 	"logstore/pkg/objstore/objstoretest"
 	"logstore/pkg/querier"
-	"logstore/pkg/tenant"
 )
 
 // world is a querier with caches and what changes around it: logs of two tenants, delete requests, and a second

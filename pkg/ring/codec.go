@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"hash/crc32"
 
-	"logstore/pkg/compress"
-	"logstore/pkg/decbuf"
+	"logstore/internal/decbuf"
+	"logstore/pkg/format/compress"
 )
 
 // The encoding is described in FORMAT.md.

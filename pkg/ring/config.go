@@ -9,7 +9,7 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"logstore/pkg/internal/blocks"
+	"logstore/internal/blocks"
 )
 
 // Config configures what a member announces of itself, and its life cycle.

@@ -15,7 +15,7 @@ import (
 
 	"github.com/hashicorp/memberlist"
 
-	"logstore/pkg/internal/backoff"
+	"logstore/internal/backoff"
 )
 
 // gossip is this member's memberlist node: it propagates the ring's state and detects failures. memberlist calls it

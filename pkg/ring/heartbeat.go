@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"logstore/pkg/internal/backoff"
+	"logstore/internal/backoff"
 )
 
 // runHeartbeat sends heartbeats, checks those of the other members, and publishes a new snapshot after changes.

@@ -10,7 +10,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"logstore/pkg/internal/atomicfile"
+	"logstore/internal/atomicfile"
 )
 
 // tokensFile is the content of the tokens file. It has Loki's format, so that files of Loki can be reused.

@@ -12,8 +12,8 @@ import (
 	"syscall"
 	"time"
 
-	"logstore/pkg/internal/backoff"
-	"logstore/pkg/internal/dnsname"
+	"logstore/internal/backoff"
+	"logstore/internal/dnsname"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"logstore/pkg/internal/backoff"
+	"logstore/internal/backoff"
 )
 
 const (

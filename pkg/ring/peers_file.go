@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"logstore/pkg/internal/atomicfile"
+	"logstore/internal/atomicfile"
 )
 
 // membersFile saves the other members for the next run. Without it a process that starts while it is isolated, or

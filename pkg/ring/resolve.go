@@ -7,7 +7,7 @@ import (
 	"net"
 	"slices"
 
-	"logstore/pkg/internal/dnsname"
+	"logstore/internal/dnsname"
 )
 
 // errOnlyLoopback is the error for a machine that others cannot reach.

@@ -15,8 +15,8 @@ import (
 
 	"github.com/hashicorp/memberlist"
 
-	"logstore/pkg/certs"
-	"logstore/pkg/internal/backoff"
+	"logstore/internal/backoff"
+	"logstore/internal/certs"
 )
 
 // transportFunc opens a port and returns the transport for memberlist.

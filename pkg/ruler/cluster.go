@@ -7,11 +7,11 @@ import (
 	"sync"
 	"time"
 
+	"logstore/internal/server"
 	"logstore/pkg/cluster"
-	"logstore/pkg/rpc"
-	"logstore/pkg/rules"
-	"logstore/pkg/server"
-	"logstore/pkg/tenant"
+	"logstore/pkg/cluster/rpc"
+	"logstore/pkg/model/tenant"
+	"logstore/pkg/ruler/rules"
 )
 
 // The calls between rulers: callStatus returns the groups that a member evaluates, callKnown the fingerprints of the rules

@@ -10,11 +10,11 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/prometheus/model/labels"
 
-	"logstore/pkg/internal/blocks"
+	"logstore/internal/blocks"
+	"logstore/internal/trace"
 	"logstore/pkg/limits"
 	"logstore/pkg/objstore"
-	"logstore/pkg/rules"
-	"logstore/pkg/trace"
+	"logstore/pkg/ruler/rules"
 )
 
 // Keys are the keys of the configuration block `ruler` that this package uses as they are.

@@ -14,9 +14,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
 
+	"logstore/internal/backoff"
 	"logstore/pkg/cluster"
-	"logstore/pkg/internal/backoff"
-	"logstore/pkg/rpc"
+	"logstore/pkg/cluster/rpc"
 )
 
 // divergence detects members that read different rules. Only the member that owns a group on the ring evaluates it, so a

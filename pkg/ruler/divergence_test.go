@@ -12,8 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/pkg/cluster"
+	"logstore/pkg/cluster/rpc"
 	"logstore/pkg/ring"
-	"logstore/pkg/rpc"
 )
 
 // TestShared has members with different rules, one that does not respond, and one of an older version.

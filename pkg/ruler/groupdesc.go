@@ -11,7 +11,7 @@ import (
 	"google.golang.org/protobuf/protoadapt"
 	"google.golang.org/protobuf/types/known/durationpb"
 
-	"logstore/pkg/rules"
+	"logstore/pkg/ruler/rules"
 )
 
 // The messages in FORMAT.md. Their tags are what generated code would have.

@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/rules"
+	"logstore/pkg/ruler/rules"
 )
 
 func minutes(n int) rules.Duration { return rules.Duration(time.Duration(n) * time.Minute) }

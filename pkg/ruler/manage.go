@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"logstore/pkg/rules"
+	"logstore/pkg/ruler/rules"
 )
 
 // Groups returns the groups of a tenant by namespace; namespace "" selects all. If want is not nil, the result has only

@@ -9,7 +9,7 @@ import (
 	"maps"
 	"slices"
 
-	"logstore/pkg/rules"
+	"logstore/pkg/ruler/rules"
 )
 
 // Fingerprints returns a hash of the rules of each tenant. Members that read the same rules return the same hashes. It

@@ -11,9 +11,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"logstore/pkg/model/tenant"
 	"logstore/pkg/objstore"
-	"logstore/pkg/rules"
-	"logstore/pkg/tenant"
+	"logstore/pkg/ruler/rules"
 )
 
 // Ruler evaluates the rule groups that this member owns. It is safe for concurrent use.

@@ -18,7 +18,7 @@ import (
 	"logstore/pkg/limits"
 	"logstore/pkg/objstore"
 	"logstore/pkg/objstore/objstoretest"
-	"logstore/pkg/rules"
+	"logstore/pkg/ruler/rules"
 )
 
 // member is a ruler with the samples and alerts that it has sent.

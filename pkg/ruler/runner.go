@@ -8,9 +8,9 @@ import (
 	"github.com/cespare/xxhash/v2"
 	"github.com/prometheus/client_golang/prometheus"
 
-	"logstore/pkg/internal/backoff"
-	"logstore/pkg/rules"
-	"logstore/pkg/tenant"
+	"logstore/internal/backoff"
+	"logstore/pkg/model/tenant"
+	"logstore/pkg/ruler/rules"
 )
 
 // Bounds of the missed evaluations that a new owner, or a process that was paused, catches up on.

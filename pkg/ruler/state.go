@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"logstore/pkg/objstore"
-	"logstore/pkg/rules"
+	"logstore/pkg/ruler/rules"
 )
 
 const (

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"logstore/pkg/rules"
+	"logstore/pkg/ruler/rules"
 )
 
 // Status returns the groups of a tenant that this member evaluates, by namespace and name.

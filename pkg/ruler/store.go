@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
+	"logstore/pkg/model/tenant"
 	"logstore/pkg/objstore"
-	"logstore/pkg/rules"
-	"logstore/pkg/tenant"
+	"logstore/pkg/ruler/rules"
 )
 
 // Errors of a store and of the calls that change it. Their texts are Loki's, since clients search for them.

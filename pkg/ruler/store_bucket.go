@@ -14,9 +14,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"logstore/pkg/model/tenant"
 	"logstore/pkg/objstore"
-	"logstore/pkg/rules"
-	"logstore/pkg/tenant"
+	"logstore/pkg/ruler/rules"
 )
 
 // groupsPrefix is the prefix of the keys of all groups.

@@ -12,10 +12,10 @@ import (
 	"strings"
 	"time"
 
-	"logstore/pkg/internal/textenc"
+	"logstore/internal/textenc"
+	"logstore/pkg/model/tenant"
 	"logstore/pkg/objstore"
-	"logstore/pkg/rules"
-	"logstore/pkg/tenant"
+	"logstore/pkg/ruler/rules"
 )
 
 // directory is a read-only bucket of the rule files below a directory.

@@ -18,7 +18,7 @@ import (
 
 	"logstore/pkg/objstore"
 	"logstore/pkg/objstore/objstoretest"
-	"logstore/pkg/rules"
+	"logstore/pkg/ruler/rules"
 )
 
 const oneGroup = "groups: [{name: NAME, rules: [{record: r, expr: vector(1)}]}]"

@@ -10,7 +10,7 @@ import (
 
 	"logstore/pkg/objstore"
 	"logstore/pkg/objstore/objstoretest"
-	"logstore/pkg/rules"
+	"logstore/pkg/ruler/rules"
 )
 
 // TestTakeOver changes the configuration of members from local directories to a bucket: no group is lost, the latest version of

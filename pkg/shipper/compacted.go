@@ -13,9 +13,9 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"logstore/pkg/internal/atomicfile"
-	"logstore/pkg/internal/truncate"
-	"logstore/pkg/schema"
+	"logstore/internal/atomicfile"
+	"logstore/internal/truncate"
+	"logstore/pkg/format/schema"
 )
 
 // uploadedFile, in uploaderDirectory, lists the local files that are uploaded and not removed yet. After a crash these

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"slices"
 
-	"logstore/pkg/boltindex"
-	"logstore/pkg/schema"
-	"logstore/pkg/tsdb"
+	"logstore/pkg/format/boltindex"
+	"logstore/pkg/format/schema"
+	"logstore/pkg/format/tsdb"
 )
 
 // decodeSeries decodes the streams of a tenant from the series and label rows of a file.

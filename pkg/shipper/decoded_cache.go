@@ -7,7 +7,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"golang.org/x/sync/singleflight"
 
-	"logstore/pkg/internal/lru"
+	"logstore/internal/lru"
 )
 
 // fileKey identifies the content of one tenant in a file.

@@ -8,9 +8,9 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
+	"logstore/pkg/format/schema"
 	"logstore/pkg/logql"
 	"logstore/pkg/objstore/objstoretest"
-	"logstore/pkg/schema"
 )
 
 // BenchmarkSelectMany looks up all of many streams that were indexed in small batches, as flushes do.

@@ -14,11 +14,11 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/boltindex"
-	"logstore/pkg/internal/testseed"
+	"logstore/internal/testseed"
+	"logstore/pkg/format/boltindex"
+	"logstore/pkg/format/schema"
 	"logstore/pkg/logql"
 	"logstore/pkg/model"
-	"logstore/pkg/schema"
 )
 
 // rowsRead returns how many streams lookups had to read from immutable files.

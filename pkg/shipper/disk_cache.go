@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"logstore/pkg/schema"
+	"logstore/pkg/format/schema"
 )
 
 // maxCorruptCopies and maxCorruptFiles bound the quarantined files that are kept for inspection: copies of objects,

@@ -19,9 +19,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"logstore/pkg/internal/lru"
+	"logstore/internal/lru"
+	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
-	"logstore/pkg/schema"
 )
 
 // CacheConfig configures the disk cache of index files. There is one for each index store.

@@ -9,10 +9,10 @@ import (
 	"sync"
 	"time"
 
-	"logstore/pkg/internal/atomicfile"
+	"logstore/internal/atomicfile"
+	"logstore/pkg/format/schema"
 	"logstore/pkg/logql"
 	"logstore/pkg/objstore"
-	"logstore/pkg/schema"
 )
 
 // A bucket may be empty unexpectedly: its volume is not mounted, it was emptied, or it is another one. Queries must not

@@ -9,11 +9,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"logstore/pkg/format/schema"
 	"logstore/pkg/logql"
 	"logstore/pkg/model"
 	"logstore/pkg/objstore"
 	"logstore/pkg/objstore/objstoretest"
-	"logstore/pkg/schema"
 )
 
 // TestEmptiedBucket empties the bucket, like a volume that is not mounted, while the process runs and before it starts.

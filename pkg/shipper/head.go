@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"logstore/pkg/boltindex"
-	"logstore/pkg/schema"
+	"logstore/pkg/format/boltindex"
+	"logstore/pkg/format/schema"
 )
 
 // fileSpan is how long rows are added to a file before it is sealed.

@@ -14,7 +14,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/internal/atomicfile"
+	"logstore/internal/atomicfile"
 	"logstore/pkg/objstore"
 )
 

@@ -13,10 +13,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/integration/lokibuckets"
-	"logstore/pkg/chunk"
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/schema"
+	"logstore/pkg/format/tsdb"
 	"logstore/pkg/objstore"
-	"logstore/pkg/schema"
-	"logstore/pkg/tsdb"
 )
 
 // lokiFile reads an index file of a recorded bucket.

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"logstore/pkg/schema"
+	"logstore/pkg/format/schema"
 )
 
 // localFile is a table file that this process wrote or that an earlier run left. It is uploaded as one object.

@@ -11,9 +11,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"logstore/pkg/boltindex"
+	"logstore/pkg/format/boltindex"
+	"logstore/pkg/format/schema"
 	"logstore/pkg/logql"
-	"logstore/pkg/schema"
 )
 
 // tableFile is an open file of a table.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
-	"logstore/pkg/tsdb"
+	"logstore/pkg/format/tsdb"
 )
 
 // query selects streams by matchers and query shard.

@@ -9,8 +9,8 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/schema"
-	"logstore/pkg/tsdb"
+	"logstore/pkg/format/schema"
+	"logstore/pkg/format/tsdb"
 )
 
 // setOf returns a set of the streams.

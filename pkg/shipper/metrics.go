@@ -6,7 +6,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
 
-	"logstore/pkg/schema"
+	"logstore/pkg/format/schema"
 )
 
 const (

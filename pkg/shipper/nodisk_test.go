@@ -13,7 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/schema"
+	"logstore/pkg/format/schema"
 )
 
 // TestFullCacheDisk runs lookups while there is no space for copies in the cache location: files are read into memory, which

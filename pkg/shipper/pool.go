@@ -11,7 +11,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"logstore/pkg/internal/lru"
+	"logstore/internal/lru"
 )
 
 // pool holds the open index files by path, with reference counts.

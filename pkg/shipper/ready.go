@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"logstore/pkg/internal/backoff"
+	"logstore/internal/backoff"
+	"logstore/pkg/format/schema"
 	"logstore/pkg/logql"
-	"logstore/pkg/schema"
 )
 
 // ErrNotReady is wrapped by the error of Ready before the tables of QueryReadyDays are downloaded.

@@ -14,9 +14,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"logstore/pkg/internal/backoff"
+	"logstore/internal/backoff"
+	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
-	"logstore/pkg/schema"
 )
 
 // The listings of some stores are eventually consistent: for minutes they lack new objects, which can already be read

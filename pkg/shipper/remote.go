@@ -11,8 +11,8 @@ import (
 	"slices"
 	"time"
 
+	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
-	"logstore/pkg/schema"
 )
 
 // remoteTable is a table in the bucket, with the local copies of its files.

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
-	"logstore/pkg/schema"
 )
 
 // TableInfo describes an index table in the bucket.

@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
+	"logstore/pkg/format/schema"
 	"logstore/pkg/logql"
-	"logstore/pkg/schema"
 )
 
 // scope selects the files for lookups: all files, or only those of this process.

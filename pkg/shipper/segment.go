@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strconv"
 
-	"logstore/pkg/boltindex"
-	"logstore/pkg/schema"
+	"logstore/pkg/format/boltindex"
+	"logstore/pkg/format/schema"
 )
 
 // segmentFanIn is how many segments of one level are merged into one of the next, so their number grows with the

@@ -7,7 +7,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
-	"logstore/pkg/schema"
+	"logstore/pkg/format/schema"
 )
 
 // seriesSet holds the streams of one tenant in a file, with postings by label. It is immutable. The first lookup builds

@@ -13,8 +13,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
-	"logstore/pkg/schema"
 )
 
 // ErrClosed is returned by Put after Run has ended.

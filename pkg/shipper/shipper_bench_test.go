@@ -10,10 +10,10 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
+	"logstore/pkg/format/schema"
 	"logstore/pkg/logql"
 	"logstore/pkg/objstore"
 	"logstore/pkg/objstore/objstoretest"
-	"logstore/pkg/schema"
 )
 
 const benchStreams = 100_000

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"logstore/pkg/schema"
+	"logstore/pkg/format/schema"
 )
 
 // manySpans is the number of days above which a lookup first lists the names of the tables. Otherwise a query over

@@ -10,9 +10,9 @@ import (
 	"strings"
 	"time"
 
-	"logstore/pkg/boltindex"
-	"logstore/pkg/decbuf"
-	"logstore/pkg/tsdb"
+	"logstore/internal/decbuf"
+	"logstore/pkg/format/boltindex"
+	"logstore/pkg/format/tsdb"
 )
 
 // maxUploadWait bounds the wait for the bucket at shutdown, before index files are transferred to peers.

@@ -13,9 +13,9 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/prometheus/prometheus/tsdb/fileutil"
 
-	"logstore/pkg/boltindex"
-	"logstore/pkg/schema"
-	"logstore/pkg/tsdb"
+	"logstore/pkg/format/boltindex"
+	"logstore/pkg/format/schema"
+	"logstore/pkg/format/tsdb"
 )
 
 // tsdbFile is a memory-mapped TSDB file.

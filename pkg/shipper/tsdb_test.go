@@ -13,10 +13,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/integration/lokibuckets"
+	"logstore/pkg/format/schema"
+	"logstore/pkg/format/tsdb"
 	"logstore/pkg/logql"
 	"logstore/pkg/model"
-	"logstore/pkg/schema"
-	"logstore/pkg/tsdb"
 )
 
 // tsdbWorld returns a world with the index files of a recorded bucket.

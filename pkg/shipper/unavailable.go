@@ -5,9 +5,9 @@ import (
 	"errors"
 	"time"
 
+	"logstore/pkg/format/schema"
 	"logstore/pkg/logql"
 	"logstore/pkg/objstore"
-	"logstore/pkg/schema"
 )
 
 // While the bucket is unavailable, lookups use the last listing and the local copies of a table, and the query's result

@@ -11,10 +11,10 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil"
 	"github.com/stretchr/testify/require"
 
+	"logstore/pkg/format/schema"
 	"logstore/pkg/logql"
 	"logstore/pkg/model"
 	"logstore/pkg/objstore"
-	"logstore/pkg/schema"
 )
 
 // rested sets the clock of a shipper forward, so that it sends requests to the bucket again after a failure.

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
-	"logstore/pkg/schema"
 )
 
 // Uncovered are index tables in a bucket that no schema period covers: queries do not find their logs.

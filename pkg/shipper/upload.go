@@ -14,12 +14,12 @@ import (
 	"strings"
 	"time"
 
-	"logstore/pkg/boltindex"
-	"logstore/pkg/failpoint"
-	"logstore/pkg/internal/atomicfile"
-	"logstore/pkg/internal/backoff"
-	"logstore/pkg/internal/truncate"
-	"logstore/pkg/schema"
+	"logstore/internal/atomicfile"
+	"logstore/internal/backoff"
+	"logstore/internal/failpoint"
+	"logstore/internal/truncate"
+	"logstore/pkg/format/boltindex"
+	"logstore/pkg/format/schema"
 )
 
 const (

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"sort"
 
-	"logstore/pkg/boltindex"
+	"logstore/pkg/format/boltindex"
+	"logstore/pkg/format/schema"
 	"logstore/pkg/model"
-	"logstore/pkg/schema"
 )
 
 // wholeRows are all chunk rows of a tenant in a file, by stream. Streams ascend by id. It is immutable.

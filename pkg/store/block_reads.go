@@ -10,12 +10,12 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"logstore/pkg/chunk"
-	"logstore/pkg/compress"
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/compress"
+	"logstore/pkg/format/schema"
+	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql"
 	"logstore/pkg/model"
-	"logstore/pkg/schema"
-	"logstore/pkg/skipindex"
 )
 
 var _ logql.IndexedChunk = (*chunkRef)(nil)

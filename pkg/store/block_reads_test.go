@@ -5,8 +5,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/schema"
-	"logstore/pkg/skipindex"
+	"logstore/pkg/format/schema"
+	"logstore/pkg/format/skipindex"
 )
 
 // TestBlockIndexTexts checks that the size of the names and values of metadata is computed from the chunk's index entry,

@@ -8,13 +8,13 @@ import (
 	"sync/atomic"
 	"time"
 
-	"logstore/pkg/chunk"
+	"logstore/internal/trace"
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/schema"
 	"logstore/pkg/logql"
 	"logstore/pkg/model"
 	"logstore/pkg/objstore"
-	"logstore/pkg/schema"
-	"logstore/pkg/skipindex/skipstore"
-	"logstore/pkg/trace"
+	"logstore/pkg/store/skipstore"
 )
 
 // chunkRef is a lazy chunk in the bucket.

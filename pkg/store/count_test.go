@@ -11,17 +11,17 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/integration/lokibuckets"
-	"logstore/pkg/chunk"
-	"logstore/pkg/compress"
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/compress"
+	"logstore/pkg/format/schema"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
+	"logstore/pkg/model/tenant"
 	"logstore/pkg/objstore"
 	"logstore/pkg/objstore/objstoretest"
-	"logstore/pkg/schema"
 	"logstore/pkg/shipper"
-	"logstore/pkg/tenant"
 )
 
 // chunkReads counts how often chunks are read from a bucket.

@@ -20,16 +20,16 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/integration/lokibuckets"
-	"logstore/pkg/boltindex"
-	"logstore/pkg/chunk"
+	"logstore/pkg/format/boltindex"
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/schema"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
+	"logstore/pkg/model/tenant"
 	"logstore/pkg/objstore"
 	"logstore/pkg/objstore/objstoretest"
-	"logstore/pkg/schema"
 	"logstore/pkg/shipper"
-	"logstore/pkg/tenant"
 )
 
 // casePeriods returns the schema periods of a case's configuration.

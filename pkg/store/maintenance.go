@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"strings"
 
-	"logstore/pkg/chunk"
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
-	"logstore/pkg/schema"
 )
 
 // OpenChunk reads a chunk from the bucket and bypasses the cache: a scan of all chunks would only evict what queries

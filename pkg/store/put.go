@@ -8,10 +8,10 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
-	"logstore/pkg/chunk"
-	"logstore/pkg/failpoint"
+	"logstore/internal/failpoint"
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/schema"
 	"logstore/pkg/model"
-	"logstore/pkg/schema"
 )
 
 var pointPut = failpoint.New("store/put", "a chunk's object is in the bucket, the caller has no answer yet")

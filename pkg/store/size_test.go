@@ -8,10 +8,10 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
+	"logstore/pkg/format/schema"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
-	"logstore/pkg/schema"
-	"logstore/pkg/tenant"
+	"logstore/pkg/model/tenant"
 )
 
 // TestManyStreams counts lines of ten times as many streams: that takes about ten times the memory.

@@ -9,14 +9,14 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/prometheus/model/labels"
 
-	"logstore/pkg/chunk"
+	"logstore/internal/trace"
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/schema"
 	"logstore/pkg/logql"
 	"logstore/pkg/model"
+	"logstore/pkg/model/tenant"
 	"logstore/pkg/objstore"
-	"logstore/pkg/schema"
-	"logstore/pkg/skipindex/skipstore"
-	"logstore/pkg/tenant"
-	"logstore/pkg/trace"
+	"logstore/pkg/store/skipstore"
 )
 
 // Index finds streams and their chunks in the tables of schema spans.

@@ -12,15 +12,15 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/chunk"
-	"logstore/pkg/compress"
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/compress"
+	"logstore/pkg/format/schema"
 	"logstore/pkg/logql"
 	"logstore/pkg/model"
+	"logstore/pkg/model/tenant"
 	"logstore/pkg/objstore"
 	"logstore/pkg/objstore/objstoretest"
-	"logstore/pkg/schema"
 	"logstore/pkg/shipper"
-	"logstore/pkg/tenant"
 )
 
 // mapCache is a cache whose contents a test can damage.

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"sort"
 
-	"logstore/pkg/columns"
+	"logstore/pkg/format/skipindex"
+	"logstore/pkg/logql/columns"
 	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/model"
-	"logstore/pkg/skipindex"
 )
 
 // A block that is read by columns has them for its timestamps and its metadata, from the skip index, and for what parsers

@@ -5,11 +5,11 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
-	"logstore/pkg/chunk"
-	"logstore/pkg/columns"
+	"logstore/pkg/format/chunk"
 	"logstore/pkg/logql"
+	"logstore/pkg/logql/columns"
 	"logstore/pkg/logql/pipeline"
-	"logstore/pkg/tenant"
+	"logstore/pkg/model/tenant"
 )
 
 // columnScan finds the columns that a range aggregation can read in place of lines, and requests the missing ones to be

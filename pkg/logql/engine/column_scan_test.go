@@ -10,15 +10,15 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/columns"
-	"logstore/pkg/internal/logqltest/difftest"
-	"logstore/pkg/internal/logqltest/enginetest"
-	"logstore/pkg/internal/logqltest/fieldgen"
+	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql"
+	"logstore/pkg/logql/columns"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/difftest"
+	"logstore/pkg/logql/logqltest/enginetest"
+	"logstore/pkg/logql/logqltest/fieldgen"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
-	"logstore/pkg/skipindex"
 )
 
 // rareQueries are queries that the random ones rarely include.

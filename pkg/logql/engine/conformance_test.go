@@ -21,13 +21,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/integration/conformance"
-	"logstore/pkg/compress"
-	"logstore/pkg/internal/logqltest/enginetest"
+	"logstore/pkg/format/compress"
+	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/enginetest"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
-	"logstore/pkg/skipindex"
 )
 
 const testdata = "../../../integration/testdata/conformance/"

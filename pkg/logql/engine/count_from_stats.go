@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql"
-	"logstore/pkg/skipindex"
 )
 
 // total has the statistics of all entries of a chunk.

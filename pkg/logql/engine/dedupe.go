@@ -6,7 +6,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
-	"logstore/pkg/chunk"
+	"logstore/pkg/format/chunk"
 	"logstore/pkg/model"
 )
 

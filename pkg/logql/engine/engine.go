@@ -6,10 +6,10 @@ import (
 	"runtime"
 	"time"
 
-	"logstore/pkg/columns"
+	"logstore/internal/membudget"
 	"logstore/pkg/logql"
+	"logstore/pkg/logql/columns"
 	"logstore/pkg/logql/syntax"
-	"logstore/pkg/membudget"
 	"logstore/pkg/model"
 )
 

@@ -13,16 +13,16 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/chunk"
-	"logstore/pkg/compress"
-	"logstore/pkg/internal/leaktest"
-	"logstore/pkg/internal/logqltest/enginetest"
-	"logstore/pkg/internal/testseed"
+	"logstore/internal/leaktest"
+	"logstore/internal/testseed"
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/compress"
+	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/enginetest"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
-	"logstore/pkg/skipindex"
 )
 
 func TestMain(m *testing.M) { leaktest.Main(m) }

@@ -9,7 +9,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
-	"logstore/pkg/chunk"
+	"logstore/pkg/format/chunk"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/logql/syntax"

@@ -6,8 +6,8 @@ import (
 	"context"
 	"slices"
 
+	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql"
-	"logstore/pkg/skipindex"
 )
 
 // open opens the block index of a chunk if it has one, else the chunk; or reads blocks of a block index.

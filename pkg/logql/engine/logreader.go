@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sort"
 
-	"logstore/pkg/chunk"
+	"logstore/pkg/format/chunk"
 	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/model"
 )

@@ -7,8 +7,8 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
-	"logstore/pkg/chunk"
-	"logstore/pkg/membudget"
+	"logstore/internal/membudget"
+	"logstore/pkg/format/chunk"
 	"logstore/pkg/model"
 )
 

@@ -3,7 +3,7 @@ package engine
 import (
 	"math"
 
-	"logstore/pkg/chunk"
+	"logstore/pkg/format/chunk"
 )
 
 // cursor reads one block of a merge.

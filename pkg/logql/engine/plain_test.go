@@ -7,13 +7,13 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/columns"
-	"logstore/pkg/compress"
-	"logstore/pkg/internal/logqltest/difftest"
-	"logstore/pkg/internal/logqltest/enginetest"
-	"logstore/pkg/internal/logqltest/refeval"
+	"logstore/pkg/format/compress"
+	"logstore/pkg/format/skipindex"
+	"logstore/pkg/logql/columns"
 	"logstore/pkg/logql/engine"
-	"logstore/pkg/skipindex"
+	"logstore/pkg/logql/logqltest/difftest"
+	"logstore/pkg/logql/logqltest/enginetest"
+	"logstore/pkg/logql/logqltest/refeval"
 )
 
 // sharply builds skip indexes with Bloom filters that have hardly any false positives.

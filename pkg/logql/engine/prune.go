@@ -7,10 +7,10 @@ import (
 	"slices"
 	"time"
 
-	"logstore/pkg/chunk"
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/pipeline"
-	"logstore/pkg/skipindex"
 )
 
 // pruner selects the blocks of a range aggregation that need not be read.

@@ -9,10 +9,10 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/internal/logqltest/difftest"
-	"logstore/pkg/internal/logqltest/enginetest"
-	"logstore/pkg/internal/logqltest/refeval"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/difftest"
+	"logstore/pkg/logql/logqltest/enginetest"
+	"logstore/pkg/logql/logqltest/refeval"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 )

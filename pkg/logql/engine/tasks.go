@@ -6,10 +6,10 @@ import (
 	"math"
 	"slices"
 
-	"logstore/pkg/chunk"
-	"logstore/pkg/columns"
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql"
-	"logstore/pkg/skipindex"
+	"logstore/pkg/logql/columns"
 )
 
 // task is a part of a stream that one worker reads: entries with low < ts <= high of the blocks. Tasks of one stream do

@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/chunk"
+	"logstore/pkg/format/chunk"
 )
 
 // testChunk is a chunk and the first timestamp of its bounds.

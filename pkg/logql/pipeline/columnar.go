@@ -6,7 +6,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
-	"logstore/pkg/columns"
+	"logstore/pkg/logql/columns"
 	"logstore/pkg/logql/syntax"
 )
 

@@ -10,10 +10,10 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/chunk"
-	"logstore/pkg/columns"
-	"logstore/pkg/internal/logqltest/fieldgen"
-	"logstore/pkg/internal/testseed"
+	"logstore/internal/testseed"
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/logql/columns"
+	"logstore/pkg/logql/logqltest/fieldgen"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 )

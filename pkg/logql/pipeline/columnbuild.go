@@ -5,8 +5,8 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
-	"logstore/pkg/chunk"
-	"logstore/pkg/columns"
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/logql/columns"
 	"logstore/pkg/logql/syntax"
 )
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"logstore/pkg/columns"
+	"logstore/pkg/logql/columns"
 	"logstore/pkg/logql/syntax"
 )
 

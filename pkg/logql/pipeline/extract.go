@@ -6,7 +6,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"logstore/pkg/internal/jsonscan"
+	"logstore/internal/jsonscan"
 )
 
 // verdict is how a parser continues after it extracted a label.

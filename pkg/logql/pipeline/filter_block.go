@@ -3,7 +3,7 @@ package pipeline
 import (
 	"slices"
 
-	"logstore/pkg/chunk"
+	"logstore/pkg/format/chunk"
 	"logstore/pkg/logql/syntax"
 )
 

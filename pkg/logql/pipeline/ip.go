@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"logstore/pkg/internal/truncate"
+	"logstore/internal/truncate"
 )
 
 // ipMatcher finds addresses in text that are one address, within a range or within a CIDR.

@@ -1,6 +1,6 @@
 package pipeline
 
-import "logstore/pkg/internal/jsonscan"
+import "logstore/internal/jsonscan"
 
 // newJSONParser returns the stage that extracts the fields of a JSON object as labels; those of nested objects are joined
 // by underscores.

@@ -1,7 +1,7 @@
 package pipeline
 
 import (
-	"logstore/pkg/internal/jsonscan"
+	"logstore/internal/jsonscan"
 	"logstore/pkg/logql/syntax"
 )
 

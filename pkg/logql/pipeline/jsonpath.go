@@ -5,7 +5,7 @@ import (
 	"regexp"
 	"strconv"
 
-	"logstore/pkg/internal/truncate"
+	"logstore/internal/truncate"
 )
 
 // pathStep is a field of an object or, if field is nil, an index into an array.

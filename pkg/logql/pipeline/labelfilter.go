@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"logstore/pkg/internal/bytesize"
-	"logstore/pkg/internal/truncate"
+	"logstore/internal/bytesize"
+	"logstore/internal/truncate"
 	"logstore/pkg/logql/syntax"
 )
 

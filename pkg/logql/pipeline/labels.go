@@ -3,7 +3,7 @@ package pipeline
 import (
 	"unsafe"
 
-	"logstore/pkg/internal/truncate"
+	"logstore/internal/truncate"
 	"logstore/pkg/model"
 )
 

@@ -9,7 +9,7 @@ import (
 	"regexp"
 	"slices"
 
-	"logstore/pkg/chunk"
+	"logstore/pkg/format/chunk"
 	"logstore/pkg/logql/syntax"
 )
 

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"fmt"
 
-	"logstore/pkg/internal/truncate"
+	"logstore/internal/truncate"
 )
 
 // linePattern is the pattern of |> and !>: literals with wildcards between them. Each wildcard matches at least one

@@ -6,8 +6,8 @@ import (
 	"regexp"
 	"unicode/utf8"
 
-	"logstore/pkg/internal/jsonscan"
-	"logstore/pkg/internal/truncate"
+	"logstore/internal/jsonscan"
+	"logstore/internal/truncate"
 	"logstore/pkg/logql/syntax"
 )
 

@@ -8,7 +8,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/internal/jsonscan"
+	"logstore/internal/jsonscan"
 )
 
 func TestLogfmt(t *testing.T) {

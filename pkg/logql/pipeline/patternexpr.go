@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"regexp"
 
-	"logstore/pkg/internal/truncate"
+	"logstore/internal/truncate"
 )
 
 // patternPart is a literal, or a capture: the text up to the next literal.

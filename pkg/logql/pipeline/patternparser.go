@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"logstore/pkg/internal/truncate"
+	"logstore/internal/truncate"
 	"logstore/pkg/logql/syntax"
 )
 

@@ -6,8 +6,8 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql/syntax"
-	"logstore/pkg/skipindex"
 )
 
 // Pipeline is a compiled list of stages. It is immutable and safe for concurrent use.

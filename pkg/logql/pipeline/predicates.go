@@ -6,8 +6,8 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql/syntax"
-	"logstore/pkg/skipindex"
 )
 
 // namedPredicate is a predicate on the metadata of an entry whose stream does not have the label.

@@ -6,7 +6,7 @@ import (
 
 	"regexp"
 
-	"logstore/pkg/internal/truncate"
+	"logstore/internal/truncate"
 	"logstore/pkg/logql/syntax"
 )
 

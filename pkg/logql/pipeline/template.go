@@ -10,7 +10,7 @@ import (
 	"text/template/parse"
 	"time"
 
-	"logstore/pkg/internal/truncate"
+	"logstore/internal/truncate"
 )
 
 // formatter is a compiled template. Templates of nothing but text, labels and the line are run without text/template.

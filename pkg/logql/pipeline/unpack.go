@@ -3,7 +3,7 @@ package pipeline
 import (
 	"cmp"
 
-	"logstore/pkg/internal/jsonscan"
+	"logstore/internal/jsonscan"
 )
 
 const packedEntry = "_entry"

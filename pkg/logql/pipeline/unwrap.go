@@ -1,7 +1,7 @@
 package pipeline
 
 import (
-	"logstore/pkg/internal/truncate"
+	"logstore/internal/truncate"
 	"logstore/pkg/logql/syntax"
 )
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"logstore/pkg/internal/didyoumean"
+	"logstore/internal/didyoumean"
 )
 
 // ParseError is a syntax error in a query and its position.

@@ -8,7 +8,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"logstore/pkg/internal/bytesize"
+	"logstore/internal/bytesize"
 )
 
 // kind is the kind of a token.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"logstore/pkg/internal/didyoumean"
+	"logstore/internal/didyoumean"
 )
 
 // logParts is a log query and what may surround it inside a range aggregation.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
-	"logstore/pkg/internal/bytesize"
+	"logstore/internal/bytesize"
 )
 
 // This file prints expressions on one line, in Loki's spelling. What it prints parses back to an equal expression.

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"time"
 
-	"logstore/pkg/cli"
-	"logstore/pkg/fsck"
-	"logstore/pkg/internal/bytesize"
+	"logstore/internal/bytesize"
+	"logstore/pkg/store/fsck"
+	"logstore/pkg/tools/cli"
 )
 
 // Check returns the command `check`.

@@ -4,8 +4,8 @@ import (
 	"context"
 	"flag"
 
-	"logstore/pkg/cli"
-	"logstore/pkg/failpoint"
+	"logstore/internal/failpoint"
+	"logstore/pkg/tools/cli"
 )
 
 // Failpoints returns the command `failpoints`.

@@ -1,7 +1,7 @@
 package admin
 
 import (
-	"logstore/pkg/cli"
+	"logstore/pkg/tools/cli"
 )
 
 // Inspect returns the group `inspect`.

@@ -8,10 +8,10 @@ import (
 	"maps"
 	"slices"
 
-	"logstore/pkg/cli"
-	"logstore/pkg/fsck"
-	"logstore/pkg/internal/bytesize"
-	"logstore/pkg/schema"
+	"logstore/internal/bytesize"
+	"logstore/pkg/format/schema"
+	"logstore/pkg/store/fsck"
+	"logstore/pkg/tools/cli"
 )
 
 // bucketView is the output of inspect bucket.

@@ -8,10 +8,10 @@ import (
 	"os"
 	"strings"
 
-	"logstore/pkg/chunk"
-	"logstore/pkg/cli"
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/schema"
 	"logstore/pkg/model"
-	"logstore/pkg/schema"
+	"logstore/pkg/tools/cli"
 )
 
 // chunkView is the output of inspect chunk for one chunk.

@@ -11,9 +11,9 @@ import (
 	"path/filepath"
 	"strings"
 
-	"logstore/pkg/cli"
-	"logstore/pkg/fsck"
-	"logstore/pkg/schema"
+	"logstore/pkg/format/schema"
+	"logstore/pkg/store/fsck"
+	"logstore/pkg/tools/cli"
 )
 
 // indexView is the output of inspect index for one file.

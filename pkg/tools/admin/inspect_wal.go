@@ -7,8 +7,8 @@ import (
 	"maps"
 	"slices"
 
-	"logstore/pkg/cli"
 	"logstore/pkg/ingester"
+	"logstore/pkg/tools/cli"
 )
 
 func inspectWAL() *cli.Command {

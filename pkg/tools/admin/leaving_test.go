@@ -14,16 +14,16 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/chunk"
-	"logstore/pkg/cli"
 	"logstore/pkg/compactor"
 	"logstore/pkg/deletes"
-	"logstore/pkg/fsck"
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/schema"
 	"logstore/pkg/limits"
 	"logstore/pkg/objstore"
-	"logstore/pkg/schema"
 	"logstore/pkg/shipper"
 	"logstore/pkg/store"
+	"logstore/pkg/store/fsck"
+	"logstore/pkg/tools/cli"
 )
 
 // open opens the bucket as the commands do.

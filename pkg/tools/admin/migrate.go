@@ -5,9 +5,9 @@ import (
 	"flag"
 	"fmt"
 
-	"logstore/pkg/cli"
-	"logstore/pkg/fsck"
-	"logstore/pkg/schema"
+	"logstore/pkg/format/schema"
+	"logstore/pkg/store/fsck"
+	"logstore/pkg/tools/cli"
 )
 
 // Migrate returns the command `migrate`.

@@ -7,10 +7,10 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"logstore/pkg/cli"
-	"logstore/pkg/componentconfig"
+	"logstore/pkg/config/componentconfig"
 	"logstore/pkg/deletes"
 	"logstore/pkg/limits"
+	"logstore/pkg/tools/cli"
 )
 
 // requests are the delete requests of a bucket. Store is nil if they are disabled.

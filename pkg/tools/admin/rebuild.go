@@ -10,12 +10,12 @@ import (
 	"path/filepath"
 	"time"
 
-	"logstore/pkg/cli"
-	"logstore/pkg/fsck"
-	"logstore/pkg/internal/bytesize"
+	"logstore/internal/bytesize"
+	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
-	"logstore/pkg/schema"
 	"logstore/pkg/shipper"
+	"logstore/pkg/store/fsck"
+	"logstore/pkg/tools/cli"
 )
 
 // Rebuild returns the command `rebuild-index`.

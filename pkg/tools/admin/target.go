@@ -11,13 +11,13 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"logstore/pkg/bucketset"
-	"logstore/pkg/cli"
 	"logstore/pkg/compactor"
-	"logstore/pkg/componentconfig"
 	"logstore/pkg/config"
-	"logstore/pkg/fsck"
-	"logstore/pkg/schema"
+	"logstore/pkg/config/bucketset"
+	"logstore/pkg/config/componentconfig"
+	"logstore/pkg/format/schema"
+	"logstore/pkg/store/fsck"
+	"logstore/pkg/tools/cli"
 )
 
 // target has the flags that select the bucket and the days of a command.

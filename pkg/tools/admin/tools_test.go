@@ -13,10 +13,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/integration/lokibuckets"
-	"logstore/pkg/chunk"
-	"logstore/pkg/cli"
-	"logstore/pkg/fsck"
-	"logstore/pkg/schema"
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/schema"
+	"logstore/pkg/store/fsck"
+	"logstore/pkg/tools/cli"
 )
 
 // bench is a recorded bucket with its configuration, on which commands run.

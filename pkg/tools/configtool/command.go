@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"logstore/pkg/cli"
-	"logstore/pkg/componentconfig"
 	"logstore/pkg/config"
+	"logstore/pkg/config/componentconfig"
+	"logstore/pkg/tools/cli"
 )
 
 // Command returns the command `config`.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/cli"
+	"logstore/pkg/tools/cli"
 )
 
 func run(t *testing.T, args ...string) (code int, stdout, stderr string) {

@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"time"
 
-	"logstore/pkg/cli"
 	"logstore/pkg/config"
+	"logstore/pkg/tools/cli"
 )
 
 func convertCommand() *cli.Command {

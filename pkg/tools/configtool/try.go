@@ -18,13 +18,13 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"logstore/pkg/alertmanager"
-	"logstore/pkg/bucketset"
 	"logstore/pkg/cache"
-	"logstore/pkg/componentconfig"
 	"logstore/pkg/config"
+	"logstore/pkg/config/bucketset"
+	"logstore/pkg/config/componentconfig"
+	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
-	"logstore/pkg/schema"
+	"logstore/pkg/ruler/alertmanager"
 	"logstore/pkg/shipper"
 )
 

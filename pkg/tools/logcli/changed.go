@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"logstore/pkg/cli"
-	"logstore/pkg/client"
+	"logstore/pkg/tools/cli"
+	"logstore/pkg/tools/client"
 )
 
 func changedCommand() *cli.Command {

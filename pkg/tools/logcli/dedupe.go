@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"logstore/pkg/client"
+	"logstore/pkg/tools/client"
 )
 
 // entryKey identifies an entry for deduplication: the time, and 128 bits of a hash over labels, line and metadata.

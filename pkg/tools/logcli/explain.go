@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"logstore/pkg/cli"
-	"logstore/pkg/client"
-	"logstore/pkg/internal/bytesize"
+	"logstore/internal/bytesize"
+	"logstore/pkg/tools/cli"
+	"logstore/pkg/tools/client"
 )
 
 // explain sums up the execution of the parts of a query, and keeps the latest advice.

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strconv"
 
-	"logstore/pkg/cli"
-	"logstore/pkg/client"
+	"logstore/pkg/tools/cli"
+	"logstore/pkg/tools/client"
 )
 
 // fields are the flags of `detected-fields`.

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"logstore/pkg/client"
-	"logstore/pkg/internal/backoff"
+	"logstore/internal/backoff"
+	"logstore/pkg/tools/client"
 )
 
 const (

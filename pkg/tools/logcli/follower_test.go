@@ -13,7 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/client"
+	"logstore/pkg/tools/client"
 )
 
 // liveStore is a store whose tails disconnect, drop frames of slow readers, and start with at most the five newest past

@@ -10,10 +10,10 @@ import (
 	"strconv"
 	"time"
 
-	"logstore/pkg/cli"
-	"logstore/pkg/client"
-	"logstore/pkg/internal/bytesize"
+	"logstore/internal/bytesize"
 	"logstore/pkg/logql/syntax"
+	"logstore/pkg/tools/cli"
+	"logstore/pkg/tools/client"
 )
 
 // lookup are the flags of commands with a time range and optional JSON output.

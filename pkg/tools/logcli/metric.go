@@ -11,8 +11,8 @@ import (
 
 	"github.com/prometheus/common/model"
 
-	"logstore/pkg/cli"
-	"logstore/pkg/client"
+	"logstore/pkg/tools/cli"
+	"logstore/pkg/tools/client"
 )
 
 // metric runs a metric query over a time range, in parts if the store rejects the whole range.

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"logstore/pkg/client"
+	"logstore/pkg/tools/client"
 )
 
 // pager fetches the entries of a log query page by page, in the order of the query's direction.

@@ -14,7 +14,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/client"
+	"logstore/pkg/tools/client"
 )
 
 // fakeStore runs log queries on a list of entries, and its errors name its limits as those of stores do.

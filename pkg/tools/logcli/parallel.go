@@ -7,7 +7,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"logstore/pkg/client"
+	"logstore/pkg/tools/client"
 )
 
 // waitingPages limits the pages of a part that are buffered until the parts before it are written.

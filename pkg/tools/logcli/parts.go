@@ -15,8 +15,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"logstore/pkg/cli"
-	"logstore/pkg/client"
+	"logstore/pkg/tools/cli"
+	"logstore/pkg/tools/client"
 )
 
 // partFlags configure the files of a download in parts.

@@ -14,8 +14,8 @@ import (
 	"strings"
 	"time"
 
-	"logstore/pkg/cli"
-	"logstore/pkg/client"
+	"logstore/pkg/tools/cli"
+	"logstore/pkg/tools/client"
 )
 
 // Modes of output.

@@ -10,10 +10,10 @@ import (
 	"strings"
 	"time"
 
-	"logstore/pkg/cli"
-	"logstore/pkg/client"
-	"logstore/pkg/internal/bytesize"
-	"logstore/pkg/logfile"
+	"logstore/internal/bytesize"
+	"logstore/pkg/tools/cli"
+	"logstore/pkg/tools/client"
+	"logstore/pkg/tools/logfile"
 )
 
 // pushFlags are the flags of `push`.

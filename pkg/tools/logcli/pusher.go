@@ -9,10 +9,10 @@ import (
 	"strings"
 	"time"
 
-	"logstore/pkg/cli"
-	"logstore/pkg/client"
-	"logstore/pkg/internal/truncate"
-	"logstore/pkg/wire"
+	"logstore/internal/truncate"
+	"logstore/pkg/push/wire"
+	"logstore/pkg/tools/cli"
+	"logstore/pkg/tools/client"
 )
 
 // pushItem is an entry on its way to the store.

@@ -15,9 +15,9 @@ import (
 	"strings"
 	"time"
 
-	"logstore/pkg/cli"
-	"logstore/pkg/logfile"
 	"logstore/pkg/model"
+	"logstore/pkg/tools/cli"
+	"logstore/pkg/tools/logfile"
 )
 
 // pushSource reads the inputs of a push, one after the other. With -follow, each file has a goroutine of its own.

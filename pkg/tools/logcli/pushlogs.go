@@ -12,9 +12,9 @@ import (
 	"strings"
 	"time"
 
-	"logstore/pkg/logfile"
 	"logstore/pkg/model"
-	"logstore/pkg/wire"
+	"logstore/pkg/push/wire"
+	"logstore/pkg/tools/logfile"
 )
 
 // groupSize is the number of entries that are passed on together.

@@ -10,8 +10,8 @@ import (
 	"path/filepath"
 	"time"
 
-	"logstore/pkg/internal/atomicfile"
-	"logstore/pkg/logfile"
+	"logstore/internal/atomicfile"
+	"logstore/pkg/tools/logfile"
 )
 
 // pushState saves how much of each file of a push was stored, so that the same command resumes there after an interruption.

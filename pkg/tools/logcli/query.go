@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"logstore/pkg/cli"
-	"logstore/pkg/client"
 	"logstore/pkg/logql/syntax"
+	"logstore/pkg/tools/cli"
+	"logstore/pkg/tools/client"
 )
 
 // query are the flags of `query`.

@@ -15,8 +15,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/cli"
-	"logstore/pkg/client"
+	"logstore/pkg/tools/cli"
+	"logstore/pkg/tools/client"
 )
 
 // runQuery runs the command query as users do.

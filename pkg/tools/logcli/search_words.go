@@ -7,9 +7,9 @@ import (
 	"strconv"
 	"strings"
 
-	"logstore/pkg/cli"
-	"logstore/pkg/client"
 	"logstore/pkg/logql/syntax"
+	"logstore/pkg/tools/cli"
+	"logstore/pkg/tools/client"
 )
 
 // usualLabels are those that most streams have, in order of preference.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/client"
+	"logstore/pkg/tools/client"
 )
 
 func TestIsWords(t *testing.T) {

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"sync"
 
-	"logstore/pkg/cli"
-	"logstore/pkg/client"
+	"logstore/pkg/tools/cli"
+	"logstore/pkg/tools/client"
 )
 
 // stats sums up the statistics of answers. A nil one does nothing. It is safe for concurrent use.

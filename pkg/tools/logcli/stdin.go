@@ -8,11 +8,11 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
-	"logstore/pkg/cli"
-	"logstore/pkg/client"
-	"logstore/pkg/logfile"
 	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/logql/syntax"
+	"logstore/pkg/tools/cli"
+	"logstore/pkg/tools/client"
+	"logstore/pkg/tools/logfile"
 )
 
 // stdinSelector is prepended to stages without a selector; its matchers are ignored.

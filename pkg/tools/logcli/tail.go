@@ -5,8 +5,8 @@ import (
 	"flag"
 	"time"
 
-	"logstore/pkg/cli"
-	"logstore/pkg/client"
+	"logstore/pkg/tools/cli"
+	"logstore/pkg/tools/client"
 )
 
 // maxDelay is the maximum delay that stores accept.

@@ -11,9 +11,9 @@ import (
 
 	"github.com/prometheus/common/model"
 
-	"logstore/pkg/cli"
-	"logstore/pkg/client"
-	"logstore/pkg/internal/blocks"
+	"logstore/internal/blocks"
+	"logstore/pkg/tools/cli"
+	"logstore/pkg/tools/client"
 )
 
 // rangeFlags are the flags of a time range.

@@ -9,9 +9,9 @@ import (
 	"path/filepath"
 	"strings"
 
-	"logstore/pkg/cli"
-	"logstore/pkg/internal/textenc"
-	"logstore/pkg/rules"
+	"logstore/internal/textenc"
+	"logstore/pkg/ruler/rules"
+	"logstore/pkg/tools/cli"
 )
 
 // Command returns the command `rules`.

@@ -11,9 +11,9 @@ import (
 	"strings"
 	"time"
 
-	"logstore/pkg/cli"
-	"logstore/pkg/client"
-	"logstore/pkg/rules"
+	"logstore/pkg/ruler/rules"
+	"logstore/pkg/tools/cli"
+	"logstore/pkg/tools/client"
 )
 
 // remoteFlags are the flags for the connection to a running store.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/cli"
+	"logstore/pkg/tools/cli"
 )
 
 func runRules(t *testing.T, args ...string) (code int, stdout, stderr string) {

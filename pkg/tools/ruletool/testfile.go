@@ -16,12 +16,12 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
-	"logstore/pkg/internal/logqltest/enginetest"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/enginetest"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
-	"logstore/pkg/rules"
-	"logstore/pkg/wire"
+	"logstore/pkg/push/wire"
+	"logstore/pkg/ruler/rules"
 )
 
 // Tests is a test file.

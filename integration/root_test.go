@@ -1,0 +1,4 @@
+package integration
+
+// root is the directory of the checkout.
+const root = ".."

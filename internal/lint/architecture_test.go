@@ -1,0 +1,212 @@
+package lint
+
+import (
+	"bufio"
+	"bytes"
+	"go/parser"
+	"go/token"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+const (
+	root   = "../.."
+	module = "logstore/"
+	// maxLines is the maximum length of a source file.
+	maxLines = 800
+)
+
+// sources calls fn for each Go file in the code directories, with its package path in the module. Like the go command
+// it skips testdata, which has modules of its own.
+func sources(t *testing.T, fn func(path, pkg string, imports []string)) {
+	t.Helper()
+	for _, top := range []string{"cmd", "pkg", "internal", "integration"} {
+		err := filepath.WalkDir(filepath.Join(root, top), func(path string, d fs.DirEntry, err error) error {
+			if d != nil && d.IsDir() && d.Name() == "testdata" {
+				return fs.SkipDir
+			}
+			if err != nil || d.IsDir() || !strings.HasSuffix(path, ".go") {
+				return err
+			}
+			f, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.ImportsOnly)
+			if err != nil {
+				return err
+			}
+			var imports []string
+			for _, spec := range f.Imports {
+				name, err := strconv.Unquote(spec.Path.Value)
+				if err != nil {
+					return err
+				}
+				imports = append(imports, name)
+			}
+			pkg, err := filepath.Rel(root, filepath.Dir(path))
+			fn(path, filepath.ToSlash(pkg), imports)
+			return err
+		})
+		require.NoError(t, err)
+	}
+}
+
+// table returns the rows of the Markdown table under a heading of ARCHITECTURE.md.
+func table(t *testing.T, heading string) [][]string {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join(root, "ARCHITECTURE.md"))
+	require.NoError(t, err)
+	_, text, ok := bytes.Cut(text, []byte("\n## "+heading+"\n"))
+	require.True(t, ok, "no heading %q", heading)
+	var rows [][]string
+	sc := bufio.NewScanner(bytes.NewReader(text))
+	for sc.Scan() {
+		line := sc.Text()
+		if strings.HasPrefix(line, "## ") {
+			break
+		}
+		if !strings.HasPrefix(line, "|") || strings.HasPrefix(line, "|---") {
+			continue
+		}
+		cells := strings.Split(strings.Trim(line, "|"), "|")
+		for i := range cells {
+			cells[i] = strings.TrimSpace(cells[i])
+		}
+		rows = append(rows, cells)
+	}
+	require.Greater(t, len(rows), 1)
+	return rows[1:]
+}
+
+// layers returns the layer of each directory of the tree.
+func layers(t *testing.T) map[string]int {
+	t.Helper()
+	layers := map[string]int{}
+	for _, row := range table(t, "The tree") {
+		n, err := strconv.Atoi(row[0])
+		require.NoError(t, err)
+		layers[strings.Trim(row[1], "`")] = n
+	}
+	return layers
+}
+
+// owner returns the row that a package belongs to: its own, or that of the nearest parent directory.
+func owner(layers map[string]int, pkg string) (string, bool) {
+	for p := pkg; p != "."; p = filepath.Dir(p) {
+		if _, ok := layers[p]; ok {
+			return p, true
+		}
+	}
+	return "", false
+}
+
+func TestLayers(t *testing.T) {
+	t.Parallel()
+	layers := layers(t)
+	seen := map[string]bool{}
+	sources(t, func(path, pkg string, imports []string) {
+		if strings.HasPrefix(pkg, "integration") {
+			return
+		}
+		from, ok := owner(layers, pkg)
+		if !ok {
+			t.Errorf("%s: package %s is in no layer of ARCHITECTURE.md", path, pkg)
+			return
+		}
+		seen[from] = true
+		if strings.HasSuffix(path, "_test.go") {
+			return
+		}
+		for _, imp := range imports {
+			target, ok := strings.CutPrefix(imp, module)
+			if !ok {
+				continue
+			}
+			to, ok := owner(layers, target)
+			if to == from {
+				continue
+			}
+			if !ok || layers[to] >= layers[from] {
+				t.Errorf("%s: %s (layer %d) imports %s (layer %d)", path, from, layers[from], to, layers[to])
+			}
+		}
+	})
+	for pkg := range layers {
+		if !seen[pkg] {
+			t.Errorf("ARCHITECTURE.md names %s, which has no code", pkg)
+		}
+	}
+}
+
+// TestTreeNamesSubdirectories checks the last column of the tree, for the directories of pkg.
+func TestTreeNamesSubdirectories(t *testing.T) {
+	t.Parallel()
+	for _, row := range table(t, "The tree") {
+		dir := strings.Trim(row[1], "`")
+		if !strings.HasPrefix(dir, "pkg/") {
+			continue
+		}
+		entries, err := os.ReadDir(filepath.Join(root, dir))
+		require.NoError(t, err)
+		var names []string
+		for _, e := range entries {
+			if e.IsDir() && e.Name() != "testdata" {
+				names = append(names, e.Name())
+			}
+		}
+		require.Equal(t, strings.Join(names, ", "), row[3], "packages below %s in ARCHITECTURE.md", dir)
+	}
+}
+
+func TestDependencyBoundaries(t *testing.T) {
+	t.Parallel()
+	for _, row := range table(t, "Dependency boundaries") {
+		dependency, allowed := row[0], strings.Split(row[1], ", ")
+		var importers []string
+		sources(t, func(path, pkg string, imports []string) {
+			uses := slices.ContainsFunc(imports, func(imp string) bool {
+				return imp == dependency || strings.HasPrefix(imp, dependency+"/")
+			})
+			name := strings.TrimPrefix(pkg, "pkg/")
+			if uses && !strings.HasSuffix(path, "_test.go") && !slices.Contains(importers, name) {
+				importers = append(importers, name)
+			}
+		})
+		assert.ElementsMatch(t, allowed, importers, "packages that import %s: ARCHITECTURE.md, then the code", dependency)
+	}
+}
+
+var embedsTestdata = regexp.MustCompile(`(?m)^//go:embed .*\btestdata\b`)
+
+// TestHouseRules checks that each package has a doc.go, that no file is too long, that no package is a catch-all, and
+// that the program contains no testdata.
+func TestHouseRules(t *testing.T) {
+	t.Parallel()
+	junk := map[string]bool{"util": true, "utils": true, "common": true, "helpers": true, "types": true, "base": true, "v2": true}
+	packages := map[string]bool{}
+	sources(t, func(path, pkg string, _ []string) {
+		packages[pkg] = true
+		text, err := os.ReadFile(path)
+		require.NoError(t, err)
+		if n := bytes.Count(text, []byte("\n")); n > maxLines {
+			t.Errorf("%s has %d lines; split it, %d is the most", path, n, maxLines)
+		}
+		if embedsTestdata.Match(text) {
+			t.Errorf("%s: the program has files of testdata in it; give them a name beside the code", path)
+		}
+	})
+	for pkg := range packages {
+		if junk[filepath.Base(pkg)] {
+			t.Errorf("package %s: a name that says nothing", pkg)
+		}
+		if _, err := os.Stat(filepath.Join(root, pkg, "doc.go")); err != nil && !strings.HasPrefix(pkg, "cmd/") {
+			t.Errorf("package %s has no doc.go", pkg)
+		}
+	}
+}

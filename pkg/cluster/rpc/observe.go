@@ -1,0 +1,93 @@
+package rpc
+
+import (
+	"context"
+	"errors"
+
+	"github.com/prometheus/prometheus/model/labels"
+
+	"logstore/pkg/logql"
+	"logstore/pkg/model/tenant"
+	"logstore/pkg/push/writeapi"
+)
+
+// observeName is the call that streams the pushes that a member stores.
+const observeName = "observe"
+
+// observeQueue is the number of pushes that may wait for a slow reader. Beyond that the stream ends with an error, so
+// that the reader can query what it has missed.
+const observeQueue = 256
+
+// errBehind ends the stream of a reader that is too slow.
+var errBehind = errors.New("the reader does not keep up with the pushes")
+
+// HandleObserve streams the pushes of a tenant to other members. observe must call fn for each stored push until cancel
+// is called; fn does not block and retains nothing.
+func (s *Server) HandleObserve(observe func(fn func(tenant string, streams []writeapi.Stream)) (cancel func())) {
+	s.HandleStream(observeName, func(ctx context.Context, req []byte, send func([]byte) error) error {
+		id, err := tenant.ID(ctx)
+		if err != nil {
+			return err
+		}
+		d := newDecoder(req)
+		sel := d.selection()
+		if err := d.end(); err != nil {
+			return err
+		}
+		queue := make(chan []byte, observeQueue)
+		ctx, end := context.WithCancelCause(ctx)
+		defer end(nil)
+		defer observe(func(who string, streams []writeapi.Stream) {
+			if who != id || ctx.Err() != nil {
+				return
+			}
+			var wanted []*writeapi.Stream
+			for i := range streams {
+				if labels.Selector(sel.Matchers).Matches(streams[i].Labels) {
+					wanted = append(wanted, &streams[i])
+				}
+			}
+			if len(wanted) == 0 {
+				return
+			}
+			select {
+			case queue <- EncodePush(wanted):
+			default:
+				end(errBehind)
+			}
+		})()
+		for {
+			select {
+			case message := <-queue:
+				if err := send(message); err != nil {
+					return err
+				}
+			case <-ctx.Done():
+				return context.Cause(ctx)
+			}
+		}
+	})
+}
+
+// Observe calls fn for each push of the context's tenant that a member stores, one after the other, until the context
+// ends or the member fails. The streams are valid until fn returns, except for their labels, which may be retained.
+func (p *Pool) Observe(ctx context.Context, member string, matchers []*labels.Matcher, fn func(streams []writeapi.Stream)) error {
+	messages, err := p.Stream(ctx, member, observeName, appendSelection([]byte{formatVersion}, logql.Selection{Matchers: matchers}))
+	if err != nil {
+		return err
+	}
+	defer messages.Close()
+	cache := newLabelCache()
+	for {
+		message, err := messages.Next()
+		if err != nil {
+			return err
+		}
+		d := pushDecoders.Get().(*pushDecoder)
+		if err := d.decode(message, cache); err != nil {
+			return errors.Join(err, ctx.Err())
+		}
+		fn(d.streams)
+		d.release()
+	}
+}

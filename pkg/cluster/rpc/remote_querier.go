@@ -1,0 +1,459 @@
+package rpc
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"sync"
+	"sync/atomic"
+
+	"github.com/prometheus/prometheus/model/labels"
+
+	"logstore/internal/decbuf"
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/logql"
+	"logstore/pkg/model"
+	"logstore/pkg/model/tenant"
+)
+
+// The calls that query a member's recent logs.
+const (
+	selectName      = "select"
+	selectBlocks    = "select-blocks"
+	openName        = "open"
+	openBlocks      = "open-blocks"
+	labelNamesName  = "label-names"
+	labelValuesName = "label-values"
+	seriesName      = "series"
+)
+
+// RefChunk is a LazyChunk whose content is a chunk in the bucket, which every member can fetch.
+type RefChunk interface {
+	Ref() model.ChunkRef
+}
+
+const (
+	// inlineBytes is the size up to which a chunk is sent with the selection: a call for it would take longer.
+	inlineBytes = 16 << 10
+	// inlineTotal bounds the bytes of such chunks in one selection.
+	inlineTotal = 32 << 20
+	// selectMessage is the approximate size of a message of streams.
+	selectMessage = 256 << 10
+)
+
+// The kinds of chunks in a selection.
+const (
+	chunkInline byte = iota
+	chunkLater
+	chunkRef
+	chunkBlocks
+)
+
+// sizedChunk is a LazyChunk with an estimate of the bytes that Open returns.
+type sizedChunk interface {
+	Size() int
+}
+
+// selections are the open selections, whose chunks other members may still fetch.
+type selections struct {
+	last atomic.Uint64
+	mu   sync.Mutex
+	byID map[uint64][]heldChunk
+}
+
+// heldChunk is a chunk that the caller may fetch, with its block index if the caller got that.
+type heldChunk struct {
+	logql.LazyChunk
+	index logql.ReplicaIndex
+}
+
+func (s *selections) put(chunks []heldChunk) uint64 {
+	id := s.last.Add(1)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.byID[id] = chunks
+	return id
+}
+
+func (s *selections) drop(id uint64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.byID, id)
+}
+
+func (s *selections) chunk(id uint64, n int) (heldChunk, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	chunks, ok := s.byID[id]
+	if !ok || n >= len(chunks) {
+		return heldChunk{}, errors.New("the selection has ended")
+	}
+	return chunks[n], nil
+}
+
+// HandleSource registers the handlers for queries of other members over src.
+func (s *Server) HandleSource(src logql.Queryable) {
+	open := &selections{byID: map[uint64][]heldChunk{}}
+	for name, identify := range map[string]bool{selectName: false, selectBlocks: true} {
+		s.HandleStream(name, func(ctx context.Context, req []byte, send func([]byte) error) error {
+			return serveSelect(ctx, src, open, req, &selectEncoder{ctx: ctx, send: send, identify: identify})
+		})
+	}
+	s.Handle(openName, func(ctx context.Context, req []byte) ([]byte, error) {
+		d := newDecoder(req)
+		id, n := d.Uvarint(), d.int()
+		if err := d.end(); err != nil {
+			return nil, err
+		}
+		p, err := open.chunk(id, n)
+		if err != nil {
+			return nil, err
+		}
+		c, err := p.Open(ctx)
+		if err != nil {
+			return nil, err
+		}
+		return chunk.AppendTransfer(nil, c)
+	})
+	s.Handle(openBlocks, open.serveBlocks)
+	list := func(name string, ask func(ctx context.Context, d *decoder) ([]string, error)) {
+		s.Handle(name, func(ctx context.Context, req []byte) ([]byte, error) {
+			found, err := ask(ctx, newDecoder(req))
+			if err != nil {
+				return nil, err
+			}
+			return appendStrings([]byte{formatVersion}, found), nil
+		})
+	}
+	list(labelNamesName, func(ctx context.Context, d *decoder) ([]string, error) {
+		sel := d.selection()
+		if err := d.end(); err != nil {
+			return nil, err
+		}
+		return src.LabelNames(ctx, sel)
+	})
+	list(labelValuesName, func(ctx context.Context, d *decoder) ([]string, error) {
+		sel, name := d.selection(), d.Text()
+		if err := d.end(); err != nil {
+			return nil, err
+		}
+		return src.LabelValues(ctx, name, sel)
+	})
+	s.Handle(seriesName, func(ctx context.Context, req []byte) ([]byte, error) {
+		d := newDecoder(req)
+		sel := d.selection()
+		if err := d.end(); err != nil {
+			return nil, err
+		}
+		found, err := src.Series(ctx, sel)
+		if err != nil {
+			return nil, err
+		}
+		b := binary.AppendUvarint([]byte{formatVersion}, uint64(len(found)))
+		for _, l := range found {
+			b = appendLabels(b, l)
+		}
+		return b, nil
+	})
+}
+
+// serveSelect sends the streams, and keeps the chunks that were not sent with them until the caller ends the call.
+func serveSelect(ctx context.Context, src logql.Queryable, open *selections, req []byte, e *selectEncoder) error {
+	d := newDecoder(req)
+	sel := d.selection()
+	if err := d.end(); err != nil {
+		return err
+	}
+	streams, err := src.Select(ctx, sel)
+	if err != nil {
+		return err
+	}
+	for i := range streams {
+		if err := e.stream(&streams[i]); err != nil {
+			return err
+		}
+	}
+	if err := e.flush(); err != nil {
+		return err
+	}
+	if len(e.later) == 0 {
+		return e.send(binary.AppendUvarint([]byte{formatVersion, messageEnd}, 0))
+	}
+	id := open.put(e.later)
+	defer open.drop(id)
+	if err := e.send(binary.AppendUvarint([]byte{formatVersion, messageEnd}, id)); err != nil {
+		return err
+	}
+	<-ctx.Done()
+	return nil
+}
+
+// The kinds of messages of a selection.
+const (
+	messageStreams byte = iota
+	messageEnd
+)
+
+// selectEncoder gathers streams into messages.
+type selectEncoder struct {
+	ctx  context.Context
+	send func([]byte) error
+	// identify is set if the caller requests the block IDs of large chunks.
+	identify bool
+	b        []byte
+	inline   int
+	later    []heldChunk
+}
+
+func (e *selectEncoder) stream(s *logql.Stream) error {
+	if len(e.b) == 0 {
+		e.b = append(make([]byte, 0, selectMessage+selectMessage/4), formatVersion, messageStreams)
+	}
+	e.b = appendLabels(e.b, s.Labels)
+	e.b = binary.AppendUvarint(e.b, uint64(len(s.Chunks)))
+	for _, p := range s.Chunks {
+		if err := e.chunk(p); err != nil {
+			return err
+		}
+	}
+	if len(e.b) >= selectMessage {
+		return e.flush()
+	}
+	return nil
+}
+
+func (e *selectEncoder) chunk(p logql.LazyChunk) error {
+	if r, ok := p.(RefChunk); ok {
+		e.b = appendRef(append(e.b, chunkRef), r.Ref())
+		return nil
+	}
+	first, last := p.Bounds()
+	head := func(kind byte) {
+		e.b = decbuf.AppendString(append(e.b, kind), p.Key())
+		e.b = binary.AppendVarint(e.b, first)
+		e.b = binary.AppendVarint(e.b, last)
+	}
+	if sized, ok := p.(sizedChunk); !ok || sized.Size() > inlineBytes || e.inline > inlineTotal {
+		held := heldChunk{LazyChunk: p}
+		if r, ok := p.(logql.ReplicaChunk); ok && e.identify {
+			held.index, _ = r.ReplicaIndex(e.ctx) // opening the chunk returns the error again
+		}
+		kind := chunkLater
+		if held.index != nil {
+			kind = chunkBlocks
+		}
+		head(kind)
+		e.b = binary.AppendUvarint(e.b, uint64(len(e.later)))
+		if held.index != nil {
+			e.b = appendBlockIDs(e.b, held.index)
+		}
+		e.later = append(e.later, held)
+		return nil
+	}
+	c, err := p.Open(e.ctx)
+	if err != nil {
+		return err
+	}
+	head(chunkInline)
+	content, err := chunk.AppendTransfer(nil, c)
+	if err != nil {
+		return err
+	}
+	e.b = binary.AppendUvarint(e.b, uint64(len(content)))
+	e.b = append(e.b, content...)
+	e.inline += len(content)
+	return nil
+}
+
+func (e *selectEncoder) flush() error {
+	if len(e.b) == 0 {
+		return nil
+	}
+	b := e.b
+	e.b = nil
+	return e.send(b)
+}
+
+// RemoteQuerier queries the recent logs of a member.
+type RemoteQuerier struct {
+	pool   *Pool
+	member string
+	// bucket returns the LazyChunk of a chunk in the bucket.
+	bucket func(model.ChunkRef) logql.LazyChunk
+}
+
+var _ logql.Queryable = (*RemoteQuerier)(nil)
+
+// RemoteQuerier returns a querier for the recent logs of the member at an address. bucket returns the LazyChunk of a
+// chunk that is in the bucket.
+func (p *Pool) RemoteQuerier(member string, bucket func(model.ChunkRef) logql.LazyChunk) *RemoteQuerier {
+	return &RemoteQuerier{pool: p, member: member, bucket: bucket}
+}
+
+// Select queries the member's streams. Chunks can be opened until ctx ends. The caller must cancel it, since the member
+// holds the chunks until then.
+func (s *RemoteQuerier) Select(ctx context.Context, sel logql.Selection) ([]logql.Stream, error) {
+	id, err := tenant.ID(ctx)
+	if err != nil {
+		return nil, err
+	}
+	req := appendSelection([]byte{formatVersion}, sel)
+	streams, err := s.selectBy(ctx, selectBlocks, id, req)
+	if errors.Is(err, ErrUnknown) { // a member of an older version
+		return s.selectBy(ctx, selectName, id, req)
+	}
+	return streams, err
+}
+
+// selectBy queries the tenant's streams by one of the two calls for that.
+func (s *RemoteQuerier) selectBy(ctx context.Context, name, tenant string, req []byte) ([]logql.Stream, error) {
+	messages, err := s.pool.Stream(ctx, s.member, name, req)
+	if err != nil {
+		return nil, err
+	}
+	r := &selectReader{source: s, tenant: tenant, selection: &remoteSelection{}}
+	for !r.done {
+		b, err := messages.Next()
+		if errors.Is(err, io.EOF) {
+			err = fmt.Errorf("%w: the selection ends early", errMessage)
+		}
+		if err == nil {
+			err = r.message(b)
+		}
+		if err != nil {
+			messages.Close()
+			return nil, fmt.Errorf("cannot ask member %s for recent logs: %w", s.member, err)
+		}
+	}
+	if r.selection.id == 0 {
+		messages.Close()
+	}
+	return r.streams, nil
+}
+
+// remoteSelection is a selection whose chunks the member holds.
+type remoteSelection struct{ id uint64 }
+
+// selectReader decodes the messages of a selection.
+type selectReader struct {
+	source    *RemoteQuerier
+	tenant    string
+	selection *remoteSelection
+	streams   []logql.Stream
+	done      bool
+}
+
+func (r *selectReader) message(b []byte) error {
+	d := newDecoder(b)
+	if d.Byte() == messageEnd {
+		r.selection.id, r.done = d.Uvarint(), true
+		return d.end()
+	}
+	for !d.Failed() && len(d.B) > 0 {
+		s := logql.Stream{Labels: d.labels()}
+		for n := d.Count(1); n > 0 && !d.Failed(); n-- {
+			s.Chunks = append(s.Chunks, r.chunk(d))
+		}
+		r.streams = append(r.streams, s)
+	}
+	return d.err()
+}
+
+func (r *selectReader) chunk(d *decoder) logql.LazyChunk {
+	kind := d.Byte()
+	if kind == chunkRef {
+		return r.source.bucket(d.ref(r.tenant))
+	}
+	p := &remoteChunk{source: r.source, selection: r.selection, key: d.Text(), first: d.Varint(), last: d.Varint()}
+	switch kind {
+	case chunkInline:
+		p.content = d.Section()
+	case chunkLater:
+		p.number = d.int()
+	case chunkBlocks:
+		p.number = d.int()
+		p.blocks = d.blockIDs()
+	default:
+		d.Fail("unknown kind of chunk")
+	}
+	return p
+}
+
+// remoteChunk is a chunk in the memory of a member.
+type remoteChunk struct {
+	source      *RemoteQuerier
+	selection   *remoteSelection
+	key         string
+	first, last int64
+	// content is set if it was sent with the selection; otherwise number identifies the chunk.
+	content []byte
+	number  int
+	// blocks are the blocks of a chunk that was not sent, if the member sent their IDs.
+	blocks []identifiedBlock
+}
+
+// Key returns the key of the chunk, if it has one already.
+func (p *remoteChunk) Key() string { return p.key }
+
+// Bounds returns the bounds at the time of the Select.
+func (p *remoteChunk) Bounds() (first, last int64) { return p.first, p.last }
+
+// Open fetches the content.
+func (p *remoteChunk) Open(ctx context.Context) (*chunk.Chunk, error) {
+	if p.content != nil {
+		return p.decode(p.content)
+	}
+	b := binary.AppendUvarint([]byte{formatVersion}, p.selection.id)
+	return p.fetch(ctx, openName, binary.AppendUvarint(b, uint64(p.number)))
+}
+
+// fetch calls the member for the chunk or some of its blocks.
+func (p *remoteChunk) fetch(ctx context.Context, name string, req []byte) (*chunk.Chunk, error) {
+	content, err := p.source.pool.Call(ctx, p.source.member, name, req)
+	if err != nil {
+		return nil, fmt.Errorf("cannot fetch recent logs of member %s: %w", p.source.member, err)
+	}
+	return p.decode(content)
+}
+
+func (p *remoteChunk) decode(content []byte) (*chunk.Chunk, error) {
+	c, err := chunk.OpenTransfer(content)
+	if err != nil {
+		return nil, fmt.Errorf("cannot read recent logs of member %s: %w", p.source.member, err)
+	}
+	return c, nil
+}
+
+// LabelNames queries the member.
+func (s *RemoteQuerier) LabelNames(ctx context.Context, sel logql.Selection) ([]string, error) {
+	b, err := s.pool.Call(ctx, s.member, labelNamesName, appendSelection([]byte{formatVersion}, sel))
+	if err != nil {
+		return nil, err
+	}
+	return readStrings(b)
+}
+
+// LabelValues queries the member.
+func (s *RemoteQuerier) LabelValues(ctx context.Context, name string, sel logql.Selection) ([]string, error) {
+	b, err := s.pool.Call(ctx, s.member, labelValuesName, decbuf.AppendString(appendSelection([]byte{formatVersion}, sel), name))
+	if err != nil {
+		return nil, err
+	}
+	return readStrings(b)
+}
+
+// Series queries the member.
+func (s *RemoteQuerier) Series(ctx context.Context, sel logql.Selection) ([]labels.Labels, error) {
+	b, err := s.pool.Call(ctx, s.member, seriesName, appendSelection([]byte{formatVersion}, sel))
+	if err != nil {
+		return nil, err
+	}
+	d := newDecoder(b)
+	out := make([]labels.Labels, d.Count(1))
+	for i := range out {
+		out[i] = d.labels()
+	}
+	return out, d.end()
+}

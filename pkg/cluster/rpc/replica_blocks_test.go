@@ -1,0 +1,95 @@
+package rpc
+
+import (
+	"context"
+	"testing"
+
+	"github.com/prometheus/prometheus/model/labels"
+	"github.com/stretchr/testify/require"
+
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/compress"
+	"logstore/pkg/format/skipindex"
+	"logstore/pkg/logql"
+	"logstore/pkg/model"
+	"logstore/pkg/model/tenant"
+)
+
+// replicaChunk is a large chunk that lists its blocks.
+type replicaChunk struct {
+	memoryChunk
+	content *chunk.Chunk
+	asked   [][]int
+}
+
+func (p *replicaChunk) Open(context.Context) (*chunk.Chunk, error) { return p.content, nil }
+func (p *replicaChunk) Texts() int                                 { return p.content.Texts() }
+func (p *replicaChunk) Size(i int) int                             { return p.content.Blocks[i].Size }
+func (p *replicaChunk) ID(i int) chunk.BlockID                     { return p.content.Blocks[i].ID() }
+func (p *replicaChunk) Sum(int) (uint32, int, bool)                { return 0, 0, false }
+func (p *replicaChunk) Blocks() []skipindex.Block {
+	return make([]skipindex.Block, len(p.content.Blocks))
+}
+func (p *replicaChunk) ReplicaIndex(context.Context) (logql.ReplicaIndex, error) { return p, nil }
+func (p *replicaChunk) Read(_ context.Context, blocks []int) (*chunk.Chunk, error) {
+	p.asked = append(p.asked, blocks)
+	c := &chunk.Chunk{}
+	for _, i := range blocks {
+		c.Blocks = append(c.Blocks, p.content.Blocks[i])
+	}
+	return c, nil
+}
+
+// TestReplicaBlocks reads some blocks of a member's chunk, and the whole chunk from a member of an older version, which does
+// not list its blocks.
+func TestReplicaBlocks(t *testing.T) {
+	b := chunk.NewBuilder(chunk.Version4)
+	for i := range 40 {
+		require.NoError(t, b.Append(int64(i), []byte("a line"), []model.Pair{{Name: "n", Value: string(rune('a' + i%5))}}))
+		if i%10 == 9 && i < 39 {
+			index, raw, _ := b.Cut()
+			sealed, err := chunk.Seal(raw, compress.Snappy)
+			require.NoError(t, err)
+			b.Replace(index, sealed)
+		}
+	}
+	for _, older := range []bool{false, true} {
+		m := startMember(t, testConfig())
+		held := &replicaChunk{content: b.Chunk()}
+		m.HandleSource(&memorySource{streams: []logql.Stream{{Labels: labels.FromStrings("app", "x"), Chunks: []logql.LazyChunk{held}}}})
+		if older {
+			m.mu.Lock()
+			delete(m.handlers, selectBlocks)
+			m.mu.Unlock()
+		}
+		ctx, cancel := context.WithCancel(tenant.Inject(t.Context(), "acme"))
+		defer cancel()
+		streams, err := startPool(t, testConfig(), nil).RemoteQuerier(m.addr, nil).Select(ctx, testSelection())
+		require.NoError(t, err)
+		index, err := streams[0].Chunks[0].(logql.ReplicaChunk).ReplicaIndex(ctx)
+		require.NoError(t, err)
+		require.Len(t, index.Blocks(), 4)
+		for i := range index.Blocks() {
+			want := held.ID(i)
+			got := index.ID(i)
+			if older { // symbols are sent once for all blocks
+				want.Symbols, want.Texts = got.Symbols, got.Texts
+			}
+			require.Equal(t, want, got)
+			require.Equal(t, held.Size(i), index.Size(i))
+			require.Equal(t, int64(10*i), index.Blocks()[i].MinTime)
+		}
+		c, err := index.Read(ctx, []int{1, 3})
+		require.NoError(t, err)
+		require.Len(t, c.Blocks, 2)
+		require.Equal(t, int64(10), c.Blocks[0].MinTime)
+		require.Equal(t, int64(30), c.Blocks[1].MinTime)
+		if older {
+			require.Empty(t, held.asked)
+			continue
+		}
+		require.Equal(t, [][]int{{1, 3}}, held.asked)
+		_, err = index.Read(ctx, []int{4})
+		require.ErrorContains(t, err, "there is no block 4")
+	}
+}

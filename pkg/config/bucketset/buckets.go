@@ -1,0 +1,130 @@
+package bucketset
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promauto"
+
+	"logstore/pkg/config"
+	"logstore/pkg/config/componentconfig"
+	"logstore/pkg/format/schema"
+	"logstore/pkg/objstore"
+	"logstore/pkg/store"
+)
+
+// Buckets are the object stores of a configuration. Each is opened once, even if several periods name it. They are not
+// safe for concurrent use; the buckets that they return are.
+type Buckets struct {
+	// Periods are the schema periods, oldest first.
+	Periods schema.Periods
+
+	cfg    *config.Config
+	logger *slog.Logger
+	reg    prometheus.Registerer
+	open   map[string]objstore.Bucket
+	hedged prometheus.Counter
+}
+
+// New parses the periods. Buckets are opened on first use.
+func New(cfg *config.Config, logger *slog.Logger, reg prometheus.Registerer) (*Buckets, error) {
+	b := &Buckets{cfg: cfg, logger: logger, reg: reg, open: map[string]objstore.Bucket{}}
+	b.hedged = promauto.With(reg).NewCounter(prometheus.CounterOpts{
+		Name: "logstore_objstore_hedged_requests_total", Help: "Total number of hedged requests: reads of chunks that were sent again because the first request was slow.",
+	})
+	var err error
+	b.Periods, err = componentconfig.Periods(cfg)
+	return b, err
+}
+
+// Get returns the bucket of a named object store, with its prefix, and its configuration.
+func (b *Buckets) Get(name string) (objstore.Bucket, config.ObjectStore, error) {
+	where, err := b.cfg.ObjectStore(name)
+	if err != nil {
+		return nil, where, err
+	}
+	bucket, err := b.openAs(name, where)
+	if err != nil {
+		return nil, where, fmt.Errorf("cannot open object store %s: %w", name, err)
+	}
+	return bucket, where, nil
+}
+
+// Rules returns the bucket of the rules.
+func (b *Buckets) Rules(where config.ObjectStore) (objstore.Bucket, error) {
+	return b.openAs("rules", where)
+}
+
+// openAs returns the bucket that is open under a name, and opens it on the first call.
+func (b *Buckets) openAs(name string, where config.ObjectStore) (objstore.Bucket, error) {
+	if bucket := b.open[name]; bucket != nil {
+		return bucket, nil
+	}
+	bucket, err := b.build(name, where)
+	if err != nil {
+		return nil, err
+	}
+	b.open[name] = objstore.Prefixed(bucket, where.Prefix)
+	return b.open[name], nil
+}
+
+func (b *Buckets) build(name string, where config.ObjectStore) (objstore.Bucket, error) {
+	reg := prometheus.WrapRegistererWith(prometheus.Labels{"object_store": name}, b.reg)
+	switch where.Kind {
+	case config.KindS3:
+		return objstore.NewS3(componentconfig.S3(where.S3), b.logger, reg)
+	case config.KindGCS:
+		return objstore.NewGCS(componentconfig.GCS(where.GCS), b.logger, reg)
+	case config.KindAzure:
+		return objstore.NewAzure(componentconfig.Azure(where.Azure), b.logger, reg)
+	}
+	fs, err := objstore.NewFilesystem(objstore.FilesystemConfig{Directory: where.Directory})
+	if err != nil {
+		return nil, err
+	}
+	return objstore.FailWhenUnavailable(objstore.Metered(fs, "filesystem", 0, reg)), nil
+}
+
+// Chunks returns the store of the chunks for each object_store that a period names.
+func (b *Buckets) Chunks() (map[string]store.ObjectStore, error) {
+	out := map[string]store.ObjectStore{}
+	hedge := b.cfg.Storage.Hedging
+	if err := hedge.Validate(); err != nil {
+		return nil, fmt.Errorf("storage_config.hedging: %w", err)
+	}
+	for _, p := range b.Periods {
+		bucket, where, err := b.Get(p.ObjectStore)
+		if err != nil {
+			return nil, err
+		}
+		out[p.ObjectStore] = store.ObjectStore{
+			Bucket: objstore.Hedged(bucket, hedge, b.hedged), Filesystem: where.Kind == config.KindFilesystem, ChunkDelimiter: where.ChunkDelimiter(),
+		}
+	}
+	return out, nil
+}
+
+// Index returns the bucket of the index tables for each period.
+func (b *Buckets) Index() ([]objstore.Bucket, error) {
+	out := make([]objstore.Bucket, len(b.Periods))
+	for i, name := range componentconfig.IndexStores(b.cfg) {
+		var err error
+		if out[i], _, err = b.Get(name); err != nil {
+			return nil, err
+		}
+	}
+	return out, nil
+}
+
+// Close releases the resources of the buckets.
+func (b *Buckets) Close() error {
+	var errs []error
+	for name, bucket := range b.open {
+		if err := objstore.Close(bucket); err != nil {
+			errs = append(errs, fmt.Errorf("cannot close object store %s: %w", name, err))
+		}
+	}
+	return errors.Join(errs...)
+}

@@ -1,0 +1,66 @@
+package componentconfig
+
+import (
+	"path/filepath"
+
+	"logstore/pkg/distributor"
+	"logstore/pkg/format/compress"
+	"logstore/pkg/ingester"
+	"logstore/pkg/patterns"
+)
+
+// ingester builds the settings of the write path: distributor, ingester and patterns.
+func (m *builder) ingester() {
+	d := distributor.DefaultConfig()
+	if periods := m.cfg.Schema.Configs; len(periods) > 0 {
+		d.Oldest = periods[0].From
+	}
+	if m.Clustered {
+		d.ReplicationFactor, d.RemoteTimeout = m.Copies, m.cfg.IngesterClient.RemoteTimeout
+		d.HintsDir, d.IsolatedFor = filepath.Join(m.cfg.Ingester.WAL.Dir, "owed"), m.cfg.Logstore.PushesAloneFor
+		d.SplitFrom = m.cfg.Logstore.SplitStreamsFrom
+	}
+	m.Distributor = d
+	m.check("ingester_client.remote_timeout", d.Validate())
+
+	c, in := ingester.DefaultConfig, &m.cfg.Ingester
+	var err error
+	c.Encoding, err = compress.Parse(in.ChunkEncoding)
+	m.check("ingester.chunk_encoding", err)
+	c.Keys, c.SmallChunkAge = in.Keys, m.cfg.Logstore.SmallChunkAge
+	c.MinBackoff, c.MaxBackoff = in.FlushOpBackoff.MinPeriod, in.FlushOpBackoff.MaxPeriod
+	c.CheckpointPeriod, c.ReplayMemory = in.WAL.CheckpointDuration, int64(in.WAL.ReplayMemoryCeiling)
+	if c.DiskFull = in.WAL.DiskFullThreshold; in.WAL.DiskFullGiven {
+		c.DiskSpare = 0
+	}
+	c.MemoryLimit, c.WALSync = int64(m.cfg.Logstore.MemoryLimit), m.cfg.Logstore.SyncPushes
+	// Without a WAL, entries that are not flushed would be lost. In a cluster, entries that are only in the WAL of a stopped
+	// member would be missing until it returns, which it may never do.
+	c.FlushOnShutdown = in.WAL.FlushOnShutdown || !in.WAL.Enabled || m.Clustered
+	if in.WAL.Enabled {
+		c.WALDir = in.WAL.Dir
+	}
+	m.Ingester = c
+	m.check("ingester", c.Validate())
+	m.patterns()
+}
+
+// patterns builds the settings of pattern detection.
+func (m *builder) patterns() {
+	p := &m.cfg.PatternIngester
+	if !p.Enabled {
+		return
+	}
+	c := patterns.DefaultConfig()
+	c.MaxTemplates, c.MaxLine = p.MaxClusters, p.MaxAllowedLineLength
+	c.Resolution, c.Keep = p.SampleInterval, p.RetainFor
+	c.SamplePeriod, c.PushPeriod, c.PushTimeout = p.MetricAggregation.SamplePeriod, p.MetricAggregation.PushPeriod, p.MetricAggregation.Timeout
+	c.File = filepath.Join(m.cfg.Common.PathPrefix, "patterns.gz")
+	// By default it must be cheap: counts are sampled. If it was enabled explicitly, they are exact.
+	c.MaxBytes, c.Sample = min(max(m.host.Memory/64, 8<<20), 256<<20), true
+	if p.EnabledGiven {
+		c.MaxBytes, c.Sample = max(m.host.Memory/16, 8<<20), false
+	}
+	m.Patterns = &c
+	m.check("pattern_ingester", c.Validate())
+}

@@ -1,0 +1,41 @@
+package componentconfig
+
+import (
+	"logstore/pkg/logql/columns"
+	"logstore/pkg/querier"
+)
+
+// Sources restricts queries to the bucket or to the memory of ingesters.
+type Sources struct{ StoreOnly, MemoryOnly bool }
+
+// querier builds the settings of queries.
+func (m *builder) querier() {
+	q, f, r := &m.cfg.Querier, &m.cfg.Frontend, &m.cfg.QueryRange
+	m.Sources = Sources{StoreOnly: q.QueryStoreOnly, MemoryOnly: q.QueryIngesterOnly}
+	c := querier.DefaultConfig
+	c.MultiTenantQueries, c.AlignStep = q.MultiTenantQueriesEnabled, r.AlignQueriesWithStep
+	// More goroutines than the processors can use would only wait for each other.
+	c.MaxConcurrent = max(1, min(q.MaxConcurrent, 2*m.host.Processors))
+	c.TailMaxDuration = q.TailMaxDuration
+	if c.LogLongerThan = f.LogQueriesLongerThan; f.QueryStatsEnabled {
+		c.LogLongerThan = -1
+	}
+	c.LogRules = m.cfg.Ruler.QueryStatsEnabled
+	c.MaxRetries, c.Shards = r.MaxRetries, r.ParalleliseShardableQueries
+	c.MaxWaiting = smallest(f.MaxOutstandingPerTenant, m.cfg.QueryScheduler.MaxOutstandingRequestsPerTenant)
+	c.MaxFetches = m.cfg.Storage.MaxParallelGetChunk
+	c.KeepLookupsAfter = m.cfg.ChunkStore.CacheLookupsOlderThan
+	if col := m.cfg.Logstore.Columns; col.Enabled {
+		c.Columns = columns.Config{Directory: m.cfg.Common.PathPrefix, DiskBytes: int64(col.DiskSize), MemoryBytes: int64(col.CacheSize), QueueBytes: max(m.host.Memory/32, 4<<20)}
+	}
+	m.Querier = c
+	m.check("querier", c.Validate())
+}
+
+// smallest returns the lower of two limits, where zero means no limit.
+func smallest(a, b int) int {
+	if a == 0 || b != 0 && b < a {
+		return b
+	}
+	return a
+}

@@ -1,0 +1,178 @@
+package componentconfig
+
+import (
+	"cmp"
+	"fmt"
+	"net"
+	"net/netip"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+
+	"logstore/internal/certs"
+	"logstore/pkg/cluster/rpc"
+	"logstore/pkg/config"
+	"logstore/pkg/ring"
+)
+
+// GossipTLS configures TLS between members that gossip: each is a client and a server.
+type GossipTLS struct {
+	ClientTLS
+	MinVersion   uint16
+	CipherSuites []uint16
+}
+
+// ring builds the settings of the ring and of the calls between members.
+func (m *builder) ring() {
+	life, server := &m.cfg.Ingester.Lifecycler, &m.cfg.Server
+	c := ring.DefaultConfig()
+	c.ID, c.Build, c.Zone = m.Member, m.host.Version, life.AvailabilityZone
+	c.Addr = listenAddress(life.Address, server.GRPCListenAddress, life.Port, server.GRPCListenPort)
+	c.HTTPAddr = listenAddress("", server.HTTPListenAddress, 0, server.HTTPListenPort)
+	c.ReplicationFactor = life.Ring.ReplicationFactor
+	c.ZoneAware, c.ExcludedZones = life.Ring.ZoneAwarenessEnabled, life.Ring.ExcludedZones
+	c.NumTokens = life.NumTokens
+	c.HeartbeatPeriod, c.HeartbeatTimeout = life.HeartbeatPeriod, life.Ring.HeartbeatTimeout
+	c.JoinAfter, c.ObservePeriod, c.MinReady = life.JoinAfter, life.ObservePeriod, life.MinReadyDuration
+	c.FinalSleep, c.Unregister, c.WarnUnhealthy = life.FinalSleep, life.UnregisterOnShutdown, life.ReadinessRingHealth
+	c.ForgetAfter = forgetAfter(m.cfg, c.HeartbeatTimeout)
+	if m.cfg.Logstore.ForgetAfter == 0 && !m.cfg.Ingester.AutoforgetGiven {
+		// By then the under-replicated entries of such a member are in the bucket, if it is alive.
+		c.ForgetHolderAfter = max(m.cfg.Ingester.MaxChunkAge, m.cfg.Logstore.SmallChunkAge)
+	}
+	if m.Clustered {
+		if c.TokensFile = life.TokensFilePath; c.TokensFile == "" {
+			c.TokensFile = filepath.Join(m.cfg.Common.PathPrefix, "ingester.tokens")
+		}
+		c.MembersFile = filepath.Join(m.cfg.Common.PathPrefix, "members")
+		c.Gossip = m.gossip()
+	}
+	m.Ring = c
+	m.check("ingester.lifecycler.address", hostOf(life.Address))
+	m.check("ingester.lifecycler", c.Validate())
+	m.rpc()
+}
+
+// forgetAfter returns how long a member may be dead before the others remove it from the ring; 0: they never do.
+func forgetAfter(cfg *config.Config, heartbeatTimeout time.Duration) time.Duration {
+	switch in := &cfg.Ingester; {
+	case cfg.Logstore.ForgetAfter > 0:
+		return cfg.Logstore.ForgetAfter
+	case in.AutoforgetGiven && in.AutoforgetUnhealthy:
+		return heartbeatTimeout
+	case in.AutoforgetGiven:
+		return 0
+	}
+	return 5 * heartbeatTimeout
+}
+
+// gossip builds the settings of gossip from the block `memberlist` and related keys of other blocks.
+func (m *builder) gossip() *ring.Gossip {
+	c, life, usual := &m.cfg.Memberlist, &m.cfg.Ingester.Lifecycler, ring.DefaultGossip()
+	g := c.Gossip
+	g.Interfaces, g.IPv6 = life.OwnInterfaces(), life.EnableInet6
+	g.Label, g.LabelFromBucket = clusterLabel(m.cfg), c.Label == ""
+	g.ProbeInterval, g.ProbeTimeout = usual.ProbeInterval, usual.ProbeTimeout
+	m.check("memberlist.advertise_addr", hostOf(g.AdvertiseAddr))
+	for _, addr := range g.BindAddrs {
+		m.check("memberlist.bind_addr", hostOf(addr))
+	}
+	if c.TLSEnabled {
+		m.GossipTLS = m.gossipTLS(c)
+	}
+	return &g
+}
+
+func (m *builder) gossipTLS(c *config.Memberlist) *GossipTLS {
+	t := &GossipTLS{ClientTLS: clientTLS(c.TLSPaths)}
+	if c.TLSCertPath == "" || c.TLSKeyPath == "" {
+		m.check("memberlist.tls_enabled", errCertificate)
+	}
+	var err error
+	t.MinVersion, err = certs.Version(c.TLSMinVersion)
+	m.check("memberlist.tls_min_version", err)
+	t.CipherSuites, err = certs.CipherSuites(c.TLSCipherSuites)
+	m.check("memberlist.tls_cipher_suites", err)
+	return t
+}
+
+// clusterLabel returns the label that identifies the cluster, so that members of another one that reach this one through a
+// reused address are rejected: the configured label, or else the bucket of the first period, which is unique and the same
+// for all members.
+func clusterLabel(cfg *config.Config) string {
+	if cfg.Memberlist.Label != "" {
+		return cfg.Memberlist.Label
+	}
+	label := "logstore"
+	if len(cfg.Schema.Configs) == 0 {
+		return label
+	}
+	where, err := cfg.ObjectStore(cfg.Schema.Configs[0].ObjectStore)
+	if err != nil || !where.Shared() {
+		return label
+	}
+	bucket := cmp.Or(where.S3.BucketNames, where.GCS.BucketName, where.Azure.ContainerName)
+	if where.Kind == config.KindAzure && where.Azure.AccountName != "" {
+		bucket = where.Azure.AccountName + "/" + bucket
+	}
+	if bucket == "" {
+		bucket = where.S3.S3[strings.LastIndex(where.S3.S3, "/")+1:]
+		bucket, _, _ = strings.Cut(bucket, "?")
+	}
+	if bucket == "" || len(bucket) > 200 || strings.ContainsAny(bucket, "@:") {
+		return label // an address that names no bucket may hold a key instead
+	}
+	return label + "/" + bucket
+}
+
+var hostName = regexp.MustCompile(`^[A-Za-z0-9_]([A-Za-z0-9_.-]*[A-Za-z0-9_.])?$`)
+
+// hostOf returns an error if addr is no valid host, with or without a port. It does not resolve the name.
+func hostOf(addr string) error {
+	host := strings.Trim(addr, "[]")
+	if h, port, err := net.SplitHostPort(addr); err == nil {
+		if _, err := strconv.ParseUint(port, 10, 16); err == nil {
+			host = h
+		}
+	}
+	if _, err := netip.ParseAddr(host); err == nil || addr == "" || hostName.MatchString(host) {
+		return nil
+	}
+	return fmt.Errorf("%q is neither a name nor an IP address", addr)
+}
+
+// listenAddress returns the address at which others reach a server. Its host is the configured one, or the one that it
+// listens on, or empty if it listens on all.
+func listenAddress(host, listen string, port, listenPort int) string {
+	if ip := net.ParseIP(listen); host == "" && listen != "" && (ip == nil || !ip.IsUnspecified()) {
+		host = listen
+	}
+	if port == 0 {
+		port = listenPort
+	}
+	return net.JoinHostPort(host, strconv.Itoa(port))
+}
+
+// rpc builds the settings of calls between members.
+func (m *builder) rpc() {
+	c, s, in := rpc.DefaultConfig, &m.cfg.Server, &m.cfg.IngesterClient
+	c.Cluster, c.Secret = clusterLabel(m.cfg), m.cfg.Logstore.Auth.ClusterSecret
+	c.OldSecret = m.cfg.Logstore.Auth.OldClusterSecret
+	c.Server = rpc.ServerConfig{
+		ConnLimit: s.GRPCListenConnLimit, MaxRecv: s.GRPCMaxRecvMsgSize, MaxSend: s.GRPCMaxSendMsgSize, MaxStreams: s.GRPCMaxConcurrentStreams,
+		KeepaliveTime: s.GRPCKeepaliveTime, KeepaliveTimeout: s.GRPCKeepaliveTimeout, MinPing: s.GRPCMinTimeBetweenPings,
+		PingWithoutStream: s.GRPCPingWithoutStream, Grace: s.GracefulShutdownTimeout,
+	}
+	g := &in.GRPCClientConfig
+	c.Client.MaxRecv, c.Client.MaxSend = g.MaxRecvMsgSize, g.MaxSendMsgSize
+	c.Client.Compression, c.Client.ConnectTimeout = g.GRPCCompression, g.ConnectTimeout
+	c.Client.HealthCheck, c.Client.PingTimeout = in.PoolConfig.HealthCheckIngesters, in.PoolConfig.RemoteTimeout
+	c.Client.Cleanup = in.PoolConfig.ClientCleanupPeriod
+	if g.TLSEnabled {
+		m.MemberTLS = new(clientTLS(g.TLSPaths))
+	}
+	m.RPC = c
+	m.check("ingester_client", c.Validate())
+}

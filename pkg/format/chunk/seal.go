@@ -1,0 +1,169 @@
+package chunk
+
+import (
+	"bytes"
+	"fmt"
+	"hash/crc32"
+	"sync"
+
+	"logstore/pkg/format/compress"
+)
+
+// scratch has the temporary buffers of Seal.
+type scratch struct{ compressed, plain []byte }
+
+var scratches = sync.Pool{New: func() any { return new(scratch) }}
+
+// Seal compresses a block that Builder.Cut returned. Entries are sorted by timestamp, and duplicates with the same
+// timestamp, line and metadata are dropped. The result depends only on the block, and Seal may run in any goroutine. A
+// compressed block is returned unchanged if it has that encoding, and recompressed otherwise.
+func Seal(raw Block, enc compress.Encoding) (Block, error) {
+	if !raw.raw && raw.enc == enc {
+		return raw, nil
+	}
+	s := scratches.Get().(*scratch)
+	defer scratches.Put(s)
+	out := raw
+	out.raw, out.ascending, out.shared, out.retry, out.offset, out.enc = false, false, false, nil, 0, enc
+	plain := raw.data
+	if !raw.raw || !raw.ascending {
+		b := GetBatch()
+		defer PutBatch(b)
+		if err := b.Decompress(&raw); err != nil {
+			return Block{}, err
+		}
+		if err := b.Decode(); err != nil {
+			return Block{}, err
+		}
+		plain = b.Buf
+		if drop := b.duplicates(); drop != nil || !b.inOrder() {
+			s.plain, out.Entries, out.Size = b.appendUnique(s.plain[:0], drop)
+			plain = s.plain
+		}
+	}
+	var err error
+	if s.compressed, err = enc.AppendCompress(s.compressed[:0], plain); err != nil {
+		return Block{}, fmt.Errorf("cannot seal block: %w", err)
+	}
+	// The exact size: a sealed block stays in memory until its chunk is flushed.
+	out.data = bytes.Clone(s.compressed)
+	if out.data == nil {
+		out.data = []byte{}
+	}
+	out.sum = crc32.Checksum(out.data, castagnoli)
+	return out, nil
+}
+
+// inOrder reports whether the entries in Buf are in the order of the columns.
+func (b *Batch) inOrder() bool {
+	for i := 1; i < len(b.Start); i++ {
+		if b.Start[i] < b.Start[i-1] {
+			return false
+		}
+	}
+	return true
+}
+
+// duplicates marks the entries that are equal to an earlier one; nil if there are none. Only entries with the same
+// timestamp are compared.
+func (b *Batch) duplicates() []bool {
+	var drop []bool
+	for i := 0; i < len(b.Ts); {
+		j := i + 1
+		for j < len(b.Ts) && b.Ts[j] == b.Ts[i] {
+			j++
+		}
+		if j-i > 1 {
+			drop = b.duplicatesOf(i, j, drop)
+		}
+		i = j
+	}
+	return drop
+}
+
+// fewEqual is how many entries with the same timestamp are compared pairwise; if there are more, a map is used.
+const fewEqual = 16
+
+// duplicatesOf marks duplicates among the entries [i, j), which have the same timestamp.
+func (b *Batch) duplicatesOf(i, j int, drop []bool) []bool {
+	mark := func(k int) {
+		if drop == nil {
+			drop = make([]bool, len(b.Ts))
+		}
+		drop[k] = true
+	}
+	if j-i <= fewEqual {
+		for k := i + 1; k < j; k++ {
+			for m := i; m < k; m++ {
+				if bytes.Equal(b.Line(m), b.Line(k)) && bytes.Equal(b.metaBytes(m), b.metaBytes(k)) {
+					mark(k)
+					break
+				}
+			}
+		}
+		return drop
+	}
+	type content struct{ line, meta string }
+	seen := make(map[content]struct{}, j-i)
+	for k := i; k < j; k++ {
+		c := content{string(b.Line(k)), string(b.metaBytes(k))}
+		if _, ok := seen[c]; ok {
+			mark(k)
+			continue
+		}
+		seen[c] = struct{}{}
+	}
+	return drop
+}
+
+// metaBytes returns the encoded symbol references of entry i, the number of pairs first; nil if it has none.
+func (b *Batch) metaBytes(i int) []byte {
+	if b.Meta == nil || b.Buf[b.Meta[i]] == 0 {
+		return nil
+	}
+	at := b.Meta[i]
+	// Decode has validated the length, which directly follows the line.
+	return b.Buf[at : at+uint32(b.metaLen(i))]
+}
+
+// metaLen returns the length of the symbol references of entry i.
+func (b *Batch) metaLen(i int) int {
+	n := uint64(0)
+	for k, c := range b.Buf[b.End[i]:b.Meta[i]] {
+		n |= uint64(c&0x7f) << (7 * k)
+	}
+	return int(n)
+}
+
+// appendUnique appends the entries that are not dropped, in the order of the columns.
+func (b *Batch) appendUnique(dst []byte, drop []bool) (out []byte, entries, size int) {
+	for i, ts := range b.Ts {
+		if drop != nil && drop[i] {
+			continue
+		}
+		line := b.Line(i)
+		dst = AppendEntry(dst, ts, line)
+		entries++
+		size += len(line)
+		if !b.pairs {
+			continue
+		}
+		meta := b.metaBytes(i)
+		if meta == nil {
+			dst = append(dst, noPairs...)
+			continue
+		}
+		dst = append(dst, b.Buf[b.End[i]:b.Meta[i]]...)
+		dst = append(dst, meta...)
+		size += 8 * b.pairCount(i)
+	}
+	return dst, entries, size
+}
+
+func (b *Batch) pairCount(i int) int {
+	n := 0
+	for range b.refs(i) {
+		n++
+	}
+	return n
+}

@@ -1,0 +1,281 @@
+package skipindex
+
+import (
+	"cmp"
+	"encoding/binary"
+	"fmt"
+	"math"
+	"slices"
+
+	"logstore/internal/decbuf"
+	"logstore/pkg/model"
+)
+
+// BundleVersion is the version of the bundles that BundleWriter writes and OpenBundle accepts.
+const BundleVersion = 2
+
+const (
+	bundleMagic = "LSSP"
+	// bundleRowSize is the minimum size of a row: time, fingerprint, duration, checksum, three lengths.
+	bundleRowSize = 1 + 8 + 1 + 4 + 3
+)
+
+// ByteRange is a range of bytes in an object, from From up to but not including To.
+type ByteRange struct{ From, To int }
+
+// Len returns the number of bytes.
+func (e ByteRange) Len() int { return e.To - e.From }
+
+// Location has the positions of the parts of a skip index in a bundle.
+type Location struct {
+	// Head is the beginning of the skip index, including its directory.
+	Head, Columns ByteRange
+	// first is the first zone of its filters, and step the distance between two zones.
+	first ByteRange
+	step  int
+}
+
+// Zone returns the position of a zone of the filters, with its checksum.
+func (p Location) Zone(z int) ByteRange {
+	return ByteRange{p.first.From + z*p.step, p.first.To + z*p.step}
+}
+
+// ZonesOf returns the position of a zone of the filters of all skip indexes in a bundle of a size.
+func ZonesOf(middle ByteRange, size, z int) ByteRange {
+	step := (size - middle.To) / Zones
+	return ByteRange{middle.To + z*step, middle.To + (z+1)*step}
+}
+
+// BundleWriter collects skip indexes of one tenant and encodes them as a bundle.
+type BundleWriter struct {
+	// Tenant is the owner of all chunks.
+	Tenant  string
+	refs    []model.ChunkRef
+	objects [][]byte
+	// heads and columns are the ends of these parts in each object.
+	heads, columns []int
+	size           int
+}
+
+// Add appends the encoded skip index of a chunk, and retains it. Chunks must be added in the order of CompareBundled,
+// without duplicates. Invalid bytes are stored unchanged.
+func (w *BundleWriter) Add(ref model.ChunkRef, object []byte) {
+	if n := len(w.refs); ref.Tenant != w.Tenant || n > 0 && CompareBundled(w.refs[n-1], ref) >= 0 {
+		panic("BUG: skip indexes of a bundle are out of order")
+	}
+	head, columns := len(object), len(object)
+	if _, l, err := Open(object, ref); err == nil {
+		head, columns = l.Directory, l.Columns
+	}
+	w.refs, w.objects, w.size = append(w.refs, ref), append(w.objects, object), w.size+len(object)
+	w.heads, w.columns = append(w.heads, head), append(w.columns, columns)
+}
+
+// Len returns the number of skip indexes.
+func (w *BundleWriter) Len() int { return len(w.refs) }
+
+// Size returns the total size of the skip indexes, without the directory.
+func (w *BundleWriter) Size() int { return w.size }
+
+// First returns the start of the first chunk in ms. There must be one.
+func (w *BundleWriter) First() int64 { return w.refs[0].From }
+
+// Last returns the start of the last chunk in ms.
+func (w *BundleWriter) Last() int64 { return w.refs[len(w.refs)-1].From }
+
+// Bytes returns the bundle, and the position of the directory and the heads of the skip indexes in it: between the
+// columns and the filters, which are stored zone by zone.
+func (w *BundleWriter) Bytes() (data []byte, middle ByteRange) {
+	const row = 40
+	dst := make([]byte, 0, w.size+len(w.Tenant)+row*(len(w.refs)+1))
+	for i, o := range w.objects {
+		dst = append(dst, o[w.heads[i]:w.columns[i]]...)
+	}
+	middle.From = len(dst)
+	dst = w.appendDirectory(dst)
+	for i, o := range w.objects {
+		dst = append(dst, o[:w.heads[i]]...)
+	}
+	middle.To = len(dst)
+	for z := range Zones {
+		for i, o := range w.objects {
+			n := w.strip(i)
+			dst = append(dst, o[w.columns[i]+z*n:][:n]...)
+		}
+	}
+	return dst, middle
+}
+
+// strip returns the size of each zone of a skip index's filters.
+func (w *BundleWriter) strip(i int) int { return (len(w.objects[i]) - w.columns[i]) / Zones }
+
+func (w *BundleWriter) appendDirectory(dst []byte) []byte {
+	begin := len(dst)
+	dst = append(append(dst, bundleMagic...), BundleVersion, 0, 0, 0, 0)
+	dst = appendSection(dst, []byte(w.Tenant))
+	dst = binary.AppendUvarint(dst, uint64(len(w.refs)))
+	before := int64(0)
+	for i, ref := range w.refs {
+		dst = binary.AppendVarint(dst, ref.From-before)
+		before = ref.From
+		dst = binary.BigEndian.AppendUint64(dst, ref.Fingerprint)
+		dst = binary.AppendVarint(dst, ref.Through-ref.From)
+		dst = binary.BigEndian.AppendUint32(dst, ref.Checksum)
+		for _, n := range []int{w.heads[i], w.columns[i] - w.heads[i], w.strip(i)} {
+			dst = binary.AppendUvarint(dst, uint64(n))
+		}
+	}
+	binary.BigEndian.PutUint32(dst[begin+len(bundleMagic)+1:], uint32(len(dst)-begin-frontSize))
+	return binary.BigEndian.AppendUint32(dst, sumOf(dst[begin:]))
+}
+
+// CompareBundled compares chunks in the order of a bundle: by their start, so that a query of a part of the day reads
+// one range.
+func CompareBundled(a, b model.ChunkRef) int {
+	return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(a.Fingerprint, b.Fingerprint), cmp.Compare(a.Through, b.Through), cmp.Compare(a.Checksum, b.Checksum))
+}
+
+// Bundle is the directory of a bundle. It is immutable and does not point into the bytes from which it was decoded.
+type Bundle struct {
+	tenant string
+	rows   []bundleRow
+	// columns, directory and heads are the ends of these parts of all skip indexes, zone the end of the first zone of
+	// all filters.
+	columns, directory, heads, zone uint32
+}
+
+type bundleRow struct {
+	from, through int64
+	fingerprint   uint64
+	checksum      uint32
+	// head, columns and zone are the ends of these parts of the skip index in the bundle. zone is the first zone of its
+	// filters.
+	head, columns, zone uint32
+}
+
+// OpenBundle decodes the directory of a tenant's bundle. middle are the bundle's bytes from its directory on.
+func OpenBundle(middle []byte, tenant string) (*Bundle, error) {
+	if len(middle) < frontSize {
+		return nil, errShort
+	}
+	if string(middle[:len(bundleMagic)]) != bundleMagic || middle[len(bundleMagic)] != BundleVersion {
+		return nil, fmt.Errorf("%w: directory of a bundle begins with %q", ErrCorrupt, middle[:len(bundleMagic)+1])
+	}
+	length := binary.BigEndian.Uint32(middle[len(bundleMagic)+1:])
+	if length > math.MaxInt32-frontSize-4 {
+		return nil, fmt.Errorf("%w: bundle with a directory of %d bytes", ErrCorrupt, length)
+	}
+	end := frontSize + int(length)
+	if len(middle) < end+4 {
+		return nil, errShort
+	}
+	if sumOf(middle[:end]) != binary.BigEndian.Uint32(middle[end:]) {
+		return nil, fmt.Errorf("%w: checksum of the directory of a bundle", ErrCorrupt)
+	}
+	owner, rest, ok := cutSection(middle[frontSize:end])
+	if ok && string(owner) != tenant {
+		return nil, fmt.Errorf("%w: bundle of tenant %q", ErrForeign, owner)
+	}
+	p := &Bundle{tenant: tenant}
+	if !ok || !p.readRows(rest) || !p.place(uint64(end+4)) {
+		return nil, fmt.Errorf("%w: bad directory of a bundle", ErrCorrupt)
+	}
+	return p, nil
+}
+
+// readRows decodes the rows. It stores the lengths of the parts, which place converts to ends.
+func (p *Bundle) readRows(b []byte) bool {
+	r := reader{decbuf.Buf{B: b}}
+	p.rows = make([]bundleRow, r.Count(bundleRowSize))
+	from := int64(0)
+	for i := range p.rows {
+		from += r.Varint()
+		row := bundleRow{from: from, fingerprint: r.Be64()}
+		row.through = from + r.Varint()
+		row.checksum = r.Be32()
+		row.head, row.columns, row.zone = uint32(r.size(math.MaxInt32)), uint32(r.size(math.MaxInt32)), uint32(r.size(math.MaxInt32))
+		p.rows[i] = row
+		if i > 0 && CompareBundled(p.ref(i-1), p.ref(i)) >= 0 {
+			return false
+		}
+	}
+	return r.Whole()
+}
+
+// place converts the lengths of parts to ends. directory is the size of the directory.
+func (p *Bundle) place(directory uint64) bool {
+	at := uint64(0)
+	lay := func(part func(*bundleRow) *uint32) uint32 {
+		for i := range p.rows {
+			n := part(&p.rows[i])
+			at = min(at+uint64(*n), math.MaxUint32)
+			*n = uint32(at)
+		}
+		return uint32(at)
+	}
+	p.columns = lay(func(r *bundleRow) *uint32 { return &r.columns })
+	at = min(at+directory, math.MaxUint32)
+	p.directory = uint32(at)
+	p.heads = lay(func(r *bundleRow) *uint32 { return &r.head })
+	p.zone = lay(func(r *bundleRow) *uint32 { return &r.zone })
+	return uint64(p.heads)+Zones*uint64(p.zone-p.heads) <= math.MaxInt32
+}
+
+func (p *Bundle) ref(i int) model.ChunkRef {
+	r := &p.rows[i]
+	return model.ChunkRef{Tenant: p.tenant, Fingerprint: r.fingerprint, From: r.from, Through: r.through, Checksum: r.checksum}
+}
+
+// Len returns the number of skip indexes.
+func (p *Bundle) Len() int { return len(p.rows) }
+
+// Size returns the size of the whole bundle.
+func (p *Bundle) Size() int { return int(p.heads) + Zones*p.step() }
+
+// step returns the size of a zone of all filters.
+func (p *Bundle) step() int { return int(p.zone - p.heads) }
+
+// Middle returns the position of the directory and the heads of the skip indexes.
+func (p *Bundle) Middle() ByteRange { return ByteRange{int(p.columns), int(p.heads)} }
+
+// Refs returns the chunks whose skip indexes are in the bundle, in the order of CompareBundled.
+func (p *Bundle) Refs() []model.ChunkRef {
+	out := make([]model.ChunkRef, len(p.rows))
+	for i := range out {
+		out[i] = p.ref(i)
+	}
+	return out
+}
+
+// Find returns the positions of a chunk's skip index in the bundle.
+func (p *Bundle) Find(ref model.ChunkRef) (at Location, ok bool) {
+	i, ok := slices.BinarySearchFunc(p.rows, ref, func(r bundleRow, ref model.ChunkRef) int {
+		return CompareBundled(model.ChunkRef{Fingerprint: r.fingerprint, From: r.from, Through: r.through, Checksum: r.checksum}, ref)
+	})
+	if !ok || ref.Tenant != p.tenant {
+		return at, false
+	}
+	before := bundleRow{head: p.directory, zone: p.heads}
+	if i > 0 {
+		before = p.rows[i-1]
+	}
+	row := &p.rows[i]
+	extent := func(from, to uint32) ByteRange { return ByteRange{int(from), int(to)} }
+	return Location{extent(before.head, row.head), extent(before.columns, row.columns), extent(before.zone, row.zone), p.step()}, true
+}
+
+// Object returns a copy of the whole skip index of a chunk, nil if the bundle does not have it. bundle is the whole
+// bundle. It returns the bytes that were passed to Add, valid or not.
+func (p *Bundle) Object(bundle []byte, ref model.ChunkRef) []byte {
+	at, ok := p.Find(ref)
+	if !ok || len(bundle) < p.Size() {
+		return nil
+	}
+	out := make([]byte, 0, at.Head.Len()+at.Columns.Len()+Zones*at.first.Len())
+	out = append(append(out, bundle[at.Head.From:at.Head.To]...), bundle[at.Columns.From:at.Columns.To]...)
+	for z := range Zones {
+		e := at.Zone(z)
+		out = append(out, bundle[e.From:e.To]...)
+	}
+	return out
+}

@@ -1,0 +1,341 @@
+package skipindex
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"math"
+	"runtime"
+	"slices"
+
+	"logstore/internal/decbuf"
+	"logstore/pkg/model"
+)
+
+// ErrCorrupt is returned for bytes that violate FORMAT.md.
+var ErrCorrupt = errors.New("corrupt skip index")
+
+// ErrForeign is returned for a valid skip index of another chunk.
+var ErrForeign = errors.New("skip index belongs to another chunk")
+
+// Version is the version that Append writes and Open accepts.
+const Version = 3
+
+const (
+	magic = "LSSC"
+	// frontSize is the size of the fields before the directory: magic, version, length of the directory.
+	frontSize = 4 + 1 + 4
+	// rowSize is the minimum size of a block's row.
+	rowSize = 11 + 2*4
+	// maxEntries is the maximum number of entries of a valid block, as in package chunk.
+	maxEntries = 256 << 20
+	// flagUnique is set in the row of a block without duplicate entries.
+	flagUnique = 1 << 0
+)
+
+var castagnoli = crc32.MakeTable(crc32.Castagnoli)
+
+// BlockMeta has the position of a block in the chunk object, and its fields in the chunk's table of blocks.
+type BlockMeta struct {
+	// Offset and Length are the position of the compressed block in the object.
+	Offset, Length int
+	// Sum is the block's CRC-32C.
+	Sum uint32
+	// Size is the uncompressed size in the chunk's table of blocks.
+	Size int
+}
+
+// ChunkIndex is the skip index of a chunk. It is immutable and safe for concurrent use.
+type ChunkIndex struct {
+	// Ref identifies the chunk.
+	Ref model.ChunkRef
+	// Size is the size of the chunk object.
+	Size int
+	// Version and Encoding are those of the chunk's payload.
+	Version, Encoding byte
+	// SymbolsOffset and SymbolsLength are the position of the chunk's symbols with their checksum. A length of 0 means
+	// that there are none.
+	SymbolsOffset, SymbolsLength int
+	// Metas and Blocks have an element for each block of the chunk, in its order.
+	Metas  []BlockMeta
+	Blocks []Block
+}
+
+// Append appends the encoded object: front, directory and their checksum, the columns of all blocks, the filters of all
+// blocks zone by zone. o must have all of its parts.
+func (o *ChunkIndex) Append(dst []byte) []byte {
+	defer runtime.KeepAlive(o)
+	start := len(dst)
+	dst = slices.Grow(dst, o.size())
+	dst = append(append(dst, magic...), Version, 0, 0, 0, 0)
+	dst = appendSection(dst, []byte(o.Ref.Tenant))
+	dst = binary.BigEndian.AppendUint64(dst, o.Ref.Fingerprint)
+	dst = binary.AppendVarint(dst, o.Ref.From)
+	dst = binary.AppendVarint(dst, o.Ref.Through)
+	dst = binary.BigEndian.AppendUint32(dst, o.Ref.Checksum)
+	dst = binary.AppendUvarint(dst, uint64(o.Size))
+	dst = append(dst, o.Version, o.Encoding)
+	dst = binary.AppendUvarint(dst, uint64(o.SymbolsOffset))
+	dst = binary.AppendUvarint(dst, uint64(o.SymbolsLength))
+	dst = binary.AppendUvarint(dst, uint64(len(o.Blocks)))
+	for i := range o.Blocks {
+		dst = appendRow(dst, &o.Metas[i], &o.Blocks[i])
+	}
+	binary.BigEndian.PutUint32(dst[start+5:], uint32(len(dst)-start-frontSize))
+	dst = binary.BigEndian.AppendUint32(dst, sumOf(dst[start:]))
+	for i := range o.Blocks {
+		dst = append(dst, o.Blocks[i].columns...)
+	}
+	for z := range Zones {
+		from := len(dst)
+		for i := range o.Blocks {
+			dst = append(dst, o.Blocks[i].filter.zone(z)...)
+		}
+		if len(dst) > from {
+			dst = binary.BigEndian.AppendUint32(dst, sumOf(dst[from:]))
+		}
+	}
+	return dst
+}
+
+// size estimates the length that Append adds, slightly too high.
+func (o *ChunkIndex) size() int {
+	const front, row = 128 + 4*Zones, 64
+	n := front + len(o.Ref.Tenant) + row*len(o.Blocks)
+	for i := range o.Blocks {
+		n += o.Blocks[i].Bytes()
+	}
+	return n
+}
+
+func appendRow(dst []byte, p *BlockMeta, b *Block) []byte {
+	flags := byte(0)
+	if b.Unique {
+		flags |= flagUnique
+	}
+	dst = binary.AppendVarint(append(dst, flags), b.MinTime)
+	dst = binary.AppendUvarint(dst, uint64(b.MaxTime-b.MinTime))
+	for _, n := range []int{b.Entries, int(b.LineBytes), int(b.MetaBytes), p.Offset, p.Length, p.Size} {
+		dst = binary.AppendUvarint(dst, uint64(n))
+	}
+	dst = binary.BigEndian.AppendUint32(dst, p.Sum)
+	dst = binary.AppendUvarint(dst, uint64(len(b.columns)))
+	dst = binary.BigEndian.AppendUint32(dst, sumOf(b.columns))
+	dst = binary.AppendUvarint(dst, uint64(b.filter.size))
+	if b.filter.size > 0 {
+		dst = append(dst, b.filter.flags, b.filter.probes)
+	}
+	return dst
+}
+
+// Layout has the ends of the parts of a skip index.
+type Layout struct {
+	// Directory is the end of the directory, Columns that of the columns after it, Filters that of the object.
+	Directory, Columns, Filters int
+}
+
+// strip returns the size of each zone of the filters, with its checksum.
+func (l *Layout) strip() int { return (l.Filters - l.Columns) / Zones }
+
+// rowSum is the length and the checksum of a block's columns.
+type rowSum struct {
+	columns int
+	sum     uint32
+}
+
+// Open decodes the skip index of a chunk. The object points into data, which must not change.
+func Open(data []byte, ref model.ChunkRef) (*ChunkIndex, Layout, error) {
+	o, sums, l, err := openHead(data, ref)
+	if err != nil {
+		return nil, l, err
+	}
+	if len(data) != l.Filters {
+		return nil, l, fmt.Errorf("%w: it has %d bytes instead of %d", ErrCorrupt, len(data), l.Filters)
+	}
+	b := Bytes{Columns: data[l.Directory:l.Columns]}
+	for z, n := 0, l.strip(); z < Zones; z++ {
+		b.Zones[z] = data[l.Columns+z*n:][:n]
+	}
+	if err := o.attach(&b, Whole, sums, &l); err != nil {
+		return nil, l, err
+	}
+	return o, l, nil
+}
+
+// Bytes are the encoded parts of a skip index.
+type Bytes struct {
+	// Head is the beginning, up to the end of the directory.
+	Head, Columns []byte
+	// Zones are the zones of the filters, each with its checksum.
+	Zones [Zones][]byte
+}
+
+// OpenParts decodes the skip index of a chunk from its head and the given parts, which must be complete. The result
+// points into these parts, but not into the head; they must not change.
+func OpenParts(b *Bytes, parts Parts, ref model.ChunkRef) (*ChunkIndex, error) {
+	o, sums, l, err := openHead(b.Head, ref)
+	if err != nil {
+		return nil, err
+	}
+	if len(b.Head) != l.Directory {
+		return nil, fmt.Errorf("%w: head of %d bytes instead of %d", ErrCorrupt, len(b.Head), l.Directory)
+	}
+	if err := o.attach(b, parts, sums, &l); err != nil {
+		return nil, err
+	}
+	return o, nil
+}
+
+// attach sets the columns and the zones of filters of the blocks, as far as they are among the parts.
+func (o *ChunkIndex) attach(b *Bytes, parts Parts, sums []rowSum, l *Layout) error {
+	if parts.Has(Columns) {
+		rest := b.Columns
+		if want := l.Columns - l.Directory; len(rest) != want {
+			return fmt.Errorf("%w: columns of %d bytes instead of %d", ErrCorrupt, len(rest), want)
+		}
+		for i, row := range sums {
+			if row.columns == 0 {
+				continue
+			}
+			if sumOf(rest[:row.columns]) != row.sum {
+				return fmt.Errorf("%w: checksum of the columns of block %d", ErrCorrupt, i)
+			}
+			o.Blocks[i].columns, rest = rest[:row.columns:row.columns], rest[row.columns:]
+		}
+	}
+	all, size := new(strips), l.strip()
+	for z, zone := range b.Zones {
+		if !parts.Has(Zone(z)) {
+			continue
+		}
+		if len(zone) != size {
+			return fmt.Errorf("%w: zone of %d bytes instead of %d", ErrCorrupt, len(zone), size)
+		}
+		if size == 0 {
+			continue
+		}
+		end := size - 4
+		if sumOf(zone[:end]) != binary.BigEndian.Uint32(zone[end:]) {
+			return fmt.Errorf("%w: checksum of zone %d of the filters", ErrCorrupt, z)
+		}
+		all[z] = zone[:end:end]
+	}
+	at := uint32(0)
+	for i := range o.Blocks {
+		if f := &o.Blocks[i].filter; f.size > 0 {
+			f.strips, f.at = all, at
+			at += f.size
+		}
+	}
+	return nil
+}
+
+// openHead decodes the front and the directory.
+func openHead(data []byte, ref model.ChunkRef) (*ChunkIndex, []rowSum, Layout, error) {
+	var l Layout
+	if len(data) < frontSize {
+		return nil, nil, l, errShort
+	}
+	if string(data[:len(magic)]) != magic || data[len(magic)] != Version {
+		return nil, nil, l, fmt.Errorf("%w: it begins with %q", ErrCorrupt, data[:5])
+	}
+	length := binary.BigEndian.Uint32(data[5:])
+	if length > math.MaxInt32 {
+		return nil, nil, l, fmt.Errorf("%w: directory of %d bytes", ErrCorrupt, length)
+	}
+	l.Directory = frontSize + int(length) + 4
+	if len(data) < l.Directory {
+		return nil, nil, l, errShort
+	}
+	front := data[:l.Directory-4]
+	if sumOf(front) != binary.BigEndian.Uint32(data[l.Directory-4:]) {
+		return nil, nil, l, fmt.Errorf("%w: checksum of the directory", ErrCorrupt)
+	}
+	r := reader{decbuf.Buf{B: front[frontSize:]}}
+	o := &ChunkIndex{}
+	r.head(o)
+	if !r.Failed() && o.Ref != ref {
+		return nil, nil, l, fmt.Errorf("%w: %s/%x/%x:%x:%x", ErrForeign, o.Ref.Tenant, o.Ref.Fingerprint, o.Ref.From, o.Ref.Through, o.Ref.Checksum)
+	}
+	sums := r.rows(o)
+	if !r.Whole() {
+		return nil, nil, l, fmt.Errorf("%w: bad directory", ErrCorrupt)
+	}
+	if !l.place(o, sums) {
+		return nil, nil, l, fmt.Errorf("%w: parts of more than %d bytes", ErrCorrupt, math.MaxInt32)
+	}
+	return o, sums, l, nil
+}
+
+// place computes the ends of columns and filters. It returns false for invalid sizes.
+func (l *Layout) place(o *ChunkIndex, sums []rowSum) bool {
+	at, strip := uint64(l.Directory), uint64(0)
+	for i := range sums {
+		at += uint64(sums[i].columns)
+		strip += uint64(o.Blocks[i].filter.size)
+	}
+	if strip > 0 {
+		strip += 4
+	}
+	l.Columns, l.Filters = int(at), int(at+Zones*strip)
+	return at+Zones*strip <= math.MaxInt32
+}
+
+// errShort is returned for bytes that end within a directory.
+var errShort = fmt.Errorf("%w: it is cut off", ErrCorrupt)
+
+// reader reads a directory.
+type reader struct{ decbuf.Buf }
+
+// size reads a number of at most the given size.
+func (r *reader) size(most uint64) int { return int(r.Upto(most)) }
+
+func (r *reader) head(o *ChunkIndex) {
+	o.Ref.Tenant = r.Text()
+	o.Ref.Fingerprint = r.Be64()
+	o.Ref.From, o.Ref.Through = r.Varint(), r.Varint()
+	o.Ref.Checksum = r.Be32()
+	o.Size = r.size(math.MaxUint32)
+	o.Version, o.Encoding = r.Byte(), r.Byte()
+	o.SymbolsOffset, o.SymbolsLength = r.size(math.MaxUint32), r.size(math.MaxUint32)
+	if o.SymbolsOffset+o.SymbolsLength > o.Size {
+		r.Fail("symbols beyond the end")
+	}
+}
+
+// filter decodes the filter fields of a row, and returns false if they are invalid. attach sets its bits.
+func (r *reader) filter(f *filter) bool {
+	if f.size = uint32(r.size(math.MaxInt32)); f.size == 0 {
+		return true
+	}
+	f.flags, f.probes = r.Byte(), r.Byte()
+	return f.flags <= flagFolds|flagNoNumbers && f.probes >= 1 && f.probes <= maxProbes
+}
+
+func (r *reader) rows(o *ChunkIndex) []rowSum {
+	count := r.Count(rowSize)
+	o.Metas, o.Blocks = make([]BlockMeta, count), make([]Block, count)
+	sums := make([]rowSum, count)
+	for i := range sums {
+		p, b := &o.Metas[i], &o.Blocks[i]
+		flags := r.Byte()
+		b.Unique = flags&flagUnique != 0
+		b.MinTime = r.Varint()
+		span := r.Uvarint()
+		b.MaxTime = b.MinTime + int64(span)
+		b.Entries = r.size(maxEntries)
+		b.LineBytes, b.MetaBytes = int64(r.size(math.MaxInt64)), int64(r.size(math.MaxInt64))
+		p.Offset, p.Length, p.Size = r.size(math.MaxUint32), r.size(math.MaxUint32), r.size(math.MaxUint32)
+		p.Sum = r.Be32()
+		sums[i].columns = r.size(math.MaxInt32)
+		sums[i].sum = r.Be32()
+		filtered := r.filter(&b.filter)
+		if flags > flagUnique || b.MaxTime < b.MinTime || p.Offset+p.Length > o.Size || !filtered {
+			r.Fail("bad row")
+		}
+	}
+	return sums
+}
+
+func sumOf(b []byte) uint32 { return crc32.Checksum(b, castagnoli) }

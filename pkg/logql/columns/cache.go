@@ -1,0 +1,313 @@
+package columns
+
+import (
+	"errors"
+	"runtime"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"logstore/internal/mapped"
+)
+
+// Config configures the location and the size of the cache.
+type Config struct {
+	// Directory is the directory of the mapped files, which have no names, and DiskBytes their maximum size.
+	Directory string
+	DiskBytes int64
+	// MemoryBytes is the maximum size in memory, if there is no directory or files cannot be mapped.
+	MemoryBytes int64
+	// QueueBytes bounds the memory of compressed blocks in the build queue. Further blocks are postponed to a later
+	// query.
+	QueueBytes int64
+}
+
+// Validate returns an error for invalid settings.
+func (c Config) Validate() error {
+	if c.DiskBytes < 0 || c.MemoryBytes < 0 || c.QueueBytes < 0 {
+		return errors.New("sizes must not be negative")
+	}
+	return nil
+}
+
+// Cache is the cache of columns. It is safe for concurrent use. A nil Cache is always empty.
+type Cache struct {
+	ring    *mapped.Ring
+	metrics *metrics
+	// The lock of the ring guards places, by the hash of block and column, and byColumn, which counts them by column.
+	places   map[uint64]recordPosition
+	byColumn map[ID]int
+
+	asked doorkeeper
+	queue buildQueue
+}
+
+// recordPosition is the position of a record.
+type recordPosition struct {
+	segment, at uint32
+	column      ID
+}
+
+// recordAlign is the unit of place.at.
+const recordAlign = 8
+
+// New returns an empty cache, nil if its size is 0.
+func New(cfg Config, reg prometheus.Registerer) *Cache {
+	dir, limit := cfg.Directory, cfg.DiskBytes
+	if dir == "" || limit == 0 || !mapped.CanMap {
+		dir, limit = "", cfg.MemoryBytes
+	}
+	if limit == 0 {
+		return nil
+	}
+	c := &Cache{places: map[uint64]recordPosition{}, byColumn: map[ID]int{}}
+	c.queue.limit = cfg.QueueBytes
+	c.ring = mapped.NewRing(dir, limit, c.dropped)
+	c.metrics = newMetrics(reg, c)
+	return c
+}
+
+// dropped removes the records of an evicted segment. The lock of the ring is held.
+func (c *Cache) dropped(number uint32, hashes []uint64) {
+	for _, h := range hashes {
+		if p, ok := c.places[h]; ok && p.segment == number {
+			c.removeLocked(h, p)
+		}
+	}
+}
+
+func (c *Cache) removeLocked(hash uint64, p recordPosition) {
+	delete(c.places, hash)
+	if c.byColumn[p.column]--; c.byColumn[p.column] == 0 {
+		delete(c.byColumn, p.column)
+	}
+}
+
+// Has reports whether the column is cached for any block. If not, a query can skip the lookups of its blocks.
+func (c *Cache) Has(column ID) bool {
+	if c == nil {
+		return false
+	}
+	c.ring.RLock()
+	defer c.ring.RUnlock()
+	return c.byColumn[column] > 0
+}
+
+// Get returns a column of a block. If known is true and the column is nil, it was refused (negative cache entry), and
+// the lines have to be read.
+func (c *Cache) Get(block *BlockID, column ID) (col *Column, known bool) {
+	h := block.hash(column)
+	c.ring.RLock()
+	p, ok := c.places[h]
+	if !ok {
+		c.ring.RUnlock()
+		return nil, false
+	}
+	seg := c.ring.Segment(p.segment)
+	c.ring.RUnlock()
+	seg.Use()
+	return open(seg.Data[int(p.at)*recordAlign:], block, column, seg)
+}
+
+// has reports whether a column of a block is cached, or was refused.
+func (c *Cache) has(block *BlockID, column ID) bool {
+	c.ring.RLock()
+	defer c.ring.RUnlock()
+	_, ok := c.places[block.hash(column)]
+	return ok
+}
+
+// put stores the record of a column. Write errors are only counted.
+func (c *Cache) put(block *BlockID, column ID, data []byte) {
+	h := block.hash(column)
+	err := c.ring.Append(data, []uint64{h}, func(number uint32, _ *mapped.Segment, at int) {
+		if old, ok := c.places[h]; ok {
+			c.removeLocked(h, old)
+		}
+		c.places[h] = recordPosition{segment: number, at: uint32(at / recordAlign), column: column}
+		c.byColumn[column]++
+	})
+	if err != nil {
+		c.metrics.failures.Inc()
+	}
+}
+
+// maxShare limits a column to this fraction of the size of a block's text: a field of high cardinality takes as much
+// space as the lines, and saves little time.
+const maxShare = 4
+
+// smallColumn is the size up to which a column is always accepted.
+const smallColumn = 1 << 10
+
+// Put stores a column, or refuses it if it is too large compared with the block's text.
+func (c *Cache) Put(block *BlockID, column ID, b *Builder, textSize int) {
+	if b.size() > max(textSize/maxShare, smallColumn) {
+		c.Refuse(block, column)
+		return
+	}
+	c.put(block, column, b.appendTo(nil, block, column))
+	c.metrics.built.WithLabelValues("kept").Inc()
+}
+
+// Refuse records that the column of a block is too large, or cannot be built.
+func (c *Cache) Refuse(block *BlockID, column ID) {
+	c.put(block, column, appendHeader(nil, block, column, headerSize, noColumn, 0))
+	c.metrics.built.WithLabelValues("refused").Inc()
+}
+
+// doorkeeper is the admission filter: a lossy hash table of the blocks that queries parsed lately.
+type doorkeeper struct {
+	once  sync.Once
+	slots []atomic.Uint64
+}
+
+// doorkeeperSlots is the number of slots, a power of two.
+const doorkeeperSlots = 1 << 19
+
+// Ask records a cache miss: a request had to read the lines of a block. It reports whether another request did so
+// before, which makes the columns worth building.
+func (c *Cache) Ask(block *BlockID, extractor ID, request uint32) bool {
+	d := &c.asked
+	d.once.Do(func() { d.slots = make([]atomic.Uint64, doorkeeperSlots) })
+	h := block.hash(extractor)
+	slot := &d.slots[h%doorkeeperSlots]
+	const requestMask = 1<<24 - 1
+	mark := h&^requestMask | uint64(request)&requestMask
+	old := slot.Load()
+	if old&^requestMask == mark&^requestMask {
+		return old != mark
+	}
+	slot.Store(mark)
+	return false
+}
+
+// buildQueue has the blocks whose columns will be built.
+type buildQueue struct {
+	mu      sync.Mutex
+	idle    sync.Cond
+	jobs    []job
+	bytes   int64
+	limit   int64
+	running int
+	pending map[uint64]struct{}
+	// queries is the number of running queries. credit is the CPU time that building may use while there are any, as of
+	// counted.
+	queries atomic.Int32
+	credit  time.Duration
+	counted time.Time
+}
+
+type job struct {
+	hashes []uint64
+	bytes  int64
+	build  func()
+}
+
+// Build schedules build in the background, unless all columns of the block are cached or pending, or the queue is full.
+// bytes is the memory that build refers to. build is called with the missing columns, and calls Put for each.
+func (c *Cache) Build(block *BlockID, columns []ID, bytes int64, build func(wanted []ID)) {
+	q := &c.queue
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if q.pending == nil {
+		q.pending = map[uint64]struct{}{}
+		q.idle.L = &q.mu
+	}
+	if q.bytes+bytes > q.limit {
+		c.metrics.postponed.Inc()
+		return
+	}
+	j := job{bytes: bytes}
+	var wanted []ID
+	for _, column := range columns {
+		h := block.hash(column)
+		if _, pending := q.pending[h]; !pending && !c.has(block, column) {
+			wanted, j.hashes = append(wanted, column), append(j.hashes, h)
+			q.pending[h] = struct{}{}
+		}
+	}
+	if len(wanted) == 0 {
+		return
+	}
+	j.build = func() { build(wanted) }
+	q.jobs = append(q.jobs, j)
+	q.bytes += bytes
+	if q.running < max(1, runtime.GOMAXPROCS(0)/4) {
+		q.running++
+		go q.run()
+	}
+}
+
+// run builds columns until the queue is empty.
+func (q *buildQueue) run() {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for len(q.jobs) > 0 {
+		j := q.jobs[0]
+		q.jobs[0] = job{}
+		q.jobs = q.jobs[1:]
+		q.mu.Unlock()
+		begin := time.Now()
+		j.build()
+		q.yield(begin)
+		q.mu.Lock()
+		q.bytes -= j.bytes
+		for _, h := range j.hashes {
+			delete(q.pending, h)
+		}
+	}
+	q.running--
+	q.idle.Broadcast()
+}
+
+const (
+	// buildShare is the fraction of the CPU time that building may use on average while queries run, and maxCredit the
+	// allowed burst: so the columns of a dashboard are available after its second refresh, not its tenth.
+	buildShare = 0.03
+	maxCredit  = 3 * time.Second
+)
+
+// yield throttles building while queries run, with a token bucket of CPU time. While none runs, building is not
+// limited.
+func (q *buildQueue) yield(begin time.Time) {
+	const look = time.Millisecond
+	for first := true; q.queries.Load() > 0; first = false {
+		q.mu.Lock()
+		now := time.Now()
+		if q.counted.IsZero() {
+			q.credit, q.counted = maxCredit, now
+		}
+		earned := float64(now.Sub(q.counted)) * buildShare * float64(runtime.GOMAXPROCS(0))
+		q.credit, q.counted = min(q.credit+time.Duration(earned), maxCredit), now
+		if first {
+			q.credit -= now.Sub(begin)
+		}
+		enough := q.credit >= 0
+		q.mu.Unlock()
+		if enough {
+			return
+		}
+		time.Sleep(look)
+	}
+}
+
+// Enter counts a running query until leave is called.
+func (c *Cache) Enter() (leave func()) {
+	if c == nil {
+		return func() {}
+	}
+	c.queue.queries.Add(1)
+	return func() { c.queue.queries.Add(-1) }
+}
+
+// Wait waits until the build queue is empty.
+func (c *Cache) Wait() {
+	q := &c.queue
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for q.running > 0 {
+		q.idle.Wait()
+	}
+}

@@ -1,0 +1,141 @@
+package enginetest
+
+import (
+	"context"
+
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/skipindex"
+	"logstore/pkg/logql"
+)
+
+// Unindexed has the methods that make a logql.LazyChunk a logql.IndexedChunk, and returns no data. Chunks of tests
+// embed it and override some of them.
+type Unindexed struct{}
+
+// BlockIndex implements logql.BlockIndexer.
+func (Unindexed) BlockIndex(context.Context, skipindex.Parts) (logql.BlockIndex, error) {
+	return nil, nil
+}
+
+// IndexSize implements logql.IndexedChunk.
+func (Unindexed) IndexSize() (kb, entries uint32, ok bool) { return 0, 0, false }
+
+// Count implements logql.IndexedChunk.
+func (Unindexed) Count() (entries int, ok bool) { return 0, false }
+
+// BlockStats implements logql.IndexedChunk.
+func (Unindexed) BlockStats() (t skipindex.Stats, ok bool) { return t, false }
+
+// CanSkip implements logql.IndexedChunk.
+func (Unindexed) CanSkip([]skipindex.Predicate, int64, int64) (blocks int, ok bool) { return 0, false }
+
+// CachedBlockIndex implements logql.IndexedChunk.
+func (Unindexed) CachedBlockIndex(skipindex.Parts) logql.BlockIndex { return nil }
+
+// Prefetch implements logql.IndexedChunk.
+func (Unindexed) Prefetch([]logql.LazyChunk, []skipindex.Predicate) {}
+
+// countedChunk is a chunk whose index may have the number of its entries.
+type countedChunk struct {
+	*lc
+	Unindexed
+}
+
+// Count implements logql.IndexedChunk.
+func (p *countedChunk) Count() (entries int, ok bool) {
+	if blocks := p.chunk.Blocks; p.source.opts.Counted && len(blocks) == 1 && blocks[0].Compressed() {
+		return blocks[0].Entries, true
+	}
+	return 0, false
+}
+
+// describedChunk is a chunk with skip indexes of its blocks.
+type describedChunk struct {
+	countedChunk
+	blocks []skipindex.Block
+}
+
+var _ logql.IndexedChunk = (*describedChunk)(nil)
+
+func describe(p *lc, opts skipindex.Options) (*describedChunk, error) {
+	d := &describedChunk{countedChunk: countedChunk{lc: p}}
+	b := chunk.GetBatch()
+	defer chunk.PutBatch(b)
+	for i := range p.chunk.Blocks {
+		block := &p.chunk.Blocks[i]
+		if !block.Compressed() {
+			d.blocks = append(d.blocks, skipindex.Block{MinTime: block.MinTime, MaxTime: block.MaxTime, Entries: block.Entries})
+			continue
+		}
+		if err := b.Decompress(block); err != nil {
+			return nil, err
+		}
+		if err := b.Decode(); err != nil {
+			return nil, err
+		}
+		d.blocks = append(d.blocks, logql.Describe(b, opts))
+	}
+	return d, nil
+}
+
+// BlockStats implements logql.IndexedChunk.
+func (d *describedChunk) BlockStats() (t skipindex.Stats, ok bool) {
+	if d.source.opts.Fresh {
+		return t, false
+	}
+	return skipindex.StatsOf(d.blocks)
+}
+
+// CanSkip implements logql.IndexedChunk, for every other chunk.
+func (d *describedChunk) CanSkip(predicates []skipindex.Predicate, first, last int64) (blocks int, ok bool) {
+	if len(d.blocks) == 0 || d.blocks[0].MinTime%2 == 0 {
+		return 0, false
+	}
+	for i := range d.blocks {
+		b := &d.blocks[i]
+		if b.MaxTime < first || b.MinTime > last {
+			continue
+		}
+		if b.MayContain(predicates) && b.Touches(first, last) {
+			return 0, false
+		}
+		blocks++
+	}
+	return blocks, true
+}
+
+// BlockIndex implements logql.BlockIndexer.
+func (d *describedChunk) BlockIndex(ctx context.Context, want skipindex.Parts) (logql.BlockIndex, error) {
+	d.source.Outlined.Add(1)
+	if want.Has(skipindex.Columns) {
+		d.source.Columns.Add(1)
+	}
+	return d, ctx.Err()
+}
+
+// Blocks implements logql.BlockIndex.
+func (d *describedChunk) Blocks() []skipindex.Block { return d.blocks }
+
+// Size implements logql.BlockIndex.
+func (d *describedChunk) Size(block int) int { return d.chunk.Blocks[block].Size }
+
+// Sum implements logql.BlockIndex.
+func (d *describedChunk) Sum(block int) (sum uint32, length int, ok bool) {
+	b := &d.chunk.Blocks[block]
+	return b.Sum(), b.Bytes(), b.Compressed()
+}
+
+// Texts implements logql.BlockIndex.
+func (d *describedChunk) Texts() int { return d.chunk.Texts() }
+
+// Read implements logql.BlockIndex.
+func (d *describedChunk) Read(ctx context.Context, blocks []int) (*chunk.Chunk, error) {
+	d.source.Reads.Add(1)
+	d.source.Read.Add(int64(len(blocks)))
+	out := *d.chunk
+	out.Blocks = make([]chunk.Block, len(blocks))
+	for k, i := range blocks {
+		out.Blocks[k] = d.chunk.Blocks[i]
+	}
+	return &out, ctx.Err()
+}

@@ -1,0 +1,94 @@
+package wire
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	prommodel "github.com/prometheus/common/model"
+	"github.com/prometheus/prometheus/model/labels"
+	"github.com/prometheus/prometheus/promql/parser"
+
+	"logstore/internal/truncate"
+)
+
+// LabelError is the error for a label set that cannot be parsed. Its text is Loki's, since clients show it: Loki uses
+// the same parser.
+type LabelError struct{ text string }
+
+// Error returns what is wrong and where.
+func (e *LabelError) Error() string { return "couldn't parse labels: " + e.text }
+
+func labelError(format string, args ...any) error {
+	return &LabelError{"1:1: parse error: " + fmt.Sprintf(format, args...)}
+}
+
+var labelParser = parser.NewParser(parser.Options{})
+
+// ParseLabels parses a label set in selector form, {a="b", c="d"}: any order, white space and a trailing comma are
+// allowed, and a value may be in back quotes or single quotes. The labels are sorted by name, with duplicates and empty
+// values. They retain nothing of the text.
+func ParseLabels(text string) ([]labels.Label, error) {
+	if set, ok := parseCanonicalLabels(text); ok {
+		return set, nil
+	}
+	return parseAnyLabels(text)
+}
+
+// parseCanonicalLabels is the fast path for what shippers send: {a="b", c="d"} with ascending names and without escapes.
+// With many streams, Prometheus' parser costs 3 % more CPU time for ingest.
+func parseCanonicalLabels(text string) (set []labels.Label, ok bool) {
+	rest, ok := strings.CutPrefix(text, "{")
+	if !ok || strings.ContainsAny(rest, "\\\n") || strings.ContainsRune(rest, utf8.RuneError) {
+		return nil, false
+	}
+	set = make([]labels.Label, 0, 8)
+	for rest, last := strings.Clone(rest), ""; ; {
+		name, after, named := strings.Cut(rest, `="`)
+		value, after, ended := strings.Cut(after, `"`)
+		if !named || !ended || name <= last || !isLabelName(name) {
+			return nil, false
+		}
+		if set, last = append(set, labels.Label{Name: name, Value: value}), name; after == "}" {
+			return set, true
+		}
+		if rest, ok = strings.CutPrefix(after, ", "); !ok {
+			return nil, false
+		}
+	}
+}
+
+func parseAnyLabels(text string) ([]labels.Label, error) {
+	if !strings.HasPrefix(strings.TrimLeft(text, " \t\r\n"), "{") {
+		return nil, labelError(`expected "{", found %q`, truncate.Short(text))
+	}
+	set, err := labelParser.ParseMetric(text)
+	if err != nil {
+		return nil, &LabelError{err.Error()}
+	}
+	var out []labels.Label
+	set.Range(func(l labels.Label) {
+		if !isLabelName(l.Name) {
+			err = labelError("bad label name %q", truncate.Short(l.Name))
+		}
+		out = append(out, l)
+	})
+	return out, err
+}
+
+// isLabelName reports whether name matches [a-zA-Z_][a-zA-Z0-9_]*.
+func isLabelName(name string) bool { return prommodel.LegacyValidation.IsValidLabelName(name) }
+
+// AppendLabels appends a label set in canonical form, {a="b", c="d"}, in the order given.
+func AppendLabels(dst []byte, set []labels.Label) []byte {
+	dst = append(dst, '{')
+	for i, l := range set {
+		if i > 0 {
+			dst = append(dst, ", "...)
+		}
+		dst = append(append(dst, l.Name...), '=')
+		dst = strconv.AppendQuote(dst, l.Value)
+	}
+	return append(dst, '}')
+}

@@ -1,0 +1,318 @@
+package wire
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/prometheus/prometheus/model/labels"
+
+	"logstore/internal/jsonscan"
+	"logstore/internal/truncate"
+	"logstore/pkg/model"
+)
+
+// DecodeJSON decodes a push in JSON, in the new form and in the old one. Several documents may follow each other. The
+// request's lines alias b, which is modified. What cannot be decoded is in r.Refused.
+func (r *PushRequest) DecodeJSON(b []byte, o Options) error {
+	d := jsonDecoder{scanner: scanner{b: b}, r: r, numericTimes: o.NumericTimes}
+	return r.eachDocument(&d.scanner, func() error {
+		if d.null() {
+			return nil
+		}
+		return d.whole(d.wantObject(d.top))
+	})
+}
+
+type jsonDecoder struct {
+	scanner
+	r            *PushRequest
+	numericTimes bool
+
+	// labels are the labels of the current stream; written is its label set in the old form.
+	labels  []labels.Label
+	written string
+	// at is the index of the next item of the current entry.
+	at       int
+	entry    PushEntry
+	metaFrom int
+}
+
+func (d *jsonDecoder) top(key []byte) error {
+	if !strings.EqualFold(str(key), "streams") {
+		return d.skip()
+	}
+	if d.null() {
+		return nil
+	}
+	return d.wantArray(d.stream)
+}
+
+func (d *jsonDecoder) stream() error {
+	d.labels, d.written, d.bad = d.labels[:0], "", nil
+	first := len(d.r.entries)
+	if err := d.wantObject(d.member); err != nil {
+		return err
+	}
+	if d.bad != nil {
+		d.r.refuseStream(RefusedStream, first, d.bad)
+		d.bad = nil
+		return nil
+	}
+	text := d.written
+	if text == "" {
+		var err error
+		text, err = d.r.labelText(d.labels)
+		if _, bad := errors.AsType[*LabelError](err); bad {
+			d.r.refuseStream(RefusedLabels, first, fmt.Errorf("%w, in stream '%s'", err, truncate.Short(string(AppendLabels(nil, d.labels)))))
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return d.r.addStream(text, first)
+}
+
+func (d *jsonDecoder) member(key []byte) error {
+	known := string(key) == "stream" || string(key) == "values" || string(key) == "labels" || string(key) == "entries"
+	if !known {
+		return d.skip()
+	}
+	if d.null() {
+		return nil
+	}
+	switch key[0] {
+	case 's':
+		return d.wantObject(d.label)
+	case 'v':
+		return d.wantArray(d.value)
+	case 'e':
+		return d.wantArray(d.oldEntry)
+	}
+	text, err := d.wantString()
+	d.written = str(text)
+	return err
+}
+
+// label reads a label and its value.
+func (d *jsonDecoder) label(key []byte) error {
+	value, err := d.anyText()
+	if err != nil {
+		return err
+	}
+	if d.labels, err = more(d.r.memory, d.labels); err != nil {
+		return err
+	}
+	d.labels = append(d.labels, labels.Label{Name: str(key), Value: str(value)})
+	return nil
+}
+
+// anyText reads a value as text: a string, the spelling of a number or boolean, or the JSON of an object or array.
+func (d *jsonDecoder) anyText() ([]byte, error) {
+	switch d.peek() {
+	case '"':
+		return d.quoted()
+	case '{', '[':
+		// skip writes over escaped strings, so the text is copied before.
+		end := jsonscan.ValueEnd(d.b, d.i)
+		if end < 0 {
+			return nil, d.skip() // which returns what is wrong
+		}
+		text, from := d.b[d.i:end], len(d.r.text)
+		if err := d.r.reserve(int64(len(text))); err != nil {
+			return nil, err
+		}
+		d.r.text = append(d.r.text, text...)
+		return d.r.text[from:], d.skip()
+	}
+	return d.literal()
+}
+
+// labelText sorts the labels, drops those without a value and returns their canonical text. Of several values of one
+// label the last counts.
+func (r *PushRequest) labelText(set []labels.Label) (string, error) {
+	slices.SortStableFunc(set, func(a, b labels.Label) int { return strings.Compare(a.Name, b.Name) })
+	kept := 0
+	for i := range set {
+		if i == 0 || set[i].Name != set[kept-1].Name {
+			kept++
+		}
+		set[kept-1] = set[i]
+	}
+	set = set[:kept]
+	for i := range set {
+		if !isLabelName(set[i].Name) {
+			// The parser of label sets returns the proper error, unless the name makes it parse something else.
+			if _, err := ParseLabels(string(AppendLabels(nil, set))); err != nil {
+				return "", err
+			}
+			return "", labelError("bad label name %q", truncate.Short(set[i].Name))
+		}
+	}
+	set = slices.DeleteFunc(set, func(l labels.Label) bool { return l.Value == "" })
+	from := len(r.text)
+	r.text = AppendLabels(r.text, set)
+	return str(r.text[from:]), r.reserve(0)
+}
+
+// value reads an entry of the new form, [time, line, metadata].
+func (d *jsonDecoder) value() error {
+	stream := d.beginEntry()
+	at := d.i
+	if err := d.wantArray(d.item); err != nil {
+		return err
+	}
+	if d.at < 2 {
+		d.reject(at, "a value of %d items, expected a time and a line", d.at)
+	}
+	return d.endEntry(stream)
+}
+
+// beginEntry resets d.bad and returns the error of the stream so far, which endEntry restores: an entry is refused by
+// itself.
+func (d *jsonDecoder) beginEntry() (stream error) {
+	if stream = d.bad; stream != nil {
+		d.bad = nil
+	}
+	d.at, d.entry, d.metaFrom = 0, PushEntry{}, len(d.r.meta)
+	return stream
+}
+
+func (d *jsonDecoder) endEntry(stream error) error {
+	d.entry.Metadata = d.r.cutMeta(d.metaFrom)
+	if bad := d.bad; bad != nil {
+		d.bad = stream
+		d.r.lose(&d.entry, bad)
+		return nil
+	}
+	if stream != nil {
+		d.bad = stream
+	}
+	return add(d.r, &d.r.entries, d.entry)
+}
+
+func (d *jsonDecoder) item() (err error) {
+	d.at++
+	switch d.at {
+	case 1:
+		d.entry.Timestamp, err = d.nanoseconds()
+	case 2:
+		d.entry.Line, err = d.wantString()
+	case 3:
+		err = d.metadata()
+	default:
+		err = d.skip()
+	}
+	return err
+}
+
+// nanoseconds reads a time: digits in a string or, if so configured, a number.
+func (d *jsonDecoder) nanoseconds() (int64, error) {
+	c := d.peek()
+	at := d.i
+	var text []byte
+	var err error
+	switch {
+	case c == '"':
+		text, err = d.quoted()
+	case !d.numericTimes || c == '{' || c == '[':
+		return 0, d.wrong("a string")
+	default:
+		text, err = d.literal()
+	}
+	if err != nil {
+		return 0, err
+	}
+	ts, err := strconv.ParseInt(str(text), 10, 64)
+	if err != nil && d.numericTimes {
+		ts, err = parseFloatTime(str(text))
+	}
+	if err != nil {
+		d.reject(at, "a time that is no integer of nanoseconds in a string: %q", truncateTime(text, 40))
+	}
+	return ts, nil
+}
+
+// parseFloatTime parses an integer that was written as 1.7e18: JSON libraries of some clients do that.
+func parseFloatTime(s string) (int64, error) {
+	f, err := strconv.ParseFloat(s, 64)
+	if err == nil && (f != math.Trunc(f) || math.Abs(f) >= 1<<63) {
+		err = strconv.ErrRange
+	}
+	return int64(f), err
+}
+
+func truncateTime(b []byte, n int) string { return string(b[:min(n, len(b))]) }
+
+// metadata reads structured metadata, an object. Some clients send null if there is none.
+func (d *jsonDecoder) metadata() error {
+	if d.peek() != '{' && d.null() {
+		return nil
+	}
+	return d.wantObject(d.pair)
+}
+
+func (d *jsonDecoder) pair(key []byte) error {
+	if d.peek() != '"' && d.null() {
+		return nil
+	}
+	value, err := d.anyText()
+	if err != nil {
+		return err
+	}
+	return add(d.r, &d.r.meta, model.Pair{Name: str(key), Value: str(value)})
+}
+
+// oldEntry reads an entry of the old form, {"ts":"<RFC 3339>","line":"..."}.
+func (d *jsonDecoder) oldEntry() error {
+	stream := d.beginEntry()
+	at := d.i
+	if err := d.wantObject(d.oldMember); err != nil {
+		return err
+	}
+	if d.at == 0 {
+		d.reject(at, "an entry without ts")
+	}
+	return d.endEntry(stream)
+}
+
+func (d *jsonDecoder) oldMember(key []byte) (err error) {
+	switch string(key) {
+	case "ts":
+		d.at = 1
+		d.entry.Timestamp, err = d.oldTime()
+	case "line":
+		d.entry.Line, err = d.wantString()
+	case "structuredMetadata", "metadata":
+		err = d.metadata()
+	default:
+		err = d.skip()
+	}
+	return err
+}
+
+// oldTime reads a time in RFC 3339 or, for clients that mix the forms, in nanoseconds, as a string or as a number.
+func (d *jsonDecoder) oldTime() (int64, error) {
+	if c := d.peek(); c == '{' || c == '[' {
+		return 0, d.wrong("a time")
+	}
+	at := d.i
+	text, err := d.text()
+	if err != nil {
+		return 0, err
+	}
+	if ts, err := strconv.ParseInt(str(text), 10, 64); err == nil {
+		return ts, nil
+	}
+	t, err := time.Parse(time.RFC3339Nano, str(text))
+	if err != nil || t.Year() < 1678 || t.Year() > 2261 {
+		d.reject(at, "ts that is no time in RFC 3339: %q", truncateTime(text, 40))
+		return 0, nil
+	}
+	return t.UnixNano(), nil
+}

@@ -1,0 +1,42 @@
+package fanout
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/prometheus/prometheus/model/labels"
+
+	"logstore/pkg/cluster"
+	"logstore/pkg/model/tenant"
+	"logstore/pkg/push/writeapi"
+)
+
+// Tailer subscribes to the pushes that are stored, here and on the other members.
+type Tailer struct {
+	// Own calls fn for what this member stores until cancel is called.
+	Own func(fn func(tenant string, streams []writeapi.Stream)) (cancel func())
+	// Members are the others; nil: there are none.
+	Members *cluster.Members
+}
+
+// Observe calls see for what is stored of a tenant until cancel is called. querier.Observe describes see and missed.
+func (p *Tailer) Observe(id string, matchers []*labels.Matcher, see func([]writeapi.Stream), missed func(time.Time, bool)) (cancel func()) {
+	fn := func(streams []writeapi.Stream) { see(writeapi.StreamsWithoutShard(streams)) }
+	stopOwn := p.Own(func(who string, streams []writeapi.Stream) {
+		if who == id {
+			fn(streams)
+		}
+	})
+	if p.Members == nil {
+		return stopOwn
+	}
+	ctx, stop := context.WithCancel(tenant.Inject(context.Background(), id))
+	var wg sync.WaitGroup
+	wg.Go(func() { p.Members.Subscribe(ctx, matchers, cluster.Subscriber{Pushed: fn, Missed: missed}) })
+	return func() {
+		stopOwn()
+		stop()
+		wg.Wait()
+	}
+}

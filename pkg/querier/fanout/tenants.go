@@ -1,0 +1,149 @@
+package fanout
+
+import (
+	"context"
+	"slices"
+	"sort"
+
+	"github.com/prometheus/prometheus/model/labels"
+
+	"logstore/pkg/logql"
+	"logstore/pkg/logql/engine"
+	"logstore/pkg/model/tenant"
+)
+
+// storedTenantLabel is the name that a stored label engine.TenantLabel has in a query of several tenants.
+const storedTenantLabel = "original_" + engine.TenantLabel
+
+// tenants is the data of several tenants in one source. Its streams have engine.TenantLabel among their labels, so that
+// every stage of a query can use it like the others.
+type tenants struct {
+	source logql.Queryable
+	ids    []string
+}
+
+// Tenants returns the data of several tenants in a source: each stream has the label engine.TenantLabel.
+func Tenants(source logql.Queryable, ids []string) logql.Queryable { return tenants{source, ids} }
+
+// OfTenant returns a stream's labels with the tenant's label.
+func OfTenant(b *labels.Builder, lbls labels.Labels, id string) labels.Labels {
+	b.Reset(lbls)
+	if stored := lbls.Get(engine.TenantLabel); stored != "" {
+		b.Set(storedTenantLabel, stored)
+	}
+	b.Set(engine.TenantLabel, id)
+	return b.Labels()
+}
+
+// SplitMatchers separates the matchers on the tenant from those on stored labels.
+func SplitMatchers(matchers []*labels.Matcher) (onTenant, stored []*labels.Matcher) {
+	for _, m := range matchers {
+		switch m.Name {
+		case engine.TenantLabel:
+			onTenant = append(onTenant, m)
+		case storedTenantLabel:
+			renamed := *m
+			renamed.Name = engine.TenantLabel
+			stored = append(stored, &renamed)
+		default:
+			stored = append(stored, m)
+		}
+	}
+	return onTenant, stored
+}
+
+// each calls ask for every tenant that the matchers on engine.TenantLabel accept, with a context of that tenant and the
+// other matchers.
+func (t tenants) each(ctx context.Context, sel logql.Selection, ask func(context.Context, string, logql.Selection) error) error {
+	onTenant, stored := SplitMatchers(sel.Matchers)
+	sel.Matchers = stored
+	for _, id := range t.ids {
+		if !AcceptAll(onTenant, id) {
+			continue
+		}
+		if err := ask(tenant.Inject(ctx, id), id, sel); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// AcceptAll reports whether all matchers, which are on one label, accept a value.
+func AcceptAll(matchers []*labels.Matcher, value string) bool {
+	return !slices.ContainsFunc(matchers, func(m *labels.Matcher) bool { return !m.Matches(value) })
+}
+
+// Select returns the streams of all tenants.
+func (t tenants) Select(ctx context.Context, sel logql.Selection) ([]logql.Stream, error) {
+	var all []logql.Stream
+	b := labels.NewBuilder(labels.EmptyLabels())
+	err := t.each(ctx, sel, func(ctx context.Context, id string, sel logql.Selection) error {
+		streams, err := t.source.Select(ctx, sel)
+		for i := range streams {
+			streams[i].Labels = OfTenant(b, streams[i].Labels, id)
+		}
+		all = append(all, streams...)
+		return err
+	})
+	return all, err
+}
+
+// LabelNames returns the names that any tenant has, and engine.TenantLabel.
+func (t tenants) LabelNames(ctx context.Context, sel logql.Selection) ([]string, error) {
+	all := []string{engine.TenantLabel}
+	err := t.each(ctx, sel, func(ctx context.Context, _ string, sel logql.Selection) error {
+		names, err := t.source.LabelNames(ctx, sel)
+		for _, name := range names {
+			if name == engine.TenantLabel {
+				name = storedTenantLabel
+			}
+			all = append(all, name)
+		}
+		return err
+	})
+	sort.Strings(all)
+	return slices.Compact(all), err
+}
+
+// LabelValues returns the values that any tenant has under name; of engine.TenantLabel, the tenants that have a stream.
+func (t tenants) LabelValues(ctx context.Context, name string, sel logql.Selection) ([]string, error) {
+	if name == storedTenantLabel {
+		name = engine.TenantLabel
+	} else if name == engine.TenantLabel {
+		return t.having(ctx, sel)
+	}
+	var all []string
+	err := t.each(ctx, sel, func(ctx context.Context, _ string, sel logql.Selection) error {
+		values, err := t.source.LabelValues(ctx, name, sel)
+		all = append(all, values...)
+		return err
+	})
+	sort.Strings(all)
+	return slices.Compact(all), err
+}
+
+// having returns the tenants that have a matching stream.
+func (t tenants) having(ctx context.Context, sel logql.Selection) (ids []string, err error) {
+	err = t.each(ctx, sel, func(ctx context.Context, id string, sel logql.Selection) error {
+		names, err := t.source.LabelNames(ctx, sel)
+		if len(names) > 0 {
+			ids = append(ids, id)
+		}
+		return err
+	})
+	return ids, err
+}
+
+// Series returns the label sets of all tenants with engine.TenantLabel.
+func (t tenants) Series(ctx context.Context, sel logql.Selection) ([]labels.Labels, error) {
+	var all []labels.Labels
+	b := labels.NewBuilder(labels.EmptyLabels())
+	err := t.each(ctx, sel, func(ctx context.Context, id string, sel logql.Selection) error {
+		series, err := t.source.Series(ctx, sel)
+		for _, s := range series {
+			all = append(all, OfTenant(b, s, id))
+		}
+		return err
+	})
+	return Distinct(all), err
+}

@@ -1,0 +1,74 @@
+package fanout
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"time"
+
+	"logstore/pkg/cache/dataversion"
+	"logstore/pkg/cluster"
+	"logstore/pkg/cluster/rpc"
+	"logstore/pkg/model"
+	"logstore/pkg/model/tenant"
+)
+
+// DataVersions returns the write counters of all members, so that results of queries can be cached.
+type DataVersions struct {
+	Log     *dataversion.WriteCounters
+	Members *cluster.Members
+	// Ready fails while this member's own counters are incomplete.
+	Ready func() error
+}
+
+// callChanges requests the write counters of an interval. Without an answer results are not cached.
+var callChanges = cluster.Call[model.Interval, dataversion.State]{Name: "changes.state", Question: intervalCodec, Answer: changesCodec, Timeout: time.Second}
+
+var errInterval = errors.New("an interval is sixteen bytes")
+
+var intervalCodec = cluster.Codec[model.Interval]{
+	Encode: func(i model.Interval) ([]byte, error) {
+		return binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint64(nil, uint64(i.Start)), uint64(i.End)), nil
+	},
+	Decode: func(b []byte) (model.Interval, error) {
+		if len(b) != 16 {
+			return model.Interval{}, errInterval
+		}
+		return model.Interval{Start: int64(binary.LittleEndian.Uint64(b)), End: int64(binary.LittleEndian.Uint64(b[8:]))}, nil
+	},
+}
+
+var changesCodec = cluster.Codec[dataversion.State]{
+	Encode: func(s dataversion.State) ([]byte, error) { return s.Append(nil), nil },
+	Decode: dataversion.ParseState,
+}
+
+// Serve registers the handler for calls of other members.
+func (w *DataVersions) Serve(s *rpc.Server) { callChanges.Serve(s, w.own) }
+
+// own returns the write counters of this member for an interval.
+func (w *DataVersions) own(ctx context.Context, span model.Interval) (dataversion.State, error) {
+	id, err := tenant.ID(ctx)
+	if err != nil {
+		return dataversion.State{}, err
+	}
+	if err := w.Ready(); err != nil {
+		return dataversion.State{}, err // the replay is not counted
+	}
+	return w.Log.State(id, span), nil
+}
+
+// Of returns the write counters for an interval of each member that may have stored entries.
+func (w *DataVersions) Of(ctx context.Context, id string, span model.Interval) ([]dataversion.State, error) {
+	// The members are queried before the own state is read: its epoch changes before one of them is missing.
+	answers := callChanges.Ask(tenant.Inject(ctx, id), w.Members, cluster.Writing, span)
+	states := []dataversion.State{w.Log.State(id, span)}
+	for _, other := range answers {
+		states = append(states, other.Value)
+	}
+	if err := cluster.Failed(answers); err != nil {
+		return nil, fmt.Errorf("cannot ask all members what was written: %w", err)
+	}
+	return states, nil
+}

@@ -1,0 +1,143 @@
+package rules
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/prometheus/common/model"
+	"go.yaml.in/yaml/v3"
+
+	"logstore/internal/truncate"
+)
+
+// Group is a rule group as it is written.
+type Group struct {
+	Name     string   `yaml:"name"`
+	Interval Duration `yaml:"interval,omitempty"`
+	// QueryOffset shifts the queries of the rules into the past, for lines that arrive late; nil: the tenant's limit.
+	QueryOffset *Duration `yaml:"query_offset,omitempty"`
+	// Limit is the maximum number of alerts or series of a rule; 0: no limit.
+	Limit int    `yaml:"limit,omitempty"`
+	Rules []Rule `yaml:"rules"`
+	// Labels are added to every rule. The labels of the rule have precedence.
+	Labels map[string]string `yaml:"labels,omitempty"`
+
+	position position
+}
+
+// Rule is an alerting or a recording rule as it is written.
+type Rule struct {
+	Record        string            `yaml:"record,omitempty"`
+	Alert         string            `yaml:"alert,omitempty"`
+	Expr          string            `yaml:"expr"`
+	For           Duration          `yaml:"for,omitempty"`
+	KeepFiringFor Duration          `yaml:"keep_firing_for,omitempty"`
+	Labels        map[string]string `yaml:"labels,omitempty"`
+	Annotations   map[string]string `yaml:"annotations,omitempty"`
+
+	position  position
+	positions map[string]position // of the values, by key
+}
+
+// Name returns the name of the alert or of the recorded series.
+func (r *Rule) Name() string {
+	if r.Alert != "" {
+		return r.Alert
+	}
+	return r.Record
+}
+
+// position is a line and a column of the text, counted from 1; zero: unknown.
+type position struct{ line, col int }
+
+func positionOf(n *yaml.Node) position { return position{n.Line, n.Column} }
+
+// Duration is a duration in Prometheus' format: 1h30m, 5s.
+type Duration time.Duration
+
+// UnmarshalYAML implements yaml.Unmarshaler.
+func (d *Duration) UnmarshalYAML(n *yaml.Node) error {
+	v, err := model.ParseDuration(truncate.Short(n.Value))
+	if err != nil || n.Kind != yaml.ScalarNode {
+		if err == nil {
+			err = fmt.Errorf("not a valid duration string: %q", truncate.Short(n.Value))
+		}
+		return &Error{position: positionOf(n), Message: err.Error()}
+	}
+	*d = Duration(v)
+	return nil
+}
+
+// MarshalYAML implements yaml.Marshaler.
+func (d Duration) MarshalYAML() (any, error) { return model.Duration(d).String(), nil }
+
+// IsZero reports whether the duration is unset, so that omitempty omits it from the YAML.
+func (d Duration) IsZero() bool { return d == 0 }
+
+// ignoredKeys are keys of other rulers' groups that are accepted and have no effect.
+var ignoredKeys = map[string]bool{
+	"remote_write": true, "source_tenants": true, "evaluation_delay": true, "align_evaluation_time_on_interval": true,
+	"partial_response_strategy": true, "namespace": true, "user": true,
+}
+
+var (
+	groupKeys = keySet("name", "interval", "query_offset", "limit", "rules", "labels")
+	ruleKeys  = keySet("record", "alert", "expr", "for", "keep_firing_for", "labels", "annotations")
+)
+
+func keySet(names ...string) map[string]bool {
+	set := map[string]bool{}
+	for _, n := range names {
+		set[n] = true
+	}
+	return set
+}
+
+// UnmarshalYAML implements yaml.Unmarshaler. It rejects unknown keys and stores the position of the group.
+func (g *Group) UnmarshalYAML(n *yaml.Node) error {
+	type plain Group
+	if _, err := mapping(n, groupKeys, "rule group"); err != nil {
+		return err
+	}
+	if err := n.Decode((*plain)(g)); err != nil {
+		return err
+	}
+	g.position = positionOf(n)
+	return nil
+}
+
+// UnmarshalYAML implements yaml.Unmarshaler. It rejects unknown keys and stores the position of the rule.
+func (r *Rule) UnmarshalYAML(n *yaml.Node) error {
+	type plain Rule
+	positions, err := mapping(n, ruleKeys, "rule")
+	if err != nil {
+		return err
+	}
+	if err := n.Decode((*plain)(r)); err != nil {
+		return err
+	}
+	r.position, r.positions = positionOf(n), positions
+	return nil
+}
+
+// mapping checks the keys of a mapping and returns the positions of their values.
+func mapping(n *yaml.Node, known map[string]bool, what string) (map[string]position, error) {
+	if n.Kind == yaml.AliasNode {
+		n = n.Alias
+	}
+	if n.Kind != yaml.MappingNode {
+		return nil, &Error{position: positionOf(n), Message: "a " + what + " must be a mapping of keys to values"}
+	}
+	positions := make(map[string]position, len(n.Content)/2)
+	for i := 0; i+1 < len(n.Content); i += 2 {
+		key := n.Content[i]
+		if !known[key.Value] && !ignoredKeys[key.Value] && key.Tag != "!!merge" {
+			return nil, &Error{position: positionOf(key), Message: fmt.Sprintf("unknown key %q in a %s", key.Value, what)}
+		}
+		positions[key.Value] = positionOf(n.Content[i+1])
+	}
+	return positions, nil
+}
+
+// Marshal writes a group, a list of groups or a map of namespaces as YAML.
+func Marshal(v any) ([]byte, error) { return yaml.Marshal(v) }

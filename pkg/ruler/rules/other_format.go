@@ -1,0 +1,117 @@
+package rules
+
+import (
+	"fmt"
+	"path/filepath"
+	"regexp"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"logstore/internal/textenc"
+	"logstore/internal/truncate"
+)
+
+// IsFile reports whether a file is a rule file: by its extension, or else by its first bytes, which head returns.
+func IsFile(path string, head func(path string, n int) []byte) bool {
+	switch strings.ToLower(filepath.Ext(path)) {
+	case ".yaml", ".yml", ".json", ".rules", ".rule", "":
+		return true
+	}
+	return groupsKey.Match(textenc.Decode(head(path, 64<<10)))
+}
+
+// groupsKey matches the key that every rule file has.
+var groupsKey = regexp.MustCompile(`(?m)^[ \t{]*["']?groups["']?[ \t]*:`)
+
+// otherFormat recognises documents with rules in the format of another program. It returns a message with the format
+// and how to convert it, or "".
+func otherFormat(doc *yaml.Node) string {
+	kind := valueOf(doc, "kind")
+	switch {
+	case kind != nil && kind.Value == "ConfigMap":
+		return "this is a ConfigMap of Kubernetes, and the rule files are the texts below its key data: " +
+			"apply it with kubectl and mount it as the directory of the tenant, or save each text as a file of its own"
+	case kind != nil && kind.Value == "PrometheusRule":
+		return "this is a PrometheusRule of Kubernetes, which the Prometheus operator reads and this store does not: " +
+			"save what is below its key spec as a file of its own (groups: ...), or have Grafana Alloy send it here (loki.rules.kubernetes)"
+	case kind != nil && valueOf(doc, "spec", "groups") != nil:
+		return fmt.Sprintf("this is an object of Kubernetes (kind %s), not a rule file: save what is below its key spec as a file of its own (groups: ...)", truncate.Short(kind.Value))
+	case kind != nil && valueOf(doc, "apiVersion") != nil:
+		return fmt.Sprintf("this is an object of Kubernetes (kind %s), not a rule file, which begins with groups:", truncate.Short(kind.Value))
+	case ofGrafana(doc):
+		return "this is a file of Grafana's own alerting, whose rules Grafana evaluates: keep it in Grafana's directory provisioning/alerting; " +
+			"or write its rules for this store, each as {alert: NAME, expr: QUERY, for: 5m} below groups and rules"
+	case valueOf(doc, "rules") != nil && valueOf(doc, "groups") == nil:
+		return "this is a single group, as the API takes it: in a file it is an element of the list groups"
+	}
+	return ""
+}
+
+// ofGrafana reports whether a document belongs to Grafana's alerting: provisioned or exported groups, one such group, or
+// another object of a provisioning file.
+func ofGrafana(doc *yaml.Node) bool {
+	if valueOf(doc, "apiVersion") != nil {
+		return true
+	}
+	groups := []*yaml.Node{doc}
+	if list := valueOf(doc, "groups"); list != nil {
+		groups = list.Content
+	}
+	for _, g := range groups {
+		rules := valueOf(g, "rules")
+		if rules == nil {
+			continue
+		}
+		for _, r := range rules.Content {
+			if valueOf(r, "grafana_alert") != nil || valueOf(r, "condition") != nil && valueOf(r, "data") != nil {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// valueOf returns the value at a path of keys, or nil.
+func valueOf(n *yaml.Node, keys ...string) *yaml.Node {
+	for _, key := range keys {
+		var found *yaml.Node
+		for i := 0; n.Kind == yaml.MappingNode && i+1 < len(n.Content); i += 2 {
+			if n.Content[i].Value == key {
+				found = n.Content[i+1]
+			}
+		}
+		if found == nil {
+			return nil
+		}
+		if n = found; n.Kind == yaml.AliasNode {
+			n = n.Alias
+		}
+	}
+	return n
+}
+
+// checkDocument returns an error if the keys of a document are not those of a rule file.
+func checkDocument(doc *yaml.Node) *Error {
+	if doc.Kind != yaml.MappingNode {
+		return &Error{position: positionOf(doc), Message: "this is not a rule file, which has the key groups and a list of groups below it"}
+	}
+	if message := otherFormat(doc); message != "" {
+		return &Error{position: positionOf(doc), Message: message}
+	}
+	for i := 0; i < len(doc.Content); i += 2 {
+		switch key := doc.Content[i]; {
+		case key.Value == "groups" || key.Value == "namespace" || key.Tag == "!!merge":
+		case valueOf(doc, "groups") == nil && hasGroups(doc.Content[i+1]):
+			return &Error{position: positionOf(key), Message: fmt.Sprintf("these are groups by namespace, as the API returns them: in a file they are below groups, and above it may be namespace: %s", truncate.Short(key.Value))}
+		default:
+			return &Error{position: positionOf(key), Message: fmt.Sprintf("field %s not found in a rule file, which has groups and may have a namespace", truncate.Short(strings.ToValidUTF8(key.Value, "\ufffd")))}
+		}
+	}
+	return nil
+}
+
+// hasGroups reports whether a value is a list of groups.
+func hasGroups(n *yaml.Node) bool {
+	return n.Kind == yaml.SequenceNode && len(n.Content) > 0 && valueOf(n.Content[0], "rules") != nil
+}

@@ -1,0 +1,282 @@
+package fsck
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"logstore/pkg/deletes"
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/schema"
+	"logstore/pkg/format/tsdb"
+	"logstore/pkg/model"
+	"logstore/pkg/objstore"
+	"logstore/pkg/shipper"
+	"logstore/pkg/store"
+	"logstore/pkg/store/skipstore"
+)
+
+// Bucket is the data of a store: its index tables and chunks.
+type Bucket struct {
+	Periods schema.Periods
+	// Index has the bucket of the tables of each period.
+	Index []objstore.Bucket
+	// Chunks has the bucket of the chunks of each object_store.
+	Chunks map[string]store.ObjectStore
+	// Superseded returns the keys of superseded index files in a bucket; nil: there are none. Indexed skips them.
+	Superseded func(ctx context.Context, index objstore.Bucket) (map[string]bool, error)
+	// Marked calls fn with the chunks that have deletion marks in a bucket. It returns the keys of damaged objects,
+	// which may have listed more chunks. nil: there are none.
+	Marked func(ctx context.Context, index objstore.Bucket, fn func(name schema.ChunkName)) (damaged []string, err error)
+	// Deleted returns the processed delete requests of a tenant; nil: there are none.
+	Deleted func(tenant string) []deletes.Applied
+	// Dir is a directory for temporary copies of index files.
+	Dir string
+}
+
+// Days bounds the work: numbers of days since 1970, both inclusive.
+type Days struct{ From, Through int64 }
+
+// AllDays has no bounds.
+var AllDays = Days{math.MinInt64, math.MaxInt64}
+
+// Contains reports whether a day is within the bounds.
+func (d Days) Contains(day int64) bool { return d.From <= day && day <= d.Through }
+
+// with returns the bounds, extended by the days of a chunk.
+func (d Days) with(c schema.ChunkName) Days {
+	return Days{min(d.From, schema.Day(c.From)), max(d.Through, schema.Day(c.Through))}
+}
+
+// Table is a day's index.
+type Table struct {
+	Period int
+	Day    int64
+	Name   string
+	Files  []File
+}
+
+// File is an object of a table.
+type File struct {
+	schema.IndexFile
+	Key  string
+	Size int64
+}
+
+// TSDB reports whether the file is one of store tsdb.
+func (f *File) TSDB() bool { return tsdb.IsFile(f.Name) }
+
+// Tables lists the tables of the days, oldest first. A table may have files of both index stores, if that of its period
+// was changed.
+func (b *Bucket) Tables(ctx context.Context, days Days) ([]Table, error) {
+	var out []Table
+	for i := range b.Periods {
+		err := shipper.EachTable(ctx, b.Periods, i, b.Index[i], func(day int64, name string) error {
+			if days.Contains(day) {
+				out = append(out, Table{Period: i, Day: day, Name: name})
+			}
+			return nil
+		})
+		if err != nil {
+			return nil, fmt.Errorf("cannot list index tables in %s: %w", b.Index[i].Name(), err)
+		}
+	}
+	for i := range out {
+		if err := b.listFiles(ctx, &out[i]); err != nil {
+			return nil, err
+		}
+	}
+	slices.SortFunc(out, func(x, y Table) int { return int(x.Day - y.Day) })
+	return out, nil
+}
+
+func (b *Bucket) listFiles(ctx context.Context, t *Table) error {
+	p := &b.Periods[t.Period]
+	prefix := p.TableKey(t.Name)
+	err := b.Index[t.Period].List(ctx, prefix, func(o objstore.ObjectInfo) error {
+		f, ok := schema.ParseIndexKey(prefix, o.Key)
+		file := File{IndexFile: f, Key: o.Key, Size: o.Size}
+		if ok {
+			t.Files = append(t.Files, file)
+		}
+		return nil
+	})
+	if err != nil {
+		return fmt.Errorf("cannot list index table %s: %w", t.Name, err)
+	}
+	return nil
+}
+
+// Object is a chunk's object as it was listed.
+type Object struct {
+	schema.ChunkName
+	Size    int64
+	ModTime time.Time
+}
+
+// Listing is the content of the buckets with chunks.
+type Listing struct {
+	// Objects are the chunks that overlap the days.
+	Objects []Object
+	OtherObjects
+	// bundles are all bundles, by the days on which their chunks begin.
+	bundles map[bundleDay][]skipstore.ListedBundle
+}
+
+// OtherObjects counts the objects that are neither chunks nor index files.
+type OtherObjects struct {
+	// SkipIndexes are those of old versions that are in no bundle: they are never read.
+	SkipIndexes    int   `json:"sidecars"`
+	SkipIndexBytes int64 `json:"sidecar_bytes"`
+	Bundles        int   `json:"sidecar_packs"`
+	BundleBytes    int64 `json:"sidecar_pack_bytes"`
+	// Own are other objects that only logstore writes: locks, manifests, delete requests.
+	Own int `json:"own_objects"`
+	// Others are none of these, such as rules, and Example is one of them.
+	Others  int    `json:"other_objects"`
+	Example string `json:"other_example,omitempty"`
+}
+
+// bundleDay is a day of chunks in a bucket.
+type bundleDay struct {
+	bucket objstore.Bucket
+	day    int64
+}
+
+// List lists the chunks that overlap the days, and counts the other objects.
+func (b *Bucket) List(ctx context.Context, days Days, progress func(n int64)) (*Listing, error) {
+	l := &Listing{bundles: map[bundleDay][]skipstore.ListedBundle{}}
+	for name, o := range b.Chunks {
+		err := o.Bucket.List(ctx, "", func(info objstore.ObjectInfo) error {
+			if b.isIndex(info.Key) || takeOwn(l, o.Bucket, info) {
+				return nil
+			}
+			chunk, err := o.ParseChunkKey(info.Key)
+			if err != nil {
+				l.Others++
+				l.Example = info.Key
+				return nil //nolint:nilerr // it is counted
+			}
+			progress(1)
+			if b.Periods[b.Periods.At(chunk.From)].ObjectStore == name && b.touches(chunk, days) {
+				l.Objects = append(l.Objects, Object{ChunkName: chunk, Size: info.Size, ModTime: info.ModTime})
+			}
+			return nil
+		})
+		if err != nil {
+			return nil, fmt.Errorf("cannot list chunks in %s: %w", o.Bucket.Name(), err)
+		}
+	}
+	return l, nil
+}
+
+// ownPrefix is the prefix of objects that Loki does not have, except skip indexes.
+const ownPrefix = "__logstore__/"
+
+// takeOwn counts an object, and returns true, if only logstore writes such objects.
+func takeOwn(l *Listing, in objstore.Bucket, info objstore.ObjectInfo) bool {
+	if name, ok := skipstore.ParseBundleKey(info.Key); ok {
+		l.Bundles++
+		l.BundleBytes += info.Size
+		first, last := name.Days()
+		for day := first; day <= last; day++ {
+			d := bundleDay{in, day}
+			l.bundles[d] = append(l.bundles[d], skipstore.ListedBundle{BundleName: name, Size: info.Size})
+		}
+		return true
+	}
+	if strings.HasPrefix(info.Key, ownPrefix) || strings.HasPrefix(info.Key, skipstore.BundlePrefix) {
+		l.Own++
+		return true
+	}
+	if !strings.HasPrefix(info.Key, skipstore.SinglePrefix) {
+		return false
+	}
+	l.SkipIndexes++
+	l.SkipIndexBytes += info.Size
+	return true
+}
+
+// NameOf returns a chunk with the layout of its key.
+func (b *Bucket) NameOf(ref model.ChunkRef) schema.ChunkName {
+	return schema.ChunkName{ChunkRef: ref, Layout: b.Periods.LayoutOf(ref.From)}
+}
+
+// TableDay names a table by its period and day.
+type TableDay struct {
+	Period int
+	Day    int64
+}
+
+// TableDay returns the table's period and day.
+func (t *Table) TableDay() TableDay { return TableDay{t.Period, t.Day} }
+
+// OwnTable returns the table of the day on which a chunk begins; those of other days that it overlaps reference it,
+// too.
+func (b *Bucket) OwnTable(ref model.ChunkRef) TableDay {
+	return TableDay{b.Periods.At(ref.From), schema.Day(ref.From)}
+}
+
+func (b *Bucket) isIndex(key string) bool {
+	for i := range b.Periods {
+		if p := b.Periods[i].PathPrefix; p != "" && strings.HasPrefix(key, p) {
+			return true
+		}
+	}
+	return false
+}
+
+// touches reports whether a chunk is indexed in one of the days.
+func (b *Bucket) touches(c schema.ChunkName, days Days) bool {
+	return schema.Day(c.From) <= days.Through && schema.Day(c.Through) >= days.From
+}
+
+// StoreOf returns the object store of a chunk.
+func (b *Bucket) StoreOf(c schema.ChunkName) store.ObjectStore {
+	return b.Chunks[b.Periods[b.Periods.At(c.From)].ObjectStore]
+}
+
+// Get fetches a chunk's object.
+func (b *Bucket) Get(ctx context.Context, c schema.ChunkName) ([]byte, error) {
+	o := b.StoreOf(c)
+	return o.Bucket.Get(ctx, o.ChunkKey(c))
+}
+
+// Open fetches and opens a chunk, and retries if its checksum is wrong. If the chunk does not match its key, the error
+// wraps chunk.ErrCorrupt or chunk.ErrForeign.
+func (b *Bucket) Open(ctx context.Context, c schema.ChunkName) (opened *chunk.Chunk, body []byte, err error) {
+	for range attempts {
+		if body, err = b.Get(ctx, c); err != nil {
+			return nil, nil, err
+		}
+		if opened, err = chunk.OpenRef(body, c.ChunkRef); !errors.Is(err, chunk.ErrChecksum) {
+			break
+		}
+	}
+	return opened, body, err
+}
+
+// has reports whether a chunk's object exists.
+func (b *Bucket) has(ctx context.Context, c schema.ChunkName) (bool, error) {
+	o := b.StoreOf(c)
+	_, err := o.Bucket.Stat(ctx, o.ChunkKey(c))
+	if errors.Is(err, objstore.ErrNotFound) {
+		return false, nil
+	}
+	return err == nil, err
+}
+
+// temp creates an empty temporary file for an index file, and returns its path.
+func (b *Bucket) temp(pattern string) (string, error) {
+	f, err := os.CreateTemp(b.Dir, strings.ReplaceAll(pattern, "/", "-")+"-*")
+	if err != nil {
+		return "", fmt.Errorf("cannot make room for an index file: %w", err)
+	}
+	return filepath.Clean(f.Name()), f.Close()
+}

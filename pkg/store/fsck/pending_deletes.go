@@ -1,0 +1,109 @@
+package fsck
+
+import (
+	"context"
+	"fmt"
+	"maps"
+
+	"logstore/pkg/deletes"
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/schema"
+	"logstore/pkg/model"
+)
+
+// missed returns the delete requests that were processed after a chunk was written and that overlap it.
+func missed(all []deletes.Applied, o *Object) []*deletes.Filter {
+	var out []*deletes.Filter
+	first, last := o.Bounds()
+	for _, d := range all {
+		if o.ModTime.Before(d.Since) && d.Overlaps(first, last) {
+			out = append(out, d.Filter)
+		}
+	}
+	return out
+}
+
+// Deletions are the delete requests that were not applied to chunks, by the chunks' keys.
+type Deletions map[string][]*deletes.Filter
+
+// UnappliedDeletes returns the processed delete requests that were not applied to a chunk, because no table referenced
+// it. Such chunks are left by a crash, or by a Loki that stopped before it removed them.
+func (b *Bucket) UnappliedDeletes(ctx context.Context, objects []Object) (Deletions, error) {
+	if b.Deleted == nil {
+		return nil, nil
+	}
+	byTenant := map[string][]deletes.Applied{}
+	out := Deletions{}
+	var chunks []schema.ChunkName
+	for i := range objects {
+		o := &objects[i]
+		if _, ok := byTenant[o.Tenant]; !ok {
+			byTenant[o.Tenant] = b.Deleted(o.Tenant)
+		}
+		if filters := missed(byTenant[o.Tenant], o); len(filters) > 0 {
+			out[o.Key()] = filters
+			chunks = append(chunks, o.ChunkName)
+		}
+	}
+	unnamed, err := b.unnamed(ctx, chunks)
+	maps.DeleteFunc(out, func(key string, _ []*deletes.Filter) bool { return !unnamed[key] })
+	return out, err
+}
+
+// matcherOf returns a matcher for the entries of a chunk that are to be removed; nil if no request selects its stream.
+func matcherOf(filters []*deletes.Filter, c *chunk.Chunk) *deletes.Matcher {
+	var about []*deletes.Filter
+	for _, f := range filters {
+		if f.MatchStream(c.Labels) {
+			about = append(about, f)
+		}
+	}
+	if len(about) == 0 {
+		return nil
+	}
+	return deletes.NewMatcher(about, c.Labels)
+}
+
+// applyDeletes returns a chunk without the entries that match delete requests, and its object; ok is false if no entry
+// matches. The chunk is nil if no entry is left.
+func applyDeletes(filters []*deletes.Filter, c *chunk.Chunk) (rest *chunk.Chunk, ref model.ChunkRef, object []byte, ok bool, err error) {
+	m := matcherOf(filters, c)
+	if m == nil {
+		return nil, ref, nil, false, nil
+	}
+	b, err := chunk.Merge(chunk.MergeOptions{Keep: func(ts int64, line []byte, metadata []model.Pair) bool {
+		gone := m.Match(ts, line, metadata)
+		ok = ok || gone
+		return !gone
+	}}, c)
+	if err != nil || !ok || b.Entries() == 0 {
+		return nil, ref, nil, ok, err
+	}
+	n := b.Chunk()
+	n.Tenant, n.Fingerprint, n.Labels = c.Tenant, c.Fingerprint, c.Labels
+	object, ref, err = chunk.Marshal(n, chunk.Options{Encoding: c.Encoding, Version4: c.Version >= chunk.Version4})
+	if err == nil {
+		rest, err = chunk.OpenRef(object, ref)
+	}
+	return rest, ref, object, true, err
+}
+
+// rewrite applies delete requests to a chunk, and writes the rest as a new chunk. left is nil if nothing is left.
+func (c *Copy) rewrite(ctx context.Context, name schema.ChunkName, opened *chunk.Chunk) (left *chunk.Chunk, as schema.ChunkName, object []byte, changed bool, err error) {
+	rest, ref, object, changed, err := applyDeletes(c.Deletions[name.Key()], opened)
+	if err != nil {
+		return nil, name, nil, changed, fmt.Errorf("cannot take deleted lines out of chunk %s: %w", name.Key(), err)
+	}
+	if !changed || rest == nil {
+		return nil, name, nil, changed, nil
+	}
+	as = c.From.NameOf(ref)
+	if ok, err := c.From.has(ctx, as); err != nil || ok || !c.Write {
+		return rest, as, object, true, err
+	}
+	o := c.From.StoreOf(as)
+	if err := o.Bucket.Put(ctx, o.ChunkKey(as), object); err != nil {
+		return nil, as, nil, true, fmt.Errorf("cannot write a chunk without deleted lines: %w", err)
+	}
+	return rest, as, object, true, nil
+}

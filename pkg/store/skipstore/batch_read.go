@@ -1,0 +1,182 @@
+package skipstore
+
+import (
+	"context"
+	"iter"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"logstore/pkg/format/skipindex"
+	"logstore/pkg/model"
+	"logstore/pkg/objstore"
+)
+
+// QueryBatch has the chunks whose skip indexes one query needs. The first read of a missing skip index determines the
+// bundles that may have those of all chunks. Each read includes adjacent skip indexes of the batch. A QueryBatch is for
+// one Store and safe for concurrent use.
+type QueryBatch struct {
+	chunks iter.Seq[model.ChunkRef]
+
+	once   sync.Once
+	owners map[bundleOwner]*wantedBundles
+}
+
+// NewQueryBatch returns a batch of chunks. It iterates over them at most once.
+func NewQueryBatch(chunks iter.Seq[model.ChunkRef]) *QueryBatch { return &QueryBatch{chunks: chunks} }
+
+// wantedBundles are the bundles of a tenant in a bucket that may have skip indexes of a batch.
+type wantedBundles struct {
+	bundleOwner
+	// refs are the chunks, in the order of bundles.
+	refs []model.ChunkRef
+
+	planning shared[struct{}]
+	planned  atomic.Bool
+	bundles  intervals[*wantedBundle]
+
+	// mu guards the fields asked and ahead of the bundles.
+	mu sync.Mutex
+}
+
+// wantedBundle is a bundle with the chunks of a batch that it may have.
+type wantedBundle struct {
+	*bundleInfo
+	bucket objstore.Bucket
+	// refs are the chunks that begin in the time range of the bundle, in its order.
+	refs []model.ChunkRef
+	// roomy is set if everything that the query may read of bundles fits into the cache.
+	roomy bool
+	// number is the index of the bundle, oldest first. asked is set after the query has read from the bundle, ahead
+	// after its readahead has begun. The mutex of the wantedBundles guards both.
+	number       int
+	asked, ahead bool
+
+	planning shared[struct{}]
+	// plan is the current read plan.
+	plan atomic.Pointer[readPlan]
+}
+
+const (
+	// maxRun bounds a coalesced read of one part of several skip indexes. Each further part adds half of it. maxGap is
+	// the maximum gap between two ranges that are coalesced.
+	maxRun, maxGap = 1 << 20, 128 << 10
+	// maxWhole bounds the read of a bundle whose directory was not read before.
+	maxWhole = 4 << 20
+	// maxPerWanted is the number of bytes of a small bundle that may be read for each requested skip index.
+	maxPerWanted = 128 << 10
+	// rangesAtOnce bounds the concurrent requests of one run.
+	rangesAtOnce = 4
+)
+
+// ownerOf returns the bucket and the tenant whose bundles may have a chunk.
+func (s *Store) ownerOf(ref model.ChunkRef) bundleOwner {
+	return bundleOwner{s.bucket(ref), ref.Tenant}
+}
+
+// wantedWith returns the chunks of a batch that may be in the same bundles as one of them.
+func (s *Store) wantedWith(ref model.ChunkRef, f *QueryBatch) *wantedBundles {
+	f.once.Do(func() {
+		f.owners = map[bundleOwner]*wantedBundles{}
+		for member := range f.chunks {
+			key := s.ownerOf(member)
+			w := f.owners[key]
+			if w == nil {
+				w = &wantedBundles{bundleOwner: key}
+				f.owners[key] = w
+			}
+			w.refs = append(w.refs, member)
+		}
+		f.chunks = nil
+		for _, w := range f.owners {
+			w.refs = sortRefs(w.refs)
+		}
+	})
+	return f.owners[s.ownerOf(ref)]
+}
+
+// readFromBundles returns a skip index from a bundle, nil if none has it. Damaged bundles do not cause an error.
+func (s *Store) readFromBundles(ctx context.Context, ref model.ChunkRef, want skipindex.Parts, f *QueryBatch) (*skipindex.ChunkIndex, error) {
+	if f != nil {
+		if o, err := s.readWithBatch(ctx, ref, want, f); o != nil || err != nil {
+			return o, err
+		}
+	}
+	// It may have been cached when the batch was planned, and evicted since.
+	return s.readWithBatch(ctx, ref, want, NewQueryBatch(slices.Values([]model.ChunkRef{ref})))
+}
+
+// readWithBatch reads a skip index together with others of the batch. It returns nil if the skip index was cached
+// when the batch was planned, or if it was read and evicted since.
+func (s *Store) readWithBatch(ctx context.Context, ref model.ChunkRef, want skipindex.Parts, f *QueryBatch) (*skipindex.ChunkIndex, error) {
+	w := s.wantedWith(ref, f)
+	if w == nil {
+		return nil, nil
+	}
+	if err := s.findBundles(ctx, w); err != nil {
+		return nil, err
+	}
+	for bundle := range w.bundles.at(ref.From) {
+		if !bundle.holds(ref) {
+			continue
+		}
+		s.readAhead(ctx, w, bundle, want)
+		o, err := s.readFromBundle(ctx, bundle, ref, want)
+		if o != nil || err != nil {
+			return o, err
+		}
+	}
+	return nil, nil
+}
+
+// findBundles determines the bundles that may have chunks of the batch.
+func (s *Store) findBundles(ctx context.Context, w *wantedBundles) error {
+	if w.planned.Load() {
+		return nil
+	}
+	_, err := w.planning.do(ctx, func() (struct{}, error) {
+		if w.planned.Load() {
+			return struct{}{}, nil
+		}
+		bundles, err := s.bundlesOf(ctx, w.bundleOwner)
+		if err != nil {
+			return struct{}{}, err
+		}
+		w.bundles = newWantedBundles(bundles, w.bucket, w.refs, s.cache.ring.Limit()/2)
+		w.refs = nil
+		w.planned.Store(true)
+		return struct{}{}, nil
+	})
+	return err
+}
+
+// newWantedBundles returns the bundles that may have some of the chunks, which are sorted. room is the number of bytes of
+// bundles that fit into the cache.
+func newWantedBundles(bundles intervals[*bundleInfo], bucket objstore.Bucket, refs []model.ChunkRef, room int64) (out intervals[*wantedBundle]) {
+	begin := func(ms int64) int {
+		i, _ := slices.BinarySearchFunc(refs, ms, func(ref model.ChunkRef, ms int64) int {
+			if ref.From < ms {
+				return -1
+			}
+			return 1
+		})
+		return i
+	}
+	out.longest = bundles.longest
+	for _, p := range bundles.list {
+		if from, to := begin(p.First), begin(p.Last+1); from < to && !p.damaged.Load() {
+			out.list = append(out.list, &wantedBundle{bundleInfo: p, bucket: bucket, refs: refs[from:to], number: len(out.list)})
+			room -= p.size
+		}
+	}
+	for _, p := range out.list {
+		p.roomy = room >= 0
+	}
+	return out
+}
+
+// holds reports whether a chunk is among those of the batch that the bundle may have.
+func (p *wantedBundle) holds(ref model.ChunkRef) bool {
+	_, ok := slices.BinarySearchFunc(p.refs, ref, skipindex.CompareBundled)
+	return ok
+}

@@ -1,0 +1,348 @@
+package skipstore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"logstore/pkg/format/schema"
+	"logstore/pkg/format/skipindex"
+	"logstore/pkg/model"
+	"logstore/pkg/objstore"
+)
+
+// BundlePrefix is the prefix of bundles in a bucket.
+const BundlePrefix = "logstore/sidecar-packs/"
+
+const (
+	// BundleGrace is how long bundles are kept after newer ones have replaced them: a running query may use a list of
+	// bundles that is as old as negativeFor.
+	BundleGrace = 2 * negativeFor
+	// maxDays bounds the days of a bundle. Old versions merged those of several days.
+	maxDays = 99
+)
+
+// BundleName has the fields of a bundle's key.
+type BundleName struct {
+	Tenant string
+	// Table is the index table of the day on which the chunks begin. It is only informative: First and Last determine
+	// the day.
+	Table string
+	// State is the hash of the table's files from which the bundle was built.
+	State string
+	// Part numbers the bundles of a tenant with this table and state from 0.
+	Part int
+	// First and Last are the starts of the first and the last of its chunks in ms.
+	First, Last int64
+	// Middle is the position of the directory and the heads of the skip indexes in the bundle, between columns and
+	// filters.
+	Middle skipindex.ByteRange
+}
+
+// Key returns the key of the bundle.
+func (n BundleName) Key() string {
+	return fmt.Sprintf("%s%s/%s/%s-%x-%x-%x-%x-%x", BundlePrefix, n.Tenant, n.Table, n.State, n.Part, n.First, n.Last, n.Middle.From, n.Middle.Len())
+}
+
+// ParseBundleKey is the inverse of Key; ok is false for other objects.
+func ParseBundleKey(key string) (n BundleName, ok bool) {
+	rest, ok := strings.CutPrefix(key, BundlePrefix)
+	if !ok {
+		return n, false
+	}
+	last := strings.LastIndexByte(rest, '/') // the name of a table may contain slashes
+	n.Tenant, n.Table, ok = strings.Cut(rest[:max(last, 0)], "/")
+	if !ok {
+		return n, false
+	}
+	var numbers string
+	n.State, numbers, _ = strings.Cut(rest[last+1:], "-")
+	size := 0
+	k, err := fmt.Sscanf(strings.ReplaceAll(numbers, "-", " "), "%x %x %x %x %x", &n.Part, &n.First, &n.Last, &n.Middle.From, &size)
+	n.Middle.To = n.Middle.From + size
+	first, end := n.Days()
+	return n, err == nil && k == 5 && n.Key() == key && first <= end && end-first < maxDays
+}
+
+// Days returns the first and the last day on which chunks of the bundle begin.
+func (n BundleName) Days() (first, last int64) { return schema.Day(n.First), schema.Day(n.Last) }
+
+// ranges returns the byte ranges to read for the wanted parts of all skip indexes of a bundle of a size, including the
+// middle. parts are the parts that these ranges have. They include more zones of the filters than wanted if that costs
+// no further request.
+func (n BundleName) ranges(size int64, want skipindex.Parts) (out []skipindex.ByteRange, parts skipindex.Parts) {
+	out, parts = []skipindex.ByteRange{n.Middle}, want&skipindex.Columns
+	if parts != 0 {
+		out[0].From = 0
+	}
+	if want.Zones() == 0 {
+		return out, parts
+	}
+	for z := range skipindex.Zones {
+		if want.Has(skipindex.Zone(z)) {
+			out = appendRange(out, skipindex.ZonesOf(n.Middle, int(size), z))
+		}
+	}
+	if last := &out[len(out)-1]; int(size)-last.To <= maxGap {
+		last.To = int(size)
+	}
+	for z := range skipindex.Zones {
+		e := skipindex.ZonesOf(n.Middle, int(size), z)
+		if slices.ContainsFunc(out, func(r skipindex.ByteRange) bool { return r.From <= e.From && e.To <= r.To }) {
+			parts |= skipindex.Zone(z)
+		}
+	}
+	return out, parts
+}
+
+// appendRange appends a range of a bundle, or extends the last one if reading the gap costs less than a request.
+func appendRange(list []skipindex.ByteRange, e skipindex.ByteRange) []skipindex.ByteRange {
+	if n := len(list); n > 0 && e.From-list[n-1].To <= maxGap {
+		list[n-1].To = max(list[n-1].To, e.To)
+		return list
+	}
+	return append(list, e)
+}
+
+// sizeOf returns the total size of ranges.
+func sizeOf(ranges []skipindex.ByteRange) (n int) {
+	for _, e := range ranges {
+		n += e.Len()
+	}
+	return n
+}
+
+// fits reports whether the middle is within a bundle of a size.
+func (n BundleName) fits(size int64) bool {
+	return n.Middle.From >= 0 && n.Middle.From <= n.Middle.To && int64(n.Middle.To) <= size
+}
+
+// bundleCache caches the lists of tenants' bundles, and the directories of recently read bundles.
+type bundleCache struct {
+	mu sync.Mutex
+	// lists has the bundles of each owner, and directories those of bundles by key. rows is the total number of their
+	// rows.
+	lists       map[bundleOwner]*bundleList
+	directories map[string]*skipindex.Bundle
+	rows        int
+}
+
+type bundleOwner struct {
+	bucket objstore.Bucket
+	tenant string
+}
+
+// bundleList is the list of a tenant's bundles in a bucket. at is when they were listed, zero if they were not.
+type bundleList struct {
+	shared[struct{}]
+	at      time.Time
+	bundles intervals[*bundleInfo]
+}
+
+// bundleInfo is an existing bundle.
+type bundleInfo struct {
+	BundleName
+	key  string
+	size int64
+	// damaged is set after an error. The bundle is not read again before the next listing.
+	damaged atomic.Bool
+	opening shared[openedBundle]
+}
+
+func (p *bundleInfo) span() (first, last int64) { return p.First, p.Last }
+
+// ranges calls BundleName.ranges with the size of the bundle.
+func (p *bundleInfo) ranges(want skipindex.Parts) ([]skipindex.ByteRange, skipindex.Parts) {
+	return p.BundleName.ranges(p.size, want)
+}
+
+// openedBundle is a directory, with the middle of the bundle from which it was decoded.
+type openedBundle struct {
+	directory *skipindex.Bundle
+	middle    []byte
+}
+
+// failedFor is the pause before bundles are listed again after one could not be listed or read: the bucket may be
+// unavailable, or the bundles were replaced.
+const failedFor = 15 * time.Second
+
+const (
+	// maxBundleLists bounds the tenants with cached lists, maxBundles the bundles of a tenant, and maxDirectoryRows the rows
+	// of cached directories, which take 40 bytes each.
+	maxBundleLists, maxBundles, maxDirectoryRows = 1000, 50_000, 200_000
+)
+
+// listOf returns the cached list of a tenant's bundles.
+func (p *bundleCache) listOf(owner bundleOwner) *bundleList {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	l := p.lists[owner]
+	if l == nil {
+		if p.lists == nil || len(p.lists) >= maxBundleLists {
+			p.lists = map[bundleOwner]*bundleList{}
+		}
+		l = &bundleList{}
+		p.lists[owner] = l
+	}
+	return l
+}
+
+// known returns the bundles of a list that has not expired.
+func (p *bundleCache) known(l *bundleList, now time.Time) (bundles intervals[*bundleInfo], ok bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if l.at.IsZero() || now.Sub(l.at) > negativeFor {
+		return bundles, false
+	}
+	return l.bundles, true
+}
+
+func (p *bundleCache) directory(key string) *skipindex.Bundle {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.directories[key]
+}
+
+func (p *bundleCache) keepDirectory(key string, d *skipindex.Bundle) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.directories == nil || p.rows+d.Len() > maxDirectoryRows {
+		p.directories, p.rows = map[string]*skipindex.Bundle{}, 0
+	}
+	if p.directories[key] == nil && d.Len() <= maxDirectoryRows {
+		p.directories[key] = d
+		p.rows += d.Len()
+	}
+}
+
+// expireSoon makes a tenant's list of bundles expire soon, after an error with one of them.
+func (p *bundleCache) expireSoon(owner bundleOwner, now time.Time) {
+	l := p.listOf(owner)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	l.expireSoonLocked(now)
+}
+
+// expireSoonLocked makes the list expire after failedFor, if it does not expire earlier.
+func (l *bundleList) expireSoonLocked(now time.Time) {
+	if at := now.Add(failedFor - negativeFor); at.Before(l.at) {
+		l.at = at
+	}
+}
+
+// bundlesOf returns the bundles of a tenant in a bucket. If they cannot be listed, it returns the previous list.
+func (s *Store) bundlesOf(ctx context.Context, owner bundleOwner) (intervals[*bundleInfo], error) {
+	p := &s.bundles
+	l := p.listOf(owner)
+	bundles, ok := p.known(l, s.now())
+	if ok {
+		return bundles, nil
+	}
+	_, err := l.do(ctx, func() (struct{}, error) {
+		if _, ok := p.known(l, s.now()); ok {
+			return struct{}{}, nil
+		}
+		found, err := s.listBundles(ctx, owner)
+		if ctx.Err() != nil {
+			return struct{}{}, ctx.Err()
+		}
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		l.at = s.now()
+		if err != nil {
+			l.expireSoonLocked(l.at) // the previous list is used until then
+		} else {
+			l.bundles = found
+		}
+		return struct{}{}, nil
+	})
+	bundles, _ = p.known(l, s.now())
+	return bundles, err
+}
+
+// listBundles lists at most maxBundles bundles of a tenant.
+func (s *Store) listBundles(ctx context.Context, owner bundleOwner) (intervals[*bundleInfo], error) {
+	var list []*bundleInfo
+	errEnough := errors.New("enough bundles")
+	s.metrics.bundleRequests.WithLabelValues("list").Inc()
+	err := owner.bucket.List(ctx, BundlePrefix+owner.tenant+"/", func(o objstore.ObjectInfo) error {
+		name, ok := ParseBundleKey(o.Key)
+		if !ok || o.Size > math.MaxInt32 || !name.fits(o.Size) {
+			return nil
+		}
+		if len(list) == maxBundles {
+			return errEnough
+		}
+		list = append(list, &bundleInfo{BundleName: name, key: o.Key, size: o.Size})
+		return nil
+	})
+	if err != nil && !errors.Is(err, errEnough) {
+		s.failed(err)
+		return intervals[*bundleInfo]{}, err
+	}
+	return newIntervals(list), nil
+}
+
+// openBundle reads the middle of a bundle.
+func (s *Store) openBundle(ctx context.Context, b objstore.Bucket, info *bundleInfo) (openedBundle, error) {
+	return info.opening.do(ctx, func() (openedBundle, error) {
+		data, err := s.readBundle(ctx, b, info, info.Middle, "directory")
+		if err != nil {
+			return openedBundle{}, err
+		}
+		d, err := s.takeDirectory(info, data)
+		return openedBundle{d, data}, err
+	})
+}
+
+// takeDirectory decodes the directory of a bundle and caches it.
+func (s *Store) takeDirectory(info *bundleInfo, middle []byte) (*skipindex.Bundle, error) {
+	d, err := skipindex.OpenBundle(middle, info.Tenant)
+	if err == nil && (int64(d.Size()) != info.size || d.Middle() != info.Middle) {
+		err = fmt.Errorf("%w: bundle of %d bytes instead of %d, or its middle is elsewhere", skipindex.ErrCorrupt, info.size, d.Size())
+	}
+	if err != nil {
+		s.markDamaged(info)
+		return nil, err
+	}
+	s.bundles.keepDirectory(info.key, d)
+	return d, nil
+}
+
+// readBundle reads a range of a bundle. what is its label in the metrics.
+func (s *Store) readBundle(ctx context.Context, b objstore.Bucket, info *bundleInfo, e skipindex.ByteRange, what string) ([]byte, error) {
+	s.metrics.bundleRequests.WithLabelValues(what).Inc()
+	data, err := b.GetRange(ctx, info.key, int64(e.From), int64(e.Len()))
+	if err == nil && len(data) != e.Len() {
+		err = fmt.Errorf("%w: bundle ends at byte %d", skipindex.ErrCorrupt, e.From+len(data))
+	}
+	if err != nil {
+		if ctx.Err() == nil {
+			s.failed(err)
+			s.markDamaged(info)
+			s.bundles.expireSoon(bundleOwner{b, info.Tenant}, s.now())
+		}
+		return nil, err
+	}
+	s.metrics.bundleBytes.Add(float64(len(data)))
+	return data, nil
+}
+
+// markDamaged marks a bundle as damaged.
+func (s *Store) markDamaged(info *bundleInfo) {
+	if !info.damaged.Swap(true) {
+		s.metrics.bundlesFailed.Inc()
+	}
+}
+
+// sortRefs sorts chunks in the order of bundles, and removes duplicates.
+func sortRefs(refs []model.ChunkRef) []model.ChunkRef {
+	slices.SortFunc(refs, skipindex.CompareBundled)
+	return slices.Compact(refs)
+}

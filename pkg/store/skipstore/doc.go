@@ -1,0 +1,21 @@
+// Package skipstore stores the skip indexes of chunks (package skipindex) in the bucket, and caches them in memory-mapped
+// files. Queries read the missing ones with few requests.
+//
+// Terms:
+//
+//   - Store: reads, caches and writes the skip indexes of all chunks.
+//   - cache: the records of skip indexes that were read or written, in memory-mapped files with LRU eviction
+//     (mmap_cache.go). Queries read single fields of a record without decoding it. Missing skip indexes are cached, too.
+//   - bundle: an object with the skip indexes of many chunks of a day. FlushBuffer writes bundles of new chunks, and package
+//     compaction merges those of past days. The bundles of a tenant are listed from time to time.
+//   - write buffer: the skip indexes that FlushBuffer will upload. A process that is killed loses them. Results stay correct:
+//     queries read the chunks instead, until package bundler has rebuilt the skip indexes after the end of the day.
+//   - QueryBatch: the chunks of one query. Its missing skip indexes are read with coalesced range requests (coalesce.go). A
+//     query that proceeds through the bundles of several days reads the next ones ahead (readahead.go).
+//
+// The skip index of a small chunk that has none is built and cached when a query first reads the chunk. A damaged skip
+// index counts as missing, and the chunk is read instead.
+//
+// Mutexes guard the caches. None is held during I/O. Goroutines that read bundles end with the context of their query.
+// FlushBuffer waits for those that write bundles.
+package skipstore

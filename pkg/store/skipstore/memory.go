@@ -1,0 +1,108 @@
+package skipstore
+
+import (
+	"logstore/pkg/format/skipindex"
+	"logstore/pkg/model"
+)
+
+// find returns the cached record of a chunk. Negative records expire after negativeFor.
+func (s *Store) find(ref *model.ChunkRef) (r skipindex.Cached, none, ok bool) {
+	if r, ok = s.cache.find(ref); !ok {
+		return r, false, false
+	}
+	made, none := r.None()
+	return r, none, !none || s.now().UnixMilli()-made <= negativeFor.Milliseconds()
+}
+
+// Unread reports whether the cache has no skip index of a chunk.
+func (s *Store) Unread(ref *model.ChunkRef) bool {
+	p, seg := s.cache.slot(ref)
+	_, none := p.summary.None()
+	return seg == nil || none
+}
+
+// CanSkip reports whether the cached skip index of a chunk shows that no entry between first and last matches the
+// predicates. blocks is the number of blocks that overlap this time range. It returns false if the skip index is not
+// cached.
+func (s *Store) CanSkip(ref *model.ChunkRef, predicates []skipindex.Predicate, first, last int64) (blocks int, ok bool) {
+	p, seg := s.cache.slot(ref)
+	if seg == nil {
+		return 0, false
+	}
+	if _, none := p.summary.None(); none {
+		return 0, false
+	}
+	return p.summary.CanSkip(p.record(seg), seg, predicates, first, last)
+}
+
+// get returns the cached skip index of a chunk. known is false if its wanted parts are not cached. A nil o that is
+// known means that the chunk has none.
+func (s *Store) get(ref model.ChunkRef, want skipindex.Parts) (o *skipindex.ChunkIndex, known bool) {
+	r, _, ok := s.find(&ref)
+	if !ok || !r.Parts().Has(want) {
+		return nil, false
+	}
+	return r.Object(), true
+}
+
+// Known returns the skip index of a chunk if its wanted parts are cached, or else nil.
+func (s *Store) Known(ref model.ChunkRef, want skipindex.Parts) *skipindex.ChunkIndex {
+	o, _ := s.get(ref, want)
+	return o
+}
+
+// lacks returns the wanted parts of a chunk's skip index that are not cached. known is true if there are none, or if
+// the chunk has no skip index. With roomy, it adds all zones of the filters if some were read before, because a second
+// search is likely to be followed by others.
+func (s *Store) lacks(ref model.ChunkRef, want skipindex.Parts, roomy bool) (parts skipindex.Parts, known bool) {
+	r, _, ok := s.find(&ref)
+	if !ok {
+		return want, false
+	}
+	has := r.Parts()
+	known = has.Has(want)
+	if roomy && has.Zones() > 0 && (want&^has).Zones() > 0 {
+		want |= skipindex.Filters
+	}
+	return want &^ has, known
+}
+
+// Totals returns the statistics of a chunk, if its skip index is cached and has them.
+func (s *Store) Totals(ref *model.ChunkRef) (t skipindex.Stats, ok bool) {
+	p, seg := s.cache.slot(ref)
+	if seg == nil {
+		return t, false
+	}
+	return p.summary.Totals()
+}
+
+// put adds parts of a skip index to the cache, nil if there is none.
+func (s *Store) put(ref model.ChunkRef, o *skipindex.ChunkIndex, parts skipindex.Parts) {
+	if o == nil {
+		parts = skipindex.Whole
+	}
+	s.putAll(map[model.ChunkRef]foundSkipIndex{ref: {o, parts}})
+}
+
+// putAll is put for many skip indexes. It merges them with parts that are cached already, and updates found with the
+// results.
+func (s *Store) putAll(found map[model.ChunkRef]foundSkipIndex) {
+	now := s.now().UnixMilli()
+	var b recordBatch
+	for ref, f := range found {
+		r, none, ok := s.find(&ref)
+		if ok && !none && f.object == nil && r.Parts().Has(skipindex.Whole) {
+			continue // it was built while it was being looked up
+		}
+		if ok && !none && f.object != nil && !f.parts.Has(r.Parts()) {
+			if both := f.object.With(r.Object()); both != nil {
+				f = foundSkipIndex{both, f.parts | r.Parts()}
+				found[ref] = f
+			}
+		}
+		s.cache.add(&b, &ref, f.object, f.parts, now)
+	}
+	if err := s.cache.keep(&b); err != nil {
+		s.metrics.notKept.Add(float64(len(found)))
+	}
+}

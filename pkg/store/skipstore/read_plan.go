@@ -1,0 +1,139 @@
+package skipstore
+
+import (
+	"context"
+	"slices"
+	"sync/atomic"
+
+	"logstore/pkg/format/skipindex"
+	"logstore/pkg/model"
+)
+
+// readPlan is the read plan for a batch in one bundle.
+type readPlan struct {
+	// asked are the parts of the skip indexes for which the plan was made, and want those that are read, because they
+	// were not cached.
+	asked, want skipindex.Parts
+	runs        []*bundleRun
+	// directory is that of the bundle, and heads are the bytes with the heads of the wanted skip indexes, unless the
+	// runs include both.
+	directory *skipindex.Bundle
+	heads     bundleRange
+	// extra counts the reads that needed more parts than planned.
+	extra atomic.Int32
+}
+
+// maxExtra is the number of skip indexes of a bundle that are read one by one because they need more parts than
+// planned. After that, a new plan reads these parts of all.
+const maxExtra = 2
+
+// covers reports whether the plan has the wanted parts, or was used for less than maxExtra reads that need more.
+func (p *readPlan) covers(want skipindex.Parts) bool {
+	return p.asked.Has(want) || p.extra.Add(1) <= maxExtra
+}
+
+// readFromBundle returns a skip index from a bundle, nil if the bundle does not have it, or if it was read and evicted since.
+func (s *Store) readFromBundle(ctx context.Context, p *wantedBundle, ref model.ChunkRef, want skipindex.Parts) (*skipindex.ChunkIndex, error) {
+	plan, err := s.planFor(ctx, p, want)
+	if err != nil || !plan.asked.Has(want) {
+		return nil, ctx.Err()
+	}
+	for _, run := range plan.runs {
+		if _, ok := slices.BinarySearchFunc(run.refs, ref, skipindex.CompareBundled); !ok {
+			continue
+		}
+		found, err := s.runOf(ctx, p, plan, run)
+		if err != nil {
+			return nil, ctx.Err()
+		}
+		if f := found[ref]; f.object != nil && f.parts.Has(want) {
+			return f.object, nil
+		}
+		break
+	}
+	// Another goroutine may have read it since the cache was checked.
+	o, _ := s.get(ref, want)
+	return o, nil
+}
+
+// planFor returns the read plan of a bundle. The first caller determines the parts that are read of all skip indexes,
+// until more than maxExtra callers need other parts.
+func (s *Store) planFor(ctx context.Context, p *wantedBundle, want skipindex.Parts) (*readPlan, error) {
+	for {
+		last := p.plan.Load()
+		if last != nil && last.covers(want) {
+			return last, nil
+		}
+		_, err := p.planning.do(ctx, func() (struct{}, error) {
+			if p.plan.Load() != last {
+				return struct{}{}, nil
+			}
+			asked := want
+			if last != nil {
+				asked |= last.asked
+			}
+			next, err := s.newReadPlan(ctx, p, asked)
+			if err == nil {
+				p.plan.Store(next)
+			}
+			return struct{}{}, err
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+}
+
+// newReadPlan makes a read plan for the skip indexes that are not cached. If the wanted parts of all skip indexes in the
+// bundle are small compared to the number of requested ones, they are read together with the middle, without a prior
+// read of the directory.
+func (s *Store) newReadPlan(ctx context.Context, p *wantedBundle, asked skipindex.Parts) (*readPlan, error) {
+	plan := &readPlan{asked: asked}
+	directory := s.bundles.directory(p.key)
+	missing := slices.DeleteFunc(slices.Clone(p.refs), func(ref model.ChunkRef) bool {
+		if directory != nil {
+			if _, ok := directory.Find(ref); !ok {
+				return true
+			}
+		}
+		parts, known := s.lacks(ref, asked, p.roomy)
+		if !known {
+			plan.want |= parts
+		}
+		return known
+	})
+	whole, parts := p.ranges(plan.want)
+	switch {
+	case len(missing) == 0:
+	case sizeOf(whole) <= min(maxWhole, maxPerWanted*len(missing)):
+		plan.want, plan.runs = parts, []*bundleRun{{refs: missing, ranges: whole, whole: true}}
+	default:
+		if err := s.readHeads(ctx, p, plan, missing); err == nil {
+			plan.runs = runsOf(plan.directory, missing, plan.want)
+		}
+	}
+	return plan, ctx.Err()
+}
+
+// readHeads reads the heads of the wanted skip indexes, and the directory if it is not cached.
+func (s *Store) readHeads(ctx context.Context, p *wantedBundle, plan *readPlan, refs []model.ChunkRef) (err error) {
+	if plan.directory = s.bundles.directory(p.key); plan.directory == nil {
+		opened, err := s.openBundle(ctx, p.bucket, p.bundleInfo)
+		plan.directory, plan.heads = opened.directory, bundleRange{p.Middle.From, opened.middle}
+		return err
+	}
+	var heads skipindex.ByteRange
+	for _, ref := range refs {
+		if at, ok := plan.directory.Find(ref); ok {
+			if heads.To == 0 {
+				heads.From = at.Head.From
+			}
+			heads.To = at.Head.To
+		}
+	}
+	if heads.Len() > 0 {
+		plan.heads.from = heads.From
+		plan.heads.data, err = s.readBundle(ctx, p.bucket, p.bundleInfo, heads, "directory")
+	}
+	return err
+}

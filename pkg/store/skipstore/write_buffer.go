@@ -1,0 +1,184 @@
+package skipstore
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/hex"
+	"fmt"
+	"math"
+	"slices"
+	"sync"
+
+	"golang.org/x/sync/errgroup"
+
+	"logstore/pkg/format/skipindex"
+	"logstore/pkg/model"
+)
+
+// writeBuffer has the skip indexes that this process has built and not uploaded yet. They are uploaded in bundles,
+// together with the index files of their chunks: one object for each tenant and day instead of one for each chunk.
+type writeBuffer struct {
+	// turn is a semaphore for uploads. So at most twice maxBuffered is in memory, and no upload is running after
+	// FlushBuffer.
+	turn chan struct{}
+
+	mu     sync.Mutex
+	groups map[bundleGroup]map[model.ChunkRef][]byte
+	bytes  int
+}
+
+// bundleGroup identifies the skip indexes that share a bundle.
+type bundleGroup struct {
+	bundleOwner
+	table string
+}
+
+const (
+	// maxBuffered is the size above which the buffer is uploaded before the next index file.
+	maxBuffered = 8 << 20
+	// maxRetained bounds the bytes that are kept for a retry after a failed upload. The compactor builds the others
+	// again.
+	maxRetained = maxBuffered / 2
+	// bufferWriters bounds the concurrent uploads of bundles.
+	bufferWriters = 8
+)
+
+func newWriteBuffer() *writeBuffer { return &writeBuffer{turn: make(chan struct{}, 1)} }
+
+// add adds a skip index, unless the buffer would exceed limit bytes.
+func (f *writeBuffer) add(g bundleGroup, ref model.ChunkRef, data []byte, limit int) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	more := len(data) - len(f.groups[g][ref])
+	if f.bytes+more > limit {
+		return
+	}
+	if f.groups == nil {
+		f.groups = map[bundleGroup]map[model.ChunkRef][]byte{}
+	}
+	if f.groups[g] == nil {
+		f.groups[g] = map[model.ChunkRef][]byte{}
+	}
+	f.bytes += more
+	f.groups[g][ref] = data
+}
+
+// full reports whether the buffer must be uploaded.
+func (f *writeBuffer) full() bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.bytes > maxBuffered
+}
+
+// take returns the contents of the buffer and empties it.
+func (f *writeBuffer) take() map[bundleGroup]map[model.ChunkRef][]byte {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	groups := f.groups
+	f.groups, f.bytes = nil, 0
+	return groups
+}
+
+// groupOf returns the group of a chunk's skip index.
+func (s *Store) groupOf(ref model.ChunkRef) bundleGroup {
+	return bundleGroup{s.ownerOf(ref), s.table(ref)}
+}
+
+// addToBuffer adds the skip index of a chunk to the buffer. If the buffer is full, it uploads it, or waits for a running
+// upload (backpressure).
+func (s *Store) addToBuffer(ctx context.Context, ref model.ChunkRef, data []byte) error {
+	s.buffer.add(s.groupOf(ref), ref, data, math.MaxInt)
+	if !s.buffer.full() {
+		return nil
+	}
+	return s.uploadBuffer(ctx, s.buffer.full)
+}
+
+// FlushBuffer uploads the buffered skip indexes in bundles. It must be called before index files are uploaded, so that
+// every reader that finds a chunk also finds its skip index. After an error, up to a few MB are kept for the next call.
+func (s *Store) FlushBuffer(ctx context.Context) error {
+	return s.uploadBuffer(ctx, func() bool { return true })
+}
+
+// uploadBuffer uploads the buffer if due still returns true after a running upload has ended.
+func (s *Store) uploadBuffer(ctx context.Context, due func() bool) error {
+	select {
+	case s.buffer.turn <- struct{}{}:
+		defer func() { <-s.buffer.turn }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	if !due() {
+		return nil
+	}
+	var writers errgroup.Group // without a context: if one fails, the others are still tried
+	writers.SetLimit(bufferWriters)
+	for g, skipIndexes := range s.buffer.take() {
+		writers.Go(func() error {
+			err := s.writeGroup(ctx, g, skipIndexes)
+			if err != nil {
+				for ref, data := range skipIndexes {
+					s.buffer.add(g, ref, data, maxRetained)
+				}
+			}
+			return err
+		})
+	}
+	return writers.Wait()
+}
+
+// writeGroup uploads the skip indexes of a group, in one or more bundles.
+func (s *Store) writeGroup(ctx context.Context, g bundleGroup, objects map[model.ChunkRef][]byte) error {
+	refs := make([]model.ChunkRef, 0, len(objects))
+	for ref := range objects {
+		refs = append(refs, ref)
+	}
+	slices.SortFunc(refs, skipindex.CompareBundled)
+	// A random state makes the names unique. It differs from the state of the table, so the compactor merges these
+	// bundles later.
+	var own [16]byte
+	_, _ = rand.Read(own[:])
+	state := BundleVersions + hex.EncodeToString(own[:])
+	w, part := skipindex.BundleWriter{Tenant: g.tenant}, 0
+	write := func() error {
+		data, middle := w.Bytes()
+		name := BundleName{Tenant: g.tenant, Table: g.table, State: state, Part: part, First: w.First(), Last: w.Last(), Middle: middle}
+		if err := g.bucket.Put(ctx, name.Key(), data); err != nil {
+			return fmt.Errorf("cannot write a bundle of skip indexes of table %s: %w", g.table, err)
+		}
+		s.metrics.stored.Add(float64(w.Len()))
+		s.metrics.storedBytes.Add(float64(len(data)))
+		s.bundles.add(g.bundleOwner, &bundleInfo{BundleName: name, key: name.Key(), size: int64(len(data))})
+		w, part = skipindex.BundleWriter{Tenant: g.tenant}, part+1
+		return nil
+	}
+	for _, ref := range refs {
+		if w.Len() > 0 && w.Size()+len(objects[ref]) > maxBuffered {
+			if err := write(); err != nil {
+				return err
+			}
+		}
+		w.Add(ref, objects[ref])
+	}
+	return write()
+}
+
+// ListAgain makes the lists of bundles expire, because another process has uploaded some.
+func (s *Store) ListAgain() {
+	p := &s.bundles
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, l := range p.lists {
+		l.at = s.now().Add(-negativeFor - 1)
+	}
+}
+
+// add adds an uploaded bundle to the list of its tenant, if there is one.
+func (p *bundleCache) add(owner bundleOwner, info *bundleInfo) {
+	l := p.listOf(owner)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if !l.at.IsZero() {
+		l.bundles = newIntervals(append(slices.Clone(l.bundles.list), info))
+	}
+}
