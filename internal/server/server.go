@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"golang.org/x/net/netutil"
+
+	"logstore/internal/network"
 )
 
 // Server is an HTTP server and its listener.
@@ -23,6 +25,8 @@ type Server struct {
 // ServerConfig configures the listener and the time-outs of a Server.
 type ServerConfig struct {
 	Network, Address string
+	// Sockets opens the listener; nil: the sockets of the system.
+	Sockets network.Network
 	// ConnLimit limits the number of connections; 0 is unlimited.
 	ConnLimit int
 	// TLS is nil for plain HTTP.
@@ -34,7 +38,7 @@ type ServerConfig struct {
 
 // Listen binds the port, so that a port in use is an error at once. onShutdown is called at shutdown.
 func Listen(cfg ServerConfig, handler http.Handler, onShutdown func(), logger *slog.Logger) (*Server, error) {
-	l, err := net.Listen(cfg.Network, cfg.Address)
+	l, err := network.System{}.Or(cfg.Sockets).Listen(context.Background(), cfg.Network, cfg.Address)
 	if err != nil {
 		return nil, err
 	}

@@ -49,6 +49,7 @@ import (
 
 // App is one logstore process.
 type App struct {
+	env      Environment
 	cfg      *config.Config
 	set      *componentconfig.Settings
 	build    api.BuildInfo
@@ -97,8 +98,13 @@ type App struct {
 
 // New builds the process; it starts nothing and binds no port.
 func New(setup *config.Setup, build api.BuildInfo, log io.Writer) (*App, error) {
+	return NewIn(Environment{}, setup, build, log)
+}
+
+// NewIn is New for a process whose network, buckets or caches are replaced.
+func NewIn(env Environment, setup *config.Setup, build api.BuildInfo, log io.Writer) (*App, error) {
 	cfg := setup.Config
-	a := &App{cfg: cfg, build: build, stopping: stopRequest{c: make(chan struct{})}, level: &slog.LevelVar{}, registry: newRegistry(build), changes: dataversion.NewWriteCounters(), tasks: server.NewTasks(), unlock: func() error { return nil }}
+	a := &App{env: env, cfg: cfg, build: build, stopping: stopRequest{c: make(chan struct{})}, level: &slog.LevelVar{}, registry: newRegistry(build), changes: dataversion.NewWriteCounters(), tasks: server.NewTasks(), unlock: func() error { return nil }}
 	a.logger, a.certs = NewLogger(cfg, log, a.level), certs.NewMetrics(a.registry)
 	LogSetup(a.logger, setup)
 	server.TuneMemory(a.logger)
@@ -264,6 +270,7 @@ func (a *App) listen() (*server.Server, error) {
 	cfg := server.ServerConfig{
 		Network: set.HTTP.Network, Address: set.HTTP.Address, ConnLimit: set.HTTP.ConnLimit, Grace: set.Grace,
 		HeaderTimeout: set.HeaderTimeout, ReadTimeout: set.ReadTimeout, WriteTimeout: set.WriteTimeout, IdleTimeout: set.IdleTimeout,
+		Sockets: a.env.Network,
 	}
 	if set.HTTP.TLS != nil {
 		var err error

@@ -28,6 +28,10 @@ func (a *App) newCaches() error {
 	for _, one := range into {
 		*one = cache.Noop{}
 	}
+	newCache := cache.New
+	if a.env.NewCache != nil {
+		newCache = a.env.NewCache
+	}
 	for _, one := range a.set.Caches {
 		var err error
 		if one.MemcachedTLS != nil {
@@ -35,7 +39,7 @@ func (a *App) newCaches() error {
 				return fmt.Errorf("cannot build cache %s: %w", one.Name, err)
 			}
 		}
-		made, err := cache.New(one.Config, deps)
+		made, err := newCache(one.Config, deps)
 		if err != nil {
 			return fmt.Errorf("cannot build cache %s: %w", one.Name, err)
 		}

@@ -15,12 +15,14 @@ import (
 func (a *App) newRing() error {
 	cfg := a.set.Ring
 	var err error
+	if cfg.Gossip != nil {
+		cfg.Gossip = new(*cfg.Gossip)
+		cfg.Gossip.Network = a.env.Network
+	}
 	if a.set.GossipTLS != nil {
-		gossip := *cfg.Gossip
-		if gossip.TLS, err = a.gossipTLS(a.set.GossipTLS); err != nil {
+		if cfg.Gossip.TLS, err = a.gossipTLS(a.set.GossipTLS); err != nil {
 			return fmt.Errorf("cannot gossip over TLS (memberlist.tls_enabled): %w", err)
 		}
-		cfg.Gossip = &gossip
 	}
 	a.ring, err = ring.New(cfg, ring.Deps{Registerer: a.registry, Log: a.logger.With("component", "ring"), Lost: a.peerDown, Holds: func(addr string) bool { return a.peers.MayHaveUnreplicatedData(addr) }})
 	return err

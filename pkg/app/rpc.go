@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 
+	"logstore/internal/network"
 	"logstore/pkg/cluster"
 	"logstore/pkg/cluster/rpc"
 	"logstore/pkg/format/chunk"
@@ -21,6 +22,7 @@ import (
 func (a *App) rpcConfig() (rpc.Config, error) {
 	c := a.set.RPC
 	c.Secret, c.Tracer = a.clusterSecret(), a.tracer
+	c.Network = a.env.Network
 	var err error
 	if t := a.set.Server.GRPC.TLS; t != nil {
 		if c.Server.TLS, err = a.serverTLS("grpc", t); err != nil {
@@ -59,7 +61,7 @@ func (a *App) newRPC() error {
 // listenRPC binds the port for calls of other members.
 func (a *App) listenRPC() (net.Listener, error) {
 	at := &a.set.Server.GRPC
-	l, err := net.Listen(at.Network, at.Address)
+	l, err := network.System{}.Or(a.env.Network).Listen(context.Background(), at.Network, at.Address)
 	if err != nil {
 		return nil, fmt.Errorf("cannot listen for gRPC on %s (server.grpc_listen_address, server.grpc_listen_port): %w", at.Address, err)
 	}

@@ -17,6 +17,7 @@ func (a *App) newStorage() error {
 	if err != nil {
 		return err
 	}
+	a.buckets.Open = a.env.OpenBucket
 	a.periods = a.buckets.Periods
 	chunks, err := a.buckets.Chunks()
 	if err != nil {

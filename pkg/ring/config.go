@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"logstore/internal/blocks"
+	"logstore/internal/network"
 )
 
 // Config configures what a member announces of itself, and its life cycle.
@@ -108,6 +109,9 @@ type Gossip struct {
 	TLS              *tls.Config   // nil: none
 	// ProbeInterval is the time between two probes of other nodes, ProbeTimeout how long a node waits for the answer.
 	ProbeInterval, ProbeTimeout time.Duration
+
+	// Network carries the connections of gossip; nil: the sockets of the system.
+	Network network.Network
 
 	transport transportFunc // of tests; nil: TCP
 }

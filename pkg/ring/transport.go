@@ -17,6 +17,7 @@ import (
 
 	"logstore/internal/backoff"
 	"logstore/internal/certs"
+	"logstore/internal/network"
 )
 
 // transportFunc opens a port and returns the transport for memberlist.
@@ -71,7 +72,7 @@ func listenTCP(g *gossip) (memberlist.Transport, int, error) {
 	}
 	port := g.cfg.BindPort
 	for _, addr := range addrs {
-		l, err := (&net.ListenConfig{Control: setUserTimeout}).Listen(t.ctx, "tcp", net.JoinHostPort(addr, strconv.Itoa(port)))
+		l, err := t.network().Listen(t.ctx, "tcp", net.JoinHostPort(addr, strconv.Itoa(port)))
 		if err != nil {
 			return nil, 0, errors.Join(fmt.Errorf("cannot listen for gossip on %s port %d (memberlist.bind_addr, bind_port): %w", addr, port, err), t.Shutdown())
 		}
@@ -84,6 +85,10 @@ func listenTCP(g *gossip) (memberlist.Transport, int, error) {
 		t.wg.Go(func() { t.accept(l) })
 	}
 	return t, port, nil
+}
+
+func (t *tcpTransport) network() network.Network {
+	return network.System{Control: setUserTimeout}.Or(t.cfg.Network)
 }
 
 // FinalAdvertiseAddr returns the advertised address, which was determined before.
@@ -288,7 +293,7 @@ func (t *tcpTransport) DialTimeout(addr string, timeout time.Duration) (net.Conn
 func (t *tcpTransport) dial(addr string, timeout time.Duration, kind byte) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(t.ctx, timeout)
 	defer cancel()
-	conn, err := (&net.Dialer{Control: setUserTimeout}).DialContext(ctx, "tcp", addr)
+	conn, err := t.network().DialContext(ctx, "tcp", addr)
 	if err != nil {
 		return nil, err
 	}

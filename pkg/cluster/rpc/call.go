@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"sync"
 	"time"
 
@@ -121,7 +120,7 @@ func (p *Pool) reconnect(ctx context.Context, m *peer, l connClass) bool {
 	conn := m.conns[l]
 	ctx, cancel := context.WithTimeout(ctx, max(p.cfg.Client.ConnectTimeout, p.cfg.Client.PingTimeout))
 	defer cancel()
-	for m.hasAnswered() && listens(ctx, m.addr) {
+	for m.hasAnswered() && p.listens(ctx, m.addr) {
 		connectNow(conn)
 		conn.Connect()
 		state := conn.GetState()
@@ -139,8 +138,8 @@ func (p *Pool) reconnect(ctx context.Context, m *peer, l connClass) bool {
 const reconnectPause = 50 * time.Millisecond
 
 // listens reports whether an address accepts connections.
-func listens(ctx context.Context, addr string) bool {
-	conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", addr)
+func (p *Pool) listens(ctx context.Context, addr string) bool {
+	conn, err := p.cfg.dial(ctx, addr)
 	return err == nil && conn.Close() == nil
 }
 

@@ -4,9 +4,11 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"net"
 	"slices"
 	"time"
 
+	"logstore/internal/network"
 	"logstore/internal/trace"
 )
 
@@ -30,6 +32,8 @@ type Config struct {
 	Tracer *trace.Tracer
 	// MaxMessage bounds the size of a message, which may have several frames.
 	MaxMessage int
+	// Network carries the connections to other members; nil: the sockets of the system.
+	Network network.Network
 }
 
 // ServerConfig has the settings of the server.
@@ -107,6 +111,11 @@ func (c Config) request(ctx context.Context, name, parent string) (context.Conte
 		return ctx, nil
 	}
 	return c.Tracer.Request(ctx, "member "+name, parent, "")
+}
+
+// dial opens a connection to a member.
+func (c Config) dial(ctx context.Context, addr string) (net.Conn, error) {
+	return network.System{}.Or(c.Network).DialContext(ctx, "tcp", addr)
 }
 
 // frameSize is the largest frame that this member sends, with room for what gRPC adds.

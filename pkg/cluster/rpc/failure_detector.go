@@ -207,7 +207,7 @@ func connectNow(c *grpc.ClientConn) {
 
 // probeTCP opens a connection to a member and closes it. If it is refused, the member's state is Down.
 func (p *Pool) probeTCP(ctx context.Context, m *peer) error {
-	conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", m.addr)
+	conn, err := p.cfg.dial(ctx, m.addr)
 	if err == nil {
 		return conn.Close() // nothing was sent
 	}
@@ -315,7 +315,7 @@ func (p *Pool) dial(ctx context.Context, addr string) (net.Conn, error) {
 		ctx, cancel = context.WithTimeout(ctx, p.cfg.Client.PingTimeout/2)
 		defer cancel()
 	}
-	return (&net.Dialer{}).DialContext(ctx, "tcp", addr)
+	return p.cfg.dial(ctx, addr)
 }
 
 // fail marks a member as down, with its state and the cause, and cancels the calls to it.

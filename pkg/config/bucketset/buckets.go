@@ -20,6 +20,8 @@ import (
 type Buckets struct {
 	// Periods are the schema periods, oldest first.
 	Periods schema.Periods
+	// Open replaces the clients of the object stores, if it is set before the first bucket is used.
+	Open Opener
 
 	cfg    *config.Config
 	logger *slog.Logger
@@ -27,6 +29,9 @@ type Buckets struct {
 	open   map[string]objstore.Bucket
 	hedged prometheus.Counter
 }
+
+// Opener opens an object store, without its prefix.
+type Opener func(where config.ObjectStore) (objstore.Bucket, error)
 
 // New parses the periods. Buckets are opened on first use.
 func New(cfg *config.Config, logger *slog.Logger, reg prometheus.Registerer) (*Buckets, error) {
@@ -72,6 +77,13 @@ func (b *Buckets) openAs(name string, where config.ObjectStore) (objstore.Bucket
 
 func (b *Buckets) build(name string, where config.ObjectStore) (objstore.Bucket, error) {
 	reg := prometheus.WrapRegistererWith(prometheus.Labels{"object_store": name}, b.reg)
+	if b.Open != nil {
+		bucket, err := b.Open(where)
+		if err != nil {
+			return nil, err
+		}
+		return objstore.FailWhenUnavailable(bucket), nil
+	}
 	switch where.Kind {
 	case config.KindS3:
 		return objstore.NewS3(componentconfig.S3(where.S3), b.logger, reg)

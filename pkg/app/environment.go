@@ -1,0 +1,18 @@
+package app
+
+import (
+	"logstore/internal/network"
+	"logstore/pkg/cache"
+	"logstore/pkg/config/bucketset"
+)
+
+// Environment replaces the world outside the process. The zero value is the real world. The model test runs several
+// members in one process on virtual time, and gives each of them a network, buckets and cache servers in memory.
+type Environment struct {
+	// Network carries HTTP, gossip and the calls between members.
+	Network network.Network
+	// OpenBucket opens an object store in place of its client.
+	OpenBucket bucketset.Opener
+	// NewCache builds a cache in place of cache.New.
+	NewCache func(cache.Config, cache.Deps) (cache.Cache, error)
+}
