@@ -36,6 +36,10 @@ const during = (start: number, end: number) => between(start, end).replace(new R
 // only leaves the levels that are shown.
 const only = (counts: Bar['counts'], kept: Level[] | null): Bar['counts'] => (kept ? Object.fromEntries(Object.entries(counts).filter(([l]) => kept.includes(l as Level))) : counts);
 
+// clickDistance is how many pixels a pointer must move so that a click becomes a drag. Browsers take a finger that
+// moved up to 15 pixels for a tap, and send its click so late that the click would close the menu of a drag.
+const clickDistance = (e: PointerEvent) => (e.pointerType === 'mouse' ? 4 : 16);
+
 interface Props {
   // was are the bars of the time to compare with; kept are the levels that the query keeps, null for all.
   bars: Bar[]; was: Bar[] | null; kept: Level[] | null;
@@ -114,7 +118,15 @@ export function Histogram({ bars, was, kept, pick, zoom, changed, compared, comp
           if (!pressed.current || !drag) return;
           pressed.current = false;
           const to = timeOf(e);
-          if (Math.abs(e.clientX - from.current) < 4) { setDrag(null); zoomBar(barAt(to)); } else { setDrag([drag[0], round(to)]); setMenu(true); }
+          if (Math.abs(e.clientX - from.current) < clickDistance(e)) {
+            setDrag(null);
+            zoomBar(barAt(to));
+            return;
+          }
+          setDrag([drag[0], round(to)]);
+          // The browser sends a click right after this event, and a click beside a popover closes the popover.
+          // So the menu opens in a later task.
+          setTimeout(() => setMenu(true));
         }}>
         {most.map((n, i) => n > 0 && <span key={i} class={`most${i ? ' low' : ''}`}>{short(n)}</span>)}
         {bars.map((x, i) => (
