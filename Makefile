@@ -63,8 +63,9 @@ deploy-check: ## the Kubernetes objects against their types; a module of its own
 # What a release is built for; goreleaser builds the first two systems.
 PLATFORMS := linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64
 
-cross: ## compiles for each platform
+cross: ## compiles for each platform, and the integration tests for macOS
 	@for p in $(PLATFORMS); do echo $$p; CGO_ENABLED=0 GOOS=$${p%/*} GOARCH=$${p#*/} $(GO) build -trimpath -ldflags '$(LDFLAGS)' -o $(BIN)/cross/$${p%/*}-$${p#*/}/ ./cmd/logstore || exit 1; done
+	GOOS=darwin GOARCH=arm64 $(GO) vet ./integration/...
 
 sbom: build ## what the binary is made of, in the format of CycloneDX
 	$(GO) run github.com/CycloneDX/cyclonedx-gomod/cmd/cyclonedx-gomod@v1.10.0 bin -json -output $(BIN)/logstore.cdx.json $(BIN)/logstore
@@ -78,7 +79,7 @@ release-snapshot: ## a whole release without publishing; needs docker and syft
 	IMAGE=logstore $(GO) run $(GORELEASER) release --snapshot --clean
 
 integration: build ## whole processes, real servers
-	LOGSTORE_BIN=$(BIN)/logstore $(TEST) -timeout 25m -parallel 4 ./integration/...
+	LOGSTORE_BIN=$(BIN)/logstore ./scripts/integration.sh -timeout 25m
 
 RELEASED := ../shared/released
 released: build ## opens the data of released versions, and looks for all that they offered, where both are recorded
@@ -89,14 +90,14 @@ bench: ## Go benchmarks; compare two runs with benchstat
 	$(GO) test -run '^$$' -bench . -benchmem ./pkg/... ./internal/...
 
 overhead: build ## CPU time of three members for a line, against one member; wants a machine that does nothing else
-	LOGSTORE_BIN=$(BIN)/logstore LOGSTORE_SOAK=1 $(GO) test -v -count 1 -run TestReplicationOverhead ./integration
+	LOGSTORE_BIN=$(BIN)/logstore LOGSTORE_SOAK=1 $(GO) test -v -count 1 -run TestReplicationOverhead ./integration/soak
 
 month: build ## requests, bytes and time of queries over a month in S3 with 100 GB of lines; ten minutes and 15 GB of disk, less with LOGSTORE_DAY=300MB
-	LOGSTORE_BIN=$(BIN)/logstore LOGSTORE_SOAK=1 $(GO) test -v -count 1 -timeout 1h -run 'TestWholeMonth$$' ./integration
+	LOGSTORE_BIN=$(BIN)/logstore LOGSTORE_SOAK=1 $(GO) test -v -count 1 -timeout 1h -run 'TestWholeMonth$$' ./integration/soak
 
 soak: build ## the long forms of the tests
 	LOGSTORE_SOAK=10m $(GO) test -timeout 1h -run AgainstPlain ./pkg/logql/engine ./pkg/querier
-	LOGSTORE_BIN=$(BIN)/logstore LOGSTORE_SOAK=1 $(GO) test -timeout 4h ./integration/...
+	LOGSTORE_BIN=$(BIN)/logstore LOGSTORE_SOAK=1 ./scripts/integration.sh -timeout 4h
 	LOGSTORE_BIN=$(BIN)/logstore LOGSTORE_SOAK=1 ./scripts/rolling-upgrade.sh
 
 .PHONY: fresh-checkout-test

@@ -5,7 +5,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-# The same version as in integration/testservers/versitygw.go.
+# The same version as in integration/harness/testservers/versitygw.go.
 versitygw=github.com/versity/versitygw/cmd/versitygw@v1.8.0
 # The linter's version is pinned, so that a new rule of its does not break an old commit.
 golangci=2.15.0
@@ -21,7 +21,7 @@ linter_version() { PATH="$PWD/bin:$PATH" golangci-lint version 2>/dev/null || tr
 compile() {
 	mkdir -p bin
 	have versitygw || install "$versitygw"
-	[[ bin/fakegcs -nt integration/fakegcs/go.mod ]] || ./scripts/build-fakegcs.sh
+	[[ bin/fakegcs -nt integration/harness/fakegcs/go.mod ]] || ./scripts/build-fakegcs.sh
 	[[ $(linter_version) == *"has version $golangci "* ]] || install "github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v$golangci"
 }
 

@@ -16,5 +16,5 @@ for old; do
 	(cd "$dir/$old" && CGO_ENABLED=0 go build -trimpath -ldflags "-s -w -X main.version=$old" -o "$dir/logstore-$old" ./cmd/logstore)
 	echo "from $old and back:"
 	LOGSTORE_OLD=$dir/logstore-$old LOGSTORE_BIN=${LOGSTORE_BIN:-$PWD/bin/logstore} \
-		go test -v -count=1 -vet=off -timeout 30m -run 'TestRollingUpgrade$' ./integration
+		go test -v -count=1 -vet=off -timeout 30m -run 'TestRollingUpgrade$' ./integration/upgrade
 done

@@ -4,5 +4,5 @@
 // `make manifests` renders the chart in deploy/helm with each file of values/ into testdata/, and with plain.yaml also
 // into deploy/kubernetes. It also runs `helm lint`. The tests do not need Helm: they check that the rendered files are
 // up to date with the chart, decode every object strictly into its Go type, and resolve each reference between objects.
-// integration/kubernetes_test.go checks that the store accepts the rendered configuration and command line.
+// integration/deploy/kubernetes_test.go checks that the store accepts the rendered configuration and command line.
 package check

@@ -57,31 +57,42 @@ func sources(t *testing.T, fn func(path, pkg string, imports []string)) {
 	}
 }
 
-// table returns the rows of the Markdown table under a heading of ARCHITECTURE.md.
+// table returns the rows of the first Markdown table under a heading of ARCHITECTURE.md.
 func table(t *testing.T, heading string) [][]string {
+	t.Helper()
+	return tables(t, heading)[0]
+}
+
+// tables returns the rows of each Markdown table under a heading of ARCHITECTURE.md.
+func tables(t *testing.T, heading string) [][][]string {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(root, "ARCHITECTURE.md"))
 	require.NoError(t, err)
 	_, text, ok := bytes.Cut(text, []byte("\n## "+heading+"\n"))
 	require.True(t, ok, "no heading %q", heading)
-	var rows [][]string
+	var all [][][]string
+	inTable := false
 	sc := bufio.NewScanner(bytes.NewReader(text))
 	for sc.Scan() {
 		line := sc.Text()
 		if strings.HasPrefix(line, "## ") {
 			break
 		}
-		if !strings.HasPrefix(line, "|") || strings.HasPrefix(line, "|---") {
+		if strings.HasPrefix(line, "|---") {
+			all, inTable = append(all, nil), true
+			continue
+		}
+		if inTable = inTable && strings.HasPrefix(line, "|"); !inTable {
 			continue
 		}
 		cells := strings.Split(strings.Trim(line, "|"), "|")
 		for i := range cells {
 			cells[i] = strings.TrimSpace(cells[i])
 		}
-		rows = append(rows, cells)
+		all[len(all)-1] = append(all[len(all)-1], cells)
 	}
-	require.Greater(t, len(rows), 1)
-	return rows[1:]
+	require.NotEmpty(t, all, "no table under %q", heading)
+	return all
 }
 
 // layers returns the layer of each directory of the tree.
@@ -164,6 +175,26 @@ func TestTreeNamesSubdirectories(t *testing.T) {
 	}
 }
 
+// TestTreeNamesIntegrationTests compares the second table of the tree with the directories of integration.
+func TestTreeNamesIntegrationTests(t *testing.T) {
+	t.Parallel()
+	all := tables(t, "The tree")
+	require.Len(t, all, 2)
+	var named, found []string
+	for _, row := range all[1] {
+		named = append(named, strings.Split(strings.ReplaceAll(row[0], "`", ""), ", ")...)
+	}
+	entries, err := os.ReadDir(filepath.Join(root, "integration"))
+	require.NoError(t, err)
+	for _, e := range entries {
+		assert.NotEqual(t, ".go", filepath.Ext(e.Name()), "integration/%s belongs into a directory", e.Name())
+		if e.IsDir() && e.Name() != "testdata" {
+			found = append(found, e.Name())
+		}
+	}
+	assert.Subset(t, named, found, "directories of integration: ARCHITECTURE.md, then the tree")
+}
+
 func TestDependencyBoundaries(t *testing.T) {
 	t.Parallel()
 	for _, row := range table(t, "Dependency boundaries") {
@@ -174,7 +205,8 @@ func TestDependencyBoundaries(t *testing.T) {
 				return imp == dependency || strings.HasPrefix(imp, dependency+"/")
 			})
 			name := strings.TrimPrefix(pkg, "pkg/")
-			if uses && !strings.HasSuffix(path, "_test.go") && !slices.Contains(importers, name) {
+			isTest := strings.HasSuffix(path, "_test.go") || strings.HasPrefix(pkg, "integration/")
+			if uses && !isTest && !slices.Contains(importers, name) {
 				importers = append(importers, name)
 			}
 		})

@@ -17,7 +17,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
-	"logstore/integration/conformance"
+	"logstore/integration/loki/conformance"
 	"logstore/pkg/api"
 	"logstore/pkg/cache"
 	"logstore/pkg/cache/dataversion"
@@ -78,7 +78,7 @@ func helpers(of querier.Deps, n int) querier.Peers {
 	}
 }
 
-// refused are the cases whose recorded result is deliberately not ours; integration/conformance_test.go has the
+// refused are the cases whose recorded result is deliberately not ours; integration/loki/conformance_test.go has the
 // reasons.
 var refused = map[string]bool{
 	"params.window.008": true, "filter.regex.063": true, "range.unwrap.057": true, "filter.count.011": true, "wide.metric.001": true,

@@ -21,7 +21,7 @@ import (
 	"github.com/bradfitz/gomemcache/memcache"
 	"github.com/stretchr/testify/require"
 
-	"logstore/integration/testservers"
+	"logstore/integration/harness/testservers"
 	"logstore/pkg/cache"
 	"logstore/pkg/cache/cachetest"
 )

@@ -15,7 +15,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 
-	"logstore/integration/testservers"
+	"logstore/integration/harness/testservers"
 	"logstore/pkg/cache"
 	"logstore/pkg/cache/cachetest"
 )

@@ -14,7 +14,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"logstore/integration/lokibuckets"
+	"logstore/integration/loki/lokibuckets"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
 	"logstore/pkg/objstore/objstoretest"

@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"logstore/integration/testservers"
+	"logstore/integration/harness/testservers"
 	"logstore/pkg/objstore"
 	"logstore/pkg/objstore/objstoretest"
 )

@@ -16,8 +16,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil"
 	"github.com/stretchr/testify/require"
 
-	"logstore/integration/faultproxy"
-	"logstore/integration/testservers"
+	"logstore/integration/harness/faultproxy"
+	"logstore/integration/harness/testservers"
 	"logstore/internal/testseed"
 	"logstore/pkg/objstore"
 	"logstore/pkg/objstore/objstoretest"

@@ -1,6 +1,6 @@
 // The pages of a cluster that has been at work: three members, rules that fire, tables and delete requests, a query
 // under way. UI_URL is a member that lives; UI_DEAD is the name of one that was killed, UI_TENANT a tenant, UI_SLOW a
-// query that takes its time. See integration/ui_test.go.
+// query that takes its time. See integration/ui/ui_test.go.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { chromium } from 'playwright-core';

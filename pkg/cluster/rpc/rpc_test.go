@@ -18,7 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"google.golang.org/grpc"
 
-	"logstore/integration/testservers"
+	"logstore/integration/harness/testservers"
 	"logstore/internal/leaktest"
 	"logstore/pkg/model/tenant"
 	"logstore/pkg/push/writeapi"

@@ -19,7 +19,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 
-	"logstore/integration/lokibuckets"
+	"logstore/integration/loki/lokibuckets"
 	"logstore/pkg/compactor/bundler"
 	"logstore/pkg/config"
 	"logstore/pkg/config/bucketset"

@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"logstore/integration/lokibuckets"
+	"logstore/integration/loki/lokibuckets"
 )
 
 // lokiFiles calls fn with each index file that Loki wrote into the recorded buckets.

@@ -13,7 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"logstore/integration/lokibuckets"
+	"logstore/integration/loki/lokibuckets"
 )
 
 // TestWorkedExample reads the file that FORMAT.md describes: the bytes are where the format has them, and a lookup returns

@@ -20,7 +20,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
-	"logstore/integration/conformance"
+	"logstore/integration/loki/conformance"
 	"logstore/pkg/format/compress"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql"

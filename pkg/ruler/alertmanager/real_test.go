@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"logstore/integration/testservers"
+	"logstore/integration/harness/testservers"
 )
 
 // Alerts reach a real Alertmanager behind a proxy that redirects, with each of the status codes that proxies use for it.

@@ -1,0 +1,2 @@
+// Package cli tests the commands of the binary, and the checks of its configuration.
+package cli

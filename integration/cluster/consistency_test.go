@@ -1,0 +1,83 @@
+package cluster
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"logstore/integration/harness"
+)
+
+// failing is a failure of members that are queried meanwhile.
+type failing struct {
+	name         string
+	strike, heal func(j *harness.Judge)
+}
+
+func failures() []failing {
+	heal := func(j *harness.Judge) { j.C.Cables.Heal() }
+	kill := failing{"one is killed", func(j *harness.Judge) { j.Kill(2) }, func(j *harness.Judge) { j.Revive(2) }}
+	cut := failing{"one is cut off from the others", func(j *harness.Judge) { j.C.Cables.Split([]int{1}, []int{2, 3}) }, heal}
+	freeze := failing{"one is frozen", func(j *harness.Judge) { j.Freeze(1) }, func(j *harness.Judge) { j.Thaw(1) }}
+	if !harness.Soak() {
+		return []failing{kill, cut}
+	}
+	both := func(a, b failing) failing {
+		return failing{a.name + ", " + b.name, func(j *harness.Judge) { a.strike(j); b.strike(j) }, func(j *harness.Judge) { a.heal(j); b.heal(j) }}
+	}
+	return []failing{
+		kill, cut, freeze,
+		{"one is not reached by the others", func(j *harness.Judge) {
+			j.C.Cables.Lose(harness.MachineIP(2), harness.MachineIP(1))
+			j.C.Cables.Lose(harness.MachineIP(3), harness.MachineIP(1))
+		}, heal},
+		{"one reaches none of the others", func(j *harness.Judge) {
+			j.C.Cables.Lose(harness.MachineIP(1), harness.MachineIP(2))
+			j.C.Cables.Lose(harness.MachineIP(1), harness.MachineIP(3))
+		}, heal},
+		{"two do not see each other", func(j *harness.Judge) { j.C.Cables.Split([]int{1}, []int{2}) }, heal},
+		both(cut, kill), both(cut, freeze), both(kill, freeze),
+		{"one is restarted while it is cut off", func(j *harness.Judge) {
+			cut.strike(j)
+			time.Sleep(5 * time.Second)
+			j.Kill(0)
+			j.C.Members[0].Start()
+			j.Off[0].Store(false)
+		}, heal},
+	}
+}
+
+// TestAnswersWhileMembersFail causes one kind of failure after the other in a cluster of three members and queries them
+// meanwhile. Their results must be complete, or have a warning. Lines with a single replica get a second one soon
+// after, and at the end every line is found once, without a warning.
+func TestAnswersWhileMembersFail(t *testing.T) {
+	t.Parallel()
+	if !harness.MayLayCables(t) {
+		return
+	}
+	c := harness.NewCabledCluster(t, 3)
+	j := harness.StartJudge(c, 4)
+	time.Sleep(time.Second)
+	for _, f := range failures() {
+		f.strike(j)
+		time.Sleep(harness.Pick(7*time.Second, 30*time.Second))
+		f.heal(j)
+		c.WaitRing(3)
+		require.Eventually(t, func() bool { return c.Metric("logstore_distributor_under_replicated_streams") == 0 }, time.Minute, 100*time.Millisecond,
+			"%s: all lines have a second copy", f.name)
+		time.Sleep(harness.Pick(time.Second, 10*time.Second))
+		j.Verdict(t, f.name, false)
+	}
+	j.Stop()
+	for i, p := range c.Members {
+		for kind := range 4 {
+			wrong, warning, err := "", "", error(nil)
+			require.Eventually(t, func() bool { // on a busy machine a member may seem unresponsive for a moment
+				wrong, warning, err = j.Ask(p, kind, time.Now().Add(-50*time.Second))
+				return err == nil && warning == ""
+			}, time.Minute, 100*time.Millisecond, "loki-%d, question %d", i+1, kind)
+			require.Empty(t, wrong)
+		}
+	}
+}

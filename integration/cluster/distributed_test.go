@@ -1,0 +1,228 @@
+package cluster
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"logstore/integration/harness"
+	"logstore/pkg/push/wire"
+)
+
+// spreadQueries are queries of which each member executes parts.
+var spreadQueries = []string{
+	`sum(count_over_time({app="crash"} |= "7" [10m]))`, `sum by (writer) (rate({app="crash"} |~ "seq=.*3" [5m]))`, `topk(3, rate({app="crash"}[5m]))`,
+	`avg by (writer) (count_over_time({app="crash"} != "11" [5m]))`, `sum(rate({app="crash"} |= "9" [5m])) / sum(rate({app="crash"}[5m]))`,
+	`max by (stream) (max_over_time({app="crash"} | logfmt | unwrap seq [5m]))`, `quantile_over_time(0.9, {app="crash"} | logfmt | unwrap seq [5m]) by (writer)`,
+	`{app="crash"} |= "seq=1"`, `{app="crash"} | logfmt | seq > 500`,
+}
+
+// spreadAnswer returns the result of a query, and into how many shards it was split.
+func spreadAnswer(t *testing.T, base, query string, start, end time.Time) (result string, shards int) {
+	t.Helper()
+	var answer struct {
+		Data struct {
+			Result json.RawMessage
+			Stats  struct{ Summary struct{ Shards int } }
+		}
+	}
+	harness.GetJSONOnce(t, base, "/loki/api/v1/query_range", url.Values{
+		"query": {query}, "start": {strconv.FormatInt(start.UnixNano(), 10)}, "end": {strconv.FormatInt(end.UnixNano(), 10)}, "step": {"30s"}, "limit": {"300"},
+	}, &answer)
+	return string(answer.Data.Result), answer.Data.Stats.Summary.Shards
+}
+
+// TestQueriesAreSpread queries a member that distributes parts of its queries over all three, and compares the results
+// with those of one that executes them alone: from memory and after a member was killed, and also while it is killed.
+func TestQueriesAreSpread(t *testing.T) {
+	c := harness.NewCluster(t, 3, "-querier.tsdb-max-bytes-per-shard=1MB", "-querier.cache-results=false")
+	w := harness.NewWorkload(3)
+	// Two megabytes, however long that takes: queries over less than one are not sharded.
+	require.Eventually(t, func() bool {
+		harness.PushFor(w, c.Members[0].URL, 100*time.Millisecond)
+		return w.Acks() > 30_000
+	}, time.Minute, time.Millisecond)
+	alone := c.Members[2]
+	require.NoError(t, alone.Stop(), alone.Log())
+	alone.Args = append(alone.Args, "-querier.max-query-parallelism=1")
+	alone.Start()
+	c.WaitRing(3)
+	end := time.Now().Truncate(time.Second)
+	start := end.Add(-time.Hour)
+	compare := func(when string) {
+		t.Helper()
+		for _, query := range spreadQueries {
+			want, shards := spreadAnswer(t, alone.URL, query, start, end)
+			require.LessOrEqual(t, shards, 1, query)
+			got, shards := spreadAnswer(t, c.Members[0].URL, query, start, end)
+			require.JSONEq(t, want, got, "%s: %s", when, query)
+			require.Greater(t, len(got), 10, query)
+			if strings.HasPrefix(query, "sum") {
+				require.Greater(t, shards, 1, "%s: %s", when, query)
+			}
+		}
+	}
+	compare("with all members")
+	for _, other := range c.Members[1:] {
+		require.Positive(t, other.Metric("logstore_query_parts_total", `outcome="served"`), "each member runs parts")
+	}
+	require.Positive(t, c.Members[0].Metric("logstore_query_parts_total", `outcome="remote"`))
+
+	var asked atomic.Int64
+	stop, done := make(chan struct{}), make(chan struct{})
+	go func() {
+		defer close(done)
+		for n := 0; ; n++ {
+			select {
+			case <-stop:
+				return
+			default:
+			}
+			query := spreadQueries[n%3]
+			want, _ := spreadAnswer(t, alone.URL, query, start, end)
+			got, _ := spreadAnswer(t, c.Members[0].URL, query, start, end)
+			if want != got {
+				t.Errorf("%s while a member dies: %s\nand not %s", query, got, want)
+			}
+			asked.Add(1)
+		}
+	}()
+	require.Eventually(t, func() bool { return asked.Load() > 5 }, time.Minute, time.Millisecond)
+	c.Members[1].Kill()
+	before := asked.Load()
+	require.Eventually(t, func() bool { return asked.Load() > before+20 }, 60*time.Second, 10*time.Millisecond)
+	close(stop)
+	<-done
+	compare("without a member")
+}
+
+// pushLate pushes a line to one of several streams.
+func pushLate(t *testing.T, p *harness.Process, stream int, ts time.Time) {
+	t.Helper()
+	require.NoError(t, harness.PushProto(t.Context(), http.DefaultClient, p.URL, []wire.PushStream{{
+		Labels: fmt.Sprintf(`{app="late", stream="%d"}`, stream), Entries: []wire.PushEntry{{Timestamp: ts.UnixNano(), Line: []byte("line of " + ts.String())}},
+	}}))
+}
+
+// countLate counts the lines from five minutes before a time to fifteen minutes after it.
+func countLate(t *testing.T, p *harness.Process, at time.Time) (sum float64) {
+	t.Helper()
+	var answer struct {
+		Data struct {
+			Result []struct{ Values [][2]any }
+		}
+	}
+	harness.GetJSON(t, p.URL, "/loki/api/v1/query_range", url.Values{
+		"query": {`sum(count_over_time({app="late"}[1m]))`}, "step": {"60"},
+		"start": {strconv.FormatInt(at.Add(-5*time.Minute).UnixNano(), 10)}, "end": {strconv.FormatInt(at.Add(15*time.Minute).UnixNano(), 10)},
+	}, &answer)
+	for _, s := range answer.Data.Result {
+		for _, v := range s.Values {
+			n, err := strconv.ParseFloat(v[1].(string), 64)
+			require.NoError(t, err)
+			sum += n
+		}
+	}
+	return sum
+}
+
+// TestLateWriteThroughAnotherMember checks that results that one member has cached in the common Redis are not used
+// after another member has received a late line.
+func TestLateWriteThroughAnotherMember(t *testing.T) {
+	t.Parallel()
+	c := harness.NewCluster(t, 3, "-frontend.max-cache-freshness=0s")
+	at := time.Now().Add(-40 * time.Minute).Truncate(time.Minute)
+	count := func(member int) float64 {
+		t.Helper()
+		return countLate(t, c.Members[member], at)
+	}
+	lines := 0.0
+	for n := range 12 {
+		writer, reader, third := n%3, (n+1)%3, (n+2)%3
+		pushLate(t, c.Members[writer], 0, at.Add(time.Duration(n)*time.Second))
+		lines++
+		require.InDelta(t, lines, count(reader), 0, "read what another member wrote")
+		require.InDelta(t, lines, count(reader), 0, "and again, from the cache")
+		require.InDelta(t, lines, count(third), 0, "and through a third member")
+	}
+	kept := 0.0
+	for _, m := range c.Members {
+		kept += m.Metric("loki_cache_hits", `name="results"`)
+	}
+	require.Greater(t, kept, 5.0, "results come from the cache")
+	require.NotEmpty(t, c.Redis.CLI(t, "keys", "lsr1:*"))
+}
+
+// TestLateWritesOfAMemberThatLeft has a member join, receive late lines and leave. The remaining member has cached
+// results from before and has counted no write since, and must still return the late lines.
+func TestLateWritesOfAMemberThatLeft(t *testing.T) {
+	t.Parallel()
+	c := harness.NewCluster(t, 1, "-frontend.max-cache-freshness=0s", "-distributor.replication-factor=1")
+	first, last := c.Members[0], time.Now().Add(-time.Hour).Truncate(time.Minute)
+	// The streams have different hours, so that a stream that belongs to the first member does not invalidate the
+	// results of the others.
+	const streams = 12
+	at := func(stream int) time.Time { return last.Add(-time.Duration(stream) * 2 * time.Hour) }
+	for s := range streams {
+		require.Zero(t, countLate(t, first, at(s)))
+	}
+	second := c.Add()
+	second.Launch()
+	c.WaitRing(2)
+	for s := range streams {
+		pushLate(t, second, s, at(s))
+	}
+	require.NoError(t, second.Stop())
+	c.WaitView(1, first)
+	for range 2 {
+		for s := range streams {
+			require.InDelta(t, 1, countLate(t, first, at(s)), 0, "stream %d", s)
+		}
+	}
+	require.Positive(t, first.Metric("loki_cache_hits", `name="results"`))
+}
+
+// TestPatternsOfAllMembers checks that each member returns the patterns of all, and that each line is counted once
+// although two members have it.
+func TestPatternsOfAllMembers(t *testing.T) {
+	t.Parallel()
+	c := harness.NewCluster(t, 3, "-pattern-ingester.enabled=true")
+	const streams, lines = 24, 10
+	for s := range streams {
+		var entries []wire.PushEntry
+		for n := range lines {
+			entries = append(entries, wire.PushEntry{Timestamp: time.Now().UnixNano() + int64(n), Line: fmt.Appendf(nil, "user %d logged in from somewhere", n)})
+		}
+		require.NoError(t, harness.PushProto(t.Context(), http.DefaultClient, c.Members[s%3].URL, []wire.PushStream{{
+			Labels: fmt.Sprintf(`{app="patterns", stream="%d"}`, s), Entries: entries,
+		}}))
+	}
+	for _, member := range c.Members {
+		var answer struct {
+			Data []struct {
+				Pattern string
+				Samples [][2]int64
+			}
+		}
+		total := int64(0)
+		require.Eventually(t, func() bool {
+			harness.GetJSON(t, member.URL, "/loki/api/v1/patterns", url.Values{"query": {`{app="patterns"}`}}, &answer)
+			total = 0
+			for _, pattern := range answer.Data {
+				for _, s := range pattern.Samples {
+					total += s[1]
+				}
+			}
+			return total == streams*lines
+		}, time.Minute, 50*time.Millisecond, "%+v", answer.Data)
+		require.Len(t, answer.Data, 1)
+	}
+}

@@ -1,0 +1,99 @@
+package deploy
+
+import (
+	"archive/tar"
+	"compress/gzip"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"logstore/integration/harness"
+)
+
+// TestPackages builds the release packages for the architecture of this machine. It installs the Debian package in a
+// copy of this system, pushes, queries and removes it there.
+func TestPackages(t *testing.T) {
+	t.Parallel()
+	if _, err := exec.LookPath("dpkg"); err != nil || os.Geteuid() != 0 || runtime.GOOS != "linux" {
+		t.Skip("needs root on Debian")
+	}
+	dir := t.TempDir()
+	run := func(name string, args ...string) {
+		cmd := exec.Command(filepath.Join(harness.Root, "scripts", name), args...)
+		cmd.Env = append(os.Environ(), "BINARY="+harness.Binary(t))
+		out, err := cmd.CombinedOutput()
+		require.NoError(t, err, "%s", out)
+	}
+	run("package.sh", "v1.2.3", dir, runtime.GOARCH)
+	for _, pattern := range []string{"logstore-1.2.3-1.*.rpm", "logstore_v1.2.3_linux_*.tar.gz"} {
+		found, err := filepath.Glob(filepath.Join(dir, pattern))
+		require.NoError(t, err)
+		require.NotEmpty(t, found, pattern)
+	}
+	checkImage(t, filepath.Join(dir, "logstore_v1.2.3_linux_"+runtime.GOARCH+".image.tar.gz"))
+	run("package-test.sh", filepath.Join(dir, "logstore_1.2.3_"+runtime.GOARCH+".deb"))
+}
+
+// checkImage reads an image as docker load does, and checks that its layer matches the one in its configuration and
+// contains the program of the entrypoint.
+func checkImage(t *testing.T, file string) {
+	f, err := os.Open(file)
+	require.NoError(t, err)
+	defer f.Close()
+	unzipped, err := gzip.NewReader(f)
+	require.NoError(t, err)
+	var manifest []struct {
+		Config   string
+		RepoTags []string
+		Layers   []string
+	}
+	var config struct {
+		Rootfs struct {
+			DiffIDs []string `json:"diff_ids"`
+		}
+		Config struct{ Entrypoint []string }
+	}
+	layer, files := sha256.New(), map[string]bool{}
+	for in := tar.NewReader(unzipped); ; {
+		h, err := in.Next()
+		if errors.Is(err, io.EOF) {
+			break
+		}
+		require.NoError(t, err)
+		switch h.Name {
+		case "manifest.json":
+			require.NoError(t, json.NewDecoder(in).Decode(&manifest))
+		case "config.json":
+			require.NoError(t, json.NewDecoder(in).Decode(&config))
+		case "layer.tar":
+			both := io.TeeReader(in, layer)
+			for inner := tar.NewReader(both); ; {
+				h, err := inner.Next()
+				if errors.Is(err, io.EOF) {
+					break
+				}
+				require.NoError(t, err)
+				files[filepath.Join("/", h.Name)] = true
+			}
+			_, err = io.Copy(io.Discard, both)
+			require.NoError(t, err)
+		}
+	}
+	require.Len(t, manifest, 1)
+	require.Equal(t, []string{"layer.tar"}, manifest[0].Layers)
+	require.Contains(t, manifest[0].RepoTags, "logstore:latest")
+	require.Equal(t, []string{"sha256:" + hex.EncodeToString(layer.Sum(nil))}, config.Rootfs.DiffIDs)
+	require.True(t, files[config.Config.Entrypoint[0]])
+	for _, path := range []string{"/usr/bin/loki", "/etc/loki/local-config.yaml", "/data", "/loki", "/tmp"} {
+		require.True(t, files[path], path)
+	}
+}

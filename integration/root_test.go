@@ -1,4 +1,0 @@
-package integration
-
-// root is the directory of the checkout.
-const root = ".."

@@ -1,0 +1,206 @@
+package ruler
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"logstore/integration/harness"
+	"logstore/integration/harness/testservers"
+	"logstore/pkg/push/wire"
+)
+
+const rulerConfig = `
+auth_enabled: true
+common:
+  path_prefix: {{DIR}}
+schema_config:
+  configs:
+    - {from: 2020-01-01, store: boltdb-shipper, object_store: filesystem, schema: v13, index: {prefix: index_, period: 24h}}
+limits_config:
+  ruler_evaluation_delay_duration: 3s # for lines that are on their way
+ruler:
+  alertmanager_url: "{{AM}}"
+  external_url: http://store.example
+  evaluation_interval: 1s
+  poll_interval: 1s
+  resend_delay: 2s
+  for_grace_period: 0s
+  remote_write:
+    enabled: true
+    clients:
+      prom:
+        url: "{{PROM}}"
+        queue_config: {batch_send_deadline: 200ms}
+logstore:
+  ruler:
+    external_labels: {cluster: one}
+`
+
+const rulerGroup = `name: errors
+interval: 1s
+rules:
+- alert: ManyErrors
+  expr: sum by (app) (count_over_time({app="web"} |= "error" [3s])) > 2
+  for: 2s
+  labels: {severity: page}
+  annotations: {summary: "{{ $labels.app }} has {{ $value }} errors"}
+- record: app:errors:count
+  expr: sum by (app) (count_over_time({app="web"} |= "error" [3s]))
+  labels: {source: logs}
+`
+
+// TestRuler follows an alert from pending to resolved, and a recorded series, with a real Alertmanager and Prometheus.
+// These and the store are killed meanwhile. It checks that no sample is missing afterwards, and that Alertmanager
+// received one alert.
+func TestRuler(t *testing.T) {
+	t.Parallel()
+	am, prom := testservers.StartAlertmanager(t), testservers.StartPrometheus(t)
+	dir := t.TempDir()
+	p := harness.NewProcess(t, dir, "-config.file="+harness.WriteConfig(t, dir, rulerConfig, "{{AM}}", am.URL, "{{PROM}}", prom.RemoteWriteURL()))
+	p.Start()
+	harness.Request(t, p, http.MethodPost, "/loki/api/v1/rules/ns", rulerGroup, http.StatusAccepted)
+
+	begin := time.Now()
+	stopPushing := pushErrors(t, p)
+	harness.Eventually(t, time.Minute, "the alert fires", func() bool { // Prometheus shows later that it was pending before
+		alerts := harness.AlertsOf(t, p)
+		return len(alerts) == 1 && alerts[0].State == "firing"
+	})
+	fired := time.Now()
+	sent := received(t, am, time.Time{})
+	require.Equal(t, map[string]string{"alertname": "ManyErrors", "app": "web", "severity": "page", "cluster": "one"}, sent.Labels)
+	require.Regexp(t, `^web has \d+ errors$`, sent.Annotations["summary"])
+	require.True(t, strings.HasPrefix(sent.GeneratorURL, "http://store.example/ui/#/explore?q=sum+by"), sent.GeneratorURL)
+
+	// Both receivers are down for a while.
+	prom.Kill()
+	am.Kill()
+	time.Sleep(3 * time.Second)
+	prom.Restart(t)
+	am.Restart(t)
+	last := received(t, am, time.Time{})
+	require.True(t, last.StartsAt.Equal(sent.StartsAt))
+
+	// So is the store.
+	stateSaved(t, p, fired)
+	p.Kill()
+	for _, a := range am.Alerts(t) {
+		last = a
+	}
+	time.Sleep(2 * time.Second)
+	p.Start()
+	harness.Eventually(t, time.Minute, "the alert fires after the restart", func() bool {
+		for _, a := range harness.AlertsOf(t, p) {
+			require.Equal(t, "firing", a.State, "it need not wait again")
+			return true
+		}
+		return false
+	})
+	require.True(t, received(t, am, last.EndsAt).StartsAt.Equal(sent.StartsAt), "it is the same alert")
+
+	recorded(t, prom, begin)
+	stopPushing()
+	harness.Eventually(t, time.Minute, "the alert is resolved", func() bool { return len(am.Alerts(t)) == 0 && len(harness.AlertsOf(t, p)) == 0 })
+	checkRecorded(t, p, prom, begin)
+	for _, state := range []string{"pending", "firing"} {
+		key := `{"__name__":"ALERTS","alertname":"ManyErrors","alertstate":"` + state + `","app":"web","cluster":"one","severity":"page"}`
+		require.NotEmpty(t, prom.Samples(t, "ALERTS", time.Since(begin))[key], "Prometheus knows when the alert was "+state)
+	}
+}
+
+// received waits until Alertmanager has exactly one alert, with an end after the given time, and returns it. Alerts
+// that are not sent again end after some seconds.
+func received(t *testing.T, am *testservers.Alertmanager, ends time.Time) (alert testservers.AMAlert) {
+	t.Helper()
+	harness.Eventually(t, time.Minute, "Alertmanager has the alert", func() bool {
+		alerts := am.Alerts(t)
+		if len(alerts) == 1 {
+			alert = alerts[0]
+		}
+		return len(alerts) == 1 && alert.EndsAt.After(ends)
+	})
+	return alert
+}
+
+// stateSaved waits until a member has saved its alert state after the given time.
+func stateSaved(t *testing.T, p *harness.Process, after time.Time) {
+	t.Helper()
+	harness.Eventually(t, time.Minute, "the state is saved", func() bool {
+		return p.Metric("logstore_ruler_state_saved_timestamp_seconds") > float64(after.UnixMilli())/1e3
+	})
+}
+
+// recorded waits for samples of the recorded series in Prometheus, and returns them.
+func recorded(t *testing.T, prom *testservers.Prometheus, begin time.Time) (samples []testservers.PromSample) {
+	t.Helper()
+	harness.Eventually(t, time.Minute, "the samples arrive", func() bool {
+		samples = prom.Samples(t, "app:errors:count", time.Since(begin))[`{"__name__":"app:errors:count","app":"web","cluster":"one","source":"logs"}`]
+		return len(samples) > 10
+	})
+	return samples
+}
+
+// checkRecorded compares the samples in Prometheus with the results of queries at the same times. There must be no
+// sample where the query has no result, because no line was pushed while the store was down.
+func checkRecorded(t *testing.T, p *harness.Process, prom *testservers.Prometheus, begin time.Time) {
+	t.Helper()
+	var got []testservers.PromSample
+	harness.Eventually(t, time.Minute, "the series has ended", func() bool {
+		got = recorded(t, prom, begin)
+		return time.Since(got[len(got)-1].Time) > 8*time.Second
+	})
+	values := map[int64]string{}
+	for _, s := range got {
+		values[s.Time.Round(time.Millisecond).UnixMilli()] = s.Value
+	}
+	first, last := got[0].Time.Round(time.Millisecond), got[len(got)-1].Time.Round(time.Millisecond)
+	for at := first; !at.After(last); at = at.Add(time.Second) {
+		require.Equal(t, instant(t, p, `sum by (app) (count_over_time({app="web"} |= "error" [3s]))`, at), values[at.UnixMilli()], "at %s of %s to %s", at, first, last)
+		delete(values, at.UnixMilli())
+	}
+	require.Empty(t, values, "samples between the instants")
+	t.Logf("%d samples without a gap", len(got))
+}
+
+// instant returns the value of the first series of an instant query, or "".
+func instant(t *testing.T, p *harness.Process, query string, at time.Time) string {
+	t.Helper()
+	body := harness.Request(t, p, http.MethodGet, "/loki/api/v1/query?"+url.Values{"query": {query}, "time": {strconv.FormatInt(at.UnixNano(), 10)}}.Encode(), "", http.StatusOK)
+	var answer struct {
+		Data struct{ Result []struct{ Value [2]any } }
+	}
+	require.NoError(t, json.Unmarshal([]byte(body), &answer))
+	if len(answer.Data.Result) == 0 {
+		return ""
+	}
+	return fmt.Sprint(answer.Data.Result[0].Value[1])
+}
+
+// pushErrors pushes a line every 50 ms, also during restarts, until stop is called.
+func pushErrors(t *testing.T, p *harness.Process) (stop func()) {
+	t.Helper()
+	ctx, cancel := context.WithCancel(t.Context())
+	done := make(chan struct{})
+	client := &http.Client{Transport: harness.WithTenant(harness.RulerTenant)}
+	go func() {
+		defer close(done)
+		for n := 0; ctx.Err() == nil; n++ {
+			_ = harness.PushProto(ctx, client, p.URL, []wire.PushStream{{Labels: `{app="web"}`,
+				Entries: []wire.PushEntry{{Timestamp: time.Now().UnixNano(), Line: fmt.Appendf(nil, "level=error n=%d", n)}}}})
+			time.Sleep(50 * time.Millisecond)
+		}
+	}()
+	return func() {
+		cancel()
+		<-done
+	}
+}

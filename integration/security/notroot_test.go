@@ -1,0 +1,134 @@
+package security
+
+import (
+	"fmt"
+	"io/fs"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"logstore/integration/harness"
+	"logstore/integration/harness/testservers"
+)
+
+// TestNotRoot runs the binary as in the image: as user 10001, in a root file system that is read-only except for one
+// directory.
+func TestNotRoot(t *testing.T) {
+	t.Parallel()
+	inImage(t, "data", "-common.path-prefix=/data", "-pattern-ingester.enabled=true")
+}
+
+// TestLokisPaths runs the binary as with a compose file for Loki's image in which only the name of the image was
+// changed.
+func TestLokisPaths(t *testing.T) {
+	t.Parallel()
+	for _, name := range []string{"Dockerfile", "deploy/release.Dockerfile"} {
+		text, err := os.ReadFile(filepath.Join(harness.Root, name))
+		require.NoError(t, err)
+		for _, line := range []string{
+			"/out/loki /loki\n", "COPY --chown=10001:10001 deploy/local-config.yaml /etc/loki/\n", "USER 10001:10001\n", "ln -s logstore ", "ENV LOGSTORE_IMAGE=1\n",
+		} {
+			require.Contains(t, string(text), line, name)
+		}
+	}
+	inImage(t, "loki", "-config.file=/etc/loki/local-config.yaml")
+}
+
+// inImage runs the store in a root file system like that of the image, with one writable directory.
+func inImage(t *testing.T, directory string, args ...string) {
+	t.Helper()
+	if runtime.GOOS != "linux" || os.Geteuid() != 0 {
+		t.Skip("only root can change the root directory and the user")
+	}
+	const user = 10001
+	dir := t.TempDir()
+	for d := dir; d != "/" && d != os.TempDir(); d = filepath.Dir(d) {
+		require.NoError(t, os.Chmod(d, 0o755))
+	}
+	binary := filepath.Join(t.TempDir(), "logstore")
+	build := exec.Command("go", "build", "-o", binary, "logstore/cmd/logstore")
+	build.Env = append(os.Environ(), "CGO_ENABLED=0")
+	if bin := os.Getenv("LOGSTORE_BIN"); bin != "" {
+		binary = bin // make build links it statically
+	} else if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	text, err := os.ReadFile(binary)
+	require.NoError(t, err)
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "logstore"), text, 0o555))
+	require.NoError(t, os.Mkdir(filepath.Join(dir, directory), 0o700))
+	require.NoError(t, os.Chown(filepath.Join(dir, directory), user, user))
+	config, err := os.ReadFile(filepath.Join(harness.Root, "deploy/local-config.yaml"))
+	require.NoError(t, err)
+	require.NoError(t, os.MkdirAll(filepath.Join(dir, "etc/loki"), 0o755))
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "etc/loki/local-config.yaml"), config, 0o644)) //nolint:gosec // as in the image
+	port := testservers.FreePort(t)
+	log := &harness.Tail{}
+	cmd := exec.Command("/logstore", append(args, "-server.http-listen-address=127.0.0.1", fmt.Sprint("-server.http-listen-port=", port),
+		"-server.grpc-listen-address=127.0.0.1", fmt.Sprint("-server.grpc-listen-port=", testservers.FreePort(t)))...)
+	cmd.Env, cmd.Dir, cmd.Stdout, cmd.Stderr = []string{}, "/"+directory, log, log
+	cmd.SysProcAttr = &syscall.SysProcAttr{Chroot: dir, Credential: &syscall.Credential{Uid: user, Gid: user}}
+	require.NoError(t, cmd.Start())
+	t.Cleanup(func() { _ = cmd.Process.Kill() })
+	url := fmt.Sprintf("http://127.0.0.1:%d", port)
+	require.Eventually(t, func() bool {
+		resp, err := http.Get(url + "/ready")
+		if err != nil {
+			return false
+		}
+		defer resp.Body.Close()
+		return resp.StatusCode == http.StatusOK
+	}, time.Minute, 20*time.Millisecond, "not ready: %s", log)
+	f := func(method, path, body string, want int) {
+		t.Helper()
+		status, text := harness.Asked(t, http.DefaultClient, method, url+path, "", "", body)
+		require.Equal(t, want, status, text)
+	}
+	f("POST", "/loki/api/v1/push", harness.OnePush("x"), 204)
+	f("POST", "/loki/api/v1/rules/ns", "name: g\nrules:\n- alert: A\n  expr: sum(count_over_time({app=\"x\"}[1h])) > 0\n", 202)
+	f("GET", "/loki/api/v1/query_range?query=%7Bapp%3D%22x%22%7D", "", 200)
+	f("POST", "/flush", "", 204)
+	require.NoError(t, cmd.Process.Signal(syscall.SIGTERM))
+	require.NoError(t, cmd.Wait(), log.String())
+	require.NotContains(t, log.String(), "permission denied")
+	require.NoError(t, filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
+		if rel := strings.TrimPrefix(path, dir); err == nil && rel != "" && rel != "/logstore" && rel != "/"+directory && !strings.HasPrefix(rel, "/"+directory+"/") && !strings.HasPrefix(rel, "/etc") {
+			t.Errorf("%s was written outside of the data directory", rel)
+		}
+		return err
+	}))
+}
+
+// TestDirectoryOfAnotherUser checks that /ready names a directory that the process cannot write to, and that pushes
+// succeed, because they need only the write-ahead log.
+func TestDirectoryOfAnotherUser(t *testing.T) {
+	t.Parallel()
+	if runtime.GOOS != "linux" || os.Geteuid() != 0 {
+		t.Skip("only root can give a directory to another user")
+	}
+	const user = 10001
+	dir := t.TempDir()
+	for d := dir; d != "/" && d != os.TempDir(); d = filepath.Dir(d) {
+		require.NoError(t, os.Chmod(d, 0o755))
+	}
+	require.NoError(t, os.Chown(dir, user, user))
+	chunks := filepath.Join(dir, "data", "chunks")
+	p := harness.NewProcess(t, dir)
+	p.Through = []string{"setpriv", fmt.Sprint("--reuid=", user), fmt.Sprint("--regid=", user), "--clear-groups"}
+	p.Start()
+	require.NoError(t, os.Chown(chunks, 0, 0))
+	require.Eventually(t, func() bool {
+		status, text, err := p.Get("/ready")
+		return err == nil && status == http.StatusServiceUnavailable && strings.Contains(text, "cannot write to "+chunks)
+	}, time.Minute, 100*time.Millisecond)
+	require.NoError(t, os.Chown(chunks, user, user))
+	p.WaitReady(30 * time.Second)
+}

@@ -1,0 +1,2 @@
+// Package ui tests the web page in a real browser.
+package ui
