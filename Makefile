@@ -35,15 +35,14 @@ test: ## everything; each part prints its time
 		took="$$took $$part $$(($$(date +%s) - begin))s"; echo "make:$$took"; \
 	done
 
-check: ## lint and tests of the packages that differ from main, in less than two minutes
+check: ## lint and tests of what differs from main, in less than two minutes
 	./scripts/check.sh
 
 tools: ## what the tests need that Go does not bring
 	./scripts/install-test-tools.sh
 
-lint: ## formatting and golangci-lint, which vets, too
-	@test -z "$$(gofmt -l cmd pkg internal integration deploy bench)" || { gofmt -l cmd pkg internal integration deploy bench; echo "gofmt the files above"; exit 1; }
-	$(BIN)/golangci-lint run ./...
+lint: ## formatters, linters and the type check of the page; new files get more checks than old ones
+	./scripts/lint.sh
 
 unit: ## tests beside the code
 	$(TEST) ./pkg/... ./internal/... ./cmd/...

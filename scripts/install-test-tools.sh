@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
-# Installs the servers that the tests start: redis-server, memcached, prometheus-alertmanager and prometheus as Debian packages (and ip, to cut networks, and zstd, to read chunks), and
-# versitygw, an S3 server, by go install into bin/ of the checkout; fakegcs, a server of Google Cloud Storage, and the linter too; and what runs under
-# Node (clients that push, azurite, the grammar of Grafana's editor, the web page's tests with Debian's Chromium) by npm. What is there already is left alone, so a second run takes no time.
+# Installs what the tests and the linters need. What is there already is left alone, so a second run takes no time.
+#   - Debian packages: the servers that the tests start, Chromium, Node, shellcheck and some small tools.
+#   - Go programs, into bin/ of the checkout: versitygw (an S3 server), fakegcs (Google Cloud Storage), golangci-lint.
+#   - npm packages: clients that push, azurite, the grammar of Grafana's editor, and the tools of the web page.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -41,6 +42,7 @@ have ip || packages+=(iproute2)
 have curl || packages+=(curl)
 have jq || packages+=(jq)
 have zstd || packages+=(zstd)
+have shellcheck || packages+=(shellcheck)
 if ((${#packages[@]})); then
 	if ! command -v apt-get >/dev/null 2>&1; then
 		echo "install-test-tools: please install ${packages[*]}: there is no apt-get here" >&2
