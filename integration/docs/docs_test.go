@@ -43,11 +43,12 @@ func shellBlocks(page string) []string {
 	return blocks
 }
 
-// TestDocsCommands runs the commands of the pages in order, each page in a copy of the repository.
+// TestDocsCommands runs the commands of the pages in order, each page in a copy of the repository. Each command
+// must succeed. For some pages it also checks what the commands print.
 func TestDocsCommands(t *testing.T) {
 	t.Parallel()
 	pages := documents(t)
-	for name, want := range map[string][]string{
+	printed := map[string][]string{
 		"docs/getting-started.md": {
 			`"level=error msg=\"card refused\" user=9 took=230ms"`, `"metric":{"app":"shop"},"value":`, "card refused", "numbers",
 			`"metric":{},"value":`, "no problem found", "config is valid", "on two members",
@@ -61,7 +62,14 @@ func TestDocsCommands(t *testing.T) {
 			"config is valid", "1946 entries", "request 1 of acme", " tsdb ", "1947 entries", "no problem found",
 			"verified: all days have the same chunks and entries on both sides", "1947 entries",
 		},
-	} {
+	}
+	for name := range printed {
+		require.NotEmpty(t, shellBlocks(pages[name]), "%s has no commands", name)
+	}
+	for name, page := range pages {
+		if len(shellBlocks(page)) == 0 || slices.Contains(readmePages, name) {
+			continue
+		}
 		t.Run(filepath.Base(name), func(t *testing.T) {
 			t.Parallel()
 			dir := copyOfSource(t)
@@ -72,8 +80,8 @@ func TestDocsCommands(t *testing.T) {
 				require.NoError(t, err)
 				harness.WriteFile(t, filepath.Join(dir, buckets), bucket, string(text))
 			}
-			out := inOwnNetwork(t, dir, "set -e\n"+strings.Join(shellBlocks(pages[name]), "\n"))
-			for _, w := range want {
+			out := inOwnNetwork(t, dir, "set -e\n"+strings.Join(shellBlocks(page), "\n"))
+			for _, w := range printed[name] {
 				require.Contains(t, out, w)
 				_, out, _ = strings.Cut(out, w)
 			}
@@ -164,6 +172,24 @@ func TestDocsNames(t *testing.T) {
 	checkKeys(t, keys)
 }
 
+// TestDocsMakeTargets checks that the targets of make that the pages name exist.
+func TestDocsMakeTargets(t *testing.T) {
+	t.Parallel()
+	makefile, err := os.ReadFile(filepath.Join(harness.Root, "Makefile"))
+	require.NoError(t, err)
+	code := regexp.MustCompile("(?s)```[a-z]*\n(.*?)```|`([^`\n]+)`")
+	call := regexp.MustCompile(`(?m)(?:^|&& |sudo )make ([a-z][a-z-]*)`)
+	for name, page := range documents(t) {
+		for _, m := range code.FindAllStringSubmatch(page, -1) {
+			for _, target := range call.FindAllStringSubmatch(m[1]+m[2], -1) {
+				if !strings.Contains(string(makefile), "\n"+target[1]+":") {
+					t.Errorf("%s: the Makefile has no target %s", name, target[1])
+				}
+			}
+		}
+	}
+}
+
 // hasFlag reports whether a help text lists a flag.
 func hasFlag(help, flag string) bool {
 	return regexp.MustCompile(`(?m)^ +-` + regexp.QuoteMeta(flag) + `( |,|$)`).MatchString(help)
@@ -183,7 +209,7 @@ func calls(page string) (lines [][]string) {
 	code := regexp.MustCompile("(?s)```[a-z]*\n(.*?)```|`([^`\n]+)`")
 	for _, m := range code.FindAllStringSubmatch(page, -1) {
 		for line := range strings.Lines(strings.ReplaceAll(m[1]+m[2], "\\\n", " ")) {
-			for _, call := range regexp.MustCompile(`(?:^|[ ;(])(?:\./)?logstore ([^|&;>#)]*)`).FindAllStringSubmatch(line, -1) {
+			for _, call := range regexp.MustCompile(`(?:^|[ ;(])(?:\./|bin/)?logstore ([^|&;>#)]*)`).FindAllStringSubmatch(line, -1) {
 				if words := strings.Fields(call[1]); len(words) > 0 && regexp.MustCompile(`^(-[a-z]|[a-z]+(-[a-z]+)?$)`).MatchString(words[0]) {
 					lines = append(lines, words)
 				}

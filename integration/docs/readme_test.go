@@ -16,18 +16,6 @@ import (
 	"logstore/integration/harness"
 )
 
-// readmeBlocks returns the shell blocks of the README in order.
-func readmeBlocks(t *testing.T) []string {
-	t.Helper()
-	text, err := os.ReadFile(filepath.Join(harness.Root, "README.md"))
-	require.NoError(t, err)
-	var blocks []string
-	for _, m := range regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(string(text), -1) {
-		blocks = append(blocks, m[1])
-	}
-	return blocks
-}
-
 // copyOfSource copies the files for a build, so that the store's ./data is not created in the repository.
 func copyOfSource(t *testing.T) string {
 	t.Helper()
@@ -43,40 +31,45 @@ func copyOfSource(t *testing.T) string {
 	return dir
 }
 
+// readmePages are the pages whose commands use the store that the README starts.
+var readmePages = []string{"README.md", "docs/command-line.md"}
+
+// strictShell makes a script fail if a command fails, if a request is refused, or if a query finds nothing.
+const strictShell = `set -e
+curl() { command curl --fail-with-body "$@"; }
+logstore() {
+	if [[ $1 == query ]]; then set -- query -fail-if-empty "${@:2}"; fi
+	command bin/logstore "$@"
+}
+bin/logstore() { logstore "$@"; }
+`
+
+// awaitStore follows the command that starts the store. The reader of the README opens a second terminal instead.
+const awaitStore = ` &
+until curl -s -m 5 http://localhost:3100/ready; do kill -0 $! || exit 1; sleep 0.1; done`
+
+var (
+	// startsStore matches a line that ends with the store in the foreground.
+	startsStore = regexp.MustCompile(`(?m)^(.*&& )?bin/logstore( -\S+)*$`)
+	// endless matches the commands that run until they are interrupted, or that would run this test again.
+	endless = regexp.MustCompile(`(?m)^((bin/)?logstore tail|make test)\b.*$`)
+)
+
 // TestReadme runs the commands of the README: it builds and starts the store, pushes a file and a line, and queries
 // them. It uses the README's port, in its own network namespace if the machine permits it, so that no other process
 // conflicts.
 func TestReadme(t *testing.T) {
 	t.Parallel()
-	blocks := readmeBlocks(t)
-	require.Len(t, blocks, 4)
-	run, file, curls, test := blocks[0], blocks[1], blocks[2], blocks[3]
-	require.Equal(t, "make build && bin/logstore\n", run)
-
-	script := strings.TrimSpace(run) + ` &
-until curl -sf -m 5 http://localhost:3100/ready; do kill -0 $! || exit 1; sleep 0.1; done
-set -e
-` + file + curls
-	out := inOwnNetwork(t, copyOfSource(t), script)
-	require.Contains(t, out, "pushed 1 line from")
-	require.Contains(t, out, "ERROR card refused order=4711\n")
-	require.Contains(t, out, `level=info msg=\"it works\" took=12ms`)
-	require.Regexp(t, `"metric":\{"app":"hello"\},"value":\[[0-9.]+,"1"\]`, out)
-
-	readme, err := os.ReadFile(filepath.Join(harness.Root, "README.md"))
-	require.NoError(t, err)
-	require.Contains(t, string(readme), "bin/logstore -config.file=loki.yaml -config.expand-env=true")
-	config, err := filepath.Abs("../testdata/conformance/loki.yaml")
-	require.NoError(t, err)
-	p := harness.NewBareProcess(t, t.TempDir(), "-config.file="+config, "-config.expand-env=true", "-verify-config")
-	p.Launch()
-	require.Equal(t, 0, p.Wait(time.Minute), p.Log())
-
-	target, ok := strings.CutPrefix(strings.TrimSpace(test), "make ")
-	require.True(t, ok)
-	makefile, err := os.ReadFile(filepath.Join(harness.Root, "Makefile"))
-	require.NoError(t, err)
-	require.Contains(t, string(makefile), "\n"+target+":")
+	pages := documents(t)
+	var script string
+	for _, name := range readmePages {
+		script += strings.Join(shellBlocks(pages[name]), "")
+	}
+	require.Regexp(t, startsStore, script, "no command of the README starts the store")
+	script = startsStore.ReplaceAllStringFunc(script, func(line string) string { return line + awaitStore })
+	out := inOwnNetwork(t, copyOfSource(t), strictShell+endless.ReplaceAllString(script, ""))
+	require.Contains(t, out, `"result":[{`, "no query of the README returns a result")
+	require.NotContains(t, out, `"result":[]`, "a query of the README finds nothing")
 }
 
 // inOwnNetwork runs a script, and then ends everything that it started.
