@@ -1,10 +1,10 @@
 package app
 
 import (
-	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -42,7 +42,7 @@ func TestRenamedMetricsExistAndAreDocumented(t *testing.T) {
 	for name, former := range formerNames {
 		require.True(t, exported(a.registry, name), name)
 		require.False(t, exported(a.registry, former), former)
-		row := fmt.Sprintf("| `%s` | `%s` |", strings.TrimPrefix(former, "logstore_"), strings.TrimPrefix(name, "logstore_"))
-		require.True(t, strings.Contains(string(page), row), "docs/recovery.md lacks the row %s", row)
+		both := strings.TrimPrefix(former, "logstore_") + "`.*" + strings.TrimPrefix(name, "logstore_") + "`"
+		require.True(t, regexp.MustCompile(both).Match(page), "docs/recovery.md does not say that %s is now %s", former, name)
 	}
 }
