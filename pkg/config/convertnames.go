@@ -37,7 +37,11 @@ func (c *converter) move(from, to string, now *leaf, was leaf) {
 	case now != nil && now.raw != was.raw:
 		value.Value, value.Tag, value.Style = now.raw, "", 0
 	}
-	c.change(k.Line, from, "moved to "+to, "Later releases of Loki have it there.")
+	why := "Later releases of Loki have it there."
+	if strings.HasPrefix(to, ownBlock+".") {
+		why = "That is its documented name."
+	}
+	c.change(k.Line, from, "moved to "+to, why)
 	c.put(to, k, value)
 }
 

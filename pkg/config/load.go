@@ -85,6 +85,7 @@ func (s *Setup) decode(text []byte, later ...func(c *Config, d *decoder)) (*deco
 	}
 	c.positions = positions{file: s.File, set: d.set}
 	derived := newDeriver(&c)
+	d.mergeSidecar(&c)
 	derived.run()
 	c.validate(collect(&d.errs, &c.positions))
 	if len(d.errs) > 0 {

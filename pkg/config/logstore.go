@@ -47,10 +47,12 @@ type Logstore struct {
 	// SplitStreamsFrom is the rate of a stream, in bytes per second, up to which it is not sharded, even if the desired_rate
 	// of limits_config.shard_streams is lower.
 	SplitStreamsFrom int          `loki:"split_streams_from,bytes" default:"16MB"`
-	SkipIndex        SkipIndex    `loki:"sidecar"`
+	SkipIndex        SkipIndex    `loki:"skip_index"`
 	Columns          Columns      `loki:"columns"`
 	Auth             Auth         `loki:"auth"`
 	Tracing          trace.Config `loki:"tracing"`
+	// Sidecar is the old name of SkipIndex. In a complete configuration both blocks are equal.
+	Sidecar SkipIndex `loki:"sidecar"`
 }
 
 // LogstoreRuler is `logstore.ruler`.

@@ -94,7 +94,7 @@ func (m *builder) storage() {
 	c.Enabled, c.FilterBits, c.MinChunk, c.CacheBytes = s.Enabled, s.FilterBits, s.MinChunkSize, int64(s.CacheSize)
 	c.Directory, c.DiskBytes = m.cfg.Common.PathPrefix, int64(s.DiskSize)
 	m.Store.SkipIndexes = c
-	m.check("logstore.sidecar", c.Validate())
+	m.check("logstore.skip_index", c.Validate())
 }
 
 // bucket converts an object store to Bucket and validates it.
