@@ -71,7 +71,7 @@ func (b *Buckets) openAs(name string, where config.ObjectStore) (objstore.Bucket
 	if err != nil {
 		return nil, err
 	}
-	b.open[name] = objstore.Prefixed(bucket, where.Prefix)
+	b.open[name] = objstore.Guarded(objstore.Prefixed(bucket, where.Prefix))
 	return b.open[name], nil
 }
 

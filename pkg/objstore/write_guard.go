@@ -1,0 +1,57 @@
+package objstore
+
+import (
+	"context"
+	"fmt"
+)
+
+type writeGuardKey struct{}
+
+// WithWriteGuard returns a context with which a Guarded bucket is changed only while check returns nil. The check
+// precedes the request, so a request that is slow may still take effect after the check has begun to fail.
+func WithWriteGuard(ctx context.Context, check func() error) context.Context {
+	return context.WithValue(ctx, writeGuardKey{}, check)
+}
+
+// Guarded returns a bucket whose Put, Create and Delete comply with WithWriteGuard.
+func Guarded(b Bucket) Bucket { return &guarded{Bucket: b} }
+
+type guarded struct{ Bucket }
+
+// Unwrap returns the bucket inside.
+func (g *guarded) Unwrap() Bucket { return g.Bucket }
+
+// Put implements Bucket.
+func (g *guarded) Put(ctx context.Context, key string, body []byte) error {
+	if err := checkWriteGuard(ctx, key); err != nil {
+		return err
+	}
+	return g.Bucket.Put(ctx, key, body)
+}
+
+// Create implements Bucket.
+func (g *guarded) Create(ctx context.Context, key string, body []byte) error {
+	if err := checkWriteGuard(ctx, key); err != nil {
+		return err
+	}
+	return g.Bucket.Create(ctx, key, body)
+}
+
+// Delete implements Bucket.
+func (g *guarded) Delete(ctx context.Context, key string) error {
+	if err := checkWriteGuard(ctx, key); err != nil {
+		return err
+	}
+	return g.Bucket.Delete(ctx, key)
+}
+
+func checkWriteGuard(ctx context.Context, key string) error {
+	check, ok := ctx.Value(writeGuardKey{}).(func() error)
+	if !ok {
+		return nil
+	}
+	if err := check(); err != nil {
+		return fmt.Errorf("cannot change object %s: %w", key, err)
+	}
+	return nil
+}
