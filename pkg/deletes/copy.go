@@ -3,18 +3,16 @@ package deletes
 import (
 	"context"
 	"fmt"
-
-	"logstore/pkg/objstore"
 )
 
-// UnmergedEvents reports whether this store has read events that are not in the table yet.
+// UnmergedEvents reports whether this store has read events that are not in the table yet, or an outdated table.
 func (s *Store) UnmergedEvents(ctx context.Context) bool {
 	release, err := s.turn(ctx)
 	if err != nil {
 		return false
 	}
 	defer release()
-	return len(s.events) > 0
+	return len(s.events) > 0 || s.copies.outdated()
 }
 
 // CopyTo copies the requests that this store has read to the table of another store, which no process may use
@@ -44,10 +42,7 @@ func (s *Store) CopyTo(ctx context.Context, to *Store) (copied int, err error) {
 	}
 	object, err := next.encode(to.cfg.Directory)
 	if err == nil {
-		err = to.bucket.Put(ctx, to.tableKey(), object)
-	}
-	if err == nil {
-		err = objstore.Sync(ctx, to.bucket)
+		err = to.writeTable(ctx, object, func() error { return nil })
 	}
 	if err != nil {
 		return 0, fmt.Errorf("cannot copy delete requests: %w", err)

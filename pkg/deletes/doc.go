@@ -11,6 +11,8 @@
 //     coordination. The leader merges events into the table, reads the table back, and then removes the events. So no
 //     request is lost when two members receive one at the same time, even if the bucket has no conditional writes. And
 //     Loki finds all requests in its own table.
+//   - copy: the table under a numbered key, written before the table itself. If the late write of a former leader
+//     replaces the table, readers use the newest copy, and the leader writes the table again (table_copies.go).
 //   - Filter: a compiled request that matches entries. Queries use it through QueryFilter, package compactor applies it
 //     to chunks.
 //   - generation: a text for each tenant that changes whenever a request of the tenant is created, cancelled or

@@ -50,20 +50,15 @@ func (s *Store) MergeEvents(ctx context.Context, processed []Part, checkHeld fun
 		next.touch(p.Tenant, next.after(p.Tenant, s.now()))
 		s.metrics.processed.WithLabelValues(p.Tenant).Inc()
 	}
-	if maps.Equal(next.parts, s.stored.parts) && maps.Equal(next.generations, s.stored.generations) {
+	same := maps.Equal(next.parts, s.stored.parts) && maps.Equal(next.generations, s.stored.generations)
+	if same && !s.copies.outdated() {
 		return s.removeEvents(ctx)
 	}
 	object, err := next.encode(s.cfg.Directory)
 	if err != nil {
 		return fmt.Errorf("cannot write delete requests: %w", err)
 	}
-	if err := checkHeld(); err != nil {
-		return fmt.Errorf("cannot write delete requests: %w", err)
-	}
-	if err := s.bucket.Put(ctx, s.tableKey(), object); err != nil {
-		return fmt.Errorf("cannot write delete requests: %w", err)
-	}
-	if err := objstore.Sync(ctx, s.bucket); err != nil {
+	if err := s.writeTable(ctx, object, checkHeld); err != nil {
 		return fmt.Errorf("cannot write delete requests: %w", err)
 	}
 	if err := pointTable.Hit(); err != nil {
@@ -83,10 +78,7 @@ func (s *Store) restoreTable(ctx context.Context, checkHeld func() error, why er
 	if _, err := objstore.QuarantineCopy(ctx, s.bucket, s.tableKey()); err != nil {
 		return errors.Join(why, err)
 	}
-	if err := s.bucket.Put(ctx, s.tableKey(), s.object); err != nil {
-		return errors.Join(why, err)
-	}
-	if err := objstore.Sync(ctx, s.bucket); err != nil {
+	if err := s.writeTable(ctx, s.object, checkHeld); err != nil {
 		return errors.Join(why, err)
 	}
 	if err := s.refresh(ctx); err != nil {

@@ -103,6 +103,8 @@ type Store struct {
 	stored   *requestTable
 	events   map[string]*event
 	replaced map[string]*rewrite
+	// copies are the copies of the table.
+	copies tableCopies
 	// damaged are the events and rewrites that cannot be read.
 	damaged damaged
 	// asked is true after the first read of the bucket, dirty if the snapshot is out of date.
@@ -117,7 +119,7 @@ type Store struct {
 	compiled  map[string]*Filter
 	// unread is the error of the last read, if it failed.
 	unread error
-	// polled is when Run last read the requests; zero without Run.
+	// polled is when the last read of Run began; zero without Run.
 	polled time.Time
 }
 
@@ -163,6 +165,7 @@ func (s *Store) Run(ctx context.Context) error {
 	ticker := time.NewTicker(s.cfg.PollInterval)
 	defer ticker.Stop()
 	for {
+		began := time.Now()
 		err := s.Refresh(ctx)
 		if err == nil {
 			s.metrics.loads.WithLabelValues("success").Inc()
@@ -172,7 +175,7 @@ func (s *Store) Run(ctx context.Context) error {
 			s.logger.Warn("cannot read delete requests, applying the known ones", "err", err)
 		}
 		s.mu.Lock()
-		s.polled = time.Now()
+		s.polled = began
 		s.mu.Unlock()
 		s.saveSnapshotLogged(ctx)
 		select {
@@ -294,7 +297,7 @@ func (s *Store) read(ctx context.Context) error {
 }
 
 func (s *Store) readTable(ctx context.Context) (*requestTable, []byte, error) {
-	object, err := s.bucket.Get(ctx, s.tableKey())
+	object, err := s.currentTable(ctx)
 	if errors.Is(err, objstore.ErrNotFound) {
 		if s.object == nil && len(s.stored.parts) == 0 {
 			return s.stored, nil, nil
