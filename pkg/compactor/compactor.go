@@ -39,7 +39,7 @@ type Chunks interface {
 	EachChunk(ctx context.Context, fn func(name schema.ChunkName, size int64) error) error
 }
 
-// Deps holds the dependencies of a Compactor.
+// Deps holds the dependencies of a Compactor. All buckets that they write must be objstore.Guarded.
 type Deps struct {
 	Periods schema.Periods
 	// Bucket returns the bucket with the index objects of a period. The lock is in that of the newest period.
@@ -82,6 +82,14 @@ type Compactor struct {
 	lock    *lock
 	status  status
 
+	// notices are those that the pass found at its beginning, and revoked are the index files that they revoke.
+	notices notices
+	revoked map[string]bool
+	// announcing holds a value while a job writes the horizon. It guards horizons, the notices of that kind.
+	announcing chan struct{}
+	horizons   notices
+	// unpublished are the chunks of failed jobs that have no deletion marks yet.
+	unpublished []unpublished
 	// seen caches what earlier passes found in tables.
 	seen map[tableID]*seenTable
 	// bad are index files that cannot be read.
@@ -117,6 +125,7 @@ func New(cfg Config, deps Deps) (*Compactor, error) {
 	c := &Compactor{
 		cfg: cfg, deps: deps, periods: deps.Periods, logger: deps.Logger, metrics: newMetrics(deps.Registerer), now: deps.Now,
 		seen: map[tableID]*seenTable{}, carried: map[string]map[tableID]string{},
+		announcing: make(chan struct{}, 1),
 	}
 	if c.now == nil {
 		c.now = time.Now
@@ -191,7 +200,7 @@ func (c *Compactor) foldLast(ctx context.Context) {
 	held, err := c.lock.acquire(ctx)
 	for range 2 {
 		if err == nil && held {
-			err = c.deps.Deletes.MergeEvents(ctx, nil, c.lock.checkHeld)
+			err = c.deps.Deletes.MergeEvents(c.lock.guard(ctx), nil, c.lock.checkHeld)
 		}
 	}
 	if err != nil {

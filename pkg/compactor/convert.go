@@ -59,7 +59,7 @@ func (t *table) isMerged(f schema.IndexFile) bool {
 // table had when it was listed, even if the clock is behind: readers fetch a name once, and a file must not supersede
 // itself.
 func (c *Compactor) newStamp(t *table, merged bool) int64 {
-	stamp := max(c.now().UnixNano(), t.stamp+1)
+	stamp := max(c.now().UnixNano(), t.stamp+1, c.revokedStamp(t)+1)
 	if t.isTSDB() {
 		stamp = (stamp + nanosPerMilli - 1) / nanosPerMilli * nanosPerMilli
 		if merged {

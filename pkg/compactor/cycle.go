@@ -19,13 +19,17 @@ import (
 // others.
 func (c *Compactor) cycle(ctx context.Context) error {
 	c.next = time.Time{}
+	if err := c.takeOver(ctx); err != nil {
+		c.retentionFailed(ctx, err)
+		return err
+	}
 	var errs []error
 	ms, err := c.removeExpired(ctx)
 	if ms == nil {
 		c.retentionFailed(ctx, err)
 		return err
 	}
-	errs = append(errs, err)
+	errs = append(errs, err, c.markUnpublished(ctx))
 	rules, err := c.newRules(ctx)
 	if err != nil {
 		errs = append(errs, err)
@@ -308,7 +312,7 @@ func (c *Compactor) recordRewritten(ctx context.Context, filters map[string][]*d
 	for _, b := range c.buckets() {
 		var keys []string
 		err := b.List(ctx, marksPrefix, func(o objstore.ObjectInfo) error {
-			if _, ok := marksDue(o.Key); ok { // others are quarantined when the marks are due
+			if _, ok := marksDue(o.Key); ok {
 				keys = append(keys, o.Key)
 			}
 			return nil
@@ -337,7 +341,7 @@ func (c *Compactor) recordRewritten(ctx context.Context, filters map[string][]*d
 		if err := c.lock.checkHeld(); err != nil {
 			return err
 		}
-		if err := c.deps.Deletes.RecordRewritten(ctx, list, chunks[tenant]); err != nil {
+		if err := c.recordAnnounced(ctx, list, chunks[tenant]); err != nil {
 			return err
 		}
 	}

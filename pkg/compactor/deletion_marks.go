@@ -137,14 +137,10 @@ func marksDue(key string) (due int64, ok bool) {
 	return due, err == nil
 }
 
-// errForeign is the reason to quarantine an object of another program, such as the files that some systems create in
-// each directory.
-var errForeign = errors.New("it is none of the compactor's objects")
-
 // collectGarbage removes the chunks of deletion marks that are due, unless a table references them. It returns when the
 // next marks are due, 0 if there are none.
 func (c *Compactor) collectGarbage(ctx context.Context, b objstore.Bucket, ms manifests) (next int64, err error) {
-	var keys, foreign []string
+	var keys []string
 	now := c.now().UnixMilli()
 	defer c.metrics.sweepTime.Set(0)
 	err = b.List(ctx, marksPrefix, func(o objstore.ObjectInfo) error {
@@ -153,8 +149,7 @@ func (c *Compactor) collectGarbage(ctx context.Context, b objstore.Bucket, ms ma
 			c.metrics.markFiles.Inc()
 		}
 		switch {
-		case !ok:
-			foreign = append(foreign, o.Key)
+		case !ok: // It is a foreign file.
 		case due <= now:
 			keys = append(keys, o.Key)
 		case next == 0 || due < next:
@@ -168,15 +163,17 @@ func (c *Compactor) collectGarbage(ctx context.Context, b objstore.Bucket, ms ma
 	s := &garbageCollector{c: c, manifests: ms}
 	defer s.close()
 	var errs []error
-	for _, key := range foreign {
-		errs = append(errs, c.quarantine(ctx, b, key, errForeign))
-	}
-	for _, key := range keys {
-		if err := errors.Join(ctx.Err(), c.lock.checkHeld()); err != nil {
+	var announced []sweep
+	for i := range keys {
+		if len(announced) == 0 {
+			announced, err = c.announceSweeps(ctx, b, keys[i:])
+		}
+		if err := errors.Join(err, ctx.Err(), c.lock.checkHeld()); err != nil {
 			return next, errors.Join(append(errs, err)...)
 		}
 		c.metrics.sweepTime.Set(float64(c.now().Unix()))
-		again, err := s.object(ctx, b, key)
+		again, err := s.sweep(ctx, b, announced[0])
+		announced = announced[1:]
 		errs = append(errs, err) // A failure does not stop the others.
 		if again && (next == 0 || next > now+c.cfg.Grace.Milliseconds()) {
 			next = now + max(c.cfg.Grace.Milliseconds(), 1000)
@@ -278,6 +275,7 @@ func (s *garbageCollector) table(ctx context.Context, id tableID) (*openTable, e
 	}
 	p := &s.c.periods[id.period]
 	t := &table{period: id.period, day: id.day, name: p.Table(id.day), p: p, bucket: s.c.deps.Bucket(id.period), bad: &s.c.bad}
+	t.revoked = s.c.revoked
 	if err := t.list(ctx, s.manifests); err != nil {
 		return nil, err
 	}

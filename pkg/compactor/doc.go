@@ -5,7 +5,9 @@
 // Terms:
 //
 //   - lock: an object in the bucket that names the leader. The ring proposes a member; the lock decides (leader
-//     election). Each holder has a fencing token, the fence. It checks the lock before each step that others can see.
+//     election). Each holder has a fencing token, the fence, and a lease that it renews.
+//   - notice: an object with which the leader announces a write, or tells all members of a change. Each member reads
+//     the notices through a Watch.
 //   - table: the index of one day. It has common files, which hold all tenants, and files of single tenants.
 //   - compaction group: the rows that become one new file: either those of the bucket "index" of all common files, or
 //     those of one tenant.
@@ -29,6 +31,47 @@
 // only on what is in the bucket, never on the state of an earlier pass. In particular, a chunk is removed only if no
 // file of any of its tables references it.
 //
+// # A pass whose lease has ended
+//
+// A pass is bound to the fence with which it began. A renewal never takes another fence, and never revives a lease
+// that has ended (lease.go). The context of the pass has a write guard, so that no bucket starts a write for it after
+// the end of the lease, whichever package asks for the write (objstore.Guarded).
+//
+// But a process may freeze between the guard and the request. The request is then a late write: it may take effect at
+// any time, even after whole passes of a successor. No write that follows it takes place. A late write is either
+// harmless, or it was announced by a notice. The guard let the announced write through after the notice was stored, so
+// the notice is older than the end of the lease, and every successor finds it before it changes anything (takeOver).
+//
+//   - A new chunk is referenced only by index files that are uploaded after it. So no query finds a late one. Its
+//     writer marks it for deletion when it is the leader again (unpublished.go).
+//   - An index file would bring back rows that the successor has removed, so it is announced. The successor treats the
+//     announced files that exist like all files, and revokes the others (revoke.go). Lookups and passes ignore a
+//     revoked file, and the next pass removes it. Until then Loki and older releases see it. No row is lost with a
+//     revoked file, because the manifest that would supersede its sources was never written.
+//   - A manifest is written after all of its files. So the successor has found these files, and their rows replace
+//     those of the superseded files whenever the manifest arrives. If the successor has replaced them, the manifest is
+//     dropped. A late update or removal of a manifest repeats what was due.
+//   - The removal of an index file was due, and its replacement existed. A successor does not undo that.
+//   - Deletion marks only propose chunks. Each is checked against the tables before it is removed.
+//   - The removal of a chunk would lose lines if the same chunk were written again, so it is announced. The leader
+//     waits until the members have read the notice, and then spares the chunks that are young. While the notice exists,
+//     ingesters and the leader give new chunks other keys (condemn.go). A record of rewritten chunks is announced in
+//     the same way, because it would hide lines in such a chunk.
+//   - The table of delete requests has numbered copies, by which readers recognize a late one (package deletes). An
+//     event is removed only when the table has it.
+//   - The retention in force is announced. The successor does not trust it, and keeps all for Config.ShortenAfter.
+//   - A horizon is a new object each time, and the latest times of all objects count.
+//   - Bundles of skip indexes describe immutable chunks. A late one is outdated, and a missing one is built again.
+//   - A late object of the lock has a lower fence than that of the successor.
+//
+// The notice of a write that was not finished is kept for 30 days. That is the longest freeze that is provided for.
+//
+// # Cached results
+//
+// Before a pass publishes what retention removes, it raises the horizon: the time before which lines may be missing
+// (horizon.go). Lookups lack these lines after Config.Grace at the earliest. By then each member has read the horizon,
+// or knows that its Watch is out of date. In both cases it uses no cached result of those times.
+//
 // # Memory
 //
 // Rows are streamed from memory-mapped files into the new file. The memory that a pass needs does not grow with the
@@ -47,5 +90,6 @@
 // them (package deletes).
 //
 // Locks: cycles do not overlap, so the state of a cycle needs a lock only where its jobs share it. The mutex of the
-// lock is an innermost lock; that of the status is taken before it. Neither is held over I/O.
+// lock is an innermost lock; that of the status is taken before it. Neither is held over I/O, nor is the
+// mutex of a Watch.
 package compactor

@@ -15,7 +15,7 @@ type tableJob struct {
 	c     *Compactor
 	t     *table
 	rules *ruleset
-	// mu guards what the jobs of a pass share: the rules, and the compactor's seen and carried.
+	// mu guards what the jobs of a pass share: the rules, and the compactor's seen, carried and unpublished.
 	mu *sync.Mutex
 	// compact is set if the table may be compacted in this pass.
 	compact bool
@@ -37,6 +37,11 @@ func (n need) any() bool { return n.compact || n.expire || n.requests || n.merge
 func (j *tableJob) run(ctx context.Context, ms manifests) (err error) {
 	if err := j.t.list(ctx, ms); err != nil {
 		return err
+	}
+	for _, key := range j.t.late {
+		if err := j.c.removeLate(ctx, j.t.bucket, key); err != nil {
+			return err
+		}
 	}
 	j.damaged = ms.unread(j.t.p, j.t.name)
 	for _, m := range j.damaged {
@@ -67,6 +72,13 @@ func (j *tableJob) run(ctx context.Context, ms manifests) (err error) {
 		return err
 	}
 	defer o.close()
+	defer func() {
+		if err != nil && len(o.written) > 0 {
+			j.mu.Lock()
+			defer j.mu.Unlock()
+			j.c.unpublished = append(j.c.unpublished, unpublished{j.t, o.written})
+		}
+	}()
 	if n.expire || n.requests {
 		defer func() { j.c.metrics.markSeconds.WithLabelValues(statusOf(err)).Observe(j.c.now().Sub(began).Seconds()) }()
 	}
@@ -166,6 +178,9 @@ func (j *tableJob) write(ctx context.Context, o *openTable, plans map[*compactio
 		if err := marks.add(m.series, []byte(m.name.Key())); err != nil {
 			return nil, err
 		}
+	}
+	if err := j.c.announceHorizon(ctx, plans); err != nil {
+		return nil, err
 	}
 	if err := j.c.publish(ctx, o, outputs, merged, marks, j.damaged); err != nil {
 		return nil, err

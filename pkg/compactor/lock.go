@@ -90,43 +90,43 @@ func (l *lock) checkHeld() error {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.until.IsZero() || !l.now().Before(l.until) {
+	if !l.runningLocked() {
 		return errLost
 	}
 	return nil
 }
 
-// acquire takes or renews the lock and reports whether it is held now.
+// acquire takes or renews the lock before a pass, and reports whether it is held now.
 func (l *lock) acquire(ctx context.Context) (bool, error) {
 	newest, fence, err := l.newest(ctx)
 	if err != nil {
 		return false, fmt.Errorf("cannot read the compactor's lock: %w", err)
 	}
-	l.mu.Lock()
-	held := l.fence
-	l.mu.Unlock()
-	begun := l.now()
-	switch {
-	case newest != nil && held == fence && (newest.Nonce == l.nonce || newest.damage != nil && l.conditional > 0) && l.checkHeld() == nil:
-		err = l.bucket.Put(ctx, lockKey(fence), l.body(begun))
-	case newest != nil && newest.Holder != l.id && !newest.free(begun, l.ttl):
-		l.lose()
-		return false, nil
-	default:
-		l.lose()
-		fence++
-		var won bool
-		if won, err = l.create(ctx, fence, l.body(begun)); err == nil && !won {
-			return false, nil
-		}
+	if l.isOwn(newest, fence) {
+		err := l.extend(ctx, fence)
+		return err == nil, err
 	}
+	l.lose()
+	begun := l.now()
+	if newest != nil && newest.Holder != l.id && !newest.free(begun, l.ttl) {
+		return false, nil
+	}
+	fence++
+	won, err := l.create(ctx, fence, l.body(begun))
 	if err != nil {
 		return false, fmt.Errorf("cannot take the compactor's lock: %w", err)
+	}
+	if !won {
+		return false, nil
+	}
+	// The key of a fence is free again once a later holder has removed its object.
+	if greatest, _, err := l.greatest(ctx); err != nil || greatest > fence {
+		return false, err
 	}
 	l.mu.Lock()
 	l.fence, l.until = fence, begun.Add(l.ttl)
 	l.mu.Unlock()
-	if newest != nil && newest.damage != nil && fence != held {
+	if newest != nil && newest.damage != nil {
 		l.quarantine(ctx, fence-1, newest.damage)
 	}
 	l.removeOlder(ctx, fence)
@@ -147,16 +147,26 @@ func (l *lock) body(now time.Time) []byte {
 	return body
 }
 
-// newest returns the object with the greatest fence, nil if there is none.
-func (l *lock) newest(ctx context.Context) (*lease, uint64, error) {
-	var fence uint64
-	var written time.Time
-	err := l.bucket.List(ctx, lockPrefix, func(o objstore.ObjectInfo) error {
-		if n, err := strconv.ParseUint(strings.TrimPrefix(o.Key, lockPrefix), 16, 64); err == nil && n >= fence {
+// fenceOf returns the fence of a lock's object. ok is false for the key of a foreign file.
+func fenceOf(key string) (fence uint64, ok bool) {
+	fence, err := strconv.ParseUint(strings.TrimPrefix(key, lockPrefix), 16, 64)
+	return fence, err == nil && key == lockKey(fence)
+}
+
+// greatest returns the greatest fence, 0 if there is none, and when its object was written.
+func (l *lock) greatest(ctx context.Context) (fence uint64, written time.Time, err error) {
+	err = l.bucket.List(ctx, lockPrefix, func(o objstore.ObjectInfo) error {
+		if n, ok := fenceOf(o.Key); ok && n >= fence {
 			fence, written = n, o.ModTime
 		}
 		return nil
 	})
+	return fence, written, err
+}
+
+// newest returns the object with the greatest fence, nil if there is none.
+func (l *lock) newest(ctx context.Context) (*lease, uint64, error) {
+	fence, written, err := l.greatest(ctx)
 	if err != nil || fence == 0 {
 		return nil, 0, err
 	}
@@ -166,8 +176,10 @@ func (l *lock) newest(ctx context.Context) (*lease, uint64, error) {
 	}
 	h := &lease{}
 	if err == nil {
-		if err = json.Unmarshal(body, h); err != nil || h.Holder == "" {
+		if err = json.Unmarshal(body, h); err != nil {
 			err = fmt.Errorf("%w: %w", errDamaged, err)
+		} else if h.Holder == "" {
+			err = fmt.Errorf("%w: it names no holder", errDamaged)
 		}
 	}
 	if err != nil && !isDamaged(err) {
@@ -240,7 +252,7 @@ func (l *lock) contend(ctx context.Context, fence uint64, body []byte) (bool, er
 // removeOlder removes the objects of earlier holders.
 func (l *lock) removeOlder(ctx context.Context, fence uint64) {
 	err := l.bucket.List(ctx, lockPrefix, func(o objstore.ObjectInfo) error {
-		if o.Key < lockKey(fence) {
+		if n, ok := fenceOf(o.Key); ok && n < fence {
 			return l.bucket.Delete(ctx, o.Key)
 		}
 		return nil
@@ -271,36 +283,4 @@ func (l *lock) release(ctx context.Context) error {
 		err = l.bucket.Put(ctx, lockKey(fence), body)
 	}
 	return err
-}
-
-// keep renews the lock until the context ends. The context that it returns ends when the lock is lost.
-func (l *lock) keep(ctx context.Context) (work context.Context, stop func()) {
-	work, cancel := context.WithCancelCause(ctx)
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		ticker := time.NewTicker(l.ttl / 4)
-		defer ticker.Stop()
-		for {
-			select {
-			case <-work.Done():
-				return
-			case <-ticker.C:
-			}
-			attempt, end := context.WithTimeout(work, l.ttl/4)
-			_, err := l.acquire(attempt)
-			end()
-			if err != nil && work.Err() == nil {
-				l.logger.Warn("cannot renew compactor lock", "err", err)
-			}
-			if l.checkHeld() != nil {
-				cancel(errLost)
-				return
-			}
-		}
-	}()
-	return work, func() {
-		cancel(nil)
-		<-done
-	}
 }

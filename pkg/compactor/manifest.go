@@ -119,8 +119,10 @@ func readManifests(ctx context.Context, b objstore.Bucket) (manifests, error) {
 		}
 		m := &manifest{key: key}
 		if err == nil {
-			if err = json.Unmarshal(body, m); err != nil || m.Table == "" || m.Created == 0 {
+			if err = json.Unmarshal(body, m); err != nil {
 				err = fmt.Errorf("%w: %w", errDamaged, err)
+			} else if m.Table == "" || m.Created == 0 {
+				err = fmt.Errorf("%w: it names no table or no time", errDamaged)
 			}
 		}
 		if err != nil {
@@ -165,14 +167,18 @@ func (m *manifest) write(ctx context.Context, b objstore.Bucket) error {
 	return objstore.Sync(ctx, b)
 }
 
-// Superseded returns the keys of the superseded index files in a bucket. Only lookups that began before may use them:
-// they reference chunks of which lines were deleted. So a manifest that cannot be read is an error.
+// Superseded returns the keys of the superseded and the revoked index files in a bucket. Only lookups that began before
+// may use them: they reference chunks of which lines were deleted. So a manifest that cannot be read is an error.
 func Superseded(ctx context.Context, b objstore.Bucket) (map[string]bool, error) {
 	ms, err := readManifests(ctx, b)
 	if err != nil {
 		return nil, err
 	}
-	gone := map[string]bool{}
+	ns, err := readNotices(ctx, []objstore.Bucket{b}, nil)
+	if err != nil {
+		return nil, err
+	}
+	gone := ns.revoked()
 	for _, m := range ms {
 		if isDamaged(m.unread) {
 			return nil, fmt.Errorf("cannot tell which index files of table %s count: start the store, and its next compaction repairs that: %w", m.Table, m.unread)
@@ -195,7 +201,7 @@ func (c *Compactor) removeSuperseded(ctx context.Context, b objstore.Bucket, all
 	var errs []error
 	for _, m := range all {
 		done := false
-		if m.unread == nil && !m.next(c.cfg.Staleness).After(c.now()) {
+		if m.unread == nil && (c.isRevoked(m) || !m.next(c.cfg.Staleness).After(c.now())) {
 			var err error
 			done, err = c.apply(ctx, b, m, all)
 			errs = append(errs, err) // A failure does not stop the others.
@@ -213,7 +219,7 @@ func (c *Compactor) apply(ctx context.Context, b objstore.Bucket, m *manifest, a
 	if err := errors.Join(ctx.Err(), c.lock.checkHeld()); err != nil {
 		return false, err
 	}
-	remove := m.Removed > 0
+	remove := m.Removed > 0 || c.isRevoked(m)
 	if !remove {
 		missing, err := c.missing(ctx, b, m, all)
 		if err != nil {
@@ -252,13 +258,23 @@ func (c *Compactor) leave(ctx context.Context) error {
 				files++
 			}
 		}
-		if files == 0 {
+		ns, err := readNotices(ctx, []objstore.Bucket{b}, nil)
+		if err != nil {
+			return err
+		}
+		if files+len(ns.of(kindRevoked)) == 0 {
 			continue
 		}
 		if held, err := c.lock.acquire(ctx); err != nil || !held {
 			return errors.Join(err, errLost)
 		}
-		if _, err := c.removeSuperseded(ctx, b, all); err != nil {
+		work := c.lock.guard(ctx)
+		c.revoked = ns.revoked()
+		_, err = c.removeSuperseded(work, b, all)
+		for _, n := range ns.of(kindRevoked) {
+			err = errors.Join(err, c.removeListed(work, n))
+		}
+		if err != nil {
 			return err
 		}
 	}

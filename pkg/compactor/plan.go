@@ -37,6 +37,8 @@ type plan struct {
 	// count is the number of chunk rows that are removed, by reason; kept is the number of the others.
 	count map[reason]int
 	kept  int
+	// horizon covers the chunks that retention removes.
+	horizon horizon
 }
 
 // streamID is a stream of a tenant.
@@ -207,6 +209,7 @@ func (p *plan) countChunks() error {
 		}
 		if why, ok := p.goes(id, key, name); ok {
 			p.count[why]++
+			p.noteRemoved(id.tenant, name.Through, why)
 			gone++
 			return nil
 		}

@@ -191,13 +191,17 @@ func (r *rewriter) open(ctx context.Context, name schema.ChunkName) (*chunk.Chun
 func (r *rewriter) put(ctx context.Context, id streamID, like *chunk.Chunk, b *chunk.Builder, enc compress.Encoding, version4 bool) error {
 	n := b.Chunk()
 	n.Tenant, n.Fingerprint, n.Labels = like.Tenant, like.Fingerprint, like.Labels
-	object, ref, err := chunk.Marshal(n, chunk.Options{Encoding: enc, Version4: version4, BlockSize: r.c.cfg.BlockSize})
+	object, ref, err := r.c.marshalChunk(n, chunk.Options{Encoding: enc, Version4: version4, BlockSize: r.c.cfg.BlockSize})
 	if err != nil {
 		return fmt.Errorf("cannot write a new chunk for %s: %w", id.tenant, err)
 	}
 	if err := r.c.lock.checkHeld(); err != nil {
 		return err
 	}
+	name := schema.ChunkName{ChunkRef: ref, Layout: r.c.periods.LayoutOf(ref.From)}
+	r.p.o.mu.Lock()
+	r.p.o.written = append(r.p.o.written, mark{id.series, name})
+	r.p.o.mu.Unlock()
 	if _, err := r.c.deps.Chunks.PutObject(ctx, ref, object); err != nil {
 		return err
 	}
@@ -206,7 +210,6 @@ func (r *rewriter) put(ctx context.Context, id streamID, like *chunk.Chunk, b *c
 	if err := pointChunkWritten.Hit(); err != nil {
 		return err
 	}
-	name := schema.ChunkName{ChunkRef: ref, Layout: r.c.periods.LayoutOf(ref.From)}
 	if written, err := chunk.OpenRef(object, ref); err == nil {
 		name.KB, name.Entries = written.IndexSize()
 		name.Sized = true

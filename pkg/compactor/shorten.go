@@ -77,6 +77,8 @@ type retentions struct {
 	Version  int                `json:"version"`
 	Defaults inForce            `json:"defaults"`
 	Tenants  map[string]inForce `json:"tenants,omitempty"`
+	// Writer is the nonce of the process that wrote the object.
+	Writer string `json:"writer,omitempty"`
 }
 
 // held returns the previous retention of a tenant if it is still in force, in addition to the current limits; otherwise
@@ -93,7 +95,8 @@ func (r *retentions) held(tenant string) *period {
 }
 
 // retentions compares the limits with the stored retention, and returns what is in force now. Without the object the
-// current limits are in force at once. If it is damaged, all chunks are kept for Config.ShortenAfter.
+// current limits are in force at once. If it is damaged or its write was not finished, all chunks are kept for
+// Config.ShortenAfter.
 func (c *Compactor) retentions(ctx context.Context, now time.Time) (*retentions, error) {
 	if c.cfg.ShortenAfter <= 0 {
 		return &retentions{}, nil
@@ -122,8 +125,10 @@ func (c *Compactor) retentions(ctx context.Context, now time.Time) (*retentions,
 		before = &retentions{}
 	case err != nil:
 		return nil, fmt.Errorf("cannot read which retention was in force: %w", err)
+	case slices.ContainsFunc(c.notices.of(kindRetention), func(n *notice) bool { return n.writer == before.Writer }):
+		before = &retentions{} // The write may have been late, and have replaced a newer object.
 	}
-	next := &retentions{Version: retentionVersion, Tenants: map[string]inForce{}}
+	next := &retentions{Version: retentionVersion, Tenants: map[string]inForce{}, Writer: before.Writer}
 	next.Defaults = c.advance("", before.Defaults, periodOf(o.Defaults()), now)
 	names := slices.Concat(o.Tenants(), slices.Collect(maps.Keys(before.Tenants)))
 	slices.Sort(names)
@@ -141,13 +146,18 @@ func (c *Compactor) retentions(ctx context.Context, now time.Time) (*retentions,
 	if err != nil || string(text) == string(body) {
 		return next, err
 	}
-	if err := c.lock.checkHeld(); err != nil {
+	next.Writer = c.lock.nonce
+	if text, err = json.Marshal(next); err != nil {
+		return nil, err
+	}
+	announced := c.newNotice(b, kindRetention, "")
+	if err := announced.write(ctx); err != nil {
 		return nil, err
 	}
 	if err := b.Put(ctx, retentionKey, text); err != nil {
 		return nil, fmt.Errorf("cannot note which retention is in force: %w", err)
 	}
-	return next, nil
+	return next, announced.remove(ctx)
 }
 
 // advance returns what is in force for a tenant, or for all without limits of their own, if next is the retention in

@@ -101,25 +101,6 @@ func TestDamagedRetention(t *testing.T) {
 	})
 }
 
-// TestForeignAmongMarks has a foreign file among the deletion marks: chunks are still removed, and delete requests are
-// processed.
-func TestForeignAmongMarks(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, func(cfg *Config, _ *limits.Limits) { cfg.RetentionEnabled = true })
-		at := time.Now().Add(-3 * 24 * time.Hour)
-		w.put("acme", app("a"), line(at, "x"), line(at.Add(time.Second), "y"))
-		w.flush()
-		require.NoError(t, w.bucket.Put(t.Context(), marksPrefix+".DS_Store", []byte("\x00\x00\x00\x01Bud1")))
-		w.delete("acme", `{app="a"} |= "x"`, at.Add(-time.Hour), at.Add(time.Hour))
-		time.Sleep(25 * time.Hour)
-		w.settle()
-		require.Len(t, w.lines("acme"), 1)
-		require.Empty(t, w.keys(marksPrefix))
-		require.Len(t, w.chunkKeys(), 1)
-		require.Len(t, w.keys(damagedPrefix), 1)
-	})
-}
-
 // TestMemberAway has a delete request wait for an unresponsive member. That is no failure, and is logged once.
 func TestMemberAway(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

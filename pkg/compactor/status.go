@@ -79,7 +79,7 @@ func (c *Compactor) Status() Status {
 	c.lock.mu.Lock()
 	defer c.lock.mu.Unlock()
 	out.Fence = c.lock.fence
-	out.Owner = !c.lock.until.IsZero() && c.now().Before(c.lock.until)
+	out.Owner = c.lock.runningLocked()
 	return out
 }
 

@@ -42,6 +42,9 @@ type table struct {
 	objects map[schema.IndexFile]objstore.ObjectInfo
 	damaged int
 	bad     *badFiles
+	// revoked are the keys of the index files that do not count, and late those of them that were listed.
+	revoked map[string]bool
+	late    []string
 }
 
 // listTables returns the tables of all periods, newest first.
@@ -51,7 +54,7 @@ func (c *Compactor) listTables(ctx context.Context) ([]*table, error) {
 		p := &c.periods[i]
 		b := c.deps.Bucket(i)
 		err := shipper.EachTable(ctx, c.periods, i, b, func(day int64, name string) error {
-			out = append(out, &table{period: i, day: day, name: name, p: p, bucket: b, bad: &c.bad})
+			out = append(out, &table{period: i, day: day, name: name, p: p, bucket: b, bad: &c.bad, revoked: c.revoked})
 			return nil
 		})
 		if err != nil {
@@ -67,7 +70,7 @@ func (t *table) list(ctx context.Context, ms manifests) error {
 	gone := ms.of(t.p, t.name)
 	prefix := t.p.TableKey(t.name)
 	t.files, t.pending = nil, ms.pending(t.p, t.name)
-	t.objects, t.damaged = map[schema.IndexFile]objstore.ObjectInfo{}, 0
+	t.objects, t.damaged, t.late = map[schema.IndexFile]objstore.ObjectInfo{}, 0, nil
 	listed := map[string]bool{}
 	err := t.bucket.List(ctx, prefix, func(o objstore.ObjectInfo) error {
 		f, ok := schema.ParseIndexKey(prefix, o.Key)
@@ -78,6 +81,8 @@ func (t *table) list(ctx context.Context, ms manifests) error {
 		bad, absent := t.bad.find(t.bucket, o)
 		switch {
 		case !ok:
+		case t.revoked[o.Key]:
+			t.late = append(t.late, o.Key)
 		case gone[o.Key]: // It is superseded.
 		case bad && !absent:
 			t.damaged++
@@ -140,6 +145,8 @@ type openTable struct {
 	mu sync.Mutex
 	// moved are chunks under old keys, from which they were copied to the keys that the new files reference.
 	moved []mark
+	// written are the new chunks.
+	written []mark
 }
 
 // fileCopy is a file on the local disk: the copy of an object, or what several were merged into.

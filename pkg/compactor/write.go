@@ -4,14 +4,10 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"time"
-
-	"golang.org/x/sync/errgroup"
 
 	"logstore/pkg/format/boltindex"
 	"logstore/pkg/format/schema"
@@ -135,22 +131,12 @@ func (c *Compactor) publish(ctx context.Context, o *openTable, outputs []*output
 	for _, damaged := range insteadOf {
 		m.Since = min(cmp.Or(m.Since, m.Created), damaged.Created)
 	}
-	group, groupCtx := errgroup.WithContext(ctx)
-	group.SetLimit(c.cfg.UploadParallelism)
 	for _, out := range outputs {
 		m.Superseded = append(m.Superseded, o.superseded(out.group)...)
-		if out.rows == 0 {
-			continue // Nothing is left: no file replaces the superseded ones.
-		}
-		group.Go(func() error { return c.uploadFile(groupCtx, o, out, stamp, merged) })
 	}
-	if err := group.Wait(); err != nil {
+	var err error
+	if m.Published, err = c.uploadFiles(ctx, o, outputs, stamp, merged); err != nil {
 		return err
-	}
-	for _, out := range outputs {
-		if out.name != "" {
-			m.Published = append(m.Published, out.file().Key(o.p.TableKey(o.name)))
-		}
 	}
 	if err := objstore.Sync(ctx, o.bucket); err != nil {
 		return err
@@ -188,23 +174,6 @@ func (o *openTable) replace(outputs []*output) {
 // file returns the object that the output became.
 func (out *output) file() schema.IndexFile {
 	return schema.IndexFile{Tenant: out.group.tenant, Name: out.name}
-}
-
-func (c *Compactor) uploadFile(ctx context.Context, o *openTable, out *output, stamp int64, merged bool) error {
-	name, object, err := o.marshal(out, stamp, merged)
-	if err != nil || object == nil {
-		return err
-	}
-	out.name = name
-	key := out.file().Key(o.p.TableKey(o.name))
-	if err := c.lock.checkHeld(); err != nil {
-		return err
-	}
-	if err := o.bucket.Put(ctx, key, object); err != nil {
-		return fmt.Errorf("cannot upload %s: %w", key, err)
-	}
-	c.metrics.bytesUploaded.Add(float64(len(object)))
-	return errors.Join(os.Remove(out.path), pointUploaded.Hit())
 }
 
 // logTable logs what was done with a table, and updates its metrics.

@@ -1,0 +1,159 @@
+package compactor
+
+import (
+	"context"
+	"log/slog"
+	"math"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"logstore/pkg/objstore"
+)
+
+// watchInterval returns how often members read the notices: several times before a published change is seen.
+func (c *Config) watchInterval() time.Duration {
+	return max(min(c.Grace/4, c.LockTTL/12), 500*time.Millisecond)
+}
+
+// Watch reads the notices of the leader on each member, whether it is the leader or not. It is safe for concurrent use.
+type Watch struct {
+	cfg     Config
+	buckets []objstore.Bucket
+	logger  *slog.Logger
+
+	mu   sync.Mutex
+	view *watchView
+}
+
+// watchView is the result of one reading of the notices. It is immutable.
+type watchView struct {
+	// began is when the reading began; zero before the first.
+	began   time.Time
+	notices notices
+	revoked map[string]bool
+	horizon *horizon
+}
+
+// youngerThan reports whether the reading began less than the given time ago, by the monotonic and the wall clock.
+func (v *watchView) youngerThan(age time.Duration) bool {
+	return !v.began.IsZero() && time.Since(v.began) < age && time.Since(v.began.Round(0)) < age
+}
+
+// NewWatch returns a watch over the buckets of the index that has not read them yet.
+func NewWatch(cfg *Config, index []objstore.Bucket, logger *slog.Logger) *Watch {
+	w := &Watch{cfg: *cfg, logger: logger, view: &watchView{horizon: &horizon{}}}
+	for _, b := range index {
+		if !slices.Contains(w.buckets, b) {
+			w.buckets = append(w.buckets, b)
+		}
+	}
+	return w
+}
+
+// Run reads the notices periodically until the context ends.
+func (w *Watch) Run(ctx context.Context) error {
+	ticker := time.NewTicker(w.cfg.watchInterval())
+	defer ticker.Stop()
+	for failing := false; ; {
+		_, err := w.read(ctx)
+		if err != nil && !failing && ctx.Err() == nil {
+			w.logger.Warn("cannot read the compactor's notices, retrying", "err", err)
+		}
+		failing = err != nil
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-ticker.C:
+		}
+	}
+}
+
+func (w *Watch) current() *watchView {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.view
+}
+
+// read reads the notices. Several readings may run at the same time; the one that began last is kept.
+func (w *Watch) read(ctx context.Context) (*watchView, error) {
+	began := time.Now()
+	all, err := readNotices(ctx, w.buckets, w.current().notices)
+	if err != nil {
+		return nil, err
+	}
+	v := &watchView{began: began, notices: all, revoked: all.revoked(), horizon: all.horizon()}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	v.horizon.raise(w.view.horizon)
+	if !began.Before(w.view.began) {
+		w.view = v
+	}
+	return v, nil
+}
+
+// Horizon returns the time in nanoseconds before which retention may have removed lines of a tenant, so that results
+// must neither be cached nor taken from a cache. It is math.MinInt64 if nothing was removed, and math.MaxInt64 if the
+// notices were not read for so long that lookups may see a removal that the watch does not know.
+func (w *Watch) Horizon(tenant string) int64 {
+	v := w.current()
+	if !v.youngerThan(max(w.cfg.Grace, 4*w.cfg.watchInterval())) {
+		return math.MaxInt64
+	}
+	return v.horizon.of(tenant)
+}
+
+// KnownHorizon is like Horizon, but returns what was read last, however long ago that was.
+func (w *Watch) KnownHorizon(tenant string) int64 { return w.current().horizon.of(tenant) }
+
+// Condemned reports whether a chunk with this content key may be removed at any moment. A new chunk must not get it.
+func (w *Watch) Condemned(contentKey string) bool { return w.current().notices.condemned(contentKey) }
+
+// WithoutRevoked returns buckets whose listings lack the revoked index files, for lookups. Equal buckets stay equal.
+func (w *Watch) WithoutRevoked(buckets ...objstore.Bucket) []objstore.Bucket {
+	out := make([]objstore.Bucket, len(buckets))
+	for i, b := range buckets {
+		out[i] = watchedBucket{Bucket: b, watch: w}
+	}
+	return out
+}
+
+type watchedBucket struct {
+	objstore.Bucket
+	watch *Watch
+}
+
+// Unwrap returns the bucket inside.
+func (b watchedBucket) Unwrap() objstore.Bucket { return b.Bucket }
+
+// List implements objstore.Bucket. A file is revoked before it appears, so the notices count that were read after the
+// listing. A recent reading without an upload will do as well: an upload is announced for at least half of the lock's
+// TTL before a successor revokes it.
+func (b watchedBucket) List(ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error) error {
+	var listed []objstore.ObjectInfo
+	compacted := false
+	err := b.Bucket.List(ctx, prefix, func(o objstore.ObjectInfo) error {
+		listed = append(listed, o)
+		compacted = compacted || strings.Contains(o.Key[strings.LastIndexByte(o.Key, '/')+1:], filePrefix)
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	v := b.watch.current()
+	if compacted && (!v.youngerThan(b.watch.cfg.LockTTL/4) || len(v.notices.of(kindUpload)) > 0) {
+		if v, err = b.watch.read(ctx); err != nil {
+			return err
+		}
+	}
+	for _, o := range listed {
+		if v.revoked[o.Key] {
+			continue
+		}
+		if err := fn(o); err != nil {
+			return err
+		}
+	}
+	return nil
+}
