@@ -72,6 +72,7 @@ type App struct {
 	// hidden counts the lines that delete requests hide.
 	hidden      *querier.DeletePreview
 	compactor   *compactor.Compactor
+	notices     *compactor.Watch
 	ring        *ring.Ring
 	rpcServer   *rpc.Server
 	peers       *rpc.Pool
@@ -181,9 +182,7 @@ func (a *App) newIngester() error {
 	if a.set.Store.SkipIndexes.Enabled {
 		deps.SkipIndexes = a.store.SkipIndexes()
 	}
-	if a.deletes != nil {
-		deps.Replaced = a.deletes.WasRewritten
-	}
+	deps.Replaced = a.isChunkKeyTaken
 	if a.set.Clustered {
 		deps.IsSecondary = a.isSecondaryReplica
 	}
@@ -221,6 +220,7 @@ func (a *App) newPatterns() (err error) {
 	a.patterns, err = patterns.NewMembers(*a.set.Patterns, patterns.Deps{
 		Members: a.members, Server: a.rpcServer, Deletes: a.deletes, Logger: a.logger.With("component", "patterns"),
 		Observe: func(fn func(string, []writeapi.Stream)) func() { return a.ingester.Observe(fn) },
+		Horizon: a.notices.KnownHorizon,
 		Owns: func(tenant string, hash uint64) bool {
 			owner, ok := a.ring.Owner(ring.Token(tenant, hash))
 			return !ok || owner.Self
@@ -337,7 +337,7 @@ func (a *App) Run(ctx context.Context) error {
 	})
 	a.readDeletes(ctx)
 	parts.Start("deletes", server.IfAny(a.deletes != nil, a.deletes.Run))
-	parts.Start("shipper", a.shipper.Run)
+	parts.Start("shipper", a.runIndex)
 	parts.Start("ingester", a.ingester.Run)
 	parts.Start("distributor", a.distributor.Run)
 	parts.Start("compactor", a.compactor.Run)

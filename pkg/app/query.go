@@ -39,6 +39,7 @@ func (a *App) newQuerier() error {
 	a.querier, err = querier.New(a.set.Querier, querier.Deps{
 		Sources: a.hideDeleted(read), Limits: a.limits, Observe: pushes.Observe, Logger: a.logger.With("component", "querier"), Registerer: a.registry,
 		Changes: a.cacheVersions(written), Generation: generation,
+		Horizon: a.notices.Horizon,
 		Caches: querier.Caches{
 			Results: a.caches.results, Instant: a.caches.instant, Stats: a.caches.stats, Volume: a.caches.volume,
 			Series: a.caches.series, Labels: a.caches.labels, Index: a.caches.index,

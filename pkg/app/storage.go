@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"logstore/pkg/cache"
+	"logstore/pkg/compactor"
 	"logstore/pkg/config/bucketset"
 	"logstore/pkg/objstore"
 	"logstore/pkg/shipper"
@@ -27,6 +28,8 @@ func (a *App) newStorage() error {
 	if err != nil {
 		return err
 	}
+	a.notices = compactor.NewWatch(&a.set.Compactor, index, a.logger.With("component", "compactor"))
+	index = a.notices.WithoutRevoked(index...)
 	deps := shipper.Deps{
 		Periods: a.periods, Bucket: func(i int) objstore.Bucket { return index[i] }, Uploading: a.writeSkipIndexes, Uploaded: a.notifyIndexChanged,
 		Transfer: a.indexTransfer(), Logger: a.logger.With("component", "shipper"), Registerer: a.registry,

@@ -28,6 +28,9 @@ var call = cluster.Call[question, []Pattern]{Name: "patterns", Question: cluster
 
 // Deps has the dependencies of Members.
 type Deps struct {
+	// Horizon returns the time in nanoseconds before which retention has removed lines of a tenant; it may be nil.
+	// Counts of earlier times are not returned.
+	Horizon func(tenant string) int64
 	Members *cluster.Members
 	// Server serves the calls of other members.
 	Server *rpc.Server
@@ -224,7 +227,11 @@ func (m *Members) local(ctx context.Context, matchers []*labels.Matcher, from, t
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
-		all = append(all, m.store.Patterns(id, matchers, from, to, step)...)
+		kept := from
+		if m.deps.Horizon != nil {
+			kept = max(from, m.deps.Horizon(id))
+		}
+		all = append(all, m.store.Patterns(id, matchers, kept, to, step)...)
 	}
 	return all, nil
 }

@@ -81,6 +81,9 @@ type Deps struct {
 	// Changes returns the write counters for an interval of each member that a query reads; nil means that no results
 	// are cached. It fails if one of them does not answer.
 	Changes func(ctx context.Context, tenant string, span model.Interval) ([]dataversion.State, error)
+	// Horizon returns the time in nanoseconds before which retention may have removed lines of the tenant; nil means
+	// never. Results of earlier times are not cached, and none is if it returns math.MaxInt64.
+	Horizon func(tenant string) int64
 	// Generation returns a text that is another after each change of the tenant's delete requests; nil means there are
 	// none.
 	Generation func(tenant string) string

@@ -118,6 +118,14 @@ func (r *request) openResultsCache(c cache.Cache, span model.Interval, freshness
 		// An hour more: the compactor's clock, and the time between its rounds.
 		k.oldest = now.Add(time.Hour - period).UnixNano()
 	}
+	if horizon := r.q.deps.Horizon; horizon != nil {
+		for _, id := range r.ids {
+			k.oldest = max(k.oldest, horizon(id))
+		}
+	}
+	if k.oldest >= span.End {
+		return nil
+	}
 	return k
 }
 
