@@ -28,7 +28,7 @@ ui: ## builds the web page anew
 build: ## the binary, static
 	CGO_ENABLED=0 $(GO) build -trimpath -ldflags '$(LDFLAGS)' -o $(BIN)/logstore ./cmd/logstore
 
-PARTS := tools lint unit race fuzz deploy-check integration released
+PARTS := tools lint unit race fuzz deploy-check integration
 test: ## everything; each part prints its time
 	@for part in $(PARTS); do \
 		begin=$$(date +%s); $(MAKE) --no-print-directory $$part || exit 1; \
@@ -80,10 +80,8 @@ release-snapshot: ## a whole release without publishing; needs docker and syft
 integration: build ## whole processes, real servers
 	LOGSTORE_BIN=$(BIN)/logstore ./scripts/integration.sh -timeout 25m
 
-RELEASED := ../shared/released
-released: build ## opens the data of released versions, and looks for all that they offered, where both are recorded
-	@if [ ! -d $(RELEASED) ]; then echo "released: skipped, there is no $(RELEASED)"; else \
-		$(RELEASED)/check-released.sh $(BIN)/logstore && $(RELEASED)/offers.sh $(BIN)/logstore; fi
+released: build ## only those integration tests that open the data of released versions and look for all that they offered
+	LOGSTORE_BIN=$(BIN)/logstore $(TEST) -run Release ./integration/upgrade
 
 bench: ## Go benchmarks; compare two runs with benchstat
 	$(GO) test -run '^$$' -bench . -benchmem ./pkg/... ./internal/...

@@ -1,15 +1,18 @@
 #!/usr/bin/env bash
 # rolling-upgrade.sh [COMMIT...]: upgrades three members from each released COMMIT to this version under load, one after the other, and
-# back. It builds the old versions; the new one is $LOGSTORE_BIN, or bin/logstore. Needs the history of git.
+# back. Without COMMIT it takes each release of integration/upgrade/testdata.
+# It builds the old versions; the new one is $LOGSTORE_BIN, or bin/logstore. Needs the history of git.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 dir=$(mktemp -d)
 trap 'rm -rf "$dir"' EXIT
-[[ $# -gt 0 ]] || set -- 285862c f2c1d9f
+if [[ $# -eq 0 ]]; then
+	for data in integration/upgrade/testdata/*/data.tar.gz; do set -- "$@" "$(basename "$(dirname "$data")")"; done
+fi
 for old; do
 	if ! git cat-file -e "$old^{commit}" 2>/dev/null; then
-		echo "rolling-upgrade: $old is skipped, as that commit is not here"
-		continue
+		echo "rolling-upgrade: commit $old is not here; in a shallow clone run git fetch --unshallow" >&2
+		exit 1
 	fi
 	mkdir "$dir/$old"
 	git archive "$old" | tar -x -C "$dir/$old"

@@ -6,27 +6,46 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"logstore/integration/harness"
 )
 
-// offered returns the lines of a list of what a released version offered.
-func offered(t *testing.T, name string) []string {
+// listed returns the lines of a list of the release.
+func (r *release) listed(t *testing.T, name string) []string {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join(releasedDirectory, name))
-	require.NoError(t, err)
-	return harness.LinesOf(string(text))
+	return strings.FieldsFunc(r.read(t, name), func(c rune) bool { return c == '\n' })
+}
+
+// record replaces a list of the release if -update is set.
+func (r *release) record(t *testing.T, name string, list []string) {
+	t.Helper()
+	var text strings.Builder
+	for _, line := range slices.Compact(slices.Sorted(slices.Values(list))) {
+		text.WriteString(line + "\n")
+	}
+	r.recorded(t, name, text.String())
+}
+
+// inherited returns the lines that the releases before r have in a list of additions.
+func (r *release) inherited(t *testing.T, name string) (list []string) {
+	t.Helper()
+	for _, earlier := range releases[:slices.Index(releases, r)] {
+		list = append(list, earlier.listed(t, name)...)
+	}
+	return list
 }
 
 // missing returns the lines of old that are not in now.
 func missing(old, now []string) []string {
-	slices.Sort(now)
+	now = slices.Sorted(slices.Values(now))
 	return slices.DeleteFunc(slices.Clone(old), func(line string) bool {
 		_, found := slices.BinarySearch(now, line)
 		return found
@@ -37,61 +56,113 @@ func missing(old, now []string) []string {
 func TestReleasedCommands(t *testing.T) {
 	t.Parallel()
 	var commands []string
-	for _, m := range regexp.MustCompile(`(?m)^ *"(.*)"\) words="(.*)" ;;$`).FindAllStringSubmatch(harness.Output(t, "completion", "bash"), -1) {
+	completion := harness.Output(t, "completion", "bash")
+	for _, m := range regexp.MustCompile(`(?m)^ *"(.*)"\) words="(.*)" ;;$`).FindAllStringSubmatch(completion, -1) {
 		for word := range strings.FieldsSeq(m[2]) {
 			commands = append(commands, strings.Join(strings.Fields("logstore "+m[1]+" "+word), " "))
 		}
 	}
-	require.Empty(t, missing(offered(t, "commands.txt"), commands), "commands or flags that disappeared")
 
 	// The reference has a row for each key with an effect, and lists the others after their block.
 	reference := harness.Output(t, "config", "reference")
 	var keys []string
 	for _, m := range regexp.MustCompile("(?m)^\\| `([^`]*)` \\| ").FindAllStringSubmatch(reference, -1) {
-		keys = append(keys, m[1])
+		if !strings.Contains(m[1], ": ") { // Such a row is about one value of a key.
+			keys = append(keys, m[1])
+		}
 	}
 	for _, m := range regexp.MustCompile("(?m)^- `([^`]*)`: (.*)$").FindAllStringSubmatch(reference, -1) {
 		for _, name := range regexp.MustCompile("`([^`]*)`").FindAllStringSubmatch(m[2], -1) {
 			keys = append(keys, m[1]+"."+name[1])
 		}
 	}
-	require.Empty(t, missing(offered(t, "keys.txt"), keys), "keys of the configuration that disappeared")
+
+	forEachRelease(t, func(t *testing.T, r *release) {
+		for name, now := range map[string][]string{"commands.txt": commands, "keys.txt": keys} {
+			r.record(t, name, missing(now, r.inherited(t, name)))
+			assert.Empty(t, missing(r.listed(t, name), now), "these lines of %s disappeared", r.path(name))
+		}
+	})
 }
 
-// TestReleasedRoutes checks that every HTTP route and every metric of a released version still exists.
+// TestReleasedRoutes checks that every HTTP route and every metric of a released version still exists, and every value
+// of the labels by which dashboards select series.
 func TestReleasedRoutes(t *testing.T) {
 	t.Parallel()
-	dir := unpackReleased(t)
-	require.NoError(t, os.RemoveAll(filepath.Join(dir, "boltdb-shipper-cache"))) // so that tables are downloaded, and counted
-	p := onReleased(t, dir)
-	p.Start()
-	variable := regexp.MustCompile(`{[a-z]*}`)
-	for _, route := range offered(t, "routes.txt") {
-		method, path, _ := strings.Cut(route, " ")
-		// Without credentials an existing route returns 401 and does nothing, or 200. Others return 404 or 405.
-		status, _ := harness.Asked(t, http.DefaultClient, method, p.URL+variable.ReplaceAllString(path, "x"), "", "", "")
-		require.Contains(t, []int{http.StatusOK, http.StatusUnauthorized}, status, route)
-	}
-
-	// A metric with labels appears with its first event.
-	const org = "acme"
-	push := fmt.Sprintf(`{"streams":[{"stream":{"a":"b"},"values":[["%d","x"],["1","too old"]]}]}`, time.Now().UnixNano())
-	harness.Asked(t, http.DefaultClient, http.MethodPost, p.URL+"/loki/api/v1/push", releasedOp, org, push)
-	for _, q := range releasedQuestions() {
-		if strings.HasPrefix(q.path, "/loki/api/v1/query") {
-			harness.Asked(t, http.DefaultClient, http.MethodGet, p.URL+q.path+"?"+q.form.Encode(), releasedOp, org, "")
+	forEachRelease(t, func(t *testing.T, r *release) {
+		s := newStore(t, r)
+		for _, cache := range []string{"boltdb-shipper-cache", "tsdb-shipper-cache"} {
+			require.NoError(t, os.RemoveAll(filepath.Join(s.dir, cache))) // so that tables are downloaded, and counted
 		}
+		s.start()
+		variable := regexp.MustCompile(`{[a-z]*}`)
+		for _, route := range append(r.inherited(t, "routes.txt"), r.listed(t, "routes.txt")...) {
+			method, path, _ := strings.Cut(route, " ")
+			// Without credentials an existing route returns 401 and does nothing, or 200. Others return 404 or 405.
+			target := s.URL + variable.ReplaceAllString(path, "x")
+			status, _ := harness.Asked(t, http.DefaultClient, method, target, "", "", "")
+			assert.Contains(t, []int{http.StatusOK, http.StatusUnauthorized}, status, route)
+		}
+
+		causeEvents(s)
+		if *update {
+			time.Sleep(10 * time.Second) // Periodic tasks have their first events meanwhile.
+			metrics, labels := exported(s)
+			r.record(t, "metrics.txt", metrics)
+			r.record(t, "labels.txt", labels)
+		}
+		want := append(r.listed(t, "metrics.txt"), r.listed(t, "labels.txt")...)
+		if runtime.GOOS != "linux" {
+			want = slices.DeleteFunc(want, func(line string) bool { return strings.HasPrefix(line, "process_") })
+		}
+		gone := want
+		for end := time.Now().Add(time.Minute); len(gone) > 0 && time.Now().Before(end); {
+			time.Sleep(200 * time.Millisecond)
+			gone = missing(want, slices.Concat(exported(s)))
+		}
+		require.Empty(t, gone, "metrics or label values that disappeared")
+	})
+}
+
+// causeEvents pushes, queries and flushes, because a metric with labels appears with its first event.
+func causeEvents(s *store) {
+	s.t.Helper()
+	who := caller{"op:correct horse", "acme"}
+	push := fmt.Sprintf(`{"streams":[{"stream":{"a":"b"},"values":[["%d","x"],["1","too old"]]}]}`,
+		time.Now().UnixNano())
+	harness.Asked(s.t, http.DefaultClient, http.MethodPost, s.URL+"/loki/api/v1/push", who.user, who.tenant, push)
+	for _, query := range []string{
+		`{app="web"} |= "warn"`,
+		`sum(rate({app="api"}[1h]))`,
+		`{app="web"} | json | status=500`,
+	} {
+		s.get(who, "/loki/api/v1/query_range", s.span("query", query)...)
+		s.get(who, "/loki/api/v1/query_range", "query", query)
 	}
-	harness.Asked(t, http.DefaultClient, http.MethodGet, p.URL+"/loki/api/v1/labels", releasedOp, org, "")
-	harness.Asked(t, http.DefaultClient, http.MethodPost, p.URL+"/flush", releasedOp, org, "")
-	gone := []string{"all"}
-	for deadline := time.Now().Add(time.Minute); len(gone) > 0 && time.Now().Before(deadline); time.Sleep(200 * time.Millisecond) {
-		_, text := harness.Asked(t, http.DefaultClient, http.MethodGet, p.URL+"/metrics", releasedMetrics, "", "")
-		var metrics []string
-		for _, m := range regexp.MustCompile(`(?m)^# TYPE (\S+ \S+)`).FindAllStringSubmatch(text, -1) {
+	s.get(who, "/loki/api/v1/labels")
+	harness.Asked(s.t, http.DefaultClient, http.MethodPost, s.URL+"/flush", who.user, who.tenant, "")
+}
+
+var (
+	metricType     = regexp.MustCompile(`^# TYPE (\S+ \S+)`)
+	selectingLabel = regexp.MustCompile(`[{,]((?:route|operation|name)="[^"]*")`)
+)
+
+// exported returns the metrics of the store with their types, and with the values of their selecting labels.
+func exported(s *store) (metrics, labels []string) {
+	s.t.Helper()
+	_, text := s.get(caller{user: prometheus}, "/metrics")
+	for line := range strings.Lines(text) {
+		if m := metricType.FindStringSubmatch(line); m != nil {
 			metrics = append(metrics, m[1])
 		}
-		gone = missing(offered(t, "metrics.txt"), metrics)
+		name, _, _ := strings.Cut(line, "{")
+		if strings.HasPrefix(name, "#") || strings.HasSuffix(name, "_bucket") || strings.HasSuffix(name, "_sum") {
+			continue
+		}
+		for _, m := range selectingLabel.FindAllStringSubmatch(line, -1) {
+			labels = append(labels, name+" "+m[1])
+		}
 	}
-	require.Empty(t, gone, "metrics that disappeared")
+	return metrics, labels
 }
