@@ -23,8 +23,8 @@ type Route struct {
 	// Tenant is true if the path serves the data of the request's tenants. Other paths are about the process, or the
 	// same for all tenants.
 	Tenant bool
-	// Changes is true if a request changes or stops something. With built-in authentication, such a GET needs a token:
-	// web pages can cause a GET, and the browser adds the password to it. Loki has such routes, and scripts use them.
+	// Changes is true if a request changes or stops something. With built-in authentication, such a GET of a browser
+	// needs a token: web pages can cause a GET, and the browser adds the password to it. Scripts use such routes of Loki.
 	Changes bool
 }
 
@@ -175,12 +175,12 @@ func (a *API) sameSite(r *http.Request) bool {
 var errOtherSite = &statusError{status: http.StatusForbidden, text: "a page of another site may not ask for this"}
 
 // errGet rejects a GET that would change something.
-var errGet = &statusError{status: http.StatusMethodNotAllowed, text: "GET is not allowed here with a password or a client certificate, because any web page " +
-	"can make a browser send it: use POST, or a bearer token"}
+var errGet = &statusError{status: http.StatusMethodNotAllowed, text: "GET is not allowed here from a browser with a password " +
+	"or a client certificate, because any web page can make a browser send it: use POST, or a bearer token"}
 
 // withAuth serves only requests whose credentials allow the route. Against cross-site request
 // forgery (CSRF) it rejects requests of other sites that could change something, or read it through a websocket. Over
-// plain HTTP browsers do not send the origin of a GET, so no GET changes anything.
+// plain HTTP browsers do not send the origin of a GET, so no GET of a browser changes anything.
 func (a *API) withAuth(route Route, h http.Handler) http.Handler {
 	guarded := route.Method != http.MethodGet || route.Changes
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -130,7 +130,8 @@ func wanted(row access, method string, u *auth.User, org string, token bool) int
 	return 0
 }
 
-// TestAccessMatrix requests each route as each user, for each choice of tenants, with a password and with a token.
+// TestAccessMatrix requests each route from a browser as each user, for each choice of tenants, with a password and
+// with a token.
 func TestAccessMatrix(t *testing.T) {
 	users := matrixUsers()
 	a := withUsers(t, api.DefaultConfig, users...)
@@ -155,6 +156,7 @@ func TestAccessMatrix(t *testing.T) {
 					cancel()
 					r = r.WithContext(ctx)
 					r.Header.Set("X-Scope-OrgID", org)
+					r.Header.Set("User-Agent", "Mozilla/5.0")
 					r.SetBasicAuth(users[i].Name, "pw")
 					if token {
 						r.Header.Set("Authorization", "Bearer "+users[i].Name)

@@ -105,10 +105,3 @@ func bearerToken(r *http.Request) (token string, ok bool) {
 	kind, token, ok := strings.Cut(r.Header.Get("Authorization"), " ")
 	return strings.TrimSpace(token), ok && strings.EqualFold(kind, "Bearer")
 }
-
-// SentByBrowser reports whether the request's credentials may be those that a browser adds to every request, whatever
-// page caused it: a password that somebody typed, or a client certificate. It never adds a token by itself.
-func SentByBrowser(r *http.Request) bool {
-	_, token := bearerToken(r)
-	return !token
-}
