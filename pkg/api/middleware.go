@@ -153,7 +153,7 @@ func endSpan(span *trace.Span, rec *responseRecorder, r *http.Request) {
 
 func (a *API) logRequest(rec *responseRecorder, r *http.Request, took time.Duration) {
 	route := cmp.Or(a.measured[r.Pattern], "other")
-	a.metrics.seconds.WithLabelValues(r.Method, route, strconv.Itoa(rec.status)).Observe(took.Seconds())
+	a.metrics.seconds.WithLabelValues(measuredMethod(r.Method), route, strconv.Itoa(rec.status)).Observe(took.Seconds())
 	level := slog.LevelDebug
 	switch {
 	case rec.status >= 500:
@@ -181,6 +181,17 @@ func (a *API) logRequest(rec *responseRecorder, r *http.Request, took time.Durat
 		attrs = append(attrs, slog.String("query_tags", tags))
 	}
 	a.deps.Logger.LogAttrs(r.Context(), level, "request", attrs...)
+}
+
+// measuredMethod returns the value of the metrics' label method. Clients choose the method, so methods that HTTP does not
+// define share one value.
+func measuredMethod(method string) string {
+	switch method {
+	case http.MethodGet, http.MethodHead, http.MethodPost, http.MethodPut, http.MethodPatch, http.MethodDelete,
+		http.MethodConnect, http.MethodOptions, http.MethodTrace:
+		return method
+	}
+	return "other"
 }
 
 var routeCleaner = strings.NewReplacer("{", "", "}", "")
