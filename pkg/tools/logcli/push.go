@@ -5,7 +5,6 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -79,7 +78,7 @@ func (p *pushFlags) register(set *flag.FlagSet) {
 	p.labels, p.metadata = map[string]string{}, map[string]string{}
 	set.Func("label", "`NAME=VALUE` of the stream; may be repeated", pairs(p.labels))
 	set.Func("metadata", "`NAME=VALUE` of structured metadata of each line; may be repeated", pairs(p.metadata))
-	set.StringVar(&p.input, "input", inputAuto, "`FORM` of the input: log (times are found), raw (each line as it is, at the time of reading), jsonl, or auto: log for files, raw for what comes through a pipe")
+	set.StringVar(&p.input, "input", inputAuto, "`FORM` of the input: log (times are found), raw (each line as it is, at the time of reading), jsonl, or auto: log for files, raw for the standard input")
 	set.StringVar(&p.zone, "timezone", "", "`ZONE` of times that name none, such as Europe/Berlin or UTC; default is that of the machine")
 	set.StringVar(&p.dateOrder, "date-order", "", "`ORDER` of dates such as 03/04/2025: dmy, mdy or ymd; needed only where the dates do not tell")
 	set.BoolVar(&p.follow, "follow", false, "follow the files as they are written, also across rotation")
@@ -154,16 +153,6 @@ func (p *pushFlags) do(ctx context.Context, io *cli.IO, cl *client.Client, args 
 		return to.refused.err(to.stored)
 	}
 	return nil
-}
-
-// isLive reports whether the input is a pipe or a terminal, and not a redirected file.
-func isLive(in any) bool {
-	f, ok := in.(*os.File)
-	if !ok {
-		return true
-	}
-	info, err := f.Stat()
-	return err != nil || !info.Mode().IsRegular()
 }
 
 // plural formats a count and its noun.

@@ -117,7 +117,7 @@ func (s *pushSource) readStdin(ctx context.Context) error {
 		return err
 	}
 	opts := s.options(logfile.Found{})
-	opts.Raw = opts.Raw || s.flags.input == inputAuto && isLive(s.stdin)
+	opts.Raw = opts.Raw || s.flags.input == inputAuto
 	return s.readGrowing(ctx, "standard input", s.flags.labels, text, opts)
 }
 
