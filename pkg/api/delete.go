@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/prometheus/common/model"
 
+	"logstore/internal/epoch"
 	"logstore/internal/truncate"
 	"logstore/pkg/auth"
 	"logstore/pkg/deletes"
@@ -113,6 +115,9 @@ func deleteTime(text string) (int64, error) {
 	const digits = 10
 	var ms int64
 	if n, err := strconv.ParseInt(text, 10, 64); err == nil {
+		if unit, ok := epoch.UnitOf(float64(n)); ok && unit.Length != time.Second {
+			return 0, fmt.Errorf("%w: %d looks like %s", errDeleteTime, n, unit.Name)
+		}
 		if len(text) != digits || n < 0 {
 			return 0, errDeleteTime
 		}

@@ -12,6 +12,7 @@ import (
 	prommodel "github.com/prometheus/common/model"
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/internal/epoch"
 	"logstore/internal/truncate"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -28,11 +29,16 @@ const (
 	earliest, latest = -1 << 61, 1 << 62
 )
 
-// parseTime reads a time: up to ten digits are seconds, more are nanoseconds, a number with a dot is seconds with a
-// fraction to the millisecond, and everything else is RFC 3339.
+// parseTime reads a time. Numbers of 13 digits are milliseconds and those of 16 digits microseconds, as clients written
+// for JavaScript or Prometheus send them: as nanoseconds they would be minutes or days of 1970. Other integers are
+// seconds up to ten digits, and nanoseconds beyond. Other numbers with a dot are seconds with a fraction to the
+// millisecond. Everything else is RFC 3339.
 func parseTime(s string) (int64, error) {
 	if strings.Contains(s, ".") {
 		if f, err := strconv.ParseFloat(s, 64); err == nil {
+			if unit, ok := epoch.UnitOf(f); ok && unit.Length < time.Second && f < math.MaxInt64 {
+				return unit.Nanos(int64(math.Round(f))), nil
+			}
 			sec, frac := math.Modf(f)
 			ms := int64(math.Round(frac * 1000))
 			return inNanos(sec, ms*int64(time.Millisecond)), nil
@@ -40,8 +46,12 @@ func parseTime(s string) (int64, error) {
 	}
 	n, err := strconv.ParseInt(s, 10, 64)
 	if err == nil {
-		if len(s) <= 10 {
+		digits := strings.TrimPrefix(s, "+")
+		if len(digits) <= 10 {
 			return inNanos(float64(n), 0), nil
+		}
+		if unit, ok := epoch.UnitOf(float64(n)); ok && digits[0] != '0' { // leading zeros say that it is nanoseconds
+			return unit.Nanos(n), nil
 		}
 		return n, nil
 	}
@@ -97,21 +107,6 @@ func (p *params) anyTime(name string, def int64) int64 {
 		p.fail(badRequest("could not parse '%s' parameter: %v", name, err))
 	}
 	return t
-}
-
-// evaluationTime reads the time of an instant query. Clients written for Prometheus or JavaScript send milliseconds or
-// microseconds, too: 13 or 16 digits, which would be minutes or days of 1970 as nanoseconds.
-func (p *params) evaluationTime() int64 {
-	s := strings.TrimPrefix(p.form.Get("time"), "+")
-	if n, err := strconv.ParseInt(s, 10, 64); err == nil && n > 0 {
-		switch len(s) {
-		case 13:
-			return min(inNanos(float64(n/1e3), n%1e3*int64(time.Millisecond)), latest)
-		case 16:
-			return min(inNanos(float64(n/1e6), n%1e6*int64(time.Microsecond)), latest)
-		}
-	}
-	return p.time("time", p.now)
 }
 
 // bounds reads the parameters start, end and since. The argument is the default of since. start defaults to since

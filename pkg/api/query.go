@@ -56,7 +56,7 @@ func (a *API) rangeParams(r *http.Request) (engine.Params, error) {
 // queryInstant answers a metric query at one time with a vector or a scalar.
 func (a *API) queryInstant(w http.ResponseWriter, r *http.Request) error {
 	in, p := a.params(r), engine.Params{Text: r.Form.Get("query"), Instant: true}
-	p.End = in.evaluationTime()
+	p.End = in.time("time", in.now)
 	p.Start = p.End
 	p.Limit, p.Direction = in.limit("limit", defaultLimit), in.direction()
 	if p.Expr = in.expr(); in.err != nil {

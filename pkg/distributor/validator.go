@@ -2,6 +2,7 @@ package distributor
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"time"
 
@@ -180,19 +181,21 @@ func (c *validator) refuse(e *wire.PushEntry, reason string, text func() string)
 func (c *validator) badTime(info *streamInfo, e *wire.PushEntry) {
 	if e.Timestamp < c.schema {
 		c.refuse(e, writeapi.NoSchema.Reason(), func() string {
-			return fmt.Sprintf("no schema config found for time %s of an entry for stream '%s': the first period of schema_config begins at %s",
-				rfc3339(e.Timestamp), truncate.Short(info.text), rfc3339(c.schema))
+			return fmt.Sprintf("no schema config found for time %s of an entry for stream '%s': the first period of schema_config begins at %s%s",
+				rfc3339(e.Timestamp), truncate.Short(info.text), rfc3339(c.schema), timeUnitHint(e.Timestamp))
 		})
 		return
 	}
 	if e.Timestamp < c.oldest {
 		c.refuse(e, reasonTooOld, func() string {
-			return fmt.Sprintf("entry for stream '%s' has timestamp too old: %s, oldest acceptable timestamp is: %s%s", truncate.Short(info.text), rfc3339(e.Timestamp), rfc3339(c.oldest), c.clockSkewHint(false))
+			return fmt.Sprintf("entry for stream '%s' has timestamp too old: %s, oldest acceptable timestamp is: %s%s", truncate.Short(info.text), rfc3339(e.Timestamp), rfc3339(c.oldest),
+				cmp.Or(timeUnitHint(e.Timestamp), c.clockSkewHint(false)))
 		})
 		return
 	}
 	c.refuse(e, reasonTooNew, func() string {
-		return fmt.Sprintf("entry for stream '%s' has timestamp too new: %s%s", truncate.Short(info.text), rfc3339(e.Timestamp), c.clockSkewHint(true))
+		return fmt.Sprintf("entry for stream '%s' has timestamp too new: %s%s", truncate.Short(info.text), rfc3339(e.Timestamp),
+			cmp.Or(timeUnitHint(e.Timestamp), c.clockSkewHint(true)))
 	})
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/prometheus/common/model"
 
 	"logstore/internal/blocks"
+	"logstore/internal/epoch"
 	"logstore/pkg/tools/cli"
 	"logstore/pkg/tools/client"
 )
@@ -35,7 +36,7 @@ func (d *durationFlag) Set(text string) error {
 func (s *rangeFlags) register(set *flag.FlagSet, since time.Duration) {
 	s.since = durationFlag(since)
 	set.Var(&s.since, "since", "begin so long before now, if there is no -from: a `DURATION` such as 15m, 24h or 7d")
-	set.StringVar(&s.from, "from", "", "start of the time range, a `TIME`: 2026-01-31T12:00:00Z, 2026-01-31T12:00:00 and 2026-01-31 (in this\nmachine's time zone), seconds or nanoseconds since 1970, or 2h for two hours ago")
+	set.StringVar(&s.from, "from", "", "start of the time range, a `TIME`: 2026-01-31T12:00:00Z, 2026-01-31T12:00:00 and 2026-01-31 (in this\nmachine's time zone), seconds to nanoseconds since 1970, or 2h for two hours ago")
 	set.StringVar(&s.to, "to", "", "end of the time range (exclusive), a `TIME` like -from; now if not given")
 }
 
@@ -94,6 +95,9 @@ func parseTime(text string, now time.Time) (time.Time, error) {
 	if n, err := strconv.ParseInt(text, 10, 64); err == nil && n >= 0 {
 		if len(text) <= 10 {
 			return time.Unix(n, 0), nil
+		}
+		if unit, ok := epoch.UnitOf(float64(n)); ok {
+			n = unit.Nanos(n)
 		}
 		return time.Unix(0, n), nil
 	}
