@@ -15,13 +15,15 @@ import (
 )
 
 // otlpJSON converts OTLP in JSON to protobuf, by the rules of protobuf's JSON mapping: members in lowerCamelCase or as
-// in the schema, integers as numbers or strings, null for an absent member, unknown members skipped; and by OTLP's
+// in the schema, integers as numbers or strings, null for an absent member, most unknown members skipped; and by OTLP's
 // exception, ids in hexadecimal. Unlike the protobuf library it refuses only an invalid record, not the whole request.
 type otlpJSON struct {
 	scanner
 	r *PushRequest
 	// records is the number of records that were read and not refused, lines the size of their texts.
 	records, lines int
+	// inBody is set while the body of a record is read.
+	inBody bool
 }
 
 var (
@@ -60,6 +62,7 @@ func (s *otlpJSON) message(dst []byte, m protoreflect.MessageDescriptor) ([]byte
 	if s.null() {
 		return dst, nil
 	}
+	var keys otlpKeys
 	err := s.wantObject(func(key []byte) (err error) {
 		f := m.Fields().ByJSONName(str(key))
 		if f == nil {
@@ -67,10 +70,12 @@ func (s *otlpJSON) message(dst []byte, m protoreflect.MessageDescriptor) ([]byte
 		}
 		switch {
 		case f == nil:
-			return s.skip()
+			return s.unknownKey(&keys, m, key)
 		case s.null():
 			return nil
-		case f.IsList():
+		}
+		s.knownKey(&keys, f)
+		if f.IsList() {
 			return s.wantArray(func() error {
 				dst, err = s.element(dst, f)
 				return err
@@ -79,6 +84,9 @@ func (s *otlpJSON) message(dst []byte, m protoreflect.MessageDescriptor) ([]byte
 		dst, err = s.field(dst, f)
 		return err
 	})
+	if err == nil && keys.unknown.name != "" {
+		s.checkKeys(&keys, m)
+	}
 	return dst, err
 }
 
@@ -106,9 +114,11 @@ func (s *otlpJSON) field(dst []byte, f protoreflect.FieldDescriptor) ([]byte, er
 	switch f.Kind() {
 	case protoreflect.MessageKind:
 		dst = protowire.AppendTag(dst, f.Number(), protowire.BytesType)
-		from := len(dst)
+		from, isBody, outer := len(dst), f.Name() == "body", s.inBody
+		s.inBody = outer || isBody
 		dst, err := s.message(dst, f.Message())
-		if body := dst[from:]; f.Name() == "body" && len(body) > 0 && body[0] == otlpTag1Bytes {
+		s.inBody = outer
+		if body := dst[from:]; isBody && len(body) > 0 && body[0] == otlpTag1Bytes {
 			text, _ := protowire.ConsumeBytes(body[1:])
 			s.lines += len(text)
 		}

@@ -1,6 +1,8 @@
 package wire
 
 import (
+	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -11,6 +13,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/internal/epoch"
 	"logstore/internal/jsonscan"
 	"logstore/internal/truncate"
 	"logstore/pkg/model"
@@ -24,7 +27,12 @@ func (r *PushRequest) DecodeJSON(b []byte, o Options) error {
 		if d.null() {
 			return nil
 		}
-		return d.whole(d.wantObject(d.top))
+		d.document = objectKeys{}
+		err := d.whole(d.wantObject(d.top))
+		if err == nil && d.document.misplaced() {
+			r.refuseUnknown(&d.scanner, &d.document.unknown, "streams")
+		}
+		return err
 	})
 }
 
@@ -40,23 +48,68 @@ type jsonDecoder struct {
 	at       int
 	entry    PushEntry
 	metaFrom int
+	// document, streamKeys and entryKeys describe the keys of the current document, stream and entry of the old form.
+	document   objectKeys
+	streamKeys objectKeys
+	entryKeys  objectKeys
+}
+
+// objectKeys is what the decoder has seen of the keys of one object.
+type objectKeys struct {
+	// lines is set if the object has the key that holds its lines; stream and labels are set by these keys.
+	lines  bool
+	stream bool
+	labels bool
+	// unknown is an unknown key with text.
+	unknown unknownKey
+}
+
+// misplaced reports whether the lines of the object may be under an unknown key.
+func (k *objectKeys) misplaced() bool { return !k.lines && k.unknown.hasText() }
+
+// unknown skips the value of an unknown key, and refuses it if it has entries. wanted is the key for the lines.
+func (d *jsonDecoder) unknown(keys *objectKeys, key []byte, wanted string) error {
+	k, err := d.skipUnknown(key, pushEntries)
+	switch {
+	case err != nil:
+	case k.entries > 0:
+		d.r.refuseUnknown(&d.scanner, &k, wanted)
+	case k.hasText():
+		keys.unknown = k
+	}
+	return err
+}
+
+// once records a key, and rejects it if the object had it before: its second value would replace the first one.
+func (d *jsonDecoder) once(seen *bool, key string) {
+	if *seen {
+		d.reject(d.i, "the key %q for the second time in one object", key)
+	}
+	*seen = true
 }
 
 func (d *jsonDecoder) top(key []byte) error {
 	if !strings.EqualFold(str(key), "streams") {
-		return d.skip()
+		return d.unknown(&d.document, key, "streams")
 	}
 	if d.null() {
 		return nil
 	}
-	return d.wantArray(d.stream)
+	d.document.lines = true
+	earlier := d.bad // streams reset it
+	err := d.wantArray(d.stream)
+	d.bad = cmp.Or(earlier, d.bad)
+	return err
 }
 
 func (d *jsonDecoder) stream() error {
-	d.labels, d.written, d.bad = d.labels[:0], "", nil
+	d.labels, d.written, d.bad, d.streamKeys = d.labels[:0], "", nil, objectKeys{}
 	first := len(d.r.entries)
 	if err := d.wantObject(d.member); err != nil {
 		return err
+	}
+	if d.streamKeys.misplaced() {
+		d.r.refuseUnknown(&d.scanner, &d.streamKeys.unknown, "values")
 	}
 	if d.bad != nil {
 		d.r.refuseStream(RefusedStream, first, d.bad)
@@ -78,22 +131,31 @@ func (d *jsonDecoder) stream() error {
 	return d.r.addStream(text, first)
 }
 
+// streamMembers are the keys of a stream, in the new form and in the old one. Their case does not matter.
+var streamMembers = []string{"stream", "values", "labels", "entries"}
+
 func (d *jsonDecoder) member(key []byte) error {
-	known := string(key) == "stream" || string(key) == "values" || string(key) == "labels" || string(key) == "entries"
-	if !known {
-		return d.skip()
+	if !slices.Contains(streamMembers, str(key)) {
+		if lower := bytes.ToLower(key); !bytes.Equal(lower, key) && slices.Contains(streamMembers, str(lower)) {
+			return d.member(lower)
+		}
+		return d.unknown(&d.streamKeys, key, "values")
 	}
 	if d.null() {
 		return nil
 	}
 	switch key[0] {
 	case 's':
+		d.once(&d.streamKeys.stream, "stream")
 		return d.wantObject(d.label)
 	case 'v':
+		d.streamKeys.lines = true
 		return d.wantArray(d.value)
 	case 'e':
+		d.streamKeys.lines = true
 		return d.wantArray(d.oldEntry)
 	}
+	d.once(&d.streamKeys.labels, "labels")
 	text, err := d.wantString()
 	d.written = str(text)
 	return err
@@ -206,7 +268,17 @@ func (d *jsonDecoder) item() (err error) {
 	case 3:
 		err = d.metadata()
 	default:
-		err = d.skip()
+		err = d.surplusItem()
+	}
+	return err
+}
+
+// surplusItem skips an item behind the metadata of an entry. It rejects one that may be a further line.
+func (d *jsonDecoder) surplusItem() error {
+	isString := d.peek() == '"'
+	k, err := d.skipUnknown(nil, pushEntries)
+	if k.entries > 0 || isString && !k.empty {
+		d.reject(k.at, "a value with text in item %d, expected a time, a line and metadata", d.at)
 	}
 	return err
 }
@@ -221,7 +293,11 @@ func (d *jsonDecoder) nanoseconds() (int64, error) {
 	case c == '"':
 		text, err = d.quoted()
 	case !d.numericTimes || c == '{' || c == '[':
-		return 0, d.wrong("a string")
+		err := d.wrong("a string")
+		if hint := unitHint(d.b[at:d.i]); err == nil && hint != "" {
+			d.bad = fmt.Errorf("%w%s", d.bad, hint)
+		}
+		return 0, err
 	default:
 		text, err = d.literal()
 	}
@@ -233,9 +309,19 @@ func (d *jsonDecoder) nanoseconds() (int64, error) {
 		ts, err = parseFloatTime(str(text))
 	}
 	if err != nil {
-		d.reject(at, "a time that is no integer of nanoseconds in a string: %q", truncateTime(text, 40))
+		d.reject(at, "a time that is no integer of nanoseconds in a string: %q%s", truncateTime(text, 40), unitHint(text))
 	}
 	return ts, nil
+}
+
+// unitHint returns a hint for the error of a time that is a number in another unit than nanoseconds, else "".
+func unitHint(text []byte) string {
+	number, err := strconv.ParseFloat(str(text), 64)
+	unit, ok := epoch.UnitOf(number)
+	if err != nil || !ok || unit.Length == time.Nanosecond {
+		return ""
+	}
+	return fmt.Sprintf(" (the time looks like %s: multiply it by %d to send nanoseconds)", unit.Name, int64(unit.Length))
 }
 
 // parseFloatTime parses an integer that was written as 1.7e18: JSON libraries of some clients do that.
@@ -272,11 +358,15 @@ func (d *jsonDecoder) pair(key []byte) error {
 func (d *jsonDecoder) oldEntry() error {
 	stream := d.beginEntry()
 	at := d.i
+	d.entryKeys = objectKeys{}
 	if err := d.wantObject(d.oldMember); err != nil {
 		return err
 	}
 	if d.at == 0 {
 		d.reject(at, "an entry without ts")
+	}
+	if k := &d.entryKeys.unknown; d.entryKeys.misplaced() {
+		d.reject(k.at, unknownKeyFormat, k.name, "line")
 	}
 	return d.endEntry(stream)
 }
@@ -287,11 +377,12 @@ func (d *jsonDecoder) oldMember(key []byte) (err error) {
 		d.at = 1
 		d.entry.Timestamp, err = d.oldTime()
 	case "line":
+		d.once(&d.entryKeys.lines, "line")
 		d.entry.Line, err = d.wantString()
 	case "structuredMetadata", "metadata":
 		err = d.metadata()
 	default:
-		err = d.skip()
+		err = d.unknown(&d.entryKeys, key, "line")
 	}
 	return err
 }
@@ -311,7 +402,7 @@ func (d *jsonDecoder) oldTime() (int64, error) {
 	}
 	t, err := time.Parse(time.RFC3339Nano, str(text))
 	if err != nil || t.Year() < 1678 || t.Year() > 2261 {
-		d.reject(at, "ts that is no time in RFC 3339: %q", truncateTime(text, 40))
+		d.reject(at, "ts that is no time in RFC 3339: %q%s", truncateTime(text, 40), unitHint(text))
 		return 0, nil
 	}
 	return t.UnixNano(), nil

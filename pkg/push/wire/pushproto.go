@@ -9,6 +9,7 @@ import (
 
 	"google.golang.org/protobuf/encoding/protowire"
 
+	"logstore/internal/epoch"
 	"logstore/pkg/model"
 )
 
@@ -224,6 +225,9 @@ func decodeTimestamp(b []byte) (int64, error) {
 		}
 	}
 	if sec > maxSecondsAbs || sec < -maxSecondsAbs {
+		if unit, ok := epoch.UnitOf(float64(sec)); ok {
+			return 0, fmt.Errorf("%w: %d s (the field for seconds seems to hold %s)", ErrTimestamp, sec, unit.Name)
+		}
 		return 0, fmt.Errorf("%w: %d s", ErrTimestamp, sec)
 	}
 	if nanos < 0 || nanos >= 1_000_000_000 {
