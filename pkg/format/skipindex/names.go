@@ -52,7 +52,11 @@ func (t *nameTable) add(i, n int, p model.Pair) bool {
 			v.values = append(v.values, p.Value)
 		}
 	}
-	if number <= maxValues {
+	if len(v.index) > i { // the entry has the name twice: as in queries, the last value that is not empty counts
+		if p.Value != "" {
+			v.index[i] = number
+		}
+	} else if number <= maxValues {
 		for len(v.index) < i {
 			v.index = append(v.index, 0)
 		}
