@@ -103,8 +103,8 @@ func logfmtField(line []byte, name string) string {
 				return ""
 			}
 			s, err := strconv.Unquote(string(line[start : end+1]))
-			if err != nil {
-				return ""
+			if err != nil { // an unknown escape: the text is kept as it is written
+				return strings.ReplaceAll(string(line[start+1:end]), `\'`, "'")
 			}
 			return s
 		}

@@ -5,8 +5,6 @@ import (
 	"encoding/binary"
 	"strings"
 	"unicode/utf8"
-
-	"logstore/internal/jsonscan"
 )
 
 // verdict is how a parser continues after it extracted a label.
@@ -197,16 +195,11 @@ func (s *lineState) cleanText(v []byte) string {
 	return text(s.arena[start:len(s.arena):len(s.arena)])
 }
 
-// jsonString returns the value of a JSON string, the empty text if an escape is invalid.
+// jsonString returns the value of a JSON string.
 func (s *lineState) jsonString(v []byte) string {
 	if bytes.IndexByte(v, '\\') < 0 {
 		return s.cleanText(v)
 	}
-	start := len(s.arena)
-	arena, ok := jsonscan.AppendUnescaped(s.arena, v, false)
-	s.arena = arena
-	if !ok {
-		return ""
-	}
-	return s.cleanText(arena[start:len(arena):len(arena)])
+	value, _ := s.unescape(v)
+	return value
 }

@@ -27,7 +27,7 @@ func TestJSON(t *testing.T) {
 	f(`{"nest":{"a":{"b":{"c":"deep"}},"list":[1,{"k":"}"},[2]],"empty":{}},"nest_a_b_c":"flat"}`, "nest_a_b_c=deep")
 	f(`{"o":{"1":2,"":3," ":4,"x y":5}}`, "o_1=2 o_x_y=5")
 	f(`{"esc":"q\"uote \\ \/ \b\f\n\r\t","u":"\u00e9\u4e2d","pair":"\ud83d\ude00","lone":"\ud83d x","bad":"\q"}`,
-		"bad= esc=q\"uote \\ / \b\f\n\r\t lone= pair=😀 u=é中")
+		"bad=\\q esc=q\"uote \\ / \b\f\n\r\t lone=\ufffd x pair=😀 u=é中")
 	f("{\"k\\u0041\":\"escaped key\",\"tab\tin\":\"raw\ttab\"}", "kA=escaped key tab_in=raw\ttab")
 	f(`{"a":"x\ud83d\u0041y","b":"\udc00\ud800","c":"\u12"}`, "a= b= c=")
 	f("{\"a\":\"x\xffy\ufffdz\",\"b\":\"\\ufffd\",\"c\":\"\ufffd\\n\xffx\"}", "a=xy\ufffdz b=\ufffd c=\ufffd\nx")

@@ -136,12 +136,12 @@ func (l *boundLogfmt) pairs(b []byte) bool {
 				continue
 			}
 			var ok bool
+			from := i
 			if val, escaped, i, ok = logfmtValue(b, i); !ok {
 				if l.p.strict {
 					return l.fail(i)
 				}
-				i = skipWord(b, i)
-				continue
+				val, escaped, i = malformedValue(b, from)
 			}
 		}
 		if k.skip && escaped && l.p.strict && !l.unescapes(val) {
@@ -156,10 +156,7 @@ func (l *boundLogfmt) pairs(b []byte) bool {
 		case enough:
 			return true
 		case broken:
-			if l.p.strict {
-				return l.fail(i)
-			}
-			i = skipWord(b, i)
+			return l.fail(i)
 		}
 	}
 }
@@ -168,13 +165,10 @@ func (l *boundLogfmt) pairs(b []byte) bool {
 func (l *boundLogfmt) pair(k *logfmtKey, val []byte, escaped bool) verdict {
 	var v string
 	if escaped {
-		start := len(l.s.arena)
-		arena, ok := jsonscan.AppendUnescaped(l.s.arena, val, false)
-		l.s.arena = arena
-		if !ok {
+		var valid bool
+		if v, valid = l.s.unescape(val); !valid && l.p.strict {
 			return broken
 		}
-		v = l.s.cleanText(arena[start:len(arena):len(arena)])
 	} else {
 		v = l.s.cleanText(val)
 	}
@@ -191,9 +185,8 @@ func (l *boundLogfmt) pair(k *logfmtKey, val []byte, escaped bool) verdict {
 
 // unescapes reports whether the escapes of a value are valid.
 func (l *boundLogfmt) unescapes(val []byte) bool {
-	arena, ok := jsonscan.AppendUnescaped(l.s.arena, val, false)
-	l.s.arena = arena
-	return ok
+	_, valid := l.s.unescape(val)
+	return valid
 }
 
 func (l *boundLogfmt) fail(at int) bool {
@@ -249,6 +242,16 @@ func logfmtValue(b []byte, i int) (val []byte, escaped bool, end int, ok bool) {
 		return nil, false, i, false
 	}
 	return b[start:i], false, i, true
+}
+
+// malformedValue reads a value at i that logfmtValue does not accept, and returns the index behind it. A bare value,
+// such as /a?x=1, ends at the next blank. A quoted value that was cut off ends with the line.
+func malformedValue(b []byte, i int) (val []byte, escaped bool, end int) {
+	if b[i] == '"' {
+		return b[i+1:], true, len(b)
+	}
+	end = skipWord(b, i)
+	return b[i:end], false, end
 }
 
 // skipWord returns the index of the next blank.

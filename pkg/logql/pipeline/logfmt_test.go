@@ -30,13 +30,21 @@ func TestLogfmt(t *testing.T) {
 	f("", "no pairs here", "")
 	f("--keep-empty", "no pairs", "no= pairs=")
 	f("", "", "")
-	// Invalid pairs are skipped, or stop a strict parser.
-	for _, bad := range []string{"a=b=c", "=novalue", `fo"o=bar`, `val=a"b`, `json={"a":1}`, "k\xffey=1", `bad="\q"`} {
-		f("", "before=ok "+bad+" after=ok", "after=ok before=ok")
+	// Pairs with invalid keys are skipped, and invalid values are kept. Both stop a strict parser.
+	for bad, kept := range map[string]string{
+		"=novalue": "", `fo"o=bar`: "", "k\xffey=1": "",
+		"uri=/a?x=1": " uri=/a?x=1", "token=YQ==": " token=YQ==", "op==": " op==", `val=a"b`: ` val=a"b`,
+		`json={"a":1}`: ` json={"a":1}`, `path="C:\temp\dir"`: ` path=C:\temp\dir`,
+	} {
+		f("", "before=ok "+bad+" after=ok", "after=ok before=ok"+kept)
 		f("--strict", "before=ok "+bad+" after=ok", failed+" before=ok")
 	}
+	for _, flags := range []string{"", "--strict", "a, b"} {
+		f(flags, `a="can\'t\t\\'" b="\ud83d"`, "a=can't\t\\' b=\ufffd")
+	}
 	f("", `"quoted key"=1 n=2`, "n=2")
-	f("", `a=1 broken="open value n=2`, "a=1")
+	f("", `a=1 broken="open \"value n=2`, `a=1 broken=open "value n=2`)
+	f("", `a="cut\`, `a=cut\`)
 	f("--strict", `a=1 broken="open value n=2`, failed+" a=1")
 	f("--strict", `a=1 b`, "a=1")
 	f("--strict | keep b", `a=x=y b=1`, failed)
@@ -108,32 +116,22 @@ func referenceLogfmt(line string) map[string]string {
 				}
 				end++
 			}
-			if end >= len(line) {
-				break
-			}
+			end = min(end, len(line))
 			raw := line[1:end]
-			line = line[end+1:]
-			unescaped, ok := jsonscan.AppendUnescaped(nil, []byte(raw), false)
-			if !ok {
-				skip()
-				continue
+			line = line[min(end+1, len(line)):]
+			val = raw
+			plain := strings.NewReplacer(`\\`, `\\`, `\'`, "'").Replace(raw)
+			if unescaped, ok := jsonscan.AppendUnescaped(nil, []byte(plain), true); ok {
+				val = string(unescaped)
 			}
-			val = string(unescaped)
 		} else {
-			end := strings.IndexFunc(line, func(r rune) bool { return r <= ' ' || r == '=' || r == '"' })
-			if end < 0 {
-				end = len(line)
-			}
-			val = line[:end]
-			line = line[end:]
-			if line != "" && line[0] > ' ' {
-				skip()
-				continue
-			}
+			val = line
+			skip()
+			val = val[:len(val)-len(line)]
 		}
 		if name := Sanitize(key, true); name != "" && val != "" {
 			if _, ok := out[name]; !ok {
-				out[name] = strings.ReplaceAll(val, "\ufffd", "")
+				out[name] = val
 			}
 		}
 	}

@@ -143,6 +143,9 @@ func (r Random) line() string {
 // packed returns a line in the format of promtail's pack stage.
 func (r Random) packed() string {
 	packed, _ := json.Marshal(map[string]string{"_entry": r.logfmt(), "level": r.value("level"), r.name(): "packed"})
+	if r.IntN(8) == 0 {
+		return fmt.Sprintf(`{"_entry":%s,%q:%s}`, r.oddString(), r.name(), r.oddString())
+	}
 	return string(packed)
 }
 
@@ -158,9 +161,17 @@ func (r Random) logfmt() string {
 			quoted, _ := json.Marshal(v)
 			v = string(quoted)
 		}
+		if r.IntN(16) == 0 {
+			v = r.of("/a?x=1", "YQ==", `5"`, r.oddString())
+		}
 		parts = append(parts, name+"="+v)
 	}
-	return strings.Join(append(parts, r.of("", "alone", "x-y=1", "9z=1")), " ")
+	return strings.Join(append(parts, r.of("", "alone", "x-y=1", "9z=1", "", `msg="cut n=7`)), " ")
+}
+
+// oddString returns a quoted string with escapes that JSON does not have, or with half a surrogate pair.
+func (r Random) oddString() string {
+	return r.of(`"can\'t \"go\""`, `"C:\temp\dir"`, `"\"\x1b\\"`, `"a\\'b\'"`, `"\ud83d!"`)
 }
 
 func (r Random) json(depth int) string {
@@ -177,7 +188,7 @@ func (r Random) json(depth int) string {
 				name, v = r.of("req", "a", "a.b", "log"), r.json(depth-1)
 			}
 		case 3:
-			v = `""`
+			v = r.of(`""`, `""`, r.oddString())
 		case 2:
 			logfmt, _ := json.Marshal(r.logfmt())
 			name, v = "log", string(logfmt)

@@ -22,6 +22,8 @@ type Entry struct {
 type Line struct {
 	Text   string
 	Labels map[string]string
+	// time is the timestamp of the entry.
+	time int64
 	// own are the labels of the stream and of structured metadata that were not removed.
 	own map[string]bool
 	// Unsure is set for invalid JSON: the documentation does not say which fields before the error count.
@@ -36,7 +38,7 @@ const (
 )
 
 func newLine(e *Entry) *Line {
-	l := &Line{Text: e.Line, Labels: e.Stream.Map(), own: map[string]bool{}}
+	l := &Line{Text: e.Line, time: e.Timestamp, Labels: e.Stream.Map(), own: map[string]bool{}}
 	for _, m := range e.Metadata {
 		name := m.Name
 		if e.Stream.Has(name) {
@@ -133,6 +135,8 @@ func (l *Line) drop(name string) {
 
 func (l *Line) fail(kind string) { l.Labels[errorLabel], l.Labels[detailsLabel] = kind, "*" }
 
+var notInName = regexp.MustCompile(`[^a-zA-Z0-9_]`)
+
 // extract adds a label that a parser found. Names that the stream or the metadata has get a suffix, and the first of
 // several values wins.
 func (l *Line) extract(key, value string) {
@@ -140,7 +144,7 @@ func (l *Line) extract(key, value string) {
 	if name == "" {
 		return
 	}
-	name = regexp.MustCompile(`[^a-zA-Z0-9_]`).ReplaceAllString(name, "_")
+	name = notInName.ReplaceAllString(name, "_")
 	if name[0] >= '0' && name[0] <= '9' {
 		name = "_" + name
 	}

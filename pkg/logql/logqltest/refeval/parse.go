@@ -17,7 +17,7 @@ type field struct {
 
 // fields returns the fields of an object in their order, and whether the whole text is a valid object.
 func fields(text string) (list []field, ok bool) {
-	d := json.NewDecoder(strings.NewReader(text))
+	d := json.NewDecoder(strings.NewReader(hideInvalidEscapes(text)))
 	if t, err := d.Token(); err != nil || t != json.Delim('{') {
 		return nil, false
 	}
@@ -38,11 +38,14 @@ func fields(text string) (list []field, ok bool) {
 
 // text returns a value as a label: strings without their quotes, null as an empty string.
 func (f *field) text() string {
-	var s string
-	if json.Unmarshal(f.value, &s) == nil {
-		return s
+	written := showEscapes.Replace(string(f.value))
+	switch {
+	case strings.HasPrefix(written, `"`):
+		written, _ = unquote(written)
+	case written == "null":
+		return ""
 	}
-	return string(f.value)
+	return written
 }
 
 // json extracts all fields except arrays; names of nested fields are joined with underscores.
@@ -81,7 +84,7 @@ func (l *Line) jsonFields(list []syntax.Extraction) {
 		return
 	}
 	for _, e := range list {
-		at := &field{value: json.RawMessage(l.Text)}
+		at := &field{value: json.RawMessage(hideInvalidEscapes(l.Text))}
 		for _, step := range pathSteps.FindAllStringSubmatch(e.Expression, -1) {
 			at = at.inner(step[1]+step[3], step[2])
 		}
@@ -135,17 +138,25 @@ func (l *Line) unpack() {
 
 // pair matches key=value, where the value may be quoted, or a key alone.
 var (
-	pair   = regexp.MustCompile(`^([^\x00-\x20="]+)(=("(?:[^"\\]|\\.)*"|[^\x00-\x20="]*))?(?:[\x00-\x20]|$)`)
-	broken = regexp.MustCompile(`^[^\x00-\x20]+`)
+	pair = regexp.MustCompile(`^([^\x00-\x20="]+)(=("(?:[^"\\]|\\.)*"|[^\x00-\x20="]*))?(?:[\x00-\x20]|$)`)
+	// loosePair also matches a quoted value that is cut off, and a bare value with quotes or equals signs.
+	loosePair = regexp.MustCompile(`^([^\x00-\x20="]+)(=("(?:[^"\\]|\\.)*$|[^\x00-\x20"][^\x00-\x20]*))`)
+	broken    = regexp.MustCompile(`^[^\x00-\x20]+`)
 )
 
-// logfmt extracts all pairs, or the named ones. Invalid pairs are skipped, or end the line in strict mode.
+// logfmt extracts all pairs, or the named ones. Malformed pairs end the line in strict mode. Otherwise a malformed value
+// is kept, and a pair with a malformed key is skipped.
 func (l *Line) logfmt(s *syntax.LogfmtParser) {
 	found := map[string]string{}
 	const blanks = "\x00\t\n\r\x1b " // all characters up to the space separate pairs
 	rest := strings.TrimLeft(l.Text, blanks)
 	for ; rest != ""; rest = strings.TrimLeft(rest, blanks) {
 		m := pair.FindStringSubmatch(rest)
+		if m == nil && !s.Strict {
+			if m = loosePair.FindStringSubmatch(rest); m != nil && m[3][0] == '"' {
+				m[3] += `"`
+			}
+		}
 		if m == nil {
 			if s.Strict {
 				l.fail("LogfmtParserErr")
@@ -157,7 +168,11 @@ func (l *Line) logfmt(s *syntax.LogfmtParser) {
 		rest = rest[len(m[0]):]
 		key, value := m[1], m[3]
 		if strings.HasPrefix(value, `"`) {
-			value = (&field{value: json.RawMessage(value)}).text()
+			var valid bool
+			if value, valid = unquote(value); !valid && s.Strict {
+				l.fail("LogfmtParserErr")
+				break
+			}
 		}
 		if found[key] == "" {
 			found[key] = value

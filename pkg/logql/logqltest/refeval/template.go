@@ -8,13 +8,16 @@ import (
 	"strconv"
 	"strings"
 	"text/template"
+	"time"
 )
 
 // print executes a template. One that fails changes nothing and sets the error of the line.
 func (l *Line) print(text string, from map[string]string) (string, bool) {
 	var out strings.Builder
 	funcs := template.FuncMap{
-		"__line__": func() string { return l.Text }, "upper": strings.ToUpper, "lower": strings.ToLower, "fromJson": fromJSON,
+		"__timestamp__": func() time.Time { return time.Unix(0, l.time) },
+		"unixEpoch":     time.Time.Unix,
+		"__line__":      func() string { return l.Text }, "upper": strings.ToUpper, "lower": strings.ToLower, "fromJson": fromJSON,
 		"duration": converted(seconds), "bytes": converted(bytes), "int": func(v any) (string, error) { return whole((*big.Int).Add, v, 0) },
 		"ceil": func(v any) (string, error) { return rounded(v, 1) }, "floor": func(v any) (string, error) { return rounded(v, -1) },
 	}
