@@ -208,18 +208,8 @@ func (w *worker) combine(s *blockRead) bool {
 	return true
 }
 
-// folds reports whether a column is folded, and no metadata has a label of its name.
-func (w *worker) folds(k int) bool {
-	if !w.fields.Folds(k) {
-		return false
-	}
-	for i := range w.columns.metadata {
-		if w.columns.metadata[i].Name == w.fields.Label(k) {
-			return false
-		}
-	}
-	return true
-}
+// folds reports whether a column is folded in the current block.
+func (w *worker) folds(k int) bool { return w.fields.Folds(k, w.columns.metadata) }
 
 // classify fills in the classes of a folded column, and the samples if it is unwrapped. It returns how many classes there
 // are.

@@ -126,8 +126,7 @@ func (p *rangePlan) fixed(stream labels.Labels, metadata bool) bool {
 		return false
 	}
 	for _, name := range p.group.Labels {
-		// Metadata cannot replace a label of the stream.
-		if !stream.Has(name) {
+		if !pipeline.KeepsStreamLabel(stream, name) {
 			return false
 		}
 	}

@@ -47,8 +47,6 @@ type ColumnSpec struct {
 	tests  []trial
 	// reads has the kinds of numbers that may replace the values.
 	reads [columns.Durations + 1]bool
-	// free is set if a stage may have removed a label of the stream, so that the parser fills it.
-	free bool
 }
 
 type columnKind uint8
@@ -76,10 +74,10 @@ type ColumnValue struct {
 	Present bool
 }
 
-// Columnar returns the pipeline over columns, nil if the pipeline needs the lines: it keeps all labels that a parser
-// finds, or a stage other than a parser or a filter reads the line.
+// Columnar returns the pipeline over columns, nil if its shape is not allowed (see column_shape.go) or no stage reads
+// the line.
 func (p *Pipeline) Columnar() *Columnar {
-	if !p.sample {
+	if p.shape != lineShape {
 		return nil
 	}
 	over := *p
@@ -87,7 +85,7 @@ func (p *Pipeline) Columnar() *Columnar {
 	c := &Columnar{Unwrapped: -1, from: p, over: &over}
 	c.addFilters()
 	for i, st := range p.written {
-		if !c.addStage(i, st) {
+		if c.addStage(i, st) != nil {
 			return nil
 		}
 	}
@@ -120,49 +118,25 @@ func (c *Columnar) addFilters() {
 	c.sources = append(c.sources, nil)
 }
 
-// addStage adds a stage, and reports false for one that needs the line.
-func (c *Columnar) addStage(i int, st syntax.Stage) bool {
-	switch st := st.(type) {
-	case *syntax.LineFilter:
-		// Those after a stage that writes the line are not among the leading ones, but then there is that stage.
-		return true
-	case *syntax.LabelFilterStage, *syntax.Drop, *syntax.Keep:
-	case *syntax.LabelFormat:
-		if slices.ContainsFunc(st.Ops, func(op syntax.LabelFormatOp) bool { return !op.Rename && readsEntry(op.Value) }) {
-			return false
-		}
+// addStage adds a stage of a pipeline of lineShape.
+func (c *Columnar) addStage(i int, st syntax.Stage) error {
+	switch {
+	case isLineFilter(st): // addFilters has added it
+	case parses(st):
+		c.addParser(st, c.from.hints.forStage(i))
 	default:
-		if !parses(st) || !c.from.grouped || c.from.hints.required.all {
-			return false
+		compiled, err := compileStage(st, parserHints{}) // no parser follows a label_format, so it needs no hints
+		if err != nil {
+			return err
 		}
-		return c.addParser(st, c.from.hints.forStage(i))
-	}
-	var h parserHints
-	if _, ok := st.(*syntax.LabelFormat); ok {
-		h = c.from.hints.forStage(i)
-	}
-	compiled, err := compileStage(st, h)
-	if err != nil {
-		return false
-	}
-	if compiled != nil {
 		c.over.stages = append(c.over.stages, compiled)
 	}
-	return true
+	return nil
 }
 
-// readsEntry reports whether a template reads more of an entry than its labels, or the clock.
-func readsEntry(template string) bool {
-	return templateReadsLine(template) || strings.Contains(template, "__timestamp__") || strings.Contains(template, "now")
-}
-
-func (c *Columnar) addParser(st syntax.Stage, h parserHints) bool {
-	_, unpacks := st.(*syntax.UnpackParser)
-	switch {
-	case unpacks && h.line:
-		return false
-	case h.nothing:
-		return true
+func (c *Columnar) addParser(st syntax.Stage, h parserHints) {
+	if h.nothing {
+		return
 	}
 	p := &columnParser{hints: h, first: len(c.Columns), fails: mayFail(st)}
 	named := extractions(st)
@@ -170,7 +144,7 @@ func (c *Columnar) addParser(st syntax.Stage, h parserHints) bool {
 		p.hints.try = nil
 	}
 	text := st.String()
-	spec := ColumnSpec{Source: columns.IDOf(text, ""), source: len(c.sources), free: h.freed}
+	spec := ColumnSpec{Source: columns.IDOf(text, ""), source: len(c.sources)}
 	if p.fails {
 		spec.ID, spec.kind = spec.Source, problemColumn
 		c.Columns = append(c.Columns, spec)
@@ -188,7 +162,6 @@ func (c *Columnar) addParser(st syntax.Stage, h parserHints) bool {
 	}
 	c.sources = append(c.sources, st)
 	c.over.stages = append(c.over.stages, p.bind)
-	return true
 }
 
 // mayFail reports whether the parser sets the error of a line.
@@ -215,13 +188,6 @@ func extractions(st syntax.Stage) (names []string) {
 		names = append(names, e.Name)
 	}
 	return names
-}
-
-// Needs reports whether column i matters to the entries of a stream: parsers do not fill a label that the stream has.
-func (c *Columnar) Needs(i int, stream labels.Labels) bool {
-	spec := &c.Columns[i]
-	return spec.kind != fieldColumn || spec.free || !stream.Has(spec.field) ||
-		slices.Contains(c.from.hints.required.names, spec.field+extractedSuffix)
 }
 
 // ForStream binds the pipeline over columns.

@@ -49,7 +49,7 @@ func (c *Columnar) extractFilter(b *chunk.Batch, id columns.ID, put func(columns
 
 // extractFields runs a parser on whole lines, with no labels but those that it finds.
 func (c *Columnar) extractFields(b *chunk.Batch, source syntax.Stage, specs []*ColumnSpec, put func(columns.ID, *columns.Builder)) {
-	var h parserHints
+	h := parserHints{columns: true}
 	for _, spec := range specs {
 		h.want.names = append(h.want.names, spec.field)
 	}

@@ -25,12 +25,6 @@ const (
 	Odd
 )
 
-// Folds reports whether column i is folded.
-func (c *Columnar) Folds(i int) bool { return c.Columns[i].folded }
-
-// Label returns the name that column i has the values of.
-func (c *Columnar) Label(i int) string { return c.Columns[i].field }
-
 // ClassOf returns the class of value k of folded column i, 0 being none, and the sample that it is unwrapped to if the column
 // is that.
 func (c *Columnar) ClassOf(i int, col *columns.Column, k int) (class Class, sample float64) {
@@ -93,13 +87,8 @@ func convertColumn(b *columns.Builder) {
 func (c *Columnar) fold(i int) {
 	spec, p := &c.Columns[i], c.from
 	name := spec.field
-	if spec.kind != fieldColumn || slices.Contains(p.groupBy, name) {
+	if !c.foldable(i) || slices.Contains(p.groupBy, name) {
 		return
-	}
-	for k := range c.Columns {
-		if f := c.Columns[k].field; k != i && (f == name || f == name+extractedSuffix || f+extractedSuffix == name) {
-			return
-		}
 	}
 	var tests []trial
 	parsed := false

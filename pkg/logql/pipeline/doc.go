@@ -25,6 +25,9 @@
 // A stage sees the line and the labels as the stage before it left them. Some stages can run earlier, or not at all,
 // without changing the answer. Only optimize.go decides this, and it gives the reasons.
 //
+// Columns may answer a metric pipeline in place of its lines. Only column_shape.go decides this, and it gives the
+// reasons.
+//
 // The answer to a metric query has only the labels that the query names. So a line that has these labels counts, even
 // if something else is wrong with it. Parsers may stop reading when they have found them all. Only a query that looks
 // at __error__ needs all errors.

@@ -222,7 +222,12 @@ func (j *boundJSON) nested(b []byte, i int, k *jsonKey) (int, verdict) {
 		j.nodes++
 	}
 	j.prefixes += nestedBytes
-	return j.object(b, i, k.child)
+	end, v := j.object(b, i, k.child)
+	// A query may skip the object. In malformed JSON that can end elsewhere than reading it, and the line has no columns.
+	if j.hints.columns && v == goOn && end != jsonscan.ValueEnd(b, i) {
+		return j.fail(jsonBadObject)
+	}
+	return end, v
 }
 
 func (j *boundJSON) fail(details string) (int, verdict) {

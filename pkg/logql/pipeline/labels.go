@@ -159,7 +159,8 @@ func (s *lineState) addMetadata(i int, m *model.Pair) {
 		}
 		s.metaSlots[i] = metaSlot{name: m.Name, slot: sl}
 	}
-	if sl != nil && m.Value != "" { // an empty label is none
+	// Metadata that got a suffix gives way to metadata that has this name, in whatever order a chunk has the two.
+	if sl != nil && m.Value != "" && (sl.metadata != s.seq || sl.name == m.Name) { // an empty label is none
 		s.set(sl, catMetadata, m.Value)
 		sl.metadata = s.seq
 	}

@@ -40,6 +40,8 @@ type parserHints struct {
 	freed bool
 	// line is set if a stage after the parser reads the line.
 	line bool
+	// columns is set if the parser builds columns, which must be right for the hints of every query.
+	columns bool
 }
 
 // trial is a label filter that reads one label.

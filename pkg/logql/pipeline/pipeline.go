@@ -27,10 +27,11 @@ type Pipeline struct {
 	byError bool
 
 	// texts and pairs are the predicates on blocks.
-	texts        []skipindex.Predicate
-	pairs        []namedPredicate
-	filters      skipindex.Parts
-	metadataOnly bool
+	texts   []skipindex.Predicate
+	pairs   []namedPredicate
+	filters skipindex.Parts
+	// shape says which columns can answer the pipeline.
+	shape shape
 
 	// written are the stages in the order in which they run, and hints what they need; Columnar compiles them anew.
 	written []syntax.Stage
@@ -133,7 +134,7 @@ func (p *Pipeline) compile(stages []syntax.Stage, final needs, unwrap *syntax.Un
 	p.leading.plan()
 	p.texts, p.pairs = p.leading.textPredicates(), pairPredicates(stages)
 	p.filters = p.filterParts()
-	p.metadataOnly = p.unwrap == nil && metadataOnly(stages)
+	p.shape = p.columnShape()
 	return nil
 }
 

@@ -103,27 +103,3 @@ func (p *Pipeline) filterParts() skipindex.Parts {
 	}
 	return parts
 }
-
-// MetadataOnly reports whether the result of an entry depends on the labels of its stream and on its metadata alone,
-// but for the length of the line where ValueIsLength holds.
-func (p *Pipeline) MetadataOnly() bool { return p.metadataOnly }
-
-// metadataOnly reports whether stages read nothing but labels.
-func metadataOnly(stages []syntax.Stage) bool {
-	for _, st := range stages {
-		switch st.(type) {
-		case *syntax.LabelFilterStage, *syntax.Drop, *syntax.Keep:
-		default:
-			return false
-		}
-	}
-	return true
-}
-
-// WantsMetadata reports whether the metadata of a name can matter to the result of a pipeline of BuildSample that is
-// MetadataOnly or has a Columnar. A label that is dropped under a condition is read by another stage, or does not
-// matter.
-func (p *Pipeline) WantsMetadata(name string) bool {
-	required := &p.hints.required
-	return !p.grouped || required.has(name) || required.has(name+extractedSuffix)
-}

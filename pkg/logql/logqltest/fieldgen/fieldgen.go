@@ -38,7 +38,7 @@ func (r Random) Line() string {
 			}
 			switch r.IntN(12) {
 			case 0:
-				v = r.Of("null", "true", "[1,2]", `"\u00e9"`, `"broken`, "oops", `{"b":7,"c":bad}`)
+				v = r.Of("null", "true", "[1,2]", `"\u00e9"`, `"broken`, "oops", `{"b":7,"c":bad}`, `{"b":[}]}`, `{"b":1"}`, `"C:\dir"`)
 			case 1, 2:
 				v = fmt.Sprintf(`{%q:%s}`, r.Of("b", "status", "x"), v)
 			}

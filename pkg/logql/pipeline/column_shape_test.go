@@ -1,0 +1,32 @@
+package pipeline
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestColumnShape(t *testing.T) {
+	f := func(want shape, stages ...string) {
+		t.Helper()
+		for _, text := range stages {
+			p := buildSample(t, `sum by (x) (count_over_time({app="a"} `+text+` [1m]))`)
+			require.Equal(t, want, p.shape, text)
+			require.Equal(t, want == lineShape, p.Columnar() != nil, text)
+		}
+	}
+	f(metadataShape, ``, `| x="1" | drop y | keep x`, "| line_format `unread`")
+	f(lineShape, `|= "a"`, `| drop y |= "a"`, `| json |= "a"`, `| y="" | json | y > 1 | logfmt x | drop __error__`,
+		"| unpack | label_format x=`{{ .y | upper }}` | keep x")
+	f(noShape, `| drop y | json`, `| keep x | json`, `| label_format y=z | json`, `| json | drop x | logfmt`,
+		`| unpack | json`, `| unpack |= "a"`, `| decolorize | json`, "| json | line_format `{{.y}}` |= `a`",
+		"| json | label_format x=`{{__line__}}`", "| json | label_format x=`{{__timestamp__}}`",
+		"| json | label_format x=`{{now}}`", "| json | label_format x=`{{.}}`", `| json | __error___extracted=""`)
+	for _, text := range []string{
+		`count_over_time({app="a"} | json [1m])`,
+		`sum without (x) (count_over_time({app="a"} | json [1m]))`,
+		`sum by (x) (bytes_over_time({app="a"} | unpack [1m]))`,
+	} {
+		require.Equal(t, noShape, buildSample(t, text).shape, text)
+	}
+}
