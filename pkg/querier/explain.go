@@ -112,7 +112,8 @@ func advise(q *syntax.LogQuery, p *engine.PartStats, metric, columns bool) (advi
 	case columns:
 		advice = append(advice, "Queries that come again read columns in place of the lines: they are built once two queries have read a block.")
 	case metric && parses:
-		advice = append(advice, "Columns cannot answer this part, because all parsed labels are kept, or a stage writes the line. Name the labels of the result: sum by (status) (rate(...)), or avg_over_time(...) by (status).")
+		advice = append(advice, "Columns cannot answer this part, because all parsed labels are kept, a stage writes the line, "+
+			"or drop, keep or label_format stands before a parser. Name the labels of the result: sum by (status) (rate(...)), or avg_over_time(...) by (status).")
 	}
 	return advice
 }
