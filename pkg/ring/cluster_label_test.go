@@ -11,7 +11,7 @@ import (
 // TestRenamedBucket restarts three members one after the other with the label of a renamed bucket. They always see each
 // other, and a new fourth member finds them, also after a second change.
 func TestRenamedBucket(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	inBubble(t, func(t *testing.T, n *fakeNetwork) {
 		directory := t.TempDir()
 		start := func(i int, label string) *node {
 			cfg := testConfig(n, i)
@@ -51,7 +51,7 @@ func TestRenamedBucket(t *testing.T) {
 // TestForeignClusterAtKnownAddress starts a member of another cluster at the address of one that just died: its label is not
 // taken for a new label of this cluster.
 func TestForeignClusterAtKnownAddress(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	inBubble(t, func(t *testing.T, n *fakeNetwork) {
 		start := func(i int, id, label string) *node {
 			cfg := testConfig(n, i)
 			cfg.ID, cfg.Gossip.Label, cfg.Gossip.LabelFromBucket = id, label, true

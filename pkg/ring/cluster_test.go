@@ -23,7 +23,7 @@ func all(state string, ids ...string) map[string]string {
 
 // Three members that start at once find each other and divide the ring evenly.
 func TestClusterForms(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	inBubble(t, func(t *testing.T, n *fakeNetwork) {
 		var nodes []*node
 		for i := range 3 {
 			nodes = append(nodes, launch(t, testConfig(n, i+1)))
@@ -44,7 +44,7 @@ func TestClusterForms(t *testing.T) {
 
 // A member that is alone does not wait for ever.
 func TestFirstMember(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	inBubble(t, func(t *testing.T, n *fakeNetwork) {
 		cfg := testConfig(n, 1)
 		cfg.JoinAfter, cfg.ObservePeriod = time.Minute, 5*time.Second
 		node := launch(t, cfg)
@@ -61,7 +61,7 @@ func TestFirstMember(t *testing.T) {
 
 // A new member waits for peers that do not respond, for JoinAfter.
 func TestJoinAfter(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	inBubble(t, func(t *testing.T, n *fakeNetwork) {
 		n.cut = func(a, b string) bool { return a != b }
 		first := launch(t, testConfig(n, 1))
 		time.Sleep(10 * time.Second)
@@ -78,7 +78,7 @@ func TestJoinAfter(t *testing.T) {
 
 // A dead member is replaced at once. It is forgotten later, and returns with its tokens.
 func TestDeadMember(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	inBubble(t, func(t *testing.T, n *fakeNetwork) {
 		var nodes []*node
 		for i := range 3 {
 			nodes = append(nodes, launch(t, testConfig(n, i+1)))
@@ -110,7 +110,7 @@ func TestDeadMember(t *testing.T) {
 
 // An operator may forget a dead member at once.
 func TestForget(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	inBubble(t, func(t *testing.T, n *fakeNetwork) {
 		var nodes []*node
 		for i := range 3 {
 			nodes = append(nodes, launch(t, testConfig(n, i+1)))
@@ -127,7 +127,7 @@ func TestForget(t *testing.T) {
 
 // A member that stops is LEFT, and with its tokens file it returns to its place.
 func TestRestart(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	inBubble(t, func(t *testing.T, n *fakeNetwork) {
 		var nodes []*node
 		for i := range 3 {
 			nodes = append(nodes, launch(t, testConfig(n, i+1)))
@@ -152,7 +152,7 @@ func TestRestart(t *testing.T) {
 
 // A second process with the same ID does not start; the first is not affected.
 func TestTakenID(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	inBubble(t, func(t *testing.T, n *fakeNetwork) {
 		var nodes []*node
 		for i := range 3 {
 			nodes = append(nodes, launch(t, testConfig(n, i+1)))
@@ -174,7 +174,7 @@ func TestTakenID(t *testing.T) {
 
 // Two processes with one ID that start in two halves of a network detect each other when it heals: the later one stays.
 func TestTakenIDAfterSplit(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	inBubble(t, func(t *testing.T, n *fakeNetwork) {
 		split := true
 		n.cut = func(a, b string) bool { return split && a != b }
 		first := launch(t, testConfig(n, 1))
@@ -195,7 +195,7 @@ func TestTakenIDAfterSplit(t *testing.T) {
 
 // If there are fewer members than replicas, that is logged once and is in a metric, also if members are lost later.
 func TestFewMembers(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	inBubble(t, func(t *testing.T, n *fakeNetwork) {
 		lacking := func(node *node) float64 {
 			return testutil.ToFloat64(onlyMetric{node.metrics, descLacking})
 		}
@@ -247,7 +247,7 @@ func (o onlyMetric) Collect(ch chan<- prometheus.Metric) {
 
 // A new member is JOINING for the observe_period, and replaces tokens that another member already has.
 func TestObservePeriod(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	inBubble(t, func(t *testing.T, n *fakeNetwork) {
 		first := launch(t, testConfig(n, 1))
 		time.Sleep(10 * time.Second)
 		cfg := testConfig(n, 2)
@@ -270,7 +270,7 @@ func TestObservePeriod(t *testing.T) {
 
 // A member that leaves still gossips for the final_sleep, so that others know that it has left and is not only down.
 func TestFinalSleep(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	inBubble(t, func(t *testing.T, n *fakeNetwork) {
 		cfg := testConfig(n, 1)
 		cfg.FinalSleep = 30 * time.Second
 		first, second := launch(t, cfg), launch(t, testConfig(n, 2))
@@ -289,7 +289,7 @@ func TestFinalSleep(t *testing.T) {
 
 // Both halves of a partitioned network continue, and find each other when it heals.
 func TestSplitHeals(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	inBubble(t, func(t *testing.T, n *fakeNetwork) {
 		split := false
 		n.cut = func(a, b string) bool { return split && (a == testHost(1)) != (b == testHost(1)) }
 		var nodes []*node

@@ -9,7 +9,7 @@ import (
 
 // TestOtherLabel starts two members with one label and one with another: each side reports the other's label.
 func TestOtherLabel(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	inBubble(t, func(t *testing.T, n *fakeNetwork) {
 		var nodes []*node
 		for i, label := range []string{"logstore/logs", "logstore/logs", "logstore/renamed"} {
 			cfg := testConfig(n, i+1)

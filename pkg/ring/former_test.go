@@ -12,7 +12,7 @@ import (
 // TestNewName kills members one after the other, and restarts each with its disk under another name: the former names are
 // not listed as missing, and no stream moves.
 func TestNewName(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	inBubble(t, func(t *testing.T, n *fakeNetwork) {
 		var cfgs []Config
 		var nodes []*node
 		for i := range 3 {
@@ -56,7 +56,7 @@ func TestNewName(t *testing.T) {
 
 // TestCopiedDisk starts a member with a copy of another's disk: both stay members.
 func TestCopiedDisk(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	inBubble(t, func(t *testing.T, n *fakeNetwork) {
 		cfg := testConfig(n, 1)
 		cfg.TokensFile = filepath.Join(t.TempDir(), "tokens")
 		first := launch(t, cfg)
@@ -79,7 +79,7 @@ func TestCopiedDisk(t *testing.T) {
 // TestToldOfMissing has a new member learn of a dead one from a member that only knows it from its last run. Its last
 // heartbeat is unknown, so it is remembered for as long as any other.
 func TestToldOfMissing(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	inBubble(t, func(t *testing.T, n *fakeNetwork) {
 		cfg := testConfig(n, 1)
 		cfg.MembersFile = filepath.Join(t.TempDir(), "members")
 		first, dead := launch(t, cfg), launch(t, testConfig(n, 2))
@@ -103,7 +103,7 @@ func TestToldOfMissing(t *testing.T) {
 
 // TestStayListed stops a member with entries that others may not have: they list it as UNHEALTHY until it returns.
 func TestStayListed(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	inBubble(t, func(t *testing.T, n *fakeNetwork) {
 		nodes := []*node{launch(t, testConfig(n, 1)), launch(t, testConfig(n, 2))}
 		time.Sleep(20 * time.Second)
 		nodes[1].StayListed()

@@ -8,7 +8,7 @@ import (
 )
 
 // packetsTo counts the packets that are sent to a member within some time.
-func (n *network) packetsTo(i int, within time.Duration) int {
+func (n *fakeNetwork) packetsTo(i int, within time.Duration) int {
 	count := func() int {
 		n.mu.Lock()
 		defer n.mu.Unlock()
@@ -23,7 +23,7 @@ func (n *network) packetsTo(i int, within time.Duration) int {
 // missed nothing; then it ends.
 func TestGossipToDead(t *testing.T) {
 	for _, last := range []time.Duration{5 * time.Second, 2 * time.Minute} {
-		inBubble(t, func(t *testing.T, n *network) {
+		inBubble(t, func(t *testing.T, n *fakeNetwork) {
 			var nodes []*node
 			for i := range 3 {
 				cfg := testConfig(n, i+1)
@@ -49,7 +49,7 @@ func TestGossipToDead(t *testing.T) {
 // without one, it is not accepted as long as the dead node is remembered.
 func TestDeadReclaim(t *testing.T) {
 	for _, reclaim := range []time.Duration{0, 10 * time.Second} {
-		inBubble(t, func(t *testing.T, n *network) {
+		inBubble(t, func(t *testing.T, n *fakeNetwork) {
 			named := func(i int) Config {
 				cfg := testConfig(n, i)
 				cfg.Gossip.RandomizeNodeName = false
@@ -75,7 +75,7 @@ func TestDeadReclaim(t *testing.T) {
 // A process whose node keeps its name, and that returns before others have detected its death, is the same node for them,
 // and its next death is detected.
 func TestQuickRestartWithFixedName(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	inBubble(t, func(t *testing.T, n *fakeNetwork) {
 		named := func(i int) Config {
 			cfg := testConfig(n, i)
 			cfg.Gossip.RandomizeNodeName = false
@@ -100,7 +100,7 @@ func TestQuickRestartWithFixedName(t *testing.T) {
 
 // Members that are stopped at the same time do not wait for each other.
 func TestAllLeaveAtOnce(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	inBubble(t, func(t *testing.T, n *fakeNetwork) {
 		for range 10 {
 			first, second, third := launch(t, testConfig(n, 1)), launch(t, testConfig(n, 2)), launch(t, testConfig(n, 3))
 			time.Sleep(20 * time.Second)

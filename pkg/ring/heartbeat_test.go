@@ -10,7 +10,7 @@ import (
 // A member that has left is remembered for the left_ingesters_timeout, by members that were there and by those that joined
 // later, and then by none.
 func TestLeftTimeout(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	inBubble(t, func(t *testing.T, n *fakeNetwork) {
 		lasting := func(i int) Config {
 			cfg := testConfig(n, i)
 			cfg.Gossip.LeftTimeout = 2 * time.Minute

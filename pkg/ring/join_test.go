@@ -29,7 +29,7 @@ func (n *node) tries() []time.Duration {
 
 // The pauses between attempts to join unresponsive members grow from min_join_backoff to max_join_backoff, with jitter.
 func TestJoinBackoff(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	inBubble(t, func(t *testing.T, n *fakeNetwork) {
 		n.cut = func(a, b string) bool { return a != b }
 		first := launch(t, testConfig(n, 1))
 		cfg := testConfig(n, 2)
@@ -53,7 +53,7 @@ func TestJoinBackoff(t *testing.T) {
 // With abort_if_cluster_join_fails, a member that reaches nobody in 1 + max_join_retries attempts ends with an error. Without
 // a limit it keeps trying, and finds members that start later.
 func TestAbortIfJoinFails(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	inBubble(t, func(t *testing.T, n *fakeNetwork) {
 		cfg := testConfig(n, 4) // join_members has only others
 		cfg.Gossip.AbortIfJoinFails, cfg.Gossip.MaxJoinRetries = true, 3
 		alone := launch(t, cfg)
@@ -75,7 +75,7 @@ func TestAbortIfJoinFails(t *testing.T) {
 
 // One member has to be the first: if it is in join_members, it does not end because the others are not running yet.
 func TestAbortIfJoinFailsFirst(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	inBubble(t, func(t *testing.T, n *fakeNetwork) {
 		var nodes []*node
 		for i := range 2 {
 			cfg := testConfig(n, i+1)
@@ -93,7 +93,7 @@ func TestAbortIfJoinFailsFirst(t *testing.T) {
 func TestRejoinInterval(t *testing.T) {
 	for name, every := range map[string]time.Duration{"2s": 2 * time.Second, "0": 0} {
 		t.Run(name, func(t *testing.T) {
-			inBubble(t, func(t *testing.T, n *network) {
+			inBubble(t, func(t *testing.T, n *fakeNetwork) {
 				split := false
 				n.cut = func(a, b string) bool { return split && a != b }
 				setSplit := func(to bool) { n.mu.Lock(); split = to; n.mu.Unlock() }
@@ -132,7 +132,7 @@ func TestRejoinInterval(t *testing.T) {
 
 // Members are looked for in rejoin_seed_nodes if these are configured, and not in join_members.
 func TestRejoinSeeds(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	inBubble(t, func(t *testing.T, n *fakeNetwork) {
 		second, third := launch(t, testConfig(n, 2)), launch(t, testConfig(n, 3))
 		time.Sleep(20 * time.Second)
 		cfg := testConfig(n, 4)

@@ -10,7 +10,7 @@ import (
 
 // A member that has left or died is reported as lost before reads use a view without it.
 func TestLost(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	inBubble(t, func(t *testing.T, n *fakeNetwork) {
 		first := launch(t, testConfig(n, 1))
 		var lost atomic.Int64
 		first.mu.Lock()
@@ -39,7 +39,7 @@ func TestLost(t *testing.T) {
 
 // A member that joined and left between two views, or while this one received nothing, is reported as lost, too.
 func TestLostUnseen(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	inBubble(t, func(t *testing.T, n *fakeNetwork) {
 		first := launch(t, testConfig(n, 1))
 		time.Sleep(20 * time.Second)
 		lost := 0

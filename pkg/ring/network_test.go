@@ -18,8 +18,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// network is a network in memory, for synctest bubbles.
-type network struct {
+// fakeNetwork is a network in memory, for synctest bubbles.
+type fakeNetwork struct {
 	mu    sync.Mutex
 	nodes map[string]*fakeTransport
 	// cut reports whether two hosts cannot reach each other.
@@ -31,7 +31,7 @@ type network struct {
 
 type fakeTransport struct {
 	gossip  *gossip
-	net     *network
+	net     *fakeNetwork
 	host    string
 	addr    string
 	packets chan *memberlist.Packet
@@ -40,7 +40,7 @@ type fakeTransport struct {
 	once    sync.Once
 }
 
-func (n *network) listen(g *gossip) (memberlist.Transport, int, error) {
+func (n *fakeNetwork) listen(g *gossip) (memberlist.Transport, int, error) {
 	cfg := g.cfg
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -181,7 +181,7 @@ func (l *logBuffer) String() string {
 }
 
 // testConfig returns the configuration of member i of a cluster, which joins the first three.
-func testConfig(n *network, i int) Config {
+func testConfig(n *fakeNetwork, i int) Config {
 	cfg := DefaultConfig()
 	cfg.ID = fmt.Sprintf("member-%d", i)
 	cfg.Addr = ":9095"
@@ -222,7 +222,7 @@ func (n *node) end() {
 }
 
 // kill removes the member from the network for good, and then stops it.
-func (n *node) kill(net *network) {
+func (n *node) kill(net *fakeNetwork) {
 	net.mu.Lock()
 	addr := n.gossip.self
 	tr := net.nodes[addr]
@@ -257,11 +257,11 @@ func (n *node) states() map[string]string {
 }
 
 // inBubble runs a test in a synctest bubble.
-func inBubble(t *testing.T, fn func(t *testing.T, n *network)) {
+func inBubble(t *testing.T, fn func(t *testing.T, n *fakeNetwork)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		// Probes that are in progress when a node ends continue for a moment. This runs last.
 		t.Cleanup(func() { time.Sleep(time.Minute) })
-		fn(t, &network{})
+		fn(t, &fakeNetwork{})
 	})
 }

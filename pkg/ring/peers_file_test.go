@@ -13,7 +13,7 @@ import (
 // TestMembersFile restarts a member while it is partitioned from the others: it lists them as UNHEALTHY, and as ACTIVE as soon
 // as it reaches them again.
 func TestMembersFile(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	inBubble(t, func(t *testing.T, n *fakeNetwork) {
 		split := false
 		n.cut = func(a, b string) bool { return split && (a == testHost(1)) != (b == testHost(1)) }
 		cfg := testConfig(n, 1)
@@ -83,7 +83,7 @@ func newRing(t *testing.T, cfg Config) *Ring {
 
 // TestForgetHolder has two members die, one of which may have lines that no other has: it is remembered for longer.
 func TestForgetHolder(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	inBubble(t, func(t *testing.T, n *fakeNetwork) {
 		var nodes []*node
 		for i := range 4 {
 			cfg := testConfig(n, i+1)

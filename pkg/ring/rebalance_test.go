@@ -65,7 +65,7 @@ func copiesMoved(before, after *snapshot, streams int) float64 {
 // Members with equal parts keep their tokens. Those that start at the same time know little of each other, so that they may
 // change them a few times before.
 func TestEvenAtRest(t *testing.T) {
-	inBubble(t, func(t *testing.T, n *network) {
+	inBubble(t, func(t *testing.T, n *fakeNetwork) {
 		var nodes []*node
 		for i := range 5 {
 			nodes = append(nodes, launch(t, testConfig(n, i+1)))
