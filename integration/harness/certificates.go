@@ -25,13 +25,18 @@ type authority struct {
 	key  *ecdsa.PrivateKey
 }
 
+// NewAuthority returns a certificate authority with a new key.
 func NewAuthority(t *testing.T) *authority {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), crand.Reader)
 	require.NoError(t, err)
 	template := &x509.Certificate{
-		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "a test's authority"}, NotAfter: time.Now().Add(time.Hour),
-		IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign,
+		SerialNumber:          big.NewInt(1),
+		Subject:               pkix.Name{CommonName: "a test's authority"},
+		NotAfter:              time.Now().Add(time.Hour),
+		IsCA:                  true,
+		BasicConstraintsValid: true,
+		KeyUsage:              x509.KeyUsageCertSign,
 	}
 	der, err := x509.CreateCertificate(crand.Reader, template, template, &key.PublicKey, key)
 	require.NoError(t, err)
@@ -47,8 +52,12 @@ func (a *authority) Issue(t *testing.T, dir, name string) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), crand.Reader)
 	require.NoError(t, err)
 	template := &x509.Certificate{
-		SerialNumber: big.NewInt(time.Now().UnixNano()), Subject: pkix.Name{CommonName: name}, DNSNames: []string{name}, NotAfter: time.Now().Add(time.Hour),
-		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
+		SerialNumber: big.NewInt(time.Now().UnixNano()),
+		Subject:      pkix.Name{CommonName: name},
+		DNSNames:     []string{name},
+		NotAfter:     time.Now().Add(time.Hour),
+		KeyUsage:     x509.KeyUsageDigitalSignature,
+		ExtKeyUsage:  []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
 	}
 	der, err := x509.CreateCertificate(crand.Reader, template, a.Cert, &key.PublicKey, a.key)
 	require.NoError(t, err)
@@ -66,15 +75,15 @@ func (a *authority) Issue(t *testing.T, dir, name string) {
 func (a *authority) Client(name string) *http.Client {
 	pool := x509.NewCertPool()
 	pool.AddCert(a.Cert)
-	return &http.Client{
-		Timeout:   time.Minute,
-		Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: pool, ServerName: name, MinVersion: tls.VersionTLS12}},
-	}
+	config := &tls.Config{RootCAs: pool, ServerName: name, MinVersion: tls.VersionTLS12}
+	return &http.Client{Timeout: time.Minute, Transport: &http.Transport{TLSClientConfig: config}}
 }
 
 // TLSClient returns a client that trusts an authority and presents the certificates.
 func TLSClient(ca *certstest.CA, pairs ...tls.Certificate) *http.Client {
 	return &http.Client{Transport: &http.Transport{
-		TLSClientConfig: &tls.Config{RootCAs: ca.Pool(), Certificates: pairs}, ForceAttemptHTTP2: true, DisableKeepAlives: true,
+		TLSClientConfig:   &tls.Config{RootCAs: ca.Pool(), Certificates: pairs},
+		ForceAttemptHTTP2: true,
+		DisableKeepAlives: true,
 	}}
 }

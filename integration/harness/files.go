@@ -26,9 +26,13 @@ var Damages = []struct {
 	{"emptied", func([]byte) []byte { return nil }},
 	{"zeros", func(b []byte) []byte { return make([]byte, len(b)) }},
 	{"something else", func([]byte) []byte { return bytes.Repeat([]byte("something else\n"), 100) }},
-	{"a part overwritten", func(b []byte) []byte { copy(b[len(b)/3:], bytes.Repeat([]byte{0xff}, len(b)/3)); return b }},
+	{"a part overwritten", func(b []byte) []byte {
+		copy(b[len(b)/3:], bytes.Repeat([]byte{0xff}, len(b)/3))
+		return b
+	}},
 }
 
+// Damage replaces the content of a file by the result of do.
 func Damage(t *testing.T, file string, do func([]byte) []byte) {
 	t.Helper()
 	content, err := os.ReadFile(file)
@@ -81,6 +85,7 @@ func WriteConfig(t *testing.T, dir, text string, replace ...string) string {
 	return WriteFile(t, dir, "config.yaml", Expand(text, append([]string{"{{DIR}}", dir}, replace...)...))
 }
 
+// WriteFile writes a file in a directory, and returns its path.
 func WriteFile(t *testing.T, dir, name, text string) string {
 	t.Helper()
 	file := filepath.Join(dir, name)

@@ -64,9 +64,12 @@ func Bodies(clients, lines int, s Shape) [][][]byte {
 		for i := range streams {
 			streams[i].Labels = fmt.Sprintf(`{app="load", client="%d", stream="%d"}`, client, i)
 			for range s.Lines / s.Streams {
-				line := fmt.Sprintf(`ts=%d level=info caller=handler.go:%d msg="request done" method=GET path=/api/v1/items/%d status=%d duration=%dus bytes=%d trace=%016x`,
-					seq, rnd.IntN(500), rnd.IntN(100000), 200+rnd.IntN(5), rnd.IntN(1000000), rnd.IntN(100000), rnd.Uint64())
-				streams[i].Entries = append(streams[i].Entries, wire.PushEntry{Timestamp: base + int64(seq)*1000, Line: []byte(line)})
+				line := fmt.Sprintf(`ts=%d level=info caller=handler.go:%d msg="request done" method=GET `+
+					`path=/api/v1/items/%d status=%d duration=%dus bytes=%d trace=%016x`,
+					seq, rnd.IntN(500), rnd.IntN(100000), 200+rnd.IntN(5),
+					rnd.IntN(1000000), rnd.IntN(100000), rnd.Uint64())
+				entry := wire.PushEntry{Timestamp: base + int64(seq)*1000, Line: []byte(line)}
+				streams[i].Entries = append(streams[i].Entries, entry)
 				seq++
 			}
 		}
@@ -86,7 +89,8 @@ func (c *Cluster) PushAll(bodies [][][]byte, pause time.Duration) {
 			client := &http.Client{Timeout: time.Minute, Transport: &http.Transport{MaxIdleConnsPerHost: 4}}
 			defer client.CloseIdleConnections()
 			for turn, body := range bodies[n] {
-				resp, err := client.Post(urls[(turn+n)%len(urls)]+"/loki/api/v1/push", "application/x-protobuf", bytes.NewReader(body))
+				target := urls[(turn+n)%len(urls)] + "/loki/api/v1/push"
+				resp, err := client.Post(target, "application/x-protobuf", bytes.NewReader(body))
 				text := ""
 				if err != nil {
 					text = err.Error()
@@ -149,13 +153,17 @@ func (f chunkFigures) Once() float64 { return 2 * (f.Flushed - float64(f.Objects
 func (c *Cluster) ChunkFigures() chunkFigures {
 	c.T.Helper()
 	c.Flush()
-	require.Eventually(c.T, func() bool { return c.Metric("loki_ingester_memory_chunks") == 0 }, time.Minute, 100*time.Millisecond)
+	flushed := func() bool { return c.Metric("loki_ingester_memory_chunks") == 0 }
+	require.Eventually(c.T, flushed, time.Minute, 100*time.Millisecond)
 	f := chunkFigures{
-		Flushed: c.Metric("loki_ingester_chunks_flushed_total"), Skipped: c.Metric("logstore_store_duplicate_chunks_total"),
-		Hedged:    c.Metric("logstore_distributor_hedged_writes_total"),
-		Described: c.Metric("logstore_ingester_skipindex_blocks_built_total"), Undescribed: c.Metric("logstore_ingester_skipindex_blocks_skipped_total"),
+		Flushed:     c.Metric("loki_ingester_chunks_flushed_total"),
+		Skipped:     c.Metric("logstore_store_duplicate_chunks_total"),
+		Hedged:      c.Metric("logstore_distributor_hedged_writes_total"),
+		Described:   c.Metric("logstore_ingester_skipindex_blocks_built_total"),
+		Undescribed: c.Metric("logstore_ingester_skipindex_blocks_skipped_total"),
 	}
-	require.NoError(c.T, filepath.WalkDir(filepath.Join(c.S3.Directory("loki-chunks"), "fake"), func(_ string, d os.DirEntry, err error) error {
+	chunks := filepath.Join(c.S3.Directory("loki-chunks"), "fake")
+	require.NoError(c.T, filepath.WalkDir(chunks, func(_ string, d os.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
 			return err
 		}

@@ -36,6 +36,7 @@ func Asked(t testing.TB, client *http.Client, method, target, who, org, body str
 	return Do(t, client, req)
 }
 
+// Do sends a request, and returns the status and the body of the response.
 func Do(t testing.TB, client *http.Client, req *http.Request) (int, string) {
 	t.Helper()
 	resp, err := client.Do(req)
@@ -46,10 +47,12 @@ func Do(t testing.TB, client *http.Client, req *http.Request) (int, string) {
 	return resp.StatusCode, string(text)
 }
 
+// OnePush returns the JSON body of a push with one line.
 func OnePush(line string) string {
 	return fmt.Sprintf(`{"streams":[{"stream":{"app":"x"},"values":[["%d","%s"]]}]}`, time.Now().UnixNano(), line)
 }
 
+// PushAs pushes streams as a tenant.
 func PushAs(t *testing.T, p *Process, tenant string, streams []wire.PushStream) error {
 	t.Helper()
 	client := &http.Client{Transport: WithTenant(tenant)}
@@ -59,6 +62,7 @@ func PushAs(t *testing.T, p *Process, tenant string, streams []wire.PushStream) 
 // WithTenant is a transport that sets X-Scope-OrgID.
 type WithTenant string
 
+// RoundTrip implements http.RoundTripper.
 func (w WithTenant) RoundTrip(r *http.Request) (*http.Response, error) {
 	r.Header.Set("X-Scope-OrgID", string(w))
 	return http.DefaultTransport.RoundTrip(r)
@@ -79,6 +83,7 @@ func QueryAs(ctx context.Context, p *Process, tenant, path string, params url.Va
 	return resp.StatusCode, string(body), err
 }
 
+// RulerTenant is the tenant that owns the rules of tests.
 const RulerTenant = "team"
 
 // alertState is an alert in the response of Prometheus' API.
@@ -87,10 +92,12 @@ type alertState struct {
 	State  string
 }
 
+// AlertsOf returns the active alerts of RulerTenant.
 func AlertsOf(t *testing.T, p *Process) []alertState {
 	t.Helper()
 	var answer struct{ Data struct{ Alerts []alertState } }
-	require.NoError(t, json.Unmarshal([]byte(Request(t, p, http.MethodGet, "/prometheus/api/v1/alerts", "", http.StatusOK)), &answer))
+	body := Request(t, p, http.MethodGet, "/prometheus/api/v1/alerts", "", http.StatusOK)
+	require.NoError(t, json.Unmarshal([]byte(body), &answer))
 	return answer.Data.Alerts
 }
 
@@ -122,6 +129,7 @@ func Eventually(t *testing.T, wait time.Duration, what string, holds func() bool
 	}
 }
 
+// Post sends a POST request without a body, and returns the status of the response.
 func Post(t *testing.T, p *Process, path string) int {
 	t.Helper()
 	resp, err := http.Post(p.URL+path, "", nil)
@@ -134,7 +142,8 @@ func Post(t *testing.T, p *Process, path string) int {
 func DialTail(ctx context.Context, t *testing.T, p *Process, tenant string, params url.Values) *websocket.Conn {
 	t.Helper()
 	target := strings.Replace(p.URL, "http:", "ws:", 1) + "/loki/api/v1/tail?" + params.Encode()
-	conn, resp, err := websocket.Dial(ctx, target, &websocket.DialOptions{HTTPHeader: http.Header{"X-Scope-OrgID": {tenant}}})
+	options := &websocket.DialOptions{HTTPHeader: http.Header{"X-Scope-OrgID": {tenant}}}
+	conn, resp, err := websocket.Dial(ctx, target, options)
 	require.NoError(t, err)
 	if resp.Body != nil {
 		_ = resp.Body.Close()

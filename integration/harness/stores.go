@@ -48,6 +48,7 @@ func UsersText(t testing.TB, annPassword, shipperToken string) string {
 `, hash(annPassword), auth.HashToken([]byte(shipperToken)), hash("ben-password"), hash("operator-password"))
 }
 
+// LinesOf splits a text into its lines.
 func LinesOf(text string) []string { return strings.Split(strings.TrimSuffix(text, "\n"), "\n") }
 
 // QuickCompaction reduces the intervals of the compactor from minutes to seconds.
@@ -129,6 +130,7 @@ func StartS3(t *testing.T, seed uint64) (*testservers.VersityGW, *faultproxy.Pro
 	return s3, proxy, strings.Replace(s3.URL("chunks"), s3.Address, proxy.Address, 1)
 }
 
+// PostFlush asks the store at a URL to flush, and ignores failures.
 func PostFlush(base string) {
 	if resp, err := http.Post(base+"/flush", "", nil); err == nil {
 		_ = resp.Body.Close() // The response does not matter.
@@ -174,8 +176,11 @@ func HangingStore(t *testing.T) (*Process, *faultproxy.Proxy) {
 	_, proxy, s3 := StartS3(t, 1)
 	dir := t.TempDir()
 	overrides := WriteFile(t, dir, "overrides.yaml", tenantsOfLimits)
-	config := strings.NewReplacer("auth_enabled: false", "auth_enabled: true", "response_header_timeout: 1s", "response_header_timeout: 1m",
-		"limits_config:", "pattern_ingester: {enabled: true}\nruntime_config: {file: "+overrides+"}\nlimits_config:").Replace(OnS3)
+	config := strings.NewReplacer(
+		"auth_enabled: false", "auth_enabled: true",
+		"response_header_timeout: 1s", "response_header_timeout: 1m",
+		"limits_config:", "pattern_ingester: {enabled: true}\nruntime_config: {file: "+overrides+"}\nlimits_config:",
+	).Replace(OnS3)
 	p := NewProcess(t, dir, "-config.file="+WriteConfig(t, dir, config, "{{S3}}", s3))
 	p.Start()
 	for _, tenant := range []string{"timeout", "hanging", "entries", "series", "bytes", "none"} {
@@ -183,7 +188,10 @@ func HangingStore(t *testing.T) (*Process, *faultproxy.Proxy) {
 		for i := range 5 {
 			s := wire.PushStream{Labels: fmt.Sprintf(`{app="x", s="%d"}`, i)}
 			for k := range 100 {
-				s.Entries = append(s.Entries, wire.PushEntry{Timestamp: time.Now().Add(-time.Minute).UnixNano() + int64(k), Line: fmt.Appendf(nil, "line %d with some words", k)})
+				s.Entries = append(s.Entries, wire.PushEntry{
+					Timestamp: time.Now().Add(-time.Minute).UnixNano() + int64(k),
+					Line:      fmt.Appendf(nil, "line %d with some words", k),
+				})
 			}
 			streams = append(streams, s)
 		}
@@ -201,5 +209,6 @@ var Unlimited = []string{
 
 // SetFlags replaces the flags of a process that begin with a prefix.
 func SetFlags(p *Process, prefix string, flags ...string) {
-	p.Args = append(slices.DeleteFunc(slices.Clone(p.Args), func(a string) bool { return strings.HasPrefix(a, prefix) }), flags...)
+	others := slices.DeleteFunc(slices.Clone(p.Args), func(a string) bool { return strings.HasPrefix(a, prefix) })
+	p.Args = slices.Concat(others, flags)
 }

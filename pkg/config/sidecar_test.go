@@ -61,7 +61,7 @@ func TestSkipIndexPrecedence(t *testing.T) {
 func TestSkipIndexNamesDisagree(t *testing.T) {
 	_, err := loadText(t, "logstore:\n  sidecar: {disk_size: 1GB}\n  skip_index: {disk_size: 2GB}\n")
 	require.Error(t, err)
-	require.Regexp(t, `loki.yaml:2:24: logstore.sidecar.disk_size: .*logstore.skip_index.disk_size.*loki.yaml:3:27`, err)
+	require.Regexp(t, `yaml:2:24: logstore.sidecar.disk_size: .*logstore.skip_index.disk_size.*yaml:3:27`, err)
 
 	_, err = loadText(t, "", "-logstore.sidecar.enabled=true", "-logstore.skip-index.enabled=false")
 	require.Error(t, err)
