@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"logstore/internal/iolock"
 	"logstore/pkg/model/tenant"
 	"logstore/pkg/objstore"
 	"logstore/pkg/ruler/rules"
@@ -27,9 +28,9 @@ type Ruler struct {
 	dirty   atomic.Bool   // an alert has changed its state since the last save
 
 	// storeMu serialises the calls of the Store.
-	storeMu sync.Mutex
+	storeMu iolock.Mutex
 	// syncMu serialises synchronisations. It guards the fields up to stateThere.
-	syncMu     sync.Mutex
+	syncMu     iolock.Mutex
 	reported   string // the files and errors that were logged last
 	begun      bool
 	stateThere bool
