@@ -1,0 +1,258 @@
+//go:build linux
+
+package model
+
+import (
+	"context"
+	"errors"
+	"math/rand/v2"
+	"strings"
+	"sync"
+	"time"
+
+	"logstore/pkg/objstore"
+)
+
+// The faults of the bucket.
+const (
+	bucketRefuses = "refuses" // every request fails at once
+	bucketHangs   = "hangs"   // no request gets an answer
+	bucketFlaky   = "flaky"   // some requests fail, and some of these have had their effect
+	bucketNoPuts  = "no-puts" // writes fail, reads work
+)
+
+var errBucket = errors.New("the bucket fails")
+
+// bucketServer is the state that all clients of the bucket share.
+type bucketServer struct {
+	mu sync.Mutex
+	// written has the virtual time at which each object was written. The files of a directory have the real time.
+	written map[string]time.Time
+	trap    *trap
+}
+
+// trap kills or freezes the member that sends a certain write, before or after the write takes effect.
+type trap struct {
+	object string
+	skip   int
+	after  bool
+	spring func(*process)
+}
+
+// objectClass names the kind of object that a key belongs to.
+func objectClass(key string) string {
+	switch {
+	case strings.HasPrefix(key, "__logstore__/compactor/lock/"), strings.HasPrefix(key, "__logstore__/compactor/probe/"):
+		return "lock"
+	case strings.HasPrefix(key, "__logstore__/compactor/"):
+		return "manifest"
+	case strings.Contains(key, "delete"):
+		return "deletes"
+	case strings.HasPrefix(key, "index/"):
+		return "index"
+	case strings.HasPrefix(key, "tenant"):
+		return "chunk"
+	}
+	return "other"
+}
+
+// takeTrap returns the trap if a write of the key springs it.
+func (s *bucketServer) takeTrap(key string) *trap {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	t := s.trap
+	if class := objectClass(key); t == nil || class != t.object && (t.object != "any" || class == "lock") {
+		return nil
+	}
+	if t.skip--; t.skip >= 0 {
+		return nil
+	}
+	s.trap = nil
+	return t
+}
+
+func (s *bucketServer) setTrap(t *trap) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.trap = t
+}
+
+func (s *bucketServer) armed() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.trap != nil
+}
+
+func (s *bucketServer) stamp(info objstore.ObjectInfo) objstore.ObjectInfo {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	info.ModTime = s.written[info.Key]
+	return info
+}
+
+// bucketClient is the bucket as one process sees it: with latency and faults, and not at all once it is dead.
+type bucketClient struct {
+	objstore.Bucket
+	server  *bucketServer
+	process *process
+}
+
+// Unwrap lets the store find a directory behind the client.
+func (b *bucketClient) Unwrap() objstore.Bucket { return b.Bucket }
+
+// awake waits while the process is frozen, whatever the context of the request says: a frozen process does not
+// notice deadlines, and sends the request that it was about to send when it is thawed.
+func (b *bucketClient) awake() error {
+	for {
+		frozen, dead, _, changed := b.process.condition()
+		if dead {
+			return errBucket
+		}
+		if !frozen {
+			return nil
+		}
+		<-changed
+	}
+}
+
+// request sends one request. The key is empty unless the request is a write.
+func (b *bucketClient) request(ctx context.Context, key string, do func(context.Context) error) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	time.Sleep(time.Millisecond + rand.N(b.process.world.cfg.BucketLatency))
+	fault, err := b.fault(ctx)
+	if err != nil {
+		return err
+	}
+	if fault == bucketRefuses || fault == bucketNoPuts && key != "" || fault == bucketFlaky && rand.N(6) == 0 {
+		return errBucket
+	}
+	var t *trap
+	if key != "" && b.awake() == nil {
+		t = b.server.takeTrap(key)
+	}
+	if t != nil && !t.after {
+		t.spring(b.process)
+	}
+	if err := b.awake(); err != nil {
+		return err
+	}
+	err = do(context.WithoutCancel(ctx))
+	if t != nil && t.after {
+		t.spring(b.process)
+	}
+	if b.awake() != nil || fault == bucketFlaky && rand.N(6) == 0 {
+		return errBucket
+	}
+	return err
+}
+
+// stallTimeout is the time after which the client of a real bucket gives up a request without an answer.
+const stallTimeout = 30 * time.Second
+
+// fault returns the fault of the bucket for this process, and waits while the bucket hangs.
+func (b *bucketClient) fault(ctx context.Context) (string, error) {
+	var stalled <-chan time.Time
+	for {
+		_, dead, fault, changed := b.process.condition()
+		if fault != bucketHangs || dead {
+			return fault, nil
+		}
+		if stalled == nil {
+			stalled = time.After(stallTimeout)
+		}
+		select {
+		case <-changed:
+		case <-stalled:
+			return "", errBucket
+		case <-ctx.Done():
+			return "", ctx.Err()
+		}
+	}
+}
+
+func (b *bucketClient) write(ctx context.Context, key string, do func(context.Context) error) error {
+	return b.request(ctx, key, func(ctx context.Context) error {
+		err := do(ctx)
+		if err == nil {
+			b.process.world.trace("%s writes %s", b.process.member, key)
+			b.server.mu.Lock()
+			defer b.server.mu.Unlock()
+			b.server.written[key] = time.Now()
+		}
+		return err
+	})
+}
+
+func (b *bucketClient) Put(ctx context.Context, key string, body []byte) error {
+	return b.write(ctx, key, func(ctx context.Context) error { return b.Bucket.Put(ctx, key, body) })
+}
+
+func (b *bucketClient) Create(ctx context.Context, key string, body []byte) error {
+	return b.write(ctx, key, func(ctx context.Context) error { return b.Bucket.Create(ctx, key, body) })
+}
+
+func (b *bucketClient) Delete(ctx context.Context, key string) error {
+	return b.request(ctx, key, func(ctx context.Context) error {
+		b.process.world.trace("%s removes %s", b.process.member, key)
+		return b.Bucket.Delete(ctx, key)
+	})
+}
+
+// read sends a request that changes nothing, and returns its answer unless it fails.
+func read[T any](ctx context.Context, b *bucketClient, do func(context.Context) (T, error)) (T, error) {
+	var answer, none T
+	err := b.request(ctx, "", func(ctx context.Context) (err error) {
+		answer, err = do(ctx)
+		return err
+	})
+	if err != nil {
+		return none, err
+	}
+	return answer, nil
+}
+
+func (b *bucketClient) Get(ctx context.Context, key string) ([]byte, error) {
+	return read(ctx, b, func(ctx context.Context) ([]byte, error) { return b.Bucket.Get(ctx, key) })
+}
+
+func (b *bucketClient) GetRange(ctx context.Context, key string, offset, length int64) ([]byte, error) {
+	return read(ctx, b, func(ctx context.Context) ([]byte, error) { return b.Bucket.GetRange(ctx, key, offset, length) })
+}
+
+func (b *bucketClient) Stat(ctx context.Context, key string) (objstore.ObjectInfo, error) {
+	return read(ctx, b, func(ctx context.Context) (objstore.ObjectInfo, error) {
+		info, err := b.Bucket.Stat(ctx, key)
+		return b.server.stamp(info), err
+	})
+}
+
+// list reads a whole listing as one request, and then calls fn for its items.
+func list[T any](ctx context.Context, b *bucketClient, fn func(T) error,
+	do func(context.Context, func(T) error) error,
+) error {
+	items, err := read(ctx, b, func(ctx context.Context) (items []T, err error) {
+		err = do(ctx, func(item T) error {
+			items = append(items, item)
+			return nil
+		})
+		return items, err
+	})
+	for i := 0; i < len(items) && err == nil; i++ {
+		err = fn(items[i])
+	}
+	return err
+}
+
+func (b *bucketClient) List(ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error) error {
+	return list(ctx, b, fn, func(ctx context.Context, add func(objstore.ObjectInfo) error) error {
+		return b.Bucket.List(ctx, prefix, func(info objstore.ObjectInfo) error { return add(b.server.stamp(info)) })
+	})
+}
+
+func (b *bucketClient) ListDirs(ctx context.Context, prefix string, fn func(string) error) error {
+	return list(ctx, b, fn, func(ctx context.Context, add func(string) error) error {
+		return b.Bucket.ListDirs(ctx, prefix, add)
+	})
+}

@@ -1,0 +1,42 @@
+// Package model is the model test of the whole store. It has only tests, and they need Linux.
+//
+// A seed draws a configuration and a history. The configuration has one to five members, one to three replicas, zones,
+// an index store, caches, columns, retention and small disks. The history has pushes, queries, flushes and delete
+// requests, and between them restarts, kills, freezes, partitions, a bucket that fails and disks that fill.
+//
+// All members are real instances of package app. They run in one process on virtual time (testing/synctest), so a
+// lease of minutes costs little. Their network, their bucket and their Redis are in memory. Each disk is a tmpfs.
+//
+// # The model
+//
+// The model is a list of lines (oracle_test.go). A line is required once its push is acknowledged, and forbidden once
+// a delete request selects it. It is optional if its push failed, or if retention may have removed it.
+//
+//   - An answer equals that of the reference evaluator over the required lines, or it is marked as incomplete by a
+//     warning or a status 5xx. Where lines are optional, it agrees with the lines that the same member lists.
+//   - No answer has a forbidden line.
+//   - A cluster that has been without faults for a while marks no answer as incomplete and refuses no write. Nor does a
+//     cluster that has only lost spare replicas.
+//   - At the end one process on an empty disk finds the same lines in the bucket, and the compactor finishes its work.
+//
+// # Running it
+//
+//	go test ./integration/model                      the fixed seeds
+//	LOGSTORE_SOAK=1h go test -timeout 0 ...          new seeds for an hour
+//	LOGSTORE_SEED=7 go test ...                      the history of one seed
+//	LOGSTORE_HISTORY=FILE go test ...                a history that a failure has saved; it is JSON and may be edited
+//	LOGSTORE_TRACE=1                                 prints operations, logs of the members and writes to the bucket
+//	LOGSTORE_SHRINK=5m                               the time for shortening each history that fails; a minute by default
+//
+// # Limits
+//
+// A seed fixes the history, but not the tokens of the ring or the order of goroutines. A failure that depends on them
+// needs several runs (-count).
+//
+// Goroutines cannot be paused. A frozen member sends and receives nothing, and its requests to the bucket take effect
+// after the thaw, but its timers fire. A kill takes effect while all goroutines wait, so it tears no write to a file.
+// The tests in integration/faults send real signals.
+//
+// Virtual time stands still while a goroutine waits for a mutex. So a history hangs if the store holds a contended mutex
+// while it waits for the network, the bucket or a timer. The test reports that with the stacks of all goroutines.
+package model

@@ -1,0 +1,56 @@
+//go:build linux
+
+package model
+
+import (
+	"regexp"
+	"strings"
+	"time"
+)
+
+var rangeSelector = regexp.MustCompile(`\[\d+[sm]\]`)
+
+// query draws a query of any kind.
+func (d *drawer) query() *Query {
+	q := &Query{Tenant: d.tenant(), Window: d.window()}
+	switch k := d.IntN(20); {
+	case k < 4:
+		q.Kind, q.Text = kindLogs, d.logql.LogQuery()
+		q.Limit, q.Backward = oneOf(d.Rand, allLines, allLines, 1, 10), d.IntN(2) == 0
+		q.Skip = oneOf(d.Rand, 0, 3*time.Minute)
+	case k < 16:
+		q.Kind, q.Step = oneOf(d.Rand, kindRange, kindRange, kindInstant), oneOf(d.Rand, time.Minute, 150*time.Second)
+		q.Text = oneOf(d.Rand, d.panel(), d.panel(), d.logql.MetricQuery(d.IntN(3)), d.logql.MetricQuery(0))
+		if d.IntN(6) == 0 {
+			q.Window, q.Step = allWindows, day
+			q.Text = rangeSelector.ReplaceAllString(d.panel(), "[1d]")
+		}
+	default:
+		q.Kind = oneOf(d.Rand, kindLabels, kindValues, kindSeries, kindVolume, kindStats, kindFields)
+		q.Text = d.logql.Selector()
+		return q
+	}
+	if d.IntN(10) == 0 {
+		q.Tenant = strings.Join(tenants, "|")
+	}
+	return q
+}
+
+// panel draws a metric query as dashboards have them. Its names are those that streams, metadata and lines all use.
+func (d *drawer) panel() string {
+	name := oneOf(d.Rand, "level", "level", "status", "env", "n")
+	label := name + oneOf(d.Rand, "", "_extracted")
+	logs := d.logql.Selector() + oneOf(d.Rand, "", "", "", " |= `l`", " | drop i")
+	if d.IntN(4) > 0 {
+		parser := oneOf(d.Rand, "logfmt", "logfmt", "json") + oneOf(d.Rand, "", " "+name)
+		if strings.HasPrefix(parser, "json") {
+			logs += " |~ `^[{].*[}]$`"
+		}
+		logs += " | " + parser + oneOf(d.Rand, "", "", " | "+label+"!=``")
+	}
+	if d.IntN(4) == 0 {
+		unwrap := " | unwrap " + oneOf(d.Rand, "n", "status") + " | __error__=``"
+		return "sum by (app) (sum_over_time(" + logs + unwrap + " [10m]))"
+	}
+	return "sum by (" + label + ") (" + oneOf(d.Rand, "count", "count", "bytes") + "_over_time(" + logs + " [10m]))"
+}

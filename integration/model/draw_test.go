@@ -1,0 +1,267 @@
+//go:build linux
+
+package model
+
+import (
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"logstore/pkg/logql/logqltest/refeval"
+)
+
+// drawer draws a history. Each history has only a few kinds of faults and a few windows (swarm testing), so that the
+// same mechanisms meet often enough within it.
+type drawer struct {
+	*rand.Rand
+	cfg     *Config
+	logql   refeval.Random
+	ops     []Op
+	windows []int
+	batches []*Batch
+	// panels are the queries of a dashboard, which are asked again and again and so meet caches and columns.
+	panels  []*Query
+	deletes bool
+	faults  []func()
+}
+
+func drawHistory(seed uint64) *History {
+	r := rand.New(rand.NewPCG(seed, 2))
+	h := &History{Seed: seed, Config: drawConfig(r)}
+	d := &drawer{Rand: r, cfg: &h.Config, logql: refeval.NewRandom(seed), deletes: r.IntN(3) > 0}
+	d.windows = append(r.Perm(windows)[:2+r.IntN(2)], 4+r.IntN(2))
+	for range 6 {
+		d.panels = append(d.panels, d.query())
+	}
+	faults := []func(){d.restart, d.crash, d.bucketFault, d.fullDisk, d.trap}
+	if d.cfg.Members > 1 {
+		faults = append(faults, d.freeze, d.partition, d.handOver, d.spareReplicas, d.staleLeader)
+	}
+	for range 1 + r.IntN(3) {
+		d.faults = append(d.faults, oneOf(r, faults...))
+	}
+	d.push()
+	for range 3 + r.IntN(2) {
+		d.work(6)
+		oneOf(r, d.faults...)()
+		d.work(3)
+		if r.IntN(2) == 0 {
+			d.add(Op{Kind: opSettle})
+		}
+	}
+	d.add(Op{Kind: opSettle}, Op{Kind: opCheck})
+	d.refresh()
+	d.add(Op{Kind: opFlush, Members: d.all()}, Op{Kind: opSleep, Sleep: 2 * compactionInterval}, Op{Kind: opCheck})
+	d.refresh()
+	h.Ops = d.ops
+	return h
+}
+
+func (d *drawer) add(ops ...Op) { d.ops = append(d.ops, ops...) }
+
+func (d *drawer) one() []int { return []int{d.IntN(d.cfg.Members)} }
+
+func (d *drawer) all() []int { return d.Perm(d.cfg.Members) }
+
+// some returns at least one member, and not all of them if there are several.
+func (d *drawer) some() []int { return d.all()[:1+d.IntN(max(1, d.cfg.Members-1))] }
+
+func (d *drawer) except(members []int) []int {
+	return slices.DeleteFunc(d.all(), func(m int) bool { return slices.Contains(members, m) })
+}
+
+func (d *drawer) tenant() string {
+	return oneOf(d.Rand, tenants[0], tenants[0], tenants[0], tenants[1])
+}
+
+func (d *drawer) window() int { return oneOf(d.Rand, d.windows...) }
+
+func (d *drawer) sleep(choices ...time.Duration) {
+	d.add(Op{Kind: opSleep, Sleep: oneOf(d.Rand, choices...)})
+}
+
+// work adds up to n things that clients do.
+func (d *drawer) work(n int) {
+	for range 1 + d.IntN(n) {
+		switch k := d.IntN(20); {
+		case k < 6:
+			d.push()
+		case k < 10:
+			d.ask(oneOf(d.Rand, d.panels...))
+		case k < 12:
+			d.ask(d.query())
+		case k < 13:
+			d.add(Op{Kind: opCheck})
+		case k < 15:
+			d.add(Op{Kind: opFlush, Members: oneOf(d.Rand, d.one(), d.all())})
+		case k < 16 && d.deletes:
+			d.delete(d.tenant(), d.window())
+		case k == 16:
+			d.add(Op{Kind: opTail, Members: d.all(), Batch: d.batch(d.tenant(), liveWindow)})
+		default:
+			d.sleep(100*time.Millisecond, time.Second, 5*time.Second, 20*time.Second, time.Minute)
+		}
+	}
+}
+
+func (d *drawer) batch(tenant string, window int) *Batch {
+	b := &Batch{
+		ID:       len(d.batches),
+		Tenant:   tenant,
+		Window:   window,
+		Lines:    oneOf(d.Rand, 1, 10, 40, 40, maxBatch),
+		Shuffled: d.IntN(4) == 0,
+	}
+	d.batches = append(d.batches, b)
+	return b
+}
+
+func (d *drawer) push() {
+	if len(d.batches) > 0 && d.IntN(6) == 0 {
+		d.add(Op{Kind: opPush, Members: d.one(), Batch: oneOf(d.Rand, d.batches...)})
+		return
+	}
+	d.add(Op{Kind: opPush, Members: d.one(), Batch: d.batch(d.tenant(), d.window())})
+}
+
+func (d *drawer) ask(q *Query) { d.add(Op{Kind: opAsk, Members: d.one(), Query: q, N: 2 + d.IntN(3)}) }
+
+// refresh asks all panels of the dashboard.
+func (d *drawer) refresh() {
+	for _, q := range d.panels {
+		d.ask(q)
+	}
+}
+
+func (d *drawer) delete(tenant string, window int) {
+	q := &Query{Tenant: tenant, Window: window, Skip: oneOf(d.Rand, 0, 0, 4*time.Minute)}
+	q.Text = d.logql.Selector() + oneOf(d.Rand, "", " |= `7`", " |= `level`", " != `n`", " | trace=`t1`", " |~ `[0-3]`")
+	d.add(Op{Kind: opDelete, Members: d.one(), Query: q})
+}
+
+// during adds what happens while a fault lasts: the work of clients, a look at all lines, and sometimes another fault.
+func (d *drawer) during() {
+	d.sleep(time.Millisecond, time.Second, 10*time.Second)
+	d.work(4)
+	if d.IntN(2) == 0 {
+		d.add(Op{Kind: opCheck})
+	}
+	switch d.IntN(8) {
+	case 0, 1:
+		oneOf(d.Rand, d.faults...)()
+	case 2:
+		d.sleep(90*time.Second, 6*time.Minute)
+		d.add(Op{Kind: opCheck})
+	}
+}
+
+// between adds a fault, what happens while it lasts, and its end.
+func (d *drawer) between(begin, end Op) {
+	d.add(begin)
+	d.during()
+	d.add(end)
+}
+
+func (d *drawer) restart() {
+	m := oneOf(d.Rand, d.one(), d.one(), d.all())
+	d.between(Op{Kind: opStop, Members: m}, Op{Kind: opStart, Members: m})
+}
+
+func (d *drawer) crash() {
+	m := oneOf(d.Rand, d.one(), d.some(), d.all())
+	d.between(Op{Kind: opKill, Members: m}, Op{Kind: opStart, Members: oneOf(d.Rand, m, m, m[:1])})
+}
+
+func (d *drawer) freeze() {
+	m := d.one()
+	d.between(Op{Kind: opFreeze, Members: m}, Op{Kind: opThaw, Members: m})
+}
+
+func (d *drawer) partition() {
+	d.between(Op{Kind: opPartition, Members: d.some()}, Op{Kind: opPartition})
+}
+
+func (d *drawer) bucketFault() {
+	m := oneOf(d.Rand, d.one(), d.all())
+	fault := oneOf(d.Rand, bucketRefuses, bucketHangs, bucketFlaky, bucketNoPuts)
+	d.between(Op{Kind: opBucket, Members: m, Fault: fault}, Op{Kind: opBucket, Members: m})
+}
+
+func (d *drawer) fullDisk() {
+	m := oneOf(d.Rand, d.one(), d.all())
+	d.between(Op{Kind: opFill, Members: m, N: oneOf(d.Rand, 0, 0, 8, 64, 1024)}, Op{Kind: opFree, Members: m})
+}
+
+// trap interrupts a flush or a pass of the compactor at one of its writes.
+func (d *drawer) trap() {
+	d.push()
+	d.add(Op{
+		Kind:   opTrap,
+		Fault:  oneOf(d.Rand, opKill, opKill, opFreeze),
+		Object: oneOf(d.Rand, "any", "chunk", "index", "manifest", "deletes"),
+		After:  d.IntN(2) == 0,
+		N:      d.IntN(4),
+	}, Op{Kind: opFlush, Members: d.all()}, Op{Kind: opAwait})
+	d.during()
+	d.add(Op{Kind: opThaw, Members: d.all()}, Op{Kind: opStart, Members: d.all()})
+}
+
+// handOver lets some members miss pushes, brings them back, and then takes the others away.
+func (d *drawer) handOver() {
+	absent := d.some()
+	away := oneOf(d.Rand, opStop, opKill, opFreeze, opPartition)
+	d.add(Op{Kind: away, Members: absent})
+	d.sleep(time.Second, 10*time.Second)
+	d.push()
+	d.work(2)
+	d.add(Op{Kind: opPartition}, Op{Kind: opThaw, Members: absent}, Op{Kind: opStart, Members: absent})
+	d.sleep(time.Millisecond, 2*time.Second, 30*time.Second)
+	others := d.except(absent)
+	d.add(Op{Kind: oneOf(d.Rand, opKill, opKill, opStop), Members: others})
+	d.sleep(time.Millisecond, 10*time.Second)
+	d.add(Op{Kind: opCheck})
+	d.during()
+	d.add(Op{Kind: opStart, Members: others})
+}
+
+// spareReplicas kills as many members, or zones, as the replicas can spare. No answer may have a warning then.
+func (d *drawer) spareReplicas() {
+	zones := d.Perm(d.cfg.Members)
+	if d.cfg.Zones {
+		zones = d.Perm(3)
+	}
+	zones = zones[:max(1, d.cfg.Replicas-1)]
+	dead := slices.DeleteFunc(d.all(), func(m int) bool { return !slices.Contains(zones, d.cfg.zone(m)) })
+	d.add(Op{Kind: opSettle})
+	d.push()
+	d.add(Op{Kind: opSleep, Sleep: 3 * time.Second}, Op{Kind: opKill, Members: dead})
+	d.add(Op{Kind: opSleep, Sleep: failOver}, Op{Kind: opCheck})
+	d.ask(oneOf(d.Rand, d.panels...))
+	d.during()
+	d.add(Op{Kind: opStart, Members: dead})
+}
+
+// staleLeader freezes the compactor in the middle of a pass, until another member has taken over and has done work of
+// its own on the same day.
+func (d *drawer) staleLeader() {
+	tenant, window := tenants[0], d.windows[len(d.windows)-1]
+	d.add(Op{Kind: opSettle})
+	for range 2 {
+		d.add(Op{Kind: opPush, Members: d.one(), Batch: d.batch(tenant, window)})
+		d.add(Op{Kind: opFlush, Members: d.all()}, Op{Kind: opSleep, Sleep: flushTime})
+	}
+	d.add(Op{
+		Kind:   opTrap,
+		Fault:  opFreeze,
+		Object: oneOf(d.Rand, "any", "chunk", "chunk", "index", "manifest"),
+		After:  d.IntN(2) == 0,
+		N:      d.IntN(2),
+	}, Op{Kind: opAwait})
+	d.add(Op{Kind: opSleep, Sleep: 20 * time.Second}, Op{Kind: opForget})
+	d.delete(tenant, window)
+	d.sleep(4*time.Minute, 6*time.Minute)
+	d.add(Op{Kind: opThaw, Members: d.all()})
+	if d.IntN(2) == 0 {
+		d.add(Op{Kind: opStop, Members: d.one()})
+	}
+}

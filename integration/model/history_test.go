@@ -1,0 +1,158 @@
+//go:build linux
+
+package model
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+	"time"
+)
+
+// History is a configuration and what happens to it. Every subsequence of its operations is a valid history, too.
+type History struct {
+	// Seed draws the lines.
+	Seed   uint64
+	Config Config
+	Ops    []Op
+}
+
+// The kinds of operations.
+const (
+	opPush   = "push"   // a batch of lines; a batch that was pushed before is repeated
+	opAsk    = "ask"    // a query, several times
+	opTail   = "tail"   // a push while a client follows the streams
+	opCheck  = "check"  // every member lists all lines
+	opDelete = "delete" // a delete request
+	opFlush  = "flush"
+	opSleep  = "sleep"
+
+	opStop      = "stop" // a graceful shutdown begins
+	opKill      = "kill"
+	opStart     = "start"
+	opFreeze    = "freeze"
+	opThaw      = "thaw"
+	opPartition = "partition" // the members are cut off from the others; no members: the partition ends
+	opBucket    = "bucket"    // the bucket has a fault for the members; no fault: it works again
+	opFill      = "fill"      // another program fills the disk
+	opFree      = "free"
+	opTrap      = "trap"   // the member that sends a certain write to the bucket is killed or frozen
+	opAwait     = "await"  // time passes until the trap springs
+	opForget    = "forget" // an operator removes the frozen members from the ring, if all lines are flushed
+	opSettle    = "settle" // all faults end, and time passes until the cluster is calm
+)
+
+// Op is one step of a history. Each kind uses a few of the fields.
+type Op struct {
+	Kind string
+	// Members are the members that it is done to. A request goes to the first one, or to the next that serves.
+	Members []int `json:",omitempty"`
+
+	Batch *Batch        `json:",omitempty"`
+	Query *Query        `json:",omitempty"`
+	Sleep time.Duration `json:",omitempty"`
+	// Fault is the fault of a bucket, or the kind of operation that a trap does.
+	Fault string `json:",omitempty"`
+	// Object is the class of objects whose writes spring a trap, and After tells whether the write takes effect first.
+	Object string `json:",omitempty"`
+	After  bool   `json:",omitempty"`
+	// N is how often a query is asked, how many writes a trap lets pass, or how many KiB a full disk has left.
+	N int `json:",omitempty"`
+}
+
+// Batch is the lines of one push.
+type Batch struct {
+	ID     int
+	Tenant string
+	Window int
+	Lines  int
+	// Shuffled lines are not in the order of their timestamps.
+	Shuffled bool `json:",omitempty"`
+}
+
+// The kinds of queries.
+const (
+	kindLogs    = "logs"
+	kindRange   = "range"
+	kindInstant = "instant"
+	kindLabels  = "labels"
+	kindValues  = "values"
+	kindSeries  = "series"
+	kindVolume  = "volume"
+	kindStats   = "stats"
+	kindFields  = "fields"
+)
+
+// Query is a request that reads, or the selection of a delete request.
+type Query struct {
+	Kind string `json:",omitempty"`
+	// Tenant may name several tenants, as X-Scope-OrgID does.
+	Tenant string
+	Text   string
+	// Window is the time that the query covers, or allWindows. Skip is left out at its beginning.
+	Window   int
+	Skip     time.Duration `json:",omitempty"`
+	Step     time.Duration `json:",omitempty"`
+	Limit    int           `json:",omitempty"`
+	Backward bool          `json:",omitempty"`
+}
+
+// Lines lie in a few short windows of time, so that queries and delete requests meet them. The first window is the
+// time of the history itself. Lines of the other windows are late.
+const (
+	liveWindow = 0
+	allWindows = -1
+	windows    = 6
+	windowSpan = 20 * time.Minute
+)
+
+// window returns the time range of a window.
+func (c *Config) window(n int) (from, to time.Time) {
+	midnight := c.Start.Truncate(day)
+	switch n {
+	case allWindows:
+		return midnight.Add(-6 * day), time.Now().Truncate(time.Second).Add(time.Second)
+	case liveWindow:
+		return c.Start.Add(-5 * time.Minute), time.Now().Truncate(time.Second).Add(time.Second)
+	}
+	from = midnight.Add([]time.Duration{
+		1: 8*time.Hour + 50*time.Minute,
+		2: -day + 3*time.Hour,
+		3: -2*day - 10*time.Minute, // across midnight
+		4: -3*day + 5*time.Hour,
+		5: -5*day + time.Hour,
+	}[n])
+	return from, from.Add(windowSpan)
+}
+
+func (o Op) String() string {
+	parts := []string{o.Kind}
+	for _, m := range o.Members {
+		parts = append(parts, fmt.Sprint("m", m))
+	}
+	if b := o.Batch; b != nil {
+		parts = append(parts, fmt.Sprintf("batch %d: %d lines of %s in window %d", b.ID, b.Lines, b.Tenant, b.Window))
+	}
+	if q := o.Query; q != nil {
+		parts = append(parts, fmt.Sprintf("%s of %s in window %d: %s", q.Kind, q.Tenant, q.Window, q.Text))
+	}
+	if o.Sleep > 0 {
+		parts = append(parts, o.Sleep.String())
+	}
+	parts = append(parts, o.Fault)
+	if o.Kind == opTrap {
+		when := map[bool]string{false: "before", true: "after"}[o.After]
+		parts = append(parts, fmt.Sprintf("%s write %d of class %s", when, o.N+1, o.Object))
+	}
+	return strings.Join(strings.Fields(strings.Join(parts, " ")), " ")
+}
+
+func (h *History) String() string {
+	cfg, _ := json.Marshal(h.Config)
+	var b strings.Builder
+	b.Write(cfg)
+	for i, op := range h.Ops {
+		fmt.Fprintf(&b, "\n%3d %s", i, op)
+	}
+	return b.String()
+}

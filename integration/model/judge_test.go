@@ -1,0 +1,243 @@
+//go:build linux
+
+package model
+
+import (
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"time"
+
+	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/difftest"
+	"logstore/pkg/logql/syntax"
+	pkgmodel "logstore/pkg/model"
+)
+
+// The guarantees that a history can violate.
+const (
+	lost        = "acknowledged lines are missing without a warning"
+	resurrected = "deleted lines are returned"
+	wrong       = "an answer is wrong"
+	stale       = "a repeated query differs from a new one"
+	unavailable = "a healthy cluster does not answer completely"
+	refused     = "a healthy cluster refuses a write"
+	stuck       = "the compactor does not do its work"
+	crashed     = "a process crashes or hangs"
+	broken      = "the test itself fails"
+)
+
+func (l *line) String() string {
+	at := time.Unix(0, l.Timestamp).UTC().Format(time.RFC3339Nano)
+	return fmt.Sprintf("the line of batch %d at %s in %s %s: %q", l.batch, at, l.tenant, l.Stream, l.Line)
+}
+
+// read sends a request that reads. The answer is complete unless it has a warning or says that the store is
+// unavailable. Both are violations while the cluster is healthy.
+func (w *world) read(m *member, tenant, path string, params url.Values) (r response, complete bool) {
+	demanded := w.mustBeComplete()
+	r = w.send(m, tenant, http.MethodGet, "/loki/api/v1/"+path, params, nil)
+	warnings := r.warnings()
+	w.trace("%s answers %s %s with %d, %d bytes, warnings %q", m, path, params["query"], r.status, len(r.body), warnings)
+	if !r.unavailable() && len(warnings) == 0 {
+		return r, true
+	}
+	if demanded && w.mustBeComplete() {
+		w.fail(unavailable, "%s answers %s with warnings %q: %s", m, params["query"], warnings, r)
+	}
+	w.count("answers marked as incomplete")
+	return r, false
+}
+
+// fresh returns a selector that selects the same streams and that no cache has seen.
+func (w *world) fresh(selector string) string {
+	w.nonce++
+	return fmt.Sprintf("{nonce!=`%d`, %s", w.nonce, selector[1:])
+}
+
+// params returns a query as the engine and as the API take it.
+func (w *world) params(q *Query) (p engine.Params, path string, values url.Values) {
+	from, to := w.cfg.window(q.Window)
+	expr, err := syntax.Parse(q.Text)
+	w.must(err)
+	p = engine.Params{Text: q.Text, Expr: expr, Limit: q.Limit, Step: q.Step, Direction: pkgmodel.Forward}
+	path, values = "query_range", url.Values{"query": {q.Text}}
+	switch q.Kind {
+	case kindLogs:
+		from = from.Add(q.Skip)
+		values.Set("limit", strconv.Itoa(q.Limit))
+		values.Set("direction", "forward")
+		if q.Backward {
+			p.Direction = pkgmodel.Backward
+			values.Set("direction", "backward")
+		}
+	case kindInstant:
+		path, p.Instant = "query", true
+		if q.Window > liveWindow {
+			to = to.Add(-windowSpan / 4)
+		}
+		values.Set("time", nanos(to))
+	default:
+		from, to = from.Truncate(q.Step), to.Truncate(q.Step).Add(q.Step)
+		values.Set("step", seconds(q.Step))
+	}
+	p.Start, p.End = from.UnixNano(), to.UnixNano()
+	if !p.Instant {
+		values.Set("start", nanos(from))
+		values.Set("end", nanos(to))
+	}
+	return p, path, values
+}
+
+// returned finds the lines of an answer by their timestamps. None of them may be unknown or deleted.
+func (w *world) returned(m *member, tenant string, streams engine.Streams, complete bool) []*line {
+	var lines []*line
+	for _, s := range streams {
+		for _, e := range s.Entries {
+			l := w.oracle.lines[e.Timestamp]
+			if l == nil || !hasTenant(tenant, l.tenant) {
+				w.fail(wrong, "%s returns a line that %s never pushed: %d %q", m, tenant, e.Timestamp, e.Line)
+			}
+			if w.oracle.presenceAt(l, m, complete) == forbidden {
+				w.fail(resurrected, "%s returns %s, deleted by %s", m, l, w.oracle.deletes[l.deletedBy].query)
+			}
+			lines = append(lines, l)
+		}
+	}
+	slices.SortFunc(lines, byTime)
+	return slices.Compact(lines)
+}
+
+// list asks a member for all lines of a window with a query that no cache has seen, and judges them one by one.
+func (w *world) list(m *member, tenant string, window int) (visible []*line, complete bool) {
+	from, to := w.cfg.window(window)
+	p, path, values := w.params(&Query{Kind: kindLogs, Text: w.fresh("{app=~`.+`}"), Window: window, Limit: allLines})
+	r, complete := w.read(m, tenant, path, values)
+	if r.unavailable() {
+		return nil, false
+	}
+	value, err := r.value()
+	if err != nil {
+		w.fail(wrong, "%s does not list the lines: %s", m, r)
+	}
+	visible = w.returned(m, tenant, value.(engine.Streams), complete)
+	if diff := difftest.Diff(entriesOf(visible, tenant), p, answerOf(r)); diff != "" {
+		w.fail(wrong, "%s lists a line twice or changed: %s", m, diff)
+	}
+	var missing []*line
+	for _, l := range w.oracle.within(tenant, from, to) {
+		_, found := slices.BinarySearchFunc(visible, l, byTime)
+		if !found && w.oracle.presenceAt(l, m, complete) == required {
+			missing = append(missing, l)
+		} else if !found && complete && l.presence == required {
+			w.count("lines seen expired")
+		}
+	}
+	if len(missing) > 0 {
+		w.fail(lost, "%s lists %d lines and lacks %d, such as %s", m, len(visible), len(missing), missing[0])
+	}
+	w.count("listings judged")
+	return visible, complete
+}
+
+func answerOf(r response) difftest.Answer {
+	return func(engine.Params) (engine.Value, error) { return r.value() }
+}
+
+// checkAll lets every member list every window that has lines.
+func (w *world) checkAll() {
+	for _, m := range w.members {
+		for _, tenant := range tenants {
+			for window := range windows {
+				from, to := w.cfg.window(window)
+				if m.serving() && len(w.oracle.within(tenant, from, to)) > 0 {
+					w.list(m, tenant, window)
+				}
+			}
+		}
+	}
+}
+
+// certain returns the lines that a complete answer is made of. It returns false if some lines are optional.
+func (w *world) certain(m *member, q *Query) (lines []*line, ok bool) {
+	from, to := w.cfg.window(q.Window)
+	for _, l := range w.oracle.within(q.Tenant, from, to) {
+		switch w.oracle.presenceAt(l, m, true) {
+		case optional:
+			return nil, false
+		case required:
+			lines = append(lines, l)
+		}
+	}
+	return lines, true
+}
+
+// ask asks a query several times, since caches and columns answer it from the second and third time on. Each answer
+// is marked as incomplete, or equals that of the reference evaluator.
+func (w *world) ask(m *member, q *Query, times int) {
+	for range times {
+		if !m.serving() {
+			return
+		}
+		lines, ok := w.certain(m, q)
+		if !ok {
+			w.askUncertain(m, q)
+		} else if diff := w.compare(m, q, lines); diff != "" {
+			// Retention may have begun while the query ran. Otherwise a listing names missing lines better than a difference.
+			if _, ok := w.certain(m, q); ok {
+				w.list(m, q.Tenant, q.Window)
+				w.fail(wrong, "%s answers %s: %s", m, q.Text, diff)
+			}
+		}
+		time.Sleep(20 * time.Millisecond)
+	}
+}
+
+// compare asks a query once. It returns how a complete answer differs from the reference evaluator's over some lines.
+func (w *world) compare(m *member, q *Query, lines []*line) string {
+	p, path, values := w.params(q)
+	r, complete := w.read(m, q.Tenant, path, values)
+	if q.Kind == kindLogs && r.status == http.StatusOK {
+		value, err := r.value()
+		w.must(err)
+		w.returned(m, q.Tenant, value.(engine.Streams), complete)
+	}
+	if !complete {
+		return ""
+	}
+	w.count("answers compared")
+	return difftest.Diff(entriesOf(lines, q.Tenant), p, answerOf(r))
+}
+
+// askUncertain judges a query over optional lines by the lines that the member lists before and after it.
+func (w *world) askUncertain(m *member, q *Query) {
+	w.eventually(stale, func() string {
+		before, complete := w.list(m, q.Tenant, q.Window)
+		diff := w.compare(m, q, before)
+		if diff == "" || !complete {
+			return ""
+		}
+		if after, complete := w.list(m, q.Tenant, q.Window); !complete || !slices.Equal(before, after) {
+			return ""
+		}
+		return fmt.Sprintf("%s answers %s: %s", m, q.Text, diff)
+	})
+}
+
+// eventually fails if a difference lasts in a calm cluster. Members learn at different times that retention has removed
+// a day, so the difference may last as long as members use an old listing of the index.
+func (w *world) eventually(violation string, differs func() string) {
+	for attempt := 0; ; attempt++ {
+		wasCalm := w.calm()
+		diff := differs()
+		if diff == "" || !wasCalm || !w.calm() {
+			return
+		}
+		if attempt == 2 {
+			w.fail(violation, "%s", diff)
+		}
+		time.Sleep(2 * resyncInterval)
+	}
+}

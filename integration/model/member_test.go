@@ -1,0 +1,165 @@
+//go:build linux
+
+package model
+
+import (
+	"context"
+	"fmt"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"testing/synctest"
+
+	"logstore/pkg/api"
+	"logstore/pkg/app"
+	"logstore/pkg/config"
+	"logstore/pkg/objstore"
+)
+
+// member is a machine of the cluster: an address and a disk, on which one process runs after the other.
+type member struct {
+	index int
+	ip    netip.Addr
+	disk  disk
+	// process is nil while the member is down.
+	process *process
+	// full is set while another program fills the disk, and leave is what that program leaves free.
+	full  bool
+	leave int64
+	// knows is the number of delete requests that the member has surely seen.
+	knows int
+
+	// The network's mutex guards bucketFault.
+	bucketFault string
+}
+
+func addressOf(member int) netip.Addr { return netip.AddrFrom4([4]byte{127, 0, 0, byte(10 + member)}) }
+
+func (m *member) String() string { return fmt.Sprint("m", m.index) }
+
+// serving reports whether a client may expect an answer from the member.
+func (m *member) serving() bool {
+	if m.process == nil || m.process.stopping {
+		return false
+	}
+	frozen, _, _, _ := m.process.condition()
+	return !frozen
+}
+
+// process is one run of the store.
+type process struct {
+	world    *world
+	member   *member
+	endpoint *endpoint
+	cancel   context.CancelFunc
+	stopping bool
+	// ended is closed when the process has ended or was killed.
+	ended chan struct{}
+}
+
+// condition returns the state of the process, the fault of its bucket, and a channel that is closed when they change.
+func (p *process) condition() (frozen, dead bool, bucketFault string, changed <-chan struct{}) {
+	n := p.world.net
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return p.endpoint.frozen, p.endpoint.dead, p.member.bucketFault, n.changed
+}
+
+func (p *process) openBucket(where config.ObjectStore) (objstore.Bucket, error) {
+	client := &bucketClient{Bucket: p.world.s3, server: &p.world.bucket, process: p}
+	if where.Kind != config.KindFilesystem {
+		return client, nil
+	}
+	var err error
+	client.Bucket, err = objstore.NewFilesystem(objstore.FilesystemConfig{Directory: where.Directory})
+	return client, err
+}
+
+// Write adds a line of the process's log to the trace.
+func (p *process) Write(line []byte) (int, error) {
+	if _, dead, _, _ := p.condition(); !dead {
+		p.world.trace("%s %s", p.member, line[:len(line)-1])
+	}
+	return len(line), nil
+}
+
+// start runs a process on the member's disk. It does not wait until the process is ready.
+func (w *world) start(m *member, alone bool) {
+	bucketDir := w.sharedDir
+	if w.cfg.Bucket == "local" {
+		bucketDir = filepath.Join(m.disk.dir, "chunks")
+	}
+	text, err := w.cfg.file(m, bucketDir, alone)
+	w.must(err)
+	file := filepath.Join(w.dir, m.String()+".yaml")
+	w.must(os.WriteFile(file, text, 0o600))
+	setup, err := config.Load([]string{"-config.file=" + file}, os.LookupEnv)
+	w.must(err)
+
+	p := &process{world: w, member: m, endpoint: &endpoint{net: w.net, ip: m.ip}, ended: make(chan struct{})}
+	env := app.Environment{Network: p.endpoint, OpenBucket: p.openBucket, NewCache: p.newCache}
+	store, err := app.NewIn(env, setup, api.BuildInfo{}, p)
+	if err != nil {
+		p.exited(err)
+		w.replaceDisk(m)
+		return
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	p.cancel, m.process = cancel, p
+	go func() {
+		err := store.Run(ctx)
+		w.atRest(func() {
+			if m.process == p {
+				p.exited(err)
+				w.killAtRest(m)
+			}
+		})
+	}()
+}
+
+// exited judges a process that has ended by itself. Only a full disk is an excuse for that.
+func (p *process) exited(err error) {
+	p.world.trace("%s exits: %v", p.member, err)
+	if !p.stopping && !p.member.full {
+		p.world.fail(crashed, "%s has ended by itself: %v", p.member, err)
+	}
+}
+
+// atRest runs fn while all other goroutines are blocked. So fn sees no file half written, and it may change the world
+// from any goroutine.
+func (w *world) atRest(fn func()) {
+	w.resting <- struct{}{}
+	defer func() { <-w.resting }()
+	synctest.Wait()
+	fn()
+}
+
+// killAtRest ends a process as kill -9 does. Goroutines cannot be killed, so the process loses its network and its
+// bucket, the member goes on with a copy of the disk, and the goroutines stop where nobody sees them.
+func (w *world) killAtRest(m *member) {
+	p := m.process
+	if p == nil {
+		return
+	}
+	w.replaceDisk(m)
+	m.process = nil
+	p.endpoint.kill()
+	p.cancel()
+	close(p.ended)
+}
+
+func (w *world) replaceDisk(m *member) {
+	next, err := newDisk(w.dir, w.cfg.DiskMB<<20)
+	w.must(err)
+	w.must(m.disk.copyTo(next))
+	if m.disk = next; m.full {
+		w.must(next.fill(m.leave))
+	}
+}
+
+// freeze holds up all requests of a process and to it, as SIGSTOP does. Its timers still fire.
+func (w *world) freeze(m *member, frozen bool) {
+	if p := m.process; p != nil {
+		w.net.change(func() { p.endpoint.frozen = frozen })
+	}
+}

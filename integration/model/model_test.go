@@ -1,0 +1,112 @@
+//go:build linux
+
+package model
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"os"
+	"runtime"
+	"slices"
+	"sync"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"logstore/pkg/logql/logqltest/difftest"
+)
+
+// The environment variables that doc.go describes.
+const (
+	envSeed    = "LOGSTORE_SEED"
+	envHistory = "LOGSTORE_HISTORY"
+	envTrace   = "LOGSTORE_TRACE"
+	envShrink  = "LOGSTORE_SHRINK"
+)
+
+// histories is the number of fixed seeds.
+const histories = 24
+
+// watchedMetrics show that histories reach the mechanisms whose work the answers do not show.
+var watchedMetrics = []string{
+	"logstore_columns_built_total",
+	"logstore_compactor_chunks_merged_total",
+	"logstore_compactor_chunks_deleted_total",
+	"loki_cache_hits",
+}
+
+// TestModel runs random histories and judges every answer.
+func TestModel(t *testing.T) {
+	if os.Getenv(envHistory) != "" {
+		t.Skip("TestHistory runs the file")
+	}
+	var (
+		mu     sync.Mutex
+		counts = map[string]int{}
+		wg     sync.WaitGroup
+		slots  = make(chan struct{}, runtime.GOMAXPROCS(0))
+	)
+	for seed := range difftest.Seeds(t, envSeed, histories) {
+		slots <- struct{}{}
+		wg.Go(func() {
+			defer func() { <-slots }()
+			h := drawHistory(seed)
+			result := runIsolated(t, h)
+			if result.Violation != "" {
+				report(t, h, result)
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			counts["histories"]++
+			for what, n := range result.Counts {
+				counts[what] += n
+			}
+		})
+	}
+	wg.Wait()
+	for _, what := range slices.Sorted(maps.Keys(counts)) {
+		t.Logf("%8d %s", counts[what], what)
+	}
+	if counts["histories"] < histories {
+		return
+	}
+	for _, what := range append([]string{
+		"answers compared", "answers marked as incomplete", "lists of names judged", "tails judged",
+		"delete requests processed", "lines seen expired", "traps sprung",
+	}, watchedMetrics...) {
+		assert.Positive(t, counts[what], "no history reaches this: %s", what)
+	}
+}
+
+// TestHistory runs the history in the file that a failure of TestModel names.
+func TestHistory(t *testing.T) {
+	file := os.Getenv(envHistory)
+	if file == "" {
+		t.Skip("it needs " + envHistory)
+	}
+	text, err := os.ReadFile(file)
+	require.NoError(t, err)
+	var h History
+	require.NoError(t, json.Unmarshal(text, &h))
+	if result := runIsolated(t, &h); result.Violation != "" {
+		t.Errorf("%s\n%s", result, &h)
+	}
+}
+
+// report fails the test with the seed and a shortened history, which it also saves for TestHistory.
+func report(t *testing.T, h *History, result Result) {
+	whole := len(h.Ops)
+	h, result = shrink(h, result, shrinkBudget(t), func(h *History) Result { return runIsolated(t, h) })
+	text, _ := json.Marshal(h)
+	file, err := os.CreateTemp("", fmt.Sprintf("history-%d-*.json", h.Seed))
+	if !assert.NoError(t, err) {
+		return
+	}
+	defer file.Close()
+	_, err = file.Write(text)
+	assert.NoError(t, err)
+	t.Errorf("%s=%d: %s\nshortened from %d to %d operations, %s=%s repeats them:\n%s",
+		envSeed, h.Seed, result, whole, len(h.Ops), envHistory, file.Name(), h)
+}

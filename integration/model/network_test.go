@@ -1,0 +1,264 @@
+//go:build linux
+
+package model
+
+import (
+	"bytes"
+	"context"
+	"io"
+	"net"
+	"net/netip"
+	"os"
+	"sync"
+	"syscall"
+	"time"
+)
+
+// memNetwork is a network in memory that behaves like TCP between machines. A partition holds data back and delivers
+// it when it ends. The port of a dead process refuses connections, and that of a frozen process accepts them.
+type memNetwork struct {
+	mu        sync.Mutex
+	listeners map[string]*memListener
+	conns     map[*memConn]struct{}
+	// side is the side of the partition on which an address is. Addresses without a side reach all others.
+	side map[netip.Addr]int
+	// changed is closed and replaced when a partition, a freeze or a process ends.
+	changed chan struct{}
+}
+
+func newMemNetwork() *memNetwork {
+	return &memNetwork{
+		listeners: map[string]*memListener{},
+		conns:     map[*memConn]struct{}{},
+		changed:   make(chan struct{}),
+	}
+}
+
+// change runs fn under the lock, and then wakes everybody who waits for the network.
+func (n *memNetwork) change(fn func()) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	fn()
+	close(n.changed)
+	n.changed = make(chan struct{})
+}
+
+func (n *memNetwork) partitionedLocked(a, b netip.Addr) bool {
+	sideA, okA := n.side[a]
+	sideB, okB := n.side[b]
+	return okA && okB && sideA != sideB
+}
+
+// endpoint is the network of one process. It implements network.Network.
+type endpoint struct {
+	net *memNetwork
+	ip  netip.Addr
+
+	// The network's mutex guards these fields.
+	frozen bool
+	dead   bool
+}
+
+func (e *endpoint) Listen(_ context.Context, _, address string) (net.Listener, error) {
+	_, port, err := net.SplitHostPort(address)
+	if err != nil {
+		return nil, err
+	}
+	addr, err := netip.ParseAddrPort(net.JoinHostPort(e.ip.String(), port))
+	if err != nil {
+		return nil, err
+	}
+	l := &memListener{owner: e, addr: addr, backlog: make(chan *memConn, 4096), closed: make(chan struct{})}
+	e.net.mu.Lock()
+	defer e.net.mu.Unlock()
+	if !e.dead {
+		e.net.listeners[addr.String()] = l
+	}
+	return l, nil
+}
+
+func (e *endpoint) DialContext(ctx context.Context, _, address string) (net.Conn, error) {
+	to, err := netip.ParseAddrPort(address)
+	if err != nil {
+		return nil, err
+	}
+	n := e.net
+	n.mu.Lock()
+	for !e.dead && (e.frozen || n.partitionedLocked(e.ip, to.Addr())) {
+		changed := n.changed
+		n.mu.Unlock()
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return nil, &net.OpError{Op: "dial", Net: "tcp", Err: ctx.Err()}
+		}
+		n.mu.Lock()
+	}
+	defer n.mu.Unlock()
+	l := n.listeners[address]
+	if e.dead || l == nil || len(l.backlog) == cap(l.backlog) {
+		return nil, &net.OpError{Op: "dial", Net: "tcp", Err: syscall.ECONNREFUSED}
+	}
+	client := &memConn{owner: e, addr: netip.AddrPortFrom(e.ip, 50000), wake: make(chan struct{}, 1)}
+	server := &memConn{owner: l.owner, addr: to, wake: make(chan struct{}, 1), peer: client}
+	client.peer = server
+	n.conns[client], n.conns[server] = struct{}{}, struct{}{}
+	l.backlog <- server
+	return client, nil
+}
+
+// kill closes all sockets of the process, as the kernel does.
+func (e *endpoint) kill() {
+	e.net.change(func() {
+		e.dead, e.frozen = true, false
+		for addr, l := range e.net.listeners {
+			if l.owner == e {
+				delete(e.net.listeners, addr)
+			}
+		}
+		for c := range e.net.conns {
+			if c.owner == e {
+				c.closeLocked()
+			}
+		}
+	})
+}
+
+type memListener struct {
+	owner   *endpoint
+	addr    netip.AddrPort
+	backlog chan *memConn
+	closed  chan struct{}
+	once    sync.Once
+}
+
+func (l *memListener) Accept() (net.Conn, error) {
+	select {
+	case c := <-l.backlog:
+		return c, nil
+	case <-l.closed:
+		return nil, net.ErrClosed
+	}
+}
+
+func (l *memListener) Close() error {
+	n := l.owner.net
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.listeners[l.addr.String()] == l {
+		delete(n.listeners, l.addr.String())
+	}
+	l.once.Do(func() { close(l.closed) })
+	for {
+		select {
+		case c := <-l.backlog:
+			c.closeLocked()
+		default:
+			return nil
+		}
+	}
+}
+
+func (l *memListener) Addr() net.Addr { return net.TCPAddrFromAddrPort(l.addr) }
+
+// memConn is one end of a connection. Its buffer has no bound, so a write never waits.
+type memConn struct {
+	owner *endpoint
+	addr  netip.AddrPort
+	peer  *memConn
+	wake  chan struct{}
+
+	// The network's mutex guards these fields.
+	received bytes.Buffer
+	closed   bool
+	deadline time.Time
+}
+
+func (c *memConn) signal() {
+	select {
+	case c.wake <- struct{}{}:
+	default:
+	}
+}
+
+func (c *memConn) heldLocked() bool {
+	a, b := c.owner, c.peer.owner
+	return a.frozen || b.frozen || a.net.partitionedLocked(a.ip, b.ip)
+}
+
+func (c *memConn) Read(p []byte) (int, error) {
+	n := c.owner.net
+	for {
+		n.mu.Lock()
+		count, done, err := c.readLocked(p)
+		changed, deadline := n.changed, c.deadline
+		n.mu.Unlock()
+		if done {
+			return count, err
+		}
+		var expired <-chan time.Time
+		if !deadline.IsZero() {
+			expired = time.After(time.Until(deadline))
+		}
+		select {
+		case <-c.wake:
+		case <-changed:
+		case <-expired:
+		}
+	}
+}
+
+func (c *memConn) readLocked(p []byte) (count int, done bool, err error) {
+	switch {
+	case c.closed:
+		return 0, true, net.ErrClosed
+	case !c.deadline.IsZero() && !time.Now().Before(c.deadline):
+		return 0, true, os.ErrDeadlineExceeded
+	case c.heldLocked():
+		return 0, false, nil
+	case c.received.Len() > 0:
+		count, err = c.received.Read(p)
+		return count, true, err
+	}
+	return 0, c.peer.closed, io.EOF
+}
+
+func (c *memConn) Write(p []byte) (int, error) {
+	c.owner.net.mu.Lock()
+	defer c.owner.net.mu.Unlock()
+	switch {
+	case c.closed:
+		return 0, net.ErrClosed
+	case c.peer.closed && !c.heldLocked():
+		return 0, &net.OpError{Op: "write", Net: "tcp", Err: syscall.EPIPE}
+	}
+	c.peer.signal()
+	return c.peer.received.Write(p)
+}
+
+func (c *memConn) Close() error {
+	c.owner.net.mu.Lock()
+	defer c.owner.net.mu.Unlock()
+	c.closeLocked()
+	return nil
+}
+
+func (c *memConn) closeLocked() {
+	c.closed = true
+	delete(c.owner.net.conns, c)
+	c.signal()
+	c.peer.signal()
+}
+
+func (c *memConn) SetReadDeadline(t time.Time) error {
+	c.owner.net.mu.Lock()
+	defer c.owner.net.mu.Unlock()
+	c.deadline = t
+	c.signal()
+	return nil
+}
+
+func (c *memConn) SetDeadline(t time.Time) error  { return c.SetReadDeadline(t) }
+func (*memConn) SetWriteDeadline(time.Time) error { return nil }
+func (c *memConn) LocalAddr() net.Addr            { return net.TCPAddrFromAddrPort(c.addr) }
+func (c *memConn) RemoteAddr() net.Addr           { return c.peer.LocalAddr() }

@@ -1,0 +1,387 @@
+//go:build linux
+
+package model
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"net/netip"
+	"net/url"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"sync"
+	"time"
+
+	"logstore/pkg/objstore/objstoretest"
+)
+
+// The times that the cluster gets before more is demanded of it.
+const (
+	// calmAfter is the time from the end of the last fault until answers must be complete and pushes accepted.
+	calmAfter = 45 * time.Second
+	// failOver is the time from the death of spare replicas until answers must be complete again.
+	failOver = 10 * time.Second
+	// flushTime is the time in which a calm member flushes its memory and uploads the index.
+	flushTime = 8 * time.Second
+)
+
+// world is a cluster with all that is around it, and the model that judges it.
+type world struct {
+	cfg       *Config
+	oracle    *oracle
+	dir       string
+	sharedDir string
+	net       *memNetwork
+	s3        *objstoretest.Memory
+	bucket    bucketServer
+	redis     sync.Map
+	client    *http.Client
+	members   []*member
+	verbose   bool
+	// resting is the semaphore of atRest.
+	resting chan struct{}
+	// finish reports the result and ends the process.
+	finish func(Result)
+
+	result Result
+	// disturbed is when a fault began or ended last.
+	disturbed time.Time
+	// onlyKills is set while the cluster was calm before its faults, and all of them are kills.
+	onlyKills bool
+	// flushed is set while all lines that were ever pushed are in the bucket.
+	flushed bool
+	nonce   int
+}
+
+// run runs a history in a synctest bubble. It does not return: finish ends the process.
+func run(h *History, dir string, finish func(Result)) {
+	time.Sleep(time.Until(h.Config.Start))
+	w := &world{
+		cfg:       &h.Config,
+		oracle:    newOracle(h),
+		dir:       dir,
+		sharedDir: filepath.Join(dir, "bucket"),
+		net:       newMemNetwork(),
+		s3:        objstoretest.NewMemory(),
+		bucket:    bucketServer{written: map[string]time.Time{}},
+		verbose:   os.Getenv(envTrace) != "",
+		resting:   make(chan struct{}, 1),
+		finish:    finish,
+		result:    Result{Counts: map[string]int{}},
+	}
+	clients := &endpoint{net: w.net, ip: addressOf(200)}
+	w.client = &http.Client{
+		Transport: &http.Transport{DialContext: clients.DialContext, DisableKeepAlives: true, DisableCompression: true},
+		Timeout:   70 * time.Second,
+	}
+	for i := range w.cfg.Members {
+		d, err := newDisk(dir, w.cfg.DiskMB<<20)
+		w.must(err)
+		w.members = append(w.members, &member{index: i, ip: addressOf(i), disk: d})
+	}
+	w.startAll()
+	w.disturbed = time.Time{}
+	for i, op := range h.Ops {
+		w.result.Op = i
+		w.trace("== %d %s", i, op)
+		w.apply(op)
+	}
+	w.result.Op = len(h.Ops)
+	w.trace("== the bucket alone")
+	w.checkBucket()
+	w.result.Counts["virtual seconds"] = int(time.Since(w.cfg.Start).Seconds())
+	finish(w.result)
+}
+
+func (w *world) trace(format string, args ...any) {
+	if w.verbose {
+		fmt.Fprintln(os.Stderr, time.Now().UTC().Format("15:04:05.000"), fmt.Sprintf(format, args...))
+	}
+}
+
+func (w *world) fail(violation, format string, args ...any) {
+	w.result.Violation, w.result.Message = violation, fmt.Sprintf(format, args...)
+	w.finish(w.result)
+}
+
+func (w *world) must(err error) {
+	if err != nil {
+		_, file, line, _ := runtime.Caller(1)
+		w.fail(broken, "%s:%d: %v", filepath.Base(file), line, err)
+	}
+}
+
+func (w *world) count(what string) { w.result.Counts[what]++ }
+
+func (w *world) apply(op Op) {
+	switch op.Kind {
+	case opSleep:
+		time.Sleep(op.Sleep)
+	case opSettle:
+		w.settle()
+	case opTrap:
+		w.setTrap(op)
+	case opAwait:
+		for end := time.Now().Add(2 * compactionInterval); w.bucket.armed() && time.Now().Before(end); {
+			time.Sleep(time.Second)
+		}
+		w.bucket.setTrap(nil)
+	case opForget:
+		w.forgetFrozen()
+	case opFlush:
+		w.flush(op.Members)
+	case opCheck:
+		w.checkAll()
+	case opPush, opAsk, opTail, opDelete:
+		w.request(op)
+	case opStart:
+		w.startMembers(op.Members)
+	default:
+		w.atRest(func() { w.injectAtRest(op) })
+	}
+}
+
+// request does what a client does, if any member serves.
+func (w *world) request(op Op) {
+	m := w.serving(op.Members[0])
+	switch {
+	case m == nil:
+	case op.Kind == opPush:
+		w.push(m, op.Batch)
+	case op.Kind == opTail:
+		w.tail(m, w.serving(op.Members[len(op.Members)-1]), op.Batch)
+	case op.Kind == opDelete:
+		w.delete(m, op.Query)
+	case op.Query.Kind == kindLogs || op.Query.Kind == kindRange || op.Query.Kind == kindInstant:
+		w.ask(m, op.Query, op.N)
+	default:
+		w.askNames(m, op.Query, op.N)
+	}
+}
+
+// serving returns the first member from an index on that serves, nil if none does.
+func (w *world) serving(from int) *member {
+	for i := range w.members {
+		if m := w.members[(from+i)%len(w.members)]; m.serving() {
+			return m
+		}
+	}
+	return nil
+}
+
+// injectAtRest begins or ends a fault.
+func (w *world) injectAtRest(op Op) {
+	w.onlyKills = op.Kind == opKill && (w.calm() || w.onlyKills)
+	w.disturbed = time.Now()
+	if op.Kind == opPartition {
+		w.partition(op.Members)
+		return
+	}
+	for _, i := range op.Members {
+		switch m := w.members[i]; op.Kind {
+		case opKill:
+			w.killAtRest(m)
+		case opStop:
+			if m.serving() {
+				m.process.stopping = true
+				m.process.cancel()
+			}
+		case opFreeze, opThaw:
+			w.freeze(m, op.Kind == opFreeze)
+		case opBucket:
+			w.net.change(func() { m.bucketFault = op.Fault })
+		case opFill:
+			m.full, m.leave, w.oracle.diskWasFull = true, int64(op.N)<<10, true
+			w.must(m.disk.fill(m.leave))
+		case opFree:
+			m.full = false
+			w.must(m.disk.free())
+		}
+	}
+}
+
+func (w *world) partition(cutOff []int) {
+	w.net.change(func() {
+		w.net.side = nil
+		if len(cutOff) == 0 {
+			return
+		}
+		w.net.side = map[netip.Addr]int{}
+		for _, m := range w.members {
+			w.net.side[m.ip] = min(slices.Index(cutOff, m.index), 0)
+		}
+	})
+}
+
+func (w *world) setTrap(op Op) {
+	w.bucket.setTrap(&trap{object: op.Object, skip: op.N, after: op.After, spring: func(p *process) {
+		w.atRest(func() {
+			if p.member.process == p {
+				w.trace("the trap springs: %s %s", op.Fault, p.member)
+				w.count("traps sprung")
+				w.injectAtRest(Op{Kind: op.Fault, Members: []int{p.member.index}})
+			}
+		})
+	}})
+}
+
+// startMembers starts those that are down. A member that is stopping gets time to end, as from a service manager.
+func (w *world) startMembers(indexes []int) {
+	for _, i := range indexes {
+		m := w.members[i]
+		if p := m.process; p != nil && p.stopping {
+			select {
+			case <-p.ended:
+			case <-time.After(time.Minute):
+				w.atRest(func() { w.killAtRest(m) })
+			}
+		}
+		if m.process == nil {
+			w.disturbed, w.onlyKills = time.Now(), false
+			w.start(m, w.cfg.Members == 1)
+		}
+	}
+}
+
+func (w *world) indexes() []int {
+	indexes := make([]int, len(w.members))
+	for i := range indexes {
+		indexes[i] = i
+	}
+	return indexes
+}
+
+// startAll starts all members that are down, and waits until they are ready and see each other.
+func (w *world) startAll() {
+	w.startMembers(w.indexes())
+	end := time.Now().Add(2 * time.Minute)
+	for _, m := range w.members {
+		for {
+			r := w.send(m, "", http.MethodGet, "/ready", nil, nil)
+			if r.status == http.StatusOK {
+				break
+			}
+			if time.Now().After(end) {
+				w.fail(unavailable, "%s does not become ready: %s", m, r)
+			}
+			time.Sleep(time.Second)
+		}
+	}
+	time.Sleep(3 * time.Second)
+}
+
+// faults counts the faults that last, and returns the zones that have a dead member.
+func (w *world) faults() (n int, deadZones map[int]bool) {
+	deadZones = map[int]bool{}
+	for _, m := range w.members {
+		if m.process == nil {
+			deadZones[w.cfg.zone(m.index)] = true
+		}
+		if !m.serving() || m.full || m.bucketFault != "" || w.net.side != nil {
+			n++
+		}
+	}
+	return n, deadZones
+}
+
+// calm reports whether all members have been running without a fault for a while.
+func (w *world) calm() bool {
+	n, _ := w.faults()
+	return n == 0 && time.Since(w.disturbed) >= calmAfter
+}
+
+// mustBeComplete reports whether answers may have neither warnings nor errors: the cluster is calm, or it has only
+// lost as many members or zones as the replicas can spare.
+func (w *world) mustBeComplete() bool {
+	_, dead := w.faults()
+	return w.calm() || w.onlyKills && len(dead) < w.cfg.Replicas && time.Since(w.disturbed) >= failOver
+}
+
+// settle ends all faults and waits until the cluster is calm.
+func (w *world) settle() {
+	w.bucket.setTrap(nil)
+	if n, _ := w.faults(); n > 0 {
+		for _, kind := range []string{opPartition, opThaw, opBucket, opFree} {
+			op := Op{Kind: kind}
+			if kind != opPartition {
+				op.Members = w.indexes()
+			}
+			w.atRest(func() { w.injectAtRest(op) })
+		}
+		w.startAll()
+	}
+	time.Sleep(time.Until(w.disturbed.Add(calmAfter)))
+	w.allKnowDeletes()
+	w.findProcessed()
+}
+
+func (w *world) flush(indexes []int) {
+	wasCalm := w.calm()
+	for _, i := range indexes {
+		if m := w.members[i]; m.serving() {
+			w.send(m, "", http.MethodPost, "/flush", nil, nil)
+		}
+	}
+	if len(indexes) == len(w.members) && wasCalm && !w.bucket.armed() {
+		time.Sleep(flushTime)
+		w.flushed = w.calm()
+	}
+}
+
+// forgetFrozen removes the frozen members from the ring, as the manual tells an operator to do with machines that are
+// gone. That gives up their unflushed lines, so it is done only if there are none.
+func (w *world) forgetFrozen() {
+	at := w.serving(0)
+	for _, m := range w.members {
+		if at != nil && w.flushed && m.process != nil && !m.serving() {
+			r := w.send(at, "", http.MethodPost, "/ring", url.Values{"forget": {m.String()}}, nil)
+			w.trace("forget %s: %d", m, r.status)
+		}
+	}
+}
+
+// checkBucket ends a history. It stops the cluster and starts one process on an empty disk, so that all lines have to
+// come from the bucket. That process checks them again when all work of the compactor is done.
+func (w *world) checkBucket() {
+	w.settle()
+	w.collectMetrics()
+	w.atRest(func() { w.injectAtRest(Op{Kind: opStop, Members: w.indexes()}) })
+	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
+	defer cancel()
+	for _, m := range w.members {
+		if p := m.process; p != nil {
+			select {
+			case <-p.ended:
+			case <-ctx.Done():
+				w.fail(unavailable, "%s does not stop", m)
+			}
+		}
+	}
+	m := w.members[0]
+	if w.cfg.Bucket != "local" {
+		var err error
+		m.disk, err = newDisk(w.dir, w.cfg.DiskMB<<20)
+		w.must(err)
+	}
+	w.members, w.cfg.Members = w.members[:1], 1
+	w.startAll()
+	w.disturbed = time.Time{}
+	w.checkAll()
+	time.Sleep(10 * time.Minute)
+	w.checkAll()
+	w.checkCompactorDone()
+	w.collectMetrics()
+}
+
+// collectMetrics counts how often the mechanisms were at work that the answers do not show.
+func (w *world) collectMetrics() {
+	for _, m := range w.members {
+		page := w.send(m, "", http.MethodGet, "/metrics", nil, nil).body
+		for _, name := range watchedMetrics {
+			w.result.Counts[name] += metric(page, name)
+		}
+	}
+}

@@ -1,0 +1,120 @@
+//go:build linux
+
+package model
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/url"
+	"time"
+
+	"logstore/pkg/logql/syntax"
+)
+
+// push sends a batch, and returns its lines if the push is acknowledged.
+func (w *world) push(m *member, b *Batch) []*line {
+	lines, wasCalm := w.oracle.linesOf(b), w.mustBeComplete()
+	w.flushed = false
+	r := w.send(m, b.Tenant, http.MethodPost, "/loki/api/v1/push", nil, pushBody(lines))
+	w.trace("push to %s: %s", m, r)
+	w.oracle.pushed(lines, r.status == http.StatusNoContent)
+	if !w.calm() {
+		w.onlyKills = false // these lines may have fewer replicas than the others
+	}
+	if r.status == http.StatusNoContent {
+		w.count("pushes acknowledged")
+		return lines
+	}
+	if !r.unavailable() || wasCalm && w.mustBeComplete() {
+		w.fail(refused, "%s refuses a push: %s", m, r)
+	}
+	w.count("pushes refused")
+	return nil
+}
+
+func (w *world) delete(m *member, q *Query) {
+	from, to := w.cfg.window(q.Window)
+	from = from.Add(q.Skip)
+	if q.Window == liveWindow {
+		to = to.Add(-time.Second) // a request may not reach into the future
+	}
+	expr, err := syntax.Parse(q.Text)
+	w.must(err)
+	wasCalm := w.calm()
+	params := url.Values{"query": {q.Text}, "start": {fmt.Sprint(from.Unix())}, "end": {fmt.Sprint(to.Unix())}}
+	r := w.send(m, q.Tenant, http.MethodPost, "/loki/api/v1/delete", params, nil)
+	w.trace("delete at %s: %s", m, r)
+	request := &deleteRequest{
+		tenant: q.Tenant,
+		query:  expr.(*syntax.LogQuery),
+		from:   from.UnixNano(),
+		to:     to.UnixNano(),
+		sent:   time.Now(),
+	}
+	if r.status == http.StatusNoContent {
+		request.id = r.header.Get("X-Delete-Request-ID")
+		w.count("delete requests")
+	} else if !r.unavailable() || wasCalm && w.calm() {
+		w.fail(refused, "%s refuses a delete request: %s", m, r)
+	}
+	w.oracle.deleted(request)
+	if wasCalm && w.calm() {
+		w.allKnowDeletes()
+	}
+}
+
+func (w *world) allKnowDeletes() {
+	for _, m := range w.members {
+		m.knows = len(w.oracle.deletes)
+	}
+}
+
+// isProcessed reports whether all members list a delete request as processed.
+func (w *world) isProcessed(request *deleteRequest) bool {
+	for _, m := range w.members {
+		var list []struct {
+			ID     string `json:"request_id"`
+			Status string
+		}
+		r := w.send(m, request.tenant, http.MethodGet, "/loki/api/v1/delete", nil, nil)
+		found := false
+		if json.Unmarshal(r.body, &list) == nil {
+			for _, listed := range list {
+				found = found || listed.ID == request.id && listed.Status == "processed"
+			}
+		}
+		if !found {
+			return false
+		}
+	}
+	return true
+}
+
+func (w *world) findProcessed() {
+	for _, request := range w.oracle.deletes {
+		if !request.processed && request.id != "" && w.isProcessed(request) {
+			request.processed = true
+			w.count("delete requests processed")
+		}
+	}
+}
+
+// checkCompactorDone demands that all delete requests are processed, and that lines are gone whose retention ended
+// more than a day ago.
+func (w *world) checkCompactorDone() {
+	w.findProcessed()
+	for _, request := range w.oracle.deletes {
+		if request.id != "" && !request.processed {
+			w.fail(stuck, "the delete request %s is not processed", request.query)
+		}
+	}
+	for _, tenant := range tenants {
+		visible, _ := w.list(w.members[0], tenant, allWindows)
+		for _, l := range visible {
+			if period := w.oracle.retention(l); period > 0 && time.Since(time.Unix(0, l.Timestamp)) > period+day {
+				w.fail(stuck, "retention has not removed %s", l)
+			}
+		}
+	}
+}
