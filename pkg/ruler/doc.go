@@ -32,6 +32,7 @@
 //
 // The state is saved every 15 seconds, within two seconds after an alert changes, and at shutdown. The next owner repeats
 // the changes of alerts after the last save. If a rule file becomes invalid, its last valid groups are still evaluated.
+// A group of a file is changed or removed only when it has been read the same for five seconds (settle.go).
 //
 // # Locks
 //

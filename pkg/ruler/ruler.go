@@ -33,6 +33,8 @@ type Ruler struct {
 	syncMu     iolock.Mutex
 	reported   string // the files and errors that were logged last
 	begun      bool
+	files      fileGroups
+	again      <-chan time.Time // fires while a change of a rule file is held back; nil otherwise
 	stateThere bool
 
 	mu      sync.Mutex
@@ -66,6 +68,8 @@ func (r *Ruler) Run(ctx context.Context) error {
 			r.stopAll()
 			return nil
 		case <-poll.C:
+			r.sync(ctx, "periodic")
+		case <-r.again:
 			r.sync(ctx, "periodic")
 		case why := <-r.wake:
 			r.sync(ctx, why)
@@ -154,6 +158,11 @@ func (r *Ruler) sync(ctx context.Context, why string) {
 	if n := r.deps.Store.copied(); n > 0 {
 		r.log.Info("rule groups copied to bucket", "groups", n, "directory", r.deps.Store.former.directory.Name())
 	}
+	var held bool
+	r.again = nil
+	if r.files, held = r.files.settle(&got, time.Now()); held {
+		r.again = time.After(settlePoll)
+	}
 	want, errs := r.wanted(&got)
 	got.errs = append(got.errs, errs...)
 	r.report(&got)
@@ -191,8 +200,7 @@ func (r *Ruler) wanted(got *loaded) (map[key]storedGroup, []error) {
 }
 
 // stopOthers stops the runners of groups that are not in want. It ends the series of removed groups with staleness
-// markers. The state of the groups is kept: for the new owner, or until a group is back, such as when its file was empty
-// while it was being written.
+// markers. The state of the groups is kept: for the new owner, or until a group is back.
 func (r *Ruler) stopOthers(ctx context.Context, want map[key]storedGroup, got *loaded) {
 	var stopped []*runner
 	r.mu.Lock()

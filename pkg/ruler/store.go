@@ -135,14 +135,18 @@ func (s *Store) load(ctx context.Context, tenant string, onlyNames bool) loaded 
 			if e.file == "" {
 				seen[key] = "the bucket"
 			}
-			if out.groups[e.tenant] == nil {
-				out.groups[e.tenant] = map[string][]storedGroup{}
-			}
-			out.groups[e.tenant][e.namespace] = append(out.groups[e.tenant][e.namespace], e)
-			out.count++
+			out.add(e)
 		}
 	}
 	return out
+}
+
+func (l *loaded) add(e storedGroup) {
+	if l.groups[e.tenant] == nil {
+		l.groups[e.tenant] = map[string][]storedGroup{}
+	}
+	l.groups[e.tenant][e.namespace] = append(l.groups[e.tenant][e.namespace], e)
+	l.count++
 }
 
 // files returns the files that have groups, in ascending order.
