@@ -134,7 +134,7 @@ func readMarks(ctx context.Context, b objstore.Bucket, key string) (out []mark, 
 func marksDue(key string) (due int64, ok bool) {
 	text, _, _ := strings.Cut(strings.TrimPrefix(key, marksPrefix), "-")
 	due, err := strconv.ParseInt(text, 16, 64)
-	return due, err == nil
+	return due, err == nil && isMarksKey(key)
 }
 
 // collectGarbage removes the chunks of deletion marks that are due, unless a table references them. It returns when the

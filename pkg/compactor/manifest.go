@@ -102,7 +102,9 @@ func (m *manifest) next(staleness time.Duration) time.Time {
 func readManifests(ctx context.Context, b objstore.Bucket) (manifests, error) {
 	var keys []string
 	err := b.List(ctx, manifestPrefix, func(o objstore.ObjectInfo) error {
-		keys = append(keys, o.Key)
+		if isManifestKey(o.Key) {
+			keys = append(keys, o.Key)
+		}
 		return nil
 	})
 	if err != nil {

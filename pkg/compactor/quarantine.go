@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"logstore/internal/foreign"
 	"logstore/pkg/format/boltindex"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/format/tsdb"
@@ -41,7 +42,9 @@ func (c *Compactor) countDamaged(ctx context.Context) error {
 	var keys []string
 	for _, b := range c.buckets() {
 		err := b.List(ctx, damagedPrefix, func(o objstore.ObjectInfo) error {
-			keys = append(keys, o.Key)
+			if !foreign.IsFile(o.Key) {
+				keys = append(keys, o.Key)
+			}
 			return nil
 		})
 		if err != nil {

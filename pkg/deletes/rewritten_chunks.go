@@ -173,7 +173,7 @@ func readNew[T any](ctx context.Context, b objstore.Bucket, prefix string, known
 	err := b.List(ctx, prefix, func(o objstore.ObjectInfo) error {
 		if have, ok := known[o.Key]; ok {
 			out[o.Key] = have
-		} else {
+		} else if isOwnKey(prefix, o.Key) {
 			keys = append(keys, o.Key)
 		}
 		return nil

@@ -9,12 +9,14 @@ import (
 	"log/slog"
 	"net/url"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"logstore/internal/backoff"
+	"logstore/internal/foreign"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
 )
@@ -305,7 +307,9 @@ func (r *recentUploads) readAll(ctx context.Context) error {
 		notes[noteKey(n.Member)] = r.now()
 	}
 	err = r.bucket.List(ctx, notesPrefix, func(o objstore.ObjectInfo) error {
-		if notes[o.Key].IsZero() {
+		name := strings.TrimPrefix(o.Key, notesPrefix)
+		isNote := strings.HasSuffix(name, ".json") && !strings.Contains(name, "/") && !foreign.IsFile(name)
+		if isNote && notes[o.Key].IsZero() {
 			notes[o.Key] = o.ModTime
 		}
 		return nil

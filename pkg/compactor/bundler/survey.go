@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"logstore/internal/foreign"
 	"logstore/pkg/compactor"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
@@ -119,6 +120,9 @@ type listedBundle struct {
 func (s *Bundler) listBundles(ctx context.Context, tables []*pastTable, past fsck.Days) (out []listedBundle, err error) {
 	for _, bucket := range s.chunkBuckets() {
 		err := bucket.List(ctx, skipstore.BundlePrefix, func(o objstore.ObjectInfo) error {
+			if foreign.IsFile(o.Key) {
+				return nil
+			}
 			b := listedBundle{ObjectInfo: o, bucket: bucket}
 			if name, ok := skipstore.ParseBundleKey(o.Key); ok {
 				first, last := name.Days()
@@ -173,7 +177,7 @@ func (s *Bundler) readNotes(ctx context.Context, tables []*pastTable) error {
 			bundles, err := strconv.ParseUint(o.Key[end:], 16, 31)
 			if t := byKey[o.Key[:end]]; err == nil && t != nil && t.merged.IsZero() && t.own() >= int(bundles) {
 				t.merged = o.ModTime
-			} else {
+			} else if !foreign.IsFile(o.Key) {
 				stale = append(stale, o.Key)
 			}
 			return nil
@@ -226,7 +230,9 @@ func (s *Bundler) removeSingle(ctx context.Context) (some bool, err error) {
 			if len(single) == most {
 				return errEnough
 			}
-			single = append(single, listedBundle{ObjectInfo: o, bucket: bucket})
+			if !foreign.IsFile(o.Key) {
+				single = append(single, listedBundle{ObjectInfo: o, bucket: bucket})
+			}
 			return nil
 		})
 		if err != nil && !errors.Is(err, errEnough) {

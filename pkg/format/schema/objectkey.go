@@ -6,9 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"regexp"
 	"strconv"
 	"strings"
 
+	"logstore/internal/foreign"
 	"logstore/pkg/model"
 )
 
@@ -214,7 +216,7 @@ func (f IndexFile) Key(tableKey string) string {
 	return tableKey + f.Tenant + "/" + f.Name
 }
 
-// ParseIndexKey reads the key of an object of a table. ok is false for keys of another depth.
+// ParseIndexKey reads the key of an object of a table. ok is false for keys of another depth, and for foreign files.
 func ParseIndexKey(tableKey, key string) (f IndexFile, ok bool) {
 	rest, ok := strings.CutPrefix(key, tableKey)
 	if !ok {
@@ -222,7 +224,7 @@ func ParseIndexKey(tableKey, key string) (f IndexFile, ok bool) {
 	}
 	if tenant, name, nested := strings.Cut(rest, "/"); nested {
 		f.Tenant, f.Name = tenant, name
-		if tenant == "" || tenant == "." || tenant == ".." {
+		if tenant == "" || tenant == "." || tenant == ".." || foreign.IsDirectory(tenant) {
 			return IndexFile{}, false
 		}
 	} else {
@@ -232,5 +234,11 @@ func ParseIndexKey(tableKey, key string) (f IndexFile, ok bool) {
 	if base == "" || base == "." || base == ".." || strings.Contains(f.Name, "/") {
 		return IndexFile{}, false
 	}
+	if !indexFileEnd.MatchString(f.Name) || foreign.IsFile(f.Name) {
+		return IndexFile{}, false
+	}
 	return f, true
 }
+
+// indexFileEnd matches the end of an index file's name. The name of an uncompressed bbolt file ends with a time or a day.
+var indexFileEnd = regexp.MustCompile(`(\.gz|\.tsdb|[0-9]{5})$`)

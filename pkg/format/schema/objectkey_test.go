@@ -67,7 +67,7 @@ func TestIndexKeys(t *testing.T) {
 	}
 	f(table+"compactor-1.gz", IndexFile{Name: "compactor-1.gz"}, "compactor-1")
 	f(table+"acme/compactor-1.r.gz", IndexFile{Tenant: "acme", Name: "compactor-1.r.gz"}, "acme/compactor-1.r")
-	f(table+"old", IndexFile{Name: "old"}, "old")
+	f(table+"old-1600000000", IndexFile{Name: "old-1600000000"}, "old-1600000000")
 	for _, key := range []string{table, table + "a/", table + "/b", table + "a/b/c", "index/index_2046/a", table + "../x", table + "..", table + "a/..", table + ".gz"} {
 		_, ok := ParseIndexKey(table, key)
 		require.False(t, ok, key)
