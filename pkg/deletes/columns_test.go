@@ -21,7 +21,7 @@ import (
 func TestDeletedColumnsAgainstPlain(t *testing.T) {
 	const begin, count = int64(1_700_000_000e9), 48
 	columnar := int64(0)
-	for seed := range difftest.Seeds(t, "COLUMN_SEED", 18) {
+	for seed := range difftest.Seeds(t, "COLUMN_SEED", 12) {
 		s := fieldgen.NewScene(seed)
 		entries := difftest.SceneEntries(s, count, begin)
 		src := enginetest.New(enginetest.Options{

@@ -1,6 +1,7 @@
 package pipeline
 
 import (
+	"bytes"
 	"encoding/binary"
 	"fmt"
 	"regexp"
@@ -98,6 +99,8 @@ func (l *boundLogfmt) process(line []byte) ([]byte, bool) {
 // pairs reads the line and reports whether it is kept.
 func (l *boundLogfmt) pairs(b []byte) bool {
 	guess := 0
+	// foreign is set once a word was no pair. In a line of JSON, say, a quote in a value then closes an outer string.
+	foreign := false
 	for i := 0; ; {
 		for i < len(b) && b[i] <= ' ' {
 			i++
@@ -122,7 +125,7 @@ func (l *boundLogfmt) pairs(b []byte) bool {
 				if l.p.strict {
 					return l.fail(i)
 				}
-				i = skipWord(b, i)
+				i, foreign = skipWord(b, i), true
 				continue
 			}
 			k = l.lookup(raw)
@@ -142,6 +145,9 @@ func (l *boundLogfmt) pairs(b []byte) bool {
 					return l.fail(i)
 				}
 				val, escaped, i = malformedValue(b, from)
+				if foreign && bytes.IndexByte(b[from:i], '"') >= 0 {
+					continue
+				}
 			}
 		}
 		if k.skip && escaped && l.p.strict && !l.unescapes(val) {

@@ -44,6 +44,8 @@ func TestLogfmt(t *testing.T) {
 	}
 	f("", `"quoted key"=1 n=2`, "n=2")
 	f("", `a=1 broken="open \"value n=2`, `a=1 broken=open "value n=2`)
+	// Within other text a quote does not belong to the value.
+	f("", `{"msg":"done uri=/a?x=1 status=200","n":"a x="}`, "uri=/a?x=1")
 	f("", `a="cut\`, `a=cut\`)
 	f("--strict", `a=1 broken="open value n=2`, failed+" a=1")
 	f("--strict", `a=1 b`, "a=1")
@@ -80,7 +82,7 @@ func TestLogfmtExpressions(t *testing.T) {
 
 // referenceLogfmt parses pairs in the simplest way.
 func referenceLogfmt(line string) map[string]string {
-	out := map[string]string{}
+	out, foreign := map[string]string{}, false
 	for line != "" {
 		if line[0] <= ' ' {
 			line = line[1:]
@@ -103,6 +105,7 @@ func referenceLogfmt(line string) map[string]string {
 			continue
 		}
 		if line[0] == '"' || key == "" {
+			foreign = true
 			skip()
 			continue
 		}
@@ -116,6 +119,9 @@ func referenceLogfmt(line string) map[string]string {
 				}
 				end++
 			}
+			if end >= len(line) && foreign {
+				break
+			}
 			end = min(end, len(line))
 			raw := line[1:end]
 			line = line[min(end+1, len(line)):]
@@ -127,7 +133,9 @@ func referenceLogfmt(line string) map[string]string {
 		} else {
 			val = line
 			skip()
-			val = val[:len(val)-len(line)]
+			if val = val[:len(val)-len(line)]; foreign && strings.Contains(val, `"`) {
+				continue
+			}
 		}
 		if name := Sanitize(key, true); name != "" && val != "" {
 			if _, ok := out[name]; !ok {

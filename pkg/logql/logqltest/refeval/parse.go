@@ -145,15 +145,20 @@ var (
 )
 
 // logfmt extracts all pairs, or the named ones. Malformed pairs end the line in strict mode. Otherwise a malformed value
-// is kept, and a pair with a malformed key is skipped.
+// is kept, and a pair with a malformed key is skipped, as are malformed values with quotes behind it.
 func (l *Line) logfmt(s *syntax.LogfmtParser) {
-	found := map[string]string{}
+	found, foreign := map[string]string{}, false
 	const blanks = "\x00\t\n\r\x1b " // all characters up to the space separate pairs
 	rest := strings.TrimLeft(l.Text, blanks)
 	for ; rest != ""; rest = strings.TrimLeft(rest, blanks) {
 		m := pair.FindStringSubmatch(rest)
 		if m == nil && !s.Strict {
-			if m = loosePair.FindStringSubmatch(rest); m != nil && m[3][0] == '"' {
+			m = loosePair.FindStringSubmatch(rest)
+			if m != nil && foreign && strings.Contains(m[3], `"`) {
+				rest = rest[len(m[0]):]
+				continue
+			}
+			if m != nil && m[3][0] == '"' {
 				m[3] += `"`
 			}
 		}
@@ -162,7 +167,7 @@ func (l *Line) logfmt(s *syntax.LogfmtParser) {
 				l.fail("LogfmtParserErr")
 				break
 			}
-			rest = rest[len(broken.FindString(rest)):]
+			rest, foreign = rest[len(broken.FindString(rest)):], true
 			continue
 		}
 		rest = rest[len(m[0]):]
