@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -25,6 +26,7 @@ import (
 	"logstore/pkg/auth"
 	"logstore/pkg/cache/dataversion"
 	"logstore/pkg/cluster"
+	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/cluster/rpc"
 	"logstore/pkg/compactor"
 	"logstore/pkg/config"
@@ -77,6 +79,8 @@ type App struct {
 	rpcServer   *rpc.Server
 	peers       *rpc.Pool
 	members     *cluster.Members
+	ledger      *completeness.Ledger
+	watermarks  *completeness.Watermarks
 	ingester    *ingester.Ingester
 	distributor *distributor.Distributor
 	querier     *querier.Querier
@@ -91,6 +95,8 @@ type App struct {
 	states   server.States
 	writable writable
 	stopping stopRequest
+	// replayed is a time after the replay of the write-ahead log, nil before.
+	replayed atomic.Pointer[time.Time]
 	// tasks run in the background for requests that do not wait for them.
 	tasks *server.Tasks
 	// unlock releases the lock of the write-ahead log's directory; the end of the process does, too.
@@ -206,7 +212,8 @@ func (a *App) newDistributor() error {
 	}
 	if a.set.Clustered {
 		deps.Ring, deps.Peers, deps.Transfer = a.ring, a.peers, rpc.Transfers{Pool: a.peers}
-		deps.Isolated, deps.Stored = a.members.Isolated, a.ingester.StoredBefore
+		deps.Isolated, deps.Stored = a.members.Isolated, a.watermarks.All
+		deps.Ledger, deps.ZoneAware, deps.FreeBytes = a.ledger, a.set.Ring.ZoneAware, a.freeForHints
 	}
 	a.distributor, err = distributor.New(a.set.Distributor, deps)
 	return err
@@ -332,9 +339,7 @@ func (a *App) Run(ctx context.Context) error {
 	parts.Start("limits", a.runtime.Run)
 	parts.Start("caches", a.caches.run)
 	parts.Start("ring", a.ring.Run)
-	parts.Start("peers", func(ctx context.Context) error {
-		return a.peers.Run(ctx, func() []string { return a.members.Addrs(cluster.Everybody) })
-	})
+	parts.Start("peers", a.runPeers)
 	a.readDeletes(ctx)
 	parts.Start("deletes", server.IfAny(a.deletes != nil, a.deletes.Run))
 	parts.Start("shipper", a.runIndex)

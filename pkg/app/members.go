@@ -48,9 +48,3 @@ func (a *App) notifyIndexChanged() {
 		}
 	}
 }
-
-// mayHaveUnreplicatedData reports whether an unavailable member may have lines that no other member has.
-func (a *App) mayHaveUnreplicatedData(addr string) bool {
-	// While hints are pending, any member may have the only replica.
-	return a.peers.MayHaveUnreplicatedData(addr) || a.distributor.PendingHints() > 0 || a.peers.PendingHints() > 0
-}

@@ -29,11 +29,11 @@ func (a *App) newQuerier() error {
 	if a.deletes != nil {
 		generation = a.deletes.Generation
 	}
-	written := &fanout.DataVersions{Log: a.changes, Members: a.members, Ready: a.ingester.Ready} // writes of the replay are not counted
+	written := &fanout.DataVersions{Log: a.changes, Members: a.members, Ledger: a.ledger, Ready: a.ingester.Ready} // writes of the replay are not counted
 	written.Serve(a.rpcServer)
 	pushes := &fanout.Tailer{Own: func(fn func(string, []writeapi.Stream)) func() { return a.ingester.Observe(fn) }}
 	if a.set.Clustered {
-		pushes.Members = a.members
+		pushes.Members, pushes.Ledger = a.members, a.ledger
 	}
 	var err error
 	a.querier, err = querier.New(a.set.Querier, querier.Deps{

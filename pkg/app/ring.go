@@ -24,7 +24,7 @@ func (a *App) newRing() error {
 			return fmt.Errorf("cannot gossip over TLS (memberlist.tls_enabled): %w", err)
 		}
 	}
-	a.ring, err = ring.New(cfg, ring.Deps{Registerer: a.registry, Log: a.logger.With("component", "ring"), Lost: a.peerDown, Holds: func(addr string) bool { return a.peers.MayHaveUnreplicatedData(addr) }})
+	a.ring, err = ring.New(cfg, ring.Deps{Registerer: a.registry, Log: a.logger.With("component", "ring"), Lost: a.peerDown, Holds: func(string) bool { return a.ledger.Holds() }})
 	return err
 }
 
@@ -68,6 +68,7 @@ func (a *App) activate(ctx context.Context) {
 			return
 		}
 	}
+	a.replayed.Store(new(time.Now()))
 	a.ring.Activate()
 }
 

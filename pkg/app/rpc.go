@@ -55,6 +55,7 @@ func (a *App) newRPC() error {
 	}
 	a.peers.OnBack(a.peerUp)
 	a.members = cluster.New(a.ring, a.peers, a.logger.With("component", "cluster"))
+	a.newLedger()
 	return nil
 }
 
@@ -74,8 +75,7 @@ func (a *App) recentLogs() logql.Queryable {
 		return a.ingester
 	}
 	return fanout.NewMembers(fanout.MembersDeps{
-		Readable: a.ring.Readable, Own: a.ingester, ReplicationFactor: a.set.Copies,
-		PeerState: a.peers.PeerState, MayHaveUnreplicatedData: a.mayHaveUnreplicatedData, Refuses: a.peers.Refuses,
+		Readable: a.ring.Readable, Own: a.ingester, PeerState: a.peers.PeerState, Ledger: a.ledger,
 		Remote:   func(m ring.Member) logql.Queryable { return a.peers.RemoteQuerier(m.Addr, a.store.Chunk) },
 		Describe: func(b *chunk.Batch, size int) skipindex.Block { return a.store.SkipIndexes().DescribeBlock(b, size) },
 		Logger:   a.logger.With("component", "querier"), Registerer: a.registry,
@@ -89,12 +89,6 @@ func (a *App) serveMembers() {
 	// Memory is read first: chunks that are flushed meanwhile are then in the local index.
 	a.rpcServer.HandleSource(fanout.Union(a.ingester, a.store.Over(a.shipper.Own())))
 	a.rpcServer.HandleObserve(func(fn func(string, []writeapi.Stream)) func() { return a.ingester.Observe(fn) })
-	a.rpcServer.HandlePendingHints(func() int64 {
-		if a.distributor == nil {
-			return 0 // still being built
-		}
-		return a.distributor.PendingHints()
-	})
 	callIndexFile.Serve(a.rpcServer, func(_ context.Context, file shipper.Transferred) (cluster.None, error) {
 		return cluster.None{}, a.shipper.TransferIn(file)
 	})

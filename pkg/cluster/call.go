@@ -23,7 +23,11 @@ type Codec[T any] struct {
 func JSON[T any]() Codec[T] {
 	return Codec[T]{
 		Encode: func(v T) ([]byte, error) { return json.Marshal(v) },
-		Decode: func(b []byte) (v T, err error) { return v, json.Unmarshal(b, &v) },
+		Decode: func(b []byte) (T, error) {
+			var v T
+			err := json.Unmarshal(b, &v)
+			return v, err
+		},
 	}
 }
 

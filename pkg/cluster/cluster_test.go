@@ -84,7 +84,6 @@ func TestAsk(t *testing.T) {
 	require.Equal(t, []string{quick, slow}, m.Addrs(Answering), "whatever the ring says")
 	require.Equal(t, []string{gone, quick}, m.Addrs(Living))
 	require.Equal(t, []string{quick}, m.Addrs(Quick))
-	require.Equal(t, []string{gone, quick, slow}, m.Addrs(Writing))
 	require.ErrorContains(t, double.Ask(t.Context(), m, Quick, -1)[0].Err, "too small")
 
 	n, err := double.First(t.Context(), m, func(yield func(ring.Member) bool) {
@@ -143,7 +142,8 @@ func TestFollow(t *testing.T) {
 	go func() {
 		defer close(done)
 		m.Subscribe(ctx, nil, Subscriber{
-			Pushed: func(streams []writeapi.Stream) { pushed <- len(streams) },
+			Incomplete: func(context.Context) bool { return true },
+			Pushed:     func(streams []writeapi.Stream) { pushed <- len(streams) },
 			Missed: func(since time.Time, over bool) {
 				require.WithinRange(t, since, begin.Add(-detectionTime), time.Now())
 				missed <- over

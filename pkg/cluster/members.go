@@ -47,9 +47,6 @@ const (
 	Answering
 	// Quick selects those that are healthy in the ring and answer in time: for work that any member can do.
 	Quick
-	// Writing selects those that may have stored entries that no other member has: all but those that are down and
-	// unhealthy in the ring, and have no unreplicated data.
-	Writing
 )
 
 // List returns the selected members.
@@ -71,8 +68,6 @@ func (m *Members) selected(who Selector, other *ring.Member) bool {
 		return m.pool.Health(other.Addr) != rpc.Unavailable
 	case Quick:
 		return other.Healthy && m.pool.Health(other.Addr) == rpc.Healthy
-	case Writing:
-		return other.Healthy || m.pool.Health(other.Addr) != rpc.Unavailable || m.pool.MayHaveUnreplicatedData(other.Addr)
 	}
 	return true
 }

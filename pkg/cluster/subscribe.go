@@ -16,9 +16,11 @@ import (
 type Subscriber struct {
 	// Pushed is called with the streams of a push. It may keep their labels only, and must not block.
 	Pushed func(streams []writeapi.Stream)
-	// Missed is called when pushes of a member after since may have been missed: with over false as soon as the member
-	// is unresponsive, with over true once the subscription works again.
+	// Missed is called when pushes of a member after since may have been missed: with over false as soon as
+	// Incomplete says so, with over true once the subscription works again.
 	Missed func(since time.Time, over bool)
+	// Incomplete reports whether the members that do not answer may have lines that the others lack.
+	Incomplete func(ctx context.Context) bool
 }
 
 const (
@@ -66,7 +68,7 @@ func (m *Members) Subscribe(ctx context.Context, matchers []*labels.Matcher, f S
 }
 
 // subscribeOne subscribes to a member, and again when the subscription fails. What the member stores meanwhile is also
-// stored by others, unless it is unresponsive.
+// stored by others, unless f.Incomplete says otherwise.
 func (m *Members) subscribeOne(ctx context.Context, other ring.Member, matchers []*labels.Matcher, f Subscriber) {
 	var lost time.Time // since when pushes may be missed; zero: none are
 	reported := false
@@ -94,7 +96,7 @@ func (m *Members) subscribeOne(ctx context.Context, other ring.Member, matchers 
 		if lost.IsZero() {
 			lost = time.Now().Add(-detectionTime)
 		}
-		if !reported && m.pool.PeerState(ctx, other.Addr) == rpc.Unresponsive {
+		if !reported && m.pool.PeerState(ctx, other.Addr) != rpc.Up && f.Incomplete(ctx) {
 			reported = true
 			f.Missed(lost, false)
 		}

@@ -18,7 +18,7 @@ type Config struct {
 	ReplicationFactor int
 	// RemoteTimeout (ingester_client.remote_timeout) bounds a push to another member.
 	RemoteTimeout time.Duration
-	// HintsDir is the directory of the hints; empty: streams with one replica get no second one. Beyond HintsMaxBytes the
+	// HintsDir is the directory of the hints; empty: under-replicated streams stay so. Beyond HintsMaxBytes the
 	// oldest hints are dropped; 0: there is no limit.
 	HintsDir      string
 	HintsMaxBytes int64

@@ -64,8 +64,15 @@ type Deps struct {
 	Transfer Peers
 	// Isolated reports whether there are peers, and for how long none was reachable although one may be running.
 	Isolated func(ctx context.Context) (others bool, since time.Duration)
-	// Stored returns a time before which all that the local ingester accepted is in the bucket; nil: that is unknown.
-	Stored func() time.Time
+	// Ledger is told where the replicas of under-replicated streams are. It is set in a cluster.
+	Ledger Ledger
+	// ZoneAware is set if the ring places replicas in different zones.
+	ZoneAware bool
+	// Stored returns for each member that answers a time before which all that it accepted is in the bucket, with its
+	// index rows. Hints need it.
+	Stored func(ctx context.Context) map[string]time.Time
+	// FreeBytes returns the free space on the disk of the hints, if that is known; nil: it never is.
+	FreeBytes func() (int64, bool)
 	// ClockSkew returns how far the clock is ahead of that of the object store, if that is known; nil: it never is.
 	ClockSkew  func() (time.Duration, bool)
 	Registerer prometheus.Registerer
@@ -95,6 +102,7 @@ func New(cfg Config, deps Deps) (*Distributor, error) {
 	r := &replicatedIngester{
 		factor: cfg.ReplicationFactor, timeout: cfg.RemoteTimeout, ring: deps.Ring, peers: deps.Peers, transfer: deps.Transfer, local: deps.Ingester,
 		metrics: d.metrics, log: deps.Log, writes: newReplicatedWrites(),
+		ledger: deps.Ledger, clusterFactor: cfg.ReplicationFactor, zoneAware: deps.ZoneAware,
 	}
 	d.replicas, d.isolated = r, deps.Isolated
 	d.split = &streamSharder{ring: deps.Ring, members: deps.Members, factor: cfg.ReplicationFactor, from: cfg.SplitFrom, splits: d.metrics.splits, log: deps.Log}
@@ -132,6 +140,14 @@ func (d *Distributor) Run(ctx context.Context) error {
 func (d *Distributor) PendingHints() int64 {
 	if r, ok := d.replicas.(*replicatedIngester); ok && r.hints != nil {
 		return r.hints.count.Load()
+	}
+	return 0
+}
+
+// SingleReplicas returns the number of streams in the hints of this member that have one replica.
+func (d *Distributor) SingleReplicas() int64 {
+	if r, ok := d.replicas.(*replicatedIngester); ok && r.hints != nil {
+		return r.hints.singles.Load()
 	}
 	return 0
 }

@@ -20,10 +20,14 @@
 // push fails over to the next member of the ring. If a member is slow, the next member gets the stream as well (hedged
 // request).
 //
-// If too few members accept the stream, it is under-replicated, with at least one replica, and counted as degraded. If
-// only one member has the stream, hinted handoff follows (hints.go): a hint is written to a log before the push is
-// acknowledged, and replayed to a second member as soon as one is available. Streams whose lines are in the bucket by
-// then need no second replica. If the log grows beyond its size limit, the oldest hints are dropped.
+// If too few members accept the stream, it is under-replicated, with at least one replica, and counted as degraded.
+// Hinted handoff follows (hints.go): a hint is written to a log before the push is acknowledged, and replayed to each
+// member that becomes available, until the stream has all its replicas (hint_replay.go). A hint is dropped when one of
+// its holders has put the lines into the bucket. If the log grows beyond its size limit, the oldest hints are dropped.
+// A cluster that has had fewer members than replicas for hours writes no hints for the members that it lacks.
+//
+// With or without a hint, the ledger of package completeness learns where the replicas of such a stream are before the
+// push is acknowledged (exposed_write.go). So a query never depends on a hint for its warning.
 //
 // # Caveats
 //

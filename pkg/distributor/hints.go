@@ -2,7 +2,6 @@ package distributor
 
 import (
 	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -10,57 +9,60 @@ import (
 	"sync/atomic"
 	"time"
 
-	"logstore/internal/decbuf"
-	"logstore/pkg/cluster/rpc"
-	"logstore/pkg/push/writeapi"
-	"logstore/pkg/ring"
+	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/wal"
 )
 
 const (
-	// hintVersion is the first byte of the records, see FORMAT.md.
-	hintVersion = 1
-	// hintSegmentSize is the size of the log's segments. A segment is removed when all its streams have a second
-	// replica.
+	// hintSegmentSize is the size of the log's segments. A replay holds one segment in memory.
 	hintSegmentSize = 16 << 20
-	// hintBatchSize is the approximate size of a message of hints.
-	hintBatchSize = 1 << 20
 	// hintReplayPause is the time between two replays.
 	hintReplayPause = 500 * time.Millisecond
 	// hintTrimPeriod is the time between two removals of hints that are not needed any more.
-	hintTrimPeriod = 30 * time.Second
+	hintTrimPeriod = 15 * time.Second
 	// hintLastTry is the timeout of the last replay, when the process stops.
 	hintLastTry = 3 * time.Second
+	// hintDiskShare is the part of the free disk that hints may take: they give way to the write-ahead log.
+	hintDiskShare = 8
 )
 
-// hintStore implements hinted handoff for streams that only one member has stored. Hints are in a log of their own,
-// written before the push is acknowledged, and replayed to a second member as soon as one is available.
+// hintStore implements hinted handoff for streams that have fewer replicas than the replication factor. Hints are in a
+// log of their own, written before the push is acknowledged, and replayed as soon as a member is available that does
+// not have the streams. The ledger has the placement of each hint for as long as the hint is pending.
 type hintStore struct {
-	r       *replicatedIngester
-	log     *wal.Log
-	bytes   int64
-	stored  func() time.Time
-	started time.Time
-	logger  *slog.Logger
-	kick    chan struct{}
+	r        *replicatedIngester
+	log      *wal.Log
+	maxBytes int64
+	// stored and freeBytes are Deps.Stored and Deps.FreeBytes.
+	stored    func(context.Context) map[string]time.Time
+	freeBytes func() (int64, bool)
+	logger    *slog.Logger
+	// count is the number of pending streams, and singles the number of those that have one replica.
 	count   atomic.Int64
+	singles atomic.Int64
 
 	// complete is held for reading while a record is appended, and for writing while a new segment is begun.
 	complete sync.RWMutex
 
-	mu       sync.Mutex
-	segments map[uint64]*hintedStreams
-	failing  bool // whether the last write to the log failed
+	mu sync.Mutex
+	// segments has the pending groups of each segment.
+	segments map[uint64]map[completeness.Key]*hintGroup
+	// failing is set if the last write to the log failed.
+	failing bool
 
-	// These belong to run: the position after the last record that was replayed.
-	segment uint64
-	offset  int64
+	// resting has the members that have failed a replay, by ID. It belongs to run.
+	resting map[string]restingMember
 }
 
-// hintedStreams counts the streams of a segment.
-type hintedStreams struct {
-	streams int64
-	newest  time.Time
+// hintGroup counts the pending hints of a segment that have the same holders. Once the segment is complete, the group
+// belongs to run.
+type hintGroup struct {
+	placement completeness.Placement
+	streams   int64
+	// newest is the time of the newest hint.
+	newest time.Time
+	// replayed has the offsets of the records that are not pending any more.
+	replayed map[int64]bool
 }
 
 // openHints opens the log and counts the hints of earlier runs of the process.
@@ -69,298 +71,211 @@ func openHints(cfg Config, deps Deps, r *replicatedIngester) (*hintStore, error)
 	c.Dir, c.SegmentSize = cfg.HintsDir, hintSegmentSize
 	log, err := wal.Open(c, wal.OS)
 	if err != nil {
-		return nil, fmt.Errorf("cannot open the log of streams that have one copy: %w", err)
+		return nil, fmt.Errorf("cannot open the log of hints: %w", err)
 	}
-	o := &hintStore{
-		r: r, log: log, bytes: cfg.HintsMaxBytes, stored: deps.Stored, started: time.Now(), logger: deps.Log, kick: make(chan struct{}, 1),
-		segments: map[uint64]*hintedStreams{},
+	h := &hintStore{
+		r:         r,
+		log:       log,
+		maxBytes:  cfg.HintsMaxBytes,
+		stored:    deps.Stored,
+		freeBytes: deps.FreeBytes,
+		logger:    deps.Log,
+		segments:  map[uint64]map[completeness.Key]*hintGroup{},
+		resting:   map[string]restingMember{},
 	}
 	reader := log.Reader()
 	for reader.Next() {
 		segment, _ := reader.Position()
-		if rec, err := readHint(reader.Record()); err == nil {
-			o.note(segment, int64(rec.streams), rec.at)
+		rec, err := readHint(reader.Record())
+		if err != nil {
+			deps.Log.Error("hint skipped, its streams stay under-replicated until they are flushed", "err", err)
+			continue
 		}
+		rec.at = rec.at.Add(time.Millisecond) // it was rounded down
+		h.note(segment, rec, rec.push.Streams)
 	}
 	if err := reader.Err(); err != nil {
-		return nil, errors.Join(fmt.Errorf("cannot read the log of streams that have one copy: %w", err), log.Close())
+		deps.Log.Error("cannot read all hints, some streams stay under-replicated until they are flushed", "err", err)
 	}
-	if n := o.count.Load(); n > 0 {
+	if n := h.count.Load(); n > 0 {
 		deps.Log.Info("replaying hints of under-replicated streams", "streams", n)
 	}
-	return o, nil
+	return h, nil
 }
 
-// note adds streams to the count of a segment, or subtracts them.
-func (o *hintStore) note(segment uint64, streams int64, at time.Time) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	s := o.segments[segment]
-	if s == nil {
-		s = &hintedStreams{}
-		o.segments[segment] = s
+// add writes a hint for the streams of a message of rpc.EncodePush. It reports whether the hint is durable.
+func (h *hintStore) add(rec *hintRecord, message []byte, streams int) bool {
+	record := appendHint(make([]byte, wal.HeaderSize, wal.HeaderSize+256+len(message)), rec, message)
+	h.complete.RLock()
+	at, err := h.log.Append(record, wal.AnySegment)
+	if err == nil {
+		h.note(at.Segment, rec, streams)
 	}
-	s.streams += streams
-	if at.After(s.newest) {
-		s.newest = at
+	h.complete.RUnlock()
+
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if err != nil && !h.failing {
+		h.logger.Error("cannot write hints, under-replicated streams will not be repaired", "err", err)
 	}
-	o.count.Add(streams)
+	h.failing = err != nil
+	return err == nil
 }
 
-// hintRecord has the streams of a push that only one member, the holder, has stored.
-type hintRecord struct {
-	at time.Time
-	// limited is set if the holder refused some of the entries: the next member has to refuse them, too.
-	limited        bool
-	tenant, holder string
-	// body has the streams in the encoding of rpc.EncodePush, without their number.
-	streams uint64
-	body    []byte
+// note counts a record of a segment.
+func (h *hintStore) note(segment uint64, rec *hintRecord, streams int) {
+	placement := completeness.Placement{Members: rec.holders}
+	key := placement.Key()
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.segments[segment] == nil {
+		h.segments[segment] = map[completeness.Key]*hintGroup{}
+	}
+	g := h.segments[segment][key]
+	if g == nil {
+		g = &hintGroup{placement: placement, replayed: map[int64]bool{}}
+		h.segments[segment][key] = g
+		h.r.ledger.Pin(placement)
+	}
+	if rec.at.After(g.newest) {
+		g.newest = rec.at
+	}
+	h.countStreams(g, int64(streams))
 }
 
-func appendHint(b []byte, rec *hintRecord, message []byte) []byte {
-	b = append(b, hintVersion)
-	b = binary.AppendUvarint(b, uint64(rec.at.UnixMilli()))
-	if rec.limited {
-		b = append(b, 1)
-	} else {
-		b = append(b, 0)
+// countStreams adds pending streams to a group, or subtracts them.
+func (h *hintStore) countStreams(g *hintGroup, n int64) {
+	g.streams += n
+	h.count.Add(n)
+	if len(g.placement.Members) == 1 {
+		h.singles.Add(n)
 	}
-	b = decbuf.AppendString(b, rec.tenant)
-	b = decbuf.AppendString(b, rec.holder)
-	return append(b, message...)
 }
 
-var errHint = errors.New("cannot read a stream that has one copy")
-
-func readHint(b []byte) (*hintRecord, error) {
-	d := decbuf.Buf{B: b}
-	if d.Byte() != hintVersion {
-		return nil, fmt.Errorf("%w: unknown version", errHint)
+// finish removes a group from a complete segment. The peers learn of that before the gauge falls.
+func (h *hintStore) finish(ctx context.Context, segment uint64, g *hintGroup) {
+	h.r.ledger.Unpin(ctx, g.placement)
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.countStreams(g, -g.streams)
+	if delete(h.segments[segment], g.placement.Key()); len(h.segments[segment]) == 0 {
+		delete(h.segments, segment)
 	}
-	rec := &hintRecord{at: time.UnixMilli(int64(d.Uvarint())), limited: d.Byte() == 1, tenant: d.Text(), holder: d.Text()}
-	d.Byte() // the version of the push
-	rec.streams = d.Uvarint()
-	if d.Failed() {
-		return nil, d.Err(errHint)
-	}
-	rec.body = d.B
-	return rec, nil
 }
 
-// add writes hints for the streams of a push that only one member has stored. It returns when they are durable.
-func (o *hintStore) add(w *replicatedWrite) {
-	type group struct {
-		holder  string
-		limited bool
-	}
-	groups := map[group][]*writeapi.Stream{}
-	for i := range w.state {
-		if w.state[i].stored == 1 {
-			g := group{w.state[i].holder, w.refused(i)}
-			groups[g] = append(groups[g], &w.streams[i])
+// giveUp removes a group whose streams stay under-replicated. The ledger keeps their placement.
+func (h *hintStore) giveUp(ctx context.Context, segment uint64, g *hintGroup) {
+	h.r.ledger.Expose(g.placement, g.newest)
+	h.finish(ctx, segment, g)
+}
+
+// oldest returns the first segment from a number on that has pending groups, and these groups.
+func (h *hintStore) oldest(from uint64) (segment uint64, groups []*hintGroup) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	found := false
+	for s := range h.segments {
+		if s >= from && (!found || s < segment) {
+			segment, found = s, true
 		}
 	}
-	now := time.Now()
-	for g, streams := range groups {
-		rec := &hintRecord{at: now, limited: g.limited, tenant: w.tenant, holder: g.holder}
-		record := appendHint(make([]byte, wal.HeaderSize, wal.HeaderSize+1024), rec, rpc.EncodePush(streams))
-		o.complete.RLock()
-		at, err := o.log.Append(record, wal.AnySegment)
-		if err == nil {
-			o.note(at.Segment, int64(len(streams)), now)
+	if found {
+		for _, g := range h.segments[segment] {
+			groups = append(groups, g)
 		}
-		o.complete.RUnlock()
-		o.logFailure(err)
 	}
-	select {
-	case o.kick <- struct{}{}:
-	default:
-	}
+	return segment, groups
 }
 
-// logFailure logs an error of the log, once until a write succeeds again.
-func (o *hintStore) logFailure(err error) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	if err != nil && !o.failing {
-		o.logger.Error("cannot write hints, under-replicated streams will not be repaired", "err", err)
+// seal completes a segment, if records are still appended to it, and returns all its groups.
+func (h *hintStore) seal(segment uint64) []*hintGroup {
+	h.complete.Lock()
+	if h.log.Segment() <= segment {
+		h.log.Cut()
 	}
-	o.failing = err != nil
+	h.complete.Unlock()
+	_, groups := h.oldest(segment)
+	return groups
 }
 
 // run replays and trims the hints until ctx ends.
-func (o *hintStore) run(ctx context.Context) error {
-	look, trim := time.NewTicker(hintReplayPause), time.NewTicker(hintTrimPeriod)
-	defer look.Stop()
+func (h *hintStore) run(ctx context.Context) error {
+	replay, trim := time.NewTicker(hintReplayPause), time.NewTicker(hintTrimPeriod)
+	defer replay.Stop()
 	defer trim.Stop()
 	for {
 		select {
-		case <-o.kick:
-		case <-look.C:
+		case <-replay.C:
+			if err := h.replay(ctx); err != nil {
+				h.logger.Warn("cannot replay hints, retrying", "err", err)
+			}
 		case <-trim.C:
-			o.trim()
+			h.trim(ctx)
 		case <-ctx.Done():
-			last, cancel := context.WithTimeout(context.WithoutCancel(ctx), hintLastTry)
-			defer cancel()
-			err := o.replay(last)
-			o.trim() // what the ingester has flushed meanwhile
-			return errors.Join(err, o.log.Close())
-		}
-		if err := o.replay(ctx); err != nil {
-			o.logger.Warn("cannot replay hints, retrying", "err", err)
+			return h.stop(ctx)
 		}
 	}
 }
 
-// replay sends the hints to members that do not have the streams, as far as any are available.
-func (o *hintStore) replay(ctx context.Context) error {
-	if o.count.Load() == 0 || !o.reachesAnyPeer() {
-		return nil
-	}
-	o.complete.Lock()
-	end := o.log.Cut()
-	reader := o.log.ReaderFrom(max(o.segment, o.log.Oldest()))
-	o.complete.Unlock()
-	batch := &hintBatch{}
-	for reader.Next() {
-		segment, offset := reader.Position()
-		if segment < o.segment || segment == o.segment && offset <= o.offset {
-			continue
-		}
-		rec, err := readHint(reader.Record())
-		if err != nil {
-			o.logger.Error("BUG: invalid hint", "err", err)
-			continue
-		}
-		if !batch.takes(rec) && !o.send(ctx, batch) {
-			return nil
-		}
-		batch.add(rec, segment, offset)
-	}
-	if err := reader.Err(); err != nil {
-		return err
-	}
-	if !o.send(ctx, batch) {
-		return nil
-	}
-	o.segment, o.offset = end, 0
-	return o.remove(end)
+// stop replays the hints for the last time, and closes the log.
+func (h *hintStore) stop(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), hintLastTry)
+	defer cancel()
+	clear(h.resting)
+	return errors.Join(h.replay(ctx), h.log.Close())
 }
 
-// reachesAnyPeer reports whether a peer is available.
-func (o *hintStore) reachesAnyPeer() bool {
-	for m := range o.r.ring.Walk(0) {
-		if !m.Self && o.r.peers.Health(m.Addr) == rpc.Healthy {
-			return true
-		}
-	}
-	return false
-}
-
-// remove removes the segments before end.
-func (o *hintStore) remove(end uint64) error {
-	o.mu.Lock()
-	for segment, s := range o.segments {
-		if segment < end {
-			o.count.Add(-s.streams)
-			delete(o.segments, segment)
-		}
-	}
-	o.mu.Unlock()
-	_, err := o.log.TruncateBefore(end)
-	return err
-}
-
-// hintBatch has records of the same tenant and holder, to be sent in one message.
-type hintBatch struct {
-	first    *hintRecord
-	hash     uint64
-	streams  uint64
-	body     []byte
-	segment  uint64
-	offset   int64
-	segments map[uint64]int64
-}
-
-// takes reports whether a record can be added to the batch.
-func (b *hintBatch) takes(rec *hintRecord) bool {
-	f := b.first
-	return f == nil || f.tenant == rec.tenant && f.holder == rec.holder && f.limited == rec.limited && len(b.body)+len(rec.body) <= hintBatchSize
-}
-
-func (b *hintBatch) add(rec *hintRecord, segment uint64, offset int64) {
-	if b.first == nil {
-		b.first, b.segments = rec, map[uint64]int64{}
-		if len(rec.body) >= 8 {
-			b.hash = binary.LittleEndian.Uint64(rec.body)
-		}
-	}
-	b.streams += rec.streams
-	b.body = append(b.body, rec.body...)
-	b.segment, b.offset = segment, offset
-	b.segments[segment] += int64(rec.streams)
-}
-
-// send stores a batch on a second member and resets it. It reports whether that succeeded.
-func (o *hintStore) send(ctx context.Context, b *hintBatch) bool {
-	if b.first == nil {
-		return true
-	}
-	for m := range o.r.ring.Walk(ring.Token(b.first.tenant, b.hash)) {
-		if m.ID == b.first.holder || !m.Self && o.r.peers.Health(m.Addr) != rpc.Healthy {
-			continue
-		}
-		to := o.r.transfer
-		if b.first.limited {
-			to = o.r.peers
-		}
-		message := append(binary.AppendUvarint([]byte{hintVersion}, b.streams), b.body...)
-		done := make(chan error, 1)
-		to.Send(ctx, m.Addr, b.first.tenant, message, o.r.timeout, func(err error) { done <- err })
-		err := <-done
-		var refused *writeapi.RejectedError
-		if err != nil && !errors.As(err, &refused) {
-			o.logger.Debug("peer rejected hints, trying the next one", "member", m.ID, "err", err)
-			continue
-		}
-		o.r.metrics.repaired.Add(float64(b.streams))
-		for segment, n := range b.segments {
-			o.note(segment, -n, time.Time{})
-		}
-		o.segment, o.offset = b.segment, b.offset
-		*b = hintBatch{}
-		return true
-	}
-	return false
-}
-
-// trim removes hints whose streams are in the bucket by now, and the oldest ones beyond the size limit.
-func (o *hintStore) trim() {
-	if o.count.Load() == 0 {
+// trim removes the hints whose streams are in the bucket by now, and the oldest ones beyond the size limit. It begins a
+// new segment, because the hints of a segment are removed together.
+func (h *hintStore) trim(ctx context.Context) {
+	if h.count.Load() == 0 {
 		return
 	}
-	stored := time.Time{}
-	if o.stored != nil {
-		stored = o.stored()
-	}
-	o.complete.Lock()
-	next := o.log.Cut()
-	o.complete.Unlock()
-	end := o.log.Oldest()
-	for ; end < next; end++ {
-		o.mu.Lock()
-		s := o.segments[end]
-		flushed := s == nil || s.newest.After(o.started) && s.newest.Before(stored)
-		o.mu.Unlock()
-		if !flushed && (o.bytes <= 0 || o.log.Size()-o.log.SizeBefore(end) <= o.bytes) {
-			break
-		}
-		if !flushed {
-			o.logger.Warn("hints exceed their size limit, dropping the oldest", "max_bytes", o.bytes)
+	h.complete.Lock()
+	next := h.log.Cut()
+	h.complete.Unlock()
+	stored, limit := h.stored(ctx), h.sizeLimit()
+	for segment, groups := h.oldest(0); len(groups) > 0 && segment < next; segment, groups = h.oldest(segment + 1) {
+		tooLarge := limit >= 0 && h.log.Size()-h.log.SizeBefore(segment) > limit
+		for _, g := range groups {
+			switch {
+			case completeness.Safe(g.placement.Members, g.newest, stored):
+				h.finish(ctx, segment, g)
+			case tooLarge:
+				h.logger.Warn("hints exceed their size limit, dropping the oldest", "max_bytes", limit)
+				h.giveUp(ctx, segment, g)
+			}
 		}
 	}
-	if err := o.remove(end); err != nil {
-		o.logger.Warn("cannot truncate hints", "err", err)
+	if err := h.truncate(); err != nil {
+		h.logger.Warn("cannot truncate hints", "err", err)
 	}
+}
+
+// sizeLimit returns the bytes that the log may have, or -1 if there is no limit.
+func (h *hintStore) sizeLimit() int64 {
+	limit := h.maxBytes
+	if limit <= 0 {
+		limit = -1
+	}
+	if h.freeBytes == nil {
+		return limit
+	}
+	free, known := h.freeBytes()
+	if share := (free + h.log.Size()) / hintDiskShare; known && (limit < 0 || share < limit) {
+		return share
+	}
+	return limit
+}
+
+// truncate removes the segments before the first one that has pending hints.
+func (h *hintStore) truncate() error {
+	h.complete.Lock() // a record that is appended is not noted yet
+	end, groups := h.oldest(0)
+	if len(groups) == 0 {
+		end = h.log.Cut()
+	}
+	h.complete.Unlock()
+	_, err := h.log.TruncateBefore(end)
+	return err
 }

@@ -30,6 +30,8 @@ func (c *testCluster) restart(t *testing.T, dir string, set func(*Config, *Deps)
 		Limits: overrides, Members: oneMember{}, Ingester: c.members[0], ID: "m0", Ring: c, Peers: c, Transfer: c, Registerer: prometheus.NewRegistry(),
 		Log: slog.New(slog.DiscardHandler), Isolated: func(context.Context) (bool, time.Duration) { return true, 0 },
 	}
+	c.ledger = newTestLedger(min(c.factor, len(c.members)))
+	deps.Ledger, deps.Stored = c.ledger, func(context.Context) map[string]time.Time { return nil }
 	if set != nil {
 		set(&cfg, &deps)
 	}
@@ -102,7 +104,11 @@ func TestNoSecondCopy(t *testing.T) {
 		c = newTestCluster(t, 2, 2)
 		var stored atomic.Int64
 		stored.Store(time.Now().UnixNano())
-		stop = c.restart(t, t.TempDir(), func(_ *Config, d *Deps) { d.Stored = func() time.Time { return time.Unix(0, stored.Load()) } })
+		stop = c.restart(t, t.TempDir(), func(_ *Config, d *Deps) {
+			d.Stored = func(context.Context) map[string]time.Time {
+				return map[string]time.Time{"m0": time.Unix(0, stored.Load())}
+			}
+		})
 		c.down(rpc.Unavailable)
 		time.Sleep(time.Second)
 		_, err = c.push(t)
@@ -141,24 +147,33 @@ func TestAlone(t *testing.T) {
 	})
 }
 
-// TestHintsFormat reads and writes a hint in the first format.
+// TestHintsFormat reads and writes a hint in each version.
 func TestHintsFormat(t *testing.T) {
 	message := rpc.EncodePush([]*writeapi.Stream{{
 		Text: `{app="a"}`, Labels: labels.FromStrings("app", "a"), Hash: 7, Entries: []wire.PushEntry{{Timestamp: 1_000_000, Line: []byte("line")}},
 	}})
-	rec := &hintRecord{at: time.UnixMilli(1_766_000_000_000), limited: true, tenant: "acme", holder: "loki-1"}
-	const golden = "01" + "80f8b5eeb233" + "01" + "0461636d65" + "066c6f6b692d31" +
-		"01" + "01" + "0700000000000000" + "097b6170703d2261227d" +
+	const head = "80f8b5eeb233" + "01" + "0461636d65"
+	const push = "01" + "01" + "0700000000000000" + "097b6170703d2261227d" +
 		"00" + "08000000" + "01000000" + "04000000" + "40420f0000000000" + "40420f0000000000" + "80897a" + "046c696e65" + "02"
-	require.Equal(t, golden, hex.EncodeToString(appendHint(nil, rec, message)))
-	b, err := hex.DecodeString(golden)
-	require.NoError(t, err)
-	got, err := readHint(b)
-	require.NoError(t, err)
-	require.Equal(t, uint64(1), got.streams)
-	require.Equal(t, []any{rec.at.UnixMilli(), true, "acme", "loki-1"}, []any{got.at.UnixMilli(), got.limited, got.tenant, got.holder})
-	for i := range 20 {
-		_, err := readHint(b[:i])
-		require.Error(t, err, i)
+	for golden, holders := range map[string][]string{
+		"01" + head + "066c6f6b692d31" + push:                           {"loki-1"},
+		"02" + head + "02" + "066c6f6b692d31" + "066c6f6b692d32" + push: {"loki-1", "loki-2"},
+	} {
+		rec := &hintRecord{at: time.UnixMilli(1_766_000_000_000), limited: true, tenant: "acme", holders: holders}
+		require.Equal(t, golden, hex.EncodeToString(appendHint(nil, rec, message)))
+		b, err := hex.DecodeString(golden)
+		require.NoError(t, err)
+		got, err := readHint(b)
+		require.NoError(t, err)
+		require.Equal(t, 1, got.push.Streams)
+		require.Equal(t, message, got.push.Message())
+		require.Equal(t, []any{rec.at.UnixMilli(), true, "acme", holders}, []any{got.at.UnixMilli(), got.limited, got.tenant, got.holders})
+		for i := range 20 {
+			_, err := readHint(b[:i])
+			require.Error(t, err, i)
+		}
+		b[len(b)-len(message)]++
+		_, err = readHint(b)
+		require.ErrorContains(t, err, "version 2 is not known", "the version of the push counts")
 	}
 }

@@ -54,8 +54,12 @@ type replicatedIngester struct {
 	writes *sync.Pool
 	// hints is nil if hinted handoff is disabled.
 	hints *hintStore
-	// others is set while there are peers, which could have a replica.
-	others atomic.Bool
+	// ledger is told of streams with fewer replicas than clusterFactor, which a transfer does not aim for. It is nil if
+	// nobody is told.
+	ledger        Ledger
+	clusterFactor int
+	// zoneAware is set if replicas should be in different zones.
+	zoneAware bool
 	// refuse is set while this member refuses pushes because it reaches no peer.
 	refuse atomic.Bool
 }
@@ -83,16 +87,13 @@ func (r *replicatedIngester) Push(ctx context.Context, tenant string, streams []
 
 // outcome returns the result of a push that waits for no replica any more, and adds its hints.
 func (w *replicatedWrite) outcome() error {
-	missing, degraded, single := 0, 0, 0
+	missing, degraded := 0, 0
 	for i := range w.state {
 		switch copies := w.state[i].stored; {
 		case copies == 0:
 			missing++
 		case copies < w.r.factor:
 			degraded++
-			if copies == 1 {
-				single++
-			}
 		}
 	}
 	w.r.metrics.degraded.Add(float64(degraded))
@@ -102,8 +103,8 @@ func (w *replicatedWrite) outcome() error {
 		}
 		return fmt.Errorf("cannot store %d of %d streams: %w", missing, len(w.state), w.failure)
 	}
-	if single > 0 && w.r.hints != nil && w.r.others.Load() {
-		w.r.hints.add(w)
+	if w.r.ledger != nil {
+		w.reportPlacements()
 	}
 	if len(w.rejections) > 0 {
 		return &writeapi.RejectedError{Rejections: w.rejections}
@@ -111,13 +112,12 @@ func (w *replicatedWrite) outcome() error {
 	return nil
 }
 
-// watch checks every second whether there are peers, and whether this member is isolated from them, until ctx ends.
+// watch checks every second whether this member is isolated from its peers, until ctx ends.
 func (r *replicatedIngester) watch(ctx context.Context, alone func(context.Context) (others bool, since time.Duration), bound time.Duration) {
 	ticker := time.NewTicker(time.Second)
 	defer ticker.Stop()
 	for ctx.Err() == nil {
-		others, since := alone(ctx)
-		r.others.Store(others)
+		_, since := alone(ctx)
 		refuse := bound > 0 && since > bound
 		switch was := r.refuse.Swap(refuse); {
 		case refuse && !was:
@@ -156,6 +156,7 @@ func (d *Distributor) TransferOut(ctx context.Context, tenant string, streams []
 	}
 	others := &replicatedIngester{
 		factor: 1, timeout: r.timeout, ring: r.ring, peers: r.transfer, local: noIngester{}, metrics: r.metrics, log: r.log, writes: r.writes,
+		ledger: r.ledger, clusterFactor: r.factor,
 	}
 	return others.Push(ctx, tenant, streams)
 }

@@ -47,6 +47,8 @@ type testCluster struct {
 	heldUp  time.Duration
 	members []*testMember
 	d       *Distributor
+	// ledger is set by restart.
+	ledger *testLedger
 }
 
 type testMember struct {

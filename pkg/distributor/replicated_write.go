@@ -83,7 +83,7 @@ func newReplicatedWrite(ctx context.Context, r *replicatedIngester, tenant strin
 	w.r, w.ctx, w.tenant, w.streams, w.pending = r, ctx, tenant, streams, len(streams)
 	w.state = slices.Grow(w.state[:0], len(streams))[:len(streams)]
 	for i := range w.state {
-		w.state[i] = streamWrite{candidates: w.state[i].candidates[:0]}
+		w.state[i] = streamWrite{candidates: w.state[i].candidates[:0], holders: w.state[i].holders[:0]}
 	}
 	return w
 }
@@ -121,9 +121,9 @@ type streamWrite struct {
 	candidates, lastResort    []ring.Member
 	next                      int
 	replicasFound, ringWalked bool
-	// stored is the number of members that have stored the stream, and holder the last of them.
-	stored int
-	holder string
+	// stored is the number of members that have stored the stream, and holders are these members.
+	stored  int
+	holders []*ring.Member
 	// These count the batches with the stream that have no result yet: inFlight all of them, awaited those that were not
 	// abandoned, expected those that are neither hedged nor abandoned.
 	expected, awaited, inFlight int
@@ -203,8 +203,7 @@ func (w *replicatedWrite) advance() {
 		for i := range w.state {
 			s := &w.state[i]
 			for !s.done && s.stored+s.expected < w.r.factor && w.hasCandidate(i) {
-				m := &s.candidates[s.next]
-				s.next++
+				m := w.nextCandidate(i, batches)
 				s.expected++
 				s.awaited++
 				s.inFlight++
@@ -394,7 +393,7 @@ func (w *replicatedWrite) finished(res result) {
 		}
 		if stored {
 			s.stored++
-			s.holder = b.member.ID
+			s.holders = append(s.holders, b.member)
 		}
 	}
 	if refused != nil {

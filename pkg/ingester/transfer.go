@@ -83,9 +83,10 @@ func (i *Ingester) HasUnflushed() bool {
 	return false
 }
 
-// StoredBefore returns a time before which all entries that this process has received are in the bucket.
+// StoredBefore returns a time before which the chunks of all pushes that have returned are flushed. A chunk of the
+// replay counts from the time of the replay.
 func (i *Ingester) StoredBefore() time.Time {
-	oldest := time.Now().Add(-time.Minute) // a push may take that long
+	oldest := time.Now()
 	for k := range stripeCount {
 		for _, p := range i.unflushed(k) {
 			if opened := time.Unix(0, p.opened); opened.Before(oldest) {

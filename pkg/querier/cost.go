@@ -9,6 +9,7 @@ import (
 
 	"logstore/internal/decbuf"
 	"logstore/pkg/cache"
+	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/limits"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/syntax"
@@ -124,7 +125,7 @@ func (r *request) storedChunks(ctx context.Context, sel logql.Selection) (chunks
 	}
 	fetches := &logql.FetchStats{}
 	chunks, streams = r.countChunks(logql.WithFetchStats(ctx, fetches), stored, wide)
-	if fetches.Missing.Load() > 0 {
+	if !completeness.Of(fetches).Cacheable {
 		return chunks * part, streams
 	}
 	value := appendFloat(binary.AppendVarint(nil, now.Unix()), chunks)

@@ -26,8 +26,8 @@
 // Some results are not cached:
 //
 //   - those of very recent time, and those that are old enough for retention
-//   - those of a source that may lack something, for example because a member was missing; such an answer has a warning
-//     (warnings.go)
+//   - those of a source that may lack something, for example because a member was missing; package completeness
+//     decides that, and which warning the answer has
 //   - those that depend on the time at which the query is asked
 //
 // # Other members

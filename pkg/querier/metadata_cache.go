@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/pkg/cache"
+	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/limits"
 	"logstore/pkg/logql"
 	"logstore/pkg/model"
@@ -68,13 +69,15 @@ func cachedRequestOf[T any](ctx context.Context, r cachedRequest, span model.Int
 	return answer, err
 }
 
-// askWarned calls ask, adds its warnings to the context, and reports whether the answer is complete.
+// askWarned calls ask, adds its warnings to the context, and reports whether the answer may be cached.
 func askWarned[T any](ctx context.Context, span model.Interval, ask func(context.Context, model.Interval) (T, error)) (answer T, whole bool, err error) {
 	fetches := &logql.FetchStats{}
-	if answer, err = ask(logql.WithFetchStats(ctx, fetches), span); err == nil {
-		warn(ctx, warningsOf(fetches)...)
+	answer, err = ask(logql.WithFetchStats(ctx, fetches), span)
+	verdict := completeness.Of(fetches)
+	if err == nil {
+		warn(ctx, verdict.Warnings...)
 	}
-	return answer, fetches.Missing.Load() == 0, err
+	return answer, verdict.Cacheable, err
 }
 
 // maxChunks bounds the parts that a request for labels or series is asked in.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"logstore/internal/trace"
+	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/limits"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
@@ -35,7 +36,7 @@ type request struct {
 
 	mu    sync.Mutex
 	stats engine.Stats
-	// incomplete is set if some member did not answer: the result is not cached.
+	// incomplete is set if the verdict on one of the runs forbids caching the result.
 	incomplete bool
 }
 
@@ -90,12 +91,13 @@ func (r *request) execLocal(ctx context.Context, p engine.Params, lim engine.Lim
 		res, err = r.q.engine.Run(logql.WithFetchStats(ctx, fetches), r.src, p, lim)
 		res.Stats.Subqueries = 1
 		res.Stats.Chunks = fetchStats(fetches)
-		res.Warnings = append(res.Warnings, warningsOf(fetches)...)
+		verdict := completeness.Of(fetches)
+		res.Warnings = append(res.Warnings, verdict.Warnings...)
 		traceQuery(span, &p, &res, err)
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		r.stats.Add(res.Stats)
-		r.incomplete = r.incomplete || fetches.Missing.Load() > 0
+		r.incomplete = r.incomplete || !verdict.Cacheable
 		return err
 	})
 	return res, err

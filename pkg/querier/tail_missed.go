@@ -10,6 +10,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -111,6 +112,12 @@ func (q *Querier) fetchMissed(ctx context.Context, t *tail, since time.Time) err
 		})
 		if err != nil {
 			return err
+		}
+		if slices.Contains(res.Warnings, completeness.WarnUndeleted) {
+			return ErrUndeleted
+		}
+		if len(res.Warnings) > 0 {
+			t.missed(since, false)
 		}
 		streams, _ := res.Value.(engine.Streams)
 		limit = t.showMissed(id, streams, limit, most)

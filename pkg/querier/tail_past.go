@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/model"
 )
@@ -30,7 +31,7 @@ func (q *Querier) sendPast(ctx context.Context, t *tail, send func(*TailFrame) e
 	if err != nil {
 		return err
 	}
-	if slices.Contains(warnings, warnUndeleted) {
+	if slices.Contains(warnings, completeness.WarnUndeleted) {
 		return ErrUndeleted
 	}
 	if len(warnings) > 0 {
@@ -126,11 +127,11 @@ func (q *Querier) catchUp(ctx context.Context, t *tail, running *sync.WaitGroup)
 		}
 		search, cancel := context.WithTimeout(ctx, catchUpTimeout)
 		defer cancel()
-		found, _, err := q.findPast(search, t, start, limit)
+		found, warnings, err := q.findPast(search, t, start, limit)
 		if err != nil && ctx.Err() == nil {
 			q.deps.Logger.LogAttrs(ctx, slog.LevelWarn, "cannot fetch first entries of a tail", slog.Any("err", err))
 		}
-		if err != nil || len(found) >= limit && !slices.ContainsFunc(found, func(e tailEntry) bool { return e.entry.Timestamp < t.begun.UnixNano() }) {
+		if err != nil || len(warnings) > 0 || len(found) >= limit && !slices.ContainsFunc(found, func(e tailEntry) bool { return e.entry.Timestamp < t.begun.UnixNano() }) {
 			t.missed(t.begun, false)
 		}
 		out <- found

@@ -23,12 +23,11 @@
 //
 // All peers are pinged each second, and at once when a connection breaks. PeerState distinguishes two cases:
 //
-//	Down           a connection is refused: the process is not running and takes no pushes. Other members have all that it had
+//	Down           a connection is refused: the process is not running and takes no pushes.
 //	Unresponsive   it does not answer: it may be running, and accept pushes of clients that reach it, without replicas
 //
-// MayHaveUnreplicatedData reports whether a peer may have lines that no other member has. This is so if the peer was
-// unresponsive since its last answer, even if its process has ended by now. It is also so if its last answer reported
-// pending hints. Both are kept until the peer answers or leaves the ring.
+// The pool draws no conclusion about the lines of a peer. Pings carry the payloads of a Witness, which is also told of
+// each refused connection (witness.go). Package completeness is that witness.
 //
 // A caller can report that a peer is slow. Then Health returns Slow for a while, and callers prefer other members.
 //

@@ -2,7 +2,6 @@ package rpc
 
 import (
 	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"math"
@@ -15,7 +14,7 @@ import (
 	"google.golang.org/grpc/connectivity"
 )
 
-// pingName is the call that checks whether a member answers. The answer has the number of its pending hints.
+// pingName is the call that checks whether a member answers. It carries the payloads of the Witness.
 const pingName = "ping"
 
 // ping checks whether a member answers in time and updates its state. A busy machine may miss one ping, so a second one
@@ -45,10 +44,10 @@ func (p *Pool) ping(ctx context.Context, m *peer) {
 func (p *Pool) pingOnce(ctx context.Context, m *peer) error {
 	ctx, cancel := context.WithTimeout(ctx, p.cfg.Client.PingTimeout)
 	defer cancel()
-	answer, err := p.exchange(ctx, m, connPush, pingName, nil)
+	err := p.exchangePing(ctx, m)
 	switch {
 	case err == nil:
-		p.up(m, pendingHintsIn(answer))
+		p.up(m)
 	case Refused(err):
 		p.refusedBy(m, err)
 	}
@@ -93,26 +92,6 @@ func (m *peer) refusal() error {
 
 // maxMissedPings is the number of consecutive pings without an answer after which a member is down.
 const maxMissedPings = 2
-
-// pendingHintsIn reads the number of pending hints from the answer to a ping. The answer of an older version is empty.
-func pendingHintsIn(answer []byte) uint64 {
-	if len(answer) == 0 {
-		return 0
-	}
-	d := newDecoder(answer)
-	if n := d.Uvarint(); !d.Failed() {
-		return n
-	}
-	return 0
-}
-
-// HandlePendingHints makes the answers to pings report the number of streams in this member's hints, which no other
-// member has.
-func (s *Server) HandlePendingHints(hinted func() int64) {
-	s.Handle(pingName, func(context.Context, []byte) ([]byte, error) {
-		return binary.AppendUvarint([]byte{formatVersion}, uint64(max(0, hinted()))), nil
-	})
-}
 
 // binding cancels a call when the member goes down, so that no caller waits for an unresponsive one.
 type binding struct {
@@ -207,7 +186,7 @@ func connectNow(c *grpc.ClientConn) {
 
 // probeTCP opens a connection to a member and closes it. If it is refused, the member's state is Down.
 func (p *Pool) probeTCP(ctx context.Context, m *peer) error {
-	conn, err := p.cfg.dial(ctx, m.addr)
+	conn, err := p.connect(ctx, m.addr)
 	if err == nil {
 		return conn.Close() // nothing was sent
 	}
@@ -236,7 +215,7 @@ const (
 // the time that such a probe may take: the member may be back, and have lines that no other member has.
 //
 // A dead member is probed again and again, and this process may be stalled during a probe, on a busy machine. So a
-// member becomes Unresponsive only after finalProbes in a row: from then on queries return a warning until it is back.
+// member becomes Unresponsive only after finalProbes in a row: queries return a warning meanwhile.
 const (
 	probeInterval = 250 * time.Millisecond
 	probeTimeout  = 100 * time.Millisecond
@@ -267,29 +246,6 @@ func (p *Pool) PeerState(ctx context.Context, addr string) PeerState {
 	return a
 }
 
-// MayHaveUnreplicatedData reports whether a member may have lines that no other member has: it had pending hints at its
-// last answer, or it was unresponsive since, and may have accepted pushes that it could not replicate. That is still so
-// if its process has ended by now.
-func (p *Pool) MayHaveUnreplicatedData(addr string) bool {
-	m := p.known(addr)
-	if m == nil {
-		return false
-	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.hinted > 0 || m.wasUnresponsive
-}
-
-// PendingHints returns the number of streams in the hints of all members, as of their last answers.
-func (p *Pool) PendingHints() (n uint64) {
-	for _, m := range p.all() {
-		m.mu.Lock()
-		n += m.hinted
-		m.mu.Unlock()
-	}
-	return n
-}
-
 // known returns the peer of an address, nil if it was never called.
 func (p *Pool) known(addr string) *peer {
 	p.mu.Lock()
@@ -315,7 +271,7 @@ func (p *Pool) dial(ctx context.Context, addr string) (net.Conn, error) {
 		ctx, cancel = context.WithTimeout(ctx, p.cfg.Client.PingTimeout/2)
 		defer cancel()
 	}
-	return p.cfg.dial(ctx, addr)
+	return p.connect(ctx, addr)
 }
 
 // fail marks a member as down, with its state and the cause, and cancels the calls to it.
@@ -325,7 +281,6 @@ func (p *Pool) fail(m *peer, state PeerState, why error) {
 	if !was || state != suspect {
 		m.downState = state
 	}
-	m.wasUnresponsive = m.wasUnresponsive || state == Unresponsive
 	m.down, m.answered = true, false
 	m.kill()
 	m.mu.Unlock()
@@ -340,14 +295,14 @@ func (p *Pool) fail(m *peer, state PeerState, why error) {
 	}
 }
 
-// up marks a member as up, with the number of its pending hints.
-func (p *Pool) up(m *peer, hinted uint64) {
+// up marks a member as up.
+func (p *Pool) up(m *peer) {
 	if m.isDown() && p.back != nil {
 		p.back()
 	}
 	m.mu.Lock()
 	was := m.down
-	m.down, m.answered, m.wasUnresponsive, m.hinted, m.refused = false, true, false, hinted, nil
+	m.down, m.answered, m.refused = false, true, nil
 	if was {
 		m.alive, m.kill = context.WithCancel(context.Background())
 	}

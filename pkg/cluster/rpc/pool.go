@@ -39,6 +39,8 @@ type Pool struct {
 
 	// back is set by OnBack, or nil.
 	back func()
+	// witness is set by SetWitness, or nil.
+	witness Witness
 
 	mu     sync.Mutex
 	closed bool
@@ -85,10 +87,6 @@ type peer struct {
 	answered bool
 	// refused is why the member, though running, rejects the calls of this one; nil if it does not.
 	refused error
-	// wasUnresponsive is set if the member was unresponsive since its last answer; hinted is the number of pending hints in
-	// that answer.
-	wasUnresponsive bool
-	hinted          uint64
 	// probed is the time of the last probe while the member was down.
 	probed time.Time
 	// alive ends when the member goes down.
@@ -215,7 +213,7 @@ func (p *Pool) Run(ctx context.Context, members func() []string) error {
 		case <-cleanup.C:
 			p.Keep(members())
 		case <-ping.C:
-			if p.cfg.Client.HealthCheck {
+			if p.cfg.Client.HealthCheck || p.witness != nil {
 				for _, addr := range members() {
 					_, _ = p.peer(addr) // an address that gRPC cannot read fails when it is called
 				}
@@ -223,6 +221,8 @@ func (p *Pool) Run(ctx context.Context, members func() []string) error {
 			for _, m := range p.all() {
 				if p.cfg.Client.HealthCheck || m.isDown() || m.calls.Load() > 0 {
 					p.check(m)
+				} else if p.witness != nil {
+					p.inform(m)
 				}
 			}
 		}

@@ -442,26 +442,22 @@ func TestCallerGivesUp(t *testing.T) {
 	}
 }
 
-// TestAbsence distinguishes members that are down from unresponsive ones, and checks which may have unreplicated entries.
+// TestAbsence distinguishes members that are down from unresponsive ones.
 func TestAbsence(t *testing.T) {
 	cfg := testConfig()
-	owing := startMember(t, cfg)
-	owing.HandlePendingHints(func() int64 { return 3 })
+	idle := startMember(t, cfg)
 	well := startMember(t, cfg)
 	handlers(well.Server)
 	mute, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	p := startPool(t, cfg, nil)
-	for _, addr := range []string{owing.addr, well.addr, mute.Addr().String()} {
+	for _, addr := range []string{idle.addr, well.addr, mute.Addr().String()} {
 		_, err := p.peer(addr)
 		require.NoError(t, err)
 	}
 	_, err = p.Call(t.Context(), well.addr, "echo", nil)
 	require.NoError(t, err)
-	require.Eventually(t, func() bool { return p.MayHaveUnreplicatedData(owing.addr) }, eventually, tick, "it says so")
-	require.Equal(t, uint64(3), p.PendingHints())
-	require.False(t, p.MayHaveUnreplicatedData(well.addr))
-	require.Equal(t, Up, p.PeerState(t.Context(), owing.addr))
+	require.Equal(t, Up, p.PeerState(t.Context(), idle.addr))
 
 	// A call that is in progress ends when its member is found to be unresponsive, and new ones fail at once.
 	begin := time.Now()
@@ -471,19 +467,15 @@ func TestAbsence(t *testing.T) {
 	require.ErrorIs(t, err, ErrUnreachable)
 	require.Less(t, time.Since(begin), eventually)
 	require.Equal(t, Unresponsive, p.PeerState(t.Context(), mute.Addr().String()))
-	require.True(t, p.MayHaveUnreplicatedData(mute.Addr().String()))
 
-	owing.stop()
+	idle.stop()
 	well.stop()
 	_, err = p.Call(t.Context(), well.addr, "echo", nil)
 	require.ErrorIs(t, err, ErrUnreachable)
 	require.Equal(t, Down, p.PeerState(t.Context(), well.addr))
-	require.False(t, p.MayHaveUnreplicatedData(well.addr), "all that it had is on others")
-	require.Eventually(t, func() bool { return p.PeerState(t.Context(), owing.addr) == Down }, eventually, tick)
-	require.True(t, p.MayHaveUnreplicatedData(owing.addr))
+	require.Eventually(t, func() bool { return p.PeerState(t.Context(), idle.addr) == Down }, eventually, tick)
 	require.NoError(t, mute.Close())
 	require.Eventually(t, func() bool { return p.PeerState(t.Context(), mute.Addr().String()) == Down }, eventually, tick)
-	require.True(t, p.MayHaveUnreplicatedData(mute.Addr().String()), "what it took while it was silent is not forgotten")
 }
 
 // TestBackAtOnce restarts a process: the next query of its state finds it, without waiting for a ping.
@@ -522,7 +514,6 @@ func TestEnding(t *testing.T) {
 	time.AfterFunc(cfg.Client.PingTimeout/10, func() { _ = ending.Close() })
 	p.fail(m, suspect, ErrUnreachable)
 	require.Equal(t, Down, p.PeerState(t.Context(), ending.Addr().String()))
-	require.False(t, p.MayHaveUnreplicatedData(ending.Addr().String()), "all that it had is on others")
 }
 
 // TestBack has a member that returns, and checks that OnBack is called before the member counts as available.

@@ -70,5 +70,4 @@ func TestLateLook(t *testing.T) {
 	require.Equal(t, Down, p.PeerState(t.Context(), dead.addr))
 	require.False(t, p.probe(lateContext{t.Context()}, m))
 	require.Equal(t, Down, p.PeerState(t.Context(), dead.addr))
-	require.False(t, p.MayHaveUnreplicatedData(dead.addr))
 }

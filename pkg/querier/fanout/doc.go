@@ -1,8 +1,8 @@
 // Package fanout merges several logql.Queryables into the one that queries read.
 //
 //   - Members: the memory of all members. Each entry has replicas on several members, which are deduplicated, so an
-//     answer is complete even if some are missing. There is no read repair: hinted handoff (package distributor)
-//     restores missing replicas.
+//     answer may be complete even if some are missing; package completeness decides that. There is no read repair:
+//     hinted handoff (package distributor) restores missing replicas.
 //   - Union: joins sources, such as the members' memory and the bucket. The source with the newest entries must come
 //     first. Then a chunk that is stored during the query may be seen twice, which the engine corrects, but it is never
 //     missed.

@@ -13,16 +13,16 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/pkg/cluster"
+	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/cluster/rpc"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/logql"
 	"logstore/pkg/ring"
 )
 
-// Members is the recent logs of all members as one source. Each entry has ReplicationFactor replicas, so that the
-// answer is complete while fewer members than that are missing. All are queried, also those that are unhealthy in the
-// ring, as long as they can be reached; queries do not wait for unresponsive ones. The FetchStats of the context record
-// what an answer may lack; package cluster describes when that is.
+// Members is the recent logs of all members as one source. All are queried, also those that are unhealthy in the ring,
+// as long as they can be reached; queries do not wait for unresponsive ones. Each member that a read goes without is
+// reported to the ledger, which records in the FetchStats of the context what the answer may lack.
 type Members struct {
 	deps      MembersDeps
 	described *descriptions
@@ -37,18 +37,14 @@ type MembersDeps struct {
 	// Own is the source of this process, Remote that of another member.
 	Own    logql.Queryable
 	Remote func(ring.Member) logql.Queryable
-	// PeerState returns the state of the member at an address. nil: all are up.
+	// PeerState returns the state of the member at an address.
 	PeerState func(ctx context.Context, addr string) rpc.PeerState
-	// MayHaveUnreplicatedData reports whether a member that does not answer may have unreplicated entries. nil: none has.
-	MayHaveUnreplicatedData func(addr string) bool
-	// Refuses reports whether the member at an address refuses the calls of this one. nil: none does.
-	Refuses func(addr string) bool
+	// Ledger decides what an answer may lack.
+	Ledger *completeness.Ledger
 	// Describe describes blocks of other members that were read. nil: they are read each time.
-	Describe DescribeBlock
-	// ReplicationFactor is the number of members that have each entry.
-	ReplicationFactor int
-	Logger            *slog.Logger
-	Registerer        prometheus.Registerer
+	Describe   DescribeBlock
+	Logger     *slog.Logger
+	Registerer prometheus.Registerer
 }
 
 var _ logql.Queryable = (*Members)(nil)
@@ -56,15 +52,6 @@ var _ logql.Queryable = (*Members)(nil)
 // NewMembers returns the source.
 func NewMembers(deps MembersDeps) *Members {
 	f := promauto.With(deps.Registerer)
-	if deps.PeerState == nil {
-		deps.PeerState = func(context.Context, string) rpc.PeerState { return rpc.Up }
-	}
-	if deps.MayHaveUnreplicatedData == nil {
-		deps.MayHaveUnreplicatedData = func(string) bool { return false }
-	}
-	if deps.Refuses == nil {
-		deps.Refuses = func(string) bool { return false }
-	}
 	return &Members{
 		deps: deps, described: newDescriptions(deps.Describe),
 		failed: f.NewCounter(prometheus.CounterOpts{
@@ -79,53 +66,39 @@ func NewMembers(deps MembersDeps) *Members {
 // read is the state of one query to the members.
 type read struct {
 	m *Members
-	// fetches records that the answer may differ from that of all members.
-	fetches *logql.FetchStats
+	// ctx is the context of the query, which outlasts the calls that open chunks.
+	ctx    context.Context
+	report *completeness.Read
 
 	mu sync.Mutex
 	// lacking are the members that the query continues without.
 	lacking map[string]bool
-	logged  bool
+	counted sync.Once
 }
 
-// goWithout records that the query continues without a member, and what the answer may lack.
+// goWithout reports that the query continues without a member. err is nil if the member was known to be down.
 func (r *read) goWithout(member ring.Member, err error) {
-	alone := r.m.deps.MayHaveUnreplicatedData(member.Addr)
-	refused := rpc.Refused(err) || r.m.deps.Refuses(member.Addr)
 	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.lacking[member.ID] {
+	known := r.lacking[member.ID]
+	r.lacking[member.ID] = true
+	r.mu.Unlock()
+	if known {
 		return
 	}
-	r.lacking[member.ID] = true
-	tooMany := len(r.lacking) >= max(1, r.m.deps.ReplicationFactor)
-	if tooMany {
-		r.fetches.Incomplete.Store(true)
-	}
-	if alone {
-		r.fetches.Unreplicated.Store(true)
-	}
-	if refused {
-		r.fetches.Refused.Store(true)
-	}
-	if (tooMany || alone || refused) && !r.logged {
-		r.logged = true
-		r.m.missing.Inc()
-	}
-	if err == nil && !member.Healthy && !alone && !tooMany && !refused {
-		return // it is down, which the ring reports
-	}
-	r.fetches.Missing.Add(1)
 	if err != nil {
 		r.m.failed.Inc()
 		r.m.deps.Logger.Warn("peer failed a query, continuing without it", "member", member.ID, "err", err)
+	}
+	if r.report.Miss(r.ctx, &member, err) {
+		r.counted.Do(r.m.missing.Inc)
 	}
 }
 
 // ask calls fn for each member that is present, concurrently. It fails if none answers.
 func (m *Members) ask(ctx context.Context, fn func(ctx context.Context, r *read, member ring.Member, src logql.Queryable) error) error {
-	r := &read{m: m, lacking: map[string]bool{}, fetches: logql.FetchStatsOf(ctx)}
+	r := &read{m: m, ctx: ctx, lacking: map[string]bool{}, report: m.deps.Ledger.Begin(logql.FetchStatsOf(ctx))}
 	members := m.deps.Readable(nil)
+	r.report.Asks(members)
 	errs := cluster.Each(ctx, members, func(ctx context.Context, member ring.Member) error {
 		if member.Self {
 			err := fn(ctx, r, member, m.deps.Own)

@@ -59,7 +59,7 @@ func TestMembersFail(t *testing.T) {
 		{"aadd", "0aa", false, true, false},
 		{"aasf", "0aa", false, true, true},
 		{"ax", "0a", false, false, false},
-		{"ay", "0a", false, false, false},
+		{"ay", "0a", false, false, true},
 	} {
 		t.Run(tc.members, func(t *testing.T) {
 			members := []ring.Member{{ID: "self", Self: true, Healthy: true}}
@@ -67,8 +67,9 @@ func TestMembersFail(t *testing.T) {
 				members = append(members, ring.Member{ID: string(rune('0' + i)), Addr: string(kind), Healthy: kind != 'd'})
 			}
 			var calls atomic.Int32
+			readable := func(dst []ring.Member) []ring.Member { return append(dst, members...) }
 			m := NewMembers(MembersDeps{
-				Readable: func(dst []ring.Member) []ring.Member { return append(dst, members...) },
+				Readable: readable,
 				Own:      namesSource{name: "0"},
 				Remote: func(m ring.Member) logql.Queryable {
 					switch m.Addr {
@@ -82,18 +83,8 @@ func TestMembersFail(t *testing.T) {
 					}
 					return namesSource{err: errors.New("no")}
 				},
-				PeerState: func(_ context.Context, addr string) rpc.PeerState {
-					switch addr {
-					case "s", "y":
-						return rpc.Unresponsive
-					case "d", "g", "o":
-						return rpc.Down
-					}
-					return rpc.Up
-				},
-				MayHaveUnreplicatedData: func(addr string) bool { return addr == "s" || addr == "o" },
-				Refuses:                 func(addr string) bool { return addr == "y" },
-				ReplicationFactor:       2, Logger: slog.New(slog.DiscardHandler), Registerer: prometheus.NewRegistry(),
+				PeerState: letterPeers{}.PeerState, Ledger: ledgerOf(readable),
+				Logger: slog.New(slog.DiscardHandler), Registerer: prometheus.NewRegistry(),
 			})
 			fetches := &logql.FetchStats{}
 			names, err := m.LabelNames(logql.WithFetchStats(t.Context(), fetches), logql.Selection{})
@@ -126,10 +117,11 @@ func (s *endedSource) LabelNames(ctx context.Context, sel logql.Selection) ([]st
 
 // TestNobodyAnswers checks the only case in which failed members make a query fail: no member responds.
 func TestNobodyAnswers(t *testing.T) {
+	readable := func(dst []ring.Member) []ring.Member {
+		return append(dst, ring.Member{ID: "0", Self: true}, ring.Member{ID: "1", Healthy: true})
+	}
 	m := NewMembers(MembersDeps{
-		Readable: func(dst []ring.Member) []ring.Member {
-			return append(dst, ring.Member{ID: "0", Self: true}, ring.Member{ID: "1", Healthy: true})
-		},
+		Readable: readable, Ledger: ledgerOf(readable),
 		Own:       namesSource{err: errors.New("still reading its log")},
 		Remote:    func(ring.Member) logql.Queryable { return namesSource{} },
 		PeerState: func(context.Context, string) rpc.PeerState { return rpc.Unresponsive },

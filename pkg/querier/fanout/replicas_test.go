@@ -107,17 +107,18 @@ func selectOf(t *testing.T, m *Members, f *logql.FetchStats) []logql.LazyChunk {
 }
 
 func membersOf(chunks [][]logql.LazyChunk, describe DescribeBlock) *Members {
+	readable := func(dst []ring.Member) []ring.Member {
+		for i := range chunks {
+			dst = append(dst, ring.Member{ID: fmt.Sprint(i), Self: i == 0, Healthy: true})
+		}
+		return dst
+	}
 	return NewMembers(MembersDeps{
-		Readable: func(dst []ring.Member) []ring.Member {
-			for i := range chunks {
-				dst = append(dst, ring.Member{ID: fmt.Sprint(i), Self: i == 0, Healthy: true})
-			}
-			return dst
-		},
+		Readable: readable, Ledger: ledgerOf(readable),
 		Own:       &memory{chunks: chunks[0]},
 		Remote:    func(m ring.Member) logql.Queryable { return &memory{chunks: chunks[m.ID[0]-'0']} },
 		PeerState: func(context.Context, string) rpc.PeerState { return rpc.Up },
-		Describe:  describe, ReplicationFactor: 2, Logger: slog.New(slog.DiscardHandler), Registerer: prometheus.NewRegistry(),
+		Describe:  describe, Logger: slog.New(slog.DiscardHandler), Registerer: prometheus.NewRegistry(),
 	})
 }
 

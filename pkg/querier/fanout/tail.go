@@ -8,6 +8,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/pkg/cluster"
+	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/model/tenant"
 	"logstore/pkg/push/writeapi"
 )
@@ -18,6 +19,8 @@ type Tailer struct {
 	Own func(fn func(tenant string, streams []writeapi.Stream)) (cancel func())
 	// Members are the others; nil: there are none.
 	Members *cluster.Members
+	// Ledger decides whether a tail may miss lines while members do not answer.
+	Ledger *completeness.Ledger
 }
 
 // Observe calls see for what is stored of a tenant until cancel is called. querier.Observe describes see and missed.
@@ -33,7 +36,9 @@ func (p *Tailer) Observe(id string, matchers []*labels.Matcher, see func([]write
 	}
 	ctx, stop := context.WithCancel(tenant.Inject(context.Background(), id))
 	var wg sync.WaitGroup
-	wg.Go(func() { p.Members.Subscribe(ctx, matchers, cluster.Subscriber{Pushed: fn, Missed: missed}) })
+	incomplete := func(ctx context.Context) bool { return len(p.Ledger.Now(ctx).Warnings) > 0 }
+	subscriber := cluster.Subscriber{Pushed: fn, Missed: missed, Incomplete: incomplete}
+	wg.Go(func() { p.Members.Subscribe(ctx, matchers, subscriber) })
 	return func() {
 		stopOwn()
 		stop()

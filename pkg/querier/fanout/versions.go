@@ -4,12 +4,13 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"time"
 
 	"logstore/pkg/cache/dataversion"
 	"logstore/pkg/cluster"
+	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/cluster/rpc"
+	"logstore/pkg/logql"
 	"logstore/pkg/model"
 	"logstore/pkg/model/tenant"
 )
@@ -18,6 +19,8 @@ import (
 type DataVersions struct {
 	Log     *dataversion.WriteCounters
 	Members *cluster.Members
+	// Ledger decides whether the counters of the members that answer are enough.
+	Ledger *completeness.Ledger
 	// Ready fails while this member's own counters are incomplete.
 	Ready func() error
 }
@@ -59,16 +62,29 @@ func (w *DataVersions) own(ctx context.Context, span model.Interval) (dataversio
 	return w.Log.State(id, span), nil
 }
 
-// Of returns the write counters for an interval of each member that may have stored entries.
+// errUnsettled keeps a query from using and filling the cache.
+var errUnsettled = errors.New("members that do not answer may have stored entries")
+
+// Of returns the write counters for an interval of each member that answers. It fails unless an answer without the
+// other members may be cached: the same holds for using a cached one.
 func (w *DataVersions) Of(ctx context.Context, id string, span model.Interval) ([]dataversion.State, error) {
-	// The members are queried before the own state is read: its epoch changes before one of them is missing.
-	answers := callChanges.Ask(tenant.Inject(ctx, id), w.Members, cluster.Writing, span)
-	states := []dataversion.State{w.Log.State(id, span)}
-	for _, other := range answers {
-		states = append(states, other.Value)
+	fetches := &logql.FetchStats{}
+	read := w.Ledger.Begin(fetches)
+	answers := callChanges.Ask(tenant.Inject(ctx, id), w.Members, cluster.Everybody, span)
+	states := make([]dataversion.State, 0, len(answers)+1)
+	for i := range answers {
+		switch other := &answers[i]; {
+		case other.Err == nil:
+			states = append(states, other.Value)
+		case errors.Is(other.Err, rpc.ErrUnreachable):
+			read.Miss(ctx, &other.Member, nil)
+		default:
+			read.Miss(ctx, &other.Member, other.Err)
+		}
 	}
-	if err := cluster.Failed(answers); err != nil {
-		return nil, fmt.Errorf("cannot ask all members what was written: %w", err)
+	if !completeness.Of(fetches).Cacheable {
+		return nil, errUnsettled
 	}
-	return states, nil
+	// The own state is read last: its epoch changes before one of the members is missing.
+	return append(states, w.Log.State(id, span)), nil
 }

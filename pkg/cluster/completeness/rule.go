@@ -1,0 +1,121 @@
+package completeness
+
+import (
+	"slices"
+	"strings"
+
+	"logstore/pkg/ring"
+)
+
+// Placement says where the replicas of an exposed write are. Exactly one of its fields is set.
+type Placement struct {
+	// Members are the IDs of the holders, sorted, if there are fewer holders than the replication factor.
+	Members []string `json:"members,omitempty"`
+	// Zone is the zone of the holders, if there are enough holders but all of them are in one zone.
+	Zone string `json:"zone,omitempty"`
+}
+
+// PlacementOf returns the placement of a write with these holders, and whether the write is exposed. It allocates
+// nothing for a write that has all its replicas.
+func PlacementOf(holders []*ring.Member, factor int) (p Placement, exposed bool) {
+	if factor < 2 || len(holders) == 0 {
+		return Placement{}, false
+	}
+	if len(holders) < factor {
+		for _, m := range holders {
+			p.Members = append(p.Members, m.ID)
+		}
+		slices.Sort(p.Members)
+		return p, true
+	}
+	zone := holders[0].Zone
+	if zone == "" || slices.ContainsFunc(holders, func(m *ring.Member) bool { return m.Zone != zone }) {
+		return Placement{}, false
+	}
+	return Placement{Zone: zone}, true
+}
+
+// Key is a map key for a placement.
+type Key struct {
+	members string
+	zone    string
+}
+
+// Key returns a value that is equal for equal placements.
+func (p Placement) Key() Key { return Key{members: strings.Join(p.Members, "\x00"), zone: p.Zone} }
+
+// absentee is a member whose lines a read has not got.
+type absentee struct {
+	id   string
+	zone string
+	// removed is set if the ring has removed the member while it was dead.
+	removed bool
+	// failing is set if the member is healthy in the ring, or if it failed during the read.
+	failing bool
+	// rejects is set if the member runs, but rejects the calls of the reader.
+	rejects bool
+}
+
+// facts are all that the rule looks at.
+type facts struct {
+	// factor is the least number of holders of a write that is not exposed.
+	factor int
+	// zoned is set if all members expose the writes that have their holders in one zone.
+	zoned bool
+	// absent are the members that the read went without.
+	absent []absentee
+	// exposed are the known placements of exposed writes.
+	exposed []Placement
+	// uninformed is set if there may be other placements than the known ones.
+	uninformed bool
+}
+
+// finding is the result of the rule. The zero finding means that the answer is complete and may be cached.
+type finding struct {
+	// tooMany is set if all holders of a regular write may be absent.
+	tooMany bool
+	// unreplicated is set if all holders of an exposed write may be absent.
+	unreplicated bool
+	// rejected is set if an absent member rejects the calls of the reader.
+	rejected bool
+	// unsettled is set if the set of members is changing, so that even a complete answer is not cached.
+	unsettled bool
+}
+
+// incomplete reports whether the answer may lack lines.
+func (f finding) incomplete() bool { return f.tooMany || f.unreplicated || f.rejected }
+
+// judge is the rule. The package comment argues it.
+func judge(f *facts) (out finding) {
+	if !slices.ContainsFunc(f.absent, func(a absentee) bool { return !a.removed }) {
+		return finding{}
+	}
+	for _, a := range f.absent {
+		out.rejected = out.rejected || a.rejects
+		out.unsettled = out.unsettled || a.failing
+	}
+	out.tooMany = len(f.absent) >= f.factor && !f.spareZone()
+	out.unreplicated = f.uninformed || slices.ContainsFunc(f.exposed, f.allAbsent)
+	return out
+}
+
+// spareZone reports whether all absent members are in one zone, and each write has a holder in another zone.
+func (f *facts) spareZone() bool {
+	zone := f.absent[0].zone
+	return f.zoned && f.factor > 1 && zone != "" &&
+		!slices.ContainsFunc(f.absent, func(a absentee) bool { return a.zone != zone }) &&
+		!slices.ContainsFunc(f.exposed, func(p Placement) bool { return p.Zone == zone })
+}
+
+// allAbsent reports whether all members of a placement are absent, and one of them is still in the ring.
+func (f *facts) allAbsent(p Placement) bool {
+	listed := false
+	for _, id := range p.Members {
+		i := slices.IndexFunc(f.absent, func(a absentee) bool { return a.id == id })
+		if i < 0 {
+			return false
+		}
+		listed = listed || !f.absent[i].removed
+	}
+	return listed
+}

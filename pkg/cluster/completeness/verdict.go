@@ -1,0 +1,85 @@
+package completeness
+
+import "logstore/pkg/logql"
+
+// Warnings of an answer that may lack lines, or may have deleted ones.
+const (
+	notFlushed = ": lines that are not in the object store yet may be missing"
+
+	// WarnTooMany means that all replicas of a line may be on missing members.
+	WarnTooMany = "more members are down than there are spare replicas" + notFlushed
+	// WarnUnreplicated means that missing members may have lines with fewer replicas than the replication factor.
+	WarnUnreplicated = "an unresponsive member may have lines that were not replicated" + notFlushed
+	// WarnRejected means that a running member does not let this one read its lines.
+	WarnRejected = "a member rejects the calls of another, as their secrets or cluster labels differ" + notFlushed
+	// WarnUnread means that the bucket could not be read.
+	WarnUnread = "the object store is unavailable: lines that are only there may be missing"
+	// WarnUndeleted means that delete requests may not have been applied.
+	WarnUndeleted = "the delete requests cannot be read: lines that are to be deleted may be among these"
+	// WarnLost is followed by the object of the bucket that is missing or damaged.
+	WarnLost = "lines may be missing: "
+	// WarnLostMore follows the last WarnLost if not all objects are named.
+	WarnLostMore = WarnLost + "more objects of the store cannot be read than are named here"
+	// WarnSoleCopy means that a member is missing from a read of data that have no replicas, such as patterns.
+	WarnSoleCopy = "a member does not answer: the patterns of its streams are missing"
+)
+
+// Verdict is the decision about an answer.
+type Verdict struct {
+	// Warnings must be returned with the answer. An answer without a warning is complete.
+	Warnings []string
+	// Cacheable is set if the answer may be put into a cache. It is never set together with a warning.
+	Cacheable bool
+}
+
+// Of returns the verdict on an answer, from the facts that its reads have recorded.
+func Of(f *logql.FetchStats) Verdict {
+	var list []string
+	switch {
+	case f.Refused.Load():
+		list = append(list, WarnRejected)
+	case f.Incomplete.Load():
+		list = append(list, WarnTooMany)
+	case f.Unreplicated.Load():
+		list = append(list, WarnUnreplicated)
+	}
+	if f.Unread.Load() {
+		list = append(list, WarnUnread)
+	}
+	if f.Undeleted.Load() {
+		list = append(list, WarnUndeleted)
+	}
+	lost, more := f.Lost()
+	for _, what := range lost {
+		list = append(list, WarnLost+what)
+	}
+	if more > 0 {
+		list = append(list, WarnLostMore)
+	}
+	return Verdict{Warnings: list, Cacheable: len(list) == 0 && f.Missing.Load() == 0}
+}
+
+// OfSoleCopies returns the verdict on an answer from data that only one member has, of which so many members are
+// missing.
+func OfSoleCopies(missing int) Verdict {
+	if missing > 0 {
+		return Verdict{Warnings: []string{WarnSoleCopy}}
+	}
+	return Verdict{Cacheable: true}
+}
+
+// record adds a finding to the facts of an answer.
+func (f finding) record(to *logql.FetchStats) {
+	if f.tooMany {
+		to.Incomplete.Store(true)
+	}
+	if f.unreplicated {
+		to.Unreplicated.Store(true)
+	}
+	if f.rejected {
+		to.Refused.Store(true)
+	}
+	if f != (finding{}) {
+		to.Missing.Add(1)
+	}
+}

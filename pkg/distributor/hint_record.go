@@ -1,0 +1,78 @@
+package distributor
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"time"
+
+	"logstore/internal/decbuf"
+	"logstore/pkg/cluster/rpc"
+)
+
+// The versions of a record, which is its first byte; see FORMAT.md. A hint with one holder is written in the first
+// version, so that an earlier release can replay it.
+const (
+	hintOneHolder = 1
+	hintHolders   = 2
+)
+
+// hintRecord has streams of a push that fewer members than the replication factor have stored.
+type hintRecord struct {
+	// at is a time at which the holders had stored the streams.
+	at time.Time
+	// limited is set if a holder refused some of the entries: the next member has to refuse them, too.
+	limited bool
+	tenant  string
+	// holders are the IDs of the members that have the streams, sorted.
+	holders []string
+	// push has the streams of a record that was read.
+	push rpc.PushParts
+}
+
+// appendHint appends a record, whose streams are a message of rpc.EncodePush.
+func appendHint(b []byte, rec *hintRecord, message []byte) []byte {
+	version, limited := byte(hintHolders), byte(0)
+	if len(rec.holders) == 1 {
+		version = hintOneHolder
+	}
+	if rec.limited {
+		limited = 1
+	}
+	b = binary.AppendUvarint(append(b, version), uint64(rec.at.UnixMilli()))
+	b = decbuf.AppendString(append(b, limited), rec.tenant)
+	if version == hintHolders {
+		b = binary.AppendUvarint(b, uint64(len(rec.holders)))
+	}
+	for _, id := range rec.holders {
+		b = decbuf.AppendString(b, id)
+	}
+	return append(b, message...)
+}
+
+var errHint = errors.New("cannot read a hint")
+
+// readHint decodes a record. The streams refer to b.
+func readHint(b []byte) (*hintRecord, error) {
+	d := decbuf.Buf{B: b}
+	version := d.Byte()
+	if version != hintOneHolder && version != hintHolders {
+		return nil, fmt.Errorf("%w: unknown version %d", errHint, version)
+	}
+	rec := &hintRecord{at: time.UnixMilli(int64(d.Uvarint())), limited: d.Byte() == 1, tenant: d.Text()}
+	holders := 1
+	if version == hintHolders {
+		holders = d.Count(1)
+	}
+	for range holders {
+		rec.holders = append(rec.holders, d.Text())
+	}
+	if d.Failed() {
+		return nil, d.Err(errHint)
+	}
+	var err error
+	if rec.push, err = rpc.SplitPush(d.B); err != nil {
+		return nil, fmt.Errorf("%w: %w", errHint, err)
+	}
+	return rec, nil
+}

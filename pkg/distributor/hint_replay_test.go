@@ -1,0 +1,212 @@
+package distributor
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"logstore/pkg/cluster/completeness"
+	"logstore/pkg/cluster/rpc"
+)
+
+// testLedger keeps what a distributor tells it.
+type testLedger struct {
+	expected int
+
+	mu sync.Mutex
+	// pins counts the pins of each placement, and exposed has the placements without hints.
+	pins      map[string]int
+	exposed   map[string]bool
+	announced map[string]bool
+}
+
+func newTestLedger(expected int) *testLedger {
+	return &testLedger{expected: expected, pins: map[string]int{}, exposed: map[string]bool{}, announced: map[string]bool{}}
+}
+
+func (l *testLedger) with(p completeness.Placement, fn func(name string)) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	fn(strings.Join(p.Members, "+") + p.Zone)
+}
+
+func (l *testLedger) Expected() int                { return l.expected }
+func (l *testLedger) Pin(p completeness.Placement) { l.with(p, func(name string) { l.pins[name]++ }) }
+
+func (l *testLedger) Expose(p completeness.Placement, _ time.Time) {
+	l.with(p, func(name string) { l.exposed[name] = true })
+}
+
+func (l *testLedger) Unpin(_ context.Context, p completeness.Placement) {
+	l.with(p, func(name string) { l.pins[name]-- })
+}
+
+func (l *testLedger) Announce(_ context.Context, p completeness.Placement) {
+	l.with(p, func(name string) { l.announced[name] = true })
+}
+
+// known returns the placements that last and were announced, sorted.
+func (l *testLedger) known() (list []string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for name := range l.announced {
+		if l.pins[name] > 0 || l.exposed[name] {
+			list = append(list, name)
+		}
+	}
+	slices.Sort(list)
+	return list
+}
+
+// set changes the health of members. An unavailable one fails pushes.
+func (c *testCluster) set(health rpc.Health, members ...int) {
+	for _, i := range members {
+		m := c.members[i]
+		m.mu.Lock()
+		m.health, m.fault = health, none
+		if health == rpc.Unavailable {
+			m.fault = fails
+		}
+		m.mu.Unlock()
+	}
+}
+
+// requireState checks the replicas of each line, the pending hints and the placements, after the replay has had time.
+func (c *testCluster) requireState(t *testing.T, replicas, hints int, placements ...string) {
+	t.Helper()
+	time.Sleep(2 * hintTrimPeriod)
+	least, most := c.copies(t)
+	require.Equal(t, [2]int{replicas, replicas}, [2]int{least, most})
+	require.EqualValues(t, hints, c.d.PendingHints())
+	require.Equal(t, placements, c.ledger.known())
+}
+
+func (c *testCluster) mustPush(t *testing.T) {
+	t.Helper()
+	_, err := c.push(t)
+	require.NoError(t, err)
+}
+
+// TestThirdReplica has members come back one after the other: each gets each line once, also after a restart.
+func TestThirdReplica(t *testing.T) {
+	for _, restarted := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			c, dir := newTestCluster(t, 3, 3), t.TempDir()
+			stop := c.restart(t, dir, nil)
+			c.set(rpc.Unavailable, 1, 2)
+			c.mustPush(t)
+			c.requireState(t, 1, testStreams, "m0")
+			require.EqualValues(t, testStreams, c.d.SingleReplicas())
+			c.set(rpc.Healthy, 2)
+			c.requireState(t, 2, testStreams, "m0+m2")
+			require.Zero(t, c.d.SingleReplicas())
+			if restarted {
+				stop()
+				stop = c.restart(t, dir, nil)
+				require.Equal(t, map[string]int{"m0+m2": 1}, c.ledger.pins)
+			}
+			c.set(rpc.Healthy, 1)
+			c.requireState(t, 3, 0)
+			for _, m := range c.members {
+				for line, n := range m.lines {
+					require.Equal(t, 1, n, "%s on %s", line, m.ID)
+				}
+			}
+			stop()
+			files, err := os.ReadDir(dir)
+			require.NoError(t, err)
+			require.Empty(t, files)
+		})
+	}
+}
+
+// TestBlockedHints has hints that wait for a dead member before hints that another member can take.
+func TestBlockedHints(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newTestCluster(t, 3, 3)
+		defer c.restart(t, t.TempDir(), nil)()
+		c.set(rpc.Unavailable, 2)
+		c.mustPush(t)
+		time.Sleep(time.Second)
+		c.set(rpc.Unavailable, 1)
+		c.mustPush(t)
+		require.Equal(t, []string{"m0", "m0+m1"}, c.ledger.known())
+		c.set(rpc.Healthy, 1)
+		time.Sleep(time.Minute)
+		require.Equal(t, []string{"m0+m1"}, c.ledger.known())
+		require.Len(t, c.members[1].lines, 4*testStreams)
+		require.EqualValues(t, 2*testStreams, c.d.PendingHints())
+	})
+}
+
+// TestTrimByHolder checks that a hint goes when its holder has flushed, and not when this member has.
+func TestTrimByHolder(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newTestCluster(t, 2, 2)
+		flushedAt := time.Now().Add(time.Minute)
+		defer c.restart(t, t.TempDir(), func(_ *Config, d *Deps) {
+			d.Stored = func(context.Context) map[string]time.Time {
+				if time.Now().Before(flushedAt) {
+					return map[string]time.Time{"m0": time.Now()}
+				}
+				return map[string]time.Time{"m1": time.Now()}
+			}
+		})()
+		c.set(rpc.Unavailable, 0)
+		c.mustPush(t)
+		c.requireState(t, 1, testStreams, "m1")
+		time.Sleep(time.Minute)
+		c.requireState(t, 1, 0)
+	})
+}
+
+// TestHintsAreBounded checks that the placement outlasts hints that are dropped for their size, or for a full disk.
+func TestHintsAreBounded(t *testing.T) {
+	for _, set := range []func(*Config, *Deps){
+		func(cfg *Config, _ *Deps) { cfg.HintsMaxBytes = 100 },
+		func(_ *Config, d *Deps) { d.FreeBytes = func() (int64, bool) { return 100, true } },
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			c := newTestCluster(t, 3, 3)
+			defer c.restart(t, t.TempDir(), set)()
+			c.set(rpc.Unavailable, 2)
+			c.mustPush(t)
+			require.EqualValues(t, testStreams, c.d.PendingHints())
+			c.requireState(t, 2, 0, "m0+m1")
+		})
+	}
+}
+
+// TestSmallCluster checks that a cluster with fewer members than replicas reports its writes, but keeps no hints.
+func TestSmallCluster(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newTestCluster(t, 2, 3)
+		defer c.restart(t, t.TempDir(), nil)()
+		c.mustPush(t)
+		c.requireState(t, 2, 0, "m0+m1")
+	})
+}
+
+// TestStandInZone fails one of three zones, and then two: stand-ins are in another zone as long as there is one.
+func TestStandInZone(t *testing.T) {
+	for down, want := range map[int][]string{2: nil, 4: {"zone0"}} {
+		synctest.Test(t, func(t *testing.T) {
+			c := newTestCluster(t, 6, 2)
+			for i, m := range c.members {
+				m.Zone = fmt.Sprint("zone", []int{0, 1, 2, 1, 0, 2}[i])
+			}
+			defer c.restart(t, t.TempDir(), func(_ *Config, d *Deps) { d.ZoneAware = true })()
+			c.set(rpc.Unavailable, []int{2, 5, 1, 3}[:down]...)
+			c.mustPush(t)
+			c.requireState(t, 2, 0, want...)
+		})
+	}
+}
