@@ -24,9 +24,10 @@ func (a *App) newLedger() {
 		Barrier: a.shipper.UploadBarrier,
 	}
 	cfg := completeness.Config{
-		Self:    self,
-		Factor:  a.set.Copies,
-		Horizon: max(a.cfg.Ingester.MaxChunkAge, a.cfg.Logstore.SmallChunkAge) + indexUploadDelay,
+		Self:          self,
+		Factor:        a.set.Copies,
+		ExcludedZones: a.set.Ring.ExcludedZones,
+		Horizon:       max(a.cfg.Ingester.MaxChunkAge, a.cfg.Logstore.SmallChunkAge) + indexUploadDelay,
 	}
 	if a.set.Clustered {
 		cfg.File = filepath.Join(a.cfg.Common.PathPrefix, "placements")

@@ -11,55 +11,88 @@ import (
 	"logstore/pkg/ring"
 )
 
-// Ledger is told where the replicas of a write are, if they are too few or all in one zone. completeness.Ledger
+// Ledger is told where the replicas of a write are, if they are too few or in too few zones. completeness.Ledger
 // implements it, and documents the methods.
 type Ledger interface {
-	Expected() int
+	Expected() (members, zones int)
 	Expose(p completeness.Placement, stored time.Time)
 	Pin(p completeness.Placement)
 	Unpin(ctx context.Context, p completeness.Placement)
 	Announce(ctx context.Context, p completeness.Placement)
 }
 
-// exposedStreams are the streams of a push that have the same placement.
-type exposedStreams struct {
-	placement completeness.Placement
-	// limited is set if entries of the streams were refused.
-	limited bool
+// hintedStreams are the streams of a push that share a hint.
+type hintedStreams struct {
+	record  hintRecord
 	streams []*writeapi.Stream
+}
+
+// exposedPlacement is a placement of streams of a push.
+type exposedPlacement struct {
+	completeness.Placement
+	// hinted is set if the streams get hints.
+	hinted bool
 }
 
 // reportPlacements writes hints for the streams of a push that lack replicas, and tells the ledger of them. When it
 // returns, the push may be acknowledged.
 func (w *replicatedWrite) reportPlacements() {
 	r := w.r
-	var groups []exposedStreams
+	var placements []exposedPlacement
+	var hints []hintedStreams
 	for i := range w.state {
-		placement, exposed := completeness.PlacementOf(w.state[i].holders, r.clusterFactor)
+		p, exposed := completeness.PlacementOf(w.state[i].holders, r.clusterFactor)
 		if !exposed {
 			continue
 		}
-		limited := w.refused(i)
-		k := slices.IndexFunc(groups, func(g exposedStreams) bool {
-			same := g.placement.Zone == placement.Zone && slices.Equal(g.placement.Members, placement.Members)
-			return same && g.limited == limited
+		k := slices.IndexFunc(placements, func(other exposedPlacement) bool {
+			return slices.Equal(other.Zones, p.Zones) && slices.Equal(other.Members, p.Members)
 		})
 		if k < 0 {
-			k, groups = len(groups), append(groups, exposedStreams{placement: placement, limited: limited})
+			k, placements = len(placements), append(placements, exposedPlacement{Placement: p, hinted: r.wantsHint(p)})
 		}
-		groups[k].streams = append(groups[k].streams, &w.streams[i])
-	}
-	for _, g := range groups {
-		rec := &hintRecord{at: time.Now(), limited: g.limited, tenant: w.tenant, holders: g.placement.Members}
-		// A cluster that has fewer members than replicas has nobody to keep hints for.
-		wanted := r.hints != nil && g.placement.Zone == "" && len(rec.holders) < r.ledger.Expected()
-		if !wanted || !r.hints.add(rec, rpc.EncodePush(g.streams), len(g.streams)) {
-			r.ledger.Expose(g.placement, rec.at)
+		if placements[k].hinted {
+			hints = w.addHinted(hints, i, p.Zones)
 		}
 	}
-	for _, g := range groups {
-		r.ledger.Announce(w.ctx, g.placement)
+	for i := range hints {
+		if h := &hints[i]; !r.hints.add(&h.record, rpc.EncodePush(h.streams), len(h.streams)) {
+			r.ledger.Expose(h.record.placement(), h.record.at)
+		}
 	}
+	for _, p := range placements {
+		if !p.hinted {
+			r.ledger.Expose(p.Placement, time.Now())
+		}
+		r.ledger.Announce(w.ctx, p.Placement)
+	}
+}
+
+// addHinted adds a stream of the push to the hint of its holders.
+func (w *replicatedWrite) addHinted(hints []hintedStreams, stream int, zones []string) []hintedStreams {
+	holders, limited := completeness.IDs(w.state[stream].holders), w.refused(stream)
+	k := slices.IndexFunc(hints, func(h hintedStreams) bool {
+		return h.record.limited == limited && slices.Equal(h.record.holders, holders)
+	})
+	if k < 0 {
+		record := hintRecord{at: time.Now(), limited: limited, tenant: w.tenant, holders: holders, zones: zones}
+		k, hints = len(hints), append(hints, hintedStreams{record: record})
+	}
+	hints[k].streams = append(hints[k].streams, &w.streams[stream])
+	return hints
+}
+
+// wantsHint reports whether streams with a placement are to get hints. A cluster that has fewer members or zones than
+// replicas has nobody to keep hints for.
+func (r *replicatedIngester) wantsHint(p completeness.Placement) bool {
+	if r.hints == nil {
+		return false
+	}
+	members, zones := r.ledger.Expected()
+	if len(p.Zones) > 0 {
+		return r.zoneAware && len(p.Zones) < zones
+	}
+	return len(p.Members) < members
 }
 
 // preferOtherZone moves the first candidate whose zone has none of the holders to the front, if the ring is zone-aware.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"logstore/internal/decbuf"
+	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/cluster/rpc"
 )
 
@@ -17,7 +18,7 @@ const (
 	hintHolders   = 2
 )
 
-// hintRecord has streams of a push that fewer members than the replication factor have stored.
+// hintRecord has streams of a push that are on fewer members than the replication factor, or in fewer zones.
 type hintRecord struct {
 	// at is a time at which the holders had stored the streams.
 	at time.Time
@@ -26,8 +27,23 @@ type hintRecord struct {
 	tenant  string
 	// holders are the IDs of the members that have the streams, sorted.
 	holders []string
+	// zones are the zones of the holders, sorted, if the streams have enough holders and only lack zones.
+	zones []string
 	// push has the streams of a record that was read.
 	push rpc.PushParts
+}
+
+// key is equal for the records of one hintGroup.
+func (rec *hintRecord) key() completeness.Key {
+	return completeness.Placement{Members: rec.holders, Zones: rec.zones}.Key()
+}
+
+// placement returns what the ledger is told of the record.
+func (rec *hintRecord) placement() completeness.Placement {
+	if len(rec.zones) > 0 {
+		return completeness.Placement{Zones: rec.zones}
+	}
+	return completeness.Placement{Members: rec.holders}
 }
 
 // appendHint appends a record, whose streams are a message of rpc.EncodePush.
@@ -41,11 +57,14 @@ func appendHint(b []byte, rec *hintRecord, message []byte) []byte {
 	}
 	b = binary.AppendUvarint(append(b, version), uint64(rec.at.UnixMilli()))
 	b = decbuf.AppendString(append(b, limited), rec.tenant)
-	if version == hintHolders {
-		b = binary.AppendUvarint(b, uint64(len(rec.holders)))
+	if version == hintOneHolder {
+		return append(decbuf.AppendString(b, rec.holders[0]), message...)
 	}
-	for _, id := range rec.holders {
-		b = decbuf.AppendString(b, id)
+	for _, list := range [][]string{rec.holders, rec.zones} {
+		b = binary.AppendUvarint(b, uint64(len(list)))
+		for _, name := range list {
+			b = decbuf.AppendString(b, name)
+		}
 	}
 	return append(b, message...)
 }
@@ -60,12 +79,17 @@ func readHint(b []byte) (*hintRecord, error) {
 		return nil, fmt.Errorf("%w: unknown version %d", errHint, version)
 	}
 	rec := &hintRecord{at: time.UnixMilli(int64(d.Uvarint())), limited: d.Byte() == 1, tenant: d.Text()}
-	holders := 1
-	if version == hintHolders {
-		holders = d.Count(1)
+	texts := func(n int) (list []string) {
+		for range n {
+			list = append(list, d.Text())
+		}
+		return list
 	}
-	for range holders {
-		rec.holders = append(rec.holders, d.Text())
+	if version == hintOneHolder {
+		rec.holders = texts(1)
+	} else {
+		rec.holders = texts(d.Count(1))
+		rec.zones = texts(d.Count(1))
 	}
 	if d.Failed() {
 		return nil, d.Err(errHint)

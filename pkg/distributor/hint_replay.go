@@ -60,10 +60,10 @@ func (h *hintStore) replay(ctx context.Context) error {
 		due := map[completeness.Key]*hintGroup{}
 		for _, g := range groups {
 			switch {
-			case completeness.Safe(g.placement.Members, g.newest, stored):
+			case completeness.Safe(g.holders, g.newest, stored):
 				h.finish(ctx, segment, g)
 			case h.hasTarget(g):
-				due[g.placement.Key()] = g
+				due[g.key] = g
 			}
 		}
 		if len(due) > 0 {
@@ -76,10 +76,10 @@ func (h *hintStore) replay(ctx context.Context) error {
 	return errors.Join(failed, h.truncate())
 }
 
-// hasTarget reports whether a member is available that does not have the streams of a group.
+// hasTarget reports whether a member is available that gives the streams of a group a replica that they lack.
 func (h *hintStore) hasTarget(g *hintGroup) bool {
 	for m := range h.r.ring.Walk(0) {
-		if !slices.Contains(g.placement.Members, m.ID) && h.available(&m) {
+		if !slices.Contains(g.holders, m.ID) && !slices.Contains(g.placement.Zones, m.Zone) && h.available(&m) {
 			return true
 		}
 	}
@@ -143,7 +143,7 @@ func (h *hintStore) readBatches(segment uint64, due map[completeness.Key]*hintGr
 		if err != nil {
 			continue // openHints has logged it
 		}
-		g := due[completeness.Placement{Members: rec.holders}.Key()]
+		g := due[rec.key()]
 		if g == nil || g.replayed[offset] {
 			continue
 		}
@@ -166,25 +166,31 @@ func (h *hintStore) send(ctx context.Context, b *hintBatch) bool {
 	var holders []*ring.Member
 	var targets []ring.Member
 	for m := range h.r.ring.Walk(ring.Token(b.tenant, b.push.Hash)) {
-		if slices.Contains(b.group.placement.Members, m.ID) {
+		if slices.Contains(b.group.holders, m.ID) {
 			holders = append(holders, &m)
 		} else if h.available(&m) {
 			targets = append(targets, m)
 		}
 	}
 	before := len(holders)
-	for i := 0; i < len(targets) && (len(holders) < h.r.factor || len(holders) == before); i++ {
+	for i := range targets {
 		h.r.preferOtherZone(targets[i:], holders)
-		if h.sendTo(ctx, &targets[i], b) {
-			holders = append(holders, &targets[i])
+		m := &targets[i]
+		lacking, exposed := completeness.PlacementOf(holders, h.r.factor)
+		wanted := exposed && (len(lacking.Zones) == 0 || h.r.zoneAware && !slices.Contains(lacking.Zones, m.Zone))
+		// The first member gets the batch in any case, which ends the hint even if the configuration has changed.
+		first := len(holders) == before && !slices.Contains(b.group.placement.Zones, m.Zone)
+		if (wanted || first) && h.sendTo(ctx, m, b) {
+			holders = append(holders, m)
 		}
 	}
 	if len(holders) == before {
 		return false
 	}
 	if placement, exposed := completeness.PlacementOf(holders, h.r.factor); exposed {
-		rec := &hintRecord{at: time.Now(), limited: b.limited, tenant: b.tenant, holders: placement.Members}
-		if placement.Zone != "" || !h.add(rec, b.push.Message(), b.push.Streams) {
+		rec := &hintRecord{at: time.Now(), limited: b.limited, tenant: b.tenant, zones: placement.Zones}
+		rec.holders = completeness.IDs(holders)
+		if !h.r.wantsHint(placement) || !h.add(rec, b.push.Message(), b.push.Streams) {
 			h.r.ledger.Expose(placement, rec.at)
 		}
 		h.r.ledger.Announce(ctx, placement)

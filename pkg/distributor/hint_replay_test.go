@@ -20,6 +20,7 @@ import (
 // testLedger keeps what a distributor tells it.
 type testLedger struct {
 	expected int
+	zones    int
 
 	mu sync.Mutex
 	// pins counts the pins of each placement, and exposed has the placements without hints.
@@ -29,17 +30,22 @@ type testLedger struct {
 }
 
 func newTestLedger(expected int) *testLedger {
-	return &testLedger{expected: expected, pins: map[string]int{}, exposed: map[string]bool{}, announced: map[string]bool{}}
+	return &testLedger{
+		expected:  expected,
+		pins:      map[string]int{},
+		exposed:   map[string]bool{},
+		announced: map[string]bool{},
+	}
 }
 
 func (l *testLedger) with(p completeness.Placement, fn func(name string)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	fn(strings.Join(p.Members, "+") + p.Zone)
+	fn(strings.Join(slices.Concat(p.Members, p.Zones), "+"))
 }
 
-func (l *testLedger) Expected() int                { return l.expected }
-func (l *testLedger) Pin(p completeness.Placement) { l.with(p, func(name string) { l.pins[name]++ }) }
+func (l *testLedger) Expected() (members, zones int) { return l.expected, l.zones }
+func (l *testLedger) Pin(p completeness.Placement)   { l.with(p, func(name string) { l.pins[name]++ }) }
 
 func (l *testLedger) Expose(p completeness.Placement, _ time.Time) {
 	l.with(p, func(name string) { l.exposed[name] = true })
@@ -209,4 +215,25 @@ func TestStandInZone(t *testing.T) {
 			c.requireState(t, 2, 0, want...)
 		})
 	}
+}
+
+// TestZoneComesBack has three replicas in two zones while the third zone is down: that zone gets its replica later.
+func TestZoneComesBack(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, dir := newTestCluster(t, 6, 3), t.TempDir()
+		for i, m := range c.members {
+			m.Zone = fmt.Sprint("zone", i%3)
+		}
+		zoned := func(_ *Config, d *Deps) { d.ZoneAware, c.ledger.zones = true, 3 }
+		stop := c.restart(t, dir, zoned)
+		c.set(rpc.Unavailable, 2, 5)
+		c.mustPush(t)
+		c.requireState(t, 3, testStreams, "zone0+zone1")
+		stop()
+		defer c.restart(t, dir, zoned)()
+		require.Positive(t, c.ledger.pins["zone0+zone1"])
+		c.set(rpc.Healthy, 2, 5)
+		c.requireState(t, 4, 0)
+		require.Equal(t, 2*testStreams, len(c.members[2].lines)+len(c.members[5].lines))
+	})
 }

@@ -57,6 +57,8 @@ type hintStore struct {
 // hintGroup counts the pending hints of a segment that have the same holders. Once the segment is complete, the group
 // belongs to run.
 type hintGroup struct {
+	key       completeness.Key
+	holders   []string
 	placement completeness.Placement
 	streams   int64
 	// newest is the time of the newest hint.
@@ -124,8 +126,7 @@ func (h *hintStore) add(rec *hintRecord, message []byte, streams int) bool {
 
 // note counts a record of a segment.
 func (h *hintStore) note(segment uint64, rec *hintRecord, streams int) {
-	placement := completeness.Placement{Members: rec.holders}
-	key := placement.Key()
+	key := rec.key()
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.segments[segment] == nil {
@@ -133,9 +134,9 @@ func (h *hintStore) note(segment uint64, rec *hintRecord, streams int) {
 	}
 	g := h.segments[segment][key]
 	if g == nil {
-		g = &hintGroup{placement: placement, replayed: map[int64]bool{}}
+		g = &hintGroup{key: key, holders: rec.holders, placement: rec.placement(), replayed: map[int64]bool{}}
 		h.segments[segment][key] = g
-		h.r.ledger.Pin(placement)
+		h.r.ledger.Pin(g.placement)
 	}
 	if rec.at.After(g.newest) {
 		g.newest = rec.at
@@ -147,7 +148,7 @@ func (h *hintStore) note(segment uint64, rec *hintRecord, streams int) {
 func (h *hintStore) countStreams(g *hintGroup, n int64) {
 	g.streams += n
 	h.count.Add(n)
-	if len(g.placement.Members) == 1 {
+	if len(g.holders) == 1 {
 		h.singles.Add(n)
 	}
 }
@@ -158,7 +159,7 @@ func (h *hintStore) finish(ctx context.Context, segment uint64, g *hintGroup) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.countStreams(g, -g.streams)
-	if delete(h.segments[segment], g.placement.Key()); len(h.segments[segment]) == 0 {
+	if delete(h.segments[segment], g.key); len(h.segments[segment]) == 0 {
 		delete(h.segments, segment)
 	}
 }
@@ -239,7 +240,7 @@ func (h *hintStore) trim(ctx context.Context) {
 		tooLarge := limit >= 0 && h.log.Size()-h.log.SizeBefore(segment) > limit
 		for _, g := range groups {
 			switch {
-			case completeness.Safe(g.placement.Members, g.newest, stored):
+			case completeness.Safe(g.holders, g.newest, stored):
 				h.finish(ctx, segment, g)
 			case tooLarge:
 				h.logger.Warn("hints exceed their size limit, dropping the oldest", "max_bytes", limit)

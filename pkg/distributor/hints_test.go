@@ -156,8 +156,8 @@ func TestHintsFormat(t *testing.T) {
 	const push = "01" + "01" + "0700000000000000" + "097b6170703d2261227d" +
 		"00" + "08000000" + "01000000" + "04000000" + "40420f0000000000" + "40420f0000000000" + "80897a" + "046c696e65" + "02"
 	for golden, holders := range map[string][]string{
-		"01" + head + "066c6f6b692d31" + push:                           {"loki-1"},
-		"02" + head + "02" + "066c6f6b692d31" + "066c6f6b692d32" + push: {"loki-1", "loki-2"},
+		"01" + head + "066c6f6b692d31" + push:                                  {"loki-1"},
+		"02" + head + "02" + "066c6f6b692d31" + "066c6f6b692d32" + "00" + push: {"loki-1", "loki-2"},
 	} {
 		rec := &hintRecord{at: time.UnixMilli(1_766_000_000_000), limited: true, tenant: "acme", holders: holders}
 		require.Equal(t, golden, hex.EncodeToString(appendHint(nil, rec, message)))

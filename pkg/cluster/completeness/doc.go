@@ -13,14 +13,14 @@
 // holders can return it: the members that stored it. So an answer lacks a line exactly if all holders of the line are
 // missing from the read.
 //
-// A regular write has as many holders as the replication factor, in at least two zones if members have zones. No
-// regular write is lacking while fewer members than the replication factor are missing, or while all missing members
-// are in one zone.
+// A regular write has as many holders as the replication factor, in as many zones if members have zones. No
+// regular write is lacking while fewer members than the replication factor are missing, or while the missing members
+// are in fewer zones than that.
 //
-// Any other write is exposed. Its Placement names its holders, or the one zone that has all of them. The member that
+// Any other write is exposed. Its Placement names its holders, or their zones if only zones are lacking. The member that
 // acknowledges such a write keeps the placement in its Ledger until hints have completed the replicas, or until the
 // lines are safe (stored.go). Members exchange their placements with every ping, as a report. No exposed write is
-// lacking while each placement has a member that answers.
+// lacking while each placement has a member that answers, or a zone in which all members answer.
 //
 // The rule (rule.go) is these two conditions, and a third one: the reader must know all placements.
 //

@@ -2,13 +2,10 @@ package completeness
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
-	"logstore/internal/atomicfile"
 	"logstore/internal/backoff"
 	"logstore/pkg/cluster"
 	"logstore/pkg/cluster/rpc"
@@ -182,66 +179,12 @@ func (l *Ledger) settle(ctx context.Context) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.endLocked(func(e *exposure) bool {
-		if e.Zone != "" {
+		if len(e.Zones) > 0 {
 			return !slices.ContainsFunc(l.members, func(m ring.Member) bool {
-				return m.Zone == e.Zone && !stored[m.ID].After(e.newest)
+				return slices.Contains(e.Zones, m.Zone) && !stored[m.ID].After(e.newest)
 			})
 		}
 		abandoned := time.Since(e.newest) > l.cfg.Horizon && !slices.ContainsFunc(e.Members, l.listedLocked)
 		return abandoned || Safe(e.Members, e.newest, stored)
 	})
-}
-
-// fileVersion is the version of the file of placements.
-const fileVersion = 1
-
-// placementsFile is the content of Config.File.
-type placementsFile struct {
-	Version int         `json:"version"`
-	Exposed []Placement `json:"exposed"`
-}
-
-// load reads the placements of the last run.
-func (l *Ledger) load() {
-	var f placementsFile
-	if l.cfg.File == "" || !atomicfile.Load(l.cfg.File, l.deps.Log, func(text []byte) error {
-		if err := json.Unmarshal(text, &f); err != nil || f.Version == fileVersion {
-			return err
-		}
-		return fmt.Errorf("its version is %d, not %d", f.Version, fileVersion)
-	}) {
-		return
-	}
-	l.adoptLocked(f.Exposed, l.started)
-	l.changed = false
-}
-
-// save writes the placements of writes without hints, if they have changed. It returns after the write of a concurrent
-// call, too. After a failure the peers keep the placements for this member, and the next change tries again.
-func (l *Ledger) save() {
-	l.saving.Lock()
-	defer l.saving.Unlock()
-	l.mu.Lock()
-	if !l.changed || l.cfg.File == "" {
-		l.mu.Unlock()
-		return
-	}
-	l.changed = false
-	f := placementsFile{Version: fileVersion}
-	for _, e := range l.own {
-		if !e.newest.IsZero() {
-			f.Exposed = append(f.Exposed, e.Placement)
-		}
-	}
-	l.mu.Unlock()
-	err := atomicfile.Replace(l.cfg.File, encode(&f), 0o644)
-	if err != nil {
-		l.deps.Log.Warn("cannot save the placements of under-replicated streams, peers keep them", "err", err)
-	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.unsaved != (err != nil) {
-		l.unsaved = err != nil
-		l.version++
-	}
 }

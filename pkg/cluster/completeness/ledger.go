@@ -30,7 +30,9 @@ type Config struct {
 	Factor int
 	// Horizon is the time after which a running member has put a line, and its index rows, into the bucket.
 	Horizon time.Duration
-	// File keeps the placements that have no hints for the next run. Empty: they are not kept.
+	// ExcludedZones are the zones whose members take no writes.
+	ExcludedZones []string
+	// File keeps the placements that have no hints, and the departures, for the next run. Empty: they are not kept.
 	File string
 }
 
@@ -141,12 +143,28 @@ func (l *Ledger) Run(ctx context.Context) error {
 	}
 }
 
-// Expected returns the number of replicas that a write is expected to get sooner or later: the replication factor, or
-// fewer if the ring has had fewer members for as long as the horizon.
-func (l *Ledger) Expected() int {
+// Expected returns on how many members, and in how many zones, a write is expected to be sooner or later: the
+// replication factor, or fewer if the ring has had fewer for as long as the horizon.
+func (l *Ledger) Expected() (members, zones int) {
+	seen := make([]string, 0, 8)
+	count := func(zone string) {
+		if slices.Contains(l.cfg.ExcludedZones, zone) {
+			return
+		}
+		members++
+		if !slices.Contains(seen, zone) {
+			seen = append(seen, zone)
+		}
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return min(l.cfg.Factor, len(l.members)+len(l.departed))
+	for i := range l.members {
+		count(l.members[i].Zone)
+	}
+	for _, d := range l.departed {
+		count(d.zone)
+	}
+	return min(l.cfg.Factor, members), min(l.cfg.Factor, len(seen))
 }
 
 // sync reads the ring, records who has left it, and returns its members, which must not be modified.
@@ -166,7 +184,10 @@ func (l *Ledger) sync() []ring.Member {
 	}
 	for i := range members {
 		m := &members[i]
-		delete(l.departed, m.ID)
+		if _, back := l.departed[m.ID]; back {
+			delete(l.departed, m.ID)
+			l.changed = true
+		}
 		if m.Healthy && !m.Self {
 			l.peerLocked(m.ID).wasHealthy = true
 		}
@@ -199,5 +220,6 @@ func (l *Ledger) departLocked(m *ring.Member, now time.Time) {
 	// A member that is known only from the last run may have left long ago. The peers report it if it has not.
 	if !renamed && p.wasHealthy {
 		l.departed[m.ID] = departure{zone: m.Zone, at: now, dead: !m.Healthy}
+		l.changed = true
 	}
 }

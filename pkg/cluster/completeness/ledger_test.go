@@ -198,14 +198,18 @@ func TestReplayDuringRead(t *testing.T) {
 	})
 }
 
-// TestExpected checks for how long a member that has left is waited for.
+// TestExpected checks for how long a member that has left is waited for, also after a restart.
 func TestExpected(t *testing.T) {
 	inCluster(t, 3, []string{"a", "b", "c"}, func(t *testing.T, c *testCluster) {
 		c.leave("c")
 		pass(time.Minute)
-		require.Equal(t, 3, c.running["a"].Expected())
+		c.kill("a", "b")
+		c.start("a")
+		members, _ := c.running["a"].Expected()
+		require.Equal(t, 3, members)
 		pass(testHorizon)
-		require.Equal(t, 2, c.running["a"].Expected())
+		members, _ = c.running["a"].Expected()
+		require.Equal(t, 2, members)
 	})
 }
 

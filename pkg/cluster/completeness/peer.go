@@ -148,6 +148,7 @@ func (l *Ledger) Answered(addr string, asked time.Time, hints uint64, answer []b
 	for _, d := range m.Departed {
 		if _, known := l.departed[d.ID]; !known && d.Age < l.cfg.Horizon && !l.listedLocked(d.ID) {
 			l.departed[d.ID] = departure{zone: d.Zone, at: asked.Add(-d.Age), dead: d.Dead}
+			l.changed = true
 		}
 	}
 }

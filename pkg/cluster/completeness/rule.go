@@ -11,38 +11,56 @@ import (
 type Placement struct {
 	// Members are the IDs of the holders, sorted, if there are fewer holders than the replication factor.
 	Members []string `json:"members,omitempty"`
-	// Zone is the zone of the holders, if there are enough holders but all of them are in one zone.
-	Zone string `json:"zone,omitempty"`
+	// Zones are the zones of the holders, sorted, if there are enough holders but in fewer zones than that.
+	Zones []string `json:"zones,omitempty"`
 }
 
 // PlacementOf returns the placement of a write with these holders, and whether the write is exposed. It allocates
-// nothing for a write that has all its replicas.
+// nothing for a write that is not.
 func PlacementOf(holders []*ring.Member, factor int) (p Placement, exposed bool) {
 	if factor < 2 || len(holders) == 0 {
 		return Placement{}, false
 	}
 	if len(holders) < factor {
-		for _, m := range holders {
-			p.Members = append(p.Members, m.ID)
-		}
-		slices.Sort(p.Members)
-		return p, true
+		return Placement{Members: IDs(holders)}, true
 	}
-	zone := holders[0].Zone
-	if zone == "" || slices.ContainsFunc(holders, func(m *ring.Member) bool { return m.Zone != zone }) {
+	zones := make([]string, 0, 8)
+	for _, m := range holders {
+		if m.Zone == "" {
+			return Placement{}, false // the loss of zones does not take this holder
+		}
+		if !slices.Contains(zones, m.Zone) {
+			zones = append(zones, m.Zone)
+		}
+	}
+	if len(zones) >= factor {
 		return Placement{}, false
 	}
-	return Placement{Zone: zone}, true
+	p.Zones = append(p.Zones, zones...)
+	slices.Sort(p.Zones)
+	return p, true
+}
+
+// IDs returns the IDs of members, sorted.
+func IDs(members []*ring.Member) []string {
+	ids := make([]string, len(members))
+	for i, m := range members {
+		ids[i] = m.ID
+	}
+	slices.Sort(ids)
+	return ids
 }
 
 // Key is a map key for a placement.
 type Key struct {
 	members string
-	zone    string
+	zones   string
 }
 
 // Key returns a value that is equal for equal placements.
-func (p Placement) Key() Key { return Key{members: strings.Join(p.Members, "\x00"), zone: p.Zone} }
+func (p Placement) Key() Key {
+	return Key{members: strings.Join(p.Members, "\x00"), zones: strings.Join(p.Zones, "\x00")}
+}
 
 // absentee is a member whose lines a read has not got.
 type absentee struct {
@@ -60,7 +78,7 @@ type absentee struct {
 type facts struct {
 	// factor is the least number of holders of a write that is not exposed.
 	factor int
-	// zoned is set if all members expose the writes that have their holders in one zone.
+	// zoned is set if all members expose the writes that have their holders in too few zones.
 	zoned bool
 	// absent are the members that the read went without.
 	absent []absentee
@@ -94,17 +112,21 @@ func judge(f *facts) (out finding) {
 		out.rejected = out.rejected || a.rejects
 		out.unsettled = out.unsettled || a.failing
 	}
-	out.tooMany = len(f.absent) >= f.factor && !f.spareZone()
+	out.tooMany = len(f.absent) >= f.factor && !f.spareZones()
 	out.unreplicated = f.uninformed || slices.ContainsFunc(f.exposed, f.allAbsent)
 	return out
 }
 
-// spareZone reports whether all absent members are in one zone, and each write has a holder in another zone.
-func (f *facts) spareZone() bool {
-	zone := f.absent[0].zone
-	return f.zoned && f.factor > 1 && zone != "" &&
-		!slices.ContainsFunc(f.absent, func(a absentee) bool { return a.zone != zone }) &&
-		!slices.ContainsFunc(f.exposed, func(p Placement) bool { return p.Zone == zone })
+// spareZones reports whether each write has a holder outside the zones of the absent members.
+func (f *facts) spareZones() bool {
+	zones := map[string]bool{}
+	for _, a := range f.absent {
+		zones[a.zone] = true
+	}
+	covered := func(p Placement) bool {
+		return len(p.Zones) > 0 && !slices.ContainsFunc(p.Zones, func(zone string) bool { return !zones[zone] })
+	}
+	return f.zoned && !zones[""] && len(zones) < f.factor && !slices.ContainsFunc(f.exposed, covered)
 }
 
 // allAbsent reports whether all members of a placement are absent, and one of them is still in the ring.

@@ -29,6 +29,8 @@ func absentees(text string) (list []absentee) {
 
 func on(ids ...string) Placement { return Placement{Members: ids} }
 
+func in(zones ...string) Placement { return Placement{Zones: zones} }
+
 func TestRule(t *testing.T) {
 	const cached, uncached = "cached", "complete, not cached"
 	for _, tc := range []struct {
@@ -50,14 +52,16 @@ func TestRule(t *testing.T) {
 		{"both holders", "1 2", facts{factor: 3, exposed: []Placement{on("1", "2")}}, WarnUnreplicated},
 		{"the only holder", "1", facts{factor: 3, exposed: []Placement{on("2"), on("1")}}, WarnUnreplicated},
 		{"a zone", "a1 a2 a3", facts{factor: 2, zoned: true}, cached},
-		{"a zone and a member", "a1 a2 b1", facts{factor: 3, zoned: true}, WarnTooMany},
+		{"a zone and a member", "a1 a2 b1", facts{factor: 2, zoned: true}, WarnTooMany},
+		{"two of three zones", "a1 a2 b1", facts{factor: 3, zoned: true, exposed: []Placement{in("a", "c")}}, cached},
+		{"both zones", "a1 a2 b1", facts{factor: 3, zoned: true, exposed: []Placement{in("a", "b")}}, WarnTooMany},
 		{"members of two zones", "a1 b1", facts{factor: 3, zoned: true}, cached},
 		{"a zone, with one replica", "a1", facts{factor: 1, zoned: true}, WarnTooMany},
 		{"a zone, beside an earlier release", "a1 a2", facts{factor: 2}, WarnTooMany},
 		{"members without a zone", "1 2", facts{factor: 2, zoned: true}, WarnTooMany},
-		{"the zone of a write", "a1 a2", facts{factor: 2, zoned: true, exposed: []Placement{{Zone: "a"}}}, WarnTooMany},
-		{"a member of that zone", "a1", facts{factor: 2, zoned: true, exposed: []Placement{{Zone: "a"}}}, cached},
-		{"another zone", "b1 b2", facts{factor: 2, zoned: true, exposed: []Placement{{Zone: "a"}}}, cached},
+		{"the zone of a write", "a1 a2", facts{factor: 2, zoned: true, exposed: []Placement{in("a")}}, WarnTooMany},
+		{"a member of that zone", "a1", facts{factor: 2, zoned: true, exposed: []Placement{in("a")}}, cached},
+		{"another zone", "b1 b2", facts{factor: 2, zoned: true, exposed: []Placement{in("a")}}, cached},
 		{"removed members alone", "1- 2-", facts{factor: 2, uninformed: true}, cached},
 		{"a removed member and another", "1- 2", facts{factor: 2}, WarnTooMany},
 		{"a removed holder", "1- 2", facts{factor: 3, exposed: []Placement{on("1")}}, cached},

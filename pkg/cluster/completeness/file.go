@@ -1,0 +1,78 @@
+package completeness
+
+import (
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"logstore/internal/atomicfile"
+)
+
+// fileVersion is the version of the file of placements.
+const fileVersion = 1
+
+// placementsFile is the content of Config.File. FORMAT.md describes it.
+type placementsFile struct {
+	Version  int              `json:"version"`
+	Exposed  []Placement      `json:"exposed"`
+	Departed []savedDeparture `json:"departed,omitempty"`
+}
+
+// savedDeparture is a departure, with its time in milliseconds since 1970.
+type savedDeparture struct {
+	ID   string `json:"id"`
+	Zone string `json:"zone,omitempty"`
+	Dead bool   `json:"dead,omitempty"`
+	At   int64  `json:"at"`
+}
+
+// load reads the placements and departures of the last run.
+func (l *Ledger) load() {
+	var f placementsFile
+	if l.cfg.File == "" || !atomicfile.Load(l.cfg.File, l.deps.Log, func(text []byte) error {
+		if err := json.Unmarshal(text, &f); err != nil || f.Version == fileVersion {
+			return err
+		}
+		return fmt.Errorf("its version is %d, not %d", f.Version, fileVersion)
+	}) {
+		return
+	}
+	l.adoptLocked(f.Exposed, l.started)
+	for _, d := range f.Departed {
+		l.departed[d.ID] = departure{zone: d.Zone, at: time.UnixMilli(d.At), dead: d.Dead}
+	}
+	l.changed = false
+}
+
+// save writes the placements of writes without hints, and the departures, if they have changed. It returns after the
+// write of a concurrent call, too. After a failure the peers keep the placements, and the next change tries again.
+func (l *Ledger) save() {
+	l.saving.Lock()
+	defer l.saving.Unlock()
+	l.mu.Lock()
+	if !l.changed || l.cfg.File == "" {
+		l.mu.Unlock()
+		return
+	}
+	l.changed = false
+	f := placementsFile{Version: fileVersion}
+	for _, e := range l.own {
+		if !e.newest.IsZero() {
+			f.Exposed = append(f.Exposed, e.Placement)
+		}
+	}
+	for id, d := range l.departed {
+		f.Departed = append(f.Departed, savedDeparture{ID: id, Zone: d.zone, Dead: d.dead, At: d.at.UnixMilli()})
+	}
+	l.mu.Unlock()
+	err := atomicfile.Replace(l.cfg.File, encode(&f), 0o644)
+	if err != nil {
+		l.deps.Log.Warn("cannot save the placements of under-replicated streams, peers keep them", "err", err)
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.unsaved != (err != nil) {
+		l.unsaved = err != nil
+		l.version++
+	}
+}
