@@ -35,15 +35,20 @@ func (a *API) legacyQuery(w http.ResponseWriter, r *http.Request) error {
 	}
 	e.raw(`],"stats":`)
 	e.stats(res.Stats)
+	if len(res.Warnings) > 0 {
+		e.raw(`,"warnings":`)
+		e.strings(res.Warnings)
+	}
 	e.raw("}")
 	e.flush()
 	return ignoreGone(e.err)
 }
 
-// writeLegacyNames answers with a list in the form of Loki's first API, which has no warnings.
-func writeLegacyNames(w http.ResponseWriter, names []string, _ *querier.Warnings) error {
+// writeLegacyNames answers with a list in the form of Loki's first API, and with its warnings if there are any.
+func writeLegacyNames(w http.ResponseWriter, names []string, warnings *querier.Warnings) error {
 	type answer struct {
-		Values []string `json:"values,omitempty"`
+		Values   []string `json:"values,omitempty"`
+		Warnings []string `json:"warnings,omitempty"`
 	}
-	return writeJSON(w, http.StatusOK, answer{Values: names})
+	return writeJSON(w, http.StatusOK, answer{Values: names, Warnings: warnings.List()})
 }

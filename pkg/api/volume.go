@@ -188,6 +188,7 @@ func (a *API) patterns(w http.ResponseWriter, r *http.Request) error {
 		Samples [][2]int64 `json:"samples"`
 	}
 	data := []item{}
+	r, warnings := withWarnings(r)
 	if a.deps.Patterns != nil {
 		found, err := a.deps.Patterns(r.Context(), matchers, start, end, int64(step))
 		if err != nil {
@@ -201,5 +202,9 @@ func (a *API) patterns(w http.ResponseWriter, r *http.Request) error {
 			data = append(data, it)
 		}
 	}
-	return writeJSON(w, http.StatusOK, map[string]any{"status": "success", "data": data})
+	answer := map[string]any{"status": "success", "data": data}
+	if list := warnings.List(); len(list) > 0 {
+		answer["warnings"] = list
+	}
+	return writeJSON(w, http.StatusOK, answer)
 }

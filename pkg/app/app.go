@@ -246,7 +246,9 @@ func (a *App) newAPI() error {
 	if a.patterns != nil {
 		find = func(ctx context.Context, m []*labels.Matcher, from, to, step int64) (found []patterns.Pattern, err error) {
 			err = a.querier.WithTimeout(ctx, func(ctx context.Context) error { // a time-out is an error, not fewer patterns
-				found, err = a.patterns.Find(ctx, m, from, to, step)
+				var warnings []string
+				found, warnings, err = a.patterns.Find(ctx, m, from, to, step)
+				querier.Warn(ctx, warnings...)
 				return err
 			})
 			return found, err

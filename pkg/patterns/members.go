@@ -2,12 +2,14 @@ package patterns
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"time"
 
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/pkg/cluster"
+	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/cluster/rpc"
 	"logstore/pkg/deletes"
 	"logstore/pkg/logql/syntax"
@@ -236,19 +238,23 @@ func (m *Members) local(ctx context.Context, matchers []*labels.Matcher, from, t
 	return all, nil
 }
 
-// Find returns the templates of all members for the tenants of the context.
-func (m *Members) Find(ctx context.Context, matchers []*labels.Matcher, from, to, step int64) ([]Pattern, error) {
+// Find returns the templates of all members for the tenants of the context, and warnings if members are missing.
+func (m *Members) Find(ctx context.Context, matchers []*labels.Matcher, from, to, step int64) ([]Pattern, []string, error) {
 	all, err := m.local(ctx, matchers, from, to, step)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	q := question{Selector: (&syntax.LogQuery{Matchers: matchers}).String(), From: from, To: to, Step: step}
-	for _, other := range call.Ask(ctx, m.deps.Members, cluster.Answering, q) {
-		if other.Err != nil {
-			m.deps.Logger.Warn("cannot get patterns from peer", "member", other.Member.ID, "err", other.Err)
+	missing := 0
+	for _, other := range call.Ask(ctx, m.deps.Members, cluster.Everybody, q) {
+		switch {
+		case other.Err == nil:
+			all = append(all, other.Value...)
 			continue
+		case !errors.Is(other.Err, rpc.ErrUnreachable):
+			m.deps.Logger.Warn("cannot get patterns from peer", "member", other.Member.ID, "err", other.Err)
 		}
-		all = append(all, other.Value...)
+		missing++
 	}
-	return Merge(all), nil
+	return Merge(all), completeness.OfSoleCopies(missing).Warnings, nil
 }

@@ -2,11 +2,13 @@ package querier
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"sync"
 	"time"
 
 	"logstore/internal/membudget"
+	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/deletes"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
@@ -74,11 +76,15 @@ func (c *DeletePreview) Count(ctx context.Context, r deletes.Request) (int64, bo
 func (c *DeletePreview) count(ctx context.Context, query *syntax.LogQuery, first, last int64) (int64, error) {
 	// A window is open at its beginning.
 	window := &syntax.RangeAggregation{Op: "count_over_time", Query: query, Range: time.Duration(last - first + 1)}
-	res, err := (&engine.Engine{}).Run(ctx, c.source, engine.Params{
+	fetches := &logql.FetchStats{}
+	res, err := (&engine.Engine{}).Run(logql.WithFetchStats(ctx, fetches), c.source, engine.Params{
 		Expr: &syntax.VectorAggregation{Op: "sum", Expr: window}, Start: last, End: last, Instant: true,
 	}, engine.Limits{MaxBytesRead: maxCountedBytes, Memory: membudget.New(maxCountingMemory, maxCountingMemory).Open(), MaxParallelism: 1})
 	if err != nil {
 		return 0, err
+	}
+	if warnings := completeness.Of(fetches).Warnings; len(warnings) > 0 {
+		return 0, errors.New(warnings[0]) // a number has no place for a warning
 	}
 	n := int64(0)
 	if v, ok := res.Value.(engine.Vector); ok {

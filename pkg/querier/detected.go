@@ -197,7 +197,7 @@ func (q *Querier) detect(ctx context.Context, p engine.Params) (*fieldSet, error
 	if err != nil {
 		return nil, err
 	}
-	warn(ctx, res.Warnings...)
+	Warn(ctx, res.Warnings...)
 	streams, _ := res.Value.(engine.Streams)
 	set, err := newFieldSet(memory)
 	if err != nil {

@@ -75,7 +75,7 @@ func askWarned[T any](ctx context.Context, span model.Interval, ask func(context
 	answer, err = ask(logql.WithFetchStats(ctx, fetches), span)
 	verdict := completeness.Of(fetches)
 	if err == nil {
-		warn(ctx, verdict.Warnings...)
+		Warn(ctx, verdict.Warnings...)
 	}
 	return answer, verdict.Cacheable, err
 }

@@ -10,7 +10,7 @@ import (
 	"logstore/pkg/ruler/rules"
 )
 
-// QueryRule evaluates the query of a rule as the API would.
+// QueryRule evaluates the query of a rule as the API would. A result with warnings comes with a *rules.IncompleteError.
 func (q *Querier) QueryRule(ctx context.Context, query string, ts time.Time) ([]rules.Sample, error) {
 	expr, err := syntax.Parse(query)
 	if err != nil {
@@ -21,15 +21,18 @@ func (q *Querier) QueryRule(ctx context.Context, query string, ts time.Time) ([]
 	if err != nil {
 		return nil, err
 	}
+	if len(res.Warnings) > 0 {
+		err = &rules.IncompleteError{Warnings: res.Warnings}
+	}
 	switch v := res.Value.(type) {
 	case engine.Scalar:
-		return []rules.Sample{{Time: v.T, Value: v.V}}, nil
+		return []rules.Sample{{Time: v.T, Value: v.V}}, err
 	case engine.Vector:
 		out := make([]rules.Sample, len(v))
 		for i, s := range v {
 			out[i] = rules.Sample{Labels: s.Labels, Time: s.Points[0].T, Value: s.Points[0].V}
 		}
-		return out, nil
+		return out, err
 	}
 	return nil, fmt.Errorf("rule result is not a vector or scalar but %s", res.Value.Type())
 }

@@ -25,8 +25,8 @@ func WithWarnings(ctx context.Context) (context.Context, *Warnings) {
 	return context.WithValue(ctx, warningsKey{}, w), w
 }
 
-// warn adds warnings to those of the context, if it gathers them.
-func warn(ctx context.Context, list ...string) {
+// Warn adds warnings to those of the context, if it gathers them.
+func Warn(ctx context.Context, list ...string) {
 	w, _ := ctx.Value(warningsKey{}).(*Warnings)
 	if w == nil || len(list) == 0 {
 		return

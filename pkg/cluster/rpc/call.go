@@ -155,6 +155,7 @@ func (p *Pool) exchange(ctx context.Context, m *peer, l connClass, name string, 
 	if err != nil {
 		return nil, p.ended(ctx, m, stream, err)
 	}
+	takeLost(ctx, stream)
 	return answer, nil
 }
 
@@ -204,10 +205,15 @@ func (p *Pool) Stream(ctx context.Context, member, name string, req []byte) (*Me
 		span.End(err)
 		return nil, err
 	}
+	begun := false
 	next := func() ([]byte, error) {
 		message, err := receiveMessage(stream, p.cfg.MaxMessage, nil)
 		if err != nil {
 			return nil, p.classifyError(ctx, bound, m, p.ended(bound.ctx, m, stream, err))
+		}
+		if !begun {
+			begun = true
+			takeLost(ctx, stream)
 		}
 		return message, nil
 	}

@@ -95,6 +95,7 @@ func (s *selections) chunk(id uint64, n int) (heldChunk, error) {
 
 // HandleSource registers the handlers for queries of other members over src.
 func (s *Server) HandleSource(src logql.Queryable) {
+	src = reportingSource{src}
 	open := &selections{byID: map[uint64][]heldChunk{}}
 	for name, identify := range map[string]bool{selectName: false, selectBlocks: true} {
 		s.HandleStream(name, func(ctx context.Context, req []byte, send func([]byte) error) error {

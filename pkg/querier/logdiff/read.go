@@ -50,6 +50,8 @@ type Progress struct {
 	Of   int64 `json:"of"`
 	// LeftOut are fields that have too many values to compare.
 	LeftOut []string `json:"left_out,omitempty"`
+	// Warnings are those of the queries, in the last message.
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 // timeSlice is a part of one of the time ranges, with the number of its lines.
@@ -71,6 +73,8 @@ const wrongLevels = "warn|warning|error|critical|fatal"
 
 // Compare reads the lines of both times and calls emit for the progress, and at the end for each row.
 func Compare(ctx context.Context, q Querier, req Request, emit func(any) error) error {
+	warned := &warnedQuerier{Querier: q}
+	q = warned
 	other := max(12, min(parts-12, int(int64(parts)*req.Other.length()/(req.Other.length()+req.Now.length()))))
 	strata, all, err := divide(ctx, q, req, other)
 	if err != nil {
@@ -105,7 +109,7 @@ func Compare(ctx context.Context, q Querier, req Request, emit func(any) error) 
 	} else if rows, err = withoutRecurring(ctx, q, req, t.rows()); err != nil {
 		return err
 	}
-	progress.LeftOut = t.leftOut()
+	progress.LeftOut, progress.Warnings = t.leftOut(), warned.warnings()
 	for _, r := range rows[:min(len(rows), req.Limit)] {
 		if err := emit(r); err != nil {
 			return err

@@ -32,7 +32,8 @@ type Sample struct {
 	Value  float64
 }
 
-// QueryFunc evaluates an instant metric query at ts. The caller owns the samples.
+// QueryFunc evaluates an instant metric query at ts. The caller owns the samples. They are valid if the error is nil or
+// an *IncompleteError.
 type QueryFunc func(ctx context.Context, query string, ts time.Time) ([]Sample, error)
 
 // Options are the settings that all groups of a tenant share.
@@ -191,9 +192,9 @@ func (e *Evaluator) evalRule(ctx context.Context, st *ruleState, ts time.Time, q
 }
 
 func (e *Evaluator) evalAlert(ctx context.Context, st *ruleState, ts time.Time, query QueryFunc, res *Result) error {
-	samples, err := query(ctx, st.rule.Expr, ts.Add(-e.offset()))
-	if err != nil {
-		return err
+	samples, queryErr := query(ctx, st.rule.Expr, ts.Add(-e.offset()))
+	if !hasSamples(queryErr) {
+		return queryErr
 	}
 	found := make(alerts, len(samples))
 	b := labels.NewBuilder(labels.EmptyLabels())
@@ -222,6 +223,9 @@ func (e *Evaluator) evalAlert(ctx context.Context, st *ruleState, ts time.Time, 
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
+	if queryErr != nil {
+		st.active.keepFiring(found)
+	}
 	active, changed := st.active.advance(found, &st.rule, ts)
 	res.Changed = res.Changed || changed
 	if limit := e.group.Limit; limit > 0 && active > limit {
@@ -233,7 +237,7 @@ func (e *Evaluator) evalAlert(ctx context.Context, st *ruleState, ts time.Time, 
 		res.Alerts = append(res.Alerts, DueAlert{Alert: a, Expr: st.rule.Expr})
 	}
 	st.recordAlerts(ts.Add(-e.offset()), res)
-	return nil
+	return queryErr
 }
 
 // staleNaN is Prometheus' staleness marker: the end of a series.
@@ -242,7 +246,7 @@ var staleNaN = math.Float64frombits(value.StaleNaN)
 func (e *Evaluator) evalRecord(ctx context.Context, st *ruleState, ts time.Time, query QueryFunc, res *Result) error {
 	at := ts.Add(-e.offset())
 	samples, err := query(ctx, st.rule.Expr, at)
-	if err != nil {
+	if !hasSamples(err) {
 		return err
 	}
 	b := labels.NewBuilder(labels.EmptyLabels())
@@ -271,7 +275,7 @@ func (e *Evaluator) evalRecord(ctx context.Context, st *ruleState, ts time.Time,
 	e.mu.Unlock()
 	res.Samples = append(res.Samples, samples...)
 	res.Samples = append(res.Samples, staleMarkers(before, series, at)...)
-	return nil
+	return err
 }
 
 // staleMarkers returns a marker for each series of before that is not in now, in ascending order of their labels.

@@ -36,7 +36,7 @@ func newExpander(alert string, s Sample, opts *Options, ts time.Time, query Quer
 		name: "__alert_" + alert, data: data, now: model.TimeFromUnixNano(ts.UnixNano()), external: opts.ExternalURL,
 		query: func(ctx context.Context, text string, ts time.Time) (promql.Vector, error) {
 			samples, err := query(ctx, text, ts)
-			if err != nil {
+			if !hasSamples(err) {
 				return nil, err
 			}
 			vector := make(promql.Vector, len(samples))

@@ -1,0 +1,39 @@
+package rpc
+
+import (
+	"context"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"logstore/pkg/logql"
+	"logstore/pkg/model/tenant"
+)
+
+// lossySource has no streams, and cannot read a file.
+type lossySource struct{ logql.Queryable }
+
+func (lossySource) Select(ctx context.Context, _ logql.Selection) ([]logql.Stream, error) {
+	logql.FetchStatsOf(ctx).Lose("file of streams")
+	return nil, nil
+}
+
+func (lossySource) LabelNames(ctx context.Context, _ logql.Selection) ([]string, error) {
+	logql.FetchStatsOf(ctx).Lose("file of names\n")
+	return nil, nil
+}
+
+// TestLossesOfPeers checks that the member that asks learns what its peer could not read.
+func TestLossesOfPeers(t *testing.T) {
+	m := startMember(t, testConfig())
+	m.HandleSource(lossySource{})
+	remote := startPool(t, testConfig(), nil).RemoteQuerier(m.addr, nil)
+	fetches := &logql.FetchStats{}
+	ctx := logql.WithFetchStats(tenant.Inject(t.Context(), "acme"), fetches)
+	_, err := remote.Select(ctx, logql.Selection{})
+	require.NoError(t, err)
+	_, err = remote.LabelNames(ctx, logql.Selection{})
+	require.NoError(t, err)
+	lost, _ := fetches.Lost()
+	require.Equal(t, []string{"file of names\n", "file of streams"}, lost)
+}
