@@ -78,3 +78,15 @@ func (d disk) fill(leave int64) error {
 
 // free removes what fill has written.
 func (d disk) free() error { return os.RemoveAll(d.filler()) }
+
+// namedBytes returns the size of the blocks that all files with names occupy. Columns are in files without names.
+func (d disk) namedBytes() (sum int64) {
+	_ = filepath.WalkDir(d.dir, func(path string, _ fs.DirEntry, _ error) error {
+		var stat syscall.Stat_t
+		if syscall.Lstat(path, &stat) == nil {
+			sum += stat.Blocks * 512
+		}
+		return nil
+	})
+	return sum
+}

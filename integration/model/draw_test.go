@@ -35,7 +35,9 @@ func drawHistory(seed uint64) *History {
 	}
 	faults := []func(){d.restart, d.crash, d.bucketFault, d.fullDisk, d.trap}
 	if d.cfg.Members > 1 {
-		faults = append(faults, d.freeze, d.partition, d.handOver, d.spareReplicas, d.staleLeader)
+		faults = append(faults, d.freeze, d.partition, d.handOver, d.spareReplicas, d.staleLeader, d.staleLeader)
+	} else if d.cfg.ColumnsDisk != "" {
+		faults = append(faults, d.squeeze, d.squeeze)
 	}
 	for range 1 + r.IntN(3) {
 		d.faults = append(d.faults, oneOf(r, faults...))
@@ -190,6 +192,18 @@ func (d *drawer) bucketFault() {
 func (d *drawer) fullDisk() {
 	m := oneOf(d.Rand, d.one(), d.all())
 	d.between(Op{Kind: opFill, Members: m, N: oneOf(d.Rand, 0, 0, 8, 64, 1024)}, Op{Kind: opFree, Members: m})
+}
+
+// squeeze pushes enough lines that their columns matter for a disk with little room.
+func (d *drawer) squeeze() {
+	window := d.window()
+	d.add(Op{Kind: opSettle})
+	for range 8 {
+		b := d.batch(tenants[0], window)
+		b.Lines = maxBatch
+		d.add(Op{Kind: opPush, Members: d.one(), Batch: b})
+	}
+	d.add(Op{Kind: opFlush, Members: d.all()}, Op{Kind: opSqueeze, Members: d.one(), Batch: d.batch(tenants[0], window)})
 }
 
 // trap interrupts a flush or a pass of the compactor at one of its writes.

@@ -19,13 +19,14 @@ type History struct {
 
 // The kinds of operations.
 const (
-	opPush   = "push"   // a batch of lines; a batch that was pushed before is repeated
-	opAsk    = "ask"    // a query, several times
-	opTail   = "tail"   // a push while a client follows the streams
-	opCheck  = "check"  // every member lists all lines
-	opDelete = "delete" // a delete request
-	opFlush  = "flush"
-	opSleep  = "sleep"
+	opPush    = "push"    // a batch of lines; a batch that was pushed before is repeated
+	opAsk     = "ask"     // a query, several times
+	opTail    = "tail"    // a push while a client follows the streams
+	opCheck   = "check"   // every member lists all lines
+	opDelete  = "delete"  // a delete request
+	opSqueeze = "squeeze" // queries for many columns on a disk with little room, and then a push
+	opFlush   = "flush"
+	opSleep   = "sleep"
 
 	opStop      = "stop" // a graceful shutdown begins
 	opKill      = "kill"

@@ -54,7 +54,7 @@ func (w *world) read(m *member, tenant, path string, params url.Values) (r respo
 // fresh returns a selector that selects the same streams and that no cache has seen.
 func (w *world) fresh(selector string) string {
 	w.nonce++
-	return fmt.Sprintf("{nonce!=`%d`, %s", w.nonce, selector[1:])
+	return fmt.Sprintf("{app!=`%d`, %s", w.nonce, selector[1:])
 }
 
 // params returns a query as the engine and as the API take it.

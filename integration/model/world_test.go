@@ -135,7 +135,7 @@ func (w *world) apply(op Op) {
 		w.flush(op.Members)
 	case opCheck:
 		w.checkAll()
-	case opPush, opAsk, opTail, opDelete:
+	case opPush, opAsk, opTail, opDelete, opSqueeze:
 		w.request(op)
 	case opStart:
 		w.startMembers(op.Members)
@@ -153,6 +153,8 @@ func (w *world) request(op Op) {
 		w.push(m, op.Batch)
 	case op.Kind == opTail:
 		w.tail(m, w.serving(op.Members[len(op.Members)-1]), op.Batch)
+	case op.Kind == opSqueeze:
+		w.squeeze(m, op.Batch)
 	case op.Kind == opDelete:
 		w.delete(m, op.Query)
 	case op.Query.Kind == kindLogs || op.Query.Kind == kindRange || op.Query.Kind == kindInstant:
