@@ -117,7 +117,7 @@ func (b *bucketClient) awake() error {
 
 // request sends one request. The key is empty unless the request is a write.
 func (b *bucketClient) request(ctx context.Context, key string, do func(context.Context) error) error {
-	if err := ctx.Err(); err != nil {
+	if err := ctx.Err(); err != nil && !b.process.sleptThrough(ctx) {
 		return err
 	}
 	time.Sleep(time.Millisecond + rand.N(b.process.world.cfg.BucketLatency))
@@ -133,19 +133,27 @@ func (b *bucketClient) request(ctx context.Context, key string, do func(context.
 		t = b.server.takeTrap(key)
 	}
 	if t != nil && !t.after {
-		t.spring(b.process)
+		b.spring(t)
 	}
 	if err := b.awake(); err != nil {
 		return err
 	}
 	err = do(context.WithoutCancel(ctx))
 	if t != nil && t.after {
-		t.spring(b.process)
+		b.spring(t)
 	}
 	if b.awake() != nil || fault == bucketFlaky && rand.N(6) == 0 {
 		return errBucket
 	}
 	return err
+}
+
+// spring kills or freezes the process. After a thaw, the other goroutines of the process may be ahead of this one.
+func (b *bucketClient) spring(t *trap) {
+	t.spring(b.process)
+	if b.awake() == nil {
+		time.Sleep(rand.N(2 * time.Second))
+	}
 }
 
 // stallTimeout is the time after which the client of a real bucket gives up a request without an answer.

@@ -19,6 +19,8 @@ type drawer struct {
 	ops     []Op
 	windows []int
 	batches []*Batch
+	// minutes has the minute of the last batch in each window.
+	minutes [windows]int
 	// panels are the queries of a dashboard, which are asked again and again and so meet caches and columns.
 	panels  []*Query
 	deletes bool
@@ -36,11 +38,12 @@ func drawHistory(seed uint64) *History {
 	faults := []func(){d.restart, d.crash, d.bucketFault, d.fullDisk, d.trap}
 	if d.cfg.Members > 1 {
 		faults = append(faults, d.freeze, d.partition, d.handOver, d.spareReplicas, d.staleLeader, d.staleLeader)
-	} else if d.cfg.ColumnsDisk != "" {
-		faults = append(faults, d.squeeze, d.squeeze)
 	}
 	for range 1 + r.IntN(3) {
 		d.faults = append(d.faults, oneOf(r, faults...))
+	}
+	if d.cfg.Members == 1 && d.cfg.ColumnsDisk != "" && r.IntN(2) == 0 {
+		d.squeeze()
 	}
 	d.push()
 	for range 3 + r.IntN(2) {
@@ -113,6 +116,10 @@ func (d *drawer) batch(tenant string, window int) *Batch {
 		Window:   window,
 		Lines:    oneOf(d.Rand, 1, 10, 40, 40, maxBatch),
 		Shuffled: d.IntN(4) == 0,
+	}
+	if d.IntN(8) > 0 {
+		b.Minute = d.minutes[window]%int(windowSpan/time.Minute) + 1
+		d.minutes[window] = b.Minute
 	}
 	d.batches = append(d.batches, b)
 	return b
@@ -198,9 +205,9 @@ func (d *drawer) fullDisk() {
 func (d *drawer) squeeze() {
 	window := d.window()
 	d.add(Op{Kind: opSettle})
-	for range 8 {
+	for i := range 8 {
 		b := d.batch(tenants[0], window)
-		b.Lines = maxBatch
+		b.Lines, b.Minute = maxBatch, i+1
 		d.add(Op{Kind: opPush, Members: d.one(), Batch: b})
 	}
 	d.add(Op{Kind: opFlush, Members: d.all()}, Op{Kind: opSqueeze, Members: d.one(), Batch: d.batch(tenants[0], window)})
@@ -274,8 +281,10 @@ func (d *drawer) staleLeader() {
 	d.add(Op{Kind: opSleep, Sleep: 20 * time.Second}, Op{Kind: opForget})
 	d.delete(tenant, window)
 	d.sleep(4*time.Minute, 6*time.Minute)
-	d.add(Op{Kind: opThaw, Members: d.all()})
-	if d.IntN(2) == 0 {
-		d.add(Op{Kind: opStop, Members: d.one()})
+	if d.IntN(3) > 0 {
+		// The frozen member misses the signal. The others release the lock.
+		d.add(Op{Kind: opStop, Members: d.all()}, Op{Kind: opSleep, Sleep: 20 * time.Second})
 	}
+	d.add(Op{Kind: opThaw, Members: d.all()})
+	d.sleep(time.Second, time.Minute)
 }

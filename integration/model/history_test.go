@@ -67,6 +67,9 @@ type Batch struct {
 	Tenant string
 	Window int
 	Lines  int
+	// Minute is the minute of the window, from 1 on, that has the lines. With 0 they are spread over the whole window,
+	// so that their blocks overlap those of other batches.
+	Minute int `json:",omitempty"`
 	// Shuffled lines are not in the order of their timestamps.
 	Shuffled bool `json:",omitempty"`
 }

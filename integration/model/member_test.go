@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing/synctest"
+	"time"
 
 	"logstore/pkg/api"
 	"logstore/pkg/app"
@@ -55,6 +56,8 @@ type process struct {
 	stopping bool
 	// ended is closed when the process has ended or was killed.
 	ended chan struct{}
+	// frozenAt and thawedAt are the ends of the last freeze.
+	frozenAt, thawedAt time.Time
 }
 
 // condition returns the state of the process, the fault of its bucket, and a channel that is closed when they change.
@@ -160,6 +163,20 @@ func (w *world) replaceDisk(m *member) {
 // freeze holds up all requests of a process and to it, as SIGSTOP does. Its timers still fire.
 func (w *world) freeze(m *member, frozen bool) {
 	if p := m.process; p != nil {
-		w.net.change(func() { p.endpoint.frozen = frozen })
+		w.net.change(func() {
+			if frozen && !p.endpoint.frozen {
+				p.frozenAt = time.Now()
+			} else if !frozen && p.endpoint.frozen {
+				p.thawedAt = time.Now()
+			}
+			p.endpoint.frozen = frozen
+		})
 	}
+}
+
+// sleptThrough reports whether the deadline of a context passed during a freeze that has just ended. In a process that
+// is really frozen, the work that set such a deadline begins only after the thaw.
+func (p *process) sleptThrough(ctx context.Context) bool {
+	deadline, ok := ctx.Deadline()
+	return ok && deadline.After(p.frozenAt) && deadline.Before(p.thawedAt) && time.Since(p.thawedAt) < time.Second
 }

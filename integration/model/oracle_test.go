@@ -97,6 +97,9 @@ func (o *oracle) linesOf(b *Batch) []*line {
 	from, to := o.cfg.window(b.Window)
 	if b.Window == liveWindow {
 		from, to = to.Add(-4*time.Second), to.Add(-time.Second)
+	} else if b.Minute > 0 {
+		to = from.Add(time.Duration(b.Minute) * time.Minute)
+		from = to.Add(-time.Minute)
 	}
 	lines := make([]*line, b.Lines)
 	for i := range lines {
