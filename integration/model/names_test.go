@@ -142,17 +142,16 @@ func (w *world) names(m *member, q *Query, selector string) (got []string, compl
 	}
 	expr, err := syntax.Parse(selector)
 	w.must(err)
-	allowed := map[string]bool{}
+	matchers, allowed := expr.(*syntax.LogQuery).Matchers, map[string]bool{}
 	for _, l := range w.oracle.lines {
-		if l.tenant != q.Tenant || refeval.Select([]refeval.Entry{l.Entry}, expr.(*syntax.LogQuery).Matchers) == nil {
+		if l.tenant != q.Tenant || refeval.Select([]refeval.Entry{l.Entry}, matchers) == nil {
 			continue
 		}
 		presence := w.oracle.presenceAt(l, m, complete)
 		inRange := l.Timestamp >= from.UnixNano() && l.Timestamp < to.UnixNano()
 		for _, name := range route.namesOf(l) {
 			allowed[name] = allowed[name] || !route.readsLines || inRange && presence != forbidden
-			// An empty line has no volume.
-			if inRange && presence == required && l.Line != "" && !slices.Contains(got, name) {
+			if inRange && presence == required && !w.mayOmit(q.Kind, matchers, l) && !slices.Contains(got, name) {
 				w.fail(lost, "%s answers %s of %s with %q, without %s of %s", m, q.Kind, selector, got, name, l)
 			}
 		}
@@ -164,4 +163,17 @@ func (w *world) names(m *member, q *Query, selector string) (got []string, compl
 	}
 	w.count("lists of names judged")
 	return got, complete
+}
+
+// mayOmit reports whether a line need not add its names. An empty line has no volume. As in Loki, tables of
+// boltdb-shipper list labels only of streams that have the label of every matcher (docs/loki-differences.md).
+func (w *world) mayOmit(kind string, matchers []*labels.Matcher, l *line) bool {
+	switch kind {
+	case kindVolume:
+		return l.Line == ""
+	case kindLabels, kindValues:
+		lacks := func(m *labels.Matcher) bool { return !l.Stream.Has(m.Name) }
+		return w.cfg.Index == "boltdb-shipper" && slices.ContainsFunc(matchers, lacks)
+	}
+	return false
 }
