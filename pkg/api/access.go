@@ -24,7 +24,8 @@ type Route struct {
 	// same for all tenants.
 	Tenant bool
 	// Changes is true if a request changes or stops something. With built-in authentication, such a GET of a browser
-	// needs a token: web pages can cause a GET, and the browser adds the password to it. Scripts use such routes of Loki.
+	// needs a token: web pages can cause a GET, and the browser adds the password to it. Scripts use such routes
+	// of Loki.
 	Changes bool
 }
 
@@ -174,9 +175,12 @@ func (a *API) sameSite(r *http.Request) bool {
 // errOtherSite rejects cross-site requests, to which the browser adds the credentials for this site.
 var errOtherSite = &statusError{status: http.StatusForbidden, text: "a page of another site may not ask for this"}
 
-// errGet rejects a GET that would change something.
-var errGet = &statusError{status: http.StatusMethodNotAllowed, text: "GET is not allowed here from a browser with a password " +
-	"or a client certificate, because any web page can make a browser send it: use POST, or a bearer token"}
+// errGet rejects a GET of a browser that would change something.
+var errGet = &statusError{
+	status: http.StatusMethodNotAllowed,
+	text: "GET is not allowed here from a browser with a password or a client certificate, because any web page " +
+		"can make a browser send it: use POST, or a bearer token",
+}
 
 // withAuth serves only requests whose credentials allow the route. Against cross-site request
 // forgery (CSRF) it rejects requests of other sites that could change something, or read it through a websocket. Over

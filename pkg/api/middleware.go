@@ -183,8 +183,8 @@ func (a *API) logRequest(rec *responseRecorder, r *http.Request, took time.Durat
 	a.deps.Logger.LogAttrs(r.Context(), level, "request", attrs...)
 }
 
-// measuredMethod returns the value of the metrics' label method. Clients choose the method, so methods that HTTP does not
-// define share one value.
+// measuredMethod returns the value of the metrics' label method. Clients choose the method, so methods that HTTP does
+// not define share one value.
 func measuredMethod(method string) string {
 	switch method {
 	case http.MethodGet, http.MethodHead, http.MethodPost, http.MethodPut, http.MethodPatch, http.MethodDelete,

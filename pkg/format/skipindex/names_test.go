@@ -8,8 +8,8 @@ import (
 	"logstore/pkg/model"
 )
 
-// TestNameTwiceInAnEntry checks that a repeated name, which other writers of chunks may leave, does not shift the values
-// of later entries.
+// TestNameTwiceInAnEntry checks that a repeated name, which other writers of chunks may leave, does not shift the
+// values of later entries.
 func TestNameTwiceInAnEntry(t *testing.T) {
 	values := [][]string{{"a", "b", ""}, {"c"}, nil}
 	b := Build(Input{

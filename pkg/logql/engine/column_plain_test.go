@@ -69,9 +69,10 @@ func sceneViews(s *fieldgen.Scene, entries int) []sceneView {
 	return append(views, both)
 }
 
-// TestColumnsAgainstPlain compares answers from columns with the reference evaluator, and with answers from lines, which
-// also shows errors that the reference evaluator leaves open. The queries of a round share one cache, so that each
-// finds the columns of other pipelines and other tenants. COLUMN_SEED repeats a round; LOGSTORE_SOAK sets the duration.
+// TestColumnsAgainstPlain compares answers from columns with the reference evaluator, and with answers from lines,
+// which also shows errors that the reference evaluator leaves open. The queries of a round share one cache, so that
+// each finds the columns of other pipelines and other tenants. COLUMN_SEED repeats a round; LOGSTORE_SOAK sets the
+// duration.
 func TestColumnsAgainstPlain(t *testing.T) {
 	const entries = 48
 	queries, failed, byFields, byMetadata := 0, 0, 0, 0
@@ -131,8 +132,8 @@ func tiesMatter(view sceneView, p engine.Params) bool {
 	return ordered
 }
 
-// TestDashboardsReadColumns checks that the usual queries of dashboards, among them those of the benchmark, read no line
-// once their columns are built.
+// TestDashboardsReadColumns checks that the usual queries of dashboards, among them those of the benchmark, read no
+// line once their columns are built.
 func TestDashboardsReadColumns(t *testing.T) {
 	src := enginetest.New(enginetest.Options{BlockEntries: 100, Described: sharply})
 	for i := range 300 {

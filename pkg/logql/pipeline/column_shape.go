@@ -14,8 +14,8 @@ import (
 // stages in another order, reads lines. Whoever adds a shape argues here why its results are those of the lines, and
 // makes fieldgen.Scene draw it.
 //
-// A label stage is a label filter, a drop, a keep, or a label_format whose templates read nothing but labels. The shapes
-// are these, after the optimizer has moved line filters to the front and removed stages without effect:
+// A label stage is a label filter, a drop, a keep, or a label_format whose templates read nothing but labels. The
+// shapes are these, after the optimizer has moved line filters to the front and removed stages without effect:
 //
 //	metadataShape   (label filter | drop | keep)*
 //	lineShape       line filter*  (label filter | parser)*  label stage*  unwrap?
@@ -33,11 +33,11 @@ import (
 //  3. Parsers. No stage before a parser changes the line, so the parser yields a sequence of fields and perhaps an
 //     error that depend on the stored line and on the text of the stage alone. That text is a part of the column's ID.
 //     A line with an error is read (Judge), unless the error is that the line has no fields at all.
-//  4. Fields. No stage before a parser removes or sets a label. So a field N goes to the label N_extracted if the stream
-//     or the metadata has N, and otherwise to N, and only the fields R and R without its suffix can fill a required
-//     label R. These fields have columns. The first value that is not empty wins, which is the value that a column
-//     holds, and an empty label counts as none. The order of different fields matters only if two of them can fill one
-//     label, and a line with two such fields is read (Judge).
+//  4. Fields. No stage before a parser removes or sets a label. So a field N goes to the label N_extracted if the
+//     stream or the metadata has the label N, and otherwise to N. Only the fields R and R without its suffix can fill a
+//     required label R, and these fields have columns. The first value that is not empty wins, which is the value that
+//     a column holds, and an empty label counts as none. The order of different fields matters only if two of them can
+//     fill one label, and a line with two such fields is read (Judge).
 //  5. Early exit. A parser that stops because all required labels have values could not have changed them. It skips
 //     only errors, and lines with errors are read. Later parsers are skipped by the same count of labels.
 //
@@ -130,7 +130,8 @@ func isLabelStage(st syntax.Stage) bool {
 
 // readsEntry reports whether a template may read the line, its timestamp or the clock.
 func readsEntry(template string) bool {
-	return templateReadsLine(template) || strings.Contains(template, "__timestamp__") || strings.Contains(template, "now")
+	return templateReadsLine(template) || strings.Contains(template, "__timestamp__") ||
+		strings.Contains(template, "now")
 }
 
 // rootOf returns a name without the suffixes of parsed labels.
@@ -149,7 +150,8 @@ func rootOf(name string) string {
 // has the label does not need the column (Needs), and a block whose metadata has the name is not folded (Folds).
 func (c *Columnar) foldable(i int) bool {
 	spec := &c.Columns[i]
-	if spec.kind != fieldColumn || rootOf(spec.field) != spec.field || c.from.hints.required.has(spec.field+extractedSuffix) {
+	if spec.kind != fieldColumn || rootOf(spec.field) != spec.field ||
+		c.from.hints.required.has(spec.field+extractedSuffix) {
 		return false
 	}
 	for k := range c.Columns {

@@ -223,7 +223,7 @@ func (j *boundJSON) nested(b []byte, i int, k *jsonKey) (int, verdict) {
 	}
 	j.prefixes += nestedBytes
 	end, v := j.object(b, i, k.child)
-	// A query may skip the object. In malformed JSON that can end elsewhere than reading it, and the line has no columns.
+	// A query may skip the object. If malformed JSON makes that end elsewhere, columns cannot answer for the line.
 	if j.hints.columns && v == goOn && end != jsonscan.ValueEnd(b, i) {
 		return j.fail(jsonBadObject)
 	}

@@ -309,7 +309,8 @@ func (d *jsonDecoder) nanoseconds() (int64, error) {
 		ts, err = parseFloatTime(str(text))
 	}
 	if err != nil {
-		d.reject(at, "a time that is no integer of nanoseconds in a string: %q%s", truncateTime(text, 40), unitHint(text))
+		d.reject(at, "a time that is no integer of nanoseconds in a string: %q%s",
+			truncateTime(text, 40), unitHint(text))
 	}
 	return ts, nil
 }

@@ -51,7 +51,7 @@ func NewScene(seed uint64) *Scene {
 
 // name returns a root, with the suffix _extracted up to two times.
 func (s *Scene) name() string {
-	return s.Of(s.roots...) + s.Of("", "", "", "", "", "", "_extracted", "_extracted", "_extracted", "_extracted_extracted")
+	return s.Of(s.roots...) + strings.Repeat("_extracted", []int{0, 0, 0, 0, 0, 0, 1, 1, 1, 2}[s.IntN(10)])
 }
 
 func (s *Scene) value() string { return s.Of(s.values...) }

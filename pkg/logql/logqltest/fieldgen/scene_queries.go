@@ -88,7 +88,8 @@ func (s *Scene) Query() string {
 	if s.IntN(6) == 0 {
 		return q + " | " + s.filter()
 	}
-	by := "by (" + s.Of(s.name(), s.name(), s.name(), s.name()+", "+s.name(), "app", "app", "pod", "z", "__error__") + ")"
+	by := s.Of(s.name(), s.name(), s.name(), s.name()+", "+s.name(), "app", "app", "pod", "z", "__error__")
+	by = "by (" + by + ")"
 	if s.IntN(10) == 0 {
 		by = "without (" + s.name() + ")"
 	}

@@ -144,8 +144,8 @@ var (
 	broken    = regexp.MustCompile(`^[^\x00-\x20]+`)
 )
 
-// logfmt extracts all pairs, or the named ones. Malformed pairs end the line in strict mode. Otherwise a malformed value
-// is kept, and a pair with a malformed key is skipped, as are malformed values with quotes behind it.
+// logfmt extracts all pairs, or the named ones. Malformed pairs end the line in strict mode. Otherwise a malformed
+// value is kept, and a pair with a malformed key is skipped, as are malformed values with quotes behind it.
 func (l *Line) logfmt(s *syntax.LogfmtParser) {
 	found, foreign := map[string]string{}, false
 	const blanks = "\x00\t\n\r\x1b " // all characters up to the space separate pairs
