@@ -15,7 +15,7 @@ import (
 	"logstore/pkg/ring"
 )
 
-const testHorizon = time.Hour
+const testHorizon = 5 * time.Minute
 
 // testCluster has ledgers that ping each other every second, on virtual time. The address of a member is its ID.
 type testCluster struct {

@@ -40,10 +40,10 @@
 // # Members that are not in the ring any more
 //
 // A member that leaves by itself has made its lines safe. A dead member that the ring removes has not: its replicas
-// count as missing until the other holders have flushed (Config.Horizon). It causes a warning only together with a
-// member that is still in the ring, so that removing a member ends the warnings about it. The ring keeps dead members
-// longer while answers lack their lines (Ledger.Holds). The remaining members adopt the placements of a member that
-// is gone.
+// count as missing until the other holders have flushed, for Config.Horizon at most. The same goes for the former disk
+// of a member that starts with an empty one. Such replicas cause a warning only together with a member that is still in
+// the ring, so that removing a member ends the warnings about it. The ring keeps dead members longer while answers lack
+// their lines (Ledger.Holds). The remaining members adopt the placements of a member that is gone.
 //
 // # Caching
 //
@@ -53,9 +53,9 @@
 //
 // # What the rule cannot know
 //
-// A member that starts with an empty disk answers, but lacks its replicas until the other holders have flushed. A
-// member that joins while it is cut off from the reader is not in the reader's ring. A member of an earlier release
-// sends no report: its writes count as having two holders, or one while it has hints.
+// A member that joins while it is cut off from the reader is not in the reader's ring. A new disk is noticed only by
+// peers that have been running since the member had the former one. A member of an earlier release sends no report:
+// its writes count as having two holders, or one while it has hints.
 //
 // Lock order: Ledger.syncing, the lock of the ring, Ledger.mu. Ledger.saving is taken before Ledger.mu, and is held
 // while the file of placements is written. No lock is held during a call.

@@ -163,13 +163,17 @@ func (l *Ledger) runSettle(ctx context.Context) {
 	}
 }
 
-// settle ends the exposures whose lines are safe. Members are not asked about an exposure that still gets writes.
+// settle ends the exposures whose lines are safe. Members are not asked about an exposure that still gets writes. A dead
+// member that has departed stops counting when all members have made safe what they had at that time.
 func (l *Ledger) settle(ctx context.Context) {
 	l.sync()
 	idle := false
 	l.mu.Lock()
 	for _, e := range l.own {
 		idle = idle || !e.newest.IsZero() && time.Since(e.newest) > settlePeriod/2
+	}
+	for _, d := range l.departed {
+		idle = idle || d.dead
 	}
 	l.mu.Unlock()
 	if !idle {
@@ -178,6 +182,12 @@ func (l *Ledger) settle(ctx context.Context) {
 	stored := l.deps.Stored(ctx)
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	for id, d := range l.departed {
+		if d.dead && !slices.ContainsFunc(l.members, func(m ring.Member) bool { return !stored[m.ID].After(d.at) }) {
+			d.dead = false
+			l.departed[id], l.changed = d, true
+		}
+	}
 	l.endLocked(func(e *exposure) bool {
 		if len(e.Zones) > 0 {
 			return !slices.ContainsFunc(l.members, func(m ring.Member) bool {

@@ -1,6 +1,7 @@
 package completeness
 
 import (
+	"crypto/rand"
 	"encoding/json"
 	"fmt"
 	"time"
@@ -14,6 +15,7 @@ const fileVersion = 1
 // placementsFile is the content of Config.File. FORMAT.md describes it.
 type placementsFile struct {
 	Version  int              `json:"version"`
+	Disk     string           `json:"disk"`
 	Exposed  []Placement      `json:"exposed"`
 	Departed []savedDeparture `json:"departed,omitempty"`
 }
@@ -28,6 +30,7 @@ type savedDeparture struct {
 
 // load reads the placements and departures of the last run.
 func (l *Ledger) load() {
+	l.disk, l.changed = rand.Text(), true
 	var f placementsFile
 	if l.cfg.File == "" || !atomicfile.Load(l.cfg.File, l.deps.Log, func(text []byte) error {
 		if err := json.Unmarshal(text, &f); err != nil || f.Version == fileVersion {
@@ -41,7 +44,7 @@ func (l *Ledger) load() {
 	for _, d := range f.Departed {
 		l.departed[d.ID] = departure{zone: d.Zone, at: time.UnixMilli(d.At), dead: d.Dead}
 	}
-	l.changed = false
+	l.disk, l.diskSaved, l.changed = f.Disk, true, false
 }
 
 // save writes the placements of writes without hints, and the departures, if they have changed. It returns after the
@@ -55,7 +58,7 @@ func (l *Ledger) save() {
 		return
 	}
 	l.changed = false
-	f := placementsFile{Version: fileVersion}
+	f := placementsFile{Version: fileVersion, Disk: l.disk}
 	for _, e := range l.own {
 		if !e.newest.IsZero() {
 			f.Exposed = append(f.Exposed, e.Placement)
@@ -71,6 +74,7 @@ func (l *Ledger) save() {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	l.diskSaved = l.diskSaved || err == nil
 	if l.unsaved != (err != nil) {
 		l.unsaved = err != nil
 		l.version++

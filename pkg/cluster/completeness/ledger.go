@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -67,6 +68,8 @@ type Ledger struct {
 	cfg     Config
 	deps    Deps
 	started time.Time
+	// disk is a random text that is saved in the file, by which peers notice that the disk was replaced.
+	disk string
 
 	// syncing orders the readers of the ring, and saving the writers of the file.
 	syncing sync.Mutex
@@ -87,6 +90,8 @@ type Ledger struct {
 	// changed is set if the file is out of date, and unsaved if the last attempt to write it has failed.
 	changed bool
 	unsaved bool
+	// diskSaved is set if the file has disk.
+	diskSaved bool
 	// leasesSince is when this process began to answer pings.
 	leasesSince time.Time
 }
@@ -95,7 +100,7 @@ type Ledger struct {
 type departure struct {
 	zone string
 	at   time.Time
-	// dead is set if the member did not leave by itself, so that its lines were not safe.
+	// dead is set if the member did not leave by itself, and its lines may not be safe yet.
 	dead bool
 }
 
@@ -120,6 +125,7 @@ func New(cfg Config, deps Deps) *Ledger {
 	}
 	l.load()
 	l.sync()
+	l.save()
 	return l
 }
 
@@ -161,8 +167,10 @@ func (l *Ledger) Expected() (members, zones int) {
 	for i := range l.members {
 		count(l.members[i].Zone)
 	}
-	for _, d := range l.departed {
-		count(d.zone)
+	for id, d := range l.departed {
+		if !strings.HasSuffix(id, lostDisk) {
+			count(d.zone)
+		}
 	}
 	return min(l.cfg.Factor, members), min(l.cfg.Factor, len(seen))
 }
@@ -210,7 +218,7 @@ func (l *Ledger) listedLocked(id string) bool {
 func (l *Ledger) departLocked(m *ring.Member, now time.Time) {
 	p := l.peerLocked(m.ID)
 	l.adoptLocked(p.report.Exposed, now)
-	p.report.Exposed = nil
+	p.report.Exposed, p.report.Disk = nil, ""
 	if m.Healthy {
 		l.endLocked(func(e *exposure) bool { return slices.Contains(e.Members, m.ID) })
 	}

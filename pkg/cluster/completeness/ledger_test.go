@@ -16,6 +16,7 @@ import (
 func TestHistories(t *testing.T) {
 	const complete = ""
 	cut := func(c *testCluster, id string, on bool) { c.change(func() { c.cut[id] = on }) }
+	wipe := func(c *testCluster, id string) { require.NoError(c.t, os.RemoveAll(filepath.Join(c.dir, id))) }
 	forget := func(c *testCluster, id string) {
 		c.kill(id)
 		pass(time.Minute)
@@ -27,7 +28,7 @@ func TestHistories(t *testing.T) {
 		history func(c *testCluster)
 		want    string
 	}{
-		{"two die", func(c *testCluster) { c.kill("a", "b"); pass(time.Hour) }, complete},
+		{"two die", func(c *testCluster) { c.kill("a", "b"); pass(time.Minute) }, complete},
 		{"three die", func(c *testCluster) { c.kill("a", "b", "d") }, WarnTooMany},
 		{"the holders die right after the write", func(c *testCluster) {
 			c.write("a", "a", "b")
@@ -46,6 +47,7 @@ func TestHistories(t *testing.T) {
 			c.kill("a", "b")
 		}, WarnUnreplicated},
 		{"the writer cannot save and restarts", func(c *testCluster) {
+			wipe(c, "d")
 			require.NoError(c.t, os.WriteFile(filepath.Join(c.dir, "d"), nil, 0o600))
 			c.write("d", "a", "b")
 			c.kill("d")
@@ -147,6 +149,26 @@ func TestHistories(t *testing.T) {
 			pass(testHorizon)
 			c.kill("d")
 		}, complete},
+		{"removed members stop counting when all have flushed", func(c *testCluster) {
+			forget(c, "a")
+			forget(c, "b")
+			c.change(func() { c.stored["c"], c.stored["d"] = time.Now(), time.Now() })
+			pass(settlePeriod)
+			c.kill("d")
+		}, complete},
+		{"one restarts, then two die", func(c *testCluster) {
+			c.kill("a")
+			c.start("a")
+			pass(time.Minute)
+			c.kill("b", "d")
+		}, complete},
+		{"one restarts without its disk, then two die", func(c *testCluster) {
+			c.kill("a")
+			wipe(c, "a")
+			c.start("a")
+			pass(time.Minute)
+			c.kill("b", "d")
+		}, WarnTooMany},
 		{"one dies beside an earlier release", func(c *testCluster) {
 			c.change(func() { c.earlier["d"] = true })
 			pass(time.Second)
@@ -227,10 +249,20 @@ func TestHolds(t *testing.T) {
 
 // TestPlacementsFile reads and writes the first version of the file.
 func TestPlacementsFile(t *testing.T) {
-	const golden = `{"version":1,"exposed":[{"members":["a","b"]}]}`
+	const golden = `{"version":1,"disk":"D","exposed":[{"members":["a","b"]}],` +
+		`"departed":[{"id":"x","zone":"z","dead":true,"at":946684800000}]}`
 	inCluster(t, 3, []string{"a", "b", "c"}, func(t *testing.T, c *testCluster) {
-		c.write("a", "a", "b")
-		text, err := os.ReadFile(c.running["a"].cfg.File)
+		path := c.running["a"].cfg.File
+		c.kill("a")
+		require.NoError(t, os.WriteFile(path, []byte(golden), 0o600))
+		c.start("a")
+		a := c.running["a"]
+		require.NoError(t, os.Remove(path))
+		a.mu.Lock()
+		a.changed = true
+		a.mu.Unlock()
+		a.save()
+		text, err := os.ReadFile(path)
 		require.NoError(t, err)
 		require.Equal(t, golden, string(text))
 	})

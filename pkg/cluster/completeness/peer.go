@@ -17,6 +17,8 @@ type report struct {
 	// Factor is the member's replication factor. It is 0 for a member of an earlier release, which sends no report.
 	Factor  int         `json:"factor"`
 	Exposed []Placement `json:"exposed,omitempty"`
+	// Disk identifies the disk of the member. It is empty if the member has not saved it.
+	Disk string `json:"disk,omitempty"`
 	// Unsaved is set if the member could not write its placements to its disk.
 	Unsaved bool `json:"unsaved,omitempty"`
 	// Hinted is set if a member of an earlier release has hints: any member may have the only replica of a line.
@@ -206,6 +208,9 @@ func (l *Ledger) replaceLocked(p *peer, r *report, now time.Time) {
 	if p.report.Unsaved && r.Started != p.report.Started {
 		l.adoptLocked(p.report.Exposed, now)
 	}
+	if p.report.Disk != "" && r.Disk != "" && r.Disk != p.report.Disk {
+		l.loseDiskLocked(p, now)
+	}
 	for _, old := range p.report.Exposed {
 		key := old.Key()
 		if !slices.ContainsFunc(r.Exposed, func(e Placement) bool { return e.Key() == key }) {
@@ -215,10 +220,27 @@ func (l *Ledger) replaceLocked(p *peer, r *report, now time.Time) {
 	p.report = *r
 }
 
+// lostDisk follows the ID of a member in the ID of a departure that stands for its former disk.
+const lostDisk = " (former disk)"
+
+// loseDiskLocked records that a peer has started with another disk. The former disk is like a dead member that the
+// ring has removed.
+func (l *Ledger) loseDiskLocked(p *peer, now time.Time) {
+	l.adoptLocked(p.report.Exposed, now)
+	for i := range l.members {
+		if m := &l.members[i]; m.ID == p.report.ID {
+			l.departed[m.ID+lostDisk], l.changed = departure{zone: m.Zone, at: now, dead: true}, true
+		}
+	}
+}
+
 // reportLocked returns the report of this member.
 func (l *Ledger) reportLocked() report {
 	r := report{ID: l.cfg.Self, Started: l.started.UnixNano(), Version: l.version, Factor: l.cfg.Factor}
 	r.Unsaved = l.unsaved
+	if l.diskSaved {
+		r.Disk = l.disk
+	}
 	for _, e := range l.own {
 		r.Exposed = append(r.Exposed, e.Placement)
 	}

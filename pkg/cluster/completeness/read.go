@@ -3,6 +3,7 @@ package completeness
 import (
 	"context"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -123,7 +124,8 @@ func (l *Ledger) facts(absent []absentee, began time.Time) facts {
 		}
 	}
 	for id, d := range l.departed {
-		if d.dead && !slices.ContainsFunc(absent, func(a absentee) bool { return a.id == id }) {
+		id = strings.TrimSuffix(id, lostDisk)
+		if d.dead && !slices.ContainsFunc(f.absent, func(a absentee) bool { return a.id == id }) {
 			f.absent = append(f.absent, absentee{id: id, zone: d.zone, removed: true})
 		}
 	}
