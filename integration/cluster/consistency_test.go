@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"strconv"
 	"testing"
 	"time"
 
@@ -15,13 +16,14 @@ type failing struct {
 	strike, heal func(j *harness.Judge)
 }
 
-func failures() []failing {
+// failures returns the failures of a run with so many replicas. A short run has one for each replication factor.
+func failures(replicas int) []failing {
 	heal := func(j *harness.Judge) { j.C.Cables.Heal() }
 	kill := failing{"one is killed", func(j *harness.Judge) { j.Kill(2) }, func(j *harness.Judge) { j.Revive(2) }}
 	cut := failing{"one is cut off from the others", func(j *harness.Judge) { j.C.Cables.Split([]int{1}, []int{2, 3}) }, heal}
 	freeze := failing{"one is frozen", func(j *harness.Judge) { j.Freeze(1) }, func(j *harness.Judge) { j.Thaw(1) }}
 	if !harness.Soak() {
-		return []failing{kill, cut}
+		return map[int][]failing{2: {cut}, 3: {kill}}[replicas]
 	}
 	both := func(a, b failing) failing {
 		return failing{a.name + ", " + b.name, func(j *harness.Judge) { a.strike(j); b.strike(j) }, func(j *harness.Judge) { a.heal(j); b.heal(j) }}
@@ -48,35 +50,51 @@ func failures() []failing {
 	}
 }
 
-// TestAnswersWhileMembersFail causes one kind of failure after the other in a cluster of three members and queries them
-// meanwhile. Their results must be complete, or have a warning. Lines with a single replica get a second one soon
-// after, and at the end every line is found once, without a warning.
-func TestAnswersWhileMembersFail(t *testing.T) {
+// TestAnswersWhileMembersFail runs the consistency checker with two replicas, so that a third member can stand in.
+func TestAnswersWhileMembersFail(t *testing.T) { checkConsistency(t, 2) }
+
+// TestAnswersWithThreeReplicas runs the consistency checker with three replicas, so that each failure leaves hints.
+func TestAnswersWithThreeReplicas(t *testing.T) { checkConsistency(t, 3) }
+
+// checkConsistency causes one kind of failure after the other in a cluster of three members and queries them meanwhile.
+// Their results must be complete, or have a warning. Lines get their missing replicas soon after. At the end as many
+// members are killed as there are spare replicas, and every line is found once, without a warning.
+func checkConsistency(t *testing.T, replicas int) {
 	t.Parallel()
 	if !harness.MayLayCables(t) {
 		return
 	}
-	c := harness.NewCabledCluster(t, 3)
+	c := harness.NewCabledCluster(t, 3, "-distributor.replication-factor="+strconv.Itoa(replicas))
 	j := harness.StartJudge(c, 4)
 	time.Sleep(time.Second)
-	for _, f := range failures() {
+	for _, f := range failures(replicas) {
 		f.strike(j)
 		time.Sleep(harness.Pick(7*time.Second, 30*time.Second))
 		f.heal(j)
 		c.WaitRing(3)
 		require.Eventually(t, func() bool { return c.Metric("logstore_distributor_under_replicated_streams") == 0 }, time.Minute, 100*time.Millisecond,
-			"%s: all lines have a second copy", f.name)
+			"%s: all lines have all their replicas", f.name)
 		time.Sleep(harness.Pick(time.Second, 10*time.Second))
 		j.Verdict(t, f.name, false)
 	}
 	j.Stop()
-	for i, p := range c.Members {
+	requireAllLines(t, j, c.Members)
+	for i := range replicas - 1 {
+		j.Kill(i)
+	}
+	requireAllLines(t, j, c.Members[replicas-1:])
+}
+
+// requireAllLines checks that each of some members answers every kind of question in full, and without a warning.
+func requireAllLines(t *testing.T, j *harness.Judge, members []*harness.Process) {
+	t.Helper()
+	for _, p := range members {
 		for kind := range 4 {
 			wrong, warning, err := "", "", error(nil)
 			require.Eventually(t, func() bool { // on a busy machine a member may seem unresponsive for a moment
 				wrong, warning, err = j.Ask(p, kind, time.Now().Add(-50*time.Second))
 				return err == nil && warning == ""
-			}, time.Minute, 100*time.Millisecond, "loki-%d, question %d", i+1, kind)
+			}, time.Minute, 100*time.Millisecond, "%s, question %d", p.URL, kind)
 			require.Empty(t, wrong)
 		}
 	}
