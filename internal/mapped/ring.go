@@ -3,6 +3,8 @@ package mapped
 import (
 	"slices"
 	"sync"
+
+	"logstore/internal/diskbudget"
 )
 
 const (
@@ -16,21 +18,52 @@ type Ring struct {
 	sync.RWMutex
 	dir   string
 	limit int64
+	// heapLimit bounds the segments on the heap. account is nil without a budget of the disk.
+	heapLimit int64
+	account   *diskbudget.Account
+	// growing is held while a segment is created, and releasing while the files of evicted segments are freed.
+	growing   sync.Mutex
+	releasing sync.Mutex
 	// dropped is called with the lock held.
 	dropped func(number uint32, hashes []uint64)
 	// segments are indexed by their number, which is reused. order begins with the next one to evict.
 	segments []*Segment
 	order    []uint32
 	bytes    int64
+	// heap is the part of bytes that is on the heap.
+	heap int64
+	// retired are the files of evicted segments that may still be mapped.
+	retired []retiredFile
 	// writing is the segment that records are appended to, and number is its number.
 	writing *Segment
 	number  uint32
 }
 
-// NewRing returns a ring of at most limit bytes, in files of a directory if one is given. dropped is called, with the
-// lock held, with the hashes of the records of an evicted segment.
-func NewRing(dir string, limit int64, dropped func(number uint32, hashes []uint64)) *Ring {
-	return &Ring{dir: dir, limit: limit, dropped: dropped}
+// Config has the place and the bounds of a ring.
+type Config struct {
+	// Dir is the directory of the files, and DiskBytes bounds the ring if there is one.
+	Dir       string
+	DiskBytes int64
+	// MemoryBytes bounds the records on the heap. They are there without Dir or DiskBytes, if the platform cannot map
+	// files, and while the disk has no room.
+	MemoryBytes int64
+	// Budget is the budget of the disk, in which the ring is a cache of Kind. It may be nil.
+	Budget *diskbudget.Budget
+	Kind   diskbudget.Kind
+}
+
+// NewRing returns an empty ring. dropped is called, with the lock held, with the hashes of the records of an evicted
+// segment.
+func NewRing(cfg Config, dropped func(number uint32, hashes []uint64)) *Ring {
+	r := &Ring{limit: cfg.MemoryBytes, heapLimit: cfg.MemoryBytes, dropped: dropped}
+	if cfg.Dir != "" && cfg.DiskBytes > 0 && CanMap {
+		r.dir, r.limit = cfg.Dir, cfg.DiskBytes
+		r.account = cfg.Budget.Cache(cfg.Kind, cfg.Dir, r.shrink)
+		if size := r.account.VolumeSize(); size > 0 {
+			r.limit = min(r.limit, size)
+		}
+	}
+	return r
 }
 
 // Segment returns the segment with a number that Append has passed to placed. The caller holds the lock.
@@ -46,7 +79,7 @@ func (r *Ring) Bytes() int64 {
 	return r.bytes
 }
 
-// SegmentSize returns the size of a segment in bytes.
+// SegmentSize returns the usual size of a segment in bytes.
 func (r *Ring) SegmentSize() int {
 	return int(min(max(r.limit/segmentsOf, leastSegment), maxSegment, r.limit))
 }
@@ -79,7 +112,12 @@ func (r *Ring) reserve(size int) (number uint32, seg *Segment, at int, err error
 	if number, seg, at = r.take(size, nil); seg != nil {
 		return number, seg, at, nil
 	}
-	next, err := newSegment(r.dir, max(size, r.SegmentSize()))
+	r.growing.Lock()
+	defer r.growing.Unlock()
+	if number, seg, at = r.take(size, nil); seg != nil {
+		return number, seg, at, nil // Another writer has added a segment meanwhile.
+	}
+	next, err := r.newSegment(size)
 	if err != nil {
 		return 0, nil, 0, err
 	}
@@ -91,7 +129,7 @@ func (r *Ring) reserve(size int) (number uint32, seg *Segment, at int, err error
 func (r *Ring) take(size int, next *Segment) (number uint32, seg *Segment, at int) {
 	r.Lock()
 	defer r.Unlock()
-	if r.writing == nil || r.writing.end+size > len(r.writing.Data) {
+	if next != nil || r.writing == nil || r.writing.end+size > len(r.writing.Data) {
 		if next == nil {
 			return 0, nil, 0
 		}
@@ -106,7 +144,7 @@ func (r *Ring) take(size int, next *Segment) (number uint32, seg *Segment, at in
 // openLocked adds a segment, and evicts others if necessary.
 func (r *Ring) openLocked(seg *Segment) {
 	for r.bytes+int64(len(seg.Data)) > r.limit && len(r.order) > 0 {
-		r.removeLocked()
+		r.removeLocked(anySegment)
 	}
 	number := slices.Index(r.segments, nil)
 	if number < 0 {
@@ -117,21 +155,42 @@ func (r *Ring) openLocked(seg *Segment) {
 	r.writing, r.number = seg, uint32(number)
 	r.order = append(r.order, r.number)
 	r.bytes += int64(len(seg.Data))
+	if seg.file == nil {
+		r.heap += int64(len(seg.Data))
+	}
 }
 
-// removeLocked evicts a segment: the oldest one that was not used since it was last skipped here.
-func (r *Ring) removeLocked() {
-	for range r.order {
-		if first := r.order[0]; r.segments[first].used.Swap(false) {
-			r.order = append(r.order[1:], first)
+// removeLocked evicts a segment for which wanted returns true: the oldest one that was not used since it was last
+// skipped here. It returns the size of the segment, 0 if there is none.
+func (r *Ring) removeLocked(wanted func(*Segment) bool) int64 {
+	// Readers may mark segments at any time, so the second round takes one whether it was used or not.
+	for step, n := 0, len(r.order); step < 2*n; step++ {
+		number := r.order[0]
+		r.order = r.order[1:]
+		seg := r.segments[number]
+		if !wanted(seg) || seg.used.Swap(false) && step < n {
+			r.order = append(r.order, number)
 			continue
 		}
-		break
+		size := int64(len(seg.Data))
+		r.segments[number] = nil
+		r.bytes -= size
+		if r.writing == seg {
+			r.writing = nil
+		}
+		if seg.file == nil {
+			r.heap -= size
+		} else {
+			r.retireLocked(seg)
+		}
+		r.dropped(number, seg.hashes)
+		return size
 	}
-	number := r.order[0]
-	r.order = r.order[1:]
-	seg := r.segments[number]
-	r.segments[number] = nil
-	r.bytes -= int64(len(seg.Data))
-	r.dropped(number, seg.hashes)
+	return 0
 }
+
+func anySegment(*Segment) bool { return true }
+
+func onHeap(s *Segment) bool { return s.file == nil }
+
+func onDisk(s *Segment) bool { return s.file != nil }

@@ -1,16 +1,13 @@
 package mapped
 
-import (
-	"os"
-	"sync/atomic"
-)
+import "sync/atomic"
 
 // Segment is memory for consecutive records. Written records never change. A file is unmapped when its Segment is
 // unreachable, so readers of a record hold a reference to the Segment.
 type Segment struct {
 	// Data is the whole memory. If it is a mapped file, it is read-only.
 	Data []byte
-	file *os.File
+	file *mappedFile
 	used atomic.Bool
 
 	// The lock of the Ring guards the rest. end is the number of allocated bytes, hashes are those of the records.
@@ -25,20 +22,12 @@ func (s *Segment) Use() {
 	}
 }
 
-// newSegment creates a segment, in a file if a directory is given and the platform can map files.
-func newSegment(dir string, size int) (*Segment, error) {
-	if dir == "" || !CanMap {
-		return &Segment{Data: make([]byte, size)}, nil
-	}
-	return mapSegment(dir, size)
-}
-
 // write copies bytes to the offset that was allocated for them.
 func (s *Segment) write(b []byte, at int) error {
 	if s.file == nil {
 		copy(s.Data[at:], b)
 		return nil
 	}
-	_, err := s.file.WriteAt(b, int64(at))
+	_, err := s.file.file.WriteAt(b, int64(at))
 	return err
 }

@@ -2,9 +2,14 @@
 
 package mapped
 
-import "errors"
+import (
+	"errors"
+	"os"
+)
 
 // CanMap is not set: segments are on the heap.
 const CanMap = false
 
-func mapSegment(string, int) (*Segment, error) { return nil, errors.ErrUnsupported }
+func mapFile(string, int) (*os.File, []byte, error) { return nil, nil, errors.ErrUnsupported }
+
+func unmap([]byte) {}

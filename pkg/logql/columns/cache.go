@@ -9,6 +9,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"logstore/internal/diskbudget"
 	"logstore/internal/mapped"
 )
 
@@ -17,7 +18,10 @@ type Config struct {
 	// Directory is the directory of the mapped files, which have no names, and DiskBytes their maximum size.
 	Directory string
 	DiskBytes int64
-	// MemoryBytes is the maximum size in memory, if there is no directory or files cannot be mapped.
+	// Budget is the budget of the disk; nil: only DiskBytes bounds the files.
+	Budget *diskbudget.Budget
+	// MemoryBytes is the maximum size in memory, if there is no directory, files cannot be mapped, or the disk has no
+	// room.
 	MemoryBytes int64
 	// QueueBytes bounds the memory of compressed blocks in the build queue. Further blocks are postponed to a later
 	// query.
@@ -55,16 +59,18 @@ const recordAlign = 8
 
 // New returns an empty cache, nil if its size is 0.
 func New(cfg Config, reg prometheus.Registerer) *Cache {
-	dir, limit := cfg.Directory, cfg.DiskBytes
-	if dir == "" || limit == 0 || !mapped.CanMap {
-		dir, limit = "", cfg.MemoryBytes
-	}
-	if limit == 0 {
-		return nil
-	}
 	c := &Cache{places: map[uint64]recordPosition{}, byColumn: map[ID]int{}}
 	c.queue.limit = cfg.QueueBytes
-	c.ring = mapped.NewRing(dir, limit, c.dropped)
+	c.ring = mapped.NewRing(mapped.Config{
+		Dir:         cfg.Directory,
+		DiskBytes:   cfg.DiskBytes,
+		MemoryBytes: cfg.MemoryBytes,
+		Budget:      cfg.Budget,
+		Kind:        diskbudget.Columns,
+	}, c.dropped)
+	if c.ring.Limit() == 0 {
+		return nil
+	}
 	c.metrics = newMetrics(reg, c)
 	return c
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"logstore/internal/diskbudget"
 	"logstore/internal/mapped"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/skipindex"
@@ -26,7 +27,10 @@ type Config struct {
 	// Directory has the cache of skip indexes, in memory-mapped files without names. DiskBytes bounds their size.
 	Directory string
 	DiskBytes int64
-	// CacheBytes bounds the cache in memory, which is used without a directory, or if files cannot be mapped.
+	// Budget is the budget of the disk; nil: only DiskBytes bounds the files.
+	Budget *diskbudget.Budget
+	// CacheBytes bounds the cache in memory, which is used without a directory, if files cannot be mapped, or while the
+	// disk has no room.
 	CacheBytes int64
 }
 
@@ -46,12 +50,15 @@ func (c Config) Validate() error {
 	return nil
 }
 
-// room returns the directory of the cache, empty for a cache in memory, and its size limit.
-func (c Config) room() (dir string, limit int64) {
-	if c.Directory == "" || c.DiskBytes == 0 || !mapped.CanMap {
-		return "", c.CacheBytes
+// room returns the place and the bounds of the cache.
+func (c Config) room() mapped.Config {
+	return mapped.Config{
+		Dir:         c.Directory,
+		DiskBytes:   c.DiskBytes,
+		MemoryBytes: c.CacheBytes,
+		Budget:      c.Budget,
+		Kind:        diskbudget.SkipIndexes,
 	}
-	return c.Directory, c.DiskBytes
 }
 
 const (

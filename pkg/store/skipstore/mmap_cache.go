@@ -20,10 +20,10 @@ type mmapCache struct {
 	places hashTables
 }
 
-// newMmapCache returns a cache of limit bytes, in files in dir unless it is empty.
-func newMmapCache(dir string, limit int64) *mmapCache {
+// newMmapCache returns an empty cache.
+func newMmapCache(room mapped.Config) *mmapCache {
 	s := &mmapCache{seed: maphash.MakeSeed()}
-	s.ring = mapped.NewRing(dir, limit, s.dropped)
+	s.ring = mapped.NewRing(room, s.dropped)
 	return s
 }
 

@@ -17,10 +17,10 @@ import (
 // eachMapped runs a test with records on the heap, and in memory-mapped files.
 func eachMapped(t *testing.T, limit int64, fn func(t *testing.T, s *mmapCache)) {
 	t.Helper()
-	t.Run("heap", func(t *testing.T) { fn(t, newMmapCache("", limit)) })
+	t.Run("heap", func(t *testing.T) { fn(t, newMmapCache(Config{CacheBytes: limit}.room())) })
 	t.Run("files", func(t *testing.T) {
 		dir := t.TempDir()
-		fn(t, newMmapCache(dir, limit))
+		fn(t, newMmapCache(Config{Directory: dir, DiskBytes: limit}.room()))
 		left, err := os.ReadDir(dir)
 		require.NoError(t, err)
 		require.Empty(t, left, "files have no names")

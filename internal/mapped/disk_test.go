@@ -1,0 +1,127 @@
+package mapped
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"logstore/internal/diskbudget"
+)
+
+const (
+	diskSize   = 4 << 20
+	heapBytes  = 256 << 10
+	recordSize = 8 << 10
+)
+
+// smallDisk is a ring on a disk that other programs can fill.
+type smallDisk struct {
+	*Ring
+	budget *diskbudget.Budget
+	others atomic.Int64
+}
+
+func newSmallDisk(t *testing.T) *smallDisk {
+	if runtime.GOOS != "linux" {
+		t.Skip("the blocks of files without names are read from /proc")
+	}
+	d, dir := &smallDisk{}, t.TempDir()
+	d.budget = diskbudget.New(diskbudget.Deps{Space: func(string) (int64, int64, error) {
+		return d.others.Load() + occupied(dir), diskSize, nil
+	}})
+	d.budget.SetLimit(dir, diskbudget.Limit{Share: 0.9})
+	cfg := Config{Dir: dir, DiskBytes: 1 << 30, MemoryBytes: heapBytes, Budget: d.budget}
+	d.Ring = NewRing(cfg, func(uint32, []uint64) {})
+	return d
+}
+
+// occupied returns the bytes of the open files in a directory.
+func occupied(dir string) (size int64) {
+	links, _ := filepath.Glob("/proc/self/fd/*")
+	for _, link := range links {
+		if to, _ := os.Readlink(link); strings.HasPrefix(to, dir+"/") {
+			if info, err := os.Stat(link); err == nil {
+				size += info.Size()
+			}
+		}
+	}
+	return size
+}
+
+// put appends a record of equal bytes, and returns a function that reports whether it is still readable.
+func (d *smallDisk) put(t *testing.T, b byte) (intact func() bool) {
+	record := bytes.Repeat([]byte{b}, recordSize)
+	require.NoError(t, d.Append(record, nil, func(_ uint32, seg *Segment, at int) {
+		intact = func() bool {
+			defer runtime.KeepAlive(seg)
+			return bytes.Equal(record, seg.Data[at:at+recordSize])
+		}
+	}))
+	require.NotNil(t, intact)
+	return intact
+}
+
+// A ring stays within the allowance, and its old records make room for new ones.
+func TestRingTakesOnlyWhatIsFree(t *testing.T) {
+	d := newSmallDisk(t)
+	d.others.Store(diskSize / 4)
+	for k := range 2 * diskSize / recordSize {
+		require.True(t, d.put(t, byte(k))())
+	}
+	require.InDelta(t, diskSize/2-d.SegmentSize()/2, occupied(d.dir), float64(d.SegmentSize()/2))
+	require.Zero(t, d.heap)
+}
+
+// The disk gets all its blocks back at once, while a reader goes on reading. New records are on the heap then.
+func TestRingGivesBlocksBackUnderReaders(t *testing.T) {
+	d := newSmallDisk(t)
+	var records []func() bool
+	for k := range 100 {
+		records = append(records, d.put(t, byte(k)))
+	}
+	require.Positive(t, occupied(d.dir))
+	var reader sync.WaitGroup
+	var stop, wrong atomic.Bool
+	reader.Go(func() {
+		for last := false; !last; {
+			last = stop.Load()
+			for _, intact := range records {
+				wrong.CompareAndSwap(false, !intact())
+			}
+		}
+	})
+	d.others.Store(diskSize)
+	d.budget.Trim()
+	stop.Store(true)
+	reader.Wait()
+	require.False(t, wrong.Load())
+	require.Zero(t, occupied(d.dir))
+	_, cached, _, err := d.budget.Space(d.dir)
+	require.NoError(t, err)
+	require.Zero(t, cached)
+
+	for k := range 100 {
+		require.True(t, d.put(t, byte(k))())
+		require.LessOrEqual(t, d.Bytes(), int64(heapBytes))
+	}
+	require.Zero(t, occupied(d.dir))
+}
+
+// A directory that cannot be written costs no record, and nothing of the budget.
+func TestRingWithoutItsDirectory(t *testing.T) {
+	d := newSmallDisk(t)
+	require.NoError(t, os.Remove(d.dir))
+	require.NoError(t, os.WriteFile(d.dir, nil, 0o600))
+	d.others.Store(1 << 20)
+	require.True(t, d.put(t, 1)())
+	_, cached, _, err := d.budget.Space(d.dir)
+	require.NoError(t, err)
+	require.Zero(t, cached)
+}
