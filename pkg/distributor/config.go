@@ -22,6 +22,8 @@ type Config struct {
 	// oldest hints are dropped; 0: there is no limit.
 	HintsDir      string
 	HintsMaxBytes int64
+	// MakeRoom is called when the disk of the hints is full, see wal.Config. It may be nil.
+	MakeRoom func(dir string) bool
 	// IsolatedFor (logstore.pushes_alone_for) is how long pushes are accepted while no peer is reachable, although one may
 	// be running; 0: for ever.
 	IsolatedFor time.Duration

@@ -70,7 +70,7 @@ type hintGroup struct {
 // openHints opens the log and counts the hints of earlier runs of the process.
 func openHints(cfg Config, deps Deps, r *replicatedIngester) (*hintStore, error) {
 	c := wal.DefaultConfig
-	c.Dir, c.SegmentSize = cfg.HintsDir, hintSegmentSize
+	c.Dir, c.SegmentSize, c.MakeRoom = cfg.HintsDir, hintSegmentSize, cfg.MakeRoom
 	log, err := wal.Open(c, wal.OS)
 	if err != nil {
 		return nil, fmt.Errorf("cannot open the log of hints: %w", err)

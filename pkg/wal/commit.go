@@ -65,15 +65,25 @@ func (l *Log) leadLocked() {
 	l.mu.Unlock()
 	// Let runnable appenders join the group. That costs less than a write of their own, and nothing if there are none.
 	runtime.Gosched()
+	l.leaveLostFile()
 	l.mu.Lock()
 	if group := l.groupLocked(); len(group) > 0 {
 		l.mu.Unlock()
 		err := l.writeGroup(group)
+		if errors.Is(err, ErrNoSpace) && l.cfg.MakeRoom != nil && l.cfg.MakeRoom(l.cfg.Dir) && l.canRepeat(group) {
+			err = l.writeGroup(group)
+		}
 		l.mu.Lock()
 		l.finishLocked(group, err)
 	}
 	l.busy = false
 	l.idle.Broadcast()
+}
+
+// canRepeat reports whether the positions of a group are still valid after its write has failed. They are not if the
+// segment had to be given up. Only the leader calls it.
+func (l *Log) canRepeat(group []*waiter) bool {
+	return l.file != nil || l.fileSeg != group[0].at.Segment
 }
 
 // groupLocked dequeues records and assigns their positions, up to the first that needs another segment.
@@ -129,6 +139,8 @@ func (l *Log) writeGroup(group []*waiter) error {
 		err = l.file.Sync()
 	}
 	if err == nil {
+		last := group[len(group)-1]
+		l.fileEnd = last.at.Offset + int64(len(last.record))
 		return nil
 	}
 	if cut := l.file.Truncate(at.Offset); cut != nil {
@@ -179,6 +191,11 @@ func (l *Log) begin(seg uint64) error {
 	}
 	name := segmentName(l.cfg.Dir, seg)
 	file, err := l.fs.Create(name)
+	if isAbsent(err) {
+		if err = l.fs.MkdirAll(l.cfg.Dir); err == nil {
+			file, err = l.fs.Create(name)
+		}
+	}
 	if err != nil {
 		return err
 	}
@@ -193,8 +210,8 @@ func (l *Log) begin(seg uint64) error {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.file, l.fileSeg, l.salt = file, seg, salt
-	l.segments = append(l.segments, segment{seg, segmentHeaderSize})
+	l.file, l.fileSeg, l.fileEnd, l.salt = file, seg, segmentHeaderSize, salt
+	l.segments = append(l.segments, segment{number: seg, size: segmentHeaderSize})
 	return nil
 }
 

@@ -20,8 +20,15 @@
 // failure changes nothing else in the log, so appending goes on as soon as there is space again. No file is created
 // before the first Append. So a log can be opened and read on a full disk.
 //
+// # Lost segments
+//
+// Somebody else may remove, replace or cut a segment, or the directory, while the log is open. Before each group commit
+// the leader checks that the file is in place, at the cost of one stat(2). If it is not, the group begins a new
+// segment, in a new directory if necessary. So no record is acknowledged into a file that a restart would not find.
+// Verify checks the other segments. Stats.Lost tells the owner of the log that earlier records are gone.
+//
 // # Locks
 //
 // Log.mu guards the queue, the list of segments and the logical end. It is never held during I/O. Only the leader of a
-// group commit may use the file that is being written.
+// group commit may use the file that is being written. While there is no leader, the holder of Log.mu may take it away.
 package wal

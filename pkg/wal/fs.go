@@ -45,6 +45,8 @@ type File interface {
 	Truncate(size int64) error
 	Sync() error
 	Close() error
+	// InPlace reports whether the name of the file still leads to it, and the file has at least size bytes.
+	InPlace(size int64) bool
 }
 
 // OS is the operating system's file system.
@@ -65,6 +67,9 @@ func (osFS) List(dir string) ([]FileInfo, error) {
 			continue
 		}
 		info, err := e.Info()
+		if errors.Is(err, os.ErrNotExist) {
+			continue // It was removed after the listing.
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -76,7 +81,11 @@ func (osFS) List(dir string) ([]FileInfo, error) {
 func (osFS) Open(name string) (ReadOnlyFile, error) { return os.Open(filepath.Clean(name)) }
 
 func (osFS) Create(name string) (File, error) {
-	return os.OpenFile(filepath.Clean(name), os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o644)
+	f, err := os.OpenFile(filepath.Clean(name), os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o644)
+	if err != nil {
+		return nil, err
+	}
+	return newOSFile(f), nil
 }
 
 func (osFS) Truncate(name string, size int64) error { return os.Truncate(name, size) }

@@ -31,6 +31,9 @@ type Config struct {
 	SegmentSize int64
 	// Sync makes each Append wait for fsync.
 	Sync bool
+	// MakeRoom, if not nil, is called with Dir when a write has failed for lack of space. If it returns true, the write
+	// is tried once more.
+	MakeRoom func(dir string) bool
 }
 
 // DefaultConfig lacks only the directory.
@@ -69,9 +72,10 @@ type Log struct {
 	old []segment
 
 	// Only the leader uses these (see commit.go). file is that of the segment fileSeg, and group is a buffer for its
-	// records.
+	// records. fileEnd is the size of the file.
 	file    File
 	fileSeg uint64
+	fileEnd int64
 	salt    uint32
 	group   []byte
 
@@ -91,6 +95,8 @@ type Log struct {
 type segment struct {
 	number uint64
 	size   int64
+	// lost is set when the file was found removed, replaced or cut.
+	lost bool
 }
 
 // Stats has the counters of a log since it was opened.
@@ -99,6 +105,8 @@ type Stats struct {
 	Records, Bytes, Writes int64
 	// NoSpace counts the groups that failed because the disk was full.
 	NoSpace int64
+	// Lost counts the segments that somebody else removed, replaced or cut while the log was open.
+	Lost int64
 }
 
 // Open opens the log in cfg.Dir, creates the directory if necessary, and cuts off a torn tail.
@@ -145,7 +153,7 @@ func listSegments(fs FS, dir string) ([]segment, error) {
 	var segments []segment
 	for _, info := range infos {
 		if n, ok := segmentNumber(info.Name); ok {
-			segments = append(segments, segment{n, info.Size})
+			segments = append(segments, segment{number: n, size: info.Size})
 		}
 	}
 	slices.SortFunc(segments, func(a, b segment) int { return cmp.Compare(a.number, b.number) })
@@ -286,8 +294,15 @@ func (l *Log) TruncateBefore(seg uint64) (int, error) {
 			return removed, nil
 		}
 		l.segments = l.segments[1:]
+		var open File
+		if !l.busy && oldest.number == l.fileSeg {
+			open, l.file = l.file, nil
+		}
 		l.mu.Unlock()
-		if err := l.fs.Remove(segmentName(l.cfg.Dir, oldest.number)); err != nil {
+		if open != nil {
+			_ = open.Close() // An open file would keep its blocks. Its records are not needed any more.
+		}
+		if err := l.fs.Remove(segmentName(l.cfg.Dir, oldest.number)); err != nil && !isAbsent(err) {
 			l.mu.Lock()
 			l.segments = slices.Insert(l.segments, 0, oldest)
 			l.mu.Unlock()

@@ -84,6 +84,11 @@ func (r *Reader) open() bool {
 	}
 	r.name = segmentName(r.dir, s.number)
 	file, err := r.fs.Open(r.name)
+	if isAbsent(err) {
+		r.damage(0, s.size, "the segment was removed")
+		r.done += s.size
+		return r.open()
+	}
 	if err != nil {
 		r.err = fmt.Errorf("cannot open a segment: %w", err)
 		return false

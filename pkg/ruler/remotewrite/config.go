@@ -62,6 +62,8 @@ type Config struct {
 	// MaxAge and MaxSize (in bytes per tenant) bound the samples that are kept for targets that are unavailable.
 	MaxAge  time.Duration
 	MaxSize int64
+	// MakeRoom is called when the disk of a log is full, see wal.Config. It may be nil.
+	MakeRoom func(dir string) bool
 	// RefreshPeriod is how often Targets is called again.
 	RefreshPeriod time.Duration
 	// CleanAge is how old the directory of a tenant without targets must be to be removed; 0: never.

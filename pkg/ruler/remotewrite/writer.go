@@ -46,7 +46,7 @@ func openWriter(cfg *Config, tenant string, m *metrics, log *slog.Logger) (*writ
 		acked: map[string]uint64{}, targets: map[string]*target{},
 	}
 	c := wal.DefaultConfig
-	c.Dir, c.SegmentSize = filepath.Join(w.dir, "log"), segmentSize
+	c.Dir, c.SegmentSize, c.MakeRoom = filepath.Join(w.dir, "log"), segmentSize, cfg.MakeRoom
 	var err error
 	if w.wal, err = wal.Open(c, wal.OS); err != nil {
 		return nil, fmt.Errorf("cannot open the log of recorded samples: %w", err)
