@@ -54,6 +54,7 @@ func (s *Shipper) dropRecorded() {
 	})
 	for _, name := range names {
 		path := filepath.Join(s.tableDir(filepath.Dir(name)), filepath.Base(name))
+		s.unmarkPending(filepath.Dir(name), path)
 		if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			s.logger.Warn("cannot delete uploaded index file, uploading it again", "path", path, "err", err)
 		}

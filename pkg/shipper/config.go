@@ -10,6 +10,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"logstore/internal/diskbudget"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
 )
@@ -22,6 +23,9 @@ type Config struct {
 	// ActiveIndexDirectory holds local files until they are uploaded; TSDBActiveDirectory those of periods with store
 	// tsdb, unless it is empty.
 	ActiveIndexDirectory, TSDBActiveDirectory string
+	// PendingDirectory has an empty marker file for each local file that is not uploaded. Outside of the active
+	// directories it also reveals their loss. Empty: a directory within the first active directory.
+	PendingDirectory string
 	// IndexCacheValidity is how long other members may cache lookups. Together with ResyncInterval it determines how
 	// long a local file is kept after its upload.
 	IndexCacheValidity time.Duration
@@ -115,7 +119,9 @@ type Deps struct {
 	Uploaded func()
 	// Transfer, if not nil, transfers a file to another member if it cannot be uploaded before this process ends. The
 	// other member has it on disk when Transfer returns nil.
-	Transfer   func(ctx context.Context, file Transferred) error
+	Transfer func(ctx context.Context, file Transferred) error
+	// Disk is the budget of the disks; nil: only CacheBytes bounds the copies.
+	Disk       *diskbudget.Budget
 	Logger     *slog.Logger
 	Registerer prometheus.Registerer
 }

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"logstore/internal/diskbudget"
 	"logstore/pkg/format/schema"
 )
 
@@ -23,10 +24,14 @@ const (
 )
 
 // arrived records a copy that was written to the disk.
-func (c *downloads) arrived(path string, size int64) {
+func (c *downloads) arrived(path string, info fs.FileInfo) {
+	// Some file systems report the blocks of a new file late.
+	size := max(diskbudget.Occupied(info), info.Size())
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.disk.Put(path, struct{}{}, size)
+	replaced, _ := c.disk.Get(path)
+	c.account.Add(size - replaced)
+	c.disk.Put(path, size, size)
 	c.metrics.bytes.Set(float64(c.disk.Bytes()))
 }
 
@@ -37,23 +42,33 @@ func (c *downloads) used(path string) {
 	c.disk.Get(path)
 }
 
-// evict removes copies until they fit into the cache, least recently used first, except those that lookups read.
+// evict removes copies until they fit into the cache.
 func (c *downloads) evict() {
+	if c.cfg.CacheBytes > 0 {
+		c.evictUntil(func(held, _ int64) bool { return held <= c.cfg.CacheBytes })
+	}
+}
+
+// evictUntil removes copies, least recently used first, except those that lookups read, until enough returns true for
+// the bytes that are left and the bytes that are removed.
+func (c *downloads) evictUntil(enough func(held, freed int64) bool) {
 	var old []string
+	freed := int64(0)
 	c.mu.Lock()
 	for range c.disk.Len() {
-		if c.cfg.CacheBytes == 0 || c.disk.Bytes() <= c.cfg.CacheBytes {
+		if enough(c.disk.Bytes(), freed) {
 			break
 		}
-		path, _, _ := c.disk.Oldest()
+		path, size, _ := c.disk.Oldest()
 		if c.pool.reads(path) {
 			c.disk.Get(path)
 			continue
 		}
 		c.disk.RemoveOldest()
-		old = append(old, path)
+		old, freed = append(old, path), freed+size
 	}
 	c.mu.Unlock()
+	defer c.account.Return(freed)
 	for _, path := range old {
 		c.forget(path)
 		c.metrics.evictions.Inc()
@@ -67,7 +82,11 @@ func (c *downloads) openCache() error {
 			return nil // no period has this store
 		}
 	}
+	c.account = c.s.disk.Cache(diskbudget.IndexCopies, c.cfg.CacheLocation, c.shrink)
 	err := os.MkdirAll(c.cfg.CacheLocation, 0o777)
+	if isFull(err) {
+		return nil // The first download that finds room creates the directory.
+	}
 	if err == nil {
 		err = c.adopt()
 	}
@@ -122,7 +141,8 @@ func (c *downloads) adoptTable(key tableKey, dir string) error {
 			t.used = info.ModTime()
 		}
 		t.files[object] = &remoteFile{object: object, path: path}
-		c.arrived(path, info.Size())
+		t.files[object].adopted.Store(true)
+		c.arrived(path, info)
 		return nil
 	})
 	removeEmptyDirectories(dir)

@@ -17,7 +17,8 @@
 //   - remote table: a table in the bucket: its listing and its files.
 //   - series set: the decoded streams of one tenant in a file: ids, labels, and postings by label. It is immutable.
 //   - pool: the open files, with reference counts. Concurrent lookups share an open file, and its download
-//     (singleflight, inflight_call.go). Above the limit of open files, unused ones are closed.
+//     (singleflight, inflight_call.go). Above the limit of open files, unused ones are closed. An open file is a memory
+//     mapping, and has no file descriptor.
 //
 // # Disk cache
 //
@@ -27,7 +28,15 @@
 // recently used copies are evicted, but never while a lookup reads them. A damaged copy is quarantined and downloaded
 // again. Only a few damaged copies are kept.
 //
-// While the disk is full, files are downloaded into memory and not cached (nodisk.go).
+// Copies take their space from the budget of the disk, and give it back on demand (room.go). While the disk has no room
+// or cannot be written, files are downloaded into memory and not cached (nodisk.go). Rows for which the active directory
+// has no room are uploaded at once, from memory.
+//
+// # Lost files
+//
+// A copy that is damaged while it is open is downloaded again. A local file that is removed or damaged before its upload
+// is written again from memory (repair.go). If that is not possible, as after a crash, a marker file reveals the loss,
+// and the lookups of its day on all members have a warning until the operator removes the marker (losses.go).
 //
 // # Series sets
 //
@@ -52,7 +61,7 @@
 // # Locks
 //
 // Lock order: the mutex of a remote table, then that of downloads, then that of the pool. All other mutexes are taken
-// alone. No mutex is held during I/O. Long operations, such as a commit, a download or a listing, are only registered under
+// alone, or within localFile.writing, the only one that is held during I/O, on the local disk. Long operations, such as a commit, a download or a listing, are only registered under
 // the mutex, and other goroutines wait for their results. The fields of a headTable that describe its file are guarded by
 // its semaphore turn.
 package shipper

@@ -19,6 +19,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"logstore/internal/diskbudget"
 	"logstore/internal/lru"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
@@ -90,27 +91,31 @@ type downloads struct {
 	pool    *pool
 	s       *Shipper
 	// unpack writes an object to a file, and checks and syncs it.
-	unpack func(object schema.IndexFile, path string, r io.Reader) error
+	unpack func(object schema.IndexFile, path string, r io.Reader, admit func(bytes int) error) error
+	// account has the bytes of the copies in the budget of the disk.
+	account *diskbudget.Account
 	// names are the tables in the bucket, by period.
 	names []tableNames
 
 	mu sync.Mutex
 	// tables are those that lookups have used, or that an earlier run left.
 	tables map[tableKey]*remoteTable
-	// disk are the copies on the disk, by path.
-	disk  *lru.Cache[string, struct{}]
+	// disk are the copies on the disk, by path, with the bytes that they occupy.
+	disk  *lru.Cache[string, int64]
 	ready bool
 
 	// memoryBytes is the size of the files in memory, and warnedFull the time of the last warning about a full disk, in
 	// nanoseconds.
 	memoryBytes, warnedFull atomic.Int64
+	// swept is set while the cache location has no quarantined copies.
+	swept atomic.Bool
 }
 
 func newDownloads(cfg CacheConfig, store string, s *Shipper, deps Deps, p *pool, m *downloadMetrics) *downloads {
 	return &downloads{
 		cfg: cfg, store: store, periods: deps.Periods, bucket: deps.Bucket, logger: s.logger, metrics: m, now: time.Now, pool: p,
 		s: s, unpack: unpackIndex, names: make([]tableNames, len(deps.Periods)), tables: make(map[tableKey]*remoteTable),
-		disk: lru.New[string, struct{}](math.MaxInt64),
+		disk: lru.New[string, int64](math.MaxInt64),
 	}
 }
 
@@ -127,17 +132,22 @@ func (c *downloads) table(key tableKey) *remoteTable {
 }
 
 // removed records that a copy is no longer on the disk.
-func (c *downloads) removed(path string) {
+func (c *downloads) removed(path string) { c.account.Return(c.untrack(path)) }
+
+// untrack takes a copy out of the cache, and returns the bytes that it has in the account.
+func (c *downloads) untrack(path string) int64 {
 	c.mu.Lock()
+	bytes, _ := c.disk.Get(path)
 	c.disk.Remove(path)
 	c.metrics.bytes.Set(float64(c.disk.Bytes()))
 	c.mu.Unlock()
 	c.s.forgetDecoded(path)
+	return bytes
 }
 
 // forget removes a copy, and closes it after its last reader has released it.
 func (c *downloads) forget(path string) {
-	c.removed(path)
+	defer c.account.Return(c.untrack(path))
 	if err := c.pool.forget(path); err != nil {
 		c.logger.Warn("cannot delete cached index file", "path", path, "err", err)
 	}

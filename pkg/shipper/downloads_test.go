@@ -13,6 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"logstore/internal/diskbudget"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/model"
 	"logstore/pkg/objstore"
@@ -42,7 +43,7 @@ func cachedBytes(t *testing.T, dir string) (bytes int64, files int) {
 			return err
 		}
 		info, err := e.Info()
-		bytes, files = bytes+info.Size(), files+1
+		bytes, files = bytes+max(diskbudget.Occupied(info), info.Size()), files+1
 		return err
 	}))
 	return bytes, files

@@ -140,8 +140,11 @@ func (f *localFile) write(entries []headEntry) error {
 func (f *localFile) commit(entries []headEntry) error {
 	start := time.Now()
 	rows, count := f.rows(entries)
+	f.writing.Lock()
+	defer f.writing.Unlock()
 	err := f.putRows(rows)
 	if err == nil {
+		f.rememberLocked(entries)
 		err = pointWritten.Hit()
 	}
 	f.s.metrics.commits.WithLabelValues(status(err)).Inc()

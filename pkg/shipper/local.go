@@ -22,6 +22,13 @@ type localFile struct {
 	// segments are the bbolt files on disk that make up the file.
 	segments atomic.Pointer[[]*segment]
 
+	// writing is held while the segments are changed, during I/O on the disk. It guards entries and partial.
+	writing sync.Mutex
+	// entries are the chunks of the file until its upload, from which lost segments are written again. partial is set
+	// if the file has other rows, too.
+	entries []headEntry
+	partial bool
+
 	// The state of the upload is guarded by localFiles.mu.
 	sealed bool
 	// uploaded is the time of the upload, zero before.

@@ -30,7 +30,9 @@ type tableView struct {
 	files  []tableFile
 	// tsdbFiles are the files of store tsdb.
 	tsdbFiles []tenantTSDB
-	release   func()
+	// copies are the paths of the files that are copies of objects.
+	copies  []string
+	release func()
 }
 
 // openTable opens all files of a table that may have rows of a tenant.
@@ -80,6 +82,7 @@ func (s scope) tryOpenTable(ctx context.Context, key tableKey, tenant string) (*
 		return nil, err
 	}
 	for _, f := range remote {
+		v.copies = append(v.copies, f.path)
 		switch file := f.file.(type) {
 		case *boltindex.File:
 			v.files = append(v.files, tableFile{f.path, file})
@@ -206,20 +209,21 @@ func (v *tableView) chunks(f tableFile, from, through int64, series []schema.Ser
 
 // forTables calls fn concurrently for the existing tables of spans, and returns the results.
 func forTables[T any](ctx context.Context, s scope, tenant string, spans []schema.DayRange, fn func(ctx context.Context, v *tableView) (T, error)) ([]T, error) {
-	spans, err := s.withTables(ctx, spans)
+	existing, err := s.withTables(ctx, spans)
 	if err != nil {
 		return nil, err
 	}
-	out := make([]T, len(spans))
-	return out, forEach(ctx, len(spans), s.cfg.Parallelism, func(ctx context.Context, i int) error {
-		v, err := s.openTable(ctx, tableKey{spans[i].Period, spans[i].Day}, tenant)
-		if err != nil {
+	out := make([]T, len(existing))
+	err = forEach(ctx, len(existing), s.cfg.Parallelism, func(ctx context.Context, i int) error {
+		return s.readTable(ctx, tableKey{existing[i].Period, existing[i].Day}, tenant, func(v *tableView) (err error) {
+			out[i], err = fn(ctx, v)
 			return err
-		}
-		defer v.release()
-		out[i], err = fn(ctx, v)
-		return err
+		})
 	})
+	if err != nil {
+		return nil, err
+	}
+	return out, s.warnOfLosses(ctx, spans)
 }
 
 // forEach calls fn for 0 to n-1, with at most parallelism calls at a time, and returns the first error. A single call

@@ -4,17 +4,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"syscall"
 	"time"
+
+	"logstore/internal/diskbudget"
 )
 
-// While the disk of the cache location is full, files are downloaded into anonymous memory, which is freed as soon as
-// no lookup reads them. CacheConfig.MemoryBytes bounds it.
+// While the cache location has no room or cannot be written, files are downloaded into anonymous memory, which is freed
+// as soon as no lookup reads them. CacheConfig.MemoryBytes bounds it.
 
 // isFull reports whether an error was caused by a full disk or quota.
-func isFull(err error) bool {
-	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
-}
+func isFull(err error) bool { return diskbudget.IsFull(err) }
 
 // errNoMemory is returned if neither the disk nor the memory has room for a file.
 var errNoMemory = errors.New("there is no room for it in memory either")
@@ -29,10 +28,10 @@ func (t *remoteTable) fetchIntoMemory(ctx context.Context, f *remoteFile, full e
 	}
 	m, err := newMemoryFile()
 	if err != nil {
-		return openedFile{}, fmt.Errorf("%w: %w", full, err)
+		return openedFile{}, fmt.Errorf("%w: %w: %w", full, errNoMemory, err)
 	}
 	defer func() { _ = m.Close() }() // the open file has a descriptor of its own
-	if err := t.receive(ctx, f, m.path); err != nil {
+	if err := t.receive(ctx, f, m.path, nil); err != nil {
 		return openedFile{}, err
 	}
 	info, err := m.Stat()

@@ -33,11 +33,11 @@ func testFullCacheDisk(t *testing.T, store string) {
 	cfg := w.config()
 	reader, log := w.openLogged(cfg)
 	full := true
-	reader.copies.unpack = func(object schema.IndexFile, path string, r io.Reader) error {
+	reader.copies.unpack = func(object schema.IndexFile, path string, r io.Reader, admit func(int) error) error {
 		if full && strings.HasPrefix(path, cfg.CacheLocation) {
 			return fmt.Errorf("cannot write: %w", syscall.ENOSPC)
 		}
-		return unpackIndex(object, path, r)
+		return unpackIndex(object, path, r, admit)
 	}
 	reader.tsdb.unpack = reader.copies.unpack
 	inMemory := func() int64 { return reader.copies.memoryBytes.Load() + reader.tsdb.memoryBytes.Load() }

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"net/url"
 	"slices"
 	"strings"
@@ -71,6 +72,8 @@ type uploader struct {
 type uploadNote struct {
 	Version int      `json:"version"`
 	Files   []upload `json:"files"`
+	// Lost are the tables of which the member has lost local files (losses.go).
+	Lost []string `json:"lost,omitempty"`
 }
 
 // upload is an index file that is in the bucket.
@@ -82,10 +85,10 @@ type upload struct {
 }
 
 // encodeNote returns the note of a member with its previous and new files, except those uploaded before since.
-func encodeNote(before, fresh []upload, since int64) ([]byte, error) {
+func encodeNote(before, fresh []upload, since int64, lost ...string) ([]byte, error) {
 	files := slices.DeleteFunc(slices.Concat(before, fresh), func(u upload) bool { return u.At < since })
 	slices.SortStableFunc(files, func(a, b upload) int { return cmp.Compare(a.At, b.At) })
-	return json.Marshal(uploadNote{notesVersion, files[max(0, len(files)-maxNoted):]})
+	return json.Marshal(uploadNote{notesVersion, files[max(0, len(files)-maxNoted):], lost})
 }
 
 func decodeNote(b []byte) ([]upload, error) {
@@ -106,6 +109,8 @@ type recentUploads struct {
 	member  string
 	logger  *slog.Logger
 	now     func() time.Time
+	// ownLost returns the tables of which this member has lost local files.
+	ownLost func() []string
 
 	mu sync.Mutex
 	// fresh is set if the notes were read since the last announced upload. again is when notes that could not be read
@@ -114,6 +119,9 @@ type recentUploads struct {
 	again   time.Time
 	reading *inflightCall
 	files   map[tableKey]map[schema.IndexFile]recentUpload
+	// lost has the lost tables by the key of the note that names them. noted is when this member last wrote its note.
+	lost  map[string][]string
+	noted time.Time
 	// own are the uploads of this process. Its note is written from them if the one in the bucket cannot be read.
 	own []upload
 	// named are the keys of unreadable notes that were logged. lagging is set after a stale listing was logged.
@@ -130,6 +138,7 @@ type recentUpload struct {
 func newRecentUploads(member string, deps Deps, logger *slog.Logger) *recentUploads {
 	return &recentUploads{
 		periods: deps.Periods, bucket: deps.Bucket(len(deps.Periods) - 1), member: member, logger: logger, now: time.Now, files: make(map[tableKey]map[schema.IndexFile]recentUpload), named: make(map[string]bool),
+		lost: make(map[string][]string), ownLost: func() []string { return nil },
 	}
 }
 
@@ -148,8 +157,11 @@ func (r *recentUploads) note(ctx context.Context, uploaded []upload) {
 	if err == nil {
 		before = slices.DeleteFunc(before, func(u upload) bool { return slices.Contains(own, u) })
 		var b []byte
-		if b, err = encodeNote(before, own, since); err == nil {
+		if b, err = encodeNote(before, own, since, r.ownLost()...); err == nil {
 			err = r.bucket.Put(ctx, noteKey(r.member), b)
+		}
+		if err == nil {
+			r.wrote(b)
 		}
 	}
 	if err == nil && !found {
@@ -206,6 +218,7 @@ func (r *recentUploads) newUploaders(ctx context.Context) ([]uploader, error) {
 func (r *recentUploads) read(ctx context.Context, key string) (files []upload, found bool, err error) {
 	found, err = r.get(ctx, key, func(b []byte) (err error) {
 		files, err = decodeNote(b)
+		r.takeLosses(key, b)
 		return err
 	})
 	return files, found, err
@@ -317,6 +330,9 @@ func (r *recentUploads) readAll(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	r.mu.Lock()
+	maps.DeleteFunc(r.lost, func(key string, _ []string) bool { _, exists := notes[key]; return !exists })
+	r.mu.Unlock()
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(notesParallel)
 	for key, written := range notes {

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"logstore/pkg/format/schema"
@@ -33,6 +34,8 @@ type remoteFile struct {
 	path string
 	// lost is the last error of an object that could not be read; the table's mutex guards it.
 	lost outage
+	// adopted is set for the copy of an earlier run until it is checked.
+	adopted atomic.Bool
 }
 
 // openFile is a copy that is open.
@@ -228,15 +231,27 @@ func (t *remoteTable) openFile(ctx context.Context, f *remoteFile) (file io.Clos
 // openCopy opens the copy of a file, and downloads it if there is none. A damaged copy is quarantined and downloaded
 // again.
 func (t *remoteTable) openCopy(ctx context.Context, f *remoteFile) (openedFile, error) {
-	file, err := openIndex(f.path)
+	done, err := acquire(ctx, t.c.s.opening)
+	if err != nil {
+		return openedFile{}, err
+	}
+	defer done()
+	if f.adopted.Swap(false) {
+		err = checkTSDB(f.object, f.path)
+	}
+	var file io.Closer
+	if err == nil {
+		file, err = openIndex(f.path)
+	}
 	switch {
+	case err == nil:
+		return openedFile{file: file}, nil
 	case isCorrupt(err):
 		t.c.metrics.corruptFiles.Inc()
 		quarantine(f.path, err, t.c.logger)
-		t.c.removed(f.path)
-	case !errors.Is(err, fs.ErrNotExist):
-		return openedFile{file: file}, err
+		t.c.swept.Store(false)
 	}
+	t.c.removed(f.path)
 	return t.download(ctx, f)
 }
 
@@ -255,10 +270,7 @@ func (t *remoteTable) download(ctx context.Context, f *remoteFile) (file openedF
 		return file, fmt.Errorf("%w: %w", errUnavailable, lastErr)
 	}
 	for range downloadAttempts {
-		file, err = t.fetch(ctx, f)
-		if isFull(err) && ctx.Err() == nil {
-			file, err = t.fetchIntoMemory(ctx, f, err)
-		}
+		file, err = t.fetchAnywhere(ctx, f)
 		t.c.metrics.downloads.WithLabelValues(status(err)).Inc()
 		if !isCorrupt(err) && !errors.Is(err, errBody) || isFull(err) || ctx.Err() != nil {
 			break
@@ -275,13 +287,14 @@ func (t *remoteTable) download(ctx context.Context, f *remoteFile) (file openedF
 	return file, nil
 }
 
-// fetch downloads a file to the disk and opens it.
-func (t *remoteTable) fetch(ctx context.Context, f *remoteFile) (openedFile, error) {
+// fetch downloads a file to the disk and opens it. room has the bytes of the file until it is in the cache.
+func (t *remoteTable) fetch(ctx context.Context, f *remoteFile, room *reservation) (openedFile, error) {
+	defer room.release()
 	if err := os.MkdirAll(filepath.Dir(f.path), 0o777); err != nil {
 		return openedFile{}, fmt.Errorf("cannot make a directory for an index table: %w", err)
 	}
 	temp := f.path + tempSuffix
-	if err := t.receive(ctx, f, temp); err != nil {
+	if err := t.receive(ctx, f, temp, room.admit); err != nil {
 		return openedFile{}, err
 	}
 	info, err := os.Stat(temp)
@@ -295,7 +308,7 @@ func (t *remoteTable) fetch(ctx context.Context, f *remoteFile) (openedFile, err
 	if err != nil {
 		return openedFile{}, errors.Join(err, os.Remove(f.path))
 	}
-	t.c.arrived(f.path, info.Size())
+	t.c.arrived(f.path, info)
 	t.mu.Lock()
 	dropped := t.files[f.object] != f
 	t.mu.Unlock()
@@ -306,7 +319,7 @@ func (t *remoteTable) fetch(ctx context.Context, f *remoteFile) (openedFile, err
 }
 
 // receive downloads an object to a path.
-func (t *remoteTable) receive(ctx context.Context, f *remoteFile, path string) error {
+func (t *remoteTable) receive(ctx context.Context, f *remoteFile, path string, admit func(int) error) error {
 	return retryLonger(ctx, true, t.isRecent(), false, func(ctx context.Context) error {
 		r, err := objstore.NewReader(ctx, t.bucket(), f.object.Key(t.keyPrefix()))
 		if objstore.IsTemporary(err) {
@@ -315,7 +328,7 @@ func (t *remoteTable) receive(ctx context.Context, f *remoteFile, path string) e
 		if err != nil {
 			return err
 		}
-		err = t.c.unpack(f.object, path, r)
+		err = t.c.unpack(f.object, path, r, admit)
 		if errors.Is(err, objstore.ErrUnavailable) {
 			return fmt.Errorf("%w: %w", errUnavailable, err)
 		}

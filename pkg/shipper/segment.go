@@ -3,6 +3,7 @@ package shipper
 import (
 	"context"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strconv"
 
@@ -21,12 +22,23 @@ type segment struct {
 	path string
 	// level is the number of merges.
 	level int
+	// memory has the content of a segment for which the disk had no room. Then no file has the path.
+	memory *memoryFile
+}
+
+// source returns the path from which the segment is read. It is valid while the segment is reachable.
+func (p *segment) source() string {
+	if p.memory != nil {
+		return p.memory.path
+	}
+	return p.path
 }
 
 // open returns the open file, and a function that releases it.
 func (p *segment) open(from *pool) (file *boltindex.File, release func(), err error) {
 	open, release, err := from.acquire(context.Background(), p.path, func(context.Context) (openedFile, error) {
-		f, err := boltindex.Open(p.path)
+		defer runtime.KeepAlive(p)
+		f, err := boltindex.Open(p.source())
 		return openedFile{file: f}, err
 	})
 	if err != nil {
@@ -39,7 +51,7 @@ func (p *segment) open(from *pool) (file *boltindex.File, release func(), err er
 // becomes a local file.
 func (f *localFile) nextSegment() string {
 	name := f.name
-	if len(*f.segments.Load()) > 0 {
+	if len(*f.segments.Load()) > 0 || f.partial {
 		name = f.s.uniqueNumber()
 	}
 	return filepath.Join(f.s.tableDir(f.table), name)
@@ -56,7 +68,7 @@ func (s *Shipper) uniqueNumber() string {
 	}
 }
 
-// putRows writes rows to a new segment, which is on disk when it returns.
+// putRows writes rows to a new segment, which is on disk when it returns. The caller holds writing.
 func (f *localFile) putRows(buckets map[string][]schema.Row) error {
 	p := &segment{path: f.nextSegment()}
 	if err := f.s.makeDirectory(f.table); err != nil {
@@ -65,6 +77,7 @@ func (f *localFile) putRows(buckets map[string][]schema.Row) error {
 	if err := boltindex.Build(p.path, buckets); err != nil {
 		return err
 	}
+	f.s.markPending(f.table, p.path)
 	f.setSegments(append(slices.Clone(*f.segments.Load()), p))
 	f.mergeSegments()
 	return nil
@@ -93,8 +106,10 @@ func (f *localFile) mergeSegments() {
 			f.s.logger.Error("cannot merge parts of index file", "table", f.table, "file", f.name, "err", err)
 			return
 		}
+		f.s.markPending(f.table, merged.path)
 		f.setSegments(append(rest, merged))
 		for _, p := range full {
+			f.s.unmarkPending(f.table, p.path)
 			f.s.forget(p.path)
 		}
 	}
@@ -118,7 +133,7 @@ func (s *Shipper) mergeFiles(path string, parts []*segment) error {
 func (f *localFile) marshalBolt() ([]byte, error) {
 	parts := *f.segments.Load()
 	if len(parts) == 1 {
-		return boltindex.Compress(parts[0].path)
+		return boltindex.Compress(parts[0].source())
 	}
 	temp := filepath.Join(f.s.tableDir(f.table), f.name+packSuffix)
 	if err := f.s.mergeFiles(temp, parts); err != nil {

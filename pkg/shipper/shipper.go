@@ -13,6 +13,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
+	"logstore/internal/diskbudget"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
 )
@@ -32,6 +35,7 @@ type Shipper struct {
 	metrics   *metrics
 	now       func() time.Time
 	transfer  func(context.Context, Transferred) error
+	disk      *diskbudget.Budget
 	// uploader is the prefix of the names of the objects that this process uploads.
 	uploader string
 	started  time.Time
@@ -50,6 +54,10 @@ type Shipper struct {
 	recent *recentUploads
 	// emptiness caches whether the bucket was emptied.
 	emptiness emptiness
+	// losses are the local files whose rows are gone.
+	losses losses
+	// opening is a semaphore for the goroutines that download or open copies, which need file descriptors.
+	opening chan struct{}
 	// uploadTurn is a semaphore for uploads.
 	uploadTurn chan struct{}
 	// noting is a semaphore for writing the list of uploaded files.
@@ -82,11 +90,13 @@ func New(cfg Config, deps Deps) (*Shipper, error) {
 		started: time.Now(), dirs: cfg.activeDirs(deps.Periods), pool: newPool(cfg.MaxOpenFiles, m.openFiles), sets: newDecodedCache[*seriesSet](cfg.SeriesCacheBytes, m.seriesBytes),
 		rows:       newDecodedCache[*wholeRows](cfg.RowCacheBytes, m.rowBytes),
 		uploadTurn: make(chan struct{}, 1), noting: make(chan struct{}, 1), active: make(map[tableKey]*headTable),
+		disk: deps.Disk, opening: make(chan struct{}, maxOpening()),
 	}
 	if s.logger == nil {
 		s.logger = slog.New(slog.DiscardHandler)
 	}
 	s.recent = newRecentUploads(cfg.IngesterID, deps, s.logger)
+	s.recent.ownLost = s.losses.tables
 	s.copies = newDownloads(cfg.CacheConfig, schema.StoreBoltDB, s, deps, s.pool, newDownloadMetrics(deps.Registerer, "boltdb"))
 	s.tsdb = newDownloads(cfg.TSDB, schema.StoreTSDB, s, deps, newPool(cfg.TSDB.MaxOpenFiles, m.openTSDB), newDownloadMetrics(deps.Registerer, "tsdb"))
 	if err := s.openActiveDirectories(); err != nil {
@@ -102,6 +112,7 @@ func (s *Shipper) Run(ctx context.Context) error {
 	preparing := make(chan struct{})
 	go func() {
 		defer close(preparing)
+		s.publishLosses(ctx)
 		s.markOld(ctx)
 		s.warnIfEmptied(ctx, s.now())
 		s.copies.becomeReady(ctx)
@@ -120,8 +131,10 @@ func (s *Shipper) Run(ctx context.Context) error {
 			if err := s.sealBefore(ctx, s.now().Add(-time.Minute).Truncate(fileSpan).Unix()); err != nil {
 				s.logger.Error("cannot finish index files, retrying", "err", err)
 			}
+			s.repairMissing()
 			s.uploadLogged(ctx, false)
 			s.dropUploaded()
+			s.publishLosses(ctx)
 		case <-resync.C:
 			s.resync(ctx)
 			for _, dir := range s.dirs {
@@ -232,19 +245,21 @@ func (s *Shipper) Put(ctx context.Context, entries []schema.IndexEntry) (err err
 		return err
 	}
 	errs := make([]error, 0, len(tables))
-	var wait sync.WaitGroup
+	var wait errgroup.Group
+	wait.SetLimit(maxWriting)
 	var mu sync.Mutex
 	for key, list := range tables {
 		t := s.headTable(key)
-		wait.Go(func() {
-			if err := t.put(ctx, list); err != nil {
+		wait.Go(func() error {
+			if err := t.putAnywhere(ctx, list); err != nil {
 				mu.Lock()
 				defer mu.Unlock()
 				errs = append(errs, err)
 			}
+			return nil
 		})
 	}
-	wait.Wait()
+	_ = wait.Wait() // errs has the errors.
 	return errors.Join(errs...)
 }
 

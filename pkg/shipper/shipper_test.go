@@ -323,6 +323,7 @@ func testCrash(t *testing.T, store string) {
 		require.NoError(t, os.WriteFile(path, body, 0o666))
 	}
 
+	cfg.WithoutLost = true // The damaged file would fail strict lookups.
 	s = w.open(cfg)
 	require.Equal(t, uploader, s.uploader)
 	require.Equal(t, []string{"1 1"}, find(t, s, "acme", wholeDay), "before the upload")

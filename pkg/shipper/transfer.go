@@ -55,6 +55,7 @@ func (s *Shipper) transferOut(ctx context.Context) {
 			continue
 		}
 		s.local.uploadEnded(f, s.now(), nil)
+		f.delivered()
 		s.recordUploaded()
 		done++
 	}
@@ -64,6 +65,9 @@ func (s *Shipper) transferOut(ctx context.Context) {
 }
 
 func (s *Shipper) transferFile(ctx context.Context, f *localFile) error {
+	if err := f.repair(); err != nil || len(*f.segments.Load()) == 0 {
+		return err
+	}
 	object, err := f.marshalBolt()
 	if err != nil {
 		return err
@@ -107,7 +111,8 @@ func (s *Shipper) TransferIn(h Transferred) error {
 		return fmt.Errorf("cannot take over index file %s of table %s: %w", h.Name, h.Table, err)
 	}
 	f := newLocalFile(s, period, day, h.Table, h.Name)
-	f.sealed = true
+	f.sealed, f.partial = true, true
+	s.markPending(h.Table, path)
 	f.setSegments([]*segment{{path: path}})
 	s.local.add(f)
 	s.metrics.pendingFiles.Set(float64(s.local.waiting()))

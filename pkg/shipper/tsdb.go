@@ -22,10 +22,24 @@ import (
 type tsdbFile struct {
 	*tsdb.Index
 	mapped *fileutil.MmapFile
+	// ends is what readEnds returned when the file was opened.
+	ends [2][4]byte
+}
+
+// readEnds returns the first and the last bytes of the file: its magic number and the checksum of its table of contents.
+// They change if the file is overwritten while it is mapped, after which lookups might find nothing without an error.
+func (f *tsdbFile) readEnds() [2][4]byte {
+	b := f.mapped.Bytes()
+	return [2][4]byte{[4]byte(b), [4]byte(b[len(b)-4:])}
 }
 
 // Close unmaps the file. No result of the Index points into it.
-func (f *tsdbFile) Close() error { return f.mapped.Close() }
+func (f *tsdbFile) Close() error {
+	if err := f.mapped.Close(); !errors.Is(err, os.ErrClosed) {
+		return err
+	}
+	return nil
+}
 
 func openTSDB(path string) (*tsdbFile, error) {
 	if info, err := os.Stat(path); err == nil && info.Size() == 0 {
@@ -39,7 +53,10 @@ func openTSDB(path string) (*tsdbFile, error) {
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("cannot open TSDB index file %s: %w", path, err), mapped.Close())
 	}
-	return &tsdbFile{Index: x, mapped: mapped}, nil
+	_ = mapped.File().Close() // The mapping needs no file descriptor.
+	f := &tsdbFile{Index: x, mapped: mapped}
+	f.ends = f.readEnds()
+	return f, nil
 }
 
 // openIndex opens an index file. Its name determines the format.
@@ -58,23 +75,25 @@ func isCorrupt(err error) bool {
 	return errors.Is(err, boltindex.ErrCorrupt) || errors.Is(err, tsdb.ErrCorrupt)
 }
 
-// unpackIndex writes an index object to a file. A TSDB file is checked completely. Other files are checked when they
-// are opened.
-func unpackIndex(object schema.IndexFile, path string, r io.Reader) error {
-	check := func(string) error { return nil }
-	if tsdb.IsFile(object.Name) {
-		check = func(path string) error {
-			f, err := openTSDB(path)
-			if err != nil {
-				return err
-			}
-			if err = f.Check(); err != nil {
-				err = fmt.Errorf("cannot read TSDB index file %s: %w", path, err)
-			}
-			return errors.Join(err, f.Close())
-		}
+// unpackIndex writes an index object to a file, which grows only if admit agrees. admit may be nil.
+func unpackIndex(object schema.IndexFile, path string, r io.Reader, admit func(bytes int) error) error {
+	check := func(path string) error { return checkTSDB(object, path) }
+	return boltindex.UnpackAdmitted(path, r, object.Compressed(), check, admit)
+}
+
+// checkTSDB checks a TSDB file completely. Other files are checked when they are opened.
+func checkTSDB(object schema.IndexFile, path string) error {
+	if !tsdb.IsFile(object.Name) {
+		return nil
 	}
-	return boltindex.UnpackWith(path, r, object.Compressed(), check)
+	f, err := openTSDB(path)
+	if err != nil {
+		return err
+	}
+	if err = f.Check(); err != nil {
+		err = fmt.Errorf("cannot read TSDB index file %s: %w", path, err)
+	}
+	return errors.Join(err, f.Close())
 }
 
 // tenantTSDB is a TSDB file opened for the lookup of one tenant.

@@ -67,6 +67,7 @@ func (s *Shipper) openActiveDirectories() error {
 		}
 		sweepCorrupt(dir, maxCorruptFiles, s.logger)
 	}
+	s.findLosses()
 	s.metrics.pendingFiles.Set(float64(s.local.waiting()))
 	return nil
 }
@@ -178,12 +179,13 @@ func moveIntoDirectory(path string) error {
 // adoptFile adds a file of an earlier run to the local files. A damaged one is quarantined, so that it does not prevent
 // the start.
 func (s *Shipper) adoptFile(period int, day int64, table, name, path string) {
+	s.markPending(table, path)
 	if err := boltindex.Check(path); errors.Is(err, boltindex.ErrCorrupt) {
 		s.quarantine(path, err)
 		return
 	}
 	f := newLocalFile(s, period, day, table, name)
-	f.sealed = true
+	f.sealed, f.partial = true, true
 	f.setSegments([]*segment{{path: path}})
 	s.local.add(f)
 }
@@ -200,7 +202,6 @@ func (s *Shipper) makeDirectory(table string) error {
 func (s *Shipper) quarantine(path string, cause error) {
 	s.metrics.corruptFiles.Inc()
 	quarantine(path, cause, s.logger)
-	s.logger.Error("index file lost, chunks may be unindexed; run logstore check and logstore rebuild-index", "path", path)
 }
 
 // forgetDecoded removes the decoded content of a file from the caches.
@@ -244,30 +245,42 @@ func (s *Shipper) upload(ctx context.Context, force bool) error {
 		}
 		s.local.uploadEnded(f, s.now(), err)
 		if err == nil {
+			f.delivered()
 			s.recordUploaded()
 			done = append(done, upload{Table: f.table, Name: f.object().Name, At: s.now().UnixMilli()})
 		}
 	}
 	if len(done) > 0 {
-		s.mark(ctx)
-		s.recent.note(ctx, done)
-		s.copies.clearOutages()
-		s.tsdb.clearOutages()
-	}
-	if len(done) > 0 && s.uploaded != nil {
-		s.uploaded()
+		s.announce(ctx, done)
 	}
 	s.metrics.pendingFiles.Set(float64(s.local.waiting()))
 	return errors.Join(errs...)
 }
 
+// announce tells the other members of uploads. The caller holds uploadTurn.
+func (s *Shipper) announce(ctx context.Context, done []upload) {
+	s.mark(ctx)
+	s.recent.note(ctx, done)
+	s.copies.clearOutages()
+	s.tsdb.clearOutages()
+	if s.uploaded != nil {
+		s.uploaded()
+	}
+}
+
 func (s *Shipper) uploadFile(ctx context.Context, f *localFile) error {
+	if err := f.repair(); err != nil || len(*f.segments.Load()) == 0 {
+		return err
+	}
 	p := &s.periods[f.period]
 	marshal := f.marshalBolt
 	if p.Store == schema.StoreTSDB {
 		marshal = f.marshalTSDB
 	}
 	object, err := marshal()
+	if isFull(err) && s.disk.Evacuate(s.tableDir(f.table)) {
+		object, err = marshal()
+	}
 	if err != nil {
 		return err
 	}

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime/debug"
+	"sync"
 	"time"
 
 	bolt "go.etcd.io/bbolt"
@@ -27,18 +28,32 @@ const lockTimeout = 5 * time.Second
 type File struct {
 	path string
 	db   *bolt.DB
+	// views is held for reading by each view, and for writing by Close.
+	views sync.RWMutex
+
+	// mu is held while a transaction begins or ends. If the file was cut or overwritten, bbolt panics at the beginning
+	// and keeps its locks. Then stuck is set, and bbolt is not called any more.
+	mu    sync.Mutex
+	stuck bool
 }
 
-// Open opens an existing file for reading. The file is checked before it is mapped.
+// Open opens an existing file for reading. The file is checked before it is mapped. It keeps no file descriptor, so a
+// process can have more files open than its limit of descriptors allows.
 func Open(path string) (f *File, err error) {
 	if err := Check(path); err != nil {
 		return nil, err
 	}
 	defer guard(path, &err)()
-	db, err := bolt.Open(path, 0o666, &bolt.Options{ReadOnly: true, Timeout: lockTimeout, NoStatistics: true})
+	var file *os.File
+	open := func(name string, flag int, mode os.FileMode) (_ *os.File, err error) {
+		file, err = os.OpenFile(name, flag, mode)
+		return file, err
+	}
+	db, err := bolt.Open(path, 0o666, &bolt.Options{ReadOnly: true, Timeout: lockTimeout, NoStatistics: true, OpenFile: open})
 	if err != nil {
 		return nil, fmt.Errorf("cannot open index file %s: %w", path, err)
 	}
+	_ = file.Close() // A read-only database reads through its mapping alone.
 	return &File{path: path, db: db}, nil
 }
 
@@ -76,7 +91,12 @@ func (f *File) Size() (size int64, err error) {
 
 // Close waits for running views and closes the file.
 func (f *File) Close() error {
-	if err := f.db.Close(); err != nil {
+	f.views.Lock()
+	defer f.views.Unlock()
+	if f.stuck {
+		return nil // The mapping stays until the process ends.
+	}
+	if err := f.db.Close(); err != nil && !errors.Is(err, os.ErrClosed) {
 		return fmt.Errorf("cannot close index file %s: %w", f.path, err)
 	}
 	return nil
@@ -123,7 +143,34 @@ func (f *File) Buckets() ([]string, error) {
 
 func (f *File) view(fn func(tx *bolt.Tx) error) (err error) {
 	defer guard(f.path, &err)()
-	return f.db.View(fn)
+	f.views.RLock()
+	defer f.views.RUnlock()
+	tx, err := f.begin()
+	if err != nil {
+		return err
+	}
+	defer f.end(tx)
+	return fn(tx)
+}
+
+func (f *File) begin() (*bolt.Tx, error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.stuck {
+		return nil, fmt.Errorf("cannot read index file %s: %w: it was changed while it was open", f.path, ErrCorrupt)
+	}
+	f.stuck = true
+	tx, err := f.db.Begin(false)
+	f.stuck = false
+	return tx, err
+}
+
+func (f *File) end(tx *bolt.Tx) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if !f.stuck {
+		_ = tx.Rollback() // It fails only for a transaction that has ended.
+	}
 }
 
 // Cursor is a position in the rows of a bucket. The slices that it returns are valid until the View ends.

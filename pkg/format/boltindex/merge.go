@@ -17,21 +17,36 @@ import (
 // Build writes rows to a new file, which is on disk when Build returns. It sorts the rows in place, and keeps one of
 // those with equal keys.
 func Build(path string, buckets map[string][]schema.Row) error {
-	return build(path, func(b *Builder) error {
-		for _, name := range slices.Sorted(maps.Keys(buckets)) {
-			if err := b.Bucket(name); err != nil {
+	return build(path, func(b *Builder) error { return addRows(b, buckets) })
+}
+
+// BuildInPlace is Build without a temporary name, for a file that cannot be renamed, such as one in memory.
+func BuildInPlace(path string, buckets map[string][]schema.Row) error {
+	b, err := NewBuilder(path)
+	if err != nil {
+		return err
+	}
+	if err := addRows(b, buckets); err != nil {
+		b.Abort()
+		return err
+	}
+	return b.Close()
+}
+
+func addRows(b *Builder, buckets map[string][]schema.Row) error {
+	for _, name := range slices.Sorted(maps.Keys(buckets)) {
+		if err := b.Bucket(name); err != nil {
+			return err
+		}
+		rows := buckets[name]
+		slices.SortFunc(rows, compareRows)
+		for i := range rows {
+			if err := b.Add(rows[i]); err != nil {
 				return err
 			}
-			rows := buckets[name]
-			slices.SortFunc(rows, compareRows)
-			for i := range rows {
-				if err := b.Add(rows[i]); err != nil {
-					return err
-				}
-			}
 		}
-		return nil
-	})
+	}
+	return nil
 }
 
 // Merge writes the rows of files, bucket by bucket, to a new file without free pages, which is on disk when Merge

@@ -59,7 +59,27 @@ func Unpack(path string, object io.Reader, compressed bool) error {
 }
 
 // UnpackWith is Unpack for an object of another format, which check validates. A damaged gzip wraps ErrCorrupt.
-func UnpackWith(path string, object io.Reader, compressed bool, check func(path string) error) (err error) {
+func UnpackWith(path string, object io.Reader, compressed bool, check func(path string) error) error {
+	return UnpackAdmitted(path, object, compressed, check, nil)
+}
+
+// admittedWriter asks admit before each write.
+type admittedWriter struct {
+	to    io.Writer
+	admit func(bytes int) error
+}
+
+func (w admittedWriter) Write(p []byte) (int, error) {
+	if err := w.admit(len(p)); err != nil {
+		return 0, err
+	}
+	return w.to.Write(p)
+}
+
+// UnpackAdmitted is UnpackWith for a file that needs the permission of admit to grow. admit may be nil.
+func UnpackAdmitted(
+	path string, object io.Reader, compressed bool, check func(path string) error, admit func(bytes int) error,
+) (err error) {
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o666)
 	if err != nil {
 		return fmt.Errorf("cannot unpack index file: %w", err)
@@ -69,15 +89,19 @@ func UnpackWith(path string, object io.Reader, compressed bool, check func(path 
 			_ = os.Remove(path)
 		}
 	}()
+	var to io.Writer = f
+	if admit != nil {
+		to = admittedWriter{f, admit}
+	}
 	if compressed {
 		zr, err := gzip.NewReader(object)
 		if err != nil {
 			return gzipError(path, err)
 		}
-		if _, err := io.Copy(f, zr); err != nil {
+		if _, err := io.Copy(to, zr); err != nil {
 			return gzipError(path, err)
 		}
-	} else if _, err := io.Copy(f, object); err != nil {
+	} else if _, err := io.Copy(to, object); err != nil {
 		return fmt.Errorf("cannot unpack index file %s: %w", path, err)
 	}
 	if err := f.Sync(); err != nil {

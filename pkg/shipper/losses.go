@@ -1,0 +1,204 @@
+package shipper
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"logstore/pkg/format/schema"
+	"logstore/pkg/logql"
+)
+
+// The rows of a local file have no other copy until its upload. So each of its segments has a marker, an empty file that
+// needs no block of a full disk. A marker without its segment is a loss: chunks are in the bucket that no index names.
+// Lookups of that day have a warning until the operator has rebuilt the index and removed the marker. The member names
+// the table in its note in the bucket, so that the other members warn, too.
+
+const (
+	// pendingDirectory is the default directory of the markers, in uploaderDirectory.
+	pendingDirectory = "pending"
+	// markerSeparator stands between the table and the file in the name of a marker.
+	markerSeparator = "@"
+	// republishPeriod is the time after which a note with losses is written again. Readers remove a note after maxIdle.
+	republishPeriod = time.Hour
+)
+
+// losses are the lost segments, by the paths of their markers.
+type losses struct {
+	mu      sync.Mutex
+	markers map[string]loss
+}
+
+// loss is a lost segment.
+type loss struct {
+	key   tableKey
+	table string
+	// marked is set if the marker was on the disk, so that its absence means that the operator has removed it.
+	marked bool
+}
+
+func (l *losses) all() map[string]loss {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return maps.Clone(l.markers)
+}
+
+// tables returns the names of the tables with losses, sorted.
+func (l *losses) tables() (names []string) {
+	for _, lost := range l.all() {
+		names = append(names, lost.table)
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// forgetUnmarked forgets the losses whose markers were removed.
+func (l *losses) forgetUnmarked() {
+	for path, lost := range l.all() {
+		if _, err := os.Stat(path); lost.marked && errors.Is(err, fs.ErrNotExist) {
+			l.mu.Lock()
+			delete(l.markers, path)
+			l.mu.Unlock()
+		}
+	}
+}
+
+func (s *Shipper) pendingDir() string {
+	if s.cfg.PendingDirectory != "" {
+		return s.cfg.PendingDirectory
+	}
+	return filepath.Join(s.dirs[0], uploaderDirectory, pendingDirectory)
+}
+
+func (s *Shipper) markerPath(table, segmentPath string) string {
+	return filepath.Join(s.pendingDir(), table+markerSeparator+filepath.Base(segmentPath))
+}
+
+// markPending writes the marker of a segment, and reports whether it could. The rows are safe without it.
+func (s *Shipper) markPending(table, segmentPath string) bool {
+	path := s.markerPath(table, segmentPath)
+	err := os.WriteFile(path, nil, 0o600)
+	if errors.Is(err, fs.ErrNotExist) {
+		err = errors.Join(os.MkdirAll(s.pendingDir(), 0o750), os.WriteFile(path, nil, 0o600))
+	}
+	if err != nil {
+		s.logger.Warn("cannot write marker file, the loss of an index file would not be noticed", "err", err)
+	}
+	return err == nil
+}
+
+// unmarkPending removes the marker of a segment whose rows are elsewhere by now.
+func (s *Shipper) unmarkPending(table, segmentPath string) {
+	if err := os.Remove(s.markerPath(table, segmentPath)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		s.logger.Warn("cannot delete the marker file of an index file", "err", err)
+	}
+}
+
+// findLosses records the markers of earlier runs whose segments were not adopted.
+func (s *Shipper) findLosses() {
+	entries, err := os.ReadDir(s.pendingDir())
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		s.logger.Warn("cannot read the marker files of index files", "err", err)
+	}
+	for _, e := range entries {
+		table, name, isMarker := strings.Cut(e.Name(), markerSeparator)
+		if period, day, ok := s.periods.FindTable(table); isMarker && ok && !s.local.has(table, name) {
+			s.recordLoss(tableKey{period, day}, table, filepath.Join(s.tableDir(table), name))
+		}
+	}
+}
+
+// recordLoss records that the rows of a segment are gone.
+func (s *Shipper) recordLoss(key tableKey, table, segmentPath string) {
+	path, lost := s.markerPath(table, segmentPath), loss{key, table, s.markPending(table, segmentPath)}
+	s.logger.Error("index file lost, chunks may be unindexed; run logstore check and logstore rebuild-index",
+		"path", segmentPath, "day", dayTime(key.day).Format(time.DateOnly), "then_remove", path)
+	s.losses.mu.Lock()
+	defer s.losses.mu.Unlock()
+	if s.losses.markers == nil {
+		s.losses.markers = map[string]loss{}
+	}
+	s.losses.markers[path] = lost
+}
+
+// warnOfLosses adds a warning to the query's result for each of the days of which a member has lost a local file. It
+// returns an error instead if reads are strict.
+func (s scope) warnOfLosses(ctx context.Context, spans []schema.DayRange) error {
+	for _, table := range append(s.losses.tables(), s.recent.lostByPeers()...) {
+		period, day, ok := s.periods.FindTable(table)
+		if !ok || !slices.ContainsFunc(spans, func(r schema.DayRange) bool { return r.Period == period && r.Day == day }) {
+			continue
+		}
+		what := fmt.Sprintf("a local index file of table %s was lost before its upload: it held lines of %s, "+
+			"which logstore rebuild-index brings back", table, dayTime(day).Format(time.DateOnly))
+		if !s.cfg.WithoutLost && !s.own {
+			return errors.New(what)
+		}
+		logql.FetchStatsOf(ctx).Lose(what)
+	}
+	return nil
+}
+
+// publishLosses writes the note of this member if the losses in it are out of date.
+func (s *Shipper) publishLosses(ctx context.Context) {
+	s.losses.forgetUnmarked()
+	r, tables := s.recent, s.losses.tables()
+	r.mu.Lock()
+	old := len(tables) > 0 && r.now().Sub(r.noted) >= republishPeriod
+	due := old || !slices.Equal(tables, r.lost[noteKey(r.member)])
+	r.mu.Unlock()
+	if !due {
+		return
+	}
+	done, err := acquire(ctx, s.uploadTurn)
+	if err != nil {
+		return
+	}
+	defer done()
+	s.Refresh() // The operator may have uploaded a rebuilt index.
+	if r.note(ctx, nil); s.uploaded != nil {
+		s.uploaded()
+	}
+}
+
+// takeLosses records the lost tables of a note.
+func (r *recentUploads) takeLosses(key string, note []byte) {
+	var n struct {
+		Lost []string `json:"lost"`
+	}
+	_ = json.Unmarshal(note, &n) // The reader of the note reports its damage.
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if delete(r.lost, key); len(n.Lost) > 0 {
+		r.lost[key] = n.Lost
+	}
+}
+
+// wrote records that the note of this member is in the bucket.
+func (r *recentUploads) wrote(note []byte) {
+	r.takeLosses(noteKey(r.member), note)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.noted = r.now()
+}
+
+// lostByPeers returns the tables that the notes of other members name as lost.
+func (r *recentUploads) lostByPeers() (tables []string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for key, lost := range r.lost {
+		if key != noteKey(r.member) {
+			tables = append(tables, lost...)
+		}
+	}
+	return tables
+}
