@@ -22,6 +22,9 @@ type ObjectInfo struct {
 	Key     string
 	Size    int64
 	ModTime time.Time
+	// Occupied is set by the listing of a directory: the bytes of the blocks that the removal of the object frees. The
+	// last object of a subdirectory also has the blocks of that subdirectory.
+	Occupied int64
 }
 
 // Bucket is a flat store of immutable objects. Keys are UTF-8 without a leading slash; a slash only separates names.

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"logstore/internal/diskbudget"
 )
 
 // dirEntry is one name in a directory.
@@ -32,7 +34,7 @@ func (f *Filesystem) walk(ctx context.Context, dir, rest string, fn func(ObjectI
 	if err != nil {
 		return fmt.Errorf("cannot list objects under %q: %w", dir+rest, err)
 	}
-	for _, e := range entries {
+	for k, e := range entries {
 		if e.isDir() {
 			if err := f.walk(ctx, dir+e.name, "", fn); err != nil {
 				return err
@@ -49,6 +51,11 @@ func (f *Filesystem) walk(ctx context.Context, dir, rest string, fn func(ObjectI
 			}
 			return fmt.Errorf("cannot list objects under %q: %w", dir+rest, err)
 		}
+		if k == len(entries)-1 && dir != "" && rest == "" {
+			if own, err := os.Stat(f.dirPath(dir)); err == nil {
+				info.Occupied += diskbudget.Occupied(own)
+			}
+		}
 		if err := fn(info); err != nil {
 			return err
 		}
@@ -64,7 +71,7 @@ func (f *Filesystem) info(dir string, e dirEntry) (ObjectInfo, error) {
 	if err != nil {
 		return ObjectInfo{}, absent(err)
 	}
-	return ObjectInfo{Key: dir + e.name, Size: info.Size(), ModTime: info.ModTime()}, nil
+	return ObjectInfo{Key: dir + e.name, Size: info.Size(), ModTime: info.ModTime(), Occupied: diskbudget.Occupied(info)}, nil
 }
 
 // ListDirs implements Bucket. A directory without any object in it is not shown, as S3 would not.

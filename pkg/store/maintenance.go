@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -62,8 +63,8 @@ func (s *Store) SyncObjects(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// EachChunk calls fn with all chunks in the directories of filesystem stores and the sizes of their objects, whether an
-// index references them or not.
+// EachChunk calls fn with all chunks in the directories of filesystem stores and the bytes that their objects
+// occupy there, whether an index references them or not.
 func (s *Store) EachChunk(ctx context.Context, fn func(name schema.ChunkName, size int64) error) error {
 	done := map[objstore.Bucket]bool{}
 	for i, o := range s.stores {
@@ -79,7 +80,7 @@ func (s *Store) EachChunk(ctx context.Context, fn func(name schema.ChunkName, si
 			if err != nil {
 				return nil // It is another object.
 			}
-			return fn(name, info.Size)
+			return fn(name, cmp.Or(info.Occupied, info.Size))
 		})
 		if err != nil {
 			return fmt.Errorf("cannot list chunks in %s: %w", o.Bucket.Name(), err)
