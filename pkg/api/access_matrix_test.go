@@ -37,7 +37,7 @@ var accessTable = []struct {
 	{access{scope: auth.Admin}, `
 		GET /services  GET /config  GET /log_level  GET /ingester/prepare_shutdown  GET /compactor/status  GET /memberlist  POST /memberlist
 		GET /ring  GET /distributor/ring  GET /compactor/ring  GET /scheduler/ring  GET /ruler/ring
-		GET /logstore/api/v1/storage  GET /compactor/ui/api/v1/deletes
+		GET /logstore/api/v1/storage  GET /logstore/api/v1/disk  GET /compactor/ui/api/v1/deletes
 		/debug/pprof/  /debug/pprof/cmdline  /debug/pprof/profile  /debug/pprof/symbol  /debug/pprof/trace`},
 	{access{scope: auth.Admin, changes: true}, `
 		POST /log_level  GET /flush  POST /flush  POST /ingester/prepare_shutdown  DELETE /ingester/prepare_shutdown

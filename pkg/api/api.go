@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/internal/diskbudget"
 	"logstore/internal/membudget"
 	"logstore/internal/server"
 	"logstore/internal/trace"
@@ -127,6 +128,8 @@ type Deps struct {
 	// Tenants and Storage are shown on the pages for operators.
 	Tenants func() []TenantReport
 	Storage func(ctx context.Context) (*StorageReport, error)
+	// Disk says who uses the disks of this member.
+	Disk func() []diskbudget.Report
 	// Compactor returns the status of the last compaction as JSON; nil without a compactor.
 	Compactor func() any
 	// Shutdown is the marker that the next stop of the ingester is its last, so that it flushes everything and leaves the

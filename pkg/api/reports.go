@@ -60,6 +60,9 @@ func (a *API) reportRoutes() {
 		}
 		return writeJSON(w, http.StatusOK, report)
 	}), http.MethodGet)
+	a.route("/logstore/api/v1/disk", auth.Admin, func(w http.ResponseWriter, _ *http.Request) error {
+		return writeJSON(w, http.StatusOK, map[string]any{"volumes": a.deps.Disk()})
+	}, http.MethodGet)
 }
 
 // TenantReports compares what each tenant uses with its limits: the streams in memory here, which may be replicas and

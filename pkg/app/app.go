@@ -6,19 +6,17 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"log/slog"
 	"os"
-	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/prometheus/model/labels"
-	"github.com/prometheus/prometheus/tsdb/fileutil"
 
 	"logstore/internal/certs"
+	"logstore/internal/diskbudget"
 	"logstore/internal/membudget"
 	"logstore/internal/server"
 	"logstore/internal/trace"
@@ -60,6 +58,7 @@ type App struct {
 	registry *prometheus.Registry
 	certs    *certs.Metrics
 	memory   *membudget.Budget
+	disk     *diskbudget.Budget
 	tracer   *trace.Tracer
 
 	limits  *limits.Overrides
@@ -127,6 +126,7 @@ func NewIn(env Environment, setup *config.Setup, build api.BuildInfo, log io.Wri
 		fn   func() error
 	}{
 		{"write-ahead log", a.lockWAL},
+		{"disk", a.newDisk},
 		{"limits", a.newLimits},
 		{"caches", a.newCaches},
 		{"storage", a.newStorage},
@@ -146,28 +146,12 @@ func NewIn(env Environment, setup *config.Setup, build api.BuildInfo, log io.Wri
 	} {
 		if err := step.fn(); err != nil {
 			_ = a.unlock() // the first error is returned
-			return nil, fmt.Errorf("cannot build %s: %w", step.name, err)
+			return nil, fmt.Errorf("cannot build %s: %w", step.name, a.explainDirectories(err))
 		}
 		a.states.Set(step.name, "New")
 	}
+	a.warnOfDirectories()
 	return a, nil
-}
-
-// lockWAL locks the directory of the write-ahead log: two processes in one would mix their records and drop each other's.
-func (a *App) lockWAL() error {
-	dir := a.set.Ingester.WALDir
-	if dir == "" {
-		return nil
-	}
-	held, _, err := fileutil.Flock(filepath.Join(dir, "lock"))
-	if err != nil {
-		if errors.Is(err, fs.ErrPermission) {
-			return fmt.Errorf("the directory of the write-ahead log %s (ingester.wal.dir) cannot be written by user %d: %w", dir, os.Getuid(), err)
-		}
-		return fmt.Errorf("cannot lock the write-ahead log in %s (ingester.wal.dir), another process may be using it: %w", dir, err)
-	}
-	a.unlock = held.Release
-	return nil
 }
 
 func (a *App) newLimits() error {
@@ -182,8 +166,8 @@ func (a *App) newLimits() error {
 func (a *App) newIngester() error {
 	deps := ingester.Deps{
 		Store: a.store, Limits: a.limits, Periods: a.periods, LocalStreams: a.localStreams, Changes: a.changes, Answering: a.store.WhileAnswering, Transfer: a.transferOut(),
-		DiskUsage: objstore.DiskSpace,
-		Registry:  a.registry, Log: a.logger.With("component", "ingester"),
+		Disk: a.disk, LogsLost: a.relockWAL,
+		Registry: a.registry, Log: a.logger.With("component", "ingester"),
 	}
 	if a.set.Store.SkipIndexes.Enabled {
 		deps.SkipIndexes = a.store.SkipIndexes()
@@ -266,7 +250,7 @@ func (a *App) newAPI() error {
 		Deletes: a.deletes, DeletedLines: a.hidden.Count, Compactor: func() any { return a.compactor.Status() },
 		Tenants: func() []api.TenantReport {
 			return api.TenantReports(a.ingester.Streams(), a.distributor.Tenants(), a.limits)
-		}, Storage: a.storageReport,
+		}, Storage: a.storageReport, Disk: a.disk.Reports,
 		Shutdown: server.ShutdownMarker(a.set.Server.ShutdownMarker), ShutdownIngester: a.shutdownIngester, LogLevel: a.level, Build: a.build,
 		Logger: a.logger.With("component", "http"), Registerer: a.registry, Gatherer: withFormerNames(a.registry),
 	})
@@ -338,6 +322,7 @@ func (a *App) Run(ctx context.Context) error {
 	parts := server.NewGroup(ctx, a.logger, &a.states)
 	// Bottom up: the last part started is the first one stopped.
 	parts.Start("tracing", a.tracer.Run)
+	parts.Start("disk", a.disk.Run)
 	parts.Start("limits", a.runtime.Run)
 	parts.Start("caches", a.caches.run)
 	parts.Start("ring", a.ring.Run)
@@ -379,7 +364,7 @@ func (a *App) Run(ctx context.Context) error {
 	if a.ingester.HasUnflushed() {
 		a.ring.StayListed()
 	}
-	err = errors.Join(err, parts.Stop("ring", "rpc", "peers", "deletes", "caches", "limits", "tracing"))
+	err = errors.Join(err, parts.Stop("ring", "rpc", "peers", "deletes", "caches", "limits", "disk", "tracing"))
 	if closeErr := errors.Join(a.unlock(), a.buckets.Close()); closeErr != nil {
 		a.logger.Warn("cannot close files", "err", closeErr)
 	}

@@ -86,7 +86,8 @@ func (a *App) flushNow(ctx context.Context) error {
 	return errors.Join(a.ingester.FlushWait(ctx), a.shipper.Flush(ctx))
 }
 
-// chunkDisk returns how full the disk of the first directory with chunks is.
+// chunkDisk returns how full the disk of the first directory with chunks is. Caches do not count: no line is deleted for
+// their sake.
 func (a *App) chunkDisk() (used, size int64, err error) {
 	for _, p := range a.periods {
 		where, err := a.cfg.ObjectStore(p.ObjectStore)
@@ -94,7 +95,8 @@ func (a *App) chunkDisk() (used, size int64, err error) {
 			return 0, 0, err
 		}
 		if where.Kind == config.KindFilesystem {
-			return objstore.DiskSpace(where.Directory)
+			used, cached, size, err := a.disk.Space(where.Directory)
+			return used - cached, size, err
 		}
 	}
 	return 0, 0, errors.New("no period has a filesystem store")

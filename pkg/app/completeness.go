@@ -8,7 +8,6 @@ import (
 
 	"logstore/pkg/cluster"
 	"logstore/pkg/cluster/completeness"
-	"logstore/pkg/objstore"
 )
 
 // indexUploadDelay bounds the time from the flush of a chunk to the upload of its index rows.
@@ -64,8 +63,8 @@ func (a *App) flushedBefore() time.Time {
 	return flushed
 }
 
-// freeForHints returns the free space on the disk of the hints, if the system tells it.
+// freeForHints returns the free space on the disk of the hints, if the system tells it. Caches count as free.
 func (a *App) freeForHints() (int64, bool) {
-	used, size, err := objstore.DiskSpace(a.set.Distributor.HintsDir)
-	return size - used, err == nil
+	used, cached, size, err := a.disk.Space(a.set.Distributor.HintsDir)
+	return size - used + cached, err == nil
 }

@@ -32,7 +32,7 @@ func (a *App) newStorage() error {
 	index = a.notices.WithoutRevoked(index...)
 	deps := shipper.Deps{
 		Periods: a.periods, Bucket: func(i int) objstore.Bucket { return index[i] }, Uploading: a.writeSkipIndexes, Uploaded: a.notifyIndexChanged,
-		Transfer: a.indexTransfer(), Logger: a.logger.With("component", "shipper"), Registerer: a.registry,
+		Transfer: a.indexTransfer(), Disk: a.disk, Logger: a.logger.With("component", "shipper"), Registerer: a.registry,
 	}
 	if a.shipper, err = shipper.New(a.set.Index, deps); err != nil {
 		return err

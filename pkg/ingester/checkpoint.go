@@ -56,10 +56,13 @@ func (i *Ingester) runWALTruncator(ctx context.Context) {
 	ticker := time.NewTicker(i.cfg.CheckpointPeriod)
 	defer ticker.Stop()
 	for {
+		i.continueDrain(ctx)
 		begin := time.Now()
 		i.truncateLogs()
 		// A truncation visits all chunks. With very many streams, one for each new segment takes a tenth of the CPU time.
 		pause := min(20*time.Since(begin), time.Second)
+		i.releasePages()
+		i.endDrain()
 		if size := i.data.Size(); size > i.cfg.WALSize {
 			i.checkpoint(ctx, i.cutoff(size))
 			i.truncateLogs()
@@ -251,6 +254,12 @@ func (i *Ingester) logCheckpoint(p *memChunk, seqs seqSet, from, to int) (uint64
 	c := p.b.Chunk()
 	s.mu.Unlock()
 	c.Blocks = c.Blocks[from:to]
+	return i.logBlocks(p, seqs, c)
+}
+
+// logBlocks writes blocks of a chunk, which have the batches seqs, to the log of checkpoints, and returns the segment.
+func (i *Ingester) logBlocks(p *memChunk, seqs seqSet, c *chunk.Chunk) (uint64, error) {
+	s := p.stream
 	c.Tenant, c.Labels, c.Fingerprint = s.tenant.name, s.labels, schema.Fingerprint(s.labels)
 	object, _, err := chunk.Marshal(c, chunk.Options{Encoding: i.cfg.Encoding, BlockSize: i.cfg.BlockSize})
 	if err != nil {

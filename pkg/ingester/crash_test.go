@@ -422,6 +422,7 @@ func TestFullDisk(t *testing.T) {
 	dir := t.TempDir()
 	disk := &diskFS{FS: wal.OS}
 	store := newMemStore()
+	store.putObject = bucketIsDown // A full disk causes a flush.
 	n := start(t, testConfig(dir), store, disk)
 	kept := app("a", at(1, "kept"))
 	n.push("t", kept)
@@ -439,8 +440,10 @@ func TestFullDisk(t *testing.T) {
 	n = start(t, testConfig(dir), store, disk)
 	require.Equal(t, expect("t", kept), inMemory(t, n.Ingester, "t"))
 	require.ErrorIs(t, n.Push(context.Background(), "t", []writeapi.Stream{app("a", at(2, "refused"))}), wal.ErrNoSpace)
-	require.NoError(t, n.FlushWait(context.Background()))
+	store.set(func() { store.putObject = nil })
+	require.Eventually(t, func() bool { return n.logBytes() == 0 && !n.drain.active.Load() }, waitLong, waitShort)
 	require.Equal(t, expect("t", kept), store.all(t))
+	store.set(func() { store.putObject = bucketIsDown })
 	disk.full.Store(false)
 	after := app("a", at(3, "after"))
 	n.push("t", after)

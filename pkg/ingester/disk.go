@@ -8,12 +8,19 @@ import (
 	"sync/atomic"
 	"time"
 
+	"logstore/internal/diskbudget"
 	"logstore/pkg/wal"
 )
 
-// diskCheck is the time between two checks of the disk of the logs. The pushes of that time have to fit into the
-// reserved space.
+// diskCheck is the time between two checks of the disk of the logs.
 const diskCheck = time.Second
+
+// Pushes check the disk as well, when they have logged 1/checkShare of the room that the last check found, or at least
+// leastCheck bytes. So a fast writer cannot fill a small disk between two checks.
+const (
+	checkShare = 8
+	leastCheck = 64 << 10
+)
 
 // diskCheckFull is the minimum time between two checks while the disk is full: pushes then trigger checks, so that they
 // are accepted soon after there is space again.
@@ -26,6 +33,8 @@ type disk struct {
 	free atomic.Int64  // bytes
 	full atomic.Bool   // pushes are rejected
 	at   atomic.Int64  // time of the last check, in nanoseconds
+	// unchecked is the number of bytes that pushes may log before the next check.
+	unchecked atomic.Int64
 
 	reading sync.Mutex // held during a check, including the system call
 }
@@ -42,40 +51,71 @@ func (c *Config) isFull(was bool, used float64, free int64) bool {
 	return c.DiskFull > 0 && used > limit && (c.DiskSpare == 0 || free < spare)
 }
 
-// runDisk checks the disk periodically until ctx ends.
+// DiskLimit returns the usage of the disk of the logs at which pushes are rejected.
+func (c *Config) DiskLimit() diskbudget.Limit {
+	return diskbudget.Limit{Share: c.DiskFull, Spare: c.DiskSpare}
+}
+
+// runDisk checks the disk and the files of the logs periodically until ctx ends.
 func (i *Ingester) runDisk(ctx context.Context) {
 	ticker := time.NewTicker(diskCheck)
 	defer ticker.Stop()
-	for ctx.Err() == nil && i.readDiskUsage() {
+	for tick := 1; ; tick++ {
 		select {
 		case <-ticker.C:
 		case <-ctx.Done():
+			return
+		}
+		i.readDiskUsage()
+		if tick%verifyTicks == 0 {
+			i.verifyLogs()
+		}
+		if i.drain.active.Load() || i.drain.wanted.Load() || i.lostSegments() > i.drain.lostSeen.Load() {
+			notify(i.walSignal)
 		}
 	}
 }
 
-// readDiskUsage updates the disk usage. It returns false if the system does not report it.
+// logged counts the bytes of a push, and checks the disk if that is due.
+func (i *Ingester) logged(bytes int) {
+	if left := i.disk.unchecked.Add(-int64(bytes)); left < 0 && left+int64(bytes) >= 0 {
+		i.readDiskUsage()
+	}
+}
+
+// readDiskUsage updates the disk usage, and asks for a drain if the logs are short of room. Caches are no reason to
+// reject a push: they are asked for their space, and do not count. It returns false if the system reports no usage.
 func (i *Ingester) readDiskUsage() bool {
 	i.disk.reading.Lock()
 	defer i.disk.reading.Unlock()
 	i.disk.at.Store(time.Now().UnixNano())
-	used, size, err := i.diskUsage(i.cfg.WALDir)
-	if err != nil || size <= 0 {
-		i.log.Debug("cannot read WAL disk usage", "err", err)
+	used, cached, size, err := i.budget.Space(i.cfg.WALDir)
+	if err != nil {
 		i.disk.full.Store(false)
+		i.disk.unchecked.Store(math.MaxInt64)
 		return false
 	}
-	share, free := float64(used)/float64(size), size-used
-	i.disk.used.Store(math.Float64bits(share))
+	limit := i.cfg.DiskLimit().Bytes(size)
+	room := limit - (used - cached)
+	i.disk.unchecked.Store(max(room/checkShare, leastCheck))
+	if cached > 0 && limit-used < room/checkShare+leastCheck {
+		i.budget.Trim()
+	}
+	i.disk.used.Store(math.Float64bits(float64(used) / float64(size)))
+	share, free := float64(used-cached)/float64(size), size-used+cached
 	i.disk.free.Store(free)
 	was := i.disk.full.Load()
 	full := i.cfg.isFull(was, share, free)
 	i.disk.full.Store(full)
+	if logs := i.logBytes(); full && logs > 0 || logs > max(room, size/leastDrainShare) {
+		i.wantDrain()
+	}
 	switch {
 	case full && !was:
 		i.log.Error("WAL disk nearly full, rejecting pushes",
 			"dir", i.cfg.WALDir, "used", percent(share), "free_mb", free>>20, "disk_full_threshold", i.cfg.DiskFull)
 	case was && !full:
+		i.flushes.now() // Flushes that failed for lack of space need not wait for the end of their backoff.
 		i.log.Info("WAL disk has space again, accepting pushes", "dir", i.cfg.WALDir,
 			"used", percent(share), "free_mb", free>>20)
 	}

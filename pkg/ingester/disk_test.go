@@ -14,6 +14,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 
+	"logstore/internal/diskbudget"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/limits"
 	"logstore/pkg/push/writeapi"
@@ -78,14 +79,14 @@ func TestDiskThreshold(t *testing.T) {
 		cfg.DiskFull, cfg.DiskSpare = 0.9, 0
 		lim, err := limits.New(testLimits())
 		require.NoError(t, err)
-		log, reg := &logText{}, prometheus.NewRegistry()
-		i, err := New(cfg, Deps{Store: newMemStore(), Limits: lim, Periods: schema.Periods{schema.DefaultPeriod}, Registry: reg,
-			Log: slog.New(slog.NewTextHandler(log, nil)), DiskUsage: func(dir string) (int64, int64, error) {
+		log, reg, store := &logText{}, prometheus.NewRegistry(), newMemStore()
+		i, err := New(cfg, Deps{Store: store, Limits: lim, Periods: schema.Periods{schema.DefaultPeriod}, Registry: reg,
+			Log: slog.New(slog.NewTextHandler(log, nil)), Disk: diskbudget.New(diskbudget.Deps{Space: func(dir string) (int64, int64, error) {
 				if dir != cfg.WALDir {
 					return 0, 0, errors.New("another directory")
 				}
-				return used.Load(), 100, nil
-			}})
+				return used.Load() << 20, 100 << 20, nil
+			}})})
 		require.NoError(t, err)
 		n := &node{Ingester: i, t: t, reg: reg, lim: lim, done: make(chan error, 1)}
 		n.run()
@@ -107,7 +108,8 @@ func TestDiskThreshold(t *testing.T) {
 		}
 		require.EqualValues(t, 1, value(t, n, "logstore_ingester_wal_disk_full"))
 		require.GreaterOrEqual(t, value(t, n, "loki_ingester_wal_disk_full_failures_total"), 5.0)
-		require.Contains(t, inMemory(t, n.Ingester, "t"), expect("t", kept)[0], "reads go on")
+		synctest.Wait()
+		require.Contains(t, append(inMemory(t, n.Ingester, "t"), store.all(t)...), expect("t", kept)[0], "reads go on")
 		used.Store(89)
 		require.True(t, n.readDiskUsage())
 		require.Error(t, more(), "hardly better")

@@ -36,6 +36,12 @@
 // Backpressure: pushes wait while too many bytes are not compressed, and are rejected beyond the memory limit
 // (memory.go) and before the disk of the logs is full (disk.go), since a flush needs some free space.
 //
+// # Drain
+//
+// If the logs take more than half of the room that they have on their disk, or a write finds the disk full, all chunks
+// are flushed, and the segments that they needed are removed (drain.go). The same follows when somebody else has removed
+// segments. Then the chunks are also written to the log again, since the bucket may be unavailable (lost_logs.go).
+//
 // # Flush
 //
 // A closed chunk passes a pipeline of goroutines and queues, with a diagram in flush.go: compress its blocks, store the

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"logstore/internal/backoff"
+	"logstore/internal/diskbudget"
 	"logstore/internal/failpoint"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/compress"
@@ -203,6 +204,9 @@ func (i *Ingester) retry(ctx context.Context, p *memChunk, what string, err erro
 	if ctx.Err() != nil {
 		return
 	}
+	if diskbudget.IsFull(err) && i.data != nil {
+		i.budget.Evacuate(i.cfg.WALDir) // The bucket may be a directory that shares a quota with the caches.
+	}
 	p.attempts++
 	i.metrics.flushFailures.Inc()
 	pause := backoff.Delay(i.cfg.MinBackoff, i.cfg.MaxBackoff, p.attempts-1)
@@ -214,6 +218,7 @@ func (i *Ingester) retry(ctx context.Context, p *memChunk, what string, err erro
 func (i *Ingester) runIndexer(ctx context.Context) {
 	var batch []*memChunk
 	for {
+		clear(batch) // Flushed chunks would keep the files of their pages open.
 		batch = batch[:0]
 		select {
 		case p := <-i.rows:

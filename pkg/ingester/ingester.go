@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/internal/diskbudget"
 	"logstore/pkg/cache/dataversion"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/schema"
@@ -63,8 +64,10 @@ type Deps struct {
 	// Replaced reports whether a chunk with that content key was rewritten for a delete request: readers still filter
 	// the deleted lines from it, and its object will be removed. nil: none was.
 	Replaced func(tenant, contentKey string) bool
-	// DiskUsage returns the used bytes and the size of the disk of a directory; nil: it is not checked.
-	DiskUsage func(dir string) (used, size int64, err error)
+	// Disk is the budget of the disks; nil: only writes to the logs notice a full disk or a lost segment.
+	Disk *diskbudget.Budget
+	// LogsLost, if not nil, is called after segments of the logs were found removed or replaced.
+	LogsLost func()
 	// FS is the file system of the logs; nil: wal.OS.
 	FS       wal.FS
 	Registry prometheus.Registerer
@@ -113,7 +116,8 @@ type Ingester struct {
 	transfer    Transfer
 	isSecondary func(tenant string, hash uint64) bool
 	replaced    func(tenant, contentKey string) bool
-	diskUsage   func(dir string) (used, size int64, err error)
+	budget      *diskbudget.Budget
+	logsLost    func()
 	log         *slog.Logger
 	metrics     *metrics
 
@@ -132,6 +136,7 @@ type Ingester struct {
 	// observers has an *Observer for each subscriber of pushes.
 	observers sync.Map
 	disk      disk
+	drain     drain
 
 	state atomic.Int32
 	// keepUnflushed is set if a shutdown must not flush.
@@ -170,7 +175,8 @@ func New(cfg Config, deps Deps) (*Ingester, error) {
 	}
 	i := &Ingester{
 		cfg: cfg.withDefaults(), store: deps.Store, skipIndexes: deps.SkipIndexes, limits: deps.Limits, periods: deps.Periods, local: deps.LocalStreams,
-		changes: deps.Changes, answering: deps.Answering, transfer: deps.Transfer, isSecondary: deps.IsSecondary, replaced: deps.Replaced, diskUsage: deps.DiskUsage,
+		changes: deps.Changes, answering: deps.Answering, transfer: deps.Transfer, isSecondary: deps.IsSecondary, replaced: deps.Replaced,
+		budget: deps.Disk, logsLost: deps.LogsLost,
 		log: deps.Log, streams: newStreamMap(), seals: newQueue[sealJob](), flushes: newFlushQueue(),
 		rows: make(chan *memChunk, 1024), memorySignal: make(chan struct{}, 1), walSignal: make(chan struct{}, 1),
 	}
@@ -203,7 +209,12 @@ func (i *Ingester) openLogs(fs wal.FS) error {
 		{"parts", i.cfg.WALSegmentSize / 4, &i.checkpoints},
 		{"marks", max(i.cfg.WALSegmentSize/64, 4096), &i.flushed},
 	} {
-		w, err := wal.Open(wal.Config{Dir: filepath.Join(i.cfg.WALDir, l.name), SegmentSize: max(l.size, 4096), Sync: i.cfg.WALSync}, fs)
+		w, err := wal.Open(wal.Config{
+			Dir:         filepath.Join(i.cfg.WALDir, l.name),
+			SegmentSize: max(l.size, 4096),
+			Sync:        i.cfg.WALSync,
+			MakeRoom:    i.budget.Evacuate,
+		}, fs)
 		if err != nil {
 			return fmt.Errorf("cannot open the log %q: %w", l.name, err)
 		}
@@ -252,7 +263,8 @@ func (i *Ingester) Run(ctx context.Context) error {
 	flushers.Go(func() { i.runUnspiller(work) })
 	flushers.Go(func() { i.runIndexer(work) })
 	flushers.Go(func() { i.runMemory(work) })
-	if i.data != nil && i.diskUsage != nil && i.readDiskUsage() {
+	if i.data != nil && i.budget != nil {
+		i.readDiskUsage()
 		flushers.Go(func() { i.runDisk(work) })
 	}
 

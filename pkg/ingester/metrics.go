@@ -110,6 +110,10 @@ func (m *metrics) ofLogs(c promauto.Factory, i *Ingester) {
 	}
 	stat("loki_ingester_wal_records_logged_total", "Total number of records written to the WAL, one for each push.", func(s wal.Stats) int64 { return s.Records })
 	stat("loki_ingester_wal_logged_bytes_total", "Total number of bytes written to the WAL.", func(s wal.Stats) int64 { return s.Bytes })
+	c.NewCounterFunc(prometheus.CounterOpts{
+		Name: "logstore_ingester_wal_lost_segments_total",
+		Help: "Total number of WAL segments that somebody else removed, replaced or cut while the process ran.",
+	}, func() float64 { return float64(i.lostSegments()) })
 	stat("logstore_ingester_wal_writes_total", "Total number of group commits to the WAL: write calls, each with the records of concurrent pushes.", func(s wal.Stats) int64 { return s.Writes })
 }
 
@@ -155,6 +159,7 @@ const walErrorPeriod = 30 * time.Second
 func (i *Ingester) logFailed(err error) {
 	if errors.Is(err, wal.ErrNoSpace) {
 		i.metrics.diskFull.Inc()
+		i.wantDrain()
 	} else {
 		i.metrics.logFailures.Inc()
 	}

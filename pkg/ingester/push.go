@@ -200,6 +200,7 @@ func (i *Ingester) logPush(ps *pushState) (uint64, error) {
 		at, err := i.data.Append(ps.enc.buf, seg)
 		if err == nil {
 			i.logWorks()
+			i.logged(len(ps.enc.buf))
 			break
 		}
 		i.inflight.end(seg)

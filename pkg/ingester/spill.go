@@ -83,6 +83,7 @@ func (i *Ingester) writeSpill(w *spill) error {
 		i.accountLocked(p)
 		s.mu.Unlock()
 	}
+	clear(w.items)
 	w.items, w.data = w.items[:0], w.data[:0]
 	return err
 }

@@ -103,6 +103,7 @@ func TestPagesOnAFullDisk(t *testing.T) {
 	dir := t.TempDir()
 	disk := &partsFull{diskFS: diskFS{FS: osFS}}
 	store := newMemStore()
+	store.putObject = bucketIsDown // A full disk causes a flush.
 	cfg := manyConfig(dir)
 	cfg.WALSegmentSize = 64 << 10
 	n := start(t, cfg, store, disk)
@@ -120,6 +121,7 @@ func TestPagesOnAFullDisk(t *testing.T) {
 	n.end()
 	n = start(t, manyConfig(dir), store, nil)
 	require.Equal(t, sorted(want), sorted(inMemory(t, n.Ingester, "t")))
+	store.set(func() { store.putObject = nil })
 	require.NoError(t, n.FlushWait(context.Background()))
 	require.Equal(t, sorted(want), sorted(store.all(t)))
 	n.end()

@@ -1,0 +1,127 @@
+package app
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"syscall"
+
+	"github.com/prometheus/prometheus/tsdb/fileutil"
+
+	"logstore/internal/diskbudget"
+	"logstore/pkg/config"
+)
+
+// ownerBucket is the owner of a filesystem store in the budget of the disk.
+const ownerBucket = "bucket"
+
+// directory is a configured directory that the process writes to.
+type directory struct {
+	key  string
+	path string
+	// owner is its name in the reports of the disk. It is empty for a directory with caches.
+	owner string
+}
+
+// directories returns the configured directories. Some may have an empty path.
+func (a *App) directories() []directory {
+	set := a.set
+	dirs := []directory{
+		{"common.path_prefix", a.cfg.Common.PathPrefix, ""},
+		{"ingester.wal.dir", set.Ingester.WALDir, "wal"},
+		{"storage_config.boltdb_shipper.active_index_directory", set.Index.ActiveIndexDirectory, "index_heads"},
+		{"storage_config.tsdb_shipper.active_index_directory", set.Index.TSDBActiveDirectory, "index_heads"},
+		{"storage_config.boltdb_shipper.cache_location", set.Index.CacheLocation, ""},
+		{"storage_config.tsdb_shipper.cache_location", set.Index.TSDB.CacheLocation, ""},
+		{"compactor.working_directory", a.cfg.Compactor.WorkingDirectory, "compactor"},
+		{"ruler.wal.dir", set.RemoteWrite.Dir, "ruler_wal"},
+		{"ruler.rule_path", set.Rules.StateDirectory, ""},
+	}
+	for _, b := range set.Buckets {
+		if b.Kind == config.KindFilesystem && b.Directory != "" {
+			dirs = append(dirs, directory{"the directory of a filesystem store", b.Directory, ownerBucket})
+		}
+	}
+	if set.Rules.Kind == config.KindFilesystem {
+		dirs = append(dirs, directory{"the directory of the rules", set.Rules.Directory, ""})
+	}
+	return dirs
+}
+
+// check returns an error if a file, or a link that leads nowhere, stands where the directory or one above it has to be.
+func (d directory) check() error {
+	if d.path == "" {
+		return nil
+	}
+	for path := filepath.Clean(d.path); filepath.Dir(path) != path; path = filepath.Dir(path) {
+		if _, err := os.Lstat(path); err != nil {
+			continue
+		}
+		what := "a file"
+		switch info, err := os.Stat(path); {
+		case errors.Is(err, fs.ErrNotExist):
+			what = "a link to something that does not exist"
+		case err != nil || info.IsDir():
+			return nil
+		}
+		return fmt.Errorf("%s is %s, but %s is %s, not a directory: remove it, or configure another path",
+			d.key, d.path, path, what)
+	}
+	return nil
+}
+
+// explainDirectories returns the cause of a failed start if that is a configured path which is no directory, else err.
+func (a *App) explainDirectories(err error) error {
+	if errors.Is(err, syscall.ENOTDIR) || errors.Is(err, fs.ErrExist) || errors.Is(err, fs.ErrNotExist) {
+		for _, d := range a.directories() {
+			if cause := d.check(); cause != nil {
+				return fmt.Errorf("%w (%w)", cause, err)
+			}
+		}
+	}
+	return err
+}
+
+// warnOfDirectories logs the configured paths that are no directories, although the start did not need them.
+func (a *App) warnOfDirectories() {
+	for _, d := range a.directories() {
+		if err := d.check(); err != nil {
+			a.logger.Error("configured directory cannot be used", "err", err)
+		}
+	}
+}
+
+// lockWAL locks the directory of the write-ahead log: two processes in one would mix their records and drop each
+// other's.
+func (a *App) lockWAL() error {
+	dir := a.set.Ingester.WALDir
+	if dir == "" {
+		return nil
+	}
+	held, _, err := fileutil.Flock(filepath.Join(dir, "lock"))
+	switch {
+	case err == nil:
+		a.unlock = held.Release
+		return nil
+	case errors.Is(err, fs.ErrPermission):
+		return fmt.Errorf("the directory of the write-ahead log %s (ingester.wal.dir) cannot be written by user %d: %w",
+			dir, os.Getuid(), err)
+	case errors.Is(err, syscall.ENOTDIR), errors.Is(err, fs.ErrExist), errors.Is(err, fs.ErrNotExist),
+		errors.Is(err, syscall.EISDIR), errors.Is(err, syscall.EROFS), diskbudget.IsFull(err):
+		return fmt.Errorf("cannot create the lock of the write-ahead log in %s (ingester.wal.dir): %w", dir, err)
+	}
+	return fmt.Errorf("cannot lock the write-ahead log in %s (ingester.wal.dir), another process may be using it: %w",
+		dir, err)
+}
+
+// relockWAL locks the directory of the write-ahead log again after it was removed or replaced, with the file of the
+// lock. The ingester calls it, and has ended before Run releases the lock.
+func (a *App) relockWAL() {
+	_ = a.unlock() // The lock may be on a file that no other process can open any more.
+	a.unlock = func() error { return nil }
+	if err := a.lockWAL(); err != nil {
+		a.logger.Error("cannot lock WAL again", "err", err)
+	}
+}

@@ -1,0 +1,88 @@
+package ingester
+
+import (
+	"context"
+	"slices"
+
+	"logstore/pkg/wal"
+)
+
+// verifyTicks is the number of checks of the disk between two comparisons of the logs with their directories. Each
+// write checks the segment that it goes to.
+const verifyTicks = 2
+
+func (i *Ingester) logs() []*wal.Log {
+	if i.data == nil {
+		return nil
+	}
+	return []*wal.Log{i.data, i.checkpoints, i.flushed}
+}
+
+// verifyLogs looks for segments that somebody else has removed or cut.
+func (i *Ingester) verifyLogs() {
+	for _, l := range i.logs() {
+		if err := l.Verify(); err != nil {
+			i.log.Debug("cannot compare the WAL with its directory", "err", err)
+		}
+	}
+}
+
+// lostSegments returns the number of segments that were lost since the start.
+func (i *Ingester) lostSegments() (n int64) {
+	for _, l := range i.logs() {
+		n += l.Stats().Lost
+	}
+	return n
+}
+
+// noticeLostSegments reports whether segments were lost since its last call, and logs that.
+func (i *Ingester) noticeLostSegments() bool {
+	if i.lostSegments() == i.drain.lostSeen.Load() {
+		return false
+	}
+	i.verifyLogs() // The others may be gone as well, and one drain serves them all.
+	lost := i.lostSegments()
+	i.log.Error("WAL segments were removed or replaced, logging and flushing their entries again",
+		"dir", i.cfg.WALDir, "segments", lost-i.drain.lostSeen.Swap(lost))
+	if i.logsLost != nil {
+		i.logsLost()
+	}
+	return true
+}
+
+// relog writes each of the closed chunks to the log of checkpoints as a whole, unless its flush comes first. The next
+// round of the drain has the chunks that are left.
+func (i *Ingester) relog(ctx context.Context, chunks []*memChunk) {
+	for _, p := range chunks {
+		if ctx.Err() != nil || i.relogChunk(p) != nil {
+			return
+		}
+	}
+}
+
+// relogChunk writes a checkpoint with all entries of a closed chunk, which then needs no older segment. If a replay also
+// finds some of the entries in an older segment, they are duplicates, which queries and flushes drop.
+func (i *Ingester) relogChunk(p *memChunk) error {
+	s := p.stream
+	s.mu.Lock()
+	skip, seqs := p.state == chunkIndexed || p.checkpointing != 0, slices.Clone(p.seqs)
+	s.mu.Unlock()
+	if skip {
+		return nil
+	}
+	c, err := i.assemble(p, nil)
+	if err != nil || len(c.Blocks) == 0 {
+		return nil //nolint:nilerr // The flush reports a damaged page, and the other chunks are not affected.
+	}
+	defer i.holdCheckpoints()()
+	seg, err := i.logBlocks(p, seqs, c.Chunk)
+	if err != nil {
+		return err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if p.state != chunkIndexed {
+		p.fresh, p.segment, p.unlogged, p.checkpoint = nil, 0, 0, seg
+	}
+	return nil
+}
