@@ -2,6 +2,7 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { base, json } from '../api';
 import licences from '../licences.txt?url&no-inline';
 import type { Place } from '../url';
+import { DiskPart, diskState, useDisk } from './disk';
 import { MembersPart, membersState, useMembers } from './members';
 import './operate.css';
 import { parts } from './parts';
@@ -10,11 +11,12 @@ import { RulesPart, rulesState, useRules } from './rules';
 import { StoragePart, storageState, useCompactor, useStorage } from './storage';
 import { TenantsPart, tenantsState, useTenants } from './tenants';
 
-// OperatePage shows how the store is: rules, members, queries, storage and tenants, with the state of each on top.
+// OperatePage shows how the store is: rules, members, queries, storage, disk and tenants, with the state of each on top.
 export function OperatePage({ place }: { place: Place }) {
   const rules = useRules(), members = useMembers(), queries = useQueries(), storage = useStorage(), compactor = useCompactor(), tenants = useTenants();
+  const disk = useDisk();
   const box = useRef<HTMLDivElement>(null);
-  const ready = [rules, members, queries, storage, tenants].every((p) => p.data !== undefined || p.error);
+  const ready = [rules, members, queries, storage, disk, tenants].every((p) => p.data !== undefined || p.error);
   useEffect(() => {
     // Parts grow when they are loaded: the one that was asked for comes to the top then, too.
     const part = box.current?.querySelector<HTMLElement>(`#${parts[place.page] || 'none'}`);
@@ -23,6 +25,7 @@ export function OperatePage({ place }: { place: Place }) {
   const sums: [string, string, [string, string] | undefined, string | undefined][] = [
     ['rules', 'Rules', rules.data && rulesState(rules.data), rules.error], ['ring', 'Members', members.data && membersState(members.data), members.error],
     ['queries', 'Queries', queries.data && queriesState(queries.data), queries.error], ['storage', 'Storage', storage.data && storageState(storage.data, compactor.data), storage.error],
+    ['disk', 'Disk', disk.data && diskState(disk.data), disk.error],
     ['tenants', 'Tenants', tenants.data && tenantsState(tenants.data), tenants.error],
   ];
   return (
@@ -35,7 +38,7 @@ export function OperatePage({ place }: { place: Place }) {
         <RulesPart poll={rules} />
         <MembersPart poll={members} compacts={!!compactor.data} />
         <div class="two">
-          <div><QueriesPart poll={queries} /><TenantsPart poll={tenants} /></div>
+          <div><QueriesPart poll={queries} /><TenantsPart poll={tenants} /><DiskPart poll={disk} /></div>
           <div><StoragePart poll={storage} compactor={compactor.data} members={members.data?.shards?.length ?? 0} /></div>
         </div>
         <ProcessPart />
