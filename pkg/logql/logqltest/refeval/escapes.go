@@ -2,6 +2,7 @@ package refeval
 
 import (
 	"encoding/json"
+	"fmt"
 	"regexp"
 	"strings"
 )
@@ -9,6 +10,7 @@ import (
 var (
 	quotedString = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
 	escape       = regexp.MustCompile(`\\.`)
+	control      = regexp.MustCompile(`[\x00-\x1f]`)
 	// Characters for private use hide backslashes and escaped quotes from encoding/json.
 	hideEscapes = strings.NewReplacer(`\\`, "\ue000\ue000", `\"`, "\ue000\ue001", `\`, "\ue000")
 	showEscapes = strings.NewReplacer("\ue000", `\`, "\ue001", `"`)
@@ -31,6 +33,8 @@ func hideInvalidEscapes(text string) string {
 // not have: \' is an apostrophe, and a string with any other one is invalid and stays as it is written.
 func unquote(quoted string) (value string, valid bool) {
 	plain := escape.ReplaceAllStringFunc(quoted, func(e string) string { return strings.Replace(e, `\'`, "'", 1) })
+	// Unlike JSON, logfmt has control characters within quotes.
+	plain = control.ReplaceAllStringFunc(plain, func(c string) string { return fmt.Sprintf(`\u%04x`, c[0]) })
 	if json.Unmarshal([]byte(plain), &value) == nil {
 		return value, true
 	}

@@ -139,6 +139,8 @@ func (l *Line) unpack() {
 // pair matches key=value, where the value may be quoted, or a key alone.
 var (
 	pair = regexp.MustCompile(`^([^\x00-\x20="]+)(=("(?:[^"\\]|\\.)*"|[^\x00-\x20="]*))?(?:[\x00-\x20]|$)`)
+	// gluedPair matches a pair with a quoted value that the next pair follows without a blank.
+	gluedPair = regexp.MustCompile(`^([^\x00-\x20="]+)(=("(?:[^"\\]|\\.)*"))`)
 	// loosePair also matches a quoted value that is cut off, and a bare value with quotes or equals signs.
 	loosePair = regexp.MustCompile(`^([^\x00-\x20="]+)(=("(?:[^"\\]|\\.)*$|[^\x00-\x20"][^\x00-\x20]*))`)
 	broken    = regexp.MustCompile(`^[^\x00-\x20]+`)
@@ -152,6 +154,9 @@ func (l *Line) logfmt(s *syntax.LogfmtParser) {
 	rest := strings.TrimLeft(l.Text, blanks)
 	for ; rest != ""; rest = strings.TrimLeft(rest, blanks) {
 		m := pair.FindStringSubmatch(rest)
+		if m == nil {
+			m = gluedPair.FindStringSubmatch(rest)
+		}
 		if m == nil && !s.Strict {
 			m = loosePair.FindStringSubmatch(rest)
 			if m != nil && foreign && strings.Contains(m[3], `"`) {
