@@ -25,7 +25,9 @@ func (w *world) litter(placed map[string]bool) {
 		ext := path.Ext(name)
 		stem := strings.TrimSuffix(name, ext)
 		files := map[string][]byte{}
-		for _, other := range []string{".DS_Store", "Thumbs.db", "._" + name, "@eaDir/" + name, "sub_$folder$", "README"} {
+		for _, other := range []string{
+			".DS_Store", "Thumbs.db", "._" + name, "@eaDir/" + name, "sub_$folder$", "README",
+		} {
 			files[dir+other] = []byte("\x00\x00\x00\x01Bud1")
 		}
 		for _, other := range []string{

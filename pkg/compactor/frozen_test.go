@@ -186,7 +186,8 @@ func TestFrozenPass(t *testing.T) {
 			"put " + manifestPrefix, "delete " + manifestPrefix, "put " + marksPrefix, "delete " + marksPrefix,
 			"put " + retentionKey, "put __logstore__/deletes/replaced/", "delete __logstore__/deletes/add/",
 		} {
-			require.True(t, slices.ContainsFunc(requests, func(r string) bool { return strings.HasPrefix(r, prefix) }), prefix)
+			reached := slices.ContainsFunc(requests, func(r string) bool { return strings.HasPrefix(r, prefix) })
+			require.True(t, reached, prefix)
 		}
 		for n, request := range requests {
 			// After a read the guard stops the next write, so the writes are what differs. The index stores take turns

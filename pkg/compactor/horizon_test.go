@@ -75,7 +75,9 @@ func TestHorizonUnknown(t *testing.T) {
 // again much later. The late write does not let the second mistake take effect at once.
 func TestLateRetention(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, func(cfg *Config, _ *limits.Limits) { cfg.RetentionEnabled, cfg.ShortenAfter = true, time.Hour })
+		w := newWorld(t, func(cfg *Config, _ *limits.Limits) {
+			cfg.RetentionEnabled, cfg.ShortenAfter = true, time.Hour
+		})
 		w.fill("acme", "a", time.Now().Add(-5*24*time.Hour), 1)
 		w.settle()
 		require.NoError(t, w.comp.lock.release(t.Context()))

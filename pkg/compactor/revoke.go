@@ -37,7 +37,8 @@ func (c *Compactor) revoke(ctx context.Context, upload *notice) (*notice, error)
 			return nil, err
 		}
 		if current != nil && len(missing) == len(files) {
-			c.logger.Warn("upload of an earlier pass unfinished, index files revoked", "files", len(files), "key", files[0])
+			c.logger.Warn("upload of an earlier pass unfinished, index files revoked",
+				"files", len(files), "key", files[0])
 			return current, upload.remove(ctx)
 		}
 		outdated := current
