@@ -132,7 +132,11 @@ func DiffMetric(entries []refeval.Entry, p engine.Params, answer Answer) string 
 func names(err string, unread []string) bool {
 	plain := func(s string) string { return strings.ReplaceAll(s, `\`, "") }
 	return !strings.Contains(err, "SampleExtractionErr") && !strings.Contains(err, "LabelFilterErr") ||
-		slices.ContainsFunc(unread, func(v string) bool { return strings.Contains(plain(err), plain(strconv.Quote(v))) })
+		slices.ContainsFunc(unread, func(v string) bool {
+			_, asDuration := time.ParseDuration(v) // which quotes bytes beyond ASCII in its own way
+			return strings.Contains(plain(err), plain(strconv.Quote(v))) ||
+				asDuration != nil && strings.Contains(err, asDuration.Error())
+		})
 }
 
 func clip(v any) string {
