@@ -167,7 +167,8 @@ func TestHintsFormat(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, 1, got.push.Streams)
 		require.Equal(t, message, got.push.Message())
-		require.Equal(t, []any{rec.at.UnixMilli(), true, "acme", holders}, []any{got.at.UnixMilli(), got.limited, got.tenant, got.holders})
+		got.push = rpc.PushParts{}
+		require.Equal(t, rec, got)
 		for i := range 20 {
 			_, err := readHint(b[:i])
 			require.Error(t, err, i)

@@ -69,10 +69,10 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 }
 
 // register registers the gauge of under-replicated streams in the hints.
-func (o *hintStore) register(reg prometheus.Registerer) {
+func (h *hintStore) register(reg prometheus.Registerer) {
 	promauto.With(reg).NewGaugeFunc(prometheus.GaugeOpts{
-		Name: "logstore_distributor_under_replicated_streams", Help: "Current number of hints: under-replicated streams of pushes that another member still has to receive (hinted handoff).",
-	}, func() float64 { return float64(o.count.Load()) })
+		Name: "logstore_distributor_under_replicated_streams", Help: "Current number of hints: under-replicated streams of pushes that still lack a replica (hinted handoff).",
+	}, func() float64 { return float64(h.count.Load()) })
 }
 
 // append counts a push to an ingester.

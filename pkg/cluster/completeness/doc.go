@@ -17,9 +17,9 @@
 // regular write is lacking while fewer members than the replication factor are missing, or while the missing members
 // are in fewer zones than that.
 //
-// Any other write is exposed. Its Placement names its holders, or their zones if only zones are lacking. The member that
-// acknowledges such a write keeps the placement in its Ledger until hints have completed the replicas, or until the
-// lines are safe (stored.go). Members exchange their placements with every ping, as a report. No exposed write is
+// Any other write is exposed. Its Placement names its holders, or their zones if only zones are lacking. The member
+// that acknowledges such a write keeps the placement in its Ledger until hints have completed the replicas, or until
+// the lines are safe (stored.go). Members exchange their placements with every ping, as a report. No exposed write is
 // lacking while each placement has a member that answers, or a zone in which all members answer.
 //
 // The rule (rule.go) is these two conditions, and a third one: the reader must know all placements.

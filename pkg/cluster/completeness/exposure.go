@@ -163,8 +163,8 @@ func (l *Ledger) runSettle(ctx context.Context) {
 	}
 }
 
-// settle ends the exposures whose lines are safe. Members are not asked about an exposure that still gets writes. A dead
-// member that has departed stops counting when all members have made safe what they had at that time.
+// settle ends the exposures whose lines are safe. Members are not asked about an exposure that still gets writes. A
+// dead member that has departed stops counting when all members have made safe what they had at that time.
 func (l *Ledger) settle(ctx context.Context) {
 	l.sync()
 	idle := false

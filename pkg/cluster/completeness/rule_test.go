@@ -65,7 +65,7 @@ func TestRule(t *testing.T) {
 		{"removed members alone", "1- 2-", facts{factor: 2, uninformed: true}, cached},
 		{"a removed member and another", "1- 2", facts{factor: 2}, WarnTooMany},
 		{"a removed holder", "1- 2", facts{factor: 3, exposed: []Placement{on("1")}}, cached},
-		{"a removed holder and another", "1- 2", facts{factor: 3, exposed: []Placement{on("1", "2")}}, WarnUnreplicated},
+		{"two holders, one removed", "1- 2", facts{factor: 3, exposed: []Placement{on("1", "2")}}, WarnUnreplicated},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			tc.facts.absent = absentees(tc.absent)

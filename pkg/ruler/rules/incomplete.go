@@ -6,7 +6,8 @@ import (
 )
 
 // IncompleteError is returned by a QueryFunc together with samples that may lack lines. The rule is evaluated with
-// these samples, so that alerts fire while a member is missing. But no alert is resolved, and the rule counts as failed.
+// these samples, so that alerts fire while a member is missing. But no alert is resolved, and the rule counts as
+// failed.
 type IncompleteError struct {
 	// Warnings say what may be missing.
 	Warnings []string
