@@ -192,7 +192,7 @@ func TestTreeNamesIntegrationTests(t *testing.T) {
 			found = append(found, e.Name())
 		}
 	}
-	assert.Subset(t, named, found, "directories of integration: ARCHITECTURE.md, then the tree")
+	assert.ElementsMatch(t, named, found, "directories of integration: ARCHITECTURE.md, then the tree")
 }
 
 func TestDependencyBoundaries(t *testing.T) {
