@@ -13,10 +13,6 @@ export CGO_ENABLED ?= 0
 TEST := $(GO) test -count=1 -vet=off -ldflags=-w
 # The newest that Go 1.26 builds.
 GORELEASER := github.com/goreleaser/goreleaser/v2@v2.15.4
-# Packages whose tests also run under the race detector: those with goroutines of their own.
-RACE := ./pkg/wal/... ./pkg/logql/columns/... ./pkg/querier/fanout/... ./internal/server/... ./pkg/ingester/... ./pkg/distributor/... ./pkg/objstore/... ./pkg/shipper/... ./pkg/compactor/... ./pkg/deletes/... ./pkg/store/... ./pkg/store/skipstore/... ./pkg/logql/engine/... ./pkg/querier/... ./pkg/api/... ./pkg/limits/... ./pkg/app/... ./pkg/ruler/... ./pkg/ruler/remotewrite/... ./pkg/ruler/alertmanager/... ./pkg/cache/... ./pkg/cache/dataversion/... ./pkg/ring/... ./pkg/cluster/rpc/... ./pkg/cluster/... ./pkg/auth/... ./internal/certs/... ./internal/trace/...
-# Left out there, as they take much CPU time and would find nothing: they run in one goroutine, or do at length what others do briefly.
-RACE_SKIP := ^(TestBalance|TestEven|TestEvenAtRest|TestValidConfigurationsStart|TestModel|TestCompactedLikeLoki|TestLargeDay|TestReplicasCutAlike|TestReplicasAgreeAgain|TestWhenChunksAreFlushed|TestDamagedPage|TestDeletesAgainstPlain|TestNoted)$$
 
 # The web page: sources in ui/, built files in pkg/api/ui/dist, which are committed so that go install needs no Node.
 .PHONY: ui
@@ -48,7 +44,7 @@ unit: ## tests beside the code
 	$(TEST) ./pkg/... ./internal/... ./cmd/...
 
 race: ## the concurrent packages under the race detector
-	CGO_ENABLED=1 $(TEST) -race -short -skip '$(RACE_SKIP)' $(RACE)
+	./scripts/race.sh
 
 fuzz: ## every fuzz target for a few seconds
 	./scripts/fuzz.sh $(FUZZTIME)

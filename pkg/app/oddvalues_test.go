@@ -34,6 +34,9 @@ const manyParts = `{
 // A configuration that passes the check builds a process. Each key gets odd values of its type. Values that are valid
 // alone are combined, as far as the check allows it.
 func TestValidConfigurationsStart(t *testing.T) {
+	if testing.Short() {
+		t.Skip("takes much CPU time, and has no concurrency that the short tests lack")
+	}
 	t.Chdir(t.TempDir())
 	resolver := net.DefaultResolver
 	t.Cleanup(func() { net.DefaultResolver = resolver })

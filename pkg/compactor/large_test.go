@@ -34,6 +34,9 @@ const (
 
 // TestLargeDay compacts a day with many files, and checks how much memory that takes.
 func TestLargeDay(t *testing.T) {
+	if testing.Short() {
+		t.Skip("takes much CPU time, and has no concurrency that the short tests lack")
+	}
 	files, chunks := largeFiles/20, largeChunks/20
 	if os.Getenv("LOGSTORE_SOAK") != "" {
 		files, chunks = largeFiles, largeChunks

@@ -58,6 +58,9 @@ func recorded(t *testing.T, name string) objstore.Bucket {
 // TestCompactedLikeLoki compacts files that Loki's ingesters uploaded, and requires the same files as from Loki's compactor:
 // the same bytes, and the same names except for the time.
 func TestCompactedLikeLoki(t *testing.T) {
+	if testing.Short() {
+		t.Skip("takes much CPU time, and has no concurrency that the short tests lack")
+	}
 	want := tsdbFiles(t, recorded(t, "l37-tsdb-compacted"))
 	require.Len(t, want, 6)
 	synctest.Test(t, func(t *testing.T) {

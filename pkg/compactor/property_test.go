@@ -26,6 +26,9 @@ type modelLine struct {
 
 // TestModel applies random operations to a store and to a list of lines, and compares the query results after each.
 func TestModel(t *testing.T) {
+	if testing.Short() {
+		t.Skip("takes much CPU time, and has no concurrency that the short tests lack")
+	}
 	drawn := testseed.Of(t)
 	// The first seed found a chunk that spans two midnights and was rewritten by a delete, while the first day's table still
 	// referred to the old one.

@@ -33,6 +33,9 @@ func requireClean(t *testing.T, text []byte) *Explanation {
 
 // Every file that a release of Loki accepted is converted without problems, to one with the same meaning.
 func TestConvertFilesOfLoki(t *testing.T) {
+	if testing.Short() {
+		t.Skip("takes much CPU time, and has no concurrency that the short tests lack")
+	}
 	env := func(name string) (string, bool) {
 		if strings.HasSuffix(name, "PORT") {
 			return "9999", true
@@ -73,6 +76,9 @@ func TestConvertFilesOfLoki(t *testing.T) {
 // Every key of every release, with its default there, is converted or removed. The keys of a block are tested in one file if
 // that file is valid.
 func TestConvertEveryKey(t *testing.T) {
+	if testing.Short() {
+		t.Skip("takes much CPU time, and has no concurrency that the short tests lack")
+	}
 	blocks := map[string]map[string]*yaml.Node{}
 	for _, row := range lokiKeys(t) {
 		if row.old == "<block>" || row.new == "<block>" || strings.Contains(row.path, "named_stores") || strings.HasPrefix(row.path, "schema_config.") {

@@ -11,6 +11,9 @@ import (
 
 // Keys and flags of Loki's reference pages are never reported as unknown, whichever release they are from.
 func TestDocumented(t *testing.T) {
+	if testing.Short() {
+		t.Skip("takes much CPU time, and has no concurrency that the short tests lack")
+	}
 	text, err := os.ReadFile("testdata/documented.txt")
 	require.NoError(t, err)
 	inList := []string{"attributes_config", "log_attributes", "scope_attributes", "blocked_queries", "configs"}

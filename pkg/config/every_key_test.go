@@ -71,6 +71,9 @@ func fileOf(t *testing.T, path string, value *yaml.Node) string {
 
 // Every key of every release loads with its default, and is either set or reported as without effect.
 func TestEveryKeyLoads(t *testing.T) {
+	if testing.Short() {
+		t.Skip("takes much CPU time, and has no concurrency that the short tests lack")
+	}
 	// These are invalid with their defaults alone, because the other half of a rule is missing.
 	incomplete := []string{
 		"limits_config.otlp_config.resource_attributes.attributes_config.action",

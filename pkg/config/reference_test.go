@@ -15,6 +15,9 @@ import (
 
 // Two pages of docs/ are generated from the code: go test ./pkg/config -run TestReference -update updates them.
 func TestReference(t *testing.T) {
+	if testing.Short() {
+		t.Skip("takes much CPU time, and has no concurrency that the short tests lack")
+	}
 	keys, ignored := References()
 	for file, want := range map[string]string{"configuration.md": keys, "configuration-ignored.md": ignored} {
 		if *update {

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -59,13 +60,13 @@ func TestBadOverrides(t *testing.T) {
 	f("overrides: {a: {}, a: {}}", "o.yaml:1:20: overrides.a: the key stands twice, first in line 1")
 }
 
-func newRuntime(t *testing.T, period time.Duration, files ...string) (*Runtime, *limits.Overrides, *strings.Builder) {
+func newRuntime(t *testing.T, period time.Duration, files ...string) (*Runtime, *limits.Overrides, *lockedLog) {
 	t.Helper()
 	setup, err := Load([]string{"-runtime-config.file=" + strings.Join(files, ","), "-runtime-config.reload-period=" + period.String()}, noEnv)
 	require.NoError(t, err)
 	overrides, err := limits.New(setup.Config.Limits.Limits)
 	require.NoError(t, err)
-	var out strings.Builder
+	var out lockedLog
 	log := slog.New(slog.NewTextHandler(&out, nil))
 	return NewRuntime(setup.Config, overrides, log, prometheus.NewRegistry()), overrides, &out
 }
@@ -147,4 +148,22 @@ func TestRuntimeWithoutAFile(t *testing.T) {
 
 	r, _, _ = newRuntime(t, time.Second, "none.yaml")
 	require.ErrorContains(t, r.Load(), "cannot load runtime configuration: ")
+}
+
+// lockedLog is a log that a test reads while another goroutine may write to it.
+type lockedLog struct {
+	mu   sync.Mutex
+	text strings.Builder
+}
+
+func (l *lockedLog) Write(b []byte) (int, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.text.Write(b)
+}
+
+func (l *lockedLog) String() string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.text.String()
 }

@@ -19,6 +19,9 @@ import (
 // TestDeletesAgainstPlain creates random delete requests for random lines: for every query, the lines that the reference
 // evaluator finds by the query of the request are hidden, and all others remain.
 func TestDeletesAgainstPlain(t *testing.T) {
+	if testing.Short() {
+		t.Skip("takes much CPU time, and has no concurrency that the short tests lack")
+	}
 	seed := testseed.Of(t)
 	for n := range uint64(150) {
 		r := refeval.NewRandom(seed + n)

@@ -501,6 +501,9 @@ func TestManyRequests(t *testing.T) {
 // TestNoted has one member create, process and cancel requests at random, while another one receives them by broadcasts, now
 // and then in the wrong order. Views that single events update must be the same as those built from all events.
 func TestNoted(t *testing.T) {
+	if testing.Short() {
+		t.Skip("takes much CPU time, and has no concurrency that the short tests lack")
+	}
 	rng := rand.New(rand.NewPCG(3, 9))
 	for range 20 {
 		b := objstoretest.NewMemory()

@@ -85,6 +85,9 @@ func sameChunks(t *testing.T, change func(member int, cfg *Config), missed, late
 
 // TestReplicasCutAlike checks that members that got the same pushes store the same objects.
 func TestReplicasCutAlike(t *testing.T) {
+	if testing.Short() {
+		t.Skip("takes much CPU time, and has no concurrency that the short tests lack")
+	}
 	for name, change := range map[string]func(int, *Config){
 		"full":   func(_ int, c *Config) { c.SyncPeriod = 0 },
 		"synced": func(_ int, c *Config) { c.SyncPeriod, c.TargetSize = 20*time.Minute, 1<<20 },
@@ -151,6 +154,9 @@ func share(keys [][]string) float64 {
 // TestReplicasAgreeAgain has a member miss some pushes, as in an outage, and receive others in another order: soon its chunks
 // are the same as those of the other member again.
 func TestReplicasAgreeAgain(t *testing.T) {
+	if testing.Short() {
+		t.Skip("takes much CPU time, and has no concurrency that the short tests lack")
+	}
 	unsynced := func(_ int, c *Config) { c.SyncPeriod = 0 }
 	missed := share(sameChunks(t, unsynced, func(member, push int) bool { return member == 1 && push >= 500 && push < 600 }, never))
 	late := share(sameChunks(t, unsynced, never, func(member, push int) bool { return member == 1 && push%300 == 7 }))

@@ -201,6 +201,9 @@ func TestShutdownWithoutLog(t *testing.T) {
 
 // TestWhenChunksAreFlushed checks when chunks are flushed, and for which reason.
 func TestWhenChunksAreFlushed(t *testing.T) {
+	if testing.Short() {
+		t.Skip("takes much CPU time, and has no concurrency that the short tests lack")
+	}
 	f := func(name, reason string, change func(*Config), push func(n *node), after time.Duration) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -131,6 +131,9 @@ func TestPagesOnAFullDisk(t *testing.T) {
 // instead of storing wrong lines. After a few attempts undamaged entries are stored, lost ones are counted, and nothing is
 // retained any longer.
 func TestDamagedPage(t *testing.T) {
+	if testing.Short() {
+		t.Skip("takes much CPU time, and has no concurrency that the short tests lack")
+	}
 	dir := t.TempDir()
 	store := newMemStore()
 	n := start(t, manyConfig(dir), store, nil)

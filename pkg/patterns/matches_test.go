@@ -44,6 +44,9 @@ func requireMatches(t *testing.T, cfg Config, lines []string) {
 }
 
 func TestPatternsMatchTheirLines(t *testing.T) {
+	if testing.Short() {
+		t.Skip("takes much CPU time, and has no concurrency that the short tests lack")
+	}
 	small := DefaultConfig()
 	small.MaxLine, small.MaxTokens, small.MaxTemplates = 60, 12, 10
 	rng := rand.New(rand.NewPCG(3, 4))

@@ -32,6 +32,9 @@ func (s *Store) held(t *testing.T) int64 {
 // TestMemoryIsBounded has one stream with very many templates, one with a long history, and a growing number of
 // streams: the store stays within its memory limit, and each stream keeps some patterns.
 func TestMemoryIsBounded(t *testing.T) {
+	if testing.Short() {
+		t.Skip("takes much CPU time, and has no concurrency that the short tests lack")
+	}
 	cfg := DefaultConfig()
 	cfg.MaxBytes, cfg.Keep = 1<<20, 24*time.Hour
 	s, err := NewStore(cfg, 10_000)

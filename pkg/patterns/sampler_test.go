@@ -10,6 +10,9 @@ import (
 // TestSamplerIsFair checks that the weights of the chosen lines add up to the number of all lines, and that alternating
 // lines are chosen equally often.
 func TestSamplerIsFair(t *testing.T) {
+	if testing.Short() {
+		t.Skip("takes much CPU time, and has no concurrency that the short tests lack")
+	}
 	for _, level := range []int64{maxLevel, 5, 1, 0, -3} {
 		s := newSampler(false)
 		var total, odd, chosen int64
@@ -41,6 +44,9 @@ func TestSamplerIsFair(t *testing.T) {
 // TestSamplerKeepsItsBudget checks that the sampler chooses fewer lines as soon as it exceeds its CPU time, and more
 // again when it has some left.
 func TestSamplerKeepsItsBudget(t *testing.T) {
+	if testing.Short() {
+		t.Skip("takes much CPU time, and has no concurrency that the short tests lack")
+	}
 	s := newSampler(false)
 	const cost = 10 * time.Microsecond
 	second := func(streams int) (spent time.Duration) {

@@ -12,6 +12,9 @@ import (
 // TestEven has members leave for good: the others' parts of the ring become equal again, each step moves few streams, and all
 // of them together not many more than the difference between the parts.
 func TestEven(t *testing.T) {
+	if testing.Short() {
+		t.Skip("takes much CPU time, and has no concurrency that the short tests lack")
+	}
 	for _, tc := range []struct{ members, leave int }{{3, 1}, {4, 1}, {5, 1}, {5, 2}, {10, 1}, {10, 5}, {100, 1}, {100, 30}} {
 		rnd := rand.New(rand.NewPCG(5, uint64(tc.members)))
 		all := grow(t, tc.members, rnd)
@@ -65,6 +68,9 @@ func copiesMoved(before, after *snapshot, streams int) float64 {
 // Members with equal parts keep their tokens. Those that start at the same time know little of each other, so that they may
 // change them a few times before.
 func TestEvenAtRest(t *testing.T) {
+	if testing.Short() {
+		t.Skip("takes much CPU time, and has no concurrency that the short tests lack")
+	}
 	inBubble(t, func(t *testing.T, n *fakeNetwork) {
 		var nodes []*node
 		for i := range 5 {

@@ -74,6 +74,9 @@ func sizes() []int {
 // Equal members own equal parts of the ring and hold equally many streams, also while one is dead. A member that dies or joins
 // moves no more streams than necessary.
 func TestBalance(t *testing.T) {
+	if testing.Short() {
+		t.Skip("takes much CPU time, and has no concurrency that the short tests lack")
+	}
 	for _, n := range sizes() {
 		rnd := rand.New(rand.NewPCG(1, uint64(n)))
 		all := grow(t, n, rnd)

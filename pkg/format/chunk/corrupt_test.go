@@ -45,6 +45,9 @@ func TestTruncated(t *testing.T) {
 // TestFlipped flips every bit of small chunks. The checksum in the key detects each. Without it nothing panics, and no
 // block has wrong contents unless the two bytes that no checksum covers, version and encoding, are damaged.
 func TestFlipped(t *testing.T) {
+	if testing.Short() {
+		t.Skip("takes much CPU time, and has no concurrency that the short tests lack")
+	}
 	for _, g := range goldens(t) {
 		if len(g.data) > 400 {
 			continue
@@ -117,6 +120,9 @@ func TestLineBeyondTheEnd(t *testing.T) {
 // TestFlippedPlain flips every bit of a block without checksums: reading it returns an error or entries, and never
 // panics.
 func TestFlippedPlain(t *testing.T) {
+	if testing.Short() {
+		t.Skip("takes much CPU time, and has no concurrency that the short tests lack")
+	}
 	builder := build(t, entry(1, "one", "k", "v"), entry(1768089599999999999, "two"), entry(-3, "three", "k", "w", "l", "v"))
 	for n := range 200 {
 		require.NoError(t, builder.Append(int64(n), make([]byte, n), nil))

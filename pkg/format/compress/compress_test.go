@@ -63,6 +63,9 @@ func TestNames(t *testing.T) {
 }
 
 func TestRoundTrip(t *testing.T) {
+	if testing.Short() {
+		t.Skip("takes much CPU time, and has no concurrency that the short tests lack")
+	}
 	for _, e := range all {
 		for _, src := range [][]byte{nil, []byte("x"), text(100), text(65535), text(65536), text(65537), text(300_000), noise(70_000), make([]byte, 2<<20)} {
 			c, err := e.AppendCompress([]byte("before"), src)

@@ -89,6 +89,9 @@ func TestOffsetOfPlainBlock(t *testing.T) {
 }
 
 func TestComposedFrames(t *testing.T) {
+	if testing.Short() {
+		t.Skip("takes much CPU time, and has no concurrency that the short tests lack")
+	}
 	r := rand.New(rand.NewPCG(5, 6))
 	for range 60 {
 		program := make([]byte, 3*(1+r.IntN(200)))
@@ -104,6 +107,9 @@ func TestComposedFrames(t *testing.T) {
 // TestReferenceReadsFrames checks that the reference implementation can read what this package writes: Loki or other readers
 // of the chunks may use it.
 func TestReferenceReadsFrames(t *testing.T) {
+	if testing.Short() {
+		t.Skip("takes much CPU time, and has no concurrency that the short tests lack")
+	}
 	r := rand.New(rand.NewPCG(8, 9))
 	want := text(3*maxFrameBlock + 77)
 	frames := appendZstd(nil, want)

@@ -34,6 +34,9 @@ func sampleOf(p *Pipeline, s *Stream, line []byte, meta []model.Pair) string {
 
 // TestColumnarSamples compares the samples of single lines with those of their columns, errors included.
 func TestColumnarSamples(t *testing.T) {
+	if testing.Short() {
+		t.Skip("takes much CPU time, and has no concurrency that the short tests lack")
+	}
 	seed := testseed.Of(t)
 	r := fieldgen.Random{Rand: rand.New(rand.NewPCG(seed, 1))}
 	compared, read := 0, 0

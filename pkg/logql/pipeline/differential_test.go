@@ -163,6 +163,9 @@ func agreeOnSample(t *testing.T, ref *referenceLine, bs *Stream, by *Pipeline, g
 
 // TestAgreesWithReference compares many random pipelines with the reference.
 func TestAgreesWithReference(t *testing.T) {
+	if testing.Short() {
+		t.Skip("takes much CPU time, and has no concurrency that the short tests lack")
+	}
 	for round := range 4000 {
 		agree(t, newChoices([]byte(fmt.Sprint(round))), fmt.Sprintf("round %d", round))
 	}

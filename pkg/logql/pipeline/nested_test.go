@@ -33,6 +33,9 @@ func TestNestedLine(t *testing.T) {
 
 // TestVeryLongLabel extracts a value that is longer than labels.Labels can hold: it is truncated.
 func TestVeryLongLabel(t *testing.T) {
+	if testing.Short() {
+		t.Skip("takes much CPU time, and has no concurrency that the short tests lack")
+	}
 	for _, query := range []string{"| pattern `<a>`", "| pattern `<a>` | keep a, app", "| regexp `(?P<a>.*)`"} {
 		r := build(t, query).ForStream(labels.FromStrings("app", "x")).mustProcess(t, strings.Repeat("a", 1<<24+100))
 		require.Len(t, r.Labels.Get("a"), 1<<24-1, query)

@@ -135,6 +135,9 @@ func TestTemplateReadsDatesAndNumbers(t *testing.T) {
 // TestTemplatesTakeBoundedMemory runs templates that expand small data: a result that would be too long is an error,
 // and is not built.
 func TestTemplatesTakeBoundedMemory(t *testing.T) {
+	if testing.Short() {
+		t.Skip("takes much CPU time, and has no concurrency that the short tests lack")
+	}
 	line := []byte("n=7 hello")
 	run := func(stages string, failed bool) {
 		t.Helper()
@@ -175,6 +178,9 @@ func TestTemplatesTakeBoundedMemory(t *testing.T) {
 // TestManyTemplatesTakeBoundedTime runs hundreds of stages that are refused for the work that each does: the limit
 // applies to all of them together.
 func TestManyTemplatesTakeBoundedTime(t *testing.T) {
+	if testing.Short() {
+		t.Skip("takes much CPU time, and has no concurrency that the short tests lack")
+	}
 	for _, template := range []string{
 		"{{__line__}}{{__line__}}", `{{ range 300000 }}{{ end }}`, `{{ repeat 400000 "0123456789" }}{{ repeat 400000 "0123456789" }}`, `{{ $a := repeat 15000000 "x" }}`,
 		`{{ range 1000000 }}{{ __line__ }}{{ end }}`,

@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strconv"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -19,6 +20,7 @@ import (
 // liveStore is a store whose tails disconnect, drop frames of slow readers, and start with at most the five newest past
 // lines.
 type liveStore struct {
+	mu     sync.Mutex
 	stored []client.Entry
 	tails  []*liveTail
 	down   bool
@@ -51,6 +53,8 @@ func frameOf(entries ...client.Entry) *client.Frame {
 }
 
 func (s *liveStore) dial(_ context.Context, r client.TailRequest) (frames, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	if s.down {
 		return nil, errors.New("connection refused")
 	}
@@ -70,6 +74,8 @@ func (s *liveStore) dial(_ context.Context, r client.TailRequest) (frames, error
 }
 
 func (s *liveStore) fetch(_ context.Context, r client.Range, emit func([]client.Entry) error) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	var found []client.Entry
 	for _, e := range s.stored {
 		if e.Timestamp >= r.Start.UnixNano() && e.Timestamp < r.End.UnixNano() {
@@ -87,6 +93,8 @@ func (s *liveStore) fetch(_ context.Context, r client.Range, emit func([]client.
 }
 
 func (s *liveStore) push(drop bool, e client.Entry) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	s.stored = append(s.stored, e)
 	for _, t := range s.tails {
 		f := frameOf(e)
@@ -100,7 +108,15 @@ func (s *liveStore) push(drop bool, e client.Entry) {
 	}
 }
 
+func (s *liveStore) setDown(down bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.down = down
+}
+
 func (s *liveStore) breakTails() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	for _, t := range s.tails {
 		close(t.broken)
 	}
@@ -138,16 +154,16 @@ func TestFollowerShowsEachLineOnce(t *testing.T) {
 					s.breakTails()
 				case 1:
 					s.breakTails()
-					s.down = true
+					s.setDown(true)
 				case 2:
-					s.down = false
+					s.setDown(false)
 				}
 				// Late lines, some with equal timestamps, some dropped for a slow reader.
 				at := now() - int64(rnd.IntN(3))*int64(rnd.IntN(3))*int64(rnd.IntN(1000))*int64(time.Millisecond)
 				s.push(rnd.IntN(20) == 0, client.Entry{Timestamp: at, Line: fmt.Sprint("new ", i)})
 				time.Sleep(time.Duration(rnd.IntN(3)) * time.Duration(rnd.IntN(400)) * time.Millisecond)
 			}
-			s.down = false
+			s.setDown(false)
 			time.Sleep(time.Minute)
 			synctest.Wait()
 			cancel()

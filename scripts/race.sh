@@ -1,0 +1,32 @@
+#!/usr/bin/env bash
+# Runs the tests of the concurrent packages under the race detector: race.sh [FLAGS OF GO TEST]
+# With -list as the only argument it prints these packages.
+#
+# A package is concurrent if its code or its tests start a goroutine or a server, or have a lock or an atomic variable.
+# A concurrent package without tests is covered by the tests of the packages that import it.
+# The tests run with -short. A test that takes much CPU time and would find no race skips itself by testing.Short.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+
+concurrent='(^|[{;])[[:space:]]*go [[:alpha:]_(][^ ]*\(|\.(Try)?Go\(|AfterFunc\(|httptest\.New[[:alpha:]]*Server\('
+concurrent+='|sync\.(Mutex|RWMutex|Map|WaitGroup)|"sync/atomic"|"golang\.org/x/sync/'
+
+all=$(go list -f '{{.ImportPath}}|{{join .Imports " "}}|{{or .TestGoFiles .XTestGoFiles | len}}|{{.Dir}}' \
+	./cmd/... ./internal/... ./pkg/...)
+packages=()
+while read -r package; do packages+=("$package"); done < <(
+	while IFS='|' read -r package _ tests dir; do
+		grep -qE "$concurrent" "$dir"/*.go || continue
+		if ((tests > 0)); then
+			echo "$package"
+		else
+			awk -F '|' -v package="$package" '$3 > 0 && index(" " $2 " ", " " package " ") { print $1 }' <<<"$all"
+		fi
+	done <<<"$all" | sort -u
+)
+
+if [[ $* == -list ]]; then
+	printf '%s\n' "${packages[@]}"
+else
+	CGO_ENABLED=1 go test -count=1 -vet=off -ldflags=-w -race -short "$@" "${packages[@]}"
+fi
