@@ -36,7 +36,9 @@ func (s *Shipper) recordUploaded() {
 	}
 	slices.Sort(names)
 	if err := atomicfile.Replace(s.uploadedPath(), []byte(strings.Join(names, "\n")), 0o644); err != nil {
-		s.logger.Warn("cannot record uploaded index files", "err", err)
+		if failed := s.markUploaded(names); failed != nil {
+			s.logger.Warn("cannot record uploaded index files", "err", errors.Join(err, failed))
+		}
 	}
 }
 
@@ -52,12 +54,13 @@ func (s *Shipper) dropRecorded() {
 		names, err = s.parseUploaded(string(text))
 		return err
 	})
-	for _, name := range names {
+	for _, name := range append(names, s.markedUploaded()...) {
 		path := filepath.Join(s.tableDir(filepath.Dir(name)), filepath.Base(name))
 		s.unmarkPending(filepath.Dir(name), path)
 		if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			s.logger.Warn("cannot delete uploaded index file, uploading it again", "path", path, "err", err)
 		}
+		s.unmarkUploaded(filepath.Dir(name), path)
 		_ = os.Remove(filepath.Dir(path)) // It succeeds if the directory is empty.
 	}
 }

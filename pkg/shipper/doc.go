@@ -29,14 +29,14 @@
 // again. Only a few damaged copies are kept.
 //
 // Copies take their space from the budget of the disk, and give it back on demand (room.go). While the disk has no room
-// or cannot be written, files are downloaded into memory and not cached (nodisk.go). Rows for which the active directory
-// has no room are uploaded at once, from memory.
+// or cannot be written, files are downloaded into memory and not cached (nodisk.go). Rows for which the active
+// directory has no room are uploaded at once, from memory.
 //
 // # Lost files
 //
-// A copy that is damaged while it is open is downloaded again. A local file that is removed or damaged before its upload
-// is written again from memory (repair.go). If that is not possible, as after a crash, a marker file reveals the loss,
-// and the lookups of its day on all members have a warning until the operator removes the marker (losses.go).
+// A copy that is damaged while it is open is downloaded again. A local file that is removed or damaged before its
+// upload is written again from memory (repair.go). If that is not possible, as after a crash, a marker file reveals the
+// loss, and the lookups of its day on all members have a warning until the operator removes the marker (losses.go).
 //
 // # Series sets
 //
@@ -61,7 +61,7 @@
 // # Locks
 //
 // Lock order: the mutex of a remote table, then that of downloads, then that of the pool. All other mutexes are taken
-// alone, or within localFile.writing, the only one that is held during I/O, on the local disk. Long operations, such as a commit, a download or a listing, are only registered under
-// the mutex, and other goroutines wait for their results. The fields of a headTable that describe its file are guarded by
-// its semaphore turn.
+// alone, or within localFile.writing, the only one that is held during I/O, on the local disk. Long operations, such as
+// a commit, a download or a listing, are only registered under the mutex, and other goroutines wait for their results.
+// The fields of a headTable that describe its file are guarded by its semaphore turn.
 package shipper

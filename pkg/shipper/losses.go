@@ -18,10 +18,10 @@ import (
 	"logstore/pkg/logql"
 )
 
-// The rows of a local file have no other copy until its upload. So each of its segments has a marker, an empty file that
-// needs no block of a full disk. A marker without its segment is a loss: chunks are in the bucket that no index names.
-// Lookups of that day have a warning until the operator has rebuilt the index and removed the marker. The member names
-// the table in its note in the bucket, so that the other members warn, too.
+// The rows of a local file have no other copy until its upload. So each of its segments has a marker, an empty file
+// that needs no block of a full disk. A marker without its segment is a loss: chunks are in the bucket that no index
+// names. Lookups of that day have a warning until the operator has rebuilt the index and removed the marker. The member
+// names the table in its note in the bucket, so that the other members warn, too.
 
 const (
 	// pendingDirectory is the default directory of the markers, in uploaderDirectory.
@@ -135,7 +135,8 @@ func (s *Shipper) recordLoss(key tableKey, table, segmentPath string) {
 func (s scope) warnOfLosses(ctx context.Context, spans []schema.DayRange) error {
 	for _, table := range append(s.losses.tables(), s.recent.lostByPeers()...) {
 		period, day, ok := s.periods.FindTable(table)
-		if !ok || !slices.ContainsFunc(spans, func(r schema.DayRange) bool { return r.Period == period && r.Day == day }) {
+		ofTable := func(r schema.DayRange) bool { return r.Period == period && r.Day == day }
+		if !ok || !slices.ContainsFunc(spans, ofTable) {
 			continue
 		}
 		what := fmt.Sprintf("a local index file of table %s was lost before its upload: it held lines of %s, "+

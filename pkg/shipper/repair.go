@@ -109,8 +109,8 @@ func (s *Shipper) repairMissing() {
 	}
 }
 
-// repair checks the segments of a file. If some are damaged or gone, the upload of the file replaces them, or their rows
-// are written again from memory. Otherwise they are recorded as lost.
+// repair checks the segments of a file. If some are damaged or gone, the upload of the file replaces them, or their
+// rows are written again from memory. Otherwise they are recorded as lost.
 func (f *localFile) repair() error {
 	s := f.s
 	f.writing.Lock()
@@ -146,7 +146,8 @@ func (f *localFile) repair() error {
 			s.unmarkPending(f.table, p.path)
 		}
 	}
-	f.setSegments(slices.DeleteFunc(slices.Clone(*f.segments.Load()), func(p *segment) bool { return damaged[p] != nil }))
+	isDamaged := func(p *segment) bool { return damaged[p] != nil }
+	f.setSegments(slices.DeleteFunc(slices.Clone(*f.segments.Load()), isDamaged))
 	for p := range damaged {
 		s.forget(p.path)
 	}

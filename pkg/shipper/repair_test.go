@@ -164,3 +164,19 @@ func TestOpenFilesHaveNoDescriptors(t *testing.T) {
 		}
 	})
 }
+
+// A file is not uploaded again after a crash, although the list of uploaded files could not be written.
+func TestUploadIsRecordedWithoutTheList(t *testing.T) {
+	w := newWorld(t)
+	cfg := w.config()
+	s := w.open(cfg)
+	put(t, s, chunkOf("acme", 1, stream(1)))
+	require.NoError(t, os.MkdirAll(filepath.Join(s.uploadedPath(), "in the way"), 0o700))
+	require.NoError(t, s.Flush(t.Context()))
+	s = w.open(cfg)
+	require.Zero(t, s.local.waiting())
+	require.Empty(t, s.losses.all())
+	markers, err := os.ReadDir(s.pendingDir())
+	require.NoError(t, err)
+	require.Empty(t, markers)
+}

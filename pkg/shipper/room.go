@@ -97,8 +97,8 @@ func (t *headTable) putAnywhere(ctx context.Context, entries []headEntry) error 
 	return nil
 }
 
-// uploadFromMemory builds a local file in memory and uploads it. Like other local files, it stays until all members have
-// had time to list the upload. The garbage collector frees its memory then.
+// uploadFromMemory builds a local file in memory and uploads it. Like other local files, it stays until all members
+// have had time to list the upload. The garbage collector frees its memory then.
 func (t *headTable) uploadFromMemory(ctx context.Context, entries []headEntry) error {
 	s := t.s
 	f := newLocalFile(s, t.period, t.day, t.name, s.uniqueNumber())

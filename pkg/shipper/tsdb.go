@@ -26,8 +26,9 @@ type tsdbFile struct {
 	ends [2][4]byte
 }
 
-// readEnds returns the first and the last bytes of the file: its magic number and the checksum of its table of contents.
-// They change if the file is overwritten while it is mapped, after which lookups might find nothing without an error.
+// readEnds returns the first and the last bytes of the file: its magic number and the checksum of its table of
+// contents. They change if the file is overwritten while it is mapped, after which lookups might find nothing without
+// an error.
 func (f *tsdbFile) readEnds() [2][4]byte {
 	b := f.mapped.Bytes()
 	return [2][4]byte{[4]byte(b), [4]byte(b[len(b)-4:])}

@@ -346,6 +346,7 @@ func (s *Shipper) drop(files []*localFile) error {
 		for _, p := range *f.segments.Load() {
 			s.forgetDecoded(p.path)
 			errs = append(errs, s.pool.forget(p.path))
+			s.unmarkUploaded(f.table, p.path)
 		}
 	}
 	return errors.Join(errs...)

@@ -49,7 +49,8 @@ func Open(path string) (f *File, err error) {
 		file, err = os.OpenFile(name, flag, mode)
 		return file, err
 	}
-	db, err := bolt.Open(path, 0o666, &bolt.Options{ReadOnly: true, Timeout: lockTimeout, NoStatistics: true, OpenFile: open})
+	options := &bolt.Options{ReadOnly: true, Timeout: lockTimeout, NoStatistics: true, OpenFile: open}
+	db, err := bolt.Open(path, 0o666, options)
 	if err != nil {
 		return nil, fmt.Errorf("cannot open index file %s: %w", path, err)
 	}
