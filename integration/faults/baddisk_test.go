@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/url"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -253,7 +254,7 @@ func TestDamagedIndexCopy(t *testing.T) {
 }
 
 // TestDamagedActiveIndex damages index files that are not uploaded yet, and checks that they are quarantined and
-// logged, and that new pushes and queries work. The chunks that only these files reference are still in the bucket.
+// logged, that queries warn, and that the documented repair brings the lines back and ends the warning.
 func TestDamagedActiveIndex(t *testing.T) {
 	for _, d := range harness.Damages {
 		t.Run(d.Name, func(t *testing.T) {
@@ -273,12 +274,29 @@ func TestDamagedActiveIndex(t *testing.T) {
 			if !strings.Contains(p.Log(), filepath.Base(active[0])+".corrupt") {
 				wantLines(t, p, "a", at, damageStreams*damageLines)
 				require.Contains(t, []string{"a bit flipped", "cut in half"}, d.Name)
+				return
 			}
 			pushDamageStreams(t, p, "b", at)
-			wantLines(t, p, "b", at, damageStreams*damageLines)
+			ask := func(app string) (warnings []string) {
+				var answer struct {
+					Data struct{ Result []struct{ Value []any } }
+				}
+				query := url.Values{"query": {fmt.Sprintf(`sum(count_over_time({app=%q}[1h]))`, app)}}
+				warnings = harness.GetJSONOnce(t, p.URL, "/loki/api/v1/query", query, &answer)
+				require.Len(t, answer.Data.Result, 1)
+				require.Equal(t, fmt.Sprint(damageStreams*damageLines), answer.Data.Result[0].Value[1])
+				return warnings
+			}
+			require.Contains(t, strings.Join(ask("b"), "\n"), "was lost before its upload")
 			require.NoError(t, p.Stop(), p.Log())
+
+			config := "-config.file=" + harness.WriteConfig(t, dir, smallChunks)
+			out, err := exec.Command(harness.Binary(t), "rebuild-index", config, "-write").CombinedOutput()
+			require.NoError(t, err, string(out))
+			require.NoError(t, os.RemoveAll(filepath.Join(dir, "pending-index")))
 			p.Start()
-			wantLines(t, p, "b", at, damageStreams*damageLines)
+			require.Empty(t, ask("a"))
+			require.Empty(t, ask("b"))
 		})
 	}
 }

@@ -139,13 +139,19 @@ func ballast(c *harness.Cluster, n int) string { return filepath.Join(c.Members[
 // fillDisk fills the disk of a member.
 func fillDisk(c *harness.Cluster, n int) {
 	c.T.Helper()
-	f, err := os.Create(ballast(c, n))
-	require.NoError(c.T, err)
+	fill(c.T, ballast(c, n))
+}
+
+// fill extends a file until its disk is full.
+func fill(t testing.TB, path string) {
+	t.Helper()
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
+	require.NoError(t, err)
 	defer f.Close()
 	block := make([]byte, 1<<20)
 	for size := len(block); size > 0; {
 		if _, err := f.Write(block[:size]); err != nil {
-			require.ErrorIs(c.T, err, syscall.ENOSPC)
+			require.ErrorIs(t, err, syscall.ENOSPC)
 			size /= 2
 		}
 	}

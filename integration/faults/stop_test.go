@@ -144,8 +144,9 @@ func TestDirectoryThatCannotBe(t *testing.T) {
 	}
 }
 
-// TestDiskFull fills the disk of the WAL. Pushes must be rejected with the reason, queries must work, and when there is
-// space again, pushes must succeed. No acknowledged line is lost, not even by a crash.
+// TestDiskFull pushes more than the disk of the WAL holds, and then fills it with another file. Pushes must be rejected
+// with the reason, queries must work, and when there is space again, pushes must succeed. No acknowledged line is lost,
+// not even by a crash.
 func TestDiskFull(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -160,9 +161,16 @@ func TestDiskFull(t *testing.T) {
 	p.Start()
 	w := harness.NewWorkload(2)
 	w.Pause = 0
-	for deadline := time.Now().Add(time.Minute); w.LastRefusal() == "" && time.Now().Before(deadline); {
-		harness.PushFor(w, p.URL, 200*time.Millisecond)
-	}
+	require.Eventually(t, func() bool {
+		harness.PushFor(w, p.URL, 100*time.Millisecond)
+		return p.Metric("loki_ingester_wal_logged_bytes_total") > 5<<19
+	}, time.Minute, time.Millisecond, "the log is flushed before it fills its disk")
+	refusals := p.Metric("loki_ingester_wal_disk_full_failures_total")
+	require.Eventually(t, func() bool {
+		fill(t, filepath.Join(wal, "ballast")) // It also takes what a flush has freed.
+		harness.PushFor(w, p.URL, 100*time.Millisecond)
+		return p.Metric("loki_ingester_wal_disk_full_failures_total") > refusals && w.LastRefusal() != ""
+	}, time.Minute, time.Millisecond)
 	require.Contains(t, w.LastRefusal(), "status 503")
 	require.Contains(t, w.LastRefusal(), "no space left on device")
 	w.Check(t, p.URL)
