@@ -109,6 +109,11 @@ func (b *Budget) Space(dir string) (used, cached, size int64, err error) {
 	return b.volumeOf(dir).usage()
 }
 
+// SameVolume reports whether two directories are on one volume.
+func (b *Budget) SameVolume(dir, other string) bool {
+	return b != nil && b.volumeOf(dir) == b.volumeOf(other)
+}
+
 // Bound returns limit, or the share of the volume of a directory if that is less. It bounds a log that no flush
 // empties, so that the log alone cannot fill a small volume. A limit of 0 is none.
 func (b *Budget) Bound(dir string, share float64, limit int64) int64 {

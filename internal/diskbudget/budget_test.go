@@ -152,8 +152,9 @@ func TestReports(t *testing.T) {
 		for _, u := range reports[0].Users {
 			got[u.Name] = u.Bytes
 		}
-		want := map[string]int64{"wal": wal, "hints": hints, "columns": 10, "skip_indexes": 0, "index_copies": 0, Other: 7}
-		require.Equal(t, want, got)
+		require.Equal(t, map[string]int64{
+			"wal": wal, "hints": hints, "columns": 10, "skip_indexes": 0, "index_copies": 0, Other: 7,
+		}, got)
 		families, err := d.registry.Gather()
 		require.NoError(t, err)
 		require.Len(t, families, 5)

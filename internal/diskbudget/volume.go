@@ -37,8 +37,8 @@ const (
 	// volume, and at most maxHeadroom.
 	headroomShare = 0.15
 	maxHeadroom   = 4 << 30
-	// floorShare is the share of a volume that caches may have within the headroom, and although retention by size holds
-	// the volume at its bound. Without it each query would download its index files again.
+	// floorShare is the share of a volume that caches may have within the headroom, and although retention by size
+	// holds the volume at its bound. Without it each query would download its index files again.
 	floorShare = 0.02
 )
 

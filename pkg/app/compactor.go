@@ -86,8 +86,7 @@ func (a *App) flushNow(ctx context.Context) error {
 	return errors.Join(a.ingester.FlushWait(ctx), a.shipper.Flush(ctx))
 }
 
-// chunkDisk returns how full the disk of the first directory with chunks is. Caches do not count: no line is deleted for
-// their sake.
+// chunkDisk returns how full the disk of the first directory with chunks is.
 func (a *App) chunkDisk() (used, size int64, err error) {
 	for _, p := range a.periods {
 		where, err := a.cfg.ObjectStore(p.ObjectStore)
@@ -95,8 +94,7 @@ func (a *App) chunkDisk() (used, size int64, err error) {
 			return 0, 0, err
 		}
 		if where.Kind == config.KindFilesystem {
-			used, cached, size, err := a.disk.Space(where.Directory)
-			return used - cached, size, err
+			return a.lastingUsage(where.Directory)
 		}
 	}
 	return 0, 0, errors.New("no period has a filesystem store")

@@ -12,6 +12,9 @@ func (a *App) restrictFiles() {
 	p.Umask()
 	var changed []string
 	for _, dir := range a.set.Directories() {
+		if (directory{path: dir}).check() != nil {
+			continue // The start names that cause.
+		}
 		did, err := p.Tighten(dir)
 		switch {
 		case did:

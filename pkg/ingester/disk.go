@@ -56,6 +56,9 @@ func (c *Config) DiskLimit() diskbudget.Limit {
 	return diskbudget.Limit{Share: c.DiskFull, Spare: c.DiskSpare}
 }
 
+// LogBytes returns the size of the logs.
+func (i *Ingester) LogBytes() int64 { return i.logBytes() }
+
 // runDisk checks the disk and the files of the logs periodically until ctx ends.
 func (i *Ingester) runDisk(ctx context.Context) {
 	ticker := time.NewTicker(diskCheck)

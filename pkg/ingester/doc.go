@@ -39,8 +39,9 @@
 // # Drain
 //
 // If the logs take more than half of the room that they have on their disk, or a write finds the disk full, all chunks
-// are flushed, and the segments that they needed are removed (drain.go). The same follows when somebody else has removed
-// segments. Then the chunks are also written to the log again, since the bucket may be unavailable (lost_logs.go).
+// are flushed, and the segments that they needed are removed (drain.go). The same follows when somebody else has
+// removed segments. Then the chunks are also written to the log again, since the bucket may be unavailable
+// (lost_logs.go).
 //
 // # Flush
 //

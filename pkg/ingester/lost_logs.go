@@ -60,8 +60,8 @@ func (i *Ingester) relog(ctx context.Context, chunks []*memChunk) {
 	}
 }
 
-// relogChunk writes a checkpoint with all entries of a closed chunk, which then needs no older segment. If a replay also
-// finds some of the entries in an older segment, they are duplicates, which queries and flushes drop.
+// relogChunk writes a checkpoint with all entries of a closed chunk, which then needs no older segment. If a replay
+// also finds some of the entries in an older segment, they are duplicates, which queries and flushes drop.
 func (i *Ingester) relogChunk(p *memChunk) error {
 	s := p.stream
 	s.mu.Lock()

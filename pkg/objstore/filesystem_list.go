@@ -71,7 +71,12 @@ func (f *Filesystem) info(dir string, e dirEntry) (ObjectInfo, error) {
 	if err != nil {
 		return ObjectInfo{}, absent(err)
 	}
-	return ObjectInfo{Key: dir + e.name, Size: info.Size(), ModTime: info.ModTime(), Occupied: diskbudget.Occupied(info)}, nil
+	return ObjectInfo{
+		Key:      dir + e.name,
+		Size:     info.Size(),
+		ModTime:  info.ModTime(),
+		Occupied: diskbudget.Occupied(info),
+	}, nil
 }
 
 // ListDirs implements Bucket. A directory without any object in it is not shown, as S3 would not.
