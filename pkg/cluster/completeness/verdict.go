@@ -4,14 +4,15 @@ import "logstore/pkg/logql"
 
 // Warnings of an answer that may lack lines, or may have deleted ones.
 const (
-	notFlushed = ": lines that are not in the object store yet may be missing"
-
 	// WarnTooMany means that all replicas of a line may be on missing members.
-	WarnTooMany = "more members are down than there are spare replicas" + notFlushed
+	WarnTooMany = "more members are down than there are spare replicas: " +
+		"lines that are not in the object store yet may be missing"
 	// WarnUnreplicated means that missing members may have lines with fewer replicas than the replication factor.
-	WarnUnreplicated = "an unresponsive member may have lines that were not replicated" + notFlushed
+	WarnUnreplicated = "an unresponsive member may have lines that were not replicated: " +
+		"lines that are not in the object store yet may be missing"
 	// WarnRejected means that a running member does not let this one read its lines.
-	WarnRejected = "a member rejects the calls of another, as their secrets or cluster labels differ" + notFlushed
+	WarnRejected = "a member rejects the calls of another, as their secrets or cluster labels differ: " +
+		"lines that are not in the object store yet may be missing"
 	// WarnUnread means that the bucket could not be read.
 	WarnUnread = "the object store is unavailable: lines that are only there may be missing"
 	// WarnUndeleted means that delete requests may not have been applied.
