@@ -60,7 +60,7 @@ func (h *hintStore) replay(ctx context.Context) error {
 		due := map[completeness.Key]*hintGroup{}
 		for _, g := range groups {
 			switch {
-			case completeness.Safe(g.holders, g.newest, stored):
+			case g.needless(stored):
 				h.finish(ctx, segment, g)
 			case h.hasTarget(g):
 				due[g.key] = g

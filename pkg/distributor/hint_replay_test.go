@@ -237,3 +237,24 @@ func TestZoneComesBack(t *testing.T) {
 		require.Equal(t, 2*testStreams, len(c.members[2].lines)+len(c.members[5].lines))
 	})
 }
+
+// TestInheritedSingleReplicas checks that the hints of single replicas from an earlier run are replayed, although their
+// holder has flushed.
+func TestInheritedSingleReplicas(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, dir := newTestCluster(t, 2, 2), t.TempDir()
+		stop := c.restart(t, dir, nil)
+		c.down(rpc.Unavailable)
+		c.mustPush(t)
+		stop()
+		defer c.restart(t, dir, func(_ *Config, d *Deps) {
+			d.Stored = func(context.Context) map[string]time.Time { return map[string]time.Time{"m0": time.Now()} }
+		})()
+		time.Sleep(time.Minute)
+		require.EqualValues(t, testStreams, c.d.PendingHints())
+		c.down(rpc.Healthy)
+		time.Sleep(time.Minute)
+		least, _ := c.copies(t)
+		require.Equal(t, 2, least)
+	})
+}

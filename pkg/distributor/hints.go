@@ -65,6 +65,17 @@ type hintGroup struct {
 	newest time.Time
 	// replayed has the offsets of the records that are not pending any more.
 	replayed map[int64]bool
+	// inherited is set if an earlier run of the process wrote the hints.
+	inherited bool
+}
+
+// needless reports whether the hints can go without a replay, because a holder has put their streams into the bucket.
+// Streams that had a single replica when the process started are replayed in any case, as all releases do.
+func (g *hintGroup) needless(stored map[string]time.Time) bool {
+	if g.inherited && len(g.holders) == 1 {
+		return false
+	}
+	return completeness.Safe(g.holders, g.newest, stored)
 }
 
 // openHints opens the log and counts the hints of earlier runs of the process.
@@ -95,6 +106,7 @@ func openHints(cfg Config, deps Deps, r *replicatedIngester) (*hintStore, error)
 		}
 		rec.at = rec.at.Add(time.Millisecond) // it was rounded down
 		h.note(segment, rec, rec.push.Streams)
+		h.segments[segment][rec.key()].inherited = true
 	}
 	if err := reader.Err(); err != nil {
 		deps.Log.Error("cannot read all hints, some streams stay under-replicated until they are flushed", "err", err)
@@ -240,7 +252,7 @@ func (h *hintStore) trim(ctx context.Context) {
 		tooLarge := limit >= 0 && h.log.Size()-h.log.SizeBefore(segment) > limit
 		for _, g := range groups {
 			switch {
-			case completeness.Safe(g.holders, g.newest, stored):
+			case g.needless(stored):
 				h.finish(ctx, segment, g)
 			case tooLarge:
 				h.logger.Warn("hints exceed their size limit, dropping the oldest", "max_bytes", limit)
