@@ -87,7 +87,10 @@ func (a *App) serveMembers() {
 	a.rpcServer.HandlePush(a.ingester.Push)
 	a.rpcServer.HandleTransfer(a.ingester.TransferIn)
 	// Memory is read first: chunks that are flushed meanwhile are then in the local index.
-	a.rpcServer.HandleSource(fanout.Union(a.ingester, a.store.Over(a.shipper.Own())))
+	a.rpcServer.HandleSource(rpc.UploadingSource{
+		Queryable: fanout.Union(a.ingester, a.store.Over(a.shipper.Own())),
+		Uploaded:  a.shipper.Closing,
+	})
 	a.rpcServer.HandleObserve(func(fn func(string, []writeapi.Stream)) func() { return a.ingester.Observe(fn) })
 	callIndexFile.Serve(a.rpcServer, func(_ context.Context, file shipper.Transferred) (cluster.None, error) {
 		return cluster.None{}, a.shipper.TransferIn(file)

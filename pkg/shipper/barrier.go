@@ -12,3 +12,10 @@ func (s *Shipper) UploadBarrier() (uploaded func() bool) {
 		return !slices.ContainsFunc(waiting, func(f *localFile) bool { return f.uploaded.IsZero() })
 	}
 }
+
+// Closing reports whether the shutdown has begun, which removes local files as soon as they are uploaded.
+func (s *Shipper) Closing() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.closed
+}

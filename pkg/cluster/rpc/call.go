@@ -155,7 +155,7 @@ func (p *Pool) exchange(ctx context.Context, m *peer, l connClass, name string, 
 	if err != nil {
 		return nil, p.ended(ctx, m, stream, err)
 	}
-	takeLost(ctx, stream)
+	p.takeHeader(ctx, stream)
 	return answer, nil
 }
 
@@ -213,7 +213,7 @@ func (p *Pool) Stream(ctx context.Context, member, name string, req []byte) (*Me
 		}
 		if !begun {
 			begun = true
-			takeLost(ctx, stream)
+			p.takeHeader(ctx, stream)
 		}
 		return message, nil
 	}

@@ -2,6 +2,7 @@ package rpc
 
 import (
 	"context"
+	"sync/atomic"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -36,4 +37,22 @@ func TestLossesOfPeers(t *testing.T) {
 	require.NoError(t, err)
 	lost, _ := fetches.Lost()
 	require.Equal(t, []string{"file of names\n", "file of streams"}, lost)
+}
+
+// TestUploadedSource checks that the member that asks is told, before it has the answer, of index files that are gone.
+func TestUploadedSource(t *testing.T) {
+	var uploaded atomic.Bool
+	var told atomic.Int32
+	m := startMember(t, testConfig())
+	m.HandleSource(UploadingSource{Queryable: lossySource{}, Uploaded: uploaded.Load})
+	cfg := testConfig()
+	cfg.Client.HealthCheck = false
+	p := startPool(t, cfg, nil)
+	p.OnBack(func() { told.Add(1) })
+	for want := range int32(2) {
+		_, err := p.RemoteQuerier(m.addr, nil).Select(tenant.Inject(t.Context(), "acme"), logql.Selection{})
+		require.NoError(t, err)
+		require.Equal(t, want, told.Load())
+		uploaded.Store(true)
+	}
 }
