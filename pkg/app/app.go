@@ -198,6 +198,9 @@ func (a *App) newDistributor() error {
 		deps.Ring, deps.Peers, deps.Transfer = a.ring, a.peers, rpc.Transfers{Pool: a.peers}
 		deps.Isolated, deps.Stored = a.members.Isolated, a.watermarks.All
 		deps.Ledger, deps.ZoneAware, deps.FreeBytes = a.ledger, a.set.Ring.ZoneAware, a.freeForHints
+		if a.deletes != nil {
+			deps.Deleted = a.deletes.LastProcessed
+		}
 	}
 	a.distributor, err = distributor.New(a.set.Distributor, deps)
 	return err
@@ -245,7 +248,7 @@ func (a *App) newAPI() error {
 	a.api = api.New(a.set.API, api.Deps{
 		Distributor: a.distributor, Querier: a.querier, Limits: a.limits, Memory: a.memory,
 		Flush: a.flush, Ready: a.ready, Services: a.states.All,
-		WriteConfig: a.cfg.WriteYAML, WriteValues: config.WriteValues, Ring: func() []api.RingMember { return api.RingMembers(a.ring) }, Forget: a.ring.Forget, Gossip: a.ring.GossipStatus,
+		WriteConfig: a.cfg.WriteYAML, WriteValues: config.WriteValues, Ring: func() []api.RingMember { return api.RingMembers(a.ring) }, Forget: a.forget, Gossip: a.ring.GossipStatus,
 		Patterns: find, Ruler: rules, Auth: a.auth, Tracer: a.tracer,
 		Deletes: a.deletes, DeletedLines: a.hidden.Count, Compactor: func() any { return a.compactor.Status() },
 		Tenants: func() []api.TenantReport {

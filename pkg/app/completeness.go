@@ -25,6 +25,7 @@ func (a *App) newLedger() {
 	cfg := completeness.Config{
 		Self:          self,
 		Factor:        a.set.Copies,
+		AwaitFor:      a.set.Ring.ForgetHolderAfter,
 		ExcludedZones: a.set.Ring.ExcludedZones,
 		Horizon:       max(a.cfg.Ingester.MaxChunkAge, a.cfg.Logstore.SmallChunkAge) + indexUploadDelay,
 	}
@@ -43,6 +44,14 @@ func (a *App) newLedger() {
 	a.watermarks.Serve(a.rpcServer)
 	// The distributor is built before the server runs.
 	a.rpcServer.HandlePings(func() int64 { return a.distributor.SingleReplicas() }, a.ledger)
+}
+
+// forget removes a dead member from the ring for good: delete requests do not wait for it any more. That also applies to
+// a member that the ring has removed already.
+func (a *App) forget(id string) error {
+	err := a.ring.Forget(id)
+	a.ledger.GiveUp(id)
+	return err
 }
 
 // runPeers pings the other members, and keeps the ledger up to date, until ctx ends.

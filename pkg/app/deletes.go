@@ -3,6 +3,7 @@ package app
 import (
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"logstore/pkg/cluster"
@@ -39,10 +40,14 @@ func (a *App) onDeleteBroadcast(ctx context.Context, message []byte) (cluster.No
 }
 
 // flushMembers flushes the memory of all members to the bucket. An unavailable member may have lines that a delete request
-// selects, and would upload them later: the request waits for it, or until the ring forgets it.
+// selects, and would upload them later: the request waits for it, also for some time after the ring has removed it.
 func (a *App) flushMembers(ctx context.Context) error {
 	if !a.set.Clustered {
 		return a.flushNow(ctx)
+	}
+	if ids := a.ledger.Awaited(); len(ids) > 0 {
+		return fmt.Errorf("%w: %s may come back after its removal from the ring; if not, POST /ring?forget=%s",
+			compactor.ErrUnresponsive, strings.Join(ids, ", "), ids[0])
 	}
 	away := cluster.Failed(callFlush.Ask(ctx, a.members, cluster.Everybody, cluster.None{}))
 	if err := a.flushNow(ctx); err != nil || away == nil {

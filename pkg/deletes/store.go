@@ -543,6 +543,18 @@ func (s *Store) Due(limit int) []*Filter {
 	return out
 }
 
+// LastProcessed returns the creation time of the newest request of which a part is processed, or the zero time.
+func (s *Store) LastProcessed() (created time.Time) {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	for _, p := range s.current.parts {
+		if at := time.UnixMilli(p.Created); p.State == Processed && at.After(created) {
+			created = at
+		}
+	}
+	return created
+}
+
 // NextDue returns when the next request must be processed; ok is false if none is waiting.
 func (s *Store) NextDue() (at time.Time, ok bool) {
 	for _, r := range s.Requests("") {

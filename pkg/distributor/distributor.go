@@ -71,6 +71,9 @@ type Deps struct {
 	// Stored returns for each member that answers a time before which all that it accepted is in the bucket, with its
 	// index rows. Hints need it.
 	Stored func(ctx context.Context) map[string]time.Time
+	// Deleted returns the creation time of the newest delete request that was processed, or the zero time; nil: there is
+	// none.
+	Deleted func() time.Time
 	// FreeBytes returns the free space on the disk of the hints, if that is known; nil: it never is.
 	FreeBytes func() (int64, bool)
 	// ClockSkew returns how far the clock is ahead of that of the object store, if that is known; nil: it never is.

@@ -24,7 +24,8 @@
 // Hinted handoff follows (hints.go): a hint is written to a log before the push is acknowledged, and replayed to each
 // member that becomes available, until the stream has all its replicas (hint_replay.go). A hint is dropped when one of
 // its holders has put the lines into the bucket, unless the hint is of a single replica and from an earlier run of
-// the process. If the log grows beyond its size limit, the oldest hints are dropped.
+// the process. It is also dropped when a delete request that is newer than the hint has been processed.
+// If the log grows beyond its size limit, the oldest hints are dropped.
 // A cluster that has had fewer members than replicas for hours writes no hints for the members that it lacks.
 //
 // With or without a hint, the ledger of package completeness learns where the replicas of such a stream are before the

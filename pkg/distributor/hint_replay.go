@@ -60,7 +60,7 @@ func (h *hintStore) replay(ctx context.Context) error {
 		due := map[completeness.Key]*hintGroup{}
 		for _, g := range groups {
 			switch {
-			case g.needless(stored):
+			case h.needless(g, stored):
 				h.finish(ctx, segment, g)
 			case h.hasTarget(g):
 				due[g.key] = g

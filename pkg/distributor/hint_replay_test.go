@@ -258,3 +258,22 @@ func TestInheritedSingleReplicas(t *testing.T) {
 		require.Equal(t, 2, least)
 	})
 }
+
+// TestHintsOlderThanDeleteRequest checks that hints are dropped, not replayed, once a newer delete request is processed.
+func TestHintsOlderThanDeleteRequest(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, dir := newTestCluster(t, 2, 2), t.TempDir()
+		stop := c.restart(t, dir, nil)
+		c.down(rpc.Unavailable)
+		c.mustPush(t)
+		stop()
+		time.Sleep(time.Second)
+		created := time.Now()
+		defer c.restart(t, dir, func(_ *Config, d *Deps) { d.Deleted = func() time.Time { return created } })()
+		c.down(rpc.Healthy)
+		time.Sleep(time.Minute)
+		require.Zero(t, c.d.PendingHints())
+		_, most := c.copies(t)
+		require.Equal(t, 1, most)
+	})
+}

@@ -33,8 +33,9 @@ type hintStore struct {
 	r        *replicatedIngester
 	log      *wal.Log
 	maxBytes int64
-	// stored and freeBytes are Deps.Stored and Deps.FreeBytes.
+	// stored, deleted and freeBytes are the functions of the same names in Deps.
 	stored    func(context.Context) map[string]time.Time
+	deleted   func() time.Time
 	freeBytes func() (int64, bool)
 	logger    *slog.Logger
 	// count is the number of pending streams, and singles the number of those that have one replica.
@@ -71,7 +72,13 @@ type hintGroup struct {
 
 // needless reports whether the hints can go without a replay, because a holder has put their streams into the bucket.
 // Streams that had a single replica when the process started are replayed in any case, as all releases do.
-func (g *hintGroup) needless(stored map[string]time.Time) bool {
+//
+// Hints that are older than a processed delete request are never replayed: that would bring deleted lines back. Their
+// streams are in the bucket, since all members flush before a request is processed.
+func (h *hintStore) needless(g *hintGroup, stored map[string]time.Time) bool {
+	if h.deleted != nil && h.deleted().After(g.newest) {
+		return true
+	}
 	if g.inherited && len(g.holders) == 1 {
 		return false
 	}
@@ -91,6 +98,7 @@ func openHints(cfg Config, deps Deps, r *replicatedIngester) (*hintStore, error)
 		log:       log,
 		maxBytes:  cfg.HintsMaxBytes,
 		stored:    deps.Stored,
+		deleted:   deps.Deleted,
 		freeBytes: deps.FreeBytes,
 		logger:    deps.Log,
 		segments:  map[uint64]map[completeness.Key]*hintGroup{},
@@ -252,7 +260,7 @@ func (h *hintStore) trim(ctx context.Context) {
 		tooLarge := limit >= 0 && h.log.Size()-h.log.SizeBefore(segment) > limit
 		for _, g := range groups {
 			switch {
-			case g.needless(stored):
+			case h.needless(g, stored):
 				h.finish(ctx, segment, g)
 			case tooLarge:
 				h.logger.Warn("hints exceed their size limit, dropping the oldest", "max_bytes", limit)

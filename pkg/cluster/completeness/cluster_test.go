@@ -83,6 +83,7 @@ func (c *testCluster) start(ids ...string) {
 		})
 		m := &testMember{c: c}
 		cfg := Config{Self: id, Factor: c.factor, Horizon: testHorizon, File: filepath.Join(c.dir, id, "placements")}
+		cfg.AwaitFor = testHorizon / 2
 		m.Ledger = New(cfg, Deps{
 			Members: func(dst []ring.Member) []ring.Member {
 				c.change(func() {

@@ -45,6 +45,9 @@
 // the ring, so that removing a member ends the warnings about it. The ring keeps dead members longer while answers lack
 // their lines (Ledger.Holds). The remaining members adopt the placements of a member that is gone.
 //
+// A member that the ring has removed may still come back with its disk, and with it lines that were deleted meanwhile.
+// So delete requests wait for it (absent.go).
+//
 // # Caching
 //
 // An answer with a warning is never cached. Neither is a complete answer that was read while a member was failing, or

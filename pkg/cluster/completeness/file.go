@@ -22,10 +22,12 @@ type placementsFile struct {
 
 // savedDeparture is a departure, with its time in milliseconds since 1970.
 type savedDeparture struct {
-	ID   string `json:"id"`
-	Zone string `json:"zone,omitempty"`
-	Dead bool   `json:"dead,omitempty"`
-	At   int64  `json:"at"`
+	ID      string `json:"id"`
+	Zone    string `json:"zone,omitempty"`
+	Dead    bool   `json:"dead,omitempty"`
+	Crashed bool   `json:"crashed,omitempty"`
+	GivenUp bool   `json:"given_up,omitempty"`
+	At      int64  `json:"at"`
 }
 
 // load reads the placements and departures of the last run.
@@ -42,7 +44,13 @@ func (l *Ledger) load() {
 	}
 	l.adoptLocked(f.Exposed, l.started)
 	for _, d := range f.Departed {
-		l.departed[d.ID] = departure{zone: d.Zone, at: time.UnixMilli(d.At), dead: d.Dead}
+		l.departed[d.ID] = departure{
+			zone:    d.Zone,
+			at:      time.UnixMilli(d.At),
+			dead:    d.Dead,
+			crashed: d.Crashed,
+			givenUp: d.GivenUp,
+		}
 	}
 	l.disk, l.diskSaved, l.changed = f.Disk, true, false
 }
@@ -65,7 +73,14 @@ func (l *Ledger) save() {
 		}
 	}
 	for id, d := range l.departed {
-		f.Departed = append(f.Departed, savedDeparture{ID: id, Zone: d.zone, Dead: d.dead, At: d.at.UnixMilli()})
+		f.Departed = append(f.Departed, savedDeparture{
+			ID:      id,
+			Zone:    d.zone,
+			Dead:    d.dead,
+			Crashed: d.crashed,
+			GivenUp: d.givenUp,
+			At:      d.at.UnixMilli(),
+		})
 	}
 	l.mu.Unlock()
 	err := atomicfile.Replace(l.cfg.File, encode(&f), 0o644)

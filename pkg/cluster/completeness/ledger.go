@@ -31,6 +31,8 @@ type Config struct {
 	Factor int
 	// Horizon is the time after which a running member has put a line, and its index rows, into the bucket.
 	Horizon time.Duration
+	// AwaitFor is how long a dead member is expected back after the ring has removed it. It is at most Horizon.
+	AwaitFor time.Duration
 	// ExcludedZones are the zones whose members take no writes.
 	ExcludedZones []string
 	// File keeps the placements that have no hints, and the departures, for the next run. Empty: they are not kept.
@@ -102,6 +104,10 @@ type departure struct {
 	at   time.Time
 	// dead is set if the member did not leave by itself, and its lines may not be safe yet.
 	dead bool
+	// crashed is set if the member did not leave by itself, so that its disk may have lines. givenUp is set if an
+	// operator has said that it does not come back (absent.go).
+	crashed bool
+	givenUp bool
 }
 
 // endedPlacement is a placement with the time at which this member learned of its end.
@@ -227,7 +233,7 @@ func (l *Ledger) departLocked(m *ring.Member, now time.Time) {
 	})
 	// A member that is known only from the last run may have left long ago. The peers report it if it has not.
 	if !renamed && p.wasHealthy {
-		l.departed[m.ID] = departure{zone: m.Zone, at: now, dead: !m.Healthy}
+		l.departed[m.ID] = departure{zone: m.Zone, at: now, dead: !m.Healthy, crashed: !m.Healthy}
 		l.changed = true
 	}
 }

@@ -42,10 +42,12 @@ type deadReport struct {
 
 // departedReport is a departure that was Age ago.
 type departedReport struct {
-	ID   string        `json:"id"`
-	Zone string        `json:"zone,omitempty"`
-	Dead bool          `json:"dead,omitempty"`
-	Age  time.Duration `json:"age"`
+	ID      string        `json:"id"`
+	Zone    string        `json:"zone,omitempty"`
+	Dead    bool          `json:"dead,omitempty"`
+	Crashed bool          `json:"crashed,omitempty"`
+	GivenUp bool          `json:"given_up,omitempty"`
+	Age     time.Duration `json:"age"`
 }
 
 // peer is what is known of another member.
@@ -120,7 +122,14 @@ func (l *Ledger) Answer(question []byte) []byte {
 		}
 	}
 	for id, d := range l.departed {
-		m.Departed = append(m.Departed, departedReport{ID: id, Zone: d.zone, Dead: d.dead, Age: now.Sub(d.at)})
+		m.Departed = append(m.Departed, departedReport{
+			ID:      id,
+			Zone:    d.zone,
+			Dead:    d.dead,
+			Crashed: d.crashed,
+			GivenUp: d.givenUp,
+			Age:     now.Sub(d.at),
+		})
 	}
 	return encode(&m)
 }
@@ -149,8 +158,11 @@ func (l *Ledger) Answered(addr string, asked time.Time, hints uint64, answer []b
 	}
 	for _, d := range m.Departed {
 		if _, known := l.departed[d.ID]; !known && d.Age < l.cfg.Horizon && !l.listedLocked(d.ID) {
-			l.departed[d.ID] = departure{zone: d.Zone, at: asked.Add(-d.Age), dead: d.Dead}
+			l.departed[d.ID] = departure{zone: d.Zone, at: asked.Add(-d.Age), dead: d.Dead, crashed: d.Crashed}
 			l.changed = true
+		}
+		if d.GivenUp {
+			l.giveUpLocked(d.ID)
 		}
 	}
 }
