@@ -4,8 +4,10 @@ package model
 
 import (
 	"context"
+	"encoding/base64"
 	"errors"
 	"math/rand/v2"
+	"path"
 	"strings"
 	"sync"
 	"time"
@@ -28,6 +30,8 @@ type bucketServer struct {
 	mu sync.Mutex
 	// written has the virtual time at which each object was written. The files of a directory have the real time.
 	written map[string]time.Time
+	// removed has the keys of the objects that were removed while a member had a fault.
+	removed map[string]bool
 	trap    *trap
 }
 
@@ -42,7 +46,8 @@ type trap struct {
 // objectClass names the kind of object that a key belongs to.
 func objectClass(key string) string {
 	switch {
-	case strings.HasPrefix(key, "__logstore__/compactor/lock/"), strings.HasPrefix(key, "__logstore__/compactor/probe/"):
+	case strings.HasPrefix(key, "__logstore__/compactor/lock/"),
+		strings.HasPrefix(key, "__logstore__/compactor/probe/"):
 		return "lock"
 	case strings.HasPrefix(key, "__logstore__/compactor/"):
 		return "manifest"
@@ -81,6 +86,14 @@ func (s *bucketServer) armed() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.trap != nil
+}
+
+// removedDuringFault takes the key of a chunk as S3 has it. A directory has the last part of the key in base64.
+func (s *bucketServer) removedDuringFault(key string) bool {
+	dir, name := path.Split(key)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.removed[key] || s.removed[dir+base64.StdEncoding.EncodeToString([]byte(name))]
 }
 
 func (s *bucketServer) stamp(info objstore.ObjectInfo) objstore.ObjectInfo {
@@ -204,6 +217,11 @@ func (b *bucketClient) Create(ctx context.Context, key string, body []byte) erro
 func (b *bucketClient) Delete(ctx context.Context, key string) error {
 	return b.request(ctx, key, func(ctx context.Context) error {
 		b.process.world.trace("%s removes %s", b.process.member, key)
+		if !b.process.world.calm() {
+			b.server.mu.Lock()
+			b.server.removed[key] = true
+			b.server.mu.Unlock()
+		}
 		return b.Bucket.Delete(ctx, key)
 	})
 }
@@ -226,7 +244,9 @@ func (b *bucketClient) Get(ctx context.Context, key string) ([]byte, error) {
 }
 
 func (b *bucketClient) GetRange(ctx context.Context, key string, offset, length int64) ([]byte, error) {
-	return read(ctx, b, func(ctx context.Context) ([]byte, error) { return b.Bucket.GetRange(ctx, key, offset, length) })
+	return read(ctx, b, func(ctx context.Context) ([]byte, error) {
+		return b.Bucket.GetRange(ctx, key, offset, length)
+	})
 }
 
 func (b *bucketClient) Stat(ctx context.Context, key string) (objstore.ObjectInfo, error) {

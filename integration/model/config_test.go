@@ -21,8 +21,8 @@ type Config struct {
 	Start time.Time
 
 	Index string
-	// Bucket is "s3", "shared" for a directory that all members mount, or "local" for a directory on the disk of the only
-	// member.
+	// Bucket is "s3", "shared" for a directory that all members mount, or "local" for a directory on the disk of
+	// the only member.
 	Bucket        string
 	BucketLatency time.Duration
 	DiskMB        int64
@@ -200,7 +200,7 @@ func (c *Config) keys(dir, bucketDir string) map[string]any {
 		"logstore.merge_chunks_after":                   day,
 		"logstore.shorten_retention_after":              time.Duration(0),
 		"logstore.max_disk_percent":                     c.MaxDiskPercent,
-		"logstore.sidecar.enabled":                      c.SkipIndexes,
+		"logstore.skip_index.enabled":                   c.SkipIndexes,
 		"logstore.columns.enabled":                      c.ColumnsDisk != "",
 	}
 	if c.Bucket == "s3" {

@@ -23,7 +23,8 @@ func newDisk(parent string, size int64) (disk, error) {
 	if err != nil || os.Getenv(envIsolated) == "" {
 		return disk{dir: dir}, err
 	}
-	return disk{dir: dir, mounted: true}, syscall.Mount("tmpfs", dir, "tmpfs", 0, fmt.Sprintf("size=%d,mode=0700", size))
+	options := fmt.Sprintf("size=%d,mode=0700", size)
+	return disk{dir: dir, mounted: true}, syscall.Mount("tmpfs", dir, "tmpfs", 0, options)
 }
 
 // copyTo copies all files to another disk. The copy is what a process leaves behind if it is killed at this moment.

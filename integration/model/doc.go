@@ -26,7 +26,7 @@
 //	LOGSTORE_SEED=7 go test ...                      the history of one seed
 //	LOGSTORE_HISTORY=FILE go test ...                a history that a failure has saved; it is JSON and may be edited
 //	LOGSTORE_TRACE=1                                 prints operations, logs of the members and writes to the bucket
-//	LOGSTORE_SHRINK=5m                               the time for shortening each history that fails; a minute by default
+//	LOGSTORE_SHRINK=5m                               the time for shortening a history; a minute by default
 //
 // # Limits
 //
@@ -37,6 +37,10 @@
 // after the thaw, but its timers fire. A kill takes effect while all goroutines wait, so it tears no write to a file.
 // The tests in integration/faults send real signals.
 //
-// Virtual time stands still while a goroutine waits for a mutex. So a history hangs if the store holds a contended mutex
-// while it waits for the network, the bucket or a timer. The test reports that with the stacks of all goroutines.
+// Virtual time stands still while a goroutine waits for a mutex. So a history hangs if the store holds a contended
+// mutex while it waits for the network, the bucket or a timer. The test reports that with the stacks of all goroutines.
+// Package iolock has the mutex for such work.
+//
+// The test passes over one warning that the store gives without need (isAboutLateRows), and judges that answer as a
+// complete one.
 package model

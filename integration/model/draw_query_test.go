@@ -30,7 +30,8 @@ func (d *drawer) query() *Query {
 		q.Text = d.logql.Selector()
 		return q
 	}
-	if d.IntN(10) == 0 {
+	// The reference evaluator does not know that keep leaves the label __tenant_id__.
+	if d.IntN(10) == 0 && !strings.Contains(q.Text, "| keep") {
 		q.Tenant = strings.Join(tenants, "|")
 	}
 	return q

@@ -31,13 +31,14 @@ func drawHistory(seed uint64) *History {
 	r := rand.New(rand.NewPCG(seed, 2))
 	h := &History{Seed: seed, Config: drawConfig(r)}
 	d := &drawer{Rand: r, cfg: &h.Config, logql: refeval.NewRandom(seed), deletes: r.IntN(3) > 0}
-	d.windows = append(r.Perm(windows)[:2+r.IntN(2)], 4+r.IntN(2))
+	d.windows = r.Perm(windows)[:2+r.IntN(2)]
+	d.windows = append(d.windows, 4+r.IntN(2))
 	for range 6 {
 		d.panels = append(d.panels, d.query())
 	}
 	faults := []func(){d.restart, d.crash, d.bucketFault, d.fullDisk, d.trap}
 	if d.cfg.Members > 1 {
-		faults = append(faults, d.freeze, d.partition, d.handOver, d.spareReplicas, d.staleLeader, d.staleLeader)
+		faults = append(faults, d.freeze, d.partition, d.handOver, d.spareReplicas, d.staleLeader, d.staleLeader, d.longAbsence)
 	}
 	for range 1 + r.IntN(3) {
 		d.faults = append(d.faults, oneOf(r, faults...))
@@ -260,6 +261,29 @@ func (d *drawer) spareReplicas() {
 	d.ask(oneOf(d.Rand, d.panels...))
 	d.during()
 	d.add(Op{Kind: opStart, Members: dead})
+}
+
+// longAbsence takes a member away until the ring has removed it, while lines that it still holds are deleted.
+func (d *drawer) longAbsence() {
+	m, b := d.one(), d.batch(tenants[0], d.window())
+	d.add(Op{Kind: opPush, Members: d.one(), Batch: b})
+	if d.IntN(2) == 0 {
+		d.add(Op{Kind: opFlush, Members: m})
+		d.sleep(10*time.Millisecond, 100*time.Millisecond)
+	}
+	d.add(Op{Kind: oneOf(d.Rand, opKill, opStop), Members: m})
+	d.sleep(time.Second, 6*time.Minute)
+	if d.IntN(2) == 0 {
+		// These lines get hints, which outlive the process that wrote them.
+		b = d.batch(b.Tenant, b.Window)
+		others := d.except(m)
+		d.add(Op{Kind: opPush, Members: d.one(), Batch: b})
+		d.add(Op{Kind: oneOf(d.Rand, opKill, opStop), Members: others}, Op{Kind: opStart, Members: others})
+		d.sleep(20 * time.Second)
+	}
+	d.delete(b.Tenant, b.Window)
+	d.sleep(3*time.Minute, 7*time.Minute)
+	d.add(Op{Kind: opSettle}, Op{Kind: opCheck})
 }
 
 // staleLeader freezes the compactor in the middle of a pass, until another member has taken over and has done work of

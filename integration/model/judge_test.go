@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"logstore/pkg/logql/engine"
@@ -39,7 +40,7 @@ func (l *line) String() string {
 func (w *world) read(m *member, tenant, path string, params url.Values) (r response, complete bool) {
 	demanded := w.mustBeComplete()
 	r = w.send(m, tenant, http.MethodGet, "/loki/api/v1/"+path, params, nil)
-	warnings := r.warnings()
+	warnings := slices.DeleteFunc(r.warnings(), w.isAboutLateRows)
 	w.trace("%s answers %s %s with %d, %d bytes, warnings %q", m, path, params["query"], r.status, len(r.body), warnings)
 	if !r.unavailable() && len(warnings) == 0 {
 		return r, true
@@ -49,6 +50,19 @@ func (w *world) read(m *member, tenant, path string, params url.Values) (r respo
 	}
 	w.count("answers marked as incomplete")
 	return r, false
+}
+
+// isAboutLateRows reports whether a warning names a chunk that the compactor has removed, in a cluster in which a
+// member could not upload its index for a while. That member may have uploaded rows of the chunk afterwards
+// (docs/operations.md, "Corrupt data in the bucket"). No line is missing then, so the answer is judged as complete.
+func (w *world) isAboutLateRows(warning string) bool {
+	key, ok := strings.CutPrefix(warning, "lines may be missing: chunk ")
+	key, _, _ = strings.Cut(key, " ")
+	if !ok || !w.bucket.removedDuringFault(key) {
+		return false
+	}
+	w.count("warnings of chunks that were removed during a fault")
+	return true
 }
 
 // fresh returns a selector that selects the same streams and that no cache has seen.

@@ -66,7 +66,7 @@ func run(h *History, dir string, finish func(Result)) {
 		sharedDir: filepath.Join(dir, "bucket"),
 		net:       newMemNetwork(),
 		s3:        objstoretest.NewMemory(),
-		bucket:    bucketServer{written: map[string]time.Time{}},
+		bucket:    bucketServer{written: map[string]time.Time{}, removed: map[string]bool{}},
 		verbose:   os.Getenv(envTrace) != "",
 		resting:   make(chan struct{}, 1),
 		finish:    finish,
