@@ -4,6 +4,8 @@ BIN     := $(CURDIR)/bin
 VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
 LDFLAGS := -s -w -X main.version=$(VERSION) -X main.revision=$(shell git rev-parse --short HEAD 2>/dev/null) -X main.branch=$(shell git rev-parse --abbrev-ref HEAD 2>/dev/null)
 FUZZTIME ?= 2s
+# How long make soak draws new histories for the model test.
+MODELTIME ?= 2h
 # Without the checkout's path in them, compiled packages serve every checkout on a machine.
 export GOFLAGS := $(filter-out -trimpath,$(shell $(GO) env GOFLAGS)) -trimpath
 # As the binary is built, so that tests need no second set of compiled packages.
@@ -24,7 +26,7 @@ ui: ## builds the web page anew
 build: ## the binary, static
 	CGO_ENABLED=0 $(GO) build -trimpath -ldflags '$(LDFLAGS)' -o $(BIN)/logstore ./cmd/logstore
 
-PARTS := tools lint unit race fuzz deploy-check integration
+PARTS := tools lint unit race fuzz deploy-check model integration
 test: ## everything; each part prints its time
 	@for part in $(PARTS); do \
 		begin=$$(date +%s); $(MAKE) --no-print-directory $$part || exit 1; \
@@ -73,6 +75,10 @@ release-check: ## checks .goreleaser.yaml and builds this platform's binary as a
 release-snapshot: ## a whole release without publishing; needs docker and syft
 	IMAGE=logstore $(GO) run $(GORELEASER) release --snapshot --clean
 
+.PHONY: model
+model: ## the model test of the whole store, with fixed seeds
+	$(TEST) ./integration/model
+
 integration: build ## whole processes, real servers
 	LOGSTORE_BIN=$(BIN)/logstore ./scripts/integration.sh -timeout 25m
 
@@ -90,6 +96,7 @@ month: build ## requests, bytes and time of queries over a month in S3 with 100 
 
 soak: build ## the long forms of the tests
 	LOGSTORE_SOAK=10m $(GO) test -timeout 1h -run AgainstPlain ./pkg/logql/engine ./pkg/querier
+	LOGSTORE_SOAK=$(MODELTIME) $(TEST) -v -timeout 0 -run 'TestModel$$' ./integration/model
 	LOGSTORE_BIN=$(BIN)/logstore LOGSTORE_SOAK=1 ./scripts/integration.sh -timeout 4h
 	LOGSTORE_BIN=$(BIN)/logstore LOGSTORE_SOAK=1 ./scripts/rolling-upgrade.sh
 

@@ -38,7 +38,8 @@ func drawHistory(seed uint64) *History {
 	}
 	faults := []func(){d.restart, d.crash, d.bucketFault, d.fullDisk, d.trap}
 	if d.cfg.Members > 1 {
-		faults = append(faults, d.freeze, d.partition, d.handOver, d.spareReplicas, d.staleLeader, d.staleLeader, d.longAbsence)
+		faults = append(faults, d.freeze, d.partition, d.handOver, d.spareReplicas)
+		faults = append(faults, d.staleLeader, d.staleLeader, d.longAbsence)
 	}
 	for range 1 + r.IntN(3) {
 		d.faults = append(d.faults, oneOf(r, faults...))
@@ -211,7 +212,8 @@ func (d *drawer) squeeze() {
 		b.Lines, b.Minute = maxBatch, i+1
 		d.add(Op{Kind: opPush, Members: d.one(), Batch: b})
 	}
-	d.add(Op{Kind: opFlush, Members: d.all()}, Op{Kind: opSqueeze, Members: d.one(), Batch: d.batch(tenants[0], window)})
+	d.add(Op{Kind: opFlush, Members: d.all()})
+	d.add(Op{Kind: opSqueeze, Members: d.one(), Batch: d.batch(tenants[0], window)})
 }
 
 // trap interrupts a flush or a pass of the compactor at one of its writes.

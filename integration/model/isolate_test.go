@@ -90,7 +90,8 @@ func runIsolated(t *testing.T, h *History) Result {
 	if err != nil || json.Unmarshal(stdout.Bytes(), &result) != nil {
 		return Result{Violation: crashed, Op: len(h.Ops), Message: fmt.Sprintf("%v\n%s%s", err, &stdout, &stderr)}
 	}
-	result.Counts["milliseconds of CPU time"] = int((cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()).Milliseconds())
+	used := cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
+	result.Counts["milliseconds of CPU time"] = int(used.Milliseconds())
 	return result
 }
 

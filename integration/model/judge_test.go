@@ -41,7 +41,7 @@ func (w *world) read(m *member, tenant, path string, params url.Values) (r respo
 	demanded := w.mustBeComplete()
 	r = w.send(m, tenant, http.MethodGet, "/loki/api/v1/"+path, params, nil)
 	warnings := slices.DeleteFunc(r.warnings(), w.isAboutLateRows)
-	w.trace("%s answers %s %s with %d, %d bytes, warnings %q", m, path, params["query"], r.status, len(r.body), warnings)
+	w.trace("%s answers %s %s with %d, warnings %q", m, path, params["query"], r.status, warnings)
 	if !r.unavailable() && len(warnings) == 0 {
 		return r, true
 	}
@@ -199,7 +199,7 @@ func (w *world) ask(m *member, q *Query, times int) {
 		if !ok {
 			w.askUncertain(m, q)
 		} else if diff := w.compare(m, q, lines); diff != "" {
-			// Retention may have begun while the query ran. Otherwise a listing names missing lines better than a difference.
+			// Retention may have begun while the query ran. Otherwise a listing names the missing lines best.
 			if _, ok := w.certain(m, q); ok {
 				w.list(m, q.Tenant, q.Window)
 				w.fail(wrong, "%s answers %s: %s", m, q.Text, diff)

@@ -27,7 +27,7 @@ const (
 )
 
 // histories is the number of fixed seeds.
-const histories = 24
+const histories = 40
 
 // watchedMetrics show that histories reach the mechanisms whose work the answers do not show.
 var watchedMetrics = []string{

@@ -113,7 +113,7 @@ func (w *world) askNames(m *member, q *Query, times int) {
 			got, complete := w.names(m, q, q.Text)
 			for _, name := range got {
 				if complete && freshComplete && !slices.Contains(fresh, name) {
-					return fmt.Sprintf("%s answers %s of %s with %q, and a new query with %q", m, q.Kind, q.Text, got, fresh)
+					return fmt.Sprintf("%s answers %s of %s with %q, anew with %q", m, q.Kind, q.Text, got, fresh)
 				}
 			}
 			return ""
