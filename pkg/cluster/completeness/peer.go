@@ -65,9 +65,10 @@ type peer struct {
 	wasHealthy bool
 }
 
-// current reports whether the report has the placements of all writes that the member has acknowledged.
+// current reports whether the report has the placements of all writes that the member has acknowledged. At the
+// very end of the lease the member may have acknowledged one already.
 func (p *peer) current(now time.Time) bool {
-	return p != nil && p.unbroken && now.Sub(p.observed) <= lease
+	return p != nil && p.unbroken && now.Sub(p.observed) < lease
 }
 
 // addTo adds the report of a member of the ring to the facts of a read. p is nil if nothing is known.
