@@ -52,13 +52,13 @@ func (w *world) read(m *member, tenant, path string, params url.Values) (r respo
 	return r, false
 }
 
-// isAboutLateRows reports whether a warning names a chunk that the compactor has removed, in a cluster in which a
-// member could not upload its index for a while. That member may have uploaded rows of the chunk afterwards
+// isAboutLateRows reports whether a warning names a chunk that the compactor has removed during a fault, in a store
+// with a size limit. Such a store does not wait for absent members, which may upload rows of the chunk afterwards
 // (docs/operations.md, "Corrupt data in the bucket"). No line is missing then, so the answer is judged as complete.
 func (w *world) isAboutLateRows(warning string) bool {
 	key, ok := strings.CutPrefix(warning, "lines may be missing: chunk ")
 	key, _, _ = strings.Cut(key, " ")
-	if !ok || !w.bucket.removedDuringFault(key) {
+	if !ok || w.cfg.MaxBytes == "" || !w.bucket.removedDuringFault(key) {
 		return false
 	}
 	w.count("warnings of chunks that were removed during a fault")

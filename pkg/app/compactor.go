@@ -46,8 +46,9 @@ func (a *App) newCompactor() error {
 	a.compactor, err = compactor.New(a.set.Compactor, compactor.Deps{
 		Periods: a.periods, Bucket: func(period int) objstore.Bucket { return index[period] }, Chunks: skipIndexingWriter{a.store, a.logger},
 		Limits: a.limits, Deletes: a.deletes,
-		AfterPass: skipIndexes,
-		Owner:     a.ownsCompaction, Alone: func() bool { return len(a.members.List(cluster.Everybody)) == 0 }, Flush: a.flushMembers, Disk: a.chunkDisk,
+		UploadIndexes: a.uploadIndexes,
+		AfterPass:     skipIndexes,
+		Owner:         a.ownsCompaction, Alone: func() bool { return len(a.members.List(cluster.Everybody)) == 0 }, Flush: a.flushMembers, Disk: a.chunkDisk,
 		Logger: a.logger.With("component", "compactor"), Registerer: a.registry,
 	})
 	return err

@@ -46,14 +46,6 @@ func (a *App) newLedger() {
 	a.rpcServer.HandlePings(func() int64 { return a.distributor.SingleReplicas() }, a.ledger)
 }
 
-// forget removes a dead member from the ring for good: delete requests do not wait for it any more. That also applies to
-// a member that the ring has removed already.
-func (a *App) forget(id string) error {
-	err := a.ring.Forget(id)
-	a.ledger.GiveUp(id)
-	return err
-}
-
 // runPeers pings the other members, and keeps the ledger up to date, until ctx ends.
 func (a *App) runPeers(ctx context.Context) error {
 	ledger := make(chan error, 1)

@@ -3,7 +3,6 @@ package app
 import (
 	"context"
 	"fmt"
-	"strings"
 	"time"
 
 	"logstore/pkg/cluster"
@@ -45,9 +44,8 @@ func (a *App) flushMembers(ctx context.Context) error {
 	if !a.set.Clustered {
 		return a.flushNow(ctx)
 	}
-	if ids := a.ledger.Awaited(); len(ids) > 0 {
-		return fmt.Errorf("%w: %s may come back after its removal from the ring; if not, POST /ring?forget=%s",
-			compactor.ErrUnresponsive, strings.Join(ids, ", "), ids[0])
+	if err := a.noneAwaited(); err != nil {
+		return err
 	}
 	away := cluster.Failed(callFlush.Ask(ctx, a.members, cluster.Everybody, cluster.None{}))
 	if err := a.flushNow(ctx); err != nil || away == nil {

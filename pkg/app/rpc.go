@@ -95,6 +95,7 @@ func (a *App) serveMembers() {
 	callIndexFile.Serve(a.rpcServer, func(_ context.Context, file shipper.Transferred) (cluster.None, error) {
 		return cluster.None{}, a.shipper.TransferIn(file)
 	})
+	callUploadIndex.Serve(a.rpcServer, a.uploadIndex)
 	callDeletesChanged.Serve(a.rpcServer, a.onDeleteBroadcast)
 	callFlush.Serve(a.rpcServer, func(ctx context.Context, _ cluster.None) (cluster.None, error) {
 		return cluster.None{}, a.flushNow(ctx)

@@ -55,6 +55,9 @@ type Deps struct {
 	// Flush flushes the entries in the memory of all members to the bucket, before delete requests are processed; it
 	// may be nil. Its error wraps ErrUnresponsive if a member is unresponsive.
 	Flush func(ctx context.Context) error
+	// UploadIndexes makes all members upload the index rows that are older than an age, before chunks are removed. It may
+	// be nil.
+	UploadIndexes func(ctx context.Context, age time.Duration) error
 	// Disk returns the used bytes and the size of the chunks' disk; it is called if MaxDiskPercent is set.
 	Disk func() (used, size int64, err error)
 	// AfterPass is called at the end of each pass, while the lock is held; its context is cancelled when the lock is
@@ -98,6 +101,8 @@ type Compactor struct {
 	carried map[string]map[tableID]string
 	// waits is true while delete requests wait for an unresponsive member.
 	waits bool
+	// sweepWaits is true while the removal of chunks waits for a member.
+	sweepWaits bool
 	// lastRetention is when retention was applied last.
 	lastRetention time.Time
 	// oldest is the time of the oldest table change that readers may not see yet.

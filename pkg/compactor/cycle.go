@@ -45,7 +45,7 @@ func (c *Compactor) cycle(ctx context.Context) error {
 	}
 	errs = append(errs, c.finishRequests(ctx, tables, rules))
 	// What was published just now is due after Config.Grace.
-	errs = append(errs, c.collectAllGarbage(ctx))
+	errs = append(errs, c.collectAllGarbage(ctx, rules))
 	errs = append(errs, c.countDamaged(ctx))
 	if c.deps.Deletes != nil {
 		errs = append(errs, c.deps.Deletes.Forget(ctx, c.oldest))
@@ -122,7 +122,7 @@ func (c *Compactor) removeExpired(ctx context.Context) (bucketManifests, error) 
 }
 
 // collectAllGarbage removes the chunks whose deletion marks are due.
-func (c *Compactor) collectAllGarbage(ctx context.Context) error {
+func (c *Compactor) collectAllGarbage(ctx context.Context, rules *ruleset) error {
 	var errs []error
 	c.oldest = c.now()
 	c.metrics.markFiles.Set(0)
@@ -133,7 +133,7 @@ func (c *Compactor) collectAllGarbage(ctx context.Context) error {
 		}
 		if err == nil {
 			var next int64
-			next, err = c.collectGarbage(ctx, b, ms)
+			next, err = c.collectGarbage(ctx, b, ms, rules)
 			if next > 0 {
 				c.wake(time.UnixMilli(next))
 			}

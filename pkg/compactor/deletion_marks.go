@@ -139,7 +139,7 @@ func marksDue(key string) (due int64, ok bool) {
 
 // collectGarbage removes the chunks of deletion marks that are due, unless a table references them. It returns when the
 // next marks are due, 0 if there are none.
-func (c *Compactor) collectGarbage(ctx context.Context, b objstore.Bucket, ms manifests) (next int64, err error) {
+func (c *Compactor) collectGarbage(ctx context.Context, b objstore.Bucket, ms manifests, rules *ruleset) (next int64, err error) {
 	var keys []string
 	now := c.now().UnixMilli()
 	defer c.metrics.sweepTime.Set(0)
@@ -159,6 +159,9 @@ func (c *Compactor) collectGarbage(ctx context.Context, b objstore.Bucket, ms ma
 	})
 	if err != nil {
 		return next, fmt.Errorf("cannot list marks: %w", err)
+	}
+	if len(keys) > 0 && !c.maySweep(ctx, rules) {
+		return now + max(c.cfg.Grace.Milliseconds(), 1000), nil
 	}
 	s := &garbageCollector{c: c, manifests: ms}
 	defer s.close()

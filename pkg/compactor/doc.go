@@ -29,7 +29,7 @@
 //
 // A crash may leave rows and chunks behind. The next pass finds them and treats them as usual. What is removed depends
 // only on what is in the bucket, never on the state of an earlier pass. In particular, a chunk is removed only if no
-// file of any of its tables references it.
+// file of any of its tables references it, and no member has yet to upload such a file (late_rows.go).
 //
 // # A pass whose lease has ended
 //

@@ -259,7 +259,7 @@ func TestInheritedSingleReplicas(t *testing.T) {
 	})
 }
 
-// TestHintsOlderThanDeleteRequest checks that hints are dropped, not replayed, once a newer delete request is processed.
+// TestHintsOlderThanDeleteRequest checks that hints are dropped once a newer delete request is processed.
 func TestHintsOlderThanDeleteRequest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, dir := newTestCluster(t, 2, 2), t.TempDir()

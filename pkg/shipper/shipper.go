@@ -161,6 +161,14 @@ func (s *Shipper) Flush(ctx context.Context) error {
 	return s.upload(ctx, true)
 }
 
+// FlushBefore is Flush for the files that may have rows from before a time. It costs nothing if there are none.
+func (s *Shipper) FlushBefore(ctx context.Context, before time.Time) error {
+	if err := s.sealBefore(ctx, before.Unix()+1); err != nil {
+		return err
+	}
+	return s.upload(ctx, true)
+}
+
 // shutdown uploads or transfers the remaining files and closes the index.
 func (s *Shipper) shutdown(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(objstore.WithUnavailableTimeout(ctx, objstore.UnavailableTimeout), s.cfg.ShutdownTimeout)

@@ -46,7 +46,7 @@
 // their lines (Ledger.Holds). The remaining members adopt the placements of a member that is gone.
 //
 // A member that the ring has removed may still come back with its disk, and with it lines that were deleted meanwhile.
-// So delete requests wait for it (absent.go).
+// So the compactor waits for it (absent.go).
 //
 // # Caching
 //
