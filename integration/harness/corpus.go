@@ -37,7 +37,7 @@ func NewCorpus(t testing.TB, size string, end time.Time) *Corpus {
 	t.Helper()
 	tool, dir := filepath.Join(t.TempDir(), "logbench"), t.TempDir()
 	build := exec.Command("go", "build", "-o", tool, ".")
-	build.Dir = filepath.Join("..", "bench")
+	build.Dir = filepath.Join(Root, "bench")
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("cannot build logbench: %v: %s", err, out)
 	}
