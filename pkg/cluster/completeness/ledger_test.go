@@ -250,7 +250,7 @@ func TestHolds(t *testing.T) {
 // TestPlacementsFile reads and writes the first version of the file.
 func TestPlacementsFile(t *testing.T) {
 	const golden = `{"version":1,"disk":"D","exposed":[{"members":["a","b"]}],` +
-		`"departed":[{"id":"x","zone":"z","dead":true,"at":946684800000}]}`
+		`"departed":[{"id":"x","zone":"z","dead":true,"crashed":true,"given_up":true,"at":946684800000}]}`
 	inCluster(t, 3, []string{"a", "b", "c"}, func(t *testing.T, c *testCluster) {
 		path := c.running["a"].cfg.File
 		c.kill("a")
