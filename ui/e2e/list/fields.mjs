@@ -13,11 +13,11 @@ const lines = {
     ' { "user agent" : "x \\"y\\" \\u00e9 \\n z" , "9lives":1, "a":{"9":2}, "big":12345678901234567890123, "neg":-1e-7 }',
     '{"twice":"first","twice":"second","":"nameless","x":{"":"in x"}," pad ":"p","ü.ö":"o","slash":"\\/a"}',
     '{"x":{},"y":[],"z":{"a":{}},"s":"}{][,:","tab":"a\\tb"} trailing="text"',
-    '{"good":"1","bad" 2}', '{"lone":"\\ud800","emoji":"\\ud83d\\ude00"}', '{}', '{"cut":"of',
+    '{"good":"1","bad" 2}', '{"lone":"\\ud800","emoji":"\\ud83d\\ude00"}', '{}', '{"cut":"of', '{"dir":"C:\\temp\\dir","n":1}',
   ],
   logfmt: [
     'level=info msg="hello \\"you\\"" took=12ms empty= flag path=/a?b url="http://x/?a=b"', 'a.b=1 c-d=2 time=2026-01-01T00:00:00Z q="x y"z=1',
-    'twice=1 twice=2 bad=x"y ok=1 a==b', 'one=1', 'é=1 a=ü b="\\u00fc"',
+    'twice=1 twice=2 bad=x"y ok=1 a==b', 'one=1', 'uri=/a?x=1 token=YQ== msg="can\\\'t go"', 'é=1 a=ü b="\\u00fc"',
   ],
 };
 

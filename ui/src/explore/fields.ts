@@ -12,10 +12,12 @@ const join = (prefix: string, key: string) => {
   const name = nameOf(key, prefix === '');
   return prefix && name ? `${prefix}_${name}` : prefix || name;
 };
-// clean drops invalid characters, as the parsers do.
-const clean = (text: string) => text.replace(/[\p{Surrogate}\ufffd]/gu, '');
-const unquote = (quoted: string): string | null => {
-  try { return clean(JSON.parse(quoted)); } catch { return quoted.includes('\\') ? null : clean(quoted.slice(1, -1)); }
+// clean replaces half a surrogate pair, as the parsers do.
+const clean = (text: string) => text.replace(/\p{Surrogate}/gu, '\ufffd');
+// unquote reads \' as an apostrophe, and keeps a string with another invalid escape as it is written.
+const unquote = (quoted: string): string => {
+  const escaped = quoted.replace(/\\./gs, (pair) => (pair === "\\'" ? "'" : pair));
+  try { return clean(JSON.parse(escaped)); } catch { return clean(quoted.slice(1, -1)); }
 };
 
 // json reads as far as the line is JSON. Numbers keep their digits; arrays and nulls give no field, and of equal names the
@@ -43,7 +45,6 @@ function json(line: string): Map<string, string> {
     else if (text && key === null) {
       key = unquote(text);
       colon = false;
-      if (key === null) break;
     } else if (text || word) {
       const value = text ? unquote(text) : word === 'null' ? null : word;
       const name = nameOf(key ?? '', !open.at(-1)) && join(open.at(-1)!, key ?? '');
@@ -58,7 +59,7 @@ function json(line: string): Map<string, string> {
 function logfmt(line: string): Map<string, string> {
   const out = new Map<string, string>();
   let words = 0;
-  for (const [, key = '', text, bare] of line.matchAll(/([^\s="]+)(?:=(?:("[^"\\]*(?:\\.[^"\\]*)*")|([^\s="]*)(?!\S))|(?!\S))|\S+/gs)) {
+  for (const [, key = '', text, bare] of line.matchAll(/([^\s="]+)(?:=(?:("[^"\\]*(?:\\.[^"\\]*)*")|((?!")\S*))|(?!\S))|\S+/gs)) {
     words++;
     const value = text ? unquote(text) : bare && clean(bare);
     const name = nameOf(key, true);
