@@ -122,7 +122,9 @@ func TestMetricsOfManyTenants(t *testing.T) {
 		require.NoError(t, err)
 		require.Contains(t, body, `"tenant-99"`)
 		require.Contains(t, body, "loki_discarded_samples_total{")
-		require.Less(t, strings.Count(body, "\n"), 2100, "mostly 1900: it depends on which member has how many tenants")
+		ofTenants := strings.Count(body, `="tenant-`)
+		require.Less(t, ofTenants, 7*tenants, "up to 630: it depends on how many of the tenants the member stores")
+		require.Less(t, strings.Count(body, "\n")-ofTenants, 1600, "mostly 1500 lines name no tenant")
 	}
 }
 
