@@ -58,6 +58,9 @@ func drawHistory(seed uint64) *History {
 	}
 	d.add(Op{Kind: opSettle}, Op{Kind: opCheck})
 	d.refresh()
+	for range 3 {
+		d.lateLine()
+	}
 	d.add(Op{Kind: opFlush, Members: d.all()}, Op{Kind: opSleep, Sleep: 2 * compactionInterval}, Op{Kind: opCheck})
 	d.refresh()
 	h.Ops = d.ops
@@ -105,6 +108,8 @@ func (d *drawer) work(n int) {
 			d.delete(d.tenant(), d.window())
 		case k == 16:
 			d.add(Op{Kind: opTail, Members: d.all(), Batch: d.batch(d.tenant(), liveWindow)})
+		case k == 17:
+			d.lateLine()
 		default:
 			d.sleep(100*time.Millisecond, time.Second, 5*time.Second, 20*time.Second, time.Minute)
 		}
@@ -136,6 +141,16 @@ func (d *drawer) push() {
 }
 
 func (d *drawer) ask(q *Query) { d.add(Op{Kind: opAsk, Members: d.one(), Query: q, N: 2 + d.IntN(3)}) }
+
+// lateLine asks one member the same query before and after a push, which may go to the other members alone.
+func (d *drawer) lateLine() {
+	b := d.batch(d.tenant(), d.window())
+	b.Lines = 1
+	q := &Query{Kind: kindRange, Tenant: b.Tenant, Window: b.Window, Step: time.Minute}
+	q.Text = "sum by (app) (count_over_time({app=~`.+`} [1m]))"
+	ask := Op{Kind: opAsk, Members: d.one(), Query: q, N: 2}
+	d.add(ask, Op{Kind: opPush, Members: d.one(), Batch: b}, ask)
+}
 
 // refresh asks all panels of the dashboard.
 func (d *drawer) refresh() {
