@@ -160,8 +160,9 @@ func (c *Compactor) collectGarbage(ctx context.Context, b objstore.Bucket, ms ma
 	if err != nil {
 		return next, fmt.Errorf("cannot list marks: %w", err)
 	}
+	retry := now + max(c.cfg.Grace.Milliseconds(), 1000)
 	if len(keys) > 0 && !c.maySweep(ctx, rules) {
-		return now + max(c.cfg.Grace.Milliseconds(), 1000), nil
+		return retry, nil
 	}
 	s := &garbageCollector{c: c, manifests: ms}
 	defer s.close()
@@ -179,7 +180,7 @@ func (c *Compactor) collectGarbage(ctx context.Context, b objstore.Bucket, ms ma
 		announced = announced[1:]
 		errs = append(errs, err) // A failure does not stop the others.
 		if again && (next == 0 || next > now+c.cfg.Grace.Milliseconds()) {
-			next = now + max(c.cfg.Grace.Milliseconds(), 1000)
+			next = retry
 		}
 	}
 	return next, errors.Join(errs...)
