@@ -4,11 +4,6 @@
 // AppendDecompress reads one complete stream and appends its content to a buffer. Coders and their tables are pooled,
 // so neither allocates memory when the buffer is large enough.
 //
-// Zstd has an encoder of its own for blocks of logs (zstdframe.go), since compression takes most of the CPU time of
-// storing a line: it takes two thirds of the time of the general one. matchFinder finds repeated bytes (LZ77),
-// sequenceTables and fseTable encode them (entropy coding). Tests decode its frames with the reference library, and
-// each frame has a checksum of its content, by which any decoder detects a fault of the encoder.
-//
 // Any implementation of a format can read what this package writes. The package reads what any of them writes: several
 // gzip members, linked LZ4 blocks, zstd frames with or without a size, skippable snappy frames.
 //

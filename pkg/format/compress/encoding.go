@@ -94,10 +94,7 @@ func (e Encoding) AppendCompress(dst, src []byte) ([]byte, error) {
 	case LZ4With64K, LZ4With256K, LZ4With1M, LZ4:
 		return appendLZ4(dst, src, e)
 	case Zstd:
-		if len(src) >= leastFrame && len(src) <= mostFrame {
-			return appendZstd(dst, src), nil
-		}
-		return zstdEncoder().EncodeAll(src, dst), nil
+		return appendZstd(dst, src)
 	}
 	return dst, fmt.Errorf("%w: %d", ErrUnknown, uint8(e))
 }
@@ -115,7 +112,7 @@ func (e Encoding) AppendDecompressUnchecked(dst, src []byte, sizeHint, maxSize i
 	return e.appendDecompress(uncheckedZstdDecoder, dst, src, sizeHint, maxSize)
 }
 
-func (e Encoding) appendDecompress(decoder func() *zstd.Decoder, dst, src []byte, sizeHint, maxSize int) ([]byte, error) {
+func (e Encoding) appendDecompress(decoder *zstd.Decoder, dst, src []byte, sizeHint, maxSize int) ([]byte, error) {
 	maxSize = max(maxSize, 0)
 	if e == None {
 		if len(src) > maxSize {
@@ -131,7 +128,7 @@ func (e Encoding) appendDecompress(decoder func() *zstd.Decoder, dst, src []byte
 	case Snappy:
 		out, err = decompressSnappy(reserve(dst, src, sizeHint, maxSize), src, maxSize)
 	case Zstd:
-		out, err = decompressZstd(decoder(), reserve(dst, src, sizeHint, maxSize), src, maxSize)
+		out, err = decompressZstd(decoder, reserve(dst, src, sizeHint, maxSize), src, maxSize)
 	default:
 		return dst, fmt.Errorf("%w: %d", ErrUnknown, uint8(e))
 	}

@@ -120,17 +120,19 @@ func decompressReader(e Encoding, dst, src []byte, maxSize int) ([]byte, error) 
 		pool = &gzipReaders
 	case Flate:
 		pool = &flateReaders
-	case Zstd:
-		pool = &zstdReaders
 	}
 	r := pool.Get().(*reader)
+	defer pool.Put(r)
+	return r.decompress(dst, src, maxSize)
+}
+
+func (r *reader) decompress(dst, src []byte, maxSize int) ([]byte, error) {
 	r.in.Reset(src)
 	out, err := r.append(dst, maxSize)
 	if err == nil && r.in.Len() > 0 {
 		err = errors.New("bytes behind the end of the stream")
 	}
 	r.in.Reset(nil)
-	pool.Put(r)
 	return out, err
 }
 

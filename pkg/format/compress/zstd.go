@@ -9,28 +9,53 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// zstdEncoder encodes what is too short or too long for appendZstd. It is shared: EncodeAll keeps no state between
-// calls and uses a pool of encoders.
-var zstdEncoder = sync.OnceValue(func() *zstd.Encoder {
-	e, err := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest))
+// A zstd.Decoder has a channel, and so has a zstd.Encoder after EncodeAll. A channel that was made in a bubble of
+// testing/synctest ends the process when it is used outside that bubble. So the shared decoders are made when the
+// package is initialized, the decoders of streams are not pooled, and the pooled encoders write streams.
+var zstdDecoder, uncheckedZstdDecoder = newZstdDecoder(false), newZstdDecoder(true)
+
+var zstdWriters = sync.Pool{New: func() any {
+	e, err := zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithWindowSize(zstdWindow))
 	if err != nil {
 		panic("BUG: zstd encoder options: " + err.Error())
 	}
-	return e
-})
+	return &zstdWriter{enc: e}
+}}
 
-var zstdDecoder, uncheckedZstdDecoder = lazyZstdDecoder(false), lazyZstdDecoder(true)
+// zstdWindow covers a whole block, and bounds the history that an encoder keeps.
+const zstdWindow = 1 << 20
 
-// lazyZstdDecoder returns a decoder that writes only into the capacity of the destination, so that it does not allocate
+// zstdWriter is a pooled encoder with the slice it writes to.
+type zstdWriter struct {
+	out appender
+	enc *zstd.Encoder
+}
+
+// appendZstd appends one frame, whose header has the size of src.
+func appendZstd(dst, src []byte) ([]byte, error) {
+	w := zstdWriters.Get().(*zstdWriter)
+	w.out.buf = dst
+	w.enc.ResetContentSize(&w.out, int64(len(src)))
+	if _, err := w.enc.Write(src); err != nil {
+		return dst, err
+	}
+	if err := w.enc.Close(); err != nil {
+		return dst, err
+	}
+	dst, w.out.buf = w.out.buf, nil
+	zstdWriters.Put(w)
+	return dst, nil
+}
+
+// newZstdDecoder returns a decoder that writes only into the capacity of the destination, so that it does not allocate
 // what a frame header claims.
-func lazyZstdDecoder(ignoreChecksum bool) func() *zstd.Decoder {
-	return sync.OnceValue(func() *zstd.Decoder {
-		d, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(0), zstd.WithDecodeAllCapLimit(true), zstd.IgnoreChecksum(ignoreChecksum))
-		if err != nil {
-			panic("BUG: zstd decoder options: " + err.Error())
-		}
-		return d
-	})
+func newZstdDecoder(ignoreChecksum bool) *zstd.Decoder {
+	d, err := zstd.NewReader(nil,
+		zstd.WithDecoderConcurrency(0), zstd.WithDecodeAllCapLimit(true), zstd.IgnoreChecksum(ignoreChecksum))
+	if err != nil {
+		panic("BUG: zstd decoder options: " + err.Error())
+	}
+	return d
 }
 
 // decompressZstd decodes into the capacity of dst, which suffices if the size hint is correct. Otherwise it decodes a
@@ -48,19 +73,19 @@ func decompressZstd(d *zstd.Decoder, dst, src []byte, maxSize int) ([]byte, erro
 		return dst, ErrTooLarge
 	}
 	// Other errors may be caused by missing capacity, too: retry as a stream.
-	return decompressReader(Zstd, dst, src, maxSize)
+	return newZstdReader().decompress(dst, src, maxSize)
 }
 
 // maxWindow is the largest accepted window of a zstd stream, larger than at any level of the usual encoders.
 const maxWindow = 64 << 20
 
-var zstdReaders = sync.Pool{New: func() any {
+func newZstdReader() *reader {
 	z, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true), zstd.WithDecoderMaxWindow(maxWindow))
 	if err != nil {
 		panic("BUG: zstd reader options: " + err.Error())
 	}
 	return &reader{dec: z, reset: func(src *bytes.Reader) error { return z.Reset(streamOf{src}) }}
-}}
+}
 
 // streamOf hides the Len method of a reader, with which the decoder would decode everything at once.
 type streamOf struct{ io.Reader }
