@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { csvCell } from '../src/explore/csv.mjs';
+import { csvCell } from '../src/explore/lines/csv.mjs';
 
 test('a cell of a CSV file is text and one cell', () => {
   for (const [value, want] of [

@@ -2,7 +2,7 @@ import type { ComponentType } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { json, tenant } from './api';
 import { ChangedPanel } from './changed/changed';
-import { Help, helpWanted } from './explore/help';
+import { Help, helpWanted } from './explore/editor/help';
 import { useKeys } from './explore/keys';
 import { HomePage } from './home/home';
 import { Icon, type IconName } from './icons/icon';

@@ -5,9 +5,9 @@ import { shot } from '../browser.mjs';
 import { source } from '../source.mjs';
 import { end, fault, line, look, minute, page, params, row, shop, start, summary, trace, written } from './shop.mjs';
 
-const { likeStage } = await source('explore/like.ts');
-const { saidBy } = await source('explore/message.ts');
-const { longest, millis, partsOf } = await source('explore/trace.ts');
+const { likeStage } = await source('explore/lines/like.ts');
+const { saidBy } = await source('explore/lines/message.ts');
+const { longest, millis, partsOf } = await source('explore/trace/trace.ts');
 
 const entry = (text, labels = {}, ts = '1000000000000000000') => ({ ts, line: text, labels, meta: {}, id: ts + text });
 

@@ -5,11 +5,11 @@ import { go, nano, push, shot } from '../browser.mjs';
 import { source } from '../source.mjs';
 import { end, fault, look, minute, page, params, row, shop, summary, written } from './shop.mjs';
 
-const { allLevels, levelsIn, onlyLevels, turned } = await source('explore/levels.ts');
-const { titleOf } = await source('explore/title.ts');
-const { unitOf } = await source('explore/measure.ts');
-const { rise } = await source('explore/rise.ts');
-const { change } = await source('explore/compare.ts');
+const { allLevels, levelsIn, onlyLevels, turned } = await source('explore/fields/levels.ts');
+const { titleOf } = await source('explore/charts/title.ts');
+const { unitOf } = await source('explore/charts/measure.ts');
+const { rise } = await source('explore/charts/rise.ts');
+const { change } = await source('explore/charts/compare.ts');
 
 test('levels are written into the query and taken out', () => {
   assert.equal(onlyLevels('{a="b"} |= "x" | json | s="1"', ['error']), '{a="b"} |= "x" | detected_level="error" | json | s="1"');

@@ -6,7 +6,7 @@ import '../explore/results.mjs';
 import { page, push, search, shot, store, written } from '../lines.mjs';
 import { source } from '../source.mjs';
 
-const { countBy, countText, draw, filterText, filterValue, valuesOf } = await source('explore/clicks.ts');
+const { countBy, countText, draw, filterText, filterValue, valuesOf } = await source('explore/fields/clicks.ts');
 
 const id = '4bf92f3577b34da6a3ce929d0e0e4736';
 await push('clicks', Array.from({ length: 30 }, (_, i) => JSON.stringify({ level: 'info', status: i % 3 ? 200 : 500, http: { 'user-agent': 'say "a"' }, took: i, trace_id: i === 6 ? id : 'none' })));

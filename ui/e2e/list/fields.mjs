@@ -4,8 +4,8 @@ import { test } from 'node:test';
 import { push, store } from '../lines.mjs';
 import { source } from '../source.mjs';
 
-const { fieldsOf } = await source('explore/fields.ts');
-const { indented } = await source('explore/json.ts');
+const { fieldsOf } = await source('explore/fields/fields.ts');
+const { indented } = await source('explore/lines/json.ts');
 
 const lines = {
   json: [

@@ -4,9 +4,9 @@ import { test } from 'node:test';
 import { download, page, push, search, shot, store } from '../lines.mjs';
 import { source } from '../source.mjs';
 
-const { plain, spans } = await source('explore/ansi.ts');
-const { fold } = await source('explore/fold.ts');
-const { matcher } = await source('explore/matches.ts');
+const { plain, spans } = await source('explore/lines/ansi.ts');
+const { fold } = await source('explore/lines/fold.ts');
+const { matcher } = await source('explore/lines/matches.ts');
 
 const stack = (cause) => ['java.lang.IllegalStateException: closed', ...Array.from({ length: 39 }, (_, i) => (i === 20 ? `Caused by: ${cause}` : `\tat shop.Mail.run${i}(Mail.java:${i})`))].join('\n');
 

@@ -5,8 +5,8 @@ import { remember } from '../store';
 import { niceStep, resolveRange } from '../time';
 import { understood } from '../when';
 import type { Asked } from './asked';
-import { allLevels } from './levels';
-import { loadBars, type Bar } from './bars';
+import { allLevels } from './fields/levels';
+import { loadBars, type Bar } from './charts/bars';
 
 // Shown is an answer and what it was asked for. left says that there are more lines than it has.
 export interface Shown { tag: string; asked: string; query: string; start: number; end: number; step: number; answer: QueryAnswer; took: number; left: boolean }

@@ -6,7 +6,7 @@ import { Axis, Notice, Spark } from '../parts';
 import { spanText } from '../span';
 import { count } from '../units';
 import type { Shown } from './answer';
-import { change } from './compare';
+import { change } from './charts/compare';
 import { Waiting } from './load';
 
 export interface Found { answer: Answer | null; error: string; compared: boolean }

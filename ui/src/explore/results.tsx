@@ -12,15 +12,15 @@ import type { Settings } from '../store';
 import { count, seconds } from '../units';
 import type { Shown } from './answer';
 import type { Asked } from './asked';
-import { sum, totals, type Bar } from './bars';
-import { useBefore, versusText } from './compare';
+import { sum, totals, type Bar } from './charts/bars';
+import { useBefore, versusText } from './charts/compare';
 import { Empty } from './empty';
-import { Histogram } from './histogram';
-import { levelsIn, onlyLevels, turned } from './levels';
-import { LogList } from './loglist';
+import { Histogram } from './charts/histogram';
+import { levelsIn, onlyLevels, turned } from './fields/levels';
+import { LogList } from './lines/loglist';
 import { Patterns, patternsText, usePatterns } from './patterns';
 import { Pick } from './pick';
-import { Save } from './tools';
+import { Save } from './lines/tools';
 
 interface Props {
   asked: Asked; shown: Shown; stale: boolean; bars: Bar[] | null | undefined; more: () => Promise<void>; settings: Settings; change: (s: Partial<Settings>) => void;
@@ -29,7 +29,7 @@ interface Props {
 }
 
 // The code for charts comes with the first one.
-const Metric = later(() => import('./metric').then((m) => m.Metric));
+const Metric = later(() => import('./charts/metric').then((m) => m.Metric));
 
 // summary says how much was found, and of how much.
 function summary({ answer, left, took }: Shown, total: number): string {

@@ -2,7 +2,7 @@ import { json, ns, type Explain } from '../api';
 import { selectorOf } from '../logql';
 import { bytes, count, seconds } from '../units';
 import type { Shown } from './answer';
-import { Panel } from './linepanel';
+import { Panel } from './lines/linepanel';
 import { useLoad } from './load';
 
 type Blocks = Explain['parts'][0]['blocks'];

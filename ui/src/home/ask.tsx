@@ -1,9 +1,9 @@
 import { useRef, useState } from 'preact/hooks';
-import { Editor } from '../explore/editor';
-import { openHelp } from '../explore/help';
-import { Recent } from '../explore/recent';
+import { Editor } from '../explore/editor/editor';
+import { openHelp } from '../explore/editor/help';
+import { Recent } from '../explore/editor/recent';
 import { commonLabel } from '../explore/services';
-import { TimeRange } from '../explore/timerange';
+import { TimeRange } from '../explore/editor/timerange';
 import { Icon } from '../icons/icon';
 import { isWords, searchWords } from '../logql';
 import { resolveRange, type Range } from '../time';

@@ -1,6 +1,6 @@
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { ns, request, type Series } from '../api';
-import { unitOf, written } from '../explore/measure';
+import { unitOf, written } from '../explore/charts/measure';
 import { Icon } from '../icons/icon';
 import { Axis, Notice } from '../parts';
 import { clockText, spanText } from '../span';

@@ -1,6 +1,6 @@
 // A query as others want it: a panel of Grafana, a command, the rule of an alert.
-import { unitOf, type Unit } from '../explore/measure';
-import { titleOf } from '../explore/title';
+import { unitOf, type Unit } from '../explore/charts/measure';
+import { titleOf } from '../explore/charts/title';
 import { isMetric, logPart, parse } from '../logql';
 import { resolveRange, type Range } from '../time';
 

@@ -1,0 +1,96 @@
+import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
+import uPlot from 'uplot';
+import 'uplot/dist/uPlot.min.css';
+import type { Labels, Series } from '../../api';
+import { levelOfLabels } from '../../level';
+import { local } from '../../time';
+import { useZone } from '../../zone';
+import { axes, css, dateIn } from './axes';
+import { written, type Unit } from './measure';
+import './chart.css';
+
+// namesOf lists the labels in which series differ; all of them if there is one series.
+export function labelsOf(series: Series[]): string[] {
+  const all = [...new Set(series.flatMap((s) => Object.keys(s.metric)))].sort();
+  const apart = all.filter((n) => new Set(series.map((s) => s.metric[n] ?? '')).size > 1);
+  return apart.length ? apart : all;
+}
+
+// seriesName has the values in which a series differs from the others.
+export const seriesName = (m: Labels, names: string[]) => names.map((n) => m[n] || '–').join(', ') || 'all';
+
+const colors = 8; // of series in the style sheet
+
+// colorOf names the colours of series: those that levels have elsewhere, if each has one of its own.
+export function colorOf(series: Series[]): (i: number) => string {
+  const levels = series.map((s) => levelOfLabels(s.metric));
+  const apart = levels.some((l) => l !== 'unknown') && new Set(levels).size === levels.length;
+  return (i) => (apart ? `--fill-${levels[i]}` : `--series-${(i % colors) + 1}`);
+}
+
+// maxLines is how many series a chart draws; the table has them all.
+export const maxLines = 100;
+
+// columns puts series that have samples at different times on one axis; missing samples are gaps.
+export function columns(series: Series[]): (number | null)[][] {
+  const times = [...new Set(series.flatMap((s) => s.values.map(([t]) => t)))].sort((a, b) => a - b);
+  const at = new Map(times.map((t, i) => [t, i]));
+  return [times, ...series.map((s) => {
+    const ys = new Array<number | null>(times.length).fill(null);
+    for (const [t, v] of s.values) { const y = Number(v); ys[at.get(t)!] = Number.isFinite(y) ? y : null; }
+    return ys;
+  })];
+}
+
+interface Props {
+  // was has the series of the time to compare with, drawn as dashes; only are the series that are shown, null for all.
+  series: Series[]; was: Series[] | null; only: Set<number> | null; unit: Unit; start: number; end: number; onZoom: (start: number, end: number) => void;
+}
+
+// start and end, in milliseconds, are what was asked for: the axis shows all of it, also where there is nothing.
+export function Chart({ series, was, only, unit, start, end, onZoom }: Props) {
+  const host = useRef<HTMLDivElement>(null), zoom = useRef(onZoom);
+  zoom.current = onZoom;
+  const shown = useMemo(() => series.slice(0, maxLines), [series]);
+  const names = useMemo(() => labelsOf(series), [series]), color = useMemo(() => colorOf(series), [series]);
+  const before = useMemo(() => {
+    const key = (s: Series) => JSON.stringify(Object.entries(s.metric).sort());
+    const all = new Map((was ?? []).map((s) => [key(s), s]));
+    return shown.map((s, i) => [all.get(key(s)), i] as const).filter((x): x is readonly [Series, number] => !!x[0]);
+  }, [shown, was]);
+  const data = useMemo(() => columns([...shown, ...before.map(([s]) => s)]), [shown, before]);
+  const [at, setAt] = useState<{ i: number; left: number } | null>(null);
+  const zone = useZone(), theme = document.documentElement.dataset.theme;
+  useEffect(() => {
+    const single = shown.every((s) => s.values.length < 2), visible = (i: number) => !only || only.has(i);
+    const height = innerWidth > 760 ? 340 : 220;
+    const plot = new uPlot({
+      width: host.current!.clientWidth, height, padding: [8, 8, 0, 0], legend: { show: false },
+      cursor: { drag: { x: true, y: false, setScale: false }, y: false, points: { size: 6 } },
+      axes: axes(unit), tzDate: dateIn(zone),
+      scales: { x: { range: [start / 1e3, end / 1e3] }, y: { range: (_u, min, max) => uPlot.rangeNum(Math.min(0, min ?? 0), max || 1, { min: { pad: 0, soft: 0, mode: 2 }, max: { pad: 0.1 } }) as [number, number] } },
+      series: [{}, ...shown.map((_s, i) => ({ stroke: css(color(i)), width: 1.75, show: visible(i), points: { show: single }, spanGaps: false })),
+        ...before.map(([, i]) => ({ stroke: css(color(i)), width: 1.25, dash: [3, 3], show: visible(i), points: { show: false } }))],
+      hooks: {
+        setCursor: [(u) => setAt(u.cursor.idx == null || (u.cursor.left ?? -1) < 0 ? null : { i: u.cursor.idx, left: u.cursor.left! + u.bbox.left / devicePixelRatio })],
+        setSelect: [(u) => { if (u.select.width >= 4) zoom.current(Math.round(u.posToVal(u.select.left, 'x') * 1e3), Math.round(u.posToVal(u.select.left + u.select.width, 'x') * 1e3)); }],
+      },
+    }, data as uPlot.AlignedData, host.current!);
+    const resize = new ResizeObserver(() => host.current && plot.setSize({ width: host.current.clientWidth, height }));
+    resize.observe(host.current!);
+    return () => { resize.disconnect(); plot.destroy(); };
+  }, [data, only, start, end, unit, zone, theme]);
+  const tips = at === null ? [] : shown.map((s, i) => ({ i, name: seriesName(s.metric, names), v: data[i + 1]?.[at.i] })).filter((x) => x.v != null && (!only || only.has(x.i))).sort((a, b) => b.v! - a.v!);
+  return (
+    <figure class="chart" aria-label="Chart; the table below has its numbers">
+      <div ref={host} class="plot" />
+      {at && tips.length > 0 && (
+        <div class="menu tip" style={at.left > (host.current?.clientWidth ?? 0) / 2 ? { right: `calc(100% - ${at.left - 12}px)` } : { left: `${at.left + 12}px` }}>
+          <h3>{local(data[0][at.i]! * 1e3)}</h3>
+          <ul>{tips.slice(0, 12).map((x) => <li key={x.i} style={{ '--c': `var(${color(x.i)})` }}><span class="cut">{x.name}</span><b class="num">{written(x.v!, unit)}</b></li>)}</ul>
+          {tips.length > 12 && <p class="quiet">{tips.length - 12} more</p>}
+        </div>
+      )}
+    </figure>
+  );
+}

@@ -1,0 +1,46 @@
+// The time that is compared with the one on the screen: the same length before it, or the same time a day before.
+import { useEffect, useState } from 'preact/hooks';
+import { queryRange, type Series } from '../../api';
+import { logPart } from '../../logql';
+import { spanText } from '../../span';
+import type { Shown } from '../answer';
+import type { Asked } from '../asked';
+import { loadBars, type Bar } from './bars';
+import { allLevels } from '../fields/levels';
+
+const day = 86400e3;
+
+export const offsetOf = (versus: Asked['versus'], start: number, end: number) => (versus === 'yesterday' ? Math.ceil((end - start) / day) * day : end - start);
+
+export const versusText = (versus: Asked['versus'], start: number, end: number) =>
+  (versus === 'yesterday' ? (end - start > day ? `${Math.ceil((end - start) / day)} days earlier` : 'The same time yesterday') : `The ${spanText(end - start)} before`);
+
+// useBefore loads what the other time had, moved to where it is compared.
+export function useBefore(shown: Shown | null, versus: Asked['versus']): { bars: Bar[] | null; series: Series[] | null } {
+  const [found, set] = useState<{ tag: string; bars: Bar[] | null; series: Series[] | null } | null>(null);
+  useEffect(() => {
+    if (!shown || !versus) { set(null); return; }
+    const stop = new AbortController(), { start, end, step, query, tag } = shown, by = offsetOf(versus, start, end);
+    const log = logPart(query);
+    if (shown.answer.kind === 'series') {
+      queryRange({ query, start: start - by, end: end - by, step: `${step / 1e3}` }, 'Source=ui', stop.signal).then((a) => set({
+        tag, bars: null, series: a.series.map((s) => ({ ...s, values: s.values.map(([t, v]): [number, string] => [t + by / 1e3, v]) })),
+      }), () => undefined);
+    } else if (log) {
+      loadBars(allLevels(log), start - by, end - by, step, 'Source=logvolhist', stop.signal).then((bars) => set({
+        tag, series: null, bars: bars.map((b) => ({ ...b, start: b.start + by, end: b.end + by })),
+      }), () => undefined);
+    }
+    return () => stop.abort();
+  }, [shown?.tag, versus]);
+  return found && found.tag === shown?.tag ? found : { bars: null, series: null };
+}
+
+// change says how a number moved: "new", "7×" or "+4 %". up marks what rose so much that one should look at it.
+export function change(now: number, before: number): { text: string; up: boolean } {
+  if (!(before > 0)) return now > 0 ? { text: 'new', up: true } : { text: '–', up: false };
+  const by = now / before;
+  if (by >= 2) return { text: `${by >= 10 ? Math.round(by) : Math.round(by * 10) / 10}×`, up: true };
+  const percent = Math.round((by - 1) * 100);
+  return { text: percent ? `${percent > 0 ? '+' : '−'}${Math.abs(percent)} %` : '±0 %', up: false };
+}

@@ -1,0 +1,65 @@
+// Which unit the values of a metric query have, as far as the query says it.
+import type { SyntaxNode } from '@lezer/common';
+import { parse } from '../../logql';
+import { bytes, number, seconds, short } from '../../units';
+
+export type Unit = '' | 's' | 'ms' | 'B' | '/s' | 'B/s';
+
+// plain is a number that takes the unit of what it is combined with.
+const plain = null;
+
+// ofRange is the unit of a function over a range of lines.
+// ofName is the unit that the name of a field says.
+const ofName = (name: string): Unit => (/_(ms|millis|milliseconds)$/i.test(name) ? 'ms' : /_(s|sec|seconds)$/i.test(name) ? 's' : /(^|_)bytes$/i.test(name) ? 'B' : '');
+
+function ofRange(node: SyntaxNode, fn: string, query: string): Unit {
+  if (fn === 'BytesOverTime') return 'B';
+  if (fn === 'BytesRate') return 'B/s';
+  // Filters behind it stand around it.
+  let unwrap = node.getChild('LogRangeExpr')?.getChild('UnwrapExpr');
+  while (unwrap?.getChild('UnwrapExpr')) unwrap = unwrap.getChild('UnwrapExpr');
+  const conv = unwrap?.getChild('ConvOp')?.firstChild?.name, name = unwrap?.getChild('Identifier');
+  const own = conv === 'BytesConv' ? 'B' : conv ? 's' : name ? ofName(query.slice(name.from, name.to)) : '';
+  if (fn === 'Rate' || fn === 'RateCounter') return own === 'B' ? 'B/s' : own ? '' : '/s';
+  return /^(Sum|Avg|Min|Max|First|Last|Quantile|Stddev)OverTime$/.test(fn) ? own : '';
+}
+
+function unit(node: SyntaxNode, query: string): Unit | typeof plain {
+  switch (node.name) {
+    case 'LiteralExpr': case 'VectorExpr': return plain;
+    case 'RangeAggregationExpr': return ofRange(node, node.getChild('RangeOp')?.firstChild?.name ?? '', query);
+    case 'VectorAggregationExpr': {
+      const op = node.getChild('VectorOp')?.firstChild?.name ?? '';
+      const inner = node.getChild('MetricExpr');
+      return op === 'Count' || op === 'Stdvar' || !inner ? '' : unit(inner, query);
+    }
+    case 'BinOpExpr': {
+      const [left, right] = node.getChildren('Expr').map((n) => unit(n, query));
+      if (/^(Div|Mul|Mod|Pow)$/.test(node.childAfter(node.firstChild!.to)?.name ?? '')) return right === plain ? left : left === plain && node.getChild('Mul') ? right : '';
+      return left === plain ? right : right === plain || left === right || node.getChild('Unless') || node.getChild('And') ? left : '';
+    }
+  }
+  const inner = node.getChild('MetricExpr') ?? node.firstChild;
+  return inner ? unit(inner, query) : '';
+}
+
+// countsLines tells whether a series without a value at some time had no lines then, and so is zero there.
+export function countsLines(query: string): boolean {
+  const text = query.replace(/"(?:[^"\\]|\\.)*"|`[^`]*`/g, '').replace(/\{[^\]]*\]/g, '');
+  const calls = text.match(/\b\w+_over_time\b|\b(?:bytes_)?rate(?:_counter)?\b/g) ?? [];
+  return calls.length > 0 && calls.every((c) => /^(count_over_time|bytes_over_time|rate|bytes_rate)$/.test(c)) && !/\bunwrap\b/.test(query) && !/[<>/%^]|[=!]=|\b(topk|bottomk|and|or|unless|label_replace)\b/.test(text);
+}
+
+export function unitOf(query: string): Unit { return unit(parse(query).topNode, query) ?? ''; }
+
+// written is a value with its unit; brief is for axes.
+export function written(v: number, unit: Unit, brief = false): string {
+  if (!Number.isFinite(v)) return number(v);
+  switch (unit) {
+    case 'B': return bytes(v);
+    case 'B/s': return `${bytes(v)}/s`;
+    case 's': return seconds(v);
+    case 'ms': return seconds(v / 1e3);
+    default: return (brief ? short(v) : number(v)) + unit;
+  }
+}

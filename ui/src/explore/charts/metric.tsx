@@ -1,0 +1,100 @@
+import { useMemo, useState } from 'preact/hooks';
+import type { Series } from '../../api';
+import { Icon } from '../../icons/icon';
+import { addMatcher, addStage, logPart, quote, selectorOf } from '../../logql';
+import { local } from '../../time';
+import type { Shown } from '../answer';
+import { Chart, colorOf, labelsOf, maxLines, seriesName } from './chart';
+import { change } from './compare';
+import { csvCell } from '../lines/csv.mjs';
+import { save } from '../lines/download';
+import { countsLines, unitOf, written } from './measure';
+import { Pick } from '../pick';
+import { titleOf } from './title';
+
+interface Row { i: number; name: string; min: number; mean: number; max: number; last: number; at: number; change: number; before: number | null }
+type By = 'name' | 'min' | 'mean' | 'max' | 'last' | 'change';
+
+const heads: [By, string][] = [['min', 'Min'], ['mean', 'Mean'], ['max', 'Max'], ['last', 'Last'], ['change', 'Change']];
+
+const meanOf = (s: Series) => { const all = s.values.map(([, v]) => Number(v)).filter(Number.isFinite); return all.reduce((a, b) => a + b, 0) / (all.length || 1); };
+const keyOf = (s: Series) => JSON.stringify(Object.entries(s.metric).sort());
+
+function rowsOf(series: Series[], was: Series[] | null): Row[] {
+  const names = labelsOf(series), before = new Map((was ?? []).map((s) => [keyOf(s), meanOf(s)]));
+  return series.map((s, i) => {
+    const all = s.values.map(([, v]) => Number(v)), finite = all.filter(Number.isFinite), mean = meanOf(s), old = was ? before.get(keyOf(s)) ?? 0 : null;
+    return { i, name: seriesName(s.metric, names), min: finite.reduce((a, b) => Math.min(a, b), Infinity), mean, max: finite.reduce((a, b) => Math.max(a, b), -Infinity), last: all.at(-1) ?? NaN, at: s.values.at(-1)?.[0] ?? 0, before: old, change: old === null ? 0 : old > 0 ? mean / old : Infinity };
+  });
+}
+
+// linesOf are the lines that a series was made of, as far as the query says it.
+function linesOf(query: string, s: Series): string {
+  let log = (logPart(query) ?? '{}').replace(/\s*\|\s*unwrap[\s\S]*$/, '');
+  for (const [name, value] of Object.entries(s.metric)) log = new RegExp(`[{,]\\s*${name}\\s*[=!]`).test(selectorOf(log) ?? '') || name === 'service_name' ? addMatcher(log, name, '=', value) : addStage(log, `| ${name}=${quote(value)}`);
+  return log;
+}
+
+const csv = (series: Series[]) => {
+  const names = [...new Set(series.flatMap((s) => Object.keys(s.metric)))].sort();
+  return [['time', ...names.map(csvCell), 'value'].join(','), ...series.flatMap((s) => s.values.map(([t, v]) => [new Date(t * 1e3).toISOString(), ...names.map((n) => csvCell(s.metric[n] ?? '')), v].join(',')))].join('\n') + '\n';
+};
+
+// filled puts zeros where series have no value, from the first to the last step.
+function filled(all: Series[], start: number, end: number, step: number): Series[] {
+  const one = all[0]?.values[0]?.[0], times: number[] = [];
+  if (one === undefined || !(step > 0)) return all;
+  for (let t = one - Math.floor((one - start / 1e3) / (step / 1e3)) * (step / 1e3); t <= Math.min(end, Date.now()) / 1e3; t += step / 1e3) times.push(Math.round(t * 1e3) / 1e3);
+  return all.map((s) => { const there = new Map(s.values); return { ...s, values: times.map((t): [number, string] => [t, there.get(t) ?? '0']) }; });
+}
+
+interface Props { shown: Shown; was: Series[] | null; compare: preact.ComponentChildren; actions?: preact.ComponentChildren; panel: () => Promise<boolean>; zoom: (start: number, end: number) => void; run: (query: string) => void }
+
+// Metric shows the answer of a metric query: a chart, and each series in a table with its name, its numbers and a way to its lines.
+export function Metric({ shown: { query, answer, start, end, step }, was: other, compare, actions, panel, zoom, run }: Props) {
+  const [copied, setCopied] = useState('');
+  const [series, was] = useMemo(() => (countsLines(query) ? [filled(answer.series, start, end, step), other && filled(other, start, end, step)] : [answer.series, other]), [answer.series, other]);
+  const [sort, setSort] = useState<{ by: By; down: boolean }>({ by: 'max', down: true });
+  const [only, setOnly] = useState<Set<number> | null>(null);
+  const unit = useMemo(() => unitOf(query), [query]), names = useMemo(() => labelsOf(series), [series]), color = useMemo(() => colorOf(series), [series]);
+  const rows = useMemo(() => {
+    const way = sort.down ? -1 : 1, by = sort.by;
+    return rowsOf(series, was).sort((a, b) => (by === 'name' ? way * (a.name < b.name ? -1 : a.name > b.name ? 1 : 0) : way * ((a[by] || 0) - (b[by] || 0)) || a.i - b.i));
+  }, [series, was, sort]);
+  // A click leaves one series, the next all; with Ctrl it switches one alone.
+  const pick = (i: number, single: boolean) => setOnly((old) => {
+    const now = old ?? new Set(series.map((_s, k) => k)), next = new Set(single ? now : [i]);
+    if (single) { if (!next.delete(i)) next.add(i); } else if (old?.size === 1 && old.has(i)) return null;
+    return next.size === series.length || !next.size ? null : next;
+  });
+  const head = (by: By, text: string, num: boolean) => (
+    <th key={by} class={num ? 'num' : ''} aria-sort={sort.by === by ? (sort.down ? 'descending' : 'ascending') : 'none'}><button onClick={() => setSort({ by, down: sort.by === by ? !sort.down : num })}>{text}</button></th>
+  );
+  const title = titleOf(query);
+  return (
+    <div class="scroll metric" tabIndex={0} role="region" aria-label="Chart and series">
+      <header class="top"><h2>{title || 'Series'}</h2><span class="grow" />{actions}{compare}
+        <button class="b quiet" title="Copy as a panel for Grafana" onClick={() => panel().then((done) => { setCopied(done ? 'Copied' : 'Not copied'); setTimeout(() => setCopied(''), 4000); })}><Icon name="layout-dashboard" /><span aria-live="polite">{copied || 'Panel'}</span></button>
+        <Pick icon="download" label="Download" title="Download as CSV or JSON" pick={(form) => (form === 'csv' ? save('series.csv', 'text/csv', csv(series)) : save('series.json', 'application/json', JSON.stringify(series)))}><option value="csv">CSV</option><option value="json">JSON</option></Pick></header>
+      <Chart series={series} was={was} only={only} unit={unit} start={start} end={end} onZoom={zoom} />
+      {series.length > maxLines && <p class="quiet">The chart shows {maxLines} of {series.length} series; the table has all of them.</p>}
+      <table class="values">
+        <thead><tr>{head('name', names.join(', ') || 'series', false)}{heads.filter(([by]) => by !== 'change' || was).map(([by, text]) => head(by, text, true))}<th><span class="unseen">Lines</span></th></tr></thead>
+        <tbody>
+          {rows.slice(0, 2000).map((r) => {
+            const by = r.before === null ? null : change(r.mean, r.before);
+            const value = (v: number, title?: string) => <td class="num" title={title ?? String(v)}>{Number.isFinite(v) ? written(v, unit) : '–'}</td>;
+            return (
+              <tr key={r.i} style={{ '--c': `var(${color(r.i)})` }}>
+                <td><button class="series" aria-pressed={!only || only.has(r.i)} title={`${JSON.stringify(series[r.i].metric)}\nOnly this series; once more for all`} onClick={(e) => pick(r.i, e.ctrlKey || e.metaKey)}>{r.name}</button></td>
+                {value(r.min)}{value(r.mean)}{value(r.max)}{value(r.last, local(r.at * 1e3))}
+                {by && <td class={`num ${by.up ? 'up' : 'quiet'}`}>{by.text}</td>}
+                <td class="num">{logPart(query) && <button class="b quiet" title="The lines behind it" data-adds={`→ ${linesOf(query, series[r.i])}`} onClick={() => run(linesOf(query, series[r.i]))}><Icon name="text-search" />Lines</button>}</td>
+              </tr>
+            );
+          })}
+        </tbody>
+      </table>
+    </div>
+  );
+}

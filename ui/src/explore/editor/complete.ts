@@ -1,0 +1,161 @@
+// Completion of labels, values, functions and stages. What fits follows from the text before the cursor.
+import { completionStatus, pickedCompletion, startCompletion, type Completion, type CompletionContext, type CompletionResult } from '@codemirror/autocomplete';
+import type { EditorView } from '@codemirror/view';
+import { detectedFields, labelNames, labelValues } from '../../api';
+import { readChanged, type Row } from '../../changed/read';
+import { isWords, logPart, searchWords } from '../../logql';
+import { bytes, count } from '../../units';
+import { commonLabel, sizesOf } from '../services';
+
+const call = (label: string, detail: string): Completion => ({ label, detail, type: 'function', apply: label + '(' });
+const range = 'count_over_time rate bytes_over_time bytes_rate rate_counter sum_over_time avg_over_time min_over_time max_over_time first_over_time last_over_time stddev_over_time stdvar_over_time quantile_over_time absent_over_time'
+  .split(' ').map((n) => call(n, 'over a range'));
+const vector = 'sum avg min max count stddev stdvar topk bottomk sort sort_desc'.split(' ').map((n) => call(n, 'of series'));
+const other = [call('label_replace', 'new label by a regular expression'), call('vector', 'a number as a series')];
+const stages: Completion[] = [
+  ['json', 'labels from JSON'], ['logfmt', 'labels from key=value'], ['pattern', 'labels by a pattern'], ['regexp', 'labels by named groups'], ['unpack', 'what promtail packed'],
+  ['line_format', 'new text of the line'], ['label_format', 'rename or compute labels'], ['drop', 'leave labels out'], ['keep', 'keep only these labels'],
+  ['decolorize', 'no colour codes'], ['unwrap', 'a label as number'],
+].map(([label, detail]) => ({ label, detail, type: 'keyword' }));
+const modifiers: Completion[] = ['by', 'without', 'on', 'ignoring', 'group_left', 'group_right', 'offset', 'bool', 'and', 'or', 'unless'].map((label) => ({ label, type: 'keyword' }));
+
+const text = (label: string, detail = ''): Completion => ({ label, detail, type: 'text' });
+
+// Scope is the time in which completions are looked for, and the selector of what is on the screen.
+export interface Scope { start: number; end: number; selector?: string }
+
+// insert writes a completion and puts the cursor behind it. What stands there already, such as the end of a quotation that the editor
+// wrote, is not written twice.
+const insert = (text: string, behind = '') => (view: EditorView, c: Completion, from: number, to: number) => {
+  let n = 0;
+  while (n < behind.length && view.state.doc.sliceString(to, to + n + 1) === behind.slice(0, n + 1)) n++;
+  view.dispatch({ changes: { from, to: to + n, insert: text + behind }, selection: { anchor: from + text.length + behind.length }, annotations: pickedCompletion.of(c), userEvent: 'input.complete' });
+};
+
+// matcher writes the name of a label with an empty value, in which the cursor then is.
+const matcher = (name: string) => (view: EditorView, c: Completion, from: number, to: number) => {
+  const rest = view.state.doc.sliceString(to, to + 2), written = /^\s*[=!]/.test(rest);
+  view.dispatch({ changes: { from, to, insert: written ? name : `${name}=""` }, selection: { anchor: from + name.length + (written ? 0 : 2) }, annotations: pickedCompletion.of(c), userEvent: 'input.type' });
+};
+
+// searcher makes queries for words: where the page looks already, or else everywhere.
+async function searcher({ start, end, selector }: Scope) {
+  const label = selector ? '' : (await once('common', () => commonLabel(start, end)).catch(() => '')) || 'service_name';
+  return (t: string) => (selector ? selector + searchWords(t, 'x').slice('{x=~".+"}'.length) : searchWords(t, label));
+}
+
+// whole replaces all that is written.
+const whole = (query: string) => (view: EditorView, c: Completion) => view.dispatch({ changes: { from: 0, to: view.state.doc.length, insert: query }, selection: { anchor: query.length }, annotations: pickedCompletion.of(c) });
+
+// words offers what a search for words becomes.
+async function words(text: string, scope: Scope, ctx: CompletionContext): Promise<CompletionResult> {
+  const search = await searcher(scope);
+  const many = text.trim().split(/\s+/).length > 1, section = { name: 'Search', rank: 0 };
+  const option = (label: string, query: string): Completion => ({ label, detail: query, type: 'search', section, apply: whole(query) });
+  const all = [option(many ? 'Lines with all words' : `Lines with “${text.trim()}”`, search(text))];
+  if (many && !text.includes('"')) all.push(option(`Lines with “${text.trim()}”`, search(`"${text.trim()}"`)));
+  const query = search(text), found = patterns.get(query);
+  if (!found) findPatterns(query, scope, ctx).catch(() => undefined);
+  return { from: 0, options: [...all, ...found ?? []], filter: false };
+}
+
+const functions = [...range, ...vector, ...other];
+
+// isSearch tells words to search for from the beginning of a function's name.
+const isSearch = (text: string) => isWords(text) && (text.includes(' ') || !/^[a-z]+_[a-z_]*$/.test(text)) && text.length > 2 && !functions.some((f) => f.label.startsWith(text));
+
+const pause = 400; // milliseconds without a key, after which somebody may look
+const wait = (ms: number) => new Promise<undefined>((done) => setTimeout(done, ms));
+
+// patterns finds the kinds of lines that have the words, once nobody has typed for a moment, and offers them then.
+const patterns = new Map<string, Completion[]>();
+async function findPatterns(query: string, { start, end }: Scope, ctx: CompletionContext) {
+  const stop = new AbortController();
+  ctx.addEventListener('abort', () => stop.abort(), { onDocChange: true });
+  await wait(pause);
+  const { view } = ctx, here = () => view?.state.doc === ctx.state.doc && completionStatus(view.state) === 'active';
+  if (!view || !here()) return;
+  let rows: Row[] = [];
+  await readChanged({ query, from: start, to: end, otherFrom: start - 1e3, otherTo: start }, (a) => { rows = a.rows; }, stop.signal, true);
+  if (patterns.size > 100) patterns.clear();
+  patterns.set(query, rows.filter((r) => r.lines > 0).slice(0, 3).map((r) => ({ label: r.value.replaceAll('<_>', '…'), detail: `${r.service}, ${count(r.lines)} ${r.lines === 1 ? 'line' : 'lines'}`, type: 'text', section: { name: 'Patterns', rank: 1 }, apply: whole(r.logql) })));
+  if (here()) startCompletion(view);
+}
+
+// Recent answers, so that typing does not ask for the same again.
+const memory = new Map<string, Promise<any>>();
+function once<T>(key: string, ask: () => Promise<T>): Promise<T> {
+  let p = memory.get(key) as Promise<T> | undefined;
+  if (!p) {
+    if (memory.size > 100) memory.clear();
+    p = ask();
+    p.catch(() => memory.delete(key));
+    memory.set(key, p);
+    setTimeout(() => memory.delete(key), 30e3);
+  }
+  return p;
+}
+
+// openSelector returns the text after the last "{" that is not closed before the cursor, or null.
+function openSelector(before: string): string | null {
+  let open = -1, quote = '';
+  for (let i = 0; i < before.length; i++) {
+    const c = before[i];
+    if (quote) {
+      if (c === '\\' && quote === '"') i++;
+      else if (c === quote) quote = '';
+    } else if (c === '"' || c === '`') quote = c;
+    else if (c === '{') open = i;
+    else if (c === '}') open = -1;
+  }
+  return open < 0 ? null : before.slice(open + 1);
+}
+
+// others are the complete matchers of a selector that is being written; they narrow down what is offered.
+function others(inside: string): string {
+  const done = inside.match(/[\w]+\s*(=~|!~|!=|=)\s*("(?:[^"\\]|\\.)*"|`[^`]*`)\s*(?=,)/g) ?? [];
+  return done.length ? `{${done.join(',')}}` : '';
+}
+
+export function completion(scope: () => Scope) {
+  return async (ctx: CompletionContext): Promise<CompletionResult | null> => {
+    const before = ctx.state.doc.sliceString(0, ctx.pos);
+    const { start, end } = scope();
+    const all = ctx.state.doc.toString().trim();
+    if (isSearch(all)) return words(all, scope(), ctx);
+    const inside = openSelector(before);
+    if (inside !== null) {
+      const value = /([A-Za-z_][\w]*)\s*(=~|!~|!=|=)\s*"([^"]*)$/.exec(inside);
+      if (value) {
+        const query = others(inside);
+        const [values, sizes] = await Promise.all([
+          once(`v ${value[1]} ${query}`, () => labelValues(value[1], start, end, query)), Promise.race([once(`s ${value[1]} ${query}`, () => sizesOf(value[1], query, start, end)), wait(pause)]).catch(() => undefined),
+        ]).then(([values, sizes]) => [values, sizes ?? new Map<string, number>()] as const);
+        // Those that wrote the most come first.
+        const order = [...values].sort((a, b) => (sizes.get(b) ?? 0) - (sizes.get(a) ?? 0));
+        return { from: ctx.pos - value[3].length, options: order.slice(0, 1000).map((v, i) => ({ ...text(v, sizes.has(v) ? bytes(sizes.get(v)!) : ''), boost: Math.max(-99, 99 - i), section: `Values of ${value[1]}`, apply: insert(JSON.stringify(v).slice(1, -1), '"') })), validFor: /^[^"]*$/ };
+      }
+      const name = /(?:^|,)\s*([A-Za-z_]?\w*)$/.exec(inside);
+      if (!name) return null;
+      const query = others(inside);
+      const names = await once(`n ${query}`, () => labelNames(start, end, query));
+      return { from: ctx.pos - name[1].length, options: names.map((n) => ({ ...text(n), type: 'property', apply: matcher(n) })), validFor: /^\w*$/ };
+    }
+    const word = ctx.matchBefore(/[A-Za-z_]\w*/);
+    const from = word ? word.from : ctx.pos;
+    const left = before.slice(0, from).trimEnd();
+    if (left.endsWith('|')) {
+      if (!word && !ctx.explicit && !before.endsWith(' ')) return null;
+      const query = logPart(before.slice(0, before.lastIndexOf('|')));
+      const fields = query ? await once(`f ${query}`, () => detectedFields(query, start, end)).catch(() => []) : [];
+      return { from, options: [...stages, ...fields.map((f) => ({ ...text(f.label, f.type), type: 'property' }))], validFor: /^\w*$/ };
+    }
+    const grouping = /\b(by|without|on|ignoring|group_left|group_right)\s*\([^)]*$/.test(left + '(') && /\b(by|without|on|ignoring|group_left|group_right)\s*\([^)]*$/.test(before);
+    if (grouping) {
+      const names = await once('n ', () => labelNames(start, end));
+      return { from, options: names.map((n) => ({ ...text(n), type: 'property' })), validFor: /^\w*$/ };
+    }
+    if (!word && !ctx.explicit) return null;
+    return { from, options: [...range, ...vector, ...other, ...modifiers], validFor: /^\w*$/ };
+  };
+}

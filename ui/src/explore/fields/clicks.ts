@@ -1,0 +1,113 @@
+// What clicks on a line make of the query. It is written as one would type it, so that people learn the language.
+import { DecolorizeExpr, Json, LabelParser, LineFilter, LineFormatExpr, Logfmt, LogfmtParser, PipelineStage, Selector, Unpack } from '@grafana/lezer-logql';
+import type { SyntaxNode } from '@lezer/common';
+import type { Entry } from '../../api';
+import { addMatcher, addStage, logPart, parse, quote } from '../../logql';
+import { fieldsIn } from './fields';
+
+// Value is something of a line that can be clicked. from says what a query needs to know it: a label stands in the selector;
+// json and logfmt name the parser that finds a field; metadata is there without one, as is what the query has parsed already.
+export interface Value { name: string; value: string; from: 'label' | 'metadata' | 'parsed' | 'json' | 'logfmt' }
+
+// valuesOf lists what can be clicked in an entry. What a line says once more under the name of a label is no news: the parsers
+// call it "..._extracted".
+export function valuesOf(e: Entry): Value[] {
+  const list = (set: Record<string, string> | undefined, from: Value['from']) => Object.entries(set ?? {}).map(([name, value]) => ({ name, value, from }));
+  const known = [...list(e.meta.structuredMetadata, 'metadata'), ...list(e.labels, 'label')];
+  const own = new Map(known.map((v) => [v.name, v.value]));
+  const parsed = list(e.meta.parsed, 'parsed').filter((v) => !v.name.startsWith('__error') && own.get(v.name.replace(/_extracted$/, '')) !== v.value);
+  const there = new Set(parsed.map((v) => v.name));
+  const { parser, values } = fieldsIn(e);
+  const fields = [...values].map(([name, value]) => ({ name: own.has(name) ? `${name}_extracted` : name, value, from: parser as Value['from'] }))
+    .filter((v) => !there.has(v.name) && own.get(v.name.replace(/_extracted$/, '')) !== v.value);
+  return [...fields, ...parsed, ...known];
+}
+
+// stages lists the stages of the first pipeline in their order.
+function stages(text: string): SyntaxNode[] {
+  const out: SyntaxNode[] = [];
+  parse(text).iterate({ enter: (n) => { if (n.type.id === PipelineStage) out.push(n.node); } });
+  return out;
+}
+
+const rewrites = (stage: SyntaxNode) => stage.getChild(LineFormatExpr) ?? stage.getChild(DecolorizeExpr) ?? stage.getChild(LabelParser)?.getChild(Unpack);
+
+// withParser adds the parser unless the query has it already, behind the last stage that changes lines.
+function withParser(text: string, { from }: Value): string {
+  if (from !== 'json' && from !== 'logfmt') return text;
+  const all = stages(text);
+  const since = all.slice(all.findLastIndex(rewrites) + 1);
+  const has = since.some((s) => (from === 'json' ? s.getChild(LabelParser)?.getChild(Json) : s.getChild(LogfmtParser)?.getChild(Logfmt) ?? s.getChild(LabelParser)?.getChild(Logfmt)));
+  return has ? text : addStage(text, `| ${from}`);
+}
+
+export function filterValue(text: string, op: '=' | '!=', v: Value): string {
+  if (v.from === 'label') return addMatcher(text, v.name, op, v.value);
+  const stage = `| ${v.name}${op}${quote(v.value)}`;
+  text = withParser(text, v);
+  return text.includes(stage) ? text : addStage(text, stage);
+}
+
+// filterText puts the filter before the parsers, where it is fastest, unless a stage before them changes the lines.
+export function filterText(text: string, op: '|=' | '!=', word: string): string {
+  const stage = `${op} ${quote(word)}`;
+  if (text.includes(stage)) return text;
+  const all = stages(text);
+  if (all.some(rewrites)) return addStage(text, stage);
+  const last = all.findLast((_s, i) => all.slice(0, i + 1).every((x) => x.firstChild?.getChild(LineFilter))) ?? null;
+  let at = last?.to ?? 0;
+  if (!at) parse(text).iterate({ enter: (n) => { if (!at && n.type.id === Selector) at = n.to; } });
+  return at ? `${text.slice(0, at)} ${stage}${text.slice(at)}` : addStage(text, stage);
+}
+
+// withoutIds takes out what keeps the lines of one request only. A chart of them would be a single point.
+export function withoutIds(text: string): string {
+  for (const s of stages(text).reverse()) {
+    const value = /["`]([^"`]*)["`]$/.exec(text.slice(s.from, s.to));
+    if (value && isIdentifier(value[1]) && !/!/.test(text.slice(s.from, s.from + 2))) text = text.slice(0, s.from).trimEnd() + text.slice(s.to);
+  }
+  return text;
+}
+
+// chartOf is the log query whose lines a chart is made of. After a request was followed through all services, these are all lines
+// of the service that wrote the value.
+function chartOf(text: string, e?: Entry): string {
+  const log = logPart(text) ?? text, all = withoutIds(log);
+  const label = e && services.find((s) => e.labels[s]);
+  return all === log || !label ? all : addMatcher(all, label, '=', e.labels[label]);
+}
+
+// countBy counts the lines by a value over time. $__step is the distance of the points in the chart.
+export function countBy(text: string, v: Value, e?: Entry): string {
+  let log = withParser(chartOf(text, e), v);
+  if (v.from !== 'label' && v.from !== 'metadata') log = addStage(log, `| ${v.name}!=""`);
+  return `topk(10, sum by (${v.name}) (count_over_time(${log} [$__step])))`;
+}
+
+export const countText = (text: string, word: string) => `sum(count_over_time(${filterText(logPart(text) ?? text, '|=', word)} [$__step]))`;
+
+// conversion names the function that reads a number with its unit, '' for a plain number, null for what is no number.
+export function conversion(value: string): '' | 'duration' | 'bytes' | null {
+  if (/^[+-]?\d+(\.\d+)?(e[+-]?\d+)?$/i.test(value)) return '';
+  if (/^(\d+(\.\d+)?(ns|us|µs|ms|s|m|h))+$/.test(value)) return 'duration';
+  return /^\d+(\.\d+)?\s?([kmgtp]i?)?b$/i.test(value) ? 'bytes' : null;
+}
+
+// draw shows the mean of a number over time.
+export function draw(text: string, v: Value, e?: Entry): string {
+  const by = conversion(v.value);
+  const log = withParser(chartOf(text, e), v);
+  return `avg_over_time(${log} | unwrap ${by ? `${by}(${v.name})` : v.name} | __error__="" [$__step]) by ()`;
+}
+
+// services are the labels that say where a line comes from.
+export const services = ['service_name', 'job', 'app', 'namespace', 'container'];
+
+// everywhere looks for an identifier in the lines of all services.
+export function everywhere(e: Entry, value: string): string {
+  const label = services.find((s) => e.labels[s]) ?? Object.keys(e.labels)[0];
+  return `{${label}=~".+"} |= ${quote(value)}`;
+}
+
+// isIdentifier tells whether a value is one that follows a request through several services.
+export const isIdentifier = (value: string) => /^([0-9a-f]{16}|[0-9a-f]{32}|[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12})$/i.test(value);

@@ -1,0 +1,57 @@
+// The level filter that the legend of the histogram writes into the query.
+import { LineFilter, PipelineStage, Selector } from '@grafana/lezer-logql';
+import { toLevel, type Level } from '../../level';
+import { parse } from '../../logql';
+
+// The store knows a level by these names.
+const named: Partial<Record<Level, string>> = { critical: 'critical|fatal' };
+
+const stage = /^\|\s*(?:detected_level|level)\s*(?:=~?)\s*["`]([a-zA-Z|]+)["`]$/;
+
+interface Found { from: number; to: number; levels: Level[] }
+
+function find(text: string): Found | null {
+  let found: Found | null = null;
+  parse(text).iterate({
+    enter: (n) => {
+      const m = !found && n.type.id === PipelineStage && stage.exec(text.slice(n.from, n.to));
+      if (m) found = { from: n.from, to: n.to, levels: [...new Set(m[1].split('|').map(toLevel))] };
+    },
+  });
+  return found;
+}
+
+// levelsIn returns the levels that a query keeps, or null if it keeps all.
+export const levelsIn = (text: string): Level[] | null => find(text)?.levels ?? null;
+
+// allLevels takes the filter out of a query.
+export function allLevels(text: string): string {
+  const at = find(text);
+  return at ? text.slice(0, at.from).trimEnd() + (text.slice(at.to).trim() ? ' ' + text.slice(at.to).trimStart() : '') : text;
+}
+
+export const levelStage = (levels: Level[], name = 'detected_level') => {
+  const all = levels.map((l) => named[l] ?? l).join('|');
+  return `| ${name}${all.includes('|') ? '=~' : '='}"${all}"`;
+};
+
+// onlyLevels keeps these levels, or all for an empty list. The filter stands before the parsers, where it is fastest.
+export function onlyLevels(text: string, levels: Level[], name?: string): string {
+  const bare = allLevels(text);
+  if (!levels.length) return bare;
+  let at = 0, filters = true;
+  parse(bare).iterate({
+    enter: (n) => {
+      if (n.type.id === Selector && !at) at = n.to;
+      if (n.type.id === PipelineStage && filters) { if (n.node.firstChild?.getChild(LineFilter)) at = n.to; else filters = false; }
+    },
+  });
+  return `${bare.slice(0, at)} ${levelStage(levels, name)}${bare.slice(at)}`;
+}
+
+// turned is what a click on a level makes of those that are shown: only it, once more all, and with Ctrl it alone changes.
+export function turned(shown: Level[] | null, all: Level[], one: Level, single: boolean): Level[] {
+  const now = shown ?? all;
+  const next = single ? (now.includes(one) ? now.filter((l) => l !== one) : [...now, one]) : now.length === 1 && now[0] === one ? all : [one];
+  return all.every((l) => next.includes(l)) ? [] : all.filter((l) => next.includes(l));
+}

@@ -1,0 +1,56 @@
+// Lines like one: the same message with other numbers, names and times in it.
+import type { Entry, Labels } from '../../api';
+import { Identifier, Matcher } from '@grafana/lezer-logql';
+import { toLevel } from '../../level';
+import { parse, quote, selectorOf } from '../../logql';
+import { plain } from './ansi';
+import { services } from '../fields/clicks';
+import { headOf } from './message';
+import { isBad } from '../charts/rise';
+
+// What differs from line to line: words with a digit in them, and what stands in quotes or brackets of its own.
+const varies = /(?:"[^"]*"|'[^']*'|[^\s,;:()[\]{}="']*\d[^\s,;()[\]{}="']*)/g;
+const longest = 160;
+
+// likeStage is the line filter that finds lines like an entry.
+export function likeStage(e: Entry): string {
+  const head = headOf(e).split('\n')[0];
+  // The filter looks at the line as it was sent, where a message in JSON has escapes.
+  const sent = e.line.includes(head) ? head : JSON.stringify(head).slice(1, -1);
+  const text = (plain(sent) === sent && e.line.includes(sent) ? sent : plain(sent)).slice(0, longest);
+  const parts = text.replace(/<_>/g, ' ').replace(varies, '\0').split('\0').map((p) => p.trimEnd() === '' ? ' ' : p);
+  const fixed = parts.filter((p) => p.trim().length > 1);
+  if (!fixed.length) return `|= ${quote(text)}`;
+  if (parts.length === 1 && text.length < longest) return `|= ${quote(text)}`;
+  return fixed.length === 1 ? `|= ${quote(fixed[0].trim())}` : `|> ${quote(`<_>${fixed.map((p) => p.trim()).join('<_>')}<_>`)}`;
+}
+
+const serviceOf = (l: Labels) => services.find((s) => l[s]) ?? Object.keys(l)[0];
+
+export const whoOf = (e: Entry) => e.labels[serviceOf(e.labels)] ?? '';
+
+// ownSelector selects what the same service wrote.
+export const ownSelector = (e: Entry) => `{${serviceOf(e.labels)}=${quote(whoOf(e))}}`;
+
+// likeQuery finds the lines like one. What is an error is like errors only.
+export function likeQuery(e: Entry): string {
+  const level = e.meta.structuredMetadata?.detected_level ?? '';
+  return `${ownSelector(e)} ${likeStage(e)}${isBad(toLevel(level)) ? ` | detected_level=${quote(level)}` : ''}`;
+}
+
+// places are labels that whole systems share.
+const places = ['env', 'environment', 'cluster', 'region', 'stage', 'datacenter', 'dc'];
+
+// allServices selects what all services wrote: of the query's selector, only what whole systems share stays.
+export function allServices(query: string, e: Entry): string {
+  const selector = selectorOf(query) ?? '{}', kept: string[] = [];
+  parse(selector).iterate({
+    enter: (n) => {
+      if (n.type.id !== Matcher) return;
+      const name = n.node.getChild(Identifier);
+      const own = name && selector.slice(name.from, name.to);
+      if (own && places.includes(own)) kept.push(selector.slice(n.from, n.to));
+    },
+  });
+  return `{${kept.some((m) => !/!/.test(m)) ? kept.join(', ') : `${serviceOf(e.labels)}=~".+"`}}`;
+}

@@ -1,0 +1,157 @@
+import type { ComponentChildren } from 'preact';
+import { useMemo, useState } from 'preact/hooks';
+import { json, ns, queryRange, type Entry, type Series } from '../../api';
+import { Icon, type IconName } from '../../icons/icon';
+import { levelOf } from '../../level';
+import { Spark } from '../../parts';
+import { local, localNs, niceStep, nsToMs } from '../../time';
+import { bytes, count } from '../../units';
+import { plain, spans } from './ansi';
+import { copy, stage, valueChoices, wordChoices, type Acts } from '../fields/choices';
+import { countBy, filterValue, valuesOf, type Value } from '../fields/clicks';
+import { indented } from './json';
+import { likeQuery, whoOf } from './like';
+import { Words } from './linetext';
+import { useLoad } from '../load';
+import type { Range } from './matches';
+import { Menu, type Choice, type MenuAt } from '../menu';
+import { own, saidBy, traceOf } from './message';
+import './panel.css';
+
+// Panel stands beside the list; on a phone it covers it.
+export function Panel({ label, title, children, close, steps }: { label: string; title: ComponentChildren; children: ComponentChildren; close: () => void; steps?: ComponentChildren }) {
+  return (
+    <aside class="panel" aria-label={label}>
+      <header>{title}<span class="grow" />{steps}<button class="b quiet icon" aria-label="Close" title="Close (Esc)" onClick={close}><Icon name="x" /></button></header>
+      <div class="scroll" tabIndex={0} role="region" aria-label={label}>{children}</div>
+    </aside>
+  );
+}
+
+export interface LineActions { context: (e: Entry) => void; link: (e: Entry) => void; trace: (e: Entry, id: string) => void; first: (e: Entry, ts: string) => void }
+
+interface Props {
+  entry: Entry; acts: Acts; actions: LineActions; start: number; end: number; find: (text: string) => Range[];
+  step: (by: number) => void; close: () => void;
+}
+
+const groups: [title: string, from: Value['from'][]][] = [['Fields', ['json', 'logfmt', 'parsed', 'metadata']], ['Labels', ['label']]];
+
+// LinePanel has all that is known of a line, to be clicked.
+export function LinePanel({ entry, acts, actions, start, end, find, step, close }: Props) {
+  const [menu, setMenu] = useState<MenuAt | null>(null);
+  const offer = (anchor: Element, title: string, choices: Choice[]) => setMenu({ anchor, title, choices });
+  const said = saidBy(entry), level = levelOf(entry), trace = traceOf(entry);
+  const { text, styled } = useMemo(() => spans(said?.message || entry.line), [entry]);
+  const doc = useMemo(() => indented(plain(entry.line)), [entry]);
+  // What the header says already comes last.
+  const values = useMemo(() => { const all = valuesOf(entry), late = (v: Value) => Number(v.from !== 'label' && own.test(v.name)); return all.sort((a, b) => late(a) - late(b)); }, [entry]);
+  return (
+    <Panel label="Line" close={close} title={<><b class={`lv ${level}`}>{level === 'unknown' ? 'line' : level}</b><b class="cut">{whoOf(entry)}</b><time class="quiet" title={`${localNs(entry.ts)}, ${entry.ts} ns`}>{localNs(entry.ts).slice(5)}</time></>}
+      steps={<><Do icon="chevron-up" label="Line above" title="Line above (K)" act={() => step(-1)} /><Do icon="chevron-down" label="Line below" title="Line below (J)" act={() => step(1)} /></>}>
+      <pre class="msg" {...words(entry, acts, offer)}><Words text={text} styled={styled} hits={find(text)} /></pre>
+      <div class="do">
+        {trace && <button class="b" title={`All lines with this ${trace[0]} (T)`} onClick={() => actions.trace(entry, trace[1])}><Icon name="waypoints" />Trace</button>}
+        <button class="b" title="The lines of this stream before and after" onClick={() => actions.context(entry)}><Icon name="unfold-vertical" />Context</button>
+        <button class="b" onClick={() => actions.link(entry)}><Icon name="link" />Copy link</button>
+        <button class="b icon" aria-label="Copy line" title="Copy line" onClick={() => copy(entry.line)}><Icon name="copy" /></button>
+      </div>
+      <Like entry={entry} start={start} end={end} first={(ts) => actions.first(entry, ts)} />
+      {groups.map(([title, from]) => <Group key={title} title={title} values={values.filter((v) => from.includes(v.from))} entry={entry} acts={acts} offer={offer} />)}
+      <details class="sent"><summary><Icon name="chevron-right" />As it was sent<span class="num quiet">{bytes(new TextEncoder().encode(entry.line).length)}{doc ? ', JSON' : ''}</span></summary>
+        <pre class={doc ? 'json' : ''}>{(doc ?? plain(entry.line)).slice(0, long)}{(doc ?? entry.line).length > long && '\n…'}</pre>
+      </details>
+      {menu && <Menu menu={menu} close={() => setMenu(null)} />}
+    </Panel>
+  );
+}
+
+const long = 20000; // characters of a line as it was sent; what is copied is whole
+
+const Do = ({ icon, label, title, act }: { icon: IconName; label: string; title?: string; act: () => void }) => <button class="b quiet icon" aria-label={label} title={title ?? label} onClick={act}><Icon name={icon} /></button>;
+
+// Like counts the lines like this one, and knows the first of them.
+function Like({ entry, start, end, first }: { entry: Entry; start: number; end: number; first: (ts: string) => void }) {
+  const query = likeQuery(entry), step = niceStep(end - start, 72);
+  const found = useLoad(async (signal) => {
+    const [counts, oldest] = await Promise.all([
+      json<{ data: { result: Series[] } }>('/loki/api/v1/query_range', { query: `sum(count_over_time(${query} [${step}ms]))`, start: ns(start), end: ns(end), step: step / 1e3 }, signal, 'Source=ui'),
+      queryRange({ query, start, end, limit: 1, direction: 'forward' }, 'Source=ui', signal),
+    ]);
+    const n = Math.max(1, Math.ceil((end - start) / step)), course = new Array<number>(n + 1).fill(0);
+    for (const [t, v] of counts.data.result[0]?.values ?? []) course[Math.max(0, Math.min(n, Math.round((t * 1e3 - start) / step)))] += Number(v);
+    return { course, lines: course.reduce((a, b) => a + b, 0), first: oldest.entries[0]?.ts ?? '' };
+  }, [query, start, end]);
+  const d = found.data;
+  if (found.error || (d && !d.first)) return null;
+  const since = d && nsToMs(d.first);
+  return (
+    <section class="like" aria-label="Lines like this">
+      <div><h3>Lines like this</h3>{d ? <p title={query}><b>{count(Math.max(1, d.lines))}</b> since {local(since!).slice(since! < end - 86400e3 ? 5 : 11)}{since! - start > (end - start) / 20 && ', none before'}</p> : <i class="skeleton" />}</div>
+      {d && <button class="b" title="Go to the first of them, with what all services said around it" onClick={() => first(d.first)}><Icon name="skip-back" />First one</button>}
+      <Spark values={d?.course ?? [0]} kind={{ error: 'e', critical: 'e', warn: 'w' }[levelOf(entry) as string] as 'e' ?? 'i'} label="Lines like this over time" />
+    </section>
+  );
+}
+
+const most = 100; // rows of a group, until somebody wants all
+
+type Offer = (anchor: Element, title: string, choices: Choice[]) => void;
+
+function Group({ title, values, ...rest }: { title: string; values: Value[]; entry: Entry; acts: Acts; offer: Offer }) {
+  const [all, setAll] = useState(false);
+  if (!values.length) return null;
+  return (
+    <section aria-label={title}>
+      <h3>{title}</h3>
+      <table><tbody>{(all ? values : values.slice(0, most)).map((v) => <Row key={v.name} v={v} {...rest} />)}</tbody></table>
+      {!all && values.length > most && <button class="b quiet" onClick={() => setAll(true)}>{count(values.length - most)} more</button>}
+    </section>
+  );
+}
+
+function Row({ v, entry, acts, offer }: { v: Value; entry: Entry; acts: Acts; offer: Offer }) {
+  const column = acts.columns.includes(v.name);
+  const act = (icon: IconName, title: string, label: string, adds: string, run: () => void, on?: boolean) => (
+    <button class="b tiny quiet" title={title} aria-label={label} aria-pressed={on} data-adds={adds || undefined} onClick={run}><Icon name={icon} /></button>
+  );
+  return (
+    <tr>
+      <th scope="row" title={v.name}>{v.name}</th>
+      <td class="value">
+        <button aria-haspopup="menu" title="Filter, count, draw" onClick={(e) => offer(e.currentTarget, v.name, valueChoices(entry, v, acts))}>{plain(v.value) || '""'}</button>
+        <span class="acts">
+          {act('equal', 'Only lines with this value', `Filter ${v.name}=${v.value}`, stage(acts.query, '=', v), () => acts.apply((q) => filterValue(q, '=', v)))}
+          {act('equal-not', 'Only lines without this value', `Filter ${v.name}!=${v.value}`, stage(acts.query, '!=', v), () => acts.apply((q) => filterValue(q, '!=', v)))}
+          {act('columns-3', 'Show as a column', `Column ${v.name}`, '', () => acts.column(v.name), column)}
+          {act('chart-column', `Count by ${v.name} over time`, `Count by ${v.name}`, '', () => acts.apply((q) => countBy(q, v, entry)))}
+        </span>
+      </td>
+    </tr>
+  );
+}
+
+// words makes the words of a line buttons, among which the arrow keys go.
+function words(entry: Entry, acts: Acts, offer: Offer) {
+  const at = (e: Event) => (e.target as Element).closest<HTMLElement>('.word');
+  const show = (e: Event) => {
+    const word = at(e);
+    if (!word || getSelection()?.toString()) return;
+    e.stopPropagation();
+    e.preventDefault();
+    offer(word, word.textContent!, wordChoices(entry, word.textContent!, acts));
+  };
+  return {
+    role: 'group' as const, 'aria-label': 'Words of the line', onClick: show,
+    onKeyDown: (e: KeyboardEvent) => {
+      if (e.key === 'Enter' || e.key === ' ') return show(e);
+      const step = { ArrowRight: 1, ArrowLeft: -1 }[e.key];
+      const all = [...(e.currentTarget as Element).querySelectorAll<HTMLElement>('.word')];
+      const to = step && all[all.indexOf(at(e)!) + step];
+      if (!to) return;
+      e.preventDefault();
+      e.stopPropagation();
+      to.focus();
+    },
+  };
+}

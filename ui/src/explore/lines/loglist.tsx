@@ -1,0 +1,108 @@
+import type { ComponentChildren } from 'preact';
+import { useCallback, useMemo, useRef, useState } from 'preact/hooks';
+import type { Entry } from '../../api';
+import type { Settings } from '../../store';
+import { localNs } from '../../time';
+import { useZone } from '../../zone';
+import { services } from '../fields/clicks';
+import { columnsOf, moved, useWidths, type Column } from './columns';
+import { namesOf } from '../fields/fields';
+import { LogRow, type Look } from './logrow';
+import { matcher } from './matches';
+import { headOf } from './message';
+import { Menu, type MenuAt } from '../menu';
+import { Pick } from '../pick';
+import { Virtual } from './virtual';
+import './lines.css';
+
+interface Props {
+  // query is the one that gave the lines; open is the id of the line that stands beside the list.
+  query: string; entries: Entry[]; settings: Settings; change: (s: Partial<Settings>) => void; marked: string; open: string; show: (e: Entry) => void;
+  foot?: ComponentChildren;
+}
+
+// A narrow row has its text below the time; see lines.css.
+const narrow = () => matchMedia('(max-width: 760px)').matches;
+const shortest = 2000; // characters of a line that is not folded
+const looked = 200; // lines whose names are offered as columns
+
+// LogList shows lines. Up and Down, or K and J, go from line to line, and Enter opens one beside the list.
+export function LogList({ query, entries, settings, change, marked, open, show, foot }: Props) {
+  const [whole, setWhole] = useState<Set<string>>(new Set());
+  const [last, setLast] = useState(''); // the line that had the focus last
+  const [menu, setMenu] = useState<MenuAt | null>(null);
+  const { widths, setWidth } = useWidths();
+  const zone = useZone();
+  const names = useMemo(() => [...new Set(entries.slice(0, looked).flatMap(namesOf))].sort(), [entries]);
+  // Where lines come from several services, each line says from which.
+  const who = useMemo(() => {
+    const streams = [...new Set(entries.map((e) => e.labels))];
+    return services.find((s) => new Set(streams.map((l) => l[s])).size > 1) ?? '';
+  }, [entries]);
+  const current = useMemo(() => Math.max(0, last ? entries.findIndex((e) => e.id === last) : 0), [entries, last]);
+  const shown = useMemo(() => (open ? entries.findIndex((e) => e.id === open) : -1), [entries, open]);
+  const find = useMemo(() => matcher(query), [query]);
+  const { wrap, time, columns } = settings;
+  const cols = useMemo(() => columnsOf(columns, entries, widths), [columns, entries, widths]);
+  const look: Look = useMemo(() => {
+    const days = new Set([entries[0], entries.at(-1)].map((e) => (e ? localNs(e.ts).slice(0, 10) : '')));
+    return { wrap, time, date: days.size > 1, who: columns.includes(who) ? '' : who, columns: cols, find };
+  }, [entries, wrap, time, who, cols, find, zone]);
+  const whoWidth = widths.service ?? Math.min(160, 12 + 7.3 * Math.max(4, who.length * 0.85, ...entries.slice(0, looked).map((e) => e.labels[who]?.length ?? 0)));
+  const grid = [time ? (look.date ? 132 : 88) : 6, 44, ...(look.who ? [whoWidth] : []), ...cols.map((c) => c.width)].map((w) => `${Math.round(w)}px`).join(' ');
+
+  // Rows are drawn anew only if something in them changed, and not whenever the page around them did.
+  const latest = useRef(show);
+  latest.current = show;
+  const row = useCallback((e: Entry, i: number) => (
+    <LogRow entry={e} look={look} open={e.id === open} whole={whole.has(e.id)} marked={marked !== '' && e.ts === marked} current={i === current}
+      show={() => { setLast(e.id); latest.current(e); }} unfold={() => setWhole((old) => new Set([...old, e.id]))} />
+  ), [look, open, whole, marked, current]);
+  const small = narrow();
+  const low = (e: Entry) => !wrap && !small && e.line.length <= shortest && !headOf(e).includes('\n');
+  const choose = (c: Column, anchor: Element) => setMenu({
+    anchor, title: c.name, choices: [
+      ...(columns.indexOf(c.name) > 0 ? [{ text: 'Move to the left', act: () => change({ columns: moved(columns, c.name, -1) }) }] : []),
+      ...(columns.indexOf(c.name) < columns.length - 1 ? [{ text: 'Move to the right', act: () => change({ columns: moved(columns, c.name, 1) }) }] : []),
+      { text: 'Remove the column', icon: 'x' as const, act: () => change({ columns: columns.filter((n) => n !== c.name) }) },
+    ],
+  });
+  const drop = (name: string, before: string) => { if (name !== before && columns.includes(name)) change({ columns: moved(columns, name, columns.indexOf(before) - columns.indexOf(name)) }); };
+  return (
+    <section class="loglist" aria-label="Lines" style={{ '--grid': `${grid} minmax(0, 1fr)` }}>
+      <div class="heads">
+        <span>{time ? 'Time' : ''}{time && zone && <span class="quiet"> {zone}</span>}</span>
+        <span>Level</span>
+        {look.who && <span>{look.who}<Grip name={look.who} width={whoWidth} set={(w) => setWidth('service', w)} /></span>}
+        {cols.map((c) => (
+          <span key={c.name} class={c.number ? 'num' : ''} draggable onDragStart={(e) => e.dataTransfer?.setData('text/plain', c.name)} onDragOver={(e) => e.preventDefault()} onDrop={(e) => { e.preventDefault(); drop(e.dataTransfer?.getData('text/plain') ?? '', c.name); }}>
+            <button aria-haspopup="menu" title={`${c.name}: move or remove`} onClick={(e) => choose(c, e.currentTarget)}>{c.name}</button>
+            <Grip name={c.name} width={c.width} set={(w) => setWidth(c.name, w)} />
+          </span>
+        ))}
+        <span class="message">Message
+          <Pick icon="plus" label="Add a column" class="tiny" pick={(name) => (name === '-time' ? change({ time: !time }) : change({ columns: [...columns, name] }))}>
+            {names.filter((n) => !columns.includes(n)).map((n) => <option key={n}>{n}</option>)}
+            <option value="-time">{time ? '(hide the time)' : '(show the time)'}</option>
+          </Pick>
+        </span>
+      </div>
+      <Virtual items={entries} estimate={small ? 47 : 20} low={low} idOf={(e) => e.id} label="Log lines" reveal={marked ? (e) => e.ts === marked : undefined}
+        shape={`${wrap} ${grid}`} current={current} onCurrent={(i) => setLast(entries[i].id)} follow={shown} onMove={(i) => { if (open && entries[i].id !== open) show(entries[i]); }} foot={foot}
+        row={row} />
+      {menu && <Menu menu={menu} close={() => setMenu(null)} />}
+    </section>
+  );
+}
+
+// Grip is the edge of a column, which is dragged or moved by the arrow keys.
+function Grip({ name, width, set }: { name: string; width: number; set: (width: number) => void }) {
+  const from = useRef<{ x: number; width: number } | null>(null);
+  return (
+    <span class="grip" role="separator" aria-orientation="vertical" aria-label={`Width of ${name}`} aria-valuenow={Math.round(width)} tabIndex={0} draggable={false}
+      onPointerDown={(e) => { e.preventDefault(); e.stopPropagation(); e.currentTarget.setPointerCapture(e.pointerId); from.current = { x: e.clientX, width }; }}
+      onPointerMove={(e) => { if (from.current) set(from.current.width + e.clientX - from.current.x); }}
+      onPointerUp={() => { from.current = null; }} onPointerCancel={() => { from.current = null; }}
+      onKeyDown={(e) => { const by = { ArrowLeft: -10, ArrowRight: 10 }[e.key]; if (by) { e.preventDefault(); set(width + by); } }} />
+  );
+}
