@@ -1,0 +1,44 @@
+package logline
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+)
+
+const client = `192.0.2.7 - - [14/Mar/2025:08:15:01 +0000] `
+
+var requests = []struct{ line, want string }{
+	{client + `"GET /a?q=1 HTTP/1.1" 200 512`, "GET /a 200"},
+	{client + `"POST /a HTTP/2.0" 503 0 "-" "odd \"1.5\" agent 2.5" 0.250`, "POST /a 503 250ms"},
+	{client + `"GET /a HTTP/1.1" 200 5 "-" "curl/8.1" 77 0.004 [shop-80] [] 10.0.0.1:80`, "GET /a 200 4ms"},
+	{client + `"GET /a HTTP/1.1" 200 5 "-" "-" uct=0.001 rt=1.5`, "GET /a 200 1.5s"},
+	{client + `"GET /a HTTP/1.1" 404 19 "-" "-" 7 "web@docker" "http://10.0.0.1" 3ms`, "GET /a 404 3ms"},
+	{client + `"GET /a HTTP/1.1" 304 - "-" "-"`, "GET /a 304"},
+	{`[2025-03-14T08:15:01.1Z] "GET /a HTTP/1.1" 503 UF 0 91 30 - "-" "curl"`, "GET /a 503 30ms"},
+	{`[2025-03-14T08:15:01.1Z] "GET /a HTTP/1.1" 200 - via_upstream - "-" 0 91 7 6 "-"`, "GET /a 200 7ms"},
+	{`lb[7]: 192.0.2.7:1 [14/Mar/2025:08:15:01.1] in be/s 0/0/1/2/13 502 5 - - "PUT /a HTTP/1.1"`, "PUT /a 502 13ms"},
+	{`h2 lb 192.0.2.7:1 10.0.0.1:80 0.000 0.020 0.000 200 200 3 4 "GET http://a/b HTTP/2.0"`, "GET http://a/b 200 20ms"},
+	{`[GIN] 2025/03/14 - 08:15:01 | 500 |   1.5ms |  192.0.2.7 | DELETE   "/a"`, "DELETE /a 500 1.5ms"},
+	{`INFO shop 10.0.0.1 "GET /a HTTP/1.1" status: 200 len: 1893 time: 0.25`, "GET /a 200 250ms"},
+	{`INFO:     192.0.2.7:1 - "GET /a HTTP/1.1" 200 OK`, "GET /a 200"},
+	{"GET /a \x1b[32m200\x1b[0m 12.5 ms - 512", "GET /a 200 12.5ms"},
+	{`Started GET "/a" for 192.0.2.7`, ""},
+	{`read 200 rows for GET /a`, ""},
+	{`TARGET /a 200`, ""},
+	{`{"request":"GET /a HTTP/1.1" 200}`, ""},
+}
+
+func TestParseAccess(t *testing.T) {
+	for _, c := range requests {
+		got := ""
+		if a, ok := ParseAccess([]byte(c.line)); ok {
+			got = fmt.Sprintf("%s %s %d", a.Method, a.Path, a.Status)
+			if a.HasDuration {
+				got += " " + a.Duration.String()
+			}
+		}
+		assert.Equal(t, c.want, got, c.line)
+	}
+}

@@ -1,0 +1,215 @@
+package logline
+
+import "bytes"
+
+// readLevel reads a level that is a word or a letter.
+func (p *parser) readLevel(i int) int {
+	w := &p.pending
+	if p.level != NoLevel || w.words > 0 && p.time.empty() {
+		return 0
+	}
+	end := i + lettersAt(p.line, i)
+	if end == i+1 {
+		return p.readLetterLevel(i)
+	}
+	if isDigit(at(p.line, end)) { // DEBUG1
+		end++
+	}
+	word := p.line[i:end]
+	level, kind := lookUpLevel(word)
+	after := skipColors(p.line, end)
+	if level == NoLevel {
+		if string(word) != "fail" || !p.isDotNetLevel(after) {
+			return 0
+		}
+		level = Error
+	}
+	if !p.isLevelField(word, kind, after) {
+		return 0
+	}
+	p.level = level
+	if at(p.line, after) != ':' {
+		return p.commit(end)
+	}
+	p.commit(after + 1)
+	if n := bytes.IndexByte(p.line[after+1:wordEnd(p.line, after)], ':'); n > 0 && isLetter(p.line[after+1]) {
+		p.logger.fill(spanOf(after+1, after+1+n)) // Python writes ERROR:root:message.
+		p.closed = true
+		p.commit(after + n + 2)
+	}
+	return p.end
+}
+
+// isLevelField reports whether the name of a level, which ends at after, is a field of the header and not a word of the
+// message.
+func (p *parser) isLevelField(word []byte, kind spelling, after int) bool {
+	w := &p.pending
+	capitals := isUpper(word[0]) && isUpper(word[1])
+	delimited := false
+	switch at(p.line, after) {
+	case ':':
+		if at(p.line, after+1) == ':' || isDigit(at(p.line, after+1)) && !capitals {
+			return false // A module or an address.
+		}
+		delimited = true
+	case '\t', '|':
+		delimited = true
+	case ',', ';', '[':
+		if !capitals {
+			return false
+		}
+		delimited = true
+	case ' ':
+		switch at(p.line, after+1) {
+		case '=':
+			return false
+		case ' ', '[', '|', ':':
+			delimited = true
+		case '-':
+			delimited = at(p.line, after+2) == ' '
+		}
+	case 0, '\n', '\r':
+	default:
+		return false
+	}
+	switch {
+	case w.pairs: // PostgreSQL's prefix may have pairs. Its level has two spaces after the colon.
+		return capitals && hasPrefixAt(p.line, after, ":  ")
+	case kind == ordinaryWord:
+		return capitals && delimited
+	case capitals:
+		return true
+	case w.words > 0 && !w.delimited:
+		return false
+	case kind == rareName && (p.time.empty() || p.closed):
+		return len(word) == 4 && p.isDotNetLevel(after)
+	}
+	return delimited || p.isColored(after)
+}
+
+// isColored reports whether a color code ends at the index.
+func (p *parser) isColored(after int) bool {
+	return at(p.line, after-1) == 'm' && (isDigit(at(p.line, after-2)) || at(p.line, after-2) == '[')
+}
+
+// isDotNetLevel reports whether ": Shop.Orders[17]" follows a word, as it follows the levels of .NET's console logger.
+func (p *parser) isDotNetLevel(after int) bool {
+	if !hasPrefixAt(p.line, after, ": ") {
+		return false
+	}
+	_, pid := splitProcess(p.line[after+2 : wordEnd(p.line, after+2)])
+	return !pid.empty()
+}
+
+// readLetterLevel reads the levels of logcat (E Shop: and E/Shop( 812):), MongoDB (E or D2), etcd (E |) and Telegraf
+// (E!).
+func (p *parser) readLetterLevel(i int) int {
+	w := &p.pending
+	level, end := LevelOfLetter(p.line[i]), i+1
+	afterIDs := !w.numbers[1].empty()
+	if p.line[i] == 'A' && afterIDs { // logcat's "assert"
+		level = Fatal
+	}
+	if level == NoLevel || w.words > 0 {
+		return 0
+	}
+	if at(p.line, end) == '/' {
+		return p.readLogcatTag(level, i)
+	}
+	if c := at(p.line, end); c == '!' || level == Debug && isDigit(c) {
+		end++
+	}
+	next := at(p.line, end+1)
+	switch {
+	case p.time.empty() || at(p.line, end) != ' ' && at(p.line, end) != '\t' && at(p.line, end) != '|':
+		return 0
+	case !afterIDs && end == i+1 && isLower(next) && at(p.line, end) == ' ':
+		return 0 // "I am" is prose.
+	case p.closed && end == i+1 && next != '|':
+		return 0
+	}
+	p.level, p.letterLevel = level, true
+	return p.commit(end)
+}
+
+// readLogcatTag reads E/Shop( 812): and E/Shop:.
+func (p *parser) readLogcatTag(level Level, i int) int {
+	from := i + 2
+	n := bytes.Index(p.line[from:min(len(p.line), from+64)], []byte(": "))
+	if n < 2 {
+		return 0
+	}
+	tag := p.line[from : from+n]
+	if open := bytes.LastIndexByte(tag, '('); open > 0 && tag[n-1] == ')' {
+		pid := spanOf(skipBlanks(p.line, from+open+1), from+n-1)
+		if pid.from >= pid.to || !isNumber(pid.in(p.line)) {
+			return 0
+		}
+		p.pid.fill(pid)
+		tag = bytes.TrimRight(tag[:open], " ")
+	} else if bytes.ContainsAny(tag, " /") {
+		return 0 // "I/O error: reason"
+	}
+	p.level, p.closed = level, true
+	p.logger.fill(spanOf(from, from+len(tag)))
+	return p.commit(from + n + 1)
+}
+
+// readJoinedLevel reads a level after a name and a dot: Monolog's app.ERROR: and syslog's daemon.err.
+func (p *parser) readJoinedLevel(i, end int) bool {
+	word, colon := bytes.CutSuffix(p.line[i:end], []byte{':'})
+	dot := bytes.LastIndexByte(word, '.')
+	if dot < 1 || p.pending.pairs {
+		return false
+	}
+	level, kind := lookUpLevel(word[dot+1:])
+	switch {
+	case level == NoLevel || kind == ordinaryWord:
+		return false
+	case IsFacility(word[:dot]):
+		p.host.fill(p.pending.first)
+		p.pending.first = span{}
+		p.priority = level
+		return true
+	case colon && isUpper(word[len(word)-1]) && p.pending.words == 0:
+		p.logger.fill(spanOf(i, i+dot))
+		p.level, p.closed = level, true
+		return true
+	}
+	return false
+}
+
+// redisProcess reports whether the pending word is the process ID and role that Redis writes before its time: 812:M.
+func (p *parser) redisProcess() bool {
+	w := &p.pending
+	if w.words != 1 || w.shape != hasDigit|hasColon|hasUpper {
+		return false
+	}
+	word := w.first.in(p.line)
+	n := digitsAt(word, 0)
+	if n == 0 || n != len(word)-2 || word[n] != ':' {
+		return false
+	}
+	p.pid.fill(spanOf(int(w.first.from), int(w.first.from)+n))
+	*w = pending{}
+	return true
+}
+
+// readRedisLevel reads the mark after the time of Redis.
+func (p *parser) readRedisLevel(i int) int {
+	if at(p.line, i) != ' ' || at(p.line, i+2) != ' ' {
+		return i
+	}
+	switch p.line[i+1] {
+	case '.', '-':
+		p.setLevel(Debug)
+	case '*':
+		p.setLevel(Notice)
+	case '#':
+		p.setLevel(Warn)
+	default:
+		return i
+	}
+	p.commit(i + 2)
+	return stop
+}

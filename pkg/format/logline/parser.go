@@ -1,0 +1,223 @@
+package logline
+
+// Bounds of a header.
+const (
+	maxHeader  = 1024 // bytes
+	maxFields  = 24
+	maxPending = 4 // words between two anchors
+)
+
+// stop is returned in place of the index of the next field when the header has ended.
+const stop = -1
+
+// parser walks the fields of a header, as the package's comment describes. Its methods for a field take the index at
+// which the field begins. They return the index after the field, 0 if the field is of another kind, or stop.
+type parser struct {
+	line []byte
+	// end is the index after the last field of the header, and previousEnd the value that it had before.
+	end         int
+	previousEnd int
+	pending     pending
+
+	time     span
+	host     span
+	process  span
+	pid      span
+	thread   span
+	logger   span
+	callSite span
+	level    Level
+	priority Level
+
+	levelOnly bool
+	// closed is set after a field that ends a header, such as syslog's tag. Only another header can follow.
+	closed bool
+	// epoch is set while the only time is a number since 1970, after which some write the time again.
+	epoch bool
+	// letterLevel is set if the level is one letter. Loggers of that style write the name of a component after it.
+	letterLevel bool
+	// lastSeparator is the first byte of the separator at which the header ends, or 0.
+	lastSeparator byte
+}
+
+// pending describes the words after the end of the header, which join it if an anchor follows.
+type pending struct {
+	// first is the first word that is no number, and shape its shape.
+	first   span
+	shape   shape
+	bracket span
+	numbers [2]span
+	words   uint8
+	prose   uint8
+	// delimited is set if a separator or a bracket is among the words, and pairs if a key=value is.
+	delimited bool
+	pairs     bool
+}
+
+func (p *parser) run() {
+	if at(p.line, 0) == '{' {
+		return
+	}
+	i := p.readPriority()
+	for range maxFields {
+		i = skipBlanks(p.line, i)
+		if i >= len(p.line) || p.levelOnly && p.level != NoLevel {
+			return
+		}
+		if i = p.readField(i); i == stop {
+			return
+		}
+	}
+}
+
+func (p *parser) readField(i int) int {
+	next := 0
+	switch c := p.line[i]; {
+	case c == '[' || c == '(' || c == '<':
+		return p.readBracket(i)
+	case isDigit(c):
+		next = p.readTime(i)
+	case isLetter(c):
+		if next = p.readLevel(i); next == 0 && isUpper(c) {
+			next = p.readTime(i)
+		}
+	case c == '"' || c == '{':
+		return stop
+	default:
+		next = p.readSeparator(i)
+	}
+	if next != 0 {
+		return next
+	}
+	return p.readWord(i)
+}
+
+// commit extends the header to end, and assigns the pending words to its fields.
+func (p *parser) commit(end int) int {
+	if w := &p.pending; *w != (pending{}) {
+		p.pid.fill(w.numbers[0])
+		p.thread.fill(w.numbers[1])
+		if !w.bracket.empty() {
+			p.assignBracket(w.bracket)
+		}
+		if !w.pairs && (w.words == 1 || w.shape.qualified(w.first.in(p.line))) {
+			p.logger.fill(w.first)
+		}
+		*w = pending{}
+	}
+	p.previousEnd, p.end, p.lastSeparator = p.end, end, 0
+	return end
+}
+
+// readTime reads a timestamp, and the fields that certain loggers write directly after it.
+func (p *parser) readTime(i int) int {
+	var stamp Stamp
+	n := stamp.Scan(p.line[i:], OrderUnknown)
+	if n == 0 || !p.acceptsTime(&stamp) {
+		return 0
+	}
+	end := i + n
+	redis := p.redisProcess()
+	p.commitTime(&stamp, i, end)
+	switch {
+	case isDigit(at(p.line, i+1)) && isLetter(p.line[i]):
+		p.setLevel(LevelOfLetter(p.line[i]))
+		return end
+	case redis:
+		return p.readRedisLevel(end)
+	case at(p.line, end) != ' ':
+		return end
+	}
+	if next := p.readContainerStream(end + 1); next != 0 {
+		return next
+	}
+	if next := p.readSyslogTag(end+1, isLetter(p.line[i]) && stamp.Year == 0); next != 0 {
+		return next
+	}
+	return end
+}
+
+// acceptsTime reports whether a timestamp after the pending words belongs to the header, not to the message.
+func (p *parser) acceptsTime(stamp *Stamp) bool {
+	w := &p.pending
+	switch {
+	case stamp.Epoch:
+		return p.time.empty() && w.words == 0 && w.numbers[0].empty() && stamp.Unix < 2e18
+	case w.words == 0:
+		return true
+	case w.pairs || stamp.Month == 0 && !w.delimited:
+		return false
+	case !p.time.empty():
+		return p.epoch
+	}
+	return w.prose == 0 || w.delimited
+}
+
+// commitTime extends the header to the end of a timestamp. A word before the first time names the host.
+func (p *parser) commitTime(stamp *Stamp, from, to int) {
+	if w := &p.pending; w.words > 0 {
+		if w.shape&hasComma == 0 {
+			p.host.fill(w.first)
+		}
+		w.first = span{}
+	}
+	p.epoch = stamp.Epoch
+	p.closed = false
+	p.time.fill(spanOf(from, to))
+	p.commit(to)
+}
+
+func (p *parser) setLevel(level Level) {
+	if p.level == NoLevel {
+		p.level = level
+	}
+}
+
+// readSeparator reads punctuation between two fields: - -- --- | : , ; and >.
+func (p *parser) readSeparator(i int) int {
+	c, end := p.line[i], i+1
+	switch c {
+	case '|':
+	case ',', ';':
+		if i != p.end {
+			return 0
+		}
+	case '-', ':', '>':
+		for at(p.line, end) == c {
+			end++
+		}
+		if at(p.line, end) > ' ' && i != p.end {
+			return 0
+		}
+	default:
+		return 0
+	}
+	w := &p.pending
+	if p.end == 0 || p.closed || !p.separatorEndsField(c) {
+		if p.level != NoLevel && w.words > 0 {
+			return stop
+		}
+		w.delimited = true
+		return end
+	}
+	named := w.words > 0 || !p.logger.empty()
+	p.commit(end)
+	p.lastSeparator = c
+	p.closed = p.level != NoLevel && named && c != '|' && end == i+1
+	return end
+}
+
+// separatorEndsField reports whether the pending words before a separator are a field of the header.
+func (p *parser) separatorEndsField(separator byte) bool {
+	w := &p.pending
+	switch {
+	case w.words == 0:
+		return true
+	case w.words > 1 || w.pairs:
+		return false
+	case w.prose == 0:
+		return isLetter(p.line[w.first.from]) || p.line[w.first.from] == '_'
+	}
+	// One word of prose is a logger between two equal separators, or as the name of a class.
+	return separator == p.lastSeparator || p.level != NoLevel && isUpper(p.line[w.first.from])
+}

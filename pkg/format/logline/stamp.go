@@ -1,0 +1,276 @@
+package logline
+
+// DateOrder is the order of day, month and year in dates such as 03/04/2025.
+type DateOrder uint8
+
+// The orders. With OrderUnknown, a date is read in any order in which it is valid.
+const (
+	OrderUnknown DateOrder = iota
+	DayMonthYear
+	MonthDayYear
+	YearMonthDay
+)
+
+// Stamp is a timestamp as a line has it. It may lack the year, the whole date or the zone.
+type Stamp struct {
+	// Year is 0 for a date without a year.
+	Year int
+	// Month is 0 for a time of day without a date.
+	Month  int
+	Day    int
+	Hour   int
+	Minute int
+	Second int
+	Nanos  int
+	// Offset is in seconds east of UTC, if Zoned is set.
+	Offset int
+	// Unix is in nanoseconds since 1970, if Epoch is set. The other fields are zero then.
+	Unix int64
+	// AmbiguousZone is an abbreviation that several zones share, such as CST. Zoned is not set then.
+	AmbiguousZone string
+	// Numbers is the date as it is written, if the order of its numbers is open.
+	Numbers DateNumbers
+	Zoned   bool
+	Epoch   bool
+}
+
+// Dated reports whether the stamp tells a day.
+func (s *Stamp) Dated() bool { return s.Month != 0 || s.Epoch }
+
+// Scan reads the timestamp at the beginning of b and returns its length, or 0 if there is none.
+func (s *Stamp) Scan(b []byte, order DateOrder) int {
+	if len(b) < len("8:15:01") {
+		return 0
+	}
+	*s = Stamp{}
+	switch digits := digitsAt(b, 0); digits {
+	case 0:
+		return s.scanNamed(b)
+	case 1, 2:
+		return s.scanShort(b, digits, order)
+	case 4:
+		return s.scanYear(b)
+	case 6:
+		return s.scanCompact(b, 2)
+	case 8, 14:
+		return s.scanCompact(b, 4)
+	case 10, 13, 16, 19:
+		unix, n := ScanEpoch(b)
+		if isWord(at(b, n)) {
+			return 0
+		}
+		s.Epoch, s.Unix = true, unix
+		return n
+	}
+	return 0
+}
+
+// ScanEpoch reads seconds, milliseconds, microseconds or nanoseconds since 1970 at the beginning of b, with a fraction.
+// The number of digits tells the unit. It returns nanoseconds and the length of the number, 0 if there is none.
+func ScanEpoch(b []byte) (unix int64, n int) {
+	n = digitsAt(b, 0)
+	unit := int64(1)
+	switch n {
+	case 9, 10:
+		unit = 1e9
+	case 12, 13:
+		unit = 1e6
+	case 15, 16:
+		unit = 1e3
+	case 18, 19:
+	default:
+		return 0, 0
+	}
+	if b[0] == '0' || n%3 == 1 && b[0] > '3' { // That would be after 2096.
+		return 0, 0
+	}
+	for _, c := range b[:n] {
+		unix = unix*10 + int64(c-'0')
+	}
+	unix *= unit
+	if unit > 1 && at(b, n) == '.' && isDigit(at(b, n+1)) {
+		for n++; isDigit(at(b, n)); n++ {
+			unit /= 10
+			unix += int64(b[n]-'0') * unit
+		}
+	}
+	return unix, n
+}
+
+// scanYear reads 2025-03-14 08:15:01 and 2025-Mar-14 08:15:01, and month and day as in 0314/081501 and 0314 08:15:01.
+func (s *Stamp) scanYear(b []byte) int {
+	sep := b[4]
+	if b[0] <= '1' && (sep == ' ' && at(b, 7) == ':' || sep == '/' && digitsAt(b, 5) == 6) {
+		s.Month, s.Day = number(b[:2]), number(b[2:4])
+		return s.scanPreciseClock(b, 4)
+	}
+	if sep != '-' && sep != '/' && sep != '.' && sep != ' ' {
+		return 0
+	}
+	s.Year = number(b[:4])
+	n := digitsAt(b, 5)
+	switch {
+	case n == 0:
+		s.Month, n = monthAt(b, 5)
+	case n <= 2 && sep != ' ':
+		s.Month = number(b[5 : 5+n])
+	}
+	if s.Month == 0 || at(b, 5+n) != sep {
+		return 0
+	}
+	i := 6 + n
+	if sep == ' ' && at(b, i) == ' ' {
+		i++
+	}
+	if n = digitsAt(b, i); n == 0 || n > 2 {
+		return 0
+	}
+	s.Day = number(b[i : i+n])
+	return s.scanClock(b, i+n)
+}
+
+// scanPreciseClock reads the time of day after four digits of month and day. Since those could be any number, the time
+// must have a fraction.
+func (s *Stamp) scanPreciseClock(b []byte, i int) int {
+	if s.Month == 0 || at(b, i+7) != '.' && at(b, i+9) != '.' {
+		return 0
+	}
+	return s.scanClock(b, i)
+}
+
+// scanCompact reads a date without separators: 250314 8:15:01, 250314 081501, 20250314T081501, 20250314081501.
+func (s *Stamp) scanCompact(b []byte, yearDigits int) int {
+	i := yearDigits + 4
+	s.Year, s.Month, s.Day = fullYear(b[:yearDigits]), number(b[i-4:i-2]), number(b[i-2:i])
+	switch {
+	case s.Month == 0:
+		return 0
+	case isDigit(at(b, i)):
+		return s.scanCompactClock(b, i)
+	}
+	return s.scanClock(b, i)
+}
+
+// scanShort reads a timestamp that begins with one or two digits: an hour, a day, a month or a year.
+func (s *Stamp) scanShort(b []byte, digits int, order DateOrder) int {
+	sep, i := b[digits], digits+1
+	if sep == ':' {
+		if at(b, i+2) != ':' || digitsAt(b, i) != 2 || digitsAt(b, i+3) != 2 {
+			return 0 // 08:15 alone could be anything.
+		}
+		return s.scanClock(b, 0)
+	}
+	if sep != '/' && sep != '-' && sep != '.' && sep != ' ' {
+		return 0
+	}
+	first := number(b[:digits])
+	if month, n := monthAt(b, i); month > 0 {
+		s.Month, s.Day = month, first
+		return s.scanAfterMonth(b, i+n, sep)
+	}
+	n := digitsAt(b, i)
+	if sep == ' ' || n == 0 || n > 2 {
+		return 0
+	}
+	date := DateNumbers{first: uint8(first), second: uint8(number(b[i : i+n])), separator: sep}
+	i += n
+	year := digitsAt(b, i+1)
+	switch {
+	case at(b, i) == sep && (year == 2 || year == 4):
+		date.year, date.shortYear = uint16(fullYear(b[i+1:i+1+year])), year == 2
+		i += 1 + year
+	case digits != 2 || n != 2 || at(b, i+3) != ':' || at(b, i+6) != ':':
+		return 0 // Without a year, only the full form 03-14 08:15:01 is a time.
+	}
+	if !s.arrange(date, order) {
+		return 0
+	}
+	return s.scanClock(b, i)
+}
+
+// scanAfterMonth reads the rest of 14/Mar/2025:08:15:01, 14 March 2025 08:15:01 or 14 Mar 08:15:01.
+func (s *Stamp) scanAfterMonth(b []byte, i int, sep byte) int {
+	for c := at(b, i); c == sep || c == ' ' || c == '.' || c == ','; c = at(b, i) {
+		i++
+	}
+	n := digitsAt(b, i)
+	switch {
+	case n == 2 && at(b, i+2) == ':' && b[i-1] == ' ':
+		return s.scanClock(b, i-1)
+	case n != 2 && n != 4:
+		return 0
+	}
+	s.Year = fullYear(b[i : i+n])
+	return s.scanClock(b, i+n)
+}
+
+// scanNamed reads a timestamp that begins with the name of a weekday or a month, and klog's I0314 08:15:01.
+func (s *Stamp) scanNamed(b []byte) int {
+	if isDigit(b[1]) {
+		return s.scanKlog(b)
+	}
+	i := weekdayLen(b)
+	if i > 0 {
+		for c := at(b, i); c == ',' || c == ' ' || c == '.'; c = at(b, i) {
+			i++
+		}
+		if isDigit(at(b, i)) { // Fri, 14 Mar 2025 08:15:01 GMT
+			if n := s.Scan(b[i:], OrderUnknown); n > 0 && s.Month != 0 {
+				return i + n
+			}
+			return 0
+		}
+	}
+	month, n := monthAt(b, i)
+	if month == 0 {
+		return 0
+	}
+	i += n
+	for c := at(b, i); c == ' ' || c == '.' || c == '-' || c == '/'; c = at(b, i) {
+		i++
+	}
+	if n = digitsAt(b, i); n == 0 || n > 2 {
+		return 0
+	}
+	s.Month, s.Day = month, number(b[i:i+n])
+	return s.scanYearAndClock(b, i+n)
+}
+
+// scanYearAndClock reads what follows Mar 14. The year may precede the time of day, follow it, or be missing.
+func (s *Stamp) scanYearAndClock(b []byte, i int) int {
+	j := i
+	for c := at(b, j); c == ' ' || c == ',' || c == '-' || c == '/'; c = at(b, j) {
+		j++
+	}
+	if digitsAt(b, j) == 4 {
+		s.Year = number(b[j : j+4])
+		return s.scanClock(b, j+4)
+	}
+	n := s.scanClock(b, i)
+	if n == 0 || at(b, n) != ' ' || digitsAt(b, n+1) != 4 || isWord(at(b, n+5)) {
+		return n
+	}
+	year := number(b[n+1 : n+5])
+	if next := at(b, n+5); year < 1990 || year >= 2100 || next == '-' || next == '/' {
+		return n
+	}
+	s.Year = year
+	if s.Zoned {
+		return n + 5
+	}
+	return s.scanZone(b, n+5)
+}
+
+// scanKlog reads I0314 08:15:01.000001, and I20250314 08:15:01.000001 of newer versions of glog.
+func (s *Stamp) scanKlog(b []byte) int {
+	digits := digitsAt(b, 1)
+	if LevelOfLetter(b[0]) == NoLevel || digits != 4 && digits != 8 || at(b, 1+digits) != ' ' {
+		return 0
+	}
+	i := 1 + digits
+	s.Year, s.Month, s.Day = number(b[1:i-4]), number(b[i-4:i-2]), number(b[i-2:i])
+	if s.Month == 0 {
+		return 0
+	}
+	return s.scanClock(b, i)
+}
