@@ -27,6 +27,9 @@ type Route struct {
 	// needs a token: web pages can cause a GET, and the browser adds the password to it. Scripts use such routes
 	// of Loki.
 	Changes bool
+	// ObeysPolicy is true if the route shows nothing that the label policy of a request hides. Other routes that need a
+	// scope refuse a restricted request, except for pushes, to which policies do not apply.
+	ObeysPolicy bool
 }
 
 // pattern returns the route as a pattern of http.ServeMux.
@@ -44,8 +47,11 @@ func (a *API) handle(route Route, h http.Handler) {
 	if a.deps.Auth != nil && route.Scope != auth.Open && !route.Changes {
 		h = a.untilRevoked(route, h)
 	}
+	if route.Scope != auth.Open && route.Scope != auth.Any && route.Scope != auth.Write {
+		h = a.withLabelPolicy(route, h)
+	}
 	if route.Tenant {
-		h = a.withTenant(h)
+		h = a.withTenant(route, h)
 	}
 	if a.deps.Auth != nil && route.Scope != auth.Open {
 		h = a.withAuth(route, h)
@@ -70,6 +76,14 @@ func (a *API) tenantRoute(path string, scope auth.Scope, h handlerFunc, methods 
 	for _, m := range methods {
 		changes := scope == auth.Write || scope == auth.Manage
 		a.handle(Route{Method: m, Path: path, Scope: scope, Tenant: true, Changes: changes}, a.withErrors(h))
+	}
+}
+
+// queryRoute registers a path of a tenant that obeys label policies: the querier answers it, or it shows no data.
+func (a *API) queryRoute(path string, scope auth.Scope, h handlerFunc, methods ...string) {
+	for _, m := range methods {
+		route := Route{Method: m, Path: path, Scope: scope, Tenant: true, Changes: scope == auth.Manage, ObeysPolicy: true}
+		a.handle(route, a.withErrors(h))
 	}
 }
 
@@ -99,11 +113,18 @@ func (a *API) actionRoute(path string, h handlerFunc, methods ...string) {
 }
 
 // withTenant puts the tenant into the context. The ID is validated where it is used, or with the credentials.
-func (a *API) withTenant(h http.Handler) http.Handler {
+func (a *API) withTenant(route Route, h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		id := tenant.Default
 		if a.cfg.AuthEnabled {
 			id = a.namedTenant(r)
+		}
+		if strings.Contains(id, tenant.Nobody) {
+			writeError(w, r, badRequest("the tenant ID %s is reserved", tenant.Nobody))
+			return
+		}
+		if route.ObeysPolicy {
+			id = a.readableTenants(r, id)
 		}
 		if user := auth.From(r.Context()); user != nil {
 			var err error

@@ -23,6 +23,9 @@ type access struct {
 	scope   auth.Scope
 	tenant  bool // it concerns the tenants of the request
 	changes bool // it changes or stops something
+	// obeys is true if it shows nothing that a label policy hides. Otherwise it refuses restricted users, unless it is
+	// for pushes or needs no scope.
+	obeys bool
 }
 
 // accessTable has each route in one row. A new route must be added to the row that it belongs to.
@@ -33,7 +36,7 @@ var accessTable = []struct {
 	{access{scope: auth.Open}, `GET /ready`},
 	{access{scope: auth.Any}, `GET /{$}  GET /ui  GET /ui/{path...}  GET /loki/api/v1/status/buildinfo  GET /loki/api/v1/format_query  POST /loki/api/v1/format_query`},
 	{access{scope: auth.Metrics}, `GET /metrics`},
-	{access{scope: auth.Read}, `GET /logstore/api/v1/tenants`},
+	{access{scope: auth.Read, obeys: true}, `GET /logstore/api/v1/tenants`},
 	{access{scope: auth.Admin}, `
 		GET /services  GET /config  GET /log_level  GET /ingester/prepare_shutdown  GET /compactor/status  GET /memberlist  POST /memberlist
 		GET /ring  GET /distributor/ring  GET /compactor/ring  GET /scheduler/ring  GET /ruler/ring
@@ -44,12 +47,13 @@ var accessTable = []struct {
 		GET /ingester/shutdown  POST /ingester/shutdown  POST /ingester/flush_shutdown
 		POST /ring  POST /distributor/ring  POST /compactor/ring  POST /scheduler/ring  POST /ruler/ring`},
 	{access{scope: auth.Write, tenant: true, changes: true}, `POST /loki/api/v1/push  POST /api/prom/push  POST /otlp/v1/logs  POST /v1/logs`},
+	{access{scope: auth.Manage, tenant: true, changes: true, obeys: true}, `DELETE /logstore/api/v1/queries/{id}`},
 	{access{scope: auth.Manage, tenant: true, changes: true}, `
-		DELETE /logstore/api/v1/queries/{id}  POST /loki/api/v1/delete  PUT /loki/api/v1/delete  DELETE /loki/api/v1/delete  POST /compactor/ui/api/v1/deletes
+		POST /loki/api/v1/delete  PUT /loki/api/v1/delete  DELETE /loki/api/v1/delete  POST /compactor/ui/api/v1/deletes
 		POST /loki/api/v1/rules/{namespace}  DELETE /loki/api/v1/rules/{namespace}  DELETE /loki/api/v1/rules/{namespace}/{group}
 		POST /api/prom/rules/{namespace}  DELETE /api/prom/rules/{namespace}  DELETE /api/prom/rules/{namespace}/{group}
 		POST /api/v1/rules/{namespace}  DELETE /api/v1/rules/{namespace}  DELETE /api/v1/rules/{namespace}/{group}`},
-	{access{scope: auth.Read, tenant: true}, `
+	{access{scope: auth.Read, tenant: true, obeys: true}, `
 		GET /loki/api/v1/query_range  POST /loki/api/v1/query_range  GET /loki/api/v1/query  POST /loki/api/v1/query
 		GET /loki/api/v1/labels  POST /loki/api/v1/labels  GET /loki/api/v1/label  POST /loki/api/v1/label
 		GET /loki/api/v1/label/{name}/values  POST /loki/api/v1/label/{name}/values  GET /loki/api/v1/series  POST /loki/api/v1/series
@@ -61,7 +65,8 @@ var accessTable = []struct {
 		GET /api/prom/query  POST /api/prom/query  GET /api/prom/label  POST /api/prom/label
 		GET /api/prom/label/{name}/values  POST /api/prom/label/{name}/values  GET /api/prom/series  POST /api/prom/series
 		GET /logstore/api/v1/changed  POST /logstore/api/v1/changed
-		GET /logstore/api/v1/queries  GET /loki/api/v1/drilldown-limits  GET /config/tenant/v1/limits
+		GET /logstore/api/v1/queries  GET /loki/api/v1/drilldown-limits  GET /config/tenant/v1/limits`},
+	{access{scope: auth.Read, tenant: true}, `
 		GET /loki/api/v1/delete  GET /loki/api/v1/cache/generation_numbers
 		GET /loki/api/v1/rules  GET /loki/api/v1/rules/{namespace}  GET /loki/api/v1/rules/{namespace}/{group}
 		GET /api/prom/rules  GET /api/prom/rules/{namespace}  GET /api/prom/rules/{namespace}/{group}
@@ -98,6 +103,8 @@ func matrixUsers() []auth.User {
 	}
 	add("default", []string{"a"})
 	users[len(users)-1].Scopes = nil
+	add("restricted", []string{"a"}, auth.Read, auth.Write, auth.Manage)
+	users[len(users)-1].Selectors = []string{`{env="dev"}`}
 	add("one", []string{"a"}, all...)
 	add("two", []string{"a", "b"}, all...)
 	add("every", []string{"*"}, all...)
@@ -127,6 +134,9 @@ func wanted(row access, method string, u *auth.User, org string, token bool) int
 			return http.StatusForbidden
 		}
 	}
+	if u.Selectors != nil && !row.obeys && row.scope != auth.Write {
+		return http.StatusForbidden
+	}
 	return 0
 }
 
@@ -141,7 +151,7 @@ func TestAccessMatrix(t *testing.T) {
 		row, ok := rows[name]
 		require.True(t, ok, "%s is in no row of accessTable: who may ask it, and does it change something?", name)
 		delete(rows, name)
-		require.Equal(t, row, access{scope: route.Scope, tenant: route.Tenant, changes: route.Changes}, name)
+		require.Equal(t, row, access{scope: route.Scope, tenant: route.Tenant, changes: route.Changes, obeys: route.ObeysPolicy}, name)
 		method := route.Method
 		if method == "" {
 			method = http.MethodGet

@@ -36,6 +36,10 @@ type Config struct {
 	// MultiTenantQueries allows "a|b" in X-Scope-OrgID of reads. The querier enforces it; a tail must be rejected before
 	// its upgrade.
 	MultiTenantQueries bool
+	// AllTenantsQueries lets "*" in X-Scope-OrgID of reads stand for every tenant that the request may read.
+	AllTenantsQueries bool
+	// LabelPolicies enforces the header X-Prom-Label-Policy. The selectors of users are always enforced.
+	LabelPolicies bool
 	// PathPrefix is prepended to every path.
 	PathPrefix string
 	// Push configures how bodies of pushes are decoded, and limits their size.
@@ -125,6 +129,8 @@ type Deps struct {
 	Deletes *deletes.Store
 	// DeletedLines counts the lines that a delete request hides before it is applied; ok is false if that takes too long.
 	DeletedLines func(ctx context.Context, r deletes.Request) (lines int64, ok bool)
+	// AllTenants returns the tenants that may have streams in an interval, on any member or in the bucket.
+	AllTenants func(ctx context.Context, span model.Interval) ([]string, error)
 	// Tenants and Storage are shown on the pages for operators.
 	Tenants func() []TenantReport
 	Storage func(ctx context.Context) (*StorageReport, error)
@@ -211,7 +217,7 @@ func (a *API) writeRoutes() {
 
 func (a *API) readRoutes() {
 	read := func(path string, h handlerFunc) {
-		a.tenantRoute(path, auth.Read, a.withForm(a.withDeadlines(a.withGzip(h))), http.MethodGet, http.MethodPost)
+		a.queryRoute(path, auth.Read, a.withForm(a.withDeadlines(a.withAllTenants(a.withGzip(h)))), http.MethodGet, http.MethodPost)
 	}
 	read("/loki/api/v1/query_range", a.queryRange)
 	read("/loki/api/v1/query", a.queryInstant)
@@ -227,17 +233,17 @@ func (a *API) readRoutes() {
 	read("/loki/api/v1/index/volume_range", a.volumeRange)
 	read("/loki/api/v1/index/shards", a.indexShards)
 	read("/loki/api/v1/patterns", a.patterns)
-	a.tenantRoute("/loki/api/v1/tail", auth.Read, a.withForm(a.tail(false)), http.MethodGet)
-	a.tenantRoute("/api/prom/tail", auth.Read, a.withForm(a.tail(true)), http.MethodGet)
+	a.queryRoute("/loki/api/v1/tail", auth.Read, a.withForm(a.withAllTenants(a.tail(false))), http.MethodGet)
+	a.queryRoute("/api/prom/tail", auth.Read, a.withForm(a.withAllTenants(a.tail(true))), http.MethodGet)
 	read("/api/prom/query", a.legacyQuery)
 	read("/api/prom/label", names(a.labelNames, writeLegacyNames))
 	read("/api/prom/label/{name}/values", names(a.labelValues, writeLegacyNames))
 	read("/api/prom/series", a.series)
-	a.tenantRoute("/logstore/api/v1/changed", auth.Read, a.withForm(a.withDeadlines(a.changed)), http.MethodGet, http.MethodPost)
-	a.tenantRoute("/logstore/api/v1/queries", auth.Read, a.runningQueries, http.MethodGet)
-	a.tenantRoute("/logstore/api/v1/queries/{id}", auth.Manage, a.stopQuery, http.MethodDelete)
-	a.tenantRoute("/loki/api/v1/drilldown-limits", auth.Read, a.drilldownLimits, http.MethodGet)
-	a.tenantRoute("/config/tenant/v1/limits", auth.Read, a.tenantLimits, http.MethodGet)
+	a.queryRoute(pathChanged, auth.Read, a.withForm(a.withDeadlines(a.withAllTenants(a.changed))), http.MethodGet, http.MethodPost)
+	a.queryRoute("/logstore/api/v1/queries", auth.Read, a.runningQueries, http.MethodGet)
+	a.queryRoute("/logstore/api/v1/queries/{id}", auth.Manage, a.stopQuery, http.MethodDelete)
+	a.queryRoute("/loki/api/v1/drilldown-limits", auth.Read, a.drilldownLimits, http.MethodGet)
+	a.queryRoute("/config/tenant/v1/limits", auth.Read, a.tenantLimits, http.MethodGet)
 	a.route("/loki/api/v1/format_query", auth.Any, a.withForm(a.formatQuery), http.MethodGet, http.MethodPost)
 }
 

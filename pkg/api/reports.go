@@ -12,6 +12,7 @@ import (
 	"logstore/pkg/auth"
 	"logstore/pkg/distributor"
 	"logstore/pkg/limits"
+	"logstore/pkg/logql/labelpolicy"
 	"logstore/pkg/shipper"
 )
 
@@ -46,13 +47,19 @@ type StorageReport struct {
 }
 
 func (a *API) reportRoutes() {
-	a.route("/logstore/api/v1/tenants", auth.Read, a.withGzip(func(w http.ResponseWriter, r *http.Request) error {
+	tenants := Route{Method: http.MethodGet, Path: "/logstore/api/v1/tenants", Scope: auth.Read, ObeysPolicy: true}
+	a.handle(tenants, a.withErrors(a.withGzip(func(w http.ResponseWriter, r *http.Request) error {
 		reports := a.deps.Tenants()
 		if user := auth.From(r.Context()); user != nil && !user.May(auth.Admin) {
 			reports = slices.DeleteFunc(reports, func(r TenantReport) bool { return !user.Allowed(r.Tenant) })
 		}
+		for i, report := range reports {
+			if labelpolicy.From(r.Context()).Restricts(report.Tenant) { // the counts are of all streams
+				reports[i] = TenantReport{Tenant: report.Tenant, Use: []LimitUse{}, Limits: report.Limits}
+			}
+		}
 		return writeJSON(w, http.StatusOK, map[string]any{"tenants": reports})
-	}), http.MethodGet)
+	})))
 	a.route("/logstore/api/v1/storage", auth.Admin, a.withGzip(func(w http.ResponseWriter, r *http.Request) error {
 		report, err := a.deps.Storage(r.Context())
 		if err != nil {

@@ -249,7 +249,7 @@ func (a *App) newAPI() error {
 		Distributor: a.distributor, Querier: a.querier, Limits: a.limits, Memory: a.memory,
 		Flush: a.flush, Ready: a.ready, Services: a.states.All,
 		WriteConfig: a.cfg.WriteYAML, WriteValues: config.WriteValues, Ring: func() []api.RingMember { return api.RingMembers(a.ring) }, Forget: a.forget, Gossip: a.ring.GossipStatus,
-		Patterns: find, Ruler: rules, Auth: a.auth, Tracer: a.tracer,
+		AllTenants: a.newTenantLister().List, Patterns: find, Ruler: rules, Auth: a.auth, Tracer: a.tracer,
 		Deletes: a.deletes, DeletedLines: a.hidden.Count, Compactor: func() any { return a.compactor.Status() },
 		Tenants: func() []api.TenantReport {
 			return api.TenantReports(a.ingester.Streams(), a.distributor.Tenants(), a.limits)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 
 	"logstore/pkg/model/tenant"
@@ -22,7 +23,9 @@ type session struct {
 	scope Scope
 	// tenants are those that the request is about.
 	tenants []string
-	end     context.CancelCauseFunc
+	// selectors are those that the user had when the request began.
+	selectors []string
+	end       context.CancelCauseFunc
 }
 
 // check returns nil if the request is still allowed, otherwise the reason.
@@ -31,7 +34,7 @@ func (s *session) check(d *credentialIndex) error {
 	switch {
 	case u == nil:
 		return ErrBadCredentials
-	case !u.May(s.scope):
+	case !u.May(s.scope), u.Selectors != nil && !slices.Equal(u.Selectors, s.selectors):
 		return ErrScope
 	}
 	for _, id := range s.tenants {
@@ -57,11 +60,11 @@ func (a *Authenticator) endRevoked(d *credentialIndex) (ended int) {
 }
 
 // Watch returns a context for a request of u, whom Identify found. It ends when the users are read again and the
-// request's credentials are not u's any more, or u has lost the scope or one of the tenants that the context carries.
-// done must be called.
+// request's credentials are not u's any more, or u has lost the scope or one of the tenants that the context carries,
+// or has got other selectors. done must be called.
 func (a *Authenticator) Watch(r *http.Request, u *User, scope Scope) (ctx context.Context, done func()) {
 	ctx, end := context.WithCancelCause(r.Context())
-	s := &session{find: credentialOf(r, u), scope: scope, end: end}
+	s := &session{find: credentialOf(r, u), scope: scope, selectors: u.Selectors, end: end}
 	if ids, err := tenant.IDs(ctx); err == nil {
 		s.tenants = ids
 	}

@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/crypto/bcrypt"
 
+	"logstore/pkg/logql/labelpolicy"
 	"logstore/pkg/model/tenant"
 )
 
@@ -56,6 +57,9 @@ type User struct {
 	DefaultTenant string `loki:"default_tenant"`
 	// Scopes is nil for Read, Write and Manage. An empty list would allow nothing, and is invalid.
 	Scopes []Scope `loki:"scopes,list"`
+	// Selectors restrict the user to the streams that match one of them. nil allows all streams. An empty list is
+	// invalid.
+	Selectors []string `loki:"selectors"`
 }
 
 // May reports whether the user has a scope.
@@ -75,7 +79,7 @@ func (u *User) May(s Scope) bool {
 
 // Allowed reports whether the user may name a tenant.
 func (u *User) Allowed(id string) bool {
-	return slices.Contains(u.Tenants, allTenants) || slices.Contains(u.Tenants, id)
+	return slices.Contains(u.Tenants, allTenants) || slices.Contains(u.Tenants, id) || id == tenant.Nobody
 }
 
 // OrgID returns the tenants of a request, as the value of X-Scope-OrgID: those that it names, if the user may, or the
@@ -150,7 +154,22 @@ func (u *User) validate() error {
 			fail("scopes: %q is not read, write, manage, metrics or admin", s)
 		}
 	}
-	return errors.Join(append(errs, u.validateTenants())...)
+	return errors.Join(append(errs, u.validateTenants(), u.validateSelectors())...)
+}
+
+func (u *User) validateSelectors() error {
+	switch {
+	case u.Selectors == nil:
+		return nil
+	case len(u.Selectors) == 0:
+		return errors.New(`selectors is empty: write a list such as ['{env="dev"}'], or leave the key out for all streams`)
+	case u.May(Metrics):
+		return errors.New("selectors cannot restrict the scopes admin and metrics: give these to another user")
+	}
+	if _, err := labelpolicy.New(u.Selectors); err != nil {
+		return fmt.Errorf("selectors: %w", err)
+	}
+	return nil
 }
 
 func certSeparator(name string) string {

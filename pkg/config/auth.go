@@ -68,6 +68,9 @@ func parseUsers(file string, text []byte, single bool) ([]auth.User, error) {
 		if _, set := d.set[fmt.Sprintf("users[%d].scopes", i)]; set && u.Scopes == nil {
 			u.Scopes = []auth.Scope{} // the key has no value, which is invalid
 		}
+		if _, set := d.set[fmt.Sprintf("users[%d].selectors", i)]; set && u.Selectors == nil {
+			u.Selectors = []string{}
+		}
 		if single && len(u.Tenants) == 0 {
 			u.Tenants = []string{tenant.Default}
 		}

@@ -43,9 +43,15 @@ type Config struct {
 	RuntimeConfig       RuntimeFile     `loki:"runtime_config"`
 	TenantLimitsPublish []string        `loki:"tenant_limits_allow_publish,list"`
 	Tracing             Tracing         `loki:"tracing"`
+	LBAC                LBAC            `loki:"lbac"`
 	Logstore            Logstore        `loki:"logstore"`
 
 	positions positions
+}
+
+// LBAC is the block `lbac`: label-based access control.
+type LBAC struct {
+	Enabled bool `loki:"enabled"`
 }
 
 // LimitsBlock is the block `limits_config`: the limits of every tenant that has none of its own.

@@ -17,7 +17,7 @@ func TestDocumented(t *testing.T) {
 	text, err := os.ReadFile("testdata/documented.txt")
 	require.NoError(t, err)
 	inList := []string{"attributes_config", "log_attributes", "scope_attributes", "blocked_queries", "configs"}
-	refused := []string{"-auth.no-auth-tenant", "-lbac.enabled", "-ingester.kafka-ingestion-enabled"} // without them, data would be lost or exposed
+	refused := []string{"-auth.no-auth-tenant", "-ingester.kafka-ingestion-enabled"} // without them, data would be lost or exposed
 	keys, flags := 0, 0
 	for line := range strings.Lines(string(text)) {
 		line = strings.TrimSpace(line)

@@ -16,6 +16,8 @@ type Logstore struct {
 	SyncPushes bool `loki:"sync_pushes"`
 	// AllowedOrigins are the hosts of web pages, besides the store's own, that may tail logs.
 	AllowedOrigins []string `loki:"allowed_origins,list"`
+	// AllTenantsQueries lets "*" in X-Scope-OrgID of a query stand for every tenant that the user may read.
+	AllTenantsQueries bool `loki:"all_tenants_queries"`
 	// GroupAccess makes the files of the process readable for its group.
 	GroupAccess bool          `loki:"group_access"`
 	Ruler       LogstoreRuler `loki:"ruler"`

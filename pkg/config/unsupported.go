@@ -31,10 +31,6 @@ func unsupported(path, value string) error {
 		if value == "v14" {
 			return errors.New("schema v14 is experimental in Loki 4 and not supported: write v13 for days that hold no logs yet")
 		}
-	case path == "lbac.enabled":
-		if on, _ := blocks.ParseBool(value); on {
-			return errors.New("access by labels is not supported, so that everybody would see all lines of a tenant: give groups of readers tenants of their own")
-		}
 	case path == "no_auth_tenant":
 		if value != "" && value != tenant.Default {
 			return fmt.Errorf("without authentication the tenant is always %s: set auth_enabled, and let a proxy send X-Scope-OrgID: %s", tenant.Default, value)

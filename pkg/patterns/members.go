@@ -12,6 +12,7 @@ import (
 	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/cluster/rpc"
 	"logstore/pkg/deletes"
+	"logstore/pkg/logql/labelpolicy"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 	"logstore/pkg/model/tenant"
@@ -27,6 +28,12 @@ const levelLabel = "detected_level"
 
 // call queries the templates of a member. Those of a member that exceeds the timeout are missing.
 var call = cluster.Call[question, []Pattern]{Name: "patterns", Question: cluster.JSON[question](), Answer: cluster.JSON[[]Pattern](), Timeout: 5 * time.Second}
+
+// restrictedCall is call for a question with a label policy. It has a name of its own, so that a member that knows no
+// policies does not answer it.
+var restrictedCall = cluster.Call[question, []Pattern]{
+	Name: "restricted-patterns", Question: call.Question, Answer: call.Answer, Timeout: call.Timeout,
+}
 
 // Deps has the dependencies of Members.
 type Deps struct {
@@ -73,6 +80,7 @@ func NewMembers(cfg Config, deps Deps) (*Members, error) {
 	}
 	m := &Members{cfg: cfg, store: store, sampler: newSampler(!cfg.Sample), counts: NewAggregates(int64(cfg.SamplePeriod)), deps: deps, resave: make(chan struct{}, 1)}
 	call.Serve(deps.Server, m.serve)
+	restrictedCall.Serve(deps.Server, m.serve)
 	return m, nil
 }
 
@@ -207,6 +215,7 @@ func levelOf(pairs []model.Pair) string {
 type question struct {
 	Selector       string
 	From, To, Step int64
+	Policy         string `json:",omitempty"`
 }
 
 // serve handles the requests of other members.
@@ -215,7 +224,11 @@ func (m *Members) serve(ctx context.Context, q question) ([]Pattern, error) {
 	if err != nil {
 		return nil, err
 	}
-	return m.local(ctx, matchers, q.From, q.To, q.Step)
+	policy, err := labelpolicy.Parse(q.Policy)
+	if err != nil {
+		return nil, err
+	}
+	return m.local(labelpolicy.Inject(ctx, policy), matchers, q.From, q.To, q.Step)
 }
 
 // local returns the templates of this member for the tenants of the context.
@@ -233,7 +246,7 @@ func (m *Members) local(ctx context.Context, matchers []*labels.Matcher, from, t
 		if m.deps.Horizon != nil {
 			kept = max(from, m.deps.Horizon(id))
 		}
-		all = append(all, m.store.Patterns(id, matchers, kept, to, step)...)
+		all = append(all, m.store.allowedPatterns(labelpolicy.From(ctx), id, matchers, kept, to, step)...)
 	}
 	return all, nil
 }
@@ -245,8 +258,12 @@ func (m *Members) Find(ctx context.Context, matchers []*labels.Matcher, from, to
 		return nil, nil, err
 	}
 	q := question{Selector: (&syntax.LogQuery{Matchers: matchers}).String(), From: from, To: to, Step: step}
+	ask := call
+	if q.Policy = labelpolicy.From(ctx).Text(); q.Policy != "" {
+		ask = restrictedCall
+	}
 	missing := 0
-	for _, other := range call.Ask(ctx, m.deps.Members, cluster.Everybody, q) {
+	for _, other := range ask.Ask(ctx, m.deps.Members, cluster.Everybody, q) {
 		switch {
 		case other.Err == nil:
 			all = append(all, other.Value...)

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/prometheus/prometheus/model/labels"
+
+	"logstore/pkg/logql/labelpolicy"
 )
 
 // Store has a miner for each stream of each tenant. It is safe for concurrent use.
@@ -108,10 +110,17 @@ func (m *mined) train(l Line) {
 
 // Patterns returns the templates in [from, to) of the streams that all matchers match, most frequent first.
 func (s *Store) Patterns(tenant string, matchers []*labels.Matcher, from, to, step int64) []Pattern {
+	return s.allowedPatterns(nil, tenant, matchers, from, to, step)
+}
+
+// allowedPatterns is Patterns of the streams that a label policy allows.
+func (s *Store) allowedPatterns(
+	policy *labelpolicy.Policy, tenant string, matchers []*labels.Matcher, from, to, step int64,
+) []Pattern {
 	s.mu.RLock()
 	var streams []*mined
 	for _, m := range s.tenants[tenant] {
-		if matches(m.labels, matchers) {
+		if matches(m.labels, matchers) && policy.Allows(tenant, m.labels) {
 			streams = append(streams, m)
 		}
 	}

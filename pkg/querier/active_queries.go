@@ -17,8 +17,10 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/labelpolicy"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
+	"logstore/pkg/model/tenant"
 )
 
 // ErrStopped is returned by a query that was stopped by a request.
@@ -37,6 +39,8 @@ type Running struct {
 	// Source is the program that sent it, if known, Tags are the client's query tags, which identify its own requests.
 	Source string `json:"source,omitempty"`
 	Tags   string `json:"tags,omitempty"`
+	// Policy is the text of its label policy, if it has one.
+	Policy string `json:"label_policy,omitempty"`
 	// BytesRead is what was read for it so far. Parts on other members count when they are done.
 	BytesRead int64 `json:"bytes_read"`
 	// Queued is set while it waits for its turn.
@@ -86,7 +90,10 @@ func (r *activeQueries) add(ctx context.Context, ids []string, what Running, now
 	defer r.mu.Unlock()
 	r.last++
 	id := r.process + "-" + strconv.FormatUint(r.last, 10)
-	what.ID, what.Tenant, what.Since, what.Source = id, strings.Join(ids, "|"), now.UTC(), SourceOf(ctx)
+	what.ID, what.Tenant, what.Since, what.Source = id, listedAs(ids), now.UTC(), SourceOf(ctx)
+	if what.Policy = labelpolicy.From(ctx).Text(); tenant.NamedAll(ctx) {
+		what.Tenant = tenant.All
+	}
 	what.Tags, _ = ctx.Value(tagsKey{}).(string)
 	q = &runningQuery{stop: stop, Running: what}
 	r.list[id] = q
@@ -97,6 +104,9 @@ func (r *activeQueries) add(ctx context.Context, ids []string, what Running, now
 		stop(nil)
 	}
 }
+
+// listedAs returns the Tenant of the requests of tenants.
+func listedAs(ids []string) string { return strings.Join(tenant.Real(ids), "|") }
 
 // wait records that a part of the query begins (1) or ends (-1) to wait.
 func (r *activeQueries) wait(q *runningQuery, n int) {
@@ -111,7 +121,7 @@ func (r *activeQueries) of(ids []string) []Running {
 	defer r.mu.Unlock()
 	out := []Running{}
 	for _, q := range r.list {
-		if q.Tenant == strings.Join(ids, "|") {
+		if q.Tenant == listedAs(ids) {
 			one := q.Running
 			one.Queued = q.waiting > 0
 			if b := q.budget.Load(); b != nil {
@@ -128,7 +138,7 @@ func (r *activeQueries) stop(ids []string, id string) []Running {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	q := r.list[id]
-	if q == nil || q.Tenant != strings.Join(ids, "|") {
+	if q == nil || q.Tenant != listedAs(ids) {
 		return nil
 	}
 	q.stop(ErrStopped)
@@ -145,14 +155,24 @@ func (q *Querier) attend(ctx context.Context, ids []string, what Running, fn fun
 }
 
 // Running returns the requests under way of the context's tenants, on all members that answer, the oldest first.
+// Under a label policy they are those with the same policy: the text of a query may name what the policy hides.
 func (q *Querier) Running(ctx context.Context) ([]Running, error) {
 	out, err := q.manage(ctx, "")
+	if policy := labelpolicy.From(ctx); policy != nil {
+		out = slices.DeleteFunc(out, func(r Running) bool { return r.Policy != policy.Text() })
+	}
 	slices.SortFunc(out, func(a, b Running) int { return cmp.Or(a.Since.Compare(b.Since), strings.Compare(a.ID, b.ID)) })
 	return out, err
 }
 
 // Stop ends a request of the context's tenants, on whichever member it is, and reports whether there was such a one.
 func (q *Querier) Stop(ctx context.Context, id string) (bool, error) {
+	if labelpolicy.From(ctx) != nil {
+		visible, err := q.Running(ctx)
+		if err != nil || !slices.ContainsFunc(visible, func(r Running) bool { return r.ID == id }) {
+			return false, err
+		}
+	}
 	stopped, err := q.manage(ctx, id)
 	return len(stopped) > 0, err
 }

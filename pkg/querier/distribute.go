@@ -13,6 +13,7 @@ import (
 
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/labelpolicy"
 	"logstore/pkg/logql/syntax"
 )
 
@@ -136,7 +137,7 @@ func (r *request) execRemote(ctx context.Context, member string, p engine.Params
 	if lim.MaxBytesRead > 0 {
 		lim.MaxBytesRead = max(1, lim.MaxBytesRead-r.engine.Budget.BytesRead())
 	}
-	req := appendSubquery(nil, &subquery{params: p, limits: lim, cacheKey: r.q.cacheKey(r.ids)})
+	req := appendSubquery(nil, &subquery{params: p, limits: lim, cacheKey: r.q.cacheKey(r.ids), policy: labelpolicy.From(ctx)})
 	answer, err := r.q.deps.Peers.Call(ctx, member, req)
 	if err != nil {
 		return engine.Result{}, err
@@ -172,7 +173,7 @@ func (q *Querier) Serve(ctx context.Context, req []byte) ([]byte, error) {
 	if sub.cacheKey != q.cacheKey(ids) {
 		return appendAnswer(nil, &answer{refused: true}), nil
 	}
-	ctx, _, leave := q.deps.Memory.Enter(ctx)
+	ctx, _, leave := q.deps.Memory.Enter(labelpolicy.Inject(ctx, sub.policy))
 	defer leave()
 	p := sub.params
 	selectors, read := readBy(&p)

@@ -64,7 +64,7 @@ func (q *Querier) LabelNames(ctx context.Context, r LabelRequest) ([]string, err
 func (q *Querier) LabelValues(ctx context.Context, name string, r LabelRequest) ([]string, error) {
 	if name == engine.TenantLabel && q.cfg.MultiTenantQueries {
 		if ids, err := q.tenantIDs(ctx); err != nil || len(ids) == 1 || len(r.Matchers) == 0 {
-			return ids, err
+			return tenant.Real(ids), err
 		}
 	}
 	return q.labelList(ctx, r, "values "+name, func(ctx context.Context, src logql.Queryable, sel logql.Selection) ([]string, error) {

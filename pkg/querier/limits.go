@@ -12,6 +12,7 @@ import (
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
 	logmodel "logstore/pkg/model"
+	"logstore/pkg/model/tenant"
 )
 
 // MaxPoints is how many steps a range query may have, so that each series has enough points for any screen and no more.
@@ -19,6 +20,9 @@ const MaxPoints = 11000
 
 // strictest returns the limits of one tenant, or for several the strictest of each limit that queries obey.
 func (q *Querier) strictest(ids []string) *limits.Limits {
+	if len(ids) > 1 {
+		ids = tenant.Real(ids)
+	}
 	lim := q.deps.Limits.For(ids[0])
 	if len(ids) == 1 {
 		return lim

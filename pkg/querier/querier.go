@@ -18,6 +18,7 @@ import (
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/columns"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/labelpolicy"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 	"logstore/pkg/model/tenant"
@@ -139,7 +140,7 @@ func New(cfg Config, deps Deps) (*Querier, error) {
 	}
 	m := newMetrics(deps.Registerer)
 	return &Querier{
-		cfg: cfg, deps: deps, queue: newQueue(cfg.MaxConcurrent, cfg.MaxWaiting, m), source: fanout.Union(deps.Sources...),
+		cfg: cfg, deps: deps, queue: newQueue(cfg.MaxConcurrent, cfg.MaxWaiting, m), source: labelpolicy.Restrict(fanout.Union(deps.Sources...)),
 		engine: &engine.Engine{Columns: columns.New(cfg.Columns, deps.Registerer)}, metrics: m, now: now, registry: newActiveQueries(),
 	}, nil
 }

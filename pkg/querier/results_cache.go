@@ -14,6 +14,7 @@ import (
 	"logstore/pkg/cache/dataversion"
 	"logstore/pkg/limits"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/labelpolicy"
 	"logstore/pkg/model"
 )
 
@@ -105,6 +106,7 @@ func (r *request) openResultsCache(c cache.Cache, span model.Interval, freshness
 	add := func(s string) { _, _ = h.Write(decbuf.AppendString(nil, s)) } // a hash takes everything
 	add(meaning)
 	add(string(r.q.hidden(r.ids)))
+	add(labelpolicy.From(r.ctx).Text())
 	add(limitsKey(r.lim))
 	for _, p := range parts {
 		add(p)

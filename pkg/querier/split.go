@@ -61,6 +61,12 @@ func reach(e syntax.Expr) (before, ahead time.Duration, reads bool) {
 	return before, ahead, reads
 }
 
+// Reach returns how far before and after the time of a step an expression reads.
+func Reach(e syntax.Expr) (before, ahead time.Duration) {
+	before, ahead, _ = reach(e)
+	return before, ahead
+}
+
 // maxSplits bounds the splits of a log query: over many years they are longer.
 const maxSplits = 1024
 

@@ -11,6 +11,7 @@ import (
 
 	"logstore/internal/decbuf"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/labelpolicy"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 )
@@ -39,6 +40,8 @@ type subquery struct {
 	limits engine.Limits
 	// cacheKey is that of the calling member.
 	cacheKey string
+	// policy is the label policy of the query.
+	policy *labelpolicy.Policy
 }
 
 func appendSubquery(b []byte, q *subquery) []byte {
@@ -63,7 +66,11 @@ func appendSubquery(b []byte, q *subquery) []byte {
 	} {
 		b = binary.AppendVarint(b, n)
 	}
-	return decbuf.AppendString(b, q.cacheKey)
+	b = decbuf.AppendString(b, q.cacheKey)
+	if q.policy != nil {
+		b = decbuf.AppendString(b, q.policy.Text()) // a member that knows no policies cannot read the message
+	}
+	return b
 }
 
 // decodeSubquery is the inverse of appendSubquery.
@@ -87,10 +94,15 @@ func decodeSubquery(b []byte) (*subquery, error) {
 		lim.MaxSeries, lim.PartialSeries = -lim.MaxSeries, true
 	}
 	q.cacheKey = d.Text()
+	var err error
+	if !d.Whole() {
+		if q.policy, err = labelpolicy.Parse(d.Text()); err != nil || q.policy == nil {
+			return nil, errSubquery
+		}
+	}
 	if !d.Whole() || p.Limit < 0 || p.Step < 0 || p.Interval < 0 || p.ShardCount > 0 && p.ShardIndex >= p.ShardCount {
 		return nil, errSubquery
 	}
-	var err error
 	if p.Expr, err = syntax.Parse(p.Text); err != nil {
 		// Not the query's fault: another member may read it, and this one's caller can.
 		return nil, fmt.Errorf("%w: %s", errSubquery, err.Error())

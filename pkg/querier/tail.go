@@ -13,9 +13,11 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/labelpolicy"
 	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
+	"logstore/pkg/model/tenant"
 	"logstore/pkg/push/wire"
 	"logstore/pkg/push/writeapi"
 	"logstore/pkg/querier/fanout"
@@ -105,6 +107,7 @@ type tail struct {
 	matchers []*labels.Matcher
 	pipe     *pipeline.Pipeline
 	request  TailRequest
+	policy   *labelpolicy.Policy
 
 	// begun is when live entries began to be gathered: those of tenants, by the matchers stored.
 	begun   time.Time
@@ -174,7 +177,7 @@ func (q *Querier) Tail(ctx context.Context, r TailRequest, send func(*TailFrame)
 	if !ok {
 		return ErrTailMetric
 	}
-	for _, id := range ids {
+	for _, id := range tenant.Real(ids) {
 		if err := q.tails.add(id, q.deps.Limits.For(id).MaxConcurrentTailRequests); err != nil {
 			return err
 		}
@@ -187,7 +190,7 @@ func (q *Querier) Tail(ctx context.Context, r TailRequest, send func(*TailFrame)
 	t := &tail{
 		several: len(ids) > 1, matchers: query.Matchers, pipe: pipe, request: r,
 		streams: map[tailKey]*tailStream{}, past: map[uint64]struct{}{}, seed: maphash.MakeSeed(),
-		begun: time.Now(),
+		begun: time.Now(), policy: labelpolicy.From(ctx),
 	}
 	_, ctx, done := q.registry.add(ctx, ids, Running{
 		Query: r.Text, Type: "tail", Start: time.Unix(0, r.Start).UTC(), End: q.now().UTC(),
@@ -382,7 +385,7 @@ func (t *tail) streamLocked(id string, s *writeapi.Stream) *tailStream {
 	if known := t.streams[key]; known != nil {
 		return known
 	}
-	known := &tailStream{key: key, labels: s.Labels, wanted: true}
+	known := &tailStream{key: key, labels: s.Labels, wanted: t.policy.Allows(id, s.Labels)}
 	if t.several {
 		known.labels = fanout.OfTenant(labels.NewBuilder(labels.EmptyLabels()), s.Labels, id)
 	}

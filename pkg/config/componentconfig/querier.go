@@ -13,7 +13,7 @@ func (m *builder) querier() {
 	q, f, r := &m.cfg.Querier, &m.cfg.Frontend, &m.cfg.QueryRange
 	m.Sources = Sources{StoreOnly: q.QueryStoreOnly, MemoryOnly: q.QueryIngesterOnly}
 	c := querier.DefaultConfig
-	c.MultiTenantQueries, c.AlignStep = q.MultiTenantQueriesEnabled, r.AlignQueriesWithStep
+	c.MultiTenantQueries, c.AlignStep = q.MultiTenantQueriesEnabled || m.cfg.Logstore.AllTenantsQueries, r.AlignQueriesWithStep
 	// More goroutines than the processors can use would only wait for each other.
 	c.MaxConcurrent = max(1, min(q.MaxConcurrent, 2*m.host.Processors))
 	c.TailMaxDuration = q.TailMaxDuration

@@ -2,6 +2,7 @@ package componentconfig
 
 import (
 	"cmp"
+	"errors"
 	"log/slog"
 	"net"
 	"path/filepath"
@@ -94,7 +95,11 @@ func (m *builder) server() {
 	m.API.AllowedOrigins = cfg.Logstore.AllowedOrigins
 	m.API.OpenMetrics, m.API.WriteTimeout = cfg.Logstore.Auth.OpenMetrics, s.HTTPServerWriteTimeout
 	m.API.CompressResponses, m.API.LogRequests = cfg.Frontend.CompressResponses, s.LogRequestAtInfoLevel
-	m.API.MultiTenantQueries = cfg.Querier.MultiTenantQueriesEnabled
+	m.API.MultiTenantQueries = cfg.Querier.MultiTenantQueriesEnabled || cfg.Logstore.AllTenantsQueries
+	m.API.AllTenantsQueries, m.API.LabelPolicies = cfg.Logstore.AllTenantsQueries, cfg.LBAC.Enabled
+	if cfg.LBAC.Enabled && !cfg.AuthEnabled {
+		m.check("lbac.enabled", errors.New("label policies name tenants, so they need auth_enabled: true"))
+	}
 	m.API.PublishedLimits = cfg.TenantLimitsPublish
 	if cfg.Tracing.Enabled {
 		t := cfg.Logstore.Tracing

@@ -1,0 +1,74 @@
+package api
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"logstore/pkg/auth"
+	"logstore/pkg/logql/syntax"
+	"logstore/pkg/model"
+	"logstore/pkg/model/tenant"
+	"logstore/pkg/querier"
+)
+
+const pathChanged = "/logstore/api/v1/changed"
+
+// readableTenants replaces tenant.All by the tenants of a user that may not read every tenant. Other names stay.
+func (a *API) readableTenants(r *http.Request, named string) string {
+	user := auth.From(r.Context())
+	if named != tenant.All || !a.cfg.AllTenantsQueries || user == nil || user.Allowed(tenant.All) {
+		return named
+	}
+	return tenant.Several(user.Tenants)
+}
+
+// withAllTenants replaces tenant.All by the tenants that have streams in the time that the request reads.
+func (a *API) withAllTenants(h handlerFunc) handlerFunc {
+	if !a.cfg.AllTenantsQueries {
+		return h
+	}
+	return func(w http.ResponseWriter, r *http.Request) error {
+		if named, _ := tenant.Raw(r.Context()); named != tenant.All {
+			return h(w, r)
+		}
+		span, err := a.timeRead(r)
+		if err != nil {
+			return err
+		}
+		var ids []string
+		err = a.deps.Querier.WithTimeout(r.Context(), func(ctx context.Context) (err error) {
+			ids, err = a.deps.AllTenants(ctx, span)
+			return err
+		})
+		if err != nil {
+			return err
+		}
+		return h(w, r.WithContext(tenant.InjectAll(r.Context(), ids)))
+	}
+}
+
+// timeRead returns an interval that includes all that a request reads, whichever of the reading routes it is for.
+func (a *API) timeRead(r *http.Request) (model.Interval, error) {
+	in := a.params(r)
+	start, end := in.bounds(labelsSince)
+	if r.Form.Has("time") {
+		at := in.time("time", end)
+		start, end = min(start, at), max(end, at)
+	}
+	if r.URL.Path == pathChanged {
+		otherEnd := in.time("other_end", start)
+		start, end = min(start, in.time("other_start", max(otherEnd-(end-start), earliest))), max(end, otherEnd)
+	}
+	if expr, err := syntax.Parse(r.Form.Get("query")); err == nil {
+		// Steps are aligned, so the first one may lie before the start, and the last one after the end.
+		before, ahead := querier.Reach(expr)
+		step := max(0, in.duration("step", time.Duration(end-start)/250))
+		start = max(start-int64(min(before, maxReach))-int64(min(step, maxReach)), earliest)
+		end = min(end+int64(min(ahead, maxReach))+int64(min(step, maxReach)), latest)
+	}
+	return model.Interval{Start: start, End: end + 1}, in.err
+}
+
+// maxReach bounds windows and steps, so that they can be added to a time without overflow.
+const maxReach = time.Duration(1 << 60)

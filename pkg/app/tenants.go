@@ -1,0 +1,27 @@
+package app
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"logstore/pkg/model"
+	"logstore/pkg/querier/fanout"
+)
+
+// newTenantLister returns what lists the tenants for queries of all tenants, and answers the listers of other members.
+func (a *App) newTenantLister() *fanout.TenantLister {
+	lister := &fanout.TenantLister{
+		Members: a.members,
+		Own: func(ctx context.Context, span model.Interval) ([]string, error) {
+			inMemory := slices.Collect(maps.Keys(a.ingester.Streams()))
+			flushed, err := a.shipper.Own().Tenants(ctx, a.periods.DayRangesOf(span))
+			return append(inMemory, flushed...), err
+		},
+		Stored: func(ctx context.Context, span model.Interval) ([]string, error) {
+			return a.shipper.Tenants(ctx, a.periods.DayRangesOf(span))
+		},
+	}
+	lister.Serve(a.rpcServer)
+	return lister
+}
