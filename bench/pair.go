@@ -34,7 +34,7 @@ func cmdPair(args []string) error {
 	fmt.Printf("Median of %s / %s over the pairs, with its 95 %% confidence interval.\n\n", ts[0].Name, ts[1].Name)
 	fmt.Printf("| query | pairs | %s ms | %s ms | time | CPU time |\n|---|---|---|---|---|---|\n", ts[0].Name, ts[1].Name)
 	for i := range queries {
-		if q := &queries[i]; o.wants(q) {
+		if q := &queries[i]; !q.again && o.wants(q, m) {
 			if err := pairQuery(ts, m, q, o.reps, *budget); err != nil {
 				return fmt.Errorf("%s: %w", q.name, err)
 			}

@@ -87,6 +87,9 @@ func cmdRepeat(args []string) error {
 	if err != nil {
 		return err
 	}
+	if m.Source != "" {
+		return fmt.Errorf("repeat parses the fields of generated lines, and %s has others", m.Source)
+	}
 	var rows []repeatRow
 	for _, t := range ts {
 		of, err := t.repeat(m, *refreshes)
