@@ -39,7 +39,7 @@ func instantCommand() *cli.Command {
 			}
 			at := time.Now()
 			if now != "" {
-				if at, err = parseTime(now, at); err != nil {
+				if at, err = parseTime(now, at, false); err != nil {
 					return cli.Usagef("-now: %w", err)
 				}
 			}

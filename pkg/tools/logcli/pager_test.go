@@ -138,15 +138,16 @@ func TestParseTime(t *testing.T) {
 	now := time.Date(2026, 1, 31, 12, 0, 0, 0, time.UTC)
 	for text, want := range map[string]time.Time{
 		"now": now, "2h": now.Add(-2 * time.Hour), "now-7d": now.AddDate(0, 0, -7), "1769860800": now, "1769860800000000000": now,
+		"-2h": now.Add(-2 * time.Hour), "2 hours ago": now.Add(-2 * time.Hour), "[31/Jan/2026:13:00:00 +0100]": now,
 		"2026-01-31T12:00:00Z": now, "2026-01-31T13:00:00.5+01:00": now.Add(time.Second / 2),
 		"2026-01-31": time.Date(2026, 1, 31, 0, 0, 0, 0, time.Local), "2026-01-31 10:30": time.Date(2026, 1, 31, 10, 30, 0, 0, time.Local),
 	} {
-		got, err := parseTime(text, now)
+		got, err := parseTime(text, now, false)
 		require.NoError(t, err, text)
 		require.True(t, want.Equal(got), "%s: %s", text, got)
 	}
-	for _, text := range []string{"", "yesterday", "-5", "2026-13-01", "1h30"} {
-		_, err := parseTime(text, now)
+	for _, text := range []string{"", "soon", "-5", "2026-13-01", "1h30"} {
+		_, err := parseTime(text, now, false)
 		require.Error(t, err, text)
 	}
 	hour := durationFlag(time.Hour)

@@ -1,11 +1,14 @@
 package logcli
 
 import (
+	"cmp"
 	"context"
+	"maps"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/tools/cli"
@@ -59,26 +62,38 @@ func searchWords(ctx context.Context, cl *client.Client, span client.TimeRange, 
 	return query.String(), nil
 }
 
-// commonLabel returns the label that the most bytes have. If the store has no volume statistics, it compares the label names.
+// commonLabel returns the label that the most bytes have. If the store has no volume statistics, it compares the label
+// names. A time range that is too long for the store is asked for in parts.
 func commonLabel(ctx context.Context, cl *client.Client, span client.TimeRange) (string, error) {
-	if r, err := cl.Volume(ctx, client.VolumeRequest{Query: "{}", TimeRange: span, ByLabels: true, Limit: 100}); err == nil {
-		best, most := "", 0.0
+	bytes := map[string]float64{}
+	err := inParts(span, time.Millisecond, client.Forward, func(part client.TimeRange) error {
+		r, err := cl.Volume(ctx, client.VolumeRequest{Query: "{}", TimeRange: part, ByLabels: true, Limit: 100})
+		if err != nil {
+			return err
+		}
 		for _, s := range r.Vector {
 			for name := range s.Metric {
-				if v := float64(s.Value); v > most || v == most && rank(string(name)) < rank(best) {
-					best, most = string(name), v
-				}
+				bytes[string(name)] += float64(s.Value)
 			}
 		}
-		if best != "" {
-			return best, nil
-		}
+		return nil
+	})
+	names := slices.Sorted(maps.Keys(bytes))
+	if err != nil || len(names) == 0 {
+		clear(bytes)
+		names = nil
+		err = inParts(span, time.Millisecond, client.Forward, func(part client.TimeRange) error {
+			found, err := cl.Labels(ctx, "", part)
+			names = append(names, found...)
+			return err
+		})
 	}
-	names, err := cl.Labels(ctx, "", span)
 	if err != nil || len(names) == 0 {
 		return usualLabels[0], err // there are no streams: the query returns nothing
 	}
-	return slices.MinFunc(names, func(a, b string) int { return rank(a) - rank(b) }), nil
+	return slices.MinFunc(names, func(a, b string) int {
+		return cmp.Or(cmp.Compare(bytes[b], bytes[a]), rank(a)-rank(b))
+	}), nil
 }
 
 func rank(label string) int {

@@ -4,7 +4,10 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"strconv"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -48,5 +51,39 @@ func TestSearchWords(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, c.want, query)
 		srv.Close()
+	}
+}
+
+// TestSearchWordsInLongRange searches a range that is too long for one request. Only its oldest part has a stream.
+func TestSearchWordsInLongRange(t *testing.T) {
+	const day = 24 * time.Hour
+	end := time.Date(2026, 1, 31, 0, 0, 0, 0, time.UTC)
+	span := client.TimeRange{Start: end.Add(-100 * day), End: end}
+	for _, volumes := range []bool{true, false} {
+		srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			from, _ := strconv.ParseInt(r.FormValue("start"), 10, 64)
+			to, _ := strconv.ParseInt(r.FormValue("end"), 10, 64)
+			isVolume, oldest := strings.HasSuffix(r.URL.Path, "/volume"), from == span.Start.UnixNano()
+			switch {
+			case isVolume != volumes:
+				http.Error(w, "not enabled", http.StatusBadRequest)
+			case time.Duration(to-from) > 30*day:
+				http.Error(w, "the query time range exceeds the limit", http.StatusBadRequest)
+			case isVolume && oldest:
+				fmt.Fprint(w, `{"data":{"resultType":"vector","result":[{"metric":{"old":""},"value":[1,"9"]}]}}`)
+			case isVolume:
+				fmt.Fprint(w, `{"data":{"resultType":"vector","result":[]}}`)
+			case oldest:
+				fmt.Fprint(w, `{"data":["old"]}`)
+			default:
+				fmt.Fprint(w, `{"data":[]}`)
+			}
+		}))
+		t.Cleanup(srv.Close)
+		cl, err := client.New(client.Config{Address: srv.URL})
+		require.NoError(t, err)
+		query, err := searchWords(t.Context(), cl, span, "x")
+		require.NoError(t, err)
+		require.Equal(t, `{old=~".+"} |~ "(?i)x"`, query)
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"logstore/internal/blocks"
 	"logstore/internal/epoch"
+	"logstore/internal/timetext"
 	"logstore/pkg/tools/cli"
 	"logstore/pkg/tools/client"
 )
@@ -36,8 +37,11 @@ func (d *durationFlag) Set(text string) error {
 func (s *rangeFlags) register(set *flag.FlagSet, since time.Duration) {
 	s.since = durationFlag(since)
 	set.Var(&s.since, "since", "begin so long before now, if there is no -from: a `DURATION` such as 15m, 24h or 7d")
-	set.StringVar(&s.from, "from", "", "start of the time range, a `TIME`: 2026-01-31T12:00:00Z, 2026-01-31T12:00:00 and 2026-01-31 (in this\nmachine's time zone), seconds to nanoseconds since 1970, or 2h for two hours ago")
-	set.StringVar(&s.to, "to", "", "end of the time range (exclusive), a `TIME` like -from; now if not given")
+	set.StringVar(&s.from, "from", "", "start of the time range, a `TIME`: 2h for two hours ago, yesterday, 14:00, now-1d/d,\n"+
+		"2026-01-31, 2026-01-31T12:00:00Z, seconds to nanoseconds since 1970, or a time copied from a log;\n"+
+		"without a zone it is in this machine's")
+	set.StringVar(&s.to, "to", "", "end of the time range (exclusive), a `TIME` like -from; now if not given;\n"+
+		"yesterday is the end of that day here, and 2026-01-31 still its start")
 }
 
 // at returns the time range of the flags.
@@ -45,13 +49,13 @@ func (s *rangeFlags) at(now time.Time) (client.TimeRange, error) {
 	out := client.TimeRange{Start: now.Add(-time.Duration(s.since)), End: now}
 	var err error
 	if s.to != "" {
-		if out.End, err = parseTime(s.to, now); err != nil {
+		if out.End, err = parseTime(s.to, now, true); err != nil {
 			return out, cli.Usagef("-to: %w", err)
 		}
 		out.Start = out.End.Add(-time.Duration(s.since))
 	}
 	if s.from != "" {
-		if out.Start, err = parseTime(s.from, now); err != nil {
+		if out.Start, err = parseTime(s.from, now, false); err != nil {
 			return out, cli.Usagef("-from: %w", err)
 		}
 	}
@@ -82,8 +86,8 @@ func inParts(whole client.TimeRange, unit time.Duration, direction string, ask f
 	return nil
 }
 
-// parseTime reads a time.
-func parseTime(text string, now time.Time) (time.Time, error) {
+// parseTime reads a time in the forms of logcli, or else in those of the web page. end says that the time ends a range.
+func parseTime(text string, now time.Time, end bool) (time.Time, error) {
 	if text == "now" {
 		return now, nil
 	}
@@ -101,10 +105,14 @@ func parseTime(text string, now time.Time) (time.Time, error) {
 		}
 		return time.Unix(0, n), nil
 	}
-	if d, err := blocks.ParseDuration(strings.TrimPrefix(text, "now-")); err == nil {
+	if d, err := blocks.ParseDuration(strings.TrimPrefix(text, "now-")); err == nil && d >= 0 {
 		return now.Add(-d), nil
 	}
-	return time.Time{}, fmt.Errorf("%q is no time such as 2026-01-31T12:00:00Z, 2026-01-31, 1769860800 or 2h (ago)", text)
+	if t, ok := timetext.Parse(text, now.Local(), end); ok {
+		return t, nil
+	}
+	const examples = "2h (ago), yesterday, 14:00, now-1d/d, 2026-01-31, 2026-01-31T12:00:00Z or 1769860800"
+	return time.Time{}, fmt.Errorf("%q is no time such as %s", text, examples)
 }
 
 // maxQuery limits a query that is read from the standard input, in bytes.
