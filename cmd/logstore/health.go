@@ -15,24 +15,28 @@ import (
 
 // health checks whether a running store is ready, for health checks of containers without a shell.
 func health() *cli.Command {
-	var url string
+	var url, address string
 	var certs client.TLSFlags
 	var timeout time.Duration
 	return &cli.Command{
 		Name:    "health",
 		Summary: "check whether a running store is ready",
-		Help: "The exit code is 0 if the store reports that it is ready, else 1, with the reason. Without -url it checks $LOKI_ADDR, if that is\n" +
-			"set: with the variables of certificates, the health check of a container needs no other command for a store that speaks TLS.",
+		Help: "The exit code is 0 if the store reports that it is ready, else 1, with the reason. With $LOKI_ADDR and\n" +
+			"the variables of certificates, the health check of a container needs no other command for a store that speaks TLS.",
 		Flags: func(set *flag.FlagSet) {
-			set.StringVar(&url, "url", "", "`URL` of the store's /ready; without it /ready of $LOKI_ADDR, or http://127.0.0.1:3100/ready")
+			set.StringVar(&address, "addr", "", "`URL` of the store, http://127.0.0.1:3100 if not given; $LOKI_ADDR")
+			set.StringVar(&url, "url", "", "`URL` of the store's /ready, in place of -addr")
 			set.DurationVar(&timeout, "timeout", 5*time.Second, "timeout of the request")
 			certs.Register(set)
 		},
 		Run: func(ctx context.Context, in *cli.IO, _ []string) error {
 			ctx, cancel := context.WithTimeout(ctx, timeout)
 			defer cancel()
+			if url != "" && address != "" {
+				return cli.Usagef("give either -addr or -url")
+			}
 			if url == "" {
-				url = readyURL(in)
+				url = readyURL(in, address)
 			}
 			conf, err := certs.Load(in.Env)
 			if err != nil {
@@ -55,8 +59,10 @@ func health() *cli.Command {
 	}
 }
 
-func readyURL(in *cli.IO) string {
-	address, _ := in.Env("LOKI_ADDR")
+func readyURL(in *cli.IO, address string) string {
+	if address == "" {
+		address, _ = in.Env("LOKI_ADDR")
+	}
 	if address == "" {
 		address = "127.0.0.1:3100"
 	}

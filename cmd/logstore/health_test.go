@@ -33,3 +33,17 @@ func TestHealth(t *testing.T) {
 	require.Equal(t, 1, code)
 	require.Contains(t, out, "does not answer")
 }
+
+func TestHealthAddr(t *testing.T) {
+	mux := http.NewServeMux()
+	mux.HandleFunc("/prefix/ready", func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte("ready")) })
+	srv := httptest.NewServer(mux)
+	defer srv.Close()
+	t.Setenv("LOKI_ADDR", srv.URL+"/other")
+	for _, address := range []string{srv.URL + "/prefix", srv.Listener.Addr().String() + "/prefix/"} {
+		var out bytes.Buffer
+		require.Equal(t, 0, run([]string{"health", "-addr", address}, &out, &out), out.String())
+	}
+	var out bytes.Buffer
+	require.Equal(t, 2, run([]string{"health", "-addr", srv.URL, "-url", srv.URL}, &out, &out), out.String())
+}
