@@ -39,6 +39,8 @@ type Result struct {
 	Error string `json:"error,omitempty"`
 	// Advice is a hint on how to solve the error.
 	Advice string `json:"advice,omitempty"`
+	// Warnings name settings of the server that work, but do harm.
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 // Step is a request and its duration.
@@ -64,6 +66,9 @@ func (r *Result) String() string {
 		if r.Advice != "" {
 			text += "\n     " + r.Advice
 		}
+	}
+	for _, warning := range r.Warnings {
+		text += "\n     warning: " + warning
 	}
 	return text
 }
@@ -182,7 +187,7 @@ func tryBuckets(ctx context.Context, cfg *config.Config, open *bucketset.Buckets
 		case !writable:
 			r.tryList(ctx, bucket, timeout)
 		default:
-			r.tryBucket(ctx, bucket, timeout)
+			r.tryBucket(ctx, bucket, use, where.Prefix, timeout)
 		}
 		if r.Error != "" && r.Advice == "" {
 			r.Advice = bucketAdvice(r.Error, where)
@@ -229,7 +234,9 @@ func (r *Result) tryList(ctx context.Context, b objstore.Bucket, timeout time.Du
 	r.fail(err, "")
 }
 
-func (r *Result) tryBucket(ctx context.Context, b objstore.Bucket, timeout time.Duration) {
+func (r *Result) tryBucket(
+	ctx context.Context, b objstore.Bucket, use bucketUse, prefix string, timeout time.Duration,
+) {
 	r.Where += " at " + b.Name()
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -256,6 +263,9 @@ func (r *Result) tryBucket(ctx context.Context, b objstore.Bucket, timeout time.
 		}},
 		{"delete", func() error { return b.Delete(ctx, key) }},
 	} {
+		if s.name == "delete" && !use.rules {
+			r.Warnings = versionWarnings(ctx, b, prefix, key)
+		}
 		start := time.Now()
 		err := s.do()
 		r.step(s.name, time.Since(start))
