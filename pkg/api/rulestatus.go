@@ -53,11 +53,16 @@ func (a *API) ruleStatus(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return statusFailure(w, r, err)
 	}
+	paging, err := parseGroupPaging(r.Form)
+	if err != nil {
+		return statusFailure(w, r, err)
+	}
 	groups, warnings, err := a.allStatus(r)
 	if err != nil {
 		return statusFailure(w, r, err)
 	}
-	return writeJSON(w, http.StatusOK, envelope{Status: "success", Data: map[string]any{"groups": want.apply(groups)}, Warnings: warnings})
+	page := paging.page(want.apply(groups))
+	return writeJSON(w, http.StatusOK, envelope{Status: "success", Data: page, Warnings: warnings})
 }
 
 func (a *API) alertStatus(w http.ResponseWriter, r *http.Request) error {
@@ -113,16 +118,15 @@ func parseRuleFilter(r *http.Request) (ruleFilter, error) {
 	return f, nil
 }
 
-// apply returns the selected rules. With a filter for rules, groups without a match are left out.
+// apply returns the selected rules. Groups without a selected rule are left out, as in Prometheus.
 func (f *ruleFilter) apply(groups []rules.GroupStatus) []rules.GroupStatus {
 	out := []rules.GroupStatus{}
 	for _, g := range groups {
 		if !wants(f.groups, g.Name) || !wants(f.files, g.File) {
 			continue
 		}
-		before := len(g.Rules)
 		g.Rules = slices.DeleteFunc(slices.Clone(g.Rules), func(rule rules.RuleStatus) bool { return !f.wantsRule(&rule) })
-		if len(g.Rules) == 0 && before > 0 {
+		if len(g.Rules) == 0 {
 			continue
 		}
 		for i := range g.Rules {
