@@ -79,7 +79,7 @@ func TestRuler(t *testing.T) {
 	sent := received(t, am, time.Time{})
 	require.Equal(t, map[string]string{"alertname": "ManyErrors", "app": "web", "severity": "page", "cluster": "one"}, sent.Labels)
 	require.Regexp(t, `^web has \d+ errors$`, sent.Annotations["summary"])
-	require.True(t, strings.HasPrefix(sent.GeneratorURL, "http://store.example/ui/#/explore?q=sum+by"), sent.GeneratorURL)
+	require.Regexp(t, `^http://store\.example/explore\?left=.*sum\+by`, sent.GeneratorURL)
 
 	// Both receivers are down for a while.
 	prom.Kill()

@@ -240,7 +240,7 @@ var processRoutes = map[string]string{
 	"POST /ring": "forgets members", "POST /distributor/ring": "forgets members", "POST /compactor/ring": "forgets members", "POST /scheduler/ring": "forgets members", "POST /ruler/ring": "forgets members",
 	"GET /compactor/status": "", "GET /memberlist": "", "POST /memberlist": "", "GET /metrics": "",
 	"/debug/pprof/": "", "/debug/pprof/cmdline": "", "/debug/pprof/symbol": "", "/debug/pprof/profile": "takes a while", "/debug/pprof/trace": "takes a while",
-	"GET /ui": "", "GET /ui/{path...}": "", "GET /logstore/api/v1/tenants": "", "GET /logstore/api/v1/storage": "", "GET /logstore/api/v1/disk": "",
+	"GET /explore": "", "GET /ui": "", "GET /ui/{path...}": "", "GET /logstore/api/v1/tenants": "", "GET /logstore/api/v1/storage": "", "GET /logstore/api/v1/disk": "",
 	"GET /loki/api/v1/format_query": "", "POST /loki/api/v1/format_query": "",
 	"GET /compactor/ui/api/v1/deletes": "for operators: the delete requests of all tenants; built-in authentication wants the scope admin",
 }

@@ -34,7 +34,7 @@ var accessTable = []struct {
 	routes string
 }{
 	{access{scope: auth.Open}, `GET /ready`},
-	{access{scope: auth.Any}, `GET /{$}  GET /ui  GET /ui/{path...}  GET /loki/api/v1/status/buildinfo  GET /loki/api/v1/format_query  POST /loki/api/v1/format_query`},
+	{access{scope: auth.Any}, `GET /{$}  GET /explore  GET /ui  GET /ui/{path...}  GET /loki/api/v1/status/buildinfo  GET /loki/api/v1/format_query  POST /loki/api/v1/format_query`},
 	{access{scope: auth.Metrics}, `GET /metrics`},
 	{access{scope: auth.Read, obeys: true}, `GET /logstore/api/v1/tenants`},
 	{access{scope: auth.Admin}, `

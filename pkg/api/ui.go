@@ -35,6 +35,7 @@ func (a *API) uiRoutes() {
 		w.WriteHeader(http.StatusFound)
 		return nil
 	}, http.MethodGet)
+	a.route("/explore", auth.Any, redirectExplore, http.MethodGet)
 	a.route("/ui/{path...}", auth.Any, a.withGzip(func(w http.ResponseWriter, r *http.Request) error {
 		name := r.PathValue("path")
 		if name == "" {

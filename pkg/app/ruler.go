@@ -40,7 +40,10 @@ func (a *App) newRuler() error {
 func (a *App) notify(tenant string, alerts []rules.DueAlert) {
 	out := make([]alertmanager.Alert, len(alerts))
 	for i, al := range alerts {
-		link := ruler.GeneratorURL(a.set.Ruler.ExternalURL, a.set.Rules.DataSource, al.Expr)
+		link := ruler.PageURL(a.set.Ruler.ExternalURL, al.Expr)
+		if a.set.Rules.LinksToGrafana {
+			link = ruler.ExploreURL(a.set.Ruler.ExternalURL, a.set.Rules.DataSource, al.Expr)
+		}
 		out[i] = alertmanager.Alert{Labels: al.Labels, Annotations: al.Annotations, StartsAt: al.FiredAt, EndsAt: al.ValidUntil, GeneratorURL: link}
 		if !al.ResolvedAt.IsZero() {
 			out[i].EndsAt = al.ResolvedAt

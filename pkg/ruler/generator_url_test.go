@@ -11,8 +11,9 @@ import (
 func TestQueryLink(t *testing.T) {
 	const query = `count_over_time({a="b"} |= "x & y" [1m]) > 0`
 	external := &url.URL{Scheme: "http", Host: "grafana.example", Path: "/g"}
-	require.Equal(t, "http://grafana.example/g/ui/#/explore?q="+url.QueryEscape(query), GeneratorURL(external, "", query))
-	link, err := url.Parse(GeneratorURL(external, "uid", query))
+	require.Equal(t, "http://grafana.example/g/ui/#/explore?q="+url.QueryEscape(query), PageURL(external, query))
+	require.NotContains(t, ExploreURL(external, "", query), "datasource")
+	link, err := url.Parse(ExploreURL(external, "uid", query))
 	require.NoError(t, err)
 	require.Equal(t, "/g/explore", link.Path)
 	var left struct {

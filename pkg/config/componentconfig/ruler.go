@@ -24,6 +24,8 @@ type Rules struct {
 	StateDirectory string
 	// DataSource is the uid of this store in Grafana, for links to it.
 	DataSource string
+	// LinksToGrafana is true if alerts link to Grafana's Explore, and false if they link to the store's page.
+	LinksToGrafana bool
 }
 
 // ruler builds the settings of rules, alerts and recorded samples.
@@ -43,6 +45,7 @@ func (m *builder) ruler() {
 	m.check("ruler", c.Validate())
 
 	m.Rules = Rules{Served: in.EnableAPI, StateDirectory: in.RulePath, DataSource: in.DatasourceUID}
+	m.Rules.LinksToGrafana = in.ExternalURL != "" || in.DatasourceUID != ""
 	where, writable, err := m.cfg.RulerStore()
 	m.check("ruler.storage", err)
 	if err == nil {
@@ -62,7 +65,7 @@ func (s *Settings) alertLabels() labels.Labels {
 	return b.Labels()
 }
 
-// externalURL returns the address of this store for links: the configured one, or that of this process.
+// externalURL returns the base of links: the configured address, which is Grafana's, or that of this process.
 func (s *Settings) externalURL() string {
 	if u := s.cfg.Ruler.ExternalURL; u != "" {
 		return strings.TrimSuffix(u, "/")

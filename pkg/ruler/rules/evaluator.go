@@ -38,7 +38,7 @@ type QueryFunc func(ctx context.Context, query string, ts time.Time) ([]Sample, 
 
 // Options are the settings that all groups of a tenant share.
 type Options struct {
-	// ExternalURL is the address of this store, for templates and links; never nil.
+	// ExternalURL is the address of Grafana or of this store, for templates and links; never nil.
 	ExternalURL *url.URL
 	// ExternalLabels are available in templates.
 	ExternalLabels labels.Labels
