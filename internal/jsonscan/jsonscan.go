@@ -73,7 +73,13 @@ func AppendToQuote(dst, v []byte, halves bool) (out []byte, end int) {
 		// Up to the next quote or backslash eight bytes are moved at a time: what that writes over was read before.
 		for ; i+8 <= len(v); n, i = n+8, i+8 {
 			w := binary.LittleEndian.Uint64(v[i:])
-			if special(w) != 0 {
+			if m := special(w); m != 0 {
+				// In place, all eight bytes may be written once the result is that much shorter than what was read.
+				if i-(n-len(dst)) >= 8 {
+					binary.LittleEndian.PutUint64(out[n:], w)
+					plain := bits.TrailingZeros64(m) >> 3
+					n, i = n+plain, i+plain
+				}
 				break
 			}
 			binary.LittleEndian.PutUint64(out[n:], w)
