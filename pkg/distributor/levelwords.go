@@ -1,25 +1,15 @@
 package distributor
 
-// Classes of bytes in words: others stand between words, some letters begin a level's name.
+// Classes of bytes: those in words, and others, which stand between words.
 const (
 	wordNone = iota
 	wordInside
-	wordStart
 )
 
 var wordClass = func() (t [256]uint8) {
 	for c := range 256 {
-		lower := byte(c) | 0x20
-		switch {
-		case '0' <= c && c <= '9' || c == '_' || c >= 0x80:
+		if lower := c | 0x20; '0' <= c && c <= '9' || c == '_' || c >= 0x80 || 'a' <= lower && lower <= 'z' {
 			t[c] = wordInside
-		case 'a' <= lower && lower <= 'z':
-			t[c] = wordInside
-			for _, w := range levelWords {
-				if w.plain && w.word[0] == lower {
-					t[c] = wordStart
-				}
-			}
 		}
 	}
 	return t
@@ -28,24 +18,18 @@ var wordClass = func() (t [256]uint8) {
 // ofWords returns the first level that is named in a text.
 func ofWords(line []byte) level {
 	t := token{line: line}
-	for i := 0; i < len(line); i++ {
-		class := wordClass[line[i]]
-		if class == wordNone {
-			if line[i] == '[' {
-				i += colourLen(line, i)
-			}
+	for i := 0; ; i++ {
+		n := indexLevelPrefix(line[i:])
+		if n < 0 {
+			return levelNone
+		}
+		if i += n; !beginsWord(line, i) {
 			continue
 		}
-		if class == wordStart {
-			if l, size := wordAt(line[i:]); l != levelNone && t.standsAlone(i, i+size) {
-				return l
-			}
-		}
-		for i+1 < len(line) && wordClass[line[i+1]] != wordNone {
-			i++
+		if l, size := wordAt(line[i:]); l != levelNone && t.standsAlone(i, i+size) {
+			return l
 		}
 	}
-	return levelNone
 }
 
 // colourLen returns how many bytes follow the bracket at i that begins the code of a terminal's colour, such as
