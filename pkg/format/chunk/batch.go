@@ -196,7 +196,9 @@ func (b *Batch) decodePairs() (pos int, sorted bool) {
 		}
 		last = t
 		begin, next := to+1, to+2
-		if len(buf) < next || buf[to] != 1 || buf[to+1] != 0 {
+		if onePairAt(buf, to, known) {
+			next, b.withMetadata = to+4, true
+		} else if len(buf) < next || buf[to] != 1 || buf[to+1] != 0 {
 			if begin, next = pairsAt(buf, to, known); next < 0 {
 				return -pos - 1, sorted
 			}
@@ -209,6 +211,16 @@ func (b *Batch) decodePairs() (pos int, sorted bool) {
 		pos = next
 	}
 	return pos, sorted
+}
+
+// onePairAt reports whether the entry has one pair at pos, whose references take a byte each and are below known. With
+// the default limits most entries are like that: they have only their detected level.
+func onePairAt(buf []byte, pos int, known uint64) bool {
+	if len(buf)-pos < 4 {
+		return false
+	}
+	p := buf[pos : pos+4]
+	return p[0] == 3 && p[1] == 1 && uint64(max(p[2], p[3])) < min(known, 0x80)
 }
 
 // pairsAt validates the symbol references of an entry at pos, which must be below known. It returns the offset of the
