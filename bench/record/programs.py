@@ -194,6 +194,10 @@ class Kubernetes(Program):
         for name in self.namespaces:
             self.call("POST", "/api/v1/namespaces", {"metadata": {"name": name}})
 
+    def load_until(self, size):
+        self.connection.close()  # The server may have closed it while the other programs had their turn.
+        super().load_until(size)
+
     def call(self, method, path, body=None):
         content_type = "application/strategic-merge-patch+json" if method == "PATCH" else "application/json"
         headers = {"Authorization": "Bearer " + self.token, "Content-Type": content_type, "User-Agent": "deployer/1.0"}

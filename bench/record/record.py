@@ -3,9 +3,11 @@
 
 The programs run in a network namespace with loopback alone, so the script needs root. Their logs are cut into rounds of
 about 100 MB. Each log of each round is a stream: NAME-ROUND.log has the lines, and NAME-ROUND.ns has their times.
+Rounds that the directory has already are kept and count.
 """
 import calendar
 import functools
+import glob
 import os
 import re
 import shutil
@@ -88,7 +90,9 @@ def record(directory, size, work):
         for kind in programs.ALL:
             running.append(kind(work))
             running[-1].start()
-        total = number = 0
+        earlier = glob.glob(os.path.join(glob.escape(directory), "*-[0-9]*.log"))
+        total = sum(map(os.path.getsize, earlier))
+        number = max((int(re.findall(r"-(\d+)", name)[-1]) for name in earlier), default=0)
         while total < size:
             number += 1
             for program in running:
