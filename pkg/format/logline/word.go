@@ -184,8 +184,11 @@ func splitProcess(word []byte) (name int, pid span) {
 	return name, spanOf(name+1, name+1+n)
 }
 
-// callSiteLen returns the length of a source file with a line number at the beginning of a word, or 0.
+// callSiteLen returns the length of a source file or a class with a line number at the beginning of a word, or 0.
 func callSiteLen(word []byte) int {
+	if n := classSiteLen(word); n > 0 {
+		return n
+	}
 	colon := bytes.IndexByte(word, ':')
 	if colon < 0 || !isDigit(at(word, colon+1)) {
 		return 0
@@ -200,4 +203,18 @@ func callSiteLen(word []byte) int {
 		return colon + 1 + digitsAt(word, colon+1)
 	}
 	return 0
+}
+
+// classSiteLen returns the length of a qualified class with a line number, as the loggers of Java write it
+// (shop.Orders#114 or shop.Orders:114), or 0.
+func classSiteLen(word []byte) int {
+	mark := bytes.IndexAny(word, "#:")
+	if mark < 0 || !isLetter(word[0]) || !isDigit(at(word, mark+1)) {
+		return 0
+	}
+	dot := bytes.LastIndexByte(word[:mark], '.')
+	if dot < 1 || word[mark] == ':' && (!isUpper(word[dot+1]) || !isLower(word[mark-1])) {
+		return 0
+	}
+	return mark + 1 + digitsAt(word, mark+1)
 }
