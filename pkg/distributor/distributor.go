@@ -189,6 +189,7 @@ func (d *Distributor) push(ctx context.Context, req *wire.PushRequest, span *tra
 	span.Int("logstore.bytes", int64(c.bytes))
 	t.lines.Add(float64(c.lines))
 	t.bytes.Add(float64(c.bytes))
+	t.rate.add(time.Now(), int64(c.bytes))
 	if c.metadataBytes > 0 {
 		d.metrics.metadataBytes.WithLabelValues(t.id).Add(float64(c.metadataBytes))
 	}

@@ -25,6 +25,8 @@ type tenantState struct {
 	id           string
 	limiter      *rate.Limiter
 	bytes, lines prometheus.Counter
+	// rate measures the accepted bytes, for the report of tenants.
+	rate rateMeter
 	// used is when the tenant last pushed, in nanoseconds.
 	used atomic.Int64
 
