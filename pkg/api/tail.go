@@ -42,6 +42,8 @@ func (a *API) tail(legacy bool) handlerFunc {
 		var flags []string
 		if !legacy {
 			flags, req.Categorize = encodingFlags(r)
+			// A browser cannot set the header of the flags on a websocket.
+			req.Categorize = req.Categorize || r.Form.Get("categorize_labels") == "true"
 		}
 		conn, err := websocket.Accept(w, r, &websocket.AcceptOptions{InsecureSkipVerify: true})
 		if err != nil {
