@@ -77,6 +77,8 @@ func (s *isolation) fill(who string, lines int) {
 	require.Equal(s, 202, status, text)
 	status, text = s.ask(who, "POST", "/loki/api/v1/delete?"+url.Values{"query": {`{app="` + who + `"} |= "nothing"`}, "start": {"1700000000"}, "end": {"1700000100"}}.Encode(), "")
 	require.Equal(s, 204, status, text)
+	status, text = s.ask(who, "PUT", "/logstore/api/v1/saved_queries", `{"name":"shared","query":"`+who+`"}`)
+	require.Equal(s, 204, status, text)
 	_, text = s.ask(who, "GET", "/loki/api/v1/delete", "")
 	_, id, ok := strings.Cut(text, `"request_id":"`)
 	require.True(s, ok, text)
@@ -89,6 +91,8 @@ func (s *isolation) intact(after string) {
 	_, text := s.ask(alice, "GET", "/loki/api/v1/query_range?"+s.params("query", `{env="x"}`), "")
 	require.Equal(s, 3, strings.Count(text, "msg="+alice), "%s: %s", after, text)
 	require.NotContains(s, text, bert, after)
+	_, text = s.ask(alice, "GET", "/logstore/api/v1/saved_queries", "")
+	require.Contains(s, text, `"query":"`+alice, after)
 	_, text = s.ask(alice, "GET", "/loki/api/v1/rules", "")
 	require.Contains(s, text, "name: "+alice, after)
 	require.NotContains(s, text, bert, after)
@@ -191,7 +195,10 @@ func tenantCases() map[string]attempt {
 		"GET /loki/api/v1/tail": tails, "GET /api/prom/tail": tails,
 		"GET /logstore/api/v1/changed": quiet("query", `{env="x"}`), "POST /logstore/api/v1/changed": quiet("query", `{env="x"}`),
 		"GET /logstore/api/v1/queries": quiet(), "DELETE /logstore/api/v1/queries/{id}": stop,
-		"GET /loki/api/v1/drilldown-limits": quiet(), "GET /config/tenant/v1/limits": quiet(),
+		"GET /logstore/api/v1/features": reads(), "GET /logstore/api/v1/saved_queries": reads(),
+		"PUT /logstore/api/v1/saved_queries":    changes(`{"name":"shared","query":"other"}`, 204),
+		"DELETE /logstore/api/v1/saved_queries": changes("", 204, "name", "shared"),
+		"GET /loki/api/v1/drilldown-limits":     quiet(), "GET /config/tenant/v1/limits": quiet(),
 		"GET /prometheus/api/v1/rules": quiet(), "GET /prometheus/api/v1/alerts": quiet(),
 		"GET /loki/api/v1/delete": reads("none"), "GET /loki/api/v1/cache/generation_numbers": quiet(),
 		"POST /loki/api/v1/delete": changes("", 204, "query", `{env="x"}`), "PUT /loki/api/v1/delete": changes("", 204, "query", `{env="x"}`),

@@ -49,6 +49,7 @@ var accessTable = []struct {
 	{access{scope: auth.Write, tenant: true, changes: true}, `POST /loki/api/v1/push  POST /api/prom/push  POST /otlp/v1/logs  POST /v1/logs`},
 	{access{scope: auth.Manage, tenant: true, changes: true, obeys: true}, `DELETE /logstore/api/v1/queries/{id}`},
 	{access{scope: auth.Manage, tenant: true, changes: true}, `
+		PUT /logstore/api/v1/saved_queries  DELETE /logstore/api/v1/saved_queries
 		POST /loki/api/v1/delete  PUT /loki/api/v1/delete  DELETE /loki/api/v1/delete  POST /compactor/ui/api/v1/deletes
 		POST /loki/api/v1/rules/{namespace}  DELETE /loki/api/v1/rules/{namespace}  DELETE /loki/api/v1/rules/{namespace}/{group}
 		POST /api/prom/rules/{namespace}  DELETE /api/prom/rules/{namespace}  DELETE /api/prom/rules/{namespace}/{group}
@@ -64,9 +65,11 @@ var accessTable = []struct {
 		GET /loki/api/v1/patterns  POST /loki/api/v1/patterns  GET /loki/api/v1/tail  GET /api/prom/tail
 		GET /api/prom/query  POST /api/prom/query  GET /api/prom/label  POST /api/prom/label
 		GET /api/prom/label/{name}/values  POST /api/prom/label/{name}/values  GET /api/prom/series  POST /api/prom/series
+		GET /logstore/api/v1/features
 		GET /logstore/api/v1/changed  POST /logstore/api/v1/changed
 		GET /logstore/api/v1/queries  GET /loki/api/v1/drilldown-limits  GET /config/tenant/v1/limits`},
 	{access{scope: auth.Read, tenant: true}, `
+		GET /logstore/api/v1/saved_queries
 		GET /loki/api/v1/delete  GET /loki/api/v1/cache/generation_numbers
 		GET /loki/api/v1/rules  GET /loki/api/v1/rules/{namespace}  GET /loki/api/v1/rules/{namespace}/{group}
 		GET /api/prom/rules  GET /api/prom/rules/{namespace}  GET /api/prom/rules/{namespace}/{group}

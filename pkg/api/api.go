@@ -27,6 +27,7 @@ import (
 	"logstore/pkg/querier"
 	"logstore/pkg/ring"
 	"logstore/pkg/ruler"
+	"logstore/pkg/savedqueries"
 )
 
 // Config holds the settings of the HTTP surface.
@@ -129,6 +130,10 @@ type Deps struct {
 	Deletes *deletes.Store
 	// DeletedLines counts the lines that a delete request hides before it is applied; ok is false if that takes too long.
 	DeletedLines func(ctx context.Context, r deletes.Request) (lines int64, ok bool)
+	// SavedQueries stores the queries that users have saved under a name.
+	SavedQueries *savedqueries.Store
+	// HasAlertmanager reports whether the alerts of a tenant are sent to an Alertmanager.
+	HasAlertmanager func(tenant string) bool
 	// AllTenants returns the tenants that may have streams in an interval, on any member or in the bucket.
 	AllTenants func(ctx context.Context, span model.Interval) ([]string, error)
 	// Tenants and Storage are shown on the pages for operators.
@@ -183,6 +188,7 @@ func New(cfg Config, deps Deps) *API {
 	a.ruleRoutes()
 	a.operationRoutes()
 	a.deleteRoutes()
+	a.savedQueryRoutes()
 	a.uiRoutes()
 	a.reportRoutes()
 	a.measured = measuredRoutes(a.routes)
@@ -239,6 +245,7 @@ func (a *API) readRoutes() {
 	read("/api/prom/label", names(a.labelNames, writeLegacyNames))
 	read("/api/prom/label/{name}/values", names(a.labelValues, writeLegacyNames))
 	read("/api/prom/series", a.series)
+	a.queryRoute("/logstore/api/v1/features", auth.Read, a.features, http.MethodGet)
 	a.queryRoute(pathChanged, auth.Read, a.withForm(a.withDeadlines(a.withAllTenants(a.changed))), http.MethodGet, http.MethodPost)
 	a.queryRoute("/logstore/api/v1/queries", auth.Read, a.runningQueries, http.MethodGet)
 	a.queryRoute("/logstore/api/v1/queries/{id}", auth.Manage, a.stopQuery, http.MethodDelete)

@@ -245,7 +245,12 @@ func (a *App) newAPI() error {
 	if a.set.Rules.Served {
 		rules = a.ruler
 	}
+	saved, err := a.newSavedQueries()
+	if err != nil {
+		return err
+	}
 	a.api = api.New(a.set.API, api.Deps{
+		SavedQueries: saved, HasAlertmanager: a.hasAlertmanager,
 		Distributor: a.distributor, Querier: a.querier, Limits: a.limits, Memory: a.memory,
 		Flush: a.flush, Ready: a.ready, Services: a.states.All,
 		WriteConfig: a.cfg.WriteYAML, WriteValues: config.WriteValues, Ring: func() []api.RingMember { return api.RingMembers(a.ring) }, Forget: a.forget, Gossip: a.ring.GossipStatus,

@@ -53,6 +53,8 @@ type Logstore struct {
 	Columns          Columns      `loki:"columns"`
 	Auth             Auth         `loki:"auth"`
 	Tracing          trace.Config `loki:"tracing"`
+	// SavedQueries limits the queries that users save in the store.
+	SavedQueries SavedQueries `loki:"saved_queries"`
 	// Sidecar is the old name of SkipIndex. In a complete configuration both blocks are equal.
 	Sidecar SkipIndex `loki:"sidecar"`
 }
@@ -65,6 +67,14 @@ type LogstoreRuler struct {
 	AlertmanagerHeaders map[string]string `loki:"alertmanager_headers,secret"`
 	// Concurrency is how many rule groups are evaluated concurrently.
 	Concurrency int `loki:"concurrency" default:"16"`
+}
+
+// SavedQueries is `logstore.saved_queries`.
+type SavedQueries struct {
+	// MaxPerTenant limits the number of saved queries of each tenant.
+	MaxPerTenant int `loki:"max_per_tenant,positive" default:"200"`
+	// MaxSize limits the bytes of a saved query.
+	MaxSize int `loki:"max_size,bytes,positive" default:"16KB"`
 }
 
 // SkipIndex configures the skip indexes of chunks, by which queries skip blocks.

@@ -1,0 +1,166 @@
+package savedqueries
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"golang.org/x/sync/errgroup"
+
+	"logstore/internal/iolock"
+	"logstore/pkg/objstore"
+)
+
+var (
+	// ErrInvalid is returned for a query that lacks a part, or whose name is not allowed.
+	ErrInvalid = errors.New("invalid saved query")
+	// ErrLimit is returned for a query that is too large, or that is one too many.
+	ErrLimit = errors.New("limit of saved queries exceeded")
+	// ErrNotFound is returned if the tenant has no query of a name.
+	ErrNotFound = errors.New("there is no saved query of this name")
+)
+
+// concurrentReads is the number of objects that one listing reads at a time.
+const concurrentReads = 16
+
+// Config holds the limits of each tenant.
+type Config struct {
+	// MaxPerTenant limits the number of queries.
+	MaxPerTenant int
+	// MaxSize limits the bytes of a query, with its name, times and columns.
+	MaxSize int
+}
+
+// Store reads and writes saved queries. It is safe for concurrent use. Its callers validate the IDs of tenants.
+type Store struct {
+	cfg     Config
+	buckets []objstore.Bucket
+
+	saving iolock.Mutex
+}
+
+// New returns a Store over the buckets of the schema periods, the oldest first. There must be at least one bucket.
+// Queries are written to the last bucket and read from all, so that they outlive a move to another bucket.
+func New(cfg Config, buckets ...objstore.Bucket) *Store {
+	s := &Store{cfg: cfg}
+	for i, bucket := range buckets {
+		if !slices.Contains(buckets[i+1:], bucket) {
+			s.buckets = append(s.buckets, bucket)
+		}
+	}
+	return s
+}
+
+// MaxSize returns the limit on the size of a query.
+func (s *Store) MaxSize() int { return s.cfg.MaxSize }
+
+// List returns the queries of a tenant in the order of their names, and a warning for each object that is left out
+// because it cannot be decoded.
+func (s *Store) List(ctx context.Context, tenant string) (queries []Query, warnings []string, err error) {
+	places, err := s.locate(ctx, tenant)
+	if err != nil {
+		return nil, nil, err
+	}
+	keys := slices.Sorted(maps.Keys(places))
+	bodies, errs := make([][]byte, len(keys)), make([]error, len(keys))
+	var reads errgroup.Group
+	reads.SetLimit(concurrentReads)
+	for i, key := range keys {
+		reads.Go(func() error {
+			bodies[i], errs[i] = places[key].Get(ctx, key)
+			if errors.Is(errs[i], objstore.ErrNotFound) {
+				return nil // The query was deleted after the listing.
+			}
+			return errs[i]
+		})
+	}
+	if err := reads.Wait(); err != nil {
+		return nil, nil, fmt.Errorf("cannot read saved queries: %w", err)
+	}
+	queries = make([]Query, 0, len(keys))
+	for i, key := range keys {
+		if errs[i] != nil {
+			continue
+		}
+		q, err := decode(bodies[i])
+		if err != nil {
+			warnings = append(warnings, fmt.Sprintf("the saved query %s is left out: %v", key, err))
+			continue
+		}
+		queries = append(queries, q)
+	}
+	slices.SortFunc(queries, func(a, b Query) int { return strings.Compare(a.Name, b.Name) })
+	return queries, warnings, nil
+}
+
+// Save stores a query, in the place of the query that has its name.
+func (s *Store) Save(ctx context.Context, tenant string, q *Query) error {
+	if err := q.validate(); err != nil {
+		return err
+	}
+	if size := q.size(); size > s.cfg.MaxSize {
+		return fmt.Errorf("%w: the query has %d bytes, and logstore.saved_queries.max_size is %d",
+			ErrLimit, size, s.cfg.MaxSize)
+	}
+	body, err := encode(q)
+	if err != nil {
+		return fmt.Errorf("%w: %w", ErrInvalid, err)
+	}
+	s.saving.Lock()
+	defer s.saving.Unlock()
+	places, err := s.locate(ctx, tenant)
+	if err != nil {
+		return err
+	}
+	key := keyOf(tenant, q.Name)
+	if places[key] == nil && len(places) >= s.cfg.MaxPerTenant {
+		return fmt.Errorf("%w: the tenant has %d; delete one, or raise logstore.saved_queries.max_per_tenant",
+			ErrLimit, len(places))
+	}
+	newest := s.buckets[len(s.buckets)-1]
+	if err = newest.Put(ctx, key, body); err == nil {
+		err = objstore.Sync(ctx, newest)
+	}
+	if err != nil {
+		return fmt.Errorf("cannot save the query: %w", err)
+	}
+	return nil
+}
+
+// Delete removes a query, or returns ErrNotFound.
+func (s *Store) Delete(ctx context.Context, tenant, name string) error {
+	key, result := keyOf(tenant, name), ErrNotFound
+	// The oldest copy goes first, so that a failure cannot bring back an earlier text.
+	for _, bucket := range s.buckets {
+		_, err := bucket.Stat(ctx, key)
+		if errors.Is(err, objstore.ErrNotFound) {
+			continue
+		}
+		if err == nil {
+			err = bucket.Delete(ctx, key)
+		}
+		if err != nil {
+			return fmt.Errorf("cannot delete the saved query: %w", err)
+		}
+		result = nil
+	}
+	return result
+}
+
+// locate returns the keys of a tenant, each with the newest bucket that has it.
+func (s *Store) locate(ctx context.Context, tenant string) (map[string]objstore.Bucket, error) {
+	places := map[string]objstore.Bucket{}
+	for _, bucket := range s.buckets {
+		err := bucket.List(ctx, tenantPrefix(tenant), func(info objstore.ObjectInfo) error {
+			places[info.Key] = bucket
+			return nil
+		})
+		if err != nil {
+			return nil, fmt.Errorf("cannot list saved queries: %w", err)
+		}
+	}
+	return places, nil
+}
