@@ -42,7 +42,8 @@
 //
 // Files are immutable. The series set of a file is decoded at the first lookup. Its chunk rows are decoded, too, if a
 // lookup needs many of them. Otherwise the lookup seeks them in the file by the ids of the matching streams. Sets and rows
-// are kept in LRU caches (decoded_cache.go), and removed with the file.
+// are kept in LRU caches (decoded_cache.go), and removed with the file. A TSDB file has postings of its own: of it,
+// the cache of sets keeps only the ids and labels that wide lookups have decoded (tsdb_streams.go).
 //
 // # Lookups
 //

@@ -87,7 +87,15 @@ func (s scope) tryOpenTable(ctx context.Context, key tableKey, tenant string) (*
 		case *boltindex.File:
 			v.files = append(v.files, tableFile{f.path, file})
 		case *tsdbFile:
-			v.tsdbFiles = append(v.tsdbFiles, tenantTSDB{tsdbFile: file, object: f.object, tenant: tenant, reader: file.NewReader()})
+			streamsKey := fileKey{f.path, tenant}
+			v.tsdbFiles = append(v.tsdbFiles, tenantTSDB{
+				tsdbFile: file,
+				object:   f.object,
+				tenant:   tenant,
+				reader:   file.NewReader(),
+				key:      streamsKey,
+				cached:   s.cachedStreams(streamsKey),
+			})
 		}
 	}
 	releases = append(releases, r)
@@ -133,14 +141,14 @@ func (v *tableView) sets(ctx context.Context) ([]*seriesSet, error) {
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
-		set, err := v.s.sets.get(fileKey{f.path, v.tenant}, func() (*seriesSet, error) {
+		set, err := v.s.sets.get(fileKey{f.path, v.tenant}, func() (decodedStreams, error) {
 			v.s.metrics.decodes.Inc()
 			return decodeSeries(f.file, p, v.tenant, v.key.day)
 		})
 		if err != nil {
 			return nil, err
 		}
-		out = append(out, set)
+		out = append(out, set.(*seriesSet))
 	}
 	return out, nil
 }
@@ -311,10 +319,12 @@ func (v *tableView) series(ctx context.Context, q query, from, through int64) ([
 	}
 	lists := [][]schema.Series{series}
 	for i := range v.tsdbFiles {
-		list, err := v.tsdbFiles[i].series(ctx, q, from, through, v.s.periods)
+		var decoded tsdbStreams
+		list, err := v.tsdbFiles[i].series(ctx, q, from, through, v.s.periods, &decoded)
 		if err != nil {
 			return nil, v.tsdbError(i, err)
 		}
+		v.s.keepStreams(v.tsdbFiles[i].key, &decoded)
 		lists = append(lists, list)
 	}
 	return schema.MergeSeries(lists...), nil

@@ -47,7 +47,7 @@ type Shipper struct {
 	copies, tsdb *downloads
 	// pool holds the open files: the local ones, and those of copies.
 	pool  *pool
-	sets  *decodedCache[*seriesSet]
+	sets  *decodedCache[decodedStreams]
 	rows  *decodedCache[*wholeRows]
 	local localFiles
 	// recent are the files in the bucket that its listings may lack.
@@ -87,7 +87,7 @@ func New(cfg Config, deps Deps) (*Shipper, error) {
 	m := newMetrics(deps.Registerer)
 	s := &Shipper{
 		cfg: cfg, periods: deps.Periods, bucket: deps.Bucket, uploading: deps.Uploading, uploaded: deps.Uploaded, transfer: deps.Transfer, logger: deps.Logger, metrics: m, now: time.Now,
-		started: time.Now(), dirs: cfg.activeDirs(deps.Periods), pool: newPool(cfg.MaxOpenFiles, m.openFiles), sets: newDecodedCache[*seriesSet](cfg.SeriesCacheBytes, m.seriesBytes),
+		started: time.Now(), dirs: cfg.activeDirs(deps.Periods), pool: newPool(cfg.MaxOpenFiles, m.openFiles), sets: newDecodedCache[decodedStreams](cfg.SeriesCacheBytes, m.seriesBytes),
 		rows:       newDecodedCache[*wholeRows](cfg.RowCacheBytes, m.rowBytes),
 		uploadTurn: make(chan struct{}, 1), noting: make(chan struct{}, 1), active: make(map[tableKey]*headTable),
 		disk: deps.Disk, opening: make(chan struct{}, maxOpening()),

@@ -103,8 +103,11 @@ type tenantTSDB struct {
 	object schema.IndexFile
 	tenant string
 	reader *tsdb.Reader
-	// last is the stream that labelsOf has read last.
+	// last is the stream that was read last.
 	last tsdb.Series
+	// key is that of the file's streams in the cache of series, and cached is what the cache had of them.
+	key    fileKey
+	cached *tsdbStreams
 }
 
 // query adds a matcher for the tenant if the file has all tenants.
@@ -117,6 +120,9 @@ func (f *tenantTSDB) query(q query) query {
 }
 
 func (f *tenantTSDB) labelsOf(ref uint32) (labels.Labels, error) {
+	if stream := f.cached.find(ref); stream != nil {
+		return stream.labels, nil
+	}
 	if err := f.reader.Series(ref, &f.last); err != nil {
 		return labels.EmptyLabels(), err
 	}
@@ -132,8 +138,11 @@ func (f *tenantTSDB) touches(from, through int64) bool {
 	return first <= through && last >= from
 }
 
-// series returns the streams with a chunk that overlaps the milliseconds [from, through], ascending by id.
-func (f *tenantTSDB) series(ctx context.Context, q query, from, through int64, periods schema.Periods) ([]schema.Series, error) {
+// series returns the streams with a chunk that overlaps the milliseconds [from, through], ascending by id. It adds
+// those that were not cached to decoded.
+func (f *tenantTSDB) series(
+	ctx context.Context, q query, from, through int64, periods schema.Periods, decoded *tsdbStreams,
+) ([]schema.Series, error) {
 	if !f.touches(from, through) {
 		return nil, nil
 	}
@@ -146,11 +155,10 @@ func (f *tenantTSDB) series(ctx context.Context, q query, from, through int64, p
 		if i%1024 == 0 && ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
-		lbls, err := f.labelsOf(ref)
-		if err != nil {
+		if err := f.reader.Series(ref, &f.last); err != nil {
 			return nil, err
 		}
-		found := schema.Series{Labels: lbls}
+		var found schema.Series
 		err = f.last.Chunks(from, through, func(c tsdb.Chunk) error {
 			found.Chunks = append(found.Chunks, c.Name(f.tenant, f.last.Fingerprint, periods))
 			return nil
@@ -158,10 +166,19 @@ func (f *tenantTSDB) series(ctx context.Context, q query, from, through int64, p
 		if err != nil {
 			return nil, err
 		}
-		if len(found.Chunks) > 0 {
-			found.ID = schema.SeriesIDOf(lbls)
-			out = append(out, found)
+		if len(found.Chunks) == 0 {
+			continue
 		}
+		if stream := f.cached.find(ref); stream != nil {
+			found.ID, found.Labels = stream.id, stream.labels
+		} else {
+			if found.Labels, _, err = f.last.Labels(); err != nil {
+				return nil, err
+			}
+			found.ID = schema.SeriesIDOf(found.Labels)
+			decoded.add(ref, tsdbStream{id: found.ID, labels: found.Labels})
+		}
+		out = append(out, found)
 	}
 	slices.SortFunc(out, func(a, b schema.Series) int { return a.ID.Compare(&b.ID) })
 	return out, nil
