@@ -25,7 +25,7 @@
 // present. An instant query is a matrix with one step.
 //
 // Quantiles keep all samples while the memory limit of the query allows it. Beyond that they use sketches
-// (quantile.go).
+// (quantile.go). Counts of distinct values are exact in the same way, and beyond that use HyperLogLog (distinct.go).
 //
 // The order in which values are added differs from run to run. So sums, averages and deviations have twice the digits
 // of a float64 until they are complete (sum.go). If values are equal, topk decides by labels which one it keeps.

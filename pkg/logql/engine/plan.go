@@ -26,6 +26,8 @@ type rangePlan struct {
 	timed bool
 	// per is what window values are divided by: a product with its inverse differs in the last digit.
 	per float64
+	// exact is the memory for the exact sets of a count of distinct values.
+	exact exactRoom
 	// key is equal for plans with the same result.
 	key string
 }
@@ -93,6 +95,8 @@ func newRangePlan(agg *syntax.RangeAggregation, pushed *syntax.Grouping) (*range
 	case syntax.OpQuantileOverTime:
 		q := *agg.Param
 		p.newAccumulator = func(b *buckets) accumulator { return newQuantileAccumulator(q, b) }
+	case syntax.OpApproxCountDistinct:
+		p.newAccumulator = func(*buckets) accumulator { return &distinctAccumulator{room: &p.exact} }
 	case syntax.OpRateCounter:
 		p.newAccumulator, p.timed = func(*buckets) accumulator { return &sampleAccumulator{value: counterRate} }, true
 	default:

@@ -95,6 +95,8 @@ var conversions = map[string]func(string) (float64, error){
 	"bytes":            parseSize,
 	"duration":         parseSeconds,
 	"duration_seconds": parseSeconds,
+
+	syntax.ConversionHash: hashSample,
 }
 
 // parseSize reads a size such as 1.5KB, 3 MiB or 1,024 in bytes.

@@ -154,7 +154,7 @@ type LabelItem struct {
 // Unwrap turns a label into the sample's value.
 type Unwrap struct {
 	Label string
-	// Conversion is "", "bytes", "duration" or "duration_seconds".
+	// Conversion is "", "bytes", "duration", "duration_seconds" or ConversionHash.
 	Conversion string
 	// Filters are the label filters after it, each a stage of its own.
 	Filters []LabelFilter

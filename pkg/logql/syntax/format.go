@@ -69,6 +69,9 @@ func formatRangeAggregation(b *strings.Builder, e *RangeAggregation, indent stri
 	if e.Param != nil {
 		b.WriteString(deeper + formatNumber(*e.Param) + ",\n")
 	}
+	if e.Op == OpApproxCountDistinct {
+		b.WriteString(deeper + e.Unwrap.Label + ",\n")
+	}
 	formatLog(b, e.Query, deeper)
 	for _, text := range e.Unwrap.texts() {
 		b.WriteString("\n" + deeper + formatIndent + text)

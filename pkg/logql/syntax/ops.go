@@ -17,6 +17,8 @@ const (
 	OpQuantileOverTime = "quantile_over_time"
 	OpFirstOverTime    = "first_over_time"
 	OpLastOverTime     = "last_over_time"
+
+	OpApproxCountDistinct = "approx_count_distinct"
 )
 
 // The names of the vector aggregations.
@@ -68,6 +70,8 @@ var rangeOps = map[string]rangeOp{
 	OpQuantileOverTime: {unwrap: required, grouping: true, param: true},
 	OpFirstOverTime:    {unwrap: required, grouping: true},
 	OpLastOverTime:     {unwrap: required, grouping: true},
+
+	OpApproxCountDistinct: {grouping: true},
 }
 
 // vectorOp describes a vector aggregation.

@@ -270,6 +270,10 @@ func (p *parser) parseRangeAggregation(name string) (SampleExpr, error) {
 	if err := p.parseQuantile(op, agg); err != nil {
 		return nil, err
 	}
+	counted, err := p.parseCountedField(name)
+	if err != nil {
+		return nil, err
+	}
 	if !p.startsLog() {
 		return nil, p.unexpected("a selector such as {app=\"web\"}")
 	}
@@ -290,6 +294,9 @@ func (p *parser) parseRangeAggregation(name string) (SampleExpr, error) {
 		return nil, p.fail(parts.unwrapToken, name+" takes no unwrap", "did you mean sum_over_time?")
 	}
 	agg.Query, agg.Unwrap, agg.Range, agg.Offset = parts.query, parts.unwrap, parts.interval, parts.offset
+	if counted != nil {
+		agg.Unwrap = counted
+	}
 	t := p.peek()
 	if agg.Grouping, err = p.parseGrouping(); err != nil {
 		return nil, err
@@ -297,7 +304,7 @@ func (p *parser) parseRangeAggregation(name string) (SampleExpr, error) {
 	if agg.Grouping != nil && !op.grouping {
 		return nil, p.fail(t, name+" cannot be grouped", "did you mean sum by (...) ("+name+"(...))?")
 	}
-	return agg, nil
+	return agg, p.checkCountedGrouping(t, agg)
 }
 
 // parseQuantile reads the number that quantile_over_time takes first.

@@ -55,6 +55,9 @@ func (s *printer) expr(expr Expr) {
 	case *RangeAggregation:
 		s.WriteString(e.Op + "(")
 		s.param(e.Param)
+		if e.Op == OpApproxCountDistinct {
+			s.WriteString(e.Unwrap.Label + ",")
+		}
 		s.expr(e.Query)
 		for _, text := range e.Unwrap.texts() {
 			s.WriteString(" " + text)
@@ -189,7 +192,7 @@ func opensWithParenthesis(expr Expr) bool {
 
 // texts returns unwrap and the filters after it.
 func (u *Unwrap) texts() []string {
-	if u == nil {
+	if u == nil || u.Conversion == ConversionHash {
 		return nil
 	}
 	texts := []string{"| unwrap " + u.Label}

@@ -90,6 +90,9 @@ func (r Random) Query() string {
 	if r.IntN(3) > 0 {
 		return "sum" + by + " (" + r.Of("count_over_time", "count_over_time", "rate", "bytes_over_time") + "(" + q + r.Of(" [1m]", " [150s]", " [1h]") + "))"
 	}
+	if field := r.Of("took", "size", "status", "level", "user", "pod", "a_b"); r.IntN(4) == 0 && !strings.Contains(by, field) {
+		return "approx_count_distinct(" + field + ", " + q + r.Of(" [1m])", " [150s])", " [1h])") + by
+	}
 	if r.IntN(2) == 0 {
 		q += " | " + r.Of("took", "size", "status") + " > 0" // which keeps only numbers
 	}

@@ -41,7 +41,9 @@ type taken struct {
 	time   int64
 	labels labels.Labels
 	value  float64
-	err    error
+	// text is the value of the unwrapped label.
+	text string
+	err  error
 }
 
 // Select returns the entries of the streams that the matchers accept.
@@ -73,6 +75,7 @@ func (q *Metric) take(agg *syntax.RangeAggregation, around *syntax.Grouping) []t
 			t.value = float64(len(l.Text))
 		}
 		if agg.Unwrap != nil {
+			t.text = l.Labels[agg.Unwrap.Label]
 			var ok bool
 			if t.value, ok = l.unwrap(agg.Unwrap); !ok && !l.Unsure {
 				continue
@@ -106,6 +109,9 @@ func (l *Line) unwrap(u *syntax.Unwrap) (float64, bool) {
 	text := l.Labels[u.Label]
 	if text == "" {
 		return 0, false
+	}
+	if u.Conversion == syntax.ConversionHash {
+		return 0, true
 	}
 	read := map[string]func(string) (float64, error){"": number, "bytes": bytes, "duration": seconds, "duration_seconds": seconds}[u.Conversion]
 	v, err := read(text)
@@ -202,6 +208,12 @@ func overTime(agg *syntax.RangeAggregation, list []taken, start, end int64) (flo
 		return variance(values), true
 	case syntax.OpStddevOverTime:
 		return math.Sqrt(variance(values)), true
+	case syntax.OpApproxCountDistinct:
+		texts := map[string]bool{}
+		for _, t := range list {
+			texts[t.text] = true
+		}
+		return float64(len(texts)), true
 	case syntax.OpQuantileOverTime:
 		return quantile(*agg.Param, values), true
 	}
