@@ -22,7 +22,7 @@ func (a *App) newRuler() error {
 	deps := ruler.ClusterDeps{
 		Members: a.members, Server: a.rpcServer, Tasks: a.tasks, Ready: func() error { return a.ingester.Ready() }, RingChanged: a.ring.Changed,
 		Ruler: ruler.Deps{
-			Store: store, State: state, Query: a.querier.QueryRule, Notify: a.notify, Record: a.record,
+			Store: store, State: state, Query: a.querier.QueryRule, Logs: a.querier.QueryRuleLines, Notify: a.notify, Record: a.record,
 			Owns: func(tenant, namespace, group string) bool {
 				return a.ring.OwnsShard(tenant, namespace+"\x00"+group, a.limits.For(tenant).RulerTenantShardSize)
 			},

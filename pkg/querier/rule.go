@@ -36,3 +36,8 @@ func (q *Querier) QueryRule(ctx context.Context, query string, ts time.Time) ([]
 	}
 	return nil, fmt.Errorf("rule result is not a vector or scalar but %s", res.Value.Type())
 }
+
+// QueryRuleLines runs a log query of an alert's template.
+func (q *Querier) QueryRuleLines(ctx context.Context, p engine.Params) (engine.Result, error) {
+	return q.Scan(WithSource(ctx, RuleSource), p)
+}

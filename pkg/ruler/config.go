@@ -69,6 +69,8 @@ type Deps struct {
 	State objstore.Bucket
 	// Query evaluates an instant metric query for the tenant of the context.
 	Query rules.QueryFunc
+	// Logs runs a log query of a template for the tenant of the context.
+	Logs rules.LogsFunc
 	// Notify queues alerts to send. It does not block.
 	Notify func(tenant string, alerts []rules.DueAlert)
 	// Record stores samples. It returns when they are durable, or an error.

@@ -17,7 +17,8 @@
 //     models and service discovery.
 //   - If one group of a file does not parse, the other groups of the file still work.
 //
-// Prometheus' own package expands the templates, so every function and text is the same.
+// Prometheus' own package expands the templates, so every function and text is the same. Templates can also read
+// log lines: those behind the alert (line_sources.go derives their query), and those of a log query.
 //
 // Locks: Evaluator.mu is an innermost lock. It is not held while queries run.
 package rules

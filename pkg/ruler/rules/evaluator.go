@@ -42,6 +42,8 @@ type Options struct {
 	ExternalURL *url.URL
 	// ExternalLabels are available in templates.
 	ExternalLabels labels.Labels
+	// Logs runs the log queries of templates; nil finds no lines.
+	Logs LogsFunc
 	// ResendDelay is the minimum time between two notifications of a firing alert.
 	ResendDelay time.Duration
 	// DefaultInterval is the interval of groups without one.
@@ -80,6 +82,8 @@ type Evaluator struct {
 	interval time.Duration
 	opts     Options
 	rules    []*ruleState
+	// lines serves the templates of the evaluation under way.
+	lines *lineFinder
 
 	mu   sync.Mutex
 	last time.Time // timestamp of the last evaluation
@@ -89,6 +93,7 @@ type Evaluator struct {
 // ruleState is a rule with its state. The Evaluator's mu guards the fields from active on.
 type ruleState struct {
 	rule   Rule
+	expr   syntax.Expr
 	query  string
 	labels map[string]string // the group's and the rule's
 
@@ -109,7 +114,7 @@ func NewEvaluator(g Group, opts Options) *Evaluator {
 	for _, r := range g.Rules {
 		st := &ruleState{rule: r, query: r.Expr, active: alerts{}, labels: map[string]string{}}
 		if expr, err := syntax.Parse(r.Expr); err == nil {
-			st.query = expr.String()
+			st.expr, st.query = expr, expr.String()
 		}
 		for _, set := range []map[string]string{g.Labels, r.Labels} {
 			for name, v := range set {
@@ -152,6 +157,7 @@ func (e *Evaluator) CatchUp(ctx context.Context, ts time.Time, query QueryFunc) 
 func (e *Evaluator) eval(ctx context.Context, ts time.Time, query QueryFunc, onlyRecord bool) Result {
 	var res Result
 	begin := time.Now()
+	e.lines = newLineFinder(e.opts.Logs, e.interval)
 	for _, st := range e.rules {
 		if ctx.Err() != nil {
 			return res
@@ -174,6 +180,9 @@ func (e *Evaluator) eval(ctx context.Context, ts time.Time, query QueryFunc, onl
 		e.mu.Lock()
 		st.err, st.evaluated, st.last, st.took = err, true, start, took
 		e.mu.Unlock()
+	}
+	if e.lines.err != nil {
+		e.opts.Logger.Warn("cannot look up the lines of an alert", "group", e.group.Name, "err", e.lines.err)
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -201,6 +210,7 @@ func (e *Evaluator) evalAlert(ctx context.Context, st *ruleState, ts time.Time, 
 	var templateErr error
 	for _, s := range samples {
 		x := newExpander(st.rule.Alert, s, &e.opts, ts, query)
+		x.lines = alertLines{finder: e.lines, expr: st.expr, at: ts.Add(-e.offset()), result: s.Labels}
 		b.Reset(s.Labels)
 		b.Del(model.MetricNameLabel)
 		if err := x.expandAll(ctx, st.labels, func(name, v string) { b.Set(name, v) }); err != nil {

@@ -2,8 +2,10 @@ package rules
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/url"
+	texttemplate "text/template"
 	"time"
 
 	"github.com/prometheus/common/model"
@@ -15,10 +17,24 @@ import (
 // templateVariables is prepended to every template, as in Prometheus.
 const templateVariables = "{{$labels := .Labels}}{{$externalLabels := .ExternalLabels}}{{$externalURL := .ExternalURL}}{{$value := .Value}}"
 
-// checkTemplate returns an error if text is not a valid template.
+// checkTemplate returns an error if text is not a valid template of an annotation.
 func checkTemplate(alert, text string) error {
+	return parseTemplate(alert, text, texttemplate.FuncMap{linesFunction: func(int) []Line { return nil }})
+}
+
+// checkLabelTemplate returns an error if text is not a valid template of a label.
+func checkLabelTemplate(alert, text string) error {
+	if err := checkTemplate(alert, text); err != nil || parseTemplate(alert, text, nil) == nil {
+		return err
+	}
+	return errors.New("lines is for annotations: a label with lines would make a new alert at each evaluation")
+}
+
+func parseTemplate(alert, text string, funcs texttemplate.FuncMap) error {
 	data := template.AlertTemplateData(nil, nil, "", promql.Sample{})
-	return template.NewTemplateExpander(context.Background(), templateVariables+text, "__alert_"+alert, data, 0, nil, nil, nil).ParseTest()
+	expander := template.NewTemplateExpander(context.Background(), templateVariables+text, "__alert_"+alert, data, 0, nil, nil, nil)
+	expander.Funcs(funcs)
+	return expander.ParseTest()
 }
 
 // expander expands the templates of one alert.
@@ -28,6 +44,7 @@ type expander struct {
 	now      model.Time
 	query    template.QueryFunc
 	external *url.URL
+	lines    alertLines
 }
 
 func newExpander(alert string, s Sample, opts *Options, ts time.Time, query QueryFunc) *expander {
@@ -52,6 +69,7 @@ func newExpander(alert string, s Sample, opts *Options, ts time.Time, query Quer
 func (e *expander) expand(ctx context.Context, text string) (string, error) {
 	expander := template.NewTemplateExpander(ctx, metered(e.name, templateVariables+text), e.name, e.data, e.now, e.query, e.external, nil)
 	expander.Funcs(new(templateMeter).funcs())
+	expander.Funcs(e.lineFuncs(ctx))
 	out, err := expander.Expand()
 	if err != nil {
 		return fmt.Sprintf("<error expanding template: %s>", err), err

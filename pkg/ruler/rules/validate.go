@@ -122,7 +122,7 @@ func (r *Rule) validateAlert(bad func(key, format string, args ...any)) {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(r.Labels)) {
-		if err := checkTemplate(r.Alert, r.Labels[name]); err != nil {
+		if err := checkLabelTemplate(r.Alert, r.Labels[name]); err != nil {
 			bad("labels", "label %q: %s", name, err.Error())
 		}
 	}

@@ -227,7 +227,7 @@ func (s *suite) newTestbench(t *Test) (*testbench, error) {
 	for _, g := range s.groups {
 		b.groups = append(b.groups, &timedGroup{last: map[string][]rules.Sample{}, eval: rules.NewEvaluator(g, rules.Options{
 			ExternalURL: s.external, ExternalLabels: labels.FromMap(s.ExternalLabels), DefaultInterval: time.Duration(s.EvaluationInterval),
-			Logger: slog.New(slog.DiscardHandler),
+			Logs: b.logs, Logger: slog.New(slog.DiscardHandler),
 		})})
 	}
 	return b, nil
@@ -291,6 +291,11 @@ func (b *testbench) query(ctx context.Context, query string, ts time.Time) ([]ru
 		return nil, err
 	}
 	return samplesOf(res.Value)
+}
+
+// logs is a rules.LogsFunc over the lines.
+func (b *testbench) logs(ctx context.Context, p engine.Params) (engine.Result, error) {
+	return (&engine.Engine{}).Run(ctx, b.source, p, engine.Limits{})
 }
 
 // samplesOf returns the samples of a vector or a scalar.

@@ -1,0 +1,116 @@
+package rules
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"reflect"
+	texttemplate "text/template"
+	"time"
+
+	"github.com/prometheus/prometheus/model/labels"
+	"github.com/prometheus/prometheus/promql"
+	"github.com/prometheus/prometheus/template"
+
+	"logstore/pkg/logql/syntax"
+)
+
+// linesFunction is the template function that returns the lines behind an alert.
+const linesFunction = "lines"
+
+// defaultWindow is the time in which a log query of a template looks if its rule has no range.
+const defaultWindow = 5 * time.Minute
+
+// alertLines gives the templates of one alert their lines.
+type alertLines struct {
+	finder *lineFinder
+	// expr is that of the rule, at is the time for which it was evaluated, and result the labels of the alert's sample.
+	expr   syntax.Expr
+	at     time.Time
+	result labels.Labels
+	// behind has what was found for a number of lines, for the annotations that ask for the same.
+	behind map[int][]Line
+}
+
+// newest returns the newest lines behind the alert.
+func (a *alertLines) newest(ctx context.Context, n int) []Line {
+	if lines, ok := a.behind[n]; ok {
+		return lines
+	}
+	if a.behind == nil {
+		a.behind = map[int][]Line{}
+	}
+	a.behind[n] = a.finder.newest(ctx, lineSources(a.expr, a.result), a.at, n)
+	return a.behind[n]
+}
+
+// query returns the newest lines of a log query in the longest window of the rule.
+func (a *alertLines) query(ctx context.Context, q *syntax.LogQuery) []Line {
+	source := lineSource{query: q}
+	syntax.Walk(a.expr, func(e syntax.Expr) {
+		if agg, ok := e.(*syntax.RangeAggregation); ok && agg.Range > source.window {
+			source.window = agg.Range
+		}
+	})
+	if source.window == 0 {
+		source.window = defaultWindow
+	}
+	return a.finder.newest(ctx, []lineSource{source}, a.at, maxLines)
+}
+
+// lineFuncs returns the function lines, and versions of Prometheus' functions that take log queries and lines, too.
+func (e *expander) lineFuncs(ctx context.Context) texttemplate.FuncMap {
+	return texttemplate.FuncMap{
+		linesFunction: func(n int) []Line { return e.lines.newest(ctx, n) },
+		"query": func(text string) (any, error) {
+			if q, err := syntax.ParseLog(text); err == nil {
+				return e.lines.query(ctx, q), nil
+			}
+			return e.metricQuery(ctx, text)
+		},
+		"first": firstOf,
+		"label": labelOf,
+	}
+}
+
+// metricQuery returns the result of Prometheus' function query. Its other functions take only that result, whose type
+// is not exported, so a template of its own has to call it.
+func (e *expander) metricQuery(ctx context.Context, text string) (result any, err error) {
+	var queryErr error
+	query := func(ctx context.Context, text string, ts time.Time) (v promql.Vector, err error) {
+		v, queryErr = e.query(ctx, text, ts)
+		return v, queryErr
+	}
+	inner := template.NewTemplateExpander(ctx, "{{ query . | keep }}", e.name, text, e.now, query, e.external, nil)
+	inner.Funcs(texttemplate.FuncMap{"keep": func(v any) string {
+		result = v
+		return ""
+	}})
+	_, err = inner.Expand()
+	return result, cmp.Or(queryErr, err)
+}
+
+// firstOf returns the first sample or line of a result.
+func firstOf(result any) (any, error) {
+	list := reflect.ValueOf(result)
+	switch {
+	case list.Kind() != reflect.Slice:
+		return nil, fmt.Errorf("first() takes the result of a query, not %T", result)
+	case list.Len() == 0:
+		return nil, errors.New("first() called on vector with no elements")
+	}
+	return list.Index(0).Interface(), nil
+}
+
+// labelOf returns the value of a label of a sample or a line.
+func labelOf(name string, of any) (string, error) {
+	if v := reflect.Indirect(reflect.ValueOf(of)); v.Kind() == reflect.Struct {
+		if field := v.FieldByName("Labels"); field.IsValid() {
+			if set, ok := field.Interface().(map[string]string); ok {
+				return set[name], nil
+			}
+		}
+	}
+	return "", fmt.Errorf("label() takes a sample or a line, not %T", of)
+}
