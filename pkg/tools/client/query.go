@@ -58,6 +58,8 @@ type Entry struct {
 	Line      string
 	// Metadata is separate from Labels only with Range.Categorize.
 	Metadata map[string]string
+	// Parsed are the labels that the query added, with Range.Categorize.
+	Parsed map[string]string
 }
 
 // UnmarshalJSON reads an array of a time, a line and, with Range.Categorize, metadata.
@@ -65,6 +67,7 @@ func (e *Entry) UnmarshalJSON(text []byte) error {
 	var at string
 	var third struct {
 		Metadata map[string]string `json:"structuredMetadata"`
+		Parsed   map[string]string `json:"parsed"`
 	}
 	if err := json.Unmarshal(text, &[]any{&at, &e.Line, &third}); err != nil {
 		return err
@@ -73,7 +76,7 @@ func (e *Entry) UnmarshalJSON(text []byte) error {
 	if e.Timestamp, err = strconv.ParseInt(at, 10, 64); err != nil {
 		return fmt.Errorf("an entry has the time %q", at)
 	}
-	e.Metadata = third.Metadata
+	e.Metadata, e.Parsed = third.Metadata, third.Parsed
 	return nil
 }
 

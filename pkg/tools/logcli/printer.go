@@ -98,6 +98,8 @@ type printer struct {
 	// common are the labels that all entries of the first page have; nil before it.
 	common map[string]string
 	count  int
+	// matches says which entries of the page are matches and not context; nil without context.
+	matches []bool
 }
 
 // page writes entries in their order.
@@ -161,6 +163,9 @@ func (p *printer) text(entries []client.Entry) {
 		at := time.Unix(0, e.Timestamp).In(p.location).Format(p.timeLayout)
 		if c := levelColours[strings.ToLower(cmp.Or(e.Labels["level"], e.Labels["detected_level"]))]; p.paint && c != "" {
 			at = c + at + colourOff
+		}
+		if p.matches != nil {
+			at = map[bool]string{true: "> ", false: "  "}[p.matches[i]] + at
 		}
 		_, _ = p.out.WriteString(at)
 		if !p.noLabels {

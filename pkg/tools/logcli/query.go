@@ -28,6 +28,7 @@ type query struct {
 	part           durationFlag
 	workers        int
 	parts          partFlags
+	context        contextFlags
 	stdin, explain bool
 	set            *flag.FlagSet
 }
@@ -50,6 +51,11 @@ On a terminal the output is coloured (not with $NO_COLOR), and shown by $PAGER o
   logstore query -since=24h -limit=0 -forward -output=jsonl '{app="web"} | json | status >= 500' > errors.jsonl
   logstore query -since=24h -limit=0 -forward -output=export '{app="web"}' | logstore push -addr=http://other:3100 -input=jsonl
   logstore query -since=6h -step=5m -output=table 'sum by (app) (rate({env="prod"}[5m]))'
+
+-A, -B and -C write later and earlier lines of its stream with each match, as grep does, each line once. They are looked for up to a day
+away, and -limit counts the matches. The default output marks a match with > and writes -- between groups.
+
+  logstore query -forward -C=3 '{app="web"} |= "panic"'
 
 A store returns a limited number of entries per request. The others are fetched page by page (-batch). A time range that is too long
 for the store is fetched in parts. -parallel-duration and -parallel-max-workers fetch several parts at a time, and write them in order.
@@ -89,6 +95,7 @@ func (q *query) register(set *flag.FlagSet) {
 	set.Var(&q.part, "parallel-duration", "with several workers or parts: `DURATION` of a part")
 	set.IntVar(&q.workers, "parallel-max-workers", 1, "number of parallel `WORKERS` that fetch parts of a log query")
 	q.parts.register(set)
+	q.context.register(set)
 	set.BoolVar(&q.stdin, "stdin", false, "run the stages of a log query over the lines of the standard input")
 	q.set = set
 }
@@ -105,6 +112,9 @@ func (q *query) do(ctx context.Context, io *cli.IO, cl *client.Client, args []st
 	}
 	if len(args) > 1 {
 		return cli.Usagef("unexpected argument %q: a query with spaces stands in quotation marks", args[1])
+	}
+	if q.context.wanted() && (q.stdin || q.tail || q.parts.prefix != "") {
+		return errNoContext
 	}
 	if q.stdin {
 		return q.stages(io, args[0])
@@ -127,7 +137,7 @@ func (q *query) do(ctx context.Context, io *cli.IO, cl *client.Client, args []st
 	}
 	r := client.Range{
 		Query: text, Start: span.Start, End: span.End, Limit: q.limit, Direction: client.Backward,
-		Step: time.Duration(q.step), Interval: time.Duration(q.interval), Categorize: q.mode == modeExport, Explain: q.explain,
+		Step: time.Duration(q.step), Interval: time.Duration(q.interval), Categorize: q.mode == modeExport || q.context.wanted(), Explain: q.explain,
 	}
 	if q.forward {
 		r.Direction = client.Forward
@@ -138,6 +148,9 @@ func (q *query) do(ctx context.Context, io *cli.IO, cl *client.Client, args []st
 	case q.tail:
 		return follow(ctx, io, cl, client.TailRequest{Query: text, Start: span.Start, Limit: max(q.limit, 1), Delay: time.Duration(q.delay)}, p, q.quiet)
 	case err == nil && isMetric(expr):
+		if q.context.wanted() {
+			return errNoContext
+		}
 		if q.parts.prefix != "" {
 			return cli.Usagef("-part-path-prefix is for log queries")
 		}
@@ -180,13 +193,21 @@ func (q *query) logs(ctx context.Context, io *cli.IO, cl *client.Client, r clien
 	}
 	show := newProgress(io, r, q.quiet)
 	defer show.End()
-	all := &stats{}
+	all, write := &stats{}, p.page
+	if q.context.wanted() {
+		w, err := newContextWriter(ctx, cl, r, &q.context, p)
+		if err != nil {
+			return err
+		}
+		p.includeCommon = true // the first group has the labels of one stream alone
+		write = func(page []client.Entry) error { return w.page(ctx, page) }
+	}
 	emit := func(page []client.Entry) error {
 		show.End()
 		if len(page) > 0 {
 			io.Page()
 		}
-		return p.page(page)
+		return write(page)
 	}
 	var err error
 	if q.parts.prefix != "" {

@@ -1,0 +1,157 @@
+package logcli
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"maps"
+	"slices"
+	"strconv"
+
+	"logstore/pkg/tools/cli"
+	"logstore/pkg/tools/client"
+)
+
+// contextFlags say how many lines of its stream are written around each match.
+type contextFlags struct {
+	// after and before are -1 if only -C was given.
+	after, before, around int
+}
+
+func (c *contextFlags) register(set *flag.FlagSet) {
+	*c = contextFlags{after: -1, before: -1}
+	add := func(short, long, usage string, n *int) {
+		parse := func(text string) (err error) {
+			if *n, err = strconv.Atoi(text); err != nil || *n < 0 {
+				return errors.New("it must be a number of lines, 0 or more")
+			}
+			return nil
+		}
+		set.Func(long, usage, parse)
+		set.Func(short, "short for -"+long+": a number of `LINES`", parse)
+	}
+	add("A", "after-context", "write this number of later `LINES` of its stream with each match", &c.after)
+	add("B", "before-context", "write this number of earlier `LINES` of its stream with each match", &c.before)
+	add("C", "context", "write this number of earlier and later `LINES` of its stream with each match", &c.around)
+}
+
+// lines returns the numbers of earlier and later lines. As with grep, -A and -B take precedence over -C.
+func (c *contextFlags) lines() (before, after int) {
+	if before = c.before; before < 0 {
+		before = c.around
+	}
+	if after = c.after; after < 0 {
+		after = c.around
+	}
+	return before, after
+}
+
+func (c *contextFlags) wanted() bool {
+	before, after := c.lines()
+	return before+after > 0
+}
+
+// errNoContext refuses context where there are no stored lines to take it from.
+var errNoContext = cli.Usagef("-A, -B and -C are for log queries over a time range: " +
+	"not for metric queries, -tail, -stdin or -part-path-prefix")
+
+// contextWriter writes matches with the lines around them, each line once.
+type contextWriter struct {
+	finder  *neighbours
+	printer *printer
+	// backward is set if the newest lines come first.
+	backward bool
+	// written has for each stream the lines around its last match.
+	written map[string]map[entryKey]bool
+	// last is the stream of the last line that was written.
+	last string
+}
+
+// contextGroup is a run of lines of one stream.
+type contextGroup struct {
+	stream  string
+	entries []client.Entry
+	matches []bool
+	// apart is set if lines of the stream were left out before the group.
+	apart bool
+}
+
+// page writes some matches, which come in the order of the query.
+func (w *contextWriter) page(ctx context.Context, matches []client.Entry) error {
+	var groups []*contextGroup
+	open, found := map[string]*contextGroup{}, map[entryKey]client.Entry{}
+	for _, match := range matches {
+		stream := w.finder.streamOf(match)
+		s, err := w.finder.around(ctx, stream, match, found)
+		if err != nil {
+			return err
+		}
+		found[s.match] = match
+		if w.backward {
+			s.reverse()
+		}
+		name := formatLabels(stream)
+		before := w.written[name]
+		// The previous lines of the stream join these if they include one of them, or the line next to them.
+		joins := before[s.edges[0]] || slices.ContainsFunc(s.entries, func(e client.Entry) bool { return before[keyOf(e)] })
+		if open[name] == nil || !joins {
+			open[name] = &contextGroup{stream: name, apart: !joins}
+			groups = append(groups, open[name])
+		}
+		if !joins {
+			before = map[entryKey]bool{}
+		}
+		w.written[name] = open[name].add(s.entries, before)
+	}
+	for _, g := range groups {
+		if err := w.write(g, found); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// add appends the entries that were not written before. It returns what the next lines of the stream may repeat.
+func (g *contextGroup) add(entries []client.Entry, before map[entryKey]bool) map[entryKey]bool {
+	low, high := entries[0].Timestamp, entries[len(entries)-1].Timestamp
+	for _, e := range entries {
+		if key := keyOf(e); !before[key] {
+			before[key] = true
+			g.entries = append(g.entries, e)
+		}
+	}
+	maps.DeleteFunc(before, func(key entryKey, _ bool) bool { return key.at < min(low, high) || key.at > max(low, high) })
+	return before
+}
+
+// write writes a group. Its matches are written as the query has returned them.
+func (w *contextWriter) write(g *contextGroup, found map[entryKey]client.Entry) error {
+	if len(g.entries) == 0 {
+		return nil
+	}
+	for i, e := range g.entries {
+		match, ok := found[keyOf(e)]
+		if g.matches = append(g.matches, ok); ok {
+			e = match
+		}
+		if w.printer.mode != modeExport {
+			e.Labels = allLabels(e)
+			e.Metadata = nil
+		}
+		g.entries[i] = e
+	}
+	if w.printer.mode == modeDefault && w.last != "" && (g.apart || g.stream != w.last) {
+		w.printer.line("--")
+	}
+	w.last, w.printer.matches = g.stream, g.matches
+	return w.printer.page(g.entries)
+}
+
+// allLabels returns the labels of an entry as a store returns them if they are not categorized.
+func allLabels(e client.Entry) map[string]string {
+	all := map[string]string{}
+	for _, set := range []map[string]string{e.Metadata, e.Parsed, e.Labels} {
+		maps.Copy(all, set)
+	}
+	return all
+}
