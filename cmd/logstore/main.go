@@ -60,7 +60,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 	case setup.Version:
 		err = writeVersion(stdout)
 	case setup.ListTargets:
-		_, err = fmt.Fprintln(stdout, "all")
+		_, err = fmt.Fprintln(stdout, "all\nbackend\nread\nwrite")
 	case setup.VerifyOnly:
 		app.LogSetup(app.NewLogger(setup.Config, stderr, nil), setup)
 		if _, err = componentconfig.Check(setup.Config, componentconfig.ThisHost()); err == nil {

@@ -244,6 +244,7 @@ var processRoutes = map[string]string{
 	"GET /flush": "", "POST /flush": "", "GET /ingester/prepare_shutdown": "", "POST /ingester/prepare_shutdown": "ends the process", "DELETE /ingester/prepare_shutdown": "ends the process",
 	"GET /ingester/shutdown": "ends the process", "POST /ingester/shutdown": "ends the process", "POST /ingester/flush_shutdown": "ends the process",
 	"GET /ring": "", "GET /distributor/ring": "", "GET /compactor/ring": "", "GET /scheduler/ring": "", "GET /ruler/ring": "",
+	"GET /indexgateway/ring": "", "POST /indexgateway/ring": "forgets members",
 	"POST /ring": "forgets members", "POST /distributor/ring": "forgets members", "POST /compactor/ring": "forgets members", "POST /scheduler/ring": "forgets members", "POST /ruler/ring": "forgets members",
 	"GET /compactor/status": "", "GET /memberlist": "", "POST /memberlist": "", "GET /metrics": "",
 	"/debug/pprof/": "", "/debug/pprof/cmdline": "", "/debug/pprof/symbol": "", "/debug/pprof/profile": "takes a while", "/debug/pprof/trace": "takes a while",

@@ -65,6 +65,9 @@ func (p *Group) Stop(names ...string) error {
 	var errs []error
 	for _, name := range names {
 		pt := p.running[name]
+		if pt == nil { // This process has no such part.
+			continue
+		}
 		begin := time.Now()
 		pt.cancel()
 		<-pt.done

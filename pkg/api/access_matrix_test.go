@@ -39,13 +39,13 @@ var accessTable = []struct {
 	{access{scope: auth.Read, obeys: true}, `GET /logstore/api/v1/tenants`},
 	{access{scope: auth.Admin}, `
 		GET /services  GET /config  GET /log_level  GET /ingester/prepare_shutdown  GET /compactor/status  GET /memberlist  POST /memberlist
-		GET /ring  GET /distributor/ring  GET /compactor/ring  GET /scheduler/ring  GET /ruler/ring
+		GET /ring  GET /distributor/ring  GET /compactor/ring  GET /scheduler/ring  GET /ruler/ring  GET /indexgateway/ring
 		GET /logstore/api/v1/storage  GET /logstore/api/v1/disk  GET /compactor/ui/api/v1/deletes
 		/debug/pprof/  /debug/pprof/cmdline  /debug/pprof/profile  /debug/pprof/symbol  /debug/pprof/trace`},
 	{access{scope: auth.Admin, changes: true}, `
 		POST /log_level  GET /flush  POST /flush  POST /ingester/prepare_shutdown  DELETE /ingester/prepare_shutdown
 		GET /ingester/shutdown  POST /ingester/shutdown  POST /ingester/flush_shutdown
-		POST /ring  POST /distributor/ring  POST /compactor/ring  POST /scheduler/ring  POST /ruler/ring`},
+		POST /ring  POST /distributor/ring  POST /compactor/ring  POST /scheduler/ring  POST /ruler/ring  POST /indexgateway/ring`},
 	{access{scope: auth.Write, tenant: true, changes: true}, `POST /loki/api/v1/push  POST /api/prom/push  POST /otlp/v1/logs  POST /v1/logs`},
 	{access{scope: auth.Manage, tenant: true, changes: true, obeys: true}, `DELETE /logstore/api/v1/queries/{id}`},
 	{access{scope: auth.Manage, tenant: true, changes: true}, `

@@ -267,11 +267,16 @@ func (a *API) operationRoutes() {
 	a.actionRoute("/ingester/prepare_shutdown", a.prepareShutdown, http.MethodPost, http.MethodDelete)
 	a.actionRoute("/ingester/shutdown", a.withForm(a.withDeadlines(a.shutdownIngester)), http.MethodGet, http.MethodPost)
 	a.actionRoute("/ingester/flush_shutdown", a.withForm(a.withDeadlines(a.shutdownIngester)), http.MethodPost)
-	for path, name := range map[string]string{
-		"/ring": "Ingesters", "/distributor/ring": "Distributors", "/compactor/ring": "Compactors", "/scheduler/ring": "Schedulers", "/ruler/ring": "Rulers",
+	for path, page := range map[string]handlerFunc{
+		"/ring":              a.ring("Ingesters", ring.Write),
+		"/distributor/ring":  a.ring("Distributors", ring.Write),
+		"/scheduler/ring":    a.ring("Schedulers", ring.Read),
+		"/compactor/ring":    a.ring("Compactors", ring.Backend),
+		"/ruler/ring":        a.ring("Rulers", ring.Backend),
+		"/indexgateway/ring": a.ring("Index gateways", ring.Backend),
 	} {
-		a.route(path, auth.Admin, a.ring(name), http.MethodGet)
-		a.actionRoute(path, a.ring(name), http.MethodPost)
+		a.route(path, auth.Admin, page, http.MethodGet)
+		a.actionRoute(path, page, http.MethodPost)
 	}
 	if a.deps.Compactor != nil {
 		a.route("/compactor/status", auth.Admin, a.compactorStatus, http.MethodGet)

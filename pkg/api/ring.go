@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"html/template"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -25,19 +26,22 @@ type RingMember struct {
 	Tokens          []uint32  `json:"tokens"`
 
 	HTTPAddress string  `json:"http_address,omitempty"`
+	Target      string  `json:"target"`
 	Version     string  `json:"version"`
 	Healthy     bool    `json:"healthy"`
 	Self        bool    `json:"self"`
 	Ownership   float64 `json:"ownership"` // the fraction of the streams that it owns, from 0 to 1
+
+	roles ring.Roles
 }
 
 // Percent is the member's share of the streams as text.
 func (m RingMember) Percent() string { return fmt.Sprintf("%.2f %%", 100*m.Ownership) }
 
-// RingMembers returns the members of a ring.
+// RingMembers returns the members of a ring, with or without tokens.
 func RingMembers(r *ring.Ring) []RingMember {
 	out, owned := []RingMember{}, r.Ownership()
-	for _, m := range r.Members() {
+	for _, m := range append(r.Members(), r.Tokenless()...) {
 		state := m.State.String()
 		if !m.Healthy {
 			state = "UNHEALTHY"
@@ -46,6 +50,8 @@ func RingMembers(r *ring.Ring) []RingMember {
 			ID: m.ID, State: state, Address: m.Addr, Timestamp: m.Heartbeat.UTC(), Registered: m.Registered.UTC(), Zone: m.Zone,
 			Tokens: append([]uint32{}, m.Tokens...), HTTPAddress: m.HTTPAddr, Version: m.Version, Healthy: m.Healthy, Self: m.Self,
 			Ownership: owned[m.ID],
+			Target:    m.Roles.String(),
+			roles:     m.Roles,
 		})
 	}
 	return out
@@ -61,8 +67,8 @@ th { background: #eee } tr.ill td { background: #fdd } td.n { text-align: right 
 `
 
 var ringPage = template.Must(template.New("ring").Parse(pageHead + `<p>{{.Name}}. Current time: {{.Now}}</p>
-<p>Every member is distributor, ingester, ruler and compactor at once, so all rings have the same members. What a member that is
-not ACTIVE owns passes to the others until it is back.</p>
+<p>These are the members with the target all or {{.Role}}. The others are among the <a href="{{.Prefix}}/ring">ingesters</a>, the
+<a href="{{.Prefix}}/scheduler/ring">readers</a> or the <a href="{{.Prefix}}/compactor/ring">backends</a>. What a member that is not ACTIVE owns passes to the others until it is back.</p>
 <form action="" method="POST"><table>
 <thead><tr><th>Instance</th><th>Zone</th><th>State</th><th>Address</th><th>Version</th><th>Registered at</th><th>Last heartbeat</th><th>Tokens</th><th>Ownership</th><th>Actions</th></tr></thead>
 <tbody>{{range .Members}}<tr{{if not .Healthy}} class="ill"{{end}}><td>{{if .HTTPAddress}}<a href="http://{{.HTTPAddress}}/ring">{{.ID}}</a>{{else}}{{.ID}}{{end}}{{if .Self}} (this one){{end}}</td><td>{{.Zone}}</td><td>{{.State}}</td><td>{{.Address}}</td><td>{{.Version}}</td><td>{{.Registered.Format "2006-01-02 15:04:05"}}</td><td>{{.Timestamp.Format "2006-01-02 15:04:05"}}</td><td class="n">{{len .Tokens}}</td><td class="n">{{.Percent}}</td><td>{{if not .Healthy}}<button name="forget" value="{{.ID}}" type="submit">Forget</button>{{end}}</td></tr>
@@ -70,14 +76,15 @@ not ACTIVE owns passes to the others until it is back.</p>
 <p><a href="{{.Prefix}}/memberlist">Gossip</a>{{with .Gossip}}, cluster label "{{.Label}}"{{range .OtherLabels}}. <b>{{.From}} has another one and is not let in: "{{.Label}}"</b>{{end}}{{end}}</p></body></html>
 `))
 
-// ring shows the members of a ring, as JSON if the client accepts that.
-func (a *API) ring(name string) handlerFunc {
+// ring shows the members with a role, as JSON if the client accepts that.
+func (a *API) ring(name string, role ring.Roles) handlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) error {
 		if r.Method == http.MethodPost {
 			return a.forget(w, r)
 		}
 		now := a.deps.Now().UTC()
-		members, gossip := a.deps.Ring(), a.gossip()
+		members := slices.DeleteFunc(slices.Clone(a.deps.Ring()), func(m RingMember) bool { return !m.roles.Has(role) })
+		gossip := a.gossip()
 		if wantsJSON(r) {
 			answer := map[string]any{"shards": members, "now": now}
 			if gossip != nil {
@@ -87,7 +94,7 @@ func (a *API) ring(name string) handlerFunc {
 		}
 		w.Header().Set("Content-Type", "text/html")
 		return ignoreGone(ringPage.Execute(w, map[string]any{
-			"Title": "Ring Status", "Name": name, "Now": now.Format(time.RFC3339), "Members": members, "Prefix": a.cfg.PathPrefix, "Gossip": gossip,
+			"Title": "Ring Status", "Name": name, "Role": role, "Now": now.Format(time.RFC3339), "Members": members, "Prefix": a.cfg.PathPrefix, "Gossip": gossip,
 		}))
 	}
 }

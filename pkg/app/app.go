@@ -8,6 +8,7 @@ import (
 	"io"
 	"log/slog"
 	"os"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -37,7 +38,6 @@ import (
 	"logstore/pkg/limits"
 	"logstore/pkg/objstore"
 	"logstore/pkg/patterns"
-	"logstore/pkg/push/writeapi"
 	"logstore/pkg/querier"
 	"logstore/pkg/ring"
 	"logstore/pkg/ruler"
@@ -144,6 +144,9 @@ func NewIn(env Environment, setup *config.Setup, build api.BuildInfo, log io.Wri
 		{"authentication", a.newAuth},
 		{"server", a.newAPI},
 	} {
+		if !a.writes() && slices.Contains(writePath, step.name) {
+			continue
+		}
 		if err := step.fn(); err != nil {
 			_ = a.unlock() // the first error is returned
 			return nil, fmt.Errorf("cannot build %s: %w", step.name, a.explainDirectories(err))
@@ -151,6 +154,7 @@ func NewIn(env Environment, setup *config.Setup, build api.BuildInfo, log io.Wri
 		a.states.Set(step.name, "New")
 	}
 	a.warnOfDirectories()
+	a.warnOfUnreadWAL()
 	return a, nil
 }
 
@@ -213,13 +217,13 @@ func (a *App) newPatterns() (err error) {
 	}
 	a.patterns, err = patterns.NewMembers(*a.set.Patterns, patterns.Deps{
 		Members: a.members, Server: a.rpcServer, Deletes: a.deletes, Logger: a.logger.With("component", "patterns"),
-		Observe: func(fn func(string, []writeapi.Stream)) func() { return a.ingester.Observe(fn) },
+		Observe: a.observe,
 		Horizon: a.notices.KnownHorizon,
 		Owns: func(tenant string, hash uint64) bool {
 			owner, ok := a.ring.Owner(ring.Token(tenant, hash))
 			return !ok || owner.Self
 		},
-		Counts: func(tenant string) bool { return a.limits.For(tenant).MetricAggregationEnabled }, Push: a.distributor.Push,
+		Counts: func(tenant string) bool { return a.limits.For(tenant).MetricAggregationEnabled }, Push: pusher{a}.Push,
 		Messages: func(tenant string) []string {
 			l := a.limits.For(tenant)
 			return patterns.MessageKeys(l.PatternIngesterTokenizableJSONDefault, l.PatternIngesterTokenizableJSONAppend, l.PatternIngesterTokenizableJSONSubtract)
@@ -251,12 +255,15 @@ func (a *App) newAPI() error {
 	}
 	a.api = api.New(a.set.API, api.Deps{
 		SavedQueries: saved, HasAlertmanager: a.hasAlertmanager,
-		Distributor: a.distributor, Querier: a.querier, Limits: a.limits, Memory: a.memory,
+		Distributor: pusher{a}, Querier: a.querier, Limits: a.limits, Memory: a.memory,
 		Flush: a.flush, Ready: a.ready, Services: a.states.All,
 		WriteConfig: a.cfg.WriteYAML, WriteValues: config.WriteValues, Ring: func() []api.RingMember { return api.RingMembers(a.ring) }, Forget: a.forget, Gossip: a.ring.GossipStatus,
 		AllTenants: a.newTenantLister().List, Patterns: find, Ruler: rules, Auth: a.auth, Tracer: a.tracer,
 		Deletes: a.deletes, DeletedLines: a.hidden.Count, Compactor: func() any { return a.compactor.Status() },
 		Tenants: func() []api.TenantReport {
+			if !a.writes() {
+				return api.TenantReports(nil, nil, a.limits)
+			}
 			return api.TenantReports(a.ingester.Streams(), a.distributor.Tenants(), a.limits)
 		}, Storage: a.storageReport, Disk: a.disk.Reports,
 		Shutdown: server.ShutdownMarker(a.set.Server.ShutdownMarker), ShutdownIngester: a.shutdownIngester, LogLevel: a.level, Build: a.build,
@@ -308,7 +315,10 @@ func (a *App) ready() error {
 	if a.states.All()["server"] == "Stopping" {
 		return errors.New("Application is stopping")
 	}
-	if err := cmp.Or(a.ingester.Ready(), a.ring.Ready()); err != nil {
+	if err := a.ring.Ready(); err != nil && !a.writes() {
+		return fmt.Errorf("Member not ready: %w", err)
+	}
+	if err := cmp.Or(a.sourcesReady(), a.ring.Ready()); err != nil {
 		return fmt.Errorf("Ingester not ready: %w", err)
 	}
 	if err := a.shipper.Ready(); err != nil {
@@ -338,12 +348,16 @@ func (a *App) Run(ctx context.Context) error {
 	a.readDeletes(ctx)
 	parts.Start("deletes", server.IfAny(a.deletes != nil, a.deletes.Run))
 	parts.Start("shipper", a.runIndex)
-	parts.Start("ingester", a.ingester.Run)
-	parts.Start("distributor", a.distributor.Run)
-	parts.Start("compactor", a.compactor.Run)
-	parts.Start("notifier", a.notifiers.Run)
-	parts.Start("remote write", a.runRemoteWrite)
-	parts.Start("ruler", a.ruler.Run)
+	if a.writes() {
+		parts.Start("ingester", a.ingester.Run)
+		parts.Start("distributor", a.distributor.Run)
+	}
+	if a.runsJobs() {
+		parts.Start("compactor", a.compactor.Run)
+		parts.Start("notifier", a.notifiers.Run)
+		parts.Start("remote write", a.runRemoteWrite)
+		parts.Start("ruler", a.ruler.Run)
+	}
 	parts.Start("patterns", server.IfAny(a.patterns != nil, a.patterns.Run))
 	parts.Start("rpc", func(ctx context.Context) error { return a.rpcServer.Serve(ctx, calls) })
 	parts.Start("authentication", server.IfAny(a.auth != nil, a.runAuth))
@@ -369,7 +383,7 @@ func (a *App) Run(ctx context.Context) error {
 	err = parts.Stop("server", "authentication")
 	a.tasks.End() // no request starts a task any more
 	err = errors.Join(err, parts.Stop("ruler", "remote write", "notifier", "patterns", "compactor", "ingester", "distributor", "shipper"))
-	if a.ingester.HasUnflushed() {
+	if a.writes() && a.ingester.HasUnflushed() {
 		a.ring.StayListed()
 	}
 	err = errors.Join(err, parts.Stop("ring", "rpc", "peers", "deletes", "caches", "limits", "disk", "tracing"))

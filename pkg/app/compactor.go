@@ -48,7 +48,7 @@ func (a *App) newCompactor() error {
 		Limits: a.limits, Deletes: a.deletes,
 		UploadIndexes: a.uploadIndexes,
 		AfterPass:     skipIndexes,
-		Owner:         a.ownsCompaction, Alone: func() bool { return len(a.members.List(cluster.Everybody)) == 0 }, Flush: a.flushMembers, Disk: a.chunkDisk,
+		Owner:         a.ownsCompaction, Alone: func() bool { return len(a.members.List(cluster.Everybody))+len(a.members.List(cluster.Backends)) == 0 }, Flush: a.flushMembers, Disk: a.chunkDisk,
 		Logger: a.logger.With("component", "compactor"), Registerer: a.registry,
 	})
 	return err
@@ -78,12 +78,15 @@ var compactorToken = ring.Token("", 0)
 // ownsCompaction reports whether the ring elects this member as the leader of compaction. The lock in the bucket
 // decides in the end.
 func (a *App) ownsCompaction() bool {
-	owner, ok := a.ring.Owner(compactorToken)
-	return ok && owner.ID == a.ring.Self().ID
+	owner, ok := a.ring.JobOwner(compactorToken)
+	return ok && owner.Self
 }
 
 // flushNow flushes the chunks in memory and uploads the index.
 func (a *App) flushNow(ctx context.Context) error {
+	if !a.writes() {
+		return nil
+	}
 	return errors.Join(a.ingester.FlushWait(ctx), a.shipper.Flush(ctx))
 }
 

@@ -23,7 +23,7 @@ func (a *App) broadcastDelete(message []byte) {
 	if !a.set.Clustered || a.members == nil {
 		return
 	}
-	for _, other := range callDeletesChanged.Ask(context.Background(), a.members, cluster.Answering, message) {
+	for _, other := range callDeletesChanged.Ask(context.Background(), a.members, cluster.Reachable, message) {
 		if other.Err != nil {
 			a.logger.Debug("cannot notify peer of a delete request", "member", other.Member.ID, "err", other.Err)
 		}

@@ -50,9 +50,12 @@ func (a *App) newDisk() error {
 // lastingUsage returns the used bytes and the size of the volume of a directory, for retention by size. Caches and the
 // write-ahead log do not count: both shrink by themselves when the volume fills, so no line is deleted for their sake.
 func (a *App) lastingUsage(dir string) (used, size int64, err error) {
-	logs := a.ingester.LogBytes()
+	var logs int64
+	if a.writes() {
+		logs = a.ingester.LogBytes()
+	}
 	used, cached, size, err := a.disk.Space(dir)
-	if wal := a.set.Ingester.WALDir; wal != "" && a.disk.SameVolume(dir, wal) {
+	if wal := a.set.Ingester.WALDir; wal != "" && a.writes() && a.disk.SameVolume(dir, wal) {
 		used -= max(logs, a.ingester.LogBytes())
 	}
 	return max(used-cached, 0), size, err

@@ -30,7 +30,7 @@ var indexFileCodec = cluster.Codec[shipper.Transferred]{
 // listRemoteQueries returns the answers of the other members that are reachable.
 func (a *App) listRemoteQueries(ctx context.Context, req []byte) [][]byte {
 	var out [][]byte
-	for _, other := range callRunning.Ask(ctx, a.members, cluster.Answering, req) {
+	for _, other := range callRunning.Ask(ctx, a.members, cluster.Reachable, req) {
 		if other.Err != nil {
 			a.logger.Warn("cannot list the running queries of a peer", slog.String("member", other.Member.ID), slog.Any("err", other.Err))
 			continue
@@ -42,7 +42,7 @@ func (a *App) listRemoteQueries(ctx context.Context, req []byte) [][]byte {
 
 // notifyIndexChanged makes the other members look for index files that this one has uploaded.
 func (a *App) notifyIndexChanged() {
-	for _, other := range callIndexChanged.Ask(context.Background(), a.members, cluster.Answering, cluster.None{}) {
+	for _, other := range callIndexChanged.Ask(context.Background(), a.members, cluster.Reachable, cluster.None{}) {
 		if other.Err != nil {
 			a.logger.Debug("cannot notify peer of new index files", "member", other.Member.ID, "err", other.Err)
 		}

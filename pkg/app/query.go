@@ -11,7 +11,6 @@ import (
 	"logstore/pkg/config"
 	"logstore/pkg/logql"
 	"logstore/pkg/model"
-	"logstore/pkg/push/writeapi"
 	"logstore/pkg/querier"
 	"logstore/pkg/querier/fanout"
 )
@@ -29,9 +28,13 @@ func (a *App) newQuerier() error {
 	if a.deletes != nil {
 		generation = a.deletes.Generation
 	}
-	written := &fanout.DataVersions{Log: a.changes, Members: a.members, Ledger: a.ledger, Ready: a.ingester.Ready} // writes of the replay are not counted
-	written.Serve(a.rpcServer)
-	pushes := &fanout.Tailer{Own: func(fn func(string, []writeapi.Stream)) func() { return a.ingester.Observe(fn) }}
+	written := &fanout.DataVersions{Log: a.changes, Members: a.members, Ledger: a.ledger, Ready: a.sourcesReady} // writes of the replay are not counted
+	if a.writes() {
+		written.Serve(a.rpcServer)
+	} else {
+		written.Log = nil
+	}
+	pushes := &fanout.Tailer{Own: a.observe}
 	if a.set.Clustered {
 		pushes.Members, pushes.Ledger = a.members, a.ledger
 	}
@@ -76,13 +79,17 @@ func (a *App) queryPeers() querier.Peers {
 	if !a.set.Clustered {
 		return querier.Peers{}
 	}
+	var recent logql.Queryable
+	if a.writes() {
+		recent = a.ingester
+	}
 	return querier.Peers{
 		Self: a.ring.Self().Addr,
-		List: func() []string { return a.members.Addrs(cluster.Quick) }, Asked: a.queriedMembers,
+		List: func() []string { return a.members.Addrs(cluster.Readers) }, Asked: a.queriedMembers,
 		Call: func(ctx context.Context, member string, req []byte) ([]byte, error) {
 			return a.peers.Call(ctx, member, callPart.Name, req)
 		},
-		Recent: a.ingester, Stored: a.store, Copies: a.set.Copies,
+		Recent: recent, Stored: a.store, Copies: a.set.Copies,
 		TSDB: func(at int64) bool {
 			p := a.cfg.Schema.At(time.Unix(0, at))
 			return p != nil && p.Store == config.StoreTSDB

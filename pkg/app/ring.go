@@ -61,7 +61,7 @@ func (a *App) memberName(host string) string {
 func (a *App) activate(ctx context.Context) {
 	ticker := time.NewTicker(20 * time.Millisecond)
 	defer ticker.Stop()
-	for a.ingester.Ready() != nil {
+	for a.sourcesReady() != nil {
 		select {
 		case <-ticker.C:
 		case <-ctx.Done():

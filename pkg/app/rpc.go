@@ -56,6 +56,7 @@ func (a *App) newRPC() error {
 	a.peers.OnBack(a.peerUp)
 	a.members = cluster.New(a.ring, a.peers, a.logger.With("component", "cluster"))
 	a.newLedger()
+	a.serveNotifications()
 	return nil
 }
 
@@ -74,15 +75,19 @@ func (a *App) recentLogs() logql.Queryable {
 	if !a.set.Clustered {
 		return a.ingester
 	}
+	var own logql.Queryable
+	if a.writes() {
+		own = a.ingester
+	}
 	return fanout.NewMembers(fanout.MembersDeps{
-		Readable: a.ring.Readable, Own: a.ingester, PeerState: a.peers.PeerState, Ledger: a.ledger,
+		Readable: a.ring.Readable, Own: own, PeerState: a.peers.PeerState, Ledger: a.ledger,
 		Remote:   func(m ring.Member) logql.Queryable { return a.peers.RemoteQuerier(m.Addr, a.store.Chunk) },
 		Describe: func(b *chunk.Batch, size int) skipindex.Block { return a.store.SkipIndexes().DescribeBlock(b, size) },
 		Logger:   a.logger.With("component", "querier"), Registerer: a.registry,
 	})
 }
 
-// serveMembers registers the handlers for calls of other members.
+// serveMembers registers the handlers for the calls that other members make to a member with lines.
 func (a *App) serveMembers() {
 	a.rpcServer.HandlePush(a.ingester.Push)
 	a.rpcServer.HandleTransfer(a.ingester.TransferIn)
@@ -91,15 +96,19 @@ func (a *App) serveMembers() {
 		Queryable: fanout.Union(a.ingester, a.store.Over(a.shipper.Own())),
 		Uploaded:  a.shipper.Closing,
 	})
-	a.rpcServer.HandleObserve(func(fn func(string, []writeapi.Stream)) func() { return a.ingester.Observe(fn) })
+	a.rpcServer.HandleObserve(a.observe)
 	callIndexFile.Serve(a.rpcServer, func(_ context.Context, file shipper.Transferred) (cluster.None, error) {
 		return cluster.None{}, a.shipper.TransferIn(file)
 	})
 	callUploadIndex.Serve(a.rpcServer, a.uploadIndex)
-	callDeletesChanged.Serve(a.rpcServer, a.onDeleteBroadcast)
 	callFlush.Serve(a.rpcServer, func(ctx context.Context, _ cluster.None) (cluster.None, error) {
 		return cluster.None{}, a.flushNow(ctx)
 	})
+}
+
+// serveNotifications registers the handlers for the notifications that all members get.
+func (a *App) serveNotifications() {
+	callDeletesChanged.Serve(a.rpcServer, a.onDeleteBroadcast)
 	callIndexChanged.Serve(a.rpcServer, func(context.Context, cluster.None) (cluster.None, error) {
 		a.store.SkipIndexes().ListAgain()
 		a.shipper.Refresh()

@@ -20,7 +20,7 @@ func (a *App) newRuler() error {
 		return a.set.AlertmanagerOf(tenant, a.limits.For(tenant))
 	}, a.registry, a.logger.With("component", "notifier"))
 	deps := ruler.ClusterDeps{
-		Members: a.members, Server: a.rpcServer, Tasks: a.tasks, Ready: func() error { return a.ingester.Ready() }, RingChanged: a.ring.Changed,
+		Members: a.members, Server: a.rpcServer, Tasks: a.tasks, Ready: a.sourcesReady, RingChanged: a.ring.Changed,
 		Ruler: ruler.Deps{
 			Store: store, State: state, Query: a.querier.QueryRule, Logs: a.querier.QueryRuleLines, Notify: a.notify, Record: a.record,
 			Owns: func(tenant, namespace, group string) bool {

@@ -13,8 +13,8 @@ func (a *App) saveSchemaHistory(ctx context.Context) {
 	tick := time.NewTicker(5 * time.Second)
 	defer tick.Stop()
 	for {
-		if a.ingester.Ready() == nil {
-			if oldest := a.oldestDay(ctx); len(a.ingester.Streams()) > 0 || !oldest.IsZero() {
+		if a.sourcesReady() == nil {
+			if oldest := a.oldestDay(ctx); len(a.streamsInMemory()) > 0 || !oldest.IsZero() {
 				a.saveSchemaHistoryNow(oldest)
 				return
 			}
@@ -22,7 +22,7 @@ func (a *App) saveSchemaHistory(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			// A process that ends soon may have stored logs, too.
-			if len(a.ingester.Streams()) > 0 {
+			if len(a.streamsInMemory()) > 0 {
 				a.saveSchemaHistoryNow(time.Time{})
 			}
 			return

@@ -24,6 +24,9 @@ func (s *stopRequest) send() { s.once.Do(func() { close(s.c) }) }
 // memory, deletes the tokens, so that the next start takes new ones, and ends the process. It returns before the
 // process has ended.
 func (a *App) shutdownIngester(ctx context.Context, flush, deleteTokens, terminate bool) error {
+	if !a.writes() {
+		return a.errNoIngester()
+	}
 	if !a.ingester.StopPushes() {
 		return fmt.Errorf("%w: the ingester is not running", writeapi.ErrUnavailable)
 	}

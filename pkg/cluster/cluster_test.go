@@ -23,6 +23,7 @@ import (
 // testRing is a ring whose members do not change.
 type testRing []ring.Member
 
+func (r testRing) Tokenless() []ring.Member                 { return nil }
 func (r testRing) Readable(dst []ring.Member) []ring.Member { return append(dst, r...) }
 func (r testRing) Changed() <-chan struct{}                 { return nil }
 

@@ -15,6 +15,8 @@ import (
 type Ring interface {
 	// Readable appends all members that have not left, the own one among them.
 	Readable(dst []ring.Member) []ring.Member
+	// Tokenless returns the members that hold no lines.
+	Tokenless() []ring.Member
 	// Changed returns a channel that is closed at the next change.
 	Changed() <-chan struct{}
 }
@@ -35,7 +37,7 @@ func New(r Ring, pool *rpc.Pool, log *slog.Logger) *Members {
 	return &Members{ring: r, pool: pool, log: log}
 }
 
-// Selector selects which of the other members are called.
+// Selector selects which of the other members are called. The first four select only members that hold lines.
 type Selector uint8
 
 const (
@@ -47,12 +49,24 @@ const (
 	Answering
 	// Quick selects those that are healthy in the ring and answer in time: for work that any member can do.
 	Quick
+	// Processes selects all members, with or without lines, whether they answer or not.
+	Processes
+	// Reachable is Answering for all members, with or without lines: for notifications.
+	Reachable
+	// Backends is Living for the members that run compactor and ruler.
+	Backends
+	// Readers is Quick for the members that execute parts of queries.
+	Readers
 )
 
 // List returns the selected members.
 func (m *Members) List(who Selector) []ring.Member {
 	var out []ring.Member
-	for _, other := range m.ring.Readable(nil) {
+	all := m.ring.Readable(nil)
+	if who >= Processes {
+		all = append(all, m.ring.Tokenless()...)
+	}
+	for _, other := range all {
 		if !other.Self && strings.Contains(other.Addr, ":") && m.selected(who, &other) {
 			out = append(out, other)
 		}
@@ -64,7 +78,11 @@ func (m *Members) selected(who Selector, other *ring.Member) bool {
 	switch who {
 	case Living:
 		return other.Healthy
-	case Answering:
+	case Backends:
+		return other.Healthy && other.Roles.Has(ring.Backend)
+	case Readers:
+		return other.Roles.Has(ring.Read) && m.selected(Quick, other)
+	case Answering, Reachable:
 		return m.pool.Health(other.Addr) != rpc.Unavailable
 	case Quick:
 		return other.Healthy && m.pool.Health(other.Addr) == rpc.Healthy

@@ -19,6 +19,7 @@ const (
 // are set. So each block can be used without the others.
 type Config struct {
 	Target              string          `loki:"target" default:"all"`
+	LegacyReadTarget    bool            `loki:"legacy_read_target"`
 	AuthEnabled         bool            `loki:"auth_enabled"`
 	ShutdownDelay       time.Duration   `loki:"shutdown_delay"`
 	HTTPPrefix          string          `loki:"http_prefix"`

@@ -125,7 +125,7 @@ func TestConvertEveryKey(t *testing.T) {
 func TestConvertOldNames(t *testing.T) {
 	c := convert(t, `# mine
 http_prefix: /p # why
-target: read,write
+target: querier,ingester
 common: {ring: {kvstore: {store: consul}}}
 memberlist: {join_members: [a]}
 chunk_store_config:

@@ -45,7 +45,8 @@ func TestBadCommandLines(t *testing.T) {
 		_, err := Load(args, noEnv)
 		require.EqualError(t, err, want)
 	}
-	f(`flag -target: target: the target "read" is not supported, only all: each member does everything; start as many equal members as you need`, "-target=read")
+	f(`flag -target: target: the target "querier" is not supported, only all, read, write and backend: `+
+		`write replaces distributors and ingesters, read queriers and frontends, backend compactor and ruler`, "-target=read,querier")
 	f("unknown flag -server.http-listen-prot, did you mean -server.http-listen-port?", "-server.http-listen-prot=1")
 	f("unknown flag -zzzzzzzzzz, see -help", "-zzzzzzzzzz")
 	f(`unexpected argument "extra": only flags are allowed, see -help`, "-log.level=info", "extra")

@@ -8,6 +8,7 @@ import (
 
 	"logstore/internal/blocks"
 	"logstore/pkg/model/tenant"
+	"logstore/pkg/ring"
 )
 
 // unsupported returns an error for a value that must not be ignored: without the feature that it selects, the store would
@@ -15,7 +16,8 @@ import (
 func unsupported(path, value string) error {
 	switch {
 	case path == "target":
-		return refuseTarget(value)
+		_, err := ring.ParseRoles(value)
+		return err
 	case strings.HasSuffix(path, "kvstore.store"):
 		return refuseRing(value)
 	case strings.HasSuffix(path, "_shipper.mode"):
@@ -63,16 +65,6 @@ var unsupportedStores = []string{
 var unsupportedCommonStores = []string{
 	"common.storage.swift.container_name", "common.storage.bos.bucket_name", "common.storage.cos.bucketnames",
 	"common.storage.alibabacloud.bucket",
-}
-
-func refuseTarget(value string) error {
-	for target := range strings.SplitSeq(value, ",") {
-		if strings.TrimSpace(target) != "all" {
-			return fmt.Errorf("the target %q is not supported, only all: each member does everything; "+
-				"start as many equal members as you need", value)
-		}
-	}
-	return nil
 }
 
 func refuseRing(value string) error {

@@ -22,6 +22,8 @@ type Config struct {
 	// be empty.
 	HTTPAddr, Zone, Build string
 
+	// Roles are the jobs of the member. Without Write it has no tokens, and needs Gossip.
+	Roles Roles
 	// ReplicationFactor is the number of replicas of a stream. With ZoneAware they are in different zones as far as
 	// possible; members in ExcludedZones accept no pushes.
 	ReplicationFactor int
@@ -142,6 +144,8 @@ func (c Config) Validate() error {
 		return fmt.Errorf("replication_factor must be above 0, not %d", c.ReplicationFactor)
 	case c.NumTokens < 1 || c.NumTokens > maxTokens:
 		return fmt.Errorf("num_tokens must be from 1 to %d, not %d", maxTokens, c.NumTokens)
+	case c.Gossip == nil && !c.Roles.Has(Write):
+		return fmt.Errorf("a member with the target %s needs others that take pushes: set memberlist.join_members", c.Roles)
 	case c.Gossip == nil:
 		return nil
 	case c.HeartbeatPeriod <= 0:

@@ -8,9 +8,10 @@
 //   - token: a position on the ring. Token derives it from a tenant and the hash of a stream.
 //   - replica set: the members that store the streams of a token.
 //
-// Every member is distributor, ingester, ruler and compactor at once. So there is one ring of members with one life
-// cycle. Loki has a ring for each of these four; here they are four names for the same ring. Without gossip the ring
-// has one member, this process, which owns everything.
+// There is one ring of members with one life cycle, where Loki has a ring for each component. A member has all roles
+// unless its target names some (roles.go). Only members that accept pushes have tokens and the life cycle below; the
+// others are mere gossip nodes (tokenless.go). Without gossip the ring has one member, this process, which owns
+// everything.
 //
 // # Life cycle
 //

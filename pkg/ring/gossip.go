@@ -2,7 +2,6 @@ package ring
 
 import (
 	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -87,7 +86,7 @@ func (g *gossip) config(transport memberlist.Transport, ip net.IP, port int) *me
 	if c.Name == "" {
 		c.Name = g.ring.cfg.ID
 	}
-	if g.cfg.RandomizeNodeName {
+	if g.cfg.RandomizeNodeName || g.ring.isTokenless() { // A dead node would keep the name from its successor.
 		c.Name += "-" + strconv.FormatUint(g.ring.incarnation, 36)
 	}
 	c.Transport = transport
@@ -107,23 +106,6 @@ func (g *gossip) config(transport memberlist.Transport, ip net.IP, port int) *me
 	c.Delegate, c.Events, c.Alive = g, g, g
 	c.LogOutput = logWriter{g.log}
 	return c
-}
-
-// metaMagic is the prefix of the metadata of a node of this ring.
-const metaMagic = stateMagic
-
-// NodeMeta returns metadata that identify the member of the node.
-func (g *gossip) NodeMeta(limit int) []byte {
-	b := binary.LittleEndian.AppendUint64([]byte(metaMagic), g.ring.incarnation)
-	return append(b, g.ring.cfg.ID[:min(len(g.ring.cfg.ID), limit-len(b))]...)
-}
-
-// incarnationOf returns the incarnation of the process that a node belongs to.
-func incarnationOf(meta []byte) (uint64, bool) {
-	if len(meta) < len(metaMagic)+8 || string(meta[:len(metaMagic)]) != metaMagic {
-		return 0, false
-	}
-	return binary.LittleEndian.Uint64(meta[len(metaMagic):]), true
 }
 
 // NotifyAlive rejects nodes of other programs, which could join if labels are not checked.

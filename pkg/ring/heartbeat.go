@@ -28,6 +28,7 @@ func (r *Ring) runHeartbeat(ctx context.Context) error {
 			now := time.Now()
 			r.examine(now, now.Sub(last)-tick)
 			r.checkReplication(now)
+			r.checkJobRunners(now)
 			last = now
 		case <-r.dirty:
 			begin := time.Now()
@@ -62,7 +63,7 @@ func (r *Ring) contest(ctx context.Context, rival memberEntry) error {
 func (r *Ring) examine(now time.Time, asleep time.Duration) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	changed, alone := false, r.gossip.alone()
+	changed, alone := false, !r.mayForget(now)
 	for id, e := range r.state {
 		w := r.watch[id]
 		if w == nil {
@@ -121,7 +122,7 @@ func (r *Ring) checkReplication(now time.Time) {
 	defer r.mu.Unlock()
 	writers := r.snapshot.Load().writers
 	switch {
-	case r.self.Body.State != Active || writers >= r.cfg.ReplicationFactor:
+	case r.self.Body.State != Active || r.isTokenless() || writers >= r.cfg.ReplicationFactor:
 		if r.fewLogged && writers >= r.cfg.ReplicationFactor {
 			r.log.Info("enough members for replication_factor again", "members", writers, "replication_factor", r.cfg.ReplicationFactor)
 		}

@@ -34,7 +34,9 @@ func (r *Ring) runLifecycler(ctx context.Context) error {
 	go func() { kept <- r.runHeartbeat(run) }()
 	var wg sync.WaitGroup
 	wg.Go(func() { r.gossip.rejoin(run) })
-	wg.Go(func() { r.rebalance(run) })
+	if !r.isTokenless() {
+		wg.Go(func() { r.rebalance(run) })
+	}
 	entered := make(chan error, 1)
 	enter, abandon := context.WithCancel(ctx)
 	go func() { entered <- r.enter(enter) }()
@@ -70,6 +72,9 @@ func (r *Ring) attend(ctx context.Context, entered, kept <-chan error) error {
 func (r *Ring) enter(ctx context.Context) error {
 	if err := r.gossip.join(ctx); err != nil {
 		return err
+	}
+	if r.isTokenless() {
+		return r.enterTokenless(ctx)
 	}
 	if err := r.claim(ctx); err != nil {
 		return err
@@ -238,6 +243,10 @@ func (r *Ring) before() int {
 // unregister announces that the member has left, and waits until gossip has propagated that.
 func (r *Ring) unregister() {
 	r.Leave()
+	if r.isTokenless() {
+		r.gossip.leave()
+		return
+	}
 	r.mu.Lock()
 	holding := r.holding
 	r.mu.Unlock()

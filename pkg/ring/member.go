@@ -33,6 +33,8 @@ type Member struct {
 	// availability zone, Version that of its program. HTTPAddr, Zone and Version may be empty.
 	ID, Addr, HTTPAddr, Zone, Version string
 	State                             State
+	// Roles are the jobs of the member. A member that gossip does not find alive counts as having all.
+	Roles Roles
 	// Healthy is set if the member has sent a heartbeat recently, and gossip does not count it as dead. It is always
 	// set for this process.
 	Healthy bool

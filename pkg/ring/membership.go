@@ -23,7 +23,7 @@ func (r *Ring) receive(entries []memberEntry) (news []memberEntry) {
 	defer r.mu.Unlock()
 	visible := false
 	for _, e := range entries {
-		if e.ID == r.cfg.ID {
+		if r.isOwn(e.ID) {
 			r.receiveOwnLocked(e)
 			continue
 		}
@@ -166,7 +166,7 @@ func (r *Ring) forgetLocked(e memberEntry) {
 
 // healthyLocked reports whether a member is healthy as seen by this one.
 func (r *Ring) healthyLocked(e memberEntry, now time.Time) bool {
-	if e.ID == r.cfg.ID {
+	if r.isOwn(e.ID) {
 		return true
 	}
 	if r.gossip.isDead(e.Body.Incarnation) {
@@ -184,8 +184,9 @@ func (r *Ring) memberLocked(e memberEntry, now time.Time) Member {
 	b := e.Body
 	m := Member{
 		ID: e.ID, Addr: b.Addr, HTTPAddr: b.HTTPAddr, Zone: b.Zone, Version: b.Build, State: b.State, Tokens: b.Tokens,
-		Registered: time.UnixMilli(int64(b.Registered)), Self: e.ID == r.cfg.ID, Heartbeat: now,
+		Registered: time.UnixMilli(int64(b.Registered)), Self: r.isOwn(e.ID), Heartbeat: now,
 		Healthy: r.healthyLocked(e, now),
+		Roles:   r.gossip.rolesOf(b.Incarnation),
 	}
 	if w := r.watch[e.ID]; w != nil && !m.Self {
 		m.Heartbeat = w.seen
@@ -194,21 +195,23 @@ func (r *Ring) memberLocked(e memberEntry, now time.Time) Member {
 }
 
 // membersLocked returns the members that have not left, and those that have left and still have a tombstone. This
-// member is included even if it was not announced yet.
+// member, if it has the role Write, is included even if it was not announced yet.
 func (r *Ring) membersLocked(now time.Time) (members, left []Member) {
-	add := func(e memberEntry) {
-		if m := r.memberLocked(e, now); m.State == Left {
+	add := func(m Member) {
+		if m.State == Left {
 			left = append(left, m)
 		} else {
 			members = append(members, m)
 		}
 	}
 	for _, e := range r.state.entries() {
-		if e.Body.Version > 0 && e.ID != r.cfg.ID {
-			add(e)
+		if e.Body.Version > 0 && !r.isOwn(e.ID) {
+			add(r.memberLocked(e, now))
 		}
 	}
-	add(r.self)
+	if !r.isTokenless() {
+		add(r.selfLocked(now))
+	}
 	slices.SortFunc(members, byID)
 	slices.SortFunc(left, byID)
 	return members, left
@@ -223,7 +226,7 @@ func (r *Ring) publishLocked() {
 	r.gone = false
 	r.snapshot.Store(newSnapshot(members, left, snapshotConfig{
 		factor: r.cfg.ReplicationFactor, zoneAware: r.cfg.ZoneAware, excluded: r.cfg.ExcludedZones, alone: r.gossip == nil,
-	}))
+	}).setJobRunners(r.tokenlessLocked(time.Now())))
 	close(r.changed)
 	r.changed = make(chan struct{})
 }

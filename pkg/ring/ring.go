@@ -31,6 +31,7 @@ type Ring struct {
 	holds       func(addr string) bool
 	metrics     *metrics
 	incarnation uint64
+	meta        []byte   // of the gossip node
 	keptOnDisk  []uint32 // the tokens of the last run
 	gossip      *gossip  // nil: single member
 	dirty       chan struct{}
@@ -51,6 +52,7 @@ type Ring struct {
 	watch     map[string]*watched
 	few       time.Time // since when there are fewer members than replicas; zero: there are enough
 	fewLogged bool
+	jobless   time.Time     // since when no member takes jobs; zero: one does
 	changed   chan struct{} // closed when the snapshot changes
 	gone      bool          // a member has left since the last snapshot
 	// savedMembers and savedLabel are the other members and the cluster label in the file.
@@ -71,11 +73,17 @@ type Deps struct {
 	Holds func(addr string) bool
 }
 
+// incarnationRandomBits is the number of random bits that follow the time in an incarnation.
+const incarnationRandomBits = 20
+
 // New returns the ring of a process in state PENDING. It starts and announces nothing: Run does. With gossip it
 // resolves the members to join, for at most a few seconds, to determine the address to advertise to them.
 func New(cfg Config, deps Deps) (*Ring, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("cannot make the ring: %w", err)
+	}
+	if !cfg.Roles.Has(Write) {
+		cfg.TokensFile, cfg.MembersFile, cfg.MinReady = "", "", 0
 	}
 	r := &Ring{
 		cfg: cfg, log: deps.Log, lost: deps.Lost, holds: deps.Holds, dirty: make(chan struct{}, 1), activated: make(chan struct{}), contested: make(chan memberEntry, 1),
@@ -86,7 +94,7 @@ func New(cfg Config, deps Deps) (*Ring, error) {
 	}
 	r.activate = sync.OnceFunc(func() { close(r.activated) })
 	now := time.Now()
-	r.incarnation = uint64(now.UnixMilli())<<20 | newRand().Uint64N(1<<20)
+	r.incarnation = uint64(now.UnixMilli())<<incarnationRandomBits | newRand().Uint64N(1<<incarnationRandomBits)
 	tokens := loadTokens(cfg.TokensFile, r.log)
 	r.keptOnDisk = tokens
 	r.self = memberEntry{ID: cfg.ID, Body: memberDesc{
@@ -100,6 +108,10 @@ func New(cfg Config, deps Deps) (*Ring, error) {
 			return nil, err
 		}
 		r.setHost(r.gossip.host.String())
+		r.meta = appendMeta(&r.self, cfg.Roles)
+		if err := r.checkMeta(); err != nil {
+			return nil, err
+		}
 		r.loadMembers()
 	} else if len(tokens) == 0 {
 		r.self.Body.Tokens = generateTokens(nil, nil, cfg.NumTokens, newRand())
@@ -161,14 +173,14 @@ func (r *Ring) Rejoin() {
 func (r *Ring) Self() Member {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.memberLocked(r.self, time.Now())
+	return r.selfLocked(time.Now())
 }
 
-// Members returns all members that have not left, sorted by ID.
+// Members returns all members with tokens that have not left, sorted by ID.
 func (r *Ring) Members() []Member { return r.Readable(nil) }
 
 // Readable appends all members that a read must query to dst, sorted by ID: those in any state but LEFT, including this
-// one. One that is not Healthy will probably not answer; a read that misses no more than RF-1 of them is still
+// one if it has the role Write. One that is not Healthy will probably not answer; a read that misses no more than RF-1 of them is still
 // complete.
 func (r *Ring) Readable(dst []Member) []Member {
 	n := len(dst)
@@ -208,7 +220,7 @@ func (r *Ring) Walk(token uint32) iter.Seq[Member] {
 	}
 }
 
-// Owner returns the member that runs a job which must run only once; false if no member accepts work.
+// Owner returns the first replica of the streams of a token; false if no member accepts pushes.
 func (r *Ring) Owner(token uint32) (Member, bool) {
 	if m := r.snapshot.Load().owner(token); m != nil {
 		return *m, true
@@ -231,6 +243,9 @@ func (r *Ring) Ready() error {
 	if r.gossip == nil {
 		return nil
 	}
+	if r.isTokenless() && r.self.Body.State == Pending {
+		return errNoWriter
+	}
 	if s := r.self.Body.State; s != Active {
 		return fmt.Errorf("the member %s is %s in the ring", r.cfg.ID, s)
 	}
@@ -246,7 +261,7 @@ func (r *Ring) Forget(id string) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	e, ok := r.state[id]
-	if id == r.cfg.ID {
+	if r.isOwn(id) {
 		return fmt.Errorf("cannot forget %q: %w", id, ErrAlive)
 	}
 	if !ok || e.Body.Version == 0 || e.Body.State == Left {

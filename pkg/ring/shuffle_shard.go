@@ -13,10 +13,10 @@ func (r *Ring) OwnsShard(tenant, job string, size int) bool {
 	token := TokenOf(tenant + "\x00" + job)
 	share := r.shuffleShard(tenant, size)
 	if share == nil {
-		m, ok := r.Owner(token)
+		m, ok := r.JobOwner(token)
 		return ok && m.Self
 	}
-	for m := range r.Walk(token) {
+	for m := range r.jobOrder(token) {
 		if slices.Contains(share, m.ID) {
 			return m.Self
 		}
@@ -31,10 +31,8 @@ func (r *Ring) shuffleShard(tenant string, size int) []string {
 		return nil
 	}
 	var members []string
-	for _, m := range r.Members() {
-		if m.Writable() {
-			members = append(members, m.ID)
-		}
+	for _, m := range r.JobRunners() {
+		members = append(members, m.ID)
 	}
 	if size >= len(members) {
 		return nil

@@ -22,6 +22,11 @@ type snapshot struct {
 	writable  []bool    // of all
 	writers   int       // how many of them accept pushes
 	shares    []float64 // of the members: the part of the streams that each one owns
+	// tokenless are the members without the role Write. They are in no other list but jobRunners.
+	tokenless []Member
+	// jobRunners take jobs. jobsByHash is set if they are not the members that accept pushes.
+	jobRunners []Member
+	jobsByHash bool
 }
 
 // point is a token and the member, an index into all, that owns what lies between the token before and this one.

@@ -1,6 +1,7 @@
 package ring
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -94,7 +95,7 @@ func (r *Ring) GossipStatus() *GossipStatus {
 	r.mu.Unlock()
 	g.mu.Lock()
 	for incarnation, n := range g.alive {
-		s.Nodes = append(s.Nodes, GossipNode{Name: n.Name, Address: n.Address(), Member: member[incarnation], Alive: true})
+		s.Nodes = append(s.Nodes, GossipNode{Name: n.Name, Address: n.Address(), Member: cmp.Or(member[incarnation], parseMeta(n.Meta).ID), Alive: true})
 	}
 	for incarnation, d := range g.dead {
 		since := d.since.UTC()

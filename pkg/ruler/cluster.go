@@ -54,7 +54,7 @@ func NewCluster(cfg Config, deps ClusterDeps) (*Cluster, error) {
 		return nil, err
 	}
 	m.divergence = newDivergence(m.Fingerprints, func(ctx context.Context) []cluster.Answer[map[string]string] {
-		return callKnown.Ask(ctx, deps.Members, cluster.Answering, cluster.None{})
+		return callKnown.Ask(ctx, deps.Members, cluster.Backends, cluster.None{})
 	}, deps.Ruler.Registerer, deps.Ruler.Logger)
 	callStatus.Serve(deps.Server, func(ctx context.Context, _ cluster.None) ([]rules.GroupStatus, error) {
 		id, err := tenant.ID(ctx)
@@ -106,7 +106,7 @@ func (m *Cluster) Run(ctx context.Context) error {
 func (m *Cluster) notifyMembers() {
 	m.divergence.Changed()
 	m.deps.Tasks.Go(func(ctx context.Context) {
-		callChanged.Ask(ctx, m.deps.Members, cluster.Answering, cluster.None{})
+		callChanged.Ask(ctx, m.deps.Members, cluster.Reachable, cluster.None{})
 	})
 }
 
@@ -122,7 +122,7 @@ func (m *Cluster) AllStatus(ctx context.Context) ([]rules.GroupStatus, []string,
 		return nil, nil, err
 	}
 	groups, warnings := m.Status(id), m.RuleWarnings(id)
-	for _, other := range callStatus.Ask(ctx, m.deps.Members, cluster.Living, cluster.None{}) {
+	for _, other := range callStatus.Ask(ctx, m.deps.Members, cluster.Backends, cluster.None{}) {
 		if other.Err != nil {
 			warnings = append(warnings, fmt.Sprintf("member %s: %v", other.Member.ID, other.Err))
 			continue

@@ -4,10 +4,10 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync"
 	"time"
 
 	"logstore/internal/backoff"
-	"logstore/pkg/cluster"
 	"logstore/pkg/cluster/rpc"
 	"logstore/pkg/ring"
 )
@@ -82,36 +82,31 @@ func (l *Ledger) Announce(ctx context.Context, p Placement) {
 
 // announce tells the report to each peer that holds a lease, or waits for the end of the lease.
 func (l *Ledger) announce(ctx context.Context) {
-	cluster.Each(ctx, l.sync(), func(ctx context.Context, m ring.Member) error {
-		if m.Self {
-			return nil
-		}
-		l.mu.Lock()
-		leased := l.peerLocked(m.ID).leased
-		if leased.Before(l.leasesSince) {
-			leased = l.leasesSince
-		}
-		l.mu.Unlock()
-		ctx, cancel := context.WithDeadline(ctx, leased.Add(lease))
-		defer cancel()
-		for ctx.Err() == nil {
-			if err := l.deps.Peers.Ping(ctx, m.Addr); err == nil || errors.Is(err, rpc.ErrNotRunning) {
-				break
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	for _, to := range l.lessees() {
+		wg.Go(func() {
+			ctx, cancel := context.WithDeadline(ctx, to.leased.Add(lease))
+			defer cancel()
+			for ctx.Err() == nil {
+				if err := l.deps.Peers.Ping(ctx, to.addr); err == nil || errors.Is(err, rpc.ErrNotRunning) {
+					break
+				}
+				_ = backoff.Sleep(ctx, announceRetry) // the loop checks the context
 			}
-			_ = backoff.Sleep(ctx, announceRetry) // the loop checks the context
-		}
-		return nil
-	})
+		})
+	}
 }
 
 // tell sends the report to the peers that answer in time. The others get it with the next ping.
 func (l *Ledger) tell(ctx context.Context) {
-	cluster.Each(ctx, l.sync(), func(ctx context.Context, m ring.Member) error {
-		if m.Self || l.deps.Peers.Health(m.Addr) != rpc.Healthy {
-			return nil
+	var wg sync.WaitGroup
+	defer wg.Wait()
+	for _, to := range l.lessees() {
+		if l.deps.Peers.Health(to.addr) == rpc.Healthy {
+			wg.Go(func() { _ = l.deps.Peers.Ping(ctx, to.addr) }) // the next ping makes up for an error
 		}
-		return l.deps.Peers.Ping(ctx, m.Addr)
-	})
+	}
 }
 
 func (l *Ledger) exposureLocked(p Placement) *exposure {

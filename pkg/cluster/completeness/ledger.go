@@ -27,6 +27,8 @@ const (
 type Config struct {
 	// Self is the ID of this member.
 	Self string
+	// Tokenless is the address of this member if it holds no lines, else empty.
+	Tokenless string
 	// Factor is the replication factor.
 	Factor int
 	// Horizon is the time after which a running member has put a line, and its index rows, into the bucket.
@@ -53,8 +55,10 @@ type Peers interface {
 
 // Deps are the dependencies of a Ledger.
 type Deps struct {
-	// Members appends the members of the ring that have not left, this one among them.
+	// Members appends the members of the ring that have not left, this one among them if it holds lines.
 	Members func(dst []ring.Member) []ring.Member
+	// Tokenless returns the members that only read the lines of others; it may be nil.
+	Tokenless func() []ring.Member
 	// Changed returns a channel that is closed at the next change of the ring.
 	Changed func() <-chan struct{}
 	Peers   Peers
@@ -82,6 +86,8 @@ type Ledger struct {
 	members []ring.Member
 	// peers has what is known of other members, by ID.
 	peers map[string]*peer
+	// tokenless has the time at which this member last answered a ping of a member without lines, by its address.
+	tokenless map[string]time.Time
 	// departed has the members that have left the ring within the horizon, by ID.
 	departed map[string]departure
 	// own has the placements for which this member answers; version counts their changes.
@@ -124,6 +130,7 @@ func New(cfg Config, deps Deps) *Ledger {
 		deps:        deps,
 		started:     now,
 		peers:       map[string]*peer{},
+		tokenless:   map[string]time.Time{},
 		departed:    map[string]departure{},
 		own:         map[Key]*exposure{},
 		ended:       map[Key]endedPlacement{},
@@ -208,6 +215,7 @@ func (l *Ledger) sync() []ring.Member {
 	}
 	maps.DeleteFunc(l.departed, func(_ string, d departure) bool { return now.Sub(d.at) > l.cfg.Horizon })
 	maps.DeleteFunc(l.ended, func(_ Key, e endedPlacement) bool { return now.Sub(e.at) > longestRead })
+	maps.DeleteFunc(l.tokenless, func(_ string, leased time.Time) bool { return now.Sub(leased) > lease })
 	maps.DeleteFunc(l.peers, func(id string, p *peer) bool {
 		return now.Sub(p.observed) > lease && now.Sub(p.leased) > lease && !l.listedLocked(id)
 	})

@@ -28,6 +28,8 @@ type report struct {
 // message is the payload of a ping and of its answer. pkg/cluster/rpc/FORMAT.md describes it.
 type message struct {
 	report
+	// Tokenless is the address of a member that holds no lines. It acknowledges no write, so its report is ignored.
+	Tokenless string `json:"tokenless,omitempty"`
 	// Dead has the current reports of dead members, and Departed the members that have left the ring. Only answers
 	// have them.
 	Dead     []deadReport     `json:"dead,omitempty"`
@@ -101,7 +103,7 @@ var _ rpc.Witness = (*Ledger)(nil)
 func (l *Ledger) Question() []byte {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return encode(&message{report: l.reportLocked()})
+	return encode(&message{report: l.reportLocked(), Tokenless: l.cfg.Tokenless})
 }
 
 // Answer takes the report of the member that pings, and returns the payload of the answer, which is a lease.
@@ -111,12 +113,14 @@ func (l *Ledger) Answer(question []byte) []byte {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	now := time.Now()
-	if valid {
+	if valid && theirs.Tokenless != "" {
+		l.tokenless[theirs.Tokenless] = now
+	} else if valid {
 		p := l.peerLocked(theirs.ID)
 		p.leased = now
 		l.offerLocked(p, &theirs.report, now)
 	}
-	m := message{report: l.reportLocked()}
+	m := message{report: l.reportLocked(), Tokenless: l.cfg.Tokenless}
 	for id, p := range l.peers {
 		if p.dead && p.current(now) && l.listedLocked(id) {
 			m.Dead = append(m.Dead, deadReport{report: p.report, Age: now.Sub(p.observed)})
@@ -146,6 +150,9 @@ func (l *Ledger) Answered(addr string, asked time.Time, hints uint64, answer []b
 		for _, id := range l.atLocked(addr) {
 			l.answeredLocked(&report{ID: id, Hinted: hints > 0}, asked, now)
 		}
+		return
+	}
+	if m.Tokenless != "" {
 		return
 	}
 	l.answeredLocked(&m.report, asked, now)

@@ -54,9 +54,9 @@ func (r *Read) Miss(ctx context.Context, m *ring.Member, err error) (incomplete 
 }
 
 // Asks reports the members that the read asks. A member that is still looking for the others has only itself to ask,
-// and does not know whom it misses.
+// or nobody, and does not know whom it misses.
 func (r *Read) Asks(members []ring.Member) {
-	if len(members) == 1 && members[0].State == ring.Pending {
+	if len(members) == 0 || len(members) == 1 && members[0].State == ring.Pending {
 		finding{unreplicated: true}.record(r.fetches)
 	}
 }

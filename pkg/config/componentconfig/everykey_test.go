@@ -142,7 +142,7 @@ func documentsFor(t *testing.T, path string) (docs []map[string]any) {
 // others are values for keys that only accept certain ones, by the end of the key. Keys with nil are not tested, because
 // only one value is allowed.
 var others = map[string]any{
-	"target": nil, "_shipper.mode": nil, "delete_request_store_db_type": nil, "signature_version": nil,
+	"target": nil, "legacy_read_target": nil, "_shipper.mode": nil, "delete_request_store_db_type": nil, "signature_version": nil,
 	"compactor.shared_store_key_prefix":    nil, // it must match the index
 	"schema_config.configs":                nil, // its keys are tested
 	"kvstore.store":                        "memberlist",

@@ -7,6 +7,7 @@ import (
 	"logstore/pkg/format/compress"
 	"logstore/pkg/ingester"
 	"logstore/pkg/patterns"
+	"logstore/pkg/ring"
 )
 
 // ingester builds the settings of the write path: distributor, ingester and patterns.
@@ -15,7 +16,8 @@ func (m *builder) ingester() {
 	if periods := m.cfg.Schema.Configs; len(periods) > 0 {
 		d.Oldest = periods[0].From
 	}
-	if m.Clustered {
+	writes := m.Ring.Roles.Has(ring.Write)
+	if m.Clustered && writes {
 		d.ReplicationFactor, d.RemoteTimeout = m.Copies, m.cfg.IngesterClient.RemoteTimeout
 		d.HintsDir, d.IsolatedFor = filepath.Join(m.cfg.Ingester.WAL.Dir, "owed"), m.cfg.Logstore.PushesAloneFor
 		d.SplitFrom = m.cfg.Logstore.SplitStreamsFrom
@@ -37,7 +39,7 @@ func (m *builder) ingester() {
 	// Without a WAL, entries that are not flushed would be lost. In a cluster, entries that are only in the WAL of a stopped
 	// member would be missing until it returns, which it may never do.
 	c.FlushOnShutdown = in.WAL.FlushOnShutdown || !in.WAL.Enabled || m.Clustered
-	if in.WAL.Enabled {
+	if in.WAL.Enabled && writes {
 		c.WALDir = in.WAL.Dir
 	}
 	m.Ingester = c

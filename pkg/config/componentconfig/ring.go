@@ -49,10 +49,28 @@ func (m *builder) ring() {
 		c.MembersFile = filepath.Join(m.cfg.Common.PathPrefix, "members")
 		c.Gossip = m.gossip()
 	}
+	c.Roles = m.roles()
 	m.Ring = c
 	m.check("ingester.lifecycler.address", hostOf(life.Address))
-	m.check("ingester.lifecycler", c.Validate())
+	if c.Roles.Has(ring.Write) || m.Clustered {
+		m.check("ingester.lifecycler", c.Validate())
+	} else {
+		m.check("target", c.Validate())
+	}
 	m.rpc()
+}
+
+// roles returns the roles that the target names. The only member has all roles if it takes pushes.
+func (m *builder) roles() ring.Roles {
+	roles, err := ring.ParseRoles(m.cfg.Target)
+	m.check("target", err)
+	if m.cfg.LegacyReadTarget && roles&ring.Read != 0 {
+		roles |= ring.Backend
+	}
+	if !m.Clustered && roles.Has(ring.Write) {
+		return ring.Read | ring.Write | ring.Backend
+	}
+	return roles
 }
 
 // forgetAfter returns how long a member may be dead before the others remove it from the ring; 0: they never do.

@@ -34,7 +34,7 @@ type Members struct {
 type MembersDeps struct {
 	// Readable appends all members that a read must query.
 	Readable func(dst []ring.Member) []ring.Member
-	// Own is the source of this process, Remote that of another member.
+	// Own is the source of this process, nil if it holds no lines, and Remote that of another member.
 	Own    logql.Queryable
 	Remote func(ring.Member) logql.Queryable
 	// PeerState returns the state of the member at an address.
@@ -94,7 +94,7 @@ func (r *read) goWithout(member ring.Member, err error) {
 	}
 }
 
-// ask calls fn for each member that is present, concurrently. It fails if none answers.
+// ask calls fn for each member that is present, concurrently. It fails if this member has lines and none answers.
 func (m *Members) ask(ctx context.Context, fn func(ctx context.Context, r *read, member ring.Member, src logql.Queryable) error) error {
 	r := &read{m: m, ctx: ctx, lacking: map[string]bool{}, report: m.deps.Ledger.Begin(logql.FetchStatsOf(ctx))}
 	members := m.deps.Readable(nil)
@@ -124,7 +124,7 @@ func (m *Members) ask(ctx context.Context, fn func(ctx context.Context, r *read,
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	if slices.Contains(errs, nil) {
+	if slices.Contains(errs, nil) || m.deps.Own == nil {
 		return nil
 	}
 	return errors.Join(errs...)

@@ -17,6 +17,7 @@ import (
 
 // DataVersions returns the write counters of all members, so that results of queries can be cached.
 type DataVersions struct {
+	// Log is nil if this member holds no lines.
 	Log     *dataversion.WriteCounters
 	Members *cluster.Members
 	// Ledger decides whether the counters of the members that answer are enough.
@@ -71,6 +72,9 @@ func (w *DataVersions) Of(ctx context.Context, id string, span model.Interval) (
 	fetches := &logql.FetchStats{}
 	read := w.Ledger.Begin(fetches)
 	answers := callChanges.Ask(tenant.Inject(ctx, id), w.Members, cluster.Everybody, span)
+	if w.Log == nil && len(answers) == 0 {
+		return nil, errUnsettled
+	}
 	states := make([]dataversion.State, 0, len(answers)+1)
 	for i := range answers {
 		switch other := &answers[i]; {
@@ -84,6 +88,9 @@ func (w *DataVersions) Of(ctx context.Context, id string, span model.Interval) (
 	}
 	if !completeness.Of(fetches).Cacheable {
 		return nil, errUnsettled
+	}
+	if w.Log == nil {
+		return states, nil
 	}
 	// The own state is read last: its epoch changes before one of the members is missing.
 	return append(states, w.Log.State(id, span)), nil
