@@ -2,15 +2,18 @@ package app
 
 import (
 	"context"
+	"runtime"
 	"slices"
 	"strings"
 	"time"
 
+	"logstore/internal/cpupool"
 	"logstore/pkg/cache/dataversion"
 	"logstore/pkg/cluster"
 	"logstore/pkg/config"
 	"logstore/pkg/logql"
 	"logstore/pkg/model"
+	"logstore/pkg/push/writeapi"
 	"logstore/pkg/querier"
 	"logstore/pkg/querier/fanout"
 )
@@ -38,6 +41,8 @@ func (a *App) newQuerier() error {
 	if a.set.Clustered {
 		pushes.Members, pushes.Ledger = a.members, a.ledger
 	}
+	pool := cpupool.New(runtime.GOMAXPROCS(0))
+	a.observe(func(string, []writeapi.Stream) { pool.Reserve() })
 	var err error
 	a.querier, err = querier.New(a.set.Querier, querier.Deps{
 		Sources: a.hideDeleted(read), Limits: a.limits, Observe: pushes.Observe, Logger: a.logger.With("component", "querier"), Registerer: a.registry,
@@ -47,7 +52,7 @@ func (a *App) newQuerier() error {
 			Results: a.caches.results, Instant: a.caches.instant, Stats: a.caches.stats, Volume: a.caches.volume,
 			Series: a.caches.series, Labels: a.caches.labels, Index: a.caches.index,
 		},
-		Peers: a.queryPeers(), Others: a.listRemoteQueries, Memory: a.memory,
+		Peers: a.queryPeers(), Others: a.listRemoteQueries, Memory: a.memory, Pool: pool,
 	})
 	if err == nil {
 		callPart.Serve(a.rpcServer, a.querier.Serve)

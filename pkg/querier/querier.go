@@ -10,6 +10,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"logstore/internal/cpupool"
 	"logstore/internal/membudget"
 	"logstore/internal/trace"
 	"logstore/pkg/cache"
@@ -100,6 +101,8 @@ type Deps struct {
 	// Memory is what queries draw on that come without an account of their own: those of rules and of other members.
 	// nil has no bound.
 	Memory *membudget.Budget
+	// Pool bounds the workers of all queries; nil has no bound.
+	Pool *cpupool.Pool
 	// Now is the clock; nil means time.Now.
 	Now func() time.Time
 }
@@ -141,7 +144,7 @@ func New(cfg Config, deps Deps) (*Querier, error) {
 	m := newMetrics(deps.Registerer)
 	return &Querier{
 		cfg: cfg, deps: deps, queue: newQueue(cfg.MaxConcurrent, cfg.MaxWaiting, m), source: labelpolicy.Restrict(fanout.Union(deps.Sources...)),
-		engine: &engine.Engine{Columns: columns.New(cfg.Columns, deps.Registerer)}, metrics: m, now: now, registry: newActiveQueries(),
+		engine: &engine.Engine{Columns: columns.New(cfg.Columns, deps.Registerer), Pool: deps.Pool}, metrics: m, now: now, registry: newActiveQueries(),
 	}, nil
 }
 

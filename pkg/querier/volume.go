@@ -105,13 +105,14 @@ func (r *request) scanVolumes(ctx context.Context, v VolumeRequest, streams []lo
 	var mu sync.Mutex
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(r.q.cfg.MaxConcurrent)
+	cpu := r.q.deps.Pool.Enter()
 	for i := range streams {
 		g.Go(func() error {
 			if err := ctx.Err(); err != nil {
 				return err
 			}
 			t := newVolumeScan(v.Interval, v.Step)
-			t.limits = r.engine
+			t.limits, t.slot = r.engine, cpu.Slot()
 			if err := t.stream(ctx, &streams[i]); err != nil {
 				return err
 			}

@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"logstore/internal/cpupool"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql"
@@ -15,6 +16,8 @@ import (
 
 // volumeScan counts the entries of one stream per step.
 type volumeScan struct {
+	// slot is held while blocks are read.
+	slot     cpupool.Slot
 	interval model.Interval
 	// step is how long a step is, origin where the first begins: at or before the start of the interval, at a multiple
 	// of the step.
@@ -195,8 +198,9 @@ func (t *volumeScan) run(ctx context.Context, chunks []logql.LazyChunk) error {
 	if err := open(ctx, wanted); err != nil {
 		return err
 	}
+	defer t.slot.Release()
 	for _, group := range wanted {
-		if err := ctx.Err(); err != nil {
+		if err := t.slot.Acquire(ctx); err != nil {
 			return err
 		}
 		t.density = densityOf(group)

@@ -435,7 +435,7 @@ func (w *worker) addLines(ctx context.Context, b *binding, s *blockRead) error {
 	if len(lines) == 0 {
 		return nil
 	}
-	if err := s.read(ctx); err != nil {
+	if err := w.fetch(ctx, s); err != nil {
 		return err
 	}
 	if err := w.q.acct.load(w.batch, s.block); err != nil {

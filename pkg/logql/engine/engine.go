@@ -6,6 +6,7 @@ import (
 	"runtime"
 	"time"
 
+	"logstore/internal/cpupool"
 	"logstore/internal/membudget"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/columns"
@@ -66,6 +67,8 @@ type Limits struct {
 type Engine struct {
 	// Columns caches what queries extract from lines; nil: nothing is cached.
 	Columns *columns.Cache
+	// Pool bounds the workers of all runs together; nil: only each run is bounded.
+	Pool *cpupool.Pool
 }
 
 // query is one run.
@@ -76,6 +79,7 @@ type query struct {
 	lim     Limits
 	acct    memTracker
 	done    <-chan struct{}
+	cpu     *cpupool.Query
 	workers int
 	openers int
 	// prefetching is scratch memory of prefetch.
@@ -93,6 +97,7 @@ func (e *Engine) Run(ctx context.Context, src logql.Queryable, p Params, lim Lim
 	started := time.Now()
 	defer e.Columns.Enter()()
 	q := &query{src: src, columns: e.Columns, p: p, lim: lim, done: ctx.Done(), workers: runtime.GOMAXPROCS(0)}
+	q.cpu = e.Pool.Enter()
 	if lim.MaxParallelism > 0 {
 		q.workers = min(q.workers, lim.MaxParallelism)
 	}

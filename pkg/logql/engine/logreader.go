@@ -44,9 +44,11 @@ const (
 // read returns the entries of the block that pass, in order, as far as they may be wanted. The slice is the reader's
 // own.
 func (r *logReader) read(ctx context.Context, item logItem) ([]entry, error) {
-	if err := ctx.Err(); err != nil {
+	slot := r.run.q.cpu.Slot()
+	if err := slot.Acquire(ctx); err != nil {
 		return nil, err
 	}
+	defer slot.Release()
 	r.seen, r.held, r.made, r.last = 0, 0, 0, nil
 	clear(r.counted)
 	r.batch = chunk.GetBatch()

@@ -7,6 +7,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/internal/cpupool"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/model"
@@ -16,6 +17,8 @@ import (
 type worker struct {
 	*scan
 	series seriesSet
+	// slot is held while the worker computes.
+	slot cpupool.Slot
 	// keyed is plan.keyed.
 	keyed bool
 	// scarce is set if the query's memory is: accumulators that can reduce their memory do.
@@ -44,9 +47,11 @@ func (w *worker) run(ctx context.Context, tasks <-chan []task) error {
 		chunk.PutBatch(w.batch)
 		w.batch = nil
 	}()
+	w.slot = w.q.cpu.Slot()
+	defer w.slot.Release()
 	for batch := range tasks {
 		for _, t := range batch {
-			if err := ctx.Err(); err != nil {
+			if err := w.slot.Acquire(ctx); err != nil {
 				return err
 			}
 			if err := w.do(ctx, t); err != nil {
@@ -56,8 +61,21 @@ func (w *worker) run(ctx context.Context, tasks <-chan []task) error {
 				return err
 			}
 		}
+		w.slot.Release()
 	}
 	return ctx.Err()
+}
+
+// fetch reads a block that is not in memory yet. Other workers have the slot meanwhile.
+func (w *worker) fetch(ctx context.Context, s *blockRead) error {
+	if s.block != nil {
+		return nil
+	}
+	w.slot.Release()
+	if err := s.read(ctx); err != nil {
+		return err
+	}
+	return w.slot.Acquire(ctx)
 }
 
 // flush counts what was taken since the last time.
@@ -98,7 +116,7 @@ func (w *worker) do(ctx context.Context, t task) error {
 	b := w.bound
 	if len(t.blocks) > 1 {
 		for i := range t.blocks {
-			if err := t.blocks[i].read(ctx); err != nil {
+			if err := w.fetch(ctx, &t.blocks[i]); err != nil {
 				return err
 			}
 		}
@@ -116,7 +134,7 @@ func (w *worker) do(ctx context.Context, t task) error {
 				return err
 			}
 		}
-		if err := s.read(ctx); err != nil {
+		if err := w.fetch(ctx, &s); err != nil {
 			return err
 		}
 	}
