@@ -14,7 +14,7 @@ func (a *App) newTenantLister() *fanout.TenantLister {
 	lister := &fanout.TenantLister{
 		Members: a.members,
 		Own: func(ctx context.Context, span model.Interval) ([]string, error) {
-			inMemory := slices.Collect(maps.Keys(a.ingester.Streams()))
+			inMemory := slices.Collect(maps.Keys(a.streamsInMemory()))
 			flushed, err := a.shipper.Own().Tenants(ctx, a.periods.DayRangesOf(span))
 			return append(inMemory, flushed...), err
 		},
