@@ -155,6 +155,7 @@ var deviations = map[string]string{
 	"common.storage.filesystem.rules_directory":                           "rules instead of r",
 	"storage_config.filesystem.directory":                                 "chunks instead of c",
 	"ruler.storage.local.directory":                                       "rules instead of r",
+	"legacy_read_target":                                                  "a reader keeps no state unless that is asked for; Loki's chart always sets the flag",
 	"tenant_limits_allow_publish":                                         "the list is not in the table",
 	"ingester.lifecycler.id":                                              "the ring takes the host's name",
 	"common.ring.instance_id":                                             "the ring takes the host's name",
