@@ -9,10 +9,11 @@ import (
 	"sync"
 	"time"
 
+	"logstore/internal/poller"
 	"logstore/pkg/objstore"
 )
 
-// watchInterval returns how often members read the notices: several times before a published change is seen.
+// watchInterval returns how old the notices may be with which a member chooses the key of a new chunk.
 func (c *Config) watchInterval() time.Duration {
 	return max(min(c.Grace/4, c.LockTTL/12), 500*time.Millisecond)
 }
@@ -22,6 +23,7 @@ type Watch struct {
 	cfg     Config
 	buckets []objstore.Bucket
 	logger  *slog.Logger
+	poller  *poller.Poller
 
 	mu   sync.Mutex
 	view *watchView
@@ -44,6 +46,8 @@ func (v *watchView) youngerThan(age time.Duration) bool {
 // NewWatch returns a watch over the buckets of the index that has not read them yet.
 func NewWatch(cfg *Config, index []objstore.Bucket, logger *slog.Logger) *Watch {
 	w := &Watch{cfg: *cfg, logger: logger, view: &watchView{horizon: &horizon{}}}
+	// Without new chunks only the horizon counts: it is read several times before a published change is seen.
+	w.poller = poller.New(poller.Config{Interval: cfg.watchInterval(), IdleInterval: cfg.Grace / 4})
 	for _, b := range index {
 		if !slices.Contains(w.buckets, b) {
 			w.buckets = append(w.buckets, b)
@@ -54,20 +58,16 @@ func NewWatch(cfg *Config, index []objstore.Bucket, logger *slog.Logger) *Watch 
 
 // Run reads the notices periodically until the context ends.
 func (w *Watch) Run(ctx context.Context) error {
-	ticker := time.NewTicker(w.cfg.watchInterval())
-	defer ticker.Stop()
-	for failing := false; ; {
+	failing := false
+	w.poller.Run(ctx, func(ctx context.Context) error {
 		_, err := w.read(ctx)
 		if err != nil && !failing && ctx.Err() == nil {
 			w.logger.Warn("cannot read the compactor's notices, retrying", "err", err)
 		}
 		failing = err != nil
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-ticker.C:
-		}
-	}
+		return err
+	})
+	return nil
 }
 
 func (w *Watch) current() *watchView {
@@ -108,7 +108,11 @@ func (w *Watch) Horizon(tenant string) int64 {
 func (w *Watch) KnownHorizon(tenant string) int64 { return w.current().horizon.of(tenant) }
 
 // Condemned reports whether a chunk with this content key may be removed at any moment. A new chunk must not get it.
-func (w *Watch) Condemned(contentKey string) bool { return w.current().notices.condemned(contentKey) }
+// Condemned waits for a reading of the notices if the last one is too old.
+func (w *Watch) Condemned(contentKey string) bool {
+	w.poller.Use(0)
+	return w.current().notices.condemned(contentKey)
+}
 
 // WithoutRevoked returns buckets whose listings lack the revoked index files, for lookups. Equal buckets stay equal.
 func (w *Watch) WithoutRevoked(buckets ...objstore.Bucket) []objstore.Bucket {
@@ -140,6 +144,9 @@ func (b watchedBucket) List(ctx context.Context, prefix string, fn func(objstore
 	})
 	if err != nil {
 		return err
+	}
+	if compacted {
+		b.watch.poller.Use(0) // Concurrent listings share this reading.
 	}
 	v := b.watch.current()
 	if compacted && (!v.youngerThan(b.watch.cfg.LockTTL/4) || len(v.notices.of(kindUpload)) > 0) {

@@ -31,7 +31,7 @@
 // After a restart it has them from a snapshot on the local disk (snapshot.go).
 //
 // Limits: members broadcast new requests. A member that misses the message finds the request at its next poll
-// (Config.PollInterval). For label and series queries QueryFilter reads no lines. So a stream of which all lines are
+// (poll.go). For label and series queries QueryFilter reads no lines. So a stream of which all lines are
 // deleted by line filters is still listed until the request is processed.
 //
 // Lock order: refreshing (one at a time), then mu, then the mutex of a filter index. Neither mutex is held during I/O.

@@ -104,8 +104,9 @@ func (s *Store) RecordRewritten(ctx context.Context, parts []Part, contentKeys [
 	return nil
 }
 
-// WasRewritten reports whether a chunk of a tenant was replaced by one with fewer lines.
+// WasRewritten reports whether a chunk of a tenant was replaced by one with fewer lines. It may wait for a poll.
 func (s *Store) WasRewritten(tenant, contentKey string) bool {
+	s.UseOnce()
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	v := s.views[tenant]

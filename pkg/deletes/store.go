@@ -16,6 +16,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"logstore/internal/failpoint"
+	"logstore/internal/poller"
 	"logstore/pkg/limits"
 	"logstore/pkg/objstore"
 )
@@ -45,7 +46,7 @@ type Config struct {
 	CancelPeriod time.Duration
 	// MaxInterval is the longest part of a request with line filters; 0 does not split.
 	MaxInterval time.Duration
-	// PollInterval is how often requests of other members are read.
+	// PollInterval is how often requests of other members are read while queries use them.
 	PollInterval time.Duration
 	// Linger is how long a request is still applied to queries after it was processed: as long as lookups may use an
 	// older index.
@@ -77,6 +78,8 @@ type Deps struct {
 	Limits *limits.Overrides
 	// Broadcast sends a message to the other members, which call OnBroadcast; nil if there are none.
 	Broadcast func(message []byte)
+	// PeersAway reports whether a member does not answer, so that its broadcasts may be missed; may be nil.
+	PeersAway func() bool
 	// Made is called for each new part of a request that is not processed; may be nil.
 	Made       func(*Filter)
 	Logger     *slog.Logger
@@ -95,6 +98,7 @@ type Store struct {
 	logger    *slog.Logger
 	metrics   *metrics
 	now       func() time.Time
+	poller    *poller.Poller
 
 	// refreshing holds a value while the bucket is read or written.
 	refreshing chan struct{}
@@ -119,8 +123,6 @@ type Store struct {
 	compiled  map[string]*Filter
 	// unread is the error of the last read, if it failed.
 	unread error
-	// polled is when the last read of Run began; zero without Run.
-	polled time.Time
 }
 
 // view has the filters of a tenant's requests.
@@ -147,6 +149,11 @@ func New(cfg Config, deps Deps) (*Store, error) {
 	if s.now == nil {
 		s.now = time.Now
 	}
+	s.poller = poller.New(poller.Config{
+		Interval:     cfg.PollInterval,
+		IdleInterval: idlePolls * cfg.PollInterval,
+		Busy:         deps.PeersAway,
+	})
 	s.metrics = newMetrics(deps.Registerer, s.waiting)
 	if s.made == nil {
 		s.made = func(*Filter) {}
@@ -158,39 +165,6 @@ func New(cfg Config, deps Deps) (*Store, error) {
 		s.logger = slog.New(slog.DiscardHandler)
 	}
 	return s, nil
-}
-
-// Run reads the requests of other members periodically until the context ends.
-func (s *Store) Run(ctx context.Context) error {
-	ticker := time.NewTicker(s.cfg.PollInterval)
-	defer ticker.Stop()
-	for {
-		began := time.Now()
-		err := s.Refresh(ctx)
-		if err == nil {
-			s.metrics.loads.WithLabelValues("success").Inc()
-		} else if ctx.Err() == nil {
-			s.metrics.loads.WithLabelValues("fail").Inc()
-			s.metrics.failures.Inc()
-			s.logger.Warn("cannot read delete requests, applying the known ones", "err", err)
-		}
-		s.mu.Lock()
-		s.polled = began
-		s.mu.Unlock()
-		s.saveSnapshotLogged(ctx)
-		select {
-		case <-ctx.Done():
-			s.saveSnapshotLogged(context.WithoutCancel(ctx))
-			return nil
-		case <-ticker.C:
-		}
-	}
-}
-
-// pollOverdueLocked reports whether the last poll of Run is too long ago: the process was suspended, or the bucket is slow.
-// Requests that other members received since then may be missing.
-func (s *Store) pollOverdueLocked() bool {
-	return !s.polled.IsZero() && time.Since(s.polled) > 2*s.cfg.PollInterval
 }
 
 // saveSnapshotLogged writes the snapshot if it is out of date.
@@ -472,6 +446,7 @@ func (s *Store) Requests(tenant string) []Request {
 // Generation returns a text that is equal on all members that apply the same requests to the tenant's queries. It
 // changes to a new value whenever a request of the tenant is created, cancelled or processed, or is no longer applied.
 func (s *Store) Generation(tenant string) string {
+	s.Use()
 	now := s.now()
 	s.mu.RLock()
 	defer s.mu.RUnlock()
@@ -491,12 +466,18 @@ func (s *Store) Generation(tenant string) string {
 // Filters returns the filters for queries of a tenant: all parts that are not processed, and processed ones for the old
 // chunks that readers may still find.
 func (s *Store) Filters(tenant string) Filters {
+	s.Use()
+	return s.KnownFilters(tenant)
+}
+
+// KnownFilters is Filters for the write path. It never waits for a poll, and causes none.
+func (s *Store) KnownFilters(tenant string) Filters {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	if s.limits.For(tenant).DeletionMode == limits.DeletionDisabled {
 		return Filters{}
 	}
-	f := Filters{now: s.now(), Unread: s.unread != nil || s.pollOverdueLocked()}
+	f := Filters{now: s.now(), Unread: s.unread != nil || s.pollOverdue()}
 	if v := s.views[tenant]; v != nil {
 		f.waiting, f.replaced = v.waiting, v.replaced
 	}

@@ -28,7 +28,7 @@ func (m *Members) load() {
 	}
 	if err == nil {
 		err = errors.Join(m.store.Load(file, func(id string, lbs labels.Labels, first, last int64) bool {
-			return m.deps.Deletes == nil || !m.deps.Deletes.Filters(id).Touch(lbs, first, last)
+			return m.deps.Deletes == nil || !m.deps.Deletes.KnownFilters(id).Touch(lbs, first, last)
 		}), file.Close())
 	}
 	if err != nil {

@@ -187,7 +187,7 @@ func (m *Members) hasDeletes(id string, s *writeapi.Stream) bool {
 	for i := range s.Entries {
 		first, last = min(first, s.Entries[i].Timestamp), max(last, s.Entries[i].Timestamp)
 	}
-	return m.deps.Deletes.Filters(id).Touch(s.Labels, first, last)
+	return m.deps.Deletes.KnownFilters(id).Touch(s.Labels, first, last)
 }
 
 // Forget removes the templates and counts of lines that a new delete request matches, and of the lines around them.
@@ -236,6 +236,9 @@ func (m *Members) local(ctx context.Context, matchers []*labels.Matcher, from, t
 	ids, err := tenant.IDs(ctx)
 	if err != nil {
 		return nil, err
+	}
+	if m.deps.Deletes != nil {
+		m.deps.Deletes.Use() // A new request makes the miner forget its streams.
 	}
 	var all []Pattern
 	for _, id := range ids {

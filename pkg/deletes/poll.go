@@ -1,0 +1,102 @@
+package deletes
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/cespare/xxhash/v2"
+	"golang.org/x/sync/errgroup"
+
+	"logstore/pkg/objstore"
+)
+
+const (
+	// ownPrefix is the common prefix of events, rewrites and copies of the table.
+	ownPrefix = "__logstore__/deletes/"
+	// idlePolls is the number of poll intervals between two polls of a member that answers no queries.
+	idlePolls = 30
+	// warmPolls is the number of poll intervals for which a query keeps the polls going.
+	warmPolls = 6
+)
+
+// Run reads the requests of other members until the context ends: every Config.PollInterval while queries use them or
+// a broadcast may be missed, and seldom otherwise. The first query after a pause waits for a poll.
+func (s *Store) Run(ctx context.Context) error {
+	var known uint64
+	s.poller.Run(ctx, func(ctx context.Context) (err error) {
+		if known, err = s.refreshUnless(ctx, known); err == nil {
+			s.metrics.loads.WithLabelValues("success").Inc()
+		} else if ctx.Err() == nil {
+			s.metrics.loads.WithLabelValues("fail").Inc()
+			s.metrics.failures.Inc()
+			s.logger.Warn("cannot read delete requests, applying the known ones", "err", err)
+		}
+		s.saveSnapshotLogged(ctx)
+		return err
+	})
+	s.saveSnapshotLogged(context.WithoutCancel(ctx))
+	return nil
+}
+
+// Use is called before an answer is made that depends on the requests. If the last poll is too long ago, it waits for
+// another one, for a few seconds at most. Filters and Generation call it.
+func (s *Store) Use() { s.poller.Use(warmPolls * s.cfg.PollInterval) }
+
+// UseOnce is Use for a caller that is not expected back soon, and can afford to wait each time.
+func (s *Store) UseOnce() { s.poller.Use(0) }
+
+// Poll requests a poll, because a broadcast may have been missed.
+func (s *Store) Poll() { s.poller.Wake() }
+
+// pollOverdue reports whether the last poll of Run is too long ago: the process was suspended, or the bucket is slow.
+// Requests that other members received since then may be missing.
+func (s *Store) pollOverdue() bool {
+	last := s.poller.Last()
+	return !last.IsZero() && time.Since(last) > 2*s.cfg.PollInterval
+}
+
+// refreshUnless reads the requests unless the bucket still has a known fingerprint. It returns the fingerprint that the
+// bucket had before the requests were read, or 0 after an error.
+func (s *Store) refreshUnless(ctx context.Context, known uint64) (uint64, error) {
+	s.mu.RLock()
+	failing := s.unread != nil
+	s.mu.RUnlock()
+	if failing {
+		return 0, s.Refresh(ctx)
+	}
+	current, err := s.fingerprint(ctx)
+	if err != nil {
+		current = 0 // The refresh reports the error, if it lasts.
+	} else if current == known {
+		return known, nil
+	}
+	if err := s.Refresh(ctx); err != nil {
+		return 0, err
+	}
+	return current, nil
+}
+
+// fingerprint returns a hash of the table and of the listing of all other objects. It takes one listing, where a
+// refresh takes up to three.
+func (s *Store) fingerprint(ctx context.Context) (uint64, error) {
+	listing, table := xxhash.New(), uint64(0)
+	var group errgroup.Group
+	group.Go(func() error {
+		return s.bucket.List(ctx, ownPrefix, func(o objstore.ObjectInfo) error {
+			_, err := fmt.Fprintln(listing, o.Key, o.Size, o.ModTime.UnixNano())
+			return err
+		})
+	})
+	group.Go(func() error {
+		object, err := s.bucket.Get(ctx, s.tableKey())
+		if errors.Is(err, objstore.ErrNotFound) {
+			return nil
+		}
+		table = xxhash.Sum64(object)
+		return err
+	})
+	err := group.Wait()
+	return listing.Sum64() + table, err
+}
