@@ -103,13 +103,19 @@ func (d *daily) read(periods schema.Periods, day time.Time) {
 		listed = append(listed, skipstore.ListedBundle{BundleName: name, Size: o.Size})
 		return nil
 	}))
-	packs, err := skipstore.OpenBundles(ctx, d.bucket, listed)
-	require.NoError(d.t, err)
+	skipIndexes := map[model.ChunkRef][]byte{}
+	for i := range listed {
+		data, directory, err := listed[i].Read(ctx, d.bucket)
+		require.NoError(d.t, err)
+		require.NotNil(d.t, directory, listed[i].Key())
+		for _, ref := range directory.Refs() {
+			skipIndexes[ref] = directory.Object(data, ref)
+		}
+	}
 	shared := d.overlapping()
 	for i := range d.Described {
 		c := &d.Described[i]
-		c.skipIndex, err = packs.Take(ctx, c.ChunkRef)
-		require.NoError(d.t, err)
+		c.skipIndex = skipIndexes[c.ChunkRef]
 		require.NotNil(d.t, c.skipIndex, "each chunk has its skip index in a pack")
 		if shared[c.ChunkRef] || d.mayRead(c) {
 			c.opened, err = d.store.OpenChunk(ctx, c.ChunkName)

@@ -8,7 +8,6 @@ import (
 
 	"logstore/pkg/cluster"
 	"logstore/pkg/compactor"
-	"logstore/pkg/compactor/bundler"
 	"logstore/pkg/config"
 	"logstore/pkg/deletes"
 	"logstore/pkg/logql"
@@ -16,7 +15,6 @@ import (
 	"logstore/pkg/objstore"
 	"logstore/pkg/ring"
 	"logstore/pkg/store"
-	"logstore/pkg/store/fsck"
 )
 
 // newDeletes builds the store of delete requests. Without retention no compactor processes them, so there is none.
@@ -29,7 +27,8 @@ func (a *App) newDeletes() error {
 		return err
 	}
 	a.deletes, err = deletes.New(*a.set.Deletes, deletes.Deps{
-		Bucket: bucket, Limits: a.limits, Broadcast: a.broadcastDelete, Made: func(f *deletes.Filter) { a.patterns.Forget(f) }, Logger: a.logger.With("component", "deletes"), Registerer: a.registry,
+		PeersAway: a.somePeerAway,
+		Bucket:    bucket, Limits: a.limits, Broadcast: a.broadcastDelete, Made: func(f *deletes.Filter) { a.patterns.Forget(f) }, Logger: a.logger.With("component", "deletes"), Registerer: a.registry,
 	})
 	return err
 }
@@ -39,12 +38,18 @@ func (a *App) newCompactor() error {
 	if err != nil {
 		return err
 	}
-	skipIndexes, err := a.skipIndexBuilder(index)
+	bundles, err := a.newBundler(index)
 	if err != nil {
 		return err
 	}
+	skipIndexes := func(ctx context.Context) error {
+		a.writeSkipIndexes(ctx) // those of merged chunks, and those of the last pass
+		return bundles.Pass(ctx)
+	}
 	a.compactor, err = compactor.New(a.set.Compactor, compactor.Deps{
-		Periods: a.periods, Bucket: func(period int) objstore.Bucket { return index[period] }, Chunks: skipIndexingWriter{a.store, a.logger},
+		Compacted: bundles.Changed,
+		NotLeader: bundles.Resign,
+		Periods:   a.periods, Bucket: func(period int) objstore.Bucket { return index[period] }, Chunks: skipIndexingWriter{a.store, a.logger},
 		Limits: a.limits, Deletes: a.deletes,
 		UploadIndexes: a.uploadIndexes,
 		AfterPass:     skipIndexes,
@@ -52,24 +57,6 @@ func (a *App) newCompactor() error {
 		Logger: a.logger.With("component", "compactor"), Registerer: a.registry,
 	})
 	return err
-}
-
-// skipIndexBuilder returns the job that builds missing skip indexes after each compaction, and merges their bundles. If
-// skip indexes are disabled, it removes old bundles when their tables are removed.
-func (a *App) skipIndexBuilder(index []objstore.Bucket) (func(context.Context) error, error) {
-	chunks, err := a.buckets.Chunks()
-	if err != nil {
-		return nil, err
-	}
-	b := &bundler.Bundler{
-		Bucket: &fsck.Bucket{Periods: a.periods, Index: index, Chunks: chunks, Dir: a.set.SkipIndexesAt.Directory},
-		Build:  a.store.BuildSkipIndex, PerPass: a.set.SkipIndexesAt.PerPass,
-	}
-	b.Register(a.registry)
-	return func(ctx context.Context) error {
-		a.writeSkipIndexes(ctx) // those of merged chunks, and those of the last pass
-		return b.Pass(ctx)
-	}, nil
 }
 
 // compactorToken is the ring token whose owner is the leader of compaction.

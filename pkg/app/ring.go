@@ -40,6 +40,9 @@ func (a *App) peerDown() {
 func (a *App) peerUp() {
 	a.shipper.Refresh()
 	a.ring.Rejoin()
+	if a.deletes != nil {
+		a.deletes.Poll() // Its broadcasts were lost meanwhile.
+	}
 }
 
 // memberName returns the ID of this member unless the configuration has one: the host name, or in a cluster that of

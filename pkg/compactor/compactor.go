@@ -63,7 +63,11 @@ type Deps struct {
 	// AfterPass is called at the end of each pass, while the lock is held; its context is cancelled when the lock is
 	// lost. It may be nil. It is for work that only one member of the cluster should do, such as building missing skip
 	// indexes.
-	AfterPass  func(ctx context.Context) error
+	AfterPass func(ctx context.Context) error
+	// Compacted is called when new index files or merged chunks of a day were compacted. It may be nil.
+	Compacted func(day int64)
+	// NotLeader is called in place of a pass if another member is the leader. It may be nil.
+	NotLeader  func()
 	Logger     *slog.Logger
 	Registerer prometheus.Registerer
 	// Now is the clock; nil means time.Now.
@@ -74,7 +78,7 @@ type Deps struct {
 // request was processed, so delete requests wait until it responds or is removed from the ring.
 var ErrUnresponsive = errors.New("a member does not answer")
 
-// Compactor runs compaction, retention and delete requests. Only Status may be called concurrently.
+// Compactor runs compaction, retention and delete requests. Only Status and OnBehalfOf may be called concurrently.
 type Compactor struct {
 	cfg     Config
 	deps    Deps
@@ -93,8 +97,10 @@ type Compactor struct {
 	horizons   notices
 	// unpublished are the chunks of failed jobs that have no deletion marks yet.
 	unpublished []unpublished
-	// seen caches what earlier passes found in tables.
-	seen map[tableID]*seenTable
+	// seen caches what earlier passes found in tables, by the tenant of the files.
+	seen map[tableID]map[string]*seenFiles
+	// backlog has the tables that need work.
+	backlog *Backlog
 	// bad are index files that cannot be read.
 	bad badFiles
 	// carried has the tables to which delete requests were applied, with their state at that time, by Part.Name.
@@ -111,17 +117,6 @@ type Compactor struct {
 	next time.Time
 }
 
-// seenTable is what a pass found in a table. It is cached, so that the next one need not fetch it.
-type seenTable struct {
-	state string
-	// rules is the fingerprint of the rules that were applied, nextExpiry when they would remove more.
-	rules      string
-	tenants    []string
-	nextExpiry int64
-	// merged is true if the small chunks were merged.
-	merged bool
-}
-
 // New returns a compactor. Working directories of earlier runs are removed.
 func New(cfg Config, deps Deps) (*Compactor, error) {
 	if err := cfg.Validate(); err != nil {
@@ -129,7 +124,7 @@ func New(cfg Config, deps Deps) (*Compactor, error) {
 	}
 	c := &Compactor{
 		cfg: cfg, deps: deps, periods: deps.Periods, logger: deps.Logger, metrics: newMetrics(deps.Registerer), now: deps.Now,
-		seen: map[tableID]*seenTable{}, carried: map[string]map[tableID]string{},
+		seen: map[tableID]map[string]*seenFiles{}, carried: map[string]map[tableID]string{},
 		announcing: make(chan struct{}, 1),
 	}
 	if c.now == nil {
@@ -139,6 +134,7 @@ func New(cfg Config, deps Deps) (*Compactor, error) {
 		c.logger = slog.New(slog.DiscardHandler)
 	}
 	c.bad.now = c.now
+	c.backlog = NewBacklog("index", c.now, deps.Registerer)
 	c.status.metrics = c.metrics
 	c.lock = &lock{
 		bucket: deps.Bucket(len(c.periods) - 1), id: cfg.ID, nonce: rand.Text(), ttl: cfg.LockTTL, settle: min(cfg.LockTTL/4, 5*time.Second),
@@ -230,7 +226,7 @@ func (c *Compactor) pause() time.Duration {
 // RunOnce runs one pass if the ring selects this member and it gets the lock.
 func (c *Compactor) RunOnce(ctx context.Context) error {
 	if c.deps.Owner != nil && !c.deps.Owner() {
-		c.metrics.holdsLock(0)
+		c.follow()
 		return c.lock.release(ctx)
 	}
 	if err := c.askClock(ctx); err != nil {
@@ -239,9 +235,13 @@ func (c *Compactor) RunOnce(ctx context.Context) error {
 		return err
 	}
 	held, err := c.lock.acquire(ctx)
-	if err != nil || !held {
+	if err != nil {
 		c.metrics.holdsLock(0)
 		return err
+	}
+	if !held {
+		c.follow()
+		return nil
 	}
 	c.metrics.holdsLock(1)
 	work, stop := c.lock.keep(ctx)
@@ -265,6 +265,15 @@ func (c *Compactor) RunOnce(ctx context.Context) error {
 		}
 	})
 	return err
+}
+
+// follow resets what only the leader reports.
+func (c *Compactor) follow() {
+	c.metrics.holdsLock(0)
+	c.backlog.Set()
+	if c.deps.NotLeader != nil {
+		c.deps.NotLeader()
+	}
 }
 
 func statusOf(err error) string {

@@ -226,24 +226,30 @@ func (c *Compactor) tables(ctx context.Context, tables []*table, ms bucketManife
 	var errs []error
 	group := errgroup.Group{}
 	group.SetLimit(c.cfg.Parallelism)
+	jobs := make([]*tableJob, len(tables))
 	for i, t := range tables {
+		compact := i >= c.cfg.SkipNewest && (c.cfg.NewestTables == 0 || i < c.cfg.SkipNewest+c.cfg.NewestTables)
+		jobs[i] = &tableJob{c: c, t: t, rules: rules, mu: &mu, compact: compact}
+	}
+	for _, j := range c.withWork(ctx, jobs, ms) {
 		if ctx.Err() != nil {
 			break
 		}
-		compact := i >= c.cfg.SkipNewest && (c.cfg.NewestTables == 0 || i < c.cfg.SkipNewest+c.cfg.NewestTables)
+		t := j.t
 		group.Go(func() error {
 			tableCtx, cancel := ctx, context.CancelFunc(func() {})
 			if c.cfg.TableTimeout > 0 {
 				tableCtx, cancel = context.WithTimeout(ctx, c.cfg.TableTimeout)
 			}
 			defer cancel()
-			j := &tableJob{c: c, t: t, rules: rules, mu: &mu, compact: compact}
 			if err := j.run(tableCtx, ms[t.bucket]); err != nil {
 				c.metrics.tables.WithLabelValues("failed").Inc()
 				mu.Lock()
 				defer mu.Unlock()
 				errs = append(errs, fmt.Errorf("cannot compact table %s: %w", t.name, err))
+				return nil
 			}
+			c.backlog.Done(t.prefix())
 			return nil
 		})
 	}

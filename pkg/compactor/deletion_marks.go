@@ -244,7 +244,11 @@ func (s *garbageCollector) unnamed(ctx context.Context, marks []mark) (free []ma
 	}
 	named, later := make([]bool, len(marks)), make([]bool, len(marks))
 	for _, id := range slices.SortedFunc(maps.Keys(byTable), func(a, b tableID) int { return int(a.day - b.day) }) {
-		o, err := s.table(ctx, id)
+		tenants := map[string]bool{}
+		for _, i := range byTable[id] {
+			tenants[marks[i].name.Tenant] = true
+		}
+		o, err := s.table(ctx, id, tenants)
 		if err != nil {
 			return nil, 0, err
 		}
@@ -272,10 +276,14 @@ func (s *garbageCollector) unnamed(ctx context.Context, marks []mark) (free []ma
 	return free, waiting, nil
 }
 
-// table returns an open table, from the cache if it is there.
-func (s *garbageCollector) table(ctx context.Context, id tableID) (*openTable, error) {
+// table returns a table that is open for some tenants, from the cache if it is there.
+func (s *garbageCollector) table(ctx context.Context, id tableID, tenants map[string]bool) (*openTable, error) {
 	if o, ok := s.tables[id]; ok {
-		return o, nil
+		if maps.Copy(tenants, o.tenants); len(tenants) == len(o.tenants) {
+			return o, nil
+		}
+		o.close()
+		delete(s.tables, id)
 	}
 	p := &s.c.periods[id.period]
 	t := &table{period: id.period, day: id.day, name: p.Table(id.day), p: p, bucket: s.c.deps.Bucket(id.period), bad: &s.c.bad}
@@ -283,7 +291,7 @@ func (s *garbageCollector) table(ctx context.Context, id tableID) (*openTable, e
 	if err := t.list(ctx, s.manifests); err != nil {
 		return nil, err
 	}
-	o, err := s.c.open(ctx, t)
+	o, err := s.c.open(ctx, t, tenants)
 	if err != nil {
 		return nil, err
 	}

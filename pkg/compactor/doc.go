@@ -16,6 +16,11 @@
 //   - manifest: an object that lists the index files which new files supersede, and when the old ones may be removed.
 //   - deletion marks: an object that lists chunks whose rows were removed, and when the chunk objects may be removed.
 //
+// # What a pass costs
+//
+// A pass lists the files of all tables together (survey.go). It opens a table only for the tenants whose files need
+// work (needs.go), so late lines of one tenant cost nothing for the others. The tables that wait are the Backlog.
+//
 // # How a table changes
 //
 // Every change has two phases. In the first phase the new chunks, the new files, the deletion marks and the manifest
@@ -62,6 +67,7 @@
 //   - The retention in force is announced. The successor does not trust it, and keeps all for Config.ShortenAfter.
 //   - A horizon is a new object each time, and the latest times of all objects count.
 //   - Bundles of skip indexes describe immutable chunks. A late one is outdated, and a missing one is built again.
+//     Only bundles are written by other members for the leader, under a guard of its fence (delegate.go).
 //   - A late object of the lock has a lower fence than that of the successor.
 //
 // The notice of a write that was not finished is kept for 30 days. That is the longest freeze that is provided for.

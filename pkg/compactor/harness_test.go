@@ -195,6 +195,15 @@ func (w *world) keys(prefix string) []string {
 	return out
 }
 
+// allTenants returns the tenants that have files of their own in a table.
+func allTenants(tb *table) map[string]bool {
+	tenants := map[string]bool{}
+	for _, f := range tb.files {
+		tenants[f.Tenant] = true
+	}
+	return tenants
+}
+
 // chunkKeys returns the keys of all chunk objects.
 func (w *world) chunkKeys() []string {
 	return slices.DeleteFunc(w.keys(""), func(key string) bool {
@@ -209,7 +218,7 @@ func (w *world) rows(day int64) []string {
 	p := &w.periods[0]
 	tb := &table{day: day, name: p.Table(day), p: p, bucket: w.bucket}
 	require.NoError(w.t, tb.list(context.Background(), nil))
-	o, err := w.comp.open(context.Background(), tb)
+	o, err := w.comp.open(context.Background(), tb, allTenants(tb))
 	require.NoError(w.t, err)
 	defer o.close()
 	for _, c := range o.copies {
@@ -242,7 +251,7 @@ func (w *world) check() {
 		}
 		tb := &table{day: day, name: p.Table(day), p: p, bucket: w.bucket}
 		require.NoError(w.t, tb.list(context.Background(), nil))
-		o, err := w.comp.open(context.Background(), tb)
+		o, err := w.comp.open(context.Background(), tb, allTenants(tb))
 		require.NoError(w.t, err)
 		defer o.close()
 		for _, c := range o.copies {

@@ -3,10 +3,8 @@ package compactor
 import (
 	"context"
 	"errors"
-	"slices"
 	"sync"
 
-	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
 )
 
@@ -22,16 +20,6 @@ type tableJob struct {
 	// damaged are the manifests of the table that cannot be read: the table is rewritten.
 	damaged manifests
 }
-
-// need is the work that a table needs.
-type need struct {
-	// compact: it has too many files. expire: chunks may be expired. requests: delete requests concern it and were not
-	// applied to it. merge: its small chunks are to be merged. again: a manifest is damaged, so that superseded files
-	// count again, with rows of chunks that requests had removed.
-	compact, expire, requests, merge, again bool
-}
-
-func (n need) any() bool { return n.compact || n.expire || n.requests || n.merge }
 
 // run lists the table and does the work that it needs.
 func (j *tableJob) run(ctx context.Context, ms manifests) (err error) {
@@ -57,14 +45,12 @@ func (j *tableJob) run(ctx context.Context, ms manifests) (err error) {
 	j.mu.Lock()
 	n := j.needs()
 	j.mu.Unlock()
-	if !n.any() || len(j.t.files) == 0 {
-		if len(j.t.files) == 0 {
-			j.noteSeen(nil, false)
-		}
+	if len(n.tenants) == 0 {
+		j.noteSeen(nil, nil, false) // No file can have rows of the tenants whose delete requests are due.
 		return nil
 	}
 	began := j.c.now()
-	o, err := j.c.open(ctx, j.t)
+	o, err := j.c.open(ctx, j.t, n.tenants)
 	if errors.Is(err, objstore.ErrNotFound) {
 		return nil // A file was removed concurrently: the next pass lists the table again.
 	}
@@ -87,7 +73,7 @@ func (j *tableJob) run(ctx context.Context, ms manifests) (err error) {
 	if err != nil {
 		return err
 	}
-	merged := n.merge || j.t.merged() && !n.compact
+	merged := n.merge || j.t.allMerged(j.t.files) && !n.compact
 	outputs, err := j.write(ctx, o, plans, n, merged)
 	if err != nil {
 		return err
@@ -98,33 +84,11 @@ func (j *tableJob) run(ctx context.Context, ms manifests) (err error) {
 	} else {
 		j.c.metrics.tables.WithLabelValues("unchanged").Inc()
 	}
-	j.noteSeen(plans, merged)
+	j.noteSeen(o.groups, plans, merged)
+	if (n.compact || n.merge) && len(outputs) > 0 && j.c.deps.Compacted != nil {
+		j.c.deps.Compacted(j.t.day)
+	}
 	return nil
-}
-
-// needs returns the work that the table needs. The caller holds j.mu.
-func (j *tableJob) needs() need {
-	c, t := j.c, j.t
-	id := tableID{t.period, t.day}
-	n := need{compact: j.compact && t.uncompacted()}
-	first := t.day * schema.MillisPerDay
-	seen := c.seen[id]
-	same := seen != nil && seen.state == t.state() && len(j.damaged) == 0
-	if j.rules.mayExpire(first) {
-		n.expire = !same || seen.rules != j.rules.fingerprint(seen.tenants) || j.rules.now.UnixMilli() >= seen.nextExpiry
-	}
-	for _, filters := range j.rules.filters {
-		for _, f := range filters {
-			if c.concerns(f, t.day) && c.carried[f.Part.Name()][id] != t.state() {
-				n.requests = true
-			}
-		}
-	}
-	old := c.cfg.MergeAfter > 0 && j.rules.now.UnixMilli() >= first+schema.MillisPerDay+c.cfg.MergeAfter.Milliseconds()
-	n.again = len(j.damaged) > 0
-	n.compact = n.compact || n.again
-	n.merge = j.compact && old && !t.merged() && !(same && seen.merged)
-	return n
 }
 
 // plan returns the plans of all compaction groups, or none if no row can change.
@@ -161,7 +125,7 @@ func (j *tableJob) write(ctx context.Context, o *openTable, plans map[*compactio
 			return nil, err
 		}
 		p := plans[u]
-		// After small chunks were merged, all files are rewritten: their names mark that.
+		// After small chunks were merged, all opened files are rewritten: their names mark that.
 		if !(u.dirty && dirt) && !(p != nil && p.changes()) && !n.merge {
 			continue
 		}
@@ -186,26 +150,6 @@ func (j *tableJob) write(ctx context.Context, o *openTable, plans map[*compactio
 		return nil, err
 	}
 	return outputs, nil
-}
-
-// noteSeen caches the result of this pass for the current state of the table.
-func (j *tableJob) noteSeen(plans map[*compactionGroup]*plan, merged bool) {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	seen := &seenTable{state: j.t.state(), nextExpiry: maxMilli, merged: merged}
-	for _, p := range plans {
-		seen.tenants = append(seen.tenants, p.tenants...)
-		seen.nextExpiry = min(seen.nextExpiry, p.nextExpiry)
-	}
-	slices.Sort(seen.tenants)
-	seen.tenants = slices.Compact(seen.tenants)
-	if len(plans) > 0 {
-		seen.rules = j.rules.fingerprint(seen.tenants)
-	}
-	j.c.seen[tableID{j.t.period, j.t.day}] = seen
-	if len(plans) > 0 || len(j.t.files) == 0 {
-		j.carryLocked()
-	}
 }
 
 // carryLocked records that the delete requests of this pass were applied to the table.

@@ -284,7 +284,7 @@ func (c *Compactor) leave(ctx context.Context) error {
 }
 
 func (c *Compactor) removeFiles(ctx context.Context, b objstore.Bucket, m *manifest) error {
-	for _, key := range m.Superseded {
+	err := eachKey(ctx, m.Superseded, func(ctx context.Context, key string) error {
 		if err := c.lock.checkHeld(); err != nil {
 			return err
 		}
@@ -292,9 +292,10 @@ func (c *Compactor) removeFiles(ctx context.Context, b objstore.Bucket, m *manif
 			return fmt.Errorf("cannot remove a superseded index file: %w", err)
 		}
 		c.metrics.filesRemoved.Inc()
-		if err := pointFileRemoved.Hit(); err != nil {
-			return err
-		}
+		return pointFileRemoved.Hit()
+	})
+	if err != nil {
+		return err
 	}
 	c.logger.Info("superseded index files deleted", "table", m.Table, "files", len(m.Superseded),
 		"after", time.Duration(c.now().UnixMilli()-m.Created)*time.Millisecond)
@@ -311,19 +312,11 @@ func (c *Compactor) missing(ctx context.Context, b objstore.Bucket, m *manifest,
 			}
 		}
 	}
-	for _, key := range m.Published {
-		if later[key] {
-			continue
-		}
-		_, err := b.Stat(ctx, key)
-		if errors.Is(err, objstore.ErrNotFound) {
-			return key, nil
-		}
-		if err != nil {
-			return "", fmt.Errorf("cannot check a compacted index file: %w", err)
-		}
+	gone, err := absent(ctx, b, slices.DeleteFunc(slices.Clone(m.Published), func(key string) bool { return later[key] }))
+	if err != nil || len(gone) == 0 {
+		return "", err
 	}
-	return "", nil
+	return gone[0], nil
 }
 
 // repairManifests quarantines the damaged manifests whose tables were rewritten or do not exist.

@@ -113,7 +113,7 @@ func (s *ruleset) make(tenant string, p period) *retention {
 }
 
 // fingerprint returns a text that differs if the rules of tenants have changed since the last pass over a table. The
-// cutoffs of periods are left out: they move all the time, and seenTable.nextExpiry is when the next chunk expires.
+// cutoffs of periods are left out: they move all the time, and seenFiles.nextExpiry is when the next chunk expires.
 func (s *ruleset) fingerprint(tenants []string) string {
 	text := ""
 	for _, t := range tenants {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"sync"
 
 	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
@@ -61,16 +62,23 @@ func (c *Compactor) revoke(ctx context.Context, upload *notice) (*notice, error)
 
 // absent returns the keys that the bucket does not have.
 func absent(ctx context.Context, b objstore.Bucket, keys []string) ([]string, error) {
-	var missing []string
-	for _, key := range keys {
+	var gone sync.Map
+	err := eachKey(ctx, keys, func(ctx context.Context, key string) error {
 		_, err := b.Stat(ctx, key)
 		if errors.Is(err, objstore.ErrNotFound) {
-			missing = append(missing, key)
+			gone.Store(key, true)
 		} else if err != nil {
-			return nil, fmt.Errorf("cannot check an announced index file: %w", err)
+			return fmt.Errorf("cannot check a compacted index file: %w", err)
 		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
 	}
-	return missing, nil
+	return slices.DeleteFunc(slices.Clone(keys), func(key string) bool {
+		_, missing := gone.Load(key)
+		return !missing
+	}), nil
 }
 
 // removeListed removes the files of a notice that revokes them, if they have appeared.

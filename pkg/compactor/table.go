@@ -65,14 +65,31 @@ func (c *Compactor) listTables(ctx context.Context) ([]*table, error) {
 	return out, nil
 }
 
+// prefix returns the prefix of the keys of the table's files.
+func (t *table) prefix() string { return t.p.TableKey(t.name) }
+
 // list reads the names of the table's files.
 func (t *table) list(ctx context.Context, ms manifests) error {
+	var objects []objstore.ObjectInfo
+	err := t.bucket.List(ctx, t.prefix(), func(o objstore.ObjectInfo) error {
+		objects = append(objects, o)
+		return nil
+	})
+	if err != nil {
+		return fmt.Errorf("cannot list index table %s: %w", t.name, err)
+	}
+	t.take(objects, ms)
+	return nil
+}
+
+// take sets the table's files from a listing.
+func (t *table) take(objects []objstore.ObjectInfo, ms manifests) {
 	gone := ms.of(t.p, t.name)
-	prefix := t.p.TableKey(t.name)
+	prefix := t.prefix()
 	t.files, t.pending = nil, ms.pending(t.p, t.name)
 	t.objects, t.damaged, t.late = map[schema.IndexFile]objstore.ObjectInfo{}, 0, nil
 	listed := map[string]bool{}
-	err := t.bucket.List(ctx, prefix, func(o objstore.ObjectInfo) error {
+	for _, o := range objects {
 		f, ok := schema.ParseIndexKey(prefix, o.Key)
 		if stamp, compacted := t.stampOf(f); ok && compacted {
 			t.stamp = max(t.stamp, stamp)
@@ -91,19 +108,25 @@ func (t *table) list(ctx context.Context, ms manifests) error {
 			t.files = append(t.files, f)
 			t.objects[f] = o
 		}
-		return nil
-	})
-	if err != nil {
-		return fmt.Errorf("cannot list index table %s: %w", t.name, err)
 	}
 	t.bad.keep(t.bucket, prefix, listed)
-	return nil
+}
+
+// byTenant returns the current files by their tenant. The common files have the empty tenant.
+func (t *table) byTenant() map[string][]schema.IndexFile {
+	files := map[string][]schema.IndexFile{}
+	for _, f := range t.files {
+		files[f.Tenant] = append(files[f.Tenant], f)
+	}
+	return files
 }
 
 // state returns the names of the current files: if it is equal, the table has not changed.
-func (t *table) state() string {
-	names := make([]string, 0, len(t.files))
-	for _, f := range t.files {
+func (t *table) state() string { return stateOf(t.files) }
+
+func stateOf(files []schema.IndexFile) string {
+	names := make([]string, 0, len(files))
+	for _, f := range files {
 		names = append(names, f.Tenant+"/"+f.Name)
 	}
 	slices.Sort(names)
@@ -116,29 +139,19 @@ func (t *table) isCompacted(f schema.IndexFile) bool {
 	return ok
 }
 
-// uncompacted reports whether the table has more files than it should.
-func (t *table) uncompacted() bool {
-	count := map[string]int{}
-	for _, f := range t.files {
-		count[f.Tenant]++
-		if !t.isCompacted(f) || count[f.Tenant] > 1 {
-			return true
-		}
-	}
-	return false
+// allMerged reports whether all of the files have their small chunks merged.
+func (t *table) allMerged(files []schema.IndexFile) bool {
+	return !slices.ContainsFunc(files, func(f schema.IndexFile) bool { return !t.isMerged(f) })
 }
 
-// merged reports whether all files have their small chunks merged.
-func (t *table) merged() bool {
-	return !slices.ContainsFunc(t.files, func(f schema.IndexFile) bool { return !t.isMerged(f) })
-}
-
-// openTable is a table whose files are on the local disk.
+// openTable is a table of which some files are on the local disk: the common files, and those of some tenants.
 type openTable struct {
 	*table
-	dir    string
-	copies []fileCopy
-	groups []*compactionGroup
+	// tenants are the tenants whose rows are complete.
+	tenants map[string]bool
+	dir     string
+	copies  []fileCopy
+	groups  []*compactionGroup
 	// bytes is the size of what was fetched, compressed.
 	bytes int64
 
@@ -172,9 +185,10 @@ const workPrefix = "work-"
 // downloads bounds the files that are fetched at a time.
 const downloads = 8
 
-// open fetches the table's files.
-func (c *Compactor) open(ctx context.Context, t *table) (_ *openTable, err error) {
-	o := &openTable{table: t}
+// open fetches the common files of a table, the files of the given tenants, and the files of the tenants whose rows
+// will move out of the common files.
+func (c *Compactor) open(ctx context.Context, t *table, tenants map[string]bool) (_ *openTable, err error) {
+	o := &openTable{table: t, tenants: maps.Clone(tenants)}
 	if err := os.MkdirAll(c.cfg.Directory, 0o777); err != nil {
 		return nil, fmt.Errorf("cannot open table %s: %w", t.name, err)
 	}
@@ -186,21 +200,31 @@ func (c *Compactor) open(ctx context.Context, t *table) (_ *openTable, err error
 			o.close()
 		}
 	}()
-	byTenant := map[string][]schema.IndexFile{}
-	for _, f := range t.files {
-		byTenant[f.Tenant] = append(byTenant[f.Tenant], f)
+	byTenant := t.byTenant()
+	if err := c.fetchInSteps(ctx, o, byTenant[""]); err != nil {
+		return nil, err
 	}
-	for _, tenant := range slices.Sorted(maps.Keys(byTenant)) {
-		for batch := range slices.Chunk(byTenant[tenant], maxOpen) {
-			copies, err := c.fetchAll(ctx, o, batch)
-			o.copies = append(o.copies, copies...)
-			if err == nil && len(batch) < len(byTenant[tenant]) && len(copies) > 1 {
-				err = o.mergeCopies(len(copies))
-			}
-			if err != nil {
+	if err := o.findGroups(); err != nil {
+		return nil, err
+	}
+	for _, u := range o.groups {
+		o.tenants[u.tenant] = true
+	}
+	var together []schema.IndexFile
+	for _, tenant := range slices.Sorted(maps.Keys(o.tenants)) {
+		switch files := byTenant[tenant]; {
+		case tenant == "":
+		case len(files) <= maxOpen:
+			together = append(together, files...)
+		default:
+			if err := c.fetchInSteps(ctx, o, files); err != nil {
 				return nil, err
 			}
 		}
+	}
+	copies, err := c.fetchAll(ctx, o, together)
+	if o.copies = append(o.copies, copies...); err != nil {
+		return nil, err
 	}
 	t.files = slices.DeleteFunc(t.files, func(f schema.IndexFile) bool {
 		bad, _ := c.bad.find(t.bucket, t.objects[f])
@@ -210,6 +234,21 @@ func (c *Compactor) open(ctx context.Context, t *table) (_ *openTable, err error
 		return nil, err
 	}
 	return o, nil
+}
+
+// fetchInSteps fetches the files of one tenant, or the common files. It merges the copies if there are too many.
+func (c *Compactor) fetchInSteps(ctx context.Context, o *openTable, files []schema.IndexFile) error {
+	for batch := range slices.Chunk(files, maxOpen) {
+		copies, err := c.fetchAll(ctx, o, batch)
+		o.copies = append(o.copies, copies...)
+		if err == nil && len(batch) < len(files) && len(copies) > 1 {
+			err = o.mergeCopies(len(copies))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // fetchAll fetches and opens files.
@@ -309,6 +348,7 @@ func fetch(ctx context.Context, t *table, f schema.IndexFile, path string) error
 
 // findGroups assigns the buckets of all files to compaction groups.
 func (o *openTable) findGroups() error {
+	o.groups = nil
 	byTenant := map[string]*compactionGroup{}
 	get := func(tenant string) *compactionGroup {
 		u := byTenant[tenant]

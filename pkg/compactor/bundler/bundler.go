@@ -1,56 +1,61 @@
 package bundler
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"maps"
+	"log/slog"
 	"os"
 	"slices"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/promauto"
+	"golang.org/x/sync/semaphore"
 
-	"logstore/pkg/format/chunk"
+	"logstore/pkg/compactor"
 	"logstore/pkg/format/schema"
-	"logstore/pkg/format/skipindex"
-	"logstore/pkg/model"
-	"logstore/pkg/objstore"
 	"logstore/pkg/store/fsck"
-	"logstore/pkg/store/skipstore"
 )
 
-// Bundler builds missing skip indexes of past days. They are missing if Loki wrote the chunks, if skip indexes were
-// disabled, if one was lost, or if its version is no longer supported. When a table has all, it merges the table's
-// bundles.
+// Bundler builds missing skip indexes of past days, and merges their bundles. Skip indexes are missing if Loki wrote
+// the chunks, if skip indexes were disabled, if one was lost, or if its version is no longer supported.
 //
-// A table whose bundles are merged gets a note, an object under notesPrefix with a name derived from the table, its
-// files, and the versions of skip indexes and bundles. While these are unchanged, the table is not read again.
+// Register must be called first. Merge and Changed may be called concurrently with the other methods.
 type Bundler struct {
 	// Bucket has the tables and chunks. Index files are downloaded to its Dir, which is created if necessary.
 	Bucket *fsck.Bucket
-	// Build builds the skip index of a chunk, which must be in a bundle of its day before the next pass. *store.Store
-	// implements it.
+	// Build builds the skip index of a chunk, which must be in a bundle of its day before the next pass. It is called
+	// concurrently. *store.Store implements it.
 	Build func(ctx context.Context, name schema.ChunkName) error
 	// PerPass bounds the chunks that a pass reads. With 0, a pass only removes the bundles of deleted tables.
 	PerPass int
+	// Memory bounds the bytes of bundles that all merges of this process hold together. It is at least MinMemory.
+	Memory int64
+	// PassTime is how long a pass starts new work; 0: no bound.
+	PassTime time.Duration
+	// Helpers returns the other members that may run tasks; nil: there are none. They get tasks when the lag has
+	// reached SpreadAfter.
+	Helpers     func() []Helper
+	SpreadAfter time.Duration
+	// Logger may be nil.
+	Logger *slog.Logger
 	// Now is the clock; nil means time.Now.
 	Now func() time.Time
 
-	metrics *bundlerMetrics
-	// unreadable are the unreadable chunks of tables without a note.
-	unreadable map[model.ChunkRef]struct{}
-	// room is the remaining work of the pass: 1 for each merged skip index, buildCost for each built one.
-	room int
-	// idleUntil is when tables are listed again after a pass that had nothing to do.
+	metrics *metrics
+	backlog *compactor.Backlog
+	memory  *semaphore.Weighted
+	// changed is set when the index of a past day has changed.
+	changed atomic.Bool
+	// idleUntil is when tables are listed again after a pass that left nothing to do.
 	idleUntil time.Time
-}
-
-type bundlerMetrics struct {
-	chunks         *prometheus.CounterVec
-	left           prometheus.Gauge
-	merged, pruned prometheus.Counter
+	// unreadable has the unreadable chunks of tables without a note, as keys.
+	unreadable sync.Map
+	// outcomes has the results of jobs, by table and tenant, for the tables without a note.
+	outcomes map[string]map[string]*outcome
 }
 
 const (
@@ -60,187 +65,133 @@ const (
 	// unnamed is how long a bundle may exist before an index file has its chunks, because members upload these files
 	// less often.
 	unnamed = time.Hour
-	// buildCost is the cost of reading a chunk, relative to merging a skip index.
-	buildCost = 16
+	// quiet is how long a tenant's index of a day must be unchanged before the skip indexes of removed chunks go.
+	quiet = time.Hour
 	// idle is the pause after a pass that found all skip indexes.
 	idle = time.Hour
-	// maxBundle bounds the size of a bundle. While it is written, it is in memory twice, together with a few old
-	// bundles.
+	// maxBundle bounds the size of a bundle. While it is written, it is in memory twice.
 	maxBundle = 16 << 20
+	// MinMemory is the smallest budget of merges: two sources and one new bundle.
+	MinMemory = 4 * maxBundle
 )
 
-// Register registers the metrics of the bundler.
+// Register completes the bundler and registers its metrics.
 func (s *Bundler) Register(r prometheus.Registerer) {
-	f := promauto.With(r)
-	counter := func(name, help string) prometheus.Counter {
-		return f.NewCounter(prometheus.CounterOpts{Name: name, Help: help})
+	if s.Now == nil {
+		s.Now = time.Now
 	}
-	s.metrics = &bundlerMetrics{
-		chunks: f.NewCounterVec(prometheus.CounterOpts{
-			Name: "logstore_compactor_skipindex_chunks_total",
-			Help: "Total number of chunks of past days without a skip index that the compactor read, by result: built, failed.",
-		}, []string{"result"}),
-		left: f.NewGauge(prometheus.GaugeOpts{
-			Name: "logstore_compactor_skipindex_pending_tables",
-			Help: "Current number of index tables of past days whose skip indexes are not all built and merged yet.",
-		}),
-		merged: counter("logstore_compactor_skipindex_bundles_total", "Total number of bundles of skip indexes of past days written by the compactor."),
-		pruned: counter("logstore_compactor_skipindex_removed_total", "Total number of skip indexes outside of bundles, written by old versions, that the compactor removed."),
-	}
-	counter("logstore_compactor_sidecar_packs_joined_total", "Deprecated, always 0. Was the number of bundles of several days.")
+	s.Logger = cmp.Or(s.Logger, slog.New(slog.DiscardHandler))
+	s.Memory = max(s.Memory, MinMemory)
+	s.memory = semaphore.NewWeighted(s.Memory)
+	s.backlog = compactor.NewBacklog("skip_indexes", s.Now, r)
+	s.metrics = newMetrics(r, s.backlog)
 }
 
-// Pass builds missing skip indexes of some chunks, and merges bundles, those of the newest days first.
-func (s *Bundler) Pass(ctx context.Context) error {
-	now := time.Now()
-	if s.Now != nil {
-		now = s.Now()
+// Changed tells the bundler that the index of a day has new files, so that the next pass does not stay idle.
+func (s *Bundler) Changed(day int64) {
+	if pastDays(s.Now()).Contains(day) {
+		s.changed.Store(true)
 	}
-	if now.Before(s.idleUntil) {
+}
+
+// Resign drops the backlog, because another member is the leader.
+func (s *Bundler) Resign() {
+	s.backlog.Set()
+	s.outcomes, s.idleUntil = nil, time.Time{}
+}
+
+// pastDays returns the days whose tables are processed.
+func pastDays(now time.Time) fsck.Days {
+	return fsck.Days{From: fsck.AllDays.From, Through: schema.Day(now.Add(-settled).UnixMilli()) - 1}
+}
+
+// pass is the state of one call of Pass.
+type pass struct {
+	*Bundler
+	*inventory
+	began   time.Time
+	workers *workers
+	// room is the number of chunks that the pass may still read. It is negative if a job has needed more.
+	room atomic.Int64
+	// next is when an outcome of this pass needs another pass.
+	next time.Time
+}
+
+// outOfTime reports whether the pass must not start more work.
+func (p *pass) outOfTime() bool { return p.PassTime > 0 && p.Now().Sub(p.began) >= p.PassTime }
+
+// Pass builds missing skip indexes of some chunks, and merges bundles, those of the newest days first. The failure of
+// one table does not stop the others.
+func (s *Bundler) Pass(ctx context.Context) error {
+	now := s.Now()
+	if !s.changed.Swap(false) && now.Before(s.idleUntil) {
 		return nil
 	}
-	tables, waiting, err := s.survey(ctx, now)
+	s.idleUntil = time.Time{}
+	found, err := s.survey(ctx, now)
 	if err != nil {
 		return err
 	}
-	open := slices.DeleteFunc(tables, func(t *pastTable) bool { return !t.merged.IsZero() })
-	s.metrics.left.Set(float64(len(open)))
-	if len(open) == 0 || s.PerPass <= 0 {
-		s.unreadable = nil
-		some, err := s.removeSingle(ctx)
-		if !some && !waiting {
-			s.idleUntil = now.Add(idle)
-		}
+	p := &pass{Bundler: s, inventory: found, began: s.Now(), workers: newWorkers(s), next: now.Add(idle)}
+	p.room.Store(int64(s.PerPass))
+	if s.PerPass > 0 {
+		err = p.tables(ctx)
+	}
+	if err = errors.Join(err, p.removeReleased(ctx)); err != nil || s.backlog.Len() > 0 {
 		return err
 	}
-	if err := os.MkdirAll(s.Bucket.Dir, 0o777); err != nil {
+	s.unreadable.Clear()
+	some, err := s.removeSingle(ctx)
+	if !some && err == nil {
+		s.idleUntil = p.next
+	}
+	return err
+}
+
+// tables processes the tables without a note, until the pass has used up its time or its chunks.
+func (p *pass) tables(ctx context.Context) error {
+	names := make([]string, len(p.open))
+	outcomes := map[string]map[string]*outcome{}
+	for i, t := range p.open {
+		names[i], outcomes[t.Name] = t.Name, p.outcomes[t.Name]
+	}
+	p.backlog.Set(names...)
+	if p.outcomes = outcomes; len(p.open) == 0 {
+		return nil
+	}
+	if err := os.MkdirAll(p.Bucket.Dir, 0o777); err != nil {
 		return fmt.Errorf("cannot make room for index files: %w", err)
 	}
-	s.room = buildCost * s.PerPass
-	for _, t := range slices.Backward(open) {
-		if s.room <= 0 {
-			return nil
+	var errs []error
+	for _, t := range slices.Backward(p.open) {
+		if p.room.Load() < 0 || p.outOfTime() || ctx.Err() != nil {
+			break
 		}
-		if err := s.table(ctx, t); err != nil {
-			return fmt.Errorf("cannot make the skip indexes of table %s: %w", t.Name, err)
+		if err := p.table(ctx, t); err != nil {
+			errs = append(errs, fmt.Errorf("cannot make the skip indexes of table %s: %w", t.Name, err))
 		}
 	}
-	return nil
+	if limit := p.limitReached(); limit != "" && p.backlog.Len() > 0 {
+		p.Logger.Info("skip indexes of past days not finished, continuing in the next pass",
+			"limit", limit, "tables", p.backlog.Len(), "lag", p.backlog.Lag())
+	}
+	return errors.Join(append(errs, ctx.Err())...)
 }
 
-// table builds the missing skip indexes of a table, or merges its bundles if none is missing.
-func (s *Bundler) table(ctx context.Context, t *pastTable) error {
-	old, err := skipstore.OpenBundles(ctx, t.chunks, t.bundles)
-	if err != nil {
-		return err
+// limitReached returns the setting that has ended the pass, or the empty string.
+func (p *pass) limitReached() string {
+	switch {
+	case p.room.Load() < 0:
+		return "logstore.skip_index.build_per_pass"
+	case p.outOfTime():
+		return "compactor.compaction_interval"
 	}
-	refs, err := s.chunksOf(ctx, t)
-	if err != nil {
-		return err
-	}
-	if all, err := s.build(ctx, refs, old); !all || err != nil {
-		return err
-	}
-	bundles, err := s.merge(ctx, t, refs, old)
-	if damaged := (*skipstore.DamagedError)(nil); errors.As(err, &damaged) {
-		return t.chunks.Delete(ctx, damaged.Key) // The next pass builds its skip indexes again.
-	}
-	if err != nil {
-		return err
-	}
-	s.metrics.left.Dec()
-	return s.note(ctx, t, bundles)
+	return ""
 }
 
-// chunksOf returns the chunks that begin on the day of a table, in the order of bundles.
-func (s *Bundler) chunksOf(ctx context.Context, t *pastTable) (refs []model.ChunkRef, err error) {
-	for i := range t.Files {
-		err := s.Bucket.Scan(ctx, &t.Table, &t.Files[i], fsck.Visitor{Chunk: func(n fsck.Referenced) error {
-			if n.From >= 0 && s.Bucket.OwnTable(n.ChunkRef) == t.TableDay() {
-				refs = append(refs, n.ChunkRef)
-			}
-			return nil
-		}})
-		if err != nil {
-			return nil, err
-		}
+// wake makes the bundler end its idle time at the given time, unless that is zero.
+func (p *pass) wake(at time.Time) {
+	if !at.IsZero() && at.Before(p.next) {
+		p.next = at
 	}
-	slices.SortFunc(refs, skipindex.CompareBundled)
-	return slices.Compact(refs), nil
-}
-
-// build builds missing skip indexes until s.room is used up, and reports whether none was missing.
-func (s *Bundler) build(ctx context.Context, refs []model.ChunkRef, old *skipstore.TableBundles) (all bool, err error) {
-	all = true
-	for _, ref := range refs {
-		if _, unreadable := s.unreadable[ref]; unreadable || old.Has(ref) {
-			continue
-		}
-		if s.room <= 0 {
-			return false, nil
-		}
-		s.room -= buildCost
-		err := s.Build(ctx, s.Bucket.NameOf(ref))
-		switch {
-		case errors.Is(err, objstore.ErrNotFound), errors.Is(err, chunk.ErrCorrupt), errors.Is(err, chunk.ErrForeign):
-			// The check of the bucket reports such chunks.
-			if s.unreadable == nil {
-				s.unreadable = map[model.ChunkRef]struct{}{}
-			}
-			s.unreadable[ref] = struct{}{}
-			s.metrics.chunks.WithLabelValues("failed").Inc()
-		case err != nil:
-			return false, err
-		default:
-			all = false
-			s.metrics.chunks.WithLabelValues("built").Inc()
-		}
-	}
-	return all, nil
-}
-
-// merge writes the skip indexes of refs, which are sorted, to new bundles, and returns the number of bundles.
-func (s *Bundler) merge(ctx context.Context, t *pastTable, refs []model.ChunkRef, old *skipstore.TableBundles) (bundles int, err error) {
-	tenants := map[string][]model.ChunkRef{}
-	for _, ref := range refs {
-		tenants[ref.Tenant] = append(tenants[ref.Tenant], ref)
-	}
-	for _, tenant := range slices.Sorted(maps.Keys(tenants)) {
-		w, part := skipindex.BundleWriter{Tenant: tenant}, 0
-		write := func() error {
-			if w.Len() == 0 {
-				return nil
-			}
-			data, middle := w.Bytes()
-			name := skipstore.BundleName{Tenant: tenant, Table: t.Name, State: t.state, Part: part, First: w.First(), Last: w.Last(), Middle: middle}
-			if err := t.chunks.Put(ctx, name.Key(), data); err != nil {
-				return fmt.Errorf("cannot write a bundle: %w", err)
-			}
-			s.metrics.merged.Inc()
-			w, part = skipindex.BundleWriter{Tenant: tenant}, part+1
-			return nil
-		}
-		for _, ref := range tenants[tenant] {
-			object, err := old.Take(ctx, ref)
-			if err != nil {
-				return 0, err
-			}
-			if object == nil {
-				continue // The chunk is unreadable.
-			}
-			if w.Size()+len(object) > maxBundle {
-				if err := write(); err != nil {
-					return 0, err
-				}
-			}
-			w.Add(ref, object)
-		}
-		if err := write(); err != nil {
-			return 0, err
-		}
-		s.room -= len(tenants[tenant])
-		bundles += part
-		old.Drop(tenant)
-	}
-	return bundles, nil
 }

@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -36,7 +37,7 @@ import (
 // counting counts the reads from a bucket.
 type counting struct {
 	hooked
-	gets, peeks, lists int
+	gets, peeks, lists atomic.Int64
 }
 
 // hooked is a bucket that reports changes. on is called before and after each change, one call at a time; the change returns
@@ -92,17 +93,17 @@ func (h *hooked) Delete(ctx context.Context, key string) error {
 }
 
 func (c *counting) GetRange(ctx context.Context, key string, offset, length int64) ([]byte, error) {
-	c.peeks++
+	c.peeks.Add(1)
 	return c.Bucket.GetRange(ctx, key, offset, length)
 }
 
 func (c *counting) Get(ctx context.Context, key string) ([]byte, error) {
-	c.gets++
+	c.gets.Add(1)
 	return c.Bucket.Get(ctx, key)
 }
 
 func (c *counting) List(ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error) error {
-	c.lists++
+	c.lists.Add(1)
 	return c.hooked.List(ctx, prefix, fn)
 }
 
@@ -418,17 +419,18 @@ func TestRecordedBuckets(t *testing.T) {
 			require.Equal(t, before.Others, after.Others)
 			require.Equal(t, before.Problems, after.Problems)
 			bundles := w.bundles(t)
-			require.Equal(t, float64(len(bundles)), w.metric(t, "logstore_compactor_skipindex_bundles_total"))
+			require.LessOrEqual(t, w.metric(t, "logstore_compactor_skipindex_bundles_total"), float64(len(bundles)))
 
 			w.restart(t, perPass)
-			w.gets, w.peeks = 0, 0
+			w.gets.Store(0)
+			w.peeks.Store(0)
 			w.changed = func(op, key string, _ bool) error { return fmt.Errorf("%s %s", op, key) }
 			require.NoError(t, w.pass(t))
 			require.Zero(t, w.left(t))
-			require.Zero(t, w.gets+w.peeks)
-			w.lists = 0
+			require.Zero(t, w.gets.Load()+w.peeks.Load())
+			w.lists.Store(0)
 			require.NoError(t, w.pass(t), "an idle pass")
-			require.Zero(t, w.lists)
+			require.Zero(t, w.lists.Load())
 
 			w.changed = nil
 			w.touchTables(t)
@@ -437,9 +439,7 @@ func TestRecordedBuckets(t *testing.T) {
 			require.Zero(t, w.metric(t, "logstore_compactor_skipindex_chunks_total"), "no chunk is read again")
 			w.ripen(t)
 			w.sound(t)
-			for n := range w.bundles(t) {
-				require.NotContains(t, bundles, n, "it is of other files")
-			}
+			require.Equal(t, names(bundles), names(w.bundles(t)), "new files with the same chunks change no bundle")
 		})
 	}
 }
@@ -517,7 +517,11 @@ func TestDamagedBundles(t *testing.T) {
 			if data = spoil(n, data); data == nil {
 				require.NoError(t, w.Delete(t.Context(), n.Key()))
 			} else {
-				require.NoError(t, w.Put(t.Context(), n.Key(), data))
+				// A bundle under another table is merged, and so is read whole.
+				require.NoError(t, w.Delete(t.Context(), n.Key()))
+				moved := n
+				moved.Table = "elsewhere"
+				require.NoError(t, w.Put(t.Context(), moved.Key(), data))
 				w.touchTables(t) // The damage is detected when the table is read again.
 			}
 			w.restart(t, 1000)
@@ -561,14 +565,14 @@ func TestBundlesGoWithTheirTables(t *testing.T) {
 	require.Zero(t, keys())
 }
 
-// TestOldVersions checks that bundles of several days, which old versions made, are used until the days have their own, and
+// TestOldVersions checks that bundles of several days, which old versions made, are split by day without reading a chunk, and
 // are then removed. Skip indexes of another version or outside of bundles are removed, too, and built again.
 func TestOldVersions(t *testing.T) {
 	w := newWorld(t, "l29-v12-raw", 1000)
 	w.finish(t)
 	w.ripen(t)
 	want, days := w.described(t), w.bundles(t)
-	byTenant, first := map[string][]model.ChunkRef{}, names(days)[0]
+	byTenant := map[string][]model.ChunkRef{}
 	objects := map[model.ChunkRef][]byte{}
 	for n, p := range days {
 		data, err := w.Bucket.Get(t.Context(), n.Key())
@@ -591,17 +595,17 @@ func TestOldVersions(t *testing.T) {
 	}
 	single := skipstore.SinglePrefix + "fake/fedc/1a2438-1a243a-27c581c2"
 	require.NoError(t, w.Put(t.Context(), single, []byte("a skip index")))
-	reader := w.reader(t)
 	w.restart(t, 1000)
 	w.finish(t)
-	w.reads(t, reader, want)
+	w.reads(t, w.reader(t), want)
 	w.ripen(t)
 	require.Zero(t, w.metric(t, "logstore_compactor_skipindex_chunks_total"), "no chunk is read")
-	require.Equal(t, names(days), names(w.bundles(t)))
+	require.Len(t, w.bundles(t), len(days))
 	w.sound(t)
 	_, err := w.Bucket.Stat(t.Context(), single)
 	require.ErrorIs(t, err, objstore.ErrNotFound)
 
+	first := names(w.bundles(t))[0]
 	n, _ := skipstore.ParseBundleKey(first)
 	data, err := w.Bucket.Get(t.Context(), first)
 	require.NoError(t, err)
@@ -611,7 +615,8 @@ func TestOldVersions(t *testing.T) {
 	w.restart(t, 1000)
 	w.finish(t)
 	w.ripen(t)
-	require.Equal(t, names(days), names(w.bundles(t)))
+	require.Len(t, w.bundles(t), len(days))
+	w.sound(t)
 	require.Positive(t, w.metric(t, "logstore_compactor_skipindex_chunks_total"))
 }
 
@@ -625,10 +630,11 @@ func TestLargeBundles(t *testing.T) {
 	in.End = []uint32{uint32(len(in.Buf))}
 	block := skipindex.Build(in, skipindex.Options{BitsPerKey: 32, MaxBytes: 6 << 20})
 	require.Greater(t, block.Bytes(), 3<<20)
-	built := 0
+	var count atomic.Int64
 	w.builder.Build = func(ctx context.Context, name schema.ChunkName) error {
 		o := &skipindex.ChunkIndex{Ref: name.ChunkRef, Size: 100, Metas: make([]skipindex.BlockMeta, 1), Blocks: make([]skipindex.Block, 1)}
-		if built++; built <= 12 {
+		built := count.Add(1)
+		if built <= 12 {
 			o.Blocks[0] = block
 		}
 		one := skipindex.BundleWriter{Tenant: name.Tenant}

@@ -1,9 +1,34 @@
 // Package bundler maintains the skip indexes of past days while the store runs. It builds missing ones, and merges the
-// bundles of a day into few large ones. Each pass of the compactor calls Bundler.Pass, which does a part of this work.
+// small bundles of a day into large ones. Each pass of the compactor calls Bundler.Pass, which does a part of this
+// work. Queries never wait for it.
 //
-// It reads the tables of the index through package fsck, and the bundles through package skipstore. Queries never wait
-// for it.
+// Terms:
 //
-// An interrupted pass loses no skip index: a bundle is removed only after its replacement has existed for so long that no
-// query uses an older list of bundles.
+//   - job: the work on the bundles of one tenant and one day (job.go). A job runs only if the tenant's index files or
+//     bundles have changed since its last one.
+//   - owner: of the bundles that have the skip index of a chunk, the one that keeps it (plan.go). A bundle that owns
+//     nothing is removed.
+//   - generation: 0 for the bundle of a member. A merged bundle has a higher generation than its sources, and so takes
+//     over their chunks.
+//   - Task: the merge of as many bundles as fit into the memory budget (merge.go). Any member can run it.
+//   - note: an object that says that a table, or some of its tenants, need no work (notes.go).
+//
+// # What is written again
+//
+// A large bundle is written once, and removed whole. Small bundles are merged by size tiers, so late lines cost a
+// multiple of their own bytes and not those of the day. The skip index of a removed chunk has values of its lines, so
+// it must go, too. But its bundle is rewritten only when the tenant's index of the day has not changed for an hour. So
+// a day that retention shortens in every pass is not rewritten.
+//
+// # Falling behind
+//
+// A pass starts no work after Bundler.PassTime, so that retention and delete requests do not wait for it. When work has
+// waited for Bundler.SpreadAfter, other members run tasks, too (workers.go). They only write new bundles. The leader
+// alone plans, removes bundles and writes notes.
+//
+// # Interruptions
+//
+// Every decision follows from the bundles in the bucket, so a pass goes on where another one has ended, and a task may
+// run twice or late. No skip index is lost: a bundle is removed only after its replacement has existed for so long that
+// no query uses an older list of bundles.
 package bundler

@@ -43,7 +43,9 @@ func TestFreshPacksAreMerged(t *testing.T) {
 	merged := w.bundles(t)
 	require.Less(t, len(merged), len(fresh))
 	for n := range merged {
-		require.NotContains(t, fresh, n)
+		for other := range merged {
+			require.True(t, n == other || n.Tenant != other.Tenant || n.Table != other.Table, "one for a tenant's day")
+		}
 	}
 	w.sound(t)
 }

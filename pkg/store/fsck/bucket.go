@@ -65,8 +65,9 @@ type Table struct {
 // File is an object of a table.
 type File struct {
 	schema.IndexFile
-	Key  string
-	Size int64
+	Key     string
+	Size    int64
+	ModTime time.Time
 }
 
 // TSDB reports whether the file is one of store tsdb.
@@ -77,40 +78,40 @@ func (f *File) TSDB() bool { return tsdb.IsFile(f.Name) }
 func (b *Bucket) Tables(ctx context.Context, days Days) ([]Table, error) {
 	var out []Table
 	for i := range b.Periods {
+		begin := len(out)
 		err := shipper.EachTable(ctx, b.Periods, i, b.Index[i], func(day int64, name string) error {
 			if days.Contains(day) {
 				out = append(out, Table{Period: i, Day: day, Name: name})
 			}
 			return nil
 		})
+		if err == nil {
+			err = b.listFiles(ctx, i, out[begin:])
+		}
 		if err != nil {
 			return nil, fmt.Errorf("cannot list index tables in %s: %w", b.Index[i].Name(), err)
-		}
-	}
-	for i := range out {
-		if err := b.listFiles(ctx, &out[i]); err != nil {
-			return nil, err
 		}
 	}
 	slices.SortFunc(out, func(x, y Table) int { return int(x.Day - y.Day) })
 	return out, nil
 }
 
-func (b *Bucket) listFiles(ctx context.Context, t *Table) error {
-	p := &b.Periods[t.Period]
-	prefix := p.TableKey(t.Name)
-	err := b.Index[t.Period].List(ctx, prefix, func(o objstore.ObjectInfo) error {
-		f, ok := schema.ParseIndexKey(prefix, o.Key)
-		file := File{IndexFile: f, Key: o.Key, Size: o.Size}
-		if ok {
-			t.Files = append(t.Files, file)
-		}
-		return nil
-	})
-	if err != nil {
-		return fmt.Errorf("cannot list index table %s: %w", t.Name, err)
+// listFiles sets the files of some tables of a period.
+func (b *Bucket) listFiles(ctx context.Context, period int, tables []Table) error {
+	prefixes := make([]string, len(tables))
+	for i := range tables {
+		prefixes[i] = b.Periods[period].TableKey(tables[i].Name)
 	}
-	return nil
+	listed, err := objstore.ListDirectories(ctx, b.Index[period], prefixes)
+	for i, prefix := range prefixes {
+		for _, o := range listed[prefix] {
+			if f, ok := schema.ParseIndexKey(prefix, o.Key); ok {
+				file := File{IndexFile: f, Key: o.Key, Size: o.Size, ModTime: o.ModTime}
+				tables[i].Files = append(tables[i].Files, file)
+			}
+		}
+	}
+	return err
 }
 
 // Object is a chunk's object as it was listed.

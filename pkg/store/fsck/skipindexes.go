@@ -3,6 +3,8 @@ package fsck
 import (
 	"context"
 
+	"logstore/pkg/model"
+	"logstore/pkg/objstore"
 	"logstore/pkg/store/skipstore"
 )
 
@@ -17,15 +19,35 @@ func (c *checker) skipIndexes(ctx context.Context, l *Listing) error {
 		byDay[d] = append(byDay[d], i)
 	}
 	for d, objects := range byDay {
-		bundles, err := skipstore.OpenBundles(ctx, d.bucket, l.bundles[d])
+		described, err := describedChunks(ctx, d.bucket, l.bundles[d])
 		if err != nil {
 			return err
 		}
 		for _, i := range objects {
-			if bundles.Has(l.Objects[i].ChunkRef) {
+			if described[l.Objects[i].ChunkRef] {
 				r.Described++
 			}
 		}
 	}
 	return nil
+}
+
+// describedChunks returns the chunks that the directories of some bundles have.
+func describedChunks(
+	ctx context.Context, in objstore.Bucket, bundles []skipstore.ListedBundle,
+) (map[model.ChunkRef]bool, error) {
+	bundles, err := skipstore.ExpandShared(ctx, in, bundles)
+	if err != nil {
+		return nil, err
+	}
+	directories, err := skipstore.ReadDirectories(ctx, in, bundles)
+	described := map[model.ChunkRef]bool{}
+	for _, directory := range directories {
+		if directory != nil {
+			for _, ref := range directory.Refs() {
+				described[ref] = true
+			}
+		}
+	}
+	return described, err
 }

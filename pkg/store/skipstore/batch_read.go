@@ -7,6 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"logstore/pkg/format/schema"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/model"
 	"logstore/pkg/objstore"
@@ -30,13 +31,17 @@ type wantedBundles struct {
 	bundleOwner
 	// refs are the chunks, in the order of bundles.
 	refs []model.ChunkRef
+	// inShared is set if the bundles are sections of shared objects. All chunks then begin on one day.
+	inShared bool
 
 	planning shared[struct{}]
 	planned  atomic.Bool
 	bundles  intervals[*wantedBundle]
 
-	// mu guards the fields asked and ahead of the bundles.
+	// mu guards sharedDays, and the fields asked and ahead of the bundles.
 	mu sync.Mutex
+	// sharedDays has the sections of shared objects, for the days on which the tenant's own bundles lack a chunk.
+	sharedDays map[int64]*wantedBundles
 }
 
 // wantedBundle is a bundle with the chunks of a batch that it may have.
@@ -113,6 +118,16 @@ func (s *Store) readWithBatch(ctx context.Context, ref model.ChunkRef, want skip
 	if w == nil {
 		return nil, nil
 	}
+	if o, err := s.readWanted(ctx, ref, want, w); o != nil || err != nil || s.suspended() {
+		return o, err
+	}
+	return s.readWanted(ctx, ref, want, w.sharedOn(schema.Day(ref.From)))
+}
+
+// readWanted returns a skip index from one of the wanted bundles, nil if none has it.
+func (s *Store) readWanted(
+	ctx context.Context, ref model.ChunkRef, want skipindex.Parts, w *wantedBundles,
+) (*skipindex.ChunkIndex, error) {
 	if err := s.findBundles(ctx, w); err != nil {
 		return nil, err
 	}
@@ -138,12 +153,15 @@ func (s *Store) findBundles(ctx context.Context, w *wantedBundles) error {
 		if w.planned.Load() {
 			return struct{}{}, nil
 		}
-		bundles, err := s.bundlesOf(ctx, w.bundleOwner)
+		find := s.bundlesOf
+		if w.inShared {
+			find = s.sectionsOf
+		}
+		bundles, err := find(ctx, w.bundleOwner, w.refs)
 		if err != nil {
 			return struct{}{}, err
 		}
 		w.bundles = newWantedBundles(bundles, w.bucket, w.refs, s.cache.ring.Limit()/2)
-		w.refs = nil
 		w.planned.Store(true)
 		return struct{}{}, nil
 	})
@@ -166,7 +184,7 @@ func newWantedBundles(bundles intervals[*bundleInfo], bucket objstore.Bucket, re
 	for _, p := range bundles.list {
 		if from, to := begin(p.First), begin(p.Last+1); from < to && !p.damaged.Load() {
 			out.list = append(out.list, &wantedBundle{bundleInfo: p, bucket: bucket, refs: refs[from:to], number: len(out.list)})
-			room -= p.size
+			room -= p.Size
 		}
 	}
 	for _, p := range out.list {

@@ -43,7 +43,8 @@ func TestSingleChunk(t *testing.T) {
 	require.Equal(t, []int{1, 1, 0}, []int{d.Lists, d.Ranges, d.Whole}, "the list and the bundle, which is small")
 	for i := range d.refs {
 		require.Equal(t, i > 0, blockIndex(i))
-		require.Zero(t, d.Lists+d.Ranges+d.Whole)
+		require.Zero(t, d.Ranges+d.Whole)
+		require.Equal(t, i == 0, d.Lists > 0, "shared objects are listed for the chunk that the bundle lacks")
 	}
 }
 

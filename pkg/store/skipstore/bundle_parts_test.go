@@ -209,7 +209,7 @@ func TestPackDirectoriesAreBounded(t *testing.T) {
 		require.LessOrEqual(t, len(p.directories), 4)
 	}
 	for i := range 3 * maxBundleLists {
-		p.listOf(bundleOwner{nil, fmt.Sprint(i)})
+		p.listOf(bundleGroup{table: fmt.Sprint(i)}, time.Unix(1, 0))
 		require.LessOrEqual(t, len(p.lists), maxBundleLists)
 	}
 }

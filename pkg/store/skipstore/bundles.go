@@ -2,9 +2,7 @@ package skipstore
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 	"sync"
@@ -31,10 +29,9 @@ const (
 // BundleName has the fields of a bundle's key.
 type BundleName struct {
 	Tenant string
-	// Table is the index table of the day on which the chunks begin. It is only informative: First and Last determine
-	// the day.
+	// Table is the index table of the day on which the chunks begin.
 	Table string
-	// State is the hash of the table's files from which the bundle was built.
+	// State has the versions of skip indexes and bundles, followed by a text that makes the key unique.
 	State string
 	// Part numbers the bundles of a tenant with this table and state from 0.
 	Part int
@@ -123,14 +120,18 @@ func (n BundleName) fits(size int64) bool {
 	return n.Middle.From >= 0 && n.Middle.From <= n.Middle.To && int64(n.Middle.To) <= size
 }
 
-// bundleCache caches the lists of tenants' bundles, and the directories of recently read bundles.
+// bundleCache caches the lists of bundles, and the directories of recently read bundles.
 type bundleCache struct {
 	mu sync.Mutex
-	// lists has the bundles of each owner, and directories those of bundles by key. rows is the total number of their
-	// rows.
-	lists       map[bundleOwner]*bundleList
+	// lists has the bundles of each tenant and day. sweptAt is when unused lists were last dropped.
+	lists   map[bundleGroup]*bundleList
+	sweptAt time.Time
+	// directories has the directories of bundles by key, and rows is the total number of their rows.
 	directories map[string]*skipindex.Bundle
 	rows        int
+	// contents has the sections of shared objects by key, and sections is their total number.
+	contents map[string][]skipindex.Section
+	sections int
 }
 
 type bundleOwner struct {
@@ -138,28 +139,23 @@ type bundleOwner struct {
 	tenant string
 }
 
-// bundleList is the list of a tenant's bundles in a bucket. at is when they were listed, zero if they were not.
-type bundleList struct {
-	shared[struct{}]
-	at      time.Time
-	bundles intervals[*bundleInfo]
-}
-
 // bundleInfo is an existing bundle.
 type bundleInfo struct {
-	BundleName
-	key  string
-	size int64
+	ListedBundle
+	// key identifies the bundle in the cache of directories.
+	key string
 	// damaged is set after an error. The bundle is not read again before the next listing.
 	damaged atomic.Bool
 	opening shared[openedBundle]
 }
 
+func newBundleInfo(b *ListedBundle) *bundleInfo { return &bundleInfo{ListedBundle: *b, key: b.ID()} }
+
 func (p *bundleInfo) span() (first, last int64) { return p.First, p.Last }
 
 // ranges calls BundleName.ranges with the size of the bundle.
 func (p *bundleInfo) ranges(want skipindex.Parts) ([]skipindex.ByteRange, skipindex.Parts) {
-	return p.BundleName.ranges(p.size, want)
+	return p.BundleName.ranges(p.Size, want)
 }
 
 // openedBundle is a directory, with the middle of the bundle from which it was decoded.
@@ -172,36 +168,8 @@ type openedBundle struct {
 // unavailable, or the bundles were replaced.
 const failedFor = 15 * time.Second
 
-const (
-	// maxBundleLists bounds the tenants with cached lists, maxBundles the bundles of a tenant, and maxDirectoryRows the rows
-	// of cached directories, which take 40 bytes each.
-	maxBundleLists, maxBundles, maxDirectoryRows = 1000, 50_000, 200_000
-)
-
-// listOf returns the cached list of a tenant's bundles.
-func (p *bundleCache) listOf(owner bundleOwner) *bundleList {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	l := p.lists[owner]
-	if l == nil {
-		if p.lists == nil || len(p.lists) >= maxBundleLists {
-			p.lists = map[bundleOwner]*bundleList{}
-		}
-		l = &bundleList{}
-		p.lists[owner] = l
-	}
-	return l
-}
-
-// known returns the bundles of a list that has not expired.
-func (p *bundleCache) known(l *bundleList, now time.Time) (bundles intervals[*bundleInfo], ok bool) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if l.at.IsZero() || now.Sub(l.at) > negativeFor {
-		return bundles, false
-	}
-	return l.bundles, true
-}
+// maxDirectoryRows bounds the rows of cached directories, which take 40 bytes each.
+const maxDirectoryRows = 200_000
 
 func (p *bundleCache) directory(key string) *skipindex.Bundle {
 	p.mu.Lock()
@@ -221,74 +189,6 @@ func (p *bundleCache) keepDirectory(key string, d *skipindex.Bundle) {
 	}
 }
 
-// expireSoon makes a tenant's list of bundles expire soon, after an error with one of them.
-func (p *bundleCache) expireSoon(owner bundleOwner, now time.Time) {
-	l := p.listOf(owner)
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	l.expireSoonLocked(now)
-}
-
-// expireSoonLocked makes the list expire after failedFor, if it does not expire earlier.
-func (l *bundleList) expireSoonLocked(now time.Time) {
-	if at := now.Add(failedFor - negativeFor); at.Before(l.at) {
-		l.at = at
-	}
-}
-
-// bundlesOf returns the bundles of a tenant in a bucket. If they cannot be listed, it returns the previous list.
-func (s *Store) bundlesOf(ctx context.Context, owner bundleOwner) (intervals[*bundleInfo], error) {
-	p := &s.bundles
-	l := p.listOf(owner)
-	bundles, ok := p.known(l, s.now())
-	if ok {
-		return bundles, nil
-	}
-	_, err := l.do(ctx, func() (struct{}, error) {
-		if _, ok := p.known(l, s.now()); ok {
-			return struct{}{}, nil
-		}
-		found, err := s.listBundles(ctx, owner)
-		if ctx.Err() != nil {
-			return struct{}{}, ctx.Err()
-		}
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		l.at = s.now()
-		if err != nil {
-			l.expireSoonLocked(l.at) // the previous list is used until then
-		} else {
-			l.bundles = found
-		}
-		return struct{}{}, nil
-	})
-	bundles, _ = p.known(l, s.now())
-	return bundles, err
-}
-
-// listBundles lists at most maxBundles bundles of a tenant.
-func (s *Store) listBundles(ctx context.Context, owner bundleOwner) (intervals[*bundleInfo], error) {
-	var list []*bundleInfo
-	errEnough := errors.New("enough bundles")
-	s.metrics.bundleRequests.WithLabelValues("list").Inc()
-	err := owner.bucket.List(ctx, BundlePrefix+owner.tenant+"/", func(o objstore.ObjectInfo) error {
-		name, ok := ParseBundleKey(o.Key)
-		if !ok || o.Size > math.MaxInt32 || !name.fits(o.Size) {
-			return nil
-		}
-		if len(list) == maxBundles {
-			return errEnough
-		}
-		list = append(list, &bundleInfo{BundleName: name, key: o.Key, size: o.Size})
-		return nil
-	})
-	if err != nil && !errors.Is(err, errEnough) {
-		s.failed(err)
-		return intervals[*bundleInfo]{}, err
-	}
-	return newIntervals(list), nil
-}
-
 // openBundle reads the middle of a bundle.
 func (s *Store) openBundle(ctx context.Context, b objstore.Bucket, info *bundleInfo) (openedBundle, error) {
 	return info.opening.do(ctx, func() (openedBundle, error) {
@@ -304,8 +204,8 @@ func (s *Store) openBundle(ctx context.Context, b objstore.Bucket, info *bundleI
 // takeDirectory decodes the directory of a bundle and caches it.
 func (s *Store) takeDirectory(info *bundleInfo, middle []byte) (*skipindex.Bundle, error) {
 	d, err := skipindex.OpenBundle(middle, info.Tenant)
-	if err == nil && (int64(d.Size()) != info.size || d.Middle() != info.Middle) {
-		err = fmt.Errorf("%w: bundle of %d bytes instead of %d, or its middle is elsewhere", skipindex.ErrCorrupt, info.size, d.Size())
+	if err == nil && (int64(d.Size()) != info.Size || d.Middle() != info.Middle) {
+		err = fmt.Errorf("%w: bundle of %d bytes instead of %d, or its middle is elsewhere", skipindex.ErrCorrupt, info.Size, d.Size())
 	}
 	if err != nil {
 		s.markDamaged(info)
@@ -318,7 +218,7 @@ func (s *Store) takeDirectory(info *bundleInfo, middle []byte) (*skipindex.Bundl
 // readBundle reads a range of a bundle. what is its label in the metrics.
 func (s *Store) readBundle(ctx context.Context, b objstore.Bucket, info *bundleInfo, e skipindex.ByteRange, what string) ([]byte, error) {
 	s.metrics.bundleRequests.WithLabelValues(what).Inc()
-	data, err := b.GetRange(ctx, info.key, int64(e.From), int64(e.Len()))
+	data, err := info.readRange(ctx, b, e)
 	if err == nil && len(data) != e.Len() {
 		err = fmt.Errorf("%w: bundle ends at byte %d", skipindex.ErrCorrupt, e.From+len(data))
 	}
@@ -326,7 +226,7 @@ func (s *Store) readBundle(ctx context.Context, b objstore.Bucket, info *bundleI
 		if ctx.Err() == nil {
 			s.failed(err)
 			s.markDamaged(info)
-			s.bundles.expireSoon(bundleOwner{b, info.Tenant}, s.now())
+			s.bundles.expireSoon(info.group(b), s.now())
 		}
 		return nil, err
 	}

@@ -228,7 +228,7 @@ func TestChunksBesidePacks(t *testing.T) {
 	d.cache = nil
 	d.open()
 	want := d.run(queries[0], 10)
-	require.Equal(t, []int{1, 0}, []int{d.Lists, d.Ranges}, "no bundle is asked for where there is none")
+	require.Equal(t, []int{2, 0}, []int{d.Lists, d.Ranges}, "no bundle is asked for where there is none")
 	d.bundle(0, d.refs[:5]...)
 	d.open()
 	now := time.Now()
@@ -241,7 +241,7 @@ func TestChunksBesidePacks(t *testing.T) {
 			require.Equal(t, float64(i+1)*missing, d.results("missing"))
 		}
 		require.Equal(t, 1.0, d.bundleRequests("sidecars"))
-		require.Equal(t, i+1, d.Lists)
+		require.Equal(t, 2*(i+1), d.Lists, "the bundles and the shared objects")
 		now = now.Add(skipstore.NegativeFor + time.Second)
 	}
 }
@@ -255,7 +255,7 @@ func TestPackLists(t *testing.T) {
 	d.store.SkipIndexes().SetNow(func() time.Time { return now })
 	d.store.SkipIndexes().DescribeNothing()
 	want := d.run(queries[0], 10)
-	require.Equal(t, 1, d.Lists)
+	require.Equal(t, 2, d.Lists, "the bundles and the shared objects")
 	found := d.results("packed")
 	// ask runs the query with nothing in memory.
 	ask := func(lists int, finds bool) {
@@ -286,7 +286,7 @@ func TestPackLists(t *testing.T) {
 	data, err := d.Get(d.ctx, name.Key())
 	require.NoError(t, err)
 	require.NoError(t, d.Delete(d.ctx, name.Key()))
-	ask(0, false)
+	ask(1, false) // The shared objects are listed.
 	name.State = "beef"
 	require.NoError(t, d.Put(d.ctx, name.Key(), data))
 	now = now.Add(skipstore.FailedFor + time.Second)

@@ -6,8 +6,10 @@
 //   - Store: reads, caches and writes the skip indexes of all chunks.
 //   - cache: the records of skip indexes that were read or written, in memory-mapped files with LRU eviction
 //     (mmap_cache.go). Queries read single fields of a record without decoding it. Missing skip indexes are cached, too.
-//   - bundle: an object with the skip indexes of many chunks of a day. FlushBuffer writes bundles of new chunks, and package
-//     compaction merges those of past days. The bundles of a tenant are listed from time to time.
+//   - bundle: an object with the skip indexes of many chunks of a tenant and a day. FlushBuffer writes bundles of new
+//     chunks, and package bundler merges those of past days. A query lists the bundles of its own days (lists.go).
+//   - shared object: the small bundles of many tenants in one object, each in a section (shared_objects.go). A query
+//     looks there for the chunks that the tenant's own bundles lack.
 //   - write buffer: the skip indexes that FlushBuffer will upload. A process that is killed loses them. Results stay correct:
 //     queries read the chunks instead, until package bundler has rebuilt the skip indexes after the end of the day.
 //   - QueryBatch: the chunks of one query. Its missing skip indexes are read with coalesced range requests (coalesce.go). A

@@ -78,7 +78,7 @@ func TestReadAhead(t *testing.T) {
 					}
 				}
 				require.Equal(t, float64(aheadDays), d.bundleRequests("sidecars"), "each once")
-				require.Equal(t, 1.0, d.bundleRequests("list"))
+				require.Equal(t, float64(aheadDays), d.bundleRequests("list"), "each day once")
 			})
 		})
 	}

@@ -38,7 +38,7 @@ func (s *Store) Forget(ref model.ChunkRef) { s.cache.drop(&ref) }
 
 // ListPacks lists the bundles that a chunk may be in.
 func (s *Store) ListPacks(ctx context.Context, ref model.ChunkRef) error {
-	_, err := s.bundlesOf(ctx, s.ownerOf(ref))
+	_, err := s.bundlesOf(ctx, s.ownerOf(ref), []model.ChunkRef{ref})
 	return err
 }
 

@@ -1,114 +1,109 @@
 package skipstore
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
+	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"logstore/pkg/format/skipindex"
-	"logstore/pkg/model"
 	"logstore/pkg/objstore"
 )
 
-// ListedBundle is a bundle in a listing.
+// BundleVersions is the prefix of the state of each new bundle: the current versions of skip indexes and bundles.
+var BundleVersions = fmt.Sprintf("%02x%02x", skipindex.Version, skipindex.BundleVersion)
+
+// ListedBundle is a bundle or a shared object in a listing, or a bundle in a section of a shared object.
 type ListedBundle struct {
 	BundleName
-	Size int64
+	Size    int64
+	ModTime time.Time
+	// Shared is the key of the shared object of a section, and Offset is the position of the section in it.
+	Shared string
+	Offset int64
 }
 
-// TableBundles are the bundles of a table before their merge, by tenant.
-type TableBundles struct {
-	bucket   objstore.Bucket
-	byTenant map[string][]*wholeBundle
-}
-
-// wholeBundle is a bundle whose directory was read.
-type wholeBundle struct {
-	ListedBundle
-	directory *skipindex.Bundle
-	// data is the whole bundle, between the first and the last read of its skip indexes.
-	data []byte
-}
-
-// DamagedError is returned for a bundle that does not match its directory, or that was removed.
-type DamagedError struct{ Key string }
-
-// Error implements error.
-func (e *DamagedError) Error() string { return "damaged bundle of skip indexes: " + e.Key }
-
-// OpenBundles reads the directories of bundles in a bucket. It ignores those of another version, and damaged and missing
-// ones.
-func OpenBundles(ctx context.Context, b objstore.Bucket, bundles []ListedBundle) (*TableBundles, error) {
-	out := &TableBundles{bucket: b, byTenant: map[string][]*wholeBundle{}}
-	for _, o := range bundles {
-		if !strings.HasPrefix(o.State, BundleVersions) {
-			continue
-		}
-		data, err := b.GetRange(ctx, o.Key(), int64(o.Middle.From), int64(o.Middle.Len()))
-		if errors.Is(err, objstore.ErrNotFound) {
-			continue
-		}
-		if err != nil {
-			return nil, fmt.Errorf("cannot read a bundle of skip indexes: %w", err)
-		}
-		directory, err := skipindex.OpenBundle(data, o.Tenant)
-		if err != nil || int64(directory.Size()) != o.Size || directory.Middle() != o.Middle {
-			continue // its skip indexes are built again
-		}
-		out.byTenant[o.Tenant] = append(out.byTenant[o.Tenant], &wholeBundle{ListedBundle: o, directory: directory})
+// ObjectKey returns the key of the object that holds the bundle.
+func (b *ListedBundle) ObjectKey() string {
+	if b.Shared != "" {
+		return b.Shared
 	}
-	for _, list := range out.byTenant {
-		// Bundles of one state have each chunk once. They are sorted by state, so those of another state are read only
-		// for the remaining chunks.
-		slices.SortFunc(list, func(x, y *wholeBundle) int { return cmp.Or(cmp.Compare(x.State, y.State), cmp.Compare(x.Part, y.Part)) })
+	return b.Key()
+}
+
+// ID returns a text that identifies the bundle in its bucket.
+func (b *ListedBundle) ID() string {
+	if b.Shared != "" {
+		return b.Shared + "/" + b.Tenant
 	}
-	return out, nil
+	return b.Key()
 }
 
-// Has reports whether the directory of a bundle has the skip index of a chunk.
-func (o *TableBundles) Has(ref model.ChunkRef) bool {
-	return slices.ContainsFunc(o.byTenant[ref.Tenant], func(p *wholeBundle) bool { return p.has(ref) })
-}
-
-func (p *wholeBundle) has(ref model.ChunkRef) bool {
-	if ref.From < p.First || ref.From > p.Last {
-		return false
+// group returns the group whose listing has the object of the bundle.
+func (b *ListedBundle) group(in objstore.Bucket) bundleGroup {
+	g := bundleGroup{bundleOwner{in, b.Tenant}, b.Table}
+	if b.Shared != "" {
+		return sharedGroup(g)
 	}
-	_, ok := p.directory.Find(ref)
-	return ok
+	return g
 }
 
-// Drop releases the bundles of a tenant.
-func (o *TableBundles) Drop(tenant string) { delete(o.byTenant, tenant) }
+func (b *ListedBundle) readRange(ctx context.Context, in objstore.Bucket, r skipindex.ByteRange) ([]byte, error) {
+	return in.GetRange(ctx, b.ObjectKey(), b.Offset+int64(r.From), int64(r.Len()))
+}
 
-// Take returns the encoded skip index of a chunk, nil if no bundle has it. Chunks must be requested in the order of
-// bundles, so that each bundle is read once and few are in memory at a time. The error may be a *DamagedError.
-func (o *TableBundles) Take(ctx context.Context, ref model.ChunkRef) ([]byte, error) {
-	for _, p := range o.byTenant[ref.Tenant] {
-		if ref.From > p.Last {
-			p.data = nil
-		}
-		if !p.has(ref) {
-			continue
-		}
-		if p.data == nil {
-			data, err := o.bucket.Get(ctx, p.Key())
-			if err != nil && !errors.Is(err, objstore.ErrNotFound) {
-				return nil, fmt.Errorf("cannot read a bundle of skip indexes: %w", err)
-			}
-			p.data = data
-		}
-		object := p.directory.Object(p.data, ref)
-		if _, _, err := skipindex.Open(object, ref); err != nil {
-			return nil, &DamagedError{p.Key()}
-		}
-		return object, nil
+// readMiddle returns the middle of the bundle. It returns nil if the bundle is missing or of another version.
+func (b *ListedBundle) readMiddle(ctx context.Context, in objstore.Bucket) ([]byte, error) {
+	if !strings.HasPrefix(b.State, BundleVersions) || !b.fits(b.Size) {
+		return nil, nil
 	}
-	return nil, nil
+	return nilIfGone(b.readRange(ctx, in, b.Middle))
 }
 
-// BundleVersions is the prefix of the state of each table: the current versions of skip indexes and bundles.
-var BundleVersions = fmt.Sprintf("%02x%02x", skipindex.Version, skipindex.BundleVersion)
+// nilIfGone turns the error for a missing or corrupt object into a result without bytes.
+func nilIfGone(data []byte, err error) ([]byte, error) {
+	if errors.Is(err, objstore.ErrNotFound) || errors.Is(err, objstore.ErrCorrupt) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, fmt.Errorf("cannot read a bundle of skip indexes: %w", err)
+	}
+	return data, nil
+}
+
+// directoryOf decodes the directory of the bundle. It returns nil if the directory is damaged.
+func (b *ListedBundle) directoryOf(middle []byte) *skipindex.Bundle {
+	directory, err := skipindex.OpenBundle(middle, b.Tenant)
+	if err != nil || int64(directory.Size()) != b.Size || directory.Middle() != b.Middle {
+		return nil
+	}
+	return directory
+}
+
+// Read returns the whole bundle and its directory. The directory is nil if the bundle is missing or damaged.
+func (b *ListedBundle) Read(ctx context.Context, in objstore.Bucket) ([]byte, *skipindex.Bundle, error) {
+	data, err := nilIfGone(b.readRange(ctx, in, skipindex.ByteRange{To: int(b.Size)}))
+	if err != nil || int64(len(data)) != b.Size || !b.fits(b.Size) {
+		return nil, nil, err
+	}
+	return data, b.directoryOf(data[b.Middle.From:b.Middle.To]), nil
+}
+
+// ReadDirectories reads the directories of bundles concurrently. The directory of a bundle is nil if the bundle is
+// missing, damaged or of another version. Shared objects must have been replaced by ExpandShared.
+func ReadDirectories(ctx context.Context, in objstore.Bucket, bundles []ListedBundle) ([]*skipindex.Bundle, error) {
+	directories := make([]*skipindex.Bundle, len(bundles))
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(requestsAtOnce)
+	for i := range bundles {
+		group.Go(func() error {
+			middle, err := bundles[i].readMiddle(ctx, in)
+			directories[i] = bundles[i].directoryOf(middle)
+			return err
+		})
+	}
+	return directories, group.Wait()
+}

@@ -63,6 +63,15 @@ func (f *writeBuffer) add(g bundleGroup, ref model.ChunkRef, data []byte, limit 
 	f.groups[g][ref] = data
 }
 
+// retain adds the skip indexes of some groups again after a failed upload.
+func (f *writeBuffer) retain(failed []bundleGroup, groups map[bundleGroup]map[model.ChunkRef][]byte) {
+	for _, g := range failed {
+		for ref, data := range groups[g] {
+			f.add(g, ref, data, maxRetained)
+		}
+	}
+}
+
 // full reports whether the buffer must be uploaded.
 func (f *writeBuffer) full() bool {
 	f.mu.Lock()
@@ -113,16 +122,22 @@ func (s *Store) uploadBuffer(ctx context.Context, due func() bool) error {
 	}
 	var writers errgroup.Group // without a context: if one fails, the others are still tried
 	writers.SetLimit(bufferWriters)
-	for g, skipIndexes := range s.buffer.take() {
+	groups := s.buffer.take()
+	write := func(of []bundleGroup, put func() error) {
 		writers.Go(func() error {
-			err := s.writeGroup(ctx, g, skipIndexes)
+			err := put()
 			if err != nil {
-				for ref, data := range skipIndexes {
-					s.buffer.add(g, ref, data, maxRetained)
-				}
+				s.buffer.retain(of, groups)
 			}
 			return err
 		})
+	}
+	alone, together := splitGroups(groups)
+	for _, g := range alone {
+		write([]bundleGroup{g}, func() error { return s.writeGroup(ctx, g, groups[g]) })
+	}
+	for _, small := range together {
+		write(small, func() error { return s.writeShared(ctx, small, groups) })
 	}
 	return writers.Wait()
 }
@@ -134,11 +149,7 @@ func (s *Store) writeGroup(ctx context.Context, g bundleGroup, objects map[model
 		refs = append(refs, ref)
 	}
 	slices.SortFunc(refs, skipindex.CompareBundled)
-	// A random state makes the names unique. It differs from the state of the table, so the compactor merges these
-	// bundles later.
-	var own [16]byte
-	_, _ = rand.Read(own[:])
-	state := BundleVersions + hex.EncodeToString(own[:])
+	state := randomState()
 	w, part := skipindex.BundleWriter{Tenant: g.tenant}, 0
 	write := func() error {
 		data, middle := w.Bytes()
@@ -148,7 +159,7 @@ func (s *Store) writeGroup(ctx context.Context, g bundleGroup, objects map[model
 		}
 		s.metrics.stored.Add(float64(w.Len()))
 		s.metrics.storedBytes.Add(float64(len(data)))
-		s.bundles.add(g.bundleOwner, &bundleInfo{BundleName: name, key: name.Key(), size: int64(len(data))})
+		s.bundles.add(g.bucket, &ListedBundle{BundleName: name, Size: int64(len(data))})
 		w, part = skipindex.BundleWriter{Tenant: g.tenant}, part+1
 		return nil
 	}
@@ -163,22 +174,9 @@ func (s *Store) writeGroup(ctx context.Context, g bundleGroup, objects map[model
 	return write()
 }
 
-// ListAgain makes the lists of bundles expire, because another process has uploaded some.
-func (s *Store) ListAgain() {
-	p := &s.bundles
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	for _, l := range p.lists {
-		l.at = s.now().Add(-negativeFor - 1)
-	}
-}
-
-// add adds an uploaded bundle to the list of its tenant, if there is one.
-func (p *bundleCache) add(owner bundleOwner, info *bundleInfo) {
-	l := p.listOf(owner)
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if !l.at.IsZero() {
-		l.bundles = newIntervals(append(slices.Clone(l.bundles.list), info))
-	}
+// randomState returns a state that makes the key of a member's bundle unique.
+func randomState() string {
+	var own [16]byte
+	_, _ = rand.Read(own[:])
+	return BundleVersions + hex.EncodeToString(own[:])
 }

@@ -1,0 +1,180 @@
+package bundler
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/cespare/xxhash/v2"
+	"golang.org/x/sync/errgroup"
+
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/schema"
+	"logstore/pkg/format/skipindex"
+	"logstore/pkg/model"
+	"logstore/pkg/objstore"
+	"logstore/pkg/store/fsck"
+	"logstore/pkg/store/skipstore"
+)
+
+// job is the work on the bundles of one tenant and one day.
+type job struct {
+	*pass
+	t      *pastTable
+	tenant string
+	// files are the tenant's own index files, and common are its chunks in the common files.
+	files  []fsck.File
+	common []model.ChunkRef
+	// changed is when the newest of these files was written.
+	changed time.Time
+	bundles []skipstore.ListedBundle
+}
+
+// outcome is the result of a job that has left nothing to build or to merge.
+type outcome struct {
+	// state is a hash of the tenant's index and of the bundles that stay.
+	state uint64
+	// replaced has the time from which each other bundle may be removed, by its ID.
+	replaced map[string]time.Time
+	// purgeAt is when the skip indexes of removed chunks are due to go. It is zero if there are none.
+	purgeAt time.Time
+	// noted is set if the note on the tenants has the state.
+	noted bool
+}
+
+func (o *outcome) finished() bool { return len(o.replaced) == 0 && o.purgeAt.IsZero() }
+
+// holdsFor reports whether a job need not run, because its outcome would be the same. It forgets the replaced bundles
+// that are gone.
+func (o *outcome) holdsFor(j *job, now time.Time) bool {
+	listed := make(map[string]bool, len(j.bundles))
+	for i := range j.bundles {
+		listed[j.bundles[i].ID()] = true
+	}
+	maps.DeleteFunc(o.replaced, func(id string, _ time.Time) bool { return !listed[id] })
+	return o.state == j.stateOf(j.bundles, o.replaced) && (o.purgeAt.IsZero() || !now.After(o.purgeAt))
+}
+
+// stateOf returns a hash of the tenant's index and of the bundles that are not replaced. Their order does not matter.
+func (j *job) stateOf(bundles []skipstore.ListedBundle, replaced map[string]time.Time) uint64 {
+	state := xxhash.Sum64String(skipstore.BundleVersions)
+	for i := range j.files {
+		state += xxhash.Sum64String(j.files[i].Key)
+	}
+	for _, ref := range j.common {
+		state += xxhash.Sum64String(schema.ContentKey(ref))
+	}
+	for i := range bundles {
+		if id := bundles[i].ID(); replaced[id].IsZero() {
+			state += xxhash.Sum64String(id)
+		}
+	}
+	return state
+}
+
+// run builds the missing skip indexes, or merges bundles if none is missing. The outcome is nil if work is left for the
+// next pass.
+func (j *job) run(ctx context.Context) (*outcome, error) {
+	refs := slices.Clone(j.common)
+	if err := j.scan(ctx, j.t, j.files, func(ref model.ChunkRef) { refs = append(refs, ref) }); err != nil {
+		return nil, err
+	}
+	directories, err := skipstore.ReadDirectories(ctx, j.t.chunks, j.bundles)
+	if err != nil {
+		return nil, err
+	}
+	plan := j.newPlan(sortRefs(refs), directories)
+	if all, err := j.build(ctx, plan.missing); !all || err != nil {
+		return nil, err
+	}
+	written, all, err := j.merge(ctx, plan.tasks)
+	if !all || err != nil {
+		return nil, err
+	}
+	for i := range plan.tasks {
+		for k := range plan.tasks[i].Sources {
+			plan.replaced[plan.tasks[i].Sources[k].ID()] = j.Now().Add(skipstore.BundleGrace)
+		}
+	}
+	// A bundle that was found damaged may have been written again under its key.
+	bundles := slices.Clone(j.bundles)
+	for i := range written {
+		if _, listed := plan.replaced[written[i].ID()]; !listed {
+			bundles = append(bundles, written[i])
+		}
+		delete(plan.replaced, written[i].ID())
+	}
+	return &outcome{state: j.stateOf(bundles, plan.replaced), replaced: plan.replaced, purgeAt: plan.purgeAt}, nil
+}
+
+// build builds skip indexes until the pass has no room left, and reports whether all of the chunks are unreadable.
+func (j *job) build(ctx context.Context, missing []model.ChunkRef) (all bool, err error) {
+	var more atomic.Bool
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(buildsAtOnce)
+	for _, ref := range missing {
+		if _, unreadable := j.unreadable.Load(ref); unreadable {
+			continue
+		}
+		if ctx.Err() != nil || j.outOfTime() || j.room.Add(-1) < 0 {
+			more.Store(true)
+			break
+		}
+		group.Go(func() error {
+			j.workers.builds <- struct{}{}
+			defer func() { <-j.workers.builds }()
+			switch err := j.Build(ctx, j.Bucket.NameOf(ref)); {
+			case errors.Is(err, objstore.ErrNotFound), errors.Is(err, chunk.ErrCorrupt),
+				errors.Is(err, chunk.ErrForeign):
+				// The check of the bucket reports such chunks.
+				j.unreadable.Store(ref, true)
+				j.metrics.chunks.WithLabelValues("failed").Inc()
+			case err != nil:
+				return err
+			default:
+				more.Store(true)
+				j.metrics.chunks.WithLabelValues("built").Inc()
+			}
+			return nil
+		})
+	}
+	err = group.Wait()
+	return !more.Load(), err
+}
+
+// merge runs tasks until the pass is out of time. It returns the new bundles, and reports whether all tasks have
+// succeeded. A damaged source is removed, so that the next pass builds its skip indexes again.
+func (j *job) merge(ctx context.Context, tasks []Task) (written []skipstore.ListedBundle, all bool, err error) {
+	results := make([]Result, len(tasks))
+	var group errgroup.Group
+	for i := range tasks {
+		helper := j.workers.acquire()
+		if j.outOfTime() || ctx.Err() != nil {
+			j.workers.release(helper)
+			break
+		}
+		group.Go(func() (err error) {
+			results[i], err = j.workers.run(ctx, helper, &tasks[i])
+			if at := results[i].Damaged; err == nil && at != nil && *at >= 0 && *at < len(tasks[i].Sources) {
+				key := tasks[i].Sources[*at].ObjectKey()
+				j.Logger.Warn("bundle of skip indexes damaged, building it again", "key", key)
+				return j.t.chunks.Delete(ctx, key)
+			}
+			return err
+		})
+	}
+	err, all = group.Wait(), true
+	for _, r := range results {
+		written, all = append(written, r.Written...), all && r.Damaged == nil && len(r.Written) > 0
+	}
+	return written, all, err
+}
+
+// sortRefs sorts chunks in the order of bundles, and removes duplicates.
+func sortRefs(refs []model.ChunkRef) []model.ChunkRef {
+	slices.SortFunc(refs, skipindex.CompareBundled)
+	return slices.Compact(refs)
+}

@@ -1,0 +1,79 @@
+package skipindex
+
+import (
+	"encoding/binary"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"logstore/internal/decbuf"
+)
+
+// sharedFront is the magic number and the version of a shared object.
+const sharedFront = "LSSH\x01"
+
+// sectionRowSize is the minimum size of a row in a table of contents: a tenant, two times and three lengths.
+const sectionRowSize = 6
+
+// Section describes the bundle of one tenant in a shared object.
+type Section struct {
+	Tenant string
+	// First and Last are the starts of the first and the last chunk of the bundle in ms.
+	First int64
+	Last  int64
+	// Bytes is the position of the bundle in the shared object.
+	Bytes ByteRange
+	// Middle is the position of the middle in the bundle.
+	Middle ByteRange
+}
+
+// EncodeShared returns a shared object: a table of contents, followed by the bundles. It also returns the size of the
+// table of contents. The bundles must belong to different tenants, and none may be empty.
+func EncodeShared(bundles []*BundleWriter) (data []byte, contentsSize int) {
+	bundles = slices.SortedFunc(slices.Values(bundles), func(x, y *BundleWriter) int {
+		return strings.Compare(x.Tenant, y.Tenant)
+	})
+	data = binary.AppendUvarint([]byte(sharedFront), uint64(len(bundles)))
+	parts := make([][]byte, 1, len(bundles)+1)
+	for _, w := range bundles {
+		bundle, middle := w.Bytes()
+		parts = append(parts, bundle)
+		data = decbuf.AppendString(data, w.Tenant)
+		data = binary.AppendVarint(data, w.First())
+		data = binary.AppendVarint(data, w.Last()-w.First())
+		for _, n := range []int{middle.From, middle.Len(), len(bundle) - middle.To} {
+			data = binary.AppendUvarint(data, uint64(n))
+		}
+	}
+	parts[0] = binary.BigEndian.AppendUint32(data, sumOf(data))
+	return slices.Concat(parts...), len(parts[0])
+}
+
+// OpenShared decodes the table of contents of a shared object of the given size. The sections are sorted by tenant.
+func OpenShared(contents []byte, size int64) ([]Section, error) {
+	end := len(contents) - 4
+	if end < len(sharedFront) || string(contents[:len(sharedFront)]) != sharedFront ||
+		sumOf(contents[:end]) != binary.BigEndian.Uint32(contents[end:]) {
+		return nil, fmt.Errorf("%w: version or checksum of a shared object", ErrCorrupt)
+	}
+	r := reader{decbuf.Buf{B: contents[len(sharedFront):end]}}
+	sections := make([]Section, r.Count(sectionRowSize))
+	at, sorted := int64(len(contents)), true
+	for i := range sections {
+		s := &sections[i]
+		s.Tenant = r.Text()
+		s.First = r.Varint()
+		s.Last = s.First + r.Varint()
+		s.Middle.From = r.size(math.MaxInt32 / 4)
+		s.Middle.To = s.Middle.From + r.size(math.MaxInt32/4)
+		s.Bytes.From = int(at)
+		at += int64(s.Middle.To + r.size(math.MaxInt32/4))
+		s.Bytes.To = int(at)
+		sorted = sorted && (i == 0 || sections[i-1].Tenant < s.Tenant)
+	}
+	if !r.Whole() || !sorted || at != size || size > math.MaxInt32 {
+		return nil, fmt.Errorf("%w: bad table of contents of a shared object", ErrCorrupt)
+	}
+	return sections, nil
+}

@@ -1,0 +1,40 @@
+package objstore
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sort"
+	"strings"
+)
+
+// errListedAll ends a listing that has passed the last of the wanted directories.
+var errListedAll = errors.New("all directories are listed")
+
+// ListDirectories returns the objects below each of the directories, whose names end with a slash. It lists their
+// common prefix once, which takes a request for each thousand objects instead of one for each directory. So there
+// should be few other objects below that prefix.
+func ListDirectories(ctx context.Context, b Bucket, dirs []string) (map[string][]ObjectInfo, error) {
+	found := make(map[string][]ObjectInfo, len(dirs))
+	if len(dirs) == 0 {
+		return found, nil
+	}
+	dirs = slices.Sorted(slices.Values(dirs))
+	prefix, last := []rune(dirs[0]), dirs[len(dirs)-1]
+	for !strings.HasPrefix(last, string(prefix)) {
+		prefix = prefix[:len(prefix)-1]
+	}
+	err := b.List(ctx, string(prefix), func(o ObjectInfo) error {
+		i := sort.Search(len(dirs), func(i int) bool { return dirs[i] > o.Key }) - 1
+		if i >= 0 && strings.HasPrefix(o.Key, dirs[i]) {
+			found[dirs[i]] = append(found[dirs[i]], o)
+		} else if i == len(dirs)-1 {
+			return errListedAll
+		}
+		return nil
+	})
+	if err != nil && !errors.Is(err, errListedAll) {
+		return nil, err
+	}
+	return found, nil
+}
