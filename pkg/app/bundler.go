@@ -7,6 +7,7 @@ import (
 
 	"logstore/internal/membudget"
 	"logstore/pkg/cluster"
+	"logstore/pkg/cluster/rpc"
 	"logstore/pkg/compactor/bundler"
 	"logstore/pkg/objstore"
 	"logstore/pkg/ring"
@@ -61,7 +62,10 @@ func (a *App) newBundler(index []objstore.Bucket) (*bundler.Bundler, error) {
 func (a *App) mergeHelpers() []bundler.Helper {
 	fence := a.compactor.Status().Fence
 	var helpers []bundler.Helper
-	for _, m := range a.members.List(cluster.Quick) {
+	for _, m := range a.members.List(cluster.Backends) {
+		if a.peers.Health(m.Addr) != rpc.Healthy {
+			continue
+		}
 		merge := func(ctx context.Context, task *bundler.Task) (bundler.Result, error) {
 			return callMergeBundles.First(ctx, a.members, slices.Values([]ring.Member{m}), mergeRequest{fence, task})
 		}
