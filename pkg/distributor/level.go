@@ -6,6 +6,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/pkg/format/logline"
 	"logstore/pkg/limits"
 	"logstore/pkg/model"
 )
@@ -14,26 +15,28 @@ import (
 const detectedLevel = "detected_level"
 
 // level is the level of an entry, levelNone if none was detected so far.
-type level uint8
+type level = logline.Level
 
 const (
-	levelNone level = iota
-	levelTrace
-	levelDebug
-	levelInfo
-	levelWarn
-	levelError
-	levelCritical
-	levelFatal
-	levelNotice
-	levelAlert
-	levelEmerg
-	levelEmergency
-	levelUnknown
-	levels
+	levelNone     = logline.NoLevel
+	levelTrace    = logline.Trace
+	levelDebug    = logline.Debug
+	levelInfo     = logline.Info
+	levelWarn     = logline.Warn
+	levelError    = logline.Error
+	levelCritical = logline.Critical
+	levelFatal    = logline.Fatal
+	levelUnknown  = logline.Emergency + 1
+	levels        = levelUnknown + 1
 )
 
-var levelNames = [levels]string{"", "trace", "debug", "info", "warn", "error", "critical", "fatal", "notice", "alert", "emerg", "emergency", "unknown"}
+var levelNames = func() (names [levels]string) {
+	for l := range levelUnknown {
+		names[l] = l.String()
+	}
+	names[levelUnknown] = "unknown"
+	return names
+}()
 
 // levelMetadata is the metadata of an entry that has nothing but its level, shared by all such entries.
 var levelMetadata = func() (m [levels][]model.Pair) {
@@ -57,14 +60,12 @@ var levelWords = []levelWord{
 	{"info", levelInfo, true}, {"inf", levelInfo, false}, {"information", levelInfo, false},
 	{"warn", levelWarn, true}, {"wrn", levelWarn, false}, {"warning", levelWarn, true},
 	{"error", levelError, true}, {"err", levelError, true},
-	{"critical", levelCritical, true}, {"crit", levelCritical, false},
+	{"critical", levelCritical, true},
 	{"fatal", levelFatal, true},
-	// More levels of syslog, which are kept. In the text of a line these words mean something else.
-	{"notice", levelNotice, false}, {"alert", levelAlert, false}, {"emerg", levelEmerg, false}, {"emergency", levelEmergency, false},
 }
 
-// levelOf returns the level that a field's value means, levelNone if it is none.
-func levelOf[T string | []byte](value T) level {
+// levelOf returns the level that the value of a label or of metadata means, levelNone if it is none of Loki's.
+func levelOf(value string) level {
 	for i := range levelWords {
 		if w := &levelWords[i]; len(w.word) == len(value) && equalFold(value, w.word) {
 			return w.level
@@ -115,7 +116,7 @@ func hasField[T string | []byte](f *levelFields, name T) bool {
 // levelText returns the level for the value of a label or of metadata. Only the spellings of the usual levels are
 // normalized; others are kept, such as "crit", "notice" or "panic", since they were set on purpose.
 func levelText(value string) string {
-	if l := levelOf(value); l != levelNone && l <= levelFatal && (l != levelCritical || len(value) == len("critical")) {
+	if l := levelOf(value); l != levelNone {
 		return levelNames[l]
 	}
 	return value
@@ -171,16 +172,26 @@ func levelOfNumber(s string) level {
 	return levelTrace + level(n-1)/4
 }
 
-// ofLine returns the level detected in a line, levelUnknown if there is none.
+// ofLine returns the level detected in a line, levelUnknown if there is none. What the program wrote as its level
+// counts first, in the header or in a field. Then follows syslog's priority, which a transport may have set alike for
+// all lines, and last a word of the text.
 func (f *levelFields) ofLine(line []byte) level {
-	trimmed := bytes.TrimLeft(line, " \t")
-	var found level
-	if len(trimmed) > 0 && trimmed[0] == '{' {
-		if found = f.ofJSON(trimmed); found == levelNone && f.depth != 1 {
-			found = f.ofInnerJSON(trimmed)
+	found, priority, start := logline.ParseLevel(line)
+	if found != levelNone {
+		return found
+	}
+	for start < len(line) && (line[start] == ' ' || line[start] == '\t') {
+		start++
+	}
+	if message := line[start:]; len(message) > 0 && message[0] == '{' {
+		if found = f.ofJSON(message); found == levelNone && f.depth != 1 {
+			found = f.ofInnerJSON(message)
 		}
 	} else {
 		found = f.ofLogfmt(line)
+	}
+	if found == levelNone {
+		found = priority
 	}
 	if found == levelNone {
 		found = ofWords(line)
@@ -211,7 +222,7 @@ func (f *levelFields) ofLogfmt(line []byte) level {
 		for end < len(line) && line[end] > ' ' {
 			end++
 		}
-		if l := levelOf(bytes.Trim(line[from:end], `"',;`)); l != levelNone {
+		if l := logline.LevelOfName(bytes.Trim(line[from:end], `"',;`)); l != levelNone {
 			return l
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 
 	"logstore/internal/jsonscan"
+	"logstore/pkg/format/logline"
 )
 
 // maxLevelDepth bounds the nesting of objects in which a level is looked for.
@@ -17,6 +18,9 @@ func (f *levelFields) ofJSON(line []byte) level {
 		most = min(f.depth, most)
 	}
 	found, _ := f.ofObject(line, 1, most)
+	if found == levelNone && bytes.HasPrefix(line, []byte(`{"@t":"`)) {
+		return levelInfo // Serilog's compact format leaves out this level.
+	}
 	return found
 }
 
@@ -25,13 +29,23 @@ func (f *levelFields) ofObject(object []byte, depth, most int) (found level, at 
 	jsonscan.Each(object, func(name, value []byte) bool {
 		switch {
 		case len(value) > 1 && value[0] == '"' && hasField(f, name):
-			if l := levelOf(value[1 : len(value)-1]); l != levelNone {
+			if l := logline.LevelOfName(value[1 : len(value)-1]); l != levelNone {
 				found, at = l, depth
 				return false
 			}
 		case len(value) > 1 && value[0] == '{' && depth < most:
 			if l, deep := f.ofObject(value, depth+1, most); l != levelNone {
 				found, at, most = l, deep, deep-1
+			}
+		case depth == 1 && len(value) > 0 && isDigit(value[0]) && hasField(f, name):
+			if l := levelOfJSONNumber(value, object); l != levelNone {
+				found, at = l, depth
+				return false
+			}
+		case depth == 1 && at != 1 && len(value) > 2 && value[0] == '"':
+			// A configured field that follows at this depth still takes precedence.
+			if l := levelOfLoggerField(name, value[1:len(value)-1], object); l != levelNone {
+				found, at, most = l, depth, depth
 			}
 		}
 		return true
@@ -50,7 +64,7 @@ func (f *levelFields) ofInnerJSON(line []byte) level {
 		var text []byte
 		text, rest, more = bytes.Cut(rest, escapedQuote)
 		if more && len(colon) > 0 && colon[0] == ':' && hasField(f, key) {
-			if l := levelOf(text); l != levelNone {
+			if l := logline.LevelOfName(text); l != levelNone {
 				return l
 			}
 		}

@@ -1,6 +1,10 @@
 package distributor
 
-import "slices"
+import (
+	"slices"
+
+	"logstore/pkg/format/logline"
+)
 
 // token checks whether a word that names a level stands by itself. Within a path, an address, a file name or the name
 // of a field it does not mean the severity of the line. Some loggers do join the level to a name, but then in capitals:
@@ -10,12 +14,6 @@ type token struct {
 	// path: the text between the last blank, quote or bracket before checked and there has a slash or question mark.
 	path    bool
 	checked int
-}
-
-// facilities are those of syslog, which some write before the level: daemon.err.
-var facilities = []string{
-	"kern", "user", "mail", "daemon", "auth", "syslog", "lpr", "news", "uucp", "cron", "authpriv", "ftp",
-	"local0", "local1", "local2", "local3", "local4", "local5", "local6", "local7",
 }
 
 // standsAlone reports whether line[from:to] stands by itself. It must be called for the words of a line in their order.
@@ -42,7 +40,7 @@ func (t *token) begins(from, to int) bool {
 		if len(name) == 0 {
 			return from > 1 && t.line[from-2] == '.' // an ellipsis
 		}
-		return !t.inPath(from) && (t.capitals(from, to) || slices.Contains(facilities, string(name)))
+		return !t.inPath(from) && (t.capitals(from, to) || logline.IsFacility(name))
 	case '/':
 		return to < len(t.line) && t.line[to] == ']' && t.capitals(from, to) && t.wordBefore(from-1) < from-1 && !t.inPath(from-1)
 	}

@@ -119,7 +119,7 @@ func (p *parser) levelInBracket(from, to int) Level {
 		before, after := text[i-1], at(text, end)
 		switch {
 		case isUpper(text[i]) && isUpper(at(text, i+1)):
-			if !separatesLevel(before) || !separatesLevel(after) {
+			if !separatesLevel(before) || !separatesLevel(after) || before == '/' && p.time.empty() {
 				break
 			}
 			if level, kind := lookUpLevel(text[i:end]); level != NoLevel && kind != ordinaryWord {

@@ -56,6 +56,9 @@ func (s *Stamp) scanCompactClock(b []byte, i int) int {
 	return s.scanEnd(b, s.scanFraction(b, i+6))
 }
 
+// nanosOfDigit is the value of the last digit of a fraction, by the number of digits.
+var nanosOfDigit = [...]int{1e9, 1e8, 1e7, 1e6, 1e5, 1e4, 1e3, 1e2, 1e1, 1}
+
 // scanFraction reads .123456 or ,123, or milliseconds after a colon, and returns the index after them.
 func (s *Stamp) scanFraction(b []byte, i int) int {
 	n := digitsAt(b, i+1)
@@ -66,9 +69,7 @@ func (s *Stamp) scanFraction(b []byte, i int) int {
 		s.Nanos = number(b[i+1:i+1+n]) * 1e6
 	case sep == '.' || sep == ',' && n%3 == 0 && at(b, i+1+n) != '.' || sep == ':' && n == 6:
 		s.Nanos = number(b[i+1 : i+1+min(n, 9)])
-		for range 9 - n {
-			s.Nanos *= 10
-		}
+		s.Nanos *= nanosOfDigit[min(n, 9)]
 	default:
 		return i
 	}
@@ -121,7 +122,7 @@ func (s *Stamp) scanZone(b []byte, i int) int {
 	case (c == 'Z' || c == 'z' && j == i) && !isWord(at(b, j+1)):
 		s.Zoned = true
 		return j + 1
-	case isUpper(c):
+	case isUpper(c) && isUpper(at(b, j+1)):
 		end := j + lettersAt(b, j)
 		minutes, ambiguous, ok := lookUpZone(b[j:end])
 		if !ok || isWord(at(b, end)) {

@@ -82,49 +82,44 @@ func yearOfCentury(year int) int {
 	return 2000 + year
 }
 
-var monthNames = [...]string{
+// calendarNames are the English names of the months and then of the weekdays.
+var calendarNames = [...]string{
 	"january", "february", "march", "april", "may", "june", "july", "august", "september", "october", "november",
-	"december",
+	"december", "monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday",
 }
 
-var weekdayNames = [...]string{"monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday"}
+const months = 12
 
-// monthAt returns the month whose English name or abbreviation is the word at b[i], and the length of the word.
-func monthAt(b []byte, i int) (month, n int) {
-	switch at(b, i) | 0x20 {
-	case 'j', 'f', 'm', 'a', 's', 'o', 'n', 'd':
-		return nameAt(monthNames[:], b, i)
+// calendarByHash has the number, from 1, of the name with each calendarHash. No two names have the same hash.
+var calendarByHash = func() (numbers [256]uint8) {
+	for i, name := range calendarNames {
+		numbers[calendarHash([]byte(name))] = uint8(i + 1)
 	}
-	return 0, 0
-}
+	return numbers
+}()
 
-// weekdayLen returns the length of the English name or abbreviation of a weekday at the beginning of b, or 0.
-func weekdayLen(b []byte) (n int) {
-	switch at(b, 0) | 0x20 {
-	case 'm', 't', 'w', 'f', 's':
-		_, n = nameAt(weekdayNames[:], b, 0)
-	}
-	return n
-}
+func calendarHash(word []byte) uint8 { return word[0]&31*37 + word[1]&31*7 + word[2]&31 }
 
-// nameAt returns the number, from 1, of the name that the word at b[i] is or abbreviates, and the length of the word.
-func nameAt(names []string, b []byte, i int) (index, n int) {
+// calendarNameAt returns the number, from 1, of the name that the word at b[i] is or abbreviates, and the length of the
+// word.
+func calendarNameAt(b []byte, i int) (index, n int) {
 	if i+3 > len(b) {
 		return 0, 0
 	}
-	first, second, third := b[i]|0x20, b[i+1]|0x20, b[i+2]|0x20
-	for index, name := range names {
-		if name[0] != first || name[1] != second || name[2] != third {
-			continue
-		}
-		n = 3
-		for n < len(name) && at(b, i+n)|0x20 == name[n] {
-			n++
-		}
-		if isLetter(at(b, i+n)) {
-			break
-		}
-		return index + 1, n
+	if index = int(calendarByHash[calendarHash(b[i:])]); index == 0 {
+		return 0, 0
 	}
-	return 0, 0
+	name := calendarNames[index-1]
+	if n = lettersAt(b, i); n < 3 || n > len(name) || !equalFold(b[i:i+n], name[:n]) {
+		return 0, 0
+	}
+	return index, n
+}
+
+// monthAt returns the month that the word at b[i] names, or 0, and the length of the word.
+func monthAt(b []byte, i int) (month, n int) {
+	if month, n = calendarNameAt(b, i); month > months {
+		return 0, 0
+	}
+	return month, n
 }

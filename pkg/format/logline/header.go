@@ -25,6 +25,9 @@ type Header struct {
 func Parse(line []byte) Header {
 	p := parser{line: line[:min(len(line), maxHeader)]}
 	p.run()
+	if level, ok := commonLevel(line); ok {
+		p.level = level
+	}
 	start := skipBlanks(line, p.end)
 	if start == len(line) { // A line is not all header: its last field is the message.
 		start = skipBlanks(line, p.previousEnd)
@@ -46,9 +49,12 @@ func Parse(line []byte) Header {
 	}
 }
 
-// ParseLevel returns the fields Level and Priority of Parse, and stops at the level. If there is no level, message is
-// the index at which the header ends.
+// ParseLevel returns the fields Level and Priority of Parse, and stops at the level. If there is no level and the
+// message is a JSON object, only blanks lie between the index message and that object.
 func ParseLevel(line []byte) (level, priority Level, message int) {
+	if level, ok := commonLevel(line); ok {
+		return level, NoLevel, 0
+	}
 	p := parser{line: line[:min(len(line), maxHeader)], levelOnly: true}
 	p.run()
 	return p.level, p.priority, p.end

@@ -82,6 +82,7 @@ var headers = []struct{ line, fields string }{
 	{"<11>Mar 14 08:15:01 web shop: ▸no info", "priority=error host=web process=shop"},
 	{`<30>1 2025-03-14T08:15:01Z web shop 812 - [a b="]"][c] ▸up`, "priority=info host=web process=shop pid=812"},
 	{"<14>1 - - - - - - WARN ▸slow", "level=warn priority=info"},
+	{"Mar 14 08:15:01 web shop[7]: warning: ▸no info", "level=warn host=web process=shop pid=7"},
 	{"<4>▸low battery", "priority=warn"},
 	{"Mar 14 08:15:01 n1 k[7]: W0314 08:15:01.1 7 a.go:1] ▸x", "level=warn host=n1 process=k pid=7 site=a.go:1"},
 	{"2025-03-14T08:15:01.1Z stderr F ▸an error", ""},
@@ -123,6 +124,20 @@ func TestParse(t *testing.T) {
 		h := Parse([]byte(head + message))
 		assert.Equal(t, c.fields+" ▸"+message, describe(&h)+" ▸"+string(h.Message), c.line)
 	}
+}
+
+// TestCommonLevelAgainstParser compares the fast path with the parser.
+func TestCommonLevelAgainstParser(t *testing.T) {
+	decided := 0
+	for _, c := range headers {
+		p := parser{line: []byte(strings.Replace(c.line, "▸", "", 1))}
+		p.run()
+		if level, ok := commonLevel(p.line); ok {
+			decided++
+			assert.Equal(t, p.level, level, c.line)
+		}
+	}
+	require.Greater(t, decided, 15)
 }
 
 func TestParseTime(t *testing.T) {

@@ -1,5 +1,7 @@
 package logline
 
+import "strings"
+
 // Level is the severity of a line.
 type Level uint8
 
@@ -38,8 +40,53 @@ const (
 	ordinaryWord
 )
 
-// maxLevelName is the length of the longest name of a level.
-const maxLevelName = len("informational")
+// levelSpellings lists the names of the levels, in lower case.
+var levelSpellings = []struct {
+	level Level
+	kind  spelling
+	names string
+}{
+	{Trace, usualName, "trace"},
+	{Trace, rareName, "trc trce trac vrb verbose silly finer finest"},
+	{Trace, rareName, "trace1 trace2 trace3 trace4 trace5 trace6 trace7 trace8"},
+	{Debug, usualName, "debug"},
+	{Debug, rareName, "dbg dbug debu debug1 debug2 debug3 debug4 debug5"},
+	{Debug, ordinaryWord, "fine config"},
+	{Info, usualName, "info"},
+	{Info, rareName, "inf information informational"},
+	{Info, ordinaryWord, "log"},
+	{Warn, usualName, "warn warning"},
+	{Warn, rareName, "wrn"},
+	{Error, usualName, "error err"},
+	{Error, rareName, "erro eror severe"},
+	{Critical, usualName, "critical"},
+	{Critical, rareName, "crit crt dpanic"},
+	{Fatal, usualName, "fatal"},
+	{Fatal, rareName, "ftl fata panic pani pnc"},
+	{Notice, rareName, "notice"},
+	{Alert, rareName, "alert"},
+	{Emerg, rareName, "emerg"},
+	{Emergency, rareName, "emergency"},
+}
+
+type levelName struct {
+	name  string
+	level Level
+	kind  spelling
+}
+
+// levelsByHash has the names of the levels by levelHash. Most other words find an empty bucket.
+var levelsByHash = func() (buckets [256][]levelName) {
+	for _, s := range levelSpellings {
+		for name := range strings.FieldsSeq(s.names) {
+			hash := levelHash([]byte(name))
+			buckets[hash] = append(buckets[hash], levelName{name, s.level, s.kind})
+		}
+	}
+	return buckets
+}()
+
+func levelHash(name []byte) uint8 { return name[0]&31*8 + name[2]&31*3 + uint8(len(name)) }
 
 // LevelOfName returns the level that the value of a level field names, in any case: "WARNING", "wrn", "SEVERE".
 func LevelOfName(name []byte) Level {
@@ -48,57 +95,29 @@ func LevelOfName(name []byte) Level {
 }
 
 func lookUpLevel(name []byte) (Level, spelling) {
-	if len(name) < 3 || len(name) > maxLevelName {
+	if len(name) < 3 {
 		return NoLevel, usualName
 	}
-	var lower [maxLevelName]byte
-	for i, c := range name {
-		lower[i] = c | 0x20
-	}
-	switch string(lower[:len(name)]) {
-	case "trace":
-		return Trace, usualName
-	case "debug":
-		return Debug, usualName
-	case "info":
-		return Info, usualName
-	case "warn", "warning":
-		return Warn, usualName
-	case "error", "err":
-		return Error, usualName
-	case "critical":
-		return Critical, usualName
-	case "fatal":
-		return Fatal, usualName
-	case "trc", "trce", "trac", "vrb", "verbose", "silly", "finer", "finest",
-		"trace1", "trace2", "trace3", "trace4", "trace5", "trace6", "trace7", "trace8":
-		return Trace, rareName
-	case "dbg", "dbug", "debu", "debug1", "debug2", "debug3", "debug4", "debug5":
-		return Debug, rareName
-	case "inf", "information", "informational":
-		return Info, rareName
-	case "wrn":
-		return Warn, rareName
-	case "erro", "eror", "severe":
-		return Error, rareName
-	case "crit", "crt", "dpanic":
-		return Critical, rareName
-	case "ftl", "fata", "panic", "pani", "pnc":
-		return Fatal, rareName
-	case "notice":
-		return Notice, rareName
-	case "alert":
-		return Alert, rareName
-	case "emerg":
-		return Emerg, rareName
-	case "emergency":
-		return Emergency, rareName
-	case "fine", "config":
-		return Debug, ordinaryWord
-	case "log":
-		return Info, ordinaryWord
+	bucket := levelsByHash[levelHash(name)]
+	for i := range bucket {
+		if equalFold(name, bucket[i].name) {
+			return bucket[i].level, bucket[i].kind
+		}
 	}
 	return NoLevel, usualName
+}
+
+// equalFold compares a word with a name in lower case.
+func equalFold(word []byte, name string) bool {
+	if len(word) != len(name) {
+		return false
+	}
+	for i, c := range word {
+		if c|0x20 != name[i] {
+			return false
+		}
+	}
+	return true
 }
 
 // LevelOfLetter returns the level that klog, logcat, MongoDB and others abbreviate to one capital.

@@ -55,9 +55,6 @@ type pending struct {
 }
 
 func (p *parser) run() {
-	if at(p.line, 0) == '{' {
-		return
-	}
 	i := p.readPriority()
 	for range maxFields {
 		i = skipBlanks(p.line, i)
@@ -77,9 +74,13 @@ func (p *parser) readField(i int) int {
 		return p.readBracket(i)
 	case isDigit(c):
 		next = p.readTime(i)
-	case isLetter(c):
-		if next = p.readLevel(i); next == 0 && isUpper(c) {
-			next = p.readTime(i)
+	case isUpper(c):
+		if next = p.readTime(i); next == 0 {
+			next = p.readLevel(i)
+		}
+	case isLower(c):
+		if next = p.readLevel(i); next == 0 && p.closed {
+			return stop
 		}
 	case c == '"' || c == '{':
 		return stop
@@ -94,7 +95,9 @@ func (p *parser) readField(i int) int {
 
 // commit extends the header to end, and assigns the pending words to its fields.
 func (p *parser) commit(end int) int {
-	if w := &p.pending; *w != (pending{}) {
+	if p.levelOnly {
+		p.pending = pending{}
+	} else if w := &p.pending; *w != (pending{}) {
 		p.pid.fill(w.numbers[0])
 		p.thread.fill(w.numbers[1])
 		if !w.bracket.empty() {
@@ -128,8 +131,10 @@ func (p *parser) readTime(i int) int {
 	case at(p.line, end) != ' ':
 		return end
 	}
-	if next := p.readContainerStream(end + 1); next != 0 {
-		return next
+	if at(p.line, end+1) == 's' {
+		if next := p.readContainerStream(end + 1); next != 0 {
+			return next
+		}
 	}
 	if next := p.readSyslogTag(end+1, isLetter(p.line[i]) && stamp.Year == 0); next != 0 {
 		return next

@@ -1,5 +1,10 @@
 package logline
 
+import (
+	"encoding/binary"
+	"time"
+)
+
 // DateOrder is the order of day, month and year in dates such as 03/04/2025.
 type DateOrder uint8
 
@@ -43,6 +48,35 @@ func (s *Stamp) Scan(b []byte, order DateOrder) int {
 		return 0
 	}
 	*s = Stamp{}
+	if isFullISO(b) {
+		s.Year, s.Month, s.Day = twoDigits(b[0:])*100+twoDigits(b[2:]), twoDigits(b[5:]), twoDigits(b[8:])
+		s.Hour, s.Minute, s.Second = twoDigits(b[11:]), twoDigits(b[14:]), twoDigits(b[17:])
+		if s.Year == 0 || s.Month == 0 {
+			return 0
+		}
+		return s.scanEnd(b, s.scanFraction(b, len(time.DateTime)))
+	}
+	return s.scanAny(b, order)
+}
+
+// isFullISO reports whether b begins with the most frequent form, 2025-03-14T08:15:01. It checks eight bytes at a time.
+func isFullISO(b []byte) bool {
+	if len(b) <= len(time.DateTime) || b[4] != b[7] || b[4] != '-' && b[4] != '/' || b[10] != 'T' && b[10] != ' ' {
+		return false
+	}
+	// nonDigits has bits in the bytes that are no digits.
+	nonDigits := func(b []byte) uint64 {
+		x := binary.LittleEndian.Uint64(b) ^ 0x3030303030303030
+		return (x | (x&0x0f0f0f0f0f0f0f0f + 0x0606060606060606)) & 0xf0f0f0f0f0f0f0f0
+	}
+	return nonDigits(b)&0x00ffff00ffffffff|nonDigits(b[8:])&0xffff00ffff00ffff == 0 &&
+		b[13] == ':' && b[16] == ':' && isDigit(b[17]) && isDigit(b[18]) && !isDigit(b[19])
+}
+
+func twoDigits(b []byte) int { return int(b[0]-'0')*10 + int(b[1]-'0') }
+
+// scanAny reads a timestamp of any form into a zero stamp.
+func (s *Stamp) scanAny(b []byte, order DateOrder) int {
 	switch digits := digitsAt(b, 0); digits {
 	case 0:
 		return s.scanNamed(b)
@@ -107,7 +141,9 @@ func (s *Stamp) scanYear(b []byte) int {
 	if sep != '-' && sep != '/' && sep != '.' && sep != ' ' {
 		return 0
 	}
-	s.Year = number(b[:4])
+	if s.Year = number(b[:4]); s.Year == 0 {
+		return 0
+	}
 	n := digitsAt(b, 5)
 	switch {
 	case n == 0:
@@ -209,19 +245,20 @@ func (s *Stamp) scanNamed(b []byte) int {
 	if isDigit(b[1]) {
 		return s.scanKlog(b)
 	}
-	i := weekdayLen(b)
-	if i > 0 {
+	month, i := calendarNameAt(b, 0)
+	n := 0
+	if month > months { // A weekday.
 		for c := at(b, i); c == ',' || c == ' ' || c == '.'; c = at(b, i) {
 			i++
 		}
 		if isDigit(at(b, i)) { // Fri, 14 Mar 2025 08:15:01 GMT
-			if n := s.Scan(b[i:], OrderUnknown); n > 0 && s.Month != 0 {
+			if n = s.Scan(b[i:], OrderUnknown); n > 0 && s.Month != 0 {
 				return i + n
 			}
 			return 0
 		}
+		month, n = monthAt(b, i)
 	}
-	month, n := monthAt(b, i)
 	if month == 0 {
 		return 0
 	}

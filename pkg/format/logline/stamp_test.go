@@ -77,6 +77,34 @@ func TestScanStamp(t *testing.T) {
 	}
 }
 
+// TestFullISOAgainstPlain changes each byte of a timestamp, and compares the fast path with the general one.
+func TestFullISOAgainstPlain(t *testing.T) {
+	const text = "2025-03-14T08:15:01.123Z x"
+	for i := range len(text) {
+		for c := range 256 {
+			b := []byte(text)
+			b[i] = byte(c)
+			var fast, plain Stamp
+			if n := fast.Scan(b, OrderUnknown); n != plain.scanAny(b, OrderUnknown) || n > 0 && fast != plain {
+				t.Fatalf("%q is read as %s, want %s", b, fast.describe(), plain.describe())
+			}
+		}
+	}
+}
+
+func TestNamesOfMonthsAndWeekdays(t *testing.T) {
+	for month := time.January; month <= time.December; month++ {
+		for day := 1; day <= 7; day++ {
+			for _, layout := range []string{time.ANSIC, "Monday, January 2, 2006 15:04:05"} {
+				text := time.Date(2025, month, day, 0, 0, 0, 0, time.UTC).Format(layout)
+				var s Stamp
+				assert.Equal(t, len(text), s.Scan([]byte(text), OrderUnknown), text)
+				assert.Equal(t, int(month), s.Month, text)
+			}
+		}
+	}
+}
+
 func TestDateOrder(t *testing.T) {
 	for order, want := range map[DateOrder]string{
 		DayMonthYear: "2005-4-3 8:15:1",

@@ -1,0 +1,50 @@
+package distributor
+
+import (
+	"bytes"
+
+	"logstore/pkg/format/logline"
+)
+
+// levelOfJSONNumber returns the level of a level field whose value is a number. Since a field of that name can count
+// anything, the object must also have another member of the logger that uses the number.
+func levelOfJSONNumber(number, object []byte) level {
+	has := func(member string) bool { return bytes.Contains(object, []byte(member)) }
+	switch len(number) {
+	case 1: // GELF has the severities of syslog.
+		if has(`"short_message"`) {
+			return logline.LevelOfSeverity(int(number[0] - '0'))
+		}
+	case 2: // pino and bunyan count from 10 for trace to 60 for fatal. Levels of users lie between these.
+		tens := number[0] - '0'
+		if tens < 1 || tens > 6 || !has(`"time"`) && !has(`"msg"`) && !has(`"message"`) && !has(`"pid"`) {
+			break
+		}
+		if tens == 6 {
+			return levelFatal
+		}
+		return levelTrace + level(tens-1)
+	}
+	return levelNone
+}
+
+// levelOfLoggerField returns the level in a member with a text, if a common logger writes its level under that name.
+func levelOfLoggerField(name, text, object []byte) level {
+	switch string(name) {
+	case "@l", "@level", "LogLevel", "logLevel", "loglevel", "log_level", "levelname", "level_name", "error_severity":
+		// Serilog, hclog, .NET, Python, Monolog, PostgreSQL
+		return logline.LevelOfName(text)
+	case "s": // MongoDB
+		if len(text) <= len("D5") && bytes.Contains(object[:min(len(object), 16)], []byte(`"$date"`)) {
+			return logline.LevelOfLetter(text[0])
+		}
+	case "PRIORITY": // journald
+		if len(text) == 1 {
+			return logline.LevelOfSeverity(int(text[0]) - '0')
+		}
+	case "log": // Docker and shippers wrap the line of a program.
+		found, _, _ := logline.ParseLevel(text)
+		return found
+	}
+	return levelNone
+}
