@@ -109,7 +109,8 @@ func Default() Config {
 		"volume_enabled", "volume_max_series",
 	}
 	p := blocks.Defaults[Period]()
-	p.From = time.Date(2020, 1, 1, 0, 0, 0, 0, time.UTC)
+	// Times in 1970 stay refused: they are present times in another unit than nanoseconds.
+	p.From = time.Date(1971, 1, 1, 0, 0, 0, 0, time.UTC)
 	p.Store, p.ObjectStore = StoreBoltDBShipper, KindFilesystem
 	p.Schema = "v13" // structured metadata need it
 	p.Index.Prefix, p.Index.Period = indexPrefix, day
