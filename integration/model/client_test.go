@@ -50,7 +50,7 @@ func urlOf(m *member, path string, params url.Values) string {
 func (w *world) send(m *member, tenant, method, path string, params url.Values, body []byte) response {
 	req, err := http.NewRequest(method, urlOf(m, path, params), bytes.NewReader(body))
 	w.must(err)
-	req.Header.Set("X-Scope-OrgID", tenant)
+	req.Header = headersOf(tenant)
 	req.Header.Set("Content-Type", "application/json")
 	resp, err := w.client.Do(req)
 	if err == nil {

@@ -188,6 +188,8 @@ func (c *Config) keys(dir, bucketDir string) map[string]any {
 		"compactor.retention_delete_delay":              30 * time.Second,
 		"compactor.delete_request_store":                store,
 		"compactor.delete_request_cancel_period":        10 * time.Second,
+		"lbac.enabled":                                  true,
+		"logstore.all_tenants_queries":                  true,
 		"querier.multi_tenant_queries_enabled":          true,
 		"limits_config.discover_service_name":           []string{},
 		"limits_config.discover_log_levels":             false,
@@ -205,7 +207,9 @@ func (c *Config) keys(dir, bucketDir string) map[string]any {
 	}
 	if c.Bucket == "s3" {
 		keys["storage_config.aws"] = map[string]any{"bucketnames": "logs", "region": "r", "endpoint": "127.0.0.1:1"}
+		keys["ruler.storage.type"], keys["ruler.storage.s3"] = "s3", keys["storage_config.aws"]
 	} else {
+		keys["ruler.storage.local.directory"] = bucketDir + "-rules"
 		keys["storage_config.filesystem.directory"] = bucketDir
 	}
 	if c.ColumnsDisk != "" {

@@ -4,6 +4,9 @@
 // an index store, caches, columns, retention and small disks. The history has pushes, queries, flushes and delete
 // requests, and between them restarts, kills, freezes, partitions, a bucket that fails and disks that fill.
 //
+// Some queries are repeated under a label policy or for all tenants, or are followed by a count of distinct values or
+// by an alert with lines (viewer_test.go).
+//
 // All members are real instances of package app. They run in one process on virtual time (testing/synctest), so a
 // lease of minutes costs little. Their network, their bucket and their Redis are in memory. Each disk is a tmpfs.
 //

@@ -90,7 +90,7 @@ const (
 // Query is a request that reads, or the selection of a delete request.
 type Query struct {
 	Kind string `json:",omitempty"`
-	// Tenant may name several tenants, as X-Scope-OrgID does.
+	// Tenant is a viewer: one or several tenants, and perhaps a label policy.
 	Tenant string
 	Text   string
 	// Window is the time that the query covers, or allWindows. Skip is left out at its beginning.

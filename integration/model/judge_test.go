@@ -111,8 +111,8 @@ func (w *world) returned(m *member, tenant string, streams engine.Streams, compl
 	for _, s := range streams {
 		for _, e := range s.Entries {
 			l := w.oracle.lines[e.Timestamp]
-			if l == nil || !hasTenant(tenant, l.tenant) {
-				w.fail(wrong, "%s returns a line that %s never pushed: %d %q", m, tenant, e.Timestamp, e.Line)
+			if l == nil || !sees(tenant, l) {
+				w.fail(wrong, "%s returns a line that %s never pushed or may not read: %d %q", m, tenant, e.Timestamp, e.Line)
 			}
 			if w.oracle.presenceAt(l, m, complete) == forbidden {
 				w.fail(resurrected, "%s returns %s, deleted by %s", m, l, w.oracle.deletes[l.deletedBy].query)

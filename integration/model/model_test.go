@@ -75,6 +75,7 @@ func TestModel(t *testing.T) {
 	for _, what := range append([]string{
 		"answers compared", "answers marked as incomplete", "lists of names judged", "tails judged",
 		"delete requests processed", "lines seen expired", "traps sprung",
+		"queries with a label policy", "queries of all tenants", "alerts judged",
 	}, watchedMetrics...) {
 		assert.Positive(t, counts[what], "no history reaches this: %s", what)
 	}

@@ -144,7 +144,7 @@ func (w *world) names(m *member, q *Query, selector string) (got []string, compl
 	w.must(err)
 	matchers, allowed := expr.(*syntax.LogQuery).Matchers, map[string]bool{}
 	for _, l := range w.oracle.lines {
-		if l.tenant != q.Tenant || refeval.Select([]refeval.Entry{l.Entry}, matchers) == nil {
+		if !sees(q.Tenant, l) || refeval.Select([]refeval.Entry{l.Entry}, matchers) == nil {
 			continue
 		}
 		presence := w.oracle.presenceAt(l, m, complete)

@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/prometheus/prometheus/model/labels"
@@ -182,16 +181,11 @@ func (o *oracle) presenceAt(l *line, m *member, complete bool) presence {
 	return l.presence
 }
 
-// hasTenant reports whether the header X-Scope-OrgID names a tenant.
-func hasTenant(header, tenant string) bool {
-	return slices.Contains(strings.Split(header, "|"), tenant)
-}
-
 // within returns the lines of some tenants in a time range, oldest first.
 func (o *oracle) within(tenant string, from, to time.Time) []*line {
 	var lines []*line
 	for _, l := range o.lines {
-		if hasTenant(tenant, l.tenant) && l.Timestamp >= from.UnixNano() && l.Timestamp < to.UnixNano() {
+		if sees(tenant, l) && l.Timestamp >= from.UnixNano() && l.Timestamp < to.UnixNano() {
 			lines = append(lines, l)
 		}
 	}
@@ -203,7 +197,7 @@ func (o *oracle) within(tenant string, from, to time.Time) []*line {
 func entriesOf(lines []*line, tenant string) []refeval.Entry {
 	entries := make([]refeval.Entry, len(lines))
 	for i, l := range lines {
-		if entries[i] = l.Entry; tenant != l.tenant {
+		if entries[i] = l.Entry; seesSeveral(tenant) {
 			entries[i].Stream = labels.NewBuilder(l.Stream).Set("__tenant_id__", l.tenant).Labels()
 		}
 	}

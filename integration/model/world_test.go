@@ -159,8 +159,10 @@ func (w *world) request(op Op) {
 		w.delete(m, op.Query)
 	case op.Query.Kind == kindLogs || op.Query.Kind == kindRange || op.Query.Kind == kindInstant:
 		w.ask(m, op.Query, op.N)
+		w.askVariant(m, op)
 	default:
 		w.askNames(m, op.Query, op.N)
+		w.askVariant(m, op)
 	}
 }
 
