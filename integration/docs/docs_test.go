@@ -51,11 +51,13 @@ func TestDocsCommands(t *testing.T) {
 	printed := map[string][]string{
 		"docs/getting-started.md": {
 			`"level=error msg=\"card refused\" user=9 took=230ms"`, `"metric":{"app":"shop"},"value":`, "card refused", "numbers",
+			"2\n3\n4\n", `"value":[`, `,"2"]`, "1 tests, 0 failures",
 			`"metric":{},"value":`, "no problem found", "config is valid", "on two members",
 		},
 		"docs/security.md": {
 			"config is valid", "pushed: 204", `{"status":"success","data":["app"`, "credentials are missing 401",
 			"do not allow the tenant other 403", "do not allow this 403",
+			`"metric":{"__tenant_id__":"acme"}`, `"data":["dev"]`, `"data":["blog"]`,
 		},
 		"docs/recovery.md": slices.Repeat([]string{`,"4"]`}, 11), // every query finds all lines
 		"docs/migration.md": {

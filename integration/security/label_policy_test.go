@@ -79,7 +79,7 @@ func headersOf(user, org, policy string) http.Header {
 }
 
 // statistics are the part of an answer that differs from run to run.
-var statistics = regexp.MustCompile(`(?s),"stats?(istics)?":\{.*`)
+var statistics = regexp.MustCompile(`(?s),"stats":\{"summary".*`)
 
 func (s *policyStore) ask(h http.Header, method, path string, params url.Values) (int, string) {
 	req, err := http.NewRequestWithContext(s.Context(), method, s.p.URL+path+"?"+params.Encode(), http.NoBody)
