@@ -63,7 +63,8 @@ func passes(from, to, span int64) bool {
 
 // shouldCutBlockLocked reports whether the head block of a chunk must be cut before a batch with this newest timestamp.
 func (i *Ingester) shouldCutBlockLocked(p *memChunk, newest int64) bool {
-	return p.b != nil && p.b.HeadSize() >= i.cfg.BlockSize*3/4 && passes(p.last, newest, p.last-p.blockStart)
+	return p.b != nil && p.b.HeadSize() >= p.b.BlockSize(i.cfg.BlockSize)*3/4 &&
+		passes(p.last, newest, p.last-p.blockStart)
 }
 
 // endBlockLocked cuts the head block of a chunk, before entries with the timestamp next, and reports whether the chunk

@@ -9,13 +9,14 @@ import (
 
 	"logstore/internal/blocks"
 	"logstore/internal/membudget"
+	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/compress"
 	"logstore/pkg/push/writeapi"
 )
 
 // Keys are the settings with the same names in the block `ingester` of the configuration.
 type Keys struct {
-	// BlockSize is the uncompressed size at which a block is cut.
+	// BlockSize is the uncompressed size at which a block is cut, unless it grows (chunk.Builder.BlockSize).
 	BlockSize int `loki:"chunk_block_size,bytes,positive" default:"256KB"`
 	// TargetSize is the compressed size at which a chunk is full; 0: after ten blocks.
 	TargetSize int `loki:"chunk_target_size,bytes" default:"1536KB"`
@@ -80,7 +81,7 @@ type Config struct {
 	// flushed before they are full. 0: a quarter of the memory of the cgroup or the machine.
 	MemoryLimit int64
 	// HeadLimit bounds the memory of entries that are not compressed; beyond it the larger head blocks are sealed
-	// early. 0: a quarter of MemoryLimit, at most 64 MiB.
+	// early. 0: a quarter of MemoryLimit, at most 64 MiB, and four times that in a cluster.
 	HeadLimit int64
 	// SealWorkers is the number of goroutines that compress blocks; 0: one for each processor.
 	SealWorkers int
@@ -135,13 +136,18 @@ func (c Config) Validate() error {
 	return errors.Join(errs...)
 }
 
-// withDefaults sets the defaults that depend on the machine.
-func (c Config) withDefaults() Config {
+// withDefaults sets the defaults that depend on the machine, and on whether streams may have replicas.
+func (c Config) withDefaults(clustered bool) Config {
 	if c.MemoryLimit == 0 {
 		c.MemoryLimit = max(membudget.Available()/4, 64<<20)
 	}
 	if c.HeadLimit == 0 {
-		c.HeadLimit = min(c.MemoryLimit/4, 64<<20)
+		most := int64(64 << 20)
+		if clustered {
+			// Replicas that seal blocks early write different chunks, so they get room for grown blocks.
+			most *= chunk.MaxGrownBlock / chunk.DefaultBlockSize
+		}
+		c.HeadLimit = min(c.MemoryLimit/4, most)
 	}
 	if c.NamedErrors == 0 || c.NamedErrors > writeapi.MaxRejectedEntries {
 		c.NamedErrors = writeapi.MaxRejectedEntries

@@ -174,7 +174,7 @@ func New(cfg Config, deps Deps) (*Ingester, error) {
 		return nil, fmt.Errorf("cannot configure the ingester: %w", err)
 	}
 	i := &Ingester{
-		cfg: cfg.withDefaults(), store: deps.Store, skipIndexes: deps.SkipIndexes, limits: deps.Limits, periods: deps.Periods, local: deps.LocalStreams,
+		cfg: cfg.withDefaults(deps.IsSecondary != nil), store: deps.Store, skipIndexes: deps.SkipIndexes, limits: deps.Limits, periods: deps.Periods, local: deps.LocalStreams,
 		changes: deps.Changes, answering: deps.Answering, transfer: deps.Transfer, isSecondary: deps.IsSecondary, replaced: deps.Replaced,
 		budget: deps.Disk, logsLost: deps.LogsLost,
 		log: deps.Log, streams: newStreamMap(), seals: newQueue[sealJob](), flushes: newFlushQueue(),

@@ -340,7 +340,7 @@ func (i *Ingester) appendedLocked(p *memChunk, now int64) {
 		if p.size >= 4*i.cfg.TargetSize {
 			i.closeChunkLocked(p, reasonFull)
 		}
-	case p.b.HeadSize() >= i.cfg.BlockSize:
+	case p.b.HeadSize() >= p.b.BlockSize(i.cfg.BlockSize):
 		if i.endBlockLocked(p, p.last) {
 			i.closeChunkLocked(p, reasonFull)
 		}

@@ -402,7 +402,7 @@ func (i *Ingester) appendChunkLocked(p *memChunk, c *chunk.Chunk) (entries int) 
 			i.metrics.lostBatches.Inc()
 		}
 		entries++
-		if p.b.HeadSize() >= i.cfg.BlockSize {
+		if p.b.HeadSize() >= p.b.BlockSize(i.cfg.BlockSize) {
 			i.cutLocked(p)
 		}
 	}

@@ -20,6 +20,8 @@ type head struct {
 	ascending bool
 	// shared is set if a reader may hold the buffer.
 	shared bool
+	// sampled is set after Builder.BlockSize has decided whether the block grows.
+	sampled, grows bool
 }
 
 func newHead(pairs bool) head {

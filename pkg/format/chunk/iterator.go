@@ -252,7 +252,7 @@ func Merge(opts MergeOptions, chunks ...*Chunk) (*Builder, error) {
 		if ts < opts.First || ts > opts.Last || opts.Keep != nil && !opts.Keep(ts, it.Line(), it.Metadata()) {
 			continue
 		}
-		if b.HeadSize() >= opts.BlockSize {
+		if b.HeadSize() >= b.BlockSize(opts.BlockSize) {
 			b.Cut()
 		}
 		if err := b.Append(ts, it.Line(), it.stored()); err != nil {

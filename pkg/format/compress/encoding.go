@@ -143,15 +143,16 @@ func (e Encoding) appendDecompress(decoder *zstd.Decoder, dst, src []byte, sizeH
 }
 
 // expansion is the largest compression ratio for which memory is allocated in advance. Logs rarely reach 20; for higher
-// ratios the buffer grows while data is decoded.
-const expansion = 32
+// ratios the buffer grows while data is decoded. But a hint of up to trustedHint is taken at any ratio: that is little
+// memory, and covers the blocks that this program writes.
+const expansion, trustedHint = 32, 2 << 20
 
 // reserve makes room behind dst for the estimated decompressed size of src.
 func reserve(dst, src []byte, hint, maxSize int) []byte {
 	if hint <= 0 {
 		hint = 4 * len(src)
 	}
-	hint = min(hint, expansion*len(src)+512, maxSize)
+	hint = min(hint, max(expansion*len(src)+512, trustedHint), maxSize)
 	return grow(dst, hint)
 }
 

@@ -22,7 +22,7 @@ var zstdWriters = sync.Pool{New: func() any {
 	return &zstdWriter{enc: e}
 }}
 
-// zstdWindow covers a whole block, and bounds the history that an encoder keeps.
+// zstdWindow covers a whole block, but for its last batch of entries, and bounds the history that an encoder keeps.
 const zstdWindow = 1 << 20
 
 // zstdWriter is a pooled encoder with the slice it writes to.
