@@ -52,7 +52,7 @@ func (p *memChunk) keepDescriptionLocked(index int, description skipindex.Block)
 	copy(grown, p.descriptions)
 	p.descriptions = grown
 	p.descriptions[index] = description
-	p.descriptionBytes += description.Bytes()
+	p.descriptionBytes += description.Memory()
 }
 
 // storeSkipIndex stores the skip index of a chunk. Errors are not fatal: queries then read the chunk.

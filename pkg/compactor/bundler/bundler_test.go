@@ -667,7 +667,7 @@ func TestKilledPasses(t *testing.T) {
 		seen := map[string]bool{}
 		w.changed = func(op, key string, done bool) error {
 			// Objects that a member writes have another name each time.
-			step := fmt.Sprint(op, regexp.MustCompile(`/0302[0-9a-f]{32}`).ReplaceAllString(key, ""), done)
+			step := fmt.Sprint(op, regexp.MustCompile(`/[0-9a-f]{36}`).ReplaceAllString(key, ""), done)
 			if seen[step] {
 				return nil
 			}

@@ -9,22 +9,74 @@ import (
 // packedGroup is the number of integers that share a minimum and a bit width.
 const packedGroup = 128
 
-// appendPacked encodes integers by frame of reference and bit packing, in groups: uv minimum, u8 width in bits, and the
-// differences to the minimum as a stream of bits, lowest first, padded to a whole byte.
+// flagPatched is set in the width of a group with exceptions.
+const flagPatched = 1 << 7
+
+// appendPacked encodes integers by patched frame of reference and bit packing, in groups: uv minimum, u8 width in bits,
+// and the differences to the minimum as a stream of bits, lowest first, padded to a whole byte. The upper bits of the
+// few differences that exceed the width follow as exceptions, so one long pause does not widen all times of a group.
 func appendPacked(dst []byte, v []uint64) []byte {
-	for len(v) > 0 {
-		g := v[:min(packedGroup, len(v))]
-		v = v[len(g):]
-		low, high := g[0], g[0]
-		for _, x := range g[1:] {
-			low, high = min(low, x), max(high, x)
-		}
-		width := bits.Len64(high - low)
+	for g := range slices.Chunk(v, packedGroup) {
+		low := slices.Min(g)
+		width, exceptions := bestWidth(g, low)
 		dst = binary.AppendUvarint(dst, low)
-		dst = append(dst, byte(width))
-		dst = appendBits(dst, g, low, width)
+		if exceptions == 0 {
+			dst = appendBits(append(dst, byte(width)), g, low, width)
+			continue
+		}
+		dst = appendBits(append(dst, byte(width)|flagPatched), g, low, width)
+		dst = append(dst, byte(exceptions))
+		for i, x := range g {
+			if upper := (x - low) >> width; upper != 0 {
+				dst = binary.AppendUvarint(append(dst, byte(i)), upper)
+			}
+		}
 	}
 	return dst
+}
+
+// bestWidth returns the width with which a group is smallest, and the number of its exceptions.
+func bestWidth(g []uint64, low uint64) (width, exceptions int) {
+	var counts [65]int
+	widest := 0
+	for _, x := range g {
+		n := bits.Len64(x - low)
+		counts[n]++
+		widest = max(widest, n)
+	}
+	width = widest
+	best, wider := len(g)*widest, 0
+	for w := widest - 1; w >= 0; w-- {
+		wider += counts[w+1]
+		size := len(g)*w + 8
+		for n := w + 1; n <= widest; n++ {
+			size += 8 * counts[n] * (1 + (n-w+6)/7)
+		}
+		if size < best {
+			best, width, exceptions = size, w, wider
+		}
+	}
+	return width, exceptions
+}
+
+// patch adds the exceptions at the beginning of src to a group, and returns the rest.
+func patch(g []uint64, src []byte, width int) (rest []byte, ok bool) {
+	if len(src) == 0 {
+		return nil, false
+	}
+	count, src := src[0], src[1:]
+	for range count {
+		if len(src) < 2 || int(src[0]) >= len(g) {
+			return nil, false
+		}
+		upper, n := binary.Uvarint(src[1:])
+		if n <= 0 {
+			return nil, false
+		}
+		g[src[0]] += upper << width
+		src = src[1+n:]
+	}
+	return src, true
 }
 
 func appendBits(dst []byte, g []uint64, low uint64, width int) []byte {
@@ -33,7 +85,7 @@ func appendBits(dst []byte, g []uint64, low uint64, width int) []byte {
 	acc, have := uint64(0), 0
 	end := len(dst) + size
 	for _, x := range g {
-		x -= low
+		x = (x - low) & (1<<width - 1)
 		acc |= x << have
 		if have+width < 64 {
 			have += width
@@ -62,7 +114,7 @@ func readPacked(dst []uint64, src []byte, n int) (out []uint64, ok bool) {
 		if k <= 0 || k >= len(src) {
 			return dst, false
 		}
-		width := int(src[k])
+		width, patched := int(src[k]&^flagPatched), src[k]&flagPatched != 0
 		count := min(n, packedGroup)
 		size := (count*width + 7) / 8
 		if src = src[k+1:]; width > 64 || size > len(src) {
@@ -70,6 +122,11 @@ func readPacked(dst []uint64, src []byte, n int) (out []uint64, ok bool) {
 		}
 		dst = readBits(dst, src, count, low, width)
 		src, n = src[size:], n-count
+		if patched {
+			if src, ok = patch(dst[len(dst)-count:], src, width); !ok {
+				return dst, false
+			}
+		}
 	}
 	return dst, len(src) == 0
 }

@@ -25,17 +25,26 @@ type Block struct {
 
 	columns []byte
 	filter  filter
+	// chunkKeys are for the filter of the chunk. Only a Block that Build has returned has them.
+	chunkKeys *chunkKeys
 	// owner keeps the mapped memory alive into which the block points. Methods that read it call runtime.KeepAlive.
 	owner any
 }
 
 // Options bound the size of a Block.
 type Options struct {
-	// BitsPerKey is the size of filters.
+	// BitsPerKey is the size of the keys of words in the filter. The keys of IDs get twice as many bits.
 	BitsPerKey float64
-	// MaxBytes bounds columns and filter together. To fit, the filter gets fewer bits per key, then columns are
-	// omitted.
+	// MaxBytes bounds columns and filter together. Columns take at most two thirds of it, or are omitted. The filter
+	// gets fewer bits per key to fit into the rest.
 	MaxBytes int
+	// ColumnBytes, unless it is 0, also bounds the columns.
+	ColumnBytes int
+	// FineBytes, unless it is 0, bounds the timestamps in milliseconds together with the line lengths. If they exceed
+	// it, the lengths are omitted, and timestamps that take more than a quarter of it are rounded to seconds.
+	FineBytes int
+	// ChunkBytes bounds the block's part of the filter of its chunk. With 0, the chunk gets no filter.
+	ChunkBytes int
 }
 
 // Input is a block of a chunk in the order of time. Build does not retain it.
@@ -79,13 +88,16 @@ func Build(in Input, opts Options) Block {
 		b.MetaBytes = bd.metadata(in)
 	}
 	if b.Unique {
-		b.columns = bd.columns(in, opts.MaxBytes)
+		b.columns = bd.columns(in, opts)
 	}
 	if opts.BitsPerKey <= 0 {
 		return b
 	}
 	bd.keys.text(in.Buf, in.Start, in.End)
-	b.filter = newFilter(&bd.keys, opts.BitsPerKey, opts.MaxBytes-len(b.columns), foldsBeyondASCII(in.Buf))
+	b.filter = newFilter(&bd.keys, opts.BitsPerKey, b.LineBytes, opts.MaxBytes-len(b.columns), foldsBeyondASCII(in.Buf))
+	if opts.ChunkBytes > 0 && b.filter.size > 0 {
+		b.chunkKeys = newChunkKeys(&bd.keys, opts.ChunkBytes)
+	}
 	return b
 }
 
@@ -102,7 +114,7 @@ func (bd *builder) metadata(in Input) (size int64) {
 		for _, p := range bd.pairs {
 			size += int64(len(p.Name) + len(p.Value))
 			if bd.names.add(i, len(in.Ts), p) {
-				bd.keys.keys = append(bd.keys.keys, pairKey(p.Name, p.Value))
+				bd.keys.keys[kindPair] = append(bd.keys.keys[kindPair], pairKey(p.Name, p.Value))
 			}
 		}
 	}
@@ -110,22 +122,31 @@ func (bd *builder) metadata(in Input) (size int64) {
 	return size
 }
 
-// columns returns the columns of a block, or only some if they do not fit. A third of room is reserved for the filter.
-func (bd *builder) columns(in Input, room int) []byte {
-	room -= room / 3
-	bd.out = bd.out[:0]
-	flags := unitOf(in.Ts)
-	bd.out = append(bd.out, flags)
-	bd.out = appendSection(bd.out, bd.times(in.Ts, unit(flags)))
-	if len(bd.out)+2 > room {
-		return nil
+// columns returns the columns of a block, or only some if they do not fit.
+func (bd *builder) columns(in Input, opts Options) []byte {
+	room := opts.MaxBytes - opts.MaxBytes/3
+	if opts.ColumnBytes > 0 {
+		room = min(room, opts.ColumnBytes)
 	}
+	flags := unitOf(in.Ts)
+	times := bd.times(in.Ts, unit(flags))
 	bd.numbers = bd.numbers[:0]
 	for i := range in.Start {
 		bd.numbers = append(bd.numbers, uint64(in.End[i]-in.Start[i]))
 	}
-	before := len(bd.out)
 	lengths := appendPacked(nil, bd.numbers)
+	if opts.FineBytes > 0 && len(times)+len(lengths) > opts.FineBytes {
+		lengths = nil
+		if flags&expMask != expSeconds && len(times) > opts.FineBytes/4 {
+			flags = expSeconds
+			times = bd.times(in.Ts, unit(flags))
+		}
+	}
+	bd.out = appendSection(append(bd.out[:0], flags), times)
+	if len(bd.out)+2 > room {
+		return nil
+	}
+	before := len(bd.out)
 	bd.out = appendSection(bd.out, lengths)
 	names := bd.names.appendTo(nil, len(in.Ts), true)
 	if len(bd.out)+len(names) > room {
@@ -144,8 +165,9 @@ func (bd *builder) columns(in Input, room int) []byte {
 // The first byte of columns: the unit of timestamps as a power of ten of nanoseconds, and whether all are multiples of
 // it.
 const (
-	flagExact = 1 << 7
-	expMask   = 0x0f
+	flagExact  = 1 << 7
+	expMask    = 0x0f
+	expSeconds = 9
 )
 
 // unit returns the nanoseconds of a unit, 0 if it is invalid.
@@ -218,10 +240,13 @@ func (b *Block) Bytes() int {
 	return n
 }
 
+// Memory returns Bytes, and the size of the keys that the block holds for the filter of its chunk.
+func (b *Block) Memory() int { return b.Bytes() + b.chunkKeys.bytes() }
+
 // MayContain reports whether the block may match all predicates.
 func (b *Block) MayContain(predicates []Predicate) bool {
 	defer runtime.KeepAlive(b)
-	return b.filter.mayContain(predicates)
+	return (b.filter.chunk == nil || b.filter.chunk.mayContain(predicates)) && b.filter.mayContain(predicates)
 }
 
 // mayBeIn reports whether one of the probes may be in the filter.

@@ -36,7 +36,8 @@ const (
 	atTotals      = 64 // i64 first, last, entries, bytes of lines, bytes of metadata; u32 blocks
 	atZones       = 108
 	atStrip       = 112
-	recordHead    = 120
+	atFilter      = 116 // u32 size of each zone of the chunk's filter, u64 its profile
+	recordHead    = 128
 
 	// flagNone marks a chunk without a skip index, flagCounted one with totals. Both are above the bits of Parts.
 	flagNone    = 1 << 30
@@ -44,7 +45,8 @@ const (
 
 	// A row has: i64 first and last time, i64 bytes of lines and of metadata, then u32: entries, flags, offset, length,
 	// size and checksum in the chunk, offset and length of the columns in the record, offset and size in each zone.
-	recordRow = 72
+	// It ends with the u64 profile of the filter.
+	recordRow = 80
 	// RecordAlign divides the size of each record.
 	RecordAlign = 8
 )
@@ -102,10 +104,12 @@ func (o *ChunkIndex) appendParts(dst []byte, start int, parts Parts) []byte {
 	le.PutUint32(h[atSymbols:], uint32(o.SymbolsOffset))
 	le.PutUint32(h[atSymbols+4:], uint32(o.SymbolsLength))
 	le.PutUint32(h[atBlocks:], uint32(len(o.Blocks)))
+	le.PutUint32(h[atFilter:], o.filter.size)
+	le.PutUint64(h[atFilter+4:], uint64(o.filter.profile))
 	h[atPayload], h[atPayload+1] = o.Version, o.Encoding
 	rows := len(dst)
 	dst = append(dst, make([]byte, recordRow*len(o.Blocks))...)
-	strip := uint32(0)
+	strip := o.filter.size
 	for i := range o.Blocks {
 		b := &o.Blocks[i]
 		row := dst[rows+i*recordRow:]
@@ -125,6 +129,7 @@ func (o *ChunkIndex) appendParts(dst []byte, start int, parts Parts) []byte {
 			continue
 		}
 		before := len(dst)
+		dst = append(dst, o.filter.zone(z)...)
 		for i := range o.Blocks {
 			dst = append(dst, o.Blocks[i].filter.zone(z)...)
 		}
@@ -139,7 +144,7 @@ func putRow(row []byte, p *BlockMeta, b *Block, strip uint32) {
 	for i, n := range []int64{b.MinTime, b.MaxTime, b.LineBytes, b.MetaBytes} {
 		le.PutUint64(row[8*i:], uint64(n))
 	}
-	flags := uint32(b.filter.flags)<<8 | uint32(b.filter.probes)<<16
+	flags := uint32(0)
 	if b.Unique {
 		flags |= flagUnique
 	}
@@ -148,6 +153,7 @@ func putRow(row []byte, p *BlockMeta, b *Block, strip uint32) {
 	}
 	le.PutUint32(row[64:], strip)
 	le.PutUint32(row[68:], b.filter.size)
+	le.PutUint64(row[72:], uint64(b.filter.profile))
 }
 
 // OpenCached returns the record at the beginning of b, as written by AppendCached. The bytes are valid as long as owner
@@ -216,8 +222,12 @@ func (r Cached) strips(s *strips) {
 
 // filterOf returns the filter in a row, without its zones.
 func filterOf(row []byte) filter {
-	flags := le.Uint32(row[36:])
-	return filter{flags: byte(flags >> 8), probes: byte(flags >> 16), at: le.Uint32(row[64:]), size: le.Uint32(row[68:])}
+	return filter{profile: profile(le.Uint64(row[72:])), at: le.Uint32(row[64:]), size: le.Uint32(row[68:])}
+}
+
+// filter returns the filter of the chunk, without its zones.
+func (r Cached) filter() filter {
+	return filter{profile: profile(le.Uint64(r.b[atFilter+4:])), ofChunk: true, size: le.Uint32(r.b[atFilter:])}
 }
 
 // block decodes a row into b, without its columns.
@@ -249,6 +259,14 @@ func (r Cached) CanSkip(predicates []Predicate, first, last int64) (count int, o
 		return 0, false
 	}
 	stored := storedPartitions{r.b, le.Uint32(r.b[atParts:]), r.zones()}
+	whole := r.filter()
+	whole.stored = &stored
+	possible := whole.mayContain(predicates)
+	if !possible {
+		if t, ok := r.Totals(); ok && first <= t.First && t.Last <= last {
+			return t.Blocks, true
+		}
+	}
 	at, n := r.rows()
 	for i := range n {
 		row := r.b[at+i*recordRow:][:recordRow]
@@ -258,7 +276,10 @@ func (r Cached) CanSkip(predicates []Predicate, first, last int64) (count int, o
 		}
 		f := filterOf(row)
 		f.stored = &stored
-		if f.mayContain(predicates) && (begin >= first || end <= last || r.touches(row, first, last)) {
+		if whole.size > 0 {
+			f.chunk = &whole
+		}
+		if possible && f.mayContain(predicates) && (begin >= first || end <= last || r.touches(row, first, last)) {
 			return 0, false
 		}
 		count++
@@ -302,5 +323,8 @@ func (r Cached) Object() *ChunkIndex {
 		b.columns = r.columns(row)
 		o.Metas[i] = BlockMeta{Offset: int(le.Uint32(row[40:])), Length: int(le.Uint32(row[44:])), Size: int(le.Uint32(row[48:])), Sum: le.Uint32(row[52:])}
 	}
+	o.filter = r.filter()
+	o.filter.strips = &own.strips
+	o.shareFilter()
 	return o
 }

@@ -19,8 +19,8 @@ var ErrCorrupt = errors.New("corrupt skip index")
 // ErrForeign is returned for a valid skip index of another chunk.
 var ErrForeign = errors.New("skip index belongs to another chunk")
 
-// Version is the version that Append writes and Open accepts.
-const Version = 3
+// Version is the version that Append writes. Open also accepts version 3.
+const Version = 4
 
 const (
 	magic = "LSSC"
@@ -60,6 +60,9 @@ type ChunkIndex struct {
 	// Metas and Blocks have an element for each block of the chunk, in its order.
 	Metas  []BlockMeta
 	Blocks []Block
+
+	// filter is the filter of the whole chunk (chunk_filter.go). In each zone it precedes those of the blocks.
+	filter filter
 }
 
 // Append appends the encoded object: front, directory and their checksum, the columns of all blocks, the filters of all
@@ -78,6 +81,7 @@ func (o *ChunkIndex) Append(dst []byte) []byte {
 	dst = append(dst, o.Version, o.Encoding)
 	dst = binary.AppendUvarint(dst, uint64(o.SymbolsOffset))
 	dst = binary.AppendUvarint(dst, uint64(o.SymbolsLength))
+	dst = o.filter.appendFields(dst)
 	dst = binary.AppendUvarint(dst, uint64(len(o.Blocks)))
 	for i := range o.Blocks {
 		dst = appendRow(dst, &o.Metas[i], &o.Blocks[i])
@@ -89,6 +93,7 @@ func (o *ChunkIndex) Append(dst []byte) []byte {
 	}
 	for z := range Zones {
 		from := len(dst)
+		dst = append(dst, o.filter.zone(z)...)
 		for i := range o.Blocks {
 			dst = append(dst, o.Blocks[i].filter.zone(z)...)
 		}
@@ -101,8 +106,8 @@ func (o *ChunkIndex) Append(dst []byte) []byte {
 
 // size estimates the length that Append adds, slightly too high.
 func (o *ChunkIndex) size() int {
-	const front, row = 128 + 4*Zones, 64
-	n := front + len(o.Ref.Tenant) + row*len(o.Blocks)
+	const front, row = 144 + 4*Zones, 72
+	n := front + len(o.Ref.Tenant) + row*len(o.Blocks) + Zones*int(o.filter.size)
 	for i := range o.Blocks {
 		n += o.Blocks[i].Bytes()
 	}
@@ -122,9 +127,14 @@ func appendRow(dst []byte, p *BlockMeta, b *Block) []byte {
 	dst = binary.BigEndian.AppendUint32(dst, p.Sum)
 	dst = binary.AppendUvarint(dst, uint64(len(b.columns)))
 	dst = binary.BigEndian.AppendUint32(dst, sumOf(b.columns))
-	dst = binary.AppendUvarint(dst, uint64(b.filter.size))
-	if b.filter.size > 0 {
-		dst = append(dst, b.filter.flags, b.filter.probes)
+	return b.filter.appendFields(dst)
+}
+
+// appendFields appends the fields of a filter in the directory.
+func (f *filter) appendFields(dst []byte) []byte {
+	dst = binary.AppendUvarint(dst, uint64(f.size))
+	if f.size > 0 {
+		dst = binary.BigEndian.AppendUint64(dst, uint64(f.profile))
 	}
 	return dst
 }
@@ -221,7 +231,9 @@ func (o *ChunkIndex) attach(b *Bytes, parts Parts, sums []rowSum, l *Layout) err
 		}
 		all[z] = zone[:end:end]
 	}
-	at := uint32(0)
+	o.filter.strips, o.filter.ofChunk = all, true
+	o.shareFilter()
+	at := o.filter.size
 	for i := range o.Blocks {
 		if f := &o.Blocks[i].filter; f.size > 0 {
 			f.strips, f.at = all, at
@@ -237,7 +249,7 @@ func openHead(data []byte, ref model.ChunkRef) (*ChunkIndex, []rowSum, Layout, e
 	if len(data) < frontSize {
 		return nil, nil, l, errShort
 	}
-	if string(data[:len(magic)]) != magic || data[len(magic)] != Version {
+	if string(data[:len(magic)]) != magic || data[len(magic)] != Version && data[len(magic)] != version3 {
 		return nil, nil, l, fmt.Errorf("%w: it begins with %q", ErrCorrupt, data[:5])
 	}
 	length := binary.BigEndian.Uint32(data[5:])
@@ -258,7 +270,11 @@ func openHead(data []byte, ref model.ChunkRef) (*ChunkIndex, []rowSum, Layout, e
 	if !r.Failed() && o.Ref != ref {
 		return nil, nil, l, fmt.Errorf("%w: %s/%x/%x:%x:%x", ErrForeign, o.Ref.Tenant, o.Ref.Fingerprint, o.Ref.From, o.Ref.Through, o.Ref.Checksum)
 	}
-	sums := r.rows(o)
+	version := data[len(magic)]
+	if version != version3 {
+		r.filter(&o.filter, version)
+	}
+	sums := r.rows(o, version)
 	if !r.Whole() {
 		return nil, nil, l, fmt.Errorf("%w: bad directory", ErrCorrupt)
 	}
@@ -270,7 +286,7 @@ func openHead(data []byte, ref model.ChunkRef) (*ChunkIndex, []rowSum, Layout, e
 
 // place computes the ends of columns and filters. It returns false for invalid sizes.
 func (l *Layout) place(o *ChunkIndex, sums []rowSum) bool {
-	at, strip := uint64(l.Directory), uint64(0)
+	at, strip := uint64(l.Directory), uint64(o.filter.size)
 	for i := range sums {
 		at += uint64(sums[i].columns)
 		strip += uint64(o.Blocks[i].filter.size)
@@ -304,16 +320,22 @@ func (r *reader) head(o *ChunkIndex) {
 	}
 }
 
-// filter decodes the filter fields of a row, and returns false if they are invalid. attach sets its bits.
-func (r *reader) filter(f *filter) bool {
+// filter decodes the fields of a filter. attach sets its bits.
+func (r *reader) filter(f *filter, version byte) {
 	if f.size = uint32(r.size(math.MaxInt32)); f.size == 0 {
-		return true
+		return
 	}
-	f.flags, f.probes = r.Byte(), r.Byte()
-	return f.flags <= flagFolds|flagNoNumbers && f.probes >= 1 && f.probes <= maxProbes
+	if version != version3 {
+		f.profile = profile(r.Be64())
+		return
+	}
+	var ok bool
+	if f.profile, ok = profileVersion3(r.Byte(), r.Byte()); !ok {
+		r.Fail("bad filter")
+	}
 }
 
-func (r *reader) rows(o *ChunkIndex) []rowSum {
+func (r *reader) rows(o *ChunkIndex, version byte) []rowSum {
 	count := r.Count(rowSize)
 	o.Metas, o.Blocks = make([]BlockMeta, count), make([]Block, count)
 	sums := make([]rowSum, count)
@@ -330,8 +352,8 @@ func (r *reader) rows(o *ChunkIndex) []rowSum {
 		p.Sum = r.Be32()
 		sums[i].columns = r.size(math.MaxInt32)
 		sums[i].sum = r.Be32()
-		filtered := r.filter(&b.filter)
-		if flags > flagUnique || b.MaxTime < b.MinTime || p.Offset+p.Length > o.Size || !filtered {
+		r.filter(&b.filter, version)
+		if flags > flagUnique || b.MaxTime < b.MinTime || p.Offset+p.Length > o.Size {
 			r.Fail("bad row")
 		}
 	}

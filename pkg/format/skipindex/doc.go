@@ -3,7 +3,7 @@
 //
 // Terms:
 //
-//   - ChunkIndex: the skip index of one chunk.
+//   - ChunkIndex: the skip index of one chunk, with a filter of the IDs of all its blocks (chunk_filter.go).
 //   - Block: the skip index of one block of the chunk: statistics, columns of timestamps, line lengths and metadata, and a
 //     Bloom filter.
 //   - Probe: the keys of a text, or of a pair of metadata, that a query looks up in the Bloom filters. A Predicate
@@ -12,11 +12,11 @@
 //   - Bundle: the skip indexes of many chunks in one object, with their columns and filters stored separately.
 //
 // Build makes a Block. MayContain reports whether a Block may have lines that match. It has false positives, but never
-// false negatives. The tokenizer extracts words, n-grams of letters, and samples of long ids from the lines. So filters
-// also find text within a word (tokenizer.go).
+// false negatives. The tokenizer extracts words, n-grams of letters, and keys of IDs, numbers and addresses from the
+// lines. So filters also find text within a word (tokenizer.go, ids.go). A filter is sized by its keys (sizing.go).
 //
-// Timestamps are rounded up to milliseconds. So comparisons with a timestamp of whole milliseconds are exact. Clean
-// reports whether they are.
+// Timestamps are rounded up to milliseconds, or to seconds where that saves much. So comparisons with a timestamp of
+// whole units are exact. Clean reports whether they are.
 //
 // The package does no I/O and starts no goroutine. A skip index can always be rebuilt from its chunk. If one is missing,
 // invalid or corrupt, the chunk is read instead.

@@ -1,16 +1,16 @@
 package skipindex
 
-import (
-	"math"
-)
-
 // Zones is the number of partitions of a Bloom filter, called zones. All bits of a key are in one zone (a blocked Bloom
 // filter). So a query with a few keys reads only some zones of the filters of many blocks.
 const Zones = 16
 
-// filter is the Bloom filter of a block. The zero value excludes nothing.
+// filter is the Bloom filter of a block or of a chunk. The zero value excludes nothing.
 type filter struct {
-	flags, probes byte
+	profile profile
+	// ofChunk is set for the filter of a chunk, which has other keys (chunkKey).
+	ofChunk bool
+	// chunk is the filter of a block's chunk, nil if there is none.
+	chunk *filter
 	// size is the size of each zone in bytes, 0 without a filter.
 	size uint32
 	// at is the offset of the block's filter in each of the strips, which hold a zone of several blocks. Strips that
@@ -24,55 +24,44 @@ type filter struct {
 // strips are the filters of several blocks by zone. In each zone, the filters of the blocks are concatenated.
 type strips [Zones][]byte
 
-const (
-	// flagFolds is set if lines have characters beyond ASCII that case folding maps to ASCII letters.
-	flagFolds = 1 << 0
-	// flagNoNumbers is set if the filter lacks the keys of short numbers.
-	flagNoNumbers = 1 << 1
+// zoneBits are the bits of a key that select its zone.
+const zoneBits = (Zones - 1) << 33
 
-	maxProbes = 16
-	// leastBits is the minimum number of bits per key for a useful filter.
-	leastBits = 2
-	// numbersBits is the number of bits per key below which short numbers are omitted.
-	numbersBits = 4
-)
-
-// zoneOf returns the zone of a key. It uses the lowest bits of the step of double hashing, which hardly matter there.
+// zoneOf returns the zone of a key.
 func zoneOf(key uint64) int { return int(key>>33) % Zones }
 
-// newFilter returns a filter of at most size bytes with the keys, and with the numbers if they fit, which it appends to
-// the keys. It returns a zero filter if size is too small.
-func newFilter(k *tokenizer, bitsPerKey float64, size int, folds bool) filter {
-	f := filter{}
-	if folds {
-		f.flags |= flagFolds
+// newFilter returns the filter of a block with the keys of a tokenizer. It returns a zero filter if room is too small.
+func newFilter(t *tokenizer, bitsPerKey float64, lineBytes int64, room int, folds bool) filter {
+	var plan filterPlan
+	// The anchors of IDs are many, so they are only counted unless the filter will have them.
+	if allowances[kindIDAnchor].probesFor(t.idAnchors, bitsPerKey, lineBytes) != omitted {
+		t.anchorIDs()
 	}
-	if float64(8*size) < min(numbersBits, bitsPerKey)*float64(len(k.keys)+len(k.numbers)) {
-		f.flags |= flagNoNumbers
-	} else {
-		k.keys = append(k.keys, k.numbers...)
+	for k := range kinds {
+		plan.counts[k] = len(t.keys[k])
 	}
-	keys := float64(len(k.keys))
-	zone := min(int(math.Ceil(bitsPerKey*keys/8/Zones)), size/Zones)
-	bits := float64(8 * Zones * zone)
-	if zone <= 0 || zone > math.MaxInt32/Zones || bits < leastBits*keys {
-		return filter{}
+	if plan.counts[kindIDAnchor] == 0 {
+		plan.counts[kindIDAnchor] = t.idAnchors
 	}
-	f.size = uint32(zone)
-	f.probes = byte(max(1, min(maxProbes, int(math.Round(math.Ln2*bits/keys)))))
-	table := make([]byte, Zones*zone)
-	f.strips = new(strips)
-	for z := range f.strips {
-		f.strips[z] = table[z*zone : (z+1)*zone : (z+1)*zone]
+	plan.choose(bitsPerKey, lineBytes)
+	return plan.fill(t, newProfile(t.longestID, t.longestNumber, folds), room)
+}
+
+// fill returns a filter of at most room bytes with the keys of a tokenizer.
+func (p *filterPlan) fill(t *tokenizer, base profile, room int) filter {
+	f, table := p.emptyFilter(base, room)
+	if table == nil {
+		return f
 	}
-	inZone := uint64(8 * zone)
-	for _, key := range k.keys {
-		at, step := uint32(key), uint32(key>>32)|1
-		begin := uint64(zoneOf(key)) * inZone
-		for range f.probes {
-			bit := begin + uint64(at)*inZone>>32
-			table[bit>>3] |= 1 << (bit & 7)
-			at += step
+	inZone := 8 * uint64(f.size)
+	for k, probes := range p.probes {
+		for _, key := range t.keys[k] {
+			begin := uint64(zoneOf(key)) * inZone
+			for range probes {
+				key *= probeFactor
+				bit := begin + key>>32*inZone>>32
+				table[bit>>3] |= 1 << (bit & 7)
+			}
 		}
 	}
 	return f
@@ -106,31 +95,96 @@ func (f *filter) mayContain(predicates []Predicate) bool {
 
 // has reports whether the filter may have all keys of a probe. Zones that were not read exclude nothing.
 func (f *filter) has(n *Probe) bool {
-	if n.folded && f.flags&flagFolds != 0 {
+	switch {
+	case n.folded && f.profile&flagFolds != 0:
 		return true
+	case f.profile&flagVersion3 != 0:
+		return f.hasAll(n.version3)
+	case !f.hasAll(n.terms):
+		return false
 	}
-	return f.hasAll(n.keys) && (f.flags&flagNoNumbers != 0 || f.hasAll(n.numbers))
-}
-
-func (f *filter) hasAll(keys []uint64) bool {
-	for _, key := range keys {
-		if table := f.zone(zoneOf(key)); table != nil && !probe(table, key, f.probes) {
+	for i := range n.fragments {
+		if g := &n.fragments[i]; !f.hasTerm(g.own) && !f.hasLonger(g) {
 			return false
 		}
 	}
 	return true
 }
 
+// hasLonger reports whether a fragment may be a part of a longer ID or number.
+func (f *filter) hasLonger(g *fragment) bool {
+	if g.own.kind == kindTail {
+		return exceeds(f.profile.longestID(), g.length) && f.hasAll(g.sample) && f.hasPhase(g, kindIDAnchor)
+	}
+	if !exceeds(f.profile.longestNumber(), g.length) {
+		return false
+	}
+	for _, c := range anchorClasses {
+		if exceeds(c.longest, g.length) && f.hasPhase(g, c.kind) {
+			return true
+		}
+	}
+	return false
+}
+
+// hasPhase reports whether the filter may have all anchors of one of a fragment's phases.
+func (f *filter) hasPhase(g *fragment, k kind) bool {
+phases:
+	for _, hashes := range g.phases {
+		for _, hash := range hashes {
+			if !f.hasTerm(term{anchorKey(hash, k), k}) {
+				continue phases
+			}
+		}
+		return true
+	}
+	return false
+}
+
+func (f *filter) hasAll(terms []term) bool {
+	for _, t := range terms {
+		if !f.hasTerm(t) {
+			return false
+		}
+	}
+	return true
+}
+
+// hasTerm reports whether a key may be in the filter, and in that of the chunk. So their false positives multiply for
+// each key, not only for a whole probe with its alternatives.
+func (f *filter) hasTerm(t term) bool { return f.hasKey(t) && (f.chunk == nil || f.chunk.hasKey(t)) }
+
+func (f *filter) hasKey(t term) bool {
+	probes := f.profile.probes(t.kind)
+	if probes == omitted || probes == absent {
+		return probes == omitted
+	}
+	if f.ofChunk {
+		t.key = chunkKey(uint32(t.key >> 32))
+	}
+	table := f.zone(zoneOf(t.key))
+	switch {
+	case table == nil:
+		return true
+	case f.profile&flagVersion3 != 0:
+		return probeVersion3(table, t.key, probes)
+	}
+	return probe(table, t.key, probes)
+}
+
+// probeFactor leads from one probe of a key to the next. Double hashing would add to the false positives of small
+// zones, in which many keys have nearly the same step.
+const probeFactor = 0xd1342543de82ef95
+
 // probe reports whether all bits of a key are set in its zone.
 func probe(zone []byte, key uint64, probes byte) bool {
 	size := uint64(len(zone)) * 8
-	at, step := uint32(key), uint32(key>>32)|1
 	for range probes {
-		bit := uint64(at) * size >> 32
+		key *= probeFactor
+		bit := key >> 32 * size >> 32
 		if zone[bit>>3]>>(bit&7)&1 == 0 {
 			return false
 		}
-		at += step
 	}
 	return true
 }

@@ -6,9 +6,9 @@ import "slices"
 func (o *ChunkIndex) With(other *ChunkIndex) *ChunkIndex {
 	same := func(a, b Block) bool {
 		return a.MinTime == b.MinTime && a.MaxTime == b.MaxTime && a.Entries == b.Entries && a.Unique == b.Unique && a.LineBytes == b.LineBytes && a.MetaBytes == b.MetaBytes &&
-			a.filter.size == b.filter.size && a.filter.flags == b.filter.flags && a.filter.probes == b.filter.probes
+			a.filter.like(&b.filter)
 	}
-	if o.Ref != other.Ref || o.Size != other.Size || !slices.Equal(o.Metas, other.Metas) || !slices.EqualFunc(o.Blocks, other.Blocks, same) {
+	if o.Ref != other.Ref || o.Size != other.Size || !o.filter.like(&other.filter) || !slices.Equal(o.Metas, other.Metas) || !slices.EqualFunc(o.Blocks, other.Blocks, same) {
 		return nil
 	}
 	both := *o
@@ -19,16 +19,26 @@ func (o *ChunkIndex) With(other *ChunkIndex) *ChunkIndex {
 		if len(b.columns) == 0 {
 			b.columns = more.columns
 		}
-		if b.filter.size == 0 {
-			continue
-		}
-		all := new(strips)
-		for z := range all {
-			if all[z] = b.filter.zone(z); all[z] == nil {
-				all[z] = more.filter.zone(z)
-			}
-		}
-		b.filter.strips, b.filter.at = all, 0
+		b.filter.join(&more.filter)
 	}
+	both.filter.join(&other.filter)
+	both.shareFilter()
 	return &both
+}
+
+// like reports whether two filters of the same lines have the same bits.
+func (f *filter) like(other *filter) bool { return f.size == other.size && f.profile == other.profile }
+
+// join adds the zones that only the other filter has.
+func (f *filter) join(other *filter) {
+	if f.size == 0 {
+		return
+	}
+	all := new(strips)
+	for z := range all {
+		if all[z] = f.zone(z); all[z] == nil {
+			all[z] = other.zone(z)
+		}
+	}
+	f.strips, f.at = all, 0
 }

@@ -32,14 +32,43 @@ func Wanted(predicates []Predicate) (parts Parts) {
 	for _, d := range predicates {
 		each := max(1, selectiveKeys/max(1, len(d)))
 		for i := range d {
-			keys := d[i].keys
-			if len(keys) == 0 {
-				keys = d[i].numbers
-			}
-			for _, key := range keys[:min(each, len(keys))] {
-				parts |= Zone(zoneOf(key))
-			}
+			parts |= d[i].wanted(each)
 		}
+	}
+	return parts
+}
+
+// wanted returns the zones of about count of the probe's most selective keys, in filters of each version.
+func (n *Probe) wanted(count int) Parts {
+	// A term of an ID is selective enough. Without one, a fragment needs all the keys by which it is ruled out.
+	hasID := len(n.terms) > 0 && allowances[n.terms[0].kind].inChunk > 0
+	if len(n.fragments) == 0 || hasID && count == 1 {
+		return zonesOf(n.terms, count) | zonesOf(n.version3, count)
+	}
+	g := &n.fragments[0]
+	count = max(1, count-1)
+	parts := Zone(zoneOf(g.own.key)) | zonesOf(n.terms, count) | zonesOf(n.version3, count)
+	if hasID {
+		return parts
+	}
+	if len(g.sample) > 0 {
+		return parts | zonesOf(g.sample, count)
+	}
+	for _, hashes := range g.phases {
+		for _, hash := range hashes[:min(len(hashes), wantedAnchors)] {
+			parts |= Zone(zoneOf(hash))
+		}
+	}
+	return parts
+}
+
+// wantedAnchors is the number of anchors of each phase whose zones are read.
+const wantedAnchors = 2
+
+// zonesOf returns the zones of the first count terms.
+func zonesOf(terms []term, count int) (parts Parts) {
+	for _, t := range terms[:min(count, len(terms))] {
+		parts |= Zone(zoneOf(t.key))
 	}
 	return parts
 }

@@ -8,26 +8,45 @@ import (
 // Probe has the keys that a block's filter contains if the block contains a text or a pair of metadata. Its zero value
 // is in every block.
 type Probe struct {
-	// keys are sorted by selectivity, the most selective first.
-	keys []uint64
-	// numbers are the keys that a filter may lack; see tokenizer.
-	numbers []uint64
+	// terms are all required. They are sorted by selectivity, the most selective first.
+	terms []term
+	// fragments are all required, too. The longest is the first.
+	fragments []fragment
+	// version3 replaces terms and fragments for a filter of that version.
+	version3 []term
 	// folded is set for text that is searched case-insensitively.
 	folded bool
 }
 
+// term is a key with its kind.
+type term struct {
+	key  uint64
+	kind kind
+}
+
+// fragment is an ID or a number of a text that may be a part of a longer one in the line (ids.go).
+type fragment struct {
+	// own is in the filter unless the line has a longer ID or number.
+	own    term
+	length int
+	// sample is the sample of an ID of exactly longWord bytes, which only longer IDs have in a filter.
+	sample []term
+	// phases has the hashes of the anchors for each offset that the fragment may have.
+	phases [][]uint64
+}
+
 // Blind reports whether the probe excludes no block.
-func (n Probe) Blind() bool { return len(n.keys)+len(n.numbers) == 0 }
+func (n Probe) Blind() bool { return len(n.terms)+len(n.fragments) == 0 }
 
 // Text returns the probe for a substring of a line. With fold, letters match case-insensitively, by Unicode case
 // folding.
 //
 // The first and the last word of the text may continue in the line. Only keys that do not depend on their bounds are
-// used.
+// required.
 func Text(text string, fold bool) Probe {
-	n := Probe{folded: fold}
 	b := []byte(text)
-	var found []foundKey
+	p := probeBuilder{folded: fold}
+	var old rankedTerms
 	for from := 0; from < len(b); {
 		if class[b[from]]&classWord == 0 {
 			from++
@@ -37,54 +56,135 @@ func Text(text string, fold bool) Probe {
 		for to < len(b) && class[b[to]]&classWord != 0 {
 			to++
 		}
-		n.word(b[from:to], from > 0, to < len(b), func(common int, key uint64) { found = append(found, foundKey{common, key}) })
+		p.word(b[from:to], from > 0, to < len(b))
+		wordVersion3(&old, b[from:to], from > 0, to < len(b), fold)
 		from = to
 	}
-	slices.SortFunc(found, func(x, y foundKey) int { return cmp.Or(cmp.Compare(x.common, y.common), cmp.Compare(x.key, y.key)) })
-	for _, f := range slices.Compact(found) {
-		n.keys = append(n.keys, f.key)
+	// The keys of longer prefixes of an address come later, and are more selective.
+	var address []uint64
+	eachAddress(b, func(key uint64) { address = append(address, key) })
+	for i, key := range address {
+		p.found.add(rankID+min(len(address)-i, rankWord/2), kindAddress, key)
 	}
-	return n
+	slices.SortStableFunc(p.fragments, func(x, y fragment) int { return cmp.Compare(y.length, x.length) })
+	return Probe{terms: p.found.sorted(), fragments: p.fragments, version3: old.sorted(), folded: fold}
 }
 
-// foundKey is a key of a text. The lower common is, the more selective is the key.
-type foundKey struct {
-	common int
-	key    uint64
-}
-
-// How common keys are: most ids are in a single line, and long words are rarer than short ones.
+// Ranks of terms. The lower the rank, the more selective is the term: most IDs are in a single line, and long words
+// are rarer than short ones.
 const (
-	commonID   = 0
-	commonWord = 100
-	commonGram = 200
+	rankID          = 0
+	rankWord        = 100
+	rankGram        = 200
+	rankShortNumber = 300
+	rankHexGram     = 400
 )
 
-// word adds the keys of a word of the text. begins and ends are set if it also begins and ends there in the line.
-func (n *Probe) word(word []byte, begins, ends bool, add func(common int, key uint64)) {
-	eachGram(word, func(gram uint32) { add(commonGram, gramKey(gram)) })
-	digits, only := shape(word)
-	if n.folded && !only {
-		return // the line may have other bytes
+func wordRank(word []byte) int { return rankWord - min(len(word), rankWord/2-1) }
+
+func gramRank(gram uint32) int {
+	if isHexGram(gram) {
+		return rankHexGram
 	}
-	if digits && len(word) >= longWord {
-		eachSample(word, func(key uint64) { add(commonID, key) })
+	return rankGram
+}
+
+type rankedTerm struct {
+	term
+	rank int
+}
+
+type rankedTerms []rankedTerm
+
+func (r *rankedTerms) add(rank int, k kind, key uint64) {
+	*r = append(*r, rankedTerm{term{key, k}, rank})
+}
+
+// sorted returns the terms by rank, without duplicates.
+func (r *rankedTerms) sorted() (out []term) {
+	slices.SortFunc(*r, func(x, y rankedTerm) int {
+		return cmp.Or(cmp.Compare(x.rank, y.rank), cmp.Compare(x.key, y.key))
+	})
+	for _, t := range slices.Compact(*r) {
+		out = append(out, t.term)
 	}
-	switch {
-	case digits && len(word) >= tailWord:
-		if ends {
-			add(commonID, tailKey(word))
+	return out
+}
+
+// probeBuilder collects the terms and fragments of a text.
+type probeBuilder struct {
+	folded    bool
+	found     rankedTerms
+	fragments []fragment
+}
+
+// word adds a word of the text. begins and ends are set if it also begins and ends there in the line.
+func (p *probeBuilder) word(word []byte, begins, ends bool) {
+	eachGram(word, func(gram uint32) {
+		if !isHexGram(gram) {
+			p.found.add(rankGram, kindGram, gramKey(gram))
 		}
-	case !begins || !ends || len(word) < minWord || only && len(word) < minNumber:
+	})
+	eachNumber(word, func(from, to int) { p.number(word[from:to], begins || from > 0, ends || to < len(word)) })
+	digits, only := shape(word)
+	switch {
+	case digits && len(word) >= minID:
+		// The keys of IDs ignore the case of ASCII letters. Other letters may have other bytes in the line.
+		if !only && (!p.folded || !slices.ContainsFunc(word, func(c byte) bool { return c >= 0x80 })) {
+			p.id(word, begins, ends)
+		}
+	case !begins || !ends || len(word) < minWord || only && len(word) < minShortNumber:
 	case only:
-		n.numbers = append(n.numbers, wordKey(word))
-	default:
-		add(commonWord-min(len(word), commonWord-1), wordKey(word))
+		p.found.add(rankShortNumber, kindShortNumber, wordKey(word))
+	case !p.folded:
+		p.found.add(wordRank(word), kindWord, wordKey(word))
 	}
+}
+
+func (p *probeBuilder) id(id []byte, begins, ends bool) {
+	if len(id) > longWord {
+		eachSample(id, lowerCase, func(key uint64) { p.found.add(rankID, kindSample, key) })
+	}
+	if ends {
+		p.found.add(rankID, kindTail, tailKey(id))
+		return
+	}
+	f := fragment{own: term{tailKey(id), kindTail}, length: len(id), phases: phasesOf(id, begins)}
+	if len(id) == longWord {
+		eachSample(id, lowerCase, func(key uint64) { f.sample = append(f.sample, term{key, kindSample}) })
+	}
+	p.fragments = append(p.fragments, f)
+}
+
+func (p *probeBuilder) number(digits []byte, begins, ends bool) {
+	own := term{numberKey(digits), kindNumber}
+	if begins && ends {
+		p.found.add(rankID, own.kind, own.key)
+		return
+	}
+	p.fragments = append(p.fragments, fragment{own: own, length: len(digits), phases: phasesOf(digits, begins)})
+}
+
+// phasesOf returns the anchors of a text for each offset that it may have in an ID or a number. The last anchors come
+// first, since they are the most selective.
+func phasesOf(text []byte, begins bool) (phases [][]uint64) {
+	for at := range anchorStride {
+		if begins && at != firstAnchor {
+			continue
+		}
+		var hashes []uint64
+		eachAnchor(text, at, func(hash uint64) { hashes = append(hashes, hash) })
+		slices.Reverse(hashes)
+		phases = append(phases, hashes)
+	}
+	return phases
 }
 
 // Pair returns the probe for a pair of metadata.
-func Pair(name, value string) Probe { return Probe{keys: []uint64{pairKey(name, value)}} }
+func Pair(name, value string) Probe {
+	key := pairKey(name, value)
+	return Probe{terms: []term{{key, kindPair}}, version3: []term{{key, kindWord}}}
+}
 
 // Predicate is a condition on a block: it must contain at least one of the probes. A query's predicates are combined by
 // AND.

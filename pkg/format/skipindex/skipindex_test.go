@@ -363,7 +363,7 @@ func FuzzBlock(f *testing.F) {
 	f.Fuzz(func(t *testing.T, columns, zone []byte, entries int) {
 		b := Block{Entries: entries % 10000, columns: columns}
 		if len(zone) > 0 {
-			b.filter = filter{probes: 1 + zone[0]%maxProbes, size: uint32(len(zone)), strips: new(strips)}
+			b.filter = filter{profile: profile(mix(uint64(zone[0]))), size: uint32(len(zone)), strips: new(strips)}
 			for z := range b.filter.strips {
 				b.filter.strips[z] = zone
 			}
@@ -396,22 +396,24 @@ func BenchmarkBuild(b *testing.B) {
 	}
 }
 
-// TestFilterWithoutNumbers checks that filters leave out short numbers if these would take the room of more selective words.
+// TestFilterWithoutNumbers checks that filters leave out short numbers if there are many.
 func TestFilterWithoutNumbers(t *testing.T) {
-	s := &sample{}
-	for i := range 2000 {
-		s.ts = append(s.ts, int64(i)*1e9)
-		s.lines = append(s.lines, fmt.Sprintf("sshd[%d]: port %d of host-%d", 10000+i, 20000+i, i%100))
+	build := func(distinct int) Block {
+		s := &sample{}
+		for i := range 2000 {
+			s.ts = append(s.ts, int64(i)*1e9)
+			s.lines = append(s.lines, fmt.Sprintf("sshd[%d]: port %d of host-%d", 11999-i%distinct, 20000+i%distinct, i%100))
+		}
+		return Build(s.input(), wide)
 	}
 	number, word := []Predicate{{Text("[11999]", false)}}, []Predicate{{Text(" quetzal ", false)}}
-	wide := Build(s.input(), Options{BitsPerKey: 8, MaxBytes: 1 << 20})
-	narrow := Build(s.input(), Options{BitsPerKey: 8, MaxBytes: len(wide.columns) + 1200})
-	require.Positive(t, narrow.filter.size)
-	require.True(t, wide.MayContain(number) && narrow.MayContain(number))
-	require.False(t, wide.MayContain(word) || narrow.MayContain(word))
+	few, many := build(10), build(2000)
+	require.Less(t, many.Bytes()-len(many.columns), 100)
+	require.True(t, few.MayContain(number) && many.MayContain(number))
+	require.False(t, few.MayContain(word) || many.MayContain(word))
 	absent := []Predicate{{Text("[99999]", false)}, {Text("[99998]", false)}, {Text("[99997]", false)}}
-	require.False(t, wide.MayContain(absent))
-	require.True(t, narrow.MayContain(absent), "it cannot tell")
+	require.False(t, few.MayContain(absent))
+	require.True(t, many.MayContain(absent), "it cannot tell")
 }
 
 // TestWantedZones searches for IDs in some zones of the filters: these must exclude about as much as all zones do.

@@ -12,15 +12,29 @@ type Summary struct {
 	// first and last are the bounds in the totals. If there is no skip index, first is the time of the record.
 	first, last                   int64
 	entries, lineBytes, metaBytes uint32
-	parts                         uint32 // with the flags of the record, and flagSingle
-	zones                         partitions
-	checksum                      uint32
-	blocks                        uint16 // in the totals
-	flags, probes                 byte   // of the filter of a single block
+	// parts also has the flags of the record, flagSingle, and the number of blocks in the totals.
+	parts    uint32
+	checksum uint32
+	// zonesAt, zoneSize and profile describe the filter of a single block.
+	zonesAt, zoneSize uint16
+	profile           profile
 }
 
-// flagSingle marks the summary of a chunk with totals and one block.
-const flagSingle = 1 << 29
+const (
+	// flagSingle marks the summary of a chunk with totals and one block.
+	flagSingle = 1 << 29
+	// The number of blocks is between the bits of Parts and the flags.
+	shiftBlocks = Zones + 1
+	maxBlocks   = flagSingle>>shiftBlocks - 1
+)
+
+// single returns the filter of a single block, without its zones.
+func (d *Summary) single() filter { return filter{profile: d.profile, size: uint32(d.zoneSize)} }
+
+// zones returns the zones of a single block's filter in its record.
+func (d *Summary) zones(record []byte) storedPartitions {
+	return storedPartitions{record, d.parts, partitions{uint32(d.zonesAt), uint32(d.zoneSize)}}
+}
 
 // partitions are the offset of the concatenated zones in a record, and the size of each.
 type partitions struct{ at, strip uint32 }
@@ -33,18 +47,18 @@ func (r Cached) Summary() Summary {
 		d.first = int64(le.Uint64(r.b[atMade:]))
 		return d
 	}
-	d.zones = r.zones()
 	t, ok := r.Totals()
-	if !ok || max(int64(t.Entries), t.LineBytes, t.MetaBytes) > math.MaxUint32 || t.Blocks > math.MaxUint16 {
+	if !ok || max(int64(t.Entries), t.LineBytes, t.MetaBytes) > math.MaxUint32 || t.Blocks > maxBlocks {
 		d.parts &^= flagCounted
 		return d
 	}
-	d.first, d.last, d.blocks = t.First, t.Last, uint16(t.Blocks)
+	d.first, d.last = t.First, t.Last
+	d.parts |= uint32(t.Blocks) << shiftBlocks
 	d.entries, d.lineBytes, d.metaBytes = uint32(t.Entries), uint32(t.LineBytes), uint32(t.MetaBytes)
-	if at, n := r.rows(); n == 1 {
-		f := filterOf(r.b[at:])
+	z := r.zones()
+	if at, n := r.rows(); n == 1 && r.filter().size == 0 && max(z.at, z.strip) <= math.MaxUint16 {
 		d.parts |= flagSingle
-		d.flags, d.probes = f.flags, f.probes
+		d.zonesAt, d.zoneSize, d.profile = uint16(z.at), uint16(z.strip), filterOf(r.b[at:]).profile
 	}
 	return d
 }
@@ -61,7 +75,8 @@ func (d *Summary) Totals() (t Stats, ok bool) {
 		return t, false
 	}
 	return Stats{
-		First: d.first, Last: d.last, Entries: int(d.entries), LineBytes: int64(d.lineBytes), MetaBytes: int64(d.metaBytes), Blocks: int(d.blocks),
+		First: d.first, Last: d.last, Entries: int(d.entries), LineBytes: int64(d.lineBytes), MetaBytes: int64(d.metaBytes),
+		Blocks: int(d.parts >> shiftBlocks & maxBlocks),
 	}, true
 }
 
@@ -73,7 +88,8 @@ func (d *Summary) CanSkip(record []byte, owner any, predicates []Predicate, firs
 		if d.last < first || d.first > last {
 			return 0, true
 		}
-		f := filter{flags: d.flags, probes: d.probes, size: d.zones.strip, stored: &storedPartitions{record, d.parts, d.zones}}
+		f, zones := d.single(), d.zones(record)
+		f.stored = &zones
 		may := f.mayContain(predicates)
 		runtime.KeepAlive(owner)
 		if !may {
@@ -113,13 +129,27 @@ func (d *Summary) Nearest(record []byte, predicates []Predicate) *byte {
 	case d.parts&flagSingle == 0:
 		return &record[0]
 	}
-	f := filter{size: d.zones.strip, stored: &storedPartitions{record, d.parts, d.zones}}
+	f, zones := d.single(), d.zones(record)
+	f.stored = &zones
 	for i := range predicates[0] {
-		for _, key := range predicates[0][i].keys {
-			if zone := f.zone(zoneOf(key)); zone != nil {
-				return &zone[uint64(uint32(key))*uint64(len(zone))>>32]
+		n := &predicates[0][i]
+		for _, t := range n.terms {
+			if b := f.firstByte(t.key); b != nil {
+				return b
 			}
+		}
+		if len(n.fragments) > 0 {
+			return f.firstByte(n.fragments[0].own.key)
 		}
 	}
 	return nil
+}
+
+// firstByte returns the byte with the first bit of a key, nil if its zone was not read.
+func (f *filter) firstByte(key uint64) *byte {
+	zone := f.zone(zoneOf(key))
+	if zone == nil {
+		return nil
+	}
+	return &zone[key*probeFactor>>32*uint64(len(zone))>>32]
 }

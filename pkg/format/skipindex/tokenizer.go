@@ -10,32 +10,35 @@ import (
 
 // The filter of a block has these keys, which are 64-bit hashes:
 //
-//   - every word, except those below;
-//   - of a word with digits of at least tailWord bytes, such as an id, its last tailSize bytes: a search for an id does
-//     not include the text before it;
-//   - every n-gram of four consecutive letters within a word, in lower case;
-//   - of a word with digits of at least longWord bytes also samples (minimizers): of every sampleWindow consecutive
-//     substrings of sampleSize bytes, the one with the smallest hash. Every part of the word of longWord bytes contains
-//     one of them, and the choice does not depend on the surrounding bytes.
+//   - every word, except IDs and numbers of less than minShortNumber digits, which are not selective;
+//   - every n-gram of four consecutive letters within a word, in lower case, unless all four are hex digits;
+//   - of an ID, which is a word of at least minID bytes with digits and other bytes, its last tailSize bytes: a search
+//     for an ID does not include the text before it;
+//   - of an ID of more than longWord bytes also samples (minimizers): of every sampleWindow consecutive substrings of
+//     sampleSize bytes, the one with the smallest hash. Every part of the ID of longWord bytes contains one of them,
+//     and the choice does not depend on the surrounding bytes.
+//   - every number, which is a run of at least minID digits in any word;
+//   - the anchors of numbers and IDs, and IPv4 addresses (ids.go);
 //   - every pair of metadata.
-//
-// Numbers of less than minNumber digits are omitted: they are too frequent and not selective.
 const (
-	longWord     = 16
-	sampleSize   = 8
-	sampleWindow = longWord - sampleSize + 1
-	tailSize     = 8
-	tailWord     = tailSize
-	minNumber    = 5
-	gramSize     = 4
+	longWord       = 16
+	sampleSize     = 8
+	sampleWindow   = longWord - sampleSize + 1
+	tailSize       = 8
+	minID          = tailSize
+	minShortNumber = 5
+	gramSize       = 4
 )
 
 // Seeds that give equal bytes different hashes for each kind of key.
 const (
-	gramKind   = 0x9e3779b97f4a7c15
-	sampleKind = 0xc2b2ae3d27d4eb4f
-	tailKind   = 0x27d4eb2f165667c5
-	pairKind   = 0x165667b19e3779f9
+	gramSeed    = 0x9e3779b97f4a7c15
+	sampleSeed  = 0xc2b2ae3d27d4eb4f
+	tailSeed    = 0x27d4eb2f165667c5
+	pairSeed    = 0x165667b19e3779f9
+	numberSeed  = 0x85ebca77c2b2ae63
+	anchorSeed  = 0xff51afd7ed558ccd
+	addressSeed = 0xc4ceb9fe1a85ec53
 )
 
 // mix is a 64-bit hash of an integer.
@@ -47,14 +50,13 @@ func mix(x uint64) uint64 {
 func wordKey(word []byte) uint64 { return xxhash.Sum64(word) }
 
 // gramKey returns the key of four lower-case letters, the first in the lowest byte.
-func gramKey(gram uint32) uint64 { return mix(uint64(gram) ^ gramKind) }
+func gramKey(gram uint32) uint64 { return mix(uint64(gram) ^ gramSeed) }
 
-func sampleKey(run uint64) uint64 { return mix(run ^ sampleKind) }
+func sampleKey(run uint64) uint64 { return mix(run ^ sampleSeed) }
 
-// tailKey returns the key of the end of a word of at least tailWord bytes.
-func tailKey(word []byte) uint64 {
-	return mix(binary.LittleEndian.Uint64(word[len(word)-tailSize:]) ^ tailKind)
-}
+// isHexGram reports whether the four lower-case letters of a gram are all hex digits. A block with hex IDs has nearly
+// all of these grams.
+func isHexGram(gram uint32) bool { return (gram+(0x7f-'f')*0x01010101)&0x80808080 == 0 }
 
 func pairKey(name, value string) uint64 {
 	var d xxhash.Digest
@@ -62,7 +64,7 @@ func pairKey(name, value string) uint64 {
 	_, _ = d.WriteString(name) // never fails
 	_, _ = d.Write([]byte{0xff})
 	_, _ = d.WriteString(value)
-	return mix(d.Sum64() ^ pairKind)
+	return mix(d.Sum64() ^ pairSeed)
 }
 
 // shape reports whether a word has digits, and whether it has nothing else.
@@ -96,13 +98,14 @@ func letters(x uint64) uint64 {
 	return (low + (0x80-'a')*ones) &^ (low + (0x7f-'z')*ones) &^ x & (0x80 * ones)
 }
 
-// eachSample calls fn for the samples of an id of at least longWord bytes, without consecutive duplicates.
-func eachSample(word []byte, fn func(key uint64)) {
+// eachSample calls fn for the samples of an id of at least longWord bytes, without consecutive duplicates. The bits
+// of mask are set in each substring before it is hashed.
+func eachSample(word []byte, mask uint64, fn func(key uint64)) {
 	n := len(word) - sampleSize + 1
 	var ring [sampleWindow]uint64
 	last, lastAt := uint64(0), -1
 	for i := range n {
-		ring[i%sampleWindow] = sampleKey(binary.LittleEndian.Uint64(word[i:]))
+		ring[i%sampleWindow] = sampleKey(binary.LittleEndian.Uint64(word[i:]) | mask)
 		if i < sampleWindow-1 {
 			continue
 		}
@@ -134,10 +137,14 @@ type tokenizer struct {
 	longCount  int
 	// grams has a bit for each gram.
 	grams [26*26*26*26/64 + 1]uint64
-	keys  []uint64
-	// numbers are the keys of words with less than tailWord digits and nothing else. They are omitted from small
-	// filters.
-	numbers []uint64
+	// keys are by kind. seen has those that different words may have in common.
+	keys [kinds][]uint64
+	seen keySet
+	// ids are the IDs that have anchors, each followed by a space, and idAnchors is the number of these anchors.
+	ids       []byte
+	idAnchors int
+	// longestID and longestNumber are lengths in bytes.
+	longestID, longestNumber int
 }
 
 // longSlot is a word of more than eight bytes; n is 0 in an empty slot.
@@ -153,7 +160,12 @@ func (k *tokenizer) reset() {
 	clear(k.short)
 	clear(k.long)
 	clear(k.grams[:])
-	k.shortCount, k.longCount, k.keys, k.numbers = 0, 0, k.keys[:0], k.numbers[:0]
+	k.seen.reset()
+	for i := range k.keys {
+		k.keys[i] = k.keys[i][:0]
+	}
+	k.shortCount, k.longCount, k.longestID, k.longestNumber = 0, 0, 0, 0
+	k.ids, k.idAnchors = k.ids[:0], 0
 }
 
 // text adds the keys of the lines, which are buf[start[i]:end[i]] in any order.
@@ -168,6 +180,7 @@ func (k *tokenizer) text(buf []byte, start, end []uint32) {
 			}
 			k.mask = wordMask(k.mask, lines)
 			k.words(lines)
+			k.addresses(lines)
 			return
 		}
 		clearBits(k.mask, before, start[i])
@@ -175,6 +188,12 @@ func (k *tokenizer) text(buf []byte, start, end []uint32) {
 	}
 	clearBits(k.mask, before, uint32(len(buf)))
 	k.words(buf)
+	k.addresses(buf)
+}
+
+// addresses adds the keys of IPv4 addresses. The bytes between lines may add needless keys, but take none away.
+func (k *tokenizer) addresses(buf []byte) {
+	eachAddress(buf, func(key uint64) { k.addOnce(kindAddress, key) })
 }
 
 // words adds the keys of the words in the mask. The fast path for most of them, which are short and duplicates, is
@@ -286,26 +305,65 @@ func (k *tokenizer) add(word []byte) {
 		eachGram(word, k.gram)
 	}
 	switch {
-	case digits && len(word) >= tailWord:
-		k.keys = append(k.keys, tailKey(word))
-		if len(word) >= longWord {
-			eachSample(word, func(key uint64) { k.keys = append(k.keys, key) })
+	case digits && len(word) >= minID:
+		if !only {
+			k.id(word)
 		}
-	case only && len(word) < minNumber:
+		eachNumber(word, func(from, to int) { k.number(word[from:to]) })
+	case only && len(word) < minShortNumber:
 	case only:
-		k.numbers = append(k.numbers, wordKey(word))
+		k.keys[kindShortNumber] = append(k.keys[kindShortNumber], wordKey(word))
 	default:
-		k.keys = append(k.keys, wordKey(word))
+		k.keys[kindWord] = append(k.keys[kindWord], wordKey(word))
+	}
+}
+
+// addOnce adds a key unless it was added before.
+func (k *tokenizer) addOnce(of kind, key uint64) {
+	// The set has the keys of all kinds. In the filter of a chunk, two kinds often have a key in common.
+	if k.seen.add(key + uint64(of)) {
+		k.keys[of] = append(k.keys[of], key)
+	}
+}
+
+func (k *tokenizer) id(id []byte) {
+	k.longestID = max(k.longestID, len(id))
+	k.addOnce(kindTail, tailKey(id))
+	if len(id) > longWord {
+		eachSample(id, lowerCase, func(key uint64) { k.addOnce(kindSample, key) })
+	}
+	if len(id) > minID {
+		k.ids = append(append(k.ids, id...), ' ')
+		k.idAnchors += (len(id)-minID)/anchorStride + 1
+	}
+}
+
+// anchorIDs adds the anchors of all IDs.
+func (k *tokenizer) anchorIDs() {
+	for id := range bytes.SplitSeq(k.ids, []byte{' '}) {
+		eachAnchor(id, firstAnchor, func(hash uint64) { k.addOnce(kindIDAnchor, anchorKey(hash, kindIDAnchor)) })
+	}
+}
+
+func (k *tokenizer) number(digits []byte) {
+	k.longestNumber = max(k.longestNumber, len(digits))
+	k.addOnce(kindNumber, numberKey(digits))
+	if len(digits) > minID {
+		of := anchorKind(len(digits))
+		eachAnchor(digits, firstAnchor, func(hash uint64) { k.addOnce(of, anchorKey(hash, of)) })
 	}
 }
 
 func (k *tokenizer) gram(gram uint32) {
+	if isHexGram(gram) {
+		return
+	}
 	n := uint32(0)
 	for s := 0; s < 32; s += 8 {
 		n = n*26 + gram>>s&0xff - 'a'
 	}
 	if w := &k.grams[n/64]; *w>>(n%64)&1 == 0 {
 		*w |= 1 << (n % 64)
-		k.keys = append(k.keys, gramKey(gram))
+		k.keys[kindGram] = append(k.keys[kindGram], gramKey(gram))
 	}
 }

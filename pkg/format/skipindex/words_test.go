@@ -84,7 +84,7 @@ func TestKeysOfEachOrder(t *testing.T) {
 			k := new(tokenizer)
 			k.reset()
 			add(k)
-			keys := append(k.keys, k.numbers...)
+			keys := slices.Concat(k.keys[:kindAddress]...)
 			slices.Sort(keys)
 			return slices.Compact(keys)
 		}

@@ -38,6 +38,9 @@ func newPruner(p *rangePlan, b *buckets) pruner {
 			k.bound = bound
 			break
 		}
+		if bound%int64(time.Second) != 0 {
+			k.bound = bound
+		}
 	}
 	return k
 }

@@ -69,6 +69,6 @@ func (d *descriptions) later(id chunk.BlockID, block *chunk.Block) {
 		b := d.describe(batch, id.Length)
 		d.mu.Lock()
 		defer d.mu.Unlock()
-		d.known.Put(id, b, int64(describedBlock+b.Bytes()))
+		d.known.Put(id, b, int64(describedBlock+b.Memory()))
 	})
 }

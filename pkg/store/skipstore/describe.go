@@ -16,13 +16,12 @@ import (
 type Config struct {
 	// Enabled enables writing and reading skip indexes.
 	Enabled bool
-	// FilterBits is the size of Bloom filters in bits per key; 0 disables them.
+	// FilterBits is the size of Bloom filters in bits per key of a word, half of that of an ID; 0 disables them.
 	FilterBits float64
-	// MaxShare bounds the size of a skip index relative to its chunk. For chunks below MinChunk the bound is
-	// smallShare: otherwise they would have no filter, and a search would read each of these chunks. The same applies
-	// to short blocks, if the other blocks leave room for it.
+	// MaxShare bounds the columns of a block relative to its compressed size. A filter is sized by its keys.
 	MaxShare float64
-	// MinChunk is the size below which chunks are small.
+	// MinChunk is the size below which chunks and blocks are small. Their skip indexes may be larger in proportion:
+	// otherwise a query would read each of them.
 	MinChunk int
 	// Directory has the cache of skip indexes, in memory-mapped files without names. DiskBytes bounds their size.
 	Directory string
@@ -35,7 +34,7 @@ type Config struct {
 }
 
 // DefaultConfig writes skip indexes of about a tenth of a chunk.
-var DefaultConfig = Config{Enabled: true, FilterBits: 6, MaxShare: 0.12, MinChunk: 16 << 10, CacheBytes: 64 << 20}
+var DefaultConfig = Config{Enabled: true, FilterBits: 6, MaxShare: 0.08, MinChunk: 16 << 10, CacheBytes: 64 << 20}
 
 // Validate returns an error if a setting is invalid.
 func (c Config) Validate() error {
@@ -61,24 +60,40 @@ func (c Config) room() mapped.Config {
 	}
 }
 
+// Bounds of the parts of a block's skip index, relative to the compressed block unless they say otherwise.
 const (
-	// smallShare bounds the skip index of a small chunk relative to the chunk, without its key and row.
+	// smallShare is the least room of a block below MinChunk.
 	smallShare = 0.25
-	// rowBytes is the approximate size of a block's row in a skip index.
-	rowBytes = 56
-	// keyBytes is the approximate size of a chunk's key and the checksums of zones in its skip index, and of its row in
-	// the directory of a bundle. Each block reserves it, as it may be the only one.
-	keyBytes = 136
+	// fineShare is the part of MaxShare that milliseconds and line lengths may take. They serve only queries of bytes
+	// over time and of steps below a second.
+	fineShare = 0.7
+	// chunkShare bounds a block's part of the filter of its chunk. Until the flush its keys take eight times as much
+	// memory.
+	chunkShare = 0.03
+	// filterShare bounds the filter relative to the uncompressed lines, at the default FilterBits. Only lines that
+	// consist mostly of random IDs reach it.
+	filterShare = 0.025
 )
 
 // DescribeBlock builds the skip index of a decoded block of the given compressed size.
 func (c Config) DescribeBlock(b *chunk.Batch, size int) skipindex.Block {
-	room := max(0, int(c.MaxShare*float64(size))-rowBytes-keyBytes)
-	return logql.Describe(b, skipindex.Options{BitsPerKey: c.FilterBits, MaxBytes: room})
+	small := 0.0
+	if size < c.MinChunk {
+		small = smallShare * float64(size)
+	}
+	columns := max(c.MaxShare*float64(size), small*2/3)
+	filter := filterShare * max(1, c.FilterBits/DefaultConfig.FilterBits) * float64(len(b.Buf))
+	return logql.Describe(b, skipindex.Options{
+		BitsPerKey:  c.FilterBits,
+		MaxBytes:    int(columns + max(columns/2, filter)),
+		ColumnBytes: 1 + int(columns),
+		FineBytes:   1 + int(fineShare*columns),
+		ChunkBytes:  1 + int(max(chunkShare*float64(size), small/2)),
+	})
 }
 
 // Describe builds the skip index of a chunk object. known, which may be nil, returns the skip index of a block that was
-// built before. Other blocks are decompressed, and so are all blocks of a small chunk, which get more room than before.
+// built before. Other blocks are decompressed.
 func (c Config) Describe(object []byte, ref model.ChunkRef, known func(*chunk.Block) (skipindex.Block, bool)) (*skipindex.ChunkIndex, error) {
 	opened, err := chunk.Open(object)
 	if err != nil {
@@ -89,56 +104,6 @@ func (c Config) Describe(object []byte, ref model.ChunkRef, known func(*chunk.Bl
 
 // describeOpened is Describe for a chunk that was opened from an object of the given size.
 func (c Config) describeOpened(opened *chunk.Chunk, size int, ref model.ChunkRef, known func(*chunk.Block) (skipindex.Block, bool)) (*skipindex.ChunkIndex, error) {
-	if size < c.MinChunk {
-		return describe(opened, size, ref, c.describeSmall, nil)
-	}
-	o, err := describe(opened, size, ref, c.DescribeBlock, known)
-	if err != nil {
-		return nil, err
-	}
-	return o, c.describeShort(opened, o)
-}
-
-// describeShort rebuilds the skip indexes of short blocks with the room that the other blocks leave. With MaxShare
-// alone they would have no filter, and every search would read them.
-func (c Config) describeShort(opened *chunk.Chunk, o *skipindex.ChunkIndex) error {
-	room := int(c.MaxShare*float64(o.Size)) + max(0, o.Size-4*c.MinChunk)/shortShare - keyBytes - rowBytes*len(o.Blocks)
-	for i := range o.Blocks {
-		room -= o.Blocks[i].Bytes()
-	}
-	b := chunk.GetBatch()
-	defer chunk.PutBatch(b)
-	for i, p := range o.Metas {
-		have := o.Blocks[i].Bytes()
-		more := min(room, int(smallShare*float64(p.Length))-have)
-		if p.Length >= c.MinChunk || more <= have/shortGain {
-			continue
-		}
-		if err := loadBlock(b, &opened.Blocks[i]); err != nil {
-			return err
-		}
-		o.Blocks[i] = logql.Describe(b, skipindex.Options{BitsPerKey: c.FilterBits, MaxBytes: have + more})
-		room -= o.Blocks[i].Bytes() - have
-	}
-	return nil
-}
-
-// shortShare is the fraction of a larger chunk that is added to the room for short blocks, as a divisor.
-const shortShare = 64
-
-// shortGain is the minimum gain in size for which a block's skip index is rebuilt, as a divisor.
-const shortGain = 8
-
-// loadBlock decompresses and decodes a block.
-func loadBlock(b *chunk.Batch, block *chunk.Block) error {
-	if err := b.Decompress(block); err != nil {
-		return err
-	}
-	return b.Decode()
-}
-
-// describe builds a skip index from the results of known, or else of block, for each block.
-func describe(opened *chunk.Chunk, size int, ref model.ChunkRef, block func(*chunk.Batch, int) skipindex.Block, known func(*chunk.Block) (skipindex.Block, bool)) (*skipindex.ChunkIndex, error) {
 	blockIndex := opened.BlockIndex()
 	o := &skipindex.ChunkIndex{
 		Ref: ref, Size: size, Version: blockIndex.Version, Encoding: byte(blockIndex.Encoding),
@@ -158,12 +123,16 @@ func describe(opened *chunk.Chunk, size int, ref model.ChunkRef, block func(*chu
 		if err := loadBlock(b, &opened.Blocks[i]); err != nil {
 			return nil, err
 		}
-		o.Blocks[i] = block(b, p.Length)
+		o.Blocks[i] = c.DescribeBlock(b, p.Length)
 	}
+	o.BuildChunkFilter()
 	return o, nil
 }
 
-// describeSmall builds the skip index of a block of a small chunk.
-func (c Config) describeSmall(b *chunk.Batch, size int) skipindex.Block {
-	return logql.Describe(b, skipindex.Options{BitsPerKey: c.FilterBits, MaxBytes: int(max(c.MaxShare, smallShare) * float64(size))})
+// loadBlock decompresses and decodes a block.
+func loadBlock(b *chunk.Batch, block *chunk.Block) error {
+	if err := b.Decompress(block); err != nil {
+		return err
+	}
+	return b.Decode()
 }

@@ -1,0 +1,51 @@
+package skipindex
+
+// keySet is a set of hashes, with open addressing. Its buffer is reused.
+type keySet struct {
+	slots []uint64
+	count int
+}
+
+const (
+	firstSlots = 1 << 10
+	keptSlots  = 1 << 18
+)
+
+// reset empties the set. It keeps as many slots as the last use needed.
+func (s *keySet) reset() {
+	n := max(firstSlots, min(len(s.slots), keptSlots))
+	for n > firstSlots && n > 8*s.count {
+		n /= 2
+	}
+	if cap(s.slots) < n || cap(s.slots) > keptSlots {
+		s.slots = make([]uint64, n)
+	}
+	s.slots, s.count = s.slots[:n], 0
+	clear(s.slots)
+}
+
+// add adds a key, and reports whether it is new. The key 0 is always new.
+func (s *keySet) add(key uint64) bool {
+	mask := uint64(len(s.slots) - 1)
+	at := key & mask
+	for ; s.slots[at] != 0; at = (at + 1) & mask {
+		if s.slots[at] == key {
+			return false
+		}
+	}
+	s.slots[at] = key
+	if s.count++; 2*s.count > len(s.slots) {
+		s.grow()
+	}
+	return true
+}
+
+func (s *keySet) grow() {
+	old := s.slots
+	s.slots, s.count = make([]uint64, 2*len(old)), 0
+	for _, key := range old {
+		if key != 0 {
+			s.add(key)
+		}
+	}
+}
