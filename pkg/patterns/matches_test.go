@@ -12,6 +12,7 @@ import (
 
 	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/logql/syntax"
+	"logstore/pkg/patterns/miner"
 )
 
 // requireMatches trains a miner and requires that the filter |> with a pattern matches each line that the pattern
@@ -19,19 +20,19 @@ import (
 func requireMatches(t *testing.T, cfg Config, lines []string) {
 	t.Helper()
 	m := NewMiner(cfg)
-	members := map[*template][]string{}
+	members := map[*miner.Template][]string{}
 	for _, line := range lines {
 		m.Train(1, []byte(line), "")
-		for _, ts := range m.byKey {
+		for _, ts := range m.series {
 			for _, p := range ts {
 				if p.used == m.clock && strings.TrimSpace(line) != "" {
-					members[p] = append(members[p], line)
+					members[p.template] = append(members[p.template], line)
 				}
 			}
 		}
 	}
 	for p, lines := range members {
-		text := p.String()
+		text := p.Current().String()
 		require.True(t, utf8.ValidString(text), "%q", text)
 		query, err := syntax.ParseLog(`{a="b"} |> ` + strconv.Quote(text))
 		require.NoError(t, err)
@@ -53,6 +54,7 @@ func TestPatternsMatchTheirLines(t *testing.T) {
 	chunks := []string{
 		"request", "served", "done", "x", "user", " ", " ", " ", "  ", "\t", "\n", "\r\n", "=", ":", ",", "{", "}", "[", "]", "(", ")", `"`, `\"`, `\`, "12ms", "7",
 		"<_>", "<a>", "<", ">", "<b", "é", "\xff", "`", `"msg":"`, `{"msg":"`, "msg=", `msg="`, `level=info msg="`, "{\"a\":{\"msg\":\"no\"},\"log\":\"yes ", "\x00",
+		"08:15:01 INFO ", "Jul ", "'", "/a", "http://", ".", "用户", "：", `\n`, `\u003c`, "\x1b[0m", " ms", "caller=a.go:1 ", "ann", "ben", "cy",
 	}
 	for range 3000 {
 		var lines []string

@@ -5,19 +5,24 @@ import (
 	"time"
 )
 
-// Estimated sizes in memory: a template with its index entry, a token without its text, a sample, and a stream with an
-// empty miner.
+// Estimated sizes in memory: a series with its index entry, a sample, and a stream with an empty miner.
 const (
-	templateBytes = 256
-	tokenBytes    = 17
-	sampleBytes   = 16
-	streamBytes   = 1024
+	seriesBytes = 128
+	sampleBytes = 16
+	streamBytes = 1024
 )
 
 // shortHistory is the time range of counts that is kept even if templates have to be evicted for it.
 const shortHistory = 10 * time.Minute
 
-func (t *template) bytes() int64 { return t.size + sampleBytes*int64(cap(t.samples)) }
+// account updates the memory of a series, which includes its template.
+func (m *Miner) account(s *series) {
+	size := seriesBytes + int64(len(s.level)) + s.template.Bytes() + sampleBytes*int64(cap(s.samples))
+	if size != s.size {
+		m.hold(size - s.size)
+		s.size = size
+	}
+}
 
 // hold adds n bytes to the memory of the templates.
 func (m *Miner) hold(n int64) {
@@ -32,7 +37,7 @@ func (m *Miner) hold(n int64) {
 func (m *Miner) shrink(most int64) {
 	for m.held > most && m.count > 0 {
 		first, last := int64(math.MaxInt64), int64(math.MinInt64)
-		for _, ts := range m.byKey {
+		for _, ts := range m.series {
 			for _, t := range ts {
 				first, last = min(first, t.samples[0].T), max(last, t.samples[len(t.samples)-1].T)
 			}

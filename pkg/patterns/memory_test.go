@@ -16,9 +16,9 @@ func (s *Store) held(t *testing.T) int64 {
 	for _, streams := range s.tenants {
 		for _, m := range streams {
 			var own int64
-			for _, ts := range m.miner.byKey {
+			for _, ts := range m.miner.series {
 				for _, template := range ts {
-					own += template.bytes()
+					own += template.size
 				}
 			}
 			require.Equal(t, own, m.miner.held)

@@ -6,10 +6,9 @@ import (
 	"strings"
 	"sync/atomic"
 	"time"
-)
 
-// Wildcard replaces what differs between the lines of a template.
-const Wildcard = "<_>"
+	"logstore/pkg/patterns/miner"
+)
 
 // Config configures mining and its limits.
 type Config struct {
@@ -21,8 +20,6 @@ type Config struct {
 	MaxLine int
 	// Messages are the keys of the message in a line in JSON or logfmt. The pattern is that of the message.
 	Messages []string
-	// Similarity is the minimum share of equal tokens for a line to match a template.
-	Similarity float64
 	// Resolution is the step of the counts, and Keep their retention.
 	Resolution, Keep time.Duration
 	// SamplePeriod is the step of Aggregates, PushPeriod the time between two pushes of them, and PushTimeout the
@@ -40,8 +37,24 @@ type Config struct {
 
 // DefaultConfig suits a few thousand streams per process.
 func DefaultConfig() Config {
-	return Config{MaxTemplates: 300, MaxTokens: 128, MaxLine: 3000, Messages: []string{"log", "message", "msg", "msg_", "_msg", "content"}, Similarity: 0.4, Resolution: 10 * time.Second, Keep: time.Hour,
-		SamplePeriod: 10 * time.Second, PushPeriod: 30 * time.Second, PushTimeout: 10 * time.Second}
+	mining := miner.DefaultConfig()
+	return Config{
+		MaxTemplates: 300,
+		MaxTokens:    mining.MaxTokens,
+		MaxLine:      mining.MaxLine,
+		Messages:     mining.MessageKeys,
+		Resolution:   10 * time.Second,
+		Keep:         time.Hour,
+		SamplePeriod: 10 * time.Second,
+		PushPeriod:   30 * time.Second,
+		PushTimeout:  10 * time.Second,
+	}
+}
+
+// MessageKeys joins a tenant's lists of keys for Line.Messages.
+func MessageKeys(keys, more, without []string) []string {
+	all := append(append([]string{}, keys...), more...) // never nil
+	return slices.DeleteFunc(all, func(key string) bool { return slices.Contains(without, key) })
 }
 
 // Validate returns an error for the first invalid setting.
@@ -49,8 +62,6 @@ func (c Config) Validate() error {
 	switch {
 	case c.MaxTemplates < 1 || c.MaxTokens < 1 || c.MaxLine < 1:
 		return errors.New("patterns: the numbers of templates, tokens and bytes must be positive")
-	case c.Similarity <= 0 || c.Similarity > 1:
-		return errors.New("patterns: the similarity must lie above 0 and not above 1")
 	case c.Resolution <= 0 || c.Keep < c.Resolution:
 		return errors.New("patterns: the resolution must be positive and not above the time to keep")
 	case c.MaxBytes < 0:
@@ -61,33 +72,26 @@ func (c Config) Validate() error {
 	return nil
 }
 
-// Miner finds the templates of one stream.
+// Miner counts the lines of one stream by template and level.
 type Miner struct {
-	cfg Config
-	// byKey has the candidates for a line: templates with the same number of tokens, first word and level.
-	byKey map[key][]*template
-	count int
-	clock uint64
-	line  tokens
+	cfg       Config
+	templates *miner.Miner
+	// series has the counts of each template, one series for each level. count is the number of all series.
+	series map[*miner.Template][]*series
+	count  int
+	clock  uint64
 	// held is the approximate size of the templates in bytes. It is included in memory, if that is not nil.
 	held   int64
 	memory *atomic.Int64
 }
 
-type key struct {
-	tokens int
-	first  string
-	level  string
-}
-
-// template is a sequence of tokens; wild ones match any text.
-type template struct {
-	key     key
-	tokens  []string
-	wild    []bool
-	used    uint64
-	samples []Sample
-	// size is the memory without samples.
+// series counts the lines of a template that have one level.
+type series struct {
+	template *miner.Template
+	level    string
+	used     uint64
+	samples  []Sample
+	// size is the memory that Miner.held includes for the series.
 	size int64
 }
 
@@ -99,27 +103,28 @@ type Sample struct {
 
 // NewMiner returns a miner for one stream.
 func NewMiner(cfg Config) *Miner {
-	return &Miner{cfg: cfg, byKey: map[key][]*template{}}
+	mining := miner.DefaultConfig()
+	mining.MaxLine, mining.MaxTokens, mining.MessageKeys = cfg.MaxLine, cfg.MaxTokens, cfg.Messages
+	m := &Miner{cfg: cfg, templates: miner.New(mining), series: map[*miner.Template][]*series{}}
+	m.templates.Merged = m.move
+	return m
 }
 
 // train counts a line with its level, which may be empty, and the weight of a sampled line. It does not retain line.
 func (m *Miner) train(ts int64, line []byte, level string, weight int64) {
-	m.line.cut(string(line[:min(len(line), m.cfg.MaxLine+1)]), &m.cfg)
-	if m.line.words == 0 {
+	// One byte more than the limit tells that the line is longer.
+	t := m.templates.Add(string(line[:min(len(line), m.cfg.MaxLine+1)]), true).Template
+	if t == nil {
 		return
 	}
-	k := key{tokens: len(m.line.text), first: m.line.first, level: level}
-	t := m.similar(k)
-	if t == nil {
-		t = m.add(k)
-	} else {
-		t.join(&m.line)
-	}
+	s := m.seriesOf(t, level)
 	m.clock++
-	t.used = m.clock
-	before := cap(t.samples)
-	t.observe(ts-mod(ts, int64(m.cfg.Resolution)), ts-int64(m.cfg.Keep), weight)
-	m.hold(sampleBytes * int64(cap(t.samples)-before))
+	s.used = m.clock
+	s.observe(ts-mod(ts, int64(m.cfg.Resolution)), ts-int64(m.cfg.Keep), weight)
+	m.account(s)
+	if m.count > m.cfg.MaxTemplates {
+		m.evict()
+	}
 }
 
 func mod(a, b int64) int64 {
@@ -129,117 +134,73 @@ func mod(a, b int64) int64 {
 	return a%b + b
 }
 
-// similar returns the template that has most tokens in common with the line, if it is similar enough.
-func (m *Miner) similar(k key) *template {
-	var best *template
-	most := 0
-	for _, t := range m.byKey[k] {
-		same, fixed := 0, 0
-		for i, token := range m.line.text {
-			if t.wild[i] || isSpace(token[0]) {
-				continue
-			}
-			fixed++
-			if t.tokens[i] == token {
-				same++
-			}
-		}
-		if float64(same) >= m.cfg.Similarity*float64(max(fixed, 1)) && (best == nil || same > most) {
-			best, most = t, same
+// seriesOf returns the series of a template and a level, which is new if there was none.
+func (m *Miner) seriesOf(t *miner.Template, level string) *series {
+	for _, s := range m.series[t] {
+		if s.level == level {
+			return s
 		}
 	}
-	return best
-}
-
-func (m *Miner) add(k key) *template {
-	if m.count >= m.cfg.MaxTemplates {
-		m.evict()
-	}
-	t := &template{key: k, tokens: make([]string, len(m.line.text)), wild: slices.Clone(m.line.wild)}
-	for i, token := range m.line.text {
-		if !t.wild[i] {
-			t.tokens[i] = strings.Clone(token)
-		}
-	}
-	t.key.first = strings.Clone(k.first)
-	m.keep(t)
-	return t
-}
-
-// keep adds a new template.
-func (m *Miner) keep(t *template) {
-	m.byKey[t.key] = append(m.byKey[t.key], t)
+	s := &series{template: t, level: level}
+	m.series[t] = append(m.series[t], s)
 	m.count++
-	t.size = templateBytes + int64(len(t.key.first)+len(t.key.level))
-	for _, token := range t.tokens {
-		t.size += tokenBytes + int64(len(token))
-	}
-	m.hold(t.bytes())
+	return s
 }
 
-// evict removes the least recently used template.
+// move moves the counts of a template to the template that it was merged into.
+func (m *Miner) move(into, from *miner.Template) {
+	for _, old := range m.series[from] {
+		s := m.seriesOf(into, old.level)
+		s.samples, s.used = addSamples(s.samples, old.samples), max(s.used, old.used)
+		m.account(s)
+		m.count--
+		m.hold(-old.size)
+	}
+	delete(m.series, from)
+}
+
+// evict removes the least recently used series.
 func (m *Miner) evict() {
-	var oldest *template
-	for _, ts := range m.byKey {
-		for _, t := range ts {
-			if oldest == nil || t.used < oldest.used {
-				oldest = t
+	var oldest *series
+	for _, list := range m.series {
+		for _, s := range list {
+			if oldest == nil || s.used < oldest.used {
+				oldest = s
 			}
 		}
 	}
 	m.remove(oldest)
 }
 
-func (m *Miner) remove(t *template) {
-	rest := slices.DeleteFunc(m.byKey[t.key], func(o *template) bool { return o == t })
+// remove removes a series, and its template if that has no other series.
+func (m *Miner) remove(s *series) {
+	rest := slices.DeleteFunc(m.series[s.template], func(o *series) bool { return o == s })
 	if len(rest) == 0 {
-		delete(m.byKey, t.key)
+		delete(m.series, s.template)
+		m.templates.Remove(s.template)
 	} else {
-		m.byKey[t.key] = rest
+		m.series[s.template] = rest
 	}
 	m.count--
-	m.hold(-t.bytes())
-}
-
-// join replaces each token that differs from the line by a wildcard.
-func (t *template) join(line *tokens) {
-	for i, token := range line.text {
-		if !t.wild[i] && (line.wild[i] || t.tokens[i] != token) {
-			t.wild[i], t.tokens[i] = true, ""
-		}
-	}
+	m.hold(-s.size)
 }
 
 // observe counts lines at step and drops samples before oldest. The search begins at the end, since most lines are new.
-func (t *template) observe(step, oldest, lines int64) {
-	i := len(t.samples)
-	for i > 0 && t.samples[i-1].T > step {
+func (s *series) observe(step, oldest, lines int64) {
+	i := len(s.samples)
+	for i > 0 && s.samples[i-1].T > step {
 		i--
 	}
-	if i > 0 && t.samples[i-1].T == step {
-		t.samples[i-1].Count += lines
+	if i > 0 && s.samples[i-1].T == step {
+		s.samples[i-1].Count += lines
 	} else {
-		t.samples = slices.Insert(t.samples, i, Sample{T: step, Count: lines})
+		s.samples = slices.Insert(s.samples, i, Sample{T: step, Count: lines})
 	}
 	drop := 0
-	for drop < len(t.samples) && t.samples[drop].T < oldest {
+	for drop < len(s.samples) && s.samples[drop].T < oldest {
 		drop++
 	}
-	t.samples = slices.Delete(t.samples, 0, drop)
-}
-
-// String returns the template in the syntax of the filters |> and !>; adjacent wildcards are merged.
-func (t *template) String() string {
-	var b strings.Builder
-	for i, token := range t.tokens {
-		switch {
-		case !t.wild[i]:
-			b.WriteString(token)
-		case i == 0 || !t.wild[i-1]:
-			b.WriteString(Wildcard)
-		}
-	}
-	return b.String()
+	s.samples = slices.Delete(s.samples, 0, drop)
 }
 
 // Pattern is a template with its counts within a time range.
@@ -255,7 +216,7 @@ type Pattern struct {
 func (m *Miner) Patterns(from, to, step int64) []Pattern {
 	step = max(step, int64(m.cfg.Resolution))
 	var out []Pattern
-	for _, ts := range m.byKey {
+	for _, ts := range m.series {
 		for _, t := range ts {
 			var samples []Sample
 			for _, s := range t.samples {
@@ -270,7 +231,7 @@ func (m *Miner) Patterns(from, to, step int64) []Pattern {
 				}
 			}
 			if len(samples) > 0 {
-				out = append(out, Pattern{Text: t.String(), Level: t.key.level, Samples: samples})
+				out = append(out, Pattern{Text: t.template.String(), Level: t.level, Samples: samples})
 			}
 		}
 	}
@@ -288,13 +249,13 @@ func (m *Miner) Forget(first, last int64) {
 }
 
 func (m *Miner) forget(drop func(Sample) bool) {
-	for _, ts := range m.byKey {
+	for _, ts := range m.series {
 		for _, t := range slices.Clone(ts) {
 			if t.samples = slices.DeleteFunc(t.samples, drop); len(t.samples) == 0 {
 				m.remove(t)
-			} else if before := cap(t.samples); before > 2*len(t.samples) {
+			} else if cap(t.samples) > 2*len(t.samples) {
 				t.samples = slices.Clip(slices.Clone(t.samples))
-				m.hold(sampleBytes * int64(cap(t.samples)-before))
+				m.account(t)
 			}
 		}
 	}

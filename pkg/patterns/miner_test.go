@@ -53,7 +53,7 @@ func TestMessages(t *testing.T) {
 		require.Equal(t, []string{want}, texts(m.Patterns(0, second, 0)))
 	}
 	f(`<_>"msg":"request served in <_>"<_>`, `{"id":1,"msg":"request served in 12ms","user":"ann"}`, `{"user":{"msg":"no"},"msg":"request served in 7ms","b":[1,"msg"]}`)
-	f(`<_>"log" : "a \"b\" <_>"<_>`, `{"a":"\"","log" : "a \"b\" c"}`, `{"a":"\\","log" : "a \"b\" d"}`)
+	f(`<_>"log" : "a \"b\" <_>"<_>`, `{"a":"\"","log" : "a \"b\" 1"}`, `{"a":"\\","log" : "a \"b\" 2"}`)
 	f(`<_>msg="request served in <_>"<_>`, `level=info msg="request served in 12ms" a=b c=d`, `ts=7 caller=x.go:12 msg="request served in 7ms" user=x`)
 	f(`<_>message=done`, `level=info message=done`, `level=warn caller=x message=done`)
 	f(`the sentence says msg=<_>`, `the sentence says msg=a`, `the sentence says msg=b`)
@@ -93,6 +93,18 @@ func TestBounds(t *testing.T) {
 	m.Train(0, []byte("   "), "")
 	m.Prune(1 << 62)
 	require.Empty(t, m.Patterns(0, 1<<62, 0))
+}
+
+// When templates are merged, so are their counts, by level.
+func TestCountsOfMergedTemplates(t *testing.T) {
+	m := patterns.NewMiner(patterns.DefaultConfig())
+	for i, name := range []string{"red", "red", "green", "blue"} {
+		m.Train(int64(i)*10*second, []byte("the lamp is now "+name), []string{"warn", "info"}[min(i, 1)])
+	}
+	require.Equal(t, []patterns.Pattern{
+		{Text: "the lamp is now <_>", Level: "info", Samples: []patterns.Sample{{Count: 3}}},
+		{Text: "the lamp is now <_>", Level: "warn", Samples: []patterns.Sample{{Count: 1}}},
+	}, m.Patterns(0, 60*second, 60*second))
 }
 
 func TestLateLinesAndForgetting(t *testing.T) {

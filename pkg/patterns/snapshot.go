@@ -10,6 +10,8 @@ import (
 	"slices"
 
 	"github.com/prometheus/prometheus/model/labels"
+
+	"logstore/pkg/patterns/miner"
 )
 
 // savedVersion is the version of the snapshot format (FORMAT.md).
@@ -31,8 +33,9 @@ type savedStream struct {
 // Config.Resolution, and count.
 type savedTemplate struct {
 	Level   string     `json:"level,omitempty"`
-	First   string     `json:"first"`
 	Tokens  []string   `json:"tokens"`
+	Kinds   string     `json:"kinds,omitempty"`
+	Skips   []int      `json:"skips,omitempty"`
 	Step    int64      `json:"step"`
 	Samples [][2]int64 `json:"samples"`
 }
@@ -69,15 +72,23 @@ func (s *Store) Save(w io.Writer) error {
 
 // saved returns the templates, least recently used first.
 func (m *Miner) saved() []savedTemplate {
-	var all []*template
-	for _, ts := range m.byKey {
+	var all []*series
+	for _, ts := range m.series {
 		all = append(all, ts...)
 	}
-	slices.SortFunc(all, func(a, b *template) int { return cmp.Compare(a.used, b.used) })
+	slices.SortFunc(all, func(a, b *series) int { return cmp.Compare(a.used, b.used) })
 	step := int64(m.cfg.Resolution)
 	out := make([]savedTemplate, len(all))
 	for i, t := range all {
-		out[i] = savedTemplate{Level: t.key.level, First: t.key.first, Tokens: slices.Clone(t.tokens), Step: step, Samples: make([][2]int64, len(t.samples))}
+		text := t.template.Save()
+		out[i] = savedTemplate{
+			Level:   t.level,
+			Tokens:  text.Tokens,
+			Kinds:   text.Kinds,
+			Skips:   text.Skips,
+			Step:    step,
+			Samples: make([][2]int64, len(t.samples)),
+		}
 		for j, sample := range t.samples {
 			out[i].Samples[j] = [2]int64{(sample.T - mod(sample.T, step)) / step, sample.Count}
 		}
@@ -107,15 +118,15 @@ func (s *Store) Load(r io.Reader, keep func(tenant string, lbs labels.Labels, fi
 		} else if err != nil {
 			return fmt.Errorf("cannot read saved patterns: %w", err)
 		}
-		miner := NewMiner(s.cfg)
-		first, last := miner.load(line.Templates)
-		if miner.count == 0 || !keep(line.Tenant, line.Labels, first, last) {
+		loaded := NewMiner(s.cfg)
+		first, last := loaded.load(line.Templates)
+		if loaded.count == 0 || !keep(line.Tenant, line.Labels, first, last) {
 			continue
 		}
 		if m := s.add(line.Tenant, line.Name, line.Labels); m != nil {
 			m.mu.Lock()
-			s.memory.Add(miner.held - m.miner.held)
-			m.miner, miner.memory = miner, &s.memory
+			s.memory.Add(loaded.held - m.miner.held)
+			m.miner, loaded.memory = loaded, &s.memory
 			m.newest.Store(line.Newest)
 			m.mu.Unlock()
 			s.shrink()
@@ -131,15 +142,15 @@ func (m *Miner) load(all []savedTemplate) (first, last int64) {
 			continue
 		}
 		m.clock++
-		t := &template{key: key{tokens: len(saved.Tokens), first: saved.First, level: saved.Level}, tokens: saved.Tokens, used: m.clock}
-		for _, token := range saved.Tokens {
-			t.wild = append(t.wild, token == "")
-		}
+		var samples []Sample
 		for _, sample := range saved.Samples {
-			t.samples = append(t.samples, Sample{T: sample[0] * saved.Step, Count: sample[1]})
+			samples = append(samples, Sample{T: sample[0] * saved.Step, Count: sample[1]})
 		}
-		first, last = min(first, t.samples[0].T), max(last, t.samples[len(t.samples)-1].T+saved.Step-1)
-		m.keep(t)
+		first, last = min(first, samples[0].T), max(last, samples[len(samples)-1].T+saved.Step-1)
+		t := m.templates.Restore(miner.Saved{Tokens: saved.Tokens, Kinds: saved.Kinds, Skips: saved.Skips})
+		s := m.seriesOf(t, saved.Level)
+		s.samples, s.used = addSamples(s.samples, samples), m.clock
+		m.account(s)
 	}
 	return first, last
 }

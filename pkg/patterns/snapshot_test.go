@@ -73,7 +73,8 @@ func TestSaveAndLoad(t *testing.T) {
 func TestSavedFormat(t *testing.T) {
 	const text = `{"version":1}
 {"tenant":"x","name":"a","labels":{"app":"a"},"newest":"40000000000","templates":[` +
-		`{"level":"info","first":"done","tokens":["done"," ","","."],"step":10000000000,"samples":[[3,2],[4,1]]}]}
+		`{"level":"info","tokens":["done"," ","","."],"step":10000000000,"samples":[[3,2],[4,1]]},` +
+		`{"tokens":["user"," ",""],"kinds":"ws_","skips":[0,1],"step":10000000000,"samples":[[3,1]]}]}
 `
 	var packed bytes.Buffer
 	w := gzip.NewWriter(&packed)

@@ -102,7 +102,7 @@ func (m *mined) train(l Line) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if l.Messages != nil {
-		m.miner.cfg.Messages = l.Messages
+		m.miner.templates.Config.MessageKeys = l.Messages
 	}
 	m.miner.train(l.Timestamp, l.Text, l.Level, max(1, l.Weight))
 	m.newest.Store(max(m.newest.Load(), l.Timestamp))

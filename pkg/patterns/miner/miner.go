@@ -1,0 +1,174 @@
+package miner
+
+import (
+	"slices"
+	"strings"
+	"sync"
+)
+
+// Config has the limits of a Miner.
+type Config struct {
+	// MaxLine is the number of bytes of a line that are mined, and MaxTokens the number of tokens. The rest is a
+	// wildcard.
+	MaxLine   int
+	MaxTokens int
+	// MessageKeys are the keys of the message in a line in JSON or logfmt.
+	MessageKeys []string
+	// MaxAliases is the number of word sequences that a template remembers. Lines with a remembered sequence are found
+	// without a search, and always get the same template.
+	MaxAliases int
+}
+
+// DefaultConfig returns the limits for the lines of one stream.
+func DefaultConfig() Config {
+	return Config{
+		MaxLine:     3000,
+		MaxTokens:   128,
+		MessageKeys: []string{"log", "message", "msg", "msg_", "_msg", "content"},
+		MaxAliases:  8,
+	}
+}
+
+// Miner finds the templates of lines.
+type Miner struct {
+	// Config may be changed between two lines.
+	Config Config
+	// Merged is called, unless it is nil, when the lines of the template from become lines of the template into. The
+	// miner has removed from.
+	Merged func(into, from *Template)
+
+	// templates are in the order of their creation.
+	templates []*Template
+	// byWords finds a template by the hash of a line's words.
+	byWords map[uint64]*Template
+}
+
+// New returns a miner without templates.
+func New(cfg Config) *Miner {
+	return &Miner{Config: cfg, byWords: map[uint64]*Template{}}
+}
+
+// Len returns the number of templates.
+func (m *Miner) Len() int { return len(m.templates) }
+
+// Match is the result of mining a line.
+type Match struct {
+	// Template is nil if the line is blank, or if it needed a new template that was not allowed.
+	Template *Template
+	// Message is the part of the line that was mined.
+	Message string
+}
+
+// shapes are the buffers for the tokens of lines. Miners share them, because there may be thousands of miners.
+var shapes = sync.Pool{New: func() any { return new(shape) }}
+
+// Add adds a line to its template, which is created if there is none and create is set. The miner does not retain the
+// line.
+func (m *Miner) Add(line string, create bool) Match {
+	if strings.TrimSpace(line) == "" {
+		return Match{}
+	}
+	s := shapes.Get().(*shape)
+	defer func() {
+		clear(s.tokens)
+		shapes.Put(s)
+	}()
+	f := s.cut(line, &m.Config)
+	t := m.find(s, f.site)
+	if t == nil && create {
+		t = m.create(s, f.site)
+	}
+	return Match{Template: t, Message: line[f.from:f.to]}
+}
+
+// find adds a line to an existing template: the one with the same words, or else the one with the most words that
+// accepts the line.
+func (m *Miner) find(s *shape, site uint64) *Template {
+	var a alignment
+	if t := m.byWords[s.hash]; t != nil && t.align(s, &a) && t.join(s, &a) {
+		if t.site != site {
+			t.site = 0
+		}
+		return t
+	}
+	var best *Template
+	for _, t := range m.templates {
+		if t.open > 0 && (best == nil || len(t.words) > len(best.words)) && sitesAgree(t.site, site) && t.accepts(s, &a) {
+			best = t
+		}
+	}
+	if best == nil || !best.align(s, &a) || !best.join(s, &a) {
+		return nil
+	}
+	m.remember(best, s.hash)
+	return best
+}
+
+// create makes a template of a line, and merges its siblings into it.
+func (m *Miner) create(s *shape, site uint64) *Template {
+	t := &Template{site: site, skips: make([]uint8, len(s.words)+1)}
+	tokens := slices.Clone(s.tokens)
+	for i := range tokens {
+		tokens[i].text = strings.Clone(tokens[i].text)
+	}
+	t.setTokens(tokens)
+	m.remember(t, s.hash)
+	for {
+		list, dropped := m.siblings(t)
+		if len(list) == 0 {
+			break
+		}
+		t.drop(dropped)
+		if !m.merge(t, list) {
+			break
+		}
+	}
+	if t.open > 0 {
+		var a alignment
+		m.merge(t, slices.DeleteFunc(slices.Clone(m.templates), func(other *Template) bool {
+			return !sitesAgree(t.site, other.site) || !t.accepts(&other.shape, &a)
+		}))
+	}
+	m.templates = append(m.templates, t)
+	return t
+}
+
+// merge moves the lines of other templates to t, and reports whether it moved any.
+func (m *Miner) merge(t *Template, others []*Template) (merged bool) {
+	for _, other := range others {
+		if !t.absorb(other) {
+			continue
+		}
+		keys := other.keys
+		m.Remove(other)
+		for _, key := range keys {
+			m.remember(t, key)
+		}
+		*other, merged = Template{into: t}, true
+		if m.Merged != nil {
+			m.Merged(t, other)
+		}
+	}
+	return merged
+}
+
+// remember enters a sequence of words into the index, unless the template has too many entries.
+func (m *Miner) remember(t *Template, key uint64) {
+	if len(t.keys) < max(1, m.Config.MaxAliases) && m.byWords[key] != t {
+		m.byWords[key] = t
+		t.keys = append(t.keys, key)
+	}
+}
+
+// Remove removes a template, so that no further line is added to it.
+func (m *Miner) Remove(t *Template) {
+	for _, key := range t.keys {
+		if m.byWords[key] == t {
+			delete(m.byWords, key)
+		}
+	}
+	t.keys = nil
+	if i := slices.Index(m.templates, t); i >= 0 {
+		m.templates = slices.Delete(m.templates, i, i+1)
+	}
+}
