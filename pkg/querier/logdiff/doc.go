@@ -1,8 +1,16 @@
-// Package logdiff compares the lines of two time ranges: values of labels and fields, patterns
-// of messages and distributions of numbers that are new, grew, shrank or vanished.
+// Package logdiff compares the lines of two time ranges: the volume of each service, the patterns of its messages, the
+// values of its labels and fields, and the distributions of its numbers. docs/changed.md describes the result for
+// users.
 //
-// It reads up to 100,000 lines completely. Of more it reads an evenly distributed sample (stratified sampling), plus all
-// warnings and errors if they are fewer than 50,000. Changes that are no larger than the variation within the other time
-// range are left out, so the user needs no threshold. So are rare warnings and errors that also occurred in the hours before.
-// Each row has the share of the service's lines in both times, their number over time, and a query that finds the lines.
+// A comparison has four steps:
+//
+//  1. Read (read.go, strata.go). Up to 100,000 lines are read completely. Of more lines an evenly distributed sample
+//     is read (stratified sampling), plus the warnings, the errors and the lines of small services. All lines come from
+//     the Querier, so that limits, delete requests and access rules apply.
+//  2. Extract (table.go, fields.go, access.go, quantities.go, patterns.go, traces.go). Each line gets its features:
+//     one pattern, and a value for each field. The text of the line is not kept.
+//  3. Test (statistic.go). A feature has changed only if both its rate and its share changed. The test is a G-test that
+//     is scaled by the dispersion within the other time range (quasi-likelihood), because lines come in bursts.
+//  4. Report (findings.go, values.go, numbers.go, volume.go, order.go). A change that an earlier row explains gets no
+//     row of its own. Each row has a query that finds its lines (query.go).
 package logdiff

@@ -258,15 +258,3 @@ func TestPlantedFaults(t *testing.T) {
 		})
 	}
 }
-
-func TestPatternOf(t *testing.T) {
-	for text, want := range map[string]string{
-		"order 1001 is taken":                     "order <_> is taken",
-		"GET /cart/17?x=2 200 3ms":                "GET <_>",
-		`cannot open "/srv/a1.txt": no such file`: `cannot open "<_>": no such file`,
-		"x509: certificate has expired":           "<_>: certificate has expired",
-		"heartbeat sent":                          "heartbeat sent",
-	} {
-		require.Equal(t, want, patternOf(text), text)
-	}
-}

@@ -13,8 +13,6 @@ import (
 const (
 	// maxLines limits the lines that are read of both times together.
 	maxLines = 100_000
-	// maxEarlier limits the warnings and errors that are read from before both times.
-	maxEarlier = 5_000
 	// parts is the number of equal parts of both times together: the points of Row.Course, and of a sample.
 	parts = 60
 )
@@ -68,9 +66,6 @@ type stratum struct {
 	weight int64
 }
 
-// wrongLevels are the levels of warnings and errors.
-const wrongLevels = "warn|warning|error|critical|fatal"
-
 // Compare reads the lines of both times and calls emit for the progress, and at the end for each row.
 func Compare(ctx context.Context, q Querier, req Request, emit func(any) error) error {
 	warned := &warnedQuerier{Querier: q}
@@ -80,7 +75,7 @@ func Compare(ctx context.Context, q Querier, req Request, emit func(any) error) 
 	if err != nil {
 		return err
 	}
-	t, err := newTable(req, other, strata[len(strata)-1].weight)
+	t, err := newTable(req, other)
 	if err != nil {
 		return err
 	}
@@ -100,14 +95,19 @@ func Compare(ctx context.Context, q Querier, req Request, emit func(any) error) 
 			return err
 		}
 	}
-	if t.weight == 1 {
+	sampled := slices.ContainsFunc(strata, func(s stratum) bool { return s.weight > 1 })
+	if !sampled {
 		progress.Of = progress.Read
 	}
+	t.finish(time.Now())
 	var rows []*Row
 	if req.Patterns {
-		rows = t.patterns()
-	} else if rows, err = withoutRecurring(ctx, q, req, t.rows()); err != nil {
-		return err
+		rows = t.allPatterns()
+	} else {
+		if err := t.findRecurring(ctx, q, sampled); err != nil {
+			return err
+		}
+		rows = t.rows()
 	}
 	progress.LeftOut, progress.Warnings = t.leftOut(), warned.warnings()
 	for _, r := range rows[:min(len(rows), req.Limit)] {
@@ -117,30 +117,6 @@ func Compare(ctx context.Context, q Querier, req Request, emit func(any) error) 
 	}
 	return emit(progress)
 }
-
-// divide selects the lines to read. Beyond maxLines that is a sample, but all warnings and errors as long as they are few: a
-// single one may be the cause of all that follows.
-func divide(ctx context.Context, q Querier, req Request, other int) ([]stratum, int64, error) {
-	list, all, err := countBoth(ctx, q, req, req.Query, other)
-	if err != nil || all <= maxLines {
-		return []stratum{{req.Query, list, 1}}, all, err
-	}
-	wrong := stratum{fmt.Sprintf("%s | detected_level=~%q", req.Query, wrongLevels), nil, 1}
-	var few int64
-	if wrong.parts, few, err = countBoth(ctx, q, req, wrong.query, other); err != nil {
-		return nil, 0, err
-	}
-	if few > maxLines/2 {
-		return []stratum{{req.Query, list, weight(all, maxLines)}}, all, nil
-	}
-	for i := range list {
-		list[i].lines = max(0, list[i].lines-wrong.parts[i].lines)
-	}
-	others := stratum{fmt.Sprintf("%s | detected_level!~%q", req.Query, wrongLevels), list, weight(all-few, maxLines-few)}
-	return []stratum{wrong, others}, all, nil
-}
-
-func weight(lines, most int64) int64 { return (lines + most - 1) / most }
 
 // read calls add with the lines of each part.
 func (s *stratum) read(ctx context.Context, q Querier, add func(lines engine.Streams, now bool) error) error {
@@ -175,32 +151,6 @@ func (s *stratum) read(ctx context.Context, q Querier, add func(lines engine.Str
 		}
 	}
 	return nil
-}
-
-// withoutRecurring removes rare warnings and errors that also occurred in the hours before both times.
-func withoutRecurring(ctx context.Context, q Querier, req Request, rows []*Row) ([]*Row, error) {
-	rare := func(r *Row) bool { return r.Kind == kindPattern && r.Other == 0 && r.Lines < 2*minLines }
-	if !slices.ContainsFunc(rows, rare) {
-		return rows, nil
-	}
-	end := min(req.Now.Start, req.Other.Start)
-	before := req
-	before.Other = TimeRange{end - min(6*req.Now.length(), max(req.Now.length(), int64(6*time.Hour))), end}
-	s := stratum{fmt.Sprintf("%s | detected_level=~%q", req.Query, wrongLevels), []timeSlice{{TimeRange: before.Other, lines: maxEarlier}}, 1}
-	t, err := newTable(before, parts/2, 1)
-	if err != nil {
-		return nil, err
-	}
-	err = s.read(ctx, q, func(streams engine.Streams, _ bool) error {
-		for i := range streams {
-			t.add(&streams[i], false, 1)
-		}
-		return nil
-	})
-	if err != nil && ctx.Err() == nil {
-		return rows, nil // may exceed the tenant's limits
-	}
-	return slices.DeleteFunc(rows, func(r *Row) bool { return rare(r) && t.hasPattern(r) }), err
 }
 
 // countBoth counts the lines of a query in the parts of both times.

@@ -1,9 +1,7 @@
 package logdiff
 
 import (
-	"math"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -17,104 +15,123 @@ import (
 const (
 	// maxValues is the number of values from which a field is not compared by value.
 	maxValues = 500
-	// maxPatterns limits the patterns of one service; warnings and errors have the same limit again.
-	maxPatterns = 2000
 	// maxNames limits the fields of one service.
 	maxNames = 200
-	// categories is the number of values up to which numbers are compared as names, such as status codes.
-	categories = 40
 	// maxText limits the length of compared values.
 	maxText = 300
+	// levelLabel is the metadata that holds a line's level.
+	levelLabel = "detected_level"
 )
 
-// kinds of features.
-const (
-	kindValue   = "value"
-	kindPattern = "pattern"
-	kindNumber  = "number"
-)
-
-// featureTable holds the features of the lines that were read.
-type featureTable struct {
-	req    Request
-	other  int   // parts of the other time
-	weight int64 // how many lines a line of the sample represents, at most
-	json   *pipeline.Pipeline
-	logfmt *pipeline.Pipeline
+// table holds the features of the lines that were read.
+type table struct {
+	req Request
+	// other is the number of parts of the other time range.
+	other  int
+	json   *pipeline.Stream
+	logfmt *pipeline.Stream
 
 	services map[string]*service
 	order    []*service
 	lines    []line
-	features []int32 // of all lines, one after the other
+	// values has the values of all lines, one line after the other.
+	values []*feature
+	traced []tracedLine
+	// seconds is the length of each part, without the future.
+	seconds [parts]float64
+	// recent is set if the time to explain ends less than a minute before the present.
+	recent bool
 }
 
+// line is a line that was read.
 type line struct {
-	at       int64
-	weight   int64 // how many lines it represents
-	part     uint8
-	now      bool
-	from, to int32 // in table.features
+	at int64
+	// weight is the number of lines that it represents.
+	weight int64
+	level  string
+	part   uint8
+	now    bool
+	// explained is set once a row reports the line.
+	explained bool
+	// from and to are its range in table.values.
+	from int32
+	to   int32
 }
 
-// service has what lines of one service have in common.
+// service has the features of the lines of one service.
 type service struct {
-	name       string
-	label      string // that has the name
-	now, other int64
-	parts      [parts]int64
-	fields     map[string]*field
-	order      []*field
-	list       []*feature
+	name string
+	// label is the label that has the name.
+	label string
+	lines []int32
+	total tally
+
+	fields map[fieldKey]*field
+	order  []*field
+	patternSet
 }
 
-// field is a label, a field of lines, or their patterns.
+// fieldKey identifies a field of a service.
+type fieldKey struct {
+	name string
+	// stage is the part of a query that extracts the field. It is empty for labels and metadata.
+	stage string
+}
+
+// field is a label, or a field of lines.
 type field struct {
-	service *service
-	name    string
-	kind    string
-	parser  string // that extracts it from a line, "" for labels and metadata
-	values  map[string]int32
-	many    bool // more than maxValues
-	number  bool
-	samples []sample
-	passed  int64 // lines without a sample, see table.note
-}
-
-type sample struct {
-	value float64
-	line  int32
+	fieldKey
+	byValue map[string]*feature
+	values  []*feature
+	// many is set if the field has more than maxValues values.
+	many bool
+	numbers
 }
 
 // feature is a value of a field.
 type feature struct {
-	field      *field
-	value      string
-	now, other int64
-	parts      [parts]int64
-	first      int64 // the earliest line of the time to explain
-	fresh      bool  // not in the first half of the other time
-	levels     map[string]int64
-	lines      []int32 // that were read, ascending
+	field *field
+	value string
+	// lines are the indexes of its lines in table.lines, in ascending order.
+	lines []int32
 }
 
-func newTable(req Request, other int, weight int64) (*featureTable, error) {
-	t := &featureTable{req: req, other: other, weight: weight, services: map[string]*service{}}
-	var err error
-	if t.json, err = pipeline.Build([]syntax.Stage{&syntax.JSONParser{}}); err != nil {
+func newTable(req Request, other int) (*table, error) {
+	json, err := pipeline.Build([]syntax.Stage{&syntax.JSONParser{}})
+	if err != nil {
 		return nil, err
 	}
-	t.logfmt, err = pipeline.Build([]syntax.Stage{&syntax.LogfmtParser{}})
-	return t, err
+	logfmt, err := pipeline.Build([]syntax.Stage{&syntax.LogfmtParser{}})
+	if err != nil {
+		return nil, err
+	}
+	return &table{
+		req:      req,
+		other:    other,
+		json:     json.ForStream(labels.EmptyLabels()),
+		logfmt:   logfmt.ForStream(labels.EmptyLabels()),
+		services: map[string]*service{},
+	}, nil
 }
 
 // partOf returns the index in Row.Course of a time.
-func (t *featureTable) partOf(at int64, now bool) uint8 {
+func (t *table) partOf(at int64, now bool) uint8 {
 	span, first, n := t.req.Other, 0, t.other
 	if now {
 		span, first, n = t.req.Now, t.other, parts-t.other
 	}
 	i := int(float64(at-span.Start) / float64(span.length()) * float64(n))
 	return uint8(first + max(0, min(n-1, i)))
+}
+
+// rangeOf returns the time range of a part.
+func (t *table) rangeOf(part int) TimeRange {
+	span, n := t.req.Other, t.other
+	if part >= t.other {
+		span, n, part = t.req.Now, parts-t.other, part-t.other
+	}
+	at := func(i int) int64 { return span.Start + int64(float64(span.length())*float64(i)/float64(n)) }
+	return TimeRange{at(part), at(part + 1)}
 }
 
 // serviceNames are the labels that name a service, in order of preference.
@@ -130,188 +147,103 @@ func serviceOf(set labels.Labels) (label, name string) {
 }
 
 // add adds the entries of a stream, each of which represents weight lines.
-func (t *featureTable) add(s *engine.LogStream, now bool, weight int64) {
-	label, name := serviceOf(s.Labels)
-	svc := t.services[name]
-	if svc == nil {
-		svc = &service{name: name, label: label, fields: map[string]*field{}}
-		t.services[name] = svc
-		t.order = append(t.order, svc)
+func (t *table) add(stream *engine.LogStream, now bool, weight int64) {
+	label, name := serviceOf(stream.Labels)
+	s := t.services[name]
+	if s == nil {
+		s = &service{name: name, label: label, fields: map[fieldKey]*field{}, patternSet: newPatternSet()}
+		t.services[name] = s
+		t.order = append(t.order, s)
 	}
-	asJSON, asLogfmt := t.json.ForStream(labels.EmptyLabels()), t.logfmt.ForStream(labels.EmptyLabels())
-	for i := range s.Entries {
-		e := &s.Entries[i]
-		one := line{at: e.Timestamp, weight: weight, now: now, part: t.partOf(e.Timestamp, now), from: int32(len(t.features))}
-		level := e.Metadata.Get("detected_level")
-		add := func(kind, name, parser, value string) { t.note(&one, svc, kind, name, parser, value, level) }
-		s.Labels.Range(func(l labels.Label) {
-			if l.Name != "service_name" && l.Value != name {
-				add(kindValue, l.Name, "", l.Value)
-			}
+	for i := range stream.Entries {
+		e := t.parse(stream.Labels, &stream.Entries[i])
+		index := int32(len(t.lines))
+		t.lines = append(t.lines, line{
+			at:     e.Timestamp,
+			weight: weight,
+			level:  s.intern(e.level),
+			part:   t.partOf(e.Timestamp, now),
+			now:    now,
+			from:   int32(len(t.values)),
 		})
-		e.Metadata.Range(func(l labels.Label) { add(kindValue, l.Name, "", l.Value) })
-		var found labels.Labels
-		parser := ""
-		if strings.HasPrefix(e.Line, "{") {
-			parser = "json"
-			found = parse(asJSON, e.Line)
-		} else if strings.Contains(e.Line, "=") {
-			parser = "logfmt"
-			found = parse(asLogfmt, e.Line)
+		s.lines = append(s.lines, index)
+		p, message := s.patternOf(&e, true)
+		if p != nil {
+			p.lines = append(p.lines, index)
 		}
-		message := e.Line
-		found.Range(func(l labels.Label) {
-			switch {
-			case strings.HasPrefix(l.Name, "__error"):
-			case isMessage(l.Name):
-				message = l.Value
-			default:
-				add(kindValue, l.Name, parser, l.Value)
-			}
-		})
-		add(kindPattern, "", "", patternOf(message))
-		one.to = int32(len(t.features))
-		t.lines = append(t.lines, one)
-		svc.parts[one.part] += weight
-		if now {
-			svc.now += weight
-		} else {
-			svc.other += weight
+		if !t.req.Patterns {
+			t.addFields(s, &e, p, message)
 		}
+		t.lines[index].to = int32(len(t.values))
 	}
 }
 
-func parse(s *pipeline.Stream, text string) labels.Labels {
-	_, res, _ := s.Process(0, []byte(text), nil)
-	if res == nil {
-		return labels.EmptyLabels()
+// field returns a field of the service, or nil if the service has too many.
+func (s *service) field(key fieldKey) *field {
+	f := s.fields[key]
+	if f == nil && len(s.fields) < maxNames {
+		key.name = strings.Clone(key.name)
+		f = &field{fieldKey: key, byValue: map[string]*feature{}}
+		s.fields[key] = f
+		s.order = append(s.order, f)
 	}
-	return res.Parsed
+	return f
 }
 
-func isMessage(name string) bool {
-	switch name {
-	case "msg", "message", "log", "_msg", "content", "body", "event":
-		return true
-	}
-	return false
-}
-
-// note counts a value of a field for a line.
-func (t *featureTable) note(l *line, svc *service, kind, name, parser, value, level string) {
-	f := svc.fields[name]
+// note records the value of a field for the last line.
+func (t *table) note(s *service, key fieldKey, value string) {
+	f := s.field(key)
 	if f == nil {
-		if len(svc.fields) == maxNames {
-			return
-		}
-		f = &field{service: svc, name: name, kind: kind, parser: parser, values: map[string]int32{}, number: kind == kindValue}
-		svc.fields[name] = f
-		svc.order = append(svc.order, f)
+		return
 	}
-	if f.number {
-		if v, ok := number(value); ok {
-			// Numbers have no weights, so warnings and errors are sampled at the same rate as other lines.
-			if f.passed++; l.weight == t.weight || f.passed%t.weight == 0 {
-				f.samples = append(f.samples, sample{v, int32(len(t.lines))})
-			}
-		} else {
-			f.number, f.samples = false, nil
-		}
-	}
+	index := int32(len(t.lines) - 1)
+	f.addText(value, index)
 	if f.many || len(value) > maxText {
 		return
 	}
-	id, ok := f.values[value]
-	if !ok {
-		most := maxValues
-		if kind == kindPattern {
-			if most = maxPatterns; isWrong(level) {
-				most *= 2
-			}
-		}
-		if len(f.values) >= most {
-			f.many = kind == kindValue
+	v := f.byValue[value]
+	if v == nil {
+		if f.many = len(f.values) == maxValues; f.many {
 			return
 		}
-		id = int32(len(svc.list))
-		f.values[value] = id
-		svc.list = append(svc.list, &feature{field: f, value: value, fresh: true, levels: map[string]int64{}})
+		v = &feature{field: f, value: strings.Clone(value)}
+		f.byValue[v.value] = v
+		f.values = append(f.values, v)
 	}
-	one := svc.list[id]
-	if n := len(one.lines); n > 0 && one.lines[n-1] == int32(len(t.lines)) {
-		return // a label and a field with the same name and value
+	if n := len(v.lines); n == 0 || v.lines[n-1] != index {
+		v.lines = append(v.lines, index)
+		t.values = append(t.values, v)
 	}
-	one.lines = append(one.lines, int32(len(t.lines)))
-	one.parts[l.part] += l.weight
-	one.levels[level] += l.weight
-	if l.now {
-		if one.now += l.weight; one.first == 0 || l.at < one.first {
-			one.first = l.at
-		}
-	} else {
-		one.other += l.weight
-		one.fresh = one.fresh && int(l.part) >= t.other/2
-	}
-	t.features = append(t.features, id)
 }
 
-// number reads a number or a duration, in seconds.
-func number(text string) (float64, bool) {
-	if text == "" || text[0] > '9' && text[0] != '-' {
-		return 0, false
+// finish completes the table when all lines are read. Lines cannot be missing from the future, so the time after the
+// present and after the newest line does not count.
+func (t *table) finish(present time.Time) {
+	end := present.UnixNano()
+	for i := range t.lines {
+		end = max(end, t.lines[i].at+1)
 	}
-	if v, err := strconv.ParseFloat(text, 64); err == nil {
-		return v, !math.IsInf(v, 0) && !math.IsNaN(v)
+	for part := range parts {
+		span := t.rangeOf(part)
+		t.seconds[part] = time.Duration(max(0, min(end, span.End)-span.Start)).Seconds()
 	}
-	d, err := time.ParseDuration(text)
-	return d.Seconds(), err == nil
-}
-
-// patternOf replaces the variable parts of a message by <_>: words with digits, and quoted texts.
-func patternOf(message string) string {
-	message, _, _ = strings.Cut(message, "\n")
-	message = message[:min(len(message), maxText)]
-	var b strings.Builder
-	wild, between := false, 0 // between is the end of the last word
-	put := func(start, end int) {
-		word := message[start:end]
-		variable := strings.ContainsAny(word, "0123456789") || len(word) > 40 || strings.Contains(word, "<")
-		if variable && wild { // one placeholder replaces both, and what is between them
-			between = end
-			return
-		}
-		b.WriteString(message[between:start])
-		if wild, between = variable, end; variable {
-			word = "<_>"
-		}
-		b.WriteString(word)
+	t.recent = t.req.Now.End > present.Add(-time.Minute).UnixNano()
+	for _, s := range t.order {
+		s.total = t.tally(s.lines)
+		s.resolve()
 	}
-	start := 0
-	for i := range len(message) {
-		if strings.IndexByte(" \t=:,;()[]{}\"'", message[i]) >= 0 {
-			if i > start {
-				put(start, i)
-			}
-			start = i + 1
-		}
-	}
-	if start < len(message) {
-		put(start, len(message))
-	}
-	b.WriteString(message[between:])
-	return strings.ToValidUTF8(b.String(), "")
 }
 
 // leftOut returns the fields without numbers that are not compared because they have too many values.
-func (t *featureTable) leftOut() []string {
+func (t *table) leftOut() []string {
 	var out []string
 	for _, s := range t.order {
 		for _, f := range s.order {
-			if f.many && !f.number && f.kind == kindValue && !slices.Contains(out, f.name) {
+			if f.many && !f.isNumeric() {
 				out = append(out, f.name)
 			}
 		}
 	}
 	slices.Sort(out)
-	return out
+	return slices.Compact(out)
 }

@@ -17,32 +17,52 @@ type Change struct {
 	Now, Other                        float64
 	With                              []string
 	Since                             string
+	// Change says what happened, such as new, gone or more. A store of an earlier release leaves it empty.
+	Change string
+	// Whole is set if the change is about all lines of the service.
+	Whole      bool
+	Unit       string
+	OtherLines int64  `json:"other_lines"`
+	OtherLevel string `json:"other_level"`
+	// Also are further values or patterns that changed with this one. AlsoCount includes those that are not listed.
+	Also      []struct{ Service, Value, Change, LogQL string }
+	AlsoCount int `json:"also_count"`
+	LogQL     string
 }
 
-// Changed compares the lines of a query between two times. read is the number of lines read, of the total.
-func (c *Client) Changed(ctx context.Context, query string, now, other TimeRange, limit int) (list []Change, read, of int64, err error) {
+// Comparison is the result of comparing two times.
+type Comparison struct {
+	Changes []Change
+	// Read is the number of lines that were read, of a total of Of.
+	Read     int64
+	Of       int64
+	Warnings []string
+}
+
+// Changed compares the lines of a query between two times.
+func (c *Client) Changed(ctx context.Context, query string, now, other TimeRange, limit int) (out Comparison, err error) {
 	values := now.with("query", query, "other_start", nanos(other.Start), "other_end", nanos(other.End), "limit", count(limit))
 	body, _, err := c.Do(ctx, Request{Method: http.MethodGet, Path: "/logstore/api/v1/changed", Query: values})
 	if err != nil {
-		return nil, 0, 0, err
+		return Comparison{}, err
 	}
 	for line := range bytes.Lines(body) {
 		var one struct {
-			Change
-			Read, Of int64
-			Error    string
+			Comparison
+			Error string
 		}
-		if err := json.Unmarshal(line, &one); err != nil {
-			return nil, 0, 0, fmt.Errorf("cannot read the answer: %w", err)
+		var change Change
+		if err := errors.Join(json.Unmarshal(line, &one), json.Unmarshal(line, &change)); err != nil {
+			return Comparison{}, fmt.Errorf("cannot read the answer: %w", err)
 		}
 		switch {
 		case one.Error != "":
-			return nil, 0, 0, errors.New(one.Error)
-		case one.Kind != "":
-			list = append(list, one.Change)
+			return Comparison{}, errors.New(one.Error)
+		case change.Kind != "":
+			out.Changes = append(out.Changes, change)
 		default:
-			read, of = one.Read, one.Of
+			out.Read, out.Of, out.Warnings = one.Read, one.Of, one.Warnings
 		}
 	}
-	return list, read, of, nil
+	return out, nil
 }

@@ -5,10 +5,13 @@ import (
 	"context"
 	"flag"
 	"fmt"
+	"math"
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
 
+	"logstore/internal/bytesize"
 	"logstore/pkg/tools/cli"
 	"logstore/pkg/tools/client"
 )
@@ -19,9 +22,10 @@ func changedCommand() *cli.Command {
 	var limit int
 	return &cli.Command{
 		Name: "changed", Args: "QUERY", Summary: "compare the lines of a time range with those before",
-		Help: `Compares values of labels and fields, patterns of messages and distributions of numbers between the time that -since, -from and -to name and
-the one before it, of the same length. New ones come first, the earliest on top, then those whose share moved furthest. What moved no
-more than it did within the other time is left out. Beyond 100,000 lines a sample is read.
+		Help: `Compares the time that -since, -from and -to name with the one before it, of the same length: the volume of each service, the patterns of
+messages, the values of labels and fields, and the distributions of numbers. New warnings and errors, what stopped, what moved and other new
+lines take turns. Lines that only lost or gained share are left out. Beyond 100,000 lines a sample is read. With -json each difference has
+the query that finds its lines.
 
   logstore changed -since=1h '{env="prod"}'
   logstore changed -since=1h -before=24h '{env="prod"}'      compares with the same time yesterday
@@ -38,10 +42,14 @@ more than it did within the other time is left out. Beyond 100,000 lines a sampl
 			if back == 0 {
 				back = now.End.Sub(now.Start)
 			}
-			list, read, of, err := cl.Changed(ctx, args[0], now, client.TimeRange{Start: now.Start.Add(-back), End: now.End.Add(-back)}, limit)
+			found, err := cl.Changed(ctx, args[0], now, client.TimeRange{Start: now.Start.Add(-back), End: now.End.Add(-back)}, limit)
 			if err != nil {
 				return err
 			}
+			for _, warning := range found.Warnings {
+				io.Notef("Warning: %s", warning)
+			}
+			list, read, of := found.Changes, found.Read, found.Of
 			switch {
 			case l.json || l.quiet:
 			case read < of:
@@ -63,31 +71,64 @@ func changeRow(c client.Change) []string {
 	if n, err := strconv.ParseInt(c.Since, 10, 64); err == nil {
 		since = time.Unix(0, n).Format("15:04:05")
 	}
-	what := c.Name + "=" + c.Value
-	now, before := percent(c.Now), percent(c.Other)
-	switch c.Kind {
-	case "pattern":
-		what = c.Value
-	case "number":
-		what = c.Name + " (95th percentile)"
-		now, before = strconv.FormatFloat(c.Now, 'g', 4, 64), strconv.FormatFloat(c.Other, 'g', 4, 64)
-	}
-	if c.Kind != "number" && c.Other == 0 {
+	now, before := plural(int(c.Lines), "line"), plural(int(c.OtherLines), "line")
+	switch {
+	case c.Kind == "number":
+		now, before = quantity(c.Now, c.Unit), quantity(c.Other, c.Unit)
+	case c.OtherLevel != "":
+		before = "at level " + c.OtherLevel
+	case c.Other == 0:
 		before = "new"
 	}
-	if c.Level != "" {
+	return []string{since, cell(c.Service), cell(describeChange(c)), now, before}
+}
+
+// describeChange says in one line what a difference is about.
+func describeChange(c client.Change) string {
+	what := c.Name + "=" + c.Value
+	switch {
+	case c.Change == "silent":
+		return "fell silent"
+	case c.Whole:
+		return "all lines"
+	case c.Kind == "pattern":
+		what = c.Value
+	case c.Kind == "number" && c.Value != "":
+		what = c.Name + " (95th percentile) in " + c.Value
+	case c.Kind == "number":
+		what = c.Name + " (95th percentile)"
+	}
+	if c.Level != "" && c.Level != "unknown" {
 		what = c.Level + " " + what
+	}
+	if c.Change == "gone" {
+		what = "stopped: " + what
 	}
 	if len(c.With) > 0 {
 		what += " (" + strings.Join(c.With, ", ") + ")"
 	}
-	return []string{since, cell(c.Service), cell(what), now, before}
+	if c.AlsoCount > 0 {
+		what += fmt.Sprintf(" and %d more", c.AlsoCount)
+	}
+	// The text comes from lines, and must neither break the table nor control the terminal.
+	return strings.Map(func(r rune) rune {
+		if unicode.IsControl(r) {
+			return ' '
+		}
+		return r
+	}, what)
 }
 
-// percent formats a share; one above 0 is never shown as 0.
-func percent(share float64) string {
-	if share > 0 && share < 0.01 {
-		return fmt.Sprintf("%.2g%%", 100*share)
+// quantity formats a number with its unit.
+func quantity(n float64, unit string) string {
+	switch {
+	case unit == "B":
+		return bytesize.Short(n)
+	case unit == "s" && n != 0 && math.Abs(n) < 1:
+		n, unit = 1000*n, "ms"
 	}
-	return fmt.Sprintf("%.0f%%", 100*share)
+	if math.Abs(n) >= 1e4 {
+		return strconv.FormatFloat(n, 'f', 0, 64) + unit
+	}
+	return strconv.FormatFloat(n, 'g', 4, 64) + unit
 }

@@ -1,0 +1,199 @@
+package logdiff
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/prometheus/prometheus/model/labels"
+
+	"logstore/pkg/format/logline"
+	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/pipeline"
+)
+
+// entry is a line with its labels and the fields that a parser finds in it.
+type entry struct {
+	*engine.LogEntry
+	labels labels.Labels
+	level  string
+	// parser is the stage that extracts fields.
+	parser string
+	fields []labels.Label
+}
+
+// parse extracts the fields of a line in JSON, and the pairs of key and value of any other line.
+func (t *table) parse(set labels.Labels, e *engine.LogEntry) entry {
+	out := entry{LogEntry: e, labels: set, level: cmp.Or(e.Metadata.Get(levelLabel), set.Get(levelLabel))}
+	var parser *pipeline.Stream
+	var keys []string
+	switch {
+	case t.req.Patterns:
+	case strings.HasPrefix(e.Line, "{"):
+		out.parser, parser = "json", t.json
+	default:
+		if keys = pairKeys(e.Line); len(keys) > 0 {
+			out.parser, parser = "logfmt", t.logfmt
+		}
+	}
+	if parser == nil {
+		return out
+	}
+	if _, res, _ := parser.Process(0, []byte(e.Line), nil); res != nil {
+		res.Parsed.Range(func(l labels.Label) {
+			if !strings.HasPrefix(l.Name, "__error") && (keys == nil || slices.Contains(keys, l.Name)) {
+				out.fields = append(out.fields, l)
+			}
+		})
+	}
+	return out
+}
+
+// pairKeys returns the names of the pairs key=value in the first line of a text. The parser logfmt also finds pairs in
+// URLs and in printed objects, which are no fields of the line.
+func pairKeys(text string) (keys []string) {
+	text, _, _ = strings.Cut(text, "\n")
+	text = text[:strings.LastIndexByte(text, '=')+1]
+	start, depth, quoted := 0, 0, false
+	for i := 0; i < len(text); i++ {
+		switch c := text[i]; {
+		case c == '\\':
+			i, start = i+1, -1
+		case c == '"':
+			quoted, start = !quoted, -1
+		case quoted:
+		case c == ' ' || c == '\t':
+			start = i + 1
+		case c == '=':
+			if start >= 0 && start < i && depth == 0 && isLetter(text[start]) {
+				keys = append(keys, labelName.Replace(text[start:i]))
+			}
+			start = -1
+		case c == '(' || c == '[' || c == '{':
+			depth, start = depth+1, -1
+		case c == ')' || c == ']' || c == '}':
+			depth, start = max(0, depth-1), -1
+		case !isLetter(c) && !isDigit(c) && c != '_' && c != '.' && c != '-':
+			start = -1
+		}
+	}
+	return keys
+}
+
+var labelName = strings.NewReplacer(".", "_", "-", "_")
+
+func isLetter(c byte) bool { return c|0x20 >= 'a' && c|0x20 <= 'z' }
+
+func isDigit(c byte) bool { return c >= '0' && c <= '9' }
+
+// has reports whether the parser found a field.
+func (e *entry) has(name string) bool {
+	return slices.ContainsFunc(e.fields, func(l labels.Label) bool { return l.Name == name })
+}
+
+// key returns the key of a field that a stage extracts. As in a query, labels and metadata keep their names.
+func (e *entry) key(name, stage string) fieldKey {
+	if e.labels.Has(name) || e.Metadata.Has(name) {
+		name += "_extracted"
+	}
+	return fieldKey{name, stage}
+}
+
+// addFields records the labels, fields and numbers of the last line, which has the pattern p.
+func (t *table) addFields(s *service, e *entry, p *pattern, message string) {
+	e.labels.Range(func(l labels.Label) {
+		if l.Name != serviceNames[0] && l.Value != s.name {
+			t.note(s, fieldKey{name: l.Name}, l.Value)
+		}
+	})
+	e.Metadata.Range(func(l labels.Label) { t.note(s, fieldKey{name: l.Name}, l.Value) })
+	for _, l := range e.fields {
+		repeated := e.labels.Get(l.Name) == l.Value || e.Metadata.Get(l.Name) == l.Value
+		if !repeated && !slices.Contains(s.messages.Config.MessageKeys, l.Name) && !isTime(l.Name, l.Value) {
+			t.note(s, e.key(l.Name, e.parser), l.Value)
+		}
+	}
+	t.addHeader(s, e)
+	t.addTrace(s, e)
+	if t.addRequest(s, e) || strings.HasPrefix(message, "{") {
+		return
+	}
+	for i := range namedValues {
+		if n := &namedValues[i]; !e.has(n.name) {
+			if value := n.find(e.Line); value != "" {
+				t.note(s, e.key(n.name, n.stage), value)
+			}
+		}
+	}
+	if p != nil {
+		p.addQuantities(e, message, int32(len(t.lines)-1))
+	}
+}
+
+// headerStage stands for the stage of a field of the header. A query finds such a value by a line filter.
+const headerStage = "header"
+
+// addHeader records the fields of the last line's header. Its call site tells apart statements with the same text.
+func (t *table) addHeader(s *service, e *entry) {
+	h := logline.Parse([]byte(e.Line[:min(len(e.Line), maxText)]))
+	note := func(name string, value []byte) {
+		if len(value) > 0 && utf8.Valid(value) {
+			t.note(s, fieldKey{name, headerStage}, string(value))
+		}
+	}
+	note("host", h.Host)
+	note("process", h.Process)
+	if h.CallSite != nil {
+		note("call_site", h.CallSite)
+	} else {
+		note("logger", h.Logger)
+	}
+}
+
+// isTime reports whether a field holds a point in time, which differs between any two time ranges.
+func isTime(name, value string) bool {
+	switch name {
+	case "ts", "timestamp", "_timestamp", "date":
+		return true
+	}
+	var stamp logline.Stamp
+	return len(value) >= len("15:04:05") && strings.ContainsAny(value, ":-/") &&
+		stamp.Scan([]byte(value), logline.OrderUnknown) == len(value)
+}
+
+// namedValue is a value in plain text that the word before it names, such as "version 3.16.0".
+type namedValue struct {
+	name string
+	// hint is the name without its first letter, which may be a capital.
+	hint     string
+	anchored *regexp.Regexp
+	stage    string
+}
+
+var namedValues = []namedValue{
+	newNamedValue("version", `v?\d(?:[\w.+-]*\w)?`),
+	newNamedValue("status", `\d{1,3}\b`),
+	newNamedValue("code", `\d{1,5}\b`),
+}
+
+func newNamedValue(name, value string) namedValue {
+	expr := "[" + strings.ToUpper(name[:1]) + name[:1] + "]" + name[1:] + ":? (?P<" + name + ">" + value + ")"
+	return namedValue{name: name, hint: name[1:], anchored: regexp.MustCompile("^" + expr), stage: regexpStage(expr)}
+}
+
+// find returns the first value in a line, as the stage does.
+func (n *namedValue) find(line string) string {
+	for at := 1; at < len(line); at += len(n.hint) {
+		i := strings.Index(line[at:], n.hint)
+		if i < 0 {
+			break
+		}
+		at += i
+		if m := n.anchored.FindStringSubmatch(line[at-1:]); m != nil {
+			return m[1]
+		}
+	}
+	return ""
+}

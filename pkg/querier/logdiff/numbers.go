@@ -1,0 +1,230 @@
+package logdiff
+
+import (
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"logstore/internal/bytesize"
+)
+
+// The units of numbers that are written with one.
+const (
+	unitSeconds = "s"
+	unitBytes   = "B"
+)
+
+const (
+	// minSamples is the least number of numbers in each time range that are compared.
+	minSamples = 15
+	// fieldFactor is the least factor by which the 95th percentile of a field must change. Less is known about a number
+	// in plain text, and least if it has no unit.
+	fieldFactor    = 1.2
+	quantityFactor = 1.5
+	bareFactor     = 2
+)
+
+// numbers are the numeric values of a field.
+type numbers struct {
+	samples []sample
+	// unit is set if the values are written with a unit. texts counts the values that are no numbers.
+	unit  string
+	texts int
+}
+
+// sample is a number and the index of its line.
+type sample struct {
+	value float64
+	line  int32
+}
+
+// addText adds the value of a field if it is a number.
+func (n *numbers) addText(text string, line int32) {
+	if n.texts > minSamples+len(n.samples) {
+		return
+	}
+	value, unit, ok := parseNumber(text)
+	switch {
+	case ok:
+		n.samples = append(n.samples, sample{value, line})
+		if unit != "" {
+			n.unit = unit
+		}
+	case text != "-" && text != "":
+		n.texts++
+	}
+}
+
+func (n *numbers) isNumeric() bool { return len(n.samples) > 10*n.texts }
+
+// parseNumber reads a number, a duration in seconds, or a size in bytes.
+func parseNumber(text string) (value float64, unit string, ok bool) {
+	const longest = 24
+	if text == "" || len(text) > longest || !isDigit(text[0]) && text[0] != '-' {
+		return 0, "", false
+	}
+	switch last := text[len(text)-1]; {
+	case isDigit(last):
+		value, err := strconv.ParseFloat(text, 64)
+		return value, "", err == nil && !math.IsInf(value, 0)
+	case last == 'B':
+		if value, err := bytesize.ParseFloat(text); err == nil {
+			return value, unitBytes, true
+		}
+	default:
+		if d, err := time.ParseDuration(text); err == nil {
+			return d.Seconds(), unitSeconds, true
+		}
+	}
+	return 0, "", false
+}
+
+// numberRows returns the rows of the fields and quantities of a service whose distribution changed.
+func (t *table) numberRows(s *service) []*Row {
+	var out []*Row
+	for _, f := range s.order {
+		if r := t.fieldRow(s, f); r != nil {
+			out = append(out, r)
+		}
+	}
+	for _, p := range s.patterns {
+		for _, q := range p.quantities {
+			factor := quantityFactor
+			if q.unit == "" {
+				factor = bareFactor
+			}
+			if r := t.compareNumbers(s, q.samples, factor, q.unit == ""); r != nil {
+				r.Name, r.Value, r.Unit = q.name(), p.message.Message(), q.unit
+				r.LogQL = numberQuery(s, withStage(t.patternQuery(s, p), q.stages()), "value", q.unit)
+				out = append(out, r)
+			}
+		}
+	}
+	return out
+}
+
+// fieldRow returns a row for a field that measures something and whose distribution changed, or nil.
+func (t *table) fieldRow(s *service, f *field) *Row {
+	enumeration := f.unit == "" && len(f.values) <= fewValues && f.stage != accessDuration
+	if !f.isNumeric() || isIdentifier(f.name) || f.stage == headerStage || enumeration {
+		return nil
+	}
+	r := t.compareNumbers(s, f.samples, fieldFactor, false)
+	if r == nil {
+		return nil
+	}
+	stage, written := f.stage, f.unit
+	if r.Name, r.Unit = f.name, f.unit; r.Unit == "" {
+		r.Unit = unitOfName(f.name)
+	}
+	if stage == accessDuration {
+		r.Unit = unitSeconds
+		x := s.access.duration
+		switch {
+		case x == nil:
+			r.LogQL = t.selected(s)
+			return r
+		case x.unit == "":
+			written = unitSeconds
+		default:
+			r.Now, r.Other, r.Unit = r.Now/x.seconds, r.Other/x.seconds, x.unit
+		}
+		stage = regexpStage(x.String())
+	}
+	r.LogQL = numberQuery(s, withStage(t.selected(s), stage), f.name, written)
+	return r
+}
+
+// unitOfName returns the unit that the end of a field's name gives, or "".
+func unitOfName(name string) string {
+	switch suffix := name[strings.LastIndexByte(name, '_')+1:]; suffix {
+	case "ms", "us", "ns":
+		return suffix
+	case "seconds":
+		return unitSeconds
+	case "bytes":
+		return unitBytes
+	}
+	return ""
+}
+
+// evenly returns samples that all have the same weight, and that weight. Lines that were read at a higher rate than the
+// others are thinned.
+func (t *table) evenly(samples []sample) ([]sample, int64) {
+	weight := int64(1)
+	for _, one := range samples {
+		weight = max(weight, t.lines[one.line].weight)
+	}
+	if weight == 1 {
+		return samples, 1
+	}
+	var out []sample
+	var passed int64
+	for _, one := range samples {
+		if passed += t.lines[one.line].weight; passed >= weight {
+			out, passed = append(out, one), passed-weight
+		}
+	}
+	return out, weight
+}
+
+// compareNumbers returns a row if the distribution of numbers changed by more than chance explains, by twice as much as
+// between the halves of the other time range, and its 95th percentile by a factor. If varying is set, the numbers of
+// the other time range must not be nearly constant, as identifiers are.
+func (t *table) compareNumbers(s *service, samples []sample, factor float64, varying bool) *Row {
+	if len(samples) < 2*minSamples {
+		return nil
+	}
+	samples, weight := t.evenly(samples)
+	var now, first, second []float64
+	var course [parts][]float64
+	for _, one := range samples {
+		l := &t.lines[one.line]
+		course[l.part] = append(course[l.part], one.value)
+		switch {
+		case l.now:
+			now = append(now, one.value)
+		case int(l.part) < t.other/2:
+			first = append(first, one.value)
+		default:
+			second = append(second, one.value)
+		}
+	}
+	other := slices.Concat(first, second)
+	if len(now) < minSamples || len(other) < minSamples {
+		return nil
+	}
+	for _, list := range [][]float64{now, other, first, second} {
+		slices.Sort(list)
+	}
+	distance, at := farthest(now, other)
+	chance := 1.9 * math.Sqrt(float64(len(now)+len(other))/float64(len(now))/float64(len(other)))
+	usual, _ := farthest(first, second)
+	p95, before := quantile(now, 0.95), quantile(other, 0.95)
+	low, high := min(math.Abs(p95), math.Abs(before)), max(math.Abs(p95), math.Abs(before))
+	// Where the halves differ by chance alone, a few numbers must not hide a clear change.
+	luck := 0.5 * math.Sqrt(float64(len(other))/float64(max(1, len(first)*len(second))))
+	if distance < chance || distance < 2*(usual-luck) || high <= factor*low && p95*before >= 0 ||
+		varying && len(slices.Compact(slices.Clone(other))) < minLines {
+		return nil
+	}
+	r := t.row(s, nil, &tally{now: int64(len(now)) * weight, other: int64(len(other)) * weight})
+	r.Kind, r.Now, r.Other, r.Course = kindNumber, p95, before, heights(course[:])
+	r.Spread, r.OtherSpread = histograms(now, other)
+	r.Change, r.score, r.distance = changeLower, standardErrors*distance/chance, distance
+	if p95 > before {
+		// The lines of the row are those beyond nearly all earlier ones.
+		r.Change, at = changeHigher, max(at, min(quantile(other, 0.99), (p95+before)/2))
+	}
+	var beyond tally
+	for _, one := range samples {
+		if l := &t.lines[one.line]; (one.value > at) == (p95 > before) {
+			beyond.add(l)
+			r.found = append(r.found, one.line)
+		}
+	}
+	r.begin(t.onset(&beyond))
+	return r
+}

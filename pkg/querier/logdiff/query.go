@@ -1,0 +1,93 @@
+package logdiff
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/prometheus/prometheus/model/labels"
+
+	"logstore/pkg/logql/syntax"
+	"logstore/pkg/patterns/miner"
+)
+
+// regexpStage returns the stage that extracts the named groups of a regular expression.
+func regexpStage(expr string) string {
+	if strconv.CanBackquote(expr) {
+		return "regexp `" + expr + "`"
+	}
+	return "regexp " + strconv.Quote(expr)
+}
+
+// selected returns the query of the request for one service alone.
+func (t *table) selected(s *service) string {
+	if len(t.order) == 1 || s.name == "" {
+		return t.req.Query
+	}
+	// Other matchers of this label match the name, too.
+	matchers := slices.DeleteFunc(slices.Clone(t.req.Expr.Matchers), func(m *labels.Matcher) bool {
+		return m.Name == s.label
+	})
+	matchers = append(matchers, labels.MustNewMatcher(labels.MatchEqual, s.label, s.name))
+	return (&syntax.LogQuery{Matchers: matchers, Stages: t.req.Expr.Stages}).String()
+}
+
+// withStage appends the stage that extracts a field to a query, unless the query ends with that stage.
+func withStage(query, stage string) string {
+	if stage == "" || strings.HasSuffix(strings.TrimSpace(query), "| "+stage) {
+		return query
+	}
+	return query + " | " + stage
+}
+
+// patternQuery returns the query that finds the lines of a pattern. It ends with the line filter.
+func (t *table) patternQuery(s *service, p *pattern) string {
+	query := t.selected(s)
+	if s.hasOtherLevel(p) {
+		query += fmt.Sprintf(" | %s=%q", levelLabel, p.level)
+	}
+	if p.cause != nil && s.hasOtherCause(p) {
+		expr := expressionOf(p.cause.String(), ".+")
+		if f := p.causeField; f.name == "" {
+			query += " |~ " + strconv.Quote(expr)
+		} else {
+			query = fmt.Sprintf("%s | %s=~%q", withStage(query, f.stage), f.name, "(?s).*"+expr)
+		}
+	}
+	return query + " |> " + strconv.Quote(p.message.String())
+}
+
+// valueQuery returns the query that finds the lines with a value.
+func (t *table) valueQuery(s *service, v *feature) string {
+	if v.field.stage == headerStage {
+		return t.selected(s) + " |~ " + strconv.Quote(`(?:^|\W|\dm)`+regexp.QuoteMeta(v.value)+`(?:\W|$)`)
+	}
+	query := withStage(t.selected(s), v.field.stage)
+	if v.field.stage == pathStage && strings.Contains(v.value, miner.Wildcard) {
+		return fmt.Sprintf("%s | %s=~%q", query, v.field.name, expressionOf(v.value, "[^/]+"))
+	}
+	return fmt.Sprintf("%s | %s=%q", query, v.field.name, v.value)
+}
+
+// numberQuery returns the query of the 95th percentile of the label name, which the query extracts. A unit is written
+// in the label's values.
+func numberQuery(s *service, query, name, unit string) string {
+	switch unit {
+	case unitSeconds:
+		name = "duration(" + name + ")"
+	case unitBytes:
+		name = "bytes(" + name + ")"
+	}
+	return fmt.Sprintf(`quantile_over_time(0.95, %s | unwrap %s | __error__="" [$__auto]) by (%s)`, query, name, s.label)
+}
+
+// expressionOf returns a pattern as a regular expression, with an expression for its wildcards.
+func expressionOf(pattern, wildcard string) string {
+	literals := strings.Split(pattern, miner.Wildcard)
+	for i, literal := range literals {
+		literals[i] = regexp.QuoteMeta(literal)
+	}
+	return strings.Join(literals, wildcard)
+}

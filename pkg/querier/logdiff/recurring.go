@@ -1,0 +1,75 @@
+package logdiff
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"logstore/pkg/logql/engine"
+)
+
+const (
+	// maxEarlier limits the lines that one search for recurring patterns reads.
+	maxEarlier = 5_000
+	// maxSearched limits the patterns, other than warnings and errors, that are searched for.
+	maxSearched = 20
+)
+
+// findRecurring marks the rare new patterns that also occurred in the hours before both time ranges, or in the lines of
+// the other time range that the sample missed. A line that comes now and then is no change.
+func (t *table) findRecurring(ctx context.Context, q Querier, sampled bool) error {
+	var wrong bool
+	var filters []string
+	for _, s := range t.order {
+		for _, p := range s.patterns {
+			switch {
+			case len(p.lines) >= 2*minLines || t.tally(p.lines).other > 0:
+			case isWrong(p.level):
+				wrong = true
+			case len(filters) < maxSearched:
+				filters = append(filters, strconv.Quote(p.message.Words()))
+			default:
+				p.recurring = sampled // The sample alone does not show that the pattern is new.
+			}
+		}
+	}
+	var queries []string
+	if wrong {
+		queries = append(queries, fmt.Sprintf("%s | %s=~%q", t.req.Query, levelLabel, wrongLevels))
+	}
+	if len(filters) > 0 {
+		queries = append(queries, t.req.Query+" |> "+strings.Join(filters, " or "))
+	}
+	end, length := min(t.req.Now.Start, t.req.Other.Start), t.req.Now.length()
+	spans := []TimeRange{{end - min(6*length, max(length, int64(6*time.Hour))), end}}
+	if sampled {
+		spans = append(spans, t.req.Other)
+	}
+	for _, query := range queries {
+		for _, span := range spans {
+			s := stratum{query, []timeSlice{{TimeRange: span, lines: maxEarlier}}, 1}
+			// Other errors are ignored: the earlier time may be beyond the tenant's limits.
+			if err := s.read(ctx, q, t.markRecurring); err != nil && ctx.Err() != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// markRecurring marks the rare patterns that some earlier lines have.
+func (t *table) markRecurring(streams engine.Streams, _ bool) error {
+	for i := range streams {
+		_, name := serviceOf(streams[i].Labels)
+		s := t.services[name]
+		for j := 0; s != nil && j < len(streams[i].Entries); j++ {
+			e := t.parse(streams[i].Labels, &streams[i].Entries[j])
+			if p, _ := s.patternOf(&e, false); p != nil && len(p.lines) < 2*minLines {
+				p.recurring = true
+			}
+		}
+	}
+	return nil
+}

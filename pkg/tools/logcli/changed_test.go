@@ -1,0 +1,27 @@
+package logcli
+
+import (
+	"encoding/json"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"logstore/pkg/tools/client"
+)
+
+func TestChangeRow(t *testing.T) {
+	f := func(row string, want ...string) {
+		t.Helper()
+		var c client.Change
+		require.NoError(t, json.Unmarshal([]byte(row), &c))
+		require.Equal(t, want, changeRow(c)[2:])
+	}
+	f(`{"kind":"value","change":"silent","whole":true,"other":0.5,"other_lines":1200}`,
+		"fell silent", "0 lines", "1,200 lines")
+	f(`{"kind":"pattern","change":"level","value":"a\nb","level":"error","other_level":"warn","lines":1}`,
+		"error a b", "1 line", "at level warn")
+	f(`{"kind":"value","change":"new","name":"attempt","value":"2","level":"unknown","lines":9,"also_count":7}`,
+		"attempt=2 and 7 more", "9 lines", "new")
+	f(`{"kind":"number","name":"took","value":"took <_>","now":1.5,"other":0.0451,"unit":"s","with":["host=a"]}`,
+		"took (95th percentile) in took <_> (host=a)", "1.5s", "45.1ms")
+}
