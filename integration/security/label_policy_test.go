@@ -66,7 +66,8 @@ func (s *policyStore) push(org, env string, at time.Time) {
 	}
 	body := fmt.Sprintf(`{"streams":[{"stream":{"app":"web","env":%q,%q:"yes"},"values":[%s]}]}`,
 		env, env, strings.Join(values, ","))
-	status, text := harness.Asked(s.T, http.DefaultClient, http.MethodPost, s.p.URL+"/loki/api/v1/push", "all", org, body)
+	target := s.p.URL + "/loki/api/v1/push"
+	status, text := harness.Asked(s.T, http.DefaultClient, http.MethodPost, target, "all", org, body)
 	require.Equal(s, http.StatusNoContent, status, text)
 }
 
@@ -90,12 +91,12 @@ func (s *policyStore) ask(h http.Header, method, path string, params url.Values)
 }
 
 func (s *policyStore) params(path string) url.Values {
+	start, end := fmt.Sprint(s.at.Add(-time.Minute).UnixNano()), fmt.Sprint(s.at.Add(time.Minute).UnixNano())
 	v := url.Values{
-		"query": {`{app="web"}`}, "match[]": {`{app="web"}`}, "targetLabels": {"env"}, "limit": {"1000"}, "step": {"60"},
+		"query": {`{app="web"}`}, "match[]": {`{app="web"}`}, "targetLabels": {"env"}, "limit": {"1000"},
+		"start": {start}, "end": {end}, "time": {end}, "step": {"60"},
 		"targetBytesPerShard": {"1MB"}, "patterns": {"true"},
 	}
-	end := fmt.Sprint(s.at.Add(time.Minute).UnixNano())
-	v["start"], v["end"], v["time"] = []string{fmt.Sprint(s.at.Add(-time.Minute).UnixNano())}, []string{end}, []string{end}
 	if path == "/loki/api/v1/query" {
 		v.Set("query", `count_over_time({app="web"}[5m])`)
 	}
@@ -192,6 +193,7 @@ func TestAllTenants(t *testing.T) {
 	t.Parallel()
 	s := newPolicyStore(t)
 	s.push("*", "star", s.at)
+	sample := regexp.MustCompile(`id__":"([^"]+)"\},"value":\[[^"]+"(\d+)"`)
 	check := func() {
 		params := s.params("/loki/api/v1/query")
 		params.Set("query", `sum by (__tenant_id__) (count_over_time({app="web"}[5m]))`)
@@ -199,7 +201,7 @@ func TestAllTenants(t *testing.T) {
 			status, text := s.ask(headersOf(user, "*", ""), http.MethodGet, "/loki/api/v1/query", params)
 			require.Equal(t, http.StatusOK, status, text)
 			got := ""
-			for _, m := range regexp.MustCompile(`id__":"([^"]+)"\},"value":\[[^"]+"(\d+)"`).FindAllStringSubmatch(text, -1) {
+			for _, m := range sample.FindAllStringSubmatch(text, -1) {
 				got += m[1] + " " + m[2] + ", "
 			}
 			require.Equal(t, want, got, text)

@@ -9,7 +9,8 @@ import (
 	"github.com/axiomhq/hyperloglog"
 )
 
-// distinctAccumulator is the accumulator of approx_count_distinct. Its samples are hashes. It has a set for each bucket.
+// distinctAccumulator is the accumulator of approx_count_distinct. Its samples are hashes. It has a set for
+// each bucket.
 type distinctAccumulator struct {
 	room *exactRoom
 	sets map[int]*distinctSet

@@ -13,8 +13,8 @@ import (
 const (
 	// hyperLogLogBytes is the size of a sketch: 2^14 registers, which give a standard error of 0.81 %.
 	hyperLogLogBytes = 1 << 14
-	// maxExactBytes bounds the large exact sets of one aggregation. It is room for about a million values in each of two
-	// workers.
+	// maxExactBytes bounds the large exact sets of one aggregation. It is room for about a million values in each
+	// of two workers.
 	maxExactBytes = 32 << 20
 	slotBytes     = 8
 )

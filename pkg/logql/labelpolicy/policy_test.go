@@ -49,7 +49,8 @@ func TestHeader(t *testing.T) {
 			[]string{"t:" + form(`{env="prod", secret!="true"}`), "t:" + form(`{env="dev"}`)}, []string{"dev", "prod"},
 		},
 		"commas": {
-			[]string{"t:" + path(`{env="prod",secret!="true"}`) + ", t:" + path(`{env="dev"}`)}, []string{"dev", "prod"},
+			[]string{"t:" + path(`{env="prod",secret!="true"}`) + ", t:" + path(`{env="dev"}`)},
+			[]string{"dev", "prod"},
 		},
 	} {
 		p, err := ParseHeader(c.header)

@@ -18,8 +18,9 @@ import (
 )
 
 const (
-	// maxLines is the most lines that a template gets from one call, and maxLineBytes the length at which a line is cut.
-	maxLines     = 50
+	// maxLines is the most lines that a template gets from one call.
+	maxLines = 50
+	// maxLineBytes is the length at which a line is cut.
 	maxLineBytes = 2048
 	// maxLookups and maxLookupTime bound the lookups of lines in one evaluation of a group. They also end after half of
 	// the group's interval. Templates get no lines after that.
@@ -77,7 +78,9 @@ func (f *lineFinder) newest(ctx context.Context, sources []lineSource, at time.T
 		}
 		lines = append(lines, found...)
 	}
-	slices.SortStableFunc(lines, func(a, b Line) int { return cmp.Or(b.Time.Compare(a.Time), cmp.Compare(a.Line, b.Line)) })
+	slices.SortStableFunc(lines, func(a, b Line) int {
+		return cmp.Or(b.Time.Compare(a.Time), cmp.Compare(a.Line, b.Line))
+	})
 	if len(sources) > 1 { // they may have lines in common
 		lines = slices.CompactFunc(lines, func(a, b Line) bool { return a.Time.Equal(b.Time) && a.Line == b.Line })
 	}

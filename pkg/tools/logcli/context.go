@@ -93,7 +93,8 @@ func (w *contextWriter) page(ctx context.Context, matches []client.Entry) error 
 		name := formatLabels(stream)
 		before := w.written[name]
 		// The previous lines of the stream join these if they include one of them, or the line next to them.
-		joins := before[s.edges[0]] || slices.ContainsFunc(s.entries, func(e client.Entry) bool { return before[keyOf(e)] })
+		joins := before[s.edges[0]] ||
+			slices.ContainsFunc(s.entries, func(e client.Entry) bool { return before[keyOf(e)] })
 		if open[name] == nil || !joins {
 			open[name] = &contextGroup{stream: name, apart: !joins}
 			groups = append(groups, open[name])
@@ -113,14 +114,15 @@ func (w *contextWriter) page(ctx context.Context, matches []client.Entry) error 
 
 // add appends the entries that were not written before. It returns what the next lines of the stream may repeat.
 func (g *contextGroup) add(entries []client.Entry, before map[entryKey]bool) map[entryKey]bool {
-	low, high := entries[0].Timestamp, entries[len(entries)-1].Timestamp
+	first, last := entries[0].Timestamp, entries[len(entries)-1].Timestamp
+	low, high := min(first, last), max(first, last)
 	for _, e := range entries {
 		if key := keyOf(e); !before[key] {
 			before[key] = true
 			g.entries = append(g.entries, e)
 		}
 	}
-	maps.DeleteFunc(before, func(key entryKey, _ bool) bool { return key.at < min(low, high) || key.at > max(low, high) })
+	maps.DeleteFunc(before, func(key entryKey, _ bool) bool { return key.at < low || key.at > high })
 	return before
 }
 
