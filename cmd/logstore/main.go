@@ -13,6 +13,7 @@ import (
 	_ "time/tzdata" // time zones for templates, on a machine without tzdata
 
 	"logstore/internal/failpoint"
+	"logstore/internal/imageargs"
 	"logstore/pkg/api"
 	"logstore/pkg/app"
 	"logstore/pkg/config"
@@ -30,7 +31,7 @@ var (
 )
 
 func main() {
-	os.Exit(run(withDefaults(os.Args[1:]), os.Stdout, os.Stderr))
+	os.Exit(run(imageargs.OrDefaults(os.Args[1:]), os.Stdout, os.Stderr))
 }
 
 // run returns the exit code: 0 for a clean end, 1 for a failure while running, 2 for an invalid command line or

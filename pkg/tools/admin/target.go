@@ -11,6 +11,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"logstore/internal/imageargs"
 	"logstore/pkg/compactor"
 	"logstore/pkg/config"
 	"logstore/pkg/config/bucketset"
@@ -41,12 +42,13 @@ func (t *target) dayFlags(set *flag.FlagSet) {
 	set.IntVar(&t.parallel, "parallel", 16, "maximum number of chunks read in parallel")
 }
 
-// load reads a configuration file.
+// load reads a configuration file. Without one, a tool in the image has the defaults that the store has there.
 func load(o *cli.IO, file string, expandEnv bool) (*config.Config, error) {
 	var args []string
 	if file != "" {
 		args = append(args, "-config.file="+file)
 	}
+	args = imageargs.OrDefaults(args)
 	if expandEnv {
 		args = append(args, "-config.expand-env=true")
 	}

@@ -1,4 +1,4 @@
-package main
+package imageargs
 
 import (
 	"os"
@@ -26,8 +26,8 @@ func imageArguments(mounts string) []string {
 
 func within(path, dir string) bool { return path == dir || strings.HasPrefix(path, dir+"/") }
 
-// withDefaults returns the arguments, or the defaults if there are none.
-func withDefaults(args []string) []string {
+// OrDefaults returns the arguments, or the defaults if there are none.
+func OrDefaults(args []string) []string {
 	if len(args) > 0 || os.Getenv(imageVariable) == "" {
 		return args
 	}

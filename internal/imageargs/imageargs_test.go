@@ -1,4 +1,4 @@
-package main
+package imageargs
 
 import (
 	"testing"
@@ -27,8 +27,8 @@ func TestImageArguments(t *testing.T) {
 	f(loki, "/loki/chunks")
 
 	t.Setenv(imageVariable, "")
-	require.Empty(t, withDefaults(nil), "outside of the image nothing stands for no arguments")
+	require.Empty(t, OrDefaults(nil), "outside of the image nothing stands for no arguments")
 	t.Setenv(imageVariable, "1")
-	require.Len(t, withDefaults(nil), 1)
-	require.Equal(t, []string{"-version"}, withDefaults([]string{"-version"}))
+	require.Len(t, OrDefaults(nil), 1)
+	require.Equal(t, []string{"-version"}, OrDefaults([]string{"-version"}))
 }
