@@ -35,8 +35,9 @@ sboms:
 # One image for both processors; its binary is the archive's. What it is made of is attached to it.
 dockers_v2:
   - id: logstore
-    dockerfile: deploy/release.Dockerfile
-    extra_files: [deploy/local-config.yaml]
+    dockerfile: Dockerfile
+    build_args: {PREBUILT: "1"}
+    extra_files: [go.mod, go.sum, scripts/image.sh, deploy/local-config.yaml]
     platforms: [linux/amd64, linux/arm64]
     images: ["{{ .Env.IMAGE }}"]
     # A pre-release is not the latest.

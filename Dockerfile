@@ -1,21 +1,23 @@
-# The store as an image: one static binary, no shell, not root.
-FROM golang:1.26 AS build
+# The store as an image: one static binary, no shell, not root. Releases and make package use this definition, too.
+FROM --platform=${BUILDPLATFORM:-linux} golang:1.26 AS build
+# A release sets PREBUILT. Its context has a binary for each platform, such as linux/amd64/logstore, and no source.
+ARG PREBUILT
 WORKDIR /src
 COPY go.mod go.sum ./
-RUN go mod download
+RUN [ -n "$PREBUILT" ] || go mod download
 COPY . .
 ARG VERSION=dev
-RUN make build VERSION=$VERSION && mkdir -p /out/data /out/loki /out/tmp && chmod 1777 /out/tmp && ln -s logstore bin/loki
+ARG TARGETPLATFORM
+ARG TARGETARCH
+RUN if [ -n "$PREBUILT" ]; then install -D "$TARGETPLATFORM/logstore" bin/logstore; \
+    else GOARCH=$TARGETARCH make build VERSION=$VERSION; fi
+RUN bash scripts/image.sh files bin/logstore >/image.tar && mkdir /image && tar -C /image -xpf /image.tar
 
+# scripts/image.sh has the files, and reads the settings below for make package.
 FROM scratch
-COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/
-COPY --from=build /src/bin/ /usr/bin/
-COPY --from=build --chown=10001:10001 /out/data /data
-COPY --from=build /out/tmp /tmp
-# Where Loki's image has its program, data and configuration, so that a compose file may change only the image's name.
-COPY --from=build --chown=10001:10001 /out/loki /loki
-COPY --chown=10001:10001 deploy/local-config.yaml /etc/loki/
-ENV LOGSTORE_IMAGE=1
+# COPY keeps modes and owners only below the directory that it copies, and /tmp must stay writable for all.
+COPY --from=build /image/ /
+ENV PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin LOGSTORE_IMAGE=1
 USER 10001:10001
 WORKDIR /data
 VOLUME /data

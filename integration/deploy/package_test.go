@@ -60,9 +60,13 @@ func checkImage(t *testing.T, file string) {
 		Rootfs struct {
 			DiffIDs []string `json:"diff_ids"`
 		}
-		Config struct{ Entrypoint []string }
+		Config struct {
+			Entrypoint []string
+			Env        []string
+			User       string
+		}
 	}
-	layer, files := sha256.New(), map[string]bool{}
+	layer, files := sha256.New(), map[string]*tar.Header{}
 	for in := tar.NewReader(unzipped); ; {
 		h, err := in.Next()
 		if errors.Is(err, io.EOF) {
@@ -82,7 +86,7 @@ func checkImage(t *testing.T, file string) {
 					break
 				}
 				require.NoError(t, err)
-				files[filepath.Join("/", h.Name)] = true
+				files[filepath.Join("/", h.Name)] = h
 			}
 			_, err = io.Copy(io.Discard, both)
 			require.NoError(t, err)
@@ -92,8 +96,12 @@ func checkImage(t *testing.T, file string) {
 	require.Equal(t, []string{"layer.tar"}, manifest[0].Layers)
 	require.Contains(t, manifest[0].RepoTags, "logstore:latest")
 	require.Equal(t, []string{"sha256:" + hex.EncodeToString(layer.Sum(nil))}, config.Rootfs.DiffIDs)
-	require.True(t, files[config.Config.Entrypoint[0]])
+	require.Contains(t, files, config.Config.Entrypoint[0])
 	for _, path := range []string{"/usr/bin/loki", "/etc/loki/local-config.yaml", "/data", "/loki", "/tmp"} {
-		require.True(t, files[path], path)
+		require.Contains(t, files, path)
 	}
+	require.Equal(t, "10001:10001", config.Config.User)
+	require.Contains(t, config.Config.Env, "LOGSTORE_IMAGE=1")
+	require.Equal(t, []int{10001, 10001}, []int{files["/data"].Uid, files["/loki"].Uid})
+	require.EqualValues(t, 0o1777, files["/tmp"].Mode)
 }

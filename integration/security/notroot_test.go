@@ -30,15 +30,6 @@ func TestNotRoot(t *testing.T) {
 // changed.
 func TestLokisPaths(t *testing.T) {
 	t.Parallel()
-	for _, name := range []string{"Dockerfile", "deploy/release.Dockerfile"} {
-		text, err := os.ReadFile(filepath.Join(harness.Root, name))
-		require.NoError(t, err)
-		for _, line := range []string{
-			"/out/loki /loki\n", "COPY --chown=10001:10001 deploy/local-config.yaml /etc/loki/\n", "USER 10001:10001\n", "ln -s logstore ", "ENV LOGSTORE_IMAGE=1\n",
-		} {
-			require.Contains(t, string(text), line, name)
-		}
-	}
 	inImage(t, "loki", "-config.file=/etc/loki/local-config.yaml")
 }
 

@@ -1,0 +1,93 @@
+#!/usr/bin/env bash
+# Makes the image's file system, and the whole image where there is no Docker. Both go to the standard output:
+#   image.sh files BINARY              the file system, as a tar archive; the Dockerfile unpacks it
+#   image.sh archive BINARY ARCH TAG   an archive for docker load, with the settings of the Dockerfile's last stage
+set -euo pipefail
+top=$(dirname "$0")/..
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+
+# layer writes the file system around a binary to $work/layer.tar. Loki's image has its program, data and configuration
+# at the same paths, so that a Compose file may change only the image's name.
+layer() {
+	local root=$work/root certificates=/etc/ssl/certs/ca-certificates.crt
+	install -d -m 755 "$root"/{,usr,usr/bin,etc,etc/ssl,etc/ssl/certs,etc/loki,data,loki}
+	install -d -m 1777 "$root/tmp"
+	install -m 755 "$1" "$root/usr/bin/logstore"
+	ln -s logstore "$root/usr/bin/loki"
+	install -m 644 "$top/deploy/local-config.yaml" "$root/etc/loki/"
+	if [[ -f $certificates ]]; then
+		install -m 644 "$certificates" "$root$certificates"
+	else
+		echo "image: this machine has no $certificates, so the image trusts no authority" >&2
+	fi
+	local tar=(tar -C "$root" --sort=name --mtime=@0 --numeric-owner -f "$work/layer.tar")
+	"${tar[@]}" --owner=0 --group=0 --exclude=./data --exclude=./loki -c .
+	"${tar[@]}" --owner=10001 --group=10001 -r ./data ./loki
+}
+
+# health_check prints the arguments of the instruction HEALTHCHECK as JSON.
+health_check() {
+	local option seconds
+	local -A keys=([--interval]=Interval [--timeout]=Timeout [--start-period]=StartPeriod)
+	printf '{'
+	for option in ${1%% CMD *}; do
+		seconds=${option#*=}
+		case $option in
+		--retries=*) printf '"Retries":%d,' "${option#*=}" ;;
+		*) printf '"%s":%d000000000,' "${keys[${option%=*}]}" "${seconds%s}" ;;
+		esac
+	done
+	printf '"Test":["CMD",%s}' "${1#* CMD [}"
+}
+
+# list prints each word of a text in a format, with commas between the words.
+list() {
+	local word out=()
+	for word in $2; do out+=("${1/WORD/$word}"); done
+	local IFS=,
+	echo "${out[*]}"
+}
+
+# settings prints the instructions of the Dockerfile's last stage as members of a JSON object, one on a line. Each
+# instruction may be there once.
+settings() {
+	local instruction arguments
+	sed '1,/^FROM scratch/d' "$top/Dockerfile" | while read -r instruction arguments; do
+		case $instruction in
+		'' | '#'* | COPY) ;;
+		ENV) echo "\"Env\":[$(list '"WORD"' "$arguments")]" ;;
+		USER) echo "\"User\":\"$arguments\"" ;;
+		WORKDIR) echo "\"WorkingDir\":\"$arguments\"" ;;
+		VOLUME) echo "\"Volumes\":{$(list '"WORD":{}' "$arguments")}" ;;
+		EXPOSE) echo "\"ExposedPorts\":{$(list '"WORD/tcp":{}' "$arguments")}" ;;
+		ENTRYPOINT) echo "\"Entrypoint\":$arguments" ;;
+		HEALTHCHECK) printf '"Healthcheck":' && health_check "$arguments" && echo ;;
+		*) echo "image: cannot translate the instruction $instruction of the Dockerfile" >&2 && exit 1 ;;
+		esac
+	done
+}
+
+case ${1:-}/$# in
+files/2)
+	layer "$2"
+	cat "$work/layer.tar"
+	;;
+archive/4)
+	layer "$2"
+	config=$(settings | paste -s -d , -)
+	id=$(sha256sum "$work/layer.tar" | cut -d ' ' -f 1)
+	cat >"$work/config.json" <<-JSON
+		{"architecture":"$3","os":"linux","created":"1970-01-01T00:00:00Z",
+		"rootfs":{"type":"layers","diff_ids":["sha256:$id"]},"config":{$config}}
+	JSON
+	cat >"$work/manifest.json" <<-JSON
+		[{"Config":"config.json","RepoTags":["logstore:$4","logstore:latest"],"Layers":["layer.tar"]}]
+	JSON
+	tar -C "$work" -cf - manifest.json config.json layer.tar
+	;;
+*)
+	echo "usage: image.sh files BINARY | archive BINARY ARCH TAG" >&2
+	exit 2
+	;;
+esac
