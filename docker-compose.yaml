@@ -4,7 +4,8 @@
 
 x-member: &member
   image: logstore:latest
-  build: .
+  # logstore-1 builds the image for all members, as several builds of one tag collide.
+  pull_policy: never
   command: ["-config.file=/etc/logstore/logstore.yaml", "-config.expand-env=true"]
   environment:
     S3_URL: s3://logstore:logstore-secret@versitygw:7070/logstore-chunks
@@ -18,6 +19,7 @@ x-member: &member
 services:
   logstore-1:
     <<: *member
+    build: .
     hostname: logstore-1
     volumes: ["./deploy/logstore.yaml:/etc/logstore/logstore.yaml:ro", "logstore-1:/data"]
   logstore-2:
@@ -77,7 +79,8 @@ services:
   alloy:
     image: grafana/alloy:v1.11.0
     command: ["run", "--disable-reporting", "--storage.path=/var/lib/alloy", "/etc/alloy/config.alloy"]
-    volumes: ["./deploy/config.alloy:/etc/alloy/config.alloy:ro", "logs:/logs:ro"]
+    # The volume alloy has the positions in the log, without which a new container sends all of it again.
+    volumes: ["./deploy/config.alloy:/etc/alloy/config.alloy:ro", "logs:/logs:ro", "alloy:/var/lib/alloy"]
     depends_on: [gateway, generator]
     restart: unless-stopped
 
@@ -98,3 +101,4 @@ volumes:
   buckets:
   meta:
   logs:
+  alloy:
