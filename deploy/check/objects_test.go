@@ -109,6 +109,10 @@ func TestObjects(t *testing.T) {
 				case *networking.NetworkPolicy:
 					require.True(t, selects(t, &o.Spec.PodSelector, set.Spec.Template.Labels))
 				case *autoscaling.HorizontalPodAutoscaler:
+					if o.Spec.ScaleTargetRef.Kind == "Deployment" {
+						require.Nil(t, find[*apps.Deployment](t, objects, o.Spec.ScaleTargetRef.Name).Spec.Replicas)
+						continue
+					}
 					require.Equal(t, set.Name, o.Spec.ScaleTargetRef.Name)
 					require.GreaterOrEqual(t, *o.Spec.MinReplicas, int32(2))
 					require.Nil(t, set.Spec.Replicas, "a number here would undo what the autoscaler does")
@@ -178,7 +182,6 @@ func checkSet(t *testing.T, objects []object, set *apps.StatefulSet) {
 	gossip := find[*core.Service](t, objects, set.Spec.ServiceName)
 	require.Equal(t, core.ClusterIPNone, gossip.Spec.ClusterIP)
 	require.True(t, gossip.Spec.PublishNotReadyAddresses, "nobody is ready before it has joined")
-	require.Equal(t, apps.ParallelPodManagement, set.Spec.PodManagementPolicy)
 	require.GreaterOrEqual(t, *pod.TerminationGracePeriodSeconds, int64(120), "a member that stops flushes what it holds")
 	require.True(t, pod.Affinity.PodAntiAffinity != nil || pod.Affinity.NodeAffinity != nil)
 	for _, c := range pod.TopologySpreadConstraints {

@@ -58,8 +58,11 @@ func sourceSum(t *testing.T) string {
 	return hex.EncodeToString(h.Sum(nil))
 }
 
-// helmPath builds Helm in the version of go.mod, unless it is cached, and returns its path.
+// helmPath builds Helm in the version of go.mod, unless it is cached or $HELM names one, and returns its path.
 var helmPath = sync.OnceValues(func() (string, error) {
+	if path := os.Getenv("HELM"); path != "" {
+		return path, nil
+	}
 	path, err := exec.Command("go", "tool", "-n", "helm").Output()
 	return strings.TrimSpace(string(path)), err
 })
@@ -112,6 +115,8 @@ func renderReused(t *testing.T) {
 		require.NoError(t, os.CopyFS(dir, os.DirFS(chart)))
 		require.NoError(t, os.WriteFile(filepath.Join(dir, "values.yaml"), []byte(readFile(t, file)), 0o600))
 		text := string(helm(t, "template", "logs", dir, "--set", "ingress.enabled=true,gateway.enabled=true"))
+		readers := helm(t, "template", "logs", dir, "--set", "readers.enabled=true")
+		require.EqualValues(t, 2, *find[*apps.Deployment](t, decode(t, string(readers)), "").Spec.Replicas, file)
 		set := find[*apps.StatefulSet](t, decode(t, text), "")
 		require.Len(t, set.Spec.VolumeClaimTemplates, 1, file)
 		require.Contains(t, text, "client_max_body_size 100m;")

@@ -29,6 +29,8 @@ var gossipNames = regexp.MustCompile(`\["dns\+[^"]*"\]`)
 type rendered struct {
 	config string
 	args   []string
+	// readerArgs are the arguments of readers, if there are any.
+	readerArgs []string
 	// env are variables with a value. Those that Kubernetes sets are omitted.
 	env []string
 }
@@ -66,6 +68,9 @@ func readRendered(t *testing.T, path string) rendered {
 		}
 		for name, value := range doc.StringData {
 			out.env = append(out.env, name+"="+value)
+		}
+		if doc.Kind == "Deployment" {
+			out.readerArgs = append(out.readerArgs, doc.Spec.Template.Spec.Containers[0].Args...)
 		}
 		if doc.Kind == "StatefulSet" {
 			c := doc.Spec.Template.Spec.Containers[0]

@@ -190,7 +190,7 @@ metadata:
 spec:
   replicas: 3
   serviceName: logs-logstore-gossip
-  # Members may start together: they find each other by the addresses of those that are not ready yet.
+  # With OrderedReady an update stops no member while another is not ready. The policy of a StatefulSet cannot change.
   podManagementPolicy: Parallel
   # An update goes on to the next member when this one has been seen as ready by the others.
   minReadySeconds: 15
@@ -206,7 +206,7 @@ spec:
         app.kubernetes.io/name: logstore
         app.kubernetes.io/instance: logs
       annotations:
-        checksum/config: 353658a257a8a3d57e7f1cfca07d1f036e726a3d208fab2a0df23ded483c4dac
+        checksum/config: eda1eb6e976527aaf6d85b114b4b4a9575de8ee51a9ab7199e584922a8f3de26
     spec:
       serviceAccountName: logs-logstore
       automountServiceAccountToken: false
@@ -259,6 +259,8 @@ spec:
             httpGet: {path: /ready, port: http, scheme: HTTPS}
             periodSeconds: 5
             timeoutSeconds: 3
+            # Before Kubernetes 1.34, an update with the policy Parallel ignores minReadySeconds. This waits as long.
+            successThreshold: 4
           resources:
             limits:
               memory: 2Gi
@@ -327,6 +329,8 @@ spec:
     matchLabels:
       app.kubernetes.io/name: logstore
       app.kubernetes.io/instance: logs
+    # The gateway would answer with the metrics of any member.
+    matchExpressions: [{key: app.kubernetes.io/component, operator: NotIn, values: [gateway]}]
   endpoints:
     - authorization:
         credentials:

@@ -167,7 +167,7 @@ metadata:
 spec:
   replicas: 3
   serviceName: logs-logstore-gossip
-  # Members may start together: they find each other by the addresses of those that are not ready yet.
+  # With OrderedReady an update stops no member while another is not ready. The policy of a StatefulSet cannot change.
   podManagementPolicy: Parallel
   # An update goes on to the next member when this one has been seen as ready by the others.
   minReadySeconds: 15
@@ -183,7 +183,7 @@ spec:
         app.kubernetes.io/name: logstore
         app.kubernetes.io/instance: logs
       annotations:
-        checksum/config: 149c8818d4a8c922f8c95a6463608c79d508e20761fce5d4afec22c16c5345c4
+        checksum/config: 61b83f998b3edca25dd7beae6a818b78ad6be97a5bf800851c35166d57a91acc
     spec:
       serviceAccountName: logs-logstore
       automountServiceAccountToken: false
@@ -236,6 +236,8 @@ spec:
             httpGet: {path: /ready, port: http, scheme: HTTP}
             periodSeconds: 5
             timeoutSeconds: 3
+            # Before Kubernetes 1.34, an update with the policy Parallel ignores minReadySeconds. This waits as long.
+            successThreshold: 4
           resources:
             limits:
               memory: 2Gi
@@ -301,6 +303,8 @@ spec:
     matchLabels:
       app.kubernetes.io/name: logstore
       app.kubernetes.io/instance: logs
+    # The gateway would answer with the metrics of any member.
+    matchExpressions: [{key: app.kubernetes.io/component, operator: NotIn, values: [gateway]}]
   endpoints:
     - basicAuth:
         password:

@@ -190,7 +190,7 @@ metadata:
 spec:
   replicas: 3
   serviceName: logs-logstore-gossip
-  # Members may start together: they find each other by the addresses of those that are not ready yet.
+  # With OrderedReady an update stops no member while another is not ready. The policy of a StatefulSet cannot change.
   podManagementPolicy: Parallel
   # An update goes on to the next member when this one has been seen as ready by the others.
   minReadySeconds: 15
@@ -206,7 +206,7 @@ spec:
         app.kubernetes.io/name: logstore
         app.kubernetes.io/instance: logs
       annotations:
-        checksum/config: 17b3cb4a894632b992644d42ea5a7749f15a5a1e9b89622949de31fc0712febe
+        checksum/config: 10a10c24087937b2edcac6377019c426b0e757b81135f4c693330803836d54ac
     spec:
       serviceAccountName: logs-logstore
       automountServiceAccountToken: false
@@ -259,6 +259,8 @@ spec:
             httpGet: {path: /ready, port: http, scheme: HTTPS}
             periodSeconds: 5
             timeoutSeconds: 3
+            # Before Kubernetes 1.34, an update with the policy Parallel ignores minReadySeconds. This waits as long.
+            successThreshold: 4
           resources:
             limits:
               memory: 2Gi
@@ -327,6 +329,8 @@ spec:
     matchLabels:
       app.kubernetes.io/name: logstore
       app.kubernetes.io/instance: logs
+    # The gateway would answer with the metrics of any member.
+    matchExpressions: [{key: app.kubernetes.io/component, operator: NotIn, values: [gateway]}]
   endpoints:
     - interval: 30s
       port: http

@@ -164,7 +164,7 @@ metadata:
 spec:
   replicas: 3
   serviceName: logs-logstore-gossip
-  # Members may start together: they find each other by the addresses of those that are not ready yet.
+  # With OrderedReady an update stops no member while another is not ready. The policy of a StatefulSet cannot change.
   podManagementPolicy: Parallel
   # An update goes on to the next member when this one has been seen as ready by the others.
   minReadySeconds: 15
@@ -180,7 +180,7 @@ spec:
         app.kubernetes.io/name: logstore
         app.kubernetes.io/instance: logs
       annotations:
-        checksum/config: e989041b45394e59777ad4a2d56ff42d7df851032d84cdfbd6b2571688314157
+        checksum/config: 9ee5f85b4f4b90a4e0e68f8300103ae9b284732c4dc76c0635ee9e89f55d64de
     spec:
       serviceAccountName: logs-logstore
       automountServiceAccountToken: false
@@ -228,6 +228,8 @@ spec:
             httpGet: {path: /ready, port: http, scheme: HTTP}
             periodSeconds: 5
             timeoutSeconds: 3
+            # Before Kubernetes 1.34, an update with the policy Parallel ignores minReadySeconds. This waits as long.
+            successThreshold: 4
           resources:
             limits:
               memory: 2Gi

@@ -171,7 +171,7 @@ metadata:
 spec:
   replicas: 3
   serviceName: logs-logstore-gossip
-  # Members may start together: they find each other by the addresses of those that are not ready yet.
+  # With OrderedReady an update stops no member while another is not ready. The policy of a StatefulSet cannot change.
   podManagementPolicy: Parallel
   # An update goes on to the next member when this one has been seen as ready by the others.
   minReadySeconds: 15
@@ -187,7 +187,7 @@ spec:
         app.kubernetes.io/name: logstore
         app.kubernetes.io/instance: logs
       annotations:
-        checksum/config: 6593e43afc523b18ffe652749d6793217ac6407b48813f4dedb538527224504e
+        checksum/config: b6f9acb874f30412d9478329b32426a1049509bf5dea184da8011abf189d7020
     spec:
       serviceAccountName: logs-logstore
       automountServiceAccountToken: false
@@ -239,6 +239,8 @@ spec:
             httpGet: {path: /ready, port: http, scheme: HTTP}
             periodSeconds: 5
             timeoutSeconds: 3
+            # Before Kubernetes 1.34, an update with the policy Parallel ignores minReadySeconds. This waits as long.
+            successThreshold: 4
           resources:
             limits:
               memory: 2Gi

@@ -131,20 +131,28 @@ data:
       map $http_upgrade $connection_upgrade { default upgrade; '' ''; }
       server {
         listen 8080;
+        # A variable makes nginx ask for the addresses of the members while it runs, and try one after the other.
+        set $members logs-logstore-gossip.logs.svc.cluster.local;
+        proxy_http_version 1.1;
+        proxy_set_header Host $http_host;
+        proxy_set_header Upgrade $http_upgrade;
+        proxy_set_header Connection $connection_upgrade;
+        proxy_buffering off;
+        proxy_connect_timeout 2s;
+        proxy_read_timeout 3600s;
+        # 504 is not listed: it says that a query took too long, which it would at every member.
+        proxy_next_upstream error timeout http_502 http_503 non_idempotent;
+        # A query goes to another member only in its first seconds, so one that has run for long is not run again.
+        proxy_next_upstream_timeout 5s;
+    
         location = /healthz { return 200; }
-        location / {
-          # A variable makes nginx ask for the addresses of the members while it runs, and try one after the other.
-          set $members logs-logstore-gossip.logs.svc.cluster.local;
+        # A push that a member refuses for a moment, or does not answer, is taken by another; entries that come twice count once.
+        location ~ (/push|/v1/logs)$ {
           proxy_pass http://$members:3100;
-          proxy_http_version 1.1;
-          proxy_set_header Host $http_host;
-          proxy_set_header Upgrade $http_upgrade;
-          proxy_set_header Connection $connection_upgrade;
-          proxy_buffering off;
-          proxy_connect_timeout 2s;
-          proxy_read_timeout 3600s;
-          # A push that a member refuses for a moment, or does not answer, is taken by another; entries that come twice count once.
-          proxy_next_upstream error timeout http_502 http_503 non_idempotent;
+          proxy_next_upstream_timeout 0;
+        }
+        location / {
+          proxy_pass http://$members:3100;
         }
       }
     }
@@ -160,6 +168,7 @@ metadata:
     app.kubernetes.io/version: "0.1.0"
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: logstore-0.1.0
+    app.kubernetes.io/component: gateway
 spec:
   selector: {app.kubernetes.io/name: logstore-gateway, app.kubernetes.io/instance: logs}
   ports: [{name: http, port: 80, targetPort: http}]
@@ -227,7 +236,7 @@ spec:
     metadata:
       labels: {app.kubernetes.io/name: logstore-gateway, app.kubernetes.io/instance: logs}
       annotations:
-        checksum/config: f818dd163cde8c3d77b5ac5ce6f294992c1e0817d46b0b03bebccc4fdde08277
+        checksum/config: fb8c787e7e2697432fc93c8116d8ea0d467736ba61c62b414bdb250737485298
     spec:
       automountServiceAccountToken: false
       affinity:
@@ -270,7 +279,7 @@ metadata:
 spec:
   replicas: 3
   serviceName: logs-logstore-gossip
-  # Members may start together: they find each other by the addresses of those that are not ready yet.
+  # With OrderedReady an update stops no member while another is not ready. The policy of a StatefulSet cannot change.
   podManagementPolicy: Parallel
   # An update goes on to the next member when this one has been seen as ready by the others.
   minReadySeconds: 15
@@ -286,7 +295,7 @@ spec:
         app.kubernetes.io/name: logstore
         app.kubernetes.io/instance: logs
       annotations:
-        checksum/config: 6593e43afc523b18ffe652749d6793217ac6407b48813f4dedb538527224504e
+        checksum/config: d773ec67e8b1206b39678d45a99cdd1d448f85a60da5c1d93b29ddec7f8db5c8
     spec:
       serviceAccountName: logs-logstore
       automountServiceAccountToken: false
@@ -335,6 +344,8 @@ spec:
             httpGet: {path: /ready, port: http, scheme: HTTP}
             periodSeconds: 5
             timeoutSeconds: 3
+            # Before Kubernetes 1.34, an update with the policy Parallel ignores minReadySeconds. This waits as long.
+            successThreshold: 4
           resources:
             limits:
               memory: 2Gi

@@ -162,7 +162,7 @@ metadata:
 spec:
   replicas: 3
   serviceName: logs-logstore-gossip
-  # Members may start together: they find each other by the addresses of those that are not ready yet.
+  # With OrderedReady an update stops no member while another is not ready. The policy of a StatefulSet cannot change.
   podManagementPolicy: Parallel
   # An update goes on to the next member when this one has been seen as ready by the others.
   minReadySeconds: 15
@@ -178,7 +178,7 @@ spec:
         app.kubernetes.io/name: logstore
         app.kubernetes.io/instance: logs
       annotations:
-        checksum/config: 6593e43afc523b18ffe652749d6793217ac6407b48813f4dedb538527224504e
+        checksum/config: d773ec67e8b1206b39678d45a99cdd1d448f85a60da5c1d93b29ddec7f8db5c8
     spec:
       serviceAccountName: logs-logstore
       automountServiceAccountToken: false
@@ -227,6 +227,8 @@ spec:
             httpGet: {path: /ready, port: http, scheme: HTTP}
             periodSeconds: 5
             timeoutSeconds: 3
+            # Before Kubernetes 1.34, an update with the policy Parallel ignores minReadySeconds. This waits as long.
+            successThreshold: 4
           resources:
             limits:
               memory: 2Gi
@@ -475,6 +477,8 @@ spec:
     matchLabels:
       app.kubernetes.io/name: logstore
       app.kubernetes.io/instance: logs
+    # The gateway would answer with the metrics of any member.
+    matchExpressions: [{key: app.kubernetes.io/component, operator: NotIn, values: [gateway]}]
   endpoints:
     - interval: 30s
       port: http

@@ -131,7 +131,7 @@ metadata:
 spec:
   replicas: 3
   serviceName: logs-logstore-gossip
-  # Members may start together: they find each other by the addresses of those that are not ready yet.
+  # With OrderedReady an update stops no member while another is not ready. The policy of a StatefulSet cannot change.
   podManagementPolicy: Parallel
   # An update goes on to the next member when this one has been seen as ready by the others.
   minReadySeconds: 15
@@ -147,7 +147,7 @@ spec:
         app.kubernetes.io/name: logstore
         app.kubernetes.io/instance: logs
       annotations:
-        checksum/config: 60c0d6a4030313dbe3ffe246009abf51dec071cce70fcb4d0d2cb816a385a256
+        checksum/config: a9763cb6fa6319c0b9e735ab7a063ae4446043a0a6b62377ec664da4e9e97376
     spec:
       serviceAccountName: logs-logstore
       automountServiceAccountToken: false
@@ -195,6 +195,8 @@ spec:
             httpGet: {path: /ready, port: http, scheme: HTTP}
             periodSeconds: 5
             timeoutSeconds: 3
+            # Before Kubernetes 1.34, an update with the policy Parallel ignores minReadySeconds. This waits as long.
+            successThreshold: 4
           resources:
             limits:
               memory: 1Gi

@@ -162,7 +162,7 @@ metadata:
 spec:
   replicas: 3
   serviceName: logstore-gossip
-  # Members may start together: they find each other by the addresses of those that are not ready yet.
+  # With OrderedReady an update stops no member while another is not ready. The policy of a StatefulSet cannot change.
   podManagementPolicy: Parallel
   # An update goes on to the next member when this one has been seen as ready by the others.
   minReadySeconds: 15
@@ -178,7 +178,7 @@ spec:
         app.kubernetes.io/name: logstore
         app.kubernetes.io/instance: logstore
       annotations:
-        checksum/config: 5d93de01e5063872ea30d8427cb7561871e68b8f5f8399c44b0054d7eb42f70d
+        checksum/config: af7abb582f1d639b54a8fd3ec3852797b1e3d1ab04122c619ed4082b1788b713
     spec:
       serviceAccountName: logstore
       automountServiceAccountToken: false
@@ -227,6 +227,8 @@ spec:
             httpGet: {path: /ready, port: http, scheme: HTTP}
             periodSeconds: 5
             timeoutSeconds: 3
+            # Before Kubernetes 1.34, an update with the policy Parallel ignores minReadySeconds. This waits as long.
+            successThreshold: 4
           resources:
             limits:
               memory: 2Gi

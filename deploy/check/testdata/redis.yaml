@@ -172,7 +172,7 @@ metadata:
 spec:
   replicas: 3
   serviceName: logs-logstore-gossip
-  # Members may start together: they find each other by the addresses of those that are not ready yet.
+  # With OrderedReady an update stops no member while another is not ready. The policy of a StatefulSet cannot change.
   podManagementPolicy: Parallel
   # An update goes on to the next member when this one has been seen as ready by the others.
   minReadySeconds: 15
@@ -188,7 +188,7 @@ spec:
         app.kubernetes.io/name: logstore
         app.kubernetes.io/instance: logs
       annotations:
-        checksum/config: 4ee5ed8675695484c0f280f4b8a03e340e0b1dfc1f5ed07b26eaf9a0aff2feb1
+        checksum/config: ff9ba08c2905f74352c9d0a7a5d27de4e9cfbe2398b1a50e5fbc6a7b477a080e
     spec:
       serviceAccountName: logs-logstore
       automountServiceAccountToken: false
@@ -242,6 +242,8 @@ spec:
             httpGet: {path: /ready, port: http, scheme: HTTP}
             periodSeconds: 5
             timeoutSeconds: 3
+            # Before Kubernetes 1.34, an update with the policy Parallel ignores minReadySeconds. This waits as long.
+            successThreshold: 4
           resources:
             limits:
               memory: 2Gi

@@ -132,7 +132,7 @@ metadata:
 spec:
   replicas: 1
   serviceName: logs-logstore-gossip
-  # Members may start together: they find each other by the addresses of those that are not ready yet.
+  # With OrderedReady an update stops no member while another is not ready. The policy of a StatefulSet cannot change.
   podManagementPolicy: Parallel
   # An update goes on to the next member when this one has been seen as ready by the others.
   minReadySeconds: 15
@@ -148,7 +148,7 @@ spec:
         app.kubernetes.io/name: logstore
         app.kubernetes.io/instance: logs
       annotations:
-        checksum/config: a58effac0f80a88497215fe1951c8c075b69d4231d7173bce572055e381f7a59
+        checksum/config: c1403fbbdf4d58a850e73541e348dff198bb1b595c443df4fc9ca05ab433a333
     spec:
       serviceAccountName: default
       automountServiceAccountToken: false
@@ -193,6 +193,8 @@ spec:
             httpGet: {path: /ready, port: http, scheme: HTTP}
             periodSeconds: 5
             timeoutSeconds: 3
+            # Before Kubernetes 1.34, an update with the policy Parallel ignores minReadySeconds. This waits as long.
+            successThreshold: 4
           resources:
             limits:
               memory: 2Gi

@@ -151,24 +151,32 @@ data:
       map $http_upgrade $connection_upgrade { default upgrade; '' ''; }
       server {
         listen 8080;
+        # A variable makes nginx ask for the addresses of the members while it runs, and try one after the other.
+        set $members logs-logstore-gossip.logs.svc.cluster.local;
+        proxy_ssl_verify on;
+        proxy_ssl_name logs-logstore;
+        proxy_ssl_server_name on;
+        proxy_ssl_trusted_certificate /etc/logstore-tls/ca.crt;
+        proxy_http_version 1.1;
+        proxy_set_header Host $http_host;
+        proxy_set_header Upgrade $http_upgrade;
+        proxy_set_header Connection $connection_upgrade;
+        proxy_buffering off;
+        proxy_connect_timeout 2s;
+        proxy_read_timeout 3600s;
+        # 504 is not listed: it says that a query took too long, which it would at every member.
+        proxy_next_upstream error timeout http_502 http_503 non_idempotent;
+        # A query goes to another member only in its first seconds, so one that has run for long is not run again.
+        proxy_next_upstream_timeout 5s;
+    
         location = /healthz { return 200; }
-        location / {
-          # A variable makes nginx ask for the addresses of the members while it runs, and try one after the other.
-          set $members logs-logstore-gossip.logs.svc.cluster.local;
+        # A push that a member refuses for a moment, or does not answer, is taken by another; entries that come twice count once.
+        location ~ (/push|/v1/logs)$ {
           proxy_pass https://$members:3100;
-          proxy_ssl_verify on;
-          proxy_ssl_name logs-logstore;
-          proxy_ssl_server_name on;
-          proxy_ssl_trusted_certificate /etc/logstore-tls/ca.crt;
-          proxy_http_version 1.1;
-          proxy_set_header Host $http_host;
-          proxy_set_header Upgrade $http_upgrade;
-          proxy_set_header Connection $connection_upgrade;
-          proxy_buffering off;
-          proxy_connect_timeout 2s;
-          proxy_read_timeout 3600s;
-          # A push that a member refuses for a moment, or does not answer, is taken by another; entries that come twice count once.
-          proxy_next_upstream error timeout http_502 http_503 non_idempotent;
+          proxy_next_upstream_timeout 0;
+        }
+        location / {
+          proxy_pass https://$members:3100;
         }
       }
     }
@@ -184,6 +192,7 @@ metadata:
     app.kubernetes.io/version: "0.1.0"
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: logstore-0.1.0
+    app.kubernetes.io/component: gateway
 spec:
   selector: {app.kubernetes.io/name: logstore-gateway, app.kubernetes.io/instance: logs}
   ports: [{name: http, port: 80, targetPort: http}]
@@ -249,7 +258,7 @@ spec:
     metadata:
       labels: {app.kubernetes.io/name: logstore-gateway, app.kubernetes.io/instance: logs}
       annotations:
-        checksum/config: ece86556a5a12b817ccf13795b0b4d84f2a6c2f1ac19c16f34c8070aec528d1b
+        checksum/config: 3ed118a156c8edc856e20c9b2a4cce60dc0e1828beee1f0edce9aa6400dfd966
     spec:
       automountServiceAccountToken: false
       affinity:
@@ -296,7 +305,7 @@ metadata:
 spec:
   replicas: 3
   serviceName: logs-logstore-gossip
-  # Members may start together: they find each other by the addresses of those that are not ready yet.
+  # With OrderedReady an update stops no member while another is not ready. The policy of a StatefulSet cannot change.
   podManagementPolicy: Parallel
   # An update goes on to the next member when this one has been seen as ready by the others.
   minReadySeconds: 15
@@ -312,7 +321,7 @@ spec:
         app.kubernetes.io/name: logstore
         app.kubernetes.io/instance: logs
       annotations:
-        checksum/config: 6428efe4825f6d67c1d05592908a3c79dd7803f8e07b7eaeee4b3c020d9ac7b7
+        checksum/config: c64025571706e7656fe163a2a95e5f9fe4b04420dcfc315624beb979b283facf
     spec:
       serviceAccountName: logs-logstore
       automountServiceAccountToken: false
@@ -361,6 +370,8 @@ spec:
             httpGet: {path: /ready, port: http, scheme: HTTPS}
             periodSeconds: 5
             timeoutSeconds: 3
+            # Before Kubernetes 1.34, an update with the policy Parallel ignores minReadySeconds. This waits as long.
+            successThreshold: 4
           resources:
             limits:
               memory: 2Gi

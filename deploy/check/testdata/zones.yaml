@@ -1,6 +1,6 @@
 ---
 # Source: logstore/templates/policy.yaml
-# HTTP is open to whom the cluster lets in; gossip and calls between members are among members.
+# HTTP is open to whom the cluster lets in; gossip and calls between members are among members and readers.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -13,8 +13,13 @@ metadata:
     helm.sh/chart: logstore-0.1.0
 spec:
   podSelector:
+    matchExpressions:
+    - key: app.kubernetes.io/name
+      operator: In
+      values:
+      - logstore
+      - logstore-read
     matchLabels:
-      app.kubernetes.io/name: logstore
       app.kubernetes.io/instance: logs
   policyTypes: [Ingress]
   ingress:
@@ -22,8 +27,13 @@ spec:
     - ports: [{port: grpc}, {port: gossip-tcp}, {port: gossip-udp, protocol: UDP}]
       from:
         - podSelector:
+            matchExpressions:
+            - key: app.kubernetes.io/name
+              operator: In
+              values:
+              - logstore
+              - logstore-read
             matchLabels:
-              app.kubernetes.io/name: logstore
               app.kubernetes.io/instance: logs
 ---
 # Source: logstore/templates/policy.yaml
@@ -217,7 +227,7 @@ metadata:
     helm.sh/chart: logstore-0.1.0
 spec:
   serviceName: logs-logstore-gossip
-  # Members may start together: they find each other by the addresses of those that are not ready yet.
+  # With OrderedReady an update stops no member while another is not ready. The policy of a StatefulSet cannot change.
   podManagementPolicy: Parallel
   # An update goes on to the next member when this one has been seen as ready by the others.
   minReadySeconds: 15
@@ -233,7 +243,7 @@ spec:
         app.kubernetes.io/name: logstore
         app.kubernetes.io/instance: logs
       annotations:
-        checksum/config: 6593e43afc523b18ffe652749d6793217ac6407b48813f4dedb538527224504e
+        checksum/config: d773ec67e8b1206b39678d45a99cdd1d448f85a60da5c1d93b29ddec7f8db5c8
         example.com/team: logs
     spec:
       serviceAccountName: logs-logstore
@@ -286,6 +296,8 @@ spec:
             httpGet: {path: /ready, port: http, scheme: HTTP}
             periodSeconds: 5
             timeoutSeconds: 3
+            # Before Kubernetes 1.34, an update with the policy Parallel ignores minReadySeconds. This waits as long.
+            successThreshold: 4
           resources:
             limits:
               memory: 2Gi

@@ -1,6 +1,11 @@
 # How many equal members run. Each stream is on two of them, so that one may die at any time; three keep two copies then.
 replicas: 3
 
+# OrderedReady: members start one after the other, and an update stops none while another is not ready. Parallel: they start together,
+# and an update does not look at the others. Empty: as the running StatefulSet has it, and OrderedReady for a new one. Tools that only
+# render the chart, such as helm template and Argo CD, cannot see which it is and get Parallel: set OrderedReady there for a new release.
+podManagementPolicy: ""
+
 image:
   repository: logstore
   # The chart's appVersion if empty.
@@ -206,7 +211,7 @@ extraVolumeMounts: []
 # Containers beside each member, and before it.
 extraContainers: []
 initContainers: []
-# Whole objects that are installed with the release.
+# Whole objects that are installed with the release. A change of a ConfigMap or Secret among them restarts the pods that use it.
 extraObjects: []
 
 service:
@@ -233,6 +238,24 @@ gateway:
   resolver: kube-dns.kube-system.svc.cluster.local
   resources:
     requests: {cpu: 50m, memory: 32Mi}
+
+# Readers answer queries and take no pushes (-target=read). They have no volume and no streams, so they may come and go at any time.
+# The gateway and the ingress send queries to them. All that is not set here is as for members.
+readers:
+  enabled: false
+  replicas: 2
+  # Those of the members if empty.
+  resources: {}
+  nodeSelector: {}
+  tolerations: []
+  affinity: {}
+  # Nine tenths of the limit of memory if empty.
+  goMemLimit: ""
+  autoscaling:
+    enabled: false
+    minReplicas: 2
+    maxReplicas: 10
+    targetCPU: 70
 
 podDisruptionBudget:
   enabled: true

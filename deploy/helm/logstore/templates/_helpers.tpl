@@ -7,6 +7,33 @@ app.kubernetes.io/name: {{ .Chart.Name }}
 app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end -}}
 
+{{- define "logstore.readerSelector" -}}
+app.kubernetes.io/name: {{ .Chart.Name }}-read
+app.kubernetes.io/instance: {{ .Release.Name }}
+{{- end -}}
+
+{{/* Whether there are readers. An upgrade with --reuse-values from a chart without readers has no such value. */}}
+{{- define "logstore.readers" -}}
+{{- if dig "enabled" false (.Values.readers | default dict) }}true{{ end -}}
+{{- end -}}
+
+{{/* The paths that go to readers, each with all paths below it, separated by spaces. */}}
+{{- define "logstore.readPaths" -}}
+{{- range list "query" "query_range" "labels" "label" "series" "index" "patterns" "tail" "detected_labels" "detected_fields" "detected_field" -}}
+/loki/api/v1/{{ . }}{{ " " }}
+{{- end -}}
+/api/prom/query /api/prom/label /api/prom/series /api/prom/tail /logstore/api/v1/changed
+{{- end -}}
+
+{{/* Whether an ingress passes requests to pods that speak TLS. The gateway speaks plain HTTP. */}}
+{{- define "logstore.ingressToTLS" -}}
+{{- if and .Values.ingress.enabled .Values.tls.existingSecret (not .Values.gateway.enabled) }}true{{ end -}}
+{{- end -}}
+
+{{- define "logstore.serviceAnnotations" -}}
+{{- if include "logstore.ingressToTLS" . }}traefik.ingress.kubernetes.io/service.serversscheme: https{{ end -}}
+{{- end -}}
+
 {{- define "logstore.labels" -}}
 {{ include "logstore.selector" . }}
 app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}

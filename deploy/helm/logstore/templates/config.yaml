@@ -16,9 +16,7 @@ metadata:
   name: {{ include "logstore.fullname" . }}-s3
   labels: {{- include "logstore.labels" . | nindent 4 }}
 data:
-  S3_ENDPOINT: {{ .Values.s3.endpoint | quote }}
-  S3_BUCKET: {{ .Values.s3.bucket | quote }}
-  S3_REGION: {{ .Values.s3.region | quote }}
+  {{- include "logstore.bucketEnv" . | nindent 2 }}
 {{- else }}
 apiVersion: v1
 kind: Secret
@@ -27,9 +25,5 @@ metadata:
   labels: {{- include "logstore.labels" . | nindent 4 }}
 type: Opaque
 stringData:
-  S3_ENDPOINT: {{ .Values.s3.endpoint | quote }}
-  S3_BUCKET: {{ .Values.s3.bucket | quote }}
-  S3_REGION: {{ .Values.s3.region | quote }}
-  S3_ACCESS_KEY: {{ .Values.s3.accessKey | quote }}
-  S3_SECRET_KEY: {{ .Values.s3.secretKey | quote }}
+  {{- include "logstore.bucketEnv" . | nindent 2 }}
 {{- end }}

@@ -9,6 +9,8 @@ metadata:
 spec:
   selector:
     matchLabels: {{- include "logstore.selector" . | nindent 6 }}
+    # The gateway would answer with the metrics of any member.
+    matchExpressions: [{key: app.kubernetes.io/component, operator: NotIn, values: [gateway]}]
   endpoints:
     - {{ include "logstore.endpoint" . | indent 6 | trim }}
 {{- end }}

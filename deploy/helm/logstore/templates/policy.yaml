@@ -45,20 +45,21 @@ spec:
 {{- end }}
 {{- if .Values.networkPolicy.enabled }}
 ---
-# HTTP is open to whom the cluster lets in; gossip and calls between members are among members.
+# HTTP is open to whom the cluster lets in; gossip and calls between members are among members and readers.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: {{ include "logstore.fullname" . }}
   labels: {{- include "logstore.labels" . | nindent 4 }}
 spec:
-  podSelector:
-    matchLabels: {{- include "logstore.selector" . | nindent 6 }}
+  {{- $names := list .Chart.Name (print .Chart.Name "-read") }}
+  {{- $pods := dict "matchLabels" (dict "app.kubernetes.io/instance" .Release.Name) }}
+  {{- $_ := set $pods "matchExpressions" (list (dict "key" "app.kubernetes.io/name" "operator" "In" "values" $names)) }}
+  podSelector: {{- toYaml $pods | nindent 4 }}
   policyTypes: [Ingress]
   ingress:
     - ports: [{port: http}]
     - ports: [{port: grpc}, {port: gossip-tcp}, {port: gossip-udp, protocol: UDP}]
       from:
-        - podSelector:
-            matchLabels: {{- include "logstore.selector" . | nindent 14 }}
+        - podSelector: {{- toYaml $pods | nindent 12 }}
 {{- end }}

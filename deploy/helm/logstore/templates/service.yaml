@@ -3,14 +3,14 @@ kind: Service
 metadata:
   name: {{ include "logstore.fullname" . }}
   labels: {{- include "logstore.labels" . | nindent 4 }}
-  {{- with .Values.service.annotations }}
+  {{- with merge (dict) (.Values.service.annotations | default dict) (include "logstore.serviceAnnotations" . | fromYaml) }}
   annotations: {{- toYaml . | nindent 4 }}
   {{- end }}
 spec:
   type: {{ .Values.service.type }}
   selector: {{- include "logstore.selector" . | nindent 4 }}
   ports:
-    - {name: http, port: 3100, targetPort: http}
+    - {name: http, port: 3100, targetPort: http{{ if include "logstore.ingressToTLS" . }}, appProtocol: https{{ end }}}
 ---
 # Members find each other here: headless, and with those that are not ready, since nobody is ready before it joined.
 apiVersion: v1
