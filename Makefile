@@ -51,11 +51,15 @@ race: ## the concurrent packages under the race detector
 fuzz: ## every fuzz target for a few seconds
 	./scripts/fuzz.sh $(FUZZTIME)
 
-manifests: ## lints the Helm chart and renders deploy/kubernetes and the test cases from it; the first time builds Helm, some minutes
+manifests: ## lints the Helm chart and renders deploy/kubernetes and the test cases from it; the first time builds Helm, some minutes, unless HELM names one
 	cd deploy/check && $(GO) test -count=1 -run TestRendered . -update
 
 deploy-check: ## the Kubernetes objects against their types; a module of its own, without Helm
 	cd deploy/check && $(GO) vet ./... && $(GO) test ./...
+
+.PHONY: deploy-test
+deploy-test: build ## the image, Compose, the gateways and the chart beside Docker, nginx, MinIO and Kubernetes; as root, no part of make test
+	LOGSTORE_BIN=$(BIN)/logstore ./scripts/deploy-test.sh
 
 # What a release is built for; goreleaser builds the first two systems.
 PLATFORMS := linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64

@@ -3,6 +3,7 @@
 #   - Debian packages: the servers that the tests start, Chromium, Node, shellcheck and some small tools.
 #   - Go programs, into bin/ of the checkout: versitygw (an S3 server), fakegcs (Google Cloud Storage), golangci-lint.
 #   - npm packages: clients that push, azurite, the grammar of Grafana's editor, and the tools of the web page.
+# Each argument PROGRAM=PACKAGE names one more Debian package, for a suite that needs more.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -43,6 +44,7 @@ have curl || packages+=(curl)
 have jq || packages+=(jq)
 have zstd || packages+=(zstd)
 have shellcheck || packages+=(shellcheck)
+for extra in "$@"; do have "${extra%=*}" || packages+=("${extra#*=}"); done
 if ((${#packages[@]})); then
 	if ! command -v apt-get >/dev/null 2>&1; then
 		echo "install-test-tools: please install ${packages[*]}: there is no apt-get here" >&2

@@ -1,7 +1,6 @@
 package deploy
 
 import (
-	"bytes"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -14,7 +13,7 @@ import (
 )
 
 // TestCompose checks that the files that docker-compose.yaml mounts exist, and that its members accept their
-// configuration. With LOGSTORE_SOAK it starts the containers and causes the failures of docs/getting-started.md.
+// configuration. scripts/compose-test.sh starts the containers.
 func TestCompose(t *testing.T) {
 	text, err := os.ReadFile(filepath.Join(harness.Root, "docker-compose.yaml"))
 	require.NoError(t, err)
@@ -37,14 +36,4 @@ func TestCompose(t *testing.T) {
 	out, err := cmd.CombinedOutput()
 	require.NoError(t, err, string(out))
 	require.Contains(t, string(out), "config is valid")
-
-	if os.Getenv("LOGSTORE_SOAK") == "" {
-		return
-	}
-	var log bytes.Buffer
-	run := exec.Command(filepath.Join(harness.Root, "scripts/compose-test.sh"))
-	run.Stdout, run.Stderr = &log, &log
-	require.NoError(t, run.Run(), log.String())
-	require.Contains(t, log.String(), "compose: three members are healthy")
-	require.Contains(t, log.String(), "none refused")
 }
