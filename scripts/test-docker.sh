@@ -37,9 +37,9 @@ fail() {
 
 # try runs a command until it succeeds, for two minutes at most.
 try() {
-	local end=$((SECONDS + 120))
+	local deadline=$((SECONDS + 120))
 	until "$@"; do
-		((SECONDS < end)) || fail "gave up: $*"
+		((SECONDS < deadline)) || fail "gave up: $*"
 		sleep 1
 	done
 }

@@ -115,7 +115,8 @@ func parallelRelease(k *kubernetes) {
 	// The pod template has another probe now, so the members are replaced one after the other.
 	for i := 2; i >= 0; i-- {
 		name := memberName(i)
-		harness.Eventually(k.T, 3*time.Minute, name+" is replaced", func() bool { return k.pods()[name] != before[name] })
+		replaced := func() bool { return k.pods()[name] != before[name] }
+		harness.Eventually(k.T, 3*time.Minute, name+" is replaced", replaced)
 		if i > 0 {
 			require.Equal(k, before[memberName(i-1)], k.pods()[memberName(i-1)])
 		}

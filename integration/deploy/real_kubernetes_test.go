@@ -104,8 +104,9 @@ func (k *kubernetes) get(path string) apiObject { return k.do(http.MethodGet, pa
 func (k *kubernetes) helm(values string, flags ...string) string {
 	k.Helper()
 	args := []string{
-		"upgrade", "--install", "--create-namespace", "--namespace=logs", "logs",
-		filepath.Join(harness.Root, "deploy/helm/logstore"), "-f", harness.WriteFile(k.T, k.TempDir(), "v.yaml", values),
+		"upgrade", "--install", "--create-namespace", "--namespace=logs",
+		"logs", filepath.Join(harness.Root, "deploy/helm/logstore"),
+		"-f", harness.WriteFile(k.T, k.TempDir(), "v.yaml", values),
 	}
 	return output(k.T, "helm", append(args, flags...)...)
 }

@@ -14,7 +14,7 @@ import (
 )
 
 // TestRealPods runs a member and a reader with the configuration of their pods. The first member must become ready
-// alone, as with the policy OrderedReady no other starts before, even if the name of the gossip service is not known yet.
+// alone, as with the policy OrderedReady no other starts before, even if the gossip service has no address yet.
 func TestRealPods(t *testing.T) {
 	if !beside(t) {
 		return

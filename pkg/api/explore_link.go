@@ -6,8 +6,8 @@ import (
 	"net/url"
 )
 
-// redirectExplore answers a link to Grafana's Explore with a redirect to the same query on the store's page. Alerts have
-// such links to this store if ruler.external_url is its address. A link that cannot be read leads to an empty query.
+// redirectExplore answers a link to Grafana's Explore with a redirect to the same query on the store's page. Alerts
+// have such links to this store if ruler.external_url is its address. An unreadable link leads to an empty query.
 func redirectExplore(w http.ResponseWriter, r *http.Request) error {
 	var pane struct {
 		Queries []struct{ Expr string }
