@@ -165,7 +165,8 @@ func TestAlertsFire(t *testing.T) {
 	c.Members[1].Kill()
 	c.Members[2].Kill()
 	x.until("LogstoreMemberUnhealthy", "LogstoreMemberDown", "LogstoreDegradedWrites", "LogstoreIncompleteReads")
-	uncaused := []string{"LogstorePanic"} // only a bug in the store causes it
+	// Only a bug in the store causes a panic, and the compactor is behind only after an hour.
+	uncaused := []string{"LogstorePanic", "LogstoreCompactorBehind"}
 	if fillDisk(t, sick) {
 		x.until("LogstoreDiskNearlyFull", "LogstoreDiskFull", "LogstoreRequestErrors")
 	} else {

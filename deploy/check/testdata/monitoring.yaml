@@ -407,6 +407,13 @@ spec:
           annotations:
             summary: No pass of the compactor has succeeded for an hour
             description: Queries become slower, and nothing is deleted. /compactor/status of the member where loki_compactor_running is 1 has the error.
+        - alert: LogstoreCompactorBehind
+          expr: max by (namespace, work) (logstore_compactor_lag_seconds{work="index"} > 3600 or logstore_compactor_lag_seconds{work="skip_indexes"} > 43200)
+          for: 15m
+          labels: {severity: warning}
+          annotations:
+            summary: Work of the compactor ({{ $labels.work }}) has been waiting for {{ $value | humanizeDuration }}
+            description: Queries become slower, and with work=index retention and delete requests wait. The log of the member where loki_compactor_running is 1 has the error or the limit.
         - alert: LogstoreRetentionStuck
           expr: >-
             sum by (namespace) (increase(loki_compactor_apply_retention_operation_total{status="failure"}[3h])) > 0
