@@ -34,11 +34,22 @@ func TestPushFiles(t *testing.T) {
 	got := sh.ok(append(query, `{filename="`+filepath.Join(sh.dir, "app.log")+`"}`)...)
 	require.Equal(t, "2021-03-13 08:15:01 a\n2021-03-14 08:15:01 b\n2021-03-14 08:15:01 b\n\tat main\n", got)
 
+	// Each file has a line of the summary and a service. Lines of any age are stored.
+	write("old.log", "1995-07-01 00:00:01 a\n")
+	write("plain.txt", "no time\n")
+	r = sh.run("push", "old.log", "plain.txt")
+	require.Equal(t, 0, r.code, r.stderr)
+	require.Contains(t, r.stderr, "old.log: read 1 line from 1995-07-01 00:00:01, times read as UTC\n")
+	require.Contains(t, r.stderr, "plain.txt: read 1 line, no times found")
+	require.Equal(t, 1, strings.Count(r.stderr, "no times found"), r.stderr)
+	require.Equal(t, "1995-07-01 00:00:01 a\n",
+		sh.ok("query", "-o", "raw", "-q", "-from", "1995-06-30", "-to", "1995-07-02", `{service_name="old"}`))
+
 	// Both parts of a file that was rotated while it was followed.
 	write("live.log", fmt.Sprintln(time.Now().UTC().Format(time.RFC3339), "one"))
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
-	follow := sh.command(ctx, "", "push", "-follow", "-label", "app=live", "-batch-wait=100ms", "live.log")
+	follow := sh.command(ctx, "", "push", "-follow", "-label", "app=live", "-batch-wait=100ms", "live.log", "plain.txt")
 	var errs bytes.Buffer
 	follow.Stderr = &errs
 	follow.Cancel = func() error { return follow.Process.Signal(os.Interrupt) }
@@ -48,9 +59,10 @@ func TestPushFiles(t *testing.T) {
 	require.NoError(t, os.Rename(filepath.Join(sh.dir, "live.log"), filepath.Join(sh.dir, "live.log.1")))
 	write("live.log", fmt.Sprintln(time.Now().UTC().Format(time.RFC3339), "two"))
 	require.Eventually(t, func() bool { return strings.Contains(lines(), "two") }, time.Minute, 100*time.Millisecond, &errs)
+	require.Eventually(t, func() bool { return strings.Contains(lines(), "no time") }, time.Minute, 100*time.Millisecond, &errs)
 	cancel()
 	_ = follow.Wait()
-	require.Equal(t, 2, strings.Count(lines(), "\n"))
+	require.Equal(t, 3, strings.Count(lines(), "\n"))
 }
 
 // TestPushCountsWhatIsStored checks the exact messages about lines that the store rejects.

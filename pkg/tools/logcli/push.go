@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"logstore/internal/bytesize"
 	"logstore/pkg/tools/cli"
 	"logstore/pkg/tools/client"
 	"logstore/pkg/tools/logfile"
@@ -43,9 +42,13 @@ func pushCommand() *cli.Command {
 	return &cli.Command{
 		Name: "push", Args: "[FILE|DIRECTORY...]", Summary: "store the logs of files, or lines of the standard input",
 		Help: `Files keep their times: those of web servers, syslog, journald, containers, databases and logging libraries, of JSON, logfmt and tables
-are found without configuration. Lines without a time, such as those of a stack trace, belong to the entry before them. Files may be
-packed (gzip, zstd, bzip2, lz4). A directory is read with all below it, the oldest lines first. Where no label is named, the stream has
-the name of its file.
+are found without configuration. A line without a time joins the entry before it if it looks like a continuation: an indented line, a
+stack trace, the text after a colon at the end of a line. Any other gets the time of the line before it. Lines that a container runtime
+has cut are joined, and so are the lines of a table's record and of a statement in MySQL's slow log. The summary names each file, and what
+was assumed for its times.
+
+Files may be packed (gzip, zstd, bzip2, xz, lz4). A directory is read with all below it, the oldest lines first. Where no label is named,
+the stream has the labels filename and service_name, after its file.
 
   logstore push -label app=shop /var/log/shop
   logstore push -follow /var/log/nginx/access.log
@@ -53,7 +56,7 @@ the name of its file.
 Lines of the standard input get the time at which they were read, unless -input=log is given:
 
   journalctl -f -o cat | logstore push -label app=journal -label host=$HOSTNAME
-  xz -dc app.log.xz | logstore push -label app=shop -input=log
+  unzip -p logs.zip app.log | logstore push -label app=shop -input=log
 
 With -input=jsonl each line is an object. One with "line", and as far as it has them "timestamp" (RFC 3339, or nanoseconds since 1970, as
 a string or a number), "labels" and "metadata" (objects of strings), is stored as these say. That is what query -output=export writes:
@@ -81,7 +84,7 @@ func (p *pushFlags) register(set *flag.FlagSet) {
 	set.StringVar(&p.input, "input", inputAuto, "`FORM` of the input: log (times are found), raw (each line as it is, at the time of reading), jsonl, or auto: log for files, raw for the standard input")
 	set.StringVar(&p.zone, "timezone", "", "`ZONE` of times that name none, such as Europe/Berlin or UTC; default is that of the machine")
 	set.StringVar(&p.dateOrder, "date-order", "", "`ORDER` of dates such as 03/04/2025: dmy, mdy or ymd; needed only where the dates do not tell")
-	set.BoolVar(&p.follow, "follow", false, "follow the files as they are written, also across rotation")
+	set.BoolVar(&p.follow, "follow", false, "follow the files as they are written, also across rotation; of rotated files, the newest")
 	set.BoolVar(&p.restart, "restart", false, "start from the beginning, even if an earlier push of the same files was interrupted")
 	set.StringVar(&p.compression, "compression", client.PushSnappy, "`NAME` of the encoding: snappy (with protobuf), gzip or none (with JSON)")
 	set.IntVar(&p.lines, "batch-lines", 10_000, "maximum number of `LINES` per request")
@@ -147,7 +150,7 @@ func (p *pushFlags) do(ctx context.Context, io *cli.IO, cl *client.Client, args 
 		return fmt.Errorf("after %d lines in %d requests: %w", to.stored, to.requests, err)
 	}
 	if !p.quiet {
-		io.Notef("pushed %s%s, %s, in %d requests", plural(to.stored, "line"), to.span.text(p.location), bytesize.ShortLimit(int64(to.bytes)), to.requests)
+		to.report()
 	}
 	if to.refused.lines > 0 || to.refused.unknown > 0 {
 		return to.refused.err(to.stored)

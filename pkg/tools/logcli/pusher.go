@@ -34,6 +34,7 @@ type pusher struct {
 
 	batch                   pushBatch
 	span                    timeSpan
+	summaries               pushSummaries
 	stored, bytes, requests int
 	refused                 refusals
 }
@@ -124,7 +125,6 @@ func (p *pusher) add(ctx context.Context, item *pushItem) error {
 	if item.file != "" {
 		b.read[item.file] = item.end
 	}
-	p.span.add(item.entry.Timestamp)
 	return nil
 }
 
@@ -167,9 +167,12 @@ func (p *pusher) send(ctx context.Context, streams []wire.PushStream) error {
 			p.progress.End()
 			p.io.Notef("the store refused some or all of %s: %.600s", plural(lines, "line"), refused.Message)
 		}
-		lines = p.refused.add(refused, lines)
+		stored := p.refused.add(refused, lines)
+		lines, bytes = stored, bytes*stored/lines // The store does not say which lines it has refused.
 	case err != nil:
 		return err
+	default:
+		p.span.addStreams(streams)
 	}
 	p.stored, p.bytes, p.requests = p.stored+lines, p.bytes+bytes, p.requests+1
 	p.progress.Add(int64(lines))
@@ -262,31 +265,4 @@ func halves(streams []wire.PushStream) (a, b []wire.PushStream) {
 		left -= n
 	}
 	return a, b
-}
-
-// timeSpan is from the oldest to the newest line.
-type timeSpan struct {
-	first, last int64
-	guesses     []string
-	own         bool // the lines had timestamps
-}
-
-func (s *timeSpan) add(at int64) {
-	if s.first == 0 || at < s.first {
-		s.first = at
-	}
-	s.last = max(s.last, at)
-}
-
-// text describes the time range, and what was inferred.
-func (s *timeSpan) text(zone *time.Location) string {
-	if !s.own || s.first == 0 {
-		return strings.Join(append([]string{""}, s.guesses...), ", ")
-	}
-	const layout = "2006-01-02 15:04:05"
-	out := " from " + time.Unix(0, s.first).In(zone).Format(layout)
-	if s.last != s.first {
-		out += " to " + time.Unix(0, s.last).In(zone).Format(layout)
-	}
-	return out + strings.Join(append([]string{""}, s.guesses...), ", ")
 }

@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"logstore/pkg/model"
@@ -27,15 +28,16 @@ type pushSource struct {
 	stdin io.Reader
 	files []logfile.Found
 	to    chan<- []pushItem
-	// last is the newest assigned timestamp: lines without one get increasing nanoseconds, which keeps their order.
-	last int64
-	// times makes the timestamps of a stream unique.
-	times map[string]*recentTimes
+	times pushTimes
+	// notes serializes the messages of followed files.
+	notes sync.Mutex
+	// surveyed has the options with which files were read before.
+	surveyed map[string]logfile.Options
 }
 
 // newPushSource finds the files and sorts them.
 func newPushSource(p *pusher, args []string, to chan<- []pushItem) (*pushSource, error) {
-	s := &pushSource{p: p, flags: p.flags, stdin: p.io.Stdin, to: to, times: map[string]*recentTimes{}}
+	s := &pushSource{p: p, flags: p.flags, stdin: p.io.Stdin, to: to, surveyed: map[string]logfile.Options{}}
 	var names []string
 	for _, arg := range args {
 		if arg != "-" {
@@ -69,17 +71,19 @@ func newPushSource(p *pusher, args []string, to chan<- []pushItem) (*pushSource,
 
 // firstTime returns the time of a file's first entry, -1 if it is not to be pushed.
 func (s *pushSource) firstTime(f logfile.Found) (int64, error) {
+	if f.Pipe {
+		return 0, nil
+	}
 	file, r, err := logfile.OpenEntries(f.Path, s.options(f))
 	switch {
 	case !f.Named && (errors.Is(err, logfile.ErrNoText) || errors.Is(err, fs.ErrPermission)):
 		s.p.io.Notef("passed over %v", err)
 		return -1, nil
-	case errors.Is(err, logfile.ErrDateOrder):
-		return 0, cli.Usagef("%s has dates such as 03/04/2025, which may be the 3rd of April or the 4th of March: say -date-order=dmy (day, month, year) or -date-order=mdy (month, day, year)", f.Path)
 	case err != nil:
-		return 0, err
+		return 0, explainOpenError(f.Path, err)
 	}
 	defer file.Close()
+	s.surveyed[f.Path] = r.Options()
 	e, err := r.Next()
 	if err != nil && !errors.Is(err, io.EOF) {
 		return 0, fmt.Errorf("%s: %w", f.Path, err)
@@ -87,7 +91,18 @@ func (s *pushSource) firstTime(f logfile.Found) (int64, error) {
 	return e.Time, nil
 }
 
+// explainOpenError names the flag that helps if the dates of an input are ambiguous.
+func explainOpenError(name string, err error) error {
+	if errors.Is(err, logfile.ErrDateOrder) {
+		return cli.Usagef("%s has dates such as 03/04/2025, which may be the 3rd of April or the 4th of March: say -date-order=dmy (day, month, year) or -date-order=mdy (month, day, year)", name)
+	}
+	return err
+}
+
 func (s *pushSource) options(f logfile.Found) logfile.Options {
+	if opts, ok := s.surveyed[f.Path]; ok {
+		return opts
+	}
 	return logfile.Options{Zone: s.flags.location, Order: s.flags.order, Latest: f.Modified, Raw: s.flags.input == inputRaw}
 }
 
@@ -97,18 +112,19 @@ func (s *pushSource) run(ctx context.Context) error {
 			return err
 		}
 	}
-	for i, f := range s.files {
-		var err error
-		if s.flags.follow && i == len(s.files)-1 {
-			err = s.follow(ctx, f)
-		} else {
-			err = s.readLog(ctx, f)
+	var growing []logfile.Found
+	if s.flags.follow {
+		growing = growingFiles(s.files)
+	}
+	for _, f := range s.files {
+		if slices.Contains(growing, f) {
+			continue
 		}
-		if err != nil {
+		if err := s.readLog(ctx, f); err != nil {
 			return err
 		}
 	}
-	return nil
+	return s.followAll(ctx, growing)
 }
 
 func (s *pushSource) readStdin(ctx context.Context) error {
@@ -118,7 +134,7 @@ func (s *pushSource) readStdin(ctx context.Context) error {
 	}
 	opts := s.options(logfile.Found{})
 	opts.Raw = opts.Raw || s.flags.input == inputAuto
-	return s.readGrowing(ctx, "standard input", s.flags.labels, text, opts)
+	return s.readGrowing(ctx, s.converter(stdinName, s.flags.labels), text, opts)
 }
 
 func (s *pushSource) send(ctx context.Context, items []pushItem) error {
@@ -133,7 +149,8 @@ func (s *pushSource) send(ctx context.Context, items []pushItem) error {
 	}
 }
 
-// labelsOf returns the labels of a file's stream: those of the flags, or the name of the file before its rotation.
+// labelsOf returns the labels of a file's stream: those of the flags, or the name of the file before its rotation and a
+// service that is named after it.
 func (s *pushSource) labelsOf(path string) map[string]string {
 	if len(s.flags.labels) > 0 || s.flags.input == inputJSONL {
 		return s.flags.labels
@@ -141,7 +158,7 @@ func (s *pushSource) labelsOf(path string) map[string]string {
 	if whole, err := filepath.Abs(path); err == nil {
 		path = whole
 	}
-	return map[string]string{"filename": logfile.LogName(path)}
+	return map[string]string{"filename": logfile.LogName(path), serviceLabel: serviceOf(path)}
 }
 
 func metadataOf(set map[string]string) []model.Pair {

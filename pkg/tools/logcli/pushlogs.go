@@ -8,7 +8,6 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
@@ -32,6 +31,9 @@ type logConverter struct {
 	// file is the key in pushState, done the position that an earlier push reached.
 	file string
 	done int64
+	// followed is set if the text has no end, so that guesses are told as they are made.
+	followed bool
+	summary  inputSummary
 }
 
 func (s *pushSource) converter(name string, set map[string]string) *logConverter {
@@ -58,12 +60,11 @@ func (c *logConverter) convert(e logfile.Entry) (pushItem, error) {
 		out.entry.Metadata = append(e.Metadata[:len(e.Metadata):len(e.Metadata)], c.metadata...)
 	}
 	if e.Time == 0 {
-		c.s.last = max(c.s.last+1, time.Now().UnixNano())
-		out.entry.Timestamp = c.s.last
+		out.entry.Timestamp = c.s.times.now()
 		return out, nil
 	}
-	c.s.p.span.own = true
-	out.entry.Timestamp = c.s.uniqueTime(c.labels, e.Time)
+	out.entry.Timestamp = c.s.times.unique(c.labels, e.Time)
+	c.summary.span.add(e.Time)
 	return out, nil
 }
 
@@ -78,6 +79,9 @@ func (c *logConverter) convertExported(e logfile.Entry) (pushItem, error) {
 		if set == nil {
 			set = map[string]string{}
 		}
+		if len(c.s.flags.labels) == 0 {
+			delete(set, serviceLabel) // The line's own labels name its service.
+		}
 		maps.Copy(set, one.labels)
 	}
 	if len(one.metadata) > 0 {
@@ -88,41 +92,17 @@ func (c *logConverter) convertExported(e logfile.Entry) (pushItem, error) {
 		return pushItem{}, fmt.Errorf("%s:%d: the line has no labels, and there is no -label", c.name, e.Line)
 	}
 	if one.timestamp == 0 {
-		c.s.last = max(c.s.last+1, time.Now().UnixNano())
-		one.timestamp = c.s.last
+		one.timestamp = c.s.times.now()
 	}
-	c.s.p.span.own = true
+	c.summary.span.add(one.timestamp)
 	return pushItem{labels: formatLabels(set), end: e.End, entry: wire.PushEntry{Timestamp: one.timestamp, Line: []byte(one.line), Metadata: metadataOf(meta)}}, nil
-}
-
-// recentTimes are the last timestamps of a stream and their numbers of lines.
-type recentTimes struct {
-	at    [16]int64
-	count [16]int64
-	next  int
-}
-
-// uniqueTime returns different timestamps for equal ones, since the store drops duplicates. Repeated pushes of a file get
-// the same timestamps.
-func (s *pushSource) uniqueTime(labels string, at int64) int64 {
-	t := s.times[labels]
-	if t == nil {
-		t = &recentTimes{}
-		s.times[labels] = t
-	}
-	for i, known := range t.at {
-		if known == at {
-			t.count[i]++
-			return at + t.count[i]
-		}
-	}
-	t.at[t.next], t.count[t.next] = at, 0
-	t.next = (t.next + 1) % len(t.at)
-	return at
 }
 
 // readLog sends the entries of a file.
 func (s *pushSource) readLog(ctx context.Context, f logfile.Found) error {
+	if f.Pipe {
+		return s.readPipe(ctx, f)
+	}
 	file, r, err := logfile.OpenEntries(f.Path, s.options(f))
 	if err != nil {
 		return err
@@ -136,23 +116,35 @@ func (s *pushSource) readLog(ctx context.Context, f logfile.Found) error {
 	return s.read(ctx, c, r)
 }
 
+// readPipe sends the entries of a file that can be read only once.
+func (s *pushSource) readPipe(ctx context.Context, f logfile.Found) error {
+	file, err := logfile.Open(f.Path)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	return s.readGrowing(ctx, s.converter(f.Path, s.labelsOf(f.Path)), file, s.options(logfile.Found{}))
+}
+
 // follow sends the entries of a file, and new ones until the command is stopped.
 func (s *pushSource) follow(ctx context.Context, f logfile.Found) error {
 	file, err := logfile.Follow(ctx, f.Path)
 	if err != nil {
 		return err
 	}
-	return s.readGrowing(ctx, f.Path, s.labelsOf(f.Path), file, s.options(logfile.Found{}))
+	c := s.converter(f.Path, s.labelsOf(f.Path))
+	c.followed = true
+	return s.readGrowing(ctx, c, file, s.options(logfile.Found{}))
 }
 
 // readGrowing sends the entries of a text as they arrive.
-func (s *pushSource) readGrowing(ctx context.Context, name string, set map[string]string, text io.Reader, opts logfile.Options) error {
+func (s *pushSource) readGrowing(ctx context.Context, c *logConverter, text io.Reader, opts logfile.Options) error {
 	opts.Grows = true
 	r, err := logfile.NewReader(text, opts)
 	if err != nil {
-		return fmt.Errorf("%s: %w", name, err)
+		return explainOpenError(c.name, fmt.Errorf("%s: %w", c.name, err))
 	}
-	return s.read(ctx, s.converter(name, set), r)
+	return s.read(ctx, c, r)
 }
 
 // read sends the entries of r in groups, and an incomplete group before it waits for more.
@@ -161,7 +153,7 @@ func (s *pushSource) read(ctx context.Context, c *logConverter, r *logfile.Reade
 	for {
 		e, err := r.Next()
 		if errors.Is(err, io.EOF) {
-			s.addGuesses(r.Guesses())
+			s.finish(c, r.Guesses())
 			return s.send(ctx, items)
 		}
 		if err != nil {
@@ -174,33 +166,16 @@ func (s *pushSource) read(ctx context.Context, c *logConverter, r *logfile.Reade
 		if item.file = c.file; e.End > c.done {
 			items = append(items, item)
 		}
+		c.summary.entries++
 		if len(items) == groupSize || !r.Buffered() {
+			if c.followed {
+				s.tellGuesses(c, r.Guesses())
+			}
 			if err := s.send(ctx, items); err != nil {
 				return err
 			}
 			items = make([]pushItem, 0, groupSize)
 		}
-	}
-}
-
-// addGuesses records what was inferred.
-func (s *pushSource) addGuesses(g logfile.Guesses) {
-	add := func(text string) {
-		if !slices.Contains(s.p.span.guesses, text) {
-			s.p.span.guesses = append(s.p.span.guesses, text)
-		}
-	}
-	if g.Zone != nil {
-		add("times read as " + zoneName(g.Zone))
-	}
-	if g.Year {
-		add("year inferred from when the file was last written")
-	}
-	if g.Day {
-		add("day inferred from when the file was last written")
-	}
-	if g.Time {
-		add("no times found, so lines have the time of reading")
 	}
 }
 

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -21,6 +20,8 @@ type Found struct {
 	Named    bool
 	Modified time.Time
 	Size     int64
+	// Pipe is set if the file can be read only once.
+	Pipe bool
 	// First is the time of the first entry, or of the last change if there are no timestamps.
 	First int64
 }
@@ -36,11 +37,16 @@ func Find(args []string, skip func(error)) ([]Found, error) {
 			return err
 		}
 		key, err := filepath.EvalSymlinks(path)
-		if err != nil || seen[key] || !info.Mode().IsRegular() && !named {
-			return err
+		if err != nil { // such as the /dev/fd/63 of a shell
+			key = path
+		}
+		if seen[key] || !info.Mode().IsRegular() && !named {
+			return nil
 		}
 		seen[key] = true
-		out = append(out, Found{Path: path, Named: named, Modified: info.ModTime(), Size: info.Size()})
+		found := Found{Path: path, Named: named, Modified: info.ModTime(), Size: info.Size()}
+		found.Pipe = !info.Mode().IsRegular()
+		out = append(out, found)
 		return nil
 	}
 	for _, arg := range args {
@@ -113,7 +119,7 @@ func Sort(files []Found, first func(Found) (int64, error)) error {
 }
 
 // rotated matches the suffixes of rotated logs.
-var rotated = regexp.MustCompile(`(?i)([.-](\d{1,4}|\d{8}(-\d+)?|\d{4}-\d{2}-\d{2}([T_-][\d:-]+)?|old|gz|zst|bz2|lz4|zip))+$`)
+var rotated = regexp.MustCompile(`(?i)([.-](\d{1,4}|\d{8}(-\d+)?|\d{4}-\d{2}-\d{2}([T_-][\d:-]+)?|old|gz|xz|zst|bz2|lz4|zip))+$`)
 
 // LogName returns the name that a log had before it was rotated and compressed.
 func LogName(path string) string {
@@ -125,32 +131,33 @@ func LogName(path string) string {
 }
 
 // OpenEntries opens a file and returns a reader of its entries. It first reads the whole file if that is necessary
-// to infer the order of dates, or the first day of times without a date.
+// to infer the order of dates, the first day of times without a date, or the first year of dates without a year.
 func OpenEntries(path string, opts Options) (*File, *Reader, error) {
+	if opts.surveyed {
+		return openEntries(path, opts)
+	}
+	opts.surveyed = true
 	f, r, err := openEntries(path, opts)
-	if errors.Is(err, ErrDateOrder) && opts.sample == 0 {
+	if errors.Is(err, ErrDateOrder) {
 		opts.sample = maxLine
 		f, r, err = openEntries(path, opts)
 	}
-	if err != nil || !r.layout.clock {
+	if err != nil || r.first == 0 || r.clock.neighbor != 0 && r.layout.kind != timeOfDay {
 		return f, r, err
 	}
 	defer f.Close()
 	begin := r.clock.day
-	for {
-		if _, err = r.Next(); err != nil {
-			break
+	for err == nil { // The second reader meets an error again, after the entries before it.
+		_, err = r.Next()
+	}
+	opts.yearsBack = -r.clock.fewestYearsBack
+	if r.layout.kind == timeOfDay {
+		opts.daysBefore = int(r.clock.day.Truncate(24*time.Hour).Sub(begin.Truncate(24*time.Hour)) / (24 * time.Hour))
+		last, end := r.clock.day, r.opts.Latest.In(r.clock.zone)
+		if last.Hour()*60+last.Minute() > end.Hour()*60+end.Minute()+1 {
+			opts.daysBefore++ // the file changed after midnight, but without a new line
 		}
 	}
-	if !errors.Is(err, io.EOF) {
-		return nil, nil, err
-	}
-	days := int(r.clock.day.Truncate(24*time.Hour).Sub(begin.Truncate(24*time.Hour)) / (24 * time.Hour))
-	last, end := r.clock.day, opts.Latest.In(r.clock.zone)
-	if last.Hour()*60+last.Minute() > end.Hour()*60+end.Minute()+1 {
-		days++ // the file changed after midnight, but without a new line
-	}
-	opts.daysBefore = days
 	return openEntries(path, opts)
 }
 
@@ -165,4 +172,9 @@ func openEntries(path string, opts Options) (*File, *Reader, error) {
 		return nil, nil, fmt.Errorf("%s: %w", path, err)
 	}
 	return f, r, nil
+}
+
+// IsPacked reports whether the name of a file says that it is compressed.
+func IsPacked(path string) bool {
+	return slices.Contains([]string{".gz", ".xz", ".zst", ".bz2", ".lz4"}, strings.ToLower(filepath.Ext(path)))
 }

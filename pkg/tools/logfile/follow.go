@@ -1,125 +1,198 @@
 package logfile
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"io"
 	"os"
+	"path/filepath"
 	"time"
 
 	"logstore/internal/backoff"
 )
 
-// pollInterval is how often a file is checked for new lines.
-const pollInterval = 250 * time.Millisecond
+const (
+	// pollInterval is how often a file is checked for new lines.
+	pollInterval = 250 * time.Millisecond
+	// rotatedPolls is how many polls without new lines a file is still read after its rotation. Its writers go on until
+	// they are told to open the new file, and workers of a server until their last connection ends.
+	rotatedPolls = int(10 * time.Minute / pollInterval)
+	// tailSize is the number of bytes by which a file is recognized after a copy or a truncation.
+	tailSize = 256
+)
 
-// follower reads a file that grows, and its successor after a rotation. It waits for more.
+// followedFile is an open file and the position in it.
+type followedFile struct {
+	// file is nil if nothing more can be read.
+	file   *os.File
+	offset int64
+	// tail has the bytes before offset.
+	tail []byte
+	// idlePolls counts the polls since the last byte was read.
+	idlePolls int
+}
+
+func (f *followedFile) read(p []byte) (int, error) {
+	if f.file == nil {
+		return 0, nil
+	}
+	n, err := f.file.Read(p)
+	if n > 0 {
+		f.offset += int64(n)
+		f.idlePolls = 0
+		f.tail = append(f.tail, p[max(0, n-tailSize):n]...)
+		f.tail = f.tail[max(0, len(f.tail)-tailSize):]
+	}
+	if errors.Is(err, io.EOF) {
+		err = nil
+	}
+	return n, err
+}
+
+// readFrom reports whether a file has the bytes that were read last at their place.
+func (f *followedFile) readFrom(file *os.File) bool {
+	there := make([]byte, len(f.tail))
+	_, err := file.ReadAt(there, f.offset-int64(len(there)))
+	return err == nil && bytes.Equal(there, f.tail)
+}
+
+func (f *followedFile) hasMore() bool {
+	info, err := f.file.Stat()
+	return err == nil && info.Size() > f.offset
+}
+
+// follower reads a file that grows, and its successors after rotations. It waits for more.
 type follower struct {
-	ctx     context.Context
-	path    string
-	file    *os.File
-	offset  int64
-	endLine bool // the last byte was a line feed
-	next    *os.File
+	ctx  context.Context
+	path string
+	// files are the rotated files that are still read, the oldest first, and last the file at path.
+	files []*followedFile
+	// unfinished is the file whose last byte was no line feed. Its line is ended before another file is read.
+	unfinished *followedFile
 }
 
 // Follow opens a file that grows. Reads of it wait for more until ctx ends.
 func Follow(ctx context.Context, path string) (io.Reader, error) {
-	f, err := os.Open(path) //nolint:gosec // the user names it
+	file, err := os.Open(path) //nolint:gosec // the user names it
 	if err != nil {
 		return nil, err
 	}
-	return &follower{ctx: ctx, path: path, file: f, endLine: true}, nil
+	return &follower{ctx: ctx, path: path, files: []*followedFile{{file: file}}}, nil
 }
 
-// Read returns the available data. A new file begins on a new line.
+// Read returns the available data. Lines of different files are never mixed.
 func (f *follower) Read(p []byte) (int, error) {
 	for {
-		n, err := f.file.Read(p)
-		switch {
-		case n > 0:
-			f.offset += int64(n)
-			f.endLine = p[n-1] == '\n'
+		n, err := f.readAvailable(p)
+		if n > 0 {
 			return n, nil
-		case !errors.Is(err, io.EOF):
-			return 0, err
-		case f.next == nil:
-			if err := f.poll(); err != nil {
-				return 0, errors.Join(err, f.file.Close())
+		}
+		if err == nil {
+			err = f.poll()
+		}
+		if err != nil {
+			for _, one := range f.files {
+				_ = one.file.Close() // It was only read.
 			}
-		case !f.endLine:
-			p[0], f.endLine = '\n', true
-			return 1, nil
-		default:
-			_ = f.file.Close()
-			f.file, f.next, f.offset = f.next, nil, 0
+			return 0, err
 		}
 	}
 }
 
-// poll waits pollInterval, and then checks whether the file was truncated or rotated.
-func (f *follower) poll() error {
-	if err := backoff.Sleep(f.ctx, pollInterval); err != nil {
+func (f *follower) readAvailable(p []byte) (int, error) {
+	if err := f.checkTruncation(); err != nil {
+		return 0, err
+	}
+	if one := f.unfinished; one != nil {
+		if n, err := f.readFile(one, p); n > 0 || err != nil || one.idlePolls < 2 {
+			return n, err
+		}
+	}
+	for _, one := range f.files {
+		if f.unfinished == nil {
+			if n, err := f.readFile(one, p); n > 0 || err != nil {
+				return n, err
+			}
+		} else if one != f.unfinished && one.hasMore() {
+			p[0], f.unfinished = '\n', nil
+			return 1, nil
+		}
+	}
+	return 0, nil
+}
+
+func (f *follower) readFile(one *followedFile, p []byte) (int, error) {
+	n, err := one.read(p)
+	if n > 0 {
+		if f.unfinished = one; p[n-1] == '\n' {
+			f.unfinished = nil
+		}
+	}
+	return n, err
+}
+
+// checkTruncation starts over if the file at path was emptied, as by copytruncate of logrotate, even if it has grown
+// again since. The lines that were not read before the truncation are read from the copy.
+func (f *follower) checkTruncation() error {
+	current := f.files[len(f.files)-1]
+	if current.offset == 0 || current.readFrom(current.file) {
+		return nil
+	}
+	if info, err := current.file.Stat(); err != nil || !info.Mode().IsRegular() {
 		return err
 	}
-	here, err := f.file.Stat()
-	if err != nil {
-		return err
-	}
-	if here.Size() < f.offset { // truncated, as by copytruncate of logrotate
-		f.offset = 0
-		_, err = f.file.Seek(0, io.SeekStart)
-		return err
-	}
-	if named, err := os.Stat(f.path); err == nil && here.Size() == f.offset && !os.SameFile(here, named) {
-		f.next, err = os.Open(f.path)
-		return err
+	emptied := current.file
+	f.files = append(f.files, &followedFile{file: emptied})
+	current.file, current.idlePolls = f.openCopy(current), 0
+	_, err := emptied.Seek(0, io.SeekStart)
+	return err
+}
+
+// openCopy returns the rotated file that has the bytes which were read last, at the position after them, or nil.
+func (f *follower) openCopy(read *followedFile) *os.File {
+	dir, name := filepath.Split(f.path)
+	entries, _ := os.ReadDir(filepath.Clean(dir)) // Without the directory there is no copy to find.
+	for _, entry := range entries {
+		if entry.Name() == name || LogName(entry.Name()) != name || !entry.Type().IsRegular() {
+			continue
+		}
+		file, err := os.Open(filepath.Join(dir, entry.Name())) //nolint:gosec // it is beside the file that the user names
+		if err != nil {
+			continue
+		}
+		if _, err := file.Seek(read.offset, io.SeekStart); err == nil && read.readFrom(file) {
+			return file
+		}
+		_ = file.Close() // It was only read.
 	}
 	return nil
 }
 
-// quietTime is how long the last entry of a text that grows waits for lines that belong to it.
-const quietTime = time.Second
-
-// errQuiet is returned by pipe.Read when no data arrived for quietTime.
-var errQuiet = errors.New("nothing came")
-
-// pipe adds a time-out to the reads of a text that another program is still writing.
-type pipe struct {
-	chunks chan []byte
-	rest   []byte
-	err    error // after the last chunk
-}
-
-// newPipe reads r in a goroutine of its own, which ends with r.
-func newPipe(r io.Reader) *pipe {
-	p := &pipe{chunks: make(chan []byte, 4)}
-	go func() {
-		defer close(p.chunks)
-		for p.err == nil {
-			b := make([]byte, 64<<10)
-			var n int
-			if n, p.err = r.Read(b); n > 0 {
-				p.chunks <- b[:n]
-			}
-		}
-	}()
-	return p
-}
-
-func (p *pipe) Read(b []byte) (int, error) {
-	if len(p.rest) == 0 {
-		select {
-		case chunk, ok := <-p.chunks:
-			if !ok {
-				return 0, p.err
-			}
-			p.rest = chunk
-		case <-time.After(quietTime):
-			return 0, errQuiet
-		}
+// poll waits pollInterval, closes rotated files that stay silent, and opens the new file after a rotation.
+func (f *follower) poll() error {
+	if err := backoff.Sleep(f.ctx, pollInterval); err != nil {
+		return err
 	}
-	n := copy(b, p.rest)
-	p.rest = p.rest[n:]
-	return n, nil
+	for _, one := range f.files {
+		one.idlePolls++
+	}
+	if oldest := f.files[0]; len(f.files) > 1 && oldest.idlePolls > rotatedPolls && !oldest.hasMore() {
+		_ = oldest.file.Close() // It was only read.
+		oldest.file, f.files = nil, f.files[1:]
+	}
+	current := f.files[len(f.files)-1]
+	here, err := current.file.Stat()
+	if err != nil {
+		return err
+	}
+	if named, err := os.Stat(f.path); err == nil && !os.SameFile(here, named) {
+		file, err := os.Open(f.path)
+		if err != nil {
+			return err
+		}
+		current.idlePolls = 0
+		f.files = append(f.files, &followedFile{file: file})
+	}
+	return nil
 }

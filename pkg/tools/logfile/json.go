@@ -5,9 +5,11 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"strconv"
 	"strings"
 
 	"logstore/internal/jsonscan"
+	"logstore/pkg/format/logline"
 )
 
 // errNoObject is returned for an incomplete or missing object.
@@ -20,35 +22,59 @@ var timeKeys = []string{
 	"start_time", "created_at", "createdat", "published", "receivetimestamp", "when",
 }
 
-// objectTime returns the time of a JSON object.
-func (r *Reader) objectTime(object []byte) (int64, bool) {
-	var at int64
-	best := len(timeKeys)
+// objectStamp reads the time of a JSON object.
+func (r *Reader) objectStamp(object []byte, s *logline.Stamp) bool {
+	best := len(timeKeys) + 1
+	var date, timeOfDay []byte
 	jsonscan.Each(object, func(key, value []byte) bool {
-		rank := keyRank(string(key))
-		if rank < best {
-			if t, ok := r.valueTime(string(key), value); ok {
-				at, best = t, rank
-			}
+		var one logline.Stamp
+		switch rank := r.cachedKeyRank(key); {
+		case rank >= best:
+		case r.valueStamp(value, &one) && (rank < len(timeKeys) || !one.Epoch || one.Unix > 1e18 && one.Unix < 2e18):
+			*s, best = one, rank
+		case rank < len(timeKeys) && timeKeys[rank] == "date":
+			date = value
+		case rank < len(timeKeys) && timeKeys[rank] == "time":
+			timeOfDay = value
 		}
 		return best > 0
 	})
-	return at, best < len(timeKeys)
+	if best > len(timeKeys) && len(date) > 2 && len(timeOfDay) > 2 {
+		return r.valueStamp(bytes.Join([][]byte{date[:len(date)-1], timeOfDay[1:]}, []byte{' '}), s)
+	}
+	return best <= len(timeKeys)
 }
 
+// keyRank returns the index of a name in timeKeys. Other names of times follow these, and all other names follow them.
 func keyRank(key string) int {
 	for i, k := range timeKeys {
 		if len(k) == len(key) && strings.EqualFold(k, key) {
 			return i
 		}
 	}
-	return len(timeKeys)
+	if namesTime(key) {
+		return len(timeKeys)
+	}
+	return len(timeKeys) + 1
 }
 
-// valueTime reads a text, a number, or an object of seconds and nanoseconds.
-func (r *Reader) valueTime(key string, value []byte) (int64, bool) {
+// maxKeyRanks limits the names whose rank a Reader caches.
+const maxKeyRanks = 10_000
+
+func (r *Reader) cachedKeyRank(key []byte) int {
+	rank, ok := r.keyRanks[string(key)]
+	if !ok {
+		if rank = keyRank(string(key)); len(r.keyRanks) < maxKeyRanks {
+			r.keyRanks[string(key)] = rank
+		}
+	}
+	return rank
+}
+
+// valueStamp reads a text, a number, or an object of seconds and nanoseconds.
+func (r *Reader) valueStamp(value []byte, s *logline.Stamp) bool {
 	if len(value) < 2 {
-		return 0, false
+		return false
 	}
 	if value[0] == '{' {
 		var parts struct {
@@ -56,30 +82,30 @@ func (r *Reader) valueTime(key string, value []byte) (int64, bool) {
 			NanoOfSecond, Nanos  int64
 			Date                 json.RawMessage `json:"$date"`
 		}
-		if json.Unmarshal(value, &parts) != nil {
-			return 0, false
-		}
 		switch {
+		case json.Unmarshal(value, &parts) != nil:
+			return false
 		case parts.EpochSecond != nil:
-			return *parts.EpochSecond*1e9 + parts.NanoOfSecond, true
+			*s = logline.Stamp{Epoch: true, Unix: *parts.EpochSecond*1e9 + parts.NanoOfSecond}
 		case parts.Seconds != nil:
-			return *parts.Seconds*1e9 + parts.Nanos, true
-		case len(parts.Date) > 1 && parts.Date[0] != '{':
-			return r.valueTime(key, parts.Date)
+			*s = logline.Stamp{Epoch: true, Unix: *parts.Seconds*1e9 + parts.Nanos}
+		default:
+			return len(parts.Date) > 1 && parts.Date[0] != '{' && r.valueStamp(parts.Date, s)
 		}
-		return 0, false
+		return s.Unix > 1e17 // A smaller one is a duration.
 	}
 	if value[0] == '"' {
-		value = value[1 : len(value)-1]
+		value, _ = jsonText(value)
+		value = bytes.TrimPrefix(value, []byte{'['})
+	} else if bytes.ContainsAny(value, "eE") { // 1.7419401011e9
+		number, _ := strconv.ParseFloat(string(value), 64) // Zero is no time.
+		value = strconv.AppendFloat(nil, number, 'f', -1, 64)
 	}
-	if t, n := epoch(value, countDigits(value)); n == len(value) && n > 0 {
-		return t, true
+	if unix, n := logline.ScanEpoch(value); n == len(value) && n > 0 {
+		*s = logline.Stamp{Epoch: true, Unix: unix}
+		return true
 	}
-	s, n := scanStamp(value, r.layout.order)
-	if n == 0 || s.month == 0 && !s.epoch {
-		return 0, false
-	}
-	return r.clock.timestamp(&s), true
+	return s.Scan(value, r.order) > 0 && s.Dated()
 }
 
 // jsonText returns the characters of a JSON string, or of an array of bytes, which is how journald encodes invalid UTF-8.

@@ -23,8 +23,11 @@ type lines struct {
 	offset   int64 // of buf[at] in the text
 	number   int   // of the line that was read last, from 1
 	sep      byte
-	grows    bool
-	err      error
+	previous int // length of the line that was read last, with its end
+	// skipZeros drops the zeros before a line: a hole that a truncation or a crash has left.
+	skipZeros bool
+	grows     bool
+	err       error
 }
 
 func newLines(r io.Reader, grows bool) *lines {
@@ -75,9 +78,13 @@ func (l *lines) buffered() bool { return bytes.IndexByte(l.buf[l.at:l.end], l.se
 func (l *lines) next() ([]byte, error) {
 	l.searched = max(l.searched, l.at)
 	for {
+		for l.skipZeros && l.at < l.end && l.buf[l.at] == 0 {
+			l.skip(1)
+		}
 		if i := bytes.IndexByte(l.buf[l.searched:l.end], l.sep); i >= 0 {
 			line := l.buf[l.at : l.searched+i]
-			l.skip(len(line) + 1)
+			l.previous = len(line) + 1
+			l.skip(l.previous)
 			l.number++
 			return bytes.TrimSuffix(line, []byte{'\r'}), nil
 		}
@@ -89,10 +96,19 @@ func (l *lines) next() ([]byte, error) {
 			return nil, l.err
 		}
 		line := l.buf[l.at:l.end]
-		l.skip(len(line))
+		l.previous = len(line)
+		l.skip(l.previous)
 		l.number++
 		return bytes.TrimSuffix(line, []byte{'\r'}), nil
 	}
+}
+
+// unread makes next return its last line again. It must directly follow next.
+func (l *lines) unread() {
+	l.at -= l.previous
+	l.searched = l.at
+	l.offset -= int64(l.previous)
+	l.number--
 }
 
 // wait is next, but repeats it after errQuiet.

@@ -131,7 +131,7 @@ func TestStackTracesAndBlankLines(t *testing.T) {
 		`2025-03-14T08:15:01Z {"time":"2025-03-14T08:15:01Z"}`, "2025-03-14T08:15:01Z panic: x\ngoroutine 1", `2025-03-14T08:15:02Z {"time":"2025-03-14T08:15:02Z"}`,
 	}, entries(t, "{\"time\":\"2025-03-14T08:15:01Z\"}\npanic: x\ngoroutine 1\n{\"time\":\"2025-03-14T08:15:02Z\"}\n", Options{}))
 	// A long trace is split at the maximum length of a line.
-	long := entries(t, "2025-03-14 08:15:01 a\n"+strings.Repeat(strings.Repeat("x", 99)+"\n", 30), Options{MaxText: 1000})
+	long := entries(t, "2025-03-14 08:15:01 a\n"+strings.Repeat("\t"+strings.Repeat("x", 98)+"\n", 30), Options{MaxText: 1000})
 	require.Len(t, long, 4)
 	for _, e := range long {
 		require.LessOrEqual(t, len(e), 1021)

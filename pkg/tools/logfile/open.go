@@ -11,6 +11,7 @@ import (
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/zstd"
 	"github.com/pierrec/lz4/v4"
+	"github.com/ulikunitz/xz"
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 
@@ -26,7 +27,7 @@ type File struct {
 	io.Closer
 }
 
-// Open opens a file and decompresses gzip, zstd, bzip2 and lz4, whatever its name.
+// Open opens a file and decompresses gzip, zstd, bzip2, xz and lz4, whatever its name.
 func Open(path string) (*File, error) {
 	f, err := os.Open(path) //nolint:gosec // the user names it
 	if err != nil {
@@ -63,6 +64,8 @@ func Unpack(r io.Reader) (io.Reader, error) {
 		return zstd.NewReader(in, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(512<<20))
 	case bytes.HasPrefix(head, []byte("BZh")):
 		return bzip2.NewReader(in), nil
+	case bytes.HasPrefix(head, []byte("\xfd7zXZ\x00")):
+		return xz.NewReader(in)
 	case bytes.HasPrefix(head, []byte{0x04, 0x22, 0x4d, 0x18}):
 		return lz4.NewReader(in), nil
 	}
@@ -71,7 +74,6 @@ func Unpack(r io.Reader) (io.Reader, error) {
 
 // notText are file types that are often found among logs, by their magic bytes, with advice.
 var notText = []struct{ magic, advice string }{
-	{"\xfd7zXZ\x00", "it is packed by xz: xz -dc FILE | logstore push -input=log"},
 	{"PK\x03\x04", "it is a ZIP archive: unpack it first"},
 	{"LPKSHHRH", "it is a journal of systemd: journalctl --file=FILE -o export | logstore push -input=log"},
 	{"7z\xbc\xaf\x27\x1c", "it is a 7-Zip archive: unpack it first"},
@@ -92,6 +94,19 @@ func (e *NoTextError) Error() string {
 // Is matches ErrNoText.
 func (e *NoTextError) Is(target error) bool { return target == ErrNoText }
 
+// skipHole skips the zeros at the beginning of a file, and returns what begin returns for the rest. A program that keeps
+// its offset leaves such a hole when its log is truncated.
+func skipHole(in *bufio.Reader) (*bufio.Reader, []byte, error) {
+	for {
+		_, head, err := begin(in, in.Size())
+		zeros := len(head) - len(bytes.TrimLeft(head, "\x00"))
+		if err != nil || zeros == 0 {
+			return in, head[:min(len(head), 512)], err
+		}
+		_, _ = in.Discard(zeros) // They are buffered.
+	}
+}
+
 // decoded converts a text to UTF-8, if its encoding can be detected at the beginning. A raw text may be binary.
 func decoded(r io.Reader, raw bool) (io.Reader, error) {
 	in, head, err := begin(r, 512)
@@ -103,6 +118,11 @@ func decoded(r io.Reader, raw bool) (io.Reader, error) {
 	}
 	if raw {
 		return in, nil
+	}
+	if bytes.HasPrefix(head, make([]byte, 4)) {
+		if in, head, err = skipHole(in); err != nil {
+			return nil, err
+		}
 	}
 	for _, f := range notText {
 		if bytes.HasPrefix(head, []byte(f.magic)) {

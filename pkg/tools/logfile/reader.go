@@ -13,6 +13,7 @@ import (
 	"golang.org/x/text/encoding/charmap"
 
 	"logstore/internal/jsonscan"
+	"logstore/pkg/format/logline"
 	"logstore/pkg/model"
 )
 
@@ -49,8 +50,10 @@ type Options struct {
 	// Raw makes each line an entry, unchanged and without a timestamp.
 	Raw bool
 
-	sample     int // size of the sample, 0 is sampleSize
-	daysBefore int // days between the first line and Latest, for timestamps without a date
+	sample     int  // size of the sample, 0 is sampleSize
+	daysBefore int  // days between the first line and Latest, for timestamps without a date
+	yearsBack  int  // first value of clock.yearsBack
+	surveyed   bool // the three fields above are settled
 }
 
 // Reader finds the entries of a text.
@@ -58,14 +61,34 @@ type Reader struct {
 	lines  *lines
 	clock  clock
 	layout layout
+	table  *table
 	opts   Options
 	format format
+	order  DateOrder
 	read   func() (Entry, error)
+
+	// indented is set if the lines with times are indented, and mostlyDated if nearly all lines have a date somewhere.
+	indented    bool
+	mostlyDated bool
+	// sampled is set when the order of dates has been inferred from the sample.
+	sampled bool
+	// dockerLineEnds is set if Docker's objects keep the ends of their lines, so that a text without one is a part.
+	dockerLineEnds bool
 
 	first   int64 // the first timestamp of the sample, for lines before it
 	last    int64
 	pending Entry // several lines may follow
+	block   block // at the end of pending
+	sealed  bool  // no line continues pending
 	blank   int   // blank lines after pending
+	parts   partialLines
+	// openRecord has the lines of a table's record whose last cell goes on, and openNumber is the number of the first.
+	openRecord []byte
+	openNumber int
+
+	guesses  Guesses
+	keyRanks map[string]int
+	plain    []byte // buffer of withoutColors
 }
 
 // format is how entries are encoded in lines.
@@ -77,6 +100,7 @@ const (
 	formatArray
 	formatCRI
 	formatJournal
+	formatSlowLog
 )
 
 // sampleSize is the size of the sample in which the format is detected.
@@ -102,6 +126,8 @@ func NewReader(r io.Reader, opts Options) (*Reader, error) {
 	}
 	y, m, d := opts.Latest.In(opts.Zone).AddDate(0, 0, -opts.daysBefore).Date()
 	out := &Reader{lines: newLines(text, opts.Grows), opts: opts, clock: clock{zone: opts.Zone, latest: opts.Latest, day: time.Date(y, m, d, 0, 0, 0, 0, time.UTC)}}
+	out.order, out.keyRanks = opts.Order, map[string]int{}
+	out.clock.yearsBack = opts.yearsBack
 	if opts.Grows {
 		out.clock.latest = time.Time{}
 	}
@@ -130,65 +156,104 @@ func (r *Reader) detect() error {
 		lines = lines[:len(lines)-1]
 	}
 	for i := range lines {
-		lines[i] = bytes.TrimSuffix(lines[i], []byte{'\r'})
+		lines[i] = bytes.TrimLeft(bytes.TrimSuffix(lines[i], []byte{'\r'}), "\x00")
 	}
 	r.format = formatOf(sample, lines)
+	r.read, r.lines.skipZeros = r.nextText, true
+	r.dockerLineEnds = bytes.Contains(sample, []byte(`\n"`))
 	switch r.format {
 	case formatArray:
 		r.skipToArray(sample)
 		r.read = r.nextOfArray
-		return r.detectDates(nil)
+		lines = r.objectsOf(sample)
 	case formatJournal:
-		r.read = r.nextOfJournal
+		r.read, r.lines.skipZeros = r.nextOfJournal, false
 		return nil
-	case formatObjects:
-		r.read = r.nextText
-		before := r.clock
-		for _, line := range lines {
-			if at, ok := r.objectTime(line); ok {
-				r.first = at
-				break
-			}
-		}
-		r.clock = before
-		return r.detectDates(nil)
+	case formatText:
+		lines = r.detectLayout(lines)
 	}
-	r.read = r.nextText
-	r.layout = detect(lines, r.opts.Order)
 	return r.detectDates(lines)
 }
 
-// detectDates infers the order of dates, and finds the first timestamp.
-func (r *Reader) detectDates(sample [][]byte) error {
-	r.layout.order = r.opts.Order
-	if r.layout.place == nowhere {
-		return nil
+// objectsOf returns the whole objects in the sample of an array.
+func (r *Reader) objectsOf(sample []byte) (objects [][]byte) {
+	for rest := sample[r.lines.offset:]; ; {
+		rest = bytes.TrimLeft(rest, "[, \t\r\n")
+		if !hasPrefix(rest, "{") {
+			return objects
+		}
+		end := jsonscan.ValueEnd(rest, 0)
+		if end <= 0 {
+			return objects
+		}
+		objects, rest = append(objects, rest[:end]), rest[end:]
 	}
-	var dates []slashed
-	var first *stamp
+}
+
+// detectLayout finds the position of the timestamps in lines of text. It returns the lines, or the records of a table.
+func (r *Reader) detectLayout(lines [][]byte) [][]byte {
+	table, records := detectTable(lines, r.order)
+	if r.table = table; table != nil {
+		if lines, r.layout = records, table.layout; r.layout.place != nowhere {
+			return lines
+		}
+	}
+	votes := newElection(lines, &r.opts)
+	r.layout, r.mostlyDated = votes.winner(table == nil), votes.mostlyDated()
+	r.indented = votes.indented*2 > votes.dated && votes.indented*2 > len(lines)
+	return lines
+}
+
+// sampleStamp reads the time of a line of the sample.
+func (r *Reader) sampleStamp(line []byte, s *logline.Stamp) bool {
+	switch {
+	case r.format == formatSlowLog:
+		return slowLogStamp(line, s)
+	case hasPrefix(line, "{") && r.objectStamp(line, s):
+		return true
+	}
+	return r.findStamp(line, s)
+}
+
+// detectDates infers the order of dates, and finds the first timestamp and the first one with a year.
+func (r *Reader) detectDates(sample [][]byte) error {
+	var s logline.Stamp
+	var dates []logline.DateNumbers
+	stamps, withYear := 0, 0
 	for _, line := range sample {
-		s, ok := r.layout.find(line)
-		if !ok {
+		if !r.sampleStamp(line, &s) {
 			continue
 		}
-		if first == nil {
-			first = &s
+		if stamps++; s.Epoch || s.Year != 0 {
+			withYear++
 		}
-		if s.open {
-			dates = append(dates, s.slashed)
+		if s.Numbers.Open() {
+			dates = append(dates, s.Numbers)
 		}
 	}
-	if len(dates) > 0 && r.opts.Order == OrderUnknown {
-		y, m, d := r.opts.Latest.Add(24 * time.Hour).Date()
-		if r.layout.order = orderOf(dates, [3]int{y, int(m), d}); r.layout.order == OrderUnknown {
-			return ErrDateOrder
+	if len(dates) > 0 && r.order == OrderUnknown {
+		var guessed bool
+		if r.order, guessed = orderOf(dates, r.opts.Latest); guessed {
+			r.guesses.Order = r.order
 		}
-		first.arrange(r.layout.order)
+		if r.order == OrderUnknown && len(dates)*10 >= stamps {
+			return ErrDateOrder // A few such dates among others count as no times.
+		}
 	}
-	if first != nil {
-		before := r.clock
-		r.first = r.clock.timestamp(first)
-		r.clock = before
+	r.sampled = true
+	for _, line := range sample {
+		if withYear > 0 && r.sampleStamp(line, &s) && (s.Epoch || s.Year != 0) {
+			scratch := r.clock
+			r.clock.neighbor = scratch.timestamp(&s)
+			break
+		}
+	}
+	for _, line := range sample {
+		if stamps > 0 && r.sampleStamp(line, &s) {
+			scratch := r.clock
+			r.first = scratch.timestamp(&s)
+			break
+		}
 	}
 	return nil
 }
@@ -221,13 +286,16 @@ func formatOf(sample []byte, lines [][]byte) format {
 			if line[0] == '{' && jsonscan.ValueEnd(line, 0) == len(bytes.TrimRight(line, " \t")) {
 				objects++
 			}
-			if _, _, _, ok := cutCRI(line); ok {
+			if _, ok := cutCRI(line); ok {
 				cri++
 			}
 		}
 	}
 	if cri > 0 && cri*10 >= all*9 {
 		return formatCRI
+	}
+	if isSlowLog(lines) {
+		return formatSlowLog
 	}
 	if objects > 0 && objects*2 >= all {
 		return formatObjects // after the output of a program before its log
@@ -271,108 +339,35 @@ func (r *Reader) Next() (Entry, error) {
 // Buffered reports whether Next returns without blocking.
 func (r *Reader) Buffered() bool { return r.lines.buffered() }
 
-// rest returns the pending entry at the end of the text.
-func (r *Reader) rest() (Entry, bool) {
-	e := r.pending
-	r.pending, r.blank = Entry{}, 0
-	return e, e.Text != nil
-}
-
 func (r *Reader) nextRaw() (Entry, error) {
 	line, err := r.lines.wait()
 	return Entry{Text: bytes.Clone(line), Line: r.lines.number, End: r.lines.offset}, err
 }
 
-// nextText returns a line, together with the lines without a timestamp that follow it.
-func (r *Reader) nextText() (Entry, error) {
-	for {
-		line, err := r.lines.next()
-		if err != nil {
-			quiet := errors.Is(err, errQuiet)
-			if e, ok := r.rest(); ok && (quiet || errors.Is(err, io.EOF)) {
-				return e, nil
-			}
-			if quiet {
-				continue
-			}
-			return Entry{}, err
-		}
-		if len(bytes.TrimSpace(line)) == 0 {
-			r.blank++
-			continue
-		}
-		e, own := r.entry(line)
-		e.Line, e.End = r.lines.number, r.lines.offset
-		if own {
-			before, ok := r.rest()
-			r.pending = e
-			if ok {
-				return before, nil
-			}
-			continue
-		}
-		if done, ok := r.follow(e); ok {
-			return done, nil
-		}
-	}
-}
-
-// entry parses a line, and reports whether it begins a new entry.
-func (r *Reader) entry(line []byte) (e Entry, own bool) {
-	if r.format == formatObjects && line[0] == '{' {
-		if e, ok := r.object(line); ok {
-			return e, true
-		}
-	}
-	if r.format == formatCRI {
-		if at, stream, text, ok := cutCRI(line); ok {
-			s, _ := scanStamp(at, r.layout.order)
-			r.last = r.clock.timestamp(&s)
-			return Entry{Time: r.last, Text: bytes.Clone(text), Metadata: []model.Pair{{Name: "stream", Value: string(stream)}}}, true
-		}
-	}
-	if s, ok := r.layout.find(line); ok && (s.month != 0 || s.epoch || r.layout.clock) {
-		r.last = r.clock.timestamp(&s)
-		return Entry{Time: r.last, Text: bytes.Clone(line)}, true
-	}
-	return Entry{Time: r.last, Text: line}, false
-}
-
-// follow appends a line without a timestamp to the pending entry. It returns an entry that is complete by that.
-func (r *Reader) follow(e Entry) (Entry, bool) {
-	p := &r.pending
-	if p.Text == nil || r.last == 0 || p.Object || len(p.Text)+len(e.Text)+1+r.blank > r.opts.MaxText {
-		if e.Time == 0 {
-			e.Time = r.first
-		}
-		before, ok := r.rest()
-		e.Text = bytes.Clone(e.Text)
-		r.pending = e
-		return before, ok
-	}
-	for range r.blank + 1 {
-		p.Text = append(p.Text, '\n')
-	}
-	r.blank = 0
-	p.Text = append(p.Text, e.Text...)
-	p.End = e.End
-	return Entry{}, false
-}
-
 // object parses a line that is a JSON object.
-func (r *Reader) object(line []byte) (Entry, bool) {
+func (r *Reader) object(line []byte) (e Entry, role lineRole, ok bool) {
 	if end := jsonscan.ValueEnd(line, 0); end < 0 || jsonscan.Blanks(line, end) < len(line) {
-		return Entry{}, false
+		return Entry{}, 0, false
 	}
-	e := Entry{Object: true}
-	if at, ok := r.objectTime(line); ok {
-		r.last = at
+	var s logline.Stamp
+	if r.objectStamp(line, &s) {
+		r.last = r.clock.timestamp(&s)
+	} else if r.neighborTime() != 0 {
+		r.guesses.Untimed++
 	}
-	e.Time = r.last
-	if !e.unwrap(line) {
-		e.Text = bytes.Clone(line)
+	e = Entry{Object: true, Time: r.neighborTime()}
+	unwrapped, docker := e.unwrap(line)
+	if !unwrapped {
+		e.Text, e.Metadata = bytes.Clone(line), nil
 	}
-	return e, true
+	if !unwrapped || !docker {
+		return e, wholeLine, true
+	}
+	if !bytes.HasSuffix(e.Text, []byte{'\n'}) && (r.dockerLineEnds || len(e.Text) >= dockerPartSize) {
+		return e, partialLine, true
+	}
+	e.Text = e.Text[:len(bytes.TrimRight(e.Text, "\r\n"))]
+	return e, lastPart, true
 }
 
 func (r *Reader) nextOfArray() (Entry, error) {
@@ -383,7 +378,7 @@ func (r *Reader) nextOfArray() (Entry, error) {
 		}
 		return Entry{}, fmt.Errorf("behind line %d: %w", r.lines.number+1, err)
 	}
-	e, ok := r.object(object)
+	e, _, ok := r.object(object)
 	if !ok {
 		return e, fmt.Errorf("line %d: %w", r.lines.number+1, errNoObject)
 	}
@@ -391,10 +386,10 @@ func (r *Reader) nextOfArray() (Entry, error) {
 	return e, nil
 }
 
-// unwrap extracts the text from an object of Docker or journald.
-func (e *Entry) unwrap(object []byte) bool {
+// unwrap extracts the text from an object of Docker or journald. The text of Docker keeps its line end.
+func (e *Entry) unwrap(object []byte) (ok, docker bool) {
 	if !bytes.Contains(object, []byte(`"log"`)) && !bytes.Contains(object, []byte(`"MESSAGE"`)) {
-		return false // fast path: most objects need no second scan
+		return false, false // fast path: most objects need no second scan
 	}
 	var log, stream, message, at json.RawMessage
 	var meta []model.Pair
@@ -424,31 +419,14 @@ func (e *Entry) unwrap(object []byte) bool {
 	case log != nil && stream != nil && !others:
 		text, ok := jsonText(log)
 		name, _ := jsonText(stream)
-		e.Text, e.Metadata, e.Object = bytes.TrimRight(bytes.Clone(text), "\r\n"), []model.Pair{{Name: "stream", Value: string(name)}}, true
-		return ok
+		e.Text, e.Metadata = bytes.Clone(text), streamMetadata(name)
+		return ok, true
 	case message != nil && at != nil:
 		text, ok := jsonText(message)
 		e.Text, e.Metadata = bytes.Clone(text), meta
-		return ok
+		return ok, false
 	}
-	return false
-}
-
-// cutCRI splits a line of containerd or CRI-O: 2025-03-14T08:15:01.123456789Z stdout F text.
-func cutCRI(line []byte) (at, stream, text []byte, ok bool) {
-	at, rest, ok := bytes.Cut(line, []byte{' '})
-	if !ok || len(at) < 20 || len(at) > 35 || !isDigit(at[0]) {
-		return nil, nil, nil, false
-	}
-	stream, rest, ok = bytes.Cut(rest, []byte{' '})
-	if !ok || string(stream) != "stdout" && string(stream) != "stderr" {
-		return nil, nil, nil, false
-	}
-	if len(rest) < 1 || rest[0] != 'F' && rest[0] != 'P' || len(rest) > 1 && rest[1] != ' ' && rest[1] != ':' {
-		return nil, nil, nil, false
-	}
-	_, text, _ = bytes.Cut(rest, []byte{' '})
-	return at, stream, text, true
+	return false, false
 }
 
 // Guesses are the inferred parts of timestamps.
@@ -457,13 +435,28 @@ type Guesses struct {
 	Zone *time.Location
 	// Year and Day are set if they were inferred, Time if there were no timestamps at all.
 	Year, Day, Time bool
+	// AmbiguousZone is an abbreviation in the timestamps that several zones share, if Zone is none of them.
+	AmbiguousZone string
+	// Order is the order in which dates were read that exist in another order, too.
+	Order DateOrder
+	// Numbers is set if numbers were taken for times since 1970 only because the lines have no other times.
+	Numbers bool
+	// Untimed counts the entries that got the time of a neighbor, and Joined the lines that continue an entry.
+	Untimed int
+	Joined  int
 }
 
 // Guesses returns what was inferred so far.
 func (r *Reader) Guesses() Guesses {
-	g := Guesses{Year: r.clock.yearGuessed, Day: r.clock.dayGuessed, Time: r.last == 0 && !r.opts.Raw}
+	g := r.guesses
+	g.Year, g.Day, g.Time = r.clock.yearGuessed, r.clock.dayGuessed, r.last == 0 && !r.opts.Raw
+	g.AmbiguousZone, g.Numbers = r.clock.ambiguousZone, r.layout.kind == bareNumber
 	if r.clock.zoneGuessed {
 		g.Zone = r.clock.zone
 	}
 	return g
 }
+
+// Options returns the options of the reader, with what OpenEntries has found out about the whole file. To open the file
+// again with them spares that work.
+func (r *Reader) Options() Options { return r.opts }

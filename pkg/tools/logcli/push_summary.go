@@ -1,0 +1,147 @@
+package logcli
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"logstore/internal/bytesize"
+	"logstore/pkg/push/wire"
+	"logstore/pkg/tools/logfile"
+)
+
+// stdinName is the name of the standard input in messages.
+const stdinName = "standard input"
+
+// timeSpan is from the oldest to the newest line. It is zero if there is none.
+type timeSpan struct {
+	first int64
+	last  int64
+}
+
+func (s *timeSpan) add(at int64) {
+	if s.first == 0 || at < s.first {
+		s.first = at
+	}
+	s.last = max(s.last, at)
+}
+
+func (s *timeSpan) addStreams(streams []wire.PushStream) {
+	for _, stream := range streams {
+		for i := range stream.Entries {
+			s.add(stream.Entries[i].Timestamp)
+		}
+	}
+}
+
+// text describes the span, with a space before it.
+func (s *timeSpan) text(zone *time.Location) string {
+	if s.first == 0 {
+		return ""
+	}
+	out := " from " + time.Unix(0, s.first).In(zone).Format(time.DateTime)
+	if s.last != s.first {
+		out += " to " + time.Unix(0, s.last).In(zone).Format(time.DateTime)
+	}
+	return out
+}
+
+// inputSummary describes what was read from one input.
+type inputSummary struct {
+	name    string
+	entries int
+	// span covers the entries that have times of their own.
+	span    timeSpan
+	guesses []string
+}
+
+// pushSummaries are the summaries of the inputs that were read to their ends, in that order.
+type pushSummaries []inputSummary
+
+// describeGuesses says what was assumed for the times of an input, and with counts also how its lines became entries.
+func describeGuesses(g *logfile.Guesses, counts bool) []string {
+	var out []string
+	add := func(condition bool, text string) {
+		if condition {
+			out = append(out, text)
+		}
+	}
+	if g.Zone != nil {
+		out = append(out, "times read as "+zoneName(g.Zone))
+	}
+	add(g.AmbiguousZone != "", "their "+g.AmbiguousZone+" names several zones (say -timezone)")
+	add(g.Order != logfile.OrderUnknown, "dates read as "+orderNames[g.Order]+" (see -date-order)")
+	add(g.Numbers, "numbers in the lines taken for times since 1970 (-input=raw takes none)")
+	add(g.Year, "year inferred from when the file was last written")
+	add(g.Day, "day inferred from when the file was last written")
+	add(g.Time, "no times found, so lines have the time of reading")
+	add(counts && g.Untimed > 0, plural(g.Untimed, "line")+" without a time dated like the line before")
+	add(counts && g.Joined > 0, plural(g.Joined, "more line")+" joined as continuations")
+	return out
+}
+
+var orderNames = map[logfile.DateOrder]string{
+	logfile.DayMonthYear: "day/month/year",
+	logfile.MonthDayYear: "month/day/year",
+	logfile.YearMonthDay: "year/month/day",
+}
+
+// finish records the summary of an input at its end. Followed files have no end, so that calls are not concurrent.
+func (s *pushSource) finish(c *logConverter, g logfile.Guesses) {
+	c.summary.name = c.name
+	if c.summary.entries > 0 && !c.exported {
+		c.summary.guesses = describeGuesses(&g, true)
+	}
+	s.p.summaries = append(s.p.summaries, c.summary)
+}
+
+// tellGuesses says what has been assumed for a followed file since the last call.
+func (s *pushSource) tellGuesses(c *logConverter, g logfile.Guesses) {
+	for _, guess := range describeGuesses(&g, false) {
+		if !s.flags.quiet && !c.exported && !slices.Contains(c.summary.guesses, guess) {
+			c.summary.guesses = append(c.summary.guesses, guess)
+			s.notes.Lock()
+			s.p.io.Notef("%s: %s", c.name, guess)
+			s.notes.Unlock()
+		}
+	}
+}
+
+// report prints a line for each of several inputs, and then the total. The total has the guesses that hold for all
+// inputs, and the times of the stored lines if the store has refused none.
+func (p *pusher) report() {
+	var common []string
+	timed, seen := false, false
+	for _, in := range p.summaries {
+		if len(p.summaries) > 1 {
+			p.io.Notef("%s: read %s%s%s", in.name, plural(in.entries, "line"), in.span.text(p.flags.location),
+				commaList(in.guesses))
+		}
+		if in.entries == 0 {
+			continue
+		}
+		if !seen {
+			common, seen = slices.Clone(in.guesses), true
+		}
+		common = slices.DeleteFunc(common, func(guess string) bool {
+			counted := guess[0] <= '9' && len(p.summaries) > 1
+			return counted || !slices.Contains(in.guesses, guess)
+		})
+		timed = timed || in.span.first != 0
+	}
+	span, name := "", ""
+	if timed && p.refused.requests == 0 {
+		span = p.span.text(p.flags.location)
+	}
+	if len(p.summaries) == 1 && p.summaries[0].name != stdinName {
+		name = fmt.Sprintf(" (%s)", p.summaries[0].name)
+	}
+	p.io.Notef("pushed %s%s%s, %s, in %s%s", plural(p.stored, "line"), span, commaList(common),
+		bytesize.ShortLimit(int64(p.bytes)), plural(p.requests, "request"), name)
+}
+
+// commaList returns the texts, each with a comma before it.
+func commaList(texts []string) string {
+	return strings.Join(append([]string{""}, texts...), ", ")
+}

@@ -1,0 +1,230 @@
+package logfile
+
+import (
+	"bytes"
+	"cmp"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"logstore/pkg/format/logline"
+)
+
+// election finds the layout of a text. Each line of a sample votes for the position of its timestamp.
+type election struct {
+	order DateOrder
+	// newest bounds the numbers that are taken for times, in nanoseconds since 1970.
+	newest int64
+
+	votes map[layout]int
+	// voters counts the lines, but not indented ones without a time, which continue another line.
+	voters int
+	// dated counts the lines with a written date, and indented those of them that are indented.
+	dated    int
+	indented int
+	// numberLabels counts the words before bare numbers.
+	numberLabels map[string]int
+	// firstMarker is the number of the voter with the first marker, and startMarker is set if a marker says "start".
+	firstMarker int
+	startMarker bool
+}
+
+// maxVoters limits the lines of a sample that vote.
+const maxVoters = 5000
+
+func newElection(sample [][]byte, opts *Options) *election {
+	e := &election{
+		order:        opts.Order,
+		newest:       max(opts.Latest.UnixNano(), time.Now().UnixNano()) + int64(24*time.Hour),
+		votes:        map[layout]int{},
+		numberLabels: map[string]int{},
+	}
+	var buf []byte
+	for _, line := range sample {
+		if len(bytes.TrimSpace(line)) > 0 && e.voters < maxVoters {
+			e.vote(withoutColors(line, &buf))
+		}
+	}
+	return e
+}
+
+func (e *election) vote(line []byte) {
+	var s logline.Stamp
+	if isIndented(line) {
+		if s.Scan(bytes.TrimLeft(line, " \t"), e.order) == 0 || s.Month == 0 {
+			return
+		}
+		e.indented++
+	}
+	e.voters++
+	header := logline.Parse(line).Time
+	if s.Scan(header, e.order) > 0 && !s.Dated() {
+		e.votes[layout{place: atHeader, kind: timeOfDay}]++
+		return
+	}
+	from, to := firstDate(line, e.order, &s)
+	if to > 0 {
+		e.dated++
+	} else {
+		s = logline.Stamp{}
+	}
+	if e.voteForNumber(line, &s, from) || to == 0 {
+		return
+	}
+	position := positionOf(line, from)
+	switch {
+	case position.place == atStart:
+	case bytes.Equal(header, line[from:to]):
+		position = layout{place: atHeader}
+	case position.place != atKey && isMarker(line, from, to):
+		position = layout{place: atMarker}
+		e.firstMarker = cmp.Or(e.firstMarker, e.voters)
+		e.startMarker = e.startMarker || bytes.Contains(bytes.ToLower(line[:from]), []byte("start"))
+	}
+	e.votes[position]++
+}
+
+// voteForNumber votes for the first number of a line that could be a time since 1970. date is the line's written date,
+// if it has one, which begins at dateStart. The result says whether the number is the line's time rather than the date.
+func (e *election) voteForNumber(line []byte, date *logline.Stamp, dateStart int) bool {
+	const oldest = 946684800e9 // the year 2000
+	var s logline.Stamp
+	for from, to := nextStamp(line, 0, e.order, &s); to > 0; from, to = nextStamp(line, to, e.order, &s) {
+		if !s.Epoch || s.Unix < oldest || s.Unix > e.newest {
+			continue
+		}
+		position := positionOf(line, from)
+		var certain bool
+		switch position.place {
+		case atKey:
+			if certain = namesTime(position.key[:len(position.key)-1]); !certain {
+				continue
+			}
+		case atStart:
+			certain = from > 0 && line[0] == '[' || bytes.IndexByte(line[from:to], '.') >= 0
+		}
+		if certain && (date.Month == 0 || from < dateStart) || sameInstant(s.Unix, date) {
+			position.kind = epochTime
+			e.votes[position]++
+			return true
+		}
+		position.kind = bareNumber
+		e.votes[position]++
+		if words := bytes.FieldsFunc(line[:from], isNoLetter); len(words) > 0 {
+			e.numberLabels[string(words[len(words)-1])]++
+		}
+		break
+	}
+	return false
+}
+
+// sameInstant reports whether a written time without a zone is a time since 1970 in any zone. The number then tells the
+// zone and the year that the written time lacks.
+func sameInstant(unix int64, s *logline.Stamp) bool {
+	if s.Month == 0 || s.Zoned {
+		return false
+	}
+	at := time.Unix(unix/1e9, 0).UTC()
+	written := time.Date(cmp.Or(s.Year, at.Year()), time.Month(s.Month), s.Day, s.Hour, s.Minute, s.Second, 0, time.UTC)
+	offset := written.Sub(at).Abs()
+	return offset <= 14*time.Hour && offset%(15*time.Minute) == 0
+}
+
+// winner returns the layout with the most votes among those with enough. Bare numbers need twice the votes of others.
+func (e *election) winner(bareNumbers bool) layout {
+	var best layout
+	most := 0
+	for _, l := range slices.SortedFunc(maps.Keys(e.votes), compareLayouts) {
+		weight := 2 * e.votes[l]
+		if l.kind == bareNumber {
+			weight = e.votes[l]
+		}
+		if weight > most && e.enough(l) && (bareNumbers || l.kind != bareNumber) {
+			best, most = l, weight
+		}
+	}
+	return best
+}
+
+// mostlyDated reports whether so many lines have a date that it is their time, wherever it stands.
+func (e *election) mostlyDated() bool { return e.dated > 0 && e.dated*5 >= e.voters*4 }
+
+// enough reports whether a layout has enough votes. The less a position says that a date is the time of its line, the
+// more lines must agree.
+func (e *election) enough(l layout) bool {
+	n := e.votes[l]
+	switch {
+	case l.kind == bareNumber && l.place != atStart:
+		for label, count := range e.numberLabels {
+			if count*10 >= n*9 && !namesTime(label) {
+				return false // The word says what the number is, as in "order 1700000123".
+			}
+		}
+		return n >= 10 && n*10 >= e.voters*9
+	case l.kind == bareNumber:
+		return n*2 > e.voters
+	case l.place == atStart || l.place == atHeader:
+		return n*100 >= e.voters // Most lines may belong to stack traces.
+	case l.place == atMarker && e.firstMarker <= 5 && (n > 1 || e.startMarker):
+		return true
+	}
+	return n*4 >= e.voters
+}
+
+// compareLayouts orders layouts that have the same votes.
+func compareLayouts(a, b layout) int {
+	return cmp.Or(
+		cmp.Compare(a.kind, b.kind),
+		cmp.Compare(a.place, b.place),
+		cmp.Compare(a.count, b.count),
+		cmp.Compare(a.key, b.key),
+		cmp.Compare(a.sep, b.sep),
+	)
+}
+
+// positionOf returns the layout of the timestamp at an index, to find it in other lines.
+func positionOf(line []byte, at int) layout {
+	if at == lead(line) || len(bytes.TrimLeft(line[:at], " \t")) == 0 {
+		return layout{place: atStart}
+	}
+	i := at
+	if line[i-1] == '"' || line[i-1] == '\'' {
+		i--
+	}
+	if i == 0 {
+		return layout{place: atStart}
+	}
+	sep := line[i-1]
+	if sep == '=' || sep == '(' && i > 1 && isLetter(line[i-2]) { // ts=TIME, audit(TIME
+		start := i - 1
+		for start > 0 && isKeyByte(line[start-1]) {
+			start--
+		}
+		return layout{place: atKey, key: string(line[start:i])}
+	}
+	if sep == ' ' {
+		fields := bytes.FieldsFunc(line[:i], func(c rune) bool { return c == ' ' })
+		return layout{place: atField, sep: sep, count: len(fields)}
+	}
+	return layout{place: atField, sep: sep, count: bytes.Count(line[:i], []byte{sep})}
+}
+
+// timeName matches the names, in lower case, of keys and columns with times. otherTimeName matches those among them
+// whose times or numbers are not those of the event.
+var (
+	timeName      = regexp.MustCompile(`^@?(t|at|when|now|audit)$|(^|[^a-z])ts($|[^a-z])|time|date|stamp|epoch|creat`)
+	otherTimeName = regexp.MustCompile(`expir|valid|birth|due|next|last|timeout|uptime|id$`)
+)
+
+// namesTime reports whether the name of a key or a column says that its value is the time of the line.
+func namesTime(name string) bool {
+	name = strings.ToLower(name)
+	return timeName.MatchString(name) && !otherTimeName.MatchString(name)
+}
+
+// isIndented reports whether a line begins with more white space than pads a level or a number.
+func isIndented(line []byte) bool {
+	return line[0] == '\t' || bytes.HasPrefix(line, []byte("    "))
+}

@@ -1,0 +1,69 @@
+package logfile
+
+import (
+	"bytes"
+	"slices"
+
+	"logstore/pkg/model"
+)
+
+// dockerPartSize is the size at which Docker cuts a line.
+const dockerPartSize = 16 << 10
+
+// partialLines are the beginnings of lines that a container runtime has cut, at most one for each of the container's
+// streams. Parts of stdout and stderr may lie between each other.
+type partialLines []Entry
+
+// join adds a part to the line of its stream, which is its only metadata. It returns the line if the part is the last
+// one, or if the line would otherwise grow beyond maxText.
+func (p *partialLines) join(part Entry, last bool, maxText int) (line Entry, complete bool) {
+	i := slices.IndexFunc(*p, func(e Entry) bool { return e.Metadata[0] == part.Metadata[0] })
+	if i >= 0 {
+		begun := (*p)[i]
+		*p = slices.Delete(*p, i, i+1)
+		begun.Text, begun.End = append(begun.Text, part.Text...), part.End
+		part = begun
+	}
+	if last || len(part.Text)+2*dockerPartSize > maxText {
+		return part, true
+	}
+	*p = append(*p, part)
+	return Entry{}, false
+}
+
+// pop returns a line whose last part is missing at the end of the text.
+func (p *partialLines) pop(end int64) (line Entry, ok bool) {
+	if len(*p) == 0 {
+		return Entry{}, false
+	}
+	line, *p = (*p)[0], (*p)[1:]
+	line.End = end
+	return line, true
+}
+
+func streamMetadata(name []byte) []model.Pair {
+	return []model.Pair{{Name: "stream", Value: string(name)}}
+}
+
+// criLine is a line of containerd or CRI-O: 2025-03-14T08:15:01.123456789Z stdout F text.
+type criLine struct {
+	time    []byte
+	stream  []byte
+	text    []byte
+	partial bool
+}
+
+func cutCRI(line []byte) (c criLine, ok bool) {
+	var tags []byte
+	if c.time, line, ok = bytes.Cut(line, []byte{' '}); len(c.time) < 20 || len(c.time) > 35 || !ok {
+		return c, false
+	}
+	c.stream, line, _ = bytes.Cut(line, []byte{' '})
+	if !isDigit(c.time[0]) || string(c.stream) != "stdout" && string(c.stream) != "stderr" {
+		return c, false
+	}
+	tags, c.text, _ = bytes.Cut(line, []byte{' '})
+	tag, _, _ := bytes.Cut(tags, []byte{':'})
+	c.partial = string(tag) == "P"
+	return c, c.partial || string(tag) == "F"
+}

@@ -1,0 +1,172 @@
+package logfile
+
+import (
+	"bytes"
+	"errors"
+	"io"
+
+	"logstore/pkg/format/logline"
+)
+
+// lineRole says what a line is to the entries of a text.
+type lineRole uint8
+
+const (
+	// timedLine begins an entry.
+	timedLine lineRole = iota
+	// untimedLine continues the entry before it if it looks so.
+	untimedLine
+	// continuingLine continues the entry before it.
+	continuingLine
+	// wholeLine is an entry that nothing continues.
+	wholeLine
+	// lastPart is a line of a container, or its last part, and partialLine is another part.
+	lastPart
+	partialLine
+)
+
+// nextText returns a line, together with the lines that continue it.
+func (r *Reader) nextText() (Entry, error) {
+	for {
+		line, number, err := r.nextRecord()
+		if err != nil {
+			quiet, end := errors.Is(err, errQuiet), errors.Is(err, io.EOF)
+			if e, ok := r.takePending(); ok {
+				return e, nil // The next call gets the error again.
+			}
+			if quiet {
+				continue
+			}
+			if e, ok := r.parts.pop(r.lines.offset); ok && end {
+				return e, nil
+			}
+			return Entry{}, err
+		}
+		if len(bytes.TrimSpace(line)) == 0 {
+			r.blank++
+			continue
+		}
+		e, role := r.parseLine(line)
+		e.Line, e.End = number, r.lines.offset
+		switch role {
+		case lastPart, partialLine:
+			var complete bool
+			if e, complete = r.parts.join(e, role == lastPart, r.opts.MaxText); !complete {
+				continue
+			}
+		case untimedLine, continuingLine:
+			if r.appendToPending(&e, role) {
+				continue
+			}
+			e.Text = bytes.Clone(e.Text)
+		}
+		before, ok := r.takePending()
+		r.pending, r.block, r.sealed = e, noBlock, role >= wholeLine
+		if ok {
+			return before, nil
+		}
+	}
+}
+
+// takePending returns the pending entry, which is then complete.
+func (r *Reader) takePending() (Entry, bool) {
+	e := r.pending
+	r.pending, r.blank = Entry{}, 0
+	return e, e.Text != nil
+}
+
+// parseLine returns a line as an entry, and its role. The text of a line that may continue another is not copied.
+func (r *Reader) parseLine(line []byte) (Entry, lineRole) {
+	var s logline.Stamp
+	role := untimedLine
+	switch {
+	case r.format == formatSlowLog:
+		role = r.slowLogLine(line)
+	case line[0] == '{' && (r.format == formatObjects || r.isOwnObject(line)):
+		if e, role, ok := r.object(line); ok {
+			return e, role
+		}
+	case r.format == formatCRI:
+		if c, ok := cutCRI(line); ok && s.Scan(c.time, r.order) > 0 {
+			r.last = r.clock.timestamp(&s)
+			e := Entry{Time: r.last, Text: append([]byte{}, c.text...), Metadata: streamMetadata(c.stream)}
+			if c.partial {
+				return e, partialLine
+			}
+			return e, lastPart
+		}
+	}
+	if role == untimedLine && r.findStamp(line, &s) {
+		r.last, role = r.clock.timestamp(&s), timedLine
+	}
+	if role == timedLine {
+		line = bytes.Clone(line)
+	}
+	return Entry{Time: r.neighborTime(), Text: line}, role
+}
+
+// isOwnObject reports whether a JSON object between lines of text is an entry, and not what the line before announced.
+func (r *Reader) isOwnObject(line []byte) bool {
+	return hasPrefix(line, `{"`) && !announcesMore(r.pending.Text)
+}
+
+// neighborTime returns the time of the last line that had one, or else of the first.
+func (r *Reader) neighborTime() int64 {
+	if r.last == 0 {
+		return r.first
+	}
+	return r.last
+}
+
+// findStamp reads the time of a line of text: at the position of the layout, or else in its header, since programs with
+// different formats may write to one file.
+func (r *Reader) findStamp(line []byte, s *logline.Stamp) bool {
+	if line = withoutColors(line, &r.plain); len(line) == 0 {
+		return false
+	}
+	if r.indented {
+		line = bytes.TrimLeft(line, " \t")
+	} else if isIndented(line) && r.table == nil {
+		return false
+	}
+	if r.layout.find(line, r.order, s) {
+		return true
+	}
+	if r.layout.kind == timeOfDay || r.layout.place == atCell || len(line) == 0 || line[0] == ' ' {
+		return false
+	}
+	h := logline.Parse(line)
+	if s.Scan(h.Time, r.order) > 0 && !s.Epoch {
+		if s.Month == 0 {
+			return h.Level != logline.NoLevel && r.clock.dateLikeLast(s)
+		}
+		return !s.Numbers.Open() || r.order != OrderUnknown || !r.sampled
+	}
+	if r.mostlyDated && r.layout.place != atStart && r.layout.kind == writtenDate {
+		return (&layout{place: anywhere}).find(line, r.order, s)
+	}
+	return false
+}
+
+// appendToPending appends a line without a time to the pending entry, if the line continues it and has room in it.
+func (r *Reader) appendToPending(e *Entry, role lineRole) bool {
+	p := &r.pending
+	joins := p.Text != nil && !r.sealed && (r.last != 0 || role == continuingLine)
+	if joins && role == untimedLine {
+		r.block, joins = continues(p.Text, withoutColors(e.Text, &r.plain), r.block)
+	}
+	if !joins || len(p.Text)+len(e.Text)+1+r.blank > r.opts.MaxText {
+		if e.Time != 0 && (r.table == nil || r.last != 0) {
+			r.guesses.Untimed++
+		}
+		return false
+	}
+	for range r.blank + 1 {
+		p.Text = append(p.Text, '\n')
+	}
+	r.blank = 0
+	r.guesses.Joined++
+	p.Text = append(p.Text, e.Text...)
+	p.End = e.End
+	return true
+}
