@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -95,6 +96,8 @@ type Compactor struct {
 	// announcing holds a value while a job writes the horizon. It guards horizons, the notices of that kind.
 	announcing chan struct{}
 	horizons   notices
+	// recompressed is the size of the chunks that this pass has compressed again.
+	recompressed atomic.Int64
 	// unpublished are the chunks of failed jobs that have no deletion marks yet.
 	unpublished []unpublished
 	// seen caches what earlier passes found in tables, by the tenant of the files.

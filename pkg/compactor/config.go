@@ -41,6 +41,8 @@ type Config struct {
 	Staleness time.Duration
 	// MergeAfter is the age of days whose small chunks are merged; 0 merges none.
 	MergeAfter time.Duration
+	// RecompressBytes bounds the chunks of these days that a pass compresses again at the best level; 0: none.
+	RecompressBytes int64
 	// MaxChunkSpan is the longest time from the first to the last entry of a chunk, including those that were written
 	// under other settings. A delete request is applied to the tables of all days within this distance.
 	MaxChunkSpan time.Duration
@@ -63,6 +65,7 @@ var DefaultConfig = Config{
 	Directory: "compactor", ID: "compactor", Interval: 10 * time.Minute, ShortenAfter: 10 * time.Minute, DeleteDelay: 2 * time.Hour, DeleteWorkers: 150, DeleteBatch: 70,
 	Parallelism: 1, UploadParallelism: 10, Grace: 10 * time.Minute, Staleness: 15 * time.Minute, MergeAfter: 48 * time.Hour,
 	MaxChunkSpan: 48 * time.Hour, ChunkTarget: 1536 << 10, ChunkEncoding: compress.Zstd, BlockSize: 256 << 10, LockTTL: 2 * time.Minute,
+	RecompressBytes: 1 << 30,
 }
 
 // Validate reports the first setting that cannot work.

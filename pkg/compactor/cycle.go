@@ -154,6 +154,7 @@ func (c *Compactor) collectAllGarbage(ctx context.Context, rules *ruleset) error
 // newRules returns the retention rules and delete requests of this pass. They are usable with an error too: they remove
 // less.
 func (c *Compactor) newRules(ctx context.Context) (*ruleset, error) {
+	c.recompressed.Store(0)
 	r := &ruleset{c: c, now: c.now(), sizeCutoff: forever, inForce: &retentions{}, tenants: map[string]*retention{}, filters: map[string][]*deletes.Filter{}}
 	r.enabled = c.cfg.RetentionEnabled && r.now.Sub(c.lastRetention) >= c.cfg.RetentionInterval
 	var errs []error

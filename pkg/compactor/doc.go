@@ -1,4 +1,5 @@
-// Package compactor merges the index files of each day and merges small chunks. It applies retention and delete
+// Package compactor merges the index files of each day and merges small chunks, and compresses the chunks of past days
+// again (recompress.go). It applies retention and delete
 // requests, and removes objects that nothing references any more (garbage collection). Only one member of the cluster,
 // the leader, does this at a time.
 //

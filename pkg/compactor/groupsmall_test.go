@@ -14,7 +14,7 @@ func TestGroupSmall(t *testing.T) {
 	const target = 100
 	var all []sizedChunk
 	for i, size := range []int64{10, 10, 90, 10, 95, 10, 20, 30, 45} {
-		all = append(all, sizedChunk{schema.ChunkName{ChunkRef: model.ChunkRef{From: int64(10 * i), Through: int64(10*i + 9)}}, size})
+		all = append(all, sizedChunk{name: schema.ChunkName{ChunkRef: model.ChunkRef{From: int64(10 * i), Through: int64(10*i + 9)}}, size: size})
 	}
 	var got [][]int64
 	for _, group := range groupSmall(all, target) {

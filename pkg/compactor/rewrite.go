@@ -7,13 +7,13 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/prometheus/prometheus/model/labels"
 	"golang.org/x/sync/errgroup"
 
 	"logstore/pkg/deletes"
 	"logstore/pkg/format/chunk"
-	"logstore/pkg/format/compress"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/model"
 	"logstore/pkg/objstore"
@@ -22,8 +22,9 @@ import (
 // maxWaiting bounds the names of chunks that are held until they are worked on.
 const maxWaiting = 16 << 10
 
-// rewriteWorkers bounds the chunks, or groups of small chunks, that are in memory at a time.
-const rewriteWorkers = 4
+// rewriteWorkers bounds the chunks, or groups of small chunks, that are fetched and in memory at a time. Of those,
+// maxEncoders are uncompressed at a time, and maxDenseEncoders more for the best level, which takes much CPU time.
+const rewriteWorkers, maxEncoders, maxDenseEncoders = 32, 4, 1
 
 // rewriter rewrites chunks that delete requests concern, and merges small ones.
 type rewriter struct {
@@ -34,10 +35,12 @@ type rewriter struct {
 	merge   bool
 	// again is set if processed requests must be applied again to the chunks that were rewritten for them.
 	again bool
+	// encoders and denseEncoders hold a value for each worker that encodes.
+	encoders, denseEncoders chan struct{}
 
 	// touched are the chunks of which some entries may have to be removed.
 	touched []touchedChunk
-	// run are the chunks of the current stream, streams those before it with more than one.
+	// run are the chunks of the current stream, streams those before it that may have work.
 	run     []schema.ChunkName
 	stream  streamID
 	streams []streamRun
@@ -107,7 +110,9 @@ func (r *rewriter) touching(id streamID, name schema.ChunkName) []*deletes.Filte
 }
 
 func (r *rewriter) endStream() {
-	if len(r.run) > 1 {
+	// The index may tell that a single chunk is too small to be compressed again.
+	large := len(r.run) == 1 && r.c.cfg.recompresses() && (!r.run[0].Sized || r.run[0].KB >= 2*minRecompressed/1024)
+	if len(r.run) > 1 || large {
 		r.streams = append(r.streams, streamRun{r.stream, r.run})
 		r.waiting += len(r.run)
 		r.run = nil
@@ -128,6 +133,7 @@ func (r *rewriter) finish(ctx context.Context) error {
 func (r *rewriter) work(ctx context.Context) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(rewriteWorkers)
+	r.encoders, r.denseEncoders = make(chan struct{}, maxEncoders), make(chan struct{}, maxDenseEncoders)
 	for _, t := range r.touched {
 		if ctx.Err() != nil {
 			break
@@ -150,6 +156,11 @@ func (r *rewriter) rewrite(ctx context.Context, t touchedChunk) error {
 	if c == nil {
 		return err
 	}
+	release, err := r.encoder(ctx, false)
+	if err != nil {
+		return err
+	}
+	defer release()
 	m := deletes.NewMatcher(t.filters, c.Labels)
 	gone := 0
 	b, err := chunk.Merge(chunk.MergeOptions{BlockSize: r.c.cfg.BlockSize, Keep: func(ts int64, line []byte, metadata []model.Pair) bool {
@@ -167,7 +178,8 @@ func (r *rewriter) rewrite(ctx context.Context, t touchedChunk) error {
 	}
 	r.c.metrics.linesDeleted.WithLabelValues(t.id.tenant).Add(float64(gone))
 	if b.Entries() > 0 {
-		if err := r.put(ctx, t.id, c, b, c.Encoding, c.Version >= chunk.Version4); err != nil {
+		opts := chunk.Options{Encoding: c.Encoding, Version4: c.Version >= chunk.Version4}
+		if err := r.put(ctx, t.id, c, b, opts, release); err != nil {
 			return err
 		}
 	}
@@ -187,11 +199,16 @@ func (r *rewriter) open(ctx context.Context, name schema.ChunkName) (*chunk.Chun
 	return c, err
 }
 
-// put stores a new chunk of a stream and adds its row. like is a chunk of the stream that it replaces.
-func (r *rewriter) put(ctx context.Context, id streamID, like *chunk.Chunk, b *chunk.Builder, enc compress.Encoding, version4 bool) error {
+// put stores a new chunk of a stream and adds its row. like is a chunk of the stream that it replaces. encoded is
+// called before the upload.
+func (r *rewriter) put(
+	ctx context.Context, id streamID, like *chunk.Chunk, b *chunk.Builder, opts chunk.Options, encoded func(),
+) error {
 	n := b.Chunk()
 	n.Tenant, n.Fingerprint, n.Labels = like.Tenant, like.Fingerprint, like.Labels
-	object, ref, err := r.c.marshalChunk(n, chunk.Options{Encoding: enc, Version4: version4, BlockSize: r.c.cfg.BlockSize})
+	opts.BlockSize = r.c.cfg.BlockSize
+	object, ref, err := r.c.marshalChunk(n, opts)
+	encoded()
 	if err != nil {
 		return fmt.Errorf("cannot write a new chunk for %s: %w", id.tenant, err)
 	}
@@ -235,7 +252,8 @@ func (r *rewriter) remove(name schema.ChunkName, why reason) {
 	r.p.removed[name.Key()] = why
 }
 
-// mergeStream merges the small chunks of a stream, those of one fingerprint with each other.
+// mergeStream merges the small chunks of a stream, those of one fingerprint with each other. It compresses the
+// others again.
 func (r *rewriter) mergeStream(ctx context.Context, s streamRun) error {
 	byFingerprint := map[uint64][]sizedChunk{}
 	for _, name := range s.chunks {
@@ -248,21 +266,35 @@ func (r *rewriter) mergeStream(ctx context.Context, s streamRun) error {
 		if err != nil {
 			return err
 		}
-		byFingerprint[name.Fingerprint] = append(byFingerprint[name.Fingerprint], sizedChunk{name, object.Size})
+		byFingerprint[name.Fingerprint] = append(byFingerprint[name.Fingerprint], sizedChunk{name, object.Size, object.ModTime})
 	}
 	for _, all := range byFingerprint {
+		rest := make(map[schema.ChunkName]sizedChunk, len(all))
+		for _, c := range all {
+			rest[c.name] = c
+		}
 		for _, group := range groupSmall(all, int64(r.c.cfg.ChunkTarget)) {
-			if err := r.mergeGroup(ctx, s.id, group); err != nil {
+			sized := make([]sizedChunk, len(group))
+			for i, name := range group {
+				sized[i] = rest[name]
+				delete(rest, name)
+			}
+			if err := r.mergeGroup(ctx, s.id, group, r.admit(sized...)); err != nil {
 				return err
 			}
+		}
+		all = slices.DeleteFunc(all, func(c sizedChunk) bool { _, ok := rest[c.name]; return !ok })
+		if err := r.recompressAll(ctx, s.id, all); err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
 type sizedChunk struct {
-	name schema.ChunkName
-	size int64
+	name    schema.ChunkName
+	size    int64
+	written time.Time
 }
 
 // groupSmall returns the small ones of some chunks, by time, in groups of at least two that are about full together. No
@@ -297,7 +329,7 @@ func groupSmall(all []sizedChunk, target int64) [][]schema.ChunkName {
 }
 
 // mergeGroup merges several chunks into one.
-func (r *rewriter) mergeGroup(ctx context.Context, id streamID, group []schema.ChunkName) error {
+func (r *rewriter) mergeGroup(ctx context.Context, id streamID, group []schema.ChunkName, dense bool) error {
 	var chunks []*chunk.Chunk
 	var names []schema.ChunkName
 	version4 := false
@@ -315,11 +347,18 @@ func (r *rewriter) mergeGroup(ctx context.Context, id streamID, group []schema.C
 	if len(chunks) < 2 {
 		return nil
 	}
+	dense = dense && worthDense(chunks...)
+	release, err := r.encoder(ctx, dense)
+	if err != nil {
+		return err
+	}
+	defer release()
 	b, err := chunk.Merge(chunk.MergeOptions{BlockSize: r.c.cfg.BlockSize}, chunks...)
 	if err != nil {
 		return fmt.Errorf("cannot merge chunks of %s: %w", names[0].Key(), err)
 	}
-	if err := r.put(ctx, id, chunks[0], b, r.c.cfg.ChunkEncoding, version4); err != nil {
+	opts := chunk.Options{Encoding: r.c.cfg.ChunkEncoding, Dense: dense, Version4: version4}
+	if err := r.put(ctx, id, chunks[0], b, opts, release); err != nil {
 		return err
 	}
 	for _, name := range names {

@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"golang.org/x/sync/errgroup"
 
@@ -146,6 +147,11 @@ func (t *table) allMerged(files []schema.IndexFile) bool {
 
 // openTable is a table of which some files are on the local disk: the common files, and those of some tenants.
 type openTable struct {
+	// recompressed is the size of the chunks that the job has compressed again. unfinished is set if it leaves some to
+	// the next pass.
+	recompressed atomic.Int64
+	unfinished   atomic.Bool
+
 	*table
 	// tenants are the tenants whose rows are complete.
 	tenants map[string]bool

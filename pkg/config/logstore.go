@@ -23,6 +23,8 @@ type Logstore struct {
 	Ruler       LogstoreRuler `loki:"ruler"`
 	// MergeChunksAfter is the age of days whose small chunks are merged into full ones; 0 merges none.
 	MergeChunksAfter time.Duration `loki:"merge_chunks_after" default:"2d"`
+	// RecompressPerPass bounds the chunks of these days that a pass compresses again at zstd's best level; 0: none.
+	RecompressPerPass int `loki:"recompress_per_pass,bytes" default:"1GB"`
 	// SmallChunkAge is ingester.max_chunk_age for chunks that have not filled a block; they end with their day. It has no
 	// effect if it is less than that setting.
 	SmallChunkAge time.Duration `loki:"small_chunk_age" default:"6h"`

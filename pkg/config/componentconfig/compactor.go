@@ -30,7 +30,7 @@ func (m *builder) compactor() {
 	// may use an old listing for longer.
 	c.Grace, c.Staleness = 2*resync, 3*resync
 	c.MergeAfter, c.MaxBytes, c.MaxDiskPercent = own.MergeChunksAfter, int64(own.MaxBytes), own.MaxDiskPercent
-	c.ShortenAfter = own.ShortenRetentionAfter
+	c.ShortenAfter, c.RecompressBytes = own.ShortenRetentionAfter, int64(own.RecompressPerPass)
 	c.MaxChunkSpan = max(c.MaxChunkSpan, 2*write.MaxChunkAge, 2*write.SmallChunkAge)
 	override(&c.ChunkTarget, write.TargetSize)
 	override(&c.BlockSize, write.BlockSize)

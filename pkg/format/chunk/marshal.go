@@ -17,6 +17,8 @@ const DefaultBlockSize = 256 << 10
 type Options struct {
 	// Encoding is the codec of the blocks and the symbols.
 	Encoding compress.Encoding
+	// Dense compresses the blocks that Marshal seals at the best level of the codec, which takes much longer.
+	Dense bool
 	// Version4 forces version 4 for chunks without metadata, which otherwise are of version 3.
 	Version4 bool
 	// BlockSize is the uncompressed size of a block if blocks have to be rebuilt; 0 is DefaultBlockSize.
@@ -70,7 +72,7 @@ func finished(c *Chunk, opts Options) ([]Block, []string, error) {
 		if c.Blocks[i].Entries == 0 {
 			continue
 		}
-		b, err := Seal(c.Blocks[i], opts.Encoding)
+		b, err := seal(c.Blocks[i], opts)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -175,7 +177,7 @@ func rebuild(blocks []Block, opts Options) ([]Block, []string, error) {
 	}
 	b.Cut()
 	for i, raw := range b.blocks {
-		sealed, err := Seal(raw, opts.Encoding)
+		sealed, err := seal(raw, opts)
 		if err != nil {
 			return nil, nil, fmt.Errorf("cannot rebuild chunk: %w", err)
 		}

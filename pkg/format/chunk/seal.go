@@ -18,6 +18,15 @@ var scratches = sync.Pool{New: func() any { return new(scratch) }}
 // timestamp, line and metadata are dropped. The result depends only on the block, and Seal may run in any goroutine. A
 // compressed block is returned unchanged if it has that encoding, and recompressed otherwise.
 func Seal(raw Block, enc compress.Encoding) (Block, error) {
+	return seal(raw, Options{Encoding: enc})
+}
+
+// seal is Seal with the encoding and the level of the options.
+func seal(raw Block, opts Options) (Block, error) {
+	enc, appendCompressed := opts.Encoding, opts.Encoding.AppendCompress
+	if opts.Dense {
+		appendCompressed = enc.AppendDense
+	}
 	if !raw.raw && raw.enc == enc {
 		return raw, nil
 	}
@@ -42,7 +51,7 @@ func Seal(raw Block, enc compress.Encoding) (Block, error) {
 		}
 	}
 	var err error
-	if s.compressed, err = enc.AppendCompress(s.compressed[:0], plain); err != nil {
+	if s.compressed, err = appendCompressed(s.compressed[:0], plain); err != nil {
 		return Block{}, fmt.Errorf("cannot seal block: %w", err)
 	}
 	// The exact size: a sealed block stays in memory until its chunk is flushed.
@@ -52,6 +61,11 @@ func Seal(raw Block, enc compress.Encoding) (Block, error) {
 	}
 	out.sum = crc32.Checksum(out.data, castagnoli)
 	return out, nil
+}
+
+// CanBeDenser reports whether the blocks of an opened chunk would be smaller with Options.Dense in their encoding.
+func (c *Chunk) CanBeDenser() bool {
+	return len(c.Blocks) > 0 && c.Encoding.CanBeDenser(c.Blocks[0].data)
 }
 
 // inOrder reports whether the entries in Buf are in the order of the columns.

@@ -14,13 +14,15 @@ import (
 // package is initialized, the decoders of streams are not pooled, and the pooled encoders write streams.
 var zstdDecoder, uncheckedZstdDecoder = newZstdDecoder(false), newZstdDecoder(true)
 
-var zstdWriters = sync.Pool{New: func() any {
-	e, err := zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithWindowSize(zstdWindow))
+var zstdWriters = sync.Pool{New: func() any { return newZstdWriter() }}
+
+func newZstdWriter(opts ...zstd.EOption) *zstdWriter {
+	e, err := zstd.NewWriter(nil, append(opts, zstd.WithEncoderConcurrency(1), zstd.WithWindowSize(zstdWindow))...)
 	if err != nil {
 		panic("BUG: zstd encoder options: " + err.Error())
 	}
 	return &zstdWriter{enc: e}
-}}
+}
 
 // zstdWindow covers a whole block, but for its last batch of entries, and bounds the history that an encoder keeps.
 const zstdWindow = 1 << 20
@@ -32,8 +34,8 @@ type zstdWriter struct {
 }
 
 // appendZstd appends one frame, whose header has the size of src.
-func appendZstd(dst, src []byte) ([]byte, error) {
-	w := zstdWriters.Get().(*zstdWriter)
+func appendZstd(writers *sync.Pool, dst, src []byte) ([]byte, error) {
+	w := writers.Get().(*zstdWriter)
 	w.out.buf = dst
 	w.enc.ResetContentSize(&w.out, int64(len(src)))
 	if _, err := w.enc.Write(src); err != nil {
@@ -43,7 +45,7 @@ func appendZstd(dst, src []byte) ([]byte, error) {
 		return dst, err
 	}
 	dst, w.out.buf = w.out.buf, nil
-	zstdWriters.Put(w)
+	writers.Put(w)
 	return dst, nil
 }
 

@@ -1,0 +1,137 @@
+package compactor
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/compress"
+)
+
+// When the small chunks of a day are merged, its chunks are also compressed at zstd's best level: they become dense. A
+// chunk is replaced in the same way as a group of small ones, so the same fencing applies, and chunks that a delete
+// request concerns are left to that request.
+//
+// The work of a pass is bounded by Config.RecompressBytes. A table that has work left is not marked as merged, so the
+// next pass goes on with it. That pass finds what is left from the chunks themselves.
+const (
+	// minRecompressed is the size below which the saved bytes are not worth the requests.
+	minRecompressed = 64 << 10
+	// maxRecompressed bounds the uncompressed size of a chunk, all of which is in memory while it is compressed.
+	maxRecompressed = 256 << 20
+	// minRecompressedRatio is the least ratio of compression at which the best level pays. Below it, lines consist
+	// largely of random IDs: the best level takes longest there, and saves least.
+	minRecompressedRatio = 4.5
+)
+
+// recompresses reports whether chunks are made dense. They are not if the store has a bound on its size: a replaced
+// chunk counts until it is removed, so retention would remove days that fit.
+func (c *Config) recompresses() bool {
+	return c.RecompressBytes > 0 && c.ChunkEncoding == compress.Zstd && c.MaxBytes == 0 && c.MaxDiskPercent == 0
+}
+
+// admit reports whether chunks are to be replaced by a dense one now, and takes their size from the budget of the pass.
+func (r *rewriter) admit(chunks ...sizedChunk) bool {
+	size, young := int64(0), false
+	for _, c := range chunks {
+		size += c.size
+		// Chunks of an old day are young during a backfill, whose pushes need the CPU more.
+		young = young || r.c.now().Sub(c.written).Abs() < r.c.cfg.Interval
+	}
+	if !r.c.cfg.recompresses() || size < minRecompressed {
+		return false
+	}
+	o := r.p.o
+	switch {
+	case young:
+		o.unfinished.Store(true)
+	case r.c.recompressed.Load() >= r.c.cfg.RecompressBytes:
+		// Only a table that makes progress waits for the next pass. Otherwise each pass would rewrite the index files
+		// of all old tables of a bucket.
+		if o.recompressed.Load() > 0 {
+			o.unfinished.Store(true)
+		}
+	default:
+		r.spend(size)
+		return true
+	}
+	return false
+}
+
+// spend counts bytes of chunks that are made dense.
+func (r *rewriter) spend(size int64) {
+	r.c.recompressed.Add(size)
+	r.p.o.recompressed.Add(size)
+}
+
+// recompressAll makes chunks of a stream dense. Those that are dense already were written after the chunks that an
+// earlier pass has left, and before those that arrived late. So it works from both ends until it meets one.
+func (r *rewriter) recompressAll(ctx context.Context, id streamID, chunks []sizedChunk) error {
+	chunks = slices.DeleteFunc(chunks, func(c sizedChunk) bool { return c.size < minRecompressed })
+	slices.SortStableFunc(chunks, func(a, b sizedChunk) int { return a.written.Compare(b.written) })
+	for range 2 {
+		for done := false; !done && len(chunks) > 0; chunks = chunks[1:] {
+			if !r.admit(chunks[0]) {
+				continue
+			}
+			var err error
+			if done, err = r.recompress(ctx, id, chunks[0]); err != nil {
+				return err
+			}
+		}
+		slices.Reverse(chunks)
+	}
+	return nil
+}
+
+// recompress replaces an admitted chunk by a dense one. done is set if it is dense already, has another encoding, or
+// is not worth it: then the same is likely of its neighbours.
+func (r *rewriter) recompress(ctx context.Context, id streamID, old sizedChunk) (done bool, err error) {
+	c, err := r.open(ctx, old.name)
+	if c == nil || !c.CanBeDenser() || !worthDense(c) {
+		r.spend(-old.size)
+		return c != nil, err
+	}
+	release, err := r.encoder(ctx, true)
+	if err != nil {
+		return false, err
+	}
+	defer release()
+	b, err := chunk.Merge(chunk.MergeOptions{BlockSize: r.c.cfg.BlockSize}, c)
+	if err != nil {
+		return false, fmt.Errorf("cannot compress chunk %s again: %w", old.name.Key(), err)
+	}
+	opts := chunk.Options{Encoding: compress.Zstd, Dense: true, Version4: c.Version >= chunk.Version4}
+	if err := r.put(ctx, id, c, b, opts, release); err != nil {
+		return false, err
+	}
+	r.remove(old.name, reasonMerge)
+	return false, nil
+}
+
+// worthDense reports whether the best level pays for chunks.
+func worthDense(chunks ...*chunk.Chunk) bool {
+	plain, stored := 0, 0
+	for _, c := range chunks {
+		for i := range c.Blocks {
+			plain, stored = plain+c.Blocks[i].Size, stored+c.Blocks[i].Bytes()
+		}
+	}
+	return plain <= maxRecompressed && float64(plain) >= minRecompressedRatio*float64(stored)
+}
+
+// encoder waits until a worker may decompress and encode chunks. release may be called more than once.
+func (r *rewriter) encoder(ctx context.Context, dense bool) (release func(), err error) {
+	slots := r.encoders
+	if dense {
+		slots = r.denseEncoders
+	}
+	select {
+	case slots <- struct{}{}:
+		return sync.OnceFunc(func() { <-slots }), nil
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+}
