@@ -179,6 +179,7 @@ func (a *App) newIngester() error {
 	deps.Replaced = a.isChunkKeyTaken
 	if a.set.Clustered {
 		deps.IsSecondary = a.isSecondaryReplica
+		deps.Leaving = a.announceFlush
 	}
 	var err error
 	a.ingester, err = ingester.New(a.set.Ingester, deps)

@@ -91,6 +91,7 @@ func (a *App) recentLogs() logql.Queryable {
 func (a *App) serveMembers() {
 	a.rpcServer.HandlePush(a.ingester.Push)
 	a.rpcServer.HandleTransfer(a.ingester.TransferIn)
+	callCloseChunks.Serve(a.rpcServer, a.closeChunks)
 	// Memory is read first: chunks that are flushed meanwhile are then in the local index.
 	a.rpcServer.HandleSource(rpc.UploadingSource{
 		Queryable: fanout.Union(a.ingester, a.store.Over(a.shipper.Own())),

@@ -112,6 +112,8 @@ func (i *Ingester) delaysFlush(p *memChunk) bool {
 	switch p.reason {
 	case reasonFull, reasonIdle, reasonAge, reasonSynced, reasonLate:
 		return i.isSecondaryReplica(p.stream)
+	case reasonPeer:
+		return i.State() == Running
 	}
 	return false
 }

@@ -51,7 +51,8 @@
 // # Several members
 //
 // The bounds of blocks and chunks depend only on the entries (chunk_bounds.go). So the replicas of a stream write
-// identical objects. The first replica stores a chunk; the others delay their flush, and then find it stored.
+// identical objects. The first replica stores a chunk; the others delay their flush, and then find it stored. When a member
+// shuts down, its peers close their chunks where it closes its own (leave.go).
 //
 // The first replica also builds the skip index of each block when it is sealed (skipindex_build.go). The others do that
 // only if they have to store the chunk themselves.

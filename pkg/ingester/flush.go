@@ -57,6 +57,7 @@ const (
 	reasonMemory flushReason = "memory"
 	reasonWAL    flushReason = "wal"
 	reasonLate   flushReason = "late"
+	reasonPeer   flushReason = "peer_shutdown"
 )
 
 // The index rows of chunks are written in batches: each call waits for the disk, and a row among thousands costs a

@@ -58,6 +58,8 @@ type Deps struct {
 	Answering func(ctx context.Context) (_ context.Context, done func())
 	// Transfer receives what could not be flushed at shutdown; nil: it stays in the log.
 	Transfer Transfer
+	// Leaving is called before the flush at shutdown, when no more pushes are accepted. It may be nil.
+	Leaving func()
 	// IsSecondary reports whether another member is the first replica of a stream, which builds its skip indexes and
 	// stores its chunks; nil: none is. It is called for each block and chunk, and the result may change.
 	IsSecondary func(tenant string, hash uint64) bool
@@ -114,6 +116,7 @@ type Ingester struct {
 	changes     *dataversion.WriteCounters
 	answering   func(context.Context) (context.Context, func())
 	transfer    Transfer
+	leaving     func()
 	isSecondary func(tenant string, hash uint64) bool
 	replaced    func(tenant, contentKey string) bool
 	budget      *diskbudget.Budget
@@ -176,7 +179,8 @@ func New(cfg Config, deps Deps) (*Ingester, error) {
 	i := &Ingester{
 		cfg: cfg.withDefaults(deps.IsSecondary != nil), store: deps.Store, skipIndexes: deps.SkipIndexes, limits: deps.Limits, periods: deps.Periods, local: deps.LocalStreams,
 		changes: deps.Changes, answering: deps.Answering, transfer: deps.Transfer, isSecondary: deps.IsSecondary, replaced: deps.Replaced,
-		budget: deps.Disk, logsLost: deps.LogsLost,
+		leaving: deps.Leaving,
+		budget:  deps.Disk, logsLost: deps.LogsLost,
 		log: deps.Log, streams: newStreamMap(), seals: newQueue[sealJob](), flushes: newFlushQueue(),
 		rows: make(chan *memChunk, 1024), memorySignal: make(chan struct{}, 1), walSignal: make(chan struct{}, 1),
 	}
@@ -321,6 +325,9 @@ func (i *Ingester) flushBeforeStop() error {
 		defer done()
 	}
 	begin := time.Now()
+	if i.leaving != nil {
+		i.leaving()
+	}
 	if err := i.FlushWait(ctx); err != nil {
 		left := i.flushes.outstanding.Load()
 		if i.data == nil && i.transfer == nil {
