@@ -74,7 +74,7 @@ func (a *App) mergeHelpers() []bundler.Helper {
 	return helpers
 }
 
-// somePeerAway reports whether a member does not answer in time.
+// somePeerAway reports whether a member is unhealthy in the ring.
 func (a *App) somePeerAway() bool {
-	return len(a.members.List(cluster.Quick)) < len(a.members.List(cluster.Everybody))
+	return len(a.members.List(cluster.Living)) < len(a.members.List(cluster.Everybody))
 }

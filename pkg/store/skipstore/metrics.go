@@ -13,6 +13,7 @@ type metrics struct {
 	bundleBytes    prometheus.Counter
 	bundlesFailed  prometheus.Counter
 	notKept        prometheus.Counter
+	dropped        prometheus.Counter
 }
 
 func newMetrics(r prometheus.Registerer) *metrics {
@@ -26,5 +27,9 @@ func newMetrics(r prometheus.Registerer) *metrics {
 		bundleBytes:    f.NewCounter(prometheus.CounterOpts{Name: "logstore_store_skipindex_bundle_bytes_total", Help: "Total number of bytes read from bundles of skip indexes."}),
 		bundlesFailed:  f.NewCounter(prometheus.CounterOpts{Name: "logstore_store_skipindex_bundle_failures_total", Help: "Total number of bundles of skip indexes that were corrupt or unreadable; queries read the chunks instead."}),
 		notKept:        f.NewCounter(prometheus.CounterOpts{Name: "logstore_store_skipindex_cache_failures_total", Help: "Total number of skip indexes that could not be cached on the local disk; the next query reads them again."}),
+		dropped: f.NewCounter(prometheus.CounterOpts{
+			Name: "logstore_store_skipindex_dropped_total",
+			Help: "Total number of skip indexes that were not kept after a failed upload; the compactor builds them again.",
+		}),
 	}
 }

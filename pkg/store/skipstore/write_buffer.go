@@ -45,13 +45,13 @@ const (
 
 func newWriteBuffer() *writeBuffer { return &writeBuffer{turn: make(chan struct{}, 1)} }
 
-// add adds a skip index, unless the buffer would exceed limit bytes.
-func (f *writeBuffer) add(g bundleGroup, ref model.ChunkRef, data []byte, limit int) {
+// add adds a skip index, and reports false if the buffer would then exceed limit bytes.
+func (f *writeBuffer) add(g bundleGroup, ref model.ChunkRef, data []byte, limit int) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	more := len(data) - len(f.groups[g][ref])
 	if f.bytes+more > limit {
-		return
+		return false
 	}
 	if f.groups == nil {
 		f.groups = map[bundleGroup]map[model.ChunkRef][]byte{}
@@ -61,15 +61,19 @@ func (f *writeBuffer) add(g bundleGroup, ref model.ChunkRef, data []byte, limit 
 	}
 	f.bytes += more
 	f.groups[g][ref] = data
+	return true
 }
 
-// retain adds the skip indexes of some groups again after a failed upload.
-func (f *writeBuffer) retain(failed []bundleGroup, groups map[bundleGroup]map[model.ChunkRef][]byte) {
+// retain adds the skip indexes of some groups again after a failed upload, and returns how many did not fit.
+func (f *writeBuffer) retain(failed []bundleGroup, groups map[bundleGroup]map[model.ChunkRef][]byte) (dropped int) {
 	for _, g := range failed {
 		for ref, data := range groups[g] {
-			f.add(g, ref, data, maxRetained)
+			if !f.add(g, ref, data, maxRetained) {
+				dropped++
+			}
 		}
 	}
+	return dropped
 }
 
 // full reports whether the buffer must be uploaded.
@@ -127,7 +131,7 @@ func (s *Store) uploadBuffer(ctx context.Context, due func() bool) error {
 		writers.Go(func() error {
 			err := put()
 			if err != nil {
-				s.buffer.retain(of, groups)
+				s.metrics.dropped.Add(float64(s.buffer.retain(of, groups)))
 			}
 			return err
 		})

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus/testutil"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
@@ -147,5 +148,6 @@ func TestFreshSkipIndexesAreBounded(t *testing.T) {
 		require.Equal(t, ill, err != nil)
 		require.LessOrEqual(t, r.store.buffer.bytes, maxRetained)
 		require.Equal(t, ill, r.store.buffer.bytes > 0)
+		require.Equal(t, ill, testutil.ToFloat64(r.store.metrics.dropped) > 0)
 	}
 }
