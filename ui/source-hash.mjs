@@ -5,7 +5,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 
 export function sourceFiles(root) {
-  const found = ['index.html', 'package.json', 'package-lock.json', 'vite.config.ts'];
+  const found = ['index.html', 'lean-font.mjs', 'package.json', 'package-lock.json', 'vite.config.ts'];
   for (const e of readdirSync(join(root, 'src'), { recursive: true, withFileTypes: true })) {
     if (e.isFile()) found.push(join(e.parentPath ?? e.path, e.name).slice(join(root, '/').length));
   }

@@ -1,5 +1,6 @@
 import preact from '@preact/preset-vite';
 import { defineConfig, type Plugin } from 'vite';
+import leanFont from './lean-font.mjs';
 import sourceHash from './source-hash.mjs';
 
 // Links to queries are opened the most: their page loads beside the first script, not after it.
@@ -9,7 +10,7 @@ const early: Plugin = { name: 'early', transformIndexHtml: { order: 'post', hand
 // changes no file; the server answers with an ETag instead.
 export default defineConfig({
   base: './',
-  plugins: [preact(), sourceHash(), early],
+  plugins: [preact(), leanFont(), sourceHash(), early],
   build: {
     outDir: '../pkg/api/ui/dist',
     emptyOutDir: true,

@@ -13,7 +13,7 @@ export async function look(page, name) {
   await page.evaluate(`window.axe || (() => { ${axe} })(); 0`);
   for (const [width, height] of [[1440, 900], [390, 844]]) {
     await page.setViewportSize({ width, height });
-    for (const colorScheme of width > 760 ? ['light', 'dark'] : ['light']) {
+    for (const colorScheme of width > 760 || process.env.SHOTS ? ['light', 'dark'] : ['light']) {
       await page.emulateMedia({ colorScheme });
       await page.waitForFunction((t) => document.documentElement.dataset.theme === t, colorScheme);
       // The colours have changed when their transitions have ended.
@@ -27,5 +27,6 @@ export async function look(page, name) {
     if (over > 0) found.push(`${name} is ${over} pixels too wide at ${width}`);
   }
   await page.setViewportSize({ width: 1440, height: 900 });
+  await page.emulateMedia({ colorScheme: 'light' });
   return found;
 }

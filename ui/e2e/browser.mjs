@@ -1,13 +1,20 @@
-// What tests of the page share: one browser, the store at UI_URL and ways to fill it. CHROMIUM is the browser. SHOTS,
+// What tests of the page share: one browser, the store at UI_URL and ways to fill it. CHROMIUM is the browser, unless FIREFOX names one. SHOTS,
 // if set, is a folder for screenshots. UI_DIST, if set, has the page's files, instead of those that are in the store's
 // binary.
 import assert from 'node:assert/strict';
 import { after } from 'node:test';
-import { chromium } from 'playwright-core';
+import { chromium, firefox } from 'playwright-core';
 
 export const store = process.env.UI_URL;
 const flags = ['--no-sandbox', '--disable-gpu', '--disable-quic', '--no-first-run', '--disable-background-networking', '--disable-component-update', '--disable-sync'];
-const browser = await chromium.launch({ executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium', args: flags });
+export const isFirefox = !!process.env.FIREFOX;
+// This channel drives a Firefox of the system by WebDriver BiDi.
+const browser = isFirefox ? await firefox.launch({ channel: 'moz-firefox', executablePath: process.env.FIREFOX }) : await chromium.launch({ executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium', args: flags });
+if (isFirefox) {
+  // Playwright sets the colour scheme of each context by a command that Firefox ESR does not have. No test needs it there.
+  const session = browser._connection.toImpl(browser)._browserSession, send = session.send.bind(session);
+  session.send = (method, params) => (method === 'emulation.setMediaFeaturesOverride' ? Promise.resolve({}) : send(method, params));
+}
 const faults = [];
 
 after(async () => {
@@ -22,7 +29,7 @@ export async function newPage(options = {}) {
     await context.route(`${store}/ui/**`, (r) => r.fulfill({ path: `${process.env.UI_DIST}/${new URL(r.request().url()).pathname.replace(/^\/ui\//, '') || 'index.html'}` }));
   }
   const page = await context.newPage();
-  page.setDefaultTimeout(60000);
+  page.setDefaultTimeout(Number(process.env.UI_TIMEOUT_MS ?? 60000));
   page.on('pageerror', (e) => faults.push(e.message));
   return page;
 }

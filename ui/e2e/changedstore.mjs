@@ -35,9 +35,9 @@ export function rows(from) {
   const at = (s) => String(BigInt(Math.round(from + s * 1e3)) * 1000000n);
   const course = (before, after) => Array.from({ length: 72 }, (_, i) => (i < 36 ? before : after) * (10 + (i * 7) % 3));
   return [
-    { kind: 'value', service: 'auth', name: 'source', value: 'db', now: 0.98, other: 0.1, since: at(0), course: course(1, 10), logql: '{service_name="auth"} | logfmt | source="db"' },
+    { kind: 'value', service: 'auth', name: 'source', value: 'db', now: 0.98, other: 0.1, lines: 980, other_lines: 100, since: at(0), course: course(1, 10), logql: '{service_name="auth"} | logfmt | source="db"' },
     { kind: 'number', service: 'auth', name: 'took', value: '', now: 0.87, other: 0.061, since: at(0), course: course(1, 9), spread: [0, 0.1, 0.9], other_spread: [0.9, 0.1, 0], with: ['source=db'], logql: 'quantile_over_time(0.95, {service_name="auth"} | logfmt | unwrap duration(took) [5m]) by ()' },
-    { kind: 'pattern', service: 'pricing', name: '', value: 'call to <_> failed: context deadline exceeded', level: 'error', now: 0.17, other: 0, since: at(432), course: course(0, 3), logql: '{service_name="pricing"} |> "<_>deadline exceeded<_>"' },
+    { kind: 'pattern', service: 'pricing', name: '', value: 'call to <_> failed: context deadline exceeded', level: 'error', now: 0.17, other: 0, lines: 170, since: at(432), course: course(0, 3), logql: '{service_name="pricing"} |> "<_>deadline exceeded<_>"' },
     { kind: 'pattern', service: 'auth', name: '', value: 'cache disabled, unknown key cache.adress in config', level: 'warn', now: 0.0004, other: 0, lines: 1, since: at(2), course: course(0, 0).with(36, 1), logql: '{service_name="auth"} |= "cache disabled"' },
   ];
 }

@@ -29,6 +29,20 @@ test('who has named no tenant is asked for it, and may name several', async () =
   await page.context().close();
 });
 
+test('a link brings its tenant, for its tab alone', async () => {
+  const page = await newPage();
+  await open(page, find('{app="lamp"}'));
+  await page.getByRole('button', { name: 'red' }).click();
+  await page.locator('.row code').getByText('a red light').waitFor();
+  assert.match(page.url(), /tenant=red/);
+  const tab = await page.context().newPage();
+  await tab.goto(page.url().replace('tenant=red', 'tenant=blue'));
+  await tab.locator('.row code').getByText('a blue light').waitFor();
+  await open(page, find('{app="lamp"}'));
+  await page.locator('.row code').getByText('a red light').waitFor();
+  await page.context().close();
+});
+
 test('pages of the process need no tenant', async () => {
   const page = await newPage();
   await open(page, 'explore');

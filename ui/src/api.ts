@@ -18,9 +18,17 @@ export class LokiError extends Error {
 export const tenantWanted = 'logstore-tenant-wanted';
 
 const tenantKey = 'logstore.tenant';
+// Each tab has its own tenant, so that a colleague's link changes no other tab. A new tab has the one chosen last.
 export const tenant = {
-  get: () => localStorage.getItem(tenantKey) ?? '',
-  set: (id: string) => (id ? localStorage.setItem(tenantKey, id) : localStorage.removeItem(tenantKey)),
+  get: () => sessionStorage.getItem(tenantKey) ?? localStorage.getItem(tenantKey) ?? '',
+  set: (id: string) => { sessionStorage.setItem(tenantKey, id); localStorage.setItem(tenantKey, id); },
+  // adopt takes the tenant of an address for this tab, and returns whether it is another one.
+  adopt: (id: string | null) => {
+    if (!id || !/^[!-~]+$/.test(id)) return false;
+    const other = id !== tenant.get();
+    sessionStorage.setItem(tenantKey, id);
+    return other;
+  },
 };
 
 export type Params = Record<string, string | number | string[] | undefined>;
@@ -38,7 +46,9 @@ export function url(path: string, params: Params = {}): string {
 export async function request(path: string, params: Params = {}, init: RequestInit = {}): Promise<Response> {
   const headers = new Headers(init.headers);
   if (tenant.get()) headers.set('X-Scope-OrgID', tenant.get());
-  const res = await fetch(url(path, params), { ...init, headers });
+  const res = await fetch(url(path, params), { ...init, headers }).catch((e) => {
+    throw init.signal?.aborted ? e : new Error('The store does not answer.');
+  });
   if (!res.ok) {
     const text = (await res.text()).trim();
     let message = text || res.statusText;

@@ -1,7 +1,6 @@
 import type { ComponentType } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { json, tenant } from './api';
-import { ChangedPanel } from './changed/changed';
 import { Help, helpWanted } from './explore/editor/help';
 import { useKeys } from './explore/keys';
 import { HomePage } from './home/home';
@@ -77,7 +76,6 @@ export function App() {
         <button onClick={turn} title={`Colours: ${theme || 'as the system'}`} aria-label={`Colours: ${theme || 'as the system'}`}><Icon name="sun-moon" /></button>
       </nav>
       {wanted ? <main class="scroll"><TenantForm close={tenant.get() ? () => setWanted(false) : undefined} /></main> : <Current place={place} key={page} />}
-      {!wanted && <ChangedPanel place={place} />}
       <AlertPanel />
       {helps && <div class="logs over"><Help query={place.params.get('q') ?? ''} run={(q) => { setHelps(false); go('explore', { q }); }} close={() => setHelps(false)} /></div>}
     </>

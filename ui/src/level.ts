@@ -1,5 +1,6 @@
 // Levels of lines. Their colours have their names in tokens.css.
 import type { Entry, Labels } from './api';
+import { isServerError } from './explore/fields/access';
 
 export const levels = ['critical', 'error', 'warn', 'info', 'debug', 'trace', 'unknown'] as const;
 export type Level = (typeof levels)[number];
@@ -15,5 +16,5 @@ export const levelOfLabels = (l: Labels): Level => toLevel(l.detected_level || l
 
 export const levelOf = (e: Entry): Level => {
   const m = { ...e.labels, ...e.meta.parsed, ...e.meta.structuredMetadata };
-  return levelOfLabels(m);
+  return isServerError(e) ? 'error' : levelOfLabels(m);
 };

@@ -3,7 +3,12 @@
 import { parser, Identifier, LogExpr, LogQL, LogRangeExpr, Matcher, MetricExpr, PipelineExpr, Selector } from '@grafana/lezer-logql';
 import type { SyntaxNode, Tree } from '@lezer/common';
 
-export const parse = (text: string): Tree => parser.parse(text);
+// The grammar lacks approx_count_distinct(field, range). It has the shape of quantile_over_time(number, range), which
+// takes its place with the same length, so that all positions stay.
+const distinct = /\bapprox_count_distinct\s*\(\s*\w+\s*,/g;
+export const forGrammar = (text: string) => text.replace(distinct, (call) => 'quantile_over_time(0,'.padEnd(call.length));
+
+export const parse = (text: string): Tree => parser.parse(forGrammar(text));
 
 function find(tree: Tree, type: number): SyntaxNode | null {
   let found: SyntaxNode | null = null;
@@ -35,8 +40,8 @@ export function logPart(text: string): string | null {
 // quote writes a string of LogQL, without escapes where that is possible.
 export const quote = (value: string) => (/["\\]/.test(value) && !/[`\x00-\x1f\x7f]/.test(value) ? `\`${value}\`` : JSON.stringify(value.replace(/\p{Surrogate}/gu, '\ufffd')));
 
-// addMatcher puts name op "value" into every selector of the query. A matcher for one value takes the place of others for the
-// same name, which the value satisfies anyway.
+// addMatcher puts name op "value" into every selector of the query. A matcher that says which values are wanted takes the place
+// of others for the same name.
 export function addMatcher(text: string, name: string, op: string, value: string): string {
   const at: SyntaxNode[] = [];
   parse(text).iterate({ enter: (n) => { if (n.type.id === Selector) at.push(n.node); } });
@@ -47,7 +52,7 @@ export function addMatcher(text: string, name: string, op: string, value: string
     n.cursor().iterate((m) => {
       if (m.type.id !== Matcher) return;
       const own = m.node.getChild(Identifier);
-      const same = op === '=' && own && text.slice(own.from, own.to) === name;
+      const same = op[0] === '=' && own && text.slice(own.from, own.to) === name;
       all.push(same ? matcher : text.slice(m.from, m.to));
     });
     text = `${text.slice(0, n.from)}{${[...new Set([...all, matcher])].join(', ')}}${text.slice(n.to)}`;
@@ -75,12 +80,5 @@ export function firstError(text: string): { from: number; to: number } | null {
   return found;
 }
 
-// isWords tells whether a text is no LogQL, but words to search for.
-export const isWords = (text: string) => text.trim() !== '' && !/[{}()[\]|=!<>`]/.test(text) && !/^[\d\s.+*/-]+$/.test(text);
-
-// searchWords makes the query for lines that have all words, in any case; words in quotation marks stay together.
-export function searchWords(text: string, label: string): string {
-  const words = text.match(/"[^"]*"|[^\s"]+/g) ?? [];
-  const stages = words.map((w) => w.replaceAll('"', '')).filter((w) => w).map((w) => ` |~ ${quote('(?i)' + w.replace(/[\\^$.*+?]/g, '\\$&'))}`);
-  return `{${label}=~".+"}${stages.join('')}`;
-}
+// escapeRegExp writes a text as a regular expression that matches just this text.
+export const escapeRegExp = (text: string) => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');

@@ -1,9 +1,11 @@
 import { options, render } from 'preact';
 import './tokens.css';
 import './page.css';
+import { tenant } from './api';
 import { App } from './app';
 import { applyTheme, loadSettings } from './store';
 import { shown } from './text';
+import { place } from './url';
 
 // Every text of every page passes here. A node without a type is a text, and its props are that text.
 const before = options.vnode;
@@ -13,5 +15,6 @@ options.vnode = (node) => {
   before?.(node);
 };
 
+tenant.adopt(place().params.get('tenant'));
 applyTheme(loadSettings().theme); // before anything is painted
 render(<App />, document.getElementById('app')!);

@@ -1,7 +1,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import { json, tenant, tenantWanted } from './api';
 import { parts } from './operate/parts';
-import { place } from './url';
+import { address, place } from './url';
 
 // askTenant opens the form.
 export const askTenant = () => dispatchEvent(new CustomEvent(tenantWanted, { detail: true }));
@@ -18,7 +18,12 @@ export function useTenantWanted() {
   return { wanted, set };
 }
 
-const choose = (ids: string) => { tenant.set(ids.split('|').map((id) => id.trim()).filter((id) => id).join('|')); location.reload(); };
+function choose(ids: string) {
+  tenant.set(ids.split('|').map((id) => id.trim()).filter((id) => id).join('|'));
+  const { page, params } = place();
+  history.replaceState(null, '', address(page, { ...Object.fromEntries(params), tenant: tenant.get() }));
+  location.reload();
+}
 
 // TenantForm asks for the tenant, and says what that is. Those that the store names are there to be clicked.
 export function TenantForm({ close }: { close?: () => void }) {

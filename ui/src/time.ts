@@ -46,6 +46,9 @@ const steps = [0.001, 0.01, 0.1, 1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 18
 // niceStep returns a step in milliseconds that gives at most so many points.
 export const niceStep = (spanMs: number, points: number): number => steps.find((s) => spanMs / s <= points) ?? steps[steps.length - 1];
 
+// never tells whether a time of the API is the zero time, with which it says that something has not happened yet.
+export const never = (time: string) => time === '' || time.startsWith('0001');
+
 export function ago(when: string | number, now = Date.now()): string {
   const s = Math.max(0, (now - (typeof when === 'number' ? when : Date.parse(when))) / 1e3);
   if (!Number.isFinite(s)) return '';

@@ -1,16 +1,18 @@
 // The address says all that is on the screen, so that it can be shared and reloaded: #/page?key=value.
 import { useEffect, useState } from 'preact/hooks';
+import { tenant } from './api';
+import { newState, visit, type Visit } from './visit';
 
-export interface Place { page: string; params: URLSearchParams }
+export interface Place { page: string; params: URLSearchParams; visit: Visit }
 
 export function place(): Place {
   const [page, query] = location.hash.replace(/^#\/?/, '').split('?', 2);
-  return { page: page || 'services', params: new URLSearchParams(query ?? '') };
+  return { page: page || 'services', params: new URLSearchParams(query ?? ''), visit: visit() };
 }
 
 export const address = (page: string, params: Record<string, string>) => {
   const q = new URLSearchParams();
-  for (const [k, v] of Object.entries(params)) if (v !== '') q.set(k, v);
+  for (const [k, v] of Object.entries({ ...params, tenant: params.tenant ?? tenant.get() })) if (v !== '') q.set(k, v);
   const text = q.toString();
   return `#/${page}${text ? '?' + text : ''}`;
 };
@@ -18,14 +20,15 @@ export const address = (page: string, params: Record<string, string>) => {
 export function go(page: string, params: Record<string, string> = {}, replace = false) {
   const a = address(page, params);
   if (a === location.hash) return;
-  if (replace) history.replaceState(null, '', a); else history.pushState(null, '', a);
+  if (replace) history.replaceState(history.state, '', a); else history.pushState(newState(), '', a);
   dispatchEvent(new HashChangeEvent('hashchange'));
 }
 
 export function usePlace(): Place {
   const [p, set] = useState(place);
   useEffect(() => {
-    const on = () => set(place());
+    // All that is on the screen belongs to one tenant.
+    const on = () => { const next = place(); if (tenant.adopt(next.params.get('tenant'))) location.reload(); else set(next); };
     addEventListener('hashchange', on);
     addEventListener('popstate', on);
     return () => { removeEventListener('hashchange', on); removeEventListener('popstate', on); };

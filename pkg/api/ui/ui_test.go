@@ -18,7 +18,7 @@ const source = "../../../ui"
 
 // TestBuiltFromSource checks that the built files are those of the current source. The error has the command that builds them.
 func TestBuiltFromSource(t *testing.T) {
-	names := []string{"index.html", "package.json", "package-lock.json", "vite.config.ts"}
+	names := []string{"index.html", "lean-font.mjs", "package.json", "package-lock.json", "vite.config.ts"}
 	err := filepath.WalkDir(filepath.Join(source, "src"), func(path string, d fs.DirEntry, err error) error {
 		if err == nil && !d.IsDir() {
 			rel, _ := filepath.Rel(source, path)

@@ -41,7 +41,7 @@ test('durations have units, and services stand below the one that waits', () => 
 test('the lines like one, and the first of them with what all services said before it', async () => {
   await look();
   await row('deadline exceeded').first().click();
-  await line.getByText(/40 since \d\d:\d\d:\d\d, none before/).waitFor();
+  await line.getByText(/40 since \d\d:\d\d:\d\d, none in the 24 hours before/).waitFor();
   assert.equal(await page.locator('.row').first().isVisible(), true, 'the list stays');
   await shot(page, 'line');
   await line.getByRole('button', { name: 'First one' }).click();
@@ -56,7 +56,7 @@ test('a request on one time axis, and a number of it drawn over all the time', a
   await row('deadline').click();
   await page.keyboard.press('t');
   await page.locator('.trace li', { hasText: 'lookup done' }).waitFor();
-  assert.equal(await written(), `{service_name=~".+"} |= "${trace}"`);
+  assert.equal(await written(), `{service_name=~".+"} | regexp "(?P<in_text>${trace})" | in_text!="" or trace_id="${trace}" or traceID="${trace}" | drop in_text`);
   assert.match(await page.locator('.trace header').textContent(), /10 lines of 3 services in 1.01 s/);
   await page.getByText(/longest part was spent in auth: 1 line, 800 ms/).waitFor();
   await shot(page, 'trace');

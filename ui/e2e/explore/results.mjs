@@ -31,8 +31,8 @@ test('a chart says what it shows, and in which unit', () => {
 test('a rise of errors is found, and noise is none', () => {
   const bars = (counts) => counts.map((error, i) => ({ start: i, end: i + 1, counts: { error } }));
   const found = rise(bars([...Array(30).fill(3), 5, 9, 20, 40, ...Array(20).fill(60)]));
-  assert.ok(found[0] >= 27 && found[0] <= 32 && found[1] >= 34 && found[1] <= 38, String(found));
-  assert.deepEqual(rise(bars([...Array(80).fill(0), ...Array(40).fill(1)])), [73, 90], 'a steady one is no noise');
+  assert.ok(found.start >= 27 && found.start <= 32 && found.end >= 34 && found.end <= 38, JSON.stringify(found));
+  assert.deepEqual(rise(bars([...Array(80).fill(0), ...Array(40).fill(1)])), { start: 73, end: 90, onset: 80 }, 'a steady one is no noise');
   for (const none of [Array(60).fill(40), [...Array(30).fill(40), ...Array(30).fill(60)], [...Array(30).fill(0), 90, ...Array(29).fill(0)], Array(60).fill(0)]) assert.equal(rise(bars(none)), null);
   assert.deepEqual([[5, 0], [0, 0], [70, 10], [104, 100], [39, 100]].map(([a, b]) => change(a, b).text), ['new', '–', '7×', '+4 %', '−61 %']);
 });

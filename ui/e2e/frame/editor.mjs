@@ -38,7 +38,7 @@ test('words are offered as a search, and as the kinds of lines that have them', 
   await type('line of');
   await list().getByText('Lines with all words').waitFor();
   await list().getByText('a line of apples').click();
-  assert.match(await text(), /\|= "a line of apples"$/);
+  assert.match(await text(), /\|> "a line of apples"$/);
 });
 
 test('Tab takes the first completion, Enter one that was chosen', async () => {

@@ -45,7 +45,7 @@ test('patterns say which service wrote them, and what is new', async () => {
   assert.deepEqual(await page.locator('.pat tbody tr').evaluateAll((all) => all.map((r) => [0, 1, 2, 4, 5].map((i) => r.cells[i].textContent).join(' '))), ['error pattern-b the disk is full 1 new', 'info pattern-a order … is taken 1 ±0 %']);
   await page.getByText('the disk is full').click();
   await page.getByText('1 line in').waitFor();
-  assert.equal(await page.locator('.cm-content').textContent(), '{app=~"pattern-.+", service_name="pattern-b"} |= "the disk is full"');
+  assert.equal(await page.locator('.cm-content').textContent(), '{app=~"pattern-.+", service_name="pattern-b"} |> "<_>msg=\\"the disk is full\\""');
 });
 
 test('a click on a pattern finds its lines', async () => {

@@ -11,18 +11,19 @@ const panel = page.getByRole('region', { name: 'What changed?' });
 const show = async () => { await page.goto('about:blank'); await page.goto(`${said.url}/ui/#/explore?${new URLSearchParams({ q: '{app="x"}', changed: `${from}-${from + hour}` })}`); };
 const what = () => panel.locator('tbody .what code').allTextContents();
 
-test('rows come while the store reads, and are in order at the end', async () => {
+test('rows come while the store reads, and keep its order', async () => {
   const all = rows(from);
   let goOn;
-  said.lines = [...all.slice(0, 3), { read: 12400, of: 49818 }, new Promise((done) => { goOn = done; }), all[3], { read: 49818, of: 49818, left_out: ['client'] }];
+  said.lines = [...all.slice(0, 3), { read: 12400, of: 49818 }, new Promise((done) => { goOn = done; }), all[3], { read: 49818, of: 49818, left_out: ['client'], warnings: ['a member is missing'] }];
   await show();
   await panel.getByText('12,400 of 49,818 lines compared').waitFor();
   assert.deepEqual(await what(), ['source db', 'took', 'call to … failed: context deadline exceeded']);
   goOn();
   await panel.getByText(/^All 49,818 lines from \d\d:00 to \d\d:00, compared with/).waitFor();
-  assert.deepEqual(await what(), ['cache disabled, unknown key cache.adress in config', 'call to … failed: context deadline exceeded', 'source db', 'took']);
+  assert.deepEqual(await what(), ['source db', 'took', 'call to … failed: context deadline exceeded', 'cache disabled, unknown key cache.adress in config']);
   const cells = await panel.locator('tbody tr').evaluateAll((all) => all.map((r) => `${r.cells[5].textContent}, ${r.cells[6].textContent}`));
-  assert.deepEqual(cells, ['1 line, new', '17 %, new', '98 %, 10 %', '870 ms, 61 ms']);
+  assert.deepEqual(cells, ['980, 100', '870 ms, 61 ms', '170, new', '1 line, new']);
+  await panel.getByRole('status').getByText('a member is missing').waitFor();
   assert.deepEqual([said.asked.query, said.asked.start, said.asked.end, said.asked.other_start, said.asked.other_end], ['{app="x"}', ...[from, from + hour, from - hour, from].map((t) => `${t}000000`)]);
   assert.deepEqual(await look(page, 'changed'), []);
 });
@@ -91,7 +92,7 @@ test('a store that cannot compare times says so', async () => {
   await page.route('**/logstore/api/v1/changed*', (r) => r.fulfill({ status: 404, body: 'not found' }));
   await show();
   await panel.getByRole('heading', { name: 'This store cannot compare times' }).waitFor();
-  await panel.getByRole('button', { name: 'Close' }).click();
+  await page.getByRole('tab', { name: 'Lines' }).click();
   await panel.waitFor({ state: 'detached' });
   await open(page, 'services');
 });

@@ -6,7 +6,7 @@ import { look } from '../axe.mjs';
 import { find, nano, newPage, open, push, store } from '../browser.mjs';
 import { source } from '../source.mjs';
 
-const { command, firings, grafanaPanel, numberOf, ruleExpr, threshold, union } = await source('saved/export.ts');
+const { command, grafanaPanel, numberOf, threshold, union } = await source('saved/export.ts');
 const page = await newPage();
 const query = '{app="saved"} |= "it\'s late"';
 
@@ -18,8 +18,6 @@ before(async () => {
 test('a query becomes a number, a command and a panel', () => {
   assert.equal(numberOf('{a="b"} |= "x"'), 'sum(count_over_time({a="b"} |= "x" [5m]))');
   assert.equal(numberOf('sum(rate({a="b"}[$__auto]))'), 'sum(rate({a="b"}[5m]))');
-  assert.equal(ruleExpr({ query: 'sum(rate({a="b"}[1m]))', above: 2 }), 'sum(rate({a="b"}[1m])) > 2');
-  assert.equal(ruleExpr({ query: 'sum(rate({a="b"}[1m])) / 2', above: 2 }), '(sum(rate({a="b"}[1m])) / 2) > 2');
   const shell = command(query, { from: 'now-6h', to: 'now' }).replace('logstore query', 'printf "%s\\n"');
   assert.deepEqual(execFileSync('sh', ['-c', shell], { encoding: 'utf8' }).trimEnd().split('\n'), ['-addr=http://logs', '-since=6h', query]);
   const panel = JSON.parse(grafanaPanel(query, 'Late'));
@@ -33,10 +31,7 @@ test('a query becomes a number, a command and a panel', () => {
   for (const name of ['mode', 'sort']) assert.ok(name in chart.options.tooltip, name);
 });
 
-test('when an alert would have fired', () => {
-  const values = [1, 9, 9, 9, 1, 9, 1, 9, 9].map((v, i) => [i * 60, String(v)]);
-  assert.deepEqual(firings(values, 5, 60e3), [[120e3, 180e3], [480e3, 480e3]]);
-  assert.deepEqual(firings(values, 9, 0), []);
+test('times of alerts are joined, and a threshold is proposed', () => {
   assert.deepEqual(union([[5, 9], [1, 3], [2, 4]]), [[1, 4], [5, 9]]);
   assert.equal(threshold([1, 1, 1, 1, 31]), 11);
   assert.equal(threshold([]), 0);
@@ -53,10 +48,10 @@ test('an alert is made of a query, and removed', async () => {
   await panel.getByRole('img', { name: /with the threshold/ }).waitFor();
   assert.deepEqual(await look(page, 'alert'), []);
   await panel.getByLabel('Name').fill('LateAgain');
-  await panel.getByLabel('When above').fill('3');
-  await panel.locator('select').first().selectOption('1m');
+  await panel.getByLabel('Threshold', { exact: true }).fill('3');
+  await panel.getByLabel('For how long').selectOption('1m');
   await panel.getByRole('button', { name: 'Save the rule' }).click();
-  await panel.getByText(/^Saved\./).waitFor();
+  await panel.getByText(/^Saved, but nobody/).waitFor();
   const rules = await (await fetch(`${store}/loki/api/v1/rules/alerts/LateAgain`)).text();
   assert.match(rules, /alert: "?LateAgain/);
   assert.match(rules, /> 3/);
@@ -74,7 +69,7 @@ test('a query is saved under a name, and a colleague opens its link', async () =
   const star = page.getByRole('button', { name: 'Save or share' }), menu = page.getByRole('dialog', { name: 'Save or share' });
   await star.click();
   await page.keyboard.type('Late orders');
-  await page.keyboard.press('Enter');
+  await menu.getByRole('button', { name: 'Save in this browser' }).click();
   await menu.getByText(/^Saved in this browser/).waitFor();
   assert.deepEqual(await look(page, 'save'), []);
   const copied = async (name, said) => { await menu.getByRole('button', { name }).click(); await menu.getByText(said).waitFor(); return page.evaluate(() => navigator.clipboard.readText()); };

@@ -1,80 +1,71 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { LokiError } from '../api';
-import { Icon } from '../icons/icon';
 import { Loading, Notice } from '../parts';
 import { beforeText, clockText } from '../span';
-import { between, resolveRange } from '../time';
+import { between, local } from '../time';
 import { count } from '../units';
-import { go, type Place } from '../url';
+import { go } from '../url';
 import './changed.css';
-import { closeChanged, comparedBy, openChanged, type Compared } from './open';
+import './times.css';
+import { openChanged, type Compared } from './open';
 import { readChanged, type Answer, type Row } from './read';
 import { Table } from './table';
+import { TimesForm } from './times';
 
 // fewest is how many lines each time needs, so that a difference is none by chance.
 const fewest = 50;
 
-// ChangedPanel shows what the address compares, if it does: what differs between two times, the new first.
-export function ChangedPanel({ place }: { place: Place }) {
-  const asked = comparedBy(place);
-  return asked && <Panel key={JSON.stringify(asked)} asked={asked} place={place} />;
-}
-
-function Panel({ asked, place }: { asked: Compared; place: Place }) {
+// ChangedTab shows what differs between two times. start is the beginning of the time on the screen.
+export function ChangedTab({ asked, start }: { asked: Compared; start: number }) {
   const [answer, setAnswer] = useState<Answer | null>(null);
   const [error, setError] = useState<Error | null>(null);
   const [turn, setTurn] = useState(0);
   const stop = useRef<AbortController | null>(null);
-  const box = useRef<HTMLElement>(null);
+  const [editing, setEditing] = useState(false), [stopped, setStopped] = useState(false);
   useEffect(() => {
     const abort = stop.current = new AbortController();
     setError(null);
+    setStopped(false);
     readChanged(asked, setAnswer, abort.signal).catch((e) => { if (!abort.signal.aborted) setError(e); });
     return () => abort.abort();
   }, [turn]);
-  useEffect(() => {
-    const before = document.activeElement as HTMLElement | null;
-    box.current!.focus();
-    // A long query makes its bar higher.
-    const bar = document.querySelector<HTMLElement>('main .ask');
-    if (bar) box.current!.style.setProperty('--ask', `${bar.offsetHeight}px`);
-    return () => { if (before?.isConnected) before.focus({ preventScroll: true }); };
-  }, []);
   const running = !answer?.done && !error && !stop.current?.signal.aborted;
-  const find = (row: Row, exactly = row.logql) => go('explore', { q: exactly, from: String(Math.round(asked.otherFrom)), to: String(Math.round(asked.to)) });
+  const find = (row: Row, exactly = row.logql) => go('explore', { q: exactly, from: String(Math.round(Math.min(asked.from, asked.otherFrom))), to: String(Math.round(Math.max(asked.to, asked.otherTo))) });
   return (
-    <section class="changed" ref={box} tabIndex={-1} aria-label="What changed?" onKeyDown={(e) => { if (e.key === 'Escape') { e.stopPropagation(); closeChanged(); } }}>
+    <section class="changed" aria-label="What changed?">
       <Loading on={running} />
       <header>
-        <h2>What changed?</h2>
         <p class="quiet">
-          {running && answer ? <>{count(answer.progress.read)} of {count(answer.progress.of)} lines compared <button type="button" class="b quiet" onClick={() => { stop.current?.abort(); setAnswer({ ...answer, done: true }); }}>Stop</button></> : <Between asked={asked} answer={answer} place={place} />}
+          {running && answer ? <>{count(answer.progress.read)} of {count(answer.progress.of)} lines compared <button type="button" class="b quiet" onClick={() => { stop.current?.abort(); setStopped(true); setAnswer({ ...answer, done: true }); }}>Stop</button></> : <Between asked={asked} answer={answer} start={start} />}
         </p>
         <span class="grow" />
-        <button type="button" class="b quiet icon" aria-label="Close" title="Close (Esc)" onClick={closeChanged}><Icon name="x" /></button>
+        <button type="button" class="b quiet" aria-expanded={editing} onClick={() => setEditing(!editing)}>Other times</button>
       </header>
+      {editing && <TimesForm asked={asked} compare={(times) => openChanged(times, true)} />}
+      {answer?.progress.warnings.map((w) => <Notice kind="odd" key={w} label="Ask again" act={() => setTurn(turn + 1)}>{w}</Notice>)}
+      {stopped && <Notice kind="odd" act={() => setTurn(turn + 1)}>The comparison was stopped before its end.</Notice>}
       {error && (error instanceof LokiError && error.status === 404 ? (
         <div class="empty"><h2>This store cannot compare times</h2><p>It runs a version without this function. <a class="link" href={`#/explore?${new URLSearchParams({ q: asked.query, from: String(asked.from), to: String(asked.to) })}`}>Look at the lines of this time</a> instead.</p></div>
       ) : <Notice kind="bad" act={() => setTurn(turn + 1)}><strong>The times could not be compared.</strong> {error.message}</Notice>)}
       {answer && (answer.rows.length > 0 || !answer.done) && <Table asked={asked} answer={answer} find={find} again={(query) => openChanged({ ...asked, query })} />}
-      {answer?.done && answer.rows.length === 0 && !error && <Nothing asked={asked} read={answer.progress.of || answer.progress.read} />}
+      {answer?.done && answer.rows.length === 0 && !error && !stopped && <Nothing asked={asked} read={answer.progress.of || answer.progress.read} />}
     </section>
   );
 }
 
 // Between says what is compared, and offers other times to compare with.
-function Between({ asked, answer, place }: { asked: Compared; answer: Answer | null; place: Place }) {
+function Between({ asked, answer, start }: { asked: Compared; answer: Answer | null; start: number }) {
   const { from, to, otherFrom, otherTo } = asked, length = to - from, day = 86400e3;
-  const { start } = resolveRange({ from: place.params.get('from') ?? 'now-1h', to: place.params.get('to') ?? 'now' });
   const choices: [string, number, number][] = [[beforeText(length), from - length, from], ['the same time yesterday', from - day, to - day], ['the same time a week ago', from - 7 * day, to - 7 * day]];
   if (start < from - 60e3) choices.push([`all since ${clockText(start)}`, start, from]);
   const at = choices.findIndex(([, a, b]) => Math.abs(a - otherFrom) < 1e3 && Math.abs(b - otherTo) < 1e3);
   if (at < 0) choices.push([between(otherFrom, otherTo), otherFrom, otherTo]);
+  const when = (t: number) => (length >= day / 2 ? local(t).slice(5, 16) : clockText(t, length < 600e3));
   const { read = 0, of = 0 } = answer?.progress ?? {};
   const lines = !read ? 'Lines' : of > read ? `A sample of ${count(read)} of ${count(of)} lines` : read === 1 ? 'One line' : `All ${count(read)} lines`;
   return (
-    <>{lines} from {clockText(from)} to {clockText(to)}, compared with{' '}
-      <select aria-label="Compare with" value={String(at < 0 ? choices.length - 1 : at)} onChange={(e) => { const [, otherFrom, otherTo] = choices[Number(e.currentTarget.value)]; openChanged({ ...asked, otherFrom, otherTo }); }}>
+    <>{lines} from {when(from)} to {when(to)}, compared with{' '}
+      <select aria-label="Compare with" value={String(at < 0 ? choices.length - 1 : at)} onChange={(e) => { const [, otherFrom, otherTo] = choices[Number(e.currentTarget.value)]; openChanged({ ...asked, otherFrom, otherTo }, true); }}>
         {choices.map(([text], i) => <option key={text} value={String(i)}>{text}</option>)}
       </select>
     </>

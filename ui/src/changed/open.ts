@@ -9,14 +9,13 @@ const ends = (text: string | null) => (text?.split('-') ?? []).map(Number);
 
 const minute = 60e3;
 
-// openChanged opens the panel "What changed?". The page below it stays as it is. Long times begin and end with a minute, as they are
-// shown.
-export function openChanged(asked: Omit<Compared, 'otherFrom' | 'otherTo'> & Partial<Compared>) {
-  const { query } = asked, whole = (t: number) => (asked.to - asked.from < 30 * minute ? t : Math.round(t / minute) * minute);
+// openChanged opens the tab "What changed?". Long times begin and end with a minute, as they are shown, unless they are exact.
+export function openChanged(asked: Omit<Compared, 'otherFrom' | 'otherTo'> & Partial<Compared>, exact = false) {
+  const { query } = asked, whole = (t: number) => (exact || asked.to - asked.from < 30 * minute ? t : Math.round(t / minute) * minute);
   const from = whole(asked.from), to = whole(asked.to);
   const otherFrom = whole(asked.otherFrom ?? from - (to - from)), otherTo = whole(asked.otherTo ?? from);
   const { page, params } = place();
-  const here = page === 'explore' ? Object.fromEntries(params) : { q: query, from: String(Math.round(otherFrom)), to: String(Math.round(to + (to - from))) };
+  const here = page === 'explore' ? Object.fromEntries(params) : { q: query, from: String(Math.round(otherFrom)), to: String(Math.round(Math.min(Math.max(to, Date.now()), to + (to - from)))) };
   go('explore', { ...here, changed: span(from, to), before: span(otherFrom, otherTo), what: query === here.q ? '' : query });
 }
 

@@ -11,6 +11,10 @@ export interface Row {
   spread: number[]; otherSpread: number[];
   // with are fields that nearly all of these lines have in common, such as host=a.
   with: string[];
+  // change is new, level, gone, silent, more, less, higher or lower. whole says that the row is about all lines of a service.
+  change: string; whole?: boolean; other_level?: string; unit?: string;
+  // also are other values of the field, or other patterns, that moved with this one; also_count counts all of them.
+  also?: { service?: string; value: string; lines: number; logql: string }[]; also_count?: number;
 }
 
 // nowFrom is the part of a course at which this time begins: the other time stands before it, also if it was on another day.
@@ -20,14 +24,14 @@ export function nowFrom({ from, to, otherFrom, otherTo }: Compared): number {
 }
 
 // Progress says how far it is. left_out are fields that have too many values.
-export interface Progress { read: number; of: number; leftOut: string[] }
+export interface Progress { read: number; of: number; leftOut: string[]; warnings: string[] }
 
 export interface Answer { rows: Row[]; progress: Progress; done: boolean }
 
 // instant reads a time as the API has them: nanoseconds as text, or RFC 3339.
 const instant = (t: string | number) => (/^\d+$/.test(String(t)) ? Number(t) / 1e6 : Date.parse(String(t)));
 
-export const keyOf = (r: Row) => JSON.stringify([r.kind, r.service, r.name, r.value]);
+export const keyOf = (r: Row) => JSON.stringify([r.kind, r.service, r.name, r.value, r.logql]);
 
 // lines splits a body into its lines while it comes.
 async function* lines(body: ReadableStream<Uint8Array>): AsyncGenerator<string> {
@@ -42,31 +46,28 @@ async function* lines(body: ReadableStream<Uint8Array>): AsyncGenerator<string> 
   }
 }
 
-// inOrder puts what is new first, the earliest on top; the others stay as the store sent them.
-export const inOrder = (rows: Row[]) => {
-  const fresh = rows.filter((r) => r.other === 0 && r.kind !== 'number').sort((a, b) => a.since - b.since);
-  return [...fresh, ...rows.filter((r) => !fresh.includes(r))];
-};
+// The store sends no more rows than these.
+export const mostRows = 100, mostPatterns = 500;
 
 // readChanged tells what has come ten times a second, and once more at the end. With patterns it asks for all of them, also
 // those that did not change.
 export async function readChanged(c: Compared, tell: (a: Answer) => void, signal: AbortSignal, patterns = false) {
   const res = await request('/logstore/api/v1/changed',
-    { query: c.query, start: ns(c.from), end: ns(c.to), other_start: ns(c.otherFrom), other_end: ns(c.otherTo), limit: patterns ? 500 : 100, patterns: patterns ? 'true' : '' },
+    { query: c.query, start: ns(c.from), end: ns(c.to), other_start: ns(c.otherFrom), other_end: ns(c.otherTo), limit: patterns ? mostPatterns : mostRows, patterns: patterns ? 'true' : '' },
     { signal, headers: { 'X-Query-Tags': 'Source=ui' } });
   const rows = new Map<string, Row>();
-  let progress: Progress = { read: 0, of: 0, leftOut: [] }, waiting = 0;
+  let progress: Progress = { read: 0, of: 0, leftOut: [], warnings: [] }, waiting = 0;
   const soFar = () => { waiting = 0; if (!signal.aborted) tell({ rows: [...rows.values()], progress, done: false }); };
   try {
     for await (const line of lines(res.body!)) {
       const said = JSON.parse(line);
       if (said.error) throw new Error(said.error);
       if (said.kind) {
-        const row: Row = { ...said, since: instant(said.since), course: said.course ?? [], level: said.level ?? '', lines: said.lines ?? 0, otherLines: said.other_lines ?? 0, spread: said.spread ?? [], otherSpread: said.other_spread ?? [], with: said.with ?? [] };
+        const row: Row = { ...said, since: instant(said.since), course: said.course ?? [], level: said.level ?? '', lines: said.lines ?? 0, otherLines: said.other_lines ?? 0, spread: said.spread ?? [], otherSpread: said.other_spread ?? [], with: said.with ?? [], change: said.change ?? (said.other === 0 && said.kind !== 'number' ? 'new' : '') };
         // A row that comes once more has later figures, and its place in the order.
         rows.delete(keyOf(row));
         rows.set(keyOf(row), row);
-      } else progress = { read: said.read ?? progress.read, of: said.of ?? progress.of, leftOut: said.left_out ?? progress.leftOut };
+      } else progress = { read: said.read ?? progress.read, of: said.of ?? progress.of, leftOut: said.left_out ?? progress.leftOut, warnings: [...new Set([...progress.warnings, ...said.warnings ?? []])] };
       waiting ||= window.setTimeout(soFar, 100);
     }
   } finally {
@@ -74,5 +75,5 @@ export async function readChanged(c: Compared, tell: (a: Answer) => void, signal
     clearTimeout(waiting);
     if (waiting) soFar();
   }
-  tell({ rows: patterns ? [...rows.values()] : inOrder([...rows.values()]), progress, done: true });
+  tell({ rows: [...rows.values()], progress, done: true });
 }

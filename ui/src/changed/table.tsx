@@ -1,22 +1,27 @@
 import { useState } from 'preact/hooks';
 import { Icon } from '../icons/icon';
 import { toLevel } from '../level';
-import { logPart } from '../logql';
+import { isMetric, logPart } from '../logql';
 import { Axis, Spark } from '../parts';
 import { clockText } from '../span';
 import { bytes, count, number, seconds } from '../units';
 import type { Compared } from './open';
 import { PatternText } from './pattern';
-import { keyOf, nowFrom, type Answer, type Row } from './read';
+import { keyOf, mostRows, nowFrom, type Answer, type Row } from './read';
 
 // percent writes a share; one that is above none is never shown as none.
 const percent = (share: number) => (share === 0 ? '0 %' : share < 0.01 ? `${number(Number((share * 100).toPrecision(1)))} %` : `${Math.round(share * 100)} %`);
 
-const isNew = (r: Row) => r.kind !== 'number' && r.other === 0;
+const isNew = (r: Row) => r.change === 'new' || r.change === 'level';
+const hasStopped = (r: Row) => r.change === 'gone' || r.change === 'silent';
 
-// figure writes one side of a row: a number in its unit, which the query or the name tells, or a share.
+const inSeconds: Record<string, number> = { s: 1, ms: 1e-3, us: 1e-6, ns: 1e-9 };
+
+const linesText = (n: number) => `${count(n)} ${n === 1 ? 'line' : 'lines'}`;
+
+// figure writes one side of a row: a number in its unit, which the store, the query or the name tells.
 function figure(r: Row, n: number): string {
-  if (r.kind !== 'number') return percent(n);
+  if (r.unit) return r.unit === 'B' ? bytes(n) : seconds(n * inSeconds[r.unit]);
   if (r.logql.includes('duration(')) return seconds(n);
   if (r.logql.includes('bytes(')) return bytes(n);
   return number(n) + (/_ms$/.test(r.name) ? ' ms' : '');
@@ -25,9 +30,35 @@ function figure(r: Row, n: number): string {
 const colour = (r: Row) => { const l = toLevel(r.level); return l === 'error' || l === 'critical' ? 'e' : l === 'warn' ? 'w' : 'i'; };
 
 // What says what a row is about: a text with its places for values, or a field with its value.
-function What({ row: { kind, name, value, level } }: { row: Row }) {
-  if (kind === 'pattern') return <>{level && <b class={`lv ${toLevel(level)}`}>{level}</b>}<code><PatternText text={value} /></code></>;
-  return kind === 'number' ? <><code>{name}</code> <span class="quiet">95th percentile</span></> : <code><var>{name}</var> {value}</code>;
+function What({ row }: { row: Row }) {
+  const { kind, name, value, level, whole, change, also = [], also_count: others = also.length } = row;
+  const notes = [
+    change === 'level' && `was ${row.other_level ?? 'of another level'} before`, hasStopped(row) && row.lines > 0 && 'stopped within this time',
+    kind === 'number' && value && `in ${value.replaceAll('<_>', '…')}`, row.with.length > 0 && `with ${row.with.join(', ')}`,
+    others > 0 && (kind === 'pattern' ? `and ${others} more ${others === 1 ? 'kind' : 'kinds'} of lines` : `also ${also.map((a) => a.value).join(', ')}${others > also.length ? ` and ${others - also.length} more` : ''}`),
+  ].filter(Boolean);
+  return (
+    <>
+      {whole ? <b>{change === 'silent' ? 'The service stopped writing' : `${change === 'more' ? 'More' : 'Fewer'} lines of ${value ? 'the service' : 'all services'}`}</b>
+        : kind === 'pattern' ? <>{level && <b class={`lv ${toLevel(level)}`}>{level}</b>}<code><PatternText text={value} /></code></>
+          : kind === 'number' ? <><code>{name}</code> <span class="quiet">95th percentile</span></> : <code><var>{name}</var> <PatternText text={value} /></code>}
+      {notes.length > 0 && <span class="with">{notes.join('; ')}</span>}
+    </>
+  );
+}
+
+// Figures compare the lines of both times. The other time's are scaled to the length of this time.
+function Figures({ row: r, scale }: { row: Row; scale: number }) {
+  if (r.kind === 'number') return <><td class="pairs"><Spreads row={r} /></td><td class="num">{figure(r, r.now)}</td><td class="num">{figure(r, r.other)}</td></>;
+  const expected = r.otherLines * scale, most = Math.max(r.lines, expected, 1e-9), equal = Math.abs(scale - 1) < 0.01;
+  const shares = `${percent(r.now)} of the lines now, ${percent(r.other)} before`;
+  return (
+    <>
+      <td class="pairs"><span class={`vs ${colour(r)}`} role="img" aria-label={shares} title={shares}><i style={{ width: `${(100 * r.lines) / most}%` }} /><i style={{ width: `${(100 * expected) / most}%` }} /></span></td>
+      <td class={`num${hasStopped(r) ? ' up' : ''}`}>{hasStopped(r) && r.lines === 0 ? 'gone' : r.lines < 10 ? linesText(r.lines) : count(r.lines)}</td>
+      <td class={`num ${isNew(r) ? (colour(r) === 'i' ? 'fresh' : 'up') : ''}`} title={`${linesText(r.otherLines)} in the other time`}>{isNew(r) ? 'new' : equal ? count(r.otherLines) : `≈ ${expected < 10 ? number(Number(expected.toPrecision(1))) : count(Math.round(expected))}`}</td>
+    </>
+  );
 }
 
 // Spreads draws how numbers are distributed: this time filled, the other as a line.
@@ -43,9 +74,9 @@ function Spreads({ row: { spread, otherSpread } }: { row: Row }) {
 
 // without is the query that leaves out what a row is about, to see what else differs.
 function without(query: string, { kind, logql }: Row): string {
-  const stage = /(?:\| (?:json|logfmt) )?(?:\| \w+=|\|= |\|> )"(?:[^"\\]|\\.)*"$/.exec(logql)?.[0];
-  if (!stage || kind === 'number') return '';
-  return `${query} ${kind === 'pattern' ? stage.replace(/^\|/, '!') : stage.replace(/="/, '!="')}`;
+  const [, parser = '', filter] = /(\| (?:json|logfmt|regexp "(?:[^"\\]|\\.)*") )?((?:\| \w+=~?|\|= |\|> )"(?:[^"\\]|\\.)*")$/.exec(logql) ?? [];
+  if (!filter || kind === 'number') return '';
+  return `${query} ${kind === 'pattern' ? filter.replace(/^\|/, '!') : parser + filter.replace(/=(~?)"/, (_, re) => (re ? '!~"' : '!="'))}`;
 }
 
 // together puts rows that say the same of several services behind the first of them.
@@ -68,13 +99,14 @@ export function Table({ asked, answer: { rows, progress, done }, find, again }: 
   const turn = (r: Row) => setOpen((old) => { const next = new Set(old); if (!next.delete(r)) next.add(r); return next; });
   const shown = order === 'new' ? rows : [...rows].sort((a, b) => a.since - b.since);
   const inside = { '--from': `${100 * nowFrom(asked)}%` }, joined = asked.otherTo === asked.from;
+  const scale = (asked.to - asked.from) / (asked.otherTo - asked.otherFrom);
   const sort = (by: Order, text: string) => <button type="button" onClick={() => setOrder(by)}>{text}</button>;
   return (
     <div class="scroll" tabIndex={0} aria-label="Differences" role="region">
       <table>
         <thead><tr>
           <th aria-sort={order === 'since' ? 'ascending' : 'none'}>{sort('since', 'Since')}</th><th>Service</th><th>What</th><th>{joined ? <Axis start={asked.otherFrom} end={asked.to} /> : <span class="unseen">Over time</span>}</th>
-          <th aria-sort={order === 'new' ? 'descending' : 'none'} title="New ones first, then those whose share moved furthest">{sort('new', 'Share')}</th>
+          <th aria-sort={order === 'new' ? 'descending' : 'none'} title="The strongest changes first">{sort('new', 'Change')}</th>
           <th class="num"><span class="side">This time</span></th><th class="num"><span class="side then">Before</span></th>
         </tr></thead>
         <tbody style={inside}>
@@ -83,20 +115,21 @@ export function Table({ asked, answer: { rows, progress, done }, find, again }: 
               <td class="since">{r.since ? clockText(r.since, r.since % 60e3 !== 0) : ''}</td>
               <td title={r.service}>{r.service}{r === first && others.length > 0 && <button type="button" class="others" aria-expanded={open.has(r)} title={others.map((o) => o.service).join(', ')} aria-label={`${others.length} more services`} onClick={() => turn(r)}>+{others.length}</button>}</td>
               <td class="what">
-                <button type="button" class="cut" title={r.logql} onClick={() => find(r)}><What row={r} />{r.with.length > 0 && <span class="with">with {r.with.join(', ')}</span>}</button>
-                {logPart(r.logql) && <span class="acts">{without(asked.query, r) && <button type="button" class="b tiny quiet" aria-label="Leave these lines out" title="What else differs, without these lines" onClick={() => again(without(asked.query, r))}><Icon name="equal-not" /></button>}<button type="button" class="b tiny quiet" aria-label="Draw over time" title="Draw over time" onClick={() => find(r, r.kind === 'number' ? r.logql : `sum(count_over_time(${logPart(r.logql)} [$__auto]))`)}><Icon name="chart-column" /></button></span>}
+                <button type="button" title={r.logql} onClick={() => find(r)}><What row={r} /></button>
+                {r.kind === 'pattern' && !!r.also?.length && <details><summary class="small quiet">Which ones?</summary>{r.also.map((a) => <button type="button" class="kind" key={a.logql} onClick={() => find(r, a.logql)}>{a.service && a.service !== r.service && `${a.service} `}<code><PatternText text={a.value} /></code></button>)}</details>}
+                {logPart(r.logql) && (r.kind !== 'number' || isMetric(r.logql)) && <span class="acts">{without(asked.query, r) && <button type="button" class="b tiny quiet" aria-label="Leave these lines out" title="What else differs, without these lines" onClick={() => again(without(asked.query, r))}><Icon name="equal-not" /></button>}<button type="button" class="b tiny quiet" aria-label="Draw over time" title="Draw over time" onClick={() => find(r, r.kind === 'number' ? r.logql : `sum(count_over_time(${logPart(r.logql)} [$__auto]))`)}><Icon name="chart-column" /></button></span>}
               </td>
               <td class="course"><Spark values={r.course} kind={colour(r)} label="over time" /></td>
-              <td class="pairs">{r.kind === 'number' ? <Spreads row={r} /> : <span class={`vs ${colour(r)}`} role="img" aria-label={`${percent(r.now)} now, ${percent(r.other)} before`}><i style={{ width: `${r.now * 100}%` }} /><i style={{ width: `${r.other * 100}%` }} /></span>}</td>
-              <td class="num">{r.lines > 0 && r.lines < 10 ? `${r.lines} ${r.lines === 1 ? 'line' : 'lines'}` : figure(r, r.now)}</td>
-              <td class={`num ${isNew(r) ? (colour(r) === 'i' ? 'fresh' : 'up') : ''}`}>{isNew(r) ? 'new' : figure(r, r.other)}</td>
+              <Figures row={r} scale={scale} />
             </tr>
           )))}
           {!done && [62, 48, 71, 55].map((w) => <tr class="wait" key={w}><td colSpan={7}><div class="skeleton" style={{ width: `${w}%` }} /></td></tr>)}
         </tbody>
       </table>
       <p class="small quiet foot">
-        {done ? 'New ones first, then those whose share of their service moved furthest. What moved no more than it did within the time before is left out.' : 'Shares are those of the lines read so far.'}
+        {done ? 'The strongest changes first. What moved no more than it did within the other time is left out.' : 'The figures are those of the lines read so far.'}
+        {Math.abs(scale - 1) >= 0.01 && ' The lines of the other time are scaled to the length of this time.'}
+        {rows.length >= mostRows && ` These are the first ${mostRows} differences: narrow the query to see others.`}
         {progress.leftOut.length > 0 && <> {progress.leftOut.map((f, i) => <>{i > 0 && ', '}<code key={f}>{f}</code></>)} {progress.leftOut.length === 1 ? 'has' : 'have'} too many values to compare.</>}
         {progress.of > progress.read && done && ` Read were ${count(progress.read)} of ${count(progress.of)} lines, spread evenly.`}
       </p>

@@ -1,15 +1,25 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { LokiError, queryRange, type Entry, type QueryAnswer } from '../api';
+import { LokiError, queryRange, type QueryAnswer, type QueryParams } from '../api';
 import { isMetric, logPart } from '../logql';
 import { remember } from '../store';
 import { niceStep, resolveRange } from '../time';
 import { understood } from '../when';
+import type { Visit } from '../visit';
 import type { Asked } from './asked';
 import { allLevels } from './fields/levels';
 import { loadBars, type Bar } from './charts/bars';
+import { identityOf, linesAround, spanOf, type Load } from './lines/pages';
+import { loadTrace } from './trace/query';
 
-// Shown is an answer and what it was asked for. left says that there are more lines than it has.
-export interface Shown { tag: string; asked: string; query: string; start: number; end: number; step: number; answer: QueryAnswer; took: number; left: boolean }
+// Shown is an answer and what it was asked for. left says that there are more lines behind those that it has, and skipped that
+// there are more before them. request is equal for addresses that ask for the same.
+export interface Shown {
+  tag: string; request: string; asked: string; query: string; start: number; end: number; step: number; limit: number; direction: Asked['direction']; trace: string;
+  answer: QueryAnswer; took: number; left: boolean; skipped: boolean; counts: Counts;
+}
+
+// Counts are the bars of the histogram. They come before or after their answer: bars is undefined until then, and null if there are none.
+interface Counts { bars?: Bar[] | null; error?: string; running: boolean }
 
 // Run is a query under way: tag is in what the server says of it, since when it runs, in milliseconds.
 export interface Run { tag: string; query: string; start: number; end: number; since: number; stop: () => void }
@@ -18,12 +28,11 @@ export interface Run { tag: string; query: string; start: number; end: number; s
 export interface Fault { message: string; query: string }
 
 // useAnswer runs what the address asks for, and for lines also the counts of the histogram. beat changes when the same is to be asked
-// once more.
-export function useAnswer({ query, range, limit, direction, turn }: Asked, beat: number) {
+// once more. A place that the user returns to shows what it showed before.
+export function useAnswer({ query, range, limit, direction, turn, trace, marked }: Asked, beat: number, here: Visit) {
   const [shown, setShown] = useState<Shown | null>(null);
-  // The counts come before or after the answer that they belong to: those of the last two runs are kept, null for ones
-  // that failed.
-  const [counts, setCounts] = useState<Record<string, Bar[] | null>>({});
+  const [, setCounted] = useState(0);
+  const request = JSON.stringify([query, range.from, range.to, limit, direction, turn, trace, marked]), lastBeat = useRef(beat);
   const [fault, setFault] = useState<Fault | null>(null);
   const setError = (message: string) => setFault(message ? { message, query } : null);
   const [run, setRun] = useState<Run | null>(null);
@@ -33,24 +42,42 @@ export function useAnswer({ query, range, limit, direction, turn }: Asked, beat:
     setError('');
     setRun(null);
     if (!query.trim()) { setShown(null); return; }
-    const { start, end } = resolveRange(range);
-    if (!(start < end)) { setError(`From ${range.from} to ${range.to} is no time range. ${understood}`); return; }
+    const again = lastBeat.current !== beat, known = here.shown;
+    lastBeat.current = beat;
     const abort = new AbortController();
     current.current = abort;
+    if (!again && known?.request === request) {
+      setShown(known);
+      if (known.counts.running) count(known, abort.signal);
+      return () => abort.abort();
+    }
+    const { start, end } = resolveRange(range);
+    if (!(start < end)) { setError(`From ${range.from} to ${range.to} is no time range. ${understood}`); return; }
     const metric = isMetric(query);
     const step = niceStep(end - start, metric ? 240 : 120);
     const q = query.replaceAll(/\$__(step|auto|interval)/g, step < 1e3 ? `${step}ms` : `${step / 1e3}s`);
     const since = Date.now();
     const tag = `Request=${crypto.getRandomValues(new Uint32Array(2)).join('')}`;
     setRun({ tag, query: q, start, end, since, stop: () => { abort.abort(); setRun(null); setError(`Stopped after ${Math.round((Date.now() - since) / 1e3)} s.`); } });
-    queryRange({ query: q, start, end, limit: metric ? undefined : limit, direction, step: metric ? `${step / 1e3}` : undefined }, `Source=ui,${tag}`, abort.signal)
-      .then((answer) => { setShown({ tag, asked: query, query: q, start, end, step, answer, took: Date.now() - since, left: answer.entries.length >= limit }); remember(query); setRun(null); })
+    const base = { tag, request, asked: query, query: q, start, end, step, limit, direction, trace: metric ? '' : trace, counts: { running: false } };
+    const params = { query: q, start, end, limit: metric ? undefined : limit, direction, step: metric ? `${step / 1e3}` : undefined }, tags = `Source=ui,${tag}`;
+    (base.trace ? loadTrace(params, trace, marked, tags, abort.signal) : loadAnswer(params, marked, tags, abort.signal))
+      .then((found) => { setShown({ ...base, skipped: false, ...found, took: Date.now() - since }); remember(query); setRun(null); })
       .catch((e) => { if (abort.signal.aborted) return; setError(e.message ?? String(e)); setRun(null); });
-    const log = logPart(query), all = log && allLevels(log);
-    const counted = (bars: Bar[] | null) => setCounts((old) => Object.fromEntries([...Object.entries(old).slice(-1), [tag, bars]]));
-    if (!metric && all) loadBars(all, start, end, step, `Source=logvolhist,${tag}`, abort.signal).then(counted, () => { if (!abort.signal.aborted) counted(null); });
+    if (!metric && !trace) count(base, abort.signal);
     return () => abort.abort();
-  }, [query, range.from, range.to, limit, direction, turn, beat]);
+  }, [request, beat]);
+  useLayoutEffect(() => { if (shown?.request === request) here.shown = shown; }, [here, shown]);
+
+  function count({ query, start, end, step, tag, counts }: Pick<Shown, 'query' | 'start' | 'end' | 'step' | 'tag' | 'counts'>, signal: AbortSignal) {
+    const tell = (news: Partial<Counts>) => { Object.assign(counts, news); setCounted((n) => n + 1); }, log = logPart(query);
+    if (!log) { tell({ bars: null }); return; }
+    tell({ running: true });
+    loadBars(allLevels(log), start, end, step, `Source=logvolhist,${tag}`, signal, (bars) => tell({ bars })).then(
+      (bars) => tell({ bars, running: false }),
+      (e) => tell({ bars: counts.bars ?? null, ...(!signal.aborted && { error: e.message, running: false }) }),
+    );
+  }
 
   // more appends the next lines behind those that are shown.
   const more = async () => {
@@ -58,11 +85,19 @@ export function useAnswer({ query, range, limit, direction, turn }: Asked, beat:
     const next = await following(shown, direction, limit, current.current?.signal);
     setShown((now) => (now === shown ? { ...shown, ...next } : now));
   };
-  return { shown, bars: shown?.answer.kind === 'logs' ? counts[shown.tag] : null, fault, setError, run, more };
+  return { shown, bars: shown?.answer.kind === 'logs' ? shown.counts.bars : null, fault, setError, run, more };
 }
 
-// textOf tells lines of the same instant apart.
-const textOf = (e: Entry) => JSON.stringify([Object.entries(e.labels).sort(), Object.entries(e.meta.structuredMetadata ?? {}).sort(), Object.entries(e.meta.parsed ?? {}).sort(), e.line]);
+// loadAnswer runs a query. If the marked line is beyond the limit, the answer has the lines around it instead of the first ones.
+async function loadAnswer(params: QueryParams & { start: number; end: number; direction: string }, marked: string, tags: string, signal: AbortSignal) {
+  const answer = await queryRange(params, tags, signal), { entries } = answer, limit = params.limit ?? Infinity;
+  const span = spanOf(params.start, params.end, params.direction), left = entries.length >= limit;
+  const reached = entries.some((e) => e.ts === marked) && entries.at(-1)!.ts !== marked;
+  if (!marked || !left || reached || BigInt(marked) < BigInt(span.start) || BigInt(marked) >= BigInt(span.end)) return { answer, left };
+  const load: Load = (part, n) => queryRange({ ...params, ...part, limit: n }, tags, signal);
+  const around = await linesAround(load, span, marked, Math.ceil(limit / 2), limit);
+  return { answer: { ...answer, entries: around.entries, warnings: around.warnings }, left: around.left, skipped: around.skipped };
+}
 
 // following asks for the lines behind the last one. Others may have its time, so that this instant is asked for again,
 // and what is here already is taken out.
@@ -70,7 +105,7 @@ async function following({ query, start, end, answer }: Shown, direction: Asked[
   const { entries } = answer, { ts } = entries[entries.length - 1];
   const here = new Map<string, number>();
   let same = 0;
-  for (let i = entries.length - 1; i >= 0 && entries[i].ts === ts; i--, same++) here.set(textOf(entries[i]), (here.get(textOf(entries[i])) ?? 0) + 1);
+  for (let i = entries.length - 1; i >= 0 && entries[i].ts === ts; i--, same++) here.set(identityOf(entries[i]), (here.get(identityOf(entries[i])) ?? 0) + 1);
   const span = direction === 'backward' ? { start, end: String(BigInt(ts) + 1n) } : { start: ts, end };
   const load = (n: number) => queryRange({ query, ...span, limit: n, direction }, 'Source=ui', signal);
   let most = limit + same;
@@ -80,10 +115,10 @@ async function following({ query, start, end, answer }: Shown, direction: Asked[
     return load(most = limit);
   });
   const fresh = next.entries.filter((e) => {
-    const n = (e.ts === ts && here.get(textOf(e))) || 0;
-    if (n > 0) here.set(textOf(e), n - 1);
+    const n = (e.ts === ts && here.get(identityOf(e))) || 0;
+    if (n > 0) here.set(identityOf(e), n - 1);
     return n === 0;
   });
   const all = [...entries, ...fresh.map((e) => ({ ...e, id: `${entries.length}:${e.id}` }))];
-  return { answer: { ...answer, entries: all }, left: fresh.length > 0 && next.entries.length >= most };
+  return { answer: { ...answer, entries: all, warnings: [...new Set([...answer.warnings, ...next.warnings])] }, left: fresh.length > 0 && next.entries.length >= most };
 }

@@ -13,6 +13,13 @@ export interface Asked {
   trace: string;
   // marked is the time of a line that the address points at; turn changes when the same is to be asked again.
   marked: string;
+  // hash tells the marked line from others of its time.
+  hash: string;
+  // around is the query of the lines that are shown as the context of the instant at.
+  around: string;
+  at: string;
+  // columns replace those that the browser remembers, unless they are null.
+  columns: string[] | null;
   turn: number;
 }
 
@@ -26,13 +33,15 @@ export const keepRange = (r: Range) => sessionStorage.setItem(rangeKey, JSON.str
 
 export function askedBy({ params }: Place): Asked {
   const get = (name: string, usual: string) => params.get(name) || usual;
+  const instant = (name: string) => /^\d{7,19}$/.exec(get(name, ''))?.[0] ?? '';
   const versus = get('vs', '');
   // A place without a query and a time, such as a link to this page, is at the time that was looked at last.
   const last = params.get('q') || params.get('from') ? null : lastRange();
   return {
     query: get('q', ''), range: last ?? { from: get('from', 'now-1h'), to: get('to', 'now') }, limit: Number(get('limit', '')) || 500,
-    direction: get('dir', '') === 'forward' ? 'forward' : 'backward', tab: get('tab', 'lines'), marked: get('line', ''), turn: Number(get('run', '')) || 0,
+    direction: get('dir', '') === 'forward' ? 'forward' : 'backward', tab: get('tab', 'lines'), marked: instant('line'), turn: Number(get('run', '')) || 0,
     versus: versus === 'before' || versus === 'yesterday' ? versus : '', trace: get('trace', ''),
+    hash: get('hash', ''), around: instant('at') && get('around', ''), at: instant('at'), columns: params.get('cols') ? get('cols', '').split(',') : null,
   };
 }
 
@@ -43,5 +52,6 @@ export function ask(a: Asked, replace = false) {
   const said = (name: keyof typeof usual) => (a[name] === usual[name] ? '' : String(a[name]));
   go('explore', {
     q: a.query, from: a.range.from, to: a.range.to, limit: said('limit'), dir: said('direction'), tab: said('tab'), line: a.marked, run: said('turn'), vs: said('versus'), trace: a.trace,
+    hash: a.marked && a.hash, around: a.around, at: a.around && a.at, cols: a.columns?.join(',') ?? '',
   }, replace);
 }

@@ -1,5 +1,14 @@
 import { Notice } from '../parts';
+import { conversion } from './fields/clicks';
 import type { Fault } from './answer';
+
+// withUnit advises a conversion if unwrap has met a number with a unit. The store advises to skip such lines, which are all lines.
+function withUnit({ message, query }: Fault): { advice: string; query: string } | null {
+  const value = /SampleExtractionErr.*parsing \\?"([^"\\]+)/s.exec(message)?.[1], convert = value && conversion(value);
+  const unwrap = /(\|\s*unwrap\s+)(\w+)(?![\w(])/, name = unwrap.exec(query)?.[2];
+  if (!convert || !name) return null;
+  return { advice: `${name} has a unit, as in ${value}. Write unwrap ${convert}(${name}).`, query: query.replace(unwrap, `$1${convert}($2)`) };
+}
 
 // corrected is the query with the word that the store proposes.
 function corrected({ message, query }: Fault): string {
@@ -14,6 +23,8 @@ function corrected({ message, query }: Fault): string {
 
 // FaultNotice says why there is no new answer, and the way out. What was there before stays below it.
 export function FaultNotice({ fault, run }: { fault: Fault; run: (query: string) => void }) {
+  const unit = withUnit(fault);
+  if (unit) return <Notice kind="bad" act={() => run(unit.query)} label="Correct it">{unit.advice}</Notice>;
   const better = corrected(fault), parse = /^parse error( at line \d+, col \d+)?: /.exec(fault.message);
   const [first, ...rest] = fault.message.slice(parse?.[0].length ?? 0).split('\n');
   return (

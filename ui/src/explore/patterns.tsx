@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'preact/hooks';
 import { PatternText } from '../changed/pattern';
-import { nowFrom, readChanged, type Answer, type Row } from '../changed/read';
+import { mostPatterns, nowFrom, readChanged, type Answer, type Row } from '../changed/read';
 import { toLevel } from '../level';
 import { Axis, Notice, Spark } from '../parts';
 import { spanText } from '../span';
@@ -59,13 +59,14 @@ export function Patterns({ found: { answer, error, compared }, start, end, show,
   const head = (to: By, text: string, num = false) => <th class={num ? 'num' : ''} aria-sort={by === to ? (to === 'lines' ? 'descending' : 'ascending') : 'none'}><button onClick={() => setBy(by === to ? 'usual' : to)}>{text}</button></th>;
   return (
     <div class="scroll patterns" tabIndex={0} role="region" aria-label="Patterns">
+      {answer.progress.warnings.map((w) => <Notice kind="odd" key={w}>{w}</Notice>)}
       <table class="pat">
         <thead><tr><th>Level</th>{head('service', 'Service')}<th>Pattern</th><th><Axis start={start} end={end} /></th>{head('lines', 'Lines', true)}<th class="num">{compared ? 'Change' : <span class="unseen">Change</span>}</th><th><span class="unseen">Leave out</span></th></tr></thead>
         <tbody>
           {rows.slice(0, 200).map((r) => {
             const by = compared ? change(r.lines, r.otherLines) : null, level = toLevel(r.level), not = stageOf(r).replace(/^\|/, '!');
             return (
-              <tr key={r.service + r.value}>
+              <tr key={r.service + r.logql}>
                 <td class={`lv ${level}`}>{level === 'unknown' ? '' : level}</td><td class="cut" title={r.service}>{r.service}</td>
                 <td data-service={r.service}><button class="pattern" title="Find its lines" data-adds={stageOf(r)} onClick={() => show(r.logql)}><code><PatternText text={r.value} /></code></button></td>
                 <td><Spark values={r.course.slice(Math.floor(r.course.length * from))} kind={level === 'error' || level === 'critical' ? 'e' : level === 'warn' ? 'w' : 'i'} label="over time" /></td>
@@ -76,7 +77,7 @@ export function Patterns({ found: { answer, error, compared }, start, end, show,
           })}
         </tbody>
       </table>
-      {rows.length > 200 && <p class="foot quiet">The first 200 of {count(rows.length)}.</p>}
+      {rows.length > 200 && <p class="foot quiet">The first 200 of {count(rows.length)}{answer.rows.length >= mostPatterns && ' or more'}.</p>}
     </div>
   );
 }

@@ -5,6 +5,7 @@ import { Icon } from '../icons/icon';
 import { levels, type Level } from '../level';
 import { addFirst, logPart } from '../logql';
 import { later } from '../later';
+import { Notice } from '../parts';
 import { openAlert } from '../saved/alert';
 import { copy } from '../saved/copy';
 import { grafanaPanel } from '../saved/export';
@@ -12,10 +13,12 @@ import type { Settings } from '../store';
 import { count, seconds } from '../units';
 import type { Shown } from './answer';
 import type { Asked } from './asked';
-import { sum, totals, type Bar } from './charts/bars';
+import { hasServerErrors, sum, totals, type Bar } from './charts/bars';
 import { useBefore, versusText } from './charts/compare';
 import { Empty } from './empty';
 import { Histogram } from './charts/histogram';
+import { rise } from './charts/rise';
+import type { Download } from './lines/downloadall';
 import { levelsIn, onlyLevels, turned } from './fields/levels';
 import { LogList } from './lines/loglist';
 import { Patterns, patternsText, usePatterns } from './patterns';
@@ -25,16 +28,17 @@ import { Save } from './lines/tools';
 interface Props {
   asked: Asked; shown: Shown; stale: boolean; bars: Bar[] | null | undefined; more: () => Promise<void>; settings: Settings; change: (s: Partial<Settings>) => void;
   to: (change: Partial<Asked>, replace?: boolean) => void; run: (query: string, change?: Partial<Asked>) => void; open: string; show: (e: Entry) => void;
-  changed: (start: number, end: number) => void; compared: Compared | null; stats: () => void; fields: () => void;
+  changed: (start: number, end: number) => void; compared: Compared | null; stats: () => void; fields: () => void; download: Download;
 }
 
-// The code for charts comes with the first one.
+// The code for charts and for comparisons comes with the first one.
 const Metric = later(() => import('./charts/metric').then((m) => m.Metric));
+const ChangedTab = later(() => import('../changed/changed').then((m) => m.ChangedTab));
 
 // summary says how much was found, and of how much.
-function summary({ answer, left, took }: Shown, total: number): string {
-  const n = answer.entries.length;
-  return `${count(n)} ${left && total > n ? `of ${count(total)} ` : ''}${n === 1 ? 'line' : 'lines'} in ${seconds(took / 1e3)}`;
+function summary({ answer, left, skipped, took }: Shown, total: number): string {
+  const n = answer.entries.length, cut = left || skipped;
+  return `${count(n)} ${cut && total > n ? `of ${count(total)} ` : cut && !total ? 'or more ' : ''}${n === 1 ? 'line' : 'lines'} in ${seconds(took / 1e3)}`;
 }
 
 const limits = [100, 500, 1000, 5000];
@@ -43,7 +47,7 @@ const limits = [100, 500, 1000, 5000];
 export function Results(props: Props) {
   const { asked, shown, stale, bars, to, run, settings, change } = props;
   const { tab, versus, limit, direction, marked } = asked;
-  const was = useBefore(shown, versus), patterns = usePatterns(shown, tab === 'patterns' && shown.answer.kind === 'logs' ? logPart(shown.asked) ?? shown.asked : '');
+  const was = useBefore(shown, versus), patterns = usePatterns(shown, tab === 'patterns' && !props.compared && shown.answer.kind === 'logs' ? logPart(shown.asked) ?? shown.asked : '');
   const zoom = (start: number, end: number) => { if (end > start) to({ range: { from: String(start), to: String(end) }, marked: '' }); };
   const compare = <Compare versus={versus} {...shown} to={to} />;
   if (shown.answer.kind === 'series') {
@@ -56,26 +60,33 @@ export function Results(props: Props) {
     const there = levels.filter((l) => all[l] || kept?.includes(l));
     // Lines that came before levels were found have them in a label.
     const name = entries.length && entries.every((e) => !e.meta.structuredMetadata?.detected_level && !e.labels.detected_level && e.labels.level) ? 'level' : undefined;
-    run(onlyLevels(shown.asked, turned(kept, there, level, single), name));
+    run(onlyLevels(shown.asked, turned(kept, there, level, single), name, hasServerErrors(bars)));
   };
-  const tabs = [['lines', 'Lines'], ['patterns', 'Patterns']] as const, current = tab === 'patterns' ? tab : 'lines';
+  const tabs = [['lines', 'Lines'], ['patterns', 'Patterns'], ['changed', 'What changed?']] as const, current = props.compared ? 'changed' : tab === 'patterns' ? tab : 'lines';
+  // Without a rise of errors, the whole time is compared with the time before it.
+  const compareTimes = () => { const { start, end } = (bars && rise(bars)) ?? shown; if (!props.compared) props.changed(start, end); };
+  const newest = direction === 'backward' ? 'newest' : 'oldest';
+  const lost = marked !== '' && asked.hash !== '' && !stale && !entries.some((e) => e.ts === marked);
   return (
     <>
       {bars?.length && (total || was.bars || kept) ? <Histogram bars={bars} was={was.bars} kept={kept} pick={pick} zoom={zoom} changed={props.changed} compared={props.compared} compare={compare} /> : bars === undefined && <Counting />}
+      {shown.counts.error && <Notice kind="odd">{bars ? 'The responses of 5xx in access logs' : 'The lines'} could not be counted: {shown.counts.error}</Notice>}
       <div class="tools">
-        <div role="tablist" aria-label="Views of the result">{tabs.map(([t, text]) => <button key={t} role="tab" aria-selected={t === current} onClick={() => to({ tab: t }, true)}>{text}</button>)}</div>
+        <div role="tablist" aria-label="Views of the result">{tabs.map(([t, text]) => <button key={t} role="tab" aria-selected={t === current} onClick={() => (t === 'changed' ? compareTimes() : to({ tab: t }, !props.compared))}>{text}</button>)}</div>
         <button class="b quiet narrow" onClick={props.fields}><Icon name="list-filter" />Fields</button>
         <span class="grow" />
-        {stale ? <span class="quiet summary">Lines of the query before</span> : current === 'patterns' ? <span class="quiet summary" role="status">{patternsText(patterns, shown.start, shown.end)}</span> : <button class="b quiet summary" title="What answered the query, and what it read" onClick={props.stats}>{summary(shown, total)}</button>}
+        {stale ? <span class="quiet summary">Lines of the query before</span> : current === 'changed' ? null : current === 'patterns' ? <span class="quiet summary" role="status">{patternsText(patterns, shown.start, shown.end)}</span> : <button class="b quiet summary" title="What answered the query, and what it read" onClick={props.stats}>{summary(shown, total)}</button>}
         {current === 'lines' && <>
           <span class="opts">
             <button class="b quiet" title="The order of the lines" onClick={() => to({ direction: direction === 'backward' ? 'forward' : 'backward' })}>{direction === 'backward' ? 'Newest first' : 'Oldest first'}</button>
             <button class="b quiet" aria-pressed={settings.wrap} onClick={() => change({ wrap: !settings.wrap })}><Icon name="text-wrap" />Wrap</button>
           </span>
-          <Save entries={entries} columns={settings.columns} />
+          <Save what={`all ${total ? `${count(total)} ` : ''}lines`} save={(form) => props.download.start(form, shown, settings.columns, total)} />
         </>}
       </div>
-      {current === 'patterns' ? <Patterns found={patterns} start={shown.start} end={shown.end} show={(q) => run(q, { tab: 'lines' })} filter={(stage) => run(addFirst(logPart(shown.asked) ?? shown.asked, stage), { tab: 'patterns' })} />
+      {current === 'lines' && shown.skipped && <Notice kind="odd" act={() => to({ marked: '' })} label={`Show the ${newest}`}>These are the lines around the marked one. The {newest} lines of this time are left out.</Notice>}
+      {current === 'lines' && lost && <Notice kind="odd">The line of this link is not among the results. It may be deleted, or belong to another tenant.</Notice>}
+      {props.compared ? <ChangedTab key={JSON.stringify(props.compared)} asked={props.compared} start={shown.start} /> : current === 'patterns' ? <Patterns found={patterns} start={shown.start} end={shown.end} show={(q) => run(q, { tab: 'lines' })} filter={(stage) => run(addFirst(logPart(shown.asked) ?? shown.asked, stage), { tab: 'patterns' })} />
         : entries.length ? <LogList query={shown.asked} entries={entries} settings={settings} change={change} marked={marked} open={props.open} show={props.show} foot={shown.left && <More {...props} total={total} limit={limit} />} />
           : <Empty shown={shown} run={run} wider={(range) => to({ range })} />}
     </>

@@ -2,10 +2,12 @@ import { useRef, useState } from 'preact/hooks';
 import { Editor } from '../explore/editor/editor';
 import { openHelp } from '../explore/editor/help';
 import { Recent } from '../explore/editor/recent';
-import { commonLabel } from '../explore/services';
+import { TimeMoves } from '../explore/editor/timemoves';
 import { TimeRange } from '../explore/editor/timerange';
 import { Icon } from '../icons/icon';
-import { isWords, searchWords } from '../logql';
+import { Loading } from '../parts';
+import { isSearch } from '../search/terms';
+import { useSearch } from '../search/usesearch';
 import { resolveRange, type Range } from '../time';
 import { go } from '../url';
 
@@ -13,19 +15,18 @@ import { go } from '../url';
 export const explore = (query: string, { from, to }: Range) => go('explore', { q: query, from, to });
 
 // Ask is the query bar of a page that has no query yet: what is written there leads to its lines.
-export function Ask({ range, setRange }: { range: Range; setRange: (r: Range) => void }) {
+export function Ask({ range, setRange, refresh }: { range: Range; setRange: (r: Range) => void; refresh: () => void }) {
   const text = useRef('');
   const [blank, setBlank] = useState(true), [recent, setRecent] = useState(false);
   const scope = () => { const all = { ...resolveRange(range), selector: '' }; return all; };
-  const run = async () => {
+  const search = useSearch();
+  const run = () => {
     const q = text.current.trim();
-    if (!q) return;
-    if (!isWords(q)) { explore(q, range); return; }
-    const { start, end } = resolveRange(range);
-    explore(searchWords(q, (await commonLabel(start, end).catch(() => '')) || 'service_name'), range);
+    if (isSearch(q)) search.start((t, signal) => t.translate(q, scope(), { signal }), (written) => explore(written, range));
+    else if (q) explore(q, range);
   };
   return (
-    <form class="ask" onSubmit={(e) => { e.preventDefault(); run(); }}>
+    <><form class="ask" onSubmit={(e) => { e.preventDefault(); run(); }}>
       <div class="query"><Icon name="search" />
         <Editor value="" turn="" onChange={(t) => { text.current = t; setBlank(!t.trim()); }} onRun={run} scope={scope} />
         <span class="tools">
@@ -34,8 +35,10 @@ export function Ask({ range, setRange }: { range: Range; setRange: (r: Range) =>
         </span>
         {recent && <Recent pick={(q) => explore(q, range)} close={() => setRecent(false)} />}
       </div>
+      <TimeMoves range={range} onChange={setRange} />
       <TimeRange range={range} onChange={setRange} />
+      <button type="button" class="b icon" aria-label="Refresh" title="Refresh now" onClick={refresh}><Icon name="refresh-cw" /></button>
       <button class="b primary" disabled={blank}>Run<kbd class="wide">↵</kbd></button>
-    </form>
+    </form><Loading on={search.busy} /></>
   );
 }

@@ -5,7 +5,7 @@ import { keepRange } from '../explore/asked';
 import { Icon } from '../icons/icon';
 import { useFiring } from '../operate/alerts';
 import { Loading, Notice, Spark } from '../parts';
-import { forget, placeOf, useSaved } from '../saved/saved';
+import { SavedList } from '../saved/list';
 import { beforeText, clockText, spanText } from '../span';
 import { loadHistory } from '../store';
 import { local, resolveRange, type Range } from '../time';
@@ -14,8 +14,8 @@ import { address, go, type Place } from '../url';
 import { Ask } from './ask';
 import './home.css';
 import { Empty } from './empty';
-import { loadNew, type NewLine } from './newlines';
-import { loadOverview, shiftOf, stepOf, type Against, type Overview } from './services';
+import { loadNew, type NewLines as Fresh } from './newlines';
+import { loadOverview, mostServices, shiftOf, stepOf, type Against, type Overview } from './services';
 import { Services } from './table';
 
 // HomePage is what one sees first: kinds of lines that are new, and the services, those whose errors rose most on top.
@@ -23,7 +23,7 @@ export function HomePage({ place }: { place: Place }) {
   const range: Range = { from: place.params.get('from') || 'now-6h', to: place.params.get('to') || 'now' };
   const against = (place.params.get('vs') ?? '') as Against;
   const [seen, setSeen] = useState<Overview | null>(null);
-  const [fresh, setFresh] = useState<NewLine[] | null>(null);
+  const [fresh, setFresh] = useState<Fresh | null>(null);
   const [busy, setBusy] = useState(true);
   const [error, setError] = useState('');
   const [turn, setTurn] = useState(0);
@@ -35,12 +35,15 @@ export function HomePage({ place }: { place: Place }) {
     setBusy(true);
     (async () => {
       let latest: Overview | null = null;
-      await loadOverview(range, against, (o) => { latest = o; if (o.counted || early.current) setSeen(o); }, stop.signal);
+      await loadOverview(range, against, (o) => { latest = o; if ((o.counted && !o.partial) || early.current) setSeen(o); }, stop.signal);
       setError('');
       at.current = Date.now();
       early.current = false;
       const { label, start, end, known } = latest!;
-      setFresh(known ? await loadNew(label, start, end, shiftOf(against, end - start), stop.signal).catch(() => null) : null);
+      setFresh(known ? await loadNew(label, start, end, shiftOf(against, end - start), stop.signal).catch((e) => {
+        if (stop.signal.aborted) throw e;
+        return { lines: [], more: 0, sampled: false, warnings: [`New lines could not be looked for: ${e.message}`] };
+      }) : null);
     })().catch((e) => { if (!stop.signal.aborted) setError(e.message ?? String(e)); }).finally(() => { if (!stop.signal.aborted) setBusy(false); });
     // What ends now goes on while somebody looks at it, one step of the charts after the other.
     const { start, end } = resolveRange(range), every = Math.max(60e3, stepOf(start, end) || 0);
@@ -51,22 +54,24 @@ export function HomePage({ place }: { place: Place }) {
   useLayoutEffect(() => { early.current = true; }, [range.from, range.to, against]);
   // What is looked at next is at this time, too.
   useEffect(() => { if (place.params.get('from')) keepRange(range); }, [range.from, range.to]);
-  const length = seen?.length ?? 0;
+  const length = seen?.length ?? 0, setRange = (r: Range) => go('services', { from: r.from, to: r.to, vs: against });
   return (
     <main class="home">
       <h1 class="unseen">Services</h1>
-      <Ask range={range} setRange={(r) => go('services', { from: r.from, to: r.to, vs: against })} />
+      <Ask range={range} setRange={setRange} refresh={() => setTurn(turn + 1)} />
       <Loading on={busy} />
       {error && <Notice kind="bad" act={() => setTurn(turn + 1)}><strong>The services could not be read.</strong> {error}{seen && ` What you see is from ${clockText(at.current)}.`}</Notice>}
       {seen?.warnings.map((w) => <Notice kind="odd" key={w}>{w} <a class="link" href="#/ring">Look at the members</a></Notice>)}
+      {fresh?.warnings.filter((w) => !seen?.warnings.includes(w)).map((w) => <Notice kind="odd" key={w}>{w}</Notice>)}
       <div class="scroll inside" tabIndex={0} role="region" aria-label="Services and new lines">
-        {seen && seen.known && <NewLines fresh={fresh} seen={seen} range={range} other={otherText(against, length)} shift={shiftOf(against, length)} />}
+        {seen && seen.known && <NewLines found={fresh} seen={seen} range={range} other={otherText(against, length)} shift={shiftOf(against, length)} />}
         {seen ? seen.services.length > 0 ? (
           <section>
             <header><h2>Services</h2><p class="quiet">{count(seen.lines)} {seen.lines === 1 ? 'line' : 'lines'}, {bytes(seen.size)}, compared with</p>
               <select class="cmp" aria-label="Compare with" value={against} onChange={(e) => go('services', { from: range.from, to: range.to, vs: e.currentTarget.value })}>{(['', 'yesterday', 'week'] as const).map((a) => <option key={a} value={a}>{otherText(a, length)}</option>)}</select>
             </header>
-            <Services seen={seen} range={range} />
+            <Services seen={seen} range={range} zoom={(from, to) => setRange({ from: String(from), to: String(to) })} />
+            {seen.services.length >= mostServices && <p class="none quiet">Only the {mostServices} services that wrote the most are listed.</p>}
           </section>
         ) : <Empty range={range} text={spanText(length)} /> : !error && <Waiting />}
         <Queries range={range} />
@@ -77,9 +82,9 @@ export function HomePage({ place }: { place: Place }) {
 
 const otherText = (a: Against, length: number) => (a === 'yesterday' ? 'the same time yesterday' : a === 'week' ? 'the same time a week ago' : beforeText(length));
 
-function NewLines({ fresh, seen, range, other, shift }: { fresh: NewLine[] | null; seen: Overview; range: Range; other: string; shift: number }) {
+function NewLines({ found, seen, range, other, shift }: { found: Fresh | null; seen: Overview; range: Range; other: string; shift: number }) {
   const firing = useFiring(), { length } = seen, now = resolveRange(range).end;
-  const from = fresh?.[0]?.since ?? seen.start;
+  const fresh = found?.lines, from = fresh?.[0]?.since ?? seen.start;
   const compare = () => {
     // From a little before the first new line: its cause may be there, and of many lines only a sample is read.
     const start = fresh?.length ? Math.floor((from - length / 36) / 60e3) * 60e3 : seen.start;
@@ -96,12 +101,13 @@ function NewLines({ fresh, seen, range, other, shift }: { fresh: NewLine[] | nul
       <ol class="new">
         {fresh?.map((l) => (
           <li key={l.query}><a href={address('explore', { q: l.query, from: range.from, to: range.to })} title={l.query}>
-            <time title={local(l.since)}>{clockText(l.since, true)}</time><b class={`lv ${l.level}`}>{l.level}</b><span class="cut">{l.service}</span><code class="cut"><PatternText text={l.text} /></code>
+            <time title={local(l.since)}>{clockText(l.since, true)}</time><b class={`lv ${l.level}`}>{l.level}</b><span class="cut" title={l.service}>{l.service}</span><code><PatternText text={l.text} /></code>
             <span class="trend"><Spark values={l.course} kind={l.level === 'error' || l.level === 'critical' ? 'e' : l.level === 'warn' ? 'w' : 'i'} label="over time" /></span>
             <span class="num">{l.lines > 0 && `${count(l.lines)} ${l.lines === 1 ? 'line' : 'lines'}`}</span>
           </a></li>
         ))}
-        {fresh?.length === 0 && <li class="none quiet">None: all errors and warnings are of kinds that were there before.</li>}
+        {found?.lines.length === 0 && !found.warnings.length && <li class="none quiet">None: {found.sampled ? 'all lines of a sample' : 'all errors and warnings'} are of kinds that were there before.</li>}
+        {!!found?.more && <li><button type="button" class="else" onClick={() => openChanged({ query: `{${seen.label}=~".+"}`, from: seen.start, to: seen.end, otherFrom: seen.start - shift, otherTo: Math.min(seen.start, seen.end - shift) }, true)}><Icon name="plus" />{count(found.more)} more new {found.more === 1 ? 'kind' : 'kinds'} of lines</button></li>}
         <li><button type="button" class="else" onClick={compare}><Icon name="git-compare-arrows" />{fresh?.length ? `What else changed around ${clockText(from)}?` : 'What changed?'}<span class="quiet">fields, patterns and numbers, compared with the time before</span></button></li>
       </ol>
     </section>
@@ -113,17 +119,12 @@ const Waiting = () => (
 );
 
 function Queries({ range: { from, to } }: { range: Range }) {
-  const saved = useSaved(), [past] = useState(() => loadHistory().slice(0, 6));
-  if (!saved.length && !past.length) return null;
+  const [past] = useState(() => loadHistory().slice(0, 6));
   return (
     <div class="two">
       <section>
-        <header><h2>Saved queries</h2><p class="quiet">in this browser</p></header>
-        {saved.length === 0 && <p class="none quiet">The star in the query bar saves a query under a name.</p>}
-        <ul class="list">{saved.map((s) => (
-          <li key={s.name}><a href={placeOf(s)}><b class="cut">{s.name}</b><code class="cut">{s.query}</code></a>
-            <button type="button" class="b tiny quiet" aria-label={`Forget ${s.name}`} title="Forget it" onClick={() => forget(s.name)}><Icon name="x" /></button></li>
-        ))}</ul>
+        <header><h2>Saved queries</h2></header>
+        <SavedList listClass="list" />
       </section>
       <section>
         <header><h2>Recent queries</h2><p class="quiet">in this browser</p></header>

@@ -1,9 +1,11 @@
 // What each service wrote and how many errors it had, in a range and in another time of the same length.
 import { json, ns, type Series } from '../api';
+import { onlyServerErrors } from '../explore/fields/access';
 import { commonLabel } from '../explore/services';
 import { niceStep, resolveRange, type Range } from '../time';
 
-export interface Service { name: string; errors: number[]; count: number; countBefore: number; sizes: number[]; size: number; sizeBefore: number }
+// Service is a row of the page. access says that some of its errors are responses of 5xx in an access log.
+export interface Service { name: string; access?: boolean; errors: number[]; count: number; countBefore: number; sizes: number[]; size: number; sizeBefore: number }
 
 // Overview is what the page shows; label is the one that names the services. Errors are counted after the volumes are there.
 // Against is the other time: the one just before, or the same time on another day.
@@ -11,9 +13,12 @@ export type Against = '' | 'yesterday' | 'week';
 const day = 86400e3;
 export const shiftOf = (a: Against, length: number) => (a === 'yesterday' ? day : a === 'week' ? 7 * day : length);
 
-export interface Overview { label: string; start: number; end: number; length: number; lines: number; size: number; known: boolean; services: Service[]; counted: boolean; warnings: string[] }
+export interface Overview { label: string; start: number; end: number; shift: number; length: number; lines: number; size: number; known: boolean; services: Service[]; counted: boolean; partial?: boolean; warnings: string[] }
 
 export const errorLevels = 'detected_level=~"error|critical|fatal"';
+
+// mostServices is how many services are listed. It is the default of max_query_series.
+export const mostServices = 500;
 
 interface Answer { data?: { result?: (Series & { value?: [number, string] })[] }; warnings?: string[] }
 
@@ -28,12 +33,12 @@ export async function loadOverview(range: Range, against: Against, tell: (o: Ove
   const step = stepOf(asked.start, asked.end);
   const start = Math.floor(asked.start / step) * step, end = Math.ceil(asked.end / step) * step;
   const bins = Math.round((end - start) / step), length = end - start, shift = shiftOf(against, length);
-  const label = await commonLabel(start, asked.end, signal);
-  const none: Overview = { label, start, end, length: asked.end - asked.start, lines: 0, size: 0, known: false, services: [], counted: true, warnings: [] };
+  const label = await commonLabel(start, asked.end, signal) || await commonLabel(start - shift, end - shift, signal);
+  const none: Overview = { label, start, end, shift, length: asked.end - asked.start, lines: 0, size: 0, known: false, services: [], counted: true, warnings: [] };
   if (!label) { tell(none); return; }
   const all = `{${label}=~".+"}`, ask = (path: string, params: Record<string, string | number>) => json<Answer>(path, params, signal, 'Source=ui');
   const [volume, before, stats] = await Promise.all([
-    ask('/loki/api/v1/index/volume_range', { query: all, start: ns(start), end: ns(asked.end), step: step / 1e3, targetLabels: label, limit: 100 }),
+    ask('/loki/api/v1/index/volume_range', { query: all, start: ns(start), end: ns(asked.end), step: step / 1e3, targetLabels: label, limit: mostServices }),
     ask('/loki/api/v1/index/volume', { query: all, start: ns(start - shift), end: ns(end - shift), targetLabels: label, limit: 1000 }),
     json<{ entries: number }>('/loki/api/v1/index/stats', { query: all, start: ns(start), end: ns(asked.end) }, signal),
   ]);
@@ -44,24 +49,37 @@ export async function loadOverview(range: Range, against: Against, tell: (o: Ove
     const name = s.metric[label];
     return { name, errors: [], count: 0, countBefore: 0, sizes, size: add(sizes), sizeBefore: sizesBefore.get(name) ?? 0 };
   });
+  // A service that has stopped has no lines in this time. It cannot be told from a small one if the list is cut.
+  const writing = new Set(services.map((s) => s.name));
+  for (const [name, sizeBefore] of writing.size < mostServices ? sizesBefore : []) {
+    if (!writing.has(name)) services.push({ name, errors: [], count: 0, countBefore: 0, sizes: Array<number>(bins).fill(0), size: 0, sizeBefore });
+  }
   const known = sizesBefore.size > 0;
   const first: Overview = { ...none, lines: stats.entries, size: add(services.map((s) => s.size)), known, services, counted: false };
   tell(first);
-  const errors = (ms: number) => `sum by (${label}) (count_over_time(${all} | ${errorLevels} [${ms}ms] offset 1ns))`;
-  const [now, then] = await Promise.all([
-    ask('/loki/api/v1/query_range', { query: errors(step), start: ns(start + step), end: ns(end), step: step / 1e3 }),
-    known ? ask('/loki/api/v1/query', { query: errors(length), time: ns(end - shift) }) : null,
-  ]);
-  const found = new Map((now.data?.result ?? []).map((s) => [s.metric[label], s.values]));
-  const old = new Map((then?.data?.result ?? []).map((s) => [s.metric[label], Number(s.value![1])]));
-  tell({
-    ...first, counted: true, warnings: [...new Set([...now.warnings ?? [], ...then?.warnings ?? []])],
-    services: services.map((s) => {
-      const errors = Array<number>(bins).fill(0);
-      for (const [t, v] of found.get(s.name) ?? []) errors[Math.min(bins - 1, Math.max(0, Math.round((t * 1e3 - start) / step) - 1))] = Number(v);
-      return { ...s, errors, count: add(errors), countBefore: old.get(s.name) ?? 0 };
-    }),
-  });
+  const countErrors = (stages: string) => {
+    const query = (ms: number) => `sum by (${label}) (count_over_time(${all} ${stages} [${ms}ms] offset 1ns))`;
+    return Promise.all([
+      ask('/loki/api/v1/query_range', { query: query(step), start: ns(start + step), end: ns(end), step: step / 1e3 }),
+      known ? ask('/loki/api/v1/query', { query: query(length), time: ns(end - shift) }) : null,
+    ]);
+  };
+  const withErrors = (to: Overview, [now, then]: [Answer, Answer | null], access: boolean): Overview => {
+    const found = new Map((now.data?.result ?? []).map((s) => [s.metric[label], s.values]));
+    const old = new Map((then?.data?.result ?? []).map((s) => [s.metric[label], Number(s.value![1])]));
+    return {
+      ...to, counted: true, warnings: [...new Set([...to.warnings, ...now.warnings ?? [], ...then?.warnings ?? []])],
+      services: to.services.map((s) => {
+        const errors = Array.from({ length: bins }, (_, i) => s.errors[i] ?? 0);
+        for (const [t, v] of found.get(s.name) ?? []) errors[Math.min(bins - 1, Math.max(0, Math.round((t * 1e3 - start) / step) - 1))] += Number(v);
+        return { ...s, errors, access: access && found.has(s.name), count: add(errors), countBefore: s.countBefore + (old.get(s.name) ?? 0) };
+      }),
+    };
+  };
+  // The levels are counted by the skip indexes. The responses of 5xx in access logs take lines to be read, so they come later.
+  const byLevel = withErrors(first, await countErrors(`| ${errorLevels}`), false);
+  tell({ ...byLevel, partial: true });
+  tell(withErrors(byLevel, await countErrors(onlyServerErrors), true));
 }
 
 // changeText says how a number moved: "new", "14×", "+7 %".

@@ -1,11 +1,12 @@
 import { useState } from 'preact/hooks';
 import { json, request } from '../api';
+import { useFeatures } from '../features';
 import { Icon } from '../icons/icon';
 import { Notice } from '../parts';
 import { openAlert } from '../saved/alert';
 import { clockText } from '../span';
 import { loadHistory } from '../store';
-import { ago, local } from '../time';
+import { ago, local, never } from '../time';
 import { number, seconds } from '../units';
 import { address } from '../url';
 import { orNone, usePoll, type Poll } from './poll';
@@ -35,11 +36,12 @@ const since = (t: string) => (Date.now() - Date.parse(t) < 86400e3 ? clockText(D
 
 export function RulesPart({ poll }: { poll: Poll<Rules> }) {
   const [only, setOnly] = useState(''), [error, setError] = useState('');
+  const unheard = useFeatures()?.alertmanager === false;
   const groups = poll.data?.groups ?? [];
   const rows = groups.flatMap((g) => g.rules.map((r) => ({ g, r, state: stateOf(r) })));
   rows.sort((a, b) => states.findIndex(([s]) => s === a.state) - states.findIndex(([s]) => s === b.state));
   const latest = groups.map((g) => g.lastEvaluation ?? '').sort().pop(), every = new Set(groups.map((g) => g.interval));
-  const about = rows.length > 0 && `evaluated ${every.size === 1 ? `every ${seconds([...every][0])}, ` : ''}last ${ago(latest ?? '')}`;
+  const about = rows.length > 0 && `evaluated ${every.size === 1 ? `every ${seconds([...every][0])}, ` : ''}${never(latest ?? '') ? 'not yet' : `last ${ago(latest!)}`}`;
   const remove = async (g: Group) => {
     if (!confirm(`Delete the rule group ${g.name}?`)) return;
     try { setError(''); await request(`/loki/api/v1/rules/${encodeURIComponent(g.file)}/${encodeURIComponent(g.name)}`, {}, { method: 'DELETE' }); poll.again(); } catch (e) { setError((e as Error).message); }
@@ -54,6 +56,7 @@ export function RulesPart({ poll }: { poll: Poll<Rules> }) {
   return (
     <Section id="rules" title="Rules" about={about} act={act} poll={poll}>
       {poll.data?.warnings.map((w) => <Notice kind="odd" key={w}>{w}</Notice>)}
+      {unheard && rows.some(({ r }) => r.type !== 'recording') && <Notice kind="odd">Nobody is notified of these alerts: the store has no Alertmanager (<code>ruler.alertmanager_url</code>).</Notice>}
       {error && <Notice kind="bad">The rule was not deleted: {error}</Notice>}
       {rows.length === 0 ? <p class="none">No rules. Make one from a query, put files into the ruler's storage, or send groups to /loki/api/v1/rules/&lt;namespace&gt;.</p> : (
         <table class="rules"><thead><tr><th>State</th><th>Rule</th><th>Query</th><th class="num">Value</th><th class="num">Since</th>{own && <th><span class="unseen">Actions</span></th>}</tr></thead><tbody>
@@ -76,6 +79,7 @@ export function RulesPart({ poll }: { poll: Poll<Rules> }) {
                   </td></tr>
                 );
               }),
+              alerts.length > 20 && <tr key={r.name + 'more'} class="under"><td /><td colSpan={own ? 5 : 4} class="quiet">and {alerts.length - 20} more</td></tr>,
             ];
           })}
         </tbody></table>

@@ -1,7 +1,8 @@
 import { useState } from 'preact/hooks';
 import { json } from '../api';
+import { loadFeatures } from '../features';
 import { Notice } from '../parts';
-import { ago, local } from '../time';
+import { ago, local, never } from '../time';
 import { bytes, count } from '../units';
 import { orNone, usePoll, type Poll } from './poll';
 import { Section } from './section';
@@ -14,7 +15,6 @@ export interface Compactor { owner: boolean; last_run: string; last_success: str
 export const useStorage = () => usePoll((s) => json<Storage>('/logstore/api/v1/storage', {}, s), 30000);
 export const useCompactor = () => usePoll((s) => orNone<Compactor | null>(json<Compactor>('/compactor/status', {}, s), null), 10000);
 
-const never = (t: string) => t.startsWith('0001');
 const sum = (days: Record<string, number> | null) => Object.values(days ?? {}).reduce((a, b) => a + b, 0);
 
 export const storageState = ({ object_store }: Storage, c?: Compactor | null): [string, string] => (c?.last_error ? ['compaction fails', 'bad'] : [object_store, 'good']);
@@ -48,7 +48,7 @@ const few = 5;
 // StoragePart shows the index tables in the bucket, how far compaction and retention got, and delete requests.
 export function StoragePart({ poll, compactor, members }: { poll: Poll<Storage>; compactor?: Compactor | null; members: number }) {
   const [all, setAll] = useState(false);
-  const deletes = usePoll((s) => orNone(json<Delete[]>('/loki/api/v1/delete', {}, s), []), 30000);
+  const deletes = usePoll(async (s) => ((await loadFeatures()).delete_requests ? orNone(json<Delete[]>('/loki/api/v1/delete', {}, s), []) : []), 30000);
   const tables = [...(poll.data?.tables ?? [])].sort((a, b) => (a.day < b.day ? 1 : -1));
   const tenants = new Set(tables.flatMap((t) => t.tenants ?? [])).size > 1;
   return (

@@ -1,12 +1,14 @@
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { ns, request, type Series } from '../api';
 import { unitOf, written } from '../explore/charts/measure';
+import { useFeatures } from '../features';
 import { Icon } from '../icons/icon';
 import { Axis, Notice } from '../parts';
 import { clockText, spanText } from '../span';
 import { between, niceStep, resolveRange, type Range } from '../time';
 import { copy } from './copy';
-import { asFile, firings, numberOf, ruleYAML, threshold, union, type Rule } from './export';
+import { asFile, numberOf, threshold, union } from './export';
+import { countsAsZero, firings, lowThreshold, ruleYAML, watched, type Condition, type Rule } from './rule';
 import './saved.css';
 
 interface Asked { query: string; range: Range }
@@ -54,33 +56,34 @@ function Trial({ series, above, times, start, end }: { series: Series[]; above: 
 
 function Form({ query: first, range, close }: Asked & { close: () => void }) {
   const [query, setQuery] = useState(first), number = numberOf(query), unit = unitOf(number);
-  const [rule, setRule] = useState<Rule>({ name: nameOf(first), query: number, above: 0, wait: '5m', severity: 'warning' });
+  const [rule, setRule] = useState<Rule>({ name: nameOf(first), query: number, when: 'above', threshold: 0, wait: '5m', severity: 'warning', lines: false });
+  const { when } = rule, unheard = useFeatures()?.alertmanager === false;
   const [series, setSeries] = useState<Series[] | null>(null);
   const [{ error, saved }, say] = useState({ error: '', saved: '' });
   const box = useRef<HTMLElement>(null);
   const { start, end } = useMemo(() => resolveRange(range), [range]);
+  const step = Math.max(60e3, niceStep(end - start, 500));
   const change = (c: Partial<Rule>) => { setRule({ ...rule, ...c }); say({ error: '', saved: '' }); };
   useEffect(() => { box.current!.querySelector<HTMLElement>(first ? 'input' : 'textarea')?.focus(); }, []);
   useEffect(() => {
     setSeries(null);
     if (!query.trim()) return;
     const stop = new AbortController();
-    const step = Math.max(60e3, niceStep(end - start, 500)) / 1e3;
-    request('/loki/api/v1/query_range', { query: number, start: ns(start), end: ns(end), step }, { signal: stop.signal, headers: { 'X-Query-Tags': 'Source=ui' } }).then((r) => r.json()).then((body) => {
+    request('/loki/api/v1/query_range', { query: watched({ query: number, when }), start: ns(start), end: ns(end), step: step / 1e3 }, { signal: stop.signal, headers: { 'X-Query-Tags': 'Source=ui' } }).then((r) => r.json()).then((body) => {
       const all: Series[] = body.data.result ?? [];
       setSeries(all);
-      setRule((r) => ({ ...r, query: number, name: r.name === nameOf(r.query) || r.name === nameOf('') ? nameOf(query) : r.name, above: threshold(all.flatMap((s) => s.values.map(([, v]) => Number(v)))) }));
+      setRule((r) => ({ ...r, query: number, name: r.name === nameOf(r.query) || r.name === nameOf('') ? nameOf(query) : r.name, threshold: (when === 'below' ? lowThreshold : threshold)(all.flatMap((s) => s.values.map(([, v]) => Number(v)))) }));
     }).catch((e) => { if (!stop.signal.aborted) say({ error: `The query cannot be an alert: ${e.message}`, saved: '' }); });
     return () => stop.abort();
-  }, [query]);
+  }, [query, when]);
   const keep = async () => {
     if (!series) return;
     try {
       await request('/loki/api/v1/rules/alerts', {}, { method: 'POST', headers: { 'Content-Type': 'application/yaml' }, body: ruleYAML(rule) });
-      say({ error: '', saved: 'Saved. It is evaluated from now on, and stands among the rules.' });
+      say({ error: '', saved: unheard ? 'Saved, but nobody will be notified. The alert shows only on this page, among the rules.' : 'Saved. It is evaluated from now on, and stands among the rules.' });
     } catch (e) { say({ error: `The rule was not saved: ${(e as Error).message}`, saved: '' }); }
   };
-  const fired = (series ?? []).map((s): [string, [number, number][]] => [names(s), firings(s.values, rule.above, waits.find(([w]) => w === rule.wait)![2])]).filter(([, f]) => f.length > 0);
+  const fired = (series ?? []).map((s): [string, [number, number][]] => [names(s), firings(s.values, rule, waits.find(([w]) => w === rule.wait)![2], step)]).filter(([, f]) => f.length > 0);
   const times = union(fired.flatMap(([, f]) => f));
   return (
     <aside class="sidepanel" ref={box} aria-label="Alert from this query" onKeyDown={(e) => { if (e.key === 'Escape') { e.stopPropagation(); close(); } }}>
@@ -89,16 +92,20 @@ function Form({ query: first, range, close }: Asked & { close: () => void }) {
         <label>Name<input required value={rule.name} onInput={(e) => change({ name: e.currentTarget.value })} /></label>
         <label>Query<textarea required rows={3} spellcheck={false} value={query} onChange={(e) => { say({ error: '', saved: '' }); setQuery(e.currentTarget.value); }} /></label>
         <div class="when">
-          <label>When above{unit && `, ${unit}`}<input type="number" step="any" required value={rule.above} onInput={(e) => change({ above: Number(e.currentTarget.value) })} /></label>
-          <label>for<select value={rule.wait} onChange={(e) => change({ wait: e.currentTarget.value })}>{waits.map(([w, text]) => <option key={w} value={w}>{text}</option>)}</select></label>
+          <label>When<select aria-label="When" value={when} onChange={(e) => change({ when: e.currentTarget.value as Condition })}><option value="above">above</option><option value="below">below</option><option value="none">there are no lines</option></select></label>
+          {when !== 'none' && <label>Threshold{unit && `, ${unit}`}<input type="number" step="any" required value={rule.threshold} onInput={(e) => change({ threshold: Number(e.currentTarget.value) })} /></label>}
+          <label>for<select aria-label="For how long" value={rule.wait} onChange={(e) => change({ wait: e.currentTarget.value })}>{waits.map(([w, text]) => <option key={w} value={w}>{text}</option>)}</select></label>
           <label>Severity<select value={rule.severity} onChange={(e) => change({ severity: e.currentTarget.value })}><option>warning</option><option>critical</option><option>info</option></select></label>
         </div>
-        {series && series.length > 0 && <Trial series={series} above={rule.above} times={times} start={start} end={end} />}
+        {when !== 'none' && <label class="check"><input type="checkbox" checked={rule.lines} onChange={() => change({ lines: !rule.lines })} />Put the newest 3 lines into the notification</label>}
+        {when === 'below' && !countsAsZero(number) && <p class="small quiet">A series without any line has no value, and so is not below the threshold. “There are no lines” watches for that.</p>}
+        {series && series.length > 0 && <Trial series={series} above={when === 'none' ? 0 : rule.threshold} times={times} start={start} end={end} />}
         {series && (
           <p class={`would${times.length ? ' bad' : ''}`} role="status"><Icon name="bell-ring" /><span>
-            {times.length === 0 ? `It would not have fired in these ${spanText(end - start)}.` : <>It would have fired <b>{times.length === 1 ? 'once' : `${times.length} times`}</b> above {written(rule.above, unit)}{fired[0][0] && ` for ${fired.slice(0, 3).map(([n]) => n).join(', ')}${fired.length > 3 ? ` and ${fired.length - 3} more` : ''}`}, {times.length === 1 ? `from ${clockText(times[0][0])} to ${clockText(times[0][1])}` : `first at ${clockText(times[0][0])}`}.</>}
+            {times.length === 0 ? `It would not have fired in these ${spanText(end - start)}.` : <>It would have fired <b>{times.length === 1 ? 'once' : `${times.length} times`}</b>{when !== 'none' && ` ${when} ${written(rule.threshold, unit)}`}{fired[0][0] && ` for ${fired.slice(0, 3).map(([n]) => n).join(', ')}${fired.length > 3 ? ` and ${fired.length - 3} more` : ''}`}, {times.length === 1 ? `from ${clockText(times[0][0])} to ${clockText(times[0][1])}` : `first at ${clockText(times[0][0])}`}.</>}
           </span></p>
         )}
+        {unheard && <Notice kind="odd">Nobody will be notified: the store has no Alertmanager (<code>ruler.alertmanager_url</code>).</Notice>}
         <h3>The rule</h3>
         <pre tabIndex={0}>{asFile(ruleYAML(rule))}</pre>
         {error && <Notice kind="bad">{error}</Notice>}

@@ -1,7 +1,8 @@
 // A query as others want it: a panel of Grafana, a command, the rule of an alert.
+import { tenant } from '../api';
 import { unitOf, type Unit } from '../explore/charts/measure';
 import { titleOf } from '../explore/charts/title';
-import { isMetric, logPart, parse } from '../logql';
+import { isMetric, logPart } from '../logql';
 import { resolveRange, type Range } from '../time';
 
 // units are Grafana's names of units.
@@ -28,45 +29,14 @@ export function command(query: string, range: Range): string {
   const last = /^now-(\d+[smhd])$/.exec(range.from);
   const { start, end } = resolveRange(range);
   const time = last && range.to === 'now' ? `-since=${last[1]}` : `-from=${new Date(start).toISOString()} -to=${new Date(end).toISOString()}`;
-  return `logstore query -addr=${location.origin}${location.pathname.replace(/\/ui\/.*$/, '')} ${time} ${quoted(query)}`;
+  return `logstore query -addr=${location.origin}${location.pathname.replace(/\/ui\/.*$/, '')}${tenant.get() && ` -org-id=${quoted(tenant.get())}`} ${time} ${quoted(query)}`;
 }
 
 // numberOf makes a query that has numbers: lines are counted.
 export const numberOf = (query: string) => (isMetric(query) ? query.replaceAll(/\$__(step|auto|interval|range)/g, '5m') : `sum(count_over_time(${logPart(query) ?? query} [5m]))`);
 
-export interface Rule { name: string; query: string; above: number; wait: string; severity: string }
-
-const isBinary = (query: string) => parse(query).topNode.firstChild?.firstChild?.firstChild?.name === 'BinOpExpr';
-
-export const ruleExpr = ({ query, above }: Rule) => `${isBinary(query) ? `(${query})` : query} > ${above}`;
-
-// ruleYAML is a rule group with one alert, as the ruler and its files have it. JSON strings are YAML, too.
-export const ruleYAML = (r: Rule) => `name: ${JSON.stringify(r.name)}
-rules:
-  - alert: ${JSON.stringify(r.name)}
-    expr: |
-      ${ruleExpr(r).replaceAll('\n', '\n      ')}
-    for: ${r.wait}
-    labels:
-      severity: ${r.severity}
-    annotations:
-      summary: ${JSON.stringify(`${r.name}: {{ $value }}, above ${r.above}`)}
-`;
-
 // asFile is the same group as the file of a ruler begins: with the list of its groups.
 export const asFile = (group: string) => 'groups:\n  - ' + group.trimEnd().replaceAll('\n', '\n    ') + '\n';
-
-// firings are the times in which an alert would have fired: above the threshold for at least as long as it waits.
-export function firings(values: [number, string][], above: number, waitMs: number): [number, number][] {
-  const out: [number, number][] = [];
-  let since = 0, last = 0;
-  const end = () => { if (since && last - since >= waitMs) out.push([since + waitMs, last]); since = 0; };
-  for (const [t, v] of values) {
-    if (Number(v) > above) { since ||= t * 1e3; last = t * 1e3; } else end();
-  }
-  end();
-  return out;
-}
 
 // union joins times that overlap: several series that cross the threshold together are one alarm.
 export function union(times: [number, number][]): [number, number][] {

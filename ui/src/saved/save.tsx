@@ -1,57 +1,70 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { useFeatures } from '../features';
 import { Icon, type IconName } from '../icons/icon';
+import { fixedRange, linkTo } from '../links';
 import type { Range } from '../time';
 import { place } from '../url';
 import { openAlert } from './alert';
 import { copy } from './copy';
 import { command, grafanaPanel } from './export';
-import { asSaved, linkTo, loadSaved, save, useSaved } from './saved';
+import { paramsOf, save, useSaved, type Saved } from './saved';
+import { saveForTeam, severalTenants, useTeamQueries } from './team';
 import './saved.css';
 
-interface Props { query: string; range: Range }
+interface Props { query: string; range: Range; columns: string[] }
 
 // SaveButton is the star of a query bar. Its menu keeps the query under a name, and gives it to others: as a link, an alert, a
 // panel of Grafana or a command.
-export function SaveButton({ query, range }: Props) {
+export function SaveButton({ query, range, columns }: Props) {
   const [open, setOpen] = useState(false);
   const button = useRef<HTMLButtonElement>(null);
-  const known = useSaved().some((s) => s.query === query);
+  const known = [...useTeamQueries(false).queries, ...useSaved()].find((s) => s.query === query);
   return (
     <>
       <button type="button" ref={button} class={`b quiet icon star${known ? ' on' : ''}`} disabled={!query.trim()} aria-haspopup="dialog" aria-expanded={open} aria-label="Save or share" title="Save or share this query" onClick={() => setOpen(true)}><Icon name="star" /></button>
-      {open && <SaveMenu query={query} range={range} anchor={button.current!} close={() => { setOpen(false); button.current?.focus(); }} />}
+      {open && <SaveMenu query={query} range={range} columns={columns} known={known?.name} anchor={button.current!} close={() => { setOpen(false); button.current?.focus(); }} />}
     </>
   );
 }
 
 // nameFor proposes a name: the one under which the query was saved, or the one that its link brought.
-const nameFor = (query: string) => loadSaved().find((s) => s.query === query)?.name ?? (place().params.get('q') === query && place().params.get('name')) ?? '';
+const nameFor = (query: string, known?: string) => known ?? (place().params.get('q') === query && place().params.get('name')) ?? '';
 
-function SaveMenu({ query, range, anchor, close }: Props & { anchor: Element; close: () => void }) {
+function SaveMenu({ query, range: asked, columns, known, anchor, close }: Props & { known?: string; anchor: Element; close: () => void }) {
   const box = useRef<HTMLDivElement>(null);
-  const [name, setName] = useState(() => nameFor(query) || '');
+  const [name, setName] = useState(() => nameFor(query, known) || '');
   const [said, setSaid] = useState('');
   useLayoutEffect(() => {
     const el = box.current!, at = anchor.getBoundingClientRect();
     el.showPopover();
-    el.style.left = `${Math.max(8, Math.min(at.right - el.offsetWidth, innerWidth - el.offsetWidth - 8))}px`;
+    el.style.left = `max(8px, min(${at.right - el.offsetWidth}px, 100vw - ${el.offsetWidth + 8}px))`;
     el.style.top = `${at.bottom + 8}px`;
     el.querySelector('input')!.select();
   }, []);
-  const taken = loadSaved().find((s) => s.name === name.trim());
-  const keep = () => { if (!name.trim()) { setSaid('Give it a name first.'); return; } save(asSaved(name.trim(), query, range)); setSaid('Saved in this browser. Colleagues open it with the link.'); };
+  const features = useFeatures(), team = useTeamQueries(true), own = useSaved(), [fixed, setFixed] = useState(false);
+  const range = fixed ? fixedRange(asked) : asked, saved = (): Saved => ({ name: name.trim(), query, ...range, columns });
+  const forTeam = features?.manage !== false && !team.denied && !severalTenants();
+  const verb = (all: Saved[]) => (all.some((s) => s.name === name.trim() && s.query !== query) ? 'Replace' : 'Save');
+  const keep = (shared: boolean) => {
+    if (!name.trim()) setSaid('Give it a name first.');
+    else if (shared) saveForTeam(saved()).then(() => setSaid('Saved for the team.'), (e) => setSaid(`Not saved: ${e.message}`));
+    else { save(saved()); setSaid('Saved in this browser. Colleagues open it with the link.'); }
+  };
   const give = (what: string, text: string, then = '') => copy(text).then((done) => setSaid(done ? `${what} copied.${then}` : text));
   const choice = (icon: IconName, text: string, act: () => void) => <li><button type="button" onClick={act}><Icon name={icon} />{text}</button></li>;
   // It lies within the form of the query: Enter saves, and does not run it.
   return (
     <div class="menu savemenu" popover="auto" ref={box} role="dialog" aria-label="Save or share" onToggle={(e) => { if (e.newState === 'closed') close(); }}>
-      <label>Save this query as<input value={name} autocomplete="off" onInput={(e) => setName(e.currentTarget.value)} onKeyDown={(e) => { if (e.key === 'Enter') { e.preventDefault(); keep(); } }} /></label>
+      <label>Save this query as<input value={name} autocomplete="off" onInput={(e) => setName(e.currentTarget.value)} onKeyDown={(e) => { if (e.key === 'Enter') { e.preventDefault(); keep(forTeam); } }} /></label>
+      {/now/.test(asked.from + asked.to) && <label class="check"><input type="checkbox" checked={fixed} onChange={() => setFixed(!fixed)} />With fixed times, as they are now</label>}
       <div class="buttons">
-        <button type="button" class="b primary" onClick={keep}>{taken && taken.query !== query ? 'Replace' : 'Save'}</button>
-        <button type="button" class="b" onClick={() => give('Link', linkTo(asSaved(name.trim(), query, range)))}><Icon name="link" />Copy link</button>
+        {forTeam && <button type="button" class="b primary" onClick={() => keep(true)}>{verb(team.queries)} for the team</button>}
+        <button type="button" class={forTeam ? 'b' : 'b primary'} onClick={() => keep(false)}>{verb(own)} in this browser</button>
       </div>
+      {!forTeam && <p class="small quiet">{severalTenants() ? 'Queries of a team belong to one tenant.' : 'Your user may not save queries for the team.'}</p>}
       <p class="small quiet" role="status">{said}</p>
       <ul>
+        {choice('link', 'Copy link', () => give('Link', linkTo(paramsOf(saved()), features?.tenant)))}
         {choice('bell-plus', 'Alert when this happens', () => { close(); openAlert({ query, range }); })}
         {choice('layout-dashboard', 'Copy as a panel for Grafana', () => give('Panel', grafanaPanel(query, name.trim()), ' In Grafana, open Inspect, Panel JSON in a new panel and paste it.'))}
         {choice('terminal', 'Copy as a command', () => give('Command', command(query, range)))}

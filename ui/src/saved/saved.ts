@@ -1,9 +1,9 @@
 // Queries that were saved under a name, in this browser. Colleagues get them by a link, which has the name, too.
 import { useEffect, useState } from 'preact/hooks';
-import type { Range } from '../time';
 import { address } from '../url';
 
-export interface Saved { name: string; query: string; from: string; to: string }
+// team marks a query that is saved in the store, which also says who saved it and when.
+export interface Saved { name: string; query: string; from: string; to: string; columns?: string[]; team?: boolean; saved_by?: string; saved_at?: string }
 
 const key = 'logstore.saved', changed = 'logstore-saved';
 
@@ -35,7 +35,5 @@ export function useSaved(): Saved[] {
   return all;
 }
 
-export const placeOf = ({ name, query, from = '', to = '' }: Saved) => address('explore', { q: query, from, to, name });
-export const linkTo = (s: Saved) => location.origin + location.pathname + placeOf(s);
-
-export const asSaved = (name: string, query: string, range: Range): Saved => ({ name, query, from: range.from, to: range.to });
+export const paramsOf = ({ name, query, from = '', to = '', columns = [] }: Saved) => ({ q: query, from, to, cols: columns.join(','), name });
+export const placeOf = (s: Saved) => address('explore', paramsOf(s));

@@ -1,10 +1,12 @@
 // What the histogram shows: how many lines of each level there are in each step of a range.
 import { json, ns, type Series } from '../../api';
 import { levelOfLabels, levels, type Level } from '../../level';
+import { addFirst } from '../../logql';
+import { onlyServerErrors } from '../fields/access';
 
 // Bar counts the lines in [start, end), in milliseconds. Bars begin at multiples of the step; the first and the last
 // one end with the range, so that all bars together have just the lines that the query finds.
-export interface Bar { start: number; end: number; counts: Partial<Record<Level, number>> }
+export interface Bar { start: number; end: number; counts: Partial<Record<Level, number>>; serverErrors?: number }
 
 export const sum = (counts: Bar['counts']) => Object.values(counts).reduce((a, b) => a + b, 0);
 
@@ -20,8 +22,23 @@ export function totals(bars: Bar[]): Bar['counts'] {
 
 interface Answer { data: { result: (Series & { value?: [number, string] })[] } }
 
-// loadBars counts the lines of a log query.
-export async function loadBars(log: string, start: number, end: number, step: number, tags: string, signal: AbortSignal): Promise<Bar[]> {
+// loadBars counts the lines of a log query. Responses of 5xx in access logs have no level in the store, and are errors here.
+// Finding them reads lines, so early is told the counts of the store first.
+export async function loadBars(log: string, start: number, end: number, step: number, tags: string, signal: AbortSignal, early?: (bars: Bar[]) => void): Promise<Bar[]> {
+  const bars = await countLevels(log, start, end, step, tags, signal);
+  if (!totals(bars).unknown) return bars;
+  early?.(bars);
+  const failed = await countLevels(addFirst(log, onlyServerErrors), start, end, step, tags, signal);
+  if (!sum(totals(failed))) return bars;
+  return bars.map((bar, i) => {
+    const { error = 0, unknown = 0 } = bar.counts, serverErrors = Math.min(unknown, sum(failed[i].counts));
+    return { ...bar, serverErrors, counts: { ...bar.counts, error: error + serverErrors, unknown: unknown - serverErrors } };
+  });
+}
+
+export const hasServerErrors = (bars?: Bar[] | null) => !!bars?.some((bar) => bar.serverErrors);
+
+async function countLevels(log: string, start: number, end: number, step: number, tags: string, signal: AbortSignal): Promise<Bar[]> {
   const first = Math.min(end, Math.ceil(start / step) * step), last = Math.max(first, Math.floor(end / step) * step);
   const bars = new Map<number, Bar>();
   const bar = (from: number, to: number) => { if (to > from) bars.set(to, { start: from, end: to, counts: {} }); };

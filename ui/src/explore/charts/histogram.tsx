@@ -1,11 +1,11 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { levels, type Level } from '../../level';
-import type { Compared } from '../../changed/open';
+import { openChanged, type Compared } from '../../changed/open';
 import { beforeText } from '../../span';
 import { between, local } from '../../time';
 import { count, short } from '../../units';
 import { clock, instant, useZone } from '../../zone';
-import { sum, totals, type Bar } from './bars';
+import { hasServerErrors, sum, totals, type Bar } from './bars';
 import { levelStage } from '../fields/levels';
 import { Menu } from '../menu';
 import { isBad, rise } from './rise';
@@ -64,7 +64,7 @@ export function Histogram({ bars, was, kept, pick, zoom, changed, compared, comp
     seen.observe(plot.current!);
     return () => seen.disconnect();
   }, []);
-  useEffect(() => { setDrag(null); setMenu(false); }, [bars]);
+  useEffect(() => { setDrag(null); setMenu(false); }, [bars[0].start, bars.at(-1)!.end]);
   const start = bars[0].start, end = bars[bars.length - 1].end, span = end - start;
   const shown = bars.map((b) => only(b.counts, kept));
   const lane = (counts: Bar['counts'], bad: boolean) => levels.reduce((n, l) => n + (isBad(l) === bad ? counts[l] ?? 0 : 0), 0);
@@ -102,7 +102,7 @@ export function Histogram({ bars, was, kept, pick, zoom, changed, compared, comp
     <section class="histogram" aria-label="Lines over time: errors and warnings above, all others below">
       <div class="levels" role="group" aria-label="Levels">
         {levels.filter((l) => all[l] || then?.[l]).map((l) => (
-          <button key={l} class={`lvl ${l}`} aria-pressed={!kept || kept.includes(l)} data-adds={levelStage([l])} title="Only these; once more for all" onClick={(e) => pick(l, e.ctrlKey || e.metaKey)}>
+          <button key={l} class={`lvl ${l}`} aria-pressed={!kept || kept.includes(l)} data-adds={levelStage([l], undefined, hasServerErrors(bars))} title="Only these; once more for all" onClick={(e) => pick(l, e.ctrlKey || e.metaKey)}>
             {l}<span>{count(all[l] ?? 0)}</span>{then && <span class="then">was {count(then[l] ?? 0)}</span>}
           </button>
         ))}
@@ -139,8 +139,8 @@ export function Histogram({ bars, was, kept, pick, zoom, changed, compared, comp
         {drag && <div class="chosen" ref={chosen} style={{ left: `${share(a)}%`, width: `${share(b) - share(a)}%` }} />}
       </div>
       {up && !drag && !compared && (
-        <div class="marks"><div style={{ left: `${share(up[0])}%`, width: `${share(up[1]) - share(up[0])}%` }}>
-          <button class={share(up[0]) < 12 ? 'inner' : ''} title={`Errors rise from ${local(up[0]).slice(11, 16)}`} onClick={() => changed(...up)}>What changed?</button>
+        <div class="marks"><div style={{ left: `${share(up.start)}%`, width: `${share(up.end) - share(up.start)}%` }}>
+          <button class={share(up.start) < 12 ? 'inner' : ''} title={`Errors rise from ${local(up.onset).slice(11, 16)}`} onClick={() => changed(up.start, up.end)}>What changed?</button>
         </div></div>
       )}
       <div class="ticks" aria-hidden="true">{ticks(start, end, width / 80).filter((t) => ((end - t) / span) * width > 40).map((t) => <span key={t} data-time={t} style={{ left: `${share(t)}%` }}>{tickText(t, span)}</span>)}</div>
@@ -149,6 +149,7 @@ export function Histogram({ bars, was, kept, pick, zoom, changed, compared, comp
           anchor: chosen.current, title: `${during(a, b)}, ${count(inside)} lines`, choices: [
             { text: 'Zoom', icon: 'zoom-in', note: '↵', act: () => zoom(a, b) },
             { text: 'What changed?', icon: 'git-compare-arrows', note: `compared with ${beforeText(b - a)}`, act: () => changed(a, b) },
+            ...(compared ? [{ text: 'Compare with this time', icon: 'clock' as const, note: 'as the other time', act: () => openChanged({ ...compared, otherFrom: a, otherTo: b }) }] : []),
           ],
         }} />
       )}

@@ -19,7 +19,9 @@ function ofRange(node: SyntaxNode, fn: string, query: string): Unit {
   let unwrap = node.getChild('LogRangeExpr')?.getChild('UnwrapExpr');
   while (unwrap?.getChild('UnwrapExpr')) unwrap = unwrap.getChild('UnwrapExpr');
   const conv = unwrap?.getChild('ConvOp')?.firstChild?.name, name = unwrap?.getChild('Identifier');
-  const own = conv === 'BytesConv' ? 'B' : conv ? 's' : name ? ofName(query.slice(name.from, name.to)) : '';
+  const field = name ? query.slice(name.from, name.to) : '';
+  // The duration that the page extracts from access logs is in seconds.
+  const own = field === 'duration' && !conv && query.includes('(?P<duration>') ? 's' : conv === 'BytesConv' ? 'B' : conv ? 's' : ofName(field);
   if (fn === 'Rate' || fn === 'RateCounter') return own === 'B' ? 'B/s' : own ? '' : '/s';
   return /^(Sum|Avg|Min|Max|First|Last|Quantile|Stddev)OverTime$/.test(fn) ? own : '';
 }
@@ -47,7 +49,7 @@ function unit(node: SyntaxNode, query: string): Unit | typeof plain {
 export function countsLines(query: string): boolean {
   const text = query.replace(/"(?:[^"\\]|\\.)*"|`[^`]*`/g, '').replace(/\{[^\]]*\]/g, '');
   const calls = text.match(/\b\w+_over_time\b|\b(?:bytes_)?rate(?:_counter)?\b/g) ?? [];
-  return calls.length > 0 && calls.every((c) => /^(count_over_time|bytes_over_time|rate|bytes_rate)$/.test(c)) && !/\bunwrap\b/.test(query) && !/[<>/%^]|[=!]=|\b(topk|bottomk|and|or|unless|label_replace)\b/.test(text);
+  return calls.length > 0 && calls.every((c) => /^(count_over_time|bytes_over_time|rate|bytes_rate)$/.test(c)) && !/\bunwrap\b|approx_count_distinct/.test(query) && !/[<>/%^]|[=!]=|\b(topk|bottomk|and|or|unless|label_replace)\b/.test(text);
 }
 
 export function unitOf(query: string): Unit { return unit(parse(query).topNode, query) ?? ''; }

@@ -10,10 +10,13 @@ import { csvCell } from '../lines/csv.mjs';
 import { save } from '../lines/download';
 import { countsLines, unitOf, written } from './measure';
 import { Pick } from '../pick';
+import { SplitPick } from './splitpick';
 import { titleOf } from './title';
 
 interface Row { i: number; name: string; min: number; mean: number; max: number; last: number; at: number; change: number; before: number | null }
 type By = 'name' | 'min' | 'mean' | 'max' | 'last' | 'change';
+
+const maxRows = 2000;
 
 const heads: [By, string][] = [['min', 'Min'], ['mean', 'Mean'], ['max', 'Max'], ['last', 'Last'], ['change', 'Change']];
 
@@ -51,7 +54,8 @@ function filled(all: Series[], start: number, end: number, step: number): Series
 interface Props { shown: Shown; was: Series[] | null; compare: preact.ComponentChildren; actions?: preact.ComponentChildren; panel: () => Promise<boolean>; zoom: (start: number, end: number) => void; run: (query: string) => void }
 
 // Metric shows the answer of a metric query: a chart, and each series in a table with its name, its numbers and a way to its lines.
-export function Metric({ shown: { query, answer, start, end, step }, was: other, compare, actions, panel, zoom, run }: Props) {
+export function Metric({ shown, was: other, compare, actions, panel, zoom, run }: Props) {
+  const { query, answer, start, end, step } = shown;
   const [copied, setCopied] = useState('');
   const [series, was] = useMemo(() => (countsLines(query) ? [filled(answer.series, start, end, step), other && filled(other, start, end, step)] : [answer.series, other]), [answer.series, other]);
   const [sort, setSort] = useState<{ by: By; down: boolean }>({ by: 'max', down: true });
@@ -73,15 +77,15 @@ export function Metric({ shown: { query, answer, start, end, step }, was: other,
   const title = titleOf(query);
   return (
     <div class="scroll metric" tabIndex={0} role="region" aria-label="Chart and series">
-      <header class="top"><h2>{title || 'Series'}</h2><span class="grow" />{actions}{compare}
+      <header class="top"><h2>{title || 'Series'}</h2><span class="grow" />{actions}<SplitPick shown={shown} run={run} />{compare}
         <button class="b quiet" title="Copy as a panel for Grafana" onClick={() => panel().then((done) => { setCopied(done ? 'Copied' : 'Not copied'); setTimeout(() => setCopied(''), 4000); })}><Icon name="layout-dashboard" /><span aria-live="polite">{copied || 'Panel'}</span></button>
         <Pick icon="download" label="Download" title="Download as CSV or JSON" pick={(form) => (form === 'csv' ? save('series.csv', 'text/csv', csv(series)) : save('series.json', 'application/json', JSON.stringify(series)))}><option value="csv">CSV</option><option value="json">JSON</option></Pick></header>
       <Chart series={series} was={was} only={only} unit={unit} start={start} end={end} onZoom={zoom} />
-      {series.length > maxLines && <p class="quiet">The chart shows {maxLines} of {series.length} series; the table has all of them.</p>}
+      {series.length > maxLines && <p class="quiet">The chart shows {maxLines} of {series.length} series; the table has {series.length > maxRows ? `the first ${maxRows}, and the download ` : ''}all of them.</p>}
       <table class="values">
         <thead><tr>{head('name', names.join(', ') || 'series', false)}{heads.filter(([by]) => by !== 'change' || was).map(([by, text]) => head(by, text, true))}<th><span class="unseen">Lines</span></th></tr></thead>
         <tbody>
-          {rows.slice(0, 2000).map((r) => {
+          {rows.slice(0, maxRows).map((r) => {
             const by = r.before === null ? null : change(r.mean, r.before);
             const value = (v: number, title?: string) => <td class="num" title={title ?? String(v)}>{Number.isFinite(v) ? written(v, unit) : '–'}</td>;
             return (

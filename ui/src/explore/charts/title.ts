@@ -2,15 +2,16 @@
 const functions: Record<string, string> = {
   count_over_time: 'Lines', rate: 'Lines a second', bytes_over_time: 'Bytes', bytes_rate: 'Bytes a second', avg_over_time: 'Mean of', sum_over_time: 'Sum of', min_over_time: 'Least', max_over_time: 'Greatest',
   first_over_time: 'First', last_over_time: 'Last', stddev_over_time: 'Deviation of', stdvar_over_time: 'Variance of', rate_counter: 'Growth a second of', absent_over_time: 'Times without lines',
+  approx_count_distinct: 'Different values of',
 };
 const kinds: Record<string, string> = { error: 'Errors', warn: 'Warnings', critical: 'Critical errors' };
 const nth = (n: number) => `${n}${n % 10 === 1 && n % 100 !== 11 ? 'st' : n % 10 === 2 && n % 100 !== 12 ? 'nd' : n % 10 === 3 && n % 100 !== 13 ? 'rd' : 'th'}`;
 
 export function titleOf(query: string): string {
   const text = query.replace(/"(?:[^"\\]|\\.)*"|`[^`]*`/g, '""');
-  const calls = text.match(/\b\w+_over_time\b|\b(?:bytes_)?rate(?:_counter)?\b/g) ?? [];
+  const calls = text.match(/\b\w+_over_time\b|\bapprox_count_distinct\b|\b(?:bytes_)?rate(?:_counter)?\b/g) ?? [];
   if (calls.length !== 1 || /[)\]]\s*(?:[-+*/%^]|[<>=!]=|[<>]|and\b|or\b|unless\b)/.test(text)) return '';
-  const unwrap = /\|\s*unwrap\s+(?:\w+\()?(\w+)/.exec(text)?.[1] ?? '';
+  const unwrap = /\|\s*unwrap\s+(?:\w+\()?(\w+)/.exec(text)?.[1] ?? /approx_count_distinct\s*\(\s*(\w+)/.exec(text)?.[1] ?? '';
   const share = /quantile_over_time\s*\(\s*([\d.]+)/.exec(text)?.[1];
   const what = share ? (Number(share) === 0.5 ? 'Median of' : `${nth(Math.round(Number(share) * 1000) / 10)} percentile of`) : unwrap && calls[0] === 'rate' ? 'Sum a second of' : functions[calls[0]];
   const by = /\bby\s*\(([^)]+)\)/.exec(text)?.[1].trim();

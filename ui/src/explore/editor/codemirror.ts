@@ -1,13 +1,13 @@
 // The editor of the query bar. It is the largest part of the page, and comes after the first paint.
 import { acceptCompletion, autocompletion, closeBrackets, closeBracketsKeymap, closeCompletion, completionKeymap, completionStatus, moveCompletionSelection, selectedCompletion } from '@codemirror/autocomplete';
-import { defaultKeymap, history, historyKeymap } from '@codemirror/commands';
+import { history, historyKeymap, standardKeymap } from '@codemirror/commands';
 import { bracketMatching } from '@codemirror/language';
 import { EditorState } from '@codemirror/state';
 import { EditorView, highlightSpecialChars, keymap, placeholder } from '@codemirror/view';
-import { isWords } from '../../logql';
+import { isSearch } from '../../search/terms';
 import { checks, logql } from './language';
 import { completion } from './complete';
-import { invitation, label, type Props } from './editor';
+import { invitation, label, type Props } from './props';
 import { ghost, haunt } from './ghost';
 
 // Editors in which somebody pressed Tab before the completions had come.
@@ -39,10 +39,10 @@ export function create(parent: HTMLElement, doc: string, props: () => Props) {
         keymap.of([{ key: 'Mod-Enter', run }]),
         closeBrackets(), bracketMatching(), history(),
         autocompletion({ override: [completion(() => props().scope())], optionClass: (c) => c.type ?? '', icons: false, selectOnOpen: false, interactionDelay: 0 }),
-        keymap.of([...closeBracketsKeymap, ...completionKeymap, { key: 'Tab', run: complete }, { key: 'Enter', run, shift: () => false }, ...defaultKeymap, ...historyKeymap]),
+        keymap.of([...closeBracketsKeymap, ...completionKeymap, { key: 'Tab', run: complete }, { key: 'Enter', run, shift: () => false }, ...standardKeymap, ...historyKeymap]),
         logql(), checks(), ghost, highlightSpecialChars(), EditorView.lineWrapping,
         placeholder(invitation),
-        EditorView.editorAttributes.compute(['doc'], (s): Record<string, string> => (isWords(s.doc.toString()) ? { class: 'words' } : {})),
+        EditorView.editorAttributes.compute(['doc'], (s): Record<string, string> => (isSearch(s.doc.toString()) ? { class: 'words' } : {})),
         EditorView.contentAttributes.of({ 'aria-label': label, spellcheck: 'false', autocapitalize: 'off' }),
         completeWhenThere, EditorView.updateListener.of((u) => { if (u.docChanged) props().onChange(u.state.doc.toString()); }),
       ],

@@ -3,15 +3,18 @@ import { completionStatus, pickedCompletion, startCompletion, type Completion, t
 import type { EditorView } from '@codemirror/view';
 import { detectedFields, labelNames, labelValues } from '../../api';
 import { readChanged, type Row } from '../../changed/read';
-import { isWords, logPart, searchWords } from '../../logql';
+import { logPart } from '../../logql';
+import { loadLabels, type Scope } from '../../search/schema';
+import { isSearch } from '../../search/terms';
+import { translate } from '../../search/translate';
 import { bytes, count } from '../../units';
-import { commonLabel, sizesOf } from '../services';
+import { sizesOf } from '../services';
 
 const call = (label: string, detail: string): Completion => ({ label, detail, type: 'function', apply: label + '(' });
 const range = 'count_over_time rate bytes_over_time bytes_rate rate_counter sum_over_time avg_over_time min_over_time max_over_time first_over_time last_over_time stddev_over_time stdvar_over_time quantile_over_time absent_over_time'
   .split(' ').map((n) => call(n, 'over a range'));
 const vector = 'sum avg min max count stddev stdvar topk bottomk sort sort_desc'.split(' ').map((n) => call(n, 'of series'));
-const other = [call('label_replace', 'new label by a regular expression'), call('vector', 'a number as a series')];
+const other = [call('approx_count_distinct', 'different values of a field: (field, {…} [5m])'), call('label_replace', 'new label by a regular expression'), call('vector', 'a number as a series')];
 const stages: Completion[] = [
   ['json', 'labels from JSON'], ['logfmt', 'labels from key=value'], ['pattern', 'labels by a pattern'], ['regexp', 'labels by named groups'], ['unpack', 'what promtail packed'],
   ['line_format', 'new text of the line'], ['label_format', 'rename or compute labels'], ['drop', 'leave labels out'], ['keep', 'keep only these labels'],
@@ -20,9 +23,6 @@ const stages: Completion[] = [
 const modifiers: Completion[] = ['by', 'without', 'on', 'ignoring', 'group_left', 'group_right', 'offset', 'bool', 'and', 'or', 'unless'].map((label) => ({ label, type: 'keyword' }));
 
 const text = (label: string, detail = ''): Completion => ({ label, detail, type: 'text' });
-
-// Scope is the time in which completions are looked for, and the selector of what is on the screen.
-export interface Scope { start: number; end: number; selector?: string }
 
 // insert writes a completion and puts the cursor behind it. What stands there already, such as the end of a quotation that the editor
 // wrote, is not written twice.
@@ -38,32 +38,50 @@ const matcher = (name: string) => (view: EditorView, c: Completion, from: number
   view.dispatch({ changes: { from, to, insert: written ? name : `${name}=""` }, selection: { anchor: from + name.length + (written ? 0 : 2) }, annotations: pickedCompletion.of(c), userEvent: 'input.type' });
 };
 
-// searcher makes queries for words: where the page looks already, or else everywhere.
-async function searcher({ start, end, selector }: Scope) {
-  const label = selector ? '' : (await once('common', () => commonLabel(start, end)).catch(() => '')) || 'service_name';
-  return (t: string) => (selector ? selector + searchWords(t, 'x').slice('{x=~".+"}'.length) : searchWords(t, label));
-}
-
 // whole replaces all that is written.
 const whole = (query: string) => (view: EditorView, c: Completion) => view.dispatch({ changes: { from: 0, to: view.state.doc.length, insert: query }, selection: { anchor: query.length }, annotations: pickedCompletion.of(c) });
 
-// words offers what a search for words becomes.
-async function words(text: string, scope: Scope, ctx: CompletionContext): Promise<CompletionResult> {
-  const search = await searcher(scope);
-  const many = text.trim().split(/\s+/).length > 1, section = { name: 'Search', rank: 0 };
-  const option = (label: string, query: string): Completion => ({ label, detail: query, type: 'search', section, apply: whole(query) });
-  const all = [option(many ? 'Lines with all words' : `Lines with “${text.trim()}”`, search(text))];
-  if (many && !text.includes('"')) all.push(option(`Lines with “${text.trim()}”`, search(`"${text.trim()}"`)));
-  const query = search(text), found = patterns.get(query);
+// searched replaces all that is written by the query of a search, unless more was typed in the meantime.
+const searched = (text: string, scope: Scope) => (view: EditorView, c: Completion) => {
+  const { doc } = view.state;
+  translate(text, scope).then(({ query }) => { if (view.state.doc === doc) whole(query)(view, c); });
+};
+
+// labelTerms offers the values of a label behind "service:" or "env=".
+async function labelTerms(scope: Scope, ctx: CompletionContext): Promise<CompletionResult | null> {
+  const [, name, begun] = /(?:^|[\s(-])(\w+)(?::|!?=)([^\s"]*)$/.exec(ctx.state.doc.sliceString(0, ctx.pos)) ?? [];
+  if (!name) return null;
+  const { service, names } = await once('labels', () => loadLabels(scope));
+  const label = names.includes(name) ? name : name === 'service' ? service : '';
+  const all = label ? await once(`v ${label} `, () => labelValues(label, scope.start, scope.end)) : [];
+  const fitting = all.includes(begun) ? [] : all.filter((v) => v.toLowerCase().includes(begun.toLowerCase()));
+  const options = fitting.slice(0, 1000).map((v) => ({ ...text(v), section: `Values of ${label}`, apply: /[\s"*]/.test(v) ? JSON.stringify(v) : v }));
+  return options.length ? { from: ctx.pos - begun.length, options, filter: false } : null;
+}
+
+// words offers what a search becomes.
+async function words(text: string, scope: Scope, ctx: CompletionContext): Promise<CompletionResult | null> {
+  const values = await labelTerms(scope, ctx).catch(() => null);
+  if (values) return values;
+  ctx.addEventListener('abort', () => undefined, { onDocChange: true });
+  await wait(typing);
+  if (ctx.aborted) return null;
+  const plain = !/[=:<>"]|(^|\s)(-|OR\b|NOT\b)/.test(text), many = /\s/.test(text), section = { name: 'Search', rank: 0 };
+  const option = async (label: string, search: string) =>
+    ({ label, detail: (await translate(search, scope, { preview: true })).query, type: 'search', section, apply: searched(search, scope) });
+  const all = [await option(!plain ? 'As LogQL' : many ? 'Lines with all words' : `Lines with “${text}”`, text)];
+  if (many && plain) all.push(await option(`Lines with “${text}”`, `"${text}"`));
+  const query = all[0].detail, found = patterns.get(query);
   if (!found) findPatterns(query, scope, ctx).catch(() => undefined);
   return { from: 0, options: [...all, ...found ?? []], filter: false };
 }
 
 const functions = [...range, ...vector, ...other];
 
-// isSearch tells words to search for from the beginning of a function's name.
-const isSearch = (text: string) => isWords(text) && (text.includes(' ') || !/^[a-z]+_[a-z_]*$/.test(text)) && text.length > 2 && !functions.some((f) => f.label.startsWith(text));
+// isWords tells words to search for from the beginning of a function's name.
+const isWords = (text: string) => isSearch(text) && (text.includes(' ') || !/^[a-z]+_[a-z_]*$/.test(text)) && text.length > 2 && !functions.some((f) => f.label.startsWith(text));
 
+const typing = 150; // milliseconds between two keys, in which the store is not asked
 const pause = 400; // milliseconds without a key, after which somebody may look
 const wait = (ms: number) => new Promise<undefined>((done) => setTimeout(done, ms));
 
@@ -122,7 +140,7 @@ export function completion(scope: () => Scope) {
     const before = ctx.state.doc.sliceString(0, ctx.pos);
     const { start, end } = scope();
     const all = ctx.state.doc.toString().trim();
-    if (isSearch(all)) return words(all, scope(), ctx);
+    if (isWords(all)) return words(all, scope(), ctx);
     const inside = openSelector(before);
     if (inside !== null) {
       const value = /([A-Za-z_][\w]*)\s*(=~|!~|!=|=)\s*"([^"]*)$/.exec(inside);

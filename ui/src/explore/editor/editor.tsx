@@ -1,11 +1,6 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { create } from './codemirror';
-import type { Scope } from './complete';
-
-// value is what the address says; turn changes when it is to be shown again. What is typed stays here and is reported.
-export interface Props { value: string; turn: string; onChange: (text: string) => void; onRun: () => void; scope: () => Scope }
-
-export const label = 'LogQL query', invitation = `Search for words, or write LogQL${innerWidth > 760 ? ': {service_name="pricing"} |= "timeout"' : ''}`;
+import { invitation, label, type Props } from './props';
 
 const idle = (act: () => void) => ('requestIdleCallback' in window ? requestIdleCallback(act, { timeout: 1000 }) : setTimeout(act, 50));
 

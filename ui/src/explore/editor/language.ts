@@ -1,9 +1,11 @@
 // LogQL in CodeMirror: colours and errors from the grammar.
 import { HighlightStyle, LRLanguage, LanguageSupport, syntaxHighlighting } from '@codemirror/language';
 import { linter, type Diagnostic } from '@codemirror/lint';
+import { Decoration, MatchDecorator, ViewPlugin } from '@codemirror/view';
 import { styleTags, tags as t } from '@lezer/highlight';
 import { parser } from '@grafana/lezer-logql';
-import { firstError, isWords } from '../../logql';
+import { firstError } from '../../logql';
+import { isSearch } from '../../search/terms';
 import { LokiError, request } from '../../api';
 
 const highlighting = styleTags({
@@ -27,7 +29,14 @@ const style = HighlightStyle.define([
 
 const language = LRLanguage.define({ name: 'logql', parser: parser.configure({ props: [highlighting] }), languageData: { closeBrackets: { brackets: ['(', '[', '{', '"', '`'] }, commentTokens: { line: '#' } } });
 
-export const logql = () => new LanguageSupport(language, [syntaxHighlighting(style)]);
+// The grammar lacks this function, so it gets its colour by its name.
+const distinct = new MatchDecorator({ regexp: /\bapprox_count_distinct\b/g, decoration: Decoration.mark({ class: 'tok-call' }) });
+const ownFunctions = ViewPlugin.define(
+  (view) => ({ marks: distinct.createDeco(view), update(u) { this.marks = distinct.updateDeco(u, this.marks); } }),
+  { decorations: (plugin) => plugin.marks },
+);
+
+export const logql = () => new LanguageSupport(language, [syntaxHighlighting(style), ownFunctions]);
 
 // offsetOf turns the "line L, col C" of the server's message into an offset of the text, or -1.
 export function offsetOf(text: string, message: string): number {
@@ -42,7 +51,7 @@ export function offsetOf(text: string, message: string): number {
 // problems asks the server, whose messages say what was expected; the grammar here only says whether it is worth
 // asking.
 async function problems(text: string): Promise<Diagnostic[]> {
-  if (text.trim() === '' || isWords(text)) return [];
+  if (text.trim() === '' || isSearch(text)) return [];
   let message = '';
   try {
     // The page puts a duration in the place of $__step; here it is one of the same length, so that places stay.

@@ -8,17 +8,18 @@ import { Editor } from './editor';
 import type { useLive } from '../lines/live';
 import { Pick } from '../pick';
 import { Recent } from './recent';
+import { TimeMoves } from './timemoves';
 import { TimeRange } from './timerange';
 
 interface Props {
   asked: Asked; blank: boolean; live: ReturnType<typeof useLive>; every: number; refresh: (seconds: number) => void; recent: boolean; setRecent: (on: boolean) => void;
-  typed: (text: string) => void; run: (query?: string, change?: Partial<Asked>) => void; startLive: () => void; help: () => void; helps: boolean;
+  typed: (text: string) => void; run: (query?: string, change?: Partial<Asked>) => void; startLive: () => void; help: () => void; helps: boolean; columns: string[];
 }
 
 const beats: [seconds: number, text: string][] = [[5, '5 seconds'], [15, '15 seconds'], [60, 'minute'], [300, '5 minutes']];
 
 // QueryBar is where a query is written and run. What else changes, such as the time, runs it as well.
-export function QueryBar({ asked: { query, range, turn }, blank, live, every, refresh, recent, setRecent, typed, run, startLive, help, helps }: Props) {
+export function QueryBar({ asked: { query, range, turn }, blank, live, every, refresh, recent, setRecent, typed, run, startLive, help, helps, columns }: Props) {
   const [focus, setFocus] = useState(false);
   return (
     <form class="ask" onSubmit={(e) => { e.preventDefault(); run(); }}>
@@ -26,19 +27,20 @@ export function QueryBar({ asked: { query, range, turn }, blank, live, every, re
         <Icon name="search" />
         <Editor value={query} turn={String(turn)} onChange={typed} onRun={() => run()} scope={() => ({ ...resolveRange(range), selector: selectorOf(query) ?? '' })} />
         <span class="tools">
-          <SaveButton query={query} range={range} />
+          <SaveButton query={query} range={range} columns={columns} />
           <button type="button" class="b quiet icon" aria-label="Saved and recent queries" aria-expanded={recent} title="Saved and recent queries" onClick={() => setRecent(true)}><Icon name="rotate-ccw-clock" /></button>
           <button type="button" class="b quiet icon" aria-label="LogQL help" aria-expanded={helps} title="Help on LogQL, and keys (?)" onClick={help}><Icon name="book-open" /></button>
         </span>
         {recent && <Recent pick={(q) => run(q)} close={() => setRecent(false)} />}
       </div>
+      <TimeMoves range={range} onChange={(range) => run(undefined, { range })} />
       <span class="pair">
         <TimeRange range={range} onChange={(range) => run(undefined, { range })} />
         <Pick icon="refresh-cw" label={every ? `Refresh every ${beats.find(([s]) => s === every)?.[1] ?? `${every} s`}` : 'Refresh by itself: off'} class={`wide${every ? ' on' : ''}`} pick={(v) => refresh(Number(v))}>
           {beats.map(([s, text]) => <option key={s} value={s}>Every {text}</option>)}{every > 0 && <option value="0">Off</option>}
         </Pick>
       </span>
-      {live.on ? <button type="button" class="b live" aria-pressed="true" onClick={live.end}><Icon name="square" />Stop</button> : <button type="button" class="b live" disabled={blank} title="Show lines as they come in (L)" onClick={startLive}><Icon name="radio" />Live</button>}
+      {live.on ? <button type="button" class="b live" aria-pressed="true" onClick={live.end}><Icon name="square" /><span>Stop</span></button> : <button type="button" class="b live" disabled={blank} title="Show lines as they come in (L)" onClick={startLive}><Icon name="radio" /><span>Live</span></button>}
       <button type="submit" class="b primary" disabled={blank}>Run<kbd class="wide">↵</kbd></button>
     </form>
   );

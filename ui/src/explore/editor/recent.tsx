@@ -1,20 +1,18 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { Icon } from '../../icons/icon';
-import { forget, placeOf, useSaved } from '../../saved/saved';
+import { SavedList } from '../../saved/list';
 import { forgetHistory, loadHistory } from '../../store';
 import { ago } from '../../time';
 
-// Recent lists the queries that were saved and those that were run in this browser.
+// Recent lists the queries that were saved, and those that were run in this browser.
 export function Recent({ pick, close }: { pick: (query: string) => void; close: () => void }) {
   const [list, setList] = useState(loadHistory);
-  const saved = useSaved();
   const box = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => { box.current!.showPopover(); box.current!.querySelector<HTMLElement>('a, button')?.focus(); }, []);
   return (
     <div class="menu history" popover="auto" ref={box} role="dialog" aria-label="Saved and recent queries" onToggle={(e) => { if (e.newState === 'closed') close(); }}>
-      {saved.length > 0 && <><h2>Saved queries</h2><ul class="scroll">{saved.map((s) => (
-        <li key={s.name}><a href={placeOf(s)} onClick={close}><b>{s.name}</b><code class="cut">{s.query}</code></a><button type="button" class="b tiny quiet" aria-label={`Forget ${s.name}`} title="Forget it" onClick={() => forget(s.name)}><Icon name="x" /></button></li>
-      ))}</ul></>}
+      <h2>Saved queries</h2>
+      <SavedList listClass="scroll" opened={close} />
       <h2>Recent queries</h2>
       {!list.length && <p class="quiet">Queries that you run are kept here, in this browser only.</p>}
       <ul class="scroll">{list.map((p) => <li key={p.query}><button type="button" onClick={() => { close(); pick(p.query); }}><code class="own cut">{p.query}</code><span class="num quiet">{ago(p.at)}</span></button></li>)}</ul>

@@ -7,6 +7,9 @@ import { setZone, useZone, zones } from '../../zone';
 // written is how an end of the range stands in its field: as people write it.
 const written = (text: string) => (/^\d+$/.test(text) ? local(Number(text), Number(text) % 1e3 !== 0) : text);
 
+// ownZone is the short name of the browser's time zone.
+const ownZone = () => new Intl.DateTimeFormat('en', { timeZoneName: 'short' }).formatToParts().find((p) => p.type === 'timeZoneName')?.value;
+
 // TimeRange is the button that shows the range and the panel that changes it.
 export function TimeRange({ range, onChange }: { range: Range; onChange: (r: Range) => void }) {
   const [open, setOpen] = useState(false);
@@ -24,7 +27,7 @@ export function TimeRange({ range, onChange }: { range: Range; onChange: (r: Ran
   }, [open]);
   return (
     <div class="timerange" ref={root} onKeyDown={(e) => { if (open && e.key === 'Escape') close(); }}>
-      <button type="button" class="b" ref={button} aria-haspopup="dialog" aria-expanded={open} onClick={() => setOpen(!open)} title="Time range and time zone"><Icon name="clock" />{rangeText(range)}{zone && ` (${zone})`}</button>
+      <button type="button" class="b" ref={button} aria-haspopup="dialog" aria-expanded={open} onClick={() => setOpen(!open)} title="Time range and time zone"><Icon name="clock" /><span class="cut">{rangeText(range)} <span class="quiet">{zone ? `(${zone})` : ownZone()}</span></span></button>
       {open && <Panel key={zone} range={range} zone={zone} pick={(r) => { onChange(r); close(); }} />}
     </div>
   );

@@ -3,11 +3,12 @@ import { DecolorizeExpr, Json, LabelParser, LineFilter, LineFormatExpr, Logfmt, 
 import type { SyntaxNode } from '@lezer/common';
 import type { Entry } from '../../api';
 import { addMatcher, addStage, logPart, parse, quote } from '../../logql';
+import { accessFields, accessParser } from './access';
 import { fieldsIn } from './fields';
 
 // Value is something of a line that can be clicked. from says what a query needs to know it: a label stands in the selector;
-// json and logfmt name the parser that finds a field; metadata is there without one, as is what the query has parsed already.
-export interface Value { name: string; value: string; from: 'label' | 'metadata' | 'parsed' | 'json' | 'logfmt' }
+// json, logfmt and access name the parser that finds a field; metadata is there without one, as is what the query has parsed already.
+export interface Value { name: string; value: string; from: 'label' | 'metadata' | 'parsed' | 'json' | 'logfmt' | 'access' }
 
 // valuesOf lists what can be clicked in an entry. What a line says once more under the name of a label is no news: the parsers
 // call it "..._extracted".
@@ -20,7 +21,8 @@ export function valuesOf(e: Entry): Value[] {
   const { parser, values } = fieldsIn(e);
   const fields = [...values].map(([name, value]) => ({ name: own.has(name) ? `${name}_extracted` : name, value, from: parser as Value['from'] }))
     .filter((v) => !there.has(v.name) && own.get(v.name.replace(/_extracted$/, '')) !== v.value);
-  return [...fields, ...parsed, ...known];
+  const access = list(Object.fromEntries(accessFields(e.line)), 'access').filter((v) => !there.has(v.name) && !own.has(v.name) && !values.has(v.name));
+  return [...access, ...fields, ...parsed, ...known];
 }
 
 // stages lists the stages of the first pipeline in their order.
@@ -32,8 +34,12 @@ function stages(text: string): SyntaxNode[] {
 
 const rewrites = (stage: SyntaxNode) => stage.getChild(LineFormatExpr) ?? stage.getChild(DecolorizeExpr) ?? stage.getChild(LabelParser)?.getChild(Unpack);
 
+// parserStage is the stage that extracts a value, or is empty if the value needs none.
+export const parserStage = ({ name, from }: Value) => (from === 'access' ? accessParser(name) : from === 'json' || from === 'logfmt' ? `| ${from}` : '');
+
 // withParser adds the parser unless the query has it already, behind the last stage that changes lines.
-function withParser(text: string, { from }: Value): string {
+export function withParser(text: string, { name, from }: Value): string {
+  if (from === 'access') return text.includes(`(?P<${name}>`) ? text : addStage(text, accessParser(name));
   if (from !== 'json' && from !== 'logfmt') return text;
   const all = stages(text);
   const since = all.slice(all.findLastIndex(rewrites) + 1);
@@ -62,6 +68,7 @@ export function filterText(text: string, op: '|=' | '!=', word: string): string 
 
 // withoutIds takes out what keeps the lines of one request only. A chart of them would be a single point.
 export function withoutIds(text: string): string {
+  text = text.replace(/ \| regexp "\(\?P<in_text>([\w-]+)\)" \| in_text!=""[^|]+\| drop in_text/, (all, id) => (isIdentifier(id) ? '' : all));
   for (const s of stages(text).reverse()) {
     const value = /["`]([^"`]*)["`]$/.exec(text.slice(s.from, s.to));
     if (value && isIdentifier(value[1]) && !/!/.test(text.slice(s.from, s.from + 2))) text = text.slice(0, s.from).trimEnd() + text.slice(s.to);
@@ -102,12 +109,6 @@ export function draw(text: string, v: Value, e?: Entry): string {
 
 // services are the labels that say where a line comes from.
 export const services = ['service_name', 'job', 'app', 'namespace', 'container'];
-
-// everywhere looks for an identifier in the lines of all services.
-export function everywhere(e: Entry, value: string): string {
-  const label = services.find((s) => e.labels[s]) ?? Object.keys(e.labels)[0];
-  return `{${label}=~".+"} |= ${quote(value)}`;
-}
 
 // isIdentifier tells whether a value is one that follows a request through several services.
 export const isIdentifier = (value: string) => /^([0-9a-f]{16}|[0-9a-f]{32}|[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12})$/i.test(value);

@@ -1,6 +1,7 @@
 // The fields of a JSON or logfmt line, with the names that the parsers of LogQL give them. The page finds them by itself, so
 // that they can be clicked and shown in columns before the query has a parser.
 import type { Entry } from '../../api';
+import { accessFields } from './access';
 
 export interface Fields { parser: 'json' | 'logfmt' | ''; values: Map<string, string> }
 
@@ -55,7 +56,7 @@ function json(line: string): Map<string, string> {
   return out;
 }
 
-// logfmt takes a line for logfmt if two pairs are in it, or nothing but one.
+// logfmt takes a line for logfmt if it has two pairs, nothing but one, or one whose name is more than a letter.
 function logfmt(line: string): Map<string, string> {
   const out = new Map<string, string>();
   let words = 0;
@@ -65,7 +66,7 @@ function logfmt(line: string): Map<string, string> {
     const name = nameOf(key, true);
     if (value && /^[A-Za-z_][\w.\-/@]*$/.test(key) && !out.has(name)) out.set(name, value);
   }
-  return out.size > 1 || words === 1 ? out : new Map();
+  return out.size > 1 || words === 1 || [...out.keys()].some((name) => name.length > 1) ? out : new Map();
 }
 
 const none: Fields = { parser: '', values: new Map() };
@@ -87,7 +88,8 @@ export function fieldsIn(e: Entry): Fields {
 
 // valueOf returns what an entry has under a name, wherever it came from. A parser adds "_extracted" to the name of a label.
 export const valueOf = (e: Entry, name: string) =>
-  e.meta.parsed?.[name] ?? e.meta.structuredMetadata?.[name] ?? e.labels[name] ?? fieldsIn(e).values.get(name.replace(/_extracted$/, '')) ?? '';
+  e.meta.parsed?.[name] ?? e.meta.structuredMetadata?.[name] ?? e.labels[name] ?? fieldsIn(e).values.get(name.replace(/_extracted$/, '')) ??
+  accessFields(e.line).get(name) ?? '';
 
 // namesOf lists all that an entry has a value for.
-export const namesOf = (e: Entry) => [e.labels, e.meta.parsed ?? {}, e.meta.structuredMetadata ?? {}].flatMap(Object.keys).concat(...fieldsIn(e).values.keys());
+export const namesOf = (e: Entry) => [e.labels, e.meta.parsed ?? {}, e.meta.structuredMetadata ?? {}].flatMap(Object.keys).concat(...fieldsIn(e).values.keys(), ...accessFields(e.line).keys());

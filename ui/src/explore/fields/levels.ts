@@ -1,7 +1,8 @@
 // The level filter that the legend of the histogram writes into the query.
 import { LineFilter, PipelineStage, Selector } from '@grafana/lezer-logql';
 import { toLevel, type Level } from '../../level';
-import { parse } from '../../logql';
+import { escapeRegExp, parse } from '../../logql';
+import { serverErrors } from './access';
 
 // The store knows a level by these names.
 const named: Partial<Record<Level, string>> = { critical: 'critical|fatal' };
@@ -10,7 +11,12 @@ const stage = /^\|\s*(?:detected_level|level)\s*(?:=~?)\s*["`]([a-zA-Z|]+)["`]$/
 
 interface Found { from: number; to: number; levels: Level[] }
 
+const { marker, included, excluded } = serverErrors;
+const withServerErrors = new RegExp(`${escapeRegExp(marker)} \\| detected_level=~?"([a-z|]+)" (?:${escapeRegExp(included)}|${escapeRegExp(excluded)})(?=\\s*($|[|![]))`);
+
 function find(text: string): Found | null {
+  const both = withServerErrors.exec(text);
+  if (both) return { from: both.index, to: both.index + both[0].length, levels: [...new Set(both[1].split('|').map(toLevel))] };
   let found: Found | null = null;
   parse(text).iterate({
     enter: (n) => {
@@ -30,13 +36,19 @@ export function allLevels(text: string): string {
   return at ? text.slice(0, at.from).trimEnd() + (text.slice(at.to).trim() ? ' ' + text.slice(at.to).trimStart() : '') : text;
 }
 
-export const levelStage = (levels: Level[], name = 'detected_level') => {
+export const levelFilter = (levels: Level[], name = 'detected_level') => {
   const all = levels.map((l) => named[l] ?? l).join('|');
-  return `| ${name}${all.includes('|') ? '=~' : '='}"${all}"`;
+  return `${name}${all.includes('|') ? '=~' : '='}"${all}"`;
 };
 
+// levelStage keeps some levels. With access, the responses of 5xx in access logs count as errors, and not as unknown.
+export function levelStage(levels: Level[], name?: string, access = false): string {
+  const stage = `| ${levelFilter(levels, name)}`, errors = levels.includes('error');
+  return !access || name || errors === levels.includes('unknown') ? stage : `${marker} ${stage} ${errors ? included : excluded}`;
+}
+
 // onlyLevels keeps these levels, or all for an empty list. The filter stands before the parsers, where it is fastest.
-export function onlyLevels(text: string, levels: Level[], name?: string): string {
+export function onlyLevels(text: string, levels: Level[], name?: string, access = false): string {
   const bare = allLevels(text);
   if (!levels.length) return bare;
   let at = 0, filters = true;
@@ -46,7 +58,7 @@ export function onlyLevels(text: string, levels: Level[], name?: string): string
       if (n.type.id === PipelineStage && filters) { if (n.node.firstChild?.getChild(LineFilter)) at = n.to; else filters = false; }
     },
   });
-  return `${bare.slice(0, at)} ${levelStage(levels, name)}${bare.slice(at)}`;
+  return `${bare.slice(0, at)} ${levelStage(levels, name, access)}${bare.slice(at)}`;
 }
 
 // turned is what a click on a level makes of those that are shown: only it, once more all, and with Ctrl it alone changes.

@@ -1,9 +1,14 @@
 // What is saved of the lines. All of it is plain text, without the colours of terminals.
 import type { Entry } from '../../api';
 import { escaped } from '../../text';
+import { localNs } from '../../time';
+import { zone } from '../../zone';
 import { plain } from './ansi';
+import { attributesOf } from './attributes';
 import { csvCell } from './csv.mjs';
 import { valueOf } from '../fields/fields';
+
+const pairs = (all: [string, string][]) => all.map(([name, value]) => `${name}=${JSON.stringify(plain(value))}`).join(' ');
 
 // A line feed inside a line of txt is followed by spaces, so that the rest does not look like another entry.
 const forms = {
@@ -11,18 +16,28 @@ const forms = {
   jsonl: { type: 'application/x-ndjson', text: (all: Entry[]) => all.map((e) => escaped({ timestamp: e.ts, line: plain(e.line), labels: e.labels, ...e.meta })) },
   csv: {
     type: 'text/csv',
-    text: (all: Entry[], columns: string[]) => [['time', ...columns.map(csvCell), 'line'], ...all.map((e) => [e.ts, ...columns.map((c) => csvCell(plain(valueOf(e, c)))), csvCell(plain(e.line))])].map((row) => row.join(',')),
+    // Spreadsheets read a time without a zone. The header names the zone.
+    text: (all: Entry[], columns: string[]) => all.map((e) => [localNs(e.ts), ...columns.map((c) => plain(valueOf(e, c))), plain(e.line), pairs(Object.entries(e.labels)), pairs(attributesOf(e))].map(csvCell).join(',')),
   },
 };
 
 export type Form = keyof typeof forms;
 
-export function save(name: string, type: string, text: string) {
+export function save(name: string, type: string, ...parts: BlobPart[]) {
   const a = document.createElement('a');
-  a.href = URL.createObjectURL(new Blob([text], { type }));
+  a.href = URL.createObjectURL(new Blob(parts, { type }));
   a.download = name;
   a.click();
   setTimeout(() => URL.revokeObjectURL(a.href), 10e3);
 }
 
-export const download = (form: Form, entries: Entry[], columns: string[]) => save(`logs.${form}`, forms[form].type, forms[form].text(entries, columns).join('\n') + '\n');
+export function headerOf(form: Form, columns: string[]): string {
+  const time = `time (${zone() || Intl.DateTimeFormat().resolvedOptions().timeZone})`;
+  return form === 'csv' ? [time, ...columns, 'line', 'labels', 'attributes'].map(csvCell).join(',') + '\n' : '';
+}
+
+export const rowsOf = (form: Form, entries: Entry[], columns: string[]) => forms[form].text(entries, columns).map((row) => row + '\n').join('');
+
+export const saveParts = (name: string, form: Form, parts: BlobPart[]) => save(`${name}.${form}`, forms[form].type, ...parts);
+
+export const download = (form: Form, entries: Entry[], columns: string[]) => saveParts('logs', form, [headerOf(form, columns), rowsOf(form, entries, columns)]);

@@ -4,6 +4,7 @@ import { Identifier, Matcher } from '@grafana/lezer-logql';
 import { toLevel } from '../../level';
 import { parse, quote, selectorOf } from '../../logql';
 import { plain } from './ansi';
+import { accessFields } from '../fields/access';
 import { services } from '../fields/clicks';
 import { headOf } from './message';
 import { isBad } from '../charts/rise';
@@ -14,6 +15,9 @@ const longest = 160;
 
 // likeStage is the line filter that finds lines like an entry.
 export function likeStage(e: Entry): string {
+  // Requests are alike if they have the same method, status and beginning of the path.
+  const access = accessFields(e.line), path = access.get('path')?.replace(/[^/]*\d.*|<.*/, '');
+  if (path) return `|> ${quote(`<_>"${access.get('method')} ${path}<_>" ${access.get('status')} <_>`)}`;
   const head = headOf(e).split('\n')[0];
   // The filter looks at the line as it was sent, where a message in JSON has escapes.
   const sent = e.line.includes(head) ? head : JSON.stringify(head).slice(1, -1);
@@ -25,12 +29,12 @@ export function likeStage(e: Entry): string {
   return fixed.length === 1 ? `|= ${quote(fixed[0].trim())}` : `|> ${quote(`<_>${fixed.map((p) => p.trim()).join('<_>')}<_>`)}`;
 }
 
-const serviceOf = (l: Labels) => services.find((s) => l[s]) ?? Object.keys(l)[0];
+export const serviceLabelOf = (l: Labels) => services.find((s) => l[s]) ?? Object.keys(l)[0];
 
-export const whoOf = (e: Entry) => e.labels[serviceOf(e.labels)] ?? '';
+export const whoOf = (e: Entry) => e.labels[serviceLabelOf(e.labels)] ?? '';
 
 // ownSelector selects what the same service wrote.
-export const ownSelector = (e: Entry) => `{${serviceOf(e.labels)}=${quote(whoOf(e))}}`;
+export const ownSelector = (e: Entry) => `{${serviceLabelOf(e.labels)}=${quote(whoOf(e))}}`;
 
 // likeQuery finds the lines like one. What is an error is like errors only.
 export function likeQuery(e: Entry): string {
@@ -52,5 +56,5 @@ export function allServices(query: string, e: Entry): string {
       if (own && places.includes(own)) kept.push(selector.slice(n.from, n.to));
     },
   });
-  return `{${kept.some((m) => !/!/.test(m)) ? kept.join(', ') : `${serviceOf(e.labels)}=~".+"`}}`;
+  return `{${kept.some((m) => !/!/.test(m)) ? kept.join(', ') : `${serviceLabelOf(e.labels)}=~".+"`}}`;
 }

@@ -1,18 +1,17 @@
 import type { ComponentChildren } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
-import { json, ns, queryRange, type Entry, type Series } from '../../api';
+import type { Entry } from '../../api';
 import { Icon, type IconName } from '../../icons/icon';
 import { levelOf } from '../../level';
-import { Spark } from '../../parts';
-import { local, localNs, niceStep, nsToMs } from '../../time';
+import { localNs } from '../../time';
 import { bytes, count } from '../../units';
 import { plain, spans } from './ansi';
 import { copy, stage, valueChoices, wordChoices, type Acts } from '../fields/choices';
 import { countBy, filterValue, valuesOf, type Value } from '../fields/clicks';
 import { indented } from './json';
-import { likeQuery, whoOf } from './like';
+import { whoOf } from './like';
+import { Likeness } from './likeness';
 import { Words } from './linetext';
-import { useLoad } from '../load';
 import type { Range } from './matches';
 import { Menu, type Choice, type MenuAt } from '../menu';
 import { own, saidBy, traceOf } from './message';
@@ -28,14 +27,14 @@ export function Panel({ label, title, children, close, steps }: { label: string;
   );
 }
 
-export interface LineActions { context: (e: Entry) => void; link: (e: Entry) => void; trace: (e: Entry, id: string) => void; first: (e: Entry, ts: string) => void }
+export interface LineActions { context: (e: Entry) => void; link: (e: Entry) => void; trace: (e: Entry, name: string, id: string) => void; first: (e: Entry, ts: string) => void; widen: (query: string, start: number) => void }
 
 interface Props {
   entry: Entry; acts: Acts; actions: LineActions; start: number; end: number; find: (text: string) => Range[];
   step: (by: number) => void; close: () => void;
 }
 
-const groups: [title: string, from: Value['from'][]][] = [['Fields', ['json', 'logfmt', 'parsed', 'metadata']], ['Labels', ['label']]];
+const groups: [title: string, from: Value['from'][]][] = [['Fields', ['access', 'json', 'logfmt', 'parsed', 'metadata']], ['Labels', ['label']]];
 
 // LinePanel has all that is known of a line, to be clicked.
 export function LinePanel({ entry, acts, actions, start, end, find, step, close }: Props) {
@@ -43,20 +42,22 @@ export function LinePanel({ entry, acts, actions, start, end, find, step, close 
   const offer = (anchor: Element, title: string, choices: Choice[]) => setMenu({ anchor, title, choices });
   const said = saidBy(entry), level = levelOf(entry), trace = traceOf(entry);
   const { text, styled } = useMemo(() => spans(said?.message || entry.line), [entry]);
+  // The frames of a stack trace are not wrapped, so that each has one row.
+  const hits = find(text), frames = text.search(/\n[ \t]/) + 1 || text.length;
   const doc = useMemo(() => indented(plain(entry.line)), [entry]);
   // What the header says already comes last.
   const values = useMemo(() => { const all = valuesOf(entry), late = (v: Value) => Number(v.from !== 'label' && own.test(v.name)); return all.sort((a, b) => late(a) - late(b)); }, [entry]);
   return (
-    <Panel label="Line" close={close} title={<><b class={`lv ${level}`}>{level === 'unknown' ? 'line' : level}</b><b class="cut">{whoOf(entry)}</b><time class="quiet" title={`${localNs(entry.ts)}, ${entry.ts} ns`}>{localNs(entry.ts).slice(5)}</time></>}
+    <Panel label="Line" close={close} title={<><h2 class="unseen">Line</h2><b class={`lv ${level}`}>{level === 'unknown' ? 'line' : level}</b><b class="cut">{whoOf(entry)}</b><time class="quiet" title={`${localNs(entry.ts)}, ${entry.ts} ns`}>{localNs(entry.ts).slice(5)}</time></>}
       steps={<><Do icon="chevron-up" label="Line above" title="Line above (K)" act={() => step(-1)} /><Do icon="chevron-down" label="Line below" title="Line below (J)" act={() => step(1)} /></>}>
-      <pre class="msg" {...words(entry, acts, offer)}><Words text={text} styled={styled} hits={find(text)} /></pre>
+      <pre class="msg" {...words(entry, acts, offer)}><Words text={text} to={frames} styled={styled} hits={hits} />{frames < text.length && <span class="frames"><Words text={text} from={frames} styled={styled} hits={hits} /></span>}</pre>
       <div class="do">
-        {trace && <button class="b" title={`All lines with this ${trace[0]} (T)`} onClick={() => actions.trace(entry, trace[1])}><Icon name="waypoints" />Trace</button>}
-        <button class="b" title="The lines of this stream before and after" onClick={() => actions.context(entry)}><Icon name="unfold-vertical" />Context</button>
+        {trace && <button class="b" title={`All lines with this ${trace[0]} (T)`} onClick={() => actions.trace(entry, ...trace)}><Icon name="waypoints" />Trace</button>}
+        <button class="b" title="The lines before and after: of this stream, its pod or all services" onClick={() => actions.context(entry)}><Icon name="unfold-vertical" />Context</button>
         <button class="b" onClick={() => actions.link(entry)}><Icon name="link" />Copy link</button>
         <button class="b icon" aria-label="Copy line" title="Copy line" onClick={() => copy(entry.line)}><Icon name="copy" /></button>
       </div>
-      <Like entry={entry} start={start} end={end} first={(ts) => actions.first(entry, ts)} />
+      <Likeness entry={entry} start={start} end={end} goTo={(ts) => actions.first(entry, ts)} widen={actions.widen} />
       {groups.map(([title, from]) => <Group key={title} title={title} values={values.filter((v) => from.includes(v.from))} entry={entry} acts={acts} offer={offer} />)}
       <details class="sent"><summary><Icon name="chevron-right" />As it was sent<span class="num quiet">{bytes(new TextEncoder().encode(entry.line).length)}{doc ? ', JSON' : ''}</span></summary>
         <pre class={doc ? 'json' : ''}>{(doc ?? plain(entry.line)).slice(0, long)}{(doc ?? entry.line).length > long && '\n…'}</pre>
@@ -69,30 +70,6 @@ export function LinePanel({ entry, acts, actions, start, end, find, step, close 
 const long = 20000; // characters of a line as it was sent; what is copied is whole
 
 const Do = ({ icon, label, title, act }: { icon: IconName; label: string; title?: string; act: () => void }) => <button class="b quiet icon" aria-label={label} title={title ?? label} onClick={act}><Icon name={icon} /></button>;
-
-// Like counts the lines like this one, and knows the first of them.
-function Like({ entry, start, end, first }: { entry: Entry; start: number; end: number; first: (ts: string) => void }) {
-  const query = likeQuery(entry), step = niceStep(end - start, 72);
-  const found = useLoad(async (signal) => {
-    const [counts, oldest] = await Promise.all([
-      json<{ data: { result: Series[] } }>('/loki/api/v1/query_range', { query: `sum(count_over_time(${query} [${step}ms]))`, start: ns(start), end: ns(end), step: step / 1e3 }, signal, 'Source=ui'),
-      queryRange({ query, start, end, limit: 1, direction: 'forward' }, 'Source=ui', signal),
-    ]);
-    const n = Math.max(1, Math.ceil((end - start) / step)), course = new Array<number>(n + 1).fill(0);
-    for (const [t, v] of counts.data.result[0]?.values ?? []) course[Math.max(0, Math.min(n, Math.round((t * 1e3 - start) / step)))] += Number(v);
-    return { course, lines: course.reduce((a, b) => a + b, 0), first: oldest.entries[0]?.ts ?? '' };
-  }, [query, start, end]);
-  const d = found.data;
-  if (found.error || (d && !d.first)) return null;
-  const since = d && nsToMs(d.first);
-  return (
-    <section class="like" aria-label="Lines like this">
-      <div><h3>Lines like this</h3>{d ? <p title={query}><b>{count(Math.max(1, d.lines))}</b> since {local(since!).slice(since! < end - 86400e3 ? 5 : 11)}{since! - start > (end - start) / 20 && ', none before'}</p> : <i class="skeleton" />}</div>
-      {d && <button class="b" title="Go to the first of them, with what all services said around it" onClick={() => first(d.first)}><Icon name="skip-back" />First one</button>}
-      <Spark values={d?.course ?? [0]} kind={{ error: 'e', critical: 'e', warn: 'w' }[levelOf(entry) as string] as 'e' ?? 'i'} label="Lines like this over time" />
-    </section>
-  );
-}
 
 const most = 100; // rows of a group, until somebody wants all
 

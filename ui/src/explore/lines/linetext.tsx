@@ -29,14 +29,15 @@ const word = /\/?[\p{L}\p{N}_](?:[\p{L}\p{N}_.:@/+-]*[\p{L}\p{N}_])?/gu;
 const most = 2000;
 
 // Words shows the text with buttons for its words, the first ones at least. The first can be reached by the Tab key.
-export function Words({ text, styled, hits }: Props) {
+export function Words({ text, from = 0, to = text.length, styled, hits }: Props) {
   const out: ComponentChildren[] = [];
-  let end = 0, n = 0;
+  let end = from, n = 0;
   for (const { 0: w, index } of text.matchAll(word)) {
-    if (n === most) break;
+    if (index < from) continue;
+    if (n === most || index >= to) break;
     if (index > end) out.push(<LineText text={text} from={end} to={index} styled={styled} hits={hits} />);
     end = index + w.length;
     out.push(<span class="word" role="button" aria-haspopup="menu" tabIndex={n++ ? -1 : 0}><LineText text={text} from={index} to={end} styled={styled} hits={hits} /></span>);
   }
-  return <>{out}<LineText text={text} from={end} styled={styled} hits={hits} /></>;
+  return <>{out}<LineText text={text} from={end} to={to} styled={styled} hits={hits} /></>;
 }

@@ -6,6 +6,7 @@ import type { Settings } from '../../store';
 import { local } from '../../time';
 import { count } from '../../units';
 import { turned } from '../fields/levels';
+import { download } from './download';
 import { LogList } from './loglist';
 import { Tail, type TailState } from './tail';
 import { Save } from './tools';
@@ -40,10 +41,11 @@ export function Live({ live: { state, query, paused, pause, stop, on }, settings
         {state.reason && <span class="bad">{state.reason}</span>}
         <span class="quiet">{count(state.entries.length)} lines</span>
         {state.dropped > 0 && <span class="bad">{count(state.dropped)} lines were too fast and are left out</span>}
+        {state.gap && <span class="bad">Lines of the time without a connection are left out</span>}
         {state.forgotten > 0 && <span class="quiet">{count(state.forgotten)} older ones are not kept</span>}
         <span class="levels" role="group" aria-label="Levels">{all.map((l) => <button key={l} class={`lvl ${l}`} aria-pressed={!kept.length || kept.includes(l)} onClick={(e) => setKept(turned(kept.length ? kept : null, all, l, e.ctrlKey || e.metaKey))}>{l}</button>)}</span>
         <span class="grow" />
-        <Save entries={entries} columns={settings.columns} />
+        <Save what={`these ${count(entries.length)} lines`} save={(form) => download(form, entries, settings.columns)} />
         {on ? <button class="b quiet" onClick={pause}><Icon name={paused ? 'play' : 'pause'} />{paused ? 'Resume' : 'Pause'}<kbd class="wide">Space</kbd></button> : <button class="b quiet" onClick={stop}>Back to the results</button>}
       </div>
       {entries.length > 0 ? <LogList query={query} entries={entries} settings={settings} change={change} marked="" open={open} show={show} />

@@ -68,6 +68,8 @@ function wanted(query: string): RegExp[] {
       }
     },
   });
+  // A word that is also looked for in attributes stands in a capture; see search/compile.ts.
+  for (const [, text] of query.matchAll(/\| regexp ("\(\?P<in_text\d*>(?:[^"\\]|\\.)*"|`\(\?P<in_text\d*>[^`]*`)/g)) out.push(translate(unquote(text).replace(/^\(\?P<\w+>|\)$/g, '')));
   return out.filter((r) => r !== null);
 }
 

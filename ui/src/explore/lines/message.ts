@@ -2,6 +2,7 @@
 import type { Entry } from '../../api';
 import { toLevel } from '../../level';
 import { fieldsIn } from '../fields/fields';
+import { attributesOf } from './attributes';
 
 export interface Said { message: string; name: string; rest: [name: string, value: string][] }
 
@@ -21,7 +22,7 @@ function structured(line: string, parser: string): boolean {
 
 const known = new WeakMap<Entry, Said | null>();
 
-// saidBy takes a line apart, or returns null for plain text.
+// saidBy takes a line apart, or returns null for plain text without attributes.
 export function saidBy(e: Entry): Said | null {
   let said = known.get(e);
   if (said !== undefined) return said;
@@ -32,6 +33,11 @@ export function saidBy(e: Entry): Said | null {
     const rest = [...values].filter(([n, v]) => n !== name && v !== '' && !(own.test(n) && (!/l(e?ve?)l|severity/.test(n) || toLevel(v) !== 'unknown')));
     said = { message: values.get(name) ?? '', name, rest: [...rest.filter(([n]) => !late.test(n)), ...rest.filter(([n]) => late.test(n))] };
   }
+  const attributes = attributesOf(e).filter(([n, v]) => values.get(n) !== v);
+  if (attributes.length) {
+    const rest = [...said?.rest ?? [], ...attributes];
+    said = { message: e.line, name: '', ...said, rest: [...rest.filter(([n]) => !late.test(n)), ...rest.filter(([n]) => late.test(n))] };
+  }
   known.set(e, said);
   return said;
 }
@@ -39,9 +45,16 @@ export function saidBy(e: Entry): Said | null {
 // headOf is the message of a line in one piece of text.
 export const headOf = (e: Entry) => saidBy(e)?.message || e.line;
 
-// traceOf returns the name and value of what follows a request through several services.
+const traceName = /^(trace_?id|otel_trace_?id|trace|request_?id|correlation_?id)$/i;
+
+// traceInText finds an ID that no parser gives alone: "[traceId=1f…,spanId=2e…]", "TraceID: 1f…", a traceparent, or the
+// "[service,trace,span]" of Spring.
+const traceInText = /\btrace[_.-]?id"?\s*[=:]\s*"?([\w-]{8,})|\b00-([0-9a-f]{32})-[0-9a-f]{16}-|\[[\w.-]*,([0-9a-f]{16,32}),[0-9a-f]{16}/i;
+
+// traceOf returns the name and value of what follows a request through several services. A trace comes before a request.
 export function traceOf(e: Entry): [string, string] | null {
   const all = { ...e.labels, ...Object.fromEntries(fieldsIn(e).values), ...e.meta.structuredMetadata, ...e.meta.parsed };
-  const found = Object.entries(all).find(([n, v]) => /^(trace_?id|otel_trace_id|trace|request_?id|correlation_?id)$/i.test(n) && v.length >= 8 && !/^(0+|none|null)$/.test(v));
-  return found ?? null;
+  const named = Object.entries(all).filter(([n]) => traceName.test(n)).map(([n, v]): [string, string] => [n, v.replace(/[,;\])].*/s, '')]);
+  const inText: [string, string] = ['trace_id', traceInText.exec(e.line)?.slice(1).find(Boolean) ?? ''];
+  return [...named.filter(([n]) => /trace/i.test(n)), inText, ...named].find(([, v]) => v.length >= 8 && !/^(0+|none|null)$/.test(v)) ?? null;
 }

@@ -1,10 +1,9 @@
-import type { Entry } from '../../api';
-import { download, type Form } from './download';
+import type { Form } from './download';
 import { Pick } from '../pick';
 
-// Save downloads the lines that are shown.
-export const Save = ({ entries, columns }: { entries: Entry[]; columns: string[] }) => (
-  <Pick icon="download" label="Download" title="Download as text, JSON or CSV" pick={(form) => download(form as Form, entries, columns)}>
-    <option value="txt">Text</option><option value="jsonl">JSON lines</option><option value="csv">CSV</option>
+// Save offers the forms of a download. what says which lines it has.
+export const Save = ({ what, save }: { what: string; save: (form: Form) => void }) => (
+  <Pick icon="download" label="Download" title={`Download ${what} as text, JSON or CSV`} pick={(form) => save(form as Form)}>
+    <optgroup label={`Download ${what}`}><option value="txt">Text</option><option value="jsonl">JSON lines</option><option value="csv">CSV</option></optgroup>
   </Pick>
 );

@@ -21,6 +21,9 @@ interface Props<T> {
 
 const spare = 12; // rows above and below those in sight
 
+// places remembers where each list was scrolled to, for when it is shown again.
+const places = new WeakMap<object, { id: string; above: number }>();
+
 // Virtual is a scrolling list that has only the rows in sight in the document. Rows may be of any height: they are measured
 // when they are shown. What is in sight stays in its place when rows above it turn out higher, or when other rows come before it.
 export function Virtual<T>({ items, estimate, idOf, row, label, low, reveal, shape, current, onCurrent, onMove, follow = -1, foot }: Props<T>) {
@@ -40,9 +43,12 @@ export function Virtual<T>({ items, estimate, idOf, row, label, low, reveal, sha
   const anchor = useRef({ id: '', above: 0 });
   const focused = useRef(false);
   const look = () => {
-    const el = box.current!;
+    // The event of a scroll comes with the next frame, when the list may be gone.
+    const el = box.current;
+    if (!el) return;
     const top = heights.at(el.scrollTop);
     anchor.current = items.length && el.scrollTop > 0 ? { id: idOf(items[top]), above: el.scrollTop - heights.top(top) } : { id: '', above: 0 };
+    places.set(items, anchor.current);
     const first = Math.max(0, top - spare);
     const last = Math.min(items.length, heights.at(el.scrollTop + el.clientHeight) + 1 + spare);
     setView((v) => (v.first === first && v.last === last ? v : { first, last }));
@@ -50,7 +56,8 @@ export function Virtual<T>({ items, estimate, idOf, row, label, low, reveal, sha
 
   // take notes the heights of rows. Where those above the first row in sight change, what is in sight is scrolled back to its place.
   const take = (rows: [Element, number][]) => {
-    const el = box.current!;
+    const el = box.current;
+    if (!el) return;
     const top = heights.at(el.scrollTop);
     let above = 0, changed = false;
     for (const [r, height] of rows) {
@@ -83,7 +90,9 @@ export function Virtual<T>({ items, estimate, idOf, row, label, low, reveal, sha
 
   useLayoutEffect(() => {
     const el = box.current!;
-    const shown = reveal ? items.findIndex(reveal) : -1;
+    const place = places.get(items);
+    if (place) anchor.current = place;
+    const shown = reveal && !place ? items.findIndex(reveal) : -1;
     const same = anchor.current.id ? items.findIndex((item) => idOf(item) === anchor.current.id) : -1;
     if (shown >= 0) el.scrollTop = Math.max(0, heights.top(shown) - el.clientHeight / 2);
     else el.scrollTop = same >= 0 ? heights.top(same) + anchor.current.above : 0;

@@ -22,7 +22,7 @@ export function millis(value: string, unit = 'ms'): number {
 function durationOf(e: Entry): [number, Value | null] {
   for (const v of valuesOf(e)) {
     const m = durations.exec(v.name);
-    const took = m ? millis(v.value, m[1] ?? (/request_time/.test(v.name) ? 's' : 'ms')) : NaN;
+    const took = m ? millis(v.value, m[1] ?? (/request_time/.test(v.name) || v.from === 'access' ? 's' : 'ms')) : NaN;
     if (took >= 0) return [took, v];
   }
   return [0, null];

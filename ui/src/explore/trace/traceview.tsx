@@ -1,21 +1,23 @@
 import { useMemo } from 'preact/hooks';
 import type { Entry } from '../../api';
 import { Icon } from '../../icons/icon';
+import { Notice } from '../../parts';
 import { count, seconds } from '../../units';
 import { copy } from '../fields/choices';
 import { draw } from '../fields/clicks';
 import { ownSelector } from '../lines/like';
 import { saidBy } from '../lines/message';
+import { brief } from './brief';
 import { longest, partsOf } from './trace';
 import './trace.css';
 
-interface Props { id: string; entries: Entry[]; current: string; show: (e: Entry) => void; back: () => void; run: (query: string) => void }
+interface Props { id: string; entries: Entry[]; cut: boolean; current: string; show: (e: Entry) => void; back: () => void; run: (query: string) => void }
 
 const scale = [0, 0.25, 0.5, 0.75];
 const time = (ms: number) => (ms === 0 ? '0' : seconds(ms / 1e3));
 
 // TraceView shows the lines of one request on one time axis. A service stands below the one that waits for it.
-export function TraceView({ id, entries, current, show, back, run }: Props) {
+export function TraceView({ id, entries, cut, current, show, back, run }: Props) {
   const { parts, span } = useMemo(() => partsOf(entries), [entries]);
   const most = useMemo(() => longest(parts), [parts]);
   const by = most?.parts[0].by;
@@ -25,21 +27,22 @@ export function TraceView({ id, entries, current, show, back, run }: Props) {
       <header><button class="b quiet icon" aria-label="Back to the lines" title="Back (Esc)" onClick={back}><Icon name="arrow-left" /></button><h2>Trace</h2><code class="cut">{id}</code>
         <button class="b tiny quiet" aria-label="Copy" onClick={() => copy(id)}><Icon name="copy" /></button><span class="grow" />
         <span class="quiet">{count(parts.length)} {parts.length === 1 ? 'line' : 'lines'} of {new Set(parts.map((p) => p.who)).size} services in {seconds(span / 1e3)}</span></header>
+      {cut && <Notice kind="odd">This ID is in more lines than are shown here.</Notice>}
       <ol>
         <li class="th" aria-hidden="true"><span>Service</span><span>Message</span><span class="num">Began, ms</span><span class="num">Took</span><span class="scale">{scale.map((s) => <i key={s}>{time(s * span)}</i>)}</span></li>
         {parts.map((p) => {
           const said = saidBy(p.entry);
           return (
             <li key={p.entry.id} class={p.level} aria-current={p.entry.ts === current || undefined} onClick={() => show(p.entry)}>
-              <button class="who cut" style={{ paddingLeft: `${p.depth * 12}px` }} aria-label={`${p.who}, ${p.level}: open the line`}>{p.who}</button>
-              <code class="cut"><em>{said?.message || (said ? '' : p.entry.line)}</em>{said?.rest.filter(([n, v]) => v !== id && n !== p.by?.name).slice(0, 4).map(([n, v]) => ` ${n} ${v}`).join(' ·')}</code>
+              <button class="who cut" title={p.who} style={{ paddingLeft: `${p.depth * 12}px` }} aria-label={`${p.who}, ${p.level}: open the line`}>{p.who}</button>
+              <code class="cut" title={p.entry.line.slice(0, 1000)}><em>{brief(said ? said.message : p.entry.line)}</em>{said?.rest.filter(([n, v]) => v !== id && n !== p.by?.name).slice(0, 4).map(([n, v]) => ` ${n} ${v}`).join(' ·')}</code>
               <span class="num">+{count(Math.round(p.began))}</span><span class="num">{p.took ? `${count(Math.round(p.took))} ms` : ''}</span>
               <span class="lane2"><i style={{ left: `${(100 * p.began) / span}%`, width: `${(100 * p.took) / span}%` }} /></span>
             </li>
           );
         })}
       </ol>
-      {most && most.took > 0 && parts.length > 1 && (
+      {!cut && most && most.took > 0 && parts.length > 1 && (
         <p class="found"><Icon name="timer" /><span>The longest part was spent in <b>{most.who}</b>: {lines === 1 ? '1 line' : `${lines} lines`}, {seconds(most.took / 1e3)} in all.</span>
           {by && <button class="b" onClick={() => run(draw(ownSelector(most.parts[0].entry), by))}>Draw {by.name} of {most.who}</button>}</p>
       )}

@@ -1,0 +1,36 @@
+package ui
+
+import (
+	"os"
+	"testing"
+
+	"logstore/integration/harness"
+)
+
+// TestUIUnits runs the tests of the page's functions, which need no browser.
+func TestUIUnits(t *testing.T) {
+	t.Parallel()
+	pageTests(t, "../test/units.test.mjs")
+}
+
+// TestUIInvestigations follows an incident through the page, in Chromium.
+func TestUIInvestigations(t *testing.T) {
+	t.Parallel()
+	investigate(t, "FIREFOX=")
+}
+
+// TestUIFirefox follows the same incident in the Firefox that LOGSTORE_FIREFOX names. make ui-firefox runs it.
+func TestUIFirefox(t *testing.T) {
+	firefox := os.Getenv("LOGSTORE_FIREFOX")
+	if firefox == "" {
+		t.Skip("LOGSTORE_FIREFOX names no browser")
+	}
+	investigate(t, "FIREFOX="+firefox)
+}
+
+func investigate(t *testing.T, browser string) {
+	t.Helper()
+	p := harness.NewProcess(t, t.TempDir())
+	p.Start()
+	pageTests(t, "investigations.test.mjs", "UI_URL="+p.URL, browser)
+}

@@ -1,0 +1,49 @@
+import { useState } from 'preact/hooks';
+import { local } from '../time';
+import { readTime, understood } from '../when';
+import type { Compared } from './open';
+
+const ends = [
+  ['from', 'This time from'],
+  ['to', 'This time to'],
+  ['otherFrom', 'Other time from'],
+  ['otherTo', 'Other time to'],
+] as const;
+
+interface Props {
+  asked: Compared;
+  compare: (times: Compared) => void;
+}
+
+// TimesForm takes any two times to compare, in all forms that the time range understands.
+export function TimesForm({ asked, compare }: Props) {
+  const [texts, setTexts] = useState(() => ends.map(([end]) => local(asked[end])));
+  const times = texts.map((text, i) => readTime(text, i % 2 === 1)?.at ?? Number.NaN);
+  const [from, to, otherFrom, otherTo] = times;
+  const tooShort = to - from < 1e3 || otherTo - otherFrom < 1e3 ? 'Each time must end after it begins.' : '';
+  const problem = times.some(Number.isNaN) ? understood : tooShort;
+  const submit = (event: Event) => {
+    event.preventDefault();
+    if (!problem) compare({ query: asked.query, from, to, otherFrom, otherTo });
+  };
+  return (
+    <form class="times" aria-label="Times to compare" onSubmit={submit}>
+      {ends.map(([end, label], i) => (
+        <label key={end}>
+          {label}
+          <input
+            value={texts[i]}
+            aria-invalid={Number.isNaN(times[i])}
+            onInput={(event) => setTexts(texts.with(i, event.currentTarget.value))}
+          />
+        </label>
+      ))}
+      <button type="submit" class="b primary" disabled={problem !== ''}>
+        Compare
+      </button>
+      <p class="bad" role="status">
+        {problem}
+      </p>
+    </form>
+  );
+}

@@ -1,0 +1,87 @@
+import { useEffect, useRef, useState } from 'preact/hooks';
+import { queryRange } from '../../api';
+import { Notice } from '../../parts';
+import { count } from '../../units';
+import type { Shown } from '../answer';
+import { download, type Form, headerOf, rowsOf, saveParts } from './download';
+import { allLines, type Load, spanOf } from './pages';
+
+// Job is a download that runs, or that has ended with something to say.
+interface Job {
+  form: Form;
+  parts: Blob[];
+  lines: number;
+  total: number;
+  warnings: string[];
+  running: boolean;
+  // reason says why the download ended before its last line.
+  reason: string;
+}
+
+// useDownload saves all lines of an answer's query. It goes on while the user looks at other lines.
+export function useDownload() {
+  const [job, setJob] = useState<Job | null>(null);
+  const current = useRef<AbortController | null>(null);
+  useEffect(() => () => current.current?.abort(), []);
+
+  const start = async (form: Form, shown: Shown, columns: string[], total: number) => {
+    if (!shown.left && !shown.skipped) return download(form, shown.answer.entries, columns);
+    current.current?.abort();
+    const controller = new AbortController();
+    current.current = controller;
+    const load: Load = (span, limit) =>
+      queryRange({ query: shown.query, ...span, limit }, 'Source=ui', controller.signal);
+    const parts = [new Blob([headerOf(form, columns)])];
+    const state: Job = { form, parts, lines: 0, total, warnings: [], running: true, reason: '' };
+    setJob({ ...state });
+    try {
+      for await (const page of allLines(load, spanOf(shown.start, shown.end, shown.direction), shown.limit)) {
+        parts.push(new Blob([rowsOf(form, page.entries, columns)]));
+        state.lines += page.entries.length;
+        state.warnings = [...new Set([...state.warnings, ...page.warnings])];
+        setJob({ ...state });
+      }
+      saveParts('logs', form, parts);
+    } catch (error) {
+      state.reason = controller.signal.aborted ? 'It was stopped.' : (error as Error).message;
+    }
+    if (current.current !== controller) return;
+    setJob(state.reason || state.warnings.length ? { ...state, running: false } : null);
+  };
+  return { job, start, stop: () => current.current?.abort(), dismiss: () => setJob(null) };
+}
+
+export type Download = ReturnType<typeof useDownload>;
+
+// DownloadNotice shows how far a download is, and what its file lacks.
+export function DownloadNotice({ download: { job, stop, dismiss } }: { download: Download }) {
+  if (!job) return null;
+  const lines = `${count(job.lines)}${job.total > job.lines ? ` of ${count(job.total)}` : ''} lines`;
+  if (job.running) {
+    return (
+      <div class="notice slow" role="status">
+        <p>
+          <strong>Downloading:</strong> {lines}
+        </p>
+        <button type="button" class="b" onClick={stop}>
+          Stop
+        </button>
+      </div>
+    );
+  }
+  const savePart = () => {
+    saveParts('logs-incomplete', job.form, job.parts);
+    dismiss();
+  };
+  return (
+    <Notice kind="odd" act={dismiss} label="Close">
+      <strong>{job.reason ? `The download ended after ${lines}.` : 'The file may lack lines.'}</strong> {job.reason}{' '}
+      {job.warnings.join(' ')}{' '}
+      {job.reason && job.lines > 0 && (
+        <button type="button" class="b" onClick={savePart}>
+          Save these lines
+        </button>
+      )}
+    </Notice>
+  );
+}

@@ -1,0 +1,89 @@
+import { type Entry, json, ns, queryRange, type Series } from '../../api';
+import { Icon } from '../../icons/icon';
+import { levelOf } from '../../level';
+import { Spark } from '../../parts';
+import { local, niceStep, nsToMs } from '../../time';
+import { count } from '../../units';
+import { rise } from '../charts/rise';
+import { useLoad } from '../load';
+import { likeQuery } from './like';
+
+const day = 86400e3;
+
+// loadLikeness counts the lines of a query over time. first is the time of the line to go to: the first line if the day
+// before had none, else the first line of their rise, if they rose.
+async function loadLikeness(query: string, start: number, end: number, signal: AbortSignal) {
+  const step = niceStep(end - start, 72);
+  const oneLine = async (from: number, to: number, direction: string) =>
+    (await queryRange({ query, start: from, end: to, limit: 1, direction }, 'Source=ui', signal)).entries[0]?.ts ?? '';
+  const counted = (ms: number) => `sum(count_over_time(${query} [${ms}ms] offset 1ns))`;
+  type Answer = { data: { result: (Series & { value?: [number, string] })[] } };
+  const ask = (path: string, params: Record<string, string | number>) =>
+    json<Answer>(`/loki/api/v1/${path}`, params, signal, 'Source=ui').then((answer) => answer.data.result[0]);
+  const [steps, total, oldest, earlier] = await Promise.all([
+    ask('query_range', { query: counted(step), start: ns(start + step), end: ns(end + step), step: step / 1e3 }),
+    ask('query', { query: counted(end - start), time: ns(end) }),
+    oneLine(start, end, 'forward'),
+    oneLine(start - day, start, 'backward'),
+  ]);
+  const course = new Array<number>(Math.ceil((end - start) / step)).fill(0);
+  for (const [t, lines] of steps?.values ?? []) {
+    const i = Math.max(0, Math.round((t * 1e3 - start) / step) - 1);
+    if (i < course.length) course[i] += Number(lines);
+  }
+  const bars = course.map((error, i) => ({ start: start + i * step, end: start + (i + 1) * step, counts: { error } }));
+  const rose = earlier ? rise(bars)?.onset : undefined;
+  const first = earlier ? rose && (await oneLine(rose, end, 'forward')) : oldest;
+  return { course, lines: Number(total?.value?.[1] ?? 0), oldest, earlier, first };
+}
+
+const colours: Record<string, 'e' | 'w'> = { error: 'e', critical: 'e', warn: 'w' };
+
+interface Props {
+  entry: Entry;
+  start: number;
+  end: number;
+  goTo: (ts: string) => void;
+  widen: (query: string, start: number) => void;
+}
+
+// Likeness counts the lines like one, and leads to their beginning.
+export function Likeness({ entry, start, end, goTo, widen }: Props) {
+  const query = likeQuery(entry);
+  const { data, error } = useLoad(
+    async (signal) => ({ query, ...(await loadLikeness(query, start, end, signal)) }),
+    [query, start, end],
+  );
+  const found = data?.query === query ? data : undefined;
+  if (error || (found && !found.oldest)) return null;
+  const clock = (ts: string) => local(nsToMs(ts)).slice(nsToMs(ts) < end - day ? 5 : 11);
+  return (
+    <section class="like" aria-label="Lines like this">
+      <div>
+        <h3>Lines like this</h3>
+        {found ? (
+          <p title={query}>
+            <b>{count(Math.max(1, found.lines))}</b>{' '}
+            {found.earlier
+              ? `in this time, and earlier ones${found.first ? `; more since ${clock(found.first)}` : ''}`
+              : `since ${clock(found.oldest)}, none in the 24 hours before`}
+          </p>
+        ) : (
+          <i class="skeleton" />
+        )}
+      </div>
+      {found && (
+        <button
+          type="button"
+          class="b"
+          title={found.first ? 'Go there, with what all services said before' : 'Show them for 24 hours more'}
+          onClick={() => (found.first ? goTo(found.first) : widen(query, start - day))}
+        >
+          <Icon name="skip-back" />
+          {!found.earlier ? 'First one' : found.first ? 'Where they rose' : 'Earlier ones'}
+        </button>
+      )}
+      <Spark values={found?.course ?? [0]} kind={colours[levelOf(entry)] ?? 'i'} label="Lines like this over time" />
+    </section>
+  );
+}

@@ -1,0 +1,77 @@
+// More lines than one answer has: all lines of a query page by page, and the lines around one.
+import { type Entry, LokiError, ns, type QueryAnswer } from '../../api';
+
+// Span is a part of a query's time, in nanoseconds. It has its start and lacks its end.
+export interface Span {
+  start: string;
+  end: string;
+  direction: string;
+}
+
+// Load asks for the first lines of a span.
+export type Load = (span: Span, limit: number) => Promise<Pick<QueryAnswer, 'entries' | 'warnings'>>;
+
+export const spanOf = (start: number, end: number, direction: string): Span => ({
+  start: ns(start),
+  end: ns(end),
+  direction,
+});
+
+const sorted = (set?: Record<string, string>) => Object.entries(set ?? {}).sort();
+
+// identityOf is equal for entries that the store takes for one.
+export const identityOf = (e: Entry) =>
+  JSON.stringify([e.ts, sorted(e.labels), sorted(e.meta.structuredMetadata), sorted(e.meta.parsed), e.line]);
+
+const next = (ts: string) => String(BigInt(ts) + 1n);
+
+// from returns the part of a span that begins with an instant, and beyond the part that follows the instant.
+const from = (span: Span, ts: string): Span =>
+  span.direction === 'backward' ? { ...span, end: next(ts) } : { ...span, start: ts };
+const beyond = (span: Span, ts: string): Span =>
+  span.direction === 'backward' ? { ...span, end: ts } : { ...span, start: next(ts) };
+const isEmpty = (span: Span) => BigInt(span.start) >= BigInt(span.end);
+
+const pageSize = 5000;
+
+// allLines yields all lines of a span. A page may end within an instant, so the lines of its last instant are left to
+// the next page. allowed is a limit that the store is known to accept, for a store that rejects larger pages.
+export async function* allLines(load: Load, whole: Span, allowed: number, size = pageSize) {
+  let limit = Math.max(size, allowed);
+  for (let span = whole; !isEmpty(span); ) {
+    const { entries, warnings } = await load(span, limit).catch((error) => {
+      if (!(error instanceof LokiError) || error.status !== 400 || limit === allowed) throw error;
+      limit = allowed;
+      return load(span, limit);
+    });
+    if (entries.length < limit) {
+      yield { entries, warnings };
+      return;
+    }
+    const last = entries[entries.length - 1].ts;
+    if (entries[0].ts === last) {
+      const warning = `${limit} lines have the same time, and the store gives no more at once: some may be missing.`;
+      yield { entries, warnings: [...warnings, warning] };
+      span = beyond(span, last);
+    } else {
+      yield { entries: entries.filter((entry) => entry.ts !== last), warnings };
+      span = from(span, last);
+    }
+  }
+}
+
+// linesAround returns the lines from an instant on, with up to `before` lines that precede it in the order of the
+// span. skipped and left say that there may be more lines ahead of the first and behind the last.
+export async function linesAround(load: Load, span: Span, ts: string, before: number, limit: number) {
+  const opposite = beyond({ ...span, direction: span.direction === 'backward' ? 'forward' : 'backward' }, ts);
+  const [ahead, behind] = await Promise.all([
+    isEmpty(opposite) ? { entries: [], warnings: [] } : load(opposite, before),
+    load(from(span, ts), limit),
+  ]);
+  return {
+    entries: [...ahead.entries.toReversed(), ...behind.entries],
+    warnings: [...new Set([...ahead.warnings, ...behind.warnings])],
+    skipped: ahead.entries.length >= before,
+    left: behind.entries.length >= limit,
+  };
+}

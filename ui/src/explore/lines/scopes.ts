@@ -1,0 +1,37 @@
+// Whose lines can be shown as the context of a line.
+import type { Entry } from '../../api';
+import { quote } from '../../logql';
+import { attributesOf } from './attributes';
+import { ownSelector, serviceLabelOf } from './like';
+
+export interface ContextScope {
+  text: string;
+  query: string;
+}
+
+const processAttribute = /(^|_)(pod|pod_name|host|host_name|node|node_name|instance|instance_id|thread|thread_name)$/;
+
+export const streamSelector = ({ labels }: Entry) =>
+  `{${Object.entries(labels)
+    .map(([name, value]) => `${name}=${quote(value)}`)
+    .join(', ')}}`;
+
+// contextScopes lists the stream of an entry, all that share one of its labels or its pod, and all services.
+export function contextScopes(entry: Entry): ContextScope[] {
+  const all = `{${serviceLabelOf(entry.labels)}=~".+"}`;
+  const scopes = [
+    { text: 'the same stream', query: streamSelector(entry) },
+    ...Object.entries(entry.labels).map(([name, value]) => ({
+      text: `${name} ${value}`,
+      query: `{${name}=${quote(value)}}`,
+    })),
+    ...attributesOf(entry)
+      .filter(([name]) => processAttribute.test(name))
+      .map(([name, value]) => ({
+        text: `${name} ${value}`,
+        query: `${name.includes('thread') ? ownSelector(entry) : all} | ${name}=${quote(value)}`,
+      })),
+    { text: 'all services', query: all },
+  ];
+  return scopes.filter((scope, i) => scopes.findIndex((other) => other.query === scope.query) === i);
+}

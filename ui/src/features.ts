@@ -1,0 +1,38 @@
+// What the store offers to this user.
+import { useEffect, useState } from 'preact/hooks';
+import { json } from './api';
+
+export interface Features {
+  // tenant is the tenant whose logs are shown, also if it is the default of the user.
+  tenant?: string;
+  manage: boolean;
+  alertmanager: boolean;
+  delete_requests: boolean;
+}
+
+let asked: Promise<Features> | undefined;
+let known: Features | undefined;
+
+// loadFeatures asks the store once, and again after a failure.
+export function loadFeatures(): Promise<Features> {
+  asked ??= json<Features>('/logstore/api/v1/features').then(
+    (features) => {
+      known = features;
+      return features;
+    },
+    (error) => {
+      asked = undefined;
+      throw error;
+    },
+  );
+  return asked;
+}
+
+// useFeatures returns undefined until the store has answered.
+export function useFeatures(): Features | undefined {
+  const [features, set] = useState(known);
+  useEffect(() => {
+    loadFeatures().then(set, () => undefined);
+  }, []);
+  return features;
+}

@@ -1,0 +1,64 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { source } from '../e2e/source.mjs';
+
+const { canSplit, splitBy } = await source('explore/charts/split.ts');
+const { titleOf } = await source('explore/charts/title.ts');
+const { allLevels, levelsIn, onlyLevels } = await source('explore/fields/levels.ts');
+const { isMetric, logPart } = await source('logql.ts');
+const { firings, ruleExpr, ruleYAML } = await source('saved/rule.ts');
+
+test('a chart is split by a label or a field', () => {
+  const pod = { name: 'pod', from: 'label' };
+  const median = 'quantile_over_time(0.5, {a="b"} | logfmt | unwrap n [$__step])';
+  for (const [query, want] of [
+    [`${median} by ()`, `${median} by (pod)`],
+    [median, `${median} by (pod)`],
+    ['sum(rate({a="b"} [1m]))', 'sum by (pod) (rate({a="b"} [1m]))'],
+    ['rate({a="b"} [1m])', 'sum by (pod) (rate({a="b"} [1m]))'],
+    ['topk(3, sum by (x) (rate({a="b"} [1m])))', 'topk(3, sum by (pod) (rate({a="b"} [1m])))'],
+  ]) {
+    assert.equal(splitBy(query, pod), want);
+  }
+  const byField = splitBy('sum(rate({a="b"} [1m]))', { name: 'x', from: 'logfmt' });
+  assert.equal(byField, 'sum by (x) (rate({a="b"} | logfmt [1m]))');
+  assert.ok(!canSplit('rate({a="b"} [1m]) / rate({a="c"} [1m])'));
+});
+
+test('approx_count_distinct is a metric query', () => {
+  const query = 'approx_count_distinct(user, {a="b"} | json [5m]) by (pod)';
+  assert.deepEqual([isMetric(query), logPart(query)], [true, '{a="b"} | json']);
+  assert.equal(titleOf(query), 'Different values of user by pod');
+});
+
+test('a filter of levels with the errors of access logs is read back', () => {
+  for (const levels of [['error'], ['critical', 'error'], ['unknown']]) {
+    const query = onlyLevels('{a="b"} |= "x" | json', levels, undefined, true);
+    assert.match(query, /http_5xx/);
+    assert.deepEqual([levelsIn(query), allLevels(query)], [levels, '{a="b"} |= "x" | json']);
+  }
+});
+
+test('alerts above, below and without lines', () => {
+  const count = 'sum(count_over_time({a="b"} |= "x" [10m]))';
+  const grouped = 'sum by (pod) (rate({a="b"} [1m]))';
+  assert.equal(ruleExpr({ query: count, when: 'above', threshold: 2 }), `${count} > 2`);
+  assert.equal(ruleExpr({ query: `${count} / 2`, when: 'above', threshold: 2 }), `(${count} / 2) > 2`);
+  assert.equal(ruleExpr({ query: count, when: 'below', threshold: 2 }), `(${count} or vector(0)) < 2`);
+  assert.equal(ruleExpr({ query: grouped, when: 'below', threshold: 2 }), `${grouped} < 2`);
+  assert.equal(ruleExpr({ query: count, when: 'none' }), 'absent_over_time({a="b"} |= "x" [10m])');
+  const rule = { name: 'A', query: count, when: 'above', threshold: 1, wait: '1m', severity: 'info' };
+  assert.match(ruleYAML({ ...rule, lines: true }), /lines: "\{\{ range lines 3 \}\}\{\{ \.Line \}\}\\n\{\{ end \}\}"/);
+  assert.doesNotMatch(ruleYAML(rule), /lines/);
+});
+
+test('when an alert would have fired', () => {
+  const minutes = (values, rule, wait) =>
+    firings(values, rule, wait * 60e3, 60e3).map((times) => times.map((ms) => ms / 60e3).join('-'));
+  const values = [1, 9, 9, 9, 1, 9, 1, 9, 9].map((value, i) => [i * 60, String(value)]);
+  assert.deepEqual(minutes(values, { when: 'above', threshold: 5 }, 1), ['2-3', '8-8']);
+  assert.deepEqual(minutes(values, { when: 'above', threshold: 9 }, 0), []);
+  assert.deepEqual(minutes(values, { when: 'below', threshold: 5 }, 0), ['0-0', '4-4', '6-6']);
+  const absent = [1, 2, 3, 10, 20, 21].map((minute) => [minute * 60, '1']);
+  assert.deepEqual(minutes(absent, { when: 'none' }, 1), ['2-3', '21-21']);
+});

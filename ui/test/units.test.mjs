@@ -1,0 +1,5 @@
+// The functions of the page that need neither a browser nor a store.
+import './search.mjs';
+import './lines.mjs';
+import './times.mjs';
+import './queries.mjs';
