@@ -19,7 +19,7 @@ var requests = []struct{ line, want string }{
 	{`[2025-03-14T08:15:01.1Z] "GET /a HTTP/1.1" 503 UF 0 91 30 - "-" "curl"`, "GET /a 503 30ms"},
 	{`[2025-03-14T08:15:01.1Z] "GET /a HTTP/1.1" 200 - via_upstream - "-" 0 91 7 6 "-"`, "GET /a 200 7ms"},
 	{`lb[7]: 192.0.2.7:1 [14/Mar/2025:08:15:01.1] in be/s 0/0/1/2/13 502 5 - - "PUT /a HTTP/1.1"`, "PUT /a 502 13ms"},
-	{`h2 lb 192.0.2.7:1 10.0.0.1:80 0.000 0.020 0.000 200 200 3 4 "GET http://a/b HTTP/2.0"`, "GET http://a/b 200 20ms"},
+	{`h2 192.0.2.7:1 10.0.0.1:80 0.000 0.020 0.000 200 200 3 4 "GET http://a/b HTTP/2.0"`, "GET http://a/b 200 20ms"},
 	{`[GIN] 2025/03/14 - 08:15:01 | 500 |   1.5ms |  192.0.2.7 | DELETE   "/a"`, "DELETE /a 500 1.5ms"},
 	{`INFO shop 10.0.0.1 "GET /a HTTP/1.1" status: 200 len: 1893 time: 0.25`, "GET /a 200 250ms"},
 	{`INFO:     192.0.2.7:1 - "GET /a HTTP/1.1" 200 OK`, "GET /a 200"},

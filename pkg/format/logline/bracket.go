@@ -41,6 +41,9 @@ func (p *parser) readBracket(i int) int {
 	return end
 }
 
+// isBracedID reports whether a word is an ID in braces, as ClickHouse writes it, and not JSON.
+func isBracedID(word []byte) bool { return word[len(word)-1] == '}' && bytes.IndexByte(word, '"') < 0 }
+
 // bracketEndsField reports whether the pending words before a bracket are a field of the header.
 func (p *parser) bracketEndsField() bool {
 	w := &p.pending
@@ -160,7 +163,8 @@ func (p *parser) levelOfBracket(word []byte, to int) Level {
 
 // assignBracket assigns the text of a bracket to the field that its shape suggests.
 func (p *parser) assignBracket(s span) {
-	text := s.in(p.line)
+	text := bytes.TrimRight(s.in(p.line), " ")
+	s.to = s.from + uint16(len(text))
 	if p.levelOnly || len(text) == 0 {
 		return
 	}

@@ -4,8 +4,11 @@ package logline
 // returns the index after the whole timestamp, or 0.
 func (s *Stamp) scanClock(b []byte, i int) int {
 	dateEnd := i
-	for i < dateEnd+3 && separatesDate(at(b, i)) {
+	for i < dateEnd+3 && separatesDate(at(b, i)) && at(b, i+1) != 'i' {
 		i++
+	}
+	if hasPrefixAt(b, i, "time=") { // date=2025-03-14 time=08:15:01
+		i += len("time=")
 	}
 	n := digitsAt(b, i)
 	switch {

@@ -72,5 +72,6 @@ func isPlainSyslog(line []byte, i int) bool {
 		return false
 	}
 	name, _ := calendarNameAt(word, 0)
-	return name == 0 && isWord(at(host, 0)) && LevelOfName(host) == NoLevel
+	return name == 0 && isWord(at(host, 0)) && !holdsLevel(host) &&
+		!bytes.Contains(message[:min(len(message), maxPrefix)], postgresColon)
 }

@@ -93,6 +93,18 @@ var headers = []struct{ line, fields string }{
 	{"03-14 08:15:01.123  1702  2395 I am_start: ▸[0,1]", "level=info pid=1702 thread=2395 logger=am_start"},
 	{"W/Shop    ( 812): ▸no error", "level=warn pid=812 logger=Shop"},
 	{"20250314-8:15:1:98|Step_Count|3000|▸changed", "pid=3000 logger=Step_Count"},
+	{"03-14 08:15:01.123  1702  2395 F libc    : ▸no info", "level=fatal pid=1702 thread=2395 logger=libc"},
+	{"03-14 08:15:01.123 E/Runtime( 812): ▸FATAL EXCEPTION", "level=error pid=812 logger=Runtime"},
+	{"2025-03-14 08:15:01.123 7-8/a.shop E/Shop: ▸no info", "level=error logger=Shop"},
+	{"2025-03-14 08:15:01.123  7-8  Shop  a.shop  E  ▸no info", "level=error"},
+	// Others
+	{"2025-03-14 08:15:01 UTC:10.0.0.1(5432):a@b:[7]:LOG:  ▸no error", "level=info"},
+	{"2025-03-14 08:15:01 UTC [7] ann psql shop DEBUG1:  ▸no error", "level=debug pid=7"},
+	{"2025.03.14 08:15:01.123456 [ 7 ] {a-1} <Information> ▸no error", "level=info pid=7 thread=a-1"},
+	{"Fri Mar 14 08:15:01 2025 daemon.notice dns[7]: ▸no error", "priority=notice process=dns pid=7"},
+	{"Mar 14 08:15:01 mail.example.com auth.py[7]: ▸up", "host=mail.example.com process=auth.py pid=7"},
+	{"8:15AM INF ▸no error", "level=info"},
+	{"I250314 08:15:01.123456 7 a.go:1 ▸no error", "level=info pid=7 site=a.go:1"},
 	// Words that belong to the message
 	{"2025-03-14 08:15:01 ▸Error opening the file", ""},
 	{"2025-03-14 08:15:01 ▸connection failed: timeout", ""},

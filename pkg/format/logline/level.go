@@ -54,7 +54,7 @@ var levelSpellings = []struct {
 	{Debug, ordinaryWord, "fine config"},
 	{Info, usualName, "info"},
 	{Info, rareName, "inf information informational"},
-	{Info, ordinaryWord, "log"},
+	{Info, ordinaryWord, "log success"},
 	{Warn, usualName, "warn warning"},
 	{Warn, rareName, "wrn"},
 	{Error, usualName, "error err"},

@@ -73,8 +73,8 @@ func (p *parser) isLevelField(word []byte, kind spelling, after int) bool {
 		return false
 	}
 	switch {
-	case w.pairs: // PostgreSQL's prefix may have pairs. Its level has two spaces after the colon.
-		return capitals && hasPrefixAt(p.line, after, ":  ")
+	case w.pairs:
+		return false
 	case kind == ordinaryWord:
 		return capitals && delimited
 	case capitals:
@@ -106,11 +106,13 @@ func (p *parser) isDotNetLevel(after int) bool {
 func (p *parser) readLetterLevel(i int) int {
 	w := &p.pending
 	level, end := LevelOfLetter(p.line[i]), i+1
-	afterIDs := !w.numbers[1].empty()
+	afterIDs := !w.numbers[1].empty() && w.words == 0
 	if p.line[i] == 'A' && afterIDs { // logcat's "assert"
 		level = Fatal
 	}
-	if level == NoLevel || w.words > 0 {
+	// Android Studio writes process-thread, and then the package and perhaps the tag, before the level.
+	afterIDs = afterIDs || w.words > 0 && !p.time.empty() && isIDPair(w.first.in(p.line))
+	if level == NoLevel || w.words > 0 && !afterIDs || w.prose > 0 && at(p.line, end+1) != ' ' {
 		return 0
 	}
 	if at(p.line, end) == '/' {
@@ -130,6 +132,38 @@ func (p *parser) readLetterLevel(i int) int {
 	}
 	p.level, p.letterLevel = level, true
 	return p.commit(end)
+}
+
+// isIDPair reports whether a word is 812-813, alone or before a slash.
+func isIDPair(word []byte) bool {
+	first := digitsAt(word, 0)
+	second := digitsAt(word, first+1)
+	next := at(word, first+1+second)
+	return first > 0 && second > 0 && word[first] == '-' && (next == 0 || next == '/')
+}
+
+// postgresColon follows the level of PostgreSQL.
+var postgresColon = []byte(":  ")
+
+// maxPrefix bounds the prefix of PostgreSQL.
+const maxPrefix = 256
+
+// readPostgresLevel looks for LOG: and the like after the end of the header. The prefix between PostgreSQL's time and
+// its level is configured freely, and may have the names of users, databases and applications.
+func (p *parser) readPostgresLevel() {
+	rest := p.line[p.end:min(len(p.line), p.end+maxPrefix)]
+	end := bytes.Index(rest, postgresColon)
+	start := end
+	for start > 0 && (isUpper(rest[start-1]) || isDigit(rest[start-1])) {
+		start--
+	}
+	if end < 0 || isWord(at(rest, start-1)) || bytes.IndexByte(rest[:end], '"') >= 0 {
+		return
+	}
+	if p.level = LevelOfName(rest[start:end]); p.level != NoLevel {
+		p.pending = pending{}
+		p.commit(p.end + end + 1)
+	}
 }
 
 // readLogcatTag reads E/Shop( 812): and E/Shop:.

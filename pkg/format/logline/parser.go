@@ -59,11 +59,14 @@ func (p *parser) run() {
 	for range maxFields {
 		i = skipBlanks(p.line, i)
 		if i >= len(p.line) || p.levelOnly && p.level != NoLevel {
-			return
+			break
 		}
 		if i = p.readField(i); i == stop {
-			return
+			break
 		}
+	}
+	if p.level == NoLevel && !p.time.empty() {
+		p.readPostgresLevel()
 	}
 }
 
@@ -82,6 +85,8 @@ func (p *parser) readField(i int) int {
 		if next = p.readLevel(i); next == 0 && p.closed {
 			return stop
 		}
+	case c == '{' && p.level == NoLevel && !p.time.empty() && isBracedID(p.line[i:wordEnd(p.line, i)]):
+		return p.readBracket(i)
 	case c == '"' || c == '{':
 		return stop
 	default:
@@ -224,5 +229,6 @@ func (p *parser) separatorEndsField(separator byte) bool {
 		return isLetter(p.line[w.first.from]) || p.line[w.first.from] == '_'
 	}
 	// One word of prose is a logger between two equal separators, or as the name of a class.
-	return separator == p.lastSeparator || p.level != NoLevel && isUpper(p.line[w.first.from])
+	return separator == p.lastSeparator || separator == ':' && p.letterLevel ||
+		p.level != NoLevel && isUpper(p.line[w.first.from])
 }

@@ -191,7 +191,8 @@ func (s *Stamp) scanCompact(b []byte, yearDigits int) int {
 func (s *Stamp) scanShort(b []byte, digits int, order DateOrder) int {
 	sep, i := b[digits], digits+1
 	if sep == ':' {
-		if at(b, i+2) != ':' || digitsAt(b, i) != 2 || digitsAt(b, i+3) != 2 {
+		kitchen := hasPrefixAt(b, i+2, "AM") || hasPrefixAt(b, i+2, "PM")
+		if digitsAt(b, i) != 2 || !kitchen && (at(b, i+2) != ':' || digitsAt(b, i+3) != 2) {
 			return 0 // 08:15 alone could be anything.
 		}
 		return s.scanClock(b, 0)
@@ -298,14 +299,14 @@ func (s *Stamp) scanYearAndClock(b []byte, i int) int {
 	return s.scanZone(b, n+5)
 }
 
-// scanKlog reads I0314 08:15:01.000001, and I20250314 08:15:01.000001 of newer versions of glog.
+// scanKlog reads I0314 08:15:01.000001, and the same with a year of two or four digits.
 func (s *Stamp) scanKlog(b []byte) int {
 	digits := digitsAt(b, 1)
-	if LevelOfLetter(b[0]) == NoLevel || digits != 4 && digits != 8 || at(b, 1+digits) != ' ' {
+	if LevelOfLetter(b[0]) == NoLevel || digits != 4 && digits != 6 && digits != 8 || at(b, 1+digits) != ' ' {
 		return 0
 	}
 	i := 1 + digits
-	s.Year, s.Month, s.Day = number(b[1:i-4]), number(b[i-4:i-2]), number(b[i-2:i])
+	s.Year, s.Month, s.Day = fullYear(b[1:i-4]), number(b[i-4:i-2]), number(b[i-2:i])
 	if s.Month == 0 {
 		return 0
 	}

@@ -71,13 +71,13 @@ func (p *parser) readSyslogTag(i int, traditional bool) int {
 	hostEnd, hostShape := scanWord(p.line, i)
 	if hostEnd == i || !isWord(p.line[i]) || at(p.line, hostEnd) != ' ' || p.level != NoLevel ||
 		hostShape&(hasEquals|hasBracket|hasComma) != 0 || hostShape == hasDigit || p.line[hostEnd-1] == ':' ||
-		hostShape == hasUpper && !traditional || LevelOfName(p.line[i:hostEnd]) != NoLevel {
+		hostShape == hasUpper && !traditional || holdsLevel(p.line[i:hostEnd]) {
 		return 0
 	}
 	from := hostEnd + 1
 	for j, words := from, 0; words < maxTagWords; words++ {
 		end := wordEnd(p.line, j)
-		if end == j || words == 0 && isLevelOrFacility(p.line[j:end]) {
+		if end == j || words == 0 && holdsLevel(p.line[j:end]) {
 			return 0
 		}
 		name, pid := splitProcess(p.line[j:end])
@@ -99,13 +99,17 @@ func (p *parser) readSyslogTag(i int, traditional bool) int {
 	return 0
 }
 
-func isLevelOrFacility(word []byte) bool {
-	n := lettersAt(word, 0)
-	if isDigit(at(word, n)) {
-		n++
+// holdsLevel reports whether a word is a level such as ERROR:, daemon.err or E/Shop, and so is neither host nor tag.
+func holdsLevel(word []byte) bool {
+	if at(word, 1) == '/' {
+		return LevelOfLetter(word[0]) != NoLevel
 	}
-	return at(word, n) == '.' && IsFacility(word[:n]) || at(word, n) <= ':' && at(word, n) != '-' &&
-		LevelOfName(word[:n]) != NoLevel && bytes.IndexByte(word, '[') < 0
+	if facility, name, ok := bytes.Cut(word, []byte{'.'}); ok {
+		return IsFacility(facility) && LevelOfName(name) != NoLevel
+	}
+	name, _, _ := bytes.Cut(word, []byte{':'})
+	level, kind := lookUpLevel(name)
+	return level != NoLevel && (kind != ordinaryWord || isUpper(name[0]))
 }
 
 func (p *parser) commitTag(host, process span, end int) int {

@@ -41,7 +41,7 @@ func blockAfter(line []byte) block {
 	switch {
 	case bytes.HasSuffix(line, []byte("(most recent call last):")):
 		return pythonFrames
-	case announcesMore(line) || bytes.HasPrefix(line, []byte("panic: ")) || bytes.HasPrefix(line, []byte("fatal error")):
+	case announcesMore(line) || hasPrefix(line, "panic: ") || hasPrefix(line, "fatal error"):
 		return openBlock
 	case bytes.Contains(line, []byte("Exception: ")):
 		return exceptionMessage

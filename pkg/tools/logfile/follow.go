@@ -157,7 +157,7 @@ func (f *follower) openCopy(read *followedFile) *os.File {
 		if entry.Name() == name || LogName(entry.Name()) != name || !entry.Type().IsRegular() {
 			continue
 		}
-		file, err := os.Open(filepath.Join(dir, entry.Name())) //nolint:gosec // it is beside the file that the user names
+		file, err := os.Open(filepath.Join(dir, entry.Name()))
 		if err != nil {
 			continue
 		}

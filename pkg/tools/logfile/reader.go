@@ -86,6 +86,10 @@ type Reader struct {
 	openRecord []byte
 	openNumber int
 
+	// namedZone is the zone that lines name as zoneName, or nil.
+	namedZone *time.Location
+	zoneName  string
+
 	guesses  Guesses
 	keyRanks map[string]int
 	plain    []byte // buffer of withoutColors

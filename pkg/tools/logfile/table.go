@@ -191,7 +191,8 @@ func (t *table) cutsFraction(rows [][]byte) bool {
 	for _, row := range rows {
 		cell, rest := cellAt(row, t.sep, t.layout.count)
 		next, _ := cellAt(rest, t.sep, 0)
-		if t.sep != ',' || len(next)-len(bytes.TrimLeft(next, "0123456789")) != 3 || bytes.HasSuffix(cell, []byte("Z")) {
+		digits := len(next) - len(bytes.TrimLeft(next, "0123456789"))
+		if t.sep != ',' || digits != 3 || bytes.HasSuffix(cell, []byte("Z")) {
 			return false
 		}
 		statuses = statuses && len(next) == 3 && next[0] >= '2' && next[0] <= '5' && next[1] <= '2'

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"io"
+	"time"
 
 	"logstore/pkg/format/logline"
 )
@@ -130,6 +131,7 @@ func (r *Reader) findStamp(line []byte, s *logline.Stamp) bool {
 		return false
 	}
 	if r.layout.find(line, r.order, s) {
+		r.applyNamedZone(line, s)
 		return true
 	}
 	if r.layout.kind == timeOfDay || r.layout.place == atCell || len(line) == 0 || line[0] == ' ' {
@@ -146,6 +148,26 @@ func (r *Reader) findStamp(line []byte, s *logline.Stamp) bool {
 		return (&layout{place: anywhere}).find(line, r.order, s)
 	}
 	return false
+}
+
+// applyNamedZone completes a timestamp from the name of its zone, as PHP writes it: [14-Mar-2025 08:15:01 Europe/Rome].
+func (r *Reader) applyNamedZone(line []byte, s *logline.Stamp) {
+	if s.Zoned || s.Year == 0 || !hasPrefix(line, "[") {
+		return
+	}
+	bracket, _, _ := bytes.Cut(line[:min(len(line), searched)], []byte{']'})
+	name := bracket[bytes.LastIndexByte(bracket, ' ')+1:]
+	if bytes.IndexByte(name, '/') < 0 || !isLetter(name[0]) {
+		return
+	}
+	if string(name) != r.zoneName {
+		r.zoneName = string(name)
+		r.namedZone, _ = time.LoadLocation(r.zoneName) // Another text is no zone.
+	}
+	if r.namedZone != nil {
+		_, s.Offset = time.Date(s.Year, time.Month(s.Month), s.Day, s.Hour, s.Minute, 0, 0, r.namedZone).Zone()
+		s.Zoned = true
+	}
 }
 
 // appendToPending appends a line without a time to the pending entry, if the line continues it and has room in it.

@@ -37,11 +37,12 @@ func TestPositionsOfTimes(t *testing.T) {
 	checkText(t, "08:15:01 shop    up 2025-03-14 08:15:01 a", "09:15:02 orders down 2025-03-14 09:15:02 b")
 	checkText(t, "08:15:01  INFO 2025-03-14 08:15:01 a", "09:15:02 ERROR 2025-03-14 09:15:02 b")
 	checkText(t, "08:15:01 \x1b[2m2025-03-14\x1b[0m \x1b[2m08:15:01\x1b[0m a")
-	checkText(t, "08:15:01 job a ended 2025-03-14 08:15:01 well", "09:15:02 the next job ended 2025-03-14 09:15:02 well")
+	checkText(t, "08:15:01 job a ended 2025-03-14 08:15:01 well", "09:15:02 the job b ended 2025-03-14 09:15:02 well")
 	// Several programs write to one file.
 	checkText(t, "08:15:01 2025/03/14 08:15:01 a", "08:15:02 2025/03/14 08:15:02 b",
 		"09:15:03 E0314 09:15:03.000000 1 a.go:1] c", `10:15:04 {"time":"2025-03-14T10:15:04Z"}`,
 		`11:15:05 ::1 - - [14/Mar/2025:11:15:05 +0000] "GET / HTTP/1.1" 200 2`, "12:15:06 12:15:06 WARN d")
+	checkText(t, "07:15:01 [14-Mar-2025 08:15:01 Europe/Rome] a", "08:15:02 [14-Mar-2025 08:15:02 main/INFO] b")
 	// Markers date the lines after them.
 	checkText(t, "08:15:01 Log started: 2025-03-14  08:15:01", "08:15:01 Unpacking a", "08:15:01 Setting up a",
 		"08:15:01 Done", "08:15:01 Cleaning", "09:15:02 Log started: 2025-03-14  09:15:02", "09:15:02 Removing a",
@@ -63,7 +64,8 @@ func TestNumbersAsTimes(t *testing.T) {
 	checkText(t, "08:15:01 2025-03-14 08:15:01 accounts:\n1700000123 ann")
 	var states, orders []string
 	for i := range 10 {
-		states = append(states, fmt.Sprintf("08:15:0%d 17 node %s %d 1 seen", i, []string{"up", "down"}[i%2], 1741940100+i))
+		state := []string{"up", "down"}[i%2]
+		states = append(states, fmt.Sprintf("08:15:0%d 17 node %s %d 1 seen", i, state, 1741940100+i))
 		orders = append(orders, fmt.Sprintf("- took order %d", 1741940100+i))
 	}
 	checkText(t, states...)
