@@ -44,7 +44,7 @@ func spreadAnswer(t *testing.T, base, query string, start, end time.Time) (resul
 // with those of one that executes them alone: from memory and after a member was killed, and also while it is killed.
 func TestQueriesAreSpread(t *testing.T) {
 	c := harness.NewCluster(t, 3, "-querier.tsdb-max-bytes-per-shard=1MB", "-querier.cache-results=false")
-	w := harness.NewWorkload(3)
+	w := harness.NewWorkload(8)
 	// Two megabytes, however long that takes: queries over less than one are not sharded.
 	require.Eventually(t, func() bool {
 		harness.PushFor(w, c.Members[0].URL, 100*time.Millisecond)

@@ -12,7 +12,10 @@ import (
 
 // Config is the cluster that a history runs on.
 type Config struct {
+	// Members take pushes. Backends and Readers are further members with these targets.
 	Members  int
+	Backends int
+	Readers  int
 	Replicas int
 	Zones    bool
 	// Procs is GOMAXPROCS, by which the engine sizes its pools.
@@ -128,6 +131,7 @@ func (c *Config) file(m *member, bucketDir string, alone bool) ([]byte, error) {
 	keys["ingester.lifecycler.id"] = m.String()
 	keys["common.instance_addr"] = m.ip.String()
 	if !alone {
+		keys["target"] = c.target(m.index)
 		var join []string
 		for i := range c.Members {
 			join = append(join, addressOf(i).String()+":7946")

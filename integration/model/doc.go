@@ -2,7 +2,8 @@
 //
 // A seed draws a configuration and a history. The configuration has one to five members, one to three replicas, zones,
 // an index store, caches, columns, retention and small disks. The history has pushes, queries, flushes and delete
-// requests, and between them restarts, kills, freezes, partitions, a bucket that fails and disks that fill.
+// requests, and between them restarts, kills, freezes, partitions, a bucket that fails and disks that fill. Half of the
+// clusters also have readers, which come, go and are killed without counting as a fault, and some have a backend.
 //
 // Some queries are repeated under a label policy or for all tenants, or are followed by a count of distinct values or
 // by an alert with lines (viewer_test.go).

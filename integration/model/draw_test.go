@@ -63,7 +63,9 @@ func drawHistory(seed uint64) *History {
 	}
 	d.add(Op{Kind: opFlush, Members: d.all()}, Op{Kind: opSleep, Sleep: 2 * compactionInterval}, Op{Kind: opCheck})
 	d.refresh()
+	d.recall()
 	h.Ops = d.ops
+	addTargets(h)
 	return h
 }
 

@@ -25,6 +25,7 @@ const (
 	opCheck   = "check"   // every member lists all lines
 	opDelete  = "delete"  // a delete request
 	opSqueeze = "squeeze" // queries for many columns on a disk with little room, and then a push
+	opRecall  = "recall"  // a query of a past day, the restart of another member, and the same query
 	opFlush   = "flush"
 	opSleep   = "sleep"
 

@@ -25,6 +25,7 @@ const (
 	stale       = "a repeated query differs from a new one"
 	unavailable = "a healthy cluster does not answer completely"
 	refused     = "a healthy cluster refuses a write"
+	forgotten   = "a restart invalidates the cached result of a past day"
 	stuck       = "the compactor does not do its work"
 	crashed     = "a process crashes or hangs"
 	broken      = "the test itself fails"

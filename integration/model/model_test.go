@@ -35,6 +35,7 @@ var watchedMetrics = []string{
 	"logstore_compactor_chunks_merged_total",
 	"logstore_compactor_chunks_deleted_total",
 	"loki_cache_hits",
+	"logstore_querier_skipped_members_total",
 }
 
 // TestModel runs random histories and judges every answer.
@@ -76,6 +77,7 @@ func TestModel(t *testing.T) {
 		"answers compared", "answers marked as incomplete", "lists of names judged", "tails judged",
 		"delete requests processed", "lines seen expired", "traps sprung",
 		"queries with a label policy", "queries of all tenants", "alerts judged",
+		"readers started", "results recalled",
 	}, watchedMetrics...) {
 		assert.Positive(t, counts[what], "no history reaches this: %s", what)
 	}

@@ -77,7 +77,7 @@ func run(h *History, dir string, finish func(Result)) {
 		Transport: &http.Transport{DialContext: clients.DialContext, DisableKeepAlives: true, DisableCompression: true},
 		Timeout:   70 * time.Second,
 	}
-	for i := range w.cfg.Members {
+	for i := range w.cfg.processes() {
 		d, err := newDisk(dir, w.cfg.DiskMB<<20)
 		w.must(err)
 		w.members = append(w.members, &member{index: i, ip: addressOf(i), disk: d})
@@ -133,6 +133,8 @@ func (w *world) apply(op Op) {
 		w.forgetFrozen()
 	case opFlush:
 		w.flush(op.Members)
+	case opRecall:
+		w.recall(op)
 	case opCheck:
 		w.checkAll()
 	case opPush, opAsk, opTail, opDelete, opSqueeze:
@@ -146,13 +148,13 @@ func (w *world) apply(op Op) {
 
 // request does what a client does, if any member serves.
 func (w *world) request(op Op) {
-	m := w.serving(op.Members[0])
+	m, writer := w.serving(op.Members[0]), w.writer(op.Members[len(op.Members)-1])
 	switch {
-	case m == nil:
+	case m == nil, writer == nil && (op.Kind == opPush || op.Kind == opTail):
 	case op.Kind == opPush:
-		w.push(m, op.Batch)
+		w.push(writer, op.Batch)
 	case op.Kind == opTail:
-		w.tail(m, w.serving(op.Members[len(op.Members)-1]), op.Batch)
+		w.tail(m, writer, op.Batch)
 	case op.Kind == opSqueeze:
 		w.squeeze(m, op.Batch)
 	case op.Kind == opDelete:
@@ -178,8 +180,10 @@ func (w *world) serving(from int) *member {
 
 // injectAtRest begins or ends a fault.
 func (w *world) injectAtRest(op Op) {
-	w.onlyKills = op.Kind == opKill && (w.calm() || w.onlyKills)
-	w.disturbed = time.Now()
+	if !w.isHarmless(op) {
+		w.onlyKills = op.Kind == opKill && (w.calm() || w.onlyKills)
+		w.disturbed = time.Now()
+	}
 	if op.Kind == opPartition {
 		w.partition(op.Members)
 		return
@@ -243,7 +247,9 @@ func (w *world) startMembers(indexes []int) {
 				w.atRest(func() { w.killAtRest(m) })
 			}
 		}
-		if m.process == nil {
+		if m.process == nil && w.cfg.isReader(i) {
+			w.startReader(m)
+		} else if m.process == nil {
 			w.disturbed, w.onlyKills = time.Now(), false
 			w.start(m, w.cfg.Members == 1)
 		}
@@ -281,10 +287,10 @@ func (w *world) startAll() {
 func (w *world) faults() (n int, deadZones map[int]bool) {
 	deadZones = map[int]bool{}
 	for _, m := range w.members {
-		if m.process == nil {
+		if m.process == nil && m.index < w.cfg.Members {
 			deadZones[w.cfg.zone(m.index)] = true
 		}
-		if !m.serving() || m.full || m.bucketFault != "" || w.net.side != nil {
+		if !m.serving() && !w.cfg.isReader(m.index) || m.isFrozen() || m.full || m.bucketFault != "" || w.net.side != nil {
 			n++
 		}
 	}
@@ -329,7 +335,7 @@ func (w *world) flush(indexes []int) {
 			w.send(m, "", http.MethodPost, "/flush", nil, nil)
 		}
 	}
-	if len(indexes) == len(w.members) && wasCalm && !w.bucket.armed() {
+	if len(indexes) == w.cfg.Members && wasCalm && !w.bucket.armed() {
 		time.Sleep(flushTime)
 		w.flushed = w.calm()
 	}
@@ -370,7 +376,7 @@ func (w *world) checkBucket() {
 		m.disk, err = newDisk(w.dir, w.cfg.DiskMB<<20)
 		w.must(err)
 	}
-	w.members, w.cfg.Members = w.members[:1], 1
+	w.members, w.cfg.Members, w.cfg.Backends, w.cfg.Readers = w.members[:1], 1, 0, 0
 	w.startAll()
 	w.disturbed = time.Time{}
 	w.checkAll()

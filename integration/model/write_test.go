@@ -73,6 +73,9 @@ func (w *world) allKnowDeletes() {
 // isProcessed reports whether all members list a delete request as processed.
 func (w *world) isProcessed(request *deleteRequest) bool {
 	for _, m := range w.members {
+		if w.cfg.isReader(m.index) && !m.serving() {
+			continue
+		}
 		var list []struct {
 			ID     string `json:"request_id"`
 			Status string

@@ -383,7 +383,11 @@ func (a *App) Run(ctx context.Context) error {
 	a.lastStop()
 	err = parts.Stop("server", "authentication")
 	a.tasks.End() // no request starts a task any more
-	err = errors.Join(err, parts.Stop("ruler", "remote write", "notifier", "patterns", "compactor", "ingester", "distributor", "shipper"))
+	err = errors.Join(err, parts.Stop("ruler", "remote write", "notifier", "patterns", "compactor", "ingester", "distributor"))
+	if !a.writes() {
+		err = errors.Join(err, parts.Stop("ring", "rpc")) // The parts of queries that still run here need the index.
+	}
+	err = errors.Join(err, parts.Stop("shipper"))
 	if a.writes() && a.ingester.HasUnflushed() {
 		a.ring.StayListed()
 	}

@@ -46,6 +46,7 @@ func (a *App) newLedger() {
 		Log:       a.logger.With("component", "cluster"),
 	})
 	a.peers.SetWitness(a.ledger)
+	a.peers.SetWatched(a.ledger.Watched)
 	a.watermarks.Serve(a.rpcServer)
 	// The distributor is built before the server runs.
 	a.rpcServer.HandlePings(func() int64 {

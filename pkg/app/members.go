@@ -16,10 +16,8 @@ var (
 	// callRunning lists a member's queries, or stops the given one. Members that exceed the time-out are left out of
 	// the list.
 	callRunning = cluster.Call[[]byte, []byte]{Name: "query.running", Question: cluster.Bytes, Answer: cluster.Bytes, Timeout: 2 * time.Second}
-	// callIndexFile transfers an index file that the bucket does not take, callIndexChanged notifies members of new
-	// ones in the bucket.
-	callIndexFile    = cluster.Call[shipper.Transferred, cluster.None]{Name: "index-file", Question: indexFileCodec, Answer: cluster.Nothing, Timeout: 20 * time.Second}
-	callIndexChanged = cluster.Call[cluster.None, cluster.None]{Name: "index-changed", Question: cluster.Nothing, Answer: cluster.Nothing, Timeout: 2 * time.Second}
+	// callIndexFile transfers an index file that the bucket does not take.
+	callIndexFile = cluster.Call[shipper.Transferred, cluster.None]{Name: "index-file", Question: indexFileCodec, Answer: cluster.Nothing, Timeout: 20 * time.Second}
 )
 
 var indexFileCodec = cluster.Codec[shipper.Transferred]{
@@ -38,13 +36,4 @@ func (a *App) listRemoteQueries(ctx context.Context, req []byte) [][]byte {
 		out = append(out, other.Value)
 	}
 	return out
-}
-
-// notifyIndexChanged makes the other members look for index files that this one has uploaded.
-func (a *App) notifyIndexChanged() {
-	for _, other := range callIndexChanged.Ask(context.Background(), a.members, cluster.Reachable, cluster.None{}) {
-		if other.Err != nil {
-			a.logger.Debug("cannot notify peer of new index files", "member", other.Member.ID, "err", other.Err)
-		}
-	}
 }

@@ -9,7 +9,6 @@ import (
 
 	"logstore/internal/cpupool"
 	"logstore/pkg/cache/dataversion"
-	"logstore/pkg/cluster"
 	"logstore/pkg/config"
 	"logstore/pkg/logql"
 	"logstore/pkg/model"
@@ -32,7 +31,9 @@ func (a *App) newQuerier() error {
 		generation = a.deletes.Generation
 	}
 	written := &fanout.DataVersions{Log: a.changes, Members: a.members, Ledger: a.ledger, Ready: a.sourcesReady} // writes of the replay are not counted
+	written.Readable, written.Index, written.MissedUploads = a.ring.Readable, a.shipper, a.store.SkipIndexes().ListAgain
 	if a.writes() {
+		written.Unindexed = a.ingester.Unindexed
 		written.Serve(a.rpcServer)
 	} else {
 		written.Log = nil
@@ -43,10 +44,14 @@ func (a *App) newQuerier() error {
 	}
 	pool := cpupool.New(runtime.GOMAXPROCS(0))
 	a.observe(func(string, []writeapi.Stream) { pool.Reserve() })
+	var surveys *fanout.DataVersions
+	if a.cacheVersions(written) != nil {
+		surveys = written
+	}
 	var err error
 	a.querier, err = querier.New(a.set.Querier, querier.Deps{
 		Sources: a.hideDeleted(read), Limits: a.limits, Observe: pushes.Observe, Logger: a.logger.With("component", "querier"), Registerer: a.registry,
-		Changes: a.cacheVersions(written), Generation: generation,
+		Changes: a.cacheVersions(written), Surveys: surveys, Generation: generation,
 		Horizon: a.notices.Horizon,
 		Caches: querier.Caches{
 			Results: a.caches.results, Instant: a.caches.instant, Stats: a.caches.stats, Volume: a.caches.volume,
@@ -84,13 +89,13 @@ func (a *App) queryPeers() querier.Peers {
 	if !a.set.Clustered {
 		return querier.Peers{}
 	}
-	var recent logql.Queryable
+	var recent logql.Queryable = oneWriter{a: a}
 	if a.writes() {
 		recent = a.ingester
 	}
 	return querier.Peers{
 		Self: a.ring.Self().Addr,
-		List: func() []string { return a.members.Addrs(cluster.Readers) }, Asked: a.queriedMembers,
+		List: a.partRunners, Excused: a.excusedFromParts, Writers: a.ring.Healthy, Asked: a.queriedMembers,
 		Call: func(ctx context.Context, member string, req []byte) ([]byte, error) {
 			return a.peers.Call(ctx, member, callPart.Name, req)
 		},

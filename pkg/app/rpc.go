@@ -80,7 +80,7 @@ func (a *App) recentLogs() logql.Queryable {
 		own = a.ingester
 	}
 	return fanout.NewMembers(fanout.MembersDeps{
-		Readable: a.ring.Readable, Own: own, PeerState: a.peers.PeerState, Ledger: a.ledger,
+		Readable: a.readable, Own: own, PeerState: a.peers.PeerState, Ledger: a.ledger,
 		Remote:   func(m ring.Member) logql.Queryable { return a.peers.RemoteQuerier(m.Addr, a.store.Chunk) },
 		Describe: func(b *chunk.Batch, size int) skipindex.Block { return a.store.SkipIndexes().DescribeBlock(b, size) },
 		Logger:   a.logger.With("component", "querier"), Registerer: a.registry,
@@ -96,6 +96,7 @@ func (a *App) serveMembers() {
 	a.rpcServer.HandleSource(rpc.UploadingSource{
 		Queryable: fanout.Union(a.ingester, a.store.Over(a.shipper.Own())),
 		Uploaded:  a.shipper.Closing,
+		Stopping:  func() bool { return a.ingester.State() > ingester.Running },
 	})
 	a.rpcServer.HandleObserve(a.observe)
 	callIndexFile.Serve(a.rpcServer, func(_ context.Context, file shipper.Transferred) (cluster.None, error) {
@@ -110,11 +111,7 @@ func (a *App) serveMembers() {
 // serveNotifications registers the handlers for the notifications that all members get.
 func (a *App) serveNotifications() {
 	callDeletesChanged.Serve(a.rpcServer, a.onDeleteBroadcast)
-	callIndexChanged.Serve(a.rpcServer, func(context.Context, cluster.None) (cluster.None, error) {
-		a.store.SkipIndexes().ListAgain()
-		a.shipper.Refresh()
-		return cluster.None{}, nil
-	})
+	callIndexChanged.Serve(a.rpcServer, a.onIndexChanged)
 }
 
 // indexTransfer returns the function that sends an index file that the bucket does not take to the first other member

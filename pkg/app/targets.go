@@ -73,8 +73,9 @@ func (a *App) warnOfUnreadWAL() {
 	if a.writes() || dir == "" {
 		return
 	}
-	if segments, _ := os.ReadDir(filepath.Join(dir, "data")); len(segments) > 0 { // Most readers have no such directory.
-		a.logger.Warn("WAL found that this target does not replay; if it has unflushed lines, start once with -target=write",
+	// Most readers have no such directory.
+	if segments, _ := os.ReadDir(filepath.Join(dir, "data")); len(segments) > 0 {
+		a.logger.Warn("this target does not replay the WAL; if it has unflushed lines, start once with -target=write",
 			"directory", dir, "target", a.set.Ring.Roles)
 	}
 }

@@ -50,8 +50,7 @@ type cost struct {
 	cost    *perChunk
 }
 
-// estimateCost estimates how much of some logs must be read, without remote calls: a wrong estimate costs time and
-// nothing else.
+// estimateCost estimates how much of some logs must be read: a wrong estimate costs time and nothing else.
 func (r *request) estimateCost(ctx context.Context, sel logql.Selection, plain bool) cost {
 	peers := &r.q.deps.Peers
 	w := cost{cost: &r.q.costs[0]}
@@ -61,8 +60,12 @@ func (r *request) estimateCost(ctx context.Context, sel logql.Selection, plain b
 	if peers.Recent != nil {
 		// Each of the others has as much.
 		chunks, streams := r.countChunks(ctx, peers.Recent, sel)
-		w.chunks = chunks * float64(r.workers.size) / float64(max(1, min(peers.Copies, r.workers.size)))
-		w.streams = streams
+		writers := r.workers.size
+		if peers.Writers != nil {
+			writers = peers.Writers()
+		}
+		factor := float64(writers) / float64(max(1, min(peers.Copies, writers)))
+		w.chunks, w.streams = chunks*factor, int(float64(streams)*factor)
 	}
 	if peers.Stored != nil {
 		chunks, streams := r.storedChunks(ctx, sel)
@@ -78,6 +81,8 @@ func (r *request) countChunks(ctx context.Context, src logql.Queryable, sel logq
 	if len(r.ids) > 1 {
 		src = fanout.Tenants(src, r.ids)
 	}
+	ctx, cancel := context.WithCancel(ctx) // Another member keeps its selection until the context ends.
+	defer cancel()
 	found, err := src.Select(ctx, sel)
 	if err != nil {
 		return 0, 0 // the query reports the error
@@ -188,10 +193,12 @@ func (q *Querier) parts(s *workers, lim *limits.Limits, w cost) int {
 	return int(max(1, min(n, maxParts)))
 }
 
-// shards returns how many shards each of some runs is best cut into, so that there are parts in all.
-func (s *workers) shards(parts, runs, streams int) int {
-	if s == nil || !s.sharded || runs == 0 {
-		return 1
+// partsOf returns into how many parts the request cuts what has a cost. If there are several, it surveys the members,
+// so that not every part has to ask all of them.
+func (r *request) partsOf(w cost) int {
+	parts := r.q.parts(r.workers, r.lim, w)
+	if parts > 1 {
+		fanout.Survey(r.ctx, r.ids)
 	}
-	return max(1, min((parts+runs-1)/runs, streams))
+	return parts
 }

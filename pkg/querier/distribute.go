@@ -1,20 +1,22 @@
 package querier
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"hash/fnv"
 	"log/slog"
 	"math"
-	"math/rand/v2"
 	"slices"
 	"strings"
 
+	"github.com/cespare/xxhash/v2"
+
+	"logstore/internal/rendezvous"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/labelpolicy"
 	"logstore/pkg/logql/syntax"
+	"logstore/pkg/querier/fanout"
 )
 
 // Peers are the other members, which run parts of large queries. Any of them can run any part, as each queries all
@@ -24,10 +26,14 @@ type Peers struct {
 	Self string
 	// List returns the healthy ones; nil means that there never are any.
 	List func() []string
+	// Excused reports whether this process leaves all parts to those of List; nil means that it never does.
+	Excused func() bool
+	// Writers returns the number of members that take pushes; nil means that all do.
+	Writers func() int
 	// Call runs a part on a member, by Serve of its querier.
 	Call func(ctx context.Context, member string, req []byte) ([]byte, error)
-	// Recent and Stored are used to estimate how much there is to read, without remote calls: the own memory, and the
-	// bucket's index.
+	// Recent and Stored are used to estimate how much there is to read: the memory of one member, and the bucket's
+	// index.
 	Recent, Stored logql.Queryable
 	// Asked names the members that a run here queries for their recent logs; nil means that there are no others.
 	Asked func() string
@@ -42,29 +48,40 @@ func (r *request) openWorkers() *workers {
 	if r.q.deps.Peers.List == nil {
 		return nil
 	}
-	members := r.q.deps.Peers.List()
-	lim := r.lim
-	if size := len(members) + 1; lim.MaxQueriersPerTenant > 0 || lim.MaxQueryCapacity > 0 {
-		most := smaller(lim.MaxQueriersPerTenant, int(math.Ceil(lim.MaxQueryCapacity*float64(size))))
-		members = nearest(strings.Join(r.ids, "|"), members, most-1)
-	} else {
-		rand.Shuffle(len(members), func(i, j int) { members[i], members[j] = members[j], members[i] })
+	peers, lim := &r.q.deps.Peers, r.lim
+	members := peers.List()
+	if len(members) == 0 || peers.Excused == nil || !peers.Excused() {
+		members = append(members, peers.Self)
 	}
 	parallel := lim.MaxQueryParallelism
-	if tsdb := r.q.deps.Peers.TSDB; tsdb != nil && tsdb(r.p.End) {
+	if peers.TSDB != nil && peers.TSDB(r.p.End) {
 		parallel = lim.TSDBMaxQueryParallelism
 	}
-	if parallel > 0 {
-		members = members[:min(len(members), parallel-1)]
-	}
-	if len(members) == 0 {
+	capacity := int(math.Ceil(lim.MaxQueryCapacity * float64(len(members))))
+	most := smaller(parallel, smaller(lim.MaxQueriersPerTenant, capacity))
+	if slices.Contains(members, peers.Self) && (most == 1 || len(members) == 1) {
 		return nil
+	}
+	if most > 0 && most < len(members) { // Shuffle sharding: a tenant always gets the same members.
+		rendezvous.Sort(strings.Join(r.ids, "|"), members, func(m string) string { return m })
+		members = members[:most]
 	}
 	sharded := r.q.cfg.Shards
 	if back := lim.MinShardingLookback; back > 0 && r.p.End > r.q.now().Add(-back).UnixNano() {
 		sharded = false
 	}
-	return newWorkers(r.q.deps.Peers.Self, members, selectorHash(r.p.Expr), sharded)
+	return newWorkers(peers.Self, r.q.placement.of(members), sharded)
+}
+
+// slotOf returns the slot of a part. A shard of a query that is cut by stream has the same slot in all queries of the
+// tenant. Other parts take consecutive slots by their time, from one that depends on the selector: most queries have
+// one part.
+func (r *request) slotOf(p *engine.Params) uint64 {
+	slot := xxhash.Sum64String(strings.Join(r.ids, "|")) + p.ShardIndex
+	if p.ShardCount > 0 && p.ShardCount%uint64(len(r.workers.choices)) == 0 {
+		return slot
+	}
+	return slot + selectorHash(p.Expr) + p.Part*max(1, p.ShardCount)
 }
 
 // selectorHash is that of the first selector in a query.
@@ -81,17 +98,6 @@ func selectorHash(expr syntax.Expr) uint64 {
 	return h.Sum64()
 }
 
-// nearest returns n of the members, always the same ones for a tenant (shuffle sharding by rendezvous hashing).
-func nearest(tenant string, members []string, n int) []string {
-	distance := func(member string) uint64 {
-		h := fnv.New64a()
-		_, _ = h.Write([]byte(tenant + "\x00" + member)) // never fails
-		return h.Sum64()
-	}
-	slices.SortFunc(members, func(a, b string) int { return cmp.Compare(distance(a), distance(b)) })
-	return members[:max(0, min(n, len(members)))]
-}
-
 // execShard runs a part of the query, such as a shard, on a free worker. A part that fails elsewhere is run again on another member, and
 // at last here; parts change nothing, so that it does not matter how far it came.
 func (r *request) execShard(ctx context.Context, p engine.Params, lim engine.Limits) (engine.Result, error) {
@@ -102,13 +108,13 @@ func (r *request) execShard(ctx context.Context, p engine.Params, lim engine.Lim
 		if err := ctx.Err(); err != nil {
 			return engine.Result{}, err
 		}
-		member, err := r.workers.take(ctx, p.Part+p.ShardIndex)
+		member, err := r.workers.take(ctx, r.slotOf(&p))
 		if err != nil {
 			return engine.Result{}, err
 		}
-		if member == own {
+		if member == r.workers.self {
 			res, err := r.execLocal(ctx, p, lim)
-			r.workers.give(own)
+			r.workers.give(member)
 			return res, err
 		}
 		res, err := r.execRemote(ctx, member, p, lim)
@@ -116,6 +122,7 @@ func (r *request) execShard(ctx context.Context, p engine.Params, lim engine.Lim
 			r.workers.give(member)
 			return res, err
 		}
+		r.workers.drop(member)
 		if errors.Is(err, errRefused) {
 			r.q.metrics.subqueries.WithLabelValues("refused").Inc()
 			continue
@@ -137,7 +144,14 @@ func (r *request) execRemote(ctx context.Context, member string, p engine.Params
 	if lim.MaxBytesRead > 0 {
 		lim.MaxBytesRead = max(1, lim.MaxBytesRead-r.engine.Budget.BytesRead())
 	}
-	req := appendSubquery(nil, &subquery{params: p, limits: lim, cacheKey: r.q.cacheKey(r.ids), policy: labelpolicy.From(ctx)})
+	_, read := readBy(&p)
+	req := appendSubquery(nil, &subquery{
+		params:   p,
+		limits:   lim,
+		cacheKey: r.q.cacheKey(r.ids),
+		surveys:  fanout.Delegate(ctx, r.ids, read),
+		policy:   labelpolicy.From(ctx),
+	})
 	answer, err := r.q.deps.Peers.Call(ctx, member, req)
 	if err != nil {
 		return engine.Result{}, err
@@ -177,7 +191,9 @@ func (q *Querier) Serve(ctx context.Context, req []byte) ([]byte, error) {
 	defer leave()
 	p := sub.params
 	selectors, read := readBy(&p)
-	ctx = q.withMemory(ctx, ids, selectors, read)
+	if ctx, err = q.deps.Surveys.Adopt(q.withMemory(ctx, ids, selectors, read), sub.surveys); err != nil {
+		return nil, err
+	}
 	r := &request{q: q, ctx: ctx, ids: ids, lim: q.strictest(ids), p: p, src: q.sourceOf(ids), noCache: true}
 	r.engine = q.engineLimits(ctx, r.lim)
 	r.engine.MaxSeries, r.engine.PartialSeries = sub.limits.MaxSeries, sub.limits.PartialSeries

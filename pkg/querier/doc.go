@@ -20,7 +20,9 @@
 //
 // Results of runs are cached, and so are labels, series and sizes of past days (metadata_cache.go). Each has the hash
 // of the members' write counters for its time range, its data version (package dataversion). The hash is taken before
-// the run. The result is valid only while the hash is the same. The key has everything else that the answer depends on,
+// the run. A result of lines that are all in the bucket has a second version, a hash of the names of the index files,
+// which outlasts restarts. The result is valid only while one of its versions is the same.
+// The key has everything else that the answer depends on,
 // such as delete requests (cachekey.go).
 //
 // Some results are not cached:
@@ -32,7 +34,8 @@
 //
 // # Other members
 //
-// If there are other members, a large query is divided into parts, and all members run them (distribute.go). A part is
+// If there are other members, a large query is divided into parts, and the readers run them, or all members if there
+// are no readers (distribute.go). Each part has a home, the same for all queries (placement.go). A part is
 // one run, or one shard of the streams by their hash (shards.go). Each member reads the same data. It runs one part of
 // a query at a time, in turn with its own queries. If a part fails, another member runs it. The same happens if a
 // member does not have the same delete requests or the same members yet. A tenant can be limited to a subset of the

@@ -24,7 +24,7 @@ func (r *request) instant() (engine.Result, error) {
 	if r.workers != nil {
 		w = r.estimateMetricCost(r.ctx, expr, r.p.End, r.p.End)
 	}
-	parts := r.q.parts(r.workers, r.lim, w)
+	parts := r.partsOf(w)
 	subexprs := engine.Subexprs(expr)
 	windows := make([]*window, len(subexprs))
 	sliced := false
@@ -101,7 +101,10 @@ func (w *window) value(ctx context.Context, parts, streams int) (engine.Matrix, 
 			runs = append(runs, gap{i, i + 1})
 		}
 	}
-	runs = cutSlices(runs, parts)
+	if len(runs) > 0 {
+		w.cache.prepare(ctx, w.endOf(runs[0].from)-w.length+1, w.endOf(runs[len(runs)-1].to-1))
+	}
+	runs, length := cutAligned(runs, w.workers.timeParts(parts, streams), 1, w.first)
 	shards := w.workers.shards(parts, len(runs), streams)
 	found := make([]engine.Matrix, len(runs)+2)
 	warnings := make([][]string, len(runs)+2)
@@ -111,7 +114,10 @@ func (w *window) value(ctx context.Context, parts, streams int) (engine.Matrix, 
 		eg.Go(func() (err error) {
 			p := w.p
 			p.Instant, p.Step = false, time.Duration(w.length)
-			p.Start, p.End, p.Part = w.endOf(run.from), w.endOf(run.to-1), uint64(i)
+			p.Start, p.End = w.endOf(run.from), w.endOf(run.to-1)
+			if parts > 1 {
+				p.Part = uint64(model.FloorDiv(w.first+int64(run.from), int64(length)))
+			}
 			found[i], warnings[i], err = w.execSubexpr(inner, w.subexpr.Over(w.length), p, shards)
 			return err
 		})
@@ -167,16 +173,6 @@ func (w *window) numbers() []int64 {
 	return out
 }
 
-// cutSlices cuts runs of slices so that there are about so many parts.
-func cutSlices(runs []gap, parts int) []gap {
-	total := 0
-	for _, g := range runs {
-		total += g.to - g.from
-	}
-	most := max(1, total/max(1, parts))
-	return cutGaps(runs, most)
-}
-
 // keep puts the slices of runs into the cache.
 func (w *window) keep(runs []gap, found []engine.Matrix) {
 	w.mu.Lock()
@@ -189,7 +185,7 @@ func (w *window) keep(runs []gap, found []engine.Matrix) {
 			end := w.endOf(n)
 			first := end - w.length + 1
 			if _, _, ok := w.cache.clip(first, end); ok {
-				w.cache.store(w.first+int64(n), []extent{{first: first, last: end, digest: w.cache.digest(first, end), series: cutMatrix(found[i], end, end)}})
+				w.cache.store(w.first+int64(n), []extent{w.cache.newExtent(first, end, cutMatrix(found[i], end, end))})
 			}
 		}
 	}

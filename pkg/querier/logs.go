@@ -135,6 +135,7 @@ func (l *logRun) stretch(splits []timeSplit) (engine.Result, error) {
 	p.Start, p.End = min(first.from, last.from), max(first.to, last.to)
 	p.Part = uint64(min(first.number, last.number)) // the same time is read by the same member
 	p.Limit = l.left
+	l.cache.prepare(l.ctx, p.Start, p.End-1)
 	return l.execShardedLogs(l.ctx, p)
 }
 
@@ -149,7 +150,7 @@ func (l *logRun) keepEmpty(splits []timeSplit, known [][]extent, streams engine.
 			continue
 		}
 		list := slices.DeleteFunc(known[i], func(e extent) bool { return e.last >= first && e.first <= last })
-		list = append(list, extent{first: first, last: last, digest: l.cache.digest(first, last)})
+		list = append(list, l.cache.newExtent(first, last, nil))
 		l.cache.store(s.number, l.cache.joinExtents(list))
 	}
 }

@@ -38,7 +38,7 @@ func (q *Querier) withMemory(ctx context.Context, ids []string, selectors [][]*l
 		if len(ids) > 1 {
 			memory = fanout.Tenants(memory, ids)
 		}
-		ctx, cancel := context.WithTimeout(logql.WithFetchStats(ctx, &logql.FetchStats{}), memoryTime)
+		ctx, cancel := context.WithTimeout(logql.WithFetchStats(fanout.WithoutSurvey(ctx), &logql.FetchStats{}), memoryTime)
 		defer cancel()
 		for _, matchers := range selectors {
 			streams, err := memory.Select(ctx, logql.Selection{Matchers: matchers, Interval: span})

@@ -45,26 +45,36 @@ func (q *Querier) cachedRequest(ctx context.Context, c cache.Cache, what ...stri
 // holds as long as nothing is written on its days.
 func cachedRequestOf[T any](ctx context.Context, r cachedRequest, span model.Interval, ask func(context.Context, model.Interval) (T, error)) (T, error) {
 	first, last := model.FloorDiv(span.Start, day)*day, (model.FloorDiv(span.End-1, day)+1)*day-1
+	if last > r.q.now().Add(-r.freshness).UnixNano() { // Nothing so fresh is cached, so the members need not be asked.
+		answer, _, err := askWarned(ctx, span, ask)
+		return answer, err
+	}
+	ctx = r.q.deps.Surveys.Begin(ctx, model.Interval{})
 	req := &request{q: r.q, ctx: ctx, ids: r.ids, lim: r.lim}
 	k := req.openResultsCache(r.from, model.Interval{Start: first, End: last + 1}, r.freshness, append(r.what, number(span.Start), number(span.End))...)
 	if k == nil || last > k.newest || first < k.oldest {
 		answer, _, err := askWarned(ctx, span, ask)
 		return answer, err
 	}
-	key, digest := k.keyOf(0), k.digest(first, last)
-	if v := r.from.Get(ctx, key)[0]; len(v) > 8 && binary.LittleEndian.Uint64(v) == digest {
+	key := k.keyOf(0)
+	if v := r.from.Get(ctx, key)[0]; len(v) > 16 {
+		digest, stored := binary.LittleEndian.Uint64(v), binary.LittleEndian.Uint64(v[8:])
+		found := [][]extent{{{first: first, last: last, digest: digest, stored: stored}}}
 		var answer T
-		if json.Unmarshal(v[8:], &answer) == nil {
+		if k.validate(ctx, found); len(found[0]) > 0 && json.Unmarshal(v[16:], &answer) == nil {
 			return answer, nil
 		}
 	}
+	k.prepare(ctx, first, last)
 	answer, whole, err := askWarned(ctx, span, ask)
 	if err == nil && whole {
 		value, err := json.Marshal(answer)
 		if err != nil {
 			return answer, fmt.Errorf("cannot encode an answer for the cache: %w", err)
 		}
-		r.from.Put(key, append(binary.LittleEndian.AppendUint64(nil, digest), value...))
+		e := k.newExtent(first, last, nil)
+		versions := binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint64(nil, e.digest), e.stored)
+		r.from.Put(key, append(versions, value...))
 	}
 	return answer, err
 }
@@ -94,6 +104,7 @@ func cachedRequestParts[T any](ctx context.Context, r cachedRequest, span model.
 	if !ok {
 		return cachedRequestOf(ctx, r, span, ask)
 	}
+	ctx = r.q.deps.Surveys.Begin(ctx, model.Covering(span.Start, span.End-1, time.Duration(day)))
 	var answers []T
 	for _, s := range parts {
 		// What is fresh is asked for at once, and so is a rest that only the rounding of the request's end made.

@@ -89,9 +89,16 @@ func (m *rangeRun) result() (engine.Result, error) {
 	m.known = m.cache.load(m.ctx, numbers)
 	gaps := m.takeKnown()
 	w := m.weighGaps(gaps)
-	parts := m.q.parts(m.workers, m.lim, w)
-	runs := m.cut(gaps, parts)
+	parts := m.partsOf(w)
+	timeParts := parts
+	if expr, _ := m.p.Expr.(syntax.SampleExpr); shardable(expr) {
+		timeParts = m.workers.timeParts(parts, w.streams)
+	}
+	runs, steps := m.cut(gaps, parts, timeParts)
 	shards := m.workers.shards(parts, len(runs), w.streams)
+	if len(gaps) > 0 {
+		m.cache.prepare(m.ctx, m.grid.at(gaps[0].from), m.grid.at(gaps[len(gaps)-1].to-1))
+	}
 	read := m.stats.BytesProcessed
 	results := make([]engine.Result, len(runs))
 	eg, ctx := errgroup.WithContext(m.ctx)
@@ -99,7 +106,10 @@ func (m *rangeRun) result() (engine.Result, error) {
 	for i, run := range runs {
 		eg.Go(func() error {
 			p := m.p
-			p.Start, p.End, p.Part = m.grid.at(run.from), m.grid.at(run.to-1), uint64(i)
+			p.Start, p.End = m.grid.at(run.from), m.grid.at(run.to-1)
+			if parts > 1 {
+				p.Part = uint64(model.FloorDiv(p.Start, int64(steps)*m.grid.step))
+			}
 			res, err := m.execSharded(ctx, p, shards)
 			results[i] = res
 			return err
@@ -172,19 +182,39 @@ func (m *rangeRun) weighGaps(gaps []gap) cost {
 	return m.estimateMetricCost(m.ctx, expr, m.grid.at(gaps[0].from), m.grid.at(gaps[len(gaps)-1].to-1))
 }
 
-// cut cuts gaps into runs, so that there are about so many parts. Each run reads the window before its first step once
-// more, so a run is much longer than a window.
-func (m *rangeRun) cut(gaps []gap, parts int) []gap {
-	length := max(splitsPerRun*m.interval, 8*m.window)
-	if parts > 1 {
-		steps := int64(0)
-		for _, g := range gaps {
-			steps += int64(g.to - g.from)
-		}
-		length = max(m.interval, 4*m.window, steps*m.grid.step/int64(parts))
+// cut cuts the gaps of a query of some parts into about timeParts runs, of so many steps at most. Each run reads the
+// window before its first step once more, so a run is much longer than a window.
+func (m *rangeRun) cut(gaps []gap, parts, timeParts int) (runs []gap, steps int) {
+	if parts <= 1 {
+		steps = max(1, int(max(splitsPerRun*m.interval, 8*m.window)/m.grid.step))
+		return cutGaps(gaps, steps), steps
 	}
-	steps := max(1, int(length/m.grid.step))
-	return cutGaps(gaps, steps)
+	least := max(1, int(max(m.interval, 4*m.window)/m.grid.step))
+	return cutAligned(gaps, timeParts, least, model.FloorDiv(m.grid.start, m.grid.step))
+}
+
+// cutAligned cuts gaps into about so many ranges. Their length is least times a power of two, and they are cut at the
+// multiples of that length, counted from 1970, where step 0 has the number origin. So a query that has moved a little
+// has the same ranges, which run on the same members.
+func cutAligned(gaps []gap, parts, least int, origin int64) (runs []gap, length int) {
+	total := 0
+	for _, g := range gaps {
+		total += g.to - g.from
+	}
+	length = least
+	for 2*length*parts <= total {
+		length *= 2
+	}
+	if parts <= 1 {
+		return gaps, length
+	}
+	for _, g := range gaps {
+		for g.from < g.to {
+			to := min(g.to, g.from+length-int(mod(origin+int64(g.from), int64(length))))
+			runs, g.from = append(runs, gap{g.from, to}), to
+		}
+	}
+	return runs, length
 }
 
 // cutGaps cuts gaps into ranges of length steps. The last range of a gap may be up to half as long again.
@@ -215,9 +245,7 @@ func (m *rangeRun) keep(runs []gap, results []engine.Result) {
 				continue
 			}
 			series, _ := results[j].Value.(engine.Matrix)
-			list = append(list, extent{
-				first: first, last: last, digest: m.cache.digest(first, last), series: cutMatrix(series, first, last),
-			})
+			list = append(list, m.cache.newExtent(first, last, cutMatrix(series, first, last)))
 			grown = true
 		}
 		if grown {

@@ -83,6 +83,8 @@ type Deps struct {
 	// Changes returns the write counters for an interval of each member that a query reads; nil means that no results
 	// are cached. It fails if one of them does not answer.
 	Changes func(ctx context.Context, tenant string, span model.Interval) ([]dataversion.State, error)
+	// Surveys lets the reads of a request skip the members without its lines; nil means that all are asked.
+	Surveys *fanout.DataVersions
 	// Horizon returns the time in nanoseconds before which retention may have removed lines of the tenant; nil means
 	// never. Results of earlier times are not cached, and none is if it returns math.MaxInt64.
 	Horizon func(tenant string) int64
@@ -129,7 +131,8 @@ type Querier struct {
 	queue    *queue
 	registry *activeQueries
 	// costs is of chunks whose lines are read, and of those that are only counted.
-	costs [2]perChunk
+	costs     [2]perChunk
+	placement lastPlacement
 }
 
 // New returns a querier over the sources.
@@ -195,7 +198,7 @@ func (q *Querier) query(ctx context.Context, p engine.Params, scan bool) (engine
 	r.workers = r.openWorkers()
 	var span *trace.Span
 	selectors, read := readBy(&p)
-	r.ctx, span = trace.Start(q.withMemory(inner, ids, selectors, read), "query")
+	r.ctx, span = trace.Start(q.deps.Surveys.Begin(q.withMemory(inner, ids, selectors, read), model.Interval{}), "query")
 	res, err := r.evaluate()
 	// Parts of a query warn of the same.
 	slices.Sort(res.Warnings)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/binary"
+	"math"
 	"slices"
 	"time"
 
@@ -16,14 +17,16 @@ import (
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/labelpolicy"
 	"logstore/pkg/model"
+	"logstore/pkg/querier/fanout"
 )
 
 // extent is the cached result of a time range of one query: the series of a metric query at the steps from first to
-// last, or that a log query has no line in [first, last]. It is valid as long as digest is that of the data it was made
-// of.
+// last, or that a log query has no line in [first, last]. It is valid as long as one of its two data versions is
+// current: digest by the write counters, or stored by the index. stored is 0 if members held some of its lines.
 type extent struct {
 	first, last int64
 	digest      uint64
+	stored      uint64
 	series      engine.Matrix
 }
 
@@ -31,7 +34,7 @@ type extent struct {
 const maxExtents = 16
 
 // extentsVersion is the first byte of encoded extents.
-const extentsVersion = 2
+const extentsVersion = 3
 
 // appendExtents encodes extents; empty ones of log queries have no series.
 func appendExtents(b []byte, list []extent) []byte {
@@ -41,7 +44,7 @@ func appendExtents(b []byte, list []extent) []byte {
 		e := &list[i]
 		b = binary.AppendVarint(b, e.first)
 		b = binary.AppendVarint(b, e.last-e.first)
-		b = binary.LittleEndian.AppendUint64(b, e.digest)
+		b = binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint64(b, e.digest), e.stored)
 		b = appendRests(appendSeries(b, e.series), e.series)
 	}
 	return b
@@ -53,12 +56,12 @@ func decodeExtents(b []byte) []extent {
 		return nil
 	}
 	d := decoderOf(b[1:])
-	n := d.Count(11)
+	n := d.Count(19)
 	list := make([]extent, 0, n)
 	for range n {
 		e := extent{first: d.Varint()}
 		e.last = e.first + d.Varint()
-		e.digest = d.Le64()
+		e.digest, e.stored = d.Le64(), d.Le64()
 		e.series = d.series()
 		d.rests(e.series)
 		list = append(list, e)
@@ -74,6 +77,7 @@ type resultsCache struct {
 	cache cache.Cache
 	stats *engine.CacheStats
 	view  *dataversion.Versions
+	index *fanout.StoredVersions
 	// before and ahead are how far behind and before an extent the data of it lie.
 	before, ahead int64
 	// step is the distance of the instants at which an extent may be cut.
@@ -94,6 +98,11 @@ func (r *request) openResultsCache(c cache.Cache, span model.Interval, freshness
 	if !cache.Enabled(c) || r.q.deps.Changes == nil || r.noCache || span.End <= span.Start || readsClock(r.p.Expr) {
 		return nil
 	}
+	if r.p.Expr != nil {
+		if _, read := readBy(&r.p); read.Start > r.q.now().Add(-freshness).UnixNano() {
+			return nil // Nothing so fresh is cached, so the members need not be asked.
+		}
+	}
 	var states []dataversion.State
 	for _, id := range r.ids {
 		of, err := r.q.deps.Changes(r.ctx, id, span)
@@ -105,6 +114,7 @@ func (r *request) openResultsCache(c cache.Cache, span model.Interval, freshness
 	h := sha256.New()
 	add := func(s string) { _, _ = h.Write(decbuf.AppendString(nil, s)) } // a hash takes everything
 	add(meaning)
+	add(string(rune(extentsVersion))) // Members of two releases do not overwrite each other's values.
 	add(string(r.q.hidden(r.ids)))
 	add(labelpolicy.From(r.ctx).Text())
 	add(limitsKey(r.lim))
@@ -114,6 +124,7 @@ func (r *request) openResultsCache(c cache.Cache, span model.Interval, freshness
 	now := r.q.now()
 	k := &resultsCache{
 		cache: c, stats: &r.stats.Results, view: dataversion.NewVersions(states...), key: h.Sum(nil), step: 1,
+		index:  fanout.Stored(r.ctx, r.ids),
 		oldest: minInt, newest: now.Add(-freshness).UnixNano(),
 	}
 	if period := shortestRetention(r.lim); period > 0 {
@@ -161,6 +172,51 @@ func (k *resultsCache) digest(first, last int64) uint64 {
 	return k.view.Hash(first-k.before, last+k.ahead)
 }
 
+// prepare must be called before the results from first to last are computed, so that they get a stored version.
+func (k *resultsCache) prepare(ctx context.Context, first, last int64) {
+	if k == nil {
+		return
+	}
+	if first, last, ok := k.clip(first, last); ok {
+		k.index.Prepare(ctx, first-k.before, last+k.ahead)
+	}
+}
+
+// newExtent returns an extent with the current data versions.
+func (k *resultsCache) newExtent(first, last int64, series engine.Matrix) extent {
+	stored := k.index.Hash(first-k.before, last+k.ahead)
+	return extent{first: first, last: last, digest: k.digest(first, last), stored: stored, series: series}
+}
+
+// isStored reports whether the stored version of an extent is known to be current.
+func (k *resultsCache) isStored(e *extent) bool {
+	return e.stored != 0 && e.stored == k.index.Hash(e.first-k.before, e.last+k.ahead)
+}
+
+// validate removes the extents that are not valid any more. The index is consulted only for those whose write counters
+// have changed.
+func (k *resultsCache) validate(ctx context.Context, lists [][]extent) {
+	first, last := int64(math.MaxInt64), int64(minInt)
+	for _, list := range lists {
+		for i := range list {
+			if e := &list[i]; e.stored != 0 && e.first <= e.last && k.digest(e.first, e.last) != e.digest {
+				first, last = min(first, e.first), max(last, e.last)
+			}
+		}
+	}
+	if first <= last {
+		k.prepare(ctx, first, last)
+	}
+	for i, list := range lists {
+		lists[i] = list[:0]
+		for _, e := range list {
+			if e.last >= e.first && (k.digest(e.first, e.last) == e.digest || k.isStored(&e)) && k.age(&e) {
+				lists[i] = append(lists[i], e)
+			}
+		}
+	}
+}
+
 // load returns the valid extents of each split, ascending in time.
 func (k *resultsCache) load(ctx context.Context, numbers []int64) [][]extent {
 	out := make([][]extent, len(numbers))
@@ -180,11 +236,10 @@ func (k *resultsCache) load(ctx context.Context, numbers []int64) [][]extent {
 			continue
 		}
 		k.stats.BytesReceived += int64(len(v))
-		for _, e := range decodeExtents(v) {
-			if e.last >= e.first && k.digest(e.first, e.last) == e.digest && k.age(&e) {
-				out[i] = append(out[i], e)
-			}
-		}
+		out[i] = decodeExtents(v)
+	}
+	k.validate(ctx, out)
+	for i := range out {
 		if len(out[i]) > 0 {
 			k.stats.Found++
 		}
@@ -252,8 +307,11 @@ func (k *resultsCache) joinExtents(list []extent) []extent {
 			for _, p := range list[i:j] {
 				parts = append(parts, matrixPart{first: p.first, last: p.last, series: p.series})
 			}
-			e = extent{first: e.first, last: list[j-1].last, series: joinMatrix(parts)}
-			e.digest = k.digest(e.first, e.last)
+			e = k.newExtent(e.first, list[j-1].last, joinMatrix(parts))
+			// The index may have been listed after the counters were read, and then have lines that a cached part lacks.
+			if slices.ContainsFunc(list[i:j], func(part extent) bool { return !k.isStored(&part) }) {
+				e.stored = 0
+			}
 		}
 		out = append(out, e)
 		i = j

@@ -17,14 +17,19 @@ import (
 // execSharded is query sharding, the job of Loki's shard mapper: it evaluates a metric query, its subexpressions in shards of the streams.
 func (r *request) execSharded(ctx context.Context, p engine.Params, shards int) (engine.Result, error) {
 	expr, _ := p.Expr.(syntax.SampleExpr)
-	subexprs := engine.Subexprs(expr)
-	if shards <= 1 || !slices.ContainsFunc(subexprs, func(l engine.Subexpr) bool { return l.Combine != engine.CombineNone }) {
+	if shards <= 1 || !shardable(expr) {
 		return r.execShard(ctx, p, r.engine)
 	}
+	subexprs := engine.Subexprs(expr)
 	r.noteShards(shards)
 	return r.execSubexprs(ctx, p, subexprs, func(ctx context.Context, i int) (engine.Matrix, []string, error) {
 		return r.execSubexpr(ctx, &subexprs[i], p, shards)
 	})
+}
+
+// shardable reports whether some subexpression of a metric query can be evaluated in shards.
+func shardable(expr syntax.SampleExpr) bool {
+	return slices.ContainsFunc(engine.Subexprs(expr), func(l engine.Subexpr) bool { return l.Combine != engine.CombineNone })
 }
 
 // execSubexprs evaluates a metric query whose subexpressions are evaluated by exec, and the rest here.
@@ -113,7 +118,7 @@ func (r *request) execShardedLogs(ctx context.Context, p engine.Params) (engine.
 		return r.execLocal(ctx, p, r.engine)
 	}
 	w := r.estimateCost(ctx, logql.Selection{Matchers: query.Matchers, Interval: model.Interval{Start: p.Start, End: p.End}}, false)
-	shards := r.workers.shards(r.q.parts(r.workers, r.lim, w), 1, w.streams)
+	shards := r.workers.shards(r.partsOf(w), 1, w.streams)
 	if shards <= 1 {
 		return r.execShard(ctx, p, r.engine)
 	}

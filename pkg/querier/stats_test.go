@@ -103,16 +103,17 @@ func TestParallelismOfAQuery(t *testing.T) {
 		p.Instant = true
 		stats := f.query(t, p).Stats
 		require.EqualValues(t, 300, stats.LinesProcessed)
+		here := min(1, int(stats.Subqueries)-c.total())
 		c.mu.Lock()
-		require.LessOrEqual(t, len(c.calls)+1, tc.members, "%+v", tc)
+		require.Equal(t, tc.members, len(c.calls)+here, "%+v", tc)
 		c.mu.Unlock()
 		if tc.members == 1 {
 			require.Zero(t, stats.Shards)
 			require.EqualValues(t, 1, stats.Subqueries)
 			continue
 		}
-		require.EqualValues(t, 100, stats.Shards, "one for each stream")
-		require.EqualValues(t, 100, stats.Subqueries)
+		require.EqualValues(t, 128, stats.Shards, "the first power of two with one for each stream")
+		require.EqualValues(t, 128, stats.Subqueries)
 		require.NotEmpty(t, c.calls)
 	}
 }

@@ -30,6 +30,7 @@ const (
 	flagCategorize
 	flagOrigins
 	flagRests
+	flagSurveys
 )
 
 var errSubquery = errors.New("cannot read a part of a query")
@@ -40,6 +41,8 @@ type subquery struct {
 	limits engine.Limits
 	// cacheKey is that of the calling member.
 	cacheKey string
+	// surveys are those of the query, as fanout.Delegate returns them.
+	surveys []byte
 	// policy is the label policy of the query.
 	policy *labelpolicy.Policy
 }
@@ -49,7 +52,7 @@ func appendSubquery(b []byte, q *subquery) []byte {
 	flags := byte(0)
 	for flag, on := range map[byte]bool{
 		flagInstant: p.Instant, flagBackward: p.Direction == model.Backward, flagCategorize: p.Categorize, flagOrigins: p.Origins,
-		flagRests: p.Rests,
+		flagRests: p.Rests, flagSurveys: len(q.surveys) > 0,
 	} {
 		if on {
 			flags |= flag
@@ -67,6 +70,9 @@ func appendSubquery(b []byte, q *subquery) []byte {
 		b = binary.AppendVarint(b, n)
 	}
 	b = decbuf.AppendString(b, q.cacheKey)
+	if len(q.surveys) > 0 {
+		b = decbuf.AppendString(b, q.surveys)
+	}
 	if q.policy != nil {
 		b = decbuf.AppendString(b, q.policy.Text()) // a member that knows no policies cannot read the message
 	}
@@ -94,6 +100,9 @@ func decodeSubquery(b []byte) (*subquery, error) {
 		lim.MaxSeries, lim.PartialSeries = -lim.MaxSeries, true
 	}
 	q.cacheKey = d.Text()
+	if flags&flagSurveys != 0 {
+		q.surveys = d.Section()
+	}
 	var err error
 	if !d.Whole() {
 		if q.policy, err = labelpolicy.Parse(d.Text()); err != nil || q.policy == nil {

@@ -1,98 +1,119 @@
 package querier
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"sync"
+	"time"
 )
 
-// workers are the members that run the parts of one query: each runs one part at a time, and takes the next when it is
-// done. One that fails is removed; this process never is.
-//
-// Parts are numbered, and each member has its numbers, the same ones for the next query of the kind: it has the columns
-// and the chunks of that part of the logs in its caches. A member that would be idle takes what others are to do.
+// stealAfter is how long a part waits for its home before an idle member may take it. That member lacks the part's
+// chunks in its caches, so stealing pays only if the home is much slower or has much more to do.
+const stealAfter = 500 * time.Millisecond
+
+// workers are the members that run the parts of one query. Each runs one part at a time. One that fails is removed. If
+// none is left, this process runs the parts.
 type workers struct {
+	*placement
+	// self is the name of this process, which need not be among the members.
+	self string
 	// size is how many there were at first, and sharded says whether shards may be made.
 	size    int
 	sharded bool
 
-	mu sync.Mutex
-	// turn has the members in the order of their names, own for this process.
-	turn    []string
-	free    []string
+	mu      sync.Mutex
+	busy    map[string]bool
+	failed  map[string]bool
 	waiting []*waitingPart
 }
 
-// own is the name of this process.
-const own = ""
-
 // waitingPart is a part that no member has taken.
 type waitingPart struct {
-	prefers string
+	choices []string
+	// overdue is set when the part has waited for stealAfter.
+	overdue bool
 	taken   chan string
 }
 
-// newWorkers returns the workers of this process, whose name is self, and other members. first selects the member of
-// the first part, which differs from selector to selector: most queries have one part.
-func newWorkers(self string, members []string, first uint64, sharded bool) *workers {
-	all := append([]string{own}, members...)
-	name := func(member string) string {
-		if member == own {
-			return self
+func newWorkers(self string, p *placement, sharded bool) *workers {
+	return &workers{
+		placement: p,
+		self:      self,
+		size:      len(p.members),
+		sharded:   sharded,
+		busy:      map[string]bool{},
+		failed:    map[string]bool{},
+	}
+}
+
+// take returns a member for a part with a slot, when one is free. It must be given back or dropped.
+func (s *workers) take(ctx context.Context, slot uint64) (member string, err error) {
+	w := &waitingPart{choices: s.choices[slot%uint64(len(s.choices))], taken: make(chan string, 1)}
+	s.update(func() { s.waiting = append(s.waiting, w) })
+	patience := time.NewTimer(stealAfter)
+	defer patience.Stop()
+	for {
+		select {
+		case member = <-w.taken:
+			return member, nil
+		case <-patience.C:
+			s.update(func() { w.overdue = true })
+		case <-ctx.Done():
+			s.update(func() {
+				if i := slices.Index(s.waiting, w); i >= 0 {
+					s.waiting = slices.Delete(s.waiting, i, i+1)
+				} else {
+					delete(s.busy, <-w.taken)
+				}
+			})
+			return "", ctx.Err()
 		}
-		return member
 	}
-	turn := slices.SortedFunc(slices.Values(all), func(a, b string) int { return cmp.Compare(name(a), name(b)) })
-	i := int(first % uint64(len(turn)))
-	return &workers{size: len(all), sharded: sharded, turn: slices.Concat(turn[i:], turn[:i]), free: all}
 }
 
-// take returns a member for a part, when one is free. It must be given back, unless it failed.
-func (s *workers) take(ctx context.Context, part uint64) (member string, err error) {
-	s.mu.Lock()
-	prefers := s.turn[part%uint64(len(s.turn))]
-	i := slices.Index(s.free, prefers)
-	if i < 0 && len(s.free) > 0 {
-		i = 0
-	}
-	if i >= 0 {
-		member = s.free[i]
-		s.free = slices.Delete(s.free, i, i+1)
-		s.mu.Unlock()
-		return member, nil
-	}
-	w := &waitingPart{prefers: prefers, taken: make(chan string, 1)}
-	s.waiting = append(s.waiting, w)
-	s.mu.Unlock()
-	select {
-	case member = <-w.taken:
-		return member, nil
-	case <-ctx.Done():
-	}
-	s.mu.Lock()
-	i = slices.Index(s.waiting, w)
-	if i >= 0 {
-		s.waiting = slices.Delete(s.waiting, i, i+1)
-	}
-	s.mu.Unlock()
-	if i < 0 {
-		s.give(<-w.taken)
-	}
-	return "", ctx.Err()
+// give has a member take the next part.
+func (s *workers) give(member string) { s.update(func() { delete(s.busy, member) }) }
+
+// drop removes a member that has failed or refused a part.
+func (s *workers) drop(member string) {
+	s.update(func() {
+		delete(s.busy, member)
+		s.failed[member] = true
+	})
 }
 
-// give has a member take the next part: one of its own, if there is one.
-func (s *workers) give(member string) {
+// update changes the state, and then gives waiting parts to free members: first to their homes, then to thieves.
+func (s *workers) update(change func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if len(s.waiting) == 0 {
-		s.free = append(s.free, member)
-		return
+	change()
+	for _, steal := range []bool{false, true} {
+		s.waiting = slices.DeleteFunc(s.waiting, func(w *waitingPart) bool {
+			if steal && !w.overdue {
+				return false
+			}
+			member, ok := s.chooseLocked(w, steal)
+			if ok {
+				s.busy[member] = true
+				w.taken <- member
+			}
+			return ok
+		})
 	}
-	i := max(0, slices.IndexFunc(s.waiting, func(w *waitingPart) bool { return w.prefers == member }))
-	s.waiting[i].taken <- member
-	s.waiting = slices.Delete(s.waiting, i, i+1)
+}
+
+// chooseLocked returns the first choice of a part that has not failed, if it is free. With steal it returns the first
+// free one.
+func (s *workers) chooseLocked(w *waitingPart, steal bool) (member string, ok bool) {
+	if len(s.failed) == s.size {
+		return s.self, !s.busy[s.self]
+	}
+	for _, m := range w.choices {
+		if !s.failed[m] && (!steal || !s.busy[m]) {
+			return m, !s.busy[m]
+		}
+	}
+	return "", false
 }
 
 // parallel is how many runs of the query may be under way, not counting their shards: with nobody to share the work,
@@ -101,5 +122,35 @@ func (s *workers) parallel() int {
 	if s == nil {
 		return 1
 	}
-	return 2 * s.size
+	return maxParts
+}
+
+// byStream reports whether a query of so many parts and streams is cut into shards of the slots. Each stream then
+// has one home for all times. With few streams that would leave members idle, and parts are placed by their time.
+func (s *workers) byStream(parts, streams int) bool {
+	return s != nil && s.sharded && parts > 1 && streams >= max(s.size, minSlots)
+}
+
+// timeParts returns into how many ranges of time a query is cut, if its expression may be sharded.
+func (s *workers) timeParts(parts, streams int) int {
+	if !s.byStream(parts, streams) {
+		return parts
+	}
+	shards := min(len(s.choices), streams)
+	return (parts + shards - 1) / shards
+}
+
+// shards returns how many shards each of some runs is best cut into, so that there are parts in all.
+func (s *workers) shards(parts, runs, streams int) int {
+	switch {
+	case s == nil || !s.sharded || runs == 0:
+		return 1
+	case s.byStream(parts, streams):
+		n := len(s.choices) // A multiple of it leaves each stream in its slot.
+		for n*runs < parts && n < streams {
+			n *= 2
+		}
+		return n
+	}
+	return max(1, min((parts+runs-1)/runs, streams))
 }

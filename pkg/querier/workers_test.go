@@ -2,66 +2,80 @@ package querier
 
 import (
 	"context"
-	"sync"
+	"fmt"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/stretchr/testify/require"
 )
 
-// TestWorkersKeepTheirParts checks that each member gets the same parts, whichever member runs the query.
-func TestWorkersKeepTheirParts(t *testing.T) {
-	at := map[uint64]string{}
-	for _, self := range []string{"a", "b", "c"} {
-		var others []string
-		for _, m := range []string{"c", "b", "a"} {
-			if m != self {
-				others = append(others, m)
-			}
-		}
-		s := newWorkers(self, others, 3, true)
-		for part := range uint64(9) {
-			member, err := s.take(t.Context(), part)
-			require.NoError(t, err)
-			s.give(member)
-			if member == own {
-				member = self
-			}
-			if at[part] == "" {
-				at[part] = member
-			}
-			require.Equal(t, at[part], member, "part %d, asked by %s", part, self)
-		}
+func memberNames(n int) (names []string) {
+	for i := range n {
+		names = append(names, fmt.Sprint("member-", i))
 	}
-	require.Equal(t, "a", at[0])
-	require.Equal(t, "b", at[1])
+	return names
 }
 
-// TestWorkersShareTheRest checks that no member is idle while parts wait, that a member gets its own parts first, and
-// that parts of canceled queries are removed.
-func TestWorkersShareTheRest(t *testing.T) {
-	s := newWorkers("a", []string{"b"}, 0, true)
-	first, err := s.take(t.Context(), 0)
-	require.NoError(t, err)
-	second, err := s.take(t.Context(), 0) // the part belongs to a, which is busy
-	require.NoError(t, err)
-	require.Equal(t, []string{own, "b"}, []string{first, second})
-	var wg sync.WaitGroup
-	took := make([]string, 2)
-	for part := range 2 {
-		wg.Go(func() { took[part], _ = s.take(t.Context(), uint64(part)) })
-		for waits := 0; waits <= part; { // until it waits
-			s.mu.Lock()
-			waits = len(s.waiting)
-			s.mu.Unlock()
+func TestPlacementIsEvenAndStable(t *testing.T) {
+	var last lastPlacement
+	before, after := last.of(memberNames(10)), last.of(memberNames(11))
+	moved, load := 0, map[string]int{}
+	for slot, choices := range after.choices {
+		require.ElementsMatch(t, memberNames(11), choices)
+		load[choices[0]]++
+		if choices[0] != before.choices[slot][0] {
+			moved++
 		}
 	}
-	s.give("b")
-	s.give(own)
-	wg.Wait()
-	require.Equal(t, []string{own, "b"}, took)
-	ctx, cancel := context.WithCancel(t.Context())
-	cancel()
-	_, err = s.take(ctx, 0)
-	require.ErrorIs(t, err, context.Canceled)
-	require.Empty(t, s.waiting)
+	require.Len(t, load, 11)
+	for member, slots := range load {
+		require.Contains(t, []int{2, 3}, slots, member)
+	}
+	require.Less(t, moved, len(after.choices)/2)
+}
+
+func TestPartsWaitForTheirHome(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newWorkers("self", newPlacement(memberNames(2)), true)
+		take := func() (string, time.Duration) {
+			began := time.Now()
+			member, err := s.take(t.Context(), 0)
+			require.NoError(t, err)
+			return member, time.Since(began)
+		}
+		home, _ := take()
+		time.AfterFunc(stealAfter/2, func() { s.give(home) })
+		member, waited := take()
+		require.Equal(t, home, member, "although the other member is idle")
+		require.Equal(t, stealAfter/2, waited)
+
+		thief, waited := take()
+		require.NotEqual(t, home, thief)
+		require.Equal(t, stealAfter, waited)
+
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		_, err := s.take(ctx, 0)
+		require.ErrorIs(t, err, context.DeadlineExceeded)
+		require.Empty(t, s.waiting)
+
+		s.give(thief)
+		s.drop(home)
+		member, waited = take()
+		require.Equal(t, thief, member)
+		require.Zero(t, waited)
+		s.drop(thief)
+		member, _ = take()
+		require.Equal(t, "self", member)
+	})
+}
+
+func TestMovedQueryKeepsItsRuns(t *testing.T) {
+	runs, length := cutAligned([]gap{{0, 100}}, 5, 3, 1000)
+	require.Equal(t, 12, length)
+	moved, _ := cutAligned([]gap{{0, 100}}, 5, 3, 1001)
+	for i := 1; i < len(runs)-1; i++ {
+		require.Equal(t, runs[i], gap{moved[i].from + 1, moved[i].to + 1})
+	}
 }

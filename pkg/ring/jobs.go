@@ -53,7 +53,8 @@ func (r *Ring) jobOrder(token uint32) iter.Seq[Member] {
 		return r.Walk(token)
 	}
 	runners := slices.Clone(v.jobRunners)
-	rendezvous.Sort(strconv.FormatUint(uint64(token), 16), runners, func(m Member) string { return m.ID + " " + m.Addr })
+	key := strconv.FormatUint(uint64(token), 16)
+	rendezvous.Sort(key, runners, func(m Member) string { return m.ID + " " + m.Addr })
 	return slices.Values(runners)
 }
 

@@ -180,8 +180,8 @@ func (r *Ring) Self() Member {
 func (r *Ring) Members() []Member { return r.Readable(nil) }
 
 // Readable appends all members that a read must query to dst, sorted by ID: those in any state but LEFT, including this
-// one if it has the role Write. One that is not Healthy will probably not answer; a read that misses no more than RF-1 of them is still
-// complete.
+// one if it has the role Write. One that is not Healthy will probably not answer; a read that misses no more than RF-1
+// of them is still complete.
 func (r *Ring) Readable(dst []Member) []Member {
 	n := len(dst)
 	dst = append(dst, r.snapshot.Load().members...)

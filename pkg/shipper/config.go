@@ -115,8 +115,8 @@ type Deps struct {
 	Bucket func(period int) objstore.Bucket
 	// Uploading, if not nil, is called before index files are uploaded. It uploads the skip indexes of their chunks.
 	Uploading func(ctx context.Context)
-	// Uploaded, if not nil, is called after index files were uploaded, so that other members list them.
-	Uploaded func()
+	// Uploaded, if not nil, is called after index files were uploaded, so that other members Apply the change.
+	Uploaded func(Change)
 	// Transfer, if not nil, transfers a file to another member if it cannot be uploaded before this process ends. The
 	// other member has it on disk when Transfer returns nil.
 	Transfer func(ctx context.Context, file Transferred) error

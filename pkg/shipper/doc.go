@@ -53,6 +53,9 @@
 // The listings of some stores are eventually consistent. Notes in the bucket list the recent uploads of each member, and
 // lookups read these files by their keys (recent_uploads.go).
 //
+// A member announces its uploads to the others, with their tables and tenants, and only those listings are renewed
+// (changes.go). The names of the listed files are the version of a day, by which results are cached (versions.go).
+//
 // While the bucket is unavailable, lookups use the last listing and the local copies. The query's result has a warning if
 // lines may be missing (unavailable.go).
 //

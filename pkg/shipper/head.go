@@ -140,6 +140,7 @@ func (f *localFile) write(entries []headEntry) error {
 func (f *localFile) commit(entries []headEntry) error {
 	start := time.Now()
 	rows, count := f.rows(entries)
+	f.noteTenants(entries)
 	f.writing.Lock()
 	defer f.writing.Unlock()
 	err := f.putRows(rows)

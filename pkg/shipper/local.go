@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"logstore/pkg/format/schema"
+	"logstore/pkg/model"
 )
 
 // localFile is a table file that this process wrote or that an earlier run left. It is uploaded as one object.
@@ -36,6 +37,10 @@ type localFile struct {
 	// failures and retryAt implement the backoff of uploads.
 	failures int
 	retryAt  time.Time
+	// announced is set when the other members were told of the upload.
+	announced bool
+	// tenants has the hours of the chunks of each tenant. It is nil for a file that this process has not written.
+	tenants map[string]model.Interval
 }
 
 func newLocalFile(s *Shipper, period int, day int64, table, name string) *localFile {
@@ -63,6 +68,8 @@ func (f *localFile) seal() {
 type localFiles struct {
 	mu    sync.Mutex
 	files []*localFile
+	// announced is the position of this process.
+	announced Position
 }
 
 func (l *localFiles) add(f *localFile) {

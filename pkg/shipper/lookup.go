@@ -55,6 +55,9 @@ func (s scope) tryOpenTable(ctx context.Context, key tableKey, tenant string) (*
 		}
 	}
 	// The listing is refreshed first: it removes local files whose uploads the compactor has replaced.
+	if !s.own {
+		s.remote(key).need(tenant)
+	}
 	if err := s.refresh(ctx, key); err != nil {
 		return nil, err
 	}

@@ -166,9 +166,8 @@ func (s *Shipper) publishLosses(ctx context.Context) {
 	}
 	defer done()
 	s.Refresh() // The operator may have uploaded a rebuilt index.
-	if r.note(ctx, nil); s.uploaded != nil {
-		s.uploaded()
-	}
+	r.note(ctx, nil)
+	s.announce(nil, nil)
 }
 
 // takeLosses records the lost tables of a note.

@@ -292,7 +292,7 @@ func (r *recentUploads) outdate() {
 // refresh reads the notes of all members if they are outdated. It returns an error only if the bucket is unavailable.
 func (r *recentUploads) refresh(ctx context.Context) error {
 	return doOrWait(ctx, &r.mu, func() (**inflightCall, bool) {
-		return &r.reading, r.fresh && (r.again.IsZero() || r.now().Before(r.again))
+		return &r.reading, r.fresh && r.reading == nil && (r.again.IsZero() || r.now().Before(r.again))
 	}, func(ctx context.Context) error {
 		r.mu.Lock()
 		r.fresh, r.again = true, time.Time{}

@@ -23,8 +23,10 @@ type remoteTable struct {
 	name string
 
 	bucketListing
-	used  time.Time
-	files map[schema.IndexFile]*remoteFile
+	// compared has the versions of other members for which the table was listed again.
+	compared []uint64
+	used     time.Time
+	files    map[schema.IndexFile]*remoteFile
 }
 
 // remoteFile is an object of a table.

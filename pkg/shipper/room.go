@@ -108,6 +108,7 @@ func (t *headTable) uploadFromMemory(ctx context.Context, entries []headEntry) e
 	}
 	f.setSegments([]*segment{{path: f.nextSegment(), memory: memory}})
 	rows, _ := f.rows(entries)
+	f.noteTenants(entries)
 	if err := boltindex.BuildInPlace(memory.path, rows); err != nil {
 		return errors.Join(err, memory.Close())
 	}
@@ -127,6 +128,6 @@ func (t *headTable) uploadFromMemory(ctx context.Context, entries []headEntry) e
 	}
 	f.sealed, f.uploaded = true, s.now()
 	s.local.add(f)
-	s.announce(ctx, []upload{{Table: f.table, Name: f.object().Name, At: s.now().UnixMilli()}})
+	s.publish(ctx, []*localFile{f})
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"maps"
 	"math"
+	"math/rand/v2"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -30,7 +31,7 @@ type Shipper struct {
 	bucket  func(period int) objstore.Bucket
 	// uploading and uploaded are those of Deps.
 	uploading func(context.Context)
-	uploaded  func()
+	uploaded  func(Change)
 	logger    *slog.Logger
 	metrics   *metrics
 	now       func() time.Time
@@ -52,6 +53,8 @@ type Shipper struct {
 	local localFiles
 	// recent are the files in the bucket that its listings may lack.
 	recent *recentUploads
+	// seen has the announcements of uploads that lookups know of.
+	seen positions
 	// emptiness caches whether the bucket was emptied.
 	emptiness emptiness
 	// losses are the local files whose rows are gone.
@@ -95,6 +98,8 @@ func New(cfg Config, deps Deps) (*Shipper, error) {
 	if s.logger == nil {
 		s.logger = slog.New(slog.DiscardHandler)
 	}
+	s.local.announced.Run = rand.Uint64()
+	s.seen.setLocked(s.local.announced)
 	s.recent = newRecentUploads(cfg.IngesterID, deps, s.logger)
 	s.recent.ownLost = s.losses.tables
 	s.copies = newDownloads(cfg.CacheConfig, schema.StoreBoltDB, s, deps, s.pool, newDownloadMetrics(deps.Registerer, "boltdb"))

@@ -21,6 +21,10 @@ type bucketListing struct {
 	listed time.Time
 	// stale is set if the listing is known to be incomplete.
 	stale bool
+	// staleFor has the tenants for which it is known to be incomplete.
+	staleFor map[string]bool
+	// completing is set while a listing runs that replaces an incomplete one. Lookups wait for it.
+	completing bool
 	// outage is the error of the last listing, or of a download since.
 	outage outage
 	// listing is set while a listing runs.
@@ -101,10 +105,11 @@ func (c *downloads) relist(ctx context.Context, l *bucketListing, period int, na
 			}
 		}
 		young := now.Sub(l.listed) <= maxAge || !l.listed.Before(asked)
-		return &l.listing, !l.stale && !l.listed.IsZero() && young
+		return &l.listing, !l.stale && !l.completing && !l.listed.IsZero() && young
 	}, func(ctx context.Context) error {
 		l.mu.Lock()
-		l.stale = false
+		l.completing = l.stale || len(l.staleFor) > 0
+		l.stale, l.staleFor = false, nil
 		listed := !l.listed.IsZero()
 		l.mu.Unlock()
 		err := retryLonger(ctx, listed, recent, listed, list)
@@ -113,6 +118,7 @@ func (c *downloads) relist(ctx context.Context, l *bucketListing, period int, na
 		}
 		l.mu.Lock()
 		defer l.mu.Unlock()
+		l.completing = false
 		if l.stale = l.stale || err != nil; err == nil {
 			l.outage = outage{}
 		}

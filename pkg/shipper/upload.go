@@ -228,7 +228,7 @@ func (s *Shipper) upload(ctx context.Context, force bool) error {
 		return ctx.Err()
 	}
 	var errs []error
-	var done []upload
+	var done []*localFile
 	due := s.local.due(s.now(), force)
 	if len(due) > 0 && s.uploading != nil {
 		s.uploading(ctx)
@@ -247,25 +247,27 @@ func (s *Shipper) upload(ctx context.Context, force bool) error {
 		if err == nil {
 			f.delivered()
 			s.recordUploaded()
-			done = append(done, upload{Table: f.table, Name: f.object().Name, At: s.now().UnixMilli()})
+			done = append(done, f)
 		}
 	}
 	if len(done) > 0 {
-		s.announce(ctx, done)
+		s.publish(ctx, done)
 	}
 	s.metrics.pendingFiles.Set(float64(s.local.waiting()))
 	return errors.Join(errs...)
 }
 
-// announce tells the other members of uploads. The caller holds uploadTurn.
-func (s *Shipper) announce(ctx context.Context, done []upload) {
+// publish notes uploads in the bucket, and tells the other members of them. The caller holds uploadTurn.
+func (s *Shipper) publish(ctx context.Context, files []*localFile) {
+	uploads := make([]upload, len(files))
+	for i, f := range files {
+		uploads[i] = upload{Table: f.table, Name: f.object().Name, At: f.uploaded.UnixMilli()}
+	}
 	s.mark(ctx)
-	s.recent.note(ctx, done)
+	s.recent.note(ctx, uploads)
 	s.copies.clearOutages()
 	s.tsdb.clearOutages()
-	if s.uploaded != nil {
-		s.uploaded()
-	}
+	s.announce(files, uploads)
 }
 
 func (s *Shipper) uploadFile(ctx context.Context, f *localFile) error {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"logstore/pkg/model"
 )
@@ -30,6 +31,8 @@ type tenantCounters struct {
 	// floor is the first minute with a counter of its own; before counts the pushes of older ones.
 	floor  int64
 	before uint64
+	// sinceMark covers the minutes that were written since the last call of Mark.
+	sinceMark model.Interval
 }
 
 // Count is how many pushes had entries in a minute since 1970.
@@ -65,6 +68,11 @@ func (l *WriteCounters) RecordWrite(tenant string, first, last int64) {
 		t = &tenantCounters{floor: minInt}
 		l.tenants[tenant] = t
 	}
+	written := model.Covering(first, last, time.Minute)
+	if !t.sinceMark.Empty() {
+		written = model.Interval{Start: min(written.Start, t.sinceMark.Start), End: max(written.End, t.sinceMark.End)}
+	}
+	t.sinceMark = written
 	if from < t.floor {
 		t.before++
 		from = t.floor
@@ -123,4 +131,23 @@ func (l *WriteCounters) State(tenant string, span model.Interval) State {
 	hi, _ := t.find(min(to, maxInt-1) + 1)
 	s.Counts = slices.Clone(t.counts[lo:hi])
 	return s
+}
+
+// Mark starts the time of which WrittenSinceMark tells.
+func (l *WriteCounters) Mark(tenant string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if t := l.tenants[tenant]; t != nil {
+		t.sinceMark = model.Interval{}
+	}
+}
+
+// WrittenSinceMark returns an interval with all entries of the tenant that were counted since the last call of Mark.
+func (l *WriteCounters) WrittenSinceMark(tenant string) model.Interval {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if t := l.tenants[tenant]; t != nil {
+		return t.sinceMark
+	}
+	return model.Interval{}
 }

@@ -149,8 +149,9 @@ func (m *testMember) runPings(ctx context.Context) {
 			return
 		case <-time.After(time.Second):
 		}
-		for _, other := range m.sync() {
-			if !other.Self {
+		members, watched := m.sync(), m.Watched()
+		for _, other := range members {
+			if !other.Self && (watched == nil || watched[other.Addr]) {
 				_ = m.Ping(ctx, other.Addr)
 			}
 		}

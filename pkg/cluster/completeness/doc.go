@@ -4,6 +4,7 @@
 //	distributor      where the replicas of a write are       Ledger.Expose, Ledger.Pin
 //	rpc              which peers answer or refuse pings      the Ledger is its rpc.Witness
 //	fanout           which members a read went without       Read.Miss
+//	fanout           which members a survey went without     Read.Scope says whom later reads may skip
 //	store, shipper   which objects could not be read         logql.FetchStats
 //	querier          warns, and caches, as it is told        Of
 //
@@ -36,6 +37,9 @@
 // as the refusals follow each other without a gap. There is a gap if the member was unresponsive before it died, if
 // the reader was frozen, or if the reader has restarted. The reader then takes the report from a peer that has seen no
 // gap. If there is no such peer, the dead member may have acknowledged lines alone, and the answer has a warning.
+//
+// An idle member pings only some of its peers every second (witnesses.go). A member without lines holds leases like any
+// other, but has no report that matters (lessees.go).
 //
 // # Members that are not in the ring any more
 //

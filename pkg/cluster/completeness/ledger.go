@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"logstore/pkg/cluster/rpc"
@@ -77,6 +78,8 @@ type Ledger struct {
 	// disk is a random text that is saved in the file, by which peers notice that the disk was replaced.
 	disk string
 
+	// readingUntil is the age of the ledger until which this member counts as one that reads.
+	readingUntil atomic.Int64
 	// syncing orders the readers of the ring, and saving the writers of the file.
 	syncing sync.Mutex
 	saving  sync.Mutex
@@ -99,7 +102,8 @@ type Ledger struct {
 	changed bool
 	unsaved bool
 	// diskSaved is set if the file has disk.
-	diskSaved bool
+	diskSaved  bool
+	witnessing witnessing
 	// leasesSince is when this process began to answer pings.
 	leasesSince time.Time
 }

@@ -63,6 +63,10 @@ type peer struct {
 	unbroken bool
 	// leased is when this member last answered a ping of the peer.
 	leased time.Time
+	// unwatched is set if this member has left pings out since the last answer. If the peer dies then, reads wait for
+	// its report from a witness until awaitedUntil.
+	unwatched    bool
+	awaitedUntil time.Time
 	// wasHealthy is set if this process has seen the member healthy in the ring.
 	wasHealthy bool
 }
@@ -186,6 +190,9 @@ func (l *Ledger) Refused(addr string, asked time.Time) {
 		}
 		if !p.dead {
 			l.deps.Died()
+			if p.unwatched {
+				p.awaitedUntil = time.Now().Add(witnessLag)
+			}
 		}
 		p.observed, p.dead, p.unbroken = asked, true, p.current(time.Now())
 	}
@@ -213,6 +220,7 @@ func (l *Ledger) answeredLocked(r *report, asked, now time.Time) {
 	}
 	if latest {
 		p.observed, p.dead, p.unbroken = asked, false, true
+		p.unwatched = false
 	}
 }
 

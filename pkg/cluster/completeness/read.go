@@ -28,6 +28,7 @@ type Read struct {
 // Begin starts a read, which records its facts in fetches. It must be called before the first member is asked. A read
 // that misses no member costs nothing else.
 func (l *Ledger) Begin(fetches *logql.FetchStats) *Read {
+	l.readingUntil.Store(int64(time.Since(l.started) + busyFor))
 	return &Read{ledger: l, began: time.Now(), fetches: fetches}
 }
 
@@ -35,10 +36,10 @@ func (l *Ledger) Begin(fetches *logql.FetchStats) *Read {
 // returns whether the answer may lack lines now. It may wait for pings.
 func (r *Read) Miss(ctx context.Context, m *ring.Member, err error) (incomplete bool) {
 	peers := r.ledger.deps.Peers
-	a := absentee{id: m.ID, zone: m.Zone, failing: m.Healthy || err != nil}
+	a := absentee{id: m.ID, zone: m.Zone, failing: m.Healthy || err != nil, erred: err != nil}
 	a.rejects = rpc.Refused(err) || peers.Refuses(m.Addr)
 	silent := !m.Self && peers.PeerState(ctx, m.Addr) == rpc.Unresponsive
-	r.ledger.refresh(ctx)
+	r.ledger.inform(ctx)
 
 	r.mu.Lock()
 	defer r.mu.Unlock()

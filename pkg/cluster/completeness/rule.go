@@ -70,6 +70,8 @@ type absentee struct {
 	removed bool
 	// failing is set if the member is healthy in the ring, or if it failed during the read.
 	failing bool
+	// erred is set if the member was not known to be down, and has failed the call.
+	erred bool
 	// rejects is set if the member runs, but rejects the calls of the reader.
 	rejects bool
 }

@@ -21,7 +21,8 @@
 // it answers a ping. When it goes down, the calls to it that are running end, and new ones fail at once. Only a failure
 // of the peer counts, not a caller whose context has ended.
 //
-// All peers are pinged each second, and at once when a connection breaks. PeerState distinguishes two cases:
+// All peers are pinged each second, or only some while the member is idle (ping_schedule.go), and a peer is pinged at
+// once when a connection breaks. PeerState distinguishes two cases:
 //
 //	Down           a connection is refused: the process is not running and takes no pushes.
 //	Unresponsive   it does not answer: it may be running, and accept pushes of clients that reach it, without replicas

@@ -41,6 +41,8 @@ type Pool struct {
 	back func()
 	// witness is set by SetWitness, or nil.
 	witness Witness
+	// watched is set by SetWatched, or nil.
+	watched func() map[string]bool
 
 	mu     sync.Mutex
 	closed bool
@@ -202,7 +204,7 @@ func (p *Pool) Run(ctx context.Context, members func() []string) error {
 	defer ping.Stop()
 	cleanup := time.NewTicker(p.cfg.Client.Cleanup)
 	defer cleanup.Stop()
-	for {
+	for period := 0; ; {
 		select {
 		case <-ctx.Done():
 			p.mu.Lock()
@@ -214,12 +216,14 @@ func (p *Pool) Run(ctx context.Context, members func() []string) error {
 		case <-cleanup.C:
 			p.Keep(members())
 		case <-ping.C:
+			period++
+			addrs := members()
 			if p.cfg.Client.HealthCheck || p.witness != nil {
-				for _, addr := range members() {
+				for _, addr := range addrs {
 					_, _ = p.peer(addr) // an address that gRPC cannot read fails when it is called
 				}
 			}
-			for _, m := range p.all() {
+			for _, m := range p.due(period, addrs) {
 				if p.cfg.Client.HealthCheck || m.isDown() || m.calls.Load() > 0 {
 					p.check(m)
 				} else if p.witness != nil {

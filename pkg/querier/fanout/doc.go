@@ -15,6 +15,15 @@
 //	Tenants -> Union -+-> deletes.QueryFilter -> Members -> ingester, rpc.RemoteQuerier
 //	                  +-> deletes.QueryFilter -> Limited -> store -> shipper
 //
-// Two more types gather what is stored on all members: DataVersions for the results cache (package dataversion), and
-// Tailer for tails.
+// Two more types gather what is stored on all members: Tailer for tails, and DataVersions.
+//
+// # Surveys
+//
+// DataVersions asks all members once for a request and a tenant (survey.go). Each answers with its write counters for
+// the results cache (package dataversion), with the hours of which it holds lines that others cannot find in the
+// bucket, and with the position of its announcements of index files. Package completeness says whom the reads of the
+// request may then skip (inquiry.go). The members that execute parts get the survey with their part. Results of times
+// of which nobody holds lines are versioned by the index (stored.go).
+//
+// A request that has one read and cannot use the cache makes no survey: the read itself asks each member once.
 package fanout

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
@@ -17,10 +18,12 @@ import (
 	"logstore/pkg/cluster/rpc"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/logql"
+	"logstore/pkg/model"
 	"logstore/pkg/ring"
 )
 
-// Members is the recent logs of all members as one source. All are queried, also those that are unhealthy in the ring,
+// Members is the recent logs of all members as one source. All are queried that the survey of the
+// request does not rule out (inquiry.go), also those that are unhealthy in the ring,
 // as long as they can be reached; queries do not wait for unresponsive ones. Each member that a read goes without is
 // reported to the ledger, which records in the FetchStats of the context what the answer may lack.
 type Members struct {
@@ -28,6 +31,7 @@ type Members struct {
 	described *descriptions
 	failed    prometheus.Counter
 	missing   prometheus.Counter
+	skipped   prometheus.Counter
 }
 
 // MembersDeps are the dependencies of Members.
@@ -56,6 +60,10 @@ func NewMembers(deps MembersDeps) *Members {
 		deps: deps, described: newDescriptions(deps.Describe),
 		failed: f.NewCounter(prometheus.CounterOpts{
 			Name: "logstore_querier_member_failures_total", Help: "Total number of members that failed during a query, which continued without them.",
+		}),
+		skipped: f.NewCounter(prometheus.CounterOpts{
+			Name: "logstore_querier_skipped_members_total",
+			Help: "Total number of calls that reads have saved because a member held no lines of their tenant and time.",
 		}),
 		missing: f.NewCounter(prometheus.CounterOpts{
 			Name: "logstore_querier_incomplete_reads_total", Help: "Total number of queries whose result may be incomplete because members were unresponsive.",
@@ -94,12 +102,13 @@ func (r *read) goWithout(member ring.Member, err error) {
 	}
 }
 
-// ask calls fn for each member that is present, concurrently. It fails if this member has lines and none answers.
-func (m *Members) ask(ctx context.Context, fn func(ctx context.Context, r *read, member ring.Member, src logql.Queryable) error) error {
+// ask calls fn for each member that is present and may hold lines of an interval, concurrently.
+// It fails if this member has lines and none answers.
+func (m *Members) ask(ctx context.Context, span model.Interval, fn func(ctx context.Context, r *read, member ring.Member, src logql.Queryable) error) error {
 	r := &read{m: m, ctx: ctx, lacking: map[string]bool{}, report: m.deps.Ledger.Begin(logql.FetchStatsOf(ctx))}
 	members := m.deps.Readable(nil)
 	r.report.Asks(members)
-	errs := cluster.Each(ctx, members, func(ctx context.Context, member ring.Member) error {
+	one := func(ctx context.Context, member ring.Member) error {
 		if member.Self {
 			err := fn(ctx, r, member, m.deps.Own)
 			if err != nil && ctx.Err() == nil {
@@ -120,11 +129,18 @@ func (m *Members) ask(ctx context.Context, fn func(ctx context.Context, r *read,
 			r.goWithout(member, err)
 		}
 		return err
-	})
+	}
+	asked, skipped := narrow(ctx, members, span)
+	var stopping atomic.Bool
+	errs := cluster.Each(rpc.WatchStopping(ctx, &stopping), asked, one)
+	if stopping.Load() {
+		errs, skipped = append(errs, cluster.Each(ctx, skipped, one)...), nil
+	}
+	m.skipped.Add(float64(len(skipped)))
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	if slices.Contains(errs, nil) || m.deps.Own == nil {
+	if slices.Contains(errs, nil) || m.deps.Own == nil || len(skipped) > 0 {
 		return nil
 	}
 	return errors.Join(errs...)
@@ -136,12 +152,11 @@ func (m *Members) Select(ctx context.Context, sel logql.Selection) ([]logql.Stre
 	var mu sync.Mutex
 	var lists [][]logql.Stream
 	// The chunks of other members are open as long as the context of the query.
-	query := ctx
-	err := m.ask(ctx, func(ctx context.Context, r *read, member ring.Member, src logql.Queryable) error {
+	err := m.ask(ctx, model.Covering(sel.Interval.Start, max(sel.Interval.Start, sel.Interval.End-1), 1), func(ctx context.Context, r *read, member ring.Member, src logql.Queryable) error {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		streams, err := src.Select(query, sel)
+		streams, err := src.Select(ctx, sel)
 		if err != nil {
 			return err
 		}
@@ -195,22 +210,27 @@ func (p *memberChunk) Open(ctx context.Context) (*chunk.Chunk, error) {
 	return &chunk.Chunk{}, nil
 }
 
+// daysOf returns the whole days of a selection: an index knows labels and series by the day.
+func daysOf(sel logql.Selection) model.Interval {
+	return model.Covering(sel.Interval.Start, max(sel.Interval.Start, sel.Interval.End-1), day)
+}
+
 // LabelNames returns the names of all members.
 func (m *Members) LabelNames(ctx context.Context, sel logql.Selection) ([]string, error) {
-	return m.names(ctx, func(ctx context.Context, src logql.Queryable) ([]string, error) { return src.LabelNames(ctx, sel) })
+	return m.names(ctx, sel, func(ctx context.Context, src logql.Queryable) ([]string, error) { return src.LabelNames(ctx, sel) })
 }
 
 // LabelValues returns the values of all members.
 func (m *Members) LabelValues(ctx context.Context, name string, sel logql.Selection) ([]string, error) {
-	return m.names(ctx, func(ctx context.Context, src logql.Queryable) ([]string, error) {
+	return m.names(ctx, sel, func(ctx context.Context, src logql.Queryable) ([]string, error) {
 		return src.LabelValues(ctx, name, sel)
 	})
 }
 
-func (m *Members) names(ctx context.Context, ask func(context.Context, logql.Queryable) ([]string, error)) ([]string, error) {
+func (m *Members) names(ctx context.Context, sel logql.Selection, ask func(context.Context, logql.Queryable) ([]string, error)) ([]string, error) {
 	var mu sync.Mutex
 	all := map[string]struct{}{}
-	err := m.ask(ctx, func(ctx context.Context, _ *read, _ ring.Member, src logql.Queryable) error {
+	err := m.ask(ctx, daysOf(sel), func(ctx context.Context, _ *read, _ ring.Member, src logql.Queryable) error {
 		names, err := ask(ctx, src)
 		mu.Lock()
 		defer mu.Unlock()
@@ -226,7 +246,7 @@ func (m *Members) names(ctx context.Context, ask func(context.Context, logql.Que
 func (m *Members) Series(ctx context.Context, sel logql.Selection) ([]labels.Labels, error) {
 	var mu sync.Mutex
 	var all []labels.Labels
-	err := m.ask(ctx, func(ctx context.Context, _ *read, _ ring.Member, src logql.Queryable) error {
+	err := m.ask(ctx, daysOf(sel), func(ctx context.Context, _ *read, _ ring.Member, src logql.Queryable) error {
 		series, err := src.Series(ctx, sel)
 		mu.Lock()
 		defer mu.Unlock()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
+	"slices"
 	"time"
 
 	"logstore/pkg/cache/dataversion"
@@ -13,9 +14,11 @@ import (
 	"logstore/pkg/logql"
 	"logstore/pkg/model"
 	"logstore/pkg/model/tenant"
+	"logstore/pkg/ring"
 )
 
-// DataVersions returns the write counters of all members, so that results of queries can be cached.
+// DataVersions surveys the members: for their write counters, so that results of queries can be cached, and for the
+// times of which they hold lines, so that reads can skip the others (survey.go).
 type DataVersions struct {
 	// Log is nil if this member holds no lines.
 	Log     *dataversion.WriteCounters
@@ -24,9 +27,19 @@ type DataVersions struct {
 	Ledger *completeness.Ledger
 	// Ready fails while this member's own counters are incomplete.
 	Ready func() error
+	// Readable appends the members with lines.
+	Readable func(dst []ring.Member) []ring.Member
+	// Unindexed returns the times of which a tenant has lines in the memory of this member, and its number of streams.
+	Unindexed func(tenant string) (model.Intervals, int)
+	Index     Index
+	// MissedUploads, if not nil, is called when the index finds that it was not told of some uploads.
+	MissedUploads func()
+
+	memory memoryHoldings
 }
 
-// callChanges requests the write counters of an interval. Without an answer results are not cached.
+// callChanges requests the write counters of an interval, where members of earlier releases do not know callSurvey.
+// Without an answer results are not cached.
 var callChanges = cluster.Call[model.Interval, dataversion.State]{Name: "changes.state", Question: intervalCodec, Answer: changesCodec, Timeout: time.Second}
 
 var errInterval = errors.New("an interval is sixteen bytes")
@@ -49,7 +62,10 @@ var changesCodec = cluster.Codec[dataversion.State]{
 }
 
 // Serve registers the handler for calls of other members.
-func (w *DataVersions) Serve(s *rpc.Server) { callChanges.Serve(s, w.own) }
+func (w *DataVersions) Serve(s *rpc.Server) {
+	callChanges.Serve(s, w.own)
+	callSurvey.Serve(s, w.state)
+}
 
 // own returns the write counters of this member for an interval.
 func (w *DataVersions) own(ctx context.Context, span model.Interval) (dataversion.State, error) {
@@ -69,12 +85,18 @@ var errUnsettled = errors.New("members that do not answer may have stored entrie
 // Of returns the write counters for an interval of each member that answers. It fails unless an answer without the
 // other members may be cached: the same holds for using a cached one.
 func (w *DataVersions) Of(ctx context.Context, id string, span model.Interval) ([]dataversion.State, error) {
-	fetches := &logql.FetchStats{}
-	read := w.Ledger.Begin(fetches)
-	answers := callChanges.Ask(tenant.Inject(ctx, id), w.Members, cluster.Everybody, span)
-	if w.Log == nil && len(answers) == 0 {
+	s := inquiryOf(w.Begin(ctx, span)).of(ctx, id, span)
+	if s.counters == nil {
 		return nil, errUnsettled
 	}
+	return slices.Clone(s.counters), nil
+}
+
+// countersAlone returns the write counters of the context's tenant by callChanges, nil if results may not be cached.
+func (w *DataVersions) countersAlone(ctx context.Context, span model.Interval) []dataversion.State {
+	fetches := &logql.FetchStats{}
+	read := w.Ledger.Begin(fetches)
+	answers := callChanges.Ask(ctx, w.Members, cluster.Everybody, span)
 	states := make([]dataversion.State, 0, len(answers)+1)
 	for i := range answers {
 		switch other := &answers[i]; {
@@ -87,11 +109,15 @@ func (w *DataVersions) Of(ctx context.Context, id string, span model.Interval) (
 		}
 	}
 	if !completeness.Of(fetches).Cacheable {
-		return nil, errUnsettled
+		return nil
 	}
 	if w.Log == nil {
-		return states, nil
+		return states
 	}
 	// The own state is read last: its epoch changes before one of the members is missing.
-	return append(states, w.Log.State(id, span)), nil
+	own, err := w.own(ctx, span)
+	if err != nil {
+		return nil
+	}
+	return append(states, own)
 }

@@ -1,0 +1,61 @@
+package app
+
+import (
+	"context"
+	"time"
+
+	"logstore/pkg/cluster"
+	"logstore/pkg/ring"
+	"logstore/pkg/shipper"
+)
+
+// callIndexChanged announces uploaded index files. Members of earlier releases send and read no question, which stands
+// for any change.
+var callIndexChanged = cluster.Call[shipper.Change, cluster.None]{
+	Name: "index-changed",
+	Question: cluster.Codec[shipper.Change]{
+		Encode: cluster.JSON[shipper.Change]().Encode,
+		Decode: func(b []byte) (shipper.Change, error) {
+			if len(b) == 0 {
+				return shipper.Change{}, nil
+			}
+			return cluster.JSON[shipper.Change]().Decode(b)
+		},
+	},
+	Answer:  cluster.Nothing,
+	Timeout: 2 * time.Second,
+}
+
+// notifyIndexChanged tells the other members of the index files that this one has uploaded. A member that misses the
+// call notices that at its next survey.
+func (a *App) notifyIndexChanged(change shipper.Change) {
+	for _, other := range callIndexChanged.Ask(context.Background(), a.members, cluster.Reachable, change) {
+		if other.Err != nil {
+			a.logger.Debug("cannot notify peer of new index files", "member", other.Member.ID, "err", other.Err)
+		}
+	}
+}
+
+// onIndexChanged serves callIndexChanged.
+func (a *App) onIndexChanged(_ context.Context, change shipper.Change) (cluster.None, error) {
+	if all := a.shipper.Apply(change); all {
+		a.store.SkipIndexes().ListAgain()
+	}
+	for i := range change.Files {
+		a.store.SkipIndexes().ListAgainOf(change.Files[i].Table, change.Files[i].Tenants...)
+	}
+	return cluster.None{}, nil
+}
+
+// readable appends the members that a read has to ask. A member of an earlier release does not see the members without
+// tokens, and announces nothing to them. So while it leaves, and removes the index files that it has uploaded, they
+// list the index for each read.
+func (a *App) readable(dst []ring.Member) []ring.Member {
+	members := a.ring.Readable(dst)
+	for i := range members {
+		if m := &members[i]; !a.writes() && m.State == ring.Leaving && m.Healthy && a.ledger.IsEarlier(m.ID) {
+			a.shipper.Refresh()
+		}
+	}
+	return members
+}
