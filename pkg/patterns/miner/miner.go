@@ -93,7 +93,8 @@ func (m *Miner) find(s *shape, site uint64) *Template {
 	}
 	var best *Template
 	for _, t := range m.templates {
-		if t.open > 0 && (best == nil || len(t.words) > len(best.words)) && sitesAgree(t.site, site) && t.accepts(s, &a) {
+		better := best == nil || len(t.words) > len(best.words)
+		if t.open > 0 && better && sitesAgree(t.site, site) && t.accepts(s, &a) {
 			best = t
 		}
 	}

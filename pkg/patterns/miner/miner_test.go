@@ -50,7 +50,8 @@ func TestLinesOfOneTemplate(t *testing.T) {
 		assert.Equal(t, []string{want}, mine(t, New(DefaultConfig()), lines...))
 	}
 	// The header is one wildcard.
-	f("<_> session closed", "Jul  1 09:01:06 alpha sshd[12]: session closed", "Aug 11 19:01:06 beta su[7]: session closed")
+	f("<_> session closed", "Jul  1 09:01:06 alpha sshd[12]: session closed",
+		"Aug 11 19:01:06 beta su[7]: session closed")
 	f(`<_>"log":"<_> disk is full\n"<_>`, `{"log":"2026-03-14 08:15:01 ERROR disk is full\n","stream":"stderr"}`)
 	f("<_> call failed<_>", "08:15:01 ERROR call failed\n\tat a.b", "08:15:02 ERROR call failed\n\tat c\n\tat d")
 	// Variables.
@@ -66,7 +67,8 @@ func TestLinesOfOneTemplate(t *testing.T) {
 	// Words become variables on evidence.
 	f("invalid user <_> from <_>", "invalid user ann from 10.0.0.1", "invalid user ben from 10.0.0.2")
 	f("connection closed by <_>", "connection closed by 10.0.0.1", "connection closed by peer")
-	f("the lamp is now <_>", "the lamp is now red", "the lamp is now green", "the lamp is now blue", "the lamp is now pink")
+	f("the lamp is now <_>", "the lamp is now red", "the lamp is now green", "the lamp is now blue",
+		"the lamp is now pink")
 	f("<_> syncing <_> now", "I0314 08:15:01.000000 7 a.go:12] syncing pods now",
 		"I0314 08:15:01.000000 7 a.go:12] syncing jobs now")
 }
@@ -154,7 +156,7 @@ func FuzzLinesAreFound(f *testing.F) {
 func BenchmarkAdd(b *testing.B) {
 	lines := make([]string, 100)
 	for i := range lines {
-		lines[i] = fmt.Sprintf("Jul  1 09:01:06 alpha sshd[%d]: Failed password for root from 10.0.0.%d port %d", i, i, i)
+		lines[i] = fmt.Sprintf("Jul  1 09:01:06 alpha sshd[%d]: Failed password for root from 10.0.0.%d", i, i)
 	}
 	m := New(DefaultConfig())
 	b.ReportAllocs()

@@ -62,7 +62,8 @@ func resume(a, b *shape, i, j int) (n, m int, ok bool) {
 	for sum := range 2*maxRun + 1 {
 		for n := max(0, sum-maxRun); n <= min(sum, maxRun); n++ {
 			x, y := i+n, j+sum-n
-			if x == len(a.words) && y == len(b.words) || x < len(a.words) && y < len(b.words) && a.word(x) == b.word(y) {
+			ended := x == len(a.words) && y == len(b.words)
+			if ended || x < len(a.words) && y < len(b.words) && a.word(x) == b.word(y) {
 				return n, sum - n, true
 			}
 		}

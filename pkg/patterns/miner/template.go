@@ -102,9 +102,7 @@ func (t *Template) String() string { return format(t.tokens) }
 
 // Message returns the pattern of the message alone, without the header and other fields.
 func (t *Template) Message() string {
-	tokens := slices.DeleteFunc(slices.Clone(t.tokens), func(one token) bool {
-		return one.kind == frameText || one.kind == frameWildcard
-	})
+	tokens := slices.DeleteFunc(slices.Clone(t.tokens), func(one token) bool { return !one.inMessage() })
 	quoted := slices.ContainsFunc(t.tokens, func(one token) bool {
 		return one.kind == frameText && strings.HasSuffix(one.text, `"`)
 	})
@@ -276,7 +274,7 @@ func appendJoined(out, own, other []token) []token {
 	prefix, suffix := differing(own, other)
 	wildcard := token{kind: frameWildcard}
 	for _, middle := range [][]token{own[prefix : len(own)-suffix], other[prefix : len(other)-suffix]} {
-		if slices.ContainsFunc(middle, func(one token) bool { return one.kind != frameText && one.kind != frameWildcard }) {
+		if slices.ContainsFunc(middle, token.inMessage) {
 			wildcard.kind = variable
 		}
 	}

@@ -42,6 +42,8 @@ type token struct {
 
 func (t token) isWildcard() bool { return t.kind == variable || t.kind == frameWildcard }
 
+func (t token) inMessage() bool { return t.kind != frameText && t.kind != frameWildcard }
+
 // tokenizer cuts a message into tokens.
 type tokenizer struct {
 	tokens    []token

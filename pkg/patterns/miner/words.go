@@ -39,11 +39,11 @@ func setOf(list string) map[string]bool {
 
 var (
 	calendar = setOf(`Jan Feb Mar Apr May Jun Jul Aug Sep Sept Oct Nov Dec January February March April June July August
-		September October November December Mon Tue Wed Thu Fri Sat Sun Monday Tuesday Wednesday Thursday Friday Saturday
-		Sunday`)
+		September October November December Mon Tue Wed Thu Fri Sat Sun Monday Tuesday Wednesday Thursday Friday
+		Saturday Sunday`)
 	// units may follow a number. Time zones are among them.
-	units = setOf(`ns us µs ms s sec secs second seconds min mins minute minutes hour hours day days B KB kB MB GB TB KiB
-		MiB GiB TiB AM PM UTC GMT CET CEST EET EEST BST EST EDT CST CDT MST MDT PST PDT IST JST`)
+	units = setOf(`ns us µs ms s sec secs second seconds min mins minute minutes hour hours day days B KB kB MB GB TB
+		KiB MiB GiB TiB AM PM UTC GMT CET CEST EET EEST BST EST EDT CST CDT MST MDT PST PDT IST JST`)
 	constants = setOf(`true false null nil True False None`)
 	// outcomes tell what happened, so that lines which differ in one of them are different events. Participles are
 	// recognized by their ending.

@@ -1,9 +1,7 @@
 package logdiff
 
 import (
-	"cmp"
 	"math"
-	"regexp"
 	"slices"
 	"strconv"
 )
@@ -96,130 +94,6 @@ func (t *table) judge(c, all *tally, lenient bool) (v verdict, changed bool) {
 		return verdict{changeLess, -z, t.onset(c)}, true
 	}
 	return verdict{}, false
-}
-
-// notices matches messages that tell of a start, a version or a setting. Such a line often is the cause of a change.
-var notices = regexp.MustCompile(`(?i)\b(version|release|deploy\w*|flags?|feature|reload\w*|restart\w*|enabled|` +
-	`disabled|starting|shut(ting )?down|configuration|migrat\w+|upgrad\w+|roll(ed |ing )?(out|back))\b`)
-
-// patternRows returns the rows of the patterns of a service.
-func (t *table) patternRows(s *service) []*Row {
-	counts := make([]tally, len(s.patterns))
-	var ordinary, wrong novelty
-	for i, p := range s.patterns {
-		if counts[i] = t.tally(p.lines); isWrong(p.level) {
-			wrong.add(t, &counts[i])
-		} else {
-			ordinary.add(t, &counts[i])
-		}
-	}
-	var list []*Row
-	relevelled := map[string]bool{}
-	for i, p := range s.patterns {
-		c := &counts[i]
-		if c.other > 0 {
-			if v, changed := t.judge(c, &s.total, ordinary.lenient() && !isWrong(p.level)); changed {
-				list = append(list, v.applyTo(t.patternRow(s, p, c)))
-			}
-			continue
-		}
-		r := t.patternRow(s, p, c)
-		r.Change, r.score = changeNew, t.shareEvidence(c, &s.total, false)
-		if r.OtherLevel = t.formerLevel(s, p); r.OtherLevel != "" {
-			r.Change, relevelled[r.Value] = changeLevel, true
-		}
-		r.notice = !r.wrong && notices.MatchString(r.Value)
-		frequent := t.shift(c, &s.total, false) > 0 && c.now > ordinary.usual(t)
-		remarkable := r.wrong || r.Change == changeLevel || ordinary.settled() || s.total.other == 0 && c.read >= minLines
-		if frequent || r.notice || remarkable && !p.recurring {
-			list = append(list, r)
-		}
-		t.explain(r) // If the line is no news, its fields are none either.
-	}
-	for _, r := range list {
-		t.explain(r)
-	}
-	list = slices.DeleteFunc(list, func(r *Row) bool { return r.hasFallen() && relevelled[r.Value] })
-	return foldTogether(list, wrong.usual(t))
-}
-
-// formerLevel returns the level that the message of a new pattern had in the other time range, if it had only other
-// levels there.
-func (t *table) formerLevel(s *service, p *pattern) (level string) {
-	most := int64(0)
-	for _, o := range s.byMessage[p.message] {
-		n := t.tally(o.lines).other
-		if n > 0 && o.level == p.level {
-			return ""
-		}
-		if n > most {
-			level, most = cmp.Or(o.level, "unknown"), n
-		}
-	}
-	return level
-}
-
-// foldTogether reports patterns that came or went together in one row, as the lines of one code path do. New warnings
-// and errors keep their rows, unless they have the same message or no more lines than is usual for new ones.
-func foldTogether(list []*Row, usual int64) []*Row {
-	slices.SortStableFunc(list, func(a, b *Row) int {
-		return cmp.Or(cmp.Compare(rank(b.notice), rank(a.notice)), cmp.Compare(b.score, a.score))
-	})
-	var out []*Row
-	for _, r := range list {
-		i := slices.IndexFunc(out, func(lead *Row) bool {
-			switch {
-			case lead.wrong != r.wrong || lead.isNew() != r.isNew() || lead.hasFallen() != r.hasFallen():
-				return false
-			case r.wrong && r.isNew():
-				return r.Value == lead.Value && r.Level == lead.Level || r.Lines <= usual && lead.Lines <= usual
-			}
-			return r.Change != changeLevel && r.movedWith(lead)
-		})
-		if i < 0 {
-			out = append(out, r)
-		} else {
-			out[i].fold(r)
-		}
-	}
-	return out
-}
-
-// foldRare reports a few new ordinary lines of several services in one row if they came at the same times, as the lines
-// of a rare request do.
-func foldRare(rows []*Row) []*Row {
-	var out, rare []*Row
-	for _, r := range rows {
-		if r.Kind == kindPattern && r.Change == changeNew && !r.wrong && !r.notice && r.Lines < 2*minLines {
-			if i := slices.IndexFunc(rare, r.movedWith); i >= 0 {
-				rare[i].fold(r)
-				continue
-			}
-			rare = append(rare, r)
-		}
-		out = append(out, r)
-	}
-	return out
-}
-
-// movedWith reports whether two rows have similar courses.
-func (r *Row) movedWith(other *Row) bool { return similarity(r.Course, other.Course) >= 0.7 }
-
-func rank(first bool) int {
-	if first {
-		return 1
-	}
-	return 0
-}
-
-// similarity returns the cosine of two courses: 1 if they are proportional, and 0 if they share no part.
-func similarity(a, b []int64) float64 {
-	var ab, aa, bb float64
-	for i := range a {
-		x, y := float64(a[i]), float64(b[i])
-		ab, aa, bb = ab+x*y, aa+x*x, bb+y*y
-	}
-	return ab / math.Sqrt(aa*bb)
 }
 
 // explain marks the lines of a row as reported.

@@ -86,7 +86,8 @@ func TestPatternsThatStopTogetherAreOneRow(t *testing.T) {
 	rows := s.rows()
 	require.Len(t, rows, 1)
 	require.Equal(t, changeGone, rows[0].Change)
-	require.ElementsMatch(t, []string{"export started", "export finished"}, []string{rows[0].Value, rows[0].Also[0].Value})
+	got := []string{rows[0].Value, rows[0].Also[0].Value}
+	require.ElementsMatch(t, []string{"export started", "export finished"}, got)
 }
 
 func TestSingleNewLines(t *testing.T) {
@@ -233,4 +234,28 @@ func TestSmallServiceBesideALargeOne(t *testing.T) {
 	s.every("auth", 10, 3, 2*half, served)
 	s.put("auth", 1501, `level=info msg="switched to the replica"`)
 	s.requireRows("cron silent service_name=cron", "auth new =switched to the replica")
+}
+
+// A service that often writes single lines of new kinds does so again. Only a new kind with many lines is news.
+func TestRoutineNoveltyIsOneRow(t *testing.T) {
+	s := newScene(t)
+	for _, service := range []string{"laptop", "phone"} {
+		s.every(service, 2, 0, 2*half, served)
+		for i := range 20 {
+			s.put(service, float64(7+i*half/10), fmt.Sprintf("level=error msg=lost%c%s", 'g'+i, service))
+		}
+	}
+	s.every("phone", 30, 1.5*half, 2*half, `level=error msg="disk is full"`)
+	rows := s.requireRows("phone new =disk is full", "laptop new =lostqlaptop")
+	require.Equal(t, 19, rows[1].AlsoCount)
+}
+
+// The slowest tenth of the requests is as before, but the others are slower.
+func TestMedian(t *testing.T) {
+	s := newScene(t)
+	s.each("web", 2, 0, 2*half, func(now bool) string {
+		took := pick(s.rnd.IntN(10) == 0, pick(now, 10, 100), 5000) + s.rnd.IntN(10)
+		return fmt.Sprintf("%s took=%dms", served, took)
+	})
+	require.InDelta(t, 0.105, s.requireRows("web higher took=")[0].Median, 0.005)
 }

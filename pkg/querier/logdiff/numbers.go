@@ -130,6 +130,7 @@ func (t *table) fieldRow(s *service, f *field) *Row {
 			written = unitSeconds
 		default:
 			r.Now, r.Other, r.Unit = r.Now/x.seconds, r.Other/x.seconds, x.unit
+			r.Median, r.OtherMedian = r.Median/x.seconds, r.OtherMedian/x.seconds
 		}
 		stage = regexpStage(x.String())
 	}
@@ -171,8 +172,8 @@ func (t *table) evenly(samples []sample) ([]sample, int64) {
 }
 
 // compareNumbers returns a row if the distribution of numbers changed by more than chance explains, by twice as much as
-// between the halves of the other time range, and its 95th percentile by a factor. If varying is set, the numbers of
-// the other time range must not be nearly constant, as identifiers are.
+// between the halves of the other time range, and its 95th percentile or its median by a factor. If varying is set, the
+// numbers of the other time range must not be nearly constant, as identifiers are.
 func (t *table) compareNumbers(s *service, samples []sample, factor float64, varying bool) *Row {
 	if len(samples) < 2*minSamples {
 		return nil
@@ -202,29 +203,44 @@ func (t *table) compareNumbers(s *service, samples []sample, factor float64, var
 	distance, at := farthest(now, other)
 	chance := 1.9 * math.Sqrt(float64(len(now)+len(other))/float64(len(now))/float64(len(other)))
 	usual, _ := farthest(first, second)
-	p95, before := quantile(now, 0.95), quantile(other, 0.95)
-	low, high := min(math.Abs(p95), math.Abs(before)), max(math.Abs(p95), math.Abs(before))
 	// Where the halves differ by chance alone, a few numbers must not hide a clear change.
 	luck := 0.5 * math.Sqrt(float64(len(other))/float64(max(1, len(first)*len(second))))
-	if distance < chance || distance < 2*(usual-luck) || high <= factor*low && p95*before >= 0 ||
-		varying && len(slices.Compact(slices.Clone(other))) < minLines {
+	constant := varying && len(slices.Compact(slices.Clone(other))) < minLines
+	if distance < chance || distance < 2*(usual-luck) || constant {
 		return nil
 	}
 	r := t.row(s, nil, &tally{now: int64(len(now)) * weight, other: int64(len(other)) * weight})
-	r.Kind, r.Now, r.Other, r.Course = kindNumber, p95, before, heights(course[:])
-	r.Spread, r.OtherSpread = histograms(now, other)
-	r.Change, r.score, r.distance = changeLower, standardErrors*distance/chance, distance
-	if p95 > before {
-		// The lines of the row are those beyond nearly all earlier ones.
-		r.Change, at = changeHigher, max(at, min(quantile(other, 0.99), (p95+before)/2))
+	r.Now, r.Other = quantile(now, 0.95), quantile(other, 0.95)
+	r.Median, r.OtherMedian = quantile(now, 0.5), quantile(other, 0.5)
+	var higher bool
+	switch {
+	case differBy(r.Now, r.Other, factor):
+		if higher = r.Now > r.Other; higher { // The lines of the row are those beyond nearly all earlier ones.
+			at = max(at, min(quantile(other, 0.99), (r.Now+r.Other)/2))
+		}
+	case distance >= 0.5 && differBy(r.Median, r.OtherMedian, max(2, factor)):
+		higher = r.Median > r.OtherMedian
+	default:
+		return nil
 	}
+	r.Kind, r.Change, r.Course = kindNumber, changeLower, heights(course[:])
+	if higher {
+		r.Change = changeHigher
+	}
+	r.Spread, r.OtherSpread = histograms(now, other)
+	r.score, r.distance = standardErrors*distance/chance, distance
 	var beyond tally
 	for _, one := range samples {
-		if l := &t.lines[one.line]; (one.value > at) == (p95 > before) {
+		if l := &t.lines[one.line]; (one.value > at) == higher {
 			beyond.add(l)
 			r.found = append(r.found, one.line)
 		}
 	}
 	r.begin(t.onset(&beyond))
 	return r
+}
+
+// differBy reports whether two numbers differ by more than a factor, or in their signs.
+func differBy(a, b, factor float64) bool {
+	return a*b < 0 || max(math.Abs(a), math.Abs(b)) > factor*min(math.Abs(a), math.Abs(b))
 }

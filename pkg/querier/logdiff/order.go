@@ -15,13 +15,13 @@ const (
 	moved
 	// novel are other new lines and values.
 	novel
-	// harmless are warnings and errors that became rarer. They come after all other rows.
+	// harmless are routine patterns, and warnings and errors that became rarer. They come after all other rows.
 	harmless
 )
 
 func (r *Row) class() int {
 	switch {
-	case r.wrong && r.hasFallen():
+	case r.routine || r.wrong && r.hasFallen():
 		return harmless
 	case r.wrong:
 		return alarming

@@ -11,6 +11,10 @@ import (
 const (
 	// maxPatterns limits the templates of one service. Warnings and errors have the same limit again.
 	maxPatterns = 2000
+	// maxAllPatterns limits the patterns of all services in the same way. It bounds the memory.
+	maxAllPatterns = 15_000
+	// maxLevels limits the levels of one service. Further ones count as no level.
+	maxLevels = 32
 	// maxCauses limits the templates of the error fields of one service.
 	maxCauses = 200
 	// wrongLevels are the levels of warnings and errors.
@@ -79,20 +83,19 @@ func newPatternSet() patternSet {
 // intern returns a copy of a level that does not keep the memory of a line alive.
 func (s *patternSet) intern(level string) string {
 	known, ok := s.levels[level]
-	if !ok {
+	if !ok && len(s.levels) < maxLevels {
 		known = strings.Clone(level)
 		s.levels[known] = known
 	}
 	return known
 }
 
+// hasRoom reports whether a line may add to n patterns. Warnings and errors may exceed the limit up to its double.
+func hasRoom(n, limit int, level string) bool { return n < limit || n < 2*limit && isWrong(level) }
+
 // patternOf returns the pattern and the message of a line. The pattern is nil if it does not exist and is not created.
 func (s *patternSet) patternOf(e *entry, create bool) (*pattern, string) {
-	most := maxPatterns
-	if isWrong(e.level) {
-		most *= 2
-	}
-	match := s.messages.Add(e.Line, create && s.messages.Len() < most)
+	match := s.messages.Add(e.Line, create && hasRoom(s.messages.Len(), maxPatterns, e.level))
 	if match.Template == nil {
 		return nil, match.Message
 	}

@@ -80,7 +80,8 @@ func numberQuery(s *service, query, name, unit string) string {
 	case unitBytes:
 		name = "bytes(" + name + ")"
 	}
-	return fmt.Sprintf(`quantile_over_time(0.95, %s | unwrap %s | __error__="" [$__auto]) by (%s)`, query, name, s.label)
+	const format = `quantile_over_time(0.95, %s | unwrap %s | __error__="" [$__auto]) by (%s)`
+	return fmt.Sprintf(format, query, name, s.label)
 }
 
 // expressionOf returns a pattern as a regular expression, with an expression for its wildcards.

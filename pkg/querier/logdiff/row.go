@@ -39,6 +39,9 @@ type Row struct {
 	Now   float64 `json:"now"`
 	Other float64 `json:"other"`
 	Unit  string  `json:"unit,omitempty"`
+	// Median and OtherMedian are the medians of numbers.
+	Median      float64 `json:"median,omitempty"`
+	OtherMedian float64 `json:"other_median,omitempty"`
 	// OtherLines is the number of lines in the other time range, and OtherLevel the level that the message had there.
 	OtherLines int64  `json:"other_lines"`
 	OtherLevel string `json:"other_level,omitempty"`
@@ -72,6 +75,8 @@ type Row struct {
 	// wrong is set if the lines are warnings or errors, and notice if they announce a version or a setting.
 	wrong  bool
 	notice bool
+	// routine is set if the pattern is new, but its service often has such new patterns.
+	routine bool
 	// found are the indexes of the row's lines, in ascending order.
 	found []int32
 }

@@ -261,12 +261,15 @@ func (n *novelty) add(t *table, c *tally) {
 	}
 }
 
-// settled reports whether the set seems complete, so that a single line of a new member is remarkable. The share of
-// singles estimates the chance that a line is of a new kind (Good-Turing).
+// hasTail reports whether new members are to be expected. The share of singles estimates the chance that a line is of
+// a new kind (Good-Turing).
+func (n *novelty) hasTail() bool { return n.singles > 2 && float64(n.singles) > n.lines/2000 }
+
+// settled reports whether the set seems complete, so that a single line of a new member is remarkable.
 func (n *novelty) settled() bool {
 	// The more members a set has, the more of them are rare.
 	each := minLines * min(n.kinds, 6)
-	return n.kinds > 0 && n.lines >= float64(each*n.kinds) && (n.singles <= 2 || float64(n.singles) <= n.lines/500)
+	return n.kinds > 0 && n.lines >= float64(each*n.kinds) && !n.hasTail()
 }
 
 // lenient reports whether the set has few rare members. Among many rare members, some vanish by chance.

@@ -34,6 +34,8 @@ type table struct {
 	services map[string]*service
 	order    []*service
 	lines    []line
+	// patterns counts the patterns of all services.
+	patterns int
 	// values has the values of all lines, one line after the other.
 	values []*feature
 	traced []tracedLine
@@ -69,6 +71,7 @@ type service struct {
 	fields map[fieldKey]*field
 	order  []*field
 	patternSet
+	repertoire repertoire
 }
 
 // fieldKey identifies a field of a service.
@@ -167,7 +170,9 @@ func (t *table) add(stream *engine.LogStream, now bool, weight int64) {
 			from:   int32(len(t.values)),
 		})
 		s.lines = append(s.lines, index)
-		p, message := s.patternOf(&e, true)
+		known := len(s.patterns)
+		p, message := s.patternOf(&e, hasRoom(t.patterns, maxAllPatterns, e.level))
+		t.patterns += len(s.patterns) - known
 		if p != nil {
 			p.lines = append(p.lines, index)
 		}

@@ -110,7 +110,9 @@ func (t *table) stepRows() (out []*Row) {
 			}
 		}
 		steps = slices.DeleteFunc(steps, func(s step) bool {
-			return slices.ContainsFunc(out, func(r *Row) bool { return r.Service == s.from.name || r.Service == s.to.name })
+			return slices.ContainsFunc(out, func(r *Row) bool {
+				return r.Service == s.from.name || r.Service == s.to.name
+			})
 		})
 	}
 	return out

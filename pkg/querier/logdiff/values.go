@@ -66,7 +66,8 @@ func (t *table) changedValues(s *service, f *field) []*Row {
 	}
 	usual := known.usual(t)
 	enumeration := known.settled() && known.kinds <= fewValues && known.singles == 0 && usual == 0 &&
-		(!f.isNumeric() || isCode(f.name) || known.kinds == 1)
+		(!f.isNumeric() || isCode(f.name) || known.kinds == 1) &&
+		(2*all.other > s.total.other || known.lines >= 100*float64(known.kinds))
 	var list []*Row
 	for i, v := range f.values {
 		c := &counts[i]
@@ -75,13 +76,14 @@ func (t *table) changedValues(s *service, f *field) []*Row {
 		}
 		if c.other > 0 {
 			// Where values come and go, as the names of short-lived pods do, the end of one is no news.
-			verdict, changed := t.judge(c, &all, known.lenient())
+			verdict, changed := t.judge(c, &all, known.lenient() && !s.repertoire.hasTail())
 			if changed && (usual == 0 || c.other > usual || c.now > c.other) {
 				list = append(list, verdict.applyTo(t.valueRow(s, v, c)))
 			}
 			continue
 		}
-		version := isVersion(f.name) && known.kinds > 0 && known.kinds <= fewValues && usual == 0
+		version := isVersion(f.name) && known.kinds > 0 && usual == 0 &&
+			(known.kinds == 1 || known.singles == 0 && known.kinds <= fewValues)
 		frequent := t.shift(c, &all, false) > 0 && c.now > usual
 		if version || frequent || enumeration && (c.weight() == 1 || c.read >= minLines) {
 			r := t.valueRow(s, v, c)

@@ -20,10 +20,12 @@ type Change struct {
 	// Change says what happened, such as new, gone or more. A store of an earlier release leaves it empty.
 	Change string
 	// Whole is set if the change is about all lines of the service.
-	Whole      bool
-	Unit       string
-	OtherLines int64  `json:"other_lines"`
-	OtherLevel string `json:"other_level"`
+	Whole       bool
+	Unit        string
+	Median      float64
+	OtherMedian float64 `json:"other_median"`
+	OtherLines  int64   `json:"other_lines"`
+	OtherLevel  string  `json:"other_level"`
 	// Also are further values or patterns that changed with this one. AlsoCount includes those that are not listed.
 	Also      []struct{ Service, Value, Change, LogQL string }
 	AlsoCount int `json:"also_count"`

@@ -75,6 +75,10 @@ func changeRow(c client.Change) []string {
 	switch {
 	case c.Kind == "number":
 		now, before = quantity(c.Now, c.Unit), quantity(c.Other, c.Unit)
+		if c.Median != c.OtherMedian {
+			now += ", median " + quantity(c.Median, c.Unit)
+			before += ", median " + quantity(c.OtherMedian, c.Unit)
+		}
 	case c.OtherLevel != "":
 		before = "at level " + c.OtherLevel
 	case c.Other == 0:
