@@ -72,6 +72,5 @@ func isPlainSyslog(line []byte, i int) bool {
 		return false
 	}
 	name, _ := calendarNameAt(word, 0)
-	return name == 0 && isWord(at(host, 0)) && !holdsLevel(host) &&
-		!bytes.Contains(message[:min(len(message), maxPrefix)], postgresColon)
+	return name == 0 && isWord(at(host, 0)) && !holdsLevel(host) && !hasPrefixAt(tag, 0, "postgres")
 }
