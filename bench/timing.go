@@ -97,7 +97,7 @@ func (r *queryResult) timeFirstRuns(t *target, m *manifest, q *query, reps int) 
 // timeRepetitions times the same query again and again, after runs that fill the caches. A repetition that other
 // processes disturbed is made up for, up to twice as many in all.
 func (r *queryResult) timeRepetitions(t *target, m *manifest, q *query, reps int) error {
-	const slow = 20 // A run of more seconds counts twice, and also if it is the first one.
+	const slow = 20 // A run of more seconds counts twice. It counts as the first run, too, unless columns may follow.
 	warmups := 1
 	if q.again {
 		warmups = repeatWarmups
@@ -111,7 +111,7 @@ func (r *queryResult) timeRepetitions(t *target, m *manifest, q *query, reps int
 			return errNoEquivalent
 		}
 		r.record(a)
-		if rep < warmups && s.Wall <= slow {
+		if rep < warmups && (q.again || s.Wall <= slow) {
 			if q.again && rep == warmups-1 {
 				t.settle(30 * time.Second) // Columns are built in the background.
 			}
