@@ -80,7 +80,8 @@ func chooseSearches(lines [][]byte) map[string][]string {
 			if len(texts) == textsPerSearch {
 				break
 			}
-			if n := float64(counts[term]); n >= low && n <= high && kind.shape.MatchString(term) && onlyWhole(all, term) {
+			n := float64(counts[term])
+			if n >= low && n <= high && kind.shape.MatchString(term) && onlyWhole(all, term) {
 				texts = append(texts, term)
 			}
 		}

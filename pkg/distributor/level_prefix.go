@@ -27,9 +27,9 @@ var prefixMismatches = func() (t [256]uint64) {
 	return t
 }()
 
-// indexLevelPrefix returns the index of the first of levelPrefixes in b, in any case, or -1. Access logs and many others
-// name no level, so that all their bytes pass here. It is the shift-or algorithm, for all prefixes and for four bytes
-// at a time: a byte of the state has a zero bit while the last bytes of the text match the beginning of that prefix.
+// indexLevelPrefix returns the index of the first of levelPrefixes in b, in any case, or -1. Access logs and many
+// others name no level, so that all their bytes pass here. It is the shift-or algorithm, for all prefixes and for four
+// bytes at a time: a byte of the state has a zero bit while the last bytes of the text match the start of that prefix.
 func indexLevelPrefix(b []byte) int {
 	t := &prefixMismatches
 	state := ^uint64(0)

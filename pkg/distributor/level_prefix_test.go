@@ -28,7 +28,7 @@ func plainOfWords(line []byte) level {
 }
 
 func TestSearchForPrefixesFindsTheSameLevels(t *testing.T) {
-	parts := []string{" ", " ", " ", "x", "m", "[", "1;", "32", "\x1b[m", "\x1b[31m", "/", ":", "é", "ERR", "Info", "tra"}
+	parts := []string{" ", " ", "x", "m", "[", "1;", "32", "\x1b[m", "\x1b[31m", "/", ":", "é", "ERR", "Info", "tra"}
 	for _, w := range levelWords {
 		parts = append(parts, w.word)
 	}
