@@ -215,7 +215,7 @@ func positionOf(line []byte, at int) layout {
 // whose times or numbers are not those of the event.
 var (
 	timeName      = regexp.MustCompile(`^@?(t|at|when|now|audit)$|(^|[^a-z])ts($|[^a-z])|time|date|stamp|epoch|creat`)
-	otherTimeName = regexp.MustCompile(`expir|valid|birth|due|next|last|timeout|uptime|id$`)
+	otherTimeName = regexp.MustCompile(`expir|valid|birth|due|next|last|timeout|uptime|(id$)`)
 )
 
 // namesTime reports whether the name of a key or a column says that its value is the time of the line.
