@@ -30,7 +30,8 @@ export async function newPage(options = {}) {
   }
   const page = await context.newPage();
   page.setDefaultTimeout(Number(process.env.UI_TIMEOUT_MS ?? 60000));
-  page.on('pageerror', (e) => faults.push(e.message));
+  // Firefox reports a websocket that cannot connect as an error of the page.
+  page.on('pageerror', (e) => { if (!/^Firefox can.t establish a connection/.test(e.message)) faults.push(e.message); });
   return page;
 }
 

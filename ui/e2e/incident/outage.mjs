@@ -88,10 +88,14 @@ test('Back returns to the same place, from a trace and from a context', async ()
   await page.mouse.wheel(0, 300);
   await page.waitForFunction(() => document.querySelector('.virtual').scrollTop === 300);
   await page.locator('[data-row="29"] .row').click();
+  // The driver of Firefox scrolls a row to the middle before it clicks.
+  const scrolled = () => page.locator('.virtual').evaluate((list) => list.scrollTop);
+  const before = await scrolled();
+  assert.ok(before > 0);
   const samePlace = async () => {
     await page.locator('[data-row="29"] .row.open').waitFor();
     await found(checkoutLines);
-    assert.equal(await page.locator('.virtual').evaluate((list) => list.scrollTop), 300);
+    assert.equal(await scrolled(), before);
   };
   await button('Trace', line).click();
   await page.getByText('3 lines of 3 services').waitFor();
