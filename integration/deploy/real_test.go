@@ -79,7 +79,7 @@ func projectFile(t *testing.T, name string) string {
 // blockWith returns the first block of code on a page that contains a text.
 func blockWith(t *testing.T, page, text string) string {
 	t.Helper()
-	for _, m := range regexp.MustCompile("(?ms)^```\\w*\n(.*?)^```").FindAllStringSubmatch(projectFile(t, page), -1) {
+	for _, m := range regexp.MustCompile("(?s)```\\w*\n(.*?)```").FindAllStringSubmatch(projectFile(t, page), -1) {
 		if strings.Contains(m[1], text) {
 			return m[1]
 		}
