@@ -257,7 +257,8 @@ func (m *month) measure(what string) {
 	chunks, packed := m.bytes("fake/"), m.bytes("logstore/sidecar-packs/")
 	m.t.Logf("%s: %d bytes of chunks, %d of packs: %.1f %%", what, chunks, packed, 100*float64(packed)/float64(chunks))
 	require.Positive(m.t, packed)
-	require.LessOrEqual(m.t, float64(packed), 0.12*float64(chunks))
+	// Filters are sized by their keys, and each of these lines has an ID of its own.
+	require.LessOrEqual(m.t, float64(packed), 0.2*float64(chunks))
 }
 
 // TestNeedleInAMonth searches for a line in the chunks of thirty days, in S3. It checks that skip indexes avoid nearly
