@@ -21,7 +21,8 @@ func (w *world) putLarge(name string, from time.Time, enc compress.Encoding) {
 	rng := rand.New(rand.NewPCG(uint64(from.Unix()), 1))
 	b := chunk.NewBuilder(chunk.Version4)
 	for i := range 3000 {
-		text := fmt.Sprintf("level=info msg=\"the order was paid, and its tickets were sent to the traveller's address\" "+
+		text := fmt.Sprintf("level=info "+
+			"msg=\"the order was paid, and its tickets were sent to the traveller's address\" "+
 			"caller=orders/payment.go:137 method=POST path=/api/v1/orders/payments seat=%d id=%016x%016x",
 			i, rng.Uint64(), rng.Uint64())
 		require.NoError(w.t, b.Append(from.UnixNano()+int64(i)*1e8+rng.Int64N(1e8), []byte(text), nil))

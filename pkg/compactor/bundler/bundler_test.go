@@ -624,7 +624,7 @@ func TestOldVersions(t *testing.T) {
 func TestLargeBundles(t *testing.T) {
 	w := newWorld(t, "l29-v12-raw", 1000)
 	in := skipindex.Input{Ts: []int64{1}, Start: []uint32{0}}
-	for i := range 400_000 {
+	for i := range 560_000 {
 		in.Buf = fmt.Appendf(in.Buf, "id%xabc ", i*2654435761)
 	}
 	in.End = []uint32{uint32(len(in.Buf))}

@@ -93,7 +93,8 @@ func FuzzText(f *testing.F) {
 		text := line[min(int(from), len(line)):]
 		text = text[:min(int(length), len(text))]
 		other := []string{"other"}
-		o := chunkOf(t, Options{BitsPerKey: 16, MaxBytes: 1 << 20, ChunkBytes: 1 << 20}, []string{line}, other, other, other)
+		opts := Options{BitsPerKey: 16, MaxBytes: 1 << 20, ChunkBytes: 1 << 20}
+		o := chunkOf(t, opts, []string{line}, other, other, other)
 		requireFound(t, o, recordOf(o), 0, text, false)
 		requireFound(t, o, recordOf(o), 0, text, true)
 	})
@@ -106,7 +107,9 @@ var idKinds = map[string]func(r *rand.Rand) string{
 	"19 digits": func(r *rand.Rand) string { return fmt.Sprint(1e18 + r.Int64N(8e18)) },
 	"16 hex":    func(r *rand.Rand) string { return fmt.Sprintf("%016x", r.Uint64()) },
 	"32 hex":    func(r *rand.Rand) string { return fmt.Sprintf("%016x%016x", r.Uint64(), r.Uint64()) },
-	"address":   func(r *rand.Rand) string { return fmt.Sprintf("10.%d.%d.%d", r.IntN(4), r.IntN(256), 100+r.IntN(156)) },
+	"address": func(r *rand.Rand) string {
+		return fmt.Sprintf("10.%d.%d.%d", r.IntN(4), r.IntN(256), 100+r.IntN(156))
+	},
 	"UUID": func(r *rand.Rand) string {
 		return fmt.Sprintf("%08x-%04x-4%03x-a%03x-%012x",
 			r.Uint32(), r.IntN(1<<16), r.IntN(1<<12), r.IntN(1<<12), r.Uint64()>>16)
