@@ -126,6 +126,8 @@ type bundleCache struct {
 	// lists has the bundles of each tenant and day. sweptAt is when unused lists were last dropped.
 	lists   map[bundleGroup]*bundleList
 	sweptAt time.Time
+	// bursts has the recent listings of each owner.
+	bursts map[bundleOwner]*burst
 	// directories has the directories of bundles by key, and rows is the total number of their rows.
 	directories map[string]*skipindex.Bundle
 	rows        int

@@ -76,6 +76,7 @@ func (p *bundleCache) expireSoon(g bundleGroup, now time.Time) {
 func (p *bundleCache) add(in objstore.Bucket, b *ListedBundle) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	delete(p.bursts, b.group(in).bundleOwner)
 	if l := p.lists[b.group(in)]; l != nil {
 		l.bundles = append(slices.Clip(l.bundles), newBundleInfo(b))
 		l.changes++
@@ -86,6 +87,7 @@ func (p *bundleCache) add(in objstore.Bucket, b *ListedBundle) {
 func (p *bundleCache) expire(selected func(bundleGroup) bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	clear(p.bursts)
 	for g, l := range p.lists {
 		if selected(g) {
 			l.expires = time.Time{}
@@ -150,12 +152,10 @@ func (s *Store) renewList(ctx context.Context, g bundleGroup, l *bundleList) err
 		return nil
 	}
 	var found []*bundleInfo
-	s.metrics.bundleRequests.WithLabelValues("list").Inc()
-	err := g.bucket.List(ctx, BundlePrefix+g.tenant+"/"+g.table+"/", func(o objstore.ObjectInfo) error {
+	err := s.listDay(ctx, g, func(o objstore.ObjectInfo) {
 		if name, ok := ParseBundleKey(o.Key); ok && o.Size <= math.MaxInt32 && name.fits(o.Size) {
 			found = append(found, newBundleInfo(&ListedBundle{BundleName: name, Size: o.Size}))
 		}
-		return nil
 	})
 	if ctx.Err() != nil {
 		return ctx.Err()

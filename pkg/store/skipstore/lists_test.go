@@ -94,3 +94,27 @@ func TestSharedObjects(t *testing.T) {
 	r.reopen()
 	require.False(t, r.finds(refOf(1)), "the query reads the chunk")
 }
+
+// TestListingsOfManyDays reads ten days. A small tenant takes one listing for most of them. A large tenant takes one
+// for each, and one page more.
+func TestListingsOfManyDays(t *testing.T) {
+	const days = 10
+	for others, want := range map[int]int{0: singleDays + 1, pageSize: days + 1} {
+		r := newFreshRig(t)
+		refs := make([]model.ChunkRef, days)
+		for day := range refs {
+			refs[day] = freshRef(day)
+			refs[day].From -= int64(day) * schema.MillisPerDay
+			r.buffer(refs[day])
+		}
+		require.NoError(t, r.store.FlushBuffer(t.Context()))
+		for i := range others {
+			require.NoError(t, r.Put(t.Context(), fmt.Sprint(BundlePrefix, "acme/index_1/", i), nil))
+		}
+		r.reopen()
+		for _, ref := range refs {
+			require.True(t, r.finds(ref))
+		}
+		require.Equal(t, want, r.Lists)
+	}
+}

@@ -78,7 +78,7 @@ func TestReadAhead(t *testing.T) {
 					}
 				}
 				require.Equal(t, float64(aheadDays), d.bundleRequests("sidecars"), "each once")
-				require.Equal(t, float64(aheadDays), d.bundleRequests("list"), "each day once")
+				require.Equal(t, float64(singleDays+1), d.bundleRequests("list"), "two days, and then all")
 			})
 		})
 	}
