@@ -11,7 +11,6 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -198,7 +197,8 @@ func (m *month) pack() {
 }
 
 // waitMerged waits until the compactor has merged the bundles of so many tables, and removed the old ones. It
-// repeatedly sets the modification times back, as if the delay had passed after which all readers use the new ones.
+// repeatedly sets the modification times back, as if the delay had passed after which all readers use the new ones. A
+// process remembers when it has merged bundles, so it is restarted when it only waits for that delay.
 func (m *month) waitMerged(p *harness.Process, tables int, most time.Duration) {
 	m.t.Helper()
 	before := time.Now().Add(-2 * time.Hour)
@@ -207,20 +207,22 @@ func (m *month) waitMerged(p *harness.Process, tables int, most time.Duration) {
 			require.NoError(m.t, err)
 		}
 	}
-	require.Eventually(m.t, func() bool {
-		var notes []string
-		m.each("__logstore__/sidecars/", func(path string, info fs.FileInfo) {
-			age(path, info)
-			notes = append(notes, filepath.Base(path))
-		})
-		merged := len(notes) == tables
-		m.each("logstore/sidecar-packs/", func(path string, info fs.FileInfo) {
-			age(path, info)
-			state, _, _ := strings.Cut(filepath.Base(path), "-")
-			merged = merged && slices.ContainsFunc(notes, func(note string) bool { return strings.Contains(note, state) })
-		})
-		return merged
-	}, most, 200*time.Millisecond, "%s", p.Log())
+	const passes = "loki_boltdb_shipper_compact_tables_operation_total"
+	for end := time.Now().Add(most); ; time.Sleep(200 * time.Millisecond) {
+		notes := 0 // A table gets its note when it has no bundle left to merge or to remove.
+		m.each("__logstore__/sidecars/", func(string, fs.FileInfo) { notes++ })
+		if notes == tables {
+			return
+		}
+		require.True(m.t, time.Now().Before(end), p.Log())
+		waiting := p.Metric(passes) >= 3 && p.Metric("logstore_compactor_skipindex_pending_tables") == 0
+		m.each("logstore/sidecar-packs/", age)
+		if waiting {
+			require.NoError(m.t, p.Stop(), p.Log())
+			m.each("index/", age)
+			p.Start()
+		}
+	}
 }
 
 // each calls fn for the files of the objects below a key prefix.
