@@ -53,6 +53,8 @@ func objectClass(key string) string {
 		return "manifest"
 	case strings.Contains(key, "delete"):
 		return "deletes"
+	case strings.HasPrefix(key, "logstore/sidecar-packs/"):
+		return "bundle"
 	case strings.HasPrefix(key, "index/"):
 		return "index"
 	case strings.HasPrefix(key, "tenant"):

@@ -64,6 +64,9 @@ func drawHistory(seed uint64) *History {
 	d.add(Op{Kind: opFlush, Members: d.all()}, Op{Kind: opSleep, Sleep: 2 * compactionInterval}, Op{Kind: opCheck})
 	d.refresh()
 	d.recall()
+	if d.cfg.Members > 1 && d.cfg.SkipIndexes && d.cfg.MaxBytes == "" && d.IntN(2) == 0 {
+		d.crowd()
+	}
 	h.Ops = d.ops
 	addTargets(h)
 	return h

@@ -32,6 +32,8 @@ const histories = 40
 // watchedMetrics show that histories reach the mechanisms whose work the answers do not show.
 var watchedMetrics = []string{
 	"logstore_columns_built_total",
+	"logstore_compactor_delegated_tasks_total",
+	`loki_ingester_chunks_flushed_total{reason="peer_shutdown"}`,
 	"logstore_compactor_chunks_merged_total",
 	"logstore_compactor_chunks_deleted_total",
 	"loki_cache_hits",
@@ -74,6 +76,7 @@ func TestModel(t *testing.T) {
 		return
 	}
 	for _, what := range append([]string{
+		"shared objects",
 		"answers compared", "answers marked as incomplete", "lists of names judged", "tails judged",
 		"delete requests processed", "lines seen expired", "traps sprung",
 		"queries with a label policy", "queries of all tenants", "alerts judged",

@@ -129,6 +129,8 @@ func (w *world) apply(op Op) {
 			time.Sleep(time.Second)
 		}
 		w.bucket.setTrap(nil)
+	case opLoseBundles:
+		w.loseBundles()
 	case opForget:
 		w.forgetFrozen()
 	case opFlush:
