@@ -27,7 +27,7 @@ func (r *rig) finds(ref model.ChunkRef) bool {
 	return o != nil && o.Ref == ref
 }
 
-// TestListsCoverOneDay checks that a query neither lists the bundles of other days, nor loses its list when they change.
+// TestListsCoverOneDay checks that a query neither lists the bundles of other days, nor is affected by their changes.
 func TestListsCoverOneDay(t *testing.T) {
 	r := newFreshRig(t)
 	today, yesterday := freshRef(1), freshRef(2)

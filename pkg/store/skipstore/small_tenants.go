@@ -29,7 +29,7 @@ type burst struct {
 	shared[struct{}]
 	began time.Time
 	days  int
-	// tried is set after the listing of all days. tables has its objects by table, unless it was too long or has failed.
+	// tried is set after the listing of all days. tables has its objects by table, if they fit into one page.
 	tried  bool
 	tables map[string][]objstore.ObjectInfo
 }
