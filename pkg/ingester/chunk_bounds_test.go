@@ -12,7 +12,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/format/compress"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/push/wire"
 	"logstore/pkg/push/writeapi"
@@ -158,8 +157,7 @@ func TestReplicasAgreeAgain(t *testing.T) {
 	if testing.Short() {
 		t.Skip("takes much CPU time, and has no concurrency that the short tests lack")
 	}
-	// How soon the chunks agree depends on where the target size falls among the blocks, so no codec may move it.
-	unsynced := func(_ int, c *Config) { c.SyncPeriod, c.Encoding, c.TargetSize = 0, compress.None, 26<<10 }
+	unsynced := func(_ int, c *Config) { c.SyncPeriod = 0 }
 	missed := share(sameChunks(t, unsynced, func(member, push int) bool { return member == 1 && push >= 500 && push < 600 }, never))
 	late := share(sameChunks(t, unsynced, never, func(member, push int) bool { return member == 1 && push%300 == 7 }))
 	t.Logf("chunks that both members have: %.0f %% if one missed 100 pushes, %.0f %% if seven were late", 100*missed, 100*late)

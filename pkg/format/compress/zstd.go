@@ -17,7 +17,9 @@ var zstdDecoder, uncheckedZstdDecoder = newZstdDecoder(false), newZstdDecoder(tr
 var zstdWriters = sync.Pool{New: func() any { return newZstdWriter() }}
 
 func newZstdWriter(opts ...zstd.EOption) *zstdWriter {
-	e, err := zstd.NewWriter(nil, append(opts, zstd.WithEncoderConcurrency(1), zstd.WithWindowSize(zstdWindow))...)
+	// By default the library stores a block without repetitions as it is. Hexadecimal IDs still shrink to half.
+	e, err := zstd.NewWriter(nil, append(opts,
+		zstd.WithEncoderConcurrency(1), zstd.WithWindowSize(zstdWindow), zstd.WithAllLitEntropyCompression(true))...)
 	if err != nil {
 		panic("BUG: zstd encoder options: " + err.Error())
 	}
