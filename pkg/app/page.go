@@ -8,8 +8,7 @@ func (a *App) newSavedQueries() (*savedqueries.Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	own := a.cfg.Logstore.SavedQueries
-	return savedqueries.New(savedqueries.Config{MaxPerTenant: own.MaxPerTenant, MaxSize: own.MaxSize}, buckets...), nil
+	return savedqueries.New(a.set.SavedQueries, buckets...), nil
 }
 
 // hasAlertmanager reports whether the configuration names an Alertmanager for a tenant.

@@ -12,6 +12,8 @@ type Sources struct{ StoreOnly, MemoryOnly bool }
 func (m *builder) querier() {
 	q, f, r := &m.cfg.Querier, &m.cfg.Frontend, &m.cfg.QueryRange
 	m.Sources = Sources{StoreOnly: q.QueryStoreOnly, MemoryOnly: q.QueryIngesterOnly}
+	saved := &m.cfg.Logstore.SavedQueries
+	m.SavedQueries.MaxPerTenant, m.SavedQueries.MaxSize = saved.MaxPerTenant, saved.MaxSize
 	c := querier.DefaultConfig
 	c.MultiTenantQueries, c.AlignStep = q.MultiTenantQueriesEnabled || m.cfg.Logstore.AllTenantsQueries, r.AlignQueriesWithStep
 	// More goroutines than the processors can use would only wait for each other.

@@ -24,6 +24,7 @@ import (
 	"logstore/pkg/ruler"
 	"logstore/pkg/ruler/alertmanager"
 	"logstore/pkg/ruler/remotewrite"
+	"logstore/pkg/savedqueries"
 	"logstore/pkg/shipper"
 )
 
@@ -83,6 +84,8 @@ type Settings struct {
 	Patterns    *patterns.Config // nil: off
 	Querier     querier.Config
 	Sources     Sources
+
+	SavedQueries savedqueries.Config
 
 	Compactor     compactor.Config
 	Deletes       *deletes.Config // nil: off
