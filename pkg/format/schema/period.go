@@ -90,8 +90,7 @@ type PeriodConfig struct {
 	IndexPeriod time.Duration
 }
 
-// DefaultPeriod has the defaults for the fields that a configuration omits, and is the only period of a store without a
-// configuration.
+// DefaultPeriod has the defaults for the fields that a configuration omits.
 var DefaultPeriod = PeriodConfig{
 	From:        time.Date(2020, 1, 1, 0, 0, 0, 0, time.UTC),
 	Store:       StoreBoltDB,
