@@ -217,7 +217,7 @@ func commandMistakes(t *testing.T, sh *shell, p *harness.Process) {
 		{`query -fail-if-empty {app="none"}`, 3, []string{"nothing was found"}},
 		{`query`, 2, []string{"an argument is missing", "logstore query -help"}},
 		{`query -limit=x {app="web"}`, 2, []string{"-limit"}},
-		{`query -from=yesterday {app="web"}`, 2, []string{`"yesterday" is no time such as`}},
+		{`query -from=yesterweek {app="web"}`, 2, []string{`"yesterweek" is no time such as`}},
 		{`query -from=1h -to=2h {app="web"}`, 2, []string{"the time range is empty"}},
 		{`query -output=xml {app="web"}`, 2, []string{`no mode "xml"`}},
 		{`query -nosuch {app="web"}`, 2, []string{"not defined: -nosuch"}},
