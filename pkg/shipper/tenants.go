@@ -7,6 +7,7 @@ import (
 	"logstore/pkg/format/boltindex"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/format/tsdb"
+	"logstore/pkg/objstore"
 )
 
 // Tenants returns the tenants that have rows in the tables of spans, sorted, each once.
@@ -17,6 +18,7 @@ func (s *Shipper) Tenants(ctx context.Context, spans []schema.DayRange) ([]strin
 // Tenants implements Shipper.Tenants and Own.Tenants. The listing names the tenant of a compacted file, so only the
 // files that have the rows of all tenants are opened.
 func (s scope) Tenants(ctx context.Context, spans []schema.DayRange) ([]string, error) {
+	ctx = objstore.WithUnavailableTimeout(ctx, objstore.UnavailableTimeout)
 	found, err := forTables(ctx, s, "", spans, func(_ context.Context, v *tableView) (map[string]struct{}, error) {
 		ids := map[string]struct{}{}
 		if !s.own {

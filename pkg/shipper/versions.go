@@ -9,6 +9,7 @@ import (
 	"logstore/pkg/format/schema"
 	"logstore/pkg/logql"
 	"logstore/pkg/model"
+	"logstore/pkg/objstore"
 )
 
 // maxCompared bounds the versions of other members that a table remembers.
@@ -20,6 +21,7 @@ const maxCompared = 256
 // Versions lists the tables as a lookup does.
 func (s *Shipper) Versions(ctx context.Context, tenant string, span model.Interval) map[int64]uint64 {
 	ctx = logql.WithFetchStats(ctx, &logql.FetchStats{})
+	ctx = objstore.WithUnavailableTimeout(ctx, objstore.UnavailableTimeout)
 	spans := s.periods.DayRangesOf(span)
 	versions := make(map[int64]uint64, len(spans))
 	existing, err := s.copies.existing(ctx, spans, s.local.tables())
