@@ -60,6 +60,7 @@ func (s *Store) MaxSize() int { return s.cfg.MaxSize }
 // List returns the queries of a tenant in the order of their names, and a warning for each object that is left out
 // because it cannot be decoded.
 func (s *Store) List(ctx context.Context, tenant string) (queries []Query, warnings []string, err error) {
+	ctx = objstore.WithUnavailableTimeout(ctx, objstore.UnavailableTimeout)
 	places, err := s.locate(ctx, tenant)
 	if err != nil {
 		return nil, nil, err
@@ -98,6 +99,7 @@ func (s *Store) List(ctx context.Context, tenant string) (queries []Query, warni
 
 // Save stores a query, in the place of the query that has its name.
 func (s *Store) Save(ctx context.Context, tenant string, q *Query) error {
+	ctx = objstore.WithUnavailableTimeout(ctx, objstore.UnavailableTimeout)
 	if err := q.validate(); err != nil {
 		return err
 	}
@@ -132,6 +134,7 @@ func (s *Store) Save(ctx context.Context, tenant string, q *Query) error {
 
 // Delete removes a query, or returns ErrNotFound.
 func (s *Store) Delete(ctx context.Context, tenant, name string) error {
+	ctx = objstore.WithUnavailableTimeout(ctx, objstore.UnavailableTimeout)
 	key, result := keyOf(tenant, name), ErrNotFound
 	// The oldest copy goes first, so that a failure cannot bring back an earlier text.
 	for _, bucket := range s.buckets {
