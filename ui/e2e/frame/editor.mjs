@@ -31,7 +31,7 @@ test('Tab completes also if it comes before the completions', async () => {
   await type('{apple="re');
   await page.keyboard.press('Tab');
   await page.waitForFunction(() => document.querySelector('.cm-content').textContent === '{apple="red"}');
-  await page.unroute('**/label/apple/values*');
+  await page.unrouteAll({ behavior: 'wait' });
 });
 
 test('words are offered as a search, and as the kinds of lines that have them', async () => {

@@ -3,6 +3,7 @@ import { completionStatus, pickedCompletion, startCompletion, type Completion, t
 import type { EditorView } from '@codemirror/view';
 import { detectedFields, labelNames, labelValues } from '../../api';
 import { readChanged, type Row } from '../../changed/read';
+import { acrossLevels } from './kinds';
 import { logPart } from '../../logql';
 import { loadLabels, type Scope } from '../../search/schema';
 import { isSearch } from '../../search/terms';
@@ -96,7 +97,7 @@ async function findPatterns(query: string, { start, end }: Scope, ctx: Completio
   let rows: Row[] = [];
   await readChanged({ query, from: start, to: end, otherFrom: start - 1e3, otherTo: start }, (a) => { rows = a.rows; }, stop.signal, true);
   if (patterns.size > 100) patterns.clear();
-  patterns.set(query, rows.filter((r) => r.lines > 0).slice(0, 3).map((r) => ({ label: r.value.replaceAll('<_>', '…'), detail: `${r.service}, ${count(r.lines)} ${r.lines === 1 ? 'line' : 'lines'}`, type: 'text', section: { name: 'Patterns', rank: 1 }, apply: whole(r.logql) })));
+  patterns.set(query, acrossLevels(rows).slice(0, 3).map((r) => ({ label: r.value.replaceAll('<_>', '…'), detail: `${r.service}, ${count(r.lines)} ${r.lines === 1 ? 'line' : 'lines'}`, type: 'text', section: { name: 'Patterns', rank: 1 }, apply: whole(r.logql) })));
   if (here()) startCompletion(view);
 }
 
