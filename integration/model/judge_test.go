@@ -113,7 +113,7 @@ func (w *world) returned(m *member, tenant string, streams engine.Streams, compl
 		for _, e := range s.Entries {
 			l := w.oracle.lines[e.Timestamp]
 			if l == nil || !sees(tenant, l) {
-				w.fail(wrong, "%s returns a line that %s never pushed or may not read: %d %q", m, tenant, e.Timestamp, e.Line)
+				w.fail(wrong, "%s returns a line that %s may not read: %d %q", m, tenant, e.Timestamp, e.Line)
 			}
 			if w.oracle.presenceAt(l, m, complete) == forbidden {
 				w.fail(resurrected, "%s returns %s, deleted by %s", m, l, w.oracle.deletes[l.deletedBy].query)

@@ -292,7 +292,8 @@ func (w *world) faults() (n int, deadZones map[int]bool) {
 		if m.process == nil && m.index < w.cfg.Members {
 			deadZones[w.cfg.zone(m.index)] = true
 		}
-		if !m.serving() && !w.cfg.isReader(m.index) || m.isFrozen() || m.full || m.bucketFault != "" || w.net.side != nil {
+		if !m.serving() && !w.cfg.isReader(m.index) ||
+			m.isFrozen() || m.full || m.bucketFault != "" || w.net.side != nil {
 			n++
 		}
 	}

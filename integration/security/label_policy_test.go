@@ -152,7 +152,6 @@ func TestLabelPolicyOfATail(t *testing.T) {
 	defer cancel()
 	tail := func(user, query string) *websocket.Conn {
 		target := s.p.URL + "/loki/api/v1/tail?" + url.Values{"query": {query}, "limit": {"1"}}.Encode()
-		//nolint:bodyclose // Dial closes it
 		conn, _, err := websocket.Dial(ctx, target, &websocket.DialOptions{HTTPHeader: headersOf(user, "acme", "")})
 		require.NoError(t, err)
 		t.Cleanup(func() { _ = conn.CloseNow() })

@@ -91,7 +91,7 @@ const accessDuration = "access"
 // learn chooses the extractors that find in a line what package logline found.
 func (f *accessFormat) learn(line, status string, a logline.Access) {
 	for i := 0; f.status == "" && i < len(statusExtractors); i++ {
-		if m := statusExtractors[i].FindStringSubmatch(line); m != nil && m[1] == status {
+		if m := statusExtractors[i].FindStringSubmatch(line); len(m) > 1 && m[1] == status {
 			f.status = regexpStage(statusExtractors[i].String())
 		}
 	}
