@@ -182,7 +182,7 @@ func certSeparator(name string) string {
 func (u *User) validateTenants() error {
 	var errs []error
 	for _, id := range u.Tenants {
-		if ids, err := tenant.IDs(tenant.Inject(context.Background(), id)); id != allTenants && (err != nil || len(ids) != 1 || ids[0] != id) {
+		if id != allTenants && !tenant.Valid(id) {
 			errs = append(errs, fmt.Errorf("tenants: %q is no tenant ID", id))
 		}
 	}
