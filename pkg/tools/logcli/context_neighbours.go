@@ -10,16 +10,13 @@ import (
 	"time"
 
 	"logstore/pkg/logql/syntax"
+	"logstore/pkg/push/writeapi"
 	"logstore/pkg/tools/cli"
 	"logstore/pkg/tools/client"
 )
 
-const (
-	// contextWithin is how far from a match its context is looked for, also outside of the time range of the query.
-	contextWithin = 24 * time.Hour
-	// shardLabel marks the parts into which Loki splits a fast stream.
-	shardLabel = "__stream_shard__"
-)
+// contextWithin is how far from a match its context is looked for, also outside of the time range of the query.
+const contextWithin = 24 * time.Hour
 
 // neighbours finds the lines around an entry in its stream, by plain log queries.
 type neighbours struct {
@@ -45,7 +42,7 @@ func newContextWriter(
 		return nil, err
 	}
 	n.names = slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(n.names))),
-		func(name string) bool { return name == shardLabel || name == "__name__" })
+		func(name string) bool { return name == writeapi.ShardLabel || name == "__name__" })
 	if q, err := syntax.ParseLog(r.Query); err == nil && slices.ContainsFunc(q.Stages, n.hidesStream) {
 		return nil, cli.Usagef("-A, -B and -C find the stream of a match by its labels, which drop, keep or " +
 			"label_format changes here: leave that stage out, and choose labels with -include-label or -exclude-label")
