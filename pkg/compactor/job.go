@@ -73,7 +73,7 @@ func (j *tableJob) run(ctx context.Context, ms manifests) (err error) {
 	if err != nil {
 		return err
 	}
-	merged := !o.unfinished.Load() && (n.merge || j.t.allMerged(j.t.files) && !n.compact)
+	merged := !o.recompression.unfinished() && (n.merge || j.t.allMerged(j.t.files) && !n.compact)
 	outputs, err := j.write(ctx, o, plans, n, merged)
 	if err != nil {
 		return err

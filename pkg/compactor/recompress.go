@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/compress"
@@ -32,38 +33,56 @@ func (c *Config) recompresses() bool {
 	return c.RecompressBytes > 0 && c.ChunkEncoding == compress.Zstd && c.MaxBytes == 0 && c.MaxDiskPercent == 0
 }
 
-// admit reports whether chunks are to be replaced by a dense one now, and takes their size from the budget of the pass.
-func (r *rewriter) admit(chunks ...sizedChunk) bool {
-	size, young := int64(0), false
-	for _, c := range chunks {
-		size += c.size
-		// Chunks of an old day are young during a backfill, whose pushes need the CPU more.
-		young = young || r.c.now().Sub(c.written).Abs() < r.c.cfg.Interval
-	}
-	if !r.c.cfg.recompresses() || size < minRecompressed {
+// due reports whether chunks may be replaced by a dense one in this pass, as far as their sizes and times tell.
+func (r *rewriter) due(chunks ...sizedChunk) bool {
+	if !r.c.cfg.recompresses() || sizeOf(chunks) < minRecompressed {
 		return false
 	}
-	o := r.p.o
-	switch {
-	case young:
-		o.unfinished.Store(true)
-	case r.c.recompressed.Load() >= r.c.cfg.RecompressBytes:
-		// Only a table that makes progress waits for the next pass. Otherwise each pass would rewrite the index files
-		// of all old tables of a bucket.
-		if o.recompressed.Load() > 0 {
-			o.unfinished.Store(true)
-		}
-	default:
-		r.spend(size)
-		return true
+	// Chunks of an old day are young during a backfill, whose pushes need the CPU more.
+	if slices.ContainsFunc(chunks, func(c sizedChunk) bool { return r.c.now().Sub(c.written).Abs() < r.c.cfg.Interval }) {
+		r.p.o.recompression.young.Store(true)
+		return false
 	}
-	return false
+	return r.hasBudget(r.c.recompressed.Load())
 }
 
-// spend counts bytes of chunks that are made dense.
-func (r *rewriter) spend(size int64) {
-	r.c.recompressed.Add(size)
-	r.p.o.recompressed.Add(size)
+// spend takes the size of chunks from the budget of the pass, and reports whether there was any left. Nothing is ever
+// given back, so a worker that finds the budget spent knows that others have made progress.
+func (r *rewriter) spend(chunks ...sizedChunk) bool {
+	size := sizeOf(chunks)
+	if !r.hasBudget(r.c.recompressed.Add(size) - size) {
+		return false
+	}
+	r.p.o.recompression.progress.Store(true)
+	return true
+}
+
+// hasBudget reports whether a pass that has spent so many bytes may go on, and notes it if not.
+func (r *rewriter) hasBudget(spent int64) bool {
+	if spent >= r.c.cfg.RecompressBytes {
+		r.p.o.recompression.postponed.Store(true)
+	}
+	return spent < r.c.cfg.RecompressBytes
+}
+
+func sizeOf(chunks []sizedChunk) (size int64) {
+	for _, c := range chunks {
+		size += c.size
+	}
+	return size
+}
+
+// recompression is what the workers of a job have found: chunks that are too young, chunks for which the budget was
+// spent, and chunks that they have made dense.
+type recompression struct {
+	young, postponed, progress atomic.Bool
+}
+
+// unfinished reports whether the next pass must go on with the table. It is valid when the workers have ended. Without
+// budget, only a table that makes progress waits. Otherwise each pass would rewrite the index files of all old tables
+// of a bucket.
+func (r *recompression) unfinished() bool {
+	return r.young.Load() || r.postponed.Load() && r.progress.Load()
 }
 
 // recompressAll makes chunks of a stream dense. Those that are dense already were written after the chunks that an
@@ -73,7 +92,7 @@ func (r *rewriter) recompressAll(ctx context.Context, id streamID, chunks []size
 	slices.SortStableFunc(chunks, func(a, b sizedChunk) int { return a.written.Compare(b.written) })
 	for range 2 {
 		for done := false; !done && len(chunks) > 0; chunks = chunks[1:] {
-			if !r.admit(chunks[0]) {
+			if !r.due(chunks[0]) {
 				continue
 			}
 			var err error
@@ -86,13 +105,15 @@ func (r *rewriter) recompressAll(ctx context.Context, id streamID, chunks []size
 	return nil
 }
 
-// recompress replaces an admitted chunk by a dense one. done is set if it is dense already, has another encoding, or
+// recompress replaces a due chunk by a dense one. done is set if it is dense already, has another encoding, or
 // is not worth it: then the same is likely of its neighbours.
 func (r *rewriter) recompress(ctx context.Context, id streamID, old sizedChunk) (done bool, err error) {
 	c, err := r.open(ctx, old.name)
 	if c == nil || !c.CanBeDenser() || !worthDense(c) {
-		r.spend(-old.size)
 		return c != nil, err
+	}
+	if !r.spend(old) {
+		return false, nil
 	}
 	release, err := r.encoder(ctx, true)
 	if err != nil {

@@ -50,7 +50,8 @@ func (w *world) denseChunks() (dense, others int) {
 	return dense, others
 }
 
-// TestRecompress makes the chunks of a day dense, one in each pass and with a restart after each.
+// TestRecompress makes the chunks of a day dense, one in each pass and with a restart after each. Chunks that stay as
+// they are take nothing from the budget of a pass, whichever worker comes first.
 func TestRecompress(t *testing.T) {
 	if testing.Short() {
 		t.Skip("the best level takes long under the race detector")
@@ -66,7 +67,10 @@ func TestRecompress(t *testing.T) {
 			w.putLarge("a", old.Add(time.Duration(i)*time.Hour), compress.Zstd)
 			time.Sleep(time.Second)
 		}
-		w.putLarge("adopted", old, compress.Gzip)
+		const adopted = 8
+		for i := range adopted {
+			w.putLarge(fmt.Sprint("adopted", i), old, compress.Gzip)
+		}
 		w.putLarge("today", time.Now().Add(-time.Hour), compress.Zstd)
 		w.flush()
 		want := w.lines("acme")
@@ -77,13 +81,12 @@ func TestRecompress(t *testing.T) {
 			time.Sleep(w.cfg.Interval)
 			w.restart()
 			w.run()
-			before := dense
 			dense, _ = w.denseChunks()
-			require.LessOrEqual(t, dense, before+1, "the budget of a pass")
+			require.Equal(t, min(pass, 3), dense, "after pass %d", pass)
 		}
 		w.settle()
 		dense, others := w.denseChunks()
-		require.Equal(t, []int{3, 2}, []int{dense, others})
+		require.Equal(t, []int{3, adopted + 1}, []int{dense, others})
 		require.True(t, slices.Equal(want, w.lines("acme")))
 		w.check()
 		written := w.keys("index/")

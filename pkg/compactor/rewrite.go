@@ -279,7 +279,7 @@ func (r *rewriter) mergeStream(ctx context.Context, s streamRun) error {
 				sized[i] = rest[name]
 				delete(rest, name)
 			}
-			if err := r.mergeGroup(ctx, s.id, group, r.admit(sized...)); err != nil {
+			if err := r.mergeGroup(ctx, s.id, sized); err != nil {
 				return err
 			}
 		}
@@ -329,25 +329,25 @@ func groupSmall(all []sizedChunk, target int64) [][]schema.ChunkName {
 }
 
 // mergeGroup merges several chunks into one.
-func (r *rewriter) mergeGroup(ctx context.Context, id streamID, group []schema.ChunkName, dense bool) error {
+func (r *rewriter) mergeGroup(ctx context.Context, id streamID, group []sizedChunk) error {
 	var chunks []*chunk.Chunk
 	var names []schema.ChunkName
 	version4 := false
-	for _, name := range group {
-		c, err := r.open(ctx, name)
+	for _, small := range group {
+		c, err := r.open(ctx, small.name)
 		if err != nil {
 			return err
 		}
 		// A chunk without blocks has lost its lines. Its row and object are useless, but harmless.
 		if c != nil && len(c.Blocks) > 0 && (len(chunks) == 0 || labels.Equal(c.Labels, chunks[0].Labels)) {
-			chunks, names = append(chunks, c), append(names, name)
+			chunks, names = append(chunks, c), append(names, small.name)
 			version4 = version4 || c.Version >= chunk.Version4
 		}
 	}
 	if len(chunks) < 2 {
 		return nil
 	}
-	dense = dense && worthDense(chunks...)
+	dense := worthDense(chunks...) && r.due(group...) && r.spend(group...)
 	release, err := r.encoder(ctx, dense)
 	if err != nil {
 		return err

@@ -11,7 +11,6 @@ import (
 	"strconv"
 	"strings"
 	"sync"
-	"sync/atomic"
 
 	"golang.org/x/sync/errgroup"
 
@@ -147,11 +146,6 @@ func (t *table) allMerged(files []schema.IndexFile) bool {
 
 // openTable is a table of which some files are on the local disk: the common files, and those of some tenants.
 type openTable struct {
-	// recompressed is the size of the chunks that the job has compressed again. unfinished is set if it leaves some to
-	// the next pass.
-	recompressed atomic.Int64
-	unfinished   atomic.Bool
-
 	*table
 	// tenants are the tenants whose rows are complete.
 	tenants map[string]bool
@@ -160,6 +154,8 @@ type openTable struct {
 	groups  []*compactionGroup
 	// bytes is the size of what was fetched, compressed.
 	bytes int64
+
+	recompression recompression
 
 	mu sync.Mutex
 	// moved are chunks under old keys, from which they were copied to the keys that the new files reference.
