@@ -9,7 +9,7 @@ import (
 )
 
 // A dense frame is one of zstd's best level. It takes about eight times as long to write as one of the default level,
-// and no longer to read. It is recognized by the absence of a content checksum, which the default level writes.
+// and no longer to read. It is recognized by the absence of a content checksum, which the other levels write.
 var denseWriters = sync.Pool{New: func() any {
 	return newZstdWriter(zstd.WithEncoderLevel(zstd.SpeedBestCompression), zstd.WithEncoderCRC(false))
 }}

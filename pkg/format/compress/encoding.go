@@ -94,7 +94,7 @@ func (e Encoding) AppendCompress(dst, src []byte) ([]byte, error) {
 	case LZ4With64K, LZ4With256K, LZ4With1M, LZ4:
 		return appendLZ4(dst, src, e)
 	case Zstd:
-		return appendZstd(&zstdWriters, dst, src)
+		return appendZstd(zstdWritersFor(src), dst, src)
 	}
 	return dst, fmt.Errorf("%w: %d", ErrUnknown, uint8(e))
 }

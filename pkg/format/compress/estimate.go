@@ -2,12 +2,18 @@ package compress
 
 import "github.com/klauspost/compress/s2"
 
-// EstimateRatio returns the ratio by which the replacement of repeats alone compresses src, at least 1. It takes a
-// fraction of the time of any codec, all of which but snappy and LZ4 compress better.
-func EstimateRatio(src []byte) float64 {
-	size := s2.EstimateBlockSize(src)
-	if size <= 0 {
-		return 1
-	}
-	return max(1, float64(len(src))/float64(size))
+const (
+	// SampleBytes is the beginning of a text from which Repetitive judges all of it.
+	SampleBytes = 64 << 10
+	// repetitiveRatio is the least ratio by which the replacement of repeats alone compresses a repetitive text. zstd
+	// reaches about twice as much.
+	repetitiveRatio = 4.5
+)
+
+// Repetitive reports whether a text consists mostly of repeats. Other logs owe their size to IDs and numbers. It takes
+// a fraction of the time of any codec.
+func Repetitive(src []byte) bool {
+	sample := src[:min(len(src), SampleBytes)]
+	size := s2.EstimateBlockSize(sample)
+	return size > 0 && float64(len(sample)) >= repetitiveRatio*float64(size)
 }

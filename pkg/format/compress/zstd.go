@@ -14,7 +14,19 @@ import (
 // package is initialized, the decoders of streams are not pooled, and the pooled encoders write streams.
 var zstdDecoder, uncheckedZstdDecoder = newZstdDecoder(false), newZstdDecoder(true)
 
-var zstdWriters = sync.Pool{New: func() any { return newZstdWriter() }}
+var (
+	defaultWriters = sync.Pool{New: func() any { return newZstdWriter() }}
+	fastestWriters = sync.Pool{New: func() any { return newZstdWriter(zstd.WithEncoderLevel(zstd.SpeedFastest)) }}
+)
+
+// zstdWritersFor returns the encoders for a text. The default level finds longer repeats than the fastest one. Among
+// IDs and numbers it finds short ones instead, which save nothing, and takes twice the time.
+func zstdWritersFor(src []byte) *sync.Pool {
+	if Repetitive(src) {
+		return &defaultWriters
+	}
+	return &fastestWriters
+}
 
 func newZstdWriter(opts ...zstd.EOption) *zstdWriter {
 	// By default the library stores a block without repetitions as it is. Hexadecimal IDs still shrink to half.
