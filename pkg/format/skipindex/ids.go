@@ -1,7 +1,6 @@
 package skipindex
 
 import (
-	"bytes"
 	"encoding/binary"
 
 	"github.com/cespare/xxhash/v2"
@@ -79,48 +78,3 @@ func eachNumber(word []byte, fn func(from, to int)) {
 }
 
 func isDigit(c byte) bool { return c-'0' <= 9 }
-
-// octetDigits is the length of the longest part of an IPv4 address.
-const octetDigits = 3
-
-// eachAddress calls fn with the keys of everything that looks like an IPv4 address: a digit, a dot, and twice one to
-// three digits and a dot. There is a key of this text, and one more for each of up to three digits that follow.
-// Nothing depends on the surrounding bytes, so a text has no key that a line with this text lacks.
-func eachAddress(text []byte, fn func(key uint64)) {
-	for at := 1; at < len(text); at++ {
-		n := bytes.IndexByte(text[at:], '.')
-		if n < 0 {
-			return
-		}
-		if at += n; !isDigit(text[at-1]) {
-			continue
-		}
-		x, next := octet(uint64(text[at-1]), text, at+1)
-		if next == 0 {
-			continue
-		}
-		if x, next = octet(x, text, next); next == 0 {
-			continue
-		}
-		fn(mix(x ^ addressSeed))
-		for end := min(len(text), next+octetDigits); next < end && isDigit(text[next]); next++ {
-			x = x<<4 | uint64(text[next]&15)
-			fn(mix(x ^ addressSeed))
-		}
-	}
-}
-
-// octet appends the lower four bits of each byte of an octet and its dot to x. next is the offset after the dot, or 0
-// if there is no octet at this offset.
-func octet(x uint64, text []byte, at int) (_ uint64, next int) {
-	for i := at; i < len(text) && i <= at+octetDigits; i++ {
-		x = x<<4 | uint64(text[i]&15)
-		if text[i] == '.' && i > at {
-			return x, i + 1
-		}
-		if !isDigit(text[i]) {
-			break
-		}
-	}
-	return 0, 0
-}

@@ -56,3 +56,50 @@ loop:
 done:
 	VZEROUPPER
 	RET
+
+// DOTS sets a bit of out for each dot between two digits among the 32 bytes at offset at+1 of SI. A byte is a digit
+// if its distance to '0' is at most 9.
+#define DOTS(at, out) \
+	VMOVDQU at(SI), Y4 \
+	VMOVDQU at+2(SI), Y5 \
+	VPSUBB Y0, Y4, Y4 \
+	VPSUBB Y0, Y5, Y5 \
+	VPMAXUB Y4, Y5, Y4 \
+	VPMAXUB Y1, Y4, Y4 \
+	VPCMPEQB Y1, Y4, Y4 \
+	VPCMPEQB at+1(SI), Y2, Y5 \
+	VPAND Y4, Y5, Y4 \
+	VPMOVMSKB Y4, out
+
+#define BROADCAST(value, x, y) \
+	MOVQ $value, AX \
+	VMOVQ AX, x \
+	VPBROADCASTB x, y
+
+// func dotMaskWide(dst *uint64, src *byte, words int)
+//
+// Sets bit i of dst[w] if src[64*w+i] is a digit, and a dot and a digit follow. Needs AVX2, and 64*words+2 bytes of src.
+TEXT ·dotMaskWide(SB), NOSPLIT, $0-24
+	MOVQ dst+0(FP), DI
+	MOVQ src+8(FP), SI
+	MOVQ words+16(FP), CX
+	BROADCAST(0x30, X0, Y0)
+	BROADCAST(9, X1, Y1)
+	BROADCAST(0x2e, X2, Y2)
+
+loop:
+	TESTQ CX, CX
+	JZ    done
+	DOTS(0, AX)
+	DOTS(32, BX)
+	SHLQ $32, BX
+	ORQ  BX, AX
+	MOVQ AX, (DI)
+	ADDQ $64, SI
+	ADDQ $8, DI
+	DECQ CX
+	JMP  loop
+
+done:
+	VZEROUPPER
+	RET

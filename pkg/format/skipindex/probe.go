@@ -62,7 +62,7 @@ func Text(text string, fold bool) Probe {
 	}
 	// The keys of longer prefixes of an address come later, and are more selective.
 	var address []uint64
-	eachAddress(b, func(key uint64) { address = append(address, key) })
+	eachAddress(b, func(keys []uint64) { address = append(address, keys...) })
 	for i, key := range address {
 		p.found.add(rankID+min(len(address)-i, rankWord/2), kindAddress, key)
 	}

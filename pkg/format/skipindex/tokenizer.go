@@ -18,7 +18,7 @@ import (
 //     sampleSize bytes, the one with the smallest hash. Every part of the ID of longWord bytes contains one of them,
 //     and the choice does not depend on the surrounding bytes.
 //   - every number, which is a run of at least minID digits in any word;
-//   - the anchors of numbers and IDs, and IPv4 addresses (ids.go);
+//   - the anchors of numbers and IDs, (ids.go), and IPv4 addresses (addresses.go);
 //   - every pair of metadata.
 const (
 	longWord       = 16
@@ -129,12 +129,8 @@ func eachSample(word []byte, mask uint64, fn func(key uint64)) {
 
 // tokenizer collects the keys of one block, with few duplicates. Its buffers are reused.
 type tokenizer struct {
-	mask []uint64
-	// short is a hash table of the words of at most eight bytes, encoded by firstEight, and long one of the others.
-	short      []uint64
-	shortCount int
-	long       []longSlot
-	longCount  int
+	mask  []uint64
+	known wordSet
 	// grams has a bit for each gram.
 	grams [26*26*26*26/64 + 1]uint64
 	// keys are by kind. seen has those that different words may have in common.
@@ -147,24 +143,14 @@ type tokenizer struct {
 	longestID, longestNumber int
 }
 
-// longSlot is a word of more than eight bytes; n is 0 in an empty slot.
-type longSlot struct {
-	hash     uint64
-	from, to uint32
-}
-
 func (k *tokenizer) reset() {
-	if k.short == nil || len(k.short) > 1<<16 {
-		k.short, k.long = make([]uint64, 1<<12), make([]longSlot, 1<<11)
-	}
-	clear(k.short)
-	clear(k.long)
+	k.known.reset()
 	clear(k.grams[:])
 	k.seen.reset()
 	for i := range k.keys {
 		k.keys[i] = k.keys[i][:0]
 	}
-	k.shortCount, k.longCount, k.longestID, k.longestNumber = 0, 0, 0, 0
+	k.longestID, k.longestNumber = 0, 0
 	k.ids, k.idAnchors = k.ids[:0], 0
 }
 
@@ -191,111 +177,49 @@ func (k *tokenizer) text(buf []byte, start, end []uint32) {
 	k.addresses(buf)
 }
 
-// addresses adds the keys of IPv4 addresses. The bytes between lines may add needless keys, but take none away.
+// addresses adds the keys of IPv4 addresses. The bytes between lines may add needless keys, but take none away. It
+// overwrites the mask.
 func (k *tokenizer) addresses(buf []byte) {
-	eachAddress(buf, func(key uint64) { k.addOnce(kindAddress, key) })
+	add := func(keys []uint64) {
+		// If the key of a whole address is known, so are those of its prefixes.
+		for i := len(keys) - 1; i >= 0 && k.addOnce(kindAddress, keys[i]); {
+			i--
+		}
+	}
+	scanned := 0
+	if wideVectors {
+		scanned = scanAddresses(k.mask, buf, add)
+	}
+	eachAddress(buf[scanned:], add)
 }
 
 // words adds the keys of the words in the mask. The fast path for most of them, which are short and duplicates, is
 // inline in the loop: there are ninety million words in a gigabyte of logs.
 func (k *tokenizer) words(buf []byte) {
-	before := uint64(0)
-	for w := 0; w+1 < len(k.mask); w++ {
-		m, starts := k.mask[w], uint64(0)
-		starts, before = startsOf(m, before, k.mask[w+1])
+	before, mask := uint64(0), k.mask
+	for w := 0; w+1 < len(mask); w++ {
+		m, next, starts := mask[w], mask[w+1], uint64(0)
+		starts, before = startsOf(m, before, next)
 		for ; starts != 0; starts &= starts - 1 {
-			low := bits.TrailingZeros64(starts)
-			n := bits.TrailingZeros64(^(m >> low))
-			from := 64*w + low
-			if n > 8 || low+n >= 64 || from+8 > len(buf) {
-				k.word(buf, from, from+lengthAt(k.mask, w, low))
-				continue
-			}
-			x := binary.LittleEndian.Uint64(buf[from:]) & (^uint64(0) >> (64 - 8*n))
-			if k.short[shortPlace(x)&uint64(len(k.short)-1)] != x {
+			low := bits.TrailingZeros64(starts) & 63
+			from, n := 64*w+low, bits.TrailingZeros64(^(m>>low | next<<1<<(63-low)))
+			if n > maxShort || from+maxShort > len(buf) {
+				if n == 64 {
+					n = lengthAt(mask, w, low)
+				}
 				k.word(buf, from, from+n)
+			} else if word := shortAt((*[maxShort]byte)(buf[from:]), n); !k.known.inFirstSlot(word) && k.known.addShort(word) {
+				k.add(buf[from : from+n])
 			}
 		}
 	}
 }
-
-// shortPlace returns the hash of a short word.
-func shortPlace(x uint64) uint64 { return x * 0x9fb21c651e98df25 >> 40 }
 
 // word adds the keys of buf[from:to], unless it is a duplicate.
 func (k *tokenizer) word(buf []byte, from, to int) {
-	if to-from > 8 {
-		if k.newLong(buf, from, to) {
-			k.add(buf[from:to])
-		}
-		return
+	if k.known.add(buf, from, to) {
+		k.add(buf[from:to])
 	}
-	x := firstEight(buf[from:], to-from)
-	mask := uint64(len(k.short) - 1)
-	at := shortPlace(x) & mask
-	for ; k.short[at] != 0; at = (at + 1) & mask {
-		if k.short[at] == x {
-			return
-		}
-	}
-	k.short[at] = x
-	if k.shortCount++; 2*k.shortCount > len(k.short) {
-		k.growShort()
-	}
-	k.add(buf[from:to])
-}
-
-func (k *tokenizer) growShort() {
-	old := k.short
-	k.short = make([]uint64, 2*len(old))
-	mask := uint64(len(k.short) - 1)
-	for _, x := range old {
-		if x == 0 {
-			continue
-		}
-		at := shortPlace(x) & mask
-		for k.short[at] != 0 {
-			at = (at + 1) & mask
-		}
-		k.short[at] = x
-	}
-}
-
-// longHash returns a hash of a word of more than eight bytes. It is fastest up to sixteen.
-func longHash(word []byte) uint64 {
-	h := mix(binary.LittleEndian.Uint64(word) + uint64(len(word))<<56 ^ bits.RotateLeft64(binary.LittleEndian.Uint64(word[len(word)-8:]), 29))
-	for i := 8; i < len(word)-8; i += 8 {
-		h = mix(h ^ binary.LittleEndian.Uint64(word[i:]))
-	}
-	return h
-}
-
-func (k *tokenizer) newLong(buf []byte, from, to int) bool {
-	word := buf[from:to]
-	h := longHash(word)
-	mask := uint64(len(k.long) - 1)
-	at := h & mask
-	for ; k.long[at].to != 0; at = (at + 1) & mask {
-		if s := &k.long[at]; s.hash == h && bytes.Equal(buf[s.from:s.to], word) {
-			return false
-		}
-	}
-	k.long[at] = longSlot{h, uint32(from), uint32(to)}
-	if k.longCount++; 2*k.longCount > len(k.long) {
-		old := k.long
-		k.long = make([]longSlot, 2*len(old))
-		mask = uint64(len(k.long) - 1)
-		for _, s := range old {
-			if s.to == 0 {
-				continue
-			}
-			for at = s.hash & mask; k.long[at].to != 0; {
-				at = (at + 1) & mask
-			}
-			k.long[at] = s
-		}
-	}
-	return true
 }
 
 // add adds the keys of a new word.
@@ -318,12 +242,14 @@ func (k *tokenizer) add(word []byte) {
 	}
 }
 
-// addOnce adds a key unless it was added before.
-func (k *tokenizer) addOnce(of kind, key uint64) {
+// addOnce adds a key unless it was added before, and reports whether it is new.
+func (k *tokenizer) addOnce(of kind, key uint64) bool {
 	// The set has the keys of all kinds. In the filter of a chunk, two kinds often have a key in common.
-	if k.seen.add(key + uint64(of)) {
-		k.keys[of] = append(k.keys[of], key)
+	if !k.seen.add(key + uint64(of)) {
+		return false
 	}
+	k.keys[of] = append(k.keys[of], key)
+	return true
 }
 
 func (k *tokenizer) id(id []byte) {

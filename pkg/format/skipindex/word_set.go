@@ -1,0 +1,136 @@
+package skipindex
+
+import (
+	"bytes"
+	"encoding/binary"
+	"math/bits"
+)
+
+// maxShort is the length of the longest word that a shortWord holds.
+const maxShort = 16
+
+// shortWord has the bytes of a word, followed by zeros, which no word has. The zero value is an empty slot.
+type shortWord struct{ low, high uint64 }
+
+// shortMasks has for each length the bits of so many bytes.
+var shortMasks = func() (masks [maxShort + 1]shortWord) {
+	for n := range masks {
+		masks[n] = shortWord{1<<(8*n) - 1, 1<<(8*max(n-8, 0)) - 1}
+	}
+	return masks
+}()
+
+// shortAt returns the word of n bytes with which a text begins. It has no branch, which would often be mispredicted.
+func shortAt(text *[maxShort]byte, n int) shortWord {
+	mask := &shortMasks[n]
+	return shortWord{binary.LittleEndian.Uint64(text[:]) & mask.low, binary.LittleEndian.Uint64(text[8:]) & mask.high}
+}
+
+func (w shortWord) hash() uint64 {
+	return (w.low*0x9fb21c651e98df25 + w.high) * 0xd6e8feb86659fd93 >> 40
+}
+
+// longWordSlot is a word of more than maxShort bytes; to is 0 in an empty slot.
+type longWordSlot struct {
+	hash     uint64
+	from, to uint32
+}
+
+// longHash returns a hash of a word of more than maxShort bytes.
+func longHash(word []byte) uint64 {
+	pair := func(h uint64, b []byte) uint64 {
+		high, low := bits.Mul64(binary.LittleEndian.Uint64(b)^gramSeed, binary.LittleEndian.Uint64(b[8:])^h)
+		return high ^ low
+	}
+	h := pair(sampleSeed+uint64(len(word)), word[len(word)-maxShort:])
+	for ; len(word) > maxShort; word = word[maxShort:] {
+		h = pair(h, word)
+	}
+	return h
+}
+
+// wordSet has the distinct words of a text, in hash tables with open addressing. Its buffers are reused.
+type wordSet struct {
+	short                 []shortWord
+	long                  []longWordSlot
+	shortCount, longCount int
+}
+
+func (s *wordSet) reset() {
+	if s.short == nil || len(s.short)+len(s.long) > 1<<17 {
+		s.short, s.long = make([]shortWord, 1<<12), make([]longWordSlot, 1<<11)
+	}
+	clear(s.short)
+	clear(s.long)
+	s.shortCount, s.longCount = 0, 0
+}
+
+// inFirstSlot reports whether the set has a word in the slot of its hash, as it has most frequent words.
+func (s *wordSet) inFirstSlot(w shortWord) bool {
+	slot := &s.short[w.hash()&uint64(len(s.short)-1)]
+	return (slot.low^w.low)|(slot.high^w.high) == 0
+}
+
+// add adds the word text[from:to], and reports whether it is new. All words of a set must be of the same text.
+func (s *wordSet) add(text []byte, from, to int) bool {
+	if to-from > maxShort {
+		return s.addLong(text, from, to)
+	}
+	var padded [maxShort]byte
+	copy(padded[:], text[from:to])
+	return s.addShort(shortAt(&padded, to-from))
+}
+
+func (s *wordSet) addShort(w shortWord) bool {
+	mask := uint64(len(s.short) - 1)
+	at := w.hash() & mask
+	for ; s.short[at].low != 0; at = (at + 1) & mask {
+		if s.short[at] == w {
+			return false
+		}
+	}
+	s.short[at] = w
+	if s.shortCount++; 2*s.shortCount > len(s.short) {
+		old := s.short
+		s.short, s.shortCount = make([]shortWord, 2*len(old)), 0
+		for _, w := range old {
+			if w.low != 0 {
+				s.addShort(w)
+			}
+		}
+	}
+	return true
+}
+
+func (s *wordSet) addLong(text []byte, from, to int) bool {
+	word := text[from:to]
+	h := longHash(word)
+	mask := uint64(len(s.long) - 1)
+	at := h & mask
+	for ; s.long[at].to != 0; at = (at + 1) & mask {
+		if slot := &s.long[at]; slot.hash == h && bytes.Equal(text[slot.from:slot.to], word) {
+			return false
+		}
+	}
+	s.long[at] = longWordSlot{h, uint32(from), uint32(to)}
+	if s.longCount++; 2*s.longCount > len(s.long) {
+		s.growLong()
+	}
+	return true
+}
+
+func (s *wordSet) growLong() {
+	old := s.long
+	s.long = make([]longWordSlot, 2*len(old))
+	mask := uint64(len(s.long) - 1)
+	for _, slot := range old {
+		if slot.to == 0 {
+			continue
+		}
+		at := slot.hash & mask
+		for s.long[at].to != 0 {
+			at = (at + 1) & mask
+		}
+		s.long[at] = slot
+	}
+}

@@ -1,0 +1,31 @@
+package skipindex
+
+import (
+	"math/rand/v2"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"logstore/internal/testseed"
+)
+
+// TestWordSet compares the set with a map. Many words differ only in their length, or in one byte.
+func TestWordSet(t *testing.T) {
+	rng := rand.New(rand.NewPCG(testseed.Of(t), 0))
+	var s wordSet
+	for _, rarity := range []int{2, 30, 2} {
+		text := make([]byte, 20_000)
+		for i := range text {
+			text[i] = "ba"[min(1, rng.IntN(rarity))]
+		}
+		s.reset()
+		seen := map[string]bool{}
+		for range 30_000 {
+			from := rng.IntN(len(text) - minWord)
+			to := min(len(text), from+minWord+rng.IntN(3*maxShort))
+			word := string(text[from:to])
+			require.Equal(t, !seen[word], s.add(text, from, to), word)
+			seen[word] = true
+		}
+	}
+}
