@@ -60,14 +60,15 @@ func TuneMemory(logger *slog.Logger) {
 	if os.Getenv("GOGC") != "" {
 		return
 	}
+	debug.SetGCPercent(-1) // The growth of the ballast would start a dozen cycles.
+	ballast = make([][]byte, min(maxBallast, debug.SetMemoryLimit(-1)/12)/ballastBlock)
+	for i := range ballast {
+		ballast[i] = make([]byte, ballastBlock)
+	}
 	if debug.SetMemoryLimit(-1) < smallMemory {
 		debug.SetGCPercent(smallPercent)
 	} else {
 		debug.SetGCPercent(gcPercent)
-	}
-	ballast = make([][]byte, min(maxBallast, debug.SetMemoryLimit(-1)/12)/ballastBlock)
-	for i := range ballast {
-		ballast[i] = make([]byte, ballastBlock)
 	}
 	logger.Debug("garbage collector", "gogc", gcPercent, "ballast", len(ballast)*ballastBlock)
 }
