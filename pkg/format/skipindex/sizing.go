@@ -24,7 +24,7 @@ var allowances = [kinds]allowance{
 	kindShortNumber: {weight: 1, share: 0.001, least: 3},
 	kindPair:        {weight: 2, inChunk: 3},
 	kindTail:        {weight: 2.25, inChunk: 3},
-	kindSample:      {weight: 2, inChunk: 1},
+	kindSample:      {weight: 2.25, inChunk: 1},
 	kindIDAnchor:    {weight: 2.5, share: 0.001, least: 6},
 	kindNumber:      {weight: 2, inChunk: 3},
 	kindAnchor10:    {weight: 2.5, inChunk: 2},
@@ -84,13 +84,18 @@ func (p *filterPlan) choose(bitsPerKey float64, lineBytes int64) {
 }
 
 // shrink takes probes away until the filter has at most room bytes. Each probe that a kind loses doubles its false
-// positives, so the next one is taken where it saves the most bytes for that price.
+// positives, so the next one is taken where it saves the most bytes for that price. The grams keep one probe as long as
+// possible: a word has many, so that even one rules out most blocks.
 func (p *filterPlan) shrink(room int) {
 	var lost [kinds]int
 	for p.bytes() > max(room, 0) {
 		best, most := kind(0), 0.0
 		for k := range kinds {
-			if gain := math.Ldexp(float64(p.counts[k]), -lost[k]); p.probes[k] != omitted && gain > most {
+			gain := math.Ldexp(float64(p.counts[k]), -lost[k])
+			if k == kindGram && p.probes[k] == 1 {
+				gain = math.Ldexp(gain, -maxProbes)
+			}
+			if p.probes[k] != omitted && gain > most {
 				best, most = k, gain
 			}
 		}
