@@ -2,6 +2,7 @@ package ruler
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -21,6 +22,11 @@ var (
 	callKnown   = cluster.Call[cluster.None, map[string]string]{Name: "ruler.known", Question: cluster.Nothing, Answer: cluster.JSON[map[string]string](), Timeout: 10 * time.Second}
 	callChanged = cluster.Call[cluster.None, cluster.None]{Name: "ruler.changed", Question: cluster.Nothing, Answer: cluster.Nothing, Timeout: 5 * time.Second}
 )
+
+// callSynced is callKnown for the rules that a member has read last. Earlier releases do not know it.
+var callSynced = cluster.Call[cluster.None, map[string]string]{
+	Name: "ruler.synced", Question: cluster.Nothing, Answer: callKnown.Answer, Timeout: callKnown.Timeout,
+}
 
 // ClusterDeps are the dependencies of a Cluster. NewCluster sets Ruler.Written.
 type ClusterDeps struct {
@@ -53,9 +59,9 @@ func NewCluster(cfg Config, deps ClusterDeps) (*Cluster, error) {
 	if m.Ruler, err = New(cfg, deps.Ruler); err != nil {
 		return nil, err
 	}
-	m.divergence = newDivergence(m.Fingerprints, func(ctx context.Context) []cluster.Answer[map[string]string] {
-		return callKnown.Ask(ctx, deps.Members, cluster.Backends, cluster.None{})
-	}, deps.Ruler.Registerer, deps.Ruler.Logger)
+	m.divergence = newDivergence(
+		fingerprintSource{m.syncedFingerprints, m.askSynced}, fingerprintSource{m.Fingerprints, m.askKnown},
+		deps.Ruler.Registerer, deps.Ruler.Logger)
 	callStatus.Serve(deps.Server, func(ctx context.Context, _ cluster.None) ([]rules.GroupStatus, error) {
 		id, err := tenant.ID(ctx)
 		if err != nil {
@@ -66,12 +72,29 @@ func NewCluster(cfg Config, deps ClusterDeps) (*Cluster, error) {
 	callKnown.Serve(deps.Server, func(ctx context.Context, _ cluster.None) (map[string]string, error) {
 		return m.Fingerprints(ctx)
 	})
+	callSynced.Serve(deps.Server, func(ctx context.Context, _ cluster.None) (map[string]string, error) {
+		return m.syncedFingerprints(ctx)
+	})
 	callChanged.Serve(deps.Server, func(context.Context, cluster.None) (cluster.None, error) {
 		m.Changed("api-change")
 		m.divergence.Changed()
 		return cluster.None{}, nil
 	})
 	return m, nil
+}
+
+func (m *Cluster) askKnown(ctx context.Context) []cluster.Answer[map[string]string] {
+	return callKnown.Ask(ctx, m.deps.Members, cluster.Backends, cluster.None{})
+}
+
+func (m *Cluster) askSynced(ctx context.Context) []cluster.Answer[map[string]string] {
+	answers := callSynced.Ask(ctx, m.deps.Members, cluster.Backends, cluster.None{})
+	for i := range answers {
+		if errors.Is(answers[i].Err, rpc.ErrUnknown) {
+			return m.askKnown(ctx)
+		}
+	}
+	return answers
 }
 
 // Run waits until the store is ready, and then evaluates rules until ctx ends. It watches the ring for new owners.

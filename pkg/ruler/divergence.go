@@ -19,22 +19,30 @@ import (
 	"logstore/pkg/cluster/rpc"
 )
 
+// fingerprintSource returns the fingerprints of this member and of the others.
+type fingerprintSource struct {
+	own    func(context.Context) (map[string]string, error)
+	others func(context.Context) []cluster.Answer[map[string]string]
+}
+
 // divergence detects members that read different rules. Only the member that owns a group on the ring evaluates it, so a
 // group that its owner does not have is never evaluated.
 type divergence struct {
-	own    func(context.Context) (map[string]string, error)
-	others func(context.Context) []cluster.Answer[map[string]string]
-	log    *slog.Logger
-	gauge  prometheus.Gauge
-	wake   chan struct{}
+	// synced has the rules that the members have read last. Only if those differ, current makes all members read their
+	// stores: if each member did that for each other one, the requests would grow with the square of the members.
+	synced, current fingerprintSource
+
+	log   *slog.Logger
+	gauge prometheus.Gauge
+	wake  chan struct{}
 
 	mu sync.Mutex
 	// differ has the members whose rules differ from those of this member, by tenant.
 	differ map[string][]string
 }
 
-func newDivergence(own func(context.Context) (map[string]string, error), others func(context.Context) []cluster.Answer[map[string]string], reg prometheus.Registerer, log *slog.Logger) *divergence {
-	return &divergence{own: own, others: others, log: log, wake: make(chan struct{}, 1), gauge: promauto.With(reg).NewGauge(prometheus.GaugeOpts{
+func newDivergence(synced, current fingerprintSource, reg prometheus.Registerer, log *slog.Logger) *divergence {
+	return &divergence{synced: synced, current: current, log: log, wake: make(chan struct{}, 1), gauge: promauto.With(reg).NewGauge(prometheus.GaugeOpts{
 		Name: "logstore_ruler_divergent_tenants", Help: "Current number of tenants whose rules differ between members; some of their groups are not evaluated.",
 	})}
 }
@@ -45,15 +53,23 @@ const confirm = time.Second
 // run compares every period, and soon after Changed.
 func (s *divergence) run(ctx context.Context, period time.Duration) {
 	for {
-		if len(s.compare(ctx)) > 0 {
-			if backoff.Sleep(ctx, confirm) != nil {
-				return
-			}
+		differ := s.compare(ctx, s.synced)
+		if len(differ) > 0 {
+			differ = s.compare(ctx, s.current)
 		}
-		s.update(s.compare(ctx))
+		if len(differ) > 0 && backoff.Sleep(ctx, confirm) == nil {
+			differ = s.compare(ctx, s.current)
+		}
+		if ctx.Err() != nil {
+			return
+		}
+		s.update(differ)
 		select {
 		case <-time.After(period):
 		case <-s.wake:
+			if backoff.Sleep(ctx, confirm) != nil { // The members synchronise meanwhile.
+				return
+			}
 		case <-ctx.Done():
 			return
 		}
@@ -70,13 +86,13 @@ func (s *divergence) Changed() {
 
 // compare returns the members with different rules, by tenant. Members that do not answer, or cannot read all rules, are
 // omitted.
-func (s *divergence) compare(ctx context.Context) map[string][]string {
-	own, err := s.own(ctx)
+func (s *divergence) compare(ctx context.Context, of fingerprintSource) map[string][]string {
+	own, err := of.own(ctx)
 	if err != nil {
 		return nil // sync reports the error
 	}
 	differ := map[string][]string{}
-	for _, other := range s.others(ctx) {
+	for _, other := range of.others(ctx) {
 		if other.Err != nil {
 			if !errors.Is(other.Err, rpc.ErrUnknown) {
 				s.log.Debug("cannot compare rules with peer", "member", other.Member.ID, "err", other.Err)

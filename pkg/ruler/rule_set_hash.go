@@ -16,13 +16,28 @@ import (
 // fails if not all rules could be read.
 func (r *Ruler) Fingerprints(ctx context.Context) (map[string]string, error) {
 	got := r.load(ctx, "")
-	for _, err := range got.errs {
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+	return got.fingerprints()
+}
+
+// syncedFingerprints is Fingerprints for the rules of the last synchronisation, so it does not read the store.
+func (r *Ruler) syncedFingerprints(ctx context.Context) (map[string]string, error) {
+	if synced := r.synced.Load(); synced != nil {
+		return (*synced)()
+	}
+	return r.Fingerprints(ctx)
+}
+
+func (l *loaded) fingerprints() (map[string]string, error) {
+	for _, err := range l.errs {
 		if errors.As(err, &unreadError{}) {
 			return nil, err
 		}
 	}
 	out := map[string]string{}
-	for id, namespaces := range got.groups {
+	for id, namespaces := range l.groups {
 		h := sha256.New()
 		for _, namespace := range slices.Sorted(maps.Keys(namespaces)) {
 			texts := make([]string, 0, len(namespaces[namespace]))
@@ -40,5 +55,5 @@ func (r *Ruler) Fingerprints(ctx context.Context) (map[string]string, error) {
 		}
 		out[id] = hex.EncodeToString(h.Sum(nil)[:16])
 	}
-	return out, ctx.Err()
+	return out, nil
 }

@@ -26,6 +26,8 @@ type Ruler struct {
 	slots   chan struct{} // semaphore of Concurrency evaluations
 	wake    chan string   // requests a synchronisation; the value is its reason
 	dirty   atomic.Bool   // an alert has changed its state since the last save
+	// synced returns the fingerprints of the last synchronisation; it is nil before the first.
+	synced atomic.Pointer[func() (map[string]string, error)]
 
 	// storeMu serialises the calls of the Store.
 	storeMu iolock.Mutex
@@ -172,6 +174,7 @@ func (r *Ruler) sync(ctx context.Context, why string) {
 	r.stopOthers(ctx, want, &got)
 	r.startMissing(ctx, want)
 	r.begun = true
+	r.synced.Store(new(sync.OnceValues(got.fingerprints)))
 }
 
 // wanted returns the groups that this member must evaluate.
