@@ -17,6 +17,14 @@ var measured = map[string]bool{
 	labelNamesName: false, labelValuesName: false, seriesName: false,
 }
 
+// operationOf returns the name under which a call is measured: both versions of select are one operation.
+func operationOf(name string) string {
+	if name == selectBlocks {
+		return selectName
+	}
+	return name
+}
+
 type serverMetrics struct{ duration *prometheus.HistogramVec }
 
 func newServerMetrics(reg prometheus.Registerer) *serverMetrics {
@@ -26,6 +34,7 @@ func newServerMetrics(reg prometheus.Registerer) *serverMetrics {
 }
 
 func (m *serverMetrics) observe(name string, err error, d time.Duration) {
+	name = operationOf(name)
 	if _, ok := measured[name]; !ok {
 		name = "other"
 	}
@@ -62,6 +71,7 @@ func newPoolMetrics(reg prometheus.Registerer, p *Pool) *poolMetrics {
 }
 
 func (m *poolMetrics) observe(name string, err error, d time.Duration) {
+	name = operationOf(name)
 	if !measured[name] {
 		name = "other"
 	}
