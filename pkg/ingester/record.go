@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/prometheus/prometheus/model/labels"
 
@@ -94,6 +95,9 @@ func (e *batchEncoder) addLocked(s *stream, entry *wire.PushEntry) {
 	}
 	if !e.open {
 		e.beginLocked(s, writeapi.Begin(entry))
+	}
+	if need := chunk.EntryBound + len(entry.Line); cap(e.buf)-len(e.buf) < need {
+		e.buf = slices.Grow(e.buf, max(need, len(e.buf))) // append would copy a large record five times in all
 	}
 	e.buf = e.batches[len(e.batches)-1].Append(e.buf, entry)
 }
