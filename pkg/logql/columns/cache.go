@@ -181,7 +181,7 @@ func (c *Cache) Ask(block *BlockID, extractor ID, request uint32) bool {
 	slot := &d.slots[h%doorkeeperSlots]
 	const requestMask = 1<<24 - 1
 	mark := h&^requestMask | uint64(request)&requestMask
-	old := slot.Load()
+	old := slot.Add(0) // A load would fault twice on a new page: for the read, and for the write.
 	if old&^requestMask == mark&^requestMask {
 		return old != mark
 	}
