@@ -19,8 +19,6 @@ import (
 const (
 	serviceName    = "service_name"
 	unknownService = "unknown_service"
-	// aggregatedMetric is the label with the service whose lines a stream counts. Such a stream gets no service_name.
-	aggregatedMetric = "__aggregated_metric__"
 )
 
 // streamInfo is what is derived from a label set under the limits of a tenant. It is immutable, except for its rate.
@@ -46,7 +44,7 @@ func newStreamInfo(raw, tenantID string, lim *limits.Limits, fields *levelFields
 		return &streamInfo{reason: wire.RefusedLabels, refusal: fmt.Sprintf("%v, in stream '%s'", err, truncate.Short(raw))}
 	}
 	set = slices.DeleteFunc(set, func(l labels.Label) bool { return l.Value == "" })
-	if len(lim.DiscoverServiceName) > 0 && valueOf(set, aggregatedMetric) == "" {
+	if len(lim.DiscoverServiceName) > 0 && valueOf(set, model.AggregatedMetricLabel) == "" {
 		set = discoverServiceName(set, lim.DiscoverServiceName)
 	}
 	slices.SortStableFunc(set, func(a, b labels.Label) int { return strings.Compare(a.Name, b.Name) })

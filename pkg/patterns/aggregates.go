@@ -7,10 +7,9 @@ import (
 	"sync"
 
 	"github.com/prometheus/prometheus/model/labels"
-)
 
-// AggregatedMetric is the label of the streams of Aggregates; its value is the service name.
-const AggregatedMetric = "__aggregated_metric__"
+	"logstore/pkg/model"
+)
 
 const (
 	serviceName    = "service_name"
@@ -75,7 +74,7 @@ func (a *Aggregates) Take(now int64) []Aggregated {
 	out := make([]Aggregated, 0, len(counts))
 	for k, c := range counts {
 		service := cmp.Or(c.labels.Get(serviceName), unknownService)
-		set := []string{AggregatedMetric, service}
+		set := []string{model.AggregatedMetricLabel, service}
 		if k.level != "" {
 			set = append(set, "level", k.level)
 		}

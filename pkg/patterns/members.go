@@ -165,7 +165,7 @@ func (m *Members) count(id string, streams []writeapi.Stream) {
 
 // owns reports whether this member mines a stream. Those of Aggregates are never mined.
 func (m *Members) owns(id string, s *writeapi.Stream) bool {
-	return m.deps.Owns(id, s.Hash) && !s.Labels.Has(AggregatedMetric)
+	return m.deps.Owns(id, s.Hash) && !s.Labels.Has(model.AggregatedMetricLabel)
 }
 
 // trainer returns the function that mines the lines of a stream.

@@ -18,6 +18,7 @@ import (
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/logql/syntax"
+	"logstore/pkg/model"
 )
 
 // Field is a field that some of the newest lines of a query have.
@@ -300,7 +301,7 @@ func (q *Querier) DetectedLabels(ctx context.Context, r LabelRequest) ([]Detecte
 	}
 	var out []DetectedLabel
 	for name, set := range values {
-		if name != engine.TenantLabel && (alwaysShown[name] || !allIDs(set)) {
+		if name != model.TenantLabel && (alwaysShown[name] || !allIDs(set)) {
 			out = append(out, DetectedLabel{Label: name, Cardinality: len(set)})
 		}
 	}

@@ -3,11 +3,11 @@ package querier
 import (
 	"slices"
 
-	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
+	"logstore/pkg/model"
 )
 
-// keepTenant returns the expression with engine.TenantLabel among the labels of each keep stage: like other labels that
+// keepTenant returns the expression with model.TenantLabel among the labels of each keep stage: like other labels that
 // a query adds, such as __error__, it stays, and the lines of two tenants stay apart, unless a stage drops it by its
 // name.
 func keepTenant(expr syntax.Expr) (syntax.Expr, error) {
@@ -18,7 +18,7 @@ func keepTenant(expr syntax.Expr) (syntax.Expr, error) {
 	if err != nil {
 		return nil, err
 	}
-	eachKeep(expr, func(k *syntax.Keep) { k.Items = append(k.Items, syntax.LabelItem{Name: engine.TenantLabel}) })
+	eachKeep(expr, func(k *syntax.Keep) { k.Items = append(k.Items, syntax.LabelItem{Name: model.TenantLabel}) })
 	return expr, nil
 }
 
@@ -28,7 +28,7 @@ func forgetsTenant(expr syntax.Expr) bool {
 	return found
 }
 
-// eachKeep calls fn for the keep stages that do not name engine.TenantLabel.
+// eachKeep calls fn for the keep stages that do not name model.TenantLabel.
 func eachKeep(expr syntax.Expr, fn func(*syntax.Keep)) {
 	syntax.Walk(expr, func(e syntax.Expr) {
 		q, ok := e.(*syntax.LogQuery)
@@ -38,7 +38,7 @@ func eachKeep(expr syntax.Expr, fn func(*syntax.Keep)) {
 		for _, stage := range q.Stages {
 			k, ok := stage.(*syntax.Keep)
 			if ok && !slices.ContainsFunc(k.Items, func(item syntax.LabelItem) bool {
-				return item.Name == engine.TenantLabel || item.Matcher != nil && item.Matcher.Name == engine.TenantLabel
+				return item.Name == model.TenantLabel || item.Matcher != nil && item.Matcher.Name == model.TenantLabel
 			}) {
 				fn(k)
 			}

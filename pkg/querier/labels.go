@@ -9,7 +9,6 @@ import (
 
 	"logstore/internal/membudget"
 	"logstore/pkg/logql"
-	"logstore/pkg/logql/engine"
 	"logstore/pkg/model"
 	"logstore/pkg/model/tenant"
 	"logstore/pkg/querier/fanout"
@@ -44,16 +43,13 @@ func (q *Querier) ask(ctx context.Context, kind string, r *LabelRequest, fn func
 	})
 }
 
-// aggregatedMetric is the label of streams that count the lines of others.
-const aggregatedMetric = "__aggregated_metric__"
-
 // LabelNames returns the label names within the interval, sorted. The label of streams that count others' lines is left
 // out, as Loki does.
 func (q *Querier) LabelNames(ctx context.Context, r LabelRequest) ([]string, error) {
 	return q.labelList(ctx, r, "names", func(ctx context.Context, src logql.Queryable, sel logql.Selection) ([]string, error) {
 		names, err := src.LabelNames(ctx, sel)
-		if slices.Contains(names, aggregatedMetric) {
-			names = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return name == aggregatedMetric })
+		if slices.Contains(names, model.AggregatedMetricLabel) {
+			names = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return name == model.AggregatedMetricLabel })
 		}
 		return names, err
 	})
@@ -62,7 +58,7 @@ func (q *Querier) LabelNames(ctx context.Context, r LabelRequest) ([]string, err
 // LabelValues returns the values of one label within the interval, sorted. The label of tenants has those that are
 // asked for, or with matchers those of them that have such streams.
 func (q *Querier) LabelValues(ctx context.Context, name string, r LabelRequest) ([]string, error) {
-	if name == engine.TenantLabel && q.cfg.MultiTenantQueries {
+	if name == model.TenantLabel && q.cfg.MultiTenantQueries {
 		if ids, err := q.tenantIDs(ctx); err != nil || len(ids) == 1 || len(r.Matchers) == 0 {
 			return tenant.Real(ids), err
 		}
@@ -136,8 +132,8 @@ func seriesBytes(series []labels.Labels) int64 {
 
 // withoutCounts leaves out the streams that count others' lines, unless a matcher names their label.
 func withoutCounts(series []labels.Labels, matchers []*labels.Matcher) []labels.Labels {
-	counts := func(s labels.Labels) bool { return s.Has(aggregatedMetric) }
-	if slices.ContainsFunc(matchers, func(m *labels.Matcher) bool { return m.Name == aggregatedMetric }) || !slices.ContainsFunc(series, counts) {
+	counts := func(s labels.Labels) bool { return s.Has(model.AggregatedMetricLabel) }
+	if slices.ContainsFunc(matchers, func(m *labels.Matcher) bool { return m.Name == model.AggregatedMetricLabel }) || !slices.ContainsFunc(series, counts) {
 		return series
 	}
 	return slices.DeleteFunc(slices.Clone(series), counts)

@@ -309,7 +309,7 @@ func TestTenantLabel(t *testing.T) {
 	r := querier.LabelRequest{Interval: model.Interval{End: second}}
 	for header, want := range map[string][]string{"x": {"x"}, "y|x": {"x", "y"}} {
 		ctx := tenant.Inject(t.Context(), header)
-		values, err := q.LabelValues(ctx, engine.TenantLabel, r)
+		values, err := q.LabelValues(ctx, model.TenantLabel, r)
 		require.NoError(t, err)
 		require.Equal(t, want, values)
 		offered, err := q.DetectedLabels(ctx, r)
@@ -327,7 +327,7 @@ func TestTenantLabelInStages(t *testing.T) {
 		src.Add(labels.FromStrings("app", "web"), model.Entry{Timestamp: second, Line: "k=1 of=" + id, Metadata: []model.Pair{{Name: "m", Value: "x"}}})
 		sources[id] = src
 	}
-	sources["b"].Add(labels.FromStrings("app", "odd", engine.TenantLabel, "a"), model.Entry{Timestamp: second, Line: "k=2 of=odd"})
+	sources["b"].Add(labels.FromStrings("app", "odd", model.TenantLabel, "a"), model.Entry{Timestamp: second, Line: "k=2 of=odd"})
 	q := newQuerier(t, &pushes{}, nil, sources)
 	ctx := tenant.Inject(t.Context(), "a|b")
 	lines := func(query string, want ...string) {

@@ -60,7 +60,7 @@ func sceneViews(s *fieldgen.Scene, entries int) []sceneView {
 		view := sceneView{tenant: id, source: all[id], entries: difftest.SceneEntries(s, entries, sceneBegin)}
 		for _, e := range view.entries {
 			all[id].Add(e.Stream, e.Entry)
-			e.Stream = labels.NewBuilder(e.Stream).Set(engine.TenantLabel, id).Labels()
+			e.Stream = labels.NewBuilder(e.Stream).Set(model.TenantLabel, id).Labels()
 			both.entries = append(both.entries, e)
 		}
 		views = append(views, view)

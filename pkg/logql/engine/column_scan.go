@@ -9,6 +9,7 @@ import (
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/columns"
 	"logstore/pkg/logql/pipeline"
+	"logstore/pkg/model"
 	"logstore/pkg/model/tenant"
 )
 
@@ -52,7 +53,7 @@ func (q *query) newColumnScan(ctx context.Context, plan *rangePlan) *columnScan 
 // blockID returns the name of a block of a stream.
 func (c *columnScan) blockID(st *stream, first, last int64, entries int, sum uint32, length int) columns.BlockID {
 	id := columns.BlockID{Tenant: c.tenant, MinTime: first, MaxTime: last, Entries: uint32(entries), Sum: sum, Length: uint32(length)}
-	if of := st.labels.Get(TenantLabel); of != "" && c.tenant == 0 {
+	if of := st.labels.Get(model.TenantLabel); of != "" && c.tenant == 0 {
 		id.Tenant = xxhash.Sum64String(of)
 	}
 	return id

@@ -56,7 +56,7 @@ func (t tenants) Select(ctx context.Context, sel logql.Selection) ([]logql.Strea
 			return nil, err
 		}
 		for i := range streams {
-			streams[i].Labels = labels.NewBuilder(streams[i].Labels).Set(engine.TenantLabel, id).Labels()
+			streams[i].Labels = labels.NewBuilder(streams[i].Labels).Set(model.TenantLabel, id).Labels()
 		}
 		out = append(out, streams...)
 	}

@@ -11,9 +11,6 @@ import (
 	"logstore/pkg/model"
 )
 
-// TenantLabel names the tenant of a stream or a series in the answer to a query of several tenants.
-const TenantLabel = "__tenant_id__"
-
 // stream is a stream of the Queryable without chunks that are not needed.
 type stream struct {
 	labels labels.Labels

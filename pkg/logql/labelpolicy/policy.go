@@ -11,20 +11,17 @@ import (
 
 	"logstore/internal/truncate"
 	"logstore/pkg/logql/syntax"
+	"logstore/pkg/model"
 )
 
 // ErrInvalid is wrapped by the errors of a policy that cannot be parsed.
 var ErrInvalid = errors.New("invalid label policy")
 
-const (
-	// everyTenant is the tenant of a rule that applies to all tenants.
-	everyTenant = "*"
-	// tenantLabel stands for the tenant of a stream in the selectors of a policy.
-	tenantLabel = "__tenant_id__"
-)
+// everyTenant is the tenant of a rule that applies to all tenants.
+const everyTenant = "*"
 
 // derivedLabels mark streams whose lines describe other streams, with their labels or the patterns of their lines.
-var derivedLabels = []string{"__aggregated_metric__", "__pattern__"}
+var derivedLabels = []string{model.AggregatedMetricLabel, "__pattern__"}
 
 // rule lets the streams of a tenant pass that match one of its selectors.
 type rule struct {
@@ -133,7 +130,7 @@ func (r *rule) appliesTo(tenant string) bool { return r.Tenant == everyTenant ||
 func selects(selector []*labels.Matcher, tenant string, stream labels.Labels) bool {
 	for _, m := range selector {
 		value := tenant
-		if m.Name != tenantLabel {
+		if m.Name != model.TenantLabel {
 			value = stream.Get(m.Name)
 		}
 		if !m.Matches(value) {
@@ -156,7 +153,7 @@ func (p *Policy) required(tenant string) []*labels.Matcher {
 			all = append(all, r.matchers[0]...)
 		}
 	}
-	return slices.DeleteFunc(all, func(m *labels.Matcher) bool { return m.Name == tenantLabel })
+	return slices.DeleteFunc(all, func(m *labels.Matcher) bool { return m.Name == model.TenantLabel })
 }
 
 type contextKey struct{}

@@ -8,30 +8,30 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/pkg/logql"
-	"logstore/pkg/logql/engine"
+	"logstore/pkg/model"
 	"logstore/pkg/model/tenant"
 )
 
-// storedTenantLabel is the name that a stored label engine.TenantLabel has in a query of several tenants.
-const storedTenantLabel = "original_" + engine.TenantLabel
+// storedTenantLabel is the name that a stored label model.TenantLabel has in a query of several tenants.
+const storedTenantLabel = "original_" + model.TenantLabel
 
-// tenants is the data of several tenants in one source. Its streams have engine.TenantLabel among their labels, so that
+// tenants is the data of several tenants in one source. Its streams have model.TenantLabel among their labels, so that
 // every stage of a query can use it like the others.
 type tenants struct {
 	source logql.Queryable
 	ids    []string
 }
 
-// Tenants returns the data of several tenants in a source: each stream has the label engine.TenantLabel.
+// Tenants returns the data of several tenants in a source: each stream has the label model.TenantLabel.
 func Tenants(source logql.Queryable, ids []string) logql.Queryable { return tenants{source, ids} }
 
 // OfTenant returns a stream's labels with the tenant's label.
 func OfTenant(b *labels.Builder, lbls labels.Labels, id string) labels.Labels {
 	b.Reset(lbls)
-	if stored := lbls.Get(engine.TenantLabel); stored != "" {
+	if stored := lbls.Get(model.TenantLabel); stored != "" {
 		b.Set(storedTenantLabel, stored)
 	}
-	b.Set(engine.TenantLabel, id)
+	b.Set(model.TenantLabel, id)
 	return b.Labels()
 }
 
@@ -39,11 +39,11 @@ func OfTenant(b *labels.Builder, lbls labels.Labels, id string) labels.Labels {
 func SplitMatchers(matchers []*labels.Matcher) (onTenant, stored []*labels.Matcher) {
 	for _, m := range matchers {
 		switch m.Name {
-		case engine.TenantLabel:
+		case model.TenantLabel:
 			onTenant = append(onTenant, m)
 		case storedTenantLabel:
 			renamed := *m
-			renamed.Name = engine.TenantLabel
+			renamed.Name = model.TenantLabel
 			stored = append(stored, &renamed)
 		default:
 			stored = append(stored, m)
@@ -52,7 +52,7 @@ func SplitMatchers(matchers []*labels.Matcher) (onTenant, stored []*labels.Match
 	return onTenant, stored
 }
 
-// each calls ask for every tenant that the matchers on engine.TenantLabel accept, with a context of that tenant and the
+// each calls ask for every tenant that the matchers on model.TenantLabel accept, with a context of that tenant and the
 // other matchers.
 func (t tenants) each(ctx context.Context, sel logql.Selection, ask func(context.Context, string, logql.Selection) error) error {
 	onTenant, stored := SplitMatchers(sel.Matchers)
@@ -88,13 +88,13 @@ func (t tenants) Select(ctx context.Context, sel logql.Selection) ([]logql.Strea
 	return all, err
 }
 
-// LabelNames returns the names that any tenant has, and engine.TenantLabel.
+// LabelNames returns the names that any tenant has, and model.TenantLabel.
 func (t tenants) LabelNames(ctx context.Context, sel logql.Selection) ([]string, error) {
-	all := []string{engine.TenantLabel}
+	all := []string{model.TenantLabel}
 	err := t.each(ctx, sel, func(ctx context.Context, _ string, sel logql.Selection) error {
 		names, err := t.source.LabelNames(ctx, sel)
 		for _, name := range names {
-			if name == engine.TenantLabel {
+			if name == model.TenantLabel {
 				name = storedTenantLabel
 			}
 			all = append(all, name)
@@ -105,11 +105,11 @@ func (t tenants) LabelNames(ctx context.Context, sel logql.Selection) ([]string,
 	return slices.Compact(all), err
 }
 
-// LabelValues returns the values that any tenant has under name; of engine.TenantLabel, the tenants that have a stream.
+// LabelValues returns the values that any tenant has under name; of model.TenantLabel, the tenants that have a stream.
 func (t tenants) LabelValues(ctx context.Context, name string, sel logql.Selection) ([]string, error) {
 	if name == storedTenantLabel {
-		name = engine.TenantLabel
-	} else if name == engine.TenantLabel {
+		name = model.TenantLabel
+	} else if name == model.TenantLabel {
 		return t.having(ctx, sel)
 	}
 	var all []string
@@ -134,7 +134,7 @@ func (t tenants) having(ctx context.Context, sel logql.Selection) (ids []string,
 	return ids, err
 }
 
-// Series returns the label sets of all tenants with engine.TenantLabel.
+// Series returns the label sets of all tenants with model.TenantLabel.
 func (t tenants) Series(ctx context.Context, sel logql.Selection) ([]labels.Labels, error) {
 	var all []labels.Labels
 	b := labels.NewBuilder(labels.EmptyLabels())
