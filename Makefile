@@ -49,6 +49,7 @@ lint: ## formatters, linters and the type check of the page; new files get more 
 
 unit: ## tests beside the code
 	$(TEST) ./pkg/... ./internal/... ./cmd/...
+	cd bench && $(TEST) ./...
 
 race: ## the concurrent packages under the race detector
 	./scripts/race.sh
