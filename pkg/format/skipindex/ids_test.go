@@ -47,7 +47,8 @@ func recordOf(o *ChunkIndex) Cached { return OpenCached(AppendCached(nil, &o.Ref
 func randomIDs(rng *rand.Rand) string {
 	var line []byte
 	for range 1 + rng.IntN(5) {
-		alphabet := []string{"0123456789", "0123456789", "0123456789abcdef", "019AFgz_\xc3", "12."}[rng.IntN(5)]
+		alphabet := []string{"0123456789", "0123456789", "0123456789abcdef", "019AFgz_\xc3", "12.",
+			"abcdefABF`g1"}[rng.IntN(6)]
 		for range []int{1, 3, 8, 9, 13, 16, 17, 24}[rng.IntN(8)] + rng.IntN(2) {
 			line = append(line, alphabet[rng.IntN(len(alphabet))])
 		}
@@ -149,6 +150,23 @@ func TestAbsentIDsAreRuledOut(t *testing.T) {
 		}
 		require.Less(t, read, tries*len(blocks)/200, "blocks that are read for %s", name)
 		require.Less(t, passed, tries*2/3, "searches for %s that test the blocks", name)
+	}
+}
+
+// TestWordsOfHexLetters searches for words that have no other letters than those of IDs.
+func TestWordsOfHexLetters(t *testing.T) {
+	rng := rand.New(rand.NewPCG(1, 1))
+	lines := []string{"a Facade was readded", "id=12deadbeefcafe34"}
+	for range 100 {
+		lines = append(lines, "id="+idKinds["32 hex"](rng))
+	}
+	o := chunkOf(t, withChunkFilter, lines)
+	for _, word := range []string{"Facade", "acade", "added", "deadbeefcafe", "beefca"} {
+		requireFound(t, o, recordOf(o), 0, word, false)
+		requireFound(t, o, recordOf(o), 0, strings.ToUpper(word), true)
+	}
+	for _, word := range []string{"decade", "effaced", "feedface"} {
+		require.False(t, o.Blocks[0].MayContain([]Predicate{{Text(word, false)}}), word)
 	}
 }
 

@@ -125,6 +125,7 @@ func (p *probeBuilder) word(word []byte, begins, ends bool) {
 			p.found.add(rankGram, kindGram, gramKey(gram))
 		}
 	})
+	eachHexGram(word, func(key uint64) { p.found.add(rankHexGram, kindGram, key) })
 	eachNumber(word, func(from, to int) { p.number(word[from:to], begins || from > 0, ends || to < len(word)) })
 	digits, only := shape(word)
 	switch {

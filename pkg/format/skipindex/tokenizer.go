@@ -12,6 +12,7 @@ import (
 //
 //   - every word, except IDs and numbers of less than minShortNumber digits, which are not selective;
 //   - every n-gram of four consecutive letters within a word, in lower case, unless all four are hex digits;
+//   - every five consecutive letters that are hex digits, of which IDs have a third as many as of four;
 //   - of an ID, which is a word of at least minID bytes with digits and other bytes, its last tailSize bytes: a search
 //     for an ID does not include the text before it;
 //   - of an ID of more than longWord bytes also samples (minimizers): of every sampleWindow consecutive substrings of
@@ -91,6 +92,21 @@ func eachGram(word []byte, fn func(gram uint32)) {
 	}
 }
 
+// eachHexGram calls fn with the key of each five consecutive letters that are hex digits.
+func eachHexGram(word []byte, fn func(key uint64)) {
+	const ones, size = 0x0101010101010101, gramSize + 1
+	for at := 0; at+size <= len(word); at += 4 {
+		x := firstEight(word[at:], len(word)-at)
+		m := letters(x) &^ (x&(0x7f*ones) | lowerCase + (0x7f-'f')*ones)
+		m &= m >> 8
+		m &= m >> 16
+		m &= m >> 8
+		for ; m != 0; m &= m - 1 {
+			fn(mix((x|lowerCase)>>(bits.TrailingZeros64(m)-7)&(1<<(8*size)-1) ^ gramSeed))
+		}
+	}
+}
+
 // letters sets the highest bit of each of eight bytes that is an ASCII letter.
 func letters(x uint64) uint64 {
 	const ones = 0x0101010101010101
@@ -131,8 +147,9 @@ func eachSample(word []byte, mask uint64, fn func(key uint64)) {
 type tokenizer struct {
 	mask  []uint64
 	known wordSet
-	// grams has a bit for each gram.
-	grams [26*26*26*26/64 + 1]uint64
+	// grams has a bit for each gram. hexGram is set if the current word has one of hex digits.
+	hexGram bool
+	grams   [26*26*26*26/64 + 1]uint64
 	// keys are by kind. seen has those that different words may have in common.
 	keys [kinds][]uint64
 	seen keySet
@@ -226,7 +243,10 @@ func (k *tokenizer) word(buf []byte, from, to int) {
 func (k *tokenizer) add(word []byte) {
 	digits, only := shape(word)
 	if !only {
-		eachGram(word, k.gram)
+		k.hexGram = false
+		if eachGram(word, k.gram); k.hexGram {
+			eachHexGram(word, func(key uint64) { k.addOnce(kindGram, key) })
+		}
 	}
 	switch {
 	case digits && len(word) >= minID:
@@ -282,6 +302,7 @@ func (k *tokenizer) number(digits []byte) {
 
 func (k *tokenizer) gram(gram uint32) {
 	if isHexGram(gram) {
+		k.hexGram = true
 		return
 	}
 	n := uint32(0)
