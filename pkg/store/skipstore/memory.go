@@ -100,9 +100,21 @@ func (s *Store) putAll(found map[model.ChunkRef]foundSkipIndex) {
 				found[ref] = f
 			}
 		}
-		s.cache.add(&b, &ref, f.object, f.parts, now)
+		if s.cache.add(&b, &ref, f.object, f.parts, now); len(b.data) >= batchBytes {
+			s.keepBatch(&b)
+		}
 	}
-	if err := s.cache.keep(&b); err != nil {
-		s.metrics.notKept.Add(float64(len(found)))
+	s.keepBatch(&b)
+}
+
+// batchBytes is the size at which putAll writes its records. A buffer for a whole bundle would cost more page faults
+// than the further writes cost.
+const batchBytes = 256 << 10
+
+// keepBatch writes records to the cache, and empties the batch.
+func (s *Store) keepBatch(b *recordBatch) {
+	if err := s.cache.keep(b); err != nil {
+		s.metrics.notKept.Add(float64(len(b.ends)))
 	}
+	b.data, b.hashes, b.ends = b.data[:0], b.hashes[:0], b.ends[:0]
 }
