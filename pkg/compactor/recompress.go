@@ -39,7 +39,8 @@ func (r *rewriter) due(chunks ...sizedChunk) bool {
 		return false
 	}
 	// Chunks of an old day are young during a backfill, whose pushes need the CPU more.
-	if slices.ContainsFunc(chunks, func(c sizedChunk) bool { return r.c.now().Sub(c.written).Abs() < r.c.cfg.Interval }) {
+	young := func(c sizedChunk) bool { return r.c.now().Sub(c.written).Abs() < r.c.cfg.Interval }
+	if slices.ContainsFunc(chunks, young) {
 		r.p.o.recompression.young.Store(true)
 		return false
 	}

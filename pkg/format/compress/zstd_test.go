@@ -16,7 +16,7 @@ func TestZstdLevel(t *testing.T) {
 		ids = fmt.Appendf(ids, "level=info trace=%016x%016x span=%016x\n", rng.Uint64(), rng.Uint64(), rng.Uint64())
 	}
 	for len(sentences) < 256<<10 {
-		sentences = fmt.Appendf(sentences, "level=info msg=\"the seats of a train were counted\" train=%d\n", rng.IntN(9))
+		sentences = fmt.Appendf(sentences, "msg=\"the seats of a train were counted\" train=%d\n", rng.IntN(9))
 	}
 	fastest, err := Zstd.AppendCompress(nil, ids)
 	require.NoError(t, err)

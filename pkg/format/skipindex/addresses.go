@@ -56,7 +56,8 @@ func (a *addressKeys) emit(text []byte, at int, fn func(keys []uint64)) {
 	if x, next = octet(x, text, next); next == 0 {
 		return
 	}
-	keys := append(a[:0], mix(x^addressSeed))
+	a[0] = mix(x ^ addressSeed)
+	keys := a[:1]
 	for end := min(len(text), next+octetDigits); next < end && isDigit(text[next]); next++ {
 		x = x<<4 | uint64(text[next]&15)
 		keys = append(keys, mix(x^addressSeed))
