@@ -19,7 +19,7 @@ import (
 //     sampleSize bytes, the one with the smallest hash. Every part of the ID of longWord bytes contains one of them,
 //     and the choice does not depend on the surrounding bytes.
 //   - every number, which is a run of at least minID digits in any word;
-//   - the anchors of numbers and IDs, (ids.go), and IPv4 addresses (addresses.go);
+//   - the anchors of numbers and IDs (ids.go), and IPv4 addresses (addresses.go);
 //   - every pair of metadata.
 const (
 	longWord       = 16
@@ -148,8 +148,8 @@ type tokenizer struct {
 	mask  []uint64
 	known wordSet
 	// grams has a bit for each gram. hexGram is set if the current word has one of hex digits.
-	hexGram bool
 	grams   [26*26*26*26/64 + 1]uint64
+	hexGram bool
 	// keys are by kind. seen has those that different words may have in common.
 	keys [kinds][]uint64
 	seen keySet
