@@ -147,9 +147,8 @@ func eachSample(word []byte, mask uint64, fn func(key uint64)) {
 type tokenizer struct {
 	mask  []uint64
 	known wordSet
-	// grams has a bit for each gram. hexGram is set if the current word has one of hex digits.
-	grams   [26*26*26*26/64 + 1]uint64
-	hexGram bool
+	// grams has a bit for each gram.
+	grams [26*26*26*26/64 + 1]uint64
 	// keys are by kind. seen has those that different words may have in common.
 	keys [kinds][]uint64
 	seen keySet
@@ -243,10 +242,7 @@ func (k *tokenizer) word(buf []byte, from, to int) {
 func (k *tokenizer) add(word []byte) {
 	digits, only := shape(word)
 	if !only {
-		k.hexGram = false
-		if eachGram(word, k.gram); k.hexGram {
-			eachHexGram(word, func(key uint64) { k.addOnce(kindGram, key) })
-		}
+		k.addGrams(word)
 	}
 	switch {
 	case digits && len(word) >= minID:
@@ -300,11 +296,22 @@ func (k *tokenizer) number(digits []byte) {
 	}
 }
 
-func (k *tokenizer) gram(gram uint32) {
-	if isHexGram(gram) {
-		k.hexGram = true
-		return
+// addGrams adds the grams of a word. It can have five hex letters in a row only if it has four.
+func (k *tokenizer) addGrams(word []byte) {
+	hex := false
+	eachGram(word, func(gram uint32) {
+		if isHexGram(gram) {
+			hex = true
+		} else {
+			k.gram(gram)
+		}
+	})
+	if hex {
+		eachHexGram(word, func(key uint64) { k.addOnce(kindGram, key) })
 	}
+}
+
+func (k *tokenizer) gram(gram uint32) {
 	n := uint32(0)
 	for s := 0; s < 32; s += 8 {
 		n = n*26 + gram>>s&0xff - 'a'
