@@ -19,8 +19,8 @@ func TestGroupSmall(t *testing.T) {
 	var got [][]int64
 	for _, group := range groupSmall(all, target) {
 		var from []int64
-		for _, name := range group {
-			from = append(from, name.From)
+		for _, c := range group {
+			from = append(from, c.name.From)
 		}
 		got = append(got, from)
 	}

@@ -269,21 +269,16 @@ func (r *rewriter) mergeStream(ctx context.Context, s streamRun) error {
 		byFingerprint[name.Fingerprint] = append(byFingerprint[name.Fingerprint], sizedChunk{name, object.Size, object.ModTime})
 	}
 	for _, all := range byFingerprint {
-		rest := make(map[schema.ChunkName]sizedChunk, len(all))
-		for _, c := range all {
-			rest[c.name] = c
-		}
+		merged := map[schema.ChunkName]bool{}
 		for _, group := range groupSmall(all, int64(r.c.cfg.ChunkTarget)) {
-			sized := make([]sizedChunk, len(group))
-			for i, name := range group {
-				sized[i] = rest[name]
-				delete(rest, name)
+			for _, c := range group {
+				merged[c.name] = true
 			}
-			if err := r.mergeGroup(ctx, s.id, sized); err != nil {
+			if err := r.mergeGroup(ctx, s.id, group); err != nil {
 				return err
 			}
 		}
-		all = slices.DeleteFunc(all, func(c sizedChunk) bool { _, ok := rest[c.name]; return !ok })
+		all = slices.DeleteFunc(all, func(c sizedChunk) bool { return merged[c.name] })
 		if err := r.recompressAll(ctx, s.id, all); err != nil {
 			return err
 		}
@@ -300,12 +295,12 @@ type sizedChunk struct {
 // groupSmall returns the small ones of some chunks, by time, in groups of at least two that are about full together. No
 // other chunk begins between those of a group: the new one would overlap it, and then counts must read the lines of
 // both.
-func groupSmall(all []sizedChunk, target int64) [][]schema.ChunkName {
+func groupSmall(all []sizedChunk, target int64) [][]sizedChunk {
 	slices.SortFunc(all, func(a, b sizedChunk) int {
 		return cmp.Or(cmp.Compare(a.name.From, b.name.From), cmp.Compare(a.name.Through, b.name.Through))
 	})
-	var out [][]schema.ChunkName
-	var group []schema.ChunkName
+	var out [][]sizedChunk
+	var group []sizedChunk
 	size := int64(0)
 	flush := func() {
 		if len(group) > 1 {
@@ -321,7 +316,7 @@ func groupSmall(all []sizedChunk, target int64) [][]schema.ChunkName {
 		if !small {
 			continue
 		}
-		group = append(group, s.name)
+		group = append(group, s)
 		size += s.size
 	}
 	flush()
