@@ -224,9 +224,13 @@ func (r *Ring) publishLocked() {
 		r.lost()
 	}
 	r.gone = false
-	r.snapshot.Store(newSnapshot(members, left, snapshotConfig{
+	v := newSnapshot(members, left, snapshotConfig{
 		factor: r.cfg.ReplicationFactor, zoneAware: r.cfg.ZoneAware, excluded: r.cfg.ExcludedZones, alone: r.gossip == nil,
-	}).setJobRunners(r.tokenlessLocked(time.Now())))
+	}).setJobRunners(r.tokenlessLocked(time.Now()))
+	r.snapshot.Store(v)
+	if v.acceptsOwnPushes() {
+		r.writing.Store(v)
+	}
 	close(r.changed)
 	r.changed = make(chan struct{})
 }

@@ -40,6 +40,8 @@ type Ring struct {
 	contested   chan memberEntry // entries with this member's ID by another process
 
 	snapshot atomic.Pointer[snapshot]
+	// writing is the last snapshot in which this member accepts pushes; nil before the first.
+	writing atomic.Pointer[snapshot]
 
 	mu        sync.Mutex
 	state     state // of all members; of this one once claimed is set
