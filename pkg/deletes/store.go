@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/cespare/xxhash/v2"
@@ -99,6 +100,9 @@ type Store struct {
 	metrics   *metrics
 	now       func() time.Time
 	poller    *poller.Poller
+
+	// doubts counts the calls of Doubt, and settled those after which the bucket was read.
+	doubts, settled atomic.Int64
 
 	// refreshing holds a value while the bucket is read or written.
 	refreshing chan struct{}
