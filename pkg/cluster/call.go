@@ -101,7 +101,16 @@ func (c Call[Q, A]) Ask(ctx context.Context, m *Members, who Selector, question 
 	return answers
 }
 
-// one calls one member.
+// To calls one member.
+func (c Call[Q, A]) To(ctx context.Context, m *Members, other ring.Member, question Q) (answer A, err error) {
+	req, err := c.Question.Encode(question)
+	if err != nil {
+		return answer, fmt.Errorf("cannot ask %s: %w", c.Name, err)
+	}
+	return c.one(ctx, m, other, req)
+}
+
+// one is To with the encoded question.
 func (c Call[Q, A]) one(ctx context.Context, m *Members, other ring.Member, req []byte) (answer A, err error) {
 	if c.Timeout > 0 {
 		var cancel context.CancelFunc
