@@ -140,8 +140,8 @@ type splitter struct {
 	old []mark
 }
 
-// maxRows bounds the rows that are in memory: 200 bytes each.
-const maxRows = 1 << 20
+// maxRows bounds the rows that are in memory for each of the files that are fetched at a time: 200 bytes each.
+const maxRows = 1 << 17
 
 // bucket returns the rows of a tenant.
 func (s *splitter) bucket(tenant string) *schema.RowBuffer {

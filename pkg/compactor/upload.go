@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"os"
 	"slices"
 	"strings"
@@ -11,13 +12,32 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// uploadFiles uploads the new files of a table, Config.UploadParallelism at a time, and returns their keys.
+// maxBatchRows bounds the rows of the files that are encoded and in memory together. A larger file is encoded alone.
+const maxBatchRows = 1 << 20
+
+// batches yields the outputs in batches of at most n files and maxBatchRows rows.
+func batches(outputs []*output, n int) iter.Seq[[]*output] {
+	return func(yield func([]*output) bool) {
+		for len(outputs) > 0 {
+			end, rows := 1, outputs[0].rows
+			for ; end < min(n, len(outputs)) && rows+outputs[end].rows <= maxBatchRows; end++ {
+				rows += outputs[end].rows
+			}
+			if !yield(outputs[:end]) {
+				return
+			}
+			outputs = outputs[end:]
+		}
+	}
+}
+
+// uploadFiles uploads the new files of a table, up to Config.UploadParallelism at a time, and returns their keys.
 func (c *Compactor) uploadFiles(
 	ctx context.Context, o *openTable, outputs []*output, stamp int64, merged bool,
 ) (published []string, err error) {
 	// If nothing is left of a compaction group, no file replaces the superseded ones.
 	outputs = slices.DeleteFunc(slices.Clone(outputs), func(out *output) bool { return out.rows == 0 })
-	for batch := range slices.Chunk(outputs, c.cfg.UploadParallelism) {
+	for batch := range batches(outputs, c.cfg.UploadParallelism) {
 		objects := make([][]byte, len(batch))
 		var group errgroup.Group
 		for i, out := range batch {

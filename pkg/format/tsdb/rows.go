@@ -30,7 +30,28 @@ type rowStream struct {
 	id     schema.SeriesID
 	// exists is set by series and label rows. Without them, chunk rows alone do not make a stream.
 	exists bool
-	chunks []schema.ChunkName
+	// chunks are by fingerprint. Almost every stream has only one.
+	chunks []rowChunks
+}
+
+// rowChunks are the chunks of a stream that have one fingerprint.
+type rowChunks struct {
+	fingerprint uint64
+	list        []Chunk
+}
+
+func (s *rowStream) add(c *schema.ChunkName) {
+	i := slices.IndexFunc(s.chunks, func(known rowChunks) bool { return known.fingerprint == c.Fingerprint })
+	if i < 0 {
+		i, s.chunks = len(s.chunks), append(s.chunks, rowChunks{fingerprint: c.Fingerprint})
+	}
+	s.chunks[i].list = append(s.chunks[i].list, Chunk{
+		From:     c.From,
+		Through:  c.Through,
+		KB:       uint64(c.KB),
+		Entries:  uint64(c.Entries),
+		Checksum: c.Checksum,
+	})
 }
 
 type rowLabel struct{ stream, name, value uint32 }
@@ -65,7 +86,7 @@ func (r *Rows) AddParsed(row *schema.ParsedRow) {
 	case schema.KindChunk:
 		if name, err := schema.ParseChunkKeyOf(r.tenant, row.Chunk); err == nil {
 			name.SetSize(row.Value)
-			s.chunks = append(s.chunks, name)
+			s.add(&name)
 		}
 	}
 }
@@ -141,7 +162,7 @@ func (r *Rows) Series() []schema.Series {
 }
 
 // Index returns the streams as a file, of all tenants if common is set. It returns nil if there are no series: the file
-// would have no time bounds.
+// would have no time bounds. Index takes the chunks out of the Rows, so that they are not in memory twice.
 func (r *Rows) Index(common bool) ([]byte, error) {
 	b := NewBuilder(VersionOf(r.p.Schema))
 	r.each(func(s *rowStream, lbls labels.Labels) {
@@ -150,8 +171,9 @@ func (r *Rows) Index(common bool) ([]byte, error) {
 			tenant = s.tenant
 		}
 		for _, c := range s.chunks { // a stream without a chunk is not indexed
-			b.Add(tenant, lbls, c.Fingerprint, Chunk{From: c.From, Through: c.Through, KB: uint64(c.KB), Entries: uint64(c.Entries), Checksum: c.Checksum})
+			b.Add(tenant, lbls, c.fingerprint, c.list...)
 		}
+		s.chunks = nil
 	})
 	if b.Len() == 0 {
 		return nil, nil
