@@ -42,11 +42,13 @@ func (a *App) newCompactor() error {
 	if err != nil {
 		return err
 	}
+	serveTasks(a, callMergeChunks, a.mergeChunks)
 	skipIndexes := func(ctx context.Context) error {
 		a.writeSkipIndexes(ctx) // those of merged chunks, and those of the last pass
 		return bundles.Pass(ctx)
 	}
 	a.compactor, err = compactor.New(a.set.Compactor, compactor.Deps{
+		Helpers:   func() []compactor.MergeHelper { return helpers(a, callMergeChunks) },
 		Compacted: bundles.Changed,
 		NotLeader: bundles.Resign,
 		Periods:   a.periods, Bucket: func(period int) objstore.Bucket { return index[period] }, Chunks: skipIndexingWriter{a.store, a.logger},

@@ -65,6 +65,8 @@ type Deps struct {
 	// lost. It may be nil. It is for work that only one member of the cluster should do, such as building missing skip
 	// indexes.
 	AfterPass func(ctx context.Context) error
+	// Helpers returns the other members that may merge chunks during the current pass; nil: there are none.
+	Helpers func() []MergeHelper
 	// Compacted is called when new index files or merged chunks of a day were compacted. It may be nil.
 	Compacted func(day int64)
 	// NotLeader is called in place of a pass if another member is the leader. It may be nil.
@@ -79,7 +81,8 @@ type Deps struct {
 // request was processed, so delete requests wait until it responds or is removed from the ring.
 var ErrUnresponsive = errors.New("a member does not answer")
 
-// Compactor runs compaction, retention and delete requests. Only Status and OnBehalfOf may be called concurrently.
+// Compactor runs compaction, retention and delete requests. Only Status, OnBehalfOf and MergeFor may be called
+// concurrently.
 type Compactor struct {
 	cfg     Config
 	deps    Deps

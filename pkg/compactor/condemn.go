@@ -11,10 +11,7 @@ import (
 
 	"logstore/internal/backoff"
 	"logstore/pkg/deletes"
-	"logstore/pkg/format/chunk"
-	"logstore/pkg/format/compress"
 	"logstore/pkg/format/schema"
-	"logstore/pkg/model"
 	"logstore/pkg/objstore"
 )
 
@@ -108,20 +105,4 @@ func (s *garbageCollector) sweep(ctx context.Context, b objstore.Bucket, announc
 		return again, err
 	}
 	return again, announced.notice.remove(ctx)
-}
-
-// marshalChunk encodes a new chunk. If its key is that of a condemned chunk, or of one in which a delete request
-// hides lines, it is encoded with another codec, and so gets another key.
-func (c *Compactor) marshalChunk(n *chunk.Chunk, opts chunk.Options) ([]byte, model.ChunkRef, error) {
-	object, ref, err := chunk.Marshal(n, opts)
-	for _, other := range []compress.Encoding{compress.Gzip, compress.Snappy, compress.Flate, compress.None} {
-		key := schema.ContentKey(ref)
-		hidden := c.deps.Deletes != nil && c.deps.Deletes.WasRewritten(n.Tenant, key)
-		if err != nil || !hidden && !c.notices.condemned(key) {
-			break
-		}
-		opts.Encoding = other
-		object, ref, err = chunk.Marshal(n, opts)
-	}
-	return object, ref, err
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"logstore/pkg/format/compress"
+	"logstore/pkg/format/schema"
 )
 
 // Config holds the settings of the blocks compactor and logstore.
@@ -90,6 +91,14 @@ func (c *Config) Validate() error {
 	}
 	return nil
 }
+
+// MergesDay reports whether the chunks of a day, counted from 1970, are old enough to be merged.
+func (c *Config) MergesDay(day int64, now time.Time) bool {
+	return c.MergeAfter > 0 && now.UnixMilli() >= (day+1)*schema.MillisPerDay+c.MergeAfter.Milliseconds()
+}
+
+// SpreadAfter returns the lag from which on other members run merges for the leader.
+func (c *Config) SpreadAfter() time.Duration { return c.Interval / 10 }
 
 // chunkDelay is how long the object of a chunk is kept after its rows were removed from a published file.
 func (c *Config) chunkDelay() time.Duration { return max(c.DeleteDelay, c.Grace+c.Staleness) }

@@ -22,6 +22,10 @@
 // A pass lists the files of all tables together (survey.go). It opens a table only for the tenants whose files need
 // work (needs.go), so late lines of one tenant cost nothing for the others. The tables that wait are the Backlog.
 //
+// The chunks to merge are cut into tasks of whole streams (merge_queue.go). When a table has waited for
+// Config.SpreadAfter, other members run tasks, too (workers.go). They only write new chunks. The leader alone writes
+// index files, manifests and deletion marks, since each of these writes must be announced under its lease.
+//
 // # How a table changes
 //
 // Every change has two phases. In the first phase the new chunks, the new files, the deletion marks and the manifest
@@ -68,7 +72,7 @@
 //   - The retention in force is announced. The successor does not trust it, and keeps all for Config.ShortenAfter.
 //   - A horizon is a new object each time, and the latest times of all objects count.
 //   - Bundles of skip indexes describe immutable chunks. A late one is outdated, and a missing one is built again.
-//     Only bundles are written by other members for the leader, under a guard of its fence (delegate.go).
+//   - Other members write only new chunks and bundles for the leader, under a guard of its fence (delegate.go).
 //   - A late object of the lock has a lower fence than that of the successor.
 //
 // The notice of a write that was not finished is kept for 30 days. That is the longest freeze that is provided for.

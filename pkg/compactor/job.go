@@ -59,10 +59,13 @@ func (j *tableJob) run(ctx context.Context, ms manifests) (err error) {
 	}
 	defer o.close()
 	defer func() {
-		if err != nil && len(o.written) > 0 {
+		if err != nil {
+			o.noteAbandoned(o.written...)
+		}
+		if len(o.abandoned) > 0 {
 			j.mu.Lock()
 			defer j.mu.Unlock()
-			j.c.unpublished = append(j.c.unpublished, unpublished{j.t, o.written})
+			j.c.unpublished = append(j.c.unpublished, unpublished{j.t, o.abandoned})
 		}
 	}()
 	if n.expire || n.requests {
@@ -101,14 +104,25 @@ func (j *tableJob) plan(ctx context.Context, o *openTable, n need) (map[*compact
 	// its own.
 	rules := *j.rules
 	rules.tenants = map[string]*retention{}
+	merges := j.c.newMergeQueue(ctx, o, j.c.newChunkWriter(o.name, j.c.notices, j.c.lock.checkHeld))
+	var err error
 	for _, u := range o.groups {
-		p, err := j.c.newPlan(ctx, o, u, &rules, n)
-		if err != nil {
+		if plans[u], err = newPlan(ctx, merges, u, &rules, n); err != nil {
+			break
+		}
+	}
+	if err := merges.finish(err); err != nil {
+		return nil, err
+	}
+	for _, p := range plans {
+		if err := p.complete(); err != nil {
 			return nil, err
 		}
-		plans[u] = p
 	}
-	return plans, nil
+	if len(o.written) == 0 {
+		return plans, nil
+	}
+	return plans, j.c.deps.Chunks.SyncObjects(ctx)
 }
 
 // write writes and publishes the compaction groups that change.

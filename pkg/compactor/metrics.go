@@ -22,6 +22,7 @@ type metrics struct {
 	bytesWritten                  prometheus.Counter
 	chunksWritten                 prometheus.Counter
 	chunksMerged                  prometheus.Counter
+	delegated                     prometheus.Counter
 	chunksMarked                  *prometheus.CounterVec
 	chunksDeleted                 prometheus.Counter
 	badChunks                     prometheus.Counter
@@ -107,15 +108,17 @@ func newMetrics(r prometheus.Registerer) *metrics {
 		bytesWritten:   counter("logstore_compactor_chunk_bytes_written_total", "Total number of bytes of chunks rewritten or merged."),
 		chunksWritten:  counter("logstore_compactor_chunks_written_total", "Total number of chunks written by rewriting or merging others."),
 		chunksMerged:   counter("logstore_compactor_chunks_merged_total", "Total number of small chunks merged into others."),
-		chunksMarked:   vec("logstore_compactor_chunks_marked_total", "Total number of index rows of chunks removed, by reason.", "reason"),
-		chunksDeleted:  counter("logstore_compactor_chunks_deleted_total", "Total number of chunk objects deleted."),
-		badChunks:      counter("logstore_compactor_bad_chunks_total", "Total number of indexed chunks that were missing or corrupt."),
-		linesDeleted:   vec("loki_compactor_deleted_lines", "Total number of lines removed from rewritten chunks by delete requests, by tenant.", "user"),
-		filesRemoved:   counter("logstore_compactor_index_files_removed_total", "Total number of index files removed because compacted ones replace them."),
-		expired:        days("logstore_compactor_day_chunks_marked", "Number of chunks of a day that this process removed from the index; they are deleted after retention_delete_delay."),
-		freed:          days("logstore_compactor_day_chunks_deleted", "Number of chunks of a day that this process deleted from the bucket."),
-		storeBytes:     gauge("logstore_compactor_store_bytes", "Current size of the chunks in the directory in bytes, if max_bytes or max_disk_percent is set."),
-		clockOff:       gauge("logstore_compactor_clock_skew_seconds", "Clock skew in seconds: how far the clock of this machine is ahead of the object store's."),
-		damaged:        gauge("logstore_compactor_damaged_objects", "Current number of corrupt objects of the compactor in quarantine."),
+		delegated: counter("logstore_compactor_delegated_chunk_tasks_total",
+			"Total number of tasks with chunks to merge that other members ran because the compactor was behind."),
+		chunksMarked:  vec("logstore_compactor_chunks_marked_total", "Total number of index rows of chunks removed, by reason.", "reason"),
+		chunksDeleted: counter("logstore_compactor_chunks_deleted_total", "Total number of chunk objects deleted."),
+		badChunks:     counter("logstore_compactor_bad_chunks_total", "Total number of indexed chunks that were missing or corrupt."),
+		linesDeleted:  vec("loki_compactor_deleted_lines", "Total number of lines removed from rewritten chunks by delete requests, by tenant.", "user"),
+		filesRemoved:  counter("logstore_compactor_index_files_removed_total", "Total number of index files removed because compacted ones replace them."),
+		expired:       days("logstore_compactor_day_chunks_marked", "Number of chunks of a day that this process removed from the index; they are deleted after retention_delete_delay."),
+		freed:         days("logstore_compactor_day_chunks_deleted", "Number of chunks of a day that this process deleted from the bucket."),
+		storeBytes:    gauge("logstore_compactor_store_bytes", "Current size of the chunks in the directory in bytes, if max_bytes or max_disk_percent is set."),
+		clockOff:      gauge("logstore_compactor_clock_skew_seconds", "Clock skew in seconds: how far the clock of this machine is ahead of the object store's."),
+		damaged:       gauge("logstore_compactor_damaged_objects", "Current number of corrupt objects of the compactor in quarantine."),
 	}
 }

@@ -53,7 +53,7 @@ func (j *tableJob) needs() need {
 	n.compact = n.again
 	first, now := t.day*schema.MillisPerDay, j.rules.now.UnixMilli()
 	mayExpire := j.rules.mayExpire(first)
-	old := c.cfg.MergeAfter > 0 && now >= first+schema.MillisPerDay+c.cfg.MergeAfter.Milliseconds()
+	old := c.cfg.MergesDay(t.day, j.rules.now)
 	for tenant, files := range t.byTenant() {
 		seen := c.seen[id][tenant]
 		same := seen != nil && seen.state == stateOf(files) && !n.again

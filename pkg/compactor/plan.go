@@ -62,21 +62,38 @@ func (p *plan) changes() bool { return len(p.count) > 0 || len(p.added) > 0 }
 
 const dayNanos = int64(24 * time.Hour)
 
-// newPlan returns the plan of a compaction group. It writes new chunks, but no index.
-func (c *Compactor) newPlan(ctx context.Context, o *openTable, u *compactionGroup, rules *ruleset, n need) (*plan, error) {
+// newPlan returns the plan of a compaction group. It writes new chunks, but no index. The plan is ready for complete
+// when the queue of merges has finished.
+func newPlan(ctx context.Context, merges *mergeQueue, u *compactionGroup, rules *ruleset, n need) (*plan, error) {
 	p := &plan{
-		o: o, u: u, rules: rules, retention: map[string]*retention{}, cutoffs: map[streamID]int64{}, removed: map[string]reason{},
+		o: merges.o, u: u, rules: rules, retention: map[string]*retention{}, cutoffs: map[streamID]int64{}, removed: map[string]reason{},
 		addedTo: map[streamID]int{}, dead: map[streamID]bool{}, count: map[reason]int{}, nextExpiry: maxMilli,
 	}
 	lbls, err := p.readSeries(rules, n.again)
 	if err != nil {
 		return nil, err
 	}
-	if err := c.planChunks(ctx, p, rules, lbls, n); err != nil {
-		return nil, err
-	}
+	return p, p.planChunks(ctx, merges, lbls, n)
+}
+
+// complete prepares a plan that has all its new chunks for writing.
+func (p *plan) complete() error {
 	slices.SortFunc(p.added, func(a, b schema.Row) int { return bytes.Compare(a.Key, b.Key) })
-	return p, p.countChunks()
+	return p.countChunks()
+}
+
+// addChunk adds the row of a new chunk of a stream.
+func (p *plan) addChunk(id streamID, name schema.ChunkName) {
+	for _, span := range p.rules.c.periods.DayRanges(name.From, name.Through) {
+		// The rows of another day are added when that day's table has its turn: its chunk is rewritten to the same
+		// bytes.
+		if span.Period == p.o.period && span.Day == p.o.day {
+			var rows schema.RowBuffer
+			p.o.p.AppendChunk(&rows, span, id.series, name)
+			p.added = append(p.added, rows.Rows...)
+			p.addedTo[id]++
+		}
+	}
 }
 
 const maxMilli = int64(1) << 62
@@ -167,18 +184,26 @@ func (p *plan) goes(id streamID, key []byte, name schema.ChunkName) (reason, boo
 	return why, ok
 }
 
-// planChunks rewrites chunks for delete requests, and merges small ones.
-func (c *Compactor) planChunks(ctx context.Context, p *plan, rules *ruleset, lbls map[streamID]labels.Labels, n need) error {
+// planChunks rewrites chunks for delete requests, and queues the others for merging.
+func (p *plan) planChunks(ctx context.Context, merges *mergeQueue, lbls map[streamID]labels.Labels, n need) error {
 	filters := map[string][]*deletes.Filter{}
 	deleting := false
 	for _, tenant := range p.tenants {
-		filters[tenant] = rules.filtersOn(tenant, p.o.day)
+		filters[tenant] = p.rules.filtersOn(tenant, p.o.day)
 		deleting = deleting || len(filters[tenant]) > 0
 	}
 	if !deleting && !n.merge && !n.again {
 		return nil
 	}
-	r := &rewriter{c: c, p: p, filters: filters, labels: lbls, merge: n.merge, again: n.again && c.deps.Deletes != nil}
+	r := &rewriter{
+		chunkWriter: merges.writer,
+		merges:      merges,
+		p:           p,
+		filters:     filters,
+		labels:      lbls,
+		merge:       n.merge,
+		again:       n.again && p.rules.c.deps.Deletes != nil,
+	}
 	err := p.eachChunk(func(id streamID, key []byte, name schema.ChunkName) error {
 		if name.Through < p.cutoff(id) {
 			return nil

@@ -2,10 +2,7 @@ package compactor
 
 import (
 	"context"
-	"fmt"
 	"slices"
-	"sync"
-	"sync/atomic"
 
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/compress"
@@ -16,7 +13,8 @@ import (
 // request concerns are left to that request.
 //
 // The work of a pass is bounded by Config.RecompressBytes. A table that has work left is not marked as merged, so the
-// next pass goes on with it. That pass finds what is left from the chunks themselves.
+// next pass goes on with it. That pass finds what is left from the chunks themselves. Helpers report what they have
+// spent when their tasks end, so a pass may exceed its budget by one task for each helper.
 const (
 	// minRecompressed is the size below which the saved bytes are not worth the requests.
 	minRecompressed = 64 << 10
@@ -34,36 +32,36 @@ func (c *Config) recompresses() bool {
 }
 
 // due reports whether chunks may be replaced by a dense one in this pass, as far as their sizes and times tell.
-func (r *rewriter) due(chunks ...sizedChunk) bool {
-	if !r.c.cfg.recompresses() || sizeOf(chunks) < minRecompressed {
+func (m *merger) due(chunks ...sizedChunk) bool {
+	if !m.c.cfg.recompresses() || sizeOf(chunks) < minRecompressed {
 		return false
 	}
 	// Chunks of an old day are young during a backfill, whose pushes need the CPU more.
-	young := func(c sizedChunk) bool { return r.c.now().Sub(c.written).Abs() < r.c.cfg.Interval }
+	young := func(c sizedChunk) bool { return m.c.now().Sub(c.written).Abs() < m.c.cfg.Interval }
 	if slices.ContainsFunc(chunks, young) {
-		r.p.o.recompression.young.Store(true)
+		m.note(func(r *MergeResult) { r.Young = true })
 		return false
 	}
-	return r.hasBudget(r.c.recompressed.Load())
+	return m.hasBudget(m.spent.Load())
 }
 
 // spend takes the size of chunks from the budget of the pass, and reports whether there was any left. Nothing is ever
 // given back, so a worker that finds the budget spent knows that others have made progress.
-func (r *rewriter) spend(chunks ...sizedChunk) bool {
+func (m *merger) spend(chunks ...sizedChunk) bool {
 	size := sizeOf(chunks)
-	if !r.hasBudget(r.c.recompressed.Add(size) - size) {
+	if !m.hasBudget(m.spent.Add(size) - size) {
 		return false
 	}
-	r.p.o.recompression.progress.Store(true)
+	m.note(func(r *MergeResult) { r.Spent += size })
 	return true
 }
 
 // hasBudget reports whether a pass that has spent so many bytes may go on, and notes it if not.
-func (r *rewriter) hasBudget(spent int64) bool {
-	if spent >= r.c.cfg.RecompressBytes {
-		r.p.o.recompression.postponed.Store(true)
+func (m *merger) hasBudget(spent int64) bool {
+	if spent >= m.budget {
+		m.note(func(r *MergeResult) { r.Postponed = true })
 	}
-	return spent < r.c.cfg.RecompressBytes
+	return spent < m.budget
 }
 
 func sizeOf(chunks []sizedChunk) (size int64) {
@@ -73,31 +71,36 @@ func sizeOf(chunks []sizedChunk) (size int64) {
 	return size
 }
 
-// recompression is what the workers of a job have found: chunks that are too young, chunks for which the budget was
+// recompression is what the tasks of a table have found: chunks that are too young, chunks for which the budget was
 // spent, and chunks that they have made dense.
 type recompression struct {
-	young, postponed, progress atomic.Bool
+	young, postponed, progress bool
+}
+
+func (r *recompression) add(result *MergeResult) {
+	r.young, r.postponed = r.young || result.Young, r.postponed || result.Postponed
+	r.progress = r.progress || result.Spent > 0
 }
 
 // unfinished reports whether the next pass must go on with the table. It is valid when the workers have ended. Without
 // budget, only a table that makes progress waits. Otherwise each pass would rewrite the index files of all old tables
 // of a bucket.
 func (r *recompression) unfinished() bool {
-	return r.young.Load() || r.postponed.Load() && r.progress.Load()
+	return r.young || r.postponed && r.progress
 }
 
 // recompressAll makes chunks of a stream dense. Those that are dense already were written after the chunks that an
 // earlier pass has left, and before those that arrived late. So it works from both ends until it meets one.
-func (r *rewriter) recompressAll(ctx context.Context, id streamID, chunks []sizedChunk) error {
+func (m *merger) recompressAll(ctx context.Context, stream int, chunks []sizedChunk) error {
 	chunks = slices.DeleteFunc(chunks, func(c sizedChunk) bool { return c.size < minRecompressed })
 	slices.SortStableFunc(chunks, func(a, b sizedChunk) int { return a.written.Compare(b.written) })
 	for range 2 {
 		for done := false; !done && len(chunks) > 0; chunks = chunks[1:] {
-			if !r.due(chunks[0]) {
+			if !m.due(chunks[0]) {
 				continue
 			}
 			var err error
-			if done, err = r.recompress(ctx, id, chunks[0]); err != nil {
+			if done, err = m.recompress(ctx, stream, chunks[0]); err != nil {
 				return err
 			}
 		}
@@ -108,29 +111,15 @@ func (r *rewriter) recompressAll(ctx context.Context, id streamID, chunks []size
 
 // recompress replaces a due chunk by a dense one. done is set if it is dense already, has another encoding, or
 // is not worth it: then the same is likely of its neighbours.
-func (r *rewriter) recompress(ctx context.Context, id streamID, old sizedChunk) (done bool, err error) {
-	c, err := r.open(ctx, old.name)
+func (m *merger) recompress(ctx context.Context, stream int, old sizedChunk) (done bool, err error) {
+	c, err := m.open(ctx, old.name)
 	if c == nil || !c.CanBeDenser() || !worthDense(c) {
 		return c != nil, err
 	}
-	if !r.spend(old) {
+	if !m.spend(old) {
 		return false, nil
 	}
-	release, err := r.encoder(ctx, true)
-	if err != nil {
-		return false, err
-	}
-	defer release()
-	b, err := chunk.Merge(chunk.MergeOptions{BlockSize: r.c.cfg.BlockSize}, c)
-	if err != nil {
-		return false, fmt.Errorf("cannot compress chunk %s again: %w", old.name.Key(), err)
-	}
-	opts := chunk.Options{Encoding: compress.Zstd, Dense: true, Version4: c.Version >= chunk.Version4}
-	if err := r.put(ctx, id, c, b, opts, release); err != nil {
-		return false, err
-	}
-	r.remove(old.name, reasonMerge)
-	return false, nil
+	return false, m.replace(ctx, stream, []string{old.name.Key()}, []*chunk.Chunk{c}, true)
 }
 
 // worthDense reports whether the best level pays for chunks.
@@ -142,18 +131,4 @@ func worthDense(chunks ...*chunk.Chunk) bool {
 		}
 	}
 	return plain <= maxRecompressed && float64(plain) >= minRecompressedRatio*float64(stored)
-}
-
-// encoder waits until a worker may decompress and encode chunks. release may be called more than once.
-func (r *rewriter) encoder(ctx context.Context, dense bool) (release func(), err error) {
-	slots := r.encoders
-	if dense {
-		slots = r.denseEncoders
-	}
-	select {
-	case slots <- struct{}{}:
-		return sync.OnceFunc(func() { <-slots }), nil
-	case <-ctx.Done():
-		return nil, ctx.Err()
-	}
 }

@@ -160,8 +160,8 @@ type openTable struct {
 	mu sync.Mutex
 	// moved are chunks under old keys, from which they were copied to the keys that the new files reference.
 	moved []mark
-	// written are the new chunks.
-	written []mark
+	// written are the new chunks, and abandoned those that will not be published.
+	written, abandoned []mark
 }
 
 // fileCopy is a file on the local disk: the copy of an object, or what several were merged into.

@@ -2,11 +2,25 @@ package compactor
 
 import "context"
 
-// unpublished are the new chunks of a table whose job has failed. No index file may ever reference them, so delete
+// unpublished are the new chunks of a job or a helper that has failed. No index file may ever reference them, so delete
 // requests and retention would not find their lines.
 type unpublished struct {
 	table  *table
 	chunks []mark
+}
+
+// noteWritten records new chunks of the table before their upload.
+func (o *openTable) noteWritten(chunks ...mark) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.written = append(o.written, chunks...)
+}
+
+// noteAbandoned records new chunks of the table that this job does not publish.
+func (o *openTable) noteAbandoned(chunks ...mark) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.abandoned = append(o.abandoned, chunks...)
 }
 
 // markUnpublished writes deletion marks for the chunks that earlier passes of this process did not publish. A chunk

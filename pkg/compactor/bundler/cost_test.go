@@ -270,10 +270,11 @@ func TestFallingBehind(t *testing.T) {
 		helper.Memory, d.bundler.Memory = budget, budget
 		d.bundler.PassTime, d.bundler.SpreadAfter = 8*time.Second, time.Minute
 		d.bundler.Helpers = func() []Helper {
-			return []Helper{{"new", helper.Merge}, {"old", func(context.Context, *Task) (Result, error) {
+			old := func(context.Context, *Task) (Result, error) {
 				oldCalls++
 				return Result{}, errors.New("unknown call")
-			}}}
+			}
+			return []Helper{{Name: "new", Merge: helper.Merge}, {Name: "old", Merge: old}}
 		}
 		d.passes(1)
 		require.Positive(t, d.count(putBundle))

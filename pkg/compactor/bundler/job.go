@@ -151,13 +151,13 @@ func (j *job) merge(ctx context.Context, tasks []Task) (written []skipstore.List
 	results := make([]Result, len(tasks))
 	var group errgroup.Group
 	for i := range tasks {
-		helper := j.workers.acquire()
+		helper := j.workers.Acquire()
 		if j.outOfTime() || ctx.Err() != nil {
-			j.workers.release(helper)
+			j.workers.Release(helper)
 			break
 		}
 		group.Go(func() (err error) {
-			results[i], err = j.workers.run(ctx, helper, &tasks[i])
+			results[i], err = j.workers.Run(ctx, helper, &tasks[i])
 			if at := results[i].Damaged; err == nil && at != nil && *at >= 0 && *at < len(tasks[i].Sources) {
 				key := tasks[i].Sources[*at].ObjectKey()
 				j.Logger.Warn("bundle of skip indexes damaged, building it again", "key", key)

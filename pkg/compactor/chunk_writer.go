@@ -1,0 +1,141 @@
+package compactor
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/compress"
+	"logstore/pkg/format/schema"
+	"logstore/pkg/model"
+	"logstore/pkg/objstore"
+)
+
+// rewriteWorkers bounds the chunks, or groups of small chunks, that are fetched and in memory at a time. Of those,
+// maxEncoders are uncompressed at a time, and maxDenseEncoders more for the best level, which takes much CPU time.
+const rewriteWorkers, maxEncoders, maxDenseEncoders = 32, 4, 1
+
+// chunkWriter reads the chunks of a table, and writes the chunks that replace them. It is safe for concurrent use.
+type chunkWriter struct {
+	c     *Compactor
+	table string
+	// notices are those of the pass. A helper has none.
+	notices notices
+	// checkHeld fails when the lease of the pass has ended.
+	checkHeld func() error
+	// workers holds a value for each running worker, encoders and denseEncoders for each one that encodes.
+	workers       chan struct{}
+	encoders      chan struct{}
+	denseEncoders chan struct{}
+}
+
+func (c *Compactor) newChunkWriter(table string, ns notices, checkHeld func() error) *chunkWriter {
+	return &chunkWriter{
+		c:             c,
+		table:         table,
+		notices:       ns,
+		checkHeld:     checkHeld,
+		workers:       make(chan struct{}, rewriteWorkers),
+		encoders:      make(chan struct{}, maxEncoders),
+		denseEncoders: make(chan struct{}, maxDenseEncoders),
+	}
+}
+
+// occupy waits for a free slot. release may be called more than once.
+func occupy(ctx context.Context, slots chan struct{}) (release func(), err error) {
+	select {
+	case slots <- struct{}{}:
+		return sync.OnceFunc(func() { <-slots }), nil
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+}
+
+// each calls fn with the indexes below n, each on a worker. It returns the first error, which cancels the other calls.
+func (w *chunkWriter) each(ctx context.Context, n int, fn func(ctx context.Context, i int) error) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	var running sync.WaitGroup
+	for i := 0; i < n && ctx.Err() == nil; i++ {
+		release, err := occupy(ctx, w.workers)
+		if err != nil {
+			break
+		}
+		running.Go(func() {
+			defer release()
+			if err := fn(ctx, i); err != nil {
+				cancel(err)
+			}
+		})
+	}
+	running.Wait()
+	return context.Cause(ctx)
+}
+
+// encoder waits until a worker may decompress and encode chunks.
+func (w *chunkWriter) encoder(ctx context.Context, dense bool) (release func(), err error) {
+	if dense {
+		return occupy(ctx, w.denseEncoders)
+	}
+	return occupy(ctx, w.encoders)
+}
+
+// open fetches a chunk. It returns nil without an error if the chunk is missing or damaged: this is logged, and stops
+// neither the table nor the request, because no reader could use the chunk.
+func (w *chunkWriter) open(ctx context.Context, name schema.ChunkName) (*chunk.Chunk, error) {
+	c, err := w.c.deps.Chunks.OpenChunk(ctx, name)
+	if errors.Is(err, objstore.ErrNotFound) || errors.Is(err, chunk.ErrCorrupt) || errors.Is(err, chunk.ErrForeign) {
+		w.c.metrics.badChunks.Inc()
+		w.c.logger.Error("cannot read chunk, keeping it", "table", w.table, "chunk", name.Key(), "err", err)
+		return nil, nil
+	}
+	return c, err
+}
+
+// encode returns the object and the name of a new chunk. like is a chunk of the stream that it replaces.
+func (w *chunkWriter) encode(
+	like *chunk.Chunk, b *chunk.Builder, opts chunk.Options,
+) ([]byte, schema.ChunkName, error) {
+	n := b.Chunk()
+	n.Tenant, n.Fingerprint, n.Labels = like.Tenant, like.Fingerprint, like.Labels
+	opts.BlockSize = w.c.cfg.BlockSize
+	object, ref, err := chunk.Marshal(n, opts)
+	// Another codec gives the chunk another key.
+	for _, other := range []compress.Encoding{compress.Gzip, compress.Snappy, compress.Flate, compress.None} {
+		if err != nil || !w.isKeyTaken(ref) {
+			break
+		}
+		opts.Encoding = other
+		object, ref, err = chunk.Marshal(n, opts)
+	}
+	if err != nil {
+		return nil, schema.ChunkName{}, fmt.Errorf("cannot write a new chunk for %s: %w", like.Tenant, err)
+	}
+	name := schema.ChunkName{ChunkRef: ref, Layout: w.c.periods.LayoutOf(ref.From)}
+	if written, err := chunk.OpenRef(object, ref); err == nil {
+		name.KB, name.Entries = written.IndexSize()
+		name.Sized = true
+	}
+	return object, name, nil
+}
+
+// isKeyTaken reports whether a key is that of a condemned chunk, or of one in which a delete request hides lines.
+func (w *chunkWriter) isKeyTaken(ref model.ChunkRef) bool {
+	key := schema.ContentKey(ref)
+	return w.notices.condemned(key) || w.c.deps.Deletes != nil && w.c.deps.Deletes.WasRewritten(ref.Tenant, key)
+}
+
+// put stores a new chunk.
+func (w *chunkWriter) put(ctx context.Context, name schema.ChunkName, object []byte) error {
+	if err := w.checkHeld(); err != nil {
+		return err
+	}
+	if _, err := w.c.deps.Chunks.PutObject(ctx, name.ChunkRef, object); err != nil {
+		return err
+	}
+	w.c.metrics.chunksWritten.Inc()
+	w.c.metrics.bytesWritten.Add(float64(len(object)))
+	return pointChunkWritten.Hit()
+}

@@ -1,0 +1,200 @@
+package compactor
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/prometheus/prometheus/model/labels"
+
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/schema"
+	"logstore/pkg/objstore"
+)
+
+// MergeTask names streams of a table whose small chunks are to be merged, and whose other chunks are to be compressed
+// again. A task only writes new chunks, so any member may run it, also twice or late.
+type MergeTask struct {
+	Table string `json:"table"`
+	// Streams has the keys of the chunks of each stream.
+	Streams [][]string `json:"streams"`
+	// Budget is the part of Config.RecompressBytes that a helper may spend.
+	Budget int64 `json:"budget"`
+}
+
+// MergeResult is what a MergeTask has done.
+type MergeResult struct {
+	Chunks []MergedChunk `json:"chunks"`
+	// Spent is the size of the chunks that were compressed again. Young is set if some were too young for that, and
+	// Postponed if the budget did not suffice.
+	Spent     int64 `json:"spent"`
+	Young     bool  `json:"young"`
+	Postponed bool  `json:"postponed"`
+	// Failure is the error of a helper. The chunks may then exist or not.
+	Failure string `json:"failure,omitempty"`
+}
+
+// MergedChunk is a new chunk, with its size as in the index.
+type MergedChunk struct {
+	// Stream is an index into MergeTask.Streams. Sources are the keys of the chunks that the new one replaces.
+	Stream  int      `json:"stream"`
+	Sources []string `json:"sources"`
+	Key     string   `json:"key"`
+	KB      uint32   `json:"kb"`
+	Entries uint32   `json:"entries"`
+}
+
+// merger runs one MergeTask.
+type merger struct {
+	*chunkWriter
+	// spent counts against budget. The tasks of the leader share it.
+	spent  *atomic.Int64
+	budget int64
+
+	mu     sync.Mutex
+	result MergeResult
+}
+
+// run runs the task. With an error the result has the chunks that may have been written.
+func (m *merger) run(ctx context.Context, task *MergeTask) (MergeResult, error) {
+	err := m.each(ctx, len(task.Streams), func(ctx context.Context, i int) error {
+		return m.mergeStream(ctx, i, task.Streams[i])
+	})
+	return m.result, err
+}
+
+func (m *merger) note(change func(r *MergeResult)) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	change(&m.result)
+}
+
+// mergeStream merges the small chunks of a stream, those of one fingerprint with each other. It compresses the
+// others again.
+func (m *merger) mergeStream(ctx context.Context, stream int, keys []string) error {
+	byFingerprint := map[uint64][]sizedChunk{}
+	for _, key := range keys {
+		name, err := schema.ParseChunkKey(key)
+		if err != nil {
+			return err
+		}
+		object, err := m.c.deps.Chunks.StatChunk(ctx, name)
+		if errors.Is(err, objstore.ErrNotFound) {
+			m.c.metrics.badChunks.Inc()
+			m.c.logger.Error("indexed chunk missing in the bucket", "table", m.table, "chunk", key)
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		sized := sizedChunk{name: name, size: object.Size, written: object.ModTime}
+		byFingerprint[name.Fingerprint] = append(byFingerprint[name.Fingerprint], sized)
+	}
+	for _, all := range byFingerprint {
+		merged := map[schema.ChunkName]bool{}
+		for _, group := range groupSmall(all, int64(m.c.cfg.ChunkTarget)) {
+			for _, c := range group {
+				merged[c.name] = true
+			}
+			if err := m.mergeGroup(ctx, stream, group); err != nil {
+				return err
+			}
+		}
+		all = slices.DeleteFunc(all, func(c sizedChunk) bool { return merged[c.name] })
+		if err := m.recompressAll(ctx, stream, all); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+type sizedChunk struct {
+	name    schema.ChunkName
+	size    int64
+	written time.Time
+}
+
+// groupSmall returns the small ones of some chunks, by time, in groups of at least two that are about full together. No
+// other chunk begins between those of a group: the new one would overlap it, and then counts must read the lines of
+// both.
+func groupSmall(all []sizedChunk, target int64) [][]sizedChunk {
+	slices.SortFunc(all, func(a, b sizedChunk) int {
+		return cmp.Or(cmp.Compare(a.name.From, b.name.From), cmp.Compare(a.name.Through, b.name.Through))
+	})
+	var out [][]sizedChunk
+	var group []sizedChunk
+	size := int64(0)
+	flush := func() {
+		if len(group) > 1 {
+			out = append(out, group)
+		}
+		group, size = nil, 0
+	}
+	for _, s := range all {
+		small := s.size < target/2
+		if !small || size+s.size > target {
+			flush()
+		}
+		if !small {
+			continue
+		}
+		group = append(group, s)
+		size += s.size
+	}
+	flush()
+	return out
+}
+
+// mergeGroup merges several chunks into one.
+func (m *merger) mergeGroup(ctx context.Context, stream int, group []sizedChunk) error {
+	var chunks []*chunk.Chunk
+	var keys []string
+	for _, small := range group {
+		c, err := m.open(ctx, small.name)
+		if err != nil {
+			return err
+		}
+		// A chunk without blocks has lost its lines. Its row and object are useless, but harmless.
+		if c != nil && len(c.Blocks) > 0 && (len(chunks) == 0 || labels.Equal(c.Labels, chunks[0].Labels)) {
+			chunks, keys = append(chunks, c), append(keys, small.name.Key())
+		}
+	}
+	if len(chunks) < 2 {
+		return nil
+	}
+	dense := worthDense(chunks...) && m.due(group...) && m.spend(group...)
+	if err := m.replace(ctx, stream, keys, chunks, dense); err != nil {
+		return err
+	}
+	m.c.metrics.chunksMerged.Add(float64(len(keys)))
+	return nil
+}
+
+// replace writes one chunk with the entries of the chunks that have these keys.
+func (m *merger) replace(ctx context.Context, stream int, keys []string, chunks []*chunk.Chunk, dense bool) error {
+	release, err := m.encoder(ctx, dense)
+	if err != nil {
+		return err
+	}
+	defer release()
+	b, err := chunk.Merge(chunk.MergeOptions{BlockSize: m.c.cfg.BlockSize}, chunks...)
+	if err != nil {
+		return fmt.Errorf("cannot merge chunks of %s: %w", keys[0], err)
+	}
+	object, name, err := m.encode(chunks[0], b, chunk.Options{
+		Encoding: m.c.cfg.ChunkEncoding,
+		Dense:    dense,
+		Version4: slices.ContainsFunc(chunks, func(c *chunk.Chunk) bool { return c.Version >= chunk.Version4 }),
+	})
+	if release(); err != nil {
+		return err
+	}
+	merged := MergedChunk{Stream: stream, Sources: keys, Key: name.Key(), KB: name.KB, Entries: name.Entries}
+	m.note(func(r *MergeResult) { r.Chunks = append(r.Chunks, merged) })
+	return m.put(ctx, name, object)
+}
