@@ -179,7 +179,9 @@ func (a *App) newIngester() error {
 	deps.Replaced = a.isChunkKeyTaken
 	if a.set.Clustered {
 		deps.IsSecondary = a.isSecondaryReplica
-		deps.Leaving = a.announceFlush
+	}
+	if a.set.Clustered && a.set.Copies > 1 {
+		deps.Replicas = replicas{a}
 	}
 	var err error
 	a.ingester, err = ingester.New(a.set.Ingester, deps)

@@ -7,6 +7,7 @@ import (
 
 	"logstore/pkg/cluster"
 	"logstore/pkg/compactor"
+	"logstore/pkg/push/writeapi"
 )
 
 var (
@@ -36,6 +37,18 @@ func (a *App) onDeleteBroadcast(ctx context.Context, message []byte) (cluster.No
 		return cluster.None{}, nil
 	}
 	return cluster.None{}, a.deletes.OnBroadcast(ctx, message)
+}
+
+// flushForDeletes serves callFlush, with which the compactor begins to process delete requests.
+func (a *App) flushForDeletes(ctx context.Context, _ cluster.None) (cluster.None, error) {
+	if a.deletes != nil {
+		a.deletes.Doubt() // Later flushes must know these requests: see replicas.OpenCover.
+	}
+	err := a.flushNow(ctx)
+	if err == nil && a.ingester.HasTransferred() {
+		err = fmt.Errorf("%w: it has given lines to peers, which must flush again", writeapi.ErrUnavailable)
+	}
+	return cluster.None{}, err
 }
 
 // flushMembers flushes the memory of all members to the bucket. An unavailable member may have lines that a delete request

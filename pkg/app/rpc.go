@@ -91,7 +91,7 @@ func (a *App) recentLogs() logql.Queryable {
 func (a *App) serveMembers() {
 	a.rpcServer.HandlePush(a.ingester.Push)
 	a.rpcServer.HandleTransfer(a.ingester.TransferIn)
-	callCloseChunks.Serve(a.rpcServer, a.closeChunks)
+	replicas{a}.serve()
 	// Memory is read first: chunks that are flushed meanwhile are then in the local index.
 	a.rpcServer.HandleSource(rpc.UploadingSource{
 		Queryable: fanout.Union(a.ingester, a.store.Over(a.shipper.Own())),
@@ -103,9 +103,7 @@ func (a *App) serveMembers() {
 		return cluster.None{}, a.shipper.TransferIn(file)
 	})
 	callUploadIndex.Serve(a.rpcServer, a.uploadIndex)
-	callFlush.Serve(a.rpcServer, func(ctx context.Context, _ cluster.None) (cluster.None, error) {
-		return cluster.None{}, a.flushNow(ctx)
-	})
+	callFlush.Serve(a.rpcServer, a.flushForDeletes)
 }
 
 // serveNotifications registers the handlers for the notifications that all members get.

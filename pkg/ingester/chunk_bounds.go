@@ -15,7 +15,8 @@ import (
 // Replicas may diverge: one was down, or received pushes in another order. If blocks were cut by size only, all blocks
 // from there on would differ. So a block that is three quarters full ends where the timestamps pass a multiple of a
 // power of two, and so does a chunk: replicas whose blocks began at different entries soon end them at the same one (as
-// in content-defined chunking). At the latest they converge at the next multiple of sync_period.
+// in content-defined chunking). At the latest they converge at the next multiple of sync_period. Until then each
+// stores only what the others have not stored (covers.go).
 
 // shouldCloseChunk reports whether an open chunk must be closed before a batch with these timestamps, and why. A chunk
 // for late entries may cover its whole day (late.go).
@@ -111,9 +112,7 @@ const secondaryDelay = 5 * time.Second
 func (i *Ingester) delaysFlush(p *memChunk) bool {
 	switch p.reason {
 	case reasonFull, reasonIdle, reasonAge, reasonSynced, reasonLate:
-		return i.isSecondaryReplica(p.stream)
-	case reasonPeer:
-		return i.State() == Running
+		return i.isSecondaryReplica(p.stream) && !p.promised && !p.isCoveredLocked()
 	}
 	return false
 }

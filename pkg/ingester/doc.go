@@ -11,6 +11,7 @@
 //     entries, and one for each day of late entries (late.go).
 //   - page: the batches of many small chunks, compressed together, on disk. If there is not enough memory for all
 //     streams, the largest of the small chunks are spilled into pages. Queries and flushes read them back.
+//   - cover: a chunk that a peer has stored, and whose time range overlaps a chunk in memory.
 //   - checkpoint: the entries of a larger chunk, written again because only old segments have them.
 //
 // # Logs
@@ -51,8 +52,11 @@
 // # Several members
 //
 // The bounds of blocks and chunks depend only on the entries (chunk_bounds.go). So the replicas of a stream write
-// identical objects. The first replica stores a chunk; the others delay their flush, and then find it stored. When a member
-// shuts down, its peers close their chunks where it closes its own (leave.go).
+// identical objects. The first replica stores a chunk; the others delay their flush, and then find it stored.
+//
+// Replicas diverge when a member restarts, and others stand in for it. Then a flush leaves out the entries that a peer
+// has stored (covers.go), and the member with most of a chunk stores it first (offer.go). A stand-in that shuts down
+// hands its small chunks back to the replicas (transfer.go).
 //
 // The first replica also builds the skip index of each block when it is sealed (skipindex_build.go). The others do that
 // only if they have to store the chunk themselves.

@@ -4,16 +4,12 @@ import (
 	"context"
 	"encoding/binary"
 	"slices"
-	"sync"
 	"time"
 
 	"logstore/internal/backoff"
 	"logstore/internal/diskbudget"
 	"logstore/internal/failpoint"
-	"logstore/pkg/format/chunk"
-	"logstore/pkg/format/compress"
 	"logstore/pkg/format/schema"
-	"logstore/pkg/model"
 	"logstore/pkg/wal"
 )
 
@@ -27,12 +23,13 @@ import (
 //	   |
 //	   | flushQueue.ready <-- timers <-------- flushQueue.waiting <-- failed chunks (retry), secondary replicas (delaysFlush)
 //	   |                  <-- runUnspiller <-- flushQueue.paged <---- runFlusher, if entries were spilled
+//	   |                  <-- runOfferer <---- flushQueue.offers <--- runFlusher, if a peer may have more (offer.go)
 //	   v
 //	runFlusher            several; stores the chunk object and its skip index in the bucket
 //	   |
 //	   | Ingester.rows
 //	   v
-//	runIndexer            writes the index entries of many chunks at once
+//	runIndexer            writes the index entries of many chunks at once, and announces them (covers.go)
 //	   |
 //	   v
 //	indexed               logs the sequence numbers as flushed; the stream drops the chunk after chunk_retain_period
@@ -57,7 +54,7 @@ const (
 	reasonMemory flushReason = "memory"
 	reasonWAL    flushReason = "wal"
 	reasonLate   flushReason = "late"
-	reasonPeer   flushReason = "peer_shutdown"
+	reasonPeer   flushReason = "peer"
 )
 
 // The index rows of chunks are written in batches: each call waits for the disk, and a row among thousands costs a
@@ -82,14 +79,17 @@ func (i *Ingester) enqueueLocked(p *memChunk) {
 	i.flushes.ready.put(p)
 }
 
-// Flush closes all chunks and returns; they are stored asynchronously. Failed chunks are retried at once.
+// Flush closes all chunks and returns; they are stored asynchronously. Failed chunks are retried at once. Chunks that
+// wait for a promised cover go on waiting, unless the ingester is stopping.
 func (i *Ingester) Flush() {
 	i.eachChunk(func(p *memChunk) {
 		if p.state == chunkOpen {
 			i.closeChunkLocked(p, reasonForced)
 		}
+		if !p.awaitsCover || i.State() != Running {
+			i.flushes.hurry(p)
+		}
 	})
-	i.flushes.now()
 }
 
 // FlushWait closes all chunks and waits until every closed chunk is stored and indexed.
@@ -108,6 +108,10 @@ func (i *Ingester) runFlusher(ctx context.Context) {
 		p, ok := i.flushes.ready.get()
 		if !ok {
 			return
+		}
+		if i.shouldOffer(p) {
+			i.flushes.offers.put(p)
+			continue
 		}
 		if !p.stored && p.unspilled == nil {
 			if p.paged = p.pagedBytes(); p.paged > 0 {
@@ -132,74 +136,6 @@ func (i *Ingester) runFlusher(ctx context.Context) {
 	}
 }
 
-// objects is a pool of buffers for chunk objects.
-var objects = sync.Pool{New: func() any { return new([]byte) }}
-
-// storeObject stores the chunk as an object in the bucket.
-func (i *Ingester) storeObject(ctx context.Context, p *memChunk) error {
-	s := p.stream
-	c, err := i.assemble(p, p.unspilled)
-	if isDamage(err) && p.attempts+1 >= damagedAttempts {
-		if err = i.dropDamaged(p); err == nil {
-			c, err = i.assemble(p, nil)
-		}
-	}
-	if err != nil {
-		return err
-	}
-	if p.empty = len(c.Blocks) == 0; p.empty {
-		return nil // all of it was damaged
-	}
-	buffer := objects.Get().(*[]byte)
-	c.Fingerprint = schema.Fingerprint(s.whole())
-	data, ref, err := i.marshal(c.Chunk, chunk.Options{Encoding: i.cfg.Encoding, Version4: i.metadataAt(p.first), BlockSize: i.cfg.BlockSize, Buffer: *buffer})
-	if err != nil {
-		return err
-	}
-	entry := schema.IndexEntry{Ref: ref, Labels: s.whole()}
-	if opened, err := chunk.OpenRef(data, ref); err == nil { // Marshal may have dropped duplicates
-		entry.KB, entry.Entries = opened.IndexSize()
-	}
-	s.mu.Lock()
-	p.entry, p.key = entry, schema.ContentKey(ref)
-	s.mu.Unlock()
-	if err := pointSealed.Hit(); err != nil {
-		return err
-	}
-	ctx, cancel := context.WithTimeout(ctx, i.cfg.FlushTimeout)
-	defer cancel()
-	begin := time.Now()
-	written, err := i.store.PutObject(ctx, ref, data)
-	if err != nil {
-		return err
-	}
-	if err := pointStored.Hit(); err != nil {
-		return err
-	}
-	i.metrics.stored(c.Chunk, len(data), time.Since(begin))
-	if written { // else another replica did, and stores the skip index
-		i.storeSkipIndex(ctx, p, ref, data)
-	}
-	// After an error the buffer is not reused, since the client may still be sending it.
-	*buffer = data
-	objects.Put(buffer)
-	return nil
-}
-
-// marshal encodes a chunk. If deleted lines are pushed again, the chunk could get the same key as the one that they
-// were deleted from. Then it is encoded with another codec, and so gets another key.
-func (i *Ingester) marshal(c *chunk.Chunk, opts chunk.Options) ([]byte, model.ChunkRef, error) {
-	data, ref, err := chunk.Marshal(c, opts)
-	for _, other := range []compress.Encoding{compress.Gzip, compress.Snappy, compress.Flate, compress.None, compress.Zstd} {
-		if err != nil || i.replaced == nil || !i.replaced(c.Tenant, schema.ContentKey(ref)) {
-			break
-		}
-		opts.Encoding = other
-		data, ref, err = chunk.Marshal(c, opts)
-	}
-	return data, ref, err
-}
-
 // retry schedules the next attempt after a backoff.
 func (i *Ingester) retry(ctx context.Context, p *memChunk, what string, err error) {
 	if ctx.Err() != nil {
@@ -209,6 +145,9 @@ func (i *Ingester) retry(ctx context.Context, p *memChunk, what string, err erro
 		i.budget.Evacuate(i.cfg.WALDir) // The bucket may be a directory that shares a quota with the caches.
 	}
 	p.attempts++
+	p.stream.mu.Lock()
+	p.awaitsCover = false
+	p.stream.mu.Unlock()
 	i.metrics.flushFailures.Inc()
 	pause := backoff.Delay(i.cfg.MinBackoff, i.cfg.MaxBackoff, p.attempts-1)
 	i.log.Warn(what, "stream", p.stream.labels.String(), "tenant", p.stream.tenant.name, "attempt", p.attempts, "next", pause, "err", err)
@@ -230,8 +169,8 @@ func (i *Ingester) runIndexer(ctx context.Context) {
 		batch = i.collect(ctx, batch)
 		entries := make([]schema.IndexEntry, 0, len(batch))
 		for _, p := range batch {
-			if !p.empty {
-				entries = append(entries, p.entry)
+			for k := range p.rows {
+				entries = append(entries, p.rows[k].entry)
 			}
 		}
 		attempt, cancel := context.WithTimeout(ctx, i.cfg.FlushTimeout)
@@ -246,6 +185,7 @@ func (i *Ingester) runIndexer(ctx context.Context) {
 			}
 			continue
 		}
+		i.announce(ctx, batch)
 		i.indexed(batch)
 	}
 }
@@ -282,7 +222,8 @@ func (i *Ingester) indexed(batch []*memChunk) {
 		p.state, p.indexed = chunkIndexed, now
 		// Its entries are in the bucket, so it needs no segments of the logs any more.
 		p.segment, p.unlogged, p.checkpoint, p.fresh = 0, 0, 0, nil
-		if i.cfg.ChunkRetain == 0 || i.State() == Starting { // a replay waits for the memory, and there are no queries yet
+		// A replay waits for the memory, and there are no queries yet.
+		if i.cfg.ChunkRetain == 0 && !p.handedBack || i.State() == Starting {
 			i.unlinkLocked(s, p)
 		}
 		s.mu.Unlock()

@@ -12,7 +12,7 @@ func (i *Ingester) runFlushLoop(ctx context.Context) {
 	for {
 		select {
 		case <-ticker.C:
-			i.flushDue(time.Now())
+			i.closeUnpromised(ctx, i.flushDue(time.Now()))
 		case <-ctx.Done():
 			return
 		}
@@ -20,13 +20,14 @@ func (i *Ingester) runFlushLoop(ctx context.Context) {
 }
 
 // flushDue closes chunks that are old or idle, removes flushed ones after the retain period, and removes empty streams.
-func (i *Ingester) flushDue(now time.Time) {
+// It returns the idle chunks of streams for which this member stands in, and leaves these open.
+func (i *Ingester) flushDue(now time.Time) (standIns []*memChunk) {
 	i.checkpointsLong.Store(i.checkpoints != nil && i.checkpoints.Size() > i.cfg.WALSize)
 	var empty []*stream
 	for k := range stripeCount {
 		empty = empty[:0]
 		i.streams.each(k, func(s *stream) {
-			if i.flushDueStream(s, now.UnixNano()) {
+			if i.flushDueStream(s, now.UnixNano(), &standIns) {
 				empty = append(empty, s)
 			}
 		})
@@ -46,13 +47,14 @@ func (i *Ingester) flushDue(now time.Time) {
 		}
 		sh.mu.Unlock()
 	}
+	return standIns
 }
 
 func (s *stream) emptyLocked() bool {
 	return s.open == nil && len(s.others) == 0 && s.pins == 0 && !s.dead.Load()
 }
 
-func (i *Ingester) flushDueStream(s *stream, now int64) (empty bool) {
+func (i *Ingester) flushDueStream(s *stream, now int64, standIns *[]*memChunk) (empty bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.openChunksLocked(func(p *memChunk) {
@@ -61,7 +63,10 @@ func (i *Ingester) flushDueStream(s *stream, now int64) (empty bool) {
 		case p == s.open && p.last-p.first > age || now-p.opened > age:
 			// The next entry would close it as well, see shouldCloseChunk. This closes chunks of slow streams.
 			i.closeChunkLocked(p, reasonAge)
-		case now-p.appended > int64(i.cfg.ChunkIdle):
+		case now-p.appended <= int64(i.cfg.ChunkIdle):
+		case i.isStandIn(s):
+			*standIns = append(*standIns, p)
+		default:
 			i.closeChunkLocked(p, reasonIdle)
 		}
 	})

@@ -12,6 +12,8 @@ type flushQueue struct {
 	outstanding atomic.Int64
 	// ready are those that wait for a flusher, and paged those whose pages have to be read back first (unspill.go).
 	ready, paged *queue[*memChunk]
+	// offers are those that wait to be offered to the peers (offer.go).
+	offers *queue[*memChunk]
 	// unspills is a semaphore: it has an item for each batch of chunks that was read back and is not completely stored.
 	unspills chan struct{}
 
@@ -23,23 +25,28 @@ type flushQueue struct {
 func newFlushQueue() *flushQueue {
 	return &flushQueue{
 		ready: newQueue[*memChunk](), paged: newQueue[*memChunk](), unspills: make(chan struct{}, maxUnspills), waiting: map[*memChunk]*time.Timer{},
+		offers: newQueue[*memChunk](),
 	}
 }
 
 func (q *flushQueue) close() {
 	q.ready.close()
 	q.paged.close()
+	q.offers.close()
 }
 
 // later makes a chunk ready after a pause.
 func (q *flushQueue) later(p *memChunk, pause time.Duration) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.waiting[p] = time.AfterFunc(pause, func() {
-		q.mu.Lock()
-		defer q.mu.Unlock()
-		q.dueLocked(p)
-	})
+	q.waiting[p] = time.AfterFunc(pause, func() { q.hurry(p) })
+}
+
+// hurry makes a chunk ready if it is waiting.
+func (q *flushQueue) hurry(p *memChunk) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.dueLocked(p)
 }
 
 // now makes all waiting chunks ready.

@@ -58,8 +58,8 @@ type Deps struct {
 	Answering func(ctx context.Context) (_ context.Context, done func())
 	// Transfer receives what could not be flushed at shutdown; nil: it stays in the log.
 	Transfer Transfer
-	// Leaving is called before the flush at shutdown, when no more pushes are accepted. It may be nil.
-	Leaving func()
+	// Replicas are the other holders of streams; nil: streams have one replica.
+	Replicas Replicas
 	// IsSecondary reports whether another member is the first replica of a stream, which builds its skip indexes and
 	// stores its chunks; nil: none is. It is called for each block and chunk, and the result may change.
 	IsSecondary func(tenant string, hash uint64) bool
@@ -116,7 +116,7 @@ type Ingester struct {
 	changes     *dataversion.WriteCounters
 	answering   func(context.Context) (context.Context, func())
 	transfer    Transfer
-	leaving     func()
+	replicas    Replicas
 	isSecondary func(tenant string, hash uint64) bool
 	replaced    func(tenant, contentKey string) bool
 	budget      *diskbudget.Budget
@@ -127,12 +127,14 @@ type Ingester struct {
 	// The logs; nil without one.
 	data, checkpoints, flushed *wal.Log
 
-	streams  *streamMap
-	nextID   atomic.Uint64
-	seals    *queue[sealJob]
-	flushes  *flushQueue
-	rows     chan *memChunk
-	inflight inflightAppends
+	streams *streamMap
+	nextID  atomic.Uint64
+	seals   *queue[sealJob]
+	flushes *flushQueue
+	rows    chan *memChunk
+	// subtracting has a value for each flusher that holds the uncompressed entries of a chunk with covers.
+	subtracting chan struct{}
+	inflight    inflightAppends
 	// inflightCheckpoints counts writes to the log of checkpoints that no chunk refers to yet.
 	inflightCheckpoints inflightAppends
 	truncator           walTruncator
@@ -144,6 +146,10 @@ type Ingester struct {
 	state atomic.Int32
 	// keepUnflushed is set if a shutdown must not flush.
 	keepUnflushed atomic.Bool
+	// hurryAt is set during the flush of a shutdown. From that time on, chunks are stored as they are.
+	hurryAt atomic.Pointer[time.Time]
+	// transferred is set before the first entries go to peers in place of the bucket.
+	transferred atomic.Bool
 	// replayed is set when the replay has finished.
 	replayed atomic.Bool
 	// walErrorLogged is the time of the last message about a failed write, in nanoseconds, 0 if the log is writable;
@@ -179,14 +185,15 @@ func New(cfg Config, deps Deps) (*Ingester, error) {
 	i := &Ingester{
 		cfg: cfg.withDefaults(deps.IsSecondary != nil), store: deps.Store, skipIndexes: deps.SkipIndexes, limits: deps.Limits, periods: deps.Periods, local: deps.LocalStreams,
 		changes: deps.Changes, answering: deps.Answering, transfer: deps.Transfer, isSecondary: deps.IsSecondary, replaced: deps.Replaced,
-		leaving: deps.Leaving,
-		budget:  deps.Disk, logsLost: deps.LogsLost,
+		replicas: deps.Replicas,
+		budget:   deps.Disk, logsLost: deps.LogsLost,
 		log: deps.Log, streams: newStreamMap(), seals: newQueue[sealJob](), flushes: newFlushQueue(),
 		rows: make(chan *memChunk, 1024), memorySignal: make(chan struct{}, 1), walSignal: make(chan struct{}, 1),
 	}
 	if i.local == nil {
 		i.local = func(n int) int { return n }
 	}
+	i.subtracting = make(chan struct{}, i.cfg.SealWorkers)
 	i.inflight.init()
 	i.inflightCheckpoints.init()
 	i.pages.init()
@@ -265,6 +272,7 @@ func (i *Ingester) Run(ctx context.Context) error {
 		flushers.Go(func() { i.runFlusher(work) })
 	}
 	flushers.Go(func() { i.runUnspiller(work) })
+	flushers.Go(func() { i.runOfferer(work) })
 	flushers.Go(func() { i.runIndexer(work) })
 	flushers.Go(func() { i.runMemory(work) })
 	if i.data != nil && i.budget != nil {
@@ -325,9 +333,7 @@ func (i *Ingester) flushBeforeStop() error {
 		defer done()
 	}
 	begin := time.Now()
-	if i.leaving != nil {
-		i.leaving()
-	}
+	i.hurryAt.Store(new(begin.Add(timeout / 3)))
 	if err := i.FlushWait(ctx); err != nil {
 		left := i.flushes.outstanding.Load()
 		if i.data == nil && i.transfer == nil {
@@ -336,7 +342,7 @@ func (i *Ingester) flushBeforeStop() error {
 		i.log.Warn("flush on shutdown incomplete, the rest stays in the WAL", "chunks", left, "err", err)
 		return nil
 	}
-	i.log.Info("flush on shutdown finished", "duration", time.Since(begin))
+	i.log.Info("flush on shutdown finished", "duration", time.Since(begin), "handed_back", i.metrics.handedBack.Load())
 	return nil
 }
 

@@ -2,7 +2,6 @@ package ingester
 
 import (
 	"logstore/pkg/format/chunk"
-	"logstore/pkg/format/schema"
 	"logstore/pkg/format/skipindex"
 )
 
@@ -22,6 +21,7 @@ type memChunk struct {
 
 	chunkContent
 	logPosition
+	peerState
 	flushState
 }
 
@@ -101,20 +101,35 @@ func lowest(a, b uint64) uint64 {
 	return a
 }
 
+// peerState is what the other holders of the stream have to do with a chunk (covers.go, offer.go).
+type peerState struct {
+	// covers are the stored chunks of peers that overlap the chunk. They are only appended to.
+	covers []StoredChunk
+	// firstOfStream is set if the member had no earlier chunk of the stream, so that a peer may have earlier entries.
+	firstOfStream bool
+	// promised is set if the chunk was promised to a peer as a cover, and awaitsCover if a peer has promised one.
+	promised    bool
+	awaitsCover bool
+}
+
 // flushState is the state of the flush of a closed chunk (flush.go).
 type flushState struct {
 	reason flushReason
-	// entry and key are set once the object's bytes are known.
-	entry schema.IndexEntry
-	key   string
+	// key is set once the bytes of an object with all entries are known.
+	key string
 	// indexed is the time at which the chunk was stored and indexed, in nanoseconds.
 	indexed int64
 
 	// The others belong to the goroutine that flushes the chunk: the number of failed attempts, whether the object is
-	// in the bucket, whether the chunk is empty, the size of its spilled entries, and those that were read back.
+	// in the bucket, the size of its spilled entries, and those that were read back.
 	attempts  int
 	stored    bool
-	empty     bool
 	paged     int
 	unspilled *unspilled
+	// rows are the index rows of the objects with the chunk's entries. written is set if this member uploaded one.
+	rows    []indexRow
+	written bool
+	// offered is set once shouldOffer has decided, and handedBack if the entries went to the replicas.
+	offered    bool
+	handedBack bool
 }

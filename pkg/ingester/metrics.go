@@ -16,6 +16,8 @@ import (
 type metrics struct {
 	// chunks is the number of chunks in memory that are not stored and indexed.
 	chunks atomic.Int64
+	// handedBack counts the chunks that the shutdown has given to their replicas, for its log line.
+	handedBack atomic.Int64
 
 	streamsCreated, streamsRemoved                          *prometheus.CounterVec // by tenant
 	chunksCreated                                           prometheus.Counter
@@ -23,6 +25,7 @@ type metrics struct {
 	memoryRejected                                          prometheus.Counter
 	lostBatches, earlySeals, flushFailures, transferred     prometheus.Counter
 	lostEntries                                             prometheus.Counter
+	coveredEntries                                          prometheus.Counter
 	skipIndexFailures                                       prometheus.Counter
 	described, undescribed                                  prometheus.Counter
 	pages, pageBytes, fragments                             prometheus.Counter
@@ -72,6 +75,10 @@ func (m *metrics) ofPushes(c promauto.Factory) {
 
 func (m *metrics) ofFlushes(c promauto.Factory) {
 	m.chunksFlushed = c.NewCounterVec(prometheus.CounterOpts{Name: "loki_ingester_chunks_flushed_total", Help: "Total number of chunks flushed, by the reason for which they were closed."}, []string{"reason"})
+	m.coveredEntries = c.NewCounter(prometheus.CounterOpts{
+		Name: "logstore_ingester_covered_entries_total",
+		Help: "Total number of entries that a flush left out, because a different chunk of another replica has them.",
+	})
 	m.skipIndexFailures = c.NewCounter(prometheus.CounterOpts{Name: "logstore_ingester_skipindex_failures_total", Help: "Total number of skip indexes of chunks that could not be stored."})
 	m.described = c.NewCounterVec(prometheus.CounterOpts{Name: "logstore_ingester_skipindex_blocks_built_total", Help: "Total number of blocks whose skip index was built when they were compressed."}, []string{"when"}).WithLabelValues("sealed")
 	m.undescribed = c.NewCounter(prometheus.CounterOpts{Name: "logstore_ingester_skipindex_blocks_skipped_total", Help: "Total number of blocks compressed without a skip index, because another member is the first replica of the stream."})

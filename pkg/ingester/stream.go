@@ -33,6 +33,8 @@ type stream struct {
 	pins int32
 	// shard is set if the stream is a shard of another one. It never changes.
 	shard bool
+	// hadChunk is set once the stream has got a chunk.
+	hadChunk bool
 	// lastSeq is the last assigned sequence number.
 	lastSeq uint64
 	// newest is the maximum appended timestamp, initially minTime. Much older entries are late and are added to chunks

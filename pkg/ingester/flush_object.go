@@ -1,0 +1,135 @@
+package ingester
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/prometheus/prometheus/model/labels"
+
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/compress"
+	"logstore/pkg/format/schema"
+	"logstore/pkg/model"
+)
+
+// object is an encoded chunk.
+type object struct {
+	chunk *chunk.Chunk
+	data  []byte
+	row   indexRow
+}
+
+// indexRow is the index entry of a chunk in the bucket, with the chunk's time range in nanoseconds.
+type indexRow struct {
+	entry schema.IndexEntry
+	first int64
+	last  int64
+}
+
+func newIndexRow(ref model.ChunkRef, lbls labels.Labels, stored *chunk.Chunk) indexRow {
+	row := indexRow{entry: schema.IndexEntry{Ref: ref, Labels: lbls}}
+	row.entry.KB, row.entry.Entries = stored.IndexSize()
+	row.first, row.last, _ = stored.Bounds()
+	return row
+}
+
+// objects is a pool of buffers for chunk objects.
+var objects = sync.Pool{New: func() any { return new([]byte) }}
+
+// storeObject stores the entries of a chunk that no peer has stored as an object in the bucket, and sets the index rows
+// that make all of its entries findable.
+func (i *Ingester) storeObject(ctx context.Context, p *memChunk) error {
+	s := p.stream
+	c, err := i.assemble(p, p.unspilled)
+	if isDamage(err) && p.attempts+1 >= damagedAttempts {
+		if err = i.dropDamaged(p); err == nil {
+			c, err = i.assemble(p, nil)
+		}
+	}
+	p.rows = nil
+	if err != nil || len(c.Blocks) == 0 { // Without blocks, all of it was damaged.
+		return err
+	}
+	buffer := objects.Get().(*[]byte)
+	c.Fingerprint = schema.Fingerprint(s.whole())
+	o, err := i.encodeObject(p, c.Chunk, *buffer)
+	if err != nil {
+		return err
+	}
+	s.mu.Lock()
+	p.key = schema.ContentKey(o.row.entry.Ref)
+	s.mu.Unlock()
+
+	rest, rows := i.withoutCovered(ctx, p, c.Chunk, i.coversToRead(p, o))
+	if len(rest.Blocks) > 0 && !i.handBack(ctx, p, rest) {
+		if rest != c.Chunk {
+			if o, err = i.encodeObject(p, rest, o.data); err != nil {
+				return err
+			}
+		}
+		if err := i.putObject(ctx, p, o); err != nil {
+			return err // The buffer is not reused, since the client may still be sending it.
+		}
+		rows = append(rows, o.row)
+	}
+	p.rows, *buffer = rows, o.data
+	objects.Put(buffer)
+	return nil
+}
+
+// putObject stores an object and its skip index, unless another replica has stored them.
+func (i *Ingester) putObject(ctx context.Context, p *memChunk, o *object) (err error) {
+	if err := pointSealed.Hit(); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, i.cfg.FlushTimeout)
+	defer cancel()
+	begin := time.Now()
+	if p.written, err = i.store.PutObject(ctx, o.row.entry.Ref, o.data); err != nil {
+		return err
+	}
+	if err := pointStored.Hit(); err != nil {
+		return err
+	}
+	i.metrics.stored(o.chunk, len(o.data), time.Since(begin))
+	if p.written {
+		i.storeSkipIndex(ctx, p, o.row.entry.Ref, o.data)
+	}
+	return nil
+}
+
+// encodeObject encodes entries of p into the buffer.
+func (i *Ingester) encodeObject(p *memChunk, c *chunk.Chunk, buffer []byte) (*object, error) {
+	data, ref, err := i.marshal(c, chunk.Options{
+		Encoding:  i.cfg.Encoding,
+		Version4:  i.metadataAt(p.first),
+		BlockSize: i.cfg.BlockSize,
+		Buffer:    buffer,
+	})
+	if err != nil {
+		return nil, err
+	}
+	o := &object{chunk: c, data: data, row: indexRow{entry: schema.IndexEntry{Ref: ref, Labels: c.Labels}}}
+	if opened, err := chunk.OpenRef(data, ref); err == nil { // Marshal may have dropped duplicates.
+		o.row = newIndexRow(ref, c.Labels, opened)
+	}
+	return o, nil
+}
+
+// otherEncodings are tried in this order for a chunk whose key is taken.
+var otherEncodings = []compress.Encoding{compress.Gzip, compress.Snappy, compress.Flate, compress.None, compress.Zstd}
+
+// marshal encodes a chunk. If deleted lines are pushed again, the chunk could get the same key as the one that they
+// were deleted from. Then it is encoded with another codec, and so gets another key.
+func (i *Ingester) marshal(c *chunk.Chunk, opts chunk.Options) ([]byte, model.ChunkRef, error) {
+	data, ref, err := chunk.Marshal(c, opts)
+	for _, other := range otherEncodings {
+		if err != nil || i.replaced == nil || !i.replaced(c.Tenant, schema.ContentKey(ref)) {
+			break
+		}
+		opts.Encoding = other
+		data, ref, err = chunk.Marshal(c, opts)
+	}
+	return data, ref, err
+}
