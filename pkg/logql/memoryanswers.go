@@ -3,6 +3,8 @@ package logql
 import (
 	"context"
 	"sync"
+
+	"logstore/internal/iolock"
 )
 
 type memoryKey struct{}
@@ -10,7 +12,13 @@ type memoryKey struct{}
 // WithMemoryAnswers makes the reads of a request call answers, once and only when the object store does not respond, to
 // decide whether they may continue without it.
 func WithMemoryAnswers(ctx context.Context, answers func() bool) context.Context {
-	return context.WithValue(ctx, memoryKey{}, sync.OnceValue(answers))
+	var asking iolock.Mutex // answers calls other members.
+	once := sync.OnceValue(answers)
+	return context.WithValue(ctx, memoryKey{}, func() bool {
+		asking.Lock()
+		defer asking.Unlock()
+		return once()
+	})
 }
 
 // MemoryAnswers reports whether the memory of the ingesters can answer a request at least in part, so that it
