@@ -122,6 +122,7 @@ func (w *world) askNames(m *member, q *Query, times int) {
 }
 
 // names asks for names over the whole days of a window. A complete answer has the names of all required lines.
+// The result also has those of required lines that the answer may omit: a cache may still have them from memory.
 func (w *world) names(m *member, q *Query, selector string) (got []string, complete bool) {
 	if !m.serving() {
 		return nil, false
@@ -143,6 +144,7 @@ func (w *world) names(m *member, q *Query, selector string) (got []string, compl
 	expr, err := syntax.Parse(selector)
 	w.must(err)
 	matchers, allowed := expr.(*syntax.LogQuery).Matchers, map[string]bool{}
+	var omitted []string
 	for _, l := range w.oracle.lines {
 		if !sees(q.Tenant, l) || refeval.Select([]refeval.Entry{l.Entry}, matchers) == nil {
 			continue
@@ -151,9 +153,13 @@ func (w *world) names(m *member, q *Query, selector string) (got []string, compl
 		inRange := l.Timestamp >= from.UnixNano() && l.Timestamp < to.UnixNano()
 		for _, name := range route.namesOf(l) {
 			allowed[name] = allowed[name] || !route.readsLines || inRange && presence != forbidden
-			if inRange && presence == required && !w.mayOmit(q.Kind, matchers, l) && !slices.Contains(got, name) {
+			if !inRange || presence != required || slices.Contains(got, name) {
+				continue
+			}
+			if !w.mayOmit(q.Kind, matchers, l) {
 				w.fail(lost, "%s answers %s of %s with %q, without %s of %s", m, q.Kind, selector, got, name, l)
 			}
+			omitted = append(omitted, name)
 		}
 	}
 	for _, name := range got {
@@ -162,7 +168,7 @@ func (w *world) names(m *member, q *Query, selector string) (got []string, compl
 		}
 	}
 	w.count("lists of names judged")
-	return got, complete
+	return append(got, omitted...), complete
 }
 
 // mayOmit reports whether a line need not add its names. An empty line has no volume. As in Loki, tables of
