@@ -21,6 +21,7 @@ const (
 	bucketHangs   = "hangs"   // no request gets an answer
 	bucketFlaky   = "flaky"   // some requests fail, and some of these have had their effect
 	bucketNoPuts  = "no-puts" // writes fail, reads work
+	bucketSlow    = "slow"    // every request takes half a second more
 )
 
 var errBucket = errors.New("the bucket fails")
@@ -139,6 +140,9 @@ func (b *bucketClient) request(ctx context.Context, key string, do func(context.
 	fault, err := b.fault(ctx)
 	if err != nil {
 		return err
+	}
+	if fault == bucketSlow {
+		time.Sleep(time.Second / 2)
 	}
 	if fault == bucketRefuses || fault == bucketNoPuts && key != "" || fault == bucketFlaky && rand.N(6) == 0 {
 		return errBucket

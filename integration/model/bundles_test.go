@@ -53,6 +53,29 @@ func (d *drawer) crowd() {
 	count(fmt.Sprint("tenant", crowdSize))
 }
 
+// mergeBacklog leaves small chunks of past days to a compactor whose bucket is slow. So other members merge them for
+// it, and one of the writers may freeze or die at that.
+func (d *drawer) mergeBacklog() {
+	d.add(Op{Kind: opSettle}, Op{Kind: opBucket, Members: d.all(), Fault: bucketSlow})
+	for range 2 {
+		for _, window := range []int{4, 5} {
+			b := d.batch(tenants[0], window)
+			b.Lines = 10
+			d.add(Op{Kind: opPush, Members: d.one(), Batch: b})
+		}
+		d.add(Op{Kind: opFlush, Members: d.all()}, Op{Kind: opSleep, Sleep: flushTime})
+	}
+	if d.IntN(2) == 0 {
+		fault := oneOf(d.Rand, opKill, opFreeze)
+		d.add(Op{Kind: opTrap, Fault: fault, Object: "chunk", After: d.IntN(2) == 0, N: d.IntN(3)}, Op{Kind: opAwait})
+		if d.deletes {
+			d.delete(tenants[0], 4)
+		}
+		d.sleep(20*time.Second, 4*time.Minute)
+	}
+	d.add(Op{Kind: opSleep, Sleep: 2 * compactionInterval}, Op{Kind: opSettle}, Op{Kind: opCheck})
+}
+
 // loseBundles does opLoseBundles, and counts the shared objects.
 func (w *world) loseBundles() {
 	var bucket objstore.Bucket = w.s3

@@ -5,6 +5,8 @@
 // requests, and between them restarts, kills, freezes, partitions, a bucket that fails and disks that fill. Half of the
 // clusters also have readers, which come, go and are killed without counting as a fault, and some have a backend.
 //
+// Some histories end with a rolling restart, or with a compactor that is behind (rolling_test.go, bundles_test.go).
+//
 // Some queries are repeated under a label policy or for all tenants, or are followed by a count of distinct values or
 // by an alert with lines (viewer_test.go).
 //

@@ -67,6 +67,12 @@ func drawHistory(seed uint64) *History {
 	if d.cfg.Members > 1 && d.cfg.SkipIndexes && d.cfg.MaxBytes == "" && d.IntN(2) == 0 {
 		d.crowd()
 	}
+	if d.cfg.Replicas > 1 && (d.cfg.Members > d.cfg.Replicas || d.IntN(3) == 0) {
+		d.rollingRestart()
+	}
+	if d.cfg.Members > 1 && d.cfg.MaxBytes == "" && d.cfg.Retention == 0 && d.IntN(2) == 0 {
+		d.mergeBacklog()
+	}
 	h.Ops = d.ops
 	addTargets(h)
 	return h

@@ -82,6 +82,7 @@ func (p *process) openBucket(where config.ObjectStore) (objstore.Bucket, error) 
 func (p *process) Write(line []byte) (int, error) {
 	if _, dead, _, _ := p.condition(); !dead {
 		p.world.trace("%s %s", p.member, line[:len(line)-1])
+		p.world.noteHandedBack(line)
 	}
 	return len(line), nil
 }

@@ -33,7 +33,9 @@ const histories = 40
 var watchedMetrics = []string{
 	"logstore_columns_built_total",
 	"logstore_compactor_delegated_tasks_total",
-	`loki_ingester_chunks_flushed_total{reason="peer_shutdown"}`,
+	`loki_ingester_chunks_flushed_total{reason="peer"}`,
+	"logstore_ingester_covered_entries_total",
+	"logstore_compactor_delegated_chunk_tasks_total",
 	"logstore_compactor_chunks_merged_total",
 	"logstore_compactor_chunks_deleted_total",
 	"loki_cache_hits",
@@ -80,7 +82,7 @@ func TestModel(t *testing.T) {
 		"answers compared", "answers marked as incomplete", "lists of names judged", "tails judged",
 		"delete requests processed", "lines seen expired", "traps sprung",
 		"queries with a label policy", "queries of all tenants", "alerts judged",
-		"readers started", "results recalled",
+		"readers started", "results recalled", "chunks handed back",
 	}, watchedMetrics...) {
 		assert.Positive(t, counts[what], "no history reaches this: %s", what)
 	}

@@ -13,6 +13,7 @@ import (
 	"runtime"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"logstore/pkg/objstore/objstoretest"
@@ -43,6 +44,8 @@ type world struct {
 	verbose   bool
 	// resting is the semaphore of atRest.
 	resting chan struct{}
+	// handedBack counts the chunks that stand-ins have handed back.
+	handedBack atomic.Int64
 	// finish reports the result and ends the process.
 	finish func(Result)
 
@@ -93,6 +96,7 @@ func run(h *History, dir string, finish func(Result)) {
 	w.trace("== the bucket alone")
 	w.checkBucket()
 	w.result.Counts["virtual seconds"] = int(time.Since(w.cfg.Start).Seconds())
+	w.result.Counts["chunks handed back"] = int(w.handedBack.Load())
 	finish(w.result)
 }
 
@@ -143,6 +147,9 @@ func (w *world) apply(op Op) {
 		w.request(op)
 	case opStart:
 		w.startMembers(op.Members)
+	case opStop, opKill:
+		w.collectMetrics(op.Members)
+		w.atRest(func() { w.injectAtRest(op) })
 	default:
 		w.atRest(func() { w.injectAtRest(op) })
 	}
@@ -360,8 +367,7 @@ func (w *world) forgetFrozen() {
 // come from the bucket. That process checks them again when all work of the compactor is done.
 func (w *world) checkBucket() {
 	w.settle()
-	w.collectMetrics()
-	w.atRest(func() { w.injectAtRest(Op{Kind: opStop, Members: w.indexes()}) })
+	w.apply(Op{Kind: opStop, Members: w.indexes()})
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
 	defer cancel()
 	for _, m := range w.members {
@@ -386,12 +392,17 @@ func (w *world) checkBucket() {
 	time.Sleep(10 * time.Minute)
 	w.checkAll()
 	w.checkCompactorDone()
-	w.collectMetrics()
+	w.collectMetrics(w.indexes())
 }
 
-// collectMetrics counts how often the mechanisms were at work that the answers do not show.
-func (w *world) collectMetrics() {
-	for _, m := range w.members {
+// collectMetrics counts how often the mechanisms were at work that the answers do not show. It is called before
+// the processes of these members end.
+func (w *world) collectMetrics(indexes []int) {
+	for _, i := range indexes {
+		m := w.members[i]
+		if !m.serving() {
+			continue
+		}
 		page := w.send(m, "", http.MethodGet, "/metrics", nil, nil).body
 		for _, name := range watchedMetrics {
 			w.result.Counts[name] += metric(page, name)
