@@ -85,6 +85,42 @@ func checkConsistency(t *testing.T, replicas int) {
 	requireAllLines(t, j, c.Members[replicas-1:])
 }
 
+// TestAnswersWithReaders runs the consistency checker on three members and two readers, which execute the parts of all
+// queries. A reader is killed, and the members restart in turn, so that their flushes rely on each other's chunks.
+func TestAnswersWithReaders(t *testing.T) {
+	t.Parallel()
+	const writers = 3
+	c := harness.NewCluster(t, writers, "-querier.tsdb-max-bytes-per-shard=1KB")
+	for range 2 {
+		reader := c.Add()
+		reader.Args = append(reader.Args, "-target=read")
+		reader.Start()
+	}
+	c.WaitRing(writers)
+	j := harness.StartJudge(c, 2)
+	judge := func(what string) {
+		time.Sleep(harness.Pick(time.Second, 20*time.Second))
+		harness.Eventually(t, time.Minute, "answers", func() bool {
+			return j.Number("right")+j.Number("right, with a warning") >= 10
+		})
+		j.Verdict(t, what, false)
+	}
+	j.Kill(writers)
+	judge("a reader is killed")
+	j.Revive(writers)
+	for i, m := range c.Members[:writers] {
+		j.Off[i].Store(true)
+		require.NoError(t, m.Stop())
+		judge("a member has stopped")
+		j.Revive(i)
+		judge("it is back")
+	}
+	j.Stop()
+	c.Flush()
+	j.Kill(0)
+	requireAllLines(t, j, c.Members[1:])
+}
+
 // requireAllLines checks that each of some members answers every kind of question in full, and without a warning.
 func requireAllLines(t *testing.T, j *harness.Judge, members []*harness.Process) {
 	t.Helper()

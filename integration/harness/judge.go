@@ -80,7 +80,7 @@ func (j *Judge) push(ctx context.Context, turn int) {
 			s.Entries = append(s.Entries, wire.PushEntry{Timestamp: p.stamp.UnixNano() + int64(k), Line: fmt.Appendf(nil, "id=%d/%d", p.n, k)})
 		}
 		for try := range 10 {
-			i := (turn + try) % len(j.C.Members)
+			i := (turn + try) % j.C.writers()
 			call, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 			err := PushProto(call, j.Client, j.C.Members[i].URL, []wire.PushStream{s})
 			cancel()
@@ -264,11 +264,20 @@ func (j *Judge) Verdict(t *testing.T, what string, mayFail bool) {
 	j.answers, j.slowest = map[string]int{}, 0
 }
 
+// writers returns the number of members that take pushes. Readers must come after them in Members.
+func (c *Cluster) writers() int {
+	isReader := func(p *Process) bool { return slices.Contains(p.Args, "-target=read") }
+	if i := slices.IndexFunc(c.Members, isReader); i >= 0 {
+		return i
+	}
+	return len(c.Members)
+}
+
 func (j *Judge) Kill(i int) { j.Off[i].Store(true); j.C.Members[i].Kill() }
 
 func (j *Judge) Revive(i int) {
 	j.C.Members[i].Start()
-	j.C.WaitRing(len(j.C.Members))
+	j.C.WaitRing(j.C.writers())
 	j.Off[i].Store(false)
 }
 
