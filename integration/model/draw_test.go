@@ -70,7 +70,7 @@ func drawHistory(seed uint64) *History {
 	if d.cfg.Replicas > 1 && (d.cfg.Members > d.cfg.Replicas || d.IntN(3) == 0) {
 		d.rollingRestart()
 	}
-	if d.cfg.Members > 1 && d.cfg.MaxBytes == "" && d.cfg.Retention == 0 && d.IntN(2) == 0 {
+	if d.cfg.Members > 1 && d.cfg.MaxBytes == "" && d.cfg.Retention == 0 {
 		d.mergeBacklog()
 	}
 	h.Ops = d.ops
