@@ -59,6 +59,22 @@ func TestCoverWithGap(t *testing.T) {
 	})
 }
 
+// TestTrimmedChunkIsNotRetained checks that chunk_retain_period keeps no chunk whose key no object has. A processed
+// delete request would not hide lines in it.
+func TestTrimmedChunkIsNotRetained(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newTrio(t, func(cfg *Config) { cfg.ChunkRetain = time.Hour })
+		c.push(100)
+		c.push(1, 1)
+		first := c.running()[0]
+		c.stop(0)
+		c.flush()
+		c.requireStoredOnce(2)
+		require.Len(t, inMemory(t, first.Ingester, "t1"), 100)
+		require.Empty(t, inMemory(t, c.running()[1].Ingester, "t1"))
+	})
+}
+
 // TestUnusableCovers checks that a replica stores all of its chunk if it may not or cannot read the cover.
 func TestUnusableCovers(t *testing.T) {
 	for name, spoil := range map[string]func(c *trio){

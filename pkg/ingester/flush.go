@@ -222,8 +222,7 @@ func (i *Ingester) indexed(batch []*memChunk) {
 		p.state, p.indexed = chunkIndexed, now
 		// Its entries are in the bucket, so it needs no segments of the logs any more.
 		p.segment, p.unlogged, p.checkpoint, p.fresh = 0, 0, 0, nil
-		// A replay waits for the memory, and there are no queries yet.
-		if i.cfg.ChunkRetain == 0 && !p.handedBack || i.State() == Starting {
+		if !i.retains(p) {
 			i.unlinkLocked(s, p)
 		}
 		s.mu.Unlock()
@@ -233,6 +232,15 @@ func (i *Ingester) indexed(batch []*memChunk) {
 	if i.flushes.outstanding.Add(-int64(len(batch))) == 0 {
 		notify(i.walSignal)
 	}
+}
+
+// retains reports whether a chunk stays readable after its flush. A processed delete request hides lines only in
+// chunks with the keys of rewritten objects, so a chunk that is not stored under its own key must go.
+func (i *Ingester) retains(p *memChunk) bool {
+	if i.State() == Starting { // A replay waits for the memory, and there are no queries yet.
+		return false
+	}
+	return p.handedBack || i.cfg.ChunkRetain > 0 && !p.trimmed
 }
 
 // unlinkLocked removes an indexed chunk from its stream. Running queries keep their reference to it.

@@ -62,8 +62,9 @@ func (i *Ingester) storeObject(ctx context.Context, p *memChunk) error {
 	s.mu.Unlock()
 
 	rest, rows := i.withoutCovered(ctx, p, c.Chunk, i.coversToRead(p, o))
+	p.trimmed = rest != c.Chunk
 	if len(rest.Blocks) > 0 && !i.handBack(ctx, p, rest) {
-		if rest != c.Chunk {
+		if p.trimmed {
 			if o, err = i.encodeObject(p, rest, o.data); err != nil {
 				return err
 			}

@@ -129,6 +129,8 @@ type flushState struct {
 	// rows are the index rows of the objects with the chunk's entries. written is set if this member uploaded one.
 	rows    []indexRow
 	written bool
+	// trimmed is set if covers have some of the entries.
+	trimmed bool
 	// offered is set once shouldOffer has decided, and handedBack if the entries went to the replicas.
 	offered    bool
 	handedBack bool

@@ -26,6 +26,8 @@ type trio struct {
 	bucket *memStore
 	rows   [3]*memStore
 	dirs   [3]string
+	// changes are applied to the configuration of each member.
+	changes []func(*Config)
 	// pushed are the entries of all pushes.
 	pushed []entry
 
@@ -41,8 +43,8 @@ type trioMember struct {
 	self int
 }
 
-func newTrio(t *testing.T) *trio {
-	c := &trio{t: t, bucket: newMemStore()}
+func newTrio(t *testing.T, changes ...func(*Config)) *trio {
+	c := &trio{t: t, bucket: newMemStore(), changes: changes}
 	for m := range c.nodes {
 		c.rows[m], c.dirs[m] = newMemStore(), t.TempDir()
 		c.start(m)
@@ -58,6 +60,9 @@ func newTrio(t *testing.T) *trio {
 func (c *trio) start(m int) {
 	cfg := testConfig(c.dirs[m])
 	cfg.FlushOnShutdown, cfg.SyncPeriod, cfg.BlockSize = true, 0, 4<<10
+	for _, change := range c.changes {
+		change(&cfg)
+	}
 	n := build(c.t, cfg, c.bucket, nil, trioMember{c, m})
 	n.replicas, n.isSecondary = trioMember{c, m}, func(string, uint64) bool { return m != 0 }
 	n.run()
