@@ -58,7 +58,7 @@ func (r replicas) Owns(tenant string, stream uint64) bool {
 // Announce implements ingester.Replicas.
 func (r replicas) Announce(ctx context.Context, chunks []ingester.StoredChunk) {
 	holders := func(k int) []ring.Member { return r.ring.Holders(ring.Token(chunks[k].Tenant, chunks[k].Stream)) }
-	r.eachPeer(len(chunks), holders, func(m ring.Member, indexes []int) error {
+	r.eachPeer(ctx, len(chunks), holders, func(m ring.Member, indexes []int) error {
 		_, err := callChunksStored.To(ctx, r.members, m, pick(chunks, indexes))
 		return err
 	})
@@ -71,7 +71,7 @@ func (r replicas) Offer(ctx context.Context, offer ingester.Offer) []bool {
 	replicaSet := func(k int) []ring.Member {
 		return r.ring.Replicas(nil, ring.Token(offer.Chunks[k].Tenant, offer.Chunks[k].Stream))
 	}
-	r.eachPeer(len(promised), replicaSet, func(m ring.Member, indexes []int) error {
+	r.eachPeer(ctx, len(promised), replicaSet, func(m ring.Member, indexes []int) error {
 		part := ingester.Offer{Chunks: pick(offer.Chunks, indexes), Now: offer.Now}
 		answer, err := callChunksOffer.To(ctx, r.members, m, part)
 		mu.Lock()
@@ -87,29 +87,26 @@ func (r replicas) Offer(ctx context.Context, offer ingester.Offer) []bool {
 }
 
 // eachPeer groups n items by the other members that they concern, and calls fn concurrently for the healthy members.
-func (r replicas) eachPeer(n int, concerned func(int) []ring.Member, fn func(m ring.Member, indexes []int) error) {
+func (r replicas) eachPeer(
+	ctx context.Context, n int, concerned func(int) []ring.Member, fn func(m ring.Member, indexes []int) error,
+) {
 	var peers []ring.Member
 	indexes := map[string][]int{}
 	for k := range n {
 		for _, m := range concerned(k) {
-			if indexes[m.ID] == nil {
+			if indexes[m.ID] == nil && !m.Self && r.peers.Health(m.Addr) == rpc.Healthy {
 				peers = append(peers, m)
 			}
 			indexes[m.ID] = append(indexes[m.ID], k)
 		}
 	}
-	var calls sync.WaitGroup
-	for _, m := range peers {
-		if m.Self || r.peers.Health(m.Addr) != rpc.Healthy {
-			continue
+	errs := cluster.Each(ctx, peers, func(_ context.Context, m ring.Member) error { return fn(m, indexes[m.ID]) })
+	for i, err := range errs {
+		if err != nil {
+			r.logger.Debug("cannot tell peer of chunks, it may store their lines again",
+				"member", peers[i].ID, "err", err)
 		}
-		calls.Go(func() {
-			if err := fn(m, indexes[m.ID]); err != nil {
-				r.logger.Debug("cannot tell peer of chunks, it may store their lines again", "member", m.ID, "err", err)
-			}
-		})
 	}
-	calls.Wait()
 }
 
 func pick[T any](all []T, indexes []int) []T {
