@@ -47,7 +47,6 @@ func (i *Ingester) storeObject(ctx context.Context, p *memChunk) error {
 			c, err = i.assemble(p, nil)
 		}
 	}
-	p.rows = nil
 	if err != nil || len(c.Blocks) == 0 { // Without blocks, all of it was damaged.
 		return err
 	}
