@@ -5,15 +5,20 @@ import { page, search, shot, written } from '../lines.mjs';
 
 const many = 100000;
 
-// answer gives the page these lines for every query for lines, until the test ends.
-async function answer(t, lines) {
+// answer gives the page these lines for every query for lines, until the test ends. Their number comes when counted is fulfilled.
+// It must agree with the lines: a histogram without lines leaves the page, and the list then moves up.
+async function answer(t, lines, counted) {
   t.after(() => page.unrouteAll({ behavior: 'wait' }));
   const values = lines.map((l, i) => [`${1790000000000 + i}000000`, l]);
   const body = (resultType, result) => JSON.stringify({ status: 'success', data: { resultType, result, stats: {} } });
   await page.unrouteAll();
-  await page.route('**/query_range?*', (r) => r.fulfill({
-    contentType: 'application/json', body: r.request().url().includes('count_over_time') ? body('matrix', []) : body('streams', [{ stream: { app: 'x', detected_level: 'info' }, values }]),
-  }));
+  await page.route('**/query_range?*', async (r) => {
+    const asked = new URL(r.request().url()).searchParams, contentType = 'application/json';
+    if (!asked.get('query').includes('count_over_time')) return r.fulfill({ contentType, body: body('streams', [{ stream: { app: 'x', detected_level: 'info' }, values }]) });
+    await counted;
+    const last = [Number(BigInt(asked.get('end')) / 1000000n) / 1e3, `${lines.length}`];
+    return r.fulfill({ contentType, body: body('matrix', [{ metric: { detected_level: 'info' }, values: [last] }]) });
+  });
 }
 
 // The frames of a browser on a busy machine say little. What makes them long is how much of the list is in the document, and
@@ -75,10 +80,15 @@ test('what is in sight stays in its place when rows above it turn out higher', a
   // The same query once more, with newer lines.
   const top = () => page.evaluate(() => { const b = document.querySelector('.virtual').getBoundingClientRect(); const r = document.elementFromPoint(b.left + 200, b.top + 200).closest('[data-row]'); return [r.querySelector('code').textContent, r.getBoundingClientRect().top]; });
   const before = await top();
-  await answer(t, Array.from({ length: 2100 }, (_, i) => `line ${i}\nsecond\nthird`));
+  let count;
+  await answer(t, Array.from({ length: 2100 }, (_, i) => `line ${i}\nsecond\nthird`), new Promise((done) => { count = done; }));
   await page.locator('button.primary').click();
   await page.locator('[aria-setsize="2100"]').first().waitFor();
-  assert.deepEqual(await top(), before);
+  await page.getByText('Counting lines…').waitFor();
+  const counting = await top();
+  count();
+  await page.getByRole('group', { name: 'Levels' }).getByText('2,100').waitFor();
+  assert.deepEqual({ counting, counted: await top() }, { counting: before, counted: before });
 });
 
 test('everything by keyboard', async (t) => {
