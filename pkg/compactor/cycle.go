@@ -156,6 +156,7 @@ func (c *Compactor) collectAllGarbage(ctx context.Context, rules *ruleset) error
 func (c *Compactor) newRules(ctx context.Context) (*ruleset, error) {
 	c.recompressed.Store(0)
 	r := &ruleset{c: c, now: c.now(), sizeCutoff: forever, inForce: &retentions{}, tenants: map[string]*retention{}, filters: map[string][]*deletes.Filter{}}
+	r.sizeHorizon = c.horizons.horizon().Size
 	r.enabled = c.cfg.RetentionEnabled && r.now.Sub(c.lastRetention) >= c.cfg.RetentionInterval
 	var errs []error
 	cutoff, err := c.sizeCutoff(ctx)

@@ -1,6 +1,13 @@
 package compactor
 
-import "context"
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"logstore/pkg/format/schema"
+	"logstore/pkg/objstore"
+)
 
 // maySweep reports whether all index rows that may reference a marked chunk are in the bucket.
 //
@@ -9,15 +16,40 @@ import "context"
 // queries would warn of a lost chunk, or find it in a cache with lines that are deleted. Recent rows do no harm,
 // because their chunks are young and are spared.
 //
-// A store above its size limit does not wait: a full disk would be worse.
+// A store above its size limit asks for the rows too, but does not wait for a member that fails: a full disk would be
+// worse. findSwept removes the rows that such a member uploads later.
 func (c *Compactor) maySweep(ctx context.Context, rules *ruleset) bool {
-	if c.deps.UploadIndexes == nil || rules.sizeCutoff != forever {
+	if c.deps.UploadIndexes == nil {
 		return true
 	}
 	err := c.deps.UploadIndexes(ctx, c.cfg.chunkDelay()/2)
+	if rules.sizeCutoff != forever {
+		err = nil
+	}
 	if err != nil && !c.sweepWaits && ctx.Err() == nil {
 		c.logger.Warn("peer has index files to upload, delaying the removal of chunks", "err", err)
 	}
 	c.sweepWaits = err != nil
 	return err == nil
+}
+
+// findSwept notes the rows of chunks that retention by size has removed from the store already. It looks only at the
+// days that retention by size has removed, and asks for each chunk, because lines may have been pushed anew for such a
+// day. A chunk is stored before its row, so a chunk that is missing here is not on its way.
+func (p *plan) findSwept(ctx context.Context) error {
+	if p.o.day*schema.MillisPerDay >= p.rules.sizeHorizon {
+		return nil
+	}
+	return p.eachChunk(func(id streamID, key []byte, name schema.ChunkName) error {
+		if name.Through >= p.rules.sizeHorizon || name.Through < p.cutoff(id) {
+			return nil
+		}
+		_, err := p.rules.c.deps.Chunks.StatChunk(ctx, name)
+		if errors.Is(err, objstore.ErrNotFound) {
+			p.swept[string(key)] = true
+		} else if err != nil {
+			return fmt.Errorf("cannot look for chunk %s: %w", key, err)
+		}
+		return nil
+	})
 }

@@ -2,6 +2,7 @@ package compactor
 
 import (
 	"context"
+	"errors"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -31,5 +32,55 @@ func TestSweepWaitsForIndexesOfMembers(t *testing.T) {
 		w.settle()
 		require.Len(t, w.keys("acme/"), 1)
 		require.Len(t, w.lines("acme"), 2)
+	})
+}
+
+// A store above its size limit removes chunks without a member that is away. The rows that this member uploads later
+// leave the index too, and lines that are pushed anew for the same day stay.
+func TestLateRowsOfChunksRemovedBySize(t *testing.T) {
+	inBothStores(t, func(t *testing.T, store string) {
+		synctest.Test(t, func(t *testing.T) {
+			w := newWorldIn(t, store, func(cfg *Config, _ *limits.Limits) { cfg.MaxBytes = 1 })
+			w.deps.UploadIndexes = func(context.Context, time.Duration) error { return ErrUnresponsive }
+			w.restart()
+			at := time.Now().Add(-5*24*time.Hour + time.Hour)
+			w.put("acme", app("a"), line(at, "removed"))
+			w.flush()
+			w.openReaders()
+			w.put("acme", app("a"), line(at, "removed"))
+			w.settle()
+			require.Empty(t, w.keys("acme/"))
+
+			w.cfg.MaxBytes, w.deps.UploadIndexes = 1<<30, nil
+			w.restart()
+			w.put("acme", app("a"), line(at.Add(time.Second), "pushed anew"))
+			w.flush()
+			w.settle()
+			w.check()
+			w.openReaders()
+			require.Len(t, w.lines("acme"), 1)
+		})
+	})
+}
+
+// A store above its size limit still gets the rows of the members that answer before it removes their chunks.
+func TestSweepAboveSizeLimitUploadsIndexes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, func(cfg *Config, _ *limits.Limits) { cfg.MaxBytes = 1 })
+		w.deps.UploadIndexes = func(ctx context.Context, _ time.Duration) error {
+			return errors.Join(w.ship.Flush(ctx), ErrUnresponsive)
+		}
+		w.restart()
+		at := time.Now().Add(-5*24*time.Hour + time.Hour)
+		w.put("acme", app("a"), line(at, "x"))
+		w.flush()
+		w.openReaders()
+		w.put("acme", app("a"), line(at, "x"))
+		for range 12 {
+			w.run()
+			time.Sleep(time.Hour)
+		}
+		require.Empty(t, w.keys("acme/"))
+		require.Empty(t, w.lines("acme"))
 	})
 }

@@ -25,6 +25,8 @@ type plan struct {
 	cutoffs map[streamID]int64
 	// removed are chunks that are deleted, rewritten or merged, by their keys.
 	removed map[string]reason
+	// swept are the keys of chunks that retention by size had removed when their rows came.
+	swept map[string]bool
 	// added are the rows of new chunks, ascending, and addedTo counts them by stream.
 	added   []schema.Row
 	addedTo map[streamID]int
@@ -68,9 +70,13 @@ func newPlan(ctx context.Context, merges *mergeQueue, u *compactionGroup, rules 
 	p := &plan{
 		o: merges.o, u: u, rules: rules, retention: map[string]*retention{}, cutoffs: map[streamID]int64{}, removed: map[string]reason{},
 		addedTo: map[streamID]int{}, dead: map[streamID]bool{}, count: map[reason]int{}, nextExpiry: maxMilli,
+		swept: map[string]bool{},
 	}
 	lbls, err := p.readSeries(rules, n.again)
 	if err != nil {
+		return nil, err
+	}
+	if err := p.findSwept(ctx); err != nil {
 		return nil, err
 	}
 	return p, p.planChunks(ctx, merges, lbls, n)
@@ -180,6 +186,9 @@ func (p *plan) goes(id streamID, key []byte, name schema.ChunkName) (reason, boo
 		}
 		return reasonRetention, true
 	}
+	if p.swept[string(key)] {
+		return reasonSize, true
+	}
 	why, ok := p.removed[string(key)]
 	return why, ok
 }
@@ -205,7 +214,7 @@ func (p *plan) planChunks(ctx context.Context, merges *mergeQueue, lbls map[stre
 		again:       n.again && p.rules.c.deps.Deletes != nil,
 	}
 	err := p.eachChunk(func(id streamID, key []byte, name schema.ChunkName) error {
-		if name.Through < p.cutoff(id) {
+		if name.Through < p.cutoff(id) || p.swept[string(key)] {
 			return nil
 		}
 		return r.chunk(ctx, id, name)

@@ -71,7 +71,9 @@ type ruleset struct {
 	enabled bool
 	// sizeCutoff is the end of the days that are removed because the store is too large.
 	sizeCutoff int64
-	tenants    map[string]*retention
+	// sizeHorizon is the end of the days that earlier passes have removed for that reason; 0 if there are none.
+	sizeHorizon int64
+	tenants     map[string]*retention
 	// inForce is the retention that was in force before the limits were changed.
 	inForce *retentions
 	// filters are the delete requests that are due.
@@ -136,7 +138,7 @@ func shortest(l *limits.Limits) time.Duration {
 
 // mayExpire reports whether the table of a day can have an expired chunk: each of its chunks ends in it or later.
 func (s *ruleset) mayExpire(firstMilli int64) bool {
-	if s.sizeCutoff > firstMilli {
+	if max(s.sizeCutoff, s.sizeHorizon) > firstMilli {
 		return true
 	}
 	if !s.enabled {
