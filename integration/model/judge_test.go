@@ -42,7 +42,7 @@ func (w *world) read(m *member, tenant, path string, params url.Values) (r respo
 	demanded := w.mustBeComplete()
 	r = w.send(m, tenant, http.MethodGet, "/loki/api/v1/"+path, params, nil)
 	warnings := slices.DeleteFunc(r.warnings(), w.isAboutLateRows)
-	w.trace("%s answers %s %s with %d, warnings %q", m, path, params["query"], r.status, warnings)
+	w.trace("%s answers %s %s with %d, warnings %q", m, path, params["query"], r.status, r.warnings())
 	if !r.unavailable() && len(warnings) == 0 {
 		return r, true
 	}
