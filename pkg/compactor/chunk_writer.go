@@ -7,7 +7,6 @@ import (
 	"sync"
 
 	"logstore/pkg/format/chunk"
-	"logstore/pkg/format/compress"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/model"
 	"logstore/pkg/objstore"
@@ -101,15 +100,7 @@ func (w *chunkWriter) encode(
 	n := b.Chunk()
 	n.Tenant, n.Fingerprint, n.Labels = like.Tenant, like.Fingerprint, like.Labels
 	opts.BlockSize = w.c.cfg.BlockSize
-	object, ref, err := chunk.Marshal(n, opts)
-	// Another codec gives the chunk another key.
-	for _, other := range []compress.Encoding{compress.Gzip, compress.Snappy, compress.Flate, compress.None} {
-		if err != nil || !w.isKeyTaken(ref) {
-			break
-		}
-		opts.Encoding = other
-		object, ref, err = chunk.Marshal(n, opts)
-	}
+	object, ref, err := chunk.MarshalAvoiding(n, opts, w.isKeyTaken)
 	if err != nil {
 		return nil, schema.ChunkName{}, fmt.Errorf("cannot write a new chunk for %s: %w", like.Tenant, err)
 	}

@@ -8,7 +8,6 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/pkg/format/chunk"
-	"logstore/pkg/format/compress"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/model"
 )
@@ -117,19 +116,10 @@ func (i *Ingester) encodeObject(p *memChunk, c *chunk.Chunk, buffer []byte) (*ob
 	return o, nil
 }
 
-// otherEncodings are tried in this order for a chunk whose key is taken.
-var otherEncodings = []compress.Encoding{compress.Gzip, compress.Snappy, compress.Flate, compress.None, compress.Zstd}
-
 // marshal encodes a chunk. If deleted lines are pushed again, the chunk could get the same key as the one that they
 // were deleted from. Then it is encoded with another codec, and so gets another key.
 func (i *Ingester) marshal(c *chunk.Chunk, opts chunk.Options) ([]byte, model.ChunkRef, error) {
-	data, ref, err := chunk.Marshal(c, opts)
-	for _, other := range otherEncodings {
-		if err != nil || i.replaced == nil || !i.replaced(c.Tenant, schema.ContentKey(ref)) {
-			break
-		}
-		opts.Encoding = other
-		data, ref, err = chunk.Marshal(c, opts)
-	}
-	return data, ref, err
+	return chunk.MarshalAvoiding(c, opts, func(ref model.ChunkRef) bool {
+		return i.replaced != nil && i.replaced(c.Tenant, schema.ContentKey(ref))
+	})
 }
