@@ -53,6 +53,7 @@ test('the lines like one, and the first of them with what all services said befo
 
 test('a request on one time axis, and a number of it drawn over all the time', async () => {
   await look(`{service_name="orders"} |= "${trace}"`);
+  await summary(1);
   await row('deadline').click();
   await page.keyboard.press('t');
   await page.locator('.trace li', { hasText: 'lookup done' }).waitFor();
