@@ -46,3 +46,34 @@ func TestSlept(t *testing.T) {
 		require.NoError(t, <-done)
 	})
 }
+
+// A member that was suspended while a request was processed, and for Config.Linger after that, does not begin to hide
+// the lines that are pushed again. If the request was processed only just now, it does.
+func TestProcessedWhileSuspended(t *testing.T) {
+	for ago, want := range map[time.Duration]int{time.Minute: 1, time.Hour: 0} {
+		synctest.Test(t, func(t *testing.T) {
+			b := &slowBucket{Bucket: objstoretest.NewMemory()}
+			leader, m := newMember(t, b.Bucket), newMember(t, b)
+			leader.add(t, `{app="x"}`, -3*time.Hour, -2*time.Hour)
+			ctx, stop := context.WithCancel(t.Context())
+			done := make(chan error)
+			go func() { done <- m.Run(ctx) }()
+			synctest.Wait()
+			require.Equal(t, 1, m.KnownFilters("acme").Len())
+
+			const suspended = 2 * time.Hour
+			b.pause.Store(int64(suspended))
+			m.Poll()
+			time.Sleep(suspended - ago)
+			b.pause.Store(0)
+			m.clock = t0.Add(suspended)
+			leader.clock = m.clock.Add(-ago)
+			require.NoError(t, leader.MergeEvents(t.Context(), leader.Requests("acme")[0].Parts, noFence))
+			time.Sleep(ago + time.Minute)
+			require.Equal(t, Processed, m.Requests("acme")[0].Status())
+			require.Equal(t, want, m.KnownFilters("acme").Len(), "processed %s ago", ago)
+			stop()
+			require.NoError(t, <-done)
+		})
+	}
+}

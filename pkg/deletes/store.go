@@ -327,7 +327,7 @@ func (s *Store) rebuildViews() {
 		before, ok := s.current.parts[name]
 		switch {
 		case ok && before.State != Processed && p.State == Processed:
-			s.processed[name] = now
+			s.processed[name] = s.processedAtLocked(p.Tenant, now)
 		case !ok && p.State != Processed:
 			fresh = append(fresh, s.compileLocked(name, p))
 		}
@@ -353,6 +353,17 @@ func (s *Store) rebuildViews() {
 		v := s.viewLocked(r.Tenant)
 		v.replaced = append(v.replaced, r)
 	}
+}
+
+// processedAtLocked returns the latest time at which a part can have been processed that is read as processed for the
+// first time. That is now, unless the polls have paused for longer than Config.Linger. Then the part's rewrite may have
+// come and gone, and the time of the tenant's last change in the table counts, although it is by the leader's clock.
+func (s *Store) processedAtLocked(tenant string, now time.Time) time.Time {
+	last, changed := s.poller.Last(), s.stored.generations[tenant]
+	if last.IsZero() || time.Since(last) <= s.cfg.Linger || changed <= s.current.generations[tenant] {
+		return now
+	}
+	return time.Unix(0, min(changed, now.UnixNano()))
 }
 
 // note adds an event to the current state. Its cost does not depend on the number of requests.
