@@ -30,6 +30,10 @@ func (a *App) uploadIndex(ctx context.Context, age time.Duration) (cluster.None,
 // know the call, and are not waited for.
 func (a *App) uploadIndexes(ctx context.Context, age time.Duration) error {
 	if !a.set.Clustered {
+		// The index may share a full disk with the chunks, so their removal must not wait for it.
+		if _, err := a.uploadIndex(ctx, age); err != nil && ctx.Err() == nil {
+			a.logger.Warn("cannot upload index files before chunks are removed", "err", err)
+		}
 		return nil
 	}
 	if err := a.noneAwaited(); err != nil {

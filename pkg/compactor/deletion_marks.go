@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -160,11 +161,12 @@ func (c *Compactor) collectGarbage(ctx context.Context, b objstore.Bucket, ms ma
 	if err != nil {
 		return next, fmt.Errorf("cannot list marks: %w", err)
 	}
+	began := c.now()
 	retry := now + max(c.cfg.Grace.Milliseconds(), 1000)
 	if len(keys) > 0 && !c.maySweep(ctx, rules) {
 		return retry, nil
 	}
-	s := &garbageCollector{c: c, manifests: ms}
+	s := &garbageCollector{c: c, manifests: ms, began: began}
 	defer s.close()
 	var errs []error
 	var announced []sweep
@@ -191,6 +193,8 @@ type garbageCollector struct {
 	c         *Compactor
 	manifests manifests
 	tables    map[tableID]*openTable
+	// began is when the members were asked for their index rows. The age of a chunk counts up to then.
+	began time.Time
 }
 
 type tableID struct {
@@ -349,7 +353,7 @@ func (s *garbageCollector) remove(ctx context.Context, marks []mark) (young int,
 			}
 			began := s.c.now()
 			object, err := s.c.deps.Chunks.StatChunk(ctx, m.name)
-			if err == nil && began.Sub(object.ModTime) < s.c.cfg.chunkDelay() {
+			if err == nil && s.began.Sub(object.ModTime) < s.c.cfg.chunkDelay() {
 				mu.Lock()
 				young++
 				mu.Unlock()

@@ -4,10 +4,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
 )
+
+// ReuseFor returns the age up to which a writer may add an index row for a chunk without writing its object again. A
+// sweep does not wait for rows that are younger than half of the chunk delay, and spares the objects that are younger
+// than all of it. So the object of such a row is spared, with a quarter of the delay left for writing the row.
+func (c *Config) ReuseFor() time.Duration { return c.chunkDelay() / 4 }
 
 // maySweep reports whether all index rows that may reference a marked chunk are in the bucket.
 //

@@ -2,6 +2,7 @@ package store
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -73,12 +74,16 @@ func (s *Store) alreadyWritten(ctx context.Context, o ObjectStore, c schema.Chun
 		}
 	}
 	info, err := o.Bucket.Stat(ctx, o.ChunkKey(c))
-	return err == nil && info.Size == int64(size) && time.Since(info.ModTime) < replicaDelay
+	return err == nil && info.Size == int64(size) && time.Since(info.ModTime) < s.reuseFor()
 }
 
-// replicaDelay is the time within which the replicas of a chunk mostly write it. It is shorter than the compactor keeps
-// the objects of removed chunks, by more than index rows take to the bucket.
+// replicaDelay is the time within which the replicas of a chunk mostly write it.
 const replicaDelay = 30 * time.Minute
+
+// reuseFor returns the age up to which an object is not written again.
+func (s *Store) reuseFor() time.Duration {
+	return min(replicaDelay, cmp.Or(s.deps.ReuseFor, replicaDelay))
+}
 
 // PutIndex writes the index rows of chunks whose objects are in the bucket. Many chunks in one call cost far less than
 // many calls: a flush should gather them, a few thousand at a time. When it returns nil, queries find all of them.

@@ -93,6 +93,9 @@ type Deps struct {
 	// written. Written caches which objects any replica has written, to save that check for the others; it may be nil.
 	Replicated bool
 	Written    Cache
+	// ReuseFor is the greatest age at which the compactor allows an object a new index row without a new write; 0 if
+	// there is no such limit.
+	ReuseFor time.Duration
 	// WithoutLost lets queries continue without chunks that are missing or damaged, with a warning; else they fail.
 	WithoutLost bool
 	// BlockSize is the size at which blocks are cut, before compression; zero is the default.

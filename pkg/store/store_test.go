@@ -385,6 +385,13 @@ func TestWrittenTwice(t *testing.T) {
 	written, err = r.store.PutObject(ctx, c.ref, c.object)
 	require.NoError(t, err)
 	require.True(t, written, "an old object may be about to be removed")
+	r.store.deps.ReuseFor = time.Minute
+	for age, want := range map[time.Duration]bool{0: false, time.Minute: true} {
+		bucket.age = age
+		written, err = r.store.PutObject(ctx, c.ref, c.object)
+		require.NoError(t, err)
+		require.Equal(t, want, written, "with a short delay of deletes, at the age of %s", age)
+	}
 }
 
 // TestWrittenByReplica checks that an object that another replica has written is found in the bucket if no cache has
