@@ -27,7 +27,7 @@
 //
 // # Running it
 //
-//	go test ./integration/model                      the fixed seeds
+//	go test ./integration/model                      the fixed seeds, and the histories in testdata
 //	LOGSTORE_SOAK=1h go test -timeout 0 ...          new seeds for an hour
 //	LOGSTORE_SEED=7 go test ...                      the history of one seed
 //	LOGSTORE_HISTORY=FILE go test ...                a history that a failure has saved; it is JSON and may be edited

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"path/filepath"
 	"runtime"
 	"slices"
 	"sync"
@@ -94,6 +95,23 @@ func TestHistory(t *testing.T) {
 	if file == "" {
 		t.Skip("it needs " + envHistory)
 	}
+	runFile(t, file)
+}
+
+// TestKeptHistories runs the shortened histories of faults that the fixed seeds do not reach.
+func TestKeptHistories(t *testing.T) {
+	if os.Getenv(envHistory)+os.Getenv(envSeed) != "" {
+		t.Skip("another history was chosen")
+	}
+	files, err := filepath.Glob("testdata/*.json")
+	require.NoError(t, err)
+	require.NotEmpty(t, files)
+	for _, file := range files {
+		t.Run(filepath.Base(file), func(t *testing.T) { runFile(t, file) })
+	}
+}
+
+func runFile(t *testing.T, file string) {
 	text, err := os.ReadFile(file)
 	require.NoError(t, err)
 	var h History
