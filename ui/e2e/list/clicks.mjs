@@ -57,12 +57,12 @@ test('a field is filtered, counted, drawn, and made a column', async () => {
   await search('{app="clicks"}');
   await page.locator('.row .mark').nth(2).click();
   await choose('500', 'Only status = 500');
-  await page.getByText('10 lines in').waitFor();
+  await page.locator('.summary').getByText(/^10 lines in/).waitFor();
   assert.equal(await written(), '{app="clicks"} | json | status="500"');
   await page.getByRole('complementary', { name: 'Line' }).waitFor(); // the line is still open
   await shot('clicked');
   await choose('say "a"', 'Without http_user_agent');
-  await page.getByText('0 lines in').waitFor();
+  await page.locator('.summary').getByText(/^0 lines in/).waitFor();
   assert.equal(await written(), '{app="clicks"} | json | status="500" | http_user_agent!=`say "a"`');
   await search('{app="clicks"}');
   await page.locator('.row .mark').first().click();
@@ -83,12 +83,12 @@ test('a word is filtered, and a trace is followed through all services', async (
   await page.locator('.word', { hasText: id }).click();
   await shot('menu');
   await page.getByRole('menuitem', { name: 'Follow it through all services' }).click();
-  await page.getByText('2 lines in').waitFor();
+  await page.locator('.summary').getByText(/^2 lines in/).waitFor();
   assert.equal(await written(), `{service_name=~".+"} |= "${id}"`);
   await search('{app="other"}');
   await page.locator('.row .mark').first().click();
   await page.locator('.word', { hasText: '30' }).click();
   await page.getByRole('menuitem', { name: 'Without “30”' }).click();
-  await page.getByText('1 line in').waitFor();
+  await page.locator('.summary').getByText(/^1 line in/).waitFor();
   assert.equal(await written(), '{app="other"} != "30"');
 });
