@@ -1,6 +1,6 @@
 // What tests of the page share: one browser, the store at UI_URL and ways to fill it. CHROMIUM is the browser, unless FIREFOX names one. SHOTS,
 // if set, is a folder for screenshots. UI_DIST, if set, has the page's files, instead of those that are in the store's
-// binary.
+// binary. UI_DELAY_MS, if set, delays each answer by a random time up to it, which shows tests that rely on the order of answers.
 import assert from 'node:assert/strict';
 import { after } from 'node:test';
 import { chromium, firefox } from 'playwright-core';
@@ -27,6 +27,17 @@ export async function newPage(options = {}) {
   const context = await browser.newContext({ viewport: { width: 1440, height: 900 }, ...options });
   if (process.env.UI_DIST) {
     await context.route(`${store}/ui/**`, (r) => r.fulfill({ path: `${process.env.UI_DIST}/${new URL(r.request().url()).pathname.replace(/^\/ui\//, '') || 'index.html'}` }));
+  }
+  if (process.env.UI_DELAY_MS) {
+    await context.addInitScript((most) => {
+      const send = fetch, wait = setTimeout;
+      window.fetch = async (url, init) => {
+        const answer = await send(url, init);
+        await new Promise((done) => wait(done, most * Math.random() ** 3));
+        init?.signal?.throwIfAborted();
+        return answer;
+      };
+    }, Number(process.env.UI_DELAY_MS));
   }
   const page = await context.newPage();
   page.setDefaultTimeout(Number(process.env.UI_TIMEOUT_MS ?? 60000));
