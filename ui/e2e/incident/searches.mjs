@@ -39,6 +39,7 @@ test('a query that fails says what to do', async () => {
   await page.locator('.values td', { hasText: '52.4 ms' }).first().waitFor();
   await explore('{service_name="cron"}');
   await found(360);
+  await page.locator('.column').first().waitFor(); // The next query would cancel the count.
   for (const query of ['{}', '{} |= "a"']) {
     await explore(query);
     await page.getByRole('alert').waitFor();

@@ -39,7 +39,7 @@ test('times of alerts are joined, and a threshold is proposed', () => {
 
 test('an alert is made of a query, and removed', async () => {
   await open(page, find(query));
-  await page.getByText("it's late").first().waitFor();
+  await page.locator('.row', { hasText: "it's late" }).first().waitFor();
   await open(page, 'rules');
   await page.getByRole('button', { name: 'Rule from a query' }).click();
   const panel = page.getByRole('complementary', { name: 'Alert from this query' });
