@@ -43,9 +43,9 @@ func spreadAnswer(t *testing.T, base, query string, start, end time.Time) (resul
 // TestQueriesAreSpread queries a member that distributes parts of its queries over all three, and compares the results
 // with those of one that executes them alone: from memory and after a member was killed, and also while it is killed.
 func TestQueriesAreSpread(t *testing.T) {
-	c := harness.NewCluster(t, 3, "-querier.tsdb-max-bytes-per-shard=1MB", "-querier.cache-results=false")
+	c := harness.NewCluster(t, 3, "-querier.tsdb-max-bytes-per-shard=256KB", "-querier.cache-results=false")
 	w := harness.NewWorkload(8)
-	// Two megabytes, however long that takes: queries over less than one are not sharded.
+	// Two megabytes, however long that takes. Shards follow an estimate, which may be less than half of that.
 	require.Eventually(t, func() bool {
 		harness.PushFor(w, c.Members[0].URL, 100*time.Millisecond)
 		return w.Acks() > 30_000
