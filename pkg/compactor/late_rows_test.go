@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/pkg/limits"
+	"logstore/pkg/model"
 )
 
 // Merged chunks stay in the bucket while a member may still upload rows of them.
@@ -35,6 +36,14 @@ func TestSweepWaitsForIndexesOfMembers(t *testing.T) {
 	})
 }
 
+// putWithLateRow stores a chunk as two replicas do. The row of the second is not uploaded before the next flush.
+func (w *world) putWithLateRow(e model.Entry) {
+	w.put("acme", app("a"), e)
+	w.flush()
+	w.openReaders()
+	w.put("acme", app("a"), e)
+}
+
 // A store above its size limit removes chunks without a member that is away. The rows that this member uploads later
 // leave the index too, and lines that are pushed anew for the same day stay.
 func TestLateRowsOfChunksRemovedBySize(t *testing.T) {
@@ -44,10 +53,7 @@ func TestLateRowsOfChunksRemovedBySize(t *testing.T) {
 			w.deps.UploadIndexes = func(context.Context, time.Duration) error { return ErrUnresponsive }
 			w.restart()
 			at := time.Now().Add(-5*24*time.Hour + time.Hour)
-			w.put("acme", app("a"), line(at, "removed"))
-			w.flush()
-			w.openReaders()
-			w.put("acme", app("a"), line(at, "removed"))
+			w.putWithLateRow(line(at, "removed"))
 			w.settle()
 			require.Empty(t, w.keys("acme/"))
 
@@ -72,10 +78,7 @@ func TestSweepAboveSizeLimitUploadsIndexes(t *testing.T) {
 		}
 		w.restart()
 		at := time.Now().Add(-5*24*time.Hour + time.Hour)
-		w.put("acme", app("a"), line(at, "x"))
-		w.flush()
-		w.openReaders()
-		w.put("acme", app("a"), line(at, "x"))
+		w.putWithLateRow(line(at, "x"))
 		for range 12 {
 			w.run()
 			time.Sleep(time.Hour)
