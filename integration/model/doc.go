@@ -36,8 +36,8 @@
 //
 // # Limits
 //
-// A seed fixes the history, but not the tokens of the ring or the order of goroutines. A failure that depends on them
-// needs several runs (-count).
+// A seed fixes the history and the tokens of the ring, but not the order of goroutines. A failure that depends on that
+// order needs several runs (-count).
 //
 // Goroutines cannot be paused. A frozen member sends and receives nothing, and its requests to the bucket take effect
 // after the thaw, but its timers fire. A kill takes effect while all goroutines wait, so it tears no write to a file.

@@ -5,6 +5,7 @@ package model
 import (
 	"context"
 	"fmt"
+	"math/rand/v2"
 	"net/netip"
 	"os"
 	"path/filepath"
@@ -101,7 +102,12 @@ func (w *world) start(m *member, alone bool) {
 	w.must(err)
 
 	p := &process{world: w, member: m, endpoint: &endpoint{net: w.net, ip: m.ip}, ended: make(chan struct{})}
-	env := app.Environment{Network: p.endpoint, OpenBucket: p.openBucket, NewCache: p.newCache}
+	env := app.Environment{
+		Network:    p.endpoint,
+		OpenBucket: p.openBucket,
+		NewCache:   p.newCache,
+		TokenRand:  rand.New(rand.NewPCG(w.seed, uint64(m.index))),
+	}
 	store, err := app.NewIn(env, setup, api.BuildInfo{}, p)
 	if err != nil {
 		p.exited(err)

@@ -31,6 +31,7 @@ const (
 
 // world is a cluster with all that is around it, and the model that judges it.
 type world struct {
+	seed      uint64
 	cfg       *Config
 	oracle    *oracle
 	dir       string
@@ -63,6 +64,7 @@ type world struct {
 func run(h *History, dir string, finish func(Result)) {
 	time.Sleep(time.Until(h.Config.Start))
 	w := &world{
+		seed:      h.Seed,
 		cfg:       &h.Config,
 		oracle:    newOracle(h),
 		dir:       dir,

@@ -1,6 +1,8 @@
 package app
 
 import (
+	"math/rand/v2"
+
 	"logstore/internal/network"
 	"logstore/pkg/cache"
 	"logstore/pkg/config/bucketset"
@@ -15,4 +17,6 @@ type Environment struct {
 	OpenBucket bucketset.Opener
 	// NewCache builds a cache in place of cache.New.
 	NewCache func(cache.Config, cache.Deps) (cache.Cache, error)
+	// TokenRand draws the member's tokens on the ring.
+	TokenRand *rand.Rand
 }

@@ -24,7 +24,13 @@ func (a *App) newRing() error {
 			return fmt.Errorf("cannot gossip over TLS (memberlist.tls_enabled): %w", err)
 		}
 	}
-	a.ring, err = ring.New(cfg, ring.Deps{Registerer: a.registry, Log: a.logger.With("component", "ring"), Lost: a.peerDown, Holds: func(string) bool { return a.ledger.Holds() }})
+	a.ring, err = ring.New(cfg, ring.Deps{
+		Registerer: a.registry,
+		Log:        a.logger.With("component", "ring"),
+		Lost:       a.peerDown,
+		Holds:      func(string) bool { return a.ledger.Holds() },
+		TokenRand:  a.env.TokenRand,
+	})
 	return err
 }
 

@@ -193,7 +193,7 @@ func (r *Ring) keptTokens() (tokens []uint32, complete bool) {
 func (r *Ring) chooseTokens(own []uint32) []uint32 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	more := generateTokens(r.othersLocked(), own, r.cfg.NumTokens-len(own), newRand())
+	more := generateTokens(r.othersLocked(), own, r.cfg.NumTokens-len(own), r.tokenRand)
 	out := slices.Concat(own, more)
 	slices.Sort(out)
 	return slices.Compact(out)

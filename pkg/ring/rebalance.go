@@ -45,7 +45,7 @@ func (r *Ring) rebalance(ctx context.Context) {
 			continue
 		}
 		r.mu.Lock()
-		tokens := rebalanceStep(r.othersLocked(), r.self.Body.Tokens, newRand())
+		tokens := rebalanceStep(r.othersLocked(), r.self.Body.Tokens, r.tokenRand)
 		r.mu.Unlock()
 		r.log.Info("rebalancing ring tokens", "id", r.cfg.ID, "tokens", maxMoves)
 		r.activeWith(tokens)

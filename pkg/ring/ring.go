@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"iter"
 	"log/slog"
+	"math/rand/v2"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -44,6 +45,7 @@ type Ring struct {
 	writing atomic.Pointer[snapshot]
 
 	mu        sync.Mutex
+	tokenRand *rand.Rand
 	state     state // of all members; of this one once claimed is set
 	self      memberEntry
 	claimed   bool        // this member's entry was announced
@@ -73,6 +75,8 @@ type Deps struct {
 	// Holds reports whether the member at an address, which is down, may have unreplicated data. It must not call the
 	// ring. nil: none has.
 	Holds func(addr string) bool
+	// TokenRand draws the member's tokens. nil: a generator with a random seed.
+	TokenRand *rand.Rand
 }
 
 // incarnationRandomBits is the number of random bits that follow the time in an incarnation.
@@ -93,6 +97,9 @@ func New(cfg Config, deps Deps) (*Ring, error) {
 	}
 	if r.log == nil {
 		r.log = slog.New(slog.DiscardHandler)
+	}
+	if r.tokenRand = deps.TokenRand; r.tokenRand == nil {
+		r.tokenRand = newRand()
 	}
 	r.activate = sync.OnceFunc(func() { close(r.activated) })
 	now := time.Now()
@@ -116,7 +123,7 @@ func New(cfg Config, deps Deps) (*Ring, error) {
 		}
 		r.loadMembers()
 	} else if len(tokens) == 0 {
-		r.self.Body.Tokens = generateTokens(nil, nil, cfg.NumTokens, newRand())
+		r.self.Body.Tokens = generateTokens(nil, nil, cfg.NumTokens, r.tokenRand)
 	}
 	r.mu.Lock()
 	r.publishLocked()
