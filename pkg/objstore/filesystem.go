@@ -101,12 +101,11 @@ func (f *Filesystem) put(path string, body []byte) error { return f.place(path, 
 // place writes the body to a temporary file and gives it its name with a function that does so atomically: a rename
 // replaces an existing file, a link does not.
 func (f *Filesystem) place(path string, body []byte, name func(temp, path string) error) error {
-	dir := filepath.Dir(path)
-	temp := fmt.Sprintf("%s%c%s%x-%x", dir, filepath.Separator, tempPrefix, f.run, f.temps.Add(1))
-	file, err := f.create(temp, dir)
+	file, err := f.createTemp(path)
 	if err != nil {
 		return err
 	}
+	temp := file.Name()
 	_, err = file.Write(body)
 	err = cmp.Or(err, file.Close())
 	if err == nil {
@@ -214,6 +213,7 @@ func (f *Filesystem) remove(path string) error {
 		}
 		return &fs.PathError{Op: "remove", Path: path, Err: err}
 	}
+	removeAbandoned(path)
 	for dir := filepath.Dir(path); dir != f.root; dir = filepath.Dir(dir) {
 		if syscall.Rmdir(dir) != nil {
 			break // It is not empty, or no longer there.
