@@ -21,8 +21,9 @@ type fencedTask[T any] struct {
 var (
 	// callMergeBundles makes a member merge bundles of skip indexes for the leader.
 	callMergeBundles = taskCall[bundler.Task, bundler.Result]("bundles.merge", 2*time.Minute)
-	// callMergeChunks makes a member merge chunks for the leader, and compress them again.
-	callMergeChunks = taskCall[compactor.MergeTask, compactor.MergeResult]("chunks.merge", 15*time.Minute)
+	// callMergeChunks makes a member merge chunks for the leader, and compress them again. Members that serve
+	// "chunks.merge" instead write no deletion marks before the chunks, and so get no tasks.
+	callMergeChunks = taskCall[compactor.MergeTask, compactor.MergeResult]("chunks.merge-marked", 15*time.Minute)
 )
 
 func taskCall[T, R any](name string, timeout time.Duration) cluster.Call[fencedTask[T], R] {

@@ -20,6 +20,8 @@ const rewriteWorkers, maxEncoders, maxDenseEncoders = 32, 4, 1
 type chunkWriter struct {
 	c     *Compactor
 	table string
+	// bucket has the index of the table.
+	bucket objstore.Bucket
 	// notices are those of the pass. A helper has none.
 	notices notices
 	// checkHeld fails when the lease of the pass has ended.
@@ -28,17 +30,27 @@ type chunkWriter struct {
 	workers       chan struct{}
 	encoders      chan struct{}
 	denseEncoders chan struct{}
+
+	// filling holds a value while batch is used, and storing while a batch is stored.
+	filling chan struct{}
+	storing chan struct{}
+	batch   chunkBatch
+	// marksKeys are the keys of the marks of all stored batches.
+	marksKeys []string
 }
 
-func (c *Compactor) newChunkWriter(table string, ns notices, checkHeld func() error) *chunkWriter {
+func (c *Compactor) newChunkWriter(table string, b objstore.Bucket, ns notices, checkHeld func() error) *chunkWriter {
 	return &chunkWriter{
 		c:             c,
 		table:         table,
+		bucket:        b,
 		notices:       ns,
 		checkHeld:     checkHeld,
 		workers:       make(chan struct{}, rewriteWorkers),
 		encoders:      make(chan struct{}, maxEncoders),
 		denseEncoders: make(chan struct{}, maxDenseEncoders),
+		filling:       make(chan struct{}, 1),
+		storing:       make(chan struct{}, 1),
 	}
 }
 
@@ -116,17 +128,4 @@ func (w *chunkWriter) encode(
 func (w *chunkWriter) isKeyTaken(ref model.ChunkRef) bool {
 	key := schema.ContentKey(ref)
 	return w.notices.condemned(key) || w.c.deps.Deletes != nil && w.c.deps.Deletes.WasRewritten(ref.Tenant, key)
-}
-
-// put stores a new chunk.
-func (w *chunkWriter) put(ctx context.Context, name schema.ChunkName, object []byte) error {
-	if err := w.checkHeld(); err != nil {
-		return err
-	}
-	if _, err := w.c.deps.Chunks.PutObject(ctx, name.ChunkRef, object); err != nil {
-		return err
-	}
-	w.c.metrics.chunksWritten.Inc()
-	w.c.metrics.bytesWritten.Add(float64(len(object)))
-	return pointChunkWritten.Hit()
 }

@@ -101,8 +101,6 @@ type Compactor struct {
 	horizons   notices
 	// recompressed is the size of the chunks that this pass has compressed again.
 	recompressed atomic.Int64
-	// unpublished are the chunks of failed jobs that have no deletion marks yet.
-	unpublished []unpublished
 	// seen caches what earlier passes found in tables, by the tenant of the files.
 	seen map[tableID]map[string]*seenFiles
 	// backlog has the tables that need work.

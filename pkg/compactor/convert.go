@@ -4,12 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
-
-	"golang.org/x/sync/errgroup"
 
 	"logstore/pkg/format/boltindex"
 	"logstore/pkg/format/schema"
@@ -102,20 +102,17 @@ const tenantMark = "/"
 
 // toRows converts a fetched file to rows, unless the table's compaction groups can use it as it is. In a table of store
 // tsdb the rows of each tenant get a bucket of their own, because each becomes a file.
-func (c *Compactor) toRows(ctx context.Context, o *openTable, f schema.IndexFile, path string) error {
+func (c *Compactor) toRows(o *openTable, f schema.IndexFile, path string) error {
 	isTSDB := tsdb.IsFile(f.Name)
 	if !isTSDB && !o.isTSDB() {
 		return nil
 	}
-	s := &splitter{c: c, o: o, periods: c.periods, f: f, path: path, buckets: map[string]*schema.RowBuffer{}}
+	s := &splitter{o: o, periods: c.periods, f: f, path: path, buckets: map[string]*schema.RowBuffer{}}
 	var err error
 	if isTSDB {
 		err = s.readTSDB()
 	} else {
-		err = s.readRows(ctx)
-	}
-	if err == nil {
-		err = s.copyChunks(ctx)
+		err = s.readRows()
 	}
 	if err == nil {
 		err = s.finish()
@@ -128,7 +125,6 @@ func (c *Compactor) toRows(ctx context.Context, o *openTable, f schema.IndexFile
 
 // splitter writes the rows of a file to parts that fit into memory, and merges the parts.
 type splitter struct {
-	c       *Compactor
 	o       *openTable
 	periods schema.Periods
 	f       schema.IndexFile
@@ -136,8 +132,6 @@ type splitter struct {
 	buckets map[string]*schema.RowBuffer
 	count   int
 	parts   []string
-	// old are chunks that are not copied yet from keys that a TSDB file cannot reference.
-	old []mark
 }
 
 // maxRows bounds the rows that are in memory for each of the files that are fetched at a time: 200 bytes each.
@@ -192,7 +186,7 @@ func (s *splitter) append(b *schema.RowBuffer, id schema.SeriesID, name schema.C
 }
 
 // readRows reads the rows of a file of store boltdb-shipper. A TSDB file does not need those of label names.
-func (s *splitter) readRows(ctx context.Context) error {
+func (s *splitter) readRows() error {
 	file, err := boltindex.Open(s.path)
 	if err != nil {
 		return err
@@ -215,11 +209,9 @@ func (s *splitter) readRows(ctx context.Context) error {
 				if name.Layout != s.periods.LayoutOf(name.From) {
 					// The schema of its day was changed, too. A TSDB file has only those parts of a chunk's key that it
 					// has under the current schema.
-					if s.old = append(s.old, mark{r.Series, name}); len(s.old) >= maxWaiting {
-						if err := s.copyChunks(ctx); err != nil {
-							return err
-						}
-					}
+					s.o.mu.Lock()
+					s.o.moved[name.Key()] = mark{r.Series, name}
+					s.o.mu.Unlock()
 					name.Layout = s.periods.LayoutOf(name.From)
 					s.append(s.bucket(last), r.Series, name)
 					s.count++
@@ -239,36 +231,19 @@ func (s *splitter) readRows(ctx context.Context) error {
 
 // copyChunks copies chunks to their keys under the current schema. The objects under the old keys get deletion marks
 // when the table is published.
-func (s *splitter) copyChunks(ctx context.Context) error {
-	if len(s.old) == 0 {
-		return nil
+func (w *chunkWriter) copyChunks(ctx context.Context, moved map[string]mark) error {
+	old := slices.Collect(maps.Values(moved))
+	copies := slices.Clone(old)
+	for i := range copies {
+		copies[i].name.Layout = w.c.periods.LayoutOf(copies[i].name.From)
 	}
-	group, groupCtx := errgroup.WithContext(ctx)
-	group.SetLimit(copyWorkers)
-	for _, m := range s.old {
-		if groupCtx.Err() != nil {
-			break
-		}
-		group.Go(func() error {
-			err := s.c.deps.Chunks.CopyChunk(groupCtx, m.name)
-			if errors.Is(err, objstore.ErrNotFound) {
-				return nil // It is missing under either key.
-			}
+	return w.writeMarked(ctx, copies, func(ctx context.Context, i int) error {
+		if err := w.c.deps.Chunks.CopyChunk(ctx, old[i].name); !errors.Is(err, objstore.ErrNotFound) {
 			return err
-		})
-	}
-	if err := group.Wait(); err != nil {
-		return err
-	}
-	s.o.mu.Lock()
-	s.o.moved = append(s.o.moved, s.old...)
-	s.o.mu.Unlock()
-	s.old = nil
-	return s.c.deps.Chunks.SyncObjects(ctx)
+		}
+		return nil // It is missing under either key.
+	})
 }
-
-// copyWorkers bounds the chunks that are copied at a time.
-const copyWorkers = 16
 
 // flush writes the rows to a part if there are more than most.
 func (s *splitter) flush(most int) error {

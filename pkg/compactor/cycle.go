@@ -29,7 +29,7 @@ func (c *Compactor) cycle(ctx context.Context) error {
 		c.retentionFailed(ctx, err)
 		return err
 	}
-	errs = append(errs, err, c.markUnpublished(ctx))
+	errs = append(errs, err)
 	rules, err := c.newRules(ctx)
 	if err != nil {
 		errs = append(errs, err)
@@ -310,7 +310,7 @@ func (c *Compactor) restoreRewrites(ctx context.Context) error {
 	return c.recordRewritten(ctx, filters, parts)
 }
 
-// recordRewritten records for each tenant the chunks with deletion marks that overlap its delete requests.
+// recordRewritten records for each tenant the replaced chunks with deletion marks that overlap its delete requests.
 func (c *Compactor) recordRewritten(ctx context.Context, filters map[string][]*deletes.Filter, done []deletes.Part) error {
 	parts := map[string][]deletes.Part{}
 	for _, p := range done {
@@ -320,7 +320,7 @@ func (c *Compactor) recordRewritten(ctx context.Context, filters map[string][]*d
 	for _, b := range c.buckets() {
 		var keys []string
 		err := b.List(ctx, marksPrefix, func(o objstore.ObjectInfo) error {
-			if _, ok := marksDue(o.Key); ok {
+			if name, ok := parseMarksKey(o.Key); ok && !name.ofNewChunks {
 				keys = append(keys, o.Key)
 			}
 			return nil

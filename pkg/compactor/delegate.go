@@ -47,15 +47,20 @@ func (l *lock) readLease(ctx context.Context, fence uint64) (expires int64, err 
 // MergeFor runs a task for a leader, with a context of OnBehalfOf. When it returns without a failure, the new chunks
 // are durable. MergeFor may be called concurrently.
 func (c *Compactor) MergeFor(ctx context.Context, task *MergeTask) MergeResult {
+	period, _, ok := c.periods.FindTable(task.Table)
+	if !ok {
+		return MergeResult{Failure: fmt.Sprintf("the schema of this member has no table %q", task.Table)}
+	}
 	m := &merger{
-		chunkWriter: c.newChunkWriter(task.Table, nil, func() error { return nil }),
+		chunkWriter: c.newChunkWriter(task.Table, c.deps.Bucket(period), nil, func() error { return nil }),
 		spent:       &atomic.Int64{},
 		budget:      task.Budget,
 	}
 	result, err := m.run(ctx, task)
 	if err == nil {
-		err = c.deps.Chunks.SyncObjects(ctx)
+		err = m.flush(ctx)
 	}
+	result.Marks = m.marksKeys
 	if err != nil {
 		result.Failure = err.Error()
 	}

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"math/rand/v2"
 	"slices"
 	"strconv"
 	"strings"
@@ -28,25 +29,25 @@ const marksPrefix = "__logstore__/compactor/marks/"
 // maxMarks is the greatest number of chunks in one object of marks.
 const maxMarks = 100_000
 
-// marksWriter writes deletion marks: the chunks of a table whose rows were removed. Each line has a stream's ID, a
-// space and a chunk's key. The object is compressed with gzip. Its name begins with the time from which on the chunks
-// may be removed, in milliseconds as 16 hex digits.
+// marksWriter writes deletion marks: chunks of a table whose rows were removed, or that have no rows yet. Each line has
+// a stream's ID, a space and a chunk's key. The object is compressed with gzip. Its name begins with the time from which
+// on the chunks may be removed, in milliseconds as 16 hex digits.
 type marksWriter struct {
-	c      *Compactor
 	bucket objstore.Bucket
-	table  string
-	due    int64
+	// prefix begins the keys of the objects, and keys are those of the stored ones.
+	prefix string
+	keys   []string
 
-	buf    bytes.Buffer
-	zip    *gzip.Writer
-	count  int
-	number int
+	buf   bytes.Buffer
+	zip   *gzip.Writer
+	count int
 	// full are complete objects that are not stored yet: marks are stored after the new files.
 	full [][]byte
 }
 
-func (c *Compactor) newMarks(o *openTable) *marksWriter {
-	return &marksWriter{c: c, bucket: o.bucket, table: o.name, due: c.now().Add(c.cfg.chunkDelay()).UnixMilli()}
+func (c *Compactor) newMarks(b objstore.Bucket, table string) *marksWriter {
+	due := c.now().Add(c.cfg.chunkDelay()).UnixMilli()
+	return &marksWriter{bucket: b, prefix: fmt.Sprintf("%s%016x-%s", marksPrefix, due, table)}
 }
 
 // add marks a chunk.
@@ -82,11 +83,11 @@ func (w *marksWriter) finish(ctx context.Context) error {
 		return err
 	}
 	for _, body := range w.full {
-		key := fmt.Sprintf("%s%016x-%s-%d.gz", marksPrefix, w.due, w.table, w.c.now().UnixNano()+int64(w.number))
-		w.number++
+		key := fmt.Sprintf("%s-%d.gz", w.prefix, rand.Int64()) // Several members write marks of one table.
 		if err := w.bucket.Put(ctx, key, body); err != nil {
 			return fmt.Errorf("cannot write marks: %w", err)
 		}
+		w.keys = append(w.keys, key)
 	}
 	w.full = nil
 	return objstore.Sync(ctx, w.bucket)
@@ -144,17 +145,18 @@ func (c *Compactor) collectGarbage(ctx context.Context, b objstore.Bucket, ms ma
 	var keys []string
 	now := c.now().UnixMilli()
 	defer c.metrics.sweepTime.Set(0)
-	err = b.List(ctx, marksPrefix, func(o objstore.ObjectInfo) error {
-		due, ok := marksDue(o.Key)
-		if ok {
+	err = b.List(ctx, allMarksPrefix, func(o objstore.ObjectInfo) error {
+		name, ok := parseMarksKey(o.Key)
+		if ok && !name.kept {
 			c.metrics.markFiles.Inc()
 		}
 		switch {
 		case !ok: // It is a foreign file.
-		case due <= now:
+		case name.due <= now:
 			keys = append(keys, o.Key)
-		case next == 0 || due < next:
-			next = due
+		case name.kept: // A regular pass is soon enough.
+		case next == 0 || name.due < next:
+			next = name.due
 		}
 		return nil
 	})
@@ -220,7 +222,8 @@ func (s *garbageCollector) object(ctx context.Context, b objstore.Bucket, key st
 	if err != nil {
 		return false, err
 	}
-	young, err := s.remove(ctx, free)
+	name, _ := parseMarksKey(key)
+	young, err := s.remove(ctx, free, name)
 	if err != nil {
 		return false, err
 	}
@@ -232,6 +235,9 @@ func (s *garbageCollector) object(ctx context.Context, b objstore.Bucket, key st
 	}
 	if damage != nil {
 		return false, s.c.quarantine(ctx, b, key, damage)
+	}
+	if err := s.keep(ctx, b, key, marks); err != nil {
+		return false, err
 	}
 	return false, b.Delete(ctx, key)
 }
@@ -314,6 +320,9 @@ const maxSwept = 8
 
 // names reports whether a file of the table has a row for the chunk.
 func (o *openTable) names(ps schema.Periods, m mark) (bool, error) {
+	if _, ok := o.moved[m.name.Key()]; ok {
+		return true, nil // The file has this key, although the converted row has another one.
+	}
 	var rows schema.RowBuffer
 	for _, span := range ps.DayRanges(m.name.From, m.name.Through) {
 		if span.Period == o.period && span.Day == o.day {
@@ -338,7 +347,7 @@ func (o *openTable) names(ps schema.Periods, m mark) (bool, error) {
 
 // remove removes chunk objects, except for young ones, which it counts: their lines were pushed again, and the rows may
 // not be in the bucket yet.
-func (s *garbageCollector) remove(ctx context.Context, marks []mark) (young int, err error) {
+func (s *garbageCollector) remove(ctx context.Context, marks []mark, of marksName) (young int, err error) {
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(s.c.cfg.DeleteWorkers)
 	var mu sync.Mutex
@@ -353,17 +362,21 @@ func (s *garbageCollector) remove(ctx context.Context, marks []mark) (young int,
 			}
 			began := s.c.now()
 			object, err := s.c.deps.Chunks.StatChunk(ctx, m.name)
+			if err == nil && of.kept && object.ModTime.UnixMilli() < of.since {
+				return nil
+			}
 			if err == nil && s.began.Sub(object.ModTime) < s.c.cfg.chunkDelay() {
 				mu.Lock()
 				young++
 				mu.Unlock()
 				return nil
 			}
-			if err == nil || errors.Is(err, objstore.ErrNotFound) {
+			absent := errors.Is(err, objstore.ErrNotFound)
+			if err == nil || absent {
 				err = s.c.deps.Chunks.DeleteChunk(ctx, m.name)
 			}
 			s.c.metrics.sweepSeconds.WithLabelValues(statusOf(err)).Observe(s.c.now().Sub(began).Seconds())
-			if err != nil {
+			if err != nil || absent && of.ofNewChunks {
 				return err
 			}
 			s.c.metrics.chunksDeleted.Inc()

@@ -15,7 +15,8 @@
 //   - plan: what a pass removes from a compaction group and adds to it: expired chunks, chunks that are deleted or
 //     rewritten, and small chunks that were merged.
 //   - manifest: an object that lists the index files which new files supersede, and when the old ones may be removed.
-//   - deletion marks: an object that lists chunks whose rows were removed, and when the chunk objects may be removed.
+//   - deletion marks: an object that lists chunks whose rows were removed or are not written yet, and when the chunk
+//     objects may be removed unless a table references them.
 //
 // # What a pass costs
 //
@@ -23,8 +24,8 @@
 // work (needs.go), so late lines of one tenant cost nothing for the others. The tables that wait are the Backlog.
 //
 // The chunks to merge are cut into tasks of whole streams (merge_queue.go). When a table has waited for
-// Config.SpreadAfter, other members run tasks, too (workers.go). They only write new chunks. The leader alone writes
-// index files, manifests and deletion marks, since each of these writes must be announced under its lease.
+// Config.SpreadAfter, other members run tasks, too (workers.go). They only write new chunks and their marks. The leader
+// alone writes index files and manifests, and removes objects.
 //
 // # How a table changes
 //
@@ -37,9 +38,10 @@
 // Config.Staleness has passed since the removal of the last file that referenced them, because lookups may still use an
 // older listing.
 //
-// A crash may leave rows and chunks behind. The next pass finds them and treats them as usual. What is removed depends
-// only on what is in the bucket, never on the state of an earlier pass. In particular, a chunk is removed only if no
-// file of any of its tables references it, and no member has yet to upload such a file (late_rows.go).
+// A crash may leave rows and chunks behind. The next pass finds the rows in the tables, and the chunks by the deletion
+// marks that precede every new chunk (new_chunks.go). What is removed depends only on what is in the bucket, never on
+// the state of an earlier pass. In particular, a chunk is removed only if no file of any of its tables references it,
+// and no member has yet to upload such a file (late_rows.go).
 //
 // # A pass whose lease has ended
 //
@@ -53,7 +55,7 @@
 // the notice is older than the end of the lease, and every successor finds it before it changes anything (takeOver).
 //
 //   - A new chunk is referenced only by index files that are uploaded after it. So no query finds a late one. Its
-//     writer marks it for deletion when it is the leader again (unpublished.go).
+//     deletion mark was stored before it, and is kept as long as the notice of a write (kept_marks.go).
 //   - An index file would bring back rows that the successor has removed, so it is announced. The successor treats the
 //     announced files that exist like all files, and revokes the others (revoke.go). Lookups and passes ignore a
 //     revoked file, and the next pass removes it. Until then Loki and older releases see it. No row is lost with a
@@ -72,7 +74,7 @@
 //   - The retention in force is announced. The successor does not trust it, and keeps all for Config.ShortenAfter.
 //   - A horizon is a new object each time, and the latest times of all objects count.
 //   - Bundles of skip indexes describe immutable chunks. A late one is outdated, and a missing one is built again.
-//   - Other members write only new chunks and bundles for the leader, under a guard of its fence (delegate.go).
+//   - Other members write only new chunks, their marks and bundles, under a guard of the leader's fence (delegate.go).
 //   - A late object of the lock has a lower fence than that of the successor.
 //
 // The notice of a write that was not finished is kept for 30 days. That is the longest freeze that is provided for.

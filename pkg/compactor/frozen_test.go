@@ -279,8 +279,8 @@ func freezeAt(t *testing.T, index string, n int, early bool) []string {
 	require.Equal(t, want, got, "after the thaw")
 	require.Equal(t, "processed,processed", w.status("acme"))
 
-	time.Sleep(2 * w.cfg.LockTTL)
-	w.comp = leader
+	// The former leader never runs again. Kept marks of its late chunks fall due.
+	time.Sleep(time.Hour)
 	w.settle()
 	w.check()
 	require.Equal(t, want, w.textsIn(w.bucket, nil), "as Loki reads the index")

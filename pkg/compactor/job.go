@@ -13,7 +13,7 @@ type tableJob struct {
 	c     *Compactor
 	t     *table
 	rules *ruleset
-	// mu guards what the jobs of a pass share: the rules, and the compactor's seen, carried and unpublished.
+	// mu guards what the jobs of a pass share: the rules, and the compactor's seen and carried.
 	mu *sync.Mutex
 	// compact is set if the table may be compacted in this pass.
 	compact bool
@@ -58,21 +58,18 @@ func (j *tableJob) run(ctx context.Context, ms manifests) (err error) {
 		return err
 	}
 	defer o.close()
-	defer func() {
-		if err != nil {
-			o.noteAbandoned(o.written...)
-		}
-		if len(o.abandoned) > 0 {
-			j.mu.Lock()
-			defer j.mu.Unlock()
-			j.c.unpublished = append(j.c.unpublished, unpublished{j.t, o.abandoned})
-		}
-	}()
 	if n.expire || n.requests {
 		defer func() { j.c.metrics.markSeconds.WithLabelValues(statusOf(err)).Observe(j.c.now().Sub(began).Seconds()) }()
 	}
 	j.c.metrics.bytesFetched.Add(float64(o.bytes))
-	plans, err := j.plan(ctx, o, n)
+	writer := j.c.newChunkWriter(o.name, o.bucket, j.c.notices, j.c.lock.checkHeld)
+	if err := writer.copyChunks(ctx, o.moved); err != nil {
+		return err
+	}
+	plans, err := j.plan(ctx, o, writer, n)
+	if err == nil {
+		err = writer.flush(ctx)
+	}
 	if err != nil {
 		return err
 	}
@@ -91,11 +88,11 @@ func (j *tableJob) run(ctx context.Context, ms manifests) (err error) {
 	if (n.compact || n.merge) && len(outputs) > 0 && j.c.deps.Compacted != nil {
 		j.c.deps.Compacted(j.t.day)
 	}
-	return nil
+	return withdrawMarks(ctx, o.bucket, append(writer.marksKeys, o.helpersMarks...))
 }
 
 // plan returns the plans of all compaction groups, or none if no row can change.
-func (j *tableJob) plan(ctx context.Context, o *openTable, n need) (map[*compactionGroup]*plan, error) {
+func (j *tableJob) plan(ctx context.Context, o *openTable, writer *chunkWriter, n need) (map[*compactionGroup]*plan, error) {
 	plans := map[*compactionGroup]*plan{}
 	if !n.expire && !n.requests && !n.merge && !n.again {
 		return plans, nil
@@ -104,7 +101,7 @@ func (j *tableJob) plan(ctx context.Context, o *openTable, n need) (map[*compact
 	// its own.
 	rules := *j.rules
 	rules.tenants = map[string]*retention{}
-	merges := j.c.newMergeQueue(ctx, o, j.c.newChunkWriter(o.name, j.c.notices, j.c.lock.checkHeld))
+	merges := j.c.newMergeQueue(ctx, o, writer)
 	var err error
 	for _, u := range o.groups {
 		if plans[u], err = newPlan(ctx, merges, u, &rules, n); err != nil {
@@ -119,10 +116,7 @@ func (j *tableJob) plan(ctx context.Context, o *openTable, n need) (map[*compact
 			return nil, err
 		}
 	}
-	if len(o.written) == 0 {
-		return plans, nil
-	}
-	return plans, j.c.deps.Chunks.SyncObjects(ctx)
+	return plans, nil
 }
 
 // write writes and publishes the compaction groups that change.
@@ -132,7 +126,7 @@ func (j *tableJob) write(ctx context.Context, o *openTable, plans map[*compactio
 	for u, p := range plans {
 		dirt = dirt || (u.dirty && p.changes())
 	}
-	marks := j.c.newMarks(o)
+	marks := j.c.newMarks(o.bucket, o.name)
 	var outputs []*output
 	for i, u := range o.groups {
 		if err := ctx.Err(); err != nil {

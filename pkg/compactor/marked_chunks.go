@@ -12,8 +12,9 @@ import (
 
 // Marked calls fn with each chunk that has a deletion mark in the bucket. A chunk that a table still references is in
 // use: its mark has no effect. damaged are the keys of marks that cannot be read completely, also of those that were
-// quarantined: the other chunks that they listed are unknown.
-func Marked(ctx context.Context, b objstore.Bucket, fn func(name schema.ChunkName)) (damaged []string, err error) {
+// quarantined: the other chunks that they listed are unknown. isNew is set if the mark was written before the chunk, so
+// that it does not tell whether the chunk was ever taken out of the index.
+func Marked(ctx context.Context, b objstore.Bucket, fn func(name schema.ChunkName, isNew bool)) (damaged []string, err error) {
 	var keys []string
 	for _, prefix := range []string{marksPrefix, quarantinedMarksPrefix} {
 		err := b.List(ctx, prefix, func(o objstore.ObjectInfo) error {
@@ -36,8 +37,9 @@ func Marked(ctx context.Context, b objstore.Bucket, fn func(name schema.ChunkNam
 		case err != nil:
 			return nil, fmt.Errorf("cannot read the compactor's marks: %w", err)
 		}
+		isNew := newMarksKey.MatchString(key)
 		for _, m := range marks {
-			fn(m.name)
+			fn(m.name, isNew)
 		}
 	}
 	return damaged, nil

@@ -18,11 +18,13 @@ import (
 )
 
 // MergeTask names streams of a table whose small chunks are to be merged, and whose other chunks are to be compressed
-// again. A task only writes new chunks, so any member may run it, also twice or late.
+// again. A task only writes new chunks and their marks, so any member may run it, also twice or late.
 type MergeTask struct {
 	Table string `json:"table"`
 	// Streams has the keys of the chunks of each stream.
 	Streams [][]string `json:"streams"`
+	// Series has the ID of each stream, as index rows have it.
+	Series []string `json:"series"`
 	// Budget is the part of Config.RecompressBytes that a helper may spend.
 	Budget int64 `json:"budget"`
 }
@@ -35,6 +37,8 @@ type MergeResult struct {
 	Spent     int64 `json:"spent"`
 	Young     bool  `json:"young"`
 	Postponed bool  `json:"postponed"`
+	// Marks are the keys of the deletion marks that a helper has written before the chunks.
+	Marks []string `json:"marks,omitempty"`
 	// Failure is the error of a helper. The chunks may then exist or not.
 	Failure string `json:"failure,omitempty"`
 }
@@ -55,13 +59,23 @@ type merger struct {
 	// spent counts against budget. The tasks of the leader share it.
 	spent  *atomic.Int64
 	budget int64
+	// series has the ID of each stream of the task.
+	series []schema.SeriesID
 
 	mu     sync.Mutex
 	result MergeResult
 }
 
-// run runs the task. With an error the result has the chunks that may have been written.
+// run runs the task. The chunks of the result are in the bucket after the next flush of the chunkWriter.
 func (m *merger) run(ctx context.Context, task *MergeTask) (MergeResult, error) {
+	for _, text := range task.Series {
+		if id, ok := schema.ParseSeriesID([]byte(text)); ok {
+			m.series = append(m.series, id)
+		}
+	}
+	if len(m.series) != len(task.Streams) || len(m.series) != len(task.Series) {
+		return m.result, errors.New("the task does not have a valid ID for each of its streams")
+	}
 	err := m.each(ctx, len(task.Streams), func(ctx context.Context, i int) error {
 		return m.mergeStream(ctx, i, task.Streams[i])
 	})
@@ -196,5 +210,5 @@ func (m *merger) replace(ctx context.Context, stream int, keys []string, chunks 
 	}
 	merged := MergedChunk{Stream: stream, Sources: keys, Key: name.Key(), KB: name.KB, Entries: name.Entries}
 	m.note(func(r *MergeResult) { r.Chunks = append(r.Chunks, merged) })
-	return m.put(ctx, name, object)
+	return m.put(ctx, mark{m.series[stream], name}, object)
 }

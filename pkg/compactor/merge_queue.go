@@ -87,6 +87,7 @@ func (q *mergeQueue) add(p *plan, id streamID, chunks []schema.ChunkName) error 
 	}
 	job := q.next
 	job.task.Streams, job.plans, job.ids = append(job.task.Streams, keys), append(job.plans, p), append(job.ids, id)
+	job.task.Series = append(job.task.Series, string(id.series[:]))
 	if q.chunks += len(keys); q.chunks >= taskChunks && len(job.ids) >= rewriteWorkers || q.chunks >= maxWaiting {
 		q.start()
 	}
@@ -101,7 +102,6 @@ func (q *mergeQueue) start() {
 	q.running.Go(func() {
 		result, err := q.workers.Run(q.ctx, helper, job)
 		done, invalid := job.replacements(&result)
-		q.o.noteWritten(marksOf(done)...)
 		if err = errors.Join(err, invalid); err != nil {
 			q.cancel(err)
 		}
@@ -112,7 +112,7 @@ func (q *mergeQueue) start() {
 	})
 }
 
-// delegate runs a task on a helper. The chunks of a result that cannot be used are abandoned.
+// delegate runs a task on a helper. The chunks of a result that cannot be used are left to their marks.
 func (q *mergeQueue) delegate(ctx context.Context, helper MergeHelper, job *mergeJob) (MergeResult, error) {
 	result, err := helper.Merge(ctx, &job.task)
 	if err != nil {
@@ -126,10 +126,17 @@ func (q *mergeQueue) delegate(ctx context.Context, helper MergeHelper, job *merg
 	if slices.ContainsFunc(done, func(r replacement) bool { return q.writer.isKeyTaken(r.name.ChunkRef) }) {
 		err = errors.New("a new chunk has the key of one that is being removed")
 	}
+	for _, key := range result.Marks {
+		if name, _ := parseMarksKey(key); !name.ofNewChunks {
+			err = fmt.Errorf("%q is no key of the marks of new chunks", key)
+		}
+	}
 	if err != nil {
-		q.o.noteAbandoned(marksOf(done)...)
 		return MergeResult{}, err
 	}
+	q.o.mu.Lock()
+	defer q.o.mu.Unlock()
+	q.o.helpersMarks = append(q.o.helpersMarks, result.Marks...)
 	q.writer.c.recompressed.Add(result.Spent)
 	return result, nil
 }
@@ -145,14 +152,6 @@ func (j *mergeJob) replacements(result *MergeResult) (done []replacement, _ erro
 		done = append(done, replacement{plan: j.plans[m.Stream], id: j.ids[m.Stream], name: name, sources: m.Sources})
 	}
 	return done, nil
-}
-
-func marksOf(done []replacement) []mark {
-	marks := make([]mark, len(done))
-	for i := range done {
-		marks[i] = mark{series: done[i].id.series, name: done[i].name}
-	}
-	return marks
 }
 
 // finish waits for all tasks, and enters their chunks into the plans. If failure is not nil, it cancels the tasks.

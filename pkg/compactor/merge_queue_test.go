@@ -85,6 +85,7 @@ func TestHelpersMergeChunks(t *testing.T) {
 				w.requireMerged(func(ctx context.Context, task *MergeTask) (MergeResult, error) {
 					return merge(ctx, task), nil
 				})
+				require.Empty(t, w.keys(allMarksPrefix), "the marks of published chunks are withdrawn")
 				require.Equal(t, helped, testutil.ToFloat64(w.comp.metrics.delegated) > 0)
 			})
 		}
@@ -97,8 +98,12 @@ func TestHelperFails(t *testing.T) {
 		"an earlier release": func(context.Context, mergeFunc, *MergeTask) (MergeResult, error) {
 			return MergeResult{}, errors.New("unknown call")
 		},
+		"a lost answer": func(ctx context.Context, merge mergeFunc, task *MergeTask) (MergeResult, error) {
+			merge(ctx, task)
+			return MergeResult{}, errors.New("connection reset")
+		},
 		"after some chunks": func(ctx context.Context, merge mergeFunc, task *MergeTask) (MergeResult, error) {
-			result := merge(ctx, &MergeTask{Streams: task.Streams[:3]})
+			result := merge(ctx, &MergeTask{Table: task.Table, Streams: task.Streams[:3], Series: task.Series[:3]})
 			result.Failure = "the bucket fails"
 			return result, nil
 		},

@@ -152,8 +152,7 @@ func (r *rewriter) rewrite(ctx context.Context, t touchedChunk) error {
 		if release(); err != nil {
 			return err
 		}
-		r.p.o.noteWritten(mark{t.id.series, name})
-		if err := r.put(ctx, name, object); err != nil {
+		if err := r.put(ctx, mark{t.id.series, name}, object); err != nil {
 			return err
 		}
 	}

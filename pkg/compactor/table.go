@@ -158,10 +158,10 @@ type openTable struct {
 	recompression recompression
 
 	mu sync.Mutex
-	// moved are chunks under old keys, from which they were copied to the keys that the new files reference.
-	moved []mark
-	// written are the new chunks, and abandoned those that will not be published.
-	written, abandoned []mark
+	// moved are chunks under old keys, by these keys. A job copies them to the keys that the converted rows have.
+	moved map[string]mark
+	// helpersMarks are the keys of the marks of the new chunks that helpers have written and that the plans use.
+	helpersMarks []string
 }
 
 // fileCopy is a file on the local disk: the copy of an object, or what several were merged into.
@@ -190,7 +190,7 @@ const downloads = 8
 // open fetches the common files of a table, the files of the given tenants, and the files of the tenants whose rows
 // will move out of the common files.
 func (c *Compactor) open(ctx context.Context, t *table, tenants map[string]bool) (_ *openTable, err error) {
-	o := &openTable{table: t, tenants: maps.Clone(tenants)}
+	o := &openTable{table: t, tenants: maps.Clone(tenants), moved: map[string]mark{}}
 	if err := os.MkdirAll(c.cfg.Directory, 0o777); err != nil {
 		return nil, fmt.Errorf("cannot open table %s: %w", t.name, err)
 	}
@@ -297,7 +297,7 @@ const fetchAttempts = 3
 func (c *Compactor) fetchRows(ctx context.Context, o *openTable, f schema.IndexFile, path string) (err error) {
 	for range fetchAttempts {
 		if err = fetch(ctx, o.table, f, path); err == nil {
-			err = c.toRows(ctx, o, f, path)
+			err = c.toRows(o, f, path)
 		}
 		if !isDamaged(err) || ctx.Err() != nil {
 			break

@@ -32,8 +32,9 @@ type Bucket struct {
 	// Superseded returns the keys of superseded index files in a bucket; nil: there are none. Indexed skips them.
 	Superseded func(ctx context.Context, index objstore.Bucket) (map[string]bool, error)
 	// Marked calls fn with the chunks that have deletion marks in a bucket. It returns the keys of damaged objects,
-	// which may have listed more chunks. nil: there are none.
-	Marked func(ctx context.Context, index objstore.Bucket, fn func(name schema.ChunkName)) (damaged []string, err error)
+	// which may have listed more chunks. isNew is set for a chunk that the compactor was about to publish. nil: there are
+	// none.
+	Marked func(ctx context.Context, index objstore.Bucket, fn func(name schema.ChunkName, isNew bool)) (damaged []string, err error)
 	// Deleted returns the processed delete requests of a tenant; nil: there are none.
 	Deleted func(tenant string) []deletes.Applied
 	// Dir is a directory for temporary copies of index files.

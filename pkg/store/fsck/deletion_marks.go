@@ -12,7 +12,9 @@ import (
 
 // deletionMarks are the chunks with deletion marks, as sorted hashes of their keys.
 type deletionMarks struct {
-	hashes []uint64
+	// removedOnly leaves out the marks that the compactor has written before its new chunks.
+	removedOnly bool
+	hashes      []uint64
 	// damaged are the keys of damaged objects, which may have listed more chunks.
 	damaged []string
 }
@@ -30,7 +32,11 @@ func (m *deletionMarks) read(ctx context.Context, b *Bucket) error {
 		if slices.Contains(b.Index[:i], index) {
 			continue
 		}
-		damaged, err := b.Marked(ctx, index, func(name schema.ChunkName) { m.hashes = append(m.hashes, hashOf("", name.Key())) })
+		damaged, err := b.Marked(ctx, index, func(name schema.ChunkName, isNew bool) {
+			if !isNew || !m.removedOnly {
+				m.hashes = append(m.hashes, hashOf("", name.Key()))
+			}
+		})
 		if err != nil {
 			return err
 		}
@@ -54,7 +60,7 @@ type LiveChunks struct {
 // LiveChunks must be called right after the listing. It excludes the chunks that retention, a delete request or a merge
 // removed from the index: with them deleted lines would reappear. A marked chunk that a table references is in use.
 func (b *Bucket) LiveChunks(ctx context.Context, chunks []schema.ChunkName) (*LiveChunks, error) {
-	var marked deletionMarks
+	marked := deletionMarks{removedOnly: true} // A new chunk may have been published in an index file that is lost.
 	if err := marked.read(ctx, b); err != nil {
 		return nil, err
 	}

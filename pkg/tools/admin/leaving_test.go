@@ -14,6 +14,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"logstore/internal/failpoint"
 	"logstore/pkg/compactor"
 	"logstore/pkg/deletes"
 	"logstore/pkg/format/chunk"
@@ -181,6 +182,32 @@ func TestDeletedStaysDeleted(t *testing.T) {
 	}
 }
 
+// The marks that precede new chunks outlive a crash of the compactor, also if their chunks are published later. If the
+// index is lost then, these chunks are the only copy of their lines.
+func TestRebuildIndexesNewChunks(t *testing.T) {
+	b := newBench(t, "l37-tsdb-raw")
+	_, want := b.lines()
+	comp, requests := b.compactor(b.open())
+	_, err := requests.Add(t.Context(), "acme", deletes.Params{Query: `{app="api"} |= "1"`, Start: 1, End: time.Now().UnixMilli()})
+	require.NoError(t, err)
+	disable, err := failpoint.Enable("compactor/chunk-written", "error")
+	require.NoError(t, err)
+	require.ErrorIs(t, comp.RunOnce(t.Context()), failpoint.ErrInjected)
+	disable()
+	require.Positive(t, b.check(cli.ExitOK).Leaving)
+	require.NoError(t, comp.RunOnce(t.Context()))
+	require.NoError(t, comp.RunOnce(t.Context()))
+
+	tables, err := filepath.Glob(filepath.Join(b.c.Bucket, "index", "index_*"))
+	require.NoError(t, err)
+	for _, table := range tables {
+		require.NoError(t, os.RemoveAll(table))
+	}
+	b.on(cli.ExitOK, "rebuild-index", "-write")
+	with, without := b.lines()
+	require.Equal(t, []int{0, want}, []int{with, without})
+}
+
 // TestMarkedMeanwhile has the store remove a chunk from the index while the index is rebuilt.
 func TestMarkedMeanwhile(t *testing.T) {
 	b := newBench(t, "l37-tsdb-raw")
@@ -189,12 +216,12 @@ func TestMarkedMeanwhile(t *testing.T) {
 	listing, err := o.List(t.Context(), fsck.AllDays, func(int64) {})
 	require.NoError(t, err)
 	asked := 0
-	o.Marked = func(_ context.Context, _ objstore.Bucket, fn func(schema.ChunkName)) ([]string, error) {
+	o.Marked = func(_ context.Context, _ objstore.Bucket, fn func(schema.ChunkName, bool)) ([]string, error) {
 		if asked++; asked > 1 {
 			for _, path := range files {
 				require.NoError(t, os.RemoveAll(path))
 			}
-			fn(listing.Objects[3].ChunkName)
+			fn(listing.Objects[3].ChunkName, false)
 		}
 		return nil, nil
 	}

@@ -1,0 +1,118 @@
+package compactor
+
+import (
+	"context"
+	"fmt"
+
+	"golang.org/x/sync/errgroup"
+
+	"logstore/pkg/objstore"
+)
+
+// A chunk that the compactor writes is either published or removed, whenever its writer stops. A chunk that no index
+// file references would keep its lines for good, because delete requests and retention find chunks in the index.
+//
+//  1. The writer, which is the leader or a helper, stores a deletion mark for each new chunk before the chunk.
+//  2. The leader withdraws these marks when it has published the table.
+//  3. Marks that are not withdrawn fall due like all others. The sweep removes the chunks that no table references,
+//     and keeps the marks for chunks that arrive later still (kept_marks.go).
+//
+// The key of a chunk is known only when the chunk is encoded. So encoded chunks wait in a batch, which shares one
+// object of marks. A writer has two batches in memory at most: it fills one while it stores the other.
+const (
+	batchBytes  = 16 << 20
+	batchChunks = 1024
+)
+
+// chunkBatch has new chunks that are neither marked nor stored. Marks and objects have the same order.
+type chunkBatch struct {
+	marks   []mark
+	objects [][]byte
+	size    int
+}
+
+// put adds a new chunk to the batch, and stores the batch if it is full. The chunk is in the bucket after flush.
+func (w *chunkWriter) put(ctx context.Context, m mark, object []byte) error {
+	release, err := occupy(ctx, w.filling)
+	if err != nil {
+		return err
+	}
+	defer release()
+	b := &w.batch
+	b.marks, b.objects, b.size = append(b.marks, m), append(b.objects, object), b.size+cap(object)
+	if b.size < batchBytes && len(b.marks) < batchChunks {
+		return nil
+	}
+	stored, err := occupy(ctx, w.storing)
+	if err != nil {
+		return err
+	}
+	defer stored()
+	full := w.batch
+	w.batch = chunkBatch{}
+	release()
+	return w.store(ctx, full)
+}
+
+// flush stores the last batch, and makes all new chunks durable. No put may be running.
+func (w *chunkWriter) flush(ctx context.Context) error {
+	last := w.batch
+	w.batch = chunkBatch{}
+	if err := w.store(ctx, last); err != nil || len(w.marksKeys) == 0 {
+		return err
+	}
+	return w.c.deps.Chunks.SyncObjects(ctx)
+}
+
+func (w *chunkWriter) store(ctx context.Context, b chunkBatch) error {
+	return w.writeMarked(ctx, b.marks, func(ctx context.Context, i int) error {
+		if _, err := w.c.deps.Chunks.PutObject(ctx, b.marks[i].name.ChunkRef, b.objects[i]); err != nil {
+			return err
+		}
+		w.c.metrics.chunksWritten.Inc()
+		w.c.metrics.bytesWritten.Add(float64(len(b.objects[i])))
+		return pointChunkWritten.Hit()
+	})
+}
+
+// writeMarked stores the marks of new chunks, and then calls write concurrently with the index of each chunk. It is
+// the only way in which the compactor writes chunks. Calls must not overlap.
+func (w *chunkWriter) writeMarked(ctx context.Context, chunks []mark, write func(context.Context, int) error) error {
+	if len(chunks) == 0 {
+		return nil
+	}
+	marks := w.c.newMarks(w.bucket, w.table+newChunksSuffix)
+	for _, m := range chunks {
+		if err := marks.add(m.series, []byte(m.name.Key())); err != nil {
+			return err
+		}
+	}
+	if err := marks.finish(ctx); err != nil {
+		return err
+	}
+	w.marksKeys = append(w.marksKeys, marks.keys...)
+	group, groupCtx := errgroup.WithContext(ctx)
+	group.SetLimit(rewriteWorkers)
+	for i := range chunks {
+		group.Go(func() error {
+			if err := groupCtx.Err(); err != nil {
+				return err
+			}
+			if err := w.checkHeld(); err != nil {
+				return err
+			}
+			return write(groupCtx, i)
+		})
+	}
+	return group.Wait()
+}
+
+// withdrawMarks removes the marks of new chunks that the index references now.
+func withdrawMarks(ctx context.Context, b objstore.Bucket, keys []string) error {
+	return eachKey(ctx, keys, func(ctx context.Context, key string) error {
+		if err := b.Delete(ctx, key); err != nil {
+			return fmt.Errorf("cannot remove the marks of published chunks: %w", err)
+		}
+		return nil
+	})
+}
