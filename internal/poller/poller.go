@@ -90,16 +90,14 @@ func (p *Poller) expectLocked() bool {
 	return true
 }
 
-// ageLocked returns the time since the last poll began. The monotonic clock stands still while the machine is
-// suspended, so the wall clock counts, too.
-func (p *Poller) ageLocked() time.Duration {
-	return max(time.Since(p.last), time.Since(p.last.Round(0)))
-}
+// Age returns the time since t. The monotonic clock stands still while the machine is suspended, so the wall clock
+// counts, too.
+func Age(t time.Time) time.Duration { return max(time.Since(t), time.Since(t.Round(0))) }
 
 func (p *Poller) due() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.failed || time.Now().Before(p.warmUntil) || p.ageLocked()+p.cfg.Interval/2 >= p.cfg.IdleInterval
+	return p.failed || time.Now().Before(p.warmUntil) || Age(p.last)+p.cfg.Interval/2 >= p.cfg.IdleInterval
 }
 
 // Wake requests a poll, and does not wait for it.
@@ -112,13 +110,15 @@ func (p *Poller) Wake() {
 
 // Use returns when the state is about as recent as Interval, or after MaxWait. It does not wait without Run, or while
 // polls fail. For the time warm it keeps the polls at Interval, so that further calls need not wait.
+//
+// So the state may still be old afterwards. A caller must check the Age of its last successful reading.
 func (p *Poller) Use(warm time.Duration) {
 	p.mu.Lock()
 	if until := time.Now().Add(warm); until.After(p.warmUntil) {
 		p.warmUntil = until
 	}
 	// The quarter is the time that a regular poll may take without delaying anybody.
-	if !p.running || p.failed || p.ageLocked() <= p.cfg.Interval+p.cfg.Interval/4 {
+	if !p.running || p.failed || Age(p.last) <= p.cfg.Interval+p.cfg.Interval/4 {
 		p.mu.Unlock()
 		return
 	}

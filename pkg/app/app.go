@@ -74,6 +74,7 @@ type App struct {
 	hidden      *querier.DeletePreview
 	compactor   *compactor.Compactor
 	notices     *compactor.Watch
+	chunkKeys   *compactor.KeyCheck
 	ring        *ring.Ring
 	rpcServer   *rpc.Server
 	peers       *rpc.Pool
@@ -176,7 +177,8 @@ func (a *App) newIngester() error {
 	if a.set.Store.SkipIndexes.Enabled {
 		deps.SkipIndexes = a.store.SkipIndexes()
 	}
-	deps.Replaced = a.isChunkKeyTaken
+	a.chunkKeys = compactor.NewKeyCheck(a.notices, a.deletes, a.logger.With("component", "compactor"))
+	deps.Keys = a.chunkKeys
 	if a.set.Clustered {
 		deps.IsSecondary = a.isSecondaryReplica
 	}

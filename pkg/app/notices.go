@@ -13,9 +13,3 @@ func (a *App) runIndex(ctx context.Context) error {
 	group.Go(func() error { return a.shipper.Run(ctx) })
 	return group.Wait()
 }
-
-// isChunkKeyTaken reports whether a new chunk must not get a content key, because the compactor may remove the chunk
-// with that key, or because a delete request hides lines in it.
-func (a *App) isChunkKeyTaken(tenant, contentKey string) bool {
-	return a.notices.Condemned(contentKey) || a.deletes != nil && a.deletes.WasRewritten(tenant, contentKey)
-}

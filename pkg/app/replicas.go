@@ -131,7 +131,7 @@ func (r replicas) OpenCover(ctx context.Context, ref model.ChunkRef) (*chunk.Chu
 	}
 	first, last := ref.Bounds()
 	if r.set.Compactor.MergesDay(ref.From/schema.MillisPerDay, time.Now()) ||
-		r.isChunkKeyTaken(ref.Tenant, schema.ContentKey(ref)) ||
+		r.chunkKeys.Taken(ref.Tenant, schema.ContentKey(ref)) ||
 		first <= r.notices.Horizon(ref.Tenant) ||
 		r.deletes != nil && r.deletes.MayConcern(ctx, ref.Tenant, first, last) {
 		return nil, errChunkMayChange

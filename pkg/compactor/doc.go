@@ -67,8 +67,9 @@
 //   - Deletion marks only propose chunks. Each is checked against the tables before it is removed.
 //   - The removal of a chunk would lose lines if the same chunk were written again, so it is announced. The leader
 //     waits until the members have read the notice, and then spares the chunks that are young. While the notice exists,
-//     ingesters and the leader give new chunks other keys (condemn.go). A record of rewritten chunks is announced in
-//     the same way, because it would hide lines in such a chunk.
+//     ingesters and the leader give new chunks other keys (condemn.go), as does a member that cannot read the notices
+//     (key_check.go). A record of rewritten chunks is announced in the same way, because it would hide lines in such a
+//     chunk.
 //   - The table of delete requests has numbered copies, by which readers recognize a late one (package deletes). An
 //     event is removed only when the table has it.
 //   - The retention in force is announced. The successor does not trust it, and keeps all for Config.ShortenAfter.

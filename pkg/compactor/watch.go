@@ -40,7 +40,7 @@ type watchView struct {
 
 // youngerThan reports whether the reading began less than the given time ago, by the monotonic and the wall clock.
 func (v *watchView) youngerThan(age time.Duration) bool {
-	return !v.began.IsZero() && time.Since(v.began) < age && time.Since(v.began.Round(0)) < age
+	return !v.began.IsZero() && poller.Age(v.began) < age
 }
 
 // NewWatch returns a watch over the buckets of the index that has not read them yet.
@@ -108,10 +108,12 @@ func (w *Watch) Horizon(tenant string) int64 {
 func (w *Watch) KnownHorizon(tenant string) int64 { return w.current().horizon.of(tenant) }
 
 // Condemned reports whether a chunk with this content key may be removed at any moment. A new chunk must not get it.
-// Condemned waits for a reading of the notices if the last one is too old.
+// Condemned waits for a reading of the notices if the last one is too old. Without a recent reading it returns true for
+// every key, because the leader may have announced and begun a sweep since (announceSweeps).
 func (w *Watch) Condemned(contentKey string) bool {
 	w.poller.Use(0)
-	return w.current().notices.condemned(contentKey)
+	v := w.current()
+	return !v.youngerThan(2*w.cfg.watchInterval()) || v.notices.condemned(contentKey)
 }
 
 // WithoutRevoked returns buckets whose listings lack the revoked index files, for lookups. Equal buckets stay equal.

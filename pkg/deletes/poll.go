@@ -9,6 +9,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 	"golang.org/x/sync/errgroup"
 
+	"logstore/internal/poller"
 	"logstore/pkg/objstore"
 )
 
@@ -24,6 +25,7 @@ const (
 // Run reads the requests of other members until the context ends: every Config.PollInterval while queries use them or
 // a broadcast may be missed, and seldom otherwise. The first query after a pause waits for a poll.
 func (s *Store) Run(ctx context.Context) error {
+	s.polling.Store(true)
 	var known uint64
 	s.poller.Run(ctx, func(ctx context.Context) (err error) {
 		if known, err = s.refreshUnless(ctx, known); err == nil {
@@ -50,11 +52,16 @@ func (s *Store) UseOnce() { s.poller.Use(0) }
 // Poll requests a poll, because a broadcast may have been missed.
 func (s *Store) Poll() { s.poller.Wake() }
 
-// pollOverdue reports whether the last poll of Run is too long ago: the process was suspended, or the bucket is slow.
-// Requests that other members received since then may be missing.
-func (s *Store) pollOverdue() bool {
-	last := s.poller.Last()
-	return !last.IsZero() && time.Since(last) > 2*s.cfg.PollInterval
+// IsRecent reports whether the requests were read a short while ago. Otherwise the process was suspended, or the bucket
+// is slow or fails, and requests that other members received since then may be missing.
+func (s *Store) IsRecent() bool {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return s.isRecentLocked()
+}
+
+func (s *Store) isRecentLocked() bool {
+	return s.unread == nil && poller.Age(s.readAt) <= 2*s.cfg.PollInterval
 }
 
 // refreshUnless reads the requests unless the bucket still has a known fingerprint. It returns the fingerprint that the
@@ -66,10 +73,16 @@ func (s *Store) refreshUnless(ctx context.Context, known uint64) (uint64, error)
 	if failing {
 		return 0, s.Refresh(ctx)
 	}
+	began := time.Now()
 	current, err := s.fingerprint(ctx)
 	if err != nil {
 		current = 0 // The refresh reports the error, if it lasts.
 	} else if current == known {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		if began.After(s.readAt) {
+			s.readAt = began
+		}
 		return known, nil
 	}
 	if err := s.Refresh(ctx); err != nil {

@@ -47,6 +47,24 @@ func TestSlept(t *testing.T) {
 	})
 }
 
+// The requests that a member has read at its start grow old, also if its first poll never ends.
+func TestFirstPollHangs(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := &slowBucket{Bucket: objstoretest.NewMemory()}
+		m := newMember(t, b)
+		require.NoError(t, m.Refresh(t.Context()))
+		b.pause.Store(int64(time.Hour))
+		ctx, stop := context.WithCancel(t.Context())
+		done := make(chan error)
+		go func() { done <- m.Run(ctx) }()
+		time.Sleep(time.Minute)
+		unread := m.Filters("acme").Unread
+		stop()
+		require.NoError(t, <-done)
+		require.True(t, unread)
+	})
+}
+
 // A member that was suspended while a request was processed, and for Config.Linger after that, does not begin to hide
 // the lines that are pushed again. If the request was processed only just now, it does.
 func TestProcessedWhileSuspended(t *testing.T) {

@@ -101,6 +101,8 @@ type Store struct {
 	now       func() time.Time
 	poller    *poller.Poller
 
+	// polling is set once Run has begun.
+	polling atomic.Bool
 	// doubts counts the calls of Doubt, and settled those after which the bucket was read.
 	doubts, settled atomic.Int64
 
@@ -127,6 +129,8 @@ type Store struct {
 	compiled  map[string]*Filter
 	// unread is the error of the last read, if it failed.
 	unread error
+	// readAt is when the last successful read began.
+	readAt time.Time
 }
 
 // view has the filters of a tenant's requests.
@@ -234,6 +238,7 @@ func (s *Store) tableKey() string { return s.cfg.KeyPrefix + "delete_requests/de
 // refresh reads the events and then the table, because an event is removed only when the table has it. Then it reads
 // the rewrites, which are written before their requests are marked as processed.
 func (s *Store) refresh(ctx context.Context) error {
+	began := time.Now()
 	err := s.read(ctx)
 	if err != nil && !s.asked {
 		s.loadSnapshot()
@@ -245,6 +250,9 @@ func (s *Store) refresh(ctx context.Context) error {
 	defer s.mu.Unlock()
 	if counts || err == nil {
 		s.unread = err
+	}
+	if err == nil {
+		s.readAt = began
 	}
 	return err
 }
@@ -492,7 +500,7 @@ func (s *Store) KnownFilters(tenant string) Filters {
 	if s.limits.For(tenant).DeletionMode == limits.DeletionDisabled {
 		return Filters{}
 	}
-	f := Filters{now: s.now(), Unread: s.unread != nil || s.pollOverdue()}
+	f := Filters{now: s.now(), Unread: s.unread != nil || s.polling.Load() && !s.isRecentLocked()}
 	if v := s.views[tenant]; v != nil {
 		f.waiting, f.replaced = v.waiting, v.replaced
 	}

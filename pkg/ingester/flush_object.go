@@ -51,7 +51,7 @@ func (i *Ingester) storeObject(ctx context.Context, p *memChunk) error {
 	}
 	buffer := objects.Get().(*[]byte)
 	c.Fingerprint = schema.Fingerprint(s.whole())
-	o, err := i.encodeObject(p, c.Chunk, *buffer)
+	o, err := i.encodeObject(ctx, p, c.Chunk, *buffer)
 	if err != nil {
 		return err
 	}
@@ -63,7 +63,7 @@ func (i *Ingester) storeObject(ctx context.Context, p *memChunk) error {
 	p.trimmed = rest != c.Chunk
 	if len(rest.Blocks) > 0 && !i.handBack(ctx, p, rest) {
 		if p.trimmed {
-			if o, err = i.encodeObject(p, rest, o.data); err != nil {
+			if o, err = i.encodeObject(ctx, p, rest, o.data); err != nil {
 				return err
 			}
 		}
@@ -99,8 +99,8 @@ func (i *Ingester) putObject(ctx context.Context, p *memChunk, o *object) (err e
 }
 
 // encodeObject encodes entries of p into the buffer.
-func (i *Ingester) encodeObject(p *memChunk, c *chunk.Chunk, buffer []byte) (*object, error) {
-	data, ref, err := i.marshal(c, chunk.Options{
+func (i *Ingester) encodeObject(ctx context.Context, p *memChunk, c *chunk.Chunk, buffer []byte) (*object, error) {
+	data, ref, err := i.marshal(ctx, p, c, chunk.Options{
 		Encoding:  i.cfg.Encoding,
 		Version4:  i.metadataAt(p.first),
 		BlockSize: i.cfg.BlockSize,
@@ -117,9 +117,34 @@ func (i *Ingester) encodeObject(p *memChunk, c *chunk.Chunk, buffer []byte) (*ob
 }
 
 // marshal encodes a chunk. If deleted lines are pushed again, the chunk could get the same key as the one that they
-// were deleted from. Then it is encoded with another codec, and so gets another key.
-func (i *Ingester) marshal(c *chunk.Chunk, opts chunk.Options) ([]byte, model.ChunkRef, error) {
-	return chunk.MarshalAvoiding(c, opts, func(ref model.ChunkRef) bool {
-		return i.replaced != nil && i.replaced(c.Tenant, schema.ContentKey(ref))
-	})
+// were deleted from. Then it is encoded with another codec, and so gets another key. If no key is known to be free, the
+// chunk gets a salt, which is the same in each attempt.
+func (i *Ingester) marshal(
+	ctx context.Context, p *memChunk, c *chunk.Chunk, opts chunk.Options,
+) (data []byte, ref model.ChunkRef, err error) {
+	if i.keys == nil {
+		return chunk.Marshal(c, opts)
+	}
+	ctx, cancel := context.WithTimeout(ctx, i.cfg.FlushTimeout)
+	defer cancel()
+	known, err := i.keys.Prepare(ctx)
+	if err != nil {
+		return nil, ref, err
+	}
+	if known {
+		taken := func(ref model.ChunkRef) bool { return i.keys.Taken(c.Tenant, schema.ContentKey(ref)) }
+		if data, ref, err = chunk.MarshalAvoiding(c, opts, taken); err != nil || !taken(ref) {
+			return data, ref, err
+		}
+	}
+	opts.Salt = uint64(p.opened) | 1
+	return chunk.Marshal(c, opts)
+}
+
+// KeyCheck knows the keys that a new chunk must not get; *compactor.KeyCheck implements it.
+type KeyCheck interface {
+	// Prepare is called before Taken. Unless known is set, any key may be taken. After an error no chunk is written.
+	Prepare(ctx context.Context) (known bool, err error)
+	// Taken reports whether the chunk with a content key is being removed, or a delete request hides lines in it.
+	Taken(tenant, contentKey string) bool
 }

@@ -63,9 +63,8 @@ type Deps struct {
 	// IsSecondary reports whether another member is the first replica of a stream, which builds its skip indexes and
 	// stores its chunks; nil: none is. It is called for each block and chunk, and the result may change.
 	IsSecondary func(tenant string, hash uint64) bool
-	// Replaced reports whether a chunk with that content key was rewritten for a delete request: readers still filter
-	// the deleted lines from it, and its object will be removed. nil: none was.
-	Replaced func(tenant, contentKey string) bool
+	// Keys knows the keys that a new chunk must not get; nil: there are none.
+	Keys KeyCheck
 	// Disk is the budget of the disks; nil: only writes to the logs notice a full disk or a lost segment.
 	Disk *diskbudget.Budget
 	// LogsLost, if not nil, is called after segments of the logs were found removed or replaced.
@@ -118,7 +117,7 @@ type Ingester struct {
 	transfer    Transfer
 	replicas    Replicas
 	isSecondary func(tenant string, hash uint64) bool
-	replaced    func(tenant, contentKey string) bool
+	keys        KeyCheck
 	budget      *diskbudget.Budget
 	logsLost    func()
 	log         *slog.Logger
@@ -184,7 +183,7 @@ func New(cfg Config, deps Deps) (*Ingester, error) {
 	}
 	i := &Ingester{
 		cfg: cfg.withDefaults(deps.IsSecondary != nil), store: deps.Store, skipIndexes: deps.SkipIndexes, limits: deps.Limits, periods: deps.Periods, local: deps.LocalStreams,
-		changes: deps.Changes, answering: deps.Answering, transfer: deps.Transfer, isSecondary: deps.IsSecondary, replaced: deps.Replaced,
+		changes: deps.Changes, answering: deps.Answering, transfer: deps.Transfer, isSecondary: deps.IsSecondary, keys: deps.Keys,
 		replicas: deps.Replicas,
 		budget:   deps.Disk, logsLost: deps.LogsLost,
 		log: deps.Log, streams: newStreamMap(), seals: newQueue[sealJob](), flushes: newFlushQueue(),

@@ -208,11 +208,12 @@ func usualLabels(rest string) (_ labels.Labels, usual bool) {
 }
 
 // appendEnvelope appends the part of the object before the payload's length.
-func appendEnvelope(dst []byte, h *Header) ([]byte, error) {
+func appendEnvelope(dst []byte, h *Header, salt uint64) ([]byte, error) {
 	text, err := appendHeader(nil, h)
 	if err != nil {
 		return dst, err
 	}
+	text = withSalt(text, salt)
 	start := len(dst)
 	dst = append(dst, 0, 0, 0, 0)
 	if dst, err = compress.Snappy.AppendCompress(dst, text); err != nil {

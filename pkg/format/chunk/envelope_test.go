@@ -52,7 +52,7 @@ func TestHeaderRoundTrip(t *testing.T) {
 	f := func(from, through int64, pairs ...string) {
 		t.Helper()
 		want := Header{Tenant: "t-1", Fingerprint: 1<<64 - 1, From: from, Through: through, Labels: labels.FromStrings(pairs...)}
-		data, err := appendEnvelope(nil, &want)
+		data, err := appendEnvelope(nil, &want, 0)
 		require.NoError(t, err)
 		h, err := OpenHeader(data)
 		require.NoError(t, err)

@@ -1,6 +1,8 @@
 package chunk
 
 import (
+	"slices"
+
 	"logstore/pkg/format/compress"
 	"logstore/pkg/model"
 )
@@ -21,4 +23,13 @@ func MarshalAvoiding(c *Chunk, opts Options, taken func(model.ChunkRef) bool) ([
 		object, ref, err = Marshal(c, opts)
 	}
 	return object, ref, err
+}
+
+// withSalt puts the bits of a salt into a JSON header as white space, after the opening brace.
+func withSalt(header []byte, salt uint64) []byte {
+	var blanks []byte
+	for ; salt > 0; salt >>= 1 {
+		blanks = append(blanks, " \t"[salt&1])
+	}
+	return slices.Insert(header, 1, blanks...)
 }

@@ -23,6 +23,8 @@ type Options struct {
 	Version4 bool
 	// BlockSize is the uncompressed size of a block if blocks have to be rebuilt; 0 is DefaultBlockSize.
 	BlockSize int
+	// Salt changes the checksum of the object, and with it the key, but not what readers find in it. 0 is no salt.
+	Salt uint64
 	// Buffer is reused for the object if its capacity is sufficient; it may be nil.
 	Buffer []byte
 }
@@ -45,7 +47,7 @@ func Marshal(c *Chunk, opts Options) ([]byte, model.ChunkRef, error) {
 		size += len(blocks[i].data) + 64
 	}
 	h.From, h.Through = roundBounds(first, last)
-	out, err := appendEnvelope(slices.Grow(opts.Buffer[:0], size+1024+64*c.Labels.Len()), h)
+	out, err := appendEnvelope(slices.Grow(opts.Buffer[:0], size+1024+64*c.Labels.Len()), h, opts.Salt)
 	if err != nil {
 		return nil, model.ChunkRef{}, err
 	}

@@ -1,0 +1,90 @@
+package compactor
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"logstore/pkg/objstore"
+	"logstore/pkg/objstore/objstoretest"
+)
+
+// refusingBucket refuses the listings below a prefix while refusing is set, or lets them hang. While down is set, it
+// does not answer Stat either.
+type refusingBucket struct {
+	objstore.Bucket
+	prefix   string
+	hang     bool
+	refusing atomic.Bool
+	down     atomic.Bool
+}
+
+func (b *refusingBucket) List(ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error) error {
+	if !b.refusing.Load() || !strings.HasPrefix(prefix, b.prefix) {
+		return b.Bucket.List(ctx, prefix, fn)
+	}
+	if b.hang {
+		select {
+		case <-ctx.Done():
+		case <-time.After(time.Minute):
+		}
+	}
+	return errors.New("access denied")
+}
+
+func (b *refusingBucket) Stat(ctx context.Context, key string) (objstore.ObjectInfo, error) {
+	if b.down.Load() {
+		return objstore.ObjectInfo{}, objstore.ErrUnavailable
+	}
+	return b.Bucket.Stat(ctx, key)
+}
+
+// A member that cannot read the notices or the delete requests takes no key for free.
+func TestKeyCheckWithOldView(t *testing.T) {
+	for name, b := range map[string]*refusingBucket{
+		"notices refused":  {prefix: noticePrefix},
+		"notices hang":     {prefix: noticePrefix, hang: true},
+		"requests refused": {prefix: "__logstore__/deletes/"},
+		"requests hang":    {prefix: "__logstore__/deletes/", hang: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				b.Bucket = objstoretest.NewMemory()
+				w := newWorld(t, nil)
+				w.bucket = b
+				requests := w.newDeletes(b)
+				go func() { _ = requests.Run(t.Context()) }()
+				keys := NewKeyCheck(w.watch(), requests, slog.New(slog.DiscardHandler))
+				expect := func(want bool, when string) {
+					known, err := keys.Prepare(t.Context())
+					require.NoError(t, err, when)
+					require.Equal(t, want, known, when)
+					require.Equal(t, !want, keys.Taken("acme", "key"), when)
+				}
+				expect(true, "at first")
+
+				b.refusing.Store(true)
+				time.Sleep(10*time.Minute + time.Second)
+				expect(false, "without listings")
+				b.down.Store(true)
+				time.Sleep(unknownFor)
+				_, err := keys.Prepare(t.Context())
+				require.ErrorIs(t, err, objstore.ErrUnavailable)
+
+				b.refusing.Store(false)
+				b.down.Store(false)
+				if b.hang {
+					time.Sleep(time.Minute)
+				}
+				expect(true, "after the outage, before the next poll")
+			})
+		})
+	}
+}
