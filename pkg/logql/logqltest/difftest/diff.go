@@ -28,11 +28,11 @@ func DiffLogs(entries []refeval.Entry, p engine.Params, answer Answer) string {
 	if err != nil {
 		return "error " + err.Error()
 	}
-	got := map[int64]string{}
+	got := map[int64][]string{}
 	for _, s := range value.(engine.Streams) {
 		l := show(s.Labels.Map())
 		for _, e := range s.Entries {
-			got[e.Timestamp] += fmt.Sprintf("%q %s", e.Line, l)
+			got[e.Timestamp] = append(got[e.Timestamp], fmt.Sprintf("%q %s", e.Line, l))
 		}
 	}
 	backward := p.Direction == model.Backward
@@ -41,22 +41,25 @@ func DiffLogs(entries []refeval.Entry, p engine.Params, answer Answer) string {
 		slices.Reverse(selected)
 	}
 	kept := 0
-	for i := range selected {
-		e := &selected[i]
-		if e.Timestamp < p.Start || e.Timestamp >= p.End || p.Limit > 0 && kept == p.Limit {
+	for len(selected) > 0 && (p.Limit <= 0 || kept < p.Limit) {
+		e, n := &selected[0], 1
+		for n < len(selected) && selected[n].Timestamp == e.Timestamp {
+			n++
+		}
+		equal := selected[:n]
+		if selected = selected[n:]; e.Timestamp < p.Start || e.Timestamp >= p.End {
 			continue
 		}
-		l, ok := refeval.Run(q.Stages, e)
-		want := ""
-		if ok {
-			want = fmt.Sprintf("%q %s", l.Text, show(l.Labels))
-			kept++
+		want, unsure := runAll(q.Stages, equal)
+		if n = len(want); p.Limit > 0 {
+			if unsure {
+				return "" // how many lines count is uncertain from here on
+			}
+			n = min(n, p.Limit-kept) // The limit may keep any of the lines that have the same timestamp.
 		}
-		if l.Unsure && p.Limit > 0 {
-			return "" // how many lines count is uncertain from here on
-		}
-		if g := got[e.Timestamp]; g != want && !l.Unsure {
-			return fmt.Sprintf("line %q\n of %s with %v\n want %s\n got  %s", e.Line, e.Stream, e.Metadata, want, g)
+		kept += n
+		if g := got[e.Timestamp]; !unsure && (len(g) != n || !containsAll(want, g)) {
+			return fmt.Sprintf("line %q\n of %s with %v\n want %d of %s\n got  %s", e.Line, e.Stream, e.Metadata, n, want, g)
 		}
 		delete(got, e.Timestamp)
 	}
@@ -64,6 +67,30 @@ func DiffLogs(entries []refeval.Entry, p engine.Params, answer Answer) string {
 		return fmt.Sprintf("%d lines too many: %v", len(got), got)
 	}
 	return ""
+}
+
+// runAll returns the lines that stages make of entries, and whether the result for any entry is not defined.
+func runAll(stages []syntax.Stage, entries []refeval.Entry) (lines []string, unsure bool) {
+	for i := range entries {
+		l, ok := refeval.Run(stages, &entries[i])
+		if ok {
+			lines = append(lines, fmt.Sprintf("%q %s", l.Text, show(l.Labels)))
+		}
+		unsure = unsure || l.Unsure
+	}
+	return lines, unsure
+}
+
+// containsAll reports whether a list has each item of a part at least as often as the part has it.
+func containsAll(list, part []string) bool {
+	counts := map[string]int{}
+	for _, item := range list {
+		counts[item]++
+	}
+	return !slices.ContainsFunc(part, func(item string) bool {
+		counts[item]--
+		return counts[item] < 0
+	})
 }
 
 func show(l map[string]string) string {

@@ -163,11 +163,27 @@ func (q *Metric) window(agg *syntax.RangeAggregation, at int64, around *syntax.G
 	var out []Sample
 	for _, list := range groups {
 		sort.SliceStable(list, func(i, j int) bool { return list[i].time < list[j].time })
+		if dependsOnTies(agg, list) {
+			return nil, ErrUnsure
+		}
 		if v, ok := overTime(agg, list, start, at); ok {
 			out = append(out, Sample{list[0].labels, v})
 		}
 	}
 	return out, nil
+}
+
+// dependsOnTies reports whether an aggregation depends on the order of sorted samples that have the same timestamp.
+func dependsOnTies(agg *syntax.RangeAggregation, list []taken) bool {
+	if agg.Op != syntax.OpFirstOverTime && agg.Op != syntax.OpLastOverTime && agg.Op != syntax.OpRateCounter {
+		return false
+	}
+	for i := 1; i < len(list); i++ {
+		if list[i].time == list[i-1].time && (list[i].value != list[i-1].value || agg.Op == syntax.OpRateCounter) {
+			return true
+		}
+	}
+	return false
 }
 
 // absent returns the labels for which the selector requires one value.
