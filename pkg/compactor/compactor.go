@@ -38,6 +38,8 @@ type Chunks interface {
 	DeleteChunk(ctx context.Context, name schema.ChunkName) error
 	// EachChunk walks through the chunks of directories.
 	EachChunk(ctx context.Context, fn func(name schema.ChunkName, size int64) error) error
+	// EachChunkOf lists the chunk objects of a tenant in all stores, with the times at which they were written.
+	EachChunkOf(ctx context.Context, tenant string, fn func(name schema.ChunkName, written time.Time) error) error
 }
 
 // Deps holds the dependencies of a Compactor. All buckets that they write must be objstore.Guarded.

@@ -267,11 +267,16 @@ func (c *Compactor) finishRequests(ctx context.Context, tables []*table, rules *
 		return nil
 	}
 	var done []deletes.Part
-	for _, filters := range rules.filters {
+	for tenant, filters := range rules.filters {
+		filters = slices.DeleteFunc(slices.Clone(filters), func(f *deletes.Filter) bool { return !c.isDone(f, tables) })
+		if len(filters) == 0 {
+			continue
+		}
+		if err := c.deleteFromOrphans(ctx, tenant, filters, tables); err != nil {
+			return err
+		}
 		for _, f := range filters {
-			if c.isDone(f, tables) {
-				done = append(done, f.Part)
-			}
+			done = append(done, f.Part)
 		}
 	}
 	if len(done) == 0 {

@@ -43,6 +43,8 @@
 // the state of an earlier pass. In particular, a chunk is removed only if no file of any of its tables references it,
 // and no member has yet to upload such a file (late_rows.go).
 //
+// A chunk whose flush was interrupted is in no table. Delete requests find it by a listing (orphans.go).
+//
 // # A pass whose lease has ended
 //
 // A pass is bound to the fence with which it began. A renewal never takes another fence, and never revives a lease

@@ -129,15 +129,7 @@ func (r *rewriter) rewrite(ctx context.Context, t touchedChunk) error {
 		return err
 	}
 	defer release()
-	m := deletes.NewMatcher(t.filters, c.Labels)
-	gone := 0
-	b, err := chunk.Merge(chunk.MergeOptions{BlockSize: r.c.cfg.BlockSize, Keep: func(ts int64, line []byte, metadata []model.Pair) bool {
-		match := m.Match(ts, line, metadata)
-		if match {
-			gone++
-		}
-		return !match
-	}}, c)
+	b, gone, err := r.without(c, t.filters)
 	if err != nil {
 		return fmt.Errorf("cannot rewrite chunk %s: %w", t.name.Key(), err)
 	}
@@ -163,4 +155,19 @@ func (r *rewriter) rewrite(ctx context.Context, t touchedChunk) error {
 	}
 	r.p.removed[t.name.Key()] = reasonDelete
 	return nil
+}
+
+// without returns the entries of a chunk that no filter matches, and the number of the others. The filters must select
+// the chunk's stream.
+func (w *chunkWriter) without(c *chunk.Chunk, filters []*deletes.Filter) (rest *chunk.Builder, gone int, err error) {
+	m := deletes.NewMatcher(filters, c.Labels)
+	keep := func(ts int64, line []byte, metadata []model.Pair) bool {
+		match := m.Match(ts, line, metadata)
+		if match {
+			gone++
+		}
+		return !match
+	}
+	rest, err = chunk.Merge(chunk.MergeOptions{BlockSize: w.c.cfg.BlockSize, Keep: keep}, c)
+	return rest, gone, err
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/schema"
@@ -81,6 +82,32 @@ func (s *Store) EachChunk(ctx context.Context, fn func(name schema.ChunkName, si
 				return nil // It is another object.
 			}
 			return fn(name, cmp.Or(info.Occupied, info.Size))
+		})
+		if err != nil {
+			return fmt.Errorf("cannot list chunks in %s: %w", o.Bucket.Name(), err)
+		}
+	}
+	return nil
+}
+
+// EachChunkOf calls fn with all chunk objects of a tenant, and the times at which they were written.
+func (s *Store) EachChunkOf(ctx context.Context, tenant string, fn func(schema.ChunkName, time.Time) error) error {
+	done := map[objstore.Bucket]bool{}
+	for _, o := range s.stores {
+		if done[o.Bucket] {
+			continue
+		}
+		done[o.Bucket] = true
+		prefix := tenant + "/"
+		if o.Filesystem {
+			prefix = "" // Old schemas encode the tenant in the name of the file.
+		}
+		err := o.Bucket.List(ctx, prefix, func(info objstore.ObjectInfo) error {
+			name, err := o.ParseChunkKey(info.Key)
+			if err != nil || name.Tenant != tenant || s.storeOf(name.ChunkRef).Bucket != o.Bucket {
+				return nil //nolint:nilerr // It is another object.
+			}
+			return fn(name, info.ModTime)
 		})
 		if err != nil {
 			return fmt.Errorf("cannot list chunks in %s: %w", o.Bucket.Name(), err)
