@@ -50,8 +50,8 @@
 // A lookup opens the local files of a table first, and then the remote files, except the uploads of these local files. So
 // it always sees the rows of a file, even if the file is uploaded and removed at the same time. Duplicate rows are merged.
 //
-// The listings of some stores are eventually consistent. Notes in the bucket list the recent uploads of each member, and
-// lookups read these files by their keys (recent_uploads.go).
+// The listings of some stores are eventually consistent. Lookups read the files that were announced, or that a member
+// has named in its note when it stopped, by their keys (recent_uploads.go).
 //
 // A member announces its uploads to the others, with their tables and tenants, and only those listings are renewed
 // (changes.go). The names of the listed files are the version of a day, by which results are cached (versions.go).

@@ -87,7 +87,7 @@ func (b *unreadable) Get(ctx context.Context, key string) ([]byte, error) {
 }
 
 // TestUnreadableNotes has a bucket whose notes of uploads cannot be read. Lookups work without them, and the member's next
-// upload writes its own again.
+// shutdown writes its own again.
 func TestUnreadableNotes(t *testing.T) {
 	for name, err := range map[string]error{"error": errBroken, "damaged": objstore.ErrCorrupt} {
 		t.Run(name, func(t *testing.T) {
@@ -98,20 +98,19 @@ func TestUnreadableNotes(t *testing.T) {
 				cfg := w.config()
 				s := w.open(cfg)
 				put(t, s, chunkOf("acme", 1, stream(1)))
-				require.NoError(t, s.Flush(t.Context()))
+				require.NoError(t, s.shutdown(t.Context()))
 				b.err = err
 				s, log := w.openLogged(w.config())
 				for range 3 {
 					require.Equal(t, []string{"1 1"}, find(t, s, "acme", wholeDay))
 					time.Sleep(time.Hour / 2)
 				}
-				require.Equal(t, 2, strings.Count(log.String(), "level=WARN"), "each object is named once: %s", log)
+				require.Equal(t, 1, strings.Count(log.String(), "level=WARN"), "the note is named once: %s", log)
 				put(t, s, chunkOf("acme", 2, stream(2)))
-				require.NoError(t, s.Flush(t.Context()))
+				require.NoError(t, s.shutdown(t.Context()))
 				b.err = nil
-				files, found, err := s.recent.read(t.Context(), noteKey("me"))
+				files, err := s.recent.read(t.Context(), noteKey("me"))
 				require.NoError(t, err)
-				require.True(t, found)
 				require.NotEmpty(t, files)
 			})
 		})

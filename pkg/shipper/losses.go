@@ -166,7 +166,7 @@ func (s *Shipper) publishLosses(ctx context.Context) {
 	}
 	defer done()
 	s.Refresh() // The operator may have uploaded a rebuilt index.
-	r.note(ctx, nil)
+	r.note(ctx)
 	s.announce(nil, nil)
 }
 

@@ -16,15 +16,15 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"logstore/internal/backoff"
 	"logstore/internal/foreign"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
 )
 
 // The listings of some stores are eventually consistent: for minutes they lack new objects, which can already be read
-// by their keys. So each member writes a note, a manifest of its recent uploads, to the bucket. Lookups check these
-// files by their keys if a listing lacks them.
+// by their keys. Lookups check recent uploads by their keys if a listing lacks them. A running member has its uploads in
+// its local files and announces them. A member that stops removes these files, so it names its recent uploads in a note
+// in the bucket, which it reads by its key at the next start. Notes also name the tables with lost files (losses.go).
 
 const (
 	// notesPrefix is the prefix of the notes' keys; the member's name follows it.
@@ -32,8 +32,7 @@ const (
 	notesVersion = 1
 	// maxLag is the maximum lag of a listing, and how long a file is kept in a note.
 	maxLag = time.Hour
-	// maxIdle is the age at which a note without recent files is removed. A member that is still running writes a new
-	// one.
+	// maxIdle is the age at which a note without recent files is removed.
 	maxIdle = 24 * time.Hour
 	// maxNoted bounds the files in a note; the newest are kept.
 	maxNoted = 1000
@@ -44,29 +43,6 @@ const (
 	noteTimeout = 5 * time.Second
 	noteRest    = time.Minute
 )
-
-// A stale listing may also lack the first note of a member. So a member that writes its first note adds itself to an
-// object with a fixed key.
-const (
-	uploadersKey     = "__logstore__/uploaders.json"
-	uploadersVersion = 1
-	// announceAttempts bounds the attempts of a member to add its name against concurrent writers, and announcePause is
-	// the longest pause between two.
-	announceAttempts = 10
-	announcePause    = 300 * time.Millisecond
-)
-
-// uploaders is that object.
-type uploaders struct {
-	Version int        `json:"version"`
-	Members []uploader `json:"members"`
-}
-
-// uploader is a member, with the time of its first note in milliseconds since 1970.
-type uploader struct {
-	Member string `json:"member"`
-	At     int64  `json:"at"`
-}
 
 // uploadNote is the note of one member.
 type uploadNote struct {
@@ -122,7 +98,7 @@ type recentUploads struct {
 	// lost has the lost tables by the key of the note that names them. noted is when this member last wrote its note.
 	lost  map[string][]string
 	noted time.Time
-	// own are the uploads of this process. Its note is written from them if the one in the bucket cannot be read.
+	// own are the recent uploads of this process.
 	own []upload
 	// named are the keys of unreadable notes that were logged. lagging is set after a stale listing was logged.
 	named   map[string]bool
@@ -145,103 +121,63 @@ func newRecentUploads(member string, deps Deps, logger *slog.Logger) *recentUplo
 // noteKey returns the key of a member's note.
 func noteKey(member string) string { return notesPrefix + shortName(url.PathEscape(member)) + ".json" }
 
-// note adds uploads to the note of this member. If the note cannot be written, only this process has them.
-func (r *recentUploads) note(ctx context.Context, uploaded []upload) {
-	r.add(uploaded)
+// addOwn records uploads of this process.
+func (r *recentUploads) addOwn(uploaded []upload) {
 	since := r.now().Add(-maxLag).UnixMilli()
 	r.mu.Lock()
+	defer r.mu.Unlock()
 	r.own = slices.DeleteFunc(append(r.own, uploaded...), func(u upload) bool { return u.At < since })
+}
+
+// noteUploads writes the note of this member if the process has uploaded files.
+func (r *recentUploads) noteUploads(ctx context.Context) {
+	r.mu.Lock()
+	some := len(r.own) > 0
+	r.mu.Unlock()
+	if some {
+		r.note(objstore.WithUnavailableTimeout(ctx, objstore.ShortUnavailableTimeout)) // A stop does not wait long.
+	}
+}
+
+// note writes the note of this member. It keeps the recent files of earlier runs.
+func (r *recentUploads) note(ctx context.Context) {
+	r.mu.Lock()
 	own := slices.Clone(r.own)
 	r.mu.Unlock()
-	before, found, err := r.read(ctx, noteKey(r.member))
+	before, err := r.read(ctx, noteKey(r.member))
+	var b []byte
 	if err == nil {
 		before = slices.DeleteFunc(before, func(u upload) bool { return slices.Contains(own, u) })
-		var b []byte
-		if b, err = encodeNote(before, own, since, r.ownLost()...); err == nil {
-			err = r.bucket.Put(ctx, noteKey(r.member), b)
-		}
-		if err == nil {
-			r.wrote(b)
-		}
+		b, err = encodeNote(before, own, r.now().Add(-maxLag).UnixMilli(), r.ownLost()...)
 	}
-	if err == nil && !found {
-		err = r.announce(ctx)
+	if err == nil {
+		err = r.bucket.Put(ctx, noteKey(r.member), b)
 	}
 	if err != nil {
 		r.logger.Warn("cannot announce uploaded index files, peers may see them late", "err", err)
+		return
 	}
+	r.wrote(b)
 }
 
-// announce adds this member to the new uploaders. Concurrent writers may overwrite each other, so it checks the result and
-// retries.
-func (r *recentUploads) announce(ctx context.Context) error {
-	for attempt := range announceAttempts {
-		members, err := r.newUploaders(ctx)
-		if err != nil || slices.ContainsFunc(members, func(n uploader) bool { return n.Member == r.member }) {
-			return err
-		}
-		b, err := json.Marshal(uploaders{uploadersVersion, append(members, uploader{r.member, r.now().UnixMilli()})})
-		if err != nil {
-			return err
-		}
-		if attempt == 0 && len(members) == 0 {
-			err := r.bucket.Create(ctx, uploadersKey, b)
-			if err == nil {
-				return nil // Create is atomic: later writers read it first.
-			}
-			if errors.Is(err, objstore.ErrExists) {
-				continue
-			}
-		}
-		if err := r.bucket.Put(ctx, uploadersKey, b); err != nil {
-			return err
-		}
-		if err := backoff.Sleep(ctx, backoff.Delay(announcePause, announcePause, 0)); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// newUploaders returns the members whose notes a listing may lack.
-func (r *recentUploads) newUploaders(ctx context.Context) ([]uploader, error) {
-	var n uploaders
-	found, err := r.get(ctx, uploadersKey, func(b []byte) error { return json.Unmarshal(b, &n) })
-	if !found || n.Version != uploadersVersion {
-		return nil, err
-	}
-	since := r.now().Add(-maxLag).UnixMilli()
-	return slices.DeleteFunc(n.Members, func(n uploader) bool { return n.At < since }), nil
-}
-
-// read returns the files of a note. found is false if there is no valid one.
-func (r *recentUploads) read(ctx context.Context, key string) (files []upload, found bool, err error) {
-	found, err = r.get(ctx, key, func(b []byte) (err error) {
-		files, err = decodeNote(b)
-		r.takeLosses(key, b)
-		return err
-	})
-	return files, found, err
-}
-
-// get reads an optional object, and reports whether there is a valid one. Damaged objects are quarantined. Unreadable
-// ones are skipped and retried later. Each is logged once. It returns an error only if the bucket is unavailable or ctx
-// ends.
-func (r *recentUploads) get(ctx context.Context, key string, parse func([]byte) error) (found bool, err error) {
+// read returns the files of a note, if there is a valid one. Damaged notes are quarantined. Unreadable ones are skipped
+// and retried later. Each is logged once. It returns an error only if the bucket is unavailable or ctx ends.
+func (r *recentUploads) read(ctx context.Context, key string) (files []upload, err error) {
 	short, cancel := context.WithTimeout(ctx, noteTimeout)
 	defer cancel()
 	b, err := r.bucket.Get(short, key)
 	damaged := errors.Is(err, objstore.ErrCorrupt)
 	switch {
 	case ctx.Err() != nil:
-		return false, ctx.Err()
+		return nil, ctx.Err()
 	case errors.Is(err, objstore.ErrNotFound):
-		return false, nil
+		return nil, nil
 	case errors.Is(err, objstore.ErrUnavailable):
-		return false, err
+		return nil, err
 	case err == nil:
-		if err = parse(b); err == nil {
-			return true, nil
+		r.takeLosses(key, b)
+		if files, err = decodeNote(b); err == nil {
+			return files, nil
 		}
 		damaged = true
 	}
@@ -261,7 +197,7 @@ func (r *recentUploads) get(ctx context.Context, key string, parse func([]byte) 
 	if first {
 		r.logger.Warn("announcement of uploaded index files corrupt, quarantined", "key", key, "quarantine", to, "err", err)
 	}
-	return false, nil
+	return nil, nil
 }
 
 func (r *recentUploads) add(uploaded []upload) {
@@ -310,16 +246,9 @@ func (r *recentUploads) refresh(ctx context.Context) error {
 }
 
 func (r *recentUploads) readAll(ctx context.Context) error {
-	members, err := r.newUploaders(ctx)
-	if err != nil {
-		return err
-	}
-	// These notes, and the own one, are read even if the listing lacks them.
+	// The own note is read even if the listing lacks it.
 	notes := map[string]time.Time{noteKey(r.member): r.now()}
-	for _, n := range members {
-		notes[noteKey(n.Member)] = r.now()
-	}
-	err = r.bucket.List(ctx, notesPrefix, func(o objstore.ObjectInfo) error {
+	err := r.bucket.List(ctx, notesPrefix, func(o objstore.ObjectInfo) error {
 		name := strings.TrimPrefix(o.Key, notesPrefix)
 		isNote := strings.HasSuffix(name, ".json") && !strings.Contains(name, "/") && !foreign.IsFile(name)
 		if isNote && notes[o.Key].IsZero() {
@@ -337,7 +266,7 @@ func (r *recentUploads) readAll(ctx context.Context) error {
 	group.SetLimit(notesParallel)
 	for key, written := range notes {
 		group.Go(func() error {
-			files, _, err := r.read(ctx, key)
+			files, err := r.read(ctx, key)
 			if err != nil {
 				return err
 			}

@@ -2,9 +2,6 @@ package shipper
 
 import (
 	"context"
-	"fmt"
-	"log/slog"
-	"slices"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -12,10 +9,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/format/schema"
 	"logstore/pkg/model"
 	"logstore/pkg/objstore"
-	"logstore/pkg/objstore/objstoretest"
 )
 
 // laggingBucket is a bucket whose listings only have the objects in seen.
@@ -41,15 +36,15 @@ func (b *laggingBucket) Stat(ctx context.Context, key string) (objstore.ObjectIn
 	return b.Bucket.Stat(ctx, key)
 }
 
-// TestListingLagsAfterStart has two members upload files and stop. One that starts with an empty disk finds all files, though
-// no listing has them.
+// TestListingLagsAfterStart has two members upload files and stop. One that starts again with an empty disk finds all
+// files, though listings have only the note of the other member.
 func TestListingLagsAfterStart(t *testing.T) { inBothStores(t, testListingLagsAfterStart) }
 
 func testListingLagsAfterStart(t *testing.T, store string) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorldIn(t, store)
 		plain := w.bucket.Bucket
-		lagging := &laggingBucket{Bucket: plain}
+		lagging := &laggingBucket{Bucket: plain, seen: map[string]bool{noteKey("you 1"): true}}
 		w.bucket.Bucket = lagging
 		watcher := w.open(w.config())
 		require.Empty(t, find(t, watcher, "acme", wholeDay))
@@ -58,7 +53,7 @@ func testListingLagsAfterStart(t *testing.T, store string) {
 			cfg.IngesterID = member
 			s := w.open(cfg)
 			put(t, s, chunkOf("acme", i, stream(i)))
-			require.NoError(t, s.Flush(t.Context()))
+			require.NoError(t, s.shutdown(t.Context()))
 		}
 		watcher.Refresh()
 		want := []string{"0 0", "1 1"}
@@ -84,50 +79,32 @@ func testListingLagsAfterStart(t *testing.T, store string) {
 		time.Sleep(maxLag + time.Second)
 		require.Empty(t, find(t, w.open(w.config()), "acme", wholeDay))
 		time.Sleep(maxIdle)
-		lagging.seen = map[string]bool{noteKey("you 1"): true}
 		find(t, w.open(w.config()), "acme", wholeDay)
 		_, err := plain.Stat(t.Context(), notesPrefix+"you%201.json")
 		require.ErrorIs(t, err, objstore.ErrNotFound)
 	})
 }
 
-// TestNewUploaders has many members write their first note at the same time: all are registered afterwards, though one overwrites
-// the registration of another. Registrations expire.
-func TestNewUploaders(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		b := objstoretest.NewMemory()
-		member := func(name string) *recentUploads {
-			return newRecentUploads(name, Deps{Periods: schema.Periods{schema.DefaultPeriod}, Bucket: func(int) objstore.Bucket { return b }}, slog.New(slog.DiscardHandler))
-		}
-		want := []string{"a", "b", "c", "d", "e"}
-		errs := make(chan error)
-		for _, name := range want {
-			go func() { errs <- member(name).announce(t.Context()) }()
-		}
-		for range want {
-			require.NoError(t, <-errs)
-		}
-		known := func() (names []string) {
-			all, err := member("x").newUploaders(t.Context())
-			require.NoError(t, err)
-			for _, n := range all {
-				names = append(names, n.Member)
-			}
-			slices.Sort(names)
-			return names
-		}
-		require.Equal(t, want, known())
-		time.Sleep(maxLag + time.Minute)
-		require.Empty(t, known())
-		now := time.Now()
-		require.NoError(t, member("you 1").announce(t.Context()))
-		require.Equal(t, []string{"you 1"}, known())
-		body, err := b.Get(t.Context(), uploadersKey)
-		require.NoError(t, err)
-		require.Equal(t, fmt.Sprintf(`{"version":1,"members":[{"member":"you 1","at":%d}]}`, now.UnixMilli()), string(body))
-		require.NoError(t, b.Put(t.Context(), uploadersKey, []byte(`{"version":2`)))
-		require.Empty(t, known())
-	})
+// TestRunningMemberWritesNoNote checks that uploads cost no request for notes, and that the list of uploaders of an
+// earlier release is left alone.
+func TestRunningMemberWritesNoNote(t *testing.T) {
+	w := newWorld(t)
+	const uploaders = "__logstore__/uploaders.json"
+	require.NoError(t, w.bucket.Put(t.Context(), uploaders, []byte(`{"version":1,"members":[{"memb`)))
+	notes := func() (keys []string) {
+		require.NoError(t, w.bucket.List(t.Context(), "__logstore__/upload", func(o objstore.ObjectInfo) error {
+			keys = append(keys, o.Key)
+			return nil
+		}))
+		return keys
+	}
+	s := w.open(w.config())
+	put(t, s, chunkOf("acme", 1, stream(1)))
+	require.NoError(t, s.Flush(t.Context()))
+	require.Len(t, find(t, s, "acme", wholeDay), 1)
+	require.Equal(t, []string{uploaders}, notes())
+	require.NoError(t, s.shutdown(t.Context()))
+	require.Equal(t, []string{uploaders, noteKey("me")}, notes())
 }
 
 // TestUploadNote compares the bytes of a note.

@@ -184,6 +184,7 @@ func (s *Shipper) shutdown(ctx context.Context) error {
 	s.work.Wait()
 	err := s.lastUpload(ctx)
 	if err == nil {
+		s.recent.noteUploads(ctx)
 		err = s.dropAllUploaded()
 	} else {
 		s.logger.Error("index files not uploaded, kept for the next start", "files", s.local.waiting(), "err", err)

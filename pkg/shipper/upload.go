@@ -257,14 +257,14 @@ func (s *Shipper) upload(ctx context.Context, force bool) error {
 	return errors.Join(errs...)
 }
 
-// publish notes uploads in the bucket, and tells the other members of them. The caller holds uploadTurn.
+// publish tells the other members of uploads. The caller holds uploadTurn.
 func (s *Shipper) publish(ctx context.Context, files []*localFile) {
 	uploads := make([]upload, len(files))
 	for i, f := range files {
 		uploads[i] = upload{Table: f.table, Name: f.object().Name, At: f.uploaded.UnixMilli()}
 	}
 	s.mark(ctx)
-	s.recent.note(ctx, uploads)
+	s.recent.addOwn(uploads)
 	s.copies.clearOutages()
 	s.tsdb.clearOutages()
 	s.announce(files, uploads)
