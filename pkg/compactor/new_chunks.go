@@ -10,7 +10,7 @@ import (
 )
 
 // A chunk that the compactor writes is either published or removed, whenever its writer stops. A chunk that no index
-// file references would keep its lines for good, because delete requests and retention find chunks in the index.
+// file references would stay for good, because retention finds chunks in the index.
 //
 //  1. The writer, which is the leader or a helper, stores a deletion mark for each new chunk before the chunk.
 //  2. The leader withdraws these marks when it has published the table.
