@@ -83,7 +83,7 @@ func TestModel(t *testing.T) {
 		"answers compared", "answers marked as incomplete", "lists of names judged", "tails judged",
 		"delete requests processed", "lines seen expired", "traps sprung",
 		"queries with a label policy", "queries of all tenants", "alerts judged",
-		"readers started", "results recalled", "chunks handed back",
+		"readers started", "results recalled",
 	}, watchedMetrics...) {
 		assert.Positive(t, counts[what], "no history reaches this: %s", what)
 	}

@@ -36,9 +36,11 @@ func (a *API) withAllTenants(h handlerFunc) handlerFunc {
 		if err != nil {
 			return err
 		}
-		var ids []string
+		r, _ = withWarnings(r) // The answer begins with the warnings about tenants that may be missing.
+		var ids, warnings []string
 		err = a.deps.Querier.WithTimeout(r.Context(), func(ctx context.Context) (err error) {
-			ids, err = a.deps.AllTenants(ctx, span)
+			ids, warnings, err = a.deps.AllTenants(ctx, span)
+			querier.Warn(ctx, warnings...)
 			return err
 		})
 		if err != nil {

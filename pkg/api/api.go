@@ -134,8 +134,9 @@ type Deps struct {
 	SavedQueries *savedqueries.Store
 	// HasAlertmanager reports whether the alerts of a tenant are sent to an Alertmanager.
 	HasAlertmanager func(tenant string) bool
-	// AllTenants returns the tenants that may have streams in an interval, on any member or in the bucket.
-	AllTenants func(ctx context.Context, span model.Interval) ([]string, error)
+	// AllTenants returns the tenants that may have streams in an interval, on any member or in the bucket, and
+	// warnings if some may be missing.
+	AllTenants func(ctx context.Context, span model.Interval) (ids, warnings []string, err error)
 	// Tenants and Storage are shown on the pages for operators.
 	Tenants func() []TenantReport
 	Storage func(ctx context.Context) (*StorageReport, error)

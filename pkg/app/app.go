@@ -10,7 +10,6 @@ import (
 	"os"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -27,6 +26,7 @@ import (
 	"logstore/pkg/cluster"
 	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/cluster/rpc"
+	"logstore/pkg/cluster/watermark"
 	"logstore/pkg/compactor"
 	"logstore/pkg/config"
 	"logstore/pkg/config/bucketset"
@@ -80,7 +80,7 @@ type App struct {
 	peers       *rpc.Pool
 	members     *cluster.Members
 	ledger      *completeness.Ledger
-	watermarks  *completeness.Watermarks
+	watermarks  *watermark.Tracker
 	ingester    *ingester.Ingester
 	distributor *distributor.Distributor
 	querier     *querier.Querier
@@ -95,8 +95,6 @@ type App struct {
 	states   server.States
 	writable writable
 	stopping stopRequest
-	// replayed is a time after the replay of the write-ahead log, nil before.
-	replayed atomic.Pointer[time.Time]
 	// tasks run in the background for requests that do not wait for them.
 	tasks *server.Tasks
 	// unlock releases the lock of the write-ahead log's directory; the end of the process does, too.
@@ -205,13 +203,12 @@ func (a *App) newDistributor() error {
 	}
 	if a.set.Clustered {
 		deps.Ring, deps.Peers, deps.Transfer = a.ring, a.peers, rpc.Transfers{Pool: a.peers}
-		deps.Isolated, deps.Stored = a.members.Isolated, a.watermarks.All
+		deps.Isolated, deps.Watermarks = a.members.Isolated, a.watermarks.Marks
 		deps.Ledger, deps.ZoneAware, deps.FreeBytes = a.ledger, a.set.Ring.ZoneAware, a.freeForHints
-		if a.deletes != nil {
-			deps.Deleted = a.deletes.LastProcessed
-		}
 	}
-	a.distributor, err = distributor.New(a.set.Distributor, deps)
+	if a.distributor, err = distributor.New(a.set.Distributor, deps); err == nil {
+		a.watermarks.Track(a.rpcServer, a.ingester, a.shipper, a.distributor)
+	}
 	return err
 }
 
@@ -304,7 +301,7 @@ func (a *App) flush() {
 		ctx, cancel := context.WithTimeout(ctx, a.set.Ingester.FlushTimeout)
 		defer cancel()
 		begin := time.Now()
-		switch err := a.flushNow(ctx); {
+		switch err := a.watermarks.Flush(ctx); {
 		case errors.Is(err, context.Canceled):
 			a.logger.Info("shutdown before everything was flushed, WAL keeps the rest", "duration", time.Since(begin))
 		case err != nil:
@@ -348,6 +345,7 @@ func (a *App) Run(ctx context.Context) error {
 	parts.Start("disk", a.disk.Run)
 	parts.Start("limits", a.runtime.Run)
 	parts.Start("caches", a.caches.run)
+	a.ledger.Register(ctx)
 	parts.Start("ring", a.ring.Run)
 	parts.Start("peers", a.runPeers)
 	a.readDeletes(ctx)
@@ -392,7 +390,9 @@ func (a *App) Run(ctx context.Context) error {
 		err = errors.Join(err, parts.Stop("ring", "rpc")) // The parts of queries that still run here need the index.
 	}
 	err = errors.Join(err, parts.Stop("shipper"))
-	if a.writes() && a.ingester.HasUnflushed() {
+	if a.watermarks.Drained() {
+		a.ledger.Leave(context.WithoutCancel(ctx))
+	} else if a.writes() && a.ingester.HasUnflushed() {
 		a.ring.StayListed()
 	}
 	err = errors.Join(err, parts.Stop("ring", "rpc", "peers", "deletes", "caches", "limits", "disk", "tracing"))

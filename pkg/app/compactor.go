@@ -71,14 +71,6 @@ func (a *App) ownsCompaction() bool {
 	return ok && owner.Self
 }
 
-// flushNow flushes the chunks in memory and uploads the index.
-func (a *App) flushNow(ctx context.Context) error {
-	if !a.writes() {
-		return nil
-	}
-	return errors.Join(a.ingester.FlushWait(ctx), a.shipper.Flush(ctx))
-}
-
 // chunkDisk returns how full the disk of the first directory with chunks is.
 func (a *App) chunkDisk() (used, size int64, err error) {
 	for _, p := range a.periods {

@@ -14,47 +14,41 @@ import (
 // indexUploadDelay bounds the time from the flush of a chunk to the upload of its index rows.
 const indexUploadDelay = 20 * time.Minute
 
-// newLedger builds the ledger that decides whether answers are complete, and makes it the witness of pings.
-func (a *App) newLedger() {
-	self := a.ring.Self().ID
-	a.watermarks = &completeness.Watermarks{
-		Self:    self,
-		Members: a.members,
-		Flushed: a.flushedBefore,
-		Barrier: a.shipper.UploadBarrier,
-	}
+// newLedger builds the ledger that decides whether answers are complete. Its register is in the bucket of the last
+// schema period, on which members agree whenever they have started.
+func (a *App) newLedger() error {
 	cfg := completeness.Config{
-		Self:          self,
-		Factor:        a.set.Copies,
-		AwaitFor:      a.set.Ring.ForgetHolderAfter,
-		ExcludedZones: a.set.Ring.ExcludedZones,
-		Horizon:       max(a.cfg.Ingester.MaxChunkAge, a.cfg.Logstore.SmallChunkAge) + indexUploadDelay,
+		Self:             a.ring.Self(),
+		Writes:           a.writes(),
+		Factor:           a.set.Copies,
+		ZoneAware:        a.set.Ring.ZoneAware,
+		AcceptUnrecorded: a.cfg.Logstore.AcceptUnrecordedWrites,
+		AwaitFor:         a.set.Ring.ForgetHolderAfter,
+		ExcludedZones:    a.set.Ring.ExcludedZones,
+		Horizon:          max(a.cfg.Ingester.MaxChunkAge, a.cfg.Logstore.SmallChunkAge) + indexUploadDelay,
 	}
-	if !a.writes() {
-		cfg.Tokenless = a.ring.Self().Addr
+	cfg.Cluster, _ = a.ring.Labels()
+	deps := completeness.Deps{
+		Members:    a.ring.Readable,
+		Changed:    a.ring.Changed,
+		Peers:      a.peers,
+		Watermarks: a.watermarks.Marks,
+		Flushed:    a.shipper.Refresh,
+		Lost:       a.peerDown,
+		Log:        a.logger.With("component", "cluster"),
 	}
-	if a.set.Clustered && a.set.Ring.Roles.Has(ring.Write|ring.Backend) {
-		cfg.File = filepath.Join(a.cfg.Common.PathPrefix, "placements")
-	}
-	a.ledger = completeness.New(cfg, completeness.Deps{
-		Members:   a.ring.Readable,
-		Tokenless: a.ring.Tokenless,
-		Changed:   a.ring.Changed,
-		Peers:     a.peers,
-		Stored:    a.watermarks.All,
-		Died:      a.peerDown,
-		Log:       a.logger.With("component", "cluster"),
-	})
-	a.peers.SetWitness(a.ledger)
-	a.peers.SetWatched(a.ledger.Watched)
-	a.watermarks.Serve(a.rpcServer)
-	// The distributor is built before the server runs.
-	a.rpcServer.HandlePings(func() int64 {
-		if !a.writes() {
-			return 0
+	if a.set.Clustered {
+		index, err := a.buckets.Index()
+		if err != nil {
+			return err
 		}
-		return a.distributor.SingleReplicas()
-	}, a.ledger)
+		deps.Bucket = index[len(index)-1]
+		if a.set.Ring.Roles.Has(ring.Write | ring.Backend) {
+			cfg.File = filepath.Join(a.cfg.Common.PathPrefix, "placements")
+		}
+	}
+	a.ledger = completeness.New(cfg, deps)
+	return nil
 }
 
 // runPeers pings the other members, and keeps the ledger up to date, until ctx ends.
@@ -65,17 +59,12 @@ func (a *App) runPeers(ctx context.Context) error {
 	return errors.Join(err, <-ledger)
 }
 
-// flushedBefore returns a time before which all lines that this member has received are flushed, or the zero time.
-func (a *App) flushedBefore() time.Time {
-	if !a.writes() {
-		return time.Time{}
-	}
-	replayed, flushed := a.replayed.Load(), a.ingester.StoredBefore()
-	// A chunk of the replay has lines of any age, and a stopping ingester counts transferred chunks as flushed.
-	if replayed == nil || !flushed.After(*replayed) || a.ingester.Ready() != nil {
-		return time.Time{}
-	}
-	return flushed
+// forget removes a dead member from the ring for good, so that neither queries nor the compactor wait for it any more.
+// That also applies to a member that is not in the ring.
+func (a *App) forget(id string) error {
+	err := a.ring.Forget(id)
+	a.ledger.GiveUp(context.Background(), id)
+	return err
 }
 
 // freeForHints returns the free space on the disk of the hints, if the system tells it. Caches count as free.

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"logstore/pkg/cluster"
-	"logstore/pkg/ring"
 	"logstore/pkg/shipper"
 )
 
@@ -45,17 +44,4 @@ func (a *App) onIndexChanged(_ context.Context, change shipper.Change) (cluster.
 		a.store.SkipIndexes().ListAgainOf(change.Files[i].Table, change.Files[i].Tenants...)
 	}
 	return cluster.None{}, nil
-}
-
-// readable appends the members that a read has to ask. A member of an earlier release does not see the members without
-// tokens, and announces nothing to them. So while it leaves, and removes the index files that it has uploaded, they
-// list the index for each read.
-func (a *App) readable(dst []ring.Member) []ring.Member {
-	members := a.ring.Readable(dst)
-	for i := range members {
-		if m := &members[i]; !a.writes() && m.State == ring.Leaving && m.Healthy && a.ledger.IsEarlier(m.ID) {
-			a.shipper.Refresh()
-		}
-	}
-	return members
 }

@@ -12,11 +12,10 @@ import (
 	"logstore/pkg/format/schema"
 	"logstore/pkg/ingester"
 	"logstore/pkg/model"
-	"logstore/pkg/push/writeapi"
 	"logstore/pkg/ring"
 )
 
-// Earlier releases know neither of these calls, and store all of their chunks.
+// If one of these calls fails, members store lines twice, and lose none.
 var (
 	// callChunksStored announces stored chunks to the other holders of their streams.
 	callChunksStored = cluster.Call[[]ingester.StoredChunk, cluster.None]{
@@ -115,11 +114,6 @@ func pick[T any](all []T, indexes []int) []T {
 		picked[i] = all[k]
 	}
 	return picked
-}
-
-// HandBack implements ingester.Replicas.
-func (r replicas) HandBack(ctx context.Context, tenant string, streams []writeapi.Stream) error {
-	return r.distributor.HandBack(ctx, tenant, streams)
 }
 
 // OpenCover implements ingester.Replicas. A new index row would bring back a chunk that the compactor has taken out of

@@ -66,18 +66,18 @@ func (a *App) memberName(host string) string {
 	return id
 }
 
-// activate makes the member ACTIVE in the ring when its write-ahead log is replayed.
+// activate makes the member ACTIVE in the ring when its write-ahead log is replayed, and the reads of the other members
+// know it.
 func (a *App) activate(ctx context.Context) {
 	ticker := time.NewTicker(20 * time.Millisecond)
 	defer ticker.Stop()
-	for a.sourcesReady() != nil {
+	for a.sourcesReady() != nil || !a.ledger.Visible() {
 		select {
 		case <-ticker.C:
 		case <-ctx.Done():
 			return
 		}
 	}
-	a.replayed.Store(new(time.Now()))
 	a.ring.Activate()
 }
 

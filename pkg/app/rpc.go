@@ -55,9 +55,9 @@ func (a *App) newRPC() error {
 	}
 	a.peers.OnBack(a.peerUp)
 	a.members = cluster.New(a.ring, a.peers, a.logger.With("component", "cluster"))
-	a.newLedger()
 	a.serveNotifications()
-	return nil
+	a.newWatermarks()
+	return a.newLedger()
 }
 
 // listenRPC binds the port for calls of other members.
@@ -80,7 +80,7 @@ func (a *App) recentLogs() logql.Queryable {
 		own = a.ingester
 	}
 	return fanout.NewMembers(fanout.MembersDeps{
-		Readable: a.readable, Own: own, PeerState: a.peers.PeerState, Ledger: a.ledger,
+		Own: own, PeerState: a.peers.PeerState, Ledger: a.ledger,
 		Remote:   func(m ring.Member) logql.Queryable { return a.peers.RemoteQuerier(m.Addr, a.store.Chunk) },
 		Describe: func(b *chunk.Batch, size int) skipindex.Block { return a.store.SkipIndexes().DescribeBlock(b, size) },
 		Logger:   a.logger.With("component", "querier"), Registerer: a.registry,
@@ -102,8 +102,6 @@ func (a *App) serveMembers() {
 	callIndexFile.Serve(a.rpcServer, func(_ context.Context, file shipper.Transferred) (cluster.None, error) {
 		return cluster.None{}, a.shipper.TransferIn(file)
 	})
-	callUploadIndex.Serve(a.rpcServer, a.uploadIndex)
-	callFlush.Serve(a.rpcServer, a.flushForDeletes)
 }
 
 // serveNotifications registers the handlers for the notifications that all members get.
@@ -119,6 +117,7 @@ func (a *App) indexTransfer() func(context.Context, shipper.Transferred) error {
 		return nil
 	}
 	return func(ctx context.Context, file shipper.Transferred) error {
+		a.watermarks.HandOver()
 		_, err := callIndexFile.First(ctx, a.members, a.ring.Walk(ring.TokenOf(file.Name)), file)
 		return err
 	}
@@ -130,6 +129,7 @@ func (a *App) transferOut() ingester.Transfer {
 		return nil
 	}
 	return func(ctx context.Context, tenant string, streams []writeapi.Stream) error {
+		a.watermarks.HandOver()
 		return a.distributor.TransferOut(ctx, tenant, streams)
 	}
 }

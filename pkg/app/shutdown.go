@@ -38,7 +38,7 @@ func (a *App) shutdownIngester(ctx context.Context, flush, deleteTokens, termina
 		defer cancel()
 		ctx, done := a.store.WhileAnswering(ctx)
 		defer done()
-		err = errors.Join(a.ingester.FlushWait(ctx), a.shipper.Flush(ctx))
+		err = a.watermarks.Flush(ctx)
 	} else {
 		a.ingester.KeepUnflushed()
 	}

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"logstore/pkg/ingester"
 	"logstore/pkg/model"
 	"logstore/pkg/querier/fanout"
 )
@@ -13,7 +14,11 @@ import (
 func (a *App) newTenantLister() *fanout.TenantLister {
 	lister := &fanout.TenantLister{
 		Members: a.members,
+		Ledger:  a.ledger,
 		Own: func(ctx context.Context, span model.Interval) ([]string, error) {
+			if a.ingester.State() == ingester.Starting {
+				return nil, a.ingester.Ready()
+			}
 			inMemory := slices.Collect(maps.Keys(a.streamsInMemory()))
 			flushed, err := a.shipper.Own().Tenants(ctx, a.periods.DayRangesOf(span))
 			return append(inMemory, flushed...), err
@@ -22,6 +27,8 @@ func (a *App) newTenantLister() *fanout.TenantLister {
 			return a.shipper.Tenants(ctx, a.periods.DayRangesOf(span))
 		},
 	}
-	lister.Serve(a.rpcServer)
+	if a.writes() {
+		lister.Serve(a.rpcServer)
+	}
 	return lister
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"slices"
 	"time"
 
 	"logstore/pkg/cluster/rpc"
@@ -80,7 +81,12 @@ type Answer[A any] struct {
 
 // Ask calls the selected members concurrently (fan-out), and returns their answers in the order of their IDs.
 func (c Call[Q, A]) Ask(ctx context.Context, m *Members, who Selector, question Q) []Answer[A] {
-	members := m.List(who)
+	return c.AskEach(ctx, m, m.List(who), question)
+}
+
+// AskEach is Ask for a list of members. It skips the own member.
+func (c Call[Q, A]) AskEach(ctx context.Context, m *Members, members []ring.Member, question Q) []Answer[A] {
+	members = slices.DeleteFunc(slices.Clone(members), func(other ring.Member) bool { return other.Self })
 	answers := make([]Answer[A], len(members))
 	req, err := c.Question.Encode(question)
 	if err != nil {

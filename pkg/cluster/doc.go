@@ -11,9 +11,9 @@
 // # A member that reaches no other one
 //
 // Such an isolated member cannot distinguish whether the others are down or behind a network partition. It goes on
-// accepting pushes, under-replicated, because it may be the last one that runs. When another member is reachable again,
-// the lines get their other replicas within seconds (package distributor).
+// accepting pushes, under-replicated, as long as the bucket records that (package completeness). When another member is
+// reachable again, the lines get their other replicas within seconds (package distributor).
 //
 // If you prefer that clients send their lines elsewhere, set logstore.pushes_alone_for. A member that has reached no
-// other member for that time refuses pushes, as long as at least one other member may still be running.
+// other member for that time refuses pushes, unless all others refuse connections.
 package cluster

@@ -45,6 +45,9 @@ type Logstore struct {
 	// PushesAloneFor is how long a member accepts pushes while it reaches no other member, although one of them may be alive;
 	// 0: no limit.
 	PushesAloneFor time.Duration `loki:"pushes_alone_for"`
+	// AcceptUnrecordedWrites makes a member acknowledge writes that lack replicas without waiting for the object store to
+	// record their placement. Queries then warn whenever a member is missing.
+	AcceptUnrecordedWrites bool `loki:"accept_unrecorded_writes"`
 	// StrictReads makes queries fail if a chunk or an index file is missing or damaged. By default they skip it, with a
 	// warning.
 	StrictReads bool `loki:"strict_reads"`

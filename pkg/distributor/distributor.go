@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"logstore/internal/trace"
+	"logstore/pkg/cluster/watermark"
 	"logstore/pkg/limits"
 	"logstore/pkg/model/tenant"
 	"logstore/pkg/push/wire"
@@ -68,12 +69,8 @@ type Deps struct {
 	Ledger Ledger
 	// ZoneAware is set if the ring places replicas in different zones.
 	ZoneAware bool
-	// Stored returns for each member that answers a time before which all that it accepted is in the bucket, with its
-	// index rows. Hints need it.
-	Stored func(ctx context.Context) map[string]time.Time
-	// Deleted returns the creation time of the newest delete request that was processed, or the zero time; nil: there is
-	// none.
-	Deleted func() time.Time
+	// Watermarks asks the members which of their lines are in the bucket. Hints need it.
+	Watermarks func(ctx context.Context) watermark.Marks
 	// FreeBytes returns the free space on the disk of the hints, if that is known; nil: it never is.
 	FreeBytes func() (int64, bool)
 	// ClockSkew returns how far the clock is ahead of that of the object store, if that is known; nil: it never is.
@@ -105,7 +102,7 @@ func New(cfg Config, deps Deps) (*Distributor, error) {
 	r := &replicatedIngester{
 		factor: cfg.ReplicationFactor, timeout: cfg.RemoteTimeout, ring: deps.Ring, peers: deps.Peers, transfer: deps.Transfer, local: deps.Ingester,
 		metrics: d.metrics, log: deps.Log, writes: newReplicatedWrites(),
-		ledger: deps.Ledger, clusterFactor: cfg.ReplicationFactor, zoneAware: deps.ZoneAware,
+		ledger: deps.Ledger, zoneAware: deps.ZoneAware,
 	}
 	d.replicas, d.isolated = r, deps.Isolated
 	d.split = &streamSharder{ring: deps.Ring, members: deps.Members, factor: cfg.ReplicationFactor, from: cfg.SplitFrom, splits: d.metrics.splits, log: deps.Log}
@@ -143,14 +140,6 @@ func (d *Distributor) Run(ctx context.Context) error {
 func (d *Distributor) PendingHints() int64 {
 	if r, ok := d.replicas.(*replicatedIngester); ok && r.hints != nil {
 		return r.hints.count.Load()
-	}
-	return 0
-}
-
-// SingleReplicas returns the number of streams in the hints of this member that have one replica.
-func (d *Distributor) SingleReplicas() int64 {
-	if r, ok := d.replicas.(*replicatedIngester); ok && r.hints != nil {
-		return r.hints.singles.Load()
 	}
 	return 0
 }

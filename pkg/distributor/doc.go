@@ -22,14 +22,13 @@
 //
 // If too few members accept the stream, it is under-replicated, with at least one replica, and counted as degraded.
 // Hinted handoff follows (hints.go): a hint is written to a log before the push is acknowledged, and replayed to each
-// member that becomes available, until the stream has all its replicas (hint_replay.go). A hint is dropped when one of
-// its holders has put the lines into the bucket, unless the hint is of a single replica and from an earlier run of
-// the process. It is also dropped when a delete request that is newer than the hint has been processed.
+// member that becomes available, until the stream has all its replicas (hint_replay.go). A hint is dropped when package
+// watermark says that its lines are in the bucket. A barrier of that package drops all hints (end_copies.go).
 // If the log grows beyond its size limit, the oldest hints are dropped.
 // A cluster that has had fewer members than replicas for hours writes no hints for the members that it lacks.
 //
-// With or without a hint, the ledger of package completeness learns where the replicas of such a stream are before the
-// push is acknowledged (exposed_write.go). So a query never depends on a hint for its warning.
+// With or without a hint, the ledger of package completeness records where the replicas of such a stream are before the
+// push is acknowledged (exposed_write.go). If it cannot, the push fails. So a query never depends on a hint for its warning.
 //
 // # Caveats
 //
@@ -37,6 +36,7 @@
 // release or read the request before Push returns. The hot path takes one read lock per request and allocates no memory
 // per entry.
 //
-// Lock order: the map of tenants, then a tenant's streams. No lock is held while an ingester is called.
-// hintStore.complete is held while a hint is written to the log.
+// Lock order: the map of tenants, then a tenant's streams. No lock is held while an ingester is called
+// for a push. hintStore.working is held during a replay, and is taken before hintStore.complete, which is held while a
+// hint is written to the log.
 package distributor

@@ -18,7 +18,7 @@ type Ledger interface {
 	Expose(p completeness.Placement, stored time.Time)
 	Pin(p completeness.Placement)
 	Unpin(ctx context.Context, p completeness.Placement)
-	Announce(ctx context.Context, p completeness.Placement)
+	Record(ctx context.Context, p completeness.Placement) error
 }
 
 // hintedStreams are the streams of a push that share a hint.
@@ -35,13 +35,13 @@ type exposedPlacement struct {
 }
 
 // reportPlacements writes hints for the streams of a push that lack replicas, and tells the ledger of them. When it
-// returns, the push may be acknowledged.
-func (w *replicatedWrite) reportPlacements() {
+// returns nil, the push may be acknowledged.
+func (w *replicatedWrite) reportPlacements() error {
 	r := w.r
 	var placements []exposedPlacement
 	var hints []hintedStreams
 	for i := range w.state {
-		p, exposed := completeness.PlacementOf(w.state[i].holders, r.clusterFactor)
+		p, exposed := completeness.PlacementOf(w.state[i].holders, r.factor, r.zoneAware)
 		if !exposed {
 			continue
 		}
@@ -64,8 +64,13 @@ func (w *replicatedWrite) reportPlacements() {
 		if !p.hinted {
 			r.ledger.Expose(p.Placement, time.Now())
 		}
-		r.ledger.Announce(w.ctx, p.Placement)
 	}
+	for _, p := range placements {
+		if err := r.ledger.Record(w.ctx, p.Placement); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // addHinted adds a stream of the push to the hint of its holders.
@@ -90,7 +95,7 @@ func (r *replicatedIngester) wantsHint(p completeness.Placement) bool {
 	}
 	members, zones := r.ledger.Expected()
 	if len(p.Zones) > 0 {
-		return r.zoneAware && len(p.Zones) < zones
+		return len(p.Zones) < zones
 	}
 	return len(p.Members) < members
 }

@@ -9,6 +9,7 @@ import (
 	"logstore/internal/backoff"
 	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/cluster/rpc"
+	"logstore/pkg/cluster/watermark"
 	"logstore/pkg/push/writeapi"
 	"logstore/pkg/ring"
 )
@@ -46,7 +47,9 @@ func (h *hintStore) replay(ctx context.Context) error {
 	if h.count.Load() == 0 {
 		return nil
 	}
-	var stored map[string]time.Time
+	h.working.Lock()
+	defer h.working.Unlock()
+	var marks watermark.Marks
 	var failed error
 	last, begun := h.log.Segment(), false
 	for segment, groups := h.oldest(0); len(groups) > 0 && segment <= last; segment, groups = h.oldest(segment + 1) {
@@ -55,12 +58,12 @@ func (h *hintStore) replay(ctx context.Context) error {
 		}
 		groups = h.seal(segment)
 		if !begun {
-			stored, begun = h.stored(ctx), true
+			marks, begun = h.watermarks(ctx), true
 		}
 		due := map[completeness.Key]*hintGroup{}
 		for _, g := range groups {
 			switch {
-			case h.needless(g, stored):
+			case g.needless(marks):
 				h.finish(ctx, segment, g)
 			case h.hasTarget(g):
 				due[g.key] = g
@@ -160,7 +163,8 @@ func (h *hintStore) readBatches(segment uint64, due map[completeness.Key]*hintGr
 }
 
 // send stores a batch on members that do not have it, until it has all its replicas, and reports whether any member
-// took it. If replicas are still missing then, the batch gets a new hint with its new holders.
+// took it. If replicas are still missing then, the batch gets a new hint with its new holders. The record that ends the
+// old placement has the new one.
 func (h *hintStore) send(ctx context.Context, b *hintBatch) bool {
 	// Only holders that accept pushes count: the others may never come back.
 	var holders []*ring.Member
@@ -176,8 +180,8 @@ func (h *hintStore) send(ctx context.Context, b *hintBatch) bool {
 	for i := range targets {
 		h.r.preferOtherZone(targets[i:], holders)
 		m := &targets[i]
-		lacking, exposed := completeness.PlacementOf(holders, h.r.factor)
-		wanted := exposed && (len(lacking.Zones) == 0 || h.r.zoneAware && !slices.Contains(lacking.Zones, m.Zone))
+		lacking, exposed := completeness.PlacementOf(holders, h.r.factor, h.r.zoneAware)
+		wanted := exposed && (len(lacking.Zones) == 0 || !slices.Contains(lacking.Zones, m.Zone))
 		// The first member gets the batch in any case, which ends the hint even if the configuration has changed.
 		first := len(holders) == before && !slices.Contains(b.group.placement.Zones, m.Zone)
 		if (wanted || first) && h.sendTo(ctx, m, b) {
@@ -187,13 +191,12 @@ func (h *hintStore) send(ctx context.Context, b *hintBatch) bool {
 	if len(holders) == before {
 		return false
 	}
-	if placement, exposed := completeness.PlacementOf(holders, h.r.factor); exposed {
+	if placement, exposed := completeness.PlacementOf(holders, h.r.factor, h.r.zoneAware); exposed {
 		rec := &hintRecord{at: time.Now(), limited: b.limited, tenant: b.tenant, zones: placement.Zones}
 		rec.holders = completeness.IDs(holders)
 		if !h.r.wantsHint(placement) || !h.add(rec, b.push.Message(), b.push.Streams) {
 			h.r.ledger.Expose(placement, rec.at)
 		}
-		h.r.ledger.Announce(ctx, placement)
 	}
 	return true
 }

@@ -2,7 +2,10 @@ package distributor
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"maps"
+	"net/http"
 	"os"
 	"slices"
 	"strings"
@@ -15,6 +18,7 @@ import (
 
 	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/cluster/rpc"
+	"logstore/pkg/cluster/watermark"
 )
 
 // testLedger keeps what a distributor tells it.
@@ -24,17 +28,19 @@ type testLedger struct {
 
 	mu sync.Mutex
 	// pins counts the pins of each placement, and exposed has the placements without hints.
-	pins      map[string]int
-	exposed   map[string]bool
-	announced map[string]bool
+	pins     map[string]int
+	exposed  map[string]bool
+	recorded map[string]bool
+	// failure is the error of Record.
+	failure error
 }
 
 func newTestLedger(expected int) *testLedger {
 	return &testLedger{
-		expected:  expected,
-		pins:      map[string]int{},
-		exposed:   map[string]bool{},
-		announced: map[string]bool{},
+		expected: expected,
+		pins:     map[string]int{},
+		exposed:  map[string]bool{},
+		recorded: map[string]bool{},
 	}
 }
 
@@ -55,21 +61,31 @@ func (l *testLedger) Unpin(_ context.Context, p completeness.Placement) {
 	l.with(p, func(name string) { l.pins[name]-- })
 }
 
-func (l *testLedger) Announce(_ context.Context, p completeness.Placement) {
-	l.with(p, func(name string) { l.announced[name] = true })
+func (l *testLedger) Record(_ context.Context, p completeness.Placement) (err error) {
+	l.with(p, func(name string) { l.recorded[name], err = l.failure == nil, l.failure })
+	return err
 }
 
-// known returns the placements that last and were announced, sorted.
+// known returns the placements that last, sorted.
 func (l *testLedger) known() (list []string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for name := range l.announced {
-		if l.pins[name] > 0 || l.exposed[name] {
+	list = slices.Collect(maps.Keys(l.exposed))
+	for name, pins := range l.pins {
+		if pins > 0 && !l.exposed[name] {
 			list = append(list, name)
 		}
 	}
 	slices.Sort(list)
 	return list
+}
+
+// watermarks returns a Deps.Watermarks at which only one member answers.
+func watermarks(mark func() (id string, at time.Time)) func(context.Context) watermark.Marks {
+	return func(context.Context) watermark.Marks {
+		id, at := mark()
+		return watermark.Marks{Members: map[string]time.Time{id: at}}
+	}
 }
 
 // set changes the health of members. An unavailable one fails pushes.
@@ -110,10 +126,9 @@ func TestThirdReplica(t *testing.T) {
 			c.set(rpc.Unavailable, 1, 2)
 			c.mustPush(t)
 			c.requireState(t, 1, testStreams, "m0")
-			require.EqualValues(t, testStreams, c.d.SingleReplicas())
+			require.True(t, c.ledger.recorded["m0"])
 			c.set(rpc.Healthy, 2)
 			c.requireState(t, 2, testStreams, "m0+m2")
-			require.Zero(t, c.d.SingleReplicas())
 			if restarted {
 				stop()
 				stop = c.restart(t, dir, nil)
@@ -159,12 +174,12 @@ func TestTrimByHolder(t *testing.T) {
 		c := newTestCluster(t, 2, 2)
 		flushedAt := time.Now().Add(time.Minute)
 		defer c.restart(t, t.TempDir(), func(_ *Config, d *Deps) {
-			d.Stored = func(context.Context) map[string]time.Time {
+			d.Watermarks = watermarks(func() (string, time.Time) {
 				if time.Now().Before(flushedAt) {
-					return map[string]time.Time{"m0": time.Now()}
+					return "m0", time.Now()
 				}
-				return map[string]time.Time{"m1": time.Now()}
-			}
+				return "m1", time.Now()
+			})
 		})()
 		c.set(rpc.Unavailable, 0)
 		c.mustPush(t)
@@ -248,7 +263,7 @@ func TestInheritedSingleReplicas(t *testing.T) {
 		c.mustPush(t)
 		stop()
 		defer c.restart(t, dir, func(_ *Config, d *Deps) {
-			d.Stored = func(context.Context) map[string]time.Time { return map[string]time.Time{"m0": time.Now()} }
+			d.Watermarks = watermarks(func() (string, time.Time) { return "m0", time.Now() })
 		})()
 		time.Sleep(time.Minute)
 		require.EqualValues(t, testStreams, c.d.PendingHints())
@@ -269,11 +284,67 @@ func TestHintsOlderThanDeleteRequest(t *testing.T) {
 		stop()
 		time.Sleep(time.Second)
 		created := time.Now()
-		defer c.restart(t, dir, func(_ *Config, d *Deps) { d.Deleted = func() time.Time { return created } })()
+		defer c.restart(t, dir, func(_ *Config, d *Deps) {
+			d.Watermarks = func(context.Context) watermark.Marks { return watermark.Marks{Cluster: created} }
+		})()
 		c.down(rpc.Healthy)
 		time.Sleep(time.Minute)
 		require.Zero(t, c.d.PendingHints())
 		_, most := c.copies(t)
 		require.Equal(t, 1, most)
+	})
+}
+
+// TestUnrecordedWrite checks that only a push that lacks replicas depends on the ledger.
+func TestUnrecordedWrite(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newTestCluster(t, 3, 3)
+		defer c.restart(t, t.TempDir(), func(*Config, *Deps) { c.ledger.failure = completeness.ErrUnrecorded })()
+		c.mustPush(t)
+		c.set(rpc.Unavailable, 2)
+		_, err := c.push(t)
+		failed, ok := errors.AsType[*PushError](err)
+		require.True(t, ok, err)
+		require.Equal(t, http.StatusServiceUnavailable, failed.Status)
+		require.Contains(t, failed.Text, "logstore.accept_unrecorded_writes")
+	})
+}
+
+// TestEndCopies ends the copies while a slow member is sent hints. No line reaches that member afterwards, also not
+// after a restart, and the placement stays known.
+func TestEndCopies(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, dir := newTestCluster(t, 3, 3), t.TempDir()
+		stop := c.restart(t, dir, nil)
+		c.set(rpc.Unavailable, 2)
+		c.mustPush(t)
+		returned := c.members[2]
+		lines := func() int {
+			returned.mu.Lock()
+			defer returned.mu.Unlock()
+			return len(returned.lines)
+		}
+		returned.mu.Lock()
+		returned.health, returned.fault = rpc.Healthy, slow
+		returned.mu.Unlock()
+		time.Sleep(2 * hintReplayPause)
+		require.Zero(t, lines(), "the replay is on its way")
+		returned.mu.Lock()
+		returned.health = rpc.Slow // It gets no further replay.
+		returned.mu.Unlock()
+		c.set(rpc.Unavailable, 1)
+		c.mustPush(t)
+		c.set(rpc.Slow, 1)
+
+		require.NoError(t, c.d.EndCopies(t.Context()))
+		ended := lines()
+		require.Zero(t, c.d.PendingHints())
+		require.NotEmpty(t, c.ledger.known())
+		stop()
+		defer c.restart(t, dir, nil)()
+		c.set(rpc.Healthy, 1, 2)
+		time.Sleep(time.Minute)
+		require.Equal(t, ended, lines())
+		require.Len(t, c.members[1].lines, 2*testStreams, "it has only the lines of the first push")
 	})
 }

@@ -9,7 +9,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"logstore/internal/iolock"
 	"logstore/pkg/cluster/completeness"
+	"logstore/pkg/cluster/watermark"
 	"logstore/pkg/wal"
 )
 
@@ -33,14 +35,15 @@ type hintStore struct {
 	r        *replicatedIngester
 	log      *wal.Log
 	maxBytes int64
-	// stored, deleted and freeBytes are the functions of the same names in Deps.
-	stored    func(context.Context) map[string]time.Time
-	deleted   func() time.Time
-	freeBytes func() (int64, bool)
-	logger    *slog.Logger
-	// count is the number of pending streams, and singles the number of those that have one replica.
-	count   atomic.Int64
-	singles atomic.Int64
+	// watermarks and freeBytes are the functions of the same names in Deps.
+	watermarks func(context.Context) watermark.Marks
+	freeBytes  func() (int64, bool)
+	logger     *slog.Logger
+	// count is the number of pending streams.
+	count atomic.Int64
+	// working is held during a replay, a trim and the end of all hints. It guards resting and the groups of complete
+	// segments.
+	working iolock.Mutex
 
 	// complete is held for reading while a record is appended, and for writing while a new segment is begun.
 	complete sync.RWMutex
@@ -51,12 +54,11 @@ type hintStore struct {
 	// failing is set if the last write to the log failed.
 	failing bool
 
-	// resting has the members that have failed a replay, by ID. It belongs to run.
+	// resting has the members that have failed a replay, by ID.
 	resting map[string]restingMember
 }
 
-// hintGroup counts the pending hints of a segment that have the same holders. Once the segment is complete, the group
-// belongs to run.
+// hintGroup counts the pending hints of a segment that have the same holders.
 type hintGroup struct {
 	key       completeness.Key
 	holders   []string
@@ -71,18 +73,12 @@ type hintGroup struct {
 }
 
 // needless reports whether the hints can go without a replay, because a holder has put their streams into the bucket.
-// Streams that had a single replica when the process started are replayed in any case, as all releases do.
-//
-// Hints that are older than a processed delete request are never replayed: that would bring deleted lines back. Their
-// streams are in the bucket, since all members flush before a request is processed.
-func (h *hintStore) needless(g *hintGroup, stored map[string]time.Time) bool {
-	if h.deleted != nil && h.deleted().After(g.newest) {
-		return true
-	}
+// Streams that had a single replica when the process started are replayed unless a barrier has passed since.
+func (g *hintGroup) needless(marks watermark.Marks) bool {
 	if g.inherited && len(g.holders) == 1 {
-		return false
+		return marks.Stored(nil, g.newest)
 	}
-	return completeness.Safe(g.holders, g.newest, stored)
+	return marks.Stored(g.holders, g.newest)
 }
 
 // openHints opens the log and counts the hints of earlier runs of the process.
@@ -94,15 +90,14 @@ func openHints(cfg Config, deps Deps, r *replicatedIngester) (*hintStore, error)
 		return nil, fmt.Errorf("cannot open the log of hints: %w", err)
 	}
 	h := &hintStore{
-		r:         r,
-		log:       log,
-		maxBytes:  cfg.HintsMaxBytes,
-		stored:    deps.Stored,
-		deleted:   deps.Deleted,
-		freeBytes: deps.FreeBytes,
-		logger:    deps.Log,
-		segments:  map[uint64]map[completeness.Key]*hintGroup{},
-		resting:   map[string]restingMember{},
+		r:          r,
+		log:        log,
+		maxBytes:   cfg.HintsMaxBytes,
+		watermarks: deps.Watermarks,
+		freeBytes:  deps.FreeBytes,
+		logger:     deps.Log,
+		segments:   map[uint64]map[completeness.Key]*hintGroup{},
+		resting:    map[string]restingMember{},
 	}
 	reader := log.Reader()
 	for reader.Next() {
@@ -168,12 +163,9 @@ func (h *hintStore) note(segment uint64, rec *hintRecord, streams int) {
 func (h *hintStore) countStreams(g *hintGroup, n int64) {
 	g.streams += n
 	h.count.Add(n)
-	if len(g.holders) == 1 {
-		h.singles.Add(n)
-	}
 }
 
-// finish removes a group from a complete segment. The peers learn of that before the gauge falls.
+// finish removes a group from a complete segment. The register shows that before the gauge falls.
 func (h *hintStore) finish(ctx context.Context, segment uint64, g *hintGroup) {
 	h.r.ledger.Unpin(ctx, g.placement)
 	h.mu.Lock()
@@ -242,7 +234,9 @@ func (h *hintStore) run(ctx context.Context) error {
 func (h *hintStore) stop(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), hintLastTry)
 	defer cancel()
+	h.working.Lock()
 	clear(h.resting)
+	h.working.Unlock()
 	return errors.Join(h.replay(ctx), h.log.Close())
 }
 
@@ -252,15 +246,17 @@ func (h *hintStore) trim(ctx context.Context) {
 	if h.count.Load() == 0 {
 		return
 	}
+	h.working.Lock()
+	defer h.working.Unlock()
 	h.complete.Lock()
 	next := h.log.Cut()
 	h.complete.Unlock()
-	stored, limit := h.stored(ctx), h.sizeLimit()
+	marks, limit := h.watermarks(ctx), h.sizeLimit()
 	for segment, groups := h.oldest(0); len(groups) > 0 && segment < next; segment, groups = h.oldest(segment + 1) {
 		tooLarge := limit >= 0 && h.log.Size()-h.log.SizeBefore(segment) > limit
 		for _, g := range groups {
 			switch {
-			case h.needless(g, stored):
+			case g.needless(marks):
 				h.finish(ctx, segment, g)
 			case tooLarge:
 				h.logger.Warn("hints exceed their size limit, dropping the oldest", "max_bytes", limit)

@@ -31,7 +31,7 @@ func (c *testCluster) restart(t *testing.T, dir string, set func(*Config, *Deps)
 		Log: slog.New(slog.DiscardHandler), Isolated: func(context.Context) (bool, time.Duration) { return true, 0 },
 	}
 	c.ledger = newTestLedger(min(c.factor, len(c.members)))
-	deps.Ledger, deps.Stored = c.ledger, func(context.Context) map[string]time.Time { return nil }
+	deps.Ledger, deps.Watermarks = c.ledger, watermarks(func() (string, time.Time) { return "m0", time.Time{} })
 	if set != nil {
 		set(&cfg, &deps)
 	}
@@ -105,9 +105,7 @@ func TestNoSecondCopy(t *testing.T) {
 		var stored atomic.Int64
 		stored.Store(time.Now().UnixNano())
 		stop = c.restart(t, t.TempDir(), func(_ *Config, d *Deps) {
-			d.Stored = func(context.Context) map[string]time.Time {
-				return map[string]time.Time{"m0": time.Unix(0, stored.Load())}
-			}
+			d.Watermarks = watermarks(func() (string, time.Time) { return "m0", time.Unix(0, stored.Load()) })
 		})
 		c.down(rpc.Unavailable)
 		time.Sleep(time.Second)

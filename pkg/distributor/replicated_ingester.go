@@ -54,10 +54,8 @@ type replicatedIngester struct {
 	writes *sync.Pool
 	// hints is nil if hinted handoff is disabled.
 	hints *hintStore
-	// ledger is told of streams with fewer replicas than clusterFactor, which a transfer does not aim for. It is nil if
-	// nobody is told.
-	ledger        Ledger
-	clusterFactor int
+	// ledger is told of the streams that lack replicas. It is nil if nobody is told.
+	ledger Ledger
 	// zoneAware is set if replicas should be in different zones.
 	zoneAware bool
 	// refuse is set while this member refuses pushes because it reaches no peer.
@@ -104,7 +102,9 @@ func (w *replicatedWrite) outcome() error {
 		return fmt.Errorf("cannot store %d of %d streams: %w", missing, len(w.state), w.failure)
 	}
 	if w.r.ledger != nil {
-		w.reportPlacements()
+		if err := w.reportPlacements(); err != nil {
+			return err
+		}
 	}
 	if len(w.rejections) > 0 {
 		return &writeapi.RejectedError{Rejections: w.rejections}
@@ -148,7 +148,8 @@ func (s *localIngester) Push(ctx context.Context, tenant string, streams []write
 }
 
 // TransferOut stores what the local ingester could not flush on a peer, the first of the ring that accepts it. The
-// streams may be reused when it returns.
+// streams may be reused when it returns. A transfer has no placement, which the bucket could not record: the peers
+// count this member as a missing replica until they have flushed.
 func (d *Distributor) TransferOut(ctx context.Context, tenant string, streams []writeapi.Stream) error {
 	r, ok := d.replicas.(*replicatedIngester)
 	if !ok || r.transfer == nil {
@@ -156,7 +157,6 @@ func (d *Distributor) TransferOut(ctx context.Context, tenant string, streams []
 	}
 	others := &replicatedIngester{
 		factor: 1, timeout: r.timeout, ring: r.ring, peers: r.transfer, local: noIngester{}, metrics: r.metrics, log: r.log, writes: r.writes,
-		ledger: r.ledger, clusterFactor: r.factor,
 	}
 	return others.Push(ctx, tenant, streams)
 }

@@ -12,7 +12,6 @@ import (
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/model"
-	"logstore/pkg/push/writeapi"
 )
 
 // Replicas that have diverged would each store the same lines, in chunks with different bounds. To prevent that, a
@@ -33,8 +32,6 @@ type Replicas interface {
 	Announce(ctx context.Context, chunks []StoredChunk)
 	// Offer calls AnswerOffer on the replicas of the streams. It reports for each chunk whether any has promised it.
 	Offer(ctx context.Context, offer Offer) (promised []bool)
-	// HandBack stores a stream on its whole replica set, without this member, and regardless of limits.
-	HandBack(ctx context.Context, tenant string, streams []writeapi.Stream) error
 	// OpenCover reads a chunk from the bucket. It fails if the compactor may be replacing or removing the chunk, so
 	// that it must not get a new index row.
 	OpenCover(ctx context.Context, ref model.ChunkRef) (*chunk.Chunk, error)

@@ -9,8 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestRollingRestart restarts a trio in each order while lines arrive. Each stop of a replica ends a chunk, and the
-// stand-in adds none, whether the last chunk ends by a flush or by idleness.
+// TestRollingRestart restarts a trio in each order while lines arrive. Each stop of a replica ends a chunk, whether the
+// last chunk ends by a flush or by idleness. The stand-in adds one only if it stops while it has lines.
 func TestRollingRestart(t *testing.T) {
 	for _, order := range [][]int{{0, 1, 2}, {0, 2, 1}, {1, 0, 2}, {1, 2, 0}, {2, 0, 1}, {2, 1, 0}} {
 		for _, end := range []string{"flush", "idle"} {
@@ -33,7 +33,11 @@ func TestRollingRestart(t *testing.T) {
 					} else {
 						time.Sleep(time.Hour)
 					}
-					c.requireStoredOnce(3)
+					if order[0] == standIn {
+						c.requireStoredOnce(3)
+					} else {
+						c.requireStoredOnce(4)
+					}
 					for _, n := range c.running() {
 						require.False(t, n.HasUnflushed())
 					}
@@ -120,35 +124,12 @@ func TestIdleStandIn(t *testing.T) {
 	})
 }
 
-// TestStandInStoresWhatItCannotHandBack stops a stand-in with a large chunk, and one whose replicas refuse.
-func TestStandInStoresWhatItCannotHandBack(t *testing.T) {
-	for lines, refuse := range map[int]bool{1000: false, 5: true} {
-		synctest.Test(t, func(t *testing.T) {
-			c := newTrio(t)
-			c.push(lines, standIn)
-			if refuse {
-				c.setRefuse()
-			}
-			c.stop(standIn)
-			c.requireStoredOnce(1)
-		})
-	}
-}
-
-// TestHandedBackLinesStayReadable checks a stand-in that has handed lines back, for the queries and the delete
-// requests that have asked the replicas before.
-func TestHandedBackLinesStayReadable(t *testing.T) {
+// TestStandInStoresItsLines stops a stand-in whose lines no replica has.
+func TestStandInStoresItsLines(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newTrio(t)
 		c.push(5, standIn)
-		nodes := c.running()
 		c.stop(standIn)
-		require.Zero(t, c.bucket.count())
-		require.True(t, nodes[standIn].HasTransferred())
-		for _, n := range nodes {
-			require.Equal(t, c.pushed, sorted(inMemory(t, n.Ingester, "t1")))
-		}
-		c.start(standIn)
-		require.False(t, c.running()[standIn].HasUnflushed())
+		c.requireStoredOnce(1)
 	})
 }

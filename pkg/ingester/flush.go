@@ -92,8 +92,12 @@ func (i *Ingester) Flush() {
 	})
 }
 
-// FlushWait closes all chunks and waits until every closed chunk is stored and indexed.
+// FlushWait closes all chunks and waits until every closed chunk is stored and indexed. It fails until the replay has
+// finished, because the log has lines that are in no chunk yet.
 func (i *Ingester) FlushWait(ctx context.Context) error {
+	if i.replayed.Load() == nil {
+		return i.Ready()
+	}
 	i.Flush()
 	for i.flushes.outstanding.Load() > 0 {
 		if backoff.Sleep(ctx, 5*time.Millisecond) != nil {
@@ -240,7 +244,7 @@ func (i *Ingester) retains(p *memChunk) bool {
 	if i.State() == Starting { // A replay waits for the memory, and there are no queries yet.
 		return false
 	}
-	return p.handedBack || i.cfg.ChunkRetain > 0 && !p.trimmed
+	return i.cfg.ChunkRetain > 0 && !p.trimmed
 }
 
 // unlinkLocked removes an indexed chunk from its stream. Running queries keep their reference to it.

@@ -61,7 +61,7 @@ func (i *Ingester) storeObject(ctx context.Context, p *memChunk) error {
 
 	rest, rows := i.withoutCovered(ctx, p, c.Chunk, i.coversToRead(p, o))
 	p.trimmed = rest != c.Chunk
-	if len(rest.Blocks) > 0 && !i.handBack(ctx, p, rest) {
+	if len(rest.Blocks) > 0 {
 		if p.trimmed {
 			if o, err = i.encodeObject(ctx, p, rest, o.data); err != nil {
 				return err

@@ -147,10 +147,8 @@ type Ingester struct {
 	keepUnflushed atomic.Bool
 	// hurryAt is set during the flush of a shutdown. From that time on, chunks are stored as they are.
 	hurryAt atomic.Pointer[time.Time]
-	// transferred is set before the first entries go to peers in place of the bucket.
-	transferred atomic.Bool
-	// replayed is set when the replay has finished.
-	replayed atomic.Bool
+	// replayed is the time at which the replay has finished, nil before.
+	replayed atomic.Pointer[time.Time]
 	// walErrorLogged is the time of the last message about a failed write, in nanoseconds, 0 if the log is writable;
 	// walFailedAt is the time of the last failure.
 	walErrorLogged, walFailedAt atomic.Int64
@@ -281,7 +279,7 @@ func (i *Ingester) Run(ctx context.Context) error {
 
 	err := i.replay(ctx)
 	if err == nil {
-		i.replayed.Store(true)
+		i.replayed.Store(new(time.Now()))
 		i.state.Store(int32(Running))
 		i.serve(ctx)
 	}
@@ -341,7 +339,7 @@ func (i *Ingester) flushBeforeStop() error {
 		i.log.Warn("flush on shutdown incomplete, the rest stays in the WAL", "chunks", left, "err", err)
 		return nil
 	}
-	i.log.Info("flush on shutdown finished", "duration", time.Since(begin), "handed_back", i.metrics.handedBack.Load())
+	i.log.Info("flush on shutdown finished", "duration", time.Since(begin))
 	return nil
 }
 

@@ -131,7 +131,6 @@ type flushState struct {
 	written bool
 	// trimmed is set if covers have some of the entries.
 	trimmed bool
-	// offered is set once shouldOffer has decided, and handedBack if the entries went to the replicas.
-	offered    bool
-	handedBack bool
+	// offered is set once shouldOffer has decided.
+	offered bool
 }

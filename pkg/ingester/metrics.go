@@ -16,8 +16,6 @@ import (
 type metrics struct {
 	// chunks is the number of chunks in memory that are not stored and indexed.
 	chunks atomic.Int64
-	// handedBack counts the chunks that the shutdown has given to their replicas, for its log line.
-	handedBack atomic.Int64
 
 	streamsCreated, streamsRemoved                          *prometheus.CounterVec // by tenant
 	chunksCreated                                           prometheus.Counter

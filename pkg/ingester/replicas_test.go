@@ -14,7 +14,6 @@ import (
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/model"
-	"logstore/pkg/push/writeapi"
 )
 
 // standIn is the member of a trio that is no replica. Member 0 is the first replica.
@@ -33,7 +32,7 @@ type trio struct {
 
 	mu    sync.Mutex
 	nodes [3]*node
-	// refuse makes OpenCover and HandBack fail.
+	// refuse makes OpenCover fail.
 	refuse bool
 }
 
@@ -177,14 +176,6 @@ func (c *trio) setRefuse() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.refuse = true
-}
-
-func (m trioMember) HandBack(ctx context.Context, tenant string, streams []writeapi.Stream) error {
-	nodes := m.running()
-	if nodes[0] == nil || nodes[1] == nil || m.refuses() {
-		return writeapi.ErrUnavailable
-	}
-	return errors.Join(nodes[0].TransferIn(ctx, tenant, streams), nodes[1].TransferIn(ctx, tenant, streams))
 }
 
 func (m trioMember) OpenCover(_ context.Context, ref model.ChunkRef) (*chunk.Chunk, error) {

@@ -72,7 +72,7 @@ func (i *Ingester) unflushed(stripe int) []*memChunk {
 // HasUnflushed reports whether there may be entries that are neither in the bucket nor transferred, including those of a
 // log that was not replayed completely.
 func (i *Ingester) HasUnflushed() bool {
-	if !i.replayed.Load() {
+	if i.replayed.Load() == nil {
 		return true
 	}
 	for k := range stripeCount {
@@ -83,9 +83,9 @@ func (i *Ingester) HasUnflushed() bool {
 	return false
 }
 
-// StoredBefore returns a time before which the chunks of all pushes that have returned are flushed. A chunk of the
-// replay counts from the time of the replay.
-func (i *Ingester) StoredBefore() time.Time {
+// FlushedBefore returns a time before which the chunks of all pushes that have returned are flushed. It returns the
+// zero time unless the ingester is running and the chunks of the replay are flushed, which have lines of any age.
+func (i *Ingester) FlushedBefore() time.Time {
 	oldest := time.Now()
 	for k := range stripeCount {
 		for _, p := range i.unflushed(k) {
@@ -94,35 +94,10 @@ func (i *Ingester) StoredBefore() time.Time {
 			}
 		}
 	}
+	if replayed := i.replayed.Load(); replayed == nil || !oldest.After(*replayed) || i.State() != Running {
+		return time.Time{}
+	}
 	return oldest
-}
-
-// HasTransferred reports whether entries may have gone to peers in place of the bucket.
-func (i *Ingester) HasTransferred() bool { return i.transferred.Load() }
-
-// handBack gives the entries c of a small chunk to the replicas of its stream, if this member is a stand-in that shuts
-// down, and reports whether they have them. They store the entries in the chunks that they have anyway. The chunk stays
-// readable, for queries that have already read the replicas.
-func (i *Ingester) handBack(ctx context.Context, p *memChunk, c *chunk.Chunk) bool {
-	if i.hurryAt.Load() == nil || !i.isStandIn(p.stream) {
-		return false
-	}
-	size := 0
-	for k := range c.Blocks {
-		size += c.Blocks[k].Size
-	}
-	ctx, cancel := i.whileUnhurried(ctx)
-	defer cancel()
-	if size >= i.cfg.BlockSize || ctx.Err() != nil {
-		return false
-	}
-	if err := i.sendEntries(ctx, p.stream, c, i.replicas.HandBack); err != nil {
-		i.log.Debug("cannot hand chunk back, storing it", "stream", c.Labels.String(), "tenant", c.Tenant, "err", err)
-		return false
-	}
-	p.handedBack = true
-	i.metrics.handedBack.Add(1)
-	return true
 }
 
 // transferChunk sends the entries of a chunk.
@@ -131,25 +106,20 @@ func (i *Ingester) transferChunk(ctx context.Context, p *memChunk) error {
 	if err != nil {
 		return err
 	}
-	return i.sendEntries(ctx, p.stream, c.Chunk, i.transfer)
-}
-
-// sendEntries sends entries of a stream to other members.
-func (i *Ingester) sendEntries(ctx context.Context, s *stream, c *chunk.Chunk, transfer Transfer) error {
-	i.transferred.Store(true)
+	s := p.stream
 	out := []writeapi.Stream{{Labels: s.labels, Text: writeapi.Text(s.labels), Hash: s.hash}}
 	size := 0
 	send := func() error {
 		if len(out[0].Entries) == 0 {
 			return nil
 		}
-		if err := transfer(ctx, s.tenant.name, out); err != nil {
+		if err := i.transfer(ctx, s.tenant.name, out); err != nil {
 			return err
 		}
 		out[0].Entries, size = out[0].Entries[:0], 0
 		return nil
 	}
-	it := chunk.Iterate(c)
+	it := chunk.Iterate(c.Chunk)
 	defer it.Close()
 	for it.Next() {
 		// The iterator reuses its memory, and a message has entries of several blocks.

@@ -200,6 +200,7 @@ func (q *Querier) query(ctx context.Context, p engine.Params, scan bool) (engine
 	selectors, read := readBy(&p)
 	r.ctx, span = trace.Start(q.deps.Surveys.Begin(q.withMemory(inner, ids, selectors, read), model.Interval{}), "query")
 	res, err := r.evaluate()
+	res.Warnings = append(res.Warnings, warningsOf(ctx)...)
 	// Parts of a query warn of the same.
 	slices.Sort(res.Warnings)
 	res.Warnings = slices.Compact(res.Warnings)

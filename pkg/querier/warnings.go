@@ -19,9 +19,9 @@ type Warnings struct {
 
 type warningsKey struct{}
 
-// WithWarnings returns a context in which w gathers the warnings of requests.
+// WithWarnings returns a context in which w gathers the warnings of requests. w begins with the warnings of ctx.
 func WithWarnings(ctx context.Context) (context.Context, *Warnings) {
-	w := &Warnings{}
+	w := &Warnings{list: warningsOf(ctx)}
 	return context.WithValue(ctx, warningsKey{}, w), w
 }
 
@@ -34,6 +34,17 @@ func Warn(ctx context.Context, list ...string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.list = append(w.list, list...)
+}
+
+// warningsOf returns a copy of the warnings that a context has gathered.
+func warningsOf(ctx context.Context) []string {
+	w, _ := ctx.Value(warningsKey{}).(*Warnings)
+	if w == nil {
+		return nil
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return slices.Clone(w.list)
 }
 
 // List returns the warnings, each once.

@@ -42,6 +42,8 @@ type Member struct {
 	Self bool
 	// Registered is when the member first joined, Heartbeat when its last heartbeat was received, by the local clock.
 	Registered, Heartbeat time.Time
+	// Incarnation identifies the process. It is greater for a later process, unless the clock has gone back.
+	Incarnation uint64
 	// Tokens are the member's tokens, ascending. They are shared and must not be modified.
 	Tokens []uint32
 }

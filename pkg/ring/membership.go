@@ -187,6 +187,8 @@ func (r *Ring) memberLocked(e memberEntry, now time.Time) Member {
 		Registered: time.UnixMilli(int64(b.Registered)), Self: r.isOwn(e.ID), Heartbeat: now,
 		Healthy: r.healthyLocked(e, now),
 		Roles:   r.gossip.rolesOf(b.Incarnation),
+
+		Incarnation: b.Incarnation,
 	}
 	if w := r.watch[e.ID]; w != nil && !m.Self {
 		m.Heartbeat = w.seen

@@ -2,44 +2,67 @@ package completeness
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"maps"
+	"os"
 	"path/filepath"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/require"
+
 	"logstore/pkg/cluster/rpc"
+	"logstore/pkg/cluster/watermark"
+	"logstore/pkg/logql"
+	"logstore/pkg/objstore"
+	"logstore/pkg/objstore/objstoretest"
 	"logstore/pkg/ring"
 )
 
-const testHorizon = 5 * time.Minute
+const (
+	testHorizon  = time.Hour
+	testAwaitFor = testHorizon / 2
+)
 
-// testCluster has ledgers that ping each other every second, on virtual time. The address of a member is its ID.
+// testCluster has ledgers with one ring and one bucket, on virtual time. The address of a member is its ID.
 type testCluster struct {
 	t      *testing.T
 	factor int
 	dir    string
+	bucket *objstoretest.Memory
+	// configure changes the ledgers that start from now on. It may be nil.
+	configure func(cfg *Config, deps *Deps)
 
-	mu      sync.Mutex
-	ring    []ring.Member
-	running map[string]*testMember
-	// cut has the members that neither answer nor ping, and earlier those that run an earlier release.
+	mu        sync.Mutex
+	ring      []ring.Member
+	running   map[string]*testMember
+	processes uint64
+	// cut has the members that reach no peer, and offline those that do not reach the bucket.
 	cut     map[string]bool
-	earlier map[string]bool
-	stored  map[string]time.Time
+	offline map[string]bool
+	// lag is the age from which listings show an object.
+	lag    time.Duration
+	stored map[string]time.Time
 }
 
-// testMember is a process of a testCluster, and its Peers.
+// testMember is a process of a testCluster. It is also its Peers and its Bucket.
 type testMember struct {
 	*Ledger
+	objstore.Bucket
 	c    *testCluster
+	id   string
 	stop func()
+	// requests counts its requests to the bucket, and refreshes the calls of Deps.Flushed.
+	requests  atomic.Int64
+	refreshes atomic.Int64
 }
 
-// inCluster runs a test with running members that have exchanged their reports.
+// inCluster runs a test with running members.
 func inCluster(t *testing.T, factor int, ids []string, test func(t *testing.T, c *testCluster)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -47,25 +70,39 @@ func inCluster(t *testing.T, factor int, ids []string, test func(t *testing.T, c
 			t:       t,
 			factor:  factor,
 			dir:     t.TempDir(),
+			bucket:  objstoretest.NewMemory(),
 			running: map[string]*testMember{},
 			cut:     map[string]bool{},
-			earlier: map[string]bool{},
+			offline: map[string]bool{},
 			stored:  map[string]time.Time{},
 		}
 		c.start(ids...)
 		defer func() { c.kill(slices.Collect(maps.Keys(c.running))...) }()
-		pass(2 * lease)
+		pass(time.Minute)
 		test(t, c)
 	})
 }
 
-// pass lets time pass, until half way between two pings.
+// pass lets time pass, until half way between two checks of the ledgers.
 func pass(d time.Duration) {
 	time.Sleep(d + time.Second/2)
 	synctest.Wait()
 }
 
+// change changes the cluster, and shows the ring to the running members.
 func (c *testCluster) change(fn func()) {
+	var running []*testMember
+	c.locked(func() {
+		fn()
+		running = slices.Collect(maps.Values(c.running))
+	})
+	for _, m := range running {
+		m.sync()
+		m.save()
+	}
+}
+
+func (c *testCluster) locked(fn func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	fn()
@@ -75,41 +112,60 @@ func (c *testCluster) unlistLocked(id string) {
 	c.ring = slices.DeleteFunc(c.ring, func(m ring.Member) bool { return m.ID == id })
 }
 
+// start starts processes that join the ring, unless they are cut off.
 func (c *testCluster) start(ids ...string) {
 	for _, id := range ids {
-		c.change(func() {
-			c.unlistLocked(id)
-			c.ring = append(c.ring, ring.Member{ID: id, Addr: id, Healthy: true, State: ring.Active})
-		})
-		m := &testMember{c: c}
-		cfg := Config{Self: id, Factor: c.factor, Horizon: testHorizon, File: filepath.Join(c.dir, id, "placements")}
-		cfg.AwaitFor = testHorizon / 2
-		m.Ledger = New(cfg, Deps{
-			Members: func(dst []ring.Member) []ring.Member {
-				c.change(func() {
-					for _, other := range c.ring {
-						other.Self = other.ID == id
-						dst = append(dst, other)
-					}
-				})
-				return dst
-			},
+		self := c.newProcess(id)
+		m := &testMember{Bucket: c.bucket, c: c, id: id}
+		cfg := Config{Self: self, Writes: true, Factor: c.factor, Horizon: testHorizon, AwaitFor: testAwaitFor}
+		cfg.File = filepath.Join(c.dir, id, "placements")
+		deps := Deps{
+			Members: func(dst []ring.Member) []ring.Member { return append(dst, m.ring(self)...) },
 			Changed: func() <-chan struct{} { return nil },
 			Peers:   m,
-			Stored: func(context.Context) (stored map[string]time.Time) {
-				c.change(func() { stored = maps.Clone(c.stored) })
-				return stored
+			Bucket:  m,
+			Watermarks: func(context.Context) (marks watermark.Marks) {
+				c.locked(func() { marks.Members = maps.Clone(c.stored) })
+				return marks
 			},
-			Died: func() {},
-			Log:  slog.New(slog.DiscardHandler),
-		})
+			Flushed: func() { m.refreshes.Add(1) },
+			Lost:    func() {},
+			Log:     slog.New(slog.DiscardHandler),
+		}
+		if c.configure != nil {
+			c.configure(&cfg, &deps)
+		}
+		m.Ledger = New(cfg, deps)
 		ctx, cancel := context.WithCancel(context.Background())
+		m.Register(ctx)
 		var wg sync.WaitGroup
 		m.stop = func() { cancel(); wg.Wait() }
-		c.change(func() { c.running[id] = m })
+		c.change(func() {
+			if c.running[id] = m; !c.cut[id] {
+				c.unlistLocked(id)
+				c.ring = append(c.ring, self)
+			}
+		})
 		wg.Go(func() { _ = m.Run(ctx) })
-		wg.Go(func() { m.runPings(ctx) })
 	}
+}
+
+func (c *testCluster) newProcess(id string) ring.Member {
+	c.processes++
+	return ring.Member{ID: id, Addr: id, Healthy: true, State: ring.Active, Incarnation: c.processes}
+}
+
+// ring returns the ring as a process sees it.
+func (m *testMember) ring(self ring.Member) (members []ring.Member) {
+	self.Self = true
+	m.c.locked(func() {
+		for _, other := range m.c.ring {
+			if other.Healthy = other.Healthy && !m.c.cut[other.ID] && !m.c.cut[m.id]; other.ID != m.id {
+				members = append(members, other)
+			}
+		}
+	})
+	return append(members, self)
 }
 
 func (c *testCluster) kill(ids ...string) {
@@ -127,74 +183,112 @@ func (c *testCluster) kill(ids ...string) {
 
 // leave stops a member gracefully.
 func (c *testCluster) leave(id string) {
+	c.running[id].Leave(c.t.Context())
 	c.change(func() { c.unlistLocked(id) })
 	c.kill(id)
 }
 
-// write makes a member acknowledge a write that has no hint, and returns how long that took.
-func (c *testCluster) write(by string, holders ...string) time.Duration {
-	begin := time.Now()
-	c.running[by].Expose(on(holders...), begin)
-	c.running[by].Announce(c.t.Context(), on(holders...))
-	return time.Since(begin)
+// remove kills a member, and lets the ring remove it.
+func (c *testCluster) remove(id string) {
+	c.kill(id)
+	pass(time.Minute)
+	c.change(func() { c.unlistLocked(id) })
+	pass(time.Second)
+}
+
+func (c *testCluster) wipe(id string) { require.NoError(c.t, os.RemoveAll(filepath.Join(c.dir, id))) }
+
+func (c *testCluster) setCut(id string, on bool)     { c.change(func() { c.cut[id] = on }) }
+func (c *testCluster) setOffline(id string, on bool) { c.change(func() { c.offline[id] = on }) }
+
+// flush raises the watermarks of members, and lets the others notice that.
+func (c *testCluster) flush(ids ...string) {
+	pass(time.Second)
+	c.change(func() {
+		for _, id := range ids {
+			c.stored[id] = time.Now()
+		}
+	})
+	pass(2 * tickPeriod)
+}
+
+// tryWrite offers a member a write that has no hint, and returns nil if it may be acknowledged.
+func (c *testCluster) tryWrite(by string, holders ...string) error {
+	c.running[by].Expose(on(holders...), time.Now())
+	return c.running[by].Record(c.t.Context(), on(holders...))
+}
+
+func (c *testCluster) write(by string, holders ...string) {
+	require.NoError(c.t, c.tryWrite(by, holders...))
+}
+
+// hint makes a member acknowledge a write that has a hint.
+func (c *testCluster) hint(by string, holders ...string) {
+	c.running[by].Pin(on(holders...))
+	require.NoError(c.t, c.running[by].Record(c.t.Context(), on(holders...)))
+}
+
+// read makes a read on a member, which misses the members that it does not reach.
+func (c *testCluster) read(id string) *Read {
+	m := c.running[id]
+	r := m.Begin(c.t.Context(), m.Ticket(), &logql.FetchStats{})
+	for _, other := range r.Members() {
+		if !other.Self && m.Health(other.Addr) == rpc.Unavailable {
+			r.Miss(c.t.Context(), &other, nil)
+		}
+	}
+	return r
 }
 
 // warnings returns the warnings of a query on a member.
-func (c *testCluster) warnings(id string) []string { return c.running[id].Now(c.t.Context()).Warnings }
+func (c *testCluster) warnings(id string) []string { return Of(c.read(id).fetches).Warnings }
 
-func (m *testMember) runPings(ctx context.Context) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(time.Second):
-		}
-		members, watched := m.sync(), m.Watched()
-		for _, other := range members {
-			if !other.Self && (watched == nil || watched[other.Addr]) {
-				_ = m.Ping(ctx, other.Addr)
-			}
-		}
-	}
+func (c *testCluster) awaited(id string) []string {
+	ids, err := c.running[id].Awaited(c.t.Context())
+	require.NoError(c.t, err)
+	return ids
 }
 
-func (m *testMember) PeerState(_ context.Context, addr string) (state rpc.PeerState) {
-	m.c.change(func() {
-		switch {
-		case m.c.cut[addr] || m.c.cut[m.cfg.Self]:
-			state = rpc.Unresponsive
-		case m.c.running[addr] == nil:
-			state = rpc.Down
+func (c *testCluster) keys() []string { return objstoretest.Keys(c.t, c.bucket, registerPrefix) }
+
+func (m *testMember) Health(addr string) (health rpc.Health) {
+	m.c.locked(func() {
+		if m.c.cut[addr] || m.c.cut[m.id] || m.c.running[addr] == nil {
+			health = rpc.Unavailable
 		}
 	})
-	return state
-}
-
-func (m *testMember) Health(addr string) rpc.Health {
-	if m.PeerState(context.Background(), addr) != rpc.Up {
-		return rpc.Unavailable
-	}
-	return rpc.Healthy
+	return health
 }
 
 func (*testMember) Refuses(string) bool { return false }
 
-func (m *testMember) Ping(ctx context.Context, addr string) error {
-	if m.PeerState(ctx, addr) == rpc.Unresponsive {
-		return context.DeadlineExceeded
+// request counts a request to the bucket, and returns the lag of listings.
+func (m *testMember) request() (lag time.Duration, err error) {
+	m.requests.Add(1)
+	m.c.locked(func() {
+		if lag = m.c.lag; m.c.offline[m.id] {
+			err = errors.New("no route to the bucket")
+		}
+	})
+	return lag, err
+}
+
+func (m *testMember) Put(ctx context.Context, key string, body []byte) error {
+	if _, err := m.request(); err != nil {
+		return err
 	}
-	var other *testMember
-	var earlier, silent bool
-	m.c.change(func() { other, earlier, silent = m.c.running[addr], m.c.earlier[addr], m.c.earlier[m.cfg.Self] })
-	switch {
-	case silent:
-	case other == nil:
-		m.Refused(addr, time.Now())
-		return rpc.ErrNotRunning
-	case earlier:
-		m.Answered(addr, time.Now(), 0, nil)
-	default:
-		m.Answered(addr, time.Now(), 0, other.Answer(m.Question()))
+	return m.Bucket.Put(ctx, key, body)
+}
+
+func (m *testMember) List(ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error) error {
+	lag, err := m.request()
+	if err != nil {
+		return err
 	}
-	return nil
+	return m.Bucket.List(ctx, prefix, func(o objstore.ObjectInfo) error {
+		if time.Since(o.ModTime) < lag {
+			return nil
+		}
+		return fn(o)
+	})
 }

@@ -1,12 +1,15 @@
 // Package completeness decides whether an answer is complete, and whether it may be cached. No other package decides
 // that. The others report facts and obey the verdict:
 //
-//	distributor      where the replicas of a write are       Ledger.Expose, Ledger.Pin
-//	rpc              which peers answer or refuse pings      the Ledger is its rpc.Witness
+//	distributor      where the replicas of a write are       Ledger.Expose, Ledger.Pin, Ledger.Record
+//	watermark        which lines are in the bucket           Deps.Watermarks
 //	fanout           which members a read went without       Read.Miss
 //	fanout           which members a survey went without     Read.Scope says whom later reads may skip
 //	store, shipper   which objects could not be read         logql.FetchStats
 //	querier          warns, and caches, as it is told        Of
+//
+// The package never asks why a member is missing. A dead process, a silent machine and a refused connection are the
+// same to it.
 //
 // # The rule
 //
@@ -14,56 +17,65 @@
 // holders can return it: the members that stored it. So an answer lacks a line exactly if all holders of the line are
 // missing from the read.
 //
-// A regular write has as many holders as the replication factor, in as many zones if members have zones. No
+// A regular write has as many holders as the replication factor, in as many zones if the ring is zone-aware. No
 // regular write is lacking while fewer members than the replication factor are missing, or while the missing members
 // are in fewer zones than that.
 //
 // Any other write is exposed. Its Placement names its holders, or their zones if only zones are lacking. The member
-// that acknowledges such a write keeps the placement in its Ledger until hints have completed the replicas, or until
-// the lines are safe (stored.go). Members exchange their placements with every ping, as a report. No exposed write is
-// lacking while each placement has a member that answers, or a zone in which all members answer.
+// that acknowledges such a write answers for the placement until hints have completed the replicas, or until the lines
+// are safe. No exposed write is lacking while each placement has a member that answers, or a zone in which all members
+// answer.
 //
 // The rule (rule.go) is these two conditions, and a third one: the reader must know all placements.
 //
-// # Why the reader knows all placements, or knows that it does not
+// # The register
 //
-// The answer to a ping is a lease. The member that answers promises not to acknowledge a write with a new placement
-// for the time of the lease, unless it has told the other member first, or has found that the other member does not
-// run. A member that has just started assumes that all peers hold a lease. Only the first write of a placement waits
-// for this, mostly for one round trip.
+// Each member that takes pushes has a record in the bucket, with its placements (record.go). A member acknowledges an
+// exposed write only after a listing has shown a record with its placement. So only the first writes of a placement
+// wait for the bucket, and regular writes never do.
 //
-// So a report is current while its lease lasts. A refused connection extends the lease, because a process that does
-// not run acknowledges nothing, and its successor keeps the promise. The report of a dead member stays current as long
-// as the refusals follow each other without a gap. There is a gap if the member was unresponsive before it died, if
-// the reader was frozen, or if the reader has restarted. The reader then takes the report from a peer that has seen no
-// gap. If there is no such peer, the dead member may have acknowledged lines alone, and the answer has a warning.
+// A read that misses a member uses a listing from after its request began. That listing has the placements of all
+// writes that were acknowledged before. The reader does not know all placements if the listing fails, or if a member
+// has no record there, or has a record which says that it does not wait. That one condition covers members of earlier
+// releases, members with another bucket, and logstore.accept_unrecorded_writes.
 //
-// An idle member pings only some of its peers every second (witnesses.go). A member without lines holds leases like any
-// other, but has no report that matters (lessees.go).
+// A member never changes a record. It writes the next one under a new key, and removes the older ones later. So a
+// request that the bucket executes late cannot take a placement back.
 //
-// # Members that are not in the ring any more
+// # Members that are not in the ring
 //
-// A member that leaves by itself has made its lines safe. A dead member that the ring removes has not: its replicas
-// count as missing until the other holders have flushed, for Config.Horizon at most. The same goes for the former disk
-// of a member that starts with an empty one. Such replicas cause a warning only together with a member that is still in
-// the ring, so that removing a member ends the warnings about it. The ring keeps dead members longer while answers lack
-// their lines (Ledger.Holds). The remaining members adopt the placements of a member that is gone.
+// A record whose member is not in the ring is a departure (departure.go), and so is a member that the ring loses.
 //
-// A member that the ring has removed may still come back with its disk, and with it lines that were deleted meanwhile.
-// So the compactor waits for it (absent.go).
+//   - A member that has left with all its lines in the bucket says so in its last record. Reads do not miss it.
+//   - A member that writes its record while it is outside the ring is running: it was removed during a partition, or
+//     has started behind one. Reads miss it like any member, for as long as the ring would keep a dead one.
+//   - Any other member, and the former disk of a member, is a missing replica until the members of the ring have
+//     flushed what they had at that time. It causes a warning only together with another missing member, so that
+//     removing a member ends the warnings about it. The ring keeps dead members longer while answers lack their lines
+//     (Holds).
+//
+// A dead member may still come back with its disk, and with it lines that were deleted meanwhile. So the compactor
+// waits for it (Awaited), unless an operator has given it up.
+//
+// A read that misses no member could only miss one that it has never heard of. For that it uses a listing that is at
+// most viewLifetime old. In return, a member that enters the register while it does not reach all others waits for that
+// time (Visible).
 //
 // # Caching
 //
-// An answer with a warning is never cached. Neither is a complete answer that was read while a member was failing, or
-// from an old listing of the index: the data version of such an answer may not show what has changed. The same verdict
-// decides whether cached results may be used (fanout.DataVersions).
+// An answer with a warning is never cached. Neither is a complete answer during which a member has failed, or that was
+// read from an old listing of the index. A missing member may flush lines without a reader hearing of it. Its record
+// counts the placements that have ended: when that count changes, the reader lists the index again, and cached results
+// get another data version (Read.Version).
 //
 // # What the rule cannot know
 //
-// A member that joins while it is cut off from the reader is not in the reader's ring. A new disk is noticed only by
-// peers that have been running since the member had the former one. A member of an earlier release sends no report:
-// its writes count as having two holders, or one while it has hints.
+// The lines of a member that an operator has given up are written off until the member writes its record again. So are
+// those of a member that has reached neither peers nor bucket for longer than the ring keeps it. A member that is not
+// in the reader's ring is not noticed while the reader cannot list the bucket, or before that member has reached the
+// bucket.
 //
-// Lock order: Ledger.syncing, the lock of the ring, Ledger.mu. Ledger.saving is taken before Ledger.mu, and is held
-// while the file of placements is written. No lock is held during a call.
+// Lock order: the turn of Ledger.publishing, the turn of Ledger.listing, Ledger.syncing, the lock of the ring,
+// Ledger.mu. Only the turns are held during requests to the bucket. Read.mu and Ledger.saving are taken before
+// Ledger.mu, and Ledger.saving is held while the file of placements is written.
 package completeness

@@ -2,18 +2,23 @@ package completeness
 
 import (
 	"context"
-	"errors"
+	"fmt"
+	"maps"
 	"slices"
-	"sync"
 	"time"
 
 	"logstore/internal/backoff"
-	"logstore/pkg/cluster/rpc"
+	"logstore/pkg/cluster/watermark"
+	"logstore/pkg/push/writeapi"
 	"logstore/pkg/ring"
 )
 
-// announceRetry is the pause between two attempts to tell a peer of a placement.
-const announceRetry = 100 * time.Millisecond
+// visibleRetry is the pause between two checks whether this member is Visible.
+const visibleRetry = 50 * time.Millisecond
+
+// ErrUnrecorded is wrapped by the error of a write whose placement is not in the register.
+var ErrUnrecorded = fmt.Errorf("%w: the lines lack replicas, and their placement cannot be recorded in the "+
+	"object store: retry, or set logstore.accept_unrecorded_writes", writeapi.ErrUnavailable)
 
 // exposure is a placement for which this member answers. It ends when it has neither pins nor lines without hints.
 type exposure struct {
@@ -22,91 +27,62 @@ type exposure struct {
 	pins int
 	// newest is the time of the last write that has no hint. It is zero if the lines of all such writes are safe.
 	newest time.Time
-	// announced is closed when all peers know the placement, or know that their report is not current. It is nil
-	// before the first call of Announce.
-	announced chan struct{}
+	// recorded is set once the register has the placement.
+	recorded bool
 }
 
-// Expose records a write without a hint, which was stored at a time. The placement lasts until the lines are safe.
-// Announce must follow before the write is acknowledged.
+// Expose notes a write without a hint, which was stored at a time. The placement lasts until the lines are safe.
+// Record must follow before the write is acknowledged.
 func (l *Ledger) Expose(p Placement, stored time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.exposeLocked(p, stored)
 }
 
-// Pin records hints with a placement, which lasts until Unpin. Announce must follow before a write is acknowledged.
+// Pin notes hints with a placement, which lasts until Unpin. Record must follow before a write is acknowledged.
 func (l *Ledger) Pin(p Placement) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.exposureLocked(p).pins++
 }
 
-// Unpin undoes Pin: the lines of the hints have more holders now, or they are safe, or Expose has recorded them. If
-// the placement ends, the peers that answer are told before Unpin returns.
+// Unpin undoes Pin: the lines of the hints have more holders now, or they are safe, or Expose or Pin has noted their
+// new placement. If the placement ends, Unpin tries to replace the record before it returns.
 func (l *Ledger) Unpin(ctx context.Context, p Placement) {
 	l.save()
 	l.mu.Lock()
-	before := l.version
+	before := l.ends
 	l.exposureLocked(p).pins--
 	l.endLocked(func(*exposure) bool { return false })
-	ended := l.version != before
+	ended := l.ends != before
 	l.mu.Unlock()
-	if ended {
-		l.tell(ctx)
+	if ended && l.publishing.err() == nil {
+		l.tryPublish(ctx)
 	}
 }
 
-// Announce returns when a write with the placement may be acknowledged: each peer knows the placement, does not run,
-// or has lost its lease. Only the first call for a placement, and those concurrent with it, wait.
-func (l *Ledger) Announce(ctx context.Context, p Placement) {
+// Record returns nil when a write with the placement may be acknowledged: every read that begins from then on knows the
+// placement, or knows that it does not. Only the first writes of a placement wait for the bucket.
+func (l *Ledger) Record(ctx context.Context, p Placement) error {
 	l.save()
+	if l.cfg.AcceptUnrecorded {
+		return nil
+	}
 	l.mu.Lock()
 	e := l.own[p.Key()]
-	if e == nil { // it has ended already
-		l.mu.Unlock()
-		return
-	}
-	first := e.announced == nil
-	if first {
-		e.announced = make(chan struct{})
-	}
-	announced := e.announced
+	recorded := e == nil || e.recorded // Without an exposure, the placement has ended already.
 	l.mu.Unlock()
-	if first {
-		l.announce(context.WithoutCancel(ctx))
-		close(announced)
-	}
-	<-announced
-}
-
-// announce tells the report to each peer that holds a lease, or waits for the end of the lease.
-func (l *Ledger) announce(ctx context.Context) {
-	var wg sync.WaitGroup
-	defer wg.Wait()
-	for _, to := range l.lessees() {
-		wg.Go(func() {
-			ctx, cancel := context.WithDeadline(ctx, to.leased.Add(lease))
-			defer cancel()
-			for ctx.Err() == nil {
-				if err := l.deps.Peers.Ping(ctx, to.addr); err == nil || errors.Is(err, rpc.ErrNotRunning) {
-					break
-				}
-				_ = backoff.Sleep(ctx, announceRetry) // the loop checks the context
-			}
-		})
-	}
-}
-
-// tell sends the report to the peers that answer in time. The others get it with the next ping.
-func (l *Ledger) tell(ctx context.Context) {
-	var wg sync.WaitGroup
-	defer wg.Wait()
-	for _, to := range l.lessees() {
-		if l.deps.Peers.Health(to.addr) == rpc.Healthy {
-			wg.Go(func() { _ = l.deps.Peers.Ping(ctx, to.addr) }) // the next ping makes up for an error
+	if !recorded {
+		if err := l.publishing.now(ctx); err != nil {
+			return fmt.Errorf("%w (%s)", ErrUnrecorded, err.Error())
 		}
 	}
+	for !l.Visible() {
+		if err := backoff.Sleep(ctx, visibleRetry); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (l *Ledger) exposureLocked(p Placement) *exposure {
@@ -128,13 +104,6 @@ func (l *Ledger) exposeLocked(p Placement, stored time.Time) {
 	}
 }
 
-// adoptLocked makes this member answer for the placements of another one, whose writes were stored before now.
-func (l *Ledger) adoptLocked(list []Placement, now time.Time) {
-	for _, p := range list {
-		l.exposeLocked(p, now)
-	}
-}
-
 // endLocked forgets the writes without hints of the exposures that safe accepts, and ends the exposures of which
 // nothing is left.
 func (l *Ledger) endLocked(safe func(*exposure) bool) {
@@ -144,18 +113,21 @@ func (l *Ledger) endLocked(safe func(*exposure) bool) {
 		}
 		if e.newest.IsZero() && e.pins <= 0 {
 			delete(l.own, key)
-			l.ended[key] = endedPlacement{Placement: e.Placement, at: time.Now()}
+			l.ends, l.lastEnd = l.ends+1, time.Now()
 			l.version++
 		}
 	}
 }
 
-// runSettle calls settle periodically until ctx ends.
-func (l *Ledger) runSettle(ctx context.Context) {
-	for backoff.Sleep(ctx, settlePeriod) == nil {
-		l.settle(ctx)
-		l.save()
+// standingLocked reports whether the cluster is too small to give a write a better placement. Such a placement stays
+// recorded when its lines are safe, so that the regular writes of that cluster do not wait for the bucket.
+func (l *Ledger) standingLocked(p Placement) bool {
+	members, zones := l.expectedLocked()
+	if len(p.Zones) > 0 {
+		return len(p.Zones) >= zones
 	}
+	gone := func(id string) bool { return l.listed[id] == nil }
+	return len(p.Members) >= members && !slices.ContainsFunc(p.Members, gone)
 }
 
 // settle ends the exposures whose lines are safe. Members are not asked about an exposure that still gets writes. A
@@ -164,8 +136,9 @@ func (l *Ledger) settle(ctx context.Context) {
 	l.sync()
 	idle := false
 	l.mu.Lock()
+	maps.DeleteFunc(l.departed, func(_ string, d departure) bool { return time.Since(d.at) > l.cfg.Horizon })
 	for _, e := range l.own {
-		idle = idle || !e.newest.IsZero() && time.Since(e.newest) > settlePeriod/2
+		idle = idle || !e.newest.IsZero() && time.Since(e.newest) > tickPeriod/2 && !l.standingLocked(e.Placement)
 	}
 	for _, d := range l.departed {
 		idle = idle || d.dead
@@ -174,22 +147,31 @@ func (l *Ledger) settle(ctx context.Context) {
 	if !idle {
 		return
 	}
-	stored := l.deps.Stored(ctx)
+	marks := watermark.Marks{Members: l.deps.Watermarks(ctx).Members} // No warning depends on the clock of a peer.
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for id, d := range l.departed {
-		if d.dead && !slices.ContainsFunc(l.members, func(m ring.Member) bool { return !stored[m.ID].After(d.at) }) {
+	for name, d := range l.departed {
+		if d.dead && l.allStoredLocked(marks, d.at, func(*ring.Member) bool { return true }) {
 			d.dead = false
-			l.departed[id], l.changed = d, true
+			l.setDepartureLocked(name, d)
 		}
 	}
 	l.endLocked(func(e *exposure) bool {
-		if len(e.Zones) > 0 {
-			return !slices.ContainsFunc(l.members, func(m ring.Member) bool {
-				return slices.Contains(e.Zones, m.Zone) && !stored[m.ID].After(e.newest)
-			})
+		if l.standingLocked(e.Placement) {
+			return false
 		}
-		abandoned := time.Since(e.newest) > l.cfg.Horizon && !slices.ContainsFunc(e.Members, l.listedLocked)
-		return abandoned || Safe(e.Members, e.newest, stored)
+		if len(e.Zones) > 0 {
+			inZones := func(m *ring.Member) bool { return slices.Contains(e.Zones, m.Zone) }
+			return l.allStoredLocked(marks, e.newest, inZones)
+		}
+		listed := slices.ContainsFunc(e.Members, func(id string) bool { return l.listed[id] != nil })
+		return !listed && time.Since(e.newest) > l.cfg.Horizon || marks.Stored(e.Members, e.newest)
+	})
+}
+
+// allStoredLocked reports whether each chosen member of the ring has put into the bucket what it had at a time.
+func (l *Ledger) allStoredLocked(marks watermark.Marks, at time.Time, chosen func(*ring.Member) bool) bool {
+	return len(l.members) > 0 && !slices.ContainsFunc(l.members, func(m ring.Member) bool {
+		return chosen(&m) && !marks.Stored([]string{m.ID}, at)
 	})
 }

@@ -4,6 +4,7 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"fmt"
+	"strings"
 	"time"
 
 	"logstore/internal/atomicfile"
@@ -42,9 +43,12 @@ func (l *Ledger) load() {
 	}) {
 		return
 	}
-	l.adoptLocked(f.Exposed, l.started)
+	for _, p := range f.Exposed {
+		l.exposeLocked(p, l.started)
+	}
 	for _, d := range f.Departed {
 		l.departed[d.ID] = departure{
+			id:      strings.TrimSuffix(d.ID, lostDisk),
 			zone:    d.Zone,
 			at:      time.UnixMilli(d.At),
 			dead:    d.Dead,
@@ -52,11 +56,11 @@ func (l *Ledger) load() {
 			givenUp: d.GivenUp,
 		}
 	}
-	l.disk, l.diskSaved, l.changed = f.Disk, true, false
+	l.disk, l.changed = f.Disk, false
 }
 
 // save writes the placements of writes without hints, and the departures, if they have changed. It returns after the
-// write of a concurrent call, too. After a failure the peers keep the placements, and the next change tries again.
+// write of a concurrent call, too. After a failure the register keeps the placements, and the next change tries again.
 func (l *Ledger) save() {
 	l.saving.Lock()
 	defer l.saving.Unlock()
@@ -83,15 +87,7 @@ func (l *Ledger) save() {
 		})
 	}
 	l.mu.Unlock()
-	err := atomicfile.Replace(l.cfg.File, encode(&f), 0o644)
-	if err != nil {
-		l.deps.Log.Warn("cannot save the placements of under-replicated streams, peers keep them", "err", err)
-	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.diskSaved = l.diskSaved || err == nil
-	if l.unsaved != (err != nil) {
-		l.unsaved = err != nil
-		l.version++
+	if err := atomicfile.Replace(l.cfg.File, encode(&f), 0o644); err != nil {
+		l.deps.Log.Warn("cannot save the placements of under-replicated streams, the bucket keeps them", "err", err)
 	}
 }

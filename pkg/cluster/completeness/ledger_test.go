@@ -9,26 +9,38 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/pkg/logql"
+	"logstore/pkg/objstore/objstoretest"
 	"logstore/pkg/ring"
 )
 
-// TestHistories plays a history on the members a, b, c and d with three replicas, and then queries c.
-func TestHistories(t *testing.T) {
-	const complete = ""
-	cut := func(c *testCluster, id string, on bool) { c.change(func() { c.cut[id] = on }) }
-	wipe := func(c *testCluster, id string) { require.NoError(c.t, os.RemoveAll(filepath.Join(c.dir, id))) }
-	forget := func(c *testCluster, id string) {
-		c.kill(id)
-		pass(time.Minute)
-		c.change(func() { c.unlistLocked(id) })
-		pass(time.Second)
+const complete = ""
+
+// history is a history of the members a, b, c and d with three replicas, and the warning of a query of c after it.
+type history struct {
+	name string
+	play func(c *testCluster)
+	want string
+}
+
+func checkHistories(t *testing.T, histories []history) {
+	t.Helper()
+	for _, h := range histories {
+		t.Run(h.name, func(t *testing.T) {
+			inCluster(t, 3, []string{"a", "b", "c", "d"}, func(t *testing.T, c *testCluster) {
+				h.play(c)
+				if got := c.warnings("c"); h.want == complete {
+					require.Empty(t, got)
+				} else {
+					require.Equal(t, []string{h.want}, got)
+				}
+			})
+		})
 	}
-	for _, tc := range []struct {
-		name    string
-		history func(c *testCluster)
-		want    string
-	}{
-		{"two die", func(c *testCluster) { c.kill("a", "b"); pass(time.Minute) }, complete},
+}
+
+func TestPlacements(t *testing.T) {
+	checkHistories(t, []history{
+		{"two die", func(c *testCluster) { c.kill("a", "b") }, complete},
 		{"three die", func(c *testCluster) { c.kill("a", "b", "d") }, WarnTooMany},
 		{"the holders die right after the write", func(c *testCluster) {
 			c.write("a", "a", "b")
@@ -46,10 +58,8 @@ func TestHistories(t *testing.T) {
 			pass(time.Minute)
 			c.kill("a", "b")
 		}, WarnUnreplicated},
-		{"the writer cannot save and restarts", func(c *testCluster) {
-			wipe(c, "d")
-			require.NoError(c.t, os.WriteFile(filepath.Join(c.dir, "d"), nil, 0o600))
-			c.write("d", "a", "b")
+		{"the writer restarts without its hints", func(c *testCluster) {
+			c.hint("d", "a", "b")
 			c.kill("d")
 			c.start("d")
 			pass(time.Minute)
@@ -61,162 +71,328 @@ func TestHistories(t *testing.T) {
 			pass(time.Minute)
 			c.kill("a", "b")
 		}, WarnUnreplicated},
-		{"a holder leaves and returns, then the holders die", func(c *testCluster) {
-			c.write("d", "a", "b")
+		{"the only holder leaves, then another member dies", func(c *testCluster) {
+			c.write("d", "a")
 			c.leave("a")
-			pass(time.Second)
-			c.start("a")
-			pass(time.Second)
-			c.kill("a", "b")
+			c.kill("b")
 		}, complete},
+		{"the only holder is renamed and dies", func(c *testCluster) {
+			c.write("d", "a")
+			c.kill("a")
+			require.NoError(c.t, os.Rename(filepath.Join(c.dir, "a"), filepath.Join(c.dir, "e")))
+			c.start("e")
+			c.change(func() { c.unlistLocked("a") })
+			pass(time.Minute)
+			require.Empty(c.t, c.awaited("c"))
+			c.kill("e")
+		}, WarnUnreplicated},
 		{"a holder flushes, then the holders die", func(c *testCluster) {
 			c.write("a", "a", "b")
-			pass(time.Second)
-			c.change(func() { c.stored["b"] = time.Now() })
-			pass(2 * settlePeriod)
+			c.flush("b")
 			c.kill("a", "b")
 		}, complete},
 		{"only the writer flushes, then the holders die", func(c *testCluster) {
 			c.write("d", "a", "b")
-			pass(time.Second)
-			c.change(func() { c.stored["d"] = time.Now() })
-			pass(2 * settlePeriod)
+			c.flush("d")
 			c.kill("a", "b")
 		}, WarnUnreplicated},
 		{"hints are replayed, then the holders die at once", func(c *testCluster) {
-			c.running["a"].Pin(on("a", "b"))
-			c.running["a"].Announce(c.t.Context(), on("a", "b"))
+			c.hint("a", "a", "b")
 			c.running["a"].Unpin(c.t.Context(), on("a", "b"))
 			c.kill("a", "b")
 		}, complete},
-		{"the reader restarts beside a witness", func(c *testCluster) {
-			c.kill("a", "c")
-			pass(time.Minute)
-			c.start("c")
-		}, complete},
-		{"the reader learns a placement from a witness", func(c *testCluster) {
+		{"a write comes before the reader starts", func(c *testCluster) {
 			c.kill("c")
 			c.write("a", "a")
 			c.kill("a")
-			pass(time.Minute)
 			c.start("c")
 		}, WarnUnreplicated},
-		{"the reader restarts without a witness", func(c *testCluster) {
-			c.kill("b", "c", "d")
-			c.kill("a")
+		{"all die, and all but one start again", func(c *testCluster) {
+			c.kill("a", "b", "c", "d")
 			c.start("b", "c", "d")
-			pass(time.Minute)
-		}, WarnUnreplicated},
-		{"a member is unresponsive", func(c *testCluster) { cut(c, "a", true) }, WarnUnreplicated},
-		{"a member is unresponsive and dies", func(c *testCluster) {
-			cut(c, "a", true)
+		}, complete},
+		{"a member is cut off", func(c *testCluster) { c.setCut("a", true) }, complete},
+		{"a member is cut off and takes a write", func(c *testCluster) {
+			c.setCut("a", true)
 			c.write("a", "a")
-			c.kill("a")
-			cut(c, "a", false)
-			pass(time.Minute)
 		}, WarnUnreplicated},
-		{"the reader is frozen while the holders write and die", func(c *testCluster) {
-			c.leave("d")
-			pass(time.Second)
-			cut(c, "c", true)
+		{"a member is cut off, takes a write and flushes", func(c *testCluster) {
+			c.setCut("a", true)
+			c.write("a", "a")
+			c.flush("a")
+		}, complete},
+		{"the reader is cut off while the holders write and die", func(c *testCluster) {
+			c.setCut("c", true)
 			c.write("a", "a", "b")
 			c.kill("a", "b")
-			cut(c, "c", false)
-			pass(0)
+			c.setCut("c", false)
 		}, WarnUnreplicated},
-		{"the reader is frozen while a member dies", func(c *testCluster) {
-			cut(c, "c", true)
-			c.kill("a")
-			pass(time.Minute)
-			cut(c, "c", false)
-		}, complete},
+	})
+}
+
+func TestMembersOutsideTheRing(t *testing.T) {
+	forget := func(c *testCluster, id string) {
+		c.remove(id)
+		c.running["b"].GiveUp(c.t.Context(), id)
+		pass(time.Second)
+	}
+	writeAlone := func(c *testCluster, id string) {
+		require.Empty(c.t, c.warnings("c")) // The reader has a view that is as new as can be.
+		c.setCut(id, true)
+		c.start(id)
+		c.write(id, id)
+		c.kill(id)
+	}
+	checkHistories(t, []history{
 		{"dead members are removed one by one", func(c *testCluster) {
-			forget(c, "a")
-			forget(c, "b")
+			c.remove("a")
+			c.remove("b")
 			c.kill("d")
 		}, WarnTooMany},
-		{"the reader restarts after members were removed", func(c *testCluster) {
+		{"a forgotten member counts as a missing replica", func(c *testCluster) {
 			forget(c, "a")
-			forget(c, "b")
-			c.kill("c")
+			c.kill("b", "d")
+		}, WarnTooMany},
+		{"the reader gets a new disk after a member was removed", func(c *testCluster) {
+			c.remove("a")
+			c.leave("c")
+			c.wipe("c")
 			c.start("c")
-			pass(time.Second)
-			c.kill("d")
+			c.kill("b", "d")
 		}, WarnTooMany},
 		{"removed members stop counting", func(c *testCluster) {
-			forget(c, "a")
-			forget(c, "b")
-			pass(testHorizon)
+			c.remove("a")
+			c.remove("b")
+			pass(testHorizon + time.Minute)
 			c.kill("d")
 		}, complete},
 		{"removed members stop counting when all have flushed", func(c *testCluster) {
-			forget(c, "a")
-			forget(c, "b")
-			c.change(func() { c.stored["c"], c.stored["d"] = time.Now(), time.Now() })
-			pass(settlePeriod)
+			c.remove("a")
+			c.remove("b")
+			c.flush("c", "d")
 			c.kill("d")
 		}, complete},
+		{"the only holder is removed", func(c *testCluster) { c.write("a", "a"); c.remove("a") }, complete},
+		{"a member is removed while it runs and takes writes", func(c *testCluster) {
+			c.setCut("a", true)
+			pass(time.Minute)
+			c.change(func() { c.unlistLocked("a") })
+			pass(testHorizon + time.Minute)
+			c.write("a", "a")
+		}, WarnUnreplicated},
+		{"a forgotten member returns and writes alone", func(c *testCluster) {
+			forget(c, "a")
+			writeAlone(c, "a")
+		}, WarnUnreplicated},
+		{"the same after its record was removed", func(c *testCluster) {
+			forget(c, "a")
+			c.flush("b", "c", "d")
+			pass(time.Minute)
+			writeAlone(c, "a")
+		}, WarnUnreplicated},
+		{"a member that has left returns and writes alone", func(c *testCluster) {
+			c.leave("a")
+			writeAlone(c, "a")
+		}, WarnUnreplicated},
+		{"a new member writes alone", func(c *testCluster) { writeAlone(c, "e") }, WarnUnreplicated},
+		{"a new member writes alone and is forgotten", func(c *testCluster) {
+			writeAlone(c, "e")
+			pass(time.Second)
+			c.running["b"].GiveUp(c.t.Context(), "e")
+		}, complete},
+		{"a member of another cluster writes alone", func(c *testCluster) {
+			c.configure = func(cfg *Config, _ *Deps) { cfg.Cluster = "other" }
+			writeAlone(c, "e")
+			pass(viewLifetime)
+			c.kill("a")
+		}, complete},
+		{"one leaves, then two die", func(c *testCluster) { c.leave("a"); c.kill("b", "d") }, complete},
+		{"one leaves without the bucket, then two die", func(c *testCluster) {
+			c.setOffline("a", true)
+			c.leave("a")
+			require.Empty(c.t, c.awaited("c"))
+			c.kill("b", "d")
+		}, WarnTooMany},
 		{"one restarts, then two die", func(c *testCluster) {
 			c.kill("a")
 			c.start("a")
-			pass(time.Minute)
 			c.kill("b", "d")
 		}, complete},
 		{"one restarts without its disk, then two die", func(c *testCluster) {
 			c.kill("a")
-			wipe(c, "a")
+			c.wipe("a")
 			c.start("a")
-			pass(time.Minute)
+			require.Empty(c.t, c.awaited("c"))
 			c.kill("b", "d")
 		}, WarnTooMany},
-		{"one dies beside an earlier release", func(c *testCluster) {
-			c.change(func() { c.earlier["d"] = true })
-			pass(time.Second)
-			c.kill("d")
+		{"one restarts without its disk, and dies with another", func(c *testCluster) {
+			c.kill("a")
+			c.wipe("a")
+			c.start("a")
+			c.kill("a", "d")
 		}, complete},
-		{"two die beside an earlier release", func(c *testCluster) {
-			c.change(func() { c.earlier["d"] = true })
-			pass(time.Second)
-			c.kill("a", "b")
+	})
+}
+
+// TestFallback has clusters in which the register may lack placements. Then any missing member causes a warning.
+func TestFallback(t *testing.T) {
+	restart := func(c *testCluster, configure func(*Config, *Deps)) {
+		c.kill("d")
+		c.configure = configure
+		c.start("d")
+		pass(time.Minute)
+		require.Empty(c.t, c.warnings("c"))
+		c.kill("a")
+	}
+	checkHistories(t, []history{
+		{"a member of an earlier release", func(c *testCluster) {
+			restart(c, func(_ *Config, deps *Deps) { deps.Bucket = nil })
+		}, WarnUnreplicated},
+		{"a member with another bucket", func(c *testCluster) {
+			restart(c, func(_ *Config, deps *Deps) { deps.Bucket = objstoretest.NewMemory() })
+		}, WarnUnreplicated},
+		{"a member that accepts unrecorded writes", func(c *testCluster) {
+			restart(c, func(cfg *Config, _ *Deps) { cfg.AcceptUnrecorded = true })
+		}, WarnUnreplicated},
+		{"a member with one replica", func(c *testCluster) {
+			restart(c, func(cfg *Config, _ *Deps) { cfg.Factor = 1 })
 		}, WarnTooMany},
-	} {
-		t.Run(tc.name, func(t *testing.T) {
-			inCluster(t, 3, []string{"a", "b", "c", "d"}, func(t *testing.T, c *testCluster) {
-				tc.history(c)
-				if got := c.warnings("c"); tc.want == complete {
-					require.Empty(t, got)
-				} else {
-					require.Equal(t, []string{tc.want}, got)
-				}
-			})
+		{"the reader does not reach the bucket", func(c *testCluster) { c.setOffline("c", true) }, complete},
+		{"the same while a member is dead", func(c *testCluster) {
+			c.setOffline("c", true)
+			c.kill("a")
+		}, WarnUnreplicated},
+		{"the records are damaged", func(c *testCluster) {
+			c.kill("a", "c")
+			for _, key := range c.keys() {
+				require.NoError(c.t, c.bucket.Put(c.t.Context(), key, []byte("{")))
+			}
+			c.start("c")
+		}, WarnUnreplicated},
+		{"the records are removed, and written again", func(c *testCluster) {
+			for _, key := range c.keys() {
+				require.NoError(c.t, c.bucket.Delete(c.t.Context(), key))
+			}
+			pass(heartbeatPeriod + time.Minute)
+			c.kill("a")
+		}, complete},
+	})
+}
+
+// TestRecord checks which writes need the bucket.
+func TestRecord(t *testing.T) {
+	inCluster(t, 3, []string{"a", "b", "c"}, func(t *testing.T, c *testCluster) {
+		c.write("a", "a", "b")
+		c.setOffline("a", true)
+		require.NoError(t, c.tryWrite("a", "a", "b"), "the placement is recorded already")
+		require.ErrorIs(t, c.tryWrite("a", "a"), ErrUnrecorded)
+		c.setOffline("a", false)
+		c.change(func() { c.lag = time.Minute })
+		require.ErrorIs(t, c.tryWrite("a", "a"), ErrUnrecorded, "readers would not see the record")
+		pass(time.Minute)
+		require.NoError(t, c.tryWrite("a", "a"))
+
+		c.configure = func(cfg *Config, _ *Deps) { cfg.AcceptUnrecorded = true }
+		c.setOffline("d", true)
+		c.start("d")
+		require.NoError(t, c.tryWrite("d", "d"))
+	})
+}
+
+// TestSmallCluster checks that a cluster with fewer members than replicas needs the bucket only for its first write.
+func TestSmallCluster(t *testing.T) {
+	inCluster(t, 3, []string{"a", "b"}, func(t *testing.T, c *testCluster) {
+		c.write("a", "a", "b")
+		c.flush("a", "b")
+		c.setOffline("a", true)
+		require.NoError(t, c.tryWrite("a", "a", "b"))
+		c.setOffline("a", false)
+		c.start("c")
+		c.flush("a", "b")
+		c.kill("a", "b")
+		require.Empty(t, c.warnings("c"))
+	})
+}
+
+// TestRequests counts the requests to the bucket.
+func TestRequests(t *testing.T) {
+	inCluster(t, 2, []string{"a", "b", "c"}, func(t *testing.T, c *testCluster) {
+		a := c.running["a"]
+		during := func(fn func()) int64 {
+			before := a.requests.Load()
+			fn()
+			return a.requests.Load() - before
+		}
+		require.LessOrEqual(t, during(func() { pass(time.Hour) }), int64(2*time.Hour/heartbeatPeriod), "idle")
+		pass(time.Minute)
+		require.EqualValues(t, 1, during(func() { c.read("a"); c.read("a") }), "reads of a healthy cluster")
+		c.kill("b")
+		require.EqualValues(t, 1, during(func() {
+			request := a.Ticket()
+			for range 3 {
+				r := a.Begin(t.Context(), request, &logql.FetchStats{})
+				r.Miss(t.Context(), &ring.Member{ID: "b", Addr: "b"}, nil)
+			}
+		}), "reads of one request that miss a member")
+	})
+}
+
+// TestRegisterShrinks checks that only the newest record of each running member stays in the bucket.
+func TestRegisterShrinks(t *testing.T) {
+	inCluster(t, 2, []string{"a", "b", "c", "d", "e"}, func(t *testing.T, c *testCluster) {
+		c.write("a", "a")
+		c.leave("c")
+		c.remove("d")
+		c.remove("e")
+		c.running["a"].GiveUp(t.Context(), "e")
+		c.kill("b")
+		c.wipe("b")
+		c.start("b")
+		c.flush("a", "b")
+		pass(testHorizon + 2*heartbeatPeriod)
+		require.Len(t, c.keys(), 2)
+	})
+}
+
+// TestReplayDuringRead ends a placement after a read has asked the new holder, and before the old holders fail it. The
+// placement begins before the last listing of the reader, or after it.
+func TestReplayDuringRead(t *testing.T) {
+	for _, seen := range []bool{true, false} {
+		inCluster(t, 3, []string{"a", "b", "c"}, func(t *testing.T, c *testCluster) {
+			if seen {
+				c.hint("a", "a", "b")
+			}
+			c.read("c")
+			if !seen {
+				c.hint("a", "a", "b")
+			}
+			read := c.read("c")
+			c.running["a"].Unpin(t.Context(), on("a", "b"))
+			c.kill("a", "b")
+			read.Miss(t.Context(), &ring.Member{ID: "a", Addr: "a"}, nil)
+			require.Equal(t, !seen, read.Incomplete())
+			read.Miss(t.Context(), &ring.Member{ID: "b", Addr: "b"}, nil)
+			require.True(t, read.Incomplete())
+			require.Empty(t, c.warnings("c"))
 		})
 	}
 }
 
-// TestWaitOfWrites checks that only a peer that cannot be told delays a write, once, and for its lease at most.
-func TestWaitOfWrites(t *testing.T) {
-	inCluster(t, 3, []string{"a", "b", "c"}, func(t *testing.T, c *testCluster) {
-		c.kill("c")
-		require.Zero(t, c.write("a", "a", "b"))
-		c.change(func() { c.cut["b"] = true })
-		require.Equal(t, lease-time.Second/2, c.write("a", "a"))
-		require.Zero(t, c.write("a", "a"))
-	})
-}
-
-// TestReplayDuringRead ends a placement after a read has asked the new holder, and before the old holders fail it.
-func TestReplayDuringRead(t *testing.T) {
-	inCluster(t, 3, []string{"a", "b", "c"}, func(t *testing.T, c *testCluster) {
-		c.running["a"].Pin(on("a", "b"))
-		c.running["a"].Announce(t.Context(), on("a", "b"))
-		fetches := &logql.FetchStats{}
-		read := c.running["c"].Begin(fetches)
-		pass(0)
-		c.running["a"].Unpin(t.Context(), on("a", "b"))
-		c.kill("a", "b")
-		require.False(t, read.Miss(t.Context(), &ring.Member{ID: "a", Addr: "a"}, nil))
-		require.True(t, read.Miss(t.Context(), &ring.Member{ID: "b", Addr: "b"}, nil))
-		require.Empty(t, c.warnings("c"))
+// TestFlushBehindPartition has a member that is cut off write and flush between two reads. Its announcement is lost, so
+// the reader must list the index again, and must not use the result that it has cached.
+func TestFlushBehindPartition(t *testing.T) {
+	inCluster(t, 2, []string{"a", "b", "c"}, func(t *testing.T, c *testCluster) {
+		require.Zero(t, c.read("c").Version())
+		c.setCut("a", true)
+		first := c.read("c")
+		require.True(t, Of(first.fetches).Cacheable)
+		version, refreshes := first.Version(), c.running["c"].refreshes.Load()
+		pass(time.Minute)
+		require.Equal(t, version, c.read("c").Version())
+		c.write("a", "a")
+		c.flush("a")
+		require.NotEqual(t, version, c.read("c").Version())
+		require.Greater(t, c.running["c"].refreshes.Load(), refreshes)
 	})
 }
 
@@ -239,21 +415,68 @@ func TestExpected(t *testing.T) {
 func TestHolds(t *testing.T) {
 	inCluster(t, 2, []string{"a", "b", "c"}, func(t *testing.T, c *testCluster) {
 		c.kill("a")
-		pass(time.Second)
+		pass(tickPeriod)
 		require.False(t, c.running["c"].Holds())
 		c.kill("b")
-		pass(time.Second)
 		require.True(t, c.running["c"].Holds())
 	})
 }
 
-// TestPlacementsFile reads and writes the first version of the file.
+func TestAwaited(t *testing.T) {
+	// removed runs a test after the ring has removed the dead member c, and d has left by itself.
+	removed := func(name string, test func(t *testing.T, c *testCluster)) {
+		t.Run(name, func(t *testing.T) {
+			inCluster(t, 2, []string{"a", "b", "c", "d"}, func(t *testing.T, c *testCluster) {
+				c.leave("d")
+				c.kill("c")
+				require.Empty(t, c.awaited("a"), "c is still in the ring")
+				c.change(func() { c.unlistLocked("c") })
+				require.Equal(t, []string{"c"}, c.awaited("a"))
+				require.Equal(t, []string{"c"}, c.awaited("b"))
+				test(t, c)
+			})
+		})
+	}
+	removed("until it is back", func(t *testing.T, c *testCluster) {
+		c.start("c")
+		require.Empty(t, c.awaited("a"))
+	})
+	removed("also by new members", func(t *testing.T, c *testCluster) {
+		c.flush("a", "b")
+		c.start("e")
+		require.Equal(t, []string{"c"}, c.awaited("e"))
+	})
+	removed("until an operator gives it up at any member", func(t *testing.T, c *testCluster) {
+		c.running["b"].GiveUp(t.Context(), "c")
+		require.Empty(t, c.awaited("a"))
+	})
+	removed("also if that member does not reach the bucket for a while", func(t *testing.T, c *testCluster) {
+		c.setOffline("b", true)
+		c.running["b"].GiveUp(t.Context(), "c")
+		c.setOffline("b", false)
+		pass(tickPeriod)
+		require.Empty(t, c.awaited("a"))
+	})
+	removed("again if it starts after that", func(t *testing.T, c *testCluster) {
+		c.running["b"].GiveUp(t.Context(), "c")
+		pass(time.Second)
+		c.setCut("c", true)
+		c.start("c")
+		require.Equal(t, []string{"c"}, c.awaited("a"))
+	})
+	removed("for a limited time", func(t *testing.T, c *testCluster) {
+		pass(testAwaitFor)
+		require.Empty(t, c.awaited("a"))
+	})
+}
+
+// TestPlacementsFile reads and writes the first version of the file. Its placements get into the register.
 func TestPlacementsFile(t *testing.T) {
 	const golden = `{"version":1,"disk":"D","exposed":[{"members":["a","b"]}],` +
 		`"departed":[{"id":"x","zone":"z","dead":true,"crashed":true,"given_up":true,"at":946684800000}]}`
 	inCluster(t, 3, []string{"a", "b", "c"}, func(t *testing.T, c *testCluster) {
 		path := c.running["a"].cfg.File
-		c.kill("a")
+		c.leave("a")
 		require.NoError(t, os.WriteFile(path, []byte(golden), 0o600))
 		c.start("a")
 		a := c.running["a"]
@@ -265,25 +488,6 @@ func TestPlacementsFile(t *testing.T) {
 		text, err := os.ReadFile(path)
 		require.NoError(t, err)
 		require.Equal(t, golden, string(text))
+		require.Equal(t, []Placement{on("a", "b")}, a.view.Load().records[a.author].Exposed)
 	})
-}
-
-// TestWatermarks checks that flushed lines count only once the index files of that time are uploaded, even if there is
-// always a newer file.
-func TestWatermarks(t *testing.T) {
-	written, uploaded, flushed := 1, 0, time.Unix(100, 0)
-	w := &Watermarks{
-		Flushed: func() time.Time { return flushed },
-		Barrier: func() func() bool {
-			waiting := written
-			return func() bool { return uploaded >= waiting }
-		},
-	}
-	require.Zero(t, w.own())
-	written, flushed = 2, time.Unix(200, 0)
-	require.Zero(t, w.own())
-	uploaded = 1
-	require.Equal(t, time.Unix(100, 0), w.own())
-	uploaded, flushed = 2, time.Unix(300, 0)
-	require.Equal(t, time.Unix(300, 0), w.own())
 }

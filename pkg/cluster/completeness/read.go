@@ -3,11 +3,11 @@ package completeness
 import (
 	"context"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
-	"logstore/pkg/cluster"
+	"github.com/cespare/xxhash/v2"
+
 	"logstore/pkg/cluster/rpc"
 	"logstore/pkg/logql"
 	"logstore/pkg/ring"
@@ -16,58 +16,132 @@ import (
 // Read is one read of all members. It is safe for concurrent use.
 type Read struct {
 	ledger  *Ledger
+	request Ticket
 	began   time.Time
 	fetches *logql.FetchStats
+	members []ring.Member
+	// outside are the members that have lines, but are not in the ring.
+	outside []absentee
+	// before is the view from before the first member was asked. current is set if it was listed for the request.
+	before  *view
+	current bool
 
 	mu     sync.Mutex
 	absent []absentee
-	// silent is set if an absent member may be running.
-	silent bool
+	// incomplete is set if the answer may lack lines.
+	incomplete bool
 }
 
-// Begin starts a read, which records its facts in fetches. It must be called before the first member is asked. A read
-// that misses no member costs nothing else.
-func (l *Ledger) Begin(fetches *logql.FetchStats) *Read {
-	l.readingUntil.Store(int64(time.Since(l.started) + busyFor))
-	return &Read{ledger: l, began: time.Now(), fetches: fetches}
+// Ticket returns the mark of a request that begins now. The reads of a request share their listings of the register.
+func (l *Ledger) Ticket() Ticket { return l.listing.ticket() }
+
+// Begin starts a read of a request, which records its facts in fetches. The read has to ask the members that Members
+// returns. Begin lists the register if a member is known to be missing, and else if the view is too old.
+func (l *Ledger) Begin(ctx context.Context, request Ticket, fetches *logql.FetchStats) *Read {
+	r := &Read{ledger: l, request: request, began: time.Now(), fetches: fetches}
+	var err error
+	if l.deps.Bucket != nil {
+		// A read that misses no member does not wait for a bucket that fails. The ledger tries again by itself.
+		if l.missesMembers() || l.view.Load().expired() && l.listing.err() == nil {
+			err = l.listing.since(ctx, request)
+			r.current = err == nil
+		}
+	}
+	l.sync()
+	l.mu.Lock()
+	r.members, r.before, r.outside = l.members, l.observed, l.outsideLocked()
+	l.mu.Unlock()
+	if len(r.members) == 0 || len(r.members) == 1 && r.members[0].State == ring.Pending {
+		// The member is still looking for the others, and does not know whom it misses.
+		r.record(finding{unreplicated: true})
+	}
+	for i := range r.members {
+		// Nothing says where the lines of a leaving member without a record go, or that this member is told of them.
+		if m := &r.members[i]; r.current && m.State == ring.Leaving && !m.Self && r.before.recordOf(m) == nil {
+			r.absent = append(r.absent, absentee{id: m.ID, zone: m.Zone})
+		}
+	}
+	if len(r.absent)+len(r.outside) > 0 {
+		r.judgeLocked(r.before, err)
+	}
+	return r
 }
+
+// outsideLocked returns the departures that a read goes without.
+func (l *Ledger) outsideLocked() (outside []absentee) {
+	for _, d := range l.departed {
+		if d.dead || d.mayRun() {
+			outside = append(outside, absentee{id: d.id, zone: d.zone, removed: !d.mayRun()})
+		}
+	}
+	return outside
+}
+
+// Members returns the members of the ring. They must not be modified.
+func (r *Read) Members() []ring.Member { return r.members }
 
 // Miss reports that the read goes on without a member. err is the member's error, nil if it was known to be down. Miss
-// returns whether the answer may lack lines now. It may wait for pings.
-func (r *Read) Miss(ctx context.Context, m *ring.Member, err error) (incomplete bool) {
-	peers := r.ledger.deps.Peers
-	a := absentee{id: m.ID, zone: m.Zone, failing: m.Healthy || err != nil, erred: err != nil}
-	a.rejects = rpc.Refused(err) || peers.Refuses(m.Addr)
-	silent := !m.Self && peers.PeerState(ctx, m.Addr) == rpc.Unresponsive
-	r.ledger.inform(ctx)
-
+// may wait for the bucket.
+func (r *Read) Miss(ctx context.Context, m *ring.Member, err error) {
+	l := r.ledger
+	a := absentee{id: m.ID, zone: m.Zone, erred: err != nil, rejects: rpc.Refused(err) || l.deps.Peers.Refuses(m.Addr)}
+	after := r.before
+	var unlisted error
+	if l.deps.Bucket != nil && !r.current {
+		unlisted, after = l.listing.since(ctx, r.request), l.view.Load()
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if !slices.ContainsFunc(r.absent, func(b absentee) bool { return b.id == m.ID }) {
 		r.absent = append(r.absent, a)
 	}
-	r.silent = r.silent || silent
-	f := r.ledger.facts(r.absent, r.began)
-	f.uninformed = f.uninformed || r.silent
-	found := judge(&f)
+	r.judgeLocked(after, unlisted)
+}
+
+// Incomplete reports whether the answer may lack lines, by the members that were missed so far.
+func (r *Read) Incomplete() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.incomplete
+}
+
+// judgeLocked applies the rule. after is a view that was listed for the request, unless that listing has failed.
+func (r *Read) judgeLocked(after *view, unlisted error) {
+	f := r.ledger.facts(r.members, r.absent, r.outside, r.before, after)
+	f.uninformed = f.uninformed || unlisted != nil
+	r.record(judge(&f))
+}
+
+func (r *Read) record(found finding) {
 	found.record(r.fetches)
-	return found.incomplete()
+	r.incomplete = r.incomplete || found.incomplete()
 }
 
-// Asks reports the members that the read asks. A member that is still looking for the others has only itself to ask,
-// or nobody, and does not know whom it misses.
-func (r *Read) Asks(members []ring.Member) {
-	if len(members) == 0 || len(members) == 1 && members[0].State == ring.Pending {
-		finding{unreplicated: true}.record(r.fetches)
+// Version returns a number that has to be part of the data version of a cached result, or 0 if there is none. It stands
+// for the lines that the missing members have put into the bucket, which no write counter of the other members shows.
+func (r *Read) Version() uint64 {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	var version uint64
+	for _, a := range r.absent {
+		version += xxhash.Sum64String(a.id)
 	}
+	if version == 0 && len(r.before.byID) <= len(r.members) {
+		return 0
+	}
+	return version + r.ledger.view.Load().ends()
 }
 
-// Now returns the verdict on a read that would begin now and miss the members that are down.
+// Now returns the verdict on a read that would begin now and miss the members that are down. It is meant for callers
+// that ask again and again, and so uses a view for as long as a read that misses no member does.
 func (l *Ledger) Now(ctx context.Context) Verdict {
-	r := l.Begin(&logql.FetchStats{})
-	members := l.deps.Members(nil)
-	for i := range members {
-		if m := &members[i]; !m.Self && l.deps.Peers.PeerState(ctx, m.Addr) != rpc.Up {
+	request := l.Ticket()
+	if last := l.listing.last.Load(); last.err == nil && !l.view.Load().expired() {
+		request = last.number - 1
+	}
+	r := l.Begin(ctx, request, &logql.FetchStats{})
+	for i := range r.members {
+		if m := &r.members[i]; !m.Self && l.deps.Peers.Health(m.Addr) == rpc.Unavailable {
 			r.Miss(ctx, m, nil)
 		}
 	}
@@ -75,65 +149,18 @@ func (l *Ledger) Now(ctx context.Context) Verdict {
 }
 
 // Holds reports whether answers may lack lines because of the members that are unhealthy in the ring. The ring then
-// keeps these members longer. Holds does not call the ring.
+// keeps these members longer. Holds calls neither the ring nor the bucket.
 func (l *Ledger) Holds() bool {
-	var absent []absentee
 	l.mu.Lock()
-	for i := range l.members {
-		if m := &l.members[i]; !m.Healthy {
+	members, v, outside := l.members, l.observed, l.outsideLocked()
+	l.mu.Unlock()
+	var absent []absentee
+	for i := range members {
+		if m := &members[i]; !m.Healthy {
 			absent = append(absent, absentee{id: m.ID, zone: m.Zone})
 		}
 	}
-	l.mu.Unlock()
-	f := l.facts(absent, time.Now())
+	f := l.facts(members, absent, outside, v, v)
+	f.uninformed = f.uninformed || l.listing.err() != nil
 	return judge(&f).incomplete()
-}
-
-// refresh pings the members that answer, if a report is not current: their own, or one that they may pass on.
-func (l *Ledger) refresh(ctx context.Context) {
-	members := l.sync()
-	l.mu.Lock()
-	now := time.Now()
-	informed := !slices.ContainsFunc(members, func(m ring.Member) bool {
-		return !m.Self && !l.peers[m.ID].current(now)
-	})
-	l.mu.Unlock()
-	if informed {
-		return
-	}
-	cluster.Each(ctx, members, func(ctx context.Context, m ring.Member) error {
-		if m.Self || l.deps.Peers.Health(m.Addr) == rpc.Unavailable {
-			return nil
-		}
-		return l.deps.Peers.Ping(ctx, m.Addr) // after an error the report stays as it is
-	})
-}
-
-// facts gathers the facts of a read that began at a time. A placement that has ended since still counts: the read may
-// have asked its new holder too early.
-func (l *Ledger) facts(absent []absentee, began time.Time) facts {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	now := time.Now()
-	f := facts{factor: l.cfg.Factor, zoned: true, absent: slices.Clone(absent)}
-	for _, e := range l.own {
-		f.exposed = append(f.exposed, e.Placement)
-	}
-	for _, e := range l.ended {
-		if e.at.After(began) {
-			f.exposed = append(f.exposed, e.Placement)
-		}
-	}
-	for id, d := range l.departed {
-		id = strings.TrimSuffix(id, lostDisk)
-		if d.dead && !slices.ContainsFunc(f.absent, func(a absentee) bool { return a.id == id }) {
-			f.absent = append(f.absent, absentee{id: id, zone: d.zone, removed: true})
-		}
-	}
-	for i := range l.members {
-		if m := &l.members[i]; !m.Self {
-			l.peers[m.ID].addTo(&f, now)
-		}
-	}
-	return f
 }

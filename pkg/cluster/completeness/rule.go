@@ -16,13 +16,16 @@ type Placement struct {
 }
 
 // PlacementOf returns the placement of a write with these holders, and whether the write is exposed. It allocates
-// nothing for a write that is not.
-func PlacementOf(holders []*ring.Member, factor int) (p Placement, exposed bool) {
+// nothing for a write that is not. Zones count only if the ring is zone-aware.
+func PlacementOf(holders []*ring.Member, factor int, zoneAware bool) (p Placement, exposed bool) {
 	if factor < 2 || len(holders) == 0 {
 		return Placement{}, false
 	}
 	if len(holders) < factor {
 		return Placement{Members: IDs(holders)}, true
+	}
+	if !zoneAware {
+		return Placement{}, false
 	}
 	zones := make([]string, 0, 8)
 	for _, m := range holders {
@@ -66,10 +69,8 @@ func (p Placement) Key() Key {
 type absentee struct {
 	id   string
 	zone string
-	// removed is set if the ring has removed the member while it was dead.
+	// removed is set if the member is not in the ring and is not expected to run, or if this is its former disk.
 	removed bool
-	// failing is set if the member is healthy in the ring, or if it failed during the read.
-	failing bool
 	// erred is set if the member was not known to be down, and has failed the call.
 	erred bool
 	// rejects is set if the member runs, but rejects the calls of the reader.
@@ -98,7 +99,7 @@ type finding struct {
 	unreplicated bool
 	// rejected is set if an absent member rejects the calls of the reader.
 	rejected bool
-	// unsettled is set if the set of members is changing, so that even a complete answer is not cached.
+	// unsettled is set if a member has failed during the read, so that even a complete answer is not cached.
 	unsettled bool
 }
 
@@ -112,7 +113,7 @@ func judge(f *facts) (out finding) {
 	}
 	for _, a := range f.absent {
 		out.rejected = out.rejected || a.rejects
-		out.unsettled = out.unsettled || a.failing
+		out.unsettled = out.unsettled || a.erred
 	}
 	out.tooMany = len(f.absent) >= f.factor && !f.spareZones()
 	out.unreplicated = f.uninformed || slices.ContainsFunc(f.exposed, f.allAbsent)
@@ -131,15 +132,9 @@ func (f *facts) spareZones() bool {
 	return f.zoned && !zones[""] && len(zones) < f.factor && !slices.ContainsFunc(f.exposed, covered)
 }
 
-// allAbsent reports whether all members of a placement are absent, and one of them is still in the ring.
+// allAbsent reports whether all members of a placement are absent.
 func (f *facts) allAbsent(p Placement) bool {
-	listed := false
-	for _, id := range p.Members {
-		i := slices.IndexFunc(f.absent, func(a absentee) bool { return a.id == id })
-		if i < 0 {
-			return false
-		}
-		listed = listed || !f.absent[i].removed
-	}
-	return listed
+	return len(p.Zones) == 0 && !slices.ContainsFunc(p.Members, func(id string) bool {
+		return !slices.ContainsFunc(f.absent, func(a absentee) bool { return a.id == id })
+	})
 }

@@ -20,7 +20,7 @@ func absentees(text string) (list []absentee) {
 			id:      id,
 			zone:    strings.TrimRight(id, "0123456789"),
 			removed: strings.HasSuffix(word, "-"),
-			failing: strings.HasSuffix(word, "!"),
+			erred:   strings.HasSuffix(word, "!"),
 			rejects: strings.HasSuffix(word, "x"),
 		})
 	}
@@ -57,14 +57,14 @@ func TestRule(t *testing.T) {
 		{"both zones", "a1 a2 b1", facts{factor: 3, zoned: true, exposed: []Placement{in("a", "b")}}, WarnTooMany},
 		{"members of two zones", "a1 b1", facts{factor: 3, zoned: true}, cached},
 		{"a zone, with one replica", "a1", facts{factor: 1, zoned: true}, WarnTooMany},
-		{"a zone, beside an earlier release", "a1 a2", facts{factor: 2}, WarnTooMany},
+		{"a zone, without zone awareness", "a1 a2", facts{factor: 2}, WarnTooMany},
 		{"members without a zone", "1 2", facts{factor: 2, zoned: true}, WarnTooMany},
 		{"the zone of a write", "a1 a2", facts{factor: 2, zoned: true, exposed: []Placement{in("a")}}, WarnTooMany},
 		{"a member of that zone", "a1", facts{factor: 2, zoned: true, exposed: []Placement{in("a")}}, cached},
 		{"another zone", "b1 b2", facts{factor: 2, zoned: true, exposed: []Placement{in("a")}}, cached},
 		{"removed members alone", "1- 2-", facts{factor: 2, uninformed: true}, cached},
 		{"a removed member and another", "1- 2", facts{factor: 2}, WarnTooMany},
-		{"a removed holder", "1- 2", facts{factor: 3, exposed: []Placement{on("1")}}, cached},
+		{"a removed holder", "1- 2", facts{factor: 3, exposed: []Placement{on("1")}}, WarnUnreplicated},
 		{"two holders, one removed", "1- 2", facts{factor: 3, exposed: []Placement{on("1", "2")}}, WarnUnreplicated},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
@@ -93,7 +93,7 @@ func TestRuleIsSound(t *testing.T) {
 					holders = append(holders, &ring.Member{ID: a.id, Zone: a.zone})
 				}
 				f := facts{factor: factor, zoned: true}
-				if p, exposed := PlacementOf(holders, factor); exposed {
+				if p, exposed := PlacementOf(holders, factor, true); exposed {
 					f.exposed = []Placement{p}
 				}
 				for absent := held; absent < 1<<len(all); absent = (absent + 1) | held {

@@ -48,18 +48,5 @@ func (r *Read) Scope(exposed bool) Scope {
 func (l *Ledger) Exposed() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for _, e := range l.ended {
-		if time.Since(e.at) < surveyTime {
-			return true
-		}
-	}
-	return len(l.own) > 0
-}
-
-// IsEarlier reports whether a peer has answered a ping as a member of an earlier release.
-func (l *Ledger) IsEarlier(id string) bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	p := l.peers[id]
-	return p != nil && p.report.ID != "" && p.report.Factor == 0
+	return len(l.own) > 0 || time.Since(l.lastEnd) < surveyTime
 }

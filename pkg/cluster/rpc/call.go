@@ -139,7 +139,7 @@ const reconnectPause = 50 * time.Millisecond
 
 // listens reports whether an address accepts connections.
 func (p *Pool) listens(ctx context.Context, addr string) bool {
-	conn, err := p.connect(ctx, addr)
+	conn, err := p.cfg.dial(ctx, addr)
 	return err == nil && conn.Close() == nil
 }
 

@@ -21,14 +21,14 @@
 // it answers a ping. When it goes down, the calls to it that are running end, and new ones fail at once. Only a failure
 // of the peer counts, not a caller whose context has ended.
 //
-// All peers are pinged each second, or only some while the member is idle (ping_schedule.go), and a peer is pinged at
-// once when a connection breaks. PeerState distinguishes two cases:
+// Three peers are pinged each second in turn, and with them every peer that is down or has calls in flight
+// (ping_schedule.go). A peer is pinged at once when a connection breaks. PeerState distinguishes two cases:
 //
-//	Down           a connection is refused: the process is not running and takes no pushes.
-//	Unresponsive   it does not answer: it may be running, and accept pushes of clients that reach it, without replicas
+//	Down           a connection is refused. A caller probes such a peer again, which takes no time.
+//	Unresponsive   it does not answer. No caller waits for it.
 //
-// The pool draws no conclusion about the lines of a peer. Pings carry the payloads of a Witness, which is also told of
-// each refused connection (witness.go). Package completeness is that witness.
+// Neither state says anything about the lines of a peer, which may be running and accept pushes in both cases. Package
+// completeness draws no conclusion from them.
 //
 // A caller can report that a peer is slow. Then Health returns Slow for a while, and callers prefer other members.
 //

@@ -14,8 +14,12 @@ import (
 	"google.golang.org/grpc/connectivity"
 )
 
-// pingName is the call that checks whether a member answers. It carries the payloads of the Witness.
+// pingName is the call that checks whether a member answers.
 const pingName = "ping"
+
+// pingAnswer makes members of earlier releases warn whenever a member is missing: they take it for a count of
+// unreplicated streams. They cannot read the register of package completeness.
+var pingAnswer = []byte{formatVersion, 1}
 
 // ping checks whether a member answers in time and updates its state. A busy machine may miss one ping, so a second one
 // follows at once.
@@ -44,7 +48,7 @@ func (p *Pool) ping(ctx context.Context, m *peer) {
 func (p *Pool) pingOnce(ctx context.Context, m *peer) error {
 	ctx, cancel := context.WithTimeout(ctx, p.cfg.Client.PingTimeout)
 	defer cancel()
-	err := p.exchangePing(ctx, m)
+	_, err := p.exchange(ctx, m, connPush, pingName, nil)
 	switch {
 	case err == nil:
 		p.up(m)
@@ -127,8 +131,8 @@ func (m *peer) hasAnswered() bool {
 	return m.answered
 }
 
-// probe checks whether a member that is down answers again, for the time-out of a ping at most. If not, it records why:
-// only a refused connection proves that the process is not running.
+// probe checks whether a member that is down answers again, for the time-out of a ping at most. If not, it records
+// whether the member refuses connections.
 func (p *Pool) probe(ctx context.Context, m *peer) bool {
 	m.mu.Lock()
 	m.probed = time.Now()
@@ -186,7 +190,7 @@ func connectNow(c *grpc.ClientConn) {
 
 // probeTCP opens a connection to a member and closes it. If it is refused, the member's state is Down.
 func (p *Pool) probeTCP(ctx context.Context, m *peer) error {
-	conn, err := p.connect(ctx, m.addr)
+	conn, err := p.cfg.dial(ctx, m.addr)
 	if err == nil {
 		return conn.Close() // nothing was sent
 	}
@@ -202,7 +206,7 @@ type PeerState uint8
 const (
 	// Up members answer, as far as is known.
 	Up PeerState = iota
-	// Down members refuse connections: the process is not running, and accepts no pushes.
+	// Down members refuse connections. The process may run all the same, behind a proxy or a firewall.
 	Down
 	// Unresponsive members do not answer. The process may be running, and accept the pushes of clients that reach it.
 	Unresponsive
@@ -215,7 +219,7 @@ const (
 // the time that such a probe may take: the member may be back, and have lines that no other member has.
 //
 // A dead member is probed again and again, and this process may be stalled during a probe, on a busy machine. So a
-// member becomes Unresponsive only after finalProbes in a row: queries return a warning meanwhile.
+// member becomes Unresponsive only after finalProbes in a row.
 const (
 	probeInterval = 250 * time.Millisecond
 	probeTimeout  = 100 * time.Millisecond
@@ -233,7 +237,7 @@ func (p *Pool) PeerState(ctx context.Context, addr string) PeerState {
 	case a == suspect:
 		p.probe(ctx, m)
 		a, _ = m.state()
-	case a != Up && time.Since(probed) > probeInterval:
+	case a == Down && time.Since(probed) > probeInterval: // Only the pings wait for an unresponsive member.
 		ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 		defer cancel()
 		if p.probe(ctx, m) {
@@ -271,7 +275,7 @@ func (p *Pool) dial(ctx context.Context, addr string) (net.Conn, error) {
 		ctx, cancel = context.WithTimeout(ctx, p.cfg.Client.PingTimeout/2)
 		defer cancel()
 	}
-	return p.connect(ctx, addr)
+	return p.cfg.dial(ctx, addr)
 }
 
 // fail marks a member as down, with its state and the cause, and cancels the calls to it.

@@ -39,10 +39,6 @@ type Pool struct {
 
 	// back is set by OnBack, or nil.
 	back func()
-	// witness is set by SetWitness, or nil.
-	witness Witness
-	// watched is set by SetWatched, or nil.
-	watched func() map[string]bool
 
 	mu     sync.Mutex
 	closed bool
@@ -218,7 +214,7 @@ func (p *Pool) Run(ctx context.Context, members func() []string) error {
 		case <-ping.C:
 			period++
 			addrs := members()
-			if p.cfg.Client.HealthCheck || p.witness != nil {
+			if p.cfg.Client.HealthCheck {
 				for _, addr := range addrs {
 					_, _ = p.peer(addr) // an address that gRPC cannot read fails when it is called
 				}
@@ -226,8 +222,6 @@ func (p *Pool) Run(ctx context.Context, members func() []string) error {
 			for _, m := range p.due(period, addrs) {
 				if p.cfg.Client.HealthCheck || m.isDown() || m.calls.Load() > 0 {
 					p.check(m)
-				} else if p.witness != nil {
-					p.inform(m)
 				}
 			}
 		}

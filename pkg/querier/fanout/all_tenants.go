@@ -2,12 +2,12 @@ package fanout
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
 
 	"logstore/pkg/cluster"
+	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/cluster/rpc"
 	"logstore/pkg/logql"
 	"logstore/pkg/model"
@@ -28,35 +28,32 @@ type TenantLister struct {
 	// Stored returns the tenants of the index in the bucket.
 	Stored  func(ctx context.Context, span model.Interval) ([]string, error)
 	Members *cluster.Members
+	Ledger  *completeness.Ledger
 }
 
 // Serve answers the other members.
 func (l *TenantLister) Serve(s *rpc.Server) { callTenants.Serve(s, l.Own) }
 
 // List returns the tenants, sorted, each once. Like a query it asks the members before the bucket, so that a flush
-// hides no tenant. It passes over a member that cannot be reached: the query that follows misses that member, too, and
-// has a warning if no replica stands in for it.
-func (l *TenantLister) List(ctx context.Context, span model.Interval) ([]string, error) {
-	ids, err := l.Own(ctx, span)
-	if err != nil {
-		return nil, err
-	}
-	for _, answer := range callTenants.Ask(ctx, l.Members, cluster.Everybody, span) {
-		if err := answer.Err; err != nil && !errors.Is(err, rpc.ErrUnreachable) {
-			return nil, fmt.Errorf("%w: cannot list the tenants of member %s: %w",
-				writeapi.ErrUnavailable, answer.Member.ID, err)
+// hides no tenant. It goes on without the members that fail. If tenants may be missing for that, it returns the
+// warnings that the answer to the query must have: the query itself asks no member for a tenant that is not listed.
+func (l *TenantLister) List(ctx context.Context, span model.Interval) (ids, warnings []string, err error) {
+	missed, lookups := &logql.FetchStats{}, &logql.FetchStats{}
+	read := beginRead(ctx, l.Ledger, missed)
+	for _, answer := range askAll(ctx, callTenants, l.Members, read.Members(), span, l.Own) {
+		if answer.Err != nil {
+			read.Miss(ctx, &answer.Member, answer.Err)
 		}
 		ids = append(ids, answer.Value...)
 	}
-	lookups := &logql.FetchStats{}
 	stored, err := l.Stored(logql.WithFetchStats(ctx, lookups), span)
 	if err == nil && lookups.Unread.Load() {
 		err = fmt.Errorf("%w: the object store does not answer", writeapi.ErrUnavailable)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("cannot list the tenants of the index: %w", err)
+		return nil, nil, fmt.Errorf("cannot list the tenants of the index: %w", err)
 	}
 	ids = slices.DeleteFunc(append(ids, stored...), func(id string) bool { return !tenant.Valid(id) })
 	slices.Sort(ids)
-	return slices.Compact(ids), nil
+	return slices.Compact(ids), completeness.Of(missed).Warnings, nil
 }

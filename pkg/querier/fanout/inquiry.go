@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"logstore/pkg/cluster/completeness"
+	"logstore/pkg/logql"
 	"logstore/pkg/model"
 	"logstore/pkg/model/tenant"
 	"logstore/pkg/ring"
@@ -17,6 +18,8 @@ type inquiry struct {
 	versions *DataVersions
 	// span is the time of which the request may want write counters.
 	span model.Interval
+	// ticket marks the beginning of the request.
+	ticket completeness.Ticket
 
 	mu      sync.Mutex
 	surveys map[string]*survey
@@ -35,7 +38,19 @@ func (w *DataVersions) Begin(ctx context.Context, span model.Interval) context.C
 	if w == nil || inquiryOf(ctx) != nil {
 		return ctx
 	}
-	return context.WithValue(ctx, inquiryKey{}, &inquiry{versions: w, span: span, surveys: map[string]*survey{}})
+	return context.WithValue(ctx, inquiryKey{}, w.newInquiry(span))
+}
+
+func (w *DataVersions) newInquiry(span model.Interval) *inquiry {
+	return &inquiry{versions: w, span: span, ticket: w.Ledger.Ticket(), surveys: map[string]*survey{}}
+}
+
+// beginRead starts a read of all members for the request of a context.
+func beginRead(ctx context.Context, ledger *completeness.Ledger, fetches *logql.FetchStats) *completeness.Read {
+	if q := inquiryOf(ctx); q != nil {
+		return ledger.Begin(ctx, q.ticket, fetches)
+	}
+	return ledger.Begin(ctx, ledger.Ticket(), fetches)
 }
 
 // WithoutSurvey returns a context whose reads ask all members, and not the index.
@@ -79,7 +94,7 @@ func Survey(ctx context.Context, ids []string) {
 }
 
 // Delegate returns the surveys of a request for the member that executes its part over an interval. It returns nothing
-// if they tell nothing, as in a cluster with members of earlier releases, which could not read them.
+// if they tell nothing.
 func Delegate(ctx context.Context, ids []string, span model.Interval) (b []byte) {
 	q := inquiryOf(ctx)
 	for _, id := range ids {
@@ -100,7 +115,7 @@ func (w *DataVersions) Adopt(ctx context.Context, b []byte) (context.Context, er
 	if w == nil || err != nil || len(all) == 0 {
 		return ctx, err
 	}
-	q := &inquiry{versions: w, surveys: map[string]*survey{}}
+	q := w.newInquiry(model.Interval{})
 	for i := range all {
 		g := &all[i]
 		for _, h := range g.survey.holdings {

@@ -35,7 +35,8 @@ var (
 
 // surveyed returns the context of a part on another member, after a survey in which the member a held the first hour.
 func surveyed(t *testing.T, index Index, scope completeness.Scope) context.Context {
-	w := &DataVersions{Index: index}
+	alone := func([]ring.Member) []ring.Member { return []ring.Member{{Self: true}} }
+	w := &DataVersions{Index: index, Ledger: ledgerOf(alone)}
 	ctx := tenant.Inject(t.Context(), "t")
 	request := w.Begin(ctx, model.Interval{})
 	inquiryOf(request).surveys["t"] = &survey{

@@ -2,12 +2,12 @@ package fanout
 
 import (
 	"context"
-	"fmt"
 	"log/slog"
 	"time"
 
 	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/cluster/rpc"
+	"logstore/pkg/objstore/objstoretest"
 	"logstore/pkg/ring"
 )
 
@@ -24,25 +24,28 @@ func (letterPeers) PeerState(_ context.Context, addr string) rpc.PeerState {
 	return rpc.Up
 }
 
-func (letterPeers) Health(string) rpc.Health           { return rpc.Healthy }
-func (letterPeers) Refuses(addr string) bool           { return addr == "y" }
-func (letterPeers) Ping(context.Context, string) error { return nil }
+func (letterPeers) Health(string) rpc.Health { return rpc.Healthy }
+func (letterPeers) Refuses(addr string) bool { return addr == "y" }
 
-// ledgerOf returns the ledger of a cluster with two replicas, to which all members have just reported. A member at the
-// address "o" has reported lines that it alone has.
-func ledgerOf(readable func([]ring.Member) []ring.Member) *completeness.Ledger {
-	l := completeness.New(completeness.Config{Factor: 2, Horizon: time.Hour}, completeness.Deps{
-		Members: readable,
-		Peers:   letterPeers{},
-		Log:     slog.New(slog.DiscardHandler),
-	})
+// ledgerOf returns the ledger of a member in a cluster with two replicas, whose members are all in the register. A
+// member at the address "o" has recorded lines that it alone has.
+func ledgerOf(readable func([]ring.Member) []ring.Member) (own *completeness.Ledger) {
+	bucket := objstoretest.NewMemory()
 	for _, m := range readable(nil) {
-		exposed := ""
+		cfg := completeness.Config{Self: m, Writes: true, Factor: 2, Horizon: time.Hour}
+		l := completeness.New(cfg, completeness.Deps{
+			Members: readable,
+			Peers:   letterPeers{},
+			Bucket:  bucket,
+			Log:     slog.New(slog.DiscardHandler),
+		})
 		if m.Addr == "o" {
-			exposed = fmt.Sprintf(`{"members":[%q]}`, m.ID)
+			l.Pin(completeness.Placement{Members: []string{m.ID}})
 		}
-		report := fmt.Appendf(nil, `{"id":%q,"factor":2,"exposed":[%s]}`, m.ID, exposed)
-		l.Answered(m.Addr, time.Now().Add(time.Hour), 0, report) // the lease outlasts the test
+		l.Register(context.Background())
+		if m.Self {
+			own = l
+		}
 	}
-	return l
+	return own
 }

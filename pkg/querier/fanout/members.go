@@ -36,14 +36,12 @@ type Members struct {
 
 // MembersDeps are the dependencies of Members.
 type MembersDeps struct {
-	// Readable appends all members that a read must query.
-	Readable func(dst []ring.Member) []ring.Member
 	// Own is the source of this process, nil if it holds no lines, and Remote that of another member.
 	Own    logql.Queryable
 	Remote func(ring.Member) logql.Queryable
 	// PeerState returns the state of the member at an address.
 	PeerState func(ctx context.Context, addr string) rpc.PeerState
-	// Ledger decides what an answer may lack.
+	// Ledger says which members a read must query, and decides what an answer may lack.
 	Ledger *completeness.Ledger
 	// Describe describes blocks of other members that were read. nil: they are read each time.
 	Describe   DescribeBlock
@@ -97,7 +95,13 @@ func (r *read) goWithout(member ring.Member, err error) {
 		r.m.failed.Inc()
 		r.m.deps.Logger.Warn("peer failed a query, continuing without it", "member", member.ID, "err", err)
 	}
-	if r.report.Miss(r.ctx, &member, err) {
+	r.report.Miss(r.ctx, &member, err)
+	r.count()
+}
+
+// count counts the query once if its answer may lack lines.
+func (r *read) count() {
+	if r.report.Incomplete() {
 		r.counted.Do(r.m.missing.Inc)
 	}
 }
@@ -105,9 +109,9 @@ func (r *read) goWithout(member ring.Member, err error) {
 // ask calls fn for each member that is present and may hold lines of an interval, concurrently.
 // It fails if this member has lines and none answers.
 func (m *Members) ask(ctx context.Context, span model.Interval, fn func(ctx context.Context, r *read, member ring.Member, src logql.Queryable) error) error {
-	r := &read{m: m, ctx: ctx, lacking: map[string]bool{}, report: m.deps.Ledger.Begin(logql.FetchStatsOf(ctx))}
-	members := m.deps.Readable(nil)
-	r.report.Asks(members)
+	r := &read{m: m, ctx: ctx, lacking: map[string]bool{}, report: beginRead(ctx, m.deps.Ledger, logql.FetchStatsOf(ctx))}
+	r.count()
+	members := r.report.Members()
 	one := func(ctx context.Context, member ring.Member) error {
 		if member.Self {
 			err := fn(ctx, r, member, m.deps.Own)

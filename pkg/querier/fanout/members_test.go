@@ -47,19 +47,20 @@ func TestMembersFail(t *testing.T) {
 		{"aa", "0aa", true, false, false},
 		{"ac", "0ac", true, false, false},
 		{"ad", "0a", true, false, false},
-		{"ag", "0a", false, false, false},
+		{"ag", "0a", true, false, false},
 		{"af", "0a", false, false, false},
-		{"as", "0a", false, false, true},
+		{"as", "0a", true, false, false},
 		{"ao", "0a", false, false, true},
-		{"ss", "0", false, true, true},
-		{"sf", "0", false, true, true},
+		{"ss", "0", false, true, false},
+		{"sf", "0", false, true, false},
+		{"so", "0", false, true, true},
 		{"dd", "0", false, true, false},
-		{"ds", "0", false, true, true},
+		{"ds", "0", false, true, false},
 		{"df", "0", false, true, false},
 		{"aadd", "0aa", false, true, false},
-		{"aasf", "0aa", false, true, true},
+		{"aasf", "0aa", false, true, false},
 		{"ax", "0a", false, false, false},
-		{"ay", "0a", false, false, true},
+		{"ay", "0a", false, false, false},
 	} {
 		t.Run(tc.members, func(t *testing.T) {
 			members := []ring.Member{{ID: "self", Self: true, Healthy: true}}
@@ -69,8 +70,7 @@ func TestMembersFail(t *testing.T) {
 			var calls atomic.Int32
 			readable := func(dst []ring.Member) []ring.Member { return append(dst, members...) }
 			m := NewMembers(MembersDeps{
-				Readable: readable,
-				Own:      namesSource{name: "0"},
+				Own: namesSource{name: "0"},
 				Remote: func(m ring.Member) logql.Queryable {
 					switch m.Addr {
 					case "a":
@@ -121,7 +121,7 @@ func TestNobodyAnswers(t *testing.T) {
 		return append(dst, ring.Member{ID: "0", Self: true}, ring.Member{ID: "1", Healthy: true})
 	}
 	m := NewMembers(MembersDeps{
-		Readable: readable, Ledger: ledgerOf(readable),
+		Ledger:    ledgerOf(readable),
 		Own:       namesSource{err: errors.New("still reading its log")},
 		Remote:    func(ring.Member) logql.Queryable { return namesSource{} },
 		PeerState: func(context.Context, string) rpc.PeerState { return rpc.Unresponsive },

@@ -114,7 +114,7 @@ func membersOf(chunks [][]logql.LazyChunk, describe DescribeBlock) *Members {
 		return dst
 	}
 	return NewMembers(MembersDeps{
-		Readable: readable, Ledger: ledgerOf(readable),
+		Ledger:    ledgerOf(readable),
 		Own:       &memory{chunks: chunks[0]},
 		Remote:    func(m ring.Member) logql.Queryable { return &memory{chunks: chunks[m.ID[0]-'0']} },
 		PeerState: func(context.Context, string) rpc.PeerState { return rpc.Up },

@@ -93,15 +93,16 @@ func (w *DataVersions) state(ctx context.Context, span model.Interval) (statemen
 	}, w.Ready() // A member that has begun to stop may have handed lines to others.
 }
 
-// ask asks all members with lines, this one last: its epoch changes before one of the others is missing.
-func (w *DataVersions) ask(
-	ctx context.Context, span model.Interval, members []ring.Member,
-) []cluster.Answer[statement] {
-	answers := callSurvey.Ask(ctx, w.Members, cluster.Everybody, span)
+// askAll asks all members with lines. This member answers last, by the function own.
+func askAll[A any](
+	ctx context.Context, call cluster.Call[model.Interval, A], peers *cluster.Members, members []ring.Member,
+	span model.Interval, own func(context.Context, model.Interval) (A, error),
+) []cluster.Answer[A] {
+	answers := call.AskEach(ctx, peers, members, span)
 	for i := range members {
 		if members[i].Self {
-			own, err := w.state(ctx, span)
-			answers = append(answers, cluster.Answer[statement]{Member: members[i], Value: own, Err: err})
+			value, err := own(ctx, span)
+			answers = append(answers, cluster.Answer[A]{Member: members[i], Value: value, Err: err})
 		}
 	}
 	return answers
@@ -111,17 +112,15 @@ func (w *DataVersions) ask(
 func (w *DataVersions) survey(ctx context.Context, id string, span model.Interval) *survey {
 	ctx = tenant.Inject(ctx, id)
 	fetches := &logql.FetchStats{}
-	read, members := w.Ledger.Begin(fetches), w.Readable(nil)
-	read.Asks(members)
+	read := beginRead(ctx, w.Ledger, fetches)
 	s, exposed := &survey{holdings: map[string]holding{}, counted: span}, false
-	for _, a := range w.ask(ctx, span, members) {
+	// The epoch of this member changes before one of the others is missing, so it is read last.
+	for _, a := range askAll(ctx, callSurvey, w.Members, read.Members(), span, w.state) {
 		switch {
 		case a.Err == nil:
 			s.holdings[a.Member.ID], s.counters = a.Value.holding, append(s.counters, a.Value.counters)
 			exposed = exposed || a.Value.exposed
 			w.observe(a.Value.position)
-		case errors.Is(a.Err, rpc.ErrUnknown): // The member is of an earlier release.
-			return &survey{counters: w.countersAlone(ctx, span), counted: span}
 		case errors.Is(a.Err, rpc.ErrUnreachable):
 			read.Miss(ctx, &a.Member, nil)
 		default:
@@ -130,6 +129,8 @@ func (w *DataVersions) survey(ctx context.Context, id string, span model.Interva
 	}
 	if s.scope = read.Scope(exposed); !completeness.Of(fetches).Cacheable {
 		s.counters = nil
+	} else if version := read.Version(); version != 0 {
+		s.counters = append(s.counters, dataversion.State{Epoch: version})
 	}
 	return s
 }

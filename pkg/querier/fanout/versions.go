@@ -5,13 +5,11 @@ import (
 	"encoding/binary"
 	"errors"
 	"slices"
-	"time"
 
 	"logstore/pkg/cache/dataversion"
 	"logstore/pkg/cluster"
 	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/cluster/rpc"
-	"logstore/pkg/logql"
 	"logstore/pkg/model"
 	"logstore/pkg/model/tenant"
 	"logstore/pkg/ring"
@@ -38,10 +36,6 @@ type DataVersions struct {
 	memory memoryHoldings
 }
 
-// callChanges requests the write counters of an interval, where members of earlier releases do not know callSurvey.
-// Without an answer results are not cached.
-var callChanges = cluster.Call[model.Interval, dataversion.State]{Name: "changes.state", Question: intervalCodec, Answer: changesCodec, Timeout: time.Second}
-
 var errInterval = errors.New("an interval is sixteen bytes")
 
 var intervalCodec = cluster.Codec[model.Interval]{
@@ -56,14 +50,8 @@ var intervalCodec = cluster.Codec[model.Interval]{
 	},
 }
 
-var changesCodec = cluster.Codec[dataversion.State]{
-	Encode: func(s dataversion.State) ([]byte, error) { return s.Append(nil), nil },
-	Decode: dataversion.ParseState,
-}
-
 // Serve registers the handler for calls of other members.
 func (w *DataVersions) Serve(s *rpc.Server) {
-	callChanges.Serve(s, w.own)
 	callSurvey.Serve(s, w.state)
 }
 
@@ -90,34 +78,4 @@ func (w *DataVersions) Of(ctx context.Context, id string, span model.Interval) (
 		return nil, errUnsettled
 	}
 	return slices.Clone(s.counters), nil
-}
-
-// countersAlone returns the write counters of the context's tenant by callChanges, nil if results may not be cached.
-func (w *DataVersions) countersAlone(ctx context.Context, span model.Interval) []dataversion.State {
-	fetches := &logql.FetchStats{}
-	read := w.Ledger.Begin(fetches)
-	answers := callChanges.Ask(ctx, w.Members, cluster.Everybody, span)
-	states := make([]dataversion.State, 0, len(answers)+1)
-	for i := range answers {
-		switch other := &answers[i]; {
-		case other.Err == nil:
-			states = append(states, other.Value)
-		case errors.Is(other.Err, rpc.ErrUnreachable):
-			read.Miss(ctx, &other.Member, nil)
-		default:
-			read.Miss(ctx, &other.Member, other.Err)
-		}
-	}
-	if !completeness.Of(fetches).Cacheable {
-		return nil
-	}
-	if w.Log == nil {
-		return states
-	}
-	// The own state is read last: its epoch changes before one of the members is missing.
-	own, err := w.own(ctx, span)
-	if err != nil {
-		return nil
-	}
-	return append(states, own)
 }

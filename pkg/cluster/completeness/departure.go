@@ -1,0 +1,212 @@
+package completeness
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"logstore/pkg/ring"
+)
+
+const (
+	// lostDisk ends the name of a departure that stands for a former disk of a member.
+	lostDisk = " (former disk)"
+	// quietAfter is the age of its record from which a member that the ring has removed does not run any more. Such a
+	// member would miss its peers, and write its record every tickPeriod.
+	quietAfter = 3 * tickPeriod
+)
+
+// departure describes a member that is not in the ring, or a former disk of a member.
+type departure struct {
+	id   string
+	zone string
+	// at is when this member noticed the departure, or a later sign of life.
+	at time.Time
+	// dead is set while replicas on the disk may be missing for lines that are not in the bucket.
+	dead bool
+	// crashed is set if the member did not leave by itself, so that it may come back with lines on its disk. givenUp is
+	// set if an operator has said that it does not.
+	crashed bool
+	givenUp bool
+	// runsUntil is the time until which the member may be running, and acknowledging writes.
+	runsUntil time.Time
+	// incarnation is the last process of the member that is known. It is 0 in a departure from the file.
+	incarnation uint64
+	// logged is set once the log has named the member.
+	logged bool
+}
+
+// mayRun reports whether reads miss the member as they would if it were in the ring.
+func (d departure) mayRun() bool { return !d.givenUp && time.Now().Before(d.runsUntil) }
+
+func (l *Ledger) awaitedLocked(d departure) bool {
+	return d.mayRun() || d.crashed && !d.givenUp && time.Since(d.at) < l.cfg.AwaitFor
+}
+
+// departLocked records that a member has left the ring. The ring removes only unhealthy members, so a healthy one has
+// left by itself. It counts as dead until the register says what has become of its lines.
+func (l *Ledger) departLocked(v *view, m *ring.Member) {
+	renamed := len(m.Tokens) > 0 && slices.ContainsFunc(l.members, func(other ring.Member) bool {
+		return slices.Equal(other.Tokens, m.Tokens)
+	})
+	// A member that is known only from the last run may have left long ago. It has a record if it has not.
+	known := l.wasHealthy[m.ID] || v.latest(m.ID) != nil
+	delete(l.wasHealthy, m.ID)
+	if known && !renamed {
+		l.setDepartureLocked(m.ID, departure{
+			id:          m.ID,
+			zone:        m.Zone,
+			at:          time.Now(),
+			dead:        true,
+			crashed:     !m.Healthy,
+			incarnation: m.Incarnation,
+		})
+	}
+}
+
+func (l *Ledger) setDepartureLocked(name string, d departure) {
+	saved := func(d departure) departure { d.runsUntil = time.Time{}; return d }
+	l.changed = l.changed || saved(l.departed[name]) != saved(d)
+	l.departed[name] = d
+}
+
+// departureNameLocked returns the key in Ledger.departed for the author of a record, and whether the author is outside
+// the ring.
+func (l *Ledger) departureNameLocked(v *view, r *record) (name string, outside bool) {
+	current, m := v.latest(r.ID), l.listed[r.ID]
+	if m != nil && v.recordOf(m) != nil {
+		current = v.recordOf(m)
+	}
+	if r != current {
+		return r.ID + " " + r.Disk + lostDisk, true
+	}
+	return r.ID, m == nil
+}
+
+// renamed reports whether a later process has the disk of a record, and so its lines, under another ID.
+func (v *view) renamed(r *record) bool {
+	for _, other := range v.records {
+		if other.Disk == r.Disk && other.Incarnation > r.Incarnation {
+			return true
+		}
+	}
+	return false
+}
+
+// observeLocked derives departures from the records of members that are not in the ring.
+func (l *Ledger) observeLocked(v *view) {
+	for a, r := range v.records {
+		name, outside := l.departureNameLocked(v, r)
+		if a == l.author || !outside {
+			continue
+		}
+		d, known := l.departed[name]
+		if v.renamed(r) {
+			delete(l.departed, name)
+			continue
+		}
+		written, isMember := v.written(r), name == r.ID
+		if !known && (r.Cluster != l.cfg.Cluster || time.Since(written) >= l.cfg.Horizon) || r.Left && !isMember {
+			continue
+		}
+		restarted := d.incarnation != 0 && r.Incarnation > d.incarnation
+		if !known || !r.Left && (restarted || written.After(d.at)) {
+			if d = l.signOfLife(r, written, d); !known {
+				l.deps.Lost()
+			}
+		}
+		switch {
+		case r.Left && r.Incarnation >= d.incarnation:
+			d.dead, d.crashed, d.runsUntil = false, false, time.Time{}
+		case !isMember:
+			d.id, d.crashed, d.runsUntil = r.ID, false, time.Time{}
+		case d.crashed:
+			d.givenUp = l.forgetting[r.ID] || v.objects[forgottenKey(r.ID)].After(written)
+			if quiet := written.Add(quietAfter); quiet.After(d.runsUntil) {
+				d.runsUntil = quiet
+			}
+		}
+		l.setDepartureLocked(name, d)
+	}
+	// The ring alone tells of a member without a record.
+	for name, d := range l.departed {
+		if name == d.id && v.latest(d.id) == nil && v.began.After(d.at) {
+			d.dead = d.dead && d.crashed
+			d.givenUp = d.givenUp || v.objects[forgottenKey(d.id)].After(d.at.Add(-quietAfter))
+			d.runsUntil = time.Time{}
+			l.setDepartureLocked(name, d)
+		}
+	}
+}
+
+// signOfLife returns the departure of a member that has written its record while it was not in the ring. It is
+// expected for as long as the ring would have kept it.
+func (l *Ledger) signOfLife(r *record, written time.Time, before departure) departure {
+	return departure{
+		id:          r.ID,
+		zone:        r.Zone,
+		at:          time.Now(),
+		dead:        true,
+		crashed:     true,
+		runsUntil:   written.Add(max(l.cfg.AwaitFor, 2*heartbeatPeriod)),
+		incarnation: max(r.Incarnation, before.incarnation),
+		logged:      before.logged,
+	}
+}
+
+// logRunning names the members that reads miss although the ring does not show them.
+func (l *Ledger) logRunning() {
+	l.sync()
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for name, d := range l.departed {
+		if d.mayRun() && !d.logged {
+			l.deps.Log.Warn("member outside the ring may have lines; if it is gone for good, POST /ring?forget=MEMBER",
+				"member", d.id)
+			d.logged = true
+			l.departed[name] = d
+		}
+	}
+}
+
+// Awaited returns the IDs of the members that are not in the ring, but may be running or may come back with their
+// disks, sorted. Their write-ahead logs and index files have lines that no flush of the ring's members reaches.
+func (l *Ledger) Awaited(ctx context.Context) ([]string, error) {
+	if l.deps.Bucket == nil {
+		return nil, nil
+	}
+	if err := l.listing.now(ctx); err != nil {
+		return nil, err
+	}
+	l.sync()
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	var ids []string
+	for _, d := range l.departed {
+		if l.awaitedLocked(d) {
+			ids = append(ids, d.id)
+		}
+	}
+	slices.Sort(ids)
+	return ids, nil
+}
+
+// GiveUp records that a member which is not in the ring does not come back, unless it writes its record again.
+func (l *Ledger) GiveUp(ctx context.Context, id string) {
+	if l.deps.Bucket == nil {
+		return
+	}
+	_ = l.listing.now(ctx) // Without a new view, only a member that the ring has never had is not found.
+	l.sync()
+	l.mu.Lock()
+	d, departed := l.departed[id]
+	if departed {
+		d.givenUp, l.forgetting[id] = true, true
+		l.setDepartureLocked(id, d)
+	}
+	l.mu.Unlock()
+	if departed {
+		l.save()
+		l.tryPublish(ctx)
+	}
+}

@@ -1,0 +1,43 @@
+package completeness
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+const goldenKey = registerPrefix + "893c9d8a062ca86c-000000000000000c-19b2dcd7c0000007.json"
+
+// TestRecordFormat reads and writes the first version of a record.
+func TestRecordFormat(t *testing.T) {
+	golden, err := os.ReadFile("testdata/record-1.json")
+	require.NoError(t, err)
+	r, err := parseRecord(goldenKey, golden)
+	require.NoError(t, err)
+	require.Equal(t, []Placement{on("loki-1"), in("a", "b")}, r.Exposed)
+	require.Equal(t, strings.TrimSpace(string(golden)), string(encode(r)))
+	a, number, ok := parseKey(goldenKey)
+	require.True(t, ok)
+	require.Equal(t, r.author(), a)
+	require.Equal(t, r.Number, number)
+	require.Equal(t, registerPrefix+"forgotten-9d131424ef801241.json", forgottenKey("loki-1"))
+
+	_, err = parseRecord(goldenKey, []byte(strings.Replace(string(golden), `"version":1`, `"version":2`, 1)))
+	require.ErrorContains(t, err, "its version is 2")
+}
+
+func FuzzRecord(f *testing.F) {
+	golden, err := os.ReadFile("testdata/record-1.json")
+	require.NoError(f, err)
+	f.Add(goldenKey, golden)
+	f.Fuzz(func(t *testing.T, key string, text []byte) {
+		parseKey(key)
+		if r, err := parseRecord(key, text); err == nil {
+			again, err := parseRecord(key, encode(r))
+			require.NoError(t, err)
+			require.Equal(t, encode(r), encode(again))
+		}
+	})
+}

@@ -1,0 +1,172 @@
+package watermark
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"logstore/pkg/cluster"
+	"logstore/pkg/cluster/rpc"
+	"logstore/pkg/push/writeapi"
+)
+
+// Memory has the lines of a member that are not in flushed chunks. *ingester.Ingester implements it.
+type Memory interface {
+	// FlushedBefore returns a time before which the chunks of all lines that were received are flushed, or the zero
+	// time if that is not known.
+	FlushedBefore() time.Time
+	// FlushWait flushes all lines that were received before the call, or fails.
+	FlushWait(ctx context.Context) error
+	// HasUnflushed reports whether a line may be in no flushed chunk.
+	HasUnflushed() bool
+}
+
+// Index has the index rows of a member that are not uploaded. *shipper.Shipper implements it.
+type Index interface {
+	// UploadBarrier returns a function that reports whether all rows that are written by now have been uploaded.
+	UploadBarrier() (uploaded func() bool)
+	// Flush uploads all rows, and FlushBefore those that were written before a time.
+	Flush(ctx context.Context) error
+	FlushBefore(ctx context.Context, before time.Time) error
+}
+
+// Copies has copies of acknowledged lines that are on their way to other members. *distributor.Distributor implements
+// it.
+type Copies interface {
+	// EndCopies returns nil when none of the copies that existed at the call can be stored by a member any more.
+	EndCopies(ctx context.Context) error
+}
+
+// Deps are the dependencies of a Tracker.
+type Deps struct {
+	// Self is the ID of this member, and Members are the others.
+	Self    string
+	Members *cluster.Members
+	// Awaited returns the IDs of the members outside the ring that may have lines.
+	Awaited func(ctx context.Context) ([]string, error)
+	// Passed returns a time after which a barrier is known to have begun and succeeded, or the zero time.
+	Passed func() time.Time
+	// BeforeFlush is called before this member flushes for a barrier.
+	BeforeFlush func()
+}
+
+// Tracker knows where the acknowledged lines of a member are on their way into the bucket, and asks the trackers of the
+// other members. It is safe for concurrent use.
+type Tracker struct {
+	deps Deps
+	// These are nil on a member that takes no pushes.
+	memory Memory
+	index  Index
+	copies Copies
+	// handedOver is set once lines or index rows may have gone to a peer in place of the bucket.
+	handedOver atomic.Bool
+
+	mu sync.Mutex
+	// mark is the watermark of this member. next replaces it as soon as uploaded returns true.
+	mark     time.Time
+	next     time.Time
+	uploaded func() bool
+}
+
+// New returns the tracker of a member without lines.
+func New(deps Deps) *Tracker { return &Tracker{deps: deps} }
+
+// Track registers the places that hold the lines of this member, and the handlers for the calls of other members. It
+// must be called before the server runs.
+func (t *Tracker) Track(s *rpc.Server, memory Memory, index Index, copies Copies) {
+	t.memory, t.index, t.copies = memory, index, copies
+	callAge.Serve(s, t.age)
+	callFlush.Serve(s, t.takeStep)
+	callUpload.Serve(s, t.upload)
+}
+
+// HandOver registers that lines or index rows are about to go to a peer in place of the bucket. The member then counts
+// them as flushed or uploaded, so its tracker vouches for nothing any more. Only a member that stops does this.
+func (t *Tracker) HandOver() { t.handedOver.Store(true) }
+
+var errHandedOver = fmt.Errorf("%w: it has given lines to peers, which must flush again", writeapi.ErrUnavailable)
+
+// Drained reports whether all lines of this member are in the bucket.
+func (t *Tracker) Drained() bool {
+	return t.memory != nil && !t.memory.HasUnflushed() && t.index.UploadBarrier()() && !t.handedOver.Load()
+}
+
+// Flush puts all lines that this member has received into the bucket.
+func (t *Tracker) Flush(ctx context.Context) error {
+	if t.memory == nil {
+		return nil
+	}
+	if err := errors.Join(t.memory.FlushWait(ctx), t.index.Flush(ctx)); err != nil || !t.handedOver.Load() {
+		return err
+	}
+	return errHandedOver
+}
+
+// callAge asks a member for its watermark. The answer is an age, because the clocks of members differ. It is null if
+// the member cannot tell.
+var callAge = cluster.Call[cluster.None, *time.Duration]{
+	Name:     "stored.age",
+	Question: cluster.Nothing,
+	Answer:   cluster.JSON[*time.Duration](),
+	Timeout:  2 * time.Second,
+}
+
+func (t *Tracker) age(context.Context, cluster.None) (age *time.Duration, _ error) {
+	if mark := t.own(); !mark.IsZero() {
+		age = new(time.Since(mark))
+	}
+	return age, nil
+}
+
+// own returns the watermark of this member. A flushed chunk does not raise it: until the index file is uploaded, only
+// the member itself finds the chunk.
+func (t *Tracker) own() time.Time {
+	if t.memory == nil {
+		return time.Time{}
+	}
+	flushed := t.memory.FlushedBefore() // before the barrier, which must cover the rows of these chunks
+	uploaded := t.index.UploadBarrier()
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if uploaded() {
+		t.next, t.uploaded = flushed, uploaded
+	}
+	if t.uploaded == nil || t.uploaded() {
+		if t.next.After(t.mark) && !t.handedOver.Load() {
+			t.mark = t.next
+		}
+		t.next, t.uploaded = flushed, uploaded
+	}
+	return t.mark
+}
+
+// Marks are watermarks by the clock of this member.
+type Marks struct {
+	// Members has the watermarks of the members that have answered, by ID.
+	Members map[string]time.Time
+	// Cluster is the watermark of all members, also of those that do not answer or are gone.
+	Cluster time.Time
+}
+
+// Stored reports whether lines that their holders stored until a time are in the bucket, with their index rows. One
+// holder that has flushed and uploaded is enough.
+func (m Marks) Stored(holders []string, until time.Time) bool {
+	return m.Cluster.After(until) ||
+		slices.ContainsFunc(holders, func(id string) bool { return m.Members[id].After(until) })
+}
+
+// Marks asks the members that answer in time for their watermarks. It makes no member flush.
+func (t *Tracker) Marks(ctx context.Context) Marks {
+	marks := Marks{Members: map[string]time.Time{t.deps.Self: t.own()}, Cluster: t.deps.Passed()}
+	asked := time.Now()
+	for _, a := range callAge.Ask(ctx, t.deps.Members, cluster.Quick, cluster.None{}) {
+		if a.Err == nil && a.Value != nil {
+			marks.Members[a.Member.ID] = asked.Add(-*a.Value)
+		}
+	}
+	return marks
+}
