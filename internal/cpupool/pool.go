@@ -14,6 +14,8 @@ const (
 	// reservedShare is the inverse of the share of the slots that is withheld. At least one slot is withheld, unless it
 	// is the only one.
 	reservedShare = 8
+	// overdueAfter is how long goroutines wait while no slot changes hands, before the pool takes all slots back.
+	overdueAfter = 20 * turn
 )
 
 // Pool has the slots of a process. It is safe for concurrent use. A nil Pool bounds nothing.
@@ -25,15 +27,19 @@ type Pool struct {
 	// held is the number of slots in use, and queued the length of waiting. Both are written under mu.
 	held   atomic.Int64
 	queued atomic.Int64
+	// epoch counts how often all slots were taken back. It is written under mu.
+	epoch atomic.Int64
 
 	mu      sync.Mutex
 	waiting []*waiter
 	// inOrder is set if the next free slot goes to the oldest waiter.
 	inOrder bool
+	// overdue calls takeBack. It runs while goroutines wait, and each granted slot starts it anew.
+	overdue *time.Timer
 }
 
 type waiter struct {
-	query   *Query
+	slot    *Slot
 	granted chan struct{}
 }
 
@@ -54,89 +60,98 @@ func (p *Pool) Size() int {
 // grantLocked gives the free slots to waiters. They go alternately to the query that has had the fewest, so that a
 // small query does not queue behind large ones, and to the oldest waiter, so that no query starves.
 func (p *Pool) grantLocked() {
+	restart := p.queued.Load() == 0
 	for len(p.waiting) > 0 && p.held.Load() < int64(p.Size()) {
 		next := 0
 		for i, w := range p.waiting {
-			if !p.inOrder && w.query.turns < p.waiting[next].query.turns {
+			if !p.inOrder && w.slot.query.turns < p.waiting[next].slot.query.turns {
 				next = i
 			}
 		}
 		w := p.waiting[next]
 		p.waiting, p.inOrder = slices.Delete(p.waiting, next, next+1), !p.inOrder
 		p.held.Add(1)
-		w.query.turns++
+		w.slot.query.turns++
+		w.slot.held, w.slot.epoch = true, p.epoch.Load()
 		close(w.granted)
+		restart = true
 	}
 	p.queued.Store(int64(len(p.waiting)))
+	switch {
+	case len(p.waiting) == 0:
+		if p.overdue != nil {
+			p.overdue.Stop()
+		}
+	case p.overdue == nil:
+		p.overdue = time.AfterFunc(overdueAfter, p.takeBack)
+	case restart:
+		p.overdue.Reset(overdueAfter)
+	}
 }
 
-// Query is the account of one query in a pool. A nil Query bounds nothing.
-type Query struct {
+// takeBack frees all slots. Their holders go on, and wait for a new slot when their turn ends.
+func (p *Pool) takeBack() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.epoch.Add(1)
+	p.held.Store(0)
+	p.grantLocked()
+}
+
+// query is the account of one query in a pool.
+type query struct {
 	pool *Pool
 	// turns counts the slots that the query has got. The mutex of the pool guards it.
 	turns int
 }
 
-// Enter returns the account of a new query.
-func (p *Pool) Enter() *Query {
+type queryKey struct{}
+
+// Enter returns a context with the account of a new query, for NewSlot.
+func (p *Pool) Enter(ctx context.Context) context.Context {
 	if p == nil {
-		return nil
+		return ctx
 	}
-	return &Query{pool: p}
+	return context.WithValue(ctx, queryKey{}, &query{pool: p})
 }
 
-// Slot returns the handle by which one goroutine of the query holds a slot.
-func (q *Query) Slot() Slot { return Slot{query: q} }
-
-// Slot is held by one goroutine at a time. The zero Slot never waits.
-type Slot struct {
-	query *Query
-	held  bool
-}
-
-// Acquire waits until the slot is held, or until ctx ends. A slot that is held already goes to a waiting goroutine
-// first, so Acquire is called before each piece of work.
-func (s *Slot) Acquire(ctx context.Context) error {
-	if err := ctx.Err(); err != nil || s.query == nil {
-		return err
-	}
-	p := s.query.pool
-	if s.held && p.queued.Load() == 0 && p.held.Load() <= int64(p.Size()) {
+// acquire waits until the slot is held, or until its context ends.
+func (p *Pool) acquire(s *Slot) error {
+	if s.held && s.epoch == p.epoch.Load() && p.queued.Load() == 0 && p.held.Load() <= int64(p.Size()) {
 		return nil
 	}
-	w := &waiter{query: s.query, granted: make(chan struct{})}
+	w := &waiter{slot: s, granted: make(chan struct{})}
 	p.mu.Lock()
-	if s.held {
-		p.held.Add(-1)
-	}
+	p.freeLocked(s)
 	p.waiting = append(p.waiting, w)
 	p.grantLocked()
 	p.mu.Unlock()
-	s.held = true
 	select {
 	case <-w.granted:
 		return nil
-	case <-ctx.Done():
+	case <-s.ctx.Done():
 	}
-	p.mu.Lock()
-	if i := slices.Index(p.waiting, w); i >= 0 {
-		p.waiting, s.held = slices.Delete(p.waiting, i, i+1), false
-		p.queued.Store(int64(len(p.waiting)))
-	}
-	p.mu.Unlock()
-	s.Release()
-	return ctx.Err()
-}
-
-// Release gives the slot back, if it is held.
-func (s *Slot) Release() {
-	if !s.held {
-		return
-	}
-	s.held = false
-	p := s.query.pool
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.held.Add(-1)
+	if i := slices.Index(p.waiting, w); i >= 0 {
+		p.waiting = slices.Delete(p.waiting, i, i+1)
+	}
+	p.freeLocked(s)
 	p.grantLocked()
+	return s.ctx.Err()
+}
+
+func (p *Pool) release(s *Slot) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.freeLocked(s)
+	p.grantLocked()
+}
+
+// freeLocked ends the hold of a slot. A slot that was taken back is free already.
+func (p *Pool) freeLocked(s *Slot) {
+	if s.held && s.epoch == p.epoch.Load() {
+		p.held.Add(-1)
+	}
+	s.held = false
 }

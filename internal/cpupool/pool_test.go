@@ -17,12 +17,12 @@ func load(t *testing.T, p *Pool, queries, workers int) (working *atomic.Int64, s
 	var wg sync.WaitGroup
 	working = &atomic.Int64{}
 	for range queries {
-		q := p.Enter()
+		query := p.Enter(ctx)
 		for range workers {
 			wg.Go(func() {
-				slot := q.Slot()
+				slot := NewSlot(query)
 				defer slot.Release()
-				for slot.Acquire(ctx) == nil {
+				for slot.Acquire() == nil {
 					working.Add(1)
 					time.Sleep(10 * time.Millisecond)
 					working.Add(-1)
@@ -60,10 +60,10 @@ func TestSmallQueryPassesLargeOnes(t *testing.T) {
 		_, stop := load(t, p, 4, 8)
 		defer stop()
 		time.Sleep(time.Second)
-		slot, began := p.Enter().Slot(), time.Now()
+		slot, began := NewSlot(p.Enter(t.Context())), time.Now()
 		defer slot.Release()
 		for range 5 {
-			require.NoError(t, slot.Acquire(t.Context()))
+			require.NoError(t, slot.Acquire())
 		}
 		require.LessOrEqual(t, time.Since(began), 5*2*10*time.Millisecond, "each turn waits for two pieces at most")
 	})

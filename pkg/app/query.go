@@ -25,7 +25,8 @@ func (a *App) newQuerier() error {
 	case a.set.Sources.MemoryOnly:
 		read = read[:1]
 	}
-	a.hidden = querier.NewDeletePreview(fanout.Union(slices.Clone(read)...), a.logger)
+	pool := cpupool.New(runtime.GOMAXPROCS(0))
+	a.hidden = querier.NewDeletePreview(fanout.Union(slices.Clone(read)...), pool, a.logger)
 	var generation func(string) string
 	if a.deletes != nil {
 		generation = a.deletes.Generation
@@ -42,7 +43,6 @@ func (a *App) newQuerier() error {
 	if a.set.Clustered {
 		pushes.Members, pushes.Ledger = a.members, a.ledger
 	}
-	pool := cpupool.New(runtime.GOMAXPROCS(0))
 	a.observe(func(string, []writeapi.Stream) { pool.Reserve() })
 	var surveys *fanout.DataVersions
 	if a.cacheVersions(written) != nil {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/internal/cpupool"
 	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -55,6 +56,7 @@ func (f *Filter) Covers(first, last int64) bool {
 type Matcher struct {
 	filters []*Filter
 	streams []*pipeline.Stream
+	cpu     *cpupool.Slot
 }
 
 // NewMatcher returns a matcher for filters that select the stream.
@@ -77,13 +79,13 @@ func (m *Matcher) Match(ts int64, line []byte, metadata []model.Pair) bool {
 		if f.pipe == nil {
 			return true
 		}
-		if !f.pipe.MatchLine(line) {
+		if !f.pipe.MatchLine(m.cpu, line) {
 			continue
 		}
 		if f.pipe.Trivial() {
 			return true
 		}
-		if _, _, ok := m.streams[i].Process(ts, line, metadata); ok {
+		if _, _, ok := m.streams[i].WithSlot(m.cpu).Process(ts, line, metadata); ok {
 			return true
 		}
 	}

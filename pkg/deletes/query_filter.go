@@ -2,12 +2,14 @@ package deletes
 
 import (
 	"context"
+	"errors"
 	"math"
 	"slices"
 	"time"
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/internal/cpupool"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/logql"
 	"logstore/pkg/model"
@@ -134,6 +136,8 @@ func (p *filteredChunk) Open(ctx context.Context) (*chunk.Chunk, error) {
 		return nil, err
 	}
 	m := NewMatcher(p.filters, c.Labels)
+	m.cpu = cpupool.NewSlot(ctx)
+	defer m.cpu.Release()
 	opts := chunk.MergeOptions{BlockSize: math.MaxInt, Keep: func(ts int64, line []byte, metadata []model.Pair) bool {
 		return !m.Match(ts, line, metadata)
 	}}
@@ -149,7 +153,7 @@ func (p *filteredChunk) Open(ctx context.Context) (*chunk.Chunk, error) {
 			opts.Version = chunk.Version4
 		}
 		left, err := chunk.Merge(opts, &chunk.Chunk{Labels: c.Labels, Blocks: c.Blocks[i : i+1]})
-		if err != nil {
+		if err = errors.Join(err, m.cpu.Err()); err != nil {
 			return nil, err
 		}
 		for _, l := range left.Chunk().Blocks {

@@ -39,7 +39,7 @@ func requireMatches(t *testing.T, cfg Config, lines []string) {
 		filter, err := pipeline.Build(query.Stages)
 		require.NoError(t, err, text)
 		for _, line := range lines {
-			require.True(t, filter.MatchLine([]byte(line)), "%q is not found by %q", line, text)
+			require.True(t, filter.MatchLine(nil, []byte(line)), "%q is not found by %q", line, text)
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"logstore/internal/cpupool"
 	"logstore/internal/membudget"
 	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/deletes"
@@ -19,6 +20,7 @@ import (
 // DeletePreview counts the lines that delete requests hide, and caches the numbers for a moment, for pages that poll.
 type DeletePreview struct {
 	source logql.Queryable
+	pool   *cpupool.Pool
 	logger *slog.Logger
 
 	mu    sync.Mutex
@@ -26,8 +28,8 @@ type DeletePreview struct {
 }
 
 // NewDeletePreview counts lines of a source that hides none.
-func NewDeletePreview(source logql.Queryable, logger *slog.Logger) *DeletePreview {
-	return &DeletePreview{source: source, logger: logger, known: map[string]countedLines{}}
+func NewDeletePreview(source logql.Queryable, pool *cpupool.Pool, logger *slog.Logger) *DeletePreview {
+	return &DeletePreview{source: source, pool: pool, logger: logger, known: map[string]countedLines{}}
 }
 
 type countedLines struct {
@@ -77,7 +79,7 @@ func (c *DeletePreview) count(ctx context.Context, query *syntax.LogQuery, first
 	// A window is open at its beginning.
 	window := &syntax.RangeAggregation{Op: "count_over_time", Query: query, Range: time.Duration(last - first + 1)}
 	fetches := &logql.FetchStats{}
-	res, err := (&engine.Engine{}).Run(logql.WithFetchStats(ctx, fetches), c.source, engine.Params{
+	res, err := (&engine.Engine{Pool: c.pool}).Run(logql.WithFetchStats(ctx, fetches), c.source, engine.Params{
 		Expr: &syntax.VectorAggregation{Op: "sum", Expr: window}, Start: last, End: last, Instant: true,
 	}, engine.Limits{MaxBytesRead: maxCountedBytes, Memory: membudget.New(maxCountingMemory, maxCountingMemory).Open(), MaxParallelism: 1})
 	if err != nil {

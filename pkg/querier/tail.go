@@ -1,7 +1,6 @@
 package querier
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/internal/cpupool"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/labelpolicy"
 	"logstore/pkg/logql/pipeline"
@@ -41,6 +41,9 @@ const (
 // ErrTailMetric is returned for a tail of a metric query.
 var ErrTailMetric = errors.New("only log queries can be tailed: a metric query has no lines")
 
+// errTailDuration ends a tail after querier.tail_max_duration.
+var errTailDuration = errors.New("reached tail max duration limit")
+
 // TailRequest is a request for the newest past entries of a query and for those that arrive from now on.
 type TailRequest struct {
 	Text string
@@ -54,7 +57,7 @@ type TailRequest struct {
 	Categorize bool
 }
 
-// DroppedEntry is an entry that the reader missed: it was slow, or a member was unresponsive. In that case it
+// DroppedEntry is an entry that the reader missed: it was slow, or a member was not subscribed to. In that case it
 // represents all that the member may have stored from then on, and its labels are those that the selector names.
 type DroppedEntry struct {
 	Labels    labels.Labels
@@ -69,8 +72,8 @@ type TailFrame struct {
 
 // Observe has fn called for the pushes of a tenant that were stored, on any member, until cancel is called. Streams
 // that the matchers do not accept may be among them, and a push comes once from each replica. missed is called when
-// pushes may have been missed since a time: at first while a member is unresponsive, with over false, and once it
-// answers again. Neither may block nor keep anything; they may be called by several goroutines.
+// pushes may have been missed since a time: at first while a member is not subscribed to, with over false, and once it
+// is again. Neither may block nor keep anything; they may be called by several goroutines.
 type Observe func(tenant string, matchers []*labels.Matcher, fn func(streams []writeapi.Stream), missed func(since time.Time, over bool)) (cancel func())
 
 // tails counts the tails of each tenant.
@@ -119,6 +122,10 @@ type tail struct {
 	past       map[uint64]struct{}
 	held       []tailEntry
 	catchingUp bool
+	// delayed are the live entries that have passed the pipeline, and that Delay still holds back.
+	delayed []delayedEntry
+	// cpu is told of the work of the pipeline.
+	cpu *cpupool.Slot
 	// found is how many entries the first query found, and oldest the time of the oldest one.
 	found  int
 	oldest int64
@@ -127,7 +134,7 @@ type tail struct {
 	mu      sync.Mutex
 	waiting []waitingEntry
 	dropped []DroppedEntry
-	// bytes is what the waiting entries take.
+	// bytes is what the waiting and the delayed entries take.
 	bytes int
 	// recent and older remember, in two generations, the entries that came, since each comes from all its replicas.
 	// They began at recentSince and olderSince.
@@ -159,6 +166,13 @@ type waitingEntry struct {
 	metadata []model.Pair
 	arrived  time.Time
 	bytes    int
+}
+
+// delayedEntry is the result of a waitingEntry.
+type delayedEntry struct {
+	tailEntry
+	arrived time.Time
+	bytes   int
 }
 
 // Tail sends past entries and then live ones to send, one frame after the other, until ctx ends, send fails or
@@ -264,19 +278,20 @@ func (q *Querier) sendLive(ctx context.Context, t *tail, send func(*TailFrame) e
 	defer fetch.done.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	caughtUp := q.catchUp(ctx, t, &fetch.done)
-	var end <-chan time.Time
 	if q.cfg.TailMaxDuration > 0 {
-		timer := time.NewTimer(q.cfg.TailMaxDuration)
-		defer timer.Stop()
-		end = timer.C
+		var stop context.CancelFunc
+		ctx, stop = context.WithTimeoutCause(ctx, q.cfg.TailMaxDuration, errTailDuration)
+		defer stop()
 	}
+	t.cpu = cpupool.NewSlot(q.deps.Pool.Enter(ctx))
+	caughtUp := q.catchUp(ctx, t, &fetch.done)
 	for {
 		select {
 		case <-ctx.Done():
+			if errors.Is(context.Cause(ctx), errTailDuration) {
+				return limitError("%s", errTailDuration)
+			}
 			return ctx.Err()
-		case <-end:
-			return limitError("reached tail max duration limit")
 		case found := <-caughtUp:
 			t.catchingUp = false
 			t.hold(found)
@@ -284,14 +299,20 @@ func (q *Querier) sendLive(ctx context.Context, t *tail, send func(*TailFrame) e
 		case <-tick.C:
 		}
 		fetch.start(ctx)
-		due, dropped, before := t.take()
-		if err := sendEntries(t.release(before, t.process(due)), dropped, send); err != nil {
+		arrived, dropped, now := t.take()
+		t.process(arrived)
+		if t.cpu.Err() != nil {
+			continue
+		}
+		before := now.Add(-t.request.Delay)
+		if err := sendEntries(t.release(before, t.due(before)), dropped, send); err != nil {
 			return err
 		}
 	}
 }
 
 // observe gathers the entries of a tenant's matching streams. It copies them, since the request's memory is used again.
+// The push waits meanwhile, so observe only glances at the lines, and leaves the filters to the goroutine of Tail.
 func (t *tail) observe(id string, streams []writeapi.Stream) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -304,7 +325,7 @@ func (t *tail) observe(id string, streams []writeapi.Stream) {
 		}
 		for j := range s.Entries {
 			e := &s.Entries[j]
-			if !t.pipe.MatchLine(e.Line) || t.repeatedLocked(known.key, e) {
+			if !t.pipe.MayMatchLine(e.Line) || t.repeatedLocked(known.key, e) {
 				continue
 			}
 			t.addLocked(known, e, now)
@@ -399,51 +420,78 @@ func (t *tail) streamLocked(id string, s *writeapi.Stream) *tailStream {
 	return known
 }
 
-// take removes the entries that have waited for the delay, in the order of their own times, and returns before when those
-// arrived. It asks the clock while it holds the lock: what is dropped together with an entry is returned with it.
-func (t *tail) take() (due []waitingEntry, dropped []DroppedEntry, before time.Time) {
+// take removes the waiting entries. It asks the clock while it holds the lock: without a delay, what is dropped together
+// with an entry is sent with it.
+func (t *tail) take() (arrived []waitingEntry, dropped []DroppedEntry, now time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	before = time.Now().Add(-t.request.Delay)
-	n := 0
-	for n < len(t.waiting) && !t.waiting[n].arrived.After(before) {
-		t.bytes -= t.waiting[n].bytes
-		n++
-	}
-	due = slices.Clone(t.waiting[:n])
-	t.waiting = slices.Delete(t.waiting, 0, n)
-	dropped = t.dropped
-	t.dropped = nil
-	slices.SortStableFunc(due, func(a, b waitingEntry) int { return cmp.Compare(a.ts, b.ts) })
-	return due, dropped, before
+	arrived, dropped = t.waiting, t.dropped
+	t.waiting, t.dropped = nil, nil
+	return arrived, dropped, time.Now()
 }
 
-// process runs entries through the pipeline and drops those that were among the past ones.
-func (t *tail) process(due []waitingEntry) []tailEntry {
-	var out []tailEntry
-	for i := range due {
-		w := &due[i]
-		if w.stream.pipe == nil {
-			w.stream.pipe = t.pipe.ForStream(w.stream.labels)
-		}
-		line, res, ok := w.stream.pipe.Process(w.ts, w.line, w.metadata)
+// process runs entries through the pipeline, and adds those that pass to the delayed ones.
+func (t *tail) process(arrived []waitingEntry) {
+	defer t.cpu.Release()
+	freed := 0
+	for i := range arrived {
+		w := &arrived[i]
+		e, ok := t.result(w)
 		if !ok {
+			freed += w.bytes
 			continue
 		}
-		e := tailEntry{labels: res.Labels, entry: engine.LogEntry{Timestamp: w.ts, Line: string(line)}}
-		if t.request.Categorize {
-			e.labels, e.entry.Metadata, e.entry.Parsed = res.Stream, res.Metadata, res.Parsed
-		}
-		if len(t.past) > 0 || t.catchingUp {
-			h := t.hash(e.labels, &e.entry)
-			if _, seen := t.past[h]; seen {
-				continue
-			}
-			if t.catchingUp {
-				t.past[h] = struct{}{}
-			}
-		}
-		out = append(out, e)
+		t.delayed = append(t.delayed, delayedEntry{tailEntry: e, arrived: w.arrived, bytes: w.bytes})
 	}
-	return out
+	t.free(freed)
+}
+
+// result runs an entry through the pipeline. It drops an entry that was among the past ones.
+func (t *tail) result(w *waitingEntry) (e tailEntry, ok bool) {
+	if !t.pipe.MatchLine(t.cpu, w.line) {
+		return e, false
+	}
+	if w.stream.pipe == nil {
+		w.stream.pipe = t.pipe.ForStream(w.stream.labels).WithSlot(t.cpu)
+	}
+	line, res, ok := w.stream.pipe.Process(w.ts, w.line, w.metadata)
+	if !ok {
+		return e, false
+	}
+	e = tailEntry{labels: res.Labels, entry: engine.LogEntry{Timestamp: w.ts, Line: string(line)}}
+	if t.request.Categorize {
+		e.labels, e.entry.Metadata, e.entry.Parsed = res.Stream, res.Metadata, res.Parsed
+	}
+	if len(t.past) > 0 || t.catchingUp {
+		h := t.hash(e.labels, &e.entry)
+		if _, seen := t.past[h]; seen {
+			return e, false
+		}
+		if t.catchingUp {
+			t.past[h] = struct{}{}
+		}
+	}
+	return e, true
+}
+
+// due removes the delayed entries that arrived up to a time, and returns them in the order of their own times.
+func (t *tail) due(before time.Time) (due []tailEntry) {
+	freed := 0
+	for _, e := range t.delayed {
+		if e.arrived.After(before) {
+			break
+		}
+		due, freed = append(due, e.tailEntry), freed+e.bytes
+	}
+	t.delayed = slices.Delete(t.delayed, 0, len(due))
+	t.free(freed)
+	sortByTime(due)
+	return due
+}
+
+// free makes room for further entries.
+func (t *tail) free(bytes int) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.bytes -= bytes
 }

@@ -4,12 +4,14 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
+	"math"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/internal/cpupool"
 	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
@@ -19,8 +21,8 @@ import (
 	"logstore/pkg/push/writeapi"
 )
 
-// missed records that entries may have been missed since a time. While a member is unresponsive, the reader gets a
-// dropped entry; once it answers again, what was missed is fetched.
+// missed records that entries may have been missed since a time. While a member is not subscribed to, the reader gets a
+// dropped entry; once it is again, the entries with timestamps since then are fetched.
 func (t *tail) missed(since time.Time, over bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -120,35 +122,48 @@ func (q *Querier) fetchMissed(ctx context.Context, t *tail, since time.Time) err
 			t.missed(since, false)
 		}
 		streams, _ := res.Value.(engine.Streams)
-		limit = t.showMissed(id, streams, limit, most)
+		if limit, err = t.showMissed(q.deps.Pool.Enter(ctx), id, streams, limit, most); err != nil {
+			return err
+		}
 	}
 	return nil
 }
 
 // showMissed lets entries that did not come take their turn, the newest ones, and names the others as dropped. most is
 // how many were asked for. It returns what is left of the limit.
-func (t *tail) showMissed(id string, streams engine.Streams, limit, most int) int {
+func (t *tail) showMissed(ctx context.Context, id string, streams engine.Streams, limit, most int) (int, error) {
 	type entry struct {
 		stream *tailStream
 		push   wire.PushEntry
 	}
-	t.mu.Lock()
-	defer t.mu.Unlock()
+	cpu := cpupool.NewSlot(ctx)
 	var all []entry
+	found, oldest := 0, int64(math.MaxInt64)
 	for i := range streams {
+		t.mu.Lock()
 		of := t.streamLocked(id, &writeapi.Stream{Labels: streams[i].Labels, Text: textOf(streams[i].Labels)})
+		t.mu.Unlock()
 		for j := range streams[i].Entries {
 			e := &streams[i].Entries[j]
 			push := wire.PushEntry{Timestamp: e.Timestamp, Line: []byte(e.Line)}
 			e.Metadata.Range(func(l labels.Label) { push.Metadata = append(push.Metadata, model.Pair{Name: l.Name, Value: l.Value}) })
-			all = append(all, entry{of, push})
+			found, oldest = found+1, min(oldest, e.Timestamp)
+			if t.pipe.MatchLine(cpu, push.Line) {
+				all = append(all, entry{of, push})
+			}
 		}
 	}
+	cpu.Release()
+	if err := cpu.Err(); err != nil {
+		return 0, err
+	}
 	slices.SortStableFunc(all, func(a, b entry) int { return cmp.Compare(b.push.Timestamp, a.push.Timestamp) })
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	now := time.Now()
 	for i := range all {
 		e := &all[i]
-		if !t.pipe.MatchLine(e.push.Line) || t.repeatedLocked(e.stream.key, &e.push) {
+		if t.repeatedLocked(e.stream.key, &e.push) {
 			continue
 		}
 		if limit == 0 {
@@ -158,10 +173,10 @@ func (t *tail) showMissed(id string, streams engine.Streams, limit, most int) in
 		limit--
 		t.addLocked(e.stream, &e.push, now)
 	}
-	if len(all) >= most {
-		t.dropLocked(t.named(), all[len(all)-1].push.Timestamp) // there may be more before it
+	if found >= most {
+		t.dropLocked(t.named(), oldest) // there may be more before it
 	}
-	return limit
+	return limit, nil
 }
 
 // textOf returns labels as pushes have them.

@@ -12,6 +12,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"golang.org/x/sync/errgroup"
 
+	"logstore/internal/cpupool"
 	"logstore/internal/membudget"
 	"logstore/pkg/logql"
 	"logstore/pkg/model"
@@ -105,14 +106,14 @@ func (r *request) scanVolumes(ctx context.Context, v VolumeRequest, streams []lo
 	var mu sync.Mutex
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(r.q.cfg.MaxConcurrent)
-	cpu := r.q.deps.Pool.Enter()
+	ctx = r.q.deps.Pool.Enter(ctx)
 	for i := range streams {
 		g.Go(func() error {
 			if err := ctx.Err(); err != nil {
 				return err
 			}
 			t := newVolumeScan(v.Interval, v.Step)
-			t.limits, t.slot = r.engine, cpu.Slot()
+			t.limits, t.slot = r.engine, cpupool.NewSlot(ctx)
 			if err := t.stream(ctx, &streams[i]); err != nil {
 				return err
 			}

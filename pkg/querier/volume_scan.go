@@ -17,7 +17,7 @@ import (
 // volumeScan counts the entries of one stream per step.
 type volumeScan struct {
 	// slot is held while blocks are read.
-	slot     cpupool.Slot
+	slot     *cpupool.Slot
 	interval model.Interval
 	// step is how long a step is, origin where the first begins: at or before the start of the interval, at a multiple
 	// of the step.
@@ -200,7 +200,7 @@ func (t *volumeScan) run(ctx context.Context, chunks []logql.LazyChunk) error {
 	}
 	defer t.slot.Release()
 	for _, group := range wanted {
-		if err := t.slot.Acquire(ctx); err != nil {
+		if err := t.slot.Acquire(); err != nil {
 			return err
 		}
 		t.density = densityOf(group)

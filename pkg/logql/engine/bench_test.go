@@ -4,12 +4,14 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"runtime"
 	"testing"
 	"time"
 
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
+	"logstore/internal/cpupool"
 	"logstore/pkg/format/compress"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
@@ -53,6 +55,7 @@ func benchSource(b *testing.B) (src *enginetest.Queryable, bytes int64) {
 func BenchmarkQuery(b *testing.B) {
 	src, bytes := benchSource(b)
 	end := benchStart + benchSpan
+	e := &engine.Engine{Pool: cpupool.New(runtime.GOMAXPROCS(0))}
 	for _, bench := range []struct {
 		name, query string
 		step        time.Duration
@@ -61,6 +64,8 @@ func BenchmarkQuery(b *testing.B) {
 		{"count", `sum(count_over_time({app="web"}[1h]))`, 0, 0},
 		{"count_literal", `sum(count_over_time({app="web"} |= "deadline" [1h]))`, 0, 0},
 		{"count_absent_literal", `sum(count_over_time({app="web"} |= "nowhere" [1h]))`, 0, 0},
+		{"count_three_filters", `sum(count_over_time({app="web"} |= "level" != "retry" |= "u1" [1h]))`, 0, 0},
+		{"count_regexp", `sum(count_over_time({app="web"} |~ "duration=1[0-9]+5ms" [1h]))`, 0, 0},
 		{"sum_by_label_60s", `sum by (level) (count_over_time({app="web"}[1m]))`, time.Minute, 0},
 		{"rate_by_pod_5m", `sum by (pod) (rate({app="web"}[5m]))`, time.Minute, 0},
 		{"bytes_by_pod", `sum by (pod) (bytes_over_time({app="web"}[1h]))`, 0, 0},
@@ -78,7 +83,7 @@ func BenchmarkQuery(b *testing.B) {
 			b.ReportAllocs()
 			b.SetBytes(bytes)
 			for b.Loop() {
-				if _, err := new(engine.Engine).Run(context.Background(), src, p, engine.Limits{}); err != nil {
+				if _, err := e.Run(context.Background(), src, p, engine.Limits{}); err != nil {
 					b.Fatal(err)
 				}
 			}

@@ -28,7 +28,7 @@ func (q *query) newColumnFilter(ctx context.Context, expr *syntax.LogQuery) *col
 	if s.fields = q.newColumnScan(ctx, plan); s.fields == nil {
 		return nil
 	}
-	return &columnFilter{w: newWorker(s), bound: bindings[*binding]{}}
+	return &columnFilter{w: newWorker(ctx, s), bound: bindings[*binding]{}}
 }
 
 // columnFilterPlan is the count over the stages of a log query.
@@ -51,6 +51,7 @@ func (f *columnFilter) kept(st *stream, a *blockRead) (kept entrySet, ok bool) {
 		return nil, false
 	}
 	defer runtime.KeepAlive(a)
+	defer f.w.slot.Release()
 	b := f.bound.get(st, func() *binding { return &binding{stream: st} })
 	r := &f.w.columns
 	if !f.w.combine(a) {
@@ -67,7 +68,7 @@ func (f *columnFilter) kept(st *stream, a *blockRead) (kept entrySet, ok bool) {
 			kept[i/64] |= 1 << (i % 64)
 		}
 	}
-	return kept, true
+	return kept, f.w.slot.Err() == nil
 }
 
 // filterBlocks removes the blocks none of whose entries can pass, and returns those that may pass of the others.

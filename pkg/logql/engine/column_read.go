@@ -222,7 +222,7 @@ func (w *worker) classify(k int, c *columns.Column) int {
 	}
 	n := uint32(pipeline.Odd)
 	for i := range c.Values() + 1 {
-		class, v := w.fields.ClassOf(k, c, i)
+		class, v := w.fields.ClassOf(w.slot, k, c, i)
 		if class == pipeline.Odd {
 			r.classes = append(r.classes, n)
 			n++

@@ -2,9 +2,11 @@ package engine
 
 import (
 	"context"
+	"time"
 
 	"github.com/cespare/xxhash/v2"
 
+	"logstore/internal/cpupool"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/columns"
@@ -25,6 +27,9 @@ type columnScan struct {
 	tenant  uint64
 	// built is set if the cache may have columns of some block: if not, nothing is read to make use of them.
 	built bool
+	// building and stopBuilding are those of the query.
+	building     context.Context
+	stopBuilding context.CancelFunc
 }
 
 // newColumnScan returns nil for a plan that needs the lines, and without a cache.
@@ -37,6 +42,7 @@ func (q *query) newColumnScan(ctx context.Context, plan *rangePlan) *columnScan 
 		return nil
 	}
 	c := &columnScan{Columnar: columnar, cache: q.columns, request: logql.FetchStatsOf(ctx).Request()}
+	c.building, c.stopBuilding = q.building, q.stopBuilding
 	if id, err := tenant.ID(ctx); err == nil {
 		c.tenant = xxhash.Sum64String(id)
 	}
@@ -103,8 +109,18 @@ func (c *columnScan) ask(st *stream, block *chunk.Block) {
 	c.cache.Build(&id, wanted, int64(held.Bytes()), func(wanted []columns.ID) { c.build(&id, &held, wanted) })
 }
 
-// build builds columns of a block. There are none of one that cannot be read.
+// maxBuildTime bounds the time for the columns of one block. No client waits for them, so no timeout of a query does.
+const maxBuildTime = 2 * time.Second
+
+// build builds columns of a block. There are none of one that cannot be read. If the query was cancelled, or one of its
+// blocks took too long, its remaining blocks are left to a later query.
 func (c *columnScan) build(id *columns.BlockID, block *chunk.Block, wanted []columns.ID) {
+	if c.building.Err() != nil {
+		return
+	}
+	defer time.AfterFunc(maxBuildTime, c.stopBuilding).Stop()
+	slot := cpupool.NewSlot(c.building)
+	defer slot.Release()
 	b := chunk.GetBatch()
 	defer chunk.PutBatch(b)
 	if b.Decompress(block) != nil || b.Decode() != nil || b.Len() != block.Entries {
@@ -113,5 +129,5 @@ func (c *columnScan) build(id *columns.BlockID, block *chunk.Block, wanted []col
 		}
 		return
 	}
-	c.Extract(b, wanted, func(column columns.ID, values *columns.Builder) { c.cache.Put(id, column, values, len(b.Buf)) })
+	c.Extract(slot, b, wanted, func(column columns.ID, values *columns.Builder) { c.cache.Put(id, column, values, len(b.Buf)) })
 }

@@ -78,10 +78,11 @@ type query struct {
 	p       Params
 	lim     Limits
 	acct    memTracker
-	done    <-chan struct{}
-	cpu     *cpupool.Query
-	workers int
-	openers int
+	// building is the context of the columns that the run has asked for. It outlasts a run that succeeds.
+	building     context.Context
+	stopBuilding context.CancelFunc
+	workers      int
+	openers      int
 	// prefetching is scratch memory of prefetch.
 	prefetching []logql.LazyChunk
 	// warnings are those of the result.
@@ -92,12 +93,13 @@ type query struct {
 const maxOpeners = 32
 
 // Run evaluates p over src. It starts as many goroutines as lim allows and returns when all have ended; a cancelled
-// context stops them at the next block. Errors for which IsBadQuery holds are the query's own fault.
+// context stops them within milliseconds. Errors for which IsBadQuery holds are the query's own fault.
 func (e *Engine) Run(ctx context.Context, src logql.Queryable, p Params, lim Limits) (Result, error) {
 	started := time.Now()
 	defer e.Columns.Enter()()
-	q := &query{src: src, columns: e.Columns, p: p, lim: lim, done: ctx.Done(), workers: runtime.GOMAXPROCS(0)}
-	q.cpu = e.Pool.Enter()
+	q := &query{src: src, columns: e.Columns, p: p, lim: lim, workers: runtime.GOMAXPROCS(0)}
+	ctx = e.Pool.Enter(ctx)
+	q.building, q.stopBuilding = context.WithCancel(e.Pool.Enter(context.Background()))
 	if lim.MaxParallelism > 0 {
 		q.workers = min(q.workers, lim.MaxParallelism)
 	}
@@ -113,6 +115,7 @@ func (e *Engine) Run(ctx context.Context, src logql.Queryable, p Params, lim Lim
 	value, err := q.run(ctx)
 	if err != nil && ctx.Err() != nil {
 		err = ctx.Err() // any other error is a consequence of it
+		q.stopBuilding()
 	}
 	if err != nil {
 		return Result{Stats: q.acct.stats(started)}, err

@@ -4,9 +4,9 @@ import (
 	"context"
 	"strings"
 
-	"github.com/grafana/regexp"
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/internal/cpupool"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 )
@@ -17,18 +17,20 @@ func (e *evaluation) labelReplace(ctx context.Context, r *syntax.LabelReplace) (
 	if err != nil {
 		return nil, err
 	}
-	re, err := regexp.Compile("^(?:" + r.Regex + ")$")
+	re, err := cpupool.CompileRegexp("^(?:" + r.Regex + ")$")
 	if err != nil {
 		return nil, buildError(err)
 	}
 	builder := labels.NewBuilder(labels.EmptyLabels())
 	references := int64(strings.Count(r.Replacement, "$"))
+	slot := cpupool.NewSlot(ctx)
+	defer slot.Release()
 	for i, c := range m.columns {
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
 		source := c.labels.Get(r.Src)
-		match := re.FindStringSubmatchIndex(source)
+		match := re.Find(slot, []byte(source))
 		if match == nil {
 			continue
 		}
@@ -38,7 +40,7 @@ func (e *evaluation) labelReplace(ctx context.Context, r *syntax.LabelReplace) (
 		if err := e.q.acct.hold(2 * most); err != nil {
 			return nil, err
 		}
-		value := re.ExpandString(nil, r.Replacement, source, match)
+		value := re.Plain.ExpandString(nil, r.Replacement, source, match)
 		if len(value) > model.MaxLabelText {
 			return nil, queryErrorf(ErrMaxMemory, "%s: label_replace makes a label of more than %d bytes", ErrMaxMemory, model.MaxLabelText)
 		}
@@ -47,5 +49,5 @@ func (e *evaluation) labelReplace(ctx context.Context, r *syntax.LabelReplace) (
 		m.columns[i] = &column{labels: builder.Labels(), values: c.values, has: c.has}
 		_ = e.q.acct.hold(-most) // giving back never fails
 	}
-	return m, nil
+	return m, slot.Err()
 }

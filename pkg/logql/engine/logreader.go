@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sort"
 
+	"logstore/internal/cpupool"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/model"
@@ -12,7 +13,9 @@ import (
 
 // logReader reads blocks for a log query, one at a time.
 type logReader struct {
-	run     *logRun
+	run *logRun
+	// slot belongs to the context of the run, which all calls of read share.
+	slot    *cpupool.Slot
 	batch   *chunk.Batch
 	bound   bindings[*pipeline.Stream]
 	dupes   deduper
@@ -44,11 +47,13 @@ const (
 // read returns the entries of the block that pass, in order, as far as they may be wanted. The slice is the reader's
 // own.
 func (r *logReader) read(ctx context.Context, item logItem) ([]entry, error) {
-	slot := r.run.q.cpu.Slot()
-	if err := slot.Acquire(ctx); err != nil {
+	if r.slot == nil {
+		r.slot = cpupool.NewSlot(ctx)
+	}
+	if err := r.slot.Acquire(); err != nil {
 		return nil, err
 	}
-	defer slot.Release()
+	defer r.slot.Release()
 	r.seen, r.held, r.made, r.last = 0, 0, 0, nil
 	clear(r.counted)
 	r.batch = chunk.GetBatch()
@@ -63,10 +68,10 @@ func (r *logReader) read(ctx context.Context, item logItem) ([]entry, error) {
 	if err := acct.load(r.batch, item.block); err != nil {
 		return nil, err
 	}
-	if !r.run.pipe.MayMatch(r.batch) {
+	if !r.run.pipe.MayMatch(r.slot, r.batch) {
 		acct.lines.Add(int64(item.block.Entries))
 		r.seen = item.block.Entries
-		return nil, nil
+		return nil, r.slot.Err()
 	}
 	if err := r.batch.Decode(); err != nil {
 		return nil, err
@@ -82,7 +87,7 @@ func (r *logReader) read(ctx context.Context, item logItem) ([]entry, error) {
 		if backward {
 			low, high = max(to-n, from), to
 		}
-		r.sel = r.run.pipe.Select(r.batch, low, high, r.sel[:0])
+		r.sel = r.run.pipe.Select(r.slot, r.batch, low, high, r.sel[:0])
 		if backward {
 			slices.Reverse(r.sel)
 			to = low
@@ -105,7 +110,7 @@ func (r *logReader) read(ctx context.Context, item logItem) ([]entry, error) {
 		r.seen += high - low
 	}
 	acct.passed.Add(int64(len(r.entries)))
-	return r.entries, nil
+	return r.entries, r.slot.Err()
 }
 
 // bounds returns the entries [from, to) within the query's span and not after the threshold.
@@ -127,7 +132,7 @@ func (r *logReader) take(item logItem, limit int) (stopped int, err error) {
 	if len(r.sel) == 0 {
 		return -1, nil
 	}
-	bound := r.bound.get(item.stream, func() *pipeline.Stream { return r.run.pipe.ForStream(item.stream.labels).WithDone(r.run.q.done) })
+	bound := r.bound.get(item.stream, func() *pipeline.Stream { return r.run.pipe.ForStream(item.stream.labels).WithSlot(r.slot) })
 	threshold := r.run.collector.threshold()
 	kept := item.kept[0]
 	for _, index := range r.sel {

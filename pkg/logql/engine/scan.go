@@ -46,7 +46,7 @@ func (s *scan) run(ctx context.Context) (*seriesSet, error) {
 	if err != nil {
 		return nil, err
 	}
-	counted := newWorker(s)
+	counted := newWorker(ctx, s)
 	if streams, err = s.count(ctx, counted, streams); err != nil || len(streams) == 0 {
 		return &counted.series, err
 	}
@@ -77,7 +77,7 @@ func (s *scan) read(ctx context.Context, streams []*stream) (*seriesSet, error) 
 		return s.assemble(ctx, openings, tasks)
 	})
 	for i := range workers {
-		w := newWorker(s)
+		w := newWorker(ctx, s)
 		workers[i] = w
 		g.Go(func() error { return w.run(ctx, tasks) })
 	}

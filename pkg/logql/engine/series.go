@@ -135,7 +135,7 @@ type binding struct {
 // lines returns the pipeline that reads lines.
 func (b *binding) lines(w *worker) *pipeline.Stream {
 	if b.pipe == nil {
-		b.pipe = w.plan.pipe.ForStream(b.stream.labels).WithDone(w.q.done)
+		b.pipe = w.plan.pipe.ForStream(b.stream.labels).WithSlot(w.slot)
 	}
 	return b.pipe
 }
@@ -143,7 +143,7 @@ func (b *binding) lines(w *worker) *pipeline.Stream {
 // columns returns the pipeline that reads columns.
 func (b *binding) columns(w *worker) *pipeline.Stream {
 	if b.over == nil {
-		b.over = w.fields.ForStream(b.stream.labels).WithDone(w.q.done)
+		b.over = w.fields.ForStream(b.stream.labels).WithSlot(w.slot)
 	}
 	return b.over
 }

@@ -18,7 +18,7 @@ type worker struct {
 	*scan
 	series seriesSet
 	// slot is held while the worker computes.
-	slot cpupool.Slot
+	slot *cpupool.Slot
 	// keyed is plan.keyed.
 	keyed bool
 	// scarce is set if the query's memory is: accumulators that can reduce their memory do.
@@ -37,8 +37,8 @@ type worker struct {
 	grown, passed, pairs int64
 }
 
-func newWorker(s *scan) *worker {
-	return &worker{scan: s, groups: newGrouper(s.plan.group), keyed: s.plan.keyed()}
+func newWorker(ctx context.Context, s *scan) *worker {
+	return &worker{scan: s, slot: cpupool.NewSlot(ctx), groups: newGrouper(s.plan.group), keyed: s.plan.keyed()}
 }
 
 func (w *worker) run(ctx context.Context, tasks <-chan []task) error {
@@ -47,11 +47,10 @@ func (w *worker) run(ctx context.Context, tasks <-chan []task) error {
 		chunk.PutBatch(w.batch)
 		w.batch = nil
 	}()
-	w.slot = w.q.cpu.Slot()
 	defer w.slot.Release()
 	for batch := range tasks {
 		for _, t := range batch {
-			if err := w.slot.Acquire(ctx); err != nil {
+			if err := w.slot.Acquire(); err != nil {
 				return err
 			}
 			if err := w.do(ctx, t); err != nil {
@@ -75,7 +74,7 @@ func (w *worker) fetch(ctx context.Context, s *blockRead) error {
 	if err := s.read(ctx); err != nil {
 		return err
 	}
-	return w.slot.Acquire(ctx)
+	return w.slot.Acquire()
 }
 
 // flush counts what was taken since the last time.
@@ -164,7 +163,7 @@ func (w *worker) load(batch *chunk.Batch, blk *chunk.Block) (bool, error) {
 	if err := w.q.acct.load(batch, blk); err != nil {
 		return false, err
 	}
-	if !w.plan.pipe.MayMatch(batch) {
+	if !w.plan.pipe.MayMatch(w.slot, batch) {
 		w.q.acct.lines.Add(int64(blk.Entries))
 		return false, nil
 	}
@@ -231,7 +230,7 @@ func (w *worker) addFixed(b *binding, from, to int) {
 	filtered := w.plan.pipe.FiltersLines()
 	n := to - from
 	if filtered {
-		w.sel = w.plan.pipe.Select(w.batch, from, to, w.sel[:0])
+		w.sel = w.plan.pipe.Select(w.slot, w.batch, from, to, w.sel[:0])
 		n = len(w.sel)
 	}
 	if n == 0 {
@@ -272,7 +271,7 @@ func (w *worker) addFixed(b *binding, from, to int) {
 
 // addEach runs entries [from, to) of the batch through the pipeline.
 func (w *worker) addEach(b *binding, from, to int) error {
-	w.sel = w.plan.pipe.Select(w.batch, from, to, w.sel[:0])
+	w.sel = w.plan.pipe.Select(w.slot, w.batch, from, to, w.sel[:0])
 	j, high := -1, int64(math.MinInt64)
 	wanted := false
 	for _, index := range w.sel {

@@ -74,11 +74,11 @@ func TestColumnarSamples(t *testing.T) {
 		for i := range c.Columns {
 			wanted = append(wanted, c.Columns[i].ID)
 		}
-		c.Extract(b, wanted, func(column columns.ID, out *columns.Builder) { cache.Put(id, column, out, 1<<20) })
+		c.Extract(nil, b, wanted, func(column columns.ID, out *columns.Builder) { cache.Put(id, column, out, 1<<20) })
 		stream := labels.FromStrings("app", "a", r.Of("pod", "level"), "p1")
 		lines, over := p.ForStream(stream), c.ForStream(stream)
 		kept := map[int32]bool{}
-		for _, i := range p.Select(b, 0, b.Len(), nil) {
+		for _, i := range p.Select(nil, b, 0, b.Len(), nil) {
 			kept[i] = true
 		}
 		for i := range b.Len() {

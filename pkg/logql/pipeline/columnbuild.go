@@ -5,13 +5,14 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/internal/cpupool"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/logql/columns"
 	"logstore/pkg/logql/syntax"
 )
 
-// Extract builds the wanted columns of a decoded block. put is called for each one.
-func (c *Columnar) Extract(b *chunk.Batch, wanted []columns.ID, put func(columns.ID, *columns.Builder)) {
+// Extract builds the wanted columns of a decoded block. put is called for each one, unless the work of the slot has ended.
+func (c *Columnar) Extract(cpu *cpupool.Slot, b *chunk.Batch, wanted []columns.ID, put func(columns.ID, *columns.Builder)) {
 	for i := range c.sources {
 		var specs []*ColumnSpec
 		for k := range c.Columns {
@@ -22,19 +23,19 @@ func (c *Columnar) Extract(b *chunk.Batch, wanted []columns.ID, put func(columns
 		switch {
 		case len(specs) == 0:
 		case c.sources[i] == nil:
-			c.extractFilter(b, specs[0].ID, put)
+			c.extractFilter(cpu, b, specs[0].ID, put)
 		default:
-			c.extractFields(b, c.sources[i], specs, put)
+			c.extractFields(cpu, b, c.sources[i], specs, put)
 		}
 	}
 }
 
 // extractFilter builds the column of lines that the line filters keep.
-func (c *Columnar) extractFilter(b *chunk.Batch, id columns.ID, put func(columns.ID, *columns.Builder)) {
+func (c *Columnar) extractFilter(cpu *cpupool.Slot, b *chunk.Batch, id columns.ID, put func(columns.ID, *columns.Builder)) {
 	var out columns.Builder
 	out.Reset()
 	next := 0
-	for _, kept := range c.from.Select(b, 0, b.Len(), nil) {
+	for _, kept := range c.from.Select(cpu, b, 0, b.Len(), nil) {
 		for ; next < int(kept); next++ {
 			out.None()
 		}
@@ -44,11 +45,13 @@ func (c *Columnar) extractFilter(b *chunk.Batch, id columns.ID, put func(columns
 	for ; next < b.Len(); next++ {
 		out.None()
 	}
-	put(id, &out)
+	if cpu.Err() == nil {
+		put(id, &out)
+	}
 }
 
 // extractFields runs a parser on whole lines, with no labels but those that it finds.
-func (c *Columnar) extractFields(b *chunk.Batch, source syntax.Stage, specs []*ColumnSpec, put func(columns.ID, *columns.Builder)) {
+func (c *Columnar) extractFields(cpu *cpupool.Slot, b *chunk.Batch, source syntax.Stage, specs []*ColumnSpec, put func(columns.ID, *columns.Builder)) {
 	h := parserHints{columns: true}
 	for _, spec := range specs {
 		h.want.names = append(h.want.names, spec.field)
@@ -57,7 +60,7 @@ func (c *Columnar) extractFields(b *chunk.Batch, source syntax.Stage, specs []*C
 	if err != nil || parser == nil {
 		return // the pipeline was compiled of the same stage
 	}
-	s := newStream(&Pipeline{sample: true}, labels.EmptyLabels())
+	s := newStream(&Pipeline{sample: true}, labels.EmptyLabels()).WithSlot(cpu)
 	process := parser(s)
 	slots, out := make([]*slot, len(specs)), make([]columns.Builder, len(specs))
 	for k, spec := range specs {
@@ -68,6 +71,9 @@ func (c *Columnar) extractFields(b *chunk.Batch, source syntax.Stage, specs []*C
 	for i := range b.Len() {
 		s.begin(0, nil)
 		process(b.Line(i))
+		if !cpu.Work(stageCost + len(b.Line(i))) {
+			return
+		}
 		for k := range specs {
 			value, ok := s.problem()
 			if slots[k] != nil {

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"logstore/internal/cpupool"
 	"logstore/pkg/logql/columns"
 	"logstore/pkg/logql/syntax"
 )
@@ -27,7 +28,7 @@ const (
 
 // ClassOf returns the class of value k of folded column i, 0 being none, and the sample that it is unwrapped to if the column
 // is that.
-func (c *Columnar) ClassOf(i int, col *columns.Column, k int) (class Class, sample float64) {
+func (c *Columnar) ClassOf(cpu *cpupool.Slot, i int, col *columns.Column, k int) (class Class, sample float64) {
 	spec := &c.Columns[i]
 	if k > 0 && spec.reads[col.Kind()] {
 		v := col.Number(k)
@@ -44,7 +45,7 @@ func (c *Columnar) ClassOf(i int, col *columns.Column, k int) (class Class, samp
 	}
 	odd := false
 	for _, t := range spec.tests {
-		keep, certain := t.ok(value)
+		keep, certain := t.ok(cpu, value)
 		if !keep {
 			return Refused, 0
 		}

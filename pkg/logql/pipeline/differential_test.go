@@ -104,8 +104,8 @@ func agree(t *testing.T, c *choices, what string) {
 	}
 	blk := block(c.rng, lines)
 	selected := map[int32]bool{}
-	if log.MayMatch(blk) {
-		for _, i := range log.Select(blk, 0, len(lines), nil) {
+	if log.MayMatch(nil, blk) {
+		for _, i := range log.Select(nil, blk, 0, len(lines), nil) {
 			selected[i] = true
 		}
 	}
@@ -122,7 +122,7 @@ func agree(t *testing.T, c *choices, what string) {
 		}
 		where := fmt.Sprintf("%s: %s on %q with %v", what, stages, text, md)
 
-		require.Equal(t, log.MatchLine([]byte(text)), selected[int32(i)], where)
+		require.Equal(t, log.MatchLine(nil, []byte(text)), selected[int32(i)], where)
 		out, res, ok := ls.Process(1, []byte(text), md)
 		ok = ok && selected[int32(i)]
 		require.Equal(t, kept, ok, where)

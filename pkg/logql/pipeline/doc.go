@@ -15,6 +15,9 @@
 // which they are written. Select searches for two bytes of a literal at a time: by AVX2 where the processor has it,
 // otherwise in words of eight bytes.
 //
+// Filters and stages report their work to a cpupool.Slot, always named cpu, which lets queries take turns and ends them.
+// So an expression that comes from a query is a cpupool.Regexp. Once the query has ended, results are wrong.
+//
 // A slot holds the value that the stream has under this name. Metadata, a parser or a format may put another value over
 // it, with the number of the current line. That value counts only while this number is the current one. So a new line
 // only increases the number. Nothing is copied until a result is built.

@@ -3,8 +3,6 @@ package pipeline
 import (
 	"slices"
 
-	"github.com/prometheus/prometheus/model/labels"
-
 	"logstore/pkg/logql/syntax"
 )
 
@@ -19,31 +17,39 @@ func removesLabels(st syntax.Stage) bool {
 
 type boundItem struct {
 	slot  *slot
-	match *labels.Matcher
+	match valueMatcher
 }
 
-func bindItems(s *Stream, items []syntax.LabelItem) []boundItem {
-	out := make([]boundItem, len(items))
+// compileItems returns the function that binds the items to a Stream.
+func compileItems(items []syntax.LabelItem) func(*Stream) []boundItem {
+	matchers := make([]valueMatcher, len(items))
 	for i, item := range items {
-		out[i] = boundItem{slot: s.pin(item.Name), match: item.Matcher}
+		matchers[i] = newValueMatcher(item.Matcher)
 	}
-	return out
+	return func(s *Stream) []boundItem {
+		out := make([]boundItem, len(items))
+		for i, item := range items {
+			out[i] = boundItem{slot: s.pin(item.Name), match: matchers[i]}
+		}
+		return out
+	}
 }
 
 // drop removes labels: those it names, or with a matcher those whose value it accepts.
 func drop(named []syntax.LabelItem) stage {
+	bind := compileItems(named)
 	return func(s *Stream) boundStage {
-		items := bindItems(s, named)
+		items := bind(s)
 		return func(line []byte) ([]byte, bool) {
 			for i := range items {
 				item := &items[i]
 				if item.slot.special {
-					if v := s.specialValue(item.slot); item.match == nil || item.match.Matches(v) {
+					if v := s.specialValue(item.slot); item.match == nil || item.match(s.cpu, v) {
 						s.clearError(item.slot)
 					}
 					continue
 				}
-				if v, ok := s.get(item.slot); ok && (item.match == nil || item.match.Matches(v)) {
+				if v, ok := s.get(item.slot); ok && (item.match == nil || item.match(s.cpu, v)) {
 					s.del(item.slot)
 				}
 			}
@@ -55,14 +61,15 @@ func drop(named []syntax.LabelItem) stage {
 // keep removes all labels but those it names, with a matcher only while it accepts the value. The error labels always
 // stay.
 func keep(named []syntax.LabelItem) stage {
+	bind := compileItems(named)
 	return func(s *Stream) boundStage {
-		items := bindItems(s, named)
+		items := bind(s)
 		var gone []*slot
 		return func(line []byte) ([]byte, bool) {
 			gone = gone[:0]
 			s.eachLabel(func(sl *slot, _ category, val string) {
 				if !sl.special && !slices.ContainsFunc(items, func(item boundItem) bool {
-					return item.slot == sl && (item.match == nil || item.match.Matches(val))
+					return item.slot == sl && (item.match == nil || item.match(s.cpu, val))
 				}) {
 					gone = append(gone, sl)
 				}

@@ -105,7 +105,7 @@ func (x *extractor) fill(sl *slot, tries []try, val string) verdict {
 		return goOn // a later parser may still fill the label
 	}
 	for _, ok := range tries {
-		if keep, _ := ok(val); !keep {
+		if keep, _ := ok(s.cpu, val); !keep {
 			return giveUp
 		}
 	}

@@ -3,6 +3,7 @@ package pipeline
 import (
 	"slices"
 
+	"logstore/internal/cpupool"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/logql/syntax"
 )
@@ -58,13 +59,16 @@ func (m *lineMatcher) cheap() bool {
 
 // MayMatch reports whether some line of the decompressed (not yet decoded) block can pass the leading line filters. It
 // searches b.Buf as a whole, so that a block without a hit is never decoded.
-func (p *Pipeline) MayMatch(b *chunk.Batch) bool {
+func (p *Pipeline) MayMatch(cpu *cpupool.Slot, b *chunk.Batch) bool {
 	for _, f := range p.leading.filters {
 		if f.negate || f.scan == nil {
 			if c, ok := f.matcher.(constMatcher); ok && bool(c) == f.negate {
 				return false
 			}
 			continue
+		}
+		if !cpu.Work(len(b.Buf)) {
+			return false
 		}
 		run := scanRun{s: f.scan}
 		if at, _ := run.find(b.Buf, 0); at < 0 {
@@ -76,9 +80,23 @@ func (p *Pipeline) MayMatch(b *chunk.Batch) bool {
 
 // MatchLine reports whether the leading line filters keep the line. It is what Select does, for entries that are in no
 // block.
-func (p *Pipeline) MatchLine(line []byte) bool {
+func (p *Pipeline) MatchLine(cpu *cpupool.Slot, line []byte) bool {
 	for _, f := range p.leading.filters {
-		if !f.keeps(line) {
+		if !f.keeps(cpu, line) {
+			return false
+		}
+	}
+	return true
+}
+
+// maxGlanced bounds the filters that MayMatchLine tries.
+const maxGlanced = 4
+
+// MayMatchLine reports whether the line can pass the leading line filters. It only searches for a few literals, so its
+// cost does not depend on the query.
+func (p *Pipeline) MayMatchLine(line []byte) bool {
+	for _, f := range p.leading.filters[:min(len(p.leading.filters), maxGlanced)] {
+		if f.scan != nil && (f.exact || !f.negate) && f.scan.in(line) == f.negate {
 			return false
 		}
 	}
@@ -87,7 +105,7 @@ func (p *Pipeline) MatchLine(line []byte) bool {
 
 // Select appends to dst the indexes of the entries in [from, to) of the decoded batch that pass the leading line
 // filters, ascending. Process need not (and does not) apply those filters again to what Select returned.
-func (p *Pipeline) Select(b *chunk.Batch, from, to int, dst []int32) []int32 {
+func (p *Pipeline) Select(cpu *cpupool.Slot, b *chunk.Batch, from, to int, dst []int32) []int32 {
 	filters := p.leading.filters
 	if len(filters) == 0 {
 		for i := from; i < to; i++ {
@@ -101,10 +119,10 @@ func (p *Pipeline) Select(b *chunk.Batch, from, to int, dst []int32) []int32 {
 	have := len(dst)
 	first := filters[0]
 	if first.scan != nil && ascending(b, from, to) {
-		dst = first.search(b, from, to, dst)
+		dst = first.search(cpu, b, from, to, dst)
 	} else {
 		for i := from; i < to; i++ {
-			if first.keeps(b.Buf[b.Start[i]:b.End[i]]) {
+			if first.keeps(cpu, b.Buf[b.Start[i]:b.End[i]]) {
 				dst = append(dst, int32(i))
 			}
 		}
@@ -112,7 +130,7 @@ func (p *Pipeline) Select(b *chunk.Batch, from, to int, dst []int32) []int32 {
 	for _, f := range filters[1:] {
 		kept := dst[:have]
 		for _, i := range dst[have:] {
-			if f.keeps(b.Buf[b.Start[i]:b.End[i]]) {
+			if f.keeps(cpu, b.Buf[b.Start[i]:b.End[i]]) {
 				kept = append(kept, i)
 			}
 		}
@@ -135,7 +153,7 @@ func ascending(b *chunk.Batch, from, to int) bool {
 
 // search looks for the filter's literals in the buffer as a whole and maps what it finds to lines. Between the lines
 // there are bytes of other things: a hit counts only if it lies in a line.
-func (m *lineMatcher) search(b *chunk.Batch, from, to int, dst []int32) []int32 {
+func (m *lineMatcher) search(cpu *cpupool.Slot, b *chunk.Batch, from, to int, dst []int32) []int32 {
 	buf := b.Buf[:b.End[to-1]]
 	run := scanRun{s: m.scan}
 	pos := int(b.Start[from])
@@ -161,7 +179,7 @@ func (m *lineMatcher) search(b *chunk.Batch, from, to int, dst []int32) []int32 
 			continue
 		}
 		pos = int(b.End[i])
-		if !m.exact && !m.matcher.match(b.Buf[b.Start[i]:b.End[i]]) {
+		if !m.exact && !m.matcher.match(cpu, b.Buf[b.Start[i]:b.End[i]]) {
 			continue
 		}
 		if m.negate {

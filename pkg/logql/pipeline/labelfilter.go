@@ -18,7 +18,7 @@ type condition func(s *Stream) (holds func() bool)
 func newCondition(f syntax.LabelFilter) (condition, error) {
 	switch f := f.(type) {
 	case *syntax.StringFilter:
-		return stringCondition(f.Matcher.Name, f.Matcher.Matches), nil
+		return stringCondition(f.Matcher.Name, newValueMatcher(f.Matcher)), nil
 	case *syntax.NumberFilter:
 		return numericCondition(f), nil
 	case *syntax.IPFilter:
@@ -73,18 +73,18 @@ func pairCondition(left, right syntax.LabelFilter, and bool) (condition, error) 
 }
 
 // stringCondition compares the text of a label; a missing label is the empty text.
-func stringCondition(name string, ok func(string) bool) condition {
+func stringCondition(name string, ok valueMatcher) condition {
 	return func(s *Stream) func() bool {
 		sl := s.pin(name)
 		if isErrorLabel(name) {
 			return func() bool {
 				s.seen = s.err != ""
-				return ok(s.specialValue(sl))
+				return ok(s.cpu, s.specialValue(sl))
 			}
 		}
 		return func() bool {
 			v, _ := s.get(sl)
-			return ok(v)
+			return ok(s.cpu, v)
 		}
 	}
 }
@@ -142,7 +142,7 @@ func numericCondition(f *syntax.NumberFilter) condition {
 		sl := s.pin(f.Name)
 		return func() bool {
 			text, _ := s.own(sl)
-			if text == "" {
+			if text == "" || !s.cpu.Work(len(text)) {
 				return false
 			}
 			v, err := read(text)
@@ -161,7 +161,7 @@ func ipCondition(name string, m *ipMatcher, not bool) condition {
 		sl := s.pin(name)
 		return func() bool {
 			v, _ := s.get(sl)
-			return v != "" && m.matchLine(raw(v)) != not // an empty label is none
+			return v != "" && s.cpu.Work(len(v)) && m.matchLine(raw(v)) != not // an empty label is none
 		}
 	}
 }

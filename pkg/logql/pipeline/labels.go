@@ -3,6 +3,7 @@ package pipeline
 import (
 	"unsafe"
 
+	"logstore/internal/cpupool"
 	"logstore/internal/truncate"
 	"logstore/pkg/model"
 )
@@ -89,9 +90,8 @@ type lineState struct {
 	arena []byte
 	// made is how much text templates made of this line, what they dropped included, and steps how many they took.
 	made, steps int
-	// done is closed when the query is cancelled, and over set when that was seen.
-	done <-chan struct{}
-	over bool
+	// cpu is told of all work; it may be nil.
+	cpu *cpupool.Slot
 	// err and details are the error labels.
 	err, details string
 	// seen is set if a filter read the error and kept the entry.

@@ -1,14 +1,16 @@
 package pipeline
 
 import (
-	"regexp"
 	"slices"
 
+	"logstore/internal/cpupool"
 	"logstore/pkg/logql/syntax"
 )
 
-// matcher tests a line.
-type matcher interface{ match(line []byte) bool }
+// matcher tests a line. The caller reports the cost of one pass over the line, and the matcher any further cost.
+type matcher interface {
+	match(cpu *cpupool.Slot, line []byte) bool
+}
 
 // lineMatcher is a compiled line filter.
 type lineMatcher struct {
@@ -23,13 +25,15 @@ type lineMatcher struct {
 }
 
 // keeps reports whether the filter keeps the line.
-func (m *lineMatcher) keeps(line []byte) bool { return m.matcher.match(line) != m.negate }
+func (m *lineMatcher) keeps(cpu *cpupool.Slot, line []byte) bool {
+	return cpu.Work(stageCost+len(line)) && m.matcher.match(cpu, line) != m.negate
+}
 
 type (
 	constMatcher   bool
 	nonEmpty       struct{}
 	scanMatcher    struct{ s *scan }
-	regexpMatcher  struct{ re *regexp.Regexp }
+	regexpMatcher  struct{ re *cpupool.Regexp }
 	guardedMatcher struct {
 		guards []*scan
 		matcher
@@ -37,26 +41,26 @@ type (
 	anyMatcher []matcher
 )
 
-func (m constMatcher) match([]byte) bool { return bool(m) }
+func (m constMatcher) match(*cpupool.Slot, []byte) bool { return bool(m) }
 
-func (nonEmpty) match(line []byte) bool { return len(line) > 0 }
+func (nonEmpty) match(_ *cpupool.Slot, line []byte) bool { return len(line) > 0 }
 
-func (m scanMatcher) match(line []byte) bool { return m.s.in(line) }
+func (m scanMatcher) match(_ *cpupool.Slot, line []byte) bool { return m.s.in(line) }
 
-func (m regexpMatcher) match(line []byte) bool { return m.re.Match(line) }
+func (m regexpMatcher) match(cpu *cpupool.Slot, line []byte) bool { return m.re.Match(cpu, line) }
 
-func (m *guardedMatcher) match(line []byte) bool {
+func (m *guardedMatcher) match(cpu *cpupool.Slot, line []byte) bool {
 	for _, g := range m.guards {
-		if !g.in(line) {
+		if !cpu.Work(len(line)) || !g.in(line) {
 			return false
 		}
 	}
-	return m.matcher.match(line)
+	return m.matcher.match(cpu, line)
 }
 
-func (m anyMatcher) match(line []byte) bool {
+func (m anyMatcher) match(cpu *cpupool.Slot, line []byte) bool {
 	for _, sub := range m {
-		if sub.match(line) {
+		if cpu.Work(stageCost+len(line)) && sub.match(cpu, line) {
 			return true
 		}
 	}
@@ -176,7 +180,7 @@ func planAddress(pattern string) (matchPlan, error) {
 // planLineRegexp plans the match of a regular expression. Its dot matches newlines as well, as documented for line
 // filters.
 func planLineRegexp(expr string) (matchPlan, error) {
-	re, err := regexp.Compile("(?s)" + expr)
+	re, err := cpupool.CompileRegexp("(?s)" + expr)
 	if err != nil {
 		return matchPlan{}, err
 	}
@@ -220,4 +224,4 @@ func usable(lits []literal) []literal {
 // lineIPMatcher looks for addresses in lines.
 type lineIPMatcher struct{ m *ipMatcher }
 
-func (m *lineIPMatcher) match(line []byte) bool { return m.m.matchLine(line) }
+func (m *lineIPMatcher) match(_ *cpupool.Slot, line []byte) bool { return m.m.matchLine(line) }

@@ -16,7 +16,7 @@ import (
 func TestLineFilters(t *testing.T) {
 	f := func(filters, line string, want bool) {
 		t.Helper()
-		require.Equal(t, want, build(t, filters).MatchLine([]byte(line)), "%s on %q", filters, line)
+		require.Equal(t, want, build(t, filters).MatchLine(nil, []byte(line)), "%s on %q", filters, line)
 	}
 	f("|= `b`", "abc", true)
 	f("|= `d`", "abc", false)
@@ -190,12 +190,12 @@ func TestSelectAgreesWithEachLine(t *testing.T) {
 		for i := from; i < to; i++ {
 			if plainly(t, q.Stages, lines[i]) {
 				want = append(want, int32(i))
-				require.True(t, p.MatchLine([]byte(lines[i])), "%s on %q", query, lines[i])
+				require.True(t, p.MatchLine(nil, []byte(lines[i])), "%s on %q", query, lines[i])
 			}
 		}
-		require.Equal(t, append([]int32{-1}, want...), p.Select(b, from, to, []int32{-1}), "round %d of seed %d: %s on %q", round, seed, query, lines)
+		require.Equal(t, append([]int32{-1}, want...), p.Select(nil, b, from, to, []int32{-1}), "round %d of seed %d: %s on %q", round, seed, query, lines)
 		if len(want) > 0 {
-			require.True(t, p.MayMatch(b), query)
+			require.True(t, p.MayMatch(nil, b), query)
 		}
 		// Entries that arrived out of order are elsewhere in the buffer.
 		slices.Reverse(b.Start)
@@ -207,7 +207,7 @@ func TestSelectAgreesWithEachLine(t *testing.T) {
 				want = append(want, int32(i))
 			}
 		}
-		require.Equal(t, want, p.Select(b, 0, len(lines), []int32{-1}), query)
+		require.Equal(t, want, p.Select(nil, b, 0, len(lines), []int32{-1}), query)
 	}
 }
 
@@ -231,7 +231,7 @@ func plainly(t *testing.T, stages []syntax.Stage, line string) bool {
 			default:
 				p, err := newLinePattern(alt.Text)
 				require.NoError(t, err)
-				hit = hit || p.match([]byte(line))
+				hit = hit || p.match(nil, []byte(line))
 			}
 		}
 		negated := f.Op == syntax.LineNotContains || f.Op == syntax.LineNotMatches || f.Op == syntax.LineNotPattern
@@ -254,7 +254,7 @@ func FuzzLineRegexp(f *testing.F) {
 		plan, err := planLineRegexp(expr)
 		require.NoError(t, err)
 		want := re.MatchString(line)
-		require.Equal(t, want, plan.matcher.match([]byte(line)), "%q on %q", expr, line)
+		require.Equal(t, want, plan.matcher.match(nil, []byte(line)), "%q on %q", expr, line)
 		if s := newScan(plan.lits); s != nil && (want || plan.exact) {
 			require.Equal(t, want, s.in([]byte(line)), "literals of %q on %q", expr, line)
 		}
@@ -282,8 +282,8 @@ func BenchmarkSelect(b *testing.B) {
 			b.ReportAllocs()
 			var dst []int32
 			for b.Loop() {
-				if p.MayMatch(blk) {
-					dst = p.Select(blk, 0, len(lines), dst[:0])
+				if p.MayMatch(nil, blk) {
+					dst = p.Select(nil, blk, 0, len(lines), dst[:0])
 				}
 			}
 		})

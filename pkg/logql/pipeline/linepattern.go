@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 
+	"logstore/internal/cpupool"
 	"logstore/internal/truncate"
 )
 
@@ -44,7 +45,7 @@ func newLinePattern(expr string) (*linePattern, error) {
 
 // match takes the first place of each literal that leaves room for the wildcard before it, but of one that ends the
 // line the last.
-func (p *linePattern) match(line []byte) bool {
+func (p *linePattern) match(_ *cpupool.Slot, line []byte) bool {
 	last := len(p.parts) - 1
 	for i := range p.parts {
 		part := &p.parts[i]

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"logstore/internal/cpupool"
 	"logstore/pkg/logql/syntax"
 )
 
@@ -54,7 +55,7 @@ type trial struct {
 
 // try reports whether a value satisfies a filter. certain is false for one that cannot be read: it is kept, for the
 // filter itself sets the error later.
-type try func(val string) (keep, certain bool)
+type try func(cpu *cpupool.Slot, val string) (keep, certain bool)
 
 // hints are those of a whole query.
 type hints struct {
@@ -172,10 +173,12 @@ func (h *hints) wanted(stages []syntax.Stage) needs {
 func newTrial(f syntax.LabelFilter) (trial, bool) {
 	switch f := f.(type) {
 	case *syntax.StringFilter:
-		return trial{name: f.Matcher.Name, ok: func(v string) (keep, certain bool) { return f.Matcher.Matches(v), true }}, !isErrorLabel(f.Matcher.Name)
+		matches := newValueMatcher(f.Matcher)
+		ok := func(cpu *cpupool.Slot, v string) (keep, certain bool) { return matches(cpu, v), true }
+		return trial{name: f.Matcher.Name, ok: ok}, !isErrorLabel(f.Matcher.Name)
 	case *syntax.NumberFilter:
 		read := conversions[f.Conversion]
-		return trial{name: f.Name, number: f, ok: func(v string) (keep, certain bool) {
+		return trial{name: f.Name, number: f, ok: func(_ *cpupool.Slot, v string) (keep, certain bool) {
 			if v == "" {
 				return false, true
 			}
@@ -185,7 +188,9 @@ func newTrial(f syntax.LabelFilter) (trial, bool) {
 	case *syntax.IPFilter:
 		m, err := newIPMatcher(f.Pattern)
 		not := f.Op == syntax.CompareNotEqual
-		return trial{name: f.Name, ok: func(v string) (keep, certain bool) { return v != "" && m.matchLine(raw(v)) != not, true }}, err == nil
+		return trial{name: f.Name, ok: func(_ *cpupool.Slot, v string) (keep, certain bool) {
+			return v != "" && m.matchLine(raw(v)) != not, true
+		}}, err == nil
 	}
 	return trial{}, false
 }

@@ -63,7 +63,7 @@ func FuzzPattern(f *testing.F) {
 			}
 		}
 		require.Equal(t, pattern, back)
-		if m, err := newLinePattern(pattern); err == nil && m.match([]byte(line)) {
+		if m, err := newLinePattern(pattern); err == nil && m.match(nil, []byte(line)) {
 			for _, p := range m.parts {
 				require.Contains(t, line, string(p.literal))
 			}

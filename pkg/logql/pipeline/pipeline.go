@@ -146,7 +146,9 @@ func compileStage(st syntax.Stage, h parserHints) (stage, error) {
 		if err != nil {
 			return nil, err
 		}
-		return func(*Stream) boundStage { return func(line []byte) ([]byte, bool) { return line, m.keeps(line) } }, nil
+		return func(s *Stream) boundStage {
+			return func(line []byte) ([]byte, bool) { return line, m.keeps(s.cpu, line) }
+		}, nil
 	case *syntax.LabelFilterStage:
 		holds, err := newCondition(st.Filter)
 		if err != nil {

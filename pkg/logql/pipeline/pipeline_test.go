@@ -70,7 +70,7 @@ func meta(kv ...string) []model.Pair {
 func through(t testing.TB, stages, line string, md ...string) string {
 	t.Helper()
 	p := build(t, stages)
-	if !p.MatchLine([]byte(line)) {
+	if !p.MatchLine(nil, []byte(line)) {
 		return "dropped"
 	}
 	s := p.ForStream(labels.FromStrings("app", "x"))
@@ -443,7 +443,7 @@ func TestPipelineIsShared(t *testing.T) {
 			s := p.ForStream(labels.FromStrings("app", fmt.Sprint(g)))
 			for i := range 50 {
 				line := []byte(fmt.Sprintf("a=%d n=%d b=c", g, i))
-				require.True(t, p.MatchLine(line))
+				require.True(t, p.MatchLine(nil, line))
 				_, r, ok := s.Process(1, line, nil)
 				require.True(t, ok)
 				require.Equal(t, fmt.Sprint(g), r.Labels.Get("a"))

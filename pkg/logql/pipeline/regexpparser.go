@@ -4,8 +4,7 @@ import (
 	"errors"
 	"fmt"
 
-	"regexp"
-
+	"logstore/internal/cpupool"
 	"logstore/internal/truncate"
 	"logstore/pkg/logql/syntax"
 )
@@ -13,7 +12,7 @@ import (
 // regexpParser extracts the named groups of a regular expression.
 type regexpParser struct {
 	hints parserHints
-	re    *regexp.Regexp
+	re    *cpupool.Regexp
 	names []string
 	// required is in every line that matches; nil if there is no such thing.
 	required *scan
@@ -31,16 +30,16 @@ type regexpGroup struct {
 }
 
 func newRegexpParser(st *syntax.RegexpParser, h parserHints) (stage, error) {
-	re, err := regexp.Compile(st.Pattern)
+	re, err := cpupool.CompileRegexp(st.Pattern)
 	if err != nil {
 		return nil, err
 	}
-	if re.NumSubexp() == 0 {
+	if re.Plain.NumSubexp() == 0 {
 		return nil, errors.New("at least one named capture must be supplied")
 	}
-	p := &regexpParser{hints: h, re: re, names: make([]string, re.NumSubexp()+1)}
+	p := &regexpParser{hints: h, re: re, names: make([]string, re.Plain.NumSubexp()+1)}
 	seen := map[string]bool{}
-	for i, name := range re.SubexpNames() {
+	for i, name := range re.Plain.SubexpNames() {
 		if name == "" {
 			continue
 		}
@@ -91,7 +90,7 @@ func (r *boundRegexp) process(line []byte) ([]byte, bool) {
 	if r.p.required != nil && !r.p.required.in(line) {
 		return line, true
 	}
-	m := r.p.re.FindSubmatchIndex(line)
+	m := r.p.re.Find(r.s.cpu, line)
 	if m == nil {
 		return line, true
 	}

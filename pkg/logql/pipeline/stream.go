@@ -7,6 +7,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/internal/cpupool"
 	"logstore/internal/truncate"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -82,34 +83,19 @@ func (s *Stream) Process(ts int64, line []byte, meta []model.Pair) (out []byte, 
 	return line, res, true
 }
 
-// WithDone makes the stream drop all lines, in the middle of a long one too, once done is closed.
-func (s *Stream) WithDone(done <-chan struct{}) *Stream {
-	s.done = done
+// WithSlot makes the stream report its work to a slot. Once the slot's query has ended, results are wrong.
+func (s *Stream) WithSlot(cpu *cpupool.Slot) *Stream {
+	s.cpu = cpu
 	return s
 }
 
-// longLine is the length from which each stage takes so long that cancellation is checked before it.
-const longLine = 16 << 10
-
-// ended reports whether the query is cancelled.
-func (s *lineState) ended() bool {
-	if !s.over {
-		select {
-		case <-s.done:
-			s.over = true
-		default:
-		}
-	}
-	return s.over
-}
+// stageCost is the cost of a stage or a line filter, apart from the bytes that it reads.
+const stageCost = 32
 
 func (s *Stream) run(ts int64, line []byte, meta []model.Pair) ([]byte, bool) {
-	if s.over || s.seq%32 == 0 && s.ended() {
-		return nil, false
-	}
 	s.begin(ts, meta)
 	for _, st := range s.stages {
-		if len(line)+s.made+s.steps > longLine && s.ended() {
+		if !s.cpu.Work(stageCost + len(line) + s.made) {
 			return nil, false
 		}
 		var ok bool

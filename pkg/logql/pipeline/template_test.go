@@ -1,12 +1,15 @@
 package pipeline
 
 import (
+	"context"
 	"runtime"
 	"strings"
 	"testing"
 
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
+
+	"logstore/internal/cpupool"
 )
 
 func TestTemplateFunctions(t *testing.T) {
@@ -196,12 +199,12 @@ func TestManyTemplatesTakeBoundedTime(t *testing.T) {
 
 // TestNobodyWaits checks that a line ends early once its query is canceled, also in the middle of a template.
 func TestNobodyWaits(t *testing.T) {
-	done := make(chan struct{})
-	s := build(t, "| line_format `{{ range 250000 }}{{ end }}x`").ForStream(labels.EmptyLabels()).WithDone(done)
+	ctx, cancel := context.WithCancel(t.Context())
+	s := build(t, "| line_format `{{ range 250000 }}{{ end }}x`").ForStream(labels.EmptyLabels()).WithSlot(cpupool.NewSlot(ctx))
 	out, _, ok := s.Process(1, []byte("line"), nil)
 	require.True(t, ok)
 	require.Equal(t, "x", string(out))
-	close(done)
+	cancel()
 	_, _, _ = s.Process(1, []byte("line"), nil)
 	require.Less(t, s.steps, 100)
 	_, _, ok = s.Process(1, []byte("line"), nil)

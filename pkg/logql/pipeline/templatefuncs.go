@@ -4,12 +4,13 @@ import (
 	"encoding/base64"
 	"maps"
 	"net/url"
-	"regexp"
 	"strings"
 	"text/template"
 	"time"
 
 	"github.com/Masterminds/sprig/v3"
+
+	"logstore/internal/cpupool"
 )
 
 // staticFuncs are the functions that depend on their arguments only and make no text longer.
@@ -64,7 +65,7 @@ func templateFuncs(b *boundFormatter) template.FuncMap {
 	}
 	m["__line__"] = b.currentLine
 	m["__timestamp__"] = b.currentTime
-	m["count"] = b.regexps.count
+	m["count"] = b.countMatches
 	b.addTextFuncs(m)
 	b.addGuards(m)
 	if b.f != nil && b.f.json {
@@ -77,56 +78,68 @@ func templateFuncs(b *boundFormatter) template.FuncMap {
 const maxRegexps = 64
 
 // regexpCache compiles the regular expressions of a template once.
-type regexpCache struct{ compiled map[string]*regexp.Regexp }
+type regexpCache struct{ compiled map[string]*cpupool.Regexp }
 
-func (c *regexpCache) get(expr string) (*regexp.Regexp, error) {
+func (c *regexpCache) get(expr string) (*cpupool.Regexp, error) {
 	if re := c.compiled[expr]; re != nil {
 		return re, nil
 	}
 	expr = strings.Clone(expr)
-	re, err := regexp.Compile(expr)
+	re, err := cpupool.CompileRegexp(expr)
 	if err != nil {
 		return nil, err
 	}
 	if c.compiled == nil || len(c.compiled) >= maxRegexps {
-		c.compiled = map[string]*regexp.Regexp{}
+		c.compiled = map[string]*cpupool.Regexp{}
 	}
 	c.compiled[expr] = re
 	return re, nil
 }
 
-func (c *regexpCache) count(expr, s string) (int, error) {
-	re, err := c.get(expr)
+func (b *boundFormatter) countMatches(expr, s string) (int, error) {
+	re, err := b.regexps.get(expr)
 	if err != nil {
 		return 0, err
 	}
-	return matches(re, s), nil
-}
-
-// matches counts without a list of all matches, which can be many times as long as the text.
-func matches(re *regexp.Regexp, s string) int {
 	n := 0
-	re.ReplaceAllStringFunc(s, func(string) string { n++; return "" })
-	return n
+	for range re.All(b.s.cpu, raw(s)) {
+		n++
+	}
+	return n, nil
 }
 
 // replaceMatches puts an expression such as "$1" in place of each match.
 func (b *boundFormatter) replaceMatches(expr, s, with string) (string, error) {
-	re, err := b.regexps.get(expr)
-	if err != nil {
-		return "", err
-	}
-	// All that a group matches is at most the whole text.
-	most := len(s)*(1+strings.Count(with, "$")) + matches(re, s)*len(with)
-	return b.grown(most, func() string { return re.ReplaceAllString(s, with) })
+	return b.substitute(expr, s, with, strings.Count(with, "$"))
 }
 
 func (b *boundFormatter) replaceMatchesLiterally(expr, s, with string) (string, error) {
+	return b.substitute(expr, s, with, 0)
+}
+
+// substitute puts a text in place of each match. The text has at most so many references to groups.
+func (b *boundFormatter) substitute(expr, s, with string, references int) (string, error) {
 	re, err := b.regexps.get(expr)
 	if err != nil {
 		return "", err
 	}
-	return b.grown(len(s)+matches(re, s)*len(with), func() string { return re.ReplaceAllLiteralString(s, with) })
+	var out []byte
+	end := 0
+	for match := range re.All(b.s.cpu, raw(s)) {
+		out, end = append(out, s[end:match[0]]...), match[1]
+		// A group is at most the whole match.
+		if len(out)+len(with)+references*(end-match[0]) > maxMade-b.s.made {
+			b.s.made += len(out)
+			return "", errOutput
+		}
+		if references == 0 {
+			out = append(out, with...)
+		} else {
+			out = re.Plain.ExpandString(out, with, s, match)
+		}
+	}
+	out = append(out, s[end:]...)
+	return text(out), b.s.take(len(out))
 }
 
 // noJSON is what fromJson returns for a text that is no JSON: it prints nothing, has no fields, and a range over it is

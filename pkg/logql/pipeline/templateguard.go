@@ -16,6 +16,10 @@ const (
 	maxSteps = 1 << 18
 	// maxDepth bounds how deep templates call each other.
 	maxDepth = 1000
+	// stepCost is the cost of a step. It is high because a function may read a long text and make nothing of it.
+	stepCost = 16 << 10
+	// actionsPerWork is the number of nodes in a row after which a long template reports its cost.
+	actionsPerWork = 16
 )
 
 var (
@@ -29,10 +33,12 @@ const (
 	guardEnter = "__enter__"
 	guardLeave = "__leave__"
 	guardKeep  = "__keep__"
+	guardWork  = "__work__"
 )
 
 func (b *boundFormatter) addGuards(m template.FuncMap) {
 	m[guardStep] = func() (string, error) { return "", b.s.step() }
+	m[guardWork] = func() (string, error) { return "", b.s.work() }
 	m[guardEnter] = func() (string, error) {
 		if b.depth++; b.depth > maxDepth {
 			return "", errSteps
@@ -48,18 +54,25 @@ func (s *lineState) step() error {
 	if s.steps >= maxSteps {
 		return errSteps
 	}
-	if s.steps++; (s.steps%64 == 0 || s.made > longLine) && s.ended() {
+	s.steps++
+	return s.work()
+}
+
+// work reports the cost of a step of a template, or of actionsPerWork actions.
+func (s *lineState) work() error {
+	if !s.cpu.Work(stepCost + s.made) {
 		return errEnded
 	}
 	return nil
 }
 
 // guards are the calls as nodes.
-var guards = func() (g struct{ step, enter, leave, keep parse.Node }) {
+var guards = func() (g struct{ step, enter, leave, keep, work parse.Node }) {
 	t := template.Must(template.New("guard").Funcs(templateFuncs(nil)).
-		Parse("{{" + guardStep + "}}{{" + guardEnter + "}}{{" + guardLeave + "}}{{0 | " + guardKeep + "}}"))
+		Parse("{{" + guardStep + "}}{{" + guardEnter + "}}{{" + guardLeave + "}}{{0 | " + guardKeep + "}}{{" + guardWork + "}}"))
 	n := t.Root.Nodes
 	g.step, g.enter, g.leave, g.keep = n[0], n[1], n[2], n[3].(*parse.ActionNode).Pipe.Cmds[1]
+	g.work = n[4]
 	return g
 }()
 
@@ -68,6 +81,15 @@ var guards = func() (g struct{ step, enter, leave, keep parse.Node }) {
 func guardTemplate(t *template.Template) {
 	eachNode(t, func(n parse.Node) {
 		switch n := n.(type) {
+		case *parse.ListNode:
+			var nodes []parse.Node
+			for i, node := range n.Nodes {
+				if i > 0 && i%actionsPerWork == 0 {
+					nodes = append(nodes, guards.work)
+				}
+				nodes = append(nodes, node)
+			}
+			n.Nodes = nodes
 		case *parse.RangeNode:
 			n.List.Nodes = slices.Insert(n.List.Nodes, 0, guards.step)
 		case *parse.PipeNode:

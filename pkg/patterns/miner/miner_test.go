@@ -35,7 +35,7 @@ func mine(t testing.TB, m *Miner, lines ...string) (patterns []string) {
 			require.NoError(t, err)
 			filter, err := pipeline.Build(query.Stages)
 			require.NoError(t, err, text)
-			require.True(t, filter.MatchLine([]byte(lines[i])), "%q is not found by %q", lines[i], text)
+			require.True(t, filter.MatchLine(nil, []byte(lines[i])), "%q is not found by %q", lines[i], text)
 		}
 		if text := template.Current().String(); !slices.Contains(patterns, text) {
 			patterns = append(patterns, text)

@@ -65,7 +65,7 @@ func (q *query) filter(out *cli.IO, text string, limit int, p *printer) error {
 			}
 			return err
 		}
-		if read := time.Now().UnixNano(); run.MatchLine(e.Text) {
+		if read := time.Now().UnixNano(); run.MatchLine(nil, e.Text) {
 			if text, res, ok := stream.Process(read, e.Text, nil); ok {
 				page = append(page, client.Entry{Timestamp: read, Labels: res.Labels.Map(), Line: string(text)})
 			}
