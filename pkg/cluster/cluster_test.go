@@ -143,7 +143,7 @@ func TestFollow(t *testing.T) {
 	go func() {
 		defer close(done)
 		m.Subscribe(ctx, nil, Subscriber{
-			Incomplete: func(context.Context) bool { return true },
+			Incomplete: func(context.Context, []ring.Member) bool { return true },
 			Pushed:     func(streams []writeapi.Stream) { pushed <- len(streams) },
 			Missed: func(since time.Time, over bool) {
 				require.WithinRange(t, since, begin.Add(-detectionTime), time.Now())
@@ -152,7 +152,8 @@ func TestFollow(t *testing.T) {
 		})
 	}()
 	require.Equal(t, 1, <-pushed)
-	require.True(t, <-missed, "nothing was silent, so that the first word is that it is over")
+	require.False(t, <-missed, "the member answers, but no query is sure to find what it has stored meanwhile")
+	require.True(t, <-missed)
 	cancel()
 	<-done
 }

@@ -9,8 +9,10 @@ import (
 
 	"logstore/pkg/cluster"
 	"logstore/pkg/cluster/completeness"
+	"logstore/pkg/logql"
 	"logstore/pkg/model/tenant"
 	"logstore/pkg/push/writeapi"
+	"logstore/pkg/ring"
 )
 
 // Tailer subscribes to the pushes that are stored, here and on the other members.
@@ -19,7 +21,7 @@ type Tailer struct {
 	Own func(fn func(tenant string, streams []writeapi.Stream)) (cancel func())
 	// Members are the others; nil: there are none.
 	Members *cluster.Members
-	// Ledger decides whether a tail may miss lines while members do not answer.
+	// Ledger decides whether a tail may miss lines while it is not subscribed to all members.
 	Ledger *completeness.Ledger
 }
 
@@ -36,12 +38,21 @@ func (p *Tailer) Observe(id string, matchers []*labels.Matcher, see func([]write
 	}
 	ctx, stop := context.WithCancel(tenant.Inject(context.Background(), id))
 	var wg sync.WaitGroup
-	incomplete := func(ctx context.Context) bool { return len(p.Ledger.Now(ctx).Warnings) > 0 }
-	subscriber := cluster.Subscriber{Pushed: fn, Missed: missed, Incomplete: incomplete}
+	subscriber := cluster.Subscriber{Pushed: fn, Missed: missed, Incomplete: p.incomplete}
 	wg.Go(func() { p.Members.Subscribe(ctx, matchers, subscriber) })
 	return func() {
 		stopOwn()
 		stop()
 		wg.Wait()
 	}
+}
+
+// incomplete reports whether a read without some members may lack lines.
+func (p *Tailer) incomplete(ctx context.Context, missing []ring.Member) bool {
+	fetches := &logql.FetchStats{}
+	read := p.Ledger.Begin(fetches)
+	for i := range missing {
+		read.Miss(ctx, &missing[i], nil)
+	}
+	return len(completeness.Of(fetches).Warnings) > 0
 }
