@@ -41,6 +41,10 @@ func ruleError(err error) error {
 		status = http.StatusNotFound
 	case errors.Is(err, ruler.ErrInvalid):
 		status = http.StatusBadRequest
+	case errors.Is(err, ruler.ErrNotShared):
+		status = http.StatusConflict
+	case errors.Is(err, ruler.ErrNoRuler):
+		status = http.StatusServiceUnavailable
 	case errors.Is(err, ruler.ErrReadOnly):
 		status = http.StatusInternalServerError // as in Loki; clients match the text
 	default:

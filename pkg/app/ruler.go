@@ -21,6 +21,7 @@ func (a *App) newRuler() error {
 	}, a.registry, a.logger.With("component", "notifier"))
 	deps := ruler.ClusterDeps{
 		Members: a.members, Server: a.rpcServer, Tasks: a.tasks, Ready: a.sourcesReady, RingChanged: a.ring.Changed,
+		Evaluates: a.runsJobs(),
 		Ruler: ruler.Deps{
 			Store: store, State: state, Query: a.querier.QueryRule, Logs: a.querier.QueryRuleLines, Notify: a.notify, Record: a.record,
 			Owns: func(tenant, namespace, group string) bool {

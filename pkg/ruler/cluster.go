@@ -28,7 +28,7 @@ var callSynced = cluster.Call[cluster.None, map[string]string]{
 	Name: "ruler.synced", Question: cluster.Nothing, Answer: callKnown.Answer, Timeout: callKnown.Timeout,
 }
 
-// ClusterDeps are the dependencies of a Cluster. NewCluster sets Ruler.Written.
+// ClusterDeps are the dependencies of a Cluster. NewCluster sets Ruler.Written and Ruler.Differs.
 type ClusterDeps struct {
 	Ruler   Deps
 	Members *cluster.Members
@@ -40,6 +40,8 @@ type ClusterDeps struct {
 	Ready func() error
 	// RingChanged returns a channel that is closed when the owners of groups may have changed.
 	RingChanged func() <-chan struct{}
+	// Evaluates is set if the target of this member lets it run its ruler.
+	Evaluates bool
 	// Compare is how often members compare their rules; 0: never, for a single member.
 	Compare time.Duration
 }
@@ -49,12 +51,15 @@ type Cluster struct {
 	*Ruler
 	deps       ClusterDeps
 	divergence *divergence
+	// changing serialises the changes that other members must confirm. It is held while they are asked.
+	changing sync.Mutex
 }
 
 // NewCluster returns the ruler of this member, and registers its handlers for calls of others. It starts nothing.
 func NewCluster(cfg Config, deps ClusterDeps) (*Cluster, error) {
 	m := &Cluster{deps: deps}
 	deps.Ruler.Written = m.notifyMembers
+	deps.Ruler.Differs = func(tenant string) bool { return len(m.divergence.Warnings(tenant)) > 0 }
 	var err error
 	if m.Ruler, err = New(cfg, deps.Ruler); err != nil {
 		return nil, err
@@ -62,6 +67,7 @@ func NewCluster(cfg Config, deps ClusterDeps) (*Cluster, error) {
 	m.divergence = newDivergence(
 		fingerprintSource{m.syncedFingerprints, m.askSynced}, fingerprintSource{m.Fingerprints, m.askKnown},
 		deps.Ruler.Registerer, deps.Ruler.Logger)
+	m.divergence.updated = func() { m.Changed("ring-change") }
 	callStatus.Serve(deps.Server, func(ctx context.Context, _ cluster.None) ([]rules.GroupStatus, error) {
 		id, err := tenant.ID(ctx)
 		if err != nil {
@@ -135,7 +141,11 @@ func (m *Cluster) notifyMembers() {
 
 // RuleWarnings returns warnings if not all rules of a tenant are evaluated.
 func (m *Cluster) RuleWarnings(tenant string) []string {
-	return slices.Concat(m.Warnings(), m.divergence.Warnings(tenant))
+	warnings := slices.Concat(m.Warnings(), m.divergence.Warnings(tenant))
+	if !m.deps.Evaluates && len(m.deps.Members.List(cluster.Backends)) == 0 {
+		warnings = append(warnings, "no rules are evaluated: start a member with the target backend or all")
+	}
+	return warnings
 }
 
 // AllStatus returns the groups of the context's tenant that all members evaluate, and warnings if some did not answer.

@@ -77,6 +77,8 @@ type Deps struct {
 	Record func(ctx context.Context, tenant string, samples []rules.Sample) error
 	// Owns reports whether this member evaluates a group. It is called often.
 	Owns func(tenant, namespace, group string) bool
+	// Differs reports whether other members have other rules of a tenant; it may be nil.
+	Differs func(tenant string) bool
 	// Written is called after the API has changed a group here, to notify other members; it may be nil.
 	Written    func()
 	Limits     *limits.Overrides

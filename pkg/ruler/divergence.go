@@ -25,8 +25,8 @@ type fingerprintSource struct {
 	others func(context.Context) []cluster.Answer[map[string]string]
 }
 
-// divergence detects members that read different rules. Only the member that owns a group on the ring evaluates it, so a
-// group that its owner does not have is never evaluated.
+// divergence detects members that read different rules. The member that owns a group on the ring may then lack it. A
+// group of a file is not evaluated in that case. A group that the API wrote is evaluated by each member that has it.
 type divergence struct {
 	// synced has the rules that the members have read last. Only if those differ, current makes all members read their
 	// stores: if each member did that for each other one, the requests would grow with the square of the members.
@@ -35,6 +35,8 @@ type divergence struct {
 	log   *slog.Logger
 	gauge prometheus.Gauge
 	wake  chan struct{}
+	// updated is called when other members differ than before. It may be nil.
+	updated func()
 
 	mu sync.Mutex
 	// differ has the members whose rules differ from those of this member, by tenant.
@@ -43,7 +45,7 @@ type divergence struct {
 
 func newDivergence(synced, current fingerprintSource, reg prometheus.Registerer, log *slog.Logger) *divergence {
 	return &divergence{synced: synced, current: current, log: log, wake: make(chan struct{}, 1), gauge: promauto.With(reg).NewGauge(prometheus.GaugeOpts{
-		Name: "logstore_ruler_divergent_tenants", Help: "Current number of tenants whose rules differ between members; some of their groups are not evaluated.",
+		Name: "logstore_ruler_divergent_tenants", Help: "Current number of tenants whose rules differ between members; some of their groups may not be evaluated.",
 	})}
 }
 
@@ -115,11 +117,14 @@ func (s *divergence) update(differ map[string][]string) {
 	changed := !maps.EqualFunc(s.differ, differ, slices.Equal)
 	s.differ = differ
 	s.mu.Unlock()
+	if changed && s.updated != nil {
+		s.updated()
+	}
 	s.gauge.Set(float64(len(differ)))
 	switch {
 	case changed && len(differ) > 0:
 		for _, id := range slices.Sorted(maps.Keys(differ)) {
-			s.log.Warn("rules differ between members, some are not evaluated: use a ruler.storage that all members share",
+			s.log.Warn("rules differ between members, some may not be evaluated: use a ruler.storage that all members share",
 				"tenant", id, "members", strings.Join(differ[id], ","))
 		}
 	case changed:
@@ -132,7 +137,7 @@ func (s *divergence) Warnings(tenant string) []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if members := s.differ[tenant]; len(members) > 0 {
-		return []string{fmt.Sprintf("not all of these rules are evaluated: those of %s differ from those of this member. Keep them where all members read them (ruler.storage)",
+		return []string{fmt.Sprintf("not all of these rules are evaluated by their owners: those of %s differ from those of this member. Keep them where all members read them (ruler.storage)",
 			strings.Join(members, ", "))}
 	}
 	return nil

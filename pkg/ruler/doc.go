@@ -28,6 +28,10 @@
 // evaluate the same group while their views of the ring differ. Both use the same timestamps and produce the same samples
 // and alerts, so receivers deduplicate them.
 //
+// While the rules of a tenant differ between members, the owner of a group may lack it. Each member then evaluates all
+// groups of the tenant that the API wrote to its store. A member that evaluates no rules refuses changes that the others
+// would not see (reach.go).
+//
 // # Caveats
 //
 // The state is saved every 15 seconds, within two seconds after an alert changes, and at shutdown. The next owner repeats
@@ -37,5 +41,5 @@
 // # Locks
 //
 // Ruler.mu guards the table of runners. It is not held over I/O or evaluations. syncMu is locked before it and serialises
-// synchronisations. storeMu serialises the calls of the Store.
+// synchronisations. storeMu serialises the calls of the Store. Cluster.changing is locked before all of them.
 package ruler

@@ -193,7 +193,7 @@ func (r *Ruler) wanted(got *loaded) (map[key]storedGroup, []error) {
 					errs = append(errs, errors.New("tenant "+id+", namespace "+namespace+", group "+e.group.Name+": "+err.Error()))
 					continue
 				}
-				if r.deps.Owns(id, namespace, e.group.Name) {
+				if r.deps.Owns(id, namespace, e.group.Name) || e.file == "" && r.deps.Differs != nil && r.deps.Differs(id) {
 					want[key{id, namespace, e.group.Name}] = e
 				}
 			}

@@ -81,6 +81,9 @@ func NewBucket(b objstore.Bucket, single bool) *Store {
 	return &Store{sources: []*groupLoader{o}, objects: o}
 }
 
+// inDirectory reports whether the API writes groups to a directory.
+func (s *Store) inDirectory() bool { return s.objects != nil && s.objects.onlyGroups }
+
 // loaded is the content of a Store.
 type loaded struct {
 	groups map[string]map[string][]storedGroup // by tenant and namespace, in the order of their names

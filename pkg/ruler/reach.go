@@ -1,0 +1,136 @@
+package ruler
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"logstore/pkg/ruler/rules"
+)
+
+// A store in a directory may be on a disk that no other member reads. A member that evaluates rules can still accept a
+// group there: it evaluates the group itself while the rules of the members differ. Any other member accepts a change
+// only if a member that evaluates rules reads the same rules, before the change and after it.
+
+var (
+	// ErrNotShared is matched by the error of a change that the members which evaluate rules would not see.
+	ErrNotShared = errors.New("the change would have no effect")
+	// ErrNoRuler is returned for a change that no member which evaluates rules can confirm.
+	ErrNoRuler = errors.New("no member with the target backend or all answers, so the change may have no effect: " +
+		"start such a member and try again")
+)
+
+func notShared(members []string) error {
+	return fmt.Errorf("%w: this member keeps rules on its own disk, and other rules are evaluated by %s: "+
+		"send the request there, or configure a ruler.storage that all members share",
+		ErrNotShared, strings.Join(members, ", "))
+}
+
+// SetGroup is Ruler.SetGroup, unless no member would evaluate the group.
+func (m *Cluster) SetGroup(ctx context.Context, tenant, namespace string, text []byte) error {
+	g, err := rules.DecodeGroup(text)
+	if err != nil || !m.needsConfirmation() {
+		return m.Ruler.SetGroup(ctx, tenant, namespace, text)
+	}
+	m.changing.Lock()
+	defer m.changing.Unlock()
+	if err := m.confirm(ctx, tenant); err != nil {
+		return err
+	}
+	old, missing := m.Group(ctx, tenant, namespace, g.Name)
+	if err := m.Ruler.SetGroup(ctx, tenant, namespace, text); err != nil {
+		return err
+	}
+	ctx = context.WithoutCancel(ctx)
+	// If no member answers any more, the group stays: one of them may have read it.
+	refusal := m.confirm(ctx, tenant)
+	switch {
+	case !errors.Is(refusal, ErrNotShared):
+		return refusal
+	case missing != nil:
+		err = m.Ruler.DeleteGroup(ctx, tenant, namespace, g.Name)
+	default:
+		if text, err = rules.Marshal(old); err == nil {
+			err = m.Ruler.SetGroup(ctx, tenant, namespace, text)
+		}
+	}
+	return errors.Join(refusal, err)
+}
+
+// DeleteGroup is Ruler.DeleteGroup, unless the group may go on being evaluated from the disk of another member.
+func (m *Cluster) DeleteGroup(ctx context.Context, tenant, namespace, group string) error {
+	if m.deps.Ruler.Store.inDirectory() {
+		if _, err := m.Group(ctx, tenant, namespace, group); errors.Is(err, ErrGroupNotFound) {
+			_, differ, err := m.compareNow(ctx, tenant)
+			if err == nil && len(differ) > 0 {
+				return notShared(differ)
+			}
+		}
+	}
+	return m.removeConfirmed(ctx, tenant, func() error { return m.Ruler.DeleteGroup(ctx, tenant, namespace, group) })
+}
+
+// DeleteNamespace is Ruler.DeleteNamespace, unless the members that evaluate rules would not see the change.
+func (m *Cluster) DeleteNamespace(ctx context.Context, tenant, namespace string) error {
+	return m.removeConfirmed(ctx, tenant, func() error { return m.Ruler.DeleteNamespace(ctx, tenant, namespace) })
+}
+
+// removeConfirmed removes groups. They need not be restored after a refusal: the other members still have them.
+func (m *Cluster) removeConfirmed(ctx context.Context, tenant string, remove func() error) error {
+	if !m.needsConfirmation() {
+		return remove()
+	}
+	m.changing.Lock()
+	defer m.changing.Unlock()
+	if err := m.confirm(ctx, tenant); err != nil {
+		return err
+	}
+	if err := remove(); err != nil {
+		return err
+	}
+	return m.confirm(ctx, tenant)
+}
+
+// confirm returns an error unless a member that evaluates rules reads the same rules of a tenant as this member.
+func (m *Cluster) confirm(ctx context.Context, tenant string) error {
+	switch same, differ, err := m.compareNow(ctx, tenant); {
+	case err != nil || same:
+		return err
+	case len(differ) > 0:
+		return notShared(differ)
+	}
+	return ErrNoRuler
+}
+
+// compareNow makes the members that evaluate rules read their stores. It reports whether one of them has the same rules
+// of a tenant as this member, and which have other rules. Rules that change meanwhile count as the same, because
+// another member writes to this store.
+func (m *Cluster) compareNow(ctx context.Context, tenant string) (same bool, differ []string, err error) {
+	before, err := m.Fingerprints(ctx)
+	if err != nil {
+		return false, nil, err
+	}
+	answers := m.askKnown(ctx)
+	after, err := m.Fingerprints(ctx)
+	if err != nil || before[tenant] != after[tenant] {
+		return err == nil, nil, err
+	}
+	for _, other := range answers {
+		switch {
+		case other.Err != nil:
+		case other.Value[tenant] == after[tenant]:
+			same = true
+		default:
+			differ = append(differ, other.Member.ID)
+		}
+	}
+	slices.Sort(differ)
+	return same, differ, nil
+}
+
+// needsConfirmation reports whether a change has an effect only if another member reads the directory of this member.
+func (m *Cluster) needsConfirmation() bool {
+	return !m.deps.Evaluates && m.deps.Ruler.Store.inDirectory()
+}
