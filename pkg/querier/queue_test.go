@@ -37,11 +37,11 @@ func TestQueueServesTheOneThatUsedLeast(t *testing.T) {
 			synctest.Wait()
 		}
 		for range 20 {
-			ask("greedy", time.Second)
+			ask("greedy", 90*time.Millisecond)
 		}
-		time.Sleep(1500 * time.Millisecond)
+		time.Sleep(135 * time.Millisecond)
 		for range 3 {
-			ask("modest", 10*time.Millisecond)
+			ask("modest", time.Millisecond)
 		}
 		time.Sleep(time.Minute)
 		synctest.Wait()
@@ -49,8 +49,36 @@ func TestQueueServesTheOneThatUsedLeast(t *testing.T) {
 		// The last of them begins at the same time as one of the others.
 		slices.Sort(order[6:8])
 		require.Equal(t, []string{"modest", "modest", "greedy", "modest"}, order[4:8], "what waited longer has used more")
-		require.Zero(t, q.running)
+		require.Empty(t, q.running)
 		require.Empty(t, q.tenants)
+	})
+}
+
+// TestQueueLetsOthersPassLongRuns fills the slots with runs that do not end.
+func TestQueueLetsOthersPassLongRuns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		q := newQueue(2, 0, newMetrics(prometheus.NewRegistry()))
+		ask := func(tenant string) (release func(), waited time.Duration) {
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			defer cancel()
+			began := time.Now()
+			release, _ = q.acquire(ctx, tenant) // An error shows as a wait of a minute.
+			return release, time.Since(began)
+		}
+		ask("slow")
+		ask("slow")
+		for _, want := range []time.Duration{longRun, 0, 0} {
+			release, waited := ask("quick")
+			require.Equal(t, want, waited)
+			release()
+		}
+		for _, next := range []struct {
+			tenant string
+			waits  time.Duration
+		}{{"slow", time.Minute}, {"second", 0}, {"second", time.Minute}, {"third", 0}, {"fourth", time.Minute}} {
+			_, waited := ask(next.tenant)
+			require.Equal(t, next.waits, waited, next.tenant)
+		}
 	})
 }
 
