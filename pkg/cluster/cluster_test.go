@@ -143,7 +143,7 @@ func TestFollow(t *testing.T) {
 	go func() {
 		defer close(done)
 		m.Subscribe(ctx, nil, Subscriber{
-			Incomplete: func(context.Context, []ring.Member) bool { return true },
+			Incomplete: func(context.Context, []ring.Member, bool) bool { return true },
 			Pushed:     func(streams []writeapi.Stream) { pushed <- len(streams) },
 			Missed: func(since time.Time, over bool) {
 				require.WithinRange(t, since, begin.Add(-detectionTime), time.Now())

@@ -19,8 +19,9 @@ type Subscriber struct {
 	// Missed is called when pushes after since may have been missed: with over false as soon as Incomplete says so, and
 	// then with over true once the member is subscribed to again, or has left.
 	Missed func(since time.Time, over bool)
-	// Incomplete reports whether some members may have lines that the others lack.
-	Incomplete func(ctx context.Context, missing []ring.Member) bool
+	// Incomplete reports whether some members may have lines that the others lack. It is called again and again
+	// during a gap, and may rest on recent facts, except in the last call.
+	Incomplete func(ctx context.Context, missing []ring.Member, last bool) bool
 }
 
 const (
@@ -125,7 +126,7 @@ func (s *subscription) follow(ctx context.Context, g *gap) {
 			}
 			m.log.Debug("a tail lost a member", "member", g.member.ID, "err", err)
 		}
-		s.check(ctx, g)
+		s.check(ctx, g, false)
 		select {
 		case <-time.After(resubscribeInterval):
 		case <-ctx.Done():
@@ -135,7 +136,7 @@ func (s *subscription) follow(ctx context.Context, g *gap) {
 
 // check opens a gap, or notes that it is still open. It reports the gap if the members with gaps may be the only ones
 // that store a line. Gaps begin before they are detected, so those that ended within detectionTime count, too.
-func (s *subscription) check(ctx context.Context, g *gap) {
+func (s *subscription) check(ctx context.Context, g *gap, last bool) {
 	if ctx.Err() != nil {
 		return
 	}
@@ -154,7 +155,7 @@ func (s *subscription) check(ctx context.Context, g *gap) {
 		missing = append(missing, other.member)
 	}
 	s.mu.Unlock()
-	if !g.reported && s.f.Incomplete(ctx, missing) && ctx.Err() == nil {
+	if !g.reported && s.f.Incomplete(ctx, missing, last) && ctx.Err() == nil {
 		g.reported = true
 		s.f.Missed(g.since, false)
 	}
@@ -162,7 +163,7 @@ func (s *subscription) check(ctx context.Context, g *gap) {
 
 // end checks a gap for the last time, and closes it.
 func (s *subscription) end(ctx context.Context, g *gap) {
-	s.check(ctx, g)
+	s.check(ctx, g, true)
 	if ctx.Err() != nil {
 		return
 	}

@@ -95,7 +95,7 @@ func TestGapsOfMembersThatJoinAndLeave(t *testing.T) {
 			wg.Go(func() {
 				New(r, pool, log).Subscribe(ctx, nil, Subscriber{
 					Missed: func(_ time.Time, over bool) { missed <- over },
-					Incomplete: func(_ context.Context, missing []ring.Member) bool {
+					Incomplete: func(_ context.Context, missing []ring.Member, _ bool) bool {
 						asked <- struct{}{}
 						return len(missing) >= test.replicas
 					},

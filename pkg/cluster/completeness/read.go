@@ -132,20 +132,13 @@ func (r *Read) Version() uint64 {
 	return version + r.ledger.view.Load().ends()
 }
 
-// Now returns the verdict on a read that would begin now and miss the members that are down. It is meant for callers
-// that ask again and again, and so uses a view for as long as a read that misses no member does.
-func (l *Ledger) Now(ctx context.Context) Verdict {
-	request := l.Ticket()
+// RecentTicket is Ticket for callers that ask again and again. Their reads use a view for as long as a read that misses
+// no member does.
+func (l *Ledger) RecentTicket() Ticket {
 	if last := l.listing.last.Load(); last.err == nil && !l.view.Load().expired() {
-		request = last.number - 1
+		return last.number - 1
 	}
-	r := l.Begin(ctx, request, &logql.FetchStats{})
-	for i := range r.members {
-		if m := &r.members[i]; !m.Self && l.deps.Peers.Health(m.Addr) == rpc.Unavailable {
-			r.Miss(ctx, m, nil)
-		}
-	}
-	return Of(r.fetches)
+	return l.Ticket()
 }
 
 // Holds reports whether answers may lack lines because of the members that are unhealthy in the ring. The ring then

@@ -48,11 +48,14 @@ func (p *Tailer) Observe(id string, matchers []*labels.Matcher, see func([]write
 }
 
 // incomplete reports whether a read without some members may lack lines.
-func (p *Tailer) incomplete(ctx context.Context, missing []ring.Member) bool {
-	fetches := &logql.FetchStats{}
-	read := p.Ledger.Begin(fetches)
+func (p *Tailer) incomplete(ctx context.Context, missing []ring.Member, last bool) bool {
+	request := p.Ledger.RecentTicket()
+	if last {
+		request = p.Ledger.Ticket()
+	}
+	read := p.Ledger.Begin(ctx, request, &logql.FetchStats{})
 	for i := range missing {
 		read.Miss(ctx, &missing[i], nil)
 	}
-	return len(completeness.Of(fetches).Warnings) > 0
+	return read.Incomplete()
 }
