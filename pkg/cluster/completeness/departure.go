@@ -140,7 +140,7 @@ func (l *Ledger) observeLocked(v *view) {
 }
 
 // signOfLife returns the departure of a member that has written its record while it was not in the ring. It is
-// expected for as long as the ring would have kept it.
+// expected for as long as the ring would keep it at most.
 func (l *Ledger) signOfLife(r *record, written time.Time, before departure) departure {
 	return departure{
 		id:          r.ID,
@@ -154,18 +154,24 @@ func (l *Ledger) signOfLife(r *record, written time.Time, before departure) depa
 	}
 }
 
-// logRunning names the members that reads miss although the ring does not show them.
-func (l *Ledger) logRunning() {
+// reviewRunning does for the members outside the ring what the ring does for its dead members: it keeps one that has
+// fallen silent only while answers lack its lines. It names the members that it keeps, because the ring does not show
+// them.
+func (l *Ledger) reviewRunning() {
 	l.sync()
+	holds, v := l.Holds(), l.view.Load()
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for name, d := range l.departed {
+		if r := v.latest(d.id); !holds && (r == nil || time.Since(v.written(r)) > 2*heartbeatPeriod) {
+			d.runsUntil = time.Time{}
+		}
 		if d.mayRun() && !d.logged {
 			l.deps.Log.Warn("member outside the ring may have lines; if it is gone for good, POST /ring?forget=MEMBER",
 				"member", d.id)
 			d.logged = true
-			l.departed[name] = d
 		}
+		l.departed[name] = d
 	}
 }
 

@@ -189,7 +189,7 @@ func (l *Ledger) tick(ctx context.Context) {
 	l.save()
 	if l.missesMembers() || l.listing.err() != nil {
 		l.tryPublish(ctx)
-		l.logRunning()
+		l.reviewRunning()
 	}
 	if l.cfg.Writes && l.listing.err() == nil {
 		l.collect(ctx)

@@ -200,6 +200,20 @@ func TestMembersOutsideTheRing(t *testing.T) {
 			pass(time.Second)
 			c.running["b"].GiveUp(c.t.Context(), "e")
 		}, complete},
+		{"a new member writes alone, and stays silent for long", func(c *testCluster) {
+			writeAlone(c, "e")
+			c.flush("a", "b", "c", "d")
+			pass(testAwaitFor - time.Minute)
+		}, WarnUnreplicated},
+		{"a member that died before the reader came stops counting when all have flushed", func(c *testCluster) {
+			c.remove("a")
+			c.leave("c")
+			c.wipe("c")
+			c.start("c")
+			c.flush("b", "c", "d")
+			pass(2 * heartbeatPeriod)
+			c.kill("b", "d")
+		}, complete},
 		{"a member of another cluster writes alone", func(c *testCluster) {
 			c.configure = func(cfg *Config, _ *Deps) { cfg.Cluster = "other" }
 			writeAlone(c, "e")
