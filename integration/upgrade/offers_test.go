@@ -139,6 +139,10 @@ func causeEvents(s *store) {
 		s.get(who, "/loki/api/v1/query_range", s.span("query", query)...)
 		s.get(who, "/loki/api/v1/query_range", "query", query)
 	}
+	for i := range int64(3) { // A repeated query builds columns. Its time differs, so that no cache answers it.
+		s.get(who, "/loki/api/v1/query", "time", seconds(s.release.end+i),
+			"query", `sum(count_over_time({app="web"} | json | status=500 [7d]))`)
+	}
 	s.get(who, "/loki/api/v1/labels")
 	harness.Asked(s.t, http.DefaultClient, http.MethodPost, s.URL+"/flush", who.user, who.tenant, "")
 }
