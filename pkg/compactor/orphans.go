@@ -11,6 +11,7 @@ import (
 	"logstore/pkg/deletes"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/schema"
+	"logstore/pkg/objstore"
 )
 
 // An orphan is a chunk that no table references and no deletion mark lists. A flush leaves one if its process dies, or
@@ -80,12 +81,37 @@ func (c *Compactor) knownChunks(
 		}
 	}
 	for _, b := range c.buckets() {
-		if _, err := Marked(ctx, b, func(name schema.ChunkName, _ bool) { add(name) }); err != nil {
+		if err := eachMarked(ctx, b, add); err != nil {
 			return nil, err
 		}
 	}
 	slices.Sort(hashes)
 	return hashes, nil
+}
+
+// eachMarked calls fn with the chunks that a sweep will look at. Kept marks count: the late chunk of a frozen leader
+// has lines of earlier delete requests, and its replacement would escape the sweep.
+func eachMarked(ctx context.Context, b objstore.Bucket, fn func(schema.ChunkName)) error {
+	var keys []string
+	err := b.List(ctx, allMarksPrefix, func(o objstore.ObjectInfo) error {
+		if _, ok := parseMarksKey(o.Key); ok {
+			keys = append(keys, o.Key)
+		}
+		return nil
+	})
+	if err != nil {
+		return fmt.Errorf("cannot list marks: %w", err)
+	}
+	for _, key := range keys {
+		marks, err := readMarks(ctx, b, key)
+		if err != nil && !isDamaged(err) {
+			return err
+		}
+		for _, m := range marks {
+			fn(m.name)
+		}
+	}
+	return nil
 }
 
 // eachReferenced calls fn with the chunks that the common files of a table and the files of a tenant reference.
