@@ -3,11 +3,13 @@
 package model
 
 import (
+	"bytes"
 	"context"
 	"encoding/base64"
 	"errors"
 	"math/rand/v2"
 	"path"
+	"runtime/debug"
 	"strings"
 	"sync"
 	"time"
@@ -33,6 +35,8 @@ type bucketServer struct {
 	written map[string]time.Time
 	// removed has the keys of the objects that were removed while a member had a fault.
 	removed map[string]bool
+	// flushes has the time at which an ingester last wrote each chunk.
+	flushes map[string]time.Time
 	trap    *trap
 }
 
@@ -207,16 +211,21 @@ func (b *bucketClient) write(ctx context.Context, key string, do func(context.Co
 			b.server.mu.Lock()
 			defer b.server.mu.Unlock()
 			b.server.written[key] = time.Now()
+			if objectClass(key) == "chunk" && bytes.Contains(debug.Stack(), []byte("logstore/pkg/ingester.")) {
+				b.server.flushes[key] = time.Now()
+			}
 		}
 		return err
 	})
 }
 
 func (b *bucketClient) Put(ctx context.Context, key string, body []byte) error {
+	b.process.world.oracle.bytesWritten.Add(int64(len(body)))
 	return b.write(ctx, key, func(ctx context.Context) error { return b.Bucket.Put(ctx, key, body) })
 }
 
 func (b *bucketClient) Create(ctx context.Context, key string, body []byte) error {
+	b.process.world.oracle.bytesWritten.Add(int64(len(body)))
 	return b.write(ctx, key, func(ctx context.Context) error { return b.Bucket.Create(ctx, key, body) })
 }
 

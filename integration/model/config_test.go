@@ -22,6 +22,8 @@ type Config struct {
 	Procs int
 	// Start is the virtual time at which the history begins.
 	Start time.Time
+	// Latency is the time that data take from one member to another. It is no fault.
+	Latency time.Duration
 
 	Index string
 	// Bucket is "s3", "shared" for a directory that all members mount, or "local" for a directory on the disk of
@@ -108,13 +110,14 @@ func drawConfig(r *rand.Rand) Config {
 		c.RetentionOfA = oneOf(r, day, 4*day)
 	case 2, 3:
 		if c.Bucket != "s3" {
-			c.MaxBytes = oneOf(r, "1KB", "12KB")
+			c.MaxBytes = oneOf(r, "1KB", "12KB", "12KB", "1MB")
 		}
 	default:
 		if c.Bucket == "local" {
 			c.MaxDiskPercent = 80
 		}
 	}
+	c.Latency = oneOf(r, 0, 0, time.Millisecond, 10*time.Millisecond)
 	return c
 }
 

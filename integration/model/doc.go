@@ -1,9 +1,16 @@
 // Package model is the model test of the whole store. It has only tests, and they need Linux.
 //
 // A seed draws a configuration and a history. The configuration has one to five members, one to three replicas, zones,
-// an index store, caches, columns, retention and small disks. The history has pushes, queries, flushes and delete
-// requests, and between them restarts, kills, freezes, partitions, a bucket that fails and disks that fill. Half of the
-// clusters also have readers, which come, go and are killed without counting as a fault, and some have a backend.
+// an index store, caches, columns, retention and small disks. Half of the clusters also have readers, which come, go
+// and are killed without counting as a fault, and some have a backend. The history has pushes, queries, flushes and
+// delete requests. Some lines have equal timestamps or lie on the edge of a range. Between these requests are faults:
+//
+//	processes   restarts, kills and freezes, also at a certain write of a flush or of the compactor
+//	network     slow links; partitions that drop or refuse, in one direction or in both (link_test.go)
+//	bucket      requests that fail, hang or are slow (bucket_test.go)
+//	disks       disks that fill or are lost; members that are forgotten and return (loss_test.go)
+//
+// A second client pushes and asks while faults begin and end, and while members flush (race_test.go).
 //
 // Some histories end with a rolling restart, or with a compactor that is behind (rolling_test.go, bundles_test.go).
 //
@@ -11,19 +18,25 @@
 // by an alert with lines (viewer_test.go).
 //
 // All members are real instances of package app. They run in one process on virtual time (testing/synctest), so a
-// lease of minutes costs little. Their network, their bucket and their Redis are in memory. Each disk is a tmpfs.
+// wait of minutes costs little. Their network, their bucket and their Redis are in memory. Each disk is a tmpfs.
 //
 // # The model
 //
 // The model is a list of lines (oracle_test.go). A line is required once its push is acknowledged, and forbidden once
-// a delete request selects it. It is optional if its push failed, or if retention may have removed it.
+// a delete request selects it. It is optional if its push failed, if retention may have removed it, or if as many
+// disks were lost or members forgotten before its flush as it surely had replicas.
 //
 //   - An answer equals that of the reference evaluator over the required lines, or it is marked as incomplete by a
 //     warning or a status 5xx. Where lines are optional, it agrees with the lines that the same member lists.
+//   - Even an answer with a warning has the flushed lines, as long as the bucket can be read.
 //   - No answer has a forbidden line.
-//   - A cluster that has been without faults for a while marks no answer as incomplete and refuses no write. Nor does a
-//     cluster that has only lost spare replicas.
+//   - No answer is marked as incomplete without need (promise_test.go). There is no need in a cluster that has been
+//     without faults for a while, if the bucket only fails writes, or 30 seconds after spare replicas have died or
+//     fallen silent, unless one of them took pushes while it was cut off.
+//   - A member refuses no push while its own disk and bucket work, nor while only the bucket fails.
 //   - At the end one process on an empty disk finds the same lines in the bucket, and the compactor finishes its work.
+//     Then no chunk in the bucket has a forbidden line, and every chunk is indexed or marked for deletion, except for
+//     those of interrupted flushes (objects_test.go).
 //
 // # Running it
 //
@@ -32,7 +45,16 @@
 //	LOGSTORE_SEED=7 go test ...                      the history of one seed
 //	LOGSTORE_HISTORY=FILE go test ...                a history that a failure has saved; it is JSON and may be edited
 //	LOGSTORE_TRACE=1                                 prints operations, logs of the members and writes to the bucket
-//	LOGSTORE_SHRINK=5m                               the time for shortening a history; a minute by default
+//	LOGSTORE_SHRINK=5m                               the time for shortening a history; a minute, or none for a saved one
+//
+// # Planted bugs
+//
+// The patches in testdata/planted each put one bug into the store. The head of a patch names the history that finds the
+// bug, and the violation that it reports. "make planted-bugs" builds the test with each patch, without changing the
+// checkout. It fails if a bug is not found, or if a patch no longer applies. Run it after a change of the model.
+//
+// To add a bug, make it in the checkout and run the test until a seed fails. Keep the shortened history and the output
+// of "git diff" in testdata/planted. Without the patch the history must pass, which TestKeptHistories checks.
 //
 // # Limits
 //

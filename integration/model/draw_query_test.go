@@ -18,6 +18,7 @@ func (d *drawer) query() *Query {
 		q.Kind, q.Text = kindLogs, d.logql.LogQuery()
 		q.Limit, q.Backward = oneOf(d.Rand, allLines, allLines, 1, 10), d.IntN(2) == 0
 		q.Skip = oneOf(d.Rand, 0, 3*time.Minute)
+		q.Until = oneOf(d.Rand, 0, 0, 5*time.Minute, 10*time.Minute)
 	case k < 16:
 		q.Kind, q.Step = oneOf(d.Rand, kindRange, kindRange, kindInstant), oneOf(d.Rand, time.Minute, 150*time.Second)
 		q.Text = oneOf(d.Rand, d.panel(), d.panel(), d.logql.MetricQuery(d.IntN(3)), d.logql.MetricQuery(0))
@@ -35,6 +36,12 @@ func (d *drawer) query() *Query {
 		q.Tenant = strings.Join(tenants, "|")
 	}
 	return q
+}
+
+// countQuery counts all lines of a window.
+func countQuery(tenant string, window int) *Query {
+	const text = "sum by (app) (count_over_time({app=~`.+`} [1m]))"
+	return &Query{Kind: kindRange, Tenant: tenant, Window: window, Step: time.Minute, Text: text}
 }
 
 // panel draws a metric query as dashboards have them. Its names are those that streams, metadata and lines all use.

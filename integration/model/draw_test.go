@@ -36,10 +36,17 @@ func drawHistory(seed uint64) *History {
 	for range 6 {
 		d.panels = append(d.panels, d.query())
 	}
-	faults := []func(){d.restart, d.crash, d.bucketFault, d.fullDisk, d.trap}
+	faults := []func(){d.restart, d.crash, d.bucketFault, d.fullDisk, d.trap, d.crashedCompactor}
+	if d.cfg.Bucket != "local" {
+		faults = append(faults, d.lostDisk)
+	}
 	if d.cfg.Members > 1 {
 		faults = append(faults, d.freeze, d.partition, d.handOver, d.spareReplicas)
 		faults = append(faults, d.staleLeader, d.staleLeader, d.longAbsence)
+		faults = append(faults, d.partition, d.partition, d.slowLink, d.forgottenReturns)
+	}
+	if d.cfg.Replicas > 1 {
+		faults = append(faults, d.spareReplicas, d.slowReplay, d.slowReplay)
 	}
 	for range 1 + r.IntN(3) {
 		d.faults = append(d.faults, oneOf(r, faults...))
@@ -60,6 +67,9 @@ func drawHistory(seed uint64) *History {
 	d.refresh()
 	for range 3 {
 		d.lateLine()
+	}
+	if d.deletes {
+		d.deleteCached()
 	}
 	d.add(Op{Kind: opFlush, Members: d.all()}, Op{Kind: opSleep, Sleep: 2 * compactionInterval}, Op{Kind: opCheck})
 	d.refresh()
@@ -104,7 +114,7 @@ func (d *drawer) sleep(choices ...time.Duration) {
 // work adds up to n things that clients do.
 func (d *drawer) work(n int) {
 	for range 1 + d.IntN(n) {
-		switch k := d.IntN(20); {
+		switch k := d.IntN(21); {
 		case k < 6:
 			d.push()
 		case k < 10:
@@ -116,11 +126,14 @@ func (d *drawer) work(n int) {
 		case k < 15:
 			d.add(Op{Kind: opFlush, Members: oneOf(d.Rand, d.one(), d.all())})
 		case k < 16 && d.deletes:
-			d.delete(d.tenant(), d.window())
+			d.deleteCached()
 		case k == 16:
 			d.add(Op{Kind: opTail, Members: d.all(), Batch: d.batch(d.tenant(), liveWindow)})
 		case k == 17:
 			d.lateLine()
+		case k == 18:
+			d.race()
+			d.add(Op{Kind: opFlush, Members: oneOf(d.Rand, d.one(), d.all())})
 		default:
 			d.sleep(100*time.Millisecond, time.Second, 5*time.Second, 20*time.Second, time.Minute)
 		}
@@ -134,6 +147,7 @@ func (d *drawer) batch(tenant string, window int) *Batch {
 		Window:   window,
 		Lines:    oneOf(d.Rand, 1, 10, 40, 40, maxBatch),
 		Shuffled: d.IntN(4) == 0,
+		Edges:    d.IntN(6) == 0,
 	}
 	if d.IntN(8) > 0 {
 		b.Minute = d.minutes[window]%int(windowSpan/time.Minute) + 1
@@ -157,9 +171,7 @@ func (d *drawer) ask(q *Query) { d.add(Op{Kind: opAsk, Members: d.one(), Query: 
 func (d *drawer) lateLine() {
 	b := d.batch(d.tenant(), d.window())
 	b.Lines = 1
-	q := &Query{Kind: kindRange, Tenant: b.Tenant, Window: b.Window, Step: time.Minute}
-	q.Text = "sum by (app) (count_over_time({app=~`.+`} [1m]))"
-	ask := Op{Kind: opAsk, Members: d.one(), Query: q, N: 2}
+	ask := Op{Kind: opAsk, Members: d.one(), Query: countQuery(b.Tenant, b.Window), N: 2}
 	d.add(ask, Op{Kind: opPush, Members: d.one(), Batch: b}, ask)
 }
 
@@ -172,8 +184,18 @@ func (d *drawer) refresh() {
 
 func (d *drawer) delete(tenant string, window int) {
 	q := &Query{Tenant: tenant, Window: window, Skip: oneOf(d.Rand, 0, 0, 4*time.Minute)}
+	q.Until = oneOf(d.Rand, 0, 0, 0, 5*time.Minute)
 	q.Text = d.logql.Selector() + oneOf(d.Rand, "", " |= `7`", " |= `level`", " != `n`", " | trace=`t1`", " |~ `[0-3]`")
 	d.add(Op{Kind: opDelete, Members: d.one(), Query: q})
+}
+
+// deleteCached asks one member the same query before and after a delete request.
+func (d *drawer) deleteCached() {
+	b := oneOf(d.Rand, d.batches...)
+	ask := Op{Kind: opAsk, Members: d.one(), Query: countQuery(b.Tenant, b.Window), N: 2}
+	d.add(ask)
+	d.delete(b.Tenant, b.Window)
+	d.add(ask)
 }
 
 // during adds what happens while a fault lasts: the work of clients, a look at all lines, and sometimes another fault.
@@ -192,10 +214,16 @@ func (d *drawer) during() {
 	}
 }
 
-// between adds a fault, what happens while it lasts, and its end.
+// between adds a fault, what happens while it lasts, and its end. The second client may race both ends.
 func (d *drawer) between(begin, end Op) {
+	if d.IntN(3) == 0 {
+		d.race()
+	}
 	d.add(begin)
 	d.during()
+	if d.IntN(6) == 0 {
+		d.race()
+	}
 	d.add(end)
 }
 
@@ -212,10 +240,6 @@ func (d *drawer) crash() {
 func (d *drawer) freeze() {
 	m := d.one()
 	d.between(Op{Kind: opFreeze, Members: m}, Op{Kind: opThaw, Members: m})
-}
-
-func (d *drawer) partition() {
-	d.between(Op{Kind: opPartition, Members: d.some()}, Op{Kind: opPartition})
 }
 
 func (d *drawer) bucketFault() {
@@ -274,21 +298,40 @@ func (d *drawer) handOver() {
 	d.add(Op{Kind: opStart, Members: others})
 }
 
-// spareReplicas kills as many members, or zones, as the replicas can spare. No answer may have a warning then.
-func (d *drawer) spareReplicas() {
+// spare returns as many members, or the members of as many zones, as the replicas can spare, and at least one.
+func (d *drawer) spare() []int {
 	zones := d.Perm(d.cfg.Members)
 	if d.cfg.Zones {
 		zones = d.Perm(3)
 	}
 	zones = zones[:max(1, d.cfg.Replicas-1)]
-	dead := slices.DeleteFunc(d.all(), func(m int) bool { return !slices.Contains(zones, d.cfg.zone(m)) })
+	return slices.DeleteFunc(d.all(), func(m int) bool { return !slices.Contains(zones, d.cfg.zone(m)) })
+}
+
+// spareReplicas lets spare replicas die or fall silent while pushes go to the others. No answer may have a warning.
+func (d *drawer) spareReplicas() {
+	away, wait := Op{Kind: oneOf(d.Rand, opKill, opFreeze, opPartition), Members: d.spare()}, silentFailOver
+	if away.Kind == opKill {
+		wait = failOver
+	} else if away.Kind == opPartition {
+		away.Fault = oneOf(d.Rand, cutDrops, cutDrops, cutRefuses, cutRefusesCalls)
+	}
+	push := func() {
+		d.add(Op{Kind: opPush, Members: d.except(away.Members)[:1], Batch: d.batch(d.tenant(), d.window())})
+	}
 	d.add(Op{Kind: opSettle})
 	d.push()
-	d.add(Op{Kind: opSleep, Sleep: 3 * time.Second}, Op{Kind: opKill, Members: dead})
-	d.add(Op{Kind: opSleep, Sleep: failOver}, Op{Kind: opCheck})
+	d.sleep(time.Millisecond, 3*time.Second)
+	d.add(away)
+	if d.IntN(2) == 0 {
+		push()
+	}
+	d.add(Op{Kind: opSleep, Sleep: wait})
+	push()
+	d.add(Op{Kind: opCheck})
 	d.ask(oneOf(d.Rand, d.panels...))
 	d.during()
-	d.add(Op{Kind: opStart, Members: dead})
+	d.add(Op{Kind: opPartition}, Op{Kind: opThaw, Members: away.Members}, Op{Kind: opStart, Members: away.Members})
 }
 
 // longAbsence takes a member away until the ring has removed it, while lines that it still holds are deleted.

@@ -11,7 +11,7 @@ import (
 
 // History is a configuration and what happens to it. Every subsequence of its operations is a valid history, too.
 type History struct {
-	// Seed draws the lines.
+	// Seed draws the lines and the tokens of the ring.
 	Seed   uint64
 	Config Config
 	Ops    []Op
@@ -26,21 +26,24 @@ const (
 	opDelete  = "delete"  // a delete request
 	opSqueeze = "squeeze" // queries for many columns on a disk with little room, and then a push
 	opRecall  = "recall"  // a query of a past day, the restart of another member, and the same query
+	opRace    = "race"    // a second client pushes and asks while the next operations run
 	opFlush   = "flush"
 	opSleep   = "sleep"
 
 	opStop      = "stop" // a graceful shutdown begins
 	opKill      = "kill"
+	opWipe      = "wipe" // a kill, and the loss of the disk
 	opStart     = "start"
 	opFreeze    = "freeze"
 	opThaw      = "thaw"
 	opPartition = "partition" // the members are cut off from the others; no members: the partition ends
+	opSlow      = "slow"      // the links of the members are slow; no members: all links are fast again
 	opBucket    = "bucket"    // the bucket has a fault for the members; no fault: it works again
 	opFill      = "fill"      // another program fills the disk
 	opFree      = "free"
 	opTrap      = "trap"   // the member that sends a certain write to the bucket is killed or frozen
 	opAwait     = "await"  // time passes until the trap springs
-	opForget    = "forget" // an operator removes the frozen members from the ring, if all lines are flushed
+	opForget    = "forget" // an operator removes members from the ring
 	opSettle    = "settle" // all faults end, and time passes until the cluster is calm
 )
 
@@ -50,15 +53,21 @@ type Op struct {
 	// Members are the members that it is done to. A request goes to the first one, or to the next that serves.
 	Members []int `json:",omitempty"`
 
-	Batch *Batch        `json:",omitempty"`
-	Query *Query        `json:",omitempty"`
+	Batch *Batch `json:",omitempty"`
+	// Batches are the pushes of a race.
+	Batches []*Batch `json:",omitempty"`
+	Query   *Query   `json:",omitempty"`
+	// Sleep is the time that passes, the latency of a slow link, or the pause between the requests of a race.
 	Sleep time.Duration `json:",omitempty"`
-	// Fault is the fault of a bucket, or the kind of operation that a trap does.
+	// Fault is the fault of a bucket or of a partition, or the kind of operation that a trap does.
 	Fault string `json:",omitempty"`
+	// Direction is the direction of a partition.
+	Direction string `json:",omitempty"`
 	// Object is the class of objects whose writes spring a trap, and After tells whether the write takes effect first.
 	Object string `json:",omitempty"`
 	After  bool   `json:",omitempty"`
-	// N is how often a query is asked, how many writes a trap lets pass, or how many KiB a full disk has left.
+	// N is how often a query is asked, how many writes a trap lets pass, how many KiB a full disk has left, or how many
+	// KiB a slow link carries in a second.
 	N int `json:",omitempty"`
 }
 
@@ -73,6 +82,8 @@ type Batch struct {
 	Minute int `json:",omitempty"`
 	// Shuffled lines are not in the order of their timestamps.
 	Shuffled bool `json:",omitempty"`
+	// Edges puts the lines on the edges of ranges, or a nanosecond beside them. So many lines have equal timestamps.
+	Edges bool `json:",omitempty"`
 }
 
 // The kinds of queries.
@@ -94,9 +105,11 @@ type Query struct {
 	// Tenant is a viewer: one or several tenants, and perhaps a label policy.
 	Tenant string
 	Text   string
-	// Window is the time that the query covers, or allWindows. Skip is left out at its beginning.
+	// Window is the time that the query covers, or allWindows. Skip is left out at its beginning. A log
+	// query or a delete request ends at Until after the beginning of the window, unless Until is 0.
 	Window   int
 	Skip     time.Duration `json:",omitempty"`
+	Until    time.Duration `json:",omitempty"`
 	Step     time.Duration `json:",omitempty"`
 	Limit    int           `json:",omitempty"`
 	Backward bool          `json:",omitempty"`
@@ -130,6 +143,15 @@ func (c *Config) window(n int) (from, to time.Time) {
 	return from, from.Add(windowSpan)
 }
 
+// bounds returns the time range of a log query or a delete request.
+func (c *Config) bounds(q *Query) (from, to time.Time) {
+	from, to = c.window(q.Window)
+	if q.Until > 0 && q.Window > liveWindow {
+		to = from.Add(q.Until)
+	}
+	return from.Add(q.Skip), to
+}
+
 func (o Op) String() string {
 	parts := []string{o.Kind}
 	for _, m := range o.Members {
@@ -144,7 +166,7 @@ func (o Op) String() string {
 	if o.Sleep > 0 {
 		parts = append(parts, o.Sleep.String())
 	}
-	parts = append(parts, o.Fault)
+	parts = append(parts, o.Fault, o.Direction)
 	if o.Kind == opTrap {
 		when := map[bool]string{false: "before", true: "after"}[o.After]
 		parts = append(parts, fmt.Sprintf("%s write %d of class %s", when, o.N+1, o.Object))

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/prometheus/prometheus/model/labels"
+
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/syntax"
@@ -19,16 +21,18 @@ import (
 
 // The guarantees that a history can violate.
 const (
-	lost        = "acknowledged lines are missing without a warning"
-	resurrected = "deleted lines are returned"
-	wrong       = "an answer is wrong"
-	stale       = "a repeated query differs from a new one"
-	unavailable = "a healthy cluster does not answer completely"
-	refused     = "a healthy cluster refuses a write"
-	forgotten   = "a restart invalidates the cached result of a past day"
-	stuck       = "the compactor does not do its work"
-	crashed     = "a process crashes or hangs"
-	broken      = "the test itself fails"
+	lost         = "acknowledged lines are missing"
+	resurrected  = "deleted lines are returned"
+	wrong        = "an answer is wrong"
+	stale        = "a repeated query differs from a new one"
+	unavailable  = "an answer has a warning or an error without need"
+	refused      = "a write is refused without need"
+	forgotten    = "a restart invalidates the cached result of a past day"
+	stuck        = "the compactor does not do its work"
+	retained     = "deleted lines stay in the bucket"
+	inconsistent = "the index and the chunks in the bucket differ"
+	crashed      = "a process crashes or hangs"
+	broken       = "the test itself fails"
 )
 
 func (l *line) String() string {
@@ -36,21 +40,29 @@ func (l *line) String() string {
 	return fmt.Sprintf("the line of batch %d at %s in %s %s: %q", l.batch, at, l.tenant, l.Stream, l.Line)
 }
 
-// read sends a request that reads. The answer is complete unless it has a warning or says that the store is
-// unavailable. Both are violations while the cluster is healthy.
+// read sends a request that reads, and reports whether the answer is complete.
 func (w *world) read(m *member, tenant, path string, params url.Values) (r response, complete bool) {
-	demanded := w.mustBeComplete()
+	demanded := w.mustBeComplete(m)
 	r = w.send(m, tenant, http.MethodGet, "/loki/api/v1/"+path, params, nil)
-	warnings := slices.DeleteFunc(r.warnings(), w.isAboutLateRows)
-	w.trace("%s answers %s %s with %d, warnings %q", m, path, params["query"], r.status, r.warnings())
-	if !r.unavailable() && len(warnings) == 0 {
-		return r, true
+	if demanded = demanded && w.mustBeComplete(m); demanded && w.episode.faults&classSilence != 0 && !w.calm() {
+		w.count("answers demanded beside a silent member")
 	}
-	if demanded && w.mustBeComplete() {
+	return r, w.isComplete(m, params, r, demanded)
+}
+
+// isComplete reports whether an answer has no warning and does not say that the store is unavailable. Both are
+// violations if a complete answer is demanded.
+func (w *world) isComplete(m *member, params url.Values, r response, demanded bool) bool {
+	warnings := slices.DeleteFunc(r.warnings(), w.isAboutLateRows)
+	w.trace("%s answers %s with %d, warnings %q", m, params["query"], r.status, r.warnings())
+	if !r.unavailable() && len(warnings) == 0 {
+		return true
+	}
+	if demanded {
 		w.fail(unavailable, "%s answers %s with warnings %q: %s", m, params["query"], warnings, r)
 	}
 	w.count("answers marked as incomplete")
-	return r, false
+	return false
 }
 
 // isAboutLateRows reports whether a warning names a chunk that the compactor has removed during a fault, in a store
@@ -81,7 +93,7 @@ func (w *world) params(q *Query) (p engine.Params, path string, values url.Value
 	path, values = "query_range", url.Values{"query": {q.Text}}
 	switch q.Kind {
 	case kindLogs:
-		from = from.Add(q.Skip)
+		from, to = w.cfg.bounds(q)
 		values.Set("limit", strconv.Itoa(q.Limit))
 		values.Set("direction", "forward")
 		if q.Backward {
@@ -106,16 +118,21 @@ func (w *world) params(q *Query) (p engine.Params, path string, values url.Value
 	return p, path, values
 }
 
-// returned finds the lines of an answer by their timestamps. None of them may be unknown or deleted.
-func (w *world) returned(m *member, tenant string, streams engine.Streams, complete bool) []*line {
+// returned finds the lines of an answer to a query without stages. None of them may be unknown or deleted.
+func (w *world) returned(m *member, viewer string, streams engine.Streams, demand func(*line) presence) []*line {
 	var lines []*line
 	for _, s := range streams {
+		tenant, _, _ := strings.Cut(viewer, where)
+		if seesSeveral(viewer) {
+			tenant = s.Labels.Get(tenantLabel)
+		}
+		lbls := labels.NewBuilder(s.Labels).Del(tenantLabel).Labels()
 		for _, e := range s.Entries {
-			l := w.oracle.lines[e.Timestamp]
-			if l == nil || !sees(tenant, l) {
-				w.fail(wrong, "%s returns a line that %s may not read: %d %q", m, tenant, e.Timestamp, e.Line)
+			l := w.oracle.find(tenant, e.Timestamp, identity(e.Line, lbls))
+			if l == nil || !sees(viewer, l) {
+				w.fail(wrong, "%s returns a line that %s may not read: %d %q %s", m, viewer, e.Timestamp, e.Line, lbls)
 			}
-			if w.oracle.presenceAt(l, m, complete) == forbidden {
+			if demand(l) == forbidden {
 				w.fail(resurrected, "%s returns %s, deleted by %s", m, l, w.oracle.deletes[l.deletedBy].query)
 			}
 			lines = append(lines, l)
@@ -125,36 +142,79 @@ func (w *world) returned(m *member, tenant string, streams engine.Streams, compl
 	return slices.Compact(lines)
 }
 
-// list asks a member for all lines of a window with a query that no cache has seen, and judges them one by one.
-func (w *world) list(m *member, tenant string, window int) (visible []*line, complete bool) {
-	from, to := w.cfg.window(window)
+// judgeTimestamps judges an answer whose lines the stages of the query may have changed. The viewer must be allowed to
+// read a line with each of its timestamps.
+func (w *world) judgeTimestamps(m *member, viewer string, streams engine.Streams, demand func(*line) presence) {
+	for _, s := range streams {
+		for _, e := range s.Entries {
+			seen := slices.DeleteFunc(slices.Clone(w.oracle.byTime[e.Timestamp]), func(l *line) bool {
+				return !sees(viewer, l)
+			})
+			if len(seen) == 0 {
+				w.fail(wrong, "%s returns a line that %s may not read: %d %q", m, viewer, e.Timestamp, e.Line)
+			}
+			if l := seen[0]; !slices.ContainsFunc(seen, func(l *line) bool { return demand(l) != forbidden }) {
+				w.fail(resurrected, "%s returns %s, deleted by %s", m, l, w.oracle.deletes[l.deletedBy].query)
+			}
+		}
+	}
+}
+
+// demandOf returns what an answer that a member has just given must do with each line.
+func (w *world) demandOf(m *member, complete bool) func(*line) presence {
+	return func(l *line) presence { return w.oracle.presenceAt(l, m, complete) }
+}
+
+// listing is a query for all lines of a window that no cache has seen.
+type listing struct {
+	viewer string
+	params engine.Params
+	path   string
+	values url.Values
+}
+
+func (w *world) newListing(viewer string, window int) listing {
 	p, path, values := w.params(&Query{Kind: kindLogs, Text: w.fresh("{app=~`.+`}"), Window: window, Limit: allLines})
-	r, complete := w.read(m, tenant, path, values)
+	return listing{viewer: viewer, params: p, path: path, values: values}
+}
+
+// list asks a member for all lines of a window, and judges them.
+func (w *world) list(m *member, viewer string, window int) (visible []*line, complete bool) {
+	q := w.newListing(viewer, window)
+	r, complete := w.read(m, viewer, q.path, q.values)
+	return w.judgeListing(m, q, r, w.demandOf(m, complete)), complete
+}
+
+// judgeListing judges the lines of a listing one by one, and returns them.
+func (w *world) judgeListing(m *member, q listing, r response, demand func(*line) presence) []*line {
 	if r.unavailable() {
-		return nil, false
+		return nil
 	}
 	value, err := r.value()
 	if err != nil {
 		w.fail(wrong, "%s does not list the lines: %s", m, r)
 	}
-	visible = w.returned(m, tenant, value.(engine.Streams), complete)
-	if diff := difftest.Diff(entriesOf(visible, tenant), p, answerOf(r)); diff != "" {
-		w.fail(wrong, "%s lists a line twice or changed: %s", m, diff)
+	visible := w.returned(m, q.viewer, value.(engine.Streams), demand)
+	if diff := difftest.Diff(entriesOf(visible, q.viewer), q.params, answerOf(r)); diff != "" {
+		w.fail(wrong, "%s lists a line twice or out of range: %s", m, diff)
 	}
 	var missing []*line
-	for _, l := range w.oracle.within(tenant, from, to) {
-		_, found := slices.BinarySearchFunc(visible, l, byTime)
-		if !found && w.oracle.presenceAt(l, m, complete) == required {
+	for _, l := range w.oracle.within(q.viewer, time.Unix(0, q.params.Start), time.Unix(0, q.params.End)) {
+		if _, found := slices.BinarySearchFunc(visible, l, byTime); found {
+			continue
+		}
+		if demand(l) == required {
 			missing = append(missing, l)
-		} else if !found && complete && l.presence == required {
+		} else if l.presence == required && w.calm() && w.oracle.mayExpire(l) {
 			w.count("lines seen expired")
 		}
 	}
 	if len(missing) > 0 {
-		w.fail(lost, "%s lists %d lines and lacks %d, such as %s", m, len(visible), len(missing), missing[0])
+		w.fail(lost, "%s lists %d lines with warnings %q and lacks %d, such as %s",
+			m, len(visible), r.warnings(), len(missing), missing[0])
 	}
 	w.count("listings judged")
-	return visible, complete
+	return visible
 }
 
 func answerOf(r response) difftest.Answer {
@@ -217,7 +277,7 @@ func (w *world) compare(m *member, q *Query, lines []*line) string {
 	if q.Kind == kindLogs && r.status == http.StatusOK {
 		value, err := r.value()
 		w.must(err)
-		w.returned(m, q.Tenant, value.(engine.Streams), complete)
+		w.judgeTimestamps(m, q.Tenant, value.(engine.Streams), w.demandOf(m, complete))
 	}
 	if !complete {
 		return ""

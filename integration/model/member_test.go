@@ -30,12 +30,19 @@ type member struct {
 	leave int64
 	// knows is the number of delete requests that the member has surely seen.
 	knows int
+	// lostReplicas is set from the loss of the member's disk, or its removal by hand, until all lines are flushed.
+	lostReplicas bool
+	// started and config are the start time and the configuration of the last process.
+	started time.Time
+	config  *config.Config
 
 	// The network's mutex guards bucketFault.
 	bucketFault string
 }
 
 func addressOf(member int) netip.Addr { return netip.AddrFrom4([4]byte{127, 0, 0, byte(10 + member)}) }
+
+var clientAddress = addressOf(200)
 
 func (m *member) String() string { return fmt.Sprint("m", m.index) }
 
@@ -69,21 +76,23 @@ func (p *process) condition() (frozen, dead bool, bucketFault string, changed <-
 	return p.endpoint.frozen, p.endpoint.dead, p.member.bucketFault, n.changed
 }
 
-func (p *process) openBucket(where config.ObjectStore) (objstore.Bucket, error) {
-	client := &bucketClient{Bucket: p.world.s3, server: &p.world.bucket, process: p}
+// openBucket opens the bucket without latency and faults.
+func (w *world) openBucket(where config.ObjectStore) (objstore.Bucket, error) {
 	if where.Kind != config.KindFilesystem {
-		return client, nil
+		return w.s3, nil
 	}
-	var err error
-	client.Bucket, err = objstore.NewFilesystem(objstore.FilesystemConfig{Directory: where.Directory})
-	return client, err
+	return objstore.NewFilesystem(objstore.FilesystemConfig{Directory: where.Directory})
+}
+
+func (p *process) openBucket(where config.ObjectStore) (objstore.Bucket, error) {
+	bucket, err := p.world.openBucket(where)
+	return &bucketClient{Bucket: bucket, server: &p.world.bucket, process: p}, err
 }
 
 // Write adds a line of the process's log to the trace.
 func (p *process) Write(line []byte) (int, error) {
 	if _, dead, _, _ := p.condition(); !dead {
 		p.world.trace("%s %s", p.member, line[:len(line)-1])
-		p.world.noteHandedBack(line)
 	}
 	return len(line), nil
 }
@@ -100,6 +109,7 @@ func (w *world) start(m *member, alone bool) {
 	w.must(os.WriteFile(file, text, 0o600))
 	setup, err := config.Load([]string{"-config.file=" + file}, os.LookupEnv)
 	w.must(err)
+	m.started, m.config = time.Now(), setup.Config
 
 	p := &process{world: w, member: m, endpoint: &endpoint{net: w.net, ip: m.ip}, ended: make(chan struct{})}
 	env := app.Environment{

@@ -84,6 +84,8 @@ func TestModel(t *testing.T) {
 		"delete requests processed", "lines seen expired", "traps sprung",
 		"queries with a label policy", "queries of all tenants", "alerts judged",
 		"readers started", "results recalled",
+		"racing listings judged", "disks lost", "members forgotten", "chunks examined",
+		"answers demanded beside a silent member",
 	}, watchedMetrics...) {
 		assert.Positive(t, counts[what], "no history reaches this: %s", what)
 	}
@@ -98,15 +100,17 @@ func TestHistory(t *testing.T) {
 	runFile(t, file)
 }
 
-// TestKeptHistories runs the shortened histories of faults that the fixed seeds do not reach.
+// TestKeptHistories runs the shortened histories of faults that the store once had, and of the planted bugs.
 func TestKeptHistories(t *testing.T) {
 	if os.Getenv(envHistory)+os.Getenv(envSeed) != "" {
 		t.Skip("another history was chosen")
 	}
 	files, err := filepath.Glob("testdata/*.json")
 	require.NoError(t, err)
+	ofPlanted, err := filepath.Glob("testdata/planted/*.json")
+	require.NoError(t, err)
 	require.NotEmpty(t, files)
-	for _, file := range files {
+	for _, file := range append(files, ofPlanted...) {
 		t.Run(filepath.Base(file), func(t *testing.T) { runFile(t, file) })
 	}
 }
@@ -116,7 +120,9 @@ func runFile(t *testing.T, file string) {
 	require.NoError(t, err)
 	var h History
 	require.NoError(t, json.Unmarshal(text, &h))
-	if result := runIsolated(t, &h); result.Violation != "" {
+	if result := runIsolated(t, &h); result.Violation != "" && os.Getenv(envShrink) != "" {
+		report(t, &h, result)
+	} else if result.Violation != "" {
 		t.Errorf("%s\n%s", result, &h)
 	}
 }

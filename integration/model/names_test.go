@@ -145,7 +145,7 @@ func (w *world) names(m *member, q *Query, selector string) (got []string, compl
 	w.must(err)
 	matchers, allowed := expr.(*syntax.LogQuery).Matchers, map[string]bool{}
 	var omitted []string
-	for _, l := range w.oracle.lines {
+	for _, l := range w.oracle.all {
 		if !sees(q.Tenant, l) || refeval.Select([]refeval.Entry{l.Entry}, matchers) == nil {
 			continue
 		}

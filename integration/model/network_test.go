@@ -14,20 +14,24 @@ import (
 	"time"
 )
 
-// memNetwork is a network in memory that behaves like TCP between machines. A partition holds data back and delivers
-// it when it ends. The port of a dead process refuses connections, and that of a frozen process accepts them.
+// memNetwork is a network in memory that behaves like TCP between machines. The port of a dead process refuses
+// connections, and the port of a frozen process accepts them. Partitions and slow links are in link_test.go.
 type memNetwork struct {
+	// latency is the time that data take between two members whose links are not slow.
+	latency time.Duration
+
 	mu        sync.Mutex
 	listeners map[string]*memListener
 	conns     map[*memConn]struct{}
-	// side is the side of the partition on which an address is. Addresses without a side reach all others.
-	side map[netip.Addr]int
+	partition partition
+	slow      map[netip.Addr]link
 	// changed is closed and replaced when a partition, a freeze or a process ends.
 	changed chan struct{}
 }
 
-func newMemNetwork() *memNetwork {
+func newMemNetwork(latency time.Duration) *memNetwork {
 	return &memNetwork{
+		latency:   latency,
 		listeners: map[string]*memListener{},
 		conns:     map[*memConn]struct{}{},
 		changed:   make(chan struct{}),
@@ -41,12 +45,6 @@ func (n *memNetwork) change(fn func()) {
 	fn()
 	close(n.changed)
 	n.changed = make(chan struct{})
-}
-
-func (n *memNetwork) partitionedLocked(a, b netip.Addr) bool {
-	sideA, okA := n.side[a]
-	sideB, okB := n.side[b]
-	return okA && okB && sideA != sideB
 }
 
 // endpoint is the network of one process. It implements network.Network.
@@ -84,7 +82,7 @@ func (e *endpoint) DialContext(ctx context.Context, _, address string) (net.Conn
 	}
 	n := e.net
 	n.mu.Lock()
-	for !e.dead && (e.frozen || n.partitionedLocked(e.ip, to.Addr())) {
+	for !e.dead && (e.frozen || n.partition.holdsDial(e.ip, to.Addr())) {
 		changed := n.changed
 		n.mu.Unlock()
 		select {
@@ -96,10 +94,10 @@ func (e *endpoint) DialContext(ctx context.Context, _, address string) (net.Conn
 	}
 	defer n.mu.Unlock()
 	l := n.listeners[address]
-	if e.dead || l == nil || len(l.backlog) == cap(l.backlog) {
+	if e.dead || l == nil || len(l.backlog) == cap(l.backlog) || n.partition.refuses(e.ip, to) {
 		return nil, &net.OpError{Op: "dial", Net: "tcp", Err: syscall.ECONNREFUSED}
 	}
-	client := &memConn{owner: e, addr: netip.AddrPortFrom(e.ip, 50000), wake: make(chan struct{}, 1)}
+	client := &memConn{owner: e, addr: netip.AddrPortFrom(e.ip, 50000), wake: make(chan struct{}, 1), dialed: true}
 	server := &memConn{owner: l.owner, addr: to, wake: make(chan struct{}, 1), peer: client}
 	client.peer = server
 	n.conns[client], n.conns[server] = struct{}{}, struct{}{}
@@ -167,11 +165,17 @@ type memConn struct {
 	addr  netip.AddrPort
 	peer  *memConn
 	wake  chan struct{}
+	// dialed is set at the end that has opened the connection.
+	dialed bool
 
 	// The network's mutex guards these fields.
-	received bytes.Buffer
-	closed   bool
-	deadline time.Time
+	inFlight []segment
+	// busyUntil is when a link of bounded bandwidth has sent all data for this end.
+	busyUntil time.Time
+	received  bytes.Buffer
+	closed    bool
+	reset     bool
+	deadline  time.Time
 }
 
 func (c *memConn) signal() {
@@ -182,8 +186,7 @@ func (c *memConn) signal() {
 }
 
 func (c *memConn) heldLocked() bool {
-	a, b := c.owner, c.peer.owner
-	return a.frozen || b.frozen || a.net.partitionedLocked(a.ip, b.ip)
+	return c.owner.frozen || c.peer.owner.frozen || c.owner.net.partition.holdsData(c)
 }
 
 func (c *memConn) Read(p []byte) (int, error) {
@@ -192,6 +195,11 @@ func (c *memConn) Read(p []byte) (int, error) {
 		n.mu.Lock()
 		count, done, err := c.readLocked(p)
 		changed, deadline := n.changed, c.deadline
+		if !done && !c.heldLocked() && len(c.inFlight) > 0 {
+			if next := c.inFlight[0].arrival; deadline.IsZero() || next.Before(deadline) {
+				deadline = next
+			}
+		}
 		n.mu.Unlock()
 		if done {
 			return count, err
@@ -209,6 +217,7 @@ func (c *memConn) Read(p []byte) (int, error) {
 }
 
 func (c *memConn) readLocked(p []byte) (count int, done bool, err error) {
+	c.arriveLocked()
 	switch {
 	case c.closed:
 		return 0, true, net.ErrClosed
@@ -216,11 +225,13 @@ func (c *memConn) readLocked(p []byte) (count int, done bool, err error) {
 		return 0, true, os.ErrDeadlineExceeded
 	case c.heldLocked():
 		return 0, false, nil
+	case c.reset:
+		return 0, true, &net.OpError{Op: "read", Net: "tcp", Err: syscall.ECONNRESET}
 	case c.received.Len() > 0:
 		count, err = c.received.Read(p)
 		return count, true, err
 	}
-	return 0, c.peer.closed, io.EOF
+	return 0, c.peer.closed && len(c.inFlight) == 0, io.EOF
 }
 
 func (c *memConn) Write(p []byte) (int, error) {
@@ -229,11 +240,11 @@ func (c *memConn) Write(p []byte) (int, error) {
 	switch {
 	case c.closed:
 		return 0, net.ErrClosed
-	case c.peer.closed && !c.heldLocked():
+	case (c.reset || c.peer.closed) && !c.heldLocked():
 		return 0, &net.OpError{Op: "write", Net: "tcp", Err: syscall.EPIPE}
 	}
-	c.peer.signal()
-	return c.peer.received.Write(p)
+	c.peer.carryLocked(bytes.Clone(p))
+	return len(p), nil
 }
 
 func (c *memConn) Close() error {

@@ -6,12 +6,15 @@ import (
 	"cmp"
 	"math/rand/v2"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/internal/bytesize"
 	"logstore/pkg/logql/logqltest/refeval"
 	"logstore/pkg/logql/syntax"
+	pkgmodel "logstore/pkg/model"
 )
 
 var tenants = []string{"tenant1", "tenant2"}
@@ -19,7 +22,8 @@ var tenants = []string{"tenant1", "tenant2"}
 const (
 	maxBatch = 200
 	// allLines is a limit above the number of lines in any history.
-	allLines = 100000
+	allLines    = 100000
+	tenantLabel = "__tenant_id__"
 )
 
 // presence is what the model demands of a line.
@@ -28,23 +32,40 @@ type presence int
 const (
 	// required lines were acknowledged. A complete answer has them.
 	required presence = iota
-	// optional lines may be there or not: their push failed, or retention may have removed them.
+	// optional lines may be there or not: their push failed, their replicas were lost, or retention may have removed
+	// them.
 	optional
 	// forbidden lines were deleted.
 	forbidden
 )
 
-// line is a line that a client has sent. No two lines have the same timestamp.
+// line is a line that a client has sent.
 type line struct {
 	refeval.Entry
+	// identity tells the line from the tenant's other lines with the same timestamp.
+	identity string
 	tenant   string
 	batch    int
 	presence presence
 	// deletedBy is the first delete request that selects a forbidden line.
 	deletedBy int
-	// straggler is set once a push of the line has failed: that push may take effect at any later time.
+	// straggler is set if the line may reach the bucket after a delete request: its push has failed, or one of its
+	// holders was forgotten. That ends when the cluster has settled.
 	straggler bool
+	// stored is set once a required line is surely in the bucket. Until then it has at least so many replicas.
+	stored   bool
+	replicas int
+	// flushed is set while no member has the line in its memory, its log or its hints.
+	flushed bool
 }
+
+// identityOf returns the text and the labels with which a query without stages returns an entry.
+func identityOf(e *refeval.Entry) string {
+	l, _ := refeval.Run(nil, e)
+	return identity(l.Text, labels.FromMap(l.Labels))
+}
+
+func identity(text string, lbls labels.Labels) string { return lbls.WithoutEmpty().String() + text }
 
 // deleteRequest is a delete request that a client has sent.
 type deleteRequest struct {
@@ -72,18 +93,25 @@ type oracle struct {
 	// pool has the streams, lines and metadata that batches are made of.
 	pool    []refeval.Entry
 	batches map[int][]*line
-	lines   map[int64]*line
+	// all has all lines, and byTime the lines of each timestamp.
+	all     []*line
+	byTime  map[int64][]*line
 	deletes []*deleteRequest
 	// diskWasFull is set once another program has filled the disk, after which max_disk_percent may remove days.
 	diskWasFull bool
+	// bytesWritten is the size of all objects that were ever written. Below max_bytes no day may be removed.
+	bytesWritten atomic.Int64
+	// bucketReadable is set while nothing keeps a member from reading the bucket.
+	bucketReadable bool
 }
 
 func newOracle(h *History) *oracle {
 	return &oracle{
-		cfg:     &h.Config,
-		pool:    refeval.NewRandom(h.Seed).Entries(10*maxBatch, 0, time.Hour),
-		batches: map[int][]*line{},
-		lines:   map[int64]*line{},
+		cfg:            &h.Config,
+		pool:           refeval.NewRandom(h.Seed).Entries(10*maxBatch, 0, time.Hour),
+		batches:        map[int][]*line{},
+		byTime:         map[int64][]*line{},
+		bucketReadable: true,
 	}
 }
 
@@ -100,14 +128,21 @@ func (o *oracle) linesOf(b *Batch) []*line {
 		to = from.Add(time.Duration(b.Minute) * time.Minute)
 		from = to.Add(-time.Minute)
 	}
-	lines := make([]*line, b.Lines)
-	for i := range lines {
-		// The nanoseconds make the timestamp unique. No line is near a full second, where ranges begin and end.
+	var lines []*line
+	for i := range b.Lines {
+		// The nanoseconds make the timestamp unique, and keep it away from the full seconds where ranges begin and end.
 		at := from.Add(time.Duration(r.Int64N(int64(to.Sub(from))))).Truncate(time.Second)
-		at = at.Add(time.Duration(2+r.IntN(996))*time.Millisecond + time.Duration(b.ID*maxBatch+i))
-		lines[i] = &line{Entry: oneOf(r, o.pool...), tenant: b.Tenant, batch: b.ID, presence: optional}
-		lines[i].Timestamp = at.UnixNano()
-		o.lines[at.UnixNano()] = lines[i]
+		unique := time.Duration(2+r.IntN(996))*time.Millisecond + time.Duration(b.ID*maxBatch+i)
+		e := oneOf(r, o.pool...)
+		e.Timestamp = at.Add(unique).UnixNano()
+		if b.Edges {
+			e = o.onEdge(r, e, b, lines)
+		}
+		l := &line{Entry: e, identity: identityOf(&e), tenant: b.Tenant, batch: b.ID, presence: optional}
+		if o.find(l.tenant, l.Timestamp, l.identity) == nil {
+			lines, o.all = append(lines, l), append(o.all, l)
+			o.byTime[l.Timestamp] = append(o.byTime[l.Timestamp], l)
+		}
 	}
 	if !b.Shuffled {
 		slices.SortFunc(lines, byTime)
@@ -116,16 +151,56 @@ func (o *oracle) linesOf(b *Batch) []*line {
 	return lines
 }
 
-func byTime(a, b *line) int { return cmp.Compare(a.Timestamp, b.Timestamp) }
+// edges are the times after the beginning of a window at which queries, delete requests, steps and splits begin or end.
+var edges = []time.Duration{0, 3 * time.Minute, 4 * time.Minute, 5 * time.Minute, 10 * time.Minute, 15 * time.Minute}
 
-// pushed records the answer to a push.
-func (o *oracle) pushed(lines []*line, acknowledged bool) {
+// onEdge moves an entry to the edge of a range. Some entries become twins of an earlier line of the batch instead: they
+// differ from it only in their stream or their metadata, so they are no duplicates.
+func (o *oracle) onEdge(r *rand.Rand, e refeval.Entry, b *Batch, earlier []*line) refeval.Entry {
+	if len(earlier) > 0 && r.IntN(4) == 0 {
+		twin := oneOf(r, earlier...).Entry
+		if r.IntN(2) == 0 {
+			twin.Stream = e.Stream
+		} else {
+			twin.Metadata = []pkgmodel.Pair{{Name: "user", Value: "twin"}}
+		}
+		return twin
+	}
+	if b.Window == liveWindow {
+		e.Timestamp -= e.Timestamp % int64(time.Second)
+		return e
+	}
+	from, _ := o.cfg.window(b.Window)
+	e.Timestamp = from.Add(max(0, oneOf(r, edges...)+oneOf[time.Duration](r, -1, 0, 0, 1))).UnixNano()
+	return e
+}
+
+// find returns a tenant's line, nil if no client has sent it.
+func (o *oracle) find(tenant string, timestamp int64, identity string) *line {
+	for _, l := range o.byTime[timestamp] {
+		if l.tenant == tenant && l.identity == identity {
+			return l
+		}
+	}
+	return nil
+}
+
+func byTime(a, b *line) int {
+	return cmp.Or(cmp.Compare(a.Timestamp, b.Timestamp), cmp.Compare(a.tenant, b.tenant),
+		cmp.Compare(a.identity, b.identity))
+}
+
+// pushed records the answer to a push. If the push was acknowledged, it has at least so many replicas.
+func (o *oracle) pushed(lines []*line, acknowledged bool, replicas int) {
 	for _, l := range lines {
 		l.straggler = l.straggler || !acknowledged
+		l.stored = l.stored && l.presence == required
+		l.flushed = false
 		pending := slices.ContainsFunc(o.deletes, func(r *deleteRequest) bool { return !r.processed && r.selects(l) })
 		switch {
+		case l.presence == required:
 		case acknowledged && !pending:
-			l.presence = required
+			l.presence, l.replicas = required, replicas
 		case l.presence == forbidden:
 			l.presence = optional
 		}
@@ -134,7 +209,7 @@ func (o *oracle) pushed(lines []*line, acknowledged bool) {
 
 // deleted records a delete request. One that was not acknowledged has no ID, and may still have been stored.
 func (o *oracle) deleted(r *deleteRequest) {
-	for _, l := range o.lines {
+	for _, l := range o.all {
 		switch {
 		case l.presence == forbidden || !r.selects(l):
 		case r.id == "" || l.straggler:
@@ -160,7 +235,8 @@ func (o *oracle) mayExpire(l *line) bool {
 	if period := o.retention(l); period > 0 && time.Since(at) > period {
 		return true
 	}
-	bySize := o.cfg.MaxBytes != "" || o.cfg.MaxDiskPercent > 0 && o.diskWasFull
+	limit, _ := bytesize.Parse(o.cfg.MaxBytes)
+	bySize := o.cfg.MaxBytes != "" && o.bytesWritten.Load() > int64(limit) || o.cfg.MaxDiskPercent > 0 && o.diskWasFull
 	return bySize && at.Before(time.Now().Truncate(day))
 }
 
@@ -168,14 +244,15 @@ func (o *oracle) mayExpire(l *line) bool {
 const pollTime = 15 * time.Second
 
 // presenceAt returns what is demanded of a line in an answer of a member. The deletion of a line binds a member that
-// has seen the request in every answer. It binds any other member in complete answers, once it had time to poll.
+// has seen the request in every answer. It binds any other member in complete answers, once it had time to poll. A
+// warning excuses no missing line that is in a readable bucket.
 func (o *oracle) presenceAt(l *line, m *member, complete bool) presence {
 	switch {
 	case l.presence == forbidden && l.deletedBy >= m.knows:
 		if !complete || time.Since(o.deletes[l.deletedBy].sent) < pollTime {
 			return optional
 		}
-	case l.presence == required && (!complete || o.mayExpire(l)):
+	case l.presence == required && (!complete && !(l.stored && o.bucketReadable) || o.mayExpire(l)):
 		return optional
 	}
 	return l.presence
@@ -184,7 +261,7 @@ func (o *oracle) presenceAt(l *line, m *member, complete bool) presence {
 // within returns the lines of some tenants in a time range, oldest first.
 func (o *oracle) within(tenant string, from, to time.Time) []*line {
 	var lines []*line
-	for _, l := range o.lines {
+	for _, l := range o.all {
 		if sees(tenant, l) && l.Timestamp >= from.UnixNano() && l.Timestamp < to.UnixNano() {
 			lines = append(lines, l)
 		}
@@ -198,7 +275,7 @@ func entriesOf(lines []*line, tenant string) []refeval.Entry {
 	entries := make([]refeval.Entry, len(lines))
 	for i, l := range lines {
 		if entries[i] = l.Entry; seesSeveral(tenant) {
-			entries[i].Stream = labels.NewBuilder(l.Stream).Set("__tenant_id__", l.tenant).Labels()
+			entries[i].Stream = labels.NewBuilder(l.Stream).Set(tenantLabel, l.tenant).Labels()
 		}
 	}
 	return entries

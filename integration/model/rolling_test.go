@@ -2,14 +2,10 @@
 
 package model
 
-import (
-	"regexp"
-	"strconv"
-	"time"
-)
+import "time"
 
-// rollingRestart restarts one member after the other while lines arrive. So replicas diverge, flushes rely on the
-// chunks of peers, and stand-ins hand lines back. A delete request or a death may come in between.
+// rollingRestart restarts one member after the other while lines arrive. So replicas diverge, and flushes rely on
+// the chunks of peers. A delete request or a death may come in between.
 func (d *drawer) rollingRestart() {
 	tenant, window := d.tenant(), oneOf(d.Rand, liveWindow, liveWindow, 1, d.window())
 	push := func() {
@@ -45,14 +41,4 @@ func (d *drawer) rollingRestart() {
 	d.add(Op{Kind: opSettle}, Op{Kind: opFlush, Members: flusher}, Op{Kind: opSleep, Sleep: flushTime})
 	d.add(Op{Kind: opKill, Members: dead}, Op{Kind: opSleep, Sleep: failOver}, Op{Kind: opCheck})
 	d.add(Op{Kind: opSettle})
-}
-
-var handedBackField = regexp.MustCompile(` handed_back=(\d+)`)
-
-// noteHandedBack counts the chunks that a line of a member's log reports as handed back.
-func (w *world) noteHandedBack(line []byte) {
-	if match := handedBackField.FindSubmatch(line); match != nil {
-		n, _ := strconv.ParseInt(string(match[1]), 10, 64)
-		w.handedBack.Add(n)
-	}
 }

@@ -43,7 +43,7 @@ func (w *world) tail(at, pushTo *member, b *Batch) {
 		}
 		var frame struct{ Streams []jsonStream }
 		w.must(json.Unmarshal(message, &frame))
-		shown = append(shown, w.returned(at, b.Tenant, decodeStreams(frame.Streams), w.calm())...)
+		shown = append(shown, w.returned(at, b.Tenant, decodeStreams(frame.Streams), w.demandOf(at, w.calm()))...)
 	}
 	if !wasCalm || !w.calm() {
 		return

@@ -53,7 +53,7 @@ func addTargets(h *History) {
 			if m := askers[op.Query]; m >= 0 {
 				op.Members = []int{m}
 			}
-		case opTail, opDelete, opPartition, opFreeze, opBucket:
+		case opTail, opRace, opDelete, opPartition, opSlow, opFreeze, opBucket:
 			if op.Kind == opBucket && op.Fault == "" {
 				op.Members = slices.Concat(op.Members, tokenless)
 			} else if len(op.Members) > 0 && r.IntN(2) == 0 {

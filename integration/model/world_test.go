@@ -6,28 +6,18 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"net/netip"
-	"net/url"
 	"os"
 	"path/filepath"
 	"runtime"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"logstore/pkg/objstore/objstoretest"
 )
 
-// The times that the cluster gets before more is demanded of it.
-const (
-	// calmAfter is the time from the end of the last fault until answers must be complete and pushes accepted.
-	calmAfter = 45 * time.Second
-	// failOver is the time from the death of spare replicas until answers must be complete again.
-	failOver = 10 * time.Second
-	// flushTime is the time in which a calm member flushes its memory and uploads the index.
-	flushTime = 8 * time.Second
-)
+// flushTime is the time in which a calm member flushes its memory and uploads the index.
+const flushTime = 8 * time.Second
 
 // world is a cluster with all that is around it, and the model that judges it.
 type world struct {
@@ -45,16 +35,15 @@ type world struct {
 	verbose   bool
 	// resting is the semaphore of atRest.
 	resting chan struct{}
-	// handedBack counts the chunks that stand-ins have handed back.
-	handedBack atomic.Int64
 	// finish reports the result and ends the process.
 	finish func(Result)
 
 	result Result
 	// disturbed is when a fault began or ended last.
 	disturbed time.Time
-	// onlyKills is set while the cluster was calm before its faults, and all of them are kills.
-	onlyKills bool
+	episode   episode
+	// race is the second client, nil while there is none.
+	race *race
 	// flushed is set while all lines that were ever pushed are in the bucket.
 	flushed bool
 	nonce   int
@@ -69,15 +58,20 @@ func run(h *History, dir string, finish func(Result)) {
 		oracle:    newOracle(h),
 		dir:       dir,
 		sharedDir: filepath.Join(dir, "bucket"),
-		net:       newMemNetwork(),
+		net:       newMemNetwork(h.Config.Latency),
+		episode:   newEpisode(),
 		s3:        objstoretest.NewMemory(),
-		bucket:    bucketServer{written: map[string]time.Time{}, removed: map[string]bool{}},
-		verbose:   os.Getenv(envTrace) != "",
-		resting:   make(chan struct{}, 1),
-		finish:    finish,
-		result:    Result{Counts: map[string]int{}},
+		bucket: bucketServer{
+			written: map[string]time.Time{},
+			removed: map[string]bool{},
+			flushes: map[string]time.Time{},
+		},
+		verbose: os.Getenv(envTrace) != "",
+		resting: make(chan struct{}, 1),
+		finish:  finish,
+		result:  Result{Counts: map[string]int{}},
 	}
-	clients := &endpoint{net: w.net, ip: addressOf(200)}
+	clients := &endpoint{net: w.net, ip: clientAddress}
 	w.client = &http.Client{
 		Transport: &http.Transport{DialContext: clients.DialContext, DisableKeepAlives: true, DisableCompression: true},
 		Timeout:   70 * time.Second,
@@ -98,7 +92,6 @@ func run(h *History, dir string, finish func(Result)) {
 	w.trace("== the bucket alone")
 	w.checkBucket()
 	w.result.Counts["virtual seconds"] = int(time.Since(w.cfg.Start).Seconds())
-	w.result.Counts["chunks handed back"] = int(w.handedBack.Load())
 	finish(w.result)
 }
 
@@ -123,7 +116,12 @@ func (w *world) must(err error) {
 func (w *world) count(what string) { w.result.Counts[what]++ }
 
 func (w *world) apply(op Op) {
+	if !slices.Contains(racedKinds, op.Kind) {
+		w.endRace()
+	}
 	switch op.Kind {
+	case opRace:
+		w.startRace(op)
 	case opSleep:
 		time.Sleep(op.Sleep)
 	case opSettle:
@@ -138,7 +136,7 @@ func (w *world) apply(op Op) {
 	case opLoseBundles:
 		w.loseBundles()
 	case opForget:
-		w.forgetFrozen()
+		w.forget(op.Members)
 	case opFlush:
 		w.flush(op.Members)
 	case opRecall:
@@ -149,7 +147,7 @@ func (w *world) apply(op Op) {
 		w.request(op)
 	case opStart:
 		w.startMembers(op.Members)
-	case opStop, opKill:
+	case opStop, opKill, opWipe:
 		w.collectMetrics(op.Members)
 		w.atRest(func() { w.injectAtRest(op) })
 	default:
@@ -191,20 +189,27 @@ func (w *world) serving(from int) *member {
 
 // injectAtRest begins or ends a fault.
 func (w *world) injectAtRest(op Op) {
-	if !w.isHarmless(op) {
-		w.onlyKills = op.Kind == opKill && (w.calm() || w.onlyKills)
-		w.disturbed = time.Now()
+	if w.race != nil && w.race.disturbed.IsZero() {
+		w.race.disturbed = time.Now()
 	}
-	if op.Kind == opPartition {
-		w.partition(op.Members)
-		return
+	if !w.isHarmless(op) {
+		w.disturb(op)
+	}
+	switch op.Kind {
+	case opPartition:
+		w.partition(op)
+	case opSlow:
+		w.slowDown(op)
 	}
 	for _, i := range op.Members {
 		switch m := w.members[i]; op.Kind {
 		case opKill:
 			w.killAtRest(m)
+		case opWipe:
+			w.wipeAtRest(m)
 		case opStop:
 			if m.serving() {
+				w.oracle.mayTransfer()
 				m.process.stopping = true
 				m.process.cancel()
 			}
@@ -220,19 +225,6 @@ func (w *world) injectAtRest(op Op) {
 			w.must(m.disk.free())
 		}
 	}
-}
-
-func (w *world) partition(cutOff []int) {
-	w.net.change(func() {
-		w.net.side = nil
-		if len(cutOff) == 0 {
-			return
-		}
-		w.net.side = map[netip.Addr]int{}
-		for _, m := range w.members {
-			w.net.side[m.ip] = min(slices.Index(cutOff, m.index), 0)
-		}
-	})
 }
 
 func (w *world) setTrap(op Op) {
@@ -261,7 +253,7 @@ func (w *world) startMembers(indexes []int) {
 		if m.process == nil && w.cfg.isReader(i) {
 			w.startReader(m)
 		} else if m.process == nil {
-			w.disturbed, w.onlyKills = time.Now(), false
+			w.disturb(Op{Kind: opStart, Members: []int{i}})
 			w.start(m, w.cfg.Members == 1)
 		}
 	}
@@ -294,41 +286,13 @@ func (w *world) startAll() {
 	time.Sleep(3 * time.Second)
 }
 
-// faults counts the faults that last, and returns the zones that have a dead member.
-func (w *world) faults() (n int, deadZones map[int]bool) {
-	deadZones = map[int]bool{}
-	for _, m := range w.members {
-		if m.process == nil && m.index < w.cfg.Members {
-			deadZones[w.cfg.zone(m.index)] = true
-		}
-		if !m.serving() && !w.cfg.isReader(m.index) ||
-			m.isFrozen() || m.full || m.bucketFault != "" || w.net.side != nil {
-			n++
-		}
-	}
-	return n, deadZones
-}
-
-// calm reports whether all members have been running without a fault for a while.
-func (w *world) calm() bool {
-	n, _ := w.faults()
-	return n == 0 && time.Since(w.disturbed) >= calmAfter
-}
-
-// mustBeComplete reports whether answers may have neither warnings nor errors: the cluster is calm, or it has only
-// lost as many members or zones as the replicas can spare.
-func (w *world) mustBeComplete() bool {
-	_, dead := w.faults()
-	return w.calm() || w.onlyKills && len(dead) < w.cfg.Replicas && time.Since(w.disturbed) >= failOver
-}
-
 // settle ends all faults and waits until the cluster is calm.
 func (w *world) settle() {
 	w.bucket.setTrap(nil)
-	if n, _ := w.faults(); n > 0 {
-		for _, kind := range []string{opPartition, opThaw, opBucket, opFree} {
+	if w.hasFault() {
+		for _, kind := range []string{opPartition, opSlow, opThaw, opBucket, opFree} {
 			op := Op{Kind: kind}
-			if kind != opPartition {
+			if kind != opPartition && kind != opSlow {
 				op.Members = w.indexes()
 			}
 			w.atRest(func() { w.injectAtRest(op) })
@@ -336,6 +300,9 @@ func (w *world) settle() {
 		w.startAll()
 	}
 	time.Sleep(time.Until(w.disturbed.Add(calmAfter)))
+	for _, l := range w.oracle.all {
+		l.straggler = false
+	}
 	w.allKnowDeletes()
 	w.findProcessed()
 }
@@ -349,26 +316,21 @@ func (w *world) flush(indexes []int) {
 	}
 	if len(indexes) == w.cfg.Members && wasCalm && !w.bucket.armed() {
 		time.Sleep(flushTime)
-		w.flushed = w.calm()
-	}
-}
-
-// forgetFrozen removes the frozen members from the ring, as the manual tells an operator to do with machines that are
-// gone. That gives up their unflushed lines, so it is done only if there are none.
-func (w *world) forgetFrozen() {
-	at := w.serving(0)
-	for _, m := range w.members {
-		if at != nil && w.flushed && m.process != nil && !m.serving() {
-			r := w.send(at, "", http.MethodPost, "/ring", url.Values{"forget": {m.String()}}, nil)
-			w.trace("forget %s: %d", m, r.status)
+		if w.flushed = w.calm() && w.race == nil; w.flushed {
+			w.oracle.allFlushed()
+			for _, m := range w.members {
+				m.lostReplicas = false
+			}
 		}
 	}
 }
 
 // checkBucket ends a history. It stops the cluster and starts one process on an empty disk, so that all lines have to
-// come from the bucket. That process checks them again when all work of the compactor is done.
+// come from the bucket. That process checks them again when all work of the compactor is done. Then the objects
+// themselves are examined.
 func (w *world) checkBucket() {
-	w.settle()
+	w.apply(Op{Kind: opSettle})
+	lastFault := w.disturbed
 	w.apply(Op{Kind: opStop, Members: w.indexes()})
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
 	defer cancel()
@@ -394,6 +356,7 @@ func (w *world) checkBucket() {
 	time.Sleep(10 * time.Minute)
 	w.checkAll()
 	w.checkCompactorDone()
+	w.checkObjects(m, lastFault)
 	w.collectMetrics(w.indexes())
 }
 

@@ -14,28 +14,40 @@ import (
 
 // push sends a batch, and returns its lines if the push is acknowledged.
 func (w *world) push(m *member, b *Batch) []*line {
-	lines, wasCalm := w.oracle.linesOf(b), w.mustBeComplete()
+	lines, wasCalm, demanded := w.oracle.linesOf(b), w.calm(), w.mustAccept(m)
 	w.flushed = false
 	r := w.send(m, b.Tenant, http.MethodPost, "/loki/api/v1/push", nil, pushBody(lines))
+	if len(w.net.partition.cutOff) > 0 || !m.serving() {
+		w.episode.mayHoldAlone[m.index] = true
+	}
+	if !w.judgePush(m, lines, r, demanded && w.mustAccept(m), wasCalm && w.calm()) {
+		return nil
+	}
+	return lines
+}
+
+// judgePush records the answer to a push, and reports whether the push is acknowledged. A push to a calm cluster has
+// all its replicas.
+func (w *world) judgePush(m *member, lines []*line, r response, demanded, calm bool) bool {
 	w.trace("push to %s: %s", m, r)
-	w.oracle.pushed(lines, r.status == http.StatusNoContent)
-	if !w.calm() {
-		w.onlyKills = false // these lines may have fewer replicas than the others
+	acknowledged, replicas := r.status == http.StatusNoContent, 1
+	if calm {
+		replicas = w.cfg.Replicas
 	}
-	if r.status == http.StatusNoContent {
+	w.oracle.pushed(lines, acknowledged, replicas)
+	switch {
+	case acknowledged:
 		w.count("pushes acknowledged")
-		return lines
-	}
-	if !r.unavailable() || wasCalm && w.mustBeComplete() {
+	case demanded || !r.unavailable():
 		w.fail(refused, "%s refuses a push: %s", m, r)
+	default:
+		w.count("pushes refused")
 	}
-	w.count("pushes refused")
-	return nil
+	return acknowledged
 }
 
 func (w *world) delete(m *member, q *Query) {
-	from, to := w.cfg.window(q.Window)
-	from = from.Add(q.Skip)
+	from, to := w.cfg.bounds(q)
 	if q.Window == liveWindow {
 		to = to.Add(-time.Second) // a request may not reach into the future
 	}
