@@ -85,9 +85,12 @@ release-check: ## checks .goreleaser.yaml and builds this platform's binary as a
 release-snapshot: ## a whole release without publishing; needs docker and syft
 	IMAGE=logstore $(GO) run $(GORELEASER) release --snapshot --clean
 
-.PHONY: model
+.PHONY: model planted-bugs
 model: ## the model test of the whole store, with fixed seeds
 	$(TEST) ./integration/model
+
+planted-bugs: ## shows that the model test finds each bug in integration/model/testdata/planted; no part of make test
+	./scripts/planted-bugs.sh
 
 integration: build ## whole processes, real servers
 	LOGSTORE_BIN=$(BIN)/logstore ./scripts/integration.sh -timeout 25m
