@@ -45,7 +45,7 @@
 //	LOGSTORE_SEED=7 go test ...                      the history of one seed
 //	LOGSTORE_HISTORY=FILE go test ...                a history that a failure has saved; it is JSON and may be edited
 //	LOGSTORE_TRACE=1                                 prints operations, logs of the members and writes to the bucket
-//	LOGSTORE_SHRINK=5m                               the time for shortening a history; a minute, or none for a saved one
+//	LOGSTORE_SHRINK=5m                               the time for shortening a history; a minute, none for a saved one
 //
 // # Planted bugs
 //
