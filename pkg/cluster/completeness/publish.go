@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"logstore/pkg/cluster/rpc"
-	"logstore/pkg/objstore"
 )
 
 const (
@@ -87,7 +86,7 @@ func (l *Ledger) publish(ctx context.Context) error {
 		p.written = time.Now()
 	}
 	if v.newest[l.author] != key {
-		if err := errors.Join(objstore.Sync(ctx, l.deps.Bucket), l.listing.now(ctx)); err != nil {
+		if err := l.listing.now(ctx); err != nil {
 			return err
 		}
 		if v = l.view.Load(); v.newest[l.author] != key {
