@@ -5,7 +5,6 @@ import (
 	"maps"
 	"slices"
 
-	"logstore/pkg/ingester"
 	"logstore/pkg/model"
 	"logstore/pkg/querier/fanout"
 )
@@ -16,8 +15,8 @@ func (a *App) newTenantLister() *fanout.TenantLister {
 		Members: a.members,
 		Ledger:  a.ledger,
 		Own: func(ctx context.Context, span model.Interval) ([]string, error) {
-			if a.ingester.State() == ingester.Starting {
-				return nil, a.ingester.Ready()
+			if err := a.ingester.Replayed(); err != nil {
+				return nil, err
 			}
 			inMemory := slices.Collect(maps.Keys(a.streamsInMemory()))
 			flushed, err := a.shipper.Own().Tenants(ctx, a.periods.DayRangesOf(span))

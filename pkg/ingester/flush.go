@@ -95,8 +95,8 @@ func (i *Ingester) Flush() {
 // FlushWait closes all chunks and waits until every closed chunk is stored and indexed. It fails until the replay has
 // finished, because the log has lines that are in no chunk yet.
 func (i *Ingester) FlushWait(ctx context.Context) error {
-	if i.replayed.Load() == nil {
-		return i.Ready()
+	if err := i.Replayed(); err != nil {
+		return err
 	}
 	i.Flush()
 	for i.flushes.outstanding.Load() > 0 {

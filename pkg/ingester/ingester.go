@@ -256,6 +256,14 @@ func (i *Ingester) Ready() error {
 	}
 }
 
+// Replayed returns the error of Ready until the replay has finished.
+func (i *Ingester) Replayed() error {
+	if i.replayed.Load() != nil {
+		return nil
+	}
+	return i.Ready()
+}
+
 // Run replays the log, serves until ctx ends, and then flushes if configured. It returns when all goroutines that it
 // started have ended. What could not be flushed in time stays in the log, and is not an error.
 func (i *Ingester) Run(ctx context.Context) error {

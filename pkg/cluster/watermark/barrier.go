@@ -21,7 +21,7 @@ type step string
 // The steps of a barrier, in their order. A member that does not know a step flushes.
 const (
 	// stepCheck changes nothing. It keeps a barrier that is bound to fail from ending copies, which a member that is
-	// down still needs.
+	// down or starting still needs.
 	stepCheck     step = "check"
 	stepEndCopies step = "end-copies"
 	stepFlush     step = ""
@@ -41,7 +41,9 @@ var (
 
 func (t *Tracker) takeStep(ctx context.Context, s []byte) (_ cluster.None, err error) {
 	switch {
-	case t.memory == nil || step(s) == stepCheck:
+	case t.memory == nil:
+	case step(s) == stepCheck:
+		err = t.memory.Replayed()
 	case step(s) == stepEndCopies:
 		err = t.copies.EndCopies(ctx)
 	default:

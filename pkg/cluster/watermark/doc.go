@@ -19,7 +19,7 @@
 // Tracker.Barrier raises all watermarks to the present. The compactor passes a barrier before it processes delete
 // requests. All members finish one step before any member begins the next:
 //
-//  1. Check that all members answer.
+//  1. Check that all members answer, and have replayed their write-ahead logs.
 //  2. End the copies. Their lines lose no holder, and the next step puts them into the bucket.
 //  3. Flush and upload. That includes the lines that copies have delivered until the second step.
 //

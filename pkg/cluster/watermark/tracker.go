@@ -16,6 +16,8 @@ import (
 
 // Memory has the lines of a member that are not in flushed chunks. *ingester.Ingester implements it.
 type Memory interface {
+	// Replayed returns an error while the write-ahead log has lines that are not in memory yet.
+	Replayed() error
 	// FlushedBefore returns a time before which the chunks of all lines that were received are flushed, or the zero
 	// time if that is not known.
 	FlushedBefore() time.Time

@@ -2,6 +2,7 @@ package watermark
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"net"
@@ -37,6 +38,8 @@ type testMember struct {
 	stop func()
 	// flushing is called during a flush. It may be nil.
 	flushing func()
+	// replaying is the error of Replayed.
+	replaying error
 
 	flushed           time.Time
 	written, uploaded int
@@ -105,6 +108,11 @@ func (*testMember) HasUnflushed() bool                { return false }
 func (m *testMember) FlushedBefore() time.Time        { return m.flushed }
 func (m *testMember) EndCopies(context.Context) error { return m.log("end") }
 
+func (m *testMember) Replayed() (err error) {
+	m.c.change(func() { err = m.replaying })
+	return err
+}
+
 func (m *testMember) FlushWait(context.Context) error {
 	var flushing func()
 	if m.c.change(func() { flushing = m.flushing }); flushing != nil {
@@ -133,6 +141,9 @@ func TestBarrier(t *testing.T) {
 		"hints are kept while a member is down": {func(c *testCluster) {
 			c.members[2].stop()
 		}, "", "member 2"},
+		"hints are kept while a member replays its log": {func(c *testCluster) {
+			c.change(func() { c.members[1].replaying = errors.New("still replaying") })
+		}, "", "still replaying"},
 		"a member is awaited": {func(c *testCluster) {
 			c.awaited = []string{"x"}
 		}, "", "forget=x"},
