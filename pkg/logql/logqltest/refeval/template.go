@@ -63,8 +63,11 @@ func converted(read func(string) (float64, error)) func(string) (string, error) 
 // decimal parses a number, of which a float64 keeps some 16 digits. Missing and empty values are 0.
 func decimal(v any) (*big.Rat, error) {
 	text := fmt.Sprint(v)
-	if v == nil || text == "" {
+	if v == nil || v == false || text == "" {
 		return new(big.Rat), nil
+	}
+	if v == true {
+		return big.NewRat(1, 1), nil
 	}
 	f, err := number(text)
 	if err != nil || f-f != 0 {
