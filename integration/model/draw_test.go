@@ -83,6 +83,9 @@ func drawHistory(seed uint64) *History {
 	if d.cfg.Members > 1 && d.cfg.MaxBytes == "" && d.cfg.Retention == 0 {
 		d.mergeBacklog()
 	}
+	if d.cfg.Bucket != "local" && d.IntN(4) == 0 {
+		d.lostDisk()
+	}
 	h.Ops = d.ops
 	addTargets(h)
 	return h
