@@ -7,7 +7,7 @@ cd "$(dirname "$0")/.."
 root=$PWD
 model=$root/integration/model
 # A violation may depend on the order of goroutines, so a history gets several runs.
-runs=5
+runs=10
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
