@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"math/rand/v2"
 	"net/http"
 	"net/url"
@@ -32,6 +33,9 @@ type judgedPush struct {
 }
 
 const linesOfPush = 4
+
+// judgedLimit is the limit of the log queries of a Judge.
+const judgedLimit = 5000
 
 // Judge pushes to all members and queries all of them continuously. Lines that were acknowledged before a query must be
 // in its result, once, or the result must have a warning that lines may be missing.
@@ -160,7 +164,7 @@ func (j *Judge) Ask(p *Process, kind int, from time.Time) (wrong, warning string
 	ns := func(t time.Time) string { return strconv.FormatInt(t.UnixNano(), 10) }
 	begin := time.Now()
 	to := begin.Add(time.Second)
-	path, params := "query_range", url.Values{"query": {`{job="judge"}`}, "start": {ns(from)}, "end": {ns(to)}, "limit": {"5000"}}
+	path, params := "query_range", url.Values{"query": {`{job="judge"}`}, "start": {ns(from)}, "end": {ns(to)}, "limit": {strconv.Itoa(judgedLimit)}}
 	switch kind {
 	case 1:
 		path = "query"
@@ -224,9 +228,14 @@ func (j *Judge) compare(path, body string, from, before time.Time) string {
 		}
 	case "query_range":
 		seen := map[int]int{}
-		for _, m := range numberedLine.FindAllStringSubmatch(body, -1) {
+		found := numberedLine.FindAllStringSubmatch(body, -1)
+		for _, m := range found {
 			n, _ := strconv.Atoi(m[1])
 			seen[n]++
+		}
+		if len(found) == judgedLimit { // The limit has cut off the oldest lines. Later pushes have higher numbers.
+			oldest := slices.Min(slices.Collect(maps.Keys(seen)))
+			must = slices.DeleteFunc(must, func(p *judgedPush) bool { return p.n <= oldest })
 		}
 		for n, lines := range seen {
 			if lines > linesOfPush {
