@@ -136,7 +136,11 @@ func (o *oracle) linesOf(b *Batch) []*line {
 		e := oneOf(r, o.pool...)
 		e.Timestamp = at.Add(unique).UnixNano()
 		if b.Edges {
-			e = o.onEdge(r, e, b, lines)
+			// Another batch may have the same entry on the edge. No batch becomes empty for that.
+			edge := o.onEdge(r, e, b, lines)
+			if len(lines) > 0 || o.find(b.Tenant, edge.Timestamp, identityOf(&edge)) == nil {
+				e = edge
+			}
 		}
 		l := &line{Entry: e, identity: identityOf(&e), tenant: b.Tenant, batch: b.ID, presence: optional}
 		if o.find(l.tenant, l.Timestamp, l.identity) == nil {
