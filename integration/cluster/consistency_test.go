@@ -39,7 +39,7 @@ func failures(replicas int) []failing {
 			j.C.Cables.Lose(harness.MachineIP(1), harness.MachineIP(3))
 		}, heal},
 		{"two do not see each other", func(j *harness.Judge) { j.C.Cables.Split([]int{1}, []int{2}) }, heal},
-		both(cut, kill), both(cut, freeze), both(kill, freeze),
+		both(cut, kill), both(cut, freeze), both(freeze, kill),
 		{"one is restarted while it is cut off", func(j *harness.Judge) {
 			cut.strike(j)
 			time.Sleep(5 * time.Second)
