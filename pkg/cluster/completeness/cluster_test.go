@@ -183,6 +183,9 @@ func (c *testCluster) kill(ids ...string) {
 
 // leave stops a member gracefully.
 func (c *testCluster) leave(id string) {
+	c.change(func() {
+		c.ring[slices.IndexFunc(c.ring, func(m ring.Member) bool { return m.ID == id })].State = ring.Leaving
+	})
 	c.running[id].Leave(c.t.Context())
 	c.change(func() { c.unlistLocked(id) })
 	c.kill(id)

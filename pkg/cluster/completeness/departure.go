@@ -11,8 +11,7 @@ import (
 const (
 	// lostDisk ends the name of a departure that stands for a former disk of a member.
 	lostDisk = " (former disk)"
-	// quietAfter is the age of its record from which a member that the ring has removed does not run any more. Such a
-	// member would miss its peers, and write its record every tickPeriod.
+	// quietAfter is the silence after which a member that misses its peers does not run any more.
 	quietAfter = 3 * tickPeriod
 )
 
@@ -28,23 +27,37 @@ type departure struct {
 	// set if an operator has said that it does not.
 	crashed bool
 	givenUp bool
-	// runsUntil is the time until which the member may be running, and acknowledging writes.
+	// leaving is set if the ring has shown the member stopping by itself.
+	leaving bool
+	// unseen is set if the member has written its record outside the ring. It may not miss anybody then.
+	unseen bool
+	// runsUntil is the time until which the member may be running, and acknowledging writes. released is set if it has
+	// fallen silent, and no answer lacks its lines.
 	runsUntil time.Time
+	released  bool
 	// incarnation is the last process of the member that is known. It is 0 in a departure from the file.
 	incarnation uint64
 	// logged is set once the log has named the member.
 	logged bool
 }
 
+// patience returns the age of its record from which the member has fallen silent.
+func (d departure) patience() time.Duration {
+	if d.unseen {
+		return 2 * heartbeatPeriod
+	}
+	return quietAfter
+}
+
 // mayRun reports whether reads miss the member as they would if it were in the ring.
-func (d departure) mayRun() bool { return !d.givenUp && time.Now().Before(d.runsUntil) }
+func (d departure) mayRun() bool { return !d.givenUp && !d.released && time.Now().Before(d.runsUntil) }
 
 func (l *Ledger) awaitedLocked(d departure) bool {
 	return d.mayRun() || d.crashed && !d.givenUp && time.Since(d.at) < l.cfg.AwaitFor
 }
 
-// departLocked records that a member has left the ring. The ring removes only unhealthy members, so a healthy one has
-// left by itself. It counts as dead until the register says what has become of its lines.
+// departLocked records that a member has left the ring. It counts as dead until the register says what has become of
+// its lines. That it was healthy decides only for a member without a record: another member may have removed it.
 func (l *Ledger) departLocked(v *view, m *ring.Member) {
 	renamed := len(m.Tokens) > 0 && slices.ContainsFunc(l.members, func(other ring.Member) bool {
 		return slices.Equal(other.Tokens, m.Tokens)
@@ -59,6 +72,7 @@ func (l *Ledger) departLocked(v *view, m *ring.Member) {
 			at:          time.Now(),
 			dead:        true,
 			crashed:     !m.Healthy,
+			leaving:     m.Healthy && m.State == ring.Leaving,
 			incarnation: m.Incarnation,
 		})
 	}
@@ -111,7 +125,7 @@ func (l *Ledger) observeLocked(v *view) {
 		}
 		restarted := d.incarnation != 0 && r.Incarnation > d.incarnation
 		if !known || !r.Left && (restarted || written.After(d.at)) {
-			if d = l.signOfLife(r, written, d); !known {
+			if d = signOfLife(r, d); !known {
 				l.deps.Lost()
 			}
 		}
@@ -120,11 +134,9 @@ func (l *Ledger) observeLocked(v *view) {
 			d.dead, d.crashed, d.runsUntil = false, false, time.Time{}
 		case !isMember:
 			d.id, d.crashed, d.runsUntil = r.ID, false, time.Time{}
-		case d.crashed:
-			d.givenUp = l.forgetting[r.ID] || v.objects[forgottenKey(r.ID)].After(written)
-			if quiet := written.Add(quietAfter); quiet.After(d.runsUntil) {
-				d.runsUntil = quiet
-			}
+		case d.crashed || !d.leaving && !r.Left:
+			d.crashed, d.givenUp = true, l.forgetting[r.ID] || v.objects[forgottenKey(r.ID)].After(written)
+			d.runsUntil = written.Add(max(l.cfg.AwaitFor, d.patience()))
 		}
 		l.setDepartureLocked(name, d)
 	}
@@ -139,16 +151,15 @@ func (l *Ledger) observeLocked(v *view) {
 	}
 }
 
-// signOfLife returns the departure of a member that has written its record while it was not in the ring. It is
-// expected for as long as the ring would keep it at most.
-func (l *Ledger) signOfLife(r *record, written time.Time, before departure) departure {
+// signOfLife returns the departure of a member that has written its record while it was not in the ring.
+func signOfLife(r *record, before departure) departure {
 	return departure{
 		id:          r.ID,
 		zone:        r.Zone,
 		at:          time.Now(),
 		dead:        true,
 		crashed:     true,
-		runsUntil:   written.Add(max(l.cfg.AwaitFor, 2*heartbeatPeriod)),
+		unseen:      true,
 		incarnation: max(r.Incarnation, before.incarnation),
 		logged:      before.logged,
 	}
@@ -163,8 +174,8 @@ func (l *Ledger) reviewRunning() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for name, d := range l.departed {
-		if r := v.latest(d.id); !holds && (r == nil || time.Since(v.written(r)) > 2*heartbeatPeriod) {
-			d.runsUntil = time.Time{}
+		if r := v.latest(d.id); !holds && (r == nil || time.Since(v.written(r)) > d.patience()) {
+			d.released = true
 		}
 		if d.mayRun() && !d.logged {
 			l.deps.Log.Warn("member outside the ring may have lines; if it is gone for good, POST /ring?forget=MEMBER",

@@ -47,12 +47,12 @@
 // A record whose member is not in the ring is a departure (departure.go), and so is a member that the ring loses.
 //
 //   - A member that has left with all its lines in the bucket says so in its last record. Reads do not miss it.
-//   - A member that writes its record while it is outside the ring is running: it was removed during a partition, or
-//     has started behind one. Reads miss it like any member, for as long as the ring would keep a dead one.
-//   - Any other member, and the former disk of a member, is a missing replica until the members of the ring have
-//     flushed what they had at that time. It causes a warning only together with another missing member, so that
-//     removing a member ends the warnings about it. The ring keeps dead members longer while answers lack their lines
-//     (Holds).
+//   - Any other member may be running: it was removed during a partition, or has started behind one. Reads miss it like
+//     a member of the ring, for as long after its last record as the ring would keep a dead one. The ring keeps dead
+//     members longer while answers lack their lines (Holds).
+//   - After that time, or if an operator has given the member up, it is only a missing replica, until the members of
+//     the ring have flushed what they had when it departed. It causes a warning only together with another missing
+//     member. The same holds for the former disk of a member, and for a member that has stopped without the bucket.
 //
 // A dead member may still come back with its disk, and with it lines that were deleted meanwhile. So the compactor
 // waits for it (Awaited), unless an operator has given it up.

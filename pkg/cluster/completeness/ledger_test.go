@@ -172,7 +172,20 @@ func TestMembersOutsideTheRing(t *testing.T) {
 			c.flush("c", "d")
 			c.kill("d")
 		}, complete},
-		{"the only holder is removed", func(c *testCluster) { c.write("a", "a"); c.remove("a") }, complete},
+		{"the only holder is forgotten", func(c *testCluster) { c.write("a", "a"); forget(c, "a") }, complete},
+		{"the only holder is removed by logstore.forget_after", func(c *testCluster) {
+			c.kill("c")
+			c.configure = func(cfg *Config, _ *Deps) { cfg.AwaitFor = 0 }
+			c.start("c")
+			c.write("a", "a")
+			c.remove("a")
+		}, complete},
+		{"the reader hears late of the removal of a member that has written since", func(c *testCluster) {
+			c.write("a", "a")
+			pass(time.Minute)
+			c.change(func() { c.unlistLocked("a") })
+			c.kill("a")
+		}, WarnUnreplicated},
 		{"a member is removed while it runs and takes writes", func(c *testCluster) {
 			c.setCut("a", true)
 			pass(time.Minute)
