@@ -22,7 +22,7 @@ func (a *App) newLedger() error {
 		Writes:           a.writes(),
 		Factor:           a.set.Copies,
 		ZoneAware:        a.set.Ring.ZoneAware,
-		AcceptUnrecorded: a.cfg.Logstore.AcceptUnrecordedWrites,
+		AcceptUnrecorded: a.set.AcceptUnrecorded,
 		AwaitFor:         a.set.Ring.ForgetHolderAfter,
 		ExcludedZones:    a.set.Ring.ExcludedZones,
 		Horizon:          max(a.cfg.Ingester.MaxChunkAge, a.cfg.Logstore.SmallChunkAge) + indexUploadDelay,

@@ -55,6 +55,8 @@ type Settings struct {
 	// Clustered is true if there may be other members. Copies is the replication factor.
 	Clustered bool
 	Copies    int
+	// AcceptUnrecorded lets no write wait for the record of its placement.
+	AcceptUnrecorded bool
 
 	Log     Log
 	Server  Server
@@ -131,6 +133,7 @@ func New(cfg *config.Config, host Host) (*Settings, error) {
 	m.Copies = 1
 	if m.Clustered {
 		m.Copies = max(1, cfg.Ingester.Lifecycler.Ring.ReplicationFactor)
+		m.AcceptUnrecorded = cfg.Logstore.AcceptUnrecordedWrites
 	}
 	m.Limits, m.Overrides = cfg.Limits.Limits, cfg.RuntimeConfig
 	for _, block := range []func(){
