@@ -1,6 +1,7 @@
 package app
 
 import (
+	"cmp"
 	"context"
 	"runtime"
 	"slices"
@@ -60,7 +61,10 @@ func (a *App) newQuerier() error {
 		Peers: a.queryPeers(), Others: a.listRemoteQueries, Memory: a.memory, Pool: pool,
 	})
 	if err == nil {
-		callPart.Serve(a.rpcServer, a.querier.Serve)
+		callPart.Serve(a.rpcServer, func(ctx context.Context, part []byte) ([]byte, error) {
+			result, err := a.querier.Serve(ctx, part)
+			return result, cmp.Or(err, a.watermarks.HandedOver())
+		})
 		callRunning.Serve(a.rpcServer, a.querier.ServeRunning)
 	}
 	return err

@@ -94,9 +94,9 @@ func (a *App) serveMembers() {
 	replicas{a}.serve()
 	// Memory is read first: chunks that are flushed meanwhile are then in the local index.
 	a.rpcServer.HandleSource(rpc.UploadingSource{
-		Queryable: fanout.Union(a.ingester, a.store.Over(a.shipper.Own())),
-		Uploaded:  a.shipper.Closing,
-		Stopping:  func() bool { return a.ingester.State() > ingester.Running },
+		Queryable:  fanout.Union(a.ingester, a.store.Over(a.shipper.Own())),
+		Uploaded:   a.shipper.Closing,
+		HandedOver: a.watermarks.HandedOver,
 	})
 	a.rpcServer.HandleObserve(a.observe)
 	callIndexFile.Serve(a.rpcServer, func(_ context.Context, file shipper.Transferred) (cluster.None, error) {
@@ -118,8 +118,11 @@ func (a *App) indexTransfer() func(context.Context, shipper.Transferred) error {
 	}
 	return func(ctx context.Context, file shipper.Transferred) error {
 		a.watermarks.HandOver()
-		_, err := callIndexFile.First(ctx, a.members, a.ring.Walk(ring.TokenOf(file.Name)), file)
-		return err
+		answer := callIndexFile.First(ctx, a.members, a.ring.Walk(ring.TokenOf(file.Name)), file)
+		if answer.Err == nil {
+			a.ledger.Transferred(answer.Member.ID)
+		}
+		return answer.Err
 	}
 }
 

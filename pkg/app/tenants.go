@@ -1,6 +1,7 @@
 package app
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -20,7 +21,7 @@ func (a *App) newTenantLister() *fanout.TenantLister {
 			}
 			inMemory := slices.Collect(maps.Keys(a.streamsInMemory()))
 			flushed, err := a.shipper.Own().Tenants(ctx, a.periods.DayRangesOf(span))
-			return append(inMemory, flushed...), err
+			return append(inMemory, flushed...), cmp.Or(err, a.watermarks.HandedOver())
 		},
 		Stored: func(ctx context.Context, span model.Interval) ([]string, error) {
 			return a.shipper.Tenants(ctx, a.periods.DayRangesOf(span))

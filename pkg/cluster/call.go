@@ -135,24 +135,22 @@ func (c Call[Q, A]) one(ctx context.Context, m *Members, other ring.Member, req 
 
 // First calls one member after the other, in the order given, until one answers without an error. It skips the own
 // member.
-func (c Call[Q, A]) First(ctx context.Context, m *Members, members iter.Seq[ring.Member], question Q) (answer A, err error) {
+func (c Call[Q, A]) First(ctx context.Context, m *Members, members iter.Seq[ring.Member], question Q) Answer[A] {
 	req, err := c.Question.Encode(question)
 	if err != nil {
-		return answer, fmt.Errorf("cannot ask %s: %w", c.Name, err)
+		return Answer[A]{Err: fmt.Errorf("cannot ask %s: %w", c.Name, err)}
 	}
-	failed := fmt.Errorf("%w: there is no other member", writeapi.ErrUnavailable)
+	last := Answer[A]{Err: fmt.Errorf("%w: there is no other member", writeapi.ErrUnavailable)}
 	for other := range members {
 		if other.Self {
 			continue
 		}
-		if answer, err = c.one(ctx, m, other, req); err == nil {
-			return answer, nil
-		}
-		if failed = err; ctx.Err() != nil {
+		last.Member = other
+		if last.Value, last.Err = c.one(ctx, m, other, req); last.Err == nil || ctx.Err() != nil {
 			break
 		}
 	}
-	return answer, failed
+	return last
 }
 
 // Failed returns the joined errors of answers, nil if all members have answered.

@@ -87,15 +87,16 @@ func TestAsk(t *testing.T) {
 	require.Equal(t, []string{quick}, m.Addrs(Quick))
 	require.ErrorContains(t, double.Ask(t.Context(), m, Quick, -1)[0].Err, "too small")
 
-	n, err := double.First(t.Context(), m, func(yield func(ring.Member) bool) {
+	first := double.First(t.Context(), m, func(yield func(ring.Member) bool) {
 		for _, other := range m.ring.Readable(nil)[:4] {
 			if !yield(other) {
 				return
 			}
 		}
 	}, 4)
-	require.NoError(t, err)
-	require.Equal(t, 8, n)
+	require.NoError(t, first.Err)
+	require.Equal(t, 8, first.Value)
+	require.Equal(t, "quick", first.Member.ID)
 
 	impatient := double
 	impatient.Timeout = time.Second

@@ -57,6 +57,10 @@ func (l *testLedger) Expose(p completeness.Placement, _ time.Time) {
 	l.with(p, func(name string) { l.exposed[name] = true })
 }
 
+func (l *testLedger) Transferred(to string) {
+	l.Expose(completeness.Placement{Members: []string{to}}, time.Now())
+}
+
 func (l *testLedger) Unpin(_ context.Context, p completeness.Placement) {
 	l.with(p, func(name string) { l.pins[name]-- })
 }

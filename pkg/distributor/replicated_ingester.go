@@ -56,6 +56,8 @@ type replicatedIngester struct {
 	hints *hintStore
 	// ledger is told of the streams that lack replicas. It is nil if nobody is told.
 	ledger Ledger
+	// stored is called for each stream with its first holder, before the push returns. It may be nil.
+	stored func(id string)
 	// zoneAware is set if replicas should be in different zones.
 	zoneAware bool
 	// refuse is set while this member refuses pushes because it reaches no peer.
@@ -100,6 +102,9 @@ func (w *replicatedWrite) outcome() error {
 			return fmt.Errorf("%w: no member of the ring takes pushes", writeapi.ErrUnavailable)
 		}
 		return fmt.Errorf("cannot store %d of %d streams: %w", missing, len(w.state), w.failure)
+	}
+	for i := 0; w.r.stored != nil && i < len(w.state); i++ {
+		w.r.stored(w.state[i].holders[0].ID)
 	}
 	if w.r.ledger != nil {
 		if err := w.reportPlacements(); err != nil {
@@ -148,8 +153,7 @@ func (s *localIngester) Push(ctx context.Context, tenant string, streams []write
 }
 
 // TransferOut stores what the local ingester could not flush on a peer, the first of the ring that accepts it. The
-// streams may be reused when it returns. A transfer has no placement, which the bucket could not record: the peers
-// count this member as a missing replica until they have flushed.
+// streams may be reused when it returns.
 func (d *Distributor) TransferOut(ctx context.Context, tenant string, streams []writeapi.Stream) error {
 	r, ok := d.replicas.(*replicatedIngester)
 	if !ok || r.transfer == nil {
@@ -157,6 +161,9 @@ func (d *Distributor) TransferOut(ctx context.Context, tenant string, streams []
 	}
 	others := &replicatedIngester{
 		factor: 1, timeout: r.timeout, ring: r.ring, peers: r.transfer, local: noIngester{}, metrics: r.metrics, log: r.log, writes: r.writes,
+	}
+	if r.ledger != nil {
+		others.stored = r.ledger.Transferred
 	}
 	return others.Push(ctx, tenant, streams)
 }

@@ -7,8 +7,8 @@ import (
 
 // A survey is a read of all members that asks only for the times of which they hold lines that are not in the bucket.
 // Lines only move from members into the bucket, unless hints are replayed or a member stops. So the later reads of the
-// same request may leave out the members that held nothing of their time. A member that stops says so in its answers,
-// and the read then asks all members (package fanout).
+// same request may leave out the members that held nothing of their time. A member that hands its lines to peers fails
+// the reads from then on, and so counts as missing.
 
 // surveyTime bounds the time between the first and the last answer to a survey.
 const surveyTime = time.Minute

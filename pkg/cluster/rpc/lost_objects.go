@@ -2,7 +2,6 @@ package rpc
 
 import (
 	"context"
-	"sync/atomic"
 
 	"github.com/prometheus/prometheus/model/labels"
 	"google.golang.org/grpc"
@@ -19,23 +18,14 @@ const headerLost = "logstore-lost-bin"
 // files. The member that asks may not have been told of them, and has to list the index again.
 const headerUploaded = "logstore-uploaded"
 
-// headerStopping is the key of the response header of a member that is stopping, and may have handed lines to others.
-const headerStopping = "logstore-stopping"
-
-type stoppingKey struct{}
-
-// WatchStopping returns a context in which a read of a member that is stopping sets the flag.
-func WatchStopping(ctx context.Context, flag *atomic.Bool) context.Context {
-	return context.WithValue(ctx, stoppingKey{}, flag)
-}
-
 // UploadingSource is a source for HandleSource that gives up its index files when the member stops.
 type UploadingSource struct {
 	logql.Queryable
 	// Uploaded reports whether the source may have stopped returning the chunks of uploaded index files.
 	Uploaded func() bool
-	// Stopping reports whether the source may have handed lines to other members; nil: it never does.
-	Stopping func() bool
+	// HandedOver returns an error once the source may have given lines to other members; nil: it never does. Reads then
+	// fail, because the member that asks may have read the receiver before the lines arrived there.
+	HandedOver func() error
 }
 
 // reportingSource is a source whose losses are sent to the member that asks, so that its answer has the warning.
@@ -51,8 +41,8 @@ func reporting[T any](ctx context.Context, s reportingSource, read func(context.
 	if src, ok := s.Queryable.(UploadingSource); ok && err == nil && src.Uploaded() {
 		err = grpc.SetHeader(ctx, metadata.Pairs(headerUploaded, "1"))
 	}
-	if src, ok := s.Queryable.(UploadingSource); ok && err == nil && src.Stopping != nil && src.Stopping() {
-		err = grpc.SetHeader(ctx, metadata.Pairs(headerStopping, "1"))
+	if src, ok := s.Queryable.(UploadingSource); ok && err == nil && src.HandedOver != nil {
+		err = src.HandedOver()
 	}
 	return found, err
 }
@@ -84,9 +74,6 @@ func (p *Pool) takeHeader(ctx context.Context, stream grpc.ClientStream) {
 	header, _ := stream.Header() // it has arrived before the message
 	if len(header[headerUploaded]) > 0 && p.back != nil {
 		p.back()
-	}
-	if flag, ok := ctx.Value(stoppingKey{}).(*atomic.Bool); ok && len(header[headerStopping]) > 0 {
-		flag.Store(true)
 	}
 	for _, what := range header[headerLost] {
 		logql.FetchStatsOf(ctx).Lose(what)

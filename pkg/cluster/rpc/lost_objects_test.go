@@ -2,6 +2,7 @@ package rpc
 
 import (
 	"context"
+	"errors"
 	"sync/atomic"
 	"testing"
 
@@ -37,6 +38,19 @@ func TestLossesOfPeers(t *testing.T) {
 	require.NoError(t, err)
 	lost, _ := fetches.Lost()
 	require.Equal(t, []string{"file of names\n", "file of streams"}, lost)
+}
+
+// TestHandedOverSource checks that a member does not answer for lines that it may have given away during the read.
+func TestHandedOverSource(t *testing.T) {
+	m := startMember(t, testConfig())
+	m.HandleSource(UploadingSource{
+		Queryable:  lossySource{},
+		Uploaded:   func() bool { return false },
+		HandedOver: func() error { return errors.New("given to peers") },
+	})
+	remote := startPool(t, testConfig(), nil).RemoteQuerier(m.addr, nil)
+	_, err := remote.Select(tenant.Inject(t.Context(), "acme"), logql.Selection{})
+	require.ErrorContains(t, err, "given to peers")
 }
 
 // TestUploadedSource checks that the member that asks is told, before it has the answer, of index files that are gone.

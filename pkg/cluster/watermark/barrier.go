@@ -79,9 +79,7 @@ func (t *Tracker) Barrier(ctx context.Context) error {
 
 func (t *Tracker) upload(ctx context.Context, age time.Duration) (_ cluster.None, err error) {
 	if t.index != nil {
-		if err = t.index.FlushBefore(ctx, time.Now().Add(-age)); err == nil && t.handedOver.Load() {
-			err = errHandedOver
-		}
+		err = errors.Join(t.index.FlushBefore(ctx, time.Now().Add(-age)), t.HandedOver())
 	}
 	return cluster.None{}, err
 }

@@ -90,7 +90,16 @@ func (t *Tracker) Track(s *rpc.Server, memory Memory, index Index, copies Copies
 // them as flushed or uploaded, so its tracker vouches for nothing any more. Only a member that stops does this.
 func (t *Tracker) HandOver() { t.handedOver.Store(true) }
 
-var errHandedOver = fmt.Errorf("%w: it has given lines to peers, which must flush again", writeapi.ErrUnavailable)
+var errHandedOver = fmt.Errorf("%w: it has given lines to peers", writeapi.ErrUnavailable)
+
+// HandedOver returns an error after HandOver. A flush or a read that has succeeded is void if that is the case
+// afterwards.
+func (t *Tracker) HandedOver() error {
+	if t.handedOver.Load() {
+		return errHandedOver
+	}
+	return nil
+}
 
 // Drained reports whether all lines of this member are in the bucket.
 func (t *Tracker) Drained() bool {
@@ -102,10 +111,7 @@ func (t *Tracker) Flush(ctx context.Context) error {
 	if t.memory == nil {
 		return nil
 	}
-	if err := errors.Join(t.memory.FlushWait(ctx), t.index.Flush(ctx)); err != nil || !t.handedOver.Load() {
-		return err
-	}
-	return errHandedOver
+	return errors.Join(t.memory.FlushWait(ctx), t.index.Flush(ctx), t.HandedOver())
 }
 
 // callAge asks a member for its watermark. The answer is an age, because the clocks of members differ. It is null if

@@ -7,7 +7,6 @@ import (
 	"maps"
 	"slices"
 	"sync"
-	"sync/atomic"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
@@ -135,11 +134,7 @@ func (m *Members) ask(ctx context.Context, span model.Interval, fn func(ctx cont
 		return err
 	}
 	asked, skipped := narrow(ctx, members, span)
-	var stopping atomic.Bool
-	errs := cluster.Each(rpc.WatchStopping(ctx, &stopping), asked, one)
-	if stopping.Load() {
-		errs, skipped = append(errs, cluster.Each(ctx, skipped, one)...), nil
-	}
+	errs := cluster.Each(ctx, asked, one)
 	m.skipped.Add(float64(len(skipped)))
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
