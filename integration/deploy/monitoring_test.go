@@ -124,7 +124,7 @@ func TestMetricsOfManyTenants(t *testing.T) {
 		require.Contains(t, body, "loki_discarded_samples_total{")
 		ofTenants := strings.Count(body, `="tenant-`)
 		require.Less(t, ofTenants, 7*tenants, "up to 630: it depends on how many of the tenants the member stores")
-		require.Less(t, strings.Count(body, "\n")-ofTenants, 1600, "mostly 1500 lines name no tenant")
+		require.Less(t, strings.Count(body, "\n")-ofTenants, 1750, "1500 to 1600, by the calls and jobs that the member has had")
 	}
 }
 
