@@ -189,6 +189,7 @@ func TestBreakerOfAnUnsteadyServer(t *testing.T) {
 				require.EqualValues(t, 1, testutil.ToFloat64(gauge))
 			}
 			time.Sleep(100 * time.Millisecond)
+			synctest.Wait() // A probe that is due at the same time has ended.
 		}
 		require.Less(t, failures, 75)
 		require.Equal(t, 2*maxUps+1, strings.Count(log.String(), "\n"), log.String())
