@@ -43,6 +43,11 @@ func TestClusterScales(t *testing.T) {
 	vanish(c, last)
 	c.Way.Heal()
 	l.Quiet(t, "five become four while S3 is away", begin, false)
+	// A member that still takes S3 for unavailable would transfer its chunks, and have no index files.
+	const requests = "loki_s3_request_duration_seconds_count"
+	answered := func() float64 { return c.Members[3].Metric(requests, `status_code="200"`, `object_store="aws"`) }
+	before := answered()
+	harness.Eventually(t, time.Minute, "an answer of S3", func() bool { return answered() > before })
 
 	begin = time.Now()
 	last = leaving(c, l, 3)
