@@ -1,7 +1,6 @@
 package auth
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -15,6 +14,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"golang.org/x/time/rate"
+
+	"logstore/internal/reload"
 )
 
 // Errors of Identify and of users.
@@ -55,38 +56,26 @@ type Authenticator struct {
 	// sessions is the set of active sessions.
 	sessions sync.Map
 
-	reload sync.Mutex
-	last   []byte // text of the last reload
+	file reload.File
 }
 
 // New reads the users; a bad source is an error. The Authenticator reads it again while Run runs.
 func New(source UserSource, log *slog.Logger, reg prometheus.Registerer) (*Authenticator, error) {
 	a := &Authenticator{source: source, log: log, metrics: newMetrics(reg), failures: rate.NewLimiter(1, 10)}
 	a.sem = &semaphore{slots: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)), checks: a.metrics.checks}
+	a.file = reload.File{Read: source.Read, Apply: a.apply, Successful: a.metrics.successful}
 	return a, a.Reload()
 }
 
 // Reload reads the source. If it is bad, the users stay as they are.
 func (a *Authenticator) Reload() error {
-	a.reload.Lock()
-	defer a.reload.Unlock()
-	err := a.load()
-	if err != nil {
-		a.metrics.successful.Set(0)
+	if err := a.file.Load(); err != nil {
 		return fmt.Errorf("cannot load users from %s: %w", a.source.Name, err)
 	}
-	a.metrics.successful.Set(1)
 	return nil
 }
 
-func (a *Authenticator) load() error {
-	text, err := a.source.Read()
-	if err != nil {
-		return err
-	}
-	if a.last != nil && bytes.Equal(text, a.last) {
-		return nil
-	}
+func (a *Authenticator) apply(text []byte) error {
 	users, err := a.source.Parse(text)
 	if err != nil {
 		return err
@@ -96,7 +85,6 @@ func (a *Authenticator) load() error {
 		return err
 	}
 	a.users.Store(d)
-	a.last = text
 	a.metrics.loaded.SetToCurrentTime()
 	a.metrics.users.Set(float64(len(users)))
 	a.log.Info("users loaded", "source", a.source.Name, "users", len(users))
@@ -106,21 +94,14 @@ func (a *Authenticator) load() error {
 	return nil
 }
 
-// Run reloads the source periodically, and on each signal from reload, until the context ends.
-func (a *Authenticator) Run(ctx context.Context, reload <-chan os.Signal) error {
-	ticker := time.NewTicker(a.source.Period)
-	defer ticker.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-ticker.C:
-		case <-reload:
-		}
+// Run reloads the source periodically, and on each signal, until the context ends.
+func (a *Authenticator) Run(ctx context.Context, signals <-chan os.Signal) error {
+	reload.Every(ctx, a.source.Period, signals, func() {
 		if err := a.Reload(); err != nil {
 			a.log.Error("users not reloaded, keeping the last valid ones", "err", err)
 		}
-	}
+	})
+	return nil
 }
 
 // Identify returns the user whose credentials a request carries: those of the header Authorization, or else its client

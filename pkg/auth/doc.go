@@ -16,6 +16,6 @@
 // bcrypt is slow, so the result of a check is cached under a keyed hash of name and password, until the users change.
 // The number of concurrent checks is limited, and so is the number that waits.
 //
-// Locks: Authenticator.reload is taken before all others. credentialIndex.mu is an innermost lock and is
+// Locks: The lock of Authenticator.file is taken before all others. credentialIndex.mu is an innermost lock and is
 // not held while bcrypt works.
 package auth
