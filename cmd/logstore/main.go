@@ -97,12 +97,12 @@ func serve(setup *config.Setup, build api.BuildInfo, stderr io.Writer) error {
 	return a.Run(run)
 }
 
-// stopSignals returns the signals that stop the store. SIGHUP is one of them, unless it reloads the file of users, or
-// is ignored, as under nohup: the system sends it when a terminal closes, and to a stopped process (SIGSTOP) when its
+// stopSignals returns the signals that stop the store. SIGHUP is one of them, unless it reloads users or ingest rules,
+// or is ignored, as under nohup: the system sends it when a terminal closes, and to a stopped process (SIGSTOP) when its
 // parent ends. By default it would end the process without a log line.
 func stopSignals(cfg *config.Config) []os.Signal {
 	signals := []os.Signal{os.Interrupt, syscall.SIGTERM}
-	if cfg.Logstore.Auth.File == "" && !signal.Ignored(syscall.SIGHUP) {
+	if cfg.Logstore.Auth.File == "" && cfg.Logstore.IngestRules.File == "" && !signal.Ignored(syscall.SIGHUP) {
 		signals = append(signals, syscall.SIGHUP)
 	}
 	return signals

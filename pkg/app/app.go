@@ -34,6 +34,7 @@ import (
 	"logstore/pkg/distributor"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/ingester"
+	"logstore/pkg/ingestrules"
 	"logstore/pkg/limits"
 	"logstore/pkg/objstore"
 	"logstore/pkg/patterns"
@@ -89,6 +90,8 @@ type App struct {
 	patterns    *patterns.Members
 	auth        *auth.Authenticator
 	hangups     chan os.Signal // SIGHUP, which reloads the file of users
+	ingestRules *ingestrules.Loader
+	ruleHangups chan os.Signal // SIGHUP, which reloads the file of ingest rules
 	api         *api.API
 
 	states   server.States
@@ -126,6 +129,7 @@ func NewIn(env Environment, setup *config.Setup, build api.BuildInfo, log io.Wri
 		{"write-ahead log", a.lockWAL},
 		{"disk", a.newDisk},
 		{"limits", a.newLimits},
+		{"ingest rules", a.newIngestRules},
 		{"caches", a.newCaches},
 		{"storage", a.newStorage},
 		{"deletes", a.newDeletes},
@@ -197,6 +201,7 @@ func (a *App) newDistributor() error {
 	}
 	deps := distributor.Deps{
 		Limits: a.limits, Members: a.ring, Ingester: a.ingester, ID: a.ring.Self().ID,
+		Rules:      a.ingestRules.Rules,
 		ClockSkew:  func() (time.Duration, bool) { return objstore.ClockSkew(index...) },
 		Registerer: a.registry, Log: a.logger.With("component", "distributor"),
 	}
@@ -328,6 +333,7 @@ func (a *App) Run(ctx context.Context) error {
 	parts.Start("tracing", a.tracer.Run)
 	parts.Start("disk", a.disk.Run)
 	parts.Start("limits", a.runtime.Run)
+	parts.Start("ingest rules", server.IfAny(a.ingestRules != nil, a.runIngestRules))
 	parts.Start("caches", a.caches.run)
 	a.ledger.Register(ctx)
 	parts.Start("ring", a.ring.Run)
@@ -379,7 +385,7 @@ func (a *App) Run(ctx context.Context) error {
 	} else if a.writes() && a.ingester.HasUnflushed() {
 		a.ring.StayListed()
 	}
-	err = errors.Join(err, parts.Stop("ring", "rpc", "peers", "deletes", "caches", "limits", "disk", "tracing"))
+	err = errors.Join(err, parts.Stop("ring", "rpc", "peers", "deletes", "caches", "ingest rules", "limits", "disk", "tracing"))
 	if closeErr := errors.Join(a.unlock(), a.buckets.Close()); closeErr != nil {
 		a.logger.Warn("cannot close files", "err", closeErr)
 	}

@@ -17,10 +17,15 @@ func (a *App) newAuth() error {
 	}
 	var err error
 	a.auth, err = auth.New(a.cfg.Users(), a.logger.With("component", "auth"), a.registry)
-	// Also before and after runAuth: an unhandled SIGHUP ends the process.
-	a.hangups = make(chan os.Signal, 1)
-	signal.Notify(a.hangups, syscall.SIGHUP)
+	a.hangups = notifyHangups()
 	return err
+}
+
+// notifyHangups returns a channel of SIGHUP. It is for the life of the process, which an unhandled SIGHUP would end.
+func notifyHangups() chan os.Signal {
+	hangups := make(chan os.Signal, 1)
+	signal.Notify(hangups, syscall.SIGHUP)
+	return hangups
 }
 
 // runAuth reloads the file of users periodically, and at once on SIGHUP.

@@ -60,6 +60,8 @@ type Logstore struct {
 	Columns          Columns      `loki:"columns"`
 	Auth             Auth         `loki:"auth"`
 	Tracing          trace.Config `loki:"tracing"`
+	// IngestRules drop and mask pushed lines.
+	IngestRules IngestRules `loki:"ingest_rules"`
 	// SavedQueries limits the queries that users save in the store.
 	SavedQueries SavedQueries `loki:"saved_queries"`
 	// Sidecar is the old name of SkipIndex. In a complete configuration both blocks are equal.

@@ -12,6 +12,7 @@ import (
 
 	"logstore/internal/trace"
 	"logstore/pkg/cluster/watermark"
+	"logstore/pkg/ingestrules"
 	"logstore/pkg/limits"
 	"logstore/pkg/model/tenant"
 	"logstore/pkg/push/wire"
@@ -46,6 +47,8 @@ type Distributor struct {
 	schema int64
 	// clockSkew is that of Deps.
 	clockSkew func() (time.Duration, bool)
+	// rules is Deps.Rules.
+	rules func() *ingestrules.Set
 
 	validators sync.Pool
 	tenants    tenants
@@ -73,6 +76,8 @@ type Deps struct {
 	Watermarks func(ctx context.Context) watermark.Marks
 	// FreeBytes returns the free space on the disk of the hints, if that is known; nil: it never is.
 	FreeBytes func() (int64, bool)
+	// Rules returns the ingest rules in effect; nil: there never are any.
+	Rules func() *ingestrules.Set
 	// ClockSkew returns how far the clock is ahead of that of the object store, if that is known; nil: it never is.
 	ClockSkew  func() (time.Duration, bool)
 	Registerer prometheus.Registerer
@@ -92,6 +97,7 @@ func New(cfg Config, deps Deps) (*Distributor, error) {
 		log:        deps.Log,
 		schema:     cfg.schema(),
 		clockSkew:  deps.ClockSkew,
+		rules:      deps.Rules,
 		validators: sync.Pool{New: func() any { return new(validator) }},
 		tenants:    tenants{byID: map[string]*tenantState{}},
 	}
@@ -168,6 +174,9 @@ func (d *Distributor) push(ctx context.Context, req *wire.PushRequest, span *tra
 	defer d.putValidator(c)
 	c.reset(t.id, lim, d.metrics, d.schema, now)
 	c.split, c.clockSkew = d.split, d.clockSkew
+	if d.rules != nil {
+		c.rules = d.rules()
+	}
 	c.unread(req.Refused)
 	c.infos, c.fields = d.find(t, lim, req.Streams, c.infos, now)
 	for i := range req.Streams {

@@ -2,6 +2,9 @@
 // enforces the ingestion rate (a token bucket for each tenant), adds service_name and detected_level, shards fast
 // streams, and replicates the valid ones.
 //
+// The ingest rules (package ingestrules) see each entry of a valid stream first. An entry that they drop is not counted,
+// refused or charged to any limit.
+//
 // Terms:
 //
 //   - stream info: what is derived from a label set. It is cached by the text that the client wrote, so the labels of a
@@ -34,7 +37,7 @@
 //
 // Push modifies its request: it sorts metadata, truncates long lines and removes refused entries. The caller must not
 // release or read the request before Push returns. The hot path takes one read lock per request and allocates no memory
-// per entry.
+// per entry, unless a rule masks the entry.
 //
 // Lock order: the map of tenants, then a tenant's streams. No lock is held while an ingester is called
 // for a push. hintStore.working is held during a replay, and is taken before hintStore.complete, which is held while a

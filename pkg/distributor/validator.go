@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"logstore/internal/truncate"
+	"logstore/pkg/ingestrules"
 	"logstore/pkg/limits"
 	"logstore/pkg/model"
 	"logstore/pkg/push/wire"
@@ -26,11 +27,15 @@ type validator struct {
 	split *streamSharder
 	// clockSkew is Deps.ClockSkew.
 	clockSkew func() (time.Duration, bool)
+	// rules are the ingest rules for the whole request, and streamRules those of the current stream.
+	rules       *ingestrules.Set
+	streamRules ingestrules.Stream
+	completer   completer
 	// oldest and newest bound the timestamps; before schema there is no period of the schema to store an entry in.
 	oldest, newest, schema int64
 
 	rejections rejections
-	// lines and bytes count what was received, keptLines and keptBytes what is valid.
+	// lines and bytes count what was received and not dropped by a rule, keptLines and keptBytes what is valid.
 	lines, bytes, keptLines, keptBytes int
 	metadataBytes                      int
 
@@ -70,6 +75,9 @@ func (c *validator) unread(refused []wire.Refused) {
 		c.lines, c.bytes = c.lines+r.Lines, c.bytes+r.Bytes
 		p := c.rejections.add(r.Reason, statusBadRequest, r.Lines)
 		p.text, p.count = r.Text, r.Count
+		if c.rules.Masks(c.tenant) {
+			p.text = withoutExcerpts(p.text)
+		}
 		c.metrics.discard(c.tenant, r.Reason, r.Lines, r.Bytes)
 	}
 }
@@ -127,13 +135,26 @@ func (c *validator) blocked(info *streamInfo, entries []wire.PushEntry) {
 	}
 }
 
-// entries validates the entries of a stream and returns the valid ones, at the front of the same slice.
+// entries applies the ingest rules to the entries of a stream, validates the rest, and returns the valid ones, at the
+// front of the same slice.
 func (c *validator) entries(info *streamInfo, entries []wire.PushEntry) []wire.PushEntry {
 	lim, kept := c.limits, 0
 	c.lines += len(entries)
 	before := c.keptBytes
+	c.completer = completer{validator: c, info: info}
+	hasRules := c.streamRules.Bind(c.rules, c.tenant, info.labels, info.hash, &c.completer)
+	defer c.streamRules.Release()
 	for i := range entries {
 		e := &entries[i]
+		// completed is the metadata to store, if a rule has needed it already.
+		var completed []model.Pair
+		if hasRules {
+			var ok bool
+			if completed, ok = c.streamRules.Apply(e); !ok {
+				c.lines--
+				continue
+			}
+		}
 		size := len(e.Line)
 		if e.Timestamp < c.oldest || e.Timestamp > c.newest {
 			c.badTime(info, e)
@@ -144,7 +165,7 @@ func (c *validator) entries(info *streamInfo, entries []wire.PushEntry) []wire.P
 				c.tooLong(info, e)
 				continue
 			}
-			size = len(e.Line)
+			size, completed = len(e.Line), nil
 		}
 		if len(e.Metadata) > 0 {
 			size = e.Size()
@@ -152,11 +173,10 @@ func (c *validator) entries(info *streamInfo, entries []wire.PushEntry) []wire.P
 				continue
 			}
 		}
-		if len(c.generic) > 0 {
-			c.addGenericFields(info, e)
-		}
-		if lim.DiscoverLogLevels {
-			c.addLevel(info, e)
+		if completed != nil {
+			e.Metadata = completed
+		} else {
+			c.discover(info, e)
 		}
 		c.keptBytes += size
 		if kept != i {
@@ -167,6 +187,16 @@ func (c *validator) entries(info *streamInfo, entries []wire.PushEntry) []wire.P
 	c.keptLines += kept
 	c.bytes += c.keptBytes - before
 	return entries[:kept:kept]
+}
+
+// discover adds the generic fields and the level to the clean metadata of an entry.
+func (c *validator) discover(info *streamInfo, e *wire.PushEntry) {
+	if len(c.generic) > 0 {
+		c.addGenericFields(info, e)
+	}
+	if c.limits.DiscoverLogLevels {
+		c.addLevel(info, e)
+	}
 }
 
 // refuse counts a refused entry. text is called for the first one of each reason only.

@@ -82,6 +82,7 @@ func (m *builder) server() {
 	}
 	m.Server.HTTP.TLS = m.serverTLS("server.http_tls_config", s.HTTPTLSConfig, "h2", "http/1.1")
 	m.Server.GRPC.TLS = m.serverTLS("server.grpc_tls_config", s.GRPCTLSConfig, "h2")
+	m.IngestRules = cfg.Logstore.IngestRules
 	m.Users = Users{File: cfg.Logstore.Auth.File, Reload: cfg.Logstore.Auth.ReloadPeriod}
 	m.API = api.DefaultConfig
 	m.API.AuthEnabled, m.API.PathPrefix = cfg.AuthEnabled, s.HTTPPathPrefix

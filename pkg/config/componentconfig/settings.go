@@ -61,11 +61,13 @@ type Settings struct {
 	// AcceptUnrecorded lets no write wait for the record of its placement.
 	AcceptUnrecorded bool
 
-	Log     Log
-	Server  Server
-	API     api.Config
-	Users   Users
-	Tracing *trace.Config // nil: off
+	Log    Log
+	Server Server
+	API    api.Config
+	Users  Users
+	// IngestRules names the file of the rules that the distributor applies.
+	IngestRules config.IngestRules
+	Tracing     *trace.Config // nil: off
 
 	Limits    limits.Limits
 	Overrides config.RuntimeFile

@@ -88,6 +88,12 @@ func (s *Stream) Process(ts int64, line []byte, meta []model.Pair) (out []byte, 
 	return line, res, true
 }
 
+// Keeps reports whether the stages after the leading line filters keep an entry. It is Process without a result.
+func (s *Stream) Keeps(ts int64, line []byte, meta []model.Pair) bool {
+	_, ok := s.run(ts, line, meta)
+	return ok
+}
+
 // WithSlot makes the stream report its work to a slot. Once the slot's query has ended, results are wrong.
 func (s *Stream) WithSlot(cpu *cpupool.Slot) *Stream {
 	s.cpu = cpu

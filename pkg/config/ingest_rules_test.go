@@ -1,0 +1,49 @@
+package config
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestMistakesInIngestRules(t *testing.T) {
+	file := func(text, want string) {
+		t.Helper()
+		_, err := parseIngestRules("r.yaml", []byte(text))
+		require.ErrorContains(t, err, want)
+	}
+	f := func(keys, want string) { t.Helper(); file("rules:\n- {name: n, "+keys+"}", want) }
+	const drop, mask = `match: '{a="b"}', action: drop`, `match: '{a="b"}', action: mask`
+
+	file("", "r.yaml: rules: the key is missing: for a file without rules, write rules: []")
+	file("rule: []", "unknown key, did you mean rules?")
+	file("rules: [{"+drop+"}]", "rules[0].name: the name is missing")
+	f(drop+"}\n- {name: n, "+drop, `r.yaml:3:10: rules[1].name: in rule "n": an earlier rule has the same name`)
+	f(drop+", dryrun: true", `rules[0].dryrun: in rule "n": unknown key, did you mean dry_run?`)
+	f(drop+", keep: 1.5", "1.5 is not between 0 and 1")
+	f(drop+", keep: -1", "rules[0].keep")
+	f(drop+", keep: NaN", "rules[0].keep")
+	f(drop+", keep: ", "the key has no value")
+	f(drop+", tenants: ", "the key has no value")
+	f(drop+", tenants: []", "the list is empty")
+	f(drop+", tenants: ['a|b']", `"a|b" is no tenant ID`)
+	f(drop+", regex: x", "only the action mask has this key")
+	f(drop+", detect: [card]", "only the action mask has this key")
+	f(mask+", regex: x, keep: 0", "only the action drop has this key")
+	f(mask, "nothing says what to mask")
+	f(mask+", detect: [iban]", `"iban" is no detector: use bearer, card, email, or regex`)
+	f(mask+", regex: '('", "missing closing )")
+	f(mask+", regex: ''", "the expression is empty")
+	f(`match: '{a="b"}'`, "the action is missing")
+	f(`match: '{a="b"}', action: hide`, `"hide" is no action`)
+	f(`action: drop`, "the selector is missing")
+	f(`action: drop, match: '{a="b"'`, "parse error")
+	f(`action: drop, match: '{a="b"} | json | c="d"'`, `the stage "| json" is not allowed`)
+	f(`action: drop, match: '{a="b"} |> "<name>"'`, "named captures are not allowed")
+	f(`action: drop, match: 'rate({a="b"}[1m])'`, "a log query is needed")
+
+	for _, text := range []string{"rules: []", "rules:\n# - name: n\n", "rules: [{name: n, keep: 0, " + drop + "}]"} {
+		_, err := parseIngestRules("r.yaml", []byte(text))
+		require.NoError(t, err)
+	}
+}

@@ -1,0 +1,17 @@
+// Package ingestrules drops and masks the entries of pushes, by the rules of one file.
+//
+// Compile turns the rules into a Set, and a Loader keeps the Set up to date with the file. The distributor binds the
+// Set to each stream of a push (Stream), and applies it to each entry before anything else looks at the entry. So
+// limits, errors, hints, the write-ahead log, patterns and tails see only what the rules leave. Lines that move
+// between members have passed a distributor, and do not pass the rules again.
+//
+// Rules run in the order of the file, and each sees the entry as the rules before it left it. Packages syntax and
+// pipeline evaluate match, so a rule selects what the same query would.
+//
+// A mask has three steps. The detectors (card.go, email.go, bearer.go) and the expression (expression.go) find spans
+// in the same text. The spans are merged and, in JSON, fitted to its tokens (json.go). Then a new text is written: the
+// bytes of a push are never changed, since the entries of an OTLP push share them. Entries that masks have made equal
+// get different timestamps, because the store keeps only one of equal entries (collisions.go).
+//
+// Locks: collisions.mu is an innermost lock. A reload swaps one pointer.
+package ingestrules

@@ -1,0 +1,111 @@
+package ingestrules
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+
+	"logstore/pkg/logql/pipeline"
+	"logstore/pkg/logql/syntax"
+)
+
+// expression is the regex of a rule.
+type expression struct {
+	re *regexp.Regexp
+	// guard searches for literals of the expression, which is many times faster than the expression.
+	guard *pipeline.Pipeline
+}
+
+func compileExpression(text string) (*expression, error) {
+	if text == "" {
+		return nil, errors.New(`the expression is empty: write one such as 'password=(\S+)', or remove the key`)
+	}
+	re, err := regexp.Compile(text)
+	if err != nil {
+		return nil, fmt.Errorf("%w: use the syntax of RE2, in single quotes", err)
+	}
+	guard, err := newGuard(text)
+	return &expression{re: re, guard: guard}, err
+}
+
+// newGuard returns a pipeline whose MayMatchLine holds for each text in which the expression has a match.
+func newGuard(expr string) (*pipeline.Pipeline, error) {
+	filter := &syntax.LineFilter{Op: syntax.LineMatches, Alternatives: []syntax.LineMatch{{Text: expr}}}
+	return pipeline.Build([]syntax.Stage{filter})
+}
+
+// mustGuard is newGuard for the expressions of detectors.
+func mustGuard(expr string) *pipeline.Pipeline {
+	guard, err := newGuard(expr)
+	if err != nil {
+		panic("BUG: " + err.Error())
+	}
+	return guard
+}
+
+// maxRestarts bounds the matches that find shortens in one text, since it searches the rest of the text again after
+// each of them. Further matches are masked at their full length.
+const maxRestarts = 32
+
+// find appends the secrets of all matches.
+//
+// An expression such as password=(\S+) would run from a JSON string into all members that follow it. So a secret ends
+// with the token in which it begins, if the expression also matches that much, and the search resumes there.
+func (x *expression) find(spans []span, text []byte) []span {
+	if !x.guard.MayMatchLine(text) {
+		return spans
+	}
+	doc := newDocument(text)
+	for from, restarts := 0, 0; from >= 0; restarts++ {
+		base := from
+		from = -1
+		for _, match := range x.re.FindAllSubmatchIndex(text[base:], -1) {
+			s := secretOf(match, base)
+			if s.start == s.end {
+				continue
+			}
+			if limit := doc.limit(s); limit < s.end && restarts < maxRestarts {
+				if limit == s.start && !doc.isKey() {
+					from = limit // The secret is empty, as in "password=".
+					break
+				}
+				begin := base + match[0]
+				short := secretOf(x.re.FindSubmatchIndex(text[begin:limit]), begin)
+				if short.start == s.start && short.end > short.start {
+					spans, from = append(spans, short), limit
+					break
+				}
+			}
+			spans = append(spans, s)
+		}
+	}
+	return spans
+}
+
+// findInPair searches metadata in the form name=value, whose value begins at an offset. It appends the parts of the
+// secrets that lie in the value, if their matches begin before the value.
+func (x *expression) findInPair(spans []span, pair []byte, offset int) []span {
+	if !x.guard.MayMatchLine(pair) {
+		return spans
+	}
+	for _, match := range x.re.FindAllSubmatchIndex(pair, -1) {
+		if s := secretOf(match, -offset); match[0] < offset-1 && s.end > max(s.start, 0) {
+			spans = append(spans, span{start: max(s.start, 0), end: s.end})
+		}
+	}
+	return spans
+}
+
+// secretOf returns the first group that takes part in a match, or the whole match if the expression has no group. It
+// adds an offset to the positions. The span is empty if there is no match or no such group.
+func secretOf(match []int, offset int) span {
+	if len(match) > 2 {
+		match = match[2:]
+	}
+	for ; len(match) > 0; match = match[2:] {
+		if match[0] >= 0 {
+			return span{start: match[0] + offset, end: match[1] + offset}
+		}
+	}
+	return span{}
+}

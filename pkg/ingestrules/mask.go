@@ -1,0 +1,99 @@
+package ingestrules
+
+import (
+	"slices"
+	"unsafe"
+)
+
+// Masked replaces each secret.
+const Masked = "[masked]"
+
+// span is the bytes [start, end) of a text.
+type span struct {
+	start int
+	end   int
+	// bare is set for a JSON value that is no string. Its replacement needs quotes.
+	bare bool
+}
+
+// detector appends the spans of one kind of secret, in any order. They may overlap.
+type detector func(spans []span, text []byte) []span
+
+// detectors has the values of Rule.Detect.
+var detectors = map[string]detector{"card": findCards, "email": findEmails, "bearer": findBearerTokens}
+
+// masker replaces the secrets that a rule describes.
+type masker struct {
+	detectors []detector
+	// expression is nil if the rule has none.
+	expression *expression
+}
+
+// scratch is the memory that a masker reuses from text to text.
+type scratch struct {
+	spans []span
+	pair  []byte
+}
+
+// mask returns a masked copy of a line, or of the value of the metadata with a name, and the number of bytes that it
+// has replaced. If that number is 0, it returns the text itself.
+func (m *masker) mask(text []byte, name string, buf *scratch) (masked []byte, replaced int) {
+	spans := buf.spans[:0]
+	for _, find := range m.detectors {
+		spans = find(spans, text)
+	}
+	if m.expression != nil {
+		spans = m.expression.find(spans, text)
+		if name != "" {
+			buf.pair = append(append(append(buf.pair[:0], name...), '='), text...)
+			spans = m.expression.findInPair(spans, buf.pair, len(name)+1)
+		}
+	}
+	if len(spans) == 0 {
+		return text, 0
+	}
+	buf.spans = spans
+	doc := newDocument(text)
+	return replace(&doc, doc.fit(merge(spans)))
+}
+
+// merge sorts spans and joins those that overlap or touch, in place.
+func merge(spans []span) []span {
+	slices.SortFunc(spans, func(a, b span) int { return a.start - b.start })
+	merged := spans[:0]
+	for _, s := range spans {
+		if n := len(merged); n > 0 && s.start <= merged[n-1].end {
+			merged[n-1].end = max(merged[n-1].end, s.end)
+		} else {
+			merged = append(merged, s)
+		}
+	}
+	return merged
+}
+
+// replace returns a copy of the text with Masked for each of the merged spans, and the number of replaced bytes.
+func replace(doc *document, spans []span) (masked []byte, replaced int) {
+	text := doc.text
+	masked = make([]byte, 0, len(text)+len(Masked))
+	from := 0
+	for _, s := range spans {
+		if string(text[s.start:s.end]) == Masked {
+			continue // An earlier rule has masked it.
+		}
+		quote := doc.quoteFor(s)
+		masked = append(masked, text[from:s.start]...)
+		masked = append(append(append(masked, quote...), Masked...), quote...)
+		replaced += s.end - s.start
+		from = s.end
+	}
+	if replaced == 0 {
+		return text, 0
+	}
+	return append(masked, text[from:]...), replaced
+}
+
+// bytesOf returns the bytes of a string, which must not be written to.
+func bytesOf(s string) []byte { return unsafe.Slice(unsafe.StringData(s), len(s)) }
+
+// stringOf returns a string that shares the memory of the bytes.
+func stringOf(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b)) }

@@ -1,0 +1,232 @@
+package ingestrules
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"unicode"
+
+	"github.com/cespare/xxhash/v2"
+	"github.com/prometheus/prometheus/model/labels"
+
+	"logstore/pkg/logql/pipeline"
+	"logstore/pkg/logql/syntax"
+	"logstore/pkg/model/tenant"
+)
+
+// The actions of rules.
+const (
+	Drop = "drop"
+	Mask = "mask"
+)
+
+// anyTenant in Rule.Tenants stands for all tenants, as in the users file.
+const anyTenant = "*"
+
+// Rule is a rule as the file has it. A nil field is a key that the rule lacks.
+type Rule struct {
+	Name string `loki:"name"`
+	// Match is a LogQL selector with line filters and label filters.
+	Match string `loki:"match"`
+	// Tenants restricts the rule to the pushes of these tenants.
+	Tenants []string `loki:"tenants"`
+	Action  string   `loki:"action"`
+	// Keep is the share of the matching lines that Drop keeps.
+	Keep *float64 `loki:"keep"`
+	// Detect names the detectors of Mask, and Regex is its own expression.
+	Detect []string `loki:"detect"`
+	Regex  *string  `loki:"regex"`
+	// DryRun makes the rule count, and change nothing.
+	DryRun bool `loki:"dry_run"`
+}
+
+// Mistake is an invalid key of the rule at an index.
+type Mistake struct {
+	Index int
+	Key   string
+	Err   error
+}
+
+// Set is a list of compiled rules. It is safe for concurrent use. A nil Set has no rules.
+type Set struct {
+	rules      []*rule
+	collisions *collisions
+}
+
+// rule is a compiled Rule.
+type rule struct {
+	Rule
+	matchers []*labels.Matcher
+	filters  *pipeline.Pipeline
+	// seed makes the samples of different rules independent.
+	seed uint64
+	// masker is nil for Drop.
+	masker *masker
+	total  *total
+}
+
+// total counts what a rule has dropped or masked.
+type total struct {
+	lines atomic.Int64
+	bytes atomic.Int64
+}
+
+// Compile returns the set of the rules, or all their mistakes.
+func Compile(rules []Rule) (*Set, []Mistake) {
+	set := &Set{collisions: newCollisions()}
+	var mistakes []Mistake
+	for i, written := range rules {
+		check := func(key string, err error) {
+			if err != nil {
+				mistakes = append(mistakes, Mistake{Index: i, Key: key, Err: err})
+			}
+		}
+		r := &rule{Rule: written, seed: xxhash.Sum64String(written.Name), total: &total{}}
+		check("name", checkName(r.Name, rules[:i]))
+		check("match", r.compileMatch())
+		check("tenants", checkTenants(r.Tenants))
+		r.compileAction(check)
+		set.rules = append(set.rules, r)
+	}
+	if len(mistakes) > 0 {
+		return nil, mistakes
+	}
+	return set, nil
+}
+
+func checkName(name string, earlier []Rule) error {
+	switch {
+	case strings.TrimSpace(name) == "":
+		return errors.New("the name is missing: give each rule a name, which its metrics carry")
+	case strings.ContainsFunc(name, func(c rune) bool { return !unicode.IsPrint(c) || c == unicode.ReplacementChar }):
+		return errors.New("the name has a character that cannot be printed: remove it")
+	case slices.ContainsFunc(earlier, func(r Rule) bool { return r.Name == name }):
+		return errors.New("an earlier rule has the same name: rename one of them")
+	}
+	return nil
+}
+
+func checkTenants(ids []string) error {
+	if ids != nil && len(ids) == 0 {
+		return errors.New("the list is empty: name a tenant, or remove the key to apply the rule to all tenants")
+	}
+	for _, id := range ids {
+		if !tenant.Valid(id) && id != anyTenant {
+			return fmt.Errorf("%q is no tenant ID: list each tenant by itself, as X-Scope-OrgID names it", id)
+		}
+	}
+	return nil
+}
+
+func (r *rule) compileMatch() error {
+	if strings.TrimSpace(r.Match) == "" {
+		return errors.New(`the selector is missing: '{service_name=~".+"}' matches all lines`)
+	}
+	query, err := syntax.ParseLog(r.Match)
+	if err != nil {
+		return err
+	}
+	stages, filtersLabels := slices.Clip(query.Stages), false
+	for _, stage := range stages {
+		switch stage.(type) {
+		case *syntax.LineFilter:
+		case *syntax.LabelFilterStage:
+			filtersLabels = true
+		default:
+			return fmt.Errorf("the stage %q is not allowed: use only a selector, line filters and filters on metadata",
+				strings.TrimSpace(stage.String()))
+		}
+	}
+	if filtersLabels && r.Action == Drop {
+		// A comparison such as status < 400 passes a value that is no number, with an error. Such a line is kept.
+		noError := &syntax.StringFilter{Matcher: labels.MustNewMatcher(labels.MatchEqual, "__error__", "")}
+		stages = append(stages, &syntax.LabelFilterStage{Filter: noError})
+	}
+	r.matchers = query.Matchers
+	r.filters, err = pipeline.Build(stages)
+	return err
+}
+
+func (r *rule) compileAction(check func(key string, err error)) {
+	onlyFor := func(action, key string, present bool) {
+		if present {
+			check(key, fmt.Errorf("only the action %s has this key: remove it, or write a second rule", action))
+		}
+	}
+	switch r.Action {
+	case Drop:
+		onlyFor(Mask, "detect", r.Detect != nil)
+		onlyFor(Mask, "regex", r.Regex != nil)
+		if r.Keep != nil && !(*r.Keep >= 0 && *r.Keep <= 1) {
+			check("keep", fmt.Errorf("%v is not between 0 and 1: 0.01 keeps one line of a hundred", *r.Keep))
+		}
+	case Mask:
+		onlyFor(Drop, "keep", r.Keep != nil)
+		r.compileMasker(check)
+	case "":
+		check("action", errors.New("the action is missing: write drop or mask"))
+	default:
+		check("action", fmt.Errorf("%q is no action: write drop or mask", r.Action))
+	}
+}
+
+func (r *rule) compileMasker(check func(key string, err error)) {
+	r.masker = &masker{}
+	known := strings.Join(slices.Sorted(maps.Keys(detectors)), ", ")
+	if len(r.Detect) == 0 && r.Regex == nil {
+		check("action", fmt.Errorf("nothing says what to mask: add detect: [%s], or regex", known))
+	}
+	for _, name := range r.Detect {
+		if detectors[name] == nil {
+			check("detect", fmt.Errorf("%q is no detector: use %s, or regex", name, known))
+		}
+		r.masker.detectors = append(r.masker.detectors, detectors[name])
+	}
+	if r.Regex != nil {
+		var err error
+		r.masker.expression, err = compileExpression(*r.Regex)
+		check("regex", err)
+	}
+}
+
+func (r *rule) appliesTo(tenantID string) bool {
+	return r.Tenants == nil || slices.Contains(r.Tenants, tenantID) || slices.Contains(r.Tenants, anyTenant)
+}
+
+// Selects reports whether the rule at an index applies to a stream of a tenant.
+func (s *Set) Selects(index int, tenantID string, stream labels.Labels) bool {
+	r := s.rules[index]
+	for _, m := range r.matchers {
+		if !m.Matches(stream.Get(m.Name)) {
+			return false
+		}
+	}
+	return r.appliesTo(tenantID)
+}
+
+// Masks reports whether some rule masks lines of the tenant.
+func (s *Set) Masks(tenantID string) bool {
+	return s != nil && slices.ContainsFunc(s.rules, func(r *rule) bool {
+		return r.Action == Mask && !r.DryRun && r.appliesTo(tenantID)
+	})
+}
+
+// Effect is what a rule has done so far, or with DryRun would have done.
+type Effect struct {
+	Rule
+	// Lines counts the dropped or masked entries. Bytes counts the dropped entries with their metadata, or the texts
+	// that masks have replaced.
+	Lines int64
+	Bytes int64
+}
+
+// AppendEffects appends the effect of each rule, in the order of the file.
+func (s *Set) AppendEffects(effects []Effect) []Effect {
+	for _, r := range s.rules {
+		effects = append(effects, Effect{Rule: r.Rule, Lines: r.total.lines.Load(), Bytes: r.total.bytes.Load()})
+	}
+	return effects
+}

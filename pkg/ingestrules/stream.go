@@ -1,0 +1,172 @@
+package ingestrules
+
+import (
+	"slices"
+
+	"github.com/cespare/xxhash/v2"
+	"github.com/prometheus/prometheus/model/labels"
+
+	"logstore/pkg/logql/pipeline"
+	"logstore/pkg/model"
+	"logstore/pkg/push/wire"
+)
+
+// Completer supplies the metadata that filters on metadata see.
+type Completer interface {
+	// Complete returns the metadata with which an entry would be stored: with clean names, discovered fields and the
+	// level. It does not change the entry. The result is valid until the end of the push.
+	Complete(e *wire.PushEntry) []model.Pair
+}
+
+// Stream applies the rules to the entries of one stream of a push: Bind, Apply for each entry, and Release. The zero
+// value is ready to use, and can be bound again after Release. It is not safe for concurrent use.
+type Stream struct {
+	rules      []boundRule
+	labels     labels.Labels
+	completer  Completer
+	collisions *collisions
+	// hash identifies the tenant and the stream.
+	hash    uint64
+	scratch scratch
+}
+
+// boundRule is a rule that selects the stream.
+type boundRule struct {
+	*rule
+	// labelFilters is created for the first entry that passes the line filters, if the rule has filters on metadata.
+	labelFilters *pipeline.Stream
+	// recent has the last metadata at each position. Entries often repeat it, as they do OTLP's resource attributes.
+	recent []maskedPair
+	lines  int
+	bytes  int
+}
+
+// maskedPair is a pair of metadata, its masked value, and the number of bytes that were replaced.
+type maskedPair struct {
+	model.Pair
+	masked   string
+	replaced int
+}
+
+// Bind selects the rules for a stream, whose labels have the stable hash. It reports whether there are any.
+func (s *Stream) Bind(set *Set, tenantID string, stream labels.Labels, hash uint64, completer Completer) bool {
+	if set == nil {
+		return false
+	}
+	for i, r := range set.rules {
+		if set.Selects(i, tenantID, stream) {
+			s.rules = append(s.rules, boundRule{rule: r})
+		}
+	}
+	s.labels, s.completer, s.collisions = stream, completer, set.collisions
+	s.hash = mix(xxhash.Sum64String(tenantID), hash)
+	return len(s.rules) > 0
+}
+
+// Release adds the counts of the stream to the totals of the rules, and forgets all that belongs to the push.
+func (s *Stream) Release() {
+	for i := range s.rules {
+		if r := &s.rules[i]; r.lines > 0 {
+			r.total.lines.Add(int64(r.lines))
+			r.total.bytes.Add(int64(r.bytes))
+		}
+	}
+	clear(s.rules)
+	s.rules = s.rules[:0]
+}
+
+// Apply runs the rules on an entry, and reports whether the entry is kept. A masked line or masked metadata is a copy.
+// If a rule has needed the Completer's metadata for the entry as it is now, Apply returns that metadata, too.
+func (s *Stream) Apply(e *wire.PushEntry) (completed []model.Pair, kept bool) {
+	pushed, masked := *e, false
+	for i := range s.rules {
+		r := &s.rules[i]
+		if !r.filters.MatchLine(nil, e.Line) {
+			continue
+		}
+		if !r.filters.Trivial() {
+			if completed == nil {
+				completed = s.completer.Complete(e)
+			}
+			if r.labelFilters == nil {
+				r.labelFilters = r.filters.ForStream(s.labels)
+			}
+			if !r.labelFilters.Keeps(e.Timestamp, e.Line, completed) {
+				continue
+			}
+		}
+		switch {
+		case r.masker != nil:
+			if r.mask(e, &s.scratch) {
+				completed, masked = nil, true
+			}
+		case r.Keep == nil || !s.sampled(r.rule, &pushed):
+			r.lines++
+			r.bytes += e.Size()
+			if !r.DryRun {
+				return nil, false
+			}
+		}
+	}
+	if masked {
+		e.Timestamp += s.collisions.offset(e.Timestamp, mix(s.hash, hashEntry(&pushed)), mix(s.hash, hashEntry(e)))
+	}
+	return completed, true
+}
+
+// mask masks the line and the values of the metadata, and reports whether it has changed the entry.
+func (r *boundRule) mask(e *wire.PushEntry, buf *scratch) bool {
+	line, replaced := r.masker.mask(e.Line, "", buf)
+	metadata, shared := e.Metadata, true
+	for i, pair := range e.Metadata {
+		if i == len(r.recent) {
+			r.recent = append(r.recent, maskedPair{})
+		}
+		last := &r.recent[i]
+		if last.Pair != pair {
+			value, n := r.masker.mask(bytesOf(pair.Value), pair.Name, buf)
+			*last = maskedPair{Pair: pair, masked: stringOf(value), replaced: n}
+		}
+		if last.replaced == 0 {
+			continue
+		}
+		if shared {
+			metadata, shared = slices.Clone(metadata), false
+		}
+		metadata[i].Value = last.masked
+		replaced += last.replaced
+	}
+	if replaced == 0 {
+		return false
+	}
+	r.lines++
+	r.bytes += replaced
+	if !r.DryRun {
+		e.Line, e.Metadata = line, metadata
+	}
+	return !r.DryRun
+}
+
+// sampled reports whether an entry is in the sample that a rule keeps. The answer depends only on the rule's name and
+// on what was pushed, so all members and all retries agree. It must not change between releases.
+func (s *Stream) sampled(r *rule, e *wire.PushEntry) bool {
+	hash := mix(mix(mix(r.seed, s.hash), hashEntry(e)), uint64(e.Timestamp))
+	return float64(hash>>11)/(1<<53) < *r.Keep
+}
+
+// hashEntry hashes the line and the metadata, in whatever order the metadata is.
+func hashEntry(e *wire.PushEntry) uint64 {
+	hash := xxhash.Sum64(e.Line)
+	for _, pair := range e.Metadata {
+		hash += mix(xxhash.Sum64String(pair.Name), xxhash.Sum64String(pair.Value))
+	}
+	return hash
+}
+
+// mix combines a hash with a number, by the finalizer of SplitMix64.
+func mix(hash, n uint64) uint64 {
+	x := hash + n*0x9e3779b97f4a7c15
+	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9
+	x = (x ^ x>>27) * 0x94d049bb133111eb
+	return x ^ x>>31
+}
