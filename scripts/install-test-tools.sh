@@ -43,6 +43,10 @@ have ip || packages+=(iproute2)
 have curl || packages+=(curl)
 have jq || packages+=(jq)
 have zstd || packages+=(zstd)
+have logger || packages+=(bsdutils)
+have busybox || packages+=(busybox)
+# rsyslog loads its driver for TLS from a package of its own.
+[[ -n $(find /usr/lib* -maxdepth 3 -name lmnsd_gtls.so -print -quit 2>/dev/null) ]] || packages+=(rsyslog rsyslog-gnutls)
 have shellcheck || packages+=(shellcheck)
 for extra in "$@"; do have "${extra%=*}" || packages+=("${extra#*=}"); done
 if ((${#packages[@]})); then

@@ -35,6 +35,9 @@ type ServerConfig struct {
 	CipherSuites []string
 	// Protocols are those of ALPN, such as h2.
 	Protocols []string
+	// NoTickets is for clients that never read. With a session ticket unread, their close resets the connection, and the
+	// bytes that they have written last are lost.
+	NoTickets bool
 }
 
 var clientAuth = map[string]tls.ClientAuthType{
@@ -87,7 +90,7 @@ func Server(name string, c ServerConfig, m *Metrics, log *slog.Logger) (*tls.Con
 		return nil, err
 	}
 	// A resumed session would accept a client whose authority was removed.
-	base.SessionTicketsDisabled = base.ClientAuth >= tls.VerifyClientCertIfGiven
+	base.SessionTicketsDisabled = c.NoTickets || base.ClientAuth >= tls.VerifyClientCertIfGiven
 	w, err := newWatcher(name, c.Files, m, log)
 	if err != nil {
 		return nil, err

@@ -45,6 +45,7 @@ import (
 	"logstore/pkg/ruler/remotewrite"
 	"logstore/pkg/shipper"
 	"logstore/pkg/store"
+	"logstore/pkg/syslog"
 )
 
 // App is one logstore process.
@@ -93,6 +94,7 @@ type App struct {
 	ingestRules *ingestrules.Loader
 	ruleHangups chan os.Signal // SIGHUP, which reloads the file of ingest rules
 	api         *api.API
+	syslog      *syslog.Server
 
 	states   server.States
 	writable writable
@@ -145,6 +147,7 @@ func NewIn(env Environment, setup *config.Setup, build api.BuildInfo, log io.Wri
 		{"patterns", a.newPatterns},
 		{"authentication", a.newAuth},
 		{"server", a.newAPI},
+		{"syslog", a.newSyslog},
 	} {
 		if !a.writes() && slices.Contains(writePath, step.name) {
 			continue
@@ -328,6 +331,9 @@ func (a *App) Run(ctx context.Context) error {
 	if err != nil {
 		return errors.Join(err, srv.Close())
 	}
+	if err := a.listenSyslog(); err != nil {
+		return errors.Join(err, srv.Close(), calls.Close())
+	}
 	parts := server.NewGroup(ctx, a.logger, &a.states)
 	// Bottom up: the last part started is the first one stopped.
 	parts.Start("tracing", a.tracer.Run)
@@ -355,6 +361,7 @@ func (a *App) Run(ctx context.Context) error {
 	parts.Start("rpc", func(ctx context.Context) error { return a.rpcServer.Serve(ctx, calls) })
 	parts.Start("authentication", server.IfAny(a.auth != nil, a.runAuth))
 	parts.Start("server", srv.Run)
+	parts.Start("syslog", server.IfAny(a.syslog != nil, a.syslog.Run))
 	for _, name := range []string{"querier", "storage"} {
 		a.states.Set(name, "Running") // these have no goroutine of their own
 	}
@@ -373,7 +380,7 @@ func (a *App) Run(ctx context.Context) error {
 	a.states.Set("server", "Stopping")
 	a.delayShutdown(ctx)
 	a.lastStop()
-	err = parts.Stop("server", "authentication")
+	err = parts.Stop("syslog", "server", "authentication")
 	a.tasks.End() // no request starts a task any more
 	err = errors.Join(err, parts.Stop("ruler", "remote write", "notifier", "patterns", "compactor", "ingester", "distributor"))
 	if !a.writes() {

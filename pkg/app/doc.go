@@ -14,6 +14,7 @@
 //
 //	the member is LEAVING       other members take its pushes, /ready fails
 //	shutdown_delay passes       load balancers stop sending requests here
+//	syslog stops                the messages that have arrived are pushed
 //	HTTP stops                  requests that are running are finished
 //	the ingester flushes        unflushed chunks are transferred to other members, or stay in the log
 //	the shipper uploads         its tables have the rows of the chunks just flushed; or other members take them

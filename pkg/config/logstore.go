@@ -62,6 +62,7 @@ type Logstore struct {
 	Tracing          trace.Config `loki:"tracing"`
 	// IngestRules drop and mask pushed lines.
 	IngestRules IngestRules `loki:"ingest_rules"`
+	Syslog      Syslog      `loki:"syslog"`
 	// SavedQueries limits the queries that users save in the store.
 	SavedQueries SavedQueries `loki:"saved_queries"`
 	// Sidecar is the old name of SkipIndex. In a complete configuration both blocks are equal.

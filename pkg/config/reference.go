@@ -283,6 +283,10 @@ func (r *reference) sharedBlocks() {
 	for _, t := range types {
 		b := r.shared[t]
 		paths := r.seen[t]
+		if len(paths) > 1 && strings.HasPrefix(paths[0], ownBlock+".") {
+			// The table shows the first place, which should be one that Loki has.
+			paths = append(paths[1:], paths[0])
+		}
 		fmt.Fprintf(&r.out, "### %s\n\n", b.title)
 		if len(paths) == 0 {
 			continue

@@ -50,17 +50,22 @@ type socket struct {
 	host    string
 	portKey string
 	port    int
+	// udp is set if the socket does not listen for TCP.
+	udp bool
 }
 
 // sockets returns the sockets on which the process listens.
 func (s *Settings) sockets() []socket {
-	server := &s.cfg.Server
+	c := &s.cfg.Server
 	sockets := []socket{
-		{"server.http_listen_address", server.HTTPListenAddress, "server.http_listen_port", server.HTTPListenPort},
-		{"server.grpc_listen_address", server.GRPCListenAddress, "server.grpc_listen_port", server.GRPCListenPort},
+		{"server.http_listen_address", c.HTTPListenAddress, "server.http_listen_port", c.HTTPListenPort, false},
+		{"server.grpc_listen_address", c.GRPCListenAddress, "server.grpc_listen_port", c.GRPCListenPort, false},
 	}
 	if s.Clustered {
 		sockets = append(sockets, s.gossipSockets()...)
+	}
+	if s.Syslog != nil {
+		sockets = append(sockets, s.Syslog.sockets...)
 	}
 	return sockets
 }
@@ -73,7 +78,7 @@ func (s *Settings) gossipSockets() (sockets []socket) {
 		hosts = []string{""}
 	}
 	for _, host := range hosts {
-		sockets = append(sockets, socket{"memberlist.bind_addr", host, "memberlist.bind_port", members.BindPort})
+		sockets = append(sockets, socket{"memberlist.bind_addr", host, "memberlist.bind_port", members.BindPort, false})
 	}
 	return sockets
 }
@@ -81,7 +86,8 @@ func (s *Settings) gossipSockets() (sockets []socket) {
 // overlaps reports whether two sockets cannot both be bound.
 func (s socket) overlaps(other socket) bool {
 	isAll := func(host string) bool { return host == "" || net.ParseIP(host).IsUnspecified() }
-	return s.port != 0 && s.port == other.port && (s.host == other.host || isAll(s.host) || isAll(other.host))
+	return s.port != 0 && s.port == other.port && s.udp == other.udp &&
+		(s.host == other.host || isAll(s.host) || isAll(other.host))
 }
 
 // checkSockets returns the mistakes that Check leaves out: sockets that overlap, which the start finds by binding them,

@@ -26,6 +26,9 @@ func (s *Settings) files(machine Host) error {
 			check(path, t.Check())
 		}
 	}
+	if s.Syslog != nil && s.Syslog.TLS != nil {
+		check(syslogTLSKey, s.Syslog.TLS.Check())
+	}
 	clients := map[string]*ClientTLS{"ingester_client.grpc_client_config": s.MemberTLS}
 	if s.GossipTLS != nil {
 		clients["memberlist.tls_enabled"] = &s.GossipTLS.ClientTLS

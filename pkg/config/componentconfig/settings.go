@@ -89,6 +89,7 @@ type Settings struct {
 	Ingester    ingester.Config
 	Distributor distributor.Config
 	Patterns    *patterns.Config // nil: off
+	Syslog      *Syslog          // nil: off
 	Querier     querier.Config
 	Sources     Sources
 
@@ -142,7 +143,7 @@ func New(cfg *config.Config, host Host) (*Settings, error) {
 	}
 	m.Limits, m.Overrides = cfg.Limits.Limits, cfg.RuntimeConfig
 	for _, block := range []func(){
-		m.server, m.ring, m.storage, m.caches, m.ingester, m.querier, m.compactor, m.ruler,
+		m.server, m.ring, m.storage, m.caches, m.ingester, m.querier, m.compactor, m.ruler, m.syslog,
 	} {
 		block()
 	}

@@ -1,0 +1,50 @@
+package app
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+
+	"logstore/pkg/syslog"
+)
+
+// newSyslog builds the syslog listener, if the configuration has an address for it. Members of all targets may share a
+// configuration, so a member without the role Write only leaves the listener out.
+func (a *App) newSyslog() error {
+	set := a.set.Syslog
+	if set == nil {
+		return nil
+	}
+	log := a.logger.With("component", "syslog")
+	if !a.writes() {
+		log.Info("not listening for syslog, which needs the target write or all", "target", a.set.Ring.Roles)
+		return nil
+	}
+	deps := syslog.Deps{
+		Distributor: pusher{a},
+		Limits:      a.limits,
+		Ready:       a.ingester.Replayed,
+		Registerer:  a.registry,
+		Log:         log,
+	}
+	if set.TLS != nil {
+		var err error
+		if deps.TLS, err = a.serverTLS("syslog", set.TLS); err != nil {
+			return err
+		}
+	}
+	a.syslog = syslog.New(set.Config, deps)
+	return nil
+}
+
+// listenSyslog binds the ports of the syslog listener, if there is one.
+func (a *App) listenSyslog() error {
+	if a.syslog == nil {
+		return nil
+	}
+	err := a.syslog.Listen()
+	if errors.Is(err, fs.ErrPermission) {
+		return fmt.Errorf("%w: a port below 1024 needs the capability CAP_NET_BIND_SERVICE", err)
+	}
+	return err
+}

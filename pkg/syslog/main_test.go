@@ -1,0 +1,9 @@
+package syslog
+
+import (
+	"testing"
+
+	"logstore/internal/leaktest"
+)
+
+func TestMain(m *testing.M) { leaktest.Main(m) }
