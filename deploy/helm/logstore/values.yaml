@@ -218,6 +218,14 @@ service:
   type: ClusterIP
   annotations: {}
 
+# Members receive syslog behind a service of its own: UDP and TCP on port 514, and with tls.existingSecret TLS on port 6514. Plain syslog
+# has no authentication. tenant is required with multiTenant.
+syslog:
+  enabled: false
+  tenant: ""
+  serviceType: ClusterIP
+  annotations: {}
+
 ingress:
   enabled: false
   className: ""

@@ -8,6 +8,7 @@ chart's context as root, parallel for members that are managed in parallel, and 
 {{- $readers := .readers -}}
 {{- $own := $readers | default $root.Values -}}
 {{- $selector := include (ternary "logstore.selector" "logstore.readerSelector" (empty $readers)) $root -}}
+{{- $syslog := and (not $readers) ($root.Values.syslog).enabled -}}
 {{- with $root }}
     metadata:
       labels: {{- $selector | nindent 8 }}
@@ -41,6 +42,16 @@ chart's context as root, parallel for members that are managed in parallel, and 
             - -ingester.lifecycler.ID=$(POD_NAME)
             {{- if .Values.zoneFromNode }}
             - -ingester.availability-zone=$(ZONE)
+            {{- end }}
+            {{- if $syslog }}
+            - -logstore.syslog.listen-udp=:1514
+            - -logstore.syslog.listen-tcp=:1514
+            {{- if .Values.tls.existingSecret }}
+            - -logstore.syslog.listen-tls=:6514
+            {{- end }}
+            {{- with .Values.syslog.tenant }}
+            - {{ print "-logstore.syslog.tenant=" . | quote }}
+            {{- end }}
             {{- end }}
             {{- range .Values.extraArgs }}
             - {{ . | quote }}
@@ -78,6 +89,13 @@ chart's context as root, parallel for members that are managed in parallel, and 
             - {name: grpc, containerPort: 9095}
             - {name: gossip-tcp, containerPort: 7946}
             - {name: gossip-udp, containerPort: 7946, protocol: UDP}
+            {{- if $syslog }}
+            - {name: syslog-udp, containerPort: 1514, protocol: UDP}
+            - {name: syslog-tcp, containerPort: 1514}
+            {{- if .Values.tls.existingSecret }}
+            - {name: syslog-tls, containerPort: 6514}
+            {{- end }}
+            {{- end }}
           # A member that replays its log, or has lost its bucket, is not ready, and a restart would not help it. So it is
           # restarted only when its port is closed.
           livenessProbe:

@@ -59,6 +59,9 @@ spec:
   policyTypes: [Ingress]
   ingress:
     - ports: [{port: http}]
+    {{- if (.Values.syslog).enabled }}
+    - ports: [{port: syslog-udp, protocol: UDP}, {port: syslog-tcp}, {port: syslog-tls}]
+    {{- end }}
     - ports: [{port: grpc}, {port: gossip-tcp}, {port: gossip-udp, protocol: UDP}]
       from:
         - podSelector: {{- toYaml $pods | nindent 12 }}
