@@ -150,7 +150,7 @@ func (c *validator) entries(info *streamInfo, entries []wire.PushEntry) []wire.P
 		var completed []model.Pair
 		if hasRules {
 			var ok bool
-			if completed, ok = c.streamRules.Apply(e); !ok {
+			if completed, ok = c.streamRules.Apply(entries, i); !ok {
 				c.lines--
 				continue
 			}

@@ -9,8 +9,6 @@ import (
 
 const bearer = "bearer"
 
-var bearerGuard = mustGuard("(?i)" + bearer)
-
 // notTokens are the words that follow "bearer" in sentences and in challenges. Any other word is masked: to lose a word
 // costs less than to store a token.
 var notTokens = strings.Fields(`token tokens auth authentication authorization scheme header credentials prefix
@@ -18,9 +16,6 @@ var notTokens = strings.Fields(`token tokens auth authentication authorization s
 
 // findBearerTokens appends the tokens that follow the word "bearer", in any case.
 func findBearerTokens(spans []span, text []byte) []span {
-	if !bearerGuard.MayMatchLine(text) {
-		return spans
-	}
 	for at := 0; at+len(bearer) < len(text); at++ {
 		if text[at]|0x20 != 'b' || !bytes.EqualFold(text[at:at+len(bearer)], []byte(bearer)) {
 			continue

@@ -54,14 +54,10 @@ var inCard = byteSet("0123456789 -")
 
 // findCards appends the card numbers of a text.
 //
-// A card number is a run of at least 13 digits, spaces and dashes, so it covers eight whole bytes at some multiple of
-// six. Only the runs around such words are read byte by byte.
+// A card number is a run of at least 13 digits, spaces and dashes, so it covers one of the words of eight bytes that
+// begin at every sixth byte. Only the runs around such words are read byte by byte.
 func findCards(spans []span, text []byte) []span {
-	const stride = minCardDigits - 8 + 1
-	for at := 0; at+8 <= len(text); at += stride {
-		if !mayBeInCard(binary.LittleEndian.Uint64(text[at:])) {
-			continue
-		}
+	for at := nextCardWord(text, 0); at >= 0; {
 		start, end := at, at+8
 		for start > 0 && inCard[text[start-1]] {
 			start--
@@ -72,20 +68,31 @@ func findCards(spans []span, text []byte) []span {
 		if end-start >= minCardDigits {
 			spans = findCardsIn(spans, text, start, end)
 		}
-		at = end - stride // The next run begins after end, and the words continue from there.
+		at = nextCardWord(text, end)
 	}
 	return spans
 }
 
-// mayBeInCard reports whether all eight bytes of a word are digits, spaces or dashes.
-func mayBeInCard(word uint64) bool {
-	const ones, high = 0x0101010101010101, 0x8080808080808080
-	// Each sum sets the high bit of the bytes that reach a bound. The high bits are cleared first, so nothing carries.
-	low := word &^ high
-	notDigit := (low ^ '0'*ones) + (0x80-10)*ones
-	notSpace := (low ^ ' '*ones) + 0x7f*ones
-	notDash := (low ^ '-'*ones) + 0x7f*ones
-	return (notDigit&notSpace&notDash|word)&high == 0
+// nextCardWord returns the position of the next word that has only digits, spaces and dashes, or -1. It is not inlined,
+// so that its loop keeps all constants in registers.
+//
+//go:noinline
+func nextCardWord(text []byte, from int) int {
+	const stride, ones = minCardDigits - 8 + 1, 0x0101010101010101
+	for rest := text[from:]; len(rest) >= 8; rest = rest[stride:] {
+		word := binary.LittleEndian.Uint64(rest)
+		if word&(0xe0*ones) != 0x20*ones {
+			continue // A byte is not between the space and the question mark.
+		}
+		// Each sum sets the high bit of the bytes that reach a bound. The bytes are small, so nothing carries.
+		notDigit := (word ^ '0'*ones) + (0x80-10)*ones
+		notSpace := (word ^ ' '*ones) + 0x7f*ones
+		notDash := (word ^ '-'*ones) + 0x7f*ones
+		if notDigit&notSpace&notDash&(0x80*ones) == 0 {
+			return len(text) - len(rest)
+		}
+	}
+	return -1
 }
 
 // findCardsIn appends the card numbers in text[from:to]. Each group of digits may begin one.

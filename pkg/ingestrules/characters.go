@@ -11,6 +11,9 @@ import (
 
 // charAt returns the character that begins at a position, and its width. The width is 0 at the end of the text.
 func charAt(text []byte, at int) (c rune, width int) {
+	if at < len(text) && isAlphanumeric(text[at]) {
+		return rune(text[at]), 1
+	}
 	if c, width = unescape(text[at:]); width > 0 {
 		return c, width
 	}

@@ -8,6 +8,8 @@
 // Rules run in the order of the file, and each sees the entry as the rules before it left it. Packages syntax and
 // pipeline evaluate match, so a rule selects what the same query would.
 //
+// Line filters and the searches for literals run over many lines at a time (screen.go).
+//
 // A mask has three steps. The detectors (card.go, email.go, bearer.go) and the expression (expression.go) find spans
 // in the same text. The spans are merged and, in JSON, fitted to its tokens (json.go). Then a new text is written: the
 // bytes of a push are never changed, since the entries of an OTLP push share them. Entries that masks have made equal

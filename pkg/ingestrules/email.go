@@ -9,18 +9,12 @@ import (
 // atSigns are the spellings of @: plain, in a URL, and in JSON.
 var atSigns = [...][]byte{[]byte("@"), []byte("%40"), []byte(`\u0040`)}
 
-var escapedAtGuard = mustGuard(`%40|\\u0040`)
-
 // notDomains end names that look like addresses, such as getty@tty1.service and logo@2x.png. None is a real domain.
 var notDomains = []string{"service", "socket", "slice", "timer", "png", "jpg", "jpeg", "gif", "svg", "webp"}
 
 // findEmails appends the email addresses of a text.
 func findEmails(spans []span, text []byte) []span {
-	signs := atSigns[:1]
-	if escapedAtGuard.MayMatchLine(text) {
-		signs = atSigns[:]
-	}
-	for _, sign := range signs {
+	for _, sign := range atSigns {
 		for from := 0; ; {
 			i := bytes.Index(text[from:], sign)
 			if i < 0 {
@@ -94,5 +88,8 @@ func domainEnd(text []byte, at int) (end int) {
 // left out, or an address would take in the sentence around it.
 func isNameLetter(c rune) bool {
 	const thai, latinAdditional, punctuation = 0x0e00, 0x1e00, 0x2000
+	if c <= unicode.MaxASCII {
+		return 'a' <= c|0x20 && c|0x20 <= 'z'
+	}
 	return (c < thai || latinAdditional <= c && c < punctuation) && (unicode.IsLetter(c) || unicode.IsMark(c))
 }

@@ -6,13 +6,11 @@ import (
 	"regexp"
 
 	"logstore/pkg/logql/pipeline"
-	"logstore/pkg/logql/syntax"
 )
 
 // expression is the regex of a rule.
 type expression struct {
-	re *regexp.Regexp
-	// guard searches for literals of the expression, which is many times faster than the expression.
+	re    *regexp.Regexp
 	guard *pipeline.Pipeline
 }
 
@@ -28,21 +26,6 @@ func compileExpression(text string) (*expression, error) {
 	return &expression{re: re, guard: guard}, err
 }
 
-// newGuard returns a pipeline whose MayMatchLine holds for each text in which the expression has a match.
-func newGuard(expr string) (*pipeline.Pipeline, error) {
-	filter := &syntax.LineFilter{Op: syntax.LineMatches, Alternatives: []syntax.LineMatch{{Text: expr}}}
-	return pipeline.Build([]syntax.Stage{filter})
-}
-
-// mustGuard is newGuard for the expressions of detectors.
-func mustGuard(expr string) *pipeline.Pipeline {
-	guard, err := newGuard(expr)
-	if err != nil {
-		panic("BUG: " + err.Error())
-	}
-	return guard
-}
-
 // maxRestarts bounds the matches that find shortens in one text, since it searches the rest of the text again after
 // each of them. Further matches are masked at their full length.
 const maxRestarts = 32
@@ -52,9 +35,6 @@ const maxRestarts = 32
 // An expression such as password=(\S+) would run from a JSON string into all members that follow it. So a secret ends
 // with the token in which it begins, if the expression also matches that much, and the search resumes there.
 func (x *expression) find(spans []span, text []byte) []span {
-	if !x.guard.MayMatchLine(text) {
-		return spans
-	}
 	doc := newDocument(text)
 	for from, restarts := 0, 0; from >= 0; restarts++ {
 		base := from

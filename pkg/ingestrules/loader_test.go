@@ -48,7 +48,7 @@ func TestReload(t *testing.T) {
 			var s Stream
 			defer s.Release()
 			s.Bind(l.Rules(), "t", labels.FromStrings("a", "b"), 0, nil)
-			_, kept := s.Apply(&wire.PushEntry{Line: []byte(line)})
+			_, kept := s.Apply([]wire.PushEntry{{Line: []byte(line)}}, 0)
 			return !kept
 		}
 		require.True(t, drops("one"))

@@ -3,6 +3,9 @@ package ingestrules
 import (
 	"slices"
 	"unsafe"
+
+	"logstore/pkg/logql/pipeline"
+	"logstore/pkg/logql/syntax"
 )
 
 // Masked replaces each secret.
@@ -16,18 +19,45 @@ type span struct {
 	bare bool
 }
 
-// detector appends the spans of one kind of secret, in any order. They may overlap.
-type detector func(spans []span, text []byte) []span
+// finder finds one kind of secret.
+type finder struct {
+	// find appends the spans of the secrets, in any order. They may overlap.
+	find func(spans []span, text []byte) []span
+	// guard is a line filter that keeps each text with such a secret, and is many times faster than find. It may be nil.
+	guard *pipeline.Pipeline
+}
 
 // detectors has the values of Rule.Detect.
-var detectors = map[string]detector{"card": findCards, "email": findEmails, "bearer": findBearerTokens}
+var detectors = map[string]finder{
+	"card":   {find: findCards},
+	"email":  {find: findEmails, guard: mustGuard(`@|%40|\\u0040`)},
+	"bearer": {find: findBearerTokens, guard: mustGuard("(?i)" + bearer)},
+}
+
+// newGuard returns a line filter that keeps each text in which an expression has a match.
+func newGuard(expr string) (*pipeline.Pipeline, error) {
+	filter := &syntax.LineFilter{Op: syntax.LineMatches, Alternatives: []syntax.LineMatch{{Text: expr}}}
+	return pipeline.Build([]syntax.Stage{filter})
+}
+
+func mustGuard(expr string) *pipeline.Pipeline {
+	guard, err := newGuard(expr)
+	if err != nil {
+		panic("BUG: " + err.Error())
+	}
+	return guard
+}
 
 // masker replaces the secrets that a rule describes.
 type masker struct {
-	detectors []detector
+	// finders has each of the rule's detectors once, and its expression.
+	finders []finder
 	// expression is nil if the rule has none.
 	expression *expression
 }
+
+// findsNothing reports whether a verdict rules out all finders.
+func (m *masker) findsNothing(v verdict) bool { return v == 1<<len(m.finders)-1 }
 
 // scratch is the memory that a masker reuses from text to text.
 type scratch struct {
@@ -37,17 +67,16 @@ type scratch struct {
 
 // mask returns a masked copy of a line, or of the value of the metadata with a name, and the number of bytes that it
 // has replaced. If that number is 0, it returns the text itself.
-func (m *masker) mask(text []byte, name string, buf *scratch) (masked []byte, replaced int) {
+func (m *masker) mask(text []byte, name string, known verdict, buf *scratch) (masked []byte, replaced int) {
 	spans := buf.spans[:0]
-	for _, find := range m.detectors {
-		spans = find(spans, text)
-	}
-	if m.expression != nil {
-		spans = m.expression.find(spans, text)
-		if name != "" {
-			buf.pair = append(append(append(buf.pair[:0], name...), '='), text...)
-			spans = m.expression.findInPair(spans, buf.pair, len(name)+1)
+	for i, f := range m.finders {
+		if known&(1<<i) == 0 && (f.guard == nil || f.guard.MayMatchLine(text)) {
+			spans = f.find(spans, text)
 		}
+	}
+	if m.expression != nil && name != "" {
+		buf.pair = append(append(append(buf.pair[:0], name...), '='), text...)
+		spans = m.expression.findInPair(spans, buf.pair, len(name)+1)
 	}
 	if len(spans) == 0 {
 		return text, 0

@@ -24,7 +24,7 @@ func maskerOf(t testing.TB, expr string, detect ...string) func(string) string {
 	require.Empty(t, mistakes)
 	var buf scratch
 	return func(line string) string {
-		masked, _ := set.rules[0].masker.mask([]byte(line), "", &buf)
+		masked, _ := set.rules[0].masker.mask([]byte(line), "", 0, &buf)
 		return string(masked)
 	}
 }
@@ -131,7 +131,7 @@ func TestJSONStaysValid(t *testing.T) {
 
 // plainMask masks a text without the fast paths: without guards, and with a search for cards at each byte.
 func plainMask(text []byte, re *regexp.Regexp) string {
-	spans := findCardsIn(nil, text, 0, len(text))
+	spans := findBearerTokens(findEmails(findCardsIn(nil, text, 0, len(text)), text), text)
 	for _, match := range re.FindAllSubmatchIndex(text, -1) {
 		if s := secretOf(match, 0); s.start < s.end {
 			spans = append(spans, s)
@@ -145,19 +145,24 @@ var fuzzedExpressions = []string{
 	`pw=(\S+)`, `(?i)(?:PW|token)[=:] ?(\w*)`, `^a.|"\S+?$`, `\d{3}\\?.`, `[^,]{5}`, `\bu0`,
 }
 
-func TestFastPathsAgainstPlain(t *testing.T) {
+// randomLine returns a line of the pieces of secrets.
+func randomLine(random *rand.Rand) (line string) {
 	pieces := []string{
 		"4111111111111111", "4222222222222", "4111", "1111", "1111 ", "1111-", " ", "-", ".", ":", "/", "0", "a", "pw=",
-		"Pw:", "toKen=", "\xb1", "\n", `"`, `\`, "%20", "ä", ",",
+		"Pw:", "toKen=", "\xb1", "\n", `"`, `\`, "%20", "ä", ",", "@b.org", "%40c.de", "Bearer ",
 	}
+	for range random.IntN(25) {
+		line += pieces[random.IntN(len(pieces))]
+	}
+	return line
+}
+
+func TestFastPathsAgainstPlain(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	for _, expr := range fuzzedExpressions {
-		mask, re := maskerOf(t, expr, "card"), regexp.MustCompile(expr)
+		mask, re := maskerOf(t, expr, "card", "email", "bearer"), regexp.MustCompile(expr)
 		for range 3000 {
-			line := ""
-			for range random.IntN(25) {
-				line += pieces[random.IntN(len(pieces))]
-			}
+			line := randomLine(random)
 			require.Equal(t, plainMask([]byte(line), re), mask(line), "%s in %q", expr, line)
 			text, err := json.Marshal(map[string]any{"a": line, line: []any{4111111111111111, nil, line}})
 			require.NoError(t, err)

@@ -179,32 +179,52 @@ func (r *rule) compileMasker(check func(key string, err error)) {
 	if len(r.Detect) == 0 && r.Regex == nil {
 		check("action", fmt.Errorf("nothing says what to mask: add detect: [%s], or regex", known))
 	}
-	for _, name := range r.Detect {
-		if detectors[name] == nil {
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(r.Detect))) {
+		f, ok := detectors[name]
+		if !ok {
 			check("detect", fmt.Errorf("%q is no detector: use %s, or regex", name, known))
 		}
-		r.masker.detectors = append(r.masker.detectors, detectors[name])
+		r.masker.finders = append(r.masker.finders, f)
 	}
-	if r.Regex != nil {
-		var err error
-		r.masker.expression, err = compileExpression(*r.Regex)
+	if r.Regex == nil {
+		return
+	}
+	x, err := compileExpression(*r.Regex)
+	if err != nil {
 		check("regex", err)
+		return
 	}
+	r.masker.finders = append(r.masker.finders, finder{find: x.find, guard: x.guard})
+	r.masker.expression = x
 }
 
 func (r *rule) appliesTo(tenantID string) bool {
 	return r.Tenants == nil || slices.Contains(r.Tenants, tenantID) || slices.Contains(r.Tenants, anyTenant)
 }
 
-// Selects reports whether the rule at an index applies to a stream of a tenant.
-func (s *Set) Selects(index int, tenantID string, stream labels.Labels) bool {
-	r := s.rules[index]
+func (r *rule) selects(tenantID string, stream labels.Labels) bool {
 	for _, m := range r.matchers {
 		if !m.Matches(stream.Get(m.Name)) {
 			return false
 		}
 	}
 	return r.appliesTo(tenantID)
+}
+
+// IgnoreSelectors makes all rules apply to all streams. It is for a trial, and must precede any use of the set.
+func (s *Set) IgnoreSelectors() {
+	for _, r := range s.rules {
+		r.matchers = nil
+	}
+}
+
+// IgnoreTenants is IgnoreSelectors for tenants. It reports whether a rule names any.
+func (s *Set) IgnoreTenants() (named bool) {
+	for _, r := range s.rules {
+		named = named || r.Tenants != nil
+		r.Tenants = nil
+	}
+	return named
 }
 
 // Masks reports whether some rule masks lines of the tenant.

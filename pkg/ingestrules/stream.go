@@ -27,6 +27,7 @@ type Stream struct {
 	collisions *collisions
 	// hash identifies the tenant and the stream.
 	hash    uint64
+	screen  screen
 	scratch scratch
 }
 
@@ -53,8 +54,8 @@ func (s *Stream) Bind(set *Set, tenantID string, stream labels.Labels, hash uint
 	if set == nil {
 		return false
 	}
-	for i, r := range set.rules {
-		if set.Selects(i, tenantID, stream) {
+	for _, r := range set.rules {
+		if r.selects(tenantID, stream) {
 			s.rules = append(s.rules, boundRule{rule: r})
 		}
 	}
@@ -73,15 +74,22 @@ func (s *Stream) Release() {
 	}
 	clear(s.rules)
 	s.rules = s.rules[:0]
+	s.screen.reset()
 }
 
-// Apply runs the rules on an entry, and reports whether the entry is kept. A masked line or masked metadata is a copy.
+// Apply runs the rules on the entry at an index, and reports whether the entry is kept. It reads ahead: indexes must
+// ascend, and later entries must not change meanwhile. A masked line or masked metadata is a copy.
 // If a rule has needed the Completer's metadata for the entry as it is now, Apply returns that metadata, too.
-func (s *Stream) Apply(e *wire.PushEntry) (completed []model.Pair, kept bool) {
+func (s *Stream) Apply(entries []wire.PushEntry, index int) (completed []model.Pair, kept bool) {
+	e := &entries[index]
 	pushed, masked := *e, false
-	for i := range s.rules {
+	verdicts := s.screen.verdictsOf(s.rules, entries, index)
+	for i, known := range verdicts {
 		r := &s.rules[i]
-		if !r.filters.MatchLine(nil, e.Line) {
+		if known == failsFilters || r.masker != nil && len(e.Metadata) == 0 && r.masker.findsNothing(known) {
+			continue
+		}
+		if known != passesFilters && !r.filters.MatchLine(nil, e.Line) {
 			continue
 		}
 		if !r.filters.Trivial() {
@@ -97,7 +105,8 @@ func (s *Stream) Apply(e *wire.PushEntry) (completed []model.Pair, kept bool) {
 		}
 		switch {
 		case r.masker != nil:
-			if r.mask(e, &s.scratch) {
+			if r.mask(e, known, &s.scratch) {
+				clear(verdicts) // They are about the line before the mask.
 				completed, masked = nil, true
 			}
 		case r.Keep == nil || !s.sampled(r.rule, &pushed):
@@ -115,8 +124,8 @@ func (s *Stream) Apply(e *wire.PushEntry) (completed []model.Pair, kept bool) {
 }
 
 // mask masks the line and the values of the metadata, and reports whether it has changed the entry.
-func (r *boundRule) mask(e *wire.PushEntry, buf *scratch) bool {
-	line, replaced := r.masker.mask(e.Line, "", buf)
+func (r *boundRule) mask(e *wire.PushEntry, known verdict, buf *scratch) bool {
+	line, replaced := r.masker.mask(e.Line, "", known, buf)
 	metadata, shared := e.Metadata, true
 	for i, pair := range e.Metadata {
 		if i == len(r.recent) {
@@ -124,7 +133,7 @@ func (r *boundRule) mask(e *wire.PushEntry, buf *scratch) bool {
 		}
 		last := &r.recent[i]
 		if last.Pair != pair {
-			value, n := r.masker.mask(bytesOf(pair.Value), pair.Name, buf)
+			value, n := r.masker.mask(bytesOf(pair.Value), pair.Name, 0, buf)
 			*last = maskedPair{Pair: pair, masked: stringOf(value), replaced: n}
 		}
 		if last.replaced == 0 {
