@@ -13,6 +13,7 @@ import (
 	"logstore/pkg/tools/admin"
 	"logstore/pkg/tools/cli"
 	"logstore/pkg/tools/configtool"
+	"logstore/pkg/tools/ingesttool"
 	"logstore/pkg/tools/logcli"
 	"logstore/pkg/tools/ruletool"
 )
@@ -36,6 +37,7 @@ func tools(root *cli.Command) []*cli.Command {
 		admin.Rebuild(),
 		admin.Migrate(),
 		ruletool.Command(),
+		ingesttool.Command(),
 		configtool.Command(),
 		admin.Failpoints(),
 		cli.Completion(root, config.FlagNames()...),

@@ -23,7 +23,7 @@ type span struct {
 type finder struct {
 	// find appends the spans of the secrets, in any order. They may overlap.
 	find func(spans []span, text []byte) []span
-	// guard is a line filter that keeps each text with such a secret, and is many times faster than find. It may be nil.
+	// guard is a line filter that keeps each text with such a secret, and is much faster than find. It may be nil.
 	guard *pipeline.Pipeline
 }
 

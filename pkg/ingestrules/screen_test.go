@@ -17,7 +17,7 @@ import (
 func TestScreeningAgainstPlain(t *testing.T) {
 	rules := []Rule{
 		{Name: "a", Match: `{a="b"} |= "a." or "ä:" != "pw"`, Action: Drop},
-		{Name: "b", Match: `{a="b"}`, Action: Mask, Detect: []string{"email", "bearer", "email"}, Regex: new(`^a.|\n(.)`)},
+		{Name: "b", Match: `{a="b"}`, Action: Mask, Detect: []string{"email", "bearer"}, Regex: new(`^a.|\n(.)`)},
 		{Name: "c", Match: `{a="b"} |> "<_>[masked]-<_>"`, Action: Drop},
 		{Name: "d", Match: `{a="b"} !~ "^0"`, Action: Mask, Detect: []string{"card"}, Regex: new(`(?i)pw[=:](\S+)`)},
 		{Name: "e", Match: `{a="b"}`, Action: Mask, Regex: new(`masked\](\d)`)},
