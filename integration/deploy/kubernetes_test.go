@@ -27,6 +27,9 @@ var gossipNames = regexp.MustCompile(`\["dns\+[^"]*"\]`)
 
 // rendered is what the members' pods get from a rendered chart.
 type rendered struct {
+	// ingestRules is the text of the file of ingest rules, if there is one.
+	ingestRules string
+
 	config string
 	args   []string
 	// readerArgs are the arguments of readers, if there are any.
@@ -64,7 +67,7 @@ func readRendered(t *testing.T, path string) rendered {
 		}
 		require.NoError(t, err)
 		if text, ok := doc.Data["loki.yaml"]; ok {
-			out.config = text
+			out.config, out.ingestRules = text, doc.Data["ingest-rules.yaml"]
 		}
 		for name, value := range doc.StringData {
 			out.env = append(out.env, name+"="+value)
@@ -95,6 +98,7 @@ func (r rendered) place(t *testing.T, dir, pod, zone string) []string {
 	require.NoError(t, os.MkdirAll(dir+"/data", 0o755))
 	harness.WriteFile(t, dir, "loki.yaml", paths.Replace(r.config))
 	harness.WriteFile(t, dir, "users.yaml", "users: [{name: shipper, token_hashes: ["+auth.HashToken([]byte(podToken))+"], tenants: [acme], scopes: [read, write, manage, admin]}]\n")
+	harness.WriteFile(t, dir, "ingest-rules.yaml", r.ingestRules)
 	harness.WriteFile(t, dir, "overrides.yaml", "overrides: {acme: {retention_period: 48h}}\n")
 	var args []string
 	for _, a := range r.args {

@@ -44,7 +44,7 @@ schema_config:
   - {from: 2099-01-01, store: boltdb-shipper, object_store: s3, schema: v13, index: {prefix: index_, period: 24h}}
   - {from: 2099-02-01, store: boltdb-shipper, object_store: gcs, schema: v13, index: {prefix: index_, period: 24h}}
   - {from: 2099-03-01, store: boltdb-shipper, object_store: azure, schema: v13, index: {prefix: index_, period: 24h}}
-logstore: {auth: {file: DIR/users.yaml}}
+logstore: {auth: {file: DIR/users.yaml}, ingest_rules: {file: DIR/ingest-rules.yaml}}
 `
 
 // metricName matches the metrics in an expression: words with our prefixes.
@@ -81,6 +81,7 @@ func newMonitored(t *testing.T) *App {
 	require.NoError(t, os.WriteFile(file, []byte(strings.ReplaceAll(monitored, "DIR", dir)), 0o600))
 	users := "users: [{name: bot, token_hashes: ['" + auth.HashToken([]byte(auth.NewToken())) + "'], tenants: [fake]}]"
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "users.yaml"), []byte(users), 0o600))
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "ingest-rules.yaml"), []byte("rules: []"), 0o600))
 	setup, err := config.Load([]string{"-config.file=" + file}, func(string) (string, bool) { return "", false })
 	require.NoError(t, err)
 	a, err := New(setup, api.BuildInfo{}, io.Discard)

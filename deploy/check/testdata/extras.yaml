@@ -88,6 +88,12 @@ data:
       retention_enabled: false
     limits_config:
       retention_period: 0s
+  ingest-rules.yaml: |
+    rules:
+    - action: drop
+      keep: 0.01
+      match: '{app="web"} |= "/healthz"'
+      name: health
 ---
 # Source: logstore/templates/config.yaml
 # What the secret says of the bucket comes before this.
@@ -208,6 +214,7 @@ spec:
             - -config.expand-env=true
             - -ingester.lifecycler.ID=$(POD_NAME)
             - -ingester.availability-zone=$(ZONE)
+            - -logstore.ingest-rules.file=/etc/logstore/ingest-rules.yaml
             - "-runtime-config.file=/etc/logstore-overrides/overrides.yaml"
           env:
             - name: POD_NAME

@@ -453,11 +453,11 @@ spec:
             summary: The {{ $labels.of }} certificate of {{ or $labels.pod $labels.instance }} ends in {{ $value | humanizeDuration }}
             description: Replace its files. They are read again by themselves.
         - alert: LogstoreFileNotReloaded
-          expr: min by (namespace, pod, instance) (logstore_auth_last_reload_successful) == 0 or min by (namespace, pod, instance) (logstore_tls_last_reload_successful) == 0
+          expr: min by (namespace, pod, instance) (logstore_auth_last_reload_successful) == 0 or min by (namespace, pod, instance) (logstore_tls_last_reload_successful) == 0 or min by (namespace, pod, instance) (logstore_ingest_rules_last_reload_successful) == 0
           for: 5m
           labels: {severity: warning}
           annotations:
-            summary: The users' file or the certificates of {{ or $labels.pod $labels.instance }} cannot be read
+            summary: The users' file, the ingest rules or the certificates of {{ or $labels.pod $labels.instance }} cannot be read
             description: The last good ones stay in force. The log says what is wrong.
         - alert: LogstoreLinesDiscarded
           expr: sum by (namespace, tenant, reason) (rate(loki_discarded_samples_total[5m])) > 0

@@ -9,6 +9,7 @@ extraVolumeMounts:
   - {name: authority, mountPath: /etc/ssl/private-ca, readOnly: true}
 extraEnv: [{name: SSL_CERT_DIR, value: "/etc/ssl/certs:/etc/ssl/private-ca"}]
 extraArgs: ["-runtime-config.file=/etc/logstore-overrides/overrides.yaml"]
+ingestRules: [{name: health, match: '{app="web"} |= "/healthz"', action: drop, keep: 0.01}]
 extraContainers: [{name: shipper, image: "grafana/alloy:v1.5.0"}]
 initContainers: [{name: wait, image: "busybox:1.37", command: ["true"]}]
 extraObjects:

@@ -115,6 +115,10 @@ config: |
 # From Loki's chart, loki.schemaConfig and loki.limits_config go here as they are, as schema_config and limits_config.
 extraConfig: {}
 
+# Rules that drop and mask pushed lines (docs/ingest-rules.md). Members reload changed rules without a restart.
+ingestRules: []
+#  - {name: secrets, match: '{service_name=~".+"}', action: mask, detect: [card, bearer]}
+
 # Where the bucket is. existingSecret names a secret with S3_ACCESS_KEY and S3_SECRET_KEY; S3_ENDPOINT, S3_BUCKET and S3_REGION may be
 # there as well, and come before what stands here. Without it the chart makes a secret of the keys that stand here. With a role of the
 # cloud, leave the keys empty.

@@ -53,6 +53,9 @@ chart's context as root, parallel for members that are managed in parallel, and 
             - {{ print "-logstore.syslog.tenant=" . | quote }}
             {{- end }}
             {{- end }}
+            {{- if .Values.ingestRules }}
+            - -logstore.ingest-rules.file=/etc/logstore/ingest-rules.yaml
+            {{- end }}
             {{- range .Values.extraArgs }}
             - {{ . | quote }}
             {{- end }}

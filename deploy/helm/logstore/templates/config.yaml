@@ -7,6 +7,10 @@ metadata:
 data:
   loki.yaml: |
     {{- include "logstore.config" . | nindent 4 }}
+  {{- with .Values.ingestRules }}
+  ingest-rules.yaml: |
+    {{- dict "rules" . | toYaml | nindent 4 }}
+  {{- end }}
 ---
 {{- if .Values.s3.existingSecret }}
 # What the secret says of the bucket comes before this.
