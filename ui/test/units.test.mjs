@@ -8,4 +8,5 @@ import './times.mjs';
 import './queries.mjs';
 import './marks.mjs';
 import './rules.mjs';
+import './droprule.mjs';
 import './largest.mjs';

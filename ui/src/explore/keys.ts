@@ -13,7 +13,7 @@ export function useKeys(all: Record<string, () => boolean | void>) {
   latest.current = all;
   useEffect(() => {
     const on = (e: KeyboardEvent) => {
-      if (e.defaultPrevented || e.ctrlKey || e.metaKey || e.altKey || typing(document.activeElement) || document.querySelector('[popover]:popover-open')) return;
+      if (e.defaultPrevented || e.ctrlKey || e.metaKey || e.altKey || typing(document.activeElement) || document.querySelector('[popover]:popover-open, dialog[open]')) return;
       const name = e.key.length === 1 ? e.key.toLowerCase() : e.key;
       // Space presses the button that has the focus.
       if ((e.key.length === 1 && !keysOn()) || (e.key === ' ' && document.activeElement?.matches('button, a, summary, [role=button]'))) return;

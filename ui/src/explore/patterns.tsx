@@ -1,6 +1,8 @@
 import { useEffect, useState } from 'preact/hooks';
 import { json, ns } from '../api';
 import { PatternText } from '../changed/pattern';
+import { Icon } from '../icons/icon';
+import { later } from '../later';
 import { toLevel } from '../level';
 import { addMatcher, addStage } from '../logql';
 import { Axis, Notice, Spark } from '../parts';
@@ -9,7 +11,10 @@ import { bytes, count } from '../units';
 import type { Shown } from './answer';
 import { change } from './charts/compare';
 import { Waiting } from './load';
+import { type Choice, Menu, type MenuAt } from './menu';
 import './patterns.css';
+
+const DropDialog = later(() => import('./dropdialog').then((m) => m.DropDialog));
 
 // Item is a pattern as the store sends it. Its samples are pairs of seconds and lines.
 interface Item {
@@ -94,7 +99,10 @@ interface Props {
 }
 
 // Patterns shows similar lines as one row.
-export function Patterns({ found: { query, rows, warnings, error, retry }, start, end, show, filter }: Props) {
+export function Patterns({ found, start, end, show, filter }: Props) {
+  const { query, rows, sampled, warnings, error, retry } = found;
+  const [menu, setMenu] = useState<MenuAt | null>(null);
+  const [dropped, setDropped] = useState<Row | null>(null);
   const [by, setBy] = useState<Order>('usual');
   const [most, setMost] = useState(pageSize);
   if (error) {
@@ -142,6 +150,11 @@ export function Patterns({ found: { query, rows, warnings, error, retry }, start
     const service = r.services.join(', ');
     const quoted = JSON.stringify(r.pattern);
     const share = (100 * r.bytes) / total;
+    const choices: Choice[] = [
+      { icon: 'search', text: 'Show matching lines', act: () => show(queryOf(r)) },
+      { icon: 'equal-not', text: 'Exclude this pattern', act: () => filter(`!> ${quoted}`) },
+      { icon: 'trash-2', text: 'Write a drop rule', note: bytes(r.bytes), act: () => setDropped(r) },
+    ];
     return (
       <tr key={r.level + r.pattern + r.message}>
         <td class={`lv ${level}`}>{level === 'unknown' ? '' : level}</td>
@@ -180,6 +193,16 @@ export function Patterns({ found: { query, rows, warnings, error, retry }, start
           >
             ≠
           </button>
+          <button
+            type="button"
+            class="b quiet tiny"
+            aria-label={`Actions for ${r.message.slice(0, 100)}`}
+            aria-haspopup="menu"
+            title="More actions"
+            onClick={(e) => setMenu({ title: 'Pattern', choices, anchor: e.currentTarget })}
+          >
+            <Icon name="ellipsis" />
+          </button>
         </td>
       </tr>
     );
@@ -207,7 +230,7 @@ export function Patterns({ found: { query, rows, warnings, error, retry }, start
             </th>
             {head('Bytes')}
             <th>
-              <span class="unseen">Exclude</span>
+              <span class="unseen">Actions</span>
             </th>
           </tr>
         </thead>
@@ -220,6 +243,10 @@ export function Patterns({ found: { query, rows, warnings, error, retry }, start
             Show more patterns
           </button>
         </p>
+      )}
+      {menu && <Menu menu={menu} close={() => setMenu(null)} />}
+      {dropped && rows.includes(dropped) && (
+        <DropDialog {...{ query, rows, sampled, start, end, show }} row={dropped} close={() => setDropped(null)} />
       )}
     </section>
   );

@@ -4,12 +4,12 @@ import {
   ArrowLeft, BellPlus, BellRing, BookOpen, ChartColumn, ChartLine, ChevronDown, ChevronLeft, ChevronRight, ChevronUp, CircleAlert, CircleQuestionMark, Clock, Columns3, Copy, Download, Equal,
   EqualNot, GitCompareArrows, Info, Layers, LayoutDashboard, Link, ListFilter, Lock, Pause, Pencil, Play, Plus, Quote, Radio, RefreshCw, RotateCcwClock, Search, Server, SkipBack, Square, Star,
   SunMoon, Terminal, TextSearch, TextWrap, Timer, Trash2, TriangleAlert, UnfoldVertical, User, Waypoints, X, ZoomIn, ZoomOut,
-  ArrowDownWideNarrow, Table2,
+  ArrowDownWideNarrow, Ellipsis, Table2,
 } from 'lucide';
 import { h } from 'preact';
 
 const icons = {
-  'arrow-down-wide-narrow': ArrowDownWideNarrow, 'table-2': Table2,
+  'arrow-down-wide-narrow': ArrowDownWideNarrow, ellipsis: Ellipsis, 'table-2': Table2,
   'arrow-left': ArrowLeft, 'bell-plus': BellPlus, 'bell-ring': BellRing, 'book-open': BookOpen, 'chart-column': ChartColumn, 'chart-line': ChartLine, 'chevron-down': ChevronDown,
   'chevron-right': ChevronRight, 'chevron-up': ChevronUp, 'circle-alert': CircleAlert, 'circle-question-mark': CircleQuestionMark, clock: Clock, 'columns-3': Columns3, copy: Copy,
   download: Download, equal: Equal, 'equal-not': EqualNot, 'git-compare-arrows': GitCompareArrows, info: Info, layers: Layers, 'layout-dashboard': LayoutDashboard, link: Link,

@@ -8,7 +8,7 @@ export async function copy(text: string): Promise<boolean> {
     const box = document.createElement('textarea'), before = document.activeElement as HTMLElement | null;
     box.value = text;
     box.style.cssText = 'position:fixed;opacity:0';
-    (before?.closest('[popover]') ?? document.body).append(box);
+    (before?.closest('[popover], dialog') ?? document.body).append(box);
     box.select();
     const done = document.execCommand('copy');
     box.remove();

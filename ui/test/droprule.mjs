@@ -1,0 +1,34 @@
+// The ingest rule for a pattern.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { source } from '../e2e/source.mjs';
+
+const { matchOf, ruleOf } = await source('explore/droprule.ts');
+const kind = (pattern, level = 'unknown', services = []) => ({ pattern, message: pattern, level, services });
+
+test('a drop rule keeps the filters of the query, or is refused', () => {
+  const match = (query) => matchOf(query, kind('x'), []);
+  assert.equal(match('{a="b",\nc="d"}\n!= "e" | f="g" | json'), '{a="b", c="d"} != "e" | f="g" |> "x"');
+  for (const stages of ['| json | f="g"', '| line_format "x"', '| unpack', '| drop f | f=""', '} x']) {
+    assert.equal(match(`{a="b"} ${stages}`), null, stages);
+  }
+});
+
+test('a drop rule leaves out other patterns, levels and services', () => {
+  const all = [
+    kind('GET /a/<_>', 'info', ['web']),
+    kind('GET /a/<_>/b', 'info', ['web']),
+    kind('GET /a/', 'info', ['web']),
+    kind('GET /a/c', 'info', ['mail']),
+    kind('GET /a/d', 'error', ['web']),
+  ];
+  const want = '{a="b", service_name="web"} |> "GET /a/<_>" !> "GET /a/<_>/b" | detected_level="info"';
+  assert.equal(matchOf('{a="b"}', all[0], all), want);
+});
+
+test('a drop rule is YAML', () => {
+  const rule = ruleOf(`{a="it's"}`, kind('GET /ä/<_>'), 'a|1');
+  const want = ['rules:', '  - name: drop-get-ä', `    match: '{a="it''s"}'`, "    tenants: ['a', '1']"];
+  assert.equal(rule, `${want.join('\n')}\n    action: drop\n`);
+  assert.match(ruleOf('`\n\x85`', kind(''), 'fake'), /match: "`\\n\\u0085`"\n {4}action/);
+});
