@@ -97,13 +97,19 @@ func (c *converter) streamOf(f *frame, m *message, sender string) (key streamKey
 	return key, true
 }
 
-// window returns the times that are plausible, and that the distributor accepts.
+// window returns the times that are plausible, and at which the tenant's lines are accepted, kept and found.
 func (c *converter) window(arrival time.Time, lim *limits.Limits) window {
 	delay := maxDelay
-	if lim.RejectOldSamples {
-		// The margin is for the time until the push.
-		delay = min(delay, lim.RejectOldSamplesMaxAge-lim.RejectOldSamplesMaxAge/10)
+	bound := func(maxAge time.Duration) {
+		if maxAge > 0 {
+			delay = min(delay, maxAge-maxAge/10) // The margin is for the time until the push.
+		}
 	}
+	if lim.RejectOldSamples {
+		bound(lim.RejectOldSamplesMaxAge)
+	}
+	bound(lim.RetentionPeriod)
+	bound(lim.MaxQueryLookback)
 	return window{
 		oldest: later(c.oldest, arrival.Add(-delay)),
 		newest: arrival.Add(min(maxAhead, lim.CreationGracePeriod)),

@@ -94,6 +94,10 @@ func TestTimestamps(t *testing.T) {
 	replaced("1970-01-01T00:00:12Z")
 	replaced("2025-02-01T07:15:30Z")
 
+	f.limits.RetentionPeriod = 48 * time.Hour
+	replaced("2025-02-26T07:15:30Z")
+	f.limits.MaxQueryLookback = 12 * time.Hour
+	replaced("Feb 28 07:15:30 UTC")
 	f.limits.RejectOldSamplesMaxAge = time.Hour
 	replaced("2025-03-01T06:15:31Z")
 	f.oldest = f.now.Add(-time.Minute)

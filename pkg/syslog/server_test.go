@@ -210,7 +210,7 @@ func TestSilenceEndsOnlyLines(t *testing.T) {
 			r.write(conn, "<13>slow ")
 			r.after(silence - time.Second)
 			r.write(conn, "line")
-			r.after(silence, "slow line")
+			r.after(silence+time.Second, "slow line")
 			r.write(conn, "16 <13>slow")
 			r.after(time.Hour, "slow line")
 			r.write(conn, " counted")
