@@ -44,7 +44,10 @@ schema_config:
   - {from: 2099-01-01, store: boltdb-shipper, object_store: s3, schema: v13, index: {prefix: index_, period: 24h}}
   - {from: 2099-02-01, store: boltdb-shipper, object_store: gcs, schema: v13, index: {prefix: index_, period: 24h}}
   - {from: 2099-03-01, store: boltdb-shipper, object_store: azure, schema: v13, index: {prefix: index_, period: 24h}}
-logstore: {auth: {file: DIR/users.yaml}, ingest_rules: {file: DIR/ingest-rules.yaml}}
+logstore:
+  auth: {file: DIR/users.yaml}
+  ingest_rules: {file: DIR/ingest-rules.yaml}
+  syslog: {listen_udp: "127.0.0.1:0"}
 `
 
 // metricName matches the metrics in an expression: words with our prefixes.
