@@ -5,8 +5,10 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -65,6 +67,60 @@ func TestPushFiles(t *testing.T) {
 	require.Zero(t, follow.ProcessState.ExitCode(), &errs)
 	require.Contains(t, errs.String(), "stopped after 3 lines")
 	require.Equal(t, 3, strings.Count(lines(), "\n"))
+}
+
+// TestFollowAsAService starts push -follow before the store and its files, kills it, and stops it during an outage.
+func TestFollowAsAService(t *testing.T) {
+	t.Parallel()
+	p := harness.NewProcess(t, t.TempDir())
+	sh := newShell(t, "LOKI_ADDR="+p.URL, "HOME="+t.TempDir())
+	args := []string{"push", "-follow", "-batch-wait=10ms", "-max-backoff=200ms", "pods"}
+	start := func() *exec.Cmd {
+		cmd := sh.command(t.Context(), "", args...)
+		require.NoError(t, cmd.Start())
+		return cmd
+	}
+	lines := 0
+	write := func() {
+		dir := filepath.Join(sh.dir, "pods", "shop_cart-1_8f1e", "server")
+		require.NoError(t, os.MkdirAll(dir, 0o700))
+		file, err := os.OpenFile(filepath.Join(dir, "0.log"), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
+		require.NoError(t, err)
+		defer file.Close()
+		_, err = file.WriteString("same\n")
+		require.NoError(t, err)
+		lines++
+	}
+	stored := func() bool {
+		const query = `{namespace="shop", pod="cart-1", container="server"}`
+		return sh.run("query", "-o", "raw", "-q", query).stdout == strings.Repeat("same\n", lines)
+	}
+	follow := start()
+	write()
+	p.Start()
+	require.Eventually(t, stored, time.Minute, 100*time.Millisecond)
+	second := sh.run(args...)
+	require.Equal(t, 1, second.code)
+	require.Contains(t, second.stderr, "another push -follow uses it")
+
+	require.NoError(t, follow.Process.Kill())
+	require.Error(t, follow.Wait())
+	write()
+	follow = start()
+	require.Eventually(t, stored, time.Minute, 100*time.Millisecond)
+
+	p.Kill()
+	write()
+	require.NoError(t, follow.Process.Signal(syscall.SIGTERM))
+	require.NoError(t, follow.Wait())
+	limited := sh.run(append(args, "-retries=1")...)
+	require.Equal(t, 1, limited.code, limited.stderr)
+	p.Start()
+	follow = start()
+	require.Eventually(t, stored, time.Minute, 100*time.Millisecond)
+	require.NoError(t, follow.Process.Signal(syscall.SIGTERM))
+	require.NoError(t, follow.Wait())
+	require.True(t, stored())
 }
 
 // TestPushCountsWhatIsStored checks the exact messages about lines that the store rejects.

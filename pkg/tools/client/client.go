@@ -125,6 +125,13 @@ func (c *Client) transports() error {
 	return nil
 }
 
+// WithoutRetries returns a client that makes one attempt of each request, for a caller with its own retries.
+func (c *Client) WithoutRetries() *Client {
+	once := *c
+	once.cfg.Retries = 0
+	return &once
+}
+
 // Request is a request below the store's address.
 type Request struct {
 	Method string
@@ -141,10 +148,10 @@ type Request struct {
 func (c *Client) Do(ctx context.Context, r Request) (body []byte, header http.Header, err error) {
 	for try := 0; ; try++ {
 		body, header, err = c.once(ctx, r)
-		if err == nil || try >= c.cfg.Retries || !temporary(err) || ctx.Err() != nil {
+		if err == nil || try >= c.cfg.Retries || !Temporary(err) || ctx.Err() != nil {
 			return body, header, err
 		}
-		pause := c.pause(try, err)
+		pause := c.Pause(try, err)
 		if c.cfg.Notify != nil {
 			c.cfg.Notify(err, pause)
 		}
@@ -154,8 +161,8 @@ func (c *Client) Do(ctx context.Context, r Request) (body []byte, header http.He
 	}
 }
 
-// pause returns the wait before a retry: the Retry-After of the store, or exponential backoff.
-func (c *Client) pause(try int, err error) time.Duration {
+// Pause returns the wait before a retry: the Retry-After of the store, or exponential backoff.
+func (c *Client) Pause(try int, err error) time.Duration {
 	var refused *StatusError
 	if errors.As(err, &refused) && refused.RetryAfter > 0 {
 		return min(refused.RetryAfter, c.cfg.MaxBackoff)

@@ -86,8 +86,8 @@ func (c *Client) unreachable(err error) error {
 	return &unreachableError{address: c.Address(), err: err}
 }
 
-// temporary reports whether a retry may succeed.
-func temporary(err error) bool {
+// Temporary reports whether a retry may succeed.
+func Temporary(err error) bool {
 	var refused *StatusError
 	if errors.As(err, &refused) {
 		return refused.Status == http.StatusTooManyRequests || refused.Status >= 500 && refused.Status != http.StatusNotImplemented
@@ -155,6 +155,16 @@ func ended(err error, text string) bool {
 		strings.Contains(text, "client conn could not be established"))
 }
 
+func (e *StatusError) wantsTLS() bool {
+	return e.Status == http.StatusBadRequest && strings.Contains(e.Message, "HTTP request to an HTTPS server")
+}
+
+// IsTooLarge reports whether the request has more bytes than the store reads.
+func (e *StatusError) IsTooLarge() bool { return e.Status == http.StatusRequestEntityTooLarge }
+
+// RejectsLines reports whether the store has read a push and will never take some of its lines.
+func (e *StatusError) RejectsLines() bool { return e.Status == http.StatusBadRequest && !e.wantsTLS() }
+
 func (e *StatusError) advice() string {
 	switch {
 	case e.Status == http.StatusUnauthorized && strings.Contains(e.Message, "no org id"):
@@ -165,7 +175,7 @@ func (e *StatusError) advice() string {
 		return "the user may not do this, or not for this tenant: check -username, the token and -org-id"
 	case e.Status == http.StatusNotFound && strings.Contains(e.Message, "page not found"):
 		return "check -addr: it holds the store's http_path_prefix, if it has one, and nothing behind that"
-	case e.Status == http.StatusBadRequest && strings.Contains(e.Message, "HTTP request to an HTTPS server"):
+	case e.wantsTLS():
 		return "the store speaks TLS: write https:// in -addr"
 	case e.Status == http.StatusBadRequest && strings.Contains(e.Message, tooLong):
 		return "ask for a shorter time range (-since, -from, -to), or raise the tenant's max_query_length"

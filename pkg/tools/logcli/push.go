@@ -22,10 +22,12 @@ type pushFlags struct {
 	zone, dateOrder  string
 	encodingName     string
 	follow, restart  bool
+	positions        string
 	compression      string
 	lines, bytes     int
 	wait             time.Duration
 
+	set      *flag.FlagSet
 	location *time.Location
 	order    logfile.DateOrder
 	encoding logfile.Encoding
@@ -54,7 +56,12 @@ the damage. Binary data are refused, unless -input=raw is given. A directory is 
 files are passed over with a note. Where no label is named, the stream has the labels filename and service_name, after its file.
 
   logstore push -label app=shop /var/log/shop
-  logstore push -follow /var/log/nginx/access.log
+
+With -follow the command can run as a service. It finds new files, follows rotations, and keeps its positions in a file, so that a restart, a
+kill or an outage of the store neither loses nor repeats a line. It ends with 0 on SIGTERM. Files below /var/log/pods also get the labels
+namespace, pod and container.
+
+  logstore push -follow /var/log/nginx '/srv/*/log/*.log'
 
 Lines of the standard input get the time at which they were read, unless -input=log is given:
 
@@ -81,6 +88,8 @@ func (p *pushFlags) register(set *flag.FlagSet) {
 	retries := set.Lookup("retries")
 	_ = retries.Value.Set("10") // a number is valid
 	retries.DefValue = "10"
+	retries.Usage = "maximum number of retries after status 429, 5xx or a failed connection; with -follow no maximum, unless this flag is given"
+	p.set = set
 	p.labels, p.metadata = map[string]string{}, map[string]string{}
 	set.Func("label", "`NAME=VALUE` of the stream; may be repeated", pairs(p.labels))
 	set.Func("metadata", "`NAME=VALUE` of structured metadata of each line; may be repeated", pairs(p.metadata))
@@ -88,8 +97,9 @@ func (p *pushFlags) register(set *flag.FlagSet) {
 	set.StringVar(&p.zone, "timezone", "", "`ZONE` of times that name none, such as Europe/Berlin or UTC; default is that of the machine")
 	set.StringVar(&p.dateOrder, "date-order", "", "`ORDER` of dates such as 03/04/2025: dmy, mdy or ymd; needed only where the dates do not tell")
 	set.StringVar(&p.encodingName, "encoding", "", "character `ENCODING` of the input, such as windows-1251, gbk or shift_jis; default is UTF-8 or UTF-16, and Windows-1252 for other bytes")
-	set.BoolVar(&p.follow, "follow", false, "follow the files as they are written, also across rotation; of rotated files, the newest")
-	set.BoolVar(&p.restart, "restart", false, "start from the beginning, even if an earlier push of the same files was interrupted")
+	set.BoolVar(&p.follow, "follow", false, "follow the files as they are written and rotated, and new ones, until the command is stopped")
+	set.StringVar(&p.positions, "positions", "", "`FILE` in which -follow keeps its positions; default is one for each command in $XDG_STATE_HOME/logstore or ~/.local/state/logstore")
+	set.BoolVar(&p.restart, "restart", false, "start from the beginning, even if an earlier push of the same files was interrupted, or has followed them")
 	set.StringVar(&p.compression, "compression", client.PushSnappy, "`NAME` of the encoding: snappy (with protobuf), gzip or none (with JSON)")
 	set.IntVar(&p.lines, "batch-lines", 10_000, "maximum number of `LINES` per request")
 	set.IntVar(&p.bytes, "batch-bytes", 1<<20, "maximum `BYTES` of lines per request; a single line may be longer")
@@ -118,6 +128,8 @@ func (p *pushFlags) check(fromStdin bool) error {
 		return cli.Usagef("a stream needs a label, such as -label app=web")
 	case fromStdin && p.follow:
 		return cli.Usagef("-follow wants files; the standard input is read to its end anyway")
+	case p.positions != "" && !p.follow:
+		return cli.Usagef("-positions is for -follow")
 	case p.lines < 1 || p.bytes < 1 || p.wait <= 0:
 		return cli.Usagef("-batch-lines, -batch-bytes and -batch-wait must be above 0")
 	}
@@ -153,28 +165,31 @@ func (p *pushFlags) do(ctx context.Context, io *cli.IO, cl *client.Client, args 
 	if err := p.check(slices.Contains(args, "-")); err != nil {
 		return err
 	}
+	if p.follow {
+		return p.followFiles(ctx, io, cl, args)
+	}
 	to := newPusher(p, cl, io)
 	err := to.run(ctx, args)
 	to.progress.End()
 	if err != nil {
 		to.state.save()
 	}
-	pushed := plural(to.stored, "line") + " in " + plural(to.requests, "request")
-	switch interrupted := cli.Interrupted(ctx, err); {
-	case interrupted && !p.follow:
-		return errors.New("interrupted after " + pushed)
-	case err != nil && !interrupted:
-		return fmt.Errorf("after %s: %w", pushed, err)
-	case p.quiet:
-	case interrupted: // This is the only way to end -follow.
-		io.Notef("stopped after %s", pushed)
-	default:
+	switch {
+	case cli.Interrupted(ctx, err):
+		return errors.New("interrupted after " + to.pushed())
+	case err != nil:
+		return fmt.Errorf("after %s: %w", to.pushed(), err)
+	case !p.quiet:
 		to.report()
 	}
 	if to.refused.lines > 0 || to.refused.unknown > 0 {
 		return to.refused.err(to.stored)
 	}
 	return nil
+}
+
+func (p *pusher) pushed() string {
+	return plural(p.stored, "line") + " in " + plural(p.requests, "request")
 }
 
 // plural formats a count and its noun.

@@ -1,7 +1,7 @@
 package logcli
 
 import (
-	"context"
+	"maps"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -30,39 +30,22 @@ func serviceOf(path string) string {
 	return name
 }
 
-// growingFiles returns the files that -follow follows. Of the files of one log, that is the one which was not rotated,
-// or else the newest. The files are sorted by their first entries.
-func growingFiles(files []logfile.Found) []logfile.Found {
-	var growing []logfile.Found
-	index := map[string]int{}
-	for _, f := range files {
-		log := logfile.LogName(f.Path)
-		i, known := index[log]
-		switch {
-		case f.Pipe || logfile.IsPacked(f.Path):
-		case !known:
-			index[log], growing = len(growing), append(growing, f)
-		case growing[i].Path != log:
-			growing[i] = f
-		}
+// labelsOf returns the labels of a file's stream: those of the flags, or the name of the file before its rotation and a
+// service that is named after it. The log of a container also has the labels that its path gives.
+func (p *pushFlags) labelsOf(path string) map[string]string {
+	if p.input == inputJSONL {
+		return p.labels
 	}
-	return growing
-}
-
-// followAll follows files until ctx ends or one of them fails.
-func (s *pushSource) followAll(ctx context.Context, files []logfile.Found) error {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	ended := make(chan error)
-	for _, f := range files {
-		go func() { ended <- s.follow(ctx, f) }()
+	if whole, err := filepath.Abs(path); err == nil {
+		path = whole
 	}
-	var first error
-	for range files {
-		if err := <-ended; first == nil && err != nil {
-			first = err
-			cancel()
-		}
+	labels := map[string]string{}
+	if len(p.labels) == 0 {
+		labels["filename"], labels[serviceLabel] = logfile.LogName(path), serviceOf(path)
 	}
-	return first
+	if c, ok := logfile.ContainerOf(path); ok {
+		labels["namespace"], labels["pod"], labels["container"] = c.Namespace, c.Pod, c.Name
+	}
+	maps.Copy(labels, p.labels)
+	return labels
 }

@@ -4,9 +4,6 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
-	"github.com/stretchr/testify/require"
-
-	"logstore/pkg/tools/logfile"
 )
 
 func TestServiceOfFile(t *testing.T) {
@@ -22,10 +19,15 @@ func TestServiceOfFile(t *testing.T) {
 	}
 }
 
-func TestGrowingFiles(t *testing.T) {
-	var files []logfile.Found
-	for _, path := range []string{"a.log", "a.log.1", "b.log.2", "c.log.gz", "b.log.1", "d.log"} {
-		files = append(files, logfile.Found{Path: path})
+func TestLabelsOfContainer(t *testing.T) {
+	const dir = "/var/log/pods/shop_cart-5d9c_8f1e-77/server/"
+	flags := pushFlags{}
+	for _, name := range []string{"0.log", "0.log.20250314-081501", "0.log.20250314-081501.gz"} {
+		assert.Equal(t, `{container="server", filename="`+dir+`0.log", namespace="shop", pod="cart-5d9c", `+
+			`service_name="server"}`, formatLabels(flags.labelsOf(dir+name)))
 	}
-	require.Equal(t, []logfile.Found{{Path: "a.log"}, {Path: "b.log.1"}, {Path: "d.log"}}, growingFiles(files))
+	flags.labels = map[string]string{"node": "a", "namespace": "mine"}
+	assert.Equal(t, `{container="server", namespace="mine", node="a", pod="cart-5d9c"}`,
+		formatLabels(flags.labelsOf(dir+"3.log")))
+	assert.Equal(t, flags.labels, flags.labelsOf("/var/log/pods/shop/server/0.log"))
 }

@@ -88,7 +88,7 @@ var orderNames = map[logfile.DateOrder]string{
 	logfile.YearMonthDay: "year/month/day",
 }
 
-// finish records the summary of an input at its end. Followed files have no end, so that calls are not concurrent.
+// finish records the summary of an input at its end.
 func (s *pushSource) finish(c *logConverter, g logfile.Guesses) {
 	c.summary.name = c.name
 	if c.summary.entries > 0 && !c.exported {
@@ -98,13 +98,11 @@ func (s *pushSource) finish(c *logConverter, g logfile.Guesses) {
 }
 
 // tellGuesses says what has been assumed for a followed file since the last call.
-func (s *pushSource) tellGuesses(c *logConverter, g logfile.Guesses) {
+func (c *logConverter) tellGuesses(g logfile.Guesses) {
 	for _, guess := range describeGuesses(&g, false) {
-		if !s.flags.quiet && !c.exported && !slices.Contains(c.summary.guesses, guess) {
+		if !c.p.flags.quiet && !c.exported && !slices.Contains(c.summary.guesses, guess) {
 			c.summary.guesses = append(c.summary.guesses, guess)
-			s.notes.Lock()
-			s.p.io.Notef("%s: %s", c.name, guess)
-			s.notes.Unlock()
+			c.p.io.Notef("%s: %s", c.name, guess)
 		}
 	}
 }

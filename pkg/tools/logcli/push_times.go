@@ -1,21 +1,20 @@
 package logcli
 
 import (
-	"sync"
+	"cmp"
 	"time"
 )
 
 // pushTimes gives the entries of a push different timestamps, since the store keeps only one of equal lines with equal
 // timestamps in a stream. The n-th entry with a timestamp is moved by n-1 nanoseconds, which also keeps their order.
-// Repeated pushes of the same files get the same timestamps. The zero value is ready, and safe for concurrent use.
+// Repeated pushes of the same files get the same timestamps. The zero value is ready.
 type pushTimes struct {
-	mu sync.Mutex
 	// last is the newest time of reading that was assigned.
 	last    int64
 	streams map[string]*streamTimes
 	// remembered counts the timestamps of all streams.
 	remembered int
-	// limit replaces maxRemembered in tests.
+	// limit replaces maxRemembered if it is lower.
 	limit int
 }
 
@@ -29,22 +28,27 @@ type streamTimes struct {
 	next      map[int64]int64
 	forgotten timeSpan
 	floor     int64
+	// used covers all timestamps of the stream, the forgotten ones too.
+	used usedTimes
+}
+
+// usedTimes says that the timestamps from First to Last were moved by less than Floor.
+type usedTimes struct {
+	First int64 `json:"first"`
+	Last  int64 `json:"last"`
+	Floor int64 `json:"floor"`
 }
 
 // now returns the time of reading, which increases with each call.
 func (t *pushTimes) now() int64 {
-	t.mu.Lock()
-	defer t.mu.Unlock()
 	t.last = max(t.last+1, time.Now().UnixNano())
 	return t.last
 }
 
 // unique returns the timestamp for an entry of a stream that has the time at.
 func (t *pushTimes) unique(labels string, at int64) int64 {
-	t.mu.Lock()
-	defer t.mu.Unlock()
 	if t.remembered >= maxRemembered || t.limit > 0 && t.remembered >= t.limit {
-		t.forgetLocked()
+		t.forget()
 	}
 	s := t.streams[labels]
 	if s == nil {
@@ -62,16 +66,40 @@ func (t *pushTimes) unique(labels string, at int64) int64 {
 		}
 	}
 	s.next[at] = offset + 1
+	s.used.First, s.used.Last = min(cmp.Or(s.used.First, at), at), max(s.used.Last, at)
+	s.used.Floor = max(s.used.Floor, offset+1)
 	return at + offset
 }
 
-func (t *pushTimes) forgetLocked() {
-	for _, s := range t.streams {
-		for at, next := range s.next {
-			s.forgotten.add(at)
-			s.floor = max(s.floor, next)
-		}
-		s.next = map[int64]int64{}
+func (t *pushTimes) forget() {
+	for labels, s := range t.streams {
+		t.streams[labels] = s.used.forgotten()
 	}
 	t.remembered = 0
+}
+
+func (u usedTimes) forgotten() *streamTimes {
+	return &streamTimes{next: map[int64]int64{}, forgotten: timeSpan{u.First, u.Last}, floor: u.Floor, used: u}
+}
+
+// restore continues after the timestamps that retain has returned in an earlier process.
+func (t *pushTimes) restore(used map[string]usedTimes) {
+	t.streams = map[string]*streamTimes{}
+	for labels, u := range used {
+		t.streams[labels] = u.forgotten()
+	}
+}
+
+// retain drops all streams but the given ones, and returns the timestamps that these have used.
+func (t *pushTimes) retain(streams map[string]bool) map[string]usedTimes {
+	used := map[string]usedTimes{}
+	for labels, s := range t.streams {
+		if streams[labels] {
+			used[labels] = s.used
+		} else {
+			t.remembered -= len(s.next)
+			delete(t.streams, labels)
+		}
+	}
+	return used
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"regexp"
 	"strings"
 	"time"
@@ -25,6 +24,8 @@ type pushItem struct {
 	end  int64
 }
 
+type pushFunc = func(context.Context, []wire.PushStream) error
+
 // pusher collects entries and sends them. It is not safe for concurrent use.
 type pusher struct {
 	flags    *pushFlags
@@ -32,6 +33,10 @@ type pusher struct {
 	io       *cli.IO
 	progress *cli.Progress
 	state    *pushState
+	// push sends a request, with all retries.
+	push pushFunc
+	// times belongs to the goroutine that reads the inputs.
+	times pushTimes
 
 	batch                   pushBatch
 	span                    timeSpan
@@ -47,7 +52,10 @@ func newPusher(p *pushFlags, cl *client.Client, io *cli.IO) *pusher {
 		quiet.Terminal = false
 		progress = quiet.Progress("", 0)
 	}
-	return &pusher{flags: p, client: cl, io: io, progress: progress}
+	push := func(ctx context.Context, streams []wire.PushStream) error {
+		return cl.Push(ctx, streams, p.compression)
+	}
+	return &pusher{flags: p, client: cl, io: io, progress: progress, push: push}
 }
 
 // pushBatch is the next request.
@@ -60,6 +68,13 @@ type pushBatch struct {
 
 // interruptGrace is how long an interrupted push goes on sending the entries that it has read.
 const interruptGrace = 5 * time.Second
+
+// withGrace returns a context that ends interruptGrace after ctx.
+func withGrace(ctx context.Context) (context.Context, context.CancelFunc) {
+	sending, giveUp := context.WithCancel(context.WithoutCancel(ctx))
+	stop := context.AfterFunc(ctx, func() { time.AfterFunc(interruptGrace, giveUp) })
+	return sending, func() { stop(); giveUp() }
+}
 
 // run reads all inputs to their ends, or until ctx ends, and sends their entries.
 func (p *pusher) run(ctx context.Context, args []string) error {
@@ -75,9 +90,8 @@ func (p *pusher) run(ctx context.Context, args []string) error {
 		defer close(items)
 		failed <- source.run(ctx)
 	}()
-	sending, giveUp := context.WithCancel(context.WithoutCancel(ctx))
+	sending, giveUp := withGrace(ctx)
 	defer giveUp()
-	defer context.AfterFunc(ctx, func() { time.AfterFunc(interruptGrace, giveUp) })()
 	err = p.forward(sending, ctx.Done(), items, failed)
 	if sending.Err() != nil && err != nil {
 		return errors.New("interrupted before the store had confirmed the last lines")
@@ -132,13 +146,21 @@ func (p *pusher) addAll(ctx context.Context, group []pushItem) error {
 
 // add adds an entry to the batch, which is sent before if it would become too large.
 func (p *pusher) add(ctx context.Context, item *pushItem) error {
-	size := item.entry.Size()
-	if p.batch.lines >= p.flags.lines || p.batch.lines > 0 && p.batch.bytes+size > p.flags.bytes {
+	if !p.hasRoom(item.entry.Size()) {
 		if err := p.flush(ctx); err != nil {
 			return err
 		}
 	}
-	b := &p.batch
+	p.batch.add(item)
+	return nil
+}
+
+// hasRoom reports whether the batch can take an entry of a size.
+func (p *pusher) hasRoom(size int) bool {
+	return p.batch.lines == 0 || p.batch.lines < p.flags.lines && p.batch.bytes+size <= p.flags.bytes
+}
+
+func (b *pushBatch) add(item *pushItem) {
 	if b.streams == nil {
 		b.streams, b.read = map[string]*wire.PushStream{}, map[string]int64{}
 	}
@@ -150,11 +172,18 @@ func (p *pusher) add(ctx context.Context, item *pushItem) error {
 	}
 	s.Entries = append(s.Entries, item.entry)
 	b.lines++
-	b.bytes += size
+	b.bytes += item.entry.Size()
 	if item.file != "" {
 		b.read[item.file] = item.end
 	}
-	return nil
+}
+
+func (b *pushBatch) request() []wire.PushStream {
+	streams := make([]wire.PushStream, 0, len(b.order))
+	for _, labels := range b.order {
+		streams = append(streams, *b.streams[labels])
+	}
+	return streams
 }
 
 func (p *pusher) flush(ctx context.Context) error {
@@ -163,25 +192,22 @@ func (p *pusher) flush(ctx context.Context) error {
 	if b.lines == 0 {
 		return nil
 	}
-	streams := make([]wire.PushStream, 0, len(b.order))
-	for _, labels := range b.order {
-		streams = append(streams, *b.streams[labels])
-	}
-	if err := p.send(ctx, streams); err != nil {
+	if err := p.send(ctx, b.request()); err != nil {
 		return err
 	}
 	p.state.note(b.read)
 	return nil
 }
 
-// maxRefusals limits the rejections that are printed; all are counted.
+// maxRefusals limits the rejections that are printed without -follow; all are counted.
 const maxRefusals = 10
 
 // send sends a request, in two halves if it is too large for the store.
 func (p *pusher) send(ctx context.Context, streams []wire.PushStream) error {
-	err := p.client.Push(ctx, streams, p.flags.compression)
+	err := p.push(ctx, streams)
 	var refused *client.StatusError
-	if errors.As(err, &refused) && refused.Status == http.StatusRequestEntityTooLarge {
+	tooLarge := errors.As(err, &refused) && refused.IsTooLarge()
+	if tooLarge {
 		if a, b := halves(streams); a != nil {
 			if err := p.send(ctx, a); err != nil {
 				return err
@@ -191,8 +217,8 @@ func (p *pusher) send(ctx context.Context, streams []wire.PushStream) error {
 	}
 	lines, bytes := size(streams)
 	switch {
-	case errors.As(err, &refused) && refused.Status == http.StatusBadRequest:
-		if p.refused.requests++; p.refused.requests <= maxRefusals {
+	case refused != nil && refused.RejectsLines(), tooLarge && p.flags.follow: // One line must not stop a service.
+		if p.refused.requests++; p.refused.requests <= maxRefusals || p.flags.follow {
 			p.progress.End()
 			p.io.Notef("the store refused some or all of %s: %.600s", plural(lines, "line"), refused.Message)
 		}

@@ -9,11 +9,9 @@ import (
 	"io"
 	"io/fs"
 	"maps"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	"logstore/pkg/model"
@@ -21,16 +19,13 @@ import (
 	"logstore/pkg/tools/logfile"
 )
 
-// pushSource reads the inputs of a push, one after the other. With -follow, each file has a goroutine of its own.
+// pushSource reads the inputs of a push, one after the other.
 type pushSource struct {
 	p     *pusher
 	flags *pushFlags
 	stdin io.Reader
 	files []logfile.Found
 	to    chan<- []pushItem
-	times pushTimes
-	// notes serializes the messages of followed files.
-	notes sync.Mutex
 	// surveyed has the options with which files were read before.
 	surveyed map[string]logfile.Options
 }
@@ -63,7 +58,7 @@ func newPushSource(p *pusher, args []string, to chan<- []pushItem) (*pushSource,
 		return nil, err
 	}
 	s.files = slices.DeleteFunc(s.files, func(f logfile.Found) bool { return f.First < 0 })
-	if !p.flags.restart && !p.flags.follow {
+	if !p.flags.restart {
 		// The saved positions are offsets in the decoded text, so that they hold for one encoding only.
 		p.state = openPushState(p.client.Address(), p.client.Tenant(), formatLabels(p.flags.labels)+p.flags.encodingName, s.files)
 	}
@@ -104,8 +99,12 @@ func (s *pushSource) options(f logfile.Found) logfile.Options {
 	if opts, ok := s.surveyed[f.Path]; ok {
 		return opts
 	}
-	raw := s.flags.input == inputRaw
-	return logfile.Options{Zone: s.flags.location, Order: s.flags.order, Encoding: s.flags.encoding, Latest: f.Modified, Raw: raw, Binary: raw}
+	return s.flags.options(f.Modified)
+}
+
+func (p *pushFlags) options(latest time.Time) logfile.Options {
+	raw := p.input == inputRaw
+	return logfile.Options{Zone: p.location, Order: p.order, Encoding: p.encoding, Latest: latest, Raw: raw, Binary: raw}
 }
 
 func (s *pushSource) run(ctx context.Context) error {
@@ -114,19 +113,12 @@ func (s *pushSource) run(ctx context.Context) error {
 			return err
 		}
 	}
-	var growing []logfile.Found
-	if s.flags.follow {
-		growing = growingFiles(s.files)
-	}
 	for _, f := range s.files {
-		if slices.Contains(growing, f) {
-			continue
-		}
 		if err := s.readLog(ctx, f); err != nil {
 			return err
 		}
 	}
-	return s.followAll(ctx, growing)
+	return nil
 }
 
 func (s *pushSource) readStdin(ctx context.Context) error {
@@ -136,7 +128,7 @@ func (s *pushSource) readStdin(ctx context.Context) error {
 	}
 	opts := s.options(logfile.Found{})
 	opts.Raw = opts.Raw || s.flags.input == inputAuto
-	return s.readGrowing(ctx, s.converter(stdinName, s.flags.labels), text, opts)
+	return s.readGrowing(ctx, s.p.converter(stdinName, s.flags.labels), text, opts)
 }
 
 func (s *pushSource) send(ctx context.Context, items []pushItem) error {
@@ -149,18 +141,6 @@ func (s *pushSource) send(ctx context.Context, items []pushItem) error {
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-}
-
-// labelsOf returns the labels of a file's stream: those of the flags, or the name of the file before its rotation and a
-// service that is named after it.
-func (s *pushSource) labelsOf(path string) map[string]string {
-	if len(s.flags.labels) > 0 || s.flags.input == inputJSONL {
-		return s.flags.labels
-	}
-	if whole, err := filepath.Abs(path); err == nil {
-		path = whole
-	}
-	return map[string]string{"filename": logfile.LogName(path), serviceLabel: serviceOf(path)}
 }
 
 func metadataOf(set map[string]string) []model.Pair {

@@ -21,7 +21,7 @@ const groupSize = 1000
 
 // logConverter converts the entries of one text to items.
 type logConverter struct {
-	s        *pushSource
+	p        *pusher
 	name     string
 	set      map[string]string
 	labels   string
@@ -29,20 +29,18 @@ type logConverter struct {
 	// exported is set if the text is the output of query -output=export; looked, if that was checked.
 	exported, looked bool
 	// file is the key in pushState, done the position that an earlier push reached.
-	file string
-	done int64
-	// followed is set if the text has no end, so that guesses are told as they are made.
-	followed bool
-	summary  inputSummary
+	file    string
+	done    int64
+	summary inputSummary
 }
 
-func (s *pushSource) converter(name string, set map[string]string) *logConverter {
-	return &logConverter{s: s, name: name, set: set, labels: formatLabels(set), metadata: metadataOf(s.flags.metadata)}
+func (p *pusher) converter(name string, set map[string]string) *logConverter {
+	return &logConverter{p: p, name: name, set: set, labels: formatLabels(set), metadata: metadataOf(p.flags.metadata)}
 }
 
 // convert converts an entry to an item.
 func (c *logConverter) convert(e logfile.Entry) (pushItem, error) {
-	if c.s.flags.input == inputJSONL && !e.Object {
+	if c.p.flags.input == inputJSONL && !e.Object {
 		return pushItem{}, fmt.Errorf("%s:%d: the line is no JSON object", c.name, e.Line)
 	}
 	if e.Object && !c.looked {
@@ -60,10 +58,10 @@ func (c *logConverter) convert(e logfile.Entry) (pushItem, error) {
 		out.entry.Metadata = append(e.Metadata[:len(e.Metadata):len(e.Metadata)], c.metadata...)
 	}
 	if e.Time == 0 {
-		out.entry.Timestamp = c.s.times.now()
+		out.entry.Timestamp = c.p.times.now()
 		return out, nil
 	}
-	out.entry.Timestamp = c.s.times.unique(c.labels, e.Time)
+	out.entry.Timestamp = c.p.times.unique(c.labels, e.Time)
 	c.summary.span.add(e.Time)
 	return out, nil
 }
@@ -73,13 +71,13 @@ func (c *logConverter) convertExported(e logfile.Entry) (pushItem, error) {
 	if err != nil {
 		return pushItem{}, fmt.Errorf("%s:%d: %w", c.name, e.Line, err)
 	}
-	set, meta := c.set, c.s.flags.metadata
+	set, meta := c.set, c.p.flags.metadata
 	if len(one.labels) > 0 {
 		set = maps.Clone(set)
 		if set == nil {
 			set = map[string]string{}
 		}
-		if len(c.s.flags.labels) == 0 {
+		if len(c.p.flags.labels) == 0 {
 			delete(set, serviceLabel) // The line's own labels name its service.
 		}
 		maps.Copy(set, one.labels)
@@ -92,7 +90,7 @@ func (c *logConverter) convertExported(e logfile.Entry) (pushItem, error) {
 		return pushItem{}, fmt.Errorf("%s:%d: the line has no labels, and there is no -label", c.name, e.Line)
 	}
 	if one.timestamp == 0 {
-		one.timestamp = c.s.times.now()
+		one.timestamp = c.p.times.now()
 	}
 	c.summary.span.add(one.timestamp)
 	return pushItem{labels: formatLabels(set), end: e.End, entry: wire.PushEntry{Timestamp: one.timestamp, Line: []byte(one.line), Metadata: metadataOf(meta)}}, nil
@@ -108,7 +106,7 @@ func (s *pushSource) readLog(ctx context.Context, f logfile.Found) error {
 		return err
 	}
 	defer file.Close()
-	c := s.converter(f.Path, s.labelsOf(f.Path))
+	c := s.p.converter(f.Path, s.flags.labelsOf(f.Path))
 	c.file, c.done = f.Path, s.p.state.done(f.Path)
 	if c.done > 0 && !s.flags.quiet {
 		s.p.io.Notef("%s: goes on where an earlier push was interrupted; -restart begins anew", f.Path)
@@ -123,18 +121,7 @@ func (s *pushSource) readPipe(ctx context.Context, f logfile.Found) error {
 		return err
 	}
 	defer file.Close()
-	return s.readGrowing(ctx, s.converter(f.Path, s.labelsOf(f.Path)), file, s.options(logfile.Found{}))
-}
-
-// follow sends the entries of a file, and new ones until the command is stopped.
-func (s *pushSource) follow(ctx context.Context, f logfile.Found) error {
-	file, err := logfile.Follow(ctx, f.Path)
-	if err != nil {
-		return err
-	}
-	c := s.converter(f.Path, s.labelsOf(f.Path))
-	c.followed = true
-	return s.readGrowing(ctx, c, file, s.options(logfile.Found{}))
+	return s.readGrowing(ctx, s.p.converter(f.Path, s.flags.labelsOf(f.Path)), file, s.options(logfile.Found{}))
 }
 
 // readGrowing sends the entries of a text as they arrive.
@@ -168,9 +155,6 @@ func (s *pushSource) read(ctx context.Context, c *logConverter, r *logfile.Reade
 		}
 		c.summary.entries++
 		if len(items) == groupSize || !r.Buffered() {
-			if c.followed {
-				s.tellGuesses(c, r.Guesses())
-			}
 			if err := s.send(ctx, items); err != nil {
 				return err
 			}

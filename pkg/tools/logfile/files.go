@@ -24,28 +24,23 @@ type Found struct {
 	Pipe bool
 	// First is the time of the first entry, or of the last change if there are no timestamps.
 	First int64
+
+	id fileID
+	// link is set if Path is a symbolic link.
+	link bool
 }
 
 // Find returns the files for the arguments: files, directories with everything below them, and patterns that the
-// shell did not expand. skip is called with the errors of subdirectories that cannot be read.
+// shell did not expand. skip is called with the errors of what cannot be read below a directory.
 func Find(args []string, skip func(error)) ([]Found, error) {
 	var out []Found
-	seen := map[string]bool{}
+	seen := map[fileID]bool{}
 	add := func(path string, named bool) error {
-		info, err := os.Stat(path)
-		if err != nil {
+		found, err := statFile(path)
+		if err != nil || seen[found.id] || found.Pipe && !named {
 			return err
 		}
-		key, err := filepath.EvalSymlinks(path)
-		if err != nil { // such as the /dev/fd/63 of a shell
-			key = path
-		}
-		if seen[key] || !info.Mode().IsRegular() && !named {
-			return nil
-		}
-		seen[key] = true
-		found := Found{Path: path, Named: named, Modified: info.ModTime(), Size: info.Size()}
-		found.Pipe = !info.Mode().IsRegular()
+		seen[found.id], found.Named = found.id != fileID{}, named
 		out = append(out, found)
 		return nil
 	}
@@ -67,7 +62,9 @@ func Find(args []string, skip func(error)) ([]Found, error) {
 			return nil, err
 		}
 		if info.IsDir() {
-			err = findBelow(arg, add, skip)
+			if _, err = os.ReadDir(arg); err == nil {
+				err = findBelow(arg, add, skip)
+			}
 		} else {
 			err = add(arg, true)
 		}
@@ -78,13 +75,37 @@ func Find(args []string, skip func(error)) ([]Found, error) {
 	return out, nil
 }
 
+func statFile(path string) (Found, error) {
+	info, err := os.Lstat(path)
+	link := err == nil && info.Mode()&fs.ModeSymlink != 0
+	if link {
+		info, err = os.Stat(path)
+	}
+	if err != nil {
+		return Found{}, err
+	}
+	return Found{
+		Path:     path,
+		Modified: info.ModTime(),
+		Size:     info.Size(),
+		Pipe:     !info.Mode().IsRegular(),
+		id:       idOf(path, info),
+		link:     link,
+	}, nil
+}
+
 // findBelow adds a file, or all files below a directory except for hidden ones.
 func findBelow(root string, add func(string, bool) error, skip func(error)) error {
+	if info, err := os.Stat(root); err == nil && info.IsDir() {
+		root += string(filepath.Separator) // WalkDir does not enter a link to a directory otherwise.
+	}
 	return filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
 		switch {
-		case errors.Is(err, fs.ErrPermission) && path != root:
+		case errors.Is(err, fs.ErrNotExist): // It was removed during the walk.
+			return nil
+		case errors.Is(err, fs.ErrPermission):
 			skip(err)
-			return fs.SkipDir
+			return nil
 		case err != nil:
 			return err
 		case path != root && strings.HasPrefix(entry.Name(), "."):
@@ -96,7 +117,7 @@ func findBelow(root string, add func(string, bool) error, skip func(error)) erro
 			return nil
 		}
 		if err := add(path, false); err != nil && !errors.Is(err, fs.ErrNotExist) { // a broken link
-			return err
+			skip(err)
 		}
 		return nil
 	})

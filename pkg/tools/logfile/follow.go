@@ -1,198 +1,297 @@
 package logfile
 
 import (
-	"bytes"
-	"context"
 	"errors"
-	"io"
+	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
-
-	"logstore/internal/backoff"
 )
 
 const (
-	// pollInterval is how often a file is checked for new lines.
-	pollInterval = 250 * time.Millisecond
-	// rotatedPolls is how many polls without new lines a file is still read after its rotation. Its writers go on until
-	// they are told to open the new file, and workers of a server until their last connection ends.
-	rotatedPolls = int(10 * time.Minute / pollInterval)
-	// tailSize is the number of bytes by which a file is recognized after a copy or a truncation.
-	tailSize = 256
+	// PollInterval is how often the user of a Follower should call Poll.
+	PollInterval = 250 * time.Millisecond
+	// settleTime is how long a rotated or deleted file must be unchanged before its last line counts as complete.
+	settleTime = 5 * time.Second
+	// keepOpenTime is how long a file stays open after its last change. The writers of a rotated file go on until they
+	// are told to open the new file, and the workers of a server until their last connection ends.
+	keepOpenTime = 10 * time.Minute
+	// forgetTime is how long the position in a file is kept after the file has gone. A copy may still turn up.
+	forgetTime = 15 * time.Second
 )
 
-// followedFile is an open file and the position in it.
-type followedFile struct {
-	// file is nil if nothing more can be read.
+// Position says how far a file has been read, and how to recognize the file. FORMAT.md of package logcli describes
+// its JSON.
+type Position struct {
+	// Log is the path of the file before any rotation, and Path is where the file was last seen.
+	Log     string      `json:"log"`
+	Path    string      `json:"path"`
+	ID      fileID      `json:"id"`
+	Content fingerprint `json:"content"`
+	// End is the end of the last entry that was taken, as an offset in the decoded text. Reading resumes at Offset,
+	// which is before End while a line of a container lacks its last part.
+	End    int64 `json:"end"`
+	Offset int64 `json:"offset"`
+	// Line, Time and Order are what the reader knew at End.
+	Line  int       `json:"line,omitempty"`
+	Time  int64     `json:"time,omitempty"`
+	Order DateOrder `json:"date_order,omitempty"`
+	// Drained is set if all entries in Content were taken.
+	Drained bool `json:"drained,omitempty"`
+	// Skipped is set for a file that was rotated before the log was followed, and that no path names.
+	Skipped bool `json:"skipped,omitempty"`
+}
+
+// IsValid reports whether a position can be that of a file.
+func (p *Position) IsValid() bool {
+	head := int64(p.Content.HeadSize)
+	return 0 <= p.Offset && p.Offset <= p.End && 0 <= head && head <= min(p.Content.Size, windowSize) &&
+		p.Order <= YearMonthDay && filepath.IsAbs(p.Log) && filepath.IsAbs(p.Path)
+}
+
+// FollowConfig configures a Follower.
+type FollowConfig struct {
+	// Paths are absolute paths of files and directories, and patterns. They need not exist.
+	Paths []string
+	// Ignore reports whether a file is no log, although Paths name it.
+	Ignore  func(path string) bool
+	Options Options
+	// Positions are those of an earlier Follower, and SamePaths is set if that one had the same Paths.
+	Positions []Position
+	SamePaths bool
+	// Problem is called with errors of single files and directories, which the Follower tries again later.
+	Problem func(error)
+	// Guessed is called with what has been inferred for a log, after some of its entries were taken.
+	Guessed func(log string, guesses Guesses)
+}
+
+// Follower reads the entries of files that are written, rotated, compressed and deleted, each entry once. No method
+// waits, and a Follower is not safe for concurrent use.
+//
+// Poll watches the files and Read reads them. The two are independent: while nothing is read, Poll still opens new
+// files, so that their lines outlast a deletion. The unit is not a path but a content, which is recognized by its
+// fingerprint and followed through renames and into copies (see scan).
+type Follower struct {
+	cfg FollowConfig
+	// files has the older files of a log before the newer ones.
+	files []*followed
+	// lastTurn counts through the logs that have entries, so that no log starves the others.
+	lastTurn int
+	// open counts the open files, and budget is the number that may stay open.
+	open   int
+	budget int
+
+	nextScan time.Time
+	scanned  bool
+	// suspects has the time at which each file was first taken for a copy in the making.
+	suspects map[fileID]time.Time
+	// muted has the time until which each problem is not told again.
+	muted map[string]time.Time
+}
+
+// followed is the state of one content.
+type followed struct {
+	Position
+	// file is nil if the file has been quiet for long, has gone, or if too many files are open.
 	file   *os.File
-	offset int64
-	// tail has the bytes before offset.
-	tail []byte
-	// idlePolls counts the polls since the last byte was read.
-	idlePolls int
+	reader *resumedReader
+
+	// found is when this Follower found the file, zero for a position of an earlier one.
+	found time.Time
+	// changed is when the file last grew, and seen is when it was last open or listed.
+	changed time.Time
+	seen    time.Time
+	// verified is set once this Follower has seen the content in a file.
+	verified bool
+	// listed is set if the last scan found the file. superseded is set if its log has a newer file.
+	listed     bool
+	superseded bool
+	deleted    bool
+	// truncated is set if the open file lost the content.
+	truncated bool
+	// caughtUp is set if all complete entries were taken.
+	caughtUp bool
+
+	// asLines is set after the text has broken its format. The rest is read line by line.
+	asLines  bool
+	failures int
+	retry    time.Time
 }
 
-func (f *followedFile) read(p []byte) (int, error) {
-	if f.file == nil {
-		return 0, nil
+// NewFollower returns a Follower that has not looked at the files yet.
+func NewFollower(cfg FollowConfig) *Follower {
+	f := &Follower{cfg: cfg, budget: openFileBudget(), muted: map[string]time.Time{}}
+	for _, p := range cfg.Positions {
+		f.files = append(f.files, &followed{Position: p, seen: time.Now(), caughtUp: p.Drained})
 	}
-	n, err := f.file.Read(p)
-	if n > 0 {
-		f.offset += int64(n)
-		f.idlePolls = 0
-		f.tail = append(f.tail, p[max(0, n-tailSize):n]...)
-		f.tail = f.tail[max(0, len(f.tail)-tailSize):]
+	return f
+}
+
+// Positions returns the positions after the entries that have been taken.
+func (f *Follower) Positions() []Position {
+	positions := make([]Position, len(f.files))
+	for i, t := range f.files {
+		positions[i] = t.Position
 	}
-	if errors.Is(err, io.EOF) {
-		err = nil
+	return positions
+}
+
+// Close closes all files.
+func (f *Follower) Close() {
+	for _, t := range f.files {
+		t.closeReader()
+		f.closeFile(t)
 	}
-	return n, err
 }
 
-// readFrom reports whether a file has the bytes that were read last at their place.
-func (f *followedFile) readFrom(file *os.File) bool {
-	there := make([]byte, len(f.tail))
-	_, err := file.ReadAt(there, f.offset-int64(len(there)))
-	return err == nil && bytes.Equal(there, f.tail)
+// Poll looks for changes of the open files, and from time to time for new, renamed and deleted files.
+func (f *Follower) Poll() {
+	begin := time.Now()
+	due := !begin.Before(f.nextScan)
+	for i := 0; i < len(f.files) && !due; i++ {
+		t := f.files[i]
+		due = t.file != nil && t.failures == 0 && !f.observe(t)
+	}
+	if due {
+		f.scan()
+		f.release()
+		// Scans of many files take at most a twentieth of the time, as long as new files are found soon enough.
+		f.nextScan = begin.Add(min(max(time.Second, 20*time.Since(begin)), 5*time.Second))
+	}
 }
 
-func (f *followedFile) hasMore() bool {
-	info, err := f.file.Stat()
-	return err == nil && info.Size() > f.offset
-}
-
-// follower reads a file that grows, and its successors after rotations. It waits for more.
-type follower struct {
-	ctx  context.Context
-	path string
-	// files are the rotated files that are still read, the oldest first, and last the file at path.
-	files []*followedFile
-	// unfinished is the file whose last byte was no line feed. Its line is ended before another file is read.
-	unfinished *followedFile
-}
-
-// Follow opens a file that grows. Reads of it wait for more until ctx ends.
-func Follow(ctx context.Context, path string) (io.Reader, error) {
-	file, err := os.Open(path) //nolint:gosec // the user names it
+// observe updates the fingerprint of an open file. It reports whether the file still has the content.
+func (f *Follower) observe(t *followed) bool {
+	now := time.Now()
+	info, err := t.file.Stat()
 	if err != nil {
-		return nil, err
+		return true // Reading it tells the error.
 	}
-	return &follower{ctx: ctx, path: path, files: []*followedFile{{file: file}}}, nil
+	t.deleted, t.seen = isDeleted(info), now
+	// The clock of a file system is coarse, so that a file may change again without a new time.
+	if t.verified && t.isUnchanged(info.Size(), info.ModTime()) && now.Sub(t.changed) > quietTime {
+		return true
+	}
+	// The new fingerprint is taken first. If the old one holds afterwards, no truncation came between the two.
+	content, contentErr := fingerprintOf(t.file, info)
+	if holds, err := t.Content.isIn(t.file); err != nil {
+		return true
+	} else if !holds {
+		f.lose(t)
+		return false
+	}
+	if contentErr != nil {
+		return true
+	}
+	grown := content.Size != t.Content.Size
+	switch {
+	case !t.verified && info.ModTime().Before(now):
+		t.changed = info.ModTime()
+	case !t.verified || grown:
+		t.changed = now
+	}
+	if grown {
+		t.Drained, t.caughtUp, t.failures = false, false, min(t.failures, 1)
+		if soon := now.Add(settleTime); t.retry.After(soon) {
+			t.retry = soon
+		}
+	}
+	t.Content, t.verified = content, true
+	return true
 }
 
-// Read returns the available data. Lines of different files are never mixed.
-func (f *follower) Read(p []byte) (int, error) {
-	for {
-		n, err := f.readAvailable(p)
-		if n > 0 {
-			return n, nil
-		}
-		if err == nil {
-			err = f.poll()
-		}
-		if err != nil {
-			for _, one := range f.files {
-				_ = one.file.Close() // It was only read.
-			}
-			return 0, err
-		}
+func (t *followed) isUnchanged(size int64, modified time.Time) bool {
+	return size == t.Content.Size && modified.UnixNano() == t.Content.Modified
+}
+
+// lose separates a content from the file that had it: the file was truncated, or is a new one with the same ID.
+func (f *Follower) lose(t *followed) {
+	f.closeFile(t)
+	t.ID, t.listed, t.truncated, t.changed = fileID{}, false, t.verified, time.Now()
+	if t.reader != nil {
+		t.reader.cutOff = true
 	}
 }
 
-func (f *follower) readAvailable(p []byte) (int, error) {
-	if err := f.checkTruncation(); err != nil {
-		return 0, err
+// errMoved is returned if a path names another file than at the last scan.
+var errMoved = errors.New("the file was moved")
+
+// openFile opens a path, which must name the file with an ID.
+func openFile(path string, id fileID) (*os.File, os.FileInfo, error) {
+	file, err := os.Open(path) //nolint:gosec // The user names it.
+	if errors.Is(err, os.ErrNotExist) {
+		return nil, nil, errMoved
+	} else if err != nil {
+		return nil, nil, err
 	}
-	if one := f.unfinished; one != nil {
-		if n, err := f.readFile(one, p); n > 0 || err != nil || one.idlePolls < 2 {
-			return n, err
-		}
+	info, err := file.Stat()
+	if err == nil && idOf(path, info) != id {
+		err = errMoved
 	}
-	for _, one := range f.files {
-		if f.unfinished == nil {
-			if n, err := f.readFile(one, p); n > 0 || err != nil {
-				return n, err
-			}
-		} else if one != f.unfinished && one.hasMore() {
-			p[0], f.unfinished = '\n', nil
-			return 1, nil
-		}
+	if err != nil {
+		_ = file.Close() // It was only read.
+		return nil, nil, err
 	}
-	return 0, nil
+	return file, info, nil
 }
 
-func (f *follower) readFile(one *followedFile, p []byte) (int, error) {
-	n, err := one.read(p)
-	if n > 0 {
-		if f.unfinished = one; p[n-1] == '\n' {
-			f.unfinished = nil
-		}
-	}
-	return n, err
-}
-
-// checkTruncation starts over if the file at path was emptied, as by copytruncate of logrotate, even if it has grown
-// again since. The lines that were not read before the truncation are read from the copy.
-func (f *follower) checkTruncation() error {
-	current := f.files[len(f.files)-1]
-	if current.offset == 0 || current.readFrom(current.file) {
+// reopen opens a listed file unless it is open. The caller must observe it.
+func (f *Follower) reopen(t *followed) error {
+	if t.file != nil {
 		return nil
 	}
-	if info, err := current.file.Stat(); err != nil || !info.Mode().IsRegular() {
-		return err
+	file, _, err := openFile(t.Path, t.ID)
+	if err == nil {
+		t.file = file
+		f.open++
 	}
-	emptied := current.file
-	f.files = append(f.files, &followedFile{file: emptied})
-	current.file, current.idlePolls = f.openCopy(current), 0
-	_, err := emptied.Seek(0, io.SeekStart)
 	return err
 }
 
-// openCopy returns the rotated file that has the bytes which were read last, at the position after them, or nil.
-func (f *follower) openCopy(read *followedFile) *os.File {
-	dir, name := filepath.Split(f.path)
-	entries, _ := os.ReadDir(filepath.Clean(dir)) // Without the directory there is no copy to find.
-	for _, entry := range entries {
-		if entry.Name() == name || LogName(entry.Name()) != name || !entry.Type().IsRegular() {
-			continue
-		}
-		file, err := os.Open(filepath.Join(dir, entry.Name()))
-		if err != nil {
-			continue
-		}
-		if _, err := file.Seek(read.offset, io.SeekStart); err == nil && read.readFrom(file) {
-			return file
-		}
-		_ = file.Close() // It was only read.
+func (f *Follower) closeFile(t *followed) {
+	if t.file != nil {
+		_ = t.file.Close() // It was only read.
+		t.file = nil
+		f.open--
 	}
-	return nil
 }
 
-// poll waits pollInterval, closes rotated files that stay silent, and opens the new file after a rotation.
-func (f *follower) poll() error {
-	if err := backoff.Sleep(f.ctx, pollInterval); err != nil {
-		return err
+// keepBudget closes a file if too many are open, unless it could not be opened again.
+func (f *Follower) keepBudget(t *followed) {
+	if f.open > f.budget && t.listed {
+		f.closeFile(t)
 	}
-	for _, one := range f.files {
-		one.idlePolls++
-	}
-	if oldest := f.files[0]; len(f.files) > 1 && oldest.idlePolls > rotatedPolls && !oldest.hasMore() {
-		_ = oldest.file.Close() // It was only read.
-		oldest.file, f.files = nil, f.files[1:]
-	}
-	current := f.files[len(f.files)-1]
-	here, err := current.file.Stat()
-	if err != nil {
-		return err
-	}
-	if named, err := os.Stat(f.path); err == nil && !os.SameFile(here, named) {
-		file, err := os.Open(f.path)
-		if err != nil {
-			return err
+}
+
+// release closes the files that are not expected to grow, and forgets those that have gone.
+func (f *Follower) release() {
+	maps.DeleteFunc(f.muted, func(_ string, until time.Time) bool { return time.Now().After(until) })
+	f.files = slices.DeleteFunc(f.files, func(t *followed) bool {
+		idle := time.Since(t.changed)
+		done := t.Drained || t.Skipped || t.failures > 0 || t.caughtUp && t.listed
+		if done && (idle > keepOpenTime || t.deleted && idle > settleTime) {
+			f.closeFile(t)
 		}
-		current.idlePolls = 0
-		f.files = append(f.files, &followedFile{file: file})
+		resting := t.listed && t.caughtUp && idle > time.Minute || !t.listed && t.Drained
+		if resting && t.reader != nil && t.reader.plain {
+			t.closeReader()
+		}
+		if t.listed || t.file != nil || t.reader != nil || t.Content.Size > 0 && time.Since(t.seen) < forgetTime {
+			return false
+		}
+		if !t.Drained && !t.Skipped && t.failures == 0 && t.Content.Size > t.End {
+			f.tell(fmt.Errorf("%s was deleted or truncated before its last lines were read", t.Path), time.Minute)
+		}
+		return true
+	})
+}
+
+// tell reports a problem, at most once in an interval.
+func (f *Follower) tell(err error, interval time.Duration) {
+	if _, muted := f.muted[err.Error()]; !muted {
+		f.muted[err.Error()] = time.Now().Add(interval)
+		f.cfg.Problem(err)
 	}
-	return nil
 }

@@ -1,12 +1,9 @@
 package logfile
 
 import (
-	"context"
 	"encoding/binary"
 	"errors"
 	"io"
-	"os"
-	"path/filepath"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -86,39 +83,4 @@ func TestGrowingTextOverNewYear(t *testing.T) {
 			go func() { _, _ = io.WriteString(out, "Jan  2 00:00:01 x: b\n"); _ = out.Close() }()
 		}
 	})
-}
-
-func TestFollow(t *testing.T) {
-	dir := t.TempDir()
-	path := filepath.Join(dir, "a.log")
-	write := func(text string) {
-		f, err := os.OpenFile(path, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
-		require.NoError(t, err)
-		_, err = f.WriteString(text)
-		require.NoError(t, errors.Join(err, f.Close()))
-	}
-	write("one\ntw")
-	ctx, cancel := context.WithCancel(t.Context())
-	defer cancel()
-	r, err := Follow(ctx, path)
-	require.NoError(t, err)
-	read := func(want string) {
-		t.Helper()
-		got := make([]byte, len(want))
-		_, err := io.ReadFull(r, got)
-		require.NoError(t, err)
-		require.Equal(t, want, string(got))
-	}
-	read("one\ntw")
-	write("o")
-	read("o")
-	require.NoError(t, os.Rename(path, path+".1"))
-	write("three\n")
-	read("\nthree\n")
-	require.NoError(t, os.Truncate(path, 0))
-	write("4\n")
-	read("4\n")
-	cancel()
-	_, err = r.Read(make([]byte, 1))
-	require.ErrorIs(t, err, context.Canceled)
 }

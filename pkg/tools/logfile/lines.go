@@ -28,12 +28,14 @@ type lines struct {
 	skipZeros bool
 	// binary allows lines that are the beginning of compressed data.
 	binary bool
-	grows  bool
-	err    error
+	// cut makes several lines of one that is longer than maxLine.
+	cut   bool
+	grows bool
+	err   error
 }
 
-func newLines(r io.Reader, grows bool) *lines {
-	return &lines{r: r, buf: make([]byte, 256<<10), sep: '\n', grows: grows}
+func newLines(r io.Reader, size int, grows bool) *lines {
+	return &lines{r: r, buf: make([]byte, size), sep: '\n', grows: grows}
 }
 
 // fill reads more data and reports whether there was any.
@@ -87,6 +89,9 @@ func (l *lines) next() ([]byte, error) {
 			return l.consume(l.searched+i-l.at, 1)
 		}
 		l.searched = l.end
+		if l.cut && l.end-l.at >= maxLine {
+			return l.consume(l.end-l.at, 0)
+		}
 		if l.fill() {
 			continue
 		}

@@ -37,7 +37,7 @@ func (p *partialLines) pop(end int64) (line Entry, ok bool) {
 		return Entry{}, false
 	}
 	line, *p = (*p)[0], (*p)[1:]
-	line.End = end
+	line.End, line.orphan = end, true
 	return line, true
 }
 

@@ -29,6 +29,10 @@ type Entry struct {
 	// Line is the number of its first line, from 1, and End the offset of the entry's end in the decompressed text.
 	Line int
 	End  int64
+	// begin is the offset of the entry's first line, if the text consists of lines.
+	begin int64
+	// orphan is set for a container's line that lacks its last part. It may have the End of the entry before it.
+	orphan bool
 }
 
 // Options configure a Reader, and what it infers.
@@ -139,7 +143,7 @@ func NewReader(r io.Reader, opts Options) (*Reader, error) {
 		text = newPipe(text)
 	}
 	y, m, d := opts.Latest.In(opts.Zone).AddDate(0, 0, -opts.daysBefore).Date()
-	out := &Reader{lines: newLines(text, opts.Grows), opts: opts, clock: clock{zone: opts.Zone, latest: opts.Latest, day: time.Date(y, m, d, 0, 0, 0, 0, time.UTC)}}
+	out := &Reader{lines: newLines(text, sampleSize, opts.Grows), opts: opts, clock: clock{zone: opts.Zone, latest: opts.Latest, day: time.Date(y, m, d, 0, 0, 0, 0, time.UTC)}}
 	out.lines.binary = opts.Binary
 	out.order, out.keyRanks = opts.Order, map[string]int{}
 	out.clock.yearsBack = opts.yearsBack

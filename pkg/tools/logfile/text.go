@@ -30,6 +30,7 @@ const (
 // nextText returns a line, together with the lines that continue it.
 func (r *Reader) nextText() (Entry, error) {
 	for {
+		begin := r.lines.offset
 		line, number, err := r.nextRecord()
 		if err != nil {
 			quiet, end := errors.Is(err, errQuiet), errors.Is(err, io.EOF)
@@ -52,7 +53,7 @@ func (r *Reader) nextText() (Entry, error) {
 			continue
 		}
 		e, role := r.parseLine(line)
-		e.Line, e.End = number, r.lines.offset
+		e.Line, e.begin, e.End = number, begin, r.lines.offset
 		switch role {
 		case lastPart, partialLine:
 			var complete bool
@@ -213,6 +214,6 @@ func (r *Reader) closeObject() {
 	}
 	r.guesses.Untimed = max(0, r.guesses.Untimed-1) // Its first line was counted.
 	e, _, _ := r.object(line.Bytes())
-	e.Line, e.End = r.pending.Line, r.pending.End
+	e.Line, e.begin, e.End = r.pending.Line, r.pending.begin, r.pending.End
 	r.pending, r.sealed = e, true
 }
