@@ -27,6 +27,19 @@ for _ in $(seq 300); do
 done
 echo 'level=error msg="card refused"' | logstore push -q -label app=shop
 logstore query refused | grep 'card refused'
+# The unit of push -follow, with its environment file. systemd splits the variable into words, but expands no pattern.
+install -d -o logstore -m 700 /var/lib/logstore-push
+echo 'followed by the unit' >/var/log/package-test.log
+command=$(sed -n 's/^ExecStart=//p' /usr/lib/systemd/system/logstore-push.service)
+setpriv --reuid logstore --regid logstore --init-groups bash -afc "$(cat /etc/default/logstore-push)"$'\n'"exec $command" &
+follower=$!
+for _ in $(seq 300); do
+	logstore query -q -fail-if-empty '{service_name="package-test"}' && break
+	sleep 0.1
+done | grep 'followed by the unit'
+kill $follower
+wait $follower
+test -s /var/lib/logstore-push/positions.json
 kill $store
 wait $store
 test -d /var/lib/logstore/chunks

@@ -35,7 +35,7 @@ for arch in "$@"; do
 		STAGE=$stage ARCH=$arch VERSION=$number GOFLAGS='' GOARCH='' go run "$nfpm" package -f deploy/package/nfpm.yaml -p $format -t "$out" >/dev/null
 	done
 	mkdir -p "$stage/tar/logstore/docs"
-	cp "$stage/logstore" "$stage"/{logstore.1.gz,completion.*} LICENSE README.md deploy/package/{logstore.yaml,logstore.service} "$stage/tar/logstore/"
+	cp "$stage/logstore" "$stage"/{logstore.1.gz,completion.*} LICENSE README.md deploy/package/{logstore.yaml,logstore.service,logstore-push.service,logstore-push.env} "$stage/tar/logstore/"
 	cp docs/*.md "$stage/tar/logstore/docs/"
 	tar -C "$stage/tar" --owner=0 --group=0 -czf "$out/logstore_${version}_linux_$arch.tar.gz" logstore
 	scripts/image.sh archive "$stage/logstore" "$arch" "$version" | gzip -n >"$out/logstore_${version}_linux_$arch.image.tar.gz"

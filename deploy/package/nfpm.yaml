@@ -16,6 +16,8 @@ contents:
   - {src: "${STAGE}/logstore", dst: /usr/bin/logstore, expand: true, file_info: {mode: 0755}}
   - {src: deploy/package/logstore.yaml, dst: /etc/logstore/logstore.yaml, type: config|noreplace, file_info: {mode: 0640, group: logstore}}
   - {src: deploy/package/logstore.service, dst: /usr/lib/systemd/system/logstore.service, file_info: {mode: 0644}}
+  - {src: deploy/package/logstore-push.service, dst: /usr/lib/systemd/system/logstore-push.service, file_info: {mode: 0644}}
+  - {src: deploy/package/logstore-push.env, dst: /etc/default/logstore-push, type: config|noreplace, file_info: {mode: 0600}}
   - {dst: /var/lib/logstore, type: dir, file_info: {mode: 0750, owner: logstore, group: logstore}}
   - {src: "${STAGE}/logstore.1.gz", dst: /usr/share/man/man1/logstore.1.gz, expand: true, file_info: {mode: 0644}}
   - {src: "${STAGE}/completion.bash", dst: /usr/share/bash-completion/completions/logstore, expand: true, file_info: {mode: 0644}}

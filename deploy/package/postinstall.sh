@@ -6,7 +6,7 @@ if [ -d /run/systemd/system ]; then
 	if [ "$1" = configure ] && [ -z "$2" ] || [ "$1" = 1 ]; then # the first installation, as dpkg and rpm say it
 		systemctl enable --now logstore
 	else
-		systemctl try-restart logstore
+		systemctl try-restart logstore logstore-push
 	fi
 	echo "logstore runs: its page is http://localhost:3100/ui/, its configuration /etc/logstore/logstore.yaml"
 else
