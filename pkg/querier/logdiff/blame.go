@@ -15,6 +15,8 @@ var (
 	failedCalls = regexp.MustCompile(`connection (refused|reset|error|closed|failed)|econn|unavailable|unreachable|` +
 		`timed out|timeout\b[^=(]|deadline.?exceeded|no such host|unknownhost|no route to|bad gateway|upstream|` +
 		`(not|to) (connect|resolve)|connect(ion)?(error|exception)|(?m:^|[" =])50[234][ ",]`)
+	// timeoutSettings matches the length of a timeout, as in the source lines of a stack trace. It tells of no failure.
+	timeoutSettings = regexp.MustCompile(`timeout ?= ?[\w.]+`)
 	// exceptions matches errors that tell of a fault in a program.
 	exceptions = regexp.MustCompile(`traceback|panic|[a-z](exception|error)\b`)
 	// affixes matches the parts of a service's name that the errors of its callers may lack.
@@ -85,7 +87,7 @@ func (t *table) suspicionOf(s *suspect, ailing []*suspect) suspicion {
 	switch {
 	case len(named) > 0:
 		return suspicion{named, 1}
-	case len(down) > 0 && failedCalls.MatchString(text):
+	case len(down) > 0 && failedCalls.MatchString(timeoutSettings.ReplaceAllString(text, "")):
 		return suspicion{down, 1}
 	case exceptions.MatchString(text) || s.firstError == math.MaxInt64:
 		return suspicion{}

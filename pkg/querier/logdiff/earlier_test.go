@@ -36,6 +36,16 @@ func TestJobJustBeforeAChangeIsListedWithIt(t *testing.T) {
 	}
 }
 
+func TestLinesThatDifferInAnIDAreNotRare(t *testing.T) {
+	s := slowdown(t, 1800)
+	for i := range 12 {
+		s.put("mail", float64(1790-140*i), fmt.Sprintf("INFO request %x: start sending", s.rnd.Uint64()))
+	}
+	events := s.rows()[0].Events
+	require.Len(t, events, 1)
+	require.Contains(t, events[0].Value, "export-orders")
+}
+
 func TestOtherRangeHasTheSameTrouble(t *testing.T) {
 	s := slowdown(t, 700)
 	rows, progress := s.compare(false)

@@ -28,7 +28,7 @@ const (
 var events = regexp.MustCompile(`(?i)\b(start(s|ed|ing)?|stop(s|ped|ping)?|beg[aiu]n\w*|finish\w*|launch\w*|running|` +
 	`kill\w*|terminat\w+|paus\w+|resum\w+|switch\w*|scal(ed|ing)|cron\w*|cmd|job)\b`)
 
-// example stands for the lines of a pattern whose messages differ in digits alone.
+// example stands for the lines of a pattern whose messages differ in numbers and IDs alone.
 type example struct {
 	hash  uint64
 	lines int
@@ -39,6 +39,23 @@ type example struct {
 	text    string
 }
 
+// hashWords hashes a message without its words that have a digit.
+func hashWords(message string) (hash uint64) {
+	beforeWord, hasDigit := hash, false
+	for i := range len(message) {
+		switch c := message[i]; {
+		case isDigit(c):
+			hash, hasDigit = beforeWord, true
+		case !isLetter(c):
+			hash = 31*hash + uint64(c)
+			beforeWord, hasDigit = hash, false
+		case !hasDigit:
+			hash = 31*hash + uint64(c)
+		}
+	}
+	return hash
+}
+
 // addExample counts the last line in the examples of its pattern p.
 func (t *table) addExample(p *pattern, e *entry, message string) {
 	index, wrong := int32(len(t.lines)-1), isWrong(p.level)
@@ -47,12 +64,7 @@ func (t *table) addExample(p *pattern, e *entry, message string) {
 		return
 	}
 	message = truncate.Prefix(message, maxText)
-	hash := uint64(0)
-	for i := range len(message) {
-		if !isDigit(message[i]) {
-			hash = 31*hash + uint64(message[i])
-		}
-	}
+	hash := hashWords(message)
 	if i := slices.IndexFunc(p.examples, func(x example) bool { return x.hash == hash }); i >= 0 {
 		p.examples[i].lines++
 		p.examples[i].last = index

@@ -152,6 +152,11 @@ func (t *table) addHeader(s *service, e *entry) {
 	}
 }
 
+// IsHeaderField reports whether rows use a name for a part of the header of a line. No parser of LogQL has such fields.
+func IsHeaderField(name string) bool {
+	return name == "host" || name == "process" || name == "call_site" || name == "logger"
+}
+
 // isTime reports whether a field holds a point in time, which differs between any two time ranges.
 func isTime(name, value string) bool {
 	switch name {

@@ -3,8 +3,47 @@ package logdiff
 import (
 	"cmp"
 	"math"
+	"regexp"
 	"slices"
+	"time"
 )
+
+// sameInstant is the time within which the lines of one stack trace are written.
+const sameInstant = int64(100 * time.Millisecond)
+
+var (
+	// frames matches the frames of a stack trace of Python, Java or JavaScript.
+	frames = regexp.MustCompile(`^\S*\s*(File ".*", line |at \S+ ?\(.*\)$)`)
+	// thrown matches the line of a stack trace that has the exception.
+	thrown = regexp.MustCompile(`^(\S+ ){0,2}[\w.]*(Error|Exception)(:|$)`)
+)
+
+// foldStackTraces reports a stack trace that was written line by line in one row: the new errors that began in the
+// same instant as one of its frames. The row shows the exception, and has the strength of the strongest line.
+func foldStackTraces(list []*Row) (out []*Row) {
+	isFrame := func(r *Row) bool { return r.isNew() && r.isError() && frames.MatchString(r.Value) }
+	slices.SortStableFunc(list, func(a, b *Row) int { return cmp.Compare(b.strength(), a.strength()) })
+	for i := slices.IndexFunc(list, isFrame); i >= 0; i = slices.IndexFunc(list, isFrame) {
+		var trace []*Row
+		at := list[i].since
+		list = slices.DeleteFunc(list, func(r *Row) bool {
+			belongs := r.isNew() && r.isError() && max(r.since-at, at-r.since) <= sameInstant
+			if belongs {
+				trace = append(trace, r)
+			}
+			return belongs
+		})
+		shown := max(0, slices.IndexFunc(trace, func(r *Row) bool { return thrown.MatchString(r.Value) }))
+		lead := *trace[shown] // The alarms of the service keep the row as it is.
+		for _, r := range slices.Delete(trace, shown, shown+1) {
+			lead.fold(r)
+			lead.score, lead.surprise = max(lead.score, r.score), max(lead.surprise, r.surprise)
+			lead.ownShare, lead.routine = max(lead.ownShare, r.ownShare), lead.routine && r.routine
+		}
+		out = append(out, &lead)
+	}
+	return append(out, list...)
+}
 
 // foldTogether reports patterns that came or went together in one row, as the lines of one code path do. New warnings
 // and errors keep their rows, unless they have the same message.

@@ -99,7 +99,8 @@ func (t *table) patternRows(s *service, writers map[string]int) []*Row {
 			s.alarms = append(s.alarms, r)
 		}
 	}
-	return foldTogether(slices.DeleteFunc(list, func(r *Row) bool { return r.hasFallen() && relevelled[r.Value] }))
+	list = slices.DeleteFunc(list, func(r *Row) bool { return r.hasFallen() && relevelled[r.Value] })
+	return foldTogether(foldStackTraces(list))
 }
 
 // newPatternRow returns the row of a pattern that the other time range lacks, or nil if such a pattern is no news.

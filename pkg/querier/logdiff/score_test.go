@@ -55,9 +55,16 @@ func TestBlameFollowsAChainOfCalls(t *testing.T) {
 }
 
 func TestExceptionIsNotBlamedOnAnIdleService(t *testing.T) {
-	s := shop(t, "ERROR failed\nTraceback (most recent call last):\n  File \"a.py\", line 1\nKeyError: 'zip'")
-	s.every("mail", 6, 0, half, "level=info msg=sent")
-	require.Equal(t, "web", s.services()[0])
+	f := func(source, exception, want string) {
+		t.Helper()
+		s := shop(t, "ERROR failed\nTraceback (most recent call last):\n  File \"a.py\", line 1\n"+source+"\n"+exception)
+		s.every("mail", 6, 0, half, "level=info msg=sent")
+		require.Equal(t, want, s.services()[0])
+	}
+	f("    send(order)", "KeyError: 'zip'", "web")
+	f("    send(order, timeout=timeout, retry=retry)", "KeyError: 'zip'", "web")
+	f("    send(order, read_timeout=self.timeout)", "KeyError: 'zip'", "web")
+	f("    send(order, timeout=timeout)", "OSError: timeout after 5s", "mail")
 }
 
 func TestSmallSilentService(t *testing.T) {
@@ -190,4 +197,20 @@ func TestProxyComesAfterTheServiceBehindIt(t *testing.T) {
 		s.every("pay", 4, half+0.5, 2*half, "level=error msg=failed")
 	})
 	f(502, "pay", func(s *scene) { s.every("pay", 300, 0, half, served) })
+}
+
+func TestStackTraceThatIsWrittenLineByLineIsOneRow(t *testing.T) {
+	s := newScene(t)
+	s.every("api", 4, 0, 2*half, served)
+	for i, line := range []string{
+		"Traceback (most recent call last):", `  File "/a/b.py", line 7, in run`, "    return execute(task)",
+		`  File "/a/c.py", line 12, in run`, "    if specs[name]:", "KeyError: 'qos'",
+	} {
+		s.every("api", 100, 1500+float64(i)/1000, 2*half, "2026-03-14 08:00:00.000 17 ERROR api.tasks "+line)
+	}
+	s.every("api", 100, 1501, 2*half, "level=error msg=unrelated")
+	rows := s.rows()
+	require.Len(t, rows, 2)
+	require.Contains(t, rows[0].Value, "KeyError")
+	require.Equal(t, 4, rows[0].AlsoCount)
 }
