@@ -123,13 +123,12 @@ func (r *request) execShardedLogs(ctx context.Context, p engine.Params) (engine.
 		return r.execShard(ctx, p, r.engine)
 	}
 	r.noteShards(shards)
-	p.Origins = true
 	results := make([]engine.Result, shards)
 	eg, inner := errgroup.WithContext(ctx)
 	for k := range shards {
 		eg.Go(func() (err error) {
 			part := p
-			part.ShardIndex, part.ShardCount = uint64(k), uint64(shards)
+			part.ShardIndex, part.ShardCount, part.Origins = uint64(k), uint64(shards), true
 			if results[k], err = r.execShard(inner, part, r.engine); err != nil {
 				return err
 			}
@@ -141,7 +140,7 @@ func (r *request) execShardedLogs(ctx context.Context, p engine.Params) (engine.
 	if err := eg.Wait(); err != nil {
 		return engine.Result{}, err
 	}
-	return joinShards(results, p.Direction, p.Limit), nil
+	return joinShards(results, &p), nil
 }
 
 // shardEntry is an entry of some shard's result.
@@ -152,7 +151,7 @@ type shardEntry struct {
 
 // joinShards puts the lines of shards in order and keeps as many as are wanted, just those that a query of all streams
 // had kept.
-func joinShards(results []engine.Result, d model.Direction, limit int) engine.Result {
+func joinShards(results []engine.Result, p *engine.Params) engine.Result {
 	var out engine.Result
 	var all []shardEntry
 	for i := range results {
@@ -166,18 +165,20 @@ func joinShards(results []engine.Result, d model.Direction, limit int) engine.Re
 	}
 	slices.SortFunc(all, func(a, b shardEntry) int {
 		c := cmp.Compare(a.Timestamp, b.Timestamp)
-		if d == model.Backward {
+		if p.Direction == model.Backward {
 			c = -c
 		}
 		return cmp.Or(c, a.Origin.Compare(b.Origin))
 	})
-	if limit > 0 && len(all) > limit {
-		all = all[:limit]
+	if p.Limit > 0 && len(all) > p.Limit {
+		all = all[:p.Limit]
 	}
 	var streams streamSet
 	for _, e := range all {
 		entry := *e.LogEntry
-		entry.Origin = engine.Origin{}
+		if !p.Origins {
+			entry.Origin = engine.Origin{}
+		}
 		streams.add(e.labels, entry)
 	}
 	out.Value = streams.sorted()

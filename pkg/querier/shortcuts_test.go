@@ -68,6 +68,22 @@ func TestShardsAgainstPlain(t *testing.T) {
 	require.Greater(t, shards, int64(1))
 }
 
+// TestShardsKeepOrigins requests the origins of entries, by which a caller orders those of one timestamp.
+func TestShardsKeepOrigins(t *testing.T) {
+	w, entries, begin := smallWorld(t, 160)
+	expr, err := syntax.Parse("{app=`a`} |= `i=7` | drop n")
+	require.NoError(t, err)
+	p := engine.Params{Expr: expr, Start: begin, End: begin + int64(time.Hour), Limit: 100, Origins: true}
+	res, err := w.q.Query(tenant.Inject(t.Context(), "t"), p)
+	require.NoError(t, err)
+	require.Greater(t, res.Stats.Shards, int64(1))
+	found := res.Value.(engine.Streams)[0].Entries
+	require.Len(t, found, 11)
+	for _, e := range found {
+		require.True(t, labels.Equal(entries[(e.Timestamp-begin)/1e9].Stream, e.Origin.Stream), e.Origin.Stream)
+	}
+}
+
 // TestKeptAnswersAgainstPlain runs similar queries one after the other: a result that was cached for one must not be
 // used for another.
 func TestKeptAnswersAgainstPlain(t *testing.T) {
