@@ -51,6 +51,8 @@ type Result struct {
 	// Sampled is set if the counts are estimates. A warning says so, too.
 	Sampled  bool
 	Warnings []string
+	// Incomplete are the warnings that have another reason than a sample.
+	Incomplete []string
 }
 
 // Finder finds the patterns of any time range.
@@ -81,8 +83,13 @@ func (f *Finder) Find(ctx context.Context, req Request) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	slices.Sort(r.warnings)
-	return Result{Patterns: found, Sampled: r.sampled, Warnings: slices.Compact(r.warnings)}, nil
+	distinct := func(list []string) []string { return slices.Compact(slices.Sorted(slices.Values(list))) }
+	return Result{
+		Patterns:   found,
+		Sampled:    len(r.samples) > 0,
+		Warnings:   distinct(slices.Concat(r.warnings, r.samples)),
+		Incomplete: distinct(r.warnings),
+	}, nil
 }
 
 // fromIngest returns the patterns from ingest, and reports whether they have as many lines as the store has. This one

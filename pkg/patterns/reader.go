@@ -41,9 +41,9 @@ const (
 // add up to the lines of their part.
 type reader struct {
 	querier Querier
-	// warnings are those of all queries, and one for each sample.
+	// warnings are those of all queries, and samples has a warning for each sample.
 	warnings []string
-	sampled  bool
+	samples  []string
 }
 
 // group identifies the lines of a service at a level.
@@ -97,8 +97,7 @@ func (r *reader) read(
 	}
 	slices.Sort(times)
 	read, err := r.readSample(ctx, query, all, limit-int64(len(times)), rare, times, add)
-	r.sampled = true
-	r.warnings = append(r.warnings, fmt.Sprintf("the patterns are from a sample of %d of %d %s: counts are estimates, "+
+	r.samples = append(r.samples, fmt.Sprintf("the patterns are from a sample of %d of %d %s: counts are estimates, "+
 		"and rare patterns may be missing; select fewer lines for exact counts", read+int64(len(times)), lines, what))
 	return err
 }

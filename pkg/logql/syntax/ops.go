@@ -111,6 +111,13 @@ var binaryPrecedence = map[string]int{
 	"^": 6,
 }
 
+// IsAggregation reports whether a name is that of a range aggregation or a vector aggregation.
+func IsAggregation(name string) bool {
+	_, isRange := rangeOps[name]
+	_, isVector := vectorOps[name]
+	return isRange || isVector
+}
+
 // IsComparison reports whether op is == != > >= < or <=.
 func IsComparison(op string) bool { return binaryPrecedence[op] == 3 }
 

@@ -76,12 +76,7 @@ func (t *translator) fieldFilter(f *field, not, alone bool) filter {
 			t.note("The values of %s are numbers, so none of them equals %s.", typeable(f.name), typeable(f.value))
 		}
 	}
-	if p.list != "" {
-		t.stages.lists = add(t.stages.lists, p.label+"="+quote(p.list))
-	}
-	if p.access {
-		t.stages.regexps = add(t.stages.regexps, accessFields[p.label])
-	}
+	t.stages.extract(&p)
 	var parts []filter
 	for _, label := range append([]string{p.label}, p.others...) {
 		parts = append(parts, textFilter(label, f, not))

@@ -179,3 +179,14 @@ func (s *stages) parse(p *places) {
 		s.regexps = add(s.regexps, p.pair)
 	}
 }
+
+// extract adds the parsers for the values in all places.
+func (s *stages) extract(p *places) {
+	s.parse(p)
+	if p.list != "" {
+		s.lists = add(s.lists, p.label+"="+quote(p.list))
+	}
+	if p.access {
+		s.regexps = add(s.regexps, accessFields[p.label])
+	}
+}

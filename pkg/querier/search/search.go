@@ -38,13 +38,8 @@ func Translate(ctx context.Context, q Querier, text string, interval model.Inter
 		return out, err
 	}
 	out.Terms = append(out.Terms, search.typed...)
-	t := &translator{
-		facts:    facts{ctx: ctx, querier: q, interval: interval, results: map[string]engine.Value{}},
-		text:     text,
-		out:      &out,
-		matchers: search.matchers,
-	}
-	t.labels, t.knowsLabels = t.labelNames(nil)
+	t := newTranslator(ctx, q, interval, &out)
+	t.text, t.matchers = text, search.matchers
 	for _, n := range t.narrow(conjuncts(search.terms, false)) {
 		t.require(n)
 	}
@@ -76,6 +71,12 @@ type translator struct {
 	services []string
 	matchers []*labels.Matcher
 	stages   stages
+}
+
+func newTranslator(ctx context.Context, q Querier, interval model.Interval, out *Translation) *translator {
+	t := &translator{facts: facts{ctx: ctx, querier: q, interval: interval, results: map[string]engine.Value{}}, out: out}
+	t.labels, t.knowsLabels = t.labelNames(nil)
+	return t
 }
 
 // conjuncts returns nodes that must all match, with as many conjunctions resolved as possible. With not, it returns
