@@ -25,9 +25,12 @@ func commands() *cli.Command {
 		Summary: "query a running store, and tools for its bucket and its local directories",
 		Help:    "Without a command, logstore runs the store: logstore flags lists its flags.",
 	}
-	root.Sub = append(logcli.Commands(), tools(root)...)
+	root.Sub = append(clients(), tools(root)...)
 	return root
 }
+
+// clients returns the commands that work with the logs of a running store.
+func clients() []*cli.Command { return append(logcli.Commands(), logcli.MCPCommand(version)) }
 
 // tools returns the commands that do not query logs.
 func tools(root *cli.Command) []*cli.Command {

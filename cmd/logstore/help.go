@@ -8,7 +8,6 @@ import (
 
 	"logstore/pkg/config"
 	"logstore/pkg/tools/cli"
-	"logstore/pkg/tools/logcli"
 )
 
 const helpHead = `logstore stores logs and serves LogQL queries over the API of Grafana Loki.
@@ -25,7 +24,7 @@ logstore COMMAND -help describes a command, logstore flags lists the flags of th
 // writeHelp writes the text of -help, which fits on a screen.
 func writeHelp(w io.Writer) error {
 	_, err := fmt.Fprint(w, helpHead, "\nQuery a running store, at $LOKI_ADDR or http://localhost:3100:\n")
-	err = errors.Join(err, (&cli.Command{Sub: logcli.Commands()}).WriteSummary(w))
+	err = errors.Join(err, (&cli.Command{Sub: clients()}).WriteSummary(w))
 	_, more := fmt.Fprint(w, "\nAdministration:\n")
 	err = errors.Join(err, more, (&cli.Command{Sub: tools(nil)}).WriteSummary(w))
 	_, more = fmt.Fprint(w, helpEnd)

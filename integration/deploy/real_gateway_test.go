@@ -178,7 +178,7 @@ func TestRealChartGatewayWithReaders(t *testing.T) {
 	g.startMember(member)
 	stopReader := g.startMember(reader)
 	g.startNginx(chartGateway(t, "readers"))
-	for _, path := range []string{queryPath, "/loki/api/v1/label/push/values", "/loki/api/v1/index/volume"} {
+	for _, path := range []string{queryPath, "/loki/api/v1/label/push/values", "/loki/api/v1/index/volume", "/mcp"} {
 		g.reaches(path, reader)
 	}
 	for _, path := range []string{pushPath, "/otlp/v1/logs", "/loki/api/v1/rules/ns", "/loki/api/v1/delete", "/ring"} {

@@ -253,6 +253,7 @@ var processRoutes = map[string]string{
 	"/debug/pprof/": "", "/debug/pprof/cmdline": "", "/debug/pprof/symbol": "", "/debug/pprof/profile": "takes a while", "/debug/pprof/trace": "takes a while",
 	"GET /explore": "", "GET /ui": "", "GET /ui/{path...}": "", "GET /logstore/api/v1/tenants": "", "GET /logstore/api/v1/storage": "", "GET /logstore/api/v1/disk": "",
 	"GET /loki/api/v1/format_query": "", "POST /loki/api/v1/format_query": "",
+	"POST /mcp":                        "each call of a tool finds its tenants: TestMCPTenants",
 	"GET /compactor/ui/api/v1/deletes": "for operators: the delete requests of all tenants; built-in authentication wants the scope admin",
 }
 

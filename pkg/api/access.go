@@ -115,34 +115,13 @@ func (a *API) actionRoute(path string, h handlerFunc, methods ...string) {
 // withTenant puts the tenant into the context. The ID is validated where it is used, or with the credentials.
 func (a *API) withTenant(route Route, h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		id := tenant.Default
-		if a.cfg.AuthEnabled {
-			id = a.namedTenant(r)
-		}
-		if err := checkList("the list of tenants", id); err != nil {
-			writeError(w, r, err)
-			return
-		}
-		if strings.Contains(id, tenant.Nobody) {
-			writeError(w, r, badRequest("the tenant ID %s is reserved", tenant.Nobody))
-			return
-		}
-		if route.ObeysPolicy {
-			id = a.readableTenants(r, id)
-		}
-		if user := auth.From(r.Context()); user != nil {
-			var err error
-			if id, err = user.OrgID(id); err != nil {
-				a.refuse(w, r, err)
-				return
-			}
-		}
-		if id == "" && isOTLP(r) {
-			writeError(w, r, tenant.ErrNoOrgID)
-			return
-		}
-		if id == "" {
+		id, err := a.tenantOf(r, a.namedTenant(r), route.ObeysPolicy)
+		switch {
+		case errors.Is(err, tenant.ErrNoOrgID) && a.deps.Auth == nil && !isOTLP(r):
 			writeText(w, http.StatusUnauthorized, tenant.ErrNoOrgID.Error()+"\n")
+			return
+		case err != nil:
+			a.refuse(w, r, err)
 			return
 		}
 		if rec, ok := w.(*responseRecorder); ok {
@@ -150,6 +129,30 @@ func (a *API) withTenant(route Route, h http.Handler) http.Handler {
 		}
 		h.ServeHTTP(w, r.WithContext(tenant.Inject(r.Context(), id)))
 	})
+}
+
+// tenantOf returns the tenants of a request that names some, or none, as the value of X-Scope-OrgID. Only a query may
+// name tenant.All.
+func (a *API) tenantOf(r *http.Request, id string, query bool) (string, error) {
+	if !a.cfg.AuthEnabled {
+		id = tenant.Default
+	}
+	if err := checkList("the list of tenants", id); err != nil {
+		return "", err
+	}
+	if strings.Contains(id, tenant.Nobody) {
+		return "", badRequest("the tenant ID %s is reserved", tenant.Nobody)
+	}
+	if query {
+		id = a.readableTenants(r, id)
+	}
+	if user := auth.From(r.Context()); user != nil {
+		return user.OrgID(id)
+	}
+	if id == "" {
+		return "", tenant.ErrNoOrgID
+	}
+	return id, nil
 }
 
 // namedTenant returns the tenant that a request names. For the upgrade to a websocket that may be the parameter
@@ -258,8 +261,13 @@ func revoked(ctx context.Context) error {
 
 // refuse answers a request that is not allowed.
 func (a *API) refuse(w http.ResponseWriter, r *http.Request, err error) {
+	a.countRefusal(err)
+	writeError(w, r, err)
+}
+
+// countRefusal counts an error if it says that a user lacks a scope or a tenant.
+func (a *API) countRefusal(err error) {
 	if errors.Is(err, auth.ErrScope) || errors.Is(err, auth.ErrTenant) {
 		a.deps.Auth.Refused(err)
 	}
-	writeError(w, r, err)
 }

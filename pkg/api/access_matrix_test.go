@@ -36,7 +36,7 @@ var accessTable = []struct {
 	{access{scope: auth.Open}, `GET /ready`},
 	{access{scope: auth.Any}, `GET /{$}  GET /explore  GET /ui  GET /ui/{path...}  GET /loki/api/v1/status/buildinfo  GET /loki/api/v1/format_query  POST /loki/api/v1/format_query`},
 	{access{scope: auth.Metrics}, `GET /metrics`},
-	{access{scope: auth.Read, obeys: true}, `GET /logstore/api/v1/tenants`},
+	{access{scope: auth.Read, obeys: true}, `GET /logstore/api/v1/tenants  POST /mcp`},
 	{access{scope: auth.Admin}, `
 		GET /services  GET /config  GET /log_level  GET /ingester/prepare_shutdown  GET /compactor/status  GET /memberlist  POST /memberlist
 		GET /ring  GET /distributor/ring  GET /compactor/ring  GET /scheduler/ring  GET /ruler/ring  GET /indexgateway/ring

@@ -37,17 +37,26 @@ func (a *API) withAllTenants(h handlerFunc) handlerFunc {
 			return err
 		}
 		r, _ = withWarnings(r) // The answer begins with the warnings about tenants that may be missing.
-		var ids, warnings []string
-		err = a.deps.Querier.WithTimeout(r.Context(), func(ctx context.Context) (err error) {
-			ids, warnings, err = a.deps.AllTenants(ctx, span)
-			querier.Warn(ctx, warnings...)
-			return err
-		})
+		ctx, err := a.withTenantsOf(r.Context(), span)
 		if err != nil {
 			return err
 		}
-		return h(w, r.WithContext(tenant.InjectAll(r.Context(), ids)))
+		return h(w, r.WithContext(ctx))
 	}
+}
+
+// withTenantsOf returns a context in which the tenants that have streams in an interval replace tenant.All.
+func (a *API) withTenantsOf(ctx context.Context, span model.Interval) (context.Context, error) {
+	if named, _ := tenant.Raw(ctx); named != tenant.All || !a.cfg.AllTenantsQueries {
+		return ctx, nil
+	}
+	var ids, warnings []string
+	err := a.deps.Querier.WithTimeout(ctx, func(ctx context.Context) (err error) {
+		ids, warnings, err = a.deps.AllTenants(ctx, span)
+		querier.Warn(ctx, warnings...)
+		return err
+	})
+	return tenant.InjectAll(ctx, ids), err
 }
 
 // timeRead returns an interval that includes all that a request reads, whichever of the reading routes it is for.

@@ -17,6 +17,7 @@ import (
 	"logstore/internal/membudget"
 	"logstore/internal/server"
 	"logstore/internal/trace"
+	"logstore/pkg/api/mcp"
 	"logstore/pkg/auth"
 	"logstore/pkg/deletes"
 	"logstore/pkg/limits"
@@ -62,10 +63,12 @@ type Config struct {
 	AllowedOrigins []string
 	// LogRequests logs every request at level info instead of debug.
 	LogRequests bool
+	// MCP configures the tools for agents; nil disables their route.
+	MCP *mcp.Config
 }
 
 // DefaultConfig holds Loki's defaults.
-var DefaultConfig = Config{AuthEnabled: true, Push: wire.Options{MaxBody: 100 << 20, MaxDecompressed: 5000 << 20}, CompressResponses: true, MaxForm: 10 << 20}
+var DefaultConfig = Config{AuthEnabled: true, Push: wire.Options{MaxBody: 100 << 20, MaxDecompressed: 5000 << 20}, CompressResponses: true, MaxForm: 10 << 20, MCP: &mcp.Config{}}
 
 // Distributor stores the decoded pushes of the write endpoints. *distributor.Distributor implements it.
 type Distributor interface {
@@ -193,6 +196,7 @@ func New(cfg Config, deps Deps) *API {
 	a.operationRoutes()
 	a.deleteRoutes()
 	a.savedQueryRoutes()
+	a.mcpRoutes()
 	a.uiRoutes()
 	a.reportRoutes()
 	a.measured = measuredRoutes(a.routes)

@@ -10,6 +10,7 @@ import (
 
 	"logstore/internal/membudget"
 	"logstore/internal/redact"
+	"logstore/pkg/api/mcp"
 	"logstore/pkg/auth"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
@@ -99,7 +100,7 @@ func statusOf(r *http.Request, err error) (int, string) {
 		return http.StatusUnauthorized, err.Error()
 	case errors.Is(err, tenant.ErrTooManyOrgIDs), errors.Is(err, tenant.ErrInvalid):
 		return http.StatusBadRequest, err.Error()
-	case isSyntax(err), errors.Is(err, querier.ErrLimit), engine.IsBadQuery(err):
+	case isSyntax(err), errors.Is(err, querier.ErrLimit), engine.IsBadQuery(err), errors.Is(err, mcp.ErrRefused):
 		return http.StatusBadRequest, err.Error()
 	case errors.Is(err, querier.ErrVolumeDisabled):
 		return http.StatusNotFound, err.Error()

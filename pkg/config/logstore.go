@@ -65,6 +65,8 @@ type Logstore struct {
 	Syslog      Syslog      `loki:"syslog"`
 	// SavedQueries limits the queries that users save in the store.
 	SavedQueries SavedQueries `loki:"saved_queries"`
+	// MCP configures the tools for agents.
+	MCP MCP `loki:"mcp"`
 	// Sidecar is the old name of SkipIndex. In a complete configuration both blocks are equal.
 	Sidecar SkipIndex `loki:"sidecar"`
 }
@@ -85,6 +87,13 @@ type SavedQueries struct {
 	MaxPerTenant int `loki:"max_per_tenant,positive" default:"200"`
 	// MaxSize limits the bytes of a saved query.
 	MaxSize int `loki:"max_size,bytes,positive" default:"16KB"`
+}
+
+// MCP is `logstore.mcp`.
+type MCP struct {
+	Enabled bool `loki:"enabled" default:"true"`
+	// MaxBytesRead limits the bytes of the lines that a call of a tool may have to read; 0: no limit.
+	MaxBytesRead int `loki:"max_bytes_read,bytes" default:"50GB"`
 }
 
 // SkipIndex configures the skip indexes of chunks, by which queries skip blocks.

@@ -11,6 +11,7 @@ import (
 
 	"logstore/internal/certs"
 	"logstore/pkg/api"
+	"logstore/pkg/api/mcp"
 	"logstore/pkg/config"
 	"logstore/pkg/limits"
 	"logstore/pkg/push/wire"
@@ -99,6 +100,9 @@ func (m *builder) server() {
 	m.API.FormEncodedPolicies = cfg.Logstore.FormEncodedPolicies
 	if cfg.LBAC.Enabled && !cfg.AuthEnabled {
 		m.check("lbac.enabled", errors.New("label policies name tenants, so they need auth_enabled: true"))
+	}
+	if m.API.MCP = nil; cfg.Logstore.MCP.Enabled {
+		m.API.MCP = &mcp.Config{MaxBytesRead: int64(cfg.Logstore.MCP.MaxBytesRead)}
 	}
 	m.API.PublishedLimits = cfg.TenantLimitsPublish
 	if cfg.Tracing.Enabled {

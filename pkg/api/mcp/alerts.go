@@ -1,0 +1,100 @@
+package mcp
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/prometheus/prometheus/model/labels"
+
+	"logstore/internal/redact"
+	"logstore/pkg/logql/labelpolicy"
+	"logstore/pkg/logql/syntax"
+	"logstore/pkg/model"
+	"logstore/pkg/model/tenant"
+	"logstore/pkg/querier"
+	"logstore/pkg/ruler/rules"
+)
+
+// maxAlertsOfRule is the most alerts that are listed of one rule.
+const maxAlertsOfRule = 10
+
+// alerts lists the rules that have firing alerts. The ruler knows only the present, whatever the range of the call.
+func (c *call) alerts(ctx context.Context) error {
+	ids, err := tenant.IDs(ctx)
+	if err != nil {
+		return err
+	}
+	if slices.ContainsFunc(ids, labelpolicy.From(ctx).Restricts) {
+		return refuse("alerts concern all streams, so they need credentials without a label policy")
+	}
+	if c.deps.Rules == nil {
+		return refuse("this store has no ruler, so it has no alerts")
+	}
+	c.out.span = model.Interval{Start: c.now.Add(-time.Second).UnixNano(), End: c.now.UnixNano()}
+	evaluated, unlisted := 0, 0
+	for _, id := range tenant.Real(ids) {
+		groups, warnings, err := c.deps.Rules(tenant.Inject(ctx, id))
+		if err != nil {
+			return err
+		}
+		querier.Warn(ctx, warnings...)
+		owner := ""
+		if len(ids) > 1 {
+			owner = " of tenant " + word(id)
+		}
+		for _, g := range groups {
+			for i := range g.Rules {
+				if rule := &g.Rules[i]; rule.Alerts != nil {
+					evaluated++
+					unlisted += c.addRule(ctx, rule, owner)
+				}
+			}
+		}
+	}
+	c.out.list(len(c.out.rows), "firing rule", "ask for one tenant")
+	if ofRules := c.out.summary; unlisted > 0 {
+		c.out.summary = func(shown int) (what, more string) {
+			what, more = ofRules(shown)
+			return what, cmp.Or(more, "pass the query of a rule to the tool metric")
+		}
+	}
+	c.out.note("the present state of %s; start and end do not apply", count(evaluated, "alerting rule"))
+	return nil
+}
+
+// addRule adds the row of a rule that fires. A rule whose evaluation fails cannot fire, so it gives a warning. It
+// returns the number of firing alerts that the row leaves out.
+func (c *call) addRule(ctx context.Context, rule *rules.RuleStatus, owner string) (unlisted int) {
+	if rule.LastError != "" {
+		querier.Warn(ctx, fmt.Sprintf("the rule %s fails: %s", rule.Name, redact.Places(rule.LastError)))
+	}
+	firing := slices.DeleteFunc(slices.Clone(*rule.Alerts), func(a rules.AlertStatus) bool { return a.State != "firing" })
+	if len(firing) == 0 {
+		return 0
+	}
+	query := rule.Query
+	if expr, err := syntax.Parse(query); err == nil {
+		query = expr.String() // on one line
+	}
+	row := fmt.Sprintf("%s%s: %s", quote(rule.Name, valueWidth), owner, count(len(firing), "alert")) + c.out.logQLLine(query)
+	width := c.out.width()
+	listed := min(len(firing), maxAlertsOfRule, max(1, c.out.budget/(4*width)))
+	for _, a := range firing[:listed] {
+		value, _ := strconv.ParseFloat(a.Value, 64) // The ruler has formatted it.
+		own := labels.NewBuilder(a.Labels).Del(labels.AlertName).Labels()
+		row += fmt.Sprintf("\n  since %s, value %s: %s", c.out.clock(a.ActiveAt.UnixNano(), time.TimeOnly),
+			numberText(value), labelsText(own, width))
+		if !a.Annotations.IsEmpty() {
+			row += " " + labelsText(a.Annotations, width)
+		}
+	}
+	if unlisted = len(firing) - listed; unlisted > 0 {
+		row += fmt.Sprintf("\n  and %d more", unlisted)
+	}
+	c.out.add(row)
+	return unlisted
+}

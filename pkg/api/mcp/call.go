@@ -1,0 +1,201 @@
+package mcp
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"time"
+
+	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/syntax"
+	"logstore/pkg/model"
+	"logstore/pkg/querier"
+	"logstore/pkg/querier/search"
+)
+
+// The bytes of a result.
+const (
+	minBudget     = 500
+	defaultBudget = 8000
+	maxBudget     = 40_000
+)
+
+// call is one call of a tool. It is not safe for concurrent use.
+type call struct {
+	cfg  Config
+	deps Deps
+	now  time.Time
+	args *arguments
+	// span is the time range of the call, and other the range that it is compared with.
+	span  model.Interval
+	other model.Interval
+	// estimates caches the bytes of selectors in intervals.
+	estimates map[string]int64
+	out       result
+}
+
+// run runs a tool for the tenants of the caller, and leaves the result in c.out.
+func (c *call) run(ctx context.Context, t *tool, raw json.RawMessage, caller Caller) error {
+	c.args = readArguments(t, raw)
+	c.out.budget = c.args.number("max_bytes", defaultBudget, minBudget, maxBudget)
+	if err := c.readTimes(); err != nil {
+		return err
+	}
+	c.out.span = c.span
+	ctx, warnings := querier.WithWarnings(ctx)
+	ctx, err := caller.Tenants(ctx, c.args.text("tenant"), c.reach())
+	if err != nil {
+		return err
+	}
+	err = c.deps.Querier.WithTimeout(ctx, func(ctx context.Context) error { return t.run(c, ctx) })
+	c.out.warnings = warnings.List()
+	return err
+}
+
+// readTimes sets the time ranges. A cursor has the range of the call that it continues.
+func (c *call) readTimes() error {
+	// Times in whole seconds are short. The range includes the lines of the current second.
+	c.now = c.now.Truncate(time.Second).Add(time.Second)
+	a := c.args
+	c.span.End = a.time("end", c.now.UnixNano(), c.now)
+	c.span.Start = a.time("start", c.span.End-int64(time.Hour), c.now)
+	if at, err := c.cursor(); err != nil {
+		return err
+	} else if at != nil {
+		c.span = at.span
+	}
+	length := c.span.End - c.span.Start
+	c.other.End = a.time("other_end", c.span.Start, c.now)
+	c.other.Start = a.time("other_start", c.other.End-length, c.now)
+	if a.text("other_end") == "" && c.other.Start+length < c.other.End {
+		c.other.End = c.other.Start + length
+	}
+	for i, span := range []model.Interval{c.span, c.other} {
+		if prefix := []string{"", "other_"}[i]; span.Start >= span.End {
+			a.fail("%sstart is %s, which is not before %[1]send, %[3]s", prefix, timeText(span.Start), timeText(span.End))
+		}
+	}
+	return a.err
+}
+
+// reach returns an interval that includes the time ranges, and the windows of a metric query.
+func (c *call) reach() model.Interval {
+	read := model.Interval{Start: min(c.span.Start, c.other.Start), End: max(c.span.End, c.other.End)}
+	if expr, err := syntax.Parse(c.withWindows(c.args.text("query"), time.Second)); err == nil {
+		return widen(read, expr)
+	}
+	return read
+}
+
+// widen returns the interval that an expression reads if it is evaluated in a time range.
+func widen(span model.Interval, expr syntax.Expr) model.Interval {
+	before, ahead := querier.Reach(expr)
+	return model.Interval{Start: span.Start - min(int64(before), maxTime), End: span.End + min(int64(ahead), maxTime)}
+}
+
+// translate returns the LogQL of a search for a time range, and adds the notes of the translation to the result.
+func (c *call) translate(ctx context.Context, text string, span model.Interval) (syntax.Expr, error) {
+	t, err := search.Translate(ctx, guarded{c.deps.Querier, c}, text, span)
+	if err != nil {
+		return nil, err
+	}
+	c.noteTranslation(t)
+	return syntax.Parse(t.LogQL)
+}
+
+func (c *call) noteTranslation(t search.Translation) {
+	for _, note := range t.Notes {
+		c.out.note("note: %s", quote(note, c.out.width()))
+	}
+	for _, suggestion := range t.Suggestions {
+		c.out.note("did you mean: %s", quote(suggestion, c.out.width()))
+	}
+}
+
+// logQuery returns the argument query as a log query for a time range. It fails if any argument so far was invalid.
+func (c *call) logQuery(ctx context.Context, span model.Interval) (*syntax.LogQuery, error) {
+	if c.args.err != nil {
+		return nil, c.args.err
+	}
+	expr, err := c.translate(ctx, c.withWindows(c.args.text("query"), time.Second), span)
+	if err != nil {
+		return nil, err
+	}
+	query, ok := expr.(*syntax.LogQuery)
+	if !ok {
+		return nil, refuse("this is a metric query: pass it to the tool metric")
+	}
+	return query, nil
+}
+
+// evaluate runs a query and keeps its warnings. The tools bound their results themselves, so it is a scan.
+func (c *call) evaluate(ctx context.Context, p engine.Params) (engine.Value, error) {
+	if p.Text == "" {
+		p.Text = p.Expr.String()
+	}
+	res, err := c.deps.Querier.Scan(ctx, p)
+	querier.Warn(ctx, res.Warnings...)
+	return res.Value, err
+}
+
+// entries returns the first lines of a query in a direction, in the order in which the engine finds them. So a higher
+// limit gives the same lines first.
+func (c *call) entries(
+	ctx context.Context, query *syntax.LogQuery, span model.Interval, direction model.Direction, limit int,
+) ([]entry, error) {
+	if span.Start >= span.End {
+		return nil, nil
+	}
+	value, err := c.evaluate(ctx, engine.Params{
+		Expr:       query,
+		Start:      span.Start,
+		End:        span.End,
+		Direction:  direction,
+		Limit:      limit,
+		Categorize: true,
+		Origins:    true,
+	})
+	streams, _ := value.(engine.Streams)
+	return inOrder(streams, direction), err
+}
+
+// counting returns the metric query that counts the lines of a log query in a window, by the values of a label.
+func counting(query *syntax.LogQuery, label string, window time.Duration) string {
+	text := query.String()
+	// A line that a parser cannot read is in the result of a log query, but its error would fail a metric query.
+	if slices.ContainsFunc(query.Stages, isStage[*syntax.JSONParser]) &&
+		!slices.ContainsFunc(query.Stages, isStage[*syntax.Drop]) {
+		text += " | drop __error__, __error_details__"
+	}
+	return fmt.Sprintf("sum by (%s) (count_over_time(%s [%s]))", labelName(label), text, windowText(window))
+}
+
+func isStage[T syntax.Stage](s syntax.Stage) bool {
+	_, ok := s.(T)
+	return ok
+}
+
+// valueCount is the number of lines in which a label has a value.
+type valueCount struct {
+	value string
+	lines int64
+}
+
+// frequent returns the values of a label in the lines of a query, the most frequent first, and at most limit of them.
+func (c *call) frequent(ctx context.Context, query *syntax.LogQuery, label string, limit int) ([]valueCount, error) {
+	window := time.Duration(c.span.End - c.span.Start)
+	expr, err := syntax.Parse(fmt.Sprintf("topk(%d, %s)", limit, counting(query, label, window)))
+	if err != nil {
+		return nil, err
+	}
+	// A window includes its end, but not its start.
+	value, err := c.evaluate(ctx, engine.Params{Expr: expr, Start: c.span.End - 1, End: c.span.End - 1, Instant: true})
+	vector, _ := value.(engine.Vector)
+	counts := make([]valueCount, len(vector))
+	for i, series := range vector {
+		counts[i] = valueCount{series.Labels.Get(label), int64(series.Points[0].V)}
+	}
+	slices.SortStableFunc(counts, func(a, b valueCount) int { return int(b.lines - a.lines) })
+	return counts, err
+}

@@ -1,0 +1,140 @@
+package mcp
+
+import (
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/prometheus/prometheus/model/labels"
+)
+
+// quote returns a text in quotes, with escapes for quotes and for all that is not printable. If that takes more than
+// about width bytes, the middle is left out: "beginning"[+120 bytes]"end".
+func quote(text string, width int) string { return quoteAround(text, width, -1) }
+
+// quoteAround is quote for a text in which the place focus matters. If that place would be left out, the text around it
+// is shown in place of the end.
+func quoteAround(text string, width, focus int) string {
+	if !isLong(text, width) {
+		return strconv.Quote(text)
+	}
+	head, from, to := fitting(text, width*3/5), len(text)-fittingEnd(text, width*2/5), len(text)
+	if focus >= head*3/4 && focus < from {
+		from = max(head, focus-fittingEnd(text[:focus], width/10))
+		to = from + fitting(text[from:], width*2/5)
+	}
+	out := strconv.Quote(text[:to])
+	if from > head {
+		out = fmt.Sprintf("%q[+%d bytes]%q", text[:head], from-head, text[from:to])
+	}
+	if to < len(text) {
+		out += fmt.Sprintf("[+%d bytes]", len(text)-to)
+	}
+	return out
+}
+
+// isLong reports whether quote shortens a text. It does not if the mark of the gap would take most of what is saved.
+func isLong(text string, width int) bool {
+	const mark = 20
+	return fitting(text, width+mark) < len(text)
+}
+
+// fitting returns the length of the longest beginning of a text that takes at most width bytes with its escapes.
+func fitting(text string, width int) (n int) {
+	for n < len(text) {
+		_, size := utf8.DecodeRuneInString(text[n:])
+		if width -= escapedSize(text[n : n+size]); width < 0 {
+			break
+		}
+		n += size
+	}
+	return n
+}
+
+// fittingEnd is fitting for the end of a text.
+func fittingEnd(text string, width int) (n int) {
+	for n < len(text) {
+		_, size := utf8.DecodeLastRuneInString(text[:len(text)-n])
+		if width -= escapedSize(text[len(text)-n-size : len(text)-n]); width < 0 {
+			break
+		}
+		n += size
+	}
+	return n
+}
+
+func escapedSize(character string) int {
+	var buf [16]byte
+	return len(strconv.AppendQuote(buf[:0], character)) - len(`""`)
+}
+
+// printable escapes all that is not printable. It is for LogQL and for errors, whose text from logs is in quotes
+// already.
+func printable(text string) string {
+	var b strings.Builder
+	for _, r := range text {
+		if strconv.IsPrint(r) {
+			b.WriteRune(r)
+		} else {
+			b.WriteString(strings.Trim(strconv.QuoteRune(r), "'"))
+		}
+	}
+	return b.String()
+}
+
+var identifier = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]{0,99}$`)
+
+// labelName returns a name as LogQL writes it.
+func labelName(name string) string {
+	if identifier.MatchString(name) {
+		return name
+	}
+	return strconv.Quote(name)
+}
+
+// word returns a name or a level, in quotes unless it is an identifier.
+func word(text string) string {
+	if identifier.MatchString(text) {
+		return text
+	}
+	return quote(text, valueWidth)
+}
+
+// valueWidth is the number of bytes to which the value of a label is shortened.
+const valueWidth = 100
+
+// labelsText returns labels as name="value", as many as fit into about width bytes.
+func labelsText(set labels.Labels, width int) string {
+	var pairs []string
+	set.Range(func(l labels.Label) { pairs = append(pairs, word(l.Name)+"="+quote(l.Value, min(width, valueWidth))) })
+	return "{" + join(pairs, " ", width) + "}"
+}
+
+// valuesText returns quoted values, as many as fit into about width bytes.
+func valuesText(values []string, width int) string {
+	quoted := make([]string, len(values))
+	for i, value := range values {
+		quoted[i] = quote(value, min(width, valueWidth))
+	}
+	return join(quoted, ", ", width)
+}
+
+// join joins the first text and those that follow within width bytes, and says how many it has left out.
+func join(texts []string, separator string, width int) string {
+	for i, text := range texts {
+		if width -= len(text) + len(separator); width < 0 && i > 0 {
+			return fmt.Sprintf("%s and %d more", strings.Join(texts[:i], separator), len(texts)-i)
+		}
+	}
+	return strings.Join(texts, separator)
+}
+
+// logQLLine returns the line of a row that has its query. A query is never shortened, because it would not run.
+func (r *result) logQLLine(query string) string {
+	if query = printable(query); len(query) > r.budget/4 {
+		return fmt.Sprintf("\n  logql: left out, it has %d bytes", len(query))
+	}
+	return "\n  logql: " + query
+}
