@@ -31,7 +31,8 @@ func TestMCPWithTheOfficialClient(t *testing.T) {
 	send("/loki/api/v1/rules/shop", "name: cart\ninterval: 1s\nrules:\n- alert: Refusals\n"+
 		`  expr: sum(count_over_time({service_name="cart"}[1h])) > 0`)
 	harness.Eventually(t, time.Minute, "the alert fires", func() bool {
-		_, text := harness.Asked(t, http.DefaultClient, http.MethodGet, p.URL+"/prometheus/api/v1/alerts", "", "shop", "")
+		target := p.URL + "/prometheus/api/v1/alerts"
+		_, text := harness.Asked(t, http.DefaultClient, http.MethodGet, target, "", "shop", "")
 		return strings.Contains(text, "firing")
 	})
 

@@ -73,7 +73,9 @@ func TestLabelPolicyOfEveryTool(t *testing.T) {
 		whole, want := ask("all", "acme", ""), ask("all", "twin", "")
 		require.NotContains(t, want, "error: ", "%v", call)
 		require.NotEqual(t, want, whole, "%v does not show the hidden streams to anybody", call)
-		for _, got := range []string{ask("dev", "acme", ""), ask("dev", "", ""), ask("all", "acme", devPolicy("acme"))} {
+		for _, got := range []string{
+			ask("dev", "acme", ""), ask("dev", "", ""), ask("all", "acme", devPolicy("acme")),
+		} {
 			require.Equal(t, want, got, "%v", call)
 		}
 		for _, got := range []string{ask("dev", "*", ""), ask("all", "*", devPolicy("*"))} {
@@ -82,8 +84,9 @@ func TestLabelPolicyOfEveryTool(t *testing.T) {
 		}
 	}
 	require.Contains(t, callTool(t, s.p, headersOf("all", "acme", ""), "alerts", nil), "0 firing rules")
-	require.Contains(t, callTool(t, s.p, headersOf("dev", "acme", ""), "alerts", nil), "without a label policy")
-	require.Contains(t, callTool(t, s.p, headersOf("all", "*", devPolicy("acme")), "alerts", nil), "without a label policy")
+	for _, h := range []http.Header{headersOf("dev", "acme", ""), headersOf("all", "*", devPolicy("acme"))} {
+		require.Contains(t, callTool(t, s.p, h, "alerts", nil), "without a label policy")
+	}
 }
 
 // TestMCPTenants checks that the argument tenant reaches no further than the credentials and the header do.

@@ -188,7 +188,7 @@ data:
           proxy_pass http://$members:3100;
           proxy_next_upstream_timeout 0;
         }
-        location ~ ^(/loki/api/v1/query|/loki/api/v1/query_range|/loki/api/v1/labels|/loki/api/v1/label|/loki/api/v1/series|/loki/api/v1/index|/loki/api/v1/patterns|/loki/api/v1/tail|/loki/api/v1/detected_labels|/loki/api/v1/detected_fields|/loki/api/v1/detected_field|/api/prom/query|/api/prom/label|/api/prom/series|/api/prom/tail|/logstore/api/v1/changed|/logstore/api/v1/search)(/|$) {
+        location ~ ^(/loki/api/v1/query|/loki/api/v1/query_range|/loki/api/v1/labels|/loki/api/v1/label|/loki/api/v1/series|/loki/api/v1/index|/loki/api/v1/patterns|/loki/api/v1/tail|/loki/api/v1/detected_labels|/loki/api/v1/detected_fields|/loki/api/v1/detected_field|/api/prom/query|/api/prom/label|/api/prom/series|/api/prom/tail|/logstore/api/v1/changed|/logstore/api/v1/search|/mcp)(/|$) {
           set $readers logs-logstore-read.logs.svc.cluster.local;
           proxy_pass http://$readers:3100;
           error_page 502 504 = @members;
@@ -299,7 +299,7 @@ spec:
     metadata:
       labels: {app.kubernetes.io/name: logstore-gateway, app.kubernetes.io/instance: logs}
       annotations:
-        checksum/config: 175120a1d8f16af4ed76d9011025b5f56dab8dcb210200394609bdcaa52c444d
+        checksum/config: 087daf4bdd181b2adb5aaa192edd5dd293c9e2620fb7182e316e38c8cc4b8e7c
     spec:
       automountServiceAccountToken: false
       affinity:

@@ -517,6 +517,9 @@ spec:
           - path: /logstore/api/v1/search
             pathType: Prefix
             backend: {service: {name: logs-logstore-read, port: {name: http}}}
+          - path: /mcp
+            pathType: Prefix
+            backend: {service: {name: logs-logstore-read, port: {name: http}}}
   tls:
     - hosts: ["logs.example.com"]
       secretName: logs-example-com

@@ -72,7 +72,8 @@ func (c *call) addRule(ctx context.Context, rule *rules.RuleStatus, owner string
 	if rule.LastError != "" {
 		querier.Warn(ctx, fmt.Sprintf("the rule %s fails: %s", rule.Name, redact.Places(rule.LastError)))
 	}
-	firing := slices.DeleteFunc(slices.Clone(*rule.Alerts), func(a rules.AlertStatus) bool { return a.State != "firing" })
+	isPending := func(a rules.AlertStatus) bool { return a.State != "firing" }
+	firing := slices.DeleteFunc(slices.Clone(*rule.Alerts), isPending)
 	if len(firing) == 0 {
 		return 0
 	}
@@ -80,7 +81,8 @@ func (c *call) addRule(ctx context.Context, rule *rules.RuleStatus, owner string
 	if expr, err := syntax.Parse(query); err == nil {
 		query = expr.String() // on one line
 	}
-	row := fmt.Sprintf("%s%s: %s", quote(rule.Name, valueWidth), owner, count(len(firing), "alert")) + c.out.logQLLine(query)
+	row := fmt.Sprintf("%s%s: %s", quote(rule.Name, valueWidth), owner, count(len(firing), "alert"))
+	row += c.out.logQLLine(query)
 	width := c.out.width()
 	listed := min(len(firing), maxAlertsOfRule, max(1, c.out.budget/(4*width)))
 	for _, a := range firing[:listed] {

@@ -43,7 +43,8 @@ func readArguments(t *tool, raw json.RawMessage) *arguments {
 	known := t.parameters()
 	for name, value := range values {
 		if _, ok := known[name]; !ok {
-			a.fail("%s has no argument %q; it has %s", t.name, truncate.Name(name), strings.Join(t.parameterNames(), ", "))
+			names := strings.Join(t.parameterNames(), ", ")
+			a.fail("%s has no argument %q; it has %s", t.name, truncate.Name(name), names)
 			continue
 		}
 		switch value.(type) {
@@ -105,7 +106,9 @@ func (a *arguments) time(name string, fallback int64, now time.Time) int64 {
 // maxTime is the last time that a call may name, in the year 2096. Sums of two times do not overflow.
 const maxTime = 4e18
 
-var timeLayouts = []string{time.RFC3339, "2006-01-02T15:04Z07:00", "2006-01-02T15:04:05", "2006-01-02T15:04", time.DateOnly}
+var timeLayouts = []string{
+	time.RFC3339, "2006-01-02T15:04Z07:00", "2006-01-02T15:04:05", "2006-01-02T15:04", time.DateOnly,
+}
 
 // parseTime reads RFC 3339, where the zone defaults to UTC, a number since 1970, or a time before now: 15m, -15m,
 // now-15m or "15m ago".

@@ -73,7 +73,8 @@ func (c *call) readTimes() error {
 	}
 	for i, span := range []model.Interval{c.span, c.other} {
 		if prefix := []string{"", "other_"}[i]; span.Start >= span.End {
-			a.fail("%sstart is %s, which is not before %[1]send, %[3]s", prefix, timeText(span.Start), timeText(span.End))
+			a.fail("%sstart is %s, which is not before %send, %s",
+				prefix, timeText(span.Start), prefix, timeText(span.End))
 		}
 	}
 	return a.err

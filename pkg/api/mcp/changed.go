@@ -3,6 +3,7 @@ package mcp
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -33,7 +34,7 @@ func (c *call) changed(ctx context.Context) error {
 		return err
 	}
 	c.noteComparison(ctx, progress)
-	c.out.listFirst(len(rows), maxCounted, "change", "name a service in query")
+	c.out.listFirst(len(rows), maxCounted, "row", "name a service in query")
 	if progress.Of == 0 {
 		return c.explainEmpty(ctx, query)
 	}
@@ -43,7 +44,9 @@ func (c *call) changed(ctx context.Context) error {
 	return nil
 }
 
-func (c *call) compare(ctx context.Context, query *syntax.LogQuery) (rows []*logdiff.Row, p logdiff.Progress, err error) {
+func (c *call) compare(
+	ctx context.Context, query *syntax.LogQuery,
+) (rows []*logdiff.Row, p logdiff.Progress, err error) {
 	err = logdiff.Compare(ctx, c.deps.Querier, logdiff.Request{
 		Query:       query.String(),
 		Expr:        query,
@@ -67,7 +70,7 @@ func (c *call) compare(ctx context.Context, query *syntax.LogQuery) (rows []*log
 func (c *call) noteComparison(ctx context.Context, p logdiff.Progress) {
 	querier.Warn(ctx, p.Warnings...)
 	if p.Read < p.Of {
-		c.out.sampled = fmt.Sprintf("%d of %d lines were read, and a shorter range or one service gets more", p.Read, p.Of)
+		c.out.sampled = fmt.Sprintf("%d of %d lines were read, and a shorter range gets more", p.Read, p.Of)
 	}
 	other, why := c.other, ""
 	if p.OtherStart != "" {
@@ -80,7 +83,7 @@ func (c *call) noteComparison(ctx context.Context, p logdiff.Progress) {
 	}
 	c.out.note("%s, compared with %s of %s%s", count(lines, "line"), count(p.Of-lines, "line"), spanText(other), why)
 	if lines > 0 && lines == p.Of {
-		c.out.note("note: everything is new, so the order means little; set other_start and other_end to a range with lines")
+		c.out.note("note: everything is new, so the order means little; set other_start to a time with lines")
 	}
 }
 
@@ -112,6 +115,7 @@ func (c *call) changeRow(r *logdiff.Row) string {
 	if r.AlsoCount > 0 {
 		const examples = 2
 		var also []string
+		slices.SortStableFunc(r.Also, func(a, b logdiff.Related) int { return ordinary(a.Level) - ordinary(b.Level) })
 		for _, related := range r.Also[:min(len(r.Also), examples)] {
 			text := quote(related.Value, width/2)
 			if related.Service != r.Service {
@@ -126,6 +130,14 @@ func (c *call) changeRow(r *logdiff.Row) string {
 			quote(e.Service, valueWidth), quote(e.Value, width/2))
 	}
 	return row
+}
+
+// ordinary returns 0 for the level of an error, and 1 for other levels.
+func ordinary(level string) int {
+	if slices.Contains(strings.Split(errorLevels, "|"), level) {
+		return 0
+	}
+	return 1
 }
 
 func subjectOf(r *logdiff.Row, width int) string {

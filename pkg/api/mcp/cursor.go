@@ -85,15 +85,17 @@ func (c cursor) after(shown []entry) string {
 	for _, n := range []int64{c.at - c.span.Start, c.span.End - c.at, int64(c.direction), int64(c.skip)} {
 		b = binary.AppendUvarint(b, uint64(n))
 	}
-	b = binary.BigEndian.AppendUint16(b, uint16(crc32.ChecksumIEEE(b)))
+	b = binary.BigEndian.AppendUint16(b, checksum(b))
 	return base64.RawURLEncoding.EncodeToString(b)
 }
+
+func checksum(b []byte) uint16 { return uint16(crc32.ChecksumIEEE(b)) }
 
 // parseCursor reads what after has written. A checksum finds the mistakes that a model makes in copying it.
 func parseCursor(text string) (c cursor, ok bool) {
 	b, err := base64.RawURLEncoding.DecodeString(text)
 	n := len(b) - 2
-	if err != nil || n < 0 || binary.BigEndian.Uint16(b[n:]) != uint16(crc32.ChecksumIEEE(b[:n])) {
+	if err != nil || n < 0 || binary.BigEndian.Uint16(b[n:]) != checksum(b[:n]) {
 		return c, false
 	}
 	d := decbuf.Buf{B: b[:n]}

@@ -42,7 +42,7 @@ func (c *call) explainEmpty(ctx context.Context, expr syntax.Expr) error {
 
 func (c *call) explainQuery(ctx context.Context, query *syntax.LogQuery) error {
 	for n := range len(query.Stages) + 1 {
-		if n > 0 && !isStage[*syntax.LineFilter](query.Stages[n-1]) && !isStage[*syntax.LabelFilterStage](query.Stages[n-1]) {
+		if n > 0 && !isFilter(query.Stages[n-1]) {
 			continue
 		}
 		found, err := c.entries(ctx, &syntax.LogQuery{Matchers: query.Matchers, Stages: query.Stages[:n]}, c.span,
@@ -59,6 +59,10 @@ func (c *call) explainQuery(ctx context.Context, query *syntax.LogQuery) error {
 		}
 	}
 	return nil
+}
+
+func isFilter(s syntax.Stage) bool {
+	return isStage[*syntax.LineFilter](s) || isStage[*syntax.LabelFilterStage](s)
 }
 
 // explainSelector names the first matcher that no stream satisfies, of the streams that those before it select.
@@ -103,7 +107,8 @@ func (c *call) noteNearestTimes(ctx context.Context, matchers []*labels.Matcher)
 	if err != nil {
 		return err
 	}
-	found, err = c.entries(ctx, query, model.Interval{Start: c.span.End, End: c.span.End + nearestReach}, model.Forward, 1)
+	later := model.Interval{Start: c.span.End, End: c.span.End + nearestReach}
+	found, err = c.entries(ctx, query, later, model.Forward, 1)
 	if len(found) > 0 {
 		c.out.note("the first line after the time range is at %s", timeText(found[0].Timestamp))
 	}

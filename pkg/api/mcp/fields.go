@@ -52,7 +52,8 @@ func (c *call) fields(ctx context.Context) error {
 		}
 	}
 	for _, f := range fields[:min(len(fields), maxCounted)] {
-		c.out.add(fmt.Sprintf("field %s: %s, %s", word(f.Label), f.Type, cmp.Or(strings.Join(f.Parsers, ", "), "metadata")))
+		source := cmp.Or(strings.Join(f.Parsers, ", "), "metadata")
+		c.out.add(fmt.Sprintf("field %s: %s, %s", word(f.Label), f.Type, source))
 	}
 	return nil
 }

@@ -113,7 +113,8 @@ func (h *Handler) run(ctx context.Context, t *tool, arguments json.RawMessage) (
 	status := statusError
 	defer func() {
 		if p := recover(); p != nil {
-			h.deps.Logger.Error("panic in an MCP tool", "tool", t.name, "panic", fmt.Sprint(p), "stack", string(debug.Stack()))
+			h.deps.Logger.Error("panic in an MCP tool",
+				"tool", t.name, "panic", fmt.Sprint(p), "stack", string(debug.Stack()))
 			text, failed = failure("internal error", minBudget), true
 		}
 		h.calls.WithLabelValues(t.name, status).Inc()

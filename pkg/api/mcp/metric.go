@@ -104,7 +104,7 @@ func (c *call) metricQuery(ctx context.Context, step time.Duration) (expr syntax
 		return nil, false, c.args.err
 	}
 	text := c.withWindows(c.args.text("query"), step)
-	if name := leadingCall.FindStringSubmatch(text); name != nil && syntax.IsAggregation(name[1]) {
+	if name := leadingCall.FindStringSubmatch(text); len(name) > 1 && syntax.IsAggregation(name[1]) {
 		expr, err = syntax.Parse(text) // A search would take a broken metric query for words.
 	} else {
 		expr, err = c.translate(ctx, text, c.span)
@@ -169,8 +169,8 @@ func (c *call) evaluateSeries(
 	for _, r := range rangesOf(expr) {
 		r.Offset += time.Duration(shift + 1)
 	}
-	first := evaluated.Start + shift
-	value, err := c.evaluate(ctx, engine.Params{Text: text, Expr: expr, Start: first, End: c.span.End + shift, Step: fine})
+	first, last := evaluated.Start+shift, evaluated.End+shift
+	value, err := c.evaluate(ctx, engine.Params{Text: text, Expr: expr, Start: first, End: last, Step: fine})
 	matrix, _ := value.(engine.Matrix)
 	all := make([]series, len(matrix))
 	for i, found := range matrix {

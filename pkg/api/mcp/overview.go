@@ -48,7 +48,9 @@ func (c *call) overview(ctx context.Context) error {
 	}
 	c.out.note("%s, lines, errors, first line, last line:", word(label))
 	services = services[:min(len(services), maxCounted)]
-	slices.SortStableFunc(services, func(a, b valueCount) int { return cmp.Compare(errorsOf[b.value], errorsOf[a.value]) })
+	slices.SortStableFunc(services, func(a, b valueCount) int {
+		return cmp.Compare(errorsOf[b.value], errorsOf[a.value])
+	})
 	for _, s := range services {
 		row := fmt.Sprintf("%s %d %d", quote(s.value, valueWidth), s.lines, errorsOf[s.value])
 		own := withLabel(query, label, s.value)
@@ -84,7 +86,7 @@ func (c *call) errorsByService(ctx context.Context, query *syntax.LogQuery, labe
 	term, err := "level:(error OR critical)", c.afford(ctx, query, c.span)
 	if costly := (*tooCostly)(nil); errors.As(err, &costly) {
 		c.out.note("note: errors are counted by level alone, without the responses of 5xx in access logs")
-		term, err = `| detected_level=~"error|critical|fatal"`, nil
+		term, err = fmt.Sprintf("| %s=~%q", levelLabel, errorLevels), nil
 	}
 	if err != nil {
 		return nil, err

@@ -12,6 +12,7 @@ import (
 	"logstore/pkg/model"
 	"logstore/pkg/patterns"
 	"logstore/pkg/querier"
+	"logstore/pkg/querier/search"
 )
 
 // patternSteps is the number of steps in which patterns are counted. An example is looked for from the last one back.
@@ -65,11 +66,17 @@ func patternQuery(query *syntax.LogQuery, p *patterns.Pattern, all []patterns.Pa
 	}) {
 		own = withLabel(query, serviceLabel, p.Services[0])
 	}
+	// The stages of a search for levels can be long, and would stand in each row. The pattern's level replaces them.
+	ofLevel := p.Level != "" && p.Level != "unknown" && search.TestsLevelAlone(query.Stages)
+	if ofLevel {
+		own.Stages = nil
+	}
 	own.Stages = append(slices.Clone(own.Stages), &syntax.LineFilter{
 		Op:           syntax.LinePattern,
 		Alternatives: []syntax.LineMatch{{Text: p.Text}},
 	})
-	if slices.ContainsFunc(all, func(o patterns.Pattern) bool { return o.Text == p.Text && o.Level != p.Level }) {
+	isTwin := func(o patterns.Pattern) bool { return o.Text == p.Text && o.Level != p.Level }
+	if ofLevel || slices.ContainsFunc(all, isTwin) {
 		level := &syntax.StringFilter{Matcher: labels.MustNewMatcher(labels.MatchEqual, levelLabel, p.Level)}
 		own.Stages = append(own.Stages, &syntax.LabelFilterStage{Filter: level})
 	}

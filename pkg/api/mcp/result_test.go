@@ -59,7 +59,7 @@ func TestHostileTextKeepsToItsQuotesAndToTheBudget(t *testing.T) {
 			require.Regexp(t, firstLine, lines[0], "%v", call)
 			require.True(t, utf8.ValidString(text))
 			for _, line := range lines {
-				require.Equal(t, -1, strings.IndexFunc(line, func(r rune) bool { return !strconv.IsPrint(r) }), "%q", line)
+				require.Empty(t, strings.TrimFunc(line, strconv.IsPrint), "%q", line)
 				require.NotContains(t, inQuotes.ReplaceAllString(line, ""), "FORGED", "%v: %s", call, line)
 			}
 			if budget == 1<<20 {
@@ -76,7 +76,8 @@ func TestResultSaysHowManyRowsItHas(t *testing.T) {
 	}
 	lines := s.call("overview", args{"query": "service:service-1*", "max_bytes": 1000})
 	require.Contains(t, lines[0], fmt.Sprintf("cut: %d of 111 services; for more, raise max_bytes, or ", len(lines)-3))
-	require.Contains(t, s.call("overview", args{"max_bytes": maxBudget})[0], "cut: the first 400 services; for more, name")
+	lines = s.call("overview", args{"max_bytes": maxBudget})
+	require.Contains(t, lines[0], "cut: the first 400 services; for more, name")
 }
 
 // warner is a querier that misses a member.

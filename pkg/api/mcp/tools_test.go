@@ -18,14 +18,14 @@ import (
 // newShop has two hours of three services. In the second hour, cart falls silent and web fails.
 func newShop(t testing.TB) *store {
 	const request = `10.0.0.1 - - [14/Mar/2026:08:00:00 +0000] "GET /cart HTTP/1.1" %d 512`
-	s := newStore(t)
+	s, web := newStore(t), service("web", "env", "prod")
 	for at := -3600.0; at < 3600; at += 10 {
 		user, status := []string{"ann", "ann", "bob"}[int(at+3600)/10%3], 200
-		s.add(service("web", "env", "prod"), at, "info", fmt.Sprintf(`{"msg":"served","user":{"name":%q},"took":7}`, user))
+		s.add(web, at, "info", fmt.Sprintf(`{"msg":"served","user":{"name":%q},"took":7}`, user))
 		if at < 1800 {
 			s.add(service("cart", "env", "prod"), at+1, "info", "cart was read")
 		} else {
-			s.add(service("web", "env", "prod"), at+2, "error", fmt.Sprintf("cart is unavailable after %d tries", int(at)%7))
+			s.add(web, at+2, "error", fmt.Sprintf("cart is unavailable after %d tries", int(at)%7))
 			status = 502
 		}
 		if int(at)%60 == 0 {
@@ -61,7 +61,8 @@ func TestChanged(t *testing.T) {
 	require.Contains(t, s.call("metric", args{"query": queriesOf(lines)[1], "points": 1})[2], "total 180")
 
 	require.Contains(t, s.call("changed", args{"limit": 1})[0], "cut: 1 of ")
-	require.Contains(t, s.call("changed", args{"start": "20m", "query": "service:cart", "other_start": "2h"})[2], "silent")
+	lines = s.call("changed", args{"start": "20m", "query": "service:cart", "other_start": "2h"})
+	require.Contains(t, lines[2], "silent")
 	require.Contains(t, s.call("changed", args{"start": "2h"})[2], "everything is new")
 }
 
@@ -70,9 +71,14 @@ func TestPatterns(t *testing.T) {
 	lines := s.call("patterns", args{"query": "-service:edge"})
 	require.Equal(t, theHour+"complete: 3 patterns", lines[0])
 	require.Contains(t, lines, `180 error in "web" last at 08:59:52: "cart is unavailable after 6 tries"`)
-	for i, query := range queriesOf(lines) {
-		count, _, _ := strings.Cut(lines[1+2*i], " ")
-		require.Contains(t, s.call("metric", args{"query": query})[2], "total "+count, query)
+	failures := s.call("patterns", args{"query": "level:(error OR warn)"})
+	require.Contains(t, queriesOf(failures),
+		`{service_name="web"} |> "cart is unavailable after <_> tries" | detected_level="error"`)
+	for _, lines := range [][]string{lines, failures, s.call("patterns", args{"query": `level:error "after 3"`})} {
+		for i, query := range queriesOf(lines) {
+			count, _, _ := strings.Cut(lines[1+2*i], " ")
+			require.Regexp(t, "total "+count+"$", s.call("metric", args{"query": query})[2], query)
+		}
 	}
 }
 
@@ -88,7 +94,8 @@ func TestMetric(t *testing.T) {
 	// The points end with the time range, although the querier aligns its steps.
 	lines := s.call("metric", args{"start": "2026-03-14T08:29:13Z", "end": "2026-03-14T08:30:13Z", "points": 2,
 		"query": "service:web", "by": "level"})
-	require.Equal(t, []string{`{detected_level="info"} 3 3; total 6`, `{detected_level="error"} 0 2; total 2`}, lines[2:])
+	require.Equal(t, []string{`{detected_level="info"} 3 3; total 6`, `{detected_level="error"} 0 2; total 2`},
+		lines[2:])
 
 	require.Equal(t, `{status="200"} 30 0; total 30`,
 		s.call("metric", args{"query": "service:edge", "by": "status", "points": 2})[2])

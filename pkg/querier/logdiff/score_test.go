@@ -57,7 +57,8 @@ func TestBlameFollowsAChainOfCalls(t *testing.T) {
 func TestExceptionIsNotBlamedOnAnIdleService(t *testing.T) {
 	f := func(source, exception, want string) {
 		t.Helper()
-		s := shop(t, "ERROR failed\nTraceback (most recent call last):\n  File \"a.py\", line 1\n"+source+"\n"+exception)
+		const trace = "ERROR failed\nTraceback (most recent call last):\n  File \"a.py\", line 1\n"
+		s := shop(t, trace+source+"\n"+exception)
 		s.every("mail", 6, 0, half, "level=info msg=sent")
 		require.Equal(t, want, s.services()[0])
 	}

@@ -61,7 +61,7 @@ func (t *translator) fieldFilter(f *field, not, alone bool) filter {
 	if partial := t.catalogue(t.selector()).Partial; partial {
 		p.widen(keyOf(f.name), true)
 	} else if !p.found() {
-		t.noteUnknownName(f, "so only later lines can have its value")
+		t.noteUnknownName(f, "so none of them has this value")
 		p.widen(keyOf(f.name), false)
 	}
 	t.stages.parse(&p)

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"logstore/pkg/format/logline"
+	"logstore/pkg/logql/syntax"
 )
 
 const (
@@ -67,4 +68,33 @@ func (t *translator) detectedFilter(level *field, not bool) filter {
 	}
 	failed := join(and, not, equals(detectedLevel, unknownLevel, not), matches(serverErrorLabel, anyValue, not))
 	return join(or, not, own, failed)
+}
+
+// TestsLevelAlone reports whether some stages pass or drop a line of a known level by that level alone, as the
+// translation of terms about levels does.
+func TestsLevelAlone(stages []syntax.Stage) bool {
+	return len(stages) > 0 && !slices.ContainsFunc(stages, func(stage syntax.Stage) bool {
+		switch s := stage.(type) {
+		case *syntax.RegexpParser:
+			return s.Pattern != serverError
+		case *syntax.Drop:
+			return len(s.Items) != 1 || s.Items[0].Name != serverErrorLabel
+		case *syntax.LabelFilterStage:
+			return !testsLevel(s.Filter)
+		}
+		return true
+	})
+}
+
+// testsLevel reports whether a filter tests the level alone, or the status of lines of unknown level.
+func testsLevel(filter syntax.LabelFilter) bool {
+	switch f := filter.(type) {
+	case *syntax.StringFilter:
+		return f.Matcher.Name == detectedLevel || f.Matcher.Name == serverErrorLabel
+	case *syntax.AndFilter:
+		return testsLevel(f.Left) && testsLevel(f.Right)
+	case *syntax.OrFilter:
+		return testsLevel(f.Left) && testsLevel(f.Right)
+	}
+	return false
 }

@@ -74,7 +74,10 @@ type translator struct {
 }
 
 func newTranslator(ctx context.Context, q Querier, interval model.Interval, out *Translation) *translator {
-	t := &translator{facts: facts{ctx: ctx, querier: q, interval: interval, results: map[string]engine.Value{}}, out: out}
+	t := &translator{
+		facts: facts{ctx: ctx, querier: q, interval: interval, results: map[string]engine.Value{}},
+		out:   out,
+	}
 	t.labels, t.knowsLabels = t.labelNames(nil)
 	return t
 }

@@ -15,8 +15,8 @@ func MCPCommand(version string) *cli.Command {
 	return &cli.Command{
 		Name:    "mcp",
 		Summary: "serve the tools of a running store to an agent, by MCP over stdio",
-		Help: `Speaks the Model Context Protocol on standard input and output, and passes each call of a tool to the store.
-An MCP client starts this command. Clients that speak HTTP can use the store's route /mcp instead.
+		Help: `Speaks the Model Context Protocol on standard input and output, and passes each call of a tool to the
+store. An MCP client starts this command. Clients that speak HTTP can use the store's route /mcp instead.
 
 ` + connectHelp,
 		Flags: c.register,
