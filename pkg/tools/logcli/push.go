@@ -91,8 +91,8 @@ func (p *pushFlags) register(set *flag.FlagSet) {
 	retries.Usage = "maximum number of retries after status 429, 5xx or a failed connection; with -follow no maximum, unless this flag is given"
 	p.set = set
 	p.labels, p.metadata = map[string]string{}, map[string]string{}
-	set.Func("label", "`NAME=VALUE` of the stream; may be repeated", pairs(p.labels))
-	set.Func("metadata", "`NAME=VALUE` of structured metadata of each line; may be repeated", pairs(p.metadata))
+	set.Func("label", "`NAME=VALUE` of the stream; may be repeated", cli.Pairs(p.labels))
+	set.Func("metadata", "`NAME=VALUE` of structured metadata of each line; may be repeated", cli.Pairs(p.metadata))
 	set.StringVar(&p.input, "input", inputAuto, "`FORM` of the input: log (times are found), raw (each line as it is, at the time of reading), jsonl, or auto: log for files, raw for the standard input")
 	set.StringVar(&p.zone, "timezone", "", "`ZONE` of times that name none, such as Europe/Berlin or UTC; default is that of the machine")
 	set.StringVar(&p.dateOrder, "date-order", "", "`ORDER` of dates such as 03/04/2025: dmy, mdy or ymd; needed only where the dates do not tell")
@@ -104,17 +104,6 @@ func (p *pushFlags) register(set *flag.FlagSet) {
 	set.IntVar(&p.lines, "batch-lines", 10_000, "maximum number of `LINES` per request")
 	set.IntVar(&p.bytes, "batch-bytes", 1<<20, "maximum `BYTES` of lines per request; a single line may be longer")
 	set.DurationVar(&p.wait, "batch-wait", time.Second, "maximum time that a line waits for a full batch")
-}
-
-func pairs(into map[string]string) func(string) error {
-	return func(text string) error {
-		name, value, ok := cutPair(text)
-		if !ok {
-			return errors.New("want name=value")
-		}
-		into[name] = value
-		return nil
-	}
 }
 
 // check validates the flags and reads the zone, the encoding and the order of dates.

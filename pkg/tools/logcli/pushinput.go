@@ -199,13 +199,3 @@ func parseTimestamp(raw json.RawMessage) (int64, error) {
 	}
 	return t.UnixNano(), nil
 }
-
-// cutPair reads name=value; the value may be quoted.
-func cutPair(text string) (name, value string, ok bool) {
-	name, value, ok = strings.Cut(text, "=")
-	if s, err := strconv.Unquote(value); err == nil {
-		value = s
-	}
-	name = strings.TrimSpace(name)
-	return name, value, ok && name != ""
-}
