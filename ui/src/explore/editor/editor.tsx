@@ -17,7 +17,7 @@ export function Editor(props: Props) {
     let gone = false;
     // What was asked for is drawn first.
     idle(() => gone || import('./codemirror').then((m) => {
-      if (gone) return;
+      if (gone || !plain.current) return; // Preact removes the field at once, but runs the cleanup after the next paint
       const field = plain.current!, focused = document.activeElement === field;
       editor.current = m.create(host.current!, field.value, () => latest.current);
       if (focused) editor.current.focus(field.selectionStart);
