@@ -10,6 +10,10 @@ const names: Record<string, Level> = {
   warning: 'warn', warn: 'warn', info: 'info', information: 'info', informational: 'info', notice: 'info', debug: 'debug', dbug: 'debug', trace: 'trace',
 };
 
+// The store knows a level by these names, as a search does.
+export const storedAs: Partial<Record<Level, string>> = { critical: 'critical|fatal|alert|emerg|emergency', info: 'info|notice' };
+export const onlyErrors = `| detected_level=~"error|${storedAs.critical}"`;
+
 export const toLevel = (text: string | undefined): Level => names[(text ?? '').toLowerCase()] ?? 'unknown';
 
 export const levelOfLabels = (l: Labels): Level => toLevel(l.detected_level || l.level || l.severity);

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"logstore/pkg/format/logline"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 	"logstore/pkg/querier"
@@ -134,7 +135,7 @@ func (c *call) changeRow(r *logdiff.Row) string {
 
 // ordinary returns 0 for the level of an error, and 1 for other levels.
 func ordinary(level string) int {
-	if slices.Contains(strings.Split(errorLevels, "|"), level) {
+	if slices.Contains(strings.Split(logline.ErrorLevels, "|"), level) {
 		return 0
 	}
 	return 1

@@ -10,6 +10,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/pkg/format/logline"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 	"logstore/pkg/querier"
@@ -86,7 +87,7 @@ func (c *call) errorsByService(ctx context.Context, query *syntax.LogQuery, labe
 	term, err := "level:(error OR critical)", c.afford(ctx, query, c.span)
 	if costly := (*tooCostly)(nil); errors.As(err, &costly) {
 		c.out.note("note: errors are counted by level alone, without the responses of 5xx in access logs")
-		term, err = fmt.Sprintf("| %s=~%q", levelLabel, errorLevels), nil
+		term, err = fmt.Sprintf("| %s=~%q", levelLabel, logline.ErrorLevels), nil
 	}
 	if err != nil {
 		return nil, err

@@ -18,7 +18,6 @@ import (
 const (
 	serviceLabel = "service_name"
 	levelLabel   = "detected_level"
-	errorLevels  = "error|critical|fatal"
 	// maxLines is the most lines of a page. No more fit into a result.
 	maxLines = 2000
 	// maxContext is the most lines before and after a match.

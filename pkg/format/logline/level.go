@@ -25,6 +25,14 @@ var levelNames = [...]string{
 	"", "trace", "debug", "info", "warn", "error", "critical", "fatal", "notice", "alert", "emerg", "emergency",
 }
 
+// These expressions match the values of detected_level that count as one of Loki's levels: syslog has further names.
+const (
+	InfoLevels     = "info|notice"
+	CriticalLevels = "critical|fatal|alert|emerg|emergency"
+	// ErrorLevels matches errors and all that is worse.
+	ErrorLevels = "error|" + CriticalLevels
+)
+
 // String returns the value that detected_level has for the level, and "" for NoLevel.
 func (l Level) String() string { return levelNames[l] }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"logstore/pkg/format/logline"
 	"logstore/pkg/patterns/miner"
 )
 
@@ -18,7 +19,7 @@ const (
 	// maxCauses limits the templates of the error fields of one service.
 	maxCauses = 200
 	// wrongLevels are the levels of warnings and errors.
-	wrongLevels = "warn|warning|error|critical|fatal"
+	wrongLevels = "warn|warning|" + logline.ErrorLevels
 )
 
 var wrongLevelList = strings.Split(wrongLevels, "|")

@@ -34,7 +34,7 @@ func newScene(t *testing.T) *scene {
 // put writes a line at a second of the scene. Its level is the first one that it names.
 func (s *scene) put(service string, second float64, line string) {
 	level := "unknown"
-	for _, name := range []string{"error", "warn", "info"} {
+	for _, name := range []string{"error", "emerg", "warn", "info"} {
 		if strings.Contains(line, "level="+name) || strings.Contains(line, strings.ToUpper(name)+" ") {
 			level = name
 		}

@@ -215,3 +215,12 @@ func TestStackTraceThatIsWrittenLineByLineIsOneRow(t *testing.T) {
 	require.Contains(t, rows[0].Value, "KeyError")
 	require.Equal(t, 4, rows[0].AlsoCount)
 }
+
+func TestEmergencyOfSyslogIsAnError(t *testing.T) {
+	s := newScene(t)
+	s.every("images", 4, 0, 2*half, served)
+	s.every("images", 20, half, 2*half, "level=warn msg=deprecated")
+	s.every("kernel", 4, 0, 2*half, served)
+	s.every("kernel", 20, half, 2*half, "level=emerg msg=overheated")
+	require.Equal(t, "kernel", s.services()[0])
+}

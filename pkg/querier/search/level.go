@@ -32,7 +32,9 @@ func levelOf(f *field) *field {
 	case strings.EqualFold(f.value, unknownLevel):
 		level.value = unknownLevel
 	case level.value == "critical" || level.value == "fatal":
-		level.pattern = "critical|fatal"
+		level.pattern = logline.CriticalLevels
+	case level.value == "info":
+		level.pattern = logline.InfoLevels
 	case level.value == "":
 		return nil
 	}

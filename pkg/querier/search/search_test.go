@@ -239,3 +239,15 @@ func FuzzTranslate(f *testing.F) {
 		}
 	})
 }
+
+func TestLevelsOfSyslog(t *testing.T) {
+	s := newStore(t, inBucket)
+	for _, level := range []string{"emerg", "alert", "critical", "fatal", "error", "notice", "info"} {
+		s.add(serviceStream("kernel"), "a line", detectedLevel, level)
+	}
+	for text, want := range map[string]int{
+		"level:critical": 4, "level:info": 2, "-level:info": 5, "level:notice": 1, "level:emerg": 1, "level:error": 1,
+	} {
+		require.Equal(t, want, s.count(s.translate(text).LogQL), text)
+	}
+}

@@ -247,7 +247,7 @@ const (
 
 // levelColours are the colours of the important levels.
 var levelColours = map[string]string{
-	"error": red, "err": red, "critical": red, "fatal": red, "emergency": red, "alert": red, "warn": yellow, "warning": yellow,
+	"error": red, "err": red, "critical": red, "fatal": red, "emerg": red, "emergency": red, "alert": red, "warn": yellow, "warning": yellow,
 }
 
 // colour returns the escape sequence of one of twelve colours.

@@ -13,7 +13,7 @@ const { change } = await source('explore/charts/compare.ts');
 
 test('levels are written into the query and taken out', () => {
   assert.equal(onlyLevels('{a="b"} |= "x" | json | s="1"', ['error']), '{a="b"} |= "x" | detected_level="error" | json | s="1"');
-  assert.equal(onlyLevels('{a="b"} | detected_level="error" | json', ['critical', 'warn']), '{a="b"} | detected_level=~"critical|fatal|warn" | json');
+  assert.equal(onlyLevels('{a="b"} | detected_level="error" | json', ['critical', 'warn']), '{a="b"} | detected_level=~"critical|fatal|alert|emerg|emergency|warn" | json');
   assert.equal(allLevels('{a="b"} | detected_level=~"error|warn"'), '{a="b"}');
   assert.deepEqual(levelsIn('{a="b"} | detected_level=~"critical|fatal|warn"'), ['critical', 'warn']);
   const all = ['error', 'warn', 'info'];

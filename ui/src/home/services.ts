@@ -3,6 +3,7 @@ import { ns } from '../api';
 import { type Unit, unitOf } from '../explore/charts/measure';
 import { onlyServerErrors } from '../explore/fields/access';
 import { commonLabel } from '../explore/services';
+import { onlyErrors } from '../level';
 import { escapeRegExp, quote } from '../logql';
 import { type Duration, findDuration, p95Query } from './latency';
 import { lastSilence, lastSlowdown, type Run, type Slowdown } from './marks';
@@ -57,8 +58,6 @@ const month = 30 * 86400e3;
 
 const tenMilliseconds: Partial<Record<Unit, number>> = { s: 0.01, ms: 10, us: 1e4, ns: 1e7 };
 
-const errorLevels = 'detected_level=~"error|critical|fatal"';
-
 // mostServices is how many services are listed. It is the default of max_query_series.
 export const mostServices = 500;
 
@@ -98,7 +97,7 @@ export async function loadOverview(
   const range = `[${step}ms] offset 1ns`;
   const load = (query: string, none = 0) => loadHistories(ask, query, label, steps, shift, none);
   const count = (stages: string) => load(`sum by (${label}) (count_over_time(${selector} ${stages} ${range}))`);
-  const [lines, errors] = await Promise.all([count(''), count(`| ${errorLevels}`)]);
+  const [lines, errors] = await Promise.all([count(''), count(onlyErrors)]);
 
   let serverErrors = new Map<string, History>();
   const p95 = new Map<string, History>();

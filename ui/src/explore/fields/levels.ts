@@ -1,13 +1,10 @@
 // The level filter that the legend of the histogram writes into the query.
 import { LineFilter, PipelineStage, Selector } from '@grafana/lezer-logql';
-import { toLevel, type Level } from '../../level';
+import { storedAs, toLevel, type Level } from '../../level';
 import { escapeRegExp, parse } from '../../logql';
 import { levelsOf, levelTerm, withLevels } from '../../search/refine';
 import type { Shown } from '../answer';
 import { serverErrors } from './access';
-
-// The store knows a level by these names.
-const named: Partial<Record<Level, string>> = { critical: 'critical|fatal' };
 
 const stage = /^\|\s*(?:detected_level|level)\s*(?:=~?)\s*["`]([a-zA-Z|]+)["`]$/;
 
@@ -39,7 +36,7 @@ export function allLevels(text: string): string {
 }
 
 export const levelFilter = (levels: Level[], name = 'detected_level') => {
-  const all = levels.map((l) => named[l] ?? l).join('|');
+  const all = levels.map((l) => storedAs[l] ?? l).join('|');
   return `${name}${all.includes('|') ? '=~' : '='}"${all}"`;
 };
 

@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks';
 import { queryRange } from '../../api';
 import { Icon } from '../../icons/icon';
+import { onlyErrors } from '../../level';
 import { addFirst, addMatcher, quote } from '../../logql';
 import { count, short } from '../../units';
 import { Note, useLoad, Waiting } from '../load';
@@ -36,7 +37,7 @@ async function countValues(log: string, field: Field, access: boolean, times: Ti
     : `${withParsers(log, [field])} | ${field.name}!=""`;
   const columns = {
     count: counted(lines, names, times),
-    errors: counted(addFirst(lines, '| detected_level=~"error|critical|fatal"'), names, times),
+    errors: counted(addFirst(lines, onlyErrors), names, times),
     ...(access && { failed: counted(addFirst(lines, onlyServerErrors), names, times) }),
   };
   const { rows, total } = await loadGroups(names, columns, times, signal);
