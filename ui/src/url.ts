@@ -1,5 +1,5 @@
 // The address says all that is on the screen, so that it can be shared and reloaded: #/page?key=value.
-import { useEffect, useState } from 'preact/hooks';
+import { useLayoutEffect, useState } from 'preact/hooks';
 import { tenant } from './api';
 import { newState, visit, type Visit } from './visit';
 
@@ -26,7 +26,8 @@ export function go(page: string, params: Record<string, string> = {}, replace = 
 
 export function usePlace(): Place {
   const [p, set] = useState(place);
-  useEffect(() => {
+  // It listens from the first render on: a link that is followed before the first paint must not get lost.
+  useLayoutEffect(() => {
     // All that is on the screen belongs to one tenant.
     const on = () => { const next = place(); if (tenant.adopt(next.params.get('tenant'))) location.reload(); else set(next); };
     addEventListener('hashchange', on);
