@@ -1,6 +1,7 @@
 """Readers of public data sets with labelled faults. Each takes a git directory, and yields cases."""
 import calendar
 import collections
+import contextlib
 import csv
 import io
 import itertools
@@ -208,7 +209,66 @@ def eadro(repo):
         yield Case(f"{service} {fault['fault']}", service, now, other)
 
 
+# What the caller of each service of Online Boutique writes if it cannot reach the service.
+BOUTIQUE_FAILURES = {
+    "productcatalogservice": ("error", "could not retrieve products"),
+    "currencyservice": ("error", "could not retrieve currencies"),
+    "cartservice": ("error", "could not retrieve cart"),
+    "shippingservice": ("error", "failed to get shipping quote"),
+    "checkoutservice": ("error", "failed to complete the order"),
+    "paymentservice": ("error", "failed to complete the order: could not charge the card"),
+    "recommendationservice": ("warning", "failed to get product recommendations"),
+    "adservice": ("warning", "failed to retrieve ads"),
+    "emailservice": ("warning", "failed to send order confirmation"),
+}
+REFUSED = "rpc error: code = Unavailable desc = dial tcp 10.96.1.7:7000: connect: connection refused"
+
+
+def outages(repo):
+    """Simulated outages in two minutes of Online Boutique, of IntelligentDDS/Nezha.
+
+    Each service in turn is taken out of the traces of the second minute. After an error the rest of the trace is gone,
+    too. The caller logs the failure or does not. There are all traces, a quarter of them, or each service's last lines.
+    """
+
+    def read(minute):
+        traces = collections.defaultdict(list)
+        for row in csv.DictReader(io.StringIO(repo.text(f"rca_data/2022-08-22/log/{minute}_log.csv"), newline="")):
+            with contextlib.suppress(ValueError):
+                text = json.loads(row["Log"])["log"].rstrip("\n")
+                traces[row["TraceID"]].append((int(row["TimeUnixNano"]), row["PodName"].split("-")[0], text))
+        return [sorted(trace) for trace in traces.values()]
+
+    def without(trace, service, logged):
+        level, message = BOUTIQUE_FAILURES[service]
+        first = next((i for i, line in enumerate(trace) if line[1] == service), None)
+        if first is None:
+            return trace
+        text = json.dumps({"error": f"{message}: {REFUSED}", "message": message, "severity": level})
+        failure = [(trace[first][0], "checkoutservice" if service == "emailservice" else "frontend", text)]
+        rest = [line for line in trace[first:] if line[1] != service]
+        return trace[:first] + failure * logged + [x for x in rest if level != "error" or "Request complete" in x[2]]
+
+    def recording(traces, last):
+        services = collections.defaultdict(list)
+        for line in sorted(itertools.chain(*traces)):
+            services[line[1]].append(line)
+        lines = sorted(line for own in services.values() for line in own[-last:])
+        return Recording(lines[0][0], lines[-1][0] + 1, lines)
+
+    minutes = read("05_19"), read("05_20")
+    for share, last in (1, 0), (0.25, 0), (1, 20), (1, 150):
+        draw = random.Random(1)
+        before, traces = ([trace for trace in minute if draw.random() < share] for minute in minutes)
+        other = recording(before, last)
+        yield Case(f"no outage {share} {last}", None, recording(traces, last), other)
+        for logged, service in itertools.product((True, False), BOUTIQUE_FAILURES):
+            now = recording([without(trace, service, logged) for trace in traces], last)
+            yield Case(f"{service} {share} {last} {logged}", service, now, other)
+
+
 READERS = {
+    "outages": outages,
     "trainticket": lambda repo: trainticket(repo, "2023-01-29"),
     "trainticket-2": lambda repo: trainticket(repo, "2023-01-30"),
     "openstack": openstack,

@@ -76,10 +76,10 @@ func (t *table) suspicionOf(s *suspect, ailing []*suspect) suspicion {
 	var named, down []*suspect
 	for _, o := range ailing {
 		switch {
-		case o == s || s.outage.isLikely() && !o.outage.isLikely():
+		case o == s || s.outage.isPlain() && !o.outage.isLikely():
 		case mentions(text, o.name):
 			named = append(named, o)
-		case o.outage.isLikely() && !s.outage.isLikely() && o.outage.since-t.partLength() <= s.firstError:
+		case o.outage.isLikely() && !s.outage.isPlain() && o.outage.since-t.partLength() <= s.firstError:
 			down = append(down, o)
 		}
 	}

@@ -32,10 +32,13 @@ func (t *table) rows() (out []*Row) {
 		suspects = append(suspects, &suspect{service: &service{total: t.all}, rows: []*Row{total}})
 	}
 	t.rank(suspects)
-	// A service that may be down has a row only if something is wrong.
+	// Weak evidence about a whole service gives a row only if something is wrong, or if the service may well be down.
 	if !slices.ContainsFunc(suspects, (*suspect).hasTrouble) {
 		for _, s := range suspects {
-			s.rows = slices.DeleteFunc(s.rows, func(r *Row) bool { return r.Whole && r.score < standardErrors })
+			s.rows = slices.DeleteFunc(s.rows, func(r *Row) bool {
+				mayBeDown := r.Lines == 0 && (s.outage.isLikely() || s.outage.sudden)
+				return r.Whole && r.score < standardErrors && !mayBeDown
+			})
 		}
 	}
 	t.listEvents(suspects)

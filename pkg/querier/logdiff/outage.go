@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	// certain is the certainty from which an outage has a row even if nothing else is wrong.
+	// certain is the certainty from which an outage is no routine change.
 	certain = 0.98
 	// downFactor is the factor by which the lines of a service that is down have fallen at least.
 	downFactor = 10
@@ -23,6 +23,8 @@ type outage struct {
 	// surprise is the logarithm of the factor by which the outage is longer than the longest pause of the service.
 	surprise float64
 	since    int64
+	// sudden is set if the service had many lines, and was still writing in the second half of the other time range.
+	sudden bool
 	// silence is set if the lines came regularly.
 	silence gap
 }
@@ -54,7 +56,7 @@ func (t *table) outageOf(s *service) outage {
 		return outage{}
 	}
 	now, other := t.lengths()
-	o := outage{certainty: 1, since: t.req.Now.Start}
+	o := outage{certainty: 1, since: t.req.Now.Start, sudden: c.other >= 2*minLines && a.last >= moments/2}
 	o.surprise = min(surprise(0, now/a.longestPause), surprise(float64(alive), expected))
 	if c.now > 0 || -t.rateEvidence(c, true) < standardErrors {
 		// Chance alone may have put all its active moments into the other time range.
@@ -71,6 +73,8 @@ type activity struct {
 	longestPause float64
 	// steadiness is 1 if the service wrote for longer than it has been quiet since, and near 0 for a job that ran once.
 	steadiness float64
+	// last is the last moment that has lines.
+	last int
 }
 
 func (t *table) activityOf(s *service) (a activity) {
@@ -88,7 +92,7 @@ func (t *table) activityOf(s *service) (a activity) {
 		}
 	}
 	a.longestPause = time.Duration(span.length()).Seconds() * float64(longest) / moments
-	a.steadiness = min(1, float64(last-first)/float64(moments-last))
+	a.steadiness, a.last = min(1, float64(last-first)/float64(moments-last)), last
 	return a
 }
 

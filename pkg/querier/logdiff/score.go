@@ -56,9 +56,10 @@ func (r *Row) strength() float64 { return r.weight() * r.surprise }
 
 // rank sorts the services by their scores, and the rows of each service by their strength.
 //
-// The score adds up three surprises: that of the service's additional errors, that of its volume or its outage, and
-// that of its strongest other row. A service that explains the errors of another one gains their surprise, and the
-// other service keeps half of it.
+// The score adds up three surprises: that of the service's additional errors, that of its volume, and that of its
+// outage or of its strongest other row. A service that only lacks requests has both, and would otherwise outrank one
+// that is down. A service that explains the errors of another one gains their surprise, and the other service keeps
+// half of it.
 func (t *table) rank(suspects []*suspect) {
 	for _, s := range suspects {
 		t.weighErrors(s)
@@ -76,7 +77,7 @@ func (t *table) rank(suspects []*suspect) {
 			}
 		}
 		volume := leastWeight * t.surprise(&s.total)
-		s.score = errors + volume + s.outage.certainty*s.outage.surprise + other + s.blame
+		s.score = errors + volume + max(s.outage.certainty*s.outage.surprise, other) + s.blame
 		slices.SortStableFunc(s.rows, compareRows)
 	}
 	slices.SortStableFunc(suspects, func(a, b *suspect) int {

@@ -84,10 +84,28 @@ func TestSmallSilentService(t *testing.T) {
 	seven, three := []float64{50, 70, 90, 110, 660, 680, 930}, []float64{200, 700, 900}
 	f("", seven, "checkout")
 	f("level=error msg=failed", seven, "checkout", "web")
-	f("", three)
+	f("", three, "checkout")
+	f("", []float64{20})
 	f(`level=error msg="dial 10.0.0.7: connection refused"`, three, "checkout", "web")
 	f(`level=error msg="checkout did not answer"`, []float64{20}, "checkout", "web")
 	f("level=error msg=failed", []float64{20}, "web", "checkout")
+}
+
+func TestServiceWithOneBurstOfManyLinesMayBeDown(t *testing.T) {
+	s := newScene(t)
+	s.every("web", 2, 0, 2*half, served)
+	s.every("search", 0.1, 1100, 1102, "level=info msg=indexed")
+	require.Equal(t, []string{"search"}, s.services())
+}
+
+func TestServiceThatIsDownComesBeforeOneThatLacksRequests(t *testing.T) {
+	s := newScene(t)
+	s.every("web", 2, 0, 2*half, served)
+	s.every("catalogue", 1, 0, half, "level=info msg=listed")
+	s.every("rates", 2, 0, half, "level=info msg=converted")
+	s.every("rates", 4, 0, half, "level=info msg=loaded")
+	s.every("rates", 40, half, 2*half, "level=info msg=loaded")
+	require.Equal(t, []string{"catalogue", "rates"}, s.services())
 }
 
 func TestServiceThatFailsToStart(t *testing.T) {
