@@ -37,7 +37,7 @@ func TestMCPWithTheOfficialClient(t *testing.T) {
 	})
 
 	const calls = `[["overview", {}], ["changed", {}], ["patterns", {}], ["search", {"query": "user:ann", "limit": 5}],
-		["metric", {"points": 1}], ["fields", {"name": "user"}], ["alerts", {}], ["metric", {"query": "sum("}]]`
+		["metric", {"points": 1}], ["fields", {"field": "user"}], ["alerts", {}], ["metric", {"query": "sum("}]]`
 	want := []string{
 		`"cart" 1 1 `, `"cart" new: error "card refused"`, `1 error in "cart"`, `msg=\"card refused\" user=ann"`,
 		`{service_name="cart"} 1; total 1`, `1 "ann"`, `"Refusals": 1 alert`, "parse error at line 1, col 5",

@@ -62,8 +62,8 @@ func TestLabelPolicyOfEveryTool(t *testing.T) {
 		{"metric", arguments{"by": "env"}},
 		{"metric", arguments{"query": `count_over_time({app="web"}[5m])`}},
 		{"fields", arguments{}},
-		{"fields", arguments{"name": "msg"}},
-		{"fields", arguments{"name": "of_" + near}},
+		{"fields", arguments{"field": "msg"}},
+		{"fields", arguments{"field": "of_" + near}},
 	} {
 		a := arguments{"start": s.at.Add(-time.Minute).Unix(), "end": s.at.Add(time.Minute).Unix()}
 		maps.Copy(a, call.args)

@@ -32,7 +32,7 @@ func (c *call) alerts(ctx context.Context) error {
 		return refuse("alerts concern all streams, so they need credentials without a label policy")
 	}
 	if c.deps.Rules == nil {
-		return refuse("this store has no ruler, so it has no alerts")
+		return refuse("this store does not show its alerts, because ruler.enable_api is false")
 	}
 	c.out.span = model.Interval{Start: c.now.Add(-time.Second).UnixNano(), End: c.now.UnixNano()}
 	evaluated, unlisted := 0, 0

@@ -27,7 +27,7 @@ func (c *call) fields(ctx context.Context) error {
 	if err := c.afford(ctx, query, c.span); err != nil {
 		return err
 	}
-	if name := c.args.text("name"); name != "" {
+	if name := c.args.text("field"); name != "" {
 		return c.fieldValues(ctx, query, name, limit)
 	}
 	request := querier.LabelRequest{Matchers: query.Matchers, Interval: c.span}

@@ -43,7 +43,7 @@ type Querier interface {
 type Deps struct {
 	Querier  Querier
 	Patterns *patterns.Finder
-	// Rules returns the rule groups of the context's tenant, and warnings. It is nil if the store has no ruler.
+	// Rules returns the rule groups of the context's tenant, and warnings. It is nil if the API has no rules.
 	Rules      func(ctx context.Context) ([]rules.GroupStatus, []string, error)
 	Version    string
 	Logger     *slog.Logger

@@ -35,7 +35,7 @@ var callsOfAllKinds = []struct {
 	{"metric", args{"limit": 100, "points": 60}},
 	{"metric", args{"by": "note"}},
 	{"fields", args{}},
-	{"fields", args{"name": "note"}},
+	{"fields", args{"field": "note"}},
 }
 
 // TestHostileTextKeepsToItsQuotesAndToTheBudget puts text that tries to leave its quotes wherever a client can.

@@ -95,10 +95,10 @@ var tools = []tool{
 	},
 	{
 		name:        "fields",
-		description: "Lists the labels and fields of lines, or with name the most frequent values of one, with counts.",
+		description: "Lists the labels and fields of lines, or with field the most frequent values of one, with counts.",
 		own: map[string]parameter{
 			"query": queryParameter,
-			"name":  {"string", "A label or field"},
+			"field": {"string", "A label or field"},
 			"limit": {"integer", "Values, default 20"},
 		},
 		run: (*call).fields,

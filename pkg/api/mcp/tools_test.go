@@ -126,17 +126,17 @@ func TestFields(t *testing.T) {
 	require.Contains(t, lines, `label env: "prod"`)
 	require.Contains(t, lines, "field took: int, json")
 	require.Equal(t, []string{theHour + "complete: 2 values", "lines by value of user_name:", `240 "ann"`, `120 "bob"`},
-		s.call("fields", args{"name": "user.name"}))
+		s.call("fields", args{"field": "user.name"}))
 	require.Equal(t, []string{
 		theHour + "cut: the first 1 value; for more, raise limit, or narrow the query",
 		"lines by value of service_name:",
 		`540 "web"`,
-	}, s.call("fields", args{"name": "service", "limit": 1}))
+	}, s.call("fields", args{"field": "service", "limit": 1}))
 }
 
 func TestAlerts(t *testing.T) {
 	s := newStore(t)
-	require.Contains(t, s.refused("alerts", nil), "no ruler")
+	require.Contains(t, s.refused("alerts", nil), "ruler.enable_api")
 	alert := rules.AlertStatus{
 		Labels:      labels.FromStrings("alertname", "Errors", "app", "web"),
 		Annotations: labels.FromStrings("line", "a\nb"),
@@ -187,8 +187,8 @@ func TestEmptyResultNamesTheNearestValues(t *testing.T) {
 		}
 	}
 	require.Contains(t, s.call("metric", args{"query": `rate({env="prd"}[5m])`})[1], `nearest values: "prod"`)
-	require.Contains(t, s.call("fields", args{"name": "call_site"})[1], "search for its value as text")
-	require.Contains(t, s.call("fields", args{"name": "user_nam"})[1], `nearest names: "user_name"`)
+	require.Contains(t, s.call("fields", args{"field": "call_site"})[1], "search for its value as text")
+	require.Contains(t, s.call("fields", args{"field": "user_nam"})[1], `nearest names: "user_name"`)
 	require.Contains(t, s.call("search", args{"query": "service:cart", "start": "10m"}),
 		"the last line before the time range is at 2026-03-14T08:29:51Z")
 	require.Contains(t, s.call("overview", args{"end": "1d"}),
