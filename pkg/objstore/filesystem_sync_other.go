@@ -3,6 +3,7 @@
 package objstore
 
 import (
+	"cmp"
 	"io/fs"
 	"os"
 	"path/filepath"
