@@ -95,7 +95,7 @@ var tools = []tool{
 	},
 	{
 		name:        "fields",
-		description: "Lists the labels and fields of lines, or with field the most frequent values of one, with counts.",
+		description: "Lists the labels and fields of lines, or counts the most frequent values of one.",
 		own: map[string]parameter{
 			"query": queryParameter,
 			"field": {"string", "A label or field"},
