@@ -1,7 +1,6 @@
 package querier
 
 import (
-	"cmp"
 	"context"
 	"slices"
 
@@ -163,13 +162,7 @@ func joinShards(results []engine.Result, p *engine.Params) engine.Result {
 			}
 		}
 	}
-	slices.SortFunc(all, func(a, b shardEntry) int {
-		c := cmp.Compare(a.Timestamp, b.Timestamp)
-		if p.Direction == model.Backward {
-			c = -c
-		}
-		return cmp.Or(c, a.Origin.Compare(b.Origin))
-	})
+	slices.SortFunc(all, func(a, b shardEntry) int { return a.Compare(b.LogEntry, p.Direction) })
 	if p.Limit > 0 && len(all) > p.Limit {
 		all = all[:p.Limit]
 	}

@@ -30,6 +30,8 @@ type call struct {
 	// span is the time range of the call, and other the range that it is compared with.
 	span  model.Interval
 	other model.Interval
+	// resumed is the argument cursor, or nil.
+	resumed *cursor
 	// estimates caches the bytes of selectors in intervals.
 	estimates map[string]int64
 	out       result
@@ -60,10 +62,12 @@ func (c *call) readTimes() error {
 	a := c.args
 	c.span.End = a.time("end", c.now.UnixNano(), c.now)
 	c.span.Start = a.time("start", c.span.End-int64(time.Hour), c.now)
-	if at, err := c.cursor(); err != nil {
+	var err error
+	if c.resumed, err = c.cursor(); err != nil {
 		return err
-	} else if at != nil {
-		c.span = at.span
+	}
+	if c.resumed != nil {
+		c.span = c.resumed.span
 	}
 	length := c.span.End - c.span.Start
 	c.other.End = a.time("other_end", c.span.Start, c.now)
@@ -72,7 +76,7 @@ func (c *call) readTimes() error {
 		c.other.End = c.other.Start + length
 	}
 	for i, span := range []model.Interval{c.span, c.other} {
-		if prefix := []string{"", "other_"}[i]; span.Start >= span.End {
+		if prefix := []string{"", "other_"}[i]; span.Empty() {
 			a.fail("%sstart is %s, which is not before %send, %s",
 				prefix, timeText(span.Start), prefix, timeText(span.End))
 		}
@@ -80,13 +84,17 @@ func (c *call) readTimes() error {
 	return a.err
 }
 
+// both returns the interval that includes both time ranges.
+func (c *call) both() model.Interval {
+	return model.Interval{Start: min(c.span.Start, c.other.Start), End: max(c.span.End, c.other.End)}
+}
+
 // reach returns an interval that includes the time ranges, and the windows of a metric query.
 func (c *call) reach() model.Interval {
-	read := model.Interval{Start: min(c.span.Start, c.other.Start), End: max(c.span.End, c.other.End)}
 	if expr, err := syntax.Parse(c.withWindows(c.args.text("query"), time.Second)); err == nil {
-		return widen(read, expr)
+		return widen(c.both(), expr)
 	}
-	return read
+	return c.both()
 }
 
 // widen returns the interval that an expression reads if it is evaluated in a time range.
@@ -145,7 +153,7 @@ func (c *call) evaluate(ctx context.Context, p engine.Params) (engine.Value, err
 func (c *call) entries(
 	ctx context.Context, query *syntax.LogQuery, span model.Interval, direction model.Direction, limit int,
 ) ([]entry, error) {
-	if span.Start >= span.End {
+	if span.Empty() {
 		return nil, nil
 	}
 	value, err := c.evaluate(ctx, engine.Params{

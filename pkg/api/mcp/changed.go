@@ -21,9 +21,7 @@ func (c *call) changed(ctx context.Context) error {
 	if min(c.span.End-c.span.Start, c.other.End-c.other.Start) < int64(time.Second) {
 		return refuse("each of the two time ranges must be at least a second long")
 	}
-	// A service that fell silent has lines only in the other range.
-	both := model.Interval{Start: min(c.span.Start, c.other.Start), End: max(c.span.End, c.other.End)}
-	query, err := c.logQuery(ctx, both)
+	query, err := c.logQuery(ctx, c.both()) // A service that fell silent has lines only in the other range.
 	if err != nil {
 		return err
 	}

@@ -43,15 +43,15 @@ func (c *call) cursor() (*cursor, error) {
 }
 
 // position returns the cursor of the call, or the position before the first line.
-func (c *call) position() (*cursor, error) {
-	if at, err := c.cursor(); at != nil || err != nil {
-		return at, err
+func (c *call) position() *cursor {
+	if c.resumed != nil {
+		return c.resumed
 	}
 	at := &cursor{query: c.queryChecksum(), span: c.span, direction: model.Backward}
 	if c.args.flag("oldest_first") {
 		at.direction = model.Forward
 	}
-	return at, nil
+	return at
 }
 
 // rest returns the time range that has the lines after the cursor.

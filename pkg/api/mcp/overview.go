@@ -8,8 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/prometheus/prometheus/model/labels"
-
 	"logstore/pkg/format/logline"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -54,7 +52,7 @@ func (c *call) overview(ctx context.Context) error {
 	})
 	for _, s := range services {
 		row := fmt.Sprintf("%s %d %d", quote(s.value, valueWidth), s.lines, errorsOf[s.value])
-		own := withLabel(query, label, s.value)
+		own := query.WithLabel(label, s.value)
 		for _, direction := range []model.Direction{model.Forward, model.Backward} {
 			found, err := c.entries(ctx, own, c.span, direction, 1)
 			if err != nil {
@@ -69,16 +67,6 @@ func (c *call) overview(ctx context.Context) error {
 		}
 	}
 	return nil
-}
-
-// withLabel returns a query for those of its streams that have a value of a label.
-func withLabel(query *syntax.LogQuery, label, value string) *syntax.LogQuery {
-	matchers := slices.Clone(query.Matchers)
-	if value != "" { // The other matchers of the label accept the value.
-		matchers = slices.DeleteFunc(matchers, func(m *labels.Matcher) bool { return m.Name == label })
-	}
-	matchers = append(matchers, labels.MustNewMatcher(labels.MatchEqual, label, value))
-	return &syntax.LogQuery{Matchers: matchers, Stages: query.Stages}
 }
 
 // errorsByService counts the lines that a search for errors finds. Only the lines tell the status of an access log. If

@@ -64,7 +64,7 @@ func patternQuery(query *syntax.LogQuery, p *patterns.Pattern, all []patterns.Pa
 	if len(p.Services) == 1 && slices.ContainsFunc(query.Matchers, func(m *labels.Matcher) bool {
 		return m.Name == serviceLabel && !m.Matches("")
 	}) {
-		own = withLabel(query, serviceLabel, p.Services[0])
+		own = query.WithLabel(serviceLabel, p.Services[0])
 	}
 	// The stages of a search for levels can be long, and would stand in each row. The pattern's level replaces them.
 	ofLevel := p.Level != "" && p.Level != "unknown" && search.TestsLevelAlone(query.Stages)

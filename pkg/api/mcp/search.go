@@ -1,7 +1,6 @@
 package mcp
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"regexp"
@@ -39,13 +38,7 @@ func inOrder(streams engine.Streams, direction model.Direction) (out []entry) {
 			out = append(out, entry{&s.Entries[i], all.Labels()})
 		}
 	}
-	slices.SortFunc(out, func(a, b entry) int {
-		byTime := cmp.Compare(a.Timestamp, b.Timestamp)
-		if direction == model.Backward {
-			byTime = -byTime
-		}
-		return cmp.Or(byTime, a.Origin.Compare(b.Origin))
-	})
+	slices.SortFunc(out, func(a, b entry) int { return a.Compare(b.LogEntry, direction) })
 	return out
 }
 
@@ -53,10 +46,7 @@ func inOrder(streams engine.Streams, direction model.Direction) (out []entry) {
 func (c *call) search(ctx context.Context) error {
 	around := c.args.number("context", 0, 0, maxContext)
 	limit := c.args.number("limit", max(1, 10/(1+around)), 1, maxLines)
-	at, err := c.position()
-	if err != nil {
-		return err
-	}
+	at := c.position()
 	query, err := c.logQuery(ctx, c.span)
 	if err != nil {
 		return err
@@ -86,7 +76,7 @@ func (c *call) search(ctx context.Context) error {
 		}
 		return what, fmt.Sprintf("repeat the call with cursor=%q", at.after(page[:shown]))
 	}
-	if len(page) == 0 && c.args.text("cursor") == "" {
+	if len(page) == 0 && c.resumed == nil {
 		return c.explainEmpty(ctx, query)
 	}
 	for _, e := range page {

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/prometheus/prometheus/model/labels"
+
+	"logstore/pkg/model"
 )
 
 // Value is what a query yields: Streams, Matrix, Vector, Scalar or Catalogue.
@@ -36,6 +38,15 @@ type Origin struct {
 // Compare orders origins as the engine orders entries of one time, whatever the direction.
 func (o Origin) Compare(p Origin) int {
 	return cmp.Or(labels.Compare(o.Stream, p.Stream), cmp.Compare(o.Rank, p.Rank))
+}
+
+// Compare orders entries with origins as the engine finds them in a direction.
+func (e *LogEntry) Compare(other *LogEntry, d model.Direction) int {
+	byTime := cmp.Compare(e.Timestamp, other.Timestamp)
+	if d == model.Backward {
+		byTime = -byTime
+	}
+	return cmp.Or(byTime, e.Origin.Compare(other.Origin))
 }
 
 // Point is a sample; T is in milliseconds.

@@ -1,6 +1,7 @@
 package syntax
 
 import (
+	"slices"
 	"time"
 
 	"github.com/prometheus/prometheus/model/labels"
@@ -24,6 +25,15 @@ type LogQuery struct {
 	Matchers []*labels.Matcher
 	// Stages are in the order written; several line filters in a row are several stages.
 	Stages []Stage
+}
+
+// WithLabel returns the query for those of its streams in which a label has a value. The query must select some of them.
+func (q *LogQuery) WithLabel(name, value string) *LogQuery {
+	matchers := slices.Clone(q.Matchers)
+	if value != "" { // The other matchers of the label accept the value.
+		matchers = slices.DeleteFunc(matchers, func(m *labels.Matcher) bool { return m.Name == name })
+	}
+	return &LogQuery{Matchers: append(matchers, labels.MustNewMatcher(labels.MatchEqual, name, value)), Stages: q.Stages}
 }
 
 // Stage is one step of a pipeline.

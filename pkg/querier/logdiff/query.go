@@ -3,13 +3,9 @@ package logdiff
 import (
 	"fmt"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 
-	"github.com/prometheus/prometheus/model/labels"
-
-	"logstore/pkg/logql/syntax"
 	"logstore/pkg/patterns/miner"
 )
 
@@ -26,12 +22,7 @@ func (t *table) selected(s *service) string {
 	if len(t.order) == 1 || s.name == "" {
 		return t.req.Query
 	}
-	// Other matchers of this label match the name, too.
-	matchers := slices.DeleteFunc(slices.Clone(t.req.Expr.Matchers), func(m *labels.Matcher) bool {
-		return m.Name == s.label
-	})
-	matchers = append(matchers, labels.MustNewMatcher(labels.MatchEqual, s.label, s.name))
-	return (&syntax.LogQuery{Matchers: matchers, Stages: t.req.Expr.Stages}).String()
+	return t.req.Expr.WithLabel(s.label, s.name).String()
 }
 
 // withStage appends the stage that extracts a field to a query, unless the query ends with that stage.

@@ -180,9 +180,8 @@ func (s *stages) parse(p *places) {
 	}
 }
 
-// extract adds the parsers for the values in all places.
+// extract adds the parsers for the values in arrays and access logs.
 func (s *stages) extract(p *places) {
-	s.parse(p)
 	if p.list != "" {
 		s.lists = add(s.lists, p.label+"="+quote(p.list))
 	}

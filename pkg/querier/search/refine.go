@@ -48,6 +48,7 @@ func Field(
 	if t.catalogue(t.selector()).Partial {
 		p.widen(keyOf(name), false)
 	}
+	t.stages.parse(&p)
 	t.stages.extract(&p)
 	if t.err != nil {
 		return Extraction{}, t.err
