@@ -39,6 +39,10 @@
 // has no record there, or has a record which says that it does not wait. That one condition covers members of earlier
 // releases, members with another bucket, and logstore.accept_unrecorded_writes.
 //
+// That condition also lets a cluster with fewer members than replicas restart during an outage of the bucket. A process
+// that has written no record yet does not wait for a write that all known members hold: a reader finds either no record
+// of that process, or a record with the placement.
+//
 // A member never changes a record. It writes the next one under a new key, and removes the older ones later. So a
 // request that the bucket executes late cannot take a placement back.
 //
@@ -72,8 +76,8 @@
 //
 // The lines of a member that an operator has given up are written off until the member writes its record again. So are
 // those of a member that has reached neither peers nor bucket for longer than the ring keeps it. A member that is not
-// in the reader's ring is not noticed while the reader cannot list the bucket, or before that member has reached the
-// bucket.
+// in the reader's ring is not noticed while the reader cannot list the bucket, or before the process of that member
+// has reached the bucket.
 //
 // Lock order: the turn of Ledger.publishing, the turn of Ledger.listing, Ledger.syncing, the lock of the ring,
 // Ledger.mu. Only the turns are held during requests to the bucket. Read.mu and Ledger.saving are taken before

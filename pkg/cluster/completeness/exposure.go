@@ -29,6 +29,8 @@ type exposure struct {
 	newest time.Time
 	// recorded is set once the register has the placement.
 	recorded bool
+	// early is set if the placement began before the first record of this process, so that none of its records lacks it.
+	early bool
 }
 
 // Expose notes a write without a hint, which was stored at a time. The placement lasts until the lines are safe.
@@ -79,6 +81,7 @@ func (l *Ledger) Record(ctx context.Context, p Placement) error {
 	l.mu.Lock()
 	e := l.own[p.Key()]
 	recorded := e == nil || e.recorded // Without an exposure, the placement has ended already.
+	recorded = recorded || e.early && l.publishing.err() != nil && l.heldByAllLocked(p)
 	l.mu.Unlock()
 	if !recorded {
 		if err := l.publishing.now(ctx); err != nil {
@@ -97,7 +100,7 @@ func (l *Ledger) exposureLocked(p Placement) *exposure {
 	key := p.Key()
 	e := l.own[key]
 	if e == nil {
-		e = &exposure{Placement: p}
+		e = &exposure{Placement: p, early: !l.hasRecord}
 		l.own[key] = e
 		l.version++
 	}
@@ -136,6 +139,30 @@ func (l *Ledger) standingLocked(p Placement) bool {
 	}
 	gone := func(id string) bool { return l.listed[id] == nil }
 	return len(p.Members) >= members && !slices.ContainsFunc(p.Members, gone)
+}
+
+// heldByAllLocked reports whether every known member is a holder of a placement: the members of the ring, and the
+// members that the register had when this disk last listed it. A disk that has never listed the register knows nothing.
+func (l *Ledger) heldByAllLocked(p Placement) bool {
+	lacks := func(id string) bool { return !slices.Contains(p.Members, id) }
+	return l.registered != nil && len(p.Members) > 0 && l.standingLocked(p) && !slices.ContainsFunc(l.registered, lacks)
+}
+
+// noteRegisteredLocked keeps the IDs of the other members of a view for the next run.
+func (l *Ledger) noteRegisteredLocked(v *view) {
+	if v.began.IsZero() {
+		return
+	}
+
+	ids := []string{}
+	for id := range v.byID {
+		if r := v.latest(id); r.Disk != l.disk && r.Cluster == l.cfg.Cluster {
+			ids = append(ids, id)
+		}
+	}
+	slices.Sort(ids)
+	l.changed = l.changed || l.registered == nil || !slices.Equal(ids, l.registered)
+	l.registered = ids
 }
 
 // settle ends the exposures whose lines are safe. Members are not asked about an exposure that still gets writes. A

@@ -15,10 +15,11 @@ const fileVersion = 1
 
 // placementsFile is the content of Config.File. FORMAT.md describes it.
 type placementsFile struct {
-	Version  int              `json:"version"`
-	Disk     string           `json:"disk"`
-	Exposed  []Placement      `json:"exposed"`
-	Departed []savedDeparture `json:"departed,omitempty"`
+	Version    int              `json:"version"`
+	Disk       string           `json:"disk"`
+	Exposed    []Placement      `json:"exposed"`
+	Departed   []savedDeparture `json:"departed,omitempty"`
+	Registered []string         `json:"registered,omitzero"`
 }
 
 // savedDeparture is a departure, with its time in milliseconds since 1970.
@@ -56,6 +57,7 @@ func (l *Ledger) load() {
 			givenUp: d.GivenUp,
 		}
 	}
+	l.registered = f.Registered
 	l.disk, l.changed = f.Disk, false
 }
 
@@ -70,7 +72,7 @@ func (l *Ledger) save() {
 		return
 	}
 	l.changed = false
-	f := placementsFile{Version: fileVersion, Disk: l.disk}
+	f := placementsFile{Version: fileVersion, Disk: l.disk, Registered: l.registered}
 	for _, e := range l.own {
 		if !e.newest.IsZero() {
 			f.Exposed = append(f.Exposed, e.Placement)

@@ -105,6 +105,10 @@ type Ledger struct {
 	wasHealthy map[string]bool
 	// departed has the members and the disks that have left the ring within the horizon.
 	departed map[string]departure
+	// registered has the IDs of the other members in the last listing of the register, which may be from an earlier
+	// run. It is nil if there was none. hasRecord is set once this process has begun its first record.
+	registered []string
+	hasRecord  bool
 	// forgetting has the IDs of the members that are given up, but not yet in the register.
 	forgetting map[string]bool
 	// own has the placements for which this member answers. version counts the changes of its record, and ends is the
@@ -275,5 +279,6 @@ func (l *Ledger) sync() []ring.Member {
 	maps.DeleteFunc(l.departed, func(name string, _ departure) bool { return l.listed[name] != nil })
 	l.changed = l.changed || len(l.departed) != known
 	l.observeLocked(v)
+	l.noteRegisteredLocked(v)
 	return members
 }

@@ -341,6 +341,44 @@ func TestSmallCluster(t *testing.T) {
 	})
 }
 
+// TestRestartInAnOutage checks which writes a process acknowledges before it has reached the bucket.
+func TestRestartInAnOutage(t *testing.T) {
+	restart := func(c *testCluster, id string) {
+		c.setOffline(id, true)
+		c.kill(id)
+		c.start(id)
+	}
+	inCluster(t, 3, []string{"a"}, func(t *testing.T, c *testCluster) {
+		restart(c, "a")
+		require.NoError(t, c.tryWrite("a", "a"), "a lone member")
+
+		c.start("b")
+		c.kill("a")
+		require.NotEmpty(t, c.warnings("b"))
+	})
+	inCluster(t, 3, []string{"a"}, func(t *testing.T, c *testCluster) {
+		c.leave("a")
+		c.setOffline("a", true)
+		c.start("a")
+		require.NoError(t, c.tryWrite("a", "a"), "a lone member that has stopped before the outage")
+	})
+	inCluster(t, 3, []string{"a", "b"}, func(t *testing.T, c *testCluster) {
+		restart(c, "b")
+		require.NoError(t, c.tryWrite("b", "a", "b"), "all members hold the write")
+		require.ErrorIs(t, c.tryWrite("b", "b"), ErrUnrecorded)
+
+		c.setCut("b", true)
+		restart(c, "b")
+		require.ErrorIs(t, c.tryWrite("b", "b"), ErrUnrecorded, "the register had another member")
+
+		c.setCut("new", true)
+		c.setOffline("new", true)
+		c.start("new")
+		restart(c, "new")
+		require.ErrorIs(t, c.tryWrite("new", "new"), ErrUnrecorded, "it has never listed the register")
+	})
+}
+
 // TestRequests counts the requests to the bucket.
 func TestRequests(t *testing.T) {
 	inCluster(t, 2, []string{"a", "b", "c"}, func(t *testing.T, c *testCluster) {
@@ -514,7 +552,7 @@ func TestPlacementsFile(t *testing.T) {
 		a.save()
 		text, err := os.ReadFile(path)
 		require.NoError(t, err)
-		require.Equal(t, golden, string(text))
+		require.Equal(t, golden[:len(golden)-1]+`,"registered":["b","c"]}`, string(text))
 		require.Equal(t, []Placement{on("a", "b")}, a.view.Load().records[a.author].Exposed)
 	})
 }

@@ -140,6 +140,7 @@ func (l *Ledger) nextRecord(v *view) []*exposure {
 		r.Exposed = append(r.Exposed, e.Placement)
 	}
 	*p = publication{record: r, version: l.version}
+	l.hasRecord = true
 	return exposures
 }
 
