@@ -217,13 +217,18 @@ func TestAllTenants(t *testing.T) {
 	check()
 }
 
-// TestFormEncodedPolicies checks that a + which may be a plus is refused, unless the configuration says what it is.
+// TestFormEncodedPolicies checks that a + is a space. Where that may lift an exclusion, the configuration must say so.
 func TestFormEncodedPolicies(t *testing.T) {
 	t.Parallel()
 	const path = "/loki/api/v1/label/env/values"
 	s := newPolicyStore(t)
 	h := headersOf("all", "acme", "acme:"+url.QueryEscape(`{env=~"dev|top secret"}`))
 	status, text := s.ask(h, http.MethodGet, path, s.params(path))
+	require.Equal(t, http.StatusOK, status)
+	require.Contains(t, text, `["dev"]`)
+
+	h = headersOf("all", "acme", "acme:"+url.QueryEscape(`{env=~"de[^ ]"}`))
+	status, text = s.ask(h, http.MethodGet, path, s.params(path))
 	require.Equal(t, http.StatusBadRequest, status)
 	require.Contains(t, text, "logstore.form_encoded_policies")
 

@@ -42,7 +42,7 @@ type Config struct {
 	AllTenantsQueries bool
 	// LabelPolicies enforces the header X-Prom-Label-Policy. The selectors of users are always enforced.
 	LabelPolicies bool
-	// FormEncodedPolicies says that each + in that header is a space. Otherwise a + that may be a plus is refused.
+	// FormEncodedPolicies says that each + in that header is a space. Otherwise labelpolicy.ParseHeader decides.
 	FormEncodedPolicies bool
 	// PathPrefix is prepended to every path.
 	PathPrefix string

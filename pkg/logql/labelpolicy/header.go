@@ -19,8 +19,8 @@ const Header = "X-Prom-Label-Policy"
 
 var (
 	errItem = errors.New("write one tenant, a colon and a URL-encoded selector, such as acme:%7Benv%3D%22dev%22%7D")
-	errPlus = errors.New(`a + in the value of = or =~ may be a space or a plus: encode a space as %20 and a plus ` +
-		`as %2B, or set logstore.form_encoded_policies if the gateway writes + for a space`)
+	errPlus = errors.New(`a + in [^...] or at the end of a value may be a space or a plus: encode a space as %20 and ` +
+		`a plus as %2B, or set logstore.form_encoded_policies if the gateway writes + for a space`)
 )
 
 // ParseHeader reads the values of Header. Each value is a list of TENANT:SELECTOR with commas between them, and each
@@ -53,9 +53,8 @@ type headerParser struct {
 
 // parseItem parses TENANT:SELECTOR.
 //
-// URL encoding has two dialects. In that of RFC 3986 a + is a plus. In that of HTML forms a + is a space. A wrong
-// reading shows streams that the policy hides, so the dialect is never guessed: either the text rules one dialect out,
-// or both readings count.
+// URL encoding has two dialects. In that of RFC 3986 a + is a plus. In that of HTML forms a + is a space. Either the
+// text rules one dialect out, or parseBoth compares the two readings.
 func (h *headerParser) parseItem(item string) (id string, matchers []*labels.Matcher, err error) {
 	id, encoded, ok := strings.Cut(item, ":")
 	if !ok || !tenant.Valid(id) {
@@ -80,15 +79,15 @@ func (h *headerParser) parseItem(item string) (id string, matchers []*labels.Mat
 	return id, matchers, err
 }
 
-// parseBoth returns matchers that allow only what both readings of a selector allow. A reading that is no selector does
-// not count. Readings that differ in what they exclude both apply. Readings that differ in what they include are
-// refused, because together they would match nothing, and nobody would learn why.
-func (h *headerParser) parseBoth(first, second string) ([]*labels.Matcher, error) {
-	matchers, err := h.budget.ParseMatchers(first)
+// parseBoth returns the matchers of a selector that has two readings. A reading that is not a selector does not count.
+// If the readings differ in what they exclude, both apply. If they differ in what they include, a + is a space, unless
+// readsAsSpace objects.
+func (h *headerParser) parseBoth(withSpace, withPlus string) ([]*labels.Matcher, error) {
+	matchers, err := h.budget.ParseMatchers(withSpace)
 	if h.budget.Exceeded() {
 		return nil, err
 	}
-	others, otherErr := h.secondBudget.ParseMatchers(second)
+	others, otherErr := h.secondBudget.ParseMatchers(withPlus)
 	switch {
 	case h.secondBudget.Exceeded():
 		return nil, otherErr
@@ -102,10 +101,10 @@ func (h *headerParser) parseBoth(first, second string) ([]*labels.Matcher, error
 	for i, m := range others {
 		switch {
 		case m.Value == matchers[i].Value:
-		case m.Type == labels.MatchEqual, m.Type == labels.MatchRegexp:
-			return nil, errPlus
-		default:
+		case m.Type == labels.MatchNotEqual, m.Type == labels.MatchNotRegexp:
 			both = append(both, m)
+		case !readsAsSpace(m):
+			return nil, errPlus
 		}
 	}
 	return both, nil

@@ -16,17 +16,26 @@ var encoders = map[string]func(string) string{
 	"bare plus": func(s string) string { return strings.ReplaceAll(url.PathEscape(s), "=", "%3D") },
 }
 
-// TestPlusInHeader checks that no encoding of a selector shows a stream that the selector hides.
+// TestPlusInHeader checks that no encoding of a selector shows a stream that the selector hides. The exception is
+// a header that equals the form encoding of a value with a space.
 func TestPlusInHeader(t *testing.T) {
-	const refused, narrowed = "refused", "narrowed"
+	const refused, narrowed, spaced = "refused", "narrowed", "spaced"
 	// The encodings that are not listed are read exactly.
 	for selector, inexact := range map[string]map[string]string{
 		`{team!~"a b"}`:          {"form": narrowed},
 		`{team!="a b"}`:          {"form": narrowed},
 		`{team!="a+b"}`:          {"bare plus": narrowed},
 		`{app=~".*",team!~".+"}`: nil,
-		`{team="a b"}`:           {"form": refused},
-		`{team="a+b"}`:           {"bare plus": refused},
+		`{team="a b"}`:           nil,
+		`{team=~"a b|other"}`:    nil,
+		`{team=~"a\\ b"}`:        nil,
+		`{team=~"[a-z ]*"}`:      nil,
+		`{team=~"[^x] b"}`:       nil,
+		`{team="a+b"}`:           {"bare plus": spaced},
+		`{team="c++"}`:           {"bare plus": refused},
+		`{team=~".+"}`:           {"bare plus": refused},
+		`{team=~"[+-z]*"}`:       {"bare plus": refused},
+		`{team=~"x|([^]+x])*"}`:  {"bare plus": refused},
 		`{team=~"[^ ]*"}`:        {"form": refused},
 		`{team=~"[^+]*"}`:        {"bare plus": refused},
 		`{app="", team="a b"}`:   nil,
@@ -47,6 +56,9 @@ func TestPlusInHeader(t *testing.T) {
 			for _, team := range []string{"", "a b", "a+b", "aab", "other"} {
 				stream := labels.FromStrings("team", team)
 				got, want := p.Allows("t", stream), meant.Allows("t", stream)
+				if inexact[name] == spaced {
+					want = team == "a b"
+				}
 				if !got && inexact[name] == narrowed && strings.HasPrefix(team, "a") {
 					continue
 				}
