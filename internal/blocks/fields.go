@@ -20,6 +20,7 @@ type Field struct {
 	Secret bool     // never shown
 	URL    bool     // may have a user and a password
 	Allow  []string // the values that a string may have; none: any
+	Below  string   // a key below which the entries of a map may stand, too
 
 	preset   string  // the tag `default`
 	positive bool    // a number that is not zero
@@ -66,6 +67,7 @@ func Fields(t reflect.Type) []Field {
 				panic(fmt.Sprintf("BUG: unknown option %q of %s.%s", option, t, sf.Name))
 			}
 		}
+		f.Below = sf.Tag.Get("below")
 		f.preset = sf.Tag.Get("default")
 		f.most, _ = strconv.ParseFloat(sf.Tag.Get("max"), 64)
 		if allow, ok := sf.Tag.Lookup("allow"); ok {

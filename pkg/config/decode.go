@@ -203,6 +203,12 @@ func (d *decoder) mapping(n *yaml.Node, v reflect.Value, f blocks.Field, path st
 		return
 	}
 	d.set[path], d.leaves[path] = d.at(n), true
+	if f.Below != "" && len(n.Content) == 2 && n.Content[0].Value == f.Below {
+		// With a list as its value, the key is the name of an entry.
+		if inner := n.Content[1]; inner.Kind == yaml.MappingNode || isNull(inner) {
+			n = inner
+		}
+	}
 	m := reflect.MakeMap(v.Type())
 	d.pairs(n, path, func(name string, _, value *yaml.Node) {
 		e := reflect.New(v.Type().Elem())

@@ -37,7 +37,7 @@ type Limits struct {
 	MaxStructuredMetadataEntriesCount int                 `loki:"max_structured_metadata_entries_count" default:"128"`
 	DiscoverServiceName               []string            `loki:"discover_service_name,list" default:"service,app,application,app_name,name,app_kubernetes_io_name,container,container_name,k8s_container_name,component,workload,job,k8s_job_name"`
 	DiscoverLogLevels                 bool                `loki:"discover_log_levels" default:"true"`
-	DiscoverGenericFields             map[string][]string `loki:"discover_generic_fields"`
+	DiscoverGenericFields             map[string][]string `loki:"discover_generic_fields" below:"fields"`
 	LogLevelFields                    []string            `loki:"log_level_fields,list" default:"level,LEVEL,Level,log.level,severity,SEVERITY,Severity,SeverityText,lvl,LVL,Lvl,severity_text,Severity_Text,SEVERITY_TEXT"`
 	LogLevelFromJSONMaxDepth          int                 `loki:"log_level_from_json_max_depth" default:"2"`
 	OTLPConfig                        OTLPConfig          `loki:"otlp_config"`
