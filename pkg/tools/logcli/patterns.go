@@ -27,8 +27,15 @@ Access logs have a pattern for each method and path.
 // patternsFlags are the flags of the command patterns.
 type patternsFlags struct {
 	lookup
-	step    durationFlag
-	byBytes bool
+	step      durationFlag
+	byBytes   bool
+	withBytes bool
+}
+
+// patternRow is a pattern with its share of the bytes of all patterns, from 0 to 1.
+type patternRow struct {
+	client.Pattern
+	Share float64 `json:"share,omitempty"`
 }
 
 func patternsCommand() *cli.Command {
@@ -42,6 +49,7 @@ func patternsCommand() *cli.Command {
 			f.register(set)
 			f.step, f.byBytes = 0, false
 			set.Var(&f.step, "step", "`DURATION` between the counts that -json writes")
+			set.BoolVar(&f.withBytes, "bytes", false, "add the columns bytes and share, as -sort=bytes does")
 			set.Func("sort", "`ORDER` of the patterns: lines (the default) or bytes", func(order string) error {
 				if f.byBytes = order == "bytes"; !f.byBytes && order != "lines" {
 					return errors.New("must be lines or bytes")
@@ -76,13 +84,26 @@ func (f *patternsFlags) list(
 		}
 		return cmp.Compare(b.Lines(), a.Lines())
 	})
-	head := []string{"lines", "bytes", "share", "level", "pattern"}
-	err = table(io, f.json, list, head, func(p client.Pattern) []string {
+
+	rows := make([]patternRow, len(list))
+	for i, p := range list {
+		rows[i] = patternRow{Pattern: p, Share: float64(p.Bytes) / float64(max(total, 1))}
+	}
+	head := f.columns("lines", "bytes", "share", "level", "pattern")
+	err = table(io, f.json, rows, head, func(row patternRow) []string {
 		size, share := "-", "-"
 		if total > 0 {
-			size, share = bytesize.Short(float64(p.Bytes)), fmt.Sprintf("%.1f%%", 100*float64(p.Bytes)/float64(total))
+			size, share = bytesize.Short(float64(row.Bytes)), fmt.Sprintf("%.1f%%", 100*row.Share)
 		}
-		return []string{strconv.FormatInt(p.Lines(), 10), size, share, cell(p.Level), cell(p.Pattern)}
+		return f.columns(strconv.FormatInt(row.Lines(), 10), size, share, cell(row.Level), cell(row.Pattern.Pattern))
 	})
 	return cmp.Or(err, f.check(len(list) > 0))
+}
+
+// columns returns the cells that the table shows. Scripts rely on the three columns that it has without flags.
+func (f *patternsFlags) columns(lines, size, share, level, pattern string) []string {
+	if f.withBytes || f.byBytes {
+		return []string{lines, size, share, level, pattern}
+	}
+	return []string{lines, level, pattern}
 }

@@ -28,12 +28,14 @@ func TestPatternsSortByLinesOrBytes(t *testing.T) {
 		{"pattern":"large","samples":[[1,2]],"bytes":300}]}`
 	code, out, notes := run(answer)
 	require.Zero(t, code)
+	require.Regexp(t, `(?i)^lines +level +pattern\n9 [ -]+many\n`, out)
+	_, out, _ = run(answer, "-bytes")
 	require.Regexp(t, `\n9 +100 ?B +25.0% .*many\n2 +300 ?B +75.0% .*large\n$`, out)
 	require.Contains(t, notes, "Warning: a sample")
 	_, out, _ = run(answer, "-sort=bytes")
 	require.Regexp(t, `large\n.*many\n$`, out)
 	_, out, _ = run(answer, "-sort=bytes", "-json")
-	require.Regexp(t, `(?s)"bytes": ?300.*"bytes": ?100`, out)
+	require.Regexp(t, `(?s)"bytes": ?300,\s*"share": ?0.75.*"bytes": ?100`, out)
 
 	code, _, notes = run(answer, "-sort=size")
 	require.NotZero(t, code)
