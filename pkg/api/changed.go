@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"logstore/pkg/logql/syntax"
+	"logstore/pkg/querier"
 	"logstore/pkg/querier/logdiff"
 )
 
@@ -49,7 +50,7 @@ func (a *API) changed(w http.ResponseWriter, r *http.Request) error {
 		return nil
 	}
 	err = a.deps.Querier.WithTimeout(r.Context(), func(ctx context.Context) error {
-		return logdiff.Compare(ctx, a.deps.Querier, req, emit)
+		return logdiff.Compare(querier.WithInternalQueries(ctx, req.Query), a.deps.Querier, req, emit)
 	})
 	if err == nil || !begun {
 		return err

@@ -7,6 +7,7 @@ import (
 
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/patterns"
+	"logstore/pkg/querier"
 )
 
 // patternItem has the members of Loki's response, and further ones. The timestamps of samples are in seconds.
@@ -40,7 +41,7 @@ func (a *API) patterns(w http.ResponseWriter, r *http.Request) error {
 	}
 	var found patterns.Result
 	err = a.deps.Querier.WithTimeout(r.Context(), func(ctx context.Context) (err error) {
-		found, err = a.deps.Patterns.Find(ctx, req)
+		found, err = a.deps.Patterns.Find(querier.WithInternalQueries(ctx, r.Form.Get("query")), req)
 		return err
 	})
 	if err != nil {

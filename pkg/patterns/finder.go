@@ -26,11 +26,10 @@ const (
 	maxTime = math.MaxInt64 / 2
 )
 
-// Querier runs queries, so that limits, label policies and delete requests apply.
+// Querier runs queries, so that limits, label policies and delete requests apply. The caller of Find marks its context
+// with querier.WithInternalQueries.
 type Querier interface {
 	Query(ctx context.Context, p engine.Params) (engine.Result, error)
-	// Scan is Query for entries that do not leave the store, to which max_entries_limit_per_query does not apply.
-	Scan(ctx context.Context, p engine.Params) (engine.Result, error)
 	// OldestVisible returns the timestamp of the oldest line that the tenants of the context may see.
 	OldestVisible(ctx context.Context) (int64, error)
 }

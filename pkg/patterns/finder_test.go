@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
+	"logstore/internal/testshort"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/logqltest/enginetest"
 	"logstore/pkg/logql/syntax"
@@ -30,11 +31,7 @@ var noon = time.Date(2026, 3, 14, 12, 0, 0, 0, time.UTC).UnixNano()
 func newShop() *shop { return &shop{lines: enginetest.New(enginetest.Options{})} }
 
 func (s *shop) Query(ctx context.Context, p engine.Params) (engine.Result, error) {
-	return new(engine.Engine).Run(ctx, s.lines, p, engine.Limits{})
-}
-
-func (s *shop) Scan(ctx context.Context, p engine.Params) (engine.Result, error) {
-	res, err := s.Query(ctx, p)
+	res, err := new(engine.Engine).Run(ctx, s.lines, p, engine.Limits{})
 	streams, _ := res.Value.(engine.Streams)
 	for _, stream := range streams {
 		s.scanned += len(stream.Entries)
@@ -104,6 +101,7 @@ func TestAllLinesOfTheRangeAreCounted(t *testing.T) {
 
 // All lines lie within ten minutes of a week, and one pattern only in the last two of these minutes.
 func TestSample(t *testing.T) {
+	testshort.Skip(t)
 	const lines = 3 * maxLines / 2
 	s := newShop()
 	for i := range lines {

@@ -203,7 +203,7 @@ func (r *reader) count(ctx context.Context, query string, within part, n int64) 
 	text := fmt.Sprintf("sum(%s(%s [%dns] offset %dns))", countLines, query, step, first-step-within.Start+1)
 	last := first + (within.End-within.Start-1)/step*step
 	params := engine.Params{Text: text, Start: first, End: last, Step: time.Duration(step)}
-	res, err := r.run(ctx, r.querier.Query, params)
+	res, err := r.run(ctx, params)
 	if err != nil {
 		return nil, err
 	}
@@ -236,7 +236,7 @@ func (r *reader) sums(
 	// The range of a metric query includes its end, but not its start. The offset reverses that.
 	text := fmt.Sprintf("%s (%s(%s [%dns] offset 1ns))", sum, function, query, within.End-within.Start)
 	params := engine.Params{Text: text, Start: within.End, End: within.End, Instant: true}
-	res, err := r.run(ctx, r.querier.Query, params)
+	res, err := r.run(ctx, params)
 	sums := map[group]int64{}
 	vector, _ := res.(engine.Vector)
 	for _, s := range vector {
@@ -286,7 +286,7 @@ func narrowed(query *syntax.LogQuery, groups map[group]int64, level string) (nar
 
 // scan returns the first lines of a time range, at most limit, in the order of time.
 func (r *reader) scan(ctx context.Context, query string, within model.Interval, limit int64) ([]groupedLine, error) {
-	res, err := r.run(ctx, r.querier.Scan, engine.Params{
+	res, err := r.run(ctx, engine.Params{
 		Text:       query,
 		Start:      within.Start,
 		End:        within.End,
@@ -309,13 +309,11 @@ func (r *reader) scan(ctx context.Context, query string, within model.Interval, 
 }
 
 // run parses and runs a query, and keeps its warnings.
-func (r *reader) run(
-	ctx context.Context, run func(context.Context, engine.Params) (engine.Result, error), p engine.Params,
-) (value engine.Value, err error) {
+func (r *reader) run(ctx context.Context, p engine.Params) (value engine.Value, err error) {
 	if p.Expr, err = syntax.Parse(p.Text); err != nil {
 		return nil, err
 	}
-	res, err := run(ctx, p)
+	res, err := r.querier.Query(ctx, p)
 	r.warnings = append(r.warnings, res.Warnings...)
 	return res.Value, err
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/internal/testseed"
+	"logstore/internal/testshort"
 	"logstore/pkg/cache"
 	"logstore/pkg/cache/dataversion"
 	"logstore/pkg/format/skipindex"
@@ -142,7 +143,7 @@ var frontQueries = []string{
 // under random settings, while time passes, entries arrive in time and late, delete requests are added and canceled,
 // and a member joins and leaves.
 func TestFrontAgreesWithTheEngine(t *testing.T) {
-	rounds := 25
+	rounds := testshort.Rounds(25)
 	if os.Getenv("LOGSTORE_SOAK") != "" {
 		rounds = 2000
 	}
@@ -320,7 +321,7 @@ func TestKeptLabelsAndSizes(t *testing.T) {
 	}
 	all := labels.MustNewMatcher(labels.MatchRegexp, "app", ".+")
 	ctx := ofTenant(t)
-	for i := range 300 {
+	for i := range testshort.Rounds(300) {
 		if rnd.IntN(4) == 0 {
 			f.add(fmt.Sprint("late-", i), begin+rnd.Int64N(90*hour), "late")
 		}

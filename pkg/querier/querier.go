@@ -156,7 +156,7 @@ func (q *Querier) Query(ctx context.Context, p engine.Params) (engine.Result, er
 	return q.query(ctx, p, false)
 }
 
-// Scan is Query for entries that do not leave the store: max_entries_limit_per_query does not hold.
+// Scan is Query for a user's query whose entries the caller bounds itself: max_entries_limit_per_query does not hold.
 func (q *Querier) Scan(ctx context.Context, p engine.Params) (engine.Result, error) {
 	return q.query(ctx, p, true)
 }
@@ -168,8 +168,8 @@ func (q *Querier) query(ctx context.Context, p engine.Params, scan bool) (engine
 	}
 	ctx, _, leave := q.deps.Memory.Enter(ctx)
 	defer leave()
-	lim := q.strictest(ids)
-	if err := q.checkPolicy(p.Text, p.Expr, ids); err != nil {
+	lim := q.limitsOf(ctx, ids)
+	if err := q.checkWording(ctx, p.Text, p.Expr, ids); err != nil {
 		return engine.Result{}, err
 	}
 	limit := p.Limit

@@ -19,12 +19,11 @@ func (q *Querier) checkPolicy(text string, expr syntax.Expr, ids []string) error
 	if text == "" {
 		text = expr.String()
 	}
+	if err := q.checkBlocked(text, expr, ids); err != nil {
+		return err
+	}
 	for _, id := range ids {
 		lim := q.deps.Limits.For(id)
-		if blocked(text, expr, lim.BlockedQueries) {
-			q.metrics.blocked.WithLabelValues(id).Inc()
-			return limitError("query blocked by policy")
-		}
 		var failed error
 		syntax.Walk(expr, func(e syntax.Expr) {
 			if q, ok := e.(*syntax.LogQuery); ok && failed == nil {
@@ -33,6 +32,17 @@ func (q *Querier) checkPolicy(text string, expr syntax.Expr, ids []string) error
 		})
 		if failed != nil {
 			return failed
+		}
+	}
+	return nil
+}
+
+// checkBlocked refuses a query that the blocked_queries of a tenant name.
+func (q *Querier) checkBlocked(text string, expr syntax.Expr, ids []string) error {
+	for _, id := range ids {
+		if blocked(text, expr, q.deps.Limits.For(id).BlockedQueries) {
+			q.metrics.blocked.WithLabelValues(id).Inc()
+			return limitError("query blocked by policy")
 		}
 	}
 	return nil

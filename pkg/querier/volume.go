@@ -164,7 +164,7 @@ func (q *Querier) Volume(ctx context.Context, r VolumeRequest) ([]Volume, error)
 	if err != nil {
 		return nil, err
 	}
-	lim := q.strictest(ids)
+	lim := q.limitsOf(ctx, ids)
 	if !lim.VolumeEnabled {
 		return nil, ErrVolumeDisabled
 	}

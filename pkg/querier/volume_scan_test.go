@@ -8,6 +8,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
+	"logstore/internal/testshort"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/limits"
 	"logstore/pkg/logql/logqltest/enginetest"
@@ -46,7 +47,7 @@ func TestTallyOfDescriptions(t *testing.T) {
 	got := newQuerier(t, &pushes{}, volumes, described)
 	twice := newQuerier(t, &pushes{}, volumes, replicas)
 	ctx := tenant.Inject(t.Context(), "x")
-	for range 40 {
+	for range testshort.Rounds(40) {
 		iv := model.Interval{Start: rnd.Int64N(1e12), End: 15e11 + rnd.Int64N(16e11)}
 		if rnd.IntN(2) == 0 {
 			iv.Start, iv.End = iv.Start/1e6*1e6, iv.End/1e6*1e6

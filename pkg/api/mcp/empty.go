@@ -33,7 +33,7 @@ func (c *call) explainEmpty(ctx context.Context, expr syntax.Expr) error {
 	} else if !ok {
 		return nil
 	}
-	err := c.explainQuery(ctx, query)
+	err := c.explainQuery(querier.WithInternalQueries(ctx, ""), query)
 	if errors.Is(err, querier.ErrLimit) || engine.IsBadQuery(err) {
 		return nil // The result stands without the notes.
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"logstore/internal/testshort"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/querier"
 )
@@ -40,6 +41,7 @@ var callsOfAllKinds = []struct {
 
 // TestHostileTextKeepsToItsQuotesAndToTheBudget puts text that tries to leave its quotes wherever a client can.
 func TestHostileTextKeepsToItsQuotesAndToTheBudget(t *testing.T) {
+	testshort.Skip(t)
 	s := newStore(t)
 	for i := range 120 {
 		text := fmt.Sprint(strings.Repeat("\x00é\xff", i*i%300), []string{

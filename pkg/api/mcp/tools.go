@@ -4,6 +4,8 @@ import (
 	"context"
 	"maps"
 	"slices"
+
+	"logstore/pkg/querier"
 )
 
 // instructions tell an agent how the tools work together.
@@ -41,7 +43,7 @@ var tools = []tool{
 		name:        "overview",
 		description: "Lists the services with their lines, errors, and first and last line, and the names of labels.",
 		own:         map[string]parameter{"query": queryParameter},
-		run:         (*call).overview,
+		run:         summary((*call).overview),
 	},
 	{
 		name: "changed",
@@ -54,7 +56,7 @@ var tools = []tool{
 			"other_end":   {"string", "Its end"},
 			"limit":       {"integer", "Rows, default 8"},
 		},
-		run: (*call).changed,
+		run: summary((*call).changed),
 	},
 	{
 		name: "patterns",
@@ -64,7 +66,7 @@ var tools = []tool{
 			"query": queryParameter,
 			"limit": {"integer", "Patterns, default 10"},
 		},
-		run: (*call).patterns,
+		run: summary((*call).patterns),
 	},
 	{
 		name: "search",
@@ -101,13 +103,20 @@ var tools = []tool{
 			"field": {"string", "A label or field"},
 			"limit": {"integer", "Values, default 20"},
 		},
-		run: (*call).fields,
+		run: summary((*call).fields),
 	},
 	{
 		name:        "alerts",
 		description: "Lists the alerts that fire now, with their queries. There is no history of alerts.",
 		run:         (*call).alerts,
 	},
+}
+
+// summary wraps a tool that does not run the agent's query, but queries that it derives from that query.
+func summary(run func(*call, context.Context) error) func(*call, context.Context) error {
+	return func(c *call, ctx context.Context) error {
+		return run(c, querier.WithInternalQueries(ctx, c.args.text("query")))
+	}
 }
 
 // parameters returns all parameters of the tool.

@@ -12,6 +12,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
+	"logstore/internal/testshort"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/logqltest/enginetest"
 	"logstore/pkg/logql/syntax"
@@ -23,10 +24,6 @@ type querier struct{ src *enginetest.Queryable }
 
 func (q querier) Query(ctx context.Context, p engine.Params) (engine.Result, error) {
 	return new(engine.Engine).Run(ctx, q.src, p, engine.Limits{})
-}
-
-func (q querier) Scan(ctx context.Context, p engine.Params) (engine.Result, error) {
-	return q.Query(ctx, p)
 }
 
 var start = time.Date(2026, 3, 14, 8, 0, 0, 0, time.UTC)
@@ -125,6 +122,7 @@ func differences(t *testing.T, total int, plant func(*event)) []*Row {
 }
 
 func TestNothingDiffers(t *testing.T) {
+	testshort.Skip(t)
 	require.Empty(t, differences(t, usual, func(*event) {}))
 	again := false
 	require.Empty(t, differences(t, usual, func(e *event) {
@@ -136,6 +134,7 @@ func TestNothingDiffers(t *testing.T) {
 
 // Many lines are sampled, but every warning is read.
 func TestOneWarningOfMany(t *testing.T) {
+	testshort.Skip(t)
 	warned, failed := false, int64(0)
 	rows := differences(t, 300_000, func(e *event) {
 		switch {
@@ -160,6 +159,7 @@ func TestOneWarningOfMany(t *testing.T) {
 
 // The start of a change is when it came, not the first part that differs by chance.
 func TestSince(t *testing.T) {
+	testshort.Skip(t)
 	rows := differences(t, usual, func(e *event) {
 		if e.service == 4 && (e.customer < 20 || e.late && e.customer < 50) {
 			e.version = "1.5.0"
@@ -196,6 +196,7 @@ func TestPatterns(t *testing.T) {
 
 // Each fault must be among the first three rows.
 func TestPlantedFaults(t *testing.T) {
+	testshort.Skip(t)
 	warned := false
 	for _, c := range []struct {
 		name  string

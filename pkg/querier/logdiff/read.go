@@ -38,11 +38,9 @@ type Request struct {
 	LookEarlier bool
 }
 
-// Querier runs queries. Scan is for entries that are not returned to the client, so max_entries_limit_per_query does not
-// apply.
+// Querier runs queries. The caller of Compare marks its context with querier.WithInternalQueries.
 type Querier interface {
 	Query(ctx context.Context, p engine.Params) (engine.Result, error)
-	Scan(ctx context.Context, p engine.Params) (engine.Result, error)
 }
 
 // Progress is the number of lines read, of the total.
@@ -180,7 +178,7 @@ func (s *stratum) read(ctx context.Context, q Querier, add func(lines engine.Str
 		if s.weight > 1 {
 			limit = weight(one.lines, s.weight)
 		}
-		res, err := q.Scan(ctx, engine.Params{
+		res, err := q.Query(ctx, engine.Params{
 			Text: s.query, Expr: expr, Start: one.Start, End: one.End, Limit: int(limit), Categorize: true,
 		})
 		if err != nil {

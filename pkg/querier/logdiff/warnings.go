@@ -23,13 +23,6 @@ func (w *warnedQuerier) Query(ctx context.Context, p engine.Params) (engine.Resu
 	return res, err
 }
 
-// Scan runs the scan and keeps its warnings.
-func (w *warnedQuerier) Scan(ctx context.Context, p engine.Params) (engine.Result, error) {
-	res, err := w.Querier.Scan(ctx, p)
-	w.keep(res.Warnings)
-	return res, err
-}
-
 func (w *warnedQuerier) keep(list []string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -11,6 +11,7 @@ import (
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
+	"logstore/pkg/querier"
 )
 
 // Translation is the LogQL of a search. Its lists are never nil.
@@ -74,6 +75,7 @@ type translator struct {
 }
 
 func newTranslator(ctx context.Context, q Querier, interval model.Interval, out *Translation) *translator {
+	ctx = querier.WithInternalQueries(ctx, "")
 	t := &translator{
 		facts: facts{ctx: ctx, querier: q, interval: interval, results: map[string]engine.Value{}},
 		out:   out,

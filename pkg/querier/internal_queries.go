@@ -1,0 +1,61 @@
+package querier
+
+import (
+	"context"
+
+	"logstore/pkg/limits"
+	"logstore/pkg/logql/syntax"
+)
+
+type internalKey struct{}
+
+// internalQueries marks a context whose queries the store writes.
+type internalQueries struct {
+	// text and pipeline are the user's log query from which they are derived, if that query has stages.
+	text     string
+	pipeline *syntax.LogQuery
+}
+
+// WithInternalQueries returns a context for the queries that the store writes for itself to answer a request, such as
+// the counts and samples behind patterns. subject is the query or search that the user has given, or empty.
+//
+// This file alone decides which limits bind internal queries. A user cannot rewrite an internal query and does not get
+// its result, so the limits on the form of LogQL and on the size of results do not apply. All other limits do: label
+// policies, retention, lookback, and the limits of cost.
+//
+// The selector of the subject is treated like that of a request for series. A subject with a pipeline is the user's own
+// LogQL, and blocked_queries applies to it.
+func WithInternalQueries(ctx context.Context, subject string) context.Context {
+	internal, _ := ctx.Value(internalKey{}).(internalQueries)
+	if query, err := syntax.ParseLog(subject); err == nil && len(query.Stages) > 0 {
+		internal = internalQueries{text: subject, pipeline: query}
+	}
+	return context.WithValue(ctx, internalKey{}, internal)
+}
+
+// limitsOf returns the limits that bind a query of the tenants.
+func (q *Querier) limitsOf(ctx context.Context, ids []string) *limits.Limits {
+	lim := q.strictest(ids)
+	if ctx.Value(internalKey{}) == nil {
+		return lim
+	}
+
+	lifted := *lim
+	lifted.MaxQueryRange = 0
+	lifted.MaxEntriesLimitPerQuery = 0
+	lifted.MaxQuerySeries = 0
+	lifted.VolumeMaxSeries = 0
+	return &lifted
+}
+
+// checkWording applies the limits on text and selectors to the LogQL that the user has written.
+func (q *Querier) checkWording(ctx context.Context, text string, expr syntax.Expr, ids []string) error {
+	internal, ok := ctx.Value(internalKey{}).(internalQueries)
+	switch {
+	case !ok:
+		return q.checkPolicy(text, expr, ids)
+	case internal.pipeline != nil:
+		return q.checkBlocked(internal.text, internal.pipeline, ids)
+	}
+	return nil
+}

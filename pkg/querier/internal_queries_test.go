@@ -1,0 +1,74 @@
+package querier_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/prometheus/prometheus/model/labels"
+	"github.com/stretchr/testify/require"
+
+	"logstore/pkg/limits"
+	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/labelpolicy"
+	"logstore/pkg/logql/logqltest/enginetest"
+	"logstore/pkg/model"
+	"logstore/pkg/model/tenant"
+	"logstore/pkg/querier"
+)
+
+func TestLimitsOfInternalQueries(t *testing.T) {
+	const (
+		selector = `{app=~".+",env="b"}`
+		filter   = selector + ` |~ "li.e"`
+		count    = `count_over_time(` + filter + ` [1h])`
+	)
+	src := enginetest.New(enginetest.Options{})
+	for _, app := range []string{"a", "b", "c"} {
+		src.Add(labels.FromStrings("app", app, "env", "b"), model.Entry{Timestamp: 1, Line: "a line"})
+	}
+	ctx := tenant.Inject(t.Context(), "x")
+	block := func(rule limits.BlockedQuery) func(*limits.Limits) {
+		return func(l *limits.Limits) { l.BlockedQueries = []limits.BlockedQuery{rule} }
+	}
+
+	for name, c := range map[string]struct {
+		subject string
+		query   string
+		set     func(*limits.Limits)
+		binds   bool
+	}{
+		"range":           {filter, count, func(l *limits.Limits) { l.MaxQueryRange = time.Minute }, false},
+		"series":          {filter, count, func(l *limits.Limits) { l.MaxQuerySeries = 1 }, false},
+		"entries":         {filter, filter, func(l *limits.Limits) { l.MaxEntriesLimitPerQuery = 1 }, false},
+		"required labels": {filter, filter, func(l *limits.Limits) { l.RequiredLabels = []string{"pod"} }, false},
+		"few matchers":    {filter, filter, func(l *limits.Limits) { l.MinimumLabelsNumber = 3 }, false},
+		"many matchers":   {filter, filter, func(l *limits.Limits) { l.MaxStreamsMatchersPerQuery = 1 }, false},
+		"blocked type":    {filter, count, block(limits.BlockedQuery{Types: []string{"metric"}}), false},
+		"blocked scan":    {selector, selector, block(limits.BlockedQuery{Types: []string{"limited"}}), false},
+		"blocked subject": {filter, count, block(limits.BlockedQuery{Pattern: `\|~`, Regex: true}), true},
+		"length":          {filter, filter, func(l *limits.Limits) { l.MaxQueryLength = time.Second }, true},
+		"bytes":           {filter, filter, func(l *limits.Limits) { l.MaxQueryBytesRead = 1 }, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			q := newQuerier(t, &pushes{}, c.set, src)
+			p := params(t, c.query, 0, int64(time.Minute))
+			p.Step = time.Second
+
+			_, err := q.Query(querier.WithInternalQueries(ctx, c.subject), p)
+			require.Equal(t, c.binds, err != nil, "%v", err)
+
+			_, err = q.Query(ctx, p)
+			require.Error(t, err, "the limit binds the user's own query")
+		})
+	}
+
+	t.Run("label policy", func(t *testing.T) {
+		policy, err := labelpolicy.New([]string{`{app="a"}`})
+		require.NoError(t, err)
+		q := newQuerier(t, &pushes{}, func(*limits.Limits) {}, src)
+
+		res, err := q.Query(querier.WithInternalQueries(labelpolicy.Inject(ctx, policy), ""), params(t, filter, 0, 100))
+		require.NoError(t, err)
+		require.Len(t, res.Value.(engine.Streams), 1)
+	})
+}
