@@ -10,13 +10,7 @@ if [[ $# -eq 0 ]]; then
 	for data in integration/upgrade/testdata/*/data.tar.gz; do set -- "$@" "$(basename "$(dirname "$data")")"; done
 fi
 for old; do
-	if ! git cat-file -e "$old^{commit}" 2>/dev/null; then
-		echo "rolling-upgrade: commit $old is not here; in a shallow clone run git fetch --unshallow" >&2
-		exit 1
-	fi
-	mkdir "$dir/$old"
-	git archive "$old" | tar -x -C "$dir/$old"
-	(cd "$dir/$old" && CGO_ENABLED=0 go build -trimpath -ldflags "-s -w -X main.version=$old" -o "$dir/logstore-$old" ./cmd/logstore)
+	./scripts/build-release.sh "$old" "$dir/logstore-$old"
 	echo "from $old and back:"
 	LOGSTORE_OLD=$dir/logstore-$old LOGSTORE_BIN=${LOGSTORE_BIN:-$PWD/bin/logstore} \
 		go test -v -count=1 -vet=off -timeout 30m -run 'TestRollingUpgrade$' ./integration/upgrade

@@ -38,7 +38,7 @@ func repeated(log string) []string {
 func TestRollingUpgrade(t *testing.T) {
 	old := os.Getenv("LOGSTORE_OLD")
 	if old == "" {
-		t.Skip("needs the program of an older version: set LOGSTORE_OLD")
+		t.Skip("make soak runs it: LOGSTORE_OLD must name the program of an older version")
 	}
 	c := &harness.Cluster{T: t, Size: 3, File: harness.ClusterFile, Net: harness.LoopbackNet(), Bin: old, Args: append(harness.QuickCompaction,
 		"-compactor.retention-enabled=true", "-compactor.delete-request-cancel-period=1s")}
