@@ -1,7 +1,19 @@
-# A release: git tag v1.2.3 && IMAGE=registry/name goreleaser release --clean
+# A tag such as v1.2.3 starts the workflow release, which runs: IMAGE=registry/name make release
 # To try it out without publishing: make release-snapshot
 version: 2
 project_name: logstore
+
+# The packages for Debian and Fedora are those of make package.
+before:
+  hooks:
+    - rm -rf bin/packages
+    - scripts/package.sh {{ .Version }} bin/packages amd64 arm64
+
+release:
+  prerelease: auto
+  extra_files: &packages
+    - glob: bin/packages/*.deb
+    - glob: bin/packages/*.rpm
 
 builds:
   - id: logstore
@@ -17,14 +29,23 @@ builds:
     mod_timestamp: "{{ .CommitTimestamp }}"
     goos: [linux, darwin]
     goarch: [amd64, arm64]
+    hooks:
+      post: scripts/notices.sh {{ .Path }} dist/notices/{{ .Os }}_{{ .Arch }}/THIRD-PARTY-NOTICES
 
 archives:
   - formats: [tar.gz]
     name_template: "{{ .ProjectName }}_{{ .Version }}_{{ .Os }}_{{ .Arch }}"
-    files: [LICENSE, README.md, docs/*, deploy/logstore.yaml, deploy/monitoring/dashboards/*]
+    files:
+      - LICENSE
+      - {src: "dist/notices/{{ .Os }}_{{ .Arch }}/THIRD-PARTY-NOTICES", strip_parent: true}
+      - README.md
+      - docs/*
+      - deploy/logstore.yaml
+      - deploy/monitoring/dashboards/*
 
 checksum:
   name_template: checksums.txt
+  extra_files: *packages
 
 # What each archive is made of, in the format of CycloneDX, read from the binaries by syft.
 sboms:
@@ -37,7 +58,7 @@ dockers_v2:
   - id: logstore
     dockerfile: Dockerfile
     build_args: {PREBUILT: "1"}
-    extra_files: [go.mod, go.sum, scripts/image.sh, deploy/local-config.yaml]
+    extra_files: [go.mod, go.sum, LICENSE, scripts/image.sh, scripts/notices.sh, pkg/api/ui/dist/assets/licences.txt, deploy/local-config.yaml]
     platforms: [linux/amd64, linux/arm64]
     images: ["{{ .Env.IMAGE }}"]
     # A pre-release is not the latest.

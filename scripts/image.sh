@@ -11,11 +11,13 @@ trap 'rm -rf "$work"' EXIT
 # at the same paths, so that a Compose file may change only the image's name.
 layer() {
 	local root=$work/root certificates=/etc/ssl/certs/ca-certificates.crt
-	install -d -m 755 "$root"/{,usr,usr/bin,etc,etc/ssl,etc/ssl/certs,etc/loki,data,loki}
+	install -d -m 755 "$root"/{,usr,usr/bin,usr/share,usr/share/doc,usr/share/doc/logstore,etc,etc/ssl,etc/ssl/certs,etc/loki,data,loki}
 	install -d -m 1777 "$root/tmp"
 	install -m 755 "$1" "$root/usr/bin/logstore"
 	ln -s logstore "$root/usr/bin/loki"
 	install -m 644 "$top/deploy/local-config.yaml" "$root/etc/loki/"
+	bash "$top/scripts/notices.sh" "$1" "$work/THIRD-PARTY-NOTICES"
+	install -m 644 "$top/LICENSE" "$work/THIRD-PARTY-NOTICES" "$root/usr/share/doc/logstore/"
 	if [[ -f $certificates ]]; then
 		install -m 644 "$certificates" "$root$certificates"
 	else

@@ -31,11 +31,12 @@ for arch in "$@"; do
 	else
 		GOOS=linux GOARCH=$arch make -s build VERSION="$version" BIN="$stage"
 	fi
+	scripts/notices.sh "$stage/logstore" "$stage/THIRD-PARTY-NOTICES"
 	for format in deb rpm; do
-		STAGE=$stage ARCH=$arch VERSION=$number GOFLAGS='' GOARCH='' go run "$nfpm" package -f deploy/package/nfpm.yaml -p $format -t "$out" >/dev/null
+		STAGE=$stage ARCH=$arch VERSION=$number GOARCH='' go run "$nfpm" package -f deploy/package/nfpm.yaml -p $format -t "$out" >/dev/null
 	done
 	mkdir -p "$stage/tar/logstore/docs"
-	cp "$stage/logstore" "$stage"/{logstore.1.gz,completion.*} LICENSE README.md deploy/package/{logstore.yaml,logstore.service,logstore-push.service,logstore-push.env} "$stage/tar/logstore/"
+	cp "$stage/logstore" "$stage"/{logstore.1.gz,completion.*,THIRD-PARTY-NOTICES} LICENSE README.md deploy/package/{logstore.yaml,logstore.service,logstore-push.service,logstore-push.env} "$stage/tar/logstore/"
 	cp docs/*.md "$stage/tar/logstore/docs/"
 	tar -C "$stage/tar" --owner=0 --group=0 -czf "$out/logstore_${version}_linux_$arch.tar.gz" logstore
 	scripts/image.sh archive "$stage/logstore" "$arch" "$version" | gzip -n >"$out/logstore_${version}_linux_$arch.image.tar.gz"

@@ -72,8 +72,12 @@ stand_in() {
 stand_in_golang() {
 	install -D "$binary" "$work/root/built"
 	install -D /bin/true "$work/root/usr/bin/go"
+	# Without Go and its modules the notices cannot be made in there, so bash answers that one call with a copy.
+	scripts/notices.sh "$binary" "$work/root/notices"
+	# shellcheck disable=SC2016
+	echo 'bash() { [[ $1 == */notices.sh && -f $1 ]] && cat /notices >"$3"; }' >"$work/root/bashrc"
 	printf '#!/bin/sh\ninstall -D /built bin/logstore\n' >"$work/root/usr/bin/make"
 	chmod +x "$work/root/usr/bin/make"
-	stand_in golang:1.26 'ENV PATH=/usr/bin:/bin' /etc/ssl/certs/ca-certificates.crt \
+	stand_in golang:1.26 'ENV PATH=/usr/bin:/bin BASH_ENV=/bashrc' /etc/ssl/certs/ca-certificates.crt \
 		/bin/{sh,bash,cat,chmod,ln,mkdir,mktemp,rm,tar} /usr/bin/{dirname,install}
 }

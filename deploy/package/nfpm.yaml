@@ -24,6 +24,7 @@ contents:
   - {src: "${STAGE}/completion.zsh", dst: /usr/share/zsh/vendor-completions/_logstore, expand: true, file_info: {mode: 0644}}
   - {src: "${STAGE}/completion.fish", dst: /usr/share/fish/vendor_completions.d/logstore.fish, expand: true, file_info: {mode: 0644}}
   - {src: LICENSE, dst: /usr/share/doc/logstore/copyright, file_info: {mode: 0644}}
+  - {src: "${STAGE}/THIRD-PARTY-NOTICES", dst: /usr/share/doc/logstore/THIRD-PARTY-NOTICES, expand: true, file_info: {mode: 0644}}
 scripts:
   preinstall: deploy/package/preinstall.sh
   postinstall: deploy/package/postinstall.sh

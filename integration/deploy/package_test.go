@@ -40,6 +40,7 @@ func TestPackages(t *testing.T) {
 		require.NotEmpty(t, found, pattern)
 	}
 	checkImage(t, filepath.Join(dir, "logstore_v1.2.3_linux_"+runtime.GOARCH+".image.tar.gz"))
+	checkPackagedNotices(t, dir)
 	run("package-test.sh", filepath.Join(dir, "logstore_1.2.3_"+runtime.GOARCH+".deb"))
 }
 

@@ -10,3 +10,4 @@ import './marks.mjs';
 import './rules.mjs';
 import './droprule.mjs';
 import './largest.mjs';
+import './licences.mjs';
