@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/internal/failpoint"
+	"logstore/internal/testshort"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/limits"
 	"logstore/pkg/model"
@@ -22,7 +23,7 @@ func TestFailpoints(t *testing.T) {
 		if !strings.HasPrefix(point.Name, "compactor/") && point.Name != "deletes/table" && point.Name != "deletes/folded" {
 			continue
 		}
-		for _, c := range [][2]string{{schema.StoreBoltDB, "error"}, {schema.StoreBoltDB, "2*error"}, {schema.StoreTSDB, "error"}} {
+		for _, c := range testshort.Cases([][2]string{{schema.StoreBoltDB, "error"}, {schema.StoreBoltDB, "2*error"}, {schema.StoreTSDB, "error"}}) {
 			t.Run(c[0]+" "+point.Name+"="+c[1], func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) { stopAt(t, c[0], point.Name, c[1]) })
 			})

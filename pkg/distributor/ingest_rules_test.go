@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"logstore/internal/testshort"
 	"logstore/pkg/ingestrules"
 	"logstore/pkg/limits"
 	"logstore/pkg/model"
@@ -127,6 +128,7 @@ func timestampsOf(m *memory) (all []int64) {
 }
 
 func TestSamplesAgree(t *testing.T) {
+	testshort.Skip(t)
 	sample := func(keep float64, batch int) []int64 {
 		r := dropRule(`{app="web"}`)
 		r.Keep = &keep

@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"logstore/internal/testshort"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/push/wire"
 	"logstore/pkg/push/writeapi"
@@ -151,7 +152,8 @@ func TestLateEntriesCountAsMemory(t *testing.T) {
 	cfg.MemoryLimit, cfg.HeadLimit = 8<<20, 1<<20
 	n := start(t, cfg, store, nil)
 	defer n.end()
-	const streams, days = 1000, 12
+	const streams = 1000
+	days := testshort.Rounds(12)
 	for d := range int64(days) {
 		for s := 0; s < streams; s += 100 {
 			var in []writeapi.Stream

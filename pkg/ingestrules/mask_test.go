@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"logstore/internal/testshort"
 )
 
 // maskerOf returns a function that masks a line by an expression, if that is not empty, and by detectors.
@@ -158,6 +160,7 @@ func randomLine(random *rand.Rand) (line string) {
 }
 
 func TestFastPathsAgainstPlain(t *testing.T) {
+	testshort.Skip(t)
 	random := rand.New(rand.NewPCG(1, 2))
 	for _, expr := range fuzzedExpressions {
 		mask, re := maskerOf(t, expr, "card", "email", "bearer"), regexp.MustCompile(expr)

@@ -20,6 +20,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/integration/loki/lokibuckets"
+	"logstore/internal/testshort"
 	"logstore/pkg/format/boltindex"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/schema"
@@ -96,7 +97,7 @@ func TestLokiBuckets(t *testing.T) {
 			c := lokibuckets.Open(t, name)
 			s, _, _ := caseStore(t, c)
 			answered := map[string]int{}
-			for _, q := range c.Queries {
+			for _, q := range testshort.Cases(c.Queries) {
 				t.Run(q.ID, func(t *testing.T) {
 					if answer(t, s, &q) {
 						answered[q.Group]++
@@ -299,7 +300,7 @@ func readAll(t *testing.T, ctx context.Context, s *Store, sel logql.Selection, k
 
 // TestLokiRows derives the index rows of all chunks of a bucket and checks that they equal Loki's, byte for byte.
 func TestLokiRows(t *testing.T) {
-	for _, name := range lokibuckets.Names(t) {
+	for _, name := range testshort.Cases(lokibuckets.Names(t)) {
 		if name == "l29-v12-deletes" {
 			continue // A deletion removed rows of label names that other streams still need.
 		}

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"logstore/internal/testshort"
 )
 
 // sample writes three segments of four records each, and returns their directory and the records.
@@ -31,6 +33,7 @@ func sample(t testing.TB) (dir string, want []string) {
 // TestEveryBitFlip flips each bit of each segment: at most the record that contains it is missing, nothing else appears,
 // and the damage is reported with its file and an offset range that covers the bit.
 func TestEveryBitFlip(t *testing.T) {
+	testshort.Skip(t)
 	dir, want := sample(t)
 	for seg := uint64(1); seg <= 3; seg++ {
 		name := segmentName(dir, seg)

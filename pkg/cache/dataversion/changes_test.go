@@ -8,6 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/stretchr/testify/require"
 
+	"logstore/internal/testshort"
 	"logstore/pkg/model"
 )
 
@@ -43,6 +44,7 @@ func TestNegativeTimes(t *testing.T) {
 
 // TestFarApart writes into more minutes than are counted separately: each write still changes the digest.
 func TestFarApart(t *testing.T) {
+	testshort.Skip(t)
 	l := NewWriteCounters()
 	for i := range int64(3 * maxMinutes) {
 		at := (i * 7919 % 1_000_003) * minute

@@ -29,7 +29,7 @@ type exposure struct {
 	newest time.Time
 	// recorded is set once the register has the placement.
 	recorded bool
-	// early is set if the placement began before the first record of this process, so that none of its records lacks it.
+	// early is set if the placement began before the first record of this process, so that all its records have it.
 	early bool
 }
 

@@ -21,6 +21,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/integration/loki/lokibuckets"
+	"logstore/internal/testshort"
 	"logstore/pkg/compactor/bundler"
 	"logstore/pkg/config"
 	"logstore/pkg/config/bucketset"
@@ -622,6 +623,7 @@ func TestOldVersions(t *testing.T) {
 
 // TestLargeBundles checks that another bundle is begun before one becomes too large.
 func TestLargeBundles(t *testing.T) {
+	testshort.Skip(t)
 	w := newWorld(t, "l29-v12-raw", 1000)
 	in := skipindex.Input{Ts: []int64{1}, Start: []uint32{0}}
 	for i := range 560_000 {

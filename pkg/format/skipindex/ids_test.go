@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/internal/testseed"
+	"logstore/internal/testshort"
 )
 
 var withChunkFilter = Options{BitsPerKey: 6, MaxBytes: 1 << 20, ChunkBytes: 1 << 20}
@@ -60,6 +61,7 @@ func randomIDs(rng *rand.Rand) string {
 // TestEverySubstringIsFound compares the filters with a plain search. A block has one line and many bits for each key,
 // so a missing key is not hidden by a false positive.
 func TestEverySubstringIsFound(t *testing.T) {
+	testshort.Skip(t)
 	rng := rand.New(rand.NewPCG(testseed.Of(t), 0))
 	for round := range 40 {
 		var blocks [][]string

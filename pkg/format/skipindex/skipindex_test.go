@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/internal/testseed"
+	"logstore/internal/testshort"
 	"logstore/pkg/model"
 )
 
@@ -241,6 +242,7 @@ func checkColumns(t *testing.T, s *sample, b *Block) {
 }
 
 func TestRoom(t *testing.T) {
+	testshort.Skip(t)
 	s := randomSample(rand.New(rand.NewPCG(3, 3)), 1000)
 	for room := range 200 {
 		b := Build(s.input(), Options{BitsPerKey: 6, MaxBytes: room * 100})

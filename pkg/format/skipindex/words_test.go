@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"logstore/internal/testshort"
 )
 
 func TestWordMask(t *testing.T) {
@@ -64,6 +66,7 @@ func TestGrams(t *testing.T) {
 
 // TestKeysOfEachOrder checks the keys of all words, whether the lines are in the order of the text or not.
 func TestKeysOfEachOrder(t *testing.T) {
+	testshort.Skip(t)
 	r := rand.New(rand.NewPCG(3, 4))
 	for range 50 {
 		var buf []byte

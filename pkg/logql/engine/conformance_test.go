@@ -21,6 +21,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/integration/loki/conformance"
+	"logstore/internal/testshort"
 	"logstore/pkg/format/compress"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql"
@@ -293,6 +294,7 @@ func TestConformance(t *testing.T) {
 func conform(t *testing.T, all tenants) {
 	cases, err := conformance.ReadDir(testdata+"cases", "logql-*.jsonl")
 	require.NoError(t, err)
+	cases = testshort.Cases(cases)
 	verbose, only := os.Getenv("CONFORM_VERBOSE") != "", os.Getenv("CONFORM_ONLY")
 	type count struct{ passed, all int }
 	groups := map[string]*count{}

@@ -35,6 +35,7 @@ func filled(opts enginetest.Options, needleAt int) *enginetest.Queryable {
 // TestDescribedBlocksAreNotRead counts the blocks that are read of chunks with skip indexes, and compares the results
 // with those of chunks without.
 func TestDescribedBlocksAreNotRead(t *testing.T) {
+	plain, described := filled(enginetest.Options{}, 4321), filled(enginetest.Options{Described: described}, 4321)
 	for _, c := range []struct {
 		query string
 		most  int64 // maximum number of blocks read
@@ -59,7 +60,8 @@ func TestDescribedBlocksAreNotRead(t *testing.T) {
 		{`topk(1, sum by (app, level) (rate({app="a"}[1m])))`, 0},
 		{`sum(rate({app="a"} | json [1m]))`, 100},
 	} {
-		plain, described := filled(enginetest.Options{}, 4321), filled(enginetest.Options{Described: described}, 4321)
+		described.Read.Store(0)
+		described.Opened.Store(0)
 		p := engine.Params{Start: 0, End: 10000e9, Step: 45 * time.Second, Limit: 100}
 		want, got := run(t, plain, c.query, p), run(t, described, c.query, p)
 		require.Equal(t, text(want.Value), text(got.Value), c.query)

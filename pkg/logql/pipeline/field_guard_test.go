@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/internal/testseed"
+	"logstore/internal/testshort"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql/logqltest/fieldgen"
 	"logstore/pkg/logql/syntax"
@@ -87,6 +88,7 @@ func spelled(r fieldgen.Random, value string) string {
 
 // TestGuardsLoseNoLine compares filters on fields with and without guards, for values in all their spellings.
 func TestGuardsLoseNoLine(t *testing.T) {
+	testshort.Skip(t)
 	seed := testseed.Of(t)
 	r := fieldgen.Random{Rand: rand.New(rand.NewPCG(seed, 3))}
 	value := func() (v string) {

@@ -12,6 +12,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
+	"logstore/internal/testshort"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/compress"
 	"logstore/pkg/format/schema"
@@ -132,6 +133,7 @@ func TestShareOfSmallChunks(t *testing.T) {
 func TestSpoiledPacks(t *testing.T) {
 	d := newDescribed(t)
 	d.cache = nil
+	queries := queries[:testshort.Rounds(len(queries))]
 	want := d.answers()
 	name := d.bundle(0, d.refs...)
 	sound, err := d.Bucket.Get(d.ctx, name.Key())

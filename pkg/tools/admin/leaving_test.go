@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/internal/failpoint"
+	"logstore/internal/testshort"
 	"logstore/pkg/compactor"
 	"logstore/pkg/deletes"
 	"logstore/pkg/format/chunk"
@@ -113,7 +114,7 @@ func (b *bench) lines() (with, without int) {
 // TestDeletedWithoutMarks processes a delete request without deletion marks for the replaced chunks, as Loki does. A
 // crash leaves such chunks, too.
 func TestDeletedWithoutMarks(t *testing.T) {
-	for _, name := range []string{"l37-tsdb-raw", "l29-v11-raw"} {
+	for _, name := range testshort.Cases([]string{"l37-tsdb-raw", "l29-v11-raw"}) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			b := newBench(t, name)
@@ -154,7 +155,7 @@ func TestDeletedWithoutMarks(t *testing.T) {
 // TestDeletedStaysDeleted processes a delete request, and checks that, until the old chunks are removed, no command
 // treats them as lost or restores their lines.
 func TestDeletedStaysDeleted(t *testing.T) {
-	for _, name := range []string{"l37-tsdb-raw", "l29-v11-raw"} {
+	for _, name := range testshort.Cases([]string{"l37-tsdb-raw", "l29-v11-raw"}) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			b := newBench(t, name)

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/integration/loki/lokibuckets"
+	"logstore/internal/testshort"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/store/fsck"
@@ -72,7 +73,7 @@ func (b *bench) objects(pattern string) []string {
 
 // TestCheckRecorded checks that there are no problems in the buckets that Loki wrote, except known ones in one of them.
 func TestCheckRecorded(t *testing.T) {
-	for _, name := range lokibuckets.Names(t) {
+	for _, name := range testshort.Cases(lokibuckets.Names(t)) {
 		if name == "l37-s3" {
 			continue // It needs a server: the integration tests have one.
 		}
@@ -136,7 +137,7 @@ func TestCheckFinds(t *testing.T) {
 
 // TestRebuild deletes all index tables and rebuilds them, in every schema.
 func TestRebuild(t *testing.T) {
-	for _, name := range []string{"l29-v9-raw", "l29-v11-compacted", "l29-periods", "l29-v12-tenant-raw", "l37-v13-raw", "made-v11-oldchunks", "l29-tsdb-v12", "l37-tsdb-compacted"} {
+	for _, name := range testshort.Cases([]string{"l29-v9-raw", "l29-v11-compacted", "l29-periods", "l29-v12-tenant-raw", "l37-v13-raw", "made-v11-oldchunks", "l29-tsdb-v12", "l37-tsdb-compacted"}) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			b := newBench(t, name)

@@ -17,6 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/internal/testseed"
+	"logstore/internal/testshort"
 	"logstore/pkg/push/wire"
 	"logstore/pkg/tools/client"
 )
@@ -39,7 +40,7 @@ type history struct {
 // TestFollowStoresEachLineOnce runs random histories. The logs have lines with and without times, and equal lines.
 func TestFollowStoresEachLineOnce(t *testing.T) {
 	seed := testseed.Of(t)
-	for round := range uint64(8) {
+	for round := range uint64(testshort.Rounds(8)) {
 		asService(t, func(s *service) {
 			h := &history{service: s, rnd: rand.New(rand.NewPCG(seed, round))}
 			h.rests, h.rotations = map[string]string{}, map[string]int{}

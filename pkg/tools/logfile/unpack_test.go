@@ -19,6 +19,8 @@ import (
 	"github.com/klauspost/compress/gzip"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"logstore/internal/testshort"
 )
 
 // packedText is the text of the files in testdata/packed, which the usual commands have compressed.
@@ -58,6 +60,7 @@ func readAll(in io.Reader, opts Options) (string, error) {
 }
 
 func TestPackedFilesAreReadWholeOrFail(t *testing.T) {
+	testshort.Skip(t)
 	files, err := os.ReadDir("testdata/packed")
 	require.NoError(t, err)
 	require.NotEmpty(t, files)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"logstore/internal/testseed"
+	"logstore/internal/testshort"
 )
 
 // Seeds yields a seed for each round of a random test: a number of rounds, a sixth of it with -short, or as many as fit
@@ -20,8 +21,8 @@ func Seeds(t testing.TB, variable string, rounds int) iter.Seq[uint64] {
 		rounds = 1
 	} else if d, err := time.ParseDuration(os.Getenv("LOGSTORE_SOAK")); err == nil {
 		until = time.Now().Add(d)
-	} else if testing.Short() {
-		rounds /= 6
+	} else {
+		rounds = testshort.Rounds(rounds)
 	}
 	return func(yield func(uint64) bool) {
 		for n := 0; n < rounds || time.Now().Before(until); n++ {
