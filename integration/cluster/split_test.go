@@ -15,9 +15,7 @@ import (
 // is lost and no query fails, and when the network is repaired every member has every acknowledged line once.
 func TestClusterSplits(t *testing.T) {
 	t.Parallel()
-	if !harness.Soak() {
-		t.Skip("the model test has the same partitions on virtual time: see make soak")
-	}
+	harness.OnlyInSoak(t, "the model test has the same partitions on virtual time")
 	if !harness.MayLayCables(t) {
 		return
 	}

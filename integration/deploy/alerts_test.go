@@ -89,9 +89,7 @@ const rulesThatFail = `groups:
 // TestAlertsFire causes the faults that the alerts are for, with real processes, and checks that a Prometheus with the
 // alert rules fires them. The `for` durations are left out.
 func TestAlertsFire(t *testing.T) {
-	if os.Getenv("LOGSTORE_SOAK") == "" {
-		t.Skip("two minutes of faults: set LOGSTORE_SOAK")
-	}
+	harness.OnlyInSoak(t, "two minutes of faults")
 	rules, names := hastyAlerts(t)
 	c := harness.NewCluster(t, 3, "-ruler.storage.type=local", "-ruler.storage.local.directory=rules", "-ruler.evaluation-interval=1s", "-ruler.poll-interval=1s",
 		"-validation.reject-old-samples.max-age=720h", "-compactor.retention-enabled=true", "-store.retention=2000h",

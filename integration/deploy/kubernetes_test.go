@@ -154,6 +154,7 @@ func TestKubernetesPods(t *testing.T) {
 				p := harness.NewBareProcess(t, dir, append(r.place(t, dir, fmt.Sprint("logs-logstore-", i), fmt.Sprint("zone-", i)),
 					"-server.http-listen-address="+ip, "-server.grpc-listen-address="+ip, "-ingester.lifecycler.addr="+ip,
 					fmt.Sprint("-memberlist.bind-port=", gossip), "-memberlist.bind-addr="+ip, "-memberlist.advertise-addr="+ip,
+					"-memberlist.rejoin-interval=2s", // Members that start at the same moment may miss each other at first.
 					"-ingester.min-ready-duration=0s", "-ingester.join-after=2s", "-ingester.observe-period=500ms")...)
 				p.Env = append(p.Env, "S3_ENDPOINT=http://"+s3.Address, "S3_BUCKET=logs", "S3_ACCESS_KEY="+s3.AccessKeyID, "S3_SECRET_KEY="+s3.SecretAccessKey,
 					"CLUSTER_SECRET=of-a-test")

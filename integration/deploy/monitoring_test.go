@@ -131,9 +131,7 @@ func TestMetricsOfManyTenants(t *testing.T) {
 // TestDashboardsShowData has Prometheus scrape three members under load, and checks that every panel has data. A panel
 // without data uses a metric or a label that does not exist.
 func TestDashboardsShowData(t *testing.T) {
-	if os.Getenv("LOGSTORE_SOAK") == "" {
-		t.Skip("a minute of load: set LOGSTORE_SOAK")
-	}
+	harness.OnlyInSoak(t, "a minute of load")
 	c := harness.NewCluster(t, 3, "-ruler.evaluation-interval=1s", "-ruler.poll-interval=1s", "-ingester.max-chunk-age=5s", "-ingester.chunks-idle-period=5s",
 		"-ingester.flush-check-period=1s", "-compactor.retention-enabled=true", "-compactor.compaction-interval=5s")
 	var targets []string

@@ -85,7 +85,7 @@ func inOwnNetwork(t *testing.T, dir, script string) string {
 	}
 	// The flags are those of the Makefile, so that the build is cached. The commands are the README's. Dependencies are
 	// downloaded and compiled before, because the namespace of the store has no network access.
-	env := append(os.Environ(), "CGO_ENABLED=0", "GOFLAGS=-trimpath")
+	env := append(os.Environ(), "CGO_ENABLED=0", "GOFLAGS=-trimpath -gcflags=all=-dwarf=false")
 	build := exec.CommandContext(t.Context(), "go", "list", "-deps", "-export", "./cmd/logstore") // compiles without linking
 	build.Dir, build.Env = dir, env
 	built, err := build.CombinedOutput()

@@ -157,27 +157,19 @@ func fill(t testing.TB, path string) {
 	}
 }
 
-// smallDisk mounts a small disk for a member that has not started. It reports whether the machine permits that.
-func smallDisk(c *harness.Cluster, p *harness.Process) bool {
-	if err := harness.MountDisk(c.T, p.Dir, fmt.Sprint(diskSize)); err != nil {
-		c.T.Logf("cannot mount a small disk (%v); the ingester's own tests fill one that is made of Go", err)
-		return false
-	}
-	return true
-}
-
 // TestClusterFaults causes one fault after the other in a cluster under load, and checks that no push is lost, no query
 // fails, and every acknowledged line is found once, during and after the fault.
 func TestClusterFaults(t *testing.T) {
 	c := harness.NewCluster(t, 2)
 	c.Size = 3
-	small := smallDisk(c, c.Add())
+	mountErr := harness.MountDisk(t, c.Add().Dir, fmt.Sprint(diskSize))
 	c.Members[2].Launch()
 	c.WaitRing(3)
 	l := harness.StartLoad("crash", harness.FaultClients, c.URLs())
 	time.Sleep(2 * time.Second)
 	for _, f := range clusterFaults() {
-		if strings.Contains(f.name, "disk") && !small {
+		if strings.Contains(f.name, "disk") && mountErr != nil {
+			t.Run(f.name, func(t *testing.T) { t.Skipf("needs the right to mount a small disk: %v", mountErr) })
 			continue
 		}
 		t.Logf("load before: %s", l.Figures())

@@ -2,6 +2,7 @@ package faults
 
 import (
 	"net/http"
+	"os"
 	"os/signal"
 	"syscall"
 	"testing"
@@ -41,7 +42,8 @@ func TestShutdownRequest(t *testing.T) {
 func TestHangup(t *testing.T) {
 	t.Parallel()
 	if signal.Ignored(syscall.SIGHUP) {
-		t.Skip("the tests run under nohup, and so would the store")
+		// Under nohup, the store would ignore the signal, too. It does not inherit a handler.
+		signal.Notify(make(chan os.Signal, 1), syscall.SIGHUP)
 	}
 	p := harness.NewProcess(t, t.TempDir())
 	p.Start()

@@ -45,11 +45,14 @@ func MayLayCables(t *testing.T) bool {
 	defer runtime.UnlockOSThread()
 	out, err := cmd.CombinedOutput()
 	if errors.Is(err, syscall.EPERM) || errors.Is(err, syscall.ENOSPC) {
-		t.Logf("this machine lets nobody have a network of his own (%v); package ring's own tests split one that is made of Go", err)
-		return false
+		t.Skipf("needs the right to create a network namespace: %v", err)
 	}
 	require.NoError(t, err, string(out))
 	t.Logf("in a network of its own:\n%s", out)
+	if strings.Contains(string(out), "--- SKIP: ") {
+		t.Skip("was skipped in its own network, wholly or in part")
+	}
+	require.Contains(t, string(out), "--- PASS: "+t.Name()+" ", "the test has not run in its own network")
 	return false
 }
 

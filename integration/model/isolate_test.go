@@ -52,14 +52,11 @@ func namespaces() *syscall.SysProcAttr {
 	return attr
 }
 
-var canIsolate = sync.OnceValue(func() bool {
+// isolationError says why the test may not create namespaces, or is nil.
+var isolationError = sync.OnceValue(func() error {
 	cmd := exec.Command("true")
 	cmd.SysProcAttr = namespaces()
-	err := cmd.Run()
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "disks do not fill in this run, as the test may not create namespaces:", err)
-	}
-	return err == nil
+	return cmd.Run()
 })
 
 // runIsolated runs a history in a process of its own. So a panic or a hang is a result like any other, and the
@@ -75,7 +72,7 @@ func runIsolated(t *testing.T, h *History) Result {
 	cmd := exec.CommandContext(ctx, os.Args[0], "-test.run=^TestIsolated$")
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGQUIT) }
 	cmd.Env = append(os.Environ(), envDir+"="+dir, "GOGC=400", fmt.Sprint("GOMAXPROCS=", h.Config.Procs))
-	if canIsolate() {
+	if isolationError() == nil {
 		cmd.SysProcAttr = namespaces()
 		cmd.Env = append(cmd.Env, envIsolated+"=1")
 	}
@@ -95,11 +92,17 @@ func runIsolated(t *testing.T, h *History) Result {
 	return result
 }
 
-// TestIsolated is the process that runIsolated starts.
+// TestIsolated is the process that runIsolated starts. Otherwise it checks that such a process gets its namespaces.
 func TestIsolated(t *testing.T) {
 	dir := os.Getenv(envDir)
 	if dir == "" {
-		t.Skip("TestModel starts it")
+		if err := isolationError(); err != nil {
+			t.Skipf("no history fills a disk without the right to create namespaces: %v", err)
+		}
+		h := drawHistory(1)
+		h.Ops = nil
+		assert.Empty(t, runIsolated(t, h).Violation)
+		return
 	}
 	var h History
 	if err := json.NewDecoder(os.Stdin).Decode(&h); err != nil {

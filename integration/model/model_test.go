@@ -96,7 +96,7 @@ func TestModel(t *testing.T) {
 func TestHistory(t *testing.T) {
 	file := os.Getenv(envHistory)
 	if file == "" {
-		t.Skip("it needs " + envHistory)
+		t.Skip("make planted-bugs runs it: it needs " + envHistory)
 	}
 	runFile(t, file)
 }

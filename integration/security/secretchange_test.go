@@ -90,9 +90,7 @@ func (b bearers) RoundTrip(r *http.Request) (*http.Response, error) {
 // TestSecretsChange changes each secret of three members as docs/security.md describes, under load, and checks that no
 // push is rejected, and that no line is missing at any time.
 func TestSecretsChange(t *testing.T) {
-	if !harness.Soak() {
-		t.Skip("a minute of load: set LOGSTORE_SOAK")
-	}
+	harness.OnlyInSoak(t, "a minute of load")
 	dir := t.TempDir()
 	old, young := harness.NewAuthority(t), harness.NewAuthority(t)
 	old.Issue(t, dir, "loki")

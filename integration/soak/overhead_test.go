@@ -39,9 +39,7 @@ var overheadShapes = []struct {
 // one member, in alternating rounds, and checks the ratio of the sums. On a machine with other load the values mean
 // little, so the test only runs with LOGSTORE_SOAK.
 func TestReplicationOverhead(t *testing.T) {
-	if !harness.Soak() {
-		t.Skip("needs a machine of its own: see make overhead")
-	}
+	harness.OnlyInSoak(t, "needs a machine of its own")
 	for _, s := range overheadShapes {
 		t.Run(fmt.Sprintf("pushes of %d lines", s.Shape.Lines), func(t *testing.T) {
 			clusters := []*harness.Cluster{harness.NewCluster(t, 1, harness.Unlimited...), harness.NewCluster(t, 3, harness.Unlimited...)}

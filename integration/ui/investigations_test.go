@@ -31,7 +31,7 @@ func TestUIInvestigations(t *testing.T) {
 func TestUIFirefox(t *testing.T) {
 	firefox := os.Getenv("LOGSTORE_FIREFOX")
 	if firefox == "" {
-		t.Skip("LOGSTORE_FIREFOX names no browser")
+		t.Skip("make ui-firefox runs it")
 	}
 	investigate(t, "FIREFOX="+firefox)
 }
@@ -39,7 +39,7 @@ func TestUIFirefox(t *testing.T) {
 // TestUIPictures takes the pictures of the documents if LOGSTORE_PICTURES is set. make pictures runs it.
 func TestUIPictures(t *testing.T) {
 	if os.Getenv("LOGSTORE_PICTURES") == "" {
-		t.Skip("LOGSTORE_PICTURES is not set")
+		t.Skip("make pictures runs it")
 	}
 	p := harness.NewProcess(t, t.TempDir(),
 		"-distributor.ingestion-rate-limit-mb=1000", "-distributor.ingestion-burst-size-mb=1000")

@@ -36,6 +36,11 @@ func pageTests(t *testing.T, file string, env ...string) {
 	cmd.Env = append(os.Environ(), env...)
 	out, err := cmd.CombinedOutput()
 	require.NoError(t, err, string(out))
+	t.Logf("%s", out)
+	require.Regexp(t, `ℹ pass [1-9]`, string(out), "no test has run")
+	if !strings.Contains(string(out), "ℹ skipped 0") {
+		t.Skipf("%s has skipped some of its tests", file)
+	}
 }
 
 // TestUI tests the web page in a real browser.

@@ -33,7 +33,8 @@ const (
 	countByApp  = `query=sum by (app) (count_over_time({app=~".+"}[1h]))`
 	tenantName  = "X-Scope-OrgID"
 	ruleGroup   = `{name: g, rules: [{alert: A, expr: 'count_over_time({app="none"}[1m]) > 0'}]}`
-	sceneConfig = "common: {path_prefix: data}\npattern_ingester: {enabled: true}\ncompactor: {retention_enabled: true}\n"
+	sceneConfig = "common: {path_prefix: data}\npattern_ingester: {enabled: true}\n" +
+		"compactor: {retention_enabled: true}\n"
 )
 
 // start starts the store of the scene, with a configuration file unless its text is empty.

@@ -54,7 +54,7 @@ func TestTightenLeavesOthers(t *testing.T) {
 	require.NoError(t, os.Chmod(sticky, fs.ModeSticky|0o777))
 	f(sticky)
 	if os.Geteuid() != 0 {
-		return // only root can change the owner of a file
+		t.Skip("only root can change the owner of a file")
 	}
 	others := t.TempDir()
 	require.NoError(t, os.Chmod(others, 0o755))
