@@ -6,20 +6,23 @@ LDFLAGS := -s -w -X main.version=$(VERSION) -X main.revision=$(shell git rev-par
 FUZZTIME ?= 2s
 # How long make soak draws new histories for the model test.
 MODELTIME ?= 2h
-# Without the checkout's path in them, compiled packages serve every checkout on a machine.
-export GOFLAGS := $(filter-out -trimpath,$(shell $(GO) env GOFLAGS)) -trimpath
+# All tools, tests and the binary are compiled with the same flags, so that each package is compiled once. Without the checkout's path in
+# them, compiled packages serve every checkout on a machine. The linker would drop their debug information anyway.
+COMPILE := -trimpath -gcflags=all=-dwarf=false
+export GOFLAGS := $(filter-out $(COMPILE),$(shell $(GO) env GOFLAGS)) $(COMPILE)
 # As the binary is built, so that tests need no second set of compiled packages.
 export CGO_ENABLED ?= 0
-# Tests always run; lint has done what go vet does. Without debug information, which stack traces do not need, a test binary takes a third
-# less to link.
-TEST := $(GO) test -count=1 -vet=off -ldflags=-w
+# The compiler, the linters and the unit tests spend less time collecting garbage. The stores that integration tests start keep their own setting.
+tools build lint unit race fuzz deploy-check: export GOGC ?= 400
+lint: export GOMEMLIMIT ?= 4GiB
+TEST := $(CURDIR)/scripts/go-test.sh
 # The newest that Go 1.26 builds.
 GORELEASER := github.com/goreleaser/goreleaser/v2@v2.15.4
 
 # The web page: sources in ui/, built files in pkg/api/ui/dist, which are committed so that go install needs no Node.
 .PHONY: ui ui-firefox pictures
 ui: ## builds the web page anew
-	cd ui && { [ node_modules/.package-lock.json -nt package-lock.json ] || npm ci --ignore-scripts --no-audit --no-fund; } && npm run check && npm run build
+	cd ui && { [ node_modules/.package-lock.json -nt package-lock.json ] || npm ci --ignore-scripts --no-audit --no-fund; } && node licences.mjs && npm run check && npm run build
 
 FIREFOX ?= $(shell command -v firefox-esr || command -v firefox)
 ui-firefox: build ## the investigations of the web page in Firefox, which make tools does not install
@@ -34,12 +37,8 @@ pictures: build ## takes the pictures of the web page for the README and the man
 build: ## the binary, static
 	CGO_ENABLED=0 $(GO) build -trimpath -ldflags '$(LDFLAGS)' -o $(BIN)/logstore ./cmd/logstore
 
-PARTS := tools lint unit race fuzz deploy-check model integration
-test: ## everything; each part prints its time
-	@for part in $(PARTS); do \
-		begin=$$(date +%s); $(MAKE) --no-print-directory $$part || exit 1; \
-		took="$$took $$part $$(($$(date +%s) - begin))s"; echo "make:$$took"; \
-	done
+test: ## everything; the last lines have the time of each part, and the tests that were skipped
+	@./scripts/test.sh
 
 check: ## lint and tests of what differs from main, in less than two minutes
 	./scripts/check.sh
@@ -51,8 +50,7 @@ lint: ## formatters, linters and the type check of the page; new files get more 
 	./scripts/lint.sh
 
 unit: ## tests beside the code
-	$(TEST) ./pkg/... ./internal/... ./cmd/...
-	cd bench && $(TEST) ./...
+	./scripts/unit.sh
 
 race: ## the concurrent packages under the race detector
 	./scripts/race.sh
@@ -64,7 +62,7 @@ manifests: ## lints the Helm chart and renders deploy/kubernetes and the test ca
 	cd deploy/check && $(GO) test -count=1 -run TestRendered . -update
 
 deploy-check: ## the Kubernetes objects against their types; a module of its own, without Helm
-	cd deploy/check && $(GO) vet ./... && $(GO) test ./...
+	cd deploy/check && $(GO) vet ./... && $(TEST) ./...
 
 .PHONY: deploy-test
 deploy-test: build ## the image, Compose, the gateways and the chart beside Docker, nginx, MinIO and Kubernetes; as root, no part of make test
@@ -82,8 +80,18 @@ sbom: build ## what the binary is made of, in the format of CycloneDX
 
 release-check: ## checks .goreleaser.yaml and builds this platform's binary as a release does; the first time builds goreleaser, some minutes
 	GOFLAGS= $(GO) run $(GORELEASER) check
-	IMAGE=logstore GOFLAGS= $(GO) run $(GORELEASER) build --snapshot --single-target --clean
+	IMAGE=logstore GOFLAGS= $(GO) run $(GORELEASER) build --snapshot --single-target --skip=before --clean
 	dist/*/logstore -version
+
+.PHONY: release govulncheck workflow-check
+release: ## publishes the tag of this commit; the workflow release runs it
+	$(GO) run $(GORELEASER) release --clean
+
+workflow-check: ## lints the workflows
+	$(GO) run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
+
+govulncheck: ## known vulnerabilities in code that the binary can reach; needs the network
+	$(GO) run golang.org/x/vuln/cmd/govulncheck@latest ./cmd/logstore
 
 release-snapshot: ## a whole release without publishing; needs docker and syft
 	IMAGE=logstore $(GO) run $(GORELEASER) release --snapshot --clean
@@ -95,11 +103,14 @@ model: ## the model test of the whole store, with fixed seeds
 planted-bugs: ## shows that the model test finds each bug in integration/model/testdata/planted; no part of make test
 	./scripts/planted-bugs.sh
 
-integration: build ## whole processes, real servers
-	LOGSTORE_BIN=$(BIN)/logstore ./scripts/integration.sh -timeout 25m
+.PHONY: integration-serial integration-parallel
+.NOTPARALLEL:
+integration: integration-serial integration-parallel ## whole processes, real servers
+integration-serial integration-parallel: integration-%: build
+	LOGSTORE_BIN=$(BIN)/logstore ./scripts/integration.sh $* -timeout 25m
 
-released: build ## only those integration tests that open the data of released versions and look for all that they offered
-	LOGSTORE_BIN=$(BIN)/logstore $(TEST) -run Release ./integration/upgrade
+released: build ## only those integration tests that open the data of released versions and compare names and behaviour with theirs
+	LOGSTORE_BIN=$(BIN)/logstore $(TEST) -parallel 4 -run Release ./integration/upgrade
 
 bench: ## Go benchmarks; compare two runs with benchstat
 	$(GO) test -run '^$$' -bench . -benchmem ./pkg/... ./internal/...
@@ -113,7 +124,8 @@ month: build ## requests, bytes and time of queries over a month in S3 with 100 
 soak: build ## the long forms of the tests
 	LOGSTORE_SOAK=10m $(GO) test -timeout 1h -run AgainstPlain ./pkg/logql/engine ./pkg/querier
 	LOGSTORE_SOAK=$(MODELTIME) $(TEST) -v -timeout 0 -run 'TestModel$$' ./integration/model
-	LOGSTORE_BIN=$(BIN)/logstore LOGSTORE_SOAK=1 ./scripts/integration.sh -timeout 4h
+	LOGSTORE_BIN=$(BIN)/logstore LOGSTORE_SOAK=1 ./scripts/integration.sh serial -timeout 4h
+	LOGSTORE_BIN=$(BIN)/logstore LOGSTORE_SOAK=1 ./scripts/integration.sh parallel -timeout 4h
 	LOGSTORE_BIN=$(BIN)/logstore LOGSTORE_SOAK=1 ./scripts/rolling-upgrade.sh
 
 .PHONY: fresh-checkout-test

@@ -19,5 +19,5 @@ if ! [[ -x bin/golangci-lint && -x ui/node_modules/.bin/biome ]] || ! command -v
 fi
 ./scripts/lint.sh "${files[@]}"
 if [[ ${#packages[@]} -gt 0 ]]; then
-  go test -count=1 -vet=off -ldflags=-w "${packages[@]}"
+  ./scripts/go-test.sh "${packages[@]}"
 fi

@@ -18,7 +18,7 @@ mapfile -t packages < <(printf './%s\n' "${targets[@]% *}" | sort -u)
 
 # One binary for each package. Only packages of this module count what an input reaches: with `go test -fuzz`, all dependencies and the
 # standard library would be compiled once more.
-go test -c -vet=off -gcflags "$module/...=-d=libfuzzer" -ldflags '-s -w' -o "$work/" "${packages[@]}"
+go test -c -vet=off -gcflags "$module/...=-d=libfuzzer -dwarf=false" -ldflags '-s -w' -o "$work/" "${packages[@]}"
 
 log() { echo "$work/$(basename "$1").$2.log"; }
 # A test runs in the directory of its package, and writes an input that fails below its testdata.

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Installs what the tests and the linters need. What is there already is left alone, so a second run takes no time.
 #   - Debian packages: the servers that the tests start, Chromium, Node, shellcheck and some small tools.
-#   - Go programs, into bin/ of the checkout: versitygw (an S3 server), fakegcs (Google Cloud Storage), golangci-lint.
+#   - Go programs, into bin/ of the checkout: versitygw (an S3 server), fakegcs (Google Cloud Storage), golangci-lint,
+#     gotestsum.
 #   - npm packages: clients that push, azurite, the grammar of Grafana's editor, and the tools of the web page.
 # Each argument PROGRAM=PACKAGE names one more Debian package, for a suite that needs more.
 set -euo pipefail
@@ -16,12 +17,13 @@ golangci=2.15.0
 have() { PATH="$PWD/bin:$PATH:/usr/sbin:/sbin" command -v "$1" >/dev/null 2>&1; }
 
 # The flags are those of make build: the standard library is then compiled once for all.
-install() { GOBIN="$PWD/bin" GOFLAGS=-trimpath CGO_ENABLED=0 go install -ldflags '-s -w' "$1"; }
+install() { GOBIN="$PWD/bin" CGO_ENABLED=0 go install -trimpath -ldflags '-s -w' "$1"; }
 
 linter_version() { PATH="$PWD/bin:$PATH" golangci-lint version 2>/dev/null || true; }
 
 compile() {
 	mkdir -p bin
+	[[ -x bin/gotestsum ]] || install gotest.tools/gotestsum@v1.13.0
 	have versitygw || install "$versitygw"
 	[[ bin/fakegcs -nt integration/harness/fakegcs/go.mod ]] || ./scripts/build-fakegcs.sh
 	[[ $(linter_version) == *"has version $golangci "* ]] || install "github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v$golangci"
@@ -38,10 +40,12 @@ have prometheus-alertmanager || have alertmanager || packages+=(prometheus-alert
 have node || packages+=(nodejs)
 have npm || packages+=(npm)
 have chromium || packages+=(chromium)
+have chromium-headless-shell || packages+=(chromium-headless-shell)
 have prometheus || packages+=(prometheus)
 have ip || packages+=(iproute2)
 have curl || packages+=(curl)
 have jq || packages+=(jq)
+have bsdtar || packages+=(libarchive-tools)
 have zstd || packages+=(zstd)
 have logger || packages+=(bsdutils)
 have busybox || packages+=(busybox)

@@ -1,15 +1,16 @@
 #!/usr/bin/env bash
-# Runs the integration tests other than the model test: integration.sh [FLAGS OF GO TEST]
+# Runs the integration tests other than the model test: integration.sh serial|parallel [FLAGS OF GO TEST]
 #
 # A test that does not call t.Parallel wants the machine for itself, but go test keeps it apart only from the tests of
-# its own package. So these tests run first, one package after the other. Then the others run, four at a time.
+# its own package. These tests are the serial ones, and run one package after the other. The others run six at a time.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
 files=()
 for file in ./integration/*/*_test.go; do [[ $file == ./integration/model/* ]] || files+=("$file"); done
+# The longest packages start first, so that none runs alone at the end.
 all=()
-while read -r package; do all+=("$package"); done < <(go list ./integration/... | grep -v '/model$')
+while read -r package; do all+=("$package"); done < <(go list ./integration/{ui,faults,upgrade,...} | grep -v '/model$')
 
 # Each line has the directory and the name of a test that runs alone.
 alone=$(awk '
@@ -21,7 +22,8 @@ names="^($(cut -d ' ' -f 2 <<<"$alone" | paste -s -d '|' -))\$"
 packages=()
 while read -r dir; do packages+=("$dir"); done < <(cut -d ' ' -f 1 <<<"$alone" | sort -u)
 
-status=0
-go test -count=1 -vet=off -ldflags=-w -p 1 -parallel 4 -run "$names" "$@" "${packages[@]}" || status=$?
-go test -count=1 -vet=off -ldflags=-w -p 2 -parallel 2 -skip "$names" "$@" "${all[@]}" || status=$?
-exit "$status"
+case ${1:-} in
+serial) ./scripts/go-test.sh -p 1 -parallel 4 -run "$names" "${@:2}" "${packages[@]}" ;;
+parallel) ./scripts/go-test.sh -p 3 -parallel 2 -skip "$names" "${@:2}" "${all[@]}" ;;
+*) echo "usage: integration.sh serial|parallel [FLAGS OF GO TEST]" >&2 && exit 2 ;;
+esac

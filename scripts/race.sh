@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
 # Runs the tests of the concurrent packages under the race detector: race.sh [FLAGS OF GO TEST]
-# With -list as the only argument it prints these packages.
+# With -list as the only argument it prints these packages, and with -list-whole those of them that have no short form.
 #
 # A package is concurrent if its code or its tests start a goroutine or a server, or have a lock or an atomic variable.
 # A concurrent package without tests is covered by the tests of the packages that import it.
-# The tests run with -short. A test that takes much CPU time and would find no race skips itself by testing.Short.
+# The tests run with -short. A test that takes much CPU time has a short form: see internal/testshort.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -27,6 +27,10 @@ while read -r package; do packages+=("$package"); done < <(
 
 if [[ $* == -list ]]; then
 	printf '%s\n' "${packages[@]}"
+elif [[ $* == -list-whole ]]; then
+	for package in "${packages[@]}"; do
+		grep -qE 'testing\.Short|testshort|difftest' "${package#*/}"/*.go || echo "$package"
+	done
 else
-	CGO_ENABLED=1 go test -count=1 -vet=off -ldflags=-w -race -short "$@" "${packages[@]}"
+	CGO_ENABLED=1 ./scripts/go-test.sh -race -short "$@" "${packages[@]}"
 fi

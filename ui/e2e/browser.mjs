@@ -9,7 +9,7 @@ export const store = process.env.UI_URL;
 const flags = ['--no-sandbox', '--disable-gpu', '--disable-quic', '--no-first-run', '--disable-background-networking', '--disable-component-update', '--disable-sync'];
 export const isFirefox = !!process.env.FIREFOX;
 // This channel drives a Firefox of the system by WebDriver BiDi.
-const browser = isFirefox ? await firefox.launch({ channel: 'moz-firefox', executablePath: process.env.FIREFOX }) : await chromium.launch({ executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium', args: flags });
+const browser = isFirefox ? await firefox.launch({ channel: 'moz-firefox', executablePath: process.env.FIREFOX }) : await chromium.launch({ executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium-headless-shell', args: flags });
 if (isFirefox) {
   // Playwright sets the colour scheme of each context by a command that Firefox ESR does not have. No test needs it there.
   const session = browser._connection.toImpl(browser)._browserSession, send = session.send.bind(session);

@@ -1,0 +1,21 @@
+#!/usr/bin/env bash
+# Runs the tests beside the code. EXCEPT may list packages to leave out, one on a line.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+
+on_disk=()
+in_memory=()
+packages=$(go list ./pkg/... ./internal/... ./cmd/...)
+for package in $packages; do
+	case ${package##*/} in
+	# These packages depend on what a real file system does, such as reusing inodes. No other part runs them on one.
+	atomicfile | diskbudget | mapped | wal | logcli | logfile) on_disk+=("$package") ;;
+	*) grep -qxF "$package" <<<"${EXCEPT:-}" || in_memory+=("$package") ;;
+	esac
+done
+
+status=0
+./scripts/go-test.sh "${in_memory[@]}" || status=$?
+TEST_ON_DISK=1 ./scripts/go-test.sh "${on_disk[@]}" || status=$?
+(cd bench && ../scripts/go-test.sh ./...) || status=$?
+exit "$status"
