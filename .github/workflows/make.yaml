@@ -1,0 +1,47 @@
+# Runs one command on a machine that has all the rights that the tests need. The other workflows call it.
+name: make
+
+on:
+  workflow_call:
+    inputs:
+      command:
+        type: string
+        required: true
+      minutes:
+        type: number
+        default: 90
+      micromamba:
+        description: Whether the command installs programs from conda-forge
+        type: boolean
+        default: false
+
+permissions:
+  contents: read
+
+jobs:
+  run:
+    name: ${{ inputs.command }}
+    runs-on: ubuntu-latest
+    timeout-minutes: ${{ inputs.minutes }}
+    # The tests install Debian's packages, create network namespaces and mount small disks. So they run as root, in a
+    # privileged container. Ubuntu has Chromium only as a snap. Overlay mounts need a /tmp that is not an overlay itself.
+    container:
+      image: golang:1.26-bookworm
+      options: --privileged --init --shm-size=4g
+      volumes: [/tmp]
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          # The linters compare scripts/old-files.txt with its earlier versions, and make soak builds earlier releases.
+          fetch-depth: 0
+          persist-credentials: false
+      - name: Let git read a checkout that belongs to the runner's user
+        run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+      - if: inputs.micromamba
+        uses: mamba-org/setup-micromamba@v2
+      - run: bash -c "$COMMAND"
+        env:
+          COMMAND: ${{ inputs.command }}
