@@ -2,6 +2,7 @@ package querier
 
 import (
 	"context"
+	"time"
 
 	"logstore/pkg/limits"
 	"logstore/pkg/logql/syntax"
@@ -41,11 +42,22 @@ func (q *Querier) limitsOf(ctx context.Context, ids []string) *limits.Limits {
 	}
 
 	lifted := *lim
-	lifted.MaxQueryRange = 0
+	lifted.MaxQueryRange = internalRange(lim)
 	lifted.MaxEntriesLimitPerQuery = 0
 	lifted.MaxQuerySeries = 0
 	lifted.VolumeMaxSeries = 0
 	return &lifted
+}
+
+// internalRange returns the limit of the range vectors of internal queries. Such a vector covers the whole time range
+// of its request, rounded outwards. So max_query_length takes the place of max_query_range, and bounds the cost.
+func internalRange(lim *limits.Limits) time.Duration {
+	const rounding = time.Minute
+	boundByLookback := lim.MaxQueryLookback > 0 && lim.MaxQueryLookback <= lim.MaxQueryLength
+	if lim.MaxQueryRange == 0 || lim.MaxQueryLength == 0 || boundByLookback {
+		return 0
+	}
+	return max(lim.MaxQueryRange, lim.MaxQueryLength+rounding)
 }
 
 // checkWording applies the limits on text and selectors to the LogQL that the user has written.

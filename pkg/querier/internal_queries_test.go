@@ -48,6 +48,10 @@ func TestLimitsOfInternalQueries(t *testing.T) {
 		"blocked subject": {filter, count, block(limits.BlockedQuery{Pattern: `\|~`, Regex: true}), true},
 		"length":          {filter, filter, func(l *limits.Limits) { l.MaxQueryLength = time.Second }, true},
 		"bytes":           {filter, filter, func(l *limits.Limits) { l.MaxQueryBytesRead = 1 }, true},
+		"range and length": {filter, count, func(l *limits.Limits) {
+			l.MaxQueryRange = time.Minute
+			l.MaxQueryLength = 30 * time.Minute
+		}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			q := newQuerier(t, &pushes{}, c.set, src)
