@@ -41,6 +41,7 @@ func indexFiles(t *testing.T, bucket string) map[string][]string {
 // TestFixturesCompacted compacts the tables and small chunks of each bucket written by Loki, and checks that the
 // recorded queries have the same results: on the process that did it, and on one that has only the bucket.
 func TestFixturesCompacted(t *testing.T) {
+	t.Parallel()
 	for _, name := range lokibuckets.Names(t) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel() // most of it is waiting

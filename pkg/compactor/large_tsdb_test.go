@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"runtime"
+	"runtime/debug"
 	runtimemetrics "runtime/metrics"
 	"slices"
 	"testing"
@@ -74,6 +75,7 @@ func BenchmarkLargeTSDBDay(b *testing.B) {
 
 // peakLiveHeap returns the largest heap that a garbage collection has found alive while work ran.
 func peakLiveHeap(work func()) uint64 {
+	defer debug.SetGCPercent(debug.SetGCPercent(100)) // Each cycle is a sample, whatever GOGC is.
 	done, result := make(chan struct{}), make(chan uint64)
 	go func() {
 		sample, peak := []runtimemetrics.Sample{{Name: "/gc/heap/live:bytes"}}, uint64(0)

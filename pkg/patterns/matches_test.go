@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"logstore/internal/testshort"
 	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/logql/syntax"
 )
@@ -86,6 +87,7 @@ func TestPatternsOfLongLines(t *testing.T) {
 
 // Fields of requests may stand anywhere around the message, and may be damaged.
 func TestPatternsOfRequestsMatchTheirLines(t *testing.T) {
+	testshort.Skip(t)
 	small := DefaultConfig()
 	small.MaxLine = 70
 	rng := rand.New(rand.NewPCG(5, 6))

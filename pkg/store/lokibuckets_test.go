@@ -91,13 +91,13 @@ func caseStore(t *testing.T, c *lokibuckets.Case) (*Store, schema.Periods, Objec
 
 // TestLokiBuckets runs the recorded queries that need only a selector and line filters.
 func TestLokiBuckets(t *testing.T) {
-	for _, name := range lokibuckets.Names(t) {
+	for _, name := range testshort.Cases(lokibuckets.Names(t)) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			c := lokibuckets.Open(t, name)
 			s, _, _ := caseStore(t, c)
 			answered := map[string]int{}
-			for _, q := range testshort.Cases(c.Queries) {
+			for _, q := range c.Queries {
 				t.Run(q.ID, func(t *testing.T) {
 					if answer(t, s, &q) {
 						answered[q.Group]++

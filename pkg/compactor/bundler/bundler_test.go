@@ -662,6 +662,7 @@ var errKilled = errors.New("killed")
 // changed: no chunk ever loses its skip index, for readers with the current list of bundles and with an old one, and in the
 // end the bundles are the same as without interruptions.
 func TestKilledPasses(t *testing.T) {
+	testshort.Skip(t)
 	w := newWorld(t, "l29-v12-raw", 1000)
 	restore := w.hideFile(t)
 	had, died := map[model.ChunkRef]bool{}, map[string]int{}

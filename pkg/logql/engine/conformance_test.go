@@ -285,6 +285,9 @@ func TestConformance(t *testing.T) {
 		"sparsely described": {BlockEntries: 9, ChunkEntries: 100, Described: &skipindex.Options{BitsPerKey: 5, MaxBytes: 300}},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if name != "replicated" && name != "described" {
+				testshort.Skip(t)
+			}
 			t.Parallel()
 			conform(t, loadDataset(t, opts))
 		})

@@ -219,6 +219,7 @@ func TestStreamsKeepLittle(t *testing.T) {
 	heap := func() uint64 {
 		var m runtime.MemStats
 		runtime.GC()
+		runtime.GC() // Pools keep their contents for one more cycle.
 		runtime.ReadMemStats(&m)
 		return m.HeapAlloc
 	}
@@ -231,7 +232,7 @@ func TestStreamsKeepLittle(t *testing.T) {
 		require.Len(t, out, 1000000)
 		require.Len(t, r.Labels.Get("b"), 1000000)
 	}
-	require.Less(t, heap()-before, uint64(6<<20))
+	require.Less(t, heap(), before+6<<20)
 	runtime.KeepAlive(streams)
 }
 

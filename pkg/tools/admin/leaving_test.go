@@ -186,6 +186,7 @@ func TestDeletedStaysDeleted(t *testing.T) {
 // The marks that precede new chunks outlive a crash of the compactor, also if their chunks are published later. If the
 // index is lost then, these chunks are the only copy of their lines.
 func TestRebuildIndexesNewChunks(t *testing.T) {
+	testshort.Skip(t)
 	b := newBench(t, "l37-tsdb-raw")
 	_, want := b.lines()
 	comp, requests := b.compactor(b.open())
