@@ -1,7 +1,7 @@
 // A store that compares times: it answers /logstore/api/v1/changed with the lines that it is given, one after the other as a
 // store does while it reads. It waits for a promise among them. All else it asks of the store at UI_URL.
 import { readFile } from 'node:fs/promises';
-import { createServer, globalAgent, request } from 'node:http';
+import { createServer, request } from 'node:http';
 import { after } from 'node:test';
 import { store } from './browser.mjs';
 
@@ -22,11 +22,10 @@ export async function changedStore() {
         else res.write(typeof line === 'string' ? line : JSON.stringify(line) + '\n');
       }
       res.end();
-    } else req.pipe(request(store + req.url, { method: req.method, headers: req.headers }, (r) => { res.writeHead(r.statusCode, r.headers); r.pipe(res); }).on('error', () => res.destroy()));
+    } else req.pipe(request(store + req.url, { method: req.method, headers: req.headers }, (r) => { res.writeHead(r.statusCode, r.headers); r.pipe(res); }));
   });
   await new Promise((done) => server.listen(0, '127.0.0.1', done));
-  // A request that the page has aborted would keep the process alive until the store closes its connection.
-  after(() => { server.closeAllConnections(); server.close(); globalAgent.destroy(); });
+  after(() => { server.closeAllConnections(); server.close(); });
   said.url = `http://127.0.0.1:${server.address().port}`;
   return said;
 }

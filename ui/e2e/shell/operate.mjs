@@ -32,7 +32,11 @@ test('old addresses open their part', async () => {
 test('every link to the process leads to text', async () => {
   const links = await page.locator('main a[target=_blank]').evaluateAll((all) => all.map((a) => a.href));
   assert.ok(links.length > 0 && !links.includes(`${store}/`));
-  for (const link of links) assert.match((await fetch(link)).headers.get('content-type'), /text|yaml/, link);
+  for (const link of links) {
+    const answer = await fetch(link);
+    await answer.text(); // An unread body keeps the process alive until the store closes the connection.
+    assert.match(answer.headers.get('content-type'), /text|yaml/, link);
+  }
 });
 
 test('a single member compacts by itself', () => {
