@@ -12,8 +12,8 @@ COMPILE := -trimpath -gcflags=all=-dwarf=false
 export GOFLAGS := $(filter-out $(COMPILE),$(shell $(GO) env GOFLAGS)) $(COMPILE)
 # As the binary is built, so that tests need no second set of compiled packages.
 export CGO_ENABLED ?= 0
-# The compiler, the linters and the unit tests spend less time collecting garbage. The stores that integration tests start keep their own setting.
-tools build lint unit race fuzz deploy-check: export GOGC ?= 400
+# The compiler, the linters and the tests spend less time collecting garbage. The stores that tests start keep their own setting.
+tools build lint unit race fuzz deploy-check model integration-serial integration-parallel: export GOGC ?= 400
 lint: export GOMEMLIMIT ?= 4GiB
 TEST := $(CURDIR)/scripts/go-test.sh
 # The newest that Go 1.26 builds.

@@ -80,7 +80,7 @@ func TestAnswersWhileTheBucketFails(t *testing.T) {
 	}{
 		{"throttled for 1 s", faultproxy.Rule{Fault: faultproxy.SlowDown()}, time.Second, true},
 		{"throttled for 5 s", faultproxy.Rule{Fault: faultproxy.SlowDown()}, 5 * time.Second, true},
-		{"throttled for 30 s", faultproxy.Rule{Fault: faultproxy.SlowDown()}, 30 * time.Second, true},
+		{"throttled for long", faultproxy.Rule{Fault: faultproxy.SlowDown()}, harness.Pick(15*time.Second, 30*time.Second), true},
 		{"half of the requests fail", faultproxy.Rule{Fault: internal, Probability: 0.5}, 5 * time.Second, true},
 		{"reads hang", faultproxy.Rule{Fault: faultproxy.Hang(), Match: reads}, harness.Pick(10*time.Second, 40*time.Second), false},
 		{"all hangs", faultproxy.Rule{Fault: faultproxy.Hang()}, harness.Pick(5*time.Second, 40*time.Second), false},

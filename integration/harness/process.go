@@ -83,7 +83,8 @@ func (p *Process) Launch() {
 	command := append(append(slices.Clone(p.Through), p.program()), p.Args...)
 	p.Cmd = exec.Command(command[0], command[1:]...)
 	p.Cmd.Dir = p.Dir
-	p.Cmd.Env = append(append(os.Environ(), "TZ=UTC"), p.Env...)
+	// The store tunes its garbage collector itself, whatever GOGC the tests have.
+	p.Cmd.Env = append(append(os.Environ(), "TZ=UTC", "GOGC="), p.Env...)
 	p.Cmd.Stdout, p.Cmd.Stderr = p.log, p.log
 	p.Cmd.SysProcAttr = diesWithParent()
 	started := make(chan error)

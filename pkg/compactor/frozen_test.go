@@ -14,6 +14,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"logstore/internal/testshort"
 	"logstore/pkg/deletes"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/compress"
@@ -178,6 +179,9 @@ func (w *world) pushAgain(watch *Watch, name string, e model.Entry) {
 // delete request, and removes what is left over. A successor does more of all that. Then the leader goes on.
 func TestFrozenPass(t *testing.T) {
 	inBothStores(t, func(t *testing.T, index string) {
+		if index != schema.StoreTSDB {
+			testshort.Skip(t)
+		}
 		t.Parallel()
 		var requests []string
 		synctest.Test(t, func(t *testing.T) { requests = freezeAt(t, index, -1, false) })

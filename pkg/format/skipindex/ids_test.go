@@ -121,6 +121,7 @@ var idKinds = map[string]func(r *rand.Rand) string{
 
 // TestAbsentIDsAreRuledOut searches in blocks that have IDs of all kinds, with the zones that a query reads.
 func TestAbsentIDsAreRuledOut(t *testing.T) {
+	testshort.Skip(t)
 	rng := rand.New(rand.NewPCG(1, 1))
 	names := []string{"8 digits", "13 digits", "19 digits", "16 hex", "32 hex", "address", "UUID"}
 	blocks := make([][]string, 8)

@@ -15,6 +15,7 @@ import (
 
 	"logstore/internal/leaktest"
 	"logstore/internal/testseed"
+	"logstore/internal/testshort"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/compress"
 	"logstore/pkg/format/skipindex"
@@ -167,6 +168,7 @@ func TestMetricLayoutsAgree(t *testing.T) {
 
 // TestLogLayoutsAgree does the same with log queries.
 func TestLogLayoutsAgree(t *testing.T) {
+	testshort.Skip(t)
 	r := newSeed(t)
 	entries, streams := randomEntries(r)
 	sources := layouts(entries, streams)
@@ -250,6 +252,7 @@ func TestRepeatsInLiveBlocks(t *testing.T) {
 
 // TestTailReadsLittle checks that a query with a small limit opens and reads only the newest data of each stream.
 func TestTailReadsLittle(t *testing.T) {
+	testshort.Skip(t)
 	src := enginetest.New(enginetest.Options{BlockEntries: 100, ChunkEntries: 1000})
 	const streams, perStream = 50, 5000
 	for i := range streams * perStream {

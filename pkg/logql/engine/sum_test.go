@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
+	"logstore/internal/testshort"
 	"logstore/pkg/logql/syntax"
 )
 
@@ -33,6 +34,7 @@ func cellOf[C any](r *rand.Rand, kind *cellKind[C], values []float64) C {
 // TestSumsAreExact checks that sums and averages are the float64 nearest to the exact value, whatever the order of the
 // values.
 func TestSumsAreExact(t *testing.T) {
+	testshort.Skip(t)
 	r := rand.New(rand.NewPCG(7, 8))
 	for range 2000 {
 		values := make([]float64, 1+r.IntN(200))
