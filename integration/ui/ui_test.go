@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"golang.org/x/crypto/bcrypt"
 
@@ -121,9 +122,7 @@ func TestUICluster(t *testing.T) {
 		harness.Send(t, first.URL+"/loki/api/v1/push", "application/json", `{"streams":[{"stream":{"app":"`+app+`"},"values":[`+strings.Join(values, ",")+`]}]}`)
 	}
 	push("slow", time.Now().Add(-10*time.Minute))
-	for _, p := range c.Members {
-		harness.Send(t, p.URL+"/flush", "", "")
-	}
+	c.FlushWait(t)
 	push("shop", time.Now())
 	push("mail", time.Now())
 	harness.Send(t, first.URL+"/loki/api/v1/rules/team", "application/yaml", harness.RulesOfShop)
@@ -131,8 +130,16 @@ func TestUICluster(t *testing.T) {
 		"query": {`{app="shop"} |= "secret"`}, "start": {strconv.FormatInt(time.Now().Add(-time.Hour).Unix(), 10)},
 	}.Encode(), "", "")
 
+	harness.Eventually(t, time.Minute, "all lines have their replicas", func() bool {
+		return c.Metric("logstore_distributor_under_replicated_streams") == 0
+	})
 	last.Kill()
 	require.Eventually(t, func() bool { return c.Active(first) == 2 }, time.Minute, 100*time.Millisecond, "the others see that it is dead")
+	require.EventuallyWithT(t, func(t *assert.CollectT) {
+		_, rules, err := first.Get("/prometheus/api/v1/rules")
+		assert.NoError(t, err)
+		assert.Contains(t, rules, `"firing"`)
+	}, 2*time.Minute, 100*time.Millisecond, "a running member evaluates the rules")
 	// Lines that are only in the bucket are not returned: queries wait as long as it throttles them.
 	c.Redis.CLI(t, "flushall")
 	c.Way.Break(faultproxy.Rule{Method: http.MethodGet, PathPrefix: "/loki-chunks/fake/", Fault: faultproxy.SlowDown()})
