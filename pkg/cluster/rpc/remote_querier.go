@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"sync"
 	"sync/atomic"
 
@@ -97,6 +98,8 @@ func (s *selections) chunk(id uint64, n int) (heldChunk, error) {
 func (s *Server) HandleSource(src logql.Queryable) {
 	src = reportingSource{src}
 	open := &selections{byID: map[uint64][]heldChunk{}}
+	// A query may outlast a restart of this member. Its ID must not name a selection of the new process.
+	open.last.Store(rand.Uint64() >> 2)
 	for name, identify := range map[string]bool{selectName: false, selectBlocks: true} {
 		s.HandleStream(name, func(ctx context.Context, req []byte, send func([]byte) error) error {
 			return serveSelect(ctx, src, open, req, &selectEncoder{ctx: ctx, send: send, identify: identify})

@@ -259,7 +259,10 @@ func (x *replicatedIndex) Read(ctx context.Context, blocks []int) (*chunk.Chunk,
 		default:
 			missing := false
 			for _, i := range at {
-				found := x.readElsewhere(ctx, blocks[i], &out.Blocks[i])
+				found, err := x.readElsewhere(ctx, blocks[i], &out.Blocks[i])
+				if err != nil {
+					return nil, err
+				}
 				missing = missing || !found
 			}
 			if missing {
@@ -268,29 +271,4 @@ func (x *replicatedIndex) Read(ctx context.Context, blocks []int) (*chunk.Chunk,
 		}
 	}
 	return out, ctx.Err()
-}
-
-// readElsewhere reads a block from another replica that has it, or from the bucket.
-func (x *replicatedIndex) readElsewhere(ctx context.Context, block int, b *chunk.Block) bool {
-	for _, at := range x.others[block] {
-		if c, err := x.replicas[at.replica].Read(ctx, []int{at.block}); err == nil {
-			*b = c.Blocks[0]
-			return true
-		}
-	}
-	if x.stored == nil {
-		return false
-	}
-	c, err := x.stored.Open(ctx)
-	if err != nil {
-		return false
-	}
-	sum, length, _ := x.Sum(block)
-	i := slices.IndexFunc(c.Blocks, func(s chunk.Block) bool {
-		return s.MinTime == x.blocks[block].MinTime && s.Sum() == sum && s.Bytes() == length
-	})
-	if i >= 0 {
-		*b = c.Blocks[i]
-	}
-	return i >= 0
 }
