@@ -1,9 +1,14 @@
 package cli
 
 import (
+	"encoding/json"
 	"fmt"
+	"io"
+	"net/http"
+	"net/url"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -49,7 +54,7 @@ func TestSearchCommand(t *testing.T) {
 
 	r := sh.run("search", "service:ordres", "n>5")
 	require.Zero(t, r.code, r.stderr)
-	require.Contains(t, r.stderr, `the query is {service_name="ordres"} |`)
+	require.Contains(t, r.stderr, `the query is {service_name=~".+|"} | __search__=~"? service:ordres n>5"`)
 	require.Contains(t, r.stderr, "did you mean: logstore search 'service:orders n>5'")
 
 	r = sh.run("search", "http.status:(502 OR")
@@ -66,12 +71,57 @@ func TestSearchCommand(t *testing.T) {
 	require.NotContains(t, sh.run("query", `{app="none"}`).stderr, "logstore search")
 
 	for text, want := range map[string]string{
-		"":                  `{service_name=~".+"}`,
+		"":                  `{service_name=~".+|"}`,
 		"web":               `{service_name="web"}`,
-		"service:web -cart": `{service_name="web"} !~ "(?i)cart"`,
+		"service:web -cart": `{service_name=~".+|"} | __search__=~"? service:web -cart"`,
 	} {
 		r = sh.run(append([]string{"changed", "--"}, strings.Fields(text)...)...)
 		require.Zero(t, r.code, r.stderr)
 		require.Contains(t, r.stderr, "the query is "+want+"\n")
 	}
+}
+
+// TestStoredSearches makes an alert, a saved query and a delete request of a search while no line matches it.
+func TestStoredSearches(t *testing.T) {
+	t.Parallel()
+	p := harness.NewProcess(t, t.TempDir(), "-compactor.retention-enabled=true",
+		"-compactor.delete-request-store=filesystem")
+	p.Start()
+	sh := newShell(t, "LOKI_ADDR="+p.URL, "HOME="+t.TempDir())
+	send := func(method, path, body string) (int, string) {
+		req, err := http.NewRequestWithContext(t.Context(), method, p.URL+path, strings.NewReader(body))
+		require.NoError(t, err)
+		resp, err := http.DefaultClient.Do(req)
+		require.NoError(t, err)
+		defer resp.Body.Close()
+		text, err := io.ReadAll(resp.Body)
+		require.NoError(t, err)
+		return resp.StatusCode, string(text)
+	}
+
+	var translation struct{ LogQL string }
+	_, body := send(http.MethodGet, "/logstore/api/v1/search?q=service:shop+reason:quota", "")
+	require.NoError(t, json.Unmarshal([]byte(body), &translation))
+	require.Empty(t, sh.ok("rules", "searches"))
+
+	query := url.QueryEscape(translation.LogQL)
+	status, body := send(http.MethodPost, "/loki/api/v1/delete?start=1700000000&query="+query, "")
+	require.Equal(t, http.StatusBadRequest, status)
+	require.Contains(t, body, `{service_name="shop"} | json | __error__="" | reason="quota"`)
+
+	count := "sum(count_over_time(" + translation.LogQL + " [1h]))"
+	send(http.MethodPut, "/logstore/api/v1/saved_queries",
+		fmt.Sprintf(`{"name":"chart","query":%q}`, strings.Replace(count, "1h", "$__step", 1)))
+	send(http.MethodPost, "/loki/api/v1/rules/team",
+		fmt.Sprintf("name: g\ninterval: 1s\nrules: [{alert: Quota, expr: %q}, {alert: Other, expr: vector(0)>1}]",
+			count))
+	require.Zero(t, sh.runIn("refused [reason=quota]\n", "push", "-label", "service_name=shop").code)
+	harness.Eventually(t, time.Minute, "the alert fires", func() bool {
+		_, body := send(http.MethodGet, "/prometheus/api/v1/alerts", "")
+		return strings.Contains(body, "firing")
+	})
+
+	r := sh.run("rules", "searches")
+	require.Equal(t, 3, r.code, r.stderr)
+	require.Regexp(t, `^rule "team/g/Quota": .*\nsaved query "chart": .*\n$`, r.stdout)
 }

@@ -13,3 +13,11 @@ func TestUISearch(t *testing.T) {
 	p.Start()
 	pageTests(t, "search.test.mjs", "UI_URL="+p.URL)
 }
+
+// TestUIFormats tests the first page with many formats of requests, and many services.
+func TestUIFormats(t *testing.T) {
+	t.Parallel()
+	p := harness.NewProcess(t, t.TempDir())
+	p.Start()
+	pageTests(t, "formats.test.mjs", "UI_URL="+p.URL)
+}

@@ -254,6 +254,7 @@ func (a *API) readRoutes() {
 	read("/api/prom/label/{name}/values", names(a.labelValues, writeLegacyNames))
 	read("/api/prom/series", a.series)
 	read("/logstore/api/v1/search", a.search)
+	read("/logstore/api/v1/services", a.serviceOverview)
 	a.queryRoute("/logstore/api/v1/features", auth.Read, a.features, http.MethodGet)
 	a.queryRoute(pathChanged, auth.Read, a.withForm(a.withDeadlines(a.withAllTenants(a.changed))), http.MethodGet, http.MethodPost)
 	a.queryRoute("/logstore/api/v1/queries", auth.Read, a.runningQueries, http.MethodGet)

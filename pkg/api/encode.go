@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"math"
 	"net/http"
+	"slices"
 	"strconv"
 	"sync"
 
@@ -41,6 +42,8 @@ type encoder struct {
 	w   http.ResponseWriter
 	buf []byte
 	err error
+	// requests is set by flagRequests.
+	requests bool
 }
 
 // encoders have buffers of flushAt and some room: most answers are much smaller.
@@ -49,6 +52,7 @@ var encoders = sync.Pool{New: func() any { return &encoder{buf: make([]byte, 0, 
 // release returns the encoder to the pool, unless a long line made its buffer large.
 func (e *encoder) release() {
 	e.w, e.buf = nil, e.buf[:0]
+	e.requests = false
 	if cap(e.buf) <= 2*flushAt {
 		encoders.Put(e)
 	}
@@ -119,6 +123,7 @@ func writeResult(w http.ResponseWriter, res engine.Result, flags []string, categ
 		e.raw(`,`)
 	}
 	e.raw(`"result":`)
+	e.requests = slices.Contains(flags, flagRequests)
 	e.value(res.Value, categorize)
 	e.raw(`,"stats":`)
 	e.stats(res.Stats)
@@ -236,6 +241,9 @@ func (e *encoder) entry(en *engine.LogEntry, categorize bool) {
 			}
 			e.raw(`"parsed":`)
 			e.labels(en.Parsed)
+		}
+		if e.requests {
+			e.request(en)
 		}
 		e.raw("}")
 	}

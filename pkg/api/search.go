@@ -8,7 +8,7 @@ import (
 	"logstore/pkg/querier/search"
 )
 
-// search translates the search q into LogQL for a time range.
+// search translates the search q into LogQL. The time range only matters to the notes.
 func (a *API) search(w http.ResponseWriter, r *http.Request) error {
 	in := a.params(r)
 	var interval model.Interval
@@ -19,11 +19,18 @@ func (a *API) search(w http.ResponseWriter, r *http.Request) error {
 	if in.err != nil {
 		return in.err
 	}
-	r, warnings := withWarnings(r)
-	var out search.Translation
-	err := a.deps.Querier.WithTimeout(r.Context(), func(ctx context.Context) (err error) {
-		out, err = search.Translate(ctx, a.deps.Querier, r.Form.Get("q"), interval)
+	out, err := search.Translate(r.Form.Get("q"))
+	if err != nil {
 		return err
+	}
+	if r.Form.Get("lookups") == "false" {
+		return writeJSON(w, http.StatusOK, out)
+	}
+
+	r, warnings := withWarnings(r)
+	err = a.deps.Querier.WithTimeout(r.Context(), func(ctx context.Context) error {
+		out.Advise(ctx, a.deps.Querier, interval)
+		return nil
 	})
 	if err != nil {
 		return err

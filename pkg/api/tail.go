@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -55,6 +56,7 @@ func (a *API) tail(legacy bool) handlerFunc {
 				e.legacyFrame(f)
 				return
 			}
+			e.requests = slices.Contains(flags, flagRequests) || r.Form.Get("read_requests") == "true"
 			e.frame(f, flags, req.Categorize)
 		})
 		return nil

@@ -124,6 +124,9 @@ func (s *Store) check(p Params, now time.Time) ([]timeRange, error) {
 	if err != nil {
 		return nil, refuse("invalid query expression: %s", err)
 	}
+	if err := refuseSearch(q); err != nil {
+		return nil, err
+	}
 	length := time.Duration(p.End - p.Start)
 	if p.MaxInterval > length {
 		return nil, refuse("max_interval can't be greater than the interval to be deleted (%s)", length)

@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil"
 	"github.com/stretchr/testify/require"
 
+	"logstore/pkg/format/logline"
 	"logstore/pkg/model/tenant"
 	"logstore/pkg/push/wire"
 	"logstore/pkg/push/writeapi"
@@ -89,7 +90,7 @@ func TestSplitPlaces(t *testing.T) {
 	} {
 		c := newTestCluster(t, tc.members, tc.factor)
 		for n := range 20 {
-			info := newStreamInfo(fmt.Sprintf(`{app="a%d"}`, n), "acme", &limitsOfSplit, newLevelFields(&limitsOfSplit), nil)
+			info := newStreamInfo(fmt.Sprintf(`{app="a%d"}`, n), "acme", &limitsOfSplit, logline.DefaultDetector, nil)
 			parts := c.d.split.shard(info, "acme", tc.wanted)
 			require.Len(t, parts, tc.parts, "%+v", tc)
 			require.Equal(t, info.text, parts[0].text)

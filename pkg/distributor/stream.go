@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/internal/truncate"
+	"logstore/pkg/format/logline"
 	"logstore/pkg/limits"
 	"logstore/pkg/model"
 	"logstore/pkg/push/wire"
@@ -38,7 +39,7 @@ type streamInfo struct {
 }
 
 // newStreamInfo parses a label set. It retains nothing of raw, which may belong to a request.
-func newStreamInfo(raw, tenantID string, lim *limits.Limits, fields *levelFields, policies []policyRule) *streamInfo {
+func newStreamInfo(raw, tenantID string, lim *limits.Limits, fields *logline.Detector, policies []policyRule) *streamInfo {
 	set, err := wire.ParseLabels(raw)
 	if err != nil {
 		return &streamInfo{reason: wire.RefusedLabels, refusal: fmt.Sprintf("%v, in stream '%s'", err, truncate.Short(raw))}
@@ -58,7 +59,7 @@ func newStreamInfo(raw, tenantID string, lim *limits.Limits, fields *levelFields
 	info.labels = labels.New(set...)
 	info.hash = labels.StableHash(info.labels)
 	if lim.DiscoverLogLevels {
-		if l := fields.ofLabels(set); l != "" {
+		if l := fields.OfLabels(set); l != "" {
 			info.level = []model.Pair{{Name: detectedLevel, Value: strings.Clone(l)}}
 		}
 	}

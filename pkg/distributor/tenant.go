@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"logstore/internal/tokenbucket"
+	"logstore/pkg/format/logline"
 	"logstore/pkg/limits"
 	"logstore/pkg/push/wire"
 )
@@ -37,7 +38,7 @@ type tenantState struct {
 	mu sync.RWMutex
 	// limits, fields and policies are those from which the infos were derived.
 	limits   *limits.Limits
-	fields   *levelFields
+	fields   *logline.Detector
 	policies []policyRule
 	// recent and older are two generations of infos by the text in which a client wrote the labels. A look-up in older
 	// moves the info to recent; when recent is full or old, it becomes older.
@@ -92,7 +93,7 @@ func (d *Distributor) sweepLocked(now time.Time) {
 }
 
 // find looks up the infos of the streams in the cache and parses the missing ones.
-func (d *Distributor) find(t *tenantState, lim *limits.Limits, streams []wire.PushStream, infos []*streamInfo, now time.Time) ([]*streamInfo, *levelFields) {
+func (d *Distributor) find(t *tenantState, lim *limits.Limits, streams []wire.PushStream, infos []*streamInfo, now time.Time) ([]*streamInfo, *logline.Detector) {
 	missing := 0
 	t.mu.RLock()
 	fresh, fields := t.limits == lim && now.Sub(t.rotated) < d.cfg.CachedStreamAge, t.fields
@@ -115,12 +116,12 @@ func (d *Distributor) find(t *tenantState, lim *limits.Limits, streams []wire.Pu
 }
 
 // parse adds the missing infos, from the older generation of the cache or by parsing the labels.
-func (d *Distributor) parse(t *tenantState, lim *limits.Limits, streams []wire.PushStream, infos []*streamInfo, now time.Time) *levelFields {
+func (d *Distributor) parse(t *tenantState, lim *limits.Limits, streams []wire.PushStream, infos []*streamInfo, now time.Time) *logline.Detector {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.limits != lim {
 		// The infos depend on the limits: the cache is invalid.
-		t.limits, t.fields, t.recent, t.older = lim, newLevelFields(lim), nil, nil
+		t.limits, t.fields, t.recent, t.older = lim, logline.NewDetector(lim.LogLevelFields, lim.LogLevelFromJSONMaxDepth), nil, nil
 		var bad []error
 		t.policies, bad = policyRules(lim)
 		for _, err := range bad {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"logstore/internal/truncate"
+	"logstore/pkg/format/logline"
 	"logstore/pkg/ingestrules"
 	"logstore/pkg/limits"
 	"logstore/pkg/model"
@@ -18,7 +19,7 @@ import (
 type validator struct {
 	tenant  string
 	limits  *limits.Limits
-	fields  *levelFields
+	fields  *logline.Detector
 	metrics *metrics
 	// generic are the fields to discover, sorted by name.
 	generic []string
@@ -261,7 +262,7 @@ func (c *validator) truncated(e *wire.PushEntry) bool {
 func (c *validator) addLevel(info *streamInfo, e *wire.PushEntry) {
 	if len(e.Metadata) == 0 {
 		if e.Metadata = info.level; e.Metadata == nil {
-			e.Metadata = levelMetadata[c.fields.ofLine(e.Line)]
+			e.Metadata = levelMetadata[c.fields.OfLine(e.Line)]
 		}
 		return
 	}
@@ -278,8 +279,8 @@ func (c *validator) addLevel(info *streamInfo, e *wire.PushEntry) {
 	found := ""
 	if info.level != nil {
 		found = info.level[0].Value
-	} else if found = c.fields.ofMetadata(e.Metadata); found == "" {
-		found = levelNames[c.fields.ofLine(e.Line)]
+	} else if found = c.fields.OfMetadata(e.Metadata); found == "" {
+		found = c.fields.OfLine(e.Line).String()
 	}
 	from := len(c.meta)
 	c.meta = append(c.meta, e.Metadata[:at]...)

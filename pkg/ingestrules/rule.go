@@ -132,7 +132,7 @@ func (r *rule) compileMatch() error {
 	stages, filtersLabels := slices.Clip(query.Stages), false
 	for _, stage := range stages {
 		switch stage.(type) {
-		case *syntax.LineFilter:
+		case *syntax.LineFilter, *syntax.Search:
 		case *syntax.LabelFilterStage:
 			filtersLabels = true
 		default:

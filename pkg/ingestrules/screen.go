@@ -84,6 +84,9 @@ func (s *screen) judge(rules []boundRule) {
 				column[int(line)*len(rules)] ^= rest | kept
 			}
 		}
+		if r.filters.Searches() {
+			continue // A search also reads metadata, which the batch lacks.
+		}
 		if r.filters.FiltersLines() {
 			mark(r.filters, passesFilters, failsFilters)
 			continue // The guards would search lines that the filters have refused.

@@ -89,7 +89,7 @@ func (s *Stream) Apply(entries []wire.PushEntry, index int) (completed []model.P
 		if known == failsFilters || r.masker != nil && len(e.Metadata) == 0 && r.masker.findsNothing(known) {
 			continue
 		}
-		if known != passesFilters && !r.filters.MatchLine(nil, e.Line) {
+		if known != passesFilters && !r.filters.MatchLine(nil, e.Line, e.Metadata...) {
 			continue
 		}
 		if !r.filters.Trivial() {

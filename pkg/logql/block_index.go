@@ -65,6 +65,7 @@ func Describe(b *chunk.Batch, opts skipindex.Options) skipindex.Block {
 	}
 	if opts.FieldBytes > 0 {
 		in.Catalogue = pipeline.Catalogue(nil, b, 0, b.Len(), opts.FieldBytes)
+		in.Catalogue.Fields = append(in.Catalogue.Fields, pipeline.Outlines(b))
 	}
 	return skipindex.Build(in, opts)
 }

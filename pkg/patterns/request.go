@@ -3,6 +3,7 @@ package patterns
 import (
 	"slices"
 	"strings"
+	"unsafe"
 
 	"logstore/pkg/format/logline"
 	"logstore/pkg/patterns/miner"
@@ -28,12 +29,10 @@ type piece struct {
 	text string
 }
 
-var methods = []string{"GET", "POST", "PUT", "PATCH", "DELETE", "HEAD", "OPTIONS", "TRACE", "CONNECT", "PROPFIND"}
-
 // findRequest returns the request of a line of an access log, and reports whether the pattern also needs the template
 // of the line's message. It does for all other lines. The request does not retain the line.
 func findRequest(line string, m *miner.Miner) (r request, withMessage bool) {
-	if !slices.ContainsFunc(methods, func(method string) bool { return strings.Contains(line, method) }) {
+	if !logline.HasMethod(unsafe.Slice(unsafe.StringData(line), len(line))) {
 		return request{}, true
 	}
 	at := m.Locate(line)
@@ -134,70 +133,40 @@ func pathPiece(line string, start, path int) (piece, string) {
 // requestFields returns the fields with the method and the path of a line in JSON or logfmt, in the order of the line.
 // It returns none unless the line also has a status: many programs add the method and the path to all their lines.
 func requestFields(line string, at miner.Place) (pieces []piece, r request) {
-	// A piece begins at the offset free or later. Behind the message and its quote, a byte is left for a wildcard.
-	status, free := false, 0
-	for i := 0; i < at.Seen; i++ {
-		if at.Field && i == at.Key {
-			i, free = at.To, at.To+1
-			if strings.HasPrefix(line[at.To:], `"`) {
-				free++
-			}
-			continue
+	// Behind the message and its quote, a byte is left for a wildcard.
+	free := at.To + 1
+	if strings.HasPrefix(line[at.To:], `"`) {
+		free++
+	}
+
+	var reader logline.Reader
+	var fields logline.RequestFields
+	reader.Fields([]byte(line[:at.Seen]), func(f *logline.Field) bool {
+		if f.InArray || at.Field && f.Key >= at.Key && f.Key < free {
+			return true
 		}
-		key, start, value := fieldAt(line[:at.Seen], i)
-		if key == "" || start < free {
-			continue
-		}
-		word := line[value : value+countWhile(line[value:], isLetter)]
-		isMethod, path := slices.Contains(methods, word), value
-		if isMethod && r.method == "" && strings.HasPrefix(line[value+len(word):], " /") { // a request line
-			r.method, path = strings.Clone(word), value+len(word)+1
-		}
-		switch {
-		case hasSuffix(key, "status", "code"):
-			status = true
-		case r.path == "" && line[path] == '/' && (path > value || hasSuffix(key, "path", "uri", "url", "target")):
+
+		switch fields.Add(f.Name, f.Value) {
+		case logline.Method:
+			pieces = append(pieces, piece{from: f.Key, to: f.To, text: line[f.Key:f.To]})
+		case logline.Path:
 			var p piece
-			p, r.path = pathPiece(line, start, path)
-			pieces, free = append(pieces, p), p.to
-		case r.method == "" && isMethod && hasSuffix(key, "method", "verb"):
-			r.method = strings.Clone(word)
-			end := value + len(word)
-			if strings.HasPrefix(line[end:], `"`) {
-				end++
-			}
-			pieces, free = append(pieces, piece{from: start, to: end, text: line[start:end]}), end
+			p, r.path = pathPiece(line, f.Key, f.From+max(0, strings.IndexAny(line[f.From:f.To], `/\h`)))
+			pieces = append(pieces, p)
 		}
+		return true
+	})
+
+	found, ok := fields.Request()
+	r.method = string(found.Method)
+	for i := 1; i < len(pieces); i++ {
+		ok = ok && pieces[i-1].to <= pieces[i].from
 	}
 	overlaps := func(p piece) bool { return at.Field && p.from < at.To && p.to > at.Key }
-	if !status || r.method == "" || r.path == "" || slices.ContainsFunc(pieces, overlaps) {
+	if !ok || slices.ContainsFunc(pieces, overlaps) {
 		return nil, request{}
 	}
 	return pieces, r
-}
-
-// fieldAt returns the key of the field whose equals sign or colon is line[i], and the offsets of the key and the value.
-// The key is empty if there is no such field.
-func fieldAt(line string, i int) (key string, start, value int) {
-	end := i
-	switch {
-	case line[i] == ':' && i > 0 && line[i-1] == '"':
-		end--
-	case line[i] != '=':
-		return "", 0, 0
-	}
-	for start = end; start > 0 && (isLetter(line[start-1]) || line[start-1] == '_' || line[start-1] == '.'); {
-		start--
-	}
-	key = line[start:end]
-	if end < i && start > 0 && line[start-1] == '"' {
-		start--
-	}
-	value = len(line) - len(strings.TrimPrefix(strings.TrimPrefix(line[i+1:], " "), `"`))
-	if value == len(line) {
-		return "", 0, 0
-	}
-	return key, start, value
 }
 
 // leadingWords returns the words of line[from:to] that stand before its first field, as in "served status=200".
@@ -206,12 +175,6 @@ func leadingWords(line string, from, to int) piece {
 	text = text[:countWhile(text, func(c byte) bool { return isLetter(c) || c == ' ' })]
 	text = text[:strings.LastIndexByte(text, ' ')+1]
 	return piece{from: from, to: from + len(text), text: text}
-}
-
-func hasSuffix(key string, suffixes ...string) bool {
-	return slices.ContainsFunc(suffixes, func(suffix string) bool {
-		return len(key) >= len(suffix) && strings.EqualFold(key[len(key)-len(suffix):], suffix)
-	})
 }
 
 func isLetter(c byte) bool { return c|0x20 >= 'a' && c|0x20 <= 'z' }

@@ -35,6 +35,15 @@ func (q *Querier) cacheKey(ids []string) string {
 	return string(b)
 }
 
+// partKey is the cacheKey for a part of a query that another member runs. Members of releases up to 0.5.0 cannot run a
+// search. With this key they refuse the part, which then runs elsewhere.
+func (q *Querier) partKey(ids []string, expr syntax.Expr) string {
+	if syntax.SearchAddition(expr) != "" {
+		return q.cacheKey(ids) + "search"
+	}
+	return q.cacheKey(ids)
+}
+
 // clock matches the template function that returns the time.
 var clock = regexp.MustCompile(`\bnow\b`)
 
@@ -45,7 +54,7 @@ func readsClock(e syntax.Expr) bool {
 		last := 0
 		for i, s := range q.Stages {
 			switch s.(type) {
-			case *syntax.LineFilter, *syntax.LabelFilterStage:
+			case *syntax.LineFilter, *syntax.LabelFilterStage, *syntax.Search:
 				last = i
 			}
 		}

@@ -148,7 +148,7 @@ func (r *request) execRemote(ctx context.Context, member string, p engine.Params
 	req := appendSubquery(nil, &subquery{
 		params:   p,
 		limits:   lim,
-		cacheKey: r.q.cacheKey(r.ids),
+		cacheKey: r.q.partKey(r.ids, p.Expr),
 		surveys:  fanout.Delegate(ctx, r.ids, read),
 		policy:   labelpolicy.From(ctx),
 	})
@@ -184,7 +184,7 @@ func (q *Querier) Serve(ctx context.Context, req []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if sub.cacheKey != q.cacheKey(ids) {
+	if sub.cacheKey != q.partKey(ids, sub.params.Expr) {
 		return appendAnswer(nil, &answer{refused: true}), nil
 	}
 	ctx, _, leave := q.deps.Memory.Enter(labelpolicy.Inject(ctx, sub.policy))

@@ -27,7 +27,7 @@ func (q *Querier) checkPolicy(text string, expr syntax.Expr, ids []string) error
 		var failed error
 		syntax.Walk(expr, func(e syntax.Expr) {
 			if q, ok := e.(*syntax.LogQuery); ok && failed == nil {
-				failed = checkMatchers(q.Matchers, lim)
+				failed = checkMatchers(q.Selection(), lim)
 			}
 		})
 		if failed != nil {

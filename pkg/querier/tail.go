@@ -324,12 +324,13 @@ func (t *tail) observe(id string, streams []writeapi.Stream) {
 	for i := range streams {
 		s := &streams[i]
 		known := t.streamLocked(id, s)
-		if !known.wanted {
+		if !known.wanted || t.pipe.Refuses(known.labels) {
 			continue
 		}
+		pipe := t.pipe.Within(known.labels)
 		for j := range s.Entries {
 			e := &s.Entries[j]
-			if e.Timestamp < oldest || !t.pipe.MayMatchLine(e.Line) || t.repeatedLocked(known.key, e) {
+			if e.Timestamp < oldest || !pipe.MayMatchLine(e.Line, e.Metadata...) || t.repeatedLocked(known.key, e) {
 				continue
 			}
 			t.addLocked(known, e, now)
@@ -452,7 +453,7 @@ func (t *tail) process(arrived []waitingEntry) {
 
 // result runs an entry through the pipeline. It drops an entry that was among the past ones.
 func (t *tail) result(w *waitingEntry) (e tailEntry, ok bool) {
-	if !t.pipe.MatchLine(t.cpu, w.line) {
+	if !t.pipe.MatchLine(t.cpu, w.line, w.metadata...) {
 		return e, false
 	}
 	if w.stream.pipe == nil {

@@ -148,7 +148,7 @@ func (t *tail) showMissed(ctx context.Context, id string, streams engine.Streams
 			push := wire.PushEntry{Timestamp: e.Timestamp, Line: []byte(e.Line)}
 			e.Metadata.Range(func(l labels.Label) { push.Metadata = append(push.Metadata, model.Pair{Name: l.Name, Value: l.Value}) })
 			found, oldest = found+1, min(oldest, e.Timestamp)
-			if t.pipe.MatchLine(cpu, push.Line) {
+			if t.pipe.MatchLine(cpu, push.Line, push.Metadata...) {
 				all = append(all, entry{of, push})
 			}
 		}

@@ -61,7 +61,7 @@ await page.addInitScript(() => {
   const send = fetch;
   window.loads = 0;
   window.fetch = async (url, init) => {
-    if (url.includes('aggregateBy=labels')) {
+    if (url.includes('only=counts')) {
       window.loads++;
       await window.gate;
     }
@@ -172,10 +172,12 @@ test('a refresh waits for the one before it, and a hidden page loads nothing unt
 });
 
 test('latencies that fail leave the counts, and the marks lead to the cause', async () => {
-  await page.route(/quantile_over_time.*took/, (route) => route.fulfill({ status: 504, body: 'too slow' }));
+  await page.route(/only=latency/, (route) => route.fulfill({ status: 504, body: 'too slow' }));
   await openHome();
   await page.getByText('Failed to load latencies: too slow').waitFor();
   assert.equal((await column(2)).auth, '1/min');
+  await page.unroute(/only=latency/);
+  await openHome();
   const silence = await row('mailer')
     .getByRole('link', { name: /^silent/ })
     .getAttribute('href');

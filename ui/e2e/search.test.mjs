@@ -212,11 +212,11 @@ test('a range that is too long for the store has one message, and a way on', asy
   await shows('{service_name="orders"}', 200);
   await go(page, 'explore?from=now-90d&to=now');
   await button('Show the last 30 days').click();
-  await page.locator('.welcome [data-adds="service:orders"]').waitFor();
+  await page.locator('.welcome [data-adds="service_name:orders"]').waitFor();
   await go(page, 'services?from=now-90d&to=now');
   await button('Show the last 30 days').click();
   await page.getByRole('link', { name: 'nginx', exact: true }).click();
-  await shows('service:nginx', 40);
+  await shows('service_name:nginx', 40);
 });
 
 test('a search is translated anew when it runs again, and is tailed live', async () => {

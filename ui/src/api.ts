@@ -4,7 +4,7 @@
 export const base = location.pathname.replace(/\/ui(\/.*)?$/, '');
 
 export type Labels = Record<string, string>;
-export interface EntryMeta { structuredMetadata?: Labels; parsed?: Labels }
+export interface EntryMeta { structuredMetadata?: Labels; parsed?: Labels; request?: Labels }
 export interface Entry { ts: string; line: string; labels: Labels; meta: EntryMeta; id: string }
 export interface Series { metric: Labels; values: [number, string][] }
 export interface Field { label: string; type: string; cardinality: number; parsers: string[] | null; jsonPath?: string[] }
@@ -87,7 +87,7 @@ export const ns = (at: number | string) => (typeof at === 'string' ? at : `${Mat
 export async function queryRange(p: QueryParams, tags: string, signal?: AbortSignal): Promise<QueryAnswer> {
   const res = await request('/loki/api/v1/query_range',
     { query: p.query, start: ns(p.start), end: ns(p.end), limit: p.limit, direction: p.direction, step: p.step, explain: 'true' },
-    { signal, headers: { 'X-Loki-Response-Encoding-Flags': 'categorize-labels', 'X-Query-Tags': tags } });
+    { signal, headers: { 'X-Loki-Response-Encoding-Flags': 'categorize-labels,read-requests', 'X-Query-Tags': tags } });
   const body = await res.json();
   const { resultType, result, stats, explain } = body.data;
   const answer: QueryAnswer = { kind: resultType === 'streams' ? 'logs' : 'series', entries: [], series: [], stats: stats ?? {}, explain, warnings: body.warnings ?? [] };
@@ -111,11 +111,11 @@ export function flatten(streams: { stream: Labels; values: [string, string, Entr
 
 // Translation is what the store makes of a search: its LogQL, what it assumed, corrected searches, and the top-level
 // terms, which all must match.
-export interface Translation { logql: string; notes: string[]; suggestions: string[]; terms: string[] }
+export interface Translation { logql: string; notes: string[]; suggestions: string[]; terms: string[]; highlights?: string[]; focus?: string[] }
 
 // translate asks for the LogQL of a search. LogQL comes back unchanged.
-export const translate = (q: string, start: number, end: number, signal?: AbortSignal) =>
-  json<Translation>('/logstore/api/v1/search', { q, start: ns(start), end: ns(end) }, signal, 'Source=ui');
+export const translate = (q: string, start: number, end: number, signal?: AbortSignal, lookups = false) =>
+  json<Translation>('/logstore/api/v1/search', { q, start: ns(start), end: ns(end), lookups: String(lookups) }, signal, 'Source=ui');
 
 interface Listing { data?: string[] }
 export const labelNames = (start: number, end: number, query?: string, signal?: AbortSignal) =>

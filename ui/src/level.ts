@@ -1,24 +1,23 @@
 // Levels of lines. Their colours have their names in tokens.css.
 import type { Entry, Labels } from './api';
-import { isServerError } from './explore/fields/access';
+import spellings from './levelnames.json';
 
 export const levels = ['critical', 'error', 'warn', 'info', 'debug', 'trace', 'unknown'] as const;
 export type Level = (typeof levels)[number];
 
-const names: Record<string, Level> = {
-  fatal: 'critical', critical: 'critical', crit: 'critical', emerg: 'critical', emergency: 'critical', alert: 'critical', panic: 'critical', error: 'error', err: 'error', eror: 'error',
-  warning: 'warn', warn: 'warn', info: 'info', information: 'info', informational: 'info', notice: 'info', debug: 'debug', dbug: 'debug', trace: 'trace',
-};
+// The tests of pkg/format/logline write the table.
+const names = new Map(Object.entries(spellings).flatMap(([level, all]) => all.split(' ').map((name) => [name, level as Level])));
 
-// The store knows a level by these names, as a search does.
+// detected_level has these values for a level.
 export const storedAs: Partial<Record<Level, string>> = { critical: 'critical|fatal|alert|emerg|emergency', info: 'info|notice' };
-export const onlyErrors = `| detected_level=~"error|${storedAs.critical}"`;
+export const onlyErrors = '| __search__=~"? level:(critical OR error)"';
 
-export const toLevel = (text: string | undefined): Level => names[(text ?? '').toLowerCase()] ?? 'unknown';
+export const toLevel = (text: string | undefined): Level => names.get((text ?? '').toLowerCase()) ?? 'unknown';
 
 export const levelOfLabels = (l: Labels): Level => toLevel(l.detected_level || l.level || l.severity);
 
 export const levelOf = (e: Entry): Level => {
   const m = { ...e.labels, ...e.meta.parsed, ...e.meta.structuredMetadata };
-  return isServerError(e) ? 'error' : levelOfLabels(m);
+  const level = levelOfLabels(m);
+  return Number(e.meta.request?.status) >= 500 && level !== 'critical' ? 'error' : level;
 };

@@ -1,26 +1,29 @@
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { source } from '../e2e/source.mjs';
 
-const { accessFields } = await source('explore/fields/access.ts');
 const { saidBy, traceOf } = await source('explore/lines/message.ts');
 const { allLines, linesAround } = await source('explore/lines/pages.ts');
 
 const entry = (line, structuredMetadata = {}, ts = '1') => ({ ts, line, labels: {}, meta: { structuredMetadata } });
 
-test('lines of access logs have fields', () => {
-  const head = '10.0.0.1 - - [17/Mar/2026:07:35:53 +0000] "GET /api/search?q=a HTTP/1.1" 502 157';
-  const named = (line, ...names) => names.flatMap((name) => accessFields(line).get(name) ?? []).join(' ');
-  const fields = (line) => named(line, 'status', 'method', 'path', 'duration');
-  assert.equal(fields(head), '502 GET /api/search');
-  assert.equal(fields(`${head} "-" "Mozilla 5.0 (X11)"`), '502 GET /api/search');
-  assert.equal(fields(`${head} "-" "Mozilla 5.0 (X11)" 0.125`), '502 GET /api/search 0.125');
-  assert.equal(fields(`${head} "-" "curl" rt=1.500 urt=1.400`), '502 GET /api/search 1.500');
-  assert.equal(fields(`${head} "-" "curl" 420 0.004 [shop-80] [] 10.1.2.3:80`), '502 GET /api/search 0.004');
-  assert.equal(accessFields('the server speaks HTTP/1.1 with 500 clients').size, 0);
-  const others = (line) => named(line, 'client', 'bytes', 'referrer', 'user_agent');
-  assert.equal(others(`${head} "-" "Mozilla 5.0 (X11)" 0.125`), '10.0.0.1 157 Mozilla 5.0 (X11)');
-  assert.equal(others(`shop:443 ${head} "https://shop/" "curl"`), '10.0.0.1 157 https://shop/ curl');
+const examples = (path) => JSON.parse(readFileSync(new URL(`../../pkg/${path}`, import.meta.url)));
+
+test('the page finds the fields that the store finds', async () => {
+  const fields = await source('explore/fields/fields.ts');
+  for (const [line, want] of Object.entries(examples('format/logline/testdata/fields.json'))) {
+    const found = fields.namesOf(entry(line)).map((name) => [name, fields.valueOf(entry(line), name)]);
+    assert.deepEqual(Object.fromEntries(found), want, line);
+  }
+});
+
+test("the page tells a search from LogQL as the store does, and Grafana's grammar accepts translations", async () => {
+  const { isSearch } = await source('search/terms.ts');
+  const { firstError } = await source('logql.ts');
+  const { search, logql } = examples('querier/search/testdata/languages.json');
+  assert.deepEqual([...search, ...logql].filter(isSearch), search);
+  assert.deepEqual(logql.filter(firstError), []);
 });
 
 test('attributes stand behind the message, those of the record first', () => {

@@ -5,7 +5,6 @@ import { generator } from '../e2e/random.mjs';
 import { source } from '../e2e/source.mjs';
 
 const { lastSilence, lastSlowdown } = await source('home/marks.ts');
-const { latencyField } = await source('home/latency.ts');
 const { rateText } = await source('home/table.tsx');
 
 // The default range has 72 steps of 5 minutes, and so has the range before it.
@@ -93,19 +92,6 @@ test('a mark has the steps of the latest incident', () => {
   assert.equal(lastSlowdown(p95, 2000), undefined);
   const faster = steps((i) => (i < 100 ? 1900 : 280));
   assert.equal(lastSlowdown(faster, 10), undefined);
-});
-
-test('the latency is the frequent field with the shortest name of a duration', () => {
-  const chosen = (text) => {
-    const fields = text.split(', ').map((field) => field.split(' '));
-    return latencyField(fields.map(([label, type, n = 50]) => ({ label, type, cardinality: Number(n) })))?.label;
-  };
-  assert.equal(chosen('db_duration_ms float 100, duration_ms int 60, status int'), 'duration_ms');
-  assert.equal(chosen('elapsed duration 2, http_latency_seconds float'), 'http_latency_seconds');
-  assert.equal(chosen('responseTime int, time int'), 'responseTime');
-  assert.equal(chosen('timeout duration, cost duration'), 'cost');
-  assert.equal(chosen('spec_leaseDurationSeconds int 2, period duration, wait duration 1'), undefined);
-  assert.equal(chosen('timestamp_ms int, max_duration int, retry_in duration, duration string'), undefined);
 });
 
 test('a rate has the shortest unit of time with a line', () => {

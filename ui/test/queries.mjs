@@ -49,7 +49,7 @@ test('approx_count_distinct is a metric query', () => {
 test('a filter of levels with the errors of access logs is read back', () => {
   for (const levels of [['error'], ['critical', 'error'], ['unknown']]) {
     const query = onlyLevels('{a="b"} |= "x" | json', levels, undefined, true);
-    assert.match(query, /http_5xx/);
+    assert.match(query, /__search__/);
     assert.deepEqual([levelsIn(query), allLevels(query)], [levels, '{a="b"} |= "x" | json']);
   }
 });

@@ -8,16 +8,16 @@ const { fieldsOf } = await source('explore/fields/fields.ts');
 const { matcher } = await source('explore/lines/matches.ts');
 const { rowOf } = await source('explore/lines/row.ts');
 
-const entry = (line, attributes = {}) => ({
+const entry = (line, attributes = {}, request = undefined) => ({
   ts: '1',
   line,
   labels: {},
-  meta: { structuredMetadata: { detected_level: 'error', ...attributes } },
+  meta: { structuredMetadata: { detected_level: 'error', ...attributes }, request },
 });
 
 // row returns what is in sight of a row, with «» around its matches.
-function row(line, { filters = '', room = 200, target = 0, attributes } = {}) {
-  const { lines, rest } = rowOf(entry(line, attributes), {
+function row(line, { filters = '', room = 200, target = 0, attributes, parts } = {}) {
+  const { lines, rest } = rowOf(entry(line, attributes, parts), {
     find: matcher(`{a="b"} ${filters}`),
     room,
     target,
@@ -80,8 +80,11 @@ const request = '192.0.2.7 - - [17/Mar/2026:07:35:53 +0000] "POST /api/checkout/
 const access = `${request} "https://shop.example/cart" "curl/8.5.0" rt=0.036 upstream=orders`;
 
 test('the row of an access log begins with the status', () => {
-  assert.deepEqual(row(access), ['502 POST /api/checkout/confirm?step=2 36 ms  192.0.2.7 curl/8.5.0 upstream=orders']);
-  assert.match(row(access, { target: 12 })[0], /^502 POST \/api\/checko… {3}36 ms {2}192.0.2.7 {7}curl/);
+  const peer = { client: '192.0.2.7', user_agent: 'curl/8.5.0', referrer: 'https://shop.example/cart' };
+  const parts = { in: 'text', duration: '0.036', bytes: '157', ...peer };
+  const whole = '502 POST /api/checkout/confirm?step=2 36 ms  192.0.2.7 curl/8.5.0 upstream=orders';
+  assert.deepEqual(row(access, { parts }), [whole]);
+  assert.match(row(access, { target: 12, parts })[0], /^502 POST \/api\/checko… {3}36 ms {2}192.0.2.7 {7}curl/);
   assert.deepEqual(row('INFO:     10.0.0.1:5123 - "GET / HTTP/1.1" 200 OK'), ['200 GET / 10.0.0.1:5123 OK']);
   const sentence = 'giving up on "GET / HTTP/1.1" 502 after 3 tries';
   assert.deepEqual(row(sentence), [sentence]);
@@ -118,6 +121,6 @@ test('pairs in brackets are fields', () => {
     detected_level: 'error',
   });
   const span = values.find((v) => v.name === 'span_id');
-  assert.match(filterValue('{a="b"}', '=', span), /^\{a="b"\} \| regexp `.*\(\?P<span_id>.*` \| span_id="b7"$/);
+  assert.match(filterValue('{a="b"}', '=', span), /^\{a="b"\} \| label_format span_id=`.*` \| span_id="b7"$/);
   assert.match(filterValue('{a="b"} | logfmt', '=', span), /` \| logfmt \| span_id="b7"$/);
 });

@@ -48,7 +48,7 @@ test('a search is told from LogQL', () => {
 test('a click writes a term that takes its value literally', () => {
   const field = (name, value, from = 'json') => ({ name, value, from });
   for (const [op, by, want] of [
-    ['=', field('service_name', 'api-1', 'label'), 'service:api-1'],
+    ['=', field('service_name', 'api-1', 'label'), 'service_name:api-1'],
     ['!=', field('path', '/a/b.html'), '-path:/a/b.html'],
     ['=', field('a', '5xx'), 'a:"5xx"'],
     ['=', field('a', 'x*'), 'a:"x*"'],
@@ -72,7 +72,7 @@ test('terms are added, removed and replaced', () => {
     'a -level:debug level:(warn OR info)',
   );
   assert.deepEqual(levelsOf('level:(warning OR unknown)'), ['warn', 'unknown']);
-  assert.equal(levelsOf('level:verbose'), null);
+  assert.equal(levelsOf('level:loud'), null);
 });
 
 test('did you mean', async () => {

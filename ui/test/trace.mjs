@@ -8,8 +8,10 @@ const entry = (app, ms, line, ns = 0) => {
   const ts = String(1700000000000000000n + BigInt(ms) * 1000000n + BigInt(ns));
   return { ts, line, labels: { app }, meta: {}, id: ts + line };
 };
-const access = (app, second, took, ns) =>
-  entry(app, second * 1000, `10.0.0.1 - - [17/Mar/2026:07:35:53 +0000] "GET / HTTP/1.1" 200 1 "-" "curl" ${took}`, ns);
+const access = (app, second, took, ns) => ({
+  ...entry(app, second * 1000, `10.0.0.1 - - [17/Mar/2026:07:35:53 +0000] "GET / HTTP/1.1" 200 1 ${took}`, ns),
+  meta: { request: { in: 'text', status: '200', method: 'GET', path: '/', duration: String(took) } },
+});
 const timed = (app, end, took) => entry(app, end, `msg=done took=${took}ms`);
 const drawn = (...entries) =>
   partsOf(entries).parts.map(

@@ -103,12 +103,13 @@ func widen(span model.Interval, expr syntax.Expr) model.Interval {
 	return model.Interval{Start: span.Start - min(int64(before), maxTime), End: span.End + min(int64(ahead), maxTime)}
 }
 
-// translate returns the LogQL of a search for a time range, and adds the notes of the translation to the result.
+// translate returns the LogQL of a search, and adds its notes for a time range to the result.
 func (c *call) translate(ctx context.Context, text string, span model.Interval) (syntax.Expr, error) {
-	t, err := search.Translate(ctx, guarded{c.deps.Querier, c}, text, span)
+	t, err := search.Translate(text)
 	if err != nil {
 		return nil, err
 	}
+	t.Advise(ctx, guarded{c.deps.Querier, c}, span)
 	c.noteTranslation(t)
 	return syntax.Parse(t.LogQL)
 }

@@ -4,11 +4,14 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/prometheus/prometheus/model/labels"
+
 	"logstore/internal/bytesize"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 	"logstore/pkg/querier"
+	"logstore/pkg/querier/search"
 )
 
 // tooCostly refuses a query that may read more than Config.MaxBytesRead.
@@ -37,15 +40,16 @@ func (c *call) afford(ctx context.Context, expr syntax.Expr, intervals ...model.
 	var estimate int64
 	for _, query := range queries {
 		for _, interval := range intervals {
-			key := fmt.Sprint(query.Matchers, interval)
-			if _, known := c.estimates[key]; !known {
-				stats, err := c.deps.Querier.IndexStats(ctx, query.Matchers, interval)
-				if err != nil {
-					return err
-				}
-				c.estimates[key] = stats.Bytes
+			// Other services match service:a only by a field, which their skip indexes mostly rule out.
+			named := &syntax.LogQuery{Matchers: search.Focus(query, serviceLabel), Stages: query.Stages}
+			bytes, err := c.bytesOf(ctx, named.Selection(), interval)
+			if bytes == 0 && err == nil {
+				bytes, err = c.bytesOf(ctx, query.Selection(), interval)
 			}
-			estimate += c.estimates[key]
+			if err != nil {
+				return err
+			}
+			estimate += bytes
 		}
 	}
 	if estimate > c.cfg.MaxBytesRead {
@@ -54,13 +58,25 @@ func (c *call) afford(ctx context.Context, expr syntax.Expr, intervals ...model.
 	return nil
 }
 
-// guarded is the querier for the translation of a search, which probes lines before the cost of its query is known.
+func (c *call) bytesOf(ctx context.Context, matchers []*labels.Matcher, interval model.Interval) (int64, error) {
+	key := fmt.Sprint(matchers, interval)
+	if _, known := c.estimates[key]; !known {
+		stats, err := c.deps.Querier.IndexStats(ctx, matchers, interval)
+		if err != nil {
+			return 0, err
+		}
+		c.estimates[key] = stats.Bytes
+	}
+	return c.estimates[key], nil
+}
+
+// guarded is the querier for the notes on a search, which read lines before the cost of its query is known.
 type guarded struct {
 	Querier
 	call *call
 }
 
-// Query refuses a probe that is too costly. The translation then does without it.
+// Query refuses a lookup that is too costly.
 func (g guarded) Query(ctx context.Context, p engine.Params) (engine.Result, error) {
 	if err := g.call.afford(ctx, p.Expr, widen(model.Interval{Start: p.Start, End: p.End}, p.Expr)); err != nil {
 		return engine.Result{}, err

@@ -15,6 +15,7 @@ import (
 	"logstore/pkg/model"
 	"logstore/pkg/querier"
 	"logstore/pkg/querier/logdiff"
+	"logstore/pkg/querier/search"
 )
 
 const (
@@ -41,6 +42,7 @@ func (c *call) explainEmpty(ctx context.Context, expr syntax.Expr) error {
 }
 
 func (c *call) explainQuery(ctx context.Context, query *syntax.LogQuery) error {
+	query = &syntax.LogQuery{Matchers: search.Focus(query, serviceLabel), Stages: query.Stages}
 	for n := range len(query.Stages) + 1 {
 		if n > 0 && !isFilter(query.Stages[n-1]) {
 			continue
@@ -62,7 +64,7 @@ func (c *call) explainQuery(ctx context.Context, query *syntax.LogQuery) error {
 }
 
 func isFilter(s syntax.Stage) bool {
-	return isStage[*syntax.LineFilter](s) || isStage[*syntax.LabelFilterStage](s)
+	return isStage[*syntax.LineFilter](s) || isStage[*syntax.LabelFilterStage](s) || isStage[*syntax.Search](s)
 }
 
 // explainSelector names the first matcher that no stream satisfies, of the streams that those before it select.

@@ -30,6 +30,10 @@ func (c *call) fields(ctx context.Context) error {
 	if name := c.args.text("field"); name != "" {
 		return c.fieldValues(ctx, query, name, limit)
 	}
+	query, err = c.focus(ctx, query)
+	if err != nil {
+		return err
+	}
 	request := querier.LabelRequest{Matchers: query.Matchers, Interval: c.span}
 	names, err := c.deps.Querier.LabelNames(ctx, request)
 	if err != nil {
@@ -58,6 +62,28 @@ func (c *call) fields(ctx context.Context) error {
 	return nil
 }
 
+// focus returns a selector in place of a search that names nothing but labels, if some streams have them. Only a
+// selector has a catalogue of fields.
+func (c *call) focus(ctx context.Context, query *syntax.LogQuery) (*syntax.LogQuery, error) {
+	if len(query.Stages) != 1 || !isStage[*syntax.Search](query.Stages[0]) {
+		return query, nil
+	}
+	names, err := c.deps.Querier.LabelNames(ctx, querier.LabelRequest{Matchers: query.Matchers, Interval: c.span})
+	if err != nil {
+		return nil, err
+	}
+
+	focused := &syntax.LogQuery{Matchers: search.Focus(query, names...)}
+	if len(focused.Matchers)-len(query.Matchers) < len(query.Stages[0].(*syntax.Search).Conjuncts()) {
+		focused.Stages = query.Stages
+	}
+	found, err := c.entries(ctx, focused, c.span, model.Backward, 1)
+	if len(found) == 0 {
+		return query, err
+	}
+	return focused, err
+}
+
 func (c *call) detectedFields(ctx context.Context, query *syntax.LogQuery) ([]querier.Field, error) {
 	return c.deps.Querier.DetectedFields(ctx, engine.Params{
 		Text:      query.String(),
@@ -72,12 +98,9 @@ func (c *call) detectedFields(ctx context.Context, query *syntax.LogQuery) ([]qu
 
 // fieldValues lists the most frequent values of a label or a field.
 func (c *call) fieldValues(ctx context.Context, query *syntax.LogQuery, name string, limit int) error {
-	field, err := search.Field(ctx, guarded{c.deps.Querier, c}, query, name, c.span)
-	if err != nil {
-		return err
-	}
+	extended, label := search.Field(query, name)
 	// One of the values may be the empty one.
-	values, err := c.frequent(ctx, field.Query, field.Label, limit+2)
+	values, err := c.frequent(ctx, extended, label, limit+2)
 	if err != nil {
 		return err
 	}
@@ -90,7 +113,7 @@ func (c *call) fieldValues(ctx context.Context, query *syntax.LogQuery, name str
 	case len(values) == 0:
 		return c.noteNearestNames(ctx, query, name)
 	}
-	c.out.note("lines by value of %s:", word(field.Label))
+	c.out.note("lines by value of %s:", word(label))
 	for _, v := range values[:min(len(values), limit)] {
 		c.out.add(fmt.Sprint(v.lines, " ", quote(v.value, c.out.width())))
 	}

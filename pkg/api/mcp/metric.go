@@ -119,11 +119,13 @@ func (c *call) metricQuery(ctx context.Context, step time.Duration) (expr syntax
 	if !counted {
 		return expr, false, nil
 	}
-	field, err := search.Field(ctx, guarded{c.deps.Querier, c}, query, cmp.Or(c.args.text("by"), "service"), c.span)
-	if err != nil {
+	label := ""
+	if by := c.args.text("by"); by != "" {
+		query, label = search.Field(query, by)
+	} else if label, err = c.serviceLabel(ctx); err != nil {
 		return nil, false, err
 	}
-	expr, err = syntax.Parse(counting(field.Query, field.Label, step))
+	expr, err = syntax.Parse(counting(query, label, step))
 	return expr, true, err
 }
 

@@ -25,11 +25,10 @@ func (c *call) overview(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	service, err := search.Field(ctx, c.deps.Querier, query, "service", c.span)
+	label, err := c.serviceLabel(ctx)
 	if err != nil {
 		return err
 	}
-	label := service.Label
 	services, err := c.frequent(ctx, query, label, maxCounted+1)
 	if err != nil {
 		return err
@@ -45,13 +44,20 @@ func (c *call) overview(ctx context.Context) error {
 	if err := c.noteLabelNames(ctx, query); err != nil {
 		return err
 	}
+	if len(errorsOf) < len(services) {
+		c.out.note("unknown errors: no line has an error level, and no request is recognised")
+	}
 	c.out.note("%s, lines, errors, first line, last line:", word(label))
 	services = services[:min(len(services), maxCounted)]
 	slices.SortStableFunc(services, func(a, b valueCount) int {
 		return cmp.Compare(errorsOf[b.value], errorsOf[a.value])
 	})
 	for _, s := range services {
-		row := fmt.Sprintf("%s %d %d", quote(s.value, valueWidth), s.lines, errorsOf[s.value])
+		failed := "unknown"
+		if n, known := errorsOf[s.value]; known {
+			failed = fmt.Sprint(n)
+		}
+		row := fmt.Sprintf("%s %d %s", quote(s.value, valueWidth), s.lines, failed)
 		own := query.WithLabel(label, s.value)
 		for _, direction := range []model.Direction{model.Forward, model.Backward} {
 			found, err := c.entries(ctx, own, c.span, direction, 1)
@@ -69,23 +75,33 @@ func (c *call) overview(ctx context.Context) error {
 	return nil
 }
 
-// errorsByService counts the lines that a search for errors finds. Only the lines tell the status of an access log. If
-// they are too many to read, the level alone counts.
+func (c *call) serviceLabel(ctx context.Context) (string, error) {
+	label, err := search.ServiceLabel(ctx, c.deps.Querier, c.span)
+	return cmp.Or(label, serviceLabel), err
+}
+
+// errorsByService counts the lines that a search for errors finds. It leaves out the services with neither errors nor
+// requests, whose failures may be written in a way that is not read. If the lines are too many to read, the level alone
+// counts.
 func (c *call) errorsByService(ctx context.Context, query *syntax.LogQuery, label string) (map[string]int64, error) {
-	term, err := "level:(error OR critical)", c.afford(ctx, query, c.span)
+	var requests []valueCount
+	failed := search.Errors(query)
+	err := c.afford(ctx, query, c.span)
 	if costly := (*tooCostly)(nil); errors.As(err, &costly) {
 		c.out.note("note: errors are counted by level alone, without the responses of 5xx in access logs")
-		term, err = fmt.Sprintf("| %s=~%q", levelLabel, logline.ErrorLevels), nil
+		failed, err = syntax.ParseLog(fmt.Sprintf("%s | %s=~%q", query, levelLabel, logline.ErrorLevels))
+	} else if err == nil {
+		requests, err = c.frequent(ctx, search.Requests(query), label, maxCounted)
 	}
 	if err != nil {
 		return nil, err
 	}
-	failed, err := search.Refine(ctx, guarded{c.deps.Querier, c}, query, term, c.span)
-	if err != nil {
-		return nil, err
+
+	errorsOf := map[string]int64{}
+	for _, s := range requests {
+		errorsOf[s.value] = 0
 	}
 	counts, err := c.frequent(ctx, failed, label, maxCounted)
-	errorsOf := map[string]int64{}
 	for _, s := range counts {
 		errorsOf[s.value] = s.lines
 	}

@@ -12,7 +12,6 @@ import (
 	"logstore/pkg/model"
 	"logstore/pkg/patterns"
 	"logstore/pkg/querier"
-	"logstore/pkg/querier/search"
 )
 
 // patternSteps is the number of steps in which patterns are counted. An example is looked for from the last one back.
@@ -62,21 +61,16 @@ func (c *call) patterns(ctx context.Context) error {
 func patternQuery(query *syntax.LogQuery, p *patterns.Pattern, all []patterns.Pattern) *syntax.LogQuery {
 	own := &syntax.LogQuery{Matchers: query.Matchers, Stages: query.Stages}
 	if len(p.Services) == 1 && slices.ContainsFunc(query.Matchers, func(m *labels.Matcher) bool {
-		return m.Name == serviceLabel && !m.Matches("")
+		return m.Name == serviceLabel && (!m.Matches("") || syntax.IsAllStreams(m))
 	}) {
 		own = query.WithLabel(serviceLabel, p.Services[0])
-	}
-	// The stages of a search for levels can be long, and would stand in each row. The pattern's level replaces them.
-	ofLevel := p.Level != "" && p.Level != "unknown" && search.TestsLevelAlone(query.Stages)
-	if ofLevel {
-		own.Stages = nil
 	}
 	own.Stages = append(slices.Clone(own.Stages), &syntax.LineFilter{
 		Op:           syntax.LinePattern,
 		Alternatives: []syntax.LineMatch{{Text: p.Text}},
 	})
 	isTwin := func(o patterns.Pattern) bool { return o.Text == p.Text && o.Level != p.Level }
-	if ofLevel || slices.ContainsFunc(all, isTwin) {
+	if slices.ContainsFunc(all, isTwin) {
 		level := &syntax.StringFilter{Matcher: labels.MustNewMatcher(labels.MatchEqual, levelLabel, p.Level)}
 		own.Stages = append(own.Stages, &syntax.LabelFilterStage{Filter: level})
 	}

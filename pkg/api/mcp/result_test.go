@@ -77,7 +77,7 @@ func TestResultSaysHowManyRowsItHas(t *testing.T) {
 		s.add(service(fmt.Sprint("service-", i)), 1, "info", "served")
 	}
 	lines := s.call("overview", args{"query": "service:service-1*", "max_bytes": 1000})
-	require.Contains(t, lines[0], fmt.Sprintf("cut: %d of 111 services; for more, raise max_bytes, or ", len(lines)-3))
+	require.Contains(t, lines[0], fmt.Sprintf("cut: %d of 111 services; for more, raise max_bytes, or ", len(lines)-4))
 	lines = s.call("overview", args{"max_bytes": maxBudget})
 	require.Contains(t, lines[0], "cut: the first 400 services; for more, name")
 }
@@ -87,6 +87,12 @@ type warner struct{ Querier }
 
 func (w warner) Scan(ctx context.Context, p engine.Params) (engine.Result, error) {
 	res, err := w.Querier.Scan(ctx, p)
+	res.Warnings = append(res.Warnings, "member 2 did not answer")
+	return res, err
+}
+
+func (w warner) Query(ctx context.Context, p engine.Params) (engine.Result, error) {
+	res, err := w.Querier.Query(ctx, p)
 	res.Warnings = append(res.Warnings, "member 2 did not answer")
 	return res, err
 }

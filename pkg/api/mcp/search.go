@@ -12,6 +12,7 @@ import (
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
+	"logstore/pkg/querier/search"
 )
 
 const (
@@ -147,10 +148,15 @@ func (p *printer) line(e entry) string {
 	return text + quoteAround(e.Line, p.width, focus)
 }
 
-// focusOf returns an expression for the text that the line filters of a query look for, or nil.
+// focusOf returns an expression for the text that the filters of a query look for, or nil.
 func focusOf(query *syntax.LogQuery) *regexp.Regexp {
 	var alternatives []string
 	for _, stage := range query.Stages {
+		if s, ok := stage.(*syntax.Search); ok {
+			for _, expr := range search.Highlights(s.Nodes) {
+				alternatives = append(alternatives, "(?:"+expr+")")
+			}
+		}
 		filter, ok := stage.(*syntax.LineFilter)
 		for i := 0; ok && i < len(filter.Alternatives); i++ {
 			switch text := filter.Alternatives[i].Text; filter.Op {

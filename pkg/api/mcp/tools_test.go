@@ -45,10 +45,11 @@ func TestOverview(t *testing.T) {
 	require.Equal(t, []string{
 		theHour + "complete: 3 services",
 		"labels: env, service_name",
+		"unknown errors: no line has an error level, and no request is recognised",
 		"service_name, lines, errors, first line, last line:",
 		`"web" 540 180 08:00:00 08:59:52`,
 		`"edge" 60 30 08:00:03 08:59:03`,
-		`"cart" 180 0 08:00:01 08:29:51`,
+		`"cart" 180 unknown 08:00:01 08:29:51`,
 	}, newShop(t).call("overview", nil))
 }
 
@@ -73,7 +74,7 @@ func TestPatterns(t *testing.T) {
 	require.Contains(t, lines, `180 error in "web" last at 08:59:52: "cart is unavailable after 6 tries"`)
 	failures := s.call("patterns", args{"query": "level:(error OR warn)"})
 	require.Contains(t, queriesOf(failures),
-		`{service_name="web"} |> "cart is unavailable after <_> tries" | detected_level="error"`)
+		`{service_name="web"} | __search__=~"? level:(error OR warn)" |> "cart is unavailable after <_> tries"`)
 	for _, lines := range [][]string{lines, failures, s.call("patterns", args{"query": `level:error "after 3"`})} {
 		for i, query := range queriesOf(lines) {
 			count, _, _ := strings.Cut(lines[1+2*i], " ")
@@ -176,8 +177,8 @@ func TestEmptyResultNamesTheNearestValues(t *testing.T) {
 		`{service_name=~"car"}`:            `nearest values: "cart", `,
 		`{service_name="web", env="prd"}`:  `no stream has env="prd"; nearest values: "prod"`,
 		`{enw="prod"}`:                     `no stream has the label enw; nearest labels: "env"`,
-		`user.name:bobb`:                   `nearest values of user_name: "bob", "ann"`,
-		`level:warn`:                       `nearest values of detected_level: "info", "error"`,
+		`user.name:bobb`:                   `did you mean: "user.name:bob"`,
+		`level:warn`:                       `Values include error, info`,
 		`{env="prod"} | took > 5`:          `took is a field, so LogQL needs the stage | json before it`,
 		`{env="prod"} | json | tok > 5`:    `no line has tok; nearest names: "took"`,
 		`{env="prod"} |= "cart" |= "gone"`: `there are lines, but none passes |= "gone"`,

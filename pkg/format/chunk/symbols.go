@@ -36,6 +36,25 @@ func (s *Symbols) Len() int {
 	return len(s.strings)
 }
 
+// MayHave reports whether accept may hold for a name or a value in the table, which may be nil. A large table is not
+// searched, since all blocks of a chunk share it.
+func (s *Symbols) MayHave(accept func(string) bool) bool {
+	const large = 512
+	if s == nil {
+		return false
+	}
+	if s.load() != nil || len(s.strings) > large {
+		return true
+	}
+
+	for i, symbol := range s.strings {
+		if accept(symbol) || accept(s.name(uint64(i))) {
+			return true
+		}
+	}
+	return false
+}
+
 // load decodes the table on first use.
 func (s *Symbols) load() error {
 	s.once.Do(func() {

@@ -3,24 +3,19 @@ package logline
 import (
 	"bytes"
 	"time"
-)
 
-// Access is the request that a line of an access log describes. The fields point into the line.
-type Access struct {
-	Method []byte
-	// Path is the target of the request without its query.
-	Path []byte
-	// Status is the status code of the response.
-	Status int
-	// Duration is how long the request took, if HasDuration is set.
-	Duration    time.Duration
-	HasDuration bool
-}
+	"logstore/internal/jsonscan"
+)
 
 // ParseAccess reads a line of an access log, and reports whether it is one: it has a method, a path and a status. It
 // knows the common and combined formats and their extensions (Apache, nginx, Envoy, Traefik, many frameworks), formats
 // with the status before the request (HAProxy, load balancers of AWS, Gin), and "GET /path 200 12ms".
-func ParseAccess(line []byte) (a Access, ok bool) {
+//
+// The fields of the request point into the line. Reader.Request also reads lines in JSON and logfmt.
+func ParseAccess(line []byte) (Request, bool) { return parseAccess(line, Duration) }
+
+// parseAccess is ParseAccess for the parts up to last.
+func parseAccess(line []byte, last Part) (a Request, ok bool) {
 	if at(line, 0) == '{' {
 		return a, false
 	}
@@ -29,10 +24,7 @@ func ParseAccess(line []byte) (a Access, ok bool) {
 		return a, false
 	}
 	a.Method = line[start:end]
-	i := skipBlanks(line, end)
-	if line[i] == '"' {
-		i++
-	}
+	i := targetAfter(line, end)
 	end = i
 	for end < len(line) && line[end] > ' ' && line[end] != '"' {
 		end++
@@ -43,13 +35,43 @@ func ParseAccess(line []byte) (a Access, ok bool) {
 			end++
 		}
 	}
-	if at(line, end) == '"' {
+	end = skipColors(line, end)
+	quoted := at(line, end) == '"'
+	if quoted {
 		end++
 	}
-	if a.readAfter(line[end:]) || a.readBefore(line[:start]) {
-		return a, true
+
+	switch {
+	case a.readAfter(line[end:], quoted, last), a.readBefore(line[:start]):
+	case a.readNearby(line[:start], line[end:]):
+		a.readDuration(line, end, false)
+	default:
+		return Request{}, false
 	}
-	return Access{}, false
+	a.InText = true
+	if last >= Client && a.Client == nil {
+		a.Client = clientBefore(line[:start])
+	}
+	return a, true
+}
+
+// targetAfter returns the index of the field after a method that ends at b[end].
+func targetAfter(b []byte, end int) int {
+	if at(b, end) == '"' || at(b, end) == ']' {
+		end++
+	}
+	i := skipBlanks(b, end)
+	if i == end {
+		return len(b)
+	}
+
+	if at(b, i) == '|' {
+		i = skipBlanks(b, i+1)
+	}
+	if at(b, i) == '"' {
+		i++
+	}
+	return i
 }
 
 // findRequest returns the place of the first method that is followed by a path or a URL, or -1.
@@ -60,23 +82,22 @@ func findRequest(b []byte) (start, end int) {
 		}
 		start, end = i, i+lettersAt(b, i)
 		i = end
-		if before := at(b, start-1); isWord(before) && before != 'm' || before == '=' || !isMethod(b[start:end]) {
+		if before := at(b, start-1); isWord(before) && before != 'm' || before == '=' || !IsMethod(b[start:end]) {
 			continue
 		}
-		target := skipBlanks(b, end)
-		if at(b, target) == '"' {
-			target++
-		}
-		if at(b, end) == ' ' && (at(b, target) == '/' || at(b, target) == '*' || hasPrefixAt(b, target, "http")) {
+		target := targetAfter(b, end)
+		if isTarget(b[target:]) || at(b, target) == '*' || hasPrefixAt(b, wordEnd(b, target), " HTTP/") {
 			return start, end
 		}
 	}
 	return -1, -1
 }
 
-func isMethod(word []byte) bool {
+// IsMethod reports whether a word is a method of HTTP or WebDAV.
+func IsMethod(word []byte) bool {
 	switch string(word) {
-	case "GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS", "TRACE", "CONNECT", "PROPFIND":
+	case "GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS", "TRACE", "CONNECT", "PURGE",
+		"PROPFIND", "PROPPATCH", "MKCOL", "REPORT":
 		return true
 	}
 	return false
@@ -88,10 +109,9 @@ func nextField(b []byte, i int) (field []byte, next int) {
 	end := i + 1
 	switch at(b, i) {
 	case '"':
-		for ; end < len(b) && b[end] != '"'; end++ {
-			if b[end] == '\\' {
-				end++
-			}
+		end, _ = jsonscan.StringEnd(b, end)
+		if end < 0 {
+			end = len(b)
 		}
 		end++
 	case '[':
@@ -104,54 +124,74 @@ func nextField(b []byte, i int) (field []byte, next int) {
 }
 
 func statusOf(field []byte) int {
-	field = bytes.TrimRight(field, ",:")
+	if len(field) == 4 && (field[3] == ',' || field[3] == ':') {
+		field = field[:3]
+	}
 	if len(field) != 3 || !isNumber(field) || field[0] < '1' || field[0] > '5' {
 		return 0
 	}
 	return number(field)
 }
 
-// readAfter reads the status after the request, and the duration after that.
-func (a *Access) readAfter(b []byte) bool {
+// readAfter reads the status after the request, and the parts after that. quoted is set if the request is in quotes.
+func (a *Request) readAfter(b []byte, quoted bool, last Part) bool {
 	field, i := nextField(b, 0)
 	switch string(field) {
 	case "-", "->", "=>", "status:", "status":
 		field, i = nextField(b, i)
+		if registeredStatus(field) == 0 && isNumber(field) {
+			return false // The W3C format has the port here.
+		}
+	}
+	if !quoted && len(field) == 3 {
+		if next, _ := nextField(b, i); unitOf(next) != 0 {
+			return false
+		}
 	}
 	if a.Status = statusOf(bytes.TrimPrefix(field, []byte("status="))); a.Status == 0 {
 		return false
 	}
-	if !a.readEnvoyDuration(b, i) {
-		a.readDuration(b, i)
+	if last < Duration || a.readEnvoyDuration(b, i) {
+		return true
+	}
+	a.readDuration(b, i, true)
+	if quoted && last > Client {
+		a.readCombined(b, i)
 	}
 	return true
 }
 
 // readEnvoyDuration reads the fields that Envoy writes after the status: flags, perhaps details, and then bytes
 // received, bytes sent and milliseconds.
-func (a *Access) readEnvoyDuration(b []byte, i int) bool {
+func (a *Request) readEnvoyDuration(b []byte, i int) bool {
 	field, i := nextField(b, i)
 	if len(field) == 0 || field[0] != '-' && !isUpper(field[0]) {
 		return false
 	}
 	numbers := 0
 	for range 7 {
+		sent := field
 		if field, i = nextField(b, i); !isNumber(field) {
 			numbers = 0
 		} else if numbers++; numbers == 3 {
+			a.Bytes = sent
+			a.readEnvoyPeer(b, i)
 			return a.setDuration(field, time.Millisecond)
 		}
 	}
 	return false
 }
 
-// readDuration takes the first field from b[i] on that has a unit of time, or that is a decimal fraction, which servers
-// write for seconds. A whole number without a unit could be a size.
-func (a *Access) readDuration(b []byte, i int) {
+// readDuration takes the first field from b[i] on that has a unit of time. With seconds it also takes a decimal
+// fraction, which web servers write for seconds. A whole number without a unit could be a size.
+func (a *Request) readDuration(b []byte, i int, seconds bool) {
 	for range maxFields {
 		var field []byte
 		if field, i = nextField(b, i); len(field) == 0 {
 			return
+		}
+		if field[0] == '"' && !isDigit(at(field, 1)) {
+			continue
 		}
 		if key, value, ok := bytes.Cut(field, []byte{'='}); ok && field[0] != '"' {
 			if !namesDuration(key) {
@@ -159,7 +199,9 @@ func (a *Access) readDuration(b []byte, i int) {
 			}
 			field = value
 		}
-		field = bytes.Trim(field, `"(),[]`)
+		if !isDigit(at(field, 0)) || !isWord(field[len(field)-1]) {
+			field = bytes.Trim(field, `"(),[]`)
+		}
 		n := digitsAt(field, 0)
 		fraction := n > 0 && at(field, n) == '.' && isDigit(at(field, n+1))
 		if fraction {
@@ -168,7 +210,7 @@ func (a *Access) readDuration(b []byte, i int) {
 		unit := unitOf(field[n:])
 		if n == len(field) {
 			next, _ := nextField(b, i)
-			if unit = unitOf(bytes.TrimRight(next, "),")); unit == 0 && fraction {
+			if unit = unitOf(bytes.TrimRight(next, "),")); unit == 0 && fraction && seconds {
 				unit = time.Second
 			}
 		}
@@ -188,20 +230,20 @@ func namesDuration(key []byte) bool {
 
 func unitOf(name []byte) time.Duration {
 	switch string(name) {
-	case "s", "sec", "seconds":
+	case "s", "sec", "secs", "seconds":
 		return time.Second
-	case "ms", "msec", "msecs":
+	case "ms", "msec", "msecs", "millis", "milliseconds":
 		return time.Millisecond
-	case "us", "µs", "μs":
+	case "us", "µs", "μs", "usec", "micros", "microseconds":
 		return time.Microsecond
-	case "ns":
+	case "ns", "nsec", "nanos", "nanoseconds":
 		return time.Nanosecond
 	}
 	return 0
 }
 
 // setDuration sets the duration to a decimal number of units, unless the number is too large to be one.
-func (a *Access) setDuration(decimal []byte, unit time.Duration) bool {
+func (a *Request) setDuration(decimal []byte, unit time.Duration) bool {
 	n := digitsAt(decimal, 0)
 	if n == 0 || n > 9 {
 		return false
@@ -216,7 +258,7 @@ func (a *Access) setDuration(decimal []byte, unit time.Duration) bool {
 
 // readBefore reads a status before the request. Only its neighbors tell it from other numbers: HAProxy writes it after
 // its timers (0/0/1/2/3), the load balancers of AWS after three times in seconds, and Gin between bars.
-func (a *Access) readBefore(b []byte) bool {
+func (a *Request) readBefore(b []byte) bool {
 	var previous [3][]byte
 	for i := 0; i < len(b); {
 		var field []byte
@@ -227,11 +269,12 @@ func (a *Access) readBefore(b []byte) bool {
 		case bytes.Count(last, []byte{'/'}) == 4 && isDigit(last[len(last)-1]):
 			a.setDuration(bytes.TrimPrefix(last[bytes.LastIndexByte(last, '/')+1:], []byte{'+'}), time.Millisecond)
 			a.Status = status
+			a.readCombined(b, i)
 		case isSeconds(previous[0]) && isSeconds(previous[1]) && isSeconds(last):
 			a.setDuration(previous[1], time.Second)
 			a.Status = status
 		case string(last) == "|":
-			a.readDuration(b, i)
+			a.readDuration(b, i, true)
 			a.Status = status
 		}
 		if a.Status != 0 {

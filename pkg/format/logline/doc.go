@@ -1,6 +1,16 @@
-// Package logline reads the header that a logger writes before its message: time, level, host, process, thread, logger
-// and call site. It also reads the request of an access log. Level detection, `logstore push`, patterns and the
-// comparison of two intervals all use it, so that they agree on where the message of a line begins.
+// Package logline reads a line, for all features that need to: searches, skip indexes, patterns, the comparison of two
+// intervals, the tools for agents, the commands and the web page.
+//
+//	question                       answer
+//	where does the message begin?  Parse
+//	which fields has the line?     Reader.Fields, Reader.Lookup
+//	which level has the entry?     Detector, LevelOfName, Level.Class
+//	which request has the line?    Reader.Request, RequestFields
+//	what does a name measure?      IsLatencyName, UnitOfName
+//
+// # Headers
+//
+// A header is what a logger writes before its message: time, level, host, process, thread, logger and call site.
 //
 // The parser knows shapes of fields, not formats of programs. It walks the fields of a line from the left:
 //
@@ -13,6 +23,5 @@
 // In doubt a word belongs to the message. A header may wrap another one, as syslog and container runtimes wrap the
 // lines of programs. Lines in JSON or logfmt have no header: their fields have names.
 //
-// Nothing in the package allocates, and the work for a header is bounded, however long the line is. Results point into
-// the line.
+// Parse does not allocate, and its work is bounded, however long the line is. Results point into the line.
 package logline

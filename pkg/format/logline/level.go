@@ -19,22 +19,41 @@ const (
 	Alert
 	Emerg
 	Emergency
+	// Unknown is what a Detector finds in an entry without a level.
+	Unknown
+	// Levels is the end of the levels.
+	Levels
 )
+
+// DetectedLevel is the structured metadata with the level of an entry.
+const DetectedLevel = "detected_level"
 
 var levelNames = [...]string{
 	"", "trace", "debug", "info", "warn", "error", "critical", "fatal", "notice", "alert", "emerg", "emergency",
+	"unknown",
 }
 
-// These expressions match the values of detected_level that count as one of Loki's levels: syslog has further names.
-const (
-	InfoLevels     = "info|notice"
-	CriticalLevels = "critical|fatal|alert|emerg|emergency"
-	// ErrorLevels matches errors and all that is worse.
-	ErrorLevels = "error|" + CriticalLevels
-)
+// ErrorLevels matches the values that a Detector gives errors and all that is worse.
+const ErrorLevels = "error|critical|fatal|alert|emerg|emergency"
 
 // String returns the value that detected_level has for the level, and "" for NoLevel.
 func (l Level) String() string { return levelNames[l] }
+
+// Class returns the level that a level counts as in searches and charts: Trace to Critical, or Unknown.
+func (l Level) Class() Level {
+	switch l {
+	case NoLevel:
+		return Unknown
+	case Notice:
+		return Info
+	case Fatal, Alert, Emerg, Emergency:
+		return Critical
+	}
+	return l
+}
+
+// IsError reports whether the level is Error or worse.
+func (l Level) IsError() bool { return l == Error || l.Class() == Critical }
 
 // spelling says how likely a name of a level means something else.
 type spelling uint8

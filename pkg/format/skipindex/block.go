@@ -258,13 +258,13 @@ func (b *Block) Memory() int { return b.Bytes() + b.chunkKeys.bytes() + b.fields
 // MayContain reports whether the block may match all predicates.
 func (b *Block) MayContain(predicates []Predicate) bool {
 	defer runtime.KeepAlive(b)
-	return (b.filter.chunk == nil || b.filter.chunk.mayContain(predicates)) && b.filter.mayContain(predicates)
+	return (b.filter.chunk == nil || b.filter.chunk.mayContain(predicates, nil)) && b.filter.mayContain(predicates, b)
 }
 
 // mayBeIn reports whether one of the probes may be in the filter.
-func (d Predicate) mayBeIn(f *filter) bool {
+func (d Predicate) mayBeIn(f *filter, b *Block) bool {
 	for i := range d {
-		if f.has(&d[i]) {
+		if m := d[i].metadata; m == nil && f.has(&d[i]) || m != nil && (b == nil || b.MayHaveMetadata(m.name, m.value)) {
 			return true
 		}
 	}

@@ -284,11 +284,15 @@ func (r Cached) CanSkip(predicates []Predicate, first, last int64) (count int, o
 	stored := storedPartitions{r.b, le.Uint32(r.b[atParts:]), r.zones()}
 	whole := r.filter()
 	whole.stored = &stored
-	possible := whole.mayContain(predicates)
+	possible := whole.mayContain(predicates, nil)
 	if !possible {
 		if t, ok := r.Totals(); ok && first <= t.First && t.Last <= last {
 			return t.Blocks, true
 		}
+	}
+	var metadata *Block
+	if probesMetadata(predicates) {
+		metadata = &Block{}
 	}
 	at, n := r.rows()
 	for i := range n {
@@ -302,7 +306,11 @@ func (r Cached) CanSkip(predicates []Predicate, first, last int64) (count int, o
 		if whole.size > 0 {
 			f.chunk = &whole
 		}
-		if possible && f.mayContain(predicates) && (begin >= first || end <= last || r.touches(row, first, last)) {
+		if metadata != nil {
+			metadata.MetaBytes = int64(le.Uint64(row[24:]))
+			metadata.columns = r.columns(row)
+		}
+		if possible && f.mayContain(predicates, metadata) && (begin >= first || end <= last || r.touches(row, first, last)) {
 			return 0, false
 		}
 		count++

@@ -193,19 +193,28 @@ func (b *Block) Field(p Parser, name string) (Field, Presence) {
 	if b.coverage[p] < Complete {
 		return Field{}, Unknown
 	}
-	if t := b.fields; t != nil && t.stored != nil {
-		if f, presence := t.stored.field(p, name, int(b.number)); presence != Absent {
-			return f, presence
-		}
-	} else if t != nil {
-		for i := range t.built {
-			if id := t.built[i].name.Value(); id.Parser == p && id.Name == name {
-				return t.built[i].field(), Present
-			}
-		}
+	if f, presence := b.fields.find(p, name, int(b.number)); presence != Absent {
+		return f, presence
 	}
 	if b.coverage[p] == Partial && name != Problems {
 		return Field{}, Unknown
+	}
+	return Field{}, Absent
+}
+
+// find looks up the entry of a block, whatever its coverage. t may be nil.
+func (t *fieldTable) find(p Parser, name string, block int) (Field, Presence) {
+	if t == nil {
+		return Field{}, Absent
+	}
+	if t.stored != nil {
+		return t.stored.field(p, name, block)
+	}
+
+	for i := range t.built {
+		if id := t.built[i].name.Value(); id.Parser == p && id.Name == name {
+			return t.built[i].field(), Present
+		}
 	}
 	return Field{}, Absent
 }

@@ -141,8 +141,12 @@ func (o *ChunkIndex) fitCatalogue(fields []*chunkField, room int) (kept []*chunk
 	}
 }
 
-// compareProblems puts the column of problems first: no other column of JSON is of use without it.
+// compareProblems puts the column of problems first: no other column of JSON is of use without it. The outlines
+// come next.
 func compareProblems(x, y *chunkField) int {
+	if x.Name == Problems && y.Name == Problems {
+		return cmp.Compare(x.Parser, y.Parser)
+	}
 	return cmp.Compare(min(len(x.Name), 1), min(len(y.Name), 1))
 }
 

@@ -80,13 +80,13 @@ func (f *filter) zone(z int) []byte {
 	return f.strips[z][f.at : f.at+f.size]
 }
 
-// mayContain implements Block.MayContain.
-func (f *filter) mayContain(predicates []Predicate) bool {
+// mayContain implements Block.MayContain. b has the metadata, and is nil if that is not known.
+func (f *filter) mayContain(predicates []Predicate, b *Block) bool {
 	if f.size == 0 {
 		return true
 	}
 	for _, d := range predicates {
-		if !d.mayBeIn(f) {
+		if !d.mayBeIn(f, b) {
 			return false
 		}
 	}

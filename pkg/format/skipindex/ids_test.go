@@ -142,7 +142,7 @@ func TestAbsentIDsAreRuledOut(t *testing.T) {
 					read++
 				}
 			}
-			if part.filter.mayContain(predicates) {
+			if part.filter.mayContain(predicates, nil) {
 				passed++
 			}
 		}

@@ -41,7 +41,11 @@ const selectiveKeys = 4
 // Wanted returns the zones that are sufficient to exclude nearly all blocks that the predicates exclude.
 func Wanted(predicates []Predicate) (parts Parts) {
 	for _, d := range predicates {
-		each := max(1, selectiveKeys/max(1, len(d)))
+		keyed := len(d)
+		if probesMetadata([]Predicate{d}) {
+			keyed--
+		}
+		each := max(1, selectiveKeys/max(1, keyed))
 		for i := range d {
 			parts |= d[i].wanted(each)
 		}
@@ -51,6 +55,9 @@ func Wanted(predicates []Predicate) (parts Parts) {
 
 // wanted returns the zones of about count of the probe's most selective keys, in filters of each version.
 func (n *Probe) wanted(count int) Parts {
+	if n.metadata != nil {
+		return Columns
+	}
 	// A term of an ID is selective enough. Without one, a fragment needs all the keys by which it is ruled out.
 	hasID := len(n.terms) > 0 && allowances[n.terms[0].kind].inChunk > 0
 	if len(n.fragments) == 0 || hasID && count == 1 {

@@ -18,6 +18,8 @@ type Probe struct {
 	folded bool
 	// verbatim is set if the keys are only required in a block of verbatim lines (verbatim.go).
 	verbatim bool
+	// metadata, unless it is nil, takes the place of all keys.
+	metadata *metadataTest
 }
 
 // term is a key with its kind.
@@ -38,7 +40,7 @@ type fragment struct {
 }
 
 // Blind reports whether the probe excludes no block.
-func (n Probe) Blind() bool { return len(n.terms)+len(n.fragments) == 0 }
+func (n Probe) Blind() bool { return len(n.terms)+len(n.fragments) == 0 && n.metadata == nil }
 
 // Text returns the probe for a substring of a line. With fold, letters match case-insensitively, by Unicode case
 // folding.

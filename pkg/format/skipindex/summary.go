@@ -90,12 +90,12 @@ func (d *Summary) CanSkip(record []byte, owner any, predicates []Predicate, firs
 		}
 		f, zones := d.single(), d.zones(record)
 		f.stored = &zones
-		may := f.mayContain(predicates)
+		may := f.mayContain(predicates, nil)
 		runtime.KeepAlive(owner)
 		if !may {
 			return 1, true
 		}
-		if d.first >= first || d.last <= last {
+		if (d.first >= first || d.last <= last) && !probesMetadata(predicates) {
 			return 0, false
 		}
 	}

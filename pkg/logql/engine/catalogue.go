@@ -46,6 +46,8 @@ type CatalogueField struct {
 	Arrays bool
 	// Values estimates the number of distinct values. It is the greatest number in a block.
 	Values int
+	// Group is the value of the label Params.NumbersBy.
+	Group string
 }
 
 // The bounds of a catalogue.
@@ -55,6 +57,8 @@ const (
 	// maxCatalogueRead bounds the bytes of lines that are parsed, because their blocks have no catalogue or reach
 	// beyond the time range.
 	maxCatalogueRead = 32 << 20
+	// maxGroupRead is the same for each group of Params.NumbersBy.
+	maxGroupRead = 1 << 20
 	// catalogueRoom bounds the values that are counted in such a block.
 	catalogueRoom = 64 << 10
 )
@@ -68,8 +72,8 @@ const sourceMetadata = skipindex.Parsers
 type cataloguer struct {
 	q    *query
 	span model.Interval
-	// readable is the number of bytes that may still be parsed.
-	readable atomic.Int64
+	// readable is the number of bytes that may still be parsed, for each group.
+	readable map[string]*atomic.Int64
 	partial  atomic.Bool
 
 	mu     sync.Mutex
@@ -79,6 +83,7 @@ type cataloguer struct {
 type catalogueKey struct {
 	source skipindex.Parser
 	name   string
+	group  string
 }
 
 // unlistedChunk is a chunk with blocks that may have to be parsed. Without a block index these are all of its blocks.
@@ -96,11 +101,11 @@ type unlistedChunk struct {
 func (q *query) runCatalogue(ctx context.Context, expr *syntax.LogQuery) (Value, error) {
 	c := &cataloguer{q: q, fields: map[catalogueKey]*skipindex.Field{}}
 	c.span = model.Interval{Start: q.p.Start, End: max(q.p.End, min(q.p.Start, math.MaxInt64-1)+1)}
-	c.readable.Store(min(maxCatalogueRead, cmp.Or(q.lim.MaxBytesRead, math.MaxInt64)/2))
 	streams, err := q.selectStreams(ctx, expr.Matchers, c.span, func(int64, int64) bool { return true })
 	if err != nil {
 		return nil, err
 	}
+	c.allot(streams)
 	var chunks []unlistedChunk
 	for _, st := range streams {
 		for _, p := range st.chunks {
@@ -125,6 +130,26 @@ func (q *query) runCatalogue(ctx context.Context, expr *syntax.LogQuery) (Value,
 	}
 	return c.result(), ctx.Err()
 }
+
+// allot sets the bytes that may be parsed.
+func (c *cataloguer) allot(streams []*stream) {
+	c.readable = map[string]*atomic.Int64{}
+	for _, st := range streams {
+		if c.readable[c.groupOf(st)] == nil {
+			c.readable[c.groupOf(st)] = &atomic.Int64{}
+		}
+	}
+
+	each := int64(maxCatalogueRead)
+	if c.q.p.NumbersBy != "" {
+		each = maxGroupRead
+	}
+	for _, left := range c.readable {
+		left.Store(min(each, cmp.Or(c.q.lim.MaxBytesRead, math.MaxInt64)/2/int64(len(c.readable))))
+	}
+}
+
+func (c *cataloguer) groupOf(st *stream) string { return st.labels.Get(c.q.p.NumbersBy) }
 
 // list merges the catalogues of a chunk's blocks, and notes the blocks for which these do not suffice.
 func (c *cataloguer) list(ctx context.Context, u *unlistedChunk) (err error) {
@@ -198,7 +223,7 @@ func (c *cataloguer) parse(ctx context.Context, u *unlistedChunk) error {
 		if block.Entries == 0 || !c.span.Overlaps(block.MinTime, block.MaxTime) {
 			continue
 		}
-		if !c.mayRead() {
+		if !c.mayRead(u.stream) {
 			return nil
 		}
 		if err := c.addBlock(slot, u.stream, block, batch); err != nil {
@@ -211,7 +236,7 @@ func (c *cataloguer) parse(ctx context.Context, u *unlistedChunk) error {
 // open returns a chunk with the blocks to parse, nil if there are none or the budget is used up.
 func (c *cataloguer) open(ctx context.Context, u *unlistedChunk) (*chunk.Chunk, error) {
 	if u.blockIndex == nil {
-		if !c.mayRead() {
+		if !c.mayRead(u.stream) {
 			return nil, nil
 		}
 		return u.Open(ctx)
@@ -223,15 +248,15 @@ func (c *cataloguer) open(ctx context.Context, u *unlistedChunk) (*chunk.Chunk, 
 			known = known && c.has(u.stream, f)
 		}) && known
 	})
-	if len(numbers) == 0 || !c.mayRead() {
+	if len(numbers) == 0 || !c.mayRead(u.stream) {
 		return nil, nil
 	}
 	return u.blockIndex.Read(ctx, numbers)
 }
 
 // mayRead reports whether the budget allows parsing another block. If not, the catalogue is partial.
-func (c *cataloguer) mayRead() bool {
-	if c.readable.Load() <= 0 {
+func (c *cataloguer) mayRead(st *stream) bool {
+	if c.readable[c.groupOf(st)].Load() <= 0 {
 		c.partial.Store(true)
 		return false
 	}
@@ -249,7 +274,7 @@ func (c *cataloguer) addBlock(slot *cpupool.Slot, st *stream, block *chunk.Block
 	if err := batch.Decode(); err != nil {
 		return err
 	}
-	c.readable.Add(-int64(len(batch.Buf)))
+	c.readable[c.groupOf(st)].Add(-int64(len(batch.Buf)))
 	from, _ := slices.BinarySearch(batch.Ts, c.span.Start)
 	to, _ := slices.BinarySearch(batch.Ts, c.span.End)
 	c.q.acct.lines.Add(int64(to - from))
@@ -278,14 +303,17 @@ func (c *cataloguer) addBlock(slot *cpupool.Slot, st *stream, block *chunk.Block
 }
 
 // keyOf returns false for an entry of a block's catalogue that is no field of the streams.
-func keyOf(st *stream, f *skipindex.Field) (catalogueKey, bool) {
+func (c *cataloguer) keyOf(st *stream, f *skipindex.Field) (catalogueKey, bool) {
+	if c.q.p.NumbersBy != "" && !f.Kind.IsNumber() {
+		return catalogueKey{}, false
+	}
 	listed := f.Kind != skipindex.NoKind && f.Kind != skipindex.Object
-	return catalogueKey{f.Parser, pipeline.LabelOf(st.labels, f.Name)}, listed
+	return catalogueKey{f.Parser, pipeline.LabelOf(st.labels, f.Name), c.groupOf(st)}, listed
 }
 
 // has reports whether a field would add neither a name nor a kind.
 func (c *cataloguer) has(st *stream, f *skipindex.Field) bool {
-	key, listed := keyOf(st, f)
+	key, listed := c.keyOf(st, f)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	known := c.fields[key]
@@ -293,7 +321,7 @@ func (c *cataloguer) has(st *stream, f *skipindex.Field) bool {
 }
 
 func (c *cataloguer) add(st *stream, f *skipindex.Field) {
-	key, listed := keyOf(st, f)
+	key, listed := c.keyOf(st, f)
 	if !listed {
 		return
 	}
@@ -320,6 +348,7 @@ func (c *cataloguer) result() Catalogue {
 	out := Catalogue{Partial: c.partial.Load()}
 	for key, f := range c.fields {
 		field := CatalogueField{Name: key.name, Source: sourceNames[key.source], Kind: f.Kind, Values: f.Values}
+		field.Group = key.group
 		if key.source == skipindex.JSON {
 			field.Path, field.Arrays = strings.Split(f.Path, skipindex.PathSeparator), f.Irregular
 		}

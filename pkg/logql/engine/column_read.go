@@ -430,7 +430,7 @@ func (w *worker) decide(b *binding) (o outcome) {
 	v, series, ok, err := w.sample(b, pipe, 0, nil)
 	switch {
 	case !ok:
-		return outcome{}
+		return outcome{line: pipe.Undecided()}
 	case err != nil:
 		return outcome{err: entryError(err)}
 	}

@@ -83,11 +83,17 @@ func (c *columnScan) find(st *stream, a *blockRead) (found []columns.Encoded, ok
 	d := a.described
 	id := c.blockID(st, d.MinTime, d.MaxTime, d.Entries, sum, length)
 	found = make([]columns.Encoded, len(c.Columns))
+	if c.RulesOut(st.labels, d) {
+		return found, true
+	}
+	if !c.Admits(d) {
+		return nil, false
+	}
 	for i := range c.Columns {
 		if !c.Needs(i, st.labels) {
 			continue
 		}
-		if found[i].Data, ok = c.Columns[i].Stored(d); ok {
+		if found[i].Data, ok = c.Stored(i, d); ok {
 			if found[i].Data != nil {
 				c.cache.CountStored()
 			}

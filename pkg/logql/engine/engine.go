@@ -44,6 +44,8 @@ type Params struct {
 	Origins bool
 	// Catalogue makes a log query yield the Catalogue of its streams in place of entries.
 	Catalogue bool
+	// NumbersBy, if it is set, restricts the catalogue to numbers, and lists them for each value of this stream label.
+	NumbersBy string
 }
 
 // Limits bound one query; zero means no bound.

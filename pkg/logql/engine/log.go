@@ -103,7 +103,7 @@ func (q *query) runLog(ctx context.Context, expr *syntax.LogQuery) (Value, error
 	if span.Start == span.End && span.End < math.MaxInt64 {
 		span.End++
 	}
-	streams, err := q.selectStreams(ctx, expr.Matchers, span, func(int64, int64) bool { return true })
+	streams, err := q.selectStreams(ctx, expr.Selection(), span, func(int64, int64) bool { return true })
 	if err != nil {
 		return nil, err
 	}
@@ -155,7 +155,7 @@ func (q *query) runLog(ctx context.Context, expr *syntax.LogQuery) (Value, error
 func filters(stages []syntax.Stage) bool {
 	return slices.ContainsFunc(stages, func(s syntax.Stage) bool {
 		switch s.(type) {
-		case *syntax.LineFilter, *syntax.LabelFilterStage:
+		case *syntax.LineFilter, *syntax.LabelFilterStage, *syntax.Search:
 			return true
 		}
 		return false

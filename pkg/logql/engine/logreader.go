@@ -68,7 +68,8 @@ func (r *logReader) read(ctx context.Context, item logItem) ([]entry, error) {
 	if err := acct.load(r.batch, item.block); err != nil {
 		return nil, err
 	}
-	if !r.run.pipe.MayMatch(r.slot, r.batch) {
+	pipe := r.run.pipe.Within(item.stream.labels)
+	if !pipe.MayMatch(r.slot, r.batch) {
 		acct.lines.Add(int64(item.block.Entries))
 		r.seen = item.block.Entries
 		return nil, r.slot.Err()
@@ -87,7 +88,7 @@ func (r *logReader) read(ctx context.Context, item logItem) ([]entry, error) {
 		if backward {
 			low, high = max(to-n, from), to
 		}
-		r.sel = r.run.pipe.Select(r.slot, r.batch, low, high, r.sel[:0])
+		r.sel = pipe.Select(r.slot, r.batch, low, high, r.sel[:0])
 		if backward {
 			slices.Reverse(r.sel)
 			to = low

@@ -77,7 +77,7 @@ func (w *worker) openCursor(s *blockRead, t task) (*cursor, error) {
 	low, high := s.part(t)
 	from, to := clip(batch.Ts, low, high)
 	w.q.acct.lines.Add(int64(to - from))
-	c := &cursor{batch: batch, sel: w.plan.pipe.Select(w.slot, batch, from, to, nil)}
+	c := &cursor{batch: batch, sel: w.plan.pipe.Within(t.stream.labels).Select(w.slot, batch, from, to, nil)}
 	if len(c.sel) == 0 {
 		chunk.PutBatch(batch)
 		return nil, nil

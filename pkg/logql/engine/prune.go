@@ -108,6 +108,9 @@ func (q *query) exclude(ctx context.Context, streams []*stream, pipe *pipeline.P
 		}
 		predicates := pipe.Predicates(st.labels)
 		q.prefetch(streams, i, predicates)
+		if pipe.Refuses(st.labels) {
+			continue
+		}
 		st.chunks = slices.DeleteFunc(st.chunks, func(p boundedChunk) bool {
 			return q.canSkip(&p, predicates, first, last)
 		})

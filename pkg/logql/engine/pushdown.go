@@ -142,7 +142,7 @@ func ofOneStream(e syntax.SampleExpr) bool {
 // rewrites reports whether a stage may change labels that an entry has.
 func rewrites(s syntax.Stage) bool {
 	switch s.(type) {
-	case *syntax.LineFilter, *syntax.LabelFilterStage, *syntax.LineFormat, *syntax.Decolorize:
+	case *syntax.LineFilter, *syntax.LabelFilterStage, *syntax.Search, *syntax.LineFormat, *syntax.Decolorize:
 		return false
 	}
 	return true

@@ -42,7 +42,7 @@ func (s *scan) run(ctx context.Context) (*seriesSet, error) {
 	if s.fields = s.q.newColumnScan(ctx, s.plan); s.fields != nil {
 		s.skip.fields = s.fields.parts
 	}
-	streams, err := s.q.selectStreams(ctx, s.plan.agg.Query.Matchers, model.Interval{Start: first, End: last + 1}, s.buckets.touches)
+	streams, err := s.q.selectStreams(ctx, s.plan.agg.Query.Selection(), model.Interval{Start: first, End: last + 1}, s.buckets.touches)
 	if err != nil {
 		return nil, err
 	}

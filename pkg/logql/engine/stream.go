@@ -8,6 +8,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/pkg/logql"
+	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 )
 
@@ -30,6 +31,10 @@ func (p *boundedChunk) surrounds(first, last int64) bool { return p.first < firs
 // selectStreams selects streams from the Queryable and drops chunks that hold the same entries as another one or that
 // keep rejects by their bounds.
 func (q *query) selectStreams(ctx context.Context, matchers []*labels.Matcher, span model.Interval, keep func(first, last int64) bool) ([]*stream, error) {
+	if slices.ContainsFunc(matchers, syntax.IsAllStreams) {
+		// Loki's counts of the lines of other streams are no logs.
+		matchers = append(slices.Clip(matchers), labels.MustNewMatcher(labels.MatchEqual, model.AggregatedMetricLabel, ""))
+	}
 	found, err := q.src.Select(ctx, logql.Selection{
 		Matchers: matchers, Interval: span, ShardIndex: q.p.ShardIndex, ShardCount: q.p.ShardCount,
 	})

@@ -163,7 +163,7 @@ func (w *worker) load(batch *chunk.Batch, blk *chunk.Block) (bool, error) {
 	if err := w.q.acct.load(batch, blk); err != nil {
 		return false, err
 	}
-	if !w.plan.pipe.MayMatch(w.slot, batch) {
+	if !w.plan.pipe.Within(w.bound.stream.labels).MayMatch(w.slot, batch) {
 		w.q.acct.lines.Add(int64(blk.Entries))
 		return false, nil
 	}
@@ -271,7 +271,7 @@ func (w *worker) addFixed(b *binding, from, to int) {
 
 // addEach runs entries [from, to) of the batch through the pipeline.
 func (w *worker) addEach(b *binding, from, to int) error {
-	w.sel = w.plan.pipe.Select(w.slot, w.batch, from, to, w.sel[:0])
+	w.sel = w.plan.pipe.Within(b.stream.labels).Select(w.slot, w.batch, from, to, w.sel[:0])
 	j, high := -1, int64(math.MinInt64)
 	wanted := false
 	for _, index := range w.sel {

@@ -158,7 +158,7 @@ func TestPathsNeedStoredProblems(t *testing.T) {
 	o.BuildFields(300)
 	c := samplePipeline(`sum by (v) (count_over_time({app="a"} | json v="a" [1m]))`).Columnar()
 	for i := range c.Columns {
-		_, ok := c.Columns[i].Stored(&o.Blocks[0])
+		_, ok := c.Stored(i, &o.Blocks[0])
 		require.False(t, ok, "column %d", i)
 	}
 }
@@ -181,7 +181,7 @@ func samplePipeline(text string) *Pipeline {
 func storedValues(t *testing.T, c *Columnar, b *skipindex.Block) [][]ColumnValue {
 	values := make([][]ColumnValue, b.Entries)
 	for k := range c.Columns {
-		data, ok := c.Columns[k].Stored(b)
+		data, ok := c.Stored(k, b)
 		if !ok {
 			return nil
 		}

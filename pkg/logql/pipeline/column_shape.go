@@ -49,6 +49,9 @@ import (
 //     that name, and no line has an array or an object there. Lines in which a key is repeated, and lines that are no
 //     objects but begin like JSON, are read (Judge).
 //
+// A search counts as a line filter here, and an extraction as a label stage. Both have columns of their own:
+// search_stored.go gives the reasons, and the random test of package querier/search draws them.
+//
 // Folding, which runs the pipeline once for many values of a column, has further conditions: see foldable.
 
 // shape is what can answer a pipeline in place of its lines.
@@ -110,9 +113,13 @@ func skipStages(stages []syntax.Stage, matches func(syntax.Stage) bool) []syntax
 	return stages
 }
 
+// isLineFilter reports whether the stage is a filter that reads nothing that other stages write, except for the line.
 func isLineFilter(st syntax.Stage) bool {
-	_, ok := st.(*syntax.LineFilter)
-	return ok
+	switch st.(type) {
+	case *syntax.LineFilter, *syntax.Search:
+		return true
+	}
+	return false
 }
 
 func isLabelFilter(st syntax.Stage) bool {
@@ -129,14 +136,15 @@ func selectsLabels(st syntax.Stage) bool {
 	return false
 }
 
-// isLabelStage reports whether the result of the stage is a function of the labels alone.
+// isLabelStage reports whether the result of the stage is a function of the labels and of its own columns.
 func isLabelStage(st syntax.Stage) bool {
 	if format, ok := st.(*syntax.LabelFormat); ok {
 		return !slices.ContainsFunc(format.Ops, func(op syntax.LabelFormatOp) bool {
 			return !op.Rename && readsEntry(op.Value)
 		})
 	}
-	return selectsLabels(st)
+	_, extracts := st.(*syntax.Extract)
+	return extracts || selectsLabels(st)
 }
 
 // readsEntry reports whether a template may read the line, its timestamp or the clock.
@@ -176,6 +184,12 @@ func (c *Columnar) foldable(i int) bool {
 // Folds reports whether column i is folded in a block with these columns of metadata.
 func (c *Columnar) Folds(i int, metadata []skipindex.Column) bool {
 	spec := &c.Columns[i]
+	if spec.answer != nil {
+		t := spec.answer.foldedTerm()
+		return t != nil && !slices.ContainsFunc(metadata, func(m skipindex.Column) bool {
+			return m.Name == t.Label || m.Name == t.Key
+		})
+	}
 	return spec.folded && !slices.ContainsFunc(metadata, func(m skipindex.Column) bool { return m.Name == spec.field })
 }
 
@@ -183,6 +197,9 @@ func (c *Columnar) Folds(i int, metadata []skipindex.Column) bool {
 // can only fill the label with the suffix.
 func (c *Columnar) Needs(i int, stream labels.Labels) bool {
 	spec := &c.Columns[i]
+	if a := spec.answer; a != nil {
+		return a.extracted || slices.Contains(c.from.narrow(stream).questions, a.question)
+	}
 	return spec.kind != fieldColumn || !stream.Has(spec.field) || c.from.hints.required.has(spec.field+extractedSuffix)
 }
 
@@ -194,7 +211,7 @@ func (p *Pipeline) MetadataOnly() bool { return p.shape == metadataShape }
 // has a Columnar. A label that is dropped under a condition is read by another stage, or does not matter.
 func (p *Pipeline) WantsMetadata(name string) bool {
 	required, root := &p.hints.required, rootOf(name)
-	return !p.grouped || required.all ||
+	return !p.grouped || required.all || p.searchReadsMetadata(name) ||
 		slices.ContainsFunc(required.names, func(label string) bool { return rootOf(label) == root })
 }
 

@@ -75,6 +75,9 @@ func fieldOfPath(expression string) (name, path string) {
 
 // Parts returns the parts of a skip index that may have the column, none if skip indexes never do.
 func (spec *ColumnSpec) Parts() skipindex.Parts {
+	if spec.answer != nil {
+		return spec.answer.parts()
+	}
 	if spec.stored == nil {
 		return 0
 	}
@@ -82,11 +85,10 @@ func (spec *ColumnSpec) Parts() skipindex.Parts {
 }
 
 // Optional reports whether some streams may not need the column: see Columnar.Needs.
-func (spec *ColumnSpec) Optional() bool { return spec.kind == fieldColumn }
+func (spec *ColumnSpec) Optional() bool { return spec.kind == fieldColumn || spec.kind == answerColumn }
 
-// Stored returns the column from the skip index of a block. The column is nil if no line has a value. ok is false if
-// the skip index cannot tell.
-func (spec *ColumnSpec) Stored(b *skipindex.Block) (column []byte, ok bool) {
+// fromSkipIndex is Columnar.Stored for the column of a parser.
+func (spec *ColumnSpec) fromSkipIndex(b *skipindex.Block) (column []byte, ok bool) {
 	want := spec.stored
 	switch {
 	case want == nil:
@@ -117,6 +119,9 @@ func (spec *ColumnSpec) Stored(b *skipindex.Block) (column []byte, ok bool) {
 
 // ReadsLines reports whether a column makes Judge read some lines of its block.
 func (spec *ColumnSpec) ReadsLines(column []byte) bool {
+	if spec.answer != nil {
+		return spec.answer.readsLines(column)
+	}
 	if spec.kind != problemColumn || column == nil {
 		return false
 	}

@@ -31,6 +31,9 @@ type Columnar struct {
 	over *Pipeline
 	// sources extract columns: parsers, and nil for the line filters.
 	sources []syntax.Stage
+	// readsLevel and readsStatus are set if searches need that of each entry.
+	readsLevel  bool
+	readsStatus bool
 }
 
 // ColumnSpec names a column of a block.
@@ -44,6 +47,8 @@ type ColumnSpec struct {
 	source int
 	// stored is the field of skip indexes that has the values, nil if there is none.
 	stored *storedField
+	// answer is set for an answerColumn.
+	answer *answer
 	// folded is set if only label filters, and an unwrap, read the values.
 	folded bool
 	tests  []trial
@@ -60,6 +65,8 @@ const (
 	problemColumn
 	// filterColumn has the lines that the line filters keep.
 	filterColumn
+	// answerColumn has what a search asks of a line.
+	answerColumn
 )
 
 // The values of a problemColumn.
@@ -97,6 +104,7 @@ func (p *Pipeline) Columnar() *Columnar {
 	over.leading, over.stages, over.guards = filterSet{}, nil, nil
 	c := &Columnar{Unwrapped: -1, from: p, over: &over}
 	c.addFilters()
+	c.addSearches()
 	for i, st := range p.written {
 		if c.addStage(i, st) != nil {
 			return nil
@@ -133,8 +141,11 @@ func (c *Columnar) addFilters() {
 
 // addStage adds a stage of a pipeline of lineShape.
 func (c *Columnar) addStage(i int, st syntax.Stage) error {
+	extract, extracts := st.(*syntax.Extract)
 	switch {
-	case isLineFilter(st): // addFilters has added it
+	case isLineFilter(st): // addFilters or addSearches has added it
+	case extracts:
+		c.addExtract(extract)
 	case parses(st):
 		c.addParser(st, c.from.hints.forStage(i))
 	default:

@@ -14,6 +14,14 @@ import (
 
 // Extract builds the wanted columns of a decoded block. put is called for each one, unless the work of the slot has ended.
 func (c *Columnar) Extract(cpu *cpupool.Slot, b *chunk.Batch, wanted []columns.ID, put func(columns.ID, *columns.Builder)) {
+	for i := range c.Columns {
+		if spec := &c.Columns[i]; spec.answer != nil && slices.Contains(wanted, spec.ID) {
+			column := spec.answer.build(cpu, b)
+			if cpu.Err() == nil {
+				put(spec.ID, column)
+			}
+		}
+	}
 	for i := range c.sources {
 		var specs []*ColumnSpec
 		for k := range c.Columns {
@@ -34,7 +42,7 @@ func (c *Columnar) Extract(cpu *cpupool.Slot, b *chunk.Batch, wanted []columns.I
 // extractFilter builds the column of lines that the line filters keep.
 func (c *Columnar) extractFilter(cpu *cpupool.Slot, b *chunk.Batch, id columns.ID, put func(columns.ID, *columns.Builder)) {
 	var out columns.Builder
-	for _, kept := range c.from.Select(cpu, b, 0, b.Len(), nil) {
+	for _, kept := range c.from.selectLines(cpu, b, 0, b.Len(), nil) {
 		out.Set(int(kept), "")
 	}
 	if cpu.Err() == nil {

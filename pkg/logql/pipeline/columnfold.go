@@ -30,6 +30,9 @@ const (
 // is that.
 func (c *Columnar) ClassOf(cpu *cpupool.Slot, i int, col *columns.Column, k int) (class Class, sample float64) {
 	spec := &c.Columns[i]
+	if spec.answer != nil {
+		return spec.answer.classOf(cpu, col, k), 0
+	}
 	if k > 0 && spec.reads[col.Kind()] {
 		v := col.Number(k)
 		for _, t := range spec.tests {

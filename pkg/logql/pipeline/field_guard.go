@@ -179,7 +179,7 @@ func labelGuards(stages []syntax.Stage) (out []labelGuard) {
 	parsed, delimited := false, true
 	for _, st := range stages {
 		switch st := st.(type) {
-		case *syntax.LineFilter, *syntax.Drop, *syntax.Keep:
+		case *syntax.LineFilter, *syntax.Search, *syntax.Drop, *syntax.Keep:
 		case *syntax.JSONParser, *syntax.LogfmtParser:
 			parsed = true
 		case *syntax.PatternParser, *syntax.RegexpParser:

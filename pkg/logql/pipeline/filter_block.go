@@ -6,10 +6,15 @@ import (
 	"logstore/internal/cpupool"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/logql/syntax"
+	"logstore/pkg/model"
 )
 
 // filterSet are the line filters over the stored line; all of them must keep it.
-type filterSet struct{ filters []*lineMatcher }
+type filterSet struct {
+	filters []*lineMatcher
+	// entries are the filters of searches, which also read metadata.
+	entries []leadingFilter
+}
 
 func (f *filterSet) add(st *syntax.LineFilter) error {
 	m, err := newLineMatcher(st)
@@ -75,12 +80,17 @@ func (p *Pipeline) MayMatch(cpu *cpupool.Slot, b *chunk.Batch) bool {
 			return false
 		}
 	}
-	return true
+	return !slices.ContainsFunc(p.leading.entries, func(f leadingFilter) bool { return !f.mayMatch(cpu, b) })
 }
 
-// MatchLine reports whether the leading line filters keep the line. It is what Select does, for entries that are in no
+// MatchLine reports whether the leading filters keep an entry. It is what Select does, for entries that are in no
 // block.
-func (p *Pipeline) MatchLine(cpu *cpupool.Slot, line []byte) bool {
+func (p *Pipeline) MatchLine(cpu *cpupool.Slot, line []byte, meta ...model.Pair) bool {
+	for _, f := range p.leading.entries {
+		if f.finds(cpu, line, meta) == f.not {
+			return false
+		}
+	}
 	for _, f := range p.leading.filters {
 		if !f.keeps(cpu, line) {
 			return false
@@ -94,7 +104,12 @@ const maxGlanced = 4
 
 // MayMatchLine reports whether the line can pass the leading line filters. It only searches for a few literals, so its
 // cost does not depend on the query.
-func (p *Pipeline) MayMatchLine(line []byte) bool {
+func (p *Pipeline) MayMatchLine(line []byte, meta ...model.Pair) bool {
+	for _, f := range p.leading.entries[:min(len(p.leading.entries), maxGlanced)] {
+		if f.text.exact && f.finds(nil, line, meta) == f.not {
+			return false
+		}
+	}
 	for _, f := range p.leading.filters[:min(len(p.leading.filters), maxGlanced)] {
 		if f.scan != nil && (f.exact || !f.negate) && f.scan.in(line) == f.negate {
 			return false
@@ -106,6 +121,18 @@ func (p *Pipeline) MayMatchLine(line []byte) bool {
 // Select appends to dst the indexes of the entries in [from, to) of the decoded batch that pass the leading line
 // filters, ascending. Process need not (and does not) apply those filters again to what Select returned.
 func (p *Pipeline) Select(cpu *cpupool.Slot, b *chunk.Batch, from, to int, dst []int32) []int32 {
+	have := len(dst)
+	dst = p.selectLines(cpu, b, from, to, dst)
+	for _, f := range p.leading.entries {
+		if len(dst) > have {
+			dst = dst[:have+len(f.narrow(cpu, b, dst[have:]))]
+		}
+	}
+	return dst
+}
+
+// selectLines is Select without the filters of searches.
+func (p *Pipeline) selectLines(cpu *cpupool.Slot, b *chunk.Batch, from, to int, dst []int32) []int32 {
 	filters := p.leading.filters
 	if len(filters) == 0 {
 		for i := from; i < to; i++ {

@@ -85,6 +85,9 @@ type lineState struct {
 
 	seq uint64
 	ts  int64
+	// meta is the metadata as it is stored. undecided is set if columns cannot tell whether a search matches.
+	meta      []model.Pair
+	undecided bool
 	// touched are the slots with a value of their own in this line, in the order in which they got it.
 	touched []*slot
 	// arena holds values that are not part of the line.
@@ -142,6 +145,8 @@ func (s *lineState) begin(ts int64, meta []model.Pair) {
 	}
 	s.seq++
 	s.ts = ts
+	s.meta = meta
+	s.undecided = false
 	s.touched = s.touched[:0]
 	s.arena = s.arena[:0]
 	s.err, s.details, s.seen, s.irregular = "", "", false, false

@@ -29,7 +29,7 @@ func hoist(stages []syntax.Stage) []syntax.Stage {
 	out := make([]syntax.Stage, 0, len(stages))
 	front := 0
 	for _, st := range stages {
-		if _, ok := st.(*syntax.LineFilter); ok {
+		if isLineFilter(st) {
 			out = slices.Insert(out, front, st)
 			front++
 			continue
@@ -86,7 +86,7 @@ func dropLineWriters(stages []syntax.Stage, bytes, errors bool) []syntax.Stage {
 // readsLine reports whether the stage reads the line.
 func readsLine(st syntax.Stage) bool {
 	switch st := st.(type) {
-	case *syntax.LineFilter, *syntax.LineFormat, *syntax.Decolorize:
+	case *syntax.LineFilter, *syntax.LineFormat, *syntax.Decolorize, *syntax.Search, *syntax.Extract:
 		return true
 	case *syntax.LabelFormat:
 		return slices.ContainsFunc(st.Ops, func(op syntax.LabelFormatOp) bool { return !op.Rename && templateReadsLine(op.Value) })
@@ -117,6 +117,9 @@ func removes(st syntax.Stage, name string) bool {
 func changes(st syntax.Stage, name string) bool {
 	if f, ok := st.(*syntax.LabelFormat); ok && slices.ContainsFunc(f.Ops, func(op syntax.LabelFormatOp) bool { return op.Name == name }) {
 		return true
+	}
+	if x, ok := st.(*syntax.Extract); ok {
+		return x.Label == name
 	}
 	return removes(st, name)
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/pkg/format/skipindex"
+	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
 )
 
@@ -16,6 +17,9 @@ type Pipeline struct {
 	leading filterSet
 	// stages run in Process, in this order.
 	stages []stage
+	// searches is nil if no search reads the stored line. searchedNames are the names in all searches and extractions.
+	searches      *searches
+	searchedNames []searchexpr.Name
 
 	sample  bool
 	bytes   bool
@@ -119,6 +123,12 @@ func (p *Pipeline) compile(stages []syntax.Stage, final needs, unwrap *syntax.Un
 			}
 			continue
 		}
+		if search, ok := st.(*syntax.Search); ok && original {
+			if err := p.addSearch(search); err != nil {
+				return err
+			}
+			continue
+		}
 		var h parserHints
 		if _, isLabelFormat := st.(*syntax.LabelFormat); isLabelFormat || parses(st) {
 			h = hints.forStage(i)
@@ -135,7 +145,8 @@ func (p *Pipeline) compile(stages []syntax.Stage, final needs, unwrap *syntax.Un
 	}
 	p.leading.plan()
 	p.texts, p.guards = p.leading.textPredicates(), labelGuards(stages)
-	p.filters = p.filterParts()
+	p.filters = p.filterParts() | p.searches.parts()
+	p.searchedNames = namesSearchedBy(stages)
 	p.shape = p.columnShape()
 	return nil
 }
@@ -160,6 +171,11 @@ func compileStage(st syntax.Stage, h parserHints) (stage, error) {
 			holds := holds(s)
 			return func(line []byte) ([]byte, bool) { return line, holds() }
 		}, nil
+	case *syntax.Search:
+		c, err := newClause(st)
+		return searchStage(c, nil), err
+	case *syntax.Extract:
+		return extractStage(st, nil), nil
 	case *syntax.JSONParser:
 		if slices.ContainsFunc(st.Extractions, makesList) {
 			return newJSONLists(st, h)
@@ -198,7 +214,7 @@ func (p *Pipeline) ValueIsLength() bool { return p.bytes }
 func (p *Pipeline) Trivial() bool { return len(p.stages) == 0 && p.unwrap == nil }
 
 // FiltersLines reports whether there are line filters over the stored line.
-func (p *Pipeline) FiltersLines() bool { return len(p.leading.filters) > 0 }
+func (p *Pipeline) FiltersLines() bool { return len(p.leading.filters)+len(p.leading.entries) > 0 }
 
 // Grouped reports whether results hold the labels of a by clause and nothing else.
 func (p *Pipeline) Grouped() bool { return p.grouped }

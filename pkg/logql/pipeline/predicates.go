@@ -30,7 +30,7 @@ func (f *filterSet) textPredicates() []skipindex.Predicate {
 
 // Predicates returns what a block of a stream must hold if one of its entries is to pass the pipeline.
 func (p *Pipeline) Predicates(stream labels.Labels) []skipindex.Predicate {
-	out := p.texts
+	out := p.Within(stream).texts
 	for i := range p.guards {
 		if g := &p.guards[i]; !slices.ContainsFunc(g.names, stream.Has) {
 			out = append(slices.Clip(out), g.predicates...)

@@ -18,6 +18,7 @@ import (
 type Stream struct {
 	lineState
 	p      *Pipeline
+	stream labels.Labels
 	stages []boundStage
 	// unwrap returns the value of the line; nil if no label is unwrapped.
 	unwrap func() (float64, bool)
@@ -29,7 +30,7 @@ type Stream struct {
 }
 
 func newStream(p *Pipeline, stream labels.Labels) *Stream {
-	s := &Stream{p: p, plain: p.Trivial()}
+	s := &Stream{p: p, stream: stream, plain: p.Trivial()}
 	s.byName = make(map[string]*slot, stream.Len()+8)
 	s.results = newResultCache()
 	s.seq = 1
@@ -65,7 +66,7 @@ func newStream(p *Pipeline, stream labels.Labels) *Stream {
 func (p *Pipeline) closed() bool {
 	return !slices.ContainsFunc(p.written, func(st syntax.Stage) bool {
 		switch st.(type) {
-		case *syntax.LineFilter, *syntax.LabelFilterStage:
+		case *syntax.LineFilter, *syntax.LabelFilterStage, *syntax.Search, *syntax.Extract:
 			return false
 		}
 		return true

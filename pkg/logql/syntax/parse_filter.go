@@ -12,6 +12,9 @@ const (
 )
 
 func (p *parser) parseLabelFilterStage() (Stage, error) {
+	if t := p.peek(); t.kind == tokIdent && t.text == searchLabel {
+		return p.parseSearch()
+	}
 	filter, err := p.parseLabelFilter(0)
 	return &LabelFilterStage{Filter: filter}, err
 }
@@ -65,6 +68,9 @@ func (p *parser) parseOneLabelFilter() (LabelFilter, error) {
 	t := p.peek()
 	if t.kind != tokIdent {
 		return nil, p.unexpectedHint(p.stageHint(t), "a stage", "a label filter")
+	}
+	if t.text == searchLabel {
+		return nil, p.misplacedSearch(t)
 	}
 	p.take()
 	op := p.peek()

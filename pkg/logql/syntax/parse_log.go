@@ -368,7 +368,7 @@ func (p *parser) parseLabelFormat() (Stage, error) {
 		p.take()
 		stage.Ops = append(stage.Ops, op)
 		if !p.accept(",") {
-			return stage, nil
+			return p.asExtract(t, stage)
 		}
 	}
 }

@@ -293,10 +293,10 @@ const (
 	hintNotSelective = `for instance, app=~".*" does not meet this requirement, but app=~".+" will`
 )
 
-// selective reports whether some matcher does not accept the empty string.
+// selective reports whether some matcher does not accept the empty string, or asks for all streams.
 func selective(matchers []*labels.Matcher) bool {
 	for _, m := range matchers {
-		if !m.Matches("") {
+		if !m.Matches("") || IsAllStreams(m) {
 			return true
 		}
 	}

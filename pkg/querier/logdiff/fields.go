@@ -1,6 +1,7 @@
 package logdiff
 
 import (
+	"bytes"
 	"cmp"
 	"regexp"
 	"slices"
@@ -11,7 +12,6 @@ import (
 
 	"logstore/pkg/format/logline"
 	"logstore/pkg/logql/engine"
-	"logstore/pkg/logql/pipeline"
 )
 
 // entry is a line with its labels and the fields that a parser finds in it.
@@ -22,67 +22,38 @@ type entry struct {
 	// parser is the stage that extracts fields.
 	parser string
 	fields []labels.Label
+	// loose are the fields that the parser would read with their punctuation, or not at all.
+	loose []string
 }
 
 // parse extracts the fields of a line in JSON, and the pairs of key and value of any other line.
 func (t *table) parse(set labels.Labels, e *engine.LogEntry) entry {
 	out := entry{LogEntry: e, labels: set, level: cmp.Or(e.Metadata.Get(levelLabel), set.Get(levelLabel))}
-	var parser *pipeline.Stream
-	var keys []string
-	switch {
-	case t.req.Patterns:
-	case strings.HasPrefix(e.Line, "{"):
-		out.parser, parser = "json", t.json
-	default:
-		if keys = pairKeys(e.Line); len(keys) > 0 {
-			out.parser, parser = "logfmt", t.logfmt
-		}
-	}
-	if parser == nil {
+	if t.req.Patterns {
 		return out
 	}
-	if _, res, _ := parser.Process(0, []byte(e.Line), nil); res != nil {
-		res.Parsed.Range(func(l labels.Label) {
-			if !strings.HasPrefix(l.Name, "__error") && (keys == nil || slices.Contains(keys, l.Name)) {
-				out.fields = append(out.fields, l)
-			}
-		})
+
+	line := []byte(e.Line)
+	out.parser = "json"
+	if logline.FormatOf(line) != logline.JSON {
+		out.parser = "logfmt"
+		line, _, _ = bytes.Cut(line, []byte{'\n'})
 	}
+	t.reader.Fields(line, func(f *logline.Field) bool {
+		named := out.parser == "json" || isLetter(f.Name[0])
+		if named && !f.Aside && !f.InArray && !bytes.HasPrefix(f.Name, []byte("__error")) {
+			value := strings.ToValidUTF8(string(f.Value), "")
+			out.fields = append(out.fields, labels.Label{Name: string(f.Name), Value: value})
+			if f.Loose {
+				out.loose = append(out.loose, string(f.Name))
+			}
+		}
+		return true
+	})
+	slices.SortStableFunc(out.fields, func(a, b labels.Label) int { return strings.Compare(a.Name, b.Name) })
+	out.fields = slices.CompactFunc(out.fields, func(a, b labels.Label) bool { return a.Name == b.Name })
 	return out
 }
-
-// pairKeys returns the names of the pairs key=value in the first line of a text. The parser logfmt also finds pairs in
-// URLs and in printed objects, which are no fields of the line.
-func pairKeys(text string) (keys []string) {
-	text, _, _ = strings.Cut(text, "\n")
-	text = text[:strings.LastIndexByte(text, '=')+1]
-	start, depth, quoted := 0, 0, false
-	for i := 0; i < len(text); i++ {
-		switch c := text[i]; {
-		case c == '\\':
-			i, start = i+1, -1
-		case c == '"':
-			quoted, start = !quoted, -1
-		case quoted:
-		case c == ' ' || c == '\t':
-			start = i + 1
-		case c == '=':
-			if start >= 0 && start < i && depth == 0 && isLetter(text[start]) {
-				keys = append(keys, labelName.Replace(text[start:i]))
-			}
-			start = -1
-		case c == '(' || c == '[' || c == '{':
-			depth, start = depth+1, -1
-		case c == ')' || c == ']' || c == '}':
-			depth, start = max(0, depth-1), -1
-		case !isLetter(c) && !isDigit(c) && c != '_' && c != '.' && c != '-':
-			start = -1
-		}
-	}
-	return keys
-}
-
-var labelName = strings.NewReplacer(".", "_", "-", "_")
 
 func isLetter(c byte) bool { return c|0x20 >= 'a' && c|0x20 <= 'z' }
 
@@ -95,6 +66,9 @@ func (e *entry) has(name string) bool {
 
 // key returns the key of a field that a stage extracts. As in a query, labels and metadata keep their names.
 func (e *entry) key(name, stage string) fieldKey {
+	if stage == e.parser && slices.Contains(e.loose, name) {
+		stage = fieldStage
+	}
 	if e.labels.Has(name) || e.Metadata.Has(name) {
 		name += "_extracted"
 	}

@@ -1,6 +1,7 @@
 package logdiff
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"strconv"
@@ -8,6 +9,7 @@ import (
 	"time"
 
 	"logstore/internal/bytesize"
+	"logstore/pkg/format/logline"
 )
 
 // The units of numbers that are written with one.
@@ -92,7 +94,7 @@ func (t *table) numberRows(s *service) []*Row {
 		// Two fields may have the same measurement. The one with a known unit gets the row.
 		if i := slices.IndexFunc(out, r.measuresTheSame); i < 0 {
 			out = append(out, r)
-		} else if out[i].Unit == "" {
+		} else if out[i].Unit == "" || f.part() == logline.Duration {
 			out[i] = r
 		}
 	}
@@ -120,7 +122,7 @@ func (r *Row) measuresTheSame(o *Row) bool {
 
 // fieldRow returns a row for a field that measures something and whose distribution changed, or nil.
 func (t *table) fieldRow(s *service, f *field) *Row {
-	enumeration := f.unit == "" && len(f.values) <= fewValues && f.stage != accessDuration
+	enumeration := f.unit == "" && len(f.values) <= fewValues && f.part() != logline.Duration
 	if !f.isNumeric() || isIdentifier(f.name) || f.stage == headerStage || enumeration {
 		return nil
 	}
@@ -128,40 +130,28 @@ func (t *table) fieldRow(s *service, f *field) *Row {
 	if r == nil {
 		return nil
 	}
-	stage, written := f.stage, f.unit
-	if r.Name, r.Unit = f.name, f.unit; r.Unit == "" {
-		r.Unit = unitOfName(f.name)
-	}
-	if stage == accessDuration {
+	r.Name = f.name
+	r.Unit = cmp.Or(f.unit, unitOfName(f.name))
+	if f.part() == logline.Duration {
 		r.Unit = unitSeconds
-		x := s.access.duration
-		switch {
-		case x == nil:
-			r.LogQL = t.selected(s)
-			return r
-		case x.unit == "":
-			written = unitSeconds
-		default:
-			r.Now, r.Other, r.Unit = r.Now/x.seconds, r.Other/x.seconds, x.unit
-			r.Median, r.OtherMedian = r.Median/x.seconds, r.OtherMedian/x.seconds
-		}
-		stage = regexpStage(x.String())
 	}
-	r.LogQL = numberQuery(s, withStage(t.selected(s), stage), f.name, written)
+	r.LogQL = numberQuery(s, withStage(t.selected(s), f.extraction()), f.name, f.unit)
 	return r
 }
 
 // unitOfName returns the unit that the end of a field's name gives, or "".
 func unitOfName(name string) string {
-	switch suffix := name[strings.LastIndexByte(name, '_')+1:]; suffix {
-	case "ms", "us", "ns":
-		return suffix
-	case "seconds":
-		return unitSeconds
-	case "bytes":
+	if name == "bytes" || strings.HasSuffix(name, "_bytes") {
 		return unitBytes
 	}
-	return ""
+	return timeUnitNames[logline.UnitOfName([]byte(name))]
+}
+
+var timeUnitNames = map[time.Duration]string{
+	time.Second:      unitSeconds,
+	time.Millisecond: "ms",
+	time.Microsecond: "us",
+	time.Nanosecond:  "ns",
 }
 
 // evenly returns samples that all have the same weight, and that weight. Lines that were read at a higher rate than the

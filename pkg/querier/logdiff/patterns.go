@@ -74,7 +74,6 @@ type patternSet struct {
 	// byMessage has the patterns of each message. resolve fills it.
 	byMessage map[*miner.Template][]*pattern
 	levels    map[string]string
-	access    accessFormat
 }
 
 func newPatternSet() patternSet {

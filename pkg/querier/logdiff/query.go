@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"logstore/pkg/format/logline"
 	"logstore/pkg/patterns/miner"
 )
 
@@ -44,7 +45,7 @@ func (t *table) patternQuery(s *service, p *pattern) string {
 		if f := p.causeField; f.name == "" {
 			query += " |~ " + strconv.Quote(expr)
 		} else {
-			query = fmt.Sprintf("%s | %s=~%q", withStage(query, f.stage), f.name, "(?s).*"+expr+`\s*`)
+			query = fmt.Sprintf("%s | %s=~%q", withStage(query, f.extraction()), f.name, "(?s).*"+expr+`\s*`)
 		}
 	}
 	return query + " |> " + strconv.Quote(p.message.String())
@@ -55,8 +56,8 @@ func (t *table) valueQuery(s *service, v *feature) string {
 	if v.field.stage == headerStage {
 		return t.selected(s) + " |~ " + strconv.Quote(`(?:^|\W|\dm)`+regexp.QuoteMeta(v.value)+`(?:\W|$)`)
 	}
-	query := withStage(t.selected(s), v.field.stage)
-	if v.field.stage == pathStage && strings.Contains(v.value, miner.Wildcard) {
+	query := withStage(t.selected(s), v.field.extraction())
+	if v.field.part() == logline.Path && strings.Contains(v.value, miner.Wildcard) {
 		return fmt.Sprintf("%s | %s=~%q", query, v.field.name, expressionOf(v.value, "[^/]+"))
 	}
 	return fmt.Sprintf("%s | %s=%q", query, v.field.name, v.value)

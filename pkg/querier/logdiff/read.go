@@ -119,10 +119,7 @@ func compare(ctx context.Context, q Querier, req Request, report func(Progress) 
 	if err != nil {
 		return nil, err
 	}
-	t, err := newTable(req, other)
-	if err != nil {
-		return nil, err
-	}
+	t := newTable(req, other)
 	progress := Progress{Of: all}
 	for _, s := range strata {
 		if err := s.read(ctx, q, func(streams engine.Streams, now bool) error {

@@ -7,9 +7,8 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/pkg/format/logline"
 	"logstore/pkg/logql/engine"
-	"logstore/pkg/logql/pipeline"
-	"logstore/pkg/logql/syntax"
 )
 
 const (
@@ -28,8 +27,7 @@ type table struct {
 	req Request
 	// other is the number of parts of the other time range.
 	other  int
-	json   *pipeline.Stream
-	logfmt *pipeline.Stream
+	reader logline.Reader
 
 	services map[string]*service
 	order    []*service
@@ -106,22 +104,8 @@ type feature struct {
 	lines []int32
 }
 
-func newTable(req Request, other int) (*table, error) {
-	json, err := pipeline.Build([]syntax.Stage{&syntax.JSONParser{}})
-	if err != nil {
-		return nil, err
-	}
-	logfmt, err := pipeline.Build([]syntax.Stage{&syntax.LogfmtParser{}})
-	if err != nil {
-		return nil, err
-	}
-	return &table{
-		req:      req,
-		other:    other,
-		json:     json.ForStream(labels.EmptyLabels()),
-		logfmt:   logfmt.ForStream(labels.EmptyLabels()),
-		services: map[string]*service{},
-	}, nil
+func newTable(req Request, other int) *table {
+	return &table{req: req, other: other, services: map[string]*service{}}
 }
 
 // partOf returns the index in Row.Course of a time.

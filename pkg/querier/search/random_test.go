@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/logql/logqltest/enginetest"
+	"logstore/pkg/logql/searchexpr"
 )
 
 // record is what the test knows about an entry, without parsing its line.
@@ -151,14 +150,14 @@ func (s *shop) term() (string, predicate) {
 			return strings.Contains(strings.Join(r.texts, "\n"), strings.ToLower(word))
 		}
 	case 2, 3:
-		return typed + s.pick(":", "=", " = ") + typeable(value),
+		return typed + s.pick(":", "=", " = ") + searchexpr.Quote(value),
 			hasValue(name, func(v string) bool { return v == value })
 	case 4:
 		other, second := s.known()
 		for other != name {
 			other, second = s.known()
 		}
-		return fmt.Sprintf("%s:(%s OR %s)", typed, typeable(value), typeable(second)),
+		return fmt.Sprintf("%s:(%s OR %s)", typed, searchexpr.Quote(value), searchexpr.Quote(second)),
 			hasValue(name, func(v string) bool { return v == value || v == second })
 	case 5:
 		prefix := choose(name == "level" || s.IntN(3) == 0, "", value[:1])
@@ -193,29 +192,40 @@ func (s *shop) search(depth int) (string, predicate) {
 	return "(" + left + s.pick(" ", " AND ") + right + ")", func(e *record) bool { return l(e) && r(e) }
 }
 
-// TestRandomSearches compares the lines of random searches with counts of what the test has written.
+// TestRandomSearches compares the lines of random searches with what the test has written. Halfway through, other
+// streams arrive that have the same names in other places.
 func TestRandomSearches(t *testing.T) {
-	seed, _ := strconv.ParseUint(os.Getenv("LOGSTORE_SEED"), 10, 64)
-	rounds := 400
+	rounds := 300
 	if testing.Short() {
 		rounds = 40
 	}
-	for name, opts := range map[string]enginetest.Options{"memory": inMemory, "bucket": inBucket} {
+	for name, opts := range storages {
 		t.Run(name, func(t *testing.T) {
-			st, s := newStore(t, opts), &shop{Rand: rand.New(rand.NewPCG(seed, uint64(len(name)+opts.BlockEntries)))}
+			st, s := newStore(t, opts), &shop{Rand: rand.New(rand.NewPCG(seed(), uint64(len(name)+opts.BlockEntries)))}
 			for range 600 {
 				s.write(st)
 			}
 			partial := 0
-			for range rounds {
+			for round := range rounds {
+				if round == rounds/2 {
+					for _, e := range (mess{s.Rand}).entries()[:300] {
+						st.add(e.stream, e.line, e.metadata...)
+					}
+				}
 				text, matches := s.search(s.IntN(4))
 				if strings.Contains(text, "--") {
 					continue // Two dashes begin a word, such as --force.
 				}
-				want := len(slices.DeleteFunc(slices.Clone(s.records), func(r *record) bool { return !matches(r) }))
-				query := st.translate(text).LogQL
-				require.Equal(t, want, st.count(query), "%s\n%s", text, query)
-				if want > 0 && want < len(s.records) {
+				want := []int{}
+				for i, r := range s.records {
+					if matches(r) {
+						want = append(want, i)
+					}
+				}
+				got := st.find(st.translate(text).LogQL)
+				got = slices.DeleteFunc(got, func(i int) bool { return i >= len(s.records) })
+				require.Equal(t, want, append([]int{}, got...), text)
+				if len(want) > 0 && len(want) < len(s.records) {
 					partial++
 				}
 			}

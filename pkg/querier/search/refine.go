@@ -1,58 +1,85 @@
 package search
 
 import (
-	"context"
 	"slices"
 	"strings"
 
+	"github.com/prometheus/prometheus/model/labels"
+
+	"logstore/pkg/format/logline"
+	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
-	"logstore/pkg/model"
 )
 
-// Refine returns the query for those lines of a log query that also match a search, or some further stages of LogQL.
-func Refine(
-	ctx context.Context, q Querier, query *syntax.LogQuery, text string, interval model.Interval,
-) (*syntax.LogQuery, error) {
-	selector := &syntax.LogQuery{Matchers: query.Matchers}
-	t, err := Translate(ctx, q, selector.String()+" "+text, interval)
-	if err != nil {
-		return nil, err
-	}
-	refined, err := syntax.ParseLog(t.LogQL)
-	if err != nil {
-		return nil, err
-	}
-	refined.Stages = slices.Concat(query.Stages, refined.Stages)
-	return refined, nil
+func withStages(query *syntax.LogQuery, stages ...syntax.Stage) *syntax.LogQuery {
+	return &syntax.LogQuery{Matchers: query.Matchers, Stages: slices.Concat(query.Stages, stages)}
 }
 
-// Extraction is a log query in whose lines a label has the values of a field.
-type Extraction struct {
-	Query *syntax.LogQuery
-	Label string
+var anyError, _ = searchexpr.Parse("level:(critical OR error)", 0)
+
+// Errors returns the query for those lines of a log query that every summary counts as errors.
+func Errors(query *syntax.LogQuery) *syntax.LogQuery {
+	return withStages(query, &syntax.Search{Search: anyError})
 }
 
-// Field adds the parsers to a log query that extract a name of a search. The query keeps the lines that lack the name.
-func Field(
-	ctx context.Context, q Querier, query *syntax.LogQuery, name string, interval model.Interval,
-) (Extraction, error) {
-	t := newTranslator(ctx, q, interval, &Translation{})
-	t.matchers = query.Matchers
-	if strings.EqualFold(labelOf(name), service) {
-		return Extraction{Query: query, Label: t.serviceLabel()}, t.err
+// Requests returns the query for those lines of a log query in which a request is recognised.
+func Requests(query *syntax.LogQuery) *syntax.LogQuery {
+	const label = "__status__"
+	present := &syntax.StringFilter{Matcher: labels.MustNewMatcher(labels.MatchNotEqual, label, "")}
+	return withStages(query,
+		&syntax.Extract{Label: label, Name: logline.Status.String(), Request: true},
+		&syntax.LabelFilterStage{Filter: present})
+}
+
+// Field returns a log query in whose lines a label has the value of a name of a search, and that label. The query keeps
+// the lines that lack the name.
+func Field(query *syntax.LogQuery, name string) (extended *syntax.LogQuery, label string) {
+	plain := strings.TrimPrefix(name, "@")
+	meant := searchexpr.NameOf(plain)
+	switch meant.Kind {
+	case searchexpr.Service:
+		label = searchexpr.ServiceName
+	case searchexpr.Level:
+		label = logline.DetectedLevel
+	default:
+		label = meant.Label
 	}
-	if isLevel(labelOf(name)) {
-		return Extraction{Query: query, Label: detectedLevel}, t.err
+
+	for _, spelling := range slices.Compact([]string{name, plain}) {
+		if spelling != "" {
+			query = withStages(query, &syntax.Extract{Label: label, Name: spelling})
+		}
 	}
-	p := t.placesOf(&field{name: name})
-	if t.catalogue(t.selector()).Partial {
-		p.widen(keyOf(name), false)
+	return query, label
+}
+
+// Focus returns the matchers of the streams that a query is mainly about, given some names of stream labels. It is for
+// estimates and lists of fields. Other streams may match, too, by a field of such a name.
+func Focus(query *syntax.LogQuery, names ...string) []*labels.Matcher {
+	matchers := slices.Clip(query.Matchers)
+	for _, stage := range query.Stages {
+		if s, ok := stage.(*syntax.Search); ok {
+			matchers = append(matchers, slices.DeleteFunc(asMatchers(s.Search), func(m *labels.Matcher) bool {
+				return !slices.Contains(names, m.Name)
+			})...)
+		}
 	}
-	t.stages.parse(&p)
-	t.stages.extract(&p)
-	if t.err != nil {
-		return Extraction{}, t.err
+	return matchers
+}
+
+func asMatchers(search *searchexpr.Search) (out []*labels.Matcher) {
+	for _, n := range search.Conjuncts() {
+		var m *labels.Matcher
+		switch {
+		case n.Term == nil || n.Not:
+		case n.Term.Kind == searchexpr.Service:
+			m = n.Term.Matcher(searchexpr.ServiceName)
+		case n.Term.Kind == searchexpr.Field:
+			m = n.Term.Matcher(n.Term.Label)
+		}
+		if m != nil {
+			out = append(out, m)
+		}
 	}
-	extended, err := syntax.ParseLog(strings.Join(append([]string{query.String()}, t.stages.list()...), " "))
-	return Extraction{Query: extended, Label: p.label}, err
+	return out
 }

@@ -1,169 +1,174 @@
 package search
 
 import (
-	"context"
-	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/prometheus/prometheus/model/labels"
 
-	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
-	"logstore/pkg/model"
-	"logstore/pkg/querier"
 )
 
-// Translation is the LogQL of a search. Its lists are never nil.
+// Translation is the LogQL of a search. Notes, Suggestions and Terms are never nil.
 type Translation struct {
 	LogQL string `json:"logql"`
-	// Notes say what the translation has assumed.
+	// Notes say how parts of the search were read, and which of them match nothing.
 	Notes []string `json:"notes"`
 	// Suggestions are searches that may have been meant.
 	Suggestions []string `json:"suggestions"`
 	// Terms are the parts of the search that must all match, as they were typed.
 	Terms []string `json:"terms"`
+	// Highlights are regular expressions for the text that the search asks for.
+	Highlights []string `json:"highlights,omitempty"`
+	// Focus has the matchers that the terms would be if their names were stream labels. See the function Focus.
+	Focus []string `json:"focus,omitempty"`
+
+	// search is nil if the text was LogQL. selector is the one that the text begins with, if any.
+	search   *searchexpr.Search
+	selector string
 }
 
-// Translate returns the LogQL of a search for the lines of a time range. A LogQL query stays as it is. The error for a
-// text that is not understood is a *syntax.ParseError.
-func Translate(ctx context.Context, q Querier, text string, interval model.Interval) (Translation, error) {
+var (
+	leadingSelector = regexp.MustCompile(`^\s*\{(?:"(?:[^"\\]|\\.)*"` + "|`[^`]*`|[^}\"`])*\\}")
+	stageStart      = regexp.MustCompile(`^\s*(\||![=~>])`)
+	// call begins a metric query, which has a selector or is a constant.
+	call = regexp.MustCompile(`(?s)^[-+*/(\d.\s]*(vector\s*\(|\w+[\w\s]*\(.*\{\s*\w+\s*[=!]~?=?\s*["` + "`])")
+)
+
+// isLogQL reports whether a text is meant as LogQL. A selector with anything but stages after it begins a search.
+func isLogQL(text string) bool {
+	if selector := leadingSelector.FindString(text); selector != "" {
+		return stageStart.MatchString(text[len(selector):])
+	}
+	return strings.HasPrefix(strings.TrimSpace(text), "{") || call.MatchString(text)
+}
+
+// Translate returns the LogQL of a search. A LogQL query stays as it is. The error for a text that is not understood
+// is a *syntax.ParseError.
+func Translate(text string) (Translation, error) {
 	out := Translation{LogQL: text, Notes: []string{}, Suggestions: []string{}, Terms: []string{}}
 	text = strings.ToValidUTF8(text, "\uFFFD")
 	if isLogQL(text) {
 		_, err := syntax.Parse(text)
 		return out, err
 	}
-	search, err := parse(text)
+
+	var matchers []*labels.Matcher
+	var err error
+	out.selector = leadingSelector.FindString(text)
+	if out.selector != "" {
+		matchers, err = syntax.ParseMatchers(out.selector)
+		out.Terms = append(out.Terms, strings.TrimSpace(out.selector))
+	}
 	if err != nil {
 		return out, err
 	}
-	out.Terms = append(out.Terms, search.typed...)
-	t := newTranslator(ctx, q, interval, &out)
-	t.text, t.matchers = text, search.matchers
-	for _, n := range t.narrow(conjuncts(search.terms, false)) {
-		t.require(n)
+
+	search, problem := searchexpr.Parse(text, len(out.selector))
+	if problem != nil {
+		return out, syntax.NewError(text, problem.Offset, problem.Message, problem.Hint)
 	}
-	t.advise(search)
-	out.LogQL = strings.Join(append([]string{t.selector()}, t.stages.list()...), " ")
-	if t.refusal != nil {
-		t.note("The store could not look up the fields of this time range, so the query may be slow: %v", t.refusal)
+	out.search = search
+	out.Terms = append(out.Terms, typed(search, search.Nodes)...)
+	for _, remark := range search.Remarks {
+		out.note(remark.Note)
+		out.suggest(remark.Span, remark.Instead)
 	}
-	if t.err != nil {
-		return out, t.err
+
+	out.Highlights = Highlights(search.Nodes)
+	for _, m := range asMatchers(search) {
+		out.Focus = append(out.Focus, m.String())
 	}
-	if _, err := syntax.ParseLog(out.LogQL); err != nil {
-		return out, fmt.Errorf("the LogQL of the search is not valid: %w", err)
-	}
-	return out, nil
+
+	out.LogQL = queryOf(matchers, search).String()
+	_, err = syntax.ParseLog(out.LogQL) // LogQL has limits of its own.
+	return out, err
 }
 
-// translator builds the query of one search.
-type translator struct {
-	facts
-	text string
-	out  *Translation
-
-	// labels are the names of the stream labels, if knowsLabels is set.
-	labels      []string
-	knowsLabels bool
-	// common is the label that most bytes have, and services are the selected ones. Both are looked up on demand.
-	common   string
-	services []string
-	matchers []*labels.Matcher
-	stages   stages
-}
-
-func newTranslator(ctx context.Context, q Querier, interval model.Interval, out *Translation) *translator {
-	ctx = querier.WithInternalQueries(ctx, "")
-	t := &translator{
-		facts: facts{ctx: ctx, querier: q, interval: interval, results: map[string]engine.Value{}},
-		out:   out,
+// queryOf returns a search as LogQL. Only a term about service_name means exactly what a matcher means.
+func queryOf(matchers []*labels.Matcher, search *searchexpr.Search) *syntax.LogQuery {
+	var rest []*searchexpr.Node
+	for _, n := range search.Nodes {
+		if m := matcherOf(n); m != nil {
+			matchers = append(matchers, m)
+		} else if n.Not || n.Words != nil || n.Term != nil || n.Children != nil {
+			rest = append(rest, n)
+		}
 	}
-	t.labels, t.knowsLabels = t.labelNames(nil)
-	return t
+
+	selects := func(m *labels.Matcher) bool { return !m.Matches("") || syntax.IsAllStreams(m) }
+	if !slices.ContainsFunc(matchers, selects) {
+		matchers = slices.Insert(matchers, 0, syntax.AllStreams())
+	}
+	query := &syntax.LogQuery{Matchers: matchers}
+	if rest != nil {
+		text := conjunction(typed(search, rest))
+		query.Stages = append(query.Stages, &syntax.Search{Search: &searchexpr.Search{Text: text}})
+	}
+	return query
 }
 
-// conjuncts returns nodes that must all match, with as many conjunctions resolved as possible. With not, it returns
-// those of the nodes' negations.
-func conjuncts(nodes []*node, not bool) (out []*node) {
+func matcherOf(n *searchexpr.Node) *labels.Matcher {
+	if n.Term == nil || n.Term.Kind != searchexpr.StreamLabel {
+		return nil
+	}
+	m := n.Term.Matcher(n.Term.Label)
+	if m != nil && n.Not {
+		m, _ = m.Inverse() // The expression has been compiled before.
+	}
+	return m
+}
+
+// Highlights returns regular expressions for the text that some nodes ask for.
+func Highlights(nodes []*searchexpr.Node) (out []string) {
 	for _, n := range nodes {
-		n.not = n.not != not
-		if n.op == and && !n.not || n.op == or && n.not && oneField(n) == nil {
-			out = append(out, conjuncts(n.children, n.not)...)
-		} else {
-			out = append(out, n)
+		if n.Not {
+			continue
+		}
+		out = append(out, Highlights(n.Children)...)
+		for _, word := range n.Words {
+			out = append(out, "(?i)"+word.Regexp())
+		}
+		if n.Term == nil || n.Term.Kind != searchexpr.Field {
+			continue
+		}
+		for i := range n.Term.Tests {
+			if test := &n.Term.Tests[i]; isText(test) {
+				out = append(out, `\b`+regexp.QuoteMeta(test.Text)+`\b`)
+			}
 		}
 	}
 	return out
 }
 
-// require adds the stages for a node that each line must match.
-func (t *translator) require(n *node) {
-	if n = t.interpret(n); n.words != nil {
-		t.requireWords(n)
-		return
+func typed(search *searchexpr.Search, nodes []*searchexpr.Node) (out []string) {
+	for _, n := range nodes {
+		out = append(out, search.Text[n.From:n.To])
 	}
-	t.stages.filters = append(t.stages.filters, t.filter(n, false, true).text)
+	return out
 }
 
-// filter returns the label filter of a node, or with not that of its negation. alone is set if a line that fails the
-// filter is dropped.
-func (t *translator) filter(n *node, not, alone bool) filter {
-	n = t.interpret(n)
-	not = not != n.not
-	switch {
-	case n.words != nil:
-		return t.wordFilter(n.words, not)
-	case n.field != nil:
-		return t.fieldFilter(n.field, not, alone)
+// conjunction returns the search for some terms. It adds parentheses if neighbours would be read as one term.
+func conjunction(terms []string) string {
+	text := strings.Join(terms, " ")
+	if again, problem := searchexpr.Parse(text, 0); problem == nil && slices.Equal(typed(again, again.Nodes), terms) {
+		return text
 	}
-	var parts []filter
-	for _, child := range n.children {
-		parts = append(parts, t.filter(child, not, false))
-	}
-	return join(n.op, not, parts...)
+	return "(" + strings.Join(terms, ") (") + ")"
 }
 
-// advise notes what is valid, but means something else than in other query languages.
-func (t *translator) advise(search *parsed) {
-	if search.mixed {
-		t.note("OR binds tighter than AND: a AND b OR c means a AND (b OR c).")
-	}
-	for i, n := range search.terms {
-		word := t.text[n.from:n.to]
-		if n.words != nil && bareText.MatchString(word) && t.namesService(word) {
-			t.note("%q is searched for as a word. It is also the name of a service.", word)
-			t.suggest(n.from, n.to, service+":"+word)
-		}
-		if i+1 == len(search.terms) {
-			break
-		}
-		next := search.terms[i+1]
-		if i > 0 && (word == "or" || word == "and") || word == "not" && next.field != nil {
-			t.note("%q is searched for as a word. The operator is %s.", word, strings.ToUpper(word))
-			t.suggest(n.from, n.to, strings.ToUpper(word))
-		}
-		if name, ok := strings.CutSuffix(word, ":"); ok && t.isField(name) {
-			t.note("%q is searched for as a word. A field has no space after its colon.", word)
-			t.suggest(n.to, next.from, "")
-		}
+func (t *Translation) note(text string) {
+	if !slices.Contains(t.Notes, text) {
+		t.Notes = append(t.Notes, text)
 	}
 }
 
-func (t *translator) note(format string, args ...any) {
-	t.out.Notes = add(t.out.Notes, fmt.Sprintf(format, args...))
-}
-
-// suggest proposes the search with another text in place of its bytes [from, to).
-func (t *translator) suggest(from, to int, text string) {
-	t.out.Suggestions = add(t.out.Suggestions, t.text[:from]+text+t.text[to:])
-}
-
-// add appends a text that the list does not have yet.
-func add(list []string, text string) []string {
-	if slices.Contains(list, text) {
-		return list
+// suggest proposes the search with another text in place of a span, unless that text is empty.
+func (t *Translation) suggest(at searchexpr.Span, instead string) {
+	text := t.search.Text[:at.From] + instead + t.search.Text[at.To:]
+	if instead != "" && text != t.search.Text && !slices.Contains(t.Suggestions, text) {
+		t.Suggestions = append(t.Suggestions, text)
 	}
-	return append(list, text)
 }

@@ -3,20 +3,20 @@ package search
 import (
 	"context"
 	"errors"
-	"os"
-	"regexp"
+	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/prometheus/prometheus/model/labels"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
 )
 
-const all = `{service_name=~".+"}`
+const all = `{service_name=~".+|"}`
 
 func smallShop(t testing.TB) *store {
 	s := newStore(t, inBucket)
@@ -31,53 +31,65 @@ func smallShop(t testing.TB) *store {
 }
 
 func TestLogQLOfSearches(t *testing.T) {
-	const parsed = `| json | drop __error__, __error_details__ | `
-	s := smallShop(t)
-	for _, c := range []struct {
-		text, want string
-		lines      int
-	}{
-		{"", all, 4},
-		{"*", all, 4},
-		{`placed -healthz`, `|~ "(?i)placed" !~ "(?i)healthz"`, 1},
-		{`placed OR "to http" msg`, `|~ "(?i)placed|to http" |~ "(?i)msg"`, 2},
-		{`connect() http://db`, "|~ `(?i)connect\\(\\)` |~ \"(?i)http://db\"", 1},
-		{`dial:tcp a->b`, `|~ "(?i)dial:tcp" |~ "(?i)a->b"`, 1},
-		{`--force 12:30`, `|~ "(?i)--force" |~ "(?i)12:30"`, 0},
-		{`con*()`, "|~ `(?i)con\\S*\\(\\)`", 1},
-		{`"con*"`, "|~ `(?i)con\\*`", 0},
-		{`service:payments env!=prod`, `{service_name="payments", env!="prod"}`, 2},
-		{`service:(orders OR pay*)`, `{service_name=~"orders|pay.*"}`, 4},
-		{`-env:(prod or test)`, `{service_name=~".+", env!~"prod|test"}`, 2},
-		{`{env="prod"} placed`, `{env="prod"} |~ "(?i)placed"`, 1},
-		{`level=WARNING`, `| detected_level="warn"`, 1},
-		{`level:30`, `| logfmt | level="30"`, 1},
-		{`order.id=A1`, `| order_id="A1"`, 1},
-		{`a1`, `| regexp "(?P<in_text>(?i)a1)" | in_text!="" or order_id=~"(?i).*a1.*" | drop in_text`, 1},
-		{`@http.status:5xx`, parsed + `http_status=~"5.."`, 1},
-		{`@timestamp:t`, parsed + `_timestamp="t"`, 1},
-		{`"user name":ann`, parsed + `user_name="ann"`, 1},
-		{`host:db1`, parsed + `host="db1" or host_extracted="db1"`, 1},
-		{`service:x`, parsed + `service="x" or service_name="x"`, 1},
-		{`took_ms < 1.5s`, parsed + `took_ms < 1500 | __error__=""`, 1},
-		{`n:[-1 TO 3]`, parsed + `n >= -1 and n <= 3 | __error__=""`, 1},
-		{`wait:>=500`, `| logfmt | wait >= 500ms | __error__=""`, 1},
-		{`wait:0.5s`, `| logfmt | wait == 500ms | __error__=""`, 1},
-		{`size>1KB`, `| logfmt | size > 1000B | __error__=""`, 1},
-		{`tags:gift`, `| json tags="tags[*]" | drop __error__, __error_details__ | tags="gift"`, 1},
-		{`http:*`, `| json http="http[*]" | drop __error__, __error_details__ | http!=""`, 1},
-		{
-			`items[].unit-price:2`,
-			"| json items_unit_price=`items[*][\"unit-price\"]`" +
-				` | drop __error__, __error_details__ | items_unit_price="2"`,
-			1,
-		},
-		{`rare=1`, `| json | logfmt | drop __error__, __error_details__ | rare="1"`, 0},
-		{`{env="prod"} |= "placed"`, `{env="prod"} |= "placed"`, 1},
+	for text, want := range map[string]string{
+		"":                              all,
+		"*":                             all,
+		`service_name:(orders OR pay*)`: `{service_name=~"orders|pay.*"}`,
+		`a AND service_name:b -c:1`:     `{service_name="b"} | __search__=~"? a -c:1"`,
+		`{env="prod"} "a b"`:            "{env=\"prod\"} | __search__=~`? \"a b\"`",
+		`a AND =b`:                      all + ` | __search__=~"? (a) (=b)"`,
+		`{env="prod"} |= "placed"`:      `{env="prod"} |= "placed"`,
 	} {
-		query := s.translate(c.text).LogQL
-		require.Equal(t, c.want, strings.TrimPrefix(query, all+" "), c.text)
-		require.Equal(t, c.lines, s.count(query), c.text)
+		got, err := Translate(text)
+		require.NoError(t, err)
+		require.Equal(t, want, got.LogQL)
+	}
+}
+
+func TestLinesOfSearches(t *testing.T) {
+	s := smallShop(t)
+	for want, texts := range map[string][]string{
+		"[]": {`--force 12:30`, `"con*"`, `rare=1`, `host:db1`, `n:"3.0"`, `n:03`, `-*`, `info`, `size>5s`},
+		"[0]": {
+			`placed -healthz`, `@http.status:5xx`, `took_ms < 1.5s`, `n:[-1 TO 3]`, `n:3.0`, `n:3e0`, `tags:gift`,
+			`http:*`,
+			`items[].unit-price:2`, `_exists_:n`, `n : 3`, `n IN (2, 3)`, `tags:in("gift",x)`, `n:2..4`,
+			`+placed && !x`,
+			`_msg:place`, `msg:=placed`, `msg:~"p.*"`, `msg='placed'`, `env:prod and not level:error`, `"msg":"placed"`,
+		},
+		"[1]": {
+			`connect() http://db`, `con*()`, `@timestamp:t`, `"user name":ann`, `host_extracted:db1`, `service:x`,
+			`'to http'`, `“to http”`, `severity:err`,
+		},
+		"[2]":   {`"dial:tcp" a->b`, `level:30`, `wait:>=500`, `wait:0.5s`, `size>1KB`, `size:2000B`},
+		"[3]":   {`level=WARNING`, `order.id=A1`, `a1`, `msg:""`},
+		"[0 1]": {`placed OR "to http" msg`, `placed || connect`, `n:3 or level:error`, `service.name:orders`},
+		"[2 3]": {`service:payments env!=prod`, `-env:(prod or test)`, `env NOT IN (prod)`, `env <> prod`},
+	} {
+		for _, text := range texts {
+			assert.Equal(t, want, fmt.Sprint(s.find(s.translate(text).LogQL)), text)
+		}
+	}
+}
+
+func TestLongNumbersAreExact(t *testing.T) {
+	s := newStore(t, inBucket)
+	s.add(serviceStream("a"), `{"id":1234567890123456789}`)
+	s.add(serviceStream("a"), `{"id":1234567890123456788}`)
+	require.Equal(t, []int{1}, s.find(s.translate("id:1234567890123456788").LogQL))
+}
+
+func TestRequestsInAttributes(t *testing.T) {
+	for _, opts := range storages {
+		s := newStore(t, opts)
+		for _, status := range []string{"200", "502"} {
+			s.add(serviceStream("a"), "served", detectedLevel, "info",
+				"http_request_method", "GET", "url_path", "/"+status, "http_response_status_code", status)
+		}
+		for _, text := range []string{"status:502", "level:error", "path:/502", "method:GET -status<300"} {
+			require.Equal(t, []int{1}, s.find(s.translate(text).LogQL), text)
+		}
+		require.Equal(t, "error=1 info=1", s.groups("level"))
 	}
 }
 
@@ -86,37 +98,46 @@ func TestTermsAsTyped(t *testing.T) {
 	want := []string{`{env="prod"}`, "a OR b", "NOT c", `-"d e"`, "n:(1 OR 2)", "n > 1", "(f g)", "n:[1 TO 2]"}
 	require.Equal(t, want, s.translate(" "+strings.Join(want[:4], "  ")+" AND "+strings.Join(want[4:], "\n")).Terms)
 	metric := `sum by (env) (rate({env="prod"}[1m]))`
-	require.Equal(t, Translation{metric, []string{}, []string{}, []string{}}, s.translate(metric))
+	require.Equal(t, []string{}, s.translate(metric).Terms)
 }
 
 func TestNotesAndSuggestions(t *testing.T) {
 	s := smallShop(t)
 	for _, c := range []struct{ text, note, suggestion string }{
-		{"service:paymnets x", `No stream has service_name="paymnets"`, "service:payments x"},
-		{"x service:ord", `No stream has service_name="ord"`, "x service:orders"},
-		{"http.stauts>=500", "has a field http.stauts", "http.status>=500"},
-		{"evn:prod", "has a field evn", "env:prod"},
-		{"dial:tcp", "is searched for as text", ""},
-		{"items.colour:red", "has a field items.colour", ""},
+		{"service:paymnets x", "matches service:paymnets. It is read as the name of a service", "service:payments x"},
+		{"msg service:ord", "matches service:ord.", "msg service:orders"},
+		{"http.stauts>=500", "no line has that field", "http.status>=500"},
+		{"evn:prod", "no line has that field", "env:prod"},
+		{"-evn:prod", "no line has that field", "-env:prod"},
+		{"placed OR evn:prod", "no line has that field", "placed OR env:prod"},
+		{"dial:tcp", "dial is read as the name of a field", `"dial:tcp"`},
+		{"msg:connect", "whole value of msg", "msg:*connect*"},
+		{"-msg:connect", "whole value of msg", "-msg:*connect*"},
+		{"msg:Placed", "in this case", "msg:placed"},
+		{"host:db1", "hides the field", "host_extracted:db1"},
+		{"placed charged", "matches charged together with placed", ""},
+		{"level:debug", "Values include error, info, warn", ""},
+		{"size>5s", "Values include 2KB", ""},
+		{"-msg:plac?d", "only wildcard", "-msg:placed"},
+		{"-/pl.ced/", "regular expression", ""},
+		{"env:prod,dev", "one value", "env:(prod OR dev)"},
 		{"payments", "also the name of a service", "service:payments"},
 		{"placed or failed", "The operator is OR", "placed OR failed"},
 		{"a AND b OR c", "OR binds tighter", ""},
 		{"took_ms: 7", "no space after its colon", "took_ms:7"},
-		{"http.status:400..499", "are numbers", ""},
+		{"http.status:400..499", "Values include 502", ""},
 		{"wait>5", "means milliseconds", ""},
 		{"n>5s", "taken as milliseconds", ""},
 	} {
-		got := s.translate(c.text)
-		require.Len(t, got.Notes, 1, c.text)
-		require.Contains(t, got.Notes[0], c.note, c.text)
-		require.Equal(t, c.suggestion, strings.Join(got.Suggestions, "|"), c.text)
+		got := s.advise(c.text)
+		assert.Contains(t, strings.Join(got.Notes, "\n"), c.note, c.text)
+		assert.Equal(t, c.suggestion, strings.Join(got.Suggestions, "|"), c.text)
 	}
-	require.Empty(t, s.translate("service:orders took_ms>5 tags:gift placed").Notes)
+	require.Empty(t, s.advise("service:orders took_ms>5 tags:gift placed -msg:other").Notes)
 }
 
 // TestErrors marks the position of each error with a caret.
 func TestErrors(t *testing.T) {
-	s := smallShop(t)
 	for marked, want := range map[string]string{
 		"http.status:(502 OR^":      "expected a term",
 		"http.status:^(502":         "not closed",
@@ -126,8 +147,7 @@ func TestErrors(t *testing.T) {
 		"http.status:^[a TO b]":     "expected a number",
 		"http.status>^abc":          "expected a number",
 		"http.status>=^":            "expected a value",
-		"size>^5s":                  "are sizes",
-		"msg:^'a b'":                "unexpected quote",
+		"msg:^'a b":                 "unexpected quote",
 		`msg=~^"("`:                 "regexp",
 		`ä ^"b`:                     "not closed",
 		`"a"^b`:                     "closing quote",
@@ -137,19 +157,18 @@ func TestErrors(t *testing.T) {
 		"^OR a":                     "expected a term",
 		"a AND ^AND b":              "expected a term",
 		"a NOT^":                    "expected a term",
-		"a ^|| b":                   "unexpected operator",
 		"a ^| json":                 "unexpected operator",
-		"^!env:prod":                "unexpected operator",
+		"a ^_time:5m":               "no filter for times",
 		`{env=^} a`:                 "expected",
 		`rate({env="prod"}[1m]^`:    "expected",
 
-		strings.Repeat("(", maxDepth) + "^(a":   "levels deep",
-		strings.Repeat("NOT ", maxDepth) + "^a": "levels deep",
-		strings.Repeat("a ", maxTerms) + "^a":   "terms",
-		strings.Repeat("a", maxBytes) + "^a":    "bytes",
+		strings.Repeat("(", searchexpr.MaxDepth) + "^(a":   "levels deep",
+		strings.Repeat("NOT ", searchexpr.MaxDepth) + "^a": "levels deep",
+		strings.Repeat("a ", searchexpr.MaxTerms) + "^a":   "terms",
+		strings.Repeat("a", searchexpr.MaxBytes) + "^a":    "bytes",
 	} {
 		before, after, _ := strings.Cut(marked, "^")
-		_, err := Translate(s.ctx, s.querier, before+after, s.interval)
+		_, err := Translate(before + after)
 		var parseErr *syntax.ParseError
 		require.ErrorAs(t, err, &parseErr, "%.50s", marked)
 		require.Contains(t, parseErr.Message, want, "%.50s", marked)
@@ -184,20 +203,6 @@ func TestStreamsOfOlderStores(t *testing.T) {
 	}
 }
 
-// TestRefusedLookups translates for a time range that is too long for the store. The queries still find the lines.
-func TestRefusedLookups(t *testing.T) {
-	s := smallShop(t)
-	s.interval.End += int64(100 * 24 * time.Hour)
-	for text, want := range map[string]int{
-		"service:orders": 2, "env:dev": 2, "http.status>=500": 1, "tags:gift": 1, "items.unit-price:2": 1,
-		"wait>400": 1, "dial:tcp": 1, "order_id:A1": 1, "level:warn": 1, "placed": 1,
-	} {
-		got := s.translate(text)
-		require.Equal(t, want, s.count(got.LogQL), "%s\n%s", text, got.LogQL)
-		require.Contains(t, strings.Join(got.Notes, " "), "could not look up", text)
-	}
-}
-
 type brokenQuerier struct{ Querier }
 
 var errBroken = errors.New("the bucket is down")
@@ -208,20 +213,10 @@ func (brokenQuerier) Query(context.Context, engine.Params) (engine.Result, error
 
 func TestFailedLookup(t *testing.T) {
 	s := smallShop(t)
-	_, err := Translate(s.ctx, brokenQuerier{s.querier}, "tags:gift", s.interval)
-	require.ErrorIs(t, err, errBroken)
-}
-
-// TestAccessFieldsOfThePage checks that the web page shows the fields that searches find.
-func TestAccessFieldsOfThePage(t *testing.T) {
-	source, err := os.ReadFile("../../../ui/src/explore/fields/access.ts")
-	require.NoError(t, err)
-	page := map[string]string{}
-	expression := regexp.MustCompile("(?m)^  (\\w+): String.raw`(.*)`,$")
-	for _, m := range expression.FindAllStringSubmatch(string(source), -1) {
-		page[m[1]] = m[2]
-	}
-	require.Equal(t, accessFields, page)
+	got := s.translate("tags:gift")
+	got.Advise(s.ctx, brokenQuerier{s.querier}, s.interval)
+	require.Len(t, got.Notes, 1)
+	require.Contains(t, got.Notes[0], errBroken.Error())
 }
 
 // FuzzTranslate requires a valid query, or an error with a position in the search.
@@ -234,8 +229,12 @@ func FuzzTranslate(f *testing.F) {
 	}
 	s := smallShop(f)
 	f.Fuzz(func(t *testing.T, text string) {
-		if _, err := Translate(s.ctx, s.querier, text, s.interval); err != nil {
+		s.t = t
+		got, err := Translate(text)
+		if err != nil {
 			require.IsType(t, &syntax.ParseError{}, err, err.Error())
+		} else if got.search != nil {
+			s.find(s.advise(text).LogQL)
 		}
 	})
 }

@@ -4,6 +4,10 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -23,13 +27,23 @@ import (
 	"logstore/pkg/querier"
 )
 
-// The two ways in which entries are stored: as head blocks in memory, and as chunks with skip indexes.
+const (
+	detectedLevel = "detected_level"
+	serviceName   = "service_name"
+)
+
+// The ways in which entries are stored: as head blocks in memory, and as chunks with and without columns of fields.
 var (
 	inMemory = enginetest.Options{BlockEntries: 500, Live: true}
 	inBucket = enginetest.Options{
 		BlockEntries: 40,
 		ChunkEntries: 120,
 		Described:    &skipindex.Options{BitsPerKey: 8, MaxBytes: 1 << 20, FieldBytes: 1 << 20},
+	}
+	storages = map[string]enginetest.Options{
+		"memory":  inMemory,
+		"chunks":  {BlockEntries: 40, Described: &skipindex.Options{BitsPerKey: 8, MaxBytes: 1 << 20}},
+		"columns": inBucket,
 	}
 )
 
@@ -73,33 +87,77 @@ func (s *store) add(stream labels.Labels, line string, metadata ...string) {
 
 func (s *store) translate(text string) Translation {
 	s.t.Helper()
-	out, err := Translate(s.ctx, s.querier, text, s.interval)
+	out, err := Translate(text)
 	require.NoError(s.t, err, text)
 	return out
 }
 
-// count returns the number of lines of a log query, and requires that a metric query counts as many.
-func (s *store) count(query string) (n int) {
+func (s *store) advise(text string) Translation {
 	s.t.Helper()
-	run := func(p engine.Params) engine.Value {
-		var err error
-		p.Expr, err = syntax.Parse(p.Text)
-		require.NoError(s.t, err, p.Text)
-		res, err := s.querier.Query(s.ctx, p)
-		require.NoError(s.t, err, p.Text)
-		return res.Value
-	}
+	out := s.translate(text)
+	out.Advise(s.ctx, s.querier, s.interval)
+	return out
+}
+
+func (s *store) run(p engine.Params) engine.Result {
+	s.t.Helper()
+	var err error
+	p.Expr, err = syntax.Parse(p.Text)
+	require.NoError(s.t, err, p.Text)
+	res, err := s.querier.Query(s.ctx, p)
+	require.NoError(s.t, err, p.Text)
+	return res
+}
+
+func (s *store) instant(query string) engine.Result {
+	end := s.interval.Start + int64(time.Hour)
+	return s.run(engine.Params{Text: query, Start: end, End: end, Instant: true})
+}
+
+// find returns the numbers of the entries of a log query, and requires that a metric query counts as many.
+func (s *store) find(query string) (numbers []int) {
+	s.t.Helper()
 	start := s.interval.Start
-	end := start + int64(time.Hour)
-	for _, stream := range run(engine.Params{Text: query, Start: start, End: end, Limit: 5000}).(engine.Streams) {
-		n += len(stream.Entries)
+	res := s.run(engine.Params{Text: query, Start: start, End: start + int64(time.Hour), Limit: 5000})
+	for _, stream := range res.Value.(engine.Streams) {
+		for _, e := range stream.Entries {
+			numbers = append(numbers, int((e.Timestamp-start)/int64(time.Second))-1)
+		}
 	}
-	counted, metric := 0.0, fmt.Sprintf("sum(count_over_time(%s [1h]))", query)
-	for _, sample := range run(engine.Params{Text: metric, Start: end, End: end, Instant: true}).(engine.Vector) {
+	slices.Sort(numbers)
+
+	counted := 0.0
+	for _, sample := range s.instant(fmt.Sprintf("sum(count_over_time(%s [1h]))", query)).Value.(engine.Vector) {
 		counted += sample.Points[0].V
 	}
-	require.EqualValues(s.t, n, counted, metric)
-	return n
+	require.EqualValues(s.t, len(numbers), counted, query)
+	return numbers
+}
+
+func (s *store) count(query string) int { return len(s.find(query)) }
+
+// groups returns the counts of all lines by the values of a name, as a text.
+func (s *store) groups(name string) string {
+	query, label := Field(&syntax.LogQuery{Matchers: []*labels.Matcher{syntax.AllStreams()}}, name)
+	var rows []string
+	res := s.instant(fmt.Sprintf("sum by (%s) (count_over_time(%s [1h]))", label, query))
+	for _, sample := range res.Value.(engine.Vector) {
+		rows = append(rows, fmt.Sprint(sample.Labels.Get(label), "=", sample.Points[0].V))
+	}
+	slices.Sort(rows)
+	return strings.Join(rows, " ")
+}
+
+func choose(first bool, a, b string) string {
+	if first {
+		return a
+	}
+	return b
+}
+
+func seed() uint64 {
+	seed, _ := strconv.ParseUint(os.Getenv("LOGSTORE_SEED"), 10, 64)
+	return seed
 }
 
 func serviceStream(name string, more ...string) labels.Labels {

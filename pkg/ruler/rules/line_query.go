@@ -155,7 +155,7 @@ func anyOf(keys []labels.Labels, names []string) syntax.LabelFilter {
 
 func rewritesLabels(s syntax.Stage) bool {
 	switch s.(type) {
-	case *syntax.LabelFormat, *syntax.Drop, *syntax.Keep:
+	case *syntax.LabelFormat, *syntax.Extract, *syntax.Drop, *syntax.Keep:
 		return true
 	}
 	return false

@@ -14,10 +14,13 @@ type Translation struct {
 	Notes, Suggestions []string
 }
 
-// Search returns the LogQL of a search for the lines of a time range.
-func (c *Client) Search(ctx context.Context, text string, span TimeRange) (Translation, error) {
+// Search returns the LogQL of a search. With lookups, the notes also say what the lines of the time range lack.
+func (c *Client) Search(ctx context.Context, text string, span TimeRange, lookups bool) (Translation, error) {
 	values := span.with()
 	values.Set("q", text) // also if it is empty
+	if !lookups {
+		values.Set("lookups", "false")
+	}
 	var out Translation
 	err := c.get(ctx, "/logstore/api/v1/search", values, &out)
 	if refused := (*StatusError)(nil); errors.As(err, &refused) && refused.Status == http.StatusNotFound {

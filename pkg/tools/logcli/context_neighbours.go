@@ -60,6 +60,8 @@ func (n *neighbours) hidesStream(stage syntax.Stage) bool {
 		return true
 	case *syntax.Drop:
 		return slices.ContainsFunc(s.Items, func(item syntax.LabelItem) bool { return has(item.Name) })
+	case *syntax.Extract:
+		return has(s.Label)
 	case *syntax.LabelFormat:
 		return slices.ContainsFunc(s.Ops, func(op syntax.LabelFormatOp) bool {
 			return has(op.Name) || op.Rename && has(op.Value)

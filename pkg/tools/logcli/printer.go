@@ -14,6 +14,8 @@ import (
 	"strings"
 	"time"
 
+	"logstore/pkg/format/logline"
+	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/tools/cli"
 	"logstore/pkg/tools/client"
 )
@@ -40,6 +42,8 @@ type outputFlags struct {
 	include, exclude        []string
 	width                   int
 	colored                 string // "true", "false", or "" to detect the terminal
+	// searched are the fields that a search names.
+	searched []searchexpr.Name
 }
 
 func (o *outputFlags) register(set *flag.FlagSet) {
@@ -108,6 +112,9 @@ func (p *printer) page(entries []client.Entry) error {
 		return nil
 	}
 	p.count += len(entries)
+	if p.searched != nil && p.mode != modeRaw && p.mode != modeExport && p.matches == nil {
+		entries = withFields(entries, p.searched)
+	}
 	switch p.mode {
 	case modeRaw:
 		for _, e := range entries {
@@ -161,7 +168,8 @@ func (p *printer) text(entries []client.Entry) {
 	}
 	for i, e := range entries {
 		at := time.Unix(0, e.Timestamp).In(p.location).Format(p.timeLayout)
-		if c := levelColours[strings.ToLower(cmp.Or(e.Labels["level"], e.Labels["detected_level"]))]; p.paint && c != "" {
+		level := logline.LevelOfName([]byte(cmp.Or(e.Labels["level"], e.Labels[logline.DetectedLevel])))
+		if c := levelColours[level.Class()]; p.paint && c != "" {
 			at = c + at + colourOff
 		}
 		if p.matches != nil {
@@ -246,9 +254,7 @@ const (
 )
 
 // levelColours are the colours of the important levels.
-var levelColours = map[string]string{
-	"error": red, "err": red, "critical": red, "fatal": red, "emerg": red, "emergency": red, "alert": red, "warn": yellow, "warning": yellow,
-}
+var levelColours = map[logline.Level]string{logline.Critical: red, logline.Error: red, logline.Warn: yellow}
 
 // colour returns the escape sequence of one of twelve colours.
 func colour(text string) string {

@@ -18,7 +18,7 @@ func searchCommand() *cli.Command {
 		Args:    "[TERM...]",
 		Summary: "search logs by words and fields, as on the web page",
 		Help: `Writes the lines that match all terms, and without a term the lines of all services. The store
-translates the search into LogQL, which goes to the standard error with notes on what the store has assumed. The flags
+translates the search into LogQL, which goes to the standard error with notes on the terms that match nothing. The flags
 are those of query. Put the search in single quotes, so that the shell leaves it alone, and after -- if
 it begins with a minus.
 
@@ -37,44 +37,63 @@ func (q *query) search(ctx context.Context, io *cli.IO, cl *client.Client, args 
 	if q.stdin {
 		return cli.Usagef("-stdin needs the stages of LogQL: use logstore query -stdin")
 	}
-	q.translate = q.searchToQuery
-	return q.do(ctx, io, cl, strings.Join(args, " "))
+
+	// The notes may need lookups, so they follow the lines. A tail has no end, and gets them first.
+	advise := func() {}
+	q.translate = func(
+		ctx context.Context, io *cli.IO, cl *client.Client, span client.TimeRange, text string,
+	) (string, error) {
+		found, err := translate(ctx, cl, span, text, q.tail && !q.quiet)
+		q.searched = searchedFields(found.LogQL)
+		if err != nil || q.quiet || found.LogQL == text {
+			return found.LogQL, err
+		}
+
+		io.Notef("the query is %s", found.LogQL)
+		if q.tail {
+			noteAdvice(io, "search", found)
+			return found.LogQL, nil
+		}
+		advise = func() {
+			if advised, err := translate(ctx, cl, span, text, true); err == nil {
+				found = advised
+			}
+			noteAdvice(io, "search", found)
+		}
+		return found.LogQL, nil
+	}
+
+	err := q.do(ctx, io, cl, strings.Join(args, " "))
+	advise()
+	return err
 }
 
-// searchToQuery returns the LogQL of a search, and prints it with the notes of the store.
-func (c *conn) searchToQuery(
-	ctx context.Context, io *cli.IO, cl *client.Client, span client.TimeRange, text string,
-) (string, error) {
-	found, err := translate(ctx, cl, span, text)
-	c.noteTranslation(io, "search", text, found)
-	return found.LogQL, err
-}
-
-// linesToCompare is searchToQuery for a command that describes services. The name of a service alone selects it.
+// linesToCompare returns the LogQL of a search for the command changed. The name of a service alone selects it.
 func (c *conn) linesToCompare(
 	ctx context.Context, io *cli.IO, cl *client.Client, span client.TimeRange, text string,
 ) (string, error) {
-	found, err := translate(ctx, cl, span, text)
-	if service := "service:" + text; slices.Contains(found.Suggestions, service) {
-		found, err = translate(ctx, cl, span, service)
+	found, err := translate(ctx, cl, span, text, true)
+	if slices.Contains(found.Suggestions, "service:"+text) {
+		found, err = translate(ctx, cl, span, "service_name:"+text, false)
 	}
-	c.noteTranslation(io, "changed", text, found)
+	if err == nil && !c.quiet && found.LogQL != text {
+		io.Notef("the query is %s", found.LogQL)
+		noteAdvice(io, "changed", found)
+	}
 	return found.LogQL, err
 }
 
 // translate asks the store unless the text is a log query, which also works with stores that know no searches.
-func translate(ctx context.Context, cl *client.Client, span client.TimeRange, text string) (client.Translation, error) {
+func translate(
+	ctx context.Context, cl *client.Client, span client.TimeRange, text string, lookups bool,
+) (client.Translation, error) {
 	if _, err := syntax.ParseLog(text); err == nil {
 		return client.Translation{LogQL: text}, nil
 	}
-	return cl.Search(ctx, text, span)
+	return cl.Search(ctx, text, span, lookups)
 }
 
-func (c *conn) noteTranslation(io *cli.IO, command, text string, found client.Translation) {
-	if c.quiet || found.LogQL == "" || found.LogQL == text {
-		return
-	}
-	io.Notef("the query is %s", found.LogQL)
+func noteAdvice(io *cli.IO, command string, found client.Translation) {
 	for _, note := range found.Notes {
 		io.Notef("%s", note)
 	}

@@ -1,7 +1,6 @@
 package logcli
 
 import (
-	"cmp"
 	"context"
 	"maps"
 	"regexp"
@@ -10,13 +9,11 @@ import (
 	"strings"
 	"time"
 
+	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/tools/cli"
 	"logstore/pkg/tools/client"
 )
-
-// usualLabels are those that most streams have, in order of preference.
-var usualLabels = []string{"service_name", "job", "app", "namespace", "container", "host", "filename"}
 
 // isWords reports whether a text is not LogQL, but words to search for.
 func isWords(text string) bool {
@@ -89,16 +86,7 @@ func commonLabel(ctx context.Context, cl *client.Client, span client.TimeRange) 
 		})
 	}
 	if err != nil || len(names) == 0 {
-		return usualLabels[0], err // there are no streams: the query returns nothing
+		return searchexpr.ServiceName, err // there are no streams: the query returns nothing
 	}
-	return slices.MinFunc(names, func(a, b string) int {
-		return cmp.Or(cmp.Compare(bytes[b], bytes[a]), rank(a)-rank(b))
-	}), nil
-}
-
-func rank(label string) int {
-	if i := slices.Index(usualLabels, label); i >= 0 {
-		return i
-	}
-	return len(usualLabels)
+	return searchexpr.CommonLabel(names, bytes), nil
 }

@@ -7,6 +7,7 @@ import (
 	"io"
 	"strconv"
 
+	"logstore/pkg/format/logline"
 	"logstore/pkg/model"
 )
 
@@ -15,13 +16,10 @@ var journalFields = map[string]string{
 	"_HOSTNAME": "hostname", "_SYSTEMD_UNIT": "unit", "SYSLOG_IDENTIFIER": "identifier", "_PID": "pid", "PRIORITY": "level",
 }
 
-// levels are syslog's priorities.
-var levels = []string{"emerg", "alert", "critical", "error", "warn", "notice", "info", "debug"}
-
 func journalPair(name, value string) model.Pair {
 	if name == "level" {
-		if n, err := strconv.Atoi(value); err == nil && n >= 0 && n < len(levels) {
-			value = levels[n]
+		if n, err := strconv.Atoi(value); err == nil && logline.LevelOfSeverity(n) != logline.NoLevel {
+			value = logline.LevelOfSeverity(n).String()
 		}
 	}
 	return model.Pair{Name: name, Value: value}

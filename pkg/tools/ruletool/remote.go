@@ -30,13 +30,21 @@ func (s *remoteFlags) register(set *flag.FlagSet) {
 	set.BoolVar(&s.json, "json", false, "write JSON")
 }
 
-// request sends a request and returns the answer's body.
-func (s *remoteFlags) request(ctx context.Context, to *cli.IO, method string, body []byte, parts ...string) ([]byte, error) {
+func (s *remoteFlags) client(to *cli.IO) (*client.Client, error) {
 	c, err := s.flags.Client(to.Env, func(err error, pause time.Duration) {
 		to.Notef("%v; trying again in %s", err, pause.Round(10*time.Millisecond))
 	})
 	if err != nil {
 		return nil, cli.Usagef("%w", err)
+	}
+	return c, nil
+}
+
+// request sends a request and returns the answer's body.
+func (s *remoteFlags) request(ctx context.Context, to *cli.IO, method string, body []byte, parts ...string) ([]byte, error) {
+	c, err := s.client(to)
+	if err != nil {
+		return nil, err
 	}
 	path := "/loki/api/v1/rules"
 	for _, p := range parts {
@@ -117,6 +125,7 @@ func remoteCommands() []*cli.Command {
 				return nil
 			},
 		},
+		searchesCommand(),
 	}
 }
 

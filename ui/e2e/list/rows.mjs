@@ -90,7 +90,7 @@ test('the exception of Python and the status of a request are in sight', async (
   await line.locator('.thrown', { hasText: 'KeyError' }).waitFor();
   if (process.env.SHOTS) await look(page, 'rows-python');
   await choose('trace_id', traceId);
-  await found(2);
+  await found(3);
   await row('/api/checkout').click();
   const values = { client: '192.0.2.17', user_agent: agent, referrer: 'https://shop.example/cart', bytes: '157' };
   for (const [name, value] of Object.entries(values)) await field(name).getByText(value, { exact: true }).waitFor();

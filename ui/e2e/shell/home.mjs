@@ -30,14 +30,14 @@ test('the service whose errors rose most is on top, and a click finds them', asy
   const rows = page.locator('.overview tbody tr');
   await rows.filter({ hasText: '20×' }).waitFor();
   const seen = (await rows.evaluateAll((all) => all.map((r) => [r.cells[0], r.cells[5], r.cells[6]].map((c) => c.textContent)))).filter(([name]) => ['risen', 'steady', 'calm'].includes(name));
-  assert.deepEqual(seen, [['risen', '40', '20×'], ['steady', '21', '+5 %'], ['calm', '0', '–']]);
+  assert.deepEqual(seen, [['risen', '40', '20×'], ['steady', '21', '+5 %'], ['calm', 'unknown', '–']]);
   assert.deepEqual(await look(page, 'services'), []);
   await page.getByRole('button', { name: 'Service', exact: true }).click();
   assert.deepEqual((await rows.locator('td:first-child').allTextContents()).filter((n) => ['risen', 'steady', 'calm'].includes(n)), ['calm', 'risen', 'steady']);
   await rows.filter({ hasText: 'risen' }).getByRole('link', { name: '40' }).click();
   await page.waitForURL(/explore/);
   const asked = new URLSearchParams(new URL(page.url()).hash.split('?')[1]);
-  assert.equal(asked.get('q'), 'service:risen level:(critical OR error)');
+  assert.equal(asked.get('q'), 'service_name:risen level:(critical OR error)');
   await page.locator('.summary', { hasText: /^40 lines in/ }).waitFor();
   assert.equal(asked.get('from'), String(end - hour));
 });
@@ -45,16 +45,16 @@ test('the service whose errors rose most is on top, and a click finds them', asy
 test('what failed stands above what was there', async () => {
   await open(page, place);
   await page.locator('.overview tbody tr').filter({ hasText: '20×' }).waitFor();
-  await page.route('**/index/volume*', (r) => r.fulfill({ status: 503, body: 'too busy' }));
+  await page.route('**/v1/services*', (r) => r.fulfill({ status: 503, body: 'too busy' }));
   await page.evaluate(() => { location.hash = location.hash.replace('&to=', '&to=0'); }); // the same time, written anew
   await page.getByRole('alert').getByText('too busy').waitFor();
   await page.getByLabel('Compare with').selectOption({ label: 'the same time a week ago' });
   await page.getByRole('alert').getByText(/too busy Showing data from \d\d:\d\d/).waitFor();
   assert.ok(await page.locator('.overview tbody tr').count() > 0, 'another time that fails takes nothing away');
-  const failed = page.waitForResponse((r) => r.url().includes('/index/volume') && r.status() === 503);
+  const failed = page.waitForResponse((r) => r.url().includes('/v1/services') && r.status() === 503);
   await page.getByLabel('Compare with').selectOption({ label: 'the hour before' });
   await failed; // else the store may answer, and nothing is left to try again
-  await page.unroute('**/index/volume*');
+  await page.unroute('**/v1/services*');
   await page.getByRole('button', { name: 'Retry' }).click();
   await page.getByRole('alert').waitFor({ state: 'detached' });
   await page.locator('.overview tbody tr').filter({ hasText: '20×' }).waitFor();

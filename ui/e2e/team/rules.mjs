@@ -80,7 +80,7 @@ test('a rule that a colleague has saved in the meantime stays', async () => {
   assert.deepEqual((await stored('alerts')).slice(0, 2), rules);
   await save('Replace rule');
   const [late, beside] = await stored('alerts');
-  assert.match(late.expr, /status=~.*\[15m\].*> 7$/);
+  assert.match(late.expr, /status:5xx.*\[15m\].*> 7$/);
   assert.deepEqual(beside, rules[1]);
 });
 

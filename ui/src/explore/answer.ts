@@ -1,5 +1,5 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { LokiError, queryRange, type QueryAnswer, type QueryParams } from '../api';
+import { translate, LokiError, queryRange, type QueryAnswer, type QueryParams } from '../api';
 import { isMetric, logPart } from '../logql';
 import { levelsOf, logqlOf, searchOf, withLevels, type Search } from '../search/refine';
 import { isSearch } from '../search/terms';
@@ -81,6 +81,12 @@ export function useAnswer({ query, range, limit, direction, turn, trace, marked 
       setShown({ ...base, skipped: false, ...await answer, took: Date.now() - since });
       remember(query);
       setRun(null);
+      if (!search?.terms.length) return;
+      // The notes need lookups, so they follow the lines.
+      const { notes, suggestions } = await translate(query, start, end, signal, true).catch(() => search);
+      signal.throwIfAborted();
+      Object.assign(search, { notes, suggestions });
+      setCounted((n) => n + 1);
     };
     load().catch((e) => { if (signal.aborted) return; setError(e.message ?? String(e)); setRun(null); });
     return () => abort.abort();

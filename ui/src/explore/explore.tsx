@@ -21,7 +21,7 @@ import { DownloadNotice, useDownload } from './lines/downloadall';
 import { useOpenLine } from './lines/openline';
 import { streamSelector } from './lines/scopes';
 import { ask, askedBy, keepRange, type Asked } from './asked';
-import { hasServerErrors, sum, totals } from './charts/bars';
+import { sum, totals } from './charts/bars';
 import { filtered, stage, type Acts } from './fields/choices';
 import { FaultNotice } from './fault';
 import { FieldList } from './fields/fieldlist';
@@ -186,7 +186,7 @@ export function Explore({ place }: { place: Place }) {
       {copied && <p class="toast" role="status">{copied}</p>}
       <div class="body">
         {/* Fields are asked for when the lines are there, which are wanted first. */}
-        {side && !metric && !trace && (shown || !tooLong) && (!shown && !fault && !blank ? <aside class="fields" aria-label="Fields"><Waiting rows={10} /></aside> : <FieldList query={shownQuery} start={now.start} end={now.end} access={hasServerErrors(bars)} tag={shown?.tag ?? `${range.from} ${range.to}`} lines={bars ? sum(totals(bars)) : 0} acts={acts} close={() => setSide(false)} />)}
+        {side && !metric && !trace && (shown || !tooLong) && (!shown && !fault && !blank ? <aside class="fields" aria-label="Fields"><Waiting rows={10} /></aside> : <FieldList query={shownQuery} start={now.start} end={now.end} tag={shown?.tag ?? `${range.from} ${range.to}`} lines={bars ? sum(totals(bars)) : 0} acts={acts} close={() => setSide(false)} />)}
         <section class="results" aria-label="Results">
           {live.state ? <Live live={live} {...view} /> : context ? <Context key={asked.at} context={around} origin={origin.current} list={{ ...view, query: shownQuery }} choose={(q) => to({ around: q }, true)} close={leaveContext} />
             : shown?.trace ? <TraceView id={shown.trace} entries={shown.answer.entries} cut={shown.left} current={asked.marked} show={view.show} back={leaveTrace} run={run} />

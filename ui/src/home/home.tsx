@@ -13,7 +13,7 @@ import { Empty } from './empty';
 import { type Found, loadNew, NewLines, noneFound } from './newlines';
 import { Charts, Queries } from './queries';
 import { refreshEvery, useRefresh } from './refresh';
-import { type Durations, loadOverview, mostServices, type Overview, sum } from './services';
+import { loadOverview, mostServices, type Overview, sum } from './services';
 import { stepsOf } from './steps';
 import { Services } from './table';
 
@@ -36,7 +36,6 @@ export function HomePage({ place }: { place: Place }) {
   const [seen, setSeen] = useState<Overview & { request: string; at: number; found?: Found }>();
   const [turn, setTurn] = useState(0);
   const { busy, error } = useRefresh(range, [vs, turn], () => {
-    const durations: Durations = new Map();
     let nextComparison = 0;
     return async (signal) => {
       const steps = stepsOf(range);
@@ -49,7 +48,7 @@ export function HomePage({ place }: { place: Place }) {
           old?.request !== request ? { ...next, request, at } : next.pending ? old : { ...old, ...next, at },
         );
       const shift = comparisons.get(vs)?.shift ?? steps.end - steps.start;
-      const overview = await loadOverview(steps, shift, durations, show, signal);
+      const overview = await loadOverview(steps, shift, show, signal);
       show(overview);
       const began = performance.now();
       if (!overview.known || began < nextComparison) return;

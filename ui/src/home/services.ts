@@ -1,13 +1,24 @@
 // The rate, errors and latency of each service, in a time range and in a comparison range of the same length.
-import { ns } from '../api';
+import { json, ns } from '../api';
 import { type Unit, unitOf } from '../explore/charts/measure';
-import { onlyServerErrors } from '../explore/fields/access';
-import { commonLabel } from '../explore/services';
-import { onlyErrors } from '../level';
 import { escapeRegExp, quote } from '../logql';
-import { type Duration, findDuration, p95Query } from './latency';
 import { lastSilence, lastSlowdown, type Run, type Slowdown } from './marks';
-import { asker, type History, loadHistories, type Steps } from './steps';
+import type { History, Steps } from './steps';
+
+// Duration is the field that holds the latency of a service, and the stages that unwrap it.
+interface Duration {
+  name: string;
+  stages: string;
+}
+
+// Row is a service as the store sends it.
+interface Row {
+  name: string;
+  bytes: number;
+  lines: History;
+  errors: History | null;
+  latency?: Duration & { p95: (number | null)[] };
+}
 
 // Counts has the lines in each step of the range, their sum, and their sum in the comparison range.
 export interface Counts {
@@ -29,6 +40,8 @@ export interface Service {
   size: number;
   lines: Counts;
   errors: Counts;
+  // errorsUnknown is true if no line has an error level, and no request is recognised.
+  errorsUnknown: boolean;
   latency?: Latency;
   slow?: Slowdown;
   silent?: Run;
@@ -41,24 +54,15 @@ export interface Overview extends Steps {
   shift: number;
   // known is true if the comparison range has lines.
   known: boolean;
-  // pending is true while latencies and the errors of access logs are still being read.
+  // pending is true while latencies are still being read.
   pending: boolean;
   services: Service[];
   warnings: string[];
 }
 
-// Durations remembers the latency field of each service between refreshes, and when it was looked up.
-export type Durations = Map<string, { at: number; duration?: Duration }>;
-
-// durationsLast is the time after which the latency field of a service is looked up again.
-const durationsLast = 600e3;
-
-// month is about the longest range that a store allows by default.
-const month = 30 * 86400e3;
-
 const tenMilliseconds: Partial<Record<Unit, number>> = { s: 0.01, ms: 10, us: 1e4, ns: 1e7 };
 
-// mostServices is how many services are listed. It is the default of max_query_series.
+// mostServices is how many services are listed.
 export const mostServices = 500;
 
 export const sum = (values: number[]) => values.reduce((a, b) => a + b, 0);
@@ -66,91 +70,50 @@ export const sum = (values: number[]) => values.reduce((a, b) => a + b, 0);
 export const selectorFor = (label: string, names: string[]) =>
   names.length === 1 ? `{${label}=${quote(names[0])}}` : `{${label}=~${quote(names.map(escapeRegExp).join('|'))}}`;
 
-// loadOverview reads the services. The skip indexes answer the counts at once, and early gets these. Latencies and
-// the responses of 5xx may need lines to be read. If only they fail, the overview has a warning.
+export const p95Query = (selector: string, stages: string, range: string) =>
+  `quantile_over_time(0.95, ${selector} ${stages} | __error__="" ${range}) by ()`;
+
+// loadOverview reads the services. The skip indexes answer the counts at once, and early gets these. Latencies may
+// need lines to be read. If only they fail, the overview has a warning.
 export async function loadOverview(
   steps: Steps,
   shift: number,
-  durations: Durations,
   early: (overview: Overview) => void,
   signal: AbortSignal,
 ): Promise<Overview> {
-  const { start, end, step, length } = steps;
-  const warnings = new Set<string>();
-  const ask = asker(signal, warnings);
-  // The steps may be longer than the range, and so longer than the store allows for a lookup in the index.
-  const from = Math.max(start, end - Math.max(length, month));
-  const label = (await commonLabel(from, end, signal)) || (await commonLabel(from - shift, end - shift, signal));
-  const empty = { ...steps, label, shift, known: false, pending: false, services: [], warnings: [] };
-  if (!label) return empty;
+  type Answer = { label: string; services: Row[]; warnings?: string[] };
+  const params = { start: ns(steps.start), end: ns(steps.end), step: `${steps.step}ms`, shift: `${shift}ms` };
+  const ask = (only: string) => json<Answer>('/logstore/api/v1/services', { ...params, only }, signal, 'Source=ui');
 
-  const all = `{${label}=~".+"}`;
-  const [sizes, sizesBefore] = await Promise.all(
-    [0, shift].map(async (back) => {
-      const times = { start: ns(from - back), end: ns(end - back) };
-      const found = await ask('index/volume', { query: all, ...times, targetLabels: label, limit: mostServices });
-      return new Map(found.map((s) => [s.metric[label], Number(s.value?.[1])]));
-    }),
-  );
-  const names = [...new Set([...sizes.keys(), ...sizesBefore.keys()])].slice(0, mostServices);
-  const selector = names.length < mostServices ? all : selectorFor(label, [...names].sort());
-  const range = `[${step}ms] offset 1ns`;
-  const load = (query: string, none = 0) => loadHistories(ask, query, label, steps, shift, none);
-  const count = (stages: string) => load(`sum by (${label}) (count_over_time(${selector} ${stages} ${range}))`);
-  const [lines, errors] = await Promise.all([count(''), count(onlyErrors)]);
+  const { label, services: rows, warnings = [] } = await ask('counts');
+  const services = rows.map(({ name, bytes, lines, errors }) => ({
+    name,
+    size: bytes,
+    lines: countsOf(steps, lines),
+    errors: countsOf(steps, errors ?? lines.map(() => 0)),
+    errorsUnknown: !errors,
+    silent: silenceOf(steps, lines),
+  }));
+  const known = services.some((s) => s.lines.before > 0);
+  const counts = { ...steps, label, shift, known, pending: false, services, warnings };
+  if (!services.length) return counts;
+  early({ ...counts, pending: true });
 
-  let serverErrors = new Map<string, History>();
-  const p95 = new Map<string, History>();
-  const overview = (pending: boolean): Overview => {
-    const services = [...lines].map(([name, history]) => ({
-      name,
-      size: sizes.get(name) ?? 0,
-      lines: countsOf(steps, history),
-      errors: countsOf(steps, errors.get(name), serverErrors.get(name)),
-      silent: silenceOf(steps, history),
-      ...latencyOf(steps, p95.get(name), durations.get(name)?.duration),
-    }));
-    return { ...empty, known: services.some((s) => s.lines.before > 0), pending, services, warnings: [...warnings] };
-  };
-  early(overview(true));
-
-  const warn = (what: string) => (error: Error) => {
+  const latencies = await ask('latency').catch((error: Error) => {
     signal.throwIfAborted();
-    warnings.add(`Failed to load ${what}: ${error.message}`);
+    return { services: [], warnings: [`Failed to load latencies: ${error.message}`] };
+  });
+  const byName = new Map(latencies.services.map((row) => [row.name, row.latency]));
+  return {
+    ...counts,
+    services: services.map((s) => ({ ...s, ...latencyOf(steps, byName.get(s.name)) })),
+    warnings: [...warnings, ...(latencies.warnings ?? [])],
   };
-  const loadLatencies = async () => {
-    const writing = [...sizes.keys()].sort();
-    const queue = writing.filter((name) => Date.now() - (durations.get(name)?.at ?? 0) > durationsLast);
-    const lookUp = async () => {
-      for (let name = queue.pop(); name; name = queue.pop()) {
-        const at = Date.now();
-        await findDuration(selectorFor(label, [name]), { ...steps, start: from }, signal).then(
-          (duration) => durations.set(name, { at, duration }),
-          warn('latencies'),
-        );
-      }
-    };
-    await Promise.all([lookUp(), lookUp(), lookUp()]);
-    // The services with the same field share a query.
-    const stagesOf = (name: string) => durations.get(name)?.duration?.stages;
-    for (const stages of new Set(writing.map(stagesOf))) {
-      if (!stages) continue;
-      const group = writing.filter((name) => stagesOf(name) === stages);
-      const query = p95Query(selectorFor(label, group), stages, range, label);
-      for (const [name, history] of (await load(query, Number.NaN).catch(warn('latencies'))) ?? []) {
-        p95.set(name, history);
-      }
-    }
-  };
-  const [found] = await Promise.all([count(onlyServerErrors).catch(warn('the 5xx of access logs')), loadLatencies()]);
-  serverErrors = found ?? serverErrors;
-  return overview(false);
 }
 
-function countsOf({ count }: Steps, a: History = [], b: History = []): Counts {
-  const both = Array.from({ length: 2 * count }, (_, i) => (a[i] ?? 0) + (b[i] ?? 0));
-  const steps = both.slice(count);
-  return { steps, sum: sum(steps), before: sum(both.slice(0, count)) };
+function countsOf({ count }: Steps, history: History): Counts {
+  const steps = history.slice(count);
+  return { steps, sum: sum(steps), before: sum(history.slice(0, count)) };
 }
 
 export const completeSteps = ({ elapsed, step }: Steps) => Math.max(0, Math.floor(elapsed / step));
@@ -166,8 +129,9 @@ function silenceOf(steps: Steps, lines: History) {
   return inRange(steps, run);
 }
 
-function latencyOf(steps: Steps, p95?: History, duration?: Duration): Pick<Service, 'latency' | 'slow'> {
-  if (!p95 || !duration) return {};
+function latencyOf(steps: Steps, duration: Row['latency']): Pick<Service, 'latency' | 'slow'> {
+  if (!duration) return {};
+  const p95 = duration.p95.map((v) => v ?? Number.NaN);
   const values = p95.slice(steps.count);
   const complete = values.slice(0, completeSteps(steps)).findLastIndex((v) => v >= 0);
   const last = complete < 0 ? values.findLastIndex((v) => v >= 0) : complete;

@@ -46,18 +46,3 @@ export const askSteps = (ask: Ask, query: string, { start, end, step }: Steps, s
 // History has a value for each step of the comparison range, followed by a value for each step of the range itself.
 // A step without lines is 0 in a history of counts, and NaN in a history of percentiles.
 export type History = number[];
-
-// loadHistories returns the history of each series of a query, by the value of its label.
-export async function loadHistories(ask: Ask, query: string, label: string, steps: Steps, shift: number, none: number) {
-  const { start, step, count } = steps;
-  const histories = new Map<string, History>();
-  const load = async (back: number, first: number) => {
-    for (const { metric, values } of await askSteps(ask, query, steps, back)) {
-      const history = histories.get(metric[label]) ?? Array<number>(2 * count).fill(none);
-      histories.set(metric[label], history);
-      for (const [t, value] of values) history[first + Math.round((t * 1e3 + back - start) / step) - 1] = Number(value);
-    }
-  };
-  await Promise.all([load(shift, 0), load(0, count)]);
-  return histories;
-}

@@ -9,10 +9,9 @@ import { local, type Range } from '../time';
 import { bytes, count, short } from '../units';
 import { address } from '../url';
 import { useDrag } from './drag';
-import { p95Query } from './latency';
 import type { Run } from './marks';
 import { useKeptFocus } from './refresh';
-import { changeText, completeSteps, type Overview, type Service, selectorFor } from './services';
+import { changeText, completeSteps, type Overview, p95Query, type Service, selectorFor } from './services';
 
 const errorsRose = ({ errors }: Service) => errors.sum >= 2 * errors.before + 10;
 
@@ -181,6 +180,10 @@ function Row({ service, seen, range, mostErrors, handlers }: RowProps) {
           <a class={rose ? 'up' : ''} href={explore(`${search} level:(critical OR error)`)}>
             {count(errors.sum)}
           </a>
+        ) : service.errorsUnknown ? (
+          <span class="quiet" title="No line has an error level, and no request is recognised">
+            unknown
+          </span>
         ) : (
           <span class="quiet">0</span>
         )}

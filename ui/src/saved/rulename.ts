@@ -1,5 +1,6 @@
 // Proposes the name of an alert, such as NginxStatus5xx or OrdersP95DurationHigh.
 import { parse } from '../logql';
+import { searchesIn } from '../search/refine';
 import type { Condition } from './rule';
 
 // words returns the words of a name, a value or a regular expression, each with a capital.
@@ -48,6 +49,13 @@ export function proposeName(query: string, when: Condition, taken: string[]): st
       else labels.push(described);
     },
   });
+  for (const term of searchesIn(query).flatMap(({ terms }) => terms)) {
+    if (/^([-!{]|NOT |service_name)/.test(term)) continue;
+    const [, name = '', operator = '=', value = term] = /^@?([\w.]+)(?::?([<>]=?|!=)|[:=])(.+)/.exec(term) ?? [];
+    const described = termWords(`${name.replaceAll('.', '_')}${operator}${value}`);
+    if (/^(service|app)$/.test(name)) labels.unshift(described);
+    else if (described.length) filters.push(described);
+  }
   const measure = when === 'none' ? [] : measureWords(query);
   const subject = [...filters.slice(0, 2).flat().slice(0, 5), ...measure];
   const high = measure.length || !subject.length ? 'High' : '';

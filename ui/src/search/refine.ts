@@ -11,10 +11,19 @@ export interface Search extends Translation {
 // everything is the search without a term. An empty bar shows no lines.
 const everything = '*';
 
-// searchOf asks the store what a text means in a time range. It returns null for LogQL.
+// translated has the translations of this visit by their stage of LogQL.
+const translated = new Map<string, Translation>();
+const searchStage = /\| __search__=~(?:"(?:[^"\\]|\\.)*"|`[^`]*`)/g;
+
+// searchesIn returns what the store has said about the searches in a query.
+export const searchesIn = (logql: string) =>
+  (logql.match(searchStage) ?? []).flatMap((stage) => translated.get(stage) ?? []);
+
+// searchOf asks the store what a text means. It returns null for LogQL.
 export async function searchOf(text: string, start: number, end: number, signal?: AbortSignal): Promise<Search | null> {
   if (!isSearch(text)) return null;
   const translation = await translate(text, start, end, signal);
+  for (const stage of translation.logql.match(searchStage) ?? []) translated.set(stage, translation);
   return { ...translation, text, terms: translation.terms.filter((term) => term !== everything) };
 }
 

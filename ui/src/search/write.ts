@@ -6,11 +6,10 @@ export const phrase = (text: string) => `"${text.replace(/["\\]/g, '\\$&')}"`;
 
 // literal leaves out the quotes where a text has no other meaning.
 export const literal = (text: string) =>
-  /^(?![.-]|\/\/)[\p{L}\d_./-]+$/u.test(text) && !/^(and|or|not|to|\dxx)$/i.test(text) ? text : phrase(text);
+  /^(?![.-]|\/\/)[\p{L}\d_./-]+$/u.test(text) && !/^(and|or|not|to|\dxx|.*\.\..*)$/i.test(text) ? text : phrase(text);
 
 // labelTerm selects the streams that have a value of a label.
-export const labelTerm = (name: string, value: string) =>
-  `${name === 'service_name' ? 'service' : name}:${literal(value)}`;
+export const labelTerm = (name: string, value: string) => `${name}:${literal(value)}`;
 
 // termOf writes the filter for a value or a word. The duration of an access log is in seconds, while a bare number in a
 // search means milliseconds.
@@ -18,7 +17,8 @@ export function termOf(op: Op, by: Value | string): string {
   const not = op === '!=' ? '-' : '';
   if (typeof by === 'string') return not + literal(by);
   const { value, from, path = '' } = by;
-  const name = /^[A-Za-z_][\w.]*$/.test(path) ? path : by.name;
-  if (op.endsWith('=')) return not + (from === 'label' ? labelTerm(name, value) : `${name}:${literal(value)}`);
-  return `${name}${op}${value.replace(/^\+|\s/g, '')}${from === 'access' && name === 'duration' ? 's' : ''}`;
+  const name = /^[A-Za-z_][\w.]*$/.test(path) && !by.name.endsWith('_extracted') ? path : by.name;
+  const unit = from === 'access' && name === 'duration' ? 's' : '';
+  if (op.endsWith('=')) return not + labelTerm(name, value + unit);
+  return `${name}${op}${value.replace(/^\+|\s/g, '')}${unit}`;
 }

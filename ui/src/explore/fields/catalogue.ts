@@ -1,8 +1,9 @@
 // The labels and fields that the lines of a query have in its whole time range, and the LogQL that reads them.
 import { type Field as Detected, json, labelNames, ns, queryRange } from '../../api';
 import { addFirst, addStage, quote, selectorOf } from '../../logql';
+import { searchesIn } from '../../search/refine';
 import { ofName } from '../charts/measure';
-import { accessFields, accessNames, onlyRequests } from './access';
+import { accessFields, accessNames, accessParser, onlyRequests } from './access';
 import { type Value, withParser } from './clicks';
 import { fieldsIn } from './fields';
 
@@ -74,7 +75,7 @@ export function unwrapped(log: string, field: Field): string {
   return `${withNumbers(log, field)} | unwrap ${convert ? `${convert}(${field.name})` : field.name} | __error__=""`;
 }
 
-const hidden = /^(detected_level|observed_timestamp|severity_number|http_5xx|ts|time|timestamp|__.*)$/;
+const hidden = /^(detected_level|observed_timestamp|severity_number|ts|time|timestamp|__.*)$/;
 const partOfURL = /^(_|https?_{3})/;
 const accessTypes: Record<string, string> = { status: 'int', duration: 'float', bytes: 'int' };
 
@@ -116,14 +117,27 @@ const listParser = (name: string, expression = `${name}[*]`) => `| json ${name}=
 // mostArrays bounds the queries for the fields inside arrays. Further arrays are listed with their whole elements.
 const mostArrays = 12;
 
+// focusOf returns the selector of a query, with the terms of its search that name labels if some streams have them. It
+// also returns the labels of these streams.
+async function focusOf(log: string, start: number, end: number, signal: AbortSignal) {
+  const selector = selectorOf(log) ?? '';
+  const names = await labelNames(start, end, selector, signal);
+  const matchers = searchesIn(log)
+    .flatMap(({ focus = [] }) => focus)
+    .filter((matcher) => names.includes(matcher.split('=')[0]));
+  const narrow = `${selector.slice(0, -1)}, ${matchers.join(', ')}}`;
+  const own = matchers.length ? await labelNames(start, end, narrow, signal) : [];
+  return own.length ? { selector: narrow, names: own } : { selector, names };
+}
+
 export const loadLabels = async (log: string, start: number, end: number, signal: AbortSignal) =>
-  (await labelNames(start, end, selectorOf(log) ?? '', signal))
+  (await focusOf(log, start, end, signal)).names
     .sort()
     .map((name): Field => ({ ...created(name), sources: ['label'] }));
 
 // loadCatalogue has three sources. The store's catalogue covers the whole range, but only for a selector. The newest
-// lines of the query add the fields that the query extracts, and pairs inside text. The store does not know the fields
-// of access logs, so one more query looks for such lines. A source that fails leaves a warning.
+// lines of the query add the fields that the query extracts, and pairs inside text. The catalogue lacks the parts
+// of requests, so one more query looks for such lines. A source that fails leaves a warning.
 export async function loadCatalogue(
   log: string,
   labels: Field[],
@@ -131,7 +145,7 @@ export async function loadCatalogue(
   end: number,
   signal: AbortSignal,
 ): Promise<Catalogue> {
-  const selector = selectorOf(log);
+  const selector = searchesIn(log).length ? (await focusOf(log, start, end, signal)).selector : selectorOf(log);
   if (!selector) return { fields: labels, warnings: [] };
   const warnings = new Set<string>();
   const warn = (error: Error) => void warnings.add(`Some fields may be missing: ${error.message}`);
@@ -152,7 +166,7 @@ export async function loadCatalogue(
     ),
     queryRange({ query: addFirst(log, onlyRequests), start, end, limit: 200 }, 'Source=ui', signal).catch(warn),
   ]);
-  const access = (requests?.entries ?? []).map((entry) => accessFields(entry.line)).filter((found) => found.size);
+  const access = (requests?.entries ?? []).map((entry) => accessFields(entry)).filter((found) => found.size);
   const all = new Map<string, Field>();
   const add = (found: Detected, recent: boolean, id = found.label) => {
     if (hidden.test(found.label) || labels.some(({ name }) => name === found.label)) return;
@@ -162,7 +176,7 @@ export async function loadCatalogue(
   };
   for (const found of whole?.fields ?? []) add(found, false);
   for (const found of newest?.fields ?? []) {
-    const ofAccessLog = access.length && accessNames.includes(found.label) && log.includes(`(?P<${found.label}>`);
+    const ofAccessLog = access.length && accessNames.includes(found.label) && log.includes(accessParser(found.label));
     if (!ofAccessLog) add(found, true);
   }
   for (const label of access.length ? accessNames : []) {

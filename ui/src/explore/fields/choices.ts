@@ -48,7 +48,7 @@ function follow(value: string, acts: Acts): Choice[] {
 function filters(e: Entry, v: Value, acts: Acts): Choice[] {
   const number = conversion(v.value), { apply } = acts;
   // A field of an access log keeps its unit when the query has parsed it already.
-  const compared: Value = accessFields(e.line).get(v.name) === v.value ? { ...v, from: 'access' } : v;
+  const compared: Value = accessFields(e).get(v.name) === v.value ? { ...v, from: 'access' } : v;
   return [
     filterChoice('equal', `Filter for ${v.name} = ${short(v.value)}`, '=', v, acts),
     filterChoice('equal-not', `Filter out ${v.name} = ${short(v.value)}`, '!=', v, acts),

@@ -23,7 +23,7 @@ export function valuesOf(e: Entry): Value[] {
   const fields = [...new Map([...values, ...bracketed])]
     .map(([name, value]): Value => ({ name: own.has(name) ? `${name}_extracted` : name, value, from: parser || 'logfmt', ...(bracketed.has(name) && { stage: bracketParser(name) }) }))
     .filter((v) => !there.has(v.name) && own.get(v.name.replace(/_extracted$/, '')) !== v.value);
-  const access = list(Object.fromEntries(accessFields(e.line)), 'access').filter((v) => !there.has(v.name) && !own.has(v.name) && !values.has(v.name));
+  const access = list(Object.fromEntries(accessFields(e)), 'access').filter((v) => !there.has(v.name) && !own.has(v.name) && !values.has(v.name));
   return [...access, ...fields, ...parsed, ...known];
 }
 
@@ -46,7 +46,7 @@ export function withParser(text: string, { name, from, stage }: Value): string {
     const logfmt = from === 'logfmt' && stages(text).findLast((s) => text.startsWith('| logfmt', s.from));
     return text.includes(stage) ? text : logfmt ? `${text.slice(0, logfmt.from)}${stage} ${text.slice(logfmt.from)}` : addStage(text, stage);
   }
-  if (from === 'access') return text.includes(`(?P<${name}>`) ? text : addStage(text, accessParser(name));
+  if (from === 'access') return text.includes(`(?P<${name}>`) || text.includes(accessParser(name)) ? text : addStage(text, accessParser(name));
   if (from !== 'json' && from !== 'logfmt') return text;
   const all = stages(text);
   const since = all.slice(all.findLastIndex(rewrites) + 1);
@@ -82,6 +82,7 @@ export function filterText(text: string, op: '|=' | '!=', word: string): string 
 // withoutIds takes out what keeps the lines of one request only. A chart of them would be a single point.
 export function withoutIds(text: string): string {
   text = text.replace(/ \| regexp "\(\?P<in_text>(?:\(\?i\))?([\w-]+)\)" \| in_text!=""[^|]+\| drop in_text/, (all, id) => (isIdentifier(id) ? '' : all));
+  text = text.replace(/ \| __search__=~(["`])\? (?:[\w.]+:)?"?([\w-]+)"?\1/, (all, _, id) => (isIdentifier(id) ? '' : all));
   for (const s of stages(text).reverse()) {
     const value = /["`](?:\(\?i\))?([^"`]*)["`]$/.exec(text.slice(s.from, s.to));
     if (value && isIdentifier(value[1]) && !/!/.test(text.slice(s.from, s.from + 2))) text = text.slice(0, s.from).trimEnd() + text.slice(s.to);

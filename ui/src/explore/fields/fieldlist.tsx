@@ -12,8 +12,8 @@ import { TopValues, useValues } from './values';
 import './fieldlist.css';
 
 interface Props extends Scope {
-  // lines is the number of all lines of the query; access says that access logs with responses of 5xx are among them.
-  query: string; lines: number; access: boolean;
+  // lines is the number of all lines of the query.
+  query: string; lines: number;
   acts: Acts; close: () => void;
 }
 
@@ -27,7 +27,7 @@ const few = 12, fewFields = 3, fewLines = 500e3;
 const hasFew = (f: Field) => f.recent && !known.test(f.name) && isGroup(f) && !isMeasure(f) && !isOdd(f) && f.values > 1 && f.values <= few;
 
 // FieldList shows labels and fields with their top values. The values of a field are counted when it is opened.
-export function FieldList({ query, start, end, tag, lines, access, acts, close }: Props) {
+export function FieldList({ query, start, end, tag, lines, acts, close }: Props) {
   const [find, setFind] = useState('');
   const [open, setOpen] = useState(loadOpen);
   const log = /[^{}\s]/.test(selectorOf(query) ?? '') ? logPart(query) ?? '' : '', scope = { start, end, tag };
@@ -46,7 +46,7 @@ export function FieldList({ query, start, end, tag, lines, access, acts, close }
   // In a narrow window the fields cover the results.
   const leave = () => { if (innerWidth <= 1100) close(); };
   const list = (fields: Field[]) => (
-    <ul>{[...new Set(fields)].map((f) => <Item key={f.id} field={f} access={access} log={log} scope={scope} find={find.toLowerCase()} open={isOpen(f.id)} turn={() => turn(f.id)} acts={acts} leave={leave} />)}</ul>
+    <ul>{[...new Set(fields)].map((f) => <Item key={f.id} field={f} log={log} scope={scope} find={find.toLowerCase()} open={isOpen(f.id)} turn={() => turn(f.id)} acts={acts} leave={leave} />)}</ul>
   );
   // Escape goes back to the list, where the keys work again.
   const escape = (e: KeyboardEvent) => {
@@ -74,12 +74,12 @@ export function FieldList({ query, start, end, tag, lines, access, acts, close }
   );
 }
 
-interface ItemProps { field: Field; access: boolean; log: string; scope: Scope; find: string; open: boolean; turn: () => void; acts: Acts; leave: () => void }
+interface ItemProps { field: Field; log: string; scope: Scope; find: string; open: boolean; turn: () => void; acts: Acts; leave: () => void }
 
 // Item is a field. Only an open field has the number of its values beside it, since only then the whole range is counted.
-function Item({ field, access, log, scope, find, open, turn, acts, leave }: ItemProps) {
+function Item({ field, log, scope, find, open, turn, acts, leave }: ItemProps) {
   const measure = isMeasure(field);
-  const loaded = useValues(log || `{${field.name}=~".+"}`, open && !measure ? field : null, access, scope);
+  const loaded = useValues(log || `{${field.name}=~".+"}`, open && !measure ? field : null, scope);
   const has = (text: string) => text.toLowerCase().includes(find), named = has(field.title) || has(field.name);
   if (!named && !(open && loaded.data?.values.some((v) => has(v.value)))) return null;
   const total = open && loaded.data?.total;

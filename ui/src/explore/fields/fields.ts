@@ -73,14 +73,17 @@ function logfmt(line: string): Map<string, string> {
   return out.size > 1 || words === 1 || [...out.keys()].some((name) => name.length > 1) ? out : new Map();
 }
 
-// bracketed finds the pairs in "[trace_id=1f… span_id=2e…]", which the parser of logfmt reads with their brackets.
+// bracketed finds the pairs of plain text that the parser of logfmt reads with their brackets or punctuation, as in
+// "[trace_id=1f… span_id=2e…] for user=ann, at last".
 function bracketed(line: string): Map<string, string> {
-  const groups = line.slice(0, 2000).split('\n')[0].match(/(?<![^\s\]])\[[^[\]"]*\]/g) ?? [];
-  return new Map(groups.flatMap((group) => [...group.matchAll(/[[ ,]([A-Za-z_]\w*)=([^\s,\]]+)/g)].map(([, name, value]) => [name, value] as const)));
+  const text = /^[\w.-]+=/.test(line) ? '' : line.slice(0, 2000).split('\n')[0];
+  const groups = text.match(/(?<![^\s\]])\[[^[\]"]*\]/g) ?? [];
+  const inside = groups.flatMap((group) => [...group.matchAll(/[[ ,]([A-Za-z_]\w*)=([^\s,\]]+)/g)]);
+  return new Map([...text.matchAll(/ ([A-Za-z_]\w*)=([^\s"'=(]+?)[,;:.)]+(?!\S)/g), ...inside].map(([, name, value]) => [name, value]));
 }
 
 // bracketParser is the stage that extracts such a pair.
-export const bracketParser = (name: string) => String.raw`| regexp ${'`'}[\[ ,]${name}=(?P<${name}>[^\s,\]]+)${'`'}`;
+export const bracketParser = (name: string) => `| label_format ${name}=\`{{field "${name}"}}\``;
 
 // fieldsOf finds the fields of a line. Nulls give no field, and of equal names the first one counts.
 export function fieldsOf(line: string): Fields {
@@ -108,12 +111,12 @@ export function valueOf(e: Entry, name: string): string {
   const known = e.meta.parsed?.[name] ?? e.meta.structuredMetadata?.[name] ?? e.labels[name];
   if (known !== undefined) return known;
   const { values, arrays, bracketed } = fieldsIn(e), own = name.replace(/_extracted$/, '');
-  return bracketed.get(own) ?? values.get(own) ?? arrays.get(own)?.join(', ') ?? accessFields(e.line).get(name) ?? '';
+  return bracketed.get(own) ?? values.get(own) ?? arrays.get(own)?.join(', ') ?? accessFields(e).get(name) ?? '';
 }
 
 // namesOf lists all that an entry has a value for.
 export function namesOf(e: Entry): string[] {
   const { values, arrays, bracketed } = fieldsIn(e);
   return [e.labels, e.meta.parsed ?? {}, e.meta.structuredMetadata ?? {}].flatMap(Object.keys)
-    .concat([...values.keys(), ...bracketed.keys(), ...accessFields(e.line).keys()], [...arrays].filter(([, all]) => all.length).map(([name]) => name));
+    .concat([...values.keys(), ...bracketed.keys(), ...accessFields(e).keys()], [...arrays].filter(([, all]) => all.length).map(([name]) => name));
 }

@@ -1,21 +1,19 @@
 // The level filter that the legend of the histogram writes into the query.
 import { LineFilter, PipelineStage, Selector } from '@grafana/lezer-logql';
 import { storedAs, toLevel, type Level } from '../../level';
-import { escapeRegExp, parse } from '../../logql';
+import { parse } from '../../logql';
 import { levelsOf, levelTerm, withLevels } from '../../search/refine';
 import type { Shown } from '../answer';
-import { serverErrors } from './access';
 
 const stage = /^\|\s*(?:detected_level|level)\s*(?:=~?)\s*["`]([a-zA-Z|]+)["`]$/;
 
 interface Found { from: number; to: number; levels: Level[] }
 
-const { marker, included, excluded } = serverErrors;
-const withServerErrors = new RegExp(`${escapeRegExp(marker)} \\| detected_level=~?"([a-z|]+)" (?:${escapeRegExp(included)}|${escapeRegExp(excluded)})(?=\\s*($|[|![]))`);
+const withServerErrors = /\| __search__=~"\? level:\(?([a-z]+(?: OR [a-z]+)*)\)?"/;
 
 function find(text: string): Found | null {
   const both = withServerErrors.exec(text);
-  if (both) return { from: both.index, to: both.index + both[0].length, levels: [...new Set(both[1].split('|').map(toLevel))] };
+  if (both) return { from: both.index, to: both.index + both[0].length, levels: [...new Set(both[1].split(' OR ').map(toLevel))] };
   let found: Found | null = null;
   parse(text).iterate({
     enter: (n) => {
@@ -42,8 +40,8 @@ export const levelFilter = (levels: Level[], name = 'detected_level') => {
 
 // levelStage keeps some levels. With access, the responses of 5xx in access logs count as errors, and not as unknown.
 export function levelStage(levels: Level[], name?: string, access = false): string {
-  const stage = `| ${levelFilter(levels, name)}`, errors = levels.includes('error');
-  return !access || name || errors === levels.includes('unknown') ? stage : `${marker} ${stage} ${errors ? included : excluded}`;
+  const differs = access && !name && (levels.includes('error') || levels.includes('unknown'));
+  return differs ? `| __search__=~"? ${levelTerm(levels)}"` : `| ${levelFilter(levels, name)}`;
 }
 
 // onlyLevels keeps these levels, or all for an empty list. The filter stands before the parsers, where it is fastest.

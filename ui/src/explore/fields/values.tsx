@@ -7,7 +7,6 @@ import { count, short } from '../../units';
 import { Note, useLoad, Waiting } from '../load';
 import { showTable } from '../table/address';
 import { counted, loadGroups, loadNumber, type Times } from '../table/groups';
-import { onlyServerErrors } from './access';
 import { clicked, type Field, isGroup, isLabel, withParsers } from './catalogue';
 import type { Acts } from './choices';
 import type { Scope } from './fieldpick';
@@ -28,9 +27,8 @@ const top = 6;
 
 const byLines = (a: Counted, b: Counted) => b.lines - a.lines || (a.value < b.value ? -1 : 1);
 
-// countValues counts the lines of a field's values, and the errors among them. access says that responses of 5xx are
-// among the lines.
-async function countValues(log: string, field: Field, access: boolean, times: Times, signal: AbortSignal) {
+// countValues counts the lines of a field's values, and the errors among them.
+async function countValues(log: string, field: Field, times: Times, signal: AbortSignal) {
   const names = [field.name];
   const lines = isLabel(field)
     ? addMatcher(log, field.name, '!=', '')
@@ -38,7 +36,6 @@ async function countValues(log: string, field: Field, access: boolean, times: Ti
   const columns = {
     count: counted(lines, names, times),
     errors: counted(addFirst(lines, onlyErrors), names, times),
-    ...(access && { failed: counted(addFirst(lines, onlyServerErrors), names, times) }),
   };
   const { rows, total } = await loadGroups(names, columns, times, signal);
   const all = new Map<string, Counted>();
@@ -46,7 +43,7 @@ async function countValues(log: string, field: Field, access: boolean, times: Ti
     // The lines are grouped by their whole arrays, and count once for each value in them.
     for (const value of isGroup(field) ? values : new Set<string>(JSON.parse(values[0]))) {
       const { lines = 0, errors = 0 } = all.get(value) ?? {};
-      const more = (numbers.errors ?? 0) + (numbers.failed ?? 0);
+      const more = numbers.errors ?? 0;
       all.set(value, { value, lines: lines + (numbers.count ?? 0), errors: errors + more });
     }
   }
@@ -71,10 +68,10 @@ async function countValues(log: string, field: Field, access: boolean, times: Ti
   return { values: (await Promise.all(exact)).sort(byLines), total: NaN };
 }
 
-export const useValues = (log: string, field: Field | null, access: boolean, scope: Scope) =>
+export const useValues = (log: string, field: Field | null, scope: Scope) =>
   useLoad<Values | undefined>(
-    async (signal) => (field ? countValues(log, field, access, scope, signal) : undefined),
-    [log, field?.sources.join(), access, scope.tag],
+    async (signal) => (field ? countValues(log, field, scope, signal) : undefined),
+    [log, field?.sources.join(), scope.tag],
   );
 
 interface Props {

@@ -1,10 +1,11 @@
 // The header that a logger writes before the message of a plain line. A row has columns for the time and the level, so
 // it begins with the message. In doubt a word belongs to the message.
 import { type Level, toLevel } from '../../level';
+import spellings from '../../levelnames.json';
 
 const date = String.raw`(?:\d{4}[-/]\d\d[-/]\d\d[T ]|[A-Z][a-z]{2} [ \d]\d |[IWEF]\d{4} )?`;
 const time = String.raw`\[?${date}\d\d:\d\d:\d\d(?:[.,]\d+)?(?:Z| ?[+-]\d\d:?\d\d| UTC)?(?:\]|:?(?=\s))`;
-const names = 'TRACE|DEBUG|INFO|NOTICE|WARN|WARNING|ERROR|CRITICAL|FATAL';
+const names = Object.values(spellings).join(' ').replaceAll(' ', '|').toUpperCase();
 const level = String.raw`\[ ?(?:${names}|${names.toLowerCase()}) *\]:?|(?:${names})(?::|(?=\s))`;
 const id = String.raw`\b(?:[Tt]race|[Ss]pan)[_.-]?(?:id|Id|ID)(?:=|: ?)[\w-]*,?|\b[0-9a-f]{32}(?:,[0-9a-f]{16})?(?=\])`;
 const separator = String.raw`[-|:](?=\s)`;

@@ -16,7 +16,10 @@ const longest = 160;
 // likeStage is the line filter that finds lines like an entry.
 export function likeStage(e: Entry): string {
   // Requests are alike if they have the same method, status and beginning of the path.
-  const access = accessFields(e.line), path = access.get('path')?.replace(/[^/]*\d.*|<.*/, '');
+  const access = accessFields(e), path = access.get('path')?.replace(/[^/]*\d.*|<.*/, '');
+  if (path && !e.line.includes(`" ${access.get('status')} `)) {
+    return `| __search__=~${quote(`? method:${access.get('method')} status:${access.get('status')} path:${path.replace(/[\s()"].*/, '')}*`)}`;
+  }
   if (path) return `|> ${quote(`<_>"${access.get('method')} ${path}<_>" ${access.get('status')} <_>`)}`;
   const head = headOf(e).split('\n')[0];
   // The filter looks at the line as it was sent, where a message in JSON has escapes.

@@ -63,7 +63,7 @@ export function LogList({ query, entries, settings, change, marked, open, show, 
   const small = narrow(width);
   // The padding of a row and the scroll bar take 36 pixels. The text of a narrow row has two lines.
   const room = wrap ? Infinity : Math.max(16, Math.floor((small ? 2 * (width - 36) : sizes.reduce((left, w) => left - w - 12, width - 36)) / character));
-  const target = useMemo(() => Math.max(0, ...entries.slice(0, looked).map((e) => requestIn(e.line)?.target.length ?? 0)), [entries]);
+  const target = useMemo(() => Math.max(0, ...entries.slice(0, looked).map((e) => requestIn(e.line, e)?.target.length ?? 0)), [entries]);
   const look: Look = useMemo(() => ({
     wrap, time, date, who: whoShown, columns: cols, find, room, shown: [who, ...columns],
     // Behind the path there is room for the duration and the client's address.

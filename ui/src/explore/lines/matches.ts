@@ -2,6 +2,7 @@
 import { Filter, FilterOp, LineFilter, OrFilter, PipeExact, PipeMatch, PipePattern, String as Text } from '@grafana/lezer-logql';
 import type { SyntaxNode } from '@lezer/common';
 import { parse } from '../../logql';
+import { searchesIn } from '../../search/refine';
 
 export type Range = [from: number, to: number];
 
@@ -68,7 +69,8 @@ function wanted(query: string): RegExp[] {
       }
     },
   });
-  // A word that is also looked for in attributes stands in a capture; see pkg/querier/search/words.go.
+  for (const { highlights = [] } of searchesIn(query)) out.push(...highlights.map(translate));
+  // The ID of a trace is also looked for in attributes, so it stands in a capture.
   for (const [, text] of query.matchAll(/\| regexp ("\(\?P<in_text\d*>(?:[^"\\]|\\.)*"|`\(\?P<in_text\d*>[^`]*`)/g)) out.push(translate(unquote(text).replace(/^\(\?P<\w+>|\)$/g, '')));
   // A row has all elements of an array, so the one that was asked for is marked.
   const lists = [...query.matchAll(/(\w+)=["`][^=|]*\[\*\]/g)].map(([, name]) => name);

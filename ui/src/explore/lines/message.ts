@@ -76,7 +76,7 @@ export function thrownBy(e: Entry): { exceptions: string[]; field: string } {
 export function headline(of: Entry | string): string {
   const e = typeof of === 'string' ? { ts: '', id: '', line: of, labels: {}, meta: {} } : of;
   const text = plain(headOf(e)), [exception = ''] = thrownBy(e).exceptions;
-  const request = requestIn(text);
+  const request = requestIn(text, e);
   if (request) return `${request.status} ${request.method} ${request.target}`;
   const message = text.slice(headerOf(text).from).trimStart().split('\n')[0].replace(exception && traceback, '');
   return exception.includes(message) ? exception : exception ? `${exception} · ${message}` : message;

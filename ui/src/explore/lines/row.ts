@@ -76,7 +76,7 @@ export function rowOf(entry: Entry, layout: Layout, whole = false): { lines: Sho
   ];
 
   const { exceptions, field } = thrownBy(entry);
-  const request = requestIn(raw.text);
+  const request = requestIn(raw.text, entry);
   const below = exceptions.map((exception) => [piece(exception, 'thrown')]);
   const textLines = text.trimEnd().split('\n');
   let lines: Piece[][];

@@ -31,7 +31,7 @@ export class Tail {
     const newest = this.entries.reduce((ts, e) => (e.ts > ts ? e.ts : ts), '');
     this.resumed = newest ? { known: new Set(this.entries.filter((e) => e.ts === newest).map(identityOf)), fresh: 0, met: false } : null;
     const past = newest ? `limit=${afterBreak}&start=${newest}` : `limit=${first}`;
-    const path = `${location.origin.replace(/^http/, 'ws')}${base}/loki/api/v1/tail?query=${encodeURIComponent(this.query)}&${past}&categorize_labels=true`;
+    const path = `${location.origin.replace(/^http/, 'ws')}${base}/loki/api/v1/tail?query=${encodeURIComponent(this.query)}&${past}&categorize_labels=true&read_requests=true`;
     this.tell('connecting', '');
     // A browser cannot set headers on a websocket; the server takes the tenant from the parameter of the page's own.
     this.socket = new WebSocket(path + (tenant.get() ? `&tenant=${encodeURIComponent(tenant.get())}` : ''));

@@ -1,0 +1,122 @@
+#!/usr/bin/env python3
+"""Compares searches with hand-written LogQL on the recorded logs, and times the first page.
+
+    search.py BINARY LOGS DIRECTORY
+
+DIRECTORY gets the store's data, and is filled only if it is new. Each figure is the CPU time of the store for the first
+query of a new process, as the median of alternating runs. Of several LogQL queries the fastest counts.
+"""
+import contextlib
+import glob
+import json
+import os
+import re
+import statistics
+import subprocess
+import sys
+import time
+import urllib.parse
+import urllib.request
+
+RUNS = 7
+SPAN = 12 * 3600
+URL = "http://127.0.0.1:3177"
+ALL = '{service_name=~".+"}'
+API = '{service_name="nginx-api"}'
+AUDIT = '{service_name="kube-audit"}'
+SHOP = '{service_name="postgres-shop"}'
+ROWS = [
+    ("a rare word", "postmaster", [ALL + ' |~ "(?i)postmaster"']),
+    ("a frequent word", "update", [ALL + ' |~ "(?i)update"']),
+    ("a field", AUDIT + " verb:delete", [AUDIT + f' {f} | json | verb="delete"' for f in ("", '|= "delete"')]),
+    ("a rare value", SHOP + " backend_type:postmaster",
+     [SHOP + f' {f} | json | backend_type="postmaster"' for f in ("", '|= "postmaster"')]),
+    ("a field without a column", API + " path:*orders*",
+     [API + f' {f} | json | path=~".*orders.*"' for f in ("", '|= "orders"')]),
+    ("a comparison", API + " status>=300", [API + " | json | status>=300"]),
+    ("OR of two fields", AUDIT + " verb:delete OR objectRef.resource:leases",
+     [AUDIT + f' {f} | json | verb="delete" or objectRef_resource="leases"' for f in ("", '|= "delete" or "leases"')]),
+    ("a field, with service:", "service:kube-audit verb:delete", [AUDIT + ' | json | verb="delete"']),
+]
+
+
+def get(path, **params):
+    with urllib.request.urlopen(URL + path + "?" + urllib.parse.urlencode(params)) as answer:
+        return answer.read()
+
+
+@contextlib.contextmanager
+def store(binary, directory):
+    """Runs the store, and yields a function that returns its CPU time in milliseconds."""
+    flags = ["-server.http-listen-address=127.0.0.1", "-server.http-listen-port=3177", "-server.grpc-listen-port=0",
+             "-distributor.ingestion-rate-limit-mb=1000", "-distributor.ingestion-burst-size-mb=1000",
+             "-ingester.per-stream-rate-limit=1GB", "-ingester.per-stream-rate-limit-burst=1GB"]
+    process = subprocess.Popen([binary, *flags], cwd=directory, stderr=subprocess.DEVNULL)
+    threads = f"/proc/{process.pid}/task/*/schedstat"
+    try:
+        while process.poll() is None:
+            with contextlib.suppress(OSError):
+                get("/ready")
+                break
+            time.sleep(0.02)
+        time.sleep(0.2)
+        yield lambda: sum(int(open(thread).read().split()[0]) for thread in glob.glob(threads)) / 1e6
+    finally:
+        process.terminate()
+        process.wait()
+
+
+def fill(binary, logs, directory, end):
+    """Pushes each file as a stream whose lines are spread over twelve hours."""
+    os.mkdir(directory)
+    with store(binary, directory) as cpu:
+        for file in sorted(glob.glob(logs + "/*.log")):
+            name = os.path.basename(file)
+            stream = {"service_name": re.sub(r"(-\d+)?\.log$", "", name), "filename": name}
+            lines = open(file, errors="replace").read().splitlines()
+            values = [[str(((end - SPAN) * 1000 + 1 + SPAN * 1000 * i // len(lines)) * 10**6), line]
+                      for i, line in enumerate(lines)]
+            for i in range(0, len(values), 1000):
+                body = json.dumps({"streams": [{"stream": stream, "values": values[i:i + 1000]}]}).encode()
+                headers = {"Content-Type": "application/json"}
+                urllib.request.urlopen(urllib.request.Request(URL + "/loki/api/v1/push", body, headers))
+        urllib.request.urlopen(URL + "/flush", b"")
+        time.sleep(5)
+        print(f"ingest: {cpu() / 1e3:.1f} s")
+
+
+def main(binary, logs, directory):
+    end = (int(max(map(os.path.getmtime, glob.glob(logs + "/*.log")))) // 300) * 300
+    if not os.path.exists(directory):
+        fill(binary, logs, directory, end)
+
+    def measure(text):
+        """Returns the CPU time of a count, the count, and the bytes that the newest 100 lines read."""
+        with store(binary, directory) as cpu:
+            query = json.loads(get("/logstore/api/v1/search", q=text, lookups="false"))["logql"]
+            before = cpu()
+            count = json.loads(get("/loki/api/v1/query", query=f"sum(count_over_time({query} [12h]))", time=end))
+            took = cpu() - before
+            lines = json.loads(get("/loki/api/v1/query_range", query=query, limit=100, start=end - SPAN, end=end))
+        return took, int(count["data"]["result"][0]["value"][1]), lines["data"]["stats"]["summary"]["totalBytesProcessed"]
+
+    print("| search for | lines | search, ms | LogQL, ms | ratio | newest 100: search, MB | LogQL, MB |")
+    for name, search, queries in ROWS:
+        runs = [[measure(text) for text in (search, *queries)] for _ in range(RUNS)]
+        own, *others = [[statistics.median(figure) for figure in zip(*results)] for results in zip(*runs)]
+        assert all(other[1] == own[1] for other in others), (name, own, others)
+        best = min(others)
+        print(f"| {name} | {own[1]:,} | {own[0]:.0f} | {best[0]:.0f} | {own[0] / best[0]:.2f} "
+              f"| {own[2] / 1e6:.1f} | {best[2] / 1e6:.1f} |", flush=True)
+
+    with store(binary, directory) as cpu:
+        for part in ("counts", "latency"):
+            before = cpu()
+            get("/logstore/api/v1/services", only=part, step=300, start=end - SPAN // 2, end=end)
+            print(f"first page, {part}: {cpu() - before:.0f} ms")
+
+
+if __name__ == "__main__":
+    if len(sys.argv) != 4:
+        sys.exit(__doc__)
+    main(*map(os.path.abspath, sys.argv[1:]))

@@ -1,0 +1,76 @@
+package deletes
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/prometheus/prometheus/model/labels"
+
+	"logstore/pkg/logql/searchexpr"
+	"logstore/pkg/logql/syntax"
+)
+
+// refuseSearch refuses a query with the LogQL of a search. A request outlives a rollback and a move back to Loki, and
+// neither could apply it.
+func refuseSearch(q *syntax.LogQuery) error {
+	addition := syntax.SearchAddition(q)
+	if addition == "" {
+		return nil
+	}
+	return refuse("invalid query: Loki and releases up to 0.5.0 cannot read %s, so a delete request must not have it. "+
+		"Write plain LogQL with the parser of your lines, and check it with a query first. For example: %s",
+		addition, plainExample(q))
+}
+
+// plainExample returns LogQL that comes close to the searches of a query, for lines in JSON. If a term has no such
+// form, it returns an example that is about nothing: a query without that term would delete too much.
+func plainExample(q *syntax.LogQuery) string {
+	const general = `{service_name="NAME"} |= "TEXT" | json | FIELD="VALUE"`
+	selector := &syntax.LogQuery{Matchers: slices.DeleteFunc(slices.Clone(q.Matchers), syntax.IsAllStreams)}
+	var words, fields []string
+	for _, stage := range q.Stages {
+		search, ok := stage.(*syntax.Search)
+		if !ok {
+			return general
+		}
+		for _, n := range search.Conjuncts() {
+			m := plainMatcher(n)
+			switch {
+			case len(n.Words) == 1 && !n.Not:
+				words = append(words, fmt.Sprintf("|~ %q", "(?i)"+n.Words[0].Regexp()))
+			case m == nil:
+				return general
+			case m.Name == searchexpr.ServiceName:
+				selector.Matchers = append(selector.Matchers, m)
+			default:
+				fields = append(fields, "| "+m.String())
+			}
+		}
+	}
+
+	if syntax.SearchAddition(selector) != "" {
+		selector.Matchers = append(selector.Matchers,
+			labels.MustNewMatcher(labels.MatchRegexp, searchexpr.ServiceName, ".+"))
+	}
+	if fields != nil {
+		words = append(words, `| json | __error__=""`)
+	}
+	return strings.Join(slices.Concat([]string{selector.String()}, words, fields), " ")
+}
+
+// plainMatcher returns nil if no label filter resembles a node.
+func plainMatcher(n *searchexpr.Node) (m *labels.Matcher) {
+	switch {
+	case n.Term == nil:
+	case n.Term.Kind == searchexpr.Service:
+		m = n.Term.Matcher(searchexpr.ServiceName)
+	case n.Term.Kind == searchexpr.Field:
+		m = n.Term.Matcher(n.Term.Label)
+	}
+
+	if m != nil && n.Not {
+		m, _ = m.Inverse() // The expression has been compiled before.
+	}
+	return m
+}

@@ -1,0 +1,192 @@
+package logline
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+
+	"github.com/prometheus/prometheus/model/labels"
+
+	"logstore/pkg/model"
+)
+
+// levelWord is a spelling of a level, in lower case. plain is set if it counts in the text of a line, where short forms
+// would match by accident.
+type levelWord struct {
+	word  string
+	level Level
+	plain bool
+}
+
+// levelWords are the spellings that Loki knows, a subset of levelSpellings. Only these are normalized in labels and
+// metadata.
+var levelWords = func() (words []levelWord) {
+	for i, names := range []string{"trace debug info warn warning error err critical fatal", "trc dbg inf information wrn"} {
+		for name := range strings.FieldsSeq(names) {
+			words = append(words, levelWord{name, LevelOfName([]byte(name)), i == 0})
+		}
+	}
+	return words
+}()
+
+// levelOf returns the level that the value of a label or of metadata means, NoLevel if it is none of Loki's.
+func levelOf(value string) Level {
+	for i := range levelWords {
+		if w := &levelWords[i]; len(w.word) == len(value) && equalFold([]byte(value), w.word) {
+			return w.level
+		}
+	}
+	return NoLevel
+}
+
+// Detector finds the level of an entry, as detected_level stores it. It is safe for concurrent use.
+type Detector struct {
+	names   []string
+	byFirst [256][]string
+	depth   int
+}
+
+// DefaultDetector has the defaults of log_level_fields and log_level_from_json_max_depth.
+var DefaultDetector = NewDetector([]string{
+	"level", "LEVEL", "Level", "log.level", "severity", "SEVERITY", "Severity", "SeverityText", "lvl", "LVL", "Lvl",
+	"severity_text", "Severity_Text", "SEVERITY_TEXT",
+}, 2)
+
+// NewDetector returns a detector for the names of the fields that have a level. It looks into JSON up to a depth, or
+// at any depth for 0.
+func NewDetector(names []string, depth int) *Detector {
+	f := &Detector{names: names, depth: depth}
+	for _, name := range names {
+		if name != "" {
+			f.byFirst[name[0]] = append(f.byFirst[name[0]], name)
+		}
+	}
+	return f
+}
+
+func hasField[T string | []byte](f *Detector, name T) bool {
+	if len(name) == 0 {
+		return false
+	}
+	for _, want := range f.byFirst[name[0]] {
+		if string(name) == want {
+			return true
+		}
+	}
+	return false
+}
+
+// levelText returns the level for the value of a label or of metadata. Only the spellings of the usual levels are
+// normalized; others are kept, such as "crit", "notice" or "panic", since they were set on purpose.
+func levelText(value string) string {
+	if l := levelOf(value); l != NoLevel {
+		return levelNames[l]
+	}
+	return value
+}
+
+// OfLabels returns the level in a stream's labels, "" if there is none. The first of the configured fields counts.
+func (f *Detector) OfLabels(set []labels.Label) string {
+	found, first := "", len(f.names)
+	for i := range set {
+		if hasField(f, set[i].Name) {
+			if at := slices.Index(f.names[:first], set[i].Name); at >= 0 {
+				found, first = levelText(set[i].Value), at
+			}
+		}
+	}
+	return found
+}
+
+// OfMetadata returns the level in an entry's metadata, "" if there is none. OTLP's severity number takes precedence,
+// since the severity text is free-form.
+func (f *Detector) OfMetadata(meta []model.Pair) string {
+	found, first := "", len(f.names)
+	for i := range meta {
+		p := &meta[i]
+		if p.Name == "severity_number" {
+			if l := levelOfNumber(p.Value); l != NoLevel {
+				return levelNames[l]
+			}
+		} else if hasField(f, p.Name) {
+			if at := slices.Index(f.names[:first], p.Name); at >= 0 {
+				found, first = levelText(p.Value), at
+			}
+		}
+	}
+	return found
+}
+
+// levelOfNumber returns the level of an OTLP severity number: four numbers for each level.
+func levelOfNumber(s string) Level {
+	n := 0
+	for i := range len(s) {
+		if s[i] < '0' || s[i] > '9' || n > 24 {
+			return NoLevel
+		}
+		n = n*10 + int(s[i]-'0')
+	}
+	switch {
+	case n < 1 || n > 24:
+		return NoLevel
+	case n > 20:
+		return Fatal
+	}
+	return Trace + Level(n-1)/4
+}
+
+// OfLine returns the level detected in a line, Unknown if there is none. What the program wrote as its level
+// counts first, in the header or in a field. Then follows syslog's priority, which a transport may have set alike for
+// all lines, and last a word of the text.
+func (f *Detector) OfLine(line []byte) Level {
+	found, priority, start := ParseLevel(line)
+	if found != NoLevel {
+		return found
+	}
+	for start < len(line) && (line[start] == ' ' || line[start] == '\t') {
+		start++
+	}
+	if message := line[start:]; len(message) > 0 && message[0] == '{' {
+		if found = f.ofJSON(message); found == NoLevel && f.depth != 1 {
+			found = f.ofInnerJSON(message)
+		}
+	} else {
+		found = f.ofLogfmt(line)
+	}
+	if found == NoLevel {
+		found = priority
+	}
+	if found == NoLevel {
+		found = ofWords(line)
+	}
+	if found == NoLevel {
+		found = Unknown
+	}
+	return found
+}
+
+// ofLogfmt returns the level of the first key=value pair whose key is one of the fields.
+func (f *Detector) ofLogfmt(line []byte) Level {
+	for from := 0; ; {
+		eq := bytes.IndexByte(line[from:], '=')
+		if eq < 0 {
+			return NoLevel
+		}
+		eq += from
+		key := eq
+		for key > from && line[key-1] > ' ' {
+			key--
+		}
+		from = eq + 1
+		if !hasField(f, line[key:eq]) {
+			continue
+		}
+		end := from
+		for end < len(line) && line[end] > ' ' {
+			end++
+		}
+		if l := LevelOfName(bytes.Trim(line[from:end], `"',;`)); l != NoLevel {
+			return l
+		}
+	}
+}

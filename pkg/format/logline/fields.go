@@ -1,0 +1,158 @@
+package logline
+
+import (
+	"bytes"
+	"unicode/utf8"
+
+	"logstore/internal/jsonscan"
+)
+
+// Format is the way in which a line writes its fields. The letters are on disk, in skip indexes.
+type Format byte
+
+// The formats.
+const (
+	// Text is any other line. It may have pairs and JSON objects among its words.
+	Text Format = 't'
+	// JSON is a line that begins with an object.
+	JSON Format = 'j'
+	// Logfmt is a line that begins with a key and an equals sign.
+	Logfmt Format = 'l'
+)
+
+// FormatOf returns the format of a line.
+func FormatOf(line []byte) Format {
+	if i := jsonscan.Blanks(line, 0); at(line, i) == '{' {
+		if c := at(line, jsonscan.Blanks(line, i+1)); c == '"' || c == '}' {
+			return JSON
+		}
+		return Text
+	}
+
+	if end := keyEnd(line, 0); end > 0 && at(line, end) == '=' {
+		return Logfmt
+	}
+	return Text
+}
+
+// keyEnd returns the end of the key of a pair that begins at b[i].
+func keyEnd(b []byte, i int) int {
+	for i < len(b) && (isWord(b[i]) || b[i] == '.' || b[i] == '-') {
+		i++
+	}
+	return i
+}
+
+// Field is a name with a value that is not empty.
+type Field struct {
+	// Name is the name in LogQL: http_status for {"http":{"status":200}}.
+	Name []byte
+	// Value has no quotes, and its escapes are resolved.
+	Value []byte
+	// Key is the offset of the innermost key in the line. From and To bound the value as it is written.
+	Key  int
+	From int
+	To   int
+	// Depth counts the objects and arrays around the field, without the outermost one.
+	Depth int
+	// InArray is set for the values inside arrays. Only these can be several for one name.
+	InArray bool
+	// Object is set if the value is a JSON object. Only Reader.Values yields objects.
+	Object bool
+	// Loose is set for a field of plain text that the logfmt parser of LogQL does not read alike.
+	Loose bool
+	// Aside is set for a loose field in brackets or quotes, or with a colon. It is often a part of a printed object.
+	Aside bool
+}
+
+// Reader reads the fields and the request of lines. What it returns is valid until its next call. The zero value is
+// ready for use.
+type Reader struct {
+	line []byte
+	// want is the only name that is yielded, unless it is empty.
+	want string
+	// field is the field that is being read. Its name grows and shrinks with the nesting.
+	field Field
+	// decoded holds the values whose escapes were resolved.
+	decoded []byte
+	// part holds the value of a part of the request.
+	part    []byte
+	outer   bool
+	stopped bool
+}
+
+// Fields calls yield with each field of a line, in the order of the line, until yield returns false.
+func (r *Reader) Fields(line []byte, yield func(*Field) bool) { r.Values(line, "", yield) }
+
+// Outer is Fields for a user of offsets alone. It yields no nested field, resolves no escape, and may set no name.
+func (r *Reader) Outer(line []byte, yield func(*Field) bool) {
+	r.outer = true
+	r.Fields(line, yield)
+	r.outer = false
+}
+
+// Values calls yield with the values that a line has under a name, until yield returns false. As in LogQL, the first
+// value of a repeated key counts. Each element of an array is a value.
+func (r *Reader) Values(line []byte, name string, yield func(*Field) bool) {
+	r.line = line
+	r.want = name
+	r.field = Field{Name: r.field.Name[:0]}
+	r.decoded = r.decoded[:0]
+	r.stopped = false
+
+	switch FormatOf(line) {
+	case JSON:
+		r.object(jsonscan.Blanks(line, 0), yield)
+	case Logfmt:
+		r.logfmt(yield)
+	case Text:
+		r.text(yield)
+	}
+}
+
+// wanted reports whether the current name is to be yielded.
+func (r *Reader) wanted() bool { return r.want == "" || string(r.field.Name) == r.want }
+
+// mayWant reports whether a key can continue the wanted name at an offset. It looks at one byte.
+func (r *Reader) mayWant(key []byte, offset int) bool {
+	return r.want == "" || !isLetter(at(key, 0)) || offset < len(r.want) && r.want[offset] == key[0]
+}
+
+// emit yields the current name with a value that is written in line[from:to].
+func (r *Reader) emit(value []byte, escaped bool, from, to int, yield func(*Field) bool) {
+	if len(value) == 0 || !r.wanted() {
+		return
+	}
+	if escaped && !r.outer {
+		start := len(r.decoded)
+		r.decoded, _ = AppendUnquoted(r.decoded, value)
+		value = r.decoded[start:]
+	}
+
+	f := &r.field
+	f.Value = value
+	f.From = from
+	f.To = to
+	r.stopped = !yield(f) || r.want != "" && !f.InArray && !f.Object
+}
+
+// AppendName appends a key to the name of the object around it, which may be empty. White space around the key is
+// removed, each character that no label may have becomes an underscore, and one precedes a leading digit.
+func AppendName(name, key []byte) []byte {
+	key = bytes.TrimSpace(key)
+	if len(key) > 0 && (len(name) > 0 || isDigit(key[0])) {
+		name = append(name, '_')
+	}
+
+	for i := 0; i < len(key); {
+		if isWord(key[i]) {
+			name = append(name, key[i])
+			i++
+			continue
+		}
+		_, size := utf8.DecodeRune(key[i:])
+		name = append(name, '_')
+		i += size
+	}
+	return name
+}

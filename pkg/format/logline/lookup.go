@@ -1,0 +1,56 @@
+package logline
+
+// Lookup calls yield with the values that a name has for a user of a line, until yield returns false. These are the
+// values of Values, and the parts of the line's request under their names. The duration of a request ends in "s".
+//
+// In plain text the request comes first, and in JSON and logfmt the line's own field. But a field such as status=failed
+// does not hide the status of the request.
+func (r *Reader) Lookup(line []byte, name string, yield func(*Field) bool) {
+	part := PartNamed(name)
+	if part == NoPart {
+		r.Values(line, name, yield)
+		return
+	}
+
+	if FormatOf(line) == Text {
+		if !r.yieldPart(line, part, yield) {
+			r.Values(line, name, yield)
+		}
+		return
+	}
+
+	hidden := false
+	r.Values(line, name, func(f *Field) bool {
+		more := yield(f)
+		hidden = hidden || !more || !f.Object && part.HiddenBy(f.Value)
+		return more
+	})
+	if !hidden {
+		r.yieldPart(line, part, yield)
+	}
+}
+
+// HiddenBy reports whether a field with the name of the part and this value takes the place of the part.
+func (p Part) HiddenBy(value []byte) bool { return p != Status || isNumber(value) }
+
+// AppendValue is Append with the unit of a duration.
+func (a *Request) AppendValue(dst []byte, p Part) []byte {
+	dst = a.Append(dst, p)
+	if p == Duration && a.HasDuration {
+		dst = append(dst, 's')
+	}
+	return dst
+}
+
+// yieldPart reports whether the line has a request with the part.
+func (r *Reader) yieldPart(line []byte, part Part, yield func(*Field) bool) bool {
+	request, _ := r.Request(line, part)
+	r.part = request.AppendValue(r.part[:0], part)
+	if len(r.part) == 0 {
+		return false
+	}
+
+	r.field = Field{Name: append(r.field.Name[:0], part.String()...), Value: r.part}
+	yield(&r.field)
+	return true
+}

@@ -1,0 +1,191 @@
+package logline
+
+import (
+	"bytes"
+	"encoding/binary"
+	"math/bits"
+	"strconv"
+	"time"
+)
+
+// Request is the HTTP request that a line describes. It has a method, a path and a status. The other parts may be
+// missing.
+type Request struct {
+	Method []byte
+	// Path is the target of the request without its query.
+	Path []byte
+	// Status is the status code of the response.
+	Status int
+	// Duration is how long the request took, if HasDuration is set. A number whose unit is not known is no duration.
+	Duration    time.Duration
+	HasDuration bool
+	// Bytes is the size of the response.
+	Bytes     []byte
+	Client    []byte
+	Referrer  []byte
+	UserAgent []byte
+	// InText is set if the parts have no names of their own in the line.
+	InText bool
+}
+
+// Part is a part of a request.
+type Part uint8
+
+// The parts.
+const (
+	NoPart Part = iota
+	Status
+	Method
+	Path
+	Duration
+	Client
+	UserAgent
+	Referrer
+	Bytes
+	// Parts is the end of the parts.
+	Parts
+)
+
+var partNames = [Parts]string{"", "status", "method", "path", "duration", "client", "user_agent", "referrer", "bytes"}
+
+// String returns the name by which users ask for the part.
+func (p Part) String() string { return partNames[p] }
+
+// PartNamed is the inverse of Part.String. It returns NoPart for other names.
+func PartNamed(name string) Part {
+	for p := range Parts {
+		if partNames[p] == name {
+			return p
+		}
+	}
+	return NoPart
+}
+
+// Append appends the value of a part, if the request has it. A duration is in seconds.
+func (a *Request) Append(dst []byte, p Part) []byte {
+	switch {
+	case p == Status && a.Status != 0:
+		return strconv.AppendInt(dst, int64(a.Status), 10)
+	case p == Duration && a.HasDuration:
+		return appendSeconds(dst, a.Duration)
+	}
+
+	if text := a.text(p); text != nil && string(*text) != "-" {
+		dst = append(dst, *text...)
+	}
+	return dst
+}
+
+// appendSeconds appends a duration with three decimals at least, as web servers write it.
+func appendSeconds(dst []byte, d time.Duration) []byte {
+	dst = strconv.AppendInt(dst, int64(d/time.Second), 10)
+	point := len(dst)
+	dst = strconv.AppendInt(dst, int64(time.Second+d%time.Second), 10)
+	dst[point] = '.'
+	for len(dst) > point+len(".000") && dst[len(dst)-1] == '0' {
+		dst = dst[:len(dst)-1]
+	}
+	return dst
+}
+
+// text returns the field of a part that is kept as text, and nil for the others.
+func (a *Request) text(p Part) *[]byte {
+	return [Parts]*[]byte{
+		Method:    &a.Method,
+		Path:      &a.Path,
+		Client:    &a.Client,
+		UserAgent: &a.UserAgent,
+		Referrer:  &a.Referrer,
+		Bytes:     &a.Bytes,
+	}[p]
+}
+
+// Request returns the request of a line in any format, and reports whether the line has one. The request may stand in
+// the text, in fields with the usual names, or in the text of the line's message field.
+//
+// The parts after last are left out, which saves time.
+func (r *Reader) Request(line []byte, last Part) (Request, bool) {
+	if !HasMethod(line) {
+		return Request{}, false
+	}
+	format := FormatOf(line)
+	if format == Text {
+		if a, ok := parseAccess(line, last); ok {
+			return a, true
+		}
+	}
+
+	fields := RequestFields{Last: last}
+	var message []byte
+	r.Fields(line, func(f *Field) bool {
+		if !f.InArray {
+			fields.Add(f.Name, f.Value)
+		}
+		if message == nil && isMessage(f.Name) {
+			message = f.Value
+		}
+		return !fields.settled()
+	})
+	if a, ok := fields.Request(); ok {
+		return a, true
+	}
+
+	if message == nil && format == Logfmt {
+		message = line // An access log may begin with a pair.
+	}
+	return parseAccess(message, last)
+}
+
+func isMessage(name []byte) bool {
+	switch string(name) {
+	case "msg", "message", "Message", "MESSAGE", "log", "body", "event", "textPayload":
+		return true
+	}
+	return false
+}
+
+// HasMethod reports whether a line has an HTTP method. It runs on each line at ingest, so it looks for three capitals
+// in sixteen bytes at a time.
+func HasMethod(line []byte) bool {
+	const ones = 0x0101010101010101
+	for i := 0; i < len(line); i++ {
+		for ; i+18 <= len(line); i += 16 {
+			b := line[i : i+18]
+			low := threeCapitals(b[:10]) & ones
+			high := threeCapitals(b[8:]) & ones
+			if low != 0 {
+				i += bits.TrailingZeros64(low) / 8
+				break
+			}
+			if high != 0 {
+				i += 8 + bits.TrailingZeros64(high)/8
+				break
+			}
+		}
+
+		from := i
+		for i < len(line) && isUpper(line[i]) {
+			i++
+		}
+		if i-from >= len("GET") && IsMethod(line[from:i]) {
+			return true
+		}
+	}
+	return false
+}
+
+// threeCapitals sets the lowest bit of each of eight bytes at which three bytes of the range of capitals begin.
+func threeCapitals(b []byte) uint64 {
+	x, y, z := binary.LittleEndian.Uint64(b), binary.LittleEndian.Uint64(b[1:]), binary.LittleEndian.Uint64(b[2:])
+	return (x & y & z) >> 6 &^ ((x | y | z) >> 5)
+}
+
+// isTarget reports whether a text begins like the target of a request.
+func isTarget(b []byte) bool {
+	return at(b, 0) == '/' || hasPrefixAt(b, 0, "http://") || hasPrefixAt(b, 0, "https://")
+}
+
+func withoutQuery(target []byte) []byte {
+	path, _, _ := bytes.Cut(target[:wordEnd(target, 0)], []byte{'?'})
+	return path
+}

@@ -1,0 +1,82 @@
+package skipindex
+
+import (
+	"runtime"
+	"slices"
+	"unsafe"
+)
+
+// This file has what searches ask of a skip index beyond what LogQL does.
+
+// And returns the probe for a block that has both texts. Neither probe may be one of Metadata.
+func (n Probe) And(other Probe) Probe {
+	return Probe{
+		terms:     slices.Concat(n.terms, other.terms),
+		fragments: slices.Concat(n.fragments, other.fragments),
+		version3:  slices.Concat(n.version3, other.version3),
+		folded:    n.folded || other.folded,
+		verbatim:  n.verbatim || other.verbatim,
+	}
+}
+
+// VerbatimFolded is Verbatim for a text in any case.
+func VerbatimFolded(text string) Probe {
+	p := Text(text, true)
+	p.verbatim = true
+	return p
+}
+
+// Verbatim reports whether all lines of the block are known to be verbatim.
+func (b *Block) Verbatim() bool { return b.filter.profile&flagVerbatim != 0 }
+
+// metadataTest accepts pairs of metadata. A nil value accepts all values. Neither function may retain its argument.
+type metadataTest struct {
+	name  func(string) bool
+	value func(string) bool
+}
+
+// Metadata returns the probe for metadata whose name and value two functions accept. value may be nil. The probe needs
+// the part Columns, not the Bloom filter.
+func Metadata(name, value func(string) bool) Probe {
+	return Probe{metadata: &metadataTest{name, value}}
+}
+
+// MayHaveMetadata reports whether the block may have what the probe Metadata looks for.
+func (b *Block) MayHaveMetadata(name, value func(string) bool) bool {
+	defer runtime.KeepAlive(b)
+	return b.MetaBytes > 0 && !b.eachName(func(found, section []byte) bool {
+		if !name(unsafe.String(unsafe.SliceData(found), len(found))) {
+			return true
+		}
+		var c Column
+		_, ok := c.DecodeValues(section)
+		return ok && value != nil && !slices.ContainsFunc(c.Values, value)
+	})
+}
+
+// probesMetadata reports whether one of the probes is one of Metadata.
+func probesMetadata(predicates []Predicate) bool {
+	for _, d := range predicates {
+		for i := range d {
+			if d[i].metadata != nil {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// OutlinesName returns the name of the column that has the format and the status of each line. Package pipeline defines
+// its values and their version. No field of logfmt has this name, and no release lists an entry without a kind.
+func OutlinesName(version string) FieldName {
+	return FieldName{Parser: Logfmt, Name: Problems, Path: version}
+}
+
+// Outlines returns the column of OutlinesName, or nil. It needs the part FieldCatalogue.
+func (b *Block) Outlines(version string) []byte {
+	defer runtime.KeepAlive(b)
+	if f, _ := b.fields.find(Logfmt, Problems, int(b.number)); f.Path == version {
+		return f.Column
+	}
+	return nil
+}

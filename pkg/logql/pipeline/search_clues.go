@@ -1,0 +1,238 @@
+package pipeline
+
+import (
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/prometheus/prometheus/model/labels"
+
+	"logstore/pkg/format/logline"
+	"logstore/pkg/format/skipindex"
+	"logstore/pkg/logql/syntax"
+)
+
+// clue is something that each entry has for which a clause holds, unless the labels of its stream decide the clause.
+// The reasons are those of field_guard.go.
+type clue struct {
+	probes skipindex.Predicate
+	// filter finds one of the texts in the entry. It is nil if the clue is only for Bloom filters.
+	filter *entryFilter
+	texts  []literal
+}
+
+// withFilter sets the filter. Metadata of the names may hold the value in place of the line.
+func (c *clue) withFilter(names func(string) bool) *clue {
+	if s := newScan(c.texts); s != nil {
+		c.filter = &entryFilter{
+			text:     &lineMatcher{matcher: scanMatcher{s}, scan: s, exact: true},
+			verbatim: true,
+			names:    names,
+			anyValue: true,
+		}
+	}
+	return c
+}
+
+// findClue returns the clue of a term: the text of its value, and that of its key.
+func (t *term) findClue() *clue {
+	if t.aboutLevel() {
+		return nil
+	}
+
+	// A part of a request has no key, and what surrounds its value is not known.
+	own := t.part == logline.NoPart
+	var key []run
+	if own {
+		key = alternative{value: strings.ReplaceAll(t.Key, "_", "\x80")}.runs(false)
+	}
+
+	c := &clue{}
+	for i := range t.tests {
+		for _, a := range t.alternatives(&t.tests[i]) {
+			runs := append(a.runs(own), key...)
+			if len(runs) == 0 {
+				return nil
+			}
+
+			var probe skipindex.Probe
+			for _, r := range runs {
+				probe = probe.And(r.probe())
+			}
+			c.probes = append(c.probes, probe)
+			c.texts = append(c.texts, literal{text: runs[0].text})
+
+			for _, a.name = range slices.Compact([]string{t.Label, t.Key}) {
+				c.probes = append(c.probes, a.metadata())
+			}
+		}
+	}
+
+	holdsPart := func(name string) bool { return !own && describesRequest(name, t.part) }
+	if !own {
+		c.probes = append(c.probes, skipindex.Metadata(holdsPart, nil))
+	}
+	return c.withFilter(func(name string) bool { return name == t.Label || name == t.Key || holdsPart(name) })
+}
+
+// alternatives returns texts of which each value that passes a test has one. They may be empty.
+func (t *term) alternatives(test *valueTest) (out guard) {
+	switch {
+	case test.Any || test.Bounds != nil || t.part == logline.Duration:
+	case test.matcher != nil:
+		out = guardOf(test.matcher)
+	case test.Number != nil:
+		for _, mark := range test.Number.Marks() {
+			out = append(out, alternative{value: mark})
+		}
+	default:
+		out = guard{{value: test.Text, whole: true}}
+	}
+
+	if len(out) == 0 {
+		return guard{{}}
+	}
+	return out
+}
+
+// clues returns the clues of a clause.
+func (c *clause) clues() (out []*clue) {
+	switch {
+	case c.not:
+	case c.words != nil:
+		out = append(out, c.words.clue)
+	case c.term != nil && c.term.clue != nil:
+		out = append(out, c.term.clue)
+	case c.or:
+		out = cluesOfAny(c.children)
+	default:
+		for _, child := range c.children {
+			out = append(out, child.clues()...)
+		}
+	}
+	return out
+}
+
+func cluesOfAny(alternatives []*clause) []*clue {
+	joined := &clue{}
+	var filters []*entryFilter
+	for _, c := range alternatives {
+		clues := c.clues()
+		if len(clues) == 0 {
+			return nil
+		}
+		joined.probes = append(joined.probes, clues[0].probes...)
+		joined.texts = append(joined.texts, clues[0].texts...)
+		filters = append(filters, clues[0].filter)
+	}
+
+	if !slices.Contains(filters, nil) {
+		joined.withFilter(func(name string) bool {
+			return slices.ContainsFunc(filters, func(f *entryFilter) bool { return f.names(name) })
+		})
+	}
+	return []*clue{joined}
+}
+
+// searches has the searches of a pipeline that see the stored line, as one conjunction.
+type searches struct {
+	clause
+	terms []*term
+	// narrowed has the results of Pipeline.Within by the verdicts on the terms.
+	narrowed sync.Map
+}
+
+// addSearch adds a search over the stored line. Its words become leading filters.
+func (p *Pipeline) addSearch(st *syntax.Search) error {
+	c, err := newClause(st)
+	if err != nil {
+		return err
+	}
+	if p.searches == nil {
+		p.searches = &searches{}
+	}
+	p.searches.children = append(p.searches.children, c.children...)
+	for _, leaf := range c.leaves(nil) {
+		if leaf.term != nil {
+			p.searches.terms = append(p.searches.terms, leaf.term)
+		}
+	}
+
+	rest := &clause{}
+	for _, child := range c.children {
+		if child.words != nil {
+			p.leading.entries = append(p.leading.entries, leadingFilter{child.words, child.not})
+		} else {
+			rest.children = append(rest.children, child)
+		}
+	}
+	if len(rest.children) > 0 {
+		p.stages = append(p.stages, searchStage(rest, nil))
+	}
+	return nil
+}
+
+// narrowing is a pipeline for the streams whose labels decide the same terms alike.
+type narrowing struct {
+	Pipeline
+	// rest is what the labels leave open, and questions are what it asks of a line.
+	rest      *clause
+	verdict   truth
+	questions []question
+}
+
+func (p *Pipeline) narrow(stream labels.Labels) *narrowing {
+	key := make([]byte, len(p.searches.terms))
+	for i, t := range p.searches.terms {
+		key[i] = byte(t.within(stream))
+	}
+	if known, ok := p.searches.narrowed.Load(string(key)); ok {
+		return known.(*narrowing)
+	}
+
+	n := &narrowing{Pipeline: *p}
+	n.searches = nil
+	n.rest, n.verdict = p.searches.within(stream)
+	n.questions = n.rest.questions()
+	for _, c := range n.rest.clues() {
+		if !c.probes.Blind() {
+			n.texts = append(slices.Clip(n.texts), c.probes)
+		}
+		if c.filter != nil {
+			n.leading.entries = append(slices.Clip(n.leading.entries), leadingFilter{entryFilter: c.filter})
+		}
+	}
+	p.searches.narrowed.Store(string(key), n)
+	return n
+}
+
+// Within returns a pipeline with the same results for the entries of a stream, whose MayMatch and Select drop more.
+func (p *Pipeline) Within(stream labels.Labels) *Pipeline {
+	if p.searches == nil {
+		return p
+	}
+	return &p.narrow(stream).Pipeline
+}
+
+// Searches reports whether a search reads the stored entry.
+func (p *Pipeline) Searches() bool { return p.searches != nil }
+
+// Refuses reports whether the labels of a stream rule out all of its entries.
+func (p *Pipeline) Refuses(stream labels.Labels) bool {
+	return p.searches != nil && p.narrow(stream).verdict == no
+}
+
+// parts returns the parts of skip indexes that the clues need in any stream.
+func (s *searches) parts() (parts skipindex.Parts) {
+	if s == nil {
+		return 0
+	}
+	for _, leaf := range s.leaves(nil) {
+		for _, c := range leaf.clues() {
+			if !c.probes.Blind() {
+				parts |= skipindex.Wanted([]skipindex.Predicate{c.probes})
+			}
+		}
+	}
+	return parts
+}

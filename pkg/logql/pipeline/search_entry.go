@@ -1,0 +1,289 @@
+package pipeline
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/prometheus/prometheus/model/labels"
+
+	"logstore/pkg/format/logline"
+	"logstore/pkg/logql/searchexpr"
+	"logstore/pkg/logql/syntax"
+	"logstore/pkg/model"
+)
+
+// entryReader reads the current entry of a Stream for searches: from its line, or from the columns that replace the
+// line. Only columns can leave a question open.
+type entryReader struct {
+	s *Stream
+	// columns is nil if the line is read.
+	columns *Columnar
+	line    []byte
+	reader  logline.Reader
+	scratch []byte
+}
+
+// searchStage returns the stage that keeps the entries for which a clause holds.
+func searchStage(c *clause, columns *Columnar) stage {
+	return func(s *Stream) boundStage {
+		e := &entryReader{s: s, columns: columns}
+		rest, _ := c.within(s.stream)
+		return func(line []byte) ([]byte, bool) {
+			e.line = line
+			verdict := e.holds(rest)
+			s.undecided = verdict == maybe
+			return line, verdict == yes
+		}
+	}
+}
+
+// Undecided reports whether the last entry was dropped only because its columns do not suffice. Its line must be read.
+func (s *Stream) Undecided() bool { return s.undecided }
+
+func (e *entryReader) holds(c *clause) truth {
+	if c.isLeaf() && !e.s.cpu.Work(stageCost+len(e.line)) {
+		return no
+	}
+
+	verdict := truthOf(!c.or)
+	switch {
+	case c.term != nil:
+		verdict = e.matches(c.term)
+	case c.words != nil && e.columns != nil:
+		verdict = truthOf(e.column(question{hasWords, c.words.name}).Present)
+	case c.words != nil:
+		verdict = truthOf(c.words.finds(e.s.cpu, e.line, e.s.meta))
+	}
+
+	for i := 0; i < len(c.children) && verdict != truthOf(c.or); i++ {
+		if child := e.holds(c.children[i]); child != truthOf(!c.or) {
+			verdict = child
+		}
+	}
+	return verdict.unless(c.not)
+}
+
+func (e *entryReader) matches(t *term) truth {
+	ofLevel := no
+	if t.Kind == searchexpr.Level {
+		ofLevel = e.hasLevel(t)
+	}
+	if ofLevel == yes {
+		return yes
+	}
+	if e.columns == nil && t.clue != nil && t.clue.filter != nil && !t.clue.filter.finds(e.s.cpu, e.line, e.s.meta) {
+		return no
+	}
+
+	accepted := false
+	present := e.values(&t.Name, t.part, t.inText, func(v fieldValue) bool {
+		accepted = t.accepts(e.s.cpu, v)
+		return !accepted
+	})
+
+	switch {
+	case accepted:
+		return yes
+	case present == maybe:
+		return maybe
+	case present == no && t.Kind == searchexpr.Severity:
+		return e.hasLevel(t)
+	}
+	return ofLevel
+}
+
+// values calls yield with the values of the first place that has a name, and says whether there is such a place.
+// Without inText, a line of plain text is no such place.
+func (e *entryReader) values(name *searchexpr.Name, part logline.Part, inText bool, yield func(fieldValue) bool) truth {
+	value := ""
+	if hiddenByLabel(name) {
+		value = e.s.stream.Get(name.Label)
+	}
+	if value == "" {
+		value = metadataValue(e.s.meta, name.Label)
+	}
+	if value == "" && name.Key != name.Label && e.s.stream.Has(name.Key) {
+		value = metadataValue(e.s.meta, name.Key)
+	}
+
+	if value == "" {
+		var present truth
+		if e.columns != nil {
+			present = e.columnValues(name.Key, part, inText, yield)
+		} else {
+			present = e.lineValues(name.Key, inText, yield)
+		}
+		if present != no || part == logline.NoPart {
+			return present
+		}
+
+		request := MetadataRequest(e.s.meta, part)
+		e.scratch = request.AppendValue(e.scratch[:0], part)
+		value = text(e.scratch)
+	}
+
+	if value != "" {
+		yield(fieldValue{text: value})
+	}
+	return truthOf(value != "")
+}
+
+func (e *entryReader) lineValues(key string, inText bool, yield func(fieldValue) bool) truth {
+	isText := logline.FormatOf(e.line) == logline.Text
+	present := no
+	if inText || !isText {
+		e.reader.Lookup(e.line, key, func(f *logline.Field) bool {
+			present = yes
+			return yield(fieldValue{text: text(f.Value), object: f.Object, inText: isText})
+		})
+	}
+	return present
+}
+
+func metadataValue(meta []model.Pair, name string) string {
+	for i := range meta {
+		if meta[i].Name == name {
+			return meta[i].Value
+		}
+	}
+	return ""
+}
+
+// MetadataRequest returns the request in the structured metadata of an entry, with its status, its method and one more
+// part. Its status is 0 if there is none.
+func MetadataRequest(meta []model.Pair, part logline.Part) logline.Request {
+	if len(meta) < 2 {
+		return logline.Request{}
+	}
+
+	fields := logline.RequestFields{Last: part, Pathless: true}
+	for _, p := range meta {
+		if p.Value != "" && describesRequest(p.Name, part) {
+			fields.Add(raw(p.Name), raw(p.Value))
+		}
+	}
+	request, _ := fields.Request()
+	return request
+}
+
+// describesRequest reports whether MetadataRequest looks at the metadata of a name.
+func describesRequest(name string, part logline.Part) bool {
+	return logline.Status.NamedBy(raw(name)) || logline.Method.NamedBy(raw(name)) || part.NamedBy(raw(name))
+}
+
+// requestPart returns a part of the entry's request, which is empty if there is none. A duration is in seconds.
+func (e *entryReader) requestPart(part logline.Part) (value string, known bool) {
+	switch {
+	case e.columns == nil:
+		request, _ := e.reader.Request(e.line, part)
+		e.scratch = request.Append(e.scratch[:0], part)
+		value = text(e.scratch)
+	case part == logline.Status:
+		value = e.outline().status()
+	default:
+		value = e.column(question{partOfRequest, part.String()}).Text
+	}
+
+	if value == "" {
+		request := MetadataRequest(e.s.meta, part)
+		e.scratch = request.Append(e.scratch[:0], part)
+		return text(e.scratch), true
+	}
+	return value, e.columns == nil || value != unread
+}
+
+// failed says whether the entry is a response of 5xx.
+func (e *entryReader) failed() truth {
+	status, known := e.requestPart(logline.Status)
+	if !known {
+		return maybe
+	}
+	return truthOf(strings.HasPrefix(status, "5"))
+}
+
+// writtenLevel returns detected_level. For an entry that was stored without it, it returns what ingest would detect.
+func (e *entryReader) writtenLevel() (name string, known bool) {
+	name = cmp.Or(e.s.stream.Get(logline.DetectedLevel), metadataValue(e.s.meta, logline.DetectedLevel))
+	if name != "" || e.columns != nil {
+		return name, name != ""
+	}
+
+	set := make([]labels.Label, 0, 16)
+	e.s.stream.Range(func(l labels.Label) { set = append(set, l) })
+	d := logline.DefaultDetector
+	return cmp.Or(d.OfLabels(set), d.OfMetadata(e.s.meta), d.OfLine(e.line).String()), true
+}
+
+// hasLevel says whether the level of the entry passes a test of a term. A response of 5xx has the level that it is
+// written with, and is an error besides.
+func (e *entryReader) hasLevel(t *term) truth {
+	name, known := e.writtenLevel()
+	level := levelNamed(name)
+	switch {
+	case !known:
+		return maybe
+	case level == logline.NoLevel && t.accepts(e.s.cpu, fieldValue{text: name}):
+		return yes
+	case level.Class() != logline.Unknown && t.levels[level]:
+		return yes
+	case level.IsError() || !t.readsStatus():
+		return no
+	}
+
+	failed := e.failed()
+	asError := min(failed, truthOf(t.levels[logline.Error]))
+	asUnknown := min(failed.unless(true), truthOf(t.levels[logline.Unknown] && level.Class() == logline.Unknown))
+	return max(asError, asUnknown)
+}
+
+// extractStage returns the stage that sets a label to the value of a name.
+func extractStage(st *syntax.Extract, columns *Columnar) stage {
+	name := searchexpr.NameOf(st.Name)
+	part := logline.PartNamed(name.Key)
+	return func(s *Stream) boundStage {
+		e := &entryReader{s: s, columns: columns}
+		target := s.pin(st.Label)
+		return func(line []byte) ([]byte, bool) {
+			e.line = line
+			var value string
+			var known bool
+			if st.Request {
+				value, known = e.requestPart(part)
+			} else {
+				value, known = e.firstValue(&name, part)
+			}
+
+			if value != "" {
+				s.set(target, catParsed, s.cleanText(raw(value)))
+			}
+			s.undecided = !known
+			return line, known
+		}
+	}
+}
+
+// firstValue returns the value by which an entry is grouped under a name. It is valid until the next entry.
+func (e *entryReader) firstValue(name *searchexpr.Name, part logline.Part) (value string, known bool) {
+	switch name.Kind {
+	case searchexpr.StreamLabel:
+		return e.s.stream.Get(name.Label), true
+	case searchexpr.Service:
+		return searchexpr.ServiceOf(e.s.stream), true
+	case searchexpr.Field, searchexpr.Severity:
+		present := e.values(name, part, true, func(v fieldValue) bool {
+			value = v.text
+			return false
+		})
+		if present != no || name.Kind == searchexpr.Field {
+			return value, present != maybe
+		}
+	}
+
+	written, known := e.writtenLevel()
+	level := levelNamed(written).Class()
+	failed := e.failed()
+	if failed == yes && !level.IsError() {
+		level = logline.Error
+	}
+	return level.String(), known && failed != maybe
+}

@@ -1,0 +1,155 @@
+package pipeline
+
+import (
+	"bytes"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+
+	"logstore/internal/cpupool"
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/logline"
+	"logstore/pkg/format/skipindex"
+	"logstore/pkg/logql/searchexpr"
+	"logstore/pkg/logql/syntax"
+	"logstore/pkg/model"
+)
+
+// entryFilter finds text in a line, as it is written or with its escapes resolved, or else in structured metadata.
+// Like a line filter it can run over a whole block.
+type entryFilter struct {
+	// name identifies the words of a search.
+	name string
+	text *lineMatcher
+	// verbatim is set if the text has only bytes that encoders do not escape.
+	verbatim bool
+	// names accepts the metadata that counts. If anyValue is set, its value need not have the text.
+	names    func(name string) bool
+	anyValue bool
+	// clue is set for the words of a search.
+	clue *clue
+}
+
+// isAttribute reports whether metadata says something about what happened. Words are searched for only in attributes.
+func isAttribute(name string) bool {
+	switch name {
+	case logline.DetectedLevel, "observed_timestamp", "severity_text", "severity_number", "flags",
+		"dropped_attributes_count":
+		return false
+	}
+	return !strings.HasPrefix(name, "__")
+}
+
+func newWordFilter(words []searchexpr.Word) (*entryFilter, error) {
+	f := &entryFilter{verbatim: true, names: isAttribute, clue: &clue{}}
+	stage := &syntax.LineFilter{Op: syntax.LineMatches}
+	for _, word := range words {
+		stage.Alternatives = append(stage.Alternatives, syntax.LineMatch{Text: "(?i)" + word.Regexp()})
+
+		var probe skipindex.Probe
+		for _, piece := range word {
+			for _, r := range (alternative{value: piece}).runs(false) {
+				probe = probe.And(skipindex.VerbatimFolded(r.text))
+			}
+			f.verbatim = f.verbatim && !slices.ContainsFunc(raw(piece), func(c byte) bool {
+				return !skipindex.IsVerbatimByte(c)
+			})
+		}
+		f.clue.probes = append(f.clue.probes, probe)
+	}
+	f.clue.probes = append(f.clue.probes, skipindex.Metadata(f.names, f.inValue))
+
+	var err error
+	f.name = stage.String()
+	f.text, err = newLineMatcher(stage)
+	return f, err
+}
+
+// finds reports whether an entry has the text.
+func (f *entryFilter) finds(cpu *cpupool.Slot, line []byte, meta []model.Pair) bool {
+	return f.text.keeps(cpu, line) || f.inDecoded(cpu, line) || f.inMetadata(cpu, meta)
+}
+
+func (f *entryFilter) inValue(value string) bool { return f.text.keeps(nil, raw(value)) }
+
+var decodedLines = sync.Pool{New: func() any { return new([]byte) }}
+
+func (f *entryFilter) inDecoded(cpu *cpupool.Slot, line []byte) bool {
+	if !f.mayBeEscaped(line) {
+		return false
+	}
+	decoded := decodedLines.Get().(*[]byte)
+	defer decodedLines.Put(decoded)
+
+	*decoded = logline.AppendDecoded((*decoded)[:0], line)
+	return f.text.keeps(cpu, *decoded)
+}
+
+var asciiEscape = newSearcher(`\u00`)
+
+// mayBeEscaped reports whether a line or a block has an escape that may stand for a part of the text.
+func (f *entryFilter) mayBeEscaped(b []byte) bool {
+	at := bytes.IndexByte(b, '\\')
+	for at >= 0 && f.verbatim {
+		_, at = asciiEscape.find(b, at)
+		if at < 0 || at+2 > len(b) {
+			return false
+		}
+		if c, err := strconv.ParseUint(text(b[at:at+2]), 16, 8); err == nil && skipindex.IsVerbatimByte(byte(c)) {
+			return true
+		}
+	}
+	return at >= 0
+}
+
+func (f *entryFilter) inMetadata(cpu *cpupool.Slot, meta []model.Pair) bool {
+	for _, p := range meta {
+		if f.names(p.Name) && (f.anyValue || f.text.keeps(cpu, raw(p.Value))) {
+			return true
+		}
+	}
+	return false
+}
+
+// mayBeInMetadata reports whether the metadata of some entry of a block may have the text.
+func (f *entryFilter) mayBeInMetadata(cpu *cpupool.Slot, b *chunk.Batch) bool {
+	if f.anyValue {
+		return b.Symbols.MayHave(f.names)
+	}
+	return b.Symbols.MayHave(func(symbol string) bool { return f.text.keeps(cpu, raw(symbol)) })
+}
+
+// leadingFilter is an entryFilter that runs before all stages.
+type leadingFilter struct {
+	*entryFilter
+	not bool
+}
+
+// mayMatch reports whether the filter may keep some entry of a block that is not decoded yet.
+func (f leadingFilter) mayMatch(cpu *cpupool.Slot, b *chunk.Batch) bool {
+	return f.not || f.text.scan == nil ||
+		cpu.Work(len(b.Buf)) && (f.text.scan.in(b.Buf) || f.mayBeEscaped(b.Buf) || f.mayBeInMetadata(cpu, b))
+}
+
+// narrow removes the entries that the filter drops from a selection of a block, which is not empty.
+func (f leadingFilter) narrow(cpu *cpupool.Slot, b *chunk.Batch, selected []int32) []int32 {
+	from := int(selected[0])
+	to := int(selected[len(selected)-1]) + 1
+	metadata := f.mayBeInMetadata(cpu, b)
+
+	if !metadata && len(selected) == to-from && f.text.scan != nil && ascending(b, from, to) &&
+		!f.mayBeEscaped(b.Buf[b.Start[from]:b.End[to-1]]) {
+		plain := *f.text
+		plain.negate = f.not
+		return plain.search(cpu, b, from, to, selected[:0])
+	}
+
+	var meta []model.Pair
+	return slices.DeleteFunc(selected, func(i int32) bool {
+		if metadata {
+			meta = b.Metadata(int(i), meta[:0])
+		}
+		return f.finds(cpu, b.Line(int(i)), meta) == f.not
+	})
+}

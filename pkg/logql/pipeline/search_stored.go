@@ -1,0 +1,176 @@
+package pipeline
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/prometheus/prometheus/model/labels"
+
+	"logstore/pkg/format/logline"
+	"logstore/pkg/format/skipindex"
+)
+
+// The columns of json and logfmt in a skip index also answer searches. Package logline finds the same value under a
+// name as these parsers do, provided that
+//
+//   - the line is written in the parser's format, and is well-formed JSON without repeated keys if that is json. The
+//     column isExempt marks all other lines;
+//   - the line is valid UTF-8, since the parsers drop other bytes;
+//   - no array lies on the way to the name, and no array or object has the name.
+//
+// FuzzParsersReadAsSearchesDo compares the two.
+
+// parts returns the parts of a skip index that stored needs.
+func (a *answer) parts() skipindex.Parts {
+	switch a.kind {
+	case hasWords:
+		return 0
+	case valueOfKey, structuredValue:
+		return skipindex.FieldParts(a.name)
+	}
+	return skipindex.FieldCatalogue
+}
+
+// Stored returns column i from the skip index of a block. The column is nil if no line has a value. ok is false if the
+// skip index cannot tell.
+func (c *Columnar) Stored(i int, b *skipindex.Block) (column []byte, ok bool) {
+	a := c.Columns[i].answer
+	if a == nil {
+		return c.Columns[i].fromSkipIndex(b)
+	}
+
+	switch a.kind {
+	case hasWords:
+		return nil, !b.MayContain([]skipindex.Predicate{a.words.clue.probes})
+	case isExempt:
+		_, column, _ = mainParser(b)
+		return column, true
+	case partOfRequest:
+		o := outlineOf(b)
+		return nil, o.column != nil && !o.requests
+	case outlineOfLine:
+		o := outlineOf(b)
+		if !c.readsStatus && (o.column == nil || !o.others && !o.text) && c.hasOwnValues(b) {
+			return nil, true // The few lines without a field of their own are read.
+		}
+		return o.column, o.column != nil
+	}
+	return storedAnswer(b, a.question)
+}
+
+// hasOwnValues reports whether a block has a column for each name that is also a part of a request.
+func (c *Columnar) hasOwnValues(b *skipindex.Block) bool {
+	_, _, ok := mainParser(b)
+	for i := 0; ok && i < len(c.Columns); i++ {
+		if a := c.Columns[i].answer; a != nil && a.kind == valueOfKey && logline.PartNamed(a.name) != logline.NoPart {
+			column, _ := storedAnswer(b, a.question)
+			ok = column != nil
+		}
+	}
+	return ok
+}
+
+// mainParser returns the parser whose columns answer searches in a block, and the column isExempt.
+func mainParser(b *skipindex.Block) (parser skipindex.Parser, exempt []byte, ok bool) {
+	if !b.Verbatim() {
+		return 0, nil, false
+	}
+	if b.Coverage(skipindex.JSON) >= skipindex.Complete {
+		problems, presence := b.Field(skipindex.JSON, skipindex.Problems)
+		return skipindex.JSON, problems.Column, presence == skipindex.Absent || problems.Column != nil
+	}
+
+	o := outlineOf(b)
+	if !o.logfmt || b.Coverage(skipindex.Logfmt) < skipindex.Complete {
+		return 0, nil, false
+	}
+	if o.json || o.text {
+		exempt = o.column
+	}
+	return skipindex.Logfmt, exempt, true
+}
+
+func storedAnswer(b *skipindex.Block, q question) (column []byte, ok bool) {
+	parser, _, ok := mainParser(b)
+	if !ok {
+		return valuesOfText(b, q)
+	}
+
+	f, presence := b.Field(parser, q.name)
+	switch {
+	case presence == skipindex.Unknown || f.Irregular || isErrorLabel(q.name):
+		return nil, false
+	case parser == skipindex.JSON && mayBeInArray(b, q.name):
+		return nil, false
+	case f.Values == 0:
+		// If requests have the values, a column of the cache is the faster way.
+		part := logline.PartNamed(q.name)
+		return nil, part <= logline.Status || !outlineOf(b).requests
+	}
+	return f.Column, f.Column != nil
+}
+
+// valuesOfText is storedAnswer for a block without columns of fields. Its outlines may suffice for most lines.
+func valuesOfText(b *skipindex.Block, q question) (column []byte, ok bool) {
+	o := outlineOf(b)
+	isStatus := q.name == logline.Status.String()
+	switch {
+	case !o.text || q.kind == valueOfKey && (!isStatus || !o.requests):
+		return nil, false
+	case o.json || o.logfmt || isStatus && o.others:
+		return skipindex.ConstantColumn(unread, b.Entries), true
+	}
+	return nil, true
+}
+
+// mayBeInArray reports whether a line of a block may have an array under a beginning of a name.
+func mayBeInArray(b *skipindex.Block, name string) bool {
+	for i := 1; i < len(name); i++ {
+		if name[i] != '_' {
+			continue
+		}
+		f, presence := b.Field(skipindex.JSON, name[:i])
+		if presence == skipindex.Unknown || f.Irregular && f.Kind != skipindex.Object || isErrorLabel(name[:i]) {
+			return true
+		}
+	}
+	return false
+}
+
+// readsLines reports whether a stored column is likely to leave some lines of its block open.
+func (a *answer) readsLines(column []byte) bool {
+	const constant = 16 // bytes of a column with one short value
+	return a.kind == isExempt && column != nil ||
+		a.kind != outlineOfLine && len(column) < constant && bytes.Contains(column, []byte("\x01"+unread))
+}
+
+// Admits reports whether columns can answer the searches of the pipeline in a block. The columns of words know nothing
+// of metadata, and a level that is not stored needs the line.
+func (c *Columnar) Admits(b *skipindex.Block) bool {
+	for i := range c.Columns {
+		if a := c.Columns[i].answer; a != nil && a.words != nil {
+			if b.MayHaveMetadata(a.words.names, a.words.inValue) {
+				return false
+			}
+		}
+	}
+	return !c.readsLevel || b.MetaBytes > 0
+}
+
+// RulesOut reports whether a search requires a field that no entry of a block has. Empty columns then give the result.
+func (c *Columnar) RulesOut(stream labels.Labels, b *skipindex.Block) bool {
+	if c.from.searches == nil {
+		return false
+	}
+
+	return slices.ContainsFunc(c.from.narrow(stream).rest.children, func(child *clause) bool {
+		if !child.needsOwnValue() {
+			return false
+		}
+		t := child.term
+		column, ok := storedAnswer(b, question{valueOfKey, t.Key})
+		_, exempt, _ := mainParser(b)
+		return ok && column == nil && exempt == nil &&
+			!b.MayHaveMetadata(func(name string) bool { return name == t.Label || name == t.Key }, nil)
+	})
+}

@@ -1,0 +1,114 @@
+package searchexpr
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+)
+
+// The syntax of other products is accepted by the parser where its meaning is plain. This file has the other forms.
+// Those that no log contains are refused. Those that may be text are taken as text, with a remark.
+
+var refusals = []struct {
+	form    *regexp.Regexp
+	message string
+	hint    string
+}{
+	{
+		regexp.MustCompile(`^(?:\|[=~>]?|![=~])(?:[\s"]|$)`),
+		"unexpected operator",
+		"a search has no pipes: write AND, OR or NOT, use LogQL for statistics, or put the text in double quotes",
+	},
+	{
+		regexp.MustCompile(`^(?:_time:|(?:earliest|latest)=(?:[-@]|now))`),
+		"a search has no filter for times",
+		"set the time range instead",
+	},
+	{
+		regexp.MustCompile(`^_stream:\{`),
+		"unexpected _stream",
+		`begin the search with the selector, as in {app="web"} timeout`,
+	},
+}
+
+// refuseForeign fails if a text begins with one of the refusals.
+func (p *parser) refuseForeign(text string) bool {
+	for _, r := range refusals {
+		if r.form.MatchString(text) {
+			p.fail(p.pos, r.message, r.hint)
+			return true
+		}
+	}
+	return false
+}
+
+// lookalikes match a word or a value without quotes.
+var lookalikes = []struct {
+	form   *regexp.Regexp
+	advice string
+}{
+	{
+		regexp.MustCompile(`^/[^/]*[.+*?|\[(\\^$].*/i?$|^[~^]|\.\+|\.\*.|\[\w-\w\]|\w\$$`),
+		`A regular expression is written name=~"...".`,
+	},
+	{regexp.MustCompile(`\||&&|^&$`), "The operators are AND and OR, with spaces around them."},
+	{regexp.MustCompile(`\w[~^][\d.]*$`), "Searches are not fuzzy, and have no boosts."},
+	{regexp.MustCompile(`^[^=]*\?[^=]*$|^%.*\pL$|\pL%$`), "The only wildcard is the star."},
+	{regexp.MustCompile(`\\(?:\W|$)`), "A backslash escapes nothing: put special characters in double quotes."},
+	{regexp.MustCompile(`^[!=]|^-$`), "A negation is written -term or NOT term."},
+	{
+		regexp.MustCompile(`^(?:i|re|exact|seq|range|contains\w*|like|match|is(?:not)?null|exists|TERM|CASE)[(\[].`),
+		"A search has no functions: write name:value, name:*part*, name:* or name:[1 TO 5].",
+	},
+}
+
+var (
+	sqlWord = regexp.MustCompile(`^(?:I?LIKE|BETWEEN|CONTAINS|EXISTS|IS|WHERE|XOR|NEAR)$`)
+	// sqlPhrase matches operators of SQL in small letters, where what follows them is no prose.
+	sqlPhrase = regexp.MustCompile(`^(?:in\s*\(|(?:i?like|contains)\s+["'%]|between\s+\d+\s+(?i:and)|is (?:not )?null)`)
+	valueList = regexp.MustCompile(`^\w+(?:,\w+)+$`)
+	wildName  = regexp.MustCompile(`^[\w.@]*\*[\w.*]*:[^\s:]`)
+)
+
+func (p *parser) remark(at Span, instead, note string) {
+	p.Remarks = append(p.Remarks, Remark{Note: note, Instead: instead, Span: at})
+}
+
+func (p *parser) remarkOnWord(at Span) {
+	word := p.Text[at.From:at.To]
+	asWord := fmt.Sprintf("%q is searched for as a word. ", word)
+	next := strings.TrimSpace(p.Text[at.To:])
+
+	switch operator := strings.ToUpper(word); {
+	case next != "" && (operator == "NOT" || p.terms > 1 && (operator == "OR" || operator == "AND")):
+		p.remark(at, operator, asWord+"The operator is "+operator+".")
+	case next != "" && strings.HasSuffix(word, ":") && fieldStart.FindString(word) == word:
+		at.To += strings.Index(p.Text[at.To:], next)
+		p.remark(at, word, asWord+"A field has no space after its colon.")
+	case p.terms > 1 && (sqlWord.MatchString(word) || sqlPhrase.MatchString(p.Text[at.From:])):
+		p.remark(at, "", asWord+"For a field, write name:(a OR b), name:*part*, name:* or name:[1 TO 5].")
+	case wildName.MatchString(word):
+		p.remark(at, "", asWord+"The name of a field has no wildcards.")
+	default:
+		p.remarkOnText(at)
+	}
+}
+
+func (p *parser) remarkOnValue(at Span) {
+	value := p.Text[at.From:at.To]
+	if valueList.MatchString(value) {
+		p.remark(at, "("+strings.ReplaceAll(value, ",", " OR ")+")", fmt.Sprintf("%q is taken as one value.", value))
+		return
+	}
+	p.remarkOnText(at)
+}
+
+func (p *parser) remarkOnText(at Span) {
+	text := p.Text[at.From:at.To]
+	for _, l := range lookalikes {
+		if l.form.MatchString(text) {
+			p.remark(at, "", Phrase(text)+" is taken as text. "+l.advice)
+			return
+		}
+	}
+}

@@ -1,0 +1,150 @@
+package searchexpr
+
+import (
+	"math"
+	"strconv"
+	"strings"
+	"time"
+
+	"logstore/internal/bytesize"
+)
+
+// Unit is the way in which a number is written.
+type Unit uint8
+
+// The units: 12, 1.5s and 20KB.
+const (
+	Plain Unit = iota
+	Duration
+	Size
+)
+
+// Quantity is a number. A duration is in nanoseconds, and a size in bytes.
+type Quantity struct {
+	Value float64
+	Unit  Unit
+}
+
+// ParseQuantity reads a number, a duration or a size.
+func ParseQuantity(text string) (Quantity, bool) {
+	letters := false
+	for i := range len(text) {
+		c := text[i]
+		if c-'0' <= 9 || c == '.' || c == '-' || c == '+' {
+			continue
+		}
+		if i == 0 {
+			return Quantity{}, false
+		}
+		letters = letters || c|0x20 != 'e'
+	}
+
+	if !letters {
+		v, err := strconv.ParseFloat(text, 64)
+		return Quantity{Value: v}, err == nil
+	}
+	if d, err := time.ParseDuration(strings.Replace(text, " ", "", 1)); err == nil {
+		return Quantity{Value: float64(d), Unit: Duration}, true
+	}
+	v, err := bytesize.ParseFloat(text)
+	return Quantity{Value: v, Unit: Size}, err == nil
+}
+
+// Bound is a comparison with a quantity. Op is one of <, <=, ==, >= and >.
+type Bound struct {
+	Op string
+	Quantity
+}
+
+// Holds reports whether a value is within the bound. A plain number beside a duration is in the unit base, and beside
+// a size it is in bytes.
+func (b Bound) Holds(v Quantity, base time.Duration) bool {
+	switch {
+	case v.Unit == b.Unit:
+	case v.Unit != Plain && b.Unit != Plain:
+		return false
+	case b.Unit == Duration:
+		v.Value = math.Round(v.Value * float64(base))
+	case v.Unit == Duration:
+		b.Value = math.Round(b.Value * float64(base))
+	}
+
+	switch {
+	case v.Value < b.Value:
+		return b.Op[0] == '<'
+	case v.Value > b.Value:
+		return b.Op[0] == '>'
+	}
+	return len(b.Op) == 2
+}
+
+// Decimal is a number in a form that is equal for all its spellings. Unlike a float it keeps all digits of an ID.
+type Decimal struct {
+	negative bool
+	// The number is 0.digits times ten to the power of point. The digits neither begin nor end with a zero.
+	digits string
+	point  int
+}
+
+// maxExponent keeps a hexadecimal ID such as 1e4021 from being a number.
+const maxExponent = 308
+
+// ParseDecimal reads a number as programs print it. Codes such as 007 and 12e34 are no numbers.
+func ParseDecimal(text string) (Decimal, bool) {
+	text, negative := strings.CutPrefix(strings.TrimPrefix(text, "+"), "-")
+	whole, text := cutDigits(text)
+	fraction := ""
+	if rest, ok := strings.CutPrefix(text, "."); ok {
+		fraction, text = cutDigits(rest)
+	}
+	if whole == "" && fraction == "" || len(whole) > 1 && whole[0] == '0' {
+		return Decimal{}, false
+	}
+
+	exponent := 0
+	if text != "" {
+		if text[0]|0x20 != 'e' || len(whole) != 1 {
+			return Decimal{}, false
+		}
+		var err error
+		exponent, err = strconv.Atoi(text[1:])
+		if err != nil || exponent < -maxExponent || exponent > maxExponent {
+			return Decimal{}, false
+		}
+	}
+
+	digits := strings.TrimLeft(whole+fraction, "0")
+	if digits == "" {
+		return Decimal{}, true
+	}
+	d := Decimal{negative, strings.TrimRight(digits, "0"), len(digits) - len(fraction) + exponent}
+	return d, text == "" || whole != "0"
+}
+
+func cutDigits(text string) (digits, rest string) {
+	n := 0
+	for n < len(text) && text[n]-'0' <= 9 {
+		n++
+	}
+	return text[:n], text[n:]
+}
+
+// Marks returns texts of which each spelling of the number has one.
+func (d Decimal) Marks() []string {
+	var plain string
+	switch {
+	case d.digits == "":
+		return []string{"0"}
+	case d.point <= 0:
+		plain = "." + strings.Repeat("0", -d.point) + d.digits
+	case d.point < len(d.digits):
+		plain = d.digits[:d.point] + "." + d.digits[d.point:]
+	default:
+		plain = d.digits + strings.Repeat("0", d.point-len(d.digits))
+	}
+
+	if len(d.digits) == 1 {
+		return []string{plain, d.digits + ".", d.digits + "e", d.digits + "E"}
+	}
+	return []string{plain, d.digits[:1] + "." + d.digits[1:]}
+}

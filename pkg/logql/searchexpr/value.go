@@ -1,0 +1,111 @@
+package searchexpr
+
+import (
+	"regexp"
+	"regexp/syntax"
+	"strings"
+)
+
+var (
+	comparison = regexp.MustCompile(`^(?:>=|<=|>|<)`)
+	interval   = regexp.MustCompile(`^([\[{])\s*(\S+)\s+(?i:TO)\s+([^\s\]}]+)\s*([\]}])`)
+	// dotted is a range such as 500..599.
+	dotted  = regexp.MustCompile(`^(-?\d+(?:\.\d+)?)\.\.(-?\d+(?:\.\d+)?)$`)
+	classOf = regexp.MustCompile(`^[1-5][xX][xX]$`)
+)
+
+// test reads the value after an operator.
+func (p *parser) test(op string) Test {
+	if written := comparison.FindString(p.Text[p.pos:]); op == ":" && written != "" {
+		op = written
+		p.pos += len(op)
+		p.rest()
+	}
+
+	t := Test{Span: Span{From: p.pos}}
+	if m := interval.FindStringSubmatch(p.Text[p.pos:]); m != nil && op == ":" {
+		p.pos += len(m[0])
+		t.To = p.pos
+		p.interval(&t, m[1], m[2], m[3], m[4])
+		return t
+	}
+
+	var literal bool
+	t.Text, literal = p.phrase()
+	if !literal {
+		t.Text = p.word()
+	}
+	t.To = p.pos
+
+	switch {
+	case !literal && t.Text == "":
+		p.fail(t.From, "expected a value", "")
+	case op == "=~":
+		t.Pattern = t.Text
+		for _, expr := range []string{t.Text, "^(?s:" + t.Text + ")$"} {
+			if _, err := syntax.Parse(expr, syntax.Perl); err != nil {
+				p.fail(t.From, err.Error(), "")
+			}
+		}
+	case op != ":":
+		p.bound(&t, op, t.Text)
+	case !literal:
+		p.remarkOnValue(t.Span)
+		p.bareValue(&t)
+	}
+	return t
+}
+
+// bareValue finds out what a value without quotes means.
+func (p *parser) bareValue(t *Test) {
+	number, isNumber := ParseDecimal(t.Text)
+	quantity, isQuantity := ParseQuantity(t.Text)
+
+	switch {
+	case strings.ContainsAny(t.Text[:1], "'`"):
+		p.fail(t.From, "unexpected quote", "put the value in double quotes")
+	case strings.ContainsAny(t.Text[:1], "[{"):
+		p.fail(t.From, "expected a range, such as [400 TO 499]", "put text with brackets in double quotes")
+	case dotted.MatchString(t.Text):
+		low, high, _ := strings.Cut(t.Text, "..")
+		p.interval(t, "[", low, high, "]")
+	case classOf.MatchString(t.Text):
+		t.Pattern = t.Text[:1] + ".."
+	case strings.Trim(t.Text, "*") == "":
+		t.Any = true
+	case strings.Contains(t.Text, "*"):
+		t.Pattern = joinQuoted(strings.Split(t.Text, "*"), ".*")
+	case isNumber:
+		t.Number = &number
+	case isQuantity && (quantity.Unit == Duration || quantity.Unit == Size && strings.HasSuffix(t.Text, "B")):
+		t.Bounds = []Bound{{Op: "==", Quantity: quantity}} // 500ms equals 0.5s
+	}
+}
+
+// interval sets the bounds of a range. Square brackets include the bound, braces exclude it, and a star is no bound.
+func (p *parser) interval(t *Test, opening, low, high, closing string) {
+	operators := map[string]string{"[": ">=", "{": ">", "]": "<=", "}": "<"}
+	if low != "*" {
+		p.bound(t, operators[opening], low)
+	}
+	if high != "*" {
+		p.bound(t, operators[closing], high)
+	}
+
+	switch b := t.Bounds; {
+	case len(b) == 0:
+		t.Any = true
+	case len(b) == 2 && b[0].Unit != b[1].Unit && b[0].Unit != Plain && b[1].Unit != Plain:
+		p.fail(t.From, "one bound is a duration, and the other a size", "")
+	case len(b) == 2 && b[0].Unit == b[1].Unit && b[0].Value > b[1].Value:
+		p.fail(t.From, "the lower bound is above the upper bound", "")
+	}
+}
+
+func (p *parser) bound(t *Test, op, text string) {
+	q, ok := ParseQuantity(text)
+	if !ok {
+		p.fail(t.From, "expected a number, a duration or a size", "put text with < or > in double quotes")
+	}
+	t.Bounds = append(t.Bounds, Bound{Op: op, Quantity: q})
+}

@@ -1,0 +1,177 @@
+package syntax
+
+import (
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/prometheus/prometheus/model/labels"
+
+	"logstore/pkg/format/logline"
+	"logstore/pkg/logql/searchexpr"
+)
+
+// This file has the three additions to LogQL that searches need. Each fits the grammar of Grafana's editor, and each is
+// an error in Loki and in releases up to 0.5.0, so that these cannot return fewer lines in silence:
+//
+//	{service_name=~".+|"}                   all streams; it matches the empty string
+//	| __search__=~"? status:5xx timeout"    a search; no regular expression begins with a question mark
+//	| label_format a=`{{field "b"}}`        a value as a search reads it; templates have no such function
+
+const (
+	searchLabel = "__search__"
+	searchMark  = "?"
+	anyOrNone   = ".+|"
+)
+
+// AllStreams returns the matcher that selects every stream.
+func AllStreams() *labels.Matcher {
+	return labels.MustNewMatcher(labels.MatchRegexp, searchexpr.ServiceName, anyOrNone)
+}
+
+// IsAllStreams reports whether a matcher is that of AllStreams.
+func IsAllStreams(m *labels.Matcher) bool {
+	return m.Type == labels.MatchRegexp && m.Value == anyOrNone && m.Name == searchexpr.ServiceName
+}
+
+// Search keeps the entries that match a search. It reads the line, and the labels and metadata as they are stored.
+type Search struct{ *searchexpr.Search }
+
+// Extract sets a label to the first value that a search finds under a name. If the entry has none, the label stays as
+// it is.
+type Extract struct {
+	Label string
+	Name  string
+	// Request is set if the name is a part of the entry's request, and fields of that name do not count.
+	Request bool
+}
+
+func (*Search) stage()  {}
+func (*Extract) stage() {}
+
+func (s *Search) String() string {
+	return "| " + searchLabel + "=~" + readable(searchMark+" "+s.Text)
+}
+
+func (s *Extract) String() string {
+	function := "field"
+	if s.Request {
+		function = "request"
+	}
+	return "| label_format " + s.Label + "=" + readable("{{"+function+" "+strconv.Quote(s.Name)+"}}")
+}
+
+// readable returns a string of LogQL, in backquotes if that spares escapes.
+func readable(text string) string {
+	if strings.ContainsAny(text, `"\`) && strconv.CanBackquote(text) {
+		return "`" + text + "`"
+	}
+	return strconv.Quote(text)
+}
+
+func (p *parser) misplacedSearch(at token) error {
+	return p.fail(at, "invalid search: expected a stage of its own before unwrap",
+		`write | `+searchLabel+`=~"? user:ann -healthz", with any negation inside the quotes`)
+}
+
+func (p *parser) parseSearch() (Stage, error) {
+	name := p.peek()
+	value := p.peekAt(2)
+	text, marked := strings.CutPrefix(value.text, searchMark)
+	if !p.peekAt(1).is("=~") || value.kind != tokString || !marked {
+		return nil, p.misplacedSearch(name)
+	}
+	for range 3 {
+		p.take()
+	}
+
+	search, problem := searchexpr.Parse(strings.TrimSpace(text), 0)
+	if problem != nil {
+		return nil, p.fail(value, "invalid search: "+problem.Message, problem.Hint)
+	}
+	for _, expr := range regexpsOf(search) {
+		if err := p.checkRegexp(value, expr); err != nil {
+			return nil, err
+		}
+	}
+	return &Search{search}, nil
+}
+
+// regexpsOf returns the regular expressions that a search is compiled to.
+func regexpsOf(search *searchexpr.Search) (out []string) {
+	for n := range searchexpr.Leaves(search.Nodes...) {
+		for _, word := range n.Words {
+			out = append(out, word.Regexp())
+		}
+		if n.Term == nil {
+			continue
+		}
+		for _, test := range n.Term.Tests {
+			out = append(out, test.Pattern)
+		}
+	}
+	return out
+}
+
+var extractTemplate = regexp.MustCompile(`^\{\{\s*(field|request)\s+("(?:[^"\\]|\\.)+")\s*\}\}$`)
+
+// asExtract returns the Extract that a label_format stands for, or else the label_format.
+func (p *parser) asExtract(at token, stage *LabelFormat) (Stage, error) {
+	for _, op := range stage.Ops {
+		m := extractTemplate.FindStringSubmatch(op.Value)
+		if m == nil {
+			continue
+		}
+
+		name, err := strconv.Unquote(m[2])
+		request := m[1] == "request"
+		switch {
+		case len(stage.Ops) > 1:
+			return nil, p.fail(at, m[1]+" needs a label_format of its own", "use two stages")
+		case err != nil:
+			return nil, p.fail(at, "invalid name "+clip(m[2]), "")
+		case request && logline.PartNamed(name) == logline.NoPart:
+			return nil, p.fail(at, "invalid part of a request "+clip(m[2]),
+				"expected status, method, path, duration, client, user_agent, referrer or bytes")
+		}
+		return &Extract{Label: op.Name, Name: name, Request: request}, nil
+	}
+	return stage, nil
+}
+
+// Selection returns the matchers of the query, and those that its searches imply.
+func (q *LogQuery) Selection() []*labels.Matcher {
+	matchers := slices.Clip(q.Matchers)
+	for _, stage := range q.Stages {
+		if s, ok := stage.(*Search); ok {
+			matchers = append(matchers, s.Implied()...)
+		}
+	}
+	return matchers
+}
+
+// SearchAddition returns the first of this file's additions to LogQL in an expression, and "" if there is none.
+func SearchAddition(expr Expr) string {
+	var found []string
+	Walk(expr, func(e Expr) {
+		q, ok := e.(*LogQuery)
+		if !ok {
+			return
+		}
+		for _, stage := range q.Stages {
+			switch stage.(type) {
+			case *Search, *Extract:
+				found = append(found, stage.String())
+			}
+		}
+		if !slices.ContainsFunc(q.Matchers, func(m *labels.Matcher) bool { return !m.Matches("") }) {
+			found = append(found, "{"+AllStreams().String()+"}")
+		}
+	})
+
+	if found == nil {
+		return ""
+	}
+	return found[0]
+}

@@ -1,0 +1,264 @@
+package search
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"logstore/internal/didyoumean"
+	"logstore/internal/truncate"
+	"logstore/pkg/format/logline"
+	"logstore/pkg/logql/searchexpr"
+	"logstore/pkg/model"
+	"logstore/pkg/querier"
+)
+
+const (
+	// adviceTime bounds all lookups for the notes of a search.
+	adviceTime = 10 * time.Second
+	// sampleLines is the number of the newest lines whose values a note may name, and shownValues how many it does.
+	sampleLines = 200
+	shownValues = 5
+)
+
+var errSlowAdvice = errors.New("the lookups took too long")
+
+// adviser adds the notes of one search.
+type adviser struct {
+	lookups
+	out *Translation
+}
+
+// Advise adds the notes and suggestions that depend on the lines of a time range. If the search finds nothing, a note
+// names the term that is the cause. A lookup that fails leaves a note, too.
+func (t *Translation) Advise(ctx context.Context, q Querier, interval model.Interval) {
+	if t.search == nil || len(t.search.Nodes) == 0 {
+		return
+	}
+	ctx, cancel := context.WithTimeoutCause(querier.WithInternalQueries(ctx, ""), adviceTime, errSlowAdvice)
+	defer cancel()
+
+	a := &adviser{lookups: lookups{ctx: ctx, querier: q, interval: interval, selector: t.selector}, out: t}
+	if a.finds(typed(t.search, t.search.Nodes)...) {
+		a.checkOptionalTerms()
+	} else {
+		a.explainNothing()
+	}
+	for _, n := range t.search.Nodes {
+		a.checkServiceWord(n)
+	}
+	for n := range searchexpr.Leaves(t.search.Nodes...) {
+		a.checkUnits(n.Term)
+	}
+
+	if a.err != nil && ctx.Err() != nil {
+		a.err = context.Cause(ctx)
+	}
+	if a.err != nil {
+		t.note(fmt.Sprintf("The store could not check the terms of the search against this time range: %v", a.err))
+	}
+}
+
+// note adds a note, unless it may rest on a lookup that has failed.
+func (a *adviser) note(format string, args ...any) {
+	if a.err == nil {
+		a.out.note(fmt.Sprintf(format, args...))
+	}
+}
+
+func (a *adviser) text(at searchexpr.Span) string { return a.out.search.Text[at.From:at.To] }
+
+// explainNothing finds the first term that leaves no line.
+func (a *adviser) explainNothing() {
+	if !a.finds() {
+		a.note("The selected streams have no lines in this time range.")
+		return
+	}
+
+	nodes := a.out.search.Nodes
+	terms := typed(a.out.search, nodes)
+	i := 0
+	for i+1 < len(nodes) && a.finds(terms[:i+1]...) {
+		i++
+	}
+
+	n := nodes[i]
+	before := terms[:i:i]
+	lead := "No line of this time range matches " + terms[i]
+	if i > 0 && a.finds(terms[i]) {
+		lead += " together with " + strings.Join(before, " ")
+	}
+
+	var readings []string
+	for _, leaf := range distinctLeaves(n) {
+		switch {
+		case n.Not || leaf.Not:
+			readings = append(readings, "It is read as a negation.")
+		case leaf.Term == nil:
+			readings = append(readings, "It is read as text.")
+		default:
+			reading, _ := a.explainTerm(leaf, before)
+			readings = append(readings, reading)
+		}
+	}
+	a.note("%s. %s", lead, strings.Join(slices.Compact(readings), " "))
+}
+
+// distinctLeaves returns the leaves of a node, but only one of the two that a name with an @ has.
+func distinctLeaves(nodes ...*searchexpr.Node) []*searchexpr.Node {
+	return slices.CompactFunc(slices.Collect(searchexpr.Leaves(nodes...)), func(x, y *searchexpr.Node) bool {
+		return x.Term != nil && y.Term != nil && x.Term.NameSpan == y.Term.NameSpan
+	})
+}
+
+// checkOptionalTerms looks at the negated terms and the alternatives of a search that finds lines. These lines do not
+// show that such a term is a mistake.
+func (a *adviser) checkOptionalTerms() {
+	for _, n := range a.out.search.Nodes {
+		leaves := distinctLeaves(n)
+		for _, leaf := range leaves {
+			if leaf.Term == nil || leaf.Term.Kind != searchexpr.Field || len(leaves) == 1 && !n.Not {
+				continue
+			}
+			name := a.text(leaf.Term.NameSpan)
+			value := "*"
+			if test := &leaf.Term.Tests[0]; isText(test) {
+				value = a.text(test.Span)
+			}
+			if a.finds(name + ":" + value) {
+				continue
+			}
+			if reading, suspect := a.explainTerm(leaf, nil); suspect {
+				a.note("%s", reading)
+			}
+		}
+	}
+}
+
+func isText(test *searchexpr.Test) bool {
+	return !test.Any && test.Pattern == "" && test.Bounds == nil && test.Number == nil
+}
+
+// explainTerm says how a term is read that matches none of the lines of some other terms, and suggests searches that
+// do. suspect is set if the term is likely a mistake.
+func (a *adviser) explainTerm(n *searchexpr.Node, others []string) (reading string, suspect bool) {
+	t := n.Term
+	test := &t.Tests[0]
+	name := a.text(t.NameSpan)
+	works := func(term string) bool { return a.finds(append(others, term)...) }
+
+	switch {
+	case t.Kind == searchexpr.Service || t.Kind == searchexpr.StreamLabel:
+		return "It is read as the name of a service." + a.nameValues(test, a.labelValues(searchexpr.ServiceName)), true
+	case t.Kind == searchexpr.Level:
+		values := a.nameValues(test, a.sample(t.Typed, sampleLines, others...))
+		return "It is read as a level. A response of 5xx is an error if its request is recognised." + values, false
+	case !works(name + ":*"):
+		return a.explainName(t, works), true
+	case test.Bounds != nil:
+		reading = "It is read as a comparison of the numbers in " + name + "."
+	default:
+		reading = "The whole value of " + name + " must match, in this case."
+	}
+
+	values := a.labelValues(t.Label)
+	if isText(test) && len(values) == 0 && !strings.ContainsAny(test.Text, `"()`) {
+		part := "*" + strings.Join(strings.Fields(test.Text), "*") + "*"
+		if works(name + ":" + part) {
+			a.out.suggest(test.Span, part)
+			return reading, true
+		}
+	}
+	if hidden := t.Label + "_extracted"; isText(test) && works(hidden+":"+a.text(test.Span)) {
+		a.out.suggest(t.NameSpan, hidden)
+		return "A label or metadata named " + name + " hides the field of the line.", true
+	}
+
+	if len(values) == 0 {
+		values = a.sample(t.Typed, sampleLines, append(others, name+":*")...)
+	}
+	return reading + a.nameValues(test, values), false
+}
+
+// explainName is explainTerm for a name that no line has.
+func (a *adviser) explainName(t *searchexpr.Term, works func(string) bool) string {
+	reading := fmt.Sprintf("%s is read as the name of a field, and no line has that field.", a.text(t.NameSpan))
+	if logline.PartNamed(t.Key) != logline.NoPart {
+		reading += " No request with this part is recognised, either."
+	}
+
+	whole := searchexpr.Span{From: t.NameSpan.From, To: t.Tests[0].To}
+	if phrase := searchexpr.Phrase(a.text(whole)); whole != t.NameSpan && works(phrase) {
+		a.out.suggest(whole, phrase)
+	} else if near := nearest(t.Typed, a.names()); near != "" {
+		a.out.suggest(t.NameSpan, searchexpr.Quote(near))
+	}
+	return reading
+}
+
+// nameValues returns a sentence with some values, and suggests the one that a test may have meant.
+func (a *adviser) nameValues(test *searchexpr.Test, values []string) string {
+	if len(values) == 0 {
+		return ""
+	}
+	if near := nearest(test.Text, values); near != "" && isText(test) {
+		a.out.suggest(test.Span, searchexpr.Quote(near))
+		return ""
+	}
+
+	const width = 40
+	var shown []string
+	for _, value := range values[:min(len(values), shownValues)] {
+		shown = append(shown, searchexpr.Quote(truncate.Prefix(value, width)))
+	}
+	return " Values include " + strings.Join(shown, ", ") + "."
+}
+
+func (a *adviser) checkServiceWord(n *searchexpr.Node) {
+	word := a.text(n.Span)
+	if n.Words == nil || searchexpr.Quote(word) != word {
+		return
+	}
+	if services := a.labelValues(searchexpr.ServiceName); len(services) > 1 && slices.Contains(services, word) {
+		a.note("%q is searched for as a word. It is also the name of a service.", word)
+		a.out.suggest(n.Span, "service:"+word)
+	}
+}
+
+// checkUnits says so if a comparison takes a number for milliseconds. t may be nil.
+func (a *adviser) checkUnits(t *searchexpr.Term) {
+	if t == nil || t.Tests[0].Bounds == nil || logline.UnitOfName([]byte(t.Key)) != 0 || t.Key == "status" {
+		return
+	}
+
+	name := a.text(t.NameSpan)
+	typed := t.Tests[0].Bounds[0].Unit
+	for _, value := range a.sample(t.Typed, shownValues, name+":*") {
+		switch q, ok := searchexpr.ParseQuantity(value); {
+		case !ok:
+		case typed == searchexpr.Plain && q.Unit == searchexpr.Duration:
+			a.note("A number without a unit means milliseconds for %s.", name)
+		case typed == searchexpr.Duration && q.Unit == searchexpr.Plain:
+			a.note("Values of %s without a unit are taken as milliseconds.", name)
+		}
+	}
+}
+
+// nearest returns a candidate that a text misspells, or else the shortest one that contains the text.
+func nearest(text string, candidates []string) string {
+	const shortest = 3
+	best := didyoumean.Nearest(text, candidates...)
+	if best != "" || len(text) < shortest {
+		return best
+	}
+
+	for _, c := range candidates {
+		if strings.Contains(strings.ToLower(c), strings.ToLower(text)) && (best == "" || len(c) < len(best)) {
+			best = c
+		}
+	}
+	return best
+}

@@ -1,0 +1,198 @@
+package services
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+
+	"logstore/pkg/format/logline"
+	"logstore/pkg/format/skipindex"
+	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/pipeline"
+	"logstore/pkg/logql/syntax"
+	"logstore/pkg/model"
+)
+
+// Latency is the 95th percentile of the field that says how long the work of a service took.
+type Latency struct {
+	Name string `json:"name"`
+	// Stages extract and unwrap the field.
+	Stages string `json:"stages"`
+	// P95 is nil for a step without a value.
+	P95 []*float64 `json:"p95"`
+}
+
+// The sources of fields that the catalogue lacks.
+const (
+	sourceRequest = "request"
+	sourceText    = "text"
+)
+
+// addLatencies tries three sources, each for the services that those before it leave without a latency: the catalogue,
+// the requests, and the pairs in the newest lines of plain text.
+func (r *reader) addLatencies(ctx context.Context, names []string) error {
+	value, err := r.lines(ctx, names, engine.Params{Limit: 1, Catalogue: true, NumbersBy: r.label})
+	if err != nil {
+		return err
+	}
+	catalogue, _ := value.(engine.Catalogue)
+	numbers := map[string][]engine.CatalogueField{}
+	for _, f := range catalogue.Fields {
+		numbers[f.Group] = append(numbers[f.Group], f)
+	}
+
+	ofRequests := []engine.CatalogueField{
+		{Name: logline.Duration.String(), Source: sourceRequest, Kind: skipindex.Float},
+	}
+	for _, source := range []func(string) ([]engine.CatalogueField, error){
+		func(name string) ([]engine.CatalogueField, error) { return numbers[name], nil },
+		func(string) ([]engine.CatalogueField, error) { return ofRequests, nil },
+		func(name string) ([]engine.CatalogueField, error) { return r.pairsOf(ctx, name) },
+	} {
+		if err := r.measure(ctx, names, source); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// measure adds the latencies that the fields of a source give. The services with the same field share a query.
+func (r *reader) measure(ctx context.Context, names []string, of func(string) ([]engine.CatalogueField, error)) error {
+	type key struct{ name, stages string }
+	groups := map[key][]string{}
+	for _, name := range names {
+		if s := r.byName[name]; s.Latency != nil || s.Bytes == 0 {
+			continue
+		}
+		fields, err := of(name)
+		if err != nil {
+			return err
+		}
+		if f, ok := latencyField(fields); ok {
+			k := key{f.Name, unwrapping(f)}
+			groups[k] = append(groups[k], name)
+		}
+	}
+
+	for k, group := range groups {
+		text := fmt.Sprintf(`quantile_over_time(0.95, %s %s | __error__="" %s) by (%s)`,
+			r.selector(group), k.stages, r.window(), r.label)
+		err := r.eachPoint(ctx, text, func(s *Service, step int, v float64) {
+			if s.Latency == nil {
+				s.Latency = &Latency{Name: k.name, Stages: k.stages, P95: make([]*float64, 2*r.steps())}
+			}
+			if !math.IsNaN(v) && !math.IsInf(v, 0) {
+				s.Latency.P95[step] = &v
+			}
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func unwrapping(f engine.CatalogueField) string {
+	stages := "| unwrap " + f.Name
+	if f.Kind == skipindex.Duration {
+		stages = "| unwrap duration(" + f.Name + ")"
+	}
+
+	switch f.Source {
+	case "":
+		return stages
+	case sourceRequest, sourceText:
+		extract := syntax.Extract{Label: f.Name, Name: f.Name, Request: f.Source == sourceRequest}
+		return extract.String() + " " + stages
+	}
+	return "| " + f.Source + " " + stages
+}
+
+// lines runs a log query for some services.
+func (r *reader) lines(ctx context.Context, names []string, p engine.Params) (engine.Value, error) {
+	span := r.lookupRange(0)
+	p.Expr = r.selector(names)
+	p.Text = p.Expr.String()
+	p.Start = span.Start
+	p.End = span.End
+	p.Direction = model.Backward
+
+	res, err := r.querier.Query(ctx, p)
+	return res.Value, err
+}
+
+// pairsOf returns the fields of a service's newest lines that are plain text.
+func (r *reader) pairsOf(ctx context.Context, name string) ([]engine.CatalogueField, error) {
+	const newest = 100
+	value, err := r.lines(ctx, []string{name}, engine.Params{Limit: newest, Categorize: true})
+	streams, _ := value.(engine.Streams)
+
+	var lineReader logline.Reader
+	fields := map[string]engine.CatalogueField{}
+	seen := map[model.Pair]bool{}
+	add := func(found *logline.Field) bool {
+		pair := model.Pair{Name: string(found.Name), Value: string(found.Value)}
+		if f := fields[pair.Name]; !seen[pair] && !strings.HasPrefix(pair.Name, "__") {
+			seen[pair] = true
+			fields[pair.Name] = engine.CatalogueField{
+				Name:   pair.Name,
+				Source: sourceText,
+				Kind:   f.Kind.With(pipeline.KindOf(pair.Value)),
+				Values: f.Values + 1,
+			}
+		}
+		return true
+	}
+	for _, stream := range streams {
+		for i := range stream.Entries {
+			if line := []byte(stream.Entries[i].Line); logline.FormatOf(line) == logline.Text {
+				lineReader.Fields(line, add)
+			}
+		}
+	}
+	return slices.Collect(maps.Values(fields)), err
+}
+
+// latencyField chooses among the numbers that are named like a latency, or else among the values such as "12ms". It
+// takes the shortest name: duration_ms before db_duration_ms. A field with few values is rare or a setting, such as
+// spec_lease_duration_seconds, so it counts only with a short name and without a more varied rival.
+func latencyField(fields []engine.CatalogueField) (engine.CatalogueField, bool) {
+	const fewValues, shortName, rarer = 6, 3, 10
+	var named, durations []engine.CatalogueField
+	for _, f := range fields {
+		varies := f.Values > fewValues
+		switch name := []byte(f.Name); {
+		case !f.Kind.IsNumber() || f.Kind == skipindex.ByteSize || logline.IsSettingName(name):
+		case logline.IsLatencyName(name) && (varies || nameLength(f.Name) <= shortName):
+			named = append(named, f)
+		case f.Kind == skipindex.Duration && varies:
+			durations = append(durations, f)
+		}
+	}
+
+	if named == nil {
+		named = durations
+	}
+	if named == nil {
+		return engine.CatalogueField{}, false
+	}
+	most := slices.MaxFunc(named, func(a, b engine.CatalogueField) int { return a.Values - b.Values }).Values
+	named = slices.DeleteFunc(named, func(f engine.CatalogueField) bool { return f.Values*rarer < most })
+	return slices.MinFunc(named, func(a, b engine.CatalogueField) int {
+		return cmp.Or(nameLength(a.Name)-nameLength(b.Name), b.Values-a.Values, strings.Compare(a.Name, b.Name))
+	}), true
+}
+
+// nameLength counts the words of a name, without the symbol of a unit.
+func nameLength(name string) (n int) {
+	for word := range logline.NameWords([]byte(name)) {
+		if !slices.Contains([]string{"s", "ms", "us", "ns"}, string(word)) {
+			n++
+		}
+	}
+	return n
+}

@@ -1,0 +1,218 @@
+package services
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/prometheus/prometheus/model/labels"
+
+	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/syntax"
+	"logstore/pkg/model"
+	"logstore/pkg/querier"
+	"logstore/pkg/querier/search"
+)
+
+// MaxServices is the number of services that are listed, the largest first.
+const MaxServices = 500
+
+// Request asks for the steps of a time range, and for those of the range that lies Shift before it.
+type Request struct {
+	// Range begins and ends at multiples of Step.
+	Range model.Interval
+	Step  time.Duration
+	Shift time.Duration
+	// Counts and Latency select the parts of the answer.
+	Counts  bool
+	Latency bool
+}
+
+// Overview is the answer to a Request.
+type Overview struct {
+	// Label names the services. It is empty if there are no lines.
+	Label    string     `json:"label"`
+	Services []*Service `json:"services"`
+}
+
+// Service is a row of an overview. Its lists have a value for each step of the earlier range, and then for each step of
+// the range itself.
+type Service struct {
+	Name  string  `json:"name"`
+	Bytes int64   `json:"bytes"`
+	Lines []int64 `json:"lines,omitempty"`
+	// Requests is nil if no request is recognised. Errors is nil if no line has an error level, either: the service may
+	// write its failures in a way that is not read.
+	Requests []int64  `json:"requests"`
+	Errors   []int64  `json:"errors"`
+	Latency  *Latency `json:"latency,omitempty"`
+}
+
+// reader runs the queries of one overview.
+type reader struct {
+	Request
+	querier search.Querier
+	label   string
+	byName  map[string]*Service
+}
+
+// Read returns the overview. If only the latencies fail, the context gets a warning.
+func Read(ctx context.Context, q search.Querier, req Request) (Overview, error) {
+	ctx = querier.WithInternalQueries(ctx, "")
+	r := &reader{Request: req, querier: q, byName: map[string]*Service{}}
+	out := Overview{Services: []*Service{}}
+	if err := r.list(ctx); err != nil || len(r.byName) == 0 {
+		return out, err
+	}
+
+	names := slices.Sorted(maps.Keys(r.byName))
+	if req.Counts {
+		if err := r.count(ctx, r.selector(names)); err != nil {
+			return out, err
+		}
+	}
+	if req.Latency {
+		if err := r.addLatencies(ctx, names); err != nil {
+			querier.Warn(ctx, "Failed to load latencies: "+err.Error())
+		}
+	}
+
+	out.Label = r.label
+	for _, name := range names {
+		if s := r.byName[name]; s.Lines != nil || !req.Counts {
+			out.Services = append(out.Services, s)
+		}
+	}
+	return out, ctx.Err()
+}
+
+// lookupRange returns the range for lookups, shifted into the past. Whole steps make a month longer than the store
+// allows by default, so a longer range goes without its first step.
+func (r *reader) lookupRange(back time.Duration) model.Interval {
+	const month = int64(30 * 24 * time.Hour)
+	start := max(r.Range.Start, min(r.Range.End-month, r.Range.Start+int64(r.Step)))
+	return model.Interval{Start: start - int64(back), End: r.Range.End - int64(back)}
+}
+
+// list finds the label and the services in the index.
+func (r *reader) list(ctx context.Context) (err error) {
+	for _, back := range []time.Duration{0, r.Shift} {
+		if r.label == "" {
+			r.label, err = search.ServiceLabel(ctx, r.querier, r.lookupRange(back))
+		}
+		if err != nil {
+			return err
+		}
+		if r.label == "" {
+			continue
+		}
+
+		volumes, err := r.querier.Volume(ctx, querier.VolumeRequest{
+			Matchers:     []*labels.Matcher{labels.MustNewMatcher(labels.MatchRegexp, r.label, ".+")},
+			Interval:     r.lookupRange(back),
+			Limit:        MaxServices,
+			TargetLabels: []string{r.label},
+		})
+		if err != nil {
+			return err
+		}
+		for _, v := range volumes {
+			s := &Service{Name: v.Labels.Get(r.label)}
+			if back == 0 {
+				s.Bytes = v.Total()
+			}
+			if r.byName[s.Name] == nil && len(r.byName) < MaxServices {
+				r.byName[s.Name] = s
+			}
+		}
+	}
+	return nil
+}
+
+// selector returns the query for the lines of some services. The one for all services stays the same when a service
+// appears, so that its cached results stay in use.
+func (r *reader) selector(names []string) *syntax.LogQuery {
+	expr := ".+"
+	if len(names) < len(r.byName) || len(names) == MaxServices {
+		quoted := make([]string, len(names))
+		for i, name := range names {
+			quoted[i] = regexp.QuoteMeta(strings.ToValidUTF8(name, "\uFFFD"))
+		}
+		expr = strings.Join(quoted, "|")
+	}
+	return &syntax.LogQuery{Matchers: []*labels.Matcher{labels.MustNewMatcher(labels.MatchRegexp, r.label, expr)}}
+}
+
+func (r *reader) count(ctx context.Context, all *syntax.LogQuery) error {
+	for _, column := range []struct {
+		query *syntax.LogQuery
+		of    func(*Service) *[]int64
+	}{
+		{all, func(s *Service) *[]int64 { return &s.Lines }},
+		{search.Errors(all), func(s *Service) *[]int64 { return &s.Errors }},
+		{search.Requests(all), func(s *Service) *[]int64 { return &s.Requests }},
+	} {
+		text := fmt.Sprintf("sum by (%s) (count_over_time(%s %s))", r.label, column.query, r.window())
+		err := r.eachPoint(ctx, text, func(s *Service, step int, v float64) {
+			counts := column.of(s)
+			if *counts == nil {
+				*counts = make([]int64, 2*r.steps())
+			}
+			(*counts)[step] = int64(v)
+		})
+		if err != nil {
+			return err
+		}
+	}
+
+	for _, s := range r.byName {
+		if s.Errors == nil && s.Requests != nil {
+			s.Errors = make([]int64, 2*r.steps())
+		}
+	}
+	return nil
+}
+
+func (r *reader) steps() int { return int((r.Range.End - r.Range.Start) / int64(r.Step)) }
+
+// window has the lines of a step: with its beginning and without its end, as in a log query.
+func (r *reader) window() string { return fmt.Sprintf("[%dms] offset 1ns", r.Step.Milliseconds()) }
+
+// eachPoint evaluates a metric query at the end of each step of both ranges.
+func (r *reader) eachPoint(ctx context.Context, text string, add func(s *Service, step int, v float64)) error {
+	expr, err := syntax.Parse(text)
+	if err != nil {
+		return err
+	}
+
+	for i, back := range []time.Duration{r.Shift, 0} {
+		p := engine.Params{
+			Text:  text,
+			Expr:  expr,
+			Start: r.Range.Start + int64(r.Step-back),
+			End:   r.Range.End - int64(back),
+			Step:  r.Step,
+		}
+		res, err := r.querier.Query(ctx, p)
+		if err != nil {
+			return err
+		}
+		querier.Warn(ctx, res.Warnings...)
+
+		matrix, _ := res.Value.(engine.Matrix)
+		for _, series := range matrix {
+			s := r.byName[series.Labels.Get(r.label)]
+			for _, point := range series.Points {
+				step := int(model.FloorDiv(point.T*int64(time.Millisecond)-p.Start, int64(r.Step)))
+				if s != nil && step >= 0 && step < r.steps() {
+					add(s, i*r.steps()+step, point.V)
+				}
+			}
+		}
+	}
+	return nil
+}
