@@ -136,15 +136,29 @@ func (r *Reader) emit(value []byte, escaped bool, from, to int, yield func(*Fiel
 	r.stopped = !yield(f) || r.want != "" && !f.InArray && !f.Object
 }
 
+var wordBytes = func() (t [256]bool) {
+	for c := range t {
+		t[c] = isWord(byte(c))
+	}
+	return t
+}()
+
 // AppendName appends a key to the name of the object around it, which may be empty. White space around the key is
 // removed, each character that no label may have becomes an underscore, and one precedes a leading digit.
 func AppendName(name, key []byte) []byte {
-	key = bytes.TrimSpace(key)
+	clean := 0
+	for clean < len(key) && wordBytes[key[clean]] {
+		clean++
+	}
+	if clean < len(key) {
+		key = bytes.TrimSpace(key)
+	}
 	if len(key) > 0 && (len(name) > 0 || isDigit(key[0])) {
 		name = append(name, '_')
 	}
 
-	for i := 0; i < len(key); {
+	name = append(name, key[:clean]...)
+	for i := clean; i < len(key); {
 		if isWord(key[i]) {
 			name = append(name, key[i])
 			i++

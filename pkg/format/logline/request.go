@@ -105,7 +105,7 @@ func (a *Request) text(p Part) *[]byte {
 //
 // The parts after last are left out, which saves time.
 func (r *Reader) Request(line []byte, last Part) (Request, bool) {
-	if !HasMethod(line) {
+	if bytes.IndexByte(line, '/') < 0 || !HasMethod(line) {
 		return Request{}, false
 	}
 	format := FormatOf(line)
