@@ -6,6 +6,8 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -13,6 +15,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/integration/harness"
+	"logstore/pkg/model"
+	"logstore/pkg/push/wire"
 )
 
 // TestSearchCommand searches lines in memory and in the bucket. Only the oldest lines have the field err.type.
@@ -124,4 +128,44 @@ func TestStoredSearches(t *testing.T) {
 	r := sh.run("rules", "searches")
 	require.Equal(t, 3, r.code, r.stderr)
 	require.Regexp(t, `^rule "team/g/Quota": .*\nsaved query "chart": .*\n$`, r.stdout)
+}
+
+// TestSearchInTailAndIngestRule follows a search from before its first line, while a rule drops the lines of another.
+func TestSearchInTailAndIngestRule(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	rules := filepath.Join(dir, "rules.yaml")
+	const rule = `rules: [{name: probes, action: drop, match: '{service_name=~".+|"} | __search__=~"? probe"'}]`
+	require.NoError(t, os.WriteFile(rules, []byte(rule), 0o600))
+	p := harness.NewProcess(t, dir, "-logstore.ingest-rules.file="+rules)
+	p.Start()
+
+	var out lockedOutput
+	tail := newShell(t, "LOKI_ADDR="+p.URL, "HOME="+dir).
+		command(t.Context(), "", "search", "-follow", "-o=raw", "müller env:prod status:5xx")
+	tail.Stdout = &out
+	require.NoError(t, tail.Start())
+
+	push := func(env, line, agent string) {
+		entry := wire.PushEntry{Timestamp: time.Now().UnixNano(), Line: []byte(line)}
+		entry.Metadata = []model.Pair{{Name: "agent", Value: agent}}
+		stream := wire.PushStream{Labels: `{env="` + env + `"}`, Entries: []wire.PushEntry{entry}}
+		require.NoError(t, harness.PushProto(t.Context(), http.DefaultClient, p.URL, []wire.PushStream{stream}))
+	}
+	// The first round may precede the tail. The second one is live.
+	const escaped, inAttribute = `{"user":"M\u00fcller","status":503}`, "GET /last 502"
+	for round := 1; round <= 2; round++ {
+		push("dev", escaped, "curl")
+		push("prod", "GET /ok 200", "Müller")
+		push("prod", "GET /dropped 502", "Müller's probe")
+		push("prod", escaped, "curl")
+		push("prod", inAttribute, "Müller")
+		harness.Eventually(t, time.Minute, "the tail has the matches", func() bool {
+			return strings.Count(out.String(), inAttribute) == round && strings.Count(out.String(), escaped) >= round
+		})
+	}
+
+	require.NoError(t, tail.Process.Signal(os.Interrupt))
+	require.NoError(t, tail.Wait())
+	require.ElementsMatch(t, []string{escaped, inAttribute, escaped, inAttribute}, harness.LinesOf(out.String()))
 }

@@ -76,6 +76,7 @@ func TestRollingUpgrade(t *testing.T) {
 
 	replace(2, "")
 	j.Verdict(t, "one new member", false)
+	requireWholeSearches(t, c.Members[2], c.Members[0])
 	remove("secret-1")
 	replace(1, "")
 	replace(0, "")
@@ -92,5 +93,25 @@ func TestRollingUpgrade(t *testing.T) {
 	j.Stop()
 	for _, p := range c.Members {
 		require.Empty(t, repeated(p.Log()))
+	}
+}
+
+// requireWholeSearches requires that a new member finds the line of a search, and that an old one finds it or fails.
+// Each selector sends the parts of its queries to another member.
+func requireWholeSearches(t *testing.T, upgraded, old *harness.Process) {
+	t.Helper()
+	for i := range 12 {
+		selector := `{job="search-` + strconv.Itoa(i) + `"}`
+		require.NoError(t, harness.PushProto(t.Context(), http.DefaultClient, old.URL, []wire.PushStream{{
+			Labels: selector, Entries: []wire.PushEntry{{Timestamp: time.Now().UnixNano(), Line: []byte("GET /found 502")}},
+		}}))
+
+		for _, stages := range []string{`| __search__=~"? status:5xx"`, `| label_format s="{{field \"status\"}}" | s="502"`} {
+			for _, p := range []*harness.Process{upgraded, old} {
+				status, body, err := p.Get("/loki/api/v1/query_range?query=" + url.QueryEscape(selector+stages))
+				require.NoError(t, err)
+				require.True(t, strings.Contains(body, "/found") || p == old && status == http.StatusBadRequest, body)
+			}
+		}
 	}
 }

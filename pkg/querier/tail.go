@@ -156,6 +156,8 @@ type tailStream struct {
 	labels labels.Labels
 	// wanted is set if the selector matches it.
 	wanted bool
+	// narrowed is the pipeline for its labels, if it is wanted.
+	narrowed *pipeline.Pipeline
 	// pipe is made when it is needed, by the goroutine of Tail.
 	pipe *pipeline.Stream
 }
@@ -324,13 +326,12 @@ func (t *tail) observe(id string, streams []writeapi.Stream) {
 	for i := range streams {
 		s := &streams[i]
 		known := t.streamLocked(id, s)
-		if !known.wanted || t.pipe.Refuses(known.labels) {
+		if !known.wanted {
 			continue
 		}
-		pipe := t.pipe.Within(known.labels)
 		for j := range s.Entries {
 			e := &s.Entries[j]
-			if e.Timestamp < oldest || !pipe.MayMatchLine(e.Line, e.Metadata...) || t.repeatedLocked(known.key, e) {
+			if e.Timestamp < oldest || !known.narrowed.MayMatchLine(e.Line, e.Metadata...) || t.repeatedLocked(known.key, e) {
 				continue
 			}
 			t.addLocked(known, e, now)
@@ -417,6 +418,10 @@ func (t *tail) streamLocked(id string, s *writeapi.Stream) *tailStream {
 	}
 	for _, m := range t.matchers {
 		known.wanted = known.wanted && m.Matches(known.labels.Get(m.Name))
+	}
+	known.wanted = known.wanted && !t.pipe.Refuses(known.labels)
+	if known.wanted {
+		known.narrowed = t.pipe.Within(known.labels)
 	}
 	if len(t.streams) >= maxTailStreams {
 		clear(t.streams)

@@ -109,7 +109,9 @@ func (c *call) translate(ctx context.Context, text string, span model.Interval) 
 	if err != nil {
 		return nil, err
 	}
-	t.Advise(ctx, guarded{c.deps.Querier, c}, span)
+	if _, err := syntax.ParseLog(text); err != nil { // explainEmpty explains a plain selector.
+		t.Advise(ctx, guarded{c.deps.Querier, c}, span)
+	}
 	c.noteTranslation(t)
 	return syntax.Parse(t.LogQL)
 }

@@ -133,7 +133,7 @@ func (c *call) changeRow(r *logdiff.Row) string {
 
 // ordinary returns 0 for the level of an error, and 1 for other levels.
 func ordinary(level string) int {
-	if slices.Contains(strings.Split(logline.ErrorLevels, "|"), level) {
+	if logline.LevelOfName([]byte(level)).IsError() {
 		return 0
 	}
 	return 1

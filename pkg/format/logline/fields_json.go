@@ -5,6 +5,10 @@ import "logstore/internal/jsonscan"
 // maxDepth bounds the nesting in which fields are found. Skip indexes have no deeper columns.
 const maxDepth = 300
 
+// maxName bounds the names that Fields yields. The name of an object is a part of each name within it, so all names
+// together could be as long as the square of the line.
+const maxName = 1024
+
 // object reads the JSON object at line[i]. Like array and value it returns the index after what it has read, or -1 if
 // the text is malformed or the reader has stopped.
 func (r *Reader) object(i int, yield func(*Field) bool) int {
@@ -60,7 +64,10 @@ func (r *Reader) enter(key []byte, escaped bool, first byte) bool {
 	if len(name) == outer {
 		return first == '{' // A blank key names nothing, but the keys below it do.
 	}
-	return r.want == "" || len(name) <= len(r.want) && string(name) == r.want[:len(name)]
+	if r.want == "" {
+		return len(name) <= maxName
+	}
+	return len(name) <= len(r.want) && string(name) == r.want[:len(name)]
 }
 
 func (r *Reader) array(i int, yield func(*Field) bool) int {

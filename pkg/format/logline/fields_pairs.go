@@ -72,7 +72,7 @@ func (r *Reader) text(yield func(*Field) bool) {
 	quoted := false
 	for i := 0; i < len(b) && !r.stopped; {
 		switch c := b[i]; {
-		case c == '{' && at(b, i+1) == '"' && objects < maxObjects:
+		case c == '{' && FormatOf(b[i:]) == JSON && objects < maxObjects:
 			objects++
 			r.field = Field{Name: r.field.Name[:0], Loose: true, Aside: true}
 			i = max(i+1, r.object(i, yield))

@@ -25,7 +25,7 @@ func (a *Request) readNearby(before, after []byte) bool {
 	for range statusReach {
 		next, end := nextField(after, i)
 		status := registeredStatus(field)
-		if status != 0 && mayPrecedeStatus(previous) && (!isDigit(field[len(field)-1]) || mayFollowStatus(next)) {
+		if status != 0 && mayPrecedeStatus(previous) && (!isNumber(field) || mayFollowStatus(next)) {
 			if leading != 0 && leading != status {
 				return false // One of the two is a size or a duration.
 			}
@@ -41,8 +41,15 @@ func (a *Request) readNearby(before, after []byte) bool {
 	return leading != 0
 }
 
+// registeredStatus reads a status code alone, in a pair, or in a quoted status line.
 func registeredStatus(field []byte) int {
-	status := statusOf(bytes.Trim(field, "()[],;:."))
+	if name, value, ok := bytes.Cut(field, []byte{'='}); ok && isOwnStatus(name) {
+		field = value
+	} else if hasPrefixAt(field, 0, `"HTTP/`) {
+		field, _ = nextField(field, wordEnd(field, 0))
+	}
+
+	status := statusOf(bytes.Trim(field, `()[],;:."`))
 	if http.StatusText(status) == "" {
 		return 0
 	}

@@ -96,6 +96,9 @@ func (p *parser) remarkOnWord(at Span) {
 
 func (p *parser) remarkOnValue(at Span) {
 	value := p.Text[at.From:at.To]
+	if strings.EqualFold(value, "null") {
+		p.remark(at, `""`, `null is taken as text. A field that is null or missing equals "".`)
+	}
 	if valueList.MatchString(value) {
 		p.remark(at, "("+strings.ReplaceAll(value, ",", " OR ")+")", fmt.Sprintf("%q is taken as one value.", value))
 		return

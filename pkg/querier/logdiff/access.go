@@ -1,7 +1,11 @@
 package logdiff
 
 import (
+	"slices"
+	"strconv"
 	"strings"
+
+	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/pkg/format/logline"
 	"logstore/pkg/logql/syntax"
@@ -34,11 +38,12 @@ func (k fieldKey) extraction() string {
 	return strings.TrimPrefix(stage.String(), "| ")
 }
 
-// addRequest records the request in the text of the last line, and reports whether there is one. The parts of a request
-// in fields are recorded as these fields.
+// addRequest records the request of the last line, and reports whether it has. It leaves a request whose parts are
+// among the recorded fields.
 func (t *table) addRequest(s *service, e *entry) bool {
 	a, _ := t.reader.Request([]byte(e.Line), logline.Bytes)
-	if !a.InText {
+	isStatus := func(l labels.Label) bool { return l.Value == strconv.Itoa(a.Status) }
+	if a.Status == 0 || !a.InText && slices.ContainsFunc(e.fields, isStatus) {
 		return false
 	}
 

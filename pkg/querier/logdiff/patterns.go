@@ -22,11 +22,9 @@ const (
 	wrongLevels = "warn|warning|" + logline.ErrorLevels
 )
 
-var wrongLevelList = strings.Split(wrongLevels, "|")
+func isWrong(level string) bool { return isWarning(level) || logline.LevelOfName([]byte(level)).IsError() }
 
-func isWrong(level string) bool { return slices.Contains(wrongLevelList, level) }
-
-func isWarning(level string) bool { return strings.HasPrefix(level, "warn") }
+func isWarning(level string) bool { return logline.LevelOfName([]byte(level)) == logline.Warn }
 
 func isError(level string) bool { return isWrong(level) && !isWarning(level) }
 

@@ -35,7 +35,7 @@ type adviser struct {
 // Advise adds the notes and suggestions that depend on the lines of a time range. If the search finds nothing, a note
 // names the term that is the cause. A lookup that fails leaves a note, too.
 func (t *Translation) Advise(ctx context.Context, q Querier, interval model.Interval) {
-	if t.search == nil || len(t.search.Nodes) == 0 {
+	if t.search == nil || len(t.Terms) == 0 {
 		return
 	}
 	ctx, cancel := context.WithTimeoutCause(querier.WithInternalQueries(ctx, ""), adviceTime, errSlowAdvice)
@@ -73,8 +73,12 @@ func (a *adviser) text(at searchexpr.Span) string { return a.out.search.Text[at.
 
 // explainNothing finds the first term that leaves no line.
 func (a *adviser) explainNothing() {
-	if !a.finds() {
-		a.note("The selected streams have no lines in this time range.")
+	if len(a.out.search.Nodes) == 0 || !a.finds() {
+		if a.selector == "" {
+			a.note("There are no lines in this time range.")
+		} else {
+			a.note("No line of this time range matches %s. It is read as a selector of stream labels.", a.out.Terms[0])
+		}
 		return
 	}
 

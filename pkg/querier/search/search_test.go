@@ -121,6 +121,8 @@ func TestNotesAndSuggestions(t *testing.T) {
 		{"-msg:plac?d", "only wildcard", "-msg:placed"},
 		{"-/pl.ced/", "regular expression", ""},
 		{"env:prod,dev", "one value", "env:(prod OR dev)"},
+		{`{n="3"}`, "selector of stream labels", ""},
+		{"n!=null", "null is taken as text", `n!=""`},
 		{"payments", "also the name of a service", "service:payments"},
 		{"placed or failed", "The operator is OR", "placed OR failed"},
 		{"a AND b OR c", "OR binds tighter", ""},

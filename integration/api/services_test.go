@@ -1,0 +1,62 @@
+package api
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"logstore/integration/harness"
+	"logstore/pkg/push/wire"
+)
+
+// TestServicesRoute reads two steps and the two before, from memory and from the bucket. Each line lies exactly at the
+// beginning of a step.
+func TestServicesRoute(t *testing.T) {
+	t.Parallel()
+	p := harness.NewProcess(t, t.TempDir(), "-querier.max-query-series=1")
+	p.Start()
+	start := time.Now().Add(-time.Hour).Truncate(time.Minute)
+	for name, lines := range map[string][]string{
+		"edge":   {"GET / 502 1s", "GET / 200 2s", "GET / 200 3s", "INFO GET / 503 4s"},
+		"shop":   {`{"level":"fatal","took_ms":7}`},
+		"worker": {"INFO done", "INFO done", "INFO done, took=5ms"},
+	} {
+		stream := wire.PushStream{Labels: `{service_name="` + name + `"}`}
+		for i, line := range lines {
+			at := start.Add(time.Duration(2-len(lines)+i) * time.Minute)
+			stream.Entries = append(stream.Entries, wire.PushEntry{Timestamp: at.UnixNano(), Line: []byte(line)})
+		}
+		require.NoError(t, harness.PushProto(t.Context(), http.DefaultClient, p.URL, []wire.PushStream{stream}))
+	}
+
+	path := fmt.Sprintf("/logstore/api/v1/services?start=%d&end=%d&", start.Unix(), start.Unix()+120)
+	requireRows := func() {
+		var answer struct {
+			Services []struct {
+				Name                    string
+				Lines, Requests, Errors json.RawMessage
+				Latency                 struct{ P95 json.RawMessage }
+			}
+		}
+		_, body, err := p.Get(path + "step=1m")
+		require.NoError(t, err)
+		require.NoError(t, json.Unmarshal([]byte(body), &answer), body)
+		require.Equal(t, "[{edge [1,1,1,1] [1,1,1,1] [1,0,0,1] {[1,2,3,4]}} "+
+			"{shop [0,0,0,1] null [0,0,0,1] {[null,null,null,7]}} "+
+			"{worker [0,1,1,1] null null {[null,null,null,0.005]}}]", fmt.Sprintf("%s", answer.Services))
+	}
+	requireRows()
+	require.NoError(t, p.Stop(), p.Log())
+	p.Start()
+	requireRows()
+
+	for _, bad := range []string{"step=1ms", "step=0", "step=1d", "shift=-1h", "only=errors"} {
+		status, body, err := p.Get(path + bad)
+		require.NoError(t, err)
+		require.Equal(t, http.StatusBadRequest, status, "%s: %s", bad, body)
+	}
+}
