@@ -165,7 +165,7 @@ func (a *adviser) explainTerm(n *searchexpr.Node, others []string) (reading stri
 	case test.Bounds != nil:
 		reading = "It is read as a comparison of the numbers in " + name + "."
 	default:
-		reading = "The whole value of " + name + " must match, in this case."
+		reading = "The whole value of " + name + " must match, and case matters."
 	}
 
 	values := a.labelValues(t.Label)
@@ -173,7 +173,7 @@ func (a *adviser) explainTerm(n *searchexpr.Node, others []string) (reading stri
 		part := "*" + strings.Join(strings.Fields(test.Text), "*") + "*"
 		if works(name + ":" + part) {
 			a.out.suggest(test.Span, part)
-			return reading, true
+			return reading + someValues(a.sample(t.Typed, sampleLines, append(others, name+":*")...)), true
 		}
 	}
 	if hidden := t.Label + "_extracted"; isText(test) && works(hidden+":"+a.text(test.Span)) {
@@ -203,17 +203,24 @@ func (a *adviser) explainName(t *searchexpr.Term, works func(string) bool) strin
 	return reading
 }
 
-// nameValues returns a sentence with some values, and suggests the one that a test may have meant.
+// nameValues suggests the value that a test may have meant, or else returns a sentence with some values.
 func (a *adviser) nameValues(test *searchexpr.Test, values []string) string {
-	if len(values) == 0 {
-		return ""
-	}
 	if near := nearest(test.Text, values); near != "" && isText(test) {
 		a.out.suggest(test.Span, searchexpr.Quote(near))
 		return ""
 	}
+	return someValues(values)
+}
 
+// someValues returns a sentence with a few values, preferably those that need not be cut.
+func someValues(values []string) string {
 	const width = 40
+	if len(values) == 0 {
+		return ""
+	}
+	values = slices.Clone(values)
+	slices.SortStableFunc(values, func(x, y string) int { return max(len(x), width) - max(len(y), width) })
+
 	var shown []string
 	for _, value := range values[:min(len(values), shownValues)] {
 		shown = append(shown, searchexpr.Quote(truncate.Prefix(value, width)))

@@ -113,7 +113,7 @@ func TestNotesAndSuggestions(t *testing.T) {
 		{"dial:tcp", "dial is read as the name of a field", `"dial:tcp"`},
 		{"msg:connect", "whole value of msg", "msg:*connect*"},
 		{"-msg:connect", "whole value of msg", "-msg:*connect*"},
-		{"msg:Placed", "in this case", "msg:placed"},
+		{"msg:Placed", "case matters", "msg:placed"},
 		{"host:db1", "hides the field", "host_extracted:db1"},
 		{"placed charged", "matches charged together with placed", ""},
 		{"level:debug", "Values include error, info, warn", ""},
