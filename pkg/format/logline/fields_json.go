@@ -134,8 +134,8 @@ func (r *Reader) nested(i int, yield func(*Field) bool) (end int) {
 	f.Depth--
 	f.InArray = inArray
 
-	if end < 0 && !r.stopped && !inArray && r.line[i] == '[' {
-		return skipValue(r.line, i) // The json parser of LogQL does not look into arrays, and reads on.
+	if !r.stopped && !inArray && r.line[i] == '[' {
+		return skipValue(r.line, i) // The json parser of LogQL goes on here, even after a malformed array.
 	}
 	return end
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -42,8 +43,9 @@ func (t *Translation) Advise(ctx context.Context, q Querier, interval model.Inte
 	defer cancel()
 
 	a := &adviser{lookups: lookups{ctx: ctx, querier: q, interval: interval, selector: t.selector}, out: t}
-	if a.finds(typed(t.search, t.search.Nodes)...) {
-		a.checkOptionalTerms()
+	seen, found := a.firstValues(t.search)
+	if found {
+		a.checkOptionalTerms(seen)
 	} else {
 		a.explainNothing()
 	}
@@ -51,7 +53,14 @@ func (t *Translation) Advise(ctx context.Context, q Querier, interval model.Inte
 		a.checkServiceWord(n)
 	}
 	for n := range searchexpr.Leaves(t.search.Nodes...) {
-		a.checkUnits(n.Term)
+		if !mayAssumeUnit(n.Term) {
+			continue
+		}
+		values := seen[n.Term.Typed]
+		if !found {
+			values = a.sample(n.Term.Typed, shownValues, a.text(n.Term.NameSpan)+":*")
+		}
+		a.checkUnits(n.Term, values)
 	}
 
 	if a.err != nil && ctx.Err() != nil {
@@ -104,8 +113,7 @@ func (a *adviser) explainNothing() {
 		case leaf.Term == nil:
 			readings = append(readings, "It is read as text.")
 		default:
-			reading, _ := a.explainTerm(leaf, before)
-			readings = append(readings, reading)
+			readings = append(readings, a.explainTerm(leaf, before))
 		}
 	}
 	a.note("%s. %s", lead, strings.Join(slices.Compact(readings), " "))
@@ -118,28 +126,35 @@ func distinctLeaves(nodes ...*searchexpr.Node) []*searchexpr.Node {
 	})
 }
 
-// checkOptionalTerms looks at the negated terms and the alternatives of a search that finds lines. These lines do not
-// show that such a term is a mistake.
-func (a *adviser) checkOptionalTerms() {
+// checkOptionalTerms looks at the negated terms and the alternatives of a search that finds lines, since a mistake in
+// these still leaves lines. It makes further lookups only where the values seen in the first lines give a reason.
+func (a *adviser) checkOptionalTerms(seen map[string][]string) {
 	for _, n := range a.out.search.Nodes {
 		leaves := distinctLeaves(n)
 		for _, leaf := range leaves {
-			if leaf.Term == nil || leaf.Term.Kind != searchexpr.Field || len(leaves) == 1 && !n.Not {
+			t := leaf.Term
+			if t == nil || t.Kind != searchexpr.Field || len(leaves) == 1 && !n.Not {
 				continue
 			}
-			name := a.text(leaf.Term.NameSpan)
+
+			test := &t.Tests[0]
 			value := "*"
-			if test := &leaf.Term.Tests[0]; isText(test) {
+			if isText(test) && nearlyHas(seen[t.Typed], test.Text) {
 				value = a.text(test.Span)
-			}
-			if a.finds(name + ":" + value) {
+			} else if seen[t.Typed] != nil {
 				continue
 			}
-			if reading, suspect := a.explainTerm(leaf, nil); suspect {
-				a.note("%s", reading)
+			if !a.finds(a.text(t.NameSpan) + ":" + value) {
+				a.note("%s", a.explainTerm(leaf, nil))
 			}
 		}
 	}
+}
+
+// nearlyHas reports whether no value is a text, but one has it as whole words in any case.
+func nearlyHas(values []string, text string) bool {
+	words, err := regexp.Compile(`(?i)(?:^|\W)` + regexp.QuoteMeta(text) + `(?:\W|$)`)
+	return err == nil && !slices.Contains(values, text) && slices.ContainsFunc(values, words.MatchString)
 }
 
 func isText(test *searchexpr.Test) bool {
@@ -147,8 +162,8 @@ func isText(test *searchexpr.Test) bool {
 }
 
 // explainTerm says how a term is read that matches none of the lines of some other terms, and suggests searches that
-// do. suspect is set if the term is likely a mistake.
-func (a *adviser) explainTerm(n *searchexpr.Node, others []string) (reading string, suspect bool) {
+// do.
+func (a *adviser) explainTerm(n *searchexpr.Node, others []string) (reading string) {
 	t := n.Term
 	test := &t.Tests[0]
 	name := a.text(t.NameSpan)
@@ -156,12 +171,12 @@ func (a *adviser) explainTerm(n *searchexpr.Node, others []string) (reading stri
 
 	switch {
 	case t.Kind == searchexpr.Service || t.Kind == searchexpr.StreamLabel:
-		return "It is read as the name of a service." + a.nameValues(test, a.labelValues(searchexpr.ServiceName)), true
+		return "It is read as the name of a service." + a.nameValues(test, a.labelValues(searchexpr.ServiceName))
 	case t.Kind == searchexpr.Level:
 		values := a.nameValues(test, a.sample(t.Typed, sampleLines, others...))
-		return "It is read as a level. A response of 5xx is an error if its request is recognised." + values, false
+		return "It is read as a level. A response of 5xx is an error if its request is recognised." + values
 	case !works(name + ":*"):
-		return a.explainName(t, works), true
+		return a.explainName(t, works)
 	case test.Bounds != nil:
 		reading = "It is read as a comparison of the numbers in " + name + "."
 	default:
@@ -173,18 +188,18 @@ func (a *adviser) explainTerm(n *searchexpr.Node, others []string) (reading stri
 		part := "*" + strings.Join(strings.Fields(test.Text), "*") + "*"
 		if works(name + ":" + part) {
 			a.out.suggest(test.Span, part)
-			return reading + someValues(a.sample(t.Typed, sampleLines, append(others, name+":*")...)), true
+			return reading + someValues(a.sample(t.Typed, sampleLines, append(others, name+":*")...))
 		}
 	}
 	if hidden := t.Label + "_extracted"; isText(test) && works(hidden+":"+a.text(test.Span)) {
 		a.out.suggest(t.NameSpan, hidden)
-		return "A label or metadata named " + name + " hides the field of the line.", true
+		return "A label or metadata named " + name + " hides the field of the line."
 	}
 
 	if len(values) == 0 {
 		values = a.sample(t.Typed, sampleLines, append(others, name+":*")...)
 	}
-	return reading + a.nameValues(test, values), false
+	return reading + a.nameValues(test, values)
 }
 
 // explainName is explainTerm for a name that no line has.
@@ -239,15 +254,16 @@ func (a *adviser) checkServiceWord(n *searchexpr.Node) {
 	}
 }
 
-// checkUnits says so if a comparison takes a number for milliseconds. t may be nil.
-func (a *adviser) checkUnits(t *searchexpr.Term) {
-	if t == nil || t.Tests[0].Bounds == nil || logline.UnitOfName([]byte(t.Key)) != 0 || t.Key == "status" {
-		return
-	}
+// mayAssumeUnit reports whether a term, which may be nil, compares numbers whose name has no unit.
+func mayAssumeUnit(t *searchexpr.Term) bool {
+	return t != nil && t.Tests[0].Bounds != nil && logline.UnitOfName([]byte(t.Key)) == 0
+}
 
+// checkUnits says so if a comparison with some values takes a number for milliseconds.
+func (a *adviser) checkUnits(t *searchexpr.Term, values []string) {
 	name := a.text(t.NameSpan)
 	typed := t.Tests[0].Bounds[0].Unit
-	for _, value := range a.sample(t.Typed, shownValues, name+":*") {
+	for _, value := range values {
 		switch q, ok := searchexpr.ParseQuantity(value); {
 		case !ok:
 		case typed == searchexpr.Plain && q.Unit == searchexpr.Duration:

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/prometheus/prometheus/model/labels"
@@ -65,6 +66,34 @@ func (l *lookups) run(query *syntax.LogQuery, p engine.Params) engine.Value {
 func (l *lookups) finds(terms ...string) bool {
 	streams, _ := l.run(l.query(terms...), engine.Params{Limit: 1}).(engine.Streams)
 	return len(streams) > 0
+}
+
+// firstValues reports whether a search finds lines, and returns the values of its names in the first of them.
+func (l *lookups) firstValues(search *searchexpr.Search) (values map[string][]string, found bool) {
+	const lines = 20
+	query := l.query(typed(search, search.Nodes)...)
+	labelOf := map[string]string{}
+	for n := range searchexpr.Leaves(search.Nodes...) {
+		if t := n.Term; t != nil && t.Kind == searchexpr.Field && t.Typed != "" && labelOf[t.Typed] == "" {
+			labelOf[t.Typed] = "__value_" + strconv.Itoa(len(labelOf))
+			query = withStages(query, &syntax.Extract{Label: labelOf[t.Typed], Name: t.Typed})
+		}
+	}
+
+	limit := 1
+	if len(labelOf) > 0 {
+		limit = lines
+	}
+	streams, _ := l.run(query, engine.Params{Limit: limit}).(engine.Streams)
+	values = map[string][]string{}
+	for _, stream := range streams {
+		for name, label := range labelOf {
+			if value := stream.Labels.Get(label); value != "" {
+				values[name] = append(values[name], value)
+			}
+		}
+	}
+	return values, len(streams) > 0
 }
 
 // sample returns the values of a name in the newest lines that match some terms.
