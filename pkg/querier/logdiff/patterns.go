@@ -22,7 +22,9 @@ const (
 	wrongLevels = "warn|warning|" + logline.ErrorLevels
 )
 
-func isWrong(level string) bool { return isWarning(level) || logline.LevelOfName([]byte(level)).IsError() }
+func isWrong(level string) bool {
+	return isWarning(level) || logline.LevelOfName([]byte(level)).IsError()
+}
 
 func isWarning(level string) bool { return logline.LevelOfName([]byte(level)) == logline.Warn }
 

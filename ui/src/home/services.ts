@@ -17,6 +17,7 @@ interface Row {
   bytes: number;
   lines: History;
   errors: History | null;
+  requests: History | null;
   latency?: Duration & { p95: (number | null)[] };
 }
 
@@ -40,7 +41,7 @@ export interface Service {
   size: number;
   lines: Counts;
   errors: Counts;
-  // errorsUnknown is true if no line has an error level, and no request is recognised.
+  // errorsUnknown is true if no line of the range has an error level, and no request is recognised.
   errorsUnknown: boolean;
   latency?: Latency;
   slow?: Slowdown;
@@ -86,12 +87,12 @@ export async function loadOverview(
   const ask = (only: string) => json<Answer>('/logstore/api/v1/services', { ...params, only }, signal, 'Source=ui');
 
   const { label, services: rows, warnings = [] } = await ask('counts');
-  const services = rows.map(({ name, bytes, lines, errors }) => ({
+  const services = rows.map(({ name, bytes, lines, errors, requests }) => ({
     name,
     size: bytes,
     lines: countsOf(steps, lines),
     errors: countsOf(steps, errors ?? lines.map(() => 0)),
-    errorsUnknown: !errors,
+    errorsUnknown: ![errors, requests].some((history) => history?.slice(steps.count).some(Boolean)),
     silent: silenceOf(steps, lines),
   }));
   const known = services.some((s) => s.lines.before > 0);
