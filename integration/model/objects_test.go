@@ -3,6 +3,7 @@
 package model
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -53,7 +54,7 @@ func (w *world) checkObjects(m *member, lastFault time.Time) {
 	b.Index, err = buckets.Index()
 	w.must(err)
 	for attempt := 0; ; attempt++ {
-		violation, message := retained, w.findDeletedLine(b)
+		violation, message := retained, cmp.Or(w.findDeletedLine(b), w.findDeletedSkipIndex(b), w.findDeletedStream(b))
 		if message == "" {
 			violation, message = inconsistent, w.findInconsistency(b, lastFault)
 		}

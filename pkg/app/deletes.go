@@ -31,5 +31,8 @@ func (a *App) onDeleteBroadcast(ctx context.Context, message []byte) (cluster.No
 	if a.deletes == nil {
 		return cluster.None{}, nil
 	}
+	if len(message) == 0 {
+		a.store.SkipIndexes().ListAgain() // The leader may have processed a request, which replaces bundles.
+	}
 	return cluster.None{}, a.deletes.OnBroadcast(ctx, message)
 }

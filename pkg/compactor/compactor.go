@@ -19,6 +19,7 @@ import (
 	"logstore/pkg/limits"
 	"logstore/pkg/model"
 	"logstore/pkg/objstore"
+	"logstore/pkg/store/skipstore"
 )
 
 // Chunks reads and writes chunk objects; *store.Store implements it.
@@ -40,6 +41,8 @@ type Chunks interface {
 	EachChunk(ctx context.Context, fn func(name schema.ChunkName, size int64) error) error
 	// EachChunkOf lists the chunk objects of a tenant in all stores, with the times at which they were written.
 	EachChunkOf(ctx context.Context, tenant string, fn func(name schema.ChunkName, written time.Time) error) error
+	// EraseSkipIndexes removes skip indexes from the bundles in all stores.
+	EraseSkipIndexes(ctx context.Context, e *skipstore.Erasure) error
 }
 
 // Deps holds the dependencies of a Compactor. All buckets that they write must be objstore.Guarded.
@@ -111,6 +114,8 @@ type Compactor struct {
 	bad badFiles
 	// carried has the tables to which delete requests were applied, with their state at that time, by Part.Name.
 	carried map[string]map[tableID]string
+	// late is the state of eraseLate.
+	late lateBundles
 	// waits is true while delete requests wait for an unresponsive member.
 	waits bool
 	// sweepWaits is true while the removal of chunks waits for a member.
@@ -277,6 +282,7 @@ func (c *Compactor) RunOnce(ctx context.Context) error {
 func (c *Compactor) follow() {
 	c.metrics.holdsLock(0)
 	c.backlog.Set()
+	c.late = lateBundles{}
 	if c.deps.NotLeader != nil {
 		c.deps.NotLeader()
 	}

@@ -48,7 +48,7 @@ func (c *Compactor) cycle(ctx context.Context) error {
 	errs = append(errs, c.collectAllGarbage(ctx, rules))
 	errs = append(errs, c.countDamaged(ctx))
 	if c.deps.Deletes != nil {
-		errs = append(errs, c.deps.Deletes.Forget(ctx, c.oldest))
+		errs = append(errs, c.deps.Deletes.Forget(ctx, c.oldest), c.eraseLate(ctx, tables))
 	}
 	if c.deps.AfterPass != nil && ctx.Err() == nil {
 		errs = append(errs, c.deps.AfterPass(ctx))
@@ -112,7 +112,7 @@ func (c *Compactor) removeExpired(ctx context.Context) (bucketManifests, error) 
 			if m.Removed == 0 {
 				pending += len(m.Superseded)
 			}
-			if m.unread == nil {
+			if m.unread == nil && !out[b].holdBack(m) {
 				c.wake(m.next(c.cfg.Staleness))
 			}
 		}
@@ -139,7 +139,7 @@ func (c *Compactor) collectAllGarbage(ctx context.Context, rules *ruleset) error
 			}
 		}
 		for _, m := range ms {
-			if m.unread == nil {
+			if m.unread == nil && !ms.holdBack(m) {
 				c.wake(m.next(c.cfg.Staleness))
 			}
 			if since := m.since(); since.Before(c.oldest) {
@@ -267,6 +267,7 @@ func (c *Compactor) finishRequests(ctx context.Context, tables []*table, rules *
 		return nil
 	}
 	var done []deletes.Part
+	finished := map[string][]*deletes.Filter{}
 	for tenant, filters := range rules.filters {
 		filters = slices.DeleteFunc(slices.Clone(filters), func(f *deletes.Filter) bool { return !c.isDone(f, tables) })
 		if len(filters) == 0 {
@@ -275,12 +276,16 @@ func (c *Compactor) finishRequests(ctx context.Context, tables []*table, rules *
 		if err := c.deleteFromOrphans(ctx, tenant, filters, tables); err != nil {
 			return err
 		}
+		finished[tenant] = filters
 		for _, f := range filters {
 			done = append(done, f.Part)
 		}
 	}
 	if len(done) == 0 {
 		return nil
+	}
+	if err := c.eraseSkipIndexes(ctx, finished, tables, map[string]bool{}); err != nil {
+		return err
 	}
 	if err := c.recordRewritten(ctx, rules.filters, done); err != nil {
 		return err

@@ -271,7 +271,7 @@ func (s *garbageCollector) unnamed(ctx context.Context, marks []mark) (free []ma
 				return nil, 0, err
 			}
 			named[i] = named[i] || found
-			later[i] = later[i] || o.pending || o.damaged > 0 // a damaged file may name it
+			later[i] = later[i] || o.stale.mayHave(marks[i]) || o.damaged > 0 // a damaged file may name it
 		}
 	}
 	for i, m := range marks {
@@ -301,10 +301,15 @@ func (s *garbageCollector) table(ctx context.Context, id tableID, tenants map[st
 	if err := t.list(ctx, s.manifests); err != nil {
 		return nil, err
 	}
+	stale, err := readStaleRows(ctx, t, s.manifests)
+	if err != nil {
+		return nil, err
+	}
 	o, err := s.c.open(ctx, t, tenants)
 	if err != nil {
 		return nil, err
 	}
+	o.stale = stale
 	if len(s.tables) >= maxSwept {
 		s.close()
 	}

@@ -36,7 +36,7 @@
 // In the second phase the old objects are removed. Old index files are removed after Config.Grace, when every reader
 // has a listing with the new file. Chunks are removed after Config.DeleteDelay. But they are kept until
 // Config.Staleness has passed since the removal of the last file that referenced them, because lookups may still use an
-// older listing.
+// older listing (stale_rows.go).
 //
 // A crash may leave rows and chunks behind. The next pass finds the rows in the tables, and the chunks by the deletion
 // marks that precede every new chunk (new_chunks.go). What is removed depends only on what is in the bucket, never on
@@ -44,6 +44,7 @@
 // and no member has yet to upload such a file (late_rows.go).
 //
 // A chunk whose flush was interrupted is in no table. Delete requests find it by a listing (orphans.go).
+// They also remove the skip indexes of the chunks that have gone from their time ranges (erase.go).
 //
 // # A pass whose lease has ended
 //
@@ -77,6 +78,7 @@
 //   - The retention in force is announced. The successor does not trust it, and keeps all for Config.ShortenAfter.
 //   - A horizon is a new object each time, and the latest times of all objects count.
 //   - Bundles of skip indexes describe immutable chunks. A late one is outdated, and a missing one is built again.
+//     The leader applies the processed delete requests to a late one (erase.go).
 //   - Other members write only new chunks, their marks and bundles, under a guard of the leader's fence (delegate.go).
 //   - A late object of the lock has a lower fence than that of the successor.
 //

@@ -24,6 +24,9 @@ type manifest struct {
 	// Published are the keys of the new files, Superseded those of the files that they replace.
 	Published  []string `json:"published"`
 	Superseded []string `json:"superseded"`
+	// Marks are the keys of the deletion marks of all rows that the new files lack. They are nil if these rows are
+	// unknown: an earlier release has written the manifest, or it is damaged, or it replaces a damaged one.
+	Marks []string `json:"marks,omitzero"`
 	// Created and Due are in milliseconds.
 	Created int64 `json:"created"`
 	Due     int64 `json:"due"`
@@ -61,9 +64,11 @@ func (ms manifests) of(p *schema.PeriodConfig, table string) map[string]bool {
 	return gone
 }
 
-// pending reports whether readers may still use superseded files of a table.
-func (ms manifests) pending(p *schema.PeriodConfig, table string) bool {
-	return slices.ContainsFunc(ms, func(m *manifest) bool { return m.concerns(p, table) })
+// holdBack reports whether a manifest only stays because it must outlast an earlier one of its table: see staleRows.
+func (ms manifests) holdBack(m *manifest) bool {
+	return m.Removed > 0 && slices.ContainsFunc(ms, func(other *manifest) bool {
+		return other.Table == m.Table && other.key < m.key
+	})
 }
 
 // unread returns the manifests of a table that could not be read.
@@ -203,7 +208,7 @@ func (c *Compactor) removeSuperseded(ctx context.Context, b objstore.Bucket, all
 	var errs []error
 	for _, m := range all {
 		done := false
-		if m.unread == nil && (c.isRevoked(m) || !m.next(c.cfg.Staleness).After(c.now())) {
+		if m.unread == nil && (c.isRevoked(m) || !left.holdBack(m) && !m.next(c.cfg.Staleness).After(c.now())) {
 			var err error
 			done, err = c.apply(ctx, b, m, all)
 			errs = append(errs, err) // A failure does not stop the others.

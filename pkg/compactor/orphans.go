@@ -75,7 +75,7 @@ func (c *Compactor) knownChunks(
 	}
 	for _, t := range tables {
 		if slices.ContainsFunc(filters, func(f *deletes.Filter) bool { return c.concerns(f, t.day) }) {
-			if err := c.eachReferenced(ctx, t, tenant, add); err != nil {
+			if err := c.eachReferenced(ctx, t, []string{tenant}, func(m mark) { add(m.name) }); err != nil {
 				return nil, err
 			}
 		}
@@ -114,19 +114,28 @@ func eachMarked(ctx context.Context, b objstore.Bucket, fn func(schema.ChunkName
 	return nil
 }
 
-// eachReferenced calls fn with the chunks that the common files of a table and the files of a tenant reference.
-func (c *Compactor) eachReferenced(ctx context.Context, t *table, tenant string, fn func(schema.ChunkName)) error {
-	o, err := c.open(ctx, t, map[string]bool{tenant: true})
+// eachReferenced calls fn with the chunks of some tenants that a table references.
+func (c *Compactor) eachReferenced(ctx context.Context, t *table, tenants []string, fn func(mark)) error {
+	wanted := map[string]bool{}
+	for _, tenant := range tenants {
+		wanted[tenant] = true
+	}
+
+	o, err := c.open(ctx, t, wanted)
 	if err != nil {
 		return err
 	}
 	defer o.close()
 	for _, m := range o.moved {
-		fn(m.name)
+		if wanted[m.name.Tenant] {
+			fn(m)
+		}
 	}
 	for _, u := range o.groups {
-		err := (&plan{o: o, u: u}).eachChunk(func(_ streamID, _ []byte, name schema.ChunkName) error {
-			fn(name)
+		err := (&plan{o: o, u: u}).eachChunk(func(id streamID, _ []byte, name schema.ChunkName) error {
+			if wanted[name.Tenant] {
+				fn(mark{id.series, name})
+			}
 			return nil
 		})
 		if err != nil {

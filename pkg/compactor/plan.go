@@ -32,6 +32,8 @@ type plan struct {
 	addedTo map[streamID]int
 	// dead are the streams without remaining chunks.
 	dead map[streamID]bool
+	// deadSeries are the dead streams that no other tenant has either.
+	deadSeries map[schema.SeriesID]bool
 	// tenants are those that have rows.
 	tenants []string
 	// nextExpiry is when the next chunk expires that is kept now, in milliseconds.
@@ -85,7 +87,28 @@ func newPlan(ctx context.Context, merges *mergeQueue, u *compactionGroup, rules 
 // complete prepares a plan that has all its new chunks for writing.
 func (p *plan) complete() error {
 	slices.SortFunc(p.added, func(a, b schema.Row) int { return bytes.Compare(a.Key, b.Key) })
-	return p.countChunks()
+	if err := p.countChunks(); err != nil {
+		return err
+	}
+	return p.findDeadSeries()
+}
+
+// findDeadSeries finds the streams whose rows of label names are removed.
+func (p *plan) findDeadSeries() error {
+	p.deadSeries = map[schema.SeriesID]bool{}
+	for id := range p.dead {
+		p.deadSeries[id.series] = true
+	}
+	if len(p.dead) == 0 || len(p.tenants) == 1 {
+		return nil
+	}
+
+	return p.eachChunk(func(id streamID, _ []byte, _ schema.ChunkName) error {
+		if !p.dead[id] {
+			delete(p.deadSeries, id.series)
+		}
+		return nil
+	})
 }
 
 // addChunk adds the row of a new chunk of a stream.

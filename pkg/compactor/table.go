@@ -33,8 +33,6 @@ type table struct {
 	bucket objstore.Bucket
 	// files are the current ones: none is superseded.
 	files []schema.IndexFile
-	// pending is true if readers may still use superseded files.
-	pending bool
 	// stamp is the latest timestamp in the name of a compacted file, superseded ones included.
 	stamp int64
 	// objects are the files as they were listed. damaged counts those that cannot be read and are not among files; bad
@@ -86,7 +84,7 @@ func (t *table) list(ctx context.Context, ms manifests) error {
 func (t *table) take(objects []objstore.ObjectInfo, ms manifests) {
 	gone := ms.of(t.p, t.name)
 	prefix := t.prefix()
-	t.files, t.pending = nil, ms.pending(t.p, t.name)
+	t.files = nil
 	t.objects, t.damaged, t.late = map[schema.IndexFile]objstore.ObjectInfo{}, 0, nil
 	listed := map[string]bool{}
 	for _, o := range objects {
@@ -156,6 +154,8 @@ type openTable struct {
 	bytes int64
 
 	recompression recompression
+	// stale is set for a sweep.
+	stale staleRows
 
 	mu sync.Mutex
 	// moved are chunks under old keys, by these keys. A job copies them to the keys that the converted rows have.

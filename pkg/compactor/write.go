@@ -86,8 +86,11 @@ func (w *groupWriter) row(row schema.Row) error {
 	case schema.KindChunk:
 		keep, err = w.keepChunk(&r)
 	case schema.KindLabelNames:
-		// All tenants share it, and it references no chunk: it is kept as long as there are other rows.
-		w.names++
+		// All tenants share it, and it references no chunk: it is kept as long as any tenant has the stream.
+		keep = !w.p.deadSeries[r.Series]
+		if keep {
+			w.names++
+		}
 	default:
 		keep = !w.p.dead[streamID{string(r.Tenant), r.Series}]
 	}
@@ -147,6 +150,9 @@ func (c *Compactor) publish(ctx context.Context, o *openTable, outputs []*output
 	if err := marks.finish(ctx); err != nil {
 		return err
 	}
+	if len(insteadOf) == 0 {
+		m.Marks = append([]string{}, marks.keys...)
+	}
 	if err := pointMarked.Hit(); err != nil {
 		return err
 	}
@@ -168,7 +174,6 @@ func (o *openTable) replace(outputs []*output) {
 			o.files = append(o.files, out.file())
 		}
 	}
-	o.pending = true
 }
 
 // file returns the object that the output became.

@@ -5,12 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
+	"logstore/pkg/store/skipstore"
 )
 
 // OpenChunk reads a chunk from the bucket and bypasses the cache: a scan of all chunks would only evict what queries
@@ -114,6 +116,21 @@ func (s *Store) EachChunkOf(ctx context.Context, tenant string, fn func(schema.C
 		}
 	}
 	return nil
+}
+
+// EraseSkipIndexes removes skip indexes from the bundles in all stores.
+func (s *Store) EraseSkipIndexes(ctx context.Context, e *skipstore.Erasure) error {
+	var buckets []objstore.Bucket
+	for _, o := range s.stores {
+		if !slices.Contains(buckets, o.Bucket) {
+			buckets = append(buckets, o.Bucket)
+		}
+	}
+
+	if err := s.skipIndexes.Erase(ctx, buckets, e); err != nil {
+		return err
+	}
+	return s.SyncObjects(ctx)
 }
 
 // BuildSkipIndex reads a chunk and builds its skip index. SkipIndexes().FlushBuffer writes it. Errors are those of a

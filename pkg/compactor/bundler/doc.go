@@ -18,7 +18,8 @@
 // A large bundle is written once, and removed whole. Small bundles are merged by size tiers, so late lines cost a
 // multiple of their own bytes and not those of the day. The skip index of a removed chunk has values of its lines, so
 // it must go, too. But its bundle is rewritten only when the tenant's index of the day has not changed for an hour. So
-// a day that retention shortens in every pass is not rewritten.
+// a day that retention shortens in every pass is not rewritten. Delete requests do not wait for that: package compactor
+// erases their skip indexes itself.
 //
 // # Falling behind
 //

@@ -99,9 +99,7 @@ func (s *Bundler) listTables(ctx context.Context, days fsck.Days) (tables []*pas
 	for _, t := range listed {
 		index, store := s.Bucket.Index[t.Period], s.Bucket.Periods[t.Period].ObjectStore
 		gone := superseded[index]
-		if counts := slices.DeleteFunc(slices.Clone(t.Files), func(f fsck.File) bool { return gone[f.Key] }); len(counts) > 0 {
-			t.Files = counts
-		}
+		t.Files = slices.DeleteFunc(t.Files, func(f fsck.File) bool { return gone[f.Key] })
 		if len(t.Files) > 0 {
 			tables = append(tables, &pastTable{
 				Table:  t,

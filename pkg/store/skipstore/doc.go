@@ -12,6 +12,7 @@
 //     looks there for the chunks that the tenant's own bundles lack.
 //   - write buffer: the skip indexes that FlushBuffer will upload. A process that is killed loses them. Results stay correct:
 //     queries read the chunks instead, until package bundler has rebuilt the skip indexes after the end of the day.
+//   - Erasure: the removal of single skip indexes from the bucket, for delete requests (erase.go).
 //   - QueryBatch: the chunks of one query. Its missing skip indexes are read with coalesced range requests (coalesce.go). A
 //     query that proceeds through the bundles of several days reads the next ones ahead (readahead.go).
 //

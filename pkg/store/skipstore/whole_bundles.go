@@ -55,9 +55,20 @@ func (b *ListedBundle) readRange(ctx context.Context, in objstore.Bucket, r skip
 	return in.GetRange(ctx, b.ObjectKey(), b.Offset+int64(r.From), int64(r.Len()))
 }
 
+// isCurrent reports whether the bundle and its skip indexes have the versions that this release writes.
+func (b *ListedBundle) isCurrent() bool { return strings.HasPrefix(b.State, BundleVersions) }
+
 // readMiddle returns the middle of the bundle. It returns nil if the bundle is missing or of another version.
 func (b *ListedBundle) readMiddle(ctx context.Context, in objstore.Bucket) ([]byte, error) {
-	if !strings.HasPrefix(b.State, BundleVersions) || !b.fits(b.Size) {
+	if !b.isCurrent() {
+		return nil, nil
+	}
+	return b.readAnyMiddle(ctx, in)
+}
+
+// readAnyMiddle is readMiddle for a bundle of any version.
+func (b *ListedBundle) readAnyMiddle(ctx context.Context, in objstore.Bucket) ([]byte, error) {
+	if !b.fits(b.Size) {
 		return nil, nil
 	}
 	return nilIfGone(b.readRange(ctx, in, b.Middle))
@@ -95,12 +106,19 @@ func (b *ListedBundle) Read(ctx context.Context, in objstore.Bucket) ([]byte, *s
 // ReadDirectories reads the directories of bundles concurrently. The directory of a bundle is nil if the bundle is
 // missing, damaged or of another version. Shared objects must have been replaced by ExpandShared.
 func ReadDirectories(ctx context.Context, in objstore.Bucket, bundles []ListedBundle) ([]*skipindex.Bundle, error) {
+	return readDirectories(ctx, in, bundles, (*ListedBundle).readMiddle)
+}
+
+func readDirectories(
+	ctx context.Context, in objstore.Bucket, bundles []ListedBundle,
+	readMiddle func(*ListedBundle, context.Context, objstore.Bucket) ([]byte, error),
+) ([]*skipindex.Bundle, error) {
 	directories := make([]*skipindex.Bundle, len(bundles))
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(requestsAtOnce)
 	for i := range bundles {
 		group.Go(func() error {
-			middle, err := bundles[i].readMiddle(ctx, in)
+			middle, err := readMiddle(&bundles[i], ctx, in)
 			directories[i] = bundles[i].directoryOf(middle)
 			return err
 		})
