@@ -73,11 +73,22 @@ func (l *Log) leadLocked() {
 		if errors.Is(err, ErrNoSpace) && l.cfg.MakeRoom != nil && l.cfg.MakeRoom(l.cfg.Dir) && l.canRepeat(group) {
 			err = l.writeGroup(group)
 		}
+		if err == nil {
+			l.grow()
+		}
 		l.mu.Lock()
 		l.finishLocked(group, err)
 	}
 	l.busy = false
 	l.idle.Broadcast()
+}
+
+// grow records the new end of the segment that the leader has written, before the records are acknowledged.
+func (l *Log) grow() {
+	l.mu.Lock()
+	l.segments[len(l.segments)-1].size = l.fileEnd
+	l.mu.Unlock()
+	l.cfg.Identity.advance()
 }
 
 // canRepeat reports whether the positions of a group are still valid after its write has failed. They are not if the
@@ -121,7 +132,6 @@ func (l *Log) finishLocked(group []*waiter, err error) {
 		if err == nil {
 			l.stats.Records++
 			l.stats.Bytes += int64(len(w.record))
-			l.segments[len(l.segments)-1].size = w.at.Offset + int64(len(w.record))
 		}
 	}
 }

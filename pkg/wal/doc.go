@@ -27,8 +27,21 @@
 // segment, in a new directory if necessary. So no record is acknowledged into a file that a restart would not find.
 // Verify checks the other segments. Stats.Lost tells the owner of the log that earlier records are gone.
 //
+// # Identity
+//
+// An Identity gives the logs of a member an ID and a position, and writes them with the extent of each log before a
+// commit is acknowledged. The next run keeps the ID only if it can rule out a loss:
+//
+//   - The segments have all bytes of the extents.
+//   - The logs were closed, or they are the same files on a machine that has not restarted. A copy of an open log looks
+//     like a crash at the time of the copy, and so does a log whose end a power failure has taken.
+//
+// That leaves old copies of closed logs, and snapshots of the disk's blocks. Only a Mark that was kept on another disk
+// shows these.
+//
 // # Locks
 //
 // Log.mu guards the queue, the list of segments and the logical end. It is never held during I/O. Only the leader of a
 // group commit may use the file that is being written. While there is no leader, the holder of Log.mu may take it away.
+// Identity.mu is taken before Log.mu, and is held while the identity file is written.
 package wal

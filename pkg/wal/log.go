@@ -34,6 +34,8 @@ type Config struct {
 	// MakeRoom, if not nil, is called with Dir when a write has failed for lack of space. If it returns true, the write
 	// is tried once more.
 	MakeRoom func(dir string) bool
+	// Identity, if not nil, follows the commits and truncations of the log.
+	Identity *Identity
 }
 
 // DefaultConfig lacks only the directory.
@@ -299,6 +301,7 @@ func (l *Log) TruncateBefore(seg uint64) (int, error) {
 			open, l.file = l.file, nil
 		}
 		l.mu.Unlock()
+		l.cfg.Identity.advance()
 		if open != nil {
 			_ = open.Close() // An open file would keep its blocks. Its records are not needed any more.
 		}
