@@ -116,3 +116,13 @@ func TestStayListed(t *testing.T) {
 		endAll(nodes...)
 	})
 }
+
+// TestRenamedMemberOwnsItsTokens has the tombstone of the former name beside the member, with the same tokens.
+func TestRenamedMemberOwnsItsTokens(t *testing.T) {
+	for _, former := range []string{"a", "z"} {
+		tokens := []uint32{1, 2}
+		renamed := Member{ID: "m", State: Active, Healthy: true, Tokens: tokens}
+		v := newSnapshot([]Member{renamed}, []Member{{ID: former, State: Left, Tokens: tokens}}, snapshotConfig{factor: 1})
+		require.Equal(t, []Member{renamed}, v.replicas(nil, 7), former)
+	}
+}

@@ -64,9 +64,9 @@ func newSnapshot(members, left []Member, cfg snapshotConfig) *snapshot {
 	}
 	v.zoneAware = cfg.zoneAware && len(zones) > 1
 	// If two members have the same token, which is possible after a network partition, all members choose the same
-	// owner.
+	// owner. Members that have left come last, so a renamed member gets the tokens of its former name.
 	slices.SortFunc(v.points, func(a, b point) int {
-		return cmp.Or(cmp.Compare(a.token, b.token), cmp.Compare(v.all[a.owner].ID, v.all[b.owner].ID))
+		return cmp.Or(cmp.Compare(a.token, b.token), cmp.Compare(a.owner, b.owner))
 	})
 	v.points = slices.CompactFunc(v.points, func(a, b point) bool { return a.token == b.token })
 	v.makeShares()
