@@ -30,7 +30,8 @@ var stateNames = [...]string{"PENDING", "JOINING", "ACTIVE", "LEAVING", "LEFT"}
 // Member is one process of the cluster, as of one snapshot of the ring.
 type Member struct {
 	// ID identifies the member, Addr is the address of its gRPC server, HTTPAddr that of its HTTP server, Zone its
-	// availability zone, Version that of its program. HTTPAddr, Zone and Version may be empty.
+	// availability zone, Version that of its program. HTTPAddr, Zone and Version may be empty. Addr is empty for a
+	// dead member whose address another member has.
 	ID, Addr, HTTPAddr, Zone, Version string
 	State                             State
 	// Roles are the jobs of the member. A member that gossip does not find alive counts as having all.

@@ -214,6 +214,7 @@ func (r *Ring) membersLocked(now time.Time) (members, left []Member) {
 	if !r.isTokenless() {
 		add(r.selfLocked(now))
 	}
+	dropReusedAddresses(members)
 	slices.SortFunc(members, byID)
 	slices.SortFunc(left, byID)
 	return members, left

@@ -228,6 +228,9 @@ const (
 
 // PeerState returns the state of a member. It may wait for a probe, for the time-out of a ping at most.
 func (p *Pool) PeerState(ctx context.Context, addr string) PeerState {
+	if addr == "" {
+		return Down // See ring.Member.
+	}
 	m := p.known(addr)
 	if m == nil {
 		return Up
@@ -336,6 +339,9 @@ const (
 func (p *Pool) Health(addr string) Health {
 	if addr == p.self {
 		return Healthy
+	}
+	if addr == "" {
+		return Unavailable // See ring.Member.
 	}
 	m := p.known(addr)
 	if m == nil {

@@ -104,6 +104,9 @@ func errClosed(addr string) error {
 
 // peer returns the peer of an address, and creates it if needed.
 func (p *Pool) peer(addr string) (*peer, error) {
+	if addr == "" {
+		return nil, fmt.Errorf("%w: another member has its address", ErrUnreachable)
+	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.closed {
