@@ -64,6 +64,9 @@ const (
 // AddCovers handles the announcement of a peer. An open chunk within the time range of its covers is closed, so that
 // the replicas begin their next chunks at the same entry.
 func (i *Ingester) AddCovers(stored []StoredChunk) {
+	if i.replicas == nil {
+		return // The peer has a higher replication factor than this member.
+	}
 	spanOf := func(k int) *Span { return &stored[k].Span }
 	i.eachNamedStream(len(stored), spanOf, func(s *stream, indexes []int) {
 		var covered []*memChunk

@@ -133,3 +133,16 @@ func TestStandInStoresItsLines(t *testing.T) {
 		c.requireStoredOnce(1)
 	})
 }
+
+// TestCoversWithOneReplica has a member whose replication factor is still 1 hear from a member with a higher one.
+func TestCoversWithOneReplica(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newTrio(t)
+		c.running()[1].replicas = nil
+		c.push(100)
+		c.push(1, 1)
+		c.stop(0)
+		c.flush()
+		require.Equal(t, c.pushed, sorted(c.rows[1].all(t)))
+	})
+}

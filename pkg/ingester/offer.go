@@ -45,6 +45,9 @@ func (c OfferedChunk) exceeds(other OfferedChunk) bool {
 
 // AnswerOffer handles the offer of a peer. It returns the indexes of the chunks for which it promises a cover.
 func (i *Ingester) AnswerOffer(offer Offer) (promised []int) {
+	if i.replicas == nil {
+		return nil // This member announces no chunk.
+	}
 	spanOf := func(k int) *Span { return &offer.Chunks[k].Span }
 	i.eachNamedStream(len(offer.Chunks), spanOf, func(s *stream, indexes []int) {
 		for _, k := range indexes {
