@@ -19,6 +19,7 @@ import (
 	"logstore/internal/trace"
 	"logstore/pkg/api/mcp"
 	"logstore/pkg/auth"
+	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/deletes"
 	"logstore/pkg/limits"
 	"logstore/pkg/logql/engine"
@@ -125,6 +126,8 @@ type Deps struct {
 	Ring func() []RingMember
 	// Forget removes a dead member from the ring; its errors are those of the package ring.
 	Forget func(id string) error
+	// Missing returns the members whose lines queries go without. It may be nil.
+	Missing func() []completeness.MissingMember
 	// Gossip returns the state of gossip, nil without gossip.
 	Gossip func() *ring.GossipStatus
 	// Ruler serves the routes of rules and alerts; nil disables them.

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/ring"
 )
 
@@ -72,7 +73,13 @@ var ringPage = template.Must(template.New("ring").Parse(pageHead + `<p>{{.Name}}
 <form action="" method="POST"><table>
 <thead><tr><th>Instance</th><th>Zone</th><th>State</th><th>Address</th><th>Version</th><th>Registered at</th><th>Last heartbeat</th><th>Tokens</th><th>Ownership</th><th>Actions</th></tr></thead>
 <tbody>{{range .Members}}<tr{{if not .Healthy}} class="ill"{{end}}><td>{{if .HTTPAddress}}<a href="http://{{.HTTPAddress}}/ring">{{.ID}}</a>{{else}}{{.ID}}{{end}}{{if .Self}} (this one){{end}}</td><td>{{.Zone}}</td><td>{{.State}}</td><td>{{.Address}}</td><td>{{.Version}}</td><td>{{.Registered.Format "2006-01-02 15:04:05"}}</td><td>{{.Timestamp.Format "2006-01-02 15:04:05"}}</td><td class="n">{{len .Tokens}}</td><td class="n">{{.Percent}}</td><td>{{if not .Healthy}}<button name="forget" value="{{.ID}}" type="submit">Forget</button>{{end}}</td></tr>
-{{end}}</tbody></table></form>
+{{end}}</tbody></table>
+{{with .Missing}}<h2>Missing members</h2>
+<p>Queries go without the lines of these members. That causes a warning if all replicas of a line may be among them.</p>
+<table><thead><tr><th>Instance</th><th>State</th><th>Causes warnings</th><th>What to do</th><th>Actions</th></tr></thead>
+<tbody>{{range .}}<tr{{if .Warns}} class="ill"{{end}}><td>{{.ID}}</td><td>{{.State}}</td><td>{{if .Warns}}yes{{else}}no{{end}}</td><td>{{.Remedy}}</td>
+<td>{{if .Forgettable}}<button name="forget" value="{{.ID}}" type="submit">Forget</button>{{end}}</td></tr>
+{{end}}</tbody></table>{{end}}</form>
 <p><a href="{{.Prefix}}/memberlist">Gossip</a>{{with .Gossip}}, cluster label "{{.Label}}"{{range .OtherLabels}}. <b>{{.From}} has another one and is not let in: "{{.Label}}"</b>{{end}}{{end}}</p></body></html>
 `))
 
@@ -85,8 +92,15 @@ func (a *API) ring(name string, role ring.Roles) handlerFunc {
 		now := a.deps.Now().UTC()
 		members := slices.DeleteFunc(slices.Clone(a.deps.Ring()), func(m RingMember) bool { return !m.roles.Has(role) })
 		gossip := a.gossip()
+		var missing []completeness.MissingMember
+		if a.deps.Missing != nil {
+			missing = a.deps.Missing()
+		}
 		if wantsJSON(r) {
 			answer := map[string]any{"shards": members, "now": now}
+			if len(missing) > 0 {
+				answer["missing"] = missing
+			}
 			if gossip != nil {
 				answer["cluster_label"] = gossip.Label
 			}
@@ -95,6 +109,7 @@ func (a *API) ring(name string, role ring.Roles) handlerFunc {
 		w.Header().Set("Content-Type", "text/html")
 		return ignoreGone(ringPage.Execute(w, map[string]any{
 			"Title": "Ring Status", "Name": name, "Role": role, "Now": now.Format(time.RFC3339), "Members": members, "Prefix": a.cfg.PathPrefix, "Gossip": gossip,
+			"Missing": missing,
 		}))
 	}
 }
@@ -113,8 +128,11 @@ func (a *API) forget(w http.ResponseWriter, r *http.Request) error {
 	switch {
 	case errors.Is(err, ring.ErrAlive):
 		return &statusError{status: http.StatusConflict, text: err.Error() + ": stop it first, it would come back at once"}
-	case err != nil && !errors.Is(err, ring.ErrUnknown): // ErrUnknown: the member is removed already
-		return err
+	case errors.Is(err, ring.ErrUnknown):
+		text := fmt.Sprintf("cannot forget %.200q: the cluster has no such member; GET /ring lists the names", id)
+		return &statusError{status: http.StatusNotFound, text: text}
+	case err != nil:
+		return &statusError{status: http.StatusServiceUnavailable, text: err.Error()}
 	}
 	w.Header().Set("Location", "#")
 	w.WriteHeader(http.StatusFound)

@@ -46,6 +46,7 @@ import (
 	"logstore/pkg/shipper"
 	"logstore/pkg/store"
 	"logstore/pkg/syslog"
+	"logstore/pkg/wal"
 )
 
 // App is one logstore process.
@@ -81,6 +82,7 @@ type App struct {
 	peers       *rpc.Pool
 	members     *cluster.Members
 	ledger      *completeness.Ledger
+	walIdentity *wal.Identity
 	watermarks  *watermark.Tracker
 	ingester    *ingester.Ingester
 	distributor *distributor.Distributor
@@ -176,7 +178,9 @@ func (a *App) newIngester() error {
 	deps := ingester.Deps{
 		Store: a.store, Limits: a.limits, Periods: a.periods, LocalStreams: a.localStreams, Changes: a.changes, Answering: a.store.WhileAnswering, Transfer: a.transferOut(),
 		Disk: a.disk, LogsLost: a.relockWAL,
-		Registry: a.registry, Log: a.logger.With("component", "ingester"),
+		LogsDamaged: a.ledger.LoseWAL,
+		Identity:    a.walIdentity,
+		Registry:    a.registry, Log: a.logger.With("component", "ingester"),
 	}
 	if a.set.Store.SkipIndexes.Enabled {
 		deps.SkipIndexes = a.store.SkipIndexes()
@@ -210,7 +214,7 @@ func (a *App) newDistributor() error {
 	}
 	if a.set.Clustered {
 		deps.Ring, deps.Peers, deps.Transfer = a.ring, a.peers, rpc.Transfers{Pool: a.peers}
-		deps.Isolated, deps.Watermarks = a.members.Isolated, a.watermarks.Marks
+		deps.Isolated, deps.Watermarks = a.members.Isolated, a.ledger.Watermarks
 		deps.Ledger, deps.ZoneAware, deps.FreeBytes = a.ledger, a.set.Ring.ZoneAware, a.freeForHints
 	}
 	if a.distributor, err = distributor.New(a.set.Distributor, deps); err == nil {
@@ -249,6 +253,7 @@ func (a *App) newAPI() error {
 	}
 	a.api = api.New(a.set.API, api.Deps{
 		SavedQueries: saved, HasAlertmanager: a.hasAlertmanager,
+		Missing:     a.ledger.Missing,
 		Distributor: pusher{a}, Querier: a.querier, Limits: a.limits, Memory: a.memory,
 		Flush: a.flush, Ready: a.ready, Services: a.states.All,
 		WriteConfig: a.cfg.WriteYAML, WriteValues: config.WriteValues, Ring: func() []api.RingMember { return api.RingMembers(a.ring) }, Forget: a.forget, Gossip: a.ring.GossipStatus,
@@ -299,6 +304,7 @@ func (a *App) flush() {
 		case err != nil:
 			a.logger.Error("flush failed, WAL keeps the rest, retrying", "err", err)
 		default:
+			a.ledger.Review()
 			a.logger.Info("flushed", "duration", time.Since(begin))
 		}
 	})
@@ -341,7 +347,7 @@ func (a *App) Run(ctx context.Context) error {
 	parts.Start("limits", a.runtime.Run)
 	parts.Start("ingest rules", server.IfAny(a.ingestRules != nil, a.runIngestRules))
 	parts.Start("caches", a.caches.run)
-	a.ledger.Register(ctx)
+	a.ledger.Register(ctx, a.hasLocalLines())
 	parts.Start("ring", a.ring.Run)
 	parts.Start("peers", a.runPeers)
 	a.readDeletes(ctx)

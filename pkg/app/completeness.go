@@ -9,6 +9,7 @@ import (
 	"logstore/pkg/cluster"
 	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/ring"
+	"logstore/pkg/wal"
 )
 
 // indexUploadDelay bounds the time from the flush of a chunk to the upload of its index rows.
@@ -28,11 +29,18 @@ func (a *App) newLedger() error {
 		Horizon:          max(a.cfg.Ingester.MaxChunkAge, a.cfg.Logstore.SmallChunkAge) + indexUploadDelay,
 	}
 	cfg.Cluster, _ = a.ring.Labels()
+	a.walIdentity = wal.NewIdentity(wal.IdentityConfig{
+		Dir:   a.set.Ingester.WALDir,
+		Place: a.env.WALPlace,
+		Log:   a.logger.With("component", "ingester"),
+	})
 	deps := completeness.Deps{
 		Members:    a.ring.Readable,
 		Changed:    a.ring.Changed,
 		Peers:      a.peers,
 		Watermarks: a.watermarks.Marks,
+		Watermark:  a.watermarks.Own,
+		WAL:        a.walIdentity,
 		Flushed:    a.shipper.Refresh,
 		Lost:       a.peerDown,
 		Log:        a.logger.With("component", "cluster"),
@@ -48,7 +56,13 @@ func (a *App) newLedger() error {
 		}
 	}
 	a.ledger = completeness.New(cfg, deps)
-	return nil
+	return a.registry.Register(a.ledger)
+}
+
+// hasLocalLines reports whether the last run may have left lines on the disk that are not in the bucket.
+func (a *App) hasLocalLines() bool {
+	uploaded := a.shipper.UploadBarrier()
+	return a.writes() && (a.ingester.HasLogged() || !uploaded())
 }
 
 // runPeers pings the other members, and keeps the ledger up to date, until ctx ends.
@@ -63,7 +77,9 @@ func (a *App) runPeers(ctx context.Context) error {
 // That also applies to a member that is not in the ring.
 func (a *App) forget(id string) error {
 	err := a.ring.Forget(id)
-	a.ledger.GiveUp(context.Background(), id)
+	if outside := a.ledger.GiveUp(context.Background(), id); errors.Is(err, ring.ErrUnknown) {
+		return outside
+	}
 	return err
 }
 

@@ -19,4 +19,6 @@ type Environment struct {
 	NewCache func(cache.Config, cache.Deps) (cache.Cache, error)
 	// TokenRand draws the member's tokens on the ring.
 	TokenRand *rand.Rand
+	// WALPlace stands for the files of the write-ahead log and the boot of the machine: see wal.IdentityConfig.
+	WALPlace string
 }

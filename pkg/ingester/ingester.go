@@ -69,6 +69,10 @@ type Deps struct {
 	Disk *diskbudget.Budget
 	// LogsLost, if not nil, is called after segments of the logs were found removed or replaced.
 	LogsLost func()
+	// LogsDamaged, if not nil, is called before the ingester serves if the replay has skipped a part of the logs.
+	LogsDamaged func(ctx context.Context)
+	// Identity is opened and closed with the logs. It may be nil.
+	Identity *wal.Identity
 	// FS is the file system of the logs; nil: wal.OS.
 	FS       wal.FS
 	Registry prometheus.Registerer
@@ -120,6 +124,8 @@ type Ingester struct {
 	keys        KeyCheck
 	budget      *diskbudget.Budget
 	logsLost    func()
+	logsDamaged func(context.Context)
+	identity    *wal.Identity
 	log         *slog.Logger
 	metrics     *metrics
 
@@ -184,7 +190,9 @@ func New(cfg Config, deps Deps) (*Ingester, error) {
 		changes: deps.Changes, answering: deps.Answering, transfer: deps.Transfer, isSecondary: deps.IsSecondary, keys: deps.Keys,
 		replicas: deps.Replicas,
 		budget:   deps.Disk, logsLost: deps.LogsLost,
-		log: deps.Log, streams: newStreamMap(), seals: newQueue[sealJob](), flushes: newFlushQueue(),
+		logsDamaged: deps.LogsDamaged,
+		identity:    deps.Identity,
+		log:         deps.Log, streams: newStreamMap(), seals: newQueue[sealJob](), flushes: newFlushQueue(),
 		rows: make(chan *memChunk, 1024), memorySignal: make(chan struct{}, 1), walSignal: make(chan struct{}, 1),
 	}
 	if i.local == nil {
@@ -222,6 +230,7 @@ func (i *Ingester) openLogs(fs wal.FS) error {
 			SegmentSize: max(l.size, 4096),
 			Sync:        i.cfg.WALSync,
 			MakeRoom:    i.budget.Evacuate,
+			Identity:    i.identity,
 		}, fs)
 		if err != nil {
 			return fmt.Errorf("cannot open the log %q: %w", l.name, err)
@@ -231,12 +240,16 @@ func (i *Ingester) openLogs(fs wal.FS) error {
 		}
 		*l.log = w
 	}
+	i.identity.Open(i.logs()...)
 	i.truncator.init(i)
 	return nil
 }
 
 // State returns the current state.
 func (i *Ingester) State() State { return State(i.state.Load()) }
+
+// HasLogged reports whether the logs have entries, which may be flushed.
+func (i *Ingester) HasLogged() bool { return i.data != nil && i.data.Size()+i.checkpoints.Size() > 0 }
 
 // StopPushes makes a running ingester reject pushes; it still serves queries. It returns false if it was not running.
 func (i *Ingester) StopPushes() bool { return i.state.CompareAndSwap(int32(Running), int32(Stopping)) }
@@ -356,6 +369,7 @@ func (i *Ingester) closeLogs() error {
 		return nil
 	}
 	i.truncateLogs()
+	defer i.identity.Close()
 	return errors.Join(i.data.Close(), i.checkpoints.Close(), i.flushed.Close())
 }
 

@@ -47,6 +47,7 @@ func (i *Ingester) noticeLostSegments() bool {
 	if i.logsLost != nil {
 		i.logsLost()
 	}
+	i.identity.Reopen()
 	return true
 }
 

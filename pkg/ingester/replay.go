@@ -115,6 +115,9 @@ func (i *Ingester) replay(ctx context.Context) error {
 	}
 	r.adoptOrphans()
 	r.finish(begin)
+	if r.damages+r.lost > 0 && i.logsDamaged != nil {
+		i.logsDamaged(ctx)
+	}
 	return nil
 }
 

@@ -36,6 +36,8 @@ type FetchStats struct {
 	// lost lists the missing or damaged objects of the bucket, each once.
 	lost map[string]bool
 	more int
+	// members describes the members because of which the result may lack lines, each once.
+	members []string
 }
 
 // RequestID is a number that is unique among the requests of the process. Its zero value is ready.
@@ -85,6 +87,24 @@ func (f *FetchStats) Lost() (list []string, more int) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return slices.Sorted(maps.Keys(f.lost)), f.more
+}
+
+// MissMember records the description of a member because of which the result may lack lines.
+func (f *FetchStats) MissMember(description string) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+
+	if !slices.Contains(f.members, description) {
+		f.members = append(f.members, description)
+	}
+}
+
+// MissedMembers returns the descriptions of MissMember, sorted.
+func (f *FetchStats) MissedMembers() []string {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+
+	return slices.Sorted(slices.Values(f.members))
 }
 
 type fetchStatsKey struct{}

@@ -22,6 +22,7 @@ import (
 	"logstore/pkg/objstore"
 	"logstore/pkg/objstore/objstoretest"
 	"logstore/pkg/ring"
+	"logstore/pkg/wal"
 )
 
 const (
@@ -33,6 +34,7 @@ const (
 type testCluster struct {
 	t      *testing.T
 	factor int
+	zones  map[string]string
 	dir    string
 	bucket *objstoretest.Memory
 	// configure changes the ledgers that start from now on. It may be nil.
@@ -128,16 +130,25 @@ func (c *testCluster) start(ids ...string) {
 				c.locked(func() { marks.Members = maps.Clone(c.stored) })
 				return marks
 			},
+			Watermark: func() (mark time.Time) {
+				c.locked(func() { mark = c.stored[id] })
+				return mark
+			},
 			Flushed: func() { m.refreshes.Add(1) },
 			Lost:    func() {},
 			Log:     slog.New(slog.DiscardHandler),
 		}
+		walDir := filepath.Join(c.dir, id, "wal")
+		_, absent := os.Stat(walDir)
+		require.NoError(c.t, os.MkdirAll(walDir, 0o700))
+		deps.WAL = wal.NewIdentity(wal.IdentityConfig{Dir: walDir, Log: deps.Log})
+		deps.WAL.Open()
 		if c.configure != nil {
 			c.configure(&cfg, &deps)
 		}
 		m.Ledger = New(cfg, deps)
 		ctx, cancel := context.WithCancel(context.Background())
-		m.Register(ctx)
+		m.Register(ctx, absent == nil)
 		var wg sync.WaitGroup
 		m.stop = func() { cancel(); wg.Wait() }
 		c.change(func() {
@@ -152,7 +163,7 @@ func (c *testCluster) start(ids ...string) {
 
 func (c *testCluster) newProcess(id string) ring.Member {
 	c.processes++
-	return ring.Member{ID: id, Addr: id, Healthy: true, State: ring.Active, Incarnation: c.processes}
+	return ring.Member{ID: id, Addr: id, Zone: c.zones[id], Healthy: true, State: ring.Active, Incarnation: c.processes}
 }
 
 // ring returns the ring as a process sees it.
@@ -244,7 +255,9 @@ func (c *testCluster) read(id string) *Read {
 }
 
 // warnings returns the warnings of a query on a member.
-func (c *testCluster) warnings(id string) []string { return Of(c.read(id).fetches).Warnings }
+func (c *testCluster) warnings(id string) []string {
+	return verdictWithoutNames(c.read(id).fetches).Warnings
+}
 
 func (c *testCluster) awaited(id string) []string {
 	ids, err := c.running[id].Awaited(c.t.Context())

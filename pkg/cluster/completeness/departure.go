@@ -2,18 +2,16 @@ package completeness
 
 import (
 	"context"
+	"fmt"
+	"maps"
 	"slices"
 	"time"
 
 	"logstore/pkg/ring"
 )
 
-const (
-	// lostDisk ends the name of a departure that stands for a former disk of a member.
-	lostDisk = " (former disk)"
-	// quietAfter is the silence after which a member that misses its peers does not run any more.
-	quietAfter = 3 * tickPeriod
-)
+// quietAfter is the silence after which a member that misses its peers does not run any more.
+const quietAfter = 3 * tickPeriod
 
 // departure describes a member that is not in the ring, or a former disk of a member.
 type departure struct {
@@ -59,7 +57,8 @@ func (l *Ledger) awaitedLocked(d departure) bool {
 // departLocked records that a member has left the ring. It counts as dead until the register says what has become of
 // its lines. That it was healthy decides only for a member without a record: another member may have removed it.
 func (l *Ledger) departLocked(v *view, m *ring.Member) {
-	renamed := len(m.Tokens) > 0 && slices.ContainsFunc(l.members, func(other ring.Member) bool {
+	// The tokens of a member without a record are the only sign of its rename.
+	renamed := v.latest(m.ID) == nil && len(m.Tokens) > 0 && slices.ContainsFunc(l.members, func(other ring.Member) bool {
 		return slices.Equal(other.Tokens, m.Tokens)
 	})
 	// A member that is known only from the last run may have left long ago. It has a record if it has not.
@@ -87,24 +86,11 @@ func (l *Ledger) setDepartureLocked(name string, d departure) {
 // departureNameLocked returns the key in Ledger.departed for the author of a record, and whether the author is outside
 // the ring.
 func (l *Ledger) departureNameLocked(v *view, r *record) (name string, outside bool) {
-	current, m := v.latest(r.ID), l.listed[r.ID]
-	if m != nil && v.recordOf(m) != nil {
-		current = v.recordOf(m)
-	}
-	if r != current {
-		return r.ID + " " + r.Disk + lostDisk, true
+	m := l.listed[r.ID]
+	if r != v.current(r.ID, m) {
+		return r.formerName(), true
 	}
 	return r.ID, m == nil
-}
-
-// renamed reports whether a later process has the disk of a record, and so its lines, under another ID.
-func (v *view) renamed(r *record) bool {
-	for _, other := range v.records {
-		if other.Disk == r.Disk && other.Incarnation > r.Incarnation {
-			return true
-		}
-	}
-	return false
 }
 
 // observeLocked derives departures from the records of members that are not in the ring.
@@ -120,7 +106,8 @@ func (l *Ledger) observeLocked(v *view) {
 			continue
 		}
 		written, isMember := v.written(r), name == r.ID
-		if !known && (r.Cluster != l.cfg.Cluster || time.Since(written) >= l.cfg.Horizon) || r.Left && !isMember {
+		if !known && (r.Cluster != l.cfg.Cluster || time.Since(written) >= l.cfg.Horizon) ||
+			!isMember && r != v.formerDisk(r.ID, l.listed[r.ID]) {
 			continue
 		}
 		restarted := d.incarnation != 0 && r.Incarnation > d.incarnation
@@ -133,10 +120,17 @@ func (l *Ledger) observeLocked(v *view) {
 		case r.Left && r.Incarnation >= d.incarnation:
 			d.dead, d.crashed, d.runsUntil = false, false, time.Time{}
 		case !isMember:
-			d.id, d.crashed, d.runsUntil = r.ID, false, time.Time{}
+			d.crashed, d.runsUntil = false, time.Time{}
+			// The last of the former disks stands for all of them.
+			maps.DeleteFunc(l.departed, func(other string, earlier departure) bool {
+				return earlier.id == r.ID && other != r.ID && other != name
+			})
 		case d.crashed || !d.leaving && !r.Left:
 			d.crashed, d.givenUp = true, l.forgetting[r.ID] || v.objects[forgottenKey(r.ID)].After(written)
 			d.runsUntil = written.Add(max(l.cfg.AwaitFor, d.patience()))
+		}
+		if d.dead && r.Incarnation >= d.incarnation && l.outlivedByAllLocked(v, r) {
+			d.dead = false
 		}
 		l.setDepartureLocked(name, d)
 	}
@@ -174,10 +168,10 @@ func (l *Ledger) reviewRunning() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for name, d := range l.departed {
-		if r := v.latest(d.id); !holds && (r == nil || time.Since(v.written(r)) > d.patience()) {
+		if r := v.latest(d.id); !holds && (r == nil || v.began.Sub(v.written(r)) > d.patience()) {
 			d.released = true
 		}
-		if d.mayRun() && !d.logged {
+		if holds && d.mayRun() && !d.logged {
 			l.deps.Log.Warn("member outside the ring may have lines; if it is gone for good, POST /ring?forget=MEMBER",
 				"member", d.id)
 			d.logged = true
@@ -208,12 +202,13 @@ func (l *Ledger) Awaited(ctx context.Context) ([]string, error) {
 	return ids, nil
 }
 
-// GiveUp records that a member which is not in the ring does not come back, unless it writes its record again.
-func (l *Ledger) GiveUp(ctx context.Context, id string) {
+// GiveUp records that a member which is not in the ring does not come back, unless it writes its record again. It
+// returns ring.ErrUnknown if the cluster has had no such member within the horizon.
+func (l *Ledger) GiveUp(ctx context.Context, id string) error {
 	if l.deps.Bucket == nil {
-		return
+		return ring.ErrUnknown
 	}
-	_ = l.listing.now(ctx) // Without a new view, only a member that the ring has never had is not found.
+	unlisted := l.listing.now(ctx) // Without a new view, only a member that the ring has never had is not found.
 	l.sync()
 	l.mu.Lock()
 	d, departed := l.departed[id]
@@ -221,9 +216,17 @@ func (l *Ledger) GiveUp(ctx context.Context, id string) {
 		d.givenUp, l.forgetting[id] = true, true
 		l.setDepartureLocked(id, d)
 	}
+	registered := l.observed.latest(id) != nil || !l.observed.objects[forgottenKey(id)].IsZero()
 	l.mu.Unlock()
-	if departed {
+
+	switch {
+	case departed:
 		l.save()
 		l.tryPublish(ctx)
+	case unlisted != nil:
+		return fmt.Errorf("cannot look for member %q: %w", id, unlisted)
+	case !registered:
+		return ring.ErrUnknown
 	}
+	return nil
 }

@@ -3,6 +3,7 @@
 //
 //	distributor      where the replicas of a write are       Ledger.Expose, Ledger.Pin, Ledger.Record
 //	watermark        which lines are in the bucket           Deps.Watermarks
+//	wal              whether the log has lost records        Deps.WAL
 //	fanout           which members a read went without       Read.Miss
 //	fanout           which members a survey went without     Read.Scope says whom later reads may skip
 //	store, shipper   which objects could not be read         logql.FetchStats
@@ -43,8 +44,19 @@
 // that has written no record yet does not wait for a write that all known members hold: a reader finds either no record
 // of that process, or a record with the placement.
 //
-// A member never changes a record. It writes the next one under a new key, and removes the older ones later. So a
-// request that the bucket executes late cannot take a placement back.
+// A member never changes the placements of a record. It writes the next record under a new key, and removes the older
+// ones later. So a request that the bucket executes late cannot take a placement back.
+//
+// # The register and the log
+//
+// A record has the identity and the position of the member's write-ahead log, and the log has the factor and the zone
+// under which its lines were placed. A process compares the two before its first record (resume.go).
+//
+//   - If the log does not reach the position of the last record, the disk counts as lost. It makes no difference
+//     whether the log was removed, cut, disabled, restored or cloned.
+//   - The record keeps the weakest factor and zone awareness of the log, the last record and the configuration, until
+//     all members have flushed.
+//   - Lines that no record describes, such as those of a single store, are exposed with this member as their holder.
 //
 // # Members that are not in the ring
 //
@@ -58,12 +70,15 @@
 //     the ring have flushed what they had when it departed. It causes a warning only together with another missing
 //     member. The same holds for the former disk of a member, and for a member that has stopped without the bucket.
 //
+// Members say in their records which absent peers they have outlived (outlive.go). A departed member does not count
+// together with missing members that have outlived it, because they share no line outside the bucket.
+//
 // A dead member may still come back with its disk, and with it lines that were deleted meanwhile. So the compactor
 // waits for it (Awaited), unless an operator has given it up.
 //
 // A read that misses no member could only miss one that it has never heard of. For that it uses a listing that is at
 // most viewLifetime old. In return, a member that enters the register while it does not reach all others waits for that
-// time (Visible).
+// time (Visible). The same holds for a dead name whose record has lapsed, so that it costs reads no listing.
 //
 // # Caching
 //
@@ -77,9 +92,10 @@
 // The lines of a member that an operator has given up are written off until the member writes its record again. So are
 // those of a member that has reached neither peers nor bucket for longer than the ring keeps it. A member that is not
 // in the reader's ring is not noticed while the reader cannot list the bucket, or before the process of that member
-// has reached the bucket.
+// has reached the bucket. A log that has gone back is not noticed if the register has no later position of it, and the
+// log itself cannot tell (package wal).
 //
 // Lock order: the turn of Ledger.publishing, the turn of Ledger.listing, Ledger.syncing, the lock of the ring,
 // Ledger.mu. Only the turns are held during requests to the bucket. Read.mu and Ledger.saving are taken before
-// Ledger.mu, and Ledger.saving is held while the file of placements is written.
+// Ledger.mu, and Ledger.saving is held while the file of placements or the note of the log is written.
 package completeness

@@ -3,14 +3,11 @@ package completeness
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
 	"logstore/internal/backoff"
-	"logstore/pkg/cluster/watermark"
 	"logstore/pkg/push/writeapi"
-	"logstore/pkg/ring"
 )
 
 // visibleRetry is the pause between two checks whether this member is Visible.
@@ -163,50 +160,4 @@ func (l *Ledger) noteRegisteredLocked(v *view) {
 	slices.Sort(ids)
 	l.changed = l.changed || l.registered == nil || !slices.Equal(ids, l.registered)
 	l.registered = ids
-}
-
-// settle ends the exposures whose lines are safe. Members are not asked about an exposure that still gets writes. A
-// dead member that has departed stops counting when all members have made safe what they had at that time.
-func (l *Ledger) settle(ctx context.Context) {
-	l.sync()
-	idle := false
-	l.mu.Lock()
-	maps.DeleteFunc(l.departed, func(_ string, d departure) bool { return time.Since(d.at) > l.cfg.Horizon })
-	for _, e := range l.own {
-		idle = idle || !e.newest.IsZero() && time.Since(e.newest) > tickPeriod/2 && !l.standingLocked(e.Placement)
-	}
-	for _, d := range l.departed {
-		idle = idle || d.dead
-	}
-	l.mu.Unlock()
-	if !idle {
-		return
-	}
-	marks := watermark.Marks{Members: l.deps.Watermarks(ctx).Members} // No warning depends on the clock of a peer.
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for name, d := range l.departed {
-		if d.dead && l.allStoredLocked(marks, d.at, func(*ring.Member) bool { return true }) {
-			d.dead = false
-			l.setDepartureLocked(name, d)
-		}
-	}
-	l.endLocked(func(e *exposure) bool {
-		if l.standingLocked(e.Placement) {
-			return false
-		}
-		if len(e.Zones) > 0 {
-			inZones := func(m *ring.Member) bool { return slices.Contains(e.Zones, m.Zone) }
-			return l.allStoredLocked(marks, e.newest, inZones)
-		}
-		listed := slices.ContainsFunc(e.Members, func(id string) bool { return l.listed[id] != nil })
-		return !listed && time.Since(e.newest) > l.cfg.Horizon || marks.Stored(e.Members, e.newest)
-	})
-}
-
-// allStoredLocked reports whether each chosen member of the ring has put into the bucket what it had at a time.
-func (l *Ledger) allStoredLocked(marks watermark.Marks, at time.Time, chosen func(*ring.Member) bool) bool {
-	return len(l.members) > 0 && !slices.ContainsFunc(l.members, func(m ring.Member) bool {
-		return chosen(&m) && !marks.Stored([]string{m.ID}, at)
-	})
 }

@@ -12,56 +12,97 @@ import (
 func (l *Ledger) facts(members []ring.Member, absent, outside []absentee, before, after *view) facts {
 	f := facts{factor: l.cfg.Factor, zoned: l.cfg.ZoneAware, absent: slices.Clone(absent)}
 	for _, a := range outside {
-		i := slices.IndexFunc(f.absent, func(b absentee) bool { return b.id == a.id })
-		if i < 0 {
-			f.absent = append(f.absent, a)
-		} else {
-			f.absent[i].removed = f.absent[i].removed && a.removed
-		}
+		f.addAbsent(a)
 		f.uninformed = f.uninformed || after.latest(a.id) == nil
 	}
+
 	// known has the members whose absence the facts would show, and those that have no lines.
 	known := map[string]bool{}
+	listed := map[string]*ring.Member{}
 	for i := range members {
-		known[members[i].ID] = true
-		f.uninformed = f.uninformed || l.deps.Bucket != nil && after.recordOf(&members[i]) == nil
-	}
-	for _, a := range f.absent {
-		known[a.id] = true
+		m := &members[i]
+		known[m.ID] = true
+		listed[m.ID] = m
+		f.uninformed = f.uninformed || l.deps.Bucket != nil && after.recordOf(m) == nil
 	}
 	for id := range after.byID {
 		known[id] = known[id] || after.latest(id).Left
 	}
+
+	records := map[string]*record{}
+	for _, a := range f.absent {
+		known[a.id] = true
+		records[a.id] = after.current(a.id, listed[a.id])
+		if a.former {
+			records[a.id] = after.formerDisk(a.id, listed[a.id])
+		}
+	}
+
+	// A member of the ring may come back without a sign of life in the bucket, so nobody has outlived it yet.
+	outlived := func(survivor, r *record) bool {
+		return after.outlived(survivor, r) && (listed[r.ID] == nil || r != after.current(r.ID, listed[r.ID]))
+	}
+	f.apart = func(a, b string) bool { return outlived(records[a], records[b]) || outlived(records[b], records[a]) }
+
 	for a, r := range after.records {
 		if !known[r.ID] && before.records[a] != nil || r.Left && r.Cluster != l.cfg.Cluster {
 			continue // All members have flushed since it departed, or it belongs to another cluster.
 		}
-		f.add(r, known)
+
+		// stored reports whether a member has put its replicas of the record's writes into the bucket.
+		stored := func(id string) bool { return id != r.ID && outlived(after.current(id, listed[id]), r) }
+		if !slices.ContainsFunc(f.absent, func(a absentee) bool { return !a.removed && !stored(a.id) }) {
+			continue
+		}
+
+		f.add(r, known, stored)
 		if old := before.records[a]; old != r {
-			f.addReplaced(old, r, known)
+			f.add(old, known, stored)
+			f.uninformed = f.uninformed || r.skipsEnds(old)
 		}
 	}
 	return f
 }
 
-// add adds a record. A holder that is not known is left out of its placement, so that it does not count as present.
-func (f *facts) add(r *record, known map[string]bool) {
-	if !r.Left {
-		f.factor, f.zoned = min(f.factor, r.Factor), f.zoned && r.ZoneAware
-		f.uninformed = f.uninformed || r.Unrecorded
+// addAbsent adds an absentee. A member and its former disk count once, because no write has both as holders.
+func (f *facts) addAbsent(a absentee) {
+	i := slices.IndexFunc(f.absent, func(b absentee) bool { return b.id == a.id })
+	if i < 0 {
+		f.absent = append(f.absent, a)
+		return
 	}
-	for _, p := range r.Exposed {
-		p.Members = slices.DeleteFunc(slices.Clone(p.Members), func(id string) bool { return !known[id] })
-		f.exposed = append(f.exposed, p)
+
+	same := &f.absent[i]
+	same.removed = same.removed && a.removed
+	same.former = same.former && a.former
+	if same.zone != a.zone {
+		same.zone = ""
 	}
 }
 
-// addReplaced adds the record that r has replaced during a read, which is nil if the author had none. If there were
-// more records in between, a placement may have begun and ended unseen.
-func (f *facts) addReplaced(old, r *record, known map[string]bool) {
-	if old == nil {
-		old = &record{Left: true}
+// add adds a record, which may be nil. A holder that is not known is left out of its placement, so that it does not
+// count as present.
+func (f *facts) add(r *record, known map[string]bool, stored func(holder string) bool) {
+	if r == nil {
+		return
 	}
-	f.add(old, known)
-	f.uninformed = f.uninformed || r.Number > old.Number+1 && r.Ends != old.Ends
+
+	// A member that has left has placed lines on other members, too.
+	f.factor = min(f.factor, r.Factor)
+	f.zoned = f.zoned && r.ZoneAware
+	f.uninformed = f.uninformed || r.Unrecorded && !r.Left
+	for _, p := range r.Exposed {
+		if !slices.ContainsFunc(p.Members, stored) {
+			p.Members = slices.DeleteFunc(slices.Clone(p.Members), func(id string) bool { return !known[id] })
+			f.exposed = append(f.exposed, p)
+		}
+	}
+}
+
+// skipsEnds reports whether a placement may have begun and ended between an older record, or none, and this one.
+func (r *record) skipsEnds(old *record) bool {
+	if old == nil {
+		old = &record{}
+	}
+	return r.Number > old.Number+1 && r.Ends != old.Ends
 }

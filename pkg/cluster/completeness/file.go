@@ -48,8 +48,12 @@ func (l *Ledger) load() {
 		l.exposeLocked(p, l.started)
 	}
 	for _, d := range f.Departed {
+		id, former := strings.CutSuffix(d.ID, lostDisk)
+		if end := strings.LastIndexByte(id, ' '); former && end >= 0 {
+			id = id[:end]
+		}
 		l.departed[d.ID] = departure{
-			id:      strings.TrimSuffix(d.ID, lostDisk),
+			id:      id,
 			zone:    d.Zone,
 			at:      time.UnixMilli(d.At),
 			dead:    d.Dead,

@@ -9,18 +9,11 @@ import (
 	"sync/atomic"
 	"time"
 
-	"logstore/internal/backoff"
 	"logstore/pkg/cluster/rpc"
 	"logstore/pkg/cluster/watermark"
 	"logstore/pkg/objstore"
 	"logstore/pkg/ring"
-)
-
-const (
-	// tickPeriod is the time between two checks whether the lines of placements are in the bucket.
-	tickPeriod = 15 * time.Second
-	// retryPeriod is the time between two checks whether the register lacks the record of this member.
-	retryPeriod = time.Second
+	"logstore/pkg/wal"
 )
 
 // Config is the configuration of a Ledger.
@@ -62,8 +55,11 @@ type Deps struct {
 	Peers   Peers
 	// Bucket has the register. It is nil for a process that forms no cluster.
 	Bucket objstore.Bucket
-	// Watermarks asks the members which of their lines are in the bucket.
+	// WAL is the identity of the write-ahead log. It must be open before Register.
+	WAL *wal.Identity
+	// Watermarks asks the members which of their lines are in the bucket. Watermark tells that of this member.
 	Watermarks func(ctx context.Context) watermark.Marks
+	Watermark  func() time.Time
 	// Flushed is called when the bucket may have index files that were not announced to this member, before a read
 	// relies on them. Lost is called when a member outside the ring is found. Neither may call the Ledger.
 	Flushed func()
@@ -76,9 +72,6 @@ type Ledger struct {
 	cfg     Config
 	deps    Deps
 	started time.Time
-	// disk is a random text that is saved in the file, by which peers notice that the disk was replaced.
-	disk   string
-	author author
 
 	// listing runs list, which replaces view. publishing runs publish, which owns publication and entering.
 	// entering is set from a view that lacks this member until one that has it.
@@ -90,17 +83,39 @@ type Ledger struct {
 	// collected has the keys of collectedView whose objects are removed. Both belong to Run.
 	collected     map[string]bool
 	collectedView *view
+	// lastMissed is the result of missedSigns at the last tick, and belongs to Run. alert counts the ticks at which the
+	// record is still written because of that, and reviews the checks that Review has asked for.
+	lastMissed []string
+	alert      atomic.Int32
+	reviews    atomic.Int32
 
 	// syncing orders the readers of the ring, and saving the writers of the file.
 	syncing sync.Mutex
 	saving  sync.Mutex
 
 	mu sync.Mutex
+	// disk is a random text that is saved in the file, by which peers notice that the disk was replaced. Only the runs
+	// of publishing change disk and author, and read them without the lock.
+	disk   string
+	author author
+	// walLost is set from LoseWAL until the member has another disk.
+	walLost bool
+	// spread, continues and outlived are the fields of these names in the record, and origin is that of the note.
+	spread    spread
+	continues []string
+	outlived  []string
+	origin    origin
+	// absences says since when the records of observed have been absent. restarted is set if a peer has a new process
+	// that may have lost the disk of its last one.
+	absences  map[author]time.Time
+	restarted bool
 	// members is the ring as of the last sync, and listed has the same members by ID. observed is the view of that
 	// sync.
 	members  []ring.Member
 	listed   map[string]*ring.Member
 	observed *view
+	// joined is set once this member has been active in the ring.
+	joined bool
 	// wasHealthy has the members of the ring that this process has seen healthy.
 	wasHealthy map[string]bool
 	// departed has the members and the disks that have left the ring within the horizon.
@@ -133,6 +148,7 @@ func New(cfg Config, deps Deps) *Ledger {
 		cfg:        cfg,
 		deps:       deps,
 		started:    time.Now(),
+		spread:     cfg.spread(),
 		wasHealthy: map[string]bool{},
 		departed:   map[string]departure{},
 		forgetting: map[string]bool{},
@@ -164,60 +180,6 @@ func (l *Ledger) Run(ctx context.Context) error {
 			return nil
 		}
 	}
-}
-
-func (l *Ledger) runRegister(ctx context.Context) {
-	retry, tick := time.NewTicker(retryPeriod), time.NewTicker(tickPeriod)
-	defer retry.Stop()
-	defer tick.Stop()
-	for failures := 0; ; {
-		select {
-		case <-retry.C:
-			if failures++; l.publishDue() {
-				l.tryPublish(ctx)
-			} else {
-				failures = 0
-			}
-			retry.Reset(max(retryPeriod, backoff.Delay(retryPeriod/2, tickPeriod, failures)))
-		case <-tick.C:
-			l.tick(ctx)
-		case <-ctx.Done():
-			return
-		}
-	}
-}
-
-// tick does the periodic work. It asks neither the bucket nor a peer while all members answer and nothing is exposed.
-func (l *Ledger) tick(ctx context.Context) {
-	l.settle(ctx)
-	l.save()
-	if l.missesMembers() || l.listing.err() != nil {
-		l.tryPublish(ctx)
-		l.reviewRunning()
-	}
-	if l.cfg.Writes && l.listing.err() == nil {
-		l.collect(ctx)
-	}
-}
-
-// missesMembers reports whether a member is known that may have lines, and that a read would not get them from.
-func (l *Ledger) missesMembers() bool {
-	members := l.sync()
-	if slices.ContainsFunc(members, func(m ring.Member) bool {
-		return !m.Self && (!m.Writable() || l.deps.Peers.Health(m.Addr) == rpc.Unavailable)
-	}) {
-		return true
-	}
-	v := l.view.Load()
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	for name, d := range l.departed {
-		// A member that keeps its record comes back without waiting to be Visible.
-		if r := v.latest(name); d.dead || r != nil && !r.Left {
-			return true
-		}
-	}
-	return false
 }
 
 // Expected returns on how many members, and in how many zones, a write is expected to be sooner or later: the
@@ -261,7 +223,7 @@ func (l *Ledger) sync() []ring.Member {
 	before := l.members
 	l.members = members
 	if v == l.observed && slices.EqualFunc(before, members, func(a, b ring.Member) bool {
-		return a.ID == b.ID && a.Incarnation == b.Incarnation && a.Healthy == b.Healthy
+		return a.ID == b.ID && a.Incarnation == b.Incarnation && a.Healthy == b.Healthy && a.State == b.State
 	}) {
 		return members
 	}
@@ -270,15 +232,22 @@ func (l *Ledger) sync() []ring.Member {
 		m := &members[i]
 		l.listed[m.ID], l.wasHealthy[m.ID] = m, l.wasHealthy[m.ID] || m.Healthy
 	}
+	if self := l.listed[l.cfg.Self.ID]; self != nil && self.State == ring.Active && !l.joined {
+		l.joined = true
+		l.Review()
+	}
 	for i := range before {
 		if m := &before[i]; !m.Self && l.listed[m.ID] == nil {
 			l.departLocked(v, m)
+		} else if now := l.listed[m.ID]; now != nil && now.Incarnation != m.Incarnation && v.recordOf(now) == nil {
+			l.restarted = true
 		}
 	}
 	known := len(l.departed)
 	maps.DeleteFunc(l.departed, func(name string, _ departure) bool { return l.listed[name] != nil })
 	l.changed = l.changed || len(l.departed) != known
 	l.observeLocked(v)
+	l.noteAbsencesLocked(v)
 	l.noteRegisteredLocked(v)
 	return members
 }

@@ -133,7 +133,7 @@ func TestPlacements(t *testing.T) {
 func TestMembersOutsideTheRing(t *testing.T) {
 	forget := func(c *testCluster, id string) {
 		c.remove(id)
-		c.running["b"].GiveUp(c.t.Context(), id)
+		require.NoError(c.t, c.running["b"].GiveUp(c.t.Context(), id))
 		pass(time.Second)
 	}
 	writeAlone := func(c *testCluster, id string) {
@@ -211,7 +211,7 @@ func TestMembersOutsideTheRing(t *testing.T) {
 		{"a new member writes alone and is forgotten", func(c *testCluster) {
 			writeAlone(c, "e")
 			pass(time.Second)
-			c.running["b"].GiveUp(c.t.Context(), "e")
+			require.NoError(c.t, c.running["b"].GiveUp(c.t.Context(), "e"))
 		}, complete},
 		{"a new member writes alone, and stays silent for long", func(c *testCluster) {
 			writeAlone(c, "e")
@@ -409,7 +409,7 @@ func TestRegisterShrinks(t *testing.T) {
 		c.leave("c")
 		c.remove("d")
 		c.remove("e")
-		c.running["a"].GiveUp(t.Context(), "e")
+		require.NoError(t, c.running["a"].GiveUp(t.Context(), "e"))
 		c.kill("b")
 		c.wipe("b")
 		c.start("b")
@@ -512,18 +512,18 @@ func TestAwaited(t *testing.T) {
 		require.Equal(t, []string{"c"}, c.awaited("e"))
 	})
 	removed("until an operator gives it up at any member", func(t *testing.T, c *testCluster) {
-		c.running["b"].GiveUp(t.Context(), "c")
+		require.NoError(t, c.running["b"].GiveUp(t.Context(), "c"))
 		require.Empty(t, c.awaited("a"))
 	})
 	removed("also if that member does not reach the bucket for a while", func(t *testing.T, c *testCluster) {
 		c.setOffline("b", true)
-		c.running["b"].GiveUp(t.Context(), "c")
+		require.NoError(t, c.running["b"].GiveUp(t.Context(), "c"))
 		c.setOffline("b", false)
 		pass(tickPeriod)
 		require.Empty(t, c.awaited("a"))
 	})
 	removed("again if it starts after that", func(t *testing.T, c *testCluster) {
-		c.running["b"].GiveUp(t.Context(), "c")
+		require.NoError(t, c.running["b"].GiveUp(t.Context(), "c"))
 		pass(time.Second)
 		c.setCut("c", true)
 		c.start("c")

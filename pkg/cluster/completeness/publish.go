@@ -7,14 +7,11 @@ import (
 	"maps"
 	"slices"
 	"time"
-
-	"logstore/pkg/cluster/rpc"
 )
 
 const (
 	publishTimeout = 5 * time.Second
-	// heartbeatPeriod is the time after which a member writes its record again. While it misses another member, which
-	// may take it for dead, it does so every tickPeriod.
+	// heartbeatPeriod is the time after which a member writes its record again. Ledger.tick does so sooner.
 	heartbeatPeriod = 5 * time.Minute
 )
 
@@ -32,8 +29,21 @@ type publication struct {
 }
 
 // Register tries to write the record of this process, which Run repeats until it succeeds. Register is called before
-// the member joins the ring, so that its peers do not know a process that has no record.
-func (l *Ledger) Register(ctx context.Context) { l.tryPublish(ctx) }
+// the member joins the ring, so that its peers do not know a process that has no record. hasLines is set if the
+// disk may have lines that are not in the bucket.
+func (l *Ledger) Register(ctx context.Context, hasLines bool) {
+	l.readNote(hasLines)
+	l.tryPublish(ctx)
+}
+
+// LoseWAL records that the write-ahead log has turned out to lack lines. It is called before the member answers reads.
+func (l *Ledger) LoseWAL(ctx context.Context) {
+	l.deps.WAL.Renew()
+	l.mu.Lock()
+	l.walLost = true
+	l.mu.Unlock()
+	l.tryPublish(ctx)
+}
 
 // Leave records that all lines of this member are in the bucket, and that it takes no more.
 func (l *Ledger) Leave(ctx context.Context) {
@@ -69,18 +79,31 @@ func (l *Ledger) tryPublish(ctx context.Context) {
 // publish writes what the register lacks, and returns nil if a listing has shown the record of this member. It is the
 // function of Ledger.publishing.
 func (l *Ledger) publish(ctx context.Context) error {
+	l.mu.Lock()
+	l.restarted = false
+	walLost := l.walLost
+	l.mu.Unlock()
 	if err := errors.Join(l.publishForgotten(ctx), l.listing.now(ctx)); err != nil || !l.cfg.Writes {
 		return err
 	}
 	p, v := &l.publication, l.view.Load()
-	l.entering = l.entering || v.records[l.author] == nil || v.records[l.author].Left
+	if p.record == nil {
+		l.resume(v)
+	} else if walLost {
+		l.loseDisk()
+	}
+	stored := v.records[l.author]
+	l.entering = l.entering || stored == nil || stored.Left
 	exposures := l.nextRecord(v)
 	key := p.record.key()
 	if _, listed := v.objects[key]; p.listed && !listed { // Somebody has removed it.
 		p.written, p.listed = time.Time{}, false
 	}
-	if age := time.Since(p.written); age >= heartbeatPeriod || p.listed && age >= tickPeriod && l.missesMembers() {
-		if err := l.deps.Bucket.Put(ctx, key, encode(p.record)); err != nil {
+	if age := time.Since(p.written); age >= heartbeatPeriod || p.listed && age >= tickPeriod/2 && l.alert.Load() > 0 {
+		p.record.WAL.Position = l.deps.WAL.Mark().Position
+		err := l.deps.Bucket.Put(ctx, key, encode(p.record))
+		l.entering = l.entering || time.Since(v.written(stored)) >= lapsedAfter
+		if err != nil {
 			return fmt.Errorf("cannot write the record of this member: %w", err)
 		}
 		p.written = time.Now()
@@ -107,12 +130,10 @@ func (l *Ledger) publish(ctx context.Context) error {
 
 // nextRecord begins a new record if the last one is out of date, and returns the exposures that the record has.
 func (l *Ledger) nextRecord(v *view) []*exposure {
+	mark := l.deps.WAL.Mark()
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	p, stored := &l.publication, v.records[l.author]
-	if p.record == nil && stored != nil {
-		l.inheritLocked(stored)
-	}
 	exposures := slices.Collect(maps.Values(l.own))
 	_, number, _ := parseKey(v.newest[l.author])
 	if p.record != nil {
@@ -130,11 +151,17 @@ func (l *Ledger) nextRecord(v *view) []*exposure {
 		Disk:        l.disk,
 		Incarnation: l.cfg.Self.Incarnation,
 		Number:      number + 1,
-		Factor:      l.cfg.Factor,
-		ZoneAware:   l.cfg.ZoneAware,
+		spread:      l.spread,
 		Unrecorded:  l.cfg.AcceptUnrecorded,
 		Left:        l.left,
 		Ends:        l.ends,
+		WAL:         &mark,
+		Outlived:    l.outlived,
+	}
+	for _, name := range l.continues {
+		if v.has(name) && !slices.Contains(r.Continues, name) {
+			r.Continues = append(r.Continues, name)
+		}
 	}
 	for _, e := range exposures {
 		r.Exposed = append(r.Exposed, e.Placement)
@@ -142,17 +169,6 @@ func (l *Ledger) nextRecord(v *view) []*exposure {
 	*p = publication{record: r, version: l.version}
 	l.hasRecord = true
 	return exposures
-}
-
-// inheritLocked continues the record of the last run. The file and the hints have its placements, unless the disk has
-// failed to keep them.
-func (l *Ledger) inheritLocked(last *record) {
-	l.ends += last.Ends
-	for _, p := range last.Exposed {
-		if l.own[p.Key()] == nil {
-			l.exposeLocked(p, l.started)
-		}
-	}
 }
 
 // publishForgotten tells the other members of those that an operator has given up at this member.
@@ -181,13 +197,13 @@ func (l *Ledger) publishDue() bool {
 		return len(l.forgetting) > 0
 	}
 	own := v.records[l.author]
-	return l.published != l.version || time.Since(l.publishedAt) >= heartbeatPeriod ||
+	return l.restarted || l.walLost || l.published != l.version || time.Since(l.publishedAt) >= heartbeatPeriod ||
 		own == nil || own.Incarnation != l.cfg.Self.Incarnation
 }
 
 // Visible reports whether every read that begins from now on knows this member. That is in doubt only for a moment
-// after the member has entered the register, and only if it does not reach all members of the register: their reads
-// may still use a view from before.
+// after the member has entered the register or has let its record lapse, and only if it does not reach all members of
+// the register: their reads may still use a view from before.
 func (l *Ledger) Visible() bool {
 	l.mu.Lock()
 	waiting := time.Now().Before(l.visibleAt)
@@ -197,7 +213,7 @@ func (l *Ledger) Visible() bool {
 	}
 	reached := map[string]bool{l.cfg.Self.ID: true}
 	for _, m := range l.sync() {
-		reached[m.ID] = m.Self || m.Healthy && l.deps.Peers.Health(m.Addr) != rpc.Unavailable
+		reached[m.ID] = !l.unreachable(m)
 	}
 	for _, r := range l.view.Load().records {
 		if !r.Left && r.Cluster == l.cfg.Cluster && r.Disk != l.disk && !reached[r.ID] {

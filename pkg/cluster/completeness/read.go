@@ -42,7 +42,7 @@ func (l *Ledger) Begin(ctx context.Context, request Ticket, fetches *logql.Fetch
 	var err error
 	if l.deps.Bucket != nil {
 		// A read that misses no member does not wait for a bucket that fails. The ledger tries again by itself.
-		if l.missesMembers() || l.view.Load().expired() && l.listing.err() == nil {
+		if len(l.missed()) > 0 || l.view.Load().expired() && l.listing.err() == nil {
 			err = l.listing.since(ctx, request)
 			r.current = err == nil
 		}
@@ -69,9 +69,15 @@ func (l *Ledger) Begin(ctx context.Context, request Ticket, fetches *logql.Fetch
 
 // outsideLocked returns the departures that a read goes without.
 func (l *Ledger) outsideLocked() (outside []absentee) {
-	for _, d := range l.departed {
+	for name, d := range l.departed {
 		if d.dead || d.mayRun() {
-			outside = append(outside, absentee{id: d.id, zone: d.zone, removed: !d.mayRun()})
+			outside = append(outside, absentee{
+				id:      d.id,
+				zone:    d.zone,
+				outside: true,
+				removed: !d.mayRun(),
+				former:  name != d.id,
+			})
 		}
 	}
 	return outside
@@ -147,13 +153,19 @@ func (l *Ledger) Holds() bool {
 	l.mu.Lock()
 	members, v, outside := l.members, l.observed, l.outsideLocked()
 	l.mu.Unlock()
-	var absent []absentee
-	for i := range members {
-		if m := &members[i]; !m.Healthy {
-			absent = append(absent, absentee{id: m.ID, zone: m.Zone})
+
+	// The question is what answers would lack after the removal of these members.
+	var healthy []ring.Member
+	uninformed := l.listing.err() != nil
+	for _, m := range members {
+		if m.Healthy {
+			healthy = append(healthy, m)
+			continue
 		}
+		outside = append(outside, absentee{id: m.ID, zone: m.Zone})
+		uninformed = uninformed || v.recordOf(&m) == nil
 	}
-	f := l.facts(members, absent, outside, v, v)
-	f.uninformed = f.uninformed || l.listing.err() != nil
+	f := l.facts(healthy, nil, outside, v, v)
+	f.uninformed = f.uninformed || uninformed
 	return judge(&f).incomplete()
 }

@@ -1,12 +1,15 @@
 package completeness
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"strconv"
 	"strings"
 
 	"github.com/cespare/xxhash/v2"
+
+	"logstore/pkg/wal"
 )
 
 const (
@@ -17,8 +20,9 @@ const (
 	recordVersion   = 1
 )
 
-// record is what a member says in the bucket about itself and about the writes that it has acknowledged. A record never
-// changes: the member replaces it by a record with a higher number.
+// record is what a member says in the bucket about itself and about the writes that it has acknowledged. Only the
+// position of the log ever changes in a record, which only the next process reads. For any other change, the member
+// replaces the record by one with a higher number.
 type record struct {
 	Version int    `json:"version"`
 	Cluster string `json:"cluster,omitempty"`
@@ -28,16 +32,29 @@ type record struct {
 	// Incarnation is the incarnation of the member's process in the ring.
 	Incarnation uint64 `json:"incarnation"`
 	Number      uint64 `json:"number"`
-	Factor      int    `json:"factor"`
-	ZoneAware   bool   `json:"zone_aware,omitempty"`
+	spread
 	// Unrecorded is set if the member acknowledges writes whose placements are not in its record.
 	Unrecorded bool `json:"unrecorded,omitempty"`
 	// Left is set if the process has ended with all its lines in the bucket.
 	Left bool `json:"left,omitempty"`
-	// Ends counts the placements of the member that have ended, and the times that the member has left.
+	// Ends counts the placements of the member that have ended, and its other statements that lines are stored.
 	Ends    uint64      `json:"ends,omitempty"`
 	Exposed []Placement `json:"exposed,omitempty"`
+	// WAL is a point that the write-ahead log has passed. It is nil in the records of releases up to 0.5.0.
+	WAL *wal.Mark `json:"wal,omitempty"`
+	// Continues has the names of the records with other IDs whose lines this member has.
+	Continues []string `json:"continues,omitempty"`
+	// Outlived has the stamps of the records that the member has outlived (outlive.go).
+	Outlived []string `json:"outlived,omitempty"`
 }
+
+// after reports whether a record is later than another one, which may be nil.
+func (r *record) after(other *record) bool {
+	return other == nil || cmp.Or(cmp.Compare(r.Incarnation, other.Incarnation), cmp.Compare(r.Number, other.Number)) > 0
+}
+
+// name returns the key of the record without the prefix of the register.
+func (r *record) name() string { return strings.TrimPrefix(r.key(), registerPrefix) }
 
 // author identifies a member with one of its disks. Of the records of an author, only the newest one counts.
 type author uint64

@@ -41,3 +41,13 @@ func FuzzRecord(f *testing.F) {
 		}
 	})
 }
+
+// TestRecordWithALog reads and writes the fields that release 0.5.0 does not have.
+func TestRecordWithALog(t *testing.T) {
+	golden, err := os.ReadFile("testdata/record-1-wal.json")
+	require.NoError(t, err)
+	r, err := parseRecord(goldenKey, golden)
+	require.NoError(t, err)
+	require.EqualValues(t, 900, r.WAL.Position)
+	require.Equal(t, strings.TrimSpace(string(golden)), string(encode(r)))
+}

@@ -36,6 +36,16 @@ type view struct {
 	records map[author]*record
 	// byID has the same records by the IDs of their members.
 	byID map[string][]*record
+	// stamps identifies the last write of each author's newest record, in the same way on all members.
+	stamps map[author]string
+	// continued has the names of the records whose members were renamed.
+	continued map[string]bool
+}
+
+// has reports whether the register has the record with a name.
+func (v *view) has(name string) bool {
+	_, listed := v.objects[registerPrefix+name]
+	return listed
 }
 
 func (v *view) expired() bool { return time.Since(v.began) >= viewLifetime }
@@ -46,7 +56,7 @@ func (v *view) written(r *record) time.Time { return v.objects[v.newest[r.author
 // latest returns the record of the last process with an ID, or nil.
 func (v *view) latest(id string) (found *record) {
 	for _, r := range v.byID[id] {
-		if found == nil || r.Incarnation > found.Incarnation {
+		if r.after(found) {
 			found = r
 		}
 	}
@@ -56,10 +66,14 @@ func (v *view) latest(id string) (found *record) {
 // recordOf returns the record of a member of the ring, or nil if its process has written none. The record may be of a
 // later process, which gossip has not shown yet.
 func (v *view) recordOf(m *ring.Member) *record {
+	var found *record
 	for _, r := range v.byID[m.ID] {
-		if r.Incarnation == m.Incarnation {
-			return r
+		if r.Incarnation == m.Incarnation && r.after(found) {
+			found = r
 		}
+	}
+	if found != nil {
+		return found
 	}
 	if r := v.latest(m.ID); r != nil && r.Incarnation > m.Incarnation {
 		return r
@@ -100,13 +114,16 @@ func (l *Ledger) readView(ctx context.Context, before *view) (*view, error) {
 		newest:  map[author]string{},
 		records: map[author]*record{},
 		byID:    map[string][]*record{},
+		stamps:  map[author]string{},
 	}
 	err := l.deps.Bucket.List(ctx, registerPrefix, func(o objstore.ObjectInfo) error {
+		stamp := fmt.Sprintf("%s@%d", strings.TrimPrefix(o.Key, registerPrefix), o.ModTime.UnixMilli())
 		if skew, known := objstore.ClockSkew(l.deps.Bucket); known && skew.Abs() > leastSkew {
 			o.ModTime = o.ModTime.Add(skew)
 		}
 		if a, _, ok := parseKey(o.Key); ok {
 			v.objects[o.Key], v.newest[a] = o.ModTime, max(v.newest[a], o.Key)
+			v.stamps[a] = max(v.stamps[a], stamp)
 		} else if strings.HasPrefix(o.Key, forgottenPrefix) {
 			v.objects[o.Key] = o.ModTime
 		}
@@ -143,5 +160,6 @@ func (l *Ledger) readView(ctx context.Context, before *view) (*view, error) {
 	for r := range records {
 		v.records[r.author()], v.byID[r.ID] = r, append(v.byID[r.ID], r)
 	}
+	v.findRenames()
 	return v, nil
 }

@@ -69,8 +69,11 @@ func (p Placement) Key() Key {
 type absentee struct {
 	id   string
 	zone string
-	// removed is set if the member is not in the ring and is not expected to run, or if this is its former disk.
+	// outside is set if the member is not in the ring, and removed if it is not expected to run either. Both are set
+	// with former, which means that only a former disk of the member is absent.
+	outside bool
 	removed bool
+	former  bool
 	// erred is set if the member was not known to be down, and has failed the call.
 	erred bool
 	// rejects is set if the member runs, but rejects the calls of the reader.
@@ -85,6 +88,8 @@ type facts struct {
 	zoned bool
 	// absent are the members that the read went without.
 	absent []absentee
+	// apart reports whether two absent members share no line that is not in the bucket. It may be nil.
+	apart func(a, b string) bool
 	// exposed are the known placements of exposed writes.
 	exposed []Placement
 	// uninformed is set if there may be other placements than the known ones.
@@ -101,6 +106,8 @@ type finding struct {
 	rejected bool
 	// unsettled is set if a member has failed during the read, so that even a complete answer is not cached.
 	unsettled bool
+	// causes are the absent members because of which the answer may lack lines. A member may be there twice.
+	causes []absentee
 }
 
 // incomplete reports whether the answer may lack lines.
@@ -108,22 +115,46 @@ func (f finding) incomplete() bool { return f.tooMany || f.unreplicated || f.rej
 
 // judge is the rule. The package comment argues it.
 func judge(f *facts) (out finding) {
-	if !slices.ContainsFunc(f.absent, func(a absentee) bool { return !a.removed }) {
+	expected := func(a absentee) bool { return !a.removed }
+	if !slices.ContainsFunc(f.absent, expected) {
 		return finding{}
 	}
+
+	sharing := f.sharing()
+	if slices.ContainsFunc(sharing, expected) && len(sharing) >= f.factor && !f.spareZones(sharing) {
+		out.tooMany = true
+		out.causes = sharing
+	}
+
+	lacking := slices.DeleteFunc(slices.Clone(f.exposed), func(p Placement) bool { return !f.allAbsent(p) })
+	out.unreplicated = f.uninformed || len(lacking) > 0
 	for _, a := range f.absent {
 		out.rejected = out.rejected || a.rejects
 		out.unsettled = out.unsettled || a.erred
+		holds := func(p Placement) bool { return slices.Contains(p.Members, a.id) }
+		if a.rejects || slices.ContainsFunc(lacking, holds) {
+			out.causes = append(out.causes, a)
+		}
 	}
-	out.tooMany = len(f.absent) >= f.factor && !f.spareZones()
-	out.unreplicated = f.uninformed || slices.ContainsFunc(f.exposed, f.allAbsent)
+	// If the holders are not known, or are all gone, the warning lasts for as long as any member is expected back.
+	if f.uninformed || out.unreplicated && !slices.ContainsFunc(out.causes, expected) {
+		out.causes = f.absent
+	}
 	return out
 }
 
-// spareZones reports whether each write has a holder outside the zones of the absent members.
-func (f *facts) spareZones() bool {
+// sharing returns the absent members that may be among the holders of a regular write which is lacking.
+func (f *facts) sharing() []absentee {
+	return slices.DeleteFunc(slices.Clone(f.absent), func(a absentee) bool {
+		shares := func(b absentee) bool { return b.id != a.id && (f.apart == nil || !f.apart(a.id, b.id)) }
+		return f.factor > 1 && !slices.ContainsFunc(f.absent, shares)
+	})
+}
+
+// spareZones reports whether each write has a holder outside the zones of some absent members.
+func (f *facts) spareZones(absent []absentee) bool {
 	zones := map[string]bool{}
-	for _, a := range f.absent {
+	for _, a := range absent {
 		zones[a.zone] = true
 	}
 	covered := func(p Placement) bool {

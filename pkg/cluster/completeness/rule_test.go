@@ -75,7 +75,7 @@ func TestRule(t *testing.T) {
 			if tc.want != cached && tc.want != uncached {
 				want.Warnings = []string{tc.want}
 			}
-			require.Equal(t, want, Of(fetches))
+			require.Equal(t, want, verdictWithoutNames(fetches))
 		})
 	}
 }

@@ -1,8 +1,17 @@
 package completeness
 
-import "logstore/pkg/logql"
+import (
+	"fmt"
+	"strings"
 
-// Warnings of an answer that may lack lines, or may have deleted ones.
+	"logstore/pkg/logql"
+)
+
+// maxNamed is the number of members that a warning names.
+const maxNamed = 5
+
+// Warnings of an answer that may lack lines, or may have deleted ones. The first three are followed by the members
+// that cause them.
 const (
 	// WarnTooMany means that all replicas of a line may be on missing members.
 	WarnTooMany = "more members are down than there are spare replicas: " +
@@ -36,11 +45,11 @@ func Of(f *logql.FetchStats) Verdict {
 	var list []string
 	switch {
 	case f.Refused.Load():
-		list = append(list, WarnRejected)
+		list = append(list, WarnRejected+causes(f))
 	case f.Incomplete.Load():
-		list = append(list, WarnTooMany)
+		list = append(list, WarnTooMany+causes(f))
 	case f.Unreplicated.Load():
-		list = append(list, WarnUnreplicated)
+		list = append(list, WarnUnreplicated+causes(f))
 	}
 	if f.Unread.Load() {
 		list = append(list, WarnUnread)
@@ -58,6 +67,18 @@ func Of(f *logql.FetchStats) Verdict {
 	return Verdict{Warnings: list, Cacheable: len(list) == 0 && f.Missing.Load() == 0}
 }
 
+// causes returns the end of a warning, which names the missing members and says what to do.
+func causes(f *logql.FetchStats) string {
+	members := f.MissedMembers()
+	if len(members) == 0 {
+		return ""
+	}
+	if len(members) > maxNamed {
+		members = append(members[:maxNamed], fmt.Sprintf("and %d more, which /ring lists", len(members)-maxNamed))
+	}
+	return "; members: " + strings.Join(members, ", ")
+}
+
 // record adds a finding to the facts of an answer.
 func (f finding) record(to *logql.FetchStats) {
 	if f.tooMany {
@@ -69,7 +90,10 @@ func (f finding) record(to *logql.FetchStats) {
 	if f.rejected {
 		to.Refused.Store(true)
 	}
-	if f != (finding{}) {
+	for _, a := range f.causes {
+		to.MissMember(fmt.Sprintf("%s (%s)", a.id, a.describe().Remedy))
+	}
+	if f.incomplete() || f.unsettled {
 		to.Missing.Add(1)
 	}
 }

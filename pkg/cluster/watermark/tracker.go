@@ -124,15 +124,15 @@ var callAge = cluster.Call[cluster.None, *time.Duration]{
 }
 
 func (t *Tracker) age(context.Context, cluster.None) (age *time.Duration, _ error) {
-	if mark := t.own(); !mark.IsZero() {
+	if mark := t.Own(); !mark.IsZero() {
 		age = new(time.Since(mark))
 	}
 	return age, nil
 }
 
-// own returns the watermark of this member. A flushed chunk does not raise it: until the index file is uploaded, only
+// Own returns the watermark of this member. A flushed chunk does not raise it: until the index file is uploaded, only
 // the member itself finds the chunk.
-func (t *Tracker) own() time.Time {
+func (t *Tracker) Own() time.Time {
 	if t.memory == nil {
 		return time.Time{}
 	}
@@ -169,7 +169,7 @@ func (m Marks) Stored(holders []string, until time.Time) bool {
 
 // Marks asks the members that answer in time for their watermarks. It makes no member flush.
 func (t *Tracker) Marks(ctx context.Context) Marks {
-	marks := Marks{Members: map[string]time.Time{t.deps.Self: t.own()}, Cluster: t.deps.Passed()}
+	marks := Marks{Members: map[string]time.Time{t.deps.Self: t.Own()}, Cluster: t.deps.Passed()}
 	asked := time.Now()
 	for _, a := range callAge.Ask(ctx, t.deps.Members, cluster.Quick, cluster.None{}) {
 		if a.Err == nil && a.Value != nil {

@@ -181,17 +181,17 @@ func TestIndexBarrier(t *testing.T) {
 func TestWatermark(t *testing.T) {
 	m := newTestCluster(t, 1).members[0]
 	m.written, m.flushed = 1, time.Unix(100, 0)
-	require.Zero(t, m.own())
+	require.Zero(t, m.Own())
 	m.written, m.flushed = 2, time.Unix(200, 0)
-	require.Zero(t, m.own())
+	require.Zero(t, m.Own())
 	m.uploaded = 1
-	require.Equal(t, time.Unix(100, 0), m.own())
+	require.Equal(t, time.Unix(100, 0), m.Own())
 	require.False(t, m.Drained())
 	m.uploaded, m.flushed = 2, time.Unix(300, 0)
-	require.Equal(t, time.Unix(300, 0), m.own())
+	require.Equal(t, time.Unix(300, 0), m.Own())
 	require.True(t, m.Drained())
 	m.HandOver()
 	m.flushed = time.Unix(400, 0)
-	require.Equal(t, time.Unix(300, 0), m.own())
+	require.Equal(t, time.Unix(300, 0), m.Own())
 	require.False(t, m.Drained())
 }

@@ -9,6 +9,7 @@ import (
 	"logstore/pkg/cluster/rpc"
 	"logstore/pkg/objstore/objstoretest"
 	"logstore/pkg/ring"
+	"logstore/pkg/wal"
 )
 
 // letterPeers is a failure detector of members whose address is a letter of TestMembersFail.
@@ -37,12 +38,13 @@ func ledgerOf(readable func([]ring.Member) []ring.Member) (own *completeness.Led
 			Members: readable,
 			Peers:   letterPeers{},
 			Bucket:  bucket,
+			WAL:     wal.NewIdentity(wal.IdentityConfig{}),
 			Log:     slog.New(slog.DiscardHandler),
 		})
 		if m.Addr == "o" {
 			l.Pin(completeness.Placement{Members: []string{m.ID}})
 		}
-		l.Register(context.Background())
+		l.Register(context.Background(), false)
 		if m.Self {
 			own = l
 		}
