@@ -16,8 +16,9 @@ type Config struct {
 	Members  int
 	Backends int
 	Readers  int
-	Replicas int
-	Zones    bool
+	Settings
+	// Alone is a push that the first member takes as a single store, before the cluster starts.
+	Alone *Batch `json:",omitempty"`
 	// Procs is GOMAXPROCS, by which the engine sizes its pools.
 	Procs int
 	// Start is the virtual time at which the history begins.
@@ -121,8 +122,11 @@ func drawConfig(r *rand.Rand) Config {
 	return c
 }
 
-func (c *Config) zone(member int) int {
-	if c.Zones {
+func (s Settings) zone(member int) int {
+	if s.Zones && s.Pairs {
+		return (member + 1) / 2
+	}
+	if s.Zones {
 		return member % 3
 	}
 	return member
@@ -188,6 +192,7 @@ func (c *Config) keys(dir, bucketDir string) map[string]any {
 		"ingester.chunk_target_size":                    c.ChunkSize,
 		"ingester.chunk_idle_period":                    c.IdlePeriod,
 		"ingester.chunk_retain_period":                  c.ChunkRetain,
+		"ingester.wal.enabled":                          !c.NoWAL,
 		"ingester.wal.checkpoint_duration":              time.Minute,
 		"ingester.lifecycler.min_ready_duration":        time.Second,
 		"compactor.compaction_interval":                 compactionInterval,

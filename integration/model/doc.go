@@ -9,6 +9,8 @@
 //	network     slow links; partitions that drop or refuse, in one direction or in both (link_test.go)
 //	bucket      requests that fail, hang or are slow (bucket_test.go)
 //	disks       disks that fill or are lost; members that are forgotten and return (loss_test.go)
+//	operators   logs that are removed or cut; disks that are restored or cloned; new names; another factor, other
+//	            zones or no log; a single store that becomes a member (operator_test.go, dead_names_test.go)
 //
 // A second client pushes and asks while faults begin and end, and while members flush (race_test.go).
 //
@@ -33,7 +35,8 @@
 //   - An alert has the newest of the lines that the reference evaluator counts for it.
 //   - No answer is marked as incomplete without need (promise_test.go). There is no need in a cluster that has been
 //     without faults for a while, if the bucket only fails writes, or 30 seconds after spare replicas have died or
-//     fallen silent, unless one of them took pushes while it was cut off.
+//     fallen silent, unless one of them took pushes while it was cut off. Dead names cause no need once all members
+//     have flushed between their deaths, and the ring has removed them.
 //   - A member refuses no push while its own disk and bucket work, nor while only the bucket fails.
 //   - At the end one process on an empty disk finds the same lines in the bucket, and the compactor finishes its work.
 //     Then no chunk in the bucket has a forbidden line, and every chunk is indexed or marked for deletion, except for

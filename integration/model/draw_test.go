@@ -44,6 +44,7 @@ func drawHistory(seed uint64) *History {
 		faults = append(faults, d.freeze, d.partition, d.handOver, d.spareReplicas)
 		faults = append(faults, d.staleLeader, d.staleLeader, d.longAbsence)
 		faults = append(faults, d.partition, d.partition, d.slowLink, d.forgottenReturns)
+		faults = append(faults, d.lostWAL, d.renamed)
 	}
 	if d.cfg.Replicas > 1 {
 		faults = append(faults, d.spareReplicas, d.slowReplay, d.slowReplay)
@@ -54,10 +55,18 @@ func drawHistory(seed uint64) *History {
 	if d.cfg.Members == 1 && d.cfg.ColumnsDisk != "" && r.IntN(2) == 0 {
 		d.squeeze()
 	}
+	if d.cfg.Members > 1 && r.IntN(4) == 0 {
+		d.beginAlone()
+	}
 	d.push()
-	for range 3 + r.IntN(2) {
+	operated := r.IntN(4)
+	for round := range 3 + r.IntN(2) {
 		d.work(6)
-		oneOf(r, d.faults...)()
+		if round == operated && d.cfg.Members > 1 {
+			oneOf(r, d.lostWAL, d.restoredDisk, d.restoredDisk, d.replaced, d.replaced, d.reconfigured, d.reconfigured)()
+		} else {
+			oneOf(r, d.faults...)()
+		}
 		d.work(3)
 		if r.IntN(2) == 0 {
 			d.add(Op{Kind: opSettle})

@@ -55,8 +55,9 @@ type Op struct {
 
 	Batch *Batch `json:",omitempty"`
 	// Batches are the pushes of a race.
-	Batches []*Batch `json:",omitempty"`
-	Query   *Query   `json:",omitempty"`
+	Batches  []*Batch  `json:",omitempty"`
+	Query    *Query    `json:",omitempty"`
+	Settings *Settings `json:",omitempty"`
 	// Sleep is the time that passes, the latency of a slow link, or the pause between the requests of a race.
 	Sleep time.Duration `json:",omitempty"`
 	// Fault is the fault of a bucket or of a partition, or the kind of operation that a trap does.
@@ -162,6 +163,9 @@ func (o Op) String() string {
 	}
 	if q := o.Query; q != nil {
 		parts = append(parts, fmt.Sprintf("%s of %s in window %d: %s", q.Kind, q.Tenant, q.Window, q.Text))
+	}
+	if o.Settings != nil {
+		parts = append(parts, fmt.Sprintf("%+v", *o.Settings))
 	}
 	if o.Sleep > 0 {
 		parts = append(parts, o.Sleep.String())

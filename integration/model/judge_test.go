@@ -13,6 +13,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/syntax"
@@ -54,6 +55,9 @@ func (w *world) read(m *member, tenant, path string, params url.Values) (r respo
 // violations if a complete answer is demanded.
 func (w *world) isComplete(m *member, params url.Values, r response, demanded bool) bool {
 	warnings := slices.DeleteFunc(r.warnings(), w.isAboutLateRows)
+	if slices.Equal(warnings, []string{completeness.WarnLostMore}) {
+		warnings = nil // All chunks that are named have late rows.
+	}
 	w.trace("%s answers %s with %d, warnings %q", m, params["query"], r.status, r.warnings())
 	if !r.unavailable() && len(warnings) == 0 {
 		return true

@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing/synctest"
 	"time"
 
@@ -33,8 +34,15 @@ type member struct {
 	// lostReplicas is set from the loss of the member's disk, or its removal by hand, until all lines are flushed.
 	lostReplicas bool
 	// started and config are the start time and the configuration of the last process.
-	started time.Time
-	config  *config.Config
+	started  time.Time
+	config   *config.Config
+	settings Settings
+	// wasAlone is set while the member may have unflushed lines from its time as a single store.
+	wasAlone bool
+	// renames counts the changes of the name, and copies the times that the disk was replaced by its snapshot.
+	renames  int
+	copies   int
+	snapshot *snapshot
 
 	// The network's mutex guards bucketFault.
 	bucketFault string
@@ -44,7 +52,7 @@ func addressOf(member int) netip.Addr { return netip.AddrFrom4([4]byte{127, 0, 0
 
 var clientAddress = addressOf(200)
 
-func (m *member) String() string { return fmt.Sprint("m", m.index) }
+func (m *member) String() string { return fmt.Sprint("m", m.index, strings.Repeat("x", m.renames)) }
 
 // serving reports whether a client may expect an answer from the member.
 func (m *member) serving() bool {
@@ -110,13 +118,18 @@ func (w *world) start(m *member, alone bool) {
 	setup, err := config.Load([]string{"-config.file=" + file}, os.LookupEnv)
 	w.must(err)
 	m.started, m.config = time.Now(), setup.Config
+	if w.cfg.NoWAL && !m.settings.NoWAL {
+		w.loseWAL(m, walRemoved)
+	}
+	m.settings = w.cfg.Settings
 
 	p := &process{world: w, member: m, endpoint: &endpoint{net: w.net, ip: m.ip}, ended: make(chan struct{})}
 	env := app.Environment{
 		Network:    p.endpoint,
 		OpenBucket: p.openBucket,
 		NewCache:   p.newCache,
-		TokenRand:  rand.New(rand.NewPCG(w.seed, uint64(m.index))),
+		TokenRand:  rand.New(rand.NewPCG(w.seed, uint64(m.index+100*m.renames))),
+		WALPlace:   m.place(),
 	}
 	store, err := app.NewIn(env, setup, api.BuildInfo{}, p)
 	if err != nil {
@@ -162,6 +175,9 @@ func (w *world) killAtRest(m *member) {
 		return
 	}
 	w.replaceDisk(m)
+	if m.settings.NoWAL {
+		w.loseReplicas(m)
+	}
 	m.process = nil
 	p.endpoint.kill()
 	p.cancel()

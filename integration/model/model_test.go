@@ -87,6 +87,8 @@ func TestModel(t *testing.T) {
 		"readers started", "results recalled",
 		"racing listings judged", "disks lost", "members forgotten", "chunks examined",
 		"answers demanded beside a silent member",
+		"operations: " + opLoseWAL, "operations: " + opRestore, "operations: " + opRename, "operations: " + opConfigure,
+		"single stores joined", "dead names settled by time",
 	}, watchedMetrics...) {
 		assert.Positive(t, counts[what], "no history reaches this: %s", what)
 	}

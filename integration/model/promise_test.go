@@ -45,7 +45,7 @@ func (e *episode) hasOnly(allowed faultClass) bool { return e.faults&^allowed ==
 // classOf returns the class of an operation that begins or ends a fault.
 func (w *world) classOf(op Op) faultClass {
 	switch op.Kind {
-	case opKill, opWipe:
+	case opKill, opWipe, opLoseWAL, opRestore, opRename:
 		return classDeath
 	case opStop, opFreeze:
 		return classSilence
@@ -87,6 +87,9 @@ func (w *world) disturb(op Op) {
 
 // hasFault reports whether any fault lasts.
 func (w *world) hasFault() bool {
+	if w.namesMayWarn(anyName) {
+		return true
+	}
 	return len(w.net.partition.cutOff)+len(w.net.slow) > 0 || slices.ContainsFunc(w.members, func(m *member) bool {
 		return !m.serving() && !w.cfg.isReader(m.index) || m.isFrozen() || m.full || m.bucketFault != ""
 	})
@@ -98,6 +101,8 @@ func (w *world) calm() bool { return !w.hasFault() && time.Since(w.disturbed) >=
 // mustBeComplete reports whether the answers of a member may have neither warnings nor errors.
 func (w *world) mustBeComplete(m *member) bool {
 	switch e := &w.episode; {
+	case w.namesMayWarn(anyName):
+		return false
 	case w.calm(), e.hasOnly(classBucketWrites):
 		return true
 	case e.hasOnly(classDeath):
@@ -118,14 +123,14 @@ func (w *world) canSpareMissing(m *member) bool {
 	zones := map[int]bool{}
 	for _, other := range w.members[:w.cfg.Members] {
 		missing := !other.serving() || cut.crosses(m.ip, other.ip)
-		if missing && w.episode.mayHoldAlone[other.index] {
+		if missing && (other.wasAlone || w.episode.mayHoldAlone[other.index]) {
 			return false
 		}
 		if missing || other.lostReplicas {
-			zones[w.cfg.zone(other.index)] = true
+			zones[w.sure.zone(other.index)] = true
 		}
 	}
-	return len(zones) < w.cfg.Replicas
+	return len(zones)+len(w.deadNames) < w.sure.Replicas
 }
 
 // mustAccept reports whether a member may not refuse a push. It needs no peer while its own disk and bucket work, and

@@ -46,7 +46,10 @@ type world struct {
 	race *race
 	// flushed is set while all lines that were ever pushed are in the bucket.
 	flushed bool
-	nonce   int
+	// sure are the weakest settings under which lines outside the bucket were placed.
+	sure      Settings
+	deadNames []*deadName
+	nonce     int
 }
 
 // run runs a history in a synctest bubble. It does not return: finish ends the process.
@@ -55,6 +58,7 @@ func run(h *History, dir string, finish func(Result)) {
 	w := &world{
 		seed:      h.Seed,
 		cfg:       &h.Config,
+		sure:      h.Config.Settings,
 		oracle:    newOracle(h),
 		dir:       dir,
 		sharedDir: filepath.Join(dir, "bucket"),
@@ -80,6 +84,9 @@ func run(h *History, dir string, finish func(Result)) {
 		d, err := newDisk(dir, w.cfg.DiskMB<<20)
 		w.must(err)
 		w.members = append(w.members, &member{index: i, ip: addressOf(i), disk: d})
+	}
+	if w.cfg.Alone != nil {
+		w.runAlone(w.cfg.Alone)
 	}
 	w.startAll()
 	w.disturbed = time.Time{}
@@ -147,6 +154,10 @@ func (w *world) apply(op Op) {
 		w.request(op)
 	case opStart:
 		w.startMembers(op.Members)
+	case opConfigure:
+		w.configure(*op.Settings)
+	case opSnapshot:
+		w.atRest(func() { w.snapshotAtRest(w.members[op.Members[0]]) })
 	case opStop, opKill, opWipe:
 		w.collectMetrics(op.Members)
 		w.atRest(func() { w.injectAtRest(op) })
@@ -207,6 +218,8 @@ func (w *world) injectAtRest(op Op) {
 			w.killAtRest(m)
 		case opWipe:
 			w.wipeAtRest(m)
+		case opLoseWAL, opRestore, opRename:
+			w.operateAtRest(m, op)
 		case opStop:
 			if m.serving() {
 				w.oracle.mayTransfer()
@@ -298,6 +311,7 @@ func (w *world) settle() {
 			w.atRest(func() { w.injectAtRest(op) })
 		}
 		w.startAll()
+		w.settleNames()
 	}
 	time.Sleep(time.Until(w.disturbed.Add(calmAfter)))
 	for _, l := range w.oracle.all {
@@ -317,10 +331,7 @@ func (w *world) flush(indexes []int) {
 	if len(indexes) == w.cfg.Members && wasCalm && !w.bucket.armed() {
 		time.Sleep(flushTime)
 		if w.flushed = w.calm() && w.race == nil; w.flushed {
-			w.oracle.allFlushed()
-			for _, m := range w.members {
-				m.lostReplicas = false
-			}
+			w.noteFlushOfAll()
 		}
 	}
 }
@@ -350,6 +361,7 @@ func (w *world) checkBucket() {
 		w.must(err)
 	}
 	w.members, w.cfg.Members, w.cfg.Backends, w.cfg.Readers = w.members[:1], 1, 0, 0
+	w.deadNames = nil
 	w.startAll()
 	w.disturbed = time.Time{}
 	w.checkAll()

@@ -32,7 +32,7 @@ func (w *world) judgePush(m *member, lines []*line, r response, demanded, calm b
 	w.trace("push to %s: %s", m, r)
 	acknowledged, replicas := r.status == http.StatusNoContent, 1
 	if calm {
-		replicas = w.cfg.Replicas
+		replicas = w.sure.Replicas
 	}
 	w.oracle.pushed(lines, acknowledged, replicas)
 	switch {
