@@ -190,7 +190,10 @@ func (c *Compactor) Run(ctx context.Context) error {
 			}
 			c.foldLast(last)
 			c.metrics.holdsLock(0)
-			return c.lock.release(last)
+			if err := c.lock.release(last); err != nil {
+				c.logger.Warn("cannot release the compactor's lock, the next leader waits until it expires", "err", err)
+			}
+			return nil
 		case <-timer.C:
 		}
 		if err := c.RunOnce(ctx); err != nil && ctx.Err() == nil {

@@ -277,7 +277,8 @@ func testShutdownTimeout(t *testing.T, store string) {
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
 		begin := time.Now()
-		require.ErrorIs(t, s.Run(ctx), context.DeadlineExceeded)
+		require.NoError(t, s.Run(ctx))
+		require.Equal(t, 1, s.local.waiting())
 		require.Equal(t, cfg.ShutdownTimeout, time.Since(begin))
 	})
 }

@@ -174,7 +174,7 @@ func (s *Shipper) FlushBefore(ctx context.Context, before time.Time) error {
 	return s.upload(ctx, true)
 }
 
-// shutdown uploads or transfers the remaining files and closes the index.
+// shutdown uploads or transfers the remaining files and closes the index. Files that stay on the disk are no failure.
 func (s *Shipper) shutdown(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(objstore.WithUnavailableTimeout(ctx, objstore.UnavailableTimeout), s.cfg.ShutdownTimeout)
 	defer cancel()
@@ -182,12 +182,20 @@ func (s *Shipper) shutdown(ctx context.Context) error {
 	s.closed = true
 	s.mu.Unlock()
 	s.work.Wait()
+	lost := len(s.losses.all())
 	err := s.lastUpload(ctx)
 	if err == nil {
 		s.recent.noteUploads(ctx)
 		err = s.dropAllUploaded()
 	} else {
 		s.logger.Error("index files not uploaded, kept for the next start", "files", s.local.waiting(), "err", err)
+		err = nil
+		for _, f := range s.local.filter(func(f *localFile) bool { return f.uploaded.IsZero() }) {
+			err = errors.Join(err, f.repair())
+		}
+	}
+	if len(s.losses.all()) > lost {
+		err = errors.Join(err, errors.New("index files were lost before their upload: run logstore rebuild-index -write"))
 	}
 	err = errors.Join(err, s.pool.close(), s.tsdb.pool.close())
 	return err

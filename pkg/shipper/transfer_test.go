@@ -62,7 +62,8 @@ func testHandOverFails(t *testing.T, store string) {
 	require.NoError(t, err)
 	put(t, s, chunkOf("acme", 1, stream(1)))
 	w.bucket.failPut.Store(true)
-	require.Error(t, s.shutdown(t.Context()))
+	require.NoError(t, s.shutdown(t.Context()))
+	require.Equal(t, 1, s.local.waiting())
 	w.bucket.failPut.Store(false)
 	cfg.ShutdownTimeout = time.Minute
 	s = w.open(cfg)
