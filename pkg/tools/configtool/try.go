@@ -96,7 +96,7 @@ func try(ctx context.Context, cfg *config.Config, timeout time.Duration) []Resul
 		return []Result{{What: "bucket", Where: "schema_config", Error: err.Error()}}
 	}
 	defer open.Close() //nolint:errcheck // nothing is buffered
-	out := tryBuckets(ctx, cfg, open, timeout)
+	out := tryBuckets(ctx, cfg, set, open, timeout)
 	if !slices.ContainsFunc(out, func(r Result) bool { return r.Error != "" }) {
 		out = append(out, tryPeriods(ctx, set.Periods, open, timeout)...)
 	}
@@ -166,7 +166,7 @@ func tryPeriods(ctx context.Context, periods schema.Periods, open *bucketset.Buc
 	return out
 }
 
-func tryBuckets(ctx context.Context, cfg *config.Config, open *bucketset.Buckets, timeout time.Duration) []Result {
+func tryBuckets(ctx context.Context, cfg *config.Config, set *componentconfig.Settings, open *bucketset.Buckets, timeout time.Duration) []Result {
 	var out []Result
 	for _, use := range bucketUses(cfg) {
 		r := Result{What: "bucket", Where: fmt.Sprintf("%s (%s)", use.name, strings.Join(use.uses, ", "))}
@@ -188,6 +188,9 @@ func tryBuckets(ctx context.Context, cfg *config.Config, open *bucketset.Buckets
 			r.tryList(ctx, bucket, timeout)
 		default:
 			r.tryBucket(ctx, bucket, use, where.Prefix, timeout)
+		}
+		if r.Error == "" {
+			r.tryListings(ctx, bucket, listingsOf(cfg, set, use), timeout)
 		}
 		if r.Error != "" && r.Advice == "" {
 			r.Advice = bucketAdvice(r.Error, where)

@@ -1,0 +1,119 @@
+package configtool
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"logstore/pkg/config"
+	"logstore/pkg/config/componentconfig"
+	"logstore/pkg/objstore"
+	"logstore/pkg/store/skipstore"
+)
+
+// maxTriedTenants bounds the tenants whose chunks a check lists.
+const maxTriedTenants = 10
+
+var errListedEnough = errors.New("the listing works")
+
+// listings are the listings that the store needs in one bucket. A policy may allow some prefixes and deny others.
+type listings struct {
+	prefixes []string
+	// ofTenants is set if the chunks of each tenant are listed, too.
+	ofTenants bool
+}
+
+// listingsOf returns the listings that a configuration needs in a bucket. A test compares the prefixes with the
+// constants of the packages that own them.
+func listingsOf(cfg *config.Config, set *componentconfig.Settings, use bucketUse) listings {
+	var l listings
+	add := func(needed bool, parent string, names ...string) {
+		for _, name := range names {
+			if needed && !slices.Contains(l.prefixes, parent+name) {
+				l.prefixes = append(l.prefixes, parent+name)
+			}
+		}
+	}
+
+	rules, _, _ := cfg.RulerStore() // The check of the bucket of rules reports the error.
+	if use.rules {
+		add(rules.Shared(), "", "rules/", "ruler-state/")
+		return l
+	}
+
+	deletes := set.Deletes != nil
+	add(deletes && set.DeletesAt == use.name, "__logstore__/deletes/", "", "add/", "cancel/", "replaced/", "tables/")
+	for i, indexStore := range componentconfig.IndexStores(cfg) {
+		index := indexStore == use.name
+		last := i == len(set.Periods)-1
+		add(index, "", set.Periods[i].PathPrefix)
+		add(index, "__logstore__/", "saved-queries/", "sidecars/tables/")
+		add(index, "__logstore__/compactor/", "damaged/", "manifests/", "marks", "marks/", "notices/")
+		add(index && last, "__logstore__/", "compactor/lock/", "uploads/")
+		add(index && last && set.Clustered, "__logstore__/", "placements/")
+
+		chunks := cfg.Schema.Configs[i].ObjectStore == use.name
+		add(chunks, "", skipstore.BundlePrefix, skipstore.SinglePrefix)
+		add(chunks && last && !rules.Shared(), "", "ruler-state/")
+		add(chunks && deletes && !set.API.AuthEnabled, "", "fake/")
+		l.ofTenants = l.ofTenants || chunks && deletes && set.API.AuthEnabled
+	}
+	return l
+}
+
+// tryListings requests the first page of each listing, and names all prefixes that fail.
+func (r *Result) tryListings(ctx context.Context, b objstore.Bucket, l listings, timeout time.Duration) {
+	if len(l.prefixes) == 0 {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+
+	start := time.Now()
+	prefixes := l.prefixes
+	if l.ofTenants {
+		prefixes = slices.Concat(prefixes, tenantPrefixes(ctx, b))
+	}
+	errs := make([]error, len(prefixes))
+	var running sync.WaitGroup
+	for i, prefix := range prefixes {
+		running.Go(func() {
+			err := b.List(ctx, prefix, func(objstore.ObjectInfo) error { return errListedEnough })
+			if !errors.Is(err, errListedEnough) {
+				errs[i] = err
+			}
+		})
+	}
+	running.Wait()
+	r.step("list prefixes", time.Since(start))
+
+	var failed []string
+	for i, err := range errs {
+		if err != nil {
+			failed = append(failed, prefixes[i])
+		}
+	}
+	if len(failed) > 0 {
+		r.fail(fmt.Errorf("cannot list %s: %w", strings.Join(failed, ", "), cmp.Or(errs...)), "")
+	}
+}
+
+// tenantPrefixes returns the prefixes of the chunks of some tenants that have skip indexes. If their listing fails,
+// tryListings reports that.
+func tenantPrefixes(ctx context.Context, b objstore.Bucket) (prefixes []string) {
+	_ = b.ListDirs(ctx, skipstore.BundlePrefix, func(dir string) error {
+		if prefix := strings.TrimPrefix(dir, skipstore.BundlePrefix); prefix != skipstore.SharedTenant+"/" {
+			prefixes = append(prefixes, prefix)
+		}
+		if len(prefixes) == maxTriedTenants {
+			return errListedEnough
+		}
+		return nil
+	})
+	return prefixes
+}
