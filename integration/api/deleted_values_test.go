@@ -30,8 +30,9 @@ func decoded(object []byte, frames *zstd.Decoder) []byte {
 	if r, err := gzip.NewReader(bytes.NewReader(object)); err == nil {
 		_, _ = io.Copy(text, r)
 	}
+	magic := []byte("\x28\xb5\x2f\xfd")
 	for at := range object {
-		if bytes.HasPrefix(object[at:], []byte("\x28\xb5\x2f\xfd")) && frames.Reset(bytes.NewReader(object[at:])) == nil {
+		if bytes.HasPrefix(object[at:], magic) && frames.Reset(bytes.NewReader(object[at:])) == nil {
 			_, _ = io.Copy(text, frames) // It fails behind the frame.
 		}
 	}
@@ -99,15 +100,17 @@ func TestNoObjectKeepsDeletedValues(t *testing.T) {
 			p.Start()
 
 			ask := func(method, tenant, path, body string) string {
-				status, answer := harness.Asked(t, http.DefaultClient, method, p.URL+"/loki/api/v1/"+path, "", tenant, body)
+				target := p.URL + "/loki/api/v1/" + path
+				status, answer := harness.Asked(t, http.DefaultClient, method, target, "", tenant, body)
 				require.Less(t, status, 300, answer)
 				return answer
 			}
 			push := func(tenant, stream string, at time.Time, word string) {
 				var values []string
 				for i := range int64(200) {
-					line := fmt.Sprintf(`{"user":"%s_field","%[1]s_key":1,"n":"%x"}`, word, uint64(i)*0x9e3779b97f4a7c15)
-					values = append(values, fmt.Sprintf(`["%d",%q,{"card":"%s_metadata"}]`, at.UnixNano()+i, line, word))
+					line := fmt.Sprintf(`{"user":"%s_field","%[1]s_key":1,"n":"%x"}`, word, i*0x1e3779b97f4a7c15)
+					value := fmt.Sprintf(`["%d",%q,{"card":"%s_metadata"}]`, at.UnixNano()+i, line, word)
+					values = append(values, value)
 				}
 				const body = `{"streams":[{"stream":{%s},"values":[%s]}]}`
 				ask(http.MethodPost, tenant, "push", fmt.Sprintf(body, stream, strings.Join(values, ",")))
@@ -161,7 +164,8 @@ func TestNoObjectKeepsDeletedValues(t *testing.T) {
 			require.Contains(t, ask(http.MethodGet, "acme", "query?"+count.Encode(), ""), `"400"]`)
 
 			// The query of the request may have a deleted value, too. It goes with the request.
-			id := regexp.MustCompile(`"request_id":"(\w+)"`).FindStringSubmatch(ask(http.MethodGet, "acme", "delete", ""))
+			list := ask(http.MethodGet, "acme", "delete", "")
+			id := regexp.MustCompile(`"request_id":"(\w+)"`).FindStringSubmatch(list)
 			ask(http.MethodDelete, "acme", "delete?force=true&request_id="+id[1], "")
 			harness.Eventually(t, time.Minute, "no object has the query", func() bool {
 				return objectsWith(t, bucket, "secret") == ""

@@ -41,7 +41,7 @@ func (w *world) findDeletedSkipIndex(b *fsck.Bucket) string {
 			w.count("skip indexes examined")
 			for k := range index.Blocks {
 				if trace := w.oracle.traceIn(index, &index.Blocks[k]); trace != "" {
-					return fmt.Sprintf("the skip index of %s in %s has %s", schema.ContentKey(ref), bundles[i].ID(), trace)
+					return fmt.Sprintf("skip index %s in %s has %s", schema.ContentKey(ref), bundles[i].ID(), trace)
 				}
 			}
 		}

@@ -53,11 +53,7 @@ func (c *Compactor) announceSweeps(ctx context.Context, b objstore.Bucket, keys 
 		s := sweep{key: key, notice: c.newNotice(b, kindCondemned, key)}
 		marks, err := readMarks(ctx, b, key)
 		if err == nil || errors.Is(err, errDamaged) {
-			contentKeys := make([]string, len(marks))
-			for i := range marks {
-				contentKeys[i] = schema.ContentKey(marks[i].name.ChunkRef)
-			}
-			s.notice.Chunks = hashChunks(contentKeys)
+			s.notice.Chunks = deletes.HashChunks(contentKeysOf(marks))
 			err = s.notice.write(ctx)
 		}
 		s.err = err
@@ -69,30 +65,25 @@ func (c *Compactor) announceSweeps(ctx context.Context, b objstore.Bucket, keys 
 
 // recordAnnounced records the chunks that were rewritten for the parts of one tenant while a notice condemns them. A
 // record that arrives late would otherwise hide lines that were pushed again.
-func (c *Compactor) recordAnnounced(ctx context.Context, parts []deletes.Part, contentKeys []string) error {
-	hashes := hashChunks(contentKeys)
+func (c *Compactor) recordAnnounced(ctx context.Context, parts []deletes.Part, contentKeys, emptied []string) error {
+	hashes := deletes.HashChunks(contentKeys)
 	announced := c.newNotice(c.lock.bucket, kindCondemned, string(hashes))
 	announced.Chunks = hashes
 	if err := announced.write(ctx); err != nil {
 		return err
 	}
-	if err := c.deps.Deletes.RecordRewritten(ctx, parts, contentKeys); err != nil {
+	if err := c.deps.Deletes.RecordRewritten(ctx, parts, contentKeys, emptied); err != nil {
 		return err
 	}
 	return announced.remove(ctx)
 }
 
-func hashChunks(contentKeys []string) []byte {
-	hashes := make([]uint64, 0, len(contentKeys))
-	for _, key := range contentKeys {
-		hashes = append(hashes, xxhash.Sum64String(key))
+func contentKeysOf(marks []mark) []string {
+	keys := make([]string, len(marks))
+	for i := range marks {
+		keys[i] = schema.ContentKey(marks[i].name.ChunkRef)
 	}
-	slices.Sort(hashes)
-	out := make([]byte, 0, len(hashes)*hashSize)
-	for _, hash := range slices.Compact(hashes) {
-		out = binary.LittleEndian.AppendUint64(out, hash)
-	}
-	return out
+	return keys
 }
 
 // sweep removes the chunks of an announced object of marks, and then the notice. After an error the notice stays, since

@@ -5,13 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"logstore/pkg/deletes"
-	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
 )
 
@@ -287,7 +287,7 @@ func (c *Compactor) finishRequests(ctx context.Context, tables []*table, rules *
 	if err := c.eraseSkipIndexes(ctx, finished, tables, map[string]bool{}); err != nil {
 		return err
 	}
-	if err := c.recordRewritten(ctx, rules.filters, done); err != nil {
+	if err := c.recordRewritten(ctx, rules.filters, done, tables); err != nil {
 		return err
 	}
 	if err := pointRequests.Hit(); err != nil {
@@ -317,16 +317,19 @@ func (c *Compactor) restoreRewrites(ctx context.Context) error {
 	if len(parts) == 0 {
 		return nil
 	}
-	return c.recordRewritten(ctx, filters, parts)
+	return c.recordRewritten(ctx, filters, parts, nil)
 }
 
 // recordRewritten records for each tenant the replaced chunks with deletion marks that overlap its delete requests.
-func (c *Compactor) recordRewritten(ctx context.Context, filters map[string][]*deletes.Filter, done []deletes.Part) error {
+// Given the tables, it also records which of these chunks are emptied.
+func (c *Compactor) recordRewritten(ctx context.Context, filters map[string][]*deletes.Filter, done []deletes.Part, tables []*table) error {
 	parts := map[string][]deletes.Part{}
 	for _, p := range done {
 		parts[p.Tenant] = append(parts[p.Tenant], p)
 	}
-	chunks := map[string][]string{}
+	chunks := map[string][]mark{}
+	// The rest of an orphan has no row, so the tables cannot tell whether an orphan is emptied.
+	indexed := map[string][]mark{}
 	for _, b := range c.buckets() {
 		var keys []string
 		err := b.List(ctx, marksPrefix, func(o objstore.ObjectInfo) error {
@@ -350,16 +353,26 @@ func (c *Compactor) recordRewritten(ctx context.Context, filters map[string][]*d
 				first, last := m.name.Bounds()
 				tenant := m.name.Tenant
 				if len(parts[tenant]) > 0 && slices.ContainsFunc(filters[tenant], func(f *deletes.Filter) bool { return f.Overlaps(first, last+int64(time.Millisecond)-1) }) {
-					chunks[tenant] = append(chunks[tenant], schema.ContentKey(m.name.ChunkRef))
+					chunks[tenant] = append(chunks[tenant], m)
+					if !strings.Contains(key, "-"+orphansTable+"-") {
+						indexed[tenant] = append(indexed[tenant], m)
+					}
 				}
 			}
 		}
 	}
 	for tenant, list := range parts {
+		var emptied []mark
+		if tables != nil {
+			var err error
+			if emptied, err = c.emptiedChunks(ctx, tenant, indexed[tenant], tables); err != nil {
+				return err
+			}
+		}
 		if err := c.lock.checkHeld(); err != nil {
 			return err
 		}
-		if err := c.recordAnnounced(ctx, list, chunks[tenant]); err != nil {
+		if err := c.recordAnnounced(ctx, list, contentKeysOf(chunks[tenant]), contentKeysOf(emptied)); err != nil {
 			return err
 		}
 	}

@@ -63,9 +63,7 @@ func (w *world) described() (refs []model.ChunkRef) {
 		name, _ := skipstore.ParseBundleKey(o.Key)
 		_, directory, err := (&skipstore.ListedBundle{BundleName: name, Size: o.Size}).Read(w.t.Context(), w.bucket)
 		require.NotNil(w.t, directory, o.Key)
-		for _, ref := range directory.Refs() {
-			refs = append(refs, ref)
-		}
+		refs = append(refs, directory.Refs()...)
 		return err
 	}))
 	return refs

@@ -81,7 +81,7 @@ func (w *groupWriter) row(row schema.Row) error {
 	if err != nil {
 		return w.b.Add(row) // Unknown rows are kept.
 	}
-	keep := true
+	var keep bool
 	switch r.Kind {
 	case schema.KindChunk:
 		keep, err = w.keepChunk(&r)

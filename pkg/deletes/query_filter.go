@@ -22,6 +22,7 @@ type Filters struct {
 
 	waiting  *filterIndex
 	replaced []*rewrite
+	emptied  []*rewrite
 	now      time.Time
 }
 

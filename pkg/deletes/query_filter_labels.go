@@ -32,8 +32,8 @@ func (h *filteredQueryable) filtersOf(ctx context.Context) (Filters, error) {
 }
 
 // deletedStreams returns the streams of a selection of which all lines are deleted. Indexes list streams by day, so whole days
-// are compared: a stream with a line left on one of them stays. Requests with line filters are ignored, since lines
-// would have to be read.
+// are compared: a stream with a line left on one of them stays. Requests with line filters count once they are
+// processed: before that, lines would have to be read.
 func (h *filteredQueryable) deletedStreams(ctx context.Context, sel logql.Selection) (gone map[string]struct{}, err error) {
 	filters, err := h.filtersOf(ctx)
 	if err != nil {
@@ -43,11 +43,11 @@ func (h *filteredQueryable) deletedStreams(ctx context.Context, sel logql.Select
 	first, last := sel.Interval.Start, sel.Interval.End-1
 	days := model.Interval{Start: first - (first%day+day)%day, End: last - (last%day+day)%day + day}
 	asked := [][]*labels.Matcher{nil}
-	if whole := filters.whole(days); len(whole) == 0 {
+	if emptying := filters.emptying(days); len(emptying) == 0 {
 		return nil, nil
-	} else if len(whole) <= maxSelects {
+	} else if len(emptying) <= maxSelects {
 		asked = asked[:0]
-		for _, f := range whole {
+		for _, f := range emptying {
 			asked = append(asked, f.matchers)
 		}
 	}
@@ -60,7 +60,11 @@ func (h *filteredQueryable) deletedStreams(ctx context.Context, sel logql.Select
 			return nil, err
 		}
 		for _, s := range streams {
-			if len(s.Chunks) > 0 && len(filters.hide(s, days)) == 0 {
+			if len(s.Chunks) == 0 {
+				continue
+			}
+			s.Chunks = slices.DeleteFunc(slices.Clone(s.Chunks), filters.isEmptied)
+			if len(filters.hide(s, days)) == 0 {
 				if gone == nil {
 					gone = map[string]struct{}{}
 				}
@@ -73,13 +77,26 @@ func (h *filteredQueryable) deletedStreams(ctx context.Context, sel logql.Select
 
 func streamKey(lbls labels.Labels) string { return string(lbls.Bytes(nil)) }
 
-// whole returns the filters that delete whole streams within an interval.
-func (f *Filters) whole(span model.Interval) (found []*Filter) {
-	found = f.waiting.overlapping(span.Start, span.End-1, f.now)
-	for _, r := range f.replaced {
-		found = append(found, r.set.overlapping(span.Start, span.End-1, f.now)...)
+// emptying returns the filters within an interval that delete whole streams, or may have emptied chunks.
+func (f *Filters) emptying(span model.Interval) (found []*Filter) {
+	add := func(set *filterIndex, hasEmptied bool) {
+		for _, one := range set.overlapping(span.Start, span.End-1, f.now) {
+			if hasEmptied || one.WholeStreams() {
+				found = append(found, one)
+			}
+		}
 	}
-	return slices.DeleteFunc(found, func(one *Filter) bool { return !one.WholeStreams() })
+
+	add(f.waiting, false)
+	for _, r := range f.replaced {
+		add(r.set, slices.Contains(f.emptied, r))
+	}
+	return found
+}
+
+// isEmptied reports whether processed requests have left no line of a chunk.
+func (f *Filters) isEmptied(c logql.LazyChunk) bool {
+	return slices.ContainsFunc(f.emptied, func(r *rewrite) bool { return r.hasEmptied(c.Key()) })
 }
 
 // Series implements logql.Queryable.

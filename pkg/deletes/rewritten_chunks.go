@@ -29,10 +29,13 @@ type rewrite struct {
 	Parts   []Part `json:"parts"`
 	// Chunks are the hashes of the chunks' content keys, of 8 bytes each, in ascending order.
 	Chunks []byte `json:"chunks"`
+	// Emptied are the hashes of the chunks of which no line is left.
+	Emptied []byte `json:"emptied,omitempty"`
 
-	key    string
-	chunks map[uint64]struct{}
-	set    *filterIndex
+	key     string
+	chunks  map[uint64]struct{}
+	emptied map[uint64]struct{}
+	set     *filterIndex
 	// filters are those in the set.
 	filters []*Filter
 }
@@ -43,15 +46,42 @@ func (r *rewrite) has(contentKey string) bool {
 	return ok
 }
 
+// hasEmptied reports whether no line of a chunk is left.
+func (r *rewrite) hasEmptied(contentKey string) bool {
+	_, ok := r.emptied[xxhash.Sum64String(contentKey)]
+	return ok
+}
+
+// HashChunks returns the distinct hashes of content keys in ascending order, of 8 bytes each.
+func HashChunks(contentKeys []string) []byte {
+	hashes := make([]uint64, 0, len(contentKeys))
+	for _, key := range contentKeys {
+		hashes = append(hashes, xxhash.Sum64String(key))
+	}
+	slices.Sort(hashes)
+	out := make([]byte, 0, len(hashes)*8)
+	for _, hash := range slices.Compact(hashes) {
+		out = binary.LittleEndian.AppendUint64(out, hash)
+	}
+	return out
+}
+
+// hashSet decodes the result of HashChunks.
+func hashSet(hashes []byte) map[uint64]struct{} {
+	set := make(map[uint64]struct{}, len(hashes)/8)
+	for hash := range slices.Chunk(hashes, 8) {
+		set[binary.LittleEndian.Uint64(hash)] = struct{}{}
+	}
+	return set
+}
+
 // ready initializes the fields that are not stored.
 func (r *rewrite) ready() error {
-	if len(r.Parts) == 0 || len(r.Chunks)%8 != 0 {
+	if len(r.Parts) == 0 || len(r.Chunks)%8 != 0 || len(r.Emptied)%8 != 0 {
 		return fmt.Errorf("%w: object %s names no chunks of a request", ErrTable, r.key)
 	}
-	r.chunks = make(map[uint64]struct{}, len(r.Chunks)/8)
-	for i := 0; i < len(r.Chunks); i += 8 {
-		r.chunks[binary.LittleEndian.Uint64(r.Chunks[i:])] = struct{}{}
-	}
+	r.chunks = hashSet(r.Chunks)
+	r.emptied = hashSet(r.Emptied)
 	r.set = newFilterIndex()
 	for i := range r.Parts {
 		r.Parts[i].Tenant, r.Parts[i].State = r.Tenant, Processed
@@ -66,20 +96,15 @@ func (r *rewrite) ready() error {
 }
 
 // RecordRewritten records which chunks, by their content keys, were replaced by chunks without the lines that parts of one
-// tenant delete. Only the leader of the compactor may call it, before it marks the parts as processed.
-func (s *Store) RecordRewritten(ctx context.Context, parts []Part, contentKeys []string) error {
+// tenant delete, and of which of them no line is left. Only the leader of the compactor may call it,
+// before it marks the parts as processed.
+func (s *Store) RecordRewritten(ctx context.Context, parts []Part, contentKeys, emptied []string) error {
 	if len(parts) == 0 {
 		return nil
 	}
 	r := &rewrite{Tenant: parts[0].Tenant, Created: s.now().UnixMilli(), Parts: slices.Clone(parts)}
-	hashes := make([]uint64, 0, len(contentKeys))
-	for _, key := range contentKeys {
-		hashes = append(hashes, xxhash.Sum64String(key))
-	}
-	slices.Sort(hashes)
-	for _, h := range slices.Compact(hashes) {
-		r.Chunks = binary.LittleEndian.AppendUint64(r.Chunks, h)
-	}
+	r.Chunks = HashChunks(contentKeys)
+	r.Emptied = HashChunks(emptied)
 	r.key = fmt.Sprintf("%s%s/%016x-%s-%d.json", replacedPrefix, r.Tenant, r.Created, parts[0].ID, parts[0].Number)
 	if err := r.ready(); err != nil {
 		return err

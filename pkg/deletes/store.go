@@ -139,6 +139,9 @@ type view struct {
 	waiting *filterIndex
 	// replaced are applied only to the chunks that were replaced.
 	replaced []*rewrite
+	// emptied are the rewrites with emptied chunks. They count once their parts are processed, because only then does
+	// the generation change under which labels are cached.
+	emptied []*rewrite
 	// digest is the sum of the digests of all parts, lingering the names of the processed parts that are still applied.
 	digest    uint64
 	lingering []string
@@ -360,6 +363,9 @@ func (s *Store) rebuildViews() {
 	for _, r := range s.replaced {
 		v := s.viewLocked(r.Tenant)
 		v.replaced = append(v.replaced, r)
+		if p, ok := next.parts[r.Parts[0].Name()]; len(r.emptied) > 0 && (!ok || p.State == Processed) {
+			v.emptied = append(v.emptied, r)
+		}
 	}
 }
 
@@ -503,6 +509,7 @@ func (s *Store) KnownFilters(tenant string) Filters {
 	f := Filters{now: s.now(), Unread: s.unread != nil || s.polling.Load() && !s.isRecentLocked()}
 	if v := s.views[tenant]; v != nil {
 		f.waiting, f.replaced = v.waiting, v.replaced
+		f.emptied = v.emptied
 	}
 	return f
 }

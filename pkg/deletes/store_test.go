@@ -359,7 +359,7 @@ func TestReplaced(t *testing.T) {
 	m := newMember(t, b)
 	id := m.add(t, `{app="x"} |= "card"`, -3*time.Hour, -2*time.Hour)
 	part := m.Requests("acme")[0].Parts[0]
-	require.NoError(t, m.RecordRewritten(t.Context(), []Part{part}, []string{"old"}))
+	require.NoError(t, m.RecordRewritten(t.Context(), []Part{part}, []string{"old"}, nil))
 	require.NoError(t, m.MergeEvents(t.Context(), []Part{{Tenant: "acme", ID: id}}, noFence))
 	other := newMember(t, b)
 	require.NoError(t, other.Refresh(t.Context()))
