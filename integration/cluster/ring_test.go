@@ -116,9 +116,19 @@ func TestRing(t *testing.T) {
 	ill := map[string]string{"loki-1": "ACTIVE", "loki-2": "ACTIVE", "loki-3": "UNHEALTHY"}
 	waitRing(t, p[1], ill)
 	waitRing(t, p[2], ill)
+	for page, want := range map[string]string{
+		"/ring":    "POST /ring?forget=loki-3",
+		"/metrics": `logstore_ring_member_causes_warnings{member="loki-3",state="unreachable"}`,
+	} {
+		_, body, err := p[1].Get(page)
+		require.NoError(t, err)
+		require.Contains(t, body, want)
+	}
+	require.Equal(t, http.StatusNotFound, forget(t, p[1], "loki-33"))
 	require.Equal(t, http.StatusConflict, forget(t, p[1], "loki-2"), "it lives")
 	require.Equal(t, http.StatusFound, forget(t, p[1], "loki-3"))
 	waitRing(t, p[2], map[string]string{"loki-1": "ACTIVE", "loki-2": "ACTIVE"})
+	require.Equal(t, http.StatusFound, forget(t, p[2], "loki-3"), "it is forgotten already")
 
 	double := ringProcess(t, s3, 3, port, "-ingester.lifecycler.ID=loki-2")
 	double.Launch()
