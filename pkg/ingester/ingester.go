@@ -316,7 +316,7 @@ func (i *Ingester) Run(ctx context.Context) error {
 	i.flushes.close()
 	flushers.Wait()
 	if err == nil && i.cfg.FlushOnShutdown && !i.keepUnflushed.Load() && ctx.Err() != nil {
-		i.transferOut()
+		err = i.transferOut()
 	}
 	closing := i.closeLogs()
 	i.state.Store(int32(Stopped))

@@ -29,10 +29,10 @@ func (i *Ingester) TransferIn(ctx context.Context, tenant string, streams []writ
 }
 
 // transferOut transfers the chunks that could not be flushed to other members, up to a timeout. Transferred chunks are
-// marked as flushed; the rest stays in the log. All flushers have ended.
-func (i *Ingester) transferOut() {
+// marked as flushed; the rest stays in the log. All flushers have ended. It fails if there is no log for the rest.
+func (i *Ingester) transferOut() error {
 	if i.transfer == nil || i.flushes.outstanding.Load() == 0 {
-		return
+		return nil
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), i.cfg.ShutdownTimeout-i.cfg.ShutdownTimeout*2/3)
 	defer cancel()
@@ -56,6 +56,10 @@ func (i *Ingester) transferOut() {
 	}
 	i.metrics.transferred.Add(float64(done))
 	i.log.Info("transferred unflushed chunks to peers", "chunks", done, "left", left, "duration", time.Since(begin))
+	if left > 0 && i.data == nil {
+		return fmt.Errorf("cannot flush or transfer everything: there is no write-ahead log, so %d chunks are lost", left)
+	}
+	return nil
 }
 
 // unflushed returns the chunks of a stripe that are not indexed.

@@ -73,3 +73,23 @@ func TestHandOverFails(t *testing.T) {
 		require.Equal(t, expect("t1", app("a", at(1, "one"))), inMemory(t, again.Ingester, "t1"))
 	})
 }
+
+// TestHandOverFailsWithoutALog checks that a stop which loses chunks is an error.
+func TestHandOverFailsWithoutALog(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cfg := testConfig("")
+		cfg.FlushOnShutdown, cfg.ShutdownTimeout = true, time.Second
+		away := newMemStore()
+		away.putObject = func(context.Context, model.ChunkRef) error { return errors.New("the store is away") }
+		n := build(t, cfg, away, nil)
+		n.Ingester.transfer = func(context.Context, string, []writeapi.Stream) error { return writeapi.ErrUnavailable }
+
+		ctx, stop := context.WithCancel(t.Context())
+		ended := make(chan error)
+		go func() { ended <- n.Run(ctx) }()
+		synctest.Wait()
+		n.push("t1", app("a", at(1, "one")))
+		stop()
+		require.ErrorContains(t, <-ended, "1 chunks are lost")
+	})
+}
