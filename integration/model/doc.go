@@ -39,8 +39,8 @@
 //     have flushed between their deaths, and the ring has removed them.
 //   - A member refuses no push while its own disk and bucket work, nor while only the bucket fails.
 //   - At the end one process on an empty disk finds the same lines in the bucket, and the compactor finishes its work.
-//     Then no chunk in the bucket has a forbidden line, and every chunk is indexed or marked for deletion, except for
-//     those of interrupted flushes (objects_test.go).
+//     Then no chunk, skip index or index file has a trace of a forbidden line (traces_test.go), and every chunk is
+//     indexed or marked for deletion, except for those of interrupted flushes (objects_test.go).
 //
 // # Running it
 //
