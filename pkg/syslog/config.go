@@ -16,6 +16,8 @@ type Config struct {
 	UDPQueueSize int
 	// Oldest is the beginning of the first schema period. The distributor refuses older entries.
 	Oldest time.Time
+	// StreamIdle is how long the ingesters keep a stream after its last entry.
+	StreamIdle time.Duration
 	// Grace is how long a shutdown tries to deliver the messages that were received.
 	Grace time.Duration
 }

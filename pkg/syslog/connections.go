@@ -2,6 +2,7 @@ package syslog
 
 import (
 	"context"
+	"crypto/tls"
 	"net"
 	"sync"
 	"sync/atomic"
@@ -12,6 +13,8 @@ import (
 type connection struct {
 	net.Conn
 	drainer *drainer
+	// session is set after a successful handshake of TLS.
+	session *tls.Conn
 	// stop makes the connection read what has arrived, and then end.
 	stop context.CancelFunc
 	// idleSince is the time of the last complete message, or nil while the connection waits for the queue.
@@ -20,11 +23,27 @@ type connection struct {
 
 func newConnection(stop, abort context.Context, conn net.Conn) *connection {
 	stop, cancel := context.WithCancel(stop)
-	if half, ok := conn.(interface{ CloseWrite() error }); ok {
-		// A sender that notices the end of its connection keeps its next messages for a new one.
-		context.AfterFunc(stop, func() { _ = half.CloseWrite() }) // The connection may be closed.
-	}
 	return &connection{Conn: conn, drainer: newDrainer(stop, abort, conn.SetReadDeadline), stop: cancel}
+}
+
+// announceStop closes the writing half of each layer when the connection is stopped, which in TLS sends close_notify.
+// A sender that notices the end of its connection keeps its next messages for a new one.
+func (c *connection) announceStop(layers ...net.Conn) {
+	context.AfterFunc(c.drainer.stop, func() {
+		for _, layer := range layers {
+			if half, ok := layer.(interface{ CloseWrite() error }); ok {
+				_ = half.CloseWrite() // The connection may be closed.
+			}
+		}
+	})
+}
+
+// Close closes the connection. A session of TLS ends with close_notify, as section 4.4 of RFC 5425 demands.
+func (c *connection) Close() error {
+	if c.session != nil {
+		_ = c.session.CloseWrite() // The sender may be gone.
+	}
+	return c.Conn.Close()
 }
 
 // Read implements io.Reader, with the errors of drainer.do.

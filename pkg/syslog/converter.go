@@ -28,14 +28,21 @@ func (k streamKey) labels() string {
 // converter turns frames into the streams of a push. It is not safe for concurrent use.
 type converter struct {
 	// oldest is Config.Oldest.
-	oldest  time.Time
-	metrics *metrics
-	names   *nameGuard
-	ties    *tieBreaker
+	oldest   time.Time
+	metrics  *metrics
+	warnings *warnings
+	names    *nameGuard
+	ties     *tieBreaker
 }
 
-func newConverter(oldest time.Time, m *metrics) *converter {
-	return &converter{oldest: oldest, metrics: m, names: newNameGuard(), ties: newTieBreaker()}
+func newConverter(cfg *Config, m *metrics, w *warnings) *converter {
+	return &converter{
+		oldest:   cfg.Oldest,
+		metrics:  m,
+		warnings: w,
+		names:    newNameGuard(cfg.StreamIdle),
+		ties:     newTieBreaker(),
+	}
 }
 
 // streams converts a batch. The lines point into the frames.
@@ -57,44 +64,68 @@ func (c *converter) streams(batch []frame, lim *limits.Limits) []wire.PushStream
 func (c *converter) convert(f *frame, lim *limits.Limits) (streamKey, wire.PushEntry) {
 	m := parse(f.data)
 	sender := f.sender.String()
-	key, admitted := c.streamOf(f, &m, sender)
-	at, plausible := plausibleTime(&m.stamp, f.arrival, c.window(f.arrival, lim))
-	if plausible {
-		m.time = nil
-	} else if at = f.arrival; m.time != nil {
-		c.metrics.replacedTimes.Inc()
+
+	var key streamKey
+	var timestamp time.Time
+	if h := f.header; h.isContinuedBy(f, &m) {
+		m = h.inherited
+		key = h.key
+		timestamp = h.timestampOf(f)
+	} else {
+		key = c.streamOf(f, &m, sender, lim)
+		timestamp = c.timestampOf(f, &m, lim)
+		h.remember(f, &m, key, timestamp)
 	}
+
 	entry := wire.PushEntry{
-		Timestamp: c.ties.unique(key.host, at.UnixNano()),
+		Timestamp: c.ties.unique(key.host, timestamp.UnixNano()),
 		Line:      m.text,
 		Metadata:  metadata(f, &m, sender),
 	}
-	if m.unparsed || !admitted || !metadataFits(&entry, lim) {
-		c.metrics.unparsed.Inc()
-		entry.Line, entry.Metadata = f.data, metadata(f, &message{priority: m.priority, unparsed: true}, sender)
+	if !metadataFits(&entry, lim) {
+		m = message{priority: m.priority, unparsed: true}
+		entry.Metadata = metadata(f, &m, sender)
 		if !metadataFits(&entry, lim) {
 			entry.Metadata = nil
 		}
 	}
+	if m.unparsed {
+		c.metrics.unparsed.Inc()
+		entry.Line = f.data
+	}
 	return key, entry
 }
 
-// streamOf returns the labels of a message, and whether the guard has admitted all names of its header.
-func (c *converter) streamOf(f *frame, m *message, sender string) (key streamKey, admitted bool) {
-	key = streamKey{host: sender, service: defaultService}
-	if host := string(m.host); host != "" {
-		if !c.names.admitHost(f, host, m.evidence) {
-			return key, false
-		}
-		key.host = host
+// streamOf returns the labels of a message, and removes from the message the names that have become labels.
+func (c *converter) streamOf(f *frame, m *message, sender string, lim *limits.Limits) streamKey {
+	key := c.names.streamOf(f, m, sender, streamBudget(lim))
+	if string(m.host) == key.host {
+		m.host = nil
 	}
-	if app := string(m.app); app != "" {
-		if !c.names.admitTag(f, key.host, app, m.evidence) {
-			return key, false
-		}
-		key.service = app
+	if string(m.app) == key.service {
+		m.app = nil
 	}
-	return key, true
+
+	if len(m.host) > 0 || len(m.app) > 0 {
+		c.metrics.refusedNames.Inc()
+		c.warnings.warn("syslog sender has too many names, storing new ones as metadata", "sender", sender)
+		if m.evidence != bySyntax {
+			m.unparsed = true // The names may be words of the text.
+		}
+	}
+	return key
+}
+
+// timestampOf returns the time of a message's entry. If that is the message's own time, it is removed from the message.
+func (c *converter) timestampOf(f *frame, m *message, lim *limits.Limits) time.Time {
+	if own, ok := plausibleTime(&m.stamp, f.arrival, c.window(f.arrival, lim)); ok {
+		m.time = nil
+		return own
+	}
+	if m.time != nil {
+		c.metrics.replacedTimes.Inc()
+	}
+	return f.arrival
 }
 
 // window returns the times that are plausible, and at which the tenant's lines are accepted, kept and found.
@@ -129,10 +160,12 @@ func metadata(f *frame, m *message, sender string) []model.Pair {
 		add("detected_level", logline.LevelOfSeverity(m.priority%8).String())
 	}
 	pairs = append(pairs, m.structured...)
+	add("syslog_app", string(m.app))
 	add("syslog_device", string(m.device))
 	if m.priority != noPriority {
 		add("syslog_facility", facilities[m.priority/8])
 	}
+	add("syslog_host", string(m.host))
 	add("syslog_msgid", string(m.msgID))
 	add("syslog_procid", string(m.procID))
 	add("syslog_sender", sender)

@@ -2,6 +2,7 @@ package syslog
 
 import (
 	"fmt"
+	"log/slog"
 	"net/netip"
 	"testing"
 	"time"
@@ -27,20 +28,24 @@ func valueOf(metadata []model.Pair, name string) string {
 	return ""
 }
 
-// fixture converts messages of testSender.
+// fixture converts messages of one sender.
 type fixture struct {
 	*converter
 	limits limits.Limits
 	now    time.Time
+	sender netip.Addr
+	header *lastHeader
 }
 
 func newFixture() *fixture {
-	c := newConverter(time.Time{}, newMetrics(nil, nil))
-	return &fixture{converter: c, limits: limits.DefaultLimits(), now: testNow}
+	quiet := &warnings{log: slog.New(slog.DiscardHandler), last: map[string]time.Time{}}
+	c := newConverter(&Config{}, newMetrics(nil, nil), quiet)
+	return &fixture{converter: c, limits: limits.DefaultLimits(), now: testNow, sender: testSender}
 }
 
 func (f *fixture) one(format string, args ...any) (streamKey, wire.PushEntry) {
-	return f.convert(&frame{data: fmt.Appendf(nil, format, args...), sender: testSender, arrival: f.now}, &f.limits)
+	data := fmt.Appendf(nil, format, args...)
+	return f.convert(&frame{data: data, sender: f.sender, arrival: f.now, header: f.header}, &f.limits)
 }
 
 func TestLabelsAndMetadata(t *testing.T) {
@@ -120,29 +125,4 @@ func TestMessagesOfOneSecondKeepTheirOrder(t *testing.T) {
 		}
 	}
 	require.LessOrEqual(t, len(f.ties.recent)+len(f.ties.older), 2*tiesPerGeneration)
-}
-
-func TestMisreadNamesAreBounded(t *testing.T) {
-	const messages = maxTaggedHosts + 100
-	for format, want := range map[string]int{
-		"<13>Mar  1 08:15:01 job%d has ended":         maxUntaggedHosts + 1,
-		"<13>Mar  1 08:15:01 nas job%d: ended":        maxTags + 1,
-		"<13>Mar  1 08:15:01 job%d says: ended":       maxTaggedHosts + 1,
-		"<13>Mar  1 08:15:01 web%d nginx[7]: relayed": messages,
-		"<13>1 - nas app%d - - - text":                messages,
-	} {
-		f := newFixture()
-		streams := map[streamKey]bool{}
-		for i := range messages {
-			key, entry := f.one(format, i)
-			streams[key] = true
-			require.Contains(t, key.labels()+string(entry.Line), fmt.Sprint(i), "the word is a label or in the line")
-		}
-		require.Len(t, streams, want, format)
-		key, _ := f.one(format, 7)
-		require.Contains(t, key.labels(), `7"`, "a known name stays a label")
-		f.now = f.now.Add(2 * namePeriod)
-		key, _ = f.one(format, messages)
-		require.Contains(t, key.labels(), fmt.Sprint(messages))
-	}
 }

@@ -26,7 +26,7 @@ const (
 // deliver pushes the frames of the queue until the queue is closed and empty. After ctx has ended, it only counts them.
 func (s *Server) deliver(ctx context.Context) {
 	ctx = tenant.Inject(ctx, s.cfg.Tenant)
-	c := newConverter(s.cfg.Oldest, s.metrics)
+	c := newConverter(&s.cfg, s.metrics, s.warnings)
 	for {
 		batch := s.queue.take(batchSize(s.limits()))
 		if batch == nil {

@@ -5,7 +5,8 @@
 //  1. A goroutine for each socket reads frames (udp.go, tcp.go, framer.go) and puts them into the queue. If the queue
 //     is full, a connection waits, and a datagram is dropped and counted.
 //  2. One goroutine takes the frames in batches. It parses them (message.go), and gives each message its labels
-//     (names.go), its timestamp (timestamps.go) and its metadata (converter.go).
+//     (names.go), its timestamp (timestamps.go) and its metadata (converter.go). A line without a header takes them
+//     from the last header of its connection (continuation.go).
 //  3. The same goroutine pushes the batch (deliver.go). It retries while the store is unavailable or a rate limit is
 //     exceeded. Every retry has the same timestamps, so the store drops the entries that it already has.
 //

@@ -50,9 +50,12 @@ type message struct {
 	// structured has the parameters of RFC 5424's structured data.
 	structured []model.Pair
 	text       []byte
-	// unparsed is set if the message could not be read to its end. text is then the whole frame.
+	// unparsed is set if the message could not be read to its end. The line is then the whole frame.
 	unparsed bool
 }
+
+// hasHeader reports whether the message has a priority, or a header that is recognized without one.
+func (m *message) hasHeader() bool { return m.priority != noPriority || m.evidence != byPosition }
 
 // parse reads a frame in any format. It never fails: the worst result is an unparsed message.
 func parse(frame []byte) message {

@@ -53,10 +53,15 @@ var samples = [][2]string{
 	{"<40>1 ISO host app web.3 - State changed", "time=ISO host=host app=app pid=web.3|State changed"},
 	{"<34>1 0000-00-00T00:00:00Z gate su - - - no clock", "time=0000-00-00T00:00:00Z host=gate app=su|no clock"},
 	{`<34>1 ISO gate su - - [a x="open] text`, "time=ISO host=gate app=su unparsed"},
-	{"<34>1 ISO gate su - - " + strings.Repeat("[a]", maxParameters+1), "time=ISO host=gate app=su unparsed"},
+	{"<34>1 ISO gate su - - " + strings.Repeat(`[a b=""]`, maxParameters+1), "time=ISO host=gate app=su unparsed"},
 	{"<34>1 ISO g\xffte su - - - text", "unparsed"},
 	{"<134>1 1740813301.123 MX84 flows src=192.0.2.1 dst=192.0.2.2 protocol=udp", "unparsed"},
 	{"<34>1 fan is slow", "|1 fan is slow"},
+	{"<40>1 ISO host app web.3 - [0b7e-11] [ann] GET", "time=ISO host=host app=app pid=web.3|[0b7e-11] [ann] GET"},
+	{"<40>1 ISO host app web.3 - [INFO][main]: up", "time=ISO host=host app=app pid=web.3|[INFO][main]: up"},
+	{`<40>1 ISO host app web.3 - [1 Mar] a="b"`, `time=ISO host=host app=app pid=web.3|[1 Mar] a="b"`},
+	{`<40>1 - host app - - [ann@example.org] a="b"`, `host=host app=app|[ann@example.org] a="b"`},
+	{"<40>1 - host app - - [token@41058] text", "host=host app=app sd_token@41058=true|text"},
 	// RFC 3164
 	{"<30>BSD nas smbd[77]: share opened", "time=BSD host=nas app=smbd pid=77|share opened"},
 	{"<30>BSD nas postfix/smtpd[77]:tight", "time=BSD host=nas app=postfix/smtpd pid=77|tight"},
@@ -90,6 +95,13 @@ var samples = [][2]string{
 	{"<189>52: 000045: BSD: %LINK-3-UPDOWN: up", "time=BSD seq=000045|%LINK-3-UPDOWN: up"},
 	{"<189>52: %LINK-3-UPDOWN: up", "seq=52|%LINK-3-UPDOWN: up"},
 	{"<189>: 2025 Mar  1 08:15:01 UTC: %ETHPORT-5-IF_UP: up", "time=2025 BSD UTC|%ETHPORT-5-IF_UP: up"},
+	{"<189>nx1: 2025 BSD UTC: %ETHPORT-5-IF_UP: up", "time=2025 BSD UTC host=nx1|%ETHPORT-5-IF_UP: up"},
+	{"<189>192.0.2.1: 2025 BSD.123 CET: repeated", "time=2025 BSD.123 CET host=192.0.2.1|repeated"},
+	{"<189>2025 BSD nx1 %ETHPORT-5-IF_UP: up", "time=2025 BSD host=nx1|%ETHPORT-5-IF_UP: up"},
+	{"<189>2025 BSD nx1: %ETHPORT-5-IF_UP: up", "time=2025 BSD host=nx1|%ETHPORT-5-IF_UP: up"},
+	{"<189>2025 BSD nx1 %$ VDC-1 %$ %VPC-2-UP: up", "time=2025 BSD host=nx1|%$ VDC-1 %$ %VPC-2-UP: up"},
+	{"<189>sw1: *BSD.345: %LINK-3-UPDOWN: up", "time=BSD.345 host=sw1|%LINK-3-UPDOWN: up"},
+	{"<189>52: 1w2d: %LINK-3-UPDOWN: up", "|52: 1w2d: %LINK-3-UPDOWN: up"},
 	{"<166>Mar 01 2025 08:15:01 fw1 : %ASA-6-302013: Built", "time=Mar 01 2025 08:15:01 host=fw1|%ASA-6-302013: Built"},
 	{"<190>2025-03-01 08:15:01 core %%01SHELL/5/LOGIN: in", "time=2025-03-01 08:15:01 host=core|%%01SHELL/5/LOGIN: in"},
 	{`<189>date=2025-03-01 time=08:15:01 devname="fw"`, `|date=2025-03-01 time=08:15:01 devname="fw"`},
@@ -122,10 +134,11 @@ func FuzzParse(f *testing.F) {
 		f.Add([]byte(sampleTimes.Replace(sample[0])))
 	}
 	lim := limits.DefaultLimits()
-	c := newConverter(time.Time{}, newMetrics(nil, nil))
+	c := newFixture()
+	header := &lastHeader{}
 	f.Fuzz(func(t *testing.T, data []byte) {
 		original := bytes.Clone(data)
-		key, entry := c.convert(&frame{data: data, sender: testSender, arrival: testNow}, &lim)
+		key, entry := c.convert(&frame{data: data, sender: testSender, arrival: testNow, header: header}, &lim)
 		require.Equal(t, original, data)
 		require.True(t, bytes.HasSuffix(data, entry.Line))
 		if valueOf(entry.Metadata, "syslog_unparsed") != "" {

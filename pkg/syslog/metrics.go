@@ -8,6 +8,7 @@ import (
 type metrics struct {
 	received      *prometheus.CounterVec
 	unparsed      prometheus.Counter
+	refusedNames  prometheus.Counter
 	replacedTimes prometheus.Counter
 	truncated     prometheus.Counter
 	retries       prometheus.Counter
@@ -44,6 +45,10 @@ func newMetrics(reg prometheus.Registerer, q *queue) *metrics {
 		unparsed: f.NewCounter(prometheus.CounterOpts{
 			Name: "logstore_syslog_unparsed_messages_total",
 			Help: "Syslog messages that were pushed whole, with their header in the line.",
+		}),
+		refusedNames: f.NewCounter(prometheus.CounterOpts{
+			Name: "logstore_syslog_refused_names_total",
+			Help: "Syslog messages whose host name or program became metadata because their sender has too many.",
 		}),
 		replacedTimes: f.NewCounter(prometheus.CounterOpts{
 			Name: "logstore_syslog_replaced_timestamps_total",

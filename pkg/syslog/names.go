@@ -4,68 +4,198 @@ import (
 	"hash/maphash"
 	"net/netip"
 	"time"
+
+	"logstore/internal/lru"
+	"logstore/pkg/limits"
 )
 
 const (
-	// maxUntaggedHosts and maxTaggedHosts bound the host names of a sender, which may be a relay, by their evidence.
-	maxUntaggedHosts = 50
-	maxTaggedHosts   = 1000
-	// maxTags bounds the tags without a process ID of a host.
-	maxTags = 100
-	// namePeriod is the time after which the names are counted anew. They are also forgotten when there are maxNames.
+	// namePeriod is how long a name counts after its stream has become idle. It leaves time for the flush.
 	namePeriod = time.Hour
-	maxNames   = 100_000
+	// maxNames bounds the memory of the guard: the streams of all senders, and the refused names.
+	maxNames = 200_000
 )
 
-// nameGuard bounds the streams that misread headers can create. RFC 3164 does not tell a host name or a tag from the
-// first word of the text, which may be different in every message. Real names repeat, so the guard admits only so many
-// different names that rest on weak evidence. A name that it has admitted once stays admitted for the period.
-type nameGuard struct {
-	seed  maphash.Seed
-	since time.Time
-	// admitted has hashes of names with their owner: of hosts with their sender, and of tags with their host.
-	admitted map[uint64]struct{}
-	// counts has the number of admitted names by the hash of their owner and their evidence.
-	counts map[uint64]int
+// quota bounds one kind of names: host names for each sender, which may be a relay, or services for each host.
+type quota struct {
+	// once bounds the names that only one message has had. Real names repeat, and counters and IDs do not.
+	once int
+	all  int
 }
 
-// nameOwner is a sender as the owner of host names, or one of its hosts as the owner of tags.
-type nameOwner struct {
+// The quotas by evidence. RFC 3164 does not tell a name from the first word of the text, and words repeat, too.
+var (
+	hostQuotas = [...]quota{
+		byPosition: {once: 50, all: 50},
+		byColon:    {once: 350, all: 1000},
+		bySyntax:   {once: 350, all: maxNames},
+	}
+	serviceQuotas = [...]quota{
+		byColon:  {once: 100, all: 100},
+		bySyntax: {once: 100, all: 400},
+	}
+	// numberQuota is for services that are numbers. Relays put Cisco's message counter there, for each device.
+	numberQuota = quota{once: 3, all: 100}
+	// defaultQuota is for defaultService, which stands in for the refused services of a host.
+	defaultQuota = quota{once: 1, all: 1}
+)
+
+// senderName is a stream of a sender or, without a service, a host name of a sender.
+type senderName struct {
+	sender netip.Addr
+	streamKey
+}
+
+// nameGroup identifies the names that share a quota. host is empty for the host names of a sender.
+type nameGroup struct {
 	sender netip.Addr
 	host   string
+	quota  *quota
 }
 
-func newNameGuard() *nameGuard {
-	return &nameGuard{seed: maphash.MakeSeed(), admitted: map[uint64]struct{}{}, counts: map[uint64]int{}}
+// admission is the state of a name that is a label.
+type admission struct {
+	group    nameGroup
+	lastUsed time.Time
+	repeated bool
 }
 
-// admitHost reports whether a host name of a sender may become a label.
-func (g *nameGuard) admitHost(f *frame, host string, e evidence) bool {
-	limits := [...]int{byPosition: maxUntaggedHosts, byColon: maxTaggedHosts, bySyntax: maxNames}
-	return g.admit(nameOwner{sender: f.sender}, host, e, limits[e], f.arrival)
+// nameGuard decides which names of headers become labels, so that no sender uses up the streams of the tenant.
+//
+// A new name must fit its quota, and its sender must hold fewer streams than are still free. So one sender gets at most
+// half of the streams, and the senders with the fewest streams are the last to be refused. An admitted name stays a
+// label, and counts, until it has not been used for the lifetime.
+type nameGuard struct {
+	lifetime time.Duration
+	admitted *lru.Cache[senderName, *admission]
+	// refused has the hashes of refused names, to recognize those that repeat.
+	refused *lru.Cache[uint64, struct{}]
+	seed    maphash.Seed
+	// used, streams and allStreams count the admitted names.
+	used       map[nameGroup]quota
+	streams    map[netip.Addr]int
+	allStreams int
 }
 
-// admitTag reports whether a tag of a host may become a label.
-func (g *nameGuard) admitTag(f *frame, host, tag string, e evidence) bool {
-	return e == bySyntax || g.admit(nameOwner{sender: f.sender, host: host}, tag, e, maxTags, f.arrival)
-}
-
-func (g *nameGuard) admit(owner nameOwner, name string, e evidence, limit int, now time.Time) bool {
-	if now.Sub(g.since) > namePeriod || len(g.admitted) >= maxNames {
-		clear(g.admitted)
-		clear(g.counts)
-		g.since = now
+func newNameGuard(streamIdle time.Duration) *nameGuard {
+	return &nameGuard{
+		lifetime: streamIdle + namePeriod,
+		admitted: lru.New[senderName, *admission](1), // Admissions have no size, so only expire removes them.
+		refused:  lru.New[uint64, struct{}](maxNames),
+		seed:     maphash.MakeSeed(),
+		used:     map[nameGroup]quota{},
+		streams:  map[netip.Addr]int{},
 	}
-	ownerHash := maphash.Comparable(g.seed, owner)
-	key := maphash.Comparable(g.seed, [2]uint64{ownerHash, maphash.String(g.seed, name)})
-	if _, ok := g.admitted[key]; ok {
+}
+
+// streamBudget returns the streams that all senders may hold together. A tenth of the limit is left to other clients.
+func streamBudget(lim *limits.Limits) int {
+	streams := maxNames
+	for _, limit := range [...]int{lim.MaxGlobalStreamsPerUser, lim.MaxLocalStreamsPerUser} {
+		if limit > 0 {
+			streams = min(streams, limit)
+		}
+	}
+	return streams * 9 / 10
+}
+
+// streamOf returns the labels of a message. The sender's address and defaultService replace missing or refused names.
+func (g *nameGuard) streamOf(f *frame, m *message, address string, budget int) streamKey {
+	g.expire(f.arrival)
+	unnamed := streamKey{host: address, service: defaultService}
+
+	host := string(m.host)
+	switch {
+	case host == "":
+		host = address
+	case g.admit(f, streamKey{host: host}, &hostQuotas[m.evidence], budget):
+	case m.evidence == bySyntax:
+		host = address
+	default:
+		return unnamed // If the host name is a word of the text, so is the tag.
+	}
+
+	q := &serviceQuotas[m.evidence]
+	if countDigits(m.app) == len(m.app) {
+		q = &numberQuota
+	}
+	if key := (streamKey{host: host, service: string(m.app)}); key.service != "" && g.admit(f, key, q, budget) {
+		return key
+	}
+	if key := (streamKey{host: host, service: defaultService}); g.admit(f, key, &defaultQuota, budget) {
+		return key
+	}
+	return unnamed
+}
+
+// admit reports whether the sender of a frame may use a stream or, if the key has no service, a host name.
+func (g *nameGuard) admit(f *frame, key streamKey, q *quota, budget int) bool {
+	name := senderName{sender: f.sender, streamKey: key}
+	if a, ok := g.admitted.Get(name); ok {
+		a.lastUsed = f.arrival
+		if !a.repeated {
+			g.count(a, -1)
+			a.repeated = true
+			g.count(a, 1)
+		}
 		return true
 	}
-	counter := ownerHash + uint64(e)
-	if g.counts[counter] >= limit {
+
+	group := nameGroup{sender: f.sender, quota: q}
+	if key.service != "" {
+		group.host = key.host
+	}
+	used := g.used[group]
+	if used.all >= q.all || g.streams[f.sender] >= budget-g.allStreams {
 		return false
 	}
-	g.counts[counter]++
-	g.admitted[key] = struct{}{}
+
+	hash := maphash.Comparable(g.seed, name)
+	_, repeated := g.refused.Get(hash)
+	if !repeated && used.once >= q.once {
+		g.refused.Put(hash, struct{}{}, 1)
+		return false
+	}
+
+	a := &admission{group: group, lastUsed: f.arrival, repeated: repeated}
+	g.admitted.Put(name, a, 0)
+	g.count(a, 1)
 	return true
+}
+
+// expire forgets the names that have not been used for the lifetime.
+func (g *nameGuard) expire(now time.Time) {
+	for {
+		_, a, ok := g.admitted.Oldest()
+		if !ok || now.Sub(a.lastUsed) <= g.lifetime {
+			return
+		}
+		g.admitted.RemoveOldest()
+		g.count(a, -1)
+	}
+}
+
+// count adds an admission to the counts, or with a delta of -1 removes it.
+func (g *nameGuard) count(a *admission, delta int) {
+	used := g.used[a.group]
+	used.all += delta
+	if !a.repeated {
+		used.once += delta
+	}
+	setOrDelete(g.used, a.group, used)
+
+	if a.group.host != "" {
+		g.allStreams += delta
+		setOrDelete(g.streams, a.group.sender, g.streams[a.group.sender]+delta)
+	}
+}
+
+// setOrDelete keeps zero values out of a map.
+func setOrDelete[K, V comparable](m map[K]V, key K, value V) {
+	var zero V
+	if value == zero {
+		delete(m, key)
+	} else {
+		m[key] = value
+	}
 }

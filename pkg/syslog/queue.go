@@ -22,6 +22,8 @@ type frame struct {
 	sender    netip.Addr
 	arrival   time.Time
 	datagram  bool
+	// header is shared by the frames of a connection. It is nil for a datagram.
+	header *lastHeader
 }
 
 func (f *frame) size() int { return len(f.data) + frameOverhead }

@@ -18,7 +18,7 @@ const (
 // readRFC3164 reads the text after the priority. Devices leave out any field of the header, so each field is
 // recognized by its shape:
 //
-//	[sequence: [host: ]][time ][host ][device: ][tag[pid]: ]text
+//	[sequence: ][host: ][time ][host ][device: ][tag[pid]: ]text
 //
 // In doubt a word belongs to the text.
 func (m *message) readRFC3164(b []byte) {
@@ -27,7 +27,7 @@ func (m *message) readRFC3164(b []byte) {
 	if rest, ok := m.readTime(b); ok {
 		b, m.text = rest, rest
 	}
-	if m.host != nil || m.readTag(b) {
+	if m.host != nil || m.readNexusHost(b) || m.readTag(b) {
 		return
 	}
 	host, rest := cutWord(b)
@@ -64,7 +64,7 @@ func (m *message) readCiscoPrefix(b []byte) []byte {
 			return b
 		case countDigits(field) == len(field) && sequence == nil:
 			sequence = field
-		case i > 0 && host == nil && isLetter(at(field, 0)) && isHost(field):
+		case host == nil && isCiscoHost(field) && (i > 0 || beginsWithCiscoTime(after)):
 			host = field
 		default:
 			return b
@@ -79,6 +79,41 @@ func (m *message) readCiscoPrefix(b []byte) []byte {
 		}
 	}
 	return b
+}
+
+// isCiscoHost tells a host name or an address from an uptime such as 1w2d, which may stand in the same place.
+func isCiscoHost(field []byte) bool {
+	return isHost(field) && (isLetter(field[0]) || bytes.ContainsAny(field, ".-"))
+}
+
+// beginsWithCiscoTime reports whether b begins with a time that shows the word before it to be a host name. Any other
+// time may begin the text after a tag.
+func beginsWithCiscoTime(b []byte) bool {
+	var m message
+	rest, ok := m.readTime(b)
+	return ok && (isNexusTime(m.time) || isMnemonic(rest))
+}
+
+// readNexusHost reads a host name with a colon between the time of a Nexus and a mnemonic. A word of capital letters
+// alone may be an unknown zone.
+func (m *message) readNexusHost(b []byte) bool {
+	if !isNexusTime(m.time) {
+		return false
+	}
+	word, rest := cutWord(b)
+	host, ok := bytes.CutSuffix(word, []byte{':'})
+	notCapital := func(c rune) bool { return c < 'A' || c > 'Z' }
+	if !ok || !isMnemonic(rest) || !isHost(host) || !bytes.ContainsFunc(host, notCapital) {
+		return false
+	}
+
+	m.host = host
+	return m.readTag(rest)
+}
+
+// isNexusTime reports whether a timestamp begins like "2025 Mar".
+func isNexusTime(text []byte) bool {
+	return countDigits(text) == 4 && at(text, 4) == ' ' && isLetter(at(text, 5))
 }
 
 // readTime reads a timestamp and the separator after it.
@@ -112,9 +147,11 @@ func scanTime(b []byte) (logline.Stamp, int) {
 	return stamp, n
 }
 
-// isSyslogTime reports whether a timestamp has the form of one of the RFCs. Another form may be the beginning of a
-// program's own line, in which no host name follows.
-func isSyslogTime(text []byte) bool { return isLetter(text[0]) || at(text, len("2025-03-14")) == 'T' }
+// isSyslogTime reports whether a timestamp has the form of one of the RFCs, or of a Nexus. Another form may be the
+// beginning of a program's own line, in which no host name follows.
+func isSyslogTime(text []byte) bool {
+	return isLetter(text[0]) || at(text, len("2025-03-14")) == 'T' || isNexusTime(text)
+}
 
 // endsField reports whether the text after a field begins with a separator, or is empty.
 func endsField(rest []byte) bool {

@@ -2,6 +2,7 @@ package syslog
 
 import (
 	"bytes"
+	"regexp"
 	"slices"
 	"unicode"
 	"unicode/utf8"
@@ -49,7 +50,12 @@ func (m *message) readRFC5424(b []byte) bool {
 	}
 	if !ok {
 		m.text = b
-		return at(b, 0) != '['
+		first, _, _ := bytes.Cut(b, []byte{']'})
+		return at(b, 0) != '[' || !bytes.Contains(first, []byte(`="`))
+	}
+	if at(b, 0) == '[' && mayBeText(b[:len(b)-len(text)]) {
+		m.text = b
+		return true
 	}
 	// A relay that converts RFC 3164 keeps the space after the tag. More spaces are an indentation.
 	if at(text, 0) == ' ' && at(text, 1) != ' ' {
@@ -57,6 +63,15 @@ func (m *message) readRFC5424(b []byte) bool {
 	}
 	m.structured, m.text = structured, text
 	return true
+}
+
+// properID matches an element with an ID that RFC 5424 allows: a registered one, or one with an enterprise number.
+var properID = regexp.MustCompile(`^\[(?:timeQuality|origin|meta|[^@\]]+@\d+)\]`)
+
+// mayBeText reports whether well-formed structured data may be the beginning of the text, such as [INFO] or a request
+// ID. Heroku leaves out the field for structured data.
+func mayBeText(elements []byte) bool {
+	return !bytes.Contains(elements, []byte(`="`)) && !properID.Match(elements)
 }
 
 // cutStructuredData reads a dash, or elements such as [id name="value"], and the space after them.

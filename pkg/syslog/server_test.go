@@ -215,6 +215,7 @@ func TestSilenceEndsOnlyLines(t *testing.T) {
 			r.after(time.Hour, "slow line")
 			r.write(conn, " counted")
 			r.after(0, "slow line", "slow counted")
+			go func() { _, _ = io.Copy(io.Discard, conn) }() // A pipe has no buffer for close_notify.
 		})
 	}
 }
@@ -346,6 +347,47 @@ func TestShutdownDeliversWhatTheKernelHas(t *testing.T) {
 	cancel()
 	require.NoError(t, r.Run(stopped))
 	require.ElementsMatch(t, []string{"two\nlines", "counted", "first", "open end"}, r.store.lines())
+}
+
+// strictEnd makes the end of a connection an error, so that only close_notify ends a session of TLS with io.EOF.
+type strictEnd struct{ net.Conn }
+
+func (c strictEnd) Read(b []byte) (int, error) {
+	n, err := c.Conn.Read(b)
+	if errors.Is(err, io.EOF) {
+		err = io.ErrUnexpectedEOF
+	}
+	return n, err
+}
+
+func TestTLSEndsWithCloseNotify(t *testing.T) {
+	ca := certstest.NewCA(t, "ca")
+	pair, now := ca.Pair(t, "store"), time.Now()
+	for reason, end := range map[string]func(*rig, *tls.Conn){
+		"sender":   func(r *rig, conn *tls.Conn) { require.NoError(r.t, conn.CloseWrite()) },
+		"eviction": func(r *rig, _ *tls.Conn) { r.dial() },
+		"shutdown": func(r *rig, _ *tls.Conn) { r.stop() },
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			r := newRig(t, func(cfg *Config, _ *limits.Limits) { cfg.MaxConnections = 1 })
+			r.deps.TLS = &tls.Config{Certificates: []tls.Certificate{pair}, SessionTicketsDisabled: true}
+			conn := tls.Client(strictEnd{r.run().dial()}, &tls.Config{
+				RootCAs:    ca.Pool(),
+				ServerName: "127.0.0.1",
+				Time:       func() time.Time { return now },
+			})
+			r.write(conn, "<13>open end")
+			ended := make(chan error)
+			go func() {
+				_, err := conn.Read(make([]byte, 1))
+				ended <- err
+			}()
+
+			end(r, conn)
+			require.Equal(t, io.EOF, <-ended, reason)
+			r.after(time.Second, "open end")
+		})
+	}
 }
 
 func TestLostDatagramsAreCounted(t *testing.T) {

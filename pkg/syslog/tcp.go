@@ -70,7 +70,7 @@ func (s *Server) serveTCP(stop, abort, grace context.Context, l listener) {
 		wg.Go(func() {
 			defer s.connections.remove(c)
 			defer c.stop()
-			defer c.Close()
+			defer func() { _ = c.Close() }() // The sender may be gone.
 			s.serveConnection(grace, c, l)
 		})
 	}
@@ -100,8 +100,9 @@ func (s *Server) serveConnection(ctx context.Context, c *connection, l listener)
 		return
 	}
 	received := s.metrics.received.WithLabelValues(l.transport)
+	header := &lastHeader{}
 	for err == nil {
-		f := frame{sender: sender}
+		f := frame{sender: sender, header: header}
 		f.data, f.truncated, err = frames.next(s.frameLimit())
 		if f.data = trimFrame(f.data); len(f.data) == 0 {
 			continue
@@ -123,6 +124,7 @@ func (s *Server) serveConnection(ctx context.Context, c *connection, l listener)
 // bytes would be stored as messages.
 func handshake(ctx context.Context, c *connection, cfg *tls.Config) (*framer, error) {
 	if cfg == nil {
+		c.announceStop(c.Conn)
 		frames := newFramer(c)
 		first, err := frames.peek(1)
 		if bytes.HasPrefix(first, []byte{0x16, 0x03}) {
@@ -132,8 +134,14 @@ func handshake(ctx context.Context, c *connection, cfg *tls.Config) (*framer, er
 	}
 	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
-	conn := tls.Server(c, cfg)
-	return newFramer(conn), conn.HandshakeContext(ctx)
+	session := tls.Server(c, cfg)
+	if err := session.HandshakeContext(ctx); err != nil {
+		return nil, err
+	}
+
+	c.session = session
+	c.announceStop(session, c.Conn)
+	return newFramer(session), nil
 }
 
 // frameLimit bounds the memory for a message. A frame of this size has a line that is too long for the tenant, so the

@@ -24,7 +24,7 @@ type Syslog struct {
 	sockets []socket
 }
 
-// syslog builds the settings of the listener. It needs the settings of the distributor.
+// syslog builds the settings of the listener. It needs the settings of the distributor and of the ingester.
 func (m *builder) syslog() {
 	c := &m.cfg.Logstore.Syslog
 	if c.ListenUDP == "" && c.ListenTCP == "" && c.ListenTLS == "" {
@@ -38,6 +38,7 @@ func (m *builder) syslog() {
 		MaxConnections: c.MaxConnections,
 		UDPQueueSize:   c.UDPQueueSize,
 		Oldest:         m.Distributor.Oldest,
+		StreamIdle:     m.Ingester.ChunkIdle + m.Ingester.ChunkRetain,
 		Grace:          m.cfg.Server.GracefulShutdownTimeout,
 	}}
 	m.syslogSocket("logstore.syslog.listen_udp", c.ListenUDP, true)
