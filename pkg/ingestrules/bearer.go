@@ -23,18 +23,48 @@ func findBearerTokens(spans []span, text []byte) []span {
 		if before, _ := charBefore(text, at); isAlphanumeric(before) {
 			continue
 		}
-		start := skip(text, at+len(bearer), func(c rune) bool { return c == ' ' || c == '\t' })
-		if start == at+len(bearer) {
-			continue
-		}
-		end := skip(text, start, isTokenChar)
-		word := strings.TrimRight(stringOf(text[start:end]), ".:")
-		if word != "" && !slices.ContainsFunc(notTokens, func(w string) bool { return strings.EqualFold(w, word) }) {
-			spans = append(spans, span{start: start, end: end})
+		if token := tokenAfter(text, at+len(bearer)); token.start < token.end {
+			spans = append(spans, token)
+			at = max(at, token.end-len(bearer)-1) // The token may be a second "Bearer".
 		}
 	}
 	return spans
 }
+
+// tokenAfter returns the token that follows the blanks at a position, without its quotes, or an empty span.
+func tokenAfter(text []byte, at int) span {
+	start := skip(text, at, func(c rune) bool { return c == '\t' || unicode.Is(unicode.Zs, c) })
+	inForm := start == at
+	if inForm {
+		start = skip(text, at, func(c rune) bool { return c == '+' })
+	}
+	if start == at {
+		return span{}
+	}
+
+	if hasStringPrefix(text[start:]) {
+		start++
+	}
+	opening := start
+	start = skip(text, start, isQuote)
+
+	end := skip(text, start, func(c rune) bool { return isTokenChar(c) && (c != '+' || !inForm) })
+	word := strings.TrimRight(stringOf(text[start:end]), ".:")
+	if slices.ContainsFunc(notTokens, func(w string) bool { return strings.EqualFold(w, word) }) {
+		return span{}
+	}
+
+	end = skip(text, end, isTokenChar)
+	if len(bytes.TrimRight(text[start:end], ".:+")) == 0 {
+		return span{}
+	}
+	if after, _ := charAt(text, end); start > opening && !isAlphanumeric(text[start]) && !isQuote(after) {
+		return span{} // The quote ends a string, as in "Bearer "+token.
+	}
+	return span{start: start, end: end}
+}
+
+func isQuote(c rune) bool { return c == '`' || unicode.Is(unicode.Quotation_Mark, c) }
 
 // isTokenChar accepts the characters of RFC 6750, and those that real tokens have besides.
 func isTokenChar(c rune) bool {

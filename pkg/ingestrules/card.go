@@ -49,12 +49,12 @@ var issuers = []issuer{
 // cardLayouts are the ways to write a card number in groups. Each decimal digit is the length of a group.
 var cardLayouts = []int{4444, 465, 464, 445, 88, 4333, 4441, 4442, 4443, 44441, 44442, 44443}
 
-// inCard marks the bytes of a written card number.
-var inCard = byteSet("0123456789 -")
+// inCard marks the bytes of a written card number. A form writes a space as a plus.
+var inCard = byteSet("0123456789 -+")
 
 // findCards appends the card numbers of a text.
 //
-// A card number is a run of at least 13 digits, spaces and dashes, so it covers one of the words of eight bytes that
+// A card number is a run of at least 13 digits and separators, so it covers one of the words of eight bytes that
 // begin at every sixth byte. Only the runs around such words are read byte by byte.
 func findCards(spans []span, text []byte) []span {
 	for at := nextCardWord(text, 0); at >= 0; {
@@ -73,7 +73,7 @@ func findCards(spans []span, text []byte) []span {
 	return spans
 }
 
-// nextCardWord returns the position of the next word that has only digits, spaces and dashes, or -1. It is not inlined,
+// nextCardWord returns the position of the next word that has only digits and separators, or -1. It is not inlined,
 // so that its loop keeps all constants in registers.
 //
 //go:noinline
@@ -88,7 +88,8 @@ func nextCardWord(text []byte, from int) int {
 		notDigit := (word ^ '0'*ones) + (0x80-10)*ones
 		notSpace := (word ^ ' '*ones) + 0x7f*ones
 		notDash := (word ^ '-'*ones) + 0x7f*ones
-		if notDigit&notSpace&notDash&(0x80*ones) == 0 {
+		notPlus := (word ^ '+'*ones) + 0x7f*ones
+		if notDigit&notSpace&notDash&notPlus&(0x80*ones) == 0 {
 			return len(text) - len(rest)
 		}
 	}
@@ -98,7 +99,7 @@ func nextCardWord(text []byte, from int) int {
 // findCardsIn appends the card numbers in text[from:to]. Each group of digits may begin one.
 func findCardsIn(spans []span, text []byte, from, to int) []span {
 	for start := from; start+minCardDigits <= to; start++ {
-		if !isDigit(text[start]) || start > 0 && isDigit(text[start-1]) && (start < 3 || text[start-3] != '%') {
+		if !isDigit(text[start]) || start > 0 && isDigit(text[start-1]) {
 			continue
 		}
 		if end := cardEnd(text, start); end > 0 && !continuesBefore(text, start) {

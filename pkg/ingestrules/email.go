@@ -6,30 +6,31 @@ import (
 	"unicode"
 )
 
-// atSigns are the spellings of @: plain, in a URL, and in JSON.
-var atSigns = [...][]byte{[]byte("@"), []byte("%40"), []byte(`\u0040`)}
-
 // notDomains end names that look like addresses, such as getty@tty1.service and logo@2x.png. None is a real domain.
 var notDomains = []string{"service", "socket", "slice", "timer", "png", "jpg", "jpeg", "gif", "svg", "webp"}
 
 // findEmails appends the email addresses of a text.
 func findEmails(spans []span, text []byte) []span {
-	for _, sign := range atSigns {
-		for from := 0; ; {
-			i := bytes.Index(text[from:], sign)
-			if i < 0 {
-				break
-			}
-			at := from + i
-			from = at + len(sign)
-			if end := domainEnd(text, from); end > 0 {
-				if start := localPartStart(text, at); start < at {
-					spans = append(spans, span{start: start, end: end})
-				}
-			}
+	for from := 0; ; {
+		i := bytes.IndexByte(text[from:], '@')
+		if i < 0 {
+			return spans
+		}
+		at := from + i
+		from = at + 1
+		end := domainEnd(text, from)
+		if end == 0 {
+			continue
+		}
+
+		start := localPartStart(text, at)
+		if after, _ := charAt(text, end); after == '\'' && hasStringPrefix(text[start:at]) {
+			start += len("b'")
+		}
+		if start < at {
+			spans = append(spans, span{start: start, end: end})
 		}
 	}
-	return spans
 }
 
 // localPartStart returns the start of the name that ends at a position.

@@ -1,6 +1,7 @@
 package ingestrules
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"regexp"
@@ -63,13 +64,17 @@ func (x *expression) find(spans []span, text []byte) []span {
 }
 
 // findInPair searches metadata in the form name=value, whose value begins at an offset. It appends the parts of the
-// secrets that lie in the value, if their matches begin before the value.
+// secrets that lie in the value, if their matches begin before the value. A space ends a value in a line, but not in
+// metadata, so a secret that is the first word of the value extends to the end of the value.
 func (x *expression) findInPair(spans []span, pair []byte, offset int) []span {
 	if !x.guard.MayMatchLine(pair) {
 		return spans
 	}
 	for _, match := range x.re.FindAllSubmatchIndex(pair, -1) {
 		if s := secretOf(match, -offset); match[0] < offset-1 && s.end > max(s.start, 0) {
+			if value := pair[offset:]; s.start <= 0 && s.end == bytes.IndexAny(value, " \t\r\n") {
+				s.end = len(value)
+			}
 			spans = append(spans, span{start: max(s.start, 0), end: s.end})
 		}
 	}

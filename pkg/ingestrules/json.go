@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"slices"
-	"strings"
 
 	"logstore/internal/jsonscan"
 )
@@ -139,28 +138,4 @@ func fitToEscapes(text []byte, from int, s span) span {
 		}
 	}
 	return s
-}
-
-// quoteFor returns the quote that the replacement of a span needs on both sides, if any. A number after a key needs one
-// also where JSON is only a part of the text, or is escaped within a string. It gets the quote of its key.
-func (d *document) quoteFor(s span) string {
-	text := d.text
-	if s.bare {
-		return `"`
-	}
-	if s.end == len(text) || text[s.end] != ',' && text[s.end] != '}' ||
-		len(bytes.TrimLeft(text[s.start:s.end], "0123456789")) > 0 {
-		return ""
-	}
-	key := strings.TrimRight(stringOf(text[:s.start]), " ")
-	key, found := strings.CutSuffix(key, `":`)
-	if !found {
-		return ""
-	}
-	// In valid JSON, a quote that is not escaped begins the string that has the number, as in ":1,".
-	name := strings.TrimRight(key, `\`)
-	if escapes := len(key) - len(name); escapes%2 == 0 && d.valid() {
-		return ""
-	}
-	return key[len(name):] + `"`
 }

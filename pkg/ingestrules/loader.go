@@ -73,6 +73,9 @@ func (l *Loader) apply(text []byte) error {
 	}
 	l.set.Store(set)
 	l.log.Info("ingest rules loaded", "file", l.source.File, "rules", len(set.rules))
+	for _, warning := range set.Warnings {
+		l.log.Warn("ingest rule may mask nothing", "warning", warning)
+	}
 	return nil
 }
 

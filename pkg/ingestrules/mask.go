@@ -25,13 +25,25 @@ type finder struct {
 	find func(spans []span, text []byte) []span
 	// guard is a line filter that keeps each text with such a secret, and is much faster than find. It may be nil.
 	guard *pipeline.Pipeline
+	// readsPlain and readsSent say in which forms a text with escapes is searched: decoded, as it was sent, or both.
+	readsPlain bool
+	readsSent  bool
+}
+
+// search is find behind the guard.
+func (f *finder) search(spans []span, text []byte) []span {
+	if f.guard != nil && !f.guard.MayMatchLine(text) {
+		return spans
+	}
+	return f.find(spans, text)
 }
 
 // detectors has the values of Rule.Detect.
 var detectors = map[string]finder{
-	"card":   {find: findCards},
-	"email":  {find: findEmails, guard: mustGuard(`@|%40|\\u0040`)},
-	"bearer": {find: findBearerTokens, guard: mustGuard("(?i)" + bearer)},
+	// The first digits of a card number can look like an escape, as in LIKE '%4111111111111111%'.
+	"card":   {find: findCards, readsPlain: true, readsSent: true},
+	"email":  {find: findEmails, guard: mustGuard("@"), readsPlain: true},
+	"bearer": {find: findBearerTokens, guard: mustGuard("(?i)" + bearer), readsPlain: true},
 }
 
 // newGuard returns a line filter that keeps each text in which an expression has a match.
@@ -54,26 +66,27 @@ type masker struct {
 	finders []finder
 	// expression is nil if the rule has none.
 	expression *expression
+	// decodes is set if some finder reads the plain text.
+	decodes bool
 }
 
 // findsNothing reports whether a verdict rules out all finders.
-func (m *masker) findsNothing(v verdict) bool { return v == 1<<len(m.finders)-1 }
+func (m *masker) findsNothing(v verdict) bool {
+	all := verdict(1<<len(m.finders) - 1)
+	return v == all|hasNoEscapes || v == all && !m.decodes
+}
 
 // scratch is the memory that a masker reuses from text to text.
 type scratch struct {
-	spans []span
-	pair  []byte
+	spans   []span
+	pair    []byte
+	decoder decoder
 }
 
 // mask returns a masked copy of a line, or of the value of the metadata with a name, and the number of bytes that it
 // has replaced. If that number is 0, it returns the text itself.
 func (m *masker) mask(text []byte, name string, known verdict, buf *scratch) (masked []byte, replaced int) {
-	spans := buf.spans[:0]
-	for i, f := range m.finders {
-		if known&(1<<i) == 0 && (f.guard == nil || f.guard.MayMatchLine(text)) {
-			spans = f.find(spans, text)
-		}
-	}
+	spans := m.find(buf.spans[:0], text, known, &buf.decoder)
 	if m.expression != nil && name != "" {
 		buf.pair = append(append(append(buf.pair[:0], name...), '='), text...)
 		spans = m.expression.findInPair(spans, buf.pair, len(name)+1)
@@ -83,7 +96,31 @@ func (m *masker) mask(text []byte, name string, known verdict, buf *scratch) (ma
 	}
 	buf.spans = spans
 	doc := newDocument(text)
-	return replace(&doc, doc.fit(merge(spans)))
+	return replace(&doc, &buf.decoder, doc.fit(merge(spans)))
+}
+
+// find appends the secrets of all finders, as spans of the text as it was sent.
+func (m *masker) find(spans []span, text []byte, known verdict, dec *decoder) []span {
+	var plain []byte
+	var escaped bool
+	if m.decodes && known&hasNoEscapes == 0 {
+		plain, escaped = dec.decode(text)
+	}
+
+	for i := range m.finders {
+		f := &m.finders[i]
+		if known&(1<<i) == 0 && (f.readsSent || !escaped) {
+			spans = f.search(spans, text)
+		}
+		if f.readsPlain && escaped {
+			first := len(spans)
+			spans = f.search(spans, plain)
+			for j, s := range spans[first:] {
+				spans[first+j] = span{start: dec.sentPosition(s.start), end: dec.sentPosition(s.end)}
+			}
+		}
+	}
+	return spans
 }
 
 // merge sorts spans and joins those that overlap or touch, in place.
@@ -101,7 +138,7 @@ func merge(spans []span) []span {
 }
 
 // replace returns a copy of the text with Masked for each of the merged spans, and the number of replaced bytes.
-func replace(doc *document, spans []span) (masked []byte, replaced int) {
+func replace(doc *document, dec *decoder, spans []span) (masked []byte, replaced int) {
 	text := doc.text
 	masked = make([]byte, 0, len(text)+len(Masked))
 	from := 0
@@ -109,7 +146,7 @@ func replace(doc *document, spans []span) (masked []byte, replaced int) {
 		if string(text[s.start:s.end]) == Masked {
 			continue // An earlier rule has masked it.
 		}
-		quote := doc.quoteFor(s)
+		quote := quoteFor(doc, dec, s)
 		masked = append(masked, text[from:s.start]...)
 		masked = append(append(append(masked, quote...), Masked...), quote...)
 		replaced += s.end - s.start

@@ -80,7 +80,7 @@ func TestEmails(t *testing.T) {
 		"«ann@example.org»", "to=<«ann.b+x@mail.example.co.uk»>, «BOB_1@EXAMPLE.ORG».", "'«o'brien@example.org»'",
 		"«jürgen@müller.example»", `«j\u00fcrgen@example.org»`, `\u003c«ann\u002Bx\u0040example.org»\u003e`,
 		`to:\n«ann@example.org»\n`, "?mail=«ann%40example.org»&x=1", "用户«ann@example.org»登录", "«1@a-1.example»:25",
-		"app@postgres", "root@10.0.0.1", "react@18.2.0", "getty@tty1.service", "logo@2x.png",
+		"b'«ann@example.org»'", "app@postgres", "root@10.0.0.1", "react@18.2.0", "getty@tty1.service", "logo@2x.png",
 		"@example.org", "a@", "a@.org",
 	)
 }
@@ -89,6 +89,8 @@ func TestBearerTokens(t *testing.T) {
 	requireMasks(t, maskerOf(t, "", "bearer"),
 		"Authorization: Bearer «eyJh.eyJz-_.c2ln»", "bearer «abc» BEARER  «a/b+c==», x", `{"h":"bEaReR «a\/b\u003d»"}`,
 		"auth=Bearer%20«abc»&x", `x\nBearer «1|abc»\n`, "map[Authorization:[Bearer «abc»]]",
+		`Bearer "«abc»" Bearer ""«+abc»"" Bearer b'«abc»' Bearer “«abc»” Bearer '«cut»`, "Bearer «Bearer» «abc»",
+		`"Bearer "+token`, `{"Bearer ":1,"a":"Bearer ","b":2}`, `auth="Bearer " user=7`,
 		"invalid bearer token.", `Bearer realm="x"`, "pallbearer abc", "bearers abc", "Bearer ", "Bearer",
 	)
 }
@@ -107,6 +109,13 @@ func TestExpressions(t *testing.T) {
 		"key=«a 4111 1111 1111 1111» x", "«4111111111111111@example.org»")
 }
 
+func TestMetadataIsOneValue(t *testing.T) {
+	x, err := compileExpression(`pw=(\S+)|pin=(\d\d)`)
+	require.NoError(t, err)
+	require.Equal(t, []span{{end: len("two words")}}, x.findInPair(nil, []byte("pw=two words"), len("pw=")))
+	require.Equal(t, []span{{end: 2}}, x.findInPair(nil, []byte("pin=1234 5"), len("pin=")))
+}
+
 func TestJSONStaysValid(t *testing.T) {
 	f := func(expr, line, want string) {
 		t.Helper()
@@ -114,6 +123,7 @@ func TestJSONStaysValid(t *testing.T) {
 	}
 	f("", `{"a":4111111111111111,"b":[1, 4111111111111111]}`, `{"a":"[masked]","b":[1, "[masked]"]}`)
 	f("", `{"log":"{\"a\": 4111111111111111}"}`, `{"log":"{\"a\": \"[masked]\"}"}`)
+	f("", `1,"{""a"":4111111111111111}"`, `1,"{""a"":""[masked]""}"`)
 	f("", `INFO body={"a":4111111111111111}`, `INFO body={"a":"[masked]"}`)
 	f("", `{"ann@example.org":":4111111111111111,"}`, `{"[masked]":":[masked],"}`)
 	f(`pw=(\S+)`, `{"a":"pw=x","b":1,"c":"pw=y\"z","d":"pw=","e":2}`,
@@ -133,13 +143,18 @@ func TestJSONStaysValid(t *testing.T) {
 
 // plainMask masks a text without the fast paths: without guards, and with a search for cards at each byte.
 func plainMask(text []byte, re *regexp.Regexp) string {
-	spans := findBearerTokens(findEmails(findCardsIn(nil, text, 0, len(text)), text), text)
+	var dec decoder
+	plain, _ := dec.decode(text)
+	spans := findCardsIn(nil, text, 0, len(text))
+	for _, s := range findBearerTokens(findEmails(findCardsIn(nil, plain, 0, len(plain)), plain), plain) {
+		spans = append(spans, span{start: dec.sentPosition(s.start), end: dec.sentPosition(s.end)})
+	}
 	for _, match := range re.FindAllSubmatchIndex(text, -1) {
 		if s := secretOf(match, 0); s.start < s.end {
 			spans = append(spans, s)
 		}
 	}
-	masked, _ := replace(&document{text: text}, merge(spans))
+	masked, _ := replace(&document{text: text}, &dec, merge(spans))
 	return string(masked)
 }
 
@@ -152,6 +167,7 @@ func randomLine(random *rand.Rand) (line string) {
 	pieces := []string{
 		"4111111111111111", "4222222222222", "4111", "1111", "1111 ", "1111-", " ", "-", ".", ":", "/", "0", "a", "pw=",
 		"Pw:", "toKen=", "\xb1", "\n", `"`, `\`, "%20", "ä", ",", "@b.org", "%40c.de", "Bearer ",
+		"+", "1111+", "%", "%25", "40", `\x22`, "#012", "&#64;d.fr", "\x1b[1m", `%42earer\t`,
 	}
 	for range random.IntN(25) {
 		line += pieces[random.IntN(len(pieces))]

@@ -52,6 +52,9 @@ type Mistake struct {
 
 // Set is a list of compiled rules. It is safe for concurrent use. A nil Set has no rules.
 type Set struct {
+	// Warnings name the rules that are valid, but probably mistaken. The reader of the file sets them.
+	Warnings []string
+
 	rules      []*rule
 	collisions *collisions
 }
@@ -174,7 +177,7 @@ func (r *rule) compileAction(check func(key string, err error)) {
 }
 
 func (r *rule) compileMasker(check func(key string, err error)) {
-	r.masker = &masker{}
+	r.masker = &masker{decodes: len(r.Detect) > 0}
 	known := strings.Join(slices.Sorted(maps.Keys(detectors)), ", ")
 	if len(r.Detect) == 0 && r.Regex == nil {
 		check("action", fmt.Errorf("nothing says what to mask: add detect: [%s], or regex", known))
@@ -194,7 +197,7 @@ func (r *rule) compileMasker(check func(key string, err error)) {
 		check("regex", err)
 		return
 	}
-	r.masker.finders = append(r.masker.finders, finder{find: x.find, guard: x.guard})
+	r.masker.finders = append(r.masker.finders, finder{find: x.find, guard: x.guard, readsSent: true})
 	r.masker.expression = x
 }
 

@@ -19,10 +19,12 @@ const (
 // verdict is what screening has found out about one line and one rule. The zero verdict knows nothing.
 type verdict uint8
 
-// Each of the lowest bits of a verdict says that the masker's finder with that index finds nothing in the line.
+// Each of the lowest bits of a verdict says that the masker's finder with that index finds nothing in the line as it
+// was sent.
 const (
 	failsFilters  verdict = 1 << 7
 	passesFilters verdict = 1 << 6
+	hasNoEscapes  verdict = 1 << 5
 )
 
 // screen runs the line filters and the guards of all rules over a window of lines at a time, as queries do over a
@@ -36,6 +38,8 @@ type screen struct {
 	verdicts []verdict
 	batch    chunk.Batch
 	selected []int32
+	// unescaped has the indexes of the window's lines that have no escape.
+	unescaped []int
 }
 
 // verdictsOf returns the verdicts of the rules for the entry at an index. Indexes must ascend until reset.
@@ -72,6 +76,7 @@ func (s *screen) judge(rules []boundRule) {
 	if lines < minWindowLines {
 		return
 	}
+	scanned := false
 	for i := range rules {
 		r, column := &rules[i], s.verdicts[i:]
 		// mark adds one bit to the lines that a pipeline keeps, and another to the rest.
@@ -98,6 +103,31 @@ func (s *screen) judge(rules []boundRule) {
 			if f.guard != nil {
 				mark(f.guard, 0, 1<<bit)
 			}
+		}
+		if !r.masker.decodes {
+			continue
+		}
+
+		if !scanned {
+			s.findUnescaped()
+			scanned = true
+		}
+		for _, line := range s.unescaped {
+			column[line*len(rules)] |= hasNoEscapes
+		}
+	}
+}
+
+func (s *screen) findUnescaped() {
+	s.unescaped = s.unescaped[:0]
+	scanner := escapeScanner{text: s.batch.Buf}
+	next := -1
+	for line, start := range s.batch.Start {
+		if next < int(start) {
+			next, _ = scanner.next(int(start))
+		}
+		if next >= int(s.batch.End[line]) {
+			s.unescaped = append(s.unescaped, line)
 		}
 	}
 }

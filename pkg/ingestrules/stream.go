@@ -75,6 +75,7 @@ func (s *Stream) Release() {
 	clear(s.rules)
 	s.rules = s.rules[:0]
 	s.screen.reset()
+	s.scratch.decoder.forget()
 }
 
 // Apply runs the rules on the entry at an index, and reports whether the entry is kept. It reads ahead: indexes must
