@@ -25,6 +25,8 @@ type position struct {
 	file         string
 	line, column int
 	flag         string
+	// style is how the file writes the value at the position.
+	style yaml.Style
 }
 
 func (p position) String() string {
@@ -64,7 +66,7 @@ func (d *decoder) fail(n *yaml.Node, path, format string, args ...any) {
 		return
 	}
 	d.errs = append(d.errs, &Error{
-		At: position{file: d.file, line: n.Line, column: n.Column}, Path: path, Message: fmt.Sprintf(format, args...),
+		At: d.at(n), Path: path, Message: fmt.Sprintf(format, args...),
 	})
 }
 
@@ -289,7 +291,7 @@ func (d *decoder) unknown(n *yaml.Node, t reflect.Type, name, path string, known
 }
 
 func (d *decoder) at(n *yaml.Node) position {
-	return position{file: d.file, line: n.Line, column: n.Column}
+	return position{file: d.file, line: n.Line, column: n.Column, style: n.Style}
 }
 
 // begin initialises a new element of a list or a map, or the target of a pointer.

@@ -49,6 +49,7 @@ func parseIngestRules(file string, text []byte) (*ingestrules.Set, error) {
 		// A file is empty for a moment while it is rewritten, and that must not turn the masks off.
 		add("rules", "the key is missing: for a file without rules, write rules: []")
 	}
+	var warnings []string
 	for i, r := range out.Rules {
 		// Without its value, each of these keys would let the rule change more lines than was meant.
 		for key, empty := range map[string]bool{"tenants": r.Tenants == nil, "keep": r.Keep == nil} {
@@ -57,12 +58,23 @@ func parseIngestRules(file string, text []byte) (*ingestrules.Set, error) {
 				add(path, "the key has no value: give it one, or remove the key")
 			}
 		}
+		if r.Regex == nil {
+			continue
+		}
+
+		path := fmt.Sprintf("rules[%d].regex", i)
+		written := newWrittenRegex(*r.Regex, d.set[path].style)
+		*r.Regex = written.text
+		if doubt := written.doubt(text); doubt != "" {
+			warnings = append(warnings, fmt.Sprintf("%s: %s: in rule %s: %s", d.set[path], path, quote(r.Name), doubt))
+		}
 	}
 	set, mistakes := ingestrules.Compile(out.Rules)
 	for _, m := range mistakes {
 		add(fmt.Sprintf("rules[%d].%s", m.Index, m.Key), "%v", m.Err)
 	}
 	if len(d.errs) == 0 {
+		set.Warnings = warnings
 		return set, nil
 	}
 	for _, e := range d.errs {

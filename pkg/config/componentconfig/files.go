@@ -55,8 +55,11 @@ func (s *Settings) files(machine Host) error {
 		}
 	}
 	check("logstore.auth.file", s.cfg.CheckUsers())
-	_, err := s.IngestRules.Read()
+	rules, err := s.IngestRules.Read()
 	check("logstore.ingest_rules.file", err)
+	if rules != nil {
+		s.FileWarnings = rules.Warnings
+	}
 	check("runtime_config.file", s.overrides())
 	check("schema_config.configs", s.checkSchemaHistory(time.Now()))
 	if len(errs) > 0 {

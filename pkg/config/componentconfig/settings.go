@@ -68,6 +68,8 @@ type Settings struct {
 	// IngestRules names the file of the rules that the distributor applies.
 	IngestRules config.IngestRules
 	Tracing     *trace.Config // nil: off
+	// FileWarnings name the probable mistakes in the files that Check has read.
+	FileWarnings []string
 
 	Limits    limits.Limits
 	Overrides config.RuntimeFile

@@ -64,8 +64,11 @@ func explain(file string, expand bool, env config.LookupEnv, check func(*config.
 	if err != nil || e.Config == nil {
 		return e, err
 	}
-	if _, err := check(e.Config, componentconfig.ThisHost()); err != nil {
+	settings, err := check(e.Config, componentconfig.ThisHost())
+	if err != nil {
 		e.Refuse(err)
+	} else {
+		e.Warnings = append(e.Warnings, settings.FileWarnings...)
 	}
 	return e, nil
 }

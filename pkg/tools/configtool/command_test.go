@@ -83,3 +83,10 @@ func TestExitCodes(t *testing.T) {
 	code, _, errs = run(t, "check", "-offline", converted)
 	require.Equal(t, 0, code, errs)
 }
+
+func TestCheckNamesDoubtfulMasks(t *testing.T) {
+	rules := write(t, `rules: [{name: secrets, match: '{a="b"}', action: mask, regex: ‘pw=(.+)’}]`)
+	code, out, errs := run(t, "check", "-offline", write(t, "logstore: {ingest_rules: {file: "+rules+"}}"))
+	require.Equal(t, 0, code, errs)
+	require.Regexp(t, `warning: .*regex: in rule "secrets": .*typographic quote`, out)
+}

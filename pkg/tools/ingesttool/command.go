@@ -77,6 +77,9 @@ func (o *options) test(ctx context.Context, out *cli.IO, rulesFile, logFile stri
 	if err != nil {
 		return cli.Usagef("%w", err)
 	}
+	for _, warning := range rules.Warnings {
+		out.Notef("warning: %s", warning)
+	}
 	lim, err := o.limits(out)
 	if err != nil {
 		return cli.Usagef("%w", err)
