@@ -355,7 +355,7 @@ type strictEnd struct{ net.Conn }
 func (c strictEnd) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
 	if errors.Is(err, io.EOF) {
-		err = io.ErrUnexpectedEOF
+		err = errors.New("the connection has ended without close_notify")
 	}
 	return n, err
 }
