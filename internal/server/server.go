@@ -53,6 +53,10 @@ func Listen(cfg ServerConfig, handler http.Handler, onShutdown func(), logger *s
 		HTTP2:    &http.HTTP2Config{WriteByteTimeout: cfg.WriteTimeout, SendPingTimeout: http2Ping},
 		ErrorLog: slog.NewLogLogger(logger.Handler(), slog.LevelDebug),
 	}
+	s.http.Protocols = &http.Protocols{}
+	s.http.Protocols.SetHTTP1(true)
+	s.http.Protocols.SetHTTP2(true)
+	s.http.Protocols.SetUnencryptedHTTP2(true) // for gRPC without TLS
 	s.http.RegisterOnShutdown(onShutdown)
 	return s, nil
 }

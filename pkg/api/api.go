@@ -209,6 +209,10 @@ func New(cfg Config, deps Deps) *API {
 // ServeHTTP serves one request. Paths are matched as they are, without cleaning, since a redirect would turn a POST
 // into a GET.
 func (a *API) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if isGRPC(r) { // Its paths cannot have a prefix.
+		a.serveGRPC(w, r)
+		return
+	}
 	path, ok := strings.CutPrefix(r.URL.Path, strings.TrimSuffix(a.cfg.PathPrefix, "/"))
 	if !ok || strings.Contains(r.URL.EscapedPath(), "//") {
 		http.NotFound(w, r)
@@ -230,6 +234,7 @@ func (a *API) writeRoutes() {
 	a.tenantRoute("/api/prom/push", auth.Write, a.push, http.MethodPost)
 	a.tenantRoute(pathOTLP, auth.Write, a.pushOTLP, http.MethodPost)
 	a.tenantRoute(pathOTLPShort, auth.Write, a.pushOTLP, http.MethodPost)
+	a.refuseOtherSignals()
 }
 
 func (a *API) readRoutes() {

@@ -127,7 +127,9 @@ func (s *Server) serve(_ any, stream grpc.ServerStream) error {
 	method, _ := grpc.MethodFromServerStream(stream)
 	name, ok := strings.CutPrefix(method, service)
 	if !ok {
-		return status.Errorf(codes.Unimplemented, "unknown method %s", method)
+		return status.Errorf(codes.Unimplemented, "unknown method %s: this port is only for the members of the cluster. "+
+			"Only logs are stored: send OTLP, over gRPC or HTTP, to the HTTP port (server.http_listen_port, by default 3100)",
+			method)
 	}
 	ctx := stream.Context()
 	begin := time.Now()
