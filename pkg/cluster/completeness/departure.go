@@ -25,6 +25,8 @@ type departure struct {
 	// set if an operator has said that it does not.
 	crashed bool
 	givenUp bool
+	// recorded is set if the register has had the last record of the member or the disk.
+	recorded bool
 	// leaving is set if the ring has shown the member stopping by itself.
 	leaving bool
 	// unseen is set if the member has written its record outside the ring. It may not miss anybody then.
@@ -129,13 +131,20 @@ func (l *Ledger) observeLocked(v *view) {
 			d.crashed, d.givenUp = true, l.forgetting[r.ID] || v.objects[forgottenKey(r.ID)].After(written)
 			d.runsUntil = written.Add(max(l.cfg.AwaitFor, d.patience()))
 		}
-		if d.dead && r.Incarnation >= d.incarnation && l.outlivedByAllLocked(v, r) {
+		d.recorded = r.Incarnation >= d.incarnation
+		if d.dead && d.recorded && l.outlivedByAllLocked(v, r) {
 			d.dead = false
 		}
 		l.setDepartureLocked(name, d)
 	}
-	// The ring alone tells of a member without a record.
 	for name, d := range l.departed {
+		// A member removes a record only when it has found the departure settled.
+		stands := func(r *record) bool { return name == r.ID || name == r.formerName() }
+		if d.recorded && v.whole() && !slices.ContainsFunc(v.byID[d.id], stands) {
+			d.dead = false
+			l.setDepartureLocked(name, d)
+		}
+		// The ring alone tells of a member without a record.
 		if name == d.id && v.latest(d.id) == nil && v.began.After(d.at) {
 			d.dead = d.dead && d.crashed
 			d.givenUp = d.givenUp || v.objects[forgottenKey(d.id)].After(d.at.Add(-quietAfter))

@@ -24,12 +24,13 @@ type placementsFile struct {
 
 // savedDeparture is a departure, with its time in milliseconds since 1970.
 type savedDeparture struct {
-	ID      string `json:"id"`
-	Zone    string `json:"zone,omitempty"`
-	Dead    bool   `json:"dead,omitempty"`
-	Crashed bool   `json:"crashed,omitempty"`
-	GivenUp bool   `json:"given_up,omitempty"`
-	At      int64  `json:"at"`
+	ID       string `json:"id"`
+	Zone     string `json:"zone,omitempty"`
+	Dead     bool   `json:"dead,omitempty"`
+	Crashed  bool   `json:"crashed,omitempty"`
+	GivenUp  bool   `json:"given_up,omitempty"`
+	Recorded bool   `json:"recorded,omitempty"`
+	At       int64  `json:"at"`
 }
 
 // load reads the placements and departures of the last run.
@@ -53,12 +54,13 @@ func (l *Ledger) load() {
 			id = id[:end]
 		}
 		l.departed[d.ID] = departure{
-			id:      id,
-			zone:    d.Zone,
-			at:      time.UnixMilli(d.At),
-			dead:    d.Dead,
-			crashed: d.Crashed,
-			givenUp: d.GivenUp,
+			id:       id,
+			zone:     d.Zone,
+			at:       time.UnixMilli(d.At),
+			dead:     d.Dead,
+			crashed:  d.Crashed,
+			givenUp:  d.GivenUp,
+			recorded: d.Recorded,
 		}
 	}
 	l.registered = f.Registered
@@ -84,12 +86,13 @@ func (l *Ledger) save() {
 	}
 	for id, d := range l.departed {
 		f.Departed = append(f.Departed, savedDeparture{
-			ID:      id,
-			Zone:    d.zone,
-			Dead:    d.dead,
-			Crashed: d.crashed,
-			GivenUp: d.givenUp,
-			At:      d.at.UnixMilli(),
+			ID:       id,
+			Zone:     d.zone,
+			Dead:     d.dead,
+			Crashed:  d.crashed,
+			GivenUp:  d.givenUp,
+			Recorded: d.recorded,
+			At:       d.at.UnixMilli(),
 		})
 	}
 	l.mu.Unlock()

@@ -25,7 +25,11 @@ func (l *Ledger) noteAbsencesLocked(v *view) {
 	absences := map[author]time.Time{}
 	var outlived []string
 	for a, r := range v.records {
+		stated := slices.Contains(l.outlived, v.stamps[a])
 		if a == l.author || !l.absentLocked(v, r) {
+			if stated {
+				l.version++ // The peer is back without a sign of life in the register, so readers have to be told.
+			}
 			continue
 		}
 
@@ -35,16 +39,13 @@ func (l *Ledger) noteAbsencesLocked(v *view) {
 			l.Review()
 		}
 		absences[a] = since
-		if slices.Contains(l.outlived, v.stamps[a]) {
+		if stated {
 			outlived = append(outlived, v.stamps[a])
 		}
 	}
 
 	l.absences = absences
-	if len(outlived) != len(l.outlived) {
-		l.outlived = outlived
-		l.version++
-	}
+	l.outlived = outlived
 }
 
 // absentLocked reports whether a record belongs to no healthy member, and still has a bearing on reads.

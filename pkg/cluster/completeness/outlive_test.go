@@ -1,6 +1,7 @@
 package completeness
 
 import (
+	"context"
 	"strings"
 	"testing"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"github.com/prometheus/common/expfmt"
 	"github.com/stretchr/testify/require"
 
+	"logstore/pkg/cluster/watermark"
 	"logstore/pkg/logql"
 	"logstore/pkg/ring"
 )
@@ -45,6 +47,34 @@ func TestTwoDeadNames(t *testing.T) {
 			require.Equal(t, h.want, strings.Join(c.warnings("later"), ""), h.name)
 		})
 	}
+}
+
+// TestSettledByAnotherMember has a reader that never gets the watermarks, and sees only that the record is gone.
+func TestSettledByAnotherMember(t *testing.T) {
+	inCluster(t, 2, []string{"a", "b"}, func(t *testing.T, c *testCluster) {
+		c.loseWAL("a")
+		c.configure = func(_ *Config, deps *Deps) {
+			deps.Watermarks = func(context.Context) watermark.Marks { return watermark.Marks{} }
+		}
+		c.start("c")
+		c.setOffline("c", true)
+		c.flush("a", "b", "c")
+		pass(time.Minute)
+
+		c.setOffline("c", false)
+		c.kill("b")
+		require.Empty(t, c.warnings("c"))
+	})
+}
+
+// TestOtherReplicaOutsideTheRing checks that the flushes of the ring do not settle a lost log.
+func TestOtherReplicaOutsideTheRing(t *testing.T) {
+	inCluster(t, 2, []string{"a", "b", "c"}, func(t *testing.T, c *testCluster) {
+		c.loseWAL("a")
+		c.remove("b")
+		c.flush("a", "c")
+		require.Equal(t, []string{WarnTooMany}, c.warnings("c"))
+	})
 }
 
 func TestStatementEndsWithThePartition(t *testing.T) {

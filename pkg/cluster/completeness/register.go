@@ -42,6 +42,9 @@ type view struct {
 	continued map[string]bool
 }
 
+// whole reports whether the view is from a listing that has found records, and no damaged one.
+func (v *view) whole() bool { return len(v.records) > 0 && len(v.records) == len(v.newest) }
+
 // has reports whether the register has the record with a name.
 func (v *view) has(name string) bool {
 	_, listed := v.objects[registerPrefix+name]

@@ -24,7 +24,7 @@ func (l *Ledger) settle(ctx context.Context, idle time.Duration) {
 	marks := watermark.Marks{Members: l.deps.Watermarks(ctx).Members} // No warning depends on the clock of a peer.
 	l.mu.Lock()
 	for name, d := range l.departed {
-		if d.dead && l.allStoredLocked(marks, d.at, nil) {
+		if d.dead && l.allStoredLocked(marks, d.at, nil) && !l.sharedOutsideLocked(name, d) {
 			d.dead = false
 			l.setDepartureLocked(name, d)
 		}
@@ -46,6 +46,23 @@ func (l *Ledger) settle(ctx context.Context, idle time.Duration) {
 	if raised {
 		l.writeNote()
 	}
+}
+
+// sharedOutsideLocked reports whether another member that is expected back, and whose watermark nobody can ask for, may
+// have the other replicas of a departure's lines.
+func (l *Ledger) sharedOutsideLocked(name string, d departure) bool {
+	v := l.observed
+	r := v.latest(d.id)
+	if name != d.id {
+		r = v.formerDisk(d.id, l.listed[d.id])
+	}
+
+	for _, other := range l.departed {
+		if other.id != d.id && other.mayRun() && !v.apart(r, v.latest(other.id)) {
+			return true
+		}
+	}
+	return false
 }
 
 // unsettled reports whether anything waits for the watermarks of the members.
