@@ -83,6 +83,22 @@ func TestMCPOriginsAndSettings(t *testing.T) {
 	require.Equal(t, http.StatusOK, post(listTools, "", "https://inspector.test"))
 	require.Equal(t, http.StatusForbidden, post(listTools, "", "https://other.test"))
 	require.Equal(t, http.StatusForbidden, post(listTools, "", "null"))
+	for _, host := range []string{"localhost:3100", "logs.localhost", "127.0.0.1:1", "[::1]:3100", "inspector.test"} {
+		require.Equal(t, http.StatusOK, post(listTools, host, "http://"+host), host)
+	}
+	for _, host := range []string{"other.test:3100", "OTHER.test.", "localhost.other.test", "127.0.0.1.other.test"} {
+		require.Equal(t, http.StatusForbidden, post(listTools, host, "http://"+host), "DNS rebinding of %s", host)
+	}
+
+	var batch []string
+	for i := range 101 {
+		batch = append(batch, fmt.Sprintf(`{"jsonrpc":"2.0","id":%d,"method":"ping"}`, i))
+	}
+	require.Equal(t, http.StatusOK, post("["+strings.Join(batch[1:], ",")+"]", "", ""))
+	for _, format := range []string{"[%s]", " [%s] and more"} {
+		require.Equal(t, http.StatusBadRequest, post(fmt.Sprintf(format, strings.Join(batch, ",")), "", ""))
+	}
+
 	require.Equal(t, http.StatusBadRequest, post("{", "", ""))
 	require.Equal(t, http.StatusRequestEntityTooLarge, post(listTools+strings.Repeat(" ", 256<<10), "", ""))
 	harness.Request(t, p, http.MethodGet, "/mcp", "", http.StatusMethodNotAllowed)

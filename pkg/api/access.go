@@ -178,13 +178,7 @@ func (a *API) sameSite(r *http.Request) bool {
 	if err != nil {
 		return false
 	}
-	if u.Host != "" && slices.ContainsFunc(a.cfg.AllowedOrigins, func(allowed string) bool {
-		_, host, ok := strings.Cut(allowed, "://")
-		if !ok {
-			host = allowed
-		}
-		return strings.EqualFold(strings.TrimSuffix(host, "/"), u.Host)
-	}) {
+	if a.allowsOrigin(u) {
 		return true
 	}
 	switch r.Header.Get("Sec-Fetch-Site") {
@@ -198,6 +192,17 @@ func (a *API) sameSite(r *http.Request) bool {
 		return true
 	}
 	return u.Host != "" && (strings.EqualFold(u.Host, r.Host) || strings.EqualFold(u.Host, r.Header.Get("X-Forwarded-Host")))
+}
+
+// allowsOrigin reports whether Config.AllowedOrigins lists the host of an origin.
+func (a *API) allowsOrigin(u *url.URL) bool {
+	return u.Host != "" && slices.ContainsFunc(a.cfg.AllowedOrigins, func(allowed string) bool {
+		_, host, ok := strings.Cut(allowed, "://")
+		if !ok {
+			host = allowed
+		}
+		return strings.EqualFold(strings.TrimSuffix(host, "/"), u.Host)
+	})
 }
 
 // errOtherSite rejects cross-site requests, to which the browser adds the credentials for this site.

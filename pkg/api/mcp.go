@@ -3,10 +3,14 @@ package api
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"io"
+	"net"
 	"net/http"
+	"net/url"
 	"slices"
+	"strings"
 
 	"logstore/internal/redact"
 	"logstore/pkg/api/mcp"
@@ -17,6 +21,9 @@ import (
 
 // maxMCPBody limits the body of a request to /mcp. It has room for the longest query.
 const maxMCPBody = 256 << 10
+
+// maxMCPBatch limits the messages of a JSON-RPC batch.
+const maxMCPBatch = 100
 
 // mcpRoutes registers the route for agents. A client lists the tools before it names a tenant, so each call of a tool
 // finds its tenants, not the route.
@@ -45,6 +52,9 @@ func (a *API) mcpRoutes() {
 		if !a.sameSite(r) {
 			return errOtherSite // also without built-in authentication, as the protocol demands
 		}
+		if a.mayBeRebound(r) {
+			return errRebound
+		}
 		// The body is read while the server's read timeout still holds.
 		body, err := io.ReadAll(io.LimitReader(r.Body, maxMCPBody+1))
 		if err != nil {
@@ -53,9 +63,54 @@ func (a *API) mcpRoutes() {
 		if len(body) > maxMCPBody {
 			return &statusError{status: http.StatusRequestEntityTooLarge, text: "an MCP request has at most 256 KiB"}
 		}
+		if err := checkBatch(body); err != nil {
+			return err
+		}
 		r.Body = io.NopCloser(bytes.NewReader(body))
 		return serve(w, r)
 	}))
+}
+
+var errRebound = &statusError{
+	status: http.StatusForbidden,
+	text: "a web page with a foreign name may not call a store on the loopback address: " +
+		"use localhost, or add the host of the page to logstore.allowed_origins",
+}
+
+// mayBeRebound reports whether a request may come from a foreign page whose name was made to point to the loopback
+// address (DNS rebinding). The browser takes the store for the page's own server, so the page can set X-Forwarded-Host
+// and the like. But the page has neither credentials nor a certificate, and its name is in both Host and Origin.
+//
+// On other addresses the store does not know its own names, so it cannot tell them from foreign ones.
+func (a *API) mayBeRebound(r *http.Request) bool {
+	local, ok := r.Context().Value(http.LocalAddrContextKey).(*net.TCPAddr)
+	if !ok || !local.IP.IsLoopback() || a.deps.Auth != nil {
+		return false
+	}
+
+	page := &url.URL{Scheme: "http", Host: r.Host}
+	if origin := r.Header.Get("Origin"); origin != "null" && !strings.EqualFold(origin, page.String()) {
+		return false
+	}
+	name := strings.ToLower(strings.TrimSuffix(page.Hostname(), "."))
+	return net.ParseIP(name) == nil && !strings.HasSuffix("."+name, ".localhost") && !a.allowsOrigin(page)
+}
+
+// checkBatch refuses a batch of too many messages before any of them is run.
+func checkBatch(body []byte) error {
+	if !bytes.HasPrefix(bytes.TrimSpace(body), []byte("[")) {
+		return nil
+	}
+
+	var batch []json.RawMessage
+	if err := json.NewDecoder(bytes.NewReader(body)).Decode(&batch); err != nil {
+		return badRequest("invalid batch: %v", err)
+	}
+	if len(batch) > maxMCPBatch {
+		return badRequest("the batch has %d messages, and none was run: send at most %d in a request",
+			len(batch), maxMCPBatch)
+	}
+	return nil
 }
 
 // mcpCaller implements mcp.Caller.
