@@ -1,7 +1,6 @@
 package mcp
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -35,7 +34,9 @@ func (c *call) alerts(ctx context.Context) error {
 		return refuse("this store does not show its alerts, because ruler.enable_api is false")
 	}
 	c.out.span = model.Interval{Start: c.now.Add(-time.Second).UnixNano(), End: c.now.UnixNano()}
-	evaluated, unlisted := 0, 0
+	var rows []string
+	var firing []candidate
+	evaluated := 0
 	for _, id := range tenant.Real(ids) {
 		groups, warnings, err := c.deps.Rules(tenant.Inject(ctx, id))
 		if err != nil {
@@ -50,32 +51,30 @@ func (c *call) alerts(ctx context.Context) error {
 			for i := range g.Rules {
 				if rule := &g.Rules[i]; rule.Alerts != nil {
 					evaluated++
-					unlisted += c.addRule(ctx, rule, owner)
+					if row := c.ruleRow(ctx, rule, owner); row != "" {
+						rows = append(rows, row)
+						severity := ofLevel("", rule.Labels["severity"]).urgency
+						firing = append(firing, candidate{name: quote(rule.Name, valueWidth), urgency: severity})
+					}
 				}
 			}
 		}
 	}
-	c.out.list(len(c.out.rows), "firing rule", "ask for one tenant")
-	if ofRules := c.out.summary; unlisted > 0 {
-		c.out.summary = func(shown int) (what, more string) {
-			what, more = ofRules(shown)
-			return what, cmp.Or(more, "pass the query of a rule to the tool metric")
-		}
-	}
+	c.out.list(len(rows), "firing rule", "ask for one tenant")
+	c.out.gapAdvice = "pass the query of a rule to the tool metric"
 	c.out.note("the present state of %s; start and end do not apply", count(evaluated, "alerting rule"))
-	return nil
+	return c.out.keep(firing, len(rows), func(i int) (string, error) { return rows[i], nil })
 }
 
-// addRule adds the row of a rule that fires. A rule whose evaluation fails cannot fire, so it gives a warning. It
-// returns the number of firing alerts that the row leaves out.
-func (c *call) addRule(ctx context.Context, rule *rules.RuleStatus, owner string) (unlisted int) {
+// ruleRow returns the row of a rule that fires, or "". A rule that fails cannot fire, so it gives a warning.
+func (c *call) ruleRow(ctx context.Context, rule *rules.RuleStatus, owner string) string {
 	if rule.LastError != "" {
 		querier.Warn(ctx, fmt.Sprintf("the rule %s fails: %s", rule.Name, redact.Places(rule.LastError)))
 	}
 	isPending := func(a rules.AlertStatus) bool { return a.State != "firing" }
 	firing := slices.DeleteFunc(slices.Clone(*rule.Alerts), isPending)
 	if len(firing) == 0 {
-		return 0
+		return ""
 	}
 	query := rule.Query
 	if expr, err := syntax.Parse(query); err == nil {
@@ -84,7 +83,7 @@ func (c *call) addRule(ctx context.Context, rule *rules.RuleStatus, owner string
 	row := fmt.Sprintf("%s%s: %s", quote(rule.Name, valueWidth), owner, count(len(firing), "alert"))
 	row += c.out.logQLLine(query)
 	width := c.out.width()
-	listed := min(len(firing), maxAlertsOfRule, max(1, c.out.budget/(4*width)))
+	listed := min(len(firing), maxAlertsOfRule, max(1, c.out.budget/(4*min(width, usualWidth))))
 	for _, a := range firing[:listed] {
 		value, _ := strconv.ParseFloat(a.Value, 64) // The ruler has formatted it.
 		own := labels.NewBuilder(a.Labels).Del(labels.AlertName).Labels()
@@ -94,9 +93,8 @@ func (c *call) addRule(ctx context.Context, rule *rules.RuleStatus, owner string
 			row += " " + labelsText(a.Annotations, width)
 		}
 	}
-	if unlisted = len(firing) - listed; unlisted > 0 {
-		row += fmt.Sprintf("\n  and %d more", unlisted)
+	if listed < len(firing) {
+		row += "\n " + andMore(len(firing)-listed)
 	}
-	c.out.add(row)
-	return unlisted
+	return row
 }

@@ -1,18 +1,23 @@
 package mcp
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
-	"logstore/pkg/format/logline"
+	"github.com/prometheus/prometheus/model/labels"
+
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 	"logstore/pkg/querier"
 	"logstore/pkg/querier/logdiff"
+	"logstore/pkg/querier/search"
 )
 
 // changed lists the rows of a comparison, in the order of the API: the first row of each service, then the second ones.
@@ -33,14 +38,105 @@ func (c *call) changed(ctx context.Context) error {
 		return err
 	}
 	c.noteComparison(ctx, progress)
-	c.out.listFirst(len(rows), maxCounted, "row", "name a service in query")
+	c.out.list(len(rows), "row", "name a service in query")
 	if progress.Of == 0 {
 		return c.explainEmpty(ctx, query)
 	}
-	for _, r := range rows[:min(len(rows), limit)] {
-		c.out.add(c.changeRow(r))
+
+	c.out.gapAdvice = "call patterns or search for the service of a row"
+	all := make([]candidate, len(rows))
+	for i, r := range rows {
+		all[i] = changeCandidate(r, isFiltered(query, r))
 	}
-	return nil
+	return c.out.keep(all, limit, func(i int) (string, error) {
+		what, err := c.whatHappened(ctx, rows[i], isFiltered(query, rows[i]))
+		return c.changeRow(rows[i], what), err
+	})
+}
+
+// changeCandidate returns the candidate of the most urgent change that a row reports.
+func changeCandidate(r *logdiff.Row, filtered bool) candidate {
+	if r.Change == "silent" && !filtered {
+		return candidate{name: serviceOf(r), urgency: critical, about: "outages"}
+	}
+	most := ofChange(logdiff.Related{Name: r.Name, Value: r.Value, Level: r.Level, Change: r.Change})
+	most.name = serviceOf(r)
+	for _, related := range r.Also {
+		if other := ofChange(related); other.urgency > most.urgency {
+			most = other
+		}
+	}
+	return most
+}
+
+// ofChange returns the candidate of a single change. Additional errors are urgent, and new errors more so.
+func ofChange(r logdiff.Related) candidate {
+	name := quote(r.Service, valueWidth)
+	serverError := strings.Contains(r.Name, "status") && len(r.Value) == 3 && r.Value[0] == '5'
+	if serverError || ofLevel(name, r.Level).urgency >= serious {
+		switch r.Change {
+		case "new", "level":
+			return candidate{name: name, urgency: critical, about: "new errors"}
+		case "more":
+			return candidate{name: name, urgency: serious, about: "more errors"}
+		}
+	}
+	return candidate{name: name}
+}
+
+// isFiltered reports whether a row is about all lines that a query selects of a service, and the service may have
+// other lines.
+func isFiltered(query *syntax.LogQuery, r *logdiff.Row) bool {
+	if !r.Whole {
+		return false
+	}
+	conditions := len(query.Matchers)
+	for _, stage := range query.Stages {
+		if s, ok := stage.(*syntax.Search); ok {
+			conditions += len(s.Conjuncts())
+		} else if isFilter(stage) {
+			return true
+		}
+	}
+	matchers := search.Focus(query, serviceLabel, r.Name)
+	return len(matchers) < conditions || slices.ContainsFunc(matchers, func(m *labels.Matcher) bool {
+		return m.Name != serviceLabel && m.Name != r.Name && !syntax.IsAllStreams(m)
+	})
+}
+
+// whatHappened returns the change of a row and its subject. The comparison sees only the lines of the query. So if
+// these are filtered, a service is called silent only after a look at all its lines.
+func (c *call) whatHappened(ctx context.Context, r *logdiff.Row, filtered bool) (string, error) {
+	const matching = "the lines that match the query"
+	switch {
+	case r.Change == "gone" && r.Lines > 0:
+		return "stopped: " + subjectOf(r, c.out.width()), nil
+	case !filtered:
+		return r.Change + ": " + subjectOf(r, c.out.width()), nil
+	case r.Change != "silent":
+		return r.Change + ": " + matching, nil
+	case r.Service == "":
+		return "stopped: " + matching, nil
+	}
+
+	silence := model.Interval{Start: nanosOf(r.Since) + 1, End: cmp.Or(nanosOf(r.Until), c.span.End)}
+	own := &syntax.LogQuery{Matchers: []*labels.Matcher{labels.MustNewMatcher(labels.MatchEqual, r.Name, r.Service)}}
+	last, err := c.entries(ctx, own, silence, model.Backward, 1)
+	switch {
+	case errors.Is(err, querier.ErrLimit):
+		return "stopped: " + matching, nil // The row stands without the look.
+	case len(last) > 0:
+		at := c.out.clock(last[0].Timestamp, time.TimeOnly)
+		return "stopped: " + matching + ", while the service wrote until " + at, err
+	}
+	return "silent: all lines, also without the filter", err
+}
+
+func serviceOf(r *logdiff.Row) string {
+	if r.Whole && r.Service == "" {
+		return "all services"
+	}
+	return quote(r.Service, valueWidth)
 }
 
 func (c *call) compare(
@@ -51,7 +147,7 @@ func (c *call) compare(
 		Expr:        query,
 		Now:         logdiff.TimeRange(c.span),
 		Other:       logdiff.TimeRange(c.other),
-		Limit:       maxCounted + 1,
+		Limit:       math.MaxInt32,
 		LookEarlier: c.args.text("other_start")+c.args.text("other_end") == "",
 	}, func(v any) error {
 		switch v := v.(type) {
@@ -92,17 +188,9 @@ func nanosOf(text string) int64 {
 }
 
 // changeRow describes a difference: its service, what happened, its numbers, and the query of its lines.
-func (c *call) changeRow(r *logdiff.Row) string {
+func (c *call) changeRow(r *logdiff.Row, what string) string {
 	width := c.out.width()
-	service := quote(r.Service, valueWidth)
-	if r.Whole && r.Service == "" {
-		service = "all services"
-	}
-	change := r.Change
-	if change == "gone" && r.Lines > 0 {
-		change = "stopped"
-	}
-	row := fmt.Sprintf("%s %s: %s; %s; since %s", service, change, subjectOf(r, width), numbersOf(r),
+	row := fmt.Sprintf("%s %s; %s; since %s", serviceOf(r), what, numbersOf(r),
 		c.out.clock(nanosOf(r.Since), time.TimeOnly))
 	if r.Until != "" {
 		row += " until " + c.out.clock(nanosOf(r.Until), time.TimeOnly)
@@ -112,31 +200,29 @@ func (c *call) changeRow(r *logdiff.Row) string {
 	}
 	row += c.out.logQLLine(r.LogQL)
 	if r.AlsoCount > 0 {
-		const examples = 2
+		slices.SortStableFunc(r.Also, func(a, b logdiff.Related) int {
+			return cmp.Compare(ofChange(b).urgency, ofChange(a).urgency)
+		})
 		var also []string
-		slices.SortStableFunc(r.Also, func(a, b logdiff.Related) int { return ordinary(a.Level) - ordinary(b.Level) })
-		for _, related := range r.Also[:min(len(r.Also), examples)] {
+		room := width
+		for _, related := range r.Also {
 			text := quote(related.Value, width/2)
 			if related.Service != r.Service {
 				text = quote(related.Service, valueWidth) + " " + text
 			}
 			also = append(also, text)
+			if related.Service != r.Service && ofChange(related).urgency == critical {
+				room += len(text) // No other row tells of this error.
+			}
 		}
-		row += fmt.Sprintf("\n  also %s, such as %s", count(r.AlsoCount, "further change"), strings.Join(also, ", "))
+		row += fmt.Sprintf("\n  also %s, such as %s", count(r.AlsoCount, "further change"),
+			joinFirst(also, r.AlsoCount, ", ", min(room, c.out.budget/5)))
 	}
 	for _, e := range r.Events {
 		row += fmt.Sprintf("\n  rare line nearby, at %s in %s: %s", c.out.clock(nanosOf(e.At), time.TimeOnly),
 			quote(e.Service, valueWidth), quote(e.Value, width/2))
 	}
 	return row
-}
-
-// ordinary returns 0 for the level of an error, and 1 for other levels.
-func ordinary(level string) int {
-	if logline.LevelOfName([]byte(level)).IsError() {
-		return 0
-	}
-	return 1
 }
 
 func subjectOf(r *logdiff.Row, width int) string {

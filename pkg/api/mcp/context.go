@@ -20,42 +20,34 @@ const (
 	maxTies = 10_000
 )
 
-// withContext returns the row of a match with n lines of its stream before and after it, oldest first.
-func (c *call) withContext(ctx context.Context, p *printer, match entry, n int) (string, error) {
+// withContext returns a match with n lines of its stream before and after it.
+func (c *call) withContext(ctx context.Context, match entry, n int) (excerpt, error) {
+	if n == 0 {
+		return excerpt{match: match}, nil
+	}
 	stream, err := c.streamOf(ctx, match)
 	if err != nil {
-		return "", err
+		return excerpt{}, err
 	}
 	at := match.Timestamp
 	before, err := c.entries(ctx, stream, model.Interval{Start: at - contextReach, End: at}, model.Backward, n)
 	if err != nil {
-		return "", err
+		return excerpt{}, err
 	}
 	ties, err := c.entries(ctx, stream, model.Interval{Start: at, End: at + 1}, model.Forward, maxTies)
 	if err != nil {
-		return "", err
+		return excerpt{}, err
 	}
 	after, err := c.entries(ctx, stream, model.Interval{Start: at + 1, End: at + contextReach}, model.Forward, n)
 	if err != nil {
-		return "", err
+		return excerpt{}, err
 	}
 	// A match that the query has rewritten is not among the ties. They all follow it then.
 	own := slices.IndexFunc(ties, func(e entry) bool { return e.Line == match.Line })
 	slices.Reverse(before)
 	before, after = append(before, ties[:max(0, own)]...), slices.Concat(ties[own+1:], after)
 
-	// Only the match has the labels of the stream.
-	neighbours := *p
-	neighbours.common = match.labels
-	var lines []string
-	for _, e := range before[max(0, len(before)-n):] {
-		lines = append(lines, "  "+neighbours.line(e))
-	}
-	lines = append(lines, "> "+p.line(match))
-	for _, e := range after[:min(len(after), n)] {
-		lines = append(lines, "  "+neighbours.line(e))
-	}
-	return "--\n" + strings.Join(lines, "\n"), nil
+	return excerpt{before: before[max(0, len(before)-n):], match: match, after: after[:min(len(after), n)]}, nil
 }
 
 // streamOf returns the query for the stream of an entry, with all of its shards, but without streams of further labels.

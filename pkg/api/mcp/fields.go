@@ -44,6 +44,7 @@ func (c *call) fields(ctx context.Context) error {
 		return err
 	}
 	c.out.listFirst(len(names)+len(fields), len(names)+maxCounted, "name", "name a service in query")
+	c.out.gapAdvice = "name a label in field"
 	if len(fields) == 0 {
 		if err := c.explainEmpty(ctx, query); err != nil {
 			return err

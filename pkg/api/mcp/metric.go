@@ -52,10 +52,36 @@ func windowText(d time.Duration) string {
 type series struct {
 	labels labels.Labels
 	points []float64
-	size   float64
+	// size is the sum of the absolute values, and peak the greatest of them.
+	size float64
+	peak float64
 }
 
-// metric lists the largest series of a query. Steps are whole seconds, and the last one ends with the time range. So
+// leaps reports whether a point of the series is far from its median. If the points are counted lines, a missing point
+// is 0, and the distance must be more than chance explains.
+func (s *series) leaps(counted bool) bool {
+	const factor, standardErrors = 3, 4
+	var values []float64
+	for _, v := range s.points {
+		if !math.IsNaN(v) {
+			values = append(values, math.Abs(v))
+		} else if counted {
+			values = append(values, 0)
+		}
+	}
+	if len(values) == 0 {
+		return false
+	}
+
+	slices.Sort(values)
+	far := func(low, high float64) bool {
+		return high > factor*low && (!counted || high-low > standardErrors*math.Sqrt(high))
+	}
+	median := values[len(values)/2]
+	return far(values[0], median) || far(median, values[len(values)-1])
+}
+
+// metric lists the highest series of a query. Steps are whole seconds, and the last one ends with the time range. So
 // the first one may begin before it.
 func (c *call) metric(ctx context.Context) error {
 	limit, length := c.args.number("limit", 10, 1, maxCounted), time.Duration(c.span.End-c.span.Start)
@@ -78,7 +104,9 @@ func (c *call) metric(ctx context.Context) error {
 		return c.explainEmpty(ctx, expr)
 	}
 	c.notePoints(step, fine, points, counted)
-	for _, s := range all[:min(len(all), limit)] {
+	c.out.gapAdvice = "aggregate by fewer labels"
+	return c.out.keep(c.seriesCandidates(all, counted), limit, func(i int) (string, error) {
+		s := all[i]
 		row := labelsText(s.labels, c.out.width())
 		for _, v := range s.points {
 			switch {
@@ -93,9 +121,25 @@ func (c *call) metric(ctx context.Context) error {
 		if counted {
 			row += "; total " + numberText(s.size)
 		}
-		c.out.add(row)
+		return row, nil
+	})
+}
+
+// seriesCandidates makes the series with a spike or a drop urgent, and also the series with the greatest sum.
+func (c *call) seriesCandidates(all []series, counted bool) []candidate {
+	out, largest := make([]candidate, len(all)), 0
+	for i, s := range all {
+		out[i] = ofLevel(labelsText(s.labels, c.out.width()/3), s.labels.Get(levelLabel))
+		if s.leaps(counted) {
+			out[i].urgency = critical
+			out[i].about = "spikes or drops"
+		}
+		if s.size > all[largest].size {
+			largest = i
+		}
 	}
-	return nil
+	out[largest].urgency = indispensable
+	return out
 }
 
 // metricQuery returns the query of the call. counted is set if it counts the lines of a search or a log query.
@@ -155,8 +199,8 @@ func rangesOf(expr syntax.Expr) (out []*syntax.RangeAggregation) {
 	return out
 }
 
-// evaluateSeries evaluates a query at the step fine, and returns the greatest value of each step. The largest series
-// come first.
+// evaluateSeries evaluates a query at the step fine, and returns the greatest value of each step. The series with the
+// highest peaks come first.
 func (c *call) evaluateSeries(
 	ctx context.Context, expr syntax.Expr, step, fine time.Duration, points int,
 ) ([]series, error) {
@@ -180,14 +224,18 @@ func (c *call) evaluateSeries(
 		for _, p := range found.Points {
 			at := (p.T*int64(time.Millisecond) - first) / int64(step)
 			if at >= 0 && at < int64(points) && !math.IsNaN(p.V) {
-				if s.size += math.Abs(p.V); !(s.points[at] >= p.V) {
+				s.size += math.Abs(p.V)
+				s.peak = max(s.peak, math.Abs(p.V))
+				if !(s.points[at] >= p.V) {
 					s.points[at] = p.V
 				}
 			}
 		}
 		all[i] = s
 	}
-	slices.SortStableFunc(all, func(a, b series) int { return cmp.Compare(b.size, a.size) })
+	slices.SortStableFunc(all, func(a, b series) int {
+		return cmp.Or(cmp.Compare(b.peak, a.peak), cmp.Compare(b.size, a.size))
+	})
 	return all, err
 }
 

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -33,8 +34,9 @@ func (c *call) overview(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	c.out.listFirst(len(services), maxCounted, "service", "name services in query, such as service:a*")
+	const advice = "name services in query, such as service:a*"
 	if len(services) == 0 {
+		c.out.list(0, "service", advice)
 		return c.explainEmpty(ctx, query)
 	}
 	errorsOf, err := c.errorsByService(ctx, query, label)
@@ -48,31 +50,60 @@ func (c *call) overview(ctx context.Context) error {
 		c.out.note("unknown errors: no line has an error level, and no request is recognised")
 	}
 	c.out.note("%s, lines, errors, first line, last line:", word(label))
-	services = services[:min(len(services), maxCounted)]
+
+	// A service with errors may be too small to be among those that were counted.
+	for _, name := range slices.Sorted(maps.Keys(errorsOf)) {
+		if errorsOf[name] > 0 && !slices.ContainsFunc(services, func(s valueCount) bool { return s.value == name }) {
+			services = append(services, valueCount{value: name})
+		}
+	}
 	slices.SortStableFunc(services, func(a, b valueCount) int {
 		return cmp.Compare(errorsOf[b.value], errorsOf[a.value])
 	})
-	for _, s := range services {
-		failed := "unknown"
-		if n, known := errorsOf[s.value]; known {
-			failed = fmt.Sprint(n)
-		}
-		row := fmt.Sprintf("%s %d %s", quote(s.value, valueWidth), s.lines, failed)
-		own := query.WithLabel(label, s.value)
-		for _, direction := range []model.Direction{model.Forward, model.Backward} {
-			found, err := c.entries(ctx, own, c.span, direction, 1)
-			if err != nil {
-				return err
-			}
-			if len(found) > 0 {
-				row += " " + c.out.clock(found[0].Timestamp, time.TimeOnly)
-			}
-		}
-		if !c.out.add(row) {
-			break
+	c.out.listFirst(len(services), maxCounted, "service", advice)
+
+	all := make([]candidate, len(services))
+	for i, s := range services {
+		all[i].name = quote(s.value, valueWidth)
+		if errorsOf[s.value] > 0 {
+			all[i] = ofLevel(all[i].name, logline.Error.String())
 		}
 	}
-	return nil
+	return c.out.keep(all, maxCounted, func(i int) (string, error) {
+		return c.serviceRow(ctx, query, label, services[i], errorsOf)
+	})
+}
+
+// serviceRow returns the row of a service. It counts the lines of the service if s has none.
+func (c *call) serviceRow(
+	ctx context.Context, query *syntax.LogQuery, label string, s valueCount, errorsOf map[string]int64,
+) (string, error) {
+	own := query.WithLabel(label, s.value)
+	if s.lines == 0 {
+		counts, err := c.frequent(ctx, own, label, 1)
+		if err != nil {
+			return "", err
+		}
+		if len(counts) > 0 {
+			s.lines = counts[0].lines
+		}
+	}
+
+	failed := "unknown"
+	if n, known := errorsOf[s.value]; known {
+		failed = fmt.Sprint(n)
+	}
+	row := fmt.Sprintf("%s %d %s", quote(s.value, valueWidth), s.lines, failed)
+	for _, direction := range []model.Direction{model.Forward, model.Backward} {
+		found, err := c.entries(ctx, own, c.span, direction, 1)
+		if err != nil {
+			return "", err
+		}
+		if len(found) > 0 {
+			row += " " + c.out.clock(found[0].Timestamp, time.TimeOnly)
+		}
+	}
+	return row, nil
 }
 
 func (c *call) serviceLabel(ctx context.Context) (string, error) {

@@ -1,6 +1,7 @@
 package mcp
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -9,7 +10,6 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/pkg/logql/syntax"
-	"logstore/pkg/model"
 	"logstore/pkg/patterns"
 	"logstore/pkg/querier"
 )
@@ -17,7 +17,7 @@ import (
 // patternSteps is the number of steps in which patterns are counted. An example is looked for from the last one back.
 const patternSteps = 20
 
-// patterns lists the most frequent patterns of a query.
+// patterns lists the patterns of a query, the most frequent first.
 func (c *call) patterns(ctx context.Context) error {
 	limit := c.args.number("limit", 10, 1, maxCounted)
 	query, err := c.logQuery(ctx, c.span)
@@ -42,19 +42,17 @@ func (c *call) patterns(ctx context.Context) error {
 	if len(found.Patterns) == 0 {
 		return c.explainEmpty(ctx, query)
 	}
-	for i := range found.Patterns[:min(len(found.Patterns), limit)] {
+
+	all := make([]candidate, len(found.Patterns))
+	for i, p := range found.Patterns {
+		all[i] = ofLevel(levelText(p.Level)+quote(cmp.Or(p.Message, p.Text), c.out.width()/5), p.Level)
+	}
+	return c.out.keep(all, limit, func(i int) (string, error) {
 		p := &found.Patterns[i]
 		own := patternQuery(query, p, found.Patterns)
-		until := model.Interval{Start: c.span.Start, End: min(c.span.End, p.Samples[len(p.Samples)-1].T+step)}
-		example, err := c.entries(ctx, own, until, model.Backward, 1)
-		if err != nil {
-			return err
-		}
-		if !c.out.add(c.patternRow(p, example) + c.out.logQLLine(own.String())) {
-			break
-		}
-	}
-	return nil
+		variants, err := c.variantsOf(ctx, own, p, step)
+		return c.patternRow(p, variants) + c.out.logQLLine(own.String()), err
+	})
 }
 
 // patternQuery returns the query for the lines of one of the patterns of a query.
@@ -77,15 +75,29 @@ func patternQuery(query *syntax.LogQuery, p *patterns.Pattern, all []patterns.Pa
 	return own
 }
 
-func (c *call) patternRow(p *patterns.Pattern, example []entry) string {
+func (c *call) patternRow(p *patterns.Pattern, variants []*variant) string {
 	row := fmt.Sprint(p.Lines(), " ", levelText(p.Level))
 	if len(p.Services) > 0 {
 		row += "in " + valuesText(p.Services, valueWidth) + " "
 	}
 	width := c.out.width() * 2 / 3 // The query of the row has the constant text.
-	if len(example) == 0 {
+	if len(variants) == 0 {
 		return row + "pattern " + quote(p.Text, width)
 	}
-	e := example[0]
-	return fmt.Sprintf("%slast at %s: %s", row, c.out.clock(e.Timestamp, time.TimeOnly), quote(e.Line, width))
+	e := variants[0].last
+	example := fmt.Sprintf("last at %s: %s", c.out.clock(e.Timestamp, time.TimeOnly), quote(e.Line, width))
+	if len(variants) == 1 {
+		return row + example
+	}
+
+	texts := make([]string, min(len(variants), maxCounted))
+	for i := range texts {
+		text := "without an error"
+		if variants[i].text != "" {
+			text = quote(variants[i].text, width)
+		}
+		texts[i] = fmt.Sprintf("%.0f %s", max(1, variants[i].lines), text)
+	}
+	return fmt.Sprintf("%sof %d different kinds, the most frequent %s\n  kinds: %s", row, len(variants), example,
+		joinFirst(texts, len(variants), ", ", c.out.budget/10))
 }

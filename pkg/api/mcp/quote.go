@@ -1,8 +1,10 @@
 package mcp
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -10,17 +12,34 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 )
 
+// causedBy begins an inner exception of a stack trace. The last one is the root cause.
+const causedBy = "Caused by: "
+
+var (
+	quotedText = regexp.MustCompile(`"(?:[^"\\\n]|\\.)*"|` + "`[^`\n]*`")
+	gapMark    = regexp.MustCompile(`\[\+\d+ bytes\]| and \d+ more|logql: left out`)
+)
+
+// hasGap reports whether a row or a note has the mark of a shortened text or list. It reads what the agent will read,
+// so no tool can show a gap and call its result complete.
+func hasGap(row string) bool {
+	return gapMark.MatchString(row) && gapMark.MatchString(quotedText.ReplaceAllString(row, `""`))
+}
+
 // quote returns a text in quotes, with escapes for quotes and for all that is not printable. If that takes more than
 // about width bytes, the middle is left out: "beginning"[+120 bytes]"end".
 func quote(text string, width int) string { return quoteAround(text, width, -1) }
 
 // quoteAround is quote for a text in which the place focus matters. If that place would be left out, the text around it
-// is shown in place of the end.
+// is shown in place of the end. If the beginning has that place, the root cause of a stack trace is the focus.
 func quoteAround(text string, width, focus int) string {
 	if !isLong(text, width) {
 		return strconv.Quote(text)
 	}
 	head, from, to := fitting(text, width*3/5), len(text)-fittingEnd(text, width*2/5), len(text)
+	if focus < head*3/4 {
+		focus = strings.LastIndex(text, causedBy)
+	}
 	if focus >= head*3/4 && focus < from {
 		from = max(head, focus-fittingEnd(text[:focus], width/10))
 		to = from + fitting(text[from:], width*2/5)
@@ -105,30 +124,75 @@ func word(text string) string {
 // valueWidth is the number of bytes to which the value of a label is shortened.
 const valueWidth = 100
 
-// labelsText returns labels as name="value", as many as fit into about width bytes.
+// labelsText returns labels as name="value". Each kind of clue has room of its own, so no label crowds out a trace ID,
+// the service or an error. The other labels get about width bytes, the shortest first.
 func labelsText(set labels.Labels, width int) string {
-	var pairs []string
-	set.Range(func(l labels.Label) { pairs = append(pairs, word(l.Name)+"="+quote(l.Value, min(width, valueWidth))) })
-	return "{" + join(pairs, " ", width) + "}"
+	type pair struct {
+		name string
+		text string
+		clue clue
+	}
+	var pairs []pair
+	set.Range(func(l labels.Label) {
+		c, most := clueOf([]byte(l.Name)), max(min(width, valueWidth), width/3)
+		if l.Name == serviceLabel {
+			c = traceClue
+		} else if c == errorClue {
+			most = width
+		}
+		pairs = append(pairs, pair{l.Name, word(l.Name) + "=" + quote(l.Value, most), c})
+	})
+	slices.SortStableFunc(pairs, func(a, b pair) int { return cmp.Compare(len(a.text), len(b.text)) })
+
+	room := [...]int{noClue: width, errorClue: 2 * width, traceClue: max(width, valueWidth)}
+	var kept []pair
+	for _, p := range pairs {
+		if room[p.clue] > 0 {
+			room[p.clue] -= len(p.text) + 1
+			kept = append(kept, p)
+		}
+	}
+	slices.SortFunc(kept, func(a, b pair) int { return cmp.Compare(a.name, b.name) })
+
+	texts := make([]string, len(kept))
+	for i, p := range kept {
+		texts[i] = p.text
+	}
+	return "{" + strings.Join(texts, " ") + andMore(len(pairs)-len(kept)) + "}"
 }
 
 // valuesText returns quoted values, as many as fit into about width bytes.
 func valuesText(values []string, width int) string {
 	quoted := make([]string, len(values))
 	for i, value := range values {
-		quoted[i] = quote(value, min(width, valueWidth))
+		quoted[i] = quote(value, max(min(width, valueWidth), width/3))
 	}
 	return join(quoted, ", ", width)
 }
 
 // join joins the first text and those that follow within width bytes, and says how many it has left out.
 func join(texts []string, separator string, width int) string {
+	return joinFirst(texts, len(texts), separator, width)
+}
+
+// joinFirst is join for the first of total texts.
+func joinFirst(texts []string, total int, separator string, width int) string {
 	for i, text := range texts {
-		if width -= len(text) + len(separator); width < 0 && i > 0 {
-			return fmt.Sprintf("%s and %d more", strings.Join(texts[:i], separator), len(texts)-i)
+		width -= len(text) + len(separator)
+		if width < 0 && i > 0 {
+			texts = texts[:i]
+			break
 		}
 	}
-	return strings.Join(texts, separator)
+	return strings.Join(texts, separator) + andMore(total-len(texts))
+}
+
+// andMore returns the gap at the end of a list that lacks n items.
+func andMore(n int) string {
+	if n == 0 {
+		return ""
+	}
+	return fmt.Sprintf(" and %d more", n)
 }
 
 // logQLLine returns the line of a row that has its query. A query is never shortened, because it would not run.

@@ -1,6 +1,7 @@
 package mcp
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -43,6 +44,10 @@ type result struct {
 	notes    []string
 	rows     []string
 	rowBytes int
+	// candidates are all rows that the tool has found. The first of them belong to rows. It may be nil.
+	candidates []candidate
+	// gapAdvice says how to get what the gaps stand for, if the tool search is not the way.
+	gapAdvice string
 }
 
 func (r *result) note(format string, args ...any) {
@@ -85,32 +90,63 @@ func (r *result) listFirst(found, limit int, noun, advice string) {
 	}
 }
 
-// width returns the number of bytes to which texts are shortened, so that a small budget still has room for a row.
-func (r *result) width() int { return min(usualWidth, r.budget/5) }
-
-// render returns the text and the status of the result. It drops rows from the end until the text fits, and notes only
-// to make room for the first row.
-func (r *result) render() (text, status string) {
-	rows, notes := r.rows, r.notes
-	size := len(rows) + r.rowBytes + len(notes) + len(strings.Join(notes, ""))
-	for {
-		first, status := r.firstLine(len(rows))
-		switch {
-		case len(first)+size <= r.budget:
-			return strings.Join(slices.Concat([]string{first}, notes, rows), "\n"), status
-		case len(rows) > 1 || len(rows) == 1 && (len(notes) == 0 || len(first)+len(rows[0]) >= r.budget):
-			rows, size = rows[:len(rows)-1], size-len(rows[len(rows)-1])-1
-		case len(notes) > 0:
-			notes, size = notes[:len(notes)-1], size-len(notes[len(notes)-1])-1
-		default:
-			return truncate.Prefix(first, r.budget), status
-		}
-	}
+// width returns the number of bytes to which texts are shortened. A small budget still has room for a row, and a large
+// budget gives longer texts.
+func (r *result) width() int {
+	return max(min(usualWidth, r.budget/5), usualWidth*r.budget/defaultBudget)
 }
 
-// firstLine returns the first line of a result with so many rows.
-func (r *result) firstLine(shown int) (line, status string) {
-	what, more := r.summary(shown)
+// render returns the text and the status of the result. It drops the rows that were added last until the text fits.
+// Only to make room for the first row does it drop notes, and then the names of the missing rows.
+func (r *result) render() (text, status string) {
+	firstGap := slices.IndexFunc(r.rows, hasGap)
+	if slices.ContainsFunc(r.notes, hasGap) {
+		firstGap = 0
+	}
+	fits := func(rows, notes int, withNames bool) bool {
+		trouble, names := r.leftOut(rows)
+		text, status = r.firstLine(rows, notes, firstGap >= 0 && firstGap < rows, trouble)
+		lines := slices.Concat([]string{text}, r.notes[:notes], r.shownRows(rows))
+		if withNames && len(names) > 0 {
+			lines = append(lines, "left out: "+join(names, ", ", r.width()))
+		}
+		text = strings.Join(lines, "\n")
+		return len(text) <= r.budget
+	}
+
+	for rows := len(r.rows); rows >= 0; rows-- {
+		if fits(rows, len(r.notes), true) {
+			return text, status
+		}
+		if rows > 1 {
+			continue
+		}
+		for _, withNames := range []bool{true, false} {
+			for notes := len(r.notes); notes >= 0; notes-- {
+				if fits(rows, notes, withNames) {
+					return text, status
+				}
+			}
+		}
+	}
+	return truncate.Prefix(text, r.budget), status
+}
+
+// firstLine returns the first line of a result with so many rows and notes. trouble describes the missing rows.
+func (r *result) firstLine(rows, notes int, gaps bool, trouble []string) (line, status string) {
+	what, more := r.summary(rows)
+	if len(trouble) > 0 {
+		what += ", without " + strings.Join(trouble, " and ")
+	}
+	if notes < len(r.notes) {
+		what += ", " + count(len(r.notes)-notes, "note") + " left out"
+		more = cmp.Or(more, "raise max_bytes")
+	}
+	if gaps {
+		what += ", long ones shortened"
+		more = cmp.Or(more, r.gapAdvice, "search for the lines of a row")
+	}
+
 	parts, statuses := []string{what}, []string{}
 	if r.sampled != "" {
 		parts, statuses = append(parts, r.sampled), append(statuses, statusSampled)

@@ -46,7 +46,8 @@ func TestCursorReturnsEachLineOnce(t *testing.T) {
 			}
 			cursor := cursorInResult.FindStringSubmatch(lines[0])
 			if cursor == nil {
-				require.Contains(t, lines[0], theHour+"complete: ")
+				shortened := strings.Contains(strings.Join(lines, ""), " bytes]")
+				require.Equal(t, !shortened, strings.HasPrefix(lines[0], theHour+"complete: "), lines[0])
 				break
 			}
 			require.Contains(t, lines[0], theHour+"cut: ")

@@ -85,8 +85,8 @@ var tools = []tool{
 	},
 	{
 		name: "metric",
-		description: "Returns the largest series over time. A search or log query is counted. In a LogQL metric " +
-			"query, [$__auto] is the time between two points.",
+		description: "Returns series over time, highest peak first. A search or log query is counted. In a LogQL " +
+			"metric query, [$__auto] is the time between two points.",
 		own: map[string]parameter{
 			"query":  queryParameter,
 			"by":     {"string", "Label or field by which lines are counted. Default: service"},

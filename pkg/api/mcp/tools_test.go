@@ -90,6 +90,7 @@ func TestMetric(t *testing.T) {
 		"lines in the 15m before 08:15:00 08:30:00 08:45:00 09:00:00:",
 		`{service_name="web"} 90 90 180 180; total 540`,
 		`{service_name="cart"} 90 90 0 0; total 180`,
+		`left out: {service_name="edge"}`,
 	}, s.call("metric", args{"points": 4, "limit": 2}))
 
 	// The points end with the time range, although the querier aligns its steps.
@@ -163,7 +164,7 @@ func TestAlerts(t *testing.T) {
 	}, s.call("alerts", nil))
 
 	*group.Rules[0].Alerts = slices.Repeat([]rules.AlertStatus{alert}, 50)
-	require.Contains(t, s.call("alerts", nil)[0], "cut: 1 firing rule; for more, pass the query")
+	require.Contains(t, s.call("alerts", nil)[0], "cut: 1 firing rule, long ones shortened; for more, pass the query")
 	group.Rules[1].LastError = "too many series"
 	require.Regexp(t, "cut: .*the rule Soon fails: too many series", s.call("alerts", nil)[0])
 	err = errors.New("the ruler is away")
