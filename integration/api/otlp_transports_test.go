@@ -137,7 +137,8 @@ func TestOTLPRefusals(t *testing.T) {
 	misled := otlpClient{transport: "grpc", url: "http://127.0.0.1:" + memberPort}
 	require.ErrorContains(t, misled.export(t, "line", 0), "to the HTTP port")
 
-	conn, err := grpc.NewClient(fmt.Sprint("127.0.0.1:", p.Port), grpc.WithTransportCredentials(insecure.NewCredentials()))
+	plain := grpc.WithTransportCredentials(insecure.NewCredentials())
+	conn, err := grpc.NewClient(fmt.Sprint("127.0.0.1:", p.Port), plain)
 	require.NoError(t, err)
 	defer conn.Close()
 	for method, want := range map[string]codes.Code{

@@ -63,7 +63,8 @@ func drawHistory(seed uint64) *History {
 	for round := range 3 + r.IntN(2) {
 		d.work(6)
 		if round == operated && d.cfg.Members > 1 {
-			oneOf(r, d.lostWAL, d.restoredDisk, d.restoredDisk, d.replaced, d.replaced, d.reconfigured, d.reconfigured)()
+			oneOf(r, d.lostWAL, d.restoredDisk, d.restoredDisk, d.replaced, d.replaced,
+				d.reconfigured, d.reconfigured)()
 		} else {
 			oneOf(r, d.faults...)()
 		}

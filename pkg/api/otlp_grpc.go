@@ -36,8 +36,8 @@ const (
 )
 
 func isGRPC(r *http.Request) bool {
-	kind := r.Header.Get("Content-Type")
-	return r.ProtoMajor == 2 && r.Method == http.MethodPost && (kind == grpcContentType || kind == grpcContentType+"+proto")
+	kind := strings.TrimSuffix(r.Header.Get("Content-Type"), "+proto")
+	return r.ProtoMajor == 2 && r.Method == http.MethodPost && kind == grpcContentType
 }
 
 // serveGRPC answers any gRPC call. Only the calls of OTLP reach a route.

@@ -60,9 +60,8 @@ func (l *Ledger) awaitedLocked(d departure) bool {
 // its lines. That it was healthy decides only for a member without a record: another member may have removed it.
 func (l *Ledger) departLocked(v *view, m *ring.Member) {
 	// The tokens of a member without a record are the only sign of its rename.
-	renamed := v.latest(m.ID) == nil && len(m.Tokens) > 0 && slices.ContainsFunc(l.members, func(other ring.Member) bool {
-		return slices.Equal(other.Tokens, m.Tokens)
-	})
+	sameTokens := func(other ring.Member) bool { return slices.Equal(other.Tokens, m.Tokens) }
+	renamed := v.latest(m.ID) == nil && len(m.Tokens) > 0 && slices.ContainsFunc(l.members, sameTokens)
 	// A member that is known only from the last run may have left long ago. It has a record if it has not.
 	known := l.wasHealthy[m.ID] || v.latest(m.ID) != nil
 	delete(l.wasHealthy, m.ID)

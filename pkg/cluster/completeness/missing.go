@@ -108,7 +108,8 @@ func (l *Ledger) Collect(ch chan<- prometheus.Metric) {
 		if m.Warns {
 			warns = 1
 		}
-		if metric, err := prometheus.NewConstMetric(missingDesc, prometheus.GaugeValue, warns, m.ID, m.State); err == nil {
+		metric, err := prometheus.NewConstMetric(missingDesc, prometheus.GaugeValue, warns, m.ID, m.State)
+		if err == nil {
 			ch <- metric // It fails only for an ID that is not UTF-8.
 		}
 	}

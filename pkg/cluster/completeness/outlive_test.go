@@ -127,7 +127,8 @@ func TestCausesAreNamed(t *testing.T) {
 
 		want := WarnUnreplicated + "; members: a (bring it back, or if it is gone for good, POST /ring?forget=a)"
 		require.Equal(t, []string{want}, Of(c.read("c").fetches).Warnings)
-		metrics, err := testutil.CollectAndFormat(reader.Ledger, expfmt.TypeTextPlain, "logstore_ring_member_causes_warnings")
+		metrics, err := testutil.CollectAndFormat(reader.Ledger, expfmt.TypeTextPlain,
+			"logstore_ring_member_causes_warnings")
 		require.NoError(t, err)
 		require.Contains(t, string(metrics), `{member="a",state="outside_ring"} 1`)
 		require.Contains(t, string(metrics), `{member="b",state="unreachable"} 0`)

@@ -50,7 +50,8 @@ type record struct {
 
 // after reports whether a record is later than another one, which may be nil.
 func (r *record) after(other *record) bool {
-	return other == nil || cmp.Or(cmp.Compare(r.Incarnation, other.Incarnation), cmp.Compare(r.Number, other.Number)) > 0
+	return other == nil ||
+		cmp.Or(cmp.Compare(r.Incarnation, other.Incarnation), cmp.Compare(r.Number, other.Number)) > 0
 }
 
 // name returns the key of the record without the prefix of the register.
