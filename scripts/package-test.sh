@@ -17,7 +17,7 @@ grep -q '^.SH COMMANDS' /tmp/page
 bash -c 'source /usr/share/bash-completion/completions/logstore'
 logstore config check -offline /etc/logstore/logstore.yaml >/dev/null
 # As the unit does: its user, its directory, its command.
-command=$(sed -n 's/^ExecStart=//p' /usr/lib/systemd/system/logstore.service)
+command=$(sed -n 's/%H/machine/; s/^ExecStart=//p' /usr/lib/systemd/system/logstore.service)
 setpriv --reuid logstore --regid logstore --init-groups $command >/tmp/store.log 2>&1 &
 store=$!
 for _ in $(seq 300); do
@@ -34,7 +34,7 @@ command=$(sed -n 's/^ExecStart=//p' /usr/lib/systemd/system/logstore-push.servic
 setpriv --reuid logstore --regid logstore --init-groups bash -afc "$(cat /etc/default/logstore-push)"$'\n'"exec $command" &
 follower=$!
 for _ in $(seq 300); do
-	logstore query -q -fail-if-empty '{service_name="package-test"}' && break
+	logstore query -q -fail-if-empty '{host="machine", service_name="package-test"}' && break
 	sleep 0.1
 done | grep 'followed by the unit'
 kill $follower

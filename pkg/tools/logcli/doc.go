@@ -16,6 +16,8 @@
 //   - printer: writes entries as text, raw lines or JSON.
 //   - pusher: collects lines into requests and sends them.
 //   - shipper: the loop of `push -follow`. It connects a logfile.Follower, a pusher and the positions file (FORMAT.md).
+//   - outbox, parcel: the entries that the shipper has read and the store has not judged yet; a run of them.
+//   - lanes: keep equal lines of different logs in one stream apart.
 //
 // Exit codes: 0, success, whether something was found or not. 1, it failed. 2, the command line is bad. 3, nothing
 // was found and -fail-if-empty was given, or the store rejected some lines of a push.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -23,6 +24,10 @@ type pushFlags struct {
 	encodingName     string
 	follow, restart  bool
 	positions        string
+	host             string
+	exclude          logfile.Exclusions
+	journal          bool
+	journalDirectory string
 	compression      string
 	lines, bytes     int
 	wait             time.Duration
@@ -59,9 +64,11 @@ files are passed over with a note. Where no label is named, the stream has the l
 
 With -follow the command can run as a service. It finds new files, follows rotations, and keeps its positions in a file, so that a restart, a
 kill or an outage of the store neither loses nor repeats a line. It ends with 0 on SIGTERM. Files below /var/log/pods also get the labels
-namespace, pod and container.
+namespace, pod and container. Of Docker's directory only the logs are read, with the labels container, image, compose_project and
+compose_service. In a pattern, ** stands for any number of directories.
 
-  logstore push -follow /var/log/nginx '/srv/*/log/*.log'
+  logstore push -follow /var/log/nginx '/srv/**/*.log'
+  logstore push -follow -host=$HOSTNAME -journal -exclude='debug*' /var/log/shop /var/lib/docker/containers
 
 Lines of the standard input get the time at which they were read, unless -input=log is given:
 
@@ -94,10 +101,18 @@ func (p *pushFlags) register(set *flag.FlagSet) {
 	set.Func("label", "`NAME=VALUE` of the stream; may be repeated", cli.Pairs(p.labels))
 	set.Func("metadata", "`NAME=VALUE` of structured metadata of each line; may be repeated", cli.Pairs(p.metadata))
 	set.StringVar(&p.input, "input", inputAuto, "`FORM` of the input: log (times are found), raw (each line as it is, at the time of reading), jsonl, or auto: log for files, raw for the standard input")
-	set.StringVar(&p.zone, "timezone", "", "`ZONE` of times that name none, such as Europe/Berlin or UTC; default is that of the machine")
+	set.StringVar(&p.zone, "timezone", "", "`ZONE` of times that name none, such as Europe/Berlin, UTC or UTC+02:00; default is that of the machine")
 	set.StringVar(&p.dateOrder, "date-order", "", "`ORDER` of dates such as 03/04/2025: dmy, mdy or ymd; needed only where the dates do not tell")
 	set.StringVar(&p.encodingName, "encoding", "", "character `ENCODING` of the input, such as windows-1251, gbk or shift_jis; default is UTF-8 or UTF-16, and Windows-1252 for other bytes")
 	set.BoolVar(&p.follow, "follow", false, "follow the files as they are written and rotated, and new ones, until the command is stopped")
+	set.BoolVar(&p.journal, "journal", false, "with -follow, also follow the journal of systemd, by way of journalctl")
+	set.Func("journal-directory", "like -journal, for the journal files in a `DIRECTORY`", func(dir string) (err error) {
+		p.journal = true
+		p.journalDirectory, err = filepath.Abs(dir)
+		return err
+	})
+	set.Func("exclude", "`PATTERN` of files to leave out: a name such as '*.gz', or with a slash the path of a file or directory; may be repeated", p.exclude.Add)
+	set.StringVar(&p.host, "host", "", "`NAME` of the machine, for the label host; unlike -label it keeps the labels filename and service_name")
 	set.StringVar(&p.positions, "positions", "", "`FILE` in which -follow keeps its positions; default is one for each command in $XDG_STATE_HOME/logstore or ~/.local/state/logstore")
 	set.BoolVar(&p.restart, "restart", false, "start from the beginning, even if an earlier push of the same files was interrupted, or has followed them")
 	set.StringVar(&p.compression, "compression", client.PushSnappy, "`NAME` of the encoding: snappy (with protobuf), gzip or none (with JSON)")
@@ -117,6 +132,8 @@ func (p *pushFlags) check(fromStdin bool) error {
 		return cli.Usagef("a stream needs a label, such as -label app=web")
 	case fromStdin && p.follow:
 		return cli.Usagef("-follow wants files; the standard input is read to its end anyway")
+	case p.journal && (!p.follow || p.input == inputJSONL):
+		return cli.Usagef("-journal needs -follow, and does not go with -input=jsonl")
 	case p.positions != "" && !p.follow:
 		return cli.Usagef("-positions is for -follow")
 	case p.lines < 1 || p.bytes < 1 || p.wait <= 0:
@@ -124,7 +141,7 @@ func (p *pushFlags) check(fromStdin bool) error {
 	}
 	p.location = time.Local
 	if p.zone != "" {
-		zone, err := time.LoadLocation(p.zone)
+		zone, err := loadZone(p.zone)
 		if err != nil {
 			return cli.Usagef("-timezone: %w", err)
 		}
@@ -148,7 +165,7 @@ func (p *pushFlags) check(fromStdin bool) error {
 }
 
 func (p *pushFlags) do(ctx context.Context, io *cli.IO, cl *client.Client, args []string) error {
-	if len(args) == 0 {
+	if len(args) == 0 && !p.journal {
 		args = []string{"-"}
 	}
 	if err := p.check(slices.Contains(args, "-")); err != nil {

@@ -1,6 +1,7 @@
 package logcli
 
 import (
+	"cmp"
 	"maps"
 	"path/filepath"
 	"regexp"
@@ -11,6 +12,9 @@ import (
 
 // serviceLabel is the label by which the web page and Grafana group streams.
 const serviceLabel = "service_name"
+
+// hostLabel names the machine on which the lines were written.
+const hostLabel = "host"
 
 // nameSuffix matches what follows the name of a program in the name of its log: a date, a number and an extension.
 var nameSuffix = regexp.MustCompile(
@@ -30,22 +34,41 @@ func serviceOf(path string) string {
 	return name
 }
 
-// labelsOf returns the labels of a file's stream: those of the flags, or the name of the file before its rotation and a
-// service that is named after it. The log of a container also has the labels that its path gives.
-func (p *pushFlags) labelsOf(path string) map[string]string {
-	if p.input == inputJSONL {
-		return p.labels
+// labelsOf returns the labels of a log's stream: those of -label, or else the path of the log and a service that is
+// named after it. The host and the names of a container are added in both cases.
+func (p *pusher) labelsOf(log string) map[string]string {
+	if p.flags.input == inputJSONL {
+		return p.flags.withGivenLabels(map[string]string{})
 	}
-	if whole, err := filepath.Abs(path); err == nil {
-		path = whole
+	if whole, err := filepath.Abs(log); err == nil {
+		log = whole
 	}
+
 	labels := map[string]string{}
-	if len(p.labels) == 0 {
-		labels["filename"], labels[serviceLabel] = logfile.LogName(path), serviceOf(path)
-	}
-	if c, ok := logfile.ContainerOf(path); ok {
+	service := serviceOf(log)
+	if c, ok := logfile.ContainerOf(log); ok {
 		labels["namespace"], labels["pod"], labels["container"] = c.Namespace, c.Pod, c.Name
+	} else if c, err := logfile.DockerContainerOf(log); c != nil {
+		if err != nil {
+			p.io.Notef("%v", err)
+		}
+		labels["container"] = c.Name
+		labels["image"] = c.Image
+		labels["compose_project"] = c.ComposeProject
+		labels["compose_service"] = c.ComposeService
+		service = cmp.Or(c.ComposeService, c.Name)
 	}
+	if len(p.flags.labels) == 0 {
+		labels["filename"] = log
+		labels[serviceLabel] = service
+	}
+	return p.flags.withGivenLabels(labels)
+}
+
+// withGivenLabels completes the labels that an input gives by -host and -label, and returns them.
+func (p *pushFlags) withGivenLabels(labels map[string]string) map[string]string {
+	labels[hostLabel] = cmp.Or(labels[hostLabel], p.host)
+	maps.DeleteFunc(labels, func(_, value string) bool { return value == "" })
 	maps.Copy(labels, p.labels)
 	return labels
 }

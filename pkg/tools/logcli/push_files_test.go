@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+
+	"logstore/pkg/tools/logfile"
 )
 
 func TestServiceOfFile(t *testing.T) {
@@ -21,13 +23,14 @@ func TestServiceOfFile(t *testing.T) {
 
 func TestLabelsOfContainer(t *testing.T) {
 	const dir = "/var/log/pods/shop_cart-5d9c_8f1e-77/server/"
-	flags := pushFlags{}
+	flags := &pushFlags{}
+	p := pusher{flags: flags}
 	for _, name := range []string{"0.log", "0.log.20250314-081501", "0.log.20250314-081501.gz"} {
 		assert.Equal(t, `{container="server", filename="`+dir+`0.log", namespace="shop", pod="cart-5d9c", `+
-			`service_name="server"}`, formatLabels(flags.labelsOf(dir+name)))
+			`service_name="server"}`, formatLabels(p.labelsOf(logfile.LogName(dir+name))))
 	}
 	flags.labels = map[string]string{"node": "a", "namespace": "mine"}
 	assert.Equal(t, `{container="server", namespace="mine", node="a", pod="cart-5d9c"}`,
-		formatLabels(flags.labelsOf(dir+"3.log")))
-	assert.Equal(t, flags.labels, flags.labelsOf("/var/log/pods/shop/server/0.log"))
+		formatLabels(p.labelsOf(dir+"3.log")))
+	assert.Equal(t, flags.labels, p.labelsOf("/var/log/pods/shop/server/0.log"))
 }

@@ -1,6 +1,7 @@
 package logcli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -24,9 +25,7 @@ import (
 func (p *pushFlags) followFiles(ctx context.Context, out *cli.IO, cl *client.Client, args []string) error {
 	out.Stderr = &lockedWriter{w: out.Stderr} // The files are watched while a request is retried.
 	to := newPusher(p, cl, out)
-	limited := false
-	p.set.Visit(func(f *flag.Flag) { limited = limited || f.Name == "retries" })
-	if !limited {
+	if !p.limitsRetries() {
 		once := cl.WithoutRetries()
 		to.push = to.retrying(ctx, func(ctx context.Context, streams []wire.PushStream) error {
 			return once.Push(ctx, streams, p.compression)
@@ -44,6 +43,12 @@ func (p *pushFlags) followFiles(ctx context.Context, out *cli.IO, cl *client.Cli
 		out.Notef("stopped after %s", to.pushed())
 	}
 	return nil
+}
+
+// limitsRetries reports whether -retries was given.
+func (p *pushFlags) limitsRetries() (limited bool) {
+	p.set.Visit(func(f *flag.Flag) { limited = limited || f.Name == "retries" })
+	return limited
 }
 
 type lockedWriter struct {
@@ -72,7 +77,8 @@ func (p *pusher) retrying(stop context.Context, once pushFunc) pushFunc {
 					p.io.Notef("the store takes lines again")
 				}
 				return nil
-			case errors.As(err, &refused) && (refused.RejectsLines() || refused.IsTooLarge()),
+			case errors.As(err, &refused) &&
+				(refused.RejectsLines() || refused.IsTooLarge() || refused.DefersStreams()),
 				!client.Temporary(err) && p.requests == 0, stop.Err() != nil:
 				return err
 			}
@@ -87,32 +93,38 @@ func (p *pusher) retrying(stop context.Context, once pushFunc) pushFunc {
 	}
 }
 
-// shipper sends the entries of followed files, each once.
+// shipper sends the entries of followed files and of the journal, each once.
 //
 // The store keeps one of several equal entries, so a request may be repeated. But an entry that is read again need not
-// be equal: it may have the time of reading, or more lines than before. So each request is saved before it is sent,
-// together with the positions behind it. These positions take effect when the store has acknowledged the request: a
-// start repeats the saved request before it reads on.
+// be equal: it may have the time of reading, or more lines than before. So the entries go into an outbox, which is
+// saved together with the positions behind them before they are sent. A start sends the saved outbox first.
 //
-// One request is on its way at a time, and nothing is read meanwhile. So memory is bounded during an outage.
+// One request is on its way at a time, and nothing is read meanwhile. So memory is bounded during an outage. If the
+// store refuses a stream for now, its entries stay in the outbox and its logs are not read, while the other logs go on.
 type shipper struct {
 	*pusher
 	paths    []string
-	file     *positionsFile
 	follower *logfile.Follower
-	// converters has the converter of each log.
-	converters map[string]*logConverter
-	// batchBegin is when the batch got its first entry.
-	batchBegin time.Time
+	polled   time.Time
+	// journal is nil without -journal.
+	journal       *logfile.JournalFollower
+	journalLabels journalLabels
+	// journalFirst alternates, so that neither the files nor the journal fill every batch.
+	journalFirst bool
+	logs         map[string]*shippedLog
 
+	outbox outbox
+	lanes  lanes
+	// leeway has the times that the store is not known to refuse, relative to the present.
+	leeway       timeSpan
+	toldDeferral time.Time
+
+	file *positionsFile
 	// saved is what the file has, as of savedAt. unsaved is set while it cannot be written.
-	saved   *positions
+	saved   savedState
 	savedAt time.Time
 	unsaved bool
 }
-
-// followRemembered bounds the memory of pushTimes for a service to about 5 MB.
-const followRemembered = 1 << 17
 
 // ship follows files until ctx ends, or until a request has failed for good. Pipes are read first, to their ends.
 func (p *pusher) ship(ctx context.Context, args []string) error {
@@ -121,7 +133,7 @@ func (p *pusher) ship(ctx context.Context, args []string) error {
 		return err
 	}
 	if len(pipes) > 0 {
-		if err := p.run(ctx, pipes); err != nil || len(paths) == 0 {
+		if err := p.run(ctx, pipes); err != nil || len(paths) == 0 && !p.flags.journal {
 			return err
 		}
 	}
@@ -130,23 +142,65 @@ func (p *pusher) ship(ctx context.Context, args []string) error {
 		return err
 	}
 	defer file.close()
-	s := &shipper{pusher: p, paths: paths, file: file, converters: map[string]*logConverter{}}
-	if err := s.load(); err != nil {
+
+	s := &shipper{
+		pusher:        p,
+		paths:         paths,
+		journalLabels: journalLabels{flags: p.flags, identifiers: map[string]bool{}},
+		logs:          map[string]*shippedLog{},
+		outbox:        outbox{deferred: map[string]deferral{}},
+		leeway:        anyTime,
+		file:          file,
+	}
+	saved, err := s.load()
+	if err != nil {
 		return fmt.Errorf("cannot read the positions in %s: %w", file.path, err)
 	}
-	p.times.restore(s.saved.Times)
-	p.times.limit = followRemembered
-	s.follower = logfile.NewFollower(logfile.FollowConfig{
-		Paths:     paths,
-		Ignore:    file.owns,
-		Options:   p.flags.options(time.Time{}),
-		Positions: s.saved.Files,
-		SamePaths: slices.Equal(s.saved.Paths, paths),
-		Problem:   s.tellProblem,
-		Guessed:   func(log string, g logfile.Guesses) { s.converterOf(log).tellGuesses(g) },
-	})
+	s.restore(saved)
 	defer s.follower.Close()
+	if p.flags.journal {
+		stop, err := s.startJournal(ctx)
+		if err != nil {
+			return err
+		}
+		defer stop()
+	}
+
+	defer s.saveAs(closedVersion)
 	return s.loop(ctx)
+}
+
+// restore continues where an earlier command has ended.
+func (s *shipper) restore(saved *positions) {
+	s.saved.journal = saved.Journal
+	for _, p := range saved.Unacknowledged {
+		s.outbox.addParcel(p.stream(), cmp.Or(p.Log, p.Labels), p.Live)
+	}
+	// Release 0.5 numbered the ties of each stream. No number of any stream is used again for its last times.
+	var floor int64
+	for _, used := range saved.Times {
+		floor = max(floor, used.Floor)
+	}
+	for i := range saved.Files {
+		if file := &saved.Files[i]; floor > 0 && file.Time != 0 {
+			file.Ties = logfile.TiesAfter(file.Time, floor)
+		}
+	}
+
+	s.follower = logfile.NewFollower(logfile.FollowConfig{
+		Paths:     s.paths,
+		Exclude:   s.flags.exclude,
+		Ignore:    s.file.owns,
+		Options:   s.flags.options(time.Time{}),
+		Positions: saved.Files,
+		SamePaths: slices.Equal(saved.Paths, s.paths),
+		Problem:   s.tellProblem,
+		Guessed: func(name string, g logfile.Guesses) {
+			log := s.logOf(name)
+			log.namesZones = g.Zone == nil
+			log.tellGuesses(g)
+		},
+	})
 }
 
 // splitPipes returns the arguments that can be followed as sorted absolute paths, and those that can be read only once.
@@ -166,20 +220,19 @@ func splitPipes(args []string) (paths, pipes []string, err error) {
 	return slices.Compact(paths), pipes, nil
 }
 
-func (s *shipper) load() (err error) {
+func (s *shipper) load() (*positions, error) {
 	if s.flags.restart {
-		s.saved = &positions{}
-		return nil
+		return &positions{}, nil
 	}
-	if s.saved, err = s.file.load(); !errors.Is(err, errNoPositions) {
-		return err
+	saved, err := s.file.load()
+	if !errors.Is(err, errNoPositions) {
+		return saved, err
 	}
 	moved, failed := atomicfile.Quarantine(s.file.path)
 	if failed == nil {
-		s.saved = &positions{}
 		s.io.Notef("all files are read from their beginnings, and %s is now %s: %v", s.file.path, moved, err)
 	}
-	return failed
+	return &positions{}, failed
 }
 
 func (s *shipper) tellProblem(err error) {
@@ -190,113 +243,100 @@ func (s *shipper) tellProblem(err error) {
 }
 
 func (s *shipper) loop(ctx context.Context) error {
-	s.follower.Poll()
-	if request := s.saved.request(); len(request) > 0 {
-		if err := s.deliver(ctx, request); err != nil {
-			return err
-		}
-	}
-	s.save(nil)
-	for polled := time.Now(); ; {
-		full := false
-		more := ctx.Err() == nil && s.follower.Read(func(log string, e logfile.Entry) bool {
-			full = !s.take(log, e)
-			return !full
-		})
+	sending, giveUp := withGrace(ctx)
+	defer giveUp()
+
+	s.poll()
+	more, full := true, false
+	for batch := &s.outbox.batch; ; {
 		stopped := ctx.Err() != nil
-		if s.batch.lines > 0 && (full || stopped || time.Since(s.batchBegin) >= s.flags.wait) {
-			request := s.batch.request()
-			s.batch = pushBatch{}
-			s.save(request)
-			if err := s.deliver(ctx, request); err != nil {
+		complete := batch.lines > 0 && (full || stopped || time.Since(batch.begin) >= s.flags.wait)
+		if complete || batch.lines == 0 && time.Since(s.savedAt) >= time.Second {
+			s.save()
+		}
+		if batch.lines == 0 {
+			if err := s.deliver(sending); err != nil {
 				return err
 			}
-		}
-		if s.batch.lines == 0 && (stopped || !more && time.Since(s.savedAt) >= time.Second) {
-			s.save(nil)
 		}
 		if stopped {
 			return ctx.Err()
 		}
+
 		if !more {
 			_ = backoff.Sleep(ctx, min(logfile.PollInterval, s.flags.wait)) // The next round sees the end of ctx.
 		}
-		if time.Since(polled) >= logfile.PollInterval {
-			s.follower.Poll()
-			polled = time.Now()
+		if time.Since(s.polled) >= logfile.PollInterval {
+			s.poll()
+		}
+		if ctx.Err() == nil {
+			more, full = s.read()
 		}
 	}
 }
 
-// take adds an entry to the batch, or reports that the batch is full.
-func (s *shipper) take(log string, e logfile.Entry) bool {
-	c := s.converterOf(log)
-	own, added := wire.PushEntry{Line: e.Text, Metadata: e.Metadata}, wire.PushEntry{Metadata: c.metadata}
-	if !s.hasRoom(own.Size() + added.Size()) {
-		return false
-	}
-	item, err := c.convert(e)
-	if err != nil {
-		s.tellProblem(fmt.Errorf("passed over %w", err))
-		return true
-	}
-	if s.batch.lines == 0 {
-		s.batchBegin = time.Now()
-	}
-	s.batch.add(&item)
-	return true
+func (s *shipper) poll() {
+	s.follower.Poll()
+	s.polled = time.Now()
 }
 
-func (s *shipper) converterOf(log string) *logConverter {
-	if s.converters[log] == nil {
-		s.converters[log] = s.converter(log, s.flags.labelsOf(log))
+// read gives each log a turn. It reports whether more entries may be there at once, and whether the batch is full.
+func (s *shipper) read() (more, full bool) {
+	take := func(e logfile.FollowedEntry) logfile.Verdict {
+		verdict := s.take(e)
+		full = full || verdict == logfile.Full
+		return verdict
 	}
-	return s.converters[log]
+
+	sources := []func(func(logfile.FollowedEntry) logfile.Verdict) bool{s.follower.Read}
+	if s.journal != nil {
+		sources = append(sources, s.journal.Read)
+	}
+	s.journalFirst = !s.journalFirst
+	if s.journalFirst {
+		slices.Reverse(sources)
+	}
+	for _, read := range sources {
+		more = read(take) || more
+	}
+	return more, full
 }
 
-// deliver sends a request, and watches the files until it is acknowledged.
-func (s *shipper) deliver(ctx context.Context, request []wire.PushStream) error {
-	sending, giveUp := withGrace(ctx)
-	defer giveUp()
-	sent := make(chan error)
-	go func() { sent <- s.send(sending, request) }()
-	ticker := time.NewTicker(logfile.PollInterval)
-	defer ticker.Stop()
-	for {
-		select {
-		case err := <-sent:
-			return err
-		case <-ticker.C:
-			s.follower.Poll()
-		}
-	}
-}
+// save ends the batch, and writes what has changed in the positions and the outbox. If the file cannot be written, as
+// on a full disk, the lines are sent all the same.
+func (s *shipper) save() { s.saveAs(openVersion) }
 
-// save writes the positions if they have changed. Each entry that was taken must be acknowledged or in the request. If
-// the file cannot be written, as on a full disk, the lines are sent all the same.
-func (s *shipper) save(request []wire.PushStream) {
+func (s *shipper) saveAs(version int) {
+	s.outbox.seal()
 	s.savedAt = time.Now()
 	files := s.follower.Positions()
-	unchanged := slices.Equal(files, s.saved.Files) && slices.Equal(s.paths, s.saved.Paths)
-	if unchanged && len(request)+len(s.saved.Unacknowledged) == 0 && !s.unsaved {
-		return
+	s.keepLogs(files)
+	journal := s.saved.journal
+	if s.journal != nil {
+		journal = s.journal.Position()
 	}
-	converters, streams := map[string]*logConverter{}, map[string]bool{}
-	for _, f := range files {
-		converters[f.Log] = s.converterOf(f.Log)
-		streams[converters[f.Log].labels] = true
+
+	var err error
+	if version == openVersion && s.file.takesChanges() {
+		err = s.file.append(s.saved.advance(files, s.outbox.parcels, journal))
+	} else {
+		s.saved = savedState{}
+		whole := s.saved.advance(files, s.outbox.parcels, journal)
+		whole.Version = version
+		whole.Paths = s.paths
+		err = s.file.save(whole)
 	}
-	s.converters = converters
-	s.saved = &positions{
-		Version:        positionsVersion,
-		Paths:          s.paths,
-		Files:          files,
-		Times:          s.times.retain(streams),
-		Unacknowledged: savedRequest(request),
-	}
-	err := s.file.save(s.saved)
 	if err != nil && !s.unsaved {
 		s.tellProblem(fmt.Errorf("cannot save the positions, so the next start may repeat lines: %w", err))
 	}
 	s.unsaved = err != nil
+}
+
+// keepLogs forgets the logs that have no files, and reads the labels of new logs while their containers exist.
+func (s *shipper) keepLogs(files []logfile.Position) {
+	logs := map[string]*shippedLog{logfile.JournalLog: s.logs[logfile.JournalLog]}
+	for i := range files {
+		logs[files[i].Log] = s.logOf(files[i].Log)
+	}
+	s.logs = logs
 }

@@ -197,8 +197,8 @@ func TestPositionsFile(t *testing.T) {
 		require.Equal(s, []string{"a", "b", "b"}, s.lines())
 
 		own := filepath.Join(s.logs, "positions")
-		s.write("positions", `{"version":2}`)
-		require.ErrorContains(s, s.runFor(time.Second, "-positions", own, b), "version 2")
+		s.write("positions", `{"version":3}`)
+		require.ErrorContains(s, s.runFor(time.Second, "-positions", own, b), "version 3")
 		s.write("positions", "damage")
 		_ = s.runFor(5*time.Second, "-positions", own, s.logs)
 		require.Equal(s, []string{"a", "a", "b", "b", "b", "not named any more"}, s.lines())
@@ -233,12 +233,16 @@ func TestPositionsOfVersion1(t *testing.T) {
 }
 
 func FuzzParsePositions(f *testing.F) {
-	text, err := os.ReadFile("testdata/positions-v1.json")
-	require.NoError(f, err)
-	f.Add(text)
+	for _, path := range []string{"testdata/positions-v1.json", "testdata/positions-v2.jsonl"} {
+		text, err := os.ReadFile(path)
+		require.NoError(f, err)
+		f.Add(text)
+	}
 	f.Fuzz(func(t *testing.T, text []byte) {
 		if saved, err := parsePositions(text); err == nil {
-			require.Len(t, saved.request(), len(saved.Unacknowledged))
+			for _, p := range saved.Unacknowledged {
+				require.NotEmpty(t, p.stream().Entries)
+			}
 		}
 	})
 }

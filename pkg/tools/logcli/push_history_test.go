@@ -74,7 +74,7 @@ func (h *history) note(words ...any) {
 
 func (h *history) step() {
 	log := []string{"timed.log", "untimed.log", "cri.log"}[h.rnd.IntN(3)]
-	switch n := h.rnd.IntN(20); {
+	switch n := h.rnd.IntN(21); {
 	case n < 9:
 		h.writeEntries(log)
 	case n < 13:
@@ -91,6 +91,9 @@ func (h *history) step() {
 		h.answerWith(func([]wire.PushStream) (bool, error) {
 			return stores, &client.StatusError{Status: http.StatusBadGateway}
 		})
+	case n == 20:
+		h.note("the store refuses", log)
+		h.answerWith(limitStreams(log))
 	case n > 17:
 		h.note("the store is back")
 		h.answerWith(nil)

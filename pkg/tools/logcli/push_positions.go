@@ -2,7 +2,6 @@ package logcli
 
 import (
 	"crypto/sha256"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -15,86 +14,16 @@ import (
 	"github.com/prometheus/prometheus/tsdb/fileutil"
 
 	"logstore/internal/atomicfile"
-	"logstore/pkg/model"
-	"logstore/pkg/push/wire"
 	"logstore/pkg/tools/cli"
 	"logstore/pkg/tools/logfile"
 )
-
-const positionsVersion = 1
-
-// positions is the content of a positions file. FORMAT.md describes it.
-type positions struct {
-	Version int                  `json:"version"`
-	Paths   []string             `json:"paths"`
-	Files   []logfile.Position   `json:"files"`
-	Times   map[string]usedTimes `json:"times,omitempty"`
-	// Unacknowledged is a request that must be acknowledged before Files and Times hold.
-	Unacknowledged []savedStream `json:"unacknowledged,omitempty"`
-}
-
-type savedStream struct {
-	Labels  string       `json:"labels"`
-	Entries []savedEntry `json:"entries"`
-}
-
-type savedEntry struct {
-	Time     int64       `json:"time"`
-	Line     []byte      `json:"line"`
-	Metadata [][2][]byte `json:"metadata,omitempty"`
-}
-
-func savedRequest(streams []wire.PushStream) []savedStream {
-	var saved []savedStream
-	for _, s := range streams {
-		entries := make([]savedEntry, len(s.Entries))
-		for i, e := range s.Entries {
-			entries[i] = savedEntry{Time: e.Timestamp, Line: e.Line}
-			for _, pair := range e.Metadata {
-				entries[i].Metadata = append(entries[i].Metadata, [2][]byte{[]byte(pair.Name), []byte(pair.Value)})
-			}
-		}
-		saved = append(saved, savedStream{Labels: s.Labels, Entries: entries})
-	}
-	return saved
-}
-
-func (p *positions) request() []wire.PushStream {
-	var streams []wire.PushStream
-	for _, s := range p.Unacknowledged {
-		entries := make([]wire.PushEntry, len(s.Entries))
-		for i, e := range s.Entries {
-			entries[i] = wire.PushEntry{Timestamp: e.Time, Line: e.Line}
-			for _, pair := range e.Metadata {
-				name, value := string(pair[0]), string(pair[1])
-				entries[i].Metadata = append(entries[i].Metadata, model.Pair{Name: name, Value: value})
-			}
-		}
-		streams = append(streams, wire.PushStream{Labels: s.Labels, Entries: entries})
-	}
-	return streams
-}
-
-// errNoPositions is returned for a file that is damaged, or that is something else.
-var errNoPositions = errors.New("it is damaged or no positions file")
-
-func parsePositions(text []byte) (*positions, error) {
-	var head struct{ Version int }
-	if json.Unmarshal(text, &head) == nil && head.Version > positionsVersion {
-		return nil, fmt.Errorf("it has version %d, of a later release", head.Version)
-	}
-	var p positions
-	invalid := func(p logfile.Position) bool { return !p.IsValid() }
-	if json.Unmarshal(text, &p) != nil || p.Version != positionsVersion || slices.ContainsFunc(p.Files, invalid) {
-		return nil, errNoPositions
-	}
-	return &p, nil
-}
 
 // positionsFile is a positions file that this process has locked. Without a path, nothing is saved.
 type positionsFile struct {
 	path string
 	lock fileutil.Releaser
+	// room is the number of bytes that may be appended before the file is written anew. It is 0 after an error.
+	room int
 }
 
 var errPositionsInUse = errors.New("another push -follow uses it: stop that one, or name another file with -positions")
@@ -133,7 +62,11 @@ func (p *pusher) openPositions(paths []string) (*positionsFile, error) {
 		// Offsets are those of the decoded text, so that they hold for one encoding only.
 		family = filepath.Join(dir, "follow-"+
 			shortHash(p.client.Address(), p.client.Tenant(), formatLabels(p.flags.labels), p.flags.encodingName))
-		path = family + "-" + shortHash(paths...) + ".json"
+		sources := paths
+		if p.flags.journal {
+			sources = append(slices.Clip(paths), logfile.JournalLog+p.flags.journalDirectory)
+		}
+		path = family + "-" + shortHash(sources...) + ".json"
 	}
 	var file *positionsFile
 	if err == nil {
@@ -141,7 +74,10 @@ func (p *pusher) openPositions(paths []string) (*positionsFile, error) {
 	}
 	switch {
 	case err == nil && family != "":
-		file.inherit(family, paths)
+		file.inherit(family, func(saved *positions) bool {
+			return slices.ContainsFunc(saved.Files, func(p logfile.Position) bool { return p.IsNamedBy(paths) }) ||
+				p.flags.journal && saved.Journal.Cursor != "" && saved.Journal.Directory == p.flags.journalDirectory
+		})
 	case err == nil:
 	case family == "" || errors.Is(err, errPositionsInUse):
 		return nil, fmt.Errorf("cannot keep positions in %s: %w", path, err)
@@ -175,7 +111,7 @@ func shortHash(texts ...string) string {
 
 // inherit takes over the file of a stopped command that pushed some of the same files to the same streams, unless there
 // is a file already. So a path can be added to a command without a repetition of the other lines.
-func (f *positionsFile) inherit(family string, paths []string) {
+func (f *positionsFile) inherit(family string, overlaps func(*positions) bool) {
 	if _, err := os.Stat(f.path); !errors.Is(err, fs.ErrNotExist) {
 		return
 	}
@@ -190,8 +126,7 @@ func (f *positionsFile) inherit(family string, paths []string) {
 			continue
 		}
 		saved, err := other.load()
-		named := func(p logfile.Position) bool { return p.IsNamedBy(paths) }
-		taken := err == nil && slices.ContainsFunc(saved.Files, named) && os.Rename(path, f.path) == nil
+		taken := err == nil && overlaps(saved) && os.Rename(path, f.path) == nil
 		if other.close(); taken {
 			return
 		}
@@ -209,15 +144,51 @@ func (f *positionsFile) load() (*positions, error) {
 	return parsePositions(text)
 }
 
+// minRoom is the size of the changes that a small positions file takes.
+const minRoom = 4 << 20
+
+// save replaces the file by one record. The next replacement is due when the changes are larger than that record, so
+// that the bytes written are proportional to the changes.
 func (f *positionsFile) save(p *positions) error {
 	if f.path == "" {
 		return nil
 	}
-	text, err := json.Marshal(p)
+	f.room = 0
+	text, err := p.line()
+	if err == nil {
+		err = atomicfile.Replace(f.path, text, 0o600)
+	}
+	if err == nil {
+		f.room = max(minRoom, len(text))
+	}
+	return err
+}
+
+func (f *positionsFile) takesChanges() bool { return f.room > 0 }
+
+// append adds a record of changes, unless it is empty.
+func (f *positionsFile) append(change *positions) error {
+	text, err := change.line()
+	if string(text) == "{}\n" {
+		return nil
+	}
+	if err == nil {
+		err = appendDurably(f.path, text)
+	}
+	f.room -= len(text)
+	if err != nil {
+		f.room = 0
+	}
+	return err
+}
+
+func appendDurably(path string, text []byte) error {
+	file, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND, 0) //nolint:gosec // The user names it.
 	if err != nil {
 		return err
 	}
-	return atomicfile.Replace(f.path, text, 0o600)
+	_, err = file.Write(text)
+	return errors.Join(err, file.Sync(), file.Close())
 }
 
 // owns reports whether a path is the file, or one that belongs to it.

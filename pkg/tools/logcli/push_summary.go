@@ -100,10 +100,14 @@ func (s *pushSource) finish(c *logConverter, g logfile.Guesses) {
 // tellGuesses says what has been assumed for a followed file since the last call.
 func (c *logConverter) tellGuesses(g logfile.Guesses) {
 	for _, guess := range describeGuesses(&g, false) {
-		if !c.p.flags.quiet && !c.exported && !slices.Contains(c.summary.guesses, guess) {
-			c.summary.guesses = append(c.summary.guesses, guess)
-			c.p.io.Notef("%s: %s", c.name, guess)
-		}
+		c.tellOnce(guess)
+	}
+}
+
+func (c *logConverter) tellOnce(guess string) {
+	if !c.p.flags.quiet && !c.exported && !slices.Contains(c.summary.guesses, guess) {
+		c.summary.guesses = append(c.summary.guesses, guess)
+		c.p.io.Notef("%s: %s", c.name, guess)
 	}
 }
 

@@ -14,8 +14,6 @@ type pushTimes struct {
 	streams map[string]*streamTimes
 	// remembered counts the timestamps of all streams.
 	remembered int
-	// limit replaces maxRemembered if it is lower.
-	limit int
 }
 
 // maxRemembered bounds the memory of pushTimes to about 40 MB.
@@ -47,7 +45,7 @@ func (t *pushTimes) now() int64 {
 
 // unique returns the timestamp for an entry of a stream that has the time at.
 func (t *pushTimes) unique(labels string, at int64) int64 {
-	if t.remembered >= maxRemembered || t.limit > 0 && t.remembered >= t.limit {
+	if t.remembered >= maxRemembered {
 		t.forget()
 	}
 	s := t.streams[labels]
@@ -80,26 +78,4 @@ func (t *pushTimes) forget() {
 
 func (u usedTimes) forgotten() *streamTimes {
 	return &streamTimes{next: map[int64]int64{}, forgotten: timeSpan{u.First, u.Last}, floor: u.Floor, used: u}
-}
-
-// restore continues after the timestamps that retain has returned in an earlier process.
-func (t *pushTimes) restore(used map[string]usedTimes) {
-	t.streams = map[string]*streamTimes{}
-	for labels, u := range used {
-		t.streams[labels] = u.forgotten()
-	}
-}
-
-// retain drops all streams but the given ones, and returns the timestamps that these have used.
-func (t *pushTimes) retain(streams map[string]bool) map[string]usedTimes {
-	used := map[string]usedTimes{}
-	for labels, s := range t.streams {
-		if streams[labels] {
-			used[labels] = s.used
-		} else {
-			t.remembered -= len(s.next)
-			delete(t.streams, labels)
-		}
-	}
-	return used
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"regexp"
 	"strings"
 	"time"
 
@@ -146,7 +145,7 @@ func (p *pusher) addAll(ctx context.Context, group []pushItem) error {
 
 // add adds an entry to the batch, which is sent before if it would become too large.
 func (p *pusher) add(ctx context.Context, item *pushItem) error {
-	if !p.hasRoom(item.entry.Size()) {
+	if !p.flags.hasRoom(p.batch.lines, p.batch.bytes, item.entry.Size()) {
 		if err := p.flush(ctx); err != nil {
 			return err
 		}
@@ -155,9 +154,9 @@ func (p *pusher) add(ctx context.Context, item *pushItem) error {
 	return nil
 }
 
-// hasRoom reports whether the batch can take an entry of a size.
-func (p *pusher) hasRoom(size int) bool {
-	return p.batch.lines == 0 || p.batch.lines < p.flags.lines && p.batch.bytes+size <= p.flags.bytes
+// hasRoom reports whether a batch with some lines and bytes can take an entry of a size.
+func (p *pushFlags) hasRoom(lines, bytes, size int) bool {
+	return lines == 0 || lines < p.lines && bytes+size <= p.bytes
 }
 
 func (b *pushBatch) add(item *pushItem) {
@@ -206,8 +205,7 @@ const maxRefusals = 10
 func (p *pusher) send(ctx context.Context, streams []wire.PushStream) error {
 	err := p.push(ctx, streams)
 	var refused *client.StatusError
-	tooLarge := errors.As(err, &refused) && refused.IsTooLarge()
-	if tooLarge {
+	if errors.As(err, &refused) && refused.IsTooLarge() {
 		if a, b := halves(streams); a != nil {
 			if err := p.send(ctx, a); err != nil {
 				return err
@@ -215,6 +213,13 @@ func (p *pusher) send(ctx context.Context, streams []wire.PushStream) error {
 			return p.send(ctx, b)
 		}
 	}
+	return p.count(streams, err)
+}
+
+// count counts the stored and the refused lines of a request by its result. It returns an error that is no refusal.
+func (p *pusher) count(streams []wire.PushStream, err error) error {
+	var refused *client.StatusError
+	tooLarge := errors.As(err, &refused) && refused.IsTooLarge()
 	lines, bytes := size(streams)
 	switch {
 	case refused != nil && refused.RejectsLines(), tooLarge && p.flags.follow: // One line must not stop a service.
@@ -245,7 +250,7 @@ type refusals struct {
 // add counts the rejected lines of a request and returns the number of stored ones.
 func (r *refusals) add(err *client.StatusError, lines int) int {
 	if r.reason == "" {
-		r.reason = reasonOf(err.Message)
+		r.reason = reasonOf(err)
 	}
 	if err.Stored < 0 {
 		r.unknown += lines
@@ -269,18 +274,15 @@ type refusedError string
 func (e refusedError) Error() string        { return string(e) }
 func (e refusedError) Is(target error) bool { return target == cli.ErrFindings }
 
-var oldestTime = regexp.MustCompile(`oldest acceptable timestamp is: (\S+)`)
-
 // reasonOf returns a short reason for rejected lines, and the setting that causes it.
-func reasonOf(message string) string {
-	if m := oldestTime.FindStringSubmatch(message); m != nil {
-		if at, err := time.Parse(time.RFC3339, strings.TrimRight(m[1], ".,;")); err == nil {
-			age := time.Since(at).Round(time.Minute)
-			if days := age.Round(time.Hour) / (24 * time.Hour); days > 1 && age.Round(time.Hour)%(24*time.Hour) == 0 {
-				return fmt.Sprintf("older than `reject_old_samples_max_age` (%d days)", days)
-			}
-			return fmt.Sprintf("older than `reject_old_samples_max_age` (%s)", age)
+func reasonOf(refused *client.StatusError) string {
+	message := refused.Message
+	if at, ok := refused.OldestAccepted(); ok && strings.Contains(message, "too old") {
+		age := time.Since(at).Round(time.Minute)
+		if days := age.Round(time.Hour) / (24 * time.Hour); days > 1 && age.Round(time.Hour)%(24*time.Hour) == 0 {
+			return fmt.Sprintf("older than `reject_old_samples_max_age` (%d days)", days)
 		}
+		return fmt.Sprintf("older than `reject_old_samples_max_age` (%s)", age)
 	}
 	if strings.Contains(message, "no schema config found") {
 		return "older than the first period of `schema_config`"

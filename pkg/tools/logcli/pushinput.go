@@ -45,7 +45,7 @@ func newPushSource(p *pusher, args []string, to chan<- []pushItem) (*pushSource,
 		return nil, errors.New("there is no standard input")
 	}
 	var err error
-	if s.files, err = logfile.Find(names, func(err error) { p.io.Notef("passed over %v", err) }); err != nil {
+	if s.files, err = logfile.Find(names, p.flags.exclude, func(err error) { p.io.Notef("passed over %v", err) }); err != nil {
 		return nil, err
 	}
 	if len(names) > 0 && len(s.files) == 0 {
@@ -128,7 +128,7 @@ func (s *pushSource) readStdin(ctx context.Context) error {
 	}
 	opts := s.options(logfile.Found{})
 	opts.Raw = opts.Raw || s.flags.input == inputAuto
-	return s.readGrowing(ctx, s.p.converter(stdinName, s.flags.labels), text, opts)
+	return s.readGrowing(ctx, s.p.converter(stdinName, s.flags.withGivenLabels(map[string]string{})), text, opts)
 }
 
 func (s *pushSource) send(ctx context.Context, items []pushItem) error {

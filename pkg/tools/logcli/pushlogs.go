@@ -28,6 +28,8 @@ type logConverter struct {
 	metadata []model.Pair
 	// exported is set if the text is the output of query -output=export; looked, if that was checked.
 	exported, looked bool
+	// followed is set if the times of the entries keep equal lines apart already.
+	followed bool
 	// file is the key in pushState, done the position that an earlier push reached.
 	file    string
 	done    int64
@@ -61,7 +63,9 @@ func (c *logConverter) convert(e logfile.Entry) (pushItem, error) {
 		out.entry.Timestamp = c.p.times.now()
 		return out, nil
 	}
-	out.entry.Timestamp = c.p.times.unique(c.labels, e.Time)
+	if !c.followed {
+		out.entry.Timestamp = c.p.times.unique(c.labels, e.Time)
+	}
 	c.summary.span.add(e.Time)
 	return out, nil
 }
@@ -106,7 +110,7 @@ func (s *pushSource) readLog(ctx context.Context, f logfile.Found) error {
 		return err
 	}
 	defer file.Close()
-	c := s.p.converter(f.Path, s.flags.labelsOf(f.Path))
+	c := s.p.converter(f.Path, s.p.labelsOf(logfile.LogName(f.Path)))
 	c.file, c.done = f.Path, s.p.state.done(f.Path)
 	if c.done > 0 && !s.flags.quiet {
 		s.p.io.Notef("%s: goes on where an earlier push was interrupted; -restart begins anew", f.Path)
@@ -121,7 +125,7 @@ func (s *pushSource) readPipe(ctx context.Context, f logfile.Found) error {
 		return err
 	}
 	defer file.Close()
-	return s.readGrowing(ctx, s.p.converter(f.Path, s.flags.labelsOf(f.Path)), file, s.options(logfile.Found{}))
+	return s.readGrowing(ctx, s.p.converter(f.Path, s.p.labelsOf(logfile.LogName(f.Path))), file, s.options(logfile.Found{}))
 }
 
 // readGrowing sends the entries of a text as they arrive.

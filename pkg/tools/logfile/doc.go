@@ -9,7 +9,8 @@
 // year, the day) is inferred from the other lines, from the machine and from the last change of the file. Guesses
 // reports all that was inferred. If a date is ambiguous, the caller must decide.
 //
-// A Follower reads files while they are written and rotated, from positions that its user saves.
+// A Follower reads files while they are written and rotated, from positions that its user saves. A JournalFollower
+// does the same for the journal of systemd.
 //
 // A text is read whole, or reading fails: binary data, and compressed data that are cut short or damaged, are errors.
 package logfile

@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -32,10 +31,13 @@ type Found struct {
 
 // Find returns the files for the arguments: files, directories with everything below them, and patterns that the
 // shell did not expand. skip is called with the errors of what cannot be read below a directory.
-func Find(args []string, skip func(error)) ([]Found, error) {
+func Find(args []string, exclude Exclusions, skip func(error)) ([]Found, error) {
 	var out []Found
 	seen := map[fileID]bool{}
 	add := func(path string, named bool) error {
+		if exclude.hasFile(path) {
+			return nil
+		}
 		found, err := statFile(path)
 		if err != nil || seen[found.id] || found.Pipe && !named {
 			return err
@@ -47,12 +49,12 @@ func Find(args []string, skip func(error)) ([]Found, error) {
 	for _, arg := range args {
 		info, err := os.Stat(arg)
 		if errors.Is(err, fs.ErrNotExist) {
-			matches, bad := filepath.Glob(arg)
-			if bad != nil || len(matches) == 0 {
+			paths, bad := glob(arg, exclude, skip)
+			if bad != nil || len(paths) == 0 {
 				return nil, err
 			}
-			for _, m := range matches {
-				if err := findBelow(m, add, skip); err != nil {
+			for _, m := range paths {
+				if err := findBelow(m, exclude, add, skip); err != nil {
 					return nil, err
 				}
 			}
@@ -63,7 +65,7 @@ func Find(args []string, skip func(error)) ([]Found, error) {
 		}
 		if info.IsDir() {
 			if _, err = os.ReadDir(arg); err == nil {
-				err = findBelow(arg, add, skip)
+				err = findBelow(arg, exclude, add, skip)
 			}
 		} else {
 			err = add(arg, true)
@@ -95,7 +97,7 @@ func statFile(path string) (Found, error) {
 }
 
 // findBelow adds a file, or all files below a directory except for hidden ones.
-func findBelow(root string, add func(string, bool) error, skip func(error)) error {
+func findBelow(root string, exclude Exclusions, add func(string, bool) error, skip func(error)) error {
 	if info, err := os.Stat(root); err == nil && info.IsDir() {
 		root += string(filepath.Separator) // WalkDir does not enter a link to a directory otherwise.
 	}
@@ -113,6 +115,8 @@ func findBelow(root string, add func(string, bool) error, skip func(error)) erro
 				return fs.SkipDir
 			}
 			return nil
+		case entry.IsDir() && exclude.hasDirectory(path):
+			return fs.SkipDir
 		case entry.IsDir():
 			return nil
 		}
@@ -137,18 +141,6 @@ func Sort(files []Found, first func(Found) (int64, error)) error {
 	}
 	slices.SortStableFunc(files, func(a, b Found) int { return cmp.Compare(a.First, b.First) })
 	return nil
-}
-
-// rotated matches the suffixes of rotated logs.
-var rotated = regexp.MustCompile(`(?i)([.-](\d{1,4}|\d{8}(-\d+)?|\d{4}-\d{2}-\d{2}([T_-][\d:-]+)?|old|gz|xz|zst|bz2|lz4|zip))+$`)
-
-// LogName returns the name that a log had before it was rotated and compressed.
-func LogName(path string) string {
-	dir, name := filepath.Split(path)
-	if short := rotated.ReplaceAllString(name, ""); short != "" {
-		name = short
-	}
-	return dir + name
 }
 
 // OpenEntries opens a file and returns a reader of its entries. It first reads the whole file if that is necessary

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -25,11 +26,15 @@ const (
 // Position says how far a file has been read, and how to recognize the file. FORMAT.md of package logcli describes
 // its JSON.
 type Position struct {
+	// Serial names the position. The older files of a log have the lower numbers. It is 0 in release 0.5.
+	Serial int64 `json:"serial,omitempty"`
 	// Log is the path of the file before any rotation, and Path is where the file was last seen.
 	Log     string      `json:"log"`
 	Path    string      `json:"path"`
 	ID      fileID      `json:"id"`
 	Content fingerprint `json:"content"`
+	// Target is where the links in Log led when the file was found, if there are any.
+	Target string `json:"target,omitempty"`
 	// End is the end of the last entry that was taken, as an offset in the decoded text. Reading resumes at Offset,
 	// which is before End while a line of a container lacks its last part.
 	End    int64 `json:"end"`
@@ -42,6 +47,15 @@ type Position struct {
 	Drained bool `json:"drained,omitempty"`
 	// Skipped is set for a file that was rotated before the log was followed, and that no path names.
 	Skipped bool `json:"skipped,omitempty"`
+	// Since is when the log was first followed, in nanoseconds since 1970. Older rotated files are skipped.
+	Since int64 `json:"since,omitempty"`
+	// Backlog is the extent of the file before it was followed, and Dated is its extent when the last entry with a time
+	// of its own was taken.
+	Backlog int64 `json:"backlog,omitempty"`
+	Dated   int64 `json:"dated,omitempty"`
+	Ties    Ties  `json:"ties,omitzero"`
+	// Carried has the lines that the file before this one left unfinished, while Offset is 0. The slice is immutable.
+	Carried *[]carriedPart `json:"carried,omitempty"`
 }
 
 // IsValid reports whether a position can be that of a file.
@@ -54,7 +68,8 @@ func (p *Position) IsValid() bool {
 // FollowConfig configures a Follower.
 type FollowConfig struct {
 	// Paths are absolute paths of files and directories, and patterns. They need not exist.
-	Paths []string
+	Paths   []string
+	Exclude Exclusions
 	// Ignore reports whether a file is no log, although Paths name it.
 	Ignore  func(path string) bool
 	Options Options
@@ -77,6 +92,8 @@ type Follower struct {
 	cfg FollowConfig
 	// files has the older files of a log before the newer ones.
 	files []*followed
+	// serial is the highest Serial so far.
+	serial int64
 	// lastTurn counts through the logs that have entries, so that no log starves the others.
 	lastTurn int
 	// open counts the open files, and budget is the number that may stay open.
@@ -109,10 +126,19 @@ type followed struct {
 	listed     bool
 	superseded bool
 	deleted    bool
+	// missing is set if the last listing had no file with the content. searches counts the searches since then.
+	missing  bool
+	searches int
+	// rehearsing is set while a skipped file is read (see rehearse).
+	rehearsing bool
+	// firstDue is when the file could first have been read.
+	firstDue time.Time
 	// truncated is set if the open file lost the content.
 	truncated bool
 	// caughtUp is set if all complete entries were taken.
 	caughtUp bool
+	// cut is set if a line of a container then lacked its last part.
+	cut bool
 
 	// asLines is set after the text has broken its format. The rest is read line by line.
 	asLines  bool
@@ -124,9 +150,26 @@ type followed struct {
 func NewFollower(cfg FollowConfig) *Follower {
 	f := &Follower{cfg: cfg, budget: openFileBudget(), muted: map[string]time.Time{}}
 	for _, p := range cfg.Positions {
-		f.files = append(f.files, &followed{Position: p, seen: time.Now(), caughtUp: p.Drained})
+		if p.Serial == 0 {
+			p.upgrade()
+		}
+		if !cfg.Exclude.hasFile(p.Log) {
+			f.files = append(f.files, &followed{Position: p, seen: time.Now(), caughtUp: p.Drained})
+			f.serial = max(f.serial, p.Serial)
+		}
 	}
 	return f
+}
+
+// upgrade completes a position of release 0.5, which also cut all numbers off the name of a log.
+func (p *Position) upgrade() {
+	if strings.HasPrefix(p.Path, p.Log) && !isFile(p.Log) {
+		p.Log = LogName(p.Path)
+	}
+	p.Target = targetOf(p.Log)
+	p.Since = p.Content.Modified
+	p.Backlog = p.extent()
+	p.Dated = p.extent()
 }
 
 // Positions returns the positions after the entries that have been taken.
@@ -254,6 +297,7 @@ func (f *Follower) closeFile(t *followed) {
 	if t.file != nil {
 		_ = t.file.Close() // It was only read.
 		t.file = nil
+		t.searches = 0 // Only a content without a file moves to a copy.
 		f.open--
 	}
 }
@@ -283,6 +327,9 @@ func (f *Follower) release() {
 		}
 		if !t.Drained && !t.Skipped && t.failures == 0 && t.Content.Size > t.End {
 			f.tell(fmt.Errorf("%s was deleted or truncated before its last lines were read", t.Path), time.Minute)
+		} else if !t.verified && t.Content.Size > 0 && t.Path == t.Log && isFile(t.Log) {
+			f.tell(fmt.Errorf("%s was replaced while it was not followed, and the old file may have had more lines: "+
+				"if it is rotated into a distant directory, name that directory, too", t.Path), time.Minute)
 		}
 		return true
 	})

@@ -2,6 +2,7 @@ package logfile
 
 import (
 	"bytes"
+	"cmp"
 	"io"
 	"math"
 	"os"
@@ -11,24 +12,117 @@ import (
 	"time"
 )
 
-// moveToCopy moves a content that has no file to the candidate that has its bytes, and returns the index of that
-// candidate, or -1.
-func (f *Follower) moveToCopy(t *followed, candidates []*candidate, logs map[string]bool) int {
-	best, bestMatch := -1, noMatch
+// kinship says how likely a file with the bytes of a content is its copy, and not another log that begins alike.
+type kinship int
+
+const (
+	unrelated kinship = iota
+	// distantKin has a rotated name of the log, in a directory that is not known to have files of the log.
+	distantKin
+	// nearKin has any other name, and lies in or below the log's directory or is named by a path.
+	nearKin
+	// samePath has taken the place of the content's file.
+	samePath
+	// rotatedKin has a rotated name of the log, in one of the log's directories.
+	rotatedKin
+)
+
+// kinshipOf returns the kinship of a file with a content that is not listed.
+func (t *followed) kinshipOf(c *candidate) kinship {
+	switch {
+	case c.isRotatedFrom(t.Log):
+		return rotatedKin
+	case c.Path == t.Path:
+		// The IDs of all files may change with a restart of the machine, and rsync replaces a file by a longer copy.
+		// But a job may write the same few lines without a time in each run.
+		if !t.verified || t.Time != 0 || t.Content.Size >= windowSize || !t.truncated && c.Size > t.Content.Size {
+			return samePath
+		}
+		return unrelated
+	case IsPacked(c.Path) && c.isRenumbered(t.Log):
+		return nearKin // app.1.log was first seen under that name, and has become app.2.log.gz.
+	case c.ofKnownLog || c.Modified.Add(freshTime).UnixNano() < t.Content.Modified:
+		return unrelated
+	}
+
+	written := cmp.Or(t.Target, t.Log)
+	name := filepath.Base(written)
+	near := c.standing == named || isBelow(c.Path, filepath.Dir(written)) || isBelow(c.Path, filepath.Dir(t.Log))
+	alike := c.standing == named ||
+		strings.Contains(filepath.Base(c.Path), strings.TrimSuffix(name, filepath.Ext(name)))
+	kin := nearKin
+	switch {
+	case near && (IsPacked(c.Path) || alike && t.Path == t.Log && isFile(t.Log)):
+	case alike && (near || t.isAround(c.Path)) && t.hasRotatedName(c.Path):
+		kin = distantKin
+	default:
+		return unrelated
+	}
+
+	// A directory that has a log of the same name has the copies of that log.
+	if other := filepath.Join(filepath.Dir(c.Path), name); other != written && other != t.Log && isFile(other) {
+		return unrelated
+	}
+	return kin
+}
+
+// isRenumbered reports whether the name of a file differs from that of a log by the number or the date in both names.
+func (c *candidate) isRenumbered(log string) bool {
+	return slices.ContainsFunc(c.origins, func(origin string) bool {
+		return strings.HasPrefix(log, strings.TrimSuffix(origin, filepath.Ext(origin))) && withoutInfix(log) == origin
+	})
+}
+
+// isAround reports whether a path lies below the parent of the directory in which the log is written.
+func (p *Position) isAround(path string) bool {
+	return isBelow(path, filepath.Dir(filepath.Dir(cmp.Or(p.Target, p.Log))))
+}
+
+func isBelow(path, dir string) bool { return strings.HasPrefix(path, dir+string(filepath.Separator)) }
+
+// hasRotatedName reports whether the name of a file is a rotated form of the name under which the log is written.
+func (p *Position) hasRotatedName(path string) bool {
+	return slices.Contains(formerNames(filepath.Base(path)), filepath.Base(cmp.Or(p.Target, p.Log)))
+}
+
+// bestCopy returns the index of the candidate that has the bytes of a content, or -1. Of several such files it prefers
+// the closest kin, then the complete copy, then the oldest file.
+func (f *Follower) bestCopy(t *followed, candidates []*candidate) int {
+	best, bestKin, bestMatch := -1, distantKin, noMatch
 	for i, c := range candidates {
-		// The IDs of all files may change with a restart of the machine, or when a volume is mounted again.
-		remounted := !t.verified && c.Path == t.Path
-		// Some programs compress a file under another name, or into another directory.
-		stray := IsPacked(c.Path) && !slices.ContainsFunc(c.origins, func(log string) bool { return logs[log] })
-		if !remounted && !stray && !c.isRotatedFrom(t.Log) {
+		kin := t.kinshipOf(c)
+		if kin < bestKin {
 			continue
 		}
 		m := t.compare(c)
-		if m > bestMatch || m == bestMatch && best >= 0 && c.Modified.Before(candidates[best].Modified) {
-			best, bestMatch = i, m
+		// Only its first line speaks for a partial copy. So a second listing must show that there is no better one.
+		if m == noMatch || m == partialMatch && (!t.missing || f.isCopyOfAnother(t, c)) {
+			continue
+		}
+		if best < 0 || cmp.Or(int(kin-bestKin), m-bestMatch, candidates[best].Modified.Compare(c.Modified)) > 0 {
+			best, bestKin, bestMatch = i, kin, m
 		}
 	}
-	if best < 0 {
+	return best
+}
+
+// isCopyOfAnother reports whether a file has all bytes of another content of a log, whose file has gone or is about to.
+func (f *Follower) isCopyOfAnother(t *followed, c *candidate) bool {
+	return slices.ContainsFunc(f.files, func(other *followed) bool {
+		going := !other.listed || other.Path != other.Log && IsPacked(c.Path)
+		return other != t && other.Log == t.Log && going && other.compare(c) == fullMatch
+	})
+}
+
+// moveToCopy moves a content that is not listed to the candidate that has its bytes, and returns the index of that
+// candidate, or -1. A deleted file that is open may still be written, so its content moves only to its own path.
+func (f *Follower) moveToCopy(t *followed, candidates []*candidate) int {
+	replaces := func(c *candidate) bool { return t.deleted && c.Path == t.Path }
+	if t.file != nil && !slices.ContainsFunc(candidates, replaces) {
+		return -1
+	}
+	best := f.bestCopy(t, candidates)
+	if best < 0 || t.file != nil && !replaces(candidates[best]) {
 		return -1
 	}
 	c := candidates[best]
@@ -41,6 +135,7 @@ func (f *Follower) moveToCopy(t *followed, candidates []*candidate, logs map[str
 		_ = file.Close() // It was only read.
 		return best
 	}
+	f.closeFile(t)
 	if t.reader != nil {
 		t.reader.cutOff, t.reader.replaced = true, true
 	}
@@ -82,7 +177,7 @@ func (t *followed) compare(c *candidate) int {
 	switch {
 	case whole:
 		return fullMatch
-	case size >= t.Content.Size || t.Content.Packed || !c.isRotatedFrom(t.Log):
+	case size >= t.Content.Size || t.Content.Packed || !c.isRotatedFrom(t.Log) && !t.hasRotatedName(c.Path):
 		return noMatch
 	case t.truncated || c.Modified.UnixNano() <= t.Content.Modified:
 		return partialMatch
@@ -99,11 +194,13 @@ func isPackedFile(file *os.File) bool {
 	return isPackedHead(magic[:n])
 }
 
-// possibleCopy is an open file with the name of a rotated one, which no content has claimed.
+// possibleCopy is an open file that no content has claimed.
 type possibleCopy struct {
 	*candidate
-	file   *os.File
-	packed bool
+	file    *os.File
+	content fingerprint
+	// head is the beginning of the text, if the file is compressed.
+	head []byte
 	// since is when the file was first seen.
 	since time.Time
 }
@@ -114,21 +211,27 @@ func (f *Follower) isOriginal(t *followed, c *possibleCopy) bool {
 	switch {
 	case t.Content.Packed:
 		return false
-	case c.packed && (beside || !t.listed && t.file != nil):
+	case c.content.Packed && (beside || !t.listed && t.file != nil):
 		// The original is about to go, and moveToCopy compares the rest then.
-		return t.Content.beginsText(textOf(c.file, true)) || beside && len(headOf(c.file)) < t.Content.HeadSize
-	case !c.isRotatedFrom(t.Log):
-		return false
+		return t.Content.beginsText(bytes.NewReader(c.head)) || beside && len(c.head) < t.Content.HeadSize
 	case !t.listed:
-		return t.compare(c.candidate) != noMatch
-	case t.Path != t.Log && !c.packed:
-		return false
+		return t.kinshipOf(c.candidate) != unrelated && c.Path != t.Log && t.compare(c.candidate) != noMatch
+	case !c.isRotatedFrom(t.Log) || t.Path != t.Log && !c.content.Packed:
+		// The names do not say that this is a copy, so it waits only for a short time.
+		if c.content.Head != t.Content.Head || c.Size == 0 || c.Path == t.Log || !c.mayBeCopying(t) {
+			return false
+		}
 	case !t.found.Before(c.since) && time.Since(c.since) > settleTime:
 		return false // Files that were found together may be equal by chance. An original would have gone by now.
 	}
 	defer f.keepBudget(t)
 	// If the original was truncated before the comparison, the next scan moves the content to the copy.
 	return f.reopen(t) == nil && (c.isBeginningOf(t.file) || !f.observe(t))
+}
+
+// mayBeCopying reports whether a file has appeared after a content, and so lately that it may be a copy in the making.
+func (c *possibleCopy) mayBeCopying(t *followed) bool {
+	return t.Serial != 0 && t.found.Before(c.since) && time.Since(c.since) < settleTime
 }
 
 // headOf returns the first window of the text of a compressed file, as far as it can be read.
@@ -138,17 +241,9 @@ func headOf(packed *os.File) []byte {
 }
 
 func (c *possibleCopy) isBeginningOf(original *os.File) bool {
-	info, err := c.file.Stat()
-	if err != nil {
-		return false
-	}
-	content, err := fingerprintOf(c.file, info)
-	if err != nil {
-		return false
-	}
-	if c.packed {
-		head := headOf(c.file)
-		if own, err := windowBefore(original, int64(len(head))); err != nil || !bytes.Equal(own, head) {
+	content := c.content
+	if content.Packed {
+		if own, err := windowBefore(original, int64(len(c.head))); err != nil || !bytes.Equal(own, c.head) {
 			return false
 		}
 		content = fingerprint{}

@@ -1,10 +1,12 @@
 package logfile
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"logstore/internal/backoff"
@@ -13,41 +15,74 @@ import (
 // turnSize is the number of entries that a file gives before it is the turn of the next file.
 const turnSize = 1000
 
-// Read passes the entries that are there to take, until take returns false for an entry. The next call passes that
-// entry again. Read reports whether more entries may be there at once.
-func (f *Follower) Read(take func(log string, e Entry) bool) (more bool) {
+// Verdict is the answer to an entry that a follower passes. An entry that is not taken is passed again later.
+type Verdict uint8
+
+const (
+	// Taken moves the position behind the entry.
+	Taken Verdict = iota
+	// Later leaves the entry and the rest of its log where they are. The other logs go on.
+	Later
+	// Full ends the reading of all logs for now.
+	Full
+)
+
+// Read passes the entries that are there to take. It reports whether more entries may be there at once.
+func (f *Follower) Read(take func(FollowedEntry) Verdict) (more bool) {
 	var logs []string
-	due := map[string][]*followed{}
+	files := map[string][]*followed{}
 	for _, t := range f.files {
-		if t.isDue() {
-			if due[t.Log] == nil {
-				logs = append(logs, t.Log)
-			}
-			due[t.Log] = append(due[t.Log], t)
+		if t.isDue() && files[t.Log] == nil {
+			logs = append(logs, t.Log)
+			files[t.Log] = []*followed{}
 		}
 	}
+	for _, t := range f.files {
+		if files[t.Log] != nil && t.Content.Size > 0 {
+			files[t.Log] = append(files[t.Log], t)
+		}
+	}
+
 	for range logs {
 		f.lastTurn = (f.lastTurn + 1) % len(logs)
-		// A log is read in the order of its files, since lines without a time are dated as they are read.
-		for _, t := range due[logs[f.lastTurn]] {
-			result := f.turn(t, take)
-			f.keepBudget(t)
-			if result == refused {
-				return true
-			} else if result == unfinished {
-				more = true
-				break
-			}
+		result := f.readLog(files[logs[f.lastTurn]], take)
+		if result == refused {
+			return true
 		}
+		more = more || result == unfinished
 	}
 	return more
+}
+
+// readLog reads the files of a log in their order, on which the times, the ties and the parts of entries depend.
+func (f *Follower) readLog(files []*followed, take func(FollowedEntry) Verdict) turnResult {
+	behind := false
+	for _, t := range files {
+		if !t.isDue() {
+			continue
+		}
+		// The first entry of a file waits for the last entry of the file before it, unless that file keeps growing.
+		t.firstDue = cmp.Or(t.firstDue, time.Now())
+		if behind && t.End == 0 && time.Since(t.firstDue) < 2*quietTime {
+			return postponed
+		}
+
+		result := f.turn(t, files, take)
+		f.keepBudget(t)
+		if result != exhausted {
+			return result
+		}
+		behind = behind || !t.caughtUp
+		t.rehearsing = t.rehearsing && !t.caughtUp
+	}
+	return exhausted
 }
 
 // isDue reports whether a file may have an entry to give.
 func (t *followed) isDue() bool {
 	readable := t.listed || t.file != nil || t.reader != nil
-	return readable && !t.Drained && !t.Skipped && t.Content.Size > 0 && (!t.caughtUp || t.hasEnded()) &&
-		!time.Now().Before(t.retry)
+	return readable && !t.Drained && (!t.Skipped || t.rehearsing) && t.Content.Size > 0 &&
+		(!t.caughtUp || t.hasEnded() || t.superseded && t.cut) && !time.Now().Before(t.retry)
 }
 
 // hasEnded reports whether the end of the content is the end of its last line, with or without a line feed.
@@ -63,10 +98,12 @@ const (
 	// exhausted means that the file has no complete entry for now.
 	exhausted turnResult = iota
 	unfinished
+	postponed
 	refused
 )
 
-func (f *Follower) turn(t *followed, take func(string, Entry) bool) turnResult {
+// turn reads some entries of a content, which is one of the files of a log.
+func (f *Follower) turn(t *followed, files []*followed, take func(FollowedEntry) Verdict) turnResult {
 	if t.listed && t.file == nil {
 		if err := f.reopen(t); err != nil || !f.observe(t) {
 			return f.fail(t, err)
@@ -80,14 +117,21 @@ func (f *Follower) turn(t *followed, take func(string, Entry) bool) turnResult {
 	}
 	r, before := t.reader, t.End
 	defer func() {
-		if t.End > before {
+		if t.End > before && !t.Skipped {
 			f.cfg.Guessed(t.Log, r.Guesses())
 		}
 	}()
+
+	var next *followed
+	if i := slices.Index(files, t) + 1; i < len(files) {
+		next = files[i]
+	}
+	var others *otherTies
 	for range turnSize {
 		e, err := r.peek()
 		switch {
 		case errors.Is(err, errStarved):
+			t.handOver(next)
 			return t.starved()
 		case errors.Is(err, io.EOF):
 			t.closeReader()
@@ -96,12 +140,42 @@ func (f *Follower) turn(t *followed, take func(string, Entry) bool) turnResult {
 			return exhausted
 		case err != nil:
 			return f.fail(t, err)
-		case !t.covers(&e) && !take(t.Log, e):
+		case e.orphan && t.handOver(next):
+			continue
+		case e.orphan && next == nil && t.superseded && time.Since(t.changed) < lastPartTime:
+			return exhausted
+		case t.covers(&e):
+			r.advance(&t.Position)
+			continue
+		}
+
+		if others == nil {
+			others = t.tiesOfOthers(files, e.Time)
+		}
+		if verdict := t.offer(&e, others, take); verdict == Later {
+			return postponed
+		} else if verdict == Full {
 			return refused
 		}
-		r.advance(&t.Position)
 	}
 	return unfinished
+}
+
+// offer passes the entry that the reader has peeked, and consumes it if it is taken.
+func (t *followed) offer(e *Entry, others *otherTies, take func(FollowedEntry) Verdict) Verdict {
+	if !t.reader.opts.Raw {
+		e.Text = t.reader.toUTF8(e.Text)
+	}
+	described := t.describe(e, others)
+	if !t.Skipped {
+		if verdict := take(described); verdict != Taken {
+			return verdict
+		}
+	}
+
+	t.recordTime(&described)
+	t.reader.advance(&t.Position)
+	return Taken
 }
 
 // starved ends the turn of a file whose reader has consumed all bytes.
@@ -111,7 +185,8 @@ func (t *followed) starved() turnResult {
 		t.closeReader() // The next reader resumes in the copy.
 		return unfinished
 	}
-	t.caughtUp = r.pending.Text == nil
+	t.caughtUp = r.pending.Text == nil && !t.Content.Packed
+	t.cut = len(r.parts) > 0
 	t.Drained = r.plain && t.Offset >= t.Content.Size
 	// The format of a young file is detected again when there is more to go by.
 	if t.file != nil && (t.End == 0 || t.Content.Size < 4<<10 || r.sampled < min(sampleSize, t.Content.Size/2)) {
@@ -125,6 +200,9 @@ func (f *Follower) fail(t *followed, err error) turnResult {
 	t.closeReader()
 	switch {
 	case err == nil || errors.Is(err, errMoved): // The next scan finds the content.
+		return exhausted
+	case t.Skipped:
+		t.rehearsing = false
 		return exhausted
 	case !t.asLines && (errors.Is(err, errNoObject) || errors.As(err, new(*json.SyntaxError))):
 		t.asLines = true

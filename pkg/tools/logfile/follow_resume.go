@@ -58,7 +58,12 @@ func (f *Follower) resume(t *followed) (*resumedReader, error) {
 		return nil, err
 	}
 	r := &resumedReader{Reader: detected, of: t, plain: plain, sampled: t.Content.Size}
+	if t.End == 0 && t.Backlog > 0 && t.Content.Size <= sampleSize && time.Since(t.changed) < freshTime &&
+		time.Duration(r.final-r.first).Abs() < freshTime && !t.Content.Packed {
+		t.Backlog = 0 // By its own clock, the whole file has just been written.
+	}
 	r.restoreClock(t.Time)
+	r.parts = t.carriedLines()
 	rest := newLines(nil, int(min(max(t.Content.Size-t.Offset, 4<<10), sampleSize)), false)
 	rest.offset, rest.number, rest.skipZeros, rest.binary, rest.cut = t.Offset, t.Line, r.lines.skipZeros, true, true
 	if t.hasEnded() {
@@ -78,7 +83,7 @@ func (f *Follower) resume(t *followed) (*resumedReader, error) {
 		}))
 		for err == nil {
 			var e Entry
-			if e, err = r.Next(); err == nil && !yield(e, nil) {
+			if e, err = r.read(); err == nil && !yield(e, nil) {
 				return
 			}
 		}
@@ -183,7 +188,7 @@ func (r *resumedReader) readFile(f *Follower, p []byte) (int, error) {
 	return n, nil
 }
 
-// peek returns the next entry without consuming it.
+// peek returns the next entry without consuming it. Its text may end within a character, and is not converted yet.
 func (r *resumedReader) peek() (Entry, error) {
 	if r.head != nil {
 		return *r.head, nil
@@ -191,7 +196,7 @@ func (r *resumedReader) peek() (Entry, error) {
 	e, err, _ := r.next()
 	if errors.Is(err, errStarved) && r.isPendingComplete() {
 		e, _ = r.takePending()
-		e.Text, err = r.toUTF8(e.Text), nil
+		err = nil
 	}
 	if err == nil {
 		r.head = &e
@@ -227,5 +232,8 @@ func (r *resumedReader) advance(p *Position) {
 	}
 	if r.wrapped { // The parser must see the beginning of the wrapper.
 		p.Offset = 0
+	}
+	if p.Offset > 0 {
+		p.Carried = nil
 	}
 }

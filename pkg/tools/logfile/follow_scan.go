@@ -3,6 +3,7 @@ package logfile
 import (
 	"cmp"
 	"errors"
+	"io"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -16,56 +17,122 @@ import (
 //  2. A content stays with the file that has its ID, if that file still has its fingerprint. This covers renames, and
 //     detects truncations and reused IDs.
 //  3. A content without a file moves to its copy: the result of copytruncate or of a compression.
-//  4. A file that is a copy of a content which still has its own file is left alone. The original is about to go.
-//  5. Every other file is a new content.
+//  4. These steps are repeated with a search if a content is missing, and if the search has found a new directory.
+//  5. A file that is a copy of a content which still has its own file is left alone. The original is about to go.
+//  6. Every other file that the paths name, or that was rotated from such a file, is a new content.
+//
+// So names never say where a known content is. They choose among equal files, and give a log to a new content.
 func (f *Follower) scan() {
-	l := f.list()
-	known := map[string]bool{}
-	for _, t := range f.files {
-		known[t.Log] = true
-		f.match(t, l)
+	l, unknown, settled := f.locate()
+	for i := 0; i < maxSearches && !settled; i++ {
+		l, unknown, settled = f.locate()
 	}
-	unknown := slices.SortedFunc(maps.Values(l.files), func(a, b *candidate) int {
-		return cmp.Or(cmp.Compare(a.rank(), b.rank()), strings.Compare(a.Path, b.Path))
-	})
-	unknown = slices.DeleteFunc(unknown, func(c *candidate) bool { return c.stranger })
+
+	since := map[string]int64{}
 	for _, t := range f.files {
-		if !t.listed && t.file == nil && t.Content.Size > 0 {
-			if i := f.moveToCopy(t, unknown, l.logs); i >= 0 {
-				unknown = slices.Delete(unknown, i, i+1)
-			}
-		}
+		since[t.Log] = max(since[t.Log], t.Since)
 	}
 	old, suspects := len(f.files), map[fileID]time.Time{}
 	for _, c := range unknown {
-		history := c.sibling && !f.scanned && !f.cfg.SamePaths && !known[c.log]
-		if err := f.add(c, history, suspects); err != nil && !errors.Is(err, errMoved) {
+		if log := f.infixOrigin(c); log != "" {
+			c.log = log
+		}
+		t, err := f.add(c, suspects)
+		if t != nil {
+			start, known := since[c.log]
+			t.setBeginning(c, start, known, !f.scanned && !f.cfg.SamePaths)
+		} else if err != nil && !errors.Is(err, errMoved) {
 			l.skip(err)
 		}
 	}
-	f.scanned, f.suspects = true, suspects
+
 	f.order(old)
+	f.scanned, f.suspects = true, suspects
 	for _, err := range l.errors {
 		f.tell(err, time.Hour)
 	}
 }
 
-// rank puts originals before their copies. It is 0 for a file that is no copy, by its name.
-func (c *candidate) rank() int {
-	switch {
-	case IsPacked(c.Path) || filepath.Ext(c.Path) == ".tmp": // The kubelet compresses into a .tmp file.
-		return 2
-	case len(c.origins) > 0:
-		return 1
+// locate finds the file of each content. It returns the other files that may be read, originals before their copies,
+// and whether another listing would find no more.
+func (f *Follower) locate() (l *listing, unknown []*candidate, settled bool) {
+	l = f.list()
+	paths := make([]string, len(f.files))
+	known := map[string]bool{}
+	for i, t := range f.files {
+		paths[i] = t.Path
+		known[t.Log] = true
+		f.match(t, l)
 	}
-	return 0
+	for _, c := range l.files {
+		l.classify(c)
+		c.ofKnownLog = known[c.log] || slices.ContainsFunc(c.origins, func(log string) bool { return known[log] })
+	}
+	unknown = slices.SortedFunc(maps.Values(l.files), func(a, b *candidate) int {
+		return cmp.Or(cmp.Compare(a.rank, b.rank), strings.Compare(a.Path, b.Path))
+	})
+
+	settled = true
+	for i, t := range f.files {
+		if !t.listed && t.Content.Size > 0 {
+			if taken := f.moveToCopy(t, unknown); taken >= 0 {
+				unknown = slices.Delete(unknown, taken, taken+1)
+			}
+		}
+		t.missing = !t.listed && !l.hides(t.Path)
+		if t.listed {
+			t.searches = 0
+		}
+		if t.isSought() && t.searches == 0 || filepath.Dir(t.Path) != filepath.Dir(paths[i]) {
+			settled = false
+		}
+	}
+	return l, slices.DeleteFunc(unknown, func(c *candidate) bool { return c.standing == stranger }), settled
+}
+
+// infixOrigin returns app.log for a file such as app.1.log, if a content of app.log has moved to such a name. Otherwise
+// the number may be that of a worker, and the result is "".
+func (f *Follower) infixOrigin(c *candidate) string {
+	if c.standing != named || withoutInfix(c.log) == c.log {
+		return ""
+	}
+	for _, t := range f.files {
+		if t.Path != t.Log && c.isRotatedFrom(t.Log) &&
+			!strings.HasPrefix(filepath.Base(t.Path), filepath.Base(t.Log)) {
+			return t.Log
+		}
+	}
+	return ""
+}
+
+// clockTick is how far the clock of a file system may lag behind the clock of the machine.
+const clockTick = 20 * time.Millisecond
+
+// setBeginning decides how much of a new content was written before its log was followed. If the log is known, it has
+// been followed since a time. firstScan is set if the paths were never scanned before.
+func (t *followed) setBeginning(c *candidate, since int64, known, firstScan bool) {
+	t.Since = since
+	old := t.Content.Modified < since
+	if firstScan && !known {
+		t.Since = max(t.Content.Modified, time.Now().Add(-clockTick).UnixNano())
+		old = true
+	}
+
+	t.Skipped = old && c.standing == sibling
+	if old || !known && time.Since(c.Modified) > freshTime {
+		t.Backlog = t.extent()
+	}
 }
 
 // match updates a content from the listed file with its ID, and takes that file off the listing if it has the content.
 func (f *Follower) match(t *followed, l *listing) {
 	c := l.files[t.ID]
-	if c != nil && t.file == nil && t.Content.Size == 0 && c.Path != t.Path {
-		c, t.ID = nil, fileID{} // No fingerprint tells whether the ID was reused.
+	if c != nil && t.file == nil && t.Content.Size == 0 && c.Path != t.Path && c.Path != t.Target {
+		// No fingerprint tells whether the ID was reused. It is only a hint at the directory of the rotated files.
+		if c.standing == stranger && t.hasRotatedName(c.Path) && t.isAround(c.Path) {
+			t.Path = c.Path
+		}
+		c, t.ID = nil, fileID{}
 	}
 	if t.listed = c != nil; t.listed || l.hides(t.Path) {
 		t.seen = time.Now()
@@ -74,7 +141,9 @@ func (f *Follower) match(t *followed, l *listing) {
 	if t.listed {
 		t.Path = c.Path
 		if !t.verified || !t.isUnchanged(c.Size, c.Modified) {
-			if err := f.reopen(t); err != nil && !errors.Is(err, errMoved) {
+			if err := f.reopen(t); errors.Is(err, errMoved) {
+				t.Path = path // The ID may have been reused.
+			} else if err != nil {
 				l.skip(err)
 			}
 		}
@@ -87,38 +156,52 @@ func (f *Follower) match(t *followed, l *listing) {
 	f.keepBudget(t)
 }
 
-// add follows a file as a new content, unless it is a copy. The lines of a file that is history are not read.
-func (f *Follower) add(c *candidate, history bool, suspects map[fileID]time.Time) error {
+// add follows a file as a new content, which it returns. It returns nil for a copy.
+func (f *Follower) add(c *candidate, suspects map[fileID]time.Time) (*followed, error) {
 	file, info, err := openFile(c.Path, c.id)
 	if err != nil {
-		return err
+		return nil, err
+	}
+	content, err := fingerprintOf(file, info)
+	if err != nil {
+		_ = file.Close() // It was only read.
+		if errors.Is(err, io.EOF) {
+			err = errMoved // It was truncated meanwhile.
+		}
+		return nil, err
 	}
 	now := time.Now()
 	since, ok := f.suspects[c.id]
 	if !ok {
 		since = now
 	}
-	copied := possibleCopy{candidate: c, file: file, packed: isPackedFile(file), since: since}
+	copied := possibleCopy{candidate: c, file: file, content: content, since: since}
+	if content.Packed {
+		copied.head = headOf(file)
+	}
 	isOriginal := func(t *followed) bool { return f.isOriginal(t, &copied) }
 	tooShort := info.Size() == 0 || IsPacked(c.Path) && info.Size() < magicSize
-	if c.rank() > 0 && (tooShort || slices.ContainsFunc(f.files, isOriginal)) {
+	if c.rank > originalRank && tooShort || slices.ContainsFunc(f.files, isOriginal) {
 		suspects[c.id] = since
-		return file.Close()
+		return nil, file.Close()
 	}
-	t := &followed{Position: Position{Log: c.log, Path: c.Path, ID: c.id, Skipped: history}, file: file}
+	t := &followed{Position: Position{Log: c.log, Path: c.Path, ID: c.id, Target: targetOf(c.log)}, file: file}
 	t.found, t.listed = now, true
 	f.open++
 	f.observe(t)
 	f.keepBudget(t)
 	f.files = append(f.files, t)
-	return nil
+	return t, nil
 }
 
-// order sorts the files from an index on by age, and puts the files that are not rotated last.
+// order sorts the files from an index on by age, puts the files that are not rotated last, and numbers them.
 func (f *Follower) order(from int) {
 	slices.SortFunc(f.files[from:], func(a, b *followed) int {
 		return cmp.Or(cmp.Compare(a.Content.Modified, b.Content.Modified), strings.Compare(b.Path, a.Path))
 	})
+	if !f.scanned {
+		rehearse(f.files[from:])
+	}
 	var rotated, current []*followed
 	for _, t := range f.files {
 		if t.listed && t.Path == t.Log {
@@ -128,6 +211,14 @@ func (f *Follower) order(from int) {
 		}
 	}
 	f.files = slices.Concat(rotated, current)
+	last := map[string]int64{}
+	for _, t := range f.files {
+		if t.Serial <= last[t.Log] {
+			f.serial++
+			t.Serial = f.serial
+		}
+		last[t.Log] = t.Serial
+	}
 	newer := map[string]bool{}
 	for _, t := range slices.Backward(f.files) {
 		t.superseded = newer[t.Log]

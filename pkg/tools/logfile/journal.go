@@ -25,6 +25,27 @@ func journalPair(name, value string) model.Pair {
 	return model.Pair{Name: name, Value: value}
 }
 
+// journalValue reads a binary value. A follower cannot stop at a value that is longer than maxLine, such as a core
+// dump, so it keeps the beginning.
+func (r *Reader) journalValue(size uint64) ([]byte, error) {
+	if size > maxLine && !r.lines.cut {
+		return nil, errLongLine
+	}
+
+	value := []byte{}
+	for size > 0 {
+		part, err := r.lines.take(int(min(size, sampleSize)))
+		if err != nil {
+			return nil, err
+		}
+		size -= uint64(len(part))
+		if len(value) < maxLine {
+			value = append(value, part...)
+		}
+	}
+	return value, nil
+}
+
 // nextOfJournal reads journald's export format: lines of NAME=value, a blank line after each entry. A value with line
 // ends or control codes has its name alone on a line, then its length in eight bytes.
 func (r *Reader) nextOfJournal() (Entry, error) {
@@ -59,16 +80,17 @@ func (r *Reader) nextOfJournal() (Entry, error) {
 			if err != nil {
 				return Entry{}, err
 			}
-			if value, err = r.lines.take(int(min(binary.LittleEndian.Uint64(head), maxLine+1))); err != nil {
+			if value, err = r.journalValue(binary.LittleEndian.Uint64(head)); err != nil {
 				return Entry{}, err
 			}
 			r.lines.number += bytes.Count(value, []byte{'\n'})
-			value = bytes.Clone(value)
 			if _, err := r.lines.take(1); err != nil { // the line feed
 				return Entry{}, err
 			}
 		}
 		switch field {
+		case "__CURSOR":
+			e.cursor = string(value)
 		case "MESSAGE":
 			e.Text = bytes.Clone(value)
 		case "__REALTIME_TIMESTAMP":

@@ -143,9 +143,6 @@ func (l *lines) skip(n int) {
 
 // take returns the next n bytes, valid until the next call.
 func (l *lines) take(n int) ([]byte, error) {
-	if n > maxLine {
-		return nil, errLongLine
-	}
 	for l.end-l.at < n {
 		if !l.fill() && !errors.Is(l.err, errQuiet) {
 			return nil, io.ErrUnexpectedEOF

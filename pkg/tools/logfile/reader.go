@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"regexp"
+	"slices"
 	"time"
 
 	"logstore/internal/jsonscan"
@@ -33,6 +34,10 @@ type Entry struct {
 	begin int64
 	// orphan is set for a container's line that lacks its last part. It may have the End of the entry before it.
 	orphan bool
+	// borrowed is set if the entry has no time of its own.
+	borrowed bool
+	// cursor is the place of the entry in the journal of systemd.
+	cursor string
 }
 
 // Options configure a Reader, and what it infers.
@@ -90,6 +95,7 @@ type Reader struct {
 	dockerLineEnds bool
 
 	first   int64 // the first timestamp of the sample, for lines before it
+	final   int64 // the last timestamp of the sample
 	last    int64
 	pending Entry // several lines may follow
 	sealed  bool  // no line continues pending
@@ -284,6 +290,13 @@ func (r *Reader) detectDates(sample [][]byte) error {
 			break
 		}
 	}
+	for _, line := range slices.Backward(sample) {
+		if stamps > 0 && r.sampleStamp(line, &s) {
+			scratch := r.clock
+			r.final = scratch.timestamp(&s)
+			break
+		}
+	}
 	return nil
 }
 
@@ -372,12 +385,13 @@ func (r *Reader) object(line []byte) (e Entry, role lineRole, ok bool) {
 		return Entry{}, 0, false
 	}
 	var s logline.Stamp
-	if r.objectStamp(line, &s) {
+	dated := r.objectStamp(line, &s)
+	if dated {
 		r.last = r.clock.timestamp(&s)
 	} else if r.neighborTime() != 0 {
 		r.guesses.Untimed++
 	}
-	e = Entry{Object: true, Time: r.neighborTime()}
+	e = Entry{Object: true, Time: r.neighborTime(), borrowed: !dated}
 	unwrapped, docker := e.unwrap(line)
 	if !unwrapped {
 		e.Text, e.Metadata = bytes.Clone(line), nil

@@ -24,7 +24,7 @@ type site struct {
 	dir      string
 	paths    []string
 	follower *Follower
-	entries  []Entry
+	entries  []FollowedEntry
 	logs     []string
 	problems []string
 }
@@ -71,9 +71,9 @@ func (s *site) restart() {
 func (s *site) run(d time.Duration) {
 	for range d / PollInterval {
 		s.follower.Poll()
-		for s.follower.Read(func(log string, e Entry) bool {
-			s.entries, s.logs = append(s.entries, e), append(s.logs, strings.TrimPrefix(log, s.dir+"/"))
-			return true
+		for s.follower.Read(func(e FollowedEntry) Verdict {
+			s.entries, s.logs = append(s.entries, e), append(s.logs, strings.TrimPrefix(e.Log, s.dir+"/"))
+			return Taken
 		}) {
 		}
 		time.Sleep(PollInterval)

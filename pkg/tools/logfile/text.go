@@ -110,7 +110,7 @@ func (r *Reader) parseLine(line []byte) (Entry, lineRole) {
 	if role == timedLine {
 		line = bytes.Clone(line)
 	}
-	return Entry{Time: r.neighborTime(), Text: line}, role
+	return Entry{Time: r.neighborTime(), Text: line, borrowed: role != timedLine}, role
 }
 
 // endsRecord reports whether a line is a marker such as "End-Date: TIME", whose time begins no entry.
