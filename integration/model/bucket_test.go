@@ -219,13 +219,19 @@ func (b *bucketClient) write(ctx context.Context, key string, do func(context.Co
 	})
 }
 
+// sizeOnDisk returns the size of the blocks that an object takes in a directory, which logstore.max_bytes bounds.
+func sizeOnDisk(body []byte) int64 {
+	const block = 4096
+	return int64(len(body)+block-1) / block * block
+}
+
 func (b *bucketClient) Put(ctx context.Context, key string, body []byte) error {
-	b.process.world.oracle.bytesWritten.Add(int64(len(body)))
+	b.process.world.oracle.bytesWritten.Add(sizeOnDisk(body))
 	return b.write(ctx, key, func(ctx context.Context) error { return b.Bucket.Put(ctx, key, body) })
 }
 
 func (b *bucketClient) Create(ctx context.Context, key string, body []byte) error {
-	b.process.world.oracle.bytesWritten.Add(int64(len(body)))
+	b.process.world.oracle.bytesWritten.Add(sizeOnDisk(body))
 	return b.write(ctx, key, func(ctx context.Context) error { return b.Bucket.Create(ctx, key, body) })
 }
 
