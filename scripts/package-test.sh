@@ -17,7 +17,7 @@ grep -q '^.SH COMMANDS' /tmp/page
 bash -c 'source /usr/share/bash-completion/completions/logstore'
 logstore config check -offline /etc/logstore/logstore.yaml >/dev/null
 # As the unit does: its user, its directory, its command.
-command=$(sed -n 's/%H/machine/; s/^ExecStart=//p' /usr/lib/systemd/system/logstore.service)
+command=$(sed -n 's/^ExecStart=//p' /usr/lib/systemd/system/logstore.service)
 setpriv --reuid logstore --regid logstore --init-groups $command >/tmp/store.log 2>&1 &
 store=$!
 for _ in $(seq 300); do
@@ -30,7 +30,7 @@ logstore query refused | grep 'card refused'
 # The unit of push -follow, with its environment file. systemd splits the variable into words, but expands no pattern.
 install -d -o logstore -m 700 /var/lib/logstore-push
 echo 'followed by the unit' >/var/log/package-test.log
-command=$(sed -n 's/^ExecStart=//p' /usr/lib/systemd/system/logstore-push.service)
+command=$(sed -n 's/%H/machine/; s/^ExecStart=//p' /usr/lib/systemd/system/logstore-push.service)
 setpriv --reuid logstore --regid logstore --init-groups bash -afc "$(cat /etc/default/logstore-push)"$'\n'"exec $command" &
 follower=$!
 for _ in $(seq 300); do
