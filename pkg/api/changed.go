@@ -18,6 +18,7 @@ const defaultChangedLimit = 50
 // end the differences.
 func (a *API) changed(w http.ResponseWriter, r *http.Request) error {
 	in, req := a.params(r), logdiff.Request{Query: r.Form.Get("query"), Patterns: r.Form.Get("patterns") == "true"}
+	req.Quick = r.Form.Get("quick") == "true"
 	req.Now.Start, req.Now.End = in.bounds(defaultSince)
 	length := req.Now.End - req.Now.Start
 	req.Other.End = in.anyTime("other_end", req.Now.Start)

@@ -90,7 +90,7 @@ type App struct {
 	notifiers   *alertmanager.Tenants
 	remote      *remotewrite.Writers
 	ruler       *ruler.Cluster
-	patterns    *patterns.Members
+	patterns    *patterns.Service
 	auth        *auth.Authenticator
 	hangups     chan os.Signal // SIGHUP, which reloads the file of users
 	ingestRules *ingestrules.Loader
@@ -223,13 +223,13 @@ func (a *App) newDistributor() error {
 	return err
 }
 
-// newPatterns builds the miner of line templates, if it is enabled.
+// newPatterns builds the background work of pattern_ingester, if it is enabled.
 func (a *App) newPatterns() (err error) {
 	if a.set.Patterns == nil {
 		return nil
 	}
-	a.patterns, err = patterns.NewMembers(*a.set.Patterns, patterns.Deps{
-		Members: a.members, Server: a.rpcServer, Deletes: a.deletes, Logger: a.logger.With("component", "patterns"),
+	a.patterns, err = patterns.NewService(*a.set.Patterns, patterns.Deps{
+		Deletes: a.deletes, Logger: a.logger.With("component", "patterns"),
 		Observe: a.observe,
 		Horizon: a.notices.KnownHorizon,
 		Owns: func(tenant string, hash uint64) bool {
@@ -237,7 +237,6 @@ func (a *App) newPatterns() (err error) {
 			return !ok || owner.Self
 		},
 		Counts: func(tenant string) bool { return a.limits.For(tenant).MetricAggregationEnabled }, Push: pusher{a}.Push,
-		Messages: a.messageKeys,
 	})
 	return err
 }

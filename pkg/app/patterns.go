@@ -6,9 +6,8 @@ import "logstore/pkg/patterns"
 func (a *App) newPatternFinder() *patterns.Finder {
 	f := &patterns.Finder{Config: patterns.DefaultConfig(), Querier: a.querier, Messages: a.messageKeys}
 	if a.patterns != nil {
-		if f.Config = *a.set.Patterns; f.Config.AtIngest {
-			f.Ingest = a.patterns.Find
-		}
+		f.Config = *a.set.Patterns
+		f.Ingest = a.patterns.Saved
 	}
 	return f
 }

@@ -1,6 +1,7 @@
 package patterns
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math"
@@ -10,7 +11,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
-	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/sample"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 	"logstore/pkg/model/tenant"
@@ -18,8 +19,8 @@ import (
 )
 
 const (
-	// maxTemplates limits the templates of one service in a request, and maxAllTemplates those of all services. Further
-	// lines have the pattern <_>.
+	// maxTemplates limits the templates and the patterns of one service in a request, and maxAllTemplates those of all
+	// services.
 	maxTemplates    = 2000
 	maxAllTemplates = 15_000
 	// maxTime bounds the times of a request, so that no sum of two times overflows. It is in the year 2116.
@@ -29,7 +30,7 @@ const (
 // Querier runs queries, so that limits, label policies and delete requests apply. The caller of Find marks its context
 // with querier.WithInternalQueries.
 type Querier interface {
-	Query(ctx context.Context, p engine.Params) (engine.Result, error)
+	sample.Querier
 	// OldestVisible returns the timestamp of the oldest line that the tenants of the context may see.
 	OldestVisible(ctx context.Context) (int64, error)
 }
@@ -58,90 +59,80 @@ type Result struct {
 type Finder struct {
 	Config  Config
 	Querier Querier
-	// Ingest has the patterns that were mined at ingest; nil: there are none.
+	// Ingest has the patterns that an earlier release has mined at ingest; nil: there are none.
 	Ingest Ingested
 	// Messages returns the keys of a tenant's messages, in place of Config.Messages; nil: they are the same for all.
 	Messages func(tenant string) []string
 }
 
-// Ingested returns the patterns that were counted at ingest. Their counts may lack any line.
+// Ingested returns the patterns that were counted at ingest, in the steps that begin in [from, to).
 type Ingested func(ctx context.Context, matchers []*labels.Matcher, from, to, step int64) ([]Pattern, error)
 
-// Find mines the lines of a request, unless the patterns from ingest account for all of them.
+// Find mines the lines of a request.
 func (f *Finder) Find(ctx context.Context, req Request) (Result, error) {
 	req.Range = model.Interval{Start: max(req.Range.Start, -maxTime/2), End: min(req.Range.End, maxTime)}
 	if req.Range.Start >= req.Range.End {
 		return Result{}, nil
 	}
 	req.Step = min(max(req.Step, int64(f.Config.Resolution)), maxTime/2)
-	r := &reader{querier: f.Querier}
-	found, covered, err := f.fromIngest(ctx, r, req)
-	if err == nil && !covered {
-		found, err = f.fromLines(ctx, r, req)
+
+	m := &mining{cfg: f.Config, source: sample.Source{Querier: f.Querier}, services: map[string]*Miner{}}
+	m.cfg.Resolution = time.Duration(req.Step)
+	if ids, err := tenant.IDs(ctx); err == nil && f.Messages != nil {
+		m.cfg.Messages = f.Messages(ids[0])
+	}
+	found, err := m.find(ctx, req)
+	if err == nil && len(found) == 0 {
+		found, err = f.fromIngest(ctx, req)
 	}
 	if err != nil {
 		return Result{}, err
 	}
-	distinct := func(list []string) []string { return slices.Compact(slices.Sorted(slices.Values(list))) }
+
+	incomplete := m.source.Warnings()
+	if m.full {
+		incomplete = append(incomplete, "there are too many patterns: further lines are counted with a shortened "+
+			"path or as "+miner.Wildcard+"; select fewer lines to see their patterns")
+	}
 	return Result{
 		Patterns:   found,
-		Sampled:    len(r.samples) > 0,
-		Warnings:   distinct(slices.Concat(r.warnings, r.samples)),
-		Incomplete: distinct(r.warnings),
+		Sampled:    len(m.samples) > 0,
+		Warnings:   slices.Concat(m.samples, incomplete),
+		Incomplete: incomplete,
 	}, nil
 }
 
-// fromIngest returns the patterns from ingest, and reports whether they have as many lines as the store has. This one
-// test notices every reason for which they may lack lines: age, eviction, a crash, a missing member, a delete request,
-// or lines that another program stored.
-func (f *Finder) fromIngest(ctx context.Context, r *reader, req Request) ([]Pattern, bool, error) {
+// fromIngest returns the saved patterns of a plain selector.
+func (f *Finder) fromIngest(ctx context.Context, req Request) ([]Pattern, error) {
 	if f.Ingest == nil || len(req.Query.Stages) > 0 || req.Compare {
-		return nil, false, nil
+		return nil, nil
 	}
 	oldest, err := f.Querier.OldestVisible(ctx)
 	if err != nil {
-		return nil, false, err
+		return nil, err
 	}
-	// Counts from ingest are of whole steps. The step with the oldest visible line has hidden lines, too.
-	step := int64(f.Config.Resolution)
-	steps := model.Interval{Start: floor(req.Range.Start, step), End: floor(req.Range.End+step-1, step)}
-	stored, err := r.total(ctx, countLines, req.Query.String(), steps)
-	if err != nil {
-		return nil, false, err
-	}
-	found, err := f.Ingest(ctx, req.Query.Matchers, max(steps.Start, oldest+step-1), steps.End, req.Step)
-	if err != nil {
-		return nil, false, err
-	}
-	var counted int64
-	for i := range found {
-		for _, s := range found[i].Samples {
-			// Earlier releases count no bytes. Their patterns answer only if there are no lines to mine.
-			if s.Bytes == 0 && found[i].Text != miner.Wildcard {
-				return Merge(found), stored == 0, nil
-			}
-			counted += s.Count
-		}
-	}
-	covered := counted == stored
-	if counted > stored { // Lines have arrived meanwhile, or were pushed twice.
-		if stored, err = r.total(ctx, countLines, req.Query.String(), steps); err != nil {
-			return nil, false, err
-		}
-		covered = counted <= stored
-	}
+
+	from := max(floor(req.Range.Start, int64(f.Config.Resolution)), oldest)
+	found, err := f.Ingest(ctx, req.Query.Matchers, from, req.Range.End, req.Step)
 	foldNames(found)
-	return Merge(found), covered, nil
+	return Merge(found), err
 }
 
-// fromLines reads the lines of a request, or a sample of them, and mines them by service.
-func (f *Finder) fromLines(ctx context.Context, r *reader, req Request) ([]Pattern, error) {
-	m := &mining{cfg: f.Config, services: map[string]*Miner{}}
-	m.cfg.MaxTemplates, m.cfg.Resolution, m.cfg.Keep = math.MaxInt, time.Duration(req.Step), maxTime/2
-	if ids, err := tenant.IDs(ctx); err == nil && f.Messages != nil {
-		m.cfg.Messages = f.Messages(ids[0])
-	}
-	if err := r.read(ctx, req.Query, req.Range, "lines", m.add); err != nil {
+// mining has the miners of one request.
+type mining struct {
+	cfg      Config
+	source   sample.Source
+	services map[string]*Miner
+	// samples has a warning for each sample.
+	samples []string
+	// templates counts the templates of all services. full is set once a line lost its pattern for lack of room.
+	templates int
+	full      bool
+}
+
+// find reads the lines of a request, or a sample of them, and mines them by service.
+func (m *mining) find(ctx context.Context, req Request) ([]Pattern, error) {
+	if err := m.read(ctx, req.Query, req.Range, "lines", m.add); err != nil {
 		return nil, err
 	}
 	// The lines of the previous range are counted in one step of their own, before all others.
@@ -149,7 +140,7 @@ func (f *Finder) fromLines(ctx context.Context, r *reader, req Request) ([]Patte
 	if req.Compare {
 		length := min(req.Range.End-req.Range.Start, maxTime)
 		before := model.Interval{Start: req.Range.Start - length, End: req.Range.Start}
-		err := r.read(ctx, req.Query, before, "lines of the previous time range", func(service string, l Line) {
+		err := m.read(ctx, req.Query, before, "lines of the previous time range", func(service string, l Line) {
 			l.Timestamp = previous
 			m.add(service, l)
 		})
@@ -157,21 +148,8 @@ func (f *Finder) fromLines(ctx context.Context, r *reader, req Request) ([]Patte
 			return nil, err
 		}
 	}
-	if m.full {
-		r.warnings = append(r.warnings, fmt.Sprintf("there are too many patterns: further lines are counted as %s; "+
-			"select fewer lines to see their patterns", miner.Wildcard))
-	}
-	var found []Pattern
-	for name, one := range m.services {
-		for _, p := range one.patterns(previous, req.Range.End, req.Step, true) {
-			if name != "" && p.Samples[len(p.Samples)-1].T != previous {
-				p.Services = []string{name}
-			}
-			found = append(found, p)
-		}
-	}
-	foldNames(found)
-	found = Merge(found)
+
+	found := m.patterns(previous)
 	for i := range found {
 		if p := &found[i]; p.Samples[0].T == previous {
 			p.Previous, p.Samples = p.Samples[0].Count, p.Samples[1:]
@@ -182,20 +160,69 @@ func (f *Finder) fromLines(ctx context.Context, r *reader, req Request) ([]Patte
 	return found, nil
 }
 
-// mining has the miners of one request.
-type mining struct {
-	cfg      Config
-	services map[string]*Miner
-	// templates counts the templates of all services. full is set once a line got no template for lack of room.
-	templates int
-	full      bool
+// read calls add for the lines of a query, or for a sample, in the order of time. what names the lines in a warning.
+func (m *mining) read(
+	ctx context.Context, query *syntax.LogQuery, within model.Interval, what string, add func(service string, l Line),
+) error {
+	plan, err := m.source.Plan(ctx, sample.Request{
+		Query:     query,
+		Ranges:    []model.Interval{within},
+		Size:      sample.MaxLines,
+		Direction: model.Forward,
+	})
+	if err != nil {
+		return err
+	}
+
+	read := 0
+	err = plan.Read(ctx, 0, func(batch []sample.Line) error {
+		slices.SortStableFunc(batch, func(a, b sample.Line) int { return cmp.Compare(a.Timestamp, b.Timestamp) })
+		for _, l := range batch {
+			add(l.Service, Line{Timestamp: l.Timestamp, Text: []byte(l.Line), Level: l.Level, Weight: l.Weight})
+		}
+		read += len(batch)
+		return ctx.Err()
+	})
+	if plan.Sampled {
+		m.samples = append(m.samples, fmt.Sprintf("the patterns are from a sample of %d of %d %s: counts are "+
+			"estimates, and rare patterns may be missing; select fewer lines for exact counts", read, plan.Lines, what))
+	}
+	return err
+}
+
+// patterns returns the patterns of all services within the limits. previous is the step of the previous time range.
+func (m *mining) patterns(previous int64) []Pattern {
+	var all []Pattern
+	var sizes []int
+	for name, one := range m.services {
+		own := one.patterns()
+		for _, p := range own {
+			if name != "" && p.Samples[len(p.Samples)-1].T != previous {
+				p.Services = []string{name}
+			}
+			all = append(all, p)
+		}
+		sizes = append(sizes, len(own))
+	}
+	foldNames(all)
+
+	var found []Pattern
+	for _, n := range sizes {
+		own, cut := limit(all[:n], maxTemplates)
+		found = append(found, own...)
+		m.full = m.full || cut
+		all = all[n:]
+	}
+	found, cut := limit(found, maxAllTemplates)
+	m.full = m.full || cut
+	return found
 }
 
 func (m *mining) add(service string, l Line) {
 	one := m.services[service]
 	if one == nil {
 		one = NewMiner(m.cfg)
-		one.templates.Config.MaxAliases = maxLines // Equal lines must get the same template.
+		one.templates.Config.MaxAliases = sample.MaxLines // Equal lines must get the same template.
 		m.services[strings.Clone(service)] = one
 	}
 	known := one.templates.Len()

@@ -1,7 +1,6 @@
 package patterns
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"fmt"
@@ -16,8 +15,10 @@ import (
 	"logstore/internal/testshort"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/logqltest/enginetest"
+	"logstore/pkg/logql/sample"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
+	"logstore/pkg/model/tenant"
 )
 
 // shop is a store in memory. It counts the lines that its scans return.
@@ -55,7 +56,7 @@ func find(t *testing.T, f *Finder, query string, length time.Duration, compare b
 	expr, err := syntax.ParseLog(query)
 	require.NoError(t, err)
 	f.Config = DefaultConfig()
-	res, err := f.Find(t.Context(), Request{
+	res, err := f.Find(tenant.Inject(t.Context(), "acme"), Request{
 		Query:   expr,
 		Range:   model.Interval{Start: noon, End: noon + int64(length)},
 		Step:    int64(time.Minute),
@@ -102,7 +103,7 @@ func TestAllLinesOfTheRangeAreCounted(t *testing.T) {
 // All lines lie within ten minutes of a week, and one pattern only in the last two of these minutes.
 func TestSample(t *testing.T) {
 	testshort.Skip(t)
-	const lines = 3 * maxLines / 2
+	const lines = 3 * sample.MaxLines / 2
 	s := newShop()
 	for i := range lines {
 		at, line := 50*time.Hour+10*time.Minute/lines*time.Duration(i), fmt.Sprint("served ", i)
@@ -119,7 +120,7 @@ func TestSample(t *testing.T) {
 	require.True(t, res.Sampled)
 	require.Len(t, res.Warnings, 1)
 	require.Regexp(t, `a sample of \d+ of 150002 lines`, res.Warnings[0])
-	require.LessOrEqual(t, s.scanned, maxLines)
+	require.LessOrEqual(t, s.scanned, sample.MaxLines)
 	require.Len(t, found, 4)
 	require.EqualValues(t, 1, found["disk 3 is full"].Lines())
 	require.EqualValues(t, 1, found["export begins"].Lines())
@@ -132,27 +133,18 @@ func TestSample(t *testing.T) {
 	}
 }
 
-func TestIngestAnswersOnlyIfItHasAllLines(t *testing.T) {
+func TestMessageKeysOfATenant(t *testing.T) {
 	s := newShop()
-	for i := range 3 {
-		s.write("orders", time.Duration(i)*time.Second, "info", fmt.Sprintf("order %d placed", i))
-	}
-	f := func(query string, counted Sample, want string) {
-		t.Helper()
-		ingest := func(context.Context, []*labels.Matcher, int64, int64, int64) ([]Pattern, error) {
-			return []Pattern{{Text: "from ingest", Samples: []Sample{counted}}}, nil
-		}
-		res, found := find(t, &Finder{Querier: s, Ingest: ingest}, query, time.Hour, false)
-		require.Len(t, found, 1)
+	s.write("orders", 0, "info", `{"event":"up","msg":"x"}`)
+	for want, keys := range map[string][]string{
+		`<_>"msg":"x"<_>`:          {"msg"},
+		`<_>"event":"up"<_>`:       MessageKeys([]string{"msg"}, []string{"event"}, []string{"msg"}),
+		`{"event":"up","msg":"x"}`: MessageKeys(nil, nil, nil),
+	} {
+		f := &Finder{Querier: s, Messages: func(string) []string { return keys }}
+		_, found := find(t, f, everything, time.Hour, false)
 		require.Contains(t, found, want)
-		require.EqualValues(t, 3, found[want].Lines())
-		require.Empty(t, res.Warnings)
 	}
-	f(everything, Sample{Count: 3, Bytes: 42}, "from ingest")
-	f(everything, Sample{Count: 2, Bytes: 28}, "order <_> placed")
-	f(everything, Sample{Count: 6, Bytes: 84}, "order <_> placed") // The lines were pushed twice.
-	f(everything, Sample{Count: 3}, "order <_> placed")            // An earlier release has counted them.
-	f(everything+` |= "order"`, Sample{Count: 3, Bytes: 42}, "order <_> placed")
 }
 
 func TestTooManyTemplates(t *testing.T) {
@@ -169,27 +161,32 @@ func TestTooManyTemplates(t *testing.T) {
 	require.Contains(t, res.Warnings[0], "too many patterns")
 }
 
-// Streams that differ in a value have one pattern, and requests keep their path and bytes over a restart.
-func TestPatternsFromIngest(t *testing.T) {
-	before, err := NewStore(DefaultConfig(), 10)
-	require.NoError(t, err)
-	for _, pod := range []string{"1", "2"} {
-		train := before.Stream("x", pod, labels.FromStrings("pod", pod))
-		for _, line := range []string{"version 7", "pod " + pod, "GET /a/" + pod + " 200"} {
-			train(Line{Text: []byte(line)})
-		}
+func TestPathsCountForTheLimit(t *testing.T) {
+	s := newShop()
+	const files = 15 * 15 * 15
+	for i := range files {
+		s.write("web", time.Duration(i), "info", fmt.Sprintf("GET /%c/%c/%c 200", 'a'+i%15, 'a'+i/15%15, 'a'+i/225))
+		s.write("web", time.Duration(i), "info", "GET /z/z/health 200")
 	}
-	want := []Pattern{
-		{Text: "GET /a/<_> <_>", Path: "/a/<_>", Samples: []Sample{{Count: 2, Bytes: 24}}},
-		{Text: "pod <_>", Samples: []Sample{{Count: 2, Bytes: 10}}},
-		{Text: "version <_>", Exact: "version 7", Samples: []Sample{{Count: 2, Bytes: 18}}},
-	}
-	require.Equal(t, want, before.Patterns("x", nil, 0, 1, 0))
 
-	var saved bytes.Buffer
-	require.NoError(t, before.Save(&saved))
-	after, err := NewStore(DefaultConfig(), 10)
-	require.NoError(t, err)
-	require.NoError(t, after.Load(&saved, func(string, labels.Labels, int64, int64) bool { return true }))
-	require.Equal(t, want, after.Patterns("x", nil, 0, 1, 0))
+	res, found := find(t, &Finder{Querier: s}, everything, time.Hour, false)
+	require.LessOrEqual(t, len(found), maxTemplates)
+	require.Len(t, res.Incomplete, 1)
+	require.EqualValues(t, files, found["GET /z/z/health <_>"].Lines())
+	require.EqualValues(t, 15, found["GET /o/o/<_> <_>"].Lines())
+	var lines int64
+	for _, p := range found {
+		lines += p.Lines()
+	}
+	require.EqualValues(t, 2*files, lines)
+}
+
+func TestLimitDropsErrorsLast(t *testing.T) {
+	one := func(text, level string, lines int64) Pattern {
+		return Pattern{Text: text, Message: text, Level: level, Samples: []Sample{{Count: lines}}}
+	}
+	all := []Pattern{one("a", "info", 9), one("b", "info", 3), one("c", "info", 2), one("d", "error", 1)}
+	kept, cut := limit(all, 2)
+	require.True(t, cut)
+	require.Equal(t, []Pattern{one("a", "info", 9), one("d", "error", 1), one("<_>", "info", 5)}, kept)
 }

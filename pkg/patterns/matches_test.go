@@ -22,11 +22,12 @@ func requireMatches(t *testing.T, cfg Config, lines []string) {
 	t.Helper()
 	m := NewMiner(cfg)
 	members := map[*series][]string{}
-	for _, line := range lines {
-		m.Train(1, []byte(line), "")
+	for i, line := range lines {
+		at := int64(i) * int64(cfg.Resolution)
+		m.Train(at, []byte(line), "")
 		for _, ts := range m.series {
 			for _, p := range ts {
-				if p.used == m.clock && strings.TrimSpace(line) != "" {
+				if p.samples[len(p.samples)-1].T == at && strings.TrimSpace(line) != "" {
 					members[p] = append(members[p], line)
 				}
 			}
@@ -36,7 +37,7 @@ func requireMatches(t *testing.T, cfg Config, lines []string) {
 		if s.template != nil {
 			s.template = s.template.Current()
 		}
-		p := s.pattern(false)
+		p := s.pattern()
 		text := cmp.Or(p.Exact, p.Text)
 		require.True(t, utf8.ValidString(text), "%q", text)
 		query, err := syntax.ParseLog(`{a="b"} |> ` + strconv.Quote(text))

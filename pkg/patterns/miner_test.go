@@ -2,12 +2,9 @@ package patterns_test
 
 import (
 	"fmt"
-	"math/rand/v2"
-	"strings"
 	"testing"
 	"time"
 
-	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
 	"logstore/pkg/patterns"
@@ -32,14 +29,11 @@ func TestTemplates(t *testing.T) {
 			m.Train(int64(i)*second, fmt.Appendf(nil, "level=error msg=timeout took=%dms", i), "error")
 		}
 	}
-	got := m.Patterns(0, 100*second, 0)
+	got := m.Patterns()
 	require.Equal(t, []string{"user <_> logged in from <_>", "<_>msg=timeout<_>"}, texts(got))
 	require.Equal(t, "error", got[1].Level)
 	require.Len(t, got[0].Samples, 9)
 	require.Equal(t, patterns.Sample{T: 0, Count: 10, Bytes: 334}, got[0].Samples[0])
-	wide := m.Patterns(0, 100*second, 60*second)
-	require.Equal(t, []patterns.Sample{{T: 0, Count: 60, Bytes: 2050}, {T: 60 * second, Count: 30, Bytes: 1030}}, wide[0].Samples)
-	require.Empty(t, m.Patterns(200*second, 300*second, 0))
 }
 
 // Of lines in JSON and logfmt only the message makes the pattern, whatever the other fields are.
@@ -50,7 +44,7 @@ func TestMessages(t *testing.T) {
 		for _, line := range lines {
 			m.Train(0, []byte(line), "")
 		}
-		require.Equal(t, []string{want}, texts(m.Patterns(0, second, 0)))
+		require.Equal(t, []string{want}, texts(m.Patterns()))
 	}
 	f(`<_>"msg":"request served in <_>"<_>`, `{"id":1,"msg":"request served in 12ms","user":"ann"}`, `{"user":{"msg":"no"},"msg":"request served in 7ms","b":[1,"msg"]}`)
 	f(`<_>"log" : "a \"b\" <_>"<_>`, `{"a":"\"","log" : "a \"b\" 1"}`, `{"a":"\\","log" : "a \"b\" 2"}`)
@@ -62,59 +56,24 @@ func TestMessages(t *testing.T) {
 	f(`<_>"msg":"cut off`, `{"msg":"cut off`)
 }
 
-// A tenant may have its own keys for the message, and may change them at any time.
-func TestMessageKeysOfATenant(t *testing.T) {
-	s, err := patterns.NewStore(patterns.DefaultConfig(), 1)
-	require.NoError(t, err)
-	for i, keys := range [][]string{nil, patterns.MessageKeys([]string{"msg"}, []string{"event"}, []string{"msg"}), patterns.MessageKeys(nil, nil, nil)} {
-		s.Stream("a", "{}", labels.EmptyLabels())(patterns.Line{Timestamp: int64(i) * 60 * second, Text: []byte(`{"event":"up","msg":"x"}`), Messages: keys})
-	}
-	var got []string
-	for i := range int64(3) {
-		got = append(got, texts(s.Patterns("a", nil, i*60*second, (i+1)*60*second, 0))...)
-	}
-	require.Equal(t, []string{`<_>"msg":"x"<_>`, `<_>"event":"up"<_>`, `{"event":"up","msg":"x"}`}, got)
-}
-
-func TestBounds(t *testing.T) {
-	cfg := patterns.DefaultConfig()
-	cfg.MaxTemplates = 20
-	m := patterns.NewMiner(cfg)
-	rng := rand.New(rand.NewPCG(1, 2))
-	for i := range 5000 {
-		words := make([]string, 1+rng.IntN(90))
-		for j := range words {
-			words[j] = string(rune('a' + rng.IntN(26)))
-		}
-		m.Train(int64(i)*second, []byte(strings.Join(words, " ")), "")
-	}
-	require.LessOrEqual(t, len(m.Patterns(0, 1<<62, 0)), 20)
-	m.Train(0, nil, "")
-	m.Train(0, []byte("   "), "")
-	m.Prune(1 << 62)
-	require.Empty(t, m.Patterns(0, 1<<62, 0))
-}
-
 // When templates are merged, so are their counts, by level.
 func TestCountsOfMergedTemplates(t *testing.T) {
 	m := patterns.NewMiner(patterns.DefaultConfig())
 	for i, name := range []string{"red", "red", "green", "blue"} {
-		m.Train(int64(i)*10*second, []byte("the lamp is now "+name), []string{"warn", "info"}[min(i, 1)])
+		m.Train(int64(i)*second, []byte("the lamp is now "+name), []string{"warn", "info"}[min(i, 1)])
 	}
 	require.Equal(t, []patterns.Pattern{
 		{Text: "the lamp is now <_>", Level: "info", Samples: []patterns.Sample{{Count: 3, Bytes: 60}}},
 		{Text: "the lamp is now <_>", Level: "warn", Samples: []patterns.Sample{{Count: 1, Bytes: 19}}},
-	}, m.Patterns(0, 60*second, 60*second))
+	}, m.Patterns())
 }
 
-func TestLateLinesAndForgetting(t *testing.T) {
+func TestLateLines(t *testing.T) {
 	m := patterns.NewMiner(patterns.DefaultConfig())
 	m.Train(100*second, []byte("a b"), "")
 	m.Train(50*second, []byte("a b"), "")
 	m.Train(51*second, []byte("a b"), "")
-	require.Equal(t, []patterns.Sample{{T: 50 * second, Count: 2, Bytes: 6}, {T: 100 * second, Count: 1, Bytes: 3}}, m.Patterns(0, 1000*second, 0)[0].Samples)
-	m.Train(4000*second, []byte("a b"), "")
-	require.Equal(t, []patterns.Sample{{T: 4000 * second, Count: 1, Bytes: 3}}, m.Patterns(0, 5000*second, 0)[0].Samples)
+	require.Equal(t, []patterns.Sample{{T: 50 * second, Count: 2, Bytes: 6}, {T: 100 * second, Count: 1, Bytes: 3}}, m.Patterns()[0].Samples)
 }
 
 func TestMerge(t *testing.T) {
@@ -133,7 +92,7 @@ func FuzzTrain(f *testing.F) {
 		m := patterns.NewMiner(patterns.DefaultConfig())
 		m.Train(1, []byte(line), "")
 		m.Train(2, []byte(line+" tail"), "")
-		for _, p := range m.Patterns(0, 100*second, 0) {
+		for _, p := range m.Patterns() {
 			require.NotEmpty(t, p.Text)
 		}
 	})

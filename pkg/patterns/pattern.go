@@ -6,30 +6,30 @@ import (
 	"strings"
 )
 
-// Pattern is a kind of lines, with their counts within a time range. Members exchange it as JSON.
+// Pattern is a kind of lines, with their counts within a time range.
 type Pattern struct {
 	// Text is the pattern of whole lines, for the filter |>.
 	Text  string
 	Level string
 	// Exact is Text with the numbers and other variables of the message, if all lines agree on them.
-	Exact string `json:",omitempty"`
-	// Message is the part of the pattern that tells people what the lines are about. Patterns from ingest have none.
-	Message string `json:"-"`
+	Exact string
+	// Message is the part of the pattern that tells people what the lines are about. Saved patterns have none.
+	Message string
 	// Path is the part of Text that is the path of a request, for lines of an access log.
-	Path string `json:",omitempty"`
-	// Services are the sorted names of the services that wrote the lines. Patterns from ingest have none.
-	Services []string `json:"-"`
+	Path string
+	// Services are the sorted names of the services that wrote the lines. Saved patterns have none.
+	Services []string
 	// Samples are in ascending order of time.
 	Samples []Sample
 	// Previous is the number of lines in the time range before, if Request.Compare is set.
-	Previous int64 `json:"-"`
+	Previous int64
 }
 
 // Sample counts the lines in the step that begins at T, in nanoseconds. Earlier releases count no bytes.
 type Sample struct {
 	T     int64
 	Count int64
-	Bytes int64 `json:",omitempty"`
+	Bytes int64
 }
 
 func (s *Sample) add(other Sample) {

@@ -15,13 +15,11 @@ func accessLine(request string) string {
 // textsOf mines lines, and returns their patterns with the lines of each.
 func textsOf(t *testing.T, lines ...string) map[string]int64 {
 	t.Helper()
-	cfg := DefaultConfig()
-	cfg.MaxTemplates = len(lines)
-	m := NewMiner(cfg)
+	m := NewMiner(DefaultConfig())
 	for _, line := range lines {
 		m.Train(1, []byte(line), "")
 	}
-	found := m.Patterns(0, 2, 0)
+	found := m.Patterns()
 	foldNames(found)
 	texts := map[string]int64{}
 	for _, p := range found {

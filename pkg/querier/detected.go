@@ -1,6 +1,7 @@
 package querier
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"maps"
@@ -36,6 +37,8 @@ type detected struct {
 	parsers  []string
 	jsonPath []string
 	kind     string
+	// older is set if none of the newest lines has the field.
+	older bool
 }
 
 // fieldSet gathers fields over lines.
@@ -80,6 +83,7 @@ func (f *fieldSet) add(name, value, parser string, path []string) error {
 	if len(d.jsonPath) == 0 {
 		d.jsonPath = path
 	}
+	d.older = false
 	d.kind = typeNames[pipeline.KindOf(value)]
 	if _, known := d.values[value]; known {
 		return nil
@@ -184,11 +188,13 @@ func (p *paths) take(keys int, prefix string) bool {
 	return p.left >= 0
 }
 
-// detect runs the log query of p and gathers the fields of its lines.
-func (q *Querier) detect(ctx context.Context, p engine.Params) (*fieldSet, error) {
+// detect runs the log query of p and gathers the fields of its lines. If p asks for the catalogue and the time range
+// may have further lines, it also applies the widening, which may be nil.
+func (q *Querier) detect(ctx context.Context, p engine.Params, more widening) (*fieldSet, error) {
 	if _, ok := p.Expr.(*syntax.LogQuery); !ok {
 		return nil, limitError("only log selector is supported")
 	}
+	whole := p.Catalogue && more != nil
 	p.Categorize, p.Catalogue = true, false
 	ctx, memory, leave := q.deps.Memory.Enter(ctx)
 	defer leave()
@@ -202,6 +208,9 @@ func (q *Querier) detect(ctx context.Context, p engine.Params) (*fieldSet, error
 	if err != nil {
 		return nil, err
 	}
+	if n, _ := countEntries(streams); whole && n == p.Limit {
+		q.widen(ctx, p, set, more) // The newest lines come last, and so decide the types.
+	}
 	for i := range streams {
 		if err := set.stream(ctx, &streams[i]); err != nil {
 			return nil, err
@@ -212,8 +221,13 @@ func (q *Querier) detect(ctx context.Context, p engine.Params) (*fieldSet, error
 
 // DetectedFields returns the fields of the newest p.Limit lines, at most limit of them. With p.Catalogue, the fields of
 // the other lines in the time range follow as far as the limit allows, and with withArrays also the JSON arrays.
+// A sample takes the place of the catalogue for a query that filters or rewrites lines.
 func (q *Querier) DetectedFields(ctx context.Context, p engine.Params, limit int, withArrays bool) ([]Field, error) {
-	set, err := q.detect(ctx, p)
+	more := (*fieldSet).addSample
+	if keepsFields(p.Expr) {
+		more = nil
+	}
+	set, err := q.detect(ctx, p, more)
 	if err != nil {
 		return nil, err
 	}
@@ -231,16 +245,26 @@ func (q *Querier) DetectedFields(ctx context.Context, p engine.Params, limit int
 }
 
 // DetectedFieldValues returns the values of one field within the newest p.Limit lines, at most limit of them. Sizes are
-// written in one way. With p.Catalogue, it looks for older lines with the field if none of these has it.
+// written in one way. With p.Catalogue, it adds the values in a sample of the time range, or all levels, and looks for
+// lines with the field if none of the newest lines has it.
 func (q *Querier) DetectedFieldValues(ctx context.Context, p engine.Params, name string, limit int) ([]string, error) {
-	set, err := q.detect(ctx, p)
+	more := (*fieldSet).addSample
+	if name == levelField {
+		more = (*fieldSet).addLevels
+	}
+	set, err := q.detect(ctx, p, more)
 	if err != nil {
 		return nil, err
 	}
 	d := set.fields[name]
-	if d == nil {
-		if d, err = q.detectField(ctx, p, name); d == nil {
+	if d == nil || d.older { // A sample has only a few of the lines with a rare field.
+		searched, err := q.detectField(ctx, p, name)
+		d = cmp.Or(d, searched)
+		if err != nil || d == nil {
 			return nil, err
+		}
+		if searched != nil {
+			maps.Copy(d.values, searched.values)
 		}
 	}
 	seen := map[string]struct{}{}

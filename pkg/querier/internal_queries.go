@@ -34,6 +34,13 @@ func WithInternalQueries(ctx context.Context, subject string) context.Context {
 	return context.WithValue(ctx, internalKey{}, internal)
 }
 
+type leastLengthKey struct{}
+
+// WithLeastLength returns a context whose internal queries may cover a length even if max_query_length is shorter.
+func WithLeastLength(ctx context.Context, length time.Duration) context.Context {
+	return context.WithValue(ctx, leastLengthKey{}, length)
+}
+
 // limitsOf returns the limits that bind a query of the tenants.
 func (q *Querier) limitsOf(ctx context.Context, ids []string) *limits.Limits {
 	lim := q.strictest(ids)
@@ -42,7 +49,10 @@ func (q *Querier) limitsOf(ctx context.Context, ids []string) *limits.Limits {
 	}
 
 	lifted := *lim
-	lifted.MaxQueryRange = internalRange(lim)
+	if least, ok := ctx.Value(leastLengthKey{}).(time.Duration); ok && lim.MaxQueryLength > 0 {
+		lifted.MaxQueryLength = max(lim.MaxQueryLength, least)
+	}
+	lifted.MaxQueryRange = internalRange(&lifted)
 	lifted.MaxEntriesLimitPerQuery = 0
 	lifted.MaxQuerySeries = 0
 	lifted.VolumeMaxSeries = 0

@@ -52,7 +52,7 @@ func (r *request) evaluate() (engine.Result, error) {
 			res, err = r.metricRange()
 		}
 	default:
-		if r.p.Catalogue {
+		if r.p.Catalogue || r.p.Thinning != nil { // Neither the results cache nor other members know these.
 			res, err = r.execLocal(r.ctx, r.p, r.engine)
 		} else {
 			res, err = r.logs()

@@ -29,6 +29,8 @@ type Params struct {
 	Direction      model.Direction
 	// Limit is the most entries that a log query returns; zero means all.
 	Limit int
+	// Thinning, if it is set, makes a log query return a sample of its entries.
+	Thinning Thinning
 	// Categorize keeps the labels of a log query's entries apart by origin.
 	Categorize bool
 	// ShardIndex and ShardCount evaluate over a part of the streams only, as in logql.Selection.

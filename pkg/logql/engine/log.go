@@ -113,7 +113,7 @@ func (q *query) runLog(ctx context.Context, expr *syntax.LogQuery) (Value, error
 	}
 	o := order(q.p.Direction)
 	r := &logRun{
-		q: q, order: o, span: span, pipe: pipe, eager: filters(expr.Stages),
+		q: q, order: o, span: span, pipe: pipe, eager: filters(expr.Stages) || q.p.Thinning != nil,
 		chunks: logQueue{order: o}, blocks: logQueue{order: o}, outcomes: make(chan logOutcome),
 		columns: q.newColumnFilter(ctx, expr),
 	}
@@ -299,6 +299,9 @@ func (r *logRun) take(o logOutcome) error {
 		}
 		for i := range o.chunk.Blocks {
 			b := &o.chunk.Blocks[i]
+			if o.item.blockIndex == nil && r.skipsBlock(o.item.stream, i, b.MinTime) {
+				continue
+			}
 			edge := r.edgeOf(b.MinTime, b.MaxTime)
 			if b.Entries > 0 && r.span.Overlaps(b.MinTime, b.MaxTime) && r.wanted(edge) {
 				item := logItem{edge: edge, stream: o.item.stream, block: b, lines: b.Entries}

@@ -68,6 +68,7 @@ func (r *logRun) takeBlockIndex(o *logOutcome) {
 		b := &blocks[i]
 		switch {
 		case !b.Touches(r.span.Start, r.span.End-1) || !r.wanted(edge(i)):
+		case r.skipsBlock(o.item.stream, i, b.MinTime):
 		case !b.MayContain(predicates):
 			r.q.acct.skipped.Add(1)
 		default:

@@ -89,6 +89,7 @@ func (r *logReader) read(ctx context.Context, item logItem) ([]entry, error) {
 			low, high = max(to-n, from), to
 		}
 		r.sel = pipe.Select(r.slot, r.batch, low, high, r.sel[:0])
+		r.thin(item.stream)
 		if backward {
 			slices.Reverse(r.sel)
 			to = low

@@ -176,7 +176,7 @@ func (m *Miner) merge(t *Template, others []*Template) (merged bool) {
 			continue
 		}
 		keys := other.keys
-		m.Remove(other)
+		m.remove(other)
 		for _, key := range keys {
 			m.remember(t, key)
 		}
@@ -196,8 +196,8 @@ func (m *Miner) remember(t *Template, key uint64) {
 	}
 }
 
-// Remove removes a template, so that no further line is added to it.
-func (m *Miner) Remove(t *Template) {
+// remove removes a template, so that no further line is added to it.
+func (m *Miner) remove(t *Template) {
 	for _, key := range t.keys {
 		if m.byWords[key] == t {
 			delete(m.byWords, key)

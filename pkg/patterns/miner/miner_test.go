@@ -122,21 +122,6 @@ func TestValuesStayWhileAllLinesHaveThem(t *testing.T) {
 	require.Equal(t, "user <_> left after <_>", m.Add("user ben left after 5s", true).Template.Message())
 }
 
-func TestRestoredTemplatesGoOn(t *testing.T) {
-	first, second := New(DefaultConfig()), New(DefaultConfig())
-	first.Add("user ann left", true)
-	saved := first.Add("user ben left", true).Template.Save()
-	restored := second.Restore(saved)
-	require.Same(t, restored, second.Restore(saved))
-	require.Same(t, restored, second.Add("user cy left", false).Template)
-	second.Remove(restored)
-	require.Nil(t, second.Add("user cy left", false).Template)
-
-	saved.Kinds = ""
-	require.Equal(t, "user <_> left", second.Restore(saved).String())
-	require.Zero(t, second.Len())
-}
-
 // Lines of few words are merged often, and in many ways.
 func TestRandomLinesAreFound(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(1, 2))

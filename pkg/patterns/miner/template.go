@@ -8,13 +8,6 @@ import (
 // Wildcard replaces what differs between the lines of a template.
 const Wildcard = "<_>"
 
-// Estimated sizes in memory: a template with its entry in the index, a token without its text, and a further entry.
-const (
-	templateBytes = 224
-	tokenBytes    = 26
-	aliasBytes    = 40
-)
-
 // shape is a sequence of tokens with the places of its words: a line, or the text of a template.
 type shape struct {
 	tokens []token
@@ -78,7 +71,6 @@ type Template struct {
 	merged bool
 	// literal has the tokens with the text of their variables, as long as all lines agree on it. Otherwise it is nil.
 	literal []token
-	size    int64
 }
 
 // Current returns the template that has the lines of t now: t itself, or the one that t was merged into.
@@ -89,19 +81,9 @@ func (t *Template) Current() *Template {
 	return t
 }
 
-// Bytes returns the approximate size of the template in memory.
-func (t *Template) Bytes() int64 { return t.size + aliasBytes*int64(len(t.keys)) + sizeOf(t.literal) }
-
-func sizeOf(tokens []token) (size int64) {
-	for _, one := range tokens {
-		size += tokenBytes + int64(len(one.text))
-	}
-	return size
-}
-
 // setTokens replaces the tokens, whose text must not be a part of a line.
 func (t *Template) setTokens(tokens []token) {
-	t.tokens, t.size = tokens, templateBytes+sizeOf(tokens)
+	t.tokens = tokens
 	t.index()
 }
 

@@ -4,6 +4,9 @@ import (
 	"context"
 	"slices"
 	"time"
+
+	sampler "logstore/pkg/logql/sample"
+	"logstore/pkg/model"
 )
 
 // lookEarlier is for a comparison that found no trouble. The other time range may hold the same trouble, so it tries
@@ -11,7 +14,9 @@ import (
 //
 // The lines that were read show whether trouble began within the other range. Ranges before that one have to be read,
 // which is done only if the lines are few.
-func (c *comparison) lookEarlier(ctx context.Context, q Querier, report func(Progress) error) (*comparison, error) {
+func (c *comparison) lookEarlier(
+	ctx context.Context, q *sampler.Source, report func(Progress) error,
+) (*comparison, error) {
 	req := c.req
 	var ranges []TimeRange
 	begun := c.table.troubleSince(req.Other.Start + req.Other.length()/4)
@@ -28,8 +33,10 @@ func (c *comparison) lookEarlier(ctx context.Context, q Querier, report func(Pro
 		}
 	}
 	for _, req.Other = range ranges {
-		// An earlier range may be beyond the tenant's limits, or older than its lines.
-		if list, err := count(ctx, q, req.Query, req.Other, bins, false); err != nil || !isCovered(list) {
+		// An earlier range may be beyond the tenant's limits, or older than its lines. Its rates are the usual ones
+		// only if its beginning has lines.
+		beginning := model.Interval{Start: req.Other.Start, End: req.Other.Start + req.Other.length()/3}
+		if counts, err := q.Count(ctx, req.Expr, beginning); err != nil || len(counts) == 0 {
 			continue
 		}
 		earlier, err := compare(ctx, q, req, report)
@@ -39,11 +46,6 @@ func (c *comparison) lookEarlier(ctx context.Context, q Querier, report func(Pro
 		}
 	}
 	return nil, ctx.Err()
-}
-
-// isCovered reports whether the first third of a time range has lines. Otherwise its rates are not the usual ones.
-func isCovered(list []timeSlice) bool {
-	return slices.ContainsFunc(list[:(len(list)+2)/3], func(p timeSlice) bool { return p.lines > 0 })
 }
 
 // isOngoing reports whether a row is clear trouble that was under way when the time to explain began.

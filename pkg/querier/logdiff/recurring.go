@@ -8,18 +8,19 @@ import (
 	"time"
 
 	"logstore/pkg/logql/engine"
+	sampler "logstore/pkg/logql/sample"
 )
 
 const (
 	// maxEarlier limits the lines that one search for recurring patterns reads.
-	maxEarlier = 5_000
+	maxEarlier = 11_000
 	// maxSearched limits the patterns, other than warnings and errors, that are searched for.
 	maxSearched = 20
 )
 
 // findRecurring marks the rare new patterns that also occurred in the hours before both time ranges, or in the lines of
 // the other time range that the sample missed. A line that comes now and then is no change.
-func (t *table) findRecurring(ctx context.Context, q Querier, sampled bool) error {
+func (t *table) findRecurring(ctx context.Context, q *sampler.Source, sampled bool) error {
 	var wrong bool
 	var filters []string
 	for _, s := range t.order {
@@ -49,18 +50,21 @@ func (t *table) findRecurring(ctx context.Context, q Querier, sampled bool) erro
 	}
 	for _, query := range queries {
 		for _, span := range spans {
-			s := stratum{query, []timeSlice{{TimeRange: span, lines: maxEarlier}}, 1}
+			p := engine.Params{Text: query, Start: span.Start, End: span.End, Limit: maxEarlier, Categorize: true}
+			res, err := q.Query(ctx, p)
 			// Other errors are ignored: the earlier time may be beyond the tenant's limits.
-			if err := s.read(ctx, q, t.markRecurring); err != nil && ctx.Err() != nil {
+			if err != nil && ctx.Err() != nil {
 				return err
 			}
+			streams, _ := res.Value.(engine.Streams)
+			t.markRecurring(streams)
 		}
 	}
 	return nil
 }
 
 // markRecurring marks the rare patterns that some earlier lines have.
-func (t *table) markRecurring(streams engine.Streams, _ bool) error {
+func (t *table) markRecurring(streams engine.Streams) {
 	for i := range streams {
 		_, name := serviceOf(streams[i].Labels)
 		s := t.services[name]
@@ -71,5 +75,4 @@ func (t *table) markRecurring(streams engine.Streams, _ bool) error {
 			}
 		}
 	}
-	return nil
 }

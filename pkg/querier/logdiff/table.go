@@ -143,41 +143,40 @@ func serviceOf(set labels.Labels) (label, name string) {
 	return serviceNames[0], set.Get(serviceNames[0])
 }
 
-// add adds the entries of a stream, each of which represents weight lines.
-func (t *table) add(stream *engine.LogStream, now bool, weight int64) {
-	label, name := serviceOf(stream.Labels)
+// add adds an entry of a stream, which represents weight lines.
+func (t *table) add(stream labels.Labels, read *engine.LogEntry, now bool, weight int64) {
+	label, name := serviceOf(stream)
 	s := t.services[name]
 	if s == nil {
 		s = &service{name: name, label: label, fields: map[fieldKey]*field{}, patternSet: newPatternSet()}
 		t.services[name] = s
 		t.order = append(t.order, s)
 	}
-	for i := range stream.Entries {
-		e := t.parse(stream.Labels, &stream.Entries[i])
-		index := int32(len(t.lines))
-		t.lines = append(t.lines, line{
-			at:     e.Timestamp,
-			weight: weight,
-			level:  s.intern(e.level),
-			part:   t.partOf(e.Timestamp, now),
-			now:    now,
-			from:   int32(len(t.values)),
-		})
-		s.lines = append(s.lines, index)
-		known := len(s.patterns)
-		p, message := s.patternOf(&e, hasRoom(t.patterns, maxAllPatterns, e.level))
-		t.patterns += len(s.patterns) - known
-		if p != nil {
-			p.lines = append(p.lines, index)
-		}
-		if !t.req.Patterns {
-			t.addFields(s, &e, p, message)
-			if p != nil {
-				t.addExample(p, &e, message)
-			}
-		}
-		t.lines[index].to = int32(len(t.values))
+
+	e := t.parse(stream, read)
+	index := int32(len(t.lines))
+	t.lines = append(t.lines, line{
+		at:     e.Timestamp,
+		weight: weight,
+		level:  s.intern(e.level),
+		part:   t.partOf(e.Timestamp, now),
+		now:    now,
+		from:   int32(len(t.values)),
+	})
+	s.lines = append(s.lines, index)
+	known := len(s.patterns)
+	p, message := s.patternOf(&e, hasRoom(t.patterns, maxAllPatterns, e.level))
+	t.patterns += len(s.patterns) - known
+	if p != nil {
+		p.lines = append(p.lines, index)
 	}
+	if !t.req.Patterns {
+		t.addFields(s, &e, p, message)
+		if p != nil {
+			t.addExample(p, &e, message)
+		}
+	}
+	t.lines[index].to = int32(len(t.values))
 }
 
 // field returns a field of the service, or nil if the service has too many.

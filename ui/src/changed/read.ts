@@ -53,10 +53,10 @@ async function* lines(body: ReadableStream<Uint8Array>): AsyncGenerator<string> 
 export const mostRows = 100, mostPatterns = 500;
 
 // readChanged tells what has come ten times a second, and once more at the end. With patterns it asks for all of them, also
-// those that did not change. With automatic the store chooses the comparison range.
-export async function readChanged(c: Compared & { automatic?: boolean }, tell: (a: Answer) => void, signal: AbortSignal, patterns = false) {
+// those that did not change. With automatic the store chooses the comparison range. With quick it may read a smaller sample.
+export async function readChanged(c: Compared & { automatic?: boolean; quick?: boolean }, tell: (a: Answer) => void, signal: AbortSignal, patterns = false) {
   const res = await request('/logstore/api/v1/changed',
-    { query: c.query, start: ns(c.from), end: ns(c.to), ...(!c.automatic && { other_start: ns(c.otherFrom), other_end: ns(c.otherTo) }), limit: patterns ? mostPatterns : mostRows, patterns: patterns ? 'true' : '' },
+    { query: c.query, start: ns(c.from), end: ns(c.to), ...(!c.automatic && { other_start: ns(c.otherFrom), other_end: ns(c.otherTo) }), limit: patterns ? mostPatterns : mostRows, patterns: patterns ? 'true' : '', ...(c.quick && { quick: 'true' }) },
     { signal, headers: { 'X-Query-Tags': 'Source=ui' } });
   const rows = new Map<string, Row>();
   let progress: Progress = { read: 0, of: 0, leftOut: [], warnings: [] }, waiting = 0;

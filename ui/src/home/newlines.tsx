@@ -61,7 +61,7 @@ export async function loadNew(seen: Overview, signal: AbortSignal): Promise<Foun
   const times = timesOf(seen);
   let found = noneFound;
   await readChanged(
-    times,
+    { ...times, quick: true },
     ({ rows, progress }) => {
       const fresh = rows.filter((r) => r.kind === 'pattern' && r.other === 0);
       const own = fresh.map((r) => ({

@@ -1,0 +1,63 @@
+package engine
+
+import (
+	"math/bits"
+	"slices"
+
+	"github.com/prometheus/prometheus/model/labels"
+
+	"logstore/pkg/model"
+)
+
+// Thinning makes a log query return a pseudo-random part of its entries. A hash of the stored entry decides before any
+// stage runs, so that replicas and runs agree. Its methods are called concurrently.
+type Thinning interface {
+	// Blocks returns n if one in n blocks of a stream is read.
+	Blocks(stream labels.Labels) int64
+	// Entries returns a function that returns n if one in n entries with that metadata is kept, within the blocks that
+	// are read. One goroutine calls the function, for entries of one block. No n is below least.
+	Entries(stream labels.Labels) (oneIn func(metadata []model.Pair) int64, least int64)
+}
+
+// skipsBlock reports whether thinning leaves out a block, given its number in its chunk and its first timestamp.
+func (r *logRun) skipsBlock(s *stream, number int, first int64) bool {
+	thinning := r.q.p.Thinning
+	return thinning != nil && !isDrawn(s.labels.Hash()^scramble(uint64(number)), first, thinning.Blocks(s.labels))
+}
+
+// thin removes the entries that thinning leaves out from the selection. The timestamp identifies most entries, so that
+// neither their lines nor their metadata are looked at. Only if the end of a block separates entries of one timestamp
+// can two replicas give an entry different lots.
+func (r *logReader) thin(s *stream) {
+	if r.run.q.p.Thinning == nil {
+		return
+	}
+
+	oneIn, least := r.run.q.p.Thinning.Entries(s.labels)
+	ofStream, ts := s.labels.Hash(), r.batch.Ts
+	r.sel = slices.DeleteFunc(r.sel, func(index int32) bool {
+		i, hash := int(index), ofStream
+		if i > 0 && ts[i-1] == ts[i] || i+1 < len(ts) && ts[i+1] == ts[i] {
+			hash += r.dupes.hash(entryRef{r.batch, i})
+		}
+		if !isDrawn(hash, ts[i], least) {
+			return true
+		}
+
+		r.meta = r.batch.Metadata(i, r.meta[:0])
+		return !isDrawn(hash, ts[i], oneIn(r.meta))
+	})
+}
+
+// isDrawn is true for one in n pairs of a hash and a timestamp. What is drawn at n is drawn at any lower n.
+func isDrawn(hash uint64, ts, n int64) bool {
+	lot, _ := bits.Mul64(scramble(hash+scramble(uint64(ts))), uint64(n))
+	return lot == 0
+}
+
+// scramble spreads regular numbers, such as timestamps, over all bits.
+func scramble(x uint64) uint64 {
+	const goldenRatio = 0x9e3779b97f4a7c15
+	x = (x ^ x>>32) * goldenRatio
+	return (x ^ x>>32) * goldenRatio
+}

@@ -1,0 +1,179 @@
+package sample
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/syntax"
+	"logstore/pkg/model"
+)
+
+const (
+	// MaxLines is the size of the samples in which patterns are mined.
+	MaxLines = 100_000
+	// maxBytes limits the text of a sample.
+	maxBytes = 256 << 20
+	// scanBytesPerLine is about the most that is decompressed for each line of a sample.
+	scanBytesPerLine = 10 << 10
+	// blockBytes is the usual size of a block.
+	blockBytes = 256 << 10
+	// leastDraws is the number of lines, and of blocks, that a group can expect in each part. The chance that it gets
+	// none is 6 in a million.
+	leastDraws = 12
+	// maxLevels is the number of levels up to which blocks are left out, which takes a query for each level.
+	maxLevels = 16
+)
+
+// Request selects the lines of a sample.
+type Request struct {
+	Query *syntax.LogQuery
+	// Then are stages that run on the drawn lines alone, so that their cost does not grow with the time range. If they
+	// drop lines, the weights have no meaning.
+	Then []syntax.Stage
+	// Ranges share the sample, and have the same rates.
+	Ranges []model.Interval
+	// Size is about the most lines that are read. It is positive.
+	Size int64
+	// Quick quarters a sample that would have less than a tenth of the lines, and so misses rare lines anyway.
+	Quick bool
+	// Direction is the order of a stream's lines within a batch.
+	Direction model.Direction
+}
+
+// Plan says which share of each group is read.
+type Plan struct {
+	// Lines is the number of all lines, and Sampled is set if only some of them are read.
+	Lines   int64
+	Sampled bool
+
+	source *Source
+	req    Request
+	// counts has the lines of each range, and lineBytes the mean size of each service's lines.
+	counts    []Counts
+	lineBytes map[string]int64
+	// oneIn has the rate of each group, and overall is the rate of all lines together.
+	oneIn   Counts
+	overall int64
+	// oneInBlocks is the rate of blocks that bounds the decompressed bytes.
+	oneInBlocks int64
+}
+
+// Plan counts the lines of a request, and chooses their rates.
+func (s *Source) Plan(ctx context.Context, req Request) (*Plan, error) {
+	p := &Plan{source: s, req: req, lineBytes: map[string]int64{}}
+	lines, err := p.measure(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	p.Lines = lines.Total()
+	size := req.Size
+	if req.Quick && p.Lines > 10*size {
+		size = divideUp(size, 4)
+	}
+	for ; size > 0; size = size * 3 / 4 {
+		p.Sampled = p.Lines > size
+		p.overall = max(1, divideUp(p.Lines, size))
+		if !slices.ContainsFunc(req.Query.Stages, regroups) {
+			p.oneIn = rates(lines, size)
+		}
+		if _, bytes := p.expected(lines); bytes <= maxBytes {
+			break
+		}
+	}
+	return p, nil
+}
+
+// measure counts the lines and bytes of each range, and returns the lines of all ranges.
+func (p *Plan) measure(ctx context.Context) (Counts, error) {
+	lines, serviceLines, serviceBytes := Counts{}, Counts{}, Counts{}
+	for _, within := range p.req.Ranges {
+		// The querier must see the whole range once: max_query_length refuses neither counts nor short parts.
+		selector := &syntax.LogQuery{Matchers: p.req.Query.Matchers}
+		probe := engine.Params{Text: selector.String(), Start: within.Start, End: within.End, Limit: 1}
+		if _, err := p.source.Query(ctx, probe); err != nil {
+			return nil, err
+		}
+
+		counts, err := p.source.Count(ctx, p.req.Query, within)
+		if err != nil {
+			return nil, err
+		}
+		p.counts = append(p.counts, counts)
+		for g, n := range counts {
+			lines[g] += n
+			serviceLines[Group{Service: g.Service}] += n
+		}
+		if counts.Total() <= maxBytes/blockBytes { // So few lines fit even if each fills a block.
+			continue
+		}
+
+		// Skip indexes have the bytes of streams, but not those of levels.
+		bytes, err := p.source.sum(ctx, "bytes_over_time", serviceLabel, p.req.Query, within)
+		if err != nil {
+			return nil, err
+		}
+		for g, n := range bytes {
+			serviceBytes[g] += n
+		}
+	}
+
+	for g, n := range serviceLines {
+		p.lineBytes[g.Service] = serviceBytes[g] / n
+	}
+	p.oneInBlocks = serviceBytes.Total() / (scanBytesPerLine * p.req.Size)
+	return lines, nil
+}
+
+// regroups reports whether a stage may move lines to another group. Lines are counted after the stages but drawn before
+// them, so all lines of such a query get the same rate.
+func regroups(stage syntax.Stage) bool {
+	switch stage.(type) {
+	case *syntax.Keep:
+		return true
+	case *syntax.LabelFormat, *syntax.Drop:
+		text := (&syntax.LogQuery{Stages: []syntax.Stage{stage}}).String()
+		return strings.Contains(text, serviceLabel) || strings.Contains(text, levelLabel)
+	}
+	return false
+}
+
+// expected returns the size of the sample of some lines.
+func (p *Plan) expected(counts Counts) (lines, bytes int64) {
+	for g, n := range counts {
+		n /= p.rateOf(g)
+		lines += n
+		bytes += n * p.lineBytes[g.Service]
+	}
+	return lines, bytes
+}
+
+func (p *Plan) rateOf(g Group) int64 {
+	if n, ok := p.oneIn[g]; ok {
+		return n
+	}
+	return p.overall
+}
+
+// thinningOf returns the rates for a part. A group with few lines in this part gets more than its share.
+func (p *Plan) thinningOf(counts Counts) thinning {
+	t := thinning{entries: Counts{}, least: map[string]int64{}, others: p.overall, blocks: Counts{}}
+	if p.oneIn == nil {
+		return t
+	}
+
+	least := min(leastDraws, divideUp(p.req.Size, int64(len(counts))))
+	fewLevels := len(counts.Levels()) <= maxLevels
+	for g, n := range counts {
+		t.entries[g] = max(1, min(p.rateOf(g), n/least))
+		t.least[g.Service] = min(t.entries[g], cmp.Or(t.least[g.Service], t.others))
+		blocks := n * p.lineBytes[g.Service] / blockBytes
+		if oneIn := min(t.entries[g], p.oneInBlocks, blocks/leastDraws); oneIn > 1 && fewLevels {
+			t.blocks[g] = oneIn
+		}
+	}
+	return t
+}

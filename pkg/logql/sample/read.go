@@ -1,0 +1,147 @@
+package sample
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/prometheus/prometheus/model/labels"
+
+	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/syntax"
+	"logstore/pkg/model"
+)
+
+const (
+	// partLines and partBytes are the intended size of the sample of one part. A part with twice as much is split.
+	partLines = MaxLines / 8
+	partBytes = maxBytes / 16
+	// maxDepth bounds how often a part is split again, since all its lines may have one timestamp.
+	maxDepth = 8
+)
+
+// Line is a line of a sample. Its labels are categorized.
+type Line struct {
+	*engine.LogEntry
+	Group
+	Stream labels.Labels
+	// Weight is the number of lines that the line represents.
+	Weight int64
+}
+
+// Read calls add with batches of the sample of Request.Ranges[i]. The batches are in the order of time.
+func (p *Plan) Read(ctx context.Context, i int, add func([]Line) error) error {
+	return p.read(ctx, p.req.Ranges[i], p.counts[i], 0, add)
+}
+
+func (p *Plan) read(ctx context.Context, part model.Interval, counts Counts, depth int, add func([]Line) error) error {
+	if len(counts) == 0 {
+		return nil
+	}
+
+	lines, bytes := p.expected(counts)
+	pieces := max(lines/partLines, bytes/partBytes)
+	if pieces < 2 || depth == maxDepth {
+		// More lines may have arrived since they were counted, and replicas may differ in the blocks that are drawn.
+		batch, err := p.draw(ctx, part, counts, 4*lines+2*p.req.Size)
+		if err != nil {
+			return err
+		}
+		return add(batch)
+	}
+
+	step := divideUp(part.End-part.Start, pieces)
+	for start := part.Start; start < part.End; {
+		piece := model.Interval{Start: start, End: start + min(step, part.End-start)}
+		counts, err := p.source.Count(ctx, p.req.Query, piece)
+		if err != nil {
+			return err
+		}
+		if err := p.read(ctx, piece, counts, depth+1, add); err != nil {
+			return err
+		}
+		start = piece.End
+	}
+	return nil
+}
+
+// draw returns the sample of a part.
+func (p *Plan) draw(ctx context.Context, part model.Interval, counts Counts, limit int64) ([]Line, error) {
+	params := engine.Params{
+		Text:       p.text(),
+		Start:      part.Start,
+		End:        part.End,
+		Direction:  p.req.Direction,
+		Limit:      int(limit),
+		Categorize: true,
+	}
+	if !p.Sampled {
+		return p.source.lines(ctx, params)
+	}
+
+	t := p.thinningOf(counts)
+	params.Thinning = t
+	queries := []engine.Params{params}
+	if len(t.blocks) > 0 { // The blocks that a frequent level leaves out may have the lines of a rare level.
+		queries = nil
+		for _, t.level = range counts.Levels() {
+			level := labels.MustNewMatcher(labels.MatchEqual, levelLabel, t.level)
+			params.Text = p.text(&syntax.LabelFilterStage{Filter: &syntax.StringFilter{Matcher: level}})
+			params.Thinning = t
+			queries = append(queries, params)
+		}
+	}
+
+	batch, err := p.source.lines(ctx, queries...)
+	weigh(batch, counts)
+	return batch, err
+}
+
+// text returns the log query that reads the lines, with further filters.
+func (p *Plan) text(filters ...syntax.Stage) string {
+	stages := slices.Concat(p.req.Query.Stages, filters, p.req.Then)
+	return (&syntax.LogQuery{Matchers: p.req.Query.Matchers, Stages: stages}).String()
+}
+
+// lines returns the lines of log queries, each with the weight 1.
+func (s *Source) lines(ctx context.Context, queries ...engine.Params) (batch []Line, _ error) {
+	for i := range queries {
+		res, err := s.Query(ctx, queries[i])
+		if err != nil {
+			return nil, err
+		}
+
+		before := len(batch)
+		streams, _ := res.Value.(engine.Streams)
+		for _, stream := range streams {
+			for j := range stream.Entries {
+				l := Line{LogEntry: &stream.Entries[j], Stream: stream.Labels, Weight: 1}
+				l.Group = Group{l.label(serviceLabel), l.label(levelLabel)}
+				batch = append(batch, l)
+			}
+		}
+		if len(batch)-before == queries[i].Limit {
+			s.warnings = append(s.warnings, "many lines arrived during the request, and some are not counted")
+		}
+	}
+	return batch, nil
+}
+
+func (l *Line) label(name string) string {
+	return cmp.Or(l.Parsed.Get(name), l.Stream.Get(name), l.Metadata.Get(name))
+}
+
+// weigh spreads the count of each group evenly over its lines.
+func weigh(batch []Line, counts Counts) {
+	drawn, rest := Counts{}, Counts{}
+	for i := range batch {
+		drawn[batch[i].Group]++
+	}
+
+	for i := range batch {
+		l := &batch[i]
+		owed, n := rest[l.Group]+counts[l.Group], drawn[l.Group]
+		l.Weight = max(1, owed/n)
+		rest[l.Group] = owed % n
+	}
+}
