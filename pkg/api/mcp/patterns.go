@@ -96,7 +96,7 @@ func (c *call) patternRow(p *patterns.Pattern, variants []*variant) string {
 		if variants[i].text != "" {
 			text = quote(variants[i].text, width)
 		}
-		texts[i] = fmt.Sprintf("%.0f %s", max(1, variants[i].lines), text)
+		texts[i] = fmt.Sprint(variants[i].lines, " ", text)
 	}
 	return fmt.Sprintf("%sof %d different kinds, the most frequent %s\n  kinds: %s", row, len(variants), example,
 		joinFirst(texts, len(variants), ", ", c.out.budget/10))

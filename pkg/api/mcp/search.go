@@ -26,13 +26,17 @@ type entry struct {
 	labels labels.Labels
 }
 
+func newEntry(stream labels.Labels, e *engine.LogEntry) entry {
+	all := labels.NewBuilder(stream)
+	e.Metadata.Range(func(l labels.Label) { all.Set(l.Name, l.Value) })
+	return entry{e, all.Labels()}
+}
+
 // inOrder returns the entries of a result in the order in which the engine has found them.
 func inOrder(streams engine.Streams, direction model.Direction) (out []entry) {
 	for _, s := range streams {
 		for i := range s.Entries {
-			all := labels.NewBuilder(s.Labels)
-			s.Entries[i].Metadata.Range(func(l labels.Label) { all.Set(l.Name, l.Value) })
-			out = append(out, entry{&s.Entries[i], all.Labels()})
+			out = append(out, newEntry(s.Labels, &s.Entries[i]))
 		}
 	}
 	slices.SortFunc(out, func(a, b entry) int { return a.Compare(b.LogEntry, direction) })

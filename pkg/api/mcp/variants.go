@@ -9,16 +9,17 @@ import (
 
 	"logstore/internal/truncate"
 	"logstore/pkg/format/logline"
+	"logstore/pkg/logql/sample"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 	"logstore/pkg/patterns"
 	"logstore/pkg/patterns/miner"
+	"logstore/pkg/querier"
 )
 
 const (
-	// variantLines and variantBytes limit what is read of one pattern to tell its errors apart.
+	// variantLines limits what is read of one pattern to tell its errors apart.
 	variantLines = 10_000
-	variantBytes = 8 << 20
 	// maxVariantText is the number of bytes of an error that are compared.
 	maxVariantText = 1000
 	// manyVariants is the number of variants above which they are taken to differ in names.
@@ -29,11 +30,11 @@ const (
 type variant struct {
 	// text is the error, or else the message of a warning or an error. It is empty for other lines.
 	text  string
-	lines float64
+	lines int64
 	last  entry
 }
 
-// variantSet adds up variants by a key. The first variant of a key gives its text and its example.
+// variantSet adds up variants by a key. The last line of a key gives its text and its example.
 type variantSet struct {
 	list  []*variant
 	byKey map[string]*variant
@@ -42,6 +43,10 @@ type variantSet struct {
 func (s *variantSet) add(key string, v variant) {
 	if known := s.byKey[key]; known != nil {
 		known.lines += v.lines
+		if v.last.Timestamp > known.last.Timestamp {
+			known.text = v.text
+			known.last = v.last
+		}
 		return
 	}
 	s.byKey[key] = &v
@@ -53,15 +58,11 @@ func (s *variantSet) add(key string, v variant) {
 func (c *call) variantsOf(
 	ctx context.Context, query *syntax.LogQuery, p *patterns.Pattern, step int64,
 ) ([]*variant, error) {
-	read := func(from, to, limit int64) ([]entry, error) {
-		span := model.Interval{Start: max(c.span.Start, from), End: min(c.span.End, to)}
-		return c.entries(ctx, query, span, model.Backward, int(limit))
-	}
 	var reader logline.Reader
-	end := p.Samples[len(p.Samples)-1].T + step
 	harmless := ofLevel("", p.Level).urgency == ordinary
 	if harmless {
-		last, err := read(c.span.Start, end, 1)
+		until := model.Interval{Start: c.span.Start, End: min(c.span.End, p.Samples[len(p.Samples)-1].T+step)}
+		last, err := c.entries(ctx, query, until, model.Backward, 1)
 		if err != nil || len(last) == 0 {
 			return nil, err
 		}
@@ -70,36 +71,33 @@ func (c *call) variantsOf(
 		}
 	}
 
-	// If the lines are too many, each step gives an equal share of its lines. The counts of the pattern weigh them.
-	lines, parts := max(1, p.Lines()), p.Samples
-	most := min(variantLines, variantBytes/(p.Bytes()/lines+1))
-	if lines <= most {
-		step = end - parts[0].T
-		parts = []patterns.Sample{{T: parts[0].T, Count: lines}}
+	source := sample.Source{Querier: c.deps.Querier}
+	plan, err := source.Plan(ctx, sample.Request{Query: query, Ranges: []model.Interval{c.span}, Size: variantLines})
+	if err != nil {
+		return nil, err
+	}
+	if plan.Sampled {
+		c.out.sampled = cmp.Or(c.out.sampled,
+			"the errors within large patterns are estimates, and a shorter range also finds rare ones")
 	}
 
 	set, messages := variantSet{byKey: map[string]*variant{}}, miner.New(miner.DefaultConfig())
-	for _, part := range slices.Backward(parts) {
-		limit := max(most*part.Count/lines, most/100) + 1
-		found, err := read(part.T, part.T+step, limit)
-		if err != nil {
-			return nil, err
-		}
-		weight := 1.0
-		if int64(len(found)) == limit {
-			weight = float64(part.Count) / float64(limit)
-			c.out.sampled = cmp.Or(c.out.sampled,
-				"the errors within large patterns are estimates, and a shorter range also finds rare ones")
-		}
-		for _, e := range found {
+	err = plan.Read(ctx, 0, func(lines []sample.Line) error {
+		for _, l := range lines {
+			e := newEntry(l.Stream, l.LogEntry)
 			text := errorOf(&reader, e)
 			if text == "" && !harmless {
 				at := messages.Locate(e.Line)
 				text = e.Line[at.From:at.To]
 			}
-			set.add(withoutVariables(truncate.Prefix(text, maxVariantText)), variant{text, weight, e})
+			set.add(withoutVariables(truncate.Prefix(text, maxVariantText)), variant{text, l.Weight, e})
 		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
 	}
+	querier.Warn(ctx, source.Warnings()...)
 
 	if len(set.list) > manyVariants {
 		set.list = byTemplate(messages, set.list)
