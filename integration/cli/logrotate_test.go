@@ -51,7 +51,8 @@ func (l *rotatedLog) rotate(f *follower, logrotate string) {
 	}
 	config := harness.WriteFile(f.t, f.dir, "logrotate.conf", fmt.Sprintf("%s/%s {\nrotate 200\nmissingok\n%s\n}\n",
 		f.dir, l.file(), strings.Join(l.directives, "\n")))
-	out, err := exec.CommandContext(f.t.Context(), logrotate, "--force", "--state=/dev/null", config).CombinedOutput()
+	state := "--state=" + filepath.Join(f.dir, "logrotate.state")
+	out, err := exec.CommandContext(f.t.Context(), logrotate, "--force", state, config).CombinedOutput()
 	require.NoError(f.t, err, string(out))
 	l.rotated = time.Now()
 }
