@@ -127,7 +127,7 @@ func (s *Store) EraseSkipIndexes(ctx context.Context, e *skipstore.Erasure) erro
 		}
 	}
 
-	if err := s.skipIndexes.Erase(ctx, buckets, e); err != nil {
+	if err := s.skipIndexes.Erase(ctx, buckets, e); err != nil || !e.Changed {
 		return err
 	}
 	return s.SyncObjects(ctx)

@@ -33,6 +33,8 @@ type Erasure struct {
 	// Clean has the keys of the objects that need no examination. Erase adds the objects in which it finds nothing,
 	// and drops the keys that it does not list.
 	Clean map[string]bool
+	// Changed is set by Erase if it replaces or removes an object.
+	Changed bool
 }
 
 // Erase removes skip indexes from all bundles and shared objects, also if skip indexes are disabled. It writes the
@@ -145,6 +147,7 @@ func (s *Store) eraseFrom(ctx context.Context, in objstore.Bucket, objects []Lis
 			continue
 		}
 
+		e.Changed = true
 		group.Go(func() error {
 			if known && object.isCurrent() {
 				if err := s.copyWithout(ctx, in, object, gone); err != nil {
