@@ -233,6 +233,8 @@ func (p *Process) Signal(sig syscall.Signal, wait time.Duration) error {
 		p.Cmd = nil
 		return err
 	case <-time.After(wait):
+		_ = p.Cmd.Process.Signal(syscall.SIGQUIT) // The log gets the stacks of all goroutines.
+		time.Sleep(time.Second)
 		_ = p.Cmd.Process.Kill()
 		return fmt.Errorf("logstore did not end within %s\n%s", wait, p.log)
 	}
