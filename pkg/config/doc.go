@@ -40,7 +40,7 @@
 //   - ingester.chunk_encoding is zstd instead of gzip. It is smaller and faster to read, and Loki can read it.
 //   - ruler.storage.type is filesystem, a directory that the API may write to. Loki's local can only be read.
 //   - Embedded caches are enabled if there is no Redis.
-//   - pattern_ingester.enabled is true: patterns are mined on request. Only an explicit true mines at ingest.
+//   - pattern_ingester.enabled is true: patterns are mined on request.
 //
 // # Caveats
 //

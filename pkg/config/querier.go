@@ -59,7 +59,7 @@ type QueryScheduler struct {
 	MaxOutstandingRequestsPerTenant int `loki:"max_outstanding_requests_per_tenant" default:"32000"`
 }
 
-// PatternIngester is the block `pattern_ingester`: the detection of patterns at ingest.
+// PatternIngester is the block `pattern_ingester`: the detection of patterns.
 type PatternIngester struct {
 	Enabled              bool          `loki:"enabled" default:"true"`
 	EnabledGiven         bool          // Enabled was set explicitly

@@ -55,7 +55,7 @@ func TestPatternsMatchTheirLines(t *testing.T) {
 		t.Skip("takes much CPU time, and has no concurrency that the short tests lack")
 	}
 	small := DefaultConfig()
-	small.MaxLine, small.MaxTokens, small.MaxTemplates = 60, 12, 10
+	small.MaxLine, small.MaxTokens = 60, 12
 	rng := rand.New(rand.NewPCG(3, 4))
 	chunks := []string{
 		"request", "served", "done", "x", "user", " ", " ", " ", "  ", "\t", "\n", "\r\n", "=", ":", ",", "{", "}", "[", "]", "(", ")", `"`, `\"`, `\`, "12ms", "7",

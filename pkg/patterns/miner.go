@@ -28,17 +28,12 @@ type Config struct {
 	// AtIngest is set if the configuration asks for mining at ingest. Such a configuration expects the patterns of
 	// Keep, whatever max_query_length says.
 	AtIngest bool
-
-	// MaxTemplates and MaxBytes were limits of mining at ingest. They are accepted, and have no effect.
-	MaxTemplates int
-	MaxBytes     int64
 }
 
 // DefaultConfig returns the default settings.
 func DefaultConfig() Config {
 	mining := miner.DefaultConfig()
 	return Config{
-		MaxTemplates: 300,
 		MaxTokens:    mining.MaxTokens,
 		MaxLine:      mining.MaxLine,
 		Messages:     mining.MessageKeys,
@@ -59,8 +54,8 @@ func MessageKeys(keys, more, without []string) []string {
 // Validate returns an error for the first invalid setting.
 func (c Config) Validate() error {
 	switch {
-	case c.MaxTemplates < 1 || c.MaxTokens < 1 || c.MaxLine < 1:
-		return errors.New("patterns: the numbers of templates, tokens and bytes must be positive")
+	case c.MaxTokens < 1 || c.MaxLine < 1:
+		return errors.New("patterns: the numbers of tokens and bytes must be positive")
 	case c.Resolution <= 0 || c.Keep < c.Resolution:
 		return errors.New("patterns: the resolution must be positive and not above the time to keep")
 	case c.SamplePeriod <= 0 || c.PushPeriod <= 0 || c.PushTimeout <= 0:

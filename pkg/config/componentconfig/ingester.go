@@ -54,12 +54,11 @@ func (m *builder) patterns() {
 		return
 	}
 	c := patterns.DefaultConfig()
-	c.MaxTemplates, c.MaxLine = p.MaxClusters, p.MaxAllowedLineLength
+	c.MaxLine = p.MaxAllowedLineLength
 	c.Resolution, c.Keep = p.SampleInterval, p.RetainFor
 	c.SamplePeriod, c.PushPeriod, c.PushTimeout = p.MetricAggregation.SamplePeriod, p.MetricAggregation.PushPeriod, p.MetricAggregation.Timeout
 	c.File = filepath.Join(m.cfg.Common.PathPrefix, "patterns.gz")
-	// Mining every line costs CPU time and memory, so it needs the explicit setting.
-	c.MaxBytes, c.AtIngest = max(m.host.Memory/16, 8<<20), p.EnabledGiven
+	c.AtIngest = p.EnabledGiven
 	m.Patterns = &c
 	m.check("pattern_ingester", c.Validate())
 }

@@ -1,4 +1,4 @@
-// Package miner finds the templates of log lines (log template mining). Pattern detection at ingest and the comparison
+// Package miner finds the templates of log lines (log template mining). Pattern detection and the comparison
 // of two time ranges both use it, so that a line has the same pattern in both.
 //
 // A line is mined in four steps:
