@@ -162,7 +162,8 @@ func TestErrorsOfALargePatternAreEstimated(t *testing.T) {
 		}
 		s.add(service("web"), float64(i)*0.3, "error", "request failed", "err", cause)
 	}
-	require.Regexp(t, `(?s)sampled: .*kinds: (8[89]|9[01])\d\d "user <_> is not known", (2[89]|3[01])\d\d "disk is full"`,
+	require.Regexp(t,
+		`(?s)sampled: .*kinds: (8[89]|9[01])\d\d "user <_> is not known", (2[89]|3[01])\d\d "disk is full"`,
 		s.text("patterns", nil))
 }
 

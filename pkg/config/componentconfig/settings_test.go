@@ -48,7 +48,7 @@ func TestMistakes(t *testing.T) {
 	for text, want := range map[string]string{
 		"ingester: {flush_op_backoff: {min_period: 5s, max_period: 1s}}":   "loki.yaml:1:59: ingester.flush_op_backoff.max_period: ",
 		"storage_config:\n  hedging: {at: 1s, up_to: 0}":                   "loki.yaml:2:28: storage_config.hedging.up_to: ",
-		"pattern_ingester: {enabled: true, retain_for: 1s}":           "pattern_ingester: ",
+		"pattern_ingester: {enabled: true, retain_for: 1s}":                "pattern_ingester: ",
 		"compactor: {upload_parallelism: 0}":                               "upload_parallelism",
 		receiver(`url: "::"`):                                              "ruler.remote_write: ",
 		receiver(`url: "http://a", write_relabel_configs: [{regex: "("}]`): "write_relabel_configs[0]",
