@@ -60,9 +60,10 @@ test('forms of another site change nothing', async () => {
 
 test('the form of the ring page works', async () => {
   const page = await visitor(store + '/ring');
-  // There is a button for each dead member. One that is gone already is forgotten, too.
+  // There is a button for each dead member. The store has none, so the request passes the guard and finds no such name.
   await page.evaluate(() => document.querySelector('form').insertAdjacentHTML('beforeend', '<button name="forget" value="gone">Forget</button>'));
-  assert.equal(await answerOf(page, '/ring', () => page.click('button')), 302);
+  assert.equal(await answerOf(page, '/ring', () => page.click('button')), 404);
+  await page.getByText('the cluster has no such member').waitFor();
 });
 
 // framed shows pages of the store in a page, and returns the text of each.
