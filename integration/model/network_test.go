@@ -237,10 +237,13 @@ func (c *memConn) readLocked(p []byte) (count int, done bool, err error) {
 func (c *memConn) Write(p []byte) (int, error) {
 	c.owner.net.mu.Lock()
 	defer c.owner.net.mu.Unlock()
+	// The end of the peer does not overtake its data. Between a failed write and a failed read, gRPC retries without a
+	// pause, so that virtual time would stand still.
+	c.arriveLocked()
 	switch {
 	case c.closed:
 		return 0, net.ErrClosed
-	case (c.reset || c.peer.closed) && !c.heldLocked():
+	case (c.reset || c.peer.closed && len(c.inFlight) == 0) && !c.heldLocked():
 		return 0, &net.OpError{Op: "write", Net: "tcp", Err: syscall.EPIPE}
 	}
 	c.peer.carryLocked(bytes.Clone(p))
