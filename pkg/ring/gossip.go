@@ -24,7 +24,7 @@ type gossip struct {
 	ring   *Ring
 	log    *slog.Logger
 	list   *memberlist.Memberlist
-	queue  *memberlist.TransmitLimitedQueue
+	queue  *broadcastQueue
 	host   net.IP // advertised to the others
 	self   string // the advertised ip:port of this node; set by start
 	nodes  atomic.Int64
@@ -49,9 +49,7 @@ const maxPacket = 64 << 10
 
 func newGossip(cfg Gossip, r *Ring) *gossip {
 	g := &gossip{cfg: cfg, ring: r, log: r.log.With("component", "gossip"), alive: map[uint64]memberlist.Node{}, dead: map[uint64]deadNode{}, labels: labels{own: map[string]bool{}}, again: make(chan struct{}, 1)}
-	g.queue = &memberlist.TransmitLimitedQueue{
-		NumNodes: func() int { return max(1, int(g.nodes.Load())) }, RetransmitMult: max(1, cfg.RetransmitFactor),
-	}
+	g.queue = newBroadcastQueue(func() int { return max(1, int(g.nodes.Load())) }, max(1, cfg.RetransmitFactor))
 	return g
 }
 
