@@ -63,6 +63,9 @@ func (a *API) withTenantsOf(ctx context.Context, span model.Interval) (context.C
 func (a *API) timeRead(r *http.Request) (model.Interval, error) {
 	in := a.params(r)
 	start, end := in.bounds(labelsSince)
+	if r.URL.Path == pathNearest {
+		return model.Interval{End: latest}, in.err
+	}
 	if r.Form.Has("time") {
 		at := in.time("time", end)
 		start, end = min(start, at), max(end, at)

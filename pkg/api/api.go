@@ -81,6 +81,7 @@ type Distributor interface {
 type Querier interface {
 	Query(ctx context.Context, p engine.Params) (engine.Result, error)
 	Scan(ctx context.Context, p engine.Params) (engine.Result, error)
+	OldestVisible(ctx context.Context) (int64, error)
 	WithTimeout(ctx context.Context, fn func(context.Context) error) error
 	LabelNames(ctx context.Context, r querier.LabelRequest) ([]string, error)
 	LabelValues(ctx context.Context, name string, r querier.LabelRequest) ([]string, error)
@@ -262,6 +263,7 @@ func (a *API) readRoutes() {
 	read("/api/prom/label/{name}/values", names(a.labelValues, writeLegacyNames))
 	read("/api/prom/series", a.series)
 	read("/logstore/api/v1/search", a.search)
+	read(pathNearest, a.nearest)
 	read("/logstore/api/v1/services", a.serviceOverview)
 	a.queryRoute("/logstore/api/v1/features", auth.Read, a.features, http.MethodGet)
 	a.queryRoute(pathChanged, auth.Read, a.withForm(a.withDeadlines(a.withAllTenants(a.changed))), http.MethodGet, http.MethodPost)

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/prometheus/prometheus/model/labels"
 
@@ -18,12 +17,8 @@ import (
 	"logstore/pkg/querier/search"
 )
 
-const (
-	// maxNearest is the number of values that are named in place of one that no line has.
-	maxNearest = 5
-	// nearestReach is how far from the time range a line is looked for.
-	nearestReach = int64(7 * 24 * time.Hour)
-)
+// maxNearest is the number of values that are named in place of one that no line has.
+const maxNearest = 5
 
 // explainEmpty adds notes that name the first part of a query that leaves no line, and what the lines have instead. An
 // agent could not tell a mistake in its query from the absence of trouble otherwise.
@@ -99,21 +94,16 @@ func (c *call) explainSelector(ctx context.Context, matchers []*labels.Matcher) 
 
 // noteNearestTimes names the lines of a selector that are nearest to the time range, on both sides.
 func (c *call) noteNearestTimes(ctx context.Context, matchers []*labels.Matcher) error {
-	query := &syntax.LogQuery{Matchers: matchers}
-	earlier := model.Interval{End: min(c.span.Start, c.now.UnixNano())}
-	earlier.Start = earlier.End - nearestReach
-	found, err := c.entries(ctx, query, earlier, model.Backward, 1)
-	if len(found) > 0 {
-		c.out.note("the last line before the time range is at %s", timeText(found[0].Timestamp))
+	nearest, err := search.FindNearest(ctx, c.deps.Querier, &syntax.LogQuery{Matchers: matchers}, c.span)
+	note := func(side search.Side, which, where string) {
+		if side.Line != 0 {
+			c.out.note("the %s line %s the time range is at %s", which, where, timeText(side.Line))
+		} else if side.Stopped != "" {
+			c.out.note("not searched %s %s: %s", where, timeText(side.Searched), c.clause(side.Stopped))
+		}
 	}
-	if err != nil {
-		return err
-	}
-	later := model.Interval{Start: c.span.End, End: c.span.End + nearestReach}
-	found, err = c.entries(ctx, query, later, model.Forward, 1)
-	if len(found) > 0 {
-		c.out.note("the first line after the time range is at %s", timeText(found[0].Timestamp))
-	}
+	note(nearest.Before, "last", "before")
+	note(nearest.After, "first", "after")
 	return err
 }
 

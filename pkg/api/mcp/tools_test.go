@@ -193,7 +193,7 @@ func TestEmptyResultNamesTheNearestValues(t *testing.T) {
 	require.Contains(t, s.call("fields", args{"field": "user_nam"})[1], `nearest names: "user_name"`)
 	require.Contains(t, s.call("search", args{"query": "service:cart", "start": "10m"}),
 		"the last line before the time range is at 2026-03-14T08:29:51Z")
-	require.Contains(t, s.call("overview", args{"end": "1d"}),
+	require.Contains(t, s.call("overview", args{"end": "400d"}),
 		"the first line after the time range is at 2026-03-14T07:00:00Z")
 }
 

@@ -1,6 +1,7 @@
 // Package search translates a search, such as service:orders status:5xx timeout, into LogQL, and explains a search
 // that finds less than it may be meant to. Package searchexpr has the syntax, and package pipeline the evaluation.
 //
-// Translate is a function of the text alone. Only Advise looks at stored lines, and it adds nothing but notes and
-// suggestions. Its lookups run with the context of the request, so they obey the request's label policy.
+// Translate is a function of the text alone. Advise looks at stored lines, and adds nothing but notes and
+// suggestions. FindNearest alone says where the lines of an empty time range are, for the commands, the page and MCP.
+// All lookups run with the context of the request, so they obey the request's label policy.
 package search

@@ -23,6 +23,7 @@ type Querier interface {
 	LabelNames(ctx context.Context, r querier.LabelRequest) ([]string, error)
 	LabelValues(ctx context.Context, name string, r querier.LabelRequest) ([]string, error)
 	Volume(ctx context.Context, r querier.VolumeRequest) ([]querier.Volume, error)
+	OldestVisible(ctx context.Context) (int64, error)
 }
 
 // lookups asks what the streams of a selector have in a time range. After the first error, all lookups are empty.

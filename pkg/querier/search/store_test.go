@@ -58,10 +58,14 @@ type store struct {
 }
 
 func newStore(t testing.TB, opts enginetest.Options) *store {
+	return newLimitedStore(t, opts, limits.DefaultLimits())
+}
+
+func newLimitedStore(t testing.TB, opts enginetest.Options, lim limits.Limits) *store {
 	start := time.Date(2026, 3, 14, 8, 0, 0, 0, time.UTC)
 	s := &store{t: t, ctx: tenant.Inject(context.Background(), "x"), source: enginetest.New(opts)}
 	s.interval = model.Interval{Start: start.UnixNano(), End: start.Add(time.Hour).UnixNano()}
-	overrides, err := limits.New(limits.DefaultLimits())
+	overrides, err := limits.New(lim)
 	require.NoError(t, err)
 	cfg := querier.DefaultConfig
 	cfg.Columns = columns.Config{MemoryBytes: 4 << 20, QueueBytes: 4 << 20}
