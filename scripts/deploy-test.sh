@@ -26,7 +26,7 @@ conda() {
 }
 
 ((EUID == 0)) || { echo "deploy-test: needs root, for Docker and for network namespaces" >&2 && exit 1; }
-./scripts/install-test-tools.sh dockerd=docker.io nginx=nginx-light
+./scripts/install-test-tools.sh dockerd=docker.io
 # Debian's nginx is too old for the gateway of Compose. The old Kubernetes is the oldest that the chart allows.
 conda new 'nginx>=1.28' docker-compose minio-server minio-client etcd kubernetes-server 'kubernetes-helm>=4'
 conda old kubernetes-server=1.25 kubernetes-helm=3

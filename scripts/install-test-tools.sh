@@ -51,6 +51,7 @@ have logger || packages+=(bsdutils)
 have logrotate || packages+=(logrotate)
 # systemd-journal-remote writes the journals of the tests. Its package brings journalctl.
 [[ -x /lib/systemd/systemd-journal-remote ]] || packages+=(systemd-journal-remote)
+have nginx || packages+=(nginx-light)
 have busybox || packages+=(busybox)
 # rsyslog loads its driver for TLS from a package of its own.
 [[ -n $(find /usr/lib* -maxdepth 3 -name lmnsd_gtls.so -print -quit 2>/dev/null) ]] || packages+=(rsyslog rsyslog-gnutls)

@@ -223,7 +223,7 @@ func (a *API) withAuth(route Route, h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		user, err := a.deps.Auth.Identify(r)
 		if err != nil {
-			a.refuse(w, r, err)
+			writeError(w, r, err)
 			return
 		}
 		if rec, ok := w.(*responseRecorder); ok {
@@ -234,7 +234,7 @@ func (a *API) withAuth(route Route, h http.Handler) http.Handler {
 			err = errOtherSite
 		case !user.May(route.Scope):
 			err = auth.ErrScope
-		case route.Changes && r.Method == http.MethodGet && auth.SentByBrowser(r):
+		case route.Changes && r.Method == http.MethodGet && auth.SentByBrowser(r, user):
 			w.Header().Set("Allow", http.MethodPost)
 			err = errGet
 		}
@@ -242,7 +242,7 @@ func (a *API) withAuth(route Route, h http.Handler) http.Handler {
 			a.refuse(w, r, err)
 			return
 		}
-		h.ServeHTTP(w, r.WithContext(auth.Inject(r.Context(), user)))
+		h.ServeHTTP(w, r.WithContext(auth.Inject(r.Context(), user.For(route.Scope))))
 	})
 }
 

@@ -199,7 +199,7 @@ func withUsers(t *testing.T, cfg api.Config, users ...auth.User) *api.API {
 	t.Helper()
 	source := auth.UserSource{
 		Name: "test", Period: time.Hour, Read: func() ([]byte, error) { return nil, nil },
-		Parse: func([]byte) ([]auth.User, error) { return users, nil },
+		Parse: func([]byte) (auth.File, error) { return auth.File{Users: users}, nil },
 	}
 	who, err := auth.New(source, slog.New(slog.DiscardHandler), prometheus.NewRegistry())
 	require.NoError(t, err)

@@ -13,7 +13,7 @@ import (
 type featureReport struct {
 	// Tenant has the tenants of the request, which may be the user's default. It is empty if the store has only one.
 	Tenant string `json:"tenant,omitempty"`
-	// Manage is true if the user has the scope manage.
+	// Manage is true if the user has the scope manage in the tenants.
 	Manage bool `json:"manage"`
 	// Alertmanager is true if the alerts of the tenants are sent to an Alertmanager.
 	Alertmanager bool `json:"alertmanager"`
@@ -21,6 +21,10 @@ type featureReport struct {
 	DeleteRequests bool `json:"delete_requests"`
 	// User is the name of the user. It is empty without built-in authentication.
 	User string `json:"user,omitempty"`
+	// Proxy is true if a trusted proxy has signed the user in.
+	Proxy bool `json:"proxy,omitempty"`
+	// Tenants are the tenants that such a user may read, where * stands for all.
+	Tenants []string `json:"tenants,omitempty"`
 	// Restricted is true if a label policy may hide streams of the tenants. The selectors are not reported, because
 	// they can name what they hide.
 	Restricted bool `json:"restricted"`
@@ -37,17 +41,25 @@ func (a *API) features(w http.ResponseWriter, r *http.Request) error {
 	}
 	user, policy := auth.From(r.Context()), labelpolicy.From(r.Context())
 	report := featureReport{
-		Manage:         user == nil || user.May(auth.Manage),
+		Manage:         user == nil || user.MayIn(auth.Manage, ids),
 		Alertmanager:   a.deps.HasAlertmanager != nil && slices.ContainsFunc(ids, a.deps.HasAlertmanager),
 		DeleteRequests: a.deps.Deletes != nil,
 		Restricted:     slices.ContainsFunc(ids, policy.Restricts),
-		Admin:          policy == nil && (user == nil || user.May(auth.Admin)),
 		WritableRules:  a.deps.Ruler != nil && a.deps.Ruler.Writable(),
+	}
+	if user == nil || user.May(auth.Admin) {
+		// The routes for operators have no tenant, and a user's selectors for reading do not apply to them.
+		narrower, err := a.headerPolicy(r)
+		report.Admin = err == nil && narrower == nil
 	}
 	if user != nil {
 		report.User = user.Name
+		report.Proxy = user.ViaProxy()
 	}
 	if a.cfg.AuthEnabled {
+		if report.Proxy {
+			report.Tenants = user.Tenants
+		}
 		if report.Tenant, err = tenant.Raw(r.Context()); err != nil {
 			return err
 		}

@@ -21,7 +21,7 @@ var errRestricted = &statusError{
 // not obey policies, a restricted request is refused.
 func (a *API) withLabelPolicy(route Route, h http.Handler) http.Handler {
 	return a.withErrors(func(w http.ResponseWriter, r *http.Request) error {
-		policy, err := a.labelPolicy(r)
+		policy, err := a.labelPolicy(r, route.Scope)
 		if err != nil {
 			return badRequest("%s", err)
 		}
@@ -39,19 +39,25 @@ func (a *API) withLabelPolicy(route Route, h http.Handler) http.Handler {
 }
 
 // labelPolicy returns the policy of the request's user, narrowed by that of its header.
-func (a *API) labelPolicy(r *http.Request) (policy *labelpolicy.Policy, err error) {
+func (a *API) labelPolicy(r *http.Request, scope auth.Scope) (policy *labelpolicy.Policy, err error) {
 	if user := auth.From(r.Context()); user != nil {
-		if policy, err = labelpolicy.New(user.Selectors); err != nil {
+		ids, _ := tenant.IDs(r.Context()) // Some routes have no tenant.
+		if policy, err = labelpolicy.New(user.SelectorsFor(scope, ids)); err != nil {
 			return nil, err
 		}
 	}
+	narrower, err := a.headerPolicy(r)
+	return policy.And(narrower), err
+}
+
+// headerPolicy returns the policy of the request's header.
+func (a *API) headerPolicy(r *http.Request) (*labelpolicy.Policy, error) {
 	if !a.cfg.LabelPolicies {
-		return policy, nil
+		return nil, nil
 	}
 	values := slices.Clone(r.Header.Values(labelpolicy.Header))
 	for i := 0; a.cfg.FormEncodedPolicies && i < len(values); i++ {
 		values[i] = strings.ReplaceAll(values[i], "+", "%20")
 	}
-	narrower, err := labelpolicy.ParseHeader(values)
-	return policy.And(narrower), err
+	return labelpolicy.ParseHeader(values)
 }

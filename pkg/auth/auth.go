@@ -38,7 +38,7 @@ type UserSource struct {
 	Name string
 	// Read returns the source's text, Parse the users in it.
 	Read  func() ([]byte, error)
-	Parse func(text []byte) ([]User, error)
+	Parse func(text []byte) (File, error)
 	// Period is the time between two reloads.
 	Period time.Duration
 }
@@ -76,18 +76,18 @@ func (a *Authenticator) Reload() error {
 }
 
 func (a *Authenticator) apply(text []byte) error {
-	users, err := a.source.Parse(text)
+	file, err := a.source.Parse(text)
 	if err != nil {
 		return err
 	}
-	d, err := newCredentialIndex(users)
+	d, err := newCredentialIndex(file)
 	if err != nil {
 		return err
 	}
 	a.users.Store(d)
 	a.metrics.loaded.SetToCurrentTime()
-	a.metrics.users.Set(float64(len(users)))
-	a.log.Info("users loaded", "source", a.source.Name, "users", len(users))
+	a.metrics.users.Set(float64(len(file.Users)))
+	a.log.Info("users loaded", "source", a.source.Name, "users", len(file.Users))
 	if ended := a.endRevoked(d); ended > 0 {
 		a.log.Info("queries and tails cancelled, permissions revoked", "requests", ended)
 	}
@@ -104,8 +104,9 @@ func (a *Authenticator) Run(ctx context.Context, signals <-chan os.Signal) error
 	return nil
 }
 
-// Identify returns the user whose credentials a request carries: those of the header Authorization, or else its client
-// certificate, if that was verified.
+// Identify returns the person whom the trusted proxy names, or else the user whose credentials a request carries: those
+// of the header Authorization, or else its client certificate, if that was verified. The proxy goes first, because it
+// may pass on an Authorization of the identity provider.
 func (a *Authenticator) Identify(r *http.Request) (*User, error) {
 	u, err := a.identify(r)
 	switch {
@@ -119,7 +120,7 @@ func (a *Authenticator) Identify(r *http.Request) (*User, error) {
 		a.metrics.requests.WithLabelValues("bad").Inc()
 		if a.failures.Allow() {
 			// The name is left out: people type passwords in its place.
-			a.log.Warn("invalid credentials", "remote", r.RemoteAddr, "path", r.URL.Path)
+			a.log.Warn("invalid credentials", "remote", r.RemoteAddr, "path", r.URL.Path, "err", err)
 		}
 	}
 	return u, err
@@ -136,6 +137,18 @@ func (a *Authenticator) Refused(err error) {
 
 func (a *Authenticator) identify(r *http.Request) (*User, error) {
 	d := a.users.Load()
+	if d.proxy.vouches(r) {
+		return d.proxy.person(r)
+	}
+
+	u, err := a.byCredentials(r, d)
+	if errors.Is(err, ErrNoCredentials) && d.proxy.claimed(r) {
+		err = d.proxy.verify(r)
+	}
+	return u, err
+}
+
+func (a *Authenticator) byCredentials(r *http.Request, d *credentialIndex) (*User, error) {
 	header := r.Header.Get("Authorization")
 	if header == "" {
 		if r.TLS == nil || len(r.TLS.VerifiedChains) == 0 {

@@ -50,7 +50,7 @@ func (s *testUsers) source() UserSource {
 	return UserSource{
 		Name: "users", Period: time.Second,
 		Read:  func() ([]byte, error) { s.mu.Lock(); defer s.mu.Unlock(); return []byte(s.text), s.err },
-		Parse: func([]byte) ([]User, error) { s.mu.Lock(); defer s.mu.Unlock(); return s.users, nil },
+		Parse: func([]byte) (File, error) { s.mu.Lock(); defer s.mu.Unlock(); return File{Users: s.users}, nil },
 	}
 }
 
@@ -173,7 +173,7 @@ func TestChecksOnce(t *testing.T) {
 // TestGuessing checks that the cache of wrong passwords and the queue are bounded, and that valid passwords are not
 // evicted.
 func TestGuessing(t *testing.T) {
-	d, err := newCredentialIndex([]User{{Name: "ann", PasswordHash: hashed(t, "s3cret"), Tenants: []string{"a"}}})
+	d, err := newCredentialIndex(File{Users: []User{{Name: "ann", PasswordHash: hashed(t, "s3cret"), Tenants: []string{"a"}}}})
 	require.NoError(t, err)
 	good := d.keyedHash([]byte("ann"), []byte("s3cret"))
 	d.remember(good, true)
@@ -267,12 +267,12 @@ func TestMay(t *testing.T) {
 // TestBadUsers checks that the error names every mistake, and no hash.
 func TestBadUsers(t *testing.T) {
 	secret := "$2a$99$abcdefghijklmnopqrstuuSECRET"
-	err := Check([]User{
+	err := Check(File{Users: []User{
 		{Name: "a:b", PasswordHash: secret, Tenants: []string{"x/y"}, Scopes: []Scope{"root"}},
 		{Name: "", TokenHashes: []string{"sha256:SECRET"}, Certificates: []string{"gate", "CN="}, Tenants: []string{"t"}, DefaultTenant: "u"},
 		{Name: "dear", PasswordHash: strings.Replace(hashed(t, "x"), "$04$", "$31$", 1), Tenants: []string{"t"}},
 		{Name: "none"},
-	})
+	}})
 	require.Error(t, err)
 	require.NotContains(t, err.Error(), "SECRET")
 	for _, want := range []string{
@@ -283,15 +283,15 @@ func TestBadUsers(t *testing.T) {
 		require.ErrorContains(t, err, want)
 	}
 	token := HashToken([]byte(NewToken()))
-	err = Check([]User{
+	err = Check(File{Users: []User{
 		{Name: "a", TokenHashes: []string{token}, Certificates: []string{"CN=x"}, Tenants: []string{"t"}},
 		{Name: "b", TokenHashes: []string{token}, Certificates: []string{"CN=x"}, Tenants: []string{"t"}},
 		{Name: "a", TokenHashes: []string{HashToken([]byte(NewToken()))}, Tenants: []string{"t"}},
-	})
+	}})
 	for _, want := range []string{`user "b" has a token of user "a"`, `certificate "CN=x" of user "a"`, `user "a" is listed twice`} {
 		require.ErrorContains(t, err, want)
 	}
-	require.ErrorContains(t, Check(nil), "no users")
+	require.ErrorContains(t, Check(File{}), "no users")
 }
 
 // BenchmarkIdentify measures a request whose password is cached.

@@ -18,7 +18,7 @@ func TestSentByBrowser(t *testing.T) {
 		for i := 0; i < len(headers); i += 2 {
 			r.Header.Set(headers[i], headers[i+1])
 		}
-		require.Equal(t, want, SentByBrowser(r), "%s %v", agent, headers)
+		require.Equal(t, want, SentByBrowser(r, &User{}), "%s %v", agent, headers)
 	}
 	for _, agent := range []string{"", "curl/8.5.0", "Wget/1.21", "Go-http-client/1.1", "python-requests/2.32"} {
 		f(false, agent, "Accept", "*/*")

@@ -20,6 +20,8 @@ type credentialIndex struct {
 	// tokens and certs are keyed by secret hashes and by names.
 	tokens map[tokenHash]*User
 	certs  map[string]*User
+	// proxy is nil unless a proxy signs people in.
+	proxy *trustedProxy
 	// key is the HMAC key for the keys of tokens and checked, so that the time of a look-up leaks nothing about them.
 	key [32]byte
 	// decoy is the hash that is compared if the user does not exist, so that the answer takes as long.
@@ -34,7 +36,8 @@ type credentialIndex struct {
 const maxChecked = 4096
 
 // newCredentialIndex builds the index. The error lists everything that is wrong with users.
-func newCredentialIndex(users []User) (*credentialIndex, error) {
+func newCredentialIndex(file File) (*credentialIndex, error) {
+	users := file.Users
 	d := &credentialIndex{users: map[string]*User{}, tokens: map[tokenHash]*User{}, certs: map[string]*User{}, checked: map[tokenHash]bool{}}
 	_, _ = rand.Read(d.key[:]) // never fails
 	var errs []error
@@ -57,10 +60,11 @@ func newCredentialIndex(users []User) (*credentialIndex, error) {
 	if len(users) == 0 {
 		errs = append(errs, errors.New("there are no users, every request would be rejected"))
 	}
-	if err := errors.Join(errs...); err != nil {
+	var err error
+	d.proxy, err = newTrustedProxy(file)
+	if err := errors.Join(append(errs, err)...); err != nil {
 		return nil, err
 	}
-	var err error
 	d.decoy, err = bcrypt.GenerateFromPassword(d.key[:], cost)
 	return d, err
 }
@@ -193,8 +197,8 @@ func (d *credentialIndex) remember(k tokenHash, good bool) {
 	d.checked[k] = good
 }
 
-// Check returns an error that lists everything that is wrong with users.
-func Check(users []User) error {
-	_, err := newCredentialIndex(users)
+// Check returns an error that lists everything that is wrong with a users file.
+func Check(file File) error {
+	_, err := newCredentialIndex(file)
 	return err
 }

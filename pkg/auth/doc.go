@@ -7,6 +7,8 @@
 //   - User: an entry of the users file. Its credentials are a password (basic authentication), tokens (bearer) and
 //     names of client certificates. Its Tenants are those that it may name in X-Scope-OrgID. Its Scopes are what it may
 //     do.
+//   - Person: somebody whom a trusted Proxy has signed in. A person is a User that is made for one request, from all
+//     entries that list the name or a group of the person (person.go).
 //   - Authenticator: holds the users. It reloads them while the store runs. If their source is invalid or missing,
 //     the users stay as they are.
 //

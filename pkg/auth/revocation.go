@@ -34,13 +34,17 @@ func (s *session) check(d *credentialIndex) error {
 	switch {
 	case u == nil:
 		return ErrBadCredentials
-	case !u.May(s.scope), u.Selectors != nil && !slices.Equal(u.Selectors, s.selectors):
+	case !u.May(s.scope):
 		return ErrScope
 	}
+	u = u.For(s.scope)
 	for _, id := range s.tenants {
 		if !u.Allowed(id) {
 			return fmt.Errorf("%w %s", ErrTenant, id)
 		}
+	}
+	if now := u.SelectorsFor(s.scope, s.tenants); now != nil && !slices.Equal(now, s.selectors) {
+		return ErrScope
 	}
 	return nil
 }
@@ -64,10 +68,11 @@ func (a *Authenticator) endRevoked(d *credentialIndex) (ended int) {
 // or has got other selectors. done must be called.
 func (a *Authenticator) Watch(r *http.Request, u *User, scope Scope) (ctx context.Context, done func()) {
 	ctx, end := context.WithCancelCause(r.Context())
-	s := &session{find: credentialOf(r, u), scope: scope, selectors: u.Selectors, end: end}
+	s := &session{find: credentialOf(r, u), scope: scope, end: end}
 	if ids, err := tenant.IDs(ctx); err == nil {
 		s.tenants = ids
 	}
+	s.selectors = u.SelectorsFor(scope, s.tenants)
 	a.sessions.Store(s, nil)
 	// The users may have changed between Identify and add.
 	if err := s.check(a.users.Load()); err != nil {
@@ -87,6 +92,16 @@ func credentialOf(r *http.Request, u *User) func(*credentialIndex) *User {
 			return nil
 		}
 		return now
+	}
+	if u.ViaProxy() {
+		sent := &http.Request{RemoteAddr: r.RemoteAddr, Header: r.Header.Clone()} // A reload runs beside the handler.
+		return func(d *credentialIndex) *User {
+			if !d.proxy.vouches(sent) {
+				return nil
+			}
+			now, _ := d.proxy.person(sent) // A refused person is nil.
+			return same(now)
+		}
 	}
 	if token, ok := bearerToken(r); ok {
 		sum := tokenHash(sha256.Sum256([]byte(token)))

@@ -40,7 +40,14 @@ var defaultScopes = []Scope{Read, Write, Manage}
 // allTenants in a user's tenants matches every tenant.
 const allTenants = "*"
 
-// User is one entry of the users file, whose keys are in the tags.
+// File is the content of the users file.
+type File struct {
+	Users []User `loki:"users"`
+	// Proxy is nil unless a proxy signs people in.
+	Proxy *Proxy `loki:"proxy"`
+}
+
+// User is one entry of the users file, whose keys are in the tags, or a person whom the proxy has signed in.
 type User struct {
 	Name string `loki:"name"`
 	// PasswordHash is bcrypt's ($2a$..., $2b$..., $2y$...), or "sha256:" and 64 hexadecimal digits for a long random
@@ -51,6 +58,9 @@ type User struct {
 	// Certificates are names in client certificates that identify the user: "CN=...", "DNS:...", "URI:..." or
 	// "EMAIL:...".
 	Certificates []string `loki:"certificates,list"`
+	// ProxyUsers and ProxyGroups give the entry's permissions to the people with one of these names or groups.
+	ProxyUsers  []string `loki:"proxy_users"`
+	ProxyGroups []string `loki:"proxy_groups"`
 	// Tenants are those that the user may name; "*" allows all.
 	Tenants []string `loki:"tenants,list"`
 	// DefaultTenant is that of requests without one; if empty, the only one of Tenants.
@@ -60,14 +70,21 @@ type User struct {
 	// Selectors restrict the user to the streams that match one of them. nil allows all streams. An empty list is
 	// invalid.
 	Selectors []string `loki:"selectors"`
+
+	// entries are the entries that match a person. They are nil in an entry.
+	entries []*User
+}
+
+func (u *User) scopes() []Scope {
+	if u.Scopes == nil {
+		return defaultScopes
+	}
+	return u.Scopes
 }
 
 // May reports whether the user has a scope.
 func (u *User) May(s Scope) bool {
-	scopes := u.Scopes
-	if scopes == nil {
-		scopes = defaultScopes
-	}
+	scopes := u.scopes()
 	switch s {
 	case Open, Any:
 		return true
@@ -126,8 +143,8 @@ func (u *User) validate() error {
 	case strings.ContainsAny(u.Name, ":\x00"):
 		fail("the name must not have a colon")
 	}
-	if u.PasswordHash == "" && len(u.TokenHashes) == 0 && len(u.Certificates) == 0 {
-		fail("it has no password_hash, token_hashes or certificates")
+	if u.PasswordHash == "" && len(u.TokenHashes) == 0 && len(u.Certificates) == 0 && !u.matchesPeople() {
+		fail("it has no password_hash, token_hashes or certificates, and no proxy_users or proxy_groups")
 	}
 	if h := u.PasswordHash; h != "" {
 		if _, ok := hashOfToken(h); !ok {

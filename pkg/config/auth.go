@@ -31,7 +31,7 @@ func (c *Config) Users() auth.UserSource {
 	return auth.UserSource{
 		Name: file, Period: c.Logstore.Auth.ReloadPeriod,
 		Read:  func() ([]byte, error) { return os.ReadFile(file) },
-		Parse: func(text []byte) ([]auth.User, error) { return parseUsers(file, text, !c.AuthEnabled) },
+		Parse: func(text []byte) (auth.File, error) { return parseUsers(file, text, !c.AuthEnabled) },
 	}
 }
 
@@ -43,7 +43,7 @@ func (c *Config) CheckUsers() error {
 	s := c.Users()
 	text, err := s.Read()
 	if err == nil {
-		var users []auth.User
+		var users auth.File
 		if users, err = s.Parse(text); err == nil {
 			err = auth.Check(users)
 		}
@@ -54,14 +54,12 @@ func (c *Config) CheckUsers() error {
 	return nil
 }
 
-func parseUsers(file string, text []byte, single bool) ([]auth.User, error) {
+func parseUsers(file string, text []byte, single bool) (auth.File, error) {
 	d := newDecoder(file)
-	var out struct {
-		Users []auth.User `loki:"users"`
-	}
+	var out auth.File
 	d.document(text, reflect.ValueOf(&out).Elem(), nil)
 	if len(d.errs) > 0 {
-		return nil, d.errs.Sorted()
+		return auth.File{}, d.errs.Sorted()
 	}
 	for i := range out.Users {
 		u := &out.Users[i]
@@ -75,7 +73,10 @@ func parseUsers(file string, text []byte, single bool) ([]auth.User, error) {
 			u.Tenants = []string{tenant.Default}
 		}
 	}
-	return out.Users, nil
+	if _, set := d.set["proxy.token_hashes"]; set && out.Proxy.TokenHashes == nil {
+		out.Proxy.TokenHashes = []string{}
+	}
+	return out, nil
 }
 
 // authWarnings warns about access that the authentication of the HTTP API does not protect.

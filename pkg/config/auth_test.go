@@ -18,13 +18,13 @@ func TestScopesOfUsers(t *testing.T) {
 		if wantErr != "" {
 			require.ErrorContains(t, auth.Check(users), wantErr)
 			for _, s := range []auth.Scope{auth.Read, auth.Write, auth.Manage, auth.Metrics, auth.Admin} {
-				require.False(t, users[0].May(s), s)
+				require.False(t, users.Users[0].May(s), s)
 			}
 			return
 		}
 		require.NoError(t, auth.Check(users))
 		for _, s := range want {
-			require.True(t, users[0].May(s), s)
+			require.True(t, users.Users[0].May(s), s)
 		}
 	}
 	f("", "", auth.Read, auth.Write, auth.Manage)
@@ -32,4 +32,13 @@ func TestScopesOfUsers(t *testing.T) {
 	f("  scopes: []", `user "ann": scopes is empty`)
 	f("  scopes:", `user "ann": scopes is empty`)
 	f("  scopes: ''", `user "ann": scopes is empty`)
+}
+
+// TestEmptyProxyTokens checks that removing the last hash does not remove the demand for a token.
+func TestEmptyProxyTokens(t *testing.T) {
+	for _, value := range []string{"", "[]", "''"} {
+		file, err := parseUsers("users.yaml", []byte("proxy:\n  token_hashes: "+value), false)
+		require.NoError(t, err)
+		require.ErrorContains(t, auth.Check(file), "proxy.token_hashes is empty")
+	}
 }
