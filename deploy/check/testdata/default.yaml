@@ -16,6 +16,7 @@ spec:
     matchLabels:
       app.kubernetes.io/name: logstore
       app.kubernetes.io/instance: logs
+
 ---
 # Source: logstore/templates/policy.yaml
 apiVersion: v1
@@ -47,6 +48,7 @@ stringData:
   S3_REGION: "us-east-1"
   S3_ACCESS_KEY: "AKIA: with # and spaces"
   S3_SECRET_KEY: "*quotes \" and / + $ ={S3_BUCKET}"
+
 ---
 # Source: logstore/templates/config.yaml
 apiVersion: v1
@@ -149,6 +151,7 @@ spec:
     - {name: gossip-tcp, port: 7946, targetPort: gossip-tcp}
     - {name: gossip-udp, port: 7946, targetPort: gossip-udp, protocol: UDP}
     - {name: grpc, port: 9095, targetPort: grpc}
+
 ---
 # Source: logstore/templates/statefulset.yaml
 apiVersion: apps/v1

@@ -16,6 +16,7 @@ spec:
     matchLabels:
       app.kubernetes.io/name: logstore
       app.kubernetes.io/instance: logs
+
 ---
 # Source: logstore/templates/policy.yaml
 apiVersion: v1
@@ -88,6 +89,7 @@ data:
       retention_enabled: false
     limits_config:
       retention_period: 0s
+    
   ingest-rules.yaml: |
     rules:
     - action: drop
@@ -111,6 +113,7 @@ data:
   S3_ENDPOINT: "https://s3.example.com"
   S3_BUCKET: "company-logs"
   S3_REGION: "eu-central-1"
+
 ---
 # Source: logstore/templates/extra.yaml
 apiVersion: v1
@@ -120,6 +123,7 @@ data:
 kind: ConfigMap
 metadata:
   name: 'logs-overrides'
+
 ---
 # Source: logstore/templates/service.yaml
 apiVersion: v1
@@ -162,6 +166,7 @@ spec:
     - {name: gossip-tcp, port: 7946, targetPort: gossip-tcp}
     - {name: gossip-udp, port: 7946, targetPort: gossip-udp, protocol: UDP}
     - {name: grpc, port: 9095, targetPort: grpc}
+
 ---
 # Source: logstore/templates/statefulset.yaml
 apiVersion: apps/v1
@@ -304,6 +309,7 @@ spec:
         - name: authority
           secret:
             secretName: private-ca
+
 ---
 # Source: logstore/templates/ingress.yaml
 apiVersion: networking.k8s.io/v1

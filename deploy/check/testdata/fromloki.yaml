@@ -16,6 +16,7 @@ spec:
     matchLabels:
       app.kubernetes.io/name: logstore
       app.kubernetes.io/instance: logs
+
 ---
 # Source: logstore/templates/policy.yaml
 apiVersion: v1
@@ -47,6 +48,7 @@ stringData:
   S3_REGION: "eu-west-1"
   S3_ACCESS_KEY: "key"
   S3_SECRET_KEY: "secret"
+
 ---
 # Source: logstore/templates/config.yaml
 apiVersion: v1
@@ -164,6 +166,7 @@ spec:
     - {name: gossip-tcp, port: 7946, targetPort: gossip-tcp}
     - {name: gossip-udp, port: 7946, targetPort: gossip-udp, protocol: UDP}
     - {name: grpc, port: 9095, targetPort: grpc}
+
 ---
 # Source: logstore/templates/statefulset.yaml
 apiVersion: apps/v1
@@ -291,6 +294,7 @@ spec:
         resources:
           requests:
             storage: 50Gi
+
 ---
 # Source: logstore/templates/ingress.yaml
 apiVersion: networking.k8s.io/v1

@@ -16,6 +16,7 @@ spec:
     matchLabels:
       app.kubernetes.io/name: logstore
       app.kubernetes.io/instance: logs
+
 ---
 # Source: logstore/templates/policy.yaml
 apiVersion: v1
@@ -105,6 +106,7 @@ data:
   S3_ENDPOINT: ""
   S3_BUCKET: "logs"
   S3_REGION: "us-east-1"
+
 ---
 # Source: logstore/templates/gateway.yaml
 apiVersion: v1
@@ -172,6 +174,7 @@ metadata:
 spec:
   selector: {app.kubernetes.io/name: logstore-gateway, app.kubernetes.io/instance: logs}
   ports: [{name: http, port: 80, targetPort: http}]
+
 ---
 # Source: logstore/templates/service.yaml
 apiVersion: v1
@@ -216,6 +219,7 @@ spec:
     - {name: gossip-tcp, port: 7946, targetPort: gossip-tcp}
     - {name: gossip-udp, port: 7946, targetPort: gossip-udp, protocol: UDP}
     - {name: grpc, port: 9095, targetPort: grpc}
+
 ---
 # Source: logstore/templates/gateway.yaml
 apiVersion: apps/v1
@@ -391,6 +395,7 @@ spec:
         resources:
           requests:
             storage: 20Gi
+
 ---
 # Source: logstore/templates/ingress.yaml
 apiVersion: networking.k8s.io/v1

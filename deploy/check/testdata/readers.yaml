@@ -35,6 +35,7 @@ spec:
               - logstore-read
             matchLabels:
               app.kubernetes.io/instance: logs
+
 ---
 # Source: logstore/templates/policy.yaml
 apiVersion: policy/v1
@@ -142,6 +143,7 @@ data:
   S3_ENDPOINT: ""
   S3_BUCKET: "logs"
   S3_REGION: "us-east-1"
+
 ---
 # Source: logstore/templates/gateway.yaml
 apiVersion: v1
@@ -188,7 +190,7 @@ data:
           proxy_pass http://$members:3100;
           proxy_next_upstream_timeout 0;
         }
-        location ~ ^(/loki/api/v1/query|/loki/api/v1/query_range|/loki/api/v1/labels|/loki/api/v1/label|/loki/api/v1/series|/loki/api/v1/index|/loki/api/v1/patterns|/loki/api/v1/tail|/loki/api/v1/detected_labels|/loki/api/v1/detected_fields|/loki/api/v1/detected_field|/api/prom/query|/api/prom/label|/api/prom/series|/api/prom/tail|/logstore/api/v1/changed|/logstore/api/v1/search|/mcp)(/|$) {
+        location ~ ^(/loki/api/v1/query|/loki/api/v1/query_range|/loki/api/v1/labels|/loki/api/v1/label|/loki/api/v1/series|/loki/api/v1/index|/loki/api/v1/patterns|/loki/api/v1/tail|/loki/api/v1/detected_labels|/loki/api/v1/detected_fields|/loki/api/v1/detected_field|/api/prom/query|/api/prom/label|/api/prom/series|/api/prom/tail|/logstore/api/v1/changed|/logstore/api/v1/search|/logstore/api/v1/services|/logstore/api/v1/nearest|/mcp)(/|$) {
           set $readers logs-logstore-read.logs.svc.cluster.local;
           proxy_pass http://$readers:3100;
           error_page 502 504 = @members;
@@ -219,6 +221,7 @@ metadata:
 spec:
   selector: {app.kubernetes.io/name: logstore-gateway, app.kubernetes.io/instance: logs}
   ports: [{name: http, port: 80, targetPort: http}]
+
 ---
 # Source: logstore/templates/readers.yaml
 apiVersion: v1
@@ -279,6 +282,7 @@ spec:
     - {name: gossip-tcp, port: 7946, targetPort: gossip-tcp}
     - {name: gossip-udp, port: 7946, targetPort: gossip-udp, protocol: UDP}
     - {name: grpc, port: 9095, targetPort: grpc}
+
 ---
 # Source: logstore/templates/gateway.yaml
 apiVersion: apps/v1
@@ -299,7 +303,7 @@ spec:
     metadata:
       labels: {app.kubernetes.io/name: logstore-gateway, app.kubernetes.io/instance: logs}
       annotations:
-        checksum/config: 087daf4bdd181b2adb5aaa192edd5dd293c9e2620fb7182e316e38c8cc4b8e7c
+        checksum/config: 8cf763ac40fc7eb822375de20e5c492920ad7f4e83b2772ccf8cf3b64ed288b3
     spec:
       automountServiceAccountToken: false
       affinity:
@@ -460,6 +464,7 @@ spec:
       resource:
         name: cpu
         target: {type: Utilization, averageUtilization: 70}
+
 ---
 # Source: logstore/templates/statefulset.yaml
 apiVersion: apps/v1
@@ -585,6 +590,7 @@ spec:
         resources:
           requests:
             storage: 20Gi
+
 ---
 # Source: logstore/templates/monitoring.yaml
 apiVersion: monitoring.coreos.com/v1

@@ -36,6 +36,7 @@ spec:
               - logstore-read
             matchLabels:
               app.kubernetes.io/instance: logs
+
 ---
 # Source: logstore/templates/policy.yaml
 apiVersion: policy/v1
@@ -163,6 +164,7 @@ data:
   S3_ENDPOINT: ""
   S3_BUCKET: "logs"
   S3_REGION: "us-east-1"
+
 ---
 # Source: logstore/templates/service.yaml
 apiVersion: v1
@@ -205,6 +207,7 @@ spec:
     - {name: gossip-tcp, port: 7946, targetPort: gossip-tcp}
     - {name: gossip-udp, port: 7946, targetPort: gossip-udp, protocol: UDP}
     - {name: grpc, port: 9095, targetPort: grpc}
+
 ---
 # Source: logstore/templates/syslog.yaml
 apiVersion: v1
@@ -230,6 +233,7 @@ spec:
     - {name: syslog-udp, port: 514, targetPort: syslog-udp, protocol: UDP}
     - {name: syslog-tcp, port: 514, targetPort: syslog-tcp}
     - {name: syslog-tls, port: 6514, targetPort: syslog-tls}
+
 ---
 # Source: logstore/templates/statefulset.yaml
 apiVersion: apps/v1

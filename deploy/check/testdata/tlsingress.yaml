@@ -16,6 +16,7 @@ spec:
     matchLabels:
       app.kubernetes.io/name: logstore
       app.kubernetes.io/instance: logs
+
 ---
 # Source: logstore/templates/policy.yaml
 apiVersion: v1
@@ -125,6 +126,7 @@ data:
   S3_ENDPOINT: ""
   S3_BUCKET: "logs"
   S3_REGION: "us-east-1"
+
 ---
 # Source: logstore/templates/readers.yaml
 apiVersion: v1
@@ -145,6 +147,7 @@ spec:
     app.kubernetes.io/instance: logs
   ports:
     - {name: http, port: 3100, targetPort: http, appProtocol: https}
+
 ---
 # Source: logstore/templates/service.yaml
 apiVersion: v1
@@ -189,6 +192,7 @@ spec:
     - {name: gossip-tcp, port: 7946, targetPort: gossip-tcp}
     - {name: gossip-udp, port: 7946, targetPort: gossip-udp, protocol: UDP}
     - {name: grpc, port: 9095, targetPort: grpc}
+
 ---
 # Source: logstore/templates/readers.yaml
 apiVersion: apps/v1
@@ -435,6 +439,7 @@ spec:
         resources:
           requests:
             storage: 20Gi
+
 ---
 # Source: logstore/templates/ingress.yaml
 apiVersion: networking.k8s.io/v1
@@ -515,6 +520,12 @@ spec:
             pathType: Prefix
             backend: {service: {name: logs-logstore-read, port: {name: http}}}
           - path: /logstore/api/v1/search
+            pathType: Prefix
+            backend: {service: {name: logs-logstore-read, port: {name: http}}}
+          - path: /logstore/api/v1/services
+            pathType: Prefix
+            backend: {service: {name: logs-logstore-read, port: {name: http}}}
+          - path: /logstore/api/v1/nearest
             pathType: Prefix
             backend: {service: {name: logs-logstore-read, port: {name: http}}}
           - path: /mcp
