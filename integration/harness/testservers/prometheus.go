@@ -133,8 +133,13 @@ type Alertmanager struct {
 // StartAlertmanager starts an Alertmanager. It is killed when the test ends.
 func StartAlertmanager(tb testing.TB) *Alertmanager {
 	tb.Helper()
-	a := &Alertmanager{dir: tb.TempDir(), path: find(tb, "prometheus-alertmanager", "alertmanager"), address: FreeAddress(tb)}
-	config := "route: {receiver: nobody}\nreceivers: [{name: nobody}]\n"
+	return StartAlertmanagerWith(tb, FreeAddress(tb), "route: {receiver: nobody}\nreceivers: [{name: nobody}]\n")
+}
+
+// StartAlertmanagerWith starts an Alertmanager on an address, with the text of a configuration file.
+func StartAlertmanagerWith(tb testing.TB, address, config string) *Alertmanager {
+	tb.Helper()
+	a := &Alertmanager{dir: tb.TempDir(), path: find(tb, "prometheus-alertmanager", "alertmanager"), address: address}
 	if err := os.WriteFile(filepath.Join(a.dir, "alertmanager.yml"), []byte(config), 0o600); err != nil {
 		tb.Fatal(err)
 	}

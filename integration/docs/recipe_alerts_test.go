@@ -1,0 +1,66 @@
+package docs
+
+import (
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"logstore/integration/harness"
+	"logstore/integration/harness/testservers"
+)
+
+const slackRecipe = "Get an alert in Slack"
+
+// startWithSlack starts Alertmanager and the store with the next two blocks. It returns a function that waits until a
+// stand-in for Slack has received a text.
+func (r *recipe) startWithSlack() (await func(text string)) {
+	var messages harness.Tail
+	slack := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
+		if _, err := io.Copy(&messages, req.Body); err == nil {
+			_, _ = io.WriteString(w, "ok") // Alertmanager retries without this answer.
+		}
+	}))
+	r.Cleanup(slack.Close)
+
+	config := r.next("https://hooks.slack.com", slack.URL, "group_wait: 30s", "group_wait: 0s, group_interval: 1s")
+	testservers.StartAlertmanagerWith(r, "127.0.0.1:9093", config)
+	r.configure(r.next())
+	r.store.Args = append(r.store.Args, "-ruler.evaluation-interval=1s", "-ruler.resend-delay=1s")
+	r.store.Start()
+	return func(text string) {
+		harness.Eventually(r.T, patience, "Slack gets "+text, func() bool {
+			return strings.Contains(messages.String(), text)
+		})
+	}
+}
+
+func alertInSlack(r *recipe) {
+	await := r.startWithSlack()
+	r.run("echo 'INFO post read' | logstore push -label app=blog")
+	r.run("echo 'ERROR card refused' | logstore push -label app=shop")
+	r.run(r.next())
+
+	await("shop: ERROR card refused")
+	require.Len(r, harness.AlertsOf(r.T, r.store), 1)
+}
+
+func alertOnSilence(r *recipe) {
+	r.blocks = append(codeBlocks(r.T, recipesPage, slackRecipe)[:2], r.blocks...)
+	await := r.startWithSlack()
+	r.push("host=retired", 2*day, "up")
+	r.push("host=db-1", 20*time.Minute, "up")
+	r.push("host=db-2", 20*time.Hour, "up")
+	r.push("host=web-1", 0, "up")
+	r.run(r.next())
+
+	await("db-1 is silent")
+	await("db-2 is silent")
+	require.Len(r, harness.AlertsOf(r.T, r.store), 2)
+
+	r.push("host=db-1", 0, "up again")
+	harness.Eventually(r.T, patience, "one alert ends", func() bool { return len(harness.AlertsOf(r.T, r.store)) == 1 })
+}

@@ -1,0 +1,161 @@
+package docs
+
+import (
+	"context"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"go.yaml.in/yaml/v3"
+
+	"logstore/integration/harness"
+)
+
+const (
+	recipesPage = "docs/recipes.md"
+	// patience bounds each wait for a command or a condition.
+	patience = 3 * time.Minute
+)
+
+// recipe is a section of the recipes, with a store that has the README's first configuration.
+type recipe struct {
+	*testing.T
+	// blocks are the code blocks of the section that the test has not used yet.
+	blocks []string
+	store  *harness.Process
+	// bin is the first directory of the commands' PATH.
+	bin    string
+	config map[string]any
+}
+
+// codeBlocks returns the code blocks of a page's section.
+func codeBlocks(t *testing.T, page, heading string) (blocks []string) {
+	t.Helper()
+	_, section, found := strings.Cut(documents(t)[page], "\n## "+heading+"\n")
+	require.True(t, found, "%s has no section %q", page, heading)
+	for _, m := range regexp.MustCompile("(?s)```[a-z]*\n(.*?)```|\n## ").FindAllStringSubmatch(section, -1) {
+		if m[1] == "" {
+			break
+		}
+		blocks = append(blocks, m[1])
+	}
+	return blocks
+}
+
+// TestRecipes follows each recipe in a network of its own, so that the ports are those of the page. A recipe fails if
+// it has no test, or if its test leaves out a code block.
+func TestRecipes(t *testing.T) {
+	t.Parallel()
+	tests := map[string]func(*recipe){
+		"Keep logs for 30 days":                        keepLogs,
+		"Store in S3":                                  storeInS3,
+		"Ship a host's files, journal and Docker logs": shipHost,
+		"Send from an OpenTelemetry SDK":               sendFromSDK,
+		slackRecipe:                                    alertInSlack,
+		"Alert when any host goes silent":              alertOnSilence,
+		"Find out why a query is slow":                 explainQuery,
+		"Add passwords or sign-in":                     signIn,
+		"Back up":                                      backUp,
+		"Upgrade":                                      upgrade,
+	}
+	headings := regexp.MustCompile(`(?m)^## (.*)$`).FindAllStringSubmatch(withoutBlocks(documents(t)[recipesPage]), -1)
+	require.Len(t, headings, len(tests))
+	for _, m := range headings {
+		t.Run(m[1], func(t *testing.T) {
+			t.Parallel()
+			require.Contains(t, tests, m[1])
+			if harness.OnLoopbackAlone(t) {
+				r := newRecipe(t, m[1])
+				tests[m[1]](r)
+				require.Empty(t, r.blocks, "the test does not use these blocks")
+			}
+		})
+	}
+}
+
+func newRecipe(t *testing.T, heading string) *recipe {
+	r := &recipe{
+		T:      t,
+		blocks: codeBlocks(t, recipesPage, heading),
+		store:  harness.NewBareProcess(t, t.TempDir(), "-config.file=logstore.yaml"),
+		bin:    t.TempDir(),
+		config: map[string]any{},
+	}
+	r.store.URL = "http://localhost:3100"
+	r.store.Env = []string{"PATH=" + r.bin + ":" + os.Getenv("PATH"), "XDG_STATE_HOME=" + t.TempDir(), "TZ=UTC"}
+	require.NoError(t, os.Symlink(harness.Binary(t), filepath.Join(r.bin, "logstore")))
+	r.configure(codeBlocks(t, "README.md", "A first configuration")[0])
+	return r
+}
+
+// next returns the next code block, with pairs of old and new texts replaced.
+func (r *recipe) next(pairs ...string) string {
+	r.Helper()
+	require.NotEmpty(r, r.blocks)
+	block := r.blocks[0]
+	r.blocks = r.blocks[1:]
+	for i := 0; i < len(pairs); i += 2 {
+		require.Contains(r, block, pairs[i])
+	}
+	return strings.NewReplacer(pairs...).Replace(block)
+}
+
+// configure merges settings into the blocks of logstore.yaml, and checks the file.
+func (r *recipe) configure(text string) {
+	r.Helper()
+	var settings map[string]yaml.Node
+	require.NoError(r, yaml.Unmarshal([]byte(text), &settings))
+	for key, value := range settings {
+		var block map[string]yaml.Node
+		if value.Decode(&block) != nil {
+			r.config[key] = &value
+		} else if known, ok := r.config[key].(map[string]yaml.Node); ok {
+			maps.Copy(known, block)
+		} else {
+			r.config[key] = block
+		}
+	}
+
+	merged, err := yaml.Marshal(r.config)
+	require.NoError(r, err)
+	r.write("logstore.yaml", string(merged))
+	r.run("logstore config check logstore.yaml")
+}
+
+// write writes a file below the store's directory.
+func (r *recipe) write(name, text string) {
+	require.NoError(r, os.MkdirAll(filepath.Dir(filepath.Join(r.store.Dir, name)), 0o755))
+	harness.WriteFile(r.T, r.store.Dir, name, text)
+}
+
+// run runs commands in the store's directory, and returns their output. Each command must succeed.
+func (r *recipe) run(script string) string {
+	r.Helper()
+	ctx, cancel := context.WithTimeout(r.Context(), patience)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, "bash", "-ec", script)
+	cmd.Dir = r.store.Dir
+	cmd.Env = append(os.Environ(), r.store.Env...)
+
+	out, err := cmd.CombinedOutput()
+	require.NoError(r, err, "%s\n%s", script, out)
+	return string(out)
+}
+
+// push stores a line of some age in the stream with a label, such as app=shop.
+func (r *recipe) push(label string, age time.Duration, line string) {
+	r.Helper()
+	r.write("pushed.log", time.Now().Add(-age).Format(time.RFC3339)+" "+line+"\n")
+	r.run("logstore push -input=log -label " + label + " <pushed.log")
+}
+
+func (r *recipe) stop() {
+	r.Helper()
+	require.NoError(r, r.store.Stop(), r.store.Log())
+}
