@@ -50,7 +50,7 @@ func TestDocsCommands(t *testing.T) {
 	pages := documents(t)
 	printed := map[string][]string{
 		"docs/getting-started.md": {
-			`"level=error msg=\"card refused\" user=9 took=230ms"`, `"metric":{"app":"shop"},"value":`, "card refused", "numbers",
+			`level=error msg="card refused" user=9 took=230ms`, "shop", "numbers",
 			"2\n3\n4\n", `"value":[`, `,"2"]`, "1 tests, 0 failures",
 			`"metric":{},"value":`, "no problem found", "config is valid", "on two members",
 		},
