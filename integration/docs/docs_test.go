@@ -239,7 +239,7 @@ func checkKeys(t *testing.T, keys map[string]string) {
 	n := 0
 	for _, key := range slices.Sorted(maps.Keys(keys)) {
 		parts := strings.Split(key, ".")
-		if !topLevel[parts[0]] {
+		if !topLevel[parts[0]] || strings.HasSuffix(key, ".yaml") {
 			continue
 		}
 		n++

@@ -48,7 +48,7 @@ func shipHost(r *recipe) {
 	}
 }
 
-// sendFromSDK configures Go's SDK by the environment alone. Each recipe has a process, and so an environment, of its own.
+// sendFromSDK configures Go's SDK by the environment alone. Each recipe runs in a process of its own.
 func sendFromSDK(r *recipe) {
 	r.store.Start()
 	for variable := range strings.FieldsSeq(r.run(r.next() + "env | grep ^OTEL_")) {

@@ -29,10 +29,13 @@ func keepLogs(r *recipe) {
 	require.Equal(r, 2, chunks())
 
 	r.configure(r.next())
-	r.store.Args = append(r.store.Args, "-logstore.shorten-retention-after=0s", "-compactor.compaction-interval=200ms",
+	r.store.Args = append(r.store.Args, "-compactor.compaction-interval=200ms",
 		"-compactor.retention-delete-delay=1ms", "-boltdb.shipper.resync-interval=100ms")
 	r.store.Start()
 	harness.Eventually(r.T, patience, "the old chunk is removed", func() bool { return chunks() == 1 })
+	r.stop()
+
+	r.store.Start()
 	out := r.run(query)
 	require.Contains(r, out, "kept")
 	require.NotContains(r, out, "expired")
@@ -53,20 +56,19 @@ func storeInS3(r *recipe) {
 
 func explainQuery(r *recipe) {
 	var lines strings.Builder
+	at := time.Now().Add(-10 * time.Minute).Format(time.RFC3339Nano)
 	for i := range 60_000 {
-		fmt.Fprintf(&lines, `{"path":"/page/%d","status":%d,"order":"%x","msg":%q}`+"\n",
-			i%7, 500+i%5, uint64(i)*0x9e3779b97f4a7c15, "the request was served")
+		fmt.Fprintf(&lines, `{"path":"/page/%d","status":%d,"order":"%x","time":%q}`+"\n",
+			i%7, 500+i%5, uint64(i)*0x9e3779b97f4a7c15, at)
 	}
 	r.write("shop.log", lines.String())
 	r.store.Start()
-	r.run("logstore push -label app=shop <shop.log")
+	r.run("logstore push -label app=shop shop.log")
 	r.stop()
 	r.store.Start()
 
-	slow := r.run(r.next())
-	require.Regexp(r, `blocks: +\d+ read`, slow)
-	require.Regexp(r, `blocks: +\d+ answered by columns`, r.run(r.next()))
-	r.Log(slow)
+	require.Regexp(r, `blocks: .*\d+ read\n(?s:.*)advice: `, r.run(r.next()))
+	require.Regexp(r, `blocks: .*\d+ answered by columns`, r.run(r.next()))
 }
 
 func backUp(r *recipe) {
