@@ -11,7 +11,7 @@ export PATH=/usr/bin:/bin:/usr/sbin:/sbin HOME=/root
 ip link set lo up
 cd /
 dpkg -i /tmp/logstore.deb
-test -f /etc/logstore/logstore.yaml
+test "$(stat -c %a:%U:%G /etc/logstore/logstore.yaml)" = 640:root:logstore
 gunzip -c /usr/share/man/man1/logstore.1.gz >/tmp/page
 grep -q '^.SH COMMANDS' /tmp/page
 bash -c 'source /usr/share/bash-completion/completions/logstore'
@@ -27,6 +27,7 @@ for _ in $(seq 300); do
 done
 echo 'level=error msg="card refused"' | logstore push -q -label app=shop
 logstore query refused | grep 'card refused'
+echo '2009-03-04 10:00:00 an old line' | logstore push -q -input=log -label app=old
 # The unit of push -follow, with its environment file. systemd splits the variable into words, but expands no pattern.
 install -d -o logstore -m 700 /var/lib/logstore-push
 echo 'followed by the unit' >/var/log/package-test.log
@@ -46,6 +47,21 @@ test -d /var/lib/logstore/chunks
 dpkg --purge logstore
 test ! -e /usr/bin/logstore
 test -d /var/lib/logstore/chunks # logs stay
+test ! -e /etc/logstore
+# Earlier releases packaged the configuration. An upgrade keeps it and asks nothing, whether it was edited or not.
+mkdir -p /tmp/old/DEBIAN /tmp/old/etc/logstore
+printf '%s\n' 'Package: logstore' 'Version: 0~' 'Architecture: all' 'Maintainer: none' 'Description: old' >/tmp/old/DEBIAN/control
+echo /etc/logstore/logstore.yaml >/tmp/old/DEBIAN/conffiles
+echo 'auth_enabled: false' >/tmp/old/etc/logstore/logstore.yaml
+dpkg-deb --nocheck -b /tmp/old /tmp/old.deb
+for edit in '' '# edited'; do
+	dpkg --no-triggers --force-unsafe-io -i /tmp/old.deb
+	printf %s "$edit" >>/etc/logstore/logstore.yaml
+	cp /etc/logstore/logstore.yaml /tmp/before.yaml
+	dpkg --no-triggers --force-unsafe-io -i /tmp/logstore.deb </dev/null
+	cmp /etc/logstore/logstore.yaml /tmp/before.yaml
+	dpkg --no-triggers --force-unsafe-io --purge logstore
+done
 END
 # Namespaces of its own: mounts, network with loopback alone, processes.
 unshare -m -n -p -f --kill-child --propagation private bash -euo pipefail -c '
@@ -56,4 +72,4 @@ unshare -m -n -p -f --kill-child --propagation private bash -euo pipefail -c '
 	cp "$2" "$1/root/tmp/logstore.deb"; cp "$1/inside" "$1/root/tmp/inside"
 	env -i PATH=/usr/bin:/bin:/usr/sbin:/sbin chroot "$1/root" bash /tmp/inside
 ' package "$work" "$deb"
-echo "the package was installed, used and removed"
+echo "the package was installed, used, upgraded and removed"

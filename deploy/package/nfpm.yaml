@@ -14,7 +14,11 @@ depends: []
 recommends: [ca-certificates]
 contents:
   - {src: "${STAGE}/logstore", dst: /usr/bin/logstore, expand: true, file_info: {mode: 0755}}
-  - {src: deploy/package/logstore.yaml, dst: /etc/logstore/logstore.yaml, type: config|noreplace, file_info: {mode: 0640, group: logstore}}
+  # postinstall.sh copies the configuration to /etc once. An upgrade would replace a packaged file that nobody has edited.
+  - {src: deploy/package/logstore.yaml, dst: /usr/share/logstore/logstore.yaml, file_info: {mode: 0644}}
+  - {dst: /etc/logstore, type: dir, file_info: {mode: 0755}}
+  # Earlier releases packaged the file, and rpm would remove it with them.
+  - {dst: /etc/logstore/logstore.yaml, type: ghost, packager: rpm, file_info: {mode: 0640, group: logstore}}
   - {src: deploy/package/logstore.service, dst: /usr/lib/systemd/system/logstore.service, file_info: {mode: 0644}}
   - {src: deploy/package/logstore-push.service, dst: /usr/lib/systemd/system/logstore-push.service, file_info: {mode: 0644}}
   - {src: deploy/package/logstore-push.env, dst: /etc/default/logstore-push, type: config|noreplace, file_info: {mode: 0600}}

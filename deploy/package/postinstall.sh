@@ -1,5 +1,9 @@
 #!/bin/sh
 set -e
+config=/etc/logstore/logstore.yaml
+if [ ! -e $config ] && [ ! -L $config ]; then
+	install -m 640 -g logstore /usr/share/logstore/logstore.yaml $config
+fi
 # Where systemd does not run, as in a container, there is nothing to start.
 if [ -d /run/systemd/system ]; then
 	systemctl daemon-reload

@@ -1,5 +1,8 @@
 #!/bin/sh
 set -e
+if [ "$1" = purge ]; then
+	rm -f /etc/logstore/logstore.yaml
+fi
 if [ -d /run/systemd/system ]; then
 	systemctl daemon-reload
 fi
