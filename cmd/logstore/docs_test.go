@@ -34,7 +34,14 @@ const commandLineHead = "# Command line\n\n" +
 	"echo 'level=info msg=\"it works\" took=12ms' | logstore push -label app=hello\n" +
 	"logstore query '{app=\"hello\"} | logfmt | took > 10ms'\n" +
 	"logstore query -output=table -step=1m 'sum by (app) (count_over_time({app=~\".+\"}[1m]))'\n" +
-	"logstore tail '{app=\"hello\"}'\n```\n\n"
+	"logstore tail '{app=\"hello\"}'\n```\n\n" +
+	"## Reading commands\n\n" +
+	"- The argument is [a search](search.md) or LogQL, or `-` to read it from the standard input. `query` and `tail` take plain words, also `service:web`, as\n" +
+	"  literal text unless `-search` is given. `instant-query` takes a metric query and `-now`.\n" +
+	"- `labels`, `series`, `stats` and the volumes read only the index. They apply the terms about services and stream labels, and a warning names the others.\n" +
+	"- `-since`, `-from` and `-to` set the time range, and `-json` writes JSON.\n" +
+	"- If the time range has no matching line, a note names the nearest lines before and after it, however far away, and the flags that reach them. The store\n" +
+	"  looks for at most 5 seconds, and the note says where it stopped. In Loki the note reaches 30 days back. `-quiet` skips the note and its cost.\n\n"
 
 // TestCommandLineDocument checks that docs/command-line.md matches the output of -help.
 func TestCommandLineDocument(t *testing.T) {

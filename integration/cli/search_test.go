@@ -66,12 +66,11 @@ func TestSearchCommand(t *testing.T) {
 	require.Contains(t, r.stderr, "parse error at line 1, col 20")
 
 	// The command query keeps its meaning, and points to search.
-	for text, code := range map[string]int{"err.type:Upstream": 0, "level=error": 1} {
-		r = sh.run("query", text)
-		require.Equal(t, code, r.code, r.stderr)
-		require.Empty(t, r.stdout)
-		require.Contains(t, r.stderr, "logstore search '"+text+"'")
-	}
+	r = sh.run("query", "err.type:Upstream")
+	require.Zero(t, r.code, r.stderr)
+	require.Empty(t, r.stdout)
+	require.Contains(t, r.stderr, "logstore search 'err.type:Upstream'")
+	require.Equal(t, sh.ok("search", "level=error"), sh.ok("query", "level=error"))
 	require.NotContains(t, sh.run("query", `{app="none"}`).stderr, "logstore search")
 
 	for text, want := range map[string]string{

@@ -151,7 +151,8 @@ func (c mcpCaller) Tenants(ctx context.Context, named string, read model.Interva
 
 var errNoTenantHeader = &statusError{
 	status: http.StatusUnauthorized,
-	text:   "no org id: the MCP client must send the header X-Scope-OrgID, and logstore mcp takes it as -org-id",
+	text: "no org id: the MCP client must send the header X-Scope-OrgID, and logstore mcp takes it as -org-id; " +
+		"a store with auth_enabled: false needs no tenant",
 }
 
 // namesTenants reports whether a value of X-Scope-OrgID names all tenants of another one.

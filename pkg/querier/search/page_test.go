@@ -18,7 +18,7 @@ func TestSearchOrLogQL(t *testing.T) {
 	require.Len(t, examples, 2)
 	for language, texts := range examples {
 		for _, text := range texts {
-			require.Equal(t, language == "logql", isLogQL(text), text)
+			require.Equal(t, language == "logql", IsLogQL(text), text)
 		}
 	}
 }

@@ -37,8 +37,8 @@ var (
 	call = regexp.MustCompile(`(?s)^[-+*/(\d.\s]*(vector\s*\(|\w+[\w\s]*\(.*\{\s*\w+\s*[=!]~?=?\s*["` + "`])")
 )
 
-// isLogQL reports whether a text is meant as LogQL. A selector with anything but stages after it begins a search.
-func isLogQL(text string) bool {
+// IsLogQL reports whether a text is meant as LogQL. A selector with anything but stages after it begins a search.
+func IsLogQL(text string) bool {
 	if selector := leadingSelector.FindString(text); selector != "" {
 		return stageStart.MatchString(text[len(selector):])
 	}
@@ -50,7 +50,7 @@ func isLogQL(text string) bool {
 func Translate(text string) (Translation, error) {
 	out := Translation{LogQL: text, Notes: []string{}, Suggestions: []string{}, Terms: []string{}}
 	text = strings.ToValidUTF8(text, "\uFFFD")
-	if isLogQL(text) {
+	if IsLogQL(text) {
 		_, err := syntax.Parse(text)
 		return out, err
 	}

@@ -168,7 +168,8 @@ func (e *StatusError) RejectsLines() bool { return e.Status == http.StatusBadReq
 func (e *StatusError) advice() string {
 	switch {
 	case e.Status == http.StatusUnauthorized && strings.Contains(e.Message, "no org id"):
-		return "the store has several tenants: name one with -org-id (LOKI_ORG_ID)"
+		return "the store wants a tenant: name one with -org-id (LOKI_ORG_ID), or set auth_enabled: false in its configuration file,\n" +
+			"  where the default is true; lines that were stored without a tenant belong to -org-id=fake"
 	case e.Status == http.StatusUnauthorized:
 		return "give a user with -username and -password, or a token with -bearer-token-file (LOKI_USERNAME, LOKI_PASSWORD, LOKI_BEARER_TOKEN_FILE)"
 	case e.Status == http.StatusForbidden:

@@ -7,6 +7,9 @@ import (
 	"net/http"
 )
 
+// ErrNoSearches is wrapped by the error of a store without the route for searches, such as Loki.
+var ErrNoSearches = errors.New("this store cannot translate a search, so write LogQL, or upgrade the store")
+
 // Translation is the LogQL of a search.
 type Translation struct {
 	LogQL string
@@ -24,7 +27,7 @@ func (c *Client) Search(ctx context.Context, text string, span TimeRange, lookup
 	var out Translation
 	err := c.get(ctx, "/logstore/api/v1/search", values, &out)
 	if refused := (*StatusError)(nil); errors.As(err, &refused) && refused.Status == http.StatusNotFound {
-		return out, fmt.Errorf("this store cannot translate a search, so write LogQL, or upgrade the store: %w", err)
+		return out, fmt.Errorf("%w: %w", ErrNoSearches, err)
 	}
 	return out, err
 }

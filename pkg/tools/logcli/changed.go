@@ -6,6 +6,7 @@ import (
 	"flag"
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -45,7 +46,7 @@ The argument is a search, the name of a service, or a log query. Without it all 
 				back = now.End.Sub(now.Start)
 			}
 			both := client.TimeRange{Start: now.Start.Add(-back), End: now.End}
-			query, err := l.linesToCompare(ctx, io, cl, both, strings.Join(args, " "))
+			query, err := l.linesOf(ctx, io, cl, serviceOrSearch(ctx, cl, both, strings.Join(args, " ")))
 			if err != nil {
 				return err
 			}
@@ -82,6 +83,18 @@ The argument is a search, the name of a service, or a log query. Without it all 
 			return cmp.Or(io.Table(changeTable(list)...), l.check(true))
 		}),
 	}
+}
+
+// serviceOrSearch returns the search for a service if a text is its name, and otherwise the text.
+func serviceOrSearch(ctx context.Context, cl *client.Client, span client.TimeRange, text string) string {
+	if text == "" || !isName(text) {
+		return text
+	}
+	// The translation of the text reports a store that fails.
+	if found, err := cl.Search(ctx, text, span, true); err == nil && slices.Contains(found.Suggestions, "service:"+text) {
+		return "service_name:" + text
+	}
+	return text
 }
 
 // changeTable puts the differences of each service together, in the order of the services' first differences. The events

@@ -59,27 +59,13 @@ func (c *conn) open(io *cli.IO) (*client.Client, error) {
 	return cl, nil
 }
 
-// queryText returns the query of an argument: itself, or the standard input for "-".
-func queryText(io *cli.IO, arg string) (string, error) {
-	if arg != "-" {
-		return arg, nil
+// queryText returns the query of some arguments: their text, or the standard input for "-".
+func queryText(io *cli.IO, args ...string) (string, error) {
+	if text := strings.Join(args, " "); text != "-" {
+		return text, nil
 	}
 	text, err := readAll(io.Stdin)
 	return strings.TrimSpace(text), err
-}
-
-// emptyFlag turns an empty result into a failure.
-type emptyFlag struct{ fail bool }
-
-func (e *emptyFlag) register(set *flag.FlagSet) {
-	set.BoolVar(&e.fail, "fail-if-empty", false, "exit with code 3 if nothing is found")
-}
-
-func (e *emptyFlag) check(found bool) error {
-	if found || !e.fail {
-		return nil
-	}
-	return cli.Findings(nil, 1, "nothing was found")
 }
 
 // noteLimit says that a command has stopped at its limit, if it has written so many things.

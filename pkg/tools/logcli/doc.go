@@ -7,6 +7,7 @@
 //
 // Terms:
 //
+//   - reading: the front part of all commands that read logs: argument, time range, and the note on an empty result.
 //   - pager: fetches the entries of a log query page by page. So a query can go beyond the store's limits on entries
 //     and on the time range. Pages overlap at one timestamp, and duplicates are dropped.
 //   - follower: keeps a tail open. After an interruption it queries the lines that it missed, and shows each line

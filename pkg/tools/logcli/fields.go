@@ -23,7 +23,7 @@ const defaultLineLimit = 1000
 func fieldsCommand() *cli.Command {
 	f := &fields{}
 	return &cli.Command{
-		Name: "detected-fields", Args: "QUERY [FIELD]", Summary: "list the fields that lines have, or the values of one",
+		Name: "detected-fields", Args: "QUERY|TERM... [FIELD]", Summary: "list the fields that lines have, or the values of one",
 		Help: "The fields are those of structured metadata, of JSON, else of logfmt. They come from all lines of the time range,\n" +
 			"or from the newest lines if the query has filters. Values come from the newest lines.\n\n" +
 			"  logstore detected-fields '{app=\"web\"}'\n  logstore detected-fields '{app=\"web\"}' status\n\n" + connectHelp,
@@ -34,19 +34,28 @@ func fieldsCommand() *cli.Command {
 		},
 		Run: f.over(func(ctx context.Context, io *cli.IO, cl *client.Client, span client.TimeRange, args []string) error {
 			f.Catalogue, f.LineLimit = f.LineLimit == 0, cmp.Or(f.LineLimit, defaultLineLimit)
-			err := f.do(ctx, io, cl, span, args)
+			var field string
+			if last := len(args) - 1; last > 0 && (isName(args[last]) || isLogQL(args[0])) {
+				field = args[last]
+				args = args[:last]
+			}
+			query, err := f.linesOf(ctx, io, cl, args...)
+			if err != nil {
+				return err
+			}
+			err = f.do(ctx, io, cl, span, query, field)
 			if n, ok := client.EntriesLimit(err); ok && n < f.LineLimit {
 				f.LineLimit = n
-				err = f.do(ctx, io, cl, span, args)
+				err = f.do(ctx, io, cl, span, query, field)
 			}
 			return err
 		}),
 	}
 }
 
-func (f *fields) do(ctx context.Context, io *cli.IO, cl *client.Client, span client.TimeRange, args []string) error {
-	if len(args) == 2 {
-		values, err := cl.DetectedFieldValues(ctx, args[1], args[0], span, f.FieldSearch)
+func (f *fields) do(ctx context.Context, io *cli.IO, cl *client.Client, span client.TimeRange, query, field string) error {
+	if field != "" {
+		values, err := cl.DetectedFieldValues(ctx, field, query, span, f.FieldSearch)
 		if err != nil {
 			return err
 		}
@@ -54,7 +63,7 @@ func (f *fields) do(ctx context.Context, io *cli.IO, cl *client.Client, span cli
 		defer f.noteLimit(io, len(values), f.Limit, "values")
 		return f.lines(io, values)
 	}
-	found, err := cl.DetectedFields(ctx, args[0], span, f.FieldSearch)
+	found, err := cl.DetectedFields(ctx, query, span, f.FieldSearch)
 	if err != nil {
 		return err
 	}

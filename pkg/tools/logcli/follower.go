@@ -45,6 +45,8 @@ type follower struct {
 	fetch func(ctx context.Context, r client.Range, emit func([]client.Entry) error) error
 	show  func([]client.Entry) error
 	note  func(format string, args ...any)
+	// afterPast, which may be nil, is called once the lines of the past have been shown.
+	afterPast func()
 	// request selects the lines of the past that are shown first.
 	request client.TailRequest
 
@@ -60,6 +62,9 @@ func (f *follower) run(ctx context.Context) error {
 	f.shown = map[entryKey]int{}
 	if err := f.past(ctx); err != nil {
 		return err
+	}
+	if f.afterPast != nil {
+		f.afterPast()
 	}
 	retry := backoff.Backoff{Min: minBackoff, Max: maxBackoff}
 	for {

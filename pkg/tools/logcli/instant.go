@@ -5,14 +5,15 @@ import (
 	"flag"
 	"time"
 
+	"logstore/pkg/logql/syntax"
+	"logstore/pkg/querier"
 	"logstore/pkg/tools/cli"
 	"logstore/pkg/tools/client"
 )
 
 func instantCommand() *cli.Command {
-	var c conn
+	var c reading
 	var out outputFlags
-	var empty emptyFlag
 	var now string
 	var limit int
 	var withStats bool
@@ -25,14 +26,15 @@ func instantCommand() *cli.Command {
 
 ` + connectHelp,
 		Flags: func(set *flag.FlagSet) {
-			c.register(set)
+			c.registerConn(set)
 			out.register(set)
-			empty.register(set)
+			c.registerFailure(set)
+			c.instant = true
 			set.StringVar(&now, "now", "", "evaluation time, a `TIME` such as 2026-01-31T12:00:00Z or 2h for two hours ago; now if not given")
 			set.IntVar(&limit, "limit", defaultLimit, "maximum number of `ENTRIES`, for stores that accept log queries here")
 			set.BoolVar(&withStats, "stats", false, "write the store's statistics of the query to the standard error")
 		},
-		Run: c.run(func(ctx context.Context, io *cli.IO, cl *client.Client, args []string) error {
+		Run: c.withNotes(func(ctx context.Context, io *cli.IO, cl *client.Client, args []string) error {
 			text, err := queryText(io, args[0])
 			if err != nil {
 				return err
@@ -47,7 +49,13 @@ func instantCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			result, err := cl.Query(ctx, text, at, limit)
+			c.noteZone = p.location
+			c.span = client.TimeRange{Start: at, End: at}
+			if expr, err := syntax.Parse(text); err == nil {
+				before, _ := querier.Reach(expr)
+				c.span.Start = at.Add(-before)
+			}
+			result, err := cl.Query(ctx, c.readAs(io, text, text), at, limit)
 			if err != nil {
 				return err
 			}
@@ -58,7 +66,7 @@ func instantCommand() *cli.Command {
 			all := &stats{}
 			all.add(result)
 			all.note(io, withStats)
-			return empty.check(!isEmpty(result))
+			return c.check(!isEmpty(result))
 		}),
 	}
 }

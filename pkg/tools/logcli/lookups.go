@@ -8,38 +8,25 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"logstore/internal/bytesize"
 	"logstore/pkg/logql/syntax"
+	"logstore/pkg/querier/search"
 	"logstore/pkg/tools/cli"
 	"logstore/pkg/tools/client"
 )
 
 // lookup are the flags of commands with a time range and optional JSON output.
 type lookup struct {
-	conn
-	rangeFlags
-	emptyFlag
+	reading
 	json bool
 }
 
 func (l *lookup) register(set *flag.FlagSet) {
-	l.conn.register(set)
-	l.rangeFlags.register(set, time.Hour)
-	l.emptyFlag.register(set)
-	set.BoolVar(&l.json, "json", false, "write JSON")
-}
-
-// over returns the Run function of a command with the time range of the flags.
-func (l *lookup) over(do func(ctx context.Context, io *cli.IO, cl *client.Client, span client.TimeRange, args []string) error) func(context.Context, *cli.IO, []string) error {
-	return l.run(func(ctx context.Context, io *cli.IO, cl *client.Client, args []string) error {
-		span, err := l.at(time.Now())
-		if err != nil {
-			return err
-		}
-		return do(ctx, io, cl, span, args)
-	})
+	l.reading.register(set)
+	set.BoolVar(&l.json, "json", false, jsonHelp)
 }
 
 // lines writes a list, one item per line, or as JSON.
@@ -67,42 +54,11 @@ func table[T any](io *cli.IO, asJSON bool, list []T, head []string, row func(T) 
 	return io.Table(rows...)
 }
 
-func labelsCommand() *cli.Command {
-	var l lookup
-	var selector string
-	return &cli.Command{
-		Name: "labels", Args: "[LABEL]", Summary: "list the labels, or the values of one",
-		Help: "  logstore labels\n  logstore labels -since=24h -query='{env=\"prod\"}' app\n\n" + connectHelp,
-		Flags: func(set *flag.FlagSet) {
-			l.register(set)
-			set.StringVar(&selector, "query", "", "only of streams that this `SELECTOR` matches")
-		},
-		Run: l.over(func(ctx context.Context, io *cli.IO, cl *client.Client, span client.TimeRange, args []string) error {
-			var list []string
-			err := inParts(span, time.Millisecond, client.Forward, func(part client.TimeRange) (err error) {
-				var found []string
-				if len(args) == 0 {
-					found, err = cl.Labels(ctx, selector, part)
-				} else {
-					found, err = cl.LabelValues(ctx, args[0], selector, part)
-				}
-				list = append(list, found...)
-				return err
-			})
-			if err != nil {
-				return err
-			}
-			slices.Sort(list)
-			return l.lines(io, slices.Compact(list))
-		}),
-	}
-}
-
 func seriesCommand() *cli.Command {
 	var l lookup
 	var analyze bool
 	return &cli.Command{
-		Name: "series", Args: "[SELECTOR...]", Summary: "list streams by their labels, or count the values of labels",
+		Name: "series", Args: "[SELECTOR|TERM...]", Summary: "list streams by their labels, or count the values of labels",
 		Help: "Without a selector all streams are listed. -analyze-labels shows which labels make many streams.\n\n" +
 			"  logstore series -analyze-labels '{env=\"prod\"}'\n\n" + connectHelp,
 		Flags: func(set *flag.FlagSet) {
@@ -110,12 +66,13 @@ func seriesCommand() *cli.Command {
 			set.BoolVar(&analyze, "analyze-labels", false, "count the values of each label instead")
 		},
 		Run: l.over(func(ctx context.Context, io *cli.IO, cl *client.Client, span client.TimeRange, args []string) error {
-			if len(args) == 0 {
-				args = []string{"{}"}
+			selectors, err := l.selectorsOf(ctx, io, cl, args)
+			if err != nil {
+				return err
 			}
 			byText := map[string]map[string]string{}
 			if err := inParts(span, time.Millisecond, client.Forward, func(part client.TimeRange) error {
-				found, err := cl.Series(ctx, args, part)
+				found, err := cl.Series(ctx, selectors, part)
 				for _, s := range found {
 					byText[formatLabels(s)] = s
 				}
@@ -137,6 +94,25 @@ func seriesCommand() *cli.Command {
 			return l.lines(io, lines)
 		}),
 	}
+}
+
+// selectorsOf returns the selectors of the command series. Several selectors are alternatives.
+func (l *lookup) selectorsOf(ctx context.Context, io *cli.IO, cl *client.Client, args []string) ([]string, error) {
+	if len(args) == 0 {
+		args = []string{"{}"}
+	}
+	var rates []string
+	for _, arg := range args {
+		matchers, err := syntax.ParseMatchers(arg)
+		if err != nil || len(args) == 1 {
+			selector, err := l.streamsOf(ctx, io, cl, args...)
+			return []string{selector}, err
+		}
+		rates = append(rates, "rate("+search.Selector(matchers)+"[1m])")
+	}
+	// Only a metric query can have several selectors.
+	l.subject = subject{inStore: true, logQL: strings.Join(rates, " or ")}
+	return args, nil
 }
 
 // labelUse is the number of streams and values of a label.
@@ -163,7 +139,7 @@ func (l *lookup) analyze(io *cli.IO, series []map[string]string) error {
 	}
 	slices.SortStableFunc(use, func(a, b labelUse) int { return b.Values - a.Values })
 	if l.json {
-		return io.JSON(map[string]any{"streams": len(series), "labels": use})
+		return cmp.Or(io.JSON(map[string]any{"streams": len(series), "labels": use}), l.check(len(series) > 0))
 	}
 	if _, err := fmt.Fprintf(io.Stdout, "%d streams, %d labels\n\n", len(series), len(use)); err != nil {
 		return err
@@ -176,11 +152,15 @@ func (l *lookup) analyze(io *cli.IO, series []map[string]string) error {
 func statsCommand() *cli.Command {
 	var l lookup
 	return &cli.Command{
-		Name: "stats", Args: "SELECTOR", Summary: "show how much a query would read: streams, chunks, bytes, entries",
+		Name: "stats", Args: "SELECTOR|TERM...", Summary: "show how much a query would read: streams, chunks, bytes, entries",
 		Help:  "The numbers come from the index; no lines are read.\n\n  logstore stats -since=24h '{app=\"web\"}'\n\n" + connectHelp,
 		Flags: l.register,
 		Run: l.over(func(ctx context.Context, io *cli.IO, cl *client.Client, span client.TimeRange, args []string) error {
-			s, err := cl.Stats(ctx, args[0], span)
+			selector, err := l.streamsOf(ctx, io, cl, args...)
+			if err != nil {
+				return err
+			}
+			s, err := cl.Stats(ctx, selector, span)
 			if err != nil {
 				return err
 			}

@@ -15,11 +15,11 @@ import (
 	"logstore/pkg/tools/client"
 )
 
-const patternsHelp = `The query is a selector, with or without a pipeline.
+const patternsHelp = `The argument is a search or a log query.
 Of more than 100,000 lines the store mines a sample, and a warning says so.
 Access logs have a pattern for each method and path.
 
-  logstore patterns -since=3h '{app="web"}'
+  logstore patterns -since=3h service:web level:error
   logstore patterns -since=7d -sort=bytes '{app="web"} != "/healthz"'
 
 `
@@ -42,7 +42,7 @@ func patternsCommand() *cli.Command {
 	var f patternsFlags
 	return &cli.Command{
 		Name:    "patterns",
-		Args:    "QUERY",
+		Args:    "QUERY|TERM...",
 		Summary: "list the patterns of lines, with the lines and bytes of each",
 		Help:    patternsHelp + connectHelp,
 		Flags: func(set *flag.FlagSet) {
@@ -64,7 +64,11 @@ func patternsCommand() *cli.Command {
 func (f *patternsFlags) list(
 	ctx context.Context, io *cli.IO, cl *client.Client, span client.TimeRange, args []string,
 ) error {
-	list, warnings, err := cl.Patterns(ctx, args[0], span, time.Duration(f.step))
+	query, err := f.linesOf(ctx, io, cl, args...)
+	if err != nil {
+		return err
+	}
+	list, warnings, err := cl.Patterns(ctx, query, span, time.Duration(f.step))
 	if err != nil {
 		return err
 	}

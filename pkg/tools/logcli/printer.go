@@ -50,6 +50,13 @@ func (o *outputFlags) register(set *flag.FlagSet) {
 	*o = outputFlags{}
 	set.StringVar(&o.mode, "output", modeDefault, "`MODE` of output: default, raw (only lines), jsonl (a JSON object for each line or series),\nexport (jsonl with structured metadata apart from labels: what push reads), table (metric results in columns)")
 	set.StringVar(&o.mode, "o", modeDefault, "short for -output: a `MODE`")
+	set.BoolFunc("json", jsonHelp, func(s string) error {
+		on, err := strconv.ParseBool(s)
+		if on {
+			o.mode = modeJSONL
+		}
+		return err
+	})
 	set.StringVar(&o.zone, "timezone", "Local", "`ZONE` of the times in the output: Local, UTC or a name such as Europe/Berlin")
 	set.StringVar(&o.zone, "z", "Local", "short for -timezone: a `ZONE`")
 	set.StringVar(&o.layout, "output-timestamp-format", "rfc3339", "`FORMAT` of the times in the default output: "+strings.Join(slices.Sorted(maps.Keys(layouts)), ", "))

@@ -84,7 +84,7 @@ func (p *pusher) retrying(stop context.Context, once pushFunc) pushFunc {
 			}
 			if !p.flags.quiet && time.Since(told) >= time.Minute {
 				told = time.Now()
-				p.io.Notef("%v; trying again until it succeeds", err)
+				p.io.Notef("%v", client.Advise(fmt.Errorf("%w; trying again until it succeeds", err)))
 			}
 			if err := backoff.Sleep(stop, max(p.client.Pause(try, err), time.Millisecond)); err != nil {
 				return err

@@ -84,6 +84,8 @@ func (s *shipper) tellRedating(log *shippedLog, at int64) {
 	advice := "check the clock and the zone of their writer"
 	if zone := likelyZone(written); zone != "" && !log.namesZones {
 		advice = "their zone is probably " + zone + " (say -timezone)"
+	} else if written.Before(time.Now()) {
+		advice += ", or reject_old_samples in the store"
 	}
 	s.io.Notef("%s: the store refuses times such as %s, so these lines get the time of reading; %s",
 		log.name, written.Format(time.RFC3339), advice)

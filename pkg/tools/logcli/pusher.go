@@ -228,6 +228,9 @@ func (p *pusher) count(streams []wire.PushStream, err error) error {
 			p.io.Notef("the store refused some or all of %s: %.600s", plural(lines, "line"), refused.Message)
 		}
 		stored := p.refused.add(refused, lines)
+		if _, tooOld := refused.OldestAccepted(); tooOld && p.flags.follow { // The summary may be months away.
+			p.io.Notef("  lines are %s", reasonOf(refused))
+		}
 		lines, bytes = stored, bytes*stored/lines // The store does not say which lines it has refused.
 	case err != nil:
 		return err
@@ -278,11 +281,12 @@ func (e refusedError) Is(target error) bool { return target == cli.ErrFindings }
 func reasonOf(refused *client.StatusError) string {
 	message := refused.Message
 	if at, ok := refused.OldestAccepted(); ok && strings.Contains(message, "too old") {
+		const remedy = "; `reject_old_samples: false` in the store's `limits_config` accepts any age"
 		age := time.Since(at).Round(time.Minute)
 		if days := age.Round(time.Hour) / (24 * time.Hour); days > 1 && age.Round(time.Hour)%(24*time.Hour) == 0 {
-			return fmt.Sprintf("older than `reject_old_samples_max_age` (%d days)", days)
+			return fmt.Sprintf("older than `reject_old_samples_max_age` (%d days)", days) + remedy
 		}
-		return fmt.Sprintf("older than `reject_old_samples_max_age` (%s)", age)
+		return fmt.Sprintf("older than `reject_old_samples_max_age` (%s)", age) + remedy
 	}
 	if strings.Contains(message, "no schema config found") {
 		return "older than the first period of `schema_config`"

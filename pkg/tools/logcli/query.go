@@ -4,9 +4,7 @@ import (
 	"context"
 	"errors"
 	"flag"
-	"fmt"
 	"math"
-	"strings"
 	"time"
 
 	"logstore/pkg/logql/syntax"
@@ -16,10 +14,8 @@ import (
 
 // query are the flags of `query`.
 type query struct {
-	conn
-	rangeFlags
+	reading
 	outputFlags
-	emptyFlag
 	limit, batch   int
 	step, interval durationFlag
 	forward        bool
@@ -32,9 +28,8 @@ type query struct {
 	context        contextFlags
 	stdin, explain bool
 	set            *flag.FlagSet
-	// translate makes LogQL of the argument, and advice is what to try if it finds nothing.
-	translate func(context.Context, *cli.IO, *client.Client, client.TimeRange, string) (string, error)
-	advice    string
+	// asSearch makes a search of an argument that could also be literal text.
+	asSearch bool
 }
 
 const (
@@ -46,13 +41,14 @@ func queryCommand() *cli.Command {
 	q := &query{}
 	return &cli.Command{
 		Name: "query", Args: "QUERY|WORD...", Summary: "search logs, or compute metrics of them over a time range",
-		Help: `The query is LogQL, or - to read it from the standard input. Plain words search for lines that contain all of them; the command search
-also knows fields. Entries of a
+		Help: `The argument is LogQL or a search. Plain words are literal text: they find the lines that contain all of them, also in Loki.
+So service:web finds this text, and with -search the lines of that service. Entries of a
 log query are written newest first, oldest first with -forward. A metric query is written as JSON, with -output=table in columns.
 A note on the standard error says if -limit has cut the result. On a terminal the output is coloured (not with $NO_COLOR), and shown by
 $PAGER or less if it is longer than the screen.
 
   logstore query error
+  logstore query -search service:web level:error
   logstore query '{app="web"} |= "timeout"'
   logstore query -since=24h -limit=0 -forward -output=jsonl '{app="web"} | json | status >= 500' > errors.jsonl
   logstore query -since=24h -limit=0 -forward -output=export '{app="web"}' | logstore push -addr=http://other:3100 -input=jsonl
@@ -76,16 +72,17 @@ A selector before them has no effect. Lines keep their order. Without -limit all
   kubectl logs -f deploy/web | logstore query -stdin -output=raw '| json | status >= 500 | line_format "{{.path}} {{.status}}"'
 
 ` + connectHelp,
-		Flags: q.register,
-		Run:   q.run(q.query),
+		Flags: func(set *flag.FlagSet) {
+			q.register(set)
+			q.registerSearch(set)
+		},
+		Run: q.over(q.do),
 	}
 }
 
 func (q *query) register(set *flag.FlagSet) {
-	q.conn.register(set)
-	q.rangeFlags.register(set, time.Hour)
+	q.reading.register(set)
 	q.outputFlags.register(set)
-	q.emptyFlag.register(set)
 	set.IntVar(&q.limit, "limit", defaultLimit, "maximum number of `ENTRIES` to write; 0: all")
 	set.IntVar(&q.batch, "batch", defaultBatch, "`ENTRIES` to ask for at a time")
 	q.step, q.interval, q.delay, q.part = 0, 0, 0, durationFlag(time.Hour)
@@ -106,26 +103,12 @@ func (q *query) register(set *flag.FlagSet) {
 	q.set = set
 }
 
-// query runs LogQL, or searches for plain words.
-func (q *query) query(ctx context.Context, io *cli.IO, cl *client.Client, args []string) error {
-	text := strings.Join(args, " ")
-	q.translate, q.advice = q.wordsToQuery, searchAdvice(text)
-	if isWords(text) {
-		return q.do(ctx, io, cl, text)
-	}
-	var err error
-	if len(args) > 1 {
-		err = cli.Usagef("unexpected argument %q: a query with spaces stands in quotation marks", args[1])
-	} else {
-		err = q.do(ctx, io, cl, text)
-	}
-	if err != nil && q.advice != "" && !q.stdin {
-		return fmt.Errorf("%w\n  %s", err, q.advice)
-	}
-	return err
+func (q *query) registerSearch(set *flag.FlagSet) {
+	set.BoolVar(&q.asSearch, "search", false, "read plain words as a search, in which service:web, OR and -word are not literal text")
+	q.command += " -search"
 }
 
-func (q *query) do(ctx context.Context, io *cli.IO, cl *client.Client, arg string) error {
+func (q *query) do(ctx context.Context, io *cli.IO, cl *client.Client, span client.TimeRange, args []string) error {
 	if q.limit < 0 || q.batch < 1 || q.workers < 1 || q.part <= 0 {
 		return cli.Usagef("-limit must not be negative, and -batch, -parallel-duration and -parallel-max-workers must be above 0")
 	}
@@ -136,24 +119,24 @@ func (q *query) do(ctx context.Context, io *cli.IO, cl *client.Client, arg strin
 		return errNoContext
 	}
 	if q.stdin {
-		return q.stages(io, arg)
+		return q.stages(io, args)
 	}
-	text, err := queryText(io, arg)
+	translate := q.literalLinesOf
+	if q.asSearch {
+		translate = q.linesOf
+	}
+	text, err := translate(ctx, io, cl, args...)
 	if err != nil {
 		return err
 	}
-	now := time.Now()
-	span, err := q.at(now)
-	if err != nil {
-		return err
-	}
-	if text, err = q.translate(ctx, io, cl, span, text); err != nil {
-		return err
+	if q.asSearch || q.subject.search != "" {
+		q.searched = searchedFields(text)
 	}
 	p, err := q.printer(io, q.quiet)
 	if err != nil {
 		return err
 	}
+	q.noteZone = p.location
 	r := client.Range{
 		Query: text, Start: span.Start, End: span.End, Limit: q.limit, Direction: client.Backward,
 		Step: time.Duration(q.step), Interval: time.Duration(q.interval), Categorize: q.mode == modeExport || q.context.wanted(), Explain: q.explain,
@@ -165,7 +148,7 @@ func (q *query) do(ctx context.Context, io *cli.IO, cl *client.Client, arg strin
 	case q.tail && err == nil && isMetric(expr):
 		return errors.New("only log queries can be tailed")
 	case q.tail:
-		return follow(ctx, io, cl, client.TailRequest{Query: text, Start: span.Start, Limit: max(q.limit, 1), Delay: time.Duration(q.delay)}, p, q.quiet)
+		return q.follow(ctx, io, cl, client.TailRequest{Query: text, Start: span.Start, Limit: max(q.limit, 1), Delay: time.Duration(q.delay)}, p)
 	case err == nil && isMetric(expr):
 		if q.context.wanted() {
 			return errNoContext
@@ -180,7 +163,11 @@ func (q *query) do(ctx context.Context, io *cli.IO, cl *client.Client, arg strin
 }
 
 // stages runs the query on the lines of the standard input.
-func (q *query) stages(io *cli.IO, text string) error {
+func (q *query) stages(io *cli.IO, args []string) error {
+	if q.asSearch || len(args) > 1 {
+		return cli.Usagef("-stdin needs the stages of LogQL as one argument: use logstore query -stdin '|= \"text\"'")
+	}
+	text := args[0]
 	if text == "-" || q.tail || q.parts.prefix != "" {
 		return cli.Usagef("with -stdin the query is an argument, and there is nothing to follow or to fetch in parts")
 	}
@@ -210,6 +197,7 @@ func (q *query) logs(ctx context.Context, io *cli.IO, cl *client.Client, r clien
 	if p.mode == modeTable {
 		return cli.Usagef("-output=table is for metric queries")
 	}
+	q.listsLines = true
 	show := newProgress(io, r, q.quiet)
 	defer show.End()
 	all, write := &stats{}, p.page
@@ -257,47 +245,7 @@ func (q *query) logs(ctx context.Context, io *cli.IO, cl *client.Client, r clien
 	if q.limit > 0 && fetched > q.limit && !q.quiet {
 		io.Notef("stopped at -limit=%d, and there are more entries; -limit=0 writes all", q.limit)
 	}
-	if p.count == 0 && !q.quiet {
-		noteNewest(ctx, io, cl, r, p.location)
-		if q.advice != "" {
-			io.Notef("%s", q.advice)
-		}
-	}
 	return q.check(p.count > 0)
-}
-
-// newestWithin is how far back the newest line is searched, and newestTimeout the time-out.
-const (
-	newestWithin  = 30 * 24 * time.Hour
-	newestTimeout = 5 * time.Second
-)
-
-// noteNewest prints that a log query found nothing, and the time of the last line before its range.
-func noteNewest(ctx context.Context, io *cli.IO, cl *client.Client, r client.Range, zone *time.Location) {
-	now := time.Now().In(zone)
-	show := func(t time.Time) string {
-		if t = t.In(zone); t.YearDay() != now.YearDay() || t.Year() != now.Year() {
-			return t.Format("2006-01-02 15:04")
-		}
-		return t.Format("15:04")
-	}
-	text := "nothing since " + show(r.Start)
-	if now.Sub(r.End) > time.Minute {
-		text = fmt.Sprintf("nothing from %s to %s", show(r.Start), show(r.End))
-	}
-	ctx, cancel := context.WithTimeout(ctx, newestTimeout)
-	defer cancel()
-	before := client.Range{Query: r.Query, Start: r.Start.Add(-newestWithin), End: r.Start, Limit: 1, Direction: client.Backward}
-	var found []client.Entry
-	pages := &pager{client: cl, query: before, batch: 1, most: 1, stats: &stats{}, progress: func(time.Time, int) {}}
-	err := pages.run(ctx, func(page []client.Entry) error { found = append(found, page...); return nil })
-	switch {
-	case len(found) > 0:
-		text += "; newest line " + show(time.Unix(0, found[0].Timestamp))
-	case err == nil:
-		text += ", nor in the 30 days before"
-	}
-	io.Notef("%s", text)
 }
 
 // progress shows the timestamp that a query has reached.

@@ -11,7 +11,6 @@ import (
 
 	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
-	"logstore/pkg/tools/cli"
 	"logstore/pkg/tools/client"
 )
 
@@ -24,18 +23,6 @@ func isWords(text string) bool {
 	return err != nil
 }
 
-// wordsToQuery returns a text as it is, or the query for its words, which it also prints.
-func (c *conn) wordsToQuery(ctx context.Context, io *cli.IO, cl *client.Client, span client.TimeRange, text string) (string, error) {
-	if !isWords(text) {
-		return text, nil
-	}
-	query, err := searchWords(ctx, cl, span, text)
-	if err == nil && !c.quiet {
-		io.Notef("the query is %s", query)
-	}
-	return query, err
-}
-
 // searchWords returns the query for lines that contain all words, ignoring case; quoted words stay together. It
 // searches all streams with the label that covers the most bytes.
 func searchWords(ctx context.Context, cl *client.Client, span client.TimeRange, text string) (string, error) {
@@ -43,8 +30,12 @@ func searchWords(ctx context.Context, cl *client.Client, span client.TimeRange, 
 	if err != nil {
 		return "", err
 	}
+	return "{" + label + `=~".+"}` + wordFilters(text), nil
+}
+
+// wordFilters returns a line filter for each word of a text.
+func wordFilters(text string) string {
 	var query strings.Builder
-	query.WriteString("{" + label + `=~".+"}`)
 	for i, part := range strings.Split(text, `"`) {
 		words := strings.Fields(part)
 		if i%2 == 1 {
@@ -56,7 +47,7 @@ func searchWords(ctx context.Context, cl *client.Client, span client.TimeRange, 
 			}
 		}
 	}
-	return query.String(), nil
+	return query.String()
 }
 
 // commonLabel returns the label that the most bytes have. If the store has no volume statistics, it compares the label
@@ -78,12 +69,7 @@ func commonLabel(ctx context.Context, cl *client.Client, span client.TimeRange) 
 	names := slices.Sorted(maps.Keys(bytes))
 	if err != nil || len(names) == 0 {
 		clear(bytes)
-		names = nil
-		err = inParts(span, time.Millisecond, client.Forward, func(part client.TimeRange) error {
-			found, err := cl.Labels(ctx, "", part)
-			names = append(names, found...)
-			return err
-		})
+		names, err = listLabels(ctx, cl, span, "", "")
 	}
 	if err != nil || len(names) == 0 {
 		return searchexpr.ServiceName, err // there are no streams: the query returns nothing

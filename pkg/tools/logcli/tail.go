@@ -15,8 +15,8 @@ const maxDelay = 5 * time.Second
 func tailCommand() *cli.Command {
 	q := &query{}
 	return &cli.Command{
-		Name: "tail", Args: "QUERY", Summary: "show logs as they come in",
-		Help: `The query is a log query in LogQL, or - to read it from the standard input. First it shows the newest lines of the
+		Name: "tail", Args: "QUERY|WORD...", Summary: "show logs as they come in",
+		Help: `The argument is a log query, a search or literal words, as in the command query. First it shows the newest lines of the
 past hour, then those that come in. If the connection breaks, it reconnects and fetches the lines that it missed. It shows each
 line once, and runs until it is interrupted.
 
@@ -26,18 +26,19 @@ line once, and runs until it is interrupted.
 ` + connectHelp,
 		Flags: func(set *flag.FlagSet) {
 			*q = query{tail: true, batch: defaultBatch, workers: 1, part: durationFlag(time.Hour)}
-			q.conn.register(set)
+			q.registerConn(set)
+			q.registerSearch(set)
 			q.rangeFlags.register(set, time.Hour)
 			q.outputFlags.register(set)
 			set.IntVar(&q.limit, "limit", defaultLimit, "number of past `LINES` to show first")
 			set.Var(&q.delay, "delay-for", "delay lines by this `DURATION` of whole seconds, at most 5s, to sort in late ones")
 		},
-		Run: q.run(q.query),
+		Run: q.over(q.do),
 	}
 }
 
 // follow shows a tail until it is interrupted, which is not an error, or fails.
-func follow(ctx context.Context, io *cli.IO, cl *client.Client, r client.TailRequest, p *printer, quiet bool) error {
+func (q *query) follow(ctx context.Context, io *cli.IO, cl *client.Client, r client.TailRequest, p *printer) error {
 	if p.mode == modeTable || p.mode == modeExport {
 		return cli.Usagef("-output=%s is not for tails", p.mode)
 	}
@@ -54,8 +55,15 @@ func follow(ctx context.Context, io *cli.IO, cl *client.Client, r client.TailReq
 			return (&pager{client: cl, query: r, batch: defaultBatch, most: maxPage}).run(ctx, emit)
 		},
 		show: p.page, request: r,
+		// A tail has no end, so its notes follow the lines of the past.
+		afterPast: func() {
+			q.span.End = time.Now()
+			q.listsLines = true
+			q.empty = p.count == 0
+			q.writeNotes(ctx, io, cl)
+		},
 		note: func(format string, args ...any) {
-			if !quiet {
+			if !q.quiet {
 				io.Notef(format, args...)
 			}
 		},

@@ -12,10 +12,8 @@ import (
 
 // volume are the flags of `volume` and `volume-range`.
 type volume struct {
-	conn
-	rangeFlags
+	reading
 	outputFlags
-	emptyFlag
 	limit    int
 	targets  []string
 	byLabels bool
@@ -30,28 +28,26 @@ names, or by those of -targetLabels; -aggregateByLabels shows how much of the by
 func volumeCommand() *cli.Command {
 	v := &volume{}
 	return &cli.Command{
-		Name: "volume", Args: "SELECTOR", Summary: "show the number of bytes by stream or label",
+		Name: "volume", Args: "SELECTOR|TERM...", Summary: "show the number of bytes by stream or label",
 		Help:  volumeHelp + "  logstore volume -since=24h -targetLabels=app -output=table '{}'\n\n" + connectHelp,
 		Flags: func(set *flag.FlagSet) { v.register(set, false) },
-		Run:   v.run(v.do),
+		Run:   v.over(v.do),
 	}
 }
 
 func volumeRangeCommand() *cli.Command {
 	v := &volume{}
 	return &cli.Command{
-		Name: "volume-range", Alias: "volume_range", Args: "SELECTOR", Summary: "show the number of bytes by stream or label over time",
+		Name: "volume-range", Alias: "volume_range", Args: "SELECTOR|TERM...", Summary: "show the number of bytes by stream or label over time",
 		Help:  volumeHelp + "  logstore volume-range -since=24h -step=1h -targetLabels=app -output=table '{}'\n\n" + connectHelp,
 		Flags: func(set *flag.FlagSet) { v.register(set, true) },
-		Run:   v.run(v.do),
+		Run:   v.over(v.do),
 	}
 }
 
 func (v *volume) register(set *flag.FlagSet, steps bool) {
-	v.conn.register(set)
-	v.rangeFlags.register(set, time.Hour)
+	v.reading.register(set)
 	v.outputFlags.register(set)
-	v.emptyFlag.register(set)
 	set.IntVar(&v.limit, "limit", defaultLimit, "maximum number of `SERIES` to list")
 	v.targets, v.step = nil, 0
 	set.Func("targetLabels", "sum up by these `LABELS`, separated by commas; may be repeated", func(text string) error {
@@ -65,8 +61,8 @@ func (v *volume) register(set *flag.FlagSet, steps bool) {
 	}
 }
 
-func (v *volume) do(ctx context.Context, io *cli.IO, cl *client.Client, args []string) error {
-	span, err := v.at(time.Now())
+func (v *volume) do(ctx context.Context, io *cli.IO, cl *client.Client, span client.TimeRange, args []string) error {
+	selector, err := v.streamsOf(ctx, io, cl, args...)
 	if err != nil {
 		return err
 	}
@@ -74,8 +70,9 @@ func (v *volume) do(ctx context.Context, io *cli.IO, cl *client.Client, args []s
 	if err != nil {
 		return err
 	}
+	v.noteZone = p.location
 	r, err := cl.Volume(ctx, client.VolumeRequest{
-		Query: args[0], TimeRange: span, Limit: v.limit, TargetLabels: v.targets, ByLabels: v.byLabels, Step: time.Duration(v.step),
+		Query: selector, TimeRange: span, Limit: v.limit, TargetLabels: v.targets, ByLabels: v.byLabels, Step: time.Duration(v.step),
 	})
 	if err != nil {
 		return err

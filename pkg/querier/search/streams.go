@@ -1,0 +1,78 @@
+package search
+
+import (
+	"slices"
+
+	"github.com/prometheus/prometheus/model/labels"
+
+	"logstore/pkg/logql/searchexpr"
+	"logstore/pkg/logql/syntax"
+)
+
+// Streams returns the matchers for a query in a request that reads only the index, and the terms and stages that
+// matchers cannot express. isLabel says which names are stream labels.
+func Streams(query *syntax.LogQuery, isLabel func(string) bool) (matchers []*labels.Matcher, leftOut []string) {
+	matchers = slices.DeleteFunc(slices.Clone(query.Matchers), syntax.IsAllStreams)
+	for _, stage := range query.Stages {
+		s, ok := stage.(*syntax.Search)
+		if !ok {
+			leftOut = append(leftOut, stage.String())
+			continue
+		}
+		for _, n := range s.Conjuncts() {
+			if m := streamMatcher(n, isLabel); m != nil {
+				matchers = append(matchers, m)
+			} else {
+				leftOut = append(leftOut, s.Text[n.From:n.To])
+			}
+		}
+	}
+	return matchers, leftOut
+}
+
+// streamMatcher returns the matcher for a term about a label, or for alternatives about one label. Otherwise it
+// returns nil.
+func streamMatcher(n *searchexpr.Node, isLabel func(string) bool) *labels.Matcher {
+	alternatives := []*searchexpr.Node{{Term: n.Term}}
+	if n.Or {
+		alternatives = n.Children
+	}
+
+	var label string
+	var merged searchexpr.Term
+	for _, one := range alternatives {
+		if one.Term == nil || one.Not {
+			return nil
+		}
+		name := streamLabel(one.Term, isLabel)
+		if name == "" || label != "" && name != label {
+			return nil
+		}
+		label = name
+		for _, test := range one.Term.Tests {
+			test.Number = nil // The index compares numbers as text.
+			merged.Tests = append(merged.Tests, test)
+		}
+	}
+
+	m := merged.Matcher(label)
+	if m != nil && n.Not {
+		m, _ = m.Inverse() // The expression has been compiled before.
+	}
+	return m
+}
+
+func streamLabel(t *searchexpr.Term, isLabel func(string) bool) string {
+	switch {
+	case t.Kind == searchexpr.Service:
+		return searchexpr.ServiceLabels[max(0, slices.IndexFunc(searchexpr.ServiceLabels, isLabel))]
+	case t.Kind == searchexpr.StreamLabel, t.Kind == searchexpr.Field && isLabel(t.Label):
+		return t.Label
+	}
+	return ""
+}
+
+// Selector returns the LogQL of some matchers, which need not select anything by themselves.
+func Selector(matchers []*labels.Matcher) string {
+	return queryOf(matchers, &searchexpr.Search{}).String()
+}
