@@ -53,8 +53,8 @@ func codeBlocks(t *testing.T, page, heading string) (blocks []string) {
 func TestRecipes(t *testing.T) {
 	t.Parallel()
 	tests := map[string]func(*recipe){
-		"Keep logs for 30 days":                        keepLogs,
-		"Store in S3":                                  storeInS3,
+		"Keep logs for 30 days": keepLogs,
+		"Store in S3":           storeInS3,
 		"Ship a host's files, journal and Docker logs": shipHost,
 		"Send from an OpenTelemetry SDK":               sendFromSDK,
 		slackRecipe:                                    alertInSlack,
