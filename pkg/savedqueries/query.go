@@ -33,6 +33,9 @@ type Query struct {
 	To string `json:"to,omitempty"`
 	// Columns are the fields that the web page shows as columns.
 	Columns []string `json:"columns,omitempty"`
+	// View has the other settings of the web page, such as the groups and the order of a table, as parameters of its
+	// address. The store does not interpret them.
+	View map[string]string `json:"view,omitempty"`
 	// SavedBy is the user who saved the query last. It is empty without built-in authentication.
 	SavedBy string `json:"saved_by,omitempty"`
 	// SavedAt is the time of the last save.
@@ -65,6 +68,9 @@ func (q *Query) size() int {
 	size := len(q.Name) + len(q.Query) + len(q.From) + len(q.To)
 	for _, column := range q.Columns {
 		size += len(column) + 1
+	}
+	for name, value := range q.View {
+		size += len(name) + len(value) + 1
 	}
 	return size
 }

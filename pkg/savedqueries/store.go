@@ -30,7 +30,7 @@ const concurrentReads = 16
 type Config struct {
 	// MaxPerTenant limits the number of queries.
 	MaxPerTenant int
-	// MaxSize limits the bytes of a query, with its name, times and columns.
+	// MaxSize limits the bytes of a query, with its name, times, columns and view.
 	MaxSize int
 }
 

@@ -53,6 +53,24 @@ func TestVersion1(t *testing.T) {
 	require.Equal(t, []Query{q}, read)
 }
 
+// The view is an optional field of version 1, because earlier releases leave out objects of any other version.
+func TestViewIsKeptInVersion1(t *testing.T) {
+	bucket := objstoretest.NewMemory()
+	s := New(roomy, bucket)
+	q := Query{Name: "n", Query: "q", View: map[string]string{"tab": "table", "by": "status"}}
+	require.NoError(t, s.Save(t.Context(), "a", &q))
+
+	written, err := bucket.Get(t.Context(), keyOf("a", "n"))
+	require.NoError(t, err)
+	require.Contains(t, string(written), `{"version":1,"name":"n","query":"q","view":{"by":"status","tab":"table"},`)
+	read, _, err := s.List(t.Context(), "a")
+	require.NoError(t, err)
+	require.Equal(t, []Query{q}, read)
+
+	q.View["by"] = strings.Repeat("x", roomy.MaxSize)
+	require.ErrorIs(t, s.Save(t.Context(), "a", &q), ErrLimit)
+}
+
 func TestProcessesShareQueriesAndTenantsDoNot(t *testing.T) {
 	bucket, err := objstore.NewFilesystem(objstore.FilesystemConfig{Directory: t.TempDir()})
 	require.NoError(t, err)
