@@ -55,6 +55,9 @@ export async function open(page, place) {
 // go follows a link within the page. What was there before may stay for a moment.
 export const go = (page, place) => page.evaluate((to) => { location.hash = `/${to}`; }, place);
 
+// click needs no position, so an answer that moves the element at that moment cannot make it miss.
+export const click = async (locator) => { await locator.waitFor(); await locator.dispatchEvent('click'); };
+
 export const find = (query, params = {}) => `explore?${new URLSearchParams({ q: query, ...params })}`;
 
 export const shot = async (page, name) => { if (process.env.SHOTS) await page.screenshot({ path: `${process.env.SHOTS}/${name}.png` }); };

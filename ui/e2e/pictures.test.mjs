@@ -21,10 +21,10 @@ test('the first page', async () => {
   await open(page, '');
   await page.locator('.new li a').first().waitFor();
   await page.locator('.panels canvas').nth(2).waitFor();
-  await take('page.png', 872);
+  await take('page.png', 904);
   await open(page, 'services?from=now-1h');
   await page.locator('.new li a').first().waitFor();
-  await take('pictures/services.png', 600);
+  await take('pictures/services.png', 632);
 });
 
 test('what changed', async () => {

@@ -13,6 +13,7 @@ test('who has named no tenant is asked for it, and may name several', async () =
   const form = page.getByRole('form', { name: 'Tenant' });
   await form.getByText('has its own logs.').waitFor();
   await form.getByRole('button', { name: 'red' }).waitFor();
+  await form.getByText('auth_enabled: false').waitFor();
   await shot(page, 'tenant');
   assert.equal(await page.evaluate(() => document.activeElement.id), 'tenant');
   await page.keyboard.type('blue');

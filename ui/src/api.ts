@@ -12,10 +12,15 @@ export interface Field { label: string; type: string; cardinality: number; parse
 // LokiError is an answer other than 2xx; its message is the server's text.
 export class LokiError extends Error {
   constructor(readonly status: number, message: string) { super(message); }
+  get refused() { return this.status === 401 || this.status === 403; }
 }
 
 // tenantWanted is the event that tells that the store does not answer without a tenant.
 export const tenantWanted = 'logstore-tenant-wanted';
+export const noTenant = 'no org id';
+
+// accessInDoubt is the event that tells that a request was refused, maybe because the user's session has ended.
+export const accessInDoubt = 'logstore-access-in-doubt';
 
 const tenantKey = 'logstore.tenant';
 // Each tab has its own tenant, so that a colleague's link changes no other tab. A new tab has the one chosen last.
@@ -49,18 +54,27 @@ const plainly = (message: string) => message.replace(/^.*time range exceeds the 
 // longestRange reads the limit from that message, in its largest unit: 30d of 30d1h.
 export const longestRange = (message = '') => /^The time range is too long\..* up to (\d+[a-z])/.exec(message)?.[1];
 
+// errorOf reads a failed answer. The store's API sends neither redirects nor HTML, so both come from a proxy, and a
+// redirect leads to the proxy's sign-in.
+async function errorOf(res: Response): Promise<LokiError> {
+  if (res.type === 'opaqueredirect') return new LokiError(401, 'You are not signed in.');
+  if (res.headers.get('Content-Type')?.startsWith('text/html')) return new LokiError(res.status, `A proxy in front of the store answered with status ${res.status}.`);
+  const text = (await res.text()).trim();
+  let message = text || res.statusText;
+  try { message = JSON.parse(text).message ?? message; } catch { /* plain text, as most errors are */ }
+  return new LokiError(res.status, plainly(message));
+}
+
 export async function request(path: string, params: Params = {}, init: RequestInit = {}): Promise<Response> {
   const headers = new Headers(init.headers);
   if (tenant.get()) headers.set('X-Scope-OrgID', tenant.get());
-  const res = await fetch(url(path, params), { ...init, headers }).catch((e) => {
+  const res = await fetch(url(path, params), { ...init, headers, redirect: 'manual' }).catch((e) => {
     throw init.signal?.aborted ? e : new Error('Cannot reach the store.');
   });
   if (!res.ok) {
-    const text = (await res.text()).trim();
-    let message = text || res.statusText;
-    try { message = JSON.parse(text).message ?? message; } catch { /* plain text, as most errors are */ }
-    if (res.status === 401 && message === 'no org id') dispatchEvent(new Event(tenantWanted));
-    throw new LokiError(res.status, plainly(message));
+    const error = await errorOf(res);
+    if (error.refused) dispatchEvent(new Event(error.message === noTenant ? tenantWanted : accessInDoubt));
+    throw error;
   }
   return res;
 }

@@ -9,6 +9,7 @@ import { later } from './later';
 import { useFiring } from './operate/alerts';
 import { parts } from './operate/parts';
 import { AlertPanel } from './saved/alert';
+import { SessionNotice } from './session';
 import { applyTheme, loadSettings, saveSettings, type Settings } from './store';
 import { TenantForm, UserButton, useTenantWanted } from './tenant';
 import { go, usePlace, type Place } from './url';
@@ -67,6 +68,7 @@ export function App() {
   const [, , Current] = pages[page], firing = useFiring().length;
   return (
     <>
+      <SessionNotice />
       <nav class="rail" aria-label="Pages">
         <a class="home" href="#/" aria-label="logstore" title={version && `logstore ${version}`}><Mark /></a>
         {Object.entries(pages).map(([id, [title, icon]]) => <a key={id} href={`#/${id}`} aria-current={page === id ? 'page' : undefined}><Icon name={icon} />{title}{id === 'operate' && firing > 0 && <span class="dot" role="img" aria-label={alerts(firing)} title={alerts(firing)} />}</a>)}

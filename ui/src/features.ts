@@ -10,18 +10,23 @@ export interface Features {
   delete_requests: boolean;
   // user is missing if the store has no users.
   user?: string;
+  // proxy is true if a sign-in proxy named the user. Then tenants lists those that the user may read, or has *.
+  proxy?: boolean;
+  tenants?: string[];
   // restricted is true if a label policy may hide streams.
   restricted?: boolean;
   admin?: boolean;
   writable_rules?: boolean;
 }
 
+export const askFeatures = () => json<Features>('/logstore/api/v1/features');
+
 let asked: Promise<Features> | undefined;
 let known: Features | undefined;
 
 // loadFeatures asks the store once, and again after a failure.
 export function loadFeatures(): Promise<Features> {
-  asked ??= json<Features>('/logstore/api/v1/features').then(
+  asked ??= askFeatures().then(
     (features) => {
       known = features;
       return features;

@@ -3,6 +3,7 @@ import './tokens.css';
 import './page.css';
 import { tenant } from './api';
 import { App } from './app';
+import { returnFromSignIn } from './session';
 import { applyTheme, loadSettings } from './store';
 import { shown } from './text';
 import { place } from './url';
@@ -15,6 +16,7 @@ options.vnode = (node) => {
   before?.(node);
 };
 
+returnFromSignIn();
 tenant.adopt(place().params.get('tenant'));
 applyTheme(loadSettings().theme); // before anything is painted
 render(<App />, document.getElementById('app')!);

@@ -24,6 +24,14 @@ export function go(page: string, params: Record<string, string> = {}, replace = 
   dispatchEvent(new HashChangeEvent('hashchange'));
 }
 
+export const param = (name: string) => place().params.get(name) ?? '';
+
+// amend changes some parameters of the address. Unless replace is false, Back skips the change.
+export function amend(change: Record<string, string>, replace = true) {
+  const { page, params } = place();
+  go(page, { ...Object.fromEntries(params), ...change }, replace);
+}
+
 export function usePlace(): Place {
   const [p, set] = useState(place);
   // It listens from the first render on: a link that is followed before the first paint must not get lost.

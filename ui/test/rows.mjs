@@ -124,3 +124,27 @@ test('pairs in brackets are fields', () => {
   assert.match(filterValue('{a="b"}', '=', span), /^\{a="b"\} \| label_format span_id=`.*` \| span_id="b7"$/);
   assert.match(filterValue('{a="b"} | logfmt', '=', span), /` \| logfmt \| span_id="b7"$/);
 });
+
+test('the error of a line follows its message, or stands below it', () => {
+  const far = 'x'.repeat(300);
+  const json = (fields, options) => row(JSON.stringify({ msg: 'failed', far, ...fields }), options);
+  for (const name of ['error', 'err', 'Error', 'errorMessage', 'lastError', 'error.message', 'exception']) {
+    assert.ok(json({ [name]: 'disk full' })[0].startsWith(`failed ${name} disk full far x`), name);
+  }
+  assert.match(json({ error: { code: 28, message: 'disk full' } })[0], /^failed error.message disk full far/);
+  assert.match(json({ errors: [{ message: 'a' }, { message: 'b' }] })[0], /^failed errors.message \[a, b\] far/);
+  assert.match(json({}, { attributes: { exception_message: 'disk full' } })[0], /^failed exception_message disk/);
+  assert.equal(json({ msg: far, error: 'disk\nfull' })[1], 'error disk full');
+  assert.equal(row(`msg=${far} err="disk full"`)[1], 'err disk full');
+  assert.equal(row(`cannot write ${far} err="disk full"`)[1], 'err disk full');
+  assert.equal(row(`cannot write\t{"far": "${far}", "error": "disk full"}`)[1], 'error disk full');
+  assert.equal(row('cannot write err="no \\"disk\\""').length, 1, 'an error in sight is not repeated');
+
+  const matched = json({ error: 'the disk is quite full', user: 'ann' }, { filters: '|= "ann"', room: 50 });
+  assert.match(matched[0], /«ann»/);
+  assert.equal(matched[1], 'error the disk is quite full');
+
+  for (const fields of [{ error: null }, { err: '<nil>' }, { error: false }, { errors: 0 }, { stderr: 'text' }]) {
+    assert.match(json(fields).join('\n'), /^failed far x+$/);
+  }
+});

@@ -50,7 +50,7 @@ test('patterns say which service wrote them, and what is new', async () => {
 
 test('a click on a pattern finds its lines', async () => {
   await go(page, find('{app="values"} | logfmt | line_format "{{ .took }}"', { from: now - 600e3, to: now + 60e3, tab: 'patterns' }));
-  await page.locator('.pat [data-service=values]').first().waitFor(); // the patterns of the query before stay for a moment
+  await page.locator('.pat td[title=values]').first().waitFor(); // the patterns of the query before stay for a moment
   const n = Number(await page.locator('td.num').first().textContent());
   await page.getByTitle('Show matching lines').first().click();
   await page.locator('.row').first().waitFor();

@@ -64,7 +64,7 @@ test('without logs the page says how they come here', async () => {
   await open(page, `services?from=${now - 900 * 24 * hour}&to=${now - 899 * 24 * hour}`);
   await page.getByRole('heading', { name: 'No logs in this time' }).waitFor();
   await page.getByText('/loki/api/v1/push').waitFor();
-  await page.getByRole('link', { name: 'Show logs' }).waitFor();
+  await page.getByRole('button', { name: 'Show later lines' }).waitFor();
   assert.deepEqual(await look(page, 'no-logs'), []);
 });
 

@@ -1,10 +1,12 @@
+import type { ComponentChildren } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { LokiError } from '../api';
+import { Nearest } from '../nearest';
 import { Loading, Notice } from '../parts';
 import { beforeText, clockText } from '../span';
-import { between, local } from '../time';
+import { between, local, resolveRange, type Range } from '../time';
 import { count } from '../units';
-import { go } from '../url';
+import { amend, go } from '../url';
 import './changed.css';
 import './times.css';
 import { openChanged, type Compared } from './open';
@@ -15,8 +17,9 @@ import { TimesForm } from './times';
 // fewest is how many lines each time needs, so that a difference is none by chance.
 const fewest = 50;
 
-// ChangedTab shows what differs between two times. start is the beginning of the time on the screen.
-export function ChangedTab({ asked, start }: { asked: Compared; start: number }) {
+// ChangedTab shows what differs between two times. start is the beginning of the time on the screen. typed is the
+// query as the user wrote it: a search may have another translation at another time.
+export function ChangedTab({ asked, start, typed }: { asked: Compared; start: number; typed: string }) {
   const [answer, setAnswer] = useState<Answer | null>(null);
   const [error, setError] = useState<Error | null>(null);
   const [turn, setTurn] = useState(0);
@@ -32,6 +35,11 @@ export function ChangedTab({ asked, start }: { asked: Compared; start: number })
   const running = !answer?.done && !error && !stop.current?.signal.aborted;
   const earlier = answer?.progress.earlier, compared = { ...asked, ...earlier };
   const find = (q: string) => go('explore', { q, from: String(Math.round(Math.min(asked.from, compared.otherFrom))), to: String(Math.round(Math.max(asked.to, asked.otherTo))) });
+  const move = (range: Range) => {
+    const times = resolveRange(range);
+    amend({ q: typed, ...range, changed: `${times.start}-${times.end}`, before: '', what: '' }, false);
+  };
+  const nearest = answer?.done && !error && !stopped && answer.progress.lines === 0 && <Nearest query={typed} start={asked.from} end={asked.to} show={move} />;
   return (
     <section class="changed" aria-label="What changed?">
       <Loading on={running} />
@@ -49,8 +57,9 @@ export function ChangedTab({ asked, start }: { asked: Compared; start: number })
       {error && (error instanceof LokiError && error.status === 404 ? (
         <div class="empty"><h2>This store cannot compare time ranges</h2><p>Its version lacks this feature. <a class="link" href={`#/explore?${new URLSearchParams({ q: asked.query, from: String(asked.from), to: String(asked.to) })}`}>Show the lines</a> instead.</p></div>
       ) : <Notice kind="bad" act={() => setTurn(turn + 1)}><strong>The comparison failed.</strong> {error.message}</Notice>)}
+      {!!answer?.rows.length && nearest}
       {answer && (answer.rows.length > 0 || !answer.done) && <Table asked={compared} answer={answer} find={find} again={(query) => openChanged({ ...asked, query })} />}
-      {answer?.done && answer.rows.length === 0 && !error && !stopped && <Nothing asked={asked} read={answer.progress.of || answer.progress.read} />}
+      {answer?.done && answer.rows.length === 0 && !error && !stopped && <Nothing asked={asked} read={answer.progress.of || answer.progress.read}>{nearest}</Nothing>}
     </section>
   );
 }
@@ -74,17 +83,17 @@ function Between({ asked, answer, start }: { asked: Compared; answer: Answer | n
   );
 }
 
-function Nothing({ asked, read }: { asked: Compared; read: number }) {
+function Nothing({ asked, read, children }: { asked: Compared; read: number; children: ComponentChildren }) {
   const { from, to } = asked, day = 86400e3, few = read < 2 * fewest;
   const against = (otherFrom: number, otherTo: number) => () => openChanged({ ...asked, otherFrom, otherTo });
   return (
     <div class="empty">
       <h2>{few ? 'Too few lines to compare' : 'No changes found'}</h2>
       <p>{few ? `Both time ranges together have ${count(read)} ${read === 1 ? 'line' : 'lines'}. A comparison needs about ${fewest} in each.` : 'No field, pattern or number changed more than it varies within the baseline.'}</p>
-      <ul class="choices">
+      {children || <ul class="choices">
         {few && <li><span>Use a time range four times as long</span><button type="button" class="b" onClick={() => openChanged({ query: asked.query, from: from - 3 * (to - from), to })}>Compare</button></li>}
         <li><span>Compare with the same time yesterday</span><button type="button" class="b" onClick={against(from - day, to - day)}>Compare</button></li>
-      </ul>
+      </ul>}
     </div>
   );
 }

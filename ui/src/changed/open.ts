@@ -1,5 +1,5 @@
 // Which two times are compared stands in the address, so that the answer can be shared, and so that Back closes it.
-import { go, place, type Place } from '../url';
+import { amend, go, place, type Place } from '../url';
 
 // Compared says which lines are compared between which times, in milliseconds.
 export interface Compared { query: string; from: number; to: number; otherFrom: number; otherTo: number }
@@ -19,10 +19,7 @@ export function openChanged(asked: Omit<Compared, 'otherFrom' | 'otherTo'> & Par
   go('explore', { ...here, changed: span(from, to), before: span(otherFrom, otherTo), what: query === here.q ? '' : query });
 }
 
-export function closeChanged() {
-  const { page, params } = place();
-  go(page, { ...Object.fromEntries(params), changed: '', before: '', what: '' });
-}
+export const closeChanged = () => amend({ changed: '', before: '', what: '' }, false);
 
 // comparedBy reads what an address compares; null if it compares nothing.
 export function comparedBy({ params }: Place): Compared | null {

@@ -3,6 +3,7 @@ import { Icon } from '../icons/icon';
 import { toLevel } from '../level';
 import { isMetric, logPart } from '../logql';
 import { Axis, Spark } from '../parts';
+import { setSort, sortOf } from '../sort';
 import { clockText } from '../span';
 import { bytes, count, number, seconds } from '../units';
 import type { Compared } from './open';
@@ -108,12 +109,12 @@ type Order = 'new' | 'since';
 interface Props { asked: Compared; answer: Answer; find: (query: string) => void; again: (query: string) => void }
 
 export function Table({ asked, answer: { rows, progress, done }, find, again }: Props) {
-  const [order, setOrder] = useState<Order>('new');
+  const order = sortOf<Order>(['new', 'since'], 'new').by;
   const [open, setOpen] = useState<Record<string, boolean>>({});
   const groups = order === 'new' ? byService(rows) : [...rows].sort((a, b) => a.since - b.since).map((r) => [r]);
   const inside = { '--from': `${100 * nowFrom(asked)}%` }, joined = asked.otherTo === asked.from;
   const scale = (asked.to - asked.from) / (asked.otherTo - asked.otherFrom);
-  const sort = (by: Order, text: string) => <button type="button" onClick={() => setOrder(by)}>{text}</button>;
+  const sort = (by: Order, text: string) => <button type="button" onClick={() => setSort(by, by === 'new')}>{text}</button>;
   return (
     <div class="scroll" tabIndex={0} aria-label="Differences" role="region">
       <table>

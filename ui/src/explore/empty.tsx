@@ -2,6 +2,7 @@ import type { ComponentChildren } from 'preact';
 import { json, ns, type Series } from '../api';
 import { LineFilter, PipelineStage } from '@grafana/lezer-logql';
 import { isMetric, logPart, parse } from '../logql';
+import { Nearest } from '../nearest';
 import { Restricted } from '../parts';
 import { logqlOf, withoutTerm } from '../search/refine';
 import { spanText } from '../span';
@@ -35,7 +36,7 @@ async function counted(text: string, start: number, end: number, signal: AbortSi
 
 interface WayProps { query: string; start: number; end: number; label: string; primary?: boolean; act: () => void; children: ComponentChildren }
 
-// Way is another query or time range, with the number of its lines. It has a button unless it has no lines either.
+// Way is another query, with the number of its lines. It has a button unless it has no lines either.
 function Way({ query, start, end, label, primary, act, children }: WayProps) {
   const { data: n, loading } = useLoad((s) => counted(query, start, end, s), [query, start, end]);
   return (
@@ -46,13 +47,12 @@ function Way({ query, start, end, label, primary, act, children }: WayProps) {
   );
 }
 
-const week = 7 * 86400e3;
 const mostTerms = 4; // each costs a count
 
-interface Props { shown: Shown; run: (query: string) => void; wider: (r: Range) => void }
+interface Props { shown: Shown; run: (query: string) => void; move: (r: Range) => void }
 
 // Empty says what is there instead of what was asked for, one click away.
-export function Empty({ shown: { typed, asked, search, start, end }, run, wider }: Props) {
+export function Empty({ shown: { tag, typed, asked, query, search, start, end }, run, move }: Props) {
   const metric = isMetric(asked), time = spanText(end - start);
   const others = search ? search.terms.slice(-mostTerms).map((term): Wider => [term, withoutTerm(search.terms, term)]) : withoutLastStage(asked);
   // The store corrects searches, and the page corrects LogQL.
@@ -66,9 +66,9 @@ export function Empty({ shown: { typed, asked, search, start, end }, run, wider 
       <ul class="choices" key={typed}>
         {meant.map(({ query, changes }) => <Way key={query} query={query} start={start} end={end} label="Apply fix" primary act={() => run(query)}>Did you mean <code>{changes.join(', ')}</code>?</Way>)}
         {others.map(([filter, query]) => <Way key={filter} query={query} start={start} end={end} label="Remove filter" act={() => run(query)}>Without <code>{filter}</code></Way>)}
-        {metric ? logPart(asked) && <li><span>The lines behind this query</span><button class="b" onClick={() => run(logPart(asked)!.replace(/\s*\|\s*unwrap[\s\S]*$/, ''))}>Show lines</button></li>
-          : end - start < week * 0.99 && <Way query={typed} start={end - week} end={end} label="Expand time range" act={() => wider({ from: String(Math.round(end - week)), to: String(end) })}>Over 7 days</Way>}
+        {metric && logPart(asked) && <li><span>The lines behind this query</span><button class="b" onClick={() => run(logPart(asked)!.replace(/\s*\|\s*unwrap[\s\S]*$/, ''))}>Show lines</button></li>}
       </ul>
+      <Nearest key={tag} query={search ? typed : query} start={start} end={end} unsure={metric} show={move} />
     </div>
   );
 }

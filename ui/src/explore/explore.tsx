@@ -7,13 +7,14 @@ import { lineParams, linkTo } from '../links';
 import { logPart } from '../logql';
 import { Notice } from '../parts';
 import { copy } from '../saved/copy';
+import { rowsOf, rowsParam } from '../saved/view';
 import { Chips } from '../search/chips';
 import { withTerm } from '../search/refine';
 import { isSearch } from '../search/terms';
 import { phrase, termOf } from '../search/write';
 import { loadSettings, saveSettings, type Settings } from '../store';
 import { nsToMs, resolveRange } from '../time';
-import { go, place as currentPlace, type Place } from '../url';
+import { amend, param, place as currentPlace, type Place } from '../url';
 import { visit } from '../visit';
 import { useAnswer } from './answer';
 import { Context, useContextLines } from './lines/context';
@@ -35,7 +36,7 @@ import { matcher } from './lines/matches';
 import { traceOf } from './lines/message';
 import { previews } from './editor/previews';
 import { Progress } from './progress';
-import { QueryBar } from './editor/querybar';
+import { QueryBar, refreshSeconds } from './editor/querybar';
 import { Results } from './results';
 import { StatsPanel } from './stats';
 import { traceQuery } from './trace/query';
@@ -57,7 +58,7 @@ export function Explore({ place }: { place: Place }) {
   const [blank, setBlank] = useState(!query.trim());
   const typed = (t: string) => { text.current = t; setBlank(!t.trim()); };
   const [beat, setBeat] = useState(0);
-  const [every, setEvery] = useState(0);
+  const every = refreshSeconds(param('every')), rows = param('rows');
   const { shown, search: translated, bars, fault, setError, run: running, more } = useAnswer(asked, beat, place.visit);
   const live = useLive();
   // tailed is a search whose live tail starts when its translation has come.
@@ -65,7 +66,7 @@ export function Explore({ place }: { place: Place }) {
   const search = live.state && live.query !== translated?.logql ? null : translated;
   const download = useDownload(), features = useFeatures();
   const [own, setSettings] = useState<Settings>(loadSettings);
-  const settings = useMemo(() => ({ ...own, columns: asked.columns ?? own.columns }), [own, asked.columns?.join()]);
+  const settings = useMemo(() => ({ ...own, ...rowsOf(rows), ...(asked.columns && { columns: asked.columns }) }), [own, rows, asked.columns?.join()]);
   const [side, setSide] = useState(wide() || asked.tab === 'fields');
   const [panel, setPanel] = useState<'' | 'help' | 'stats'>(asked.tab === 'stats' ? 'stats' : '');
   const [recent, setRecent] = useState(asked.tab === 'history');
@@ -120,7 +121,8 @@ export function Explore({ place }: { place: Place }) {
   const change = (s: Partial<Settings>) => {
     saveSettings(s);
     setSettings(loadSettings());
-    if (s.columns) go('explore', { ...Object.fromEntries(place.params), cols: s.columns.join(',') }, true);
+    const next = { ...settings, ...s };
+    amend({ cols: next.columns.join(','), rows: rows && rowsParam(next) });
   };
   const column = (name: string) => change({ columns: settings.columns.includes(name) ? settings.columns.filter((c) => c !== name) : [...settings.columns, name] });
   const shownQuery = live.state ? live.query : shown?.asked ?? search?.logql ?? (isSearch(query) ? '' : query);
@@ -177,7 +179,7 @@ export function Explore({ place }: { place: Place }) {
   return (
     <main class="logs" {...preview}>
       <h1 class="unseen">Search logs</h1>
-      <QueryBar asked={asked} logql={!isSearch(query) ? query : translated?.text === query ? translated.logql : ''} fault={fault} blank={blank} live={live} every={every} refresh={setEvery} recent={recent} setRecent={setRecent} typed={typed} run={run} startLive={startLive} help={() => setPanel(panel === 'help' ? '' : 'help')} helps={panel === 'help'} columns={settings.columns} />
+      <QueryBar asked={asked} logql={!isSearch(query) ? query : translated?.text === query ? translated.logql : ''} fault={fault} blank={blank} live={live} every={every} refresh={(seconds) => amend({ every: String(seconds || '') })} recent={recent} setRecent={setRecent} typed={typed} run={run} startLive={startLive} help={() => setPanel(panel === 'help' ? '' : 'help')} helps={panel === 'help'} settings={settings} />
       {search && !tooLong && <Chips search={search} suggests={!!list.length} run={run} />}
       {running && <Progress key={running.tag} run={running} />}
       {fault && <FaultNotice fault={fault} range={range} run={run} />}
@@ -189,9 +191,9 @@ export function Explore({ place }: { place: Place }) {
         {side && !metric && !trace && (shown || !tooLong) && (!shown && !fault && !blank ? <aside class="fields" aria-label="Fields"><Waiting rows={10} /></aside> : <FieldList query={shownQuery} start={now.start} end={now.end} tag={shown?.tag ?? `${range.from} ${range.to}`} lines={bars ? sum(totals(bars)) : 0} acts={acts} close={() => setSide(false)} />)}
         <section class="results" aria-label="Results">
           {live.state ? <Live live={live} {...view} /> : context ? <Context key={asked.at} context={around} origin={origin.current} list={{ ...view, query: shownQuery }} choose={(q) => to({ around: q }, true)} close={leaveContext} />
-            : shown?.trace ? <TraceView id={shown.trace} entries={shown.answer.entries} cut={shown.left} current={asked.marked} show={view.show} back={leaveTrace} run={run} />
+            : shown?.trace ? <TraceView id={shown.trace} entries={shown.answer.entries} cut={shown.left} current={open?.ts ?? asked.marked} show={view.show} back={leaveTrace} run={run} />
               : shown ? <Results acts={acts} listed={setSorted} asked={asked} shown={shown} stale={stale} bars={bars} more={more} to={to} run={run} changed={changed} compared={compared} download={download} stats={() => { setOpen(null); setPanel('stats'); }} fields={() => setSide(true)} {...view} />
-                : running ? <Waiting rows={16} /> : !query && !tooLong && <Welcome range={range} run={run} fail={setError} />}
+                : running ? <Waiting rows={16} /> : !query && !tooLong && <Welcome range={range} run={run} move={(range) => to({ range })} fail={setError} />}
         </section>
         {panel === 'help' ? <Help query={query} run={run} close={() => setPanel('')} /> : panel === 'stats' && shown ? <StatsPanel shown={shown} close={() => setPanel('')} />
           : open && !metric && <LinePanel entry={open} acts={acts} actions={actions} start={now.start} end={now.end} find={find} step={step} close={() => setOpen(null)} />}

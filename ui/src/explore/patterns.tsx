@@ -6,6 +6,7 @@ import { later } from '../later';
 import { toLevel } from '../level';
 import { addMatcher, addStage } from '../logql';
 import { Axis, Notice, Spark } from '../parts';
+import { setSort, sortOf } from '../sort';
 import { spanText } from '../span';
 import { bytes, count } from '../units';
 import type { Shown } from './answer';
@@ -103,7 +104,7 @@ export function Patterns({ found, start, end, show, filter }: Props) {
   const { query, rows, sampled, warnings, error, retry } = found;
   const [menu, setMenu] = useState<MenuAt | null>(null);
   const [dropped, setDropped] = useState<Row | null>(null);
-  const [by, setBy] = useState<Order>('usual');
+  const { by } = sortOf(Object.keys(orders) as Order[], 'usual');
   const [most, setMost] = useState(pageSize);
   if (error) {
     return (
@@ -139,7 +140,7 @@ export function Patterns({ found, start, end, show, filter }: Props) {
       class={to === 'Service' ? '' : 'num'}
       aria-sort={by !== to ? 'none' : to === 'Service' ? 'ascending' : 'descending'}
     >
-      <button type="button" onClick={() => setBy(by === to ? 'usual' : to)}>
+      <button type="button" onClick={() => setSort(by === to ? 'usual' : to, to !== 'Service')}>
         {to}
       </button>
     </th>
@@ -161,11 +162,11 @@ export function Patterns({ found, start, end, show, filter }: Props) {
         <td class="cut" title={service}>
           {service}
         </td>
-        <td data-service={service}>
+        <td>
           <button
             type="button"
             class="pattern"
-            title="Show matching lines"
+            title={`${r.message}\nShow matching lines`}
             data-adds={`|> ${quoted}`}
             onClick={() => show(queryOf(r))}
           >

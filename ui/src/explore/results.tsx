@@ -59,9 +59,10 @@ export function Results(props: Props) {
   const log = logPart(shown.asked) ?? shown.asked, catalogue = useFields(log, shown);
   const zoom = (start: number, end: number) => { if (end > start) to({ range: { from: String(start), to: String(end) }, marked: '' }); };
   const compare = <Compare versus={versus} {...shown} to={to} />;
+  const empty = <Empty shown={shown} run={run} move={(range) => to({ range })} />;
   if (shown.answer.kind === 'series') {
     return shown.answer.series.length ? <Metric shown={shown} fields={catalogue.fields} was={was.series} compare={compare} zoom={zoom} run={run} actions={<><button class="b quiet summary" title="Show query statistics" onClick={props.stats}>{shown.answer.series.length} series in {seconds(shown.took / 1e3)}</button><button class="b quiet" title="Create an alert rule from this query" onClick={() => openAlert({ query: shown.asked, range: asked.range })}><Icon name="bell-plus" />Alert</button></>} panel={() => copy(grafanaPanel(shown.asked, ''))} />
-      : <Empty shown={shown} run={run} wider={(range) => to({ range })} />;
+      : empty;
   }
   const { entries } = shown.answer, { kept, adds, only } = legendOf(shown, hasServerErrors(bars)), all = bars ? totals(bars) : {};
   const total = sum(Object.fromEntries(Object.entries(all).filter(([l]) => !kept || kept.includes(l as Level))));
@@ -96,12 +97,11 @@ export function Results(props: Props) {
       </div>
       {current === 'lines' && shown.skipped && <Notice kind="odd" act={() => to({ marked: '' })} label={`Show the ${newest}`}>Showing the lines around the marked line, not the {newest} lines of the time range.</Notice>}
       {current === 'lines' && lost && <Notice kind="odd">The linked line is not in the results. It may have been deleted, or it may belong to another tenant.</Notice>}
-      {props.compared ? <ChangedTab key={JSON.stringify(props.compared)} asked={props.compared} start={shown.start} /> : current === 'patterns' ? <Patterns found={patterns} start={shown.start} end={shown.end} show={(q) => run(q, { tab: 'lines' })} filter={(stage) => run(addFirst(logPart(shown.asked) ?? shown.asked, stage), { tab: 'patterns' })} />
-        : entries.length && (current === 'table' || top) && !catalogue.data ? (catalogue.error ? <Notice kind="bad">The fields could not be loaded: {catalogue.error}</Notice> : <Waiting rows={12} />)
-        : entries.length && current === 'table' ? <Table log={log} scope={shown} fields={catalogue.fields} acts={props.acts} />
-        : entries.length && top ? (sorted ? <Sorted key={top} {...props} log={log} scope={shown} field={sorted} /> : <Notice kind="odd" label="Sort by time" act={() => showLargest('')}>These lines have no numeric field {top}.</Notice>)
-        : entries.length ? <LogList query={shown.asked} entries={entries} settings={settings} change={change} marked={marked} open={props.open} show={props.show} foot={shown.left && <More {...props} total={total} limit={limit} />} />
-          : <Empty shown={shown} run={run} wider={(range) => to({ range })} />}
+      {props.compared ? <ChangedTab key={JSON.stringify(props.compared)} asked={props.compared} start={shown.start} typed={props.compared.query === shown.asked ? shown.typed : props.compared.query} /> : !entries.length ? empty : current === 'patterns' ? <Patterns found={patterns} start={shown.start} end={shown.end} show={(q) => run(q, { tab: 'lines' })} filter={(stage) => run(addFirst(logPart(shown.asked) ?? shown.asked, stage), { tab: 'patterns' })} />
+        : (current === 'table' || top) && !catalogue.data ? (catalogue.error ? <Notice kind="bad">The fields could not be loaded: {catalogue.error}</Notice> : <Waiting rows={12} />)
+        : current === 'table' ? <Table log={log} scope={shown} fields={catalogue.fields} acts={props.acts} />
+        : top ? (sorted ? <Sorted key={top} {...props} log={log} scope={shown} field={sorted} /> : <Notice kind="odd" label="Sort by time" act={() => showLargest('')}>These lines have no numeric field {top}.</Notice>)
+        : <LogList query={shown.asked} entries={entries} settings={settings} change={change} marked={marked} open={props.open} show={props.show} foot={shown.left && <More {...props} total={total} limit={limit} />} />}
     </>
   );
 }

@@ -1,12 +1,13 @@
 import { useEffect, useState } from 'preact/hooks';
 import { keepRange } from '../explore/asked';
 import { Waiting } from '../explore/load';
+import { Nearest } from '../nearest';
 import { Loading, Notice, Restricted } from '../parts';
 import { beforeText, clockText, spanText } from '../span';
 import type { Range } from '../time';
 import { shortened } from '../toolong';
 import { bytes, count, seconds } from '../units';
-import { go, type Place } from '../url';
+import { amend, type Place } from '../url';
 import { Ask } from './ask';
 import './home.css';
 import { Empty } from './empty';
@@ -66,12 +67,15 @@ export function HomePage({ place }: { place: Place }) {
     if (place.params.get('from')) keepRange(range);
   }, [range.from, range.to]);
   const refresh = () => setTurn(turn + 1);
-  const setRange = ({ from, to }: Range) => go('services', { from, to, vs });
+  const setRange = ({ from, to }: Range) => amend({ from, to }, false);
   const zoom = (from: number, to: number) => setRange({ from: String(from), to: String(to) });
   const before = beforeText(seen?.length ?? 0);
   const lines = sum(seen?.services.map((s) => s.lines.sum) ?? []);
   const every = refreshEvery(range);
   const shorter = shortened(error, range);
+  const nearest = seen && !lines && (
+    <Nearest key={seen.at} start={seen.end - seen.length} end={seen.end} show={setRange} />
+  );
   return (
     <main class="home">
       <h1 class="unseen">Services</h1>
@@ -100,7 +104,11 @@ export function HomePage({ place }: { place: Place }) {
           <NewLines found={seen.found} seen={seen} range={range} other={comparisons.get(vs)?.text ?? before} />
         )}
         {!seen && !error && <Waiting rows={8} />}
-        {seen?.services.length === 0 && <Empty range={range} text={spanText(seen.length)} />}
+        {seen?.services.length === 0 && (
+          <Empty range={range} text={spanText(seen.length)}>
+            {nearest}
+          </Empty>
+        )}
         {!!seen?.services.length && (
           <section>
             <header>
@@ -109,11 +117,12 @@ export function HomePage({ place }: { place: Place }) {
                 {count(lines)} {lines === 1 ? 'line' : 'lines'}, {bytes(sum(seen.services.map((s) => s.size)))},
                 compared with
               </p>
+              <span class="versus quiet">vs.</span>
               <select
                 class="cmp"
                 aria-label="Compare with"
                 value={vs}
-                onChange={(e) => go('services', { ...range, vs: e.currentTarget.value })}
+                onChange={(e) => amend({ ...range, vs: e.currentTarget.value }, false)}
               >
                 <option value="">{before}</option>
                 {[...comparisons].map(([value, { text }]) => (
@@ -129,9 +138,13 @@ export function HomePage({ place }: { place: Place }) {
                 </span>
               )}
             </header>
+            {nearest}
             <Services seen={seen} range={range} zoom={zoom} />
             {seen.services.length >= mostServices && (
-              <p class="none quiet">Showing the top {mostServices} services by volume.</p>
+              <p class="none quiet">
+                The list has the top {mostServices} services by volume. Find others with <code>service:</code> in the
+                query bar.
+              </p>
             )}
           </section>
         )}

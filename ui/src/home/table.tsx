@@ -4,31 +4,19 @@ import { openChanged } from '../changed/open';
 import { written } from '../explore/charts/measure';
 import { Axis, Name, Spark } from '../parts';
 import { labelTerm } from '../search/write';
+import { SortHead } from '../sort';
 import { clockText } from '../span';
 import { local, type Range } from '../time';
 import { bytes, count, short } from '../units';
 import { address } from '../url';
+import { Choose, chosen, errorsRose, serviceSort } from './choose';
 import { useDrag } from './drag';
 import type { Run } from './marks';
 import { useKeptFocus } from './refresh';
 import { changeText, completeSteps, type Overview, p95Query, type Service, selectorFor } from './services';
 
-const errorsRose = ({ errors }: Service) => errors.sum >= 2 * errors.before + 10;
-
-const inSeconds: Record<string, number> = { s: 1, ms: 1e-3, us: 1e-6, ns: 1e-9 };
-
-// The first order has the services whose errors clearly rose on top, then those with a mark. It goes by the rise and
-// not by the ratio: one error where there was none comes after a thousand where there were ten.
-const orders = {
-  service: (s: Service) => s.name,
-  rate: (s: Service) => s.lines.sum,
-  growth: (s: Service) => s.lines.sum - s.lines.before,
-  errors: (s: Service) => s.errors.sum,
-  rise: (s: Service) => s.errors.sum - s.errors.before + (errorsRose(s) ? 2e12 : s.slow || s.silent ? 1e12 : 0),
-  p95: ({ latency: l }: Service) => (l ? l.steps[l.last] * (inSeconds[l.unit] ?? 0) : -1),
-  volume: (s: Service) => s.size,
-};
-type Order = keyof typeof orders;
+// firstRows is how many services are listed until the user asks for all, so that the charts below stay in reach.
+const firstRows = 30;
 
 // rateText writes lines a second in the shortest unit of time that has a line.
 export function rateText(perSecond: number): string {
@@ -45,22 +33,16 @@ interface Props {
 
 // Services is the table of the services. All its charts have the same time axis, and those of errors the same scale.
 export function Services({ seen, range, zoom }: Props) {
-  const [{ by, down }, setOrder] = useState({ by: 'rise' as Order, down: true });
+  const [most, setMost] = useState(firstRows);
   const { start, end, services } = seen;
   const drag = useDrag(start, end, zoom);
   useKeptFocus();
-  const rows = [...services].sort((a, b) => {
-    const [x, y] = [orders[by](a), orders[by](b)];
-    const order = typeof x === 'string' ? x.localeCompare(y as string) : x - (y as number);
-    return order * (down ? -1 : 1) || b.errors.sum - a.errors.sum || b.size - a.size;
-  });
-  const mostErrors = Math.max(0, ...services.map((s) => Math.max(...s.errors.steps)));
-  const head = (id: Order, text: string, style: string, title?: string) => (
-    <th class={style} title={title} aria-sort={by === id ? (down ? 'descending' : 'ascending') : 'none'}>
-      <button type="button" onClick={() => setOrder({ by: id, down: by === id ? !down : id !== 'service' })}>
-        {text}
-      </button>
-    </th>
+  const rows = chosen(services);
+  const mostErrors = Math.max(0, ...rows.map((s) => Math.max(...s.errors.steps)));
+  const head = (column: string, text: string, style: string, title?: string) => (
+    <SortHead sort={serviceSort()} column={column} class={style} title={title}>
+      {text}
+    </SortHead>
   );
   const axis = (style: string) => (
     <th class={`trend ${style}`}>
@@ -68,27 +50,38 @@ export function Services({ seen, range, zoom }: Props) {
     </th>
   );
   return (
-    <table class="overview" style={drag.style}>
-      <thead>
-        <tr>
-          {head('service', 'Service', '')}
-          {axis('extra')}
-          {head('rate', 'Rate', 'num', 'Average rate of lines')}
-          {head('growth', 'Change', 'num change extra', 'Change of the rate')}
-          {axis('')}
-          {head('errors', 'Errors', 'num')}
-          {head('rise', 'Change', 'num change extra', 'Rising errors first, then slow and silent services')}
-          {axis('extra')}
-          {head('p95', 'Last p95', 'num', '95th percentile of the latency in the last step of the chart')}
-          {head('volume', 'Volume', 'num extra')}
-        </tr>
-      </thead>
-      <tbody>
-        {rows.map((s) => (
-          <Row key={s.name} service={s} seen={seen} range={range} mostErrors={mostErrors} handlers={drag.handlers} />
-        ))}
-      </tbody>
-    </table>
+    <>
+      <Choose matching={rows.length} all={services.length} />
+      <table class="overview" style={drag.style}>
+        <thead>
+          <tr>
+            {head('service', 'Service', '')}
+            {axis('extra')}
+            {head('rate', 'Rate', 'num', 'Average rate of lines')}
+            {head('growth', 'Change', 'num change extra', 'Change of the rate')}
+            {axis('')}
+            {head('errors', 'Errors', 'num')}
+            {head('rise', 'Change', 'num change extra', 'Rising errors first, then slow and silent services')}
+            {axis('extra')}
+            {head('p95', 'Last p95', 'num', '95th percentile of the latency in the last step of the chart')}
+            {head('volume', 'Volume', 'num extra')}
+          </tr>
+        </thead>
+        <tbody>
+          {rows.slice(0, most).map((s) => (
+            <Row key={s.name} service={s} seen={seen} range={range} mostErrors={mostErrors} handlers={drag.handlers} />
+          ))}
+        </tbody>
+      </table>
+      {!rows.length && <p class="none quiet">No service in this list matches the filter.</p>}
+      {rows.length > most && (
+        <p class="none">
+          <button type="button" class="b" onClick={() => setMost(Infinity)}>
+            Show all {rows.length} services
+          </button>
+        </p>
+      )}
+    </>
   );
 }
 

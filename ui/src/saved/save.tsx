@@ -1,38 +1,39 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { useFeatures } from '../features';
 import { Icon, type IconName } from '../icons/icon';
-import { linkedView } from '../explore/table/address';
 import { fixedRange, linkTo } from '../links';
+import type { Settings } from '../store';
 import type { Range } from '../time';
-import { place } from '../url';
+import { param } from '../url';
 import { openAlert } from './alert';
 import { copy } from './copy';
 import { command, grafanaPanel } from './export';
 import { paramsOf, save, useSaved, type Saved } from './saved';
 import { saveForTeam, severalTenants, useTeamQueries } from './team';
+import { currentView } from './view';
 import './saved.css';
 
 // query is a search or LogQL, and is saved as it is. Alerts and Grafana get the LogQL, which is empty while a search has none.
-interface Props { query: string; logql: string; range: Range; columns: string[] }
+interface Props { query: string; logql: string; range: Range; settings: Settings }
 
 // SaveButton is the star of a query bar. Its menu keeps the query under a name, and gives it to others: as a link, an alert, a
 // panel of Grafana or a command.
-export function SaveButton({ query, logql, range, columns }: Props) {
+export function SaveButton({ query, logql, range, settings }: Props) {
   const [open, setOpen] = useState(false);
   const button = useRef<HTMLButtonElement>(null);
   const known = [...useTeamQueries(false).queries, ...useSaved()].find((s) => s.query === query);
   return (
     <>
       <button type="button" ref={button} class={`b quiet icon star${known ? ' on' : ''}`} disabled={!query.trim()} aria-haspopup="dialog" aria-expanded={open} aria-label="Save or share" title="Save or share this query" onClick={() => setOpen(true)}><Icon name="star" /></button>
-      {open && <SaveMenu query={query} logql={logql} range={range} columns={columns} known={known?.name} anchor={button.current!} close={() => { setOpen(false); button.current?.focus(); }} />}
+      {open && <SaveMenu query={query} logql={logql} range={range} settings={settings} known={known?.name} anchor={button.current!} close={() => { setOpen(false); button.current?.focus(); }} />}
     </>
   );
 }
 
-// nameFor proposes a name: the one under which the query was saved, or the one that its link brought.
-const nameFor = (query: string, known?: string) => known ?? (place().params.get('q') === query && place().params.get('name')) ?? '';
+// nameFor proposes a name: the one that the query's link brought, since a query can be saved with several views, or else a saved one.
+const nameFor = (query: string, known?: string) => (param('q') === query && param('name')) || known;
 
-function SaveMenu({ query, logql, range: asked, columns, known, anchor, close }: Props & { known?: string; anchor: Element; close: () => void }) {
+function SaveMenu({ query, logql, range: asked, settings, known, anchor, close }: Props & { known?: string; anchor: Element; close: () => void }) {
   const box = useRef<HTMLDivElement>(null);
   const [name, setName] = useState(() => nameFor(query, known) || '');
   const [said, setSaid] = useState('');
@@ -43,8 +44,10 @@ function SaveMenu({ query, logql, range: asked, columns, known, anchor, close }:
     el.style.top = `${at.bottom + 8}px`;
     el.querySelector('input')!.select();
   }, []);
-  const features = useFeatures(), team = useTeamQueries(true), own = useSaved(), [fixed, setFixed] = useState(false);
-  const range = fixed ? fixedRange(asked) : asked, saved = (): Saved => ({ name: name.trim(), query, ...range, columns });
+  const features = useFeatures(), team = useTeamQueries(true), own = useSaved();
+  // A comparison and a trace belong to fixed times.
+  const [fixed, setFixed] = useState(!!(param('changed') || param('trace')));
+  const range = fixed ? fixedRange(asked) : asked, saved = (): Saved => ({ name: name.trim(), query, ...range, columns: settings.columns, view: currentView(settings) });
   const forTeam = features?.manage !== false && !team.denied && !severalTenants();
   const verb = (all: Saved[]) => (all.some((s) => s.name === name.trim() && s.query !== query) ? 'Replace' : 'Save');
   const keep = (shared: boolean) => {
@@ -66,7 +69,7 @@ function SaveMenu({ query, logql, range: asked, columns, known, anchor, close }:
       {!forTeam && <p class="small quiet">{severalTenants() ? 'Select a single tenant to save for the team.' : 'You do not have permission to save for the team.'}</p>}
       <p class="small quiet" role="status">{said}</p>
       <ul>
-        {choice('link', 'Copy link', () => give('Link', linkTo({ ...paramsOf(saved()), ...linkedView() }, features?.tenant)))}
+        {choice('link', 'Copy link', () => give('Link', linkTo(paramsOf(saved()), features?.tenant)))}
         {logql && choice('bell-plus', 'Create alert', () => { close(); openAlert({ query: logql, range }); })}
         {logql && choice('layout-dashboard', 'Copy as Grafana panel', () => give('Panel', grafanaPanel(logql, name.trim()), ' In Grafana, open Inspect, Panel JSON in a new panel and paste it.'))}
         {choice('terminal', 'Copy as command', () => give('Command', command(query, range)))}

@@ -1,9 +1,10 @@
 // Queries that were saved under a name, in this browser. Colleagues get them by a link, which has the name, too.
 import { useEffect, useState } from 'preact/hooks';
 import { address } from '../url';
+import { viewIn } from './view';
 
 // team marks a query that is saved in the store, which also says who saved it and when.
-export interface Saved { name: string; query: string; from: string; to: string; columns?: string[]; team?: boolean; saved_by?: string; saved_at?: string }
+export interface Saved { name: string; query: string; from: string; to: string; columns?: string[]; view?: Record<string, string>; team?: boolean; saved_by?: string; saved_at?: string }
 
 const key = 'logstore.saved', changed = 'logstore-saved';
 
@@ -35,5 +36,5 @@ export function useSaved(): Saved[] {
   return all;
 }
 
-export const paramsOf = ({ name, query, from = '', to = '', columns = [] }: Saved) => ({ q: query, from, to, cols: columns.join(','), name });
+export const paramsOf = ({ name, query, from = '', to = '', columns = [], view = {} }: Saved) => ({ q: query, from, to, cols: columns.join(','), name, ...viewIn(view) });
 export const placeOf = (s: Saved) => address('explore', paramsOf(s));

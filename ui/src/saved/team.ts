@@ -35,8 +35,8 @@ async function reload() {
   dispatchEvent(new Event(changed));
 }
 
-export async function saveForTeam({ name, query, from, to, columns }: Saved) {
-  const body = JSON.stringify({ name, query, from, to, columns });
+export async function saveForTeam({ name, query, from, to, columns, view }: Saved) {
+  const body = JSON.stringify({ name, query, from, to, columns, view });
   await request(path, {}, { method: 'PUT', headers: { 'Content-Type': 'application/json' }, body });
   await reload();
 }

@@ -3,7 +3,9 @@ import type { Series } from '../../api';
 import { Icon } from '../../icons/icon';
 import { addMatcher, addStage, logPart, quote, selectorOf } from '../../logql';
 import { Name } from '../../parts';
+import { SortHead, sortOf } from '../../sort';
 import { local } from '../../time';
+import { amend, param } from '../../url';
 import type { Shown } from '../answer';
 import type { Field } from '../fields/catalogue';
 import { Chart, colorOf, labelsOf, maxLines, seriesName } from './chart';
@@ -60,22 +62,24 @@ export function Metric({ shown, fields, was: other, compare, actions, panel, zoo
   const { query, answer, start, end, step } = shown;
   const [copied, setCopied] = useState('');
   const [series, was] = useMemo(() => (countsLines(query) ? [filled(answer.series, start, end, step), other && filled(other, start, end, step)] : [answer.series, other]), [answer.series, other]);
-  const [sort, setSort] = useState<{ by: By; down: boolean }>({ by: 'max', down: true });
-  const [only, setOnly] = useState<Set<number> | null>(null);
+  const sort = sortOf<By>(['name', ...heads.map(([by]) => by)], 'max'), picked = param('series');
   const unit = useMemo(() => unitOf(query), [query]), names = useMemo(() => labelsOf(series), [series]), color = useMemo(() => colorOf(series), [series]);
   const rows = useMemo(() => {
     const way = sort.down ? -1 : 1, by = sort.by;
     return rowsOf(series, was).sort((a, b) => (by === 'name' ? way * (a.name < b.name ? -1 : a.name > b.name ? 1 : 0) : way * ((a[by] || 0) - (b[by] || 0)) || a.i - b.i));
-  }, [series, was, sort]);
+  }, [series, was, sort.by, sort.down]);
+  // The address names the series, since another time range has them at other positions.
+  const only = useMemo(() => {
+    const keys = new Set(picked.split('\n')), found = series.flatMap((s, i) => (keys.has(keyOf(s)) ? [i] : []));
+    return found.length ? new Set(found) : null;
+  }, [series, picked]);
   // A click leaves one series, the next all; with Ctrl it switches one alone.
-  const pick = (i: number, single: boolean) => setOnly((old) => {
-    const now = old ?? new Set(series.map((_s, k) => k)), next = new Set(single ? now : [i]);
-    if (single) { if (!next.delete(i)) next.add(i); } else if (old?.size === 1 && old.has(i)) return null;
-    return next.size === series.length || !next.size ? null : next;
-  });
-  const head = (by: By, text: string, num: boolean) => (
-    <th key={by} class={num ? 'num' : ''} aria-sort={sort.by === by ? (sort.down ? 'descending' : 'ascending') : 'none'}><button onClick={() => setSort({ by, down: sort.by === by ? !sort.down : num })}>{text}</button></th>
-  );
+  const pick = (i: number, single: boolean) => {
+    const next = new Set(single ? only ?? series.keys() : only?.size === 1 && only.has(i) ? [i] : []);
+    if (!next.delete(i)) next.add(i);
+    amend({ series: next.size === series.length ? '' : [...next].map((k) => keyOf(series[k])).join('\n') });
+  };
+  const head = (by: By, text: string, num: boolean) => <SortHead key={by} sort={sort} column={by} class={num ? 'num' : ''}>{text}</SortHead>;
   const title = titleOf(query);
   return (
     <div class="scroll metric" tabIndex={0} role="region" aria-label="Chart and series">

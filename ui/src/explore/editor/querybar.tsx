@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks';
 import { Icon } from '../../icons/icon';
 import { SaveButton } from '../../saved/save';
+import type { Settings } from '../../store';
 import { resolveRange } from '../../time';
 import type { Fault } from '../answer';
 import type { Asked } from '../asked';
@@ -15,13 +16,16 @@ interface Props {
   // logql is that of the query in the address. It is empty while a search has no translation.
   logql: string; fault: Fault | null;
   asked: Asked; blank: boolean; live: ReturnType<typeof useLive>; every: number; refresh: (seconds: number) => void; recent: boolean; setRecent: (on: boolean) => void;
-  typed: (text: string) => void; run: (query?: string, change?: Partial<Asked>) => void; startLive: () => void; help: () => void; helps: boolean; columns: string[];
+  typed: (text: string) => void; run: (query?: string, change?: Partial<Asked>) => void; startLive: () => void; help: () => void; helps: boolean; settings: Settings;
 }
 
 const beats: [seconds: number, text: string][] = [[5, '5 seconds'], [15, '15 seconds'], [60, 'minute'], [300, '5 minutes']];
 
+// refreshSeconds reads the pause of the auto refresh from an address, which can choose only what the menu offers.
+export const refreshSeconds = (text: string) => beats.find(([seconds]) => seconds === Number(text))?.[0] ?? 0;
+
 // QueryBar is where a query is written and run. What else changes, such as the time, runs it as well.
-export function QueryBar({ asked: { query, range, turn }, logql, fault, blank, live, every, refresh, recent, setRecent, typed, run, startLive, help, helps, columns }: Props) {
+export function QueryBar({ asked: { query, range, turn }, logql, fault, blank, live, every, refresh, recent, setRecent, typed, run, startLive, help, helps, settings }: Props) {
   const [focus, setFocus] = useState(false);
   return (
     <form class="ask" onSubmit={(e) => { e.preventDefault(); run(); }}>
@@ -29,7 +33,7 @@ export function QueryBar({ asked: { query, range, turn }, logql, fault, blank, l
         <Icon name="search" />
         <Editor value={query} turn={String(turn)} onChange={typed} onRun={() => run()} scope={() => resolveRange(range)} fault={fault} />
         <span class="tools">
-          <SaveButton query={query} logql={logql} range={range} columns={columns} />
+          <SaveButton query={query} logql={logql} range={range} settings={settings} />
           <button type="button" class="b quiet icon" aria-label="Saved and recent queries" aria-expanded={recent} title="Saved and recent queries" onClick={() => setRecent(true)}><Icon name="rotate-ccw-clock" /></button>
           <button type="button" class="b quiet icon" aria-label="Query help" aria-expanded={helps} title="Query help and keyboard shortcuts (?)" onClick={help}><Icon name="book-open" /></button>
         </span>
@@ -38,7 +42,7 @@ export function QueryBar({ asked: { query, range, turn }, logql, fault, blank, l
       <TimeMoves range={range} onChange={(range) => run(undefined, { range })} />
       <span class="pair">
         <TimeRange range={range} onChange={(range) => run(undefined, { range })} />
-        <Pick icon="refresh-cw" label={every ? `Refresh every ${beats.find(([s]) => s === every)?.[1] ?? `${every} s`}` : 'Auto refresh: off'} class={`wide${every ? ' on' : ''}`} pick={(v) => refresh(Number(v))}>
+        <Pick icon="refresh-cw" label={every ? `Refresh every ${beats.find(([s]) => s === every)![1]}` : 'Auto refresh: off'} class={`wide${every ? ' on' : ''}`} pick={(v) => refresh(Number(v))}>
           {beats.map(([s, text]) => <option key={s} value={s}>Every {text}</option>)}{every > 0 && <option value="0">Off</option>}
         </Pick>
       </span>

@@ -7,6 +7,7 @@ import { levelOf } from '../../level';
 import { localNs } from '../../time';
 import { bytes } from '../../units';
 import { plain, spans } from './ansi';
+import { causeOf } from './cause';
 import { copy, wordChoices, type Acts } from '../fields/choices';
 import { whoOf } from './like';
 import { Likeness } from './likeness';
@@ -40,7 +41,7 @@ interface Props {
 export function LinePanel({ entry, acts, actions, start, end, find, step, close }: Props) {
   const [menu, setMenu] = useState<MenuAt | null>(null);
   const offer: Offer = (anchor, title, choices) => setMenu({ anchor, title, choices });
-  const said = saidBy(entry), level = levelOf(entry), trace = traceOf(entry);
+  const said = saidBy(entry), level = levelOf(entry), trace = traceOf(entry), cause = causeOf(entry);
   const { text, styled } = useMemo(() => spans(said?.message || entry.line), [entry]);
   // The frames of a stack trace are not wrapped, so that each has one row.
   const hits = find(text), frames = text.search(/\n[ \t]/) + 1 || text.length;
@@ -51,6 +52,7 @@ export function LinePanel({ entry, acts, actions, start, end, find, step, close 
       steps={<><Do icon="chevron-up" label="Previous line" title="Previous line (K)" act={() => step(-1)} /><Do icon="chevron-down" label="Next line" title="Next line (J)" act={() => step(1)} /></>}>
       {thrown.map((exception) => <p class="thrown mono" key={exception}>{exception.slice(0, 500)}</p>)}
       <pre class="msg" {...words(entry, acts, offer)}><Words text={text} to={frames} styled={styled} hits={hits} />{frames < text.length && <span class="frames"><Words text={text} from={frames} styled={styled} hits={hits} /></span>}</pre>
+      {cause && said?.name && <pre class="cause"><span class="quiet">{cause.label}</span> {cause.text.slice(0, 1000)}</pre>}
       <div class="do">
         {trace && <button class="b" title={`All lines with this ${trace[0]} (T)`} onClick={() => actions.trace(entry, ...trace)}><Icon name="waypoints" />Trace</button>}
         <button class="b" title="Show surrounding lines from this stream, its pod or all services" onClick={() => actions.context(entry)}><Icon name="unfold-vertical" />Context</button>

@@ -5,6 +5,7 @@ import type { Settings } from '../../store';
 import { localNs } from '../../time';
 import { useZone } from '../../zone';
 import { conversion, services } from '../fields/clicks';
+import { causeOf } from './cause';
 import { columnsOf, moved, useWidths, type Column } from './columns';
 import { namesOf, valueOf } from '../fields/fields';
 import { LogRow, type Look } from './logrow';
@@ -77,7 +78,7 @@ export function LogList({ query, entries, settings, change, marked, open, show, 
     <LogRow entry={e} look={look} open={e.id === open} whole={whole.has(e.id)} marked={marked !== '' && e.ts === marked} current={i === current}
       show={() => { setLast(e.id); latest.current(e); }} unfold={() => setWhole((old) => new Set([...old, e.id]))} />
   ), [look, open, whole, marked, current]);
-  const low = (e: Entry) => !wrap && !small && e.line.length <= shortest && !headOf(e).includes('\n') && !thrownBy(e).field;
+  const low = (e: Entry) => !wrap && !small && e.line.length <= shortest && !headOf(e).includes('\n') && !thrownBy(e).field && !causeOf(e);
   const choose = (c: Column, anchor: Element) => setMenu({
     anchor, title: c.name, choices: [
       ...(entries.some((e) => conversion(valueOf(e, c.name)) !== null) ? [{ text: 'Sort by highest value', icon: 'arrow-down-wide-narrow' as const, act: () => showLargest(c.name) }] : []),

@@ -1,9 +1,11 @@
 // What the row of an entry says: the message or request first, quiet fields behind it, and the exception of a stack
-// trace below. What a row leaves out comes back if the query matched it.
+// trace below. The cause of a failure follows the message, or stands below it if it would be out of sight there. What
+// a row leaves out comes back if the query matched it.
 import type { Entry } from '../../api';
 import { levelOf } from '../../level';
 import { count, seconds } from '../../units';
 import { plain, type Span, spans } from './ansi';
+import { causeOf } from './cause';
 import { excerpt, type Piece, type Shown } from './excerpt';
 import { fold } from './fold';
 import { headerOf } from './header';
@@ -63,6 +65,13 @@ function matchesLeftOut(line: string, pieces: Piece[], terms: Term[]): Piece[] {
 
 const shifted = (styled: Span[], by: number) => styled.map((s) => ({ ...s, from: s.from - by, to: s.to - by }));
 
+// inSight tells whether the first characters of a line have a whole text, which the line may write with escapes.
+function inSight(line: Shown[], room: number, text: string): boolean {
+  const bare = (s: string) => s.replace(/[\s\\]/g, '');
+  const drawn = line.map((p) => p.text.slice(p.from, p.to)).join('');
+  return bare(drawn.slice(0, room - 1)).includes(bare(text));
+}
+
 // rowOf returns the lines of a row, and what its button for the whole entry says, if it has one.
 export function rowOf(entry: Entry, layout: Layout, whole = false): { lines: Shown[][]; rest: string } {
   const { find, room } = layout;
@@ -98,8 +107,14 @@ export function rowOf(entry: Entry, layout: Layout, whole = false): { lines: Sho
   if (field) lines.push(...below);
 
   const [first] = lines;
+  const found = causeOf(entry);
+  const cause = found && !layout.shown.includes(found.name) ? found : undefined;
+  const causePieces = cause ? [piece(' '), piece(cause.label, 'i'), piece(' '), piece(cause.text, 'cause')] : [];
+  // Plain text already has its pairs.
+  if (said?.rest.some(([name]) => name === cause?.name)) first.push(...causePieces);
   if (source && !request) first.push(piece(` ${source}`, 'i'));
   for (const [name, value, label = name] of said?.rest ?? []) {
+    if (name === cause?.name) continue;
     const shown = room < Infinity ? plain(value).replace(/\s*\n\s*/g, ' ') : plain(value);
     if ((layout.shown.includes(name) || name === field) && !find(shown).length) continue;
     const failed = /status(_?code)?$/i.test(name) && /^[45]\d\d$/.test(shown);
@@ -107,5 +122,13 @@ export function rowOf(entry: Entry, layout: Layout, whole = false): { lines: Sho
   }
   const terms = [...find.terms];
   first.push(...matchesLeftOut(plain(entry.line), lines.flat(), terms));
-  return { lines: lines.map((line) => excerpt(line, terms, whole ? Infinity : room)), rest };
+
+  const width = whole ? Infinity : room;
+  const fit = (line: Piece[]) => excerpt(line, terms, width);
+  const fitted = lines.map(fit);
+  if (cause && !fitted.some((line) => inSight(line, width, cause.text))) {
+    fitted[0] = fit(first.filter((p) => !causePieces.includes(p)));
+    fitted.push(fit(causePieces.slice(1)));
+  }
+  return { lines: fitted, rest };
 }

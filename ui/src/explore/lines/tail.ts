@@ -1,5 +1,5 @@
 // Live tail over a websocket, with a bound on what is kept.
-import { base, flatten, tenant, type Entry } from '../../api';
+import { accessInDoubt, base, flatten, tenant, type Entry } from '../../api';
 import { identityOf } from './pages';
 
 // TailState is what a tail has to show. at is when it ended; forgotten are the lines that were too many to keep.
@@ -40,6 +40,8 @@ export class Tail {
     this.socket.onclose = (e) => {
       if (this.closed) return;
       if (e.code === 1006 && this.retries < attempts) {
+        // A browser does not say why a websocket was refused.
+        dispatchEvent(new Event(accessInDoubt));
         this.retries++;
         clearTimeout(this.waiting);
         this.waiting = undefined;

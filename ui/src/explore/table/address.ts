@@ -1,6 +1,6 @@
-// The parameters of the address that describe the table and the order of the lines. They outlast a change of the query
+// The parameters of the address that describe tables, rows and their order. They outlast a change of the query
 // or of the time range.
-import { go, place } from '../../url';
+import { amend, param } from '../../url';
 
 export interface View {
   // by has the fields that group the table, separated by commas, and of is the field whose numbers it summarizes.
@@ -10,23 +10,23 @@ export interface View {
   sort: string;
   // top is the field whose largest values are listed in the place of the newest lines.
   top: string;
+  // rows is the look of the rows, series lists the series that a chart is reduced to, and every has the seconds
+  // between two refreshes.
+  rows: string;
+  series: string;
+  every: string;
 }
 
 export function view(): View {
-  const { params } = place();
-  const [by, of, sort, top] = ['by', 'of', 'sort', 'top'].map((name) => params.get(name) ?? '');
-  return { by, of, sort, top };
+  const [by, of, sort, top, rows, series, every] = ['by', 'of', 'sort', 'top', 'rows', 'series', 'every'].map(param);
+  return { by, of, sort, top, rows, series, every };
 }
 
-// linkedView has the parameters that a link needs to show the same table or order.
-export const linkedView = () =>
-  place().params.get('tab') === 'table' ? { ...view(), tab: 'table' } : { top: view().top };
-
-function show(change: Record<string, string>, replace = false) {
+function show(change: Record<string, string>) {
   const closed = { changed: '', before: '', what: '', line: '', hash: '', around: '', at: '' };
-  go('explore', { ...Object.fromEntries(place().params), ...closed, ...change }, replace);
+  amend({ ...closed, ...change }, false);
 }
 
-export const showTable = (change: Partial<View>, replace = false) => show({ tab: 'table', ...change }, replace);
+export const showTable = (change: Partial<View>) => show({ tab: 'table', ...change });
 
 export const showLargest = (top: string) => show({ tab: '', top });

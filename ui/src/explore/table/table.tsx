@@ -1,6 +1,7 @@
 import { useRef } from 'preact/hooks';
 import { Icon } from '../../icons/icon';
 import { Loading, Notice } from '../../parts';
+import { SortHead, sortOf } from '../../sort';
 import { shown } from '../../text';
 import { count } from '../../units';
 import { aggregate, type Figure, figures } from '../charts/figures';
@@ -77,9 +78,8 @@ function Rows({ log, scope, acts, by, of }: Props & { by: Field[]; of?: Field })
   }
   // The columns of the groups are called by their position, because a field may be called "count".
   const keys = [...names.map((_, i) => String(i)), ...Object.keys(columns)];
-  const sort = keys.includes(view().sort.replace(/^-/, '')) ? view().sort : '-count';
-  const down = sort[0] === '-';
-  const column = sort.slice(Number(down));
+  const sort = sortOf(keys, 'count');
+  const { by: column, down } = sort;
   const ranking = column in columns ? { column, down } : { column: 'count', down: true };
   // Another order needs other rows only if the table is cut.
   const ranked = useRef(ranking);
@@ -127,18 +127,9 @@ function Rows({ log, scope, acts, by, of }: Props & { by: Field[]; of?: Field })
           <thead>
             <tr>
               {keys.map((key, i) => (
-                <th
-                  key={key}
-                  class={by[i] ? '' : 'num'}
-                  aria-sort={key === column ? (down ? 'descending' : 'ascending') : 'none'}
-                >
-                  <button
-                    type="button"
-                    onClick={() => showTable({ sort: (key === column ? down : by[i]) ? key : `-${key}` }, true)}
-                  >
-                    {by[i]?.title ?? titles[key]}
-                  </button>
-                </th>
+                <SortHead key={key} sort={sort} column={key} class={by[i] ? '' : 'num'}>
+                  {by[i]?.title ?? titles[key]}
+                </SortHead>
               ))}
             </tr>
           </thead>

@@ -5,6 +5,7 @@ import { Notice, Restricted } from '../../parts';
 import { count, seconds } from '../../units';
 import { copy } from '../fields/choices';
 import { draw } from '../fields/clicks';
+import { causeOf } from '../lines/cause';
 import { ownSelector } from '../lines/like';
 import { headline, saidBy } from '../lines/message';
 import { longest, partsOf } from './trace';
@@ -32,11 +33,11 @@ export function TraceView({ id, entries, cut, current, show, back, run }: Props)
       <ol>
         <li class="th" aria-hidden="true"><span>Service</span><span>Message</span><span class="num">Start, ms</span><span class="num">Duration</span><span class="scale">{scale.map((s) => <i key={s}>{time(s * span)}</i>)}</span></li>
         {parts.map((p) => {
-          const said = saidBy(p.entry);
+          const said = saidBy(p.entry), cause = causeOf(p.entry);
           return (
             <li key={p.entry.id} class={p.coarse ? `${p.level} coarse` : p.level} aria-current={p.entry.ts === current || undefined} onClick={() => show(p.entry)}>
               <button class="who cut" title={p.who} style={{ paddingLeft: `${p.depth * 12}px` }} aria-label={`${p.who}, ${p.level}: open line`}>{p.who}</button>
-              <code class="cut" title={p.entry.line.slice(0, 1000)}><em>{said?.message === '' ? '' : headline(p.entry)}</em>{said?.rest.filter(([n, v]) => v !== id && n !== p.by?.name && !v.includes('\n')).slice(0, 4).map(([n, v, path = n]) => ` ${path} ${v}`).join(' ·')}</code>
+              <code class="cut" title={p.entry.line.slice(0, 1000)}><em>{said?.message === '' ? '' : headline(p.entry)}</em>{cause && said && <b class="cause"> {cause.text}</b>}{said?.rest.filter(([n, v]) => n !== cause?.name && v !== id && n !== p.by?.name && !v.includes('\n')).slice(0, 4).map(([n, v, path = n]) => ` ${path} ${v}`).join(' ·')}</code>
               <span class="num">{p.coarse && '≈ '}+{count(Math.round(p.began))}</span><span class="num">{p.took ? `${count(Math.round(p.took))} ms` : ''}</span>
               <span class="lane2"><i style={{ left: `${(100 * p.began) / span}%`, width: `${(100 * p.took) / span}%` }} /></span>
             </li>

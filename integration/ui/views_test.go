@@ -1,0 +1,16 @@
+package ui
+
+import (
+	"testing"
+
+	"logstore/integration/harness"
+)
+
+// TestUIViews tests the filter of 300 services, the views of saved queries, the room for errors and patterns, and the
+// way from an empty time range to the lines.
+func TestUIViews(t *testing.T) {
+	t.Parallel()
+	p := harness.NewProcess(t, t.TempDir())
+	p.Start()
+	pageTests(t, "views.test.mjs", "UI_URL="+p.URL)
+}

@@ -1,0 +1,5 @@
+// What the page shows of many services, of long lines and of empty time ranges, and what a saved query keeps.
+import './views/services.mjs';
+import './views/saved.mjs';
+import './views/room.mjs';
+import './views/nearest.mjs';
