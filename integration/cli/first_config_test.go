@@ -62,6 +62,7 @@ func (s *shell) pushAt(at time.Time, app string, messages ...string) {
 func TestFirstConfiguration(t *testing.T) {
 	t.Parallel()
 	text := firstConfig(t)
+	require.Contains(t, checkoutFile(t, "README.md"), "```yaml\n"+text+"```")
 	s3 := testservers.StartVersityGW(t, "my-logs")
 	withS3 := func(text string) string {
 		local := fmt.Sprintf("aws: {endpoint: %q, insecure: true, s3forcepathstyle: true, ", s3.Address)

@@ -76,6 +76,7 @@ func TestEmptyRangeLeadsToTheLines(t *testing.T) {
 		followNote(want, command, "service=shop", "level:error")
 		followNote(want, command, "-to=1999-01-01", `{app="shop"} |= "card"`)
 	}
+	followNote("shop", "changed", "shop")
 	followNote("refused", "query", "refused")
 	followNote("shop", "labels", "app", "app:shop")
 	followNote("shop", "series", `{app="none"}`, `{app="shop"}`)
@@ -88,6 +89,8 @@ func TestEmptyRangeLeadsToTheLines(t *testing.T) {
 	require.Empty(t, sh.run("query", `rate({app="mail"}[1m]) > 9`).stderr, "the range has lines")
 	require.Contains(t, sh.run("series", "-q", "app:mail", "full").stderr, "cannot test full")
 	require.Equal(t, 1, sh.run("series", "full").code)
+	require.Contains(t, sh.run("series", `{app="mail"}`, `{app=`).stderr, "parse error")
+	require.Empty(t, sh.run("query", "vector(1) > 2").stderr)
 }
 
 // TestLiteralWords also runs the commands through a proxy that has only the routes of Loki.

@@ -25,6 +25,9 @@ const (
 	shownValues = 5
 )
 
+// NoLines is the note on a time range without any line.
+const NoLines = "There are no lines in this time range."
+
 var errSlowAdvice = errors.New("the lookups took too long")
 
 // adviser adds the notes of one search.
@@ -84,7 +87,7 @@ func (a *adviser) text(at searchexpr.Span) string { return a.out.search.Text[at.
 func (a *adviser) explainNothing() {
 	if len(a.out.search.Nodes) == 0 || !a.finds() {
 		if a.selector == "" {
-			a.note("There are no lines in this time range.")
+			a.note(NoLines)
 		} else {
 			a.note("No line of this time range matches %s. It is read as a selector of stream labels.", a.out.Terms[0])
 		}

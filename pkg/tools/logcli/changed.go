@@ -13,6 +13,7 @@ import (
 	"unicode"
 
 	"logstore/internal/bytesize"
+	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/tools/cli"
 	"logstore/pkg/tools/client"
 )
@@ -46,7 +47,7 @@ The argument is a search, the name of a service, or a log query. Without it all 
 				back = now.End.Sub(now.Start)
 			}
 			both := client.TimeRange{Start: now.Start.Add(-back), End: now.End}
-			query, err := l.linesOf(ctx, io, cl, serviceOrSearch(ctx, cl, both, strings.Join(args, " ")))
+			query, err := l.linesToCompare(ctx, io, cl, both, strings.Join(args, " "))
 			if err != nil {
 				return err
 			}
@@ -85,16 +86,23 @@ The argument is a search, the name of a service, or a log query. Without it all 
 	}
 }
 
-// serviceOrSearch returns the search for a service if a text is its name, and otherwise the text.
-func serviceOrSearch(ctx context.Context, cl *client.Client, span client.TimeRange, text string) string {
-	if text == "" || !isName(text) {
-		return text
+// linesToCompare is linesOf, but the name of a service in a time range selects that service.
+func (l *lookup) linesToCompare(ctx context.Context, io *cli.IO, cl *client.Client, span client.TimeRange, text string) (string, error) {
+	if text == "" || text[0] == '-' || !isName(text) {
+		return l.linesOf(ctx, io, cl, text)
 	}
-	// The translation of the text reports a store that fails.
-	if found, err := cl.Search(ctx, text, span, true); err == nil && slices.Contains(found.Suggestions, "service:"+text) {
-		return "service_name:" + text
+	services, err := listLabels(ctx, cl, span, searchexpr.ServiceName, "")
+	if err != nil {
+		return "", err
 	}
-	return text
+	service := searchexpr.ServiceName + ":" + searchexpr.Quote(text)
+	if slices.Contains(services, text) {
+		return l.linesOf(ctx, io, cl, service)
+	}
+
+	query, err := l.linesOf(ctx, io, cl, text)
+	l.subject.lines = service + " OR " + text // At another time the word may be a service.
+	return query, err
 }
 
 // changeTable puts the differences of each service together, in the order of the services' first differences. The events

@@ -57,7 +57,7 @@ func (f *labelsFlags) list(
 	f.subject.inStore = true
 	if model.LegacyValidation.IsValidLabelName(name) { // Only streams with the label have values.
 		matchers, _ := syntax.ParseMatchers(selector) // An empty selector has none.
-		f.subject.logQL = search.Selector(append(matchers, labels.MustNewMatcher(labels.MatchRegexp, name, ".+")))
+		f.subject.lines = search.Selector(append(matchers, labels.MustNewMatcher(labels.MatchRegexp, name, ".+")))
 	}
 
 	list, err := listLabels(ctx, cl, span, name, selector)

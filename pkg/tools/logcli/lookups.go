@@ -101,17 +101,21 @@ func (l *lookup) selectorsOf(ctx context.Context, io *cli.IO, cl *client.Client,
 	if len(args) == 0 {
 		args = []string{"{}"}
 	}
+	if len(args) == 1 || !strings.HasPrefix(strings.TrimSpace(args[1]), "{") {
+		selector, err := l.streamsOf(ctx, io, cl, args...)
+		return []string{selector}, err
+	}
+
 	var rates []string
 	for _, arg := range args {
 		matchers, err := syntax.ParseMatchers(arg)
-		if err != nil || len(args) == 1 {
-			selector, err := l.streamsOf(ctx, io, cl, args...)
-			return []string{selector}, err
+		if err != nil {
+			return nil, err
 		}
 		rates = append(rates, "rate("+search.Selector(matchers)+"[1m])")
 	}
 	// Only a metric query can have several selectors.
-	l.subject = subject{inStore: true, logQL: strings.Join(rates, " or ")}
+	l.subject = subject{inStore: true, lines: strings.Join(rates, " or ")}
 	return args, nil
 }
 

@@ -89,8 +89,6 @@ func (r *reading) writeNotes(ctx context.Context, io *cli.IO, cl *client.Client)
 	if r.quiet || ctx.Err() != nil || !r.subject.inStore {
 		return
 	}
-	if r.empty {
-		r.noteEmpty(ctx, io, cl)
-	}
-	r.noteArgument(ctx, io, cl)
+	located := r.empty && r.noteEmpty(ctx, io, cl)
+	r.noteArgument(ctx, io, cl, located)
 }

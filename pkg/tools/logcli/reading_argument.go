@@ -19,8 +19,8 @@ import (
 type subject struct {
 	// inStore is set if the lines come from a store.
 	inStore bool
-	// logQL selects the lines. It is empty for all lines.
-	logQL string
+	// lines is the LogQL or the search that selects the lines. It is empty for all lines.
+	lines string
 	// search is the argument if it was read as a search, and literal if it could have been but was not.
 	search  string
 	literal string
@@ -134,7 +134,7 @@ func (r *reading) streamsOf(ctx context.Context, io *cli.IO, cl *client.Client, 
 // readAs records and returns the LogQL of a text. A note shows the LogQL if the user has not written it.
 func (r *reading) readAs(io *cli.IO, text, logQL string) string {
 	r.subject.inStore = true
-	r.subject.logQL = logQL
+	r.subject.lines = logQL
 	if logQL != text && !r.quiet {
 		io.Notef("the query is %s", logQL)
 	}
@@ -142,8 +142,9 @@ func (r *reading) readAs(io *cli.IO, text, logQL string) string {
 }
 
 // noteArgument writes the store's notes on a search, or offers the search for a text that was taken literally.
-func (r *reading) noteArgument(ctx context.Context, io *cli.IO, cl *client.Client) {
-	if text := r.subject.literal; text != "" && (r.empty || differsAsSearch(text)) {
+// located says that the argument has matches outside of the time range.
+func (r *reading) noteArgument(ctx context.Context, io *cli.IO, cl *client.Client, located bool) {
+	if text := r.subject.literal; text != "" && (r.empty && !located || differsAsSearch(text)) {
 		io.Notef("the argument is taken literally; for fields, OR, -word and attributes, add -search or use: "+
 			"logstore search %s", shellQuoted(text))
 	}
@@ -156,7 +157,9 @@ func (r *reading) noteArgument(ctx context.Context, io *cli.IO, cl *client.Clien
 		io.Notef("cannot check the terms of the search: %v", err)
 	}
 	for _, note := range found.Notes {
-		io.Notef("%s", note)
+		if note != search.NoLines || !r.empty { // noteEmpty has said so.
+			io.Notef("%s", note)
+		}
 	}
 	for _, suggestion := range found.Suggestions {
 		io.Notef("did you mean: %s %s", r.command, shellQuoted(suggestion))

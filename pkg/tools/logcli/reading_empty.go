@@ -22,15 +22,18 @@ const (
 )
 
 // noteEmpty says that the time range has no lines of the subject, and where they are. It says nothing if the range has
-// lines that gave no result.
-func (r *reading) noteEmpty(ctx context.Context, io *cli.IO, cl *client.Client) {
+// lines that gave no result. It reports whether it has named a line.
+func (r *reading) noteEmpty(ctx context.Context, io *cli.IO, cl *client.Client) bool {
+	if isConstant(r.subject.lines) {
+		return false
+	}
 	known := r.span
 	if !r.listsLines {
 		known.Start = known.End
 	}
 	nearest, err := r.nearest(ctx, cl, known)
 	if line := nearest.Before.Line; line != 0 && !time.Unix(0, line).Before(r.span.Start) {
-		return
+		return false
 	}
 
 	parts := []string{"nothing since " + r.clock(r.span.Start)}
@@ -58,6 +61,13 @@ func (r *reading) noteEmpty(ctx context.Context, io *cli.IO, cl *client.Client) 
 	for _, warning := range nearest.Warnings {
 		io.Notef("Warning: %s", warning)
 	}
+	return nearest.Before.Line != 0 || nearest.After.Line != 0
+}
+
+// isConstant reports whether a query reads no lines, as vector(1) does.
+func isConstant(query string) bool {
+	_, err := syntax.Parse(query)
+	return err == nil && !strings.Contains(query, "{")
 }
 
 // nearest asks the store for the lines around a time range that is known to have none.
@@ -65,15 +75,15 @@ func (r *reading) nearest(ctx context.Context, cl *client.Client, known client.T
 	ctx, cancel := context.WithTimeout(ctx, nearestTimeout)
 	defer cancel()
 
-	query := r.subject.logQL
+	query := r.subject.lines
 	if isWords(r.subject.literal) { // The selector of words fits only the streams of the time range.
 		query = search.Selector(nil) + wordFilters(r.subject.literal)
 	}
 	nearest, err := cl.Nearest(ctx, query, known)
 
 	_, refused := errors.AsType[*client.StatusError](err)
-	if _, parseErr := syntax.ParseLog(r.subject.logQL); refused && parseErr == nil {
-		nearest.Before, err = newestInLoki(ctx, cl, r.subject.logQL, known.Start)
+	if _, parseErr := syntax.ParseLog(r.subject.lines); refused && parseErr == nil {
+		nearest.Before, err = newestInLoki(ctx, cl, r.subject.lines, known.Start)
 	}
 	return nearest, err
 }
