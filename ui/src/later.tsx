@@ -9,7 +9,7 @@ export function later<P extends object>(load: () => Promise<ComponentType<P>>): 
     const [Shown, set] = useState<ComponentType<P> | null>(() => there);
     const [failed, setFailed] = useState(false);
     useEffect(() => { if (!Shown) load().then((c) => { there = c; set(() => c); }, () => setFailed(true)); }, []);
-    if (failed) return <Notice kind="bad" act={() => location.reload()} label="Reload page"><strong>Failed to load this part of the page.</strong> The server may have been upgraded.</Notice>;
+    if (failed) return <Notice kind="bad" act={() => location.reload()} label="Reload page"><strong>Failed to load this part of the page.</strong> The server may have been upgraded, or your session may have ended.</Notice>;
     return Shown && <Shown {...props} />;
   };
 }

@@ -15,7 +15,6 @@ import type { Shown } from './answer';
 import type { Asked } from './asked';
 import { hasServerErrors, sum, totals, type Bar } from './charts/bars';
 import { useBefore, versusText } from './charts/compare';
-import { Empty } from './empty';
 import { Histogram } from './charts/histogram';
 import { rise } from './charts/rise';
 import type { Download } from './lines/downloadall';
@@ -30,7 +29,6 @@ import { Pick } from './pick';
 import { Save } from './lines/tools';
 import { showLargest, view } from './table/address';
 import { Sorted } from './table/sorted';
-import { Table } from './table/table';
 
 interface Props {
   asked: Asked; shown: Shown; stale: boolean; bars: Bar[] | null | undefined; more: () => Promise<void>; settings: Settings; change: (s: Partial<Settings>) => void;
@@ -39,7 +37,9 @@ interface Props {
   acts: Acts; listed: (entries?: Entry[]) => void;
 }
 
-// The code for charts and for comparisons comes with the first one.
+// The code for tables, empty results, charts and comparisons comes with the first one.
+const Table = later(() => import('./table/table').then((m) => m.Table));
+const Empty = later(() => import('./empty').then((m) => m.Empty));
 const Metric = later(() => import('./charts/metric').then((m) => m.Metric));
 const ChangedTab = later(() => import('../changed/changed').then((m) => m.ChangedTab));
 
