@@ -44,7 +44,7 @@ export function create(parent: HTMLElement, doc: string, props: () => Props) {
         logql(), checks(() => props().fault), ghost, highlightSpecialChars(), EditorView.lineWrapping,
         placeholder(invitation),
         EditorView.editorAttributes.compute(['doc'], (s): Record<string, string> => (isSearch(s.doc.toString()) ? { class: 'words' } : {})),
-        EditorView.contentAttributes.of({ 'aria-label': label, spellcheck: 'false', autocapitalize: 'off' }),
+        EditorView.contentAttributes.of({ tabindex: '0', 'aria-label': label, spellcheck: 'false', autocapitalize: 'off' }),
         completeWhenThere, EditorView.updateListener.of((u) => { if (u.docChanged) props().onChange(u.state.doc.toString()); }),
       ],
     }),

@@ -22,8 +22,8 @@ function pairsInText(entry: Entry) {
   return [...fieldsOf(json).values, ...fieldsIn(entry).values];
 }
 
-// causeOf returns the first such field or attribute of an entry. It skips a cause that the entry's exception repeats.
-export function causeOf(entry: Entry): Cause | undefined {
+// findCause returns the first such field or attribute of an entry, unless the entry's exception repeats it.
+function findCause(entry: Entry): Cause | undefined {
   const said = saidBy(entry);
   const pairs = !said || said.message === entry.line ? pairsInText(entry) : [];
   for (const [name, value, label = name] of [...(said?.rest ?? []), ...pairs]) {
@@ -33,4 +33,12 @@ export function causeOf(entry: Entry): Cause | undefined {
     const { field, exceptions } = thrownBy(entry);
     if (name !== field && !exceptions.some((line) => line.includes(text))) return { name, label: plain(label), text };
   }
+}
+
+const known = new WeakMap<Entry, Cause | undefined>();
+
+// causeOf looks only once at each entry, because the list asks about all its entries whenever lines are added.
+export function causeOf(entry: Entry): Cause | undefined {
+  if (!known.has(entry)) known.set(entry, findCause(entry));
+  return known.get(entry);
 }
