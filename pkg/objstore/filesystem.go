@@ -57,6 +57,15 @@ func NewFilesystem(cfg FilesystemConfig) (*Filesystem, error) {
 	return &Filesystem{root: root, run: rand.Uint64()}, nil
 }
 
+// IsDirectory reports whether the objects of a bucket are files.
+func IsDirectory(b Bucket) (is bool) {
+	_ = eachInner(b, func(inner Bucket) error {
+		_, is = inner.(*Filesystem)
+		return nil
+	})
+	return is
+}
+
 // Name implements Bucket.
 func (f *Filesystem) Name() string { return "filesystem " + f.root }
 

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"slices"
 	"time"
+
+	"logstore/internal/growstack"
 )
 
 const (
@@ -78,9 +80,8 @@ type unavailableGuard struct {
 // FailWhenUnavailable returns a bucket whose requests comply with WithUnavailableTimeout. It belongs around Retried,
 // so that the timeout ends its pauses too.
 func FailWhenUnavailable(b Bucket) Bucket {
-	w := &unavailableGuard{health: newHealthCheck(b.Name()), reads: newHealthCheck(b.Name())}
+	w := &unavailableGuard{health: newHealthCheck(b.Name()), reads: newHealthCheck(b.Name()), apart: IsDirectory(b)}
 	_ = eachInner(b, func(inner Bucket) error {
-		_, w.apart = inner.(*Filesystem)
 		w.health.ask = func(ctx context.Context) error {
 			_, err := inner.Stat(ctx, askKey)
 			return err
@@ -116,6 +117,7 @@ func (w *unavailableGuard) call(ctx context.Context, op operation, do request) e
 	}
 	ended := make(chan error, 1)
 	go func() {
+		growstack.Grow()
 		_, err := do(inner)
 		ended <- err
 	}()

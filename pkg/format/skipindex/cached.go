@@ -64,7 +64,7 @@ func AppendCached(dst []byte, ref *model.ChunkRef, o *ChunkIndex, parts Parts, m
 	dst = padded(append(dst, ref.Tenant...), start)
 	defer runtime.KeepAlive(o)
 	flags := uint32(parts)
-	parts |= o.emptyGroups()
+	parts |= o.EmptyGroups()
 	if o == nil {
 		flags |= flagNone
 	} else {

@@ -7,8 +7,8 @@ import "runtime"
 // other group, and noGroup follows the last one.
 const noGroup = 0xff
 
-// emptyGroups returns the groups of fields that need not be read. o may be nil.
-func (o *ChunkIndex) emptyGroups() Parts {
+// EmptyGroups returns the groups of fields that need not be read. o may be nil.
+func (o *ChunkIndex) EmptyGroups() Parts {
 	if o == nil || o.fields == nil {
 		return Fields
 	}

@@ -66,6 +66,8 @@ const (
 	// maxRun bounds a coalesced read of one part of several skip indexes. Each further part adds half of it. maxGap is
 	// the maximum gap between two ranges that are coalesced.
 	maxRun, maxGap = 1 << 20, 128 << 10
+	// maxFileGap replaces maxGap in a directory, where a request costs no more than reading so many bytes.
+	maxFileGap = 16 << 10
 	// maxWhole bounds the read of a bundle whose directory was not read before.
 	maxWhole = 4 << 20
 	// maxPerWanted is the number of bytes of a small bundle that may be read for each requested skip index.
@@ -191,6 +193,14 @@ func newWantedBundles(bundles intervals[*bundleInfo], bucket objstore.Bucket, re
 		p.roomy = room >= 0
 	}
 	return out
+}
+
+// bridgedGap returns the largest gap between two parts of the bundle that is cheaper to read than to skip.
+func (p *wantedBundle) bridgedGap() int {
+	if objstore.IsDirectory(p.bucket) {
+		return maxFileGap
+	}
+	return maxGap
 }
 
 // holds reports whether a chunk is among those of the batch that the bundle may have.

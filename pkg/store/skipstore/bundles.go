@@ -84,7 +84,7 @@ func (n BundleName) ranges(size int64, want skipindex.Parts) (out []skipindex.By
 	}
 	if want&skipindex.Fields != 0 && n.Fields <= maxGap {
 		if parts |= skipindex.Fields; n.Fields > 0 {
-			out = appendRange([]skipindex.ByteRange{{To: n.Fields}}, out[0])
+			out = appendRange([]skipindex.ByteRange{{To: n.Fields}}, out[0], maxGap)
 		}
 	}
 	if want.Zones() == 0 {
@@ -92,7 +92,7 @@ func (n BundleName) ranges(size int64, want skipindex.Parts) (out []skipindex.By
 	}
 	for z := range skipindex.Zones {
 		if want.Has(skipindex.Zone(z)) {
-			out = appendRange(out, skipindex.ZonesOf(n.Middle, int(size), z))
+			out = appendRange(out, skipindex.ZonesOf(n.Middle, int(size), z), maxGap)
 		}
 	}
 	if last := &out[len(out)-1]; int(size)-last.To <= maxGap {
@@ -108,8 +108,8 @@ func (n BundleName) ranges(size int64, want skipindex.Parts) (out []skipindex.By
 }
 
 // appendRange appends a range of a bundle, or extends the last one if reading the gap costs less than a request.
-func appendRange(list []skipindex.ByteRange, e skipindex.ByteRange) []skipindex.ByteRange {
-	if n := len(list); n > 0 && e.From-list[n-1].To <= maxGap {
+func appendRange(list []skipindex.ByteRange, e skipindex.ByteRange, gap int) []skipindex.ByteRange {
+	if n := len(list); n > 0 && e.From-list[n-1].To <= gap {
 		list[n-1].To = max(list[n-1].To, e.To)
 		return list
 	}

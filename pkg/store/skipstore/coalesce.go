@@ -7,6 +7,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"logstore/internal/growstack"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/model"
 )
@@ -70,14 +71,15 @@ func (s *Store) runOf(ctx context.Context, p *wantedBundle, plan *readPlan, run 
 }
 
 // runsOf groups the chunks, which are sorted, into runs whose wanted parts are close to each other in the bundle.
-func runsOf(d *skipindex.Bundle, refs []model.ChunkRef, want skipindex.Parts) (out []*bundleRun) {
+// bridged is the largest gap between two parts that is read with them.
+func runsOf(d *skipindex.Bundle, refs []model.ChunkRef, want skipindex.Parts, bridged int) (out []*bundleRun) {
 	var last []skipindex.ByteRange
 	end := func(begin, end int) {
 		if last != nil {
 			run := &bundleRun{refs: refs[begin:end]}
 			for _, e := range last {
 				if e.Len() > 0 {
-					run.ranges = appendRange(run.ranges, e)
+					run.ranges = appendRange(run.ranges, e, bridged)
 				}
 			}
 			out = append(out, run)
@@ -158,6 +160,7 @@ func (s *Store) readRanges(ctx context.Context, p *wantedBundle, ranges []skipin
 	g.SetLimit(rangesAtOnce)
 	for i, e := range ranges {
 		g.Go(func() (err error) {
+			growstack.Grow()
 			out[i].from = e.From
 			out[i].data, err = s.readBundle(gctx, p.bucket, p.bundleInfo, e, "sidecars")
 			return err

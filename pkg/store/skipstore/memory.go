@@ -104,7 +104,7 @@ func (s *Store) putAll(found map[model.ChunkRef]foundSkipIndex) {
 		if ok && !none && f.object == nil && r.Parts().Has(skipindex.Whole) {
 			continue // it was built while it was being looked up
 		}
-		if ok && !none && f.object != nil && !f.parts.Has(r.Parts()) {
+		if ok && !none && f.object != nil && !f.parts.Has(r.Parts()&^f.object.EmptyGroups()) {
 			if both := f.object.With(r.Object()); both != nil {
 				f = foundSkipIndex{both, f.parts | r.Parts()}
 				found[ref] = f

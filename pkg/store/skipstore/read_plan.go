@@ -109,7 +109,7 @@ func (s *Store) newReadPlan(ctx context.Context, p *wantedBundle, asked skipinde
 		plan.want, plan.runs = parts, []*bundleRun{{refs: missing, ranges: whole, whole: true}}
 	default:
 		if err := s.readHeads(ctx, p, plan, missing); err == nil {
-			plan.runs = runsOf(plan.directory, missing, plan.want)
+			plan.runs = runsOf(plan.directory, missing, plan.want, p.bridgedGap())
 		}
 	}
 	return plan, ctx.Err()

@@ -2,36 +2,51 @@ package skipstore
 
 import (
 	"context"
-
-	"golang.org/x/sync/singleflight"
+	"sync/atomic"
 )
 
-// shared deduplicates concurrent loads (singleflight). It caches no result.
-type shared[T any] struct{ group singleflight.Group }
+// shared deduplicates concurrent loads (singleflight). It caches no result. The first caller loads in its own
+// goroutine: the stacks of new goroutines would take a tenth of the CPU time of a short query.
+type shared[T any] struct{ running atomic.Pointer[loaded[T]] }
 
-// loaded is the result of a load. canceled is set if the context of its caller has ended.
+// loaded is the result of a load. valid is set unless the context of its caller has ended.
 type loaded[T any] struct {
-	value    T
-	err      error
-	canceled bool
+	done  chan struct{}
+	value T
+	err   error
+	valid bool
 }
 
-// do returns the result of load, or that of a concurrent call. If the context of that caller ends, the others load
-// again.
+// do returns the result of load, or that of a concurrent call. load must end with the context. If the context of the
+// loading caller ends, the others load again.
 func (f *shared[T]) do(ctx context.Context, load func() (T, error)) (T, error) {
 	for ctx.Err() == nil {
-		answer := f.group.DoChan("", func() (any, error) {
-			value, err := load()
-			return loaded[T]{value, err, ctx.Err() != nil}, nil
-		})
+		l := f.running.Load()
+		if l == nil {
+			l = f.lead(ctx, load)
+		}
+
 		select {
 		case <-ctx.Done():
-		case r := <-answer:
-			if l := r.Val.(loaded[T]); !l.canceled {
+		case <-l.done:
+			if l.valid {
 				return l.value, l.err
 			}
 		}
 	}
 	var none T
 	return none, ctx.Err()
+}
+
+// lead runs the load, unless another caller has begun one. Then the result is not valid.
+func (f *shared[T]) lead(ctx context.Context, load func() (T, error)) *loaded[T] {
+	l := &loaded[T]{done: make(chan struct{})}
+	defer close(l.done)
+
+	if f.running.CompareAndSwap(nil, l) {
+		defer f.running.Store(nil)
+		l.value, l.err = load()
+		l.valid = ctx.Err() == nil
+	}
+	return l
 }
