@@ -15,6 +15,9 @@ func ValueEnd(b []byte, i int) int {
 		}
 		return i
 	}
+	if Vectors && b[i] != '"' && len(b) >= vectorBytes {
+		return bracketsEnd(b, i)
+	}
 	opener, closer := b[i], closers[b[i]]
 	for depth := 0; i < len(b); i++ {
 		switch b[i] {

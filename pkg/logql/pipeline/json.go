@@ -40,12 +40,13 @@ type jsonNode struct {
 	// route has the keys that lead to the object, each followed by a separator. Only a collector needs it.
 	route string
 	keys  []*jsonKey
+	// begin precedes the first key of each object.
+	begin jsonscan.Key
 	byRaw map[string]*jsonKey
 }
 
 type jsonKey struct {
-	raw   string
-	index int
+	order jsonscan.Key
 	key
 	// path is the prefix of the names of the fields of an object under the key.
 	path string
@@ -96,7 +97,7 @@ func (j *boundJSON) process(line []byte) ([]byte, bool) {
 // object reads the object that begins at i and returns the index behind it.
 func (j *boundJSON) object(b []byte, i int, n *jsonNode) (int, verdict) {
 	i = jsonscan.Blanks(b, i+1)
-	for guess := 0; ; {
+	for previous := &n.begin; ; {
 		if i >= len(b) {
 			return j.fail(jsonEndOfInput)
 		}
@@ -106,45 +107,28 @@ func (j *boundJSON) object(b []byte, i int, n *jsonNode) (int, verdict) {
 		if b[i] != '"' {
 			return j.fail(jsonBadObject)
 		}
-		i++
-		var k *jsonKey
-		if guess < len(n.keys) {
-			k = n.keys[guess]
+
+		skipped := 0
+		if previous.MaySkip() {
+			skipped, previous, i = previous.SkipFields(b, i)
 		}
-		if k != nil && i+len(k.raw) < len(b) && b[i+len(k.raw)] == '"' && string(b[i:i+len(k.raw)]) == k.raw {
-			i += len(k.raw) + 1
+		if skipped > 0 {
+			j.prefixes += skipped * len(n.prefix)
+			if j.prefixes > maxPrefixes {
+				return j.fail(jsonTooNested)
+			}
 		} else {
-			end, escaped := jsonscan.StringEnd(b, i)
-			if end < 0 {
-				return j.fail(jsonEndOfInput)
+			k, at := j.readKey(b, i+1, n, previous)
+			if k == nil {
+				return 0, broken
 			}
-			raw := b[i:end]
-			if k = n.byRaw[string(raw)]; k == nil {
-				k = j.newKey(n, raw, escaped)
+			previous = &k.order
+			var v verdict
+			if i, v = j.value(b, at, k); v != goOn {
+				return i, v
 			}
-			i = end + 1
 		}
-		guess = k.index + 1
-		if k.bad {
-			return j.fail(jsonBadObject)
-		}
-		if j.prefixes += len(n.prefix); j.prefixes > maxPrefixes || j.hints.collector != nil && !j.visit(k) {
-			return j.fail(jsonTooNested)
-		}
-		if i < len(b) && b[i] != ':' {
-			i = jsonscan.Blanks(b, i)
-		}
-		if i >= len(b) || b[i] != ':' {
-			return j.fail(jsonBadObject)
-		}
-		i++
-		if i < len(b) && b[i] <= ' ' {
-			i = jsonscan.Blanks(b, i)
-		}
-		var v verdict
-		if i, v = j.value(b, i, k); v != goOn {
-			return i, v
-		}
+
 		if i < len(b) && b[i] <= ' ' {
 			i = jsonscan.Blanks(b, i)
 		}
@@ -161,6 +145,42 @@ func (j *boundJSON) object(b []byte, i int, n *jsonNode) (int, verdict) {
 			i = jsonscan.Blanks(b, i)
 		}
 	}
+}
+
+// readKey reads the key whose name begins at i, and returns the index of its value. After an error the key is nil.
+func (j *boundJSON) readKey(b []byte, i int, n *jsonNode, previous *jsonscan.Key) (k *jsonKey, value int) {
+	known, end := previous.Successor(b, i)
+	if known != nil {
+		k = n.keys[known.Index]
+	} else {
+		var escaped bool
+		if end, escaped = jsonscan.StringEnd(b, i); end < 0 {
+			j.fail(jsonEndOfInput)
+			return nil, 0
+		}
+		if k = n.byRaw[string(b[i:end])]; k == nil {
+			k = j.newKey(n, b[i:end], escaped)
+		}
+		previous.Precede(&k.order)
+	}
+
+	j.prefixes += len(n.prefix)
+	if i = end + 1; i < len(b) && b[i] != ':' {
+		i = jsonscan.Blanks(b, i)
+	}
+	switch {
+	case k.bad:
+		j.fail(jsonBadObject)
+	case j.prefixes > maxPrefixes || j.hints.collector != nil && !j.visit(k):
+		j.fail(jsonTooNested)
+	case i >= len(b) || b[i] != ':':
+		j.fail(jsonBadObject)
+	case i+1 < len(b) && b[i+1] > ' ':
+		return k, i + 1
+	default:
+		return k, jsonscan.Blanks(b, i+1)
+	}
+	return nil, 0
 }
 
 // value reads the value at i.
@@ -207,13 +227,14 @@ func isWord(v []byte) bool {
 }
 
 func (j *boundJSON) putString(k *jsonKey, v []byte, escaped bool) verdict {
-	if sl, _ := j.target(&k.key); sl == nil || j.s.has(sl) {
+	sl, tries := j.target(&k.key)
+	if sl == nil || j.s.has(sl) {
 		return goOn
 	}
 	if escaped {
-		return j.put(&k.key, j.s.jsonString(v))
+		return j.fill(sl, tries, j.s.jsonString(v))
 	}
-	return j.put(&k.key, j.s.cleanText(v))
+	return j.fill(sl, tries, j.s.cleanText(v))
 }
 
 // nested reads an object under a key.
@@ -252,8 +273,9 @@ func nestedName(prefix, key string) (label, inner string) {
 
 // newKey enters a key into its node.
 func (j *boundJSON) newKey(n *jsonNode, raw []byte, escaped bool) *jsonKey {
-	k := &jsonKey{raw: string(raw), index: len(n.keys)}
-	name := k.raw
+	written := string(raw)
+	k := &jsonKey{order: jsonscan.NewKey(written, len(n.keys))}
+	name := written
 	if escaped {
 		unescaped, ok := jsonscan.AppendUnescaped(nil, raw, false)
 		k.bad = !ok
@@ -269,9 +291,12 @@ func (j *boundJSON) newKey(n *jsonNode, raw []byte, escaped bool) *jsonKey {
 		k.collectedKey = c.collectKey(n.route+name, name, label, escaped)
 	}
 	k.skipChild = j.hints.stop > 0 && !j.hints.want.hasPrefix(k.path)
+	if k.skip && !k.bad && !j.hints.columns {
+		k.order.Ignore(k.skipChild)
+	}
 	n.keys = append(n.keys, k)
-	n.byRaw[k.raw] = k
+	n.byRaw[written] = k
 	j.nodes++
-	j.s.names += len(k.raw) + len(k.path)
+	j.s.names += len(written) + len(k.path)
 	return k
 }
