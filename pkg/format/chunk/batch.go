@@ -37,6 +37,9 @@ type Batch struct {
 	pairs   bool
 	// withMetadata is set if some entry has metadata.
 	withMetadata bool
+	// lastName, unless it is empty, is the label name of the symbol lastSymbol.
+	lastName   string
+	lastSymbol byte
 }
 
 // row is an entry while a block is being sorted.
@@ -56,6 +59,7 @@ func GetBatch() *Batch { return batches.Get().(*Batch) }
 // PutBatch returns a batch to the pool. Neither it nor anything it returned may be used afterwards.
 func PutBatch(b *Batch) {
 	b.Buf, b.Symbols, b.Meta = nil, nil, nil
+	b.lastName = ""
 	b.Ts, b.Start, b.End = b.Ts[:0], b.Start[:0], b.End[:0]
 	if cap(b.own) > keptBatch || cap(b.Ts) > keptBatch/16 {
 		return
@@ -128,6 +132,7 @@ func (b *Batch) Decode() error {
 	n := min(b.entries, len(b.Buf)/2+1)
 	b.Ts, b.Start, b.End = slices.Grow(b.Ts[:0], n), slices.Grow(b.Start[:0], n), slices.Grow(b.End[:0], n)
 	b.Meta, b.withMetadata = nil, false
+	b.lastName = ""
 	if b.pairs && b.Symbols != nil {
 		b.Meta = slices.Grow(b.meta[:0], n)
 	}
@@ -295,6 +300,13 @@ func (b *Batch) Line(i int) []byte { return b.Buf[b.Start[i]:b.End[i]:b.End[i]] 
 func (b *Batch) Metadata(i int, dst []model.Pair) []model.Pair {
 	if b.Meta == nil || b.Buf[b.Meta[i]] == 0 {
 		return dst
+	}
+	if p := b.Buf[b.Meta[i]:]; p[0] == 1 && p[1]|p[2] < 0x80 { // Most entries have only their detected level.
+		if b.lastName == "" || b.lastSymbol != p[1] {
+			b.lastSymbol = p[1]
+			b.lastName = b.Symbols.name(uint64(p[1]))
+		}
+		return append(dst, model.Pair{Name: b.lastName, Value: b.Symbols.strings[p[2]]})
 	}
 	begin := len(dst)
 	for name, value := range b.refs(i) {

@@ -59,24 +59,55 @@ func bestWidth(g []uint64, low uint64) (width, exceptions int) {
 	return width, exceptions
 }
 
-// patch adds the exceptions at the beginning of src to a group, and returns the rest.
-func patch(g []uint64, src []byte, width int) (rest []byte, ok bool) {
-	if len(src) == 0 {
-		return nil, false
+// group is an encoded group of count numbers.
+type group struct {
+	low          uint64
+	width, count int
+	// bits continues beyond the group, so that it can be read eight bytes at a time.
+	bits       []byte
+	exceptions []byte
+}
+
+// cutGroup returns the group of count numbers at the beginning of src, and the rest.
+func cutGroup(src []byte, count int) (g group, rest []byte, ok bool) {
+	low, k := binary.Uvarint(src)
+	if k <= 0 || k >= len(src) {
+		return g, nil, false
 	}
-	count, src := src[0], src[1:]
-	for range count {
-		if len(src) < 2 || int(src[0]) >= len(g) {
-			return nil, false
+	g = group{low: low, width: int(src[k] &^ flagPatched), count: count, bits: src[k+1:]}
+	size := (count*g.width + 7) / 8
+	if g.width > 64 || size > len(g.bits) {
+		return g, nil, false
+	}
+
+	rest = g.bits[size:]
+	if patched := src[k]&flagPatched != 0; !patched || len(rest) == 0 {
+		return g, rest, !patched
+	}
+	end := 1
+	for range rest[0] {
+		if end >= len(rest) || int(rest[end]) >= count {
+			return g, nil, false
 		}
-		upper, n := binary.Uvarint(src[1:])
+		_, n := binary.Uvarint(rest[end+1:])
 		if n <= 0 {
-			return nil, false
+			return g, nil, false
 		}
-		g[src[0]] += upper << width
-		src = src[1+n:]
+		end += 1 + n
 	}
-	return src, true
+	g.exceptions = rest[1:end]
+	return g, rest[end:], true
+}
+
+// appendTo appends the numbers to dst, which has room for them.
+func (g *group) appendTo(dst []uint64) []uint64 {
+	out := readBits(dst, g.bits, g.count, g.low, g.width)
+	for e := g.exceptions; len(e) > 0; {
+		upper, n := binary.Uvarint(e[1:])
+		out[len(dst)+int(e[0])] += upper << g.width
+		e = e[1+n:]
+	}
+	return out
 }
 
 func appendBits(dst []byte, g []uint64, low uint64, width int) []byte {
@@ -109,24 +140,12 @@ func readPacked(dst []uint64, src []byte, n int) (out []uint64, ok bool) {
 		return dst, false
 	}
 	dst = slices.Grow(dst, n)
-	for n > 0 {
-		low, k := binary.Uvarint(src)
-		if k <= 0 || k >= len(src) {
+	for ; n > 0; n -= packedGroup {
+		var g group
+		if g, src, ok = cutGroup(src, min(n, packedGroup)); !ok {
 			return dst, false
 		}
-		width, patched := int(src[k]&^flagPatched), src[k]&flagPatched != 0
-		count := min(n, packedGroup)
-		size := (count*width + 7) / 8
-		if src = src[k+1:]; width > 64 || size > len(src) {
-			return dst, false
-		}
-		dst = readBits(dst, src, count, low, width)
-		src, n = src[size:], n-count
-		if patched {
-			if src, ok = patch(dst[len(dst)-count:], src, width); !ok {
-				return dst, false
-			}
-		}
+		dst = g.appendTo(dst)
 	}
 	return dst, len(src) == 0
 }

@@ -59,7 +59,7 @@ func (n *Probe) wanted(count int) Parts {
 		return Columns
 	}
 	// A term of an ID is selective enough. Without one, a fragment needs all the keys by which it is ruled out.
-	hasID := len(n.terms) > 0 && allowances[n.terms[0].kind].inChunk > 0
+	hasID := n.hasID()
 	if len(n.fragments) == 0 || hasID && count == 1 {
 		return zonesOf(n.terms, count) | zonesOf(n.version3, count)
 	}

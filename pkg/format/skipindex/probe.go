@@ -197,3 +197,13 @@ type Predicate []Probe
 
 // Blind reports whether the predicate excludes no block.
 func (d Predicate) Blind() bool { return slices.ContainsFunc(d, Probe.Blind) }
+
+// SeeksID reports whether a probe of the predicate looks for an ID, a long number or an address in the lines.
+func (d Predicate) SeeksID() bool {
+	return slices.ContainsFunc(d, func(n Probe) bool {
+		return len(n.fragments) > 0 || n.hasID() && n.terms[0].kind != kindPair
+	})
+}
+
+// hasID reports whether the most selective term is of a kind that the filter of a chunk has.
+func (n *Probe) hasID() bool { return len(n.terms) > 0 && allowances[n.terms[0].kind].inChunk > 0 }

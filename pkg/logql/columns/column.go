@@ -61,6 +61,12 @@ func (c *Column) OpenValues(e Encoded) (ok bool) {
 	return ok
 }
 
+// OpenTally is OpenValues that also counts the entries of each value: see skipindex.Column.Tally. e must have data.
+func (c *Column) OpenTally(e Encoded, entries int, counts []uint32) ([]uint32, bool) {
+	c.Encoded = e
+	return c.Tally(e.Data, entries, counts)
+}
+
 // Kind returns the numeric type of the values.
 func (c *Column) Kind() Kind { return c.kind }
 

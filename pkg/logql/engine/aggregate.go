@@ -180,6 +180,14 @@ func topK(m *matrix, agg *syntax.VectorAggregation, acct *memTracker) (*matrix, 
 
 // groupColumns returns the columns of each group, as indexes.
 func groupColumns(m *matrix, by *syntax.Grouping) [][]int {
+	if by == nil {
+		all := make([]int, len(m.columns))
+		for i := range all {
+			all[i] = i
+		}
+		return [][]int{all}
+	}
+
 	var groups [][]int
 	var numbers LabelNumbers
 	g := newGrouper(by)

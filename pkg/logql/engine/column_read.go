@@ -30,7 +30,7 @@ type columnReader struct {
 	table    []uint32
 	byNumber map[uint64]uint32
 	outcomes []outcome
-	// counts has the number of entries of each outcome in a run.
+	// counts has the number of entries of each outcome in a run, or of each value in a tally.
 	counts []uint32
 	// values are those of the current combination.
 	values []pipeline.ColumnValue
@@ -87,6 +87,9 @@ func (w *worker) addColumns(ctx context.Context, b *binding, s *blockRead) (bool
 		return true, nil
 	}
 	if s.columns != nil && w.refusesAll(b.stream, s) {
+		return true, nil
+	}
+	if one && (w.plan.additive && !w.skip.lengths || w.plan.extreme) && w.addTally(b, s, j) {
 		return true, nil
 	}
 	r.times.Ticks = r.times.Ticks[:0]
@@ -150,6 +153,16 @@ func (w *worker) refusesAll(st *stream, s *blockRead) bool {
 		}
 	}
 	return false
+}
+
+// withoutRefused returns the overlapping blocks of a task that may have a result. The others need not be merged.
+func (w *worker) withoutRefused(t task) []blockRead {
+	left := slices.DeleteFunc(slices.Clone(t.blocks), func(s blockRead) bool {
+		defer runtime.KeepAlive(s.described)
+		return s.columns != nil && w.refusesAll(t.stream, &s)
+	})
+	w.q.acct.columnar.Add(int64(len(t.blocks) - len(left)))
+	return left
 }
 
 // bucketRun returns the bucket of entry i and the first entry behind it that is in another one.
@@ -417,7 +430,7 @@ func metadataOf(dst []model.Pair, columns []skipindex.Column, i int) []model.Pai
 func (w *worker) decide(b *binding) (o outcome) {
 	r := &w.columns
 	pipe := b.lines(w)
-	if len(r.fields) > 0 {
+	if len(r.values) > 0 {
 		switch w.fields.Judge(r.values) {
 		case pipeline.Dropped:
 			return outcome{}

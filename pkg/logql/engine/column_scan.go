@@ -29,6 +29,8 @@ type columnScan struct {
 	// parts are the parts of skip indexes that are read to make use of columns. There are none if some column is neither
 	// in skip indexes nor cached for any block.
 	parts skipindex.Parts
+	// allStored is set if skip indexes may have each of the columns.
+	allStored bool
 	// building and stopBuilding are those of the query.
 	building     context.Context
 	stopBuilding context.CancelFunc
@@ -49,9 +51,11 @@ func (q *query) newColumnScan(ctx context.Context, plan *rangePlan) *columnScan 
 		c.tenant = xxhash.Sum64String(id)
 	}
 	missing, some := false, false
+	c.allStored = true
 	for i := range c.Columns {
 		spec := &c.Columns[i]
 		c.parts |= spec.Parts()
+		c.allStored = c.allStored && spec.Parts() != 0
 		missing = missing || spec.Parts() == 0 && !c.cache.Has(spec.ID) && !spec.Optional()
 		some = some || spec.Parts() != 0 || c.cache.Has(spec.ID)
 		if n := len(c.sources); n == 0 || c.sources[n-1] != spec.Source {

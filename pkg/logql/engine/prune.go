@@ -63,10 +63,7 @@ const fewBlocks = 16
 
 // withFields returns the block index of a chunk with some parts, and also with the parts for columns of fields unless
 // the predicates leave few of its blocks. get returns nil if there is no block index.
-func withFields(
-	parts, fields skipindex.Parts, predicates []skipindex.Predicate,
-	get func(skipindex.Parts) (logql.BlockIndex, error),
-) (logql.BlockIndex, error) {
+func withFields(parts, fields skipindex.Parts, predicates []skipindex.Predicate, get indexSource) (logql.BlockIndex, error) {
 	if len(predicates) == 0 || fields == 0 {
 		return get(parts | fields)
 	}
@@ -159,25 +156,13 @@ func (q *query) canSkip(p *boundedChunk, predicates []skipindex.Predicate, first
 // and others, which are read. shared are the spans of time that the chunk may share with others of the stream.
 func (s *scan) openChunk(ctx context.Context, st *stream, p boundedChunk, shared []closedSpan) ([]blockRead, error) {
 	if o, ok := p.LazyChunk.(logql.BlockIndexer); ok && s.skip.useful(&p) {
-		// The columns are most of a skip index, and all entries of a bucket are counted without them.
-		if s.skip.columns && s.buckets.index(p.first) == s.buckets.index(p.last) {
-			blockIndex, err := o.BlockIndex(ctx, s.skip.filters)
-			if err != nil {
-				return nil, err
-			}
-			if blockIndex != nil {
-				if described, wanted := s.choose(st, blockIndex, shared); len(wanted) == 0 {
-					return described, nil
-				}
-			}
-		}
-		blockIndex, err := withFields(s.skip.parts(&p), s.skip.fields, s.plan.pipe.Predicates(st.labels), fetching(ctx, o))
+		selection, err := s.selectBlocks(st, &p, shared, fetching(ctx, o))
 		if err != nil {
 			return nil, err
 		}
-		if blockIndex != nil {
-			described, wanted := s.choose(st, blockIndex, shared)
-			return s.readBlocks(ctx, blockIndex, described, wanted)
+		if selection.index != nil {
+			s.q.acct.skipped.Add(selection.skipped)
+			return s.readBlocks(ctx, selection.index, selection.answered, selection.wanted)
 		}
 	}
 	c, err := p.Open(ctx)
@@ -205,40 +190,31 @@ func blockSpans(dst []blockRead, c *chunk.Chunk, keep func(first, last int64) bo
 	return dst
 }
 
-// remembered returns the block index of a chunk if it is in memory, nil if it is not or would not help.
-func (s *scan) remembered(st *stream, p *boundedChunk) logql.BlockIndex {
-	if r, ok := p.LazyChunk.(logql.IndexedChunk); ok && s.skip.useful(p) {
-		blockIndex, _ := withFields(s.skip.parts(p), s.skip.fields, s.plan.pipe.Predicates(st.labels), fromMemory(r))
-		return blockIndex
-	}
-	return nil
-}
-
-// choose returns the blocks that their skip index answers, and those that must be read.
-func (s *scan) choose(st *stream, blockIndex logql.BlockIndex, shared []closedSpan) (out, wanted []blockRead) {
-	predicates := s.plan.pipe.Predicates(st.labels)
+// choose selects blocks by the parts that the block index has.
+func (s *scan) choose(st *stream, blockIndex logql.BlockIndex, predicates []skipindex.Predicate, shared []closedSpan) blockSelection {
+	out := blockSelection{index: blockIndex}
 	blocks := blockIndex.Blocks()
 	for i := range blocks {
 		b := &blocks[i]
 		switch {
 		case b.Entries == 0 || !s.buckets.touches(b.MinTime, b.MaxTime) || !b.Touches(s.skip.first, s.skip.last):
 		case !b.MayContain(predicates):
-			s.q.acct.skipped.Add(1)
+			out.skipped++
 		default:
 			a := blockRead{first: b.MinTime, last: b.MaxTime, described: b, blockIndex: blockIndex, number: i}
 			// Blocks that overlap are merged, for which they are read whatever their skip index has: it takes fewer
 			// requests to do so here.
 			if !touchesAny(shared, b.MinTime, b.MaxTime) && s.answers(st, &a) && !s.fields.readsLines(&a) {
-				if out == nil {
-					out = make([]blockRead, 0, len(blocks)-i)
+				if out.answered == nil {
+					out.answered = make([]blockRead, 0, len(blocks)-i)
 				}
-				out = append(out, a)
+				out.answered = append(out.answered, a)
 			} else {
-				wanted = append(wanted, a)
+				out.wanted = append(out.wanted, a)
 			}
 		}
 	}
-	return out, wanted
+	return out
 }
 
 // readBlocks appends the wanted blocks, having read them.

@@ -6,8 +6,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/prometheus/prometheus/model/labels"
 	"golang.org/x/sync/errgroup"
 
+	"logstore/pkg/logql"
 	"logstore/pkg/model"
 )
 
@@ -172,17 +174,20 @@ func (s *scan) openStretch(ctx context.Context, pool *workerPool, st *stream, ch
 
 // begin opens a chunk if it is in memory. Else it returns a function that opens it, which may fetch.
 func (s *scan) begin(o *opened, p *boundedChunk, shared []closedSpan) func(context.Context) ([]blockRead, error) {
-	blockIndex := s.remembered(o.stream, p)
-	if blockIndex == nil {
+	var selection blockSelection
+	if cached, ok := p.LazyChunk.(logql.IndexedChunk); ok && s.skip.useful(p) {
+		selection, _ = s.selectBlocks(o.stream, p, shared, fromMemory(cached)) // Memory returns no error.
+	}
+	if selection.index == nil {
 		return func(ctx context.Context) ([]blockRead, error) { return s.openChunk(ctx, o.stream, *p, shared) }
 	}
-	described, wanted := s.choose(o.stream, blockIndex, shared)
-	if len(wanted) == 0 {
-		o.spans = described
+	s.q.acct.skipped.Add(selection.skipped)
+	if len(selection.wanted) == 0 {
+		o.spans = selection.answered
 		return nil
 	}
 	return func(ctx context.Context) ([]blockRead, error) {
-		return s.readBlocks(ctx, blockIndex, described, wanted)
+		return s.readBlocks(ctx, selection.index, selection.answered, selection.wanted)
 	}
 }
 
@@ -245,6 +250,7 @@ func (s *scan) evaluate(set *seriesSet) (*matrix, error) {
 	// One allocation for all columns: there may be very many of few steps.
 	columns, values, has := make([]column, len(all)), make([]float64, cells), make([]bool, cells)
 	m.columns = make([]*column, 0, len(all))
+	var builder labels.ScratchBuilder
 	for i, series := range all {
 		c := &columns[i]
 		c.values, values = values[:m.steps:m.steps], values[m.steps:]
@@ -263,7 +269,7 @@ func (s *scan) evaluate(set *seriesSet) (*matrix, error) {
 			}
 		}
 		if c.labels = series.labels; s.plan.keyed() {
-			c.labels = s.plan.pipe.GroupLabels(series.key)
+			c.labels = s.plan.pipe.GroupLabels(&builder, series.key)
 		}
 		m.columns = append(m.columns, c)
 	}

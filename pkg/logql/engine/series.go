@@ -3,6 +3,7 @@ package engine
 import (
 	"bytes"
 	"hash/maphash"
+	"slices"
 
 	"github.com/prometheus/prometheus/model/labels"
 
@@ -13,7 +14,6 @@ import (
 type rangeSeries struct {
 	// key is the pipeline's group key, if the plan is keyed; else it is made of the labels.
 	key         []byte
-	hash        uint64
 	labels      labels.Labels
 	accumulator accumulator
 	// sum is the accumulator of an additive plan.
@@ -24,7 +24,7 @@ type rangeSeries struct {
 const seriesBytes = 256
 
 // seriesSet finds series by their keys. It is a hash table of its own because queries that group by a parsed label may
-// make a series of every other line: series come in slabs, hashes are kept, so that growing and merging touch no key,
+// make a series of every other line: series come in slabs, hashes are kept, so that growing touches no key,
 // and a look-up without a find costs one hash.
 type seriesSet struct {
 	// slots are a power of two, at most half of them filled; a series is in the first free slot from its hash on
@@ -33,26 +33,32 @@ type seriesSet struct {
 	// all are in the order of insertion.
 	all  []*rangeSeries
 	slab []rangeSeries
+	// keys is the slab of keys.
+	keys []byte
 }
 
 // seriesSlot has the hash next to its series, so that only series of the same hash are compared: with very many, each
-// look goes to memory.
+// look goes to memory. It is small and has no pointer, so the garbage collector does not scan the table.
 type seriesSlot struct {
-	hash   uint64
-	series *rangeSeries
+	hash uint32
+	// number is the index of the series in all, plus one. It is 0 in a free slot.
+	number uint32
 }
 
-// keySeed is the same for all sets, so that their hashes agree.
+// keySeed keeps senders from choosing keys that collide.
 var keySeed = maphash.MakeSeed()
 
+func hashOfKey(key []byte) uint32 { return uint32(maphash.Bytes(keySeed, key)) }
+
 const (
-	minSlots = 64
-	maxSlab  = 256
+	minSlots   = 64
+	maxSlab    = 256
+	maxKeySlab = 16 << 10
 )
 
 // get returns the series of the key, or makes it with newAccumulator. grown is the memory that this took.
 func (t *seriesSet) get(key []byte, newStore func() accumulator) (series *rangeSeries, grown int64) {
-	hash := maphash.Bytes(keySeed, key)
+	hash := hashOfKey(key)
 	if r := t.find(hash, key); r != nil {
 		return r, 0
 	}
@@ -61,45 +67,55 @@ func (t *seriesSet) get(key []byte, newStore func() accumulator) (series *rangeS
 	}
 	r := &t.slab[0]
 	t.slab = t.slab[1:]
-	*r = rangeSeries{key: bytes.Clone(key), hash: hash, accumulator: newStore()}
+	*r = rangeSeries{key: t.keep(key), accumulator: newStore()}
 	r.sum, _ = r.accumulator.(*windowAccumulator[float64])
-	t.insert(r)
+	t.insert(hash, r)
 	return r, int64(len(key)) + seriesBytes
 }
 
+// keep returns a copy of a key.
+func (t *seriesSet) keep(key []byte) []byte {
+	if len(key) > cap(t.keys)-len(t.keys) {
+		t.keys = make([]byte, 0, max(len(key), min(2*cap(t.keys), maxKeySlab)))
+	}
+	t.keys = append(t.keys, key...)
+	return t.keys[len(t.keys)-len(key):]
+}
+
 // find returns the series of the key, or nil.
-func (t *seriesSet) find(hash uint64, key []byte) *rangeSeries {
+func (t *seriesSet) find(hash uint32, key []byte) *rangeSeries {
 	if len(t.slots) == 0 {
 		return nil
 	}
-	mask := uint64(len(t.slots) - 1)
-	for i := hash & mask; t.slots[i].series != nil; i = (i + 1) & mask {
-		if s := &t.slots[i]; s.hash == hash && bytes.Equal(s.series.key, key) {
-			return s.series
+	mask := uint32(len(t.slots) - 1)
+	for i := hash & mask; t.slots[i].number != 0; i = (i + 1) & mask {
+		if s := t.slots[i]; s.hash == hash && bytes.Equal(t.all[s.number-1].key, key) {
+			return t.all[s.number-1]
 		}
 	}
 	return nil
 }
 
 // insert adds a series whose key is not in the table.
-func (t *seriesSet) insert(r *rangeSeries) {
+func (t *seriesSet) insert(hash uint32, r *rangeSeries) {
 	t.all = append(t.all, r)
 	if 2*len(t.all) > len(t.slots) {
+		t.all = slices.Grow(t.all, len(t.all))
 		old := t.slots
 		t.slots = make([]seriesSlot, max(minSlots, 2*len(old)))
 		for _, s := range old {
-			if s.series != nil {
+			if s.number != 0 {
 				t.place(s)
 			}
 		}
 	}
-	t.place(seriesSlot{r.hash, r})
+	t.place(seriesSlot{hash, uint32(len(t.all))})
 }
 
 func (t *seriesSet) place(s seriesSlot) {
-	mask := uint64(len(t.slots) - 1)
+	mask := uint32(len(t.slots) - 1)
 	i := s.hash & mask
-	for t.slots[i].series != nil {
+	for t.slots[i].number != 0 {
 		i = (i + 1) & mask
 	}
 	t.slots[i] = s
@@ -108,11 +124,12 @@ func (t *seriesSet) place(s seriesSlot) {
 // merge adds the series of another set, which must not be used any more.
 func (t *seriesSet) merge(other *seriesSet) (grown int64) {
 	for _, o := range other.all {
-		if r := t.find(o.hash, o.key); r != nil {
+		hash := hashOfKey(o.key)
+		if r := t.find(hash, o.key); r != nil {
 			grown += r.accumulator.merge(o.accumulator)
 			continue
 		}
-		t.insert(o)
+		t.insert(hash, o)
 	}
 	return grown
 }

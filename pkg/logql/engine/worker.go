@@ -114,6 +114,12 @@ func (w *worker) do(ctx context.Context, t task) error {
 	}
 	b := w.bound
 	if len(t.blocks) > 1 {
+		t.blocks = w.withoutRefused(t)
+	}
+	if len(t.blocks) == 0 {
+		return nil
+	}
+	if len(t.blocks) > 1 {
 		for i := range t.blocks {
 			if err := w.fetch(ctx, &t.blocks[i]); err != nil {
 				return err

@@ -29,7 +29,7 @@ func sampleOf(p *Pipeline, s *Stream, line []byte, meta []model.Pair) string {
 	case math.IsNaN(v):
 		v = 0
 	}
-	return fmt.Sprint(v, p.GroupLabels(key))
+	return fmt.Sprint(v, p.GroupLabels(&labels.ScratchBuilder{}, key))
 }
 
 // TestColumnarSamples compares the samples of single lines with those of their columns, errors included.

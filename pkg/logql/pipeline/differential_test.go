@@ -157,7 +157,7 @@ func agreeOnSample(t *testing.T, ref *referenceLine, bs *Stream, by *Pipeline, g
 	v, key, ok, err := bs.SampleKey(1, []byte(text), md)
 	require.NoError(t, err, where)
 	require.True(t, ok, where)
-	require.Equal(t, want, by.GroupLabels(key).Map(), "by %v, %s", group, where)
+	require.Equal(t, want, by.GroupLabels(&labels.ScratchBuilder{}, key).Map(), "by %v, %s", group, where)
 	require.Equal(t, float64(len(ref.line)), v, where)
 }
 

@@ -24,7 +24,7 @@ type Pipeline struct {
 	sample  bool
 	bytes   bool
 	unwrap  *unwrap
-	groupBy []string
+	groupBy []string // sorted, each name once
 	grouped bool
 	exclude []string
 	// byError is set if results are grouped by the error label, so that errors are a part of the answer.
@@ -76,7 +76,7 @@ func BuildSample(agg *syntax.RangeAggregation, groupBy *syntax.Grouping) (*Pipel
 	case groupBy.Without:
 		p.exclude = groupBy.Labels
 	default:
-		p.grouped, p.groupBy = true, groupBy.Labels
+		p.grouped, p.groupBy = true, slices.Compact(slices.Sorted(slices.Values(groupBy.Labels)))
 		final = needs{names: groupBy.Labels}
 		p.byError = slices.Contains(groupBy.Labels, errorLabel)
 	}

@@ -81,23 +81,17 @@ func (s *Stream) groupKey() {
 	}
 }
 
-// GroupLabels returns the labels of a key of SampleKey.
-func (p *Pipeline) GroupLabels(key []byte) labels.Labels {
-	sorted := make([]resultLabel, 0, len(p.groupBy))
+// GroupLabels returns the labels of a key of SampleKey. It reuses the memory of the builder.
+func (p *Pipeline) GroupLabels(b *labels.ScratchBuilder, key []byte) labels.Labels {
+	b.Reset()
 	for _, name := range p.groupBy {
 		size, n := binary.Uvarint(key)
 		key = key[n:]
 		if size == 0 {
 			continue // the entry has no such label
 		}
-		sorted = append(sorted, resultLabel{name: name, val: text(key[:size-1])})
+		b.Add(model.LabelText(name), model.LabelText(text(key[:size-1])))
 		key = key[size-1:]
-	}
-	slices.SortFunc(sorted, func(a, b resultLabel) int { return strings.Compare(a.name, b.name) })
-	sorted = slices.CompactFunc(sorted, func(a, b resultLabel) bool { return a.name == b.name })
-	var b labels.ScratchBuilder
-	for i := range sorted {
-		b.Add(model.LabelText(sorted[i].name), model.LabelText(sorted[i].val))
 	}
 	return b.Labels()
 }
@@ -142,7 +136,7 @@ func (s *Stream) newResult() *Result {
 
 func (s *Stream) buildResult() *Result {
 	if s.groups != nil {
-		return &Result{Labels: s.p.GroupLabels(s.results.key)}
+		return &Result{Labels: s.p.GroupLabels(&labels.ScratchBuilder{}, s.results.key)}
 	}
 	c := &s.results
 	c.sorted = c.sorted[:0]

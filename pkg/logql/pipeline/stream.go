@@ -144,7 +144,7 @@ func (s *Stream) SampleKey(ts int64, line []byte, meta []model.Pair) (value floa
 	s.groupKey()
 	key = s.results.key
 	if s.failed() {
-		err = s.failure(s.p.GroupLabels(key))
+		err = s.failure(s.p.GroupLabels(&labels.ScratchBuilder{}, key))
 	}
 	s.release()
 	return value, key, true, err

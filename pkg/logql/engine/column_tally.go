@@ -1,0 +1,90 @@
+package engine
+
+import "logstore/pkg/logql/pipeline"
+
+// addTally adds a whole block to bucket j by the number of entries that each value of a column has. That suffices for
+// a count and for a least or greatest value, if only one column has values. It reports false, having added nothing, if
+// the entries must be visited one by one.
+func (w *worker) addTally(b *binding, s *blockRead, j int) bool {
+	k, ok := w.onlyColumn(s)
+	r := &w.columns
+	c := &r.dictionary
+	if ok {
+		r.counts, ok = c.OpenTally(s.columns[k], s.described.Entries, r.counts)
+	}
+	if !ok || !w.decideValues(b, len(s.columns), k) {
+		return false
+	}
+
+	for i, count := range r.counts {
+		o := &r.outcomes[r.table[r.classes[i]]]
+		if count == 0 || o.series == nil {
+			continue
+		}
+
+		w.passed += int64(count)
+		switch {
+		case w.plan.additive:
+			w.grown += o.series.sum.addCell(j, float64(count))
+		case r.unwrapped != nil && r.samples[i].ok:
+			w.grown += o.series.accumulator.add(j, s.first, r.samples[i].v)
+		default:
+			w.grown += o.series.accumulator.add(j, s.first, o.value)
+		}
+	}
+	return true
+}
+
+// onlyColumn returns the column on which alone the outcomes of a block's entries depend.
+func (w *worker) onlyColumn(s *blockRead) (column int, ok bool) {
+	filled := 0
+	for k := range s.columns {
+		if s.columns[k].Data != nil {
+			column = k
+			filled++
+		}
+	}
+	if filled != 1 || s.described.MetaBytes == 0 {
+		return column, filled == 1
+	}
+
+	metadata, ok := s.described.Columns(w.plan.pipe.WantsMetadata)
+	return column, ok && len(metadata) == 0
+}
+
+// decideValues finds the class of each value of the tallied column k, and the outcome of each class that has entries.
+// It reports false if some of them have an error or need their lines.
+func (w *worker) decideValues(b *binding, columns, k int) bool {
+	r := &w.columns
+	r.metadata = nil
+	r.unwrapped = nil
+	w.meta = w.meta[:0]
+
+	classes := len(r.counts)
+	if w.folds(k) {
+		classes = w.classify(k, &r.dictionary)
+	} else {
+		r.classes = r.classes[:0]
+		for i := range classes {
+			r.classes = append(r.classes, uint32(i))
+		}
+	}
+
+	r.outcomes = append(r.outcomes[:0], outcome{})
+	r.table = append(r.table[:0], make([]uint32, classes)...)
+	r.values = append(r.values[:0], make([]pipeline.ColumnValue, columns)...)
+	for i, class := range r.classes {
+		if r.counts[i] == 0 || r.table[class] != 0 {
+			continue
+		}
+		if i > 0 {
+			r.values[k] = pipeline.ColumnValue{Text: r.dictionary.Values[i-1], Present: true}
+		}
+		o := w.decide(b)
+		if o.line || o.err != nil {
+			return false
+		}
+		r.remember(uint64(class), o)
+	}
+	return true
+}
