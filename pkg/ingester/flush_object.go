@@ -93,7 +93,7 @@ func (i *Ingester) putObject(ctx context.Context, p *memChunk, o *object) (err e
 	}
 	i.metrics.stored(o.chunk, len(o.data), time.Since(begin))
 	if p.written {
-		i.storeSkipIndex(ctx, p, o.row.entry.Ref, o.data)
+		i.storeSkipIndex(ctx, p, o)
 	}
 	return nil
 }

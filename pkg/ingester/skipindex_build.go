@@ -6,7 +6,6 @@ import (
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql"
-	"logstore/pkg/model"
 )
 
 // buildsSkipIndex reports whether the skip index of the stream's blocks is built when they are sealed. Only the first
@@ -56,12 +55,16 @@ func (p *memChunk) keepDescriptionLocked(index int, description skipindex.Block)
 }
 
 // storeSkipIndex stores the skip index of a chunk. Errors are not fatal: queries then read the chunk.
-func (i *Ingester) storeSkipIndex(ctx context.Context, p *memChunk, ref model.ChunkRef, object []byte) {
+func (i *Ingester) storeSkipIndex(ctx context.Context, p *memChunk, o *object) {
 	if i.skipIndexes == nil {
 		return
 	}
 	known := p.knownBlocks()
-	err := i.skipIndexes.PutDescribed(ctx, ref, object, func(b *chunk.Block) (skipindex.Block, bool) {
+	err := i.skipIndexes.PutDescribed(ctx, o.row.entry.Ref, o.data, func(b *chunk.Block) (skipindex.Block, bool) {
+		if raw := o.sourceOf(b); raw != nil {
+			description := i.describe(raw, b)
+			return description, description.Entries > 0
+		}
 		description, ok := known[b.ID()]
 		return description, ok
 	})
@@ -69,6 +72,15 @@ func (i *Ingester) storeSkipIndex(ctx context.Context, p *memChunk, ref model.Ch
 		i.metrics.skipIndexFailures.Inc()
 		i.log.Warn("cannot store skip index, queries read the whole chunk", "stream", p.stream.labels.String(), "tenant", p.stream.tenant.name, "err", err)
 	}
+}
+
+// sourceOf returns the uncompressed entries of a block if they are all of a small chunk, and otherwise nil.
+func (o *object) sourceOf(stored *chunk.Block) *chunk.Block {
+	raw := &o.chunk.Blocks[0]
+	if len(o.chunk.Blocks) > 1 || raw.Compressed() || raw.Symbols != nil && stored.Symbols == nil {
+		return nil
+	}
+	return raw
 }
 
 // knownBlocks returns the skip indexes of the chunk's sealed blocks.

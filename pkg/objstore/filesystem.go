@@ -105,7 +105,7 @@ func linkNew(temp, path string) error {
 	return os.Remove(temp)
 }
 
-func (f *Filesystem) put(path string, body []byte) error { return f.place(path, body, os.Rename) }
+func (f *Filesystem) put(path string, body []byte) error { return f.place(path, body, renameObject) }
 
 // place writes the body to a temporary file and gives it its name with a function that does so atomically: a rename
 // replaces an existing file, a link does not.
@@ -132,9 +132,12 @@ func (f *Filesystem) place(path string, body []byte, name func(temp, path string
 func (f *Filesystem) create(temp, dir string) (*os.File, error) {
 	const attempts = 100
 	for attempt := 1; ; attempt++ {
-		file, err := os.OpenFile(temp, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
+		file, err := openObject(temp, os.O_WRONLY|os.O_CREATE|os.O_EXCL)
 		if !errors.Is(err, fs.ErrNotExist) || attempt == attempts {
 			return file, err
+		}
+		if os.Mkdir(dir, 0o755) == nil {
+			continue // Each new stream needs one directory, and MkdirAll would look up its parents first.
 		}
 		// A part of the path may be removed or created concurrently.
 		if err := os.MkdirAll(dir, 0o755); err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrExist) {
@@ -264,7 +267,7 @@ func (f *Filesystem) open(ctx context.Context, key string) (*os.File, int64, err
 	if err != nil {
 		return nil, 0, err
 	}
-	file, err := openObject(path)
+	file, err := openObject(path, os.O_RDONLY)
 	if err != nil {
 		return nil, 0, absent(err)
 	}

@@ -56,7 +56,7 @@ type foundEntry struct {
 
 // readNames returns the entries of a directory with their whole names.
 func readNames(path string) ([]foundEntry, error) {
-	d, err := os.Open(path) //nolint:gosec // below the root
+	d, err := openObject(path, os.O_RDONLY)
 	if err != nil {
 		return nil, ignoreAbsent(err)
 	}

@@ -4,4 +4,6 @@ package objstore
 
 import "os"
 
-func openObject(path string) (*os.File, error) { return os.Open(path) }
+func openObject(path string, flags int) (*os.File, error) { return os.OpenFile(path, flags, 0o644) }
+
+func renameObject(from, to string) error { return os.Rename(from, to) }

@@ -15,7 +15,7 @@ import (
 const buildPageSize = 4096
 
 // writeBuffer is the number of bytes that a Builder buffers before it writes.
-const writeBuffer = 1 << 20
+const writeBuffer = 128 << 10
 
 // Builder writes a table file from rows in ascending order, bucket after bucket. Leaf pages are filled to the end and
 // written as they fill; branches follow them, and the meta pages are written last, so that a file that was cut short

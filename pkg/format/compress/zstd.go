@@ -19,10 +19,13 @@ var (
 	fastestWriters = sync.Pool{New: func() any { return newZstdWriter(zstd.WithEncoderLevel(zstd.SpeedFastest)) }}
 )
 
+// shortText is the size below which the fastest level finds nearly all repeats.
+const shortText = 16 << 10
+
 // zstdWritersFor returns the encoders for a text. The default level finds longer repeats than the fastest one. Among
 // IDs and numbers it finds short ones instead, which save nothing, and takes twice the time.
 func zstdWritersFor(src []byte) *sync.Pool {
-	if Repetitive(src) {
+	if len(src) >= shortText && Repetitive(src) {
 		return &defaultWriters
 	}
 	return &fastestWriters

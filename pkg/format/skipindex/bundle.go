@@ -164,7 +164,10 @@ func (w *BundleWriter) appendDirectory(dst []byte) []byte {
 // CompareBundled compares chunks in the order of a bundle: by their start, so that a query of a part of the day reads
 // one range.
 func CompareBundled(a, b model.ChunkRef) int {
-	return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(a.Fingerprint, b.Fingerprint), cmp.Compare(a.Through, b.Through), cmp.Compare(a.Checksum, b.Checksum))
+	if a.From != b.From {
+		return cmp.Compare(a.From, b.From)
+	}
+	return cmp.Or(cmp.Compare(a.Fingerprint, b.Fingerprint), cmp.Compare(a.Through, b.Through), cmp.Compare(a.Checksum, b.Checksum))
 }
 
 // Bundle is the directory of a bundle. It is immutable and does not point into the bytes from which it was decoded.

@@ -20,7 +20,7 @@ func (s *storedFields) appendCached(dst []byte) []byte {
 	for g, size := range s.sizes {
 		if size > 0 {
 			dst = le.AppendUint32(append(dst, byte(g)), size)
-			dst = append(le.AppendUint32(dst, uint32(len(s.parts[g]))), s.parts[g]...)
+			dst = append(le.AppendUint32(dst, uint32(len(s.parts.get(g)))), s.parts.get(g)...)
 		}
 	}
 	return append(dst, noGroup)
@@ -32,7 +32,7 @@ func cachedFields(b []byte) *storedFields {
 	for b = b[4:]; b[0] != noGroup; {
 		g, end := b[0], 9+le.Uint32(b[5:])
 		if s.sizes[g] = le.Uint32(b[1:]); end > 9 {
-			s.parts[g] = b[9:end:end]
+			s.parts.set(int(g), b[9:end:end])
 		}
 		b = b[end:]
 	}

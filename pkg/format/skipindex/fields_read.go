@@ -86,6 +86,23 @@ func (r *reader) groupSizes() (s groupSizes) {
 	return s
 }
 
+// groupParts has the bytes of some groups. It is nil without any, as in most queries.
+type groupParts [][]byte
+
+func (p *groupParts) get(g int) []byte {
+	if *p == nil {
+		return nil
+	}
+	return (*p)[g]
+}
+
+func (p *groupParts) set(g int, part []byte) {
+	if *p == nil {
+		*p = make(groupParts, FieldGroups)
+	}
+	(*p)[g] = part
+}
+
 // storedFields are the encoded fields of a chunk. It decompresses what queries look up, and is safe for concurrent use.
 type storedFields struct {
 	blocks int
@@ -93,7 +110,7 @@ type storedFields struct {
 	sum   uint32
 	sizes groupSizes
 	// parts are the groups that were read, without their checksums.
-	parts [FieldGroups][]byte
+	parts groupParts
 
 	mu sync.Mutex
 	// catalogue is decompressed once opened is set. It is nil if it was not read or is damaged. frames is where the
@@ -141,7 +158,7 @@ func (s *storedFields) attach(b *Bytes, parts Parts) error {
 		if sumOf(part[:end]) != binary.BigEndian.Uint32(part[end:]) {
 			return fmt.Errorf("%w: checksum of group %d of the fields", ErrCorrupt, g)
 		}
-		s.parts[g] = part[:end:end]
+		s.parts.set(g, part[:end:end])
 	}
 	return nil
 }
@@ -151,8 +168,8 @@ func (s *storedFields) attach(b *Bytes, parts Parts) error {
 func (s *storedFields) eachEntryLocked(fn func(*catalogueEntry)) bool {
 	if !s.opened {
 		s.opened = true
-		if data, rest, ok := cutFrame(s.parts[0]); ok {
-			s.catalogue, s.frames = data, len(s.parts[0])-len(rest)
+		if data, rest, ok := cutFrame(s.parts.get(0)); ok {
+			s.catalogue, s.frames = data, len(s.parts.get(0))-len(rest)
 		}
 	}
 	r := reader{decbuf.Buf{B: s.catalogue}}
@@ -225,7 +242,7 @@ func (e *catalogueEntry) field(block int) Field {
 // columnsOf returns the column of each block from the frame at an offset among the frames of a group. They are nil if
 // the group was not read or the frame is damaged.
 func (s *storedFields) columnsOf(e *catalogueEntry, group, at int) [][]byte {
-	columns, part := make([][]byte, s.blocks), s.parts[group]
+	columns, part := make([][]byte, s.blocks), s.parts.get(group)
 	if group == 0 {
 		at += s.frames
 	}

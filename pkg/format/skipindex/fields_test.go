@@ -266,7 +266,7 @@ func FuzzFields(f *testing.F) {
 	f.Add(catalogue, s.parts[groupOf("level")])
 	f.Fuzz(func(_ *testing.T, catalogue, group []byte) {
 		s := &storedFields{blocks: 3}
-		s.parts[0] = append(appendSection(binary.AppendUvarint(nil, uint64(len(catalogue))), catalogue), group...)
+		s.parts.set(0, append(appendSection(binary.AppendUvarint(nil, uint64(len(catalogue))), catalogue), group...))
 		s.parts[groupOf("level")] = group
 		for block := range s.blocks {
 			var fields []Field

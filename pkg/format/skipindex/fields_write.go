@@ -40,10 +40,16 @@ func (o *ChunkIndex) BuildFields(room int) {
 	if len(fields) == 0 {
 		return
 	}
-	fields, size := o.fitCatalogue(fields, room)
-	chooseColumns(fields, room-size)
-	s := &storedFields{}
-	s.parts[0] = appendFrame(nil, appendCatalogue(nil, fields))
+	plain := minCompressed
+	if len(o.Blocks) == 1 {
+		plain = minCompressedAlone
+	}
+	plainCatalogue := min(plain, room*3/4)
+
+	fields, size := o.fitCatalogue(fields, room, plainCatalogue)
+	chooseColumns(fields, room-size, plain)
+	s := &storedFields{parts: make(groupParts, FieldGroups)}
+	s.parts[0] = appendFrame(nil, appendCatalogue(nil, fields), plainCatalogue)
 	for _, f := range fields {
 		g := groupOf(f.Name)
 		s.parts[g] = append(s.parts[g], f.frame...)
@@ -118,7 +124,7 @@ func (o *ChunkIndex) mergeFields() (fields []*chunkField) {
 
 // fitCatalogue drops the rarest fields until the catalogue fits, and lowers the coverage of their blocks. It returns
 // the remaining fields in the order of the catalogue, and an estimate of its size.
-func (o *ChunkIndex) fitCatalogue(fields []*chunkField, room int) (kept []*chunkField, size int) {
+func (o *ChunkIndex) fitCatalogue(fields []*chunkField, room, plain int) (kept []*chunkField, size int) {
 	slices.SortStableFunc(fields, func(x, y *chunkField) int {
 		return cmp.Or(compareProblems(x, y), cmp.Compare(y.lines, x.lines))
 	})
@@ -126,7 +132,7 @@ func (o *ChunkIndex) fitCatalogue(fields []*chunkField, room int) (kept []*chunk
 		kept = slices.SortedFunc(slices.Values(fields), func(x, y *chunkField) int {
 			return cmp.Or(cmp.Compare(x.Parser, y.Parser), cmp.Compare(x.Name, y.Name), cmp.Compare(x.Path, y.Path))
 		})
-		size = len(appendFrame(nil, appendCatalogue(nil, kept)))
+		size = len(appendFrame(nil, appendCatalogue(nil, kept), plain))
 		if size <= room || len(fields) == 1 {
 			return kept, size
 		}
@@ -175,7 +181,7 @@ func (k FieldKind) IsNumber() bool { return k == Int || k == Float || k == Durat
 const columnOverhead = 6
 
 // chooseColumns gives the cheapest fields that fit into room their frames.
-func chooseColumns(fields []*chunkField, room int) {
+func chooseColumns(fields []*chunkField, room, plain int) {
 	var scratch []byte
 	for _, f := range fields {
 		scratch = scratch[:0]
@@ -186,7 +192,7 @@ func chooseColumns(fields []*chunkField, room int) {
 			}
 		}
 		if some {
-			f.frame = appendFrame(nil, scratch)
+			f.frame = appendFrame(nil, scratch, plain)
 		}
 	}
 	price := func(f *chunkField) ColumnPrice { return ColumnPrice{len(f.frame), f.lines, f.kind} }
@@ -222,14 +228,19 @@ func appendCatalogue(dst []byte, fields []*chunkField) []byte {
 	return dst
 }
 
-// minCompressed is the size from which compression may outweigh the header of zstd.
-const minCompressed = 64
+const (
+	// minCompressed is the size from which compression may outweigh the header of zstd.
+	minCompressed = 64
+	// minCompressedAlone replaces it in a chunk of one block, whose frames have each name and value once. Compressing
+	// shorter frames would take longer than compressing a chunk of a few lines, and save a few bytes.
+	minCompressedAlone = 512
+)
 
 // appendFrame appends bytes, compressed if that is shorter: uv their size, and a section. The section is compressed
-// if it is shorter than this size.
-func appendFrame(dst, data []byte) []byte {
+// if it is shorter than this size. Fewer than plain bytes are not compressed.
+func appendFrame(dst, data []byte, plain int) []byte {
 	dst = binary.AppendUvarint(dst, uint64(len(data)))
-	if len(data) >= minCompressed {
+	if len(data) >= plain {
 		if packed, err := compress.Zstd.AppendCompress(nil, data); err == nil && len(packed) < len(data) {
 			data = packed
 		}

@@ -34,10 +34,10 @@ func (o *ChunkIndex) With(other *ChunkIndex) *ChunkIndex {
 
 // with returns the groups of both.
 func (s *storedFields) with(other *storedFields) *storedFields {
-	both := &storedFields{sum: s.sum, sizes: s.sizes, parts: s.parts}
+	both := &storedFields{sum: s.sum, sizes: s.sizes, parts: slices.Clone(s.parts)}
 	for g, part := range other.parts {
 		if part != nil {
-			both.parts[g] = part
+			both.parts.set(g, part)
 		}
 	}
 	return both

@@ -4,6 +4,8 @@ package skipindex
 type keySet struct {
 	slots []uint64
 	count int
+	// old has the slots while the set grows.
+	old []uint64
 }
 
 const (
@@ -19,6 +21,7 @@ func (s *keySet) reset() {
 	}
 	if cap(s.slots) < n || cap(s.slots) > keptSlots {
 		s.slots = make([]uint64, n)
+		s.old = nil
 	}
 	s.slots, s.count = s.slots[:n], 0
 	clear(s.slots)
@@ -41,9 +44,9 @@ func (s *keySet) add(key uint64) bool {
 }
 
 func (s *keySet) grow() {
-	old := s.slots
-	s.slots, s.count = make([]uint64, 2*len(old)), 0
-	for _, key := range old {
+	s.old = append(s.old[:0], s.slots...)
+	s.slots, s.count = append(s.slots[:0], make([]uint64, 2*len(s.old))...), 0
+	for _, key := range s.old {
 		if key != 0 {
 			s.add(key)
 		}

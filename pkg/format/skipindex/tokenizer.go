@@ -147,8 +147,9 @@ func eachSample(word []byte, mask uint64, fn func(key uint64)) {
 type tokenizer struct {
 	mask  []uint64
 	known wordSet
-	// grams has a bit for each gram.
-	grams [26*26*26*26/64 + 1]uint64
+	// grams has a bit for each gram, and gramWords lists its elements that are not zero.
+	grams     [26*26*26*26/64 + 1]uint64
+	gramWords []uint16
 	// keys are by kind. seen has those that different words may have in common.
 	keys [kinds][]uint64
 	seen keySet
@@ -160,8 +161,10 @@ type tokenizer struct {
 }
 
 func (k *tokenizer) reset() {
-	k.known.reset()
-	clear(k.grams[:])
+	for _, w := range k.gramWords {
+		k.grams[w] = 0
+	}
+	k.gramWords = k.gramWords[:0]
 	k.seen.reset()
 	for i := range k.keys {
 		k.keys[i] = k.keys[i][:0]
@@ -172,6 +175,7 @@ func (k *tokenizer) reset() {
 
 // text adds the keys of the lines, which are buf[start[i]:end[i]] in any order.
 func (k *tokenizer) text(buf []byte, start, end []uint32) {
+	k.known.reset(len(buf))
 	k.mask = wordMask(k.mask, buf)
 	before := uint32(0)
 	for i := range start {
@@ -318,6 +322,7 @@ func (k *tokenizer) gram(gram uint32) {
 	}
 	if w := &k.grams[n/64]; *w>>(n%64)&1 == 0 {
 		*w |= 1 << (n % 64)
+		k.gramWords = append(k.gramWords, uint16(n/64))
 		k.keys[kindGram] = append(k.keys[kindGram], gramKey(gram))
 	}
 }

@@ -56,10 +56,13 @@ type wordSet struct {
 	shortCount, longCount int
 }
 
-func (s *wordSet) reset() {
-	if s.short == nil || len(s.short)+len(s.long) > 1<<17 {
+// reset empties the set for a text of the given size. A short text uses, and clears, only the beginning of each table.
+func (s *wordSet) reset(size int) {
+	if s.short == nil || cap(s.short)+cap(s.long) > 1<<17 {
 		s.short, s.long = make([]shortWord, 1<<12), make([]longWordSlot, 1<<11)
 	}
+	s.short = s.short[:min(cap(s.short), 2<<bits.Len(uint(size/minWord)))]
+	s.long = s.long[:min(cap(s.long), 2<<bits.Len(uint(size/maxShort)))]
 	clear(s.short)
 	clear(s.long)
 	s.shortCount, s.longCount = 0, 0

@@ -18,7 +18,7 @@ func TestWordSet(t *testing.T) {
 		for i := range text {
 			text[i] = "ba"[min(1, rng.IntN(rarity))]
 		}
-		s.reset()
+		s.reset(rarity * rarity)
 		seen := map[string]bool{}
 		for range 30_000 {
 			from := rng.IntN(len(text) - minWord)

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 	"unicode"
+	"unicode/utf8"
 
 	"logstore/internal/bytesize"
 	"logstore/pkg/format/skipindex"
@@ -14,6 +15,9 @@ import (
 func KindOf(v string) skipindex.FieldKind {
 	if kind := decimalKind(v); kind != skipindex.NoKind {
 		return kind
+	}
+	if v != "" && v[0] > '9' && v[0] < utf8.RuneSelf && len(v) > len("infinity") {
+		return skipindex.String // All longer values of other kinds begin with a digit, a sign, a point or a blank.
 	}
 	if _, err := strconv.ParseInt(v, 10, 64); err == nil {
 		return skipindex.Int

@@ -49,16 +49,19 @@ func (b bundleBytes) cut(e skipindex.ByteRange) []byte {
 	return nil
 }
 
-// cutParts returns the encoded parts of a skip index that the ranges contain.
-func (b bundleBytes) cutParts(at skipindex.Location) *skipindex.Bytes {
-	out := &skipindex.Bytes{Head: b.cut(at.Head), Columns: b.cut(at.Columns)}
+// cutParts sets the head and the wanted parts of a skip index, as far as the ranges contain them.
+func (b bundleBytes) cutParts(out *skipindex.Bytes, at *skipindex.Location, want skipindex.Parts) {
+	out.Head, out.Columns = b.cut(at.Head), b.cut(at.Columns)
 	for z := range out.Zones {
-		out.Zones[z] = b.cut(at.Zone(z))
+		if want.Has(skipindex.Zone(z)) {
+			out.Zones[z] = b.cut(at.Zone(z))
+		}
 	}
 	for g := range out.Fields {
-		out.Fields[g] = b.cut(at.Group(g))
+		if want.Has(skipindex.FieldGroup(g)) {
+			out.Fields[g] = b.cut(at.Group(g))
+		}
 	}
-	return out
 }
 
 // runOf reads a run unless it was read before, and returns its skip indexes. Concurrent callers share one read. For a
@@ -177,12 +180,14 @@ func (s *Store) unpack(p *wantedBundle, plan *readPlan, run *bundleRun, d *skipi
 		refs = d.Refs()
 	}
 	found := make(map[model.ChunkRef]foundSkipIndex, len(refs))
+	var encoded skipindex.Bytes
 	for _, ref := range refs {
 		at, ok := d.Find(ref)
 		if !ok {
 			continue
 		}
-		o, err := skipindex.OpenParts(read.cutParts(at), plan.want, ref)
+		read.cutParts(&encoded, &at, plan.want)
+		o, err := skipindex.OpenParts(&encoded, plan.want, ref)
 		if err != nil {
 			s.markDamaged(p.bundleInfo)
 			continue

@@ -71,7 +71,7 @@ func (s *Store) lacks(ref model.ChunkRef, want skipindex.Parts, roomy bool) (par
 	has := r.Parts()
 	known = has.Has(want)
 	if roomy && has.Zones() > 0 && (want&^has).Zones() > 0 {
-		want |= skipindex.Filters
+		return want&^has | skipindex.Filters, known // Reading a few zones again is cheaper than joining them.
 	}
 	return want &^ has, known
 }
@@ -99,6 +99,9 @@ func (s *Store) putAll(found map[model.ChunkRef]foundSkipIndex) {
 	now := s.now().UnixMilli()
 	b := recordBatches.Get().(*recordBatch)
 	defer recordBatches.Put(b)
+	if len(found) > 1 && cap(b.data) < 8*batchBytes {
+		b.data = make([]byte, 0, 8*batchBytes) // This suffices for most records, and costs nothing until it is used.
+	}
 	for ref, f := range found {
 		r, none, ok := s.find(&ref, 0)
 		if ok && !none && f.object == nil && r.Parts().Has(skipindex.Whole) {
@@ -121,8 +124,8 @@ func (s *Store) putAll(found map[model.ChunkRef]foundSkipIndex) {
 // than the further writes cost.
 const batchBytes = 64 << 10
 
-// recordBatches has empty batches. Their room suffices for most records, and costs nothing until it is used.
-var recordBatches = sync.Pool{New: func() any { return &recordBatch{data: make([]byte, 0, 8*batchBytes)} }}
+// recordBatches has empty batches.
+var recordBatches = sync.Pool{New: func() any { return new(recordBatch) }}
 
 // keepBatch writes records to the cache, and empties the batch.
 func (s *Store) keepBatch(b *recordBatch) {

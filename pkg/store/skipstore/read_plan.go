@@ -90,12 +90,14 @@ func (s *Store) planFor(ctx context.Context, p *wantedBundle, want skipindex.Par
 func (s *Store) newReadPlan(ctx context.Context, p *wantedBundle, asked skipindex.Parts) (*readPlan, error) {
 	plan := &readPlan{asked: asked}
 	directory := s.bundles.directory(p.key)
-	missing := slices.DeleteFunc(slices.Clone(p.refs), func(ref model.ChunkRef) bool {
-		if directory != nil {
-			if _, ok := directory.Find(ref); !ok {
-				return true
-			}
+	if directory == nil && len(p.refs) > manyChunks {
+		if s.readHeads(ctx, p, plan, nil) != nil {
+			return plan, ctx.Err()
 		}
+		directory = plan.directory
+	}
+
+	missing := slices.DeleteFunc(p.candidates(directory), func(ref model.ChunkRef) bool {
 		parts, known := s.lacks(ref, asked, p.roomy)
 		if !known {
 			plan.want |= parts
@@ -105,6 +107,8 @@ func (s *Store) newReadPlan(ctx context.Context, p *wantedBundle, asked skipinde
 	whole, parts := p.ranges(plan.want)
 	switch {
 	case len(missing) == 0:
+	case plan.heads.data != nil:
+		plan.runs = runsOf(directory, missing, plan.want, p.bridgedGap())
 	case parts.Has(plan.want) && sizeOf(whole) <= min(maxWhole, maxPerWanted*len(missing)):
 		plan.want, plan.runs = parts, []*bundleRun{{refs: missing, ranges: whole, whole: true}}
 	default:
@@ -113,6 +117,24 @@ func (s *Store) newReadPlan(ctx context.Context, p *wantedBundle, asked skipinde
 		}
 	}
 	return plan, ctx.Err()
+}
+
+// manyChunks is the number of chunks from which reading a directory is cheaper than looking all of them up in the
+// cache. With very many streams, the time range of each bundle covers the chunks of all other bundles of its day.
+const manyChunks = 10_000
+
+// candidates returns the chunks of the batch that the bundle may have. directory may be nil.
+func (p *wantedBundle) candidates(directory *skipindex.Bundle) []model.ChunkRef {
+	switch {
+	case directory == nil:
+		return slices.Clone(p.refs)
+	case directory.Len() < len(p.refs):
+		return slices.DeleteFunc(directory.Refs(), func(ref model.ChunkRef) bool { return !p.holds(ref) })
+	}
+	return slices.DeleteFunc(slices.Clone(p.refs), func(ref model.ChunkRef) bool {
+		_, ok := directory.Find(ref)
+		return !ok
+	})
 }
 
 // readHeads reads the heads of the wanted skip indexes, and the directory if it is not cached.
