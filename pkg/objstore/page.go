@@ -80,20 +80,35 @@ func listDirsByPages(ctx context.Context, p pager, prefix string, fn func(string
 	})
 }
 
-// pagedBucket lists a bucket that has no pages as one page with everything, which takes more memory.
+// pagedBucket lists a bucket that has no pages as one page with everything, which takes more memory. Only a listing of
+// directories has a short first page: each of them is opened, and some callers need just the first few.
 type pagedBucket struct{ Bucket }
+
+// firstDirs is the size of that page.
+const firstDirs = 1000
+
+var errPageFull = errors.New("the page is full")
 
 func (b pagedBucket) listPage(ctx context.Context, l listing) (listPage, error) {
 	var p listPage
-	if l.token != "" {
+	if l.token != "" && !l.dirs {
 		return p, errors.New("BUG: a token for a listing of one page")
 	}
 	var err error
 	if l.dirs {
 		err = b.ListDirs(ctx, l.prefix, func(dir string) error {
-			p.dirs = append(p.dirs, dir)
+			if l.token == "" && len(p.dirs) == firstDirs {
+				p.next = dir
+				return errPageFull
+			}
+			if dir >= l.token {
+				p.dirs = append(p.dirs, dir)
+			}
 			return nil
 		})
+		if errors.Is(err, errPageFull) {
+			err = nil
+		}
 	} else {
 		err = b.List(ctx, l.prefix, func(o ObjectInfo) error {
 			p.objects = append(p.objects, o)
