@@ -24,7 +24,7 @@ func TestAddressesOfABlock(t *testing.T) {
 		eachAddress(text, func(keys []uint64) { want = append(want, keys...) })
 		slices.Sort(want)
 		k := new(tokenizer)
-		k.reset()
+		k.reset(0)
 		k.text(text, []uint32{0}, []uint32{uint32(len(text))})
 		require.Equal(t, slices.Compact(want), slices.Sorted(slices.Values(k.keys[kindAddress])), "%q", text)
 		found += len(want)

@@ -90,7 +90,7 @@ func Build(in Input, opts Options) Block {
 	for i := range in.Start {
 		b.LineBytes += int64(in.End[i] - in.Start[i])
 	}
-	bd.keys.reset()
+	bd.keys.reset(len(in.Buf))
 	bd.names.reset()
 	if in.Metadata != nil {
 		b.MetaBytes = bd.metadata(in)

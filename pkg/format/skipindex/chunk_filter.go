@@ -64,7 +64,7 @@ func (o *ChunkIndex) BuildChunkFilter() {
 	bd := builders.Get().(*builder)
 	defer builders.Put(bd)
 	t := &bd.keys
-	t.reset()
+	t.reset(0)
 	var plan filterPlan
 	for k := range kinds {
 		if kept>>k&1 == 0 {

@@ -3,6 +3,7 @@ package skipindex
 import "slices"
 
 // With returns the union of the parts of two skip indexes of the same chunk, or nil if these have different blocks.
+// Both must have been decoded, so that all filters of each share its zones.
 func (o *ChunkIndex) With(other *ChunkIndex) *ChunkIndex {
 	same := func(a, b Block) bool {
 		return a.MinTime == b.MinTime && a.MaxTime == b.MaxTime && a.Entries == b.Entries && a.flags() == b.flags() && a.LineBytes == b.LineBytes && a.MetaBytes == b.MetaBytes &&
@@ -16,17 +17,18 @@ func (o *ChunkIndex) With(other *ChunkIndex) *ChunkIndex {
 	}
 	both := *o
 	both.Blocks = slices.Clone(o.Blocks)
+	zones := o.filter.strips.with(other.filter.strips)
 	for i := range both.Blocks {
 		b, more := &both.Blocks[i], &other.Blocks[i]
 		b.owner = more.owner
 		if len(b.columns) == 0 {
 			b.columns = more.columns
 		}
-		b.filter.join(&more.filter)
+		b.filter.join(zones)
 	}
-	both.filter.join(&other.filter)
+	both.filter.join(zones)
 	both.shareFilter()
-	if o.fields != nil {
+	if o.fields != nil && other.fields.parts != nil {
 		both.shareFields(o.fields.with(other.fields))
 	}
 	return &both
@@ -46,16 +48,23 @@ func (s *storedFields) with(other *storedFields) *storedFields {
 // like reports whether two filters of the same lines have the same bits.
 func (f *filter) like(other *filter) bool { return f.size == other.size && f.profile == other.profile }
 
-// join adds the zones that only the other filter has.
-func (f *filter) join(other *filter) {
-	if f.size == 0 {
-		return
+// with returns the zones of both, or nil if one of them is nil.
+func (s *strips) with(other *strips) *strips {
+	if s == nil || other == nil {
+		return nil
 	}
-	all := new(strips)
+	all := *s
 	for z := range all {
-		if all[z] = f.zone(z); all[z] == nil {
-			all[z] = other.zone(z)
+		if all[z] == nil {
+			all[z] = other[z]
 		}
 	}
-	f.strips, f.at = all, 0
+	return &all
+}
+
+// join gives the filter the zones of its chunk, if there are any.
+func (f *filter) join(zones *strips) {
+	if zones != nil {
+		f.strips = zones
+	}
 }

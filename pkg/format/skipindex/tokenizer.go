@@ -160,7 +160,9 @@ type tokenizer struct {
 	longestID, longestNumber int
 }
 
-func (k *tokenizer) reset() {
+// reset begins a block of about so many bytes.
+func (k *tokenizer) reset(size int) {
+	k.known.reset(size)
 	for _, w := range k.gramWords {
 		k.grams[w] = 0
 	}
@@ -175,7 +177,6 @@ func (k *tokenizer) reset() {
 
 // text adds the keys of the lines, which are buf[start[i]:end[i]] in any order.
 func (k *tokenizer) text(buf []byte, start, end []uint32) {
-	k.known.reset(len(buf))
 	k.mask = wordMask(k.mask, buf)
 	before := uint32(0)
 	for i := range start {

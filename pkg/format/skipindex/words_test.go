@@ -85,7 +85,7 @@ func TestKeysOfEachOrder(t *testing.T) {
 		}
 		keysOf := func(add func(k *tokenizer)) []uint64 {
 			k := new(tokenizer)
-			k.reset()
+			k.reset(0)
 			add(k)
 			keys := slices.Concat(k.keys[:kindAddress]...)
 			slices.Sort(keys)

@@ -213,3 +213,26 @@ func TestPackDirectoriesAreBounded(t *testing.T) {
 		require.LessOrEqual(t, len(p.lists), maxBundleLists)
 	}
 }
+
+// TestBundleAmongManyChunks reads a bundle for a batch most of whose chunks are in other bundles.
+func TestBundleAmongManyChunks(t *testing.T) {
+	d := newRig(t, DefaultConfig)
+	_, _, refs := d.largePack()
+	d.open()
+	all := slices.Clone(refs[:100])
+	for i := range manyChunks {
+		other := refs[i%len(refs)]
+		other.Fingerprint = uint64(len(refs) + i)
+		all = append(all, other)
+	}
+
+	batch := NewQueryBatch(slices.Values(all))
+	for _, ref := range refs[:100] {
+		o, err := d.store.Read(t.Context(), ref, skipindex.Zone(3), batch)
+		require.NoError(t, err)
+		require.True(t, sound(o, skipindex.Zone(3)))
+	}
+	require.EqualValues(t, 1, d.bundleRequests("directory"))
+	require.EqualValues(t, 1, d.bundleRequests("sidecars"))
+	require.True(t, d.store.Unread(&refs[100]))
+}

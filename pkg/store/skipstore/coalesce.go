@@ -172,6 +172,10 @@ func (s *Store) readRanges(ctx context.Context, p *wantedBundle, ranges []skipin
 	return out, g.Wait()
 }
 
+// maxReturned bounds the skip indexes that a run returns if the cache has room for all. Decoded, those of small chunks
+// take several times their bytes.
+const maxReturned = 256
+
 // unpack decodes the skip indexes of a run from the given bytes, and caches them. For a whole bundle it decodes all,
 // because a query often needs the others next.
 func (s *Store) unpack(p *wantedBundle, plan *readPlan, run *bundleRun, d *skipindex.Bundle, read bundleBytes) map[model.ChunkRef]foundSkipIndex {
@@ -179,7 +183,16 @@ func (s *Store) unpack(p *wantedBundle, plan *readPlan, run *bundleRun, d *skipi
 	if run.whole {
 		refs = d.Refs()
 	}
-	found := make(map[model.ChunkRef]foundSkipIndex, len(refs))
+	found := make(map[model.ChunkRef]foundSkipIndex, min(len(refs), maxReturned))
+	decoded := 0
+	b := recordBatches.Get().(*recordBatch)
+	defer recordBatches.Put(b)
+	if cap(b.data) < 8*batchBytes {
+		b.data = make([]byte, 0, 8*batchBytes) // This suffices for most records, and costs nothing until it is used.
+	}
+
+	// Each record is written at once, while the bytes of its skip index are in the processor's cache.
+	now := s.now().UnixMilli()
 	var encoded skipindex.Bytes
 	for _, ref := range refs {
 		at, ok := d.Find(ref)
@@ -192,9 +205,13 @@ func (s *Store) unpack(p *wantedBundle, plan *readPlan, run *bundleRun, d *skipi
 			s.markDamaged(p.bundleInfo)
 			continue
 		}
-		found[ref] = foundSkipIndex{o, plan.want}
+		f := s.putInBatch(b, &ref, foundSkipIndex{o, plan.want}, now)
+		decoded++
+		if decoded <= maxReturned || !p.roomy {
+			found[ref] = f
+		}
 	}
-	s.metrics.read.WithLabelValues("packed").Add(float64(len(found)))
-	s.putAll(found)
+	s.metrics.read.WithLabelValues("packed").Add(float64(decoded))
+	s.keepBatch(b)
 	return found
 }

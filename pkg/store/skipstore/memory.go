@@ -71,7 +71,7 @@ func (s *Store) lacks(ref model.ChunkRef, want skipindex.Parts, roomy bool) (par
 	has := r.Parts()
 	known = has.Has(want)
 	if roomy && has.Zones() > 0 && (want&^has).Zones() > 0 {
-		return want&^has | skipindex.Filters, known // Reading a few zones again is cheaper than joining them.
+		want |= skipindex.Filters
 	}
 	return want &^ has, known
 }
@@ -90,37 +90,33 @@ func (s *Store) put(ref model.ChunkRef, o *skipindex.ChunkIndex, parts skipindex
 	if o == nil {
 		parts = skipindex.Whole
 	}
-	s.putAll(map[model.ChunkRef]foundSkipIndex{ref: {o, parts}})
-}
-
-// putAll is put for many skip indexes. It merges them with parts that are cached already, and updates found with the
-// results.
-func (s *Store) putAll(found map[model.ChunkRef]foundSkipIndex) {
-	now := s.now().UnixMilli()
 	b := recordBatches.Get().(*recordBatch)
 	defer recordBatches.Put(b)
-	if len(found) > 1 && cap(b.data) < 8*batchBytes {
-		b.data = make([]byte, 0, 8*batchBytes) // This suffices for most records, and costs nothing until it is used.
-	}
-	for ref, f := range found {
-		r, none, ok := s.find(&ref, 0)
-		if ok && !none && f.object == nil && r.Parts().Has(skipindex.Whole) {
-			continue // it was built while it was being looked up
-		}
-		if ok && !none && f.object != nil && !f.parts.Has(r.Parts()&^f.object.EmptyGroups()) {
-			if both := f.object.With(r.Object()); both != nil {
-				f = foundSkipIndex{both, f.parts | r.Parts()}
-				found[ref] = f
-			}
-		}
-		if s.cache.add(b, &ref, f.object, f.parts, now); len(b.data) >= batchBytes {
-			s.keepBatch(b)
-		}
-	}
+	s.putInBatch(b, &ref, foundSkipIndex{o, parts}, s.now().UnixMilli())
 	s.keepBatch(b)
 }
 
-// batchBytes is the size at which putAll writes its records. A buffer for a whole bundle would cost more page faults
+// putInBatch is put for one of many skip indexes; the caller ends with keepBatch. It returns the skip index together with
+// the parts that were cached already.
+func (s *Store) putInBatch(b *recordBatch, ref *model.ChunkRef, f foundSkipIndex, now int64) foundSkipIndex {
+	r, none, ok := s.find(ref, 0)
+	if ok && !none && f.object == nil && r.Parts().Has(skipindex.Whole) {
+		return f // it was built while it was being looked up
+	}
+	if ok && !none && f.object != nil && !f.parts.Has(r.Parts()&^f.object.EmptyGroups()) {
+		if both := f.object.With(r.Object()); both != nil {
+			f = foundSkipIndex{both, f.parts | r.Parts()}
+		}
+	}
+
+	s.cache.add(b, ref, f.object, f.parts, now)
+	if len(b.data) >= batchBytes {
+		s.keepBatch(b)
+	}
+	return f
+}
+
+// batchBytes is the size at which putInBatch writes its records. A buffer for a whole bundle would cost more page faults
 // than the further writes cost.
 const batchBytes = 64 << 10
 
