@@ -82,7 +82,8 @@ func (a *API) runQuery(w http.ResponseWriter, r *http.Request, p engine.Params) 
 	if !explain {
 		return writeResult(w, res, flags, categorize, nil)
 	}
-	return writeResult(w, res, flags, categorize, querier.Explain(p.Expr, &res.Stats))
+	run := func(p engine.Params) (engine.Result, error) { return a.deps.Querier.Query(r.Context(), p) }
+	return writeResult(w, res, flags, categorize, querier.Explain(p, &res.Stats, run))
 }
 
 // explains reports whether the client requested an explanation of the execution.

@@ -2,7 +2,9 @@ package querier
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
+	"sync"
 
 	"github.com/prometheus/prometheus/model/labels"
 
@@ -46,8 +48,17 @@ type ExplainedBlock struct {
 	Lines int64 `json:"lines"`
 }
 
-// Explain describes how the parts of a query were answered, in their order in the query.
-func Explain(expr syntax.Expr, s *engine.Stats) Explanation {
+// Explain describes how the parts of a query were answered, in their order in the query. If a line filter may be the
+// cost of a part, it calls run once to look at the skip indexes.
+func Explain(params engine.Params, s *engine.Stats, run func(engine.Params) (engine.Result, error)) Explanation {
+	expr := params.Expr
+	check := sync.OnceValue(func() engine.ColumnCheck {
+		params.CheckColumns = true
+		res, _ := run(params) // The answer stands without this advice, and the log of queries has the error.
+		found, _ := res.Value.(engine.ColumnCheck)
+		return found
+	})
+
 	e := Explanation{
 		Parts: []ExplainedPart{}, CachedResults: s.Results.Found, RequestedCached: s.Results.Requested,
 		BytesFetched: s.Chunks.BytesFromBucket, BytesFromCache: s.Chunks.BytesFromCache,
@@ -66,6 +77,9 @@ func Explain(expr syntax.Expr, s *engine.Stats) Explanation {
 			part.Streams, part.Chunks, part.BytesRead, part.LinesRead = p.Streams, p.Chunks, p.Bytes, p.Lines
 			part.Blocks = ExplainedBlock{Index: p.Counted, RuledOut: p.Skipped, SkipIndex: p.Described, Columns: p.Columnar, Lines: p.Read}
 			part.Advice = advise(q, p, metric, columns[id])
+			if metric && p.Read > 0 && (p.Read >= p.Skipped || p.Bytes >= fewBytes) && engine.FiltersLinesAndParses(q) {
+				part.Advice = append(adviseFieldFilter(check(), id), part.Advice...)
+			}
 		}
 		e.Parts = append(e.Parts, part)
 	}
@@ -116,6 +130,23 @@ func advise(q *syntax.LogQuery, p *engine.PartStats, metric, columns bool) (advi
 			"or drop, keep or label_format stands before a parser. Name the labels of the result: sum by (status) (rate(...)), or avg_over_time(...) by (status).")
 	}
 	return advice
+}
+
+// adviseFieldFilter suggests a filter on a field if columns would answer a part without its line filters.
+func adviseFieldFilter(check engine.ColumnCheck, part uint64) []string {
+	field, ok := check[part]
+	if !ok {
+		return nil
+	}
+
+	filter := `| field="value", if that field has few values`
+	if field.Whole {
+		filter = fmt.Sprintf("| %s=%q", field.Label, field.Text)
+	} else if field.Label != "" {
+		filter = fmt.Sprintf("| %s=~%q", field.Label, ".*"+regexp.QuoteMeta(field.Text)+".*")
+	}
+	return []string{"The line filter makes this part decompress its lines, although columns would answer the rest. " +
+		"If you mean the text of one field, replace the line filter by a filter on that field behind the parser: " + filter + "."}
 }
 
 // onlyExact reports whether a selector has no matcher that could be narrower.

@@ -33,7 +33,7 @@ func TestExplain(t *testing.T) {
 		res, err := e.Run(t.Context(), src, engine.Params{Expr: expr, End: begin + 2000e9, Instant: true}, engine.Limits{})
 		require.NoError(t, err)
 		e.Columns.Wait()
-		return querier.Explain(expr, &res.Stats)
+		return querier.Explain(engine.Params{Expr: expr}, &res.Stats, nil)
 	}
 	first := run()
 	require.Len(t, first.Parts, 2)
@@ -53,4 +53,47 @@ func TestExplain(t *testing.T) {
 	require.Equal(t, querier.ExplainedBlock{Columns: 10}, third.Parts[0].Blocks)
 	require.Zero(t, third.Parts[0].BytesRead)
 	require.Empty(t, third.Parts[0].Advice)
+}
+
+// TestExplainLineFilter checks that a filter on a field is suggested only where stored columns would answer.
+func TestExplainLineFilter(t *testing.T) {
+	const begin = int64(1_700_000_000e9)
+	described := &skipindex.Options{BitsPerKey: 8, MaxBytes: 1 << 20, FieldBytes: 2000}
+	src := enginetest.New(enginetest.Options{BlockEntries: 200, Described: described})
+	for i := range 1000 {
+		line := fmt.Sprintf(`{"app":"shop","id":"order-%016x","message":"request %s","took":%d}`, i, []string{"complete", "started"}[i%2], i%7)
+		src.Add(labels.FromStrings("app", "a"), model.Entry{Timestamp: begin + int64(i)*int64(time.Second), Line: line})
+	}
+
+	const average = `avg_over_time({app="a"} %s | unwrap took [1h]) by (%s)`
+	for query, want := range map[string]string{
+		fmt.Sprintf(average, `|= "request complete" | json`, ""):                      `| message="request complete".`,
+		fmt.Sprintf(average, `| json |= "complete"`, "message"):                       `| message=~".*complete.*".`,
+		fmt.Sprintf(average, `|= "shop" | json`, ""):                                  `| app_extracted="shop".`,
+		fmt.Sprintf(average, `!= "started" | json`, ""):                               `| field="value", if`,
+		fmt.Sprintf(average, `|= "complete" | json took`, ""):                         `| field="value", if`,
+		`sum(count_over_time({app="a"} |= "request complete" | json [1h]))`:           `| message="request complete".`,
+		`sum(count_over_time({app="a"} |= "order" | json [1h]))`:                      "",
+		`count_over_time({app="a"} |= "request complete" | json [1h])`:                "",
+		fmt.Sprintf(average, `|= "request complete" | json`, "id"):                    "",
+		fmt.Sprintf(average, `|= "absent text" | json`, ""):                           "",
+		fmt.Sprintf(average, `| json | message="request complete"`, ""):               "",
+		fmt.Sprintf(average, `|= "request complete" | regexp "(?P<took>[0-9])}"`, ""): "",
+	} {
+		expr, err := syntax.Parse(query)
+		require.NoError(t, err)
+		e := engine.Engine{Columns: columns.New(columns.Config{MemoryBytes: 1 << 20}, nil)}
+		run := func(p engine.Params) (engine.Result, error) {
+			res, err := e.Run(t.Context(), src, p, engine.Limits{})
+			require.NoError(t, err)
+			require.False(t, p.CheckColumns && res.Stats.BlocksDecompressed > 0, "the check reads no line")
+			return res, nil
+		}
+
+		p := engine.Params{Expr: expr, End: begin + 2000e9, Instant: true}
+		res, _ := run(p)
+		advice := strings.Join(querier.Explain(p, &res.Stats, run).Parts[0].Advice, " ")
+		require.Equal(t, want == "", advice == "", "%s: %s", query, advice)
+		require.Contains(t, advice, want, query)
+	}
 }

@@ -44,19 +44,16 @@ type request struct {
 func (r *request) evaluate() (engine.Result, error) {
 	var res engine.Result
 	var err error
-	switch r.p.Expr.(type) {
-	case syntax.SampleExpr:
-		if r.p.Instant {
-			res, err = r.instant()
-		} else {
-			res, err = r.metricRange()
-		}
+	_, metric := r.p.Expr.(syntax.SampleExpr)
+	switch {
+	case r.p.CheckColumns, !metric && (r.p.Catalogue || r.p.Thinning != nil):
+		res, err = r.execLocal(r.ctx, r.p, r.engine) // Neither the results cache nor other members know these.
+	case !metric:
+		res, err = r.logs()
+	case r.p.Instant:
+		res, err = r.instant()
 	default:
-		if r.p.Catalogue || r.p.Thinning != nil { // Neither the results cache nor other members know these.
-			res, err = r.execLocal(r.ctx, r.p, r.engine)
-		} else {
-			res, err = r.logs()
-		}
+		res, err = r.metricRange()
 	}
 	r.stats.EntriesReturned = entriesOf(res.Value) // those of the whole, not of its parts
 	res.Stats = r.stats

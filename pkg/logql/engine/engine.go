@@ -48,6 +48,10 @@ type Params struct {
 	Catalogue bool
 	// NumbersBy, if it is set, restricts the catalogue to numbers, and lists them for each value of this stream label.
 	NumbersBy string
+	// CheckColumns makes a metric query yield its ColumnCheck in place of samples.
+	CheckColumns bool
+	// Unsplit asks for one run over the whole time range of a log query; the engine does not look at it.
+	Unsplit bool
 }
 
 // Limits bound one query; zero means no bound.

@@ -36,6 +36,9 @@ func (q *query) runMetric(ctx context.Context, expr syntax.SampleExpr) (Value, e
 	if e.plans, err = plans(expr); err != nil {
 		return nil, err
 	}
+	if q.p.CheckColumns {
+		return e.checkColumns(ctx)
+	}
 	o, err := e.evaluate(ctx, expr)
 	if err != nil {
 		return nil, err

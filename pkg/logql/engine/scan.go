@@ -37,14 +37,19 @@ type opened struct {
 // maxBatched is how many entries of small blocks are sent to a worker at once.
 const maxBatched = 4096
 
-// run reads all that the plan needs and returns the series of all workers.
-func (s *scan) run(ctx context.Context) (*seriesSet, error) {
+// prepare sets what the scan can skip, and selects its streams.
+func (s *scan) prepare(ctx context.Context) ([]*stream, error) {
 	first, last := s.buckets.span()
 	s.skip = newPruner(s.plan, s.buckets)
 	if s.fields = s.q.newColumnScan(ctx, s.plan); s.fields != nil {
 		s.skip.fields = s.fields.parts
 	}
-	streams, err := s.q.selectStreams(ctx, s.plan.agg.Query.Selection(), model.Interval{Start: first, End: last + 1}, s.buckets.touches)
+	return s.q.selectStreams(ctx, s.plan.agg.Query.Selection(), model.Interval{Start: first, End: last + 1}, s.buckets.touches)
+}
+
+// run reads all that the plan needs and returns the series of all workers.
+func (s *scan) run(ctx context.Context) (*seriesSet, error) {
+	streams, err := s.prepare(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -146,6 +151,11 @@ func stretch(chunks []boundedChunk, from int, day int64) int {
 // openStretch begins to open chunks of a stream that share no timestamp with its others. What is in memory needs no
 // goroutine: in most queries of recent data that is nearly all.
 func (s *scan) openStretch(ctx context.Context, pool *workerPool, st *stream, chunks []boundedChunk, openings chan<- *opened) error {
+	// The skip indexes of slow streams have mostly come with those of other streams by now, and need not be decoded.
+	if len(chunks) == 1 && s.q.canSkip(&chunks[0], s.plan.pipe.Predicates(st.labels), s.skip.first, s.skip.last) {
+		return nil
+	}
+
 	shared := sharedSpans(chunks)
 	for i := range chunks {
 		o := &opened{stream: st, next: math.MaxInt64, done: atHand}

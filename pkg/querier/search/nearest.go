@@ -153,8 +153,8 @@ func (w *walk) firstLine(ctx context.Context, queries []*syntax.LogQuery, window
 			End:       window.End,
 			Direction: w.direction,
 			Limit:     1,
-			// A query with an interval is not split. The empty splits of decades would flood the results cache.
-			Interval: time.Nanosecond,
+			// The empty splits of decades would flood the results cache.
+			Unsplit: true,
 		})
 		if err != nil {
 			return 0, err

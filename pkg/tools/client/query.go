@@ -145,8 +145,12 @@ func (c *Client) QueryRange(ctx context.Context, r Range) (*Result, error) {
 }
 
 // Query runs a metric query at one time.
-func (c *Client) Query(ctx context.Context, query string, at time.Time, limit int) (*Result, error) {
-	return c.query(ctx, Request{Method: http.MethodGet, Path: "/loki/api/v1/query", Query: parameters("query", query, "time", nanos(at), "limit", count(limit))})
+func (c *Client) Query(ctx context.Context, query string, at time.Time, limit int, explain bool) (*Result, error) {
+	v := parameters("query", query, "time", nanos(at), "limit", count(limit))
+	if explain {
+		v.Set("explain", "true")
+	}
+	return c.query(ctx, Request{Method: http.MethodGet, Path: "/loki/api/v1/query", Query: v})
 }
 
 func (c *Client) query(ctx context.Context, request Request) (*Result, error) {

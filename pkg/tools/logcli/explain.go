@@ -10,6 +10,8 @@ import (
 	"logstore/pkg/tools/client"
 )
 
+const explainHelp = "write the source of each part of the result to the standard error, and hints to make the query faster"
+
 // explain sums up the execution of the parts of a query, and keeps the latest advice.
 func (s *stats) explain(parts []client.ExplainedPart) {
 	for _, p := range parts {

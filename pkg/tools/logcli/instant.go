@@ -16,7 +16,7 @@ func instantCommand() *cli.Command {
 	var out outputFlags
 	var now string
 	var limit int
-	var withStats bool
+	var withStats, explain bool
 	return &cli.Command{
 		Name: "instant-query", Args: "QUERY", Summary: "run a metric query at one time",
 		Help: `The query is a metric query in LogQL, or - to read it from the standard input. The result is written as JSON, with
@@ -33,6 +33,7 @@ func instantCommand() *cli.Command {
 			set.StringVar(&now, "now", "", "evaluation time, a `TIME` such as 2026-01-31T12:00:00Z or 2h for two hours ago; now if not given")
 			set.IntVar(&limit, "limit", defaultLimit, "maximum number of `ENTRIES`, for stores that accept log queries here")
 			set.BoolVar(&withStats, "stats", false, "write the store's statistics of the query to the standard error")
+			set.BoolVar(&explain, "explain", false, explainHelp)
 		},
 		Run: c.withNotes(func(ctx context.Context, io *cli.IO, cl *client.Client, args []string) error {
 			text, err := queryText(io, args[0])
@@ -55,7 +56,7 @@ func instantCommand() *cli.Command {
 				before, _ := querier.Reach(expr)
 				c.span.Start = at.Add(-before)
 			}
-			result, err := cl.Query(ctx, c.readAs(io, text, text), at, limit)
+			result, err := cl.Query(ctx, c.readAs(io, text, text), at, limit, explain)
 			if err != nil {
 				return err
 			}

@@ -90,7 +90,7 @@ func (q *query) register(set *flag.FlagSet) {
 	set.Var(&q.interval, "interval", "write one entry of a log query for each `DURATION`")
 	set.BoolVar(&q.forward, "forward", false, "write the oldest entries first")
 	set.BoolVar(&q.stats, "stats", false, "write the store's statistics of the query to the standard error")
-	set.BoolVar(&q.explain, "explain", false, "write the source of each part of the result to the standard error, and hints to make the query faster")
+	set.BoolVar(&q.explain, "explain", false, explainHelp)
 	for _, name := range []string{"tail", "t", "follow", "f"} {
 		set.BoolVar(&q.tail, name, false, "follow new lines, as the command tail does")
 	}

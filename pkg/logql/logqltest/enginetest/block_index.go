@@ -114,6 +114,9 @@ func (d *describedChunk) BlockIndex(ctx context.Context, want skipindex.Parts) (
 	if want.Has(skipindex.Columns) {
 		d.source.Columns.Add(1)
 	}
+	if want.Zones() > 0 {
+		d.source.Filters.Add(1)
+	}
 	return d, ctx.Err()
 }
 

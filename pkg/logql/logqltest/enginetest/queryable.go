@@ -47,6 +47,8 @@ type Queryable struct {
 	// Opened counts the calls of LazyChunk.Open, Outlined those of BlockIndex, Columns those of them that request
 	// columns, Read the blocks that were read through a BlockIndex, and Reads the calls that read them.
 	Opened, Outlined, Columns, Read, Reads atomic.Int64
+	// Filters counts the calls of BlockIndex that request Bloom filters.
+	Filters atomic.Int64
 }
 
 type stream struct {

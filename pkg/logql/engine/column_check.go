@@ -1,0 +1,171 @@
+package engine
+
+import (
+	"context"
+	"maps"
+	"runtime"
+	"slices"
+	"strings"
+
+	"logstore/pkg/format/skipindex"
+	"logstore/pkg/logql"
+	"logstore/pkg/logql/pipeline"
+	"logstore/pkg/logql/syntax"
+)
+
+// ColumnCheck has the parts of a query, by PartOf, that stored columns would answer without their line filters. It
+// rests on the skip indexes of a sample of the chunks. No line is read for it.
+type ColumnCheck map[uint64]FieldValue
+
+// Type implements Value.
+func (ColumnCheck) Type() string { return "column check" }
+
+// FieldValue is a field with a column that has the text of a line filter. It is empty if there is no such field.
+type FieldValue struct {
+	Label string
+	Text  string
+	// Whole is set if the text is a whole value.
+	Whole bool
+}
+
+// checkedChunks is the size of the sample.
+const checkedChunks = 16
+
+// FiltersLinesAndParses reports whether a part has a line filter, and a parser whose fields skip indexes store.
+func FiltersLinesAndParses(part *syntax.LogQuery) bool {
+	return slices.ContainsFunc(part.Stages, isLineFilter) && len(storedParsers(part)) > 0
+}
+
+func isLineFilter(st syntax.Stage) bool {
+	_, ok := st.(*syntax.LineFilter)
+	return ok
+}
+
+// storedParsers returns the parsers of a part whose fields skip indexes store, and whether each yields all fields.
+func storedParsers(part *syntax.LogQuery) map[skipindex.Parser]bool {
+	parsers := map[skipindex.Parser]bool{}
+	for _, st := range part.Stages {
+		switch st := st.(type) {
+		case *syntax.JSONParser:
+			parsers[skipindex.JSON] = len(st.Extractions) == 0
+		case *syntax.LogfmtParser:
+			parsers[skipindex.Logfmt] = len(st.Extractions) == 0
+		}
+	}
+	return parsers
+}
+
+// checkColumns returns the ColumnCheck of a metric query.
+func (e *evaluation) checkColumns(ctx context.Context) (ColumnCheck, error) {
+	out := ColumnCheck{}
+	refused := map[uint64]bool{} // Several aggregations may share a part.
+	for agg, plan := range e.plans {
+		if e.steps.n == 0 || !FiltersLinesAndParses(agg.Query) || !plan.readsColumns() {
+			continue
+		}
+		field, ok, err := e.checkPart(ctx, plan)
+		if err != nil {
+			return nil, err
+		}
+		part := PartOf(agg.Query)
+		out[part] = field
+		refused[part] = refused[part] || !ok
+	}
+
+	maps.DeleteFunc(out, func(part uint64, _ FieldValue) bool { return refused[part] })
+	return out, nil
+}
+
+// checkPart reports whether skip indexes answer most blocks of the sample for a plan without its line filters.
+func (e *evaluation) checkPart(ctx context.Context, plan *rangePlan) (field FieldValue, ok bool, err error) {
+	written := plan.agg.Query
+	rest := *plan.agg
+	rest.Query = &syntax.LogQuery{
+		Matchers: written.Matchers,
+		Stages:   slices.DeleteFunc(slices.Clone(written.Stages), isLineFilter),
+	}
+	s := &scan{q: e.q, buckets: newBuckets(e.steps, rest.Range, rest.Offset)}
+	if s.plan, err = newRangePlan(&rest, plan.group); err != nil {
+		return field, false, err
+	}
+	streams, err := s.prepare(ctx)
+	if err != nil {
+		return field, false, err
+	}
+
+	majority := 0
+	for _, c := range sampleChunks(streams) {
+		index, err := c.BlockIndex(ctx, skipindex.Columns|skipindex.Fields)
+		if err != nil {
+			return field, false, err
+		}
+		if index == nil {
+			majority--
+			continue
+		}
+
+		selection := s.choose(c.stream, index, nil, nil)
+		majority += len(selection.answered) - len(selection.wanted)
+		if blocks := index.Blocks(); !field.Whole && len(blocks) > 0 {
+			field.lookIn(&blocks[0], c.stream, written)
+		}
+	}
+	if s.fields == nil { // The rest needs no field, so it only matters that a column has the text.
+		return field, field.Label != "", nil
+	}
+	return field, majority > 0 && s.fields.allStored, nil
+}
+
+type sampledChunk struct {
+	logql.BlockIndexer
+	stream *stream
+}
+
+// sampleChunks returns evenly spaced chunks among those that may have a block index.
+func sampleChunks(streams []*stream) []sampledChunk {
+	var all []sampledChunk
+	for _, st := range streams {
+		for _, c := range st.chunks {
+			if indexer, ok := c.LazyChunk.(logql.BlockIndexer); ok {
+				all = append(all, sampledChunk{indexer, st})
+			}
+		}
+	}
+
+	sample := make([]sampledChunk, min(len(all), checkedChunks))
+	for i := range sample {
+		sample[i] = all[i*len(all)/len(sample)]
+	}
+	return sample
+}
+
+// lookIn looks for the text of a part's first line filter in the columns of a block. A whole value is preferred.
+func (v *FieldValue) lookIn(b *skipindex.Block, st *stream, part *syntax.LogQuery) {
+	defer runtime.KeepAlive(b)
+	filter := part.Stages[slices.IndexFunc(part.Stages, isLineFilter)].(*syntax.LineFilter)
+	match := filter.Alternatives[0]
+	if filter.Op != syntax.LineContains || len(filter.Alternatives) > 1 || match.IP || match.Text == "" {
+		return
+	}
+
+	parsers := storedParsers(part)
+	var names []skipindex.FieldName
+	b.EachField(func(f *skipindex.Field) {
+		if parsers[f.Parser] && f.Name != skipindex.Problems {
+			names = append(names, skipindex.FieldName{Parser: f.Parser, Name: strings.Clone(f.Name)})
+		}
+	})
+
+	var column skipindex.Column
+	for _, name := range names {
+		f, _ := b.Field(name.Parser, name.Name)
+		if _, ok := column.DecodeValues(f.Column); !ok || v.Whole {
+			continue
+		}
+		whole := slices.Contains(column.Values, match.Text)
+		within := func(value string) bool { return strings.Contains(value, match.Text) }
+		if whole || v.Label == "" && slices.ContainsFunc(column.Values, within) {
+			*v = FieldValue{Label: pipeline.LabelOf(st.labels, name.Name), Text: match.Text, Whole: whole}
+		}
+	}
+}
