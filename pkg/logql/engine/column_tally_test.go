@@ -27,6 +27,7 @@ func regularView(r fieldgen.Random, entries int) sceneView {
 	view := sceneView{tenant: "a", source: src}
 
 	perSecond, values := 1+r.IntN(2)*6, 1+r.IntN(6)
+	seen := map[string]bool{}
 	for i := range entries {
 		e := refeval.Entry{Stream: labels.FromStrings("app", "a")}
 		value := fmt.Sprint(r.IntN(values))
@@ -39,7 +40,10 @@ func regularView(r fieldgen.Random, entries int) sceneView {
 		e.Timestamp = sceneBegin + int64(i/perSecond)*1e9
 		e.Line = fmt.Sprintf(`{"line":%d,"took":%s}`, i-r.IntN(51)/50, value)
 		src.Add(e.Stream, e.Entry)
-		view.entries = append(view.entries, e)
+		if key := fmt.Sprint(e.Entry); !seen[key] { // The reference evaluator takes each entry once.
+			seen[key] = true
+			view.entries = append(view.entries, e)
+		}
 	}
 	return view
 }
