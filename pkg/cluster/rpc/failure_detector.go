@@ -140,7 +140,9 @@ func (p *Pool) probe(ctx context.Context, m *peer) bool {
 	within, cancel := context.WithTimeout(ctx, p.cfg.Client.PingTimeout)
 	defer cancel()
 	for within.Err() == nil {
-		if err := p.probeTCP(within, m); err != nil {
+		if err := p.probeTCP(within, m); errors.Is(err, syscall.ECONNREFUSED) {
+			return false
+		} else if err != nil {
 			break
 		}
 		for _, c := range m.conns {
