@@ -34,7 +34,7 @@ func TestPartsOfFieldFilters(t *testing.T) {
 		src := enginetest.New(enginetest.Options{BlockEntries: 200, Described: described})
 		for i := range 4000 {
 			fields := fmt.Sprintf(`"severity":"info","result":"fine","note":"usual line %d"`, i)
-			if i == 0x3ed {
+			if i == 0x3ed || i == 600 && c.perTimestamp > 1 {
 				fields = `"severity":"error","result":"refused","note":"remarkable"`
 			}
 			src.Add(labels.FromStrings("app", "a"), model.Entry{
@@ -49,7 +49,7 @@ func TestPartsOfFieldFilters(t *testing.T) {
 		got, err := asker.ask(t.Context(), src, engine.Params{Expr: expr, End: sceneBegin + 4000e9, Instant: true})
 		require.NoError(t, err)
 
-		require.EqualValues(t, 1, got.(engine.Vector)[0].Points[0].V, "%+v", c)
+		require.EqualValues(t, min(2, c.perTimestamp), got.(engine.Vector)[0].Points[0].V, "%+v", c)
 		require.Equal(t, c.bloomFilters, src.Filters.Load() > 0, "%+v", c)
 		require.Equal(t, c.columns, src.Columns.Load() > 0, "%+v", c)
 		require.Equal(t, c.read, asker.last.BlocksDecompressed, "%+v", c)

@@ -60,7 +60,7 @@ func (e *evaluation) checkColumns(ctx context.Context) (ColumnCheck, error) {
 	out := ColumnCheck{}
 	refused := map[uint64]bool{} // Several aggregations may share a part.
 	for agg, plan := range e.plans {
-		if e.steps.n == 0 || !FiltersLinesAndParses(agg.Query) || !plan.readsColumns() {
+		if e.q.columns == nil || e.steps.n == 0 || !FiltersLinesAndParses(agg.Query) || !plan.readsColumns() {
 			continue
 		}
 		field, ok, err := e.checkPart(ctx, plan)

@@ -114,12 +114,9 @@ func (w *worker) do(ctx context.Context, t task) error {
 	}
 	b := w.bound
 	if len(t.blocks) > 1 {
-		t.blocks = w.withoutRefused(t)
-	}
-	if len(t.blocks) == 0 {
-		return nil
-	}
-	if len(t.blocks) > 1 {
+		if left := w.withoutRefused(t); len(left) < len(t.blocks) {
+			return w.doChains(ctx, t, left)
+		}
 		for i := range t.blocks {
 			if err := w.fetch(ctx, &t.blocks[i]); err != nil {
 				return err
@@ -162,6 +159,18 @@ func (w *worker) do(ctx context.Context, t task) error {
 		return nil
 	}
 	return w.addEach(b, from, to)
+}
+
+// doChains does a task for some of its blocks. Only those that still overlap are merged.
+func (w *worker) doChains(ctx context.Context, t task, blocks []blockRead) error {
+	for len(blocks) > 0 {
+		n, _ := (&assembler{pending: blocks}).chain()
+		t.blocks, blocks = blocks[:n], blocks[n:]
+		if err := w.do(ctx, t); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // load reads a block into the batch. It reports whether some line may pass; if not, the batch is not walked.
