@@ -67,7 +67,7 @@ func explainQuery(r *recipe) {
 	r.stop()
 	r.store.Start()
 
-	require.Regexp(r, `blocks: .*\d+ read\n(?s:.*)advice: `, r.run(r.next()))
+	require.Regexp(r, `blocks: .*\d+ read\n(?s:.*)advice: .*\| status="503"`, r.run(r.next()))
 	require.Regexp(r, `blocks: .*\d+ answered by columns`, r.run(r.next()))
 }
 

@@ -119,7 +119,7 @@ func advise(q *syntax.LogQuery, p *engine.PartStats, metric, columns bool) (advi
 			parses = true
 		}
 	}
-	if !filters {
+	if !filters && p.Skipped == 0 {
 		advice = append(advice, "No line filter rules out blocks. If all lines that count share a text, add it in front of the other stages: |= \"text\".")
 	}
 	switch {
