@@ -20,6 +20,8 @@ page.on('request', (request) => request.url().includes('/api/') && asked.push(re
 
 test('the errors of each format are counted or unknown, with a few requests for all services', async () => {
   await open(page, 'services');
+  await page.getByRole('button', { name: /^Show all \d+ services/ }).click();
+  await page.locator('.overview tbody tr').nth(300).waitFor();
   await page.locator('.overview a[title^="p95 of"]').first().waitFor();
   const rows = await page
     .locator('.overview tbody tr')
