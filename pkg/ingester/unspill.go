@@ -1,6 +1,7 @@
 package ingester
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -9,7 +10,8 @@ import (
 
 // A closed chunk may have its entries in many pages, and a page has entries of many chunks. So pages are read back for
 // a batch of chunks before these are passed to the flushers: each page is decompressed once per batch, not once per
-// chunk.
+// chunk. A page has streams of few stripes, and so has a batch: the waiting chunks are read back in the order of their
+// stripes, in whichever order pushes have closed them.
 
 const (
 	// unspillBytes is the maximum size of a batch, except for a single larger chunk.
@@ -58,23 +60,45 @@ func (i *Ingester) releaseUnspilled(p *memChunk) {
 // runUnspiller reads back the pages of chunks before their flush, until the queue is closed.
 func (i *Ingester) runUnspiller(ctx context.Context) {
 	var r pageReader
+	var backlog unspillBacklog
 	for {
 		select {
 		case i.flushes.unspills <- struct{}{}:
 		case <-ctx.Done():
 			return
 		}
-		bytes := 0
-		batch := i.flushes.paged.take(func(p *memChunk) bool {
-			bytes += p.paged
-			return bytes <= unspillBytes
-		})
+		batch := backlog.next(i.flushes.paged)
 		if len(batch) == 0 {
 			return
 		}
 		i.unspill(&r, unspillJobs.Get().(*unspillJob), batch)
 		i.flushes.ready.put(batch...)
 	}
+}
+
+// unspillBacklog has the chunks that were taken from the queue, by stripe.
+type unspillBacklog []*memChunk
+
+// next returns a batch. If the backlog is empty, it waits for the queue, and returns nil once the queue is closed.
+func (b *unspillBacklog) next(paged *queue[*memChunk]) []*memChunk {
+	if len(*b) == 0 {
+		*b = paged.take(func(*memChunk) bool { return true })
+		slices.SortStableFunc(*b, func(x, y *memChunk) int {
+			return cmp.Compare(x.stream.hash%stripeCount, y.stream.hash%stripeCount)
+		})
+	}
+
+	var batch []*memChunk
+	bytes := 0
+	for _, p := range *b {
+		if bytes += p.paged; bytes > unspillBytes && len(batch) > 0 {
+			break
+		}
+		batch = append(batch, p)
+	}
+	clear((*b)[:len(batch)])
+	*b = (*b)[len(batch):]
+	return batch
 }
 
 // spilledRef is a fragment with its chunk and its offset in the buffer of an unspillJob.

@@ -69,3 +69,25 @@ func TestGather(t *testing.T) {
 	}
 	require.Zero(t, g.left.Load())
 }
+
+// TestUnspillByStripe checks that chunks which were closed in any order are read back in batches of few stripes.
+func TestUnspillByStripe(t *testing.T) {
+	const perStripe = 4
+	paged := newQueue[*memChunk]()
+	for hash := range uint64(perStripe * stripeCount) {
+		p := &memChunk{stream: &stream{hash: hash}}
+		p.paged = unspillBytes / perStripe
+		paged.put(p)
+	}
+
+	var backlog unspillBacklog
+	for stripe := range uint64(stripeCount) {
+		batch := backlog.next(paged)
+		require.Len(t, batch, perStripe)
+		for _, p := range batch {
+			require.Equal(t, stripe, p.stream.hash%stripeCount)
+		}
+	}
+	paged.close()
+	require.Empty(t, backlog.next(paged))
+}
