@@ -27,8 +27,8 @@ type Logstore struct {
 	MergeChunksAfter time.Duration `loki:"merge_chunks_after" default:"2d"`
 	// RecompressPerPass bounds the chunks of these days that a pass compresses again at zstd's best level; 0: none.
 	RecompressPerPass int `loki:"recompress_per_pass,bytes" default:"1GB"`
-	// SmallChunkAge is ingester.max_chunk_age for chunks that have not filled a block; they end with their day. It has no
-	// effect if it is less than that setting.
+	// SmallChunkAge is ingester.max_chunk_age for chunks that have not filled a block. It has no effect if it
+	// is less than that setting.
 	SmallChunkAge time.Duration `loki:"small_chunk_age" default:"6h"`
 	// MaxBytes is the size of chunks in filesystem stores above which the oldest days are removed; 0: no limit.
 	MaxBytes int `loki:"max_bytes,bytes"`

@@ -40,11 +40,15 @@ func (i *Ingester) shouldCloseChunk(p *memChunk, oldest, newest int64) (flushRea
 
 // maxAge returns the maximum time range of a chunk with entries from first through last, in nanoseconds. It is longer
 // for a chunk that has not filled a block, since each object costs a request, however small it is. Such a chunk ends
-// with its day, so that it has index rows in one table, and at the usual age while the log of checkpoints is long,
-// since that has most of these chunks.
+// at the usual age while the log of checkpoints is long, since that has most of these chunks.
+//
+// It also ends with its day, so that the compactor can merge it with the stream's earlier chunks of that day. The first
+// chunk of a stream has no earlier ones, and cutting it would double the objects of short-lived streams. Replicas
+// that disagree on which chunk is the first, after a restart of one, diverge until the next day.
 func (i *Ingester) maxAge(p *memChunk, first, last int64) int64 {
 	age := int64(i.cfg.MaxChunkAge)
-	if p.size < i.cfg.BlockSize && !i.checkpointsLong.Load() && model.FloorDiv(first, day) == model.FloorDiv(last, day) {
+	endsWithDay := !p.firstOfStream && model.FloorDiv(first, day) != model.FloorDiv(last, day)
+	if p.size < i.cfg.BlockSize && !i.checkpointsLong.Load() && !endsWithDay {
 		age = max(age, int64(i.cfg.SmallChunkAge))
 	}
 	return age

@@ -104,8 +104,8 @@ func TestReplicasCutAlike(t *testing.T) {
 	}
 }
 
-// TestSmallChunksWait checks that a chunk that has not filled a block grows beyond the usual age, but not into another day,
-// and not while the log of checkpoints is long.
+// TestSmallChunksWait checks that a chunk that has not filled a block grows beyond the usual age, but not into another day
+// unless it is the first of its stream, and not while the log of checkpoints is long.
 func TestSmallChunksWait(t *testing.T) {
 	t.Parallel()
 	hour := int64(time.Hour)
@@ -118,8 +118,9 @@ func TestSmallChunksWait(t *testing.T) {
 		"small":          {times: []int64{0, 3 * hour, 5 * hour}, chunks: 1},
 		"too old":        {times: []int64{0, 3 * hour, 7 * hour}, chunks: 2},
 		"large":          {times: []int64{0, 3 * hour}, line: 300 << 10, chunks: 2},
-		"next day":       {times: []int64{22 * hour, 23 * hour, 25 * hour}, chunks: 2},
-		"young next day": {times: []int64{23 * hour, 25 * hour}, chunks: 1},
+		"next day":       {times: []int64{0, 22 * hour, 23 * hour, 25 * hour}, chunks: 3},
+		"young next day": {times: []int64{0, 23 * hour, 25 * hour}, chunks: 2},
+		"first next day": {times: []int64{22 * hour, 23 * hour, 25 * hour}, chunks: 1},
 		"log is long":    {times: []int64{0, 3 * hour, 5 * hour}, long: true, chunks: 2},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -136,6 +137,29 @@ func TestSmallChunksWait(t *testing.T) {
 			require.Equal(t, c.chunks, store.count())
 		})
 	}
+}
+
+// TestSlowStreamGoesOn checks that a stream whose chunk was flushed by the clock is not taken for a new one, and that it
+// leaves memory once it is idle.
+func TestSlowStreamGoesOn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cfg, store := testConfig(t.TempDir()), newMemStore()
+		cfg.MaxChunkAge, cfg.SmallChunkAge = time.Minute, 10*time.Minute
+		n := build(t, cfg, store, nil)
+		n.run()
+		defer n.end()
+		synctest.Wait()
+
+		n.push("t", app("a", at(day-int64(20*time.Minute), "x")))
+		time.Sleep(15 * time.Minute)
+		require.Equal(t, 1, store.count())
+
+		n.push("t", app("a", at(day-int64(time.Minute), "x")))
+		n.push("t", app("a", at(day+int64(time.Minute), "x")))
+		time.Sleep(cfg.ChunkIdle + 2*cfg.FlushCheck)
+		require.Equal(t, 3, store.count())
+		require.Empty(t, n.Streams())
+	})
 }
 
 func never(int, int) bool { return false }

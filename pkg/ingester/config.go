@@ -47,8 +47,8 @@ type Config struct {
 	Keys
 	// Encoding (chunk_encoding) is the codec of new chunks.
 	Encoding compress.Encoding
-	// SmallChunkAge (logstore.small_chunk_age) replaces MaxChunkAge for a chunk that has not filled a block, until the
-	// end of its day. It has no effect if it is less than MaxChunkAge.
+	// SmallChunkAge (logstore.small_chunk_age) replaces MaxChunkAge for a chunk that has not filled a block: see
+	// maxAge. It has no effect if it is less than MaxChunkAge.
 	SmallChunkAge time.Duration
 	// MinBackoff and MaxBackoff (flush_op_backoff) bound the backoff between attempts.
 	MinBackoff, MaxBackoff time.Duration

@@ -67,6 +67,10 @@ func (i *Ingester) flushDueStream(s *stream, now int64, standIns *[]*memChunk) (
 		case p == s.open && p.last-p.first > age || now-p.opened > age:
 			// The next entry would close it as well, see shouldCloseChunk. This closes chunks of slow streams.
 			i.closeChunkLocked(p, reasonAge)
+			if i.cfg.SmallChunkAge > i.cfg.MaxChunkAge {
+				// The stream stays until it is idle, so that its next chunk does not count as its first (maxAge).
+				s.keepUntil = max(s.keepUntil, p.appended+int64(i.cfg.ChunkIdle))
+			}
 		case now-p.appended <= int64(i.cfg.ChunkIdle):
 		case i.isStandIn(s):
 			*standIns = append(*standIns, p)
@@ -81,5 +85,5 @@ func (i *Ingester) flushDueStream(s *stream, now int64, standIns *[]*memChunk) (
 		}
 		k++
 	}
-	return s.emptyLocked() && now-s.limited > int64(keepLimited)
+	return s.emptyLocked() && now > s.keepUntil
 }

@@ -41,8 +41,8 @@ type stream struct {
 	// of their own, see late.go.
 	newest int64
 	rate   tokenbucket.Bucket
-	// limited is when the rate limit last rejected a push, 0 if it never did.
-	limited int64
+	// keepUntil is the time until which the stream stays in memory without chunks.
+	keepUntil int64
 	// open is the chunk that new entries are appended to; nil if there is none.
 	open *memChunk
 	// others are the other chunks, oldest first: closed ones, and open ones for late entries.
@@ -173,7 +173,7 @@ func (s *stream) checkRateLocked(in *writeapi.Stream, index int, lim *limits.Lim
 	if s.rate.Take(sizeOf(in), float64(lim.PerStreamRateLimit), burst, now) == 0 {
 		return nil
 	}
-	s.limited = now
+	s.keepUntil = max(s.keepUntil, now+int64(keepLimited))
 	var r *writeapi.Rejection
 	for i := range in.Entries {
 		r = reject(r, writeapi.StreamRate, in, index, &in.Entries[i], 0, named)
