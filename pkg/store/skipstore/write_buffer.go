@@ -36,6 +36,8 @@ type bundleGroup struct {
 const (
 	// maxBuffered is the size above which the buffer is uploaded before the next index file.
 	maxBuffered = 8 << 20
+	// maxNewBundle bounds a bundle. A full buffer is a little larger than maxBuffered, and should not make two.
+	maxNewBundle = maxBuffered * 3 / 2
 	// maxRetained bounds the bytes that are kept for a retry after a failed upload. The compactor builds the others
 	// again.
 	maxRetained = maxBuffered / 2
@@ -168,7 +170,7 @@ func (s *Store) writeGroup(ctx context.Context, g bundleGroup, objects map[model
 		return nil
 	}
 	for _, ref := range refs {
-		if w.Len() > 0 && w.Size()+len(objects[ref]) > maxBuffered {
+		if w.Len() > 0 && w.Size()+len(objects[ref]) > maxNewBundle {
 			if err := write(); err != nil {
 				return err
 			}
