@@ -56,6 +56,11 @@ func (d *Buf) End(kind error) error {
 
 // Uvarint decodes an unsigned LEB128 number.
 func (d *Buf) Uvarint() uint64 {
+	if len(d.B) > 0 && d.B[0] < 0x80 {
+		v := d.B[0]
+		d.B = d.B[1:]
+		return uint64(v)
+	}
 	v, n := binary.Uvarint(d.B)
 	if n <= 0 {
 		d.Fail(faultNumber)

@@ -5,7 +5,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
-	"slices"
+	"sort"
 
 	"logstore/internal/decbuf"
 	"logstore/pkg/model"
@@ -43,7 +43,7 @@ type Location struct {
 }
 
 // Group returns the position of a group of the fields, with its checksum.
-func (p Location) Group(g int) ByteRange {
+func (p *Location) Group(g int) ByteRange {
 	if p.groups == nil {
 		return ByteRange{}
 	}
@@ -59,7 +59,7 @@ type BundleLayout struct {
 }
 
 // Zone returns the position of a zone of the filters, with its checksum.
-func (p Location) Zone(z int) ByteRange {
+func (p *Location) Zone(z int) ByteRange {
 	return ByteRange{p.first.From + z*p.step, p.first.To + z*p.step}
 }
 
@@ -77,6 +77,7 @@ type BundleWriter struct {
 	objects [][]byte
 	layouts []Layout
 	size    int
+	decoder Decoder
 }
 
 // Add appends the encoded skip index of a chunk, and retains it. Chunks must be added in the order of CompareBundled,
@@ -85,7 +86,7 @@ func (w *BundleWriter) Add(ref model.ChunkRef, object []byte) {
 	if n := len(w.refs); ref.Tenant != w.Tenant || n > 0 && CompareBundled(w.refs[n-1], ref) >= 0 {
 		panic("BUG: skip indexes of a bundle are out of order")
 	}
-	_, l, err := Open(object, ref)
+	_, l, err := w.decoder.Open(object, ref)
 	if err != nil {
 		l = Layout{Directory: len(object), Columns: len(object), Filters: len(object)}
 	}
@@ -233,8 +234,8 @@ func (p *Bundle) readRows(b []byte, version byte) bool {
 		row.checksum = r.Be32()
 		row.head, row.columns, row.zone = uint32(r.size(math.MaxInt32)), uint32(r.size(math.MaxInt32)), uint32(r.size(math.MaxInt32))
 		p.rows[i] = row
-		if version != bundleVersion2 {
-			p.setGroups(i, r.groupSizes())
+		if sizes := new(groupSizes); version != bundleVersion2 && r.groupSizes(sizes) != 0 {
+			p.setGroups(i, sizes)
 		}
 		if i > 0 && CompareBundled(p.ref(i-1), p.ref(i)) >= 0 {
 			return false
@@ -244,14 +245,11 @@ func (p *Bundle) readRows(b []byte, version byte) bool {
 }
 
 // setGroups stores the sizes of a row's groups of fields.
-func (p *Bundle) setGroups(row int, sizes groupSizes) {
-	if sizes.filled() == 0 {
-		return
-	}
+func (p *Bundle) setGroups(row int, sizes *groupSizes) {
 	if p.groups == nil {
 		p.groups = make([]groupSizes, len(p.rows)+1)
 	}
-	p.groups[row+1] = sizes
+	p.groups[row+1] = *sizes
 }
 
 // place converts the lengths of parts to ends. directory is the size of the directory.
@@ -289,7 +287,10 @@ func (p *Bundle) ref(i int) model.ChunkRef {
 func (p *Bundle) Len() int { return len(p.rows) }
 
 // Size returns the size of the whole bundle.
-func (p *Bundle) Size() int { return int(p.heads) + Zones*p.step() }
+func (p *Bundle) Size() int { return int(p.heads) + p.FilterBytes() }
+
+// FilterBytes returns the size of all filters.
+func (p *Bundle) FilterBytes() int { return Zones * p.step() }
 
 // step returns the size of a zone of all filters.
 func (p *Bundle) step() int { return int(p.zone - p.heads) }
@@ -310,10 +311,11 @@ func (p *Bundle) Refs() []model.ChunkRef {
 
 // Find returns the positions of a chunk's skip index in the bundle.
 func (p *Bundle) Find(ref model.ChunkRef) (at Location, ok bool) {
-	i, ok := slices.BinarySearchFunc(p.rows, ref, func(r bundleRow, ref model.ChunkRef) int {
-		return CompareBundled(model.ChunkRef{Fingerprint: r.fingerprint, From: r.from, Through: r.through, Checksum: r.checksum}, ref)
+	i := sort.Search(len(p.rows), func(i int) bool {
+		from := p.rows[i].from
+		return from > ref.From || from == ref.From && CompareBundled(p.ref(i), ref) >= 0
 	})
-	if !ok || ref.Tenant != p.tenant {
+	if i == len(p.rows) || p.ref(i) != ref {
 		return at, false
 	}
 	before := bundleRow{head: p.directory, columns: p.fields, zone: p.heads}

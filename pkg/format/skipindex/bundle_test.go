@@ -119,7 +119,8 @@ func TestPackParts(t *testing.T) {
 			}
 			rest, err := OpenParts(b, Whole&^parts, ref)
 			require.NoError(t, err)
-			require.Equal(t, whole.Append(nil), o.With(rest).Append(nil))
+			require.True(t, rest.Join(OpenCached(AppendCached(nil, &ref, o, parts, 0), nil)))
+			require.Equal(t, whole.Append(nil), rest.Append(nil))
 			require.Equal(t, parts.Has(Columns), o.Blocks[0].HasTimes(), "it is not changed")
 			checkDamage(t, b, parts, ref)
 		}
@@ -172,16 +173,18 @@ func TestPackOfUnsound(t *testing.T) {
 	}
 }
 
-// TestWith checks that parts of different skip indexes cannot be merged.
-func TestWith(t *testing.T) {
+// TestJoin checks that parts of different skip indexes cannot be merged.
+func TestJoin(t *testing.T) {
 	for i, change := range []func(o *ChunkIndex){
 		func(o *ChunkIndex) { o.Ref.Checksum++ }, func(o *ChunkIndex) { o.Size++ }, func(o *ChunkIndex) { o.Metas[1].Offset++ },
 		func(o *ChunkIndex) { o.Blocks[1].Entries++ }, func(o *ChunkIndex) { o.Blocks[0].MaxTime++ }, func(o *ChunkIndex) { o.Blocks, o.Metas = o.Blocks[:1], o.Metas[:1] },
 	} {
-		o, other := testObject(), testObject()
-		require.Equal(t, o.Append(nil), o.With(other).Append(nil))
+		other := testObject()
+		o := directoryOf(t, other)
+		require.True(t, o.Join(recordOf(other)))
+		require.Equal(t, other.Append(nil), o.Append(nil))
 		change(other)
-		require.Nil(t, o.With(other), "change %d", i)
+		require.False(t, o.Join(recordOf(other)), "change %d", i)
 	}
 }
 
@@ -239,6 +242,6 @@ func FuzzOpenParts(f *testing.F) {
 		for i := range got.Blocks {
 			use(&got.Blocks[i])
 		}
-		_ = got.With(o)
+		_ = got.Join(recordOf(o))
 	})
 }

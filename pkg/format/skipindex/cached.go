@@ -2,7 +2,6 @@ package skipindex
 
 import (
 	"encoding/binary"
-	"math/bits"
 	"runtime"
 	"slices"
 
@@ -147,15 +146,9 @@ func (o *ChunkIndex) appendParts(dst []byte, start int, parts Parts) []byte {
 	}
 	le.PutUint32(dst[start+atZones:], uint32(len(dst)-start))
 	le.PutUint32(dst[start+atStrip:], strip)
-	for z := range Zones {
-		if !parts.Has(Zone(z)) {
-			continue
-		}
+	for z := range parts.EachZone {
 		before := len(dst)
-		dst = append(dst, o.filter.zone(z)...)
-		for i := range o.Blocks {
-			dst = append(dst, o.Blocks[i].filter.zone(z)...)
-		}
+		dst = o.appendZone(dst, z)
 		if len(dst)-before != int(strip) {
 			panic("BUG: a zone of a skip index is not there")
 		}
@@ -237,8 +230,8 @@ func (r Cached) strips(s *strips) {
 	if strip == 0 {
 		return
 	}
-	for left := uint32(parts&Filters) >> 1; left != 0; left &= left - 1 {
-		s[bits.TrailingZeros32(left)] = r.b[at : at+strip : at+strip]
+	for zone := range parts.EachZone {
+		s[zone] = r.b[at : at+strip : at+strip]
 		at += strip
 	}
 }
@@ -357,8 +350,9 @@ func (r Cached) Object() *ChunkIndex {
 	o.filter = r.filter()
 	o.filter.strips = &own.strips
 	o.shareFilter()
-	if at := le.Uint32(r.b[atFields:]); at > 0 {
-		o.shareFields(cachedFields(r.b[at:]))
+	if fields := r.fields(); fields != nil {
+		o.shareFields(new(storedFields))
+		o.fields.readCached(fields)
 	}
 	return o
 }

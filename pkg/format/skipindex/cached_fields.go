@@ -2,9 +2,8 @@ package skipindex
 
 import "runtime"
 
-// The fields in a record are the u32 sum that identifies them, and for each group the u32 size that it has in the skip
-// index, the u32 length of what was read of it, and these bytes. Empty groups are left out; a u8 number precedes each
-// other group, and noGroup follows the last one.
+// The fields in a record are the u32 sum that identifies them, a u32 bitmap of the groups that are not empty, and the
+// groups that were read: each has its u8 number, its u32 length and its bytes. noGroup follows the last one.
 const noGroup = 0xff
 
 // EmptyGroups returns the groups of fields that need not be read. o may be nil.
@@ -12,31 +11,36 @@ func (o *ChunkIndex) EmptyGroups() Parts {
 	if o == nil || o.fields == nil {
 		return Fields
 	}
-	return Fields &^ o.fields.sizes.filled()
+	return Fields &^ o.fields.filled
 }
 
 func (s *storedFields) appendCached(dst []byte) []byte {
-	dst = le.AppendUint32(dst, s.sum)
-	for g, size := range s.sizes {
-		if size > 0 {
-			dst = le.AppendUint32(append(dst, byte(g)), size)
-			dst = append(le.AppendUint32(dst, uint32(len(s.parts.get(g)))), s.parts.get(g)...)
+	dst = le.AppendUint32(le.AppendUint32(dst, s.sum), uint32(s.filled>>shiftFields))
+	for g, part := range s.parts {
+		if len(part) > 0 {
+			dst = append(le.AppendUint32(append(dst, byte(g)), uint32(len(part))), part...)
 		}
 	}
 	return append(dst, noGroup)
 }
 
-// cachedFields returns the fields at the beginning of b. They point into b.
-func cachedFields(b []byte) *storedFields {
-	s := &storedFields{sum: le.Uint32(b)}
-	for b = b[4:]; b[0] != noGroup; {
-		g, end := b[0], 9+le.Uint32(b[5:])
-		if s.sizes[g] = le.Uint32(b[1:]); end > 9 {
-			s.parts.set(int(g), b[9:end:end])
-		}
-		b = b[end:]
+// readCached adds the fields at the beginning of b. The groups point into b.
+func (s *storedFields) readCached(b []byte) {
+	s.sum, s.filled = le.Uint32(b), Parts(le.Uint32(b[4:]))<<shiftFields
+	for b = b[8:]; b[0] != noGroup; {
+		g, size := int(b[0]), le.Uint32(b[1:])
+		s.parts.set(g, b[5:][:size:size])
+		s.sizes[g] = size + 4
+		b = b[5+size:]
 	}
-	return s
+}
+
+// fields returns the record from its fields on, nil if the chunk has none.
+func (r Cached) fields() []byte {
+	if at := le.Uint32(r.b[atFields:]); at > 0 {
+		return r.b[at:]
+	}
+	return nil
 }
 
 // Unparsed reports whether the skip index was written without fields.

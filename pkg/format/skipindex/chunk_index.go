@@ -68,6 +68,8 @@ type ChunkIndex struct {
 
 	// filter is the filter of the whole chunk (chunk_filter.go). In each zone it precedes those of the blocks.
 	filter filter
+	// zones are shared by all filters of a skip index that a Decoder has returned. Otherwise they are nil.
+	zones *strips
 	// fields is nil if no block has any.
 	fields *storedFields
 }
@@ -101,15 +103,24 @@ func (o *ChunkIndex) Append(dst []byte) []byte {
 	}
 	for z := range Zones {
 		from := len(dst)
-		dst = append(dst, o.filter.zone(z)...)
-		for i := range o.Blocks {
-			dst = append(dst, o.Blocks[i].filter.zone(z)...)
-		}
+		dst = o.appendZone(dst, z)
 		if len(dst) > from {
 			dst = binary.BigEndian.AppendUint32(dst, sumOf(dst[from:]))
 		}
 	}
 	return o.fields.appendGroups(dst)
+}
+
+// appendZone appends one zone of the filters of the chunk and of its blocks.
+func (o *ChunkIndex) appendZone(dst []byte, z int) []byte {
+	if o.zones != nil {
+		return append(dst, o.zones[z]...)
+	}
+	dst = append(dst, o.filter.zone(z)...)
+	for i := range o.Blocks {
+		dst = append(dst, o.Blocks[i].filter.zone(z)...)
+	}
+	return dst
 }
 
 // size estimates the length that Append adds, slightly too high.
@@ -177,26 +188,6 @@ type rowSum struct {
 	sum     uint32
 }
 
-// Open decodes the skip index of a chunk. The object points into data, which must not change.
-func Open(data []byte, ref model.ChunkRef) (*ChunkIndex, Layout, error) {
-	o, sums, l, err := openHead(data, ref)
-	if err != nil {
-		return nil, l, err
-	}
-	if size := l.Filters + int(l.groups.total()); len(data) != size {
-		return nil, l, fmt.Errorf("%w: it has %d bytes instead of %d", ErrCorrupt, len(data), size)
-	}
-	b := Bytes{Columns: data[l.Directory:l.Columns]}
-	for z, n := 0, l.strip(); z < Zones; z++ {
-		b.Zones[z] = data[l.Columns+z*n:][:n]
-	}
-	b.Fields = l.groups.split(data[l.Filters:])
-	if err := o.attach(&b, Whole, sums, &l); err != nil {
-		return nil, l, err
-	}
-	return o, l, nil
-}
-
 // Bytes are the encoded parts of a skip index.
 type Bytes struct {
 	// Head is the beginning, up to the end of the directory.
@@ -205,118 +196,6 @@ type Bytes struct {
 	Zones [Zones][]byte
 	// Fields are the groups of the fields, each with its checksum.
 	Fields [FieldGroups][]byte
-}
-
-// OpenParts decodes the skip index of a chunk from its head and the given parts, which must be complete. The result
-// points into these parts, but not into the head; they must not change.
-func OpenParts(b *Bytes, parts Parts, ref model.ChunkRef) (*ChunkIndex, error) {
-	o, sums, l, err := openHead(b.Head, ref)
-	if err != nil {
-		return nil, err
-	}
-	if len(b.Head) != l.Directory {
-		return nil, fmt.Errorf("%w: head of %d bytes instead of %d", ErrCorrupt, len(b.Head), l.Directory)
-	}
-	if err := o.attach(b, parts, sums, &l); err != nil {
-		return nil, err
-	}
-	return o, nil
-}
-
-// attach sets the columns, the zones of filters and the fields of the blocks, as far as they are among the parts.
-func (o *ChunkIndex) attach(b *Bytes, parts Parts, sums []rowSum, l *Layout) error {
-	if o.fields != nil {
-		if err := o.fields.attach(b, parts); err != nil {
-			return err
-		}
-		o.shareFields(o.fields)
-	}
-	if parts.Has(Columns) {
-		rest := b.Columns
-		if want := l.Columns - l.Directory; len(rest) != want {
-			return fmt.Errorf("%w: columns of %d bytes instead of %d", ErrCorrupt, len(rest), want)
-		}
-		for i, row := range sums {
-			if row.columns == 0 {
-				continue
-			}
-			if sumOf(rest[:row.columns]) != row.sum {
-				return fmt.Errorf("%w: checksum of the columns of block %d", ErrCorrupt, i)
-			}
-			o.Blocks[i].columns, rest = rest[:row.columns:row.columns], rest[row.columns:]
-		}
-	}
-	all, size := new(strips), l.strip()
-	for z, zone := range b.Zones {
-		if !parts.Has(Zone(z)) {
-			continue
-		}
-		if len(zone) != size {
-			return fmt.Errorf("%w: zone of %d bytes instead of %d", ErrCorrupt, len(zone), size)
-		}
-		if size == 0 {
-			continue
-		}
-		end := size - 4
-		if sumOf(zone[:end]) != binary.BigEndian.Uint32(zone[end:]) {
-			return fmt.Errorf("%w: checksum of zone %d of the filters", ErrCorrupt, z)
-		}
-		all[z] = zone[:end:end]
-	}
-	o.filter.strips, o.filter.ofChunk = all, true
-	o.shareFilter()
-	at := o.filter.size
-	for i := range o.Blocks {
-		if f := &o.Blocks[i].filter; f.size > 0 {
-			f.strips, f.at = all, at
-			at += f.size
-		}
-	}
-	return nil
-}
-
-// openHead decodes the front and the directory.
-func openHead(data []byte, ref model.ChunkRef) (*ChunkIndex, []rowSum, Layout, error) {
-	var l Layout
-	if len(data) < frontSize {
-		return nil, nil, l, errShort
-	}
-	if string(data[:len(magic)]) != magic || data[len(magic)] > Version || data[len(magic)] < version3 {
-		return nil, nil, l, fmt.Errorf("%w: it begins with %q", ErrCorrupt, data[:5])
-	}
-	length := binary.BigEndian.Uint32(data[5:])
-	if length > math.MaxInt32 {
-		return nil, nil, l, fmt.Errorf("%w: directory of %d bytes", ErrCorrupt, length)
-	}
-	l.Directory = frontSize + int(length) + 4
-	if len(data) < l.Directory {
-		return nil, nil, l, errShort
-	}
-	front := data[:l.Directory-4]
-	if sumOf(front) != binary.BigEndian.Uint32(data[l.Directory-4:]) {
-		return nil, nil, l, fmt.Errorf("%w: checksum of the directory", ErrCorrupt)
-	}
-	r := reader{decbuf.Buf{B: front[frontSize:]}}
-	o := &ChunkIndex{}
-	r.head(o)
-	if !r.Failed() && o.Ref != ref {
-		return nil, nil, l, fmt.Errorf("%w: %s/%x/%x:%x:%x", ErrForeign, o.Ref.Tenant, o.Ref.Fingerprint, o.Ref.From, o.Ref.Through, o.Ref.Checksum)
-	}
-	version := data[len(magic)]
-	if version != version3 {
-		r.filter(&o.filter, version)
-	}
-	if version > version4 {
-		o.fields = r.fields()
-	}
-	sums := r.rows(o, version)
-	if !r.Whole() {
-		return nil, nil, l, fmt.Errorf("%w: bad directory", ErrCorrupt)
-	}
-	if !l.place(o, sums) {
-		return nil, nil, l, fmt.Errorf("%w: parts of more than %d bytes", ErrCorrupt, math.MaxInt32)
-	}
-	return o, sums, l, nil
 }
 
 // place computes the ends of columns and filters. It returns false for invalid sizes.
@@ -345,8 +224,12 @@ type reader struct{ decbuf.Buf }
 // size reads a number of at most the given size.
 func (r *reader) size(most uint64) int { return int(r.Upto(most)) }
 
-func (r *reader) head(o *ChunkIndex) {
-	o.Ref.Tenant = r.Text()
+// head decodes the beginning of the directory. tenant is the expected tenant, which need not be copied.
+func (r *reader) head(o *ChunkIndex, tenant string) {
+	o.Ref.Tenant = tenant
+	if found := r.Section(); string(found) != tenant {
+		o.Ref.Tenant = string(found)
+	}
 	o.Ref.Fingerprint = r.Be64()
 	o.Ref.From, o.Ref.Through = r.Varint(), r.Varint()
 	o.Ref.Checksum = r.Be32()
@@ -375,10 +258,10 @@ func (r *reader) filter(f *filter, version byte) {
 	}
 }
 
-func (r *reader) rows(o *ChunkIndex, version byte) []rowSum {
+// rows decodes the rows of the blocks. It reuses sums and the slices of o.
+func (r *reader) rows(o *ChunkIndex, version byte, sums []rowSum) []rowSum {
 	count := r.Count(rowSize)
-	o.Metas, o.Blocks = make([]BlockMeta, count), make([]Block, count)
-	sums := make([]rowSum, count)
+	o.Metas, o.Blocks, sums = zeroed(o.Metas, count), zeroed(o.Blocks, count), zeroed(sums, count)
 	for i := range sums {
 		p, b := &o.Metas[i], &o.Blocks[i]
 		flags := r.Byte()

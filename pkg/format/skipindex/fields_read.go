@@ -4,9 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
-	"math/bits"
 	"sync"
-	"unsafe"
 
 	"github.com/cespare/xxhash/v2"
 
@@ -65,25 +63,28 @@ func (s *groupSizes) split(data []byte) (groups [FieldGroups][]byte) {
 	return groups
 }
 
-// fields reads what storedFields.appendDirectory has written. attach sets the groups.
-func (r *reader) fields() *storedFields {
-	sizes := r.groupSizes()
-	if sizes.filled() == 0 {
-		return nil
+// fields reads what storedFields.appendDirectory has written into s, and reports whether the chunk has fields. attach
+// sets the groups.
+func (r *reader) fields(s *storedFields) bool {
+	clear(s.parts)
+	*s = storedFields{parts: s.parts}
+	if s.filled = r.groupSizes(&s.sizes); s.filled != 0 {
+		s.sum = r.Be32()
 	}
-	return &storedFields{sizes: sizes, sum: r.Be32()}
+	return s.filled != 0
 }
 
-// groupSizes reads what groupSizes.appendTo has written.
-func (r *reader) groupSizes() (s groupSizes) {
-	for left := uint32(r.Upto(math.MaxUint32)); left != 0; left &= left - 1 {
+// groupSizes reads what groupSizes.appendTo has written into s, which must be zero. It returns the filled groups.
+func (r *reader) groupSizes(s *groupSizes) Parts {
+	filled := Parts(r.Upto(math.MaxUint32)) << shiftFields
+	for g := range filled.EachGroup {
 		size := r.size(math.MaxInt32)
 		if size <= 4 {
 			r.Fail("bad size of a group of fields")
 		}
-		s[bits.TrailingZeros32(left)] = uint32(size)
+		s[g] = uint32(size)
 	}
-	return s
+	return filled
 }
 
 // groupParts has the bytes of some groups. It is nil without any, as in most queries.
@@ -107,8 +108,12 @@ func (p *groupParts) set(g int, part []byte) {
 type storedFields struct {
 	blocks int
 	// sum identifies the bytes of all groups.
-	sum   uint32
-	sizes groupSizes
+	sum uint32
+	// filled are the groups that are not empty. A record has only the sizes of the groups that were read.
+	filled Parts
+	sizes  groupSizes
+	// table is the fieldTable of all blocks.
+	table fieldTable
 	// parts are the groups that were read, without their checksums.
 	parts groupParts
 
@@ -144,10 +149,8 @@ type catalogueEntry struct {
 
 // attach sets the groups that are among the parts.
 func (s *storedFields) attach(b *Bytes, parts Parts) error {
-	for g, part := range b.Fields {
-		if !parts.Has(FieldGroup(g)) {
-			continue
-		}
+	for g := range parts.EachGroup {
+		part := b.Fields[g]
 		if len(part) != int(s.sizes[g]) {
 			return fmt.Errorf("%w: group of fields of %d bytes instead of %d", ErrCorrupt, len(part), s.sizes[g])
 		}
@@ -163,9 +166,9 @@ func (s *storedFields) attach(b *Bytes, parts Parts) error {
 	return nil
 }
 
-// eachEntryLocked calls fn with each entry of the catalogue. It reports false if the catalogue was not read or is
-// damaged.
-func (s *storedFields) eachEntryLocked(fn func(*catalogueEntry)) bool {
+// eachEntryLocked calls fn with each entry of the catalogue until fn returns false. It reports false if the catalogue
+// was not read or is damaged.
+func (s *storedFields) eachEntryLocked(fn func(*catalogueEntry) bool) bool {
 	if !s.opened {
 		s.opened = true
 		if data, rest, ok := cutFrame(s.parts.get(0)); ok {
@@ -180,16 +183,15 @@ func (s *storedFields) eachEntryLocked(fn func(*catalogueEntry)) bool {
 		if e.cells = r.Take(uint64(s.blocks)); r.Failed() || e.Parser >= Parsers {
 			return false
 		}
-		fn(&e)
+		if !fn(&e) {
+			return true
+		}
 	}
 	return r.Whole()
 }
 
 // sharedText reads a section as a string that points into the bytes of the reader.
-func (r *reader) sharedText() string {
-	b := r.Section()
-	return unsafe.String(unsafe.SliceData(b), len(b))
-}
+func (r *reader) sharedText() string { return view(r.Section()) }
 
 // field looks up the field of a block.
 func (s *storedFields) field(p Parser, name string, block int) (Field, Presence) {
@@ -216,7 +218,7 @@ func (s *storedFields) lookupLocked(p Parser, name string) *lookup {
 		}
 	}
 	l, group, at := lookup{parser: p, name: name}, groupOf(name), 0
-	l.known = s.eachEntryLocked(func(e *catalogueEntry) {
+	l.known = s.eachEntryLocked(func(e *catalogueEntry) bool {
 		if e.Parser == p && e.Name == name {
 			l.entries = append(l.entries, *e)
 			l.entries[len(l.entries)-1].columns = s.columnsOf(e, group, at)
@@ -224,6 +226,7 @@ func (s *storedFields) lookupLocked(p Parser, name string) *lookup {
 		if e.frame > 0 && groupOf(e.Name) == group {
 			at += e.frame
 		}
+		return e.Parser < p || e.Parser == p && e.Name <= name // The entries ascend.
 	})
 	s.lookups = append(s.lookups, l)
 	return &s.lookups[len(s.lookups)-1]
@@ -266,11 +269,12 @@ func (s *storedFields) each(block int, fn func(*Field)) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var f Field
-	return s.eachEntryLocked(func(e *catalogueEntry) {
+	return s.eachEntryLocked(func(e *catalogueEntry) bool {
 		if e.cells[block] != 0 {
 			f = e.field(block)
 			fn(&f)
 		}
+		return true
 	})
 }
 

@@ -143,11 +143,14 @@ func TestFieldsOfABundle(t *testing.T) {
 	ms, presence := level.Object().Blocks[1].Field(JSON, "http_ms")
 	require.Equal(t, Present, presence)
 	require.Nil(t, ms.Column)
-	requireFields(t, level.Object().With(read(FieldGroup(groupOf("http_ms"))).Object()))
+	both, err := OpenParts(cutParts(data, at), FieldGroup(groupOf("http_ms")), ref)
+	require.NoError(t, err)
+	require.True(t, both.Join(level))
+	requireFields(t, both)
 
 	smaller := withFields(300)
 	smaller.Ref = ref
-	require.Nil(t, level.Object().With(smaller), "its groups are at other offsets")
+	require.False(t, directoryOf(t, smaller).Join(level), "its groups are at other offsets")
 }
 
 // TestFieldBudget checks which columns get the room of a chunk.

@@ -61,16 +61,16 @@ func (o *ChunkIndex) BuildFields(room int) {
 			sums = binary.BigEndian.AppendUint32(sums, sumOf(part))
 		}
 	}
-	s.sum = sumOf(sums)
+	s.sum, s.filled = sumOf(sums), s.sizes.filled()
 	o.shareFields(s)
 }
 
 // shareFields makes the blocks find their fields in the encoded parts.
 func (o *ChunkIndex) shareFields(s *storedFields) {
 	o.fields, s.blocks = s, len(o.Blocks)
-	table := &fieldTable{stored: s}
+	s.table.stored = s
 	for i := range o.Blocks {
-		o.Blocks[i].fields, o.Blocks[i].number = table, uint32(i)
+		o.Blocks[i].fields, o.Blocks[i].number = &s.table, uint32(i)
 	}
 }
 

@@ -205,7 +205,8 @@ func TestChunkFilterAnswersAlone(t *testing.T) {
 		o.Blocks[i].filter.profile = newProfile(maxLength, maxLength, false)
 	}
 	absent := []Predicate{{Text("1674981729560", false)}}
-	whole := OpenCached(AppendCached(nil, &o.Ref, o, Columns, 0), nil).Object().With(recordOf(o).Object())
+	whole := directoryOf(t, o)
+	require.True(t, whole.Join(recordOf(o)))
 	require.False(t, whole.Blocks[3].MayContain(absent))
 	for last, want := range map[int64]int{math.MaxInt64: 4, 1e12: 2} {
 		count, ok := recordOf(o).CanSkip(absent, 0, last)

@@ -1,70 +1,54 @@
 package skipindex
 
-import "slices"
+import "runtime"
 
-// With returns the union of the parts of two skip indexes of the same chunk, or nil if these have different blocks.
-// Both must have been decoded, so that all filters of each share its zones.
-func (o *ChunkIndex) With(other *ChunkIndex) *ChunkIndex {
-	same := func(a, b Block) bool {
-		return a.MinTime == b.MinTime && a.MaxTime == b.MaxTime && a.Entries == b.Entries && a.flags() == b.flags() && a.LineBytes == b.LineBytes && a.MetaBytes == b.MetaBytes &&
-			a.filter.like(&b.filter)
+// Join adds the parts in a record to a skip index that a Decoder has returned, before it is shared. It reports false,
+// having added nothing, if the record is of another skip index.
+func (o *ChunkIndex) Join(r Cached) bool {
+	defer runtime.KeepAlive(r.owner)
+	if !o.matches(r) {
+		return false
 	}
-	if o.Ref != other.Ref || o.Size != other.Size || !o.filter.like(&other.filter) || !slices.Equal(o.Metas, other.Metas) || !slices.EqualFunc(o.Blocks, other.Blocks, same) {
-		return nil
-	}
-	if (o.fields == nil) != (other.fields == nil) || o.fields != nil && o.fields.sum != other.fields.sum {
-		return nil
-	}
-	both := *o
-	both.Blocks = slices.Clone(o.Blocks)
-	zones := o.filter.strips.with(other.filter.strips)
-	for i := range both.Blocks {
-		b, more := &both.Blocks[i], &other.Blocks[i]
-		b.owner = more.owner
+
+	r.strips(o.zones)
+	at, _ := r.rows()
+	for i := range o.Blocks {
+		b := &o.Blocks[i]
+		b.owner = r.owner
 		if len(b.columns) == 0 {
-			b.columns = more.columns
+			b.columns = r.columns(r.b[at+i*recordRow:])
 		}
-		b.filter.join(zones)
 	}
-	both.filter.join(zones)
-	both.shareFilter()
-	if o.fields != nil && other.fields.parts != nil {
-		both.shareFields(o.fields.with(other.fields))
+	if o.fields != nil {
+		o.fields.readCached(r.fields())
 	}
-	return &both
+	return true
 }
 
-// with returns the groups of both.
-func (s *storedFields) with(other *storedFields) *storedFields {
-	both := &storedFields{sum: s.sum, sizes: s.sizes, parts: slices.Clone(s.parts)}
-	for g, part := range other.parts {
-		if part != nil {
-			both.parts.set(g, part)
-		}
+// matches reports whether a record has the same directory. The compactor may have replaced a skip index with one of
+// another version or of other settings.
+func (o *ChunkIndex) matches(r Cached) bool {
+	at, count := r.rows()
+	whole := r.filter()
+	if !r.Is(&o.Ref) || count != len(o.Blocks) || int(le.Uint32(r.b[atChunk:])) != o.Size || !o.filter.like(&whole) {
+		return false
 	}
-	return both
+	if fields := r.fields(); (o.fields == nil) != (fields == nil) || fields != nil && le.Uint32(fields) != o.fields.sum {
+		return false
+	}
+
+	strip := o.filter.size
+	for i := range o.Blocks {
+		cached := [recordRow]byte(r.b[at+i*recordRow:])
+		row := cached // putRow leaves the position of the columns as it is.
+		putRow(row[:], &o.Metas[i], &o.Blocks[i], strip)
+		if row != cached {
+			return false
+		}
+		strip += o.Blocks[i].filter.size
+	}
+	return true
 }
 
 // like reports whether two filters of the same lines have the same bits.
 func (f *filter) like(other *filter) bool { return f.size == other.size && f.profile == other.profile }
-
-// with returns the zones of both, or nil if one of them is nil.
-func (s *strips) with(other *strips) *strips {
-	if s == nil || other == nil {
-		return nil
-	}
-	all := *s
-	for z := range all {
-		if all[z] == nil {
-			all[z] = other[z]
-		}
-	}
-	return &all
-}
-
-// join gives the filter the zones of its chunk, if there are any.
-func (f *filter) join(zones *strips) {
-	if zones != nil {
-		f.strips = zones
-	}
-}

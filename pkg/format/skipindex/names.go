@@ -6,6 +6,7 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"unsafe"
 
 	"logstore/pkg/model"
 )
@@ -67,11 +68,12 @@ func (t *nameTable) appendTo(dst []byte, entries int, columns bool) []byte {
 }
 
 // Columns decodes the columns of the names that want accepts, all if it is nil. complete is false if one of them is not
-// stored as a column, or if the block has no columns. The result shares no memory with the block.
+// stored as a column, or if the block has no columns. The result shares no memory with the block, but the argument of
+// want does.
 func (b *Block) Columns(want func(name string) bool) (columns []Column, complete bool) {
 	defer runtime.KeepAlive(b)
 	complete = b.eachName(func(name, section []byte) bool {
-		if want != nil && !want(string(name)) {
+		if want != nil && !want(view(name)) {
 			return true
 		}
 		c := Column{Name: string(name)}
@@ -89,7 +91,7 @@ func (b *Block) Columns(want func(name string) bool) (columns []Column, complete
 // HasColumns reports whether the metadata of the names that want accepts is stored as columns; see Columns.
 func (b *Block) HasColumns(want func(name string) bool) bool {
 	defer runtime.KeepAlive(b)
-	return b.eachName(func(name, section []byte) bool { return len(section) > 0 || want != nil && !want(string(name)) })
+	return b.eachName(func(name, section []byte) bool { return len(section) > 0 || want != nil && !want(view(name)) })
 }
 
 // EachMetadata calls fn with each name of metadata and its column, which is valid during the call. Its values are nil if
@@ -126,6 +128,9 @@ func (b *Block) eachName(fn func(name, section []byte) bool) bool {
 	}
 	return len(rest) == 0
 }
+
+// view returns a string that shares the memory of b.
+func view(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b)) }
 
 // nameSection returns the bytes after times and lengths.
 func (b *Block) nameSection() ([]byte, bool) {

@@ -34,6 +34,20 @@ func (p Parts) Has(want Parts) bool { return p&want == want }
 // Zones returns the number of zones in p.
 func (p Parts) Zones() int { return bits.OnesCount32(uint32(p & Filters)) }
 
+// EachZone yields the zones in p, ascending.
+func (p Parts) EachZone(yield func(z int) bool) {
+	for left := uint32(p&Filters) >> 1; left != 0 && yield(bits.TrailingZeros32(left)); {
+		left &= left - 1
+	}
+}
+
+// EachGroup yields the groups of fields in p, ascending.
+func (p Parts) EachGroup(yield func(g int) bool) {
+	for left := uint32(p >> shiftFields); left != 0 && yield(bits.TrailingZeros32(left)); {
+		left &= left - 1
+	}
+}
+
 // selectiveKeys is the number of keys that are tested in each block. Fewer keys exclude too few blocks. More keys hardly
 // exclude more, but need more zones.
 const selectiveKeys = 4

@@ -3,7 +3,6 @@ package skipindex
 import (
 	"runtime"
 	"slices"
-	"unsafe"
 )
 
 // This file has what searches ask of a skip index beyond what LogQL does.
@@ -45,7 +44,7 @@ func Metadata(name, value func(string) bool) Probe {
 func (b *Block) MayHaveMetadata(name, value func(string) bool) bool {
 	defer runtime.KeepAlive(b)
 	return b.MetaBytes > 0 && !b.eachName(func(found, section []byte) bool {
-		if !name(unsafe.String(unsafe.SliceData(found), len(found))) {
+		if !name(view(found)) {
 			return true
 		}
 		var c Column

@@ -92,6 +92,9 @@ func (s *Store) wantedWith(ref model.ChunkRef, f *QueryBatch) *wantedBundles {
 				w = &wantedBundles{bundleOwner: key}
 				f.owners[key] = w
 			}
+			if len(w.refs) == cap(w.refs) {
+				w.refs = slices.Grow(w.refs, len(w.refs)+1) // append would copy a long list five times.
+			}
 			w.refs = append(w.refs, member)
 		}
 		f.chunks = nil

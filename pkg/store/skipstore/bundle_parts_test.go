@@ -236,3 +236,23 @@ func TestBundleAmongManyChunks(t *testing.T) {
 	require.EqualValues(t, 1, d.bundleRequests("sidecars"))
 	require.True(t, d.store.Unread(&refs[100]))
 }
+
+// TestSmallFiltersAreReadOnce checks that the first search over very many small chunks serves the later ones.
+func TestSmallFiltersAreReadOnce(t *testing.T) {
+	r := newRig(t, DefaultConfig)
+	r.reopen()
+	refs := make([]model.ChunkRef, manyChunks+1)
+	for i := range refs {
+		r.keep(i)
+		refs[i] = freshRef(i)
+	}
+	require.NoError(t, r.store.FlushBuffer(t.Context()))
+	r.reopen()
+
+	for _, z := range []int{3, 9} {
+		o, err := r.store.Read(t.Context(), refs[7], skipindex.Zone(z), NewQueryBatch(slices.Values(refs)))
+		require.NoError(t, err)
+		require.NotNil(t, o)
+		require.EqualValues(t, 1, r.bundleRequests("sidecars"))
+	}
+}

@@ -2,14 +2,14 @@ package skipstore
 
 import (
 	"context"
-	"math/bits"
+	"slices"
 	"sync/atomic"
 
 	"golang.org/x/sync/errgroup"
 
-	"logstore/internal/growstack"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/model"
+	"logstore/pkg/objstore"
 )
 
 // bundleRun is a coalesced read of adjacent skip indexes in a bundle.
@@ -20,14 +20,15 @@ type bundleRun struct {
 	ranges []skipindex.ByteRange
 	whole  bool
 
-	reading shared[map[model.ChunkRef]foundSkipIndex]
+	reading shared[*runBytes]
 	read    atomic.Bool
 }
 
-// foundSkipIndex is a skip index, with the parts that were read.
-type foundSkipIndex struct {
-	object *skipindex.ChunkIndex
-	parts  skipindex.Parts
+// runBytes are the bytes that a run has read.
+type runBytes struct {
+	directory *skipindex.Bundle
+	ranges    bundleBytes
+	parts     skipindex.Parts
 }
 
 // bundleRange has the bytes of a bundle from an offset on.
@@ -52,31 +53,27 @@ func (b bundleBytes) cut(e skipindex.ByteRange) []byte {
 // cutParts sets the head and the wanted parts of a skip index, as far as the ranges contain them.
 func (b bundleBytes) cutParts(out *skipindex.Bytes, at *skipindex.Location, want skipindex.Parts) {
 	out.Head, out.Columns = b.cut(at.Head), b.cut(at.Columns)
-	for z := range out.Zones {
-		if want.Has(skipindex.Zone(z)) {
-			out.Zones[z] = b.cut(at.Zone(z))
-		}
+	for z := range want.EachZone {
+		out.Zones[z] = b.cut(at.Zone(z))
 	}
-	for g := range out.Fields {
-		if want.Has(skipindex.FieldGroup(g)) {
-			out.Fields[g] = b.cut(at.Group(g))
-		}
+	for g := range want.EachGroup {
+		out.Fields[g] = b.cut(at.Group(g))
 	}
 }
 
-// runOf reads a run unless it was read before, and returns its skip indexes. Concurrent callers share one read. For a
+// runOf reads a run unless it was read before, and returns its bytes. Concurrent callers share one read. For a
 // run that was read before it returns nil, as its skip indexes are in the cache.
-func (s *Store) runOf(ctx context.Context, p *wantedBundle, plan *readPlan, run *bundleRun) (map[model.ChunkRef]foundSkipIndex, error) {
+func (s *Store) runOf(ctx context.Context, p *wantedBundle, plan *readPlan, run *bundleRun) (*runBytes, error) {
 	if run.read.Load() {
 		return nil, nil
 	}
-	return run.reading.do(ctx, func() (map[model.ChunkRef]foundSkipIndex, error) { return s.readRun(ctx, p, plan, run) })
+	return run.reading.do(ctx, func() (*runBytes, error) { return s.readRun(ctx, p, plan, run) })
 }
 
 // runsOf groups the chunks, which are sorted, into runs whose wanted parts are close to each other in the bundle.
 // bridged is the largest gap between two parts that is read with them.
 func runsOf(d *skipindex.Bundle, refs []model.ChunkRef, want skipindex.Parts, bridged int) (out []*bundleRun) {
-	var last []skipindex.ByteRange
+	var last, parts []skipindex.ByteRange
 	end := func(begin, end int) {
 		if last != nil {
 			run := &bundleRun{refs: refs[begin:end]}
@@ -94,14 +91,14 @@ func runsOf(d *skipindex.Bundle, refs []model.ChunkRef, want skipindex.Parts, br
 		if !ok {
 			continue
 		}
-		parts := wantedOf(at, want)
+		parts = wantedOf(parts, &at, want)
 		gap, filled := 0, 0
 		for k := range last {
 			gap, filled = gap+parts[k].From-last[k].To, filled+min(1, last[k].Len())
 		}
 		if last == nil || gap > maxGap || sizeOf(last) > maxRun*(1+filled)/2 {
 			end(begin, i)
-			last, begin = parts, i
+			last, begin = append([]skipindex.ByteRange{}, parts...), i
 		}
 		for k := range last {
 			last[k].To = parts[k].To
@@ -111,28 +108,25 @@ func runsOf(d *skipindex.Bundle, refs []model.ChunkRef, want skipindex.Parts, br
 	return out
 }
 
-// wantedOf returns the positions of the wanted parts of a skip index, ascending.
-func wantedOf(at skipindex.Location, want skipindex.Parts) []skipindex.ByteRange {
-	out := make([]skipindex.ByteRange, 0, bits.OnesCount64(uint64(want)))
-	for g := skipindex.FieldGroups - 1; g >= 0; g-- {
-		if want.Has(skipindex.FieldGroup(g)) {
-			out = append(out, at.Group(g))
-		}
+// wantedOf returns the positions of the wanted parts of a skip index, ascending. It reuses out.
+func wantedOf(out []skipindex.ByteRange, at *skipindex.Location, want skipindex.Parts) []skipindex.ByteRange {
+	out = out[:0]
+	for g := range want.EachGroup {
+		out = append(out, at.Group(g))
 	}
+	slices.Reverse(out)
 	if want.Has(skipindex.Columns) {
 		out = append(out, at.Columns)
 	}
-	for z := range skipindex.Zones {
-		if want.Has(skipindex.Zone(z)) {
-			out = append(out, at.Zone(z))
-		}
+	for z := range want.EachZone {
+		out = append(out, at.Zone(z))
 	}
 	return out
 }
 
-// readRun reads the skip indexes of a run into the cache. It also returns them, because the cache may evict them before
-// the callers use them.
-func (s *Store) readRun(ctx context.Context, p *wantedBundle, plan *readPlan, run *bundleRun) (map[model.ChunkRef]foundSkipIndex, error) {
+// readRun reads the skip indexes of a run into the cache. It also returns their bytes, because the cache may evict them
+// before the callers use them.
+func (s *Store) readRun(ctx context.Context, p *wantedBundle, plan *readPlan, run *bundleRun) (*runBytes, error) {
 	if run.read.Load() || p.damaged.Load() {
 		return nil, nil
 	}
@@ -144,47 +138,50 @@ func (s *Store) readRun(ctx context.Context, p *wantedBundle, plan *readPlan, ru
 	if err != nil {
 		return nil, nil //nolint:nilerr // it was counted, and the query reads the chunks
 	}
-	if plan.directory != nil {
-		return s.unpack(p, plan, run, plan.directory, append(read, plan.heads)), nil
+	out := &runBytes{directory: plan.directory, ranges: append(read, plan.heads), parts: plan.want}
+	if out.directory == nil {
+		out.directory = s.bundles.directory(p.key)
 	}
-	d := s.bundles.directory(p.key)
-	if d == nil {
-		if d, err = s.takeDirectory(p.bundleInfo, read.cut(p.Middle)); err != nil {
+	if out.directory == nil {
+		if out.directory, err = s.takeDirectory(p.bundleInfo, read.cut(p.Middle)); err != nil {
 			return nil, nil //nolint:nilerr // as above
 		}
 	}
-	return s.unpack(p, plan, run, d, read), nil
+	s.unpack(p, run, out)
+	return out, nil
 }
 
-// readRanges reads ranges of a bundle concurrently.
+// readRanges reads ranges of a bundle, concurrently unless the bundle is a file.
 func (s *Store) readRanges(ctx context.Context, p *wantedBundle, ranges []skipindex.ByteRange) (bundleBytes, error) {
 	out := make(bundleBytes, len(ranges))
-	g, gctx := errgroup.WithContext(ctx)
+	read := func(ctx context.Context, i int) (err error) {
+		out[i].from = ranges[i].From
+		out[i].data, err = s.readBundle(ctx, p.bucket, p.bundleInfo, ranges[i], "sidecars")
+		return err
+	}
+	if len(ranges) == 1 || objstore.IsDirectory(p.bucket) {
+		var err error
+		for i := 0; i < len(ranges) && err == nil; i++ {
+			err = read(ctx, i)
+		}
+		return out, err
+	}
+
+	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(rangesAtOnce)
-	for i, e := range ranges {
-		g.Go(func() (err error) {
-			growstack.Grow()
-			out[i].from = e.From
-			out[i].data, err = s.readBundle(gctx, p.bucket, p.bundleInfo, e, "sidecars")
-			return err
-		})
+	for i := range ranges {
+		g.Go(func() error { return read(ctx, i) })
 	}
 	return out, g.Wait()
 }
 
-// maxReturned bounds the skip indexes that a run returns if the cache has room for all. Decoded, those of small chunks
-// take several times their bytes.
-const maxReturned = 256
-
-// unpack decodes the skip indexes of a run from the given bytes, and caches them. For a whole bundle it decodes all,
-// because a query often needs the others next.
-func (s *Store) unpack(p *wantedBundle, plan *readPlan, run *bundleRun, d *skipindex.Bundle, read bundleBytes) map[model.ChunkRef]foundSkipIndex {
+// unpack caches the skip indexes of a run. For a whole bundle it caches all, because a query often needs the others
+// next.
+func (s *Store) unpack(p *wantedBundle, run *bundleRun, read *runBytes) {
 	refs := run.refs
 	if run.whole {
-		refs = d.Refs()
+		refs = read.directory.Refs()
 	}
-	found := make(map[model.ChunkRef]foundSkipIndex, min(len(refs), maxReturned))
-	decoded := 0
 	b := recordBatches.Get().(*recordBatch)
 	defer recordBatches.Put(b)
 	if cap(b.data) < 8*batchBytes {
@@ -192,26 +189,48 @@ func (s *Store) unpack(p *wantedBundle, plan *readPlan, run *bundleRun, d *skipi
 	}
 
 	// Each record is written at once, while the bytes of its skip index are in the processor's cache.
-	now := s.now().UnixMilli()
-	var encoded skipindex.Bytes
-	for _, ref := range refs {
-		at, ok := d.Find(ref)
-		if !ok {
-			continue
+	now, decoded := s.now().UnixMilli(), 0
+	d := runDecoder{store: s, bundle: p.bundleInfo, read: read}
+	for i := range refs {
+		if o, parts := d.decode(&refs[i]); o != nil {
+			s.cache.add(b, &refs[i], o, parts, now)
+			decoded++
 		}
-		read.cutParts(&encoded, &at, plan.want)
-		o, err := skipindex.OpenParts(&encoded, plan.want, ref)
-		if err != nil {
-			s.markDamaged(p.bundleInfo)
-			continue
-		}
-		f := s.putInBatch(b, &ref, foundSkipIndex{o, plan.want}, now)
-		decoded++
-		if decoded <= maxReturned || !p.roomy {
-			found[ref] = f
+		if len(b.data) >= batchBytes {
+			s.keepBatch(b)
 		}
 	}
 	s.metrics.read.WithLabelValues("packed").Add(float64(decoded))
 	s.keepBatch(b)
-	return found
+}
+
+// runDecoder decodes the skip indexes of a run.
+type runDecoder struct {
+	store  *Store
+	bundle *bundleInfo
+	read   *runBytes
+
+	encoded skipindex.Bytes
+	decoder skipindex.Decoder
+}
+
+// decode returns a skip index with the parts that were read and the parts that are cached, nil if it is missing or
+// damaged. It is valid until the next call.
+func (d *runDecoder) decode(ref *model.ChunkRef) (*skipindex.ChunkIndex, skipindex.Parts) {
+	at, ok := d.read.directory.Find(*ref)
+	if !ok {
+		return nil, 0
+	}
+	parts := d.read.parts
+	d.read.ranges.cutParts(&d.encoded, &at, parts)
+	o, err := d.decoder.OpenParts(&d.encoded, parts, *ref)
+	if err != nil {
+		d.store.markDamaged(d.bundle)
+		return nil, 0
+	}
+
+	if r, none, ok := d.store.find(ref, 0); ok && !none && o.Join(r) {
+		parts |= r.Parts()
+	}
+	return o, parts
 }

@@ -85,38 +85,18 @@ func (s *Store) Totals(ref *model.ChunkRef) (t skipindex.Stats, ok bool) {
 	return p.summary.Totals()
 }
 
-// put adds parts of a skip index to the cache, nil if there is none.
-func (s *Store) put(ref model.ChunkRef, o *skipindex.ChunkIndex, parts skipindex.Parts) {
-	if o == nil {
-		parts = skipindex.Whole
+// put adds a whole skip index to the cache, nil if there is none.
+func (s *Store) put(ref model.ChunkRef, o *skipindex.ChunkIndex) {
+	if r, none, ok := s.find(&ref, 0); o == nil && ok && !none && r.Parts().Has(skipindex.Whole) {
+		return // it was built while it was being looked up
 	}
 	b := recordBatches.Get().(*recordBatch)
 	defer recordBatches.Put(b)
-	s.putInBatch(b, &ref, foundSkipIndex{o, parts}, s.now().UnixMilli())
+	s.cache.add(b, &ref, o, skipindex.Whole, s.now().UnixMilli())
 	s.keepBatch(b)
 }
 
-// putInBatch is put for one of many skip indexes; the caller ends with keepBatch. It returns the skip index together with
-// the parts that were cached already.
-func (s *Store) putInBatch(b *recordBatch, ref *model.ChunkRef, f foundSkipIndex, now int64) foundSkipIndex {
-	r, none, ok := s.find(ref, 0)
-	if ok && !none && f.object == nil && r.Parts().Has(skipindex.Whole) {
-		return f // it was built while it was being looked up
-	}
-	if ok && !none && f.object != nil && !f.parts.Has(r.Parts()&^f.object.EmptyGroups()) {
-		if both := f.object.With(r.Object()); both != nil {
-			f = foundSkipIndex{both, f.parts | r.Parts()}
-		}
-	}
-
-	s.cache.add(b, ref, f.object, f.parts, now)
-	if len(b.data) >= batchBytes {
-		s.keepBatch(b)
-	}
-	return f
-}
-
-// batchBytes is the size at which putInBatch writes its records. A buffer for a whole bundle would cost more page faults
+// batchBytes is the size at which unpack writes its records. A buffer for a whole bundle would cost more page faults
 // than the further writes cost.
 const batchBytes = 64 << 10
 

@@ -168,7 +168,7 @@ func TestMemoryJoinsParts(t *testing.T) {
 	ref, whole := shelved(3)
 	predicate := []skipindex.Predicate{{skipindex.Text(" needle-zzzzzzzzz ", false)}}
 
-	c.put(ref, nil, 0)
+	c.put(ref, nil)
 	o, known := c.get(ref, skipindex.Whole)
 	require.True(t, known)
 	require.Nil(t, o)
@@ -176,7 +176,16 @@ func TestMemoryJoinsParts(t *testing.T) {
 	_, known = c.get(ref, 0)
 	require.False(t, known)
 
-	c.put(ref, whole, skipindex.Columns)
+	w := skipindex.BundleWriter{Tenant: ref.Tenant}
+	w.Add(ref, whole.Append(nil))
+	data, layout := w.Bytes()
+	directory, err := skipindex.OpenBundle(data[layout.Middle.From:], ref.Tenant)
+	require.NoError(t, err)
+	read := func(parts skipindex.Parts) {
+		c.unpack(&wantedBundle{}, &bundleRun{whole: true}, &runBytes{directory, bundleBytes{{data: data}}, parts})
+	}
+
+	read(skipindex.Columns)
 	o, known = c.get(ref, skipindex.Columns)
 	require.True(t, known)
 	require.True(t, o.Blocks[0].HasTimes())
@@ -188,12 +197,12 @@ func TestMemoryJoinsParts(t *testing.T) {
 	require.True(t, ok)
 	require.Equal(t, 1, totals.Entries)
 
-	c.put(ref, whole, skipindex.Filters)
+	read(skipindex.Filters)
 	o, known = c.get(ref, skipindex.Whole)
 	require.True(t, known)
 	require.Equal(t, whole.Append(nil), o.Append(nil))
 	require.False(t, o.Blocks[0].MayContain(predicate))
-	c.put(ref, nil, 0) // by a reader that has looked for it in vain meanwhile
+	c.put(ref, nil) // by a reader that has looked for it in vain meanwhile
 	o, _ = c.get(ref, skipindex.Whole)
 	require.NotNil(t, o)
 	c.cache.drop(&ref)

@@ -38,22 +38,26 @@ func (s *Store) readFromBundle(ctx context.Context, p *wantedBundle, ref model.C
 	if err != nil || !plan.asked.Has(want) {
 		return nil, ctx.Err()
 	}
+	var read *runBytes
 	for _, run := range plan.runs {
 		if _, ok := slices.BinarySearchFunc(run.refs, ref, skipindex.CompareBundled); !ok {
 			continue
 		}
-		found, err := s.runOf(ctx, p, plan, run)
-		if err != nil {
+		if read, err = s.runOf(ctx, p, plan, run); err != nil {
 			return nil, ctx.Err()
-		}
-		if f := found[ref]; f.object != nil && f.parts.Has(want) {
-			return f.object, nil
 		}
 		break
 	}
-	// Another goroutine may have read it since the cache was checked.
-	o, _ := s.get(ref, want)
-	return o, nil
+	if o, _ := s.get(ref, want); o != nil || read == nil {
+		return o, nil
+	}
+
+	// The cache has not kept it.
+	d := runDecoder{store: s, bundle: p.bundleInfo, read: read}
+	if o, parts := d.decode(&ref); parts.Has(want) {
+		return o, nil
+	}
+	return nil, nil
 }
 
 // planFor returns the read plan of a bundle. The first caller determines the parts that are read of all skip indexes,
@@ -104,6 +108,10 @@ func (s *Store) newReadPlan(ctx context.Context, p *wantedBundle, asked skipinde
 		}
 		return known
 	})
+	if plan.want.Zones() > 0 && p.roomy && directory != nil && directory.FilterBytes() <= smallFilters*len(missing) {
+		plan.want |= skipindex.Filters
+	}
+
 	whole, parts := p.ranges(plan.want)
 	switch {
 	case len(missing) == 0:
@@ -118,6 +126,10 @@ func (s *Store) newReadPlan(ctx context.Context, p *wantedBundle, asked skipinde
 	}
 	return plan, ctx.Err()
 }
+
+// smallFilters is the size of a bundle's filters, for each wanted chunk, up to which a search reads all zones. These
+// bytes cost less than decoding and caching each skip index again for the next search.
+const smallFilters = 1 << 10
 
 // manyChunks is the number of chunks from which reading a directory is cheaper than looking all of them up in the
 // cache. With very many streams, the time range of each bundle covers the chunks of all other bundles of its day.

@@ -78,7 +78,7 @@ func (s *Store) PutDescribed(ctx context.Context, ref model.ChunkRef, object []b
 	if err != nil {
 		return fmt.Errorf("cannot describe chunk %s: %w", schema.ContentKey(ref), err)
 	}
-	s.put(ref, o, skipindex.Whole)
+	s.put(ref, o)
 	return s.addToBuffer(ctx, ref, o.Append(nil))
 }
 
@@ -101,7 +101,7 @@ func (s *Store) Read(ctx context.Context, ref model.ChunkRef, want skipindex.Par
 		return o, err // A missing skip index is only cached if the bucket is available.
 	}
 	s.metrics.read.WithLabelValues("missing").Inc()
-	s.put(ref, nil, 0)
+	s.put(ref, nil)
 	return nil, nil
 }
 
@@ -137,7 +137,7 @@ func (s *Store) Remember(c *chunk.Chunk, size int, ref model.ChunkRef) {
 		if err != nil {
 			return // the reader of the chunk reports the error
 		}
-		s.put(ref, o, skipindex.Whole)
+		s.put(ref, o)
 		s.metrics.read.WithLabelValues("described").Inc()
 	}
 	switch {

@@ -40,7 +40,7 @@ func (r *rig) keep(i int) {
 	ref := freshRef(i)
 	_, o := shelved(i)
 	o.Ref = ref
-	r.store.put(ref, o, skipindex.Whole)
+	r.store.put(ref, o)
 	require.NoError(r.t, r.store.addToBuffer(r.t.Context(), ref, o.Append(nil)))
 }
 
@@ -122,6 +122,18 @@ func TestFreshPacksAreTriedAgain(t *testing.T) {
 	require.NoError(t, r.store.FlushBuffer(t.Context()))
 	r.reopen()
 	require.Equal(t, 2, r.readAll(3))
+}
+
+// TestFullBufferIsOneBundle checks that the skip index which fills the buffer gets no bundle of its own.
+func TestFullBufferIsOneBundle(t *testing.T) {
+	r := newFreshRig(t)
+	for i := range 9 {
+		require.NoError(t, r.store.addToBuffer(t.Context(), freshRef(i), make([]byte, maxBuffered/8)))
+	}
+	batch := []model.ChunkRef{freshRef(0)}
+	bundles, err := r.store.bundlesOf(t.Context(), r.store.ownerOf(batch[0]), batch)
+	require.NoError(t, err)
+	require.Len(t, bundles.list, 1)
 }
 
 // TestFreshSkipIndexesAreBounded has many workers add more than there is room for, whether the bucket accepts it or not.
