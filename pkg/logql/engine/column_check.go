@@ -13,8 +13,8 @@ import (
 	"logstore/pkg/logql/syntax"
 )
 
-// ColumnCheck has the parts of a query, by PartOf, that stored columns would answer without their line filters. It
-// rests on the skip indexes of a sample of the chunks. No line is read for it.
+// ColumnCheck has the parts of a query, by PartOf, that stored or cached columns would answer without their line
+// filters. It rests on the skip indexes of a sample of the chunks. No line is read for it.
 type ColumnCheck map[uint64]FieldValue
 
 // Type implements Value.

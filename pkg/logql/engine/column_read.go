@@ -429,8 +429,10 @@ func metadataOf(dst []model.Pair, columns []skipindex.Column, i int) []model.Pai
 // decide runs the pipeline on the current combination.
 func (w *worker) decide(b *binding) (o outcome) {
 	r := &w.columns
-	pipe := b.lines(w)
-	if len(r.values) > 0 {
+	var pipe *pipeline.Stream
+	if len(r.values) == 0 {
+		pipe = b.lines(w)
+	} else {
 		switch w.fields.Judge(r.values) {
 		case pipeline.Dropped:
 			return outcome{}

@@ -44,12 +44,7 @@ func (w *worker) onlyColumn(s *blockRead) (column int, ok bool) {
 			filled++
 		}
 	}
-	if filled != 1 || s.described.MetaBytes == 0 {
-		return column, filled == 1
-	}
-
-	metadata, ok := s.described.Columns(w.plan.pipe.WantsMetadata)
-	return column, ok && len(metadata) == 0
+	return column, filled == 1 && !s.described.MayHaveMetadata(w.plan.pipe.WantsMetadata, nil)
 }
 
 // decideValues finds the class of each value of the tallied column k, and the outcome of each class that has entries.

@@ -84,12 +84,12 @@ func withFields(parts, fields skipindex.Parts, predicates []skipindex.Predicate,
 }
 
 // fetching returns the function with which withFields gets a block index that may not be in memory.
-func fetching(ctx context.Context, p logql.BlockIndexer) func(skipindex.Parts) (logql.BlockIndex, error) {
+func fetching(ctx context.Context, p logql.BlockIndexer) indexSource {
 	return func(parts skipindex.Parts) (logql.BlockIndex, error) { return p.BlockIndex(ctx, parts) }
 }
 
 // fromMemory returns the function with which withFields gets a block index that is in memory.
-func fromMemory(p logql.IndexedChunk) func(skipindex.Parts) (logql.BlockIndex, error) {
+func fromMemory(p logql.IndexedChunk) indexSource {
 	return func(parts skipindex.Parts) (logql.BlockIndex, error) { return p.CachedBlockIndex(parts), nil }
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"golang.org/x/sync/errgroup"
 
+	"logstore/internal/growstack"
 	"logstore/pkg/logql"
 	"logstore/pkg/model"
 )
@@ -75,6 +76,7 @@ func (s *scan) read(ctx context.Context, streams []*stream) (*seriesSet, error) 
 	workers := make([]*worker, s.q.workers)
 	g.Go(func() error {
 		defer close(openings)
+		growstack.Grow()
 		pool := newWorkerPool(g.Go)
 		defer pool.close()
 		return s.open(ctx, pool, streams, openings)

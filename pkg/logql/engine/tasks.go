@@ -78,9 +78,12 @@ type assembler struct {
 // cut are read twice.
 const maxTogether = 32
 
-// add takes the blocks of an opened chunk.
+// add takes the blocks of an opened chunk, and their slice.
 func (a *assembler) add(spans []blockRead) {
-	a.pending = append(a.pending, spans...)
+	if len(a.pending) > 0 {
+		spans = append(a.pending, spans...)
+	}
+	a.pending = spans
 	slices.SortStableFunc(a.pending, func(x, y blockRead) int { return cmp.Compare(x.first, y.first) })
 }
 

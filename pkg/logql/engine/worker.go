@@ -8,6 +8,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/internal/cpupool"
+	"logstore/internal/growstack"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/model"
@@ -42,6 +43,7 @@ func newWorker(ctx context.Context, s *scan) *worker {
 }
 
 func (w *worker) run(ctx context.Context, tasks <-chan []task) error {
+	growstack.Grow()
 	w.batch = chunk.GetBatch()
 	defer func() {
 		chunk.PutBatch(w.batch)
