@@ -53,6 +53,24 @@ func StringEnd(b []byte, i int) (end int, escaped bool) {
 	return -1, escaped
 }
 
+// PlainEnd returns the index of the next quote, backslash or byte beyond ASCII, or len(b). If it finds a quote, the
+// string that begins at i needs neither unescaping nor validation.
+func PlainEnd(b []byte, i int) int {
+	if Vectors && len(b) >= vectorBytes {
+		return plainEnd(b, i)
+	}
+	for ; i+8 <= len(b); i += 8 {
+		w := binary.LittleEndian.Uint64(b[i:])
+		if m := special(w) | w&highs; m != 0 {
+			return i + bits.TrailingZeros64(m)>>3
+		}
+	}
+	for i < len(b) && b[i] != '"' && b[i] != '\\' && b[i] < utf8.RuneSelf {
+		i++
+	}
+	return i
+}
+
 // escapes maps the character after a backslash to the byte that it encodes.
 var escapes = [256]byte{'"': '"', '\\': '\\', '/': '/', 'b': '\b', 'f': '\f', 'n': '\n', 'r': '\r', 't': '\t'}
 

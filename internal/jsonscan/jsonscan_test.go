@@ -1,6 +1,7 @@
 package jsonscan
 
 import (
+	"bytes"
 	"encoding/json"
 	"testing"
 
@@ -57,4 +58,20 @@ func TestBadEscapes(t *testing.T) {
 	require.False(t, ok)
 	end, _ := StringEnd([]byte(`0123456789\"`), 0)
 	require.Equal(t, -1, end)
+}
+
+// TestPlainEnd puts each kind of byte at each place, with and without vector instructions.
+func TestPlainEnd(t *testing.T) {
+	defer func(vectors bool) { Vectors = vectors }(Vectors)
+	for _, Vectors = range []bool{Vectors, false} {
+		for size := range 100 {
+			for at := range size {
+				b := bytes.Repeat([]byte("a#]\x7f\x00"), size)[:size]
+				b[at] = "\"\\\x80\xff"[(size+at)%4]
+				require.Equal(t, at, PlainEnd(b, at/3))
+				require.Equal(t, at, PlainEnd(b, at))
+				require.Equal(t, size, PlainEnd(b, at+1))
+			}
+		}
+	}
 }

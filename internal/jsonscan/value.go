@@ -44,13 +44,22 @@ func ValueEnd(b []byte, i int) int {
 // and an object or an array as far as it goes, so that its first fields can be read. What is no field, such as one
 // whose name has no quotes, is skipped. Each returns false if it skipped something, if a comma or the closing bracket
 // is missing, or if the text is neither an object nor an array.
-func Each(b []byte, f func(name, value []byte) bool) bool {
+func Each(b []byte, f func(name, value []byte) bool) bool { return each(b, nil, f) }
+
+// each implements Each. s is nil, or skips unwanted fields.
+func each(b []byte, s *Selector, f func(name, value []byte) bool) bool {
 	i := Blanks(b, 0)
 	if i == len(b) || closers[b[i]] == 0 {
 		return false
 	}
 	closer, whole := closers[b[i]], true
 	for i = Blanks(b, i+1); i < len(b) && b[i] != '}' && b[i] != ']'; {
+		if s != nil && closer == '}' {
+			if next := s.skip(b, i); next > i {
+				i = next
+				continue
+			}
+		}
 		var name []byte
 		if closer == '}' {
 			var ok bool

@@ -12,3 +12,8 @@ func skipFields(b []byte, i int, previous *Key) (fields int, last *Key, end int)
 //
 //go:noescape
 func bracketsEnd(b []byte, i int) int
+
+// plainEnd implements PlainEnd. b has at least vectorBytes bytes.
+//
+//go:noescape
+func plainEnd(b []byte, i int) int

@@ -107,6 +107,33 @@ TEXT ·bracketsEnd(SB), NOSPLIT, $0-40
 	MOVQ AX, ret+32(FP)
 	RET
 
+// func plainEnd(b []byte, i int) int
+TEXT ·plainEnd(SB), NOSPLIT, $0-40
+	SETUP
+
+window:
+	LOAD(beyond)
+	VPCMPEQB  Y0, Y1, Y6
+	VPCMPEQB  Y0, Y2, Y7
+	VPOR      Y0, Y6, Y6 // The bytes beyond ASCII have the highest bit.
+	VPOR      Y6, Y7, Y7
+	VPMOVMSKB Y7, BX
+	SHRXL     CX, BX, BX
+	TZCNTL    BX, BX
+	JCC       found
+	ADDQ      $32, AX
+	JMP       window
+
+beyond:
+	MOVQ b_len+8(FP), AX
+	XORL BX, BX
+
+found:
+	ADDQ BX, AX
+	VZEROUPPER
+	MOVQ AX, ret+32(FP)
+	RET
+
 // MATCH jumps to found if the loaded bytes begin with the text of the key R13, whose size it puts into CX.
 #define MATCH(found) \
 	TESTQ R13, R13; \

@@ -32,6 +32,8 @@ func TestVectorsStayWithinText(t *testing.T) {
 		for _, text := range [][]byte{page[:n], page[size-n:]} {
 			copy(text, object)
 			require.Equal(t, n == len(object), ValueEnd(text, 0) == n)
+			require.LessOrEqual(t, PlainEnd(text, max(0, n-3)), n)
+			require.Equal(t, n, PlainEnd(text, n))
 			if key.MaySkip() {
 				fields, _, end := key.SkipFields(text, 1)
 				require.LessOrEqual(t, end, n)

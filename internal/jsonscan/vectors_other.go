@@ -10,3 +10,5 @@ func skipFields([]byte, int, *Key) (fields int, last *Key, end int) {
 }
 
 func bracketsEnd([]byte, int) int { panic("BUG: no vector instructions") }
+
+func plainEnd([]byte, int) int { panic("BUG: no vector instructions") }

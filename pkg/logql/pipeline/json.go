@@ -190,7 +190,11 @@ func (j *boundJSON) value(b []byte, i int, k *jsonKey) (int, verdict) {
 	}
 	switch b[i] {
 	case '"':
-		end, escaped := jsonscan.StringEnd(b, i+1)
+		end := jsonscan.PlainEnd(b, i+1)
+		if end < len(b) && b[end] == '"' {
+			return end + 1, j.put(&k.key, text(b[i+1:end]))
+		}
+		end, escaped := jsonscan.StringEnd(b, end)
 		if end < 0 {
 			return j.fail(jsonBadString)
 		}

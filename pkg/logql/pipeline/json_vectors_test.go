@@ -106,7 +106,8 @@ func BenchmarkJSONField(b *testing.B) {
 	data = data[:min(len(data), 1<<20)] // as much as a block, which is in the processor's cache
 	lines := bytes.Split(data, []byte("\n"))
 
-	query := fmt.Sprintf(`sum by (%s) (count_over_time({app="x"} | json [1m]))`, os.Getenv("LOGSTORE_FIELD"))
+	query := fmt.Sprintf(`sum by (%s) (count_over_time({app="x"} | json %s [1m]))`,
+		os.Getenv("LOGSTORE_FIELD"), os.Getenv("LOGSTORE_EXPRESSION"))
 	s := buildSample(b, query).ForStream(labels.EmptyLabels())
 	b.SetBytes(int64(len(data)))
 	for b.Loop() {

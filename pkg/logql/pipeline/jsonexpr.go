@@ -9,6 +9,8 @@ import (
 type boundJSONExpr struct {
 	extractor
 	labels []exprLabel
+	// selectors has the fields to which the paths lead after each number of steps.
+	selectors []jsonscan.Selector
 	// left is how many labels of the line are not settled yet.
 	left int
 }
@@ -38,13 +40,27 @@ func newJSONExpressions(st *syntax.JSONParser, h parserHints) (stage, error) {
 	}
 	h.try = nil
 	return func(s *Stream) boundStage {
-		b := &boundJSONExpr{extractor: extractor{s: s, hints: &h}}
+		b := &boundJSONExpr{extractor: extractor{s: s, hints: &h}, selectors: selectorsOf(paths)}
 		for i, e := range st.Extractions {
 			s.pin(e.Name + extractedSuffix)
 			b.labels = append(b.labels, exprLabel{key: b.key(e.Name), slot: s.pin(e.Name), path: paths[i]})
 		}
 		return b.process
 	}, nil
+}
+
+func selectorsOf(paths [][]pathStep) (out []jsonscan.Selector) {
+	for _, path := range paths {
+		for i, step := range path {
+			if i == len(out) {
+				out = append(out, jsonscan.Selector{})
+			}
+			if step.field != nil {
+				out[i].Names = append(out[i].Names, *step.field)
+			}
+		}
+	}
+	return out
 }
 
 func (j *boundJSONExpr) process(line []byte) ([]byte, bool) {
@@ -90,7 +106,7 @@ func (j *boundJSONExpr) walk(value []byte, steps int) {
 		return
 	}
 	n := 0
-	jsonscan.Each(value, func(name, v []byte) bool {
+	j.selectors[steps].Each(value, func(name, v []byte) bool {
 		next := false
 		for i := range j.labels {
 			if l := &j.labels[i]; l.steps == steps && l.path[steps].leadsTo(name, n) {
