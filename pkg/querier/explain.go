@@ -54,7 +54,7 @@ func Explain(params engine.Params, s *engine.Stats, run func(engine.Params) (eng
 	expr := params.Expr
 	check := sync.OnceValue(func() engine.ColumnCheck {
 		params.CheckColumns = true
-		res, _ := run(params) // The answer stands without this advice, and the log of queries has the error.
+		res, _ := run(params) // The answer stands without this advice.
 		found, _ := res.Value.(engine.ColumnCheck)
 		return found
 	})

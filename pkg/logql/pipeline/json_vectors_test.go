@@ -21,6 +21,7 @@ var skippingQueries = []string{
 	`sum by (b_c, __error__, __error_details__) (count_over_time({app="x"} | json [1m]))`,
 	`count_over_time({app="x"} | json | keep z, b_a [1m])`,
 	`sum by (v) (count_over_time({app="x"} | json v="z" [1m]))`,
+	`count_over_time({app="x"} | json u="b.c", v="d[1].z", w="last" [1m])`,
 }
 
 // requireVectorsAgree parses the lines with and without vector instructions.
@@ -97,7 +98,8 @@ func FuzzJSONVectors(f *testing.F) {
 	})
 }
 
-// BenchmarkJSONField parses the field LOGSTORE_FIELD of the lines in the file LOGSTORE_LINES.
+// BenchmarkJSONField parses the field LOGSTORE_FIELD of the lines in the file LOGSTORE_LINES. LOGSTORE_EXPRESSION
+// may have an argument of the parser.
 func BenchmarkJSONField(b *testing.B) {
 	data, err := os.ReadFile(os.Getenv("LOGSTORE_LINES"))
 	if err != nil {
