@@ -4,34 +4,15 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"time"
 
 	"logstore/pkg/cluster"
 	"logstore/pkg/compactor"
 	"logstore/pkg/config"
-	"logstore/pkg/deletes"
-	"logstore/pkg/logql"
 	"logstore/pkg/model"
 	"logstore/pkg/objstore"
 	"logstore/pkg/ring"
 	"logstore/pkg/store"
 )
-
-// newDeletes builds the store of delete requests. Without retention no compactor processes them, so there is none.
-func (a *App) newDeletes() error {
-	if a.set.Deletes == nil {
-		return nil
-	}
-	bucket, _, err := a.buckets.Get(a.set.DeletesAt)
-	if err != nil {
-		return err
-	}
-	a.deletes, err = deletes.New(*a.set.Deletes, deletes.Deps{
-		PeersAway: a.somePeerAway,
-		Bucket:    bucket, Limits: a.limits, Broadcast: a.broadcastDelete, Made: func(f *deletes.Filter) { a.patterns.Forget(f) }, Logger: a.logger.With("component", "deletes"), Registerer: a.registry,
-	})
-	return err
-}
 
 func (a *App) newCompactor() error {
 	index, err := a.buckets.Index()
@@ -101,31 +82,4 @@ func (c skipIndexingWriter) PutObject(ctx context.Context, ref model.ChunkRef, o
 		c.logger.Warn("cannot store the skip index of a compacted chunk", "err", err)
 	}
 	return written, nil
-}
-
-// hideDeleted filters out the lines of delete requests that are not applied yet.
-func (a *App) hideDeleted(sources []logql.Queryable) []logql.Queryable {
-	if a.deletes == nil {
-		return sources
-	}
-	for i, src := range sources {
-		sources[i] = deletes.QueryFilter(src, a.deletes.Filters)
-	}
-	return sources
-}
-
-// firstRefresh is the time-out for reading the delete requests at the start.
-const firstRefresh = 10 * time.Second
-
-// readDeletes reads the delete requests before the first query is answered. If the bucket is unavailable, the next poll
-// reads them, and the store starts anyway.
-func (a *App) readDeletes(ctx context.Context) {
-	if a.deletes == nil {
-		return
-	}
-	ctx, cancel := context.WithTimeout(ctx, firstRefresh)
-	defer cancel()
-	if err := a.deletes.Refresh(ctx); err != nil {
-		a.logger.Error("cannot read delete requests, query results carry a warning", "err", err)
-	}
 }

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"logstore/pkg/cluster"
+	"logstore/pkg/deletes"
+	"logstore/pkg/logql"
 )
 
 var (
@@ -12,6 +14,49 @@ var (
 	// seconds.
 	callDeletesChanged = cluster.Call[[]byte, cluster.None]{Name: "deletes-changed", Question: cluster.Bytes, Answer: cluster.Nothing, Timeout: 2 * time.Second}
 )
+
+// newDeletes builds the store of delete requests. Without retention no compactor processes them, so there is none.
+func (a *App) newDeletes() error {
+	if a.set.Deletes == nil {
+		return nil
+	}
+	bucket, _, err := a.buckets.Get(a.set.DeletesAt)
+	if err != nil {
+		return err
+	}
+	a.deletes, err = deletes.New(*a.set.Deletes, deletes.Deps{
+		PeersAway: a.somePeerAway,
+		Bucket:    bucket, Limits: a.limits, Broadcast: a.broadcastDelete, Made: func(f *deletes.Filter) { a.patterns.Forget(f) }, Logger: a.logger.With("component", "deletes"), Registerer: a.registry,
+	})
+	return err
+}
+
+// hideDeleted filters out the lines of delete requests that are not applied yet.
+func (a *App) hideDeleted(sources []logql.Queryable) []logql.Queryable {
+	if a.deletes == nil {
+		return sources
+	}
+	for i, src := range sources {
+		sources[i] = deletes.QueryFilter(src, a.deletes.Filters)
+	}
+	return sources
+}
+
+// firstRefresh is the time-out for reading the delete requests at the start.
+const firstRefresh = 10 * time.Second
+
+// readDeletes reads the delete requests before the first query is answered. If the bucket is unavailable, the next poll
+// reads them, and the store starts anyway.
+func (a *App) readDeletes(ctx context.Context) {
+	if a.deletes == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, firstRefresh)
+	defer cancel()
+	if err := a.deletes.Refresh(ctx); err != nil {
+		a.logger.Error("cannot read delete requests, query results carry a warning", "err", err)
+	}
+}
 
 // broadcastDelete sends a message about delete requests to the other members, so that none of them shows lines that were
 // just deleted.
