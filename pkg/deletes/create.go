@@ -33,11 +33,8 @@ func refuse(format string, args ...any) error { return invalid{fmt.Sprintf(forma
 
 // Add creates a request. When it returns, the request is in the bucket and queries of this member apply it.
 func (s *Store) Add(ctx context.Context, tenant string, p Params) (id string, err error) {
-	if err := s.Allowed(tenant); err != nil {
-		return "", err
-	}
 	now := s.now()
-	parts, err := s.check(p, now)
+	p, parts, err := s.plan(tenant, p, now)
 	if err != nil {
 		return "", err
 	}
@@ -65,6 +62,40 @@ func (s *Store) Add(ctx context.Context, tenant string, p Params) (id string, er
 	release = func() {}
 	s.broadcastEvent(e)
 	return e.ID, nil
+}
+
+// Draft returns the request that Add would create, without an ID and parts. It stores nothing.
+func (s *Store) Draft(tenant string, p Params) (Request, error) {
+	p, _, err := s.plan(tenant, p, s.now())
+	if err != nil {
+		return Request{}, err
+	}
+	return Request{Tenant: tenant, First: p.Start, Last: p.End, Query: p.Query}, nil
+}
+
+// plan turns the parameters of a client into those of a new request, and returns the time spans of its parts.
+func (s *Store) plan(tenant string, p Params, now time.Time) (Params, []timeRange, error) {
+	if err := s.Allowed(tenant); err != nil {
+		return p, nil, err
+	}
+	p.Query = spareFailedLines(p.Query)
+	parts, err := s.check(p, now)
+	return p, parts, err
+}
+
+// spareFailedLines returns the query of a new request. In LogQL a line passes a parser or a comparison that fails on
+// it, so customer=42 would also delete the customer guest. The filter against such lines becomes part of the stored
+// query: Loki and earlier releases then apply it, too, and the requests that were stored without it keep their meaning.
+func spareFailedLines(query string) string {
+	q, err := syntax.ParseLog(query)
+	if err != nil || !pipeline.HasUnhandledErrors(q.Stages) || syntax.SearchAddition(q) != "" {
+		return query // check refuses invalid queries and searches in the words of the client.
+	}
+	spared, err := syntax.AppendStage(query, pipeline.WithoutErrors())
+	if err != nil {
+		panic("BUG: a delete request's query cannot be parsed again: " + err.Error())
+	}
+	return spared
 }
 
 // newEvent returns a request with an unused ID: IDs have only 32 bits.

@@ -49,7 +49,7 @@ type Request struct {
 	Created int64
 	// First and Last are the bounds in nanoseconds, both inclusive.
 	First, Last int64
-	// Query is the query as the client sent it.
+	// Query selects the lines. It is the query of the client, with the filter of spareFailedLines if it got one.
 	Query string
 	// Parts are sorted by number.
 	Parts []Part
