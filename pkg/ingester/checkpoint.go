@@ -53,6 +53,7 @@ func (i *Ingester) noteFlushed(seg uint64) {
 
 // runWALTruncator removes unneeded segments, and writes checkpoints of what old segments are still needed for.
 func (i *Ingester) runWALTruncator(ctx context.Context) {
+	defer close(i.drain.stopped)
 	ticker := time.NewTicker(i.cfg.CheckpointPeriod)
 	defer ticker.Stop()
 	for {
@@ -72,6 +73,8 @@ func (i *Ingester) runWALTruncator(ctx context.Context) {
 		select {
 		case <-ticker.C:
 		case <-i.walSignal:
+		case r := <-i.drain.requests:
+			i.beginRequestedDrain(r)
 		case <-ctx.Done():
 			return
 		}

@@ -42,7 +42,7 @@
 // If the logs take more than half of the room that they have on their disk, or a write finds the disk full, all chunks
 // are flushed, and the segments that they needed are removed (drain.go). The same follows when somebody else has
 // removed segments. Then the chunks are also written to the log again, since the bucket may be unavailable
-// (lost_logs.go).
+// (lost_logs.go). A delete request waits for a drain, too, so that no segment keeps its lines (Ingester.Drain).
 //
 // # Flush
 //

@@ -2,9 +2,11 @@ package ingester
 
 import (
 	"context"
+	"fmt"
 	"runtime"
 	"slices"
 	"sync/atomic"
+	"time"
 )
 
 // leastDrainShare keeps the logs from being drained while they have less than this fraction of the disk and pushes are
@@ -20,6 +22,9 @@ type drain struct {
 	active atomic.Bool
 	// lostSeen is the number of lost segments for which a drain was begun.
 	lostSeen atomic.Int64
+	// requests takes the calls of Drain to runWALTruncator, and stopped is closed when that has returned.
+	requests chan drainRequest
+	stopped  chan struct{}
 
 	// The other fields belong to runWALTruncator. The drain removes the segments below data and parts.
 	data  uint64
@@ -28,6 +33,59 @@ type drain struct {
 	relog bool
 	// pagesFrom is the oldest segment of the log of checkpoints when the pages were last released.
 	pagesFrom uint64
+	// awaited are closed when the drain ends.
+	awaited []chan struct{}
+}
+
+// drainRequest asks for a drain of the data segments below data, and of all checkpoints. ended is closed after it.
+type drainRequest struct {
+	data  uint64
+	ended chan struct{}
+}
+
+// drainPoll is the time between two rounds of a drain that a caller waits for.
+const drainPoll = 100 * time.Millisecond
+
+// Drain is FlushWait, and also waits until no segment of the logs has an entry that was acknowledged before the call.
+// Pushes go on meanwhile.
+func (i *Ingester) Drain(ctx context.Context) error {
+	if i.data == nil || i.Replayed() != nil {
+		return i.FlushWait(ctx)
+	}
+	// The cut precedes the flush, so that the chunks which are opened meanwhile need no old segment, and stay open.
+	request := drainRequest{data: i.data.Cut(), ended: make(chan struct{})}
+	if err := i.FlushWait(ctx); err != nil {
+		return err
+	}
+
+	poll := time.NewTicker(drainPoll)
+	defer poll.Stop()
+	for requests := i.drain.requests; ; {
+		select {
+		case requests <- request:
+			requests = nil
+		case <-poll.C:
+			notify(i.walSignal)
+		case <-request.ended:
+			return nil
+		case <-i.drain.stopped:
+			return fmt.Errorf("%w: %s", ErrNotReady, Stopping)
+		case <-ctx.Done():
+			return fmt.Errorf("cannot remove flushed entries from the WAL: %w", context.Cause(ctx))
+		}
+	}
+}
+
+// beginRequestedDrain begins the drain of a request, or extends the running drain. The log of checkpoints is cut only
+// now, after the flush and between two pages: until then, entries of the flushed chunks could still be written to it.
+func (i *Ingester) beginRequestedDrain(r drainRequest) {
+	d := &i.drain
+	i.spilling.Lock()
+	d.parts = i.checkpoints.Cut()
+	i.spilling.Unlock()
+	i.flushed.Cut()
+	d.data, d.awaited = max(d.data, r.data), append(d.awaited, r.ended)
+	d.active.Store(true)
 }
 
 // waitsForLocked reports whether a chunk keeps a segment that the drain is to remove.
@@ -104,6 +162,10 @@ func (i *Ingester) endDrain() {
 	}
 	d.relog = false
 	d.active.Store(false)
+	for _, ended := range d.awaited {
+		close(ended)
+	}
+	d.awaited = nil
 }
 
 // releasePages drops the references to removed segments of the log of checkpoints. Their files keep their blocks until

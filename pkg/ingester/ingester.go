@@ -199,6 +199,7 @@ func New(cfg Config, deps Deps) (*Ingester, error) {
 		i.local = func(n int) int { return n }
 	}
 	i.subtracting = make(chan struct{}, i.cfg.SealWorkers)
+	i.drain.requests, i.drain.stopped = make(chan drainRequest), make(chan struct{})
 	i.inflight.init()
 	i.inflightCheckpoints.init()
 	i.pages.init()

@@ -48,13 +48,13 @@ func (t *Tracker) takeStep(ctx context.Context, s []byte) (_ cluster.None, err e
 		err = t.copies.EndCopies(ctx)
 	default:
 		t.deps.BeforeFlush()
-		err = t.Flush(ctx)
+		err = errors.Join(t.memory.Drain(ctx), t.index.Flush(ctx), t.HandedOver())
 	}
 	return cluster.None{}, err
 }
 
 // Barrier returns nil when all lines that were acknowledged before the call are in the bucket with their index rows,
-// and no copy of them can get into the memory of a member any more.
+// no write-ahead log has them, and no copy of them can get into the memory of a member any more.
 func (t *Tracker) Barrier(ctx context.Context) error {
 	members := t.deps.Members.List(cluster.Everybody)
 	if err := t.noneAwaited(ctx); err != nil {

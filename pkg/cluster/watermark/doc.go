@@ -21,7 +21,8 @@
 //
 //  1. Check that all members answer, and have replayed their write-ahead logs.
 //  2. End the copies. Their lines lose no holder, and the next step puts them into the bucket.
-//  3. Flush and upload. That includes the lines that copies have delivered until the second step.
+//  3. Flush and upload. That includes the lines that copies have delivered until the second step. Remove the flushed
+//     lines from the write-ahead log, which would otherwise keep deleted lines on the disk.
 //
 // With a single step, a hint could reach a member after its flush, and bring back lines that a request has deleted.
 //

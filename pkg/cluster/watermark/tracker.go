@@ -23,6 +23,8 @@ type Memory interface {
 	FlushedBefore() time.Time
 	// FlushWait flushes all lines that were received before the call, or fails.
 	FlushWait(ctx context.Context) error
+	// Drain is FlushWait, and also removes these lines from the write-ahead log.
+	Drain(ctx context.Context) error
 	// HasUnflushed reports whether a line may be in no flushed chunk.
 	HasUnflushed() bool
 }

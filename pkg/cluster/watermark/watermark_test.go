@@ -113,7 +113,11 @@ func (m *testMember) Replayed() (err error) {
 	return err
 }
 
-func (m *testMember) FlushWait(context.Context) error {
+func (*testMember) FlushWait(context.Context) error {
+	return errors.New("a barrier must also empty the write-ahead log")
+}
+
+func (m *testMember) Drain(context.Context) error {
 	var flushing func()
 	if m.c.change(func() { flushing = m.flushing }); flushing != nil {
 		flushing()
