@@ -136,6 +136,16 @@ func (r *Ring) takeBlocks(bytes int64) bool {
 	return r.account.Take(bytes)
 }
 
+// Clear evicts all records, and frees the blocks of their files.
+func (r *Ring) Clear() {
+	r.Lock()
+	for len(r.order) > 0 {
+		r.removeLocked(anySegment)
+	}
+	r.Unlock()
+	r.shrink(0)
+}
+
 // shrink frees at least bytes on the disk, if the ring has as many.
 func (r *Ring) shrink(bytes int64) {
 	r.releasing.Lock()

@@ -24,11 +24,20 @@ func (a *App) newDeletes() error {
 	if err != nil {
 		return err
 	}
-	a.deletes, err = deletes.New(*a.set.Deletes, deletes.Deps{
+	cfg := *a.set.Deletes
+	cfg.PurgeAfter = a.set.Compactor.DeleteDelay / 2 // A request may wait for two purges.
+	a.deletes, err = deletes.New(cfg, deletes.Deps{
+		Purge:     a.purgeCaches,
 		PeersAway: a.somePeerAway,
 		Bucket:    bucket, Limits: a.limits, Broadcast: a.broadcastDelete, Made: func(f *deletes.Filter) { a.patterns.Forget(f) }, Logger: a.logger.With("component", "deletes"), Registerer: a.registry,
 	})
 	return err
+}
+
+// purgeCaches empties the caches on the disk that have values of lines. Copies of index files go with their objects.
+func (a *App) purgeCaches() {
+	a.store.SkipIndexes().ClearCache()
+	a.querier.ClearColumns()
 }
 
 // hideDeleted filters out the lines of delete requests that are not applied yet.

@@ -27,6 +27,9 @@
 // A part is in the state received first. It is processed when the index has no more chunks with matching lines. Until
 // then queries apply it to all chunks. After that they apply it only to the replaced chunks.
 //
+// The lines also leave the disks of the members: the write-ahead logs and hints at the barrier before a part is
+// processed (package watermark), and the caches some time after it (purge.go).
+//
 // If a store cannot read the requests, it applies the last ones that it read, and reports that there may be others.
 // After a restart it has them from a snapshot on the local disk (snapshot.go).
 //

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	"github.com/cespare/xxhash/v2"
@@ -26,6 +27,9 @@ const (
 // a broadcast may be missed, and seldom otherwise. The first query after a pause waits for a poll.
 func (s *Store) Run(ctx context.Context) error {
 	s.polling.Store(true)
+	var purging sync.WaitGroup
+	defer purging.Wait()
+	purging.Go(func() { s.runPurges(ctx) })
 	var known uint64
 	s.poller.Run(ctx, func(ctx context.Context) (err error) {
 		if known, err = s.refreshUnless(ctx, known); err == nil {

@@ -52,6 +52,8 @@ type Config struct {
 	// Linger is how long a request is still applied to queries after it was processed: as long as lookups may use an
 	// older index.
 	Linger time.Duration
+	// PurgeAfter is the time from a processed request to the call of Deps.Purge.
+	PurgeAfter time.Duration
 }
 
 // DefaultConfig holds Loki's defaults where Loki has the setting.
@@ -82,7 +84,9 @@ type Deps struct {
 	// PeersAway reports whether a member does not answer, so that its broadcasts may be missed; may be nil.
 	PeersAway func() bool
 	// Made is called for each new part of a request that is not processed; may be nil.
-	Made       func(*Filter)
+	Made func(*Filter)
+	// Purge empties the caches that may have values of deleted lines (purge.go); may be nil.
+	Purge      func()
 	Logger     *slog.Logger
 	Registerer prometheus.Registerer
 	// Now is the clock; nil means time.Now.
@@ -100,6 +104,9 @@ type Store struct {
 	metrics   *metrics
 	now       func() time.Time
 	poller    *poller.Poller
+	purge     func()
+	// purgeWanted holds a value if a part was processed since the last wait for a purge began.
+	purgeWanted chan struct{}
 
 	// polling is set once Run has begun.
 	polling atomic.Bool
@@ -157,6 +164,7 @@ func New(cfg Config, deps Deps) (*Store, error) {
 		refreshing: make(chan struct{}, 1), stored: newTable(), events: map[string]*event{}, replaced: map[string]*rewrite{}, current: newTable(),
 		views: map[string]*view{}, processed: map[string]time.Time{}, compiled: map[string]*Filter{},
 	}
+	s.purge, s.purgeWanted = deps.Purge, make(chan struct{}, 1)
 	if s.now == nil {
 		s.now = time.Now
 	}
@@ -353,6 +361,7 @@ func (s *Store) rebuildViews() {
 			delete(s.compiled, name)
 		}
 	}
+	s.wantPurgeLocked(next)
 	s.current, s.views = next, map[string]*view{}
 	for tenant := range next.generations {
 		s.viewLocked(tenant)

@@ -91,6 +91,13 @@ func (c *Cache) removeLocked(hash uint64, p recordPosition) {
 	}
 }
 
+// Clear removes all columns.
+func (c *Cache) Clear() {
+	if c != nil {
+		c.ring.Clear()
+	}
+}
+
 // Has reports whether the column is cached for any block. If not, a query can skip the lookups of its blocks.
 func (c *Cache) Has(column ID) bool {
 	if c == nil {

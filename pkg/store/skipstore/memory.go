@@ -23,6 +23,9 @@ func (s *Store) find(ref *model.ChunkRef, want skipindex.Parts) (r skipindex.Cac
 	return r, none, ok
 }
 
+// ClearCache removes all cached skip indexes.
+func (s *Store) ClearCache() { s.cache.ring.Clear() }
+
 // Unread reports whether the cache has no skip index of a chunk.
 func (s *Store) Unread(ref *model.ChunkRef) bool {
 	p, seg := s.cache.slot(ref)

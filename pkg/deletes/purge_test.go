@@ -1,0 +1,48 @@
+package deletes
+
+import (
+	"context"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"logstore/pkg/objstore/objstoretest"
+)
+
+func TestPurgeFollowsProcessedRequests(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := objstoretest.NewMemory()
+		leader, idle := newMember(t, b), newMember(t, b)
+		process := func() {
+			id := leader.add(t, `{app="a"}`, -time.Hour, 0)
+			request, _ := leader.request("acme", id)
+			require.NoError(t, leader.MergeEvents(t.Context(), request.Parts, noFence))
+		}
+		process()
+
+		var purges atomic.Int64
+		idle.cfg.PurgeAfter, idle.purge = time.Hour, func() { purges.Add(1) }
+		ctx, stop := context.WithCancel(t.Context())
+		done := make(chan error)
+		go func() { done <- idle.Run(ctx) }()
+		leader.add(t, `{app="waiting"}`, -time.Hour, 0)
+		time.Sleep(3 * time.Hour)
+		require.Zero(t, purges.Load(), "neither a request from before the start nor a waiting one needs a purge")
+
+		// The member gets no broadcasts, and finds the requests by its polls.
+		for range 5 {
+			process()
+			time.Sleep(10 * time.Minute)
+		}
+		require.Zero(t, purges.Load())
+		time.Sleep(20 * time.Minute)
+		require.EqualValues(t, 1, purges.Load())
+		time.Sleep(24 * time.Hour)
+		require.EqualValues(t, 2, purges.Load(), "the later requests share the second purge")
+		stop()
+		require.NoError(t, <-done)
+	})
+}

@@ -1,0 +1,4 @@
+package querier
+
+// ClearColumns empties the cache of columns, which has values of lines.
+func (q *Querier) ClearColumns() { q.engine.Columns.Clear() }
