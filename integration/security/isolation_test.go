@@ -202,7 +202,8 @@ func tenantCases() map[string]attempt {
 		"GET /prometheus/api/v1/rules": quiet(), "GET /prometheus/api/v1/alerts": quiet(),
 		"GET /loki/api/v1/delete": reads("none"), "GET /loki/api/v1/cache/generation_numbers": quiet(),
 		"POST /loki/api/v1/delete": changes("", 204, "query", `{env="x"}`), "PUT /loki/api/v1/delete": changes("", 204, "query", `{env="x"}`),
-		"POST /compactor/ui/api/v1/deletes": changes("", 204, "query", `{env="x"}`),
+		"GET /logstore/api/v1/delete_preview": reads("query", `{env="x"}`, "start", "1700000000"),
+		"POST /compactor/ui/api/v1/deletes":   changes("", 204, "query", `{env="x"}`),
 		"DELETE /loki/api/v1/delete": func(s *isolation, method, path string) {
 			changes("", 404)(s, method, path+"?force=true&request_id="+s.requests[alice])
 		},

@@ -72,7 +72,7 @@ var accessTable = []struct {
 		GET /logstore/api/v1/queries  GET /loki/api/v1/drilldown-limits  GET /config/tenant/v1/limits`},
 	{access{scope: auth.Read, tenant: true}, `
 		GET /logstore/api/v1/saved_queries
-		GET /loki/api/v1/delete  GET /loki/api/v1/cache/generation_numbers
+		GET /loki/api/v1/delete  GET /logstore/api/v1/delete_preview  GET /loki/api/v1/cache/generation_numbers
 		GET /loki/api/v1/rules  GET /loki/api/v1/rules/{namespace}  GET /loki/api/v1/rules/{namespace}/{group}
 		GET /api/prom/rules  GET /api/prom/rules/{namespace}  GET /api/prom/rules/{namespace}/{group}
 		GET /api/v1/rules  GET /api/v1/rules/{namespace}  GET /api/v1/rules/{namespace}/{group}

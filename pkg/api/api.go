@@ -140,6 +140,8 @@ type Deps struct {
 	Deletes *deletes.Store
 	// DeletedLines counts the lines that a delete request hides before it is applied; ok is false if that takes too long.
 	DeletedLines func(ctx context.Context, r deletes.Request) (lines int64, ok bool)
+	// PreviewDelete finds the lines of a delete request that is not stored. asked is the query of the client.
+	PreviewDelete func(ctx context.Context, draft deletes.Request, asked string) (querier.DraftedLines, error)
 	// SavedQueries stores the queries that users have saved under a name.
 	SavedQueries *savedqueries.Store
 	// HasAlertmanager reports whether the alerts of a tenant are sent to an Alertmanager.

@@ -31,6 +31,7 @@ func (a *API) deleteRoutes() {
 	a.tenantRoute(path, auth.Manage, forTenant(a.makeDelete), http.MethodPost, http.MethodPut)
 	a.tenantRoute(path, auth.Read, forTenant(a.listDeletes), http.MethodGet)
 	a.tenantRoute(path, auth.Manage, forTenant(a.cancelDelete), http.MethodDelete)
+	a.tenantRoute(pathDeletePreview, auth.Read, a.withDeadlines(forTenant(a.previewDelete)), http.MethodGet)
 	a.tenantRoute("/loki/api/v1/cache/generation_numbers", auth.Read, forTenant(a.generationNumbers), http.MethodGet)
 	a.route("/compactor/ui/api/v1/deletes", auth.Admin, a.listAllDeletes, http.MethodGet)
 	a.tenantRoute("/compactor/ui/api/v1/deletes", auth.Manage, forTenant(a.makeDelete), http.MethodPost)

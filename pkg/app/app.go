@@ -252,8 +252,9 @@ func (a *App) newAPI() error {
 	}
 	a.api = api.New(a.set.API, api.Deps{
 		SavedQueries: saved, HasAlertmanager: a.hasAlertmanager,
-		Missing:     a.ledger.Missing,
-		Distributor: pusher{a}, Querier: a.querier, Limits: a.limits, Memory: a.memory,
+		Missing:       a.ledger.Missing,
+		PreviewDelete: a.querier.PreviewDelete,
+		Distributor:   pusher{a}, Querier: a.querier, Limits: a.limits, Memory: a.memory,
 		Flush: a.flush, Ready: a.ready, Services: a.states.All,
 		WriteConfig: a.cfg.WriteYAML, WriteValues: config.WriteValues, Ring: func() []api.RingMember { return api.RingMembers(a.ring) }, Forget: a.forget, Gossip: a.ring.GossipStatus,
 		AllTenants: a.newTenantLister().List, Patterns: a.newPatternFinder(), OffersPatterns: a.patterns != nil, Ruler: rules, Auth: a.auth, Tracer: a.tracer,

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"slices"
 	"sync"
 	"time"
 
@@ -59,7 +60,7 @@ func (c *DeletePreview) Count(ctx context.Context, r deletes.Request) (int64, bo
 	if ctx.Err() != nil {
 		return 0, false
 	}
-	lines, err := c.count(tenant.Inject(ctx, r.Tenant), query, r.First, r.Last)
+	lines, err := c.count(tenant.Inject(ctx, r.Tenant), query, r)
 	if err != nil {
 		c.logger.Debug("cannot count the lines that a delete request hides", "tenant", r.Tenant, "request", r.ID, "err", err)
 		return 0, false
@@ -73,25 +74,43 @@ func (c *DeletePreview) Count(ctx context.Context, r deletes.Request) (int64, bo
 	return lines, true
 }
 
-// count counts the lines of a closed span that a query finds, those too that are hidden.
-func (c *DeletePreview) count(ctx context.Context, query *syntax.LogQuery, first, last int64) (int64, error) {
-	// A window is open at its beginning.
-	window := &syntax.RangeAggregation{Op: "count_over_time", Query: query, Range: time.Duration(last - first + 1)}
+// count counts the lines that a request's query finds, those too that are hidden.
+func (c *DeletePreview) count(ctx context.Context, query *syntax.LogQuery, r deletes.Request) (int64, error) {
 	fetches := &logql.FetchStats{}
-	res, err := (&engine.Engine{Pool: c.pool}).Run(logql.WithFetchStats(ctx, fetches), c.source, engine.Params{
-		Expr: &syntax.VectorAggregation{Op: "sum", Expr: window}, Start: last, End: last, Instant: true,
-	}, engine.Limits{MaxBytesRead: maxCountedBytes, Memory: membudget.New(maxCountingMemory, maxCountingMemory).Open(), MaxParallelism: 1})
+	n, err := countLines(logql.WithFetchStats(ctx, fetches), &engine.Engine{Pool: c.pool}, c.source, query, r, engine.Limits{
+		MaxBytesRead:   maxCountedBytes,
+		Memory:         membudget.New(maxCountingMemory, maxCountingMemory).Open(),
+		MaxParallelism: 1,
+	})
 	if err != nil {
 		return 0, err
 	}
 	if warnings := completeness.Of(fetches).Warnings; len(warnings) > 0 {
 		return 0, errors.New(warnings[0]) // a number has no place for a warning
 	}
+	return n, nil
+}
+
+// countLines counts the lines that a log query returns within the bounds of a request.
+func countLines(
+	ctx context.Context, e *engine.Engine, source logql.Queryable, query *syntax.LogQuery, r deletes.Request, lim engine.Limits,
+) (int64, error) {
+	// A line with an error that the log query returns would fail the count.
+	dropErrors := &syntax.Drop{Items: []syntax.LabelItem{{Name: "__error__"}, {Name: "__error_details__"}}}
+	counted := &syntax.LogQuery{Matchers: query.Matchers, Stages: query.Stages}
+	if slices.ContainsFunc(query.Stages, func(st syntax.Stage) bool { _, ok := st.(*syntax.LineFilter); return !ok }) {
+		counted.Stages = append(slices.Clip(query.Stages), dropErrors)
+	}
+	// A window is open at its beginning.
+	window := &syntax.RangeAggregation{Op: "count_over_time", Query: counted, Range: time.Duration(r.Last - r.First + 1)}
+	res, err := e.Run(ctx, source, engine.Params{
+		Expr: &syntax.VectorAggregation{Op: "sum", Expr: window}, Start: r.Last, End: r.Last, Instant: true,
+	}, lim)
 	n := int64(0)
 	if v, ok := res.Value.(engine.Vector); ok {
 		for i := range v {
 			n += int64(v[i].Points[0].V)
 		}
 	}
-	return n, nil
+	return n, err
 }

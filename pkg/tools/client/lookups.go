@@ -138,12 +138,17 @@ func (c *Client) Deletes(ctx context.Context) ([]Delete, error) {
 // CreateDelete requests the deletion of the lines of a query and returns the request's ID, or "" if the store
 // returns none. maxInterval splits a request with line filters; 0: the store's default.
 func (c *Client) CreateDelete(ctx context.Context, query string, span TimeRange, maxInterval time.Duration) (string, error) {
+	v := deleteParameters(query, span, maxInterval)
+	_, h, err := c.Do(ctx, Request{Method: http.MethodPost, Path: deletePath, Query: v})
+	return h.Get("X-Delete-Request-ID"), err
+}
+
+func deleteParameters(query string, span TimeRange, maxInterval time.Duration) url.Values {
 	v := parameters("query", query, "start", deleteTime(span.Start), "end", deleteTime(span.End))
 	if maxInterval > 0 {
 		v.Set("max_interval", maxInterval.String())
 	}
-	_, h, err := c.Do(ctx, Request{Method: http.MethodPost, Path: deletePath, Query: v})
-	return h.Get("X-Delete-Request-ID"), err
+	return v
 }
 
 // CancelDelete cancels a request; with force, even if it is partly processed.

@@ -57,11 +57,15 @@ func deleteCreateCommand() *cli.Command {
 	var c conn
 	var s rangeFlags
 	var interval durationFlag
+	var dryRun bool
 	return &cli.Command{
 		Name: "create", Args: "QUERY", Summary: "create a request to delete the lines of a query in a time range",
-		Help: `The query is a selector, perhaps with line filters. -from must be given. Queries hide the lines at once. The
+		Help: `The query is a selector, perhaps with filters and parsers. -from must be given. Queries hide the lines at once. The
 store deletes them later, and until then the request can be cancelled. The command writes the id of the request.
 
+A line on which a parser, a comparison or a template fails is not deleted, unless the query asks for it by __error__.
+
+  logstore delete create -dry-run -since=24h '{app="web"} | json | customer=42'
   logstore delete create -from=2026-01-31T10:00:00Z -to=2026-01-31T11:00:00Z '{app="web"} |= "secret"'
 
 ` + deleteHelp + connectHelp,
@@ -70,6 +74,7 @@ store deletes them later, and until then the request can be cancelled. The comma
 			s.register(set, 0)
 			interval = 0
 			set.Var(&interval, "max-interval", "with line filters: `DURATION` of the parts into which the request is split")
+			set.BoolVar(&dryRun, "dry-run", false, "show the number of lines and examples, and create no request")
 		},
 		Run: c.run(func(ctx context.Context, io *cli.IO, cl *client.Client, args []string) error {
 			if s.from == "" && s.since == 0 {
@@ -78,6 +83,9 @@ store deletes them later, and until then the request can be cancelled. The comma
 			span, err := s.at(time.Now().Truncate(time.Second)) // The store refuses an end that is ahead of its clock.
 			if err != nil {
 				return err
+			}
+			if dryRun {
+				return previewDelete(ctx, io, cl, args[0], span, time.Duration(interval))
 			}
 			id, err := cl.CreateDelete(ctx, args[0], span, time.Duration(interval))
 			if err != nil || id == "" {
