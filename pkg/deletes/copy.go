@@ -3,6 +3,7 @@ package deletes
 import (
 	"context"
 	"fmt"
+	"slices"
 )
 
 // UnmergedEvents reports whether this store has read events that are not in the table yet, or an outdated table.
@@ -12,7 +13,8 @@ func (s *Store) UnmergedEvents(ctx context.Context) bool {
 		return false
 	}
 	defer release()
-	return len(s.events) > 0 || s.copies.outdated()
+	merged := s.eventsMerged()
+	return slices.ContainsFunc(s.places, func(p *place) bool { return len(p.events) > 0 || !p.has(merged) })
 }
 
 // CopyTo copies the requests that this store has read to the table of another store, which no process may use
@@ -40,11 +42,7 @@ func (s *Store) CopyTo(ctx context.Context, to *Store) (copied int, err error) {
 	if copied == 0 {
 		return 0, nil
 	}
-	object, err := next.encode(to.cfg.Directory)
-	if err == nil {
-		err = to.writeTable(ctx, object, func() error { return nil })
-	}
-	if err != nil {
+	if err := to.storeTable(ctx, next, func() error { return nil }); err != nil {
 		return 0, fmt.Errorf("cannot copy delete requests: %w", err)
 	}
 	return copied, nil

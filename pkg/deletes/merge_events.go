@@ -26,17 +26,7 @@ func (s *Store) MergeEvents(ctx context.Context, processed []Part, checkHeld fun
 			s.broadcast(nil)
 		}
 	}()
-	err = s.refresh(ctx)
-	if len(s.damaged) > 0 && errors.Is(err, errDamaged) {
-		if err := s.quarantine(ctx, checkHeld); err != nil {
-			return errors.Join(errDamaged, err)
-		}
-		err = s.refresh(ctx)
-	}
-	if err != nil && s.object != nil && isDamaged(err) {
-		err = s.restoreTable(ctx, checkHeld, err)
-	}
-	if err != nil {
+	if err := s.refreshRepaired(ctx, checkHeld); err != nil {
 		return err
 	}
 	next := s.eventsMerged()
@@ -50,52 +40,54 @@ func (s *Store) MergeEvents(ctx context.Context, processed []Part, checkHeld fun
 		next.touch(p.Tenant, next.after(p.Tenant, s.now()))
 		s.metrics.processed.WithLabelValues(p.Tenant).Inc()
 	}
-	same := maps.Equal(next.parts, s.stored.parts) && maps.Equal(next.generations, s.stored.generations)
-	if same && !s.copies.outdated() {
-		return s.removeEvents(ctx)
-	}
-	object, err := next.encode(s.cfg.Directory)
-	if err != nil {
+	if err := s.storeTable(ctx, next, checkHeld); err != nil {
 		return fmt.Errorf("cannot write delete requests: %w", err)
 	}
-	if err := s.writeTable(ctx, object, checkHeld); err != nil {
-		return fmt.Errorf("cannot write delete requests: %w", err)
-	}
-	if err := pointTable.Hit(); err != nil {
-		return err
-	}
-	s.stored, s.object = next, object
-	s.rebuildViews()
 	return nil
+}
+
+// refreshRepaired reads the requests, and repairs the places that have damaged objects.
+func (s *Store) refreshRepaired(ctx context.Context, checkHeld func() error) error {
+	err := s.refresh(ctx)
+	for _, p := range s.places {
+		if len(p.damaged) > 0 && errors.Is(p.failure, errDamaged) {
+			if err := p.quarantine(ctx, checkHeld); err != nil {
+				return errors.Join(errDamaged, err)
+			}
+			err = s.refresh(ctx)
+		}
+		if why := p.failure; p.object != nil && isDamaged(why) {
+			if err := p.restoreTable(ctx, checkHeld); err != nil {
+				return errors.Join(why, err)
+			}
+			if err = s.refresh(ctx); p.failure == nil {
+				s.logger.Error("delete request table damaged, rewriting", "key", p.tableKey(), "err", why)
+			}
+		}
+	}
+	return err
 }
 
 // restoreTable replaces a damaged table by the last one that was read. Nothing is lost: what was merged into the damaged one
 // still exists as events.
-func (s *Store) restoreTable(ctx context.Context, checkHeld func() error, why error) error {
+func (p *place) restoreTable(ctx context.Context, checkHeld func() error) error {
 	if err := checkHeld(); err != nil {
-		return errors.Join(why, err)
-	}
-	if _, err := objstore.QuarantineCopy(ctx, s.bucket, s.tableKey()); err != nil {
-		return errors.Join(why, err)
-	}
-	if err := s.writeTable(ctx, s.object, checkHeld); err != nil {
-		return errors.Join(why, err)
-	}
-	if err := s.refresh(ctx); err != nil {
 		return err
 	}
-	s.logger.Error("delete request table damaged, rewriting", "key", s.tableKey(), "err", why)
-	return nil
+	if _, err := objstore.QuarantineCopy(ctx, p.bucket, p.tableKey()); err != nil {
+		return err
+	}
+	return p.writeTable(ctx, p.object, checkHeld)
 }
 
 // removeEvents removes the events, all of which are in the table. Adds are removed before cancels: an add without its
 // cancel would restore the request.
-func (s *Store) removeEvents(ctx context.Context) error {
-	for _, key := range slices.Sorted(maps.Keys(s.events)) {
-		if err := s.bucket.Delete(ctx, key); err != nil {
+func (p *place) removeEvents(ctx context.Context) error {
+	for _, key := range slices.Sorted(maps.Keys(p.events)) {
+		if err := p.bucket.Delete(ctx, key); err != nil {
 			return fmt.Errorf("cannot remove a delete request's event: %w", err)
 		}
-		delete(s.events, key)
+		delete(p.events, key)
 		if err := pointEventsMerged.Hit(); err != nil {
 			return err
 		}

@@ -95,19 +95,31 @@ func (s *Store) refreshUnless(ctx context.Context, known uint64) (uint64, error)
 	return current, nil
 }
 
+// fingerprint returns a hash of the contents of all places.
+func (s *Store) fingerprint(ctx context.Context) (sum uint64, err error) {
+	for _, p := range s.places {
+		one, err := p.fingerprint(p.bounded(ctx))
+		if err != nil {
+			return 0, err
+		}
+		sum = 31*sum + one
+	}
+	return sum, nil
+}
+
 // fingerprint returns a hash of the table and of the listing of all other objects. It takes one listing, where a
 // refresh takes up to three.
-func (s *Store) fingerprint(ctx context.Context) (uint64, error) {
+func (p *place) fingerprint(ctx context.Context) (uint64, error) {
 	listing, table := xxhash.New(), uint64(0)
 	var group errgroup.Group
 	group.Go(func() error {
-		return s.bucket.List(ctx, ownPrefix, func(o objstore.ObjectInfo) error {
+		return p.bucket.List(ctx, ownPrefix, func(o objstore.ObjectInfo) error {
 			_, err := fmt.Fprintln(listing, o.Key, o.Size, o.ModTime.UnixNano())
 			return err
 		})
 	})
 	group.Go(func() error {
-		object, err := s.bucket.Get(ctx, s.tableKey())
+		object, err := p.bucket.Get(ctx, p.tableKey())
 		if errors.Is(err, objstore.ErrNotFound) {
 			return nil
 		}

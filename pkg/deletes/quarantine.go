@@ -42,10 +42,12 @@ func (s *Store) DamagedRewrites(ctx context.Context) []string {
 	defer release()
 	_ = s.refresh(ctx) // MergeEvents returns the same error.
 	var tenants []string
-	for key := range s.damaged {
-		if rest, ok := strings.CutPrefix(key, replacedPrefix); ok {
-			tenant, _, _ := strings.Cut(rest, "/")
-			tenants = append(tenants, tenant)
+	for _, p := range s.places {
+		for key := range p.damaged {
+			if rest, ok := strings.CutPrefix(key, replacedPrefix); ok {
+				tenant, _, _ := strings.Cut(rest, "/")
+				tenants = append(tenants, tenant)
+			}
 		}
 	}
 	slices.Sort(tenants)
@@ -69,16 +71,16 @@ func (s *Store) Processed(tenant string) []*Filter {
 
 // quarantine quarantines the damaged events and rewrites. The request of a damaged event is lost and must be created
 // again.
-func (s *Store) quarantine(ctx context.Context, checkHeld func() error) error {
-	for _, key := range slices.Sorted(maps.Keys(s.damaged)) {
+func (p *place) quarantine(ctx context.Context, checkHeld func() error) error {
+	for _, key := range slices.Sorted(maps.Keys(p.damaged)) {
 		if err := checkHeld(); err != nil {
 			return err
 		}
-		to, err := objstore.Quarantine(ctx, s.bucket, key)
+		to, err := objstore.Quarantine(ctx, p.bucket, key)
 		if err != nil {
 			return err
 		}
-		s.logger.Error("delete request damaged, quarantined; create it again", "key", key, "to", to, "err", s.damaged[key])
+		p.logger.Error("delete request damaged, quarantined; create it again", "key", key, "to", to, "err", p.damaged[key])
 	}
 	return nil
 }

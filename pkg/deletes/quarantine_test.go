@@ -49,7 +49,7 @@ func TestDamagedTableAfterRestart(t *testing.T) {
 	require.NoError(t, before.MergeEvents(t.Context(), nil, noFence))
 	require.NoError(t, before.MergeEvents(t.Context(), nil, noFence)) // removes the event
 	before.saveSnapshotLogged(t.Context())
-	require.Len(t, keys(t, b), 2, "the table and its copy")
+	require.Len(t, keys(t, b), 3, "the table, its copy and the note of its prefix")
 	require.NoError(t, b.Put(t.Context(), before.tableKey(), []byte("\x1f\x8b\x08")))
 
 	m := newMember(t, b)

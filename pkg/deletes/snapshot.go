@@ -18,15 +18,23 @@ type snapshot[T any] struct {
 	Objects map[string]T `json:"objects"`
 }
 
-func (s *Store) snapshotPath() string { return filepath.Join(s.cfg.Directory, "known.json") }
+func (p *place) snapshotPath() string { return filepath.Join(p.cfg.Directory, "known.json") }
 
 // saveSnapshot writes the snapshot. Without one, a member that starts while the bucket is unavailable has no requests.
 func (s *Store) saveSnapshot() error {
 	k := snapshot[any]{Table: s.object, Objects: map[string]any{}}
-	for key, e := range s.events {
-		k.Objects[key] = e
+	if s.shared {
+		// No single place may have all requests.
+		var err error
+		if k.Table, err = s.eventsMerged().encode(s.cfg.Directory); err != nil {
+			return err
+		}
+	} else {
+		for key, e := range s.events {
+			k.Objects[key] = e
+		}
 	}
-	for key, r := range s.replaced {
+	for key, r := range s.rewrites() {
 		k.Objects[key] = r
 	}
 	text, err := json.Marshal(k)
@@ -36,22 +44,18 @@ func (s *Store) saveSnapshot() error {
 	return atomicfile.Replace(s.snapshotPath(), text, 0o600)
 }
 
-// loadSnapshot reads the snapshot.
-func (s *Store) loadSnapshot() {
-	if atomicfile.Load(s.snapshotPath(), s.logger, s.take) {
-		s.rebuildViews()
-	}
-}
+// loadSnapshot takes the snapshot for the contents of a place that cannot be read.
+func (p *place) loadSnapshot() { atomicfile.Load(p.snapshotPath(), p.logger, p.take) }
 
 // take restores the state from a snapshot.
-func (s *Store) take(text []byte) (err error) {
+func (p *place) take(text []byte) (err error) {
 	var k snapshot[json.RawMessage]
 	if err := json.Unmarshal(text, &k); err != nil {
 		return err
 	}
 	stored := newTable()
 	if len(k.Table) > 0 {
-		if stored, err = decodeTable(s.cfg.Directory, k.Table); err != nil {
+		if stored, err = decodeTable(p.cfg.Directory, k.Table); err != nil {
 			return err
 		}
 	}
@@ -67,6 +71,6 @@ func (s *Store) take(text []byte) (err error) {
 			return err
 		}
 	}
-	s.stored, s.object, s.events, s.replaced = stored, k.Table, events, replaced
+	p.stored, p.object, p.events, p.replaced, p.held = stored, k.Table, events, replaced, nil
 	return nil
 }

@@ -26,6 +26,7 @@ func TestKeptFormat(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, os.WriteFile(filepath.Join(s.cfg.Directory, "known.json"), []byte(file), 0o600))
 	s.loadSnapshot()
+	s.rebuildViews()
 	require.Len(t, s.events, 1)
 	require.True(t, s.WasRewritten("acme", "1a2b3c4d5e6f7081/19b5bd3e4a0:19b5c0ad260:5c1d2e3f"))
 	require.False(t, s.WasRewritten("acme", "1a2b3c4d5e6f7081/19b5bd3e4a0:19b5c0ad260:5c1d2e40"))

@@ -6,8 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"maps"
-	"slices"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -77,7 +75,9 @@ func (c *Config) Validate() error {
 
 // Deps are the dependencies of a Store.
 type Deps struct {
+	// Bucket is the home of the requests, where Loki looks for them. Others hold them, too (other_places.go).
 	Bucket objstore.Bucket
+	Others []objstore.Bucket
 	Limits *limits.Overrides
 	// Broadcast sends a message to the other members, which call OnBroadcast; nil if there are none.
 	Broadcast func(message []byte)
@@ -96,7 +96,6 @@ type Deps struct {
 // Store holds all requests. It is safe for concurrent use.
 type Store struct {
 	cfg       Config
-	bucket    objstore.Bucket
 	limits    *limits.Overrides
 	broadcast func(message []byte)
 	made      func(*Filter)
@@ -115,15 +114,9 @@ type Store struct {
 
 	// refreshing holds a value while the bucket is read or written.
 	refreshing chan struct{}
-	// Guarded by refreshing: the table as it was last read, and the events and rewrites by key.
-	object   []byte
-	stored   *requestTable
-	events   map[string]*event
-	replaced map[string]*rewrite
-	// copies are the copies of the table.
-	copies tableCopies
-	// damaged are the events and rewrites that cannot be read.
-	damaged damaged
+	// Guarded by refreshing: the home of the requests, and all their places, of which the home is the first.
+	*place
+	places []*place
 	// asked is true after the first read of the bucket, dirty if the snapshot is out of date.
 	asked, dirty bool
 
@@ -160,8 +153,8 @@ func New(cfg Config, deps Deps) (*Store, error) {
 		return nil, err
 	}
 	s := &Store{
-		cfg: cfg, bucket: deps.Bucket, limits: deps.Limits, broadcast: deps.Broadcast, made: deps.Made, logger: deps.Logger, now: deps.Now,
-		refreshing: make(chan struct{}, 1), stored: newTable(), events: map[string]*event{}, replaced: map[string]*rewrite{}, current: newTable(),
+		cfg: cfg, limits: deps.Limits, broadcast: deps.Broadcast, made: deps.Made, logger: deps.Logger, now: deps.Now,
+		refreshing: make(chan struct{}, 1), current: newTable(),
 		views: map[string]*view{}, processed: map[string]time.Time{}, compiled: map[string]*Filter{},
 	}
 	s.purge, s.purgeWanted = deps.Purge, make(chan struct{}, 1)
@@ -183,6 +176,19 @@ func New(cfg Config, deps Deps) (*Store, error) {
 	if s.logger == nil {
 		s.logger = slog.New(slog.DiscardHandler)
 	}
+	for _, b := range append([]objstore.Bucket{deps.Bucket}, deps.Others...) {
+		s.places = append(s.places, &place{
+			bucket:   b,
+			cfg:      &s.cfg,
+			logger:   s.logger,
+			now:      s.now,
+			shared:   len(deps.Others) > 0,
+			stored:   newTable(),
+			events:   map[string]*event{},
+			replaced: map[string]*rewrite{},
+		})
+	}
+	s.place = s.places[0]
 	return s, nil
 }
 
@@ -244,15 +250,26 @@ func (s *Store) turn(ctx context.Context) (release func(), err error) {
 	}
 }
 
-func (s *Store) tableKey() string { return s.cfg.KeyPrefix + "delete_requests/delete_requests.gz" }
-
-// refresh reads the events and then the table, because an event is removed only when the table has it. Then it reads
-// the rewrites, which are written before their requests are marked as processed.
+// refresh reads all places. For a place that cannot be read, its last contents count, or those of the snapshot.
 func (s *Store) refresh(ctx context.Context) error {
 	began := time.Now()
-	err := s.read(ctx)
+	changed := !s.asked
+	for _, p := range s.places {
+		differs, err := p.read(p.bounded(ctx), !s.asked)
+		if err != nil && p.shared {
+			err = fmt.Errorf("in %s: %w", p.bucket.Name(), err)
+		}
+		if err != nil && !s.asked {
+			p.loadSnapshot()
+		}
+		p.failure, changed = err, changed || differs
+	}
+	err := s.failures()
+	if changed {
+		s.rebuildViews()
+	}
 	if err != nil && !s.asked {
-		s.loadSnapshot()
+		s.dirty = false // The snapshot may be all that is known.
 	}
 	// An error because the client disconnected does not count as a failed read.
 	counts := ctx.Err() == nil || !s.asked
@@ -268,72 +285,13 @@ func (s *Store) refresh(ctx context.Context) error {
 	return err
 }
 
-func (s *Store) read(ctx context.Context) error {
-	bad := damaged{}
-	events, err := readEvents(ctx, s.bucket, s.events, bad)
-	if err != nil {
-		return fmt.Errorf("cannot read delete requests: %w", err)
-	}
-	stored, object, damage := s.readTable(ctx)
-	if damage != nil {
-		if !isDamaged(damage) || !s.asked {
-			return damage
-		}
-		stored, object = s.stored, s.object // Its newer contents still exist as events.
-	}
-	replaced, err := readNew(ctx, s.bucket, replacedPrefix, s.replaced, parseRewrite, bad)
-	if err != nil {
-		return fmt.Errorf("cannot read delete requests: %w", err)
-	}
-	s.damaged = bad
-	if !s.asked || stored != s.stored || !maps.Equal(events, s.events) || !maps.Equal(replaced, s.replaced) {
-		s.events, s.stored, s.object, s.replaced = events, stored, object, replaced
-		s.rebuildViews()
-	}
-	return errors.Join(damage, bad.err())
-}
-
-func (s *Store) readTable(ctx context.Context) (*requestTable, []byte, error) {
-	object, err := s.currentTable(ctx)
-	if errors.Is(err, objstore.ErrNotFound) {
-		if s.object == nil && len(s.stored.parts) == 0 {
-			return s.stored, nil, nil
-		}
-		return newTable(), nil, nil
-	}
-	if err != nil {
-		return nil, nil, fmt.Errorf("cannot read delete requests: %w", err)
-	}
-	if s.object != nil && bytes.Equal(object, s.object) {
-		return s.stored, s.object, nil
-	}
-	t, err := decodeTable(s.cfg.Directory, object)
-	if err != nil {
-		return nil, nil, fmt.Errorf("cannot read delete requests %s: %w", s.tableKey(), err)
-	}
-	return t, object, nil
-}
-
-// eventsMerged returns the table with the events applied, adds before cancels.
-func (s *Store) eventsMerged() *requestTable {
-	t := s.stored.clone()
-	for _, cancels := range []bool{false, true} {
-		for _, key := range slices.Sorted(maps.Keys(s.events)) {
-			if e := s.events[key]; e.cancel == cancels {
-				t.apply(e)
-			}
-		}
-	}
-	return t
-}
-
 // rebuildViews rebuilds the current table and the views from what was read.
 func (s *Store) rebuildViews() {
 	s.dirty = true
 	next := s.eventsMerged()
 	now := s.now()
-	noted := map[string]bool{}
-	for _, r := range s.replaced {
+	noted, rewrites := map[string]bool{}, s.rewrites()
+	for _, r := range rewrites {
 		for i := range r.Parts {
 			noted[r.Parts[i].Name()] = true
 		}
@@ -369,7 +327,7 @@ func (s *Store) rebuildViews() {
 	for _, p := range next.parts {
 		s.viewPartLocked(p)
 	}
-	for _, r := range s.replaced {
+	for _, r := range rewrites {
 		v := s.viewLocked(r.Tenant)
 		v.replaced = append(v.replaced, r)
 		if p, ok := next.parts[r.Parts[0].Name()]; len(r.emptied) > 0 && (!ok || p.State == Processed) {

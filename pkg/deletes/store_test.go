@@ -114,9 +114,9 @@ func TestTwoMembers(t *testing.T) {
 
 	// The owner merges both into the table; the next merge removes their events.
 	require.NoError(t, one.MergeEvents(t.Context(), nil, noFence))
-	require.Len(t, keys(t, b), 4)
+	require.Len(t, keys(t, b), 5)
 	require.NoError(t, one.MergeEvents(t.Context(), nil, noFence))
-	require.Equal(t, []string{one.copies.all[0].key(), "index/delete_requests/delete_requests.gz"}, keys(t, b))
+	require.Equal(t, []string{prefixNoteKey, one.copies.all[0].key(), "index/delete_requests/delete_requests.gz"}, keys(t, b))
 	require.NoError(t, two.Refresh(t.Context()))
 	require.Equal(t, one.Requests(""), two.Requests(""))
 
@@ -131,7 +131,7 @@ func TestTwoMembers(t *testing.T) {
 	require.Len(t, one.Requests(""), 1)
 	require.NoError(t, one.MergeEvents(t.Context(), nil, noFence))
 	require.NoError(t, one.MergeEvents(t.Context(), nil, noFence))
-	require.Len(t, keys(t, b), 2, "the table and its copy")
+	require.Len(t, keys(t, b), 3, "the table, its copy and the note of its prefix")
 }
 
 func TestLife(t *testing.T) {

@@ -47,18 +47,11 @@ type tableCopies struct {
 // table, or the table has no copy that could outrank a late write.
 func (c *tableCopies) outdated() bool { return len(c.all) > 0 && c.landed != len(c.all)-1 }
 
-// currentTable returns the object of the table that counts. The error wraps objstore.ErrNotFound if there is none.
-func (s *Store) currentTable(ctx context.Context) ([]byte, error) {
-	object, err := s.bucket.Get(ctx, s.tableKey())
-	if errors.Is(err, objstore.ErrNotFound) {
-		s.copies = tableCopies{}
-	}
-	if err != nil {
-		return nil, err
-	}
+// listCopies lists the copies. object is the table under Loki's key, nil if there is none.
+func (p *place) listCopies(ctx context.Context, object []byte) (tableCopies, error) {
 	copies := tableCopies{landed: -1}
 	hash := xxhash.Sum64(object)
-	err = s.bucket.List(ctx, copyPrefix, func(o objstore.ObjectInfo) error {
+	err := p.bucket.List(ctx, copyPrefix, func(o objstore.ObjectInfo) error {
 		if parts := copyKey.FindStringSubmatch(o.Key); parts != nil {
 			var c tableCopy
 			c.order, _ = strconv.ParseInt(parts[1], 16, 64) // The pattern has checked both numbers.
@@ -69,43 +62,76 @@ func (s *Store) currentTable(ctx context.Context) ([]byte, error) {
 		}
 		return nil
 	})
+	return copies, err
+}
+
+// newestCopy returns the newest copy, for a table that an earlier release has written under an unknown key prefix. The
+// error wraps objstore.ErrNotFound if there is no sound one.
+func (p *place) newestCopy(ctx context.Context) ([]byte, error) {
+	copies, err := p.listCopies(ctx, nil)
 	if err != nil {
 		return nil, err
 	}
-	s.copies = copies
+	if len(copies.all) == 0 {
+		return nil, objstore.ErrNotFound
+	}
+	newest := copies.all[len(copies.all)-1]
+	object, err := p.bucket.Get(ctx, newest.key())
+	if errors.Is(err, objstore.ErrCorrupt) || err == nil && xxhash.Sum64(object) != newest.hash {
+		p.logger.Warn("copy of the delete request table damaged, ignoring", "key", newest.key())
+		return nil, objstore.ErrNotFound
+	}
+	if err == nil {
+		p.copies = copies
+	}
+	return object, err
+}
+
+// currentTable returns the object of the table under a key, or the copy that counts in its place. The error wraps
+// objstore.ErrNotFound if there is no table.
+func (p *place) currentTable(ctx context.Context, key string) ([]byte, error) {
+	object, err := p.bucket.Get(ctx, key)
+	if errors.Is(err, objstore.ErrNotFound) {
+		p.copies = tableCopies{}
+	}
+	if err != nil {
+		return nil, err
+	}
+	copies, err := p.listCopies(ctx, object)
+	if err != nil {
+		return nil, err
+	}
+	p.copies = copies
 	if copies.landed < 0 || !copies.outdated() {
 		return object, nil
 	}
 	newest := copies.all[len(copies.all)-1]
-	if s.object != nil && xxhash.Sum64(s.object) == newest.hash {
-		return s.object, nil
+	if p.object != nil && xxhash.Sum64(p.object) == newest.hash {
+		return p.object, nil
 	}
-	newer, err := s.bucket.Get(ctx, newest.key())
+	newer, err := p.bucket.Get(ctx, newest.key())
 	switch {
 	case errors.Is(err, objstore.ErrNotFound):
-		return s.bucket.Get(ctx, s.tableKey()) // A copy is removed after a newer table was written.
+		return p.bucket.Get(ctx, key) // A copy is removed after a newer table was written.
 	case errors.Is(err, objstore.ErrCorrupt), err == nil && xxhash.Sum64(newer) != newest.hash:
-		s.logger.Warn("copy of the delete request table damaged, ignoring", "key", newest.key())
+		p.logger.Warn("copy of the delete request table damaged, ignoring", "key", newest.key())
 		return object, nil
 	}
 	return newer, err
 }
 
 // writeTable writes a copy of the table, and then the table. It removes the copy of the table that it replaces.
-func (s *Store) writeTable(ctx context.Context, object []byte, checkHeld func() error) error {
-	before := s.copies
-	own := tableCopy{order: s.now().UnixNano(), hash: xxhash.Sum64(object)}
+func (p *place) writeTable(ctx context.Context, object []byte, checkHeld func() error) error {
+	before := p.copies
+	own := tableCopy{order: p.now().UnixNano(), hash: xxhash.Sum64(object)}
 	if n := len(before.all); n > 0 {
 		own.order = max(own.order, before.all[n-1].order+1)
 	}
-	for _, key := range []string{own.key(), s.tableKey()} {
+	for _, key := range []string{own.key(), p.tableKey()} {
 		if err := checkHeld(); err != nil {
 			return err
 		}
-		if err := s.bucket.Put(ctx, key, object); err != nil {
-			return err
-		}
-		if err := objstore.Sync(ctx, s.bucket); err != nil {
+		if err := p.putSynced(ctx, key, object); err != nil {
 			return err
 		}
 	}
@@ -113,10 +139,10 @@ func (s *Store) writeTable(ctx context.Context, object []byte, checkHeld func() 
 	for i, c := range before.all {
 		done := i == before.landed || own.order-c.order > int64(copyDoubt)
 		// A copy that cannot be removed now is removed when copyDoubt has passed.
-		if !done || s.bucket.Delete(ctx, c.key()) != nil {
+		if !done || p.bucket.Delete(ctx, c.key()) != nil {
 			kept = append(kept, c)
 		}
 	}
-	s.copies = tableCopies{all: append(slices.Clip(kept), own), landed: len(kept)}
-	return nil
+	p.copies = tableCopies{all: append(slices.Clip(kept), own), landed: len(kept)}
+	return p.notePrefix(ctx)
 }

@@ -1,0 +1,135 @@
+package deletes
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"slices"
+	"time"
+
+	"logstore/pkg/objstore"
+)
+
+// Listings are the prefixes that a Store lists in each of its buckets.
+var Listings = []string{ownPrefix, addPrefix, cancelPrefix, replacedPrefix, copyPrefix}
+
+// place is a bucket that holds the requests, with its contents as they were last read. Store.refreshing guards it.
+type place struct {
+	bucket objstore.Bucket
+	cfg    *Config
+	logger *slog.Logger
+	now    func() time.Time
+	// shared is set if the requests have other places, too.
+	shared bool
+
+	// object is the encoded table, and stored its contents.
+	object []byte
+	stored *requestTable
+	// events and replaced are the events and the rewrites, by key.
+	events   map[string]*event
+	replaced map[string]*rewrite
+	// copies are the copies of the table.
+	copies tableCopies
+	// misplaced is set if the table has to be written under the configured key prefix, or that prefix has to be noted.
+	misplaced bool
+	// held has the requests that this place has had at some time (other_places.go).
+	held heldRequests
+	// damaged are the events and rewrites that cannot be read.
+	damaged damaged
+	// failure is the error of the last read.
+	failure error
+}
+
+func (p *place) tableKey() string { return tableKeyUnder(p.cfg.KeyPrefix) }
+
+func tableKeyUnder(prefix string) string { return prefix + "delete_requests/delete_requests.gz" }
+
+// read reads the place, and reports whether its contents have changed. It reads the note of held requests first,
+// because a request is noted after it has arrived. It reads the events before the table, because an event is removed
+// only when the table has it. The rewrites come last: they are written before their requests are marked as processed.
+func (p *place) read(ctx context.Context, first bool) (changed bool, err error) {
+	held, err := p.readHeld(ctx)
+	if err != nil {
+		return false, fmt.Errorf("cannot read delete requests: %w", err)
+	}
+	bad := damaged{}
+	events, err := readEvents(ctx, p.bucket, p.events, bad)
+	if err != nil {
+		return false, fmt.Errorf("cannot read delete requests: %w", err)
+	}
+	stored, object, damage := p.readTable(ctx)
+	if damage != nil {
+		if !isDamaged(damage) || first {
+			return false, damage
+		}
+		// The newer contents of the table still exist as events.
+		stored, object, held = p.stored, p.object, p.held
+	}
+	replaced, err := readNew(ctx, p.bucket, replacedPrefix, p.replaced, parseRewrite, bad)
+	if err != nil {
+		return false, fmt.Errorf("cannot read delete requests: %w", err)
+	}
+
+	sameObjects := maps.Equal(events, p.events) && maps.Equal(replaced, p.replaced) && maps.Equal(held, p.held)
+	changed = stored != p.stored || !sameObjects
+	p.events, p.replaced, p.held, p.damaged = events, replaced, held, bad
+	p.stored, p.object = stored, object
+	return changed, errors.Join(damage, bad.err())
+}
+
+func (p *place) readTable(ctx context.Context) (*requestTable, []byte, error) {
+	object, err := p.findTable(ctx)
+	if errors.Is(err, objstore.ErrNotFound) {
+		if p.object == nil && len(p.stored.parts) == 0 {
+			return p.stored, nil, nil
+		}
+		return newTable(), nil, nil
+	}
+	if err != nil {
+		return nil, nil, fmt.Errorf("cannot read delete requests: %w", err)
+	}
+	if p.object != nil && bytes.Equal(object, p.object) {
+		return p.stored, p.object, nil
+	}
+	t, err := decodeTable(p.cfg.Directory, object)
+	if err != nil {
+		return nil, nil, fmt.Errorf("cannot read delete requests %s: %w", p.tableKey(), err)
+	}
+	return t, object, nil
+}
+
+// withAdds returns the table with the requests of the add events.
+func (p *place) withAdds() *requestTable {
+	t := p.stored.clone()
+	for _, key := range slices.Sorted(maps.Keys(p.events)) {
+		if e := p.events[key]; !e.cancel {
+			t.apply(e)
+		}
+	}
+	return t
+}
+
+// has reports whether Loki would find exactly this table in the place.
+func (p *place) has(t *requestTable) bool {
+	same := maps.Equal(t.parts, p.stored.parts) && maps.Equal(t.generations, p.stored.generations)
+	return same && !p.copies.outdated() && !p.misplaced
+}
+
+// putSynced stores an object durably.
+func (p *place) putSynced(ctx context.Context, key string, body []byte) error {
+	if err := p.bucket.Put(ctx, key, body); err != nil {
+		return err
+	}
+	return objstore.Sync(ctx, p.bucket)
+}
+
+// bounded returns the context for requests to a place that must not hold up the other places.
+func (p *place) bounded(ctx context.Context) context.Context {
+	if !p.shared {
+		return ctx
+	}
+	return objstore.WithUnavailableTimeout(ctx, objstore.ShortUnavailableTimeout)
+}
