@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/pkg/api"
+	"logstore/pkg/objstore/mirror"
 	"logstore/pkg/objstore/objstoretest"
 	"logstore/pkg/savedqueries"
 )
@@ -19,7 +20,7 @@ func TestSavedQueryRoutes(t *testing.T) {
 	const path = "/logstore/api/v1/saved_queries"
 	reg := prometheus.NewRegistry()
 	a := api.New(api.DefaultConfig, api.Deps{
-		SavedQueries:    savedqueries.New(savedqueries.Config{MaxPerTenant: 1, MaxSize: 50}, objstoretest.NewMemory()),
+		SavedQueries:    savedqueries.New(savedqueries.Config{MaxPerTenant: 1, MaxSize: 50}, savedQueryBucket()),
 		HasAlertmanager: func(id string) bool { return id == "a" },
 		Now:             func() time.Time { return time.Unix(1e9, 5) },
 		Logger:          slog.New(slog.DiscardHandler),
@@ -59,4 +60,8 @@ func TestSavedQueryRoutes(t *testing.T) {
 		require.Equal(t, step.status, w.Code, "%v: %s", step, w.Body)
 		require.Contains(t, w.Body.String(), step.text)
 	}
+}
+
+func savedQueryBucket() *mirror.Mirror {
+	return mirror.New(mirror.Config{}, nil, objstoretest.NewMemory())
 }

@@ -43,6 +43,7 @@ import (
 	"logstore/pkg/ruler"
 	"logstore/pkg/ruler/alertmanager"
 	"logstore/pkg/ruler/remotewrite"
+	"logstore/pkg/savedqueries"
 	"logstore/pkg/shipper"
 	"logstore/pkg/store"
 	"logstore/pkg/syslog"
@@ -66,6 +67,7 @@ type App struct {
 	limits  *limits.Overrides
 	runtime *config.Runtime
 	buckets *bucketset.Buckets
+	state   *bucketset.State
 	caches  caches
 	changes *dataversion.WriteCounters
 	periods schema.Periods
@@ -246,10 +248,7 @@ func (a *App) newAPI() error {
 	if a.set.Rules.Served {
 		rules = a.ruler
 	}
-	saved, err := a.newSavedQueries()
-	if err != nil {
-		return err
-	}
+	saved := savedqueries.New(a.set.SavedQueries, a.state.SavedQueries)
 	a.api = api.New(a.set.API, api.Deps{
 		SavedQueries: saved, HasAlertmanager: a.hasAlertmanager,
 		Missing:       a.ledger.Missing,
@@ -358,7 +357,7 @@ func (a *App) Run(ctx context.Context) error {
 		parts.Start("distributor", a.distributor.Run)
 	}
 	if a.runsJobs() {
-		parts.Start("compactor", a.compactor.Run)
+		parts.Start("compactor", a.runCompactor)
 		parts.Start("notifier", a.notifiers.Run)
 		parts.Start("remote write", a.runRemoteWrite)
 		parts.Start("ruler", a.ruler.Run)

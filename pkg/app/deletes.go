@@ -16,20 +16,18 @@ var (
 )
 
 // newDeletes builds the store of delete requests. Without retention no compactor processes them, so there is none.
-func (a *App) newDeletes() error {
+func (a *App) newDeletes() (err error) {
 	if a.set.Deletes == nil {
 		return nil
-	}
-	bucket, _, err := a.buckets.Get(a.set.DeletesAt)
-	if err != nil {
-		return err
 	}
 	cfg := *a.set.Deletes
 	cfg.PurgeAfter = a.set.Compactor.DeleteDelay / 2 // A request may wait for two purges.
 	a.deletes, err = deletes.New(cfg, deletes.Deps{
 		Purge:     a.purgeCaches,
 		PeersAway: a.somePeerAway,
-		Bucket:    bucket, Limits: a.limits, Broadcast: a.broadcastDelete, Made: func(f *deletes.Filter) { a.patterns.Forget(f) }, Logger: a.logger.With("component", "deletes"), Registerer: a.registry,
+		Bucket:    a.state.Deletes[0],
+		Others:    a.state.Deletes[1:],
+		Limits:    a.limits, Broadcast: a.broadcastDelete, Made: func(f *deletes.Filter) { a.patterns.Forget(f) }, Logger: a.logger.With("component", "deletes"), Registerer: a.registry,
 	})
 	return err
 }

@@ -12,10 +12,6 @@ func (a *App) newRuler() error {
 	if err != nil {
 		return err
 	}
-	state, err := a.buckets.AlertState(a.set.Rules.StateDirectory)
-	if err != nil {
-		return err
-	}
 	a.notifiers = alertmanager.NewTenants(func(tenant string) (alertmanager.Config, string, error) {
 		return a.set.AlertmanagerOf(tenant, a.limits.For(tenant))
 	}, a.registry, a.logger.With("component", "notifier"))
@@ -23,7 +19,7 @@ func (a *App) newRuler() error {
 		Members: a.members, Server: a.rpcServer, Tasks: a.tasks, Ready: a.sourcesReady, RingChanged: a.ring.Changed,
 		Evaluates: a.runsJobs(),
 		Ruler: ruler.Deps{
-			Store: store, State: state, Query: a.querier.QueryRule, Logs: a.querier.QueryRuleLines, Notify: a.notify, Record: a.record,
+			Store: store, State: a.state.Alerts, Query: a.querier.QueryRule, Logs: a.querier.QueryRuleLines, Notify: a.notify, Record: a.record,
 			Owns: func(tenant, namespace, group string) bool {
 				return a.ring.OwnsShard(tenant, namespace+"\x00"+group, a.limits.For(tenant).RulerTenantShardSize)
 			},

@@ -28,6 +28,9 @@ func (a *App) newStorage() error {
 	if err != nil {
 		return err
 	}
+	if a.state, err = a.buckets.State(); err != nil {
+		return err
+	}
 	a.notices = compactor.NewWatch(&a.set.Compactor, index, a.logger.With("component", "compactor"))
 	index = a.notices.WithoutRevoked(index...)
 	deps := shipper.Deps{

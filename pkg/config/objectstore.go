@@ -3,6 +3,7 @@ package config
 import (
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 )
@@ -33,6 +34,23 @@ type ObjectStore struct {
 
 // Shared reports whether all members certainly see the same objects. A directory may be local to one machine.
 func (o ObjectStore) Shared() bool { return o.Kind != KindFilesystem }
+
+// SameBucket reports whether two stores name one bucket or directory, whatever their prefixes and credentials are.
+func (o ObjectStore) SameBucket(other ObjectStore) bool { return o.address() == other.address() }
+
+// address returns what distinguishes a bucket or a directory from all others. It may contain secrets.
+func (o ObjectStore) address() [4]string {
+	switch o.Kind {
+	case KindS3:
+		return [4]string{o.Kind, o.S3.S3, o.S3.Endpoint, o.S3.BucketNames}
+	case KindGCS:
+		return [4]string{o.Kind, o.GCS.Endpoint, o.GCS.BucketName}
+	case KindAzure:
+		return [4]string{o.Kind, o.Azure.AccountName + "." + o.Azure.EndpointSuffix, o.Azure.ConnectionString, o.Azure.ContainerName}
+	}
+	directory, _ := filepath.Abs(o.Directory) // It fails without a working directory, and then so does the store.
+	return [4]string{o.Kind, directory}
+}
 
 // ChunkDelimiter returns the replacement for the colons in the keys of chunks; empty: they are not replaced.
 func (o ObjectStore) ChunkDelimiter() string {
@@ -180,6 +198,17 @@ func has[V any](stores map[string]V, name string) bool {
 // RulerStore returns the store of the rules, and whether the API may change them.
 func (c *Config) RulerStore() (store ObjectStore, writable bool, err error) {
 	return c.rulerStore(c.rulesUseThanos())
+}
+
+// RulesDirectories returns the directory to which the API writes rules if the configuration names no bucket for them,
+// and then the directory to which it wrote before the Thanos blocks were used.
+func (c *Config) RulesDirectories() []ObjectStore {
+	legacy := ObjectStore{Kind: KindFilesystem, Directory: c.Ruler.Storage.Local.Directory, Block: "ruler.storage.local"}
+	if !c.rulesUseThanos() {
+		return []ObjectStore{legacy}
+	}
+	thanos := ThanosStore{StoragePrefix: c.RulerStorage.StoragePrefix, Filesystem: c.RulerStorage.Filesystem}
+	return []ObjectStore{thanos.of(KindFilesystem, "ruler_storage.filesystem"), legacy}
 }
 
 func (c *Config) rulerStore(thanos bool) (store ObjectStore, writable bool, err error) {

@@ -157,9 +157,6 @@ func (r *Ruler) sync(ctx context.Context, why string) {
 	if ctx.Err() != nil {
 		return
 	}
-	if n := r.deps.Store.copied(); n > 0 {
-		r.log.Info("rule groups copied to bucket", "groups", n, "directory", r.deps.Store.former.directory.Name())
-	}
 	var held bool
 	r.again = nil
 	if r.files, held = r.files.settle(&got, time.Now()); held {

@@ -30,7 +30,7 @@ const twoGroups = `groups:
     for: 1m
 `
 
-const ruleFile = groupsPrefix + "t/alerts.yaml"
+const ruleFile = GroupsPrefix + "t/alerts.yaml"
 
 // firing returns the names of the alerts that were sent, with the times from which they fired.
 func (m *member) firing(t *testing.T) map[string]time.Time {

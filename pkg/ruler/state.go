@@ -19,7 +19,8 @@ import (
 )
 
 const (
-	statePrefix  = "ruler-state/"
+	// StatePrefix is the prefix of the keys of the saved state of alerts.
+	StatePrefix  = "ruler-state/"
 	stateSuffix  = ".json.gz"
 	stateVersion = 1
 	// statePeriod is how often the state is saved, dirtyPeriod how soon after an alert has changed its state.
@@ -42,7 +43,7 @@ func (k key) String() string {
 	return url.PathEscape(k.tenant) + "/" + url.PathEscape(k.namespace) + "/" + url.PathEscape(k.group)
 }
 
-func stateKey(member string) string { return statePrefix + url.PathEscape(member) + stateSuffix }
+func stateKey(member string) string { return StatePrefix + url.PathEscape(member) + stateSuffix }
 
 // saveState uploads the state of this member's groups, and of those that it has stopped recently.
 func (r *Ruler) saveState(ctx context.Context) error {
@@ -92,7 +93,7 @@ func (r *Ruler) loadState(ctx context.Context) map[string]rules.Snapshot {
 		return latest
 	}
 	var infos []objstore.ObjectInfo
-	err := r.deps.State.List(ctx, statePrefix, func(info objstore.ObjectInfo) error {
+	err := r.deps.State.List(ctx, StatePrefix, func(info objstore.ObjectInfo) error {
 		if strings.HasSuffix(info.Key, stateSuffix) {
 			infos = append(infos, info)
 		}

@@ -50,7 +50,6 @@ type storedGroup struct {
 type Store struct {
 	sources []*groupLoader
 	objects *groupLoader // nil: read only
-	former  *former      // nil: there is no earlier directory to copy groups from
 }
 
 // NewLocal returns a read-only store of the rule files in a directory, or of those that match a pattern. With single, all
@@ -133,9 +132,6 @@ func (e unreadError) Unwrap() error { return e.error }
 // precedence over the file. With onlyNames, the groups may have only their names.
 func (s *Store) load(ctx context.Context, tenant string, onlyNames bool) loaded {
 	out := loaded{groups: map[string]map[string][]storedGroup{}}
-	if err := s.takeOver(ctx); err != nil {
-		out.errs = append(out.errs, err)
-	}
 	seen := map[[3]string]string{}
 	for _, src := range s.sources {
 		entries, errs := src.load(ctx, tenant, onlyNames)
@@ -183,6 +179,12 @@ func (l *loaded) files() []string {
 		}
 	}
 	return slices.Sorted(maps.Keys(set))
+}
+
+// Files returns the rule files that have groups, in ascending order.
+func (s *Store) Files(ctx context.Context) []string {
+	got := s.load(ctx, "", false)
+	return got.files()
 }
 
 // where returns the locations that the store reads.

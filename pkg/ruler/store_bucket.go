@@ -19,8 +19,8 @@ import (
 	"logstore/pkg/ruler/rules"
 )
 
-// groupsPrefix is the prefix of the keys of all groups.
-const groupsPrefix = "rules/"
+// GroupsPrefix is the prefix of the keys of all groups.
+const GroupsPrefix = "rules/"
 
 // groupLoader reads groups from a bucket, or from the files of a directory.
 type groupLoader struct {
@@ -53,19 +53,19 @@ func (o *groupLoader) where() string {
 	if o.directory != nil {
 		return o.bucket.Name()
 	}
-	return o.bucket.Name() + " under " + groupsPrefix
+	return o.bucket.Name() + " under " + GroupsPrefix
 }
 
 // groupKey is the key of a group.
 func groupKey(id, namespace, group string) string {
 	enc := base64.URLEncoding.EncodeToString
-	return groupsPrefix + id + "/" + enc([]byte(namespace)) + "/" + enc([]byte(group))
+	return GroupsPrefix + id + "/" + enc([]byte(namespace)) + "/" + enc([]byte(group))
 }
 
 // parseKey parses the key of a group. ok is false for other keys.
 func parseKey(key string) (id, namespace, group string, ok bool) {
 	parts := strings.Split(key, "/")
-	if len(parts) != 4 || parts[0]+"/" != groupsPrefix {
+	if len(parts) != 4 || parts[0]+"/" != GroupsPrefix {
 		return "", "", "", false
 	}
 	ns, err1 := base64.URLEncoding.DecodeString(parts[2])
@@ -76,10 +76,15 @@ func parseKey(key string) (id, namespace, group string, ok bool) {
 	return parts[1], string(ns), string(name), true
 }
 
+// IsGroupKey reports whether a key is that of a group which the API has written.
+func IsGroupKey(key string) bool {
+	_, _, _, ok := parseKey(key)
+	return ok
+}
+
 // isGroup reports whether an object is a single group, and not a rule file.
 func (o *groupLoader) isGroup(key string) bool {
-	_, _, _, ok := parseKey(key)
-	return ok && o.directory == nil
+	return IsGroupKey(key) && o.directory == nil
 }
 
 // fileName returns the name of a file for messages.
@@ -101,9 +106,9 @@ func isRuleFile(name string) bool {
 // prefixOf returns the prefix of a tenant's groups, or of all groups if id is "".
 func (o *groupLoader) prefixOf(id string) string {
 	if id == "" || o.single {
-		return groupsPrefix
+		return GroupsPrefix
 	}
-	return groupsPrefix + id + "/"
+	return GroupsPrefix + id + "/"
 }
 
 // list returns the objects under a prefix, in ascending order.
@@ -124,7 +129,7 @@ func (o *groupLoader) list(ctx context.Context, prefix string) ([]objstore.Objec
 func (o *groupLoader) withoutStray(infos []objstore.ObjectInfo) ([]objstore.ObjectInfo, []error) {
 	isFile := func(info objstore.ObjectInfo) bool { return !o.isGroup(info.Key) && o.holdsRules(info.Key) }
 	isOwn := func(info objstore.ObjectInfo) bool {
-		return strings.HasPrefix(info.Key, groupsPrefix+tenant.Default+"/")
+		return strings.HasPrefix(info.Key, GroupsPrefix+tenant.Default+"/")
 	}
 	has := o.directory != nil && o.directory.hasOwn() || o.directory == nil && slices.ContainsFunc(infos, func(info objstore.ObjectInfo) bool { return isOwn(info) && isFile(info) })
 	if !o.single || !has {
@@ -240,7 +245,7 @@ func (o *groupLoader) read(info objstore.ObjectInfo, b fetchedObject) cachedObje
 		return cachedObject{entries: old.entries, errs: []error{fmt.Errorf("cannot read rules: %w", b.err)}}
 	}
 	c := cachedObject{size: info.Size, mod: info.ModTime}
-	rel := strings.TrimPrefix(info.Key, groupsPrefix)
+	rel := strings.TrimPrefix(info.Key, GroupsPrefix)
 	switch id, rest, nested := strings.Cut(rel, "/"); {
 	case o.isGroup(info.Key):
 		id, namespace, group, _ := parseKey(info.Key)

@@ -98,7 +98,7 @@ func (f *directory) Name() string {
 // by an older one of the same size.
 func (f *directory) List(ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error) error {
 	return f.walk("", 0, func(rel string) error {
-		if key := groupsPrefix + rel; ctx.Err() == nil && strings.HasPrefix(key, prefix) && f.wants(rel) {
+		if key := GroupsPrefix + rel; ctx.Err() == nil && strings.HasPrefix(key, prefix) && f.wants(rel) {
 			return fn(objstore.ObjectInfo{Key: key, ModTime: time.Now()})
 		}
 		return ctx.Err()
@@ -115,7 +115,7 @@ func (f *directory) Get(_ context.Context, key string) ([]byte, error) {
 }
 
 func (f *directory) path(key string) string {
-	return filepath.Join(f.base, filepath.FromSlash(strings.TrimPrefix(key, groupsPrefix)))
+	return filepath.Join(f.base, filepath.FromSlash(strings.TrimPrefix(key, GroupsPrefix)))
 }
 
 // hasOwn reports whether the only tenant has a directory of its own. Then files outside of it are not evaluated, as in
@@ -130,7 +130,7 @@ func (f *directory) hasOwn() bool {
 
 // wants reports whether a file is a rule file that the pattern selects.
 func (f *directory) wants(rel string) bool {
-	if _, _, _, ok := parseKey(rel); ok || strings.HasPrefix(rel, statePrefix) {
+	if _, _, _, ok := parseKey(rel); ok || strings.HasPrefix(rel, StatePrefix) {
 		return false // a group that the API wrote, or the state of alerts
 	}
 	isRules := func() bool {

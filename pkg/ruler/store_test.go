@@ -83,7 +83,7 @@ func TestFilesAreFound(t *testing.T) {
 // are reported, and not evaluated.
 func TestFilesBesideTheTenant(t *testing.T) {
 	dir := t.TempDir()
-	writeRules(t, dir, map[string]string{"old.yml": named("old"), "team/x": named("x"), "notes.txt": "no rules", statePrefix + "me.json.gz": "x"})
+	writeRules(t, dir, map[string]string{"old.yml": named("old"), "team/x": named("x"), "notes.txt": "no rules", StatePrefix + "me.json.gz": "x"})
 	var log bytes.Buffer
 	s, err := NewLocal(dir, true)
 	require.NoError(t, err)

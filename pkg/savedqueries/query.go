@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// prefix is the beginning of the keys of all saved queries.
-	prefix = "__logstore__/saved-queries/"
+	// Prefix is the beginning of the keys of all saved queries.
+	Prefix = "__logstore__/saved-queries/"
 	// version is the version of the format that is written, and the only one that is read.
 	version = 1
 	// maxNameLength limits a name, in characters.
@@ -76,7 +76,7 @@ func (q *Query) size() int {
 }
 
 // tenantPrefix returns the beginning of the keys of a tenant.
-func tenantPrefix(tenant string) string { return prefix + tenant + "/" }
+func tenantPrefix(tenant string) string { return Prefix + tenant + "/" }
 
 // keyOf returns the key of a query. The key has a hash of the name, because file systems restrict the characters and
 // the length of names, and some ignore their case.

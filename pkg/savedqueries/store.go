@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -12,6 +11,7 @@ import (
 
 	"logstore/internal/iolock"
 	"logstore/pkg/objstore"
+	"logstore/pkg/objstore/mirror"
 )
 
 var (
@@ -36,42 +36,35 @@ type Config struct {
 
 // Store reads and writes saved queries. It is safe for concurrent use. Its callers validate the IDs of tenants.
 type Store struct {
-	cfg     Config
-	buckets []objstore.Bucket
+	cfg    Config
+	bucket *mirror.Mirror
 
 	saving iolock.Mutex
 }
 
-// New returns a Store over the buckets of the schema periods, the oldest first. There must be at least one bucket.
-// Queries are written to the last bucket and read from all, so that they outlive a move to another bucket.
-func New(cfg Config, buckets ...objstore.Bucket) *Store {
-	s := &Store{cfg: cfg}
-	for i, bucket := range buckets {
-		if !slices.Contains(buckets[i+1:], bucket) {
-			s.buckets = append(s.buckets, bucket)
-		}
-	}
-	return s
-}
+// New returns a Store over the places of saved queries.
+func New(cfg Config, bucket *mirror.Mirror) *Store { return &Store{cfg: cfg, bucket: bucket} }
 
 // MaxSize returns the limit on the size of a query.
 func (s *Store) MaxSize() int { return s.cfg.MaxSize }
 
 // List returns the queries of a tenant in the order of their names, and a warning for each object that is left out
-// because it cannot be decoded.
+// because it cannot be decoded, and for a place that cannot be read.
 func (s *Store) List(ctx context.Context, tenant string) (queries []Query, warnings []string, err error) {
 	ctx = objstore.WithUnavailableTimeout(ctx, objstore.UnavailableTimeout)
-	places, err := s.locate(ctx, tenant)
+	keys, err := s.keys(ctx, tenant)
 	if err != nil {
 		return nil, nil, err
 	}
-	keys := slices.Sorted(maps.Keys(places))
+	if err := s.bucket.Unread(); err != nil {
+		warnings = append(warnings, fmt.Sprintf("saved queries may be missing or out of date: %v", err))
+	}
 	bodies, errs := make([][]byte, len(keys)), make([]error, len(keys))
 	var reads errgroup.Group
 	reads.SetLimit(concurrentReads)
 	for i, key := range keys {
 		reads.Go(func() error {
-			bodies[i], errs[i] = places[key].Get(ctx, key)
+			bodies[i], errs[i] = s.bucket.Get(ctx, key)
 			if errors.Is(errs[i], objstore.ErrNotFound) {
 				return nil // The query was deleted after the listing.
 			}
@@ -113,18 +106,17 @@ func (s *Store) Save(ctx context.Context, tenant string, q *Query) error {
 	}
 	s.saving.Lock()
 	defer s.saving.Unlock()
-	places, err := s.locate(ctx, tenant)
+	keys, err := s.keys(ctx, tenant)
 	if err != nil {
 		return err
 	}
 	key := keyOf(tenant, q.Name)
-	if places[key] == nil && len(places) >= s.cfg.MaxPerTenant {
+	if !slices.Contains(keys, key) && len(keys) >= s.cfg.MaxPerTenant {
 		return fmt.Errorf("%w: the tenant has %d; delete one, or raise logstore.saved_queries.max_per_tenant",
-			ErrLimit, len(places))
+			ErrLimit, len(keys))
 	}
-	newest := s.buckets[len(s.buckets)-1]
-	if err = newest.Put(ctx, key, body); err == nil {
-		err = objstore.Sync(ctx, newest)
+	if err = s.bucket.Put(ctx, key, body); err == nil {
+		err = objstore.Sync(ctx, s.bucket)
 	}
 	if err != nil {
 		return fmt.Errorf("cannot save the query: %w", err)
@@ -135,35 +127,28 @@ func (s *Store) Save(ctx context.Context, tenant string, q *Query) error {
 // Delete removes a query, or returns ErrNotFound.
 func (s *Store) Delete(ctx context.Context, tenant, name string) error {
 	ctx = objstore.WithUnavailableTimeout(ctx, objstore.UnavailableTimeout)
-	key, result := keyOf(tenant, name), ErrNotFound
-	// The oldest copy goes first, so that a failure cannot bring back an earlier text.
-	for _, bucket := range s.buckets {
-		_, err := bucket.Stat(ctx, key)
-		if errors.Is(err, objstore.ErrNotFound) {
-			continue
-		}
-		if err == nil {
-			err = bucket.Delete(ctx, key)
-		}
-		if err != nil {
-			return fmt.Errorf("cannot delete the saved query: %w", err)
-		}
-		result = nil
+	key := keyOf(tenant, name)
+	_, err := s.bucket.Stat(ctx, key)
+	if errors.Is(err, objstore.ErrNotFound) {
+		return ErrNotFound
 	}
-	return result
+	if err == nil {
+		err = s.bucket.Delete(ctx, key)
+	}
+	if err != nil {
+		return fmt.Errorf("cannot delete the saved query: %w", err)
+	}
+	return nil
 }
 
-// locate returns the keys of a tenant, each with the newest bucket that has it.
-func (s *Store) locate(ctx context.Context, tenant string) (map[string]objstore.Bucket, error) {
-	places := map[string]objstore.Bucket{}
-	for _, bucket := range s.buckets {
-		err := bucket.List(ctx, tenantPrefix(tenant), func(info objstore.ObjectInfo) error {
-			places[info.Key] = bucket
-			return nil
-		})
-		if err != nil {
-			return nil, fmt.Errorf("cannot list saved queries: %w", err)
-		}
+// keys returns the keys of a tenant in ascending order.
+func (s *Store) keys(ctx context.Context, tenant string) (keys []string, err error) {
+	err = s.bucket.List(ctx, tenantPrefix(tenant), func(info objstore.ObjectInfo) error {
+		keys = append(keys, info.Key)
+		return nil
+	})
+	if err != nil {
+		return nil, fmt.Errorf("cannot list saved queries: %w", err)
 	}
-	return places, nil
+	return keys, nil
 }

@@ -23,12 +23,15 @@ type Buckets struct {
 	Periods schema.Periods
 	// Open replaces the clients of the object stores, if it is set before the first bucket is used.
 	Open Opener
+	// OnlyExisting keeps State from creating the directories of rules and alerts. It leaves out those that are missing.
+	OnlyExisting bool
 
 	cfg    *config.Config
 	logger *slog.Logger
 	reg    prometheus.Registerer
 	open   map[string]objstore.Bucket
 	hedged prometheus.Counter
+	state  *State
 }
 
 // Opener opens an object store, without its prefix.

@@ -66,6 +66,6 @@ func (m *builder) deletes(lookups time.Duration) {
 	// For this time after a request was processed, a member may still return deleted entries: from old listings, and from
 	// chunks that stay in memory after their flush.
 	c.Linger = lookups + m.Ingester.ChunkRetain
-	m.Deletes, m.DeletesAt = &c, in.DeleteRequestStore
+	m.Deletes = &c
 	m.check("compactor", c.Validate())
 }

@@ -99,7 +99,6 @@ type Settings struct {
 
 	Compactor     compactor.Config
 	Deletes       *deletes.Config // nil: off
-	DeletesAt     string          // name of the object store of delete requests
 	SkipIndexesAt SkipIndexesAt
 
 	Ruler        ruler.Config

@@ -21,8 +21,9 @@ func Migrate() *cli.Command {
 Reads the chunks that the index of -config.file names and indexes them under -to.config.file: in another bucket, under another
 schema, or in tables of the other index store. The objects are copied if the other
 configuration looks for them elsewhere; those that are there already are not copied again, so that a run that was
-interrupted can be repeated. The old bucket is never changed. Delete requests go along, with their state. Chunks that the
-index does not name stay behind, such as those that wait for their removal.
+interrupted can be repeated. The old bucket is never changed. Delete requests, the retention in force, saved queries,
+the rule groups of the API and the state of alerts go along. Rule files stay behind, and so do chunks that the index does not
+name, such as those that wait for their removal.
 
 Without -write it is a dry run. -verify then compares chunks and entries of each day and tenant by
 reading everything back through both indexes; with -verify and without -write it compares what is there.
@@ -51,6 +52,7 @@ To reindex days in the same bucket, give the new file a period for them with ano
 				return err
 			}
 			defer there.Close()
+			there.buckets.OnlyExisting = !write
 			r, err := migrate(ctx, o, from, there, t.parallel, write, verify)
 			if err != nil {
 				return err
@@ -86,6 +88,9 @@ func migrate(ctx context.Context, o *cli.IO, from, to *opened, parallel int, wri
 	end()
 	if err == nil {
 		out.DeleteRequests, err = requests.copyTo(ctx, o, to, write)
+	}
+	if err == nil {
+		out.State, err = copyState(ctx, o, from, to, write)
 	}
 	if err != nil || !verify {
 		return out, err

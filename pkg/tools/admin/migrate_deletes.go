@@ -22,7 +22,7 @@ func deletesOf(ctx context.Context, b *opened) (requests, error) {
 	if err != nil || s.Deletes == nil {
 		return requests{}, err
 	}
-	place, _, err := b.buckets.Get(s.DeletesAt)
+	state, err := b.buckets.State()
 	if err != nil {
 		return requests{}, err
 	}
@@ -32,7 +32,12 @@ func deletesOf(ctx context.Context, b *opened) (requests, error) {
 	}
 	cfg := *s.Deletes
 	cfg.Directory = filepath.Join(b.Dir, "deletes")
-	store, err := deletes.New(cfg, deletes.Deps{Bucket: place, Limits: overrides, Registerer: prometheus.NewRegistry()})
+	store, err := deletes.New(cfg, deletes.Deps{
+		Bucket:     state.Deletes[0],
+		Others:     state.Deletes[1:],
+		Limits:     overrides,
+		Registerer: prometheus.NewRegistry(),
+	})
 	if err != nil {
 		return requests{}, err
 	}

@@ -79,6 +79,8 @@ type rebuilt struct {
 	Replaced []string `json:"replaced,omitempty"`
 	// DeleteRequests is the number of delete requests that migrate copied.
 	DeleteRequests int `json:"delete_requests,omitempty"`
+	// State has the number of other objects of state that migrate copied, by their kind.
+	State copiedState `json:"state,omitempty"`
 	// Verified and Differences are set by migrate -verify.
 	Verified    bool              `json:"verified,omitempty"`
 	Differences []fsck.Difference `json:"differences,omitempty"`
@@ -248,6 +250,7 @@ func (r *rebuilt) writeText(o *cli.IO) error {
 	out.count(r.Cleaned, "chunk", "without the lines that delete requests had removed")
 	out.count(int64(r.Leaving), "chunk", "left out: taken out of the index before, and about to be removed")
 	out.count(int64(r.DeleteRequests), "delete request", "copied")
+	r.State.describe(&out, r.Written)
 	if r.Verified && len(r.Differences) == 0 {
 		fmt.Fprintln(&out, "verified: all days have the same chunks and entries on both sides")
 	}

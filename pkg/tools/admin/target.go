@@ -86,6 +86,7 @@ func (t *target) open(o *cli.IO) (*opened, error) {
 	if err != nil {
 		return nil, cli.Usagef("%w", err)
 	}
+	bs.OnlyExisting = true
 	if err := directoriesExist(cfg, bs.Periods); err != nil {
 		return nil, err
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"logstore/pkg/config"
+	"logstore/pkg/config/bucketset"
 	"logstore/pkg/config/componentconfig"
 	"logstore/pkg/objstore"
 	"logstore/pkg/store/skipstore"
@@ -40,26 +41,26 @@ func listingsOf(cfg *config.Config, set *componentconfig.Settings, use bucketUse
 		}
 	}
 
-	rules, _, _ := cfg.RulerStore() // The check of the bucket of rules reports the error.
 	if use.rules {
-		add(rules.Shared(), "", "rules/", "ruler-state/")
+		rules, _, _ := cfg.RulerStore() // The check of the bucket of rules reports the error.
+		add(rules.Shared(), "", bucketset.StateListings(cfg, rules)...)
 		return l
 	}
+	where, _ := cfg.ObjectStore(use.name) // The check of the bucket has reported the error.
+	add(true, "", bucketset.StateListings(cfg, where)...)
 
 	deletes := set.Deletes != nil
-	add(deletes && set.DeletesAt == use.name, "__logstore__/deletes/", "", "add/", "cancel/", "replaced/", "tables/")
 	for i, indexStore := range componentconfig.IndexStores(cfg) {
 		index := indexStore == use.name
 		last := i == len(set.Periods)-1
 		add(index, "", set.Periods[i].PathPrefix)
-		add(index, "__logstore__/", "saved-queries/", "sidecars/tables/")
+		add(index, "__logstore__/", "sidecars/tables/")
 		add(index, "__logstore__/compactor/", "damaged/", "manifests/", "marks", "marks/", "notices/")
 		add(index && last, "__logstore__/", "compactor/lock/", "uploads/")
 		add(index && last && set.Clustered, "__logstore__/", "placements/")
 
 		chunks := cfg.Schema.Configs[i].ObjectStore == use.name
 		add(chunks, "", skipstore.BundlePrefix, skipstore.SinglePrefix)
-		add(chunks && last && !rules.Shared(), "", "ruler-state/")
 		add(chunks && deletes && !set.API.AuthEnabled, "", "fake/")
 		l.ofTenants = l.ofTenants || chunks && deletes && set.API.AuthEnabled
 	}

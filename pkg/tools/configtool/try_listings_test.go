@@ -67,7 +67,7 @@ func TestCheckTriesAllListings(t *testing.T) {
 		deletes = "compactor: {retention_enabled: true}\n"
 		member  = deletes + "auth_enabled: true\nmemberlist: {join_members: [127.0.0.1]}"
 	)
-	neverListed := []string{"__logstore__/compactor/probe/", "__logstore__/rules/"}
+	neverListed := []string{"__logstore__/compactor/probe/", "__logstore__/rules/", "__logstore__/state/"}
 	for _, prefix := range append(declaredPrefixes(t), "index/", "acme/") {
 		code, output := checkDenying(t, prefix, ring, member)
 		if slices.Contains(neverListed, prefix) {
