@@ -72,6 +72,17 @@ func stateB7d4d3b8(s *store) {
 
 // lastB7d4d3b8 lets the follower resume, and the compactor carry out the delete request that waits.
 func lastB7d4d3b8(s *store) {
+	s.resumeFollower()
+
+	s.stop()
+	s.start("COMPACT=1s", "CANCEL=1s")
+	s.finishedDeletes()
+	s.query("bounds in nanoseconds, carried out", acme, lines+` | map(.[1])`, `{app="nanos"}`)
+}
+
+// resumeFollower starts a follower on the positions in the directory follow, and asks for the lines that it sends.
+func (s *store) resumeFollower() {
+	s.t.Helper()
 	dir := filepath.Join(s.dir, "follow")
 	text, err := os.ReadFile(filepath.Join(dir, "positions.json"))
 	require.NoError(s.t, err)
@@ -88,9 +99,4 @@ func lastB7d4d3b8(s *store) {
 	})
 	require.NoError(s.t, follower.Stop(), follower.Log())
 	s.query("the follower resumes", resumed, lines+` | map(.[:2])`, `{app="followed"}`)
-
-	s.stop()
-	s.start("COMPACT=1s", "CANCEL=1s")
-	s.finishedDeletes()
-	s.query("bounds in nanoseconds, carried out", acme, lines+` | map(.[1])`, `{app="nanos"}`)
 }
