@@ -1,0 +1,70 @@
+package retention
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/prometheus/prometheus/model/labels"
+
+	"logstore/pkg/logql/syntax"
+)
+
+// Audit finds the rules and the overrides of a policy that match no stored stream. Such a setting is often mistyped,
+// and the logs that it was meant to keep expire by the default period.
+type Audit struct {
+	policy Policy
+	// selectors and tenants are those that have not matched yet.
+	selectors map[string]labels.Selector
+	tenants   map[string]bool
+	sawStream bool
+}
+
+// NewAudit returns the audit of a policy that has seen no stream.
+func NewAudit(p Policy) *Audit {
+	a := &Audit{policy: p, selectors: map[string]labels.Selector{}, tenants: map[string]bool{}}
+	add := func(r Rules) {
+		for _, s := range r.Streams {
+			if matchers, err := syntax.ParseMatchers(s.Selector); err == nil {
+				a.selectors[s.Selector] = matchers
+			}
+		}
+	}
+	add(p.Defaults)
+	for tenant, r := range p.Tenants {
+		add(r)
+		a.tenants[tenant] = true
+	}
+	return a
+}
+
+// Open reports whether a setting has not matched yet.
+func (a *Audit) Open() bool { return len(a.selectors)+len(a.tenants) > 0 }
+
+// See notes a stored stream.
+func (a *Audit) See(tenant string, stream labels.Labels) {
+	a.sawStream = true
+	delete(a.tenants, tenant)
+	for _, s := range a.policy.For(tenant).Streams {
+		if matchers, open := a.selectors[s.Selector]; open && matchers.Matches(stream) {
+			delete(a.selectors, s.Selector)
+		}
+	}
+}
+
+// Warnings names the settings that have not matched. An empty store gives no reason for doubt.
+func (a *Audit) Warnings() (warnings []string) {
+	if !a.sawStream {
+		return nil
+	}
+	const where = "in the newest days or in those that expire"
+	for _, selector := range slices.Sorted(maps.Keys(a.selectors)) {
+		warnings = append(warnings, fmt.Sprintf("retention_stream: no stream matches %s %s. "+
+			"A selector sees only stream labels, and neither structured metadata nor fields", selector, where))
+	}
+	for _, tenant := range slices.Sorted(maps.Keys(a.tenants)) {
+		warnings = append(warnings, fmt.Sprintf("overrides.%s sets a retention, but that tenant has no logs %s",
+			tenant, where))
+	}
+	return warnings
+}

@@ -1,0 +1,211 @@
+package retention
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"time"
+
+	"github.com/cespare/xxhash/v2"
+
+	"logstore/pkg/objstore"
+)
+
+const (
+	claimPrefix  = "__logstore__/compactor/claims/"
+	claimVersion = 1
+	// ClaimTTL is how long a claim holds after its last renewal. It outlasts a restart, and an outage over a weekend.
+	ClaimTTL = 7 * 24 * time.Hour
+	// renewAfter is the age at which an unchanged claim is written again.
+	renewAfter = time.Hour
+	// lastClaimFile has the key of the last claim that was written from a directory.
+	lastClaimFile = "claim"
+)
+
+var claimKey = regexp.MustCompile(`^` + claimPrefix + `[0-9a-f]{16}\.json$`)
+
+// Claim is the policy of a cluster, as the member that its ring has elected for compaction publishes it.
+type Claim struct {
+	Version int `json:"version"`
+	// Cluster is memberlist.cluster_label, which may be empty.
+	Cluster string `json:"cluster,omitempty"`
+	Member  string `json:"member"`
+	// Renewed is in milliseconds.
+	Renewed int64 `json:"renewed"`
+	// Contested is set while the writer knows of another cluster with the same label.
+	Contested bool   `json:"contested,omitempty"`
+	Policy    Policy `json:"policy"`
+
+	// Key is the key of the object.
+	Key string `json:"-"`
+	// damaged is set if the object cannot be read. Its policy then keeps everything.
+	damaged bool
+}
+
+// Ends returns when the claim ends unless it is renewed.
+func (c *Claim) Ends() time.Time { return time.UnixMilli(c.Renewed).Add(ClaimTTL) }
+
+// Disagrees reports whether the claim and a policy may keep different chunks.
+func (c *Claim) Disagrees(p Policy) bool { return !c.Policy.Keeps(p) || !p.Keeps(c.Policy) }
+
+// Claimant identifies a member that writes claims.
+type Claimant struct {
+	Cluster string
+	Member  string
+	// ID tells processes with the same names apart.
+	ID string
+	// Directory is on the member's disk.
+	Directory string
+	// IsPeer reports whether another member of the own ring has a name; nil means that there are no peers.
+	IsPeer func(member string) bool
+}
+
+// Claims publishes the policy of this cluster, and finds those of the other clusters on a bucket.
+//
+// A claim with another label is that of another cluster. But most clusters have no label, and members come and go with
+// new names. So a claim with the own label is taken for that of a predecessor, and is removed, unless it was written
+// while this member was elected: a ring elects one member at a time. Both writers then mark their claims as contested,
+// so that they still know of each other after a restart.
+type Claims struct {
+	bucket objstore.Bucket
+	self   Claimant
+	key    string
+
+	// written is the last claim that this process has stored.
+	written *Claim
+	// elected is set if this member has been elected since the last exchange.
+	elected bool
+	// rivals are the keys of the claims that the last exchange has attributed to other clusters.
+	rivals map[string]bool
+	// predecessors has the renewal times of the claims that the last exchange has tried to remove.
+	predecessors map[string]int64
+}
+
+// NewClaims returns the claims of a bucket.
+func NewClaims(b objstore.Bucket, self Claimant) *Claims {
+	key := fmt.Sprintf("%s%016x.json", claimPrefix, xxhash.Sum64String(self.Cluster+"\n"+self.ID))
+	return &Claims{bucket: b, self: self, key: key}
+}
+
+// Resign notes that the ring has elected another member. The claim stays until that member has written its own.
+func (c *Claims) Resign() { c.elected = false }
+
+// ErrNotClaimed is wrapped by errors of Exchange after which the claims of the other clusters are valid all the same.
+var ErrNotClaimed = errors.New("cannot publish the retention of this cluster")
+
+// Exchange publishes the own policy, and returns the claims of the other clusters.
+func (c *Claims) Exchange(ctx context.Context, own Policy, now time.Time) ([]*Claim, error) {
+	found, published, err := c.read(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("cannot read the retention of other clusters: %w", err)
+	}
+
+	claim := &Claim{Version: claimVersion, Cluster: c.self.Cluster, Member: c.self.Member, Policy: own}
+	var others []*Claim
+	rivals, predecessors := map[string]bool{}, map[string]int64{}
+	formerKey := c.formerKey()
+	for _, f := range found {
+		if f.Key == formerKey || !now.Before(f.Ends()) || !c.isOtherCluster(f, own) {
+			predecessors[f.Key] = f.Renewed
+			continue
+		}
+		others, rivals[f.Key] = append(others, f), true
+		claim.Contested = claim.Contested || (f.Cluster == c.self.Cluster && !f.damaged)
+	}
+	c.elected, c.rivals, c.predecessors = true, rivals, predecessors
+
+	if err := c.publish(ctx, claim, published, now); err != nil {
+		return others, fmt.Errorf("%w: %w", ErrNotClaimed, err)
+	}
+	for key := range predecessors {
+		if err := c.bucket.Delete(ctx, key); err != nil {
+			return others, fmt.Errorf("%w: %w", ErrNotClaimed, err)
+		}
+	}
+	if formerKey != c.key {
+		c.noteKey()
+	}
+	return others, nil
+}
+
+func (c *Claims) isOtherCluster(f *Claim, own Policy) bool {
+	if f.damaged || f.Cluster != c.self.Cluster {
+		return true
+	}
+	if c.self.IsPeer != nil && c.self.IsPeer(f.Member) {
+		return false
+	}
+	// Both sides of a partition elect a member, too. But those two agree.
+	writtenMeanwhile := c.elected && c.predecessors[f.Key] != f.Renewed
+	return f.Contested || c.rivals[f.Key] || (writtenMeanwhile && f.Disagrees(own))
+}
+
+// read returns all claims but the own one, and reports whether the own one exists.
+func (c *Claims) read(ctx context.Context) (found []*Claim, published bool, err error) {
+	var listed []objstore.ObjectInfo
+	err = c.bucket.List(ctx, claimPrefix, func(o objstore.ObjectInfo) error {
+		if o.Key == c.key {
+			published = true
+		} else if claimKey.MatchString(o.Key) {
+			listed = append(listed, o)
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, false, err
+	}
+
+	for _, o := range listed {
+		body, err := c.bucket.Get(ctx, o.Key)
+		if errors.Is(err, objstore.ErrNotFound) {
+			continue
+		}
+		if err != nil && !errors.Is(err, objstore.ErrCorrupt) {
+			return nil, false, err
+		}
+		claim := &Claim{Key: o.Key}
+		if err != nil || json.Unmarshal(body, claim) != nil || claim.Version < claimVersion {
+			claim = &Claim{Key: o.Key, Renewed: o.ModTime.UnixMilli(), damaged: true}
+		}
+		found = append(found, claim)
+	}
+	return found, published, nil
+}
+
+// publish stores the own claim, unless the bucket has a recent one with the same content.
+func (c *Claims) publish(ctx context.Context, claim *Claim, published bool, now time.Time) error {
+	if w := c.written; published && w != nil {
+		recent := now.Sub(time.UnixMilli(w.Renewed)).Abs() < renewAfter
+		if recent && w.Contested == claim.Contested && w.Policy.Equal(claim.Policy) {
+			return nil
+		}
+	}
+	claim.Renewed = now.UnixMilli()
+	body, err := json.Marshal(claim)
+	if err != nil {
+		return err
+	}
+	if err := c.bucket.Put(ctx, c.key, body); err != nil {
+		return err
+	}
+	c.written = claim
+	return nil
+}
+
+// formerKey returns the key of the last claim that was written from this member's disk. If the cluster or the member
+// was renamed since, that claim need not wait for its end.
+func (c *Claims) formerKey() string {
+	key, _ := os.ReadFile(filepath.Join(c.self.Directory, lastClaimFile))
+	return string(key)
+}
+
+// noteKey stores the key for formerKey. Without the file, a claim under a former name ends after ClaimTTL.
+func (c *Claims) noteKey() {
+	if os.MkdirAll(c.self.Directory, 0o777) == nil {
+		_ = os.WriteFile(filepath.Join(c.self.Directory, lastClaimFile), []byte(c.key), 0o666)
+	}
+}
