@@ -2,12 +2,12 @@ package app
 
 import (
 	"context"
-	"errors"
 	"log/slog"
+	"slices"
+	"time"
 
 	"logstore/pkg/cluster"
 	"logstore/pkg/compactor"
-	"logstore/pkg/config"
 	"logstore/pkg/model"
 	"logstore/pkg/objstore"
 	"logstore/pkg/ring"
@@ -36,7 +36,8 @@ func (a *App) newCompactor() error {
 		Limits: a.limits, Deletes: a.deletes,
 		UploadIndexes: a.uploadIndexes,
 		AfterPass:     skipIndexes,
-		Owner:         a.ownsCompaction, Alone: func() bool { return len(a.members.List(cluster.Everybody))+len(a.members.List(cluster.Backends)) == 0 }, Flush: a.flushMembers, Disk: a.chunkDisk,
+		Owner:         a.ownsCompaction, Alone: func() bool { return len(a.members.List(cluster.Everybody))+len(a.members.List(cluster.Backends)) == 0 }, Flush: a.flushMembers, Disks: a.chunkDisks,
+		IsPeer: a.isPeer,
 		Logger: a.logger.With("component", "compactor"), Registerer: a.registry,
 	})
 	return err
@@ -52,18 +53,19 @@ func (a *App) ownsCompaction() bool {
 	return ok && owner.Self
 }
 
-// chunkDisk returns how full the disk of the first directory with chunks is.
-func (a *App) chunkDisk() (used, size int64, err error) {
-	for _, p := range a.periods {
-		where, err := a.cfg.ObjectStore(p.ObjectStore)
-		if err != nil {
-			return 0, 0, err
-		}
-		if where.Kind == config.KindFilesystem {
-			return a.lastingUsage(where.Directory)
-		}
-	}
-	return 0, 0, errors.New("no period has a filesystem store")
+// isPeer reports whether another member of the ring has a name.
+func (a *App) isPeer(name string) bool {
+	return slices.ContainsFunc(a.members.List(cluster.Processes), func(m ring.Member) bool { return m.ID == name })
+}
+
+// statusTimeout bounds the reading of the retention for the compactor's status.
+const statusTimeout = 3 * time.Second
+
+// compactorStatus answers /compactor/status.
+func (a *App) compactorStatus() any {
+	ctx, cancel := context.WithTimeout(context.Background(), statusTimeout)
+	defer cancel()
+	return a.compactor.Report(ctx)
 }
 
 // skipIndexingWriter writes the chunks of the compactor with their skip indexes.

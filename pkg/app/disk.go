@@ -5,6 +5,7 @@ import (
 
 	"logstore/internal/diskbudget"
 	"logstore/pkg/objstore"
+	"logstore/pkg/retention"
 )
 
 // rulerWALShare is the share of its volume that bounds the log of each tenant's recorded samples. No flush empties that
@@ -47,16 +48,7 @@ func (a *App) newDisk() error {
 	return nil
 }
 
-// lastingUsage returns the used bytes and the size of the volume of a directory, for retention by size. Caches and the
-// write-ahead log do not count: both shrink by themselves when the volume fills, so no line is deleted for their sake.
-func (a *App) lastingUsage(dir string) (used, size int64, err error) {
-	var logs int64
-	if a.writes() {
-		logs = a.ingester.LogBytes()
-	}
-	used, cached, size, err := a.disk.Space(dir)
-	if wal := a.set.Ingester.WALDir; wal != "" && a.writes() && a.disk.SameVolume(dir, wal) {
-		used -= max(logs, a.ingester.LogBytes())
-	}
-	return max(used-cached, 0), size, err
+// chunkDisks returns the volumes of the directories with chunks, for retention by size.
+func (a *App) chunkDisks() ([]retention.Disk, error) {
+	return a.set.ChunkDisks(a.disk, func() int64 { return a.ingester.LogBytes() })
 }

@@ -13,12 +13,14 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"logstore/internal/diskbudget"
 	"logstore/pkg/deletes"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/limits"
 	"logstore/pkg/model"
 	"logstore/pkg/objstore"
+	"logstore/pkg/retention"
 	"logstore/pkg/store/skipstore"
 )
 
@@ -39,8 +41,10 @@ type Chunks interface {
 	DeleteChunk(ctx context.Context, name schema.ChunkName) error
 	// EachChunk walks through the chunks of directories.
 	EachChunk(ctx context.Context, fn func(name schema.ChunkName, size int64) error) error
-	// EachChunkOf lists the chunk objects of a tenant in all stores, with the times at which they were written.
-	EachChunkOf(ctx context.Context, tenant string, fn func(name schema.ChunkName, written time.Time) error) error
+	// InDirectory reports whether the chunks of a period are in a directory.
+	InDirectory(period int) bool
+	// EachChunkOf lists the chunk objects of some tenants, which are in ascending order, in all stores.
+	EachChunkOf(ctx context.Context, tenants []string, fn func(schema.ChunkName, objstore.ObjectInfo) error) error
 	// EraseSkipIndexes removes skip indexes from the bundles in all stores.
 	EraseSkipIndexes(ctx context.Context, e *skipstore.Erasure) error
 }
@@ -64,8 +68,11 @@ type Deps struct {
 	// UploadIndexes makes all members upload the index rows that are older than an age, before chunks are removed. It may
 	// be nil.
 	UploadIndexes func(ctx context.Context, age time.Duration) error
-	// Disk returns the used bytes and the size of the chunks' disk; it is called if MaxDiskPercent is set.
-	Disk func() (used, size int64, err error)
+	// Disks returns the disks of the directories with chunks. It is called each second if there is a size bound. It may
+	// be nil.
+	Disks func() ([]retention.Disk, error)
+	// IsPeer reports whether another member of the ring has a name. It may be nil.
+	IsPeer func(member string) bool
 	// AfterPass is called at the end of each pass, while the lock is held; its context is cancelled when the lock is
 	// lost. It may be nil. It is for work that only one member of the cluster should do, such as building missing skip
 	// indexes.
@@ -86,8 +93,8 @@ type Deps struct {
 // request was processed, so delete requests wait until it responds or is removed from the ring.
 var ErrUnresponsive = errors.New("a member does not answer")
 
-// Compactor runs compaction, retention and delete requests. Only Status, OnBehalfOf and MergeFor may be called
-// concurrently.
+// Compactor runs compaction, retention and delete requests. Only Status, Report, OnBehalfOf and MergeFor may be
+// called concurrently.
 type Compactor struct {
 	cfg     Config
 	deps    Deps
@@ -120,6 +127,22 @@ type Compactor struct {
 	waits bool
 	// sweepWaits is true while the removal of chunks waits for a member.
 	sweepWaits bool
+	// claims finds the other clusters on the bucket. others and claimsErr are the result of its last exchange.
+	claims    *retention.Claims
+	others    []*retention.Claim
+	claimsErr error
+	// conflicts are the other clusters that disagree, and conflictsLogged is when the log has last named them.
+	conflicts       []OtherCluster
+	conflictsLogged time.Time
+	// stored is the retention in force, and lastForecast says what its next change will delete.
+	stored       storedRetention
+	lastForecast cachedForecast
+	// undone is the fingerprint of the last decision under which no expired chunk had to come back.
+	undone string
+	// meter has the history of the disks.
+	meter retention.Meter
+	// freedUntil is the end of the days that this process has removed from a disk while their rows were in the index.
+	freedUntil int64
 	// lastRetention is when retention was applied last.
 	lastRetention time.Time
 	// oldest is the time of the oldest table change that readers may not see yet.
@@ -151,6 +174,9 @@ func New(cfg Config, deps Deps) (*Compactor, error) {
 		bucket: deps.Bucket(len(c.periods) - 1), id: cfg.ID, nonce: rand.Text(), ttl: cfg.LockTTL, settle: min(cfg.LockTTL/4, 5*time.Second),
 		now: c.now, logger: c.logger, clock: c.checkClock,
 	}
+	c.claims = retention.NewClaims(c.lock.bucket, retention.Claimant{
+		Cluster: cfg.Cluster, Member: cfg.Member, ID: cfg.ID, Directory: cfg.Directory, IsPeer: deps.IsPeer,
+	})
 	return c, c.removeWork()
 }
 
@@ -178,6 +204,8 @@ const firstRun = 15 * time.Second
 func (c *Compactor) Run(ctx context.Context) error {
 	timer := time.NewTimer(min(firstRun, c.cfg.Interval))
 	defer timer.Stop()
+	disks := c.newDiskWatch()
+	defer disks.stop()
 	for {
 		select {
 		case <-ctx.Done():
@@ -195,6 +223,10 @@ func (c *Compactor) Run(ctx context.Context) error {
 			}
 			return nil
 		case <-timer.C:
+		case <-disks.ticks:
+			if !disks.needsPass() {
+				continue
+			}
 		}
 		if err := c.RunOnce(ctx); err != nil && ctx.Err() == nil {
 			c.logger.Error("compaction partly failed, retrying", "err", err)
@@ -241,6 +273,7 @@ func (c *Compactor) pause() time.Duration {
 func (c *Compactor) RunOnce(ctx context.Context) error {
 	if c.deps.Owner != nil && !c.deps.Owner() {
 		c.follow()
+		c.resignClaim()
 		return c.lock.release(ctx)
 	}
 	if err := c.askClock(ctx); err != nil {
@@ -248,6 +281,16 @@ func (c *Compactor) RunOnce(ctx context.Context) error {
 		c.status.update(func(s *Status) { s.LastError = err.Error() })
 		return err
 	}
+	c.exchangeClaims(ctx)
+	err := c.lead(ctx)
+	if diskbudget.IsFull(err) && c.freeRoomWithoutLock(ctx) {
+		err = c.lead(ctx)
+	}
+	return err
+}
+
+// lead runs one pass if this member gets the lock.
+func (c *Compactor) lead(ctx context.Context) error {
 	held, err := c.lock.acquire(ctx)
 	if err != nil {
 		c.metrics.holdsLock(0)
@@ -286,6 +329,8 @@ func (c *Compactor) follow() {
 	c.metrics.holdsLock(0)
 	c.backlog.Set()
 	c.late = lateBundles{}
+	c.meter, c.lastForecast = retention.Meter{}, cachedForecast{}
+	c.metrics.showForecast(nil)
 	if c.deps.NotLeader != nil {
 		c.deps.NotLeader()
 	}

@@ -7,6 +7,8 @@ import (
 
 	"logstore/pkg/format/compress"
 	"logstore/pkg/format/schema"
+	"logstore/pkg/limits"
+	"logstore/pkg/retention"
 )
 
 // Config holds the settings of the blocks compactor and logstore.
@@ -15,11 +17,13 @@ type Config struct {
 	Directory string
 	// ID identifies this process in the lock: it must be unique.
 	ID string
+	// Cluster is memberlist.cluster_label, which may be empty, and Member is the name of this member in the ring.
+	Cluster, Member string
 	// Interval is the time between two passes over all tables.
 	Interval time.Duration
 	// RetentionInterval is the time between two passes of retention; 0: with each compaction.
 	RetentionInterval time.Duration
-	// ShortenAfter is how long a shorter retention must hold before it removes anything; 0: it does so at once.
+	// ShortenAfter is how long settings that delete more must hold before they do; 0: they act at once.
 	ShortenAfter time.Duration
 	// RetentionEnabled makes retention_period, retention_stream and delete requests remove anything.
 	RetentionEnabled bool
@@ -95,6 +99,16 @@ func (c *Config) Validate() error {
 // MergesDay reports whether the chunks of a day, counted from 1970, are old enough to be merged.
 func (c *Config) MergesDay(day int64, now time.Time) bool {
 	return c.MergeAfter > 0 && now.UnixMilli() >= (day+1)*schema.MillisPerDay+c.MergeAfter.Milliseconds()
+}
+
+// bounds returns the size bounds.
+func (c *Config) bounds() retention.Bounds {
+	return retention.Bounds{MaxBytes: c.MaxBytes, MaxDiskPercent: c.MaxDiskPercent}
+}
+
+// Policy returns the retention of a member with these settings and limits.
+func (c *Config) Policy(overrides *limits.Overrides) retention.Policy {
+	return retention.NewPolicy(overrides, c.RetentionEnabled, c.bounds())
 }
 
 // SpreadAfter returns the lag from which on other members run merges for the leader.

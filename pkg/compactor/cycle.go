@@ -39,13 +39,17 @@ func (c *Compactor) cycle(ctx context.Context) error {
 		c.retentionFailed(ctx, err)
 		return errors.Join(append(errs, err)...)
 	}
-	errs = append(errs, c.tables(ctx, tables, ms, rules), c.repairManifests(ctx, ms, tables))
+	errs = append(errs, c.forecast(ctx, tables, ms, rules))
+	undo, err := c.planUndo(ctx, rules)
+	defer undo.close()
+	tables = undo.withTables(tables)
+	errs = append(errs, err, c.tables(ctx, tables, ms, rules, undo), c.repairManifests(ctx, ms, tables))
 	if err := ctx.Err(); err != nil {
 		return errors.Join(append(errs, err)...)
 	}
-	errs = append(errs, c.finishRequests(ctx, tables, rules))
+	errs = append(errs, undo.finish(ctx), c.finishRequests(ctx, tables, rules))
 	// What was published just now is due after Config.Grace.
-	errs = append(errs, c.collectAllGarbage(ctx, rules))
+	errs = append(errs, c.collectAllGarbage(ctx, rules, undo))
 	errs = append(errs, c.countDamaged(ctx))
 	if c.deps.Deletes != nil {
 		errs = append(errs, c.deps.Deletes.Forget(ctx, c.oldest), c.eraseLate(ctx, tables))
@@ -122,7 +126,7 @@ func (c *Compactor) removeExpired(ctx context.Context) (bucketManifests, error) 
 }
 
 // collectAllGarbage removes the chunks whose deletion marks are due.
-func (c *Compactor) collectAllGarbage(ctx context.Context, rules *ruleset) error {
+func (c *Compactor) collectAllGarbage(ctx context.Context, rules *ruleset, undo *undo) error {
 	var errs []error
 	c.oldest = c.now()
 	c.metrics.markFiles.Set(0)
@@ -133,7 +137,7 @@ func (c *Compactor) collectAllGarbage(ctx context.Context, rules *ruleset) error
 		}
 		if err == nil {
 			var next int64
-			next, err = c.collectGarbage(ctx, b, ms, rules)
+			next, err = c.collectGarbage(ctx, b, ms, rules, undo)
 			if next > 0 {
 				c.wake(time.UnixMilli(next))
 			}
@@ -149,31 +153,6 @@ func (c *Compactor) collectAllGarbage(ctx context.Context, rules *ruleset) error
 		errs = append(errs, err)
 	}
 	return errors.Join(errs...)
-}
-
-// newRules returns the retention rules and delete requests of this pass. They are usable with an error too: they remove
-// less.
-func (c *Compactor) newRules(ctx context.Context) (*ruleset, error) {
-	c.recompressed.Store(0)
-	r := &ruleset{c: c, now: c.now(), sizeCutoff: forever, inForce: &retentions{}, tenants: map[string]*retention{}, filters: map[string][]*deletes.Filter{}}
-	r.sizeHorizon = c.horizons.horizon().Size
-	r.enabled = c.cfg.RetentionEnabled && r.now.Sub(c.lastRetention) >= c.cfg.RetentionInterval
-	var errs []error
-	cutoff, err := c.sizeCutoff(ctx)
-	if err == nil {
-		r.sizeCutoff = cutoff
-	}
-	errs = append(errs, err)
-	if r.enabled {
-		if r.inForce, err = c.retentions(ctx, r.now); err != nil {
-			r.enabled, r.inForce = false, &retentions{}
-			errs = append(errs, err)
-		}
-	}
-	if c.cfg.RetentionEnabled && c.deps.Deletes != nil {
-		errs = append(errs, c.dueRequests(ctx, r))
-	}
-	return r, errors.Join(errs...)
 }
 
 // dueRequests reads the delete requests and adds those that are due to the rules. Entries that are still in memory
@@ -223,7 +202,7 @@ func (c *Compactor) dueRequests(ctx context.Context, r *ruleset) error {
 }
 
 // tables processes all tables.
-func (c *Compactor) tables(ctx context.Context, tables []*table, ms bucketManifests, rules *ruleset) error {
+func (c *Compactor) tables(ctx context.Context, tables []*table, ms bucketManifests, rules *ruleset, undo *undo) error {
 	var mu sync.Mutex
 	var errs []error
 	group := errgroup.Group{}
@@ -231,7 +210,7 @@ func (c *Compactor) tables(ctx context.Context, tables []*table, ms bucketManife
 	jobs := make([]*tableJob, len(tables))
 	for i, t := range tables {
 		compact := i >= c.cfg.SkipNewest && (c.cfg.NewestTables == 0 || i < c.cfg.SkipNewest+c.cfg.NewestTables)
-		jobs[i] = &tableJob{c: c, t: t, rules: rules, mu: &mu, compact: compact}
+		jobs[i] = &tableJob{c: c, t: t, rules: rules, mu: &mu, compact: compact, restored: undo.rows[t.id()]}
 	}
 	for _, j := range c.withWork(ctx, jobs, ms) {
 		if ctx.Err() != nil {
@@ -252,6 +231,11 @@ func (c *Compactor) tables(ctx context.Context, tables []*table, ms bucketManife
 				return nil
 			}
 			c.backlog.Done(t.prefix())
+			if j.published {
+				mu.Lock()
+				defer mu.Unlock()
+				delete(undo.rows, t.id())
+			}
 			return nil
 		})
 	}
@@ -274,6 +258,9 @@ func (c *Compactor) finishRequests(ctx context.Context, tables []*table, rules *
 			continue
 		}
 		if err := c.deleteFromOrphans(ctx, tenant, filters, tables); err != nil {
+			return err
+		}
+		if err := c.deleteFromExpired(ctx, tenant, filters); err != nil {
 			return err
 		}
 		finished[tenant] = filters
@@ -328,7 +315,8 @@ func (c *Compactor) recordRewritten(ctx context.Context, filters map[string][]*d
 		parts[p.Tenant] = append(parts[p.Tenant], p)
 	}
 	chunks := map[string][]mark{}
-	// The rest of an orphan has no row, so the tables cannot tell whether an orphan is emptied.
+	// The rest of an orphan has no row, so the tables cannot tell whether an orphan is emptied. An expired chunk is
+	// not emptied either: it may come back.
 	indexed := map[string][]mark{}
 	for _, b := range c.buckets() {
 		var keys []string
@@ -354,7 +342,7 @@ func (c *Compactor) recordRewritten(ctx context.Context, filters map[string][]*d
 				tenant := m.name.Tenant
 				if len(parts[tenant]) > 0 && slices.ContainsFunc(filters[tenant], func(f *deletes.Filter) bool { return f.Overlaps(first, last+int64(time.Millisecond)-1) }) {
 					chunks[tenant] = append(chunks[tenant], m)
-					if !strings.Contains(key, "-"+orphansTable+"-") {
+					if !strings.Contains(key, "-"+orphansTable+"-") && !expiredMarksKey.MatchString(key) {
 						indexed[tenant] = append(indexed[tenant], m)
 					}
 				}

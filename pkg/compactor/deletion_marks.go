@@ -43,6 +43,11 @@ type marksWriter struct {
 	count int
 	// full are complete objects that are not stored yet: marks are stored after the new files.
 	full [][]byte
+
+	// record is the expiry record of the marks in buf, and records are those of full. Only marks of expired chunks have
+	// them.
+	record  *recordEncoder
+	records [][]byte
 }
 
 func (c *Compactor) newMarks(b objstore.Bucket, table string) *marksWriter {
@@ -74,7 +79,12 @@ func (w *marksWriter) cut() error {
 	w.full = append(w.full, bytes.Clone(w.buf.Bytes()))
 	w.buf.Reset()
 	w.zip, w.count = nil, 0
-	return nil
+	if w.record == nil {
+		return nil
+	}
+	record, err := w.record.close()
+	w.record, w.records = nil, append(w.records, record)
+	return err
 }
 
 // finish stores the marks.
@@ -82,14 +92,19 @@ func (w *marksWriter) finish(ctx context.Context) error {
 	if err := w.cut(); err != nil {
 		return err
 	}
-	for _, body := range w.full {
+	for i, body := range w.full {
 		key := fmt.Sprintf("%s-%d.gz", w.prefix, rand.Int64()) // Several members write marks of one table.
+		if len(w.records) > 0 {
+			if err := w.bucket.Put(ctx, recordKey(key), w.records[i]); err != nil {
+				return fmt.Errorf("cannot write an expiry record: %w", err)
+			}
+		}
 		if err := w.bucket.Put(ctx, key, body); err != nil {
 			return fmt.Errorf("cannot write marks: %w", err)
 		}
 		w.keys = append(w.keys, key)
 	}
-	w.full = nil
+	w.full, w.records = nil, nil
 	return objstore.Sync(ctx, w.bucket)
 }
 
@@ -141,8 +156,8 @@ func marksDue(key string) (due int64, ok bool) {
 
 // collectGarbage removes the chunks of deletion marks that are due, unless a table references them. It returns when the
 // next marks are due, 0 if there are none.
-func (c *Compactor) collectGarbage(ctx context.Context, b objstore.Bucket, ms manifests, rules *ruleset) (next int64, err error) {
-	var keys []string
+func (c *Compactor) collectGarbage(ctx context.Context, b objstore.Bucket, ms manifests, rules *ruleset, undo *undo) (next int64, err error) {
+	var keys, records []string
 	now := c.now().UnixMilli()
 	defer c.metrics.sweepTime.Set(0)
 	err = b.List(ctx, allMarksPrefix, func(o objstore.ObjectInfo) error {
@@ -151,7 +166,10 @@ func (c *Compactor) collectGarbage(ctx context.Context, b objstore.Bucket, ms ma
 			c.metrics.markFiles.Inc()
 		}
 		switch {
+		case isRecordKey(o.Key):
+			records = append(records, o.Key)
 		case !ok: // It is a foreign file.
+		case name.expired && undo.spares(o.Key):
 		case name.due <= now:
 			keys = append(keys, o.Key)
 		case name.kept: // A regular pass is soon enough.
@@ -162,6 +180,9 @@ func (c *Compactor) collectGarbage(ctx context.Context, b objstore.Bucket, ms ma
 	})
 	if err != nil {
 		return next, fmt.Errorf("cannot list marks: %w", err)
+	}
+	if err := removeLoneRecords(ctx, b, records, keys, undo, now); err != nil {
+		return next, err
 	}
 	began := c.now()
 	retry := now + max(c.cfg.Grace.Milliseconds(), 1000)
@@ -239,7 +260,7 @@ func (s *garbageCollector) object(ctx context.Context, b objstore.Bucket, key st
 	if err := s.keep(ctx, b, key, marks); err != nil {
 		return false, err
 	}
-	return false, b.Delete(ctx, key)
+	return false, removeMarks(ctx, b, key)
 }
 
 // unnamed returns the marks of chunks that no index file references. waiting counts those that a superseded or damaged
@@ -295,9 +316,7 @@ func (s *garbageCollector) table(ctx context.Context, id tableID, tenants map[st
 		o.close()
 		delete(s.tables, id)
 	}
-	p := &s.c.periods[id.period]
-	t := &table{period: id.period, day: id.day, name: p.Table(id.day), p: p, bucket: s.c.deps.Bucket(id.period), bad: &s.c.bad}
-	t.revoked = s.c.revoked
+	t := s.c.newTable(id)
 	if err := t.list(ctx, s.manifests); err != nil {
 		return nil, err
 	}

@@ -100,6 +100,14 @@ func (s *chunkSet) has(ref model.ChunkRef) bool {
 	return found
 }
 
+// addKey and hasKey are add and has for a set that tells the layouts of keys apart.
+func (s *chunkSet) addKey(name schema.ChunkName) { *s = append(*s, xxhash.Sum64String(name.Key())) }
+
+func (s *chunkSet) hasKey(name schema.ChunkName) bool {
+	_, found := slices.BinarySearch(*s, xxhash.Sum64String(name.Key()))
+	return found
+}
+
 // chunkCensus tells which chunks of some tenants stay in the bucket. It reads tables and marks on first use.
 type chunkCensus struct {
 	c       *Compactor
@@ -127,7 +135,7 @@ func (s *chunkCensus) gone(ctx context.Context, refs []model.ChunkRef) (map[mode
 	if len(unreferenced) > 0 && s.marked == nil {
 		s.marked = chunkSet{}
 		for _, b := range s.c.buckets() {
-			if err := eachMarked(ctx, b, s.marked.add); err != nil {
+			if err := eachMarked(ctx, b, anyMarks, s.marked.add); err != nil {
 				return nil, err
 			}
 		}

@@ -93,7 +93,11 @@ func newWorldOn(t testing.TB, b objstore.Bucket, periods schema.Periods, change 
 }
 
 // openReaders creates a shipper and a store without local copies.
-func (w *world) openReaders() {
+func (w *world) openReaders() { w.openReadersWith(map[string]store.ObjectStore{}) }
+
+// openReadersWith is openReaders with further stores of chunks.
+func (w *world) openReadersWith(stores map[string]store.ObjectStore) {
+	stores[schema.Filesystem] = store.ObjectStore{Bucket: w.bucket, Filesystem: true}
 	cfg := shipper.DefaultConfig
 	cfg.ActiveIndexDirectory, cfg.CacheLocation = w.t.TempDir(), w.t.TempDir()
 	cfg.ResyncInterval, cfg.IndexCacheValidity = testResync, 5*time.Minute
@@ -102,7 +106,7 @@ func (w *world) openReaders() {
 	w.ship, err = shipper.New(cfg, shipper.Deps{Periods: w.periods, Bucket: func(int) objstore.Bucket { return w.bucket }})
 	require.NoError(w.t, err)
 	w.store, err = store.New(store.Deps{
-		Periods: w.periods, Stores: map[string]store.ObjectStore{schema.Filesystem: {Bucket: w.bucket, Filesystem: true}},
+		Periods: w.periods, Stores: stores,
 		Index: w.ship,
 	})
 	require.NoError(w.t, err)

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
 )
 
@@ -66,27 +67,24 @@ func (ns notices) horizon() *horizon {
 func (p *plan) noteRemoved(tenant string, through int64, why reason) {
 	const hour = int64(time.Hour / time.Millisecond)
 	if why == reasonSize {
-		p.horizon.Size = p.rules.sizeCutoff
+		p.horizon.Size = max(p.horizon.Size, (schema.Day(through)+1)*schema.MillisPerDay)
 	}
 	if why == reasonRetention {
 		p.horizon.raiseTenant(tenant, (through/hour+1)*hour)
 	}
 }
 
-// announceHorizon writes the horizon of a table's plans before they are published. Each horizon is a new object with
+// announceHorizon writes a horizon before the removal of its lines is published. Each horizon is a new object with
 // the times of all older objects, which are then removed. So a late write cannot move a time back.
-func (c *Compactor) announceHorizon(ctx context.Context, plans map[*compactionGroup]*plan) error {
+func (c *Compactor) announceHorizon(ctx context.Context, removed *horizon) error {
 	select {
 	case c.announcing <- struct{}{}:
 		defer func() { <-c.announcing }()
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	h, moved := c.horizons.horizon(), false
-	for _, p := range plans {
-		moved = h.raise(&p.horizon) || moved
-	}
-	if !moved {
+	h := c.horizons.horizon()
+	if !h.raise(removed) {
 		return nil
 	}
 	n := c.newNotice(c.lock.bucket, kindHorizon, fmt.Sprint(*h))

@@ -13,12 +13,16 @@ type tableJob struct {
 	c     *Compactor
 	t     *table
 	rules *ruleset
-	// mu guards what the jobs of a pass share: the rules, and the compactor's seen and carried.
+	// mu guards what the jobs of a pass share: the compactor's seen and carried.
 	mu *sync.Mutex
 	// compact is set if the table may be compacted in this pass.
 	compact bool
 	// damaged are the manifests of the table that cannot be read: the table is rewritten.
 	damaged manifests
+	// restored are local files with the rows of expired chunks that come back (undo.go).
+	restored []string
+	// published is set when the job has published new files.
+	published bool
 }
 
 // run lists the table and does the work that it needs.
@@ -50,7 +54,7 @@ func (j *tableJob) run(ctx context.Context, ms manifests) (err error) {
 		return nil
 	}
 	began := j.c.now()
-	o, err := j.c.open(ctx, j.t, n.tenants)
+	o, err := j.c.open(ctx, j.t, n.tenants, j.restored...)
 	if errors.Is(err, objstore.ErrNotFound) {
 		return nil // A file was removed concurrently: the next pass lists the table again.
 	}
@@ -78,7 +82,7 @@ func (j *tableJob) run(ctx context.Context, ms manifests) (err error) {
 	if err != nil {
 		return err
 	}
-	if len(outputs) > 0 {
+	if j.published = len(outputs) > 0; j.published {
 		j.c.logTable(o, outputs, plans, began)
 		j.c.metrics.tables.WithLabelValues("written").Inc()
 	} else {
@@ -97,14 +101,10 @@ func (j *tableJob) plan(ctx context.Context, o *openTable, writer *chunkWriter, 
 	if !n.expire && !n.requests && !n.merge && !n.again {
 		return plans, nil
 	}
-	// The jobs of a pass share its rules. The retention of tenants is created on first use, so each job has a map of
-	// its own.
-	rules := *j.rules
-	rules.tenants = map[string]*retention{}
 	merges := j.c.newMergeQueue(ctx, o, writer)
 	var err error
 	for _, u := range o.groups {
-		if plans[u], err = newPlan(ctx, merges, u, &rules, n); err != nil {
+		if plans[u], err = newPlan(ctx, merges, u, j.rules, n); err != nil {
 			break
 		}
 	}
@@ -126,7 +126,7 @@ func (j *tableJob) write(ctx context.Context, o *openTable, plans map[*compactio
 	for u, p := range plans {
 		dirt = dirt || (u.dirty && p.changes())
 	}
-	marks := j.c.newMarks(o.bucket, o.name)
+	marks := j.c.newRemovals(o.bucket, o.name)
 	var outputs []*output
 	for i, u := range o.groups {
 		if err := ctx.Err(); err != nil {
@@ -147,11 +147,15 @@ func (j *tableJob) write(ctx context.Context, o *openTable, plans map[*compactio
 		return nil, nil
 	}
 	for _, m := range o.moved {
-		if err := marks.add(m.series, []byte(m.name.Key())); err != nil {
+		if err := marks.replaced.add(m.series, []byte(m.name.Key())); err != nil {
 			return nil, err
 		}
 	}
-	if err := j.c.announceHorizon(ctx, plans); err != nil {
+	removed := &horizon{}
+	for _, p := range plans {
+		removed.raise(&p.horizon)
+	}
+	if err := j.c.announceHorizon(ctx, removed); err != nil {
 		return nil, err
 	}
 	if err := j.c.publish(ctx, o, outputs, merged, marks, j.damaged); err != nil {

@@ -36,6 +36,8 @@ type marksName struct {
 	// ofNewChunks is set if the marks were written before their chunks, and kept if they were swept before.
 	ofNewChunks bool
 	kept        bool
+	// expired is set if retention has removed the chunks, so that they may come back (undo.go).
+	expired bool
 	// firstDue is when the marks were first due. They do not concern objects that were written before since.
 	firstDue int64
 	since    int64
@@ -45,7 +47,12 @@ type marksName struct {
 func parseMarksKey(key string) (name marksName, ok bool) {
 	if !keptMarksKey.MatchString(key) {
 		due, ok := marksDue(key)
-		return marksName{due: due, firstDue: due, ofNewChunks: ok && newMarksKey.MatchString(key)}, ok
+		return marksName{
+			due:         due,
+			firstDue:    due,
+			ofNewChunks: ok && newMarksKey.MatchString(key),
+			expired:     ok && expiredMarksKey.MatchString(key),
+		}, ok
 	}
 	name.ofNewChunks, name.kept = true, true
 	fields := strings.Split(strings.TrimPrefix(key, keptPrefix), "-")

@@ -8,6 +8,7 @@ import (
 
 	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
+	"logstore/pkg/retention"
 )
 
 // ReuseFor returns the age up to which a writer may add an index row for a chunk without writing its object again. A
@@ -29,7 +30,7 @@ func (c *Compactor) maySweep(ctx context.Context, rules *ruleset) bool {
 		return true
 	}
 	err := c.deps.UploadIndexes(ctx, c.cfg.chunkDelay()/2)
-	if rules.sizeCutoff != forever {
+	if rules.sizeCutoff() != retention.Never {
 		err = nil
 	}
 	if err != nil && !c.sweepWaits && ctx.Err() == nil {
@@ -43,14 +44,16 @@ func (c *Compactor) maySweep(ctx context.Context, rules *ruleset) bool {
 // days that retention by size has removed, and asks for each chunk, because lines may have been pushed anew for such a
 // day. A chunk is stored before its row, so a chunk that is missing here is not on its way.
 func (p *plan) findSwept(ctx context.Context) error {
-	if p.o.day*schema.MillisPerDay >= p.rules.sizeHorizon {
+	if !p.rules.mayHaveSwept(p.o.table) {
 		return nil
 	}
 	return p.eachChunk(func(id streamID, key []byte, name schema.ChunkName) error {
-		if name.Through >= p.rules.sizeHorizon || name.Through < p.cutoff(id) {
+		c := p.rules.c
+		onDisk := c.deps.Chunks.InDirectory(c.periods.At(name.From))
+		if !onDisk || name.Through >= p.rules.sizeHorizon || p.cutoff(id).Expires(name) {
 			return nil
 		}
-		_, err := p.rules.c.deps.Chunks.StatChunk(ctx, name)
+		_, err := c.deps.Chunks.StatChunk(ctx, name)
 		if errors.Is(err, objstore.ErrNotFound) {
 			p.swept[string(key)] = true
 		} else if err != nil {

@@ -33,6 +33,10 @@ type metrics struct {
 	damaged                       prometheus.Gauge
 	clockOff                      prometheus.Gauge
 
+	chunksRestored         prometheus.Counter
+	pendingBytes           *prometheus.GaugeVec
+	pendingTime, conflicts prometheus.Gauge
+
 	markedTables, markedChunks *prometheus.CounterVec // of the last tables only
 	markSeconds, sweepSeconds  *prometheus.HistogramVec
 	markFiles, sweepTime       prometheus.Gauge
@@ -43,6 +47,19 @@ type metrics struct {
 func (m *metrics) holdsLock(value float64) {
 	for _, g := range m.running {
 		g.Set(value)
+	}
+}
+
+// showForecast sets the metrics of what is about to expire. f is nil if no change waits.
+func (m *metrics) showForecast(f *Forecast) {
+	m.pendingBytes.Reset()
+	m.pendingTime.Set(0)
+	if f == nil {
+		return
+	}
+	m.pendingTime.Set(float64(f.From.Unix()))
+	for _, l := range f.Losses {
+		m.pendingBytes.WithLabelValues(l.Tenant).Set(float64(l.Bytes))
 	}
 }
 
@@ -117,8 +134,15 @@ func newMetrics(r prometheus.Registerer) *metrics {
 		filesRemoved:  counter("logstore_compactor_index_files_removed_total", "Total number of index files removed because compacted ones replace them."),
 		expired:       days("logstore_compactor_day_chunks_marked", "Number of chunks of a day that this process removed from the index; they are deleted after retention_delete_delay."),
 		freed:         days("logstore_compactor_day_chunks_deleted", "Number of chunks of a day that this process deleted from the bucket."),
-		storeBytes:    gauge("logstore_compactor_store_bytes", "Current size of the chunks in the directory in bytes, if max_bytes or max_disk_percent is set."),
-		clockOff:      gauge("logstore_compactor_clock_skew_seconds", "Clock skew in seconds: how far the clock of this machine is ahead of the object store's."),
-		damaged:       gauge("logstore_compactor_damaged_objects", "Current number of corrupt objects of the compactor in quarantine."),
+		chunksRestored: counter("logstore_retention_chunks_restored_total",
+			"Total number of expired chunks that were put back into the index because the retention was corrected."),
+		pendingBytes: f.NewGaugeVec(prometheus.GaugeOpts{
+			Name: "logstore_retention_pending_bytes", Help: "Bytes of stored chunks that will expire when a waiting change of the retention takes effect, by tenant.",
+		}, []string{"tenant"}),
+		pendingTime: gauge("logstore_retention_pending_timestamp_seconds", "Unix time at which the waiting change of the retention takes effect; 0 if none waits."),
+		conflicts:   gauge("logstore_retention_conflicting_clusters", "Number of other clusters that use the bucket with another retention."),
+		storeBytes:  gauge("logstore_compactor_store_bytes", "Current size of the chunks in the directory in bytes, if max_bytes or max_disk_percent is set."),
+		clockOff:    gauge("logstore_compactor_clock_skew_seconds", "Clock skew in seconds: how far the clock of this machine is ahead of the object store's."),
+		damaged:     gauge("logstore_compactor_damaged_objects", "Current number of corrupt objects of the compactor in quarantine."),
 	}
 }

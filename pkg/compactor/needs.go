@@ -1,10 +1,6 @@
 package compactor
 
-import (
-	"slices"
-
-	"logstore/pkg/format/schema"
-)
+import "slices"
 
 // need is the work that a table needs.
 type need struct {
@@ -51,8 +47,12 @@ func (j *tableJob) needs() need {
 		}
 	}
 	n.compact = n.again
-	first, now := t.day*schema.MillisPerDay, j.rules.now.UnixMilli()
-	mayExpire := j.rules.mayExpire(first)
+	if len(j.restored) > 0 {
+		// Only a plan applies the delete requests that are due to the restored rows.
+		n.compact, n.expire, n.tenants[""] = true, true, true
+	}
+	now := j.rules.now.UnixMilli()
+	mayExpire := j.rules.mayExpire(t)
 	old := c.cfg.MergesDay(t.day, j.rules.now)
 	for tenant, files := range t.byTenant() {
 		seen := c.seen[id][tenant]

@@ -4,9 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"time"
-
-	"github.com/cespare/xxhash/v2"
 
 	"logstore/pkg/deletes"
 	"logstore/pkg/format/chunk"
@@ -35,21 +32,18 @@ func (c *Compactor) deleteFromOrphans(
 	}
 	b := c.deps.Bucket(len(c.periods) - 1)
 	w, marks := c.newChunkWriter(orphansTable, b, c.notices, c.lock.checkHeld), c.newMarks(b, orphansTable)
-	err = c.deps.Chunks.EachChunkOf(ctx, tenant, func(name schema.ChunkName, written time.Time) error {
+	err = c.deps.Chunks.EachChunkOf(ctx, []string{tenant}, func(name schema.ChunkName, o objstore.ObjectInfo) error {
 		first, last := name.Bounds()
 		overlaps := func(f *deletes.Filter) bool { return f.Overlaps(first, last) }
-		_, isKnown := slices.BinarySearch(known, xxhash.Sum64String(name.Key()))
-		if isKnown || !slices.ContainsFunc(filters, overlaps) {
+		if known.hasKey(name) || !slices.ContainsFunc(filters, overlaps) {
 			return nil
 		}
 		// The replacement is younger than earlier requests, so rebuild-index would not apply these to it.
-		all := slices.Clone(filters)
-		for _, past := range c.deps.Deletes.Applied(tenant) {
-			if written.Before(past.Since) {
-				all = append(all, past.Filter)
-			}
+		r, err := w.replace(ctx, name, slices.Concat(filters, c.missedRequests(name, o)), false)
+		if r == nil || err != nil {
+			return err
 		}
-		return w.replaceOrphan(ctx, name, all, marks)
+		return marks.add(r.series, []byte(name.Key()))
 	})
 	if err == nil {
 		err = w.flush(ctx)
@@ -67,10 +61,10 @@ func (c *Compactor) deleteFromOrphans(
 // the delete requests concern.
 func (c *Compactor) knownChunks(
 	ctx context.Context, tenant string, filters []*deletes.Filter, tables []*table,
-) (hashes []uint64, err error) {
+) (hashes chunkSet, err error) {
 	add := func(name schema.ChunkName) {
 		if name.Tenant == tenant {
-			hashes = append(hashes, xxhash.Sum64String(name.Key()))
+			hashes.addKey(name)
 		}
 	}
 	for _, t := range tables {
@@ -81,7 +75,7 @@ func (c *Compactor) knownChunks(
 		}
 	}
 	for _, b := range c.buckets() {
-		if err := eachMarked(ctx, b, add); err != nil {
+		if err := eachMarked(ctx, b, anyMarks, add); err != nil {
 			return nil, err
 		}
 	}
@@ -89,12 +83,15 @@ func (c *Compactor) knownChunks(
 	return hashes, nil
 }
 
-// eachMarked calls fn with the chunks that a sweep will look at. Kept marks count: the late chunk of a frozen leader
-// has lines of earlier delete requests, and its replacement would escape the sweep.
-func eachMarked(ctx context.Context, b objstore.Bucket, fn func(schema.ChunkName)) error {
+// anyMarks selects all chunks that a sweep will look at. Kept marks count: the late chunk of a frozen leader has lines
+// of earlier delete requests, and its replacement would escape the sweep.
+func anyMarks(marksName) bool { return true }
+
+// eachMarked calls fn with the chunks in the selected objects of marks.
+func eachMarked(ctx context.Context, b objstore.Bucket, selected func(marksName) bool, fn func(schema.ChunkName)) error {
 	var keys []string
 	err := b.List(ctx, allMarksPrefix, func(o objstore.ObjectInfo) error {
-		if _, ok := parseMarksKey(o.Key); ok {
+		if name, ok := parseMarksKey(o.Key); ok && selected(name) {
 			keys = append(keys, o.Key)
 		}
 		return nil
@@ -145,29 +142,54 @@ func (c *Compactor) eachReferenced(ctx context.Context, t *table, tenants []stri
 	return nil
 }
 
-// replaceOrphan writes an orphan again without the entries that delete requests match, and marks it if there are any.
-func (w *chunkWriter) replaceOrphan(
-	ctx context.Context, name schema.ChunkName, filters []*deletes.Filter, marks *marksWriter,
-) error {
+// missedRequests returns the processed delete requests that may have passed over a chunk outside the index.
+func (c *Compactor) missedRequests(name schema.ChunkName, object objstore.ObjectInfo) (missed []*deletes.Filter) {
+	if c.deps.Deletes == nil {
+		return nil
+	}
+	for _, past := range c.deps.Deletes.Applied(name.Tenant) {
+		if object.ModTime.Before(past.Since) {
+			missed = append(missed, past.Filter)
+		}
+	}
+	return missed
+}
+
+// substitute is what takes the place of a chunk outside the index.
+type substitute struct {
+	mark
+	// empty is set if no entry is left, so that there is no new chunk.
+	empty bool
+}
+
+// replace writes a chunk again without the entries that delete requests match. It returns nil if the chunk stays as it
+// is. With newKey the chunk is written again in any case.
+func (w *chunkWriter) replace(
+	ctx context.Context, name schema.ChunkName, filters []*deletes.Filter, newKey bool,
+) (*substitute, error) {
 	c, err := w.open(ctx, name)
 	if c == nil {
-		return err
+		return nil, err
 	}
+	release, err := w.encoder(ctx, false)
+	if err != nil {
+		return nil, err
+	}
+	defer release()
 	filters = slices.DeleteFunc(filters, func(f *deletes.Filter) bool { return !f.MatchStream(c.Labels) })
 	rest, gone, err := w.without(c, filters)
-	if err != nil || gone == 0 {
-		return err
+	if err != nil || (gone == 0 && !newKey) {
+		return nil, err
 	}
-	series := schema.SeriesIDOf(c.Labels)
-	if rest.Entries() > 0 {
-		opts := chunk.Options{Encoding: c.Encoding, Version4: c.Version >= chunk.Version4}
-		object, replacement, err := w.encode(c, rest, opts)
-		if err == nil {
-			err = w.put(ctx, mark{series, replacement}, object)
-		}
-		if err != nil {
-			return err
-		}
+
+	r := &substitute{mark: mark{series: schema.SeriesIDOf(c.Labels)}, empty: rest.Entries() == 0}
+	if r.empty {
+		return r, nil
 	}
-	return marks.add(series, []byte(name.Key()))
+	var object []byte
+	object, r.name, err = w.encode(c, rest, chunk.Options{Encoding: c.Encoding, Version4: c.Version >= chunk.Version4})
+	if release(); err != nil {
+		return nil, err
+	}
+	return r, w.put(ctx, r.mark, object)
 }

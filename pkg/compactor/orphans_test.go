@@ -12,12 +12,13 @@ import (
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/limits"
+	"logstore/pkg/objstore"
 )
 
 // storedTexts returns the sorted lines of all chunk objects of the tenant acme, whether they are indexed or not.
 func (w *world) storedTexts() (texts []string) {
 	w.t.Helper()
-	require.NoError(w.t, w.store.EachChunkOf(w.t.Context(), "acme", func(name schema.ChunkName, _ time.Time) error {
+	require.NoError(w.t, w.store.EachChunkOf(w.t.Context(), []string{"acme"}, func(name schema.ChunkName, _ objstore.ObjectInfo) error {
 		c, err := w.store.OpenChunk(w.t.Context(), name)
 		require.NoError(w.t, err)
 		it := chunk.Iterate(c)

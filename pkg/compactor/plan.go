@@ -12,6 +12,7 @@ import (
 	"logstore/pkg/deletes"
 	"logstore/pkg/format/boltindex"
 	"logstore/pkg/format/schema"
+	"logstore/pkg/retention"
 )
 
 // plan is what a pass removes from a compaction group and adds to it.
@@ -20,9 +21,11 @@ type plan struct {
 	u     *compactionGroup
 	rules *ruleset
 	// retention is by tenant.
-	retention map[string]*retention
+	retention map[string]*retention.Tenant
 	// cutoffs are by stream, for tenants whose streams may have different ones.
-	cutoffs map[streamID]int64
+	cutoffs map[streamID]retention.Cutoffs
+	// expiring has the labels of the streams of which chunks expire.
+	expiring map[streamID]labels.Labels
 	// removed are chunks that are deleted, rewritten or merged, by their keys.
 	removed map[string]reason
 	// swept are the keys of chunks that retention by size had removed when their rows came.
@@ -70,9 +73,9 @@ const dayNanos = int64(24 * time.Hour)
 // when the queue of merges has finished.
 func newPlan(ctx context.Context, merges *mergeQueue, u *compactionGroup, rules *ruleset, n need) (*plan, error) {
 	p := &plan{
-		o: merges.o, u: u, rules: rules, retention: map[string]*retention{}, cutoffs: map[streamID]int64{}, removed: map[string]reason{},
+		o: merges.o, u: u, rules: rules, retention: map[string]*retention.Tenant{}, cutoffs: map[streamID]retention.Cutoffs{}, removed: map[string]reason{},
 		addedTo: map[streamID]int{}, dead: map[streamID]bool{}, count: map[reason]int{}, nextExpiry: maxMilli,
-		swept: map[string]bool{},
+		swept: map[string]bool{}, expiring: map[streamID]labels.Labels{},
 	}
 	lbls, err := p.readSeries(rules, n.again)
 	if err != nil {
@@ -89,6 +92,16 @@ func (p *plan) complete() error {
 	slices.SortFunc(p.added, func(a, b schema.Row) int { return bytes.Compare(a.Key, b.Key) })
 	if err := p.countChunks(); err != nil {
 		return err
+	}
+	if len(p.expiring) > 0 {
+		found, err := p.readLabels(func(tenant []byte, series schema.SeriesID) bool {
+			_, expires := p.expiring[streamID{string(tenant), series}]
+			return expires
+		})
+		if err != nil {
+			return err
+		}
+		p.expiring = found
 	}
 	return p.findDeadSeries()
 }
@@ -130,22 +143,33 @@ const maxMilli = int64(1) << 62
 // readSeries collects the tenants, and returns the labels of streams if the rules of their tenant need them.
 func (p *plan) readSeries(rules *ruleset, all bool) (map[streamID]labels.Labels, error) {
 	wanted := map[string]bool{}
+	lbls, err := p.readLabels(func(name []byte, _ schema.SeriesID) bool {
+		if _, known := wanted[string(name)]; !known {
+			tenant := string(name)
+			p.tenants = append(p.tenants, tenant)
+			p.retention[tenant] = rules.expiry.Tenant(tenant)
+			wanted[tenant] = all || p.retention[tenant].ByStream() || len(rules.filtersOn(tenant, p.o.day)) > 0
+		}
+		return wanted[string(name)]
+	})
+	slices.Sort(p.tenants)
+	for id, stream := range lbls {
+		if t := p.retention[id.tenant]; t.ByStream() {
+			p.cutoffs[id] = t.Stream(stream)
+		}
+	}
+	return lbls, err
+}
+
+// readLabels returns the labels of the wanted streams. It asks for the stream of each row.
+func (p *plan) readLabels(wanted func(tenant []byte, series schema.SeriesID) bool) (map[streamID]labels.Labels, error) {
 	pairs := map[streamID][]string{}
-	known := map[string]bool{}
 	err := boltindex.MergeRows(p.u.sources, func(row schema.Row) error {
 		r, err := p.o.p.ParseRow(row.Key, row.Value)
 		if err != nil || r.Kind == schema.KindLabelNames {
 			return nil // A row of an unknown kind is kept as it is.
 		}
-		if !known[string(r.Tenant)] {
-			tenant := string(r.Tenant)
-			known[tenant] = true
-			p.tenants = append(p.tenants, tenant)
-			ret := rules.of(tenant)
-			p.retention[tenant] = ret
-			wanted[tenant] = all || ret.byStream() || len(rules.filtersOn(tenant, p.o.day)) > 0
-		}
-		if r.Kind == schema.KindLabel && wanted[string(r.Tenant)] {
+		if wanted(r.Tenant, r.Series) && r.Kind == schema.KindLabel {
 			id := streamID{string(r.Tenant), r.Series}
 			pairs[id] = append(pairs[id], string(r.Label), string(r.Value))
 		}
@@ -154,14 +178,9 @@ func (p *plan) readSeries(rules *ruleset, all bool) (map[streamID]labels.Labels,
 	if err != nil {
 		return nil, fmt.Errorf("cannot read index table %s: %w", p.o.name, err)
 	}
-	slices.Sort(p.tenants)
 	out := make(map[streamID]labels.Labels, len(pairs))
 	for id, list := range pairs {
-		lbls := labels.FromStrings(list...)
-		out[id] = lbls
-		if ret := p.retention[id.tenant]; ret.byStream() {
-			p.cutoffs[id] = ret.of(lbls)
-		}
+		out[id] = labels.FromStrings(list...)
 	}
 	return out, nil
 }
@@ -190,21 +209,19 @@ func (p *plan) eachChunk(fn func(id streamID, key []byte, name schema.ChunkName)
 	return nil
 }
 
-// cutoff returns the time from which on the chunks of a stream are kept.
-func (p *plan) cutoff(id streamID) int64 {
-	if cutoff, ok := p.cutoffs[id]; ok {
-		return cutoff
+// cutoff returns the times from which on the chunks of a stream are kept.
+func (p *plan) cutoff(id streamID) retention.Cutoffs {
+	cutoffs, ok := p.cutoffs[id]
+	if t := p.retention[id.tenant]; !ok && t != nil {
+		return t.Stream(labels.EmptyLabels())
 	}
-	if r := p.retention[id.tenant]; r != nil {
-		return r.cutoff
-	}
-	return forever
+	return cutoffs
 }
 
 // goes reports whether the row of a chunk is removed, and why.
 func (p *plan) goes(id streamID, key []byte, name schema.ChunkName) (reason, bool) {
-	if name.Through < p.cutoff(id) {
-		if name.Through < p.rules.sizeCutoff {
+	if p.cutoff(id).Expires(name) {
+		if p.rules.expiry.ExpiresBySize(name) {
 			return reasonSize, true
 		}
 		return reasonRetention, true
@@ -237,7 +254,7 @@ func (p *plan) planChunks(ctx context.Context, merges *mergeQueue, lbls map[stre
 		again:       n.again && p.rules.c.deps.Deletes != nil,
 	}
 	err := p.eachChunk(func(id streamID, key []byte, name schema.ChunkName) error {
-		if name.Through < p.cutoff(id) || p.swept[string(key)] {
+		if p.cutoff(id).Expires(name) || p.swept[string(key)] {
 			return nil
 		}
 		return r.chunk(ctx, id, name)
@@ -267,12 +284,15 @@ func (p *plan) countChunks() error {
 		if why, ok := p.goes(id, key, name); ok {
 			p.count[why]++
 			p.noteRemoved(id.tenant, name.Through, why)
+			if p.cutoff(id).Expires(name) {
+				p.expiring[id] = labels.EmptyLabels()
+			}
 			gone++
 			return nil
 		}
 		stays++
 		p.kept++
-		if cutoff := p.cutoff(id); cutoff != forever {
+		if cutoff := p.cutoff(id).For(name); cutoff != retention.Never {
 			// The chunk expires when the cutoff has moved past its end.
 			p.nextExpiry = min(p.nextExpiry, p.rules.now.UnixMilli()+name.Through-cutoff+1)
 		}

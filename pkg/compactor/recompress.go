@@ -28,7 +28,7 @@ const (
 // recompresses reports whether chunks are made dense. They are not if the store has a bound on its size: a replaced
 // chunk counts until it is removed, so retention would remove days that fit.
 func (c *Config) recompresses() bool {
-	return c.RecompressBytes > 0 && c.ChunkEncoding == compress.Zstd && c.MaxBytes == 0 && c.MaxDiskPercent == 0
+	return c.RecompressBytes > 0 && c.ChunkEncoding == compress.Zstd && !c.bounds().IsSet()
 }
 
 // due reports whether chunks may be replaced by a dense one in this pass, as far as their sizes and times tell.

@@ -1,158 +1,93 @@
 package compactor
 
 import (
+	"context"
+	"errors"
 	"fmt"
-	"math"
-	"slices"
 	"time"
 
-	"github.com/prometheus/prometheus/model/labels"
-
 	"logstore/pkg/deletes"
-	"logstore/pkg/limits"
-	"logstore/pkg/logql/syntax"
+	"logstore/pkg/format/schema"
+	"logstore/pkg/retention"
 )
 
-// forever is the cutoff of streams that are kept.
-const forever = math.MinInt64
-
-// retention has the cutoffs of a tenant, in milliseconds: a chunk that ends before its cutoff is expired.
-type retention struct {
-	// cutoff is that of streams that no rule matches.
-	cutoff int64
-	rules  []streamRule
-	// held is the previous retention while it is still in force: a chunk expires only if it is expired under both.
-	held *retention
-}
-
-// byStream reports whether the cutoffs of streams may differ.
-func (r *retention) byStream() bool { return len(r.rules) > 0 || r.held != nil }
-
-// streamRule is an entry of retention_stream.
-type streamRule struct {
-	matchers labels.Selector
-	priority int
-	cutoff   int64
-}
-
-// of returns the cutoff of a stream: that of the matching rule with the greatest priority, of equal ones the shortest
-// period.
-func (r *retention) of(lbls labels.Labels) int64 {
-	cutoff, priority, found := r.cutoff, 0, false
-	for i := range r.rules {
-		rule := &r.rules[i]
-		if found && rule.priority < priority || !rule.matchers.Matches(lbls) {
-			continue
-		}
-		if !found || rule.priority > priority || rule.cutoff > cutoff {
-			cutoff, priority, found = rule.cutoff, rule.priority, true
-		}
-	}
-	if r.held != nil {
-		cutoff = min(cutoff, r.held.of(lbls))
-	}
-	return cutoff
-}
-
-// cutoffOf returns the cutoff of a period; 0 keeps everything.
-func cutoffOf(now time.Time, period time.Duration) int64 {
-	if period <= 0 {
-		return forever
-	}
-	return now.Add(-period).UnixMilli()
-}
-
-// ruleset has the retention rules and delete requests of a cycle. Those of a tenant are created on first use. It is not
-// safe for concurrent use.
+// ruleset has what a cycle removes: the decision of package retention, and the delete requests.
 type ruleset struct {
 	c   *Compactor
 	now time.Time
 	// enabled is set if this cycle applies retention_period and retention_stream.
 	enabled bool
-	// sizeCutoff is the end of the days that are removed because the store is too large.
-	sizeCutoff int64
-	// sizeHorizon is the end of the days that earlier passes have removed for that reason; 0 if there are none.
+	// schedule and usage are what the decision was made of. usage is nil if one of them is unknown.
+	schedule retention.Schedule
+	usage    *retention.Usage
+	expiry   *retention.Decision
+	// sizeHorizon is the end of the days that passes have removed because the store was too large; 0 if there are none.
 	sizeHorizon int64
-	tenants     map[string]*retention
-	// inForce is the retention that was in force before the limits were changed.
-	inForce *retentions
 	// filters are the delete requests that are due.
 	filters map[string][]*deletes.Filter
 }
 
-// of returns a tenant's retention.
-func (s *ruleset) of(tenant string) *retention {
-	if r := s.tenants[tenant]; r != nil {
-		return r
+// decide returns rules that have the retention of this moment. They are usable with an error too: they remove less.
+func (c *Compactor) decide(ctx context.Context) (*ruleset, error) {
+	r := &ruleset{c: c, now: c.now(), filters: map[string][]*deletes.Filter{}}
+	var err error
+	if r.schedule, err = c.advanceSchedule(ctx, r.now); err != nil {
+		r.schedule = retention.Schedule{Current: []retention.Policy{{}}}
+	} else {
+		r.enabled = c.cfg.RetentionEnabled && r.now.Sub(c.lastRetention) >= c.cfg.RetentionInterval
+		r.usage, err = c.measure(ctx, r.schedule.InForce(), r.now)
 	}
-	r := &retention{cutoff: s.sizeCutoff}
-	if s.enabled {
-		r = s.make(tenant, periodOf(s.c.deps.Limits.For(tenant)))
-		if held := s.inForce.held(tenant); held != nil {
-			r.held = s.make(tenant, *held)
-			if !r.held.byStream() && len(r.rules) == 0 {
-				r.cutoff, r.held = min(r.cutoff, r.held.cutoff), nil
-			}
-		}
+
+	usage := r.usage
+	if usage == nil {
+		usage = retention.NewUsage(c.periods, r.now)
 	}
-	s.tenants[tenant] = r
-	return r
+	if r.expiry = r.schedule.Decide(r.now, usage); !r.enabled {
+		r.expiry = r.expiry.OnlyBySize()
+	}
+	return r, err
 }
 
-// make returns the cutoffs of a tenant for a retention from its current or previous limits.
-func (s *ruleset) make(tenant string, p period) *retention {
-	const ms = time.Millisecond
-	r := &retention{cutoff: max(s.sizeCutoff, cutoffOf(s.now, time.Duration(p.Period)*ms))}
-	for _, rule := range p.Streams {
-		matchers, err := syntax.ParseMatchers(rule.Selector)
-		if err != nil {
-			s.c.logger.Error("invalid retention_stream rule, ignoring", "tenant", tenant, "selector", rule.Selector, "err", err)
-			continue
-		}
-		r.rules = append(r.rules, streamRule{matchers, rule.Priority, max(s.sizeCutoff, cutoffOf(s.now, time.Duration(rule.Period)*ms))})
+// newRules returns the retention and the delete requests of this pass, and frees room if pushes are in danger. The
+// rules are usable with an error too.
+func (c *Compactor) newRules(ctx context.Context) (*ruleset, error) {
+	c.recompressed.Store(0)
+	r, err := c.decide(ctx)
+	errs := []error{err}
+	// A full disk may have no room for the horizon. It is then announced after the chunks are gone.
+	if urgent := c.urgent(r); urgent != nil {
+		_ = c.announceHorizon(ctx, &horizon{Size: c.freedUntil})
+		errs = append(errs, c.freeRoom(ctx, urgent))
 	}
-	return r
+	errs = append(errs, c.announceHorizon(ctx, &horizon{Size: c.freedUntil}), c.saveRetention(ctx))
+	r.sizeHorizon = max(c.horizons.horizon().Size, c.freedUntil)
+	c.logSize(r)
+	if c.cfg.RetentionEnabled && c.deps.Deletes != nil {
+		errs = append(errs, c.dueRequests(ctx, r))
+	}
+	return r, errors.Join(errs...)
 }
 
 // fingerprint returns a text that differs if the rules of tenants have changed since the last pass over a table. The
 // cutoffs of periods are left out: they move all the time, and seenFiles.nextExpiry is when the next chunk expires.
 func (s *ruleset) fingerprint(tenants []string) string {
-	text := ""
-	for _, t := range tenants {
-		l := s.c.deps.Limits.For(t)
-		text += fmt.Sprintf("%s %s %v %v\n", t, l.RetentionPeriod, l.RetentionStream, s.inForce.held(t))
-	}
-	return fmt.Sprintf("%v %d\n%s", s.enabled, s.sizeCutoff, text)
+	return fmt.Sprintln(s.sizeHorizon, s.expiry.Fingerprint(tenants))
 }
 
-// shortest returns the shortest period of any stream of a tenant with these limits, 0 if there is none.
-func shortest(l *limits.Limits) time.Duration {
-	shortest := l.RetentionPeriod
-	for _, r := range l.RetentionStream {
-		if shortest == 0 || r.Period < shortest {
-			shortest = r.Period
-		}
-	}
-	return shortest
+// sizeCutoff returns the end of the latest day that a size bound expires, or retention.Never.
+func (s *ruleset) sizeCutoff() int64 { return s.c.latestSizeCutoff(s.expiry) }
+
+// mayExpire reports whether a table can have an expired chunk: each of its chunks ends on its day or later.
+func (s *ruleset) mayExpire(t *table) bool {
+	first := t.day * schema.MillisPerDay
+	return s.expiry.LatestCutoff() > first || s.mayHaveSwept(t)
 }
 
-// mayExpire reports whether the table of a day can have an expired chunk: each of its chunks ends in it or later.
-func (s *ruleset) mayExpire(firstMilli int64) bool {
-	if max(s.sizeCutoff, s.sizeHorizon) > firstMilli {
-		return true
-	}
-	if !s.enabled {
-		return false
-	}
-	o := s.c.deps.Limits
-	all := []*limits.Limits{o.Defaults()}
-	for _, t := range o.Tenants() {
-		all = append(all, o.For(t))
-	}
-	return slices.ContainsFunc(all, func(l *limits.Limits) bool {
-		p := shortest(l)
-		return p > 0 && cutoffOf(s.now, p) > firstMilli
-	})
+// mayHaveSwept reports whether a table may have rows of chunks that a size bound has removed from a disk. Its first
+// chunks may have begun on the day before, in another period.
+func (s *ruleset) mayHaveSwept(t *table) bool {
+	first, chunks := t.day*schema.MillisPerDay, s.c.deps.Chunks
+	return first < s.sizeHorizon && (chunks.InDirectory(t.period) || chunks.InDirectory(s.c.periods.At(first-1)))
 }
 
 // concerns reports whether a delete request may touch a chunk that has a row in the table of a day. A chunk over

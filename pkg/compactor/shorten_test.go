@@ -45,6 +45,7 @@ func testShorterRetentionHolds(t *testing.T, store string) {
 				w.deps.Logger = slog.New(slog.NewTextHandler(&out, nil))
 				w.restart()
 				require.NoError(t, w.limits.Reload(map[string]limits.Limits{"audit": c.before}))
+				w.settle()
 				for _, age := range []int{5, 20} {
 					w.put("audit", app("a"), line(time.Now().Add(-time.Duration(age)*d), fmt.Sprint("age ", age)))
 				}
@@ -132,15 +133,22 @@ func TestMemberAway(t *testing.T) {
 	})
 }
 
-// TestRetentionFormat reads and writes the first format of the stored retention.
+// TestRetentionFormat reads the object of an earlier release, and writes one that such a release can read.
 func TestRetentionFormat(t *testing.T) {
-	const text = `{"version":1,"defaults":{"period":2592000000},"tenants":{"audit":{"period":31536000000,` +
+	const earlier = `{"version":1,"defaults":{"period":2592000000},"tenants":{"audit":{"period":31536000000,` +
 		`"streams":[{"selector":"{app=\"a\"}","priority":1,"period":86400000}],"next":{"period":259200000},"since":1767225600000}}}`
-	var r retentions
-	require.NoError(t, json.Unmarshal([]byte(text), &r))
-	require.Equal(t, int64(31536000000), r.held("audit").Period)
-	require.Nil(t, r.held("acme"))
-	written, err := json.Marshal(&r)
+	o, err := parseRetention([]byte(earlier))
+	require.NoError(t, err)
+	require.Len(t, o.Current, 1)
+	require.Equal(t, `1y, {app="a"} 1d`, o.Current[0].For("audit").String())
+	require.Equal(t, "30d", o.Current[0].For("acme").String())
+
+	const text = `{"version":1,"defaults":{"period":2592000000},"current":[{"defaults":{"period":259200000},"max_bytes":1048576}],` +
+		`"replaced":[{"policy":{"defaults":{"period":2592000000}},"at":1767225600000}],"writer":"ABC"}`
+	o, err = parseRetention([]byte(text))
+	require.NoError(t, err)
+	require.Equal(t, []string{"30d", "3d, max_bytes 1.0 MiB"}, o.status().InForce)
+	written, err := json.Marshal(&o)
 	require.NoError(t, err)
 	require.Equal(t, text, string(written))
 }

@@ -26,6 +26,10 @@ type Status struct {
 	// Marked and Deleted count chunks by day since the start of the process: taken out of the index, and removed.
 	Marked  map[string]int `json:"chunks_marked"`
 	Deleted map[string]int `json:"chunks_deleted"`
+	// Restored counts the expired chunks that this process has put back into the index.
+	Restored int `json:"chunks_restored,omitempty"`
+	// Retention is known to every member (Report).
+	Retention RetentionStatus `json:"retention,omitzero"`
 }
 
 // status is shared between cycles and the page.

@@ -45,14 +45,29 @@ type table struct {
 	late    []string
 }
 
+// newTable returns a table whose files are not listed yet.
+func (c *Compactor) newTable(id tableID) *table {
+	p := &c.periods[id.period]
+	return &table{
+		period:  id.period,
+		day:     id.day,
+		name:    p.Table(id.day),
+		p:       p,
+		bucket:  c.deps.Bucket(id.period),
+		bad:     &c.bad,
+		revoked: c.revoked,
+	}
+}
+
 // listTables returns the tables of all periods, newest first.
 func (c *Compactor) listTables(ctx context.Context) ([]*table, error) {
 	var out []*table
 	for i := range c.periods {
-		p := &c.periods[i]
 		b := c.deps.Bucket(i)
 		err := shipper.EachTable(ctx, c.periods, i, b, func(day int64, name string) error {
-			out = append(out, &table{period: i, day: day, name: name, p: p, bucket: b, bad: &c.bad, revoked: c.revoked})
+			t := c.newTable(tableID{i, day})
+			t.name = name
+			out = append(out, t)
 			return nil
 		})
 		if err != nil {
@@ -62,6 +77,8 @@ func (c *Compactor) listTables(ctx context.Context) ([]*table, error) {
 	slices.SortFunc(out, func(a, b *table) int { return int(b.day - a.day) })
 	return out, nil
 }
+
+func (t *table) id() tableID { return tableID{t.period, t.day} }
 
 // prefix returns the prefix of the keys of the table's files.
 func (t *table) prefix() string { return t.p.TableKey(t.name) }
@@ -188,8 +205,8 @@ const workPrefix = "work-"
 const downloads = 8
 
 // open fetches the common files of a table, the files of the given tenants, and the files of the tenants whose rows
-// will move out of the common files.
-func (c *Compactor) open(ctx context.Context, t *table, tenants map[string]bool) (_ *openTable, err error) {
+// will move out of the common files. more are local files with rows that count like a common file.
+func (c *Compactor) open(ctx context.Context, t *table, tenants map[string]bool, more ...string) (_ *openTable, err error) {
 	o := &openTable{table: t, tenants: maps.Clone(tenants), moved: map[string]mark{}}
 	if err := os.MkdirAll(c.cfg.Directory, 0o777); err != nil {
 		return nil, fmt.Errorf("cannot open table %s: %w", t.name, err)
@@ -205,6 +222,13 @@ func (c *Compactor) open(ctx context.Context, t *table, tenants map[string]bool)
 	byTenant := t.byTenant()
 	if err := c.fetchInSteps(ctx, o, byTenant[""]); err != nil {
 		return nil, err
+	}
+	for _, path := range more {
+		file, err := boltindex.Open(path)
+		if err != nil {
+			return nil, err
+		}
+		o.copies = append(o.copies, fileCopy{file: file})
 	}
 	if err := o.findGroups(); err != nil {
 		return nil, err

@@ -26,7 +26,7 @@ type output struct {
 
 // writeGroup writes the rows of a compaction group according to the plan, and adds the chunks whose rows are removed to
 // the marks. A nil plan keeps all rows.
-func (c *Compactor) writeGroup(o *openTable, u *compactionGroup, p *plan, number int, marks *marksWriter) (out *output, err error) {
+func (c *Compactor) writeGroup(o *openTable, u *compactionGroup, p *plan, number int, marks *removals) (out *output, err error) {
 	out = &output{group: u, path: filepath.Join(o.dir, fmt.Sprintf("out-%d", number))}
 	b, err := boltindex.NewBuilder(out.path)
 	if err != nil {
@@ -62,7 +62,7 @@ type groupWriter struct {
 	o     *openTable
 	p     *plan
 	b     *boltindex.Builder
-	marks *marksWriter
+	marks *removals
 	out   *output
 	added []schema.Row
 	// names counts the rows of label names.
@@ -84,7 +84,7 @@ func (w *groupWriter) row(row schema.Row) error {
 	var keep bool
 	switch r.Kind {
 	case schema.KindChunk:
-		keep, err = w.keepChunk(&r)
+		keep, err = w.keepChunk(&r, row.Value)
 	case schema.KindLabelNames:
 		// All tenants share it, and it references no chunk: it is kept as long as any tenant has the stream.
 		keep = !w.p.deadSeries[r.Series]
@@ -101,16 +101,22 @@ func (w *groupWriter) row(row schema.Row) error {
 }
 
 // keepChunk reports whether a chunk's row is kept. If not, the chunk is marked.
-func (w *groupWriter) keepChunk(r *schema.ParsedRow) (bool, error) {
+func (w *groupWriter) keepChunk(r *schema.ParsedRow, value []byte) (bool, error) {
 	name, err := schema.ParseChunkKey(string(r.Chunk))
 	if err != nil {
 		return true, nil
 	}
 	id := streamID{string(r.Tenant), r.Series}
-	if _, goes := w.p.goes(id, r.Chunk, name); goes {
-		return false, w.marks.add(r.Series, r.Chunk)
+	if _, goes := w.p.goes(id, r.Chunk, name); !goes {
+		return true, nil
 	}
-	return true, nil
+	if !w.p.cutoff(id).Expires(name) {
+		return false, w.marks.replaced.add(r.Series, r.Chunk)
+	}
+	if w.o.isTSDB() {
+		name.SetSize(value)
+	}
+	return false, w.marks.expired.addExpired(expiredChunk{mark{r.Series, name}, w.p.expiring[id]})
 }
 
 // addBefore adds the rows of new chunks that sort before a key; nil means all.
@@ -126,7 +132,7 @@ func (w *groupWriter) addBefore(key []byte) error {
 
 // publish uploads the new files, the deletion marks, and the manifest that supersedes the old files and replaces
 // damaged manifests.
-func (c *Compactor) publish(ctx context.Context, o *openTable, outputs []*output, merged bool, marks *marksWriter, insteadOf manifests) error {
+func (c *Compactor) publish(ctx context.Context, o *openTable, outputs []*output, merged bool, marks *removals, insteadOf manifests) error {
 	stamp := c.newStamp(o.table, merged)
 	m := &manifest{PathPrefix: o.p.PathPrefix, Table: o.name, Created: c.now().UnixMilli()}
 	m.Due = m.Created + c.cfg.Grace.Milliseconds()
@@ -151,7 +157,7 @@ func (c *Compactor) publish(ctx context.Context, o *openTable, outputs []*output
 		return err
 	}
 	if len(insteadOf) == 0 {
-		m.Marks = append([]string{}, marks.keys...)
+		m.Marks = marks.keys()
 	}
 	if err := pointMarked.Hit(); err != nil {
 		return err

@@ -34,7 +34,7 @@ type Logstore struct {
 	MaxBytes int `loki:"max_bytes,bytes"`
 	// MaxDiskPercent is the usage of the disk with filesystem stores above which the oldest days are removed; 0: no limit.
 	MaxDiskPercent float64 `loki:"max_disk_percent" max:"100"`
-	// ShortenRetentionAfter delays the effect of a shorter retention, so that a mistake in the limits can be corrected; 0: no
+	// ShortenRetentionAfter delays the effect of settings that delete more, so that a mistake can be corrected; 0: no
 	// delay.
 	ShortenRetentionAfter time.Duration `loki:"shorten_retention_after" default:"10m"`
 	// IndexCacheSize bounds the downloaded index files on the disk, for each index store; 0: no limit.

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/schema"
@@ -67,7 +66,7 @@ func (s *Store) SyncObjects(ctx context.Context) error {
 }
 
 // EachChunk calls fn with all chunks in the directories of filesystem stores and the bytes that their objects
-// occupy there, whether an index references them or not.
+// occupy there, whether an index references them or not. A copy of a chunk that belongs to another store is left out.
 func (s *Store) EachChunk(ctx context.Context, fn func(name schema.ChunkName, size int64) error) error {
 	done := map[objstore.Bucket]bool{}
 	for i, o := range s.stores {
@@ -80,8 +79,8 @@ func (s *Store) EachChunk(ctx context.Context, fn func(name schema.ChunkName, si
 				return nil
 			}
 			name, err := schema.ParseChunkPath(info.Key)
-			if err != nil {
-				return nil // It is another object.
+			if err != nil || s.storeOf(name.ChunkRef).Bucket != o.Bucket {
+				return nil //nolint:nilerr // It is another object.
 			}
 			return fn(name, cmp.Or(info.Occupied, info.Size))
 		})
@@ -92,27 +91,38 @@ func (s *Store) EachChunk(ctx context.Context, fn func(name schema.ChunkName, si
 	return nil
 }
 
-// EachChunkOf calls fn with all chunk objects of a tenant, and the times at which they were written.
-func (s *Store) EachChunkOf(ctx context.Context, tenant string, fn func(schema.ChunkName, time.Time) error) error {
+// InDirectory reports whether the chunks of a period are in a filesystem store.
+func (s *Store) InDirectory(period int) bool { return s.stores[period].Filesystem }
+
+// EachChunkOf calls fn with all chunk objects of some tenants, which must be in ascending order.
+func (s *Store) EachChunkOf(
+	ctx context.Context, tenants []string, fn func(schema.ChunkName, objstore.ObjectInfo) error,
+) error {
 	done := map[objstore.Bucket]bool{}
 	for _, o := range s.stores {
 		if done[o.Bucket] {
 			continue
 		}
 		done[o.Bucket] = true
-		prefix := tenant + "/"
-		if o.Filesystem {
-			prefix = "" // Old schemas encode the tenant in the name of the file.
-		}
-		err := o.Bucket.List(ctx, prefix, func(info objstore.ObjectInfo) error {
-			name, err := o.ParseChunkKey(info.Key)
-			if err != nil || name.Tenant != tenant || s.storeOf(name.ChunkRef).Bucket != o.Bucket {
-				return nil //nolint:nilerr // It is another object.
+		for i, tenant := range tenants {
+			prefix := tenant + "/"
+			if o.Filesystem {
+				prefix = "" // Old schemas encode the tenant in the name of the file, so one listing has all tenants.
 			}
-			return fn(name, info.ModTime)
-		})
-		if err != nil {
-			return fmt.Errorf("cannot list chunks in %s: %w", o.Bucket.Name(), err)
+			if o.Filesystem && i > 0 {
+				break
+			}
+			err := o.Bucket.List(ctx, prefix, func(info objstore.ObjectInfo) error {
+				name, err := o.ParseChunkKey(info.Key)
+				_, wanted := slices.BinarySearch(tenants, name.Tenant)
+				if err != nil || !wanted || s.storeOf(name.ChunkRef).Bucket != o.Bucket {
+					return nil //nolint:nilerr // It is another object.
+				}
+				return fn(name, info)
+			})
+			if err != nil {
+				return fmt.Errorf("cannot list chunks in %s: %w", o.Bucket.Name(), err)
+			}
 		}
 	}
 	return nil

@@ -21,6 +21,7 @@ func (m *builder) compactor() {
 	resync := m.resync()
 	c := compactor.DefaultConfig
 	c.Directory, c.ID = filepath.Join(in.WorkingDirectory, "tables"), m.Instance+"@"+m.host.Name+":"+in.WorkingDirectory
+	c.Cluster, c.Member = m.cfg.Memberlist.Label, m.Member
 	c.Interval, c.RetentionInterval = in.CompactionInterval, in.ApplyRetentionInterval
 	c.RetentionEnabled, c.DeleteDelay, c.DeleteWorkers = in.RetentionEnabled, in.RetentionDeleteDelay, in.RetentionDeleteWorkerCount
 	c.TableTimeout, c.DeleteBatch = in.RetentionTableTimeout, in.DeleteBatchSize

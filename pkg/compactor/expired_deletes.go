@@ -1,0 +1,175 @@
+package compactor
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+
+	"logstore/pkg/deletes"
+	"logstore/pkg/format/schema"
+	"logstore/pkg/objstore"
+)
+
+// An undo must not bring back lines of a delete request. Three rules see to that:
+//
+//   - A request is applied to the expired chunks before it is marked as processed. The rest of such a chunk is expired
+//     in its place. So the undo is safe even if the request is removed later, or delete requests are turned off.
+//   - A chunk that was replaced or deleted never comes back, whatever expiry records say.
+//   - An earlier release passes over expired chunks. So the undo applies the processed requests once more to the chunks
+//     that are older than these requests.
+
+// replacedChunks are the chunks whose marks say that they are gone for good. It reads the marks on first use.
+type replacedChunks struct {
+	c      *Compactor
+	chunks chunkSet
+}
+
+func (r *replacedChunks) load(ctx context.Context) error {
+	if r.chunks != nil {
+		return nil
+	}
+	chunks := chunkSet{}
+	forGood := func(name marksName) bool { return !name.expired && !name.ofNewChunks }
+	for _, b := range r.c.buckets() {
+		// The hash is that of the whole key: a chunk that was copied to another layout has the same content key.
+		if err := eachMarked(ctx, b, forGood, chunks.addKey); err != nil {
+			return err
+		}
+	}
+	slices.Sort(chunks)
+	r.chunks = chunks
+	return nil
+}
+
+// rescue takes deleted lines out of expired chunks.
+type rescue struct {
+	writer *chunkWriter
+	gone   *replacedChunks
+	// marks get the chunks that are replaced.
+	marks *removals
+}
+
+func (c *Compactor) newRescue(b objstore.Bucket, gone *replacedChunks) *rescue {
+	return &rescue{
+		writer: c.newChunkWriter(orphansTable, b, c.notices, c.lock.checkHeld),
+		gone:   gone,
+		marks:  c.newRemovals(b, orphansTable),
+	}
+}
+
+// restorable returns the chunks that can take the place of expired chunks in the index.
+func (r *rescue) restorable(ctx context.Context, chunks []expiredChunk) ([]expiredChunk, error) {
+	unchanged, replacements, err := r.clean(ctx, chunks, nil)
+	return append(unchanged, replacements...), err
+}
+
+// clean applies delete requests to the chunks that may still come back, and stores the replacements.
+func (r *rescue) clean(
+	ctx context.Context, chunks []expiredChunk, due []*deletes.Filter,
+) (unchanged, replacements []expiredChunk, err error) {
+	if err := r.gone.load(ctx); err != nil {
+		return nil, nil, err
+	}
+	c := r.writer.c
+	var mu sync.Mutex
+	err = r.writer.each(ctx, len(chunks), func(ctx context.Context, i int) error {
+		e := chunks[i]
+		if r.gone.chunks.hasKey(e.name) {
+			return nil
+		}
+		object, err := c.deps.Chunks.StatChunk(ctx, e.name)
+		if errors.Is(err, objstore.ErrNotFound) {
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		rest, err := r.replace(ctx, e, slices.Concat(due, c.missedRequests(e.name, object)))
+		if err != nil {
+			return err
+		}
+
+		mu.Lock()
+		defer mu.Unlock()
+		if rest == nil {
+			unchanged = append(unchanged, e)
+			return nil
+		}
+		if !rest.empty {
+			replacements = append(replacements, expiredChunk{mark{e.series, rest.name}, e.labels})
+		}
+		return r.marks.replaced.add(e.series, []byte(e.name.Key()))
+	})
+	if err == nil {
+		err = r.writer.flush(ctx)
+	}
+	return unchanged, replacements, err
+}
+
+// replace returns what takes the place of a chunk, or nil if the chunk stays as it is.
+func (r *rescue) replace(ctx context.Context, e expiredChunk, filters []*deletes.Filter) (*substitute, error) {
+	filters = slices.DeleteFunc(filters, func(f *deletes.Filter) bool { return !e.concerns(f) })
+	if slices.ContainsFunc(filters, func(f *deletes.Filter) bool { return f.Covers(e.name.Bounds()) }) {
+		return &substitute{empty: true}, nil
+	}
+	// A frozen leader may yet remove a condemned chunk, so its lines need another key.
+	condemned := r.writer.notices.condemned(schema.ContentKey(e.name.ChunkRef))
+	if len(filters) == 0 && !condemned {
+		return nil, nil
+	}
+	return r.writer.replace(ctx, e.name, filters, condemned)
+}
+
+func (e *expiredChunk) concerns(f *deletes.Filter) bool {
+	return f.Overlaps(e.name.Bounds()) && f.MatchStream(e.labels)
+}
+
+// commit stores the marks. The replacements must be in the index or among the expired marks by now.
+func (r *rescue) commit(ctx context.Context) error {
+	if err := r.marks.finish(ctx); err != nil {
+		return err
+	}
+	return withdrawMarks(ctx, r.writer.bucket, r.writer.marksKeys)
+}
+
+// deleteFromExpired applies delete requests of one tenant to the tenant's expired chunks.
+func (c *Compactor) deleteFromExpired(ctx context.Context, tenant string, filters []*deletes.Filter) error {
+	records, err := c.listRecords(ctx)
+	if err != nil {
+		return err
+	}
+	gone := &replacedChunks{c: c}
+	for _, record := range records {
+		if err := c.deleteFromRecord(ctx, record, tenant, filters, gone); err != nil {
+			return fmt.Errorf("cannot apply delete requests to the expired chunks of %s: %w", tenant, err)
+		}
+	}
+	return nil
+}
+
+func (c *Compactor) deleteFromRecord(
+	ctx context.Context, record expiryRecord, tenant string, filters []*deletes.Filter, gone *replacedChunks,
+) error {
+	chunks, err := c.readRecord(ctx, record)
+	chunks = slices.DeleteFunc(chunks, func(e expiredChunk) bool {
+		return e.name.Tenant != tenant || !slices.ContainsFunc(filters, e.concerns)
+	})
+	if err != nil || len(chunks) == 0 {
+		return err
+	}
+
+	r := c.newRescue(record.bucket, gone)
+	_, replacements, err := r.clean(ctx, chunks, filters)
+	if err != nil {
+		return err
+	}
+	for _, e := range replacements {
+		if err := r.marks.expired.addExpired(e); err != nil {
+			return err
+		}
+	}
+	c.undone = "" // The undo has not seen the new record.
+	return r.commit(ctx)
+}

@@ -1,0 +1,62 @@
+package compactor
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"logstore/pkg/retention"
+)
+
+// conflictLogInterval is how often the log repeats that another cluster has another retention.
+const conflictLogInterval = time.Hour
+
+// OtherCluster is a cluster that uses the same bucket with another retention.
+type OtherCluster struct {
+	// Cluster is its memberlist.cluster_label, and Member the member that has published its retention.
+	Cluster   string `json:"cluster,omitempty"`
+	Member    string `json:"member"`
+	Retention string `json:"retention"`
+	// Claim is the key of its claim.
+	Claim string `json:"claim"`
+}
+
+// exchangeClaims publishes the retention of this cluster and reads those of others. The member that the ring has
+// elected does so whether it gets the lock or not, because the leader may belong to another cluster.
+func (c *Compactor) exchangeClaims(ctx context.Context) {
+	own, now := c.policy(), c.now()
+	c.others, c.claimsErr = c.claims.Exchange(ctx, own, now)
+	if errors.Is(c.claimsErr, retention.ErrNotClaimed) {
+		if ctx.Err() == nil {
+			c.logger.Warn("retention not published, other clusters on this bucket would ignore it", "err", c.claimsErr)
+		}
+		c.claimsErr = nil
+	}
+	if c.claimsErr != nil {
+		return
+	}
+
+	disagreeing := slices.DeleteFunc(slices.Clone(c.others), func(o *retention.Claim) bool { return !o.Disagrees(own) })
+	var conflicts []OtherCluster
+	for _, o := range disagreeing {
+		conflicts = append(conflicts, OtherCluster{o.Cluster, o.Member, o.Policy.String(), o.Key})
+	}
+	c.metrics.conflicts.Set(float64(len(conflicts)))
+	if slices.Equal(conflicts, c.conflicts) && now.Sub(c.conflictsLogged) < conflictLogInterval {
+		return
+	}
+	c.conflicts, c.conflictsLogged = conflicts, now
+	for _, o := range disagreeing {
+		c.logger.Warn("another cluster uses this bucket with another retention, the longer one holds",
+			"cluster", o.Cluster, "member", o.Member, "its_retention", o.Policy.String(), "own_retention", own.String(),
+			"claim", o.Key, "ends_unless_renewed", o.Ends().UTC().Format(time.RFC3339))
+	}
+}
+
+// resignClaim notes that the ring has elected another member.
+func (c *Compactor) resignClaim() {
+	c.claims.Resign()
+	c.conflicts = nil
+	c.metrics.conflicts.Set(0)
+}

@@ -1,0 +1,268 @@
+package compactor
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/cespare/xxhash/v2"
+
+	"logstore/pkg/format/schema"
+	"logstore/pkg/objstore"
+	"logstore/pkg/retention"
+)
+
+// Loss is what a tenant loses by an expiry.
+type Loss struct {
+	Tenant string `json:"tenant"`
+	// Days counts the days that lose lines, from FirstDay to LastDay. The other numbers are sums over these days.
+	Days     int    `json:"days"`
+	FirstDay string `json:"first_day"`
+	LastDay  string `json:"last_day"`
+	Streams  int    `json:"streams"`
+	Chunks   int    `json:"chunks"`
+	// Bytes is the size of the chunks in the bucket.
+	Bytes int64 `json:"bytes"`
+}
+
+// Expiry says what some settings would delete.
+type Expiry struct {
+	// Losses are sorted by tenant.
+	Losses []Loss `json:"tenants"`
+	// Warnings name the rules and the overrides that match no stored stream.
+	Warnings []string `json:"warnings,omitempty"`
+}
+
+// Preview returns what the settings of this compactor would expire if they were in force now. It takes no lock and
+// changes nothing in the bucket. It ignores the claims of other clusters, which may end.
+func (c *Compactor) Preview(ctx context.Context) (*Expiry, error) {
+	now, schedule := c.now(), retention.Schedule{Current: []retention.Policy{c.policy()}}
+	usage, err := c.measure(ctx, schedule.Current, now)
+	if err != nil {
+		return nil, err
+	}
+	if c.notices, err = readNotices(ctx, c.buckets(), nil); err != nil {
+		return nil, err
+	}
+	c.revoked = c.notices.revoked()
+	ms := bucketManifests{}
+	for _, b := range c.buckets() {
+		if ms[b], err = readManifests(ctx, b); err != nil {
+			return nil, err
+		}
+	}
+	tables, err := c.listTables(ctx)
+	if err != nil {
+		return nil, err
+	}
+	nothing := retention.Schedule{Current: []retention.Policy{{}}}
+	return c.compare(ctx, tables, ms, nothing.Decide(now, usage), schedule.Outlook(now, usage))
+}
+
+// auditedTables is how many of the newest tables are searched for the streams that the rules name, beside the tables
+// that lose chunks.
+const auditedTables = 3
+
+// compare returns the indexed chunks that one decision keeps and the other one expires. The tables are newest first.
+func (c *Compactor) compare(
+	ctx context.Context, tables []*table, ms bucketManifests, before, after *retention.Decision,
+) (*Expiry, error) {
+	t := &lossTally{
+		before:  before,
+		after:   after,
+		tenants: map[string]*tenantTally{},
+		audit:   retention.NewAudit(c.policy()),
+	}
+	for i, listed := range tables {
+		audited := i < auditedTables && t.audit.Open()
+		if !audited && !mayLose(listed, after) {
+			continue
+		}
+		if err := t.addTable(ctx, c, c.newTable(listed.id()), ms[listed.bucket]); err != nil {
+			return nil, err
+		}
+	}
+	losses, err := t.losses(ctx, c.deps.Chunks)
+	return &Expiry{Losses: losses, Warnings: t.audit.Warnings()}, err
+}
+
+// mayLose reports whether a table can have an expired chunk: each of its chunks ends on its day or later.
+func mayLose(t *table, d *retention.Decision) bool {
+	return t.day*schema.MillisPerDay < d.LatestCutoff()
+}
+
+// lossTally sums up the chunks that expire. It holds 8 bytes for each chunk.
+type lossTally struct {
+	before  *retention.Decision
+	after   *retention.Decision
+	tenants map[string]*tenantTally
+	audit   *retention.Audit
+}
+
+type tenantTally struct {
+	before  *retention.Tenant
+	after   *retention.Tenant
+	days    map[int64]bool
+	streams map[uint64]struct{}
+	chunks  chunkSet
+}
+
+func (t *lossTally) tenant(name string) *tenantTally {
+	if t.tenants[name] == nil {
+		t.tenants[name] = &tenantTally{
+			before:  t.before.Tenant(name),
+			after:   t.after.Tenant(name),
+			days:    map[int64]bool{},
+			streams: map[uint64]struct{}{},
+		}
+	}
+	return t.tenants[name]
+}
+
+func (t *lossTally) addTable(ctx context.Context, c *Compactor, tb *table, ms manifests) error {
+	if err := tb.list(ctx, ms); err != nil {
+		return err
+	}
+	tenants := map[string]bool{}
+	for _, f := range tb.files {
+		tenants[f.Tenant] = true
+	}
+	o, err := c.open(ctx, tb, tenants)
+	if err != nil {
+		return err
+	}
+	defer o.close()
+
+	for _, group := range o.groups {
+		p := &plan{o: o, u: group}
+		streams, err := p.readLabels(func([]byte, schema.SeriesID) bool { return true })
+		if err != nil {
+			return err
+		}
+		// The chunk rows of a stream are adjacent.
+		var current streamID
+		var before, after retention.Cutoffs
+		err = p.eachChunk(func(id streamID, _ []byte, name schema.ChunkName) error {
+			tally := t.tenant(id.tenant)
+			if id != current {
+				current, before, after = id, tally.before.Stream(streams[id]), tally.after.Stream(streams[id])
+				t.audit.See(id.tenant, streams[id])
+			}
+			if after.Expires(name) && !before.Expires(name) {
+				tally.days[tb.day], tally.streams[xxhash.Sum64(id.series[:])] = true, struct{}{}
+				tally.chunks.add(name)
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// losses adds the sizes of the chunks, which only a listing has.
+func (t *lossTally) losses(ctx context.Context, chunks Chunks) ([]Loss, error) {
+	maps.DeleteFunc(t.tenants, func(_ string, tally *tenantTally) bool { return len(tally.chunks) == 0 })
+	tenants := slices.Sorted(maps.Keys(t.tenants))
+	losses := make([]Loss, len(tenants))
+	for i, name := range tenants {
+		tally := t.tenants[name]
+		slices.Sort(tally.chunks)
+		tally.chunks = slices.Compact(tally.chunks)
+		days := slices.Sorted(maps.Keys(tally.days))
+		losses[i] = Loss{
+			Tenant:   name,
+			Days:     len(days),
+			FirstDay: dayText(days[0]),
+			LastDay:  dayText(days[len(days)-1]),
+			Streams:  len(tally.streams),
+			Chunks:   len(tally.chunks),
+		}
+	}
+
+	err := chunks.EachChunkOf(ctx, tenants, func(name schema.ChunkName, o objstore.ObjectInfo) error {
+		if i, _ := slices.BinarySearch(tenants, name.Tenant); t.tenants[name.Tenant].chunks.has(name.ChunkRef) {
+			losses[i].Bytes += o.Size
+		}
+		return nil
+	})
+	return losses, err
+}
+
+// Forecast says what will expire when a wait is over: that of changed settings, or that of the files of other programs
+// on a disk with a size bound.
+type Forecast struct {
+	// From is when the wait ends.
+	From time.Time `json:"from"`
+	// Changes is empty if the settings have not changed.
+	Changes []retention.Change `json:"changes,omitempty"`
+	Expiry
+}
+
+// forecastValidity is how long a forecast is used while the settings stay.
+const forecastValidity = time.Hour
+
+// cachedForecast is the expiry of the last forecast. It costs a scan of all tables that lose chunks.
+type cachedForecast struct {
+	key    string
+	at     time.Time
+	expiry *Expiry
+}
+
+// forecast publishes what is about to expire, in the log, the metrics and the status.
+func (c *Compactor) forecast(ctx context.Context, tables []*table, ms bucketManifests, r *ruleset) error {
+	if r.usage == nil {
+		return nil // The pass reports why.
+	}
+	f, err := c.newForecast(ctx, tables, ms, r)
+	if err != nil {
+		return fmt.Errorf("cannot tell which logs are about to expire: %w", err)
+	}
+	c.metrics.showForecast(f)
+	c.stored.Forecast = f
+	return c.saveRetention(ctx)
+}
+
+// newForecast returns nil if nothing waits.
+func (c *Compactor) newForecast(
+	ctx context.Context, tables []*table, ms bucketManifests, r *ruleset,
+) (*Forecast, error) {
+	f := &Forecast{From: r.schedule.NextChange(c.cfg.ShortenAfter)}
+	for _, old := range r.schedule.Replaced {
+		f.Changes = append(f.Changes, r.schedule.Current[0].Shortens(old.Policy)...)
+	}
+	if f.From.IsZero() {
+		if r.schedule.Outlook(r.now, r.usage).Fingerprint(nil) == r.schedule.Decide(r.now, r.usage).Fingerprint(nil) {
+			c.lastForecast = cachedForecast{}
+			return nil, nil
+		}
+		f.From = r.usage.SettlesAt()
+		c.wake(f.From)
+	}
+	f.From = f.From.UTC()
+
+	before, after := r.schedule.Decide(f.From, r.usage), r.schedule.Outlook(f.From, r.usage)
+	losing := slices.DeleteFunc(slices.Clone(tables), func(t *table) bool { return !mayLose(t, after) })
+	key := fmt.Sprintln(len(losing), before.FingerprintAll(), after.FingerprintAll())
+	if last := c.lastForecast; last.key == key && r.now.Sub(last.at) < forecastValidity {
+		f.Expiry = *last.expiry
+		return f, nil
+	}
+
+	expiry, err := c.compare(ctx, tables, ms, before, after)
+	if err != nil {
+		return nil, err
+	}
+	c.lastForecast, f.Expiry = cachedForecast{key: key, at: r.now, expiry: expiry}, *expiry
+	for _, l := range f.Losses {
+		c.logger.Warn("logs are about to expire", "tenant", l.Tenant, "from", f.From.Format(time.RFC3339),
+			"days", l.Days, "first_day", l.FirstDay, "last_day", l.LastDay, "streams", l.Streams, "bytes", l.Bytes)
+	}
+	for _, warning := range f.Warnings {
+		c.logger.Warn("retention setting matches no stored logs", "warning", warning)
+	}
+	return f, nil
+}

@@ -1,0 +1,202 @@
+package compactor
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"logstore/pkg/objstore"
+	"logstore/pkg/retention"
+)
+
+// The leader keeps the schedule of package retention in an object (FORMAT.md), so that a delay survives restarts and a
+// change of the leader. The same object tells the other members what is about to expire.
+const (
+	retentionKey     = "__logstore__/compactor/retention.json"
+	retentionVersion = 1
+)
+
+// retentionObject is the content of that object.
+type retentionObject struct {
+	Version int `json:"version"`
+	// Defaults and Tenants are the rules of the oldest policy in force. Earlier releases know only these fields.
+	Defaults retention.Rules            `json:"defaults"`
+	Tenants  map[string]retention.Rules `json:"tenants,omitempty"`
+	retention.Schedule
+	Forecast *Forecast      `json:"forecast,omitempty"`
+	Others   []OtherCluster `json:"other_clusters,omitempty"`
+	// Writer is the nonce of the process that wrote the object.
+	Writer string `json:"writer,omitempty"`
+}
+
+func parseRetention(body []byte) (retentionObject, error) {
+	var o retentionObject
+	if err := json.Unmarshal(body, &o); err != nil {
+		return retentionObject{}, fmt.Errorf("%w: %w", errDamaged, err)
+	}
+	if o.Version != retentionVersion {
+		return retentionObject{}, fmt.Errorf("%w: its version is %d, not %d", errDamaged, o.Version, retentionVersion)
+	}
+	if len(o.Current) == 0 {
+		o.Current = []retention.Policy{{Defaults: o.Defaults, Tenants: o.Tenants}}
+	}
+	return o, nil
+}
+
+// storedRetention is the object as this process last read and advanced it.
+type storedRetention struct {
+	retentionObject
+	// body is what the bucket has, and damage the error if that cannot be parsed.
+	body   []byte
+	damage error
+	// known is set if the object could be read in this pass.
+	known bool
+	// unsaved is set while the bucket lacks changes of the object. They count all the same, as long as nobody else
+	// changes the object: on a full disk the delay of a new size bound must run without a write.
+	unsaved bool
+}
+
+// policy returns the retention that this member is configured with.
+func (c *Compactor) policy() retention.Policy { return c.cfg.Policy(c.deps.Limits) }
+
+// advanceSchedule reads the schedule and adds the current policies of all clusters. It writes nothing.
+func (c *Compactor) advanceSchedule(ctx context.Context, now time.Time) (retention.Schedule, error) {
+	s := &c.stored
+	s.known = false
+	if c.claimsErr != nil {
+		return retention.Schedule{}, c.claimsErr
+	}
+	if err := c.readRetention(ctx); err != nil {
+		return retention.Schedule{}, fmt.Errorf("cannot read which retention was in force: %w", err)
+	}
+
+	own := c.policy()
+	current := []retention.Policy{own}
+	for _, other := range c.others {
+		current = append(current, other.Policy)
+	}
+	var replaced []retention.Policy
+	s.Schedule, replaced = s.Advance(current, now, c.cfg.ShortenAfter)
+	s.Others, s.known, s.unsaved = c.conflicts, true, true
+	for _, old := range replaced {
+		c.logShortening(ctx, own.Shortens(old), now.Add(c.cfg.ShortenAfter))
+	}
+	if at := s.NextChange(c.cfg.ShortenAfter); !at.IsZero() {
+		c.wake(at)
+	}
+	return s.Schedule, nil
+}
+
+// readRetention reads the object. If it is absent or damaged, or its write was not finished, the schedule is empty:
+// all chunks are then kept for Config.ShortenAfter.
+func (c *Compactor) readRetention(ctx context.Context) error {
+	s := &c.stored
+	body, err := c.lock.bucket.Get(ctx, retentionKey)
+	absent := errors.Is(err, objstore.ErrNotFound)
+	if err != nil && !absent && !isDamaged(err) {
+		return err
+	}
+	if s.unsaved && bytes.Equal(body, s.body) {
+		return nil
+	}
+
+	*s = storedRetention{body: body}
+	if absent {
+		return nil
+	}
+	if s.damage = err; err == nil {
+		s.retentionObject, s.damage = parseRetention(body)
+	}
+	// The write may have been late, and have replaced a newer object.
+	if slices.ContainsFunc(c.notices.of(kindRetention), func(n *notice) bool { return n.writer == s.Writer }) {
+		s.retentionObject = retentionObject{}
+	}
+	return nil
+}
+
+// saveRetention writes the object if it has changed.
+func (c *Compactor) saveRetention(ctx context.Context) error {
+	s, b := &c.stored, c.lock.bucket
+	if !s.known {
+		return nil
+	}
+	if s.damage != nil {
+		if err := c.quarantine(ctx, b, retentionKey, s.damage); err != nil {
+			return err
+		}
+		s.body, s.damage = nil, nil
+	}
+
+	inForce := s.InForce()
+	s.Version, s.Defaults, s.Tenants = retentionVersion, inForce[0].Defaults, inForce[0].Tenants
+	c.status.update(func(status *Status) { status.Retention = s.status() })
+	body, err := json.Marshal(&s.retentionObject)
+	if err != nil {
+		return err
+	}
+	// An absent object says that everything is kept.
+	neverSet := s.body == nil && len(inForce) == 1 && inForce[0].Equal(retention.Policy{})
+	if s.unsaved = !neverSet && !bytes.Equal(body, s.body); !s.unsaved {
+		return nil
+	}
+
+	s.Writer = c.lock.nonce
+	if body, err = json.Marshal(&s.retentionObject); err != nil {
+		return err
+	}
+	announced := c.newNotice(b, kindRetention, "")
+	if err := announced.write(ctx); err != nil {
+		return err
+	}
+	if err := b.Put(ctx, retentionKey, body); err != nil {
+		return fmt.Errorf("cannot note which retention is in force: %w", err)
+	}
+	s.body, s.unsaved = body, false
+	return announced.remove(ctx)
+}
+
+// logShortening warns of settings that will delete more. A new store has nothing to lose, and gets no warning.
+func (c *Compactor) logShortening(ctx context.Context, changes []retention.Change, from time.Time) {
+	if tables, err := c.listTables(ctx); err == nil && len(tables) == 0 {
+		return
+	}
+	for _, change := range changes {
+		c.logger.Warn("retention shortened, older logs will be deleted", "tenant", change.Tenant,
+			"before", change.Before, "now", change.Now, "from", from.UTC().Format(time.RFC3339))
+	}
+}
+
+// RetentionStatus says which retention is in force, and what is about to expire.
+type RetentionStatus struct {
+	// InForce summarizes each policy in force. A chunk expires only if all of them expire it.
+	InForce  []string       `json:"in_force,omitempty"`
+	Forecast *Forecast      `json:"forecast,omitempty"`
+	Others   []OtherCluster `json:"other_clusters,omitempty"`
+}
+
+func (o *retentionObject) status() RetentionStatus {
+	status := RetentionStatus{Forecast: o.Forecast, Others: o.Others}
+	for _, p := range o.InForce() {
+		status.InForce = append(status.InForce, p.String())
+	}
+	return status
+}
+
+// Report is Status with the retention, which a member that is not the leader reads from the bucket.
+func (c *Compactor) Report(ctx context.Context) Status {
+	status := c.Status()
+	if status.Owner {
+		return status
+	}
+	// Without the object, the status has what this member knew last.
+	if body, err := c.lock.bucket.Get(ctx, retentionKey); err == nil {
+		if o, err := parseRetention(body); err == nil {
+			status.Retention = o.status()
+		}
+	}
+	return status
+}
