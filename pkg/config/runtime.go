@@ -26,6 +26,8 @@ type Runtime struct {
 	overrides *limits.Overrides
 	log       *slog.Logger
 	metrics   *runtimeMetrics
+	// warnings returns the probable mistakes in overrides.
+	warnings func(map[string]limits.Limits) []string
 
 	// last has the texts of the last loaded files. Only Load and Run use it, and Run begins after Load.
 	last [][]byte
@@ -35,6 +37,7 @@ type Runtime struct {
 func NewRuntime(c *Config, overrides *limits.Overrides, log *slog.Logger, reg prometheus.Registerer) *Runtime {
 	return &Runtime{
 		cfg: c.RuntimeConfig, defaults: c.Limits.Limits, overrides: overrides, log: log, metrics: newRuntimeMetrics(reg),
+		warnings: c.OverrideWarnings,
 	}
 }
 
@@ -148,6 +151,9 @@ func (r *Runtime) load() error {
 	}
 	r.last = texts
 	r.log.Info("runtime configuration loaded", "files", r.cfg.File, "tenants", len(tenants))
+	for _, warning := range r.warnings(tenants) {
+		r.log.Warn("runtime configuration has a probable mistake", "warning", warning)
+	}
 	if len(noEffect) > 0 {
 		r.log.Warn("runtime configuration keys have no effect", "keys", strings.Join(noEffect, ", "))
 	}

@@ -184,6 +184,7 @@ func (c *Config) warnings(isSet func(path string) bool) []string {
 	if !c.Compactor.RetentionEnabled && (c.Limits.RetentionPeriod > 0 || len(c.Limits.RetentionStream) > 0) {
 		warn("limits_config.retention_period and retention_stream delete nothing while compactor.retention_enabled is false")
 	}
+	w = append(w, retentionWarnings("limits_config", c.Limits.RetentionStream, nil)...)
 	if !c.Ruler.EnableAlertmanagerV2 && c.Ruler.AlertmanagerURL != "" {
 		warn("ruler.enable_alertmanager_v2 is false, and Alertmanagers no longer have version 1 of their API: they are spoken to in version 2")
 	}

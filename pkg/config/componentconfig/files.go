@@ -74,6 +74,7 @@ func (s *Settings) overrides() error {
 	if err != nil {
 		return err
 	}
+	s.FileWarnings = append(s.FileWarnings, s.cfg.OverrideWarnings(tenants)...)
 	var errs []error
 	for _, tenant := range slices.Sorted(maps.Keys(tenants)) {
 		lim := tenants[tenant]
