@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"logstore/pkg/compactor"
 	"logstore/pkg/config"
 	"logstore/pkg/config/componentconfig"
 	"logstore/pkg/tools/cli"
@@ -43,6 +44,9 @@ A * marks values that differ from the default. Then it puts, gets, lists and del
 sets, gets and deletes a key in each Redis, and asks each Alertmanager for its status. Nothing else is touched. It warns of a bucket without
 conditional puts, and of an S3 bucket that keeps old versions of deleted objects for good.
 
+If the file sets a retention or a size bound, the command reads the index, and says for each tenant which days, streams and bytes the file would delete.
+It warns of retention selectors and overrides that match nothing.
+
 Exit code 2 means that the file is rejected, 3 that a connection test failed.
 
   logstore config check loki.yaml
@@ -77,7 +81,9 @@ func explain(file string, expand bool, env config.LookupEnv, check func(*config.
 type Report struct {
 	*config.Explanation
 	Tried []Result `json:"tried,omitempty"`
-	OK    bool     `json:"ok"`
+	// Deletes is nil if the file keeps everything, or the bucket was not read.
+	Deletes *compactor.Expiry `json:"would_delete,omitempty"`
+	OK      bool              `json:"ok"`
 }
 
 func (c *check) run(ctx context.Context, io *cli.IO, args []string) error {
@@ -88,6 +94,7 @@ func (c *check) run(ctx context.Context, io *cli.IO, args []string) error {
 	r := Report{Explanation: e}
 	if e.Config != nil && !c.offline {
 		r.Tried = try(ctx, e.Config, c.timeout)
+		r.addExpiry(ctx)
 	}
 	failed := 0
 	for _, t := range r.Tried {
@@ -135,8 +142,10 @@ func (r *Report) write(io *cli.IO) error {
 	for _, t := range r.Tried {
 		out.WriteString(t.String() + "\n")
 	}
-	_, err := fmt.Fprint(io.Stdout, out.String())
-	return err
+	if _, err := fmt.Fprint(io.Stdout, out.String()); err != nil {
+		return err
+	}
+	return writeExpiry(io, r.Deletes)
 }
 
 // shorten truncates a value to the width of its column.
