@@ -39,6 +39,7 @@ func tools(root *cli.Command) []*cli.Command {
 		admin.Check(),
 		admin.Rebuild(),
 		admin.Migrate(),
+		admin.Reclaim(),
 		ruletool.Command(),
 		ingesttool.Command(),
 		configtool.Command(),

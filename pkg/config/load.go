@@ -59,6 +59,7 @@ func Load(args []string, env LookupEnv) (*Setup, error) {
 	if err := setup.build(text, cl); err != nil {
 		return nil, err
 	}
+	setup.Config.positions.expandEnv = cl.expandEnv
 	return setup, nil
 }
 

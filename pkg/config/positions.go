@@ -10,11 +10,18 @@ import (
 // positions has the positions at which keys were set, and the keys from which values were derived.
 type positions struct {
 	file string
-	set  map[string]position
+	// expandEnv is set if environment variables in the file were replaced.
+	expandEnv bool
+	set       map[string]position
 	// leaves has the keys that were set to a value, and are no blocks.
 	leaves map[string]bool
 	// from has the sources of derived values: of keys, and of blocks that were copied as a whole.
 	from map[string]string
+}
+
+// Source returns the file that was read, if any, and whether environment variables in it were replaced.
+func (c *Config) Source() (file string, expandEnv bool) {
+	return c.positions.file, c.positions.expandEnv
 }
 
 // hasValue reports whether a key, or one below it, was set to a value. A template leaves empty keys and empty blocks.

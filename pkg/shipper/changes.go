@@ -169,7 +169,9 @@ func (s *Shipper) announce(files []*localFile, uploads []upload) {
 
 // Unannounced returns the times of which a tenant may have rows that other members find only by asking this one, and
 // the position of this process. A day of which this member has lost a file counts, too: its lookups have the warning.
+// So do the hours of lines in another bucket, until the other members know of them.
 func (s *Shipper) Unannounced(tenant string) (held model.Intervals, at Position) {
+	held = s.deliveries.Unpublished(tenant)
 	for _, lost := range s.losses.all() {
 		held = append(held, wholeOfDay(lost.key.day))
 	}

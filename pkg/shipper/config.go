@@ -13,6 +13,7 @@ import (
 	"logstore/internal/diskbudget"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
+	"logstore/pkg/shipper/deliveries"
 )
 
 // Config holds the settings of storage_config.boltdb_shipper and tsdb_shipper, and related ones.
@@ -26,6 +27,9 @@ type Config struct {
 	// PendingDirectory has an empty marker file for each local file that is not uploaded. Outside of the active
 	// directories it also reveals their loss. Empty: a directory within the first active directory.
 	PendingDirectory string
+	// Deliveries makes the shipper note which bucket has got which lines. It is nil for tools. Its file is by default
+	// within the first active directory.
+	Deliveries *deliveries.Config
 	// IndexCacheValidity is how long other members may cache lookups. Together with ResyncInterval it determines how
 	// long a local file is kept after its upload.
 	IndexCacheValidity time.Duration

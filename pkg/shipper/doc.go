@@ -38,6 +38,8 @@
 // upload is written again from memory (repair.go). If that is not possible, as after a crash, a marker file reveals the
 // loss, and the lookups of its day on all members have a warning until the operator removes the marker (losses.go).
 //
+// Lookups also warn of lines that a member has put into another bucket (other_buckets.go, package deliveries).
+//
 // # Series sets
 //
 // Files are immutable. The series set of a file is decoded at the first lookup. Its chunk rows are decoded, too, if a
@@ -64,7 +66,8 @@
 //
 // # Locks
 //
-// Lock order: the mutex of a remote table, then that of downloads, then that of the pool. All other mutexes are taken
+// Lock order: the mutex of a remote table, then that of downloads, then that of the pool. That of
+// adoptedFiles is taken before those of the local files and of package deliveries. All other mutexes are taken
 // alone, or within localFile.writing, the only one that is held during I/O, on the local disk. Long operations, such as
 // a commit, a download or a listing, are only registered under the mutex, and other goroutines wait for their results.
 // The fields of a headTable that describe its file are guarded by its semaphore turn.

@@ -85,6 +85,12 @@ func (s *Shipper) hasTables(ctx context.Context, of func(day int64) bool) bool {
 	return false
 }
 
+// hasOldTables reports whether the buckets have a table from before yesterday. Newer tables prove nothing about a
+// bucket: this process may have written them.
+func (s *Shipper) hasOldTables(ctx context.Context) bool {
+	return s.hasTables(ctx, func(day int64) bool { return day < schema.Day(s.now().UnixMilli())-1 })
+}
+
 // warnIfEmptied adds a warning to a query's result if the bucket was emptied. It is called for empty listings; listed
 // is when the listing began.
 func (s *Shipper) warnIfEmptied(ctx context.Context, listed time.Time) {
@@ -109,9 +115,8 @@ func (s *Shipper) lookForMarker(ctx context.Context) error {
 		}
 		gone = err != nil
 	}
-	if gone && s.hasTables(ctx, func(day int64) bool { return day < schema.Day(s.now().UnixMilli())-1 }) {
-		// The logs were copied without the marker object. Newer tables prove nothing: this process may have written
-		// them since.
+	if gone && s.hasOldTables(ctx) {
+		// The logs were copied without the marker object.
 		gone = s.recent.bucket.Put(ctx, markerKey, []byte(marker)) != nil
 	}
 	e := &s.emptiness

@@ -220,6 +220,10 @@ func (v *tableView) chunks(f tableFile, from, through int64, series []schema.Ser
 
 // forTables calls fn concurrently for the existing tables of spans, and returns the results.
 func forTables[T any](ctx context.Context, s scope, tenant string, spans []schema.DayRange, fn func(ctx context.Context, v *tableView) (T, error)) ([]T, error) {
+	if !s.own {
+		s.deliveries.Prepare(ctx, tenant, spans)
+	}
+	s.deliveries.Warn(ctx, tenant, spans, s.own)
 	existing, err := s.withTables(ctx, spans)
 	if err != nil {
 		return nil, err
@@ -234,6 +238,7 @@ func forTables[T any](ctx context.Context, s scope, tenant string, spans []schem
 	if err != nil {
 		return nil, err
 	}
+	s.deliveries.Warn(ctx, tenant, spans, s.own)
 	return out, s.warnOfLosses(ctx, spans)
 }
 

@@ -19,6 +19,7 @@ import (
 	"logstore/internal/foreign"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
+	"logstore/pkg/shipper/deliveries"
 )
 
 // The listings of some stores are eventually consistent: for minutes they lack new objects, which can already be read
@@ -87,6 +88,8 @@ type recentUploads struct {
 	now     func() time.Time
 	// ownLost returns the tables of which this member has lost local files.
 	ownLost func() []string
+	// deliveries reads the strays, which are listed together with the notes.
+	deliveries *deliveries.Tracker
 
 	mu sync.Mutex
 	// fresh is set if the notes were read since the last announced upload. again is when notes that could not be read
@@ -248,7 +251,11 @@ func (r *recentUploads) refresh(ctx context.Context) error {
 func (r *recentUploads) readAll(ctx context.Context) error {
 	// The own note is read even if the listing lacks it.
 	notes := map[string]time.Time{noteKey(r.member): r.now()}
+	var strays []string
 	err := r.bucket.List(ctx, notesPrefix, func(o objstore.ObjectInfo) error {
+		if strings.HasPrefix(o.Key, deliveries.StraysPrefix) {
+			strays = append(strays, o.Key)
+		}
 		name := strings.TrimPrefix(o.Key, notesPrefix)
 		isNote := strings.HasSuffix(name, ".json") && !strings.Contains(name, "/") && !foreign.IsFile(name)
 		if isNote && notes[o.Key].IsZero() {
@@ -264,6 +271,9 @@ func (r *recentUploads) readAll(ctx context.Context) error {
 	r.mu.Unlock()
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(notesParallel)
+	for _, key := range strays {
+		group.Go(func() error { return r.deliveries.Read(ctx, key) })
+	}
 	for key, written := range notes {
 		group.Go(func() error {
 			files, err := r.read(ctx, key)

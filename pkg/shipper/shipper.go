@@ -19,6 +19,7 @@ import (
 	"logstore/internal/diskbudget"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
+	"logstore/pkg/shipper/deliveries"
 )
 
 // ErrClosed is returned by Put after Run has ended.
@@ -57,6 +58,9 @@ type Shipper struct {
 	seen positions
 	// emptiness caches whether the bucket was emptied.
 	emptiness emptiness
+	// deliveries knows of lines in other buckets, and adopted has the files of earlier runs, which may belong there.
+	deliveries *deliveries.Tracker
+	adopted    adoptedFiles
 	// losses are the local files whose rows are gone.
 	losses losses
 	// opening is a semaphore for the goroutines that download or open copies, which need file descriptors.
@@ -104,9 +108,11 @@ func New(cfg Config, deps Deps) (*Shipper, error) {
 	s.recent.ownLost = s.losses.tables
 	s.copies = newDownloads(cfg.CacheConfig, schema.StoreBoltDB, s, deps, s.pool, newDownloadMetrics(deps.Registerer, "boltdb"))
 	s.tsdb = newDownloads(cfg.TSDB, schema.StoreTSDB, s, deps, newPool(cfg.TSDB.MaxOpenFiles, m.openTSDB), newDownloadMetrics(deps.Registerer, "tsdb"))
+	unmarked := s.wasUnmarked()
 	if err := s.openActiveDirectories(); err != nil {
 		return nil, err
 	}
+	s.trackDeliveries(unmarked)
 	return s, nil
 }
 
@@ -117,6 +123,7 @@ func (s *Shipper) Run(ctx context.Context) error {
 	preparing := make(chan struct{})
 	go func() {
 		defer close(preparing)
+		s.deliveries.Maintain(ctx)
 		s.publishLosses(ctx)
 		s.markOld(ctx)
 		s.warnIfEmptied(ctx, s.now())
@@ -140,6 +147,7 @@ func (s *Shipper) Run(ctx context.Context) error {
 			s.uploadLogged(ctx, false)
 			s.dropUploaded()
 			s.publishLosses(ctx)
+			s.deliveries.Maintain(ctx)
 		case <-resync.C:
 			s.resync(ctx)
 			for _, dir := range s.dirs {
@@ -266,6 +274,7 @@ func (s *Shipper) Put(ctx context.Context, entries []schema.IndexEntry) (err err
 	if err != nil {
 		return err
 	}
+	s.addDelivered(ctx, tables)
 	errs := make([]error, 0, len(tables))
 	var wait errgroup.Group
 	wait.SetLimit(maxWriting)

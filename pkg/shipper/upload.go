@@ -229,6 +229,7 @@ func (s *Shipper) upload(ctx context.Context, force bool) error {
 	}
 	var errs []error
 	var done []*localFile
+	s.sortAdoptedBeforeUpload(ctx)
 	due := s.local.due(s.now(), force)
 	if len(due) > 0 && s.uploading != nil {
 		s.uploading(ctx)
@@ -264,6 +265,7 @@ func (s *Shipper) publish(ctx context.Context, files []*localFile) {
 		uploads[i] = upload{Table: f.table, Name: f.object().Name, At: f.uploaded.UnixMilli()}
 	}
 	s.mark(ctx)
+	s.confirmDelivered(ctx, files)
 	s.recent.addOwn(uploads)
 	s.copies.clearOutages()
 	s.tsdb.clearOutages()

@@ -17,13 +17,14 @@ const maxCompared = 256
 
 // Versions returns the version of each day of an interval that a period covers: a hash of the names of the index files
 // that may have rows of the tenant. No name is reused for other rows, so equal versions mean equal rows, on any member
-// and in any run. The version is 0 if the listing of the day is not current, or if a member has lost a file of the day.
-// Versions lists the tables as a lookup does.
+// and in any run. The version is 0 if the listing of the day is not current, if a member has lost a file of the day, or
+// if lines of the day are in another bucket. Versions lists the tables as a lookup does.
 func (s *Shipper) Versions(ctx context.Context, tenant string, span model.Interval) map[int64]uint64 {
 	ctx = logql.WithFetchStats(ctx, &logql.FetchStats{})
 	ctx = objstore.WithUnavailableTimeout(ctx, objstore.UnavailableTimeout)
 	spans := s.periods.DayRangesOf(span)
 	versions := make(map[int64]uint64, len(spans))
+	s.deliveries.Prepare(ctx, tenant, spans)
 	existing, err := s.copies.existing(ctx, spans, s.local.tables())
 	current := err == nil && logql.FetchStatsOf(ctx).Missing.Load() == 0
 	for _, r := range spans {
@@ -50,6 +51,11 @@ func (s *Shipper) Versions(ctx context.Context, tenant string, span model.Interv
 	}
 	for i, r := range existing {
 		versions[r.Day] += sums[i]
+	}
+	for day := range versions {
+		if s.deliveries.Lacks(tenant, day) {
+			versions[day] = 0
+		}
 	}
 	for _, table := range append(s.losses.tables(), s.recent.lostByPeers()...) {
 		if _, day, ok := s.periods.FindTable(table); ok && versions[day] != 0 {

@@ -35,6 +35,8 @@ const (
 	DamagedIndex Kind = "damaged-index"
 	// BadRow: a row of an index file cannot be read.
 	BadRow Kind = "bad-row"
+	// OtherBucket: a member has put lines into another bucket, whose name is the key. Queries of their time warn.
+	OtherBucket Kind = "other-bucket"
 )
 
 // Problem is one inconsistency.

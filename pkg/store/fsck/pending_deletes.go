@@ -32,9 +32,25 @@ func (b *Bucket) UnappliedDeletes(ctx context.Context, objects []Object) (Deleti
 	if b.Deleted == nil {
 		return nil, nil
 	}
-	byTenant := map[string][]deletes.Applied{}
-	out := Deletions{}
+	out := b.MissedDeletes(objects)
 	var chunks []schema.ChunkName
+	for i := range objects {
+		if out[objects[i].Key()] != nil {
+			chunks = append(chunks, objects[i].ChunkName)
+		}
+	}
+	unnamed, err := b.unnamed(ctx, chunks)
+	maps.DeleteFunc(out, func(key string, _ []*deletes.Filter) bool { return !unnamed[key] })
+	return out, err
+}
+
+// MissedDeletes returns the processed delete requests that are newer than chunks, whichever bucket these are in.
+func (b *Bucket) MissedDeletes(objects []Object) Deletions {
+	out := Deletions{}
+	if b.Deleted == nil {
+		return out
+	}
+	byTenant := map[string][]deletes.Applied{}
 	for i := range objects {
 		o := &objects[i]
 		if _, ok := byTenant[o.Tenant]; !ok {
@@ -42,12 +58,9 @@ func (b *Bucket) UnappliedDeletes(ctx context.Context, objects []Object) (Deleti
 		}
 		if filters := missed(byTenant[o.Tenant], o); len(filters) > 0 {
 			out[o.Key()] = filters
-			chunks = append(chunks, o.ChunkName)
 		}
 	}
-	unnamed, err := b.unnamed(ctx, chunks)
-	maps.DeleteFunc(out, func(key string, _ []*deletes.Filter) bool { return !unnamed[key] })
-	return out, err
+	return out
 }
 
 // matcherOf returns a matcher for the entries of a chunk that are to be removed; nil if no request selects its stream.
@@ -98,6 +111,9 @@ func (c *Copy) rewrite(ctx context.Context, name schema.ChunkName, opened *chunk
 		return nil, name, nil, changed, nil
 	}
 	as = c.From.NameOf(ref)
+	if c.To != nil {
+		return rest, as, object, true, nil // copyObject writes it, and From stays as it is.
+	}
 	if ok, err := c.From.has(ctx, as); err != nil || ok || !c.Write {
 		return rest, as, object, true, err
 	}

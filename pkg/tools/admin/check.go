@@ -28,6 +28,7 @@ Reads every index table and every chunk of the days and reports
   damaged-chunk   a chunk is not what its key and its checksums say
   damaged-index   an index file cannot be read
   bad-row         a row of an index file cannot be read
+  other-bucket    a member has written lines to another bucket, and has been started with this one since
 
 It is read-only. Chunks younger than -grace may lack their index rows: a running store uploads these up to a quarter of
 an hour after the chunks.
@@ -55,6 +56,9 @@ lists on the disk of its compactor. What it took out and did not remove may be r
 			report, err := fsck.Check(ctx, b.Bucket, fsck.Options{Days: b.days, Quick: quick, Grace: grace, Parallel: t.parallel, Progress: show})
 			end()
 			if err != nil {
+				return err
+			}
+			if err := b.reportStrays(ctx, report); err != nil {
 				return err
 			}
 			noteDamaged(o, report.DamagedMarks)

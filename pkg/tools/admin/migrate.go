@@ -68,6 +68,10 @@ func migrate(ctx context.Context, o *cli.IO, from, to *opened, parallel int, wri
 	if err != nil {
 		return nil, err
 	}
+	receipts, err := receiptsOf(ctx, from)
+	if err != nil {
+		return nil, err
+	}
 	show, end := progress(o, "reading the index")
 	chunks, err := from.Indexed(ctx, from.days, show)
 	end()
@@ -91,6 +95,9 @@ func migrate(ctx context.Context, o *cli.IO, from, to *opened, parallel int, wri
 	}
 	if err == nil {
 		out.State, err = copyState(ctx, o, from, to, write)
+	}
+	if err == nil && write {
+		err = receipts.copyTo(ctx, to)
 	}
 	if err != nil || !verify {
 		return out, err
