@@ -79,6 +79,8 @@ tests:
       - {series: 'loki_compactor_apply_retention_operation_total{pod="a", status="success"}', values: '0+1x10 10x290'}
       - {series: 'logstore_compactor_lag_seconds{pod="a", work="index"}', values: '4000x300'}
       - {series: 'logstore_compactor_damaged_objects{pod="a"}', values: '1x300'}
+      - {series: 'logstore_retention_pending_bytes{pod="a", tenant="acme"}', values: '1000000x300'}
+      - {series: 'logstore_retention_conflicting_clusters{pod="a"}', values: '1x300'}
       - {series: 'loki_prometheus_rule_evaluation_failures_total{pod="a", user="acme", rule_group="r"}', values: '0+1x300'}
       - {series: 'logstore_ruler_divergent_tenants{pod="a"}', values: '1x300'}
       - {series: 'loki_prometheus_notifications_errors_total{pod="a"}', values: '0+1x300'}
@@ -88,7 +90,7 @@ tests:
     promql_expr_test:
       - expr: count(count by (alertname) (ALERTS{alertstate="firing", alertname!~".*(Stuck|Uploaded)"}))
         eval_time: 30m
-        exp_samples: [{labels: '{}', value: 18}]
+        exp_samples: [{labels: '{}', value: 20}]
       - expr: count by (alertname) (ALERTS{alertstate="firing", alertname=~".*(Stuck|Uploaded)"})
         eval_time: 65m
         exp_samples: [{labels: '{alertname="LogstoreIndexNotUploaded"}', value: 1}]
@@ -107,6 +109,7 @@ tests:
       - {series: 'loki_compactor_apply_retention_operation_total{pod="a", status="success"}', values: '0+1x300'}
       - {series: 'loki_ingester_wal_disk_usage_percent{pod="a"}', values: '0.5x300'}
       - {series: 'logstore_compactor_lag_seconds{pod="a", work="index"}', values: '600x300'}
+      - {series: 'logstore_retention_conflicting_clusters{pod="a"}', values: '0x300'}
       - {series: 'logstore_compactor_lag_seconds{pod="a", work="skip_indexes"}', values: '4000x300'}
       - {series: 'logstore_tls_certificate_expiry_timestamp_seconds{pod="a", of="http"}', values: '9000000x300'}
       - {series: 'logstore_auth_last_reload_successful{pod="a"}', values: '1x300'}

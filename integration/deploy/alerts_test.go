@@ -95,7 +95,7 @@ func TestAlertsFire(t *testing.T) {
 		"-validation.reject-old-samples.max-age=720h", "-compactor.retention-enabled=true", "-store.retention=2000h",
 		"-compactor.compaction-interval=1s", "-ingester.chunks-idle-period=1s", "-ingester.flush-check-period=500ms")
 	stranger := c.Add()
-	stranger.Args = append(stranger.Args, "-memberlist.cluster-label=stranger")
+	stranger.Args = append(stranger.Args, "-memberlist.cluster-label=stranger", "-store.retention=3000h")
 	stranger.Launch()
 	for i, p := range c.Members[:3] {
 		directory := filepath.Join(p.Dir, "rules", "fake")
@@ -107,9 +107,13 @@ func TestAlertsFire(t *testing.T) {
 	full := harness.NewProcess(t, t.TempDir(), freely...)
 	full.Env = []string{"GOMEMLIMIT=100MiB", "LOGSTORE_FAILPOINTS=ingester/sealed=error"} // it stores nothing
 	full.Start()
+	bounded := harness.NewProcess(t, t.TempDir(), "-logstore.max-bytes=1", "-compactor.compaction-interval=1s")
+	bounded.Start()
+	try("POST", bounded.URL+"/loki/api/v1/push", "", "application/json", fmt.Sprintf(`{"streams":[{"stream":{"app":"x"},"values":[["%d","x"]]}]}`, time.Now().AddDate(0, 0, -3).UnixNano()))
+	harness.PostFlush(bounded.URL)
 
 	var targets []string
-	for _, p := range append(c.Members[:3:3], sick, full) {
+	for _, p := range append(c.Members[:3:3], sick, full, bounded) {
 		targets = append(targets, strings.TrimPrefix(p.URL, "http://"))
 	}
 	x := &causes{t: t, prometheus: testservers.StartPrometheusWithRules(t, rules, targets...)}
@@ -134,7 +138,7 @@ func TestAlertsFire(t *testing.T) {
 		}
 	})
 	x.until("LogstoreLinesDiscarded", "LogstoreRulesFailing", "LogstoreRulesNotShared", "LogstoreAlertsUndelivered", "LogstoreSplitByLabel",
-		"LogstoreCertificateExpires", "LogstoreFileNotReloaded")
+		"LogstoreCertificateExpires", "LogstoreFileNotReloaded", "LogstoreLogsAboutToExpire", "LogstoreRetentionConflict")
 
 	// Damage in the bucket, and a cache that hangs.
 	require.Eventually(t, func() bool {
