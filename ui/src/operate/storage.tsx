@@ -5,19 +5,20 @@ import { Locked, Notice } from '../parts';
 import { ago, local, never } from '../time';
 import { bytes, count } from '../units';
 import { orNone, usePoll, type Poll } from './poll';
+import { inForce, RetentionNotices, retentionState, type Retention } from './retention';
 import { Section } from './section';
 
 interface Table { name: string; day: string; store: string; files: number; bytes: number; compacted: boolean; tenants: string[] | null }
 export interface Storage { object_store: string; tables: Table[] | null; facts: [string, string][] | null }
 interface Delete { request_id: string; query: string; start_time: number; end_time: number; status: string; created_at: number; hidden_lines?: number }
-export interface Compactor { owner: boolean; last_run: string; last_success: string; last_error?: string; tables: number; pending_files: number; damaged_objects?: string[]; chunks_marked: Record<string, number> | null; chunks_deleted: Record<string, number> | null }
+export interface Compactor { owner: boolean; last_run: string; last_success: string; last_error?: string; tables: number; pending_files: number; damaged_objects?: string[]; chunks_marked: Record<string, number> | null; chunks_deleted: Record<string, number> | null; chunks_restored?: number; retention?: Retention }
 
 export const useStorage = () => usePoll((s) => json<Storage>('/logstore/api/v1/storage', {}, s), 30000);
 export const useCompactor = () => usePoll((s) => orNone<Compactor | null>(json<Compactor>('/compactor/status', {}, s), null), 10000);
 
 const sum = (days: Record<string, number> | null) => Object.values(days ?? {}).reduce((a, b) => a + b, 0);
 
-export const storageState = ({ object_store }: Storage, c?: Compactor | null): [string, string] => (c?.last_error ? ['compaction failed', 'bad'] : [object_store, 'good']);
+export const storageState = ({ object_store }: Storage, c?: Compactor | null): [string, string] => (c?.last_error ? ['compaction failed', 'bad'] : retentionState(c?.retention) ?? [object_store, 'good']);
 
 // roleOf says who compacts: one member at a time. The page only knows of the one that is asked, and how many there are.
 export function roleOf({ owner, last_run }: Compactor, members: number): string {
@@ -32,10 +33,11 @@ function CompactorFacts({ s, members }: { s: Compactor; members: number }) {
       <p class="none">{roleOf(s, members)}</p>
       {s.last_error && <Notice kind="bad"><strong>The last run failed.</strong> {s.last_error}{never(s.last_success) ? '' : ` Last success: ${ago(s.last_success)}.`}</Notice>}
       {!!s.damaged_objects?.length && <Notice kind="odd"><strong>Damaged objects were quarantined:</strong> {s.damaged_objects.join(', ')}</Notice>}
+      {s.retention?.in_force && <dl class="facts"><div><dt>Retention in force</dt><dd>{inForce(s.retention.in_force)}</dd></div></dl>}
       {!never(s.last_run) && (
         <dl class="facts">
           <div><dt>Last run</dt><dd>{ago(s.last_run)}, {count(s.tables)} index {s.tables === 1 ? 'table' : 'tables'}</dd></div>
-          <div><dt>Expired or deleted chunks</dt><dd>{count(sum(s.chunks_marked))} marked, {count(sum(s.chunks_deleted))} removed</dd></div>
+          <div><dt>Expired or deleted chunks</dt><dd>{count(sum(s.chunks_marked))} marked, {count(sum(s.chunks_deleted))} removed{s.chunks_restored ? `, ${count(s.chunks_restored)} restored` : ''}</dd></div>
           <div><dt>Old index files</dt><dd>{count(s.pending_files)} pending removal</dd></div>
         </dl>
       )}
@@ -53,6 +55,7 @@ export function StoragePart({ poll, compactor, members }: { poll: Poll<Storage>;
   const tenants = new Set(tables.flatMap((t) => t.tenants ?? [])).size > 1;
   return (
     <Section id="storage" title="Storage" about={poll.data && `in ${poll.data.object_store}`} poll={poll}>
+      {compactor?.retention && <RetentionNotices retention={compactor.retention} />}
       {tables.length === 0 ? <p class="none">No index files yet. They are uploaded minutes after the first chunks.</p> : (
         <table class="storage"><thead><tr><th>Day</th><th>Index</th>{tenants && <th class="wide">Tenants</th>}<th class="num">Files</th><th class="num">Size</th></tr></thead><tbody>
           {tables.slice(0, all ? undefined : few).map((t) => (
