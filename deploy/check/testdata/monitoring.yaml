@@ -427,6 +427,19 @@ spec:
           annotations:
             summary: Retention fails
             description: Old logs and those of delete requests stay. /compactor/status has the error.
+        - alert: LogstoreLogsAboutToExpire
+          expr: max by (namespace, tenant) (logstore_retention_pending_bytes) > 0
+          labels: {severity: warning}
+          annotations:
+            summary: A changed retention or a size bound is about to delete {{ $value | humanize1024 }}B of the logs of {{ $labels.tenant }}
+            description: The page Operate and /compactor/status say which days, and when. If this is a mistake, correct the settings.
+        - alert: LogstoreRetentionConflict
+          expr: max by (namespace) (logstore_retention_conflicting_clusters) > 0
+          for: 30m
+          labels: {severity: warning}
+          annotations:
+            summary: Another cluster uses the same bucket with another retention
+            description: The longer retention holds for both. The page Operate and /compactor/status name the other cluster.
         - alert: LogstoreRulesFailing
           expr: sum by (namespace, pod, instance, user, rule_group) (rate(loki_prometheus_rule_evaluation_failures_total[5m])) > 0
           for: 10m
