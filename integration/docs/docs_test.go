@@ -69,7 +69,7 @@ func TestDocsCommands(t *testing.T) {
 		require.NotEmpty(t, shellBlocks(pages[name]), "%s has no commands", name)
 	}
 	for name, page := range pages {
-		if len(shellBlocks(page)) == 0 || slices.Contains(readmePages, name) || name == recipesPage {
+		if len(shellBlocks(page)) == 0 || slices.Contains(readmePages, name) || name == recipesPage || name == retentionPage {
 			continue
 		}
 		t.Run(filepath.Base(name), func(t *testing.T) {

@@ -29,7 +29,7 @@ func keepLogs(r *recipe) {
 	require.Equal(r, 2, chunks())
 
 	r.configure(r.next())
-	r.store.Args = append(r.store.Args, "-compactor.compaction-interval=200ms",
+	r.store.Args = append(r.store.Args, "-compactor.compaction-interval=200ms", "-logstore.shorten-retention-after=1s",
 		"-compactor.retention-delete-delay=1ms", "-boltdb.shipper.resync-interval=100ms")
 	r.store.Start()
 	harness.Eventually(r.T, patience, "the old chunk is removed", func() bool { return chunks() == 1 })

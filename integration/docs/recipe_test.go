@@ -71,7 +71,7 @@ func TestRecipes(t *testing.T) {
 			t.Parallel()
 			require.Contains(t, tests, m[1])
 			if harness.OnLoopbackAlone(t) {
-				r := newRecipe(t, m[1])
+				r := newRecipe(t, recipesPage, m[1])
 				tests[m[1]](r)
 				require.Empty(t, r.blocks, "the test does not use these blocks")
 			}
@@ -79,10 +79,10 @@ func TestRecipes(t *testing.T) {
 	}
 }
 
-func newRecipe(t *testing.T, heading string) *recipe {
+func newRecipe(t *testing.T, page, heading string) *recipe {
 	r := &recipe{
 		T:      t,
-		blocks: codeBlocks(t, recipesPage, heading),
+		blocks: codeBlocks(t, page, heading),
 		store:  harness.NewBareProcess(t, t.TempDir(), "-config.file=logstore.yaml"),
 		bin:    t.TempDir(),
 		config: map[string]any{},

@@ -46,6 +46,13 @@
 // A chunk whose flush was interrupted is in no table. Delete requests find it by a listing (orphans.go).
 // They also remove the skip indexes of the chunks that have gone from their time ranges (erase.go).
 //
+// # Retention
+//
+// Package retention decides what expires. Each pass advances its schedule (retention_state.go) with the claims of other
+// clusters (other_clusters.go), and publishes what a waiting change will delete (preview.go). Expired chunks come back
+// if the retention is corrected before their removal (undo.go). A full disk is the one exception to the two phases
+// (disk_room.go).
+//
 // # A pass whose lease has ended
 //
 // A pass is bound to the fence with which it began. A renewal never takes another fence, and never revives a lease
@@ -76,6 +83,8 @@
 //   - The table of delete requests has numbered copies, by which readers recognize a late one (package deletes). An
 //     event is removed only when the table has it.
 //   - The retention in force is announced. The successor does not trust it, and keeps all for Config.ShortenAfter.
+//   - An expiry record only proposes chunks for an undo, which checks that they exist and were not replaced. It gives a
+//     condemned chunk another key.
 //   - A horizon is a new object each time, and the latest times of all objects count.
 //   - Bundles of skip indexes describe immutable chunks. A late one is outdated, and a missing one is built again.
 //     The leader applies the processed delete requests to a late one (erase.go).
@@ -94,7 +103,7 @@
 //
 // Rows are streamed from memory-mapped files into the new file. The memory that a pass needs does not grow with the
 // table. It grows with the streams that have retention rules of their own, the chunks that are rewritten and the
-// streams that disappear.
+// streams that lose chunks.
 //
 // # Index stores
 //
