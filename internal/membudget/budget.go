@@ -42,10 +42,20 @@ type Budget struct {
 	// all bounds what the accounts hold together, one what a single account does.
 	all, one int64
 	used     atomic.Int64
+	// first is held by the first of the requests that wait for memory. A channel serves its senders in order.
+	first chan struct{}
+	// waiting is the sum of line, for readers without the mutex.
+	waiting atomic.Int64
+
+	mu sync.Mutex
+	// line counts the waiting queries of each request.
+	line map[*holdings]int
 }
 
 // New returns a budget of so many bytes for all requests, and for one of them.
-func New(all, one int64) *Budget { return &Budget{all: all, one: min(one, all)} }
+func New(all, one int64) *Budget {
+	return &Budget{all: all, one: min(one, all), first: make(chan struct{}, 1), line: map[*holdings]int{}}
+}
 
 // Used returns how much the open accounts have taken.
 func (b *Budget) Used() int64 {
@@ -68,14 +78,30 @@ const (
 	reserveShare = 4
 )
 
+// largeBound returns how much all accounts may hold after a large one has drawn.
+func (b *Budget) largeBound() int64 { return max(b.one, b.all-b.all/reserveShare) }
+
 // Account is what one request holds. It is safe for concurrent use. A nil one has no bound.
 type Account struct {
+	*holdings
+	// attempt is set in the account that InTurn gives to an attempt. It shares the holdings of its request.
+	attempt *attempt
+}
+
+// holdings are the counts of a request.
+type holdings struct {
 	budget *Budget
 	// held is what the request has taken, drawn what was taken from the budget for it.
 	held, drawn atomic.Int64
+	// refused is what the request would have held when it last found no room.
+	refused atomic.Int64
+	// attempts counts the attempts of InTurn that run.
+	attempts atomic.Int64
 
 	mu     sync.Mutex
 	closed bool
+	// reserved is the sum of the reservations of running attempts. So much stays drawn, even if it is not held.
+	reserved int64
 }
 
 // Open returns an empty account. The caller closes it.
@@ -83,7 +109,7 @@ func (b *Budget) Open() *Account {
 	if b == nil {
 		return nil
 	}
-	return &Account{budget: b}
+	return &Account{holdings: &holdings{budget: b}}
 }
 
 // Take takes n more bytes. If it fails, nothing was taken.
@@ -92,14 +118,31 @@ func (a *Account) Take(n int64) error {
 		return nil
 	}
 	held := a.held.Add(n)
-	if held <= a.drawn.Load() {
-		return nil
+	if held > a.drawn.Load() {
+		if err := a.draw(held); err != nil {
+			a.held.Add(-n)
+			return err
+		}
 	}
-	if err := a.draw(held); err != nil {
+	if a.attempt != nil && !a.attempt.taken.add(n) {
 		a.held.Add(-n)
-		return err
 	}
 	return nil
+}
+
+// TakeSpare takes n bytes for something optional, such as reading ahead, and reports whether it did. It leaves half of
+// the request's limit and half of the budget to what is needed, and all to requests that wait.
+func (a *Account) TakeSpare(n int64) bool {
+	if a == nil {
+		return true
+	}
+	b, held := a.budget, a.held.Load()+n
+	missing := held - a.drawn.Load()
+	tight := b.waiting.Load() > 0 || b.used.Load()+missing > b.all/2
+	if held > b.one/2 || (missing > 0 && tight) {
+		return false
+	}
+	return a.Take(n) == nil
 }
 
 // draw takes from the budget what is missing for held bytes, and a block if there is one.
@@ -116,7 +159,10 @@ func (a *Account) draw(held int64) error {
 	}
 	bound := b.all
 	if held > b.one/smallShare {
-		bound = max(b.one, bound-b.all/reserveShare)
+		bound = b.largeBound()
+		if a.attempt != nil && a.attempt.yields && b.waiting.Load() > 0 {
+			bound = 0
+		}
 	}
 	for _, n := range []int64{missing + block, missing} {
 		if b.draw(n, bound) {
@@ -124,6 +170,7 @@ func (a *Account) draw(held int64) error {
 			return nil
 		}
 	}
+	a.refused.Store(held)
 	return &Error{sentinel: ErrFull, Limit: b.all}
 }
 
@@ -146,13 +193,21 @@ func (a *Account) Give(n int64) {
 	if a == nil || n <= 0 {
 		return
 	}
+	if a.attempt != nil && !a.attempt.taken.add(-n) {
+		return // The attempt has ended, and its bytes were settled then.
+	}
 	held := a.held.Add(-n)
 	if a.drawn.Load()-held < 8*block {
 		return
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if spare := a.drawn.Load() - a.held.Load() - block; spare > 0 && !a.closed {
+	a.trimLocked(block)
+}
+
+// trimLocked returns to the budget what is neither held nor reserved, except for keep bytes.
+func (a *Account) trimLocked(keep int64) {
+	if spare := a.drawn.Load() - max(a.held.Load()+keep, a.reserved); spare > 0 && !a.closed {
 		a.drawn.Add(-spare)
 		a.budget.used.Add(-spare)
 	}
