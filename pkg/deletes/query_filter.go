@@ -2,15 +2,12 @@ package deletes
 
 import (
 	"context"
-	"errors"
 	"math"
 	"slices"
 	"time"
 
 	"github.com/prometheus/prometheus/model/labels"
 
-	"logstore/internal/cpupool"
-	"logstore/pkg/format/chunk"
 	"logstore/pkg/logql"
 	"logstore/pkg/model"
 )
@@ -64,7 +61,7 @@ func (h *filteredQueryable) Select(ctx context.Context, sel logql.Selection) ([]
 	return kept, nil
 }
 
-// hide removes the chunks of a stream that are deleted completely, and wraps those that are deleted in part.
+// hide removes the chunks of a stream that are deleted completely, and masks those that are deleted in part.
 func (f *Filters) hide(s logql.Stream, span model.Interval) []logql.LazyChunk {
 	own := f.waiting.forStream(s.Labels, span.Start, span.End, f.now)
 	type past struct {
@@ -91,7 +88,7 @@ func (f *Filters) hide(s logql.Stream, span model.Interval) []logql.LazyChunk {
 				}
 			}
 		}
-		if p := filterChunk(p, filters); p != nil {
+		if p := withMask(p, s.Labels, filters); p != nil {
 			out = append(out, p)
 		}
 	}
@@ -103,76 +100,9 @@ func HideBefore(chunks []logql.LazyChunk, oldest int64) []logql.LazyChunk {
 	filters := []*Filter{{First: math.MinInt64, Last: oldest - 1}}
 	out := make([]logql.LazyChunk, 0, len(chunks))
 	for _, p := range chunks {
-		if p := filterChunk(p, filters); p != nil {
+		if p := withMask(p, labels.EmptyLabels(), filters); p != nil {
 			out = append(out, p)
 		}
 	}
 	return out
-}
-
-// filterChunk returns a chunk without its deleted entries, or nil if no entry is left.
-func filterChunk(p logql.LazyChunk, filters []*Filter) logql.LazyChunk {
-	first, last := p.Bounds()
-	var touching []*Filter
-	for _, f := range filters {
-		if f.Covers(first, last) {
-			return nil
-		}
-		if f.Overlaps(first, last) {
-			touching = append(touching, f)
-		}
-	}
-	if len(touching) == 0 {
-		return p
-	}
-	return &filteredChunk{inner: p, filters: touching}
-}
-
-// filteredChunk is a chunk without its deleted entries.
-type filteredChunk struct {
-	inner   logql.LazyChunk
-	filters []*Filter
-}
-
-// Key implements logql.LazyChunk. It is empty because the contents differ from those of the stored chunk: results that
-// are cached for its key would be wrong.
-func (p *filteredChunk) Key() string { return "" }
-
-// Bounds implements logql.LazyChunk.
-func (p *filteredChunk) Bounds() (first, last int64) { return p.inner.Bounds() }
-
-// Open implements logql.LazyChunk. Blocks that no filter overlaps stay compressed. The others are filtered one by one
-// and keep their MinTime: lines with equal timestamps are ordered by their blocks, and this order must not change.
-func (p *filteredChunk) Open(ctx context.Context) (*chunk.Chunk, error) {
-	c, err := p.inner.Open(ctx)
-	if err != nil {
-		return nil, err
-	}
-	m := NewMatcher(p.filters, c.Labels)
-	m.cpu = cpupool.NewSlot(ctx)
-	defer m.cpu.Release()
-	opts := chunk.MergeOptions{BlockSize: math.MaxInt, Keep: func(ts int64, line []byte, metadata []model.Pair) bool {
-		return !m.Match(ts, line, metadata)
-	}}
-	out := *c
-	out.Blocks = make([]chunk.Block, 0, len(c.Blocks))
-	for i := range c.Blocks {
-		b := &c.Blocks[i]
-		if !slices.ContainsFunc(p.filters, func(f *Filter) bool { return f.Overlaps(b.MinTime, b.MaxTime) }) {
-			out.Blocks = append(out.Blocks, *b)
-			continue
-		}
-		if opts.Version = 0; b.Symbols != nil {
-			opts.Version = chunk.Version4
-		}
-		left, err := chunk.Merge(opts, &chunk.Chunk{Labels: c.Labels, Blocks: c.Blocks[i : i+1]})
-		if err = errors.Join(err, m.cpu.Err()); err != nil {
-			return nil, err
-		}
-		for _, l := range left.Chunk().Blocks {
-			l.MinTime = b.MinTime
-			out.Blocks = append(out.Blocks, l)
-		}
-	}
-	return &out, nil
 }

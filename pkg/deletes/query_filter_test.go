@@ -127,7 +127,8 @@ func TestHideKeepsTheOrder(t *testing.T) {
 	require.Equal(t, want, got)
 }
 
-// TestHideKeys checks that a chunk with hidden lines has no key, so that it cannot be confused with the whole chunk.
+// TestHideKeys checks that a chunk with hidden lines keeps its key, so that its copies in memory and in the bucket
+// are read once.
 func TestHideKeys(t *testing.T) {
 	p := chunkStub{}
 	stream := logql.Stream{Labels: labels.FromStrings("app", "x"), Chunks: []logql.LazyChunk{p}}
@@ -135,9 +136,11 @@ func TestHideKeys(t *testing.T) {
 		filters := hiding(f)
 		return filters.hide(stream, model.Interval{End: 1 << 60})
 	}
-	require.Empty(t, left(filterOf(t, `{app="x"} |= "a"`, 0, 10))[0].Key())
-	require.Equal(t, "key", left(filterOf(t, `{app="y"} |= "a"`, 0, 10))[0].Key())
-	require.Equal(t, "key", left(filterOf(t, `{app="x"} |= "a"`, 11, 12))[0].Key())
+	masked := left(filterOf(t, `{app="x"} |= "a"`, 0, 10))[0]
+	require.Equal(t, "key", masked.Key())
+	require.NotNil(t, masked.Mask())
+	require.Equal(t, p, left(filterOf(t, `{app="y"} |= "a"`, 0, 10))[0])
+	require.Equal(t, p, left(filterOf(t, `{app="x"} |= "a"`, 11, 12))[0])
 	require.Empty(t, left(filterOf(t, `{app="x"}`, 0, 10)), "nothing is left")
 }
 

@@ -370,7 +370,7 @@ func TestReplaced(t *testing.T) {
 		out := ""
 		filters := m.Filters("acme")
 		for _, p := range filters.hide(stream, model.Interval{End: 1 << 62}) {
-			if _, ok := p.(*filteredChunk); ok {
+			if _, ok := p.(*maskedChunk); ok {
 				out += "hidden "
 				continue
 			}

@@ -18,6 +18,7 @@ var _ logql.Queryable = (*Ingester)(nil)
 
 // chunkView is a lazy chunk of a query.
 type chunkView struct {
+	logql.Unindexed
 	i           *Ingester
 	p           *memChunk
 	key         string

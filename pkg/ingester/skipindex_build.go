@@ -101,10 +101,7 @@ func (p *memChunk) knownBlocks() map[chunk.BlockID]skipindex.Block {
 	return known
 }
 
-var (
-	_ logql.BlockIndexer = (*chunkView)(nil)
-	_ logql.ReplicaChunk = (*chunkView)(nil)
-)
+var _ logql.ReplicaChunk = (*chunkView)(nil)
 
 // memBlockIndex is the block index of a snapshot of a chunk in memory.
 type memBlockIndex struct {
@@ -112,7 +109,7 @@ type memBlockIndex struct {
 	blocks []skipindex.Block
 }
 
-// BlockIndex implements logql.BlockIndexer. Blocks without a skip index have only their bounds.
+// BlockIndex implements logql.LazyChunk. Blocks without a skip index have only their bounds.
 func (v *chunkView) BlockIndex(ctx context.Context, _ skipindex.Parts) (logql.BlockIndex, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err

@@ -189,7 +189,7 @@ func (n *node) blockIndex() logql.BlockIndex {
 	require.NoError(n.t, err)
 	require.Len(n.t, streams, 1)
 	require.Len(n.t, streams[0].Chunks, 1)
-	o, err := streams[0].Chunks[0].(logql.BlockIndexer).BlockIndex(ctx, skipindex.Whole)
+	o, err := streams[0].Chunks[0].BlockIndex(ctx, skipindex.Whole)
 	require.NoError(n.t, err)
 	return o
 }
@@ -329,7 +329,7 @@ func TestDescribedOnceUnderLoad(t *testing.T) {
 
 // readAll reads all blocks of a chunk as a query does.
 func readAll(ctx context.Context, p logql.LazyChunk) error {
-	o, err := p.(logql.BlockIndexer).BlockIndex(ctx, skipindex.Columns)
+	o, err := p.BlockIndex(ctx, skipindex.Columns)
 	if err != nil || o == nil {
 		return err
 	}

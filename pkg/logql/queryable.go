@@ -6,6 +6,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/skipindex"
 	"logstore/pkg/model"
 )
 
@@ -44,7 +45,8 @@ type Stream struct {
 	Chunks []LazyChunk
 }
 
-// LazyChunk is a part of a stream that is opened as a whole: a chunk in the bucket, or what an ingester holds in memory.
+// LazyChunk is a part of a stream that is read when a query needs it: a chunk in the bucket, or what an ingester holds
+// in memory. Package blockplan decides which of its methods answer a query.
 type LazyChunk interface {
 	// Key identifies the content: two chunks of equal, non-empty key hold the same entries. Chunks that exist (or
 	// will exist) in the bucket have their object key without tenant and layout, "<fp>/<from>:<through>:<sum>" in hex;
@@ -52,7 +54,33 @@ type LazyChunk interface {
 	Key() string
 	// Bounds returns the span of the entries in nanoseconds, both ends inclusive; it may be wider than the entries.
 	Bounds() (first, last int64)
-	// Open returns the chunk. It may fetch from the cache or the bucket, so it is called by few goroutines at a time
-	// and only when its content is needed. The chunk is immutable and stays valid as long as it is referenced.
+	// Open returns the chunk. It may fetch from the cache or the bucket, so it is called
+	// only when its content is needed. The chunk is immutable and stays valid as long as it is referenced.
 	Open(ctx context.Context) (*chunk.Chunk, error)
+	// BlockIndex returns the block index, or nil if there is none. It has the wanted parts of the blocks' skip indexes,
+	// if there are any, and may lack the others. Like Open it may fetch.
+	BlockIndex(ctx context.Context, want skipindex.Parts) (BlockIndex, error)
+	// Mask returns what the chunk hides of its stored entries, nil if it hides nothing.
+	Mask() Mask
+
+	// The methods below answer from the chunk's index entry and from skip indexes in memory. They neither fetch nor
+	// block; if the answer is not in memory, ok is false or the result nil.
+
+	// IndexSize returns the bytes of lines and metadata in units of 1024, rounded, and the number of entries, as the index
+	// has them. Statistics are taken from it.
+	IndexSize() (kb, entries uint32, ok bool)
+	// Count returns the number of entries, each counted once. ok is also false if BlockStats has more.
+	Count() (entries int, ok bool)
+	// BlockStats returns the numbers of all entries, with the exact times of the first and the last one. ok is also false if
+	// the chunk may hold an entry twice.
+	BlockStats() (t skipindex.Stats, ok bool)
+	// CanSkip reports whether no entry in the span from first to last meets the predicates, and how many blocks may have one
+	// by their bounds.
+	CanSkip(predicates []skipindex.Predicate, first, last int64) (blocks int, ok bool)
+	// CachedBlockIndex returns what BlockIndex would. It spares the caller a goroutine for an answer from memory.
+	CachedBlockIndex(want skipindex.Parts) BlockIndex
+	// Prefetch loads what BlockStats of some chunks will read, and CanSkip of them with the predicates, into the CPU's
+	// cache. There may be very many chunks, whose skip indexes lie all over the memory: loading one after the other
+	// takes most of the time of a query that reads hardly anything else.
+	Prefetch(chunks []LazyChunk, predicates []skipindex.Predicate)
 }

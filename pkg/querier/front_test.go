@@ -56,7 +56,7 @@ func (b bare) Select(ctx context.Context, sel logql.Selection) ([]logql.Stream, 
 	streams, err := b.Queryable.Select(ctx, sel)
 	for i := range streams {
 		for k, p := range streams[i].Chunks {
-			streams[i].Chunks[k] = struct{ logql.LazyChunk }{p}
+			streams[i].Chunks[k] = enginetest.WithoutIndex(p)
 		}
 	}
 	return streams, err

@@ -23,9 +23,9 @@ func (t *volumeScan) takeSized(ctx context.Context, chunks []logql.LazyChunk) (b
 	if merged(chunks) {
 		return false, nil
 	}
-	sized := make([]logql.IndexedChunk, 0, len(chunks))
+	sized := make([]logql.LazyChunk, 0, len(chunks))
 	for _, p := range chunks {
-		s, ok := p.(logql.IndexedChunk)
+		s, ok := p.(logql.LazyChunk)
 		if !ok {
 			return false, nil
 		}
@@ -48,7 +48,7 @@ func (t *volumeScan) takeSized(ctx context.Context, chunks []logql.LazyChunk) (b
 
 // addSized spreads the size of a chunk evenly over its time. It rounds the running totals and not the parts, so that the
 // parts add up to the whole however short the steps are.
-func (t *volumeScan) addSized(p logql.IndexedChunk) {
+func (t *volumeScan) addSized(p logql.LazyChunk) {
 	first, last := p.Bounds()
 	if !t.interval.Overlaps(first, last) {
 		return

@@ -19,18 +19,10 @@ type sizedSource struct{ *enginetest.Queryable }
 
 type sizedChunk struct {
 	logql.LazyChunk
-	enginetest.Unindexed
 	kb, entries uint32
 }
 
 func (p *sizedChunk) IndexSize() (kb, entries uint32, ok bool) { return p.kb, p.entries, true }
-
-func (p *sizedChunk) BlockIndex(ctx context.Context, want skipindex.Parts) (logql.BlockIndex, error) {
-	if inner, ok := p.LazyChunk.(logql.BlockIndexer); ok {
-		return inner.BlockIndex(ctx, want)
-	}
-	return nil, nil
-}
 
 func (s sizedSource) Select(ctx context.Context, sel logql.Selection) ([]logql.Stream, error) {
 	streams, err := s.Queryable.Select(ctx, sel)

@@ -134,6 +134,8 @@ type volumeBlock struct {
 	number     int
 	// size is that of the block, texts its part of the chunk's names and values of metadata.
 	size, texts float64
+	// masked is set if some entries may be hidden.
+	masked bool
 }
 
 // shareTexts gives the blocks of a chunk their parts of its names and values of metadata. all is the size of the
@@ -207,8 +209,12 @@ func (t *volumeScan) run(ctx context.Context, chunks []logql.LazyChunk) error {
 // parts appends the blocks of a chunk that touch the interval.
 func (t *volumeScan) parts(ctx context.Context, dst []volumeBlock, p logql.LazyChunk) ([]volumeBlock, error) {
 	before, all := len(dst), 0
-	if o, ok := p.(logql.BlockIndexer); ok {
-		blockIndex, err := o.BlockIndex(ctx, skipindex.Columns)
+	parts, mask := skipindex.Columns, p.Mask()
+	if mask != nil {
+		parts |= mask.Parts()
+	}
+	if o, ok := p.(logql.LazyChunk); ok {
+		blockIndex, err := o.BlockIndex(ctx, parts)
 		if err != nil {
 			return dst, err
 		}
@@ -218,7 +224,7 @@ func (t *volumeScan) parts(ctx context.Context, dst []volumeBlock, p logql.LazyC
 				size := blockIndex.Size(i)
 				all += size
 				if b := &blocks[i]; b.Entries > 0 && t.interval.Overlaps(b.MinTime, b.MaxTime) {
-					dst = append(dst, volumeBlock{first: b.MinTime, last: b.MaxTime, blockIndex: blockIndex, number: i, size: float64(size)})
+					dst = append(dst, volumeBlock{first: b.MinTime, last: b.MaxTime, blockIndex: blockIndex, number: i, size: float64(size), masked: mask != nil && mask.Touches(b)})
 				}
 			}
 			shareTexts(dst[before:], blockIndex.Texts(), all)
@@ -293,7 +299,7 @@ func (t *volumeScan) group(parts []volumeBlock) error {
 
 // block counts a block whose entries stand in no other. If it lies in one step, its table of contents is enough.
 func (t *volumeScan) block(blk *chunk.Block) error {
-	if !t.interval.Overlaps(blk.MinTime, blk.MaxTime) {
+	if blk.Entries == 0 || !t.interval.Overlaps(blk.MinTime, blk.MaxTime) {
 		return nil
 	}
 	if blk.Size > 0 && t.within(blk.MinTime, blk.MaxTime) {
@@ -332,7 +338,7 @@ type columnMemory struct {
 // described counts a block that overlaps no other by its description. It reports false, having counted nothing, if that
 // does not say enough.
 func (t *volumeScan) described(p *volumeBlock) bool {
-	if p.blockIndex == nil {
+	if p.blockIndex == nil || p.masked {
 		return false
 	}
 	b := &p.blockIndex.Blocks()[p.number]

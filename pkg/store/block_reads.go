@@ -18,9 +18,9 @@ import (
 	"logstore/pkg/model"
 )
 
-var _ logql.IndexedChunk = (*chunkRef)(nil)
+var _ logql.LazyChunk = (*chunkRef)(nil)
 
-// BlockIndex implements logql.BlockIndexer by the chunk's skip index.
+// BlockIndex implements logql.LazyChunk by the chunk's skip index.
 func (p *chunkRef) BlockIndex(ctx context.Context, want skipindex.Parts) (logql.BlockIndex, error) {
 	o, err := p.store.skipIndexes.Read(ctx, p.name.ChunkRef, want, p.queryBatch)
 	if err != nil {
@@ -33,7 +33,7 @@ func (p *chunkRef) BlockIndex(ctx context.Context, want skipindex.Parts) (logql.
 	return &blockReads{lc: p, object: o}, nil
 }
 
-// CachedBlockIndex implements logql.IndexedChunk.
+// CachedBlockIndex implements logql.LazyChunk.
 func (p *chunkRef) CachedBlockIndex(want skipindex.Parts) logql.BlockIndex {
 	if o := p.store.skipIndexes.Known(p.name.ChunkRef, want); o != nil {
 		return &blockReads{lc: p, object: o}
@@ -41,12 +41,12 @@ func (p *chunkRef) CachedBlockIndex(want skipindex.Parts) logql.BlockIndex {
 	return nil
 }
 
-// CanSkip implements logql.IndexedChunk.
+// CanSkip implements logql.LazyChunk.
 func (p *chunkRef) CanSkip(predicates []skipindex.Predicate, first, last int64) (blocks int, ok bool) {
 	return p.store.skipIndexes.CanSkip(&p.name.ChunkRef, predicates, first, last)
 }
 
-// Prefetch implements logql.IndexedChunk.
+// Prefetch implements logql.LazyChunk.
 func (p *chunkRef) Prefetch(chunks []logql.LazyChunk, predicates []skipindex.Predicate) {
 	p.store.skipIndexes.Prefetch(predicates, func(yield func(*model.ChunkRef) bool) {
 		for _, other := range chunks {
@@ -57,7 +57,7 @@ func (p *chunkRef) Prefetch(chunks []logql.LazyChunk, predicates []skipindex.Pre
 	})
 }
 
-// BlockStats implements logql.IndexedChunk.
+// BlockStats implements logql.LazyChunk.
 func (p *chunkRef) BlockStats() (skipindex.Stats, bool) {
 	return p.store.skipIndexes.Totals(&p.name.ChunkRef)
 }

@@ -49,12 +49,15 @@ func (s *Store) Over(index Index) *Store {
 // Bounds implements logql.LazyChunk.
 func (p *chunkRef) Bounds() (first, last int64) { return p.name.Bounds() }
 
-// IndexSize implements logql.IndexedChunk.
+// Mask implements logql.LazyChunk.
+func (p *chunkRef) Mask() logql.Mask { return nil }
+
+// IndexSize implements logql.LazyChunk.
 func (p *chunkRef) IndexSize() (kb, entries uint32, ok bool) {
 	return p.name.KB, p.name.Entries, p.name.Sized
 }
 
-// Count implements logql.IndexedChunk. An index counts an entry twice if it is at the end of one block and at the
+// Count implements logql.LazyChunk. An index counts an entry twice if it is at the end of one block and at the
 // beginning of the next, as it may be after a retried push: its count is used if there is one block. And Loki's counts
 // empty lines that are not in the chunk, where there are no others.
 func (p *chunkRef) Count() (entries int, ok bool) {

@@ -123,7 +123,7 @@ func TestCountsOfLoki(t *testing.T) {
 	require.NoError(t, err)
 	for i := range streams {
 		for _, p := range streams[i].Chunks {
-			want, ok := p.(logql.IndexedChunk).Count()
+			want, ok := p.Count()
 			if !ok {
 				continue
 			}

@@ -387,6 +387,7 @@ func (r *selectReader) chunk(d *decoder) logql.LazyChunk {
 
 // remoteChunk is a chunk in the memory of a member.
 type remoteChunk struct {
+	logql.Unindexed
 	source      *RemoteQuerier
 	selection   *remoteSelection
 	key         string

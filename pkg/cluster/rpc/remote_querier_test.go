@@ -27,6 +27,7 @@ type memorySource struct {
 }
 
 type memoryChunk struct {
+	logql.Unindexed
 	source *memorySource
 	key    string
 	size   int

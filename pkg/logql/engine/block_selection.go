@@ -32,7 +32,7 @@ func (s *scan) selectBlocks(st *stream, p *boundedChunk, shared []closedSpan, ge
 		if index == nil || err != nil {
 			return blockSelection{}, err
 		}
-		if selection := s.choose(st, index, predicates, shared); len(selection.wanted) == 0 {
+		if selection := s.choose(st, p.Mask(), index, predicates, shared); len(selection.wanted) == 0 {
 			return selection, nil
 		}
 		parts |= first
@@ -43,7 +43,7 @@ func (s *scan) selectBlocks(st *stream, p *boundedChunk, shared []closedSpan, ge
 	if index == nil || err != nil {
 		return blockSelection{}, err
 	}
-	return s.choose(st, index, predicates, shared), nil
+	return s.choose(st, p.Mask(), index, predicates, shared), nil
 }
 
 // sufficientParts returns a subset of the query's parts that is likely to answer all blocks of a chunk.

@@ -153,8 +153,8 @@ func (c *cataloguer) groupOf(st *stream) string { return st.labels.Get(c.q.p.Num
 
 // list merges the catalogues of a chunk's blocks, and notes the blocks for which these do not suffice.
 func (c *cataloguer) list(ctx context.Context, u *unlistedChunk) (err error) {
-	if p, ok := u.LazyChunk.(logql.BlockIndexer); ok {
-		u.blockIndex, err = p.BlockIndex(ctx, skipindex.Columns|skipindex.FieldCatalogue)
+	if p, ok := u.LazyChunk.(logql.LazyChunk); ok {
+		u.blockIndex, err = p.BlockIndex(ctx, skipindex.Columns|skipindex.FieldCatalogue|maskParts(p))
 	}
 	if u.blockIndex == nil || err != nil {
 		return err
@@ -171,7 +171,7 @@ func (c *cataloguer) list(ctx context.Context, u *unlistedChunk) (err error) {
 			continue
 		}
 		inside := c.span.Contains(b.MinTime) && c.span.Contains(b.MaxTime)
-		if inside && eachListed(b, func(f *skipindex.Field) { c.add(u.stream, f) }) {
+		if inside && !masked(u.Mask(), b) && eachListed(b, func(f *skipindex.Field) { c.add(u.stream, f) }) {
 			c.q.acct.described.Add(1)
 		} else {
 			u.numbers = append(u.numbers, i)
@@ -244,7 +244,7 @@ func (c *cataloguer) open(ctx context.Context, u *unlistedChunk) (*chunk.Chunk, 
 	// A block that reaches beyond the time range mostly has no other fields than those within.
 	numbers := slices.DeleteFunc(u.numbers, func(i int) bool {
 		known := true
-		return eachListed(&u.blockIndex.Blocks()[i], func(f *skipindex.Field) {
+		return !masked(u.Mask(), &u.blockIndex.Blocks()[i]) && eachListed(&u.blockIndex.Blocks()[i], func(f *skipindex.Field) {
 			known = known && c.has(u.stream, f)
 		}) && known
 	})

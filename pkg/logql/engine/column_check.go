@@ -104,9 +104,9 @@ func (e *evaluation) checkPart(ctx context.Context, plan *rangePlan) (field Fiel
 			continue
 		}
 
-		selection := s.choose(c.stream, index, nil, nil)
+		selection := s.choose(c.stream, c.Mask(), index, nil, nil)
 		majority += len(selection.answered) - len(selection.wanted)
-		if blocks := index.Blocks(); !field.Whole && len(blocks) > 0 {
+		if blocks := index.Blocks(); !field.Whole && len(blocks) > 0 && !masked(c.Mask(), &blocks[0]) {
 			field.lookIn(&blocks[0], c.stream, written)
 		}
 	}
@@ -117,7 +117,7 @@ func (e *evaluation) checkPart(ctx context.Context, plan *rangePlan) (field Fiel
 }
 
 type sampledChunk struct {
-	logql.BlockIndexer
+	logql.LazyChunk
 	stream *stream
 }
 
@@ -126,7 +126,7 @@ func sampleChunks(streams []*stream) []sampledChunk {
 	var all []sampledChunk
 	for _, st := range streams {
 		for _, c := range st.chunks {
-			if indexer, ok := c.LazyChunk.(logql.BlockIndexer); ok {
+			if indexer, ok := c.LazyChunk.(logql.LazyChunk); ok {
 				all = append(all, sampledChunk{indexer, st})
 			}
 		}

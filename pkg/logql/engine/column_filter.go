@@ -91,6 +91,9 @@ func (r *logRun) filterBlocks(o *logOutcome, numbers []int) (left []int, kept ma
 	kept = map[int]entrySet{}
 	blocks := o.blockIndex.Blocks()
 	left = slices.DeleteFunc(numbers, func(i int) bool {
+		if masked(o.item.lc.Mask(), &blocks[i]) {
+			return false
+		}
 		set, ok := r.columns.kept(o.item.stream, &blockRead{described: &blocks[i], blockIndex: o.blockIndex, number: i})
 		if !ok {
 			return false

@@ -83,7 +83,7 @@ func (w *worker) addTotal(b *binding, j int, t *skipindex.Stats) {
 
 // count takes the number of entries from the index, which has neither their lengths nor whether some have metadata.
 func (t *total) count(p *boundedChunk) {
-	if asked, ok := p.LazyChunk.(logql.IndexedChunk); ok {
+	if asked, ok := p.LazyChunk.(logql.LazyChunk); ok {
 		if n, ok := asked.Count(); ok {
 			t.Blocks, t.Entries, t.MetaBytes, t.known = 1, n, 1, true
 		}
@@ -98,7 +98,7 @@ func (s *scan) totalsOf(dst []total, st *stream) []total {
 		p := &st.chunks[i]
 		t := total{Stats: skipindex.Stats{First: p.first, Last: p.last}}
 		if long := p.last-p.first > 2*rounding && s.buckets.index(p.first+rounding) != s.buckets.index(p.last-rounding); !long {
-			if asked, ok := p.LazyChunk.(logql.IndexedChunk); ok {
+			if asked, ok := p.LazyChunk.(logql.LazyChunk); ok {
 				if known, ok := asked.BlockStats(); ok {
 					t.Stats, t.known = known, true
 				}

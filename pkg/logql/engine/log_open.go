@@ -17,7 +17,7 @@ func (r *logRun) open(ctx context.Context, item logItem) logOutcome {
 		o.chunk, o.err = item.blockIndex.Read(ctx, item.numbers)
 		return o
 	}
-	if p, ok := item.lc.LazyChunk.(logql.BlockIndexer); ok {
+	if p, ok := item.lc.LazyChunk.(logql.LazyChunk); ok {
 		if o.blockIndex, o.err = r.blockIndex(&item, fetching(ctx, p)); o.blockIndex != nil || o.err != nil {
 			return o
 		}
@@ -37,7 +37,7 @@ func (r *logRun) blockIndex(item *logItem, get func(skipindex.Parts) (logql.Bloc
 
 // remembered takes the block index of a chunk if it is in memory, which needs no goroutine.
 func (r *logRun) remembered(item logItem) bool {
-	p, ok := item.lc.LazyChunk.(logql.IndexedChunk)
+	p, ok := item.lc.LazyChunk.(logql.LazyChunk)
 	if !ok || item.blockIndex != nil {
 		return false
 	}

@@ -84,13 +84,15 @@ func withFields(parts, fields skipindex.Parts, predicates []skipindex.Predicate,
 }
 
 // fetching returns the function with which withFields gets a block index that may not be in memory.
-func fetching(ctx context.Context, p logql.BlockIndexer) indexSource {
-	return func(parts skipindex.Parts) (logql.BlockIndex, error) { return p.BlockIndex(ctx, parts) }
+func fetching(ctx context.Context, p logql.LazyChunk) indexSource {
+	return func(parts skipindex.Parts) (logql.BlockIndex, error) { return p.BlockIndex(ctx, parts|maskParts(p)) }
 }
 
 // fromMemory returns the function with which withFields gets a block index that is in memory.
-func fromMemory(p logql.IndexedChunk) indexSource {
-	return func(parts skipindex.Parts) (logql.BlockIndex, error) { return p.CachedBlockIndex(parts), nil }
+func fromMemory(p logql.LazyChunk) indexSource {
+	return func(parts skipindex.Parts) (logql.BlockIndex, error) {
+		return p.CachedBlockIndex(parts | maskParts(p)), nil
+	}
 }
 
 // exclude removes the chunks in which, by skip indexes in memory, no line can pass, and returns the streams that have
@@ -129,7 +131,7 @@ func (q *query) prefetch(streams []*stream, i int, predicates []skipindex.Predic
 			q.prefetching = append(q.prefetching, st.chunks[k].LazyChunk)
 		}
 	}
-	if w, ok := q.prefetching[0].(logql.IndexedChunk); ok {
+	if w, ok := q.prefetching[0].(logql.LazyChunk); ok {
 		w.Prefetch(q.prefetching, predicates)
 	}
 }
@@ -140,7 +142,7 @@ const prefetchStreams = 128
 // canSkip reports whether, by its skip index in memory, no entry of a chunk meets the predicates, and counts the chunk
 // then.
 func (q *query) canSkip(p *boundedChunk, predicates []skipindex.Predicate, first, last int64) bool {
-	x, ok := p.LazyChunk.(logql.IndexedChunk)
+	x, ok := p.LazyChunk.(logql.LazyChunk)
 	if !ok || len(predicates) == 0 && !p.surrounds(first, last) {
 		return false
 	}
@@ -155,7 +157,7 @@ func (q *query) canSkip(p *boundedChunk, predicates []skipindex.Predicate, first
 // openChunk opens a chunk, or its block index, and returns the blocks that matter: ones that their skip index answers,
 // and others, which are read. shared are the spans of time that the chunk may share with others of the stream.
 func (s *scan) openChunk(ctx context.Context, st *stream, p boundedChunk, shared []closedSpan) ([]blockRead, error) {
-	if o, ok := p.LazyChunk.(logql.BlockIndexer); ok && s.skip.useful(&p) {
+	if o, ok := p.LazyChunk.(logql.LazyChunk); ok && s.skip.useful(&p) {
 		selection, err := s.selectBlocks(st, &p, shared, fetching(ctx, o))
 		if err != nil {
 			return nil, err
@@ -191,7 +193,7 @@ func blockSpans(dst []blockRead, c *chunk.Chunk, keep func(first, last int64) bo
 }
 
 // choose selects blocks by the parts that the block index has.
-func (s *scan) choose(st *stream, blockIndex logql.BlockIndex, predicates []skipindex.Predicate, shared []closedSpan) blockSelection {
+func (s *scan) choose(st *stream, mask logql.Mask, blockIndex logql.BlockIndex, predicates []skipindex.Predicate, shared []closedSpan) blockSelection {
 	out := blockSelection{index: blockIndex}
 	blocks := blockIndex.Blocks()
 	for i := range blocks {
@@ -204,7 +206,7 @@ func (s *scan) choose(st *stream, blockIndex logql.BlockIndex, predicates []skip
 			a := blockRead{first: b.MinTime, last: b.MaxTime, described: b, blockIndex: blockIndex, number: i}
 			// Blocks that overlap are merged, for which they are read whatever their skip index has: it takes fewer
 			// requests to do so here.
-			if !touchesAny(shared, b.MinTime, b.MaxTime) && s.answers(st, &a) && !s.fields.readsLines(&a) {
+			if !masked(mask, b) && !touchesAny(shared, b.MinTime, b.MaxTime) && s.answers(st, &a) && !s.fields.readsLines(&a) {
 				if out.answered == nil {
 					out.answered = make([]blockRead, 0, len(blocks)-i)
 				}

@@ -187,7 +187,7 @@ func (s *scan) openStretch(ctx context.Context, pool *workerPool, st *stream, ch
 // begin opens a chunk if it is in memory. Else it returns a function that opens it, which may fetch.
 func (s *scan) begin(o *opened, p *boundedChunk, shared []closedSpan) func(context.Context) ([]blockRead, error) {
 	var selection blockSelection
-	if cached, ok := p.LazyChunk.(logql.IndexedChunk); ok && s.skip.useful(p) {
+	if cached, ok := p.LazyChunk.(logql.LazyChunk); ok && s.skip.useful(p) {
 		selection, _ = s.selectBlocks(o.stream, p, shared, fromMemory(cached)) // Memory returns no error.
 	}
 	if selection.index == nil {

@@ -45,7 +45,7 @@ type shelved struct {
 }
 
 type shelvedChunk struct {
-	logql.BlockIndexer
+	logql.LazyChunk
 	mapped *mapped
 }
 
@@ -53,7 +53,7 @@ func (s shelved) Select(ctx context.Context, sel logql.Selection) ([]logql.Strea
 	streams, err := s.Queryable.Select(ctx, sel)
 	for _, st := range streams {
 		for i, p := range st.Chunks {
-			st.Chunks[i] = shelvedChunk{p.(logql.BlockIndexer), s.mapped}
+			st.Chunks[i] = shelvedChunk{p, s.mapped}
 		}
 	}
 	return streams, err
@@ -62,7 +62,7 @@ func (s shelved) Select(ctx context.Context, sel logql.Selection) ([]logql.Strea
 func (p shelvedChunk) BlockIndex(ctx context.Context, want skipindex.Parts) (logql.BlockIndex, error) {
 	first, _ := p.Bounds()
 	p.mapped.want(first / int64(24*time.Hour))
-	return p.BlockIndexer.BlockIndex(ctx, want)
+	return p.LazyChunk.BlockIndex(ctx, want)
 }
 
 // TestDescriptionsOfADayAreReadOnce counts over many days of streams, with a cache that has room for the skip indexes

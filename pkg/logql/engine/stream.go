@@ -7,6 +7,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -27,6 +28,17 @@ type boundedChunk struct {
 
 // surrounds reports whether the chunk has entries before and behind a span: it may have none in between.
 func (p *boundedChunk) surrounds(first, last int64) bool { return p.first < first && p.last > last }
+
+// maskParts returns the parts of the skip index that the chunk's mask needs.
+func maskParts(c logql.LazyChunk) skipindex.Parts {
+	if m := c.Mask(); m != nil {
+		return m.Parts()
+	}
+	return 0
+}
+
+// masked reports whether a mask, which may be nil, may hide entries of a block.
+func masked(m logql.Mask, b *skipindex.Block) bool { return m != nil && m.Touches(b) }
 
 // selectStreams selects streams from the Queryable and drops chunks that hold the same entries as another one or that
 // keep rejects by their bounds.

@@ -14,6 +14,7 @@ import (
 // have no key yet. Replicas that got the same pushes have the same blocks. These are deduplicated, and read from this
 // process if it has them.
 type replicatedChunk struct {
+	logql.Unindexed
 	key         string
 	first, last int64
 	chunks      []logql.LazyChunk
@@ -25,7 +26,7 @@ type replicatedChunk struct {
 	index *replicatedIndex
 }
 
-var _ logql.BlockIndexer = (*replicatedChunk)(nil)
+var _ logql.LazyChunk = (*replicatedChunk)(nil)
 
 // joinReplicas merges the chunks of other members with the replicas in this process to chunks with a block index.
 func (m *Members) joinReplicas(chunks []logql.LazyChunk) []logql.LazyChunk {
@@ -113,7 +114,7 @@ func (p *replicatedChunk) Open(ctx context.Context) (*chunk.Chunk, error) {
 	return x.Read(ctx, all)
 }
 
-// BlockIndex implements logql.BlockIndexer.
+// BlockIndex implements logql.LazyChunk.
 func (p *replicatedChunk) BlockIndex(ctx context.Context, want skipindex.Parts) (logql.BlockIndex, error) {
 	x, err := p.open(ctx)
 	if err != nil {
@@ -122,10 +123,7 @@ func (p *replicatedChunk) BlockIndex(ctx context.Context, want skipindex.Parts) 
 	if !x.onlyStored() {
 		return x, nil
 	}
-	if stored, ok := p.stored.(logql.BlockIndexer); ok {
-		return stored.BlockIndex(ctx, want)
-	}
-	return nil, nil //nolint:nilnil // nothing is known before the chunk is opened
+	return p.stored.BlockIndex(ctx, want)
 }
 
 // open builds the index of the blocks, once.

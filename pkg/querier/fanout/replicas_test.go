@@ -35,6 +35,7 @@ func (m *memory) Select(context.Context, logql.Selection) ([]logql.Stream, error
 
 // memoryChunk is a chunk of a member. If the member fails, reading it does.
 type memoryChunk struct {
+	logql.Unindexed
 	key    string
 	chunk  *chunk.Chunk
 	fails  bool
@@ -218,7 +219,7 @@ func TestReplicasAreReadOnce(t *testing.T) {
 			own.read, other.read, more.read = 0, 0, 0
 			chunks := selectOf(t, m, &logql.FetchStats{})
 			require.Len(t, chunks, 1)
-			index, err := chunks[0].(logql.BlockIndexer).BlockIndex(t.Context(), skipindex.Whole)
+			index, err := chunks[0].BlockIndex(t.Context(), skipindex.Whole)
 			require.NoError(t, err)
 			blocks := index.Blocks()
 			require.Len(t, blocks, 6, "three and an open one here, and what the third member has beyond them")
@@ -245,7 +246,7 @@ func TestMemberStopsMeanwhile(t *testing.T) {
 	chunks := selectOf(t, membersOf([][]logql.LazyChunk{nil, {stoppedChunk{c}}}, nil), &logql.FetchStats{})
 	require.Len(t, chunks, 1)
 	chunks[0].(interface{ AddOther(other logql.LazyChunk) }).AddOther(struct{ logql.LazyChunk }{c})
-	index, err := chunks[0].(logql.BlockIndexer).BlockIndex(t.Context(), 0)
+	index, err := chunks[0].BlockIndex(t.Context(), 0)
 	require.NoError(t, err)
 	require.Nil(t, index)
 	require.Equal(t, []string{"line 1", "line 2", "line 3"}, linesOf(t, chunks))

@@ -294,7 +294,7 @@ func TestSmallChunksAreRemembered(t *testing.T) {
 // TestTotals checks the totals of chunks whose skip indexes are in memory, and that counts need nothing else.
 func TestTotals(t *testing.T) {
 	d := newPacked(t)
-	lc := func(i int) logql.IndexedChunk { return d.store.Chunk(d.refs[i]).(logql.IndexedChunk) }
+	lc := func(i int) logql.LazyChunk { return d.store.Chunk(d.refs[i]) }
 	_, ok := lc(0).BlockStats()
 	require.False(t, ok, "nothing was read yet")
 	const query = `sum by (app) (count_over_time({app=~".+"}[3h]))`

@@ -8,40 +8,10 @@ import (
 	"logstore/pkg/logql"
 )
 
-// Unindexed has the methods that make a logql.LazyChunk a logql.IndexedChunk, and returns no data. Chunks of tests
-// embed it and override some of them.
-type Unindexed struct{}
-
-// BlockIndex implements logql.BlockIndexer.
-func (Unindexed) BlockIndex(context.Context, skipindex.Parts) (logql.BlockIndex, error) {
-	return nil, nil
-}
-
-// IndexSize implements logql.IndexedChunk.
-func (Unindexed) IndexSize() (kb, entries uint32, ok bool) { return 0, 0, false }
-
-// Count implements logql.IndexedChunk.
-func (Unindexed) Count() (entries int, ok bool) { return 0, false }
-
-// BlockStats implements logql.IndexedChunk.
-func (Unindexed) BlockStats() (t skipindex.Stats, ok bool) { return t, false }
-
-// CanSkip implements logql.IndexedChunk.
-func (Unindexed) CanSkip([]skipindex.Predicate, int64, int64) (blocks int, ok bool) { return 0, false }
-
-// CachedBlockIndex implements logql.IndexedChunk.
-func (Unindexed) CachedBlockIndex(skipindex.Parts) logql.BlockIndex { return nil }
-
-// Prefetch implements logql.IndexedChunk.
-func (Unindexed) Prefetch([]logql.LazyChunk, []skipindex.Predicate) {}
-
 // countedChunk is a chunk whose index may have the number of its entries.
-type countedChunk struct {
-	*lc
-	Unindexed
-}
+type countedChunk struct{ *lc }
 
-// Count implements logql.IndexedChunk.
+// Count implements logql.LazyChunk.
 func (p *countedChunk) Count() (entries int, ok bool) {
 	if blocks := p.chunk.Blocks; p.source.opts.Counted && len(blocks) == 1 && blocks[0].Compressed() {
 		return blocks[0].Entries, true
@@ -55,7 +25,7 @@ type describedChunk struct {
 	blocks []skipindex.Block
 }
 
-var _ logql.IndexedChunk = (*describedChunk)(nil)
+var _ logql.LazyChunk = (*describedChunk)(nil)
 
 func describe(p *lc, opts skipindex.Options) (*describedChunk, error) {
 	d := &describedChunk{countedChunk: countedChunk{lc: p}}
@@ -82,7 +52,7 @@ func describe(p *lc, opts skipindex.Options) (*describedChunk, error) {
 	return d, nil
 }
 
-// BlockStats implements logql.IndexedChunk.
+// BlockStats implements logql.LazyChunk.
 func (d *describedChunk) BlockStats() (t skipindex.Stats, ok bool) {
 	if d.source.opts.Fresh {
 		return t, false
@@ -90,7 +60,7 @@ func (d *describedChunk) BlockStats() (t skipindex.Stats, ok bool) {
 	return skipindex.StatsOf(d.blocks)
 }
 
-// CanSkip implements logql.IndexedChunk, for every other chunk.
+// CanSkip implements logql.LazyChunk, for every other chunk.
 func (d *describedChunk) CanSkip(predicates []skipindex.Predicate, first, last int64) (blocks int, ok bool) {
 	if len(d.blocks) == 0 || d.blocks[0].MinTime%2 == 0 {
 		return 0, false
@@ -108,7 +78,7 @@ func (d *describedChunk) CanSkip(predicates []skipindex.Predicate, first, last i
 	return blocks, true
 }
 
-// BlockIndex implements logql.BlockIndexer.
+// BlockIndex implements logql.LazyChunk.
 func (d *describedChunk) BlockIndex(ctx context.Context, want skipindex.Parts) (logql.BlockIndex, error) {
 	d.source.Outlined.Add(1)
 	if want.Has(skipindex.Columns) {
@@ -146,3 +116,20 @@ func (d *describedChunk) Read(ctx context.Context, blocks []int) (*chunk.Chunk, 
 	}
 	return &out, ctx.Err()
 }
+
+// WithoutIndex returns a chunk with the same entries, of which nothing is known before it is opened.
+func WithoutIndex(c logql.LazyChunk) logql.LazyChunk { return &bareChunk{stored: c} }
+
+type bareChunk struct {
+	logql.Unindexed
+	stored logql.LazyChunk
+}
+
+// Key implements logql.LazyChunk.
+func (c *bareChunk) Key() string { return c.stored.Key() }
+
+// Bounds implements logql.LazyChunk.
+func (c *bareChunk) Bounds() (first, last int64) { return c.stored.Bounds() }
+
+// Open implements logql.LazyChunk.
+func (c *bareChunk) Open(ctx context.Context) (*chunk.Chunk, error) { return c.stored.Open(ctx) }

@@ -242,6 +242,7 @@ func (s *Queryable) chunk(l labels.Labels, entries []model.Entry) (*chunk.Chunk,
 
 // lc is a chunk in memory.
 type lc struct {
+	logql.Unindexed
 	source *Queryable
 	chunk  *chunk.Chunk
 }
