@@ -51,6 +51,9 @@ type Options struct {
 	ChunkBytes int
 	// FieldBytes bounds the columns of fields before compression. With 0, no fields are extracted.
 	FieldBytes int
+	// AttributeShare bounds the keys of the attributes without a column, relative to the bytes of their distinct
+	// values. They come on top of MaxBytes. With 0, the filter lacks these keys.
+	AttributeShare float64
 }
 
 // Input is a block of a chunk in the order of time. Build does not retain it.
@@ -69,11 +72,12 @@ type Input struct {
 
 // builder has the reusable buffers of Build.
 type builder struct {
-	keys    tokenizer
-	numbers []uint64
-	names   nameTable
-	pairs   []model.Pair
-	out     []byte
+	keys       tokenizer
+	attributes attributeKeys
+	numbers    []uint64
+	names      nameTable
+	pairs      []model.Pair
+	out        []byte
 }
 
 var builders = sync.Pool{New: func() any { return new(builder) }}
@@ -95,15 +99,28 @@ func Build(in Input, opts Options) Block {
 	if in.Metadata != nil {
 		b.MetaBytes = bd.metadata(in)
 	}
+	var front, names []byte
 	if b.Unique {
-		b.columns = bd.columns(in, opts)
+		front, names = bd.columns(in, opts)
+	}
+	if names != nil {
+		b.columns = slices.Concat(front, names)
 	}
 	b.fields, b.coverage = newFieldTable(in.Catalogue.Fields), in.Catalogue.Coverage
 	if opts.BitsPerKey <= 0 {
 		return b
 	}
 	bd.keys.text(in.Buf, in.Start, in.End)
-	b.filter = newFilter(&bd.keys, opts.BitsPerKey, b.LineBytes, opts.MaxBytes-len(b.columns), flagsOf(&in))
+	var attributes *attributeKeys
+	if front != nil && opts.AttributeShare > 0 && bd.attributes.collect(&bd.names, opts) {
+		attributes = &bd.attributes
+	}
+	plan := planFilter(&bd.keys, opts.BitsPerKey, b.LineBytes)
+	base := newProfile(bd.keys.longestID, bd.keys.longestNumber, false) | flagsOf(&in)
+	b.filter = plan.fill(&bd.keys, base, opts.MaxBytes-len(b.columns), attributes)
+	if attributes != nil && b.filter.size > 0 {
+		b.columns = bytes.Clone(attributes.appendNames(front, len(bd.names.names), names))
+	}
 	if opts.ChunkBytes > 0 && b.filter.size > 0 {
 		b.chunkKeys = newChunkKeys(&bd.keys, opts.ChunkBytes)
 	}
@@ -134,8 +151,10 @@ func (bd *builder) metadata(in Input) (size int64) {
 	return size
 }
 
-// columns returns the columns of a block, or only some if they do not fit.
-func (bd *builder) columns(in Input, opts Options) []byte {
+// columns returns the columns of a block, or only some if they do not fit. front has the times and the lengths, and is
+// valid until the next call. names is nil if there is no room for both: then front is stored only to carry the profile
+// of attributes.
+func (bd *builder) columns(in Input, opts Options) (front, names []byte) {
 	room := opts.MaxBytes - opts.MaxBytes/3
 	if opts.ColumnBytes > 0 {
 		room = min(room, opts.ColumnBytes)
@@ -156,22 +175,21 @@ func (bd *builder) columns(in Input, opts Options) []byte {
 	}
 	bd.out = appendSection(append(bd.out[:0], flags), times)
 	if len(bd.out)+2 > room {
-		return nil
+		return appendSection(bd.out, nil), nil
 	}
 	before := len(bd.out)
 	bd.out = appendSection(bd.out, lengths)
-	names := bd.names.appendTo(nil, len(in.Ts), true)
+	names = bd.names.appendTo(nil, len(in.Ts), true)
 	if len(bd.out)+len(names) > room {
 		bd.out = appendSection(bd.out[:before], nil)
 		if len(bd.out)+len(names) > room {
 			names = bd.names.appendTo(nil, len(in.Ts), false)
 		}
 	}
-	bd.out = append(bd.out, names...)
-	if len(bd.out) > room {
-		return nil
+	if len(bd.out)+len(names) > room {
+		return bd.out, nil
 	}
-	return bytes.Clone(bd.out)
+	return bd.out, names
 }
 
 // The first byte of columns: the unit of timestamps as a power of ten of nanoseconds, and whether all are multiples of
@@ -264,7 +282,7 @@ func (b *Block) MayContain(predicates []Predicate) bool {
 // mayBeIn reports whether one of the probes may be in the filter.
 func (d Predicate) mayBeIn(f *filter, b *Block) bool {
 	for i := range d {
-		if m := d[i].metadata; m == nil && f.has(&d[i]) || m != nil && (b == nil || b.MayHaveMetadata(m.name, m.value)) {
+		if m := d[i].metadata; m == nil && f.has(&d[i]) || m != nil && (b == nil || m.mayBeIn(f, b)) {
 			return true
 		}
 	}

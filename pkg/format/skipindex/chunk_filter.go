@@ -80,7 +80,7 @@ func (o *ChunkIndex) BuildChunkFilter() {
 		}
 		plan.counts[k], plan.probes[k] = len(t.keys[k]), allowances[k].inChunk
 	}
-	o.filter = plan.fill(t, base, plan.bytes()+(zoneSlack+1)*Zones)
+	o.filter = plan.fill(t, base, plan.bytes()+(zoneSlack+1)*Zones, nil)
 	o.filter.ofChunk = true
 	o.shareFilter()
 }

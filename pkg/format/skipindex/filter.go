@@ -30,9 +30,8 @@ const zoneBits = (Zones - 1) << 33
 // zoneOf returns the zone of a key.
 func zoneOf(key uint64) int { return int(key>>33) % Zones }
 
-// newFilter returns the filter of a block with the keys of a tokenizer. It returns a zero filter if room is too small.
-func newFilter(t *tokenizer, bitsPerKey float64, lineBytes int64, room int, flags profile) filter {
-	var plan filterPlan
+// planFilter returns the probes for the keys that a tokenizer has found in a text of lineBytes.
+func planFilter(t *tokenizer, bitsPerKey float64, lineBytes int64) (plan filterPlan) {
 	// The anchors of IDs are many, so they are only counted unless the filter will have them.
 	if allowances[kindIDAnchor].probesFor(t.idAnchors, bitsPerKey, lineBytes) != omitted {
 		t.anchorIDs()
@@ -44,18 +43,32 @@ func newFilter(t *tokenizer, bitsPerKey float64, lineBytes int64, room int, flag
 		plan.counts[kindIDAnchor] = t.idAnchors
 	}
 	plan.choose(bitsPerKey, lineBytes)
-	return plan.fill(t, newProfile(t.longestID, t.longestNumber, false)|flags, room)
+	return plan
 }
 
-// fill returns a filter of at most room bytes with the keys of a tokenizer.
-func (p *filterPlan) fill(t *tokenizer, base profile, room int) filter {
-	f, table := p.emptyFilter(base, room)
+// fill returns a filter with the keys of a tokenizer in at most room bytes, and a zero filter if room is too small. The
+// keys of attributes, which may be nil, make the filter larger.
+func (p *filterPlan) fill(t *tokenizer, base profile, room int, attributes *attributeKeys) filter {
+	extra := 0
+	if attributes != nil {
+		extra = attributes.plan.bytes()
+	}
+	f, table := p.emptyFilter(base, room, extra)
 	if table == nil {
 		return f
 	}
-	inZone := 8 * uint64(f.size)
+	p.setBits(table, t, 0)
+	if attributes != nil {
+		attributes.plan.setBits(table, &attributes.tokenizer, attributeSalt)
+	}
+	return f
+}
+
+func (p *filterPlan) setBits(table []byte, t *tokenizer, salt uint64) {
+	inZone := 8 * uint64(len(table)/Zones)
 	for k, probes := range p.probes {
 		for _, key := range t.keys[k] {
+			key ^= salt
 			begin := uint64(zoneOf(key)) * inZone
 			for range probes {
 				key *= probeFactor
@@ -64,7 +77,6 @@ func (p *filterPlan) fill(t *tokenizer, base profile, room int) filter {
 			}
 		}
 	}
-	return f
 }
 
 // zone returns the block's part of a zone, nil if it was not read.

@@ -26,6 +26,8 @@ type nameValues struct {
 	column ColumnBuilder
 	// next is the entry behind the last one that has the name.
 	next int
+	// stored is set if the encoded names have the column.
+	stored bool
 }
 
 func (t *nameTable) reset() {
@@ -59,7 +61,7 @@ func (t *nameTable) appendTo(dst []byte, entries int, columns bool) []byte {
 	for _, v := range t.names {
 		dst = appendSection(dst, []byte(v.name))
 		column = column[:0]
-		if columns && v.column.Values() <= maxValues {
+		if v.stored = columns && v.column.Values() <= maxValues; v.stored {
 			column = v.column.Append(column, entries)
 		}
 		dst = appendSection(dst, column)
@@ -122,7 +124,7 @@ func (b *Block) eachName(fn func(name, section []byte) bool) bool {
 		if name, rest, ok = cutSection(rest); ok {
 			section, rest, ok = cutSection(rest)
 		}
-		if !ok || !fn(name, section) {
+		if !ok || !isAttributeProfile(section) && !fn(name, section) {
 			return false
 		}
 	}

@@ -55,9 +55,11 @@ const selectiveKeys = 4
 // Wanted returns the zones that are sufficient to exclude nearly all blocks that the predicates exclude.
 func Wanted(predicates []Predicate) (parts Parts) {
 	for _, d := range predicates {
-		keyed := len(d)
-		if probesMetadata([]Predicate{d}) {
-			keyed--
+		keyed := 0
+		for i := range d {
+			if d[i].metadata == nil {
+				keyed++
+			}
 		}
 		each := max(1, selectiveKeys/max(1, keyed))
 		for i := range d {

@@ -33,6 +33,8 @@ type fragment struct {
 	// own is in the filter unless the line has a longer ID or number.
 	own    term
 	length int
+	// hex is set if the fragment has only hex digits, as a number does.
+	hex bool
 	// sample is the sample of an ID of exactly longWord bytes, which only longer IDs have in a filter.
 	sample []term
 	// phases has the hashes of the anchors for each offset that the fragment may have.
@@ -154,7 +156,7 @@ func (p *probeBuilder) id(id []byte, begins, ends bool) {
 		p.found.add(rankID, kindTail, tailKey(id))
 		return
 	}
-	f := fragment{own: term{tailKey(id), kindTail}, length: len(id), phases: phasesOf(id, begins)}
+	f := fragment{own: term{tailKey(id), kindTail}, length: len(id), hex: isHex(id), phases: phasesOf(id, begins)}
 	if len(id) == longWord {
 		eachSample(id, lowerCase, func(key uint64) { f.sample = append(f.sample, term{key, kindSample}) })
 	}
@@ -167,7 +169,8 @@ func (p *probeBuilder) number(digits []byte, begins, ends bool) {
 		p.found.add(rankID, own.kind, own.key)
 		return
 	}
-	p.fragments = append(p.fragments, fragment{own: own, length: len(digits), phases: phasesOf(digits, begins)})
+	f := fragment{own: own, length: len(digits), hex: true, phases: phasesOf(digits, begins)}
+	p.fragments = append(p.fragments, f)
 }
 
 // phasesOf returns the anchors of a text for each offset that it may have in an ID or a number. The last anchors come

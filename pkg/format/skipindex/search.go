@@ -32,25 +32,50 @@ func (b *Block) Verbatim() bool { return b.filter.profile&flagVerbatim != 0 }
 type metadataTest struct {
 	name  func(string) bool
 	value func(string) bool
+	// texts is set by Attributes. Each accepted value has one of the texts.
+	texts Predicate
+}
+
+// mayBeIn reports whether a block with the filter f may have metadata that the test accepts.
+func (m *metadataTest) mayBeIn(f *filter, b *Block) bool {
+	if b.MetaBytes == 0 {
+		return false
+	}
+	var attributes attributeProfile
+	filtered := false
+	if m.texts != nil {
+		attributes, filtered = b.attributeProfile()
+	}
+	for i := 0; filtered && i < len(m.texts); i++ {
+		if attributes.mayHave(f, &m.texts[i]) {
+			return true
+		}
+	}
+
+	// If the filter has ruled out the attributes without a column, only the columns are left to search.
+	found := false
+	complete := b.eachName(func(name, section []byte) bool {
+		if m.name(view(name)) && (len(section) > 0 || !filtered) {
+			var c Column
+			_, ok := c.DecodeValues(section)
+			found = !ok || m.value == nil || slices.ContainsFunc(c.Values, m.value)
+		}
+		return !found
+	})
+	return found || !complete && !filtered
 }
 
 // Metadata returns the probe for metadata whose name and value two functions accept. value may be nil. The probe needs
 // the part Columns, not the Bloom filter.
 func Metadata(name, value func(string) bool) Probe {
-	return Probe{metadata: &metadataTest{name, value}}
+	return Probe{metadata: &metadataTest{name: name, value: value}}
 }
 
 // MayHaveMetadata reports whether the block may have what the probe Metadata looks for.
 func (b *Block) MayHaveMetadata(name, value func(string) bool) bool {
 	defer runtime.KeepAlive(b)
-	return b.MetaBytes > 0 && !b.eachName(func(found, section []byte) bool {
-		if !name(view(found)) {
-			return true
-		}
-		var c Column
-		_, ok := c.DecodeValues(section)
-		return ok && value != nil && !slices.ContainsFunc(c.Values, value)
-	})
+	m := metadataTest{name: name, value: value}
+	return m.mayBeIn(&b.filter, b)
 }
 
 // probesMetadata reports whether one of the probes is one of Metadata.

@@ -104,23 +104,28 @@ func (p *filterPlan) shrink(room int) {
 	}
 }
 
-// emptyFilter returns a filter of at most room bytes without keys, and its bits. They are nil if room is too small.
-// base has the lengths and flags of the profile.
-func (p *filterPlan) emptyFilter(base profile, room int) (filter, []byte) {
+// profile adds the probes to a profile with lengths and flags.
+func (p *filterPlan) profile(base profile) profile {
+	for k := range kinds {
+		if p.counts[k] == 0 {
+			base = base.withProbes(k, absent)
+		} else {
+			base = base.withProbes(k, p.probes[k])
+		}
+	}
+	return base
+}
+
+// emptyFilter returns a filter without keys, and its bits. They are nil if room is too small. The filter has at most
+// room bytes for the keys of the plan, and extra bytes for others. base has the lengths and flags of the profile.
+func (p *filterPlan) emptyFilter(base profile, room, extra int) (filter, []byte) {
 	most := min(room, math.MaxInt32) / Zones
 	if most <= 0 {
 		return filter{}, nil
 	}
 	p.shrink(most * Zones)
-	zone := min(most, (p.bytes()+Zones-1)/Zones+zoneSlack)
-	f := filter{profile: base, size: uint32(zone), strips: new(strips)}
-	for k := range kinds {
-		if p.counts[k] == 0 {
-			f.profile = f.profile.withProbes(k, absent)
-		} else {
-			f.profile = f.profile.withProbes(k, p.probes[k])
-		}
-	}
+	zone := min(most, (p.bytes()+Zones-1)/Zones+zoneSlack) + (extra+Zones-1)/Zones
+	f := filter{profile: p.profile(base), size: uint32(zone), strips: new(strips)}
 	table := make([]byte, Zones*zone)
 	for z := range f.strips {
 		f.strips[z] = table[z*zone : (z+1)*zone : (z+1)*zone]

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"slices"
 	"strconv"
-	"strings"
 	"sync"
 
 	"logstore/internal/cpupool"
@@ -27,22 +26,13 @@ type entryFilter struct {
 	// names accepts the metadata that counts. If anyValue is set, its value need not have the text.
 	names    func(name string) bool
 	anyValue bool
-	// clue is set for the words of a search.
-	clue *clue
-}
-
-// isAttribute reports whether metadata says something about what happened. Words are searched for only in attributes.
-func isAttribute(name string) bool {
-	switch name {
-	case logline.DetectedLevel, "observed_timestamp", "severity_text", "severity_number", "flags",
-		"dropped_attributes_count":
-		return false
-	}
-	return !strings.HasPrefix(name, "__")
+	// clue is set for the words of a search. inAttributes is its probe for metadata.
+	clue         *clue
+	inAttributes skipindex.Probe
 }
 
 func newWordFilter(words []searchexpr.Word) (*entryFilter, error) {
-	f := &entryFilter{verbatim: true, names: isAttribute, clue: &clue{}}
+	f := &entryFilter{verbatim: true, names: skipindex.IsAttribute, clue: &clue{}}
 	stage := &syntax.LineFilter{Op: syntax.LineMatches}
 	for _, word := range words {
 		stage.Alternatives = append(stage.Alternatives, syntax.LineMatch{Text: "(?i)" + word.Regexp()})
@@ -58,7 +48,8 @@ func newWordFilter(words []searchexpr.Word) (*entryFilter, error) {
 		}
 		f.clue.probes = append(f.clue.probes, probe)
 	}
-	f.clue.probes = append(f.clue.probes, skipindex.Metadata(f.names, f.inValue))
+	f.inAttributes = skipindex.Attributes(f.clue.probes, f.inValue)
+	f.clue.probes = append(f.clue.probes, f.inAttributes)
 
 	var err error
 	f.name = stage.String()

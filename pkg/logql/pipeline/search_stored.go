@@ -149,7 +149,7 @@ func (a *answer) readsLines(column []byte) bool {
 func (c *Columnar) Admits(b *skipindex.Block) bool {
 	for i := range c.Columns {
 		if a := c.Columns[i].answer; a != nil && a.words != nil {
-			if b.MayHaveMetadata(a.words.names, a.words.inValue) {
+			if b.MayHaveAttribute(&a.words.inAttributes) {
 				return false
 			}
 		}

@@ -44,6 +44,14 @@ var (
 		"memory":  inMemory,
 		"chunks":  {BlockEntries: 40, Described: &skipindex.Options{BitsPerKey: 8, MaxBytes: 1 << 20}},
 		"columns": inBucket,
+		// Attributes have no room for columns here, and often not for their names. So the filters have their values.
+		"cramped": {BlockEntries: 40, Described: &skipindex.Options{
+			BitsPerKey:     8,
+			MaxBytes:       1 << 20,
+			ColumnBytes:    42,
+			FieldBytes:     1 << 20,
+			AttributeShare: 1,
+		}},
 	}
 )
 

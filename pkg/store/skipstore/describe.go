@@ -80,6 +80,10 @@ const (
 	// fieldSlack is how many times their share the columns of a block's fields may take until its chunk is flushed.
 	// Then they are compressed together with those of the other blocks.
 	fieldSlack = 5
+	// attributeShare bounds the keys of attributes without a column relative to their distinct values, at the default
+	// FilterBits. Only random IDs reach it: a trace ID takes 6 bytes. With less, more than one block in twenty
+	// would be read for a span ID, which may also be a part of any trace ID.
+	attributeShare = 0.18
 )
 
 // fieldRoom returns the bytes for the fields of a chunk or block of the given compressed size.
@@ -95,7 +99,8 @@ func (c Config) DescribeBlock(b *chunk.Batch, size int) skipindex.Block {
 		small = smallShare * float64(size)
 	}
 	columns := max(c.MaxShare*float64(size), small*2/3)
-	filter := filterShare * max(1, c.FilterBits/DefaultConfig.FilterBits) * float64(len(b.Buf))
+	scale := max(1, c.FilterBits/DefaultConfig.FilterBits)
+	filter := filterShare * scale * float64(len(b.Buf))
 	return logql.Describe(b, skipindex.Options{
 		BitsPerKey:  c.FilterBits,
 		MaxBytes:    int(columns + max(columns/2, filter)),
@@ -103,6 +108,8 @@ func (c Config) DescribeBlock(b *chunk.Batch, size int) skipindex.Block {
 		FineBytes:   1 + int(fineShare*columns),
 		ChunkBytes:  1 + int(max(chunkShare*float64(size), small/2)),
 		FieldBytes:  fieldSlack * c.fieldRoom(size),
+
+		AttributeShare: attributeShare * scale,
 	})
 }
 
