@@ -36,10 +36,26 @@ func pagerOf(b Bucket) pager {
 	return pagedBucket{b}
 }
 
+type glanceKey struct{}
+
+// Glance returns a context in which ListDirs ends at the first page without a directory, and so may miss later
+// directories. A store pages through the objects beside the directories, too, which the caller of ListDirs never sees:
+// a directory of a million objects would cost a thousand requests.
+func Glance(ctx context.Context) context.Context { return context.WithValue(ctx, glanceKey{}, true) }
+
+// nextPage requests the next page of a listing, and makes it the last one where a glance ends.
+func nextPage(ctx context.Context, p pager, l listing) (listPage, error) {
+	found, err := p.listPage(ctx, l)
+	if l.dirs && len(found.dirs) == 0 && ctx.Value(glanceKey{}) != nil {
+		found.next = ""
+	}
+	return found, err
+}
+
 // eachPage calls fn for every page of a listing.
 func eachPage(ctx context.Context, p pager, l listing, fn func(listPage) error) error {
 	for {
-		found, err := p.listPage(ctx, l)
+		found, err := nextPage(ctx, p, l)
 		if err != nil {
 			return err
 		}

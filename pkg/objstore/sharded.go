@@ -95,7 +95,7 @@ func (c *cursor) ready(ctx context.Context) (bool, error) {
 		if c.last {
 			return false, nil
 		}
-		found, err := c.pager.listPage(ctx, c.listing)
+		found, err := nextPage(ctx, c.pager, c.listing)
 		if err != nil {
 			return false, err
 		}
