@@ -43,7 +43,7 @@ func (s *Store) PutObject(ctx context.Context, ref model.ChunkRef, object []byte
 	if err := o.Bucket.Put(ctx, o.ChunkKey(c), object); err != nil {
 		return false, fmt.Errorf("cannot write chunk %s to %s: %w", c.Key(), o.Bucket.Name(), err)
 	}
-	if s.deps.Written != nil {
+	if s.deps.Written != nil { // Also with replicas: members of earlier versions upload whatever the cache lacks.
 		s.deps.Written.Put(ctx, c.Key(), writtenMark)
 	}
 	if err := pointPut.Hit(); err != nil {
@@ -60,15 +60,17 @@ func (s *Store) PutObject(ctx context.Context, ref model.ChunkRef, object []byte
 // writtenMark is the value in the cache of written objects; only its presence matters.
 var writtenMark = []byte{1}
 
-// alreadyWritten reports whether another replica has written the object. A hit in the cache is verified in the bucket:
-// the object may have been deleted since. Without a cache the bucket is queried each time, which costs less than a
-// write. Index rows are written in any case, for those of the other replica may still be on its disk alone. An old
-// object is written again: the compactor may be about to remove it, and spares those that are new.
+// alreadyWritten reports whether another replica has written the object. Only the bucket can say that: an object in the
+// cache may have been deleted since, and a cache that is late or down lacks objects that exist. So with replicas the
+// bucket is queried each time, which costs less than a write, and without replicas after a hit in the cache.
+//
+// Index rows are written in any case, for those of the other replica may still be on its disk alone. An old object is
+// written again: the compactor may be about to remove it, and spares those that are new.
 func (s *Store) alreadyWritten(ctx context.Context, o ObjectStore, c schema.ChunkName, size int) bool {
-	if !s.deps.Replicated && s.deps.Written == nil {
-		return false
-	}
-	if s.deps.Written != nil {
+	if !s.deps.Replicated {
+		if s.deps.Written == nil {
+			return false
+		}
 		if _, ok := s.deps.Written.Get(ctx, c.Key()); !ok {
 			return false
 		}

@@ -90,7 +90,7 @@ type Deps struct {
 	// SkipWriteBackOlderThan keeps chunks that are older out of the cache when queries fetch them; zero keeps none out.
 	SkipWriteBackOlderThan time.Duration
 	// Replicated is set if other members may have written an object, so that the bucket is checked before it is
-	// written. Written caches which objects any replica has written, to save that check for the others; it may be nil.
+	// written. Without replicas, only the objects in the cache Written are checked; it may be nil.
 	Replicated bool
 	Written    Cache
 	// ReuseFor is the greatest age at which the compactor allows an object a new index row without a new write; 0 if

@@ -394,6 +394,25 @@ func TestWrittenTwice(t *testing.T) {
 	}
 }
 
+// forgetfulCache is a cache whose server is down.
+type forgetfulCache struct{}
+
+func (forgetfulCache) Get(context.Context, string) ([]byte, bool) { return nil, false }
+func (forgetfulCache) Put(context.Context, string, []byte)        {}
+
+// TestWrittenByReplicaWithCacheDown checks that a miss in the cache of written objects causes no second upload.
+func TestWrittenByReplicaWithCacheDown(t *testing.T) {
+	r := newRig(t, ObjectStore{}, schema.Periods{schema.DefaultPeriod})
+	bucket := &countingBucket{Bucket: r.bucket}
+	r.store.stores[0].Bucket, r.store.deps.Replicated, r.store.deps.Written = bucket, true, forgetfulCache{}
+	c := makeChunk(t, "acme", labels.FromStrings("app", "a"), midnight)
+	for range 2 {
+		_, err := r.store.PutObject(t.Context(), c.ref, c.object)
+		require.NoError(t, err)
+	}
+	require.Equal(t, 1, bucket.puts)
+}
+
 // TestWrittenByReplica checks that an object that another replica has written is found in the bucket if no cache has
 // it.
 func TestWrittenByReplica(t *testing.T) {
