@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"logstore/internal/bytesize"
 	"logstore/pkg/logql/syntax"
@@ -70,14 +69,8 @@ func seriesCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			byText := map[string]map[string]string{}
-			if err := inParts(span, time.Millisecond, client.Forward, func(part client.TimeRange) error {
-				found, err := cl.Series(ctx, selectors, part)
-				for _, s := range found {
-					byText[formatLabels(s)] = s
-				}
-				return err
-			}); err != nil {
+			byText, err := seriesInParts(ctx, cl, selectors, span)
+			if err != nil {
 				return err
 			}
 			lines := slices.Sorted(maps.Keys(byText))
@@ -157,14 +150,14 @@ func statsCommand() *cli.Command {
 	var l lookup
 	return &cli.Command{
 		Name: "stats", Args: "SELECTOR|TERM...", Summary: "show how much a query would read: streams, chunks, bytes, entries",
-		Help:  "The numbers come from the index; no lines are read.\n\n  logstore stats -since=24h '{app=\"web\"}'\n\n" + connectHelp,
+		Help:  "The numbers come from the index; no lines are read. A time range that is too long for the store is fetched in parts.\n\n  logstore stats -since=24h '{app=\"web\"}'\n\n" + connectHelp,
 		Flags: l.register,
 		Run: l.over(func(ctx context.Context, io *cli.IO, cl *client.Client, span client.TimeRange, args []string) error {
 			selector, err := l.streamsOf(ctx, io, cl, args...)
 			if err != nil {
 				return err
 			}
-			s, err := cl.Stats(ctx, selector, span)
+			s, err := statsInParts(ctx, cl, selector, span)
 			if err != nil {
 				return err
 			}

@@ -21,7 +21,8 @@ type volume struct {
 }
 
 const volumeHelp = `The bytes come from the index, largest first; no lines are read. Streams are summed up by the labels that the selector
-names, or by those of -targetLabels; -aggregateByLabels shows how much of the bytes each label has.
+names, or by those of -targetLabels; -aggregateByLabels shows how much of the bytes each label has. A time range that is too long for the
+store is fetched in parts.
 
 `
 
@@ -71,7 +72,7 @@ func (v *volume) do(ctx context.Context, io *cli.IO, cl *client.Client, span cli
 		return err
 	}
 	v.noteZone = p.location
-	r, err := cl.Volume(ctx, client.VolumeRequest{
+	r, err := volumeInParts(ctx, cl, client.VolumeRequest{
 		Query: selector, TimeRange: span, Limit: v.limit, TargetLabels: v.targets, ByLabels: v.byLabels, Step: time.Duration(v.step),
 	})
 	if err != nil {
@@ -79,6 +80,9 @@ func (v *volume) do(ctx context.Context, io *cli.IO, cl *client.Client, span cli
 	}
 	if err := p.result(r); err != nil {
 		return err
+	}
+	for _, warning := range r.Warnings {
+		io.Notef("Warning: %s", warning)
 	}
 	v.noteLimit(io, len(r.Vector)+len(r.Matrix), v.limit, "series")
 	return v.check(!isEmpty(r))
