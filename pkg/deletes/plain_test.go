@@ -1,6 +1,10 @@
 package deletes
 
 import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -8,6 +12,7 @@ import (
 
 	"logstore/internal/testseed"
 	"logstore/pkg/logql"
+	"logstore/pkg/logql/columns"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/logqltest/enginetest"
@@ -16,7 +21,7 @@ import (
 	"logstore/pkg/model/tenant"
 )
 
-// TestDeletesAgainstPlain creates random delete requests for random lines: for every query, the lines that the reference
+// TestDeletesAgainstPlain creates random delete requests and lookbacks for random lines: for every query, the lines that the reference
 // evaluator finds by the query of the request are hidden, and all others remain.
 func TestDeletesAgainstPlain(t *testing.T) {
 	if testing.Short() {
@@ -27,7 +32,12 @@ func TestDeletesAgainstPlain(t *testing.T) {
 		r := refeval.NewRandom(seed + n)
 		begin, span := int64(1_700_000_000e9), 10*time.Minute
 		entries := r.Entries(20+r.IntN(60), begin, span)
-		src := enginetest.New(enginetest.Options{BlockEntries: 1 + r.IntN(20), ChunkEntries: 30, Live: r.IntN(2) == 0})
+		opts := enginetest.Options{BlockEntries: 1 + r.IntN(20), ChunkEntries: 30, Live: r.IntN(2) == 0}
+		if r.IntN(4) > 0 {
+			opts.Described, opts.Bare, opts.Replicas, opts.Counted = describedSharply, 3*r.IntN(2), 1+r.IntN(4)/3, true
+			slices.SortStableFunc(entries, func(a, b refeval.Entry) int { return cmp.Compare(a.Timestamp, b.Timestamp) })
+		}
+		src := enginetest.New(opts)
 		for i := range entries {
 			src.Add(entries[i].Stream, entries[i].Entry)
 		}
@@ -45,9 +55,19 @@ func TestDeletesAgainstPlain(t *testing.T) {
 			continue
 		}
 		hidden := QueryFilter(src, func(string) Filters { return hiding(filters...) })
-		for range 4 {
+		if r.IntN(3) == 0 {
+			oldest := entries[r.IntN(len(entries))].Timestamp + r.Int64N(2)
+			hidden, queries = since{hidden, oldest}, fmt.Sprintln(queries+"all before", oldest)
+			left = slices.DeleteFunc(left, func(e refeval.Entry) bool { return e.Timestamp < oldest })
+		}
+		for k := range 4 + len(countsWithoutLines) {
 			p, err := difftest.RandomParams(r, begin, span)
 			require.NoError(t, err)
+			if k < len(countsWithoutLines) {
+				p = engine.Params{Text: countsWithoutLines[k], Start: begin, End: begin + int64(span), Step: span / 2}
+				p.Expr, err = syntax.Parse(p.Text)
+				require.NoError(t, err)
+			}
 			diff := difftest.Diff(left, p, func(p engine.Params) (engine.Value, error) {
 				return ask(t, hidden, p)
 			})
@@ -62,8 +82,30 @@ func TestDeletesAgainstPlain(t *testing.T) {
 	}
 }
 
+// countsWithoutLines are answered by the statistics of chunks and blocks, and by columns.
+var countsWithoutLines = []string{
+	`sum(count_over_time({app=~".+"}[10m]))`,
+	`sum by (app) (bytes_over_time({app=~".+"}[1m]))`,
+	`sum by (level) (count_over_time({app=~".+"} | logfmt | drop __error__ [10m]))`,
+}
+
+// since hides the entries before a timestamp, as the lookback does.
+type since struct {
+	logql.Queryable
+	oldest int64
+}
+
+func (s since) Select(ctx context.Context, sel logql.Selection) ([]logql.Stream, error) {
+	streams, err := s.Queryable.Select(ctx, sel)
+	for i := range streams {
+		streams[i].Chunks = HideBefore(streams[i].Chunks, s.oldest)
+	}
+	return streams, err
+}
+
 func ask(t *testing.T, src logql.Queryable, p engine.Params) (engine.Value, error) {
-	res, err := new(engine.Engine).Run(tenant.Inject(t.Context(), "acme"), src, p, engine.Limits{})
+	e := engine.Engine{Columns: columns.New(columns.Config{MemoryBytes: 1 << 20, QueueBytes: 1 << 20}, nil)}
+	res, err := e.Run(tenant.Inject(t.Context(), "acme"), src, p, engine.Limits{})
 	return res.Value, err
 }
 

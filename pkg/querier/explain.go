@@ -1,6 +1,7 @@
 package querier
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/pkg/logql/blockplan"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
 )
@@ -29,6 +31,8 @@ type ExplainedPart struct {
 	Streams int64          `json:"streams"`
 	Chunks  int64          `json:"chunks"`
 	Blocks  ExplainedBlock `json:"blocks"`
+	// Reasons says why lines were needed, the most frequent reason first.
+	Reasons []ExplainedReason `json:"reasons,omitempty"`
 	// BytesRead and LinesRead are what was decompressed and searched.
 	BytesRead int64 `json:"bytes_read"`
 	LinesRead int64 `json:"lines_read"`
@@ -48,6 +52,25 @@ type ExplainedBlock struct {
 	Lines int64 `json:"lines"`
 }
 
+// ExplainedReason counts the blocks that were decompressed for one reason.
+type ExplainedReason struct {
+	// Reason is a stable name, and Text completes the sentence "These blocks were read because".
+	Reason string `json:"reason"`
+	Text   string `json:"text"`
+	Blocks int64  `json:"blocks"`
+}
+
+// explainReasons returns the reasons of the planner that applied to some block of a part.
+func explainReasons(p *engine.PartStats) (reasons []ExplainedReason) {
+	for r := blockplan.NoReason + 1; r < blockplan.Reasons; r++ {
+		if n := p.Reasons[r]; n > 0 {
+			reasons = append(reasons, ExplainedReason{Reason: r.String(), Text: r.Text(), Blocks: n})
+		}
+	}
+	slices.SortStableFunc(reasons, func(a, b ExplainedReason) int { return cmp.Compare(b.Blocks, a.Blocks) })
+	return reasons
+}
+
 // Explain describes how the parts of a query were answered, in their order in the query. If a line filter may be the
 // cost of a part, it calls run once to look at the skip indexes.
 func Explain(params engine.Params, s *engine.Stats, run func(engine.Params) (engine.Result, error)) Explanation {
@@ -63,7 +86,6 @@ func Explain(params engine.Params, s *engine.Stats, run func(engine.Params) (eng
 		Parts: []ExplainedPart{}, CachedResults: s.Results.Found, RequestedCached: s.Results.Requested,
 		BytesFetched: s.Chunks.BytesFromBucket, BytesFromCache: s.Chunks.BytesFromCache,
 	}
-	columns := engine.ReadsColumns(expr)
 	var seen []uint64
 	add := func(q *syntax.LogQuery, metric bool) {
 		id := engine.PartOf(q)
@@ -76,7 +98,8 @@ func Explain(params engine.Params, s *engine.Stats, run func(engine.Params) (eng
 			p := &s.Parts[i]
 			part.Streams, part.Chunks, part.BytesRead, part.LinesRead = p.Streams, p.Chunks, p.Bytes, p.Lines
 			part.Blocks = ExplainedBlock{Index: p.Counted, RuledOut: p.Skipped, SkipIndex: p.Described, Columns: p.Columnar, Lines: p.Read}
-			part.Advice = advise(q, p, metric, columns[id])
+			part.Reasons = explainReasons(p)
+			part.Advice = advise(q, p)
 			if metric && p.Read > 0 && (p.Read >= p.Skipped || p.Bytes >= fewBytes) && engine.FiltersLinesAndParses(q) {
 				part.Advice = append(adviseFieldFilter(check(), id), part.Advice...)
 			}
@@ -103,7 +126,7 @@ const (
 )
 
 // advise returns what would make a part read less.
-func advise(q *syntax.LogQuery, p *engine.PartStats, metric, columns bool) (advice []string) {
+func advise(q *syntax.LogQuery, p *engine.PartStats) (advice []string) {
 	if p.Streams >= manyStreams && !onlyExact(q.Matchers) {
 		advice = append(advice, fmt.Sprintf("The selector matches %d streams. Add labels to it.", p.Streams))
 	}
@@ -123,9 +146,9 @@ func advise(q *syntax.LogQuery, p *engine.PartStats, metric, columns bool) (advi
 		advice = append(advice, "No line filter rules out blocks. If all lines that count share a text, add it in front of the other stages: |= \"text\".")
 	}
 	switch {
-	case columns:
+	case p.Reasons[blockplan.ColumnMissing] > 0:
 		advice = append(advice, "Queries that come again read columns in place of the lines: they are built once two queries have read a block.")
-	case metric && parses:
+	case p.Reasons[blockplan.Shape] > 0 && parses:
 		advice = append(advice, "Columns cannot answer this part, because all parsed labels are kept, a stage writes the line, "+
 			"or drop, keep or label_format stands before a parser. Name the labels of the result: sum by (status) (rate(...)), or avg_over_time(...) by (status).")
 	}

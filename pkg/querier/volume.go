@@ -7,12 +7,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 
 	"github.com/prometheus/prometheus/model/labels"
-	"golang.org/x/sync/errgroup"
 
-	"logstore/internal/cpupool"
 	"logstore/internal/membudget"
 	"logstore/pkg/logql"
 	"logstore/pkg/model"
@@ -100,29 +97,6 @@ func (r *request) countOnce(ctx context.Context, v VolumeRequest, fn func(s *log
 		return err
 	}
 	return r.scanVolumes(ctx, v, streams, fn)
-}
-
-func (r *request) scanVolumes(ctx context.Context, v VolumeRequest, streams []logql.Stream, fn func(s *logql.Stream, t *volumeScan) error) error {
-	var mu sync.Mutex
-	g, ctx := errgroup.WithContext(ctx)
-	g.SetLimit(r.q.cfg.MaxConcurrent)
-	ctx = r.q.deps.Pool.Enter(ctx)
-	for i := range streams {
-		g.Go(func() error {
-			if err := ctx.Err(); err != nil {
-				return err
-			}
-			t := newVolumeScan(v.Interval, v.Step)
-			t.limits, t.slot = r.engine, cpupool.NewSlot(ctx)
-			if err := t.stream(ctx, &streams[i]); err != nil {
-				return err
-			}
-			mu.Lock()
-			defer mu.Unlock()
-			return fn(&streams[i], t)
-		})
-	}
-	return g.Wait()
 }
 
 // IndexStats counts streams, chunks, bytes and entries of a selector.

@@ -1,23 +1,17 @@
 package querier
 
 import (
-	"cmp"
-	"context"
 	"math"
-	"slices"
 
-	"logstore/internal/cpupool"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/skipindex"
-	"logstore/pkg/logql"
+	"logstore/pkg/logql/blockplan"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/model"
 )
 
 // volumeScan counts the entries of one stream per step.
 type volumeScan struct {
-	// slot is held while blocks are read.
-	slot     *cpupool.Slot
 	interval model.Interval
 	// step is how long a step is, origin where the first begins: at or before the start of the interval, at a multiple
 	// of the step.
@@ -78,212 +72,29 @@ const pairSize = 8
 // empty reports whether nothing of the stream is in the interval.
 func (t *volumeScan) empty() bool { return t.entries == 0 && t.sized == 0 }
 
-// stream counts a stream, each entry once, but for what an index says of chunks.
-func (t *volumeScan) stream(ctx context.Context, s *logql.Stream) error {
-	all := slices.Clone(s.Chunks)
-	slices.SortStableFunc(all, func(a, b logql.LazyChunk) int {
-		x, _ := a.Bounds()
-		y, _ := b.Bounds()
-		return cmp.Compare(x, y)
-	})
-	chunks := make([]logql.LazyChunk, 0, len(all))
-	for len(all) > 0 {
-		n := entangled(all)
-		taken, err := t.takeSized(ctx, all[:n])
-		if err != nil {
-			return err
-		}
-		if !taken {
-			chunks = append(chunks, all[:n]...)
-		}
-		all = all[n:]
+// bucket returns the step of any timestamp: -1 before the interval, and the number of steps after it.
+func (t *volumeScan) bucket(ts int64) int {
+	switch {
+	case ts < t.interval.Start:
+		return -1
+	case ts >= t.interval.End:
+		return len(t.bytes)
 	}
-	t.opened = int64(len(chunks))
-	for len(chunks) > 0 {
-		n := overlapping(chunks)
-		if err := t.run(ctx, chunks[:n]); err != nil {
-			return err
-		}
-		chunks = chunks[n:]
-	}
+	return int(t.at(ts))
+}
+
+// finish adds the names and values of metadata to the bytes.
+func (t *volumeScan) finish() {
 	for i, n := range t.texts {
 		t.bytes[i] += int64(math.Round(n))
 	}
-	return nil
 }
 
-// overlapping returns how many chunks, from the first on, hang together in time.
-func overlapping(chunks []logql.LazyChunk) int {
-	_, last := chunks[0].Bounds()
-	for n := 1; n < len(chunks); n++ {
-		first, through := chunks[n].Bounds()
-		if first > last {
-			return n
-		}
-		last = max(last, through)
-	}
-	return len(chunks)
-}
-
-// volumeBlock is a block of a chunk: one that was opened, or one of a block index.
-type volumeBlock struct {
-	first, last int64
-	// chunk has the block if the chunk is open; otherwise blockIndex describes it.
-	chunk      *chunk.Chunk
-	blockIndex logql.BlockIndex
-	number     int
-	// size is that of the block, texts its part of the chunk's names and values of metadata.
-	size, texts float64
-	// masked is set if some entries may be hidden.
-	masked bool
-}
-
-// shareTexts gives the blocks of a chunk their parts of its names and values of metadata. all is the size of the
-// chunk's blocks.
-func shareTexts(parts []volumeBlock, texts, all int) {
-	if texts == 0 || all == 0 {
-		return
-	}
-	for i := range parts {
-		parts[i].texts = parts[i].size * float64(texts) / float64(all)
-	}
-}
-
-// densityOf returns how much of names and values comes with a byte.
-func densityOf(parts []volumeBlock) float64 {
-	size, texts := 0.0, 0.0
-	for i := range parts {
-		size += parts[i].size
-		texts += parts[i].texts
-	}
-	if texts == 0 {
-		return 0
-	}
-	const fine = 1 << 16 // multiples of a power of two add up to the same in any order
-	return math.Round(texts/size*fine) / fine
-}
-
-// run counts chunks that may share entries. A block that overlaps no other is counted by itself, by its description if
-// that says enough; others are read side by side, and what is in several of them counts once.
-func (t *volumeScan) run(ctx context.Context, chunks []logql.LazyChunk) error {
-	var parts []volumeBlock
-	for _, p := range chunks {
-		if first, last := p.Bounds(); !t.interval.Overlaps(first, last) {
-			continue
-		}
-		var err error
-		if parts, err = t.parts(ctx, parts, p); err != nil {
-			return err
-		}
-	}
-	slices.SortStableFunc(parts, func(a, b volumeBlock) int { return cmp.Compare(a.first, b.first) })
-	var wanted [][]volumeBlock
-	for len(parts) > 0 {
-		n, last := 1, parts[0].last
-		for ; n < len(parts) && parts[n].first <= last; n++ {
-			last = max(last, parts[n].last)
-		}
-		group := parts[:n]
-		t.density = densityOf(group)
-		if n > 1 || !t.described(&group[0]) {
-			wanted = append(wanted, group)
-		}
-		parts = parts[n:]
-	}
-	if err := open(ctx, wanted); err != nil {
-		return err
-	}
-	defer t.slot.Release()
-	for _, group := range wanted {
-		if err := t.slot.Acquire(); err != nil {
-			return err
-		}
-		t.density = densityOf(group)
-		if err := t.group(group); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// parts appends the blocks of a chunk that touch the interval.
-func (t *volumeScan) parts(ctx context.Context, dst []volumeBlock, p logql.LazyChunk) ([]volumeBlock, error) {
-	before, all := len(dst), 0
-	parts, mask := skipindex.Columns, p.Mask()
-	if mask != nil {
-		parts |= mask.Parts()
-	}
-	if o, ok := p.(logql.LazyChunk); ok {
-		blockIndex, err := o.BlockIndex(ctx, parts)
-		if err != nil {
-			return dst, err
-		}
-		if blockIndex != nil {
-			blocks := blockIndex.Blocks()
-			for i := range blocks {
-				size := blockIndex.Size(i)
-				all += size
-				if b := &blocks[i]; b.Entries > 0 && t.interval.Overlaps(b.MinTime, b.MaxTime) {
-					dst = append(dst, volumeBlock{first: b.MinTime, last: b.MaxTime, blockIndex: blockIndex, number: i, size: float64(size), masked: mask != nil && mask.Touches(b)})
-				}
-			}
-			shareTexts(dst[before:], blockIndex.Texts(), all)
-			return dst, nil
-		}
-	}
-	c, err := p.Open(ctx)
-	if err != nil {
-		return dst, err
-	}
-	for i := range c.Blocks {
-		b := &c.Blocks[i]
-		all += b.Size
-		if b.Entries > 0 && t.interval.Overlaps(b.MinTime, b.MaxTime) {
-			dst = append(dst, volumeBlock{first: b.MinTime, last: b.MaxTime, chunk: c, number: i, size: float64(b.Size)})
-		}
-	}
-	shareTexts(dst[before:], c.Texts(), all)
-	return dst, nil
-}
-
-// open reads the blocks of block indexes, those of each in one go.
-func open(ctx context.Context, groups [][]volumeBlock) error {
-	numbers := map[logql.BlockIndex][]int{}
-	for _, group := range groups {
-		for _, p := range group {
-			if p.chunk == nil {
-				numbers[p.blockIndex] = append(numbers[p.blockIndex], p.number)
-			}
-		}
-	}
-	chunks := make(map[logql.BlockIndex]*chunk.Chunk, len(numbers))
-	for blockIndex, list := range numbers {
-		slices.Sort(list)
-		c, err := blockIndex.Read(ctx, list)
-		if err != nil {
-			return err
-		}
-		chunks[blockIndex] = c
-	}
-	for _, group := range groups {
-		for k := range group {
-			if p := &group[k]; p.chunk == nil {
-				p.number, _ = slices.BinarySearch(numbers[p.blockIndex], p.number)
-				p.chunk = chunks[p.blockIndex]
-			}
-		}
-	}
-	return nil
-}
-
-// group counts blocks that are open and hang together in time.
-func (t *volumeScan) group(parts []volumeBlock) error {
-	if len(parts) == 1 {
-		return t.block(&parts[0].chunk.Blocks[parts[0].number])
-	}
+// merge counts blocks that overlap in time. What is in several of them counts once.
+func (t *volumeScan) merge(steps []blockplan.Step) error {
 	var all chunk.Chunk
-	for _, p := range parts {
-		all.Blocks = append(all.Blocks, p.chunk.Blocks[p.number])
+	for i := range steps {
+		all.Blocks = append(all.Blocks, *steps[i].Block)
 	}
 	it := chunk.Iterate(&all)
 	defer it.Close()
@@ -297,15 +108,8 @@ func (t *volumeScan) group(parts []volumeBlock) error {
 	return it.Err()
 }
 
-// block counts a block whose entries stand in no other. If it lies in one step, its table of contents is enough.
-func (t *volumeScan) block(blk *chunk.Block) error {
-	if blk.Entries == 0 || !t.interval.Overlaps(blk.MinTime, blk.MaxTime) {
-		return nil
-	}
-	if blk.Size > 0 && t.within(blk.MinTime, blk.MaxTime) {
-		t.put(t.at(blk.MinTime), int64(blk.Size), blk.Entries)
-		return nil
-	}
+// lines counts a block whose entries stand in no other.
+func (t *volumeScan) lines(blk *chunk.Block) error {
 	b := chunk.GetBatch()
 	defer chunk.PutBatch(b)
 	if err := b.DecompressForScan(blk); err != nil {
@@ -335,38 +139,20 @@ type columnMemory struct {
 	steps   []int64
 }
 
-// described counts a block that overlaps no other by its description. It reports false, having counted nothing, if that
-// does not say enough.
-func (t *volumeScan) described(p *volumeBlock) bool {
-	if p.blockIndex == nil || p.masked {
-		return false
-	}
-	b := &p.blockIndex.Blocks()[p.number]
-	switch {
-	case !b.Unique:
-		return false
-	case t.within(b.MinTime, b.MaxTime):
-		size := b.LineBytes
-		if b.MetaBytes > 0 {
-			if size = int64(p.blockIndex.Size(p.number)); size == 0 {
-				return false
-			}
-		}
-		t.put(t.at(b.MinTime), size, b.Entries)
-		return true
-	}
+// addColumns counts a block by its columns. If these do not say enough, it counts nothing and returns the reason.
+func (t *volumeScan) addColumns(b *skipindex.Block) blockplan.Reason {
 	m := &t.columns
 	var ok bool
 	if !b.Times(&m.times) || !t.place() {
-		return false
+		return blockplan.RoundedTimes
 	}
 	if m.lengths, ok = b.Lengths(m.lengths[:0]); !ok {
-		return false
+		return blockplan.UnusableColumn
 	}
 	if b.MetaBytes > 0 {
 		columns, complete := b.Columns(nil)
 		if !complete {
-			return false
+			return blockplan.MetadataWithoutColumn
 		}
 		for k := range columns {
 			c := &columns[k]
@@ -382,7 +168,7 @@ func (t *volumeScan) described(p *volumeBlock) bool {
 			t.put(step, int64(m.lengths[i]), 1)
 		}
 	}
-	return true
+	return blockplan.NoReason
 }
 
 // within reports whether two timestamps and what is between them lie in one step of the interval.

@@ -9,13 +9,14 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"unsafe"
 
 	"golang.org/x/sync/errgroup"
 
 	"logstore/internal/cpupool"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/skipindex"
-	"logstore/pkg/logql"
+	"logstore/pkg/logql/blockplan"
 	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -70,8 +71,9 @@ const sourceMetadata = skipindex.Parsers
 
 // cataloguer merges the catalogues of blocks.
 type cataloguer struct {
-	q    *query
-	span model.Interval
+	q       *query
+	span    model.Interval
+	planner *blockplan.Planner
 	// readable is the number of bytes that may still be parsed, for each group.
 	readable map[string]*atomic.Int64
 	partial  atomic.Bool
@@ -88,10 +90,9 @@ type catalogueKey struct {
 
 // unlistedChunk is a chunk with blocks that may have to be parsed. Without a block index these are all of its blocks.
 type unlistedChunk struct {
-	boundedChunk
-	stream     *stream
-	blockIndex logql.BlockIndex
-	numbers    []int
+	*blockplan.Chunk
+	stream *stream
+	plan   blockplan.Plan
 }
 
 // runCatalogue returns the catalogue of the streams of a log query. It ignores the stages.
@@ -105,30 +106,66 @@ func (q *query) runCatalogue(ctx context.Context, expr *syntax.LogQuery) (Value,
 	if err != nil {
 		return nil, err
 	}
+	c.planner = blockplan.New(blockplan.Needs{Detail: blockplan.Fields, First: c.span.Start, Last: c.span.End - 1})
 	c.allot(streams)
 	var chunks []unlistedChunk
 	for _, st := range streams {
-		for _, p := range st.chunks {
-			chunks = append(chunks, unlistedChunk{boundedChunk: p, stream: st})
+		for i := range st.chunks {
+			chunks = append(chunks, unlistedChunk{Chunk: &st.chunks[i], stream: st})
 		}
 	}
-	slices.SortStableFunc(chunks, func(x, y unlistedChunk) int { return cmp.Compare(y.last, x.last) })
+	slices.SortStableFunc(chunks, func(x, y unlistedChunk) int { return cmp.Compare(y.Last, x.Last) })
 	if len(chunks) > maxCatalogueChunks {
 		chunks = chunks[:maxCatalogueChunks]
 		c.partial.Store(true)
 	}
 	q.acct.chunks.Add(int64(len(chunks)))
-	for _, pass := range []func(context.Context, *unlistedChunk) error{c.list, c.parse} {
-		g, ctx := errgroup.WithContext(ctx)
-		g.SetLimit(q.openers)
-		for i := 0; i < len(chunks) && ctx.Err() == nil; i++ {
-			g.Go(func() error { return pass(ctx, &chunks[i]) })
-		}
-		if err := g.Wait(); err != nil {
-			return nil, err
-		}
+	if err := q.acct.holdPlan(int64(cap(chunks)) * int64(unsafe.Sizeof(unlistedChunk{}))); err != nil {
+		return nil, err
+	}
+	if err := c.each(ctx, chunks, func(*unlistedChunk) int64 { return 0 }, c.list); err != nil {
+		return nil, err
+	}
+	chunks = slices.DeleteFunc(chunks, func(u unlistedChunk) bool { return u.Chunk == nil })
+	if err := c.each(ctx, chunks, (*unlistedChunk).parseBytes, c.parse); err != nil {
+		return nil, err
 	}
 	return c.result(), ctx.Err()
+}
+
+// each calls a pass for all chunks, as many at a time as a window allows for their bytes. The pass reports the end of
+// its fetch.
+func (c *cataloguer) each(
+	ctx context.Context, chunks []unlistedChunk, bytes func(*unlistedChunk) int64,
+	pass func(ctx context.Context, u *unlistedChunk, fetched func()) error,
+) error {
+	g, ctx := errgroup.WithContext(ctx)
+	window := c.q.newWindow(ctx)
+	defer window.Close()
+	for i := range chunks {
+		ticket := &blockplan.Ticket{}
+		if err := window.Enter(ticket, bytes(&chunks[i]), true); err != nil {
+			return cmp.Or(g.Wait(), err)
+		}
+		g.Go(func() error {
+			defer window.Leave(ticket)
+			return pass(ctx, &chunks[i], func() { window.Fetched(ticket) })
+		})
+	}
+	return g.Wait()
+}
+
+// parseBytes estimates the bytes that parse takes of the budget for lines. The window is about as large as that budget,
+// so few chunks are fetched in vain.
+func (u *unlistedChunk) parseBytes() (bytes int64) {
+	if u.plan.Index == nil {
+		const compression = 4
+		return compression * u.plan.FetchBytes(u.Chunk)
+	}
+	for i := range u.plan.Steps {
+		bytes += int64(u.plan.Index.Size(u.plan.Steps[i].Number))
+	}
+	return max(bytes, u.plan.FetchBytes(u.Chunk))
 }
 
 // allot sets the bytes that may be parsed.
@@ -152,11 +189,9 @@ func (c *cataloguer) allot(streams []*stream) {
 func (c *cataloguer) groupOf(st *stream) string { return st.labels.Get(c.q.p.NumbersBy) }
 
 // list merges the catalogues of a chunk's blocks, and notes the blocks for which these do not suffice.
-func (c *cataloguer) list(ctx context.Context, u *unlistedChunk) (err error) {
-	if p, ok := u.LazyChunk.(logql.LazyChunk); ok {
-		u.blockIndex, err = p.BlockIndex(ctx, skipindex.Columns|skipindex.FieldCatalogue|maskParts(p))
-	}
-	if u.blockIndex == nil || err != nil {
+func (c *cataloguer) list(ctx context.Context, u *unlistedChunk, fetched func()) (err error) {
+	u.plan, err = c.planner.Plan(ctx, u.stream.labels, u.Chunk, nil)
+	if fetched(); u.plan.Index == nil || err != nil {
 		return err
 	}
 	slot := cpupool.NewSlot(ctx)
@@ -164,23 +199,21 @@ func (c *cataloguer) list(ctx context.Context, u *unlistedChunk) (err error) {
 	if err := slot.Acquire(); err != nil {
 		return err
 	}
-	blocks := u.blockIndex.Blocks()
-	for i := range blocks {
-		b := &blocks[i]
-		if !b.Touches(c.span.Start, c.span.End-1) {
-			continue
+	var unlisted []blockplan.Step
+	for _, s := range u.plan.Steps {
+		if s.Access == blockplan.Columns {
+			if eachListed(s.Described, func(f *skipindex.Field) { c.add(u.stream, f) }) {
+				c.q.acct.described.Add(1)
+				continue
+			}
+			s.FallBack(blockplan.NoCatalogue)
 		}
-		inside := c.span.Contains(b.MinTime) && c.span.Contains(b.MaxTime)
-		if inside && !masked(u.Mask(), b) && eachListed(b, func(f *skipindex.Field) { c.add(u.stream, f) }) {
-			c.q.acct.described.Add(1)
-		} else {
-			u.numbers = append(u.numbers, i)
-		}
+		unlisted = append(unlisted, s)
 	}
-	if len(u.numbers) == 0 {
-		u.LazyChunk, u.blockIndex = nil, nil // Their memory is not needed for the second pass.
+	if u.plan.Steps = unlisted; len(unlisted) == 0 {
+		*u = unlistedChunk{} // Its memory is not needed for the second pass.
 	}
-	return nil
+	return c.q.acct.holdPlan(blockplan.Memory(unlisted))
 }
 
 // eachListed calls fn with the fields and the metadata in the skip index of a block. It reports whether these are all.
@@ -207,51 +240,36 @@ func metadataField(name string, values ...string) *skipindex.Field {
 }
 
 // parse merges the fields of the blocks that list has left, as long as the budget lasts.
-func (c *cataloguer) parse(ctx context.Context, u *unlistedChunk) error {
-	if u.LazyChunk == nil {
+func (c *cataloguer) parse(ctx context.Context, u *unlistedChunk, fetched func()) error {
+	defer func() { u.plan = blockplan.Plan{} }() // The plan holds the blocks.
+	u.plan.Steps = slices.DeleteFunc(u.plan.Steps, func(s blockplan.Step) bool { return c.addsNothing(u.stream, &s) })
+	if u.plan.FetchBytes(u.Chunk) == 0 || !c.mayRead(u.stream) {
 		return nil
 	}
-	opened, err := c.open(ctx, u)
-	if opened == nil || err != nil {
+	err := c.planner.Fetch(ctx, u.stream.labels, u.Chunk, &u.plan)
+	if fetched(); err != nil {
 		return err
 	}
+
 	slot, batch := cpupool.NewSlot(ctx), chunk.GetBatch()
 	defer slot.Release()
 	defer chunk.PutBatch(batch)
-	for i := range slices.Backward(opened.Blocks) {
-		block := &opened.Blocks[i]
-		if block.Entries == 0 || !c.span.Overlaps(block.MinTime, block.MaxTime) {
-			continue
-		}
+	for i := range slices.Backward(u.plan.Steps) {
 		if !c.mayRead(u.stream) {
 			return nil
 		}
-		if err := c.addBlock(slot, u.stream, block, batch); err != nil {
+		if err := c.addBlock(slot, u.stream, &u.plan.Steps[i], batch); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// open returns a chunk with the blocks to parse, nil if there are none or the budget is used up.
-func (c *cataloguer) open(ctx context.Context, u *unlistedChunk) (*chunk.Chunk, error) {
-	if u.blockIndex == nil {
-		if !c.mayRead(u.stream) {
-			return nil, nil
-		}
-		return u.Open(ctx)
-	}
-	// A block that reaches beyond the time range mostly has no other fields than those within.
-	numbers := slices.DeleteFunc(u.numbers, func(i int) bool {
-		known := true
-		return !masked(u.Mask(), &u.blockIndex.Blocks()[i]) && eachListed(&u.blockIndex.Blocks()[i], func(f *skipindex.Field) {
-			known = known && c.has(u.stream, f)
-		}) && known
-	})
-	if len(numbers) == 0 || !c.mayRead(u.stream) {
-		return nil, nil
-	}
-	return u.blockIndex.Read(ctx, numbers)
+// addsNothing reports whether all fields of a block are known already. A block that reaches beyond the time range
+// mostly has no other fields than the blocks within.
+func (c *cataloguer) addsNothing(st *stream, s *blockplan.Step) bool {
+	known := s.Reason == blockplan.PartlyInRange
+	return known && eachListed(s.Described, func(f *skipindex.Field) { known = known && c.has(st, f) }) && known
 }
 
 // mayRead reports whether the budget allows parsing another block. If not, the catalogue is partial.
@@ -264,11 +282,11 @@ func (c *cataloguer) mayRead(st *stream) bool {
 }
 
 // addBlock loads a block into the batch, and merges the fields of its entries within the time range.
-func (c *cataloguer) addBlock(slot *cpupool.Slot, st *stream, block *chunk.Block, batch *chunk.Batch) error {
+func (c *cataloguer) addBlock(slot *cpupool.Slot, st *stream, s *blockplan.Step, batch *chunk.Batch) error {
 	if err := slot.Acquire(); err != nil {
 		return err
 	}
-	if err := c.q.acct.load(batch, block); err != nil {
+	if err := c.q.acct.load(batch, s); err != nil {
 		return err
 	}
 	if err := batch.Decode(); err != nil {

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"logstore/pkg/format/skipindex"
-	"logstore/pkg/logql"
+	"logstore/pkg/logql/blockplan"
 	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/logql/syntax"
 )
@@ -60,7 +60,7 @@ func (e *evaluation) checkColumns(ctx context.Context) (ColumnCheck, error) {
 	out := ColumnCheck{}
 	refused := map[uint64]bool{} // Several aggregations may share a part.
 	for agg, plan := range e.plans {
-		if e.q.columns == nil || e.steps.n == 0 || !FiltersLinesAndParses(agg.Query) || !plan.readsColumns() {
+		if e.q.columns == nil || e.steps.n == 0 || !FiltersLinesAndParses(agg.Query) || plan.pipe.Columnar() == nil {
 			continue
 		}
 		field, ok, err := e.checkPart(ctx, plan)
@@ -84,51 +84,55 @@ func (e *evaluation) checkPart(ctx context.Context, plan *rangePlan) (field Fiel
 		Matchers: written.Matchers,
 		Stages:   slices.DeleteFunc(slices.Clone(written.Stages), isLineFilter),
 	}
-	s := &scan{q: e.q, buckets: newBuckets(e.steps, rest.Range, rest.Offset)}
-	if s.plan, err = newRangePlan(&rest, plan.group); err != nil {
+	restPlan, err := newRangePlan(&rest, plan.group)
+	if err != nil {
 		return field, false, err
 	}
-	streams, err := s.prepare(ctx)
+	s := e.q.newScan(ctx, restPlan, newBuckets(e.steps, rest.Range, rest.Offset))
+	streams, err := s.selectStreams(ctx)
 	if err != nil {
 		return field, false, err
 	}
 
 	majority := 0
 	for _, c := range sampleChunks(streams) {
-		index, err := c.BlockIndex(ctx, skipindex.Columns|skipindex.Fields)
+		planned, err := s.planner.Survey(ctx, c.stream.labels, &c.Chunk)
 		if err != nil {
 			return field, false, err
 		}
-		if index == nil {
+		if planned.Index == nil {
 			majority--
 			continue
 		}
 
-		selection := s.choose(c.stream, c.Mask(), index, nil, nil)
-		majority += len(selection.answered) - len(selection.wanted)
-		if blocks := index.Blocks(); !field.Whole && len(blocks) > 0 && !masked(c.Mask(), &blocks[0]) {
-			field.lookIn(&blocks[0], c.stream, written)
+		for i := range planned.Steps {
+			if planned.Steps[i].Unread() {
+				majority--
+			} else {
+				majority++
+			}
+		}
+		if !field.Whole && len(planned.Steps) > 0 && planned.Steps[0].Reason != blockplan.Masked {
+			field.lookIn(planned.Steps[0].Described, c.stream, written)
 		}
 	}
 	if s.fields == nil { // The rest needs no field, so it only matters that a column has the text.
 		return field, field.Label != "", nil
 	}
-	return field, majority > 0 && s.fields.allStored, nil
+	return field, majority > 0 && s.fields.AllStored(), nil
 }
 
 type sampledChunk struct {
-	logql.LazyChunk
+	blockplan.Chunk
 	stream *stream
 }
 
-// sampleChunks returns evenly spaced chunks among those that may have a block index.
+// sampleChunks returns evenly spaced chunks.
 func sampleChunks(streams []*stream) []sampledChunk {
 	var all []sampledChunk
 	for _, st := range streams {
 		for _, c := range st.chunks {
-			if indexer, ok := c.LazyChunk.(logql.LazyChunk); ok {
-				all = append(all, sampledChunk{indexer, st})
-			}
+			all = append(all, sampledChunk{c, st})
 		}
 	}
 

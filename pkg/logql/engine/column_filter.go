@@ -5,12 +5,12 @@ import (
 	"runtime"
 	"slices"
 
-	"logstore/pkg/format/skipindex"
+	"logstore/pkg/logql/blockplan"
 	"logstore/pkg/logql/syntax"
 )
 
-// columnFilter evaluates the filters of a log query on columns, so that only entries that may pass are read. It uses
-// the plan of a count over the same stages. It is not safe for concurrent use, except for ask.
+// columnFilter evaluates the filters of a log query on columns, so that only entries that may pass are read. It decides
+// about entries as a worker of a count over the same stages does. It is not safe for concurrent use.
 type columnFilter struct {
 	w     *worker
 	bound bindings[*binding]
@@ -21,28 +21,24 @@ func (q *query) newColumnFilter(ctx context.Context, expr *syntax.LogQuery) *col
 	if q.columns == nil || !filters(expr.Stages) {
 		return nil
 	}
-	plan, err := columnFilterPlan(expr)
+	count := &syntax.RangeAggregation{Op: syntax.OpCountOverTime, Query: expr, Range: 1}
+	plan, err := newRangePlan(count, &syntax.Grouping{})
 	if err != nil {
 		return nil // running the query returns the error
 	}
 	s := &scan{q: q, plan: plan, buckets: newBuckets(steps{start: q.p.End, step: 1, n: 1}, 1, 0)}
-	if s.fields = q.newColumnScan(ctx, plan); s.fields == nil {
+	if s.fields = blockplan.NewColumnSource(ctx, plan.pipe, q.columns, q.builds); s.fields == nil {
 		return nil
 	}
 	return &columnFilter{w: newWorker(ctx, s), bound: bindings[*binding]{}}
 }
 
-// columnFilterPlan is the count over the stages of a log query.
-func columnFilterPlan(expr *syntax.LogQuery) (*rangePlan, error) {
-	return newRangePlan(&syntax.RangeAggregation{Op: syntax.OpCountOverTime, Query: expr, Range: 1}, &syntax.Grouping{})
-}
-
-// parts returns the parts of skip indexes that the filter needs, none if it cannot be used. f may be nil.
-func (f *columnFilter) parts() skipindex.Parts {
+// source returns the source of the filter's columns. f may be nil.
+func (f *columnFilter) source() *blockplan.ColumnSource {
 	if f == nil {
-		return 0
+		return nil
 	}
-	return f.w.fields.parts
+	return f.w.fields
 }
 
 // entrySet is a set of entries of a block. nil has all of them.
@@ -50,20 +46,13 @@ type entrySet []uint64
 
 func (s entrySet) has(i int) bool { return s == nil || s[i/64]>>(i%64)&1 != 0 }
 
-// kept returns the entries of a block that may pass. ok is false if columns are missing or do not suffice.
-func (f *columnFilter) kept(st *stream, a *blockRead) (kept entrySet, ok bool) {
-	fields, d := f.w.fields, a.described
-	if d.Entries == 0 || d.MetaBytes > 0 && !d.HasColumns(f.w.plan.pipe.WantsMetadata) {
-		return nil, false
-	}
-	if a.columns, ok = fields.find(st, a); !ok {
-		return nil, false
-	}
+// kept returns the entries of a block that may pass. ok is false if its columns cannot be used.
+func (f *columnFilter) kept(st *stream, a *blockplan.Step) (kept entrySet, ok bool) {
 	defer runtime.KeepAlive(a)
 	defer f.w.slot.Release()
 	b := f.bound.get(st, func() *binding { return &binding{stream: st} })
 	r := &f.w.columns
-	kept = make(entrySet, (d.Entries+63)/64)
+	kept = make(entrySet, (a.Described.Entries+63)/64)
 	if f.w.refusesAll(st, a) {
 		return kept, f.w.slot.Err() == nil
 	}
@@ -83,24 +72,29 @@ func (f *columnFilter) kept(st *stream, a *blockRead) (kept entrySet, ok bool) {
 	return kept, f.w.slot.Err() == nil
 }
 
-// filterBlocks removes the blocks none of whose entries can pass, and returns those that may pass of the others.
-func (r *logRun) filterBlocks(o *logOutcome, numbers []int) (left []int, kept map[int]entrySet) {
-	if r.columns.parts() == 0 {
-		return numbers, nil
+// filterSteps removes the blocks in which columns show that no entry can pass. For the other blocks with columns it
+// returns the entries that may pass, by the number of the block.
+func (r *logRun) filterSteps(st *stream, steps []blockplan.Step) (left []blockplan.Step, kept map[int]entrySet) {
+	left = steps[:0]
+	for i := range steps {
+		s := &steps[i]
+		if s.Access == blockplan.Columns {
+			set, ok := r.columns.kept(st, s)
+			s.Columns = nil
+			if !ok {
+				s.FallBack(blockplan.UnusableColumn)
+			} else {
+				r.q.acct.columnar.Add(1)
+				if !slices.ContainsFunc(set, func(word uint64) bool { return word != 0 }) {
+					continue
+				}
+				if kept == nil {
+					kept = map[int]entrySet{}
+				}
+				kept[s.Number] = set
+			}
+		}
+		left = append(left, *s)
 	}
-	kept = map[int]entrySet{}
-	blocks := o.blockIndex.Blocks()
-	left = slices.DeleteFunc(numbers, func(i int) bool {
-		if masked(o.item.lc.Mask(), &blocks[i]) {
-			return false
-		}
-		set, ok := r.columns.kept(o.item.stream, &blockRead{described: &blocks[i], blockIndex: o.blockIndex, number: i})
-		if !ok {
-			return false
-		}
-		r.q.acct.columnar.Add(1)
-		kept[i] = set
-		return !slices.ContainsFunc(set, func(word uint64) bool { return word != 0 })
-	})
 	return left, kept
 }

@@ -8,6 +8,7 @@ import (
 	"sort"
 
 	"logstore/pkg/format/skipindex"
+	"logstore/pkg/logql/blockplan"
 	"logstore/pkg/logql/columns"
 	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/model"
@@ -68,35 +69,26 @@ type sample struct {
 const maxTable = 1 << 14
 
 // addColumns adds a block by its columns. It reports false, having added nothing, if these cannot be decoded.
-func (w *worker) addColumns(ctx context.Context, b *binding, s *blockRead) (bool, error) {
+func (w *worker) addColumns(ctx context.Context, b *binding, s *blockplan.Step) (bool, error) {
 	defer runtime.KeepAlive(s)
-	described, r := s.described, &w.columns
-	j := w.buckets.index(s.first)
-	one := j == w.buckets.index(s.last)
+	described, r := s.Described, &w.columns
+	j := w.buckets.index(s.First)
+	one := j == w.buckets.index(s.Last)
 	if one && !w.buckets.wanted(j) {
 		return true, nil
 	}
-	fixed := s.columns == nil && w.plan.fixed(b.stream.labels, described.MetaBytes > 0)
-	if fixed && one {
-		sum := float64(described.Entries)
-		if w.skip.lengths {
-			sum = float64(described.LineBytes)
-		}
-		w.passed += int64(described.Entries)
-		w.grown += w.fixedSeries(b).sum.addCell(j, sum)
+	fixed := s.Columns == nil && w.plan.fixed(b.stream.labels, described.MetaBytes > 0)
+	if s.Columns != nil && w.refusesAll(b.stream, s) {
 		return true, nil
 	}
-	if s.columns != nil && w.refusesAll(b.stream, s) {
-		return true, nil
-	}
-	if one && (w.plan.additive && !w.skip.lengths || w.plan.extreme) && w.addTally(b, s, j) {
+	if one && (w.plan.additive && !w.lengths || w.plan.extreme) && w.addTally(b, s, j) {
 		return true, nil
 	}
 	r.times.Ticks = r.times.Ticks[:0]
 	if (!one || w.plan.timed) && !described.Times(&r.times) {
 		return false, nil
 	}
-	if w.skip.lengths {
+	if w.lengths {
 		var ok bool
 		if r.lengths, ok = described.Lengths(r.lengths[:0]); !ok {
 			return false, nil
@@ -117,7 +109,7 @@ func (w *worker) addColumns(ctx context.Context, b *binding, s *blockRead) (bool
 		}
 		if w.buckets.wanted(j) {
 			add := w.addRun
-			if w.plan.additive && !w.skip.lengths && len(r.table) > 0 {
+			if w.plan.additive && !w.lengths && len(r.table) > 0 {
 				add = w.countRun
 			} else if w.plan.extreme && r.unwrapped != nil && len(r.table) > 0 {
 				add = w.extremeRun
@@ -131,38 +123,9 @@ func (w *worker) addColumns(ctx context.Context, b *binding, s *blockRead) (bool
 	return true, w.addLines(ctx, b, s)
 }
 
-// refusesAll reports whether a filter refuses each value of a folded column, and the entries without one. Such a block
-// has no result, which its distinct values show without a look at its entries.
-func (w *worker) refusesAll(st *stream, s *blockRead) bool {
-	c := &w.columns.dictionary
-	refused := func(k int) bool {
-		if !w.fields.Folds(k, nil) || !w.fields.Needs(k, st.labels) || !c.OpenValues(s.columns[k]) {
-			return false
-		}
-		for i := range len(c.Values) + 1 {
-			if class, _ := w.fields.ClassOf(w.slot, k, c, i); class != pipeline.Refused {
-				return false
-			}
-		}
-		metadata, ok := s.described.Columns(w.plan.pipe.WantsMetadata)
-		return s.described.MetaBytes == 0 || ok && w.fields.Folds(k, metadata)
-	}
-	for k := range s.columns {
-		if refused(k) {
-			return !w.fields.readsLines(s)
-		}
-	}
-	return false
-}
-
-// withoutRefused returns the overlapping blocks of a task that may have a result. The others need not be merged.
-func (w *worker) withoutRefused(t task) []blockRead {
-	left := slices.DeleteFunc(slices.Clone(t.blocks), func(s blockRead) bool {
-		defer runtime.KeepAlive(s.described)
-		return s.columns != nil && w.refusesAll(t.stream, &s)
-	})
-	w.q.acct.columnar.Add(int64(len(t.blocks) - len(left)))
-	return left
+// refusesAll reports whether the distinct values of a block's columns show that it has no result.
+func (w *worker) refusesAll(st *stream, s *blockplan.Step) bool {
+	return w.fields.RefusesAll(w.slot, &w.columns.dictionary, st.labels, s)
 }
 
 // bucketRun returns the bucket of entry i and the first entry behind it that is in another one.
@@ -187,7 +150,7 @@ func (w *worker) addRuns(series *rangeSeries) {
 		j, end := w.bucketRun(i)
 		if w.buckets.wanted(j) {
 			sum := float64(end - i)
-			if w.skip.lengths {
+			if w.lengths {
 				bytes := uint64(0)
 				for _, l := range r.lengths[i:end] {
 					bytes += l
@@ -203,24 +166,24 @@ func (w *worker) addRuns(series *rangeSeries) {
 
 // combine numbers the combinations of the block's entries. It reports false if columns are missing, or there may be too
 // many combinations.
-func (w *worker) combine(s *blockRead) bool {
+func (w *worker) combine(s *blockplan.Step) bool {
 	r := &w.columns
 	r.metadata, r.unwrapped = nil, nil
-	r.fields = slices.Grow(r.fields[:0], len(s.columns))[:len(s.columns)]
-	if s.described.MetaBytes > 0 {
+	r.fields = slices.Grow(r.fields[:0], len(s.Columns))[:len(s.Columns)]
+	if s.Described.MetaBytes > 0 {
 		var ok bool
-		if r.metadata, ok = s.described.Columns(w.plan.pipe.WantsMetadata); !ok {
+		if r.metadata, ok = s.Described.Columns(w.plan.pipe.WantsMetadata); !ok {
 			return false
 		}
 	}
 	size := 1.0
-	r.numbers = append(r.numbers[:0], make([]uint64, s.described.Entries)...)
+	r.numbers = append(r.numbers[:0], make([]uint64, s.Described.Entries)...)
 	for k := range r.metadata {
 		size *= r.addValues(&r.metadata[k])
 	}
 	for k := range r.fields {
 		switch c := &r.fields[k]; {
-		case !c.Open(s.columns[k], s.described.Entries):
+		case !c.Open(s.Columns[k], s.Described.Entries):
 			return false
 		case len(c.Values) == 0:
 		case w.folds(k):
@@ -292,7 +255,7 @@ func (w *worker) classify(k int, c *columns.Column) int {
 }
 
 // countRun is addRun for entries that count as one each.
-func (w *worker) countRun(b *binding, s *blockRead, i, end, j int) error {
+func (w *worker) countRun(b *binding, s *blockplan.Step, i, end, j int) error {
 	r := &w.columns
 	table, numbers := r.table, r.numbers[i:end]
 	counts := slices.Grow(r.counts[:0], len(r.outcomes))[:len(r.outcomes)]
@@ -326,7 +289,7 @@ func (w *worker) countRun(b *binding, s *blockRead, i, end, j int) error {
 }
 
 // extremeRun is addRun for a least or greatest value. It adds each value of the unwrapped column once to a series.
-func (w *worker) extremeRun(b *binding, s *blockRead, i, end, j int) error {
+func (w *worker) extremeRun(b *binding, s *blockplan.Step, i, end, j int) error {
 	r := &w.columns
 	table, samples, numbers, repeated := r.table, r.samples, r.numbers[i:end], int64(0)
 	for n, value := range r.unwrapped.Index[i:end] {
@@ -348,9 +311,9 @@ func (w *worker) extremeRun(b *binding, s *blockRead, i, end, j int) error {
 }
 
 // addRun adds entries from i to end, which are in bucket j.
-func (w *worker) addRun(b *binding, s *blockRead, i, end, j int) error {
+func (w *worker) addRun(b *binding, s *blockplan.Step, i, end, j int) error {
 	r := &w.columns
-	ts := s.first
+	ts := s.First
 	for ; i < end; i++ {
 		k := r.outcome(r.numbers[i])
 		if k == 0 {
@@ -370,7 +333,7 @@ func (w *worker) addRun(b *binding, s *blockRead, i, end, j int) error {
 		}
 		value := o.value
 		switch {
-		case w.skip.lengths:
+		case w.lengths:
 			value = float64(r.lengths[i])
 		case r.unwrapped != nil:
 			if s := &r.samples[r.unwrapped.Index[i]]; s.ok {
@@ -453,15 +416,16 @@ func (w *worker) decide(b *binding) (o outcome) {
 }
 
 // addLines reads the lines of the entries that columns do not answer.
-func (w *worker) addLines(ctx context.Context, b *binding, s *blockRead) error {
+func (w *worker) addLines(ctx context.Context, b *binding, s *blockplan.Step) error {
 	lines := w.columns.lines
 	if len(lines) == 0 {
 		return nil
 	}
+	s.Reason = blockplan.Undecided
 	if err := w.fetch(ctx, s); err != nil {
 		return err
 	}
-	if err := w.q.acct.load(w.batch, s.block); err != nil {
+	if err := w.q.acct.load(w.batch, s); err != nil {
 		return err
 	}
 	if err := w.batch.Decode(); err != nil {

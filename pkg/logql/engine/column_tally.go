@@ -1,18 +1,21 @@
 package engine
 
-import "logstore/pkg/logql/pipeline"
+import (
+	"logstore/pkg/logql/blockplan"
+	"logstore/pkg/logql/pipeline"
+)
 
 // addTally adds a whole block to bucket j by the number of entries that each value of a column has. That suffices for
 // a count and for a least or greatest value, if only one column has values. It reports false, having added nothing, if
 // the entries must be visited one by one.
-func (w *worker) addTally(b *binding, s *blockRead, j int) bool {
+func (w *worker) addTally(b *binding, s *blockplan.Step, j int) bool {
 	k, ok := w.onlyColumn(s)
 	r := &w.columns
 	c := &r.dictionary
 	if ok {
-		r.counts, ok = c.OpenTally(s.columns[k], s.described.Entries, r.counts)
+		r.counts, ok = c.OpenTally(s.Columns[k], s.Described.Entries, r.counts)
 	}
-	if !ok || !w.decideValues(b, len(s.columns), k) {
+	if !ok || !w.decideValues(b, len(s.Columns), k) {
 		return false
 	}
 
@@ -27,24 +30,24 @@ func (w *worker) addTally(b *binding, s *blockRead, j int) bool {
 		case w.plan.additive:
 			w.grown += o.series.sum.addCell(j, float64(count))
 		case r.unwrapped != nil && r.samples[i].ok:
-			w.grown += o.series.accumulator.add(j, s.first, r.samples[i].v)
+			w.grown += o.series.accumulator.add(j, s.First, r.samples[i].v)
 		default:
-			w.grown += o.series.accumulator.add(j, s.first, o.value)
+			w.grown += o.series.accumulator.add(j, s.First, o.value)
 		}
 	}
 	return true
 }
 
 // onlyColumn returns the column on which alone the outcomes of a block's entries depend.
-func (w *worker) onlyColumn(s *blockRead) (column int, ok bool) {
+func (w *worker) onlyColumn(s *blockplan.Step) (column int, ok bool) {
 	filled := 0
-	for k := range s.columns {
-		if s.columns[k].Data != nil {
+	for k := range s.Columns {
+		if s.Columns[k].Data != nil {
 			column = k
 			filled++
 		}
 	}
-	return column, filled == 1 && !s.described.MayHaveMetadata(w.plan.pipe.WantsMetadata, nil)
+	return column, filled == 1 && !s.Described.MayHaveMetadata(w.plan.pipe.WantsMetadata, nil)
 }
 
 // decideValues finds the class of each value of the tallied column k, and the outcome of each class that has entries.

@@ -9,6 +9,7 @@ import (
 	"logstore/internal/cpupool"
 	"logstore/internal/membudget"
 	"logstore/pkg/logql"
+	"logstore/pkg/logql/blockplan"
 	"logstore/pkg/logql/columns"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -65,7 +66,7 @@ type Limits struct {
 	MaxBytesRead int64
 	// MaxParallelism is the most goroutines that work on blocks; there are never more than cores.
 	MaxParallelism int
-	// MaxOpen is the most chunks that are opened at a time, within what the engine itself allows.
+	// MaxOpen is the most chunks that are fetched at a time. Zero means a few for each worker.
 	MaxOpen int
 	// Budget, if there is one, is shared by several runs: MaxBytesRead then bounds all of them together.
 	Budget *Budget
@@ -88,18 +89,18 @@ type query struct {
 	p       Params
 	lim     Limits
 	acct    memTracker
-	// building is the context of the columns that the run has asked for. It outlasts a run that succeeds.
-	building     context.Context
-	stopBuilding context.CancelFunc
-	workers      int
-	openers      int
+	builds  blockplan.Builds
+	workers int
+	// openers is how many chunks may always be open, and fetches how many may be on their way while the run waits.
+	openers int
+	fetches int
 	// prefetching is scratch memory of prefetch.
 	prefetching []logql.LazyChunk
 	// warnings are those of the result.
 	warnings []string
 }
 
-// maxOpeners bounds the chunks that one query opens at a time.
+// maxOpeners bounds the chunks that one query opens at a time without waiting for them.
 const maxOpeners = 32
 
 // Run evaluates p over src. It starts as many goroutines as lim allows and returns when all have ended; a cancelled
@@ -109,7 +110,7 @@ func (e *Engine) Run(ctx context.Context, src logql.Queryable, p Params, lim Lim
 	defer e.Columns.Enter()()
 	q := &query{src: src, columns: e.Columns, p: p, lim: lim, workers: runtime.GOMAXPROCS(0)}
 	ctx = e.Pool.Enter(ctx)
-	q.building, q.stopBuilding = context.WithCancel(e.Pool.Enter(context.Background()))
+	q.builds.Context, q.builds.Stop = context.WithCancel(e.Pool.Enter(context.Background()))
 	if lim.MaxParallelism > 0 {
 		q.workers = min(q.workers, lim.MaxParallelism)
 	}
@@ -117,6 +118,7 @@ func (e *Engine) Run(ctx context.Context, src logql.Queryable, p Params, lim Lim
 	if lim.MaxOpen > 0 {
 		q.openers = min(q.openers, lim.MaxOpen)
 	}
+	q.fetches = max(q.openers, lim.MaxOpen)
 	if lim.Budget == nil {
 		lim.Budget = &Budget{}
 	}
@@ -125,12 +127,17 @@ func (e *Engine) Run(ctx context.Context, src logql.Queryable, p Params, lim Lim
 	value, err := q.run(ctx)
 	if err != nil && ctx.Err() != nil {
 		err = ctx.Err() // any other error is a consequence of it
-		q.stopBuilding()
+		q.builds.Stop()
 	}
 	if err != nil {
 		return Result{Stats: q.acct.stats(started)}, err
 	}
 	return Result{Value: value, Stats: q.acct.stats(started), Warnings: q.warnings}, nil
+}
+
+// newWindow returns a window for the fetches of the run.
+func (q *query) newWindow(ctx context.Context) *blockplan.Window {
+	return blockplan.NewWindow(ctx, q.lim.Memory, q.openers, q.fetches)
 }
 
 func (q *query) run(ctx context.Context) (Value, error) {

@@ -6,33 +6,39 @@ import (
 	"math"
 	"slices"
 	"sync"
+	"unsafe"
 
 	"github.com/prometheus/prometheus/model/labels"
 
-	"logstore/pkg/format/chunk"
-	"logstore/pkg/logql"
+	"logstore/pkg/logql/blockplan"
 	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 )
 
-// logItem is queued work: a chunk to open, or a block to read.
+// logItem is queued work: a chunk to plan, some of its blocks to fetch together, or a block to read.
 type logItem struct {
-	// edge is the best time that it may hold.
-	edge   int64
-	stream *stream
-	lc     boundedChunk
-	block  *chunk.Block // nil for a chunk
-	// blockIndex and numbers are set for some blocks of a chunk that are to be read together.
-	blockIndex logql.BlockIndex
-	numbers    []int
-	// kept are the entries that may pass, by the number of the block, or under 0 for the block. Others have all of theirs.
+	// edge is the best time that it may hold, and far the worst one.
+	edge, far int64
+	stream    *stream
+	chunk     *blockplan.Chunk
+	// steps are nil for a chunk.
+	steps []blockplan.Step
+	// kept are the entries that may pass, by the number of the block. Other blocks have all of theirs.
 	kept map[int]entrySet
-	// lines is how many entries these blocks have, or the block.
+	// lines is how many entries the blocks have.
 	lines int
 	// more is set if better blocks of the chunk are read before these.
 	more bool
+	// whole is set for a chunk that is known to have no block index.
+	whole bool
+	// ahead is set for an item that is opened beyond the few that are always allowed, with so many bytes of memory.
+	ahead bool
+	spare int32
 }
+
+// itemBytes is the memory of an item.
+const itemBytes = int64(unsafe.Sizeof(logItem{}))
 
 // logQueue is a heap of items, the best edge on top.
 type logQueue struct {
@@ -66,6 +72,7 @@ type logRun struct {
 	order     order
 	span      model.Interval
 	pipe      *pipeline.Pipeline
+	planner   *blockplan.Planner
 	collector collector
 	// columns selects the entries that may pass; nil if there is no such filter.
 	columns *columnFilter
@@ -81,17 +88,17 @@ type logRun struct {
 	idle           []*logReader
 	stop           context.CancelFunc
 	pool           *workerPool
+	wave           logWave
 }
 
 // logOutcome is the result of a goroutine.
 type logOutcome struct {
-	item       logItem
-	chunk      *chunk.Chunk
-	blockIndex logql.BlockIndex
-	reader     *logReader
-	entries    []entry
-	seen       int // how many entries of the block were processed
-	err        error
+	item    logItem
+	plan    blockplan.Plan
+	reader  *logReader
+	entries []entry
+	seen    int // how many entries of the block were processed
+	err     error
 }
 
 func (q *query) runLog(ctx context.Context, expr *syntax.LogQuery) (Value, error) {
@@ -121,21 +128,35 @@ func (q *query) runLog(ctx context.Context, expr *syntax.LogQuery) (Value, error
 	if q.p.Interval > 0 {
 		r.collector = newIntervalSampler(o, limit, q.p.Interval, &q.acct)
 	}
+	r.planner = blockplan.New(blockplan.Needs{
+		Detail:   blockplan.Entries,
+		First:    span.Start,
+		Last:     span.End - 1,
+		Wants:    r.wantsBlock,
+		Pipeline: pipe,
+		Columns:  r.columns.source(),
+	})
 	for range q.workers {
 		r.idle = append(r.idle, newLogReader(r))
 	}
 	q.acct.reaching = r.reaching(streams)
-	if streams, err = q.exclude(ctx, streams, pipe, span.Start, span.End-1); err != nil {
+	if streams, err = q.exclude(ctx, streams, pipe, r.planner); err != nil {
 		return nil, err
 	}
 	total := 0
 	for _, s := range streams {
 		total += len(s.chunks)
 	}
+	if err := q.acct.holdPlan(int64(total) * itemBytes); err != nil {
+		return nil, err
+	}
 	r.chunks.items = make([]logItem, 0, total)
 	for _, s := range streams {
-		for _, p := range s.chunks {
-			r.chunks.items = append(r.chunks.items, logItem{edge: r.edgeOf(p.first, p.last), stream: s, lc: p})
+		for i := range s.chunks {
+			c := &s.chunks[i]
+			item := logItem{stream: s, chunk: c}
+			item.edge, item.far = r.edgesOf(c.First, c.Last)
+			r.chunks.items = append(r.chunks.items, item)
 		}
 	}
 	heap.Init(&r.chunks)
@@ -145,6 +166,7 @@ func (q *query) runLog(ctx context.Context, expr *syntax.LogQuery) (Value, error
 	r.pool = newWorkerPool(func(work func() error) { goroutines.Go(func() { _ = work() }) })
 	defer goroutines.Wait()
 	defer r.pool.close()
+	defer r.endWave()
 	if err := r.run(ctx); err != nil {
 		return nil, err
 	}
@@ -162,12 +184,18 @@ func filters(stages []syntax.Stage) bool {
 	})
 }
 
-// edgeOf is the best time of a span.
-func (r *logRun) edgeOf(first, last int64) int64 {
+// edgesOf returns the best and the worst time of a span.
+func (r *logRun) edgesOf(first, last int64) (edge, far int64) {
 	if model.Direction(r.order) == model.Forward {
-		return first
+		return first, last
 	}
-	return last
+	return last, first
+}
+
+// wantsBlock reports whether a block can still add to the result. Any goroutine may call it.
+func (r *logRun) wantsBlock(stream labels.Labels, number int, first, last int64) bool {
+	edge, _ := r.edgesOf(first, last)
+	return r.wanted(edge) && !r.skipsBlock(stream, number, first)
 }
 
 // reaching returns how many chunks continue after the span, in the direction of the query.
@@ -175,7 +203,7 @@ func (r *logRun) reaching(streams []*stream) (n int64) {
 	forward := model.Direction(r.order) == model.Forward
 	for _, s := range streams {
 		for i := range s.chunks {
-			if p := &s.chunks[i]; forward && p.last >= r.span.End || !forward && p.first < r.span.Start {
+			if p := &s.chunks[i]; forward && p.Last >= r.span.End || !forward && p.First < r.span.Start {
 				n++
 			}
 		}
@@ -191,13 +219,18 @@ func (r *logRun) run(ctx context.Context) error {
 			failed = ctx.Err()
 		}
 		if failed == nil {
-			r.dispatch(ctx)
+			if failed = r.dispatch(ctx); failed != nil {
+				r.stop()
+			}
 		}
 		if len(r.opening)+len(r.reading) == 0 {
 			return failed
 		}
-		o := <-r.outcomes
-		if err := r.take(o); err != nil && failed == nil {
+		o, ok := r.await()
+		if !ok {
+			continue
+		}
+		if err := r.take(&o); err != nil && failed == nil {
 			failed = err
 			r.stop()
 		}
@@ -205,15 +238,23 @@ func (r *logRun) run(ctx context.Context) error {
 }
 
 // dispatch starts goroutines for the best items as long as there is room.
-func (r *logRun) dispatch(ctx context.Context) {
-	for len(r.opening) < r.q.openers && r.chunks.Len() > 0 && !r.collector.settled(r.edge()) && r.wanted(r.chunks.edge()) {
+func (r *logRun) dispatch(ctx context.Context) error {
+	for len(r.opening) < r.width() && r.chunks.Len() > 0 && !r.collector.settled(r.edge()) && r.wanted(r.chunks.edge()) {
 		if !r.mayOpen() {
 			break
 		}
-		item := heap.Pop(&r.chunks).(logItem)
-		if r.remembered(item) {
-			continue
+		if next := &r.chunks.items[0]; next.steps == nil && !next.whole {
+			if plan, ok := r.planner.Cached(next.stream.labels, next.chunk, nil); ok {
+				if err := r.takePlan(heap.Pop(&r.chunks).(logItem), &plan); err != nil {
+					return err
+				}
+				continue
+			}
 		}
+		if len(r.opening) >= r.q.openers && !r.openAhead(&r.chunks.items[0]) {
+			break
+		}
+		item := heap.Pop(&r.chunks).(logItem)
 		r.opening = append(r.opening, item)
 		r.pool.run(func() error {
 			r.outcomes <- r.open(ctx, item)
@@ -222,7 +263,7 @@ func (r *logRun) dispatch(ctx context.Context) {
 	}
 	for len(r.idle) > 0 && r.blocks.Len() > 0 && !r.collector.settled(r.edge()) && r.wanted(r.blocks.edge()) {
 		if !r.eager && r.order.better(r.waiting(), r.blocks.edge()) {
-			return
+			break
 		}
 		item := heap.Pop(&r.blocks).(logItem)
 		r.reading = append(r.reading, item)
@@ -234,6 +275,7 @@ func (r *logRun) dispatch(ctx context.Context) {
 			return nil
 		})
 	}
+	return nil
 }
 
 // readAhead is how many blocks may wait for each worker before more chunks are opened.
@@ -284,36 +326,17 @@ func (r *logRun) edge() int64 {
 }
 
 // take handles the result of a goroutine.
-func (r *logRun) take(o logOutcome) error {
+func (r *logRun) take(o *logOutcome) error {
 	if o.reader == nil {
 		r.opening = drop(r.opening, &o.item)
+		r.wave.arrived += int64(o.item.spare)
 		if o.err != nil {
 			return o.err
 		}
-		if o.item.blockIndex == nil {
-			r.q.acct.chunks.Add(1)
-		}
-		if o.blockIndex != nil {
-			r.takeBlockIndex(&o)
-			return nil
-		}
-		for i := range o.chunk.Blocks {
-			b := &o.chunk.Blocks[i]
-			if o.item.blockIndex == nil && r.skipsBlock(o.item.stream, i, b.MinTime) {
-				continue
-			}
-			edge := r.edgeOf(b.MinTime, b.MaxTime)
-			if b.Entries > 0 && r.span.Overlaps(b.MinTime, b.MaxTime) && r.wanted(edge) {
-				item := logItem{edge: edge, stream: o.item.stream, block: b, lines: b.Entries}
-				if o.item.kept != nil {
-					item.kept = map[int]entrySet{0: o.item.kept[o.item.numbers[i]]}
-				}
-				heap.Push(&r.blocks, item)
-			}
-		}
-		return nil
+		return r.takeOpened(o)
 	}
 	r.reading = drop(r.reading, &o.item)
+	_ = r.q.acct.holdPlan(-queuedBlockBytes)
 	r.seen += o.seen
 	r.passed += len(o.entries)
 	err := o.err
@@ -328,7 +351,10 @@ func (r *logRun) take(o logOutcome) error {
 
 // drop removes the item from the list, or one that counts the same.
 func drop(items []logItem, item *logItem) []logItem {
-	i := slices.IndexFunc(items, func(x logItem) bool { return x.edge == item.edge && x.lines == item.lines })
+	i := 0
+	for items[i].edge != item.edge || items[i].far != item.far || items[i].lines != item.lines {
+		i++
+	}
 	last := len(items) - 1
 	items[i] = items[last]
 	items[last] = logItem{}

@@ -5,49 +5,65 @@ import (
 	"container/heap"
 	"context"
 	"slices"
+	"unsafe"
 
-	"logstore/pkg/format/skipindex"
-	"logstore/pkg/logql"
+	"logstore/pkg/logql/blockplan"
 )
 
-// open opens the block index of a chunk if it has one, else the chunk; or reads blocks of a block index.
+// open plans a chunk, or fetches some of its blocks. A chunk without a block index is fetched as a whole; but not by an
+// item that is ahead and has no memory for it.
 func (r *logRun) open(ctx context.Context, item logItem) logOutcome {
-	o := logOutcome{item: item}
-	if item.blockIndex != nil {
-		o.chunk, o.err = item.blockIndex.Read(ctx, item.numbers)
+	o, stream := logOutcome{item: item}, item.stream.labels
+	if item.steps != nil {
+		o.plan.Steps, o.err = r.planner.Read(ctx, stream, item.steps)
 		return o
 	}
-	if p, ok := item.lc.LazyChunk.(logql.LazyChunk); ok {
-		if o.blockIndex, o.err = r.blockIndex(&item, fetching(ctx, p)); o.blockIndex != nil || o.err != nil {
+	if !item.whole {
+		o.plan, o.err = r.planner.Plan(ctx, stream, item.chunk, nil)
+		if o.plan.Index != nil || o.err != nil || item.ahead {
 			return o
 		}
 	}
-	o.chunk, o.err = item.lc.Open(ctx)
+	o.err = r.planner.Fetch(ctx, stream, item.chunk, &o.plan)
 	return o
 }
 
-// blockIndex returns the block index of a chunk with the parts that the query needs.
-func (r *logRun) blockIndex(item *logItem, get func(skipindex.Parts) (logql.BlockIndex, error)) (logql.BlockIndex, error) {
-	parts := r.pipe.Filters()
-	if item.lc.surrounds(r.span.Start, r.span.End-1) {
-		parts |= skipindex.Columns
+// queuedBlockBytes is the memory of a block that waits to be read, without its contents.
+const queuedBlockBytes = itemBytes + int64(unsafe.Sizeof(blockplan.Step{}))
+
+// takeOpened queues what follows from the outcome of open.
+func (r *logRun) takeOpened(o *logOutcome) error {
+	item := o.item
+	switch {
+	case o.plan.Index != nil:
+		return r.takePlan(item, &o.plan)
+	case o.plan.Opened != nil:
+		if err := r.countPlan(o.plan.Steps); err != nil {
+			return err
+		}
+	case item.steps == nil:
+		item.whole, item.ahead, item.spare = true, false, 0
+		heap.Push(&r.chunks, item)
 	}
-	return withFields(parts, r.columns.parts(), r.pipe.Predicates(item.stream.labels), get)
+
+	for i := range o.plan.Steps {
+		s := &o.plan.Steps[i]
+		block := logItem{stream: item.stream, steps: o.plan.Steps[i : i+1], kept: item.kept, lines: s.Block.Entries}
+		if block.edge, block.far = r.edgesOf(s.First, s.Last); r.wanted(block.edge) {
+			heap.Push(&r.blocks, block)
+		}
+	}
+	return nil
 }
 
-// remembered takes the block index of a chunk if it is in memory, which needs no goroutine.
-func (r *logRun) remembered(item logItem) bool {
-	p, ok := item.lc.LazyChunk.(logql.LazyChunk)
-	if !ok || item.blockIndex != nil {
-		return false
-	}
-	o := logOutcome{item: item}
-	if o.blockIndex, _ = r.blockIndex(&item, fromMemory(p)); o.blockIndex == nil {
-		return false
-	}
+// countPlan counts a chunk that was planned, and the memory of its steps.
+func (r *logRun) countPlan(steps []blockplan.Step) error {
 	r.q.acct.chunks.Add(1)
-	r.takeBlockIndex(&o)
-	return true
+	r.wave.planned++
+	for i := range steps {
+		r.wave.plannedLines += steps[i].Entries()
+	}
+	return r.q.acct.holdPlan(int64(len(steps)) * queuedBlockBytes)
 }
 
 // A chunk is read in runs of blocks, the best ones first, each longer than the one before: a query that finds enough in
@@ -58,46 +74,41 @@ const (
 	moreBlocks    = 4
 )
 
-// takeBlockIndex queues the blocks of a chunk that may hold what is wanted.
-func (r *logRun) takeBlockIndex(o *logOutcome) {
-	blocks := o.blockIndex.Blocks()
-	predicates := r.pipe.Predicates(o.item.stream.labels)
-	edge := func(i int) int64 { return r.edgeOf(blocks[i].MinTime, blocks[i].MaxTime) }
-	var numbers []int
-	for i := range blocks {
-		b := &blocks[i]
-		switch {
-		case !b.Touches(r.span.Start, r.span.End-1) || !r.wanted(edge(i)):
-		case r.skipsBlock(o.item.stream, i, b.MinTime):
-		case !b.MayContain(predicates):
-			r.q.acct.skipped.Add(1)
-		default:
-			numbers = append(numbers, i)
-		}
+// takePlan queues the blocks of a chunk that may hold what is wanted.
+func (r *logRun) takePlan(item logItem, plan *blockplan.Plan) error {
+	r.q.acct.skipped.Add(int64(plan.RuledOut))
+	steps, kept := r.filterSteps(item.stream, plan.Steps)
+	if err := r.countPlan(steps); err != nil {
+		return err
 	}
-	numbers, kept := r.filterBlocks(o, numbers)
-	slices.SortStableFunc(numbers, func(a, b int) int { return r.order.directed(cmp.Compare(edge(a), edge(b))) })
+	slices.SortStableFunc(steps, func(a, b blockplan.Step) int {
+		x, _ := r.edgesOf(a.First, a.Last)
+		y, _ := r.edgesOf(b.First, b.Last)
+		return r.order.directed(cmp.Compare(x, y))
+	})
+
 	n := firstFiltered
 	if !r.eager {
 		n = 0
-		for entries := 0; n < len(numbers) && entries < r.collector.perBlock(); n++ {
-			entries += blocks[numbers[n]].Entries
+		for entries := 0; n < len(steps) && entries < r.collector.perBlock(); n++ {
+			entries += steps[n].Entries()
 		}
 		n = max(n, 1)
 	}
-	for more := false; len(numbers) > 0; n, more = n*moreBlocks, true {
-		run := numbers[:min(n, len(numbers))]
-		numbers = numbers[len(run):]
-		best := edge(run[0])
-		run = slices.Sorted(slices.Values(run))
-		lines := 0
-		for _, i := range run {
-			lines += blocks[i].Entries
+	for more := false; len(steps) > 0; n, more = n*moreBlocks, true {
+		n = min(n, len(steps))
+		run := logItem{stream: item.stream, chunk: item.chunk, steps: steps[:n:n], kept: kept, more: more}
+		steps = steps[n:]
+		first, last := run.steps[0].First, run.steps[0].Last
+		for i := range run.steps {
+			s := &run.steps[i]
+			first, last = min(first, s.First), max(last, s.Last)
+			run.lines += s.Entries()
 		}
-		heap.Push(&r.chunks, logItem{
-			edge: best, stream: o.item.stream, lc: o.item.lc, blockIndex: o.blockIndex, numbers: run, kept: kept, lines: lines, more: more,
-		})
+		run.edge, run.far = r.edgesOf(first, last)
+		heap.Push(&r.chunks, run)
 	}
+	return nil
 }
 
 // sufficient reports whether the queued blocks that are not after the edge probably complete the result, estimated by

@@ -62,16 +62,14 @@ func (r *logReader) read(ctx context.Context, item logItem) ([]entry, error) {
 		r.batch = nil
 	}()
 	acct := &r.run.q.acct
-	if r.run.columns != nil {
-		r.run.columns.w.fields.ask(item.stream, item.block)
-	}
-	if err := acct.load(r.batch, item.block); err != nil {
+	r.run.columns.source().Ask(item.stream.labels, &item.steps[0])
+	if err := acct.load(r.batch, &item.steps[0]); err != nil {
 		return nil, err
 	}
 	pipe := r.run.pipe.Within(item.stream.labels)
 	if !pipe.MayMatch(r.slot, r.batch) {
-		acct.lines.Add(int64(item.block.Entries))
-		r.seen = item.block.Entries
+		acct.lines.Add(int64(item.lines))
+		r.seen = item.lines
 		return nil, r.slot.Err()
 	}
 	if err := r.batch.Decode(); err != nil {
@@ -136,7 +134,7 @@ func (r *logReader) take(item logItem, limit int) (stopped int, err error) {
 	}
 	bound := r.bound.get(item.stream, func() *pipeline.Stream { return r.run.pipe.ForStream(item.stream.labels).WithSlot(r.slot) })
 	threshold := r.run.collector.threshold()
-	kept := item.kept[0]
+	kept := item.kept[item.steps[0].Number]
 	for _, index := range r.sel {
 		i := int(index)
 		if !kept.has(i) {
@@ -166,7 +164,7 @@ func (r *logReader) take(item logItem, limit int) (stopped int, err error) {
 			r.held, r.made = r.held+r.made, 0
 		}
 		r.entries = append(r.entries, entry{
-			stream: item.stream, ts: ts, place: entryPosition{item.block.MinTime, i},
+			stream: item.stream, ts: ts, place: entryPosition{item.steps[0].Block.MinTime, i},
 			hash: r.dupes.hash(entryRef{r.batch, i}), line: string(line), res: res, size: size,
 		})
 		if len(r.entries) == limit {

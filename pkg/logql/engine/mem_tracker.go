@@ -9,6 +9,7 @@ import (
 
 	"logstore/internal/membudget"
 	"logstore/pkg/format/chunk"
+	"logstore/pkg/logql/blockplan"
 	"logstore/pkg/model"
 )
 
@@ -41,18 +42,23 @@ type memTracker struct {
 	columnar atomic.Int64
 	// counted blocks are those of chunks whose statistics were enough.
 	counted atomic.Int64
+	// reasons counts the decompressed blocks by why their lines were needed.
+	reasons [blockplan.Reasons]atomic.Int64
+	// plans is the part of memory that the selection and the plans of the current part of the query hold.
+	plans atomic.Int64
 	// parts has what was counted for each part of the query.
 	parts Stats
 	// returned entries and reaching chunks are counted by the query's own goroutine.
 	returned, reaching int64
 }
 
-// load decompresses the block into the batch and counts its bytes.
-func (a *memTracker) load(b *chunk.Batch, blk *chunk.Block) error {
-	if err := b.DecompressForScan(blk); err != nil {
+// load decompresses the block of a step into the batch, and counts its bytes and its reason.
+func (a *memTracker) load(b *chunk.Batch, s *blockplan.Step) error {
+	if err := b.DecompressForScan(s.Block); err != nil {
 		return err
 	}
 	a.blocks.Add(1)
+	a.reasons[s.Reason].Add(1)
 	a.bytes.Add(int64(len(b.Buf)))
 	return a.lim.Budget.Read(int64(len(b.Buf)), a.lim)
 }
@@ -77,6 +83,15 @@ func (a *memTracker) hold(n int64) error {
 	err := a.lim.Hold(n)
 	if err == nil {
 		a.memory.Add(n)
+	}
+	return err
+}
+
+// holdPlan is hold for what stays at most until the current part of the query ends.
+func (a *memTracker) holdPlan(n int64) error {
+	err := a.hold(n)
+	if err == nil {
+		a.plans.Add(n)
 	}
 	return err
 }

@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"logstore/pkg/format/chunk"
+	"logstore/pkg/logql/blockplan"
 )
 
 // cursor reads one block of a merge.
@@ -30,7 +31,7 @@ func (w *worker) merge(b *binding, t task) error {
 	blocks := t.blocks
 	var group []entryRef
 	for len(open) > 0 || len(blocks) > 0 {
-		for len(blocks) > 0 && (len(open) == 0 || blocks[0].first <= earliestOf(open)) {
+		for len(blocks) > 0 && (len(open) == 0 || blocks[0].First <= earliestOf(open)) {
 			c, err := w.openCursor(&blocks[0], t)
 			if err != nil {
 				return err
@@ -46,7 +47,7 @@ func (w *worker) merge(b *binding, t task) error {
 		// All entries of the next timestamp, and if one cursor is alone, all of its entries before the others' next.
 		until := int64(math.MaxInt64)
 		if len(blocks) > 0 {
-			until = blocks[0].first
+			until = blocks[0].First
 		}
 		var err error
 		if group, err = w.step(b, open, until, group[:0]); err != nil {
@@ -67,14 +68,14 @@ func earliestOf(open []*cursor) int64 {
 }
 
 // openCursor loads a block; it returns nil if nothing of it is wanted.
-func (w *worker) openCursor(s *blockRead, t task) (*cursor, error) {
+func (w *worker) openCursor(s *blockplan.Step, t task) (*cursor, error) {
 	batch := chunk.GetBatch()
-	ok, err := w.load(batch, s.block)
+	ok, err := w.load(batch, s)
 	if !ok || err != nil {
 		chunk.PutBatch(batch)
 		return nil, err
 	}
-	low, high := s.part(t)
+	low, high := t.part(s)
 	from, to := clip(batch.Ts, low, high)
 	w.q.acct.lines.Add(int64(to - from))
 	c := &cursor{batch: batch, sel: w.plan.pipe.Within(t.stream.labels).Select(w.slot, batch, from, to, nil)}

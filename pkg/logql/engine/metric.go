@@ -150,7 +150,7 @@ func (e *evaluation) rangeAggregation(ctx context.Context, agg *syntax.RangeAggr
 	m := newMatrix(e.steps.n)
 	if e.steps.n > 0 {
 		plan.exact.reset(e.q.lim.Memory)
-		s := &scan{q: e.q, plan: plan, buckets: newBuckets(e.steps, agg.Range, agg.Offset)}
+		s := e.q.newScan(ctx, plan, newBuckets(e.steps, agg.Range, agg.Offset))
 		end := e.q.acct.countPart(agg.Query)
 		set, err := s.run(ctx)
 		end()

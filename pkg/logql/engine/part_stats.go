@@ -3,6 +3,7 @@ package engine
 import (
 	"github.com/cespare/xxhash/v2"
 
+	"logstore/pkg/logql/blockplan"
 	"logstore/pkg/logql/syntax"
 )
 
@@ -15,14 +16,21 @@ type PartStats struct {
 	Streams, Chunks, Counted, Skipped, Described, Columnar, Read int64
 	// Bytes and Lines are what was decompressed and walked.
 	Bytes, Lines int64
+	// Reasons counts the decompressed blocks by why their lines were needed.
+	Reasons [blockplan.Reasons]int64
 }
 
 // PartOf names a part of a query in its statistics.
 func PartOf(q *syntax.LogQuery) uint64 { return xxhash.Sum64String(q.String()) }
 
-// Fields returns all numbers, in a stable order.
+// Fields returns all numbers, in a stable order. The reasons come last, because their list grows.
 func (p *PartStats) Fields() []*int64 {
-	return []*int64{&p.Streams, &p.Chunks, &p.Counted, &p.Skipped, &p.Described, &p.Columnar, &p.Read, &p.Bytes, &p.Lines}
+	fields := append(make([]*int64, 0, 9+len(p.Reasons)),
+		&p.Streams, &p.Chunks, &p.Counted, &p.Skipped, &p.Described, &p.Columnar, &p.Read, &p.Bytes, &p.Lines)
+	for i := range p.Reasons {
+		fields = append(fields, &p.Reasons[i])
+	}
+	return fields
 }
 
 // add adds the numbers of another run, times sign.
@@ -46,16 +54,22 @@ func (s *Stats) AddPart(o *PartStats) {
 
 // total returns what was counted so far.
 func (a *memTracker) total() PartStats {
-	return PartStats{
+	p := PartStats{
 		Streams: a.streams.Load(), Chunks: a.chunks.Load(), Counted: a.counted.Load(), Skipped: a.skipped.Load(), Described: a.described.Load(),
 		Columnar: a.columnar.Load(), Read: a.blocks.Load(), Bytes: a.bytes.Load(), Lines: a.lines.Load(),
 	}
+	for i := range p.Reasons {
+		p.Reasons[i] = a.reasons[i].Load()
+	}
+	return p
 }
 
-// countPart counts what happens until the returned function is called for a part. Parts are run one after the other.
+// countPart counts what happens until the returned function is called for a part, and then releases the memory of
+// its plans. Parts are run one after the other.
 func (a *memTracker) countPart(part *syntax.LogQuery) (end func()) {
 	before := a.total()
 	return func() {
+		_ = a.hold(-a.plans.Swap(0)) // Releasing never fails.
 		now := a.total()
 		now.add(&before, -1)
 		now.Part = PartOf(part)

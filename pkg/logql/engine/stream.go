@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"unsafe"
 
 	"github.com/prometheus/prometheus/model/labels"
 
-	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql"
+	"logstore/pkg/logql/blockplan"
+	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 )
@@ -17,28 +19,14 @@ import (
 type stream struct {
 	labels labels.Labels
 	// chunks are ordered by their first timestamp.
-	chunks []boundedChunk
+	chunks []blockplan.Chunk
 }
 
-// boundedChunk is a chunk and its bounds.
-type boundedChunk struct {
-	logql.LazyChunk
-	first, last int64
-}
-
-// surrounds reports whether the chunk has entries before and behind a span: it may have none in between.
-func (p *boundedChunk) surrounds(first, last int64) bool { return p.first < first && p.last > last }
-
-// maskParts returns the parts of the skip index that the chunk's mask needs.
-func maskParts(c logql.LazyChunk) skipindex.Parts {
-	if m := c.Mask(); m != nil {
-		return m.Parts()
-	}
-	return 0
-}
-
-// masked reports whether a mask, which may be nil, may hide entries of a block.
-func masked(m logql.Mask, b *skipindex.Block) bool { return m != nil && m.Touches(b) }
+// The memory of a selected stream and of a selected chunk.
+const (
+	streamBytes = int64(unsafe.Sizeof(stream{}) + unsafe.Sizeof(&stream{}))
+	chunkBytes  = int64(unsafe.Sizeof(blockplan.Chunk{}))
+)
 
 // selectStreams selects streams from the Queryable and drops chunks that hold the same entries as another one or that
 // keep rejects by their bounds.
@@ -57,13 +45,16 @@ func (q *query) selectStreams(ctx context.Context, matchers []*labels.Matcher, s
 	for i := range found {
 		total += len(found[i].Chunks)
 	}
+	if err := q.acct.holdPlan(int64(len(found))*streamBytes + int64(total)*chunkBytes); err != nil {
+		return nil, err
+	}
 	// Two allocations for all, since there may be very many streams of one chunk.
-	streams, all, chunks := make([]*stream, 0, len(found)), make([]stream, len(found)), make([]boundedChunk, 0, total)
+	streams, all, chunks := make([]*stream, 0, len(found)), make([]stream, len(found)), make([]blockplan.Chunk, 0, total)
 	for i := range found {
 		begin := len(chunks)
 		for _, p := range found[i].Chunks {
 			if first, last := p.Bounds(); span.Overlaps(first, last) && keep(first, last) {
-				chunks = append(chunks, boundedChunk{p, first, last})
+				chunks = append(chunks, blockplan.Chunk{LazyChunk: p, First: first, Last: last})
 			}
 		}
 		if len(chunks) > begin {
@@ -75,27 +66,76 @@ func (q *query) selectStreams(ctx context.Context, matchers []*labels.Matcher, s
 	return streams, nil
 }
 
+// exclude removes the chunks in which, by skip indexes in memory, no line can pass, and returns the streams that have
+// others. It goes over the chunks in the order of the streams, which is mostly that of their skip indexes in memory: in
+// any other order it takes several times as long.
+func (q *query) exclude(
+	ctx context.Context, streams []*stream, pipe *pipeline.Pipeline, planner *blockplan.Planner,
+) ([]*stream, error) {
+	left := streams[:0]
+	for i, st := range streams {
+		if err := ctx.Err(); err != nil {
+			return nil, err
+		}
+		q.prefetch(streams, i, pipe)
+		if pipe.Refuses(st.labels) {
+			continue
+		}
+		if st.chunks = q.excludeChunks(planner, st, st.chunks); len(st.chunks) > 0 {
+			left = append(left, st)
+		}
+	}
+	return left, nil
+}
+
+// excludeChunks returns those of some chunks that the planner does not exclude, and counts the others.
+func (q *query) excludeChunks(planner *blockplan.Planner, st *stream, chunks []blockplan.Chunk) []blockplan.Chunk {
+	left, ruledOut := planner.Excludes(st.labels, chunks)
+	if len(left) < len(chunks) {
+		q.acct.chunks.Add(int64(len(chunks) - len(left)))
+		q.acct.skipped.Add(int64(ruledOut))
+	}
+	return left
+}
+
+// prefetchStreams is how many streams' chunks are prefetched at once.
+const prefetchStreams = 128
+
+// prefetch must be called for each stream in turn, before the planner counts or excludes its chunks.
+func (q *query) prefetch(streams []*stream, i int, pipe *pipeline.Pipeline) {
+	if i%prefetchStreams != 0 || len(streams) < prefetchStreams {
+		return
+	}
+	q.prefetching = q.prefetching[:0]
+	for _, st := range streams[i:min(i+prefetchStreams, len(streams))] {
+		for k := range st.chunks {
+			q.prefetching = append(q.prefetching, st.chunks[k].LazyChunk)
+		}
+	}
+	q.prefetching[0].Prefetch(q.prefetching, pipe.Predicates(streams[i].labels))
+}
+
 // dropRepeats orders the chunks and leaves one of each key.
-func dropRepeats(chunks []boundedChunk) []boundedChunk {
+func dropRepeats(chunks []blockplan.Chunk) []blockplan.Chunk {
 	if apart(chunks) {
 		return chunks
 	}
 	seen := make(map[string]bool, len(chunks))
-	chunks = slices.DeleteFunc(chunks, func(p boundedChunk) bool {
+	chunks = slices.DeleteFunc(chunks, func(p blockplan.Chunk) bool {
 		key := p.Key()
 		repeat := key != "" && seen[key]
 		seen[key] = true
 		return repeat
 	})
-	slices.SortStableFunc(chunks, func(a, b boundedChunk) int { return cmp.Compare(a.first, b.first) })
+	slices.SortStableFunc(chunks, func(a, b blockplan.Chunk) int { return cmp.Compare(a.First, b.First) })
 	return chunks
 }
 
 // apart reports whether each chunk begins after the end of the one before it: then they are in order, and have no
 // duplicates.
-func apart(chunks []boundedChunk) bool {
+func apart(chunks []blockplan.Chunk) bool {
 	for i := 1; i < len(chunks); i++ {
-		if chunks[i].first <= chunks[i-1].last {
+		if chunks[i].First <= chunks[i-1].Last {
 			return false
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/pkg/format/chunk"
+	"logstore/pkg/logql/blockplan"
 )
 
 // testChunk is a chunk and the first timestamp of its bounds.
@@ -35,6 +36,15 @@ func randomChunks(r *rand.Rand) []testChunk {
 	return chunks
 }
 
+// stepsOf returns a step for each block of a chunk.
+func stepsOf(c *chunk.Chunk) (steps []blockplan.Step) {
+	for i := range c.Blocks {
+		b := &c.Blocks[i]
+		steps = append(steps, blockplan.Step{Block: b, First: b.MinTime, Last: b.MaxTime})
+	}
+	return steps
+}
+
 // assembleAll returns the tasks of the chunks, and all blocks.
 func assembleAll(t *testing.T, chunks []testChunk) (tasks []task, blocks []*chunk.Block) {
 	a := &assembler{stream: &stream{}, low: math.MinInt64}
@@ -46,7 +56,7 @@ func assembleAll(t *testing.T, chunks []testChunk) (tasks []task, blocks []*chun
 		if i+1 < len(chunks) {
 			frontier = chunks[i+1].first
 		}
-		a.add(blockSpans(nil, &chunks[i].chunk, func(int64, int64) bool { return true }))
+		a.add(stepsOf(&chunks[i].chunk))
 		require.NoError(t, a.advance(frontier, func(t task) error {
 			tasks = append(tasks, t)
 			return nil
@@ -63,7 +73,7 @@ func owners(tasks []task, b *chunk.Block, ts int64) (list []int) {
 			continue
 		}
 		for _, s := range task.blocks {
-			if s.block == b {
+			if s.Block == b {
 				list = append(list, n)
 			}
 		}
@@ -100,7 +110,7 @@ func TestAssemblerCutsChains(t *testing.T) {
 		c.Blocks = append(c.Blocks, chunk.Block{MinTime: 10 * i, MaxTime: 10*i + 10, Entries: 1})
 	}
 	a := &assembler{stream: &stream{}, low: math.MinInt64}
-	a.add(blockSpans(nil, &c, func(int64, int64) bool { return true }))
+	a.add(stepsOf(&c))
 	largest := 0
 	require.NoError(t, a.advance(9995, func(t task) error {
 		largest = max(largest, len(t.blocks))

@@ -20,9 +20,9 @@ type Thinning interface {
 }
 
 // skipsBlock reports whether thinning leaves out a block, given its number in its chunk and its first timestamp.
-func (r *logRun) skipsBlock(s *stream, number int, first int64) bool {
+func (r *logRun) skipsBlock(stream labels.Labels, number int, first int64) bool {
 	thinning := r.q.p.Thinning
-	return thinning != nil && !isDrawn(s.labels.Hash()^scramble(uint64(number)), first, thinning.Blocks(s.labels))
+	return thinning != nil && !isDrawn(stream.Hash()^scramble(uint64(number)), first, thinning.Blocks(stream))
 }
 
 // thin removes the entries that thinning leaves out from the selection. The timestamp identifies most entries, so that

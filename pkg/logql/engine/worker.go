@@ -10,6 +10,7 @@ import (
 	"logstore/internal/cpupool"
 	"logstore/internal/growstack"
 	"logstore/pkg/format/chunk"
+	"logstore/pkg/logql/blockplan"
 	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/model"
 )
@@ -31,7 +32,7 @@ type worker struct {
 	sel     []int32
 	meta    []model.Pair
 	columns columnReader
-	totals  []total
+	totals  []blockplan.Total
 	// key is scratch memory for the key of labels.
 	key []byte
 	// grown is memory that was taken and not yet counted; passed and pairs likewise.
@@ -67,13 +68,13 @@ func (w *worker) run(ctx context.Context, tasks <-chan []task) error {
 	return ctx.Err()
 }
 
-// fetch reads a block that is not in memory yet. Other workers have the slot meanwhile.
-func (w *worker) fetch(ctx context.Context, s *blockRead) error {
-	if s.block != nil {
+// fetch reads a block whose columns did not suffice after all. Other workers have the slot meanwhile.
+func (w *worker) fetch(ctx context.Context, s *blockplan.Step) error {
+	if s.Block != nil {
 		return nil
 	}
 	w.slot.Release()
-	if err := s.read(ctx); err != nil {
+	if err := s.Read(ctx); err != nil {
 		return err
 	}
 	return w.slot.Acquire()
@@ -110,78 +111,81 @@ func (w *worker) shrink() {
 	}
 }
 
+// do executes the steps of a task.
 func (w *worker) do(ctx context.Context, t task) error {
 	if w.bound == nil || w.bound.stream != t.stream {
 		w.bound = &binding{stream: t.stream}
 	}
-	b := w.bound
-	if len(t.blocks) > 1 {
-		if left := w.withoutRefused(t); len(left) < len(t.blocks) {
-			return w.doChains(ctx, t, left)
+	for steps := t.blocks; len(steps) > 0; steps = steps[len(t.blocks):] {
+		n := 1
+		for n < len(steps) && steps[0].Access == blockplan.Merge && steps[n].Access == blockplan.Merge {
+			n++
 		}
-		for i := range t.blocks {
-			if err := w.fetch(ctx, &t.blocks[i]); err != nil {
-				return err
-			}
-		}
-		return w.merge(b, t)
-	}
-	s := t.blocks[0]
-	if s.block == nil || s.columns != nil {
-		if t.low < s.first && t.high >= s.last {
-			if done, err := w.addColumns(ctx, b, &s); done || err != nil {
-				if s.columns != nil {
-					w.q.acct.columnar.Add(1)
-				} else {
-					w.q.acct.described.Add(1)
-				}
-				return err
-			}
-		}
-		if err := w.fetch(ctx, &s); err != nil {
-			return err
-		}
-	}
-	if w.fields != nil {
-		w.fields.ask(t.stream, s.block)
-	}
-	fixed := w.plan.fixed(t.stream.labels, s.block.Symbols != nil)
-	if whole := t.low < s.first && t.high >= s.last && !s.narrowed; fixed && whole && w.addUnread(b, s) {
-		return nil
-	}
-	if ok, err := w.load(w.batch, s.block); !ok || err != nil {
-		return err
-	}
-	low, high := s.part(t)
-	from, to := clip(w.batch.Ts, low, high)
-	w.q.acct.lines.Add(int64(to - from))
-	w.dupes.reset()
-	if fixed {
-		w.addFixed(b, from, to)
-		return nil
-	}
-	return w.addEach(b, from, to)
-}
+		t.blocks = steps[:n]
 
-// doChains does a task for some of its blocks. Only those that still overlap are merged.
-func (w *worker) doChains(ctx context.Context, t task, blocks []blockRead) error {
-	for len(blocks) > 0 {
-		n, _ := (&assembler{pending: blocks}).chain()
-		t.blocks, blocks = blocks[:n], blocks[n:]
-		if err := w.do(ctx, t); err != nil {
+		var err error
+		if n > 1 {
+			err = w.merge(w.bound, t)
+		} else {
+			err = w.addBlock(ctx, t, &steps[0])
+		}
+		if err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
+// addBlock adds a block that shares no entry with another one.
+func (w *worker) addBlock(ctx context.Context, t task, s *blockplan.Step) error {
+	b := w.bound
+	switch s.Access {
+	case blockplan.Stats:
+		if s.Block != nil {
+			w.q.acct.counted.Add(1)
+		} else {
+			w.q.acct.described.Add(1)
+		}
+		entries, bytes := w.planner.Totals(s)
+		w.addTotal(b, s.First, entries, bytes)
+		return nil
+	case blockplan.Columns:
+		if done, err := w.addColumns(ctx, b, s); done || err != nil {
+			if s.Columns != nil {
+				w.q.acct.columnar.Add(1)
+			} else {
+				w.q.acct.described.Add(1)
+			}
+			return err
+		}
+		s.FallBack(blockplan.UnusableColumn)
+		if err := w.fetch(ctx, s); err != nil {
+			return err
+		}
+	}
+
+	w.fields.Ask(t.stream.labels, s)
+	if ok, err := w.load(w.batch, s); !ok || err != nil {
+		return err
+	}
+	low, high := t.part(s)
+	from, to := clip(w.batch.Ts, low, high)
+	w.q.acct.lines.Add(int64(to - from))
+	w.dupes.reset()
+	if w.plan.fixed(t.stream.labels, s.Block.Symbols != nil) {
+		w.addFixed(b, from, to)
+		return nil
+	}
+	return w.addEach(b, from, to)
+}
+
 // load reads a block into the batch. It reports whether some line may pass; if not, the batch is not walked.
-func (w *worker) load(batch *chunk.Batch, blk *chunk.Block) (bool, error) {
-	if err := w.q.acct.load(batch, blk); err != nil {
+func (w *worker) load(batch *chunk.Batch, s *blockplan.Step) (bool, error) {
+	if err := w.q.acct.load(batch, s); err != nil {
 		return false, err
 	}
 	if !w.plan.pipe.Within(w.bound.stream.labels).MayMatch(w.slot, batch) {
-		w.q.acct.lines.Add(int64(blk.Entries))
+		w.q.acct.lines.Add(int64(s.Block.Entries))
 		return false, nil
 	}
 	return true, batch.Decode()
@@ -197,27 +201,6 @@ func clip(ts []int64, low, high int64) (from, to int) {
 		to = sort.Search(len(ts), func(i int) bool { return ts[i] > high })
 	}
 	return from, max(from, to)
-}
-
-// addUnread adds a block by its statistics alone, if all its entries count, fall into one bucket and have no
-// duplicates. Live blocks are read, since they may have duplicates.
-func (w *worker) addUnread(b *binding, s blockRead) bool {
-	j := w.buckets.index(s.first)
-	if w.plan.pipe.FiltersLines() || !s.block.Compressed() || j != w.buckets.index(s.last) {
-		return false
-	}
-	sum := float64(s.block.Entries)
-	if w.plan.pipe.ValueIsLength() {
-		if s.block.Size <= 0 || s.block.Symbols != nil {
-			return false
-		}
-		sum = float64(s.block.Size)
-	}
-	if w.buckets.wanted(j) {
-		w.passed += int64(s.block.Entries)
-		w.grown += w.fixedSeries(b).sum.addCell(j, sum)
-	}
-	return true
 }
 
 // fixedSeries returns the series of a stream all entries of which have the same labels: what the grouping leaves of the

@@ -1,0 +1,218 @@
+package blockplan
+
+import (
+	"context"
+	"runtime"
+	"time"
+
+	"github.com/cespare/xxhash/v2"
+	"github.com/prometheus/prometheus/model/labels"
+
+	"logstore/internal/cpupool"
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/skipindex"
+	"logstore/pkg/logql"
+	"logstore/pkg/logql/columns"
+	"logstore/pkg/logql/pipeline"
+	"logstore/pkg/model"
+	"logstore/pkg/model/tenant"
+)
+
+// ColumnSource finds the columns that a pipeline can read in place of lines, and requests the missing ones to be built.
+// It is safe for concurrent use.
+type ColumnSource struct {
+	*pipeline.Columnar
+	cache         *columns.Cache
+	wantsMetadata func(name string) bool
+	// sources are what extracts the columns, each once.
+	sources []columns.ID
+	// request identifies the user's request, and tenant is the hash of the tenant, unless there are several.
+	request uint32
+	tenant  uint64
+	// parts are the parts of skip indexes that are read to make use of columns. There are none if some column is
+	// neither in skip indexes nor cached for any block.
+	parts skipindex.Parts
+	// allStored is set if skip indexes may have each of the columns.
+	allStored bool
+	builds    Builds
+}
+
+// Builds has the context of the columns that a query has asked for, which outlasts a query that succeeds.
+type Builds struct {
+	Context context.Context
+	Stop    context.CancelFunc
+}
+
+// NewColumnSource returns nil for a pipeline that needs the lines, and without a cache.
+func NewColumnSource(ctx context.Context, pipe *pipeline.Pipeline, cache *columns.Cache, builds Builds) *ColumnSource {
+	if cache == nil {
+		return nil
+	}
+	columnar := pipe.Columnar()
+	if columnar == nil {
+		return nil
+	}
+	c := &ColumnSource{
+		Columnar:      columnar,
+		cache:         cache,
+		wantsMetadata: pipe.WantsMetadata,
+		request:       logql.FetchStatsOf(ctx).Request(),
+		builds:        builds,
+	}
+	if id, err := tenant.ID(ctx); err == nil {
+		c.tenant = xxhash.Sum64String(id)
+	}
+	missing, some := false, false
+	c.allStored = true
+	for i := range c.Columns {
+		spec := &c.Columns[i]
+		c.parts |= spec.Parts()
+		c.allStored = c.allStored && spec.Parts() != 0
+		missing = missing || spec.Parts() == 0 && !c.cache.Has(spec.ID) && !spec.Optional()
+		some = some || spec.Parts() != 0 || c.cache.Has(spec.ID)
+		if n := len(c.sources); n == 0 || c.sources[n-1] != spec.Source {
+			c.sources = append(c.sources, spec.Source)
+		}
+	}
+	if c.parts |= skipindex.Columns; missing || !some {
+		c.parts = 0
+	}
+	return c
+}
+
+// blockID returns the name of a block of a stream.
+func (c *ColumnSource) blockID(
+	stream labels.Labels, first, last int64, entries int, sum uint32, length int,
+) columns.BlockID {
+	id := columns.BlockID{
+		Tenant:  c.tenant,
+		MinTime: first,
+		MaxTime: last,
+		Entries: uint32(entries),
+		Sum:     sum,
+		Length:  uint32(length),
+	}
+	if of := stream.Get(model.TenantLabel); of != "" && c.tenant == 0 {
+		id.Tenant = xxhash.Sum64String(of)
+	}
+	return id
+}
+
+// find returns the columns of a described block, from its skip index or else from the cache. Those that its stream
+// does not need are empty. If one is missing, it returns the reason.
+func (c *ColumnSource) find(stream labels.Labels, s *Step) ([]columns.Encoded, Reason) {
+	sum, length, ok := s.Index.Sum(s.Number)
+	if !ok {
+		return nil, Undescribed
+	}
+	d := s.Described
+	id := c.blockID(stream, d.MinTime, d.MaxTime, d.Entries, sum, length)
+	found := make([]columns.Encoded, len(c.Columns))
+	if c.RulesOut(stream, d) {
+		return found, NoReason
+	}
+	if !c.Admits(d) {
+		return nil, Undecided
+	}
+	for i := range c.Columns {
+		if !c.Needs(i, stream) {
+			continue
+		}
+		if found[i].Data, ok = c.Stored(i, d); ok {
+			if found[i].Data != nil {
+				c.cache.CountStored()
+			}
+			continue
+		}
+		if found[i], ok = c.cache.Get(&id, c.Columns[i].ID); !ok {
+			return nil, ColumnMissing
+		}
+	}
+	return found, NoReason
+}
+
+// readsLines reports whether the columns of a block leave some of its lines open.
+func (c *ColumnSource) readsLines(s *Step) bool {
+	for i := range s.Columns {
+		if c.Columns[i].ReadsLines(s.Columns[i].Data) {
+			return true
+		}
+	}
+	return false
+}
+
+// RefusesAll reports whether a filter refuses each value of a folded column, and the entries without one. Such a block
+// has no result, which its distinct values show without a look at its entries.
+func (c *ColumnSource) RefusesAll(slot *cpupool.Slot, scratch *columns.Column, stream labels.Labels, s *Step) bool {
+	defer runtime.KeepAlive(s.Described)
+	refused := func(k int) bool {
+		if !c.Folds(k, nil) || !c.Needs(k, stream) || !scratch.OpenValues(s.Columns[k]) {
+			return false
+		}
+		for i := range len(scratch.Values) + 1 {
+			if class, _ := c.ClassOf(slot, k, scratch, i); class != pipeline.Refused {
+				return false
+			}
+		}
+		metadata, ok := s.Described.Columns(c.wantsMetadata)
+		return s.Described.MetaBytes == 0 || (ok && c.Folds(k, metadata))
+	}
+	for k := range s.Columns {
+		if refused(k) {
+			return !c.readsLines(s)
+		}
+	}
+	return false
+}
+
+// AllStored reports whether skip indexes may have each of the columns.
+func (c *ColumnSource) AllStored() bool { return c.allStored }
+
+// Ask records that the lines of a block are read because columns are missing. If that happened to another query before,
+// the columns are built from the block in the background. c may be nil.
+func (c *ColumnSource) Ask(stream labels.Labels, s *Step) {
+	block := s.Block
+	if c == nil || !block.Compressed() || s.Reason == Masked {
+		return
+	}
+	id, again := c.blockID(stream, block.MinTime, block.MaxTime, block.Entries, block.Sum(), block.Bytes()), false
+	for _, source := range c.sources {
+		again = c.cache.Ask(&id, source, c.request) || again
+	}
+	if !again {
+		return
+	}
+	var wanted []columns.ID
+	for i := range c.Columns {
+		if c.Needs(i, stream) {
+			wanted = append(wanted, c.Columns[i].ID)
+		}
+	}
+	held := *block
+	c.cache.Build(&id, wanted, int64(held.Bytes()), func(wanted []columns.ID) { c.build(&id, &held, wanted) })
+}
+
+// maxBuildTime bounds the time for the columns of one block. No client waits for them, so no timeout of a query does.
+const maxBuildTime = 2 * time.Second
+
+// build builds columns of a block. There are none of one that cannot be read. If the query was cancelled, or one of its
+// blocks took too long, its remaining blocks are left to a later query.
+func (c *ColumnSource) build(id *columns.BlockID, block *chunk.Block, wanted []columns.ID) {
+	if c.builds.Context.Err() != nil {
+		return
+	}
+	defer time.AfterFunc(maxBuildTime, c.builds.Stop).Stop()
+	slot := cpupool.NewSlot(c.builds.Context)
+	defer slot.Release()
+	b := chunk.GetBatch()
+	defer chunk.PutBatch(b)
+	if b.Decompress(block) != nil || b.Decode() != nil || b.Len() != block.Entries {
+		for _, column := range wanted {
+			c.cache.Refuse(id, column)
+		}
+		return
+	}
+	c.Extract(slot, b, wanted, func(column columns.ID, values *columns.Builder) {
+		c.cache.Put(id, column, values, len(b.Buf))
+	})
+}

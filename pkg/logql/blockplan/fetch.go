@@ -1,0 +1,120 @@
+package blockplan
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/prometheus/prometheus/model/labels"
+
+	"logstore/pkg/format/chunk"
+)
+
+// Fetch reads the blocks that a plan needs, and removes the steps of blocks that turn out to be empty. If the plan has
+// no block index, it opens the chunk and makes the steps.
+func (p *Planner) Fetch(ctx context.Context, stream labels.Labels, c *Chunk, plan *Plan) (err error) {
+	if plan.Index != nil {
+		plan.Steps, err = p.Read(ctx, stream, plan.Steps)
+		return err
+	}
+	if plan.Opened, err = c.Open(ctx); err != nil {
+		return err
+	}
+
+	blocks := plan.Opened.Blocks
+	plan.Steps = make([]Step, 0, len(blocks))
+	for i := range blocks {
+		b := &blocks[i]
+		if b.Entries == 0 || !p.wants(stream, i, b.MinTime, b.MaxTime) {
+			continue
+		}
+		s := Step{Access: Lines, Reason: p.whyOpened(c, b), First: b.MinTime, Last: b.MaxTime, Number: i, Block: b}
+		if p.needs.Detail == Samples && !s.narrow(c) {
+			continue
+		}
+		p.useHeader(stream, &s)
+		plan.Steps = append(plan.Steps, s)
+	}
+	if p.needs.Detail == Sizes {
+		plan.shareTexts()
+	}
+	return nil
+}
+
+// whyOpened returns the reason for a block of a chunk that was opened without a block index.
+func (p *Planner) whyOpened(c *Chunk, b *chunk.Block) Reason {
+	switch {
+	case p.alwaysLines != NoReason:
+		return p.alwaysLines
+	case !b.Compressed():
+		return Undescribed
+	case !p.wantsIndex(c), p.needs.Columns != nil && p.fields == 0:
+		return ColumnMissing
+	}
+	return NoSkipIndex
+}
+
+// narrow reduces a block of a growing chunk to the entries that the chunk had when it was selected. Later entries may
+// also be in another chunk, which was selected later, and blocks of which are counted already because nothing seemed to
+// share their time. It reports whether anything is left.
+func (s *Step) narrow(c *Chunk) bool {
+	if s.First < c.First || s.Last > c.Last {
+		s.First, s.Last, s.Narrowed = max(s.First, c.First), min(s.Last, c.Last), true
+	}
+	return s.First <= s.Last
+}
+
+// Read reads the blocks of the steps that are Unread, with one call for each chunk. It removes the steps of blocks that
+// turn out to be empty: all their entries are hidden, or they are lost and the result has a warning.
+func (p *Planner) Read(ctx context.Context, stream labels.Labels, steps []Step) ([]Step, error) {
+	for i := range steps {
+		if steps[i].Unread() {
+			if err := p.readChunk(ctx, stream, steps[i:]); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return slices.DeleteFunc(steps, func(s Step) bool { return s.Block != nil && s.Block.Entries == 0 }), nil
+}
+
+// readChunk reads the unread blocks that belong to the chunk of the first step.
+func (p *Planner) readChunk(ctx context.Context, stream labels.Labels, steps []Step) error {
+	index := steps[0].Index
+	unread := make([]*Step, 0, 8)
+	for i := range steps {
+		if s := &steps[i]; s.Index == index && s.Unread() {
+			unread = append(unread, s)
+		}
+	}
+	slices.SortFunc(unread, func(a, b *Step) int { return cmp.Compare(a.Number, b.Number) })
+	numbers := make([]int, len(unread))
+	for k, s := range unread {
+		numbers[k] = s.Number
+	}
+
+	c, err := index.Read(ctx, numbers)
+	if err != nil {
+		return err
+	}
+	for k, s := range unread {
+		if s.Block = &c.Blocks[k]; s.Block.Entries == 0 {
+			continue
+		}
+		s.First, s.Last = s.Block.MinTime, s.Block.MaxTime
+		if p.needs.Detail == Sizes && s.Reason == Masked && s.Block.Entries < s.Described.Entries {
+			s.useOwnTexts()
+		}
+		p.useHeader(stream, s)
+	}
+	return nil
+}
+
+// Read reads the block of a step that has fallen back to its lines. The block may be empty.
+func (s *Step) Read(ctx context.Context) error {
+	c, err := s.Index.Read(ctx, []int{s.Number})
+	if err != nil {
+		return err
+	}
+	s.Block = &c.Blocks[0]
+	return nil
+}

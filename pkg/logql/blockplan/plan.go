@@ -1,0 +1,157 @@
+package blockplan
+
+import (
+	"fmt"
+	"strings"
+	"unsafe"
+
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/skipindex"
+	"logstore/pkg/logql"
+	"logstore/pkg/logql/columns"
+)
+
+// Chunk is a chunk with the bounds that it had when it was selected.
+type Chunk struct {
+	logql.LazyChunk
+	First int64
+	Last  int64
+}
+
+// NewChunk returns a chunk with its present bounds.
+func NewChunk(c logql.LazyChunk) Chunk {
+	first, last := c.Bounds()
+	return Chunk{LazyChunk: c, First: first, Last: last}
+}
+
+// Step says how one block is answered.
+type Step struct {
+	Access Access
+	// Reason is set if the lines of the block are needed. With Columns, only some of them are.
+	Reason Reason
+	// Narrowed is set if the block has entries beyond First and Last, which must not be counted.
+	Narrowed bool
+	// First and Last bound the entries, both inclusive.
+	First int64
+	Last  int64
+	// Number is the place of the block in its chunk.
+	Number int
+	// Index and Described are nil if the chunk was opened without a block index.
+	Index     logql.BlockIndex
+	Described *skipindex.Block
+	// Columns are those of Needs.Columns. They are nil if the timestamps and the metadata in Described suffice.
+	Columns []columns.Encoded
+	// texts is the part of the block in the names and values of its chunk's metadata, for Sizes.
+	texts float64
+	// Block is nil until the block is read.
+	Block *chunk.Block
+}
+
+// Unread reports whether the step needs a block that has not been read.
+func (s *Step) Unread() bool { return s.Reason != NoReason && s.Block == nil }
+
+// Entries returns the number of entries in the block. Until the block is read, it includes hidden entries.
+func (s *Step) Entries() int {
+	if s.Block != nil {
+		return s.Block.Entries
+	}
+	return s.Described.Entries
+}
+
+// FallBack makes a step read its lines, because what was planned has failed.
+func (s *Step) FallBack(why Reason) { s.Access, s.Reason = Lines, why }
+
+// merge makes a step part of a merge. It keeps a reason that would remain without the overlap.
+func (s *Step) merge() {
+	s.Access = Merge
+	if s.Reason != Shape && s.Reason != Masked {
+		s.Reason = Overlap
+	}
+}
+
+func (s *Step) String() string {
+	if s.Reason == NoReason {
+		return fmt.Sprintf("%d %s", s.Number, s.Access)
+	}
+	return fmt.Sprintf("%d %s (%s)", s.Number, s.Access, s.Reason)
+}
+
+// Plan says how the blocks of one chunk are answered.
+type Plan struct {
+	// Index is nil if the chunk is opened as a whole. Fetch then sets Opened and Steps.
+	Index  logql.BlockIndex
+	Opened *chunk.Chunk
+	// Steps has the blocks that are not skipped, in the order of their numbers.
+	Steps []Step
+	// RuledOut counts the blocks that Bloom filters rule out, and Hidden the blocks that the mask covers. They get no
+	// step, because a search skips nearly all blocks.
+	RuledOut int
+	Hidden   int
+}
+
+// unknownSize is the assumed size of a chunk that neither an index nor a skip index describes: the default target size.
+const unknownSize = 1500 << 10
+
+// FetchBytes estimates the memory that Fetch takes for a chunk. It is 0 only if there is nothing to fetch.
+func (p *Plan) FetchBytes(c *Chunk) int64 {
+	if p.Index != nil {
+		return FetchBytes(p.Steps)
+	}
+	if kb, _, ok := c.IndexSize(); ok {
+		return min(int64(kb+1)<<10, unknownSize)
+	}
+	return unknownSize
+}
+
+// FetchBytes estimates the memory that Read takes for some steps. It is 0 only if there is nothing to read.
+func FetchBytes(steps []Step) (bytes int64) {
+	for i := range steps {
+		s := &steps[i]
+		if !s.Unread() {
+			continue
+		}
+		_, length, compressed := s.Index.Sum(s.Number)
+		if !compressed || s.Reason == Masked { // The visible entries of a masked block are not compressed again.
+			length += s.Index.Size(s.Number)
+		}
+		bytes += int64(max(length, 1))
+	}
+	return bytes
+}
+
+// Memory returns the bytes of some steps, without their blocks and skip indexes.
+func Memory(steps []Step) int64 {
+	bytes := cap(steps) * int(unsafe.Sizeof(Step{}))
+	for i := range steps {
+		bytes += len(steps[i].Columns) * int(unsafe.Sizeof(columns.Encoded{}))
+	}
+	return int64(bytes)
+}
+
+// ColumnBytes returns the bytes of the columns that some steps keep in memory.
+func ColumnBytes(steps []Step) (bytes int64) {
+	for i := range steps {
+		for k := range steps[i].Columns {
+			bytes += int64(len(steps[i].Columns[k].Data))
+		}
+	}
+	return bytes
+}
+
+// String prints a plan, such as "0 stats, 2 lines (masked), 1 ruled out".
+func (p *Plan) String() string {
+	if p.Index == nil && p.Opened == nil {
+		return "open"
+	}
+	var parts []string
+	for i := range p.Steps {
+		parts = append(parts, p.Steps[i].String())
+	}
+	if p.RuledOut > 0 {
+		parts = append(parts, fmt.Sprintf("%d ruled out", p.RuledOut))
+	}
+	if p.Hidden > 0 {
+		parts = append(parts, fmt.Sprintf("%d hidden", p.Hidden))
+	}
+	return strings.Join(parts, ", ")
+}

@@ -1,0 +1,198 @@
+package blockplan
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/prometheus/prometheus/model/labels"
+
+	"logstore/pkg/format/skipindex"
+	"logstore/pkg/logql"
+)
+
+// Planner plans the blocks of one query. It is safe for concurrent use.
+type Planner struct {
+	needs Needs
+	// filters are the zones of the Bloom filters that the pipeline needs, and fields the parts that its columns need.
+	filters skipindex.Parts
+	fields  skipindex.Parts
+	// metadataOnly is set if timestamps, lengths and metadata give the samples. lengths is set if a sample is a length.
+	metadataOnly bool
+	lengths      bool
+	// finestBound is the bound of a bucket that rounded timestamps answer worst.
+	finestBound int64
+	// alwaysLines is set if the query needs the lines of every block, whatever its skip index has.
+	alwaysLines Reason
+}
+
+// New returns the planner of a query.
+func New(needs Needs) *Planner {
+	p := &Planner{needs: needs}
+	if needs.Pipeline != nil {
+		p.filters = needs.Pipeline.Filters()
+	}
+	if needs.Columns != nil {
+		p.fields = needs.Columns.parts
+	}
+	if needs.Detail == Samples {
+		p.metadataOnly = needs.Additive && needs.Pipeline.MetadataOnly()
+		p.lengths = needs.Pipeline.ValueIsLength()
+		p.finestBound = finest(needs.Bounds)
+	}
+
+	switch {
+	case needs.Columns != nil || p.metadataOnly:
+	case needs.Detail == Entries:
+		p.alwaysLines = Returned
+	case needs.Detail == Samples && needs.Pipeline.Columnar() == nil:
+		p.alwaysLines = Shape
+	case needs.Detail == Samples:
+		p.alwaysLines = NoColumnCache
+	}
+	return p
+}
+
+// finest returns one of the bounds that are multiples of the smallest unit.
+func finest(bounds []int64) int64 {
+	found := bounds[0]
+	for _, bound := range bounds {
+		if bound%int64(time.Millisecond) != 0 {
+			return bound
+		}
+		if bound%int64(time.Second) != 0 {
+			found = bound
+		}
+	}
+	return found
+}
+
+// UsesSkipIndexes reports whether the query loads the skip indexes of all its chunks.
+func (p *Planner) UsesSkipIndexes() bool {
+	return p.needs.Detail != Samples || p.metadataOnly || p.fields != 0 || p.filters != 0
+}
+
+// wantsIndex reports whether the block index of a chunk could spare reads.
+func (p *Planner) wantsIndex(c *Chunk) bool {
+	return p.UsesSkipIndexes() || c.First < p.needs.First || c.Last > p.needs.Last || c.Mask() != nil
+}
+
+// surrounds reports whether a chunk has entries before and after the time range. It may then have none within.
+func (p *Planner) surrounds(c *Chunk) bool { return c.First < p.needs.First && c.Last > p.needs.Last }
+
+func (p *Planner) predicates(stream labels.Labels) []skipindex.Predicate {
+	if p.needs.Pipeline == nil {
+		return nil
+	}
+	return p.needs.Pipeline.Predicates(stream)
+}
+
+// Cached returns the plan of a chunk if its skip index is in memory, which spares the caller a goroutine.
+func (p *Planner) Cached(stream labels.Labels, c *Chunk, shared Shared) (plan Plan, ok bool) {
+	plan, _ = p.plan(stream, c, shared, func(parts skipindex.Parts) (logql.BlockIndex, error) {
+		return c.CachedBlockIndex(parts), nil
+	})
+	return plan, plan.Index != nil
+}
+
+// Plan returns the plan of a chunk. It may fetch parts of the skip index, but reads no block.
+func (p *Planner) Plan(ctx context.Context, stream labels.Labels, c *Chunk, shared Shared) (Plan, error) {
+	return p.plan(stream, c, shared, func(parts skipindex.Parts) (logql.BlockIndex, error) {
+		return c.BlockIndex(ctx, parts)
+	})
+}
+
+// Survey returns the plan of a chunk as if its Bloom filters ruled out nothing, and with the columns of all its fields.
+// It shows what columns could answer.
+func (p *Planner) Survey(ctx context.Context, stream labels.Labels, c *Chunk) (Plan, error) {
+	in := chunkFacts{stream: stream, mask: c.Mask()}
+	index, err := c.BlockIndex(ctx, skipindex.Columns|skipindex.Fields|in.maskParts())
+	if index == nil || err != nil {
+		return Plan{}, err
+	}
+	return p.planBlocks(&in, index), nil
+}
+
+// fewBlocks says when reading blocks is cheaper than fetching the columns of their chunk: one block in so many.
+const fewBlocks = 16
+
+// plan loads as few parts of the skip index as possible. It first tries the parts that may answer all blocks. Then it
+// adds the Bloom filters, and the columns of fields only if the filters leave many blocks.
+func (p *Planner) plan(
+	stream labels.Labels, c *Chunk, shared Shared, load func(skipindex.Parts) (logql.BlockIndex, error),
+) (Plan, error) {
+	if !p.wantsIndex(c) {
+		return Plan{}, nil
+	}
+	in := chunkFacts{stream: stream, predicates: p.predicates(stream), mask: c.Mask(), shared: shared}
+	maskParts := in.maskParts()
+	parts, fields := p.parts(c)|maskParts, p.fields
+
+	if first, ok := p.sufficientParts(c, in.predicates); ok {
+		index, err := load(first | maskParts)
+		if index == nil || err != nil {
+			return Plan{}, err
+		}
+		if plan := p.planBlocks(&in, index); FetchBytes(plan.Steps) == 0 {
+			return plan, nil
+		}
+		parts |= first
+		fields &^= first
+	}
+
+	if len(in.predicates) > 0 && fields != 0 {
+		index, err := load(parts)
+		if index == nil || err != nil {
+			return Plan{}, err
+		}
+		if leavesFew(index.Blocks(), in.predicates) {
+			return p.planBlocks(&in, index), nil
+		}
+	}
+
+	index, err := load(parts | fields)
+	if index == nil || err != nil {
+		return Plan{}, err
+	}
+	return p.planBlocks(&in, index), nil
+}
+
+// parts returns the parts of a chunk's skip index that the query needs, apart from columns of fields.
+func (p *Planner) parts(c *Chunk) skipindex.Parts {
+	switch {
+	case p.needs.Detail == Fields:
+		return skipindex.Columns | skipindex.FieldCatalogue
+	case p.needs.Detail == Sizes || p.metadataOnly || p.surrounds(c):
+		return p.filters | skipindex.Columns
+	}
+	return p.filters
+}
+
+// sufficientParts returns a subset of the query's parts that is likely to answer all blocks of a chunk.
+func (p *Planner) sufficientParts(c *Chunk, predicates []skipindex.Predicate) (parts skipindex.Parts, ok bool) {
+	if p.metadataOnly {
+		// The columns are most of a skip index, and all entries of a bucket are counted without them.
+		return p.filters, p.inOneBucket(c.First, c.Last)
+	}
+	if p.needs.Detail != Samples || p.fields == 0 || !p.needs.Columns.allStored || len(predicates) == 0 {
+		return 0, false
+	}
+
+	// The column of a field says exactly what Bloom filters say roughly. But IDs rarely have a column, and their Bloom
+	// filters rule out nearly all chunks.
+	return p.fields, !slices.ContainsFunc(predicates, skipindex.Predicate.SeeksID)
+}
+
+func (p *Planner) inOneBucket(first, last int64) bool {
+	return p.needs.Bucket(first) == p.needs.Bucket(last)
+}
+
+func leavesFew(blocks []skipindex.Block, predicates []skipindex.Predicate) bool {
+	left := 0
+	for i := range blocks {
+		if blocks[i].MayContain(predicates) {
+			left++
+		}
+	}
+	return left*fewBlocks <= len(blocks)
+}

@@ -1,0 +1,267 @@
+package querier
+
+import (
+	"cmp"
+	"context"
+	"math"
+	"slices"
+	"sync"
+
+	"golang.org/x/sync/errgroup"
+
+	"logstore/internal/cpupool"
+	"logstore/pkg/logql"
+	"logstore/pkg/logql/blockplan"
+)
+
+// volumeReader executes the plans of a volume.
+type volumeReader struct {
+	planner *blockplan.Planner
+	// reads bounds the runs of chunks whose blocks are fetched.
+	reads *blockplan.Window
+}
+
+// scanVolumes counts the streams, and calls fn with one after the other.
+func (r *request) scanVolumes(
+	ctx context.Context, v VolumeRequest, streams []logql.Stream, fn func(*logql.Stream, *volumeScan) error,
+) error {
+	g, ctx := errgroup.WithContext(ctx)
+	ctx = r.q.deps.Pool.Enter(ctx)
+	least, most := r.q.cfg.MaxConcurrent, r.engine.MaxOpen
+	scans := blockplan.NewWindow(ctx, r.engine.Memory, least, most)
+	defer scans.Close()
+
+	grid := newVolumeScan(v.Interval, v.Step)
+	reader := volumeReader{
+		planner: blockplan.New(blockplan.Needs{
+			Detail: blockplan.Sizes,
+			First:  v.Interval.Start,
+			Last:   v.Interval.End - 1,
+			Bucket: grid.bucket,
+		}),
+		reads: blockplan.NewWindow(ctx, r.engine.Memory, least, most),
+	}
+	defer reader.reads.Close()
+
+	// A scan has two numbers for each step, and a plan for each chunk.
+	const stepBytes, chunkBytes = 16, 1 << 10
+	var mu sync.Mutex
+	for i := range streams {
+		ticket := &blockplan.Ticket{}
+		bytes := stepBytes*len(grid.bytes) + chunkBytes*len(streams[i].Chunks)
+		if err := scans.Enter(ticket, int64(bytes), true); err != nil {
+			return cmp.Or(g.Wait(), err)
+		}
+		g.Go(func() error {
+			defer scans.Leave(ticket)
+			t := newVolumeScan(v.Interval, v.Step)
+			t.limits = r.engine
+			if err := reader.stream(ctx, t, &streams[i]); err != nil {
+				return err
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			return fn(&streams[i], t)
+		})
+	}
+	return g.Wait()
+}
+
+// stream counts a stream, each entry once, but for what an index says of chunks.
+func (r *volumeReader) stream(ctx context.Context, t *volumeScan, s *logql.Stream) error {
+	all := make([]blockplan.Chunk, len(s.Chunks))
+	for i, c := range s.Chunks {
+		all[i] = blockplan.NewChunk(c)
+	}
+	slices.SortStableFunc(all, func(a, b blockplan.Chunk) int { return cmp.Compare(a.First, b.First) })
+
+	chunks := all[:0]
+	for len(all) > 0 {
+		n, byIndex, err := r.planner.Estimates(ctx, all)
+		if err != nil {
+			return err
+		}
+		for i := range all[:n] {
+			if byIndex {
+				t.addSized(&all[i])
+			} else {
+				chunks = append(chunks, all[i])
+			}
+		}
+		all = all[n:]
+	}
+	t.opened = int64(len(chunks))
+
+	if err := r.runs(ctx, t, s, chunks); err != nil {
+		return err
+	}
+	t.finish()
+	return nil
+}
+
+// runs plans the runs of a stream's sorted chunks one after the other, and reads those that need lines side by side.
+func (r *volumeReader) runs(ctx context.Context, t *volumeScan, s *logql.Stream, chunks []blockplan.Chunk) error {
+	var reading errgroup.Group
+	var counting sync.Mutex
+	for len(chunks) > 0 {
+		n := overlapping(chunks)
+		run := &volumeRun{planner: r.planner, stream: s, scan: t, counting: &counting, chunks: chunks[:n]}
+		chunks = chunks[n:]
+		bytes, err := run.plan(ctx)
+		if err == nil && bytes > 0 {
+			err = r.reads.Enter(&run.ticket, bytes, true)
+		}
+		if err != nil {
+			return cmp.Or(reading.Wait(), err)
+		}
+		if bytes == 0 {
+			continue
+		}
+
+		read := func() error {
+			defer r.reads.Leave(&run.ticket)
+			return run.read(ctx, r.reads)
+		}
+		if len(chunks) == 0 {
+			err := read()
+			return cmp.Or(reading.Wait(), err)
+		}
+		reading.Go(read)
+	}
+	return reading.Wait()
+}
+
+// overlapping returns how many chunks, from the first on, hang together in time.
+func overlapping(chunks []blockplan.Chunk) int {
+	n := 1
+	for last := chunks[0].Last; n < len(chunks) && chunks[n].First <= last; n++ {
+		last = max(last, chunks[n].Last)
+	}
+	return n
+}
+
+// volumeRun has chunks of a stream that may share entries with each other, but with no other chunk.
+type volumeRun struct {
+	planner *blockplan.Planner
+	stream  *logql.Stream
+	// counting guards scan, which all runs of the stream share.
+	counting *sync.Mutex
+	scan     *volumeScan
+	ticket   blockplan.Ticket
+
+	chunks []blockplan.Chunk
+	// unindexed are the chunks that have to be opened before their blocks are known.
+	unindexed []*blockplan.Chunk
+	// steps are the blocks that are not counted yet.
+	steps []blockplan.Step
+}
+
+// plan plans the chunks, counts what needs no fetch, and returns the bytes that the rest has to fetch.
+func (r *volumeRun) plan(ctx context.Context) (bytes int64, err error) {
+	for i := range r.chunks {
+		c := &r.chunks[i]
+		if !r.scan.interval.Overlaps(c.First, c.Last) {
+			continue
+		}
+		plan, err := r.planner.Plan(ctx, r.stream.Labels, c, nil)
+		if err != nil {
+			return 0, err
+		}
+		if plan.Index == nil {
+			r.unindexed = append(r.unindexed, c)
+			bytes += plan.FetchBytes(c)
+		}
+		r.add(plan.Steps)
+	}
+	if len(r.unindexed) > 0 {
+		return bytes, nil
+	}
+	r.countWithoutLines()
+	return blockplan.FetchBytes(r.steps), nil
+}
+
+func (r *volumeRun) add(steps []blockplan.Step) {
+	if len(r.steps) > 0 {
+		steps = append(r.steps, steps...)
+	}
+	r.steps = steps
+}
+
+// countWithoutLines counts the blocks that statistics or columns answer, and keeps the other steps.
+func (r *volumeRun) countWithoutLines() {
+	blockplan.SortSteps(r.steps)
+	steps := r.planner.Untangle(nil, r.stream.Labels, r.steps, math.MinInt64, math.MaxInt64)
+	r.counting.Lock()
+	defer r.counting.Unlock()
+
+	r.steps = steps[:0]
+	for i := range steps {
+		s := &steps[i]
+		r.scan.density = blockplan.Density(steps[i : i+1])
+		switch s.Access {
+		case blockplan.Stats:
+			r.addTotals(s)
+			continue
+		case blockplan.Columns:
+			why := r.scan.addColumns(s.Described)
+			if why == blockplan.NoReason {
+				continue
+			}
+			s.FallBack(why)
+		}
+		r.steps = append(r.steps, *s)
+	}
+}
+
+func (r *volumeRun) addTotals(s *blockplan.Step) {
+	entries, bytes := r.planner.Totals(s)
+	r.scan.put(r.scan.at(s.First), bytes, entries)
+}
+
+// read fetches and counts what plan has left.
+func (r *volumeRun) read(ctx context.Context, window *blockplan.Window) error {
+	for _, c := range r.unindexed {
+		var plan blockplan.Plan
+		if err := r.planner.Fetch(ctx, r.stream.Labels, c, &plan); err != nil {
+			return err
+		}
+		r.add(plan.Steps)
+	}
+	if len(r.unindexed) > 0 {
+		r.countWithoutLines()
+	}
+	steps, err := r.planner.Read(ctx, r.stream.Labels, r.steps)
+	if window.Fetched(&r.ticket); err != nil {
+		return err
+	}
+
+	slot := cpupool.NewSlot(ctx)
+	defer slot.Release()
+	for len(steps) > 0 {
+		if err := slot.Acquire(); err != nil {
+			return err
+		}
+		n, _ := blockplan.Chain(steps)
+		if err := r.countChain(steps[:n]); err != nil {
+			return err
+		}
+		steps = steps[n:]
+	}
+	return nil
+}
+
+// countChain counts blocks that are read and hang together in time.
+func (r *volumeRun) countChain(chain []blockplan.Step) error {
+	r.counting.Lock()
+	defer r.counting.Unlock()
+
+	r.scan.density = blockplan.Density(chain)
+	switch {
+	case len(chain) > 1:
+		return r.scan.merge(chain)
+	case chain[0].Access == blockplan.Stats:
+		r.addTotals(&chain[0])
+		return nil
+	}
+	return r.scan.lines(chain[0].Block)
+}
