@@ -54,6 +54,15 @@ func ConstantColumn(value string, entries int) []byte {
 	return dst
 }
 
+// ConstantValue returns the value of an encoded column that has only one. The value points into the column.
+func ConstantValue(column []byte) (value string, ok bool) {
+	if len(column) == 0 || column[0] != 1 {
+		return "", false
+	}
+	section, _, ok := cutSection(column[1:])
+	return view(section), ok
+}
+
 // ColumnBuilder builds a column. Its zero value is an empty column.
 type ColumnBuilder struct {
 	// text has the values as sections, and spans has the position of each value in it.

@@ -9,13 +9,19 @@ import (
 
 // And returns the probe for a block that has both texts. Neither probe may be one of Metadata.
 func (n Probe) And(other Probe) Probe {
-	return Probe{
+	both := Probe{
 		terms:     slices.Concat(n.terms, other.terms),
 		fragments: slices.Concat(n.fragments, other.fragments),
 		version3:  slices.Concat(n.version3, other.version3),
 		folded:    n.folded || other.folded,
 		verbatim:  n.verbatim || other.verbatim,
 	}
+
+	// Only the zones of the first keys are read, so an ID must come first, whichever text has it.
+	lateness := func(t term) int { return 1 - min(allowances[t.kind].inChunk, 1) }
+	slices.SortStableFunc(both.terms, func(x, y term) int { return lateness(x) - lateness(y) })
+	slices.SortStableFunc(both.fragments, func(x, y fragment) int { return y.length - x.length })
+	return both
 }
 
 // VerbatimFolded is Verbatim for a text in any case.

@@ -100,12 +100,17 @@ func (a alternative) runs(delimited bool) (out []run) {
 		}
 		from = to
 	}
-	slices.SortStableFunc(out, func(x, y run) int { return cmp.Compare(len(y.text), len(x.text)) })
+	slices.SortStableFunc(out, longestFirst)
 	return out
 }
 
+func longestFirst(x, y run) int { return cmp.Compare(len(y.text), len(x.text)) }
+
 // probe returns the probe for the run.
-func (r run) probe() skipindex.Probe {
+func (r run) probe() skipindex.Probe { return skipindex.Verbatim(r.bounded()) }
+
+// bounded returns the text with a blank on each side where no byte of a word stands.
+func (r run) bounded() string {
 	text := r.text
 	if r.begins {
 		text = " " + text
@@ -113,7 +118,7 @@ func (r run) probe() skipindex.Probe {
 	if r.ends {
 		text += " "
 	}
-	return skipindex.Verbatim(text)
+	return text
 }
 
 // metadata returns the probe for an entry that has the label from its metadata.

@@ -44,7 +44,12 @@ func (t *term) findClue() *clue {
 	own := t.part == logline.NoPart
 	var key []run
 	if own {
-		key = alternative{value: strings.ReplaceAll(t.Key, "_", "\x80")}.runs(false)
+		// An underscore may stand for punctuation or nesting in the line, so only the text between underscores must
+		// appear.
+		for piece := range strings.SplitSeq(t.Key, "_") {
+			key = append(key, alternative{value: piece}.runs(false)...)
+		}
+		slices.SortStableFunc(key, longestFirst)
 	}
 
 	c := &clue{}

@@ -40,7 +40,7 @@ func newWordFilter(words []searchexpr.Word) (*entryFilter, error) {
 		var probe skipindex.Probe
 		for _, piece := range word {
 			for _, r := range (alternative{value: piece}).runs(false) {
-				probe = probe.And(skipindex.VerbatimFolded(r.text))
+				probe = probe.And(skipindex.VerbatimFolded(r.bounded()))
 			}
 			f.verbatim = f.verbatim && !slices.ContainsFunc(raw(piece), func(c byte) bool {
 				return !skipindex.IsVerbatimByte(c)

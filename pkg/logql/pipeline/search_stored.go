@@ -1,7 +1,6 @@
 package pipeline
 
 import (
-	"bytes"
 	"slices"
 
 	"github.com/prometheus/prometheus/model/labels"
@@ -139,9 +138,14 @@ func mayBeInArray(b *skipindex.Block, name string) bool {
 
 // readsLines reports whether a stored column is likely to leave some lines of its block open.
 func (a *answer) readsLines(column []byte) bool {
-	const constant = 16 // bytes of a column with one short value
-	return a.kind == isExempt && column != nil ||
-		a.kind != outlineOfLine && len(column) < constant && bytes.Contains(column, []byte("\x01"+unread))
+	switch a.kind {
+	case isExempt:
+		return column != nil
+	case outlineOfLine:
+		return false
+	}
+	value, ok := skipindex.ConstantValue(column)
+	return ok && value == unread
 }
 
 // Admits reports whether columns can answer the searches of the pipeline in a block. The columns of words know nothing
