@@ -7,6 +7,7 @@ import (
 
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/skipindex"
+	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 )
 
@@ -19,6 +20,8 @@ type Selection struct {
 	// ShardIndex and ShardCount keep only streams whose labels.StableHash modulo ShardCount is ShardIndex.
 	// A ShardCount of zero keeps all.
 	ShardIndex, ShardCount uint64
+	// Stages are those of the query, if it reads entries. A source may leave out chunks that cannot pass them.
+	Stages []syntax.Stage
 }
 
 // Queryable is data that a query can read. The context carries the tenant (package tenant).

@@ -57,6 +57,13 @@ func (p *Planner) planBlocks(in *chunkFacts, index logql.BlockIndex) Plan {
 			s.Access, s.Reason = p.decide(in.stream, &s)
 		}
 
+		// Columns that do not answer a search may still rule it out. Like Bloom filters they do so under a mask.
+		needsLines := s.Access == Lines || s.Reason == Undecided
+		if needsLines && p.fields != 0 && p.needs.Columns.Refutes(nil, in.stream, b) {
+			plan.RuledOut++
+			continue
+		}
+
 		if plan.Steps == nil && plan.RuledOut == 0 { // Where filters rule out blocks, they mostly leave very few.
 			plan.Steps = make([]Step, 0, len(blocks)-i)
 		}

@@ -83,7 +83,7 @@ type Plan struct {
 	Opened *chunk.Chunk
 	// Steps has the blocks that are not skipped, in the order of their numbers.
 	Steps []Step
-	// RuledOut counts the blocks that Bloom filters rule out, and Hidden the blocks that the mask covers. They get no
+	// RuledOut counts the blocks that their skip index rules out, and Hidden the blocks that the mask covers. They get no
 	// step, because a search skips nearly all blocks.
 	RuledOut int
 	Hidden   int

@@ -110,7 +110,7 @@ func (q *query) runLog(ctx context.Context, expr *syntax.LogQuery) (Value, error
 	if span.Start == span.End && span.End < math.MaxInt64 {
 		span.End++
 	}
-	streams, err := q.selectStreams(ctx, expr.Selection(), span, func(int64, int64) bool { return true })
+	streams, err := q.selectStreams(ctx, expr, span, func(int64, int64) bool { return true })
 	if err != nil {
 		return nil, err
 	}

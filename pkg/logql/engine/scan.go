@@ -53,7 +53,7 @@ func (q *query) newScan(ctx context.Context, plan *rangePlan, b *buckets) *scan 
 func (s *scan) selectStreams(ctx context.Context) ([]*stream, error) {
 	first, last := s.buckets.span()
 	span := model.Interval{Start: first, End: last + 1}
-	return s.q.selectStreams(ctx, s.plan.agg.Query.Selection(), span, s.buckets.touches)
+	return s.q.selectStreams(ctx, s.plan.agg.Query, span, s.buckets.touches)
 }
 
 // run reads all that the plan needs and returns the series of all workers.

@@ -30,13 +30,14 @@ const (
 
 // selectStreams selects streams from the Queryable and drops chunks that hold the same entries as another one or that
 // keep rejects by their bounds.
-func (q *query) selectStreams(ctx context.Context, matchers []*labels.Matcher, span model.Interval, keep func(first, last int64) bool) ([]*stream, error) {
+func (q *query) selectStreams(ctx context.Context, query *syntax.LogQuery, span model.Interval, keep func(first, last int64) bool) ([]*stream, error) {
+	matchers := query.Selection()
 	if slices.ContainsFunc(matchers, syntax.IsAllStreams) {
 		// Loki's counts of the lines of other streams are no logs.
 		matchers = append(slices.Clip(matchers), labels.MustNewMatcher(labels.MatchEqual, model.AggregatedMetricLabel, ""))
 	}
 	found, err := q.src.Select(ctx, logql.Selection{
-		Matchers: matchers, Interval: span, ShardIndex: q.p.ShardIndex, ShardCount: q.p.ShardCount,
+		Matchers: matchers, Interval: span, ShardIndex: q.p.ShardIndex, ShardCount: q.p.ShardCount, Stages: query.Stages,
 	})
 	if err != nil {
 		return nil, err

@@ -50,7 +50,10 @@ func (e *entryReader) holds(c *clause) truth {
 	case c.term != nil:
 		verdict = e.matches(c.term)
 	case c.words != nil && e.columns != nil:
-		verdict = truthOf(e.column(question{hasWords, c.words.name}).Present)
+		found := e.column(question{hasWords, c.words.name})
+		if verdict = truthOf(found.Present); found.Text == unread {
+			verdict = maybe
+		}
 	case c.words != nil:
 		verdict = truthOf(c.words.finds(e.s.cpu, e.line, e.s.meta))
 	}

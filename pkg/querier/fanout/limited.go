@@ -1,6 +1,7 @@
 package fanout
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/prometheus/prometheus/model/labels"
@@ -8,6 +9,7 @@ import (
 	"logstore/pkg/limits"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/model/tenant"
 )
 
@@ -18,7 +20,7 @@ type limited struct {
 }
 
 // Limited checks the lookups of a source against cardinality_limit and max_chunks_per_query of the context's tenant. A
-// part of a query, by time and shard, is one lookup.
+// part of a query, by time and shard, is one lookup. Of a search only the streams and chunks count that may match.
 func Limited(src logql.Queryable, lim *limits.Overrides) logql.Queryable { return limited{src, lim} }
 
 // Select implements logql.Queryable.
@@ -31,7 +33,22 @@ func (b limited) Select(ctx context.Context, sel logql.Selection) ([]logql.Strea
 	for i := range streams {
 		chunks += len(streams[i].Chunks)
 	}
-	return streams, b.check(ctx, len(streams), chunks)
+	exceeded := b.check(ctx, len(streams), chunks)
+	if exceeded == nil {
+		return streams, nil
+	}
+
+	filter, err := pipeline.NewBlockFilter(sel.Stages)
+	if filter == nil || err != nil {
+		return nil, cmp.Or(err, exceeded)
+	}
+	s := &sifter{
+		filter:   filter,
+		parts:    filter.Parts(),
+		interval: sel.Interval,
+		check:    func(streams, chunks int) error { return b.check(ctx, streams, chunks) },
+	}
+	return s.sift(ctx, streams)
 }
 
 // Series implements logql.Queryable.

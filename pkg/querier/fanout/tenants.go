@@ -4,10 +4,13 @@ import (
 	"context"
 	"slices"
 	"sort"
+	"strings"
 
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/pkg/logql"
+	"logstore/pkg/logql/searchexpr"
+	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 	"logstore/pkg/model/tenant"
 )
@@ -57,6 +60,9 @@ func SplitMatchers(matchers []*labels.Matcher) (onTenant, stored []*labels.Match
 func (t tenants) each(ctx context.Context, sel logql.Selection, ask func(context.Context, string, logql.Selection) error) error {
 	onTenant, stored := SplitMatchers(sel.Matchers)
 	sel.Matchers = stored
+	if slices.ContainsFunc(sel.Stages, searchesTenant) {
+		sel.Stages = nil // The source would judge the search without the label of the tenant.
+	}
 	for _, id := range t.ids {
 		if !AcceptAll(onTenant, id) {
 			continue
@@ -66,6 +72,18 @@ func (t tenants) each(ctx context.Context, sel logql.Selection, ask func(context
 		}
 	}
 	return nil
+}
+
+// searchesTenant reports whether a stage is a search with a term about a label that OfTenant sets.
+func searchesTenant(st syntax.Stage) bool {
+	if s, ok := st.(*syntax.Search); ok {
+		for n := range searchexpr.Leaves(s.Nodes...) {
+			if n.Term != nil && strings.Contains(n.Term.Label, model.TenantLabel) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // AcceptAll reports whether all matchers, which are on one label, accept a value.

@@ -25,6 +25,7 @@ import (
 	"logstore/pkg/model"
 	"logstore/pkg/model/tenant"
 	"logstore/pkg/querier"
+	"logstore/pkg/querier/fanout"
 )
 
 const (
@@ -78,7 +79,7 @@ func newLimitedStore(t testing.TB, opts enginetest.Options, lim limits.Limits) *
 	cfg := querier.DefaultConfig
 	cfg.Columns = columns.Config{MemoryBytes: 4 << 20, QueueBytes: 4 << 20}
 	s.querier, err = querier.New(cfg, querier.Deps{
-		Sources:    []logql.Queryable{s.source},
+		Sources:    []logql.Queryable{fanout.Limited(s.source, overrides)},
 		Limits:     overrides,
 		Logger:     slog.New(slog.DiscardHandler),
 		Registerer: prometheus.NewRegistry(),
