@@ -1,7 +1,7 @@
 package membudget
 
 // ampleMemory is the memory from which on caches have their full sizes.
-const ampleMemory = 2 << 30
+const ampleMemory = 4 << 30
 
 // Scaled returns the bound of a cache in this process, in any unit: its full size with ample memory, and proportionally
 // less with less.

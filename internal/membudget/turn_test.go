@@ -159,6 +159,6 @@ func TestSpareMemoryLeavesHalf(t *testing.T) {
 }
 
 func TestScaled(t *testing.T) {
-	require.EqualValues(t, 64*mib, ScaledTo(512*mib, 256*mib))
+	require.EqualValues(t, 32*mib, ScaledTo(512*mib, 256*mib))
 	require.EqualValues(t, 256*mib, ScaledTo(64<<30, 256*mib))
 }

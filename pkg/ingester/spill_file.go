@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"logstore/internal/lru"
+	"logstore/internal/membudget"
 	"logstore/pkg/format/compress"
 	"logstore/pkg/wal"
 )
@@ -61,7 +62,7 @@ type cachedPage struct {
 const pageCacheSize = 24 << 20
 
 func (c *pageCache) init() {
-	c.pages = lru.New[*spillPage, *cachedPage](pageCacheSize)
+	c.pages = lru.New[*spillPage, *cachedPage](membudget.Scaled(pageCacheSize))
 }
 
 // get returns the decompressed page, which is read-only.

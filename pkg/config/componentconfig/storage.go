@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"logstore/internal/membudget"
 	"logstore/pkg/config"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
@@ -141,6 +142,8 @@ func (m *builder) indexes() {
 	c.TSDB.CacheBytes = size
 	c.MemoryBytes = max(m.host.Memory/16, 32<<20)
 	c.TSDB.MemoryBytes = c.MemoryBytes
+	c.SeriesCacheBytes = membudget.ScaledTo(m.host.Memory, c.SeriesCacheBytes)
+	c.RowCacheBytes = membudget.ScaledTo(m.host.Memory, c.RowCacheBytes)
 	// There may be files of an index store that no period uses, if the store of their days was changed. Their removal is
 	// detected as soon as that of others.
 	has := func(store string) bool {

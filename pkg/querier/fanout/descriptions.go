@@ -5,6 +5,7 @@ import (
 
 	"logstore/internal/background"
 	"logstore/internal/lru"
+	"logstore/internal/membudget"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/skipindex"
 )
@@ -37,7 +38,9 @@ func newDescriptions(describe DescribeBlock) *descriptions {
 		return nil
 	}
 	return &descriptions{
-		describe: describe, queue: background.NewQueue(maxUndescribed), known: lru.New[chunk.BlockID, skipindex.Block](describedBytes),
+		describe: describe,
+		queue:    background.NewQueue(maxUndescribed),
+		known:    lru.New[chunk.BlockID, skipindex.Block](membudget.Scaled(describedBytes)),
 	}
 }
 
