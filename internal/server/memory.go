@@ -43,7 +43,7 @@ func RequestMemory(reg prometheus.Registerer) *membudget.Budget {
 	all, _ := b.Limits()
 	f := promauto.With(reg)
 	f.NewGauge(prometheus.GaugeOpts{
-		Name: "logstore_request_memory_limit_bytes", Help: "Memory limit of all running requests together in bytes; requests beyond it are rejected.",
+		Name: "logstore_request_memory_limit_bytes", Help: "Memory limit of all running requests together in bytes; beyond it, queries wait and pushes are rejected.",
 	}).Set(float64(all))
 	f.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "logstore_request_memory_bytes", Help: "Current memory usage of running requests in bytes, as far as it is counted.",

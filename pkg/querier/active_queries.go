@@ -145,13 +145,16 @@ func (r *activeQueries) stop(ids []string, id string) []Running {
 	return []Running{q.Running}
 }
 
-// attend runs fn for a request that is no query: in the list of active requests, and under query_timeout.
+// attend runs fn for a request that is no query: in the list of active requests, and under query_timeout. fn may
+// run again (inTurn).
 func (q *Querier) attend(ctx context.Context, ids []string, what Running, fn func(ctx context.Context, run *runningQuery) error) error {
 	ctx, _, leave := q.deps.Memory.Enter(ctx)
 	defer leave()
 	run, ctx, done := q.registry.add(ctx, ids, what, q.now())
 	defer done()
-	return within(ctx, q.strictest(ids), func(ctx context.Context) error { return fn(ctx, run) })
+	return within(ctx, q.strictest(ids), func(ctx context.Context) error {
+		return q.inTurn(ctx, run, func(ctx context.Context) error { return fn(ctx, run) })
+	})
 }
 
 // Running returns the requests under way of the context's tenants, on all members that answer, the oldest first.

@@ -23,6 +23,7 @@ type metrics struct {
 	blocked *prometheus.CounterVec
 
 	retries      prometheus.Counter
+	memoryWaits  prometheus.Counter
 	waiting      prometheus.Gauge
 	queueSeconds prometheus.Histogram
 	subqueries   *prometheus.CounterVec
@@ -47,6 +48,10 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 			Name: "loki_blocked_queries", Help: "Total number of queries rejected by the limit blocked_queries."}, []string{"user"}),
 		retries: f.NewCounter(prometheus.CounterOpts{
 			Name: "loki_query_frontend_retries_total", Help: "Total number of retries of subqueries."}),
+		memoryWaits: f.NewCounter(prometheus.CounterOpts{
+			Name: "logstore_query_memory_waits_total",
+			Help: "Total number of times that a query waited for memory which other requests held.",
+		}),
 		waiting: f.NewGauge(prometheus.GaugeOpts{
 			Name: "loki_query_scheduler_queue_length", Help: "Current number of subqueries in the queue."}),
 		subqueries: f.NewCounterVec(prometheus.CounterOpts{

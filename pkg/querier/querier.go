@@ -193,13 +193,17 @@ func (q *Querier) query(ctx context.Context, p engine.Params, scan bool) (engine
 		Query: p.Text, Type: kindOf(p), Start: time.Unix(0, p.Start).UTC(), End: time.Unix(0, p.End).UTC(),
 	}, start)
 	defer done()
-	r := &request{q: q, ctx: inner, ids: ids, lim: lim, p: p, src: q.sourceOf(ids), engine: q.engineLimits(ctx, lim), running: run}
-	r.engine.Budget = run.begin()
-	r.workers = r.openWorkers()
-	var span *trace.Span
+	var res engine.Result
 	selectors, read := readBy(&p)
-	r.ctx, span = trace.Start(q.deps.Surveys.Begin(q.withMemory(inner, ids, selectors, read), model.Interval{}), "query")
-	res, err := r.evaluate()
+	traced, span := trace.Start(inner, "query")
+	err = q.inTurn(traced, run, func(ctx context.Context) (err error) {
+		r := &request{q: q, ids: ids, lim: lim, p: p, src: q.sourceOf(ids), engine: q.engineLimits(ctx, lim), running: run}
+		r.engine.Budget = run.begin()
+		r.workers = r.openWorkers()
+		r.ctx = q.deps.Surveys.Begin(q.withMemory(ctx, ids, selectors, read), model.Interval{})
+		res, err = r.evaluate()
+		return err
+	})
 	res.Warnings = append(res.Warnings, warningsOf(ctx)...)
 	// Parts of a query warn of the same.
 	slices.Sort(res.Warnings)

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"logstore/internal/membudget"
 	"logstore/internal/trace"
 	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/limits"
@@ -87,6 +88,8 @@ func (r *request) execLocal(ctx context.Context, p engine.Params, lim engine.Lim
 		// Other members keep what a run may still request until its context ends.
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
+		ctx, endLeases := membudget.Scope(ctx)
+		defer endLeases()
 		fetches := &logql.FetchStats{Of: &r.id}
 		ctx, span := trace.Start(ctx, "query part")
 		res, err = r.q.engine.Run(logql.WithFetchStats(ctx, fetches), r.src, p, lim)
@@ -101,7 +104,7 @@ func (r *request) execLocal(ctx context.Context, p engine.Params, lim engine.Lim
 		r.incomplete = r.incomplete || !verdict.Cacheable
 		return err
 	})
-	return res, err
+	return res, selectionTooLarge(err, lim.Memory)
 }
 
 // fetchStats converts the statistics to engine.FetchStats.

@@ -16,6 +16,9 @@ func (q *Querier) retry(ctx context.Context, fn func() error) error {
 	pauses := backoff.Backoff{Min: 50 * time.Millisecond, Max: 2 * time.Second}
 	for attempt := 0; ; attempt++ {
 		err := fn()
+		if errors.Is(err, membudget.ErrFull) && membudget.Repeatable(ctx) {
+			return err // The request waits for memory when it holds none (inTurn).
+		}
 		if err == nil || ctx.Err() != nil || !mayPass(err) || attempt >= q.cfg.MaxRetries {
 			return err
 		}

@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"logstore/internal/membudget"
 	"logstore/pkg/format/boltindex"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/logql"
@@ -168,6 +169,9 @@ func (v *tableView) find(ctx context.Context, q query) ([]schema.Series, error) 
 		if err != nil {
 			return nil, err
 		}
+		if err := leaseSeries(ctx, len(matched)); err != nil {
+			return nil, err
+		}
 		list := make([]schema.Series, len(matched))
 		for i, n := range matched {
 			list[i] = schema.Series{ID: s.ids[n], Labels: s.labels[n]}
@@ -298,12 +302,19 @@ func (s scope) Series(ctx context.Context, tenant string, sel logql.Selection, s
 func (s scope) selectSpans(ctx context.Context, tenant string, sel logql.Selection, spans []schema.DayRange, bounds func(key tableKey) (from, through int64)) ([]schema.Series, error) {
 	lists, err := forTables(ctx, s, tenant, spans, func(ctx context.Context, v *tableView) ([]schema.Series, error) {
 		from, through := bounds(v.key)
-		return v.series(ctx, queryOf(sel), from, through)
+		// The lists of the single files are garbage once the table's list is made.
+		ofTable, end := membudget.Scope(ctx)
+		list, err := v.series(ofTable, queryOf(sel), from, through)
+		end()
+		if err != nil {
+			return nil, err
+		}
+		return list, leaseList(ctx, list)
 	})
 	if err != nil {
 		return nil, err
 	}
-	return schema.MergeSeries(lists...), nil
+	return mergeLeased(ctx, lists)
 }
 
 // series returns the matching streams that have chunks which overlap the milliseconds [from, through], with these

@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"strings"
 	"time"
+	"unsafe"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/internal/membudget"
 	"logstore/internal/trace"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/schema"
@@ -175,9 +177,18 @@ func (s *Store) find(ctx context.Context, sel logql.Selection, look lookup) ([]s
 	}
 	ctx, span := trace.Start(ctx, "index lookup")
 	defer func() { span.End(err) }()
+	// The index counts its lists until it returns. The caller counts what it keeps of them.
+	ctx, end := membudget.Scope(ctx)
+	defer end()
 	series, err := look(s.deps.Index, required(ctx), id, sel, s.deps.Periods.DayRangesOf(sel.Interval))
 	return series, err
 }
+
+// The memory of a stream and of a chunk in the result of Select. A chunk is an interface, a reference and a name.
+const (
+	selectedStreamBytes = int64(unsafe.Sizeof(logql.Stream{}))
+	selectedChunkBytes  = int64(unsafe.Sizeof(any(nil)) + unsafe.Sizeof(chunkRef{}) + unsafe.Sizeof(schema.ChunkName{}))
+)
 
 // Select implements logql.Queryable.
 func (s *Store) Select(ctx context.Context, sel logql.Selection) ([]logql.Stream, error) {
@@ -188,6 +199,9 @@ func (s *Store) Select(ctx context.Context, sel logql.Selection) ([]logql.Stream
 	named := 0
 	for i := range series {
 		named += len(series[i].Chunks)
+	}
+	if err := membudget.Lease(ctx, int64(len(series))*selectedStreamBytes+int64(named)*selectedChunkBytes); err != nil {
+		return nil, err
 	}
 	// Two allocations for all, since there may be very many streams of few chunks.
 	streams, list, chunks := make([]logql.Stream, 0, len(series)), make([]chunkRef, named), make([]logql.LazyChunk, 0, named)

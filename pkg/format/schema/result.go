@@ -68,6 +68,7 @@ func MergeSeries(lists ...[]Series) []Series {
 				half = append(half, lists[i])
 			}
 		}
+		clear(lists[len(half):]) // Otherwise the lists of all rounds would stay in memory until the last round ends.
 		lists = half
 	}
 	if len(lists) == 0 {

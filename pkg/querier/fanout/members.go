@@ -12,6 +12,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promauto"
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/internal/membudget"
 	"logstore/pkg/cluster"
 	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/cluster/rpc"
@@ -105,6 +106,12 @@ func (r *read) count() {
 	}
 }
 
+// lacksMemory reports whether the query has exceeded its memory. That fails the query, and no member is missing.
+func lacksMemory(err error) bool {
+	_, ok := errors.AsType[*membudget.Error](err)
+	return ok
+}
+
 // ask calls fn for each member that is present and may hold lines of an interval, concurrently.
 // It fails if this member has lines and none answers.
 func (m *Members) ask(ctx context.Context, span model.Interval, fn func(ctx context.Context, r *read, member ring.Member, src logql.Queryable) error) error {
@@ -114,7 +121,7 @@ func (m *Members) ask(ctx context.Context, span model.Interval, fn func(ctx cont
 	one := func(ctx context.Context, member ring.Member) error {
 		if member.Self {
 			err := fn(ctx, r, member, m.deps.Own)
-			if err != nil && ctx.Err() == nil {
+			if err != nil && ctx.Err() == nil && !lacksMemory(err) {
 				r.goWithout(member, err)
 			}
 			return err
@@ -138,6 +145,9 @@ func (m *Members) ask(ctx context.Context, span model.Interval, fn func(ctx cont
 	m.skipped.Add(float64(len(skipped)))
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
+	}
+	if i := slices.IndexFunc(errs, lacksMemory); i >= 0 {
+		return errs[i]
 	}
 	if slices.Contains(errs, nil) || m.deps.Own == nil || len(skipped) > 0 {
 		return nil

@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 
+	"logstore/internal/membudget"
 	"logstore/pkg/cluster/rpc"
 	"logstore/pkg/logql"
 	"logstore/pkg/ring"
@@ -130,4 +131,21 @@ func TestNobodyAnswers(t *testing.T) {
 	_, err := m.LabelNames(t.Context(), logql.Selection{})
 	require.ErrorIs(t, err, rpc.ErrUnreachable)
 	require.ErrorContains(t, err, "still reading its log")
+}
+
+// TestOwnSourceLacksMemory checks that a query which exceeds its memory fails, and does not go on without this member.
+func TestOwnSourceLacksMemory(t *testing.T) {
+	readable := func(dst []ring.Member) []ring.Member {
+		return append(dst, ring.Member{ID: "0", Self: true}, ring.Member{ID: "1", Healthy: true})
+	}
+	m := NewMembers(MembersDeps{
+		Ledger:     ledgerOf(readable),
+		Own:        namesSource{err: membudget.New(1, 1).Open().Take(2)},
+		Remote:     func(ring.Member) logql.Queryable { return namesSource{} },
+		PeerState:  func(context.Context, string) rpc.PeerState { return rpc.Up },
+		Logger:     slog.New(slog.DiscardHandler),
+		Registerer: prometheus.NewRegistry(),
+	})
+	_, err := m.LabelNames(t.Context(), logql.Selection{})
+	require.ErrorIs(t, err, membudget.ErrTooLarge)
 }

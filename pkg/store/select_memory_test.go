@@ -1,0 +1,45 @@
+package store
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/prometheus/prometheus/model/labels"
+	"github.com/stretchr/testify/require"
+
+	"logstore/internal/membudget"
+	"logstore/pkg/format/schema"
+	"logstore/pkg/logql"
+	"logstore/pkg/model"
+	"logstore/pkg/model/tenant"
+)
+
+func TestSelectionsCountAgainstMemory(t *testing.T) {
+	const streams = 1000
+	r := newRig(t, ObjectStore{}, schema.Periods{schema.DefaultPeriod})
+	var entries []schema.IndexEntry
+	for i := range streams {
+		lbls := labels.FromStrings("pod", fmt.Sprint(i))
+		c := makeChunk(t, "acme", lbls, midnight+int64(i%2)*dayNanos+1e9)
+		entries = append(entries, schema.IndexEntry{Ref: c.ref, Labels: lbls})
+	}
+	require.NoError(t, r.store.PutIndex(t.Context(), entries))
+	selectWith := func(limit int64) (held int64, err error) {
+		ctx, account, leave := membudget.New(limit, limit).Enter(tenant.Inject(t.Context(), "acme"))
+		defer leave()
+		ctx, end := membudget.Scope(ctx)
+		_, err = r.store.Select(ctx, logql.Selection{Interval: model.Interval{Start: midnight, End: midnight + 2*dayNanos}})
+		held = account.Held()
+		end()
+		require.Zero(t, account.Held())
+		return held, err
+	}
+
+	const kept = streams * (selectedStreamBytes + selectedChunkBytes)
+	held, err := selectWith(2 * kept)
+	require.NoError(t, err)
+	require.Equal(t, kept, held, "the lists of the index are given back")
+
+	_, err = selectWith(kept + 1000)
+	require.ErrorIs(t, err, membudget.ErrTooLarge, "the lists of the index count while it merges them")
+}
