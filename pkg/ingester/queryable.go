@@ -8,6 +8,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/internal/membudget"
 	"logstore/internal/trace"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/logql"
@@ -68,6 +69,9 @@ func (i *Ingester) find(ctx context.Context, sel logql.Selection) ([]*stream, er
 	return found, ctx.Err()
 }
 
+// selectedStreamBytes is about what a stream takes in the result of Select, with the one chunk that most have.
+const selectedStreamBytes = 160
+
 // Select returns the streams with entries in memory, in closed and open chunks.
 func (i *Ingester) Select(ctx context.Context, sel logql.Selection) ([]logql.Stream, error) {
 	ctx, span := trace.Start(ctx, "ingester select")
@@ -75,6 +79,9 @@ func (i *Ingester) Select(ctx context.Context, sel logql.Selection) ([]logql.Str
 	span.Int("logstore.streams", int64(len(found)))
 	span.End(err)
 	if err != nil {
+		return nil, err
+	}
+	if err := membudget.Lease(ctx, int64(len(found))*selectedStreamBytes); err != nil {
 		return nil, err
 	}
 	out := make([]logql.Stream, 0, len(found))

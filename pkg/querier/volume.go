@@ -92,6 +92,8 @@ func (r *request) countOnce(ctx context.Context, v VolumeRequest, fn func(s *log
 	// Other members keep what may still be asked of them until the context ends.
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+	ctx, endLeases := membudget.Scope(ctx)
+	defer endLeases()
 	streams, err := r.q.sourceOf(r.ids).Select(ctx, logql.Selection{Matchers: v.Matchers, Interval: v.Interval})
 	if err != nil {
 		return err
@@ -191,7 +193,7 @@ func (q *Querier) volume(ctx context.Context, r VolumeRequest) ([]Volume, error)
 	var sums volumeSums
 	err := q.count(ctx, "volume", r, func() func(*logql.Stream, *volumeScan) error {
 		sums = volumeSums{}
-		return func(s *logql.Stream, t *volumeScan) error { return sums.add(s, t, &group, membudget.Of(ctx)) }
+		return func(s *logql.Stream, t *volumeScan) error { return sums.add(s, t, &group, t.limits.Memory) }
 	})
 	if err != nil {
 		return nil, err

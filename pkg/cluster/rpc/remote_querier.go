@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/internal/decbuf"
+	"logstore/internal/membudget"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/logql"
 	"logstore/pkg/model"
@@ -326,6 +327,9 @@ func (s *RemoteQuerier) selectBy(ctx context.Context, name, tenant string, req [
 		if err == nil {
 			err = r.message(b)
 		}
+		if err == nil {
+			err = r.lease(ctx, len(b))
+		}
 		if err != nil {
 			messages.Close()
 			return nil, fmt.Errorf("cannot ask member %s for recent logs: %w", s.member, err)
@@ -347,6 +351,20 @@ type selectReader struct {
 	selection *remoteSelection
 	streams   []logql.Stream
 	done      bool
+	// leased is how many of the streams count against the query's memory.
+	leased int
+}
+
+// remoteStreamBytes is about what a decoded stream with one chunk takes, besides the message that it refers to.
+const remoteStreamBytes = 256
+
+// lease counts a decoded message against the query's memory, so that concurrent queries wait for each other. It counts
+// up to half of the query's limit: the peers decide how many chunks they send along, and that must not fail a query.
+func (r *selectReader) lease(ctx context.Context, messageBytes int) error {
+	bytes := int64(messageBytes + (len(r.streams)-r.leased)*remoteStreamBytes)
+	r.leased = len(r.streams)
+	memory := membudget.Of(ctx)
+	return membudget.Lease(ctx, min(bytes, memory.Limit()/2-memory.Held()))
 }
 
 func (r *selectReader) message(b []byte) error {

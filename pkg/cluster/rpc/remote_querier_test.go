@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
+	"logstore/internal/membudget"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/logql"
 	"logstore/pkg/model"
@@ -112,6 +113,31 @@ func lines(t *testing.T, ctx context.Context, p logql.LazyChunk) []string {
 	}
 	require.NoError(t, it.Err())
 	return out
+}
+
+func TestRemoteSelectionCountsAgainstMemory(t *testing.T) {
+	m := startMember(t, testConfig())
+	src := &memorySource{}
+	for i := range 1000 {
+		src.streams = append(src.streams, logql.Stream{
+			Labels: labels.FromStrings("n", fmt.Sprint(i)),
+			Chunks: []logql.LazyChunk{&memoryChunk{source: src, n: 3, size: 100}},
+		})
+	}
+	m.HandleSource(src)
+	remote := startPool(t, testConfig(), nil).RemoteQuerier(m.addr, nil)
+	heldWith := func(limit int64) int64 {
+		ctx, account, leave := membudget.New(limit, limit).Enter(tenant.Inject(t.Context(), "acme"))
+		defer leave()
+		ctx, end := membudget.Scope(ctx)
+		defer end()
+		streams, err := remote.Select(ctx, testSelection())
+		require.NoError(t, err)
+		require.Len(t, streams, 1000)
+		return account.Held()
+	}
+	require.Greater(t, heldWith(64<<20), int64(1000*remoteStreamBytes))
+	require.EqualValues(t, 50_000, heldWith(100_000), "what a peer sends does not fail the query")
 }
 
 func TestSource(t *testing.T) {

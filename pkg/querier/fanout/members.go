@@ -135,7 +135,7 @@ func (m *Members) ask(ctx context.Context, span model.Interval, fn func(ctx cont
 		if errors.Is(err, rpc.ErrUnreachable) && ctx.Err() == nil && m.deps.PeerState(ctx, member.Addr) == rpc.Up {
 			err = fn(ctx, r, member, src) // only the connection had ended
 		}
-		if err != nil && ctx.Err() == nil {
+		if err != nil && ctx.Err() == nil && !lacksMemory(err) {
 			r.goWithout(member, err)
 		}
 		return err
