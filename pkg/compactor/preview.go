@@ -4,10 +4,9 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 	"time"
-
-	"github.com/cespare/xxhash/v2"
 
 	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
@@ -104,9 +103,11 @@ type lossTally struct {
 type tenantTally struct {
 	before  *retention.Tenant
 	after   *retention.Tenant
+	chunks  chunkSet
+	// days and streams are those of the chunks that the listing has found. Streams are known by their fingerprints.
 	days    map[int64]bool
 	streams map[uint64]struct{}
-	chunks  chunkSet
+	loss    Loss
 }
 
 func (t *lossTally) tenant(name string) *tenantTally {
@@ -151,7 +152,6 @@ func (t *lossTally) addTable(ctx context.Context, c *Compactor, tb *table, ms ma
 				t.audit.See(id.tenant, streams[id])
 			}
 			if after.Expires(name) && !before.Expires(name) {
-				tally.days[tb.day], tally.streams[xxhash.Sum64(id.series[:])] = true, struct{}{}
 				tally.chunks.add(name)
 			}
 			return nil
@@ -163,33 +163,40 @@ func (t *lossTally) addTable(ctx context.Context, c *Compactor, tb *table, ms ma
 	return nil
 }
 
-// losses adds the sizes of the chunks, which only a listing has.
+// losses counts the chunks in a listing, because only that has their sizes. It so leaves out the chunks that are gone.
 func (t *lossTally) losses(ctx context.Context, chunks Chunks) ([]Loss, error) {
 	maps.DeleteFunc(t.tenants, func(_ string, tally *tenantTally) bool { return len(tally.chunks) == 0 })
-	tenants := slices.Sorted(maps.Keys(t.tenants))
-	losses := make([]Loss, len(tenants))
-	for i, name := range tenants {
-		tally := t.tenants[name]
+	for _, tally := range t.tenants {
 		slices.Sort(tally.chunks)
-		tally.chunks = slices.Compact(tally.chunks)
-		days := slices.Sorted(maps.Keys(tally.days))
-		losses[i] = Loss{
-			Tenant:   name,
-			Days:     len(days),
-			FirstDay: dayText(days[0]),
-			LastDay:  dayText(days[len(days)-1]),
-			Streams:  len(tally.streams),
-			Chunks:   len(tally.chunks),
-		}
 	}
-
+	tenants := slices.Sorted(maps.Keys(t.tenants))
 	err := chunks.EachChunkOf(ctx, tenants, func(name schema.ChunkName, o objstore.ObjectInfo) error {
-		if i, _ := slices.BinarySearch(tenants, name.Tenant); t.tenants[name.Tenant].chunks.has(name.ChunkRef) {
-			losses[i].Bytes += o.Size
+		if tally := t.tenants[name.Tenant]; tally.chunks.has(name.ChunkRef) {
+			tally.count(name, o.Size)
 		}
 		return nil
 	})
+
+	losses := []Loss{}
+	for _, name := range tenants {
+		tally := t.tenants[name]
+		if days := slices.Sorted(maps.Keys(tally.days)); len(days) > 0 {
+			l := tally.loss
+			l.Tenant, l.Days, l.Streams = name, len(days), len(tally.streams)
+			l.FirstDay, l.LastDay = dayText(days[0]), dayText(days[len(days)-1])
+			losses = append(losses, l)
+		}
+	}
 	return losses, err
+}
+
+func (t *tenantTally) count(name schema.ChunkName, size int64) {
+	for day := schema.Day(name.From); day <= schema.Day(name.Through); day++ {
+		t.days[day] = true
+	}
+	t.streams[name.Fingerprint] = struct{}{}
+	t.loss.Chunks++
+	t.loss.Bytes += size
 }
 
 // Forecast says what will expire when a wait is over: that of changed settings, or that of the files of other programs
@@ -256,7 +263,11 @@ func (c *Compactor) newForecast(
 	if err != nil {
 		return nil, err
 	}
+	last := c.lastForecast
 	c.lastForecast, f.Expiry = cachedForecast{key: key, at: r.now, expiry: expiry}, *expiry
+	if r.now.Sub(last.at) < forecastValidity && reflect.DeepEqual(last.expiry, expiry) {
+		return f, nil
+	}
 	for _, l := range f.Losses {
 		c.logger.Warn("logs are about to expire", "tenant", l.Tenant, "from", f.From.Format(time.RFC3339),
 			"days", l.Days, "first_day", l.FirstDay, "last_day", l.LastDay, "streams", l.Streams, "bytes", l.Bytes)

@@ -172,7 +172,7 @@ func (c *Compactor) logShortening(ctx context.Context, changes []retention.Chang
 
 // RetentionStatus says which retention is in force, and what is about to expire.
 type RetentionStatus struct {
-	// InForce summarizes each policy in force. A chunk expires only if all of them expire it.
+	// InForce summarizes the policies in force that keep most. A chunk expires only if all of them expire it.
 	InForce  []string       `json:"in_force,omitempty"`
 	Forecast *Forecast      `json:"forecast,omitempty"`
 	Others   []OtherCluster `json:"other_clusters,omitempty"`
@@ -180,8 +180,12 @@ type RetentionStatus struct {
 
 func (o *retentionObject) status() RetentionStatus {
 	status := RetentionStatus{Forecast: o.Forecast, Others: o.Others}
-	for _, p := range o.InForce() {
-		status.InForce = append(status.InForce, p.String())
+	inForce := o.InForce()
+	for _, p := range inForce {
+		keepsMore := func(other retention.Policy) bool { return other.Keeps(p) && !p.Keeps(other) }
+		if !slices.ContainsFunc(inForce, keepsMore) {
+			status.InForce = append(status.InForce, p.String())
+		}
 	}
 	return status
 }

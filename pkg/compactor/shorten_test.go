@@ -147,7 +147,8 @@ func TestRetentionFormat(t *testing.T) {
 		`"replaced":[{"policy":{"defaults":{"period":2592000000}},"at":1767225600000}],"writer":"ABC"}`
 	o, err = parseRetention([]byte(text))
 	require.NoError(t, err)
-	require.Equal(t, []string{"30d", "3d, max_bytes 1.0 MiB"}, o.status().InForce)
+	require.Equal(t, []string{"30d"}, o.status().InForce)
+	require.Equal(t, "3d, max_bytes 1.0 MiB", o.Current[0].String())
 	written, err := json.Marshal(&o)
 	require.NoError(t, err)
 	require.Equal(t, text, string(written))

@@ -16,8 +16,9 @@ test('Operate says which logs will expire, until the retention is corrected', as
         .getByText('logs about to expire')
         .waitFor();
       await page.getByText(/These logs will expire at .* \(fake: forever → 3d\)/).waitFor();
+      await page.getByText('forever', { exact: true }).waitFor();
       const cells = await page.getByRole('table', { name: 'Logs that will expire' }).locator('td').allTextContents();
-      assert.match(cells.join('|'), /^fake\|5: [\d-]+ to [\d-]+\|2\|[\d.]+ k?B$/);
+      assert.match(cells.join('|'), /^fake\|[\d-]+\|5\|2\|[\d.]+ k?B$/);
       assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth));
       await shot(page, `retention-${colorScheme}-${width}`);
     }
@@ -29,5 +30,8 @@ test('Operate says which logs will expire, until the retention is corrected', as
   await writeFile(`${process.env.UI_OVERRIDES}.new`, 'overrides: {fake: {retention_period: 0s}}');
   await rename(`${process.env.UI_OVERRIDES}.new`, process.env.UI_OVERRIDES);
   await page.getByText('These logs will expire').waitFor({ state: 'detached', timeout: 60e3 });
-  await page.getByText('forever', { exact: true }).waitFor();
+  await page
+    .getByRole('link', { name: /^Storage/ })
+    .getByText('filesystem')
+    .waitFor();
 });

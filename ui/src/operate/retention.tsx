@@ -20,7 +20,7 @@ interface Loss {
 interface Forecast {
   from: string;
   changes?: Change[];
-  tenants: Loss[] | null;
+  tenants: Loss[];
   warnings?: string[];
 }
 
@@ -49,9 +49,6 @@ function cause({ changes = [] }: Forecast): string {
   return `The retention has changed (${shown.join('; ')}). Change it back to keep the logs.`;
 }
 
-const dayRange = (loss: Loss) =>
-  loss.days === 1 ? loss.first_day : `${count(loss.days)}: ${loss.first_day} to ${loss.last_day}`;
-
 function Losses({ forecast, losses }: { forecast: Forecast; losses: Loss[] }) {
   return (
     <>
@@ -67,7 +64,8 @@ function Losses({ forecast, losses }: { forecast: Forecast; losses: Loss[] }) {
         <thead>
           <tr>
             <th>Tenant</th>
-            <th>Days</th>
+            <th>Up to</th>
+            <th class="num">Days</th>
             <th class="num">Streams</th>
             <th class="num">Size</th>
           </tr>
@@ -76,7 +74,8 @@ function Losses({ forecast, losses }: { forecast: Forecast; losses: Loss[] }) {
           {losses.map((loss) => (
             <tr key={loss.tenant}>
               <td>{loss.tenant}</td>
-              <td>{dayRange(loss)}</td>
+              <td title={`${loss.first_day} to ${loss.last_day}`}>{loss.last_day}</td>
+              <td class="num">{count(loss.days)}</td>
               <td class="num">{count(loss.streams)}</td>
               <td class="num">{bytes(loss.bytes)}</td>
             </tr>
