@@ -16,11 +16,14 @@ import (
 //
 //   - A request is applied to the expired chunks before it is marked as processed. The rest of such a chunk is expired
 //     in its place. So the undo is safe even if the request is removed later, or delete requests are turned off.
-//   - A chunk that was replaced or deleted never comes back, whatever expiry records say.
+//   - An expired chunk that was replaced or deleted never comes back, whatever expiry records say.
 //   - An earlier release passes over expired chunks. So the undo applies the processed requests once more to the chunks
 //     that are older than these requests.
 
 // replacedChunks are the chunks whose marks say that they are gone for good. It reads the marks on first use.
+//
+// Only the marks of chunks outside the index count. The mark of a table proves nothing, because the chunk may have been
+// indexed again before it expired, as when a merge yields one of its sources.
 type replacedChunks struct {
 	c      *Compactor
 	chunks chunkSet
@@ -31,7 +34,7 @@ func (r *replacedChunks) load(ctx context.Context) error {
 		return nil
 	}
 	chunks := chunkSet{}
-	forGood := func(name marksName) bool { return !name.expired && !name.ofNewChunks }
+	forGood := func(name marksName) bool { return name.ofOrphans }
 	for _, b := range r.c.buckets() {
 		// The hash is that of the whole key: a chunk that was copied to another layout has the same content key.
 		if err := eachMarked(ctx, b, forGood, chunks.addKey); err != nil {

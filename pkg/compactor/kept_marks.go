@@ -26,8 +26,9 @@ const (
 )
 
 var (
-	newMarksKey  = regexp.MustCompile(newChunksSuffix + `-[0-9]+\.gz$`)
-	keptMarksKey = regexp.MustCompile(`^` + keptPrefix + `([0-7][0-9a-f]{15}-){3}[0-9]+\.gz$`)
+	newMarksKey    = regexp.MustCompile(newChunksSuffix + `-[0-9]+\.gz$`)
+	orphanMarksKey = regexp.MustCompile(`-` + orphansTable + `-[0-9]+\.gz$`)
+	keptMarksKey   = regexp.MustCompile(`^` + keptPrefix + `([0-7][0-9a-f]{15}-){3}[0-9]+\.gz$`)
 )
 
 // marksName is what the key of an object of marks says. Times are in milliseconds.
@@ -38,6 +39,8 @@ type marksName struct {
 	kept        bool
 	// expired is set if retention has removed the chunks, so that they may come back (undo.go).
 	expired bool
+	// ofOrphans is set if the chunks were replaced or deleted while no table named them.
+	ofOrphans bool
 	// firstDue is when the marks were first due. They do not concern objects that were written before since.
 	firstDue int64
 	since    int64
@@ -52,6 +55,7 @@ func parseMarksKey(key string) (name marksName, ok bool) {
 			firstDue:    due,
 			ofNewChunks: ok && newMarksKey.MatchString(key),
 			expired:     ok && expiredMarksKey.MatchString(key),
+			ofOrphans:   ok && orphanMarksKey.MatchString(key),
 		}, ok
 	}
 	name.ofNewChunks, name.kept = true, true

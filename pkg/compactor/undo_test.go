@@ -218,6 +218,30 @@ func TestUndoRestoresLinesPushedAfterTheirDeletion(t *testing.T) {
 	})
 }
 
+// A mark has no effect on a chunk that a table names. Such marks are left when a merge yields one of its sources again.
+func TestUndoIgnoresMarksFromBeforeTheExpiry(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newRetainingWorld(t, schema.StoreBoltDB)
+		w.cfg.MergeAfter = oneDay
+		w.restart()
+		at := daysAgo(5)
+		w.put("acme", app("a"), line(at, "x"))
+		for range 2 {
+			w.put("acme", app("a"), line(at.Add(time.Second), "y"))
+			w.flush()
+			w.runFor(15 * time.Minute)
+		}
+
+		w.retain(oneDay)
+		w.runFor(30 * time.Minute)
+		require.Empty(t, w.stored())
+		w.retain(0)
+		w.settle()
+		require.Equal(t, []string{"x", "y"}, w.stored())
+		w.check()
+	})
+}
+
 func TestUndoIsRepeatedAfterACrash(t *testing.T) {
 	for _, point := range []string{"compactor/uploaded", "compactor/marked", "compactor/manifest"} {
 		t.Run(point, func(t *testing.T) {
