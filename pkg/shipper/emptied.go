@@ -91,6 +91,17 @@ func (s *Shipper) hasOldTables(ctx context.Context) bool {
 	return s.hasTables(ctx, func(day int64) bool { return day < schema.Day(s.now().UnixMilli())-1 })
 }
 
+// hasEarlierMarker reports whether the bucket of an earlier period has the marker object.
+func (s *Shipper) hasEarlierMarker(ctx context.Context) bool {
+	ctx = objstore.WithUnavailableTimeout(ctx, objstore.ShortUnavailableTimeout)
+	for i := range len(s.periods) - 1 {
+		if _, err := s.bucket(i).Stat(ctx, markerKey); err == nil {
+			return true
+		}
+	}
+	return false
+}
+
 // warnIfEmptied adds a warning to a query's result if the bucket was emptied. It is called for empty listings; listed
 // is when the listing began.
 func (s *Shipper) warnIfEmptied(ctx context.Context, listed time.Time) {
@@ -115,8 +126,8 @@ func (s *Shipper) lookForMarker(ctx context.Context) error {
 		}
 		gone = err != nil
 	}
-	if gone && s.hasOldTables(ctx) {
-		// The logs were copied without the marker object.
+	if gone && (s.hasOldTables(ctx) || s.hasEarlierMarker(ctx)) {
+		// The logs were copied without the marker object, or a period with another store was added.
 		gone = s.recent.bucket.Put(ctx, markerKey, []byte(marker)) != nil
 	}
 	e := &s.emptiness
