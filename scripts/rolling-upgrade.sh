@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # rolling-upgrade.sh [COMMIT...]: upgrades three members from each released COMMIT to this version under load, one after the other, and
 # back. Without COMMIT it takes each release of integration/upgrade/testdata.
-# It also checks that both versions apply the delete requests of each other.
+# It also checks that both versions apply the delete requests of each other, and that the old one finds what an undo has restored.
 # It builds the old versions; the new one is $LOGSTORE_BIN, or bin/logstore. Needs the history of git.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -14,5 +14,5 @@ for old; do
 	./scripts/build-release.sh "$old" "$dir/logstore-$old"
 	echo "from $old and back:"
 	LOGSTORE_OLD=$dir/logstore-$old LOGSTORE_BIN=${LOGSTORE_BIN:-$PWD/bin/logstore} \
-		go test -v -count=1 -vet=off -timeout 30m -run 'Test(RollingUpgrade|DeleteRequestsAcrossRollback)$' ./integration/upgrade
+		go test -v -count=1 -vet=off -timeout 30m -run 'Test(RollingUpgrade|DeleteRequestsAcrossRollback|UndoAcrossRollback)$' ./integration/upgrade
 done
