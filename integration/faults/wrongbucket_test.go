@@ -112,7 +112,9 @@ func linesAround(t require.TestingT, p *harness.Process, tenant string, at time.
 	require.NoError(t, err)
 	require.Equal(t, http.StatusOK, status, body)
 	var answer struct {
-		Data     struct{ Result []struct{ Values [][2]string } }
+		Data struct {
+			Result []struct{ Values [][2]string }
+		}
 		Warnings []string
 	}
 	require.NoError(t, json.Unmarshal([]byte(body), &answer))
@@ -153,8 +155,8 @@ func requireQuiet(t *testing.T, p *harness.Process, tenant string, at time.Time,
 	require.Equal(t, want, lines)
 }
 
-// runPrinted gives a shell the command in a text that ends with a flag.
-func runPrinted(t *testing.T, p *harness.Process, text, flag string) {
+// runPrinted gives a shell the command in a text that ends with a flag, and returns its output.
+func runPrinted(t *testing.T, p *harness.Process, text, flag string) string {
 	t.Helper()
 	command := regexp.MustCompile("`logstore ([^`]* " + flag + ")`").FindStringSubmatch(text)
 	require.NotNil(t, command, text)
@@ -162,6 +164,7 @@ func runPrinted(t *testing.T, p *harness.Process, text, flag string) {
 	shell.Dir, shell.Env = t.TempDir(), append(os.Environ(), p.Env...)
 	out, err := shell.CombinedOutput()
 	require.NoError(t, err, "%s", out)
+	return string(out)
 }
 
 // TestWrongBucketReclaimed goes the whole way: a wrong bucket that has the logs of another store, the correction, the
@@ -183,7 +186,7 @@ func TestWrongBucketReclaimed(t *testing.T) {
 
 	name := "filesystem " + s.directory("wrong")
 	warning := requireWarning(t, s.Process, now, name)
-	require.Contains(t, s.Log(), "lines are in another bucket")
+	harness.Eventually(t, time.Minute, "the log names it", func() bool { return strings.Contains(s.Log(), name) })
 	requireWarning(t, s.Process, old, name)
 	requireQuiet(t, s.Process, "acme", now.AddDate(0, 0, -2))
 	requireQuiet(t, s.Process, "beta", now)
@@ -261,9 +264,8 @@ func TestReclaimLeavesDeletedLines(t *testing.T) {
 		return strings.Contains(ask(http.MethodGet, ""), `"processed"`)
 	})
 
-	runPrinted(t, s.Process, s.check(), "-write")
+	require.Contains(t, runPrinted(t, s.Process, s.check(), "-write"), "without the lines that delete requests had")
 	requireComplete(t, s.Process, now, "before", "during")
-	require.Contains(t, s.check(), "with 2 entries")
 }
 
 // TestDeliberateMoves moves a store in all ways. None of them leaves a warning.
@@ -331,6 +333,9 @@ func TestClusterInWrongBucket(t *testing.T) {
 			p.WaitReady(time.Minute)
 		}
 		c.WaitView(len(writers), c.Members...)
+		harness.Eventually(t, time.Minute, "all members answer each other", func() bool {
+			return c.Metric("logstore_rpc_peers_down") == 0
+		})
 	}
 
 	pushRound("before")
@@ -353,4 +358,47 @@ func TestClusterInWrongBucket(t *testing.T) {
 			requireComplete(t, p, now, all...)
 		}
 	}
+}
+
+// TestReclaimFromMovedBucket refuses a bucket that lacks the lines, and takes them from where they are now.
+func TestReclaimFromMovedBucket(t *testing.T) {
+	s := newMovingStore(t, "tsdb")
+	s.runIn("right", "before")
+	s.runIn("wrong", "during")
+	s.runIn("right")
+	name := "filesystem " + s.directory("wrong")
+	requireWarning(t, s.Process, time.Now(), name)
+	require.NoError(t, os.Rename(s.directory("wrong"), s.directory("moved")))
+	require.NoError(t, os.Mkdir(s.directory("wrong"), 0o750))
+
+	reclaim := func(args ...string) string {
+		file := filepath.Join(s.Dir, "config.yaml")
+		return harness.Output(t, append([]string{"reclaim", "-config.file=" + file}, args...)...)
+	}
+	from := "-from.config.file=" + s.configure(t.TempDir(), "moved")
+	require.Contains(t, reclaim("-bucket=typo", "-give-up"), name)
+	require.Contains(t, reclaim("-bucket="+name, "-write"), "are not there; -from.config.file")
+	require.Contains(t, reclaim("-bucket="+name, from), "would be indexed")
+	require.Contains(t, s.check(), "other-bucket")
+
+	require.Contains(t, reclaim("-bucket="+name, from, "-write"), "1 copied")
+	requireComplete(t, s.Process, time.Now(), "before", "during")
+}
+
+// TestMigrateSomeDays moves a store with only its last days. Only queries of the other days warn.
+func TestMigrateSomeDays(t *testing.T) {
+	s := newMovingStore(t, "tsdb")
+	now, old := time.Now(), time.Now().AddDate(0, 0, -5)
+	s.runIn("first", "new")
+	pushLine(t, s.Process, "acme", "batch", "old", old)
+	require.NoError(t, s.Stop())
+
+	require.NoError(t, os.Mkdir(s.directory("second"), 0o750))
+	require.Contains(t, harness.Output(t, "migrate", "-config.file="+filepath.Join(s.Dir, "config.yaml"), "-write",
+		"-to.config.file="+s.configure(t.TempDir(), "second"), "-from="+now.AddDate(0, 0, -2).Format(time.DateOnly),
+	), "1 copied")
+	s.runIn("second")
+	requireQuiet(t, s.Process, "acme", now, "new")
+	runPrinted(t, s.Process, requireWarning(t, s.Process, old, "filesystem "+s.directory("first")), "-write")
+	requireComplete(t, s.Process, old, "old")
 }

@@ -120,7 +120,10 @@ func parseStray(text []byte) (*Stray, error) {
 	if err := decode(text, s, &s.Version); err != nil {
 		return nil, err
 	}
-	return s, s.validate()
+	if err := s.validate(); err != nil {
+		return nil, err
+	}
+	return s, nil
 }
 
 func parseFile(text []byte) (file, error) {

@@ -75,7 +75,7 @@ type Tracker struct {
 	current map[string]*entry
 	// peers has the strays that were read from the bucket, by ID. They are immutable.
 	peers map[string]*Stray
-	// strays are the strays of own and peers, and unpublished those that other members may not know. Both are immutable.
+	// strays has the strays of own and peers, unpublished those that other members may not know. Both are immutable.
 	strays      []*Stray
 	unpublished []*Stray
 	// obsolete are the local index files of deliveries that an operator has settled.

@@ -21,7 +21,8 @@ func (b *opened) reportStrays(ctx context.Context, r *fsck.Report) error {
 	if err != nil {
 		return err
 	}
-	strays = slices.DeleteFunc(strays, func(s *deliveries.Stray) bool { return !s.Touches(b.days.From, b.days.Through) })
+	ofOtherDays := func(s *deliveries.Stray) bool { return !s.Touches(b.days.From, b.days.Through) }
+	strays = slices.DeleteFunc(strays, ofOtherDays)
 
 	names, groups := deliveries.ByBucket(strays)
 	for _, name := range names {
@@ -37,7 +38,7 @@ func (b *opened) reportStrays(ctx context.Context, r *fsck.Report) error {
 type receipts struct {
 	// byDay has the name of the bucket of each day that is copied.
 	byDay map[int64]string
-	// byBucket has the receipts by the name of their bucket, and leftBehind the days of that bucket which are not copied.
+	// byBucket has the receipts by the name of their bucket, and leftBehind its days that are not copied.
 	byBucket   map[string][]deliveries.Receipt
 	leftBehind map[string][]int64
 }
