@@ -19,8 +19,11 @@ func (m *Mirror) CopyTo(ctx context.Context, to *Mirror, write bool) (copied int
 	for _, key := range allKeys(sources) {
 		best, source := newest(sources, key)
 		there, _ := newest(targets, key)
+		// Only the home proves that an object has arrived: the destination may also name a place of the source.
+		arrived := len(targets) > 0 && targets[0].entries[key].content() == best.content()
 		keepsOwn := m.cfg.KeepsOwn && there.content() != ""
-		if best.content() == "" || best.content() == there.content() || there.beats(best) || keepsOwn {
+		superseded := there.content() != best.content() && (there.beats(best) || keepsOwn)
+		if best.content() == "" || arrived || superseded {
 			continue
 		}
 		if write {
