@@ -46,9 +46,10 @@ func (k *KeyCheck) Taken(tenant, contentKey string) bool {
 // Prepare brings up to date what Taken knows, and reports whether it could. If not, a new chunk needs a key that no
 // other chunk has had.
 //
-// Prepare returns an error if the bucket does not answer at all. A write under such a key would then fail too, but
-// might still take effect. Its retry would have the usual key, and leave a chunk that no index references.
-func (k *KeyCheck) Prepare(ctx context.Context) (known bool, err error) {
+// Prepare returns an error if the bucket of the chunk's period does not answer at all. A write under such a key would
+// then fail too, but might still take effect. Its retry would have the usual key, and leave a chunk that no index
+// references.
+func (k *KeyCheck) Prepare(ctx context.Context, period int) (known bool, err error) {
 	k.watch.poller.Use(0)
 	if k.deletes != nil {
 		k.deletes.UseOnce()
@@ -56,7 +57,7 @@ func (k *KeyCheck) Prepare(ctx context.Context) (known bool, err error) {
 	if k.isRecent() {
 		return true, nil
 	}
-	b := k.watch.buckets[len(k.watch.buckets)-1]
+	b := k.watch.index[period]
 	if _, err := b.Stat(ctx, absentKey); objstore.IsTemporary(err) {
 		return false, fmt.Errorf("cannot write a chunk to %s: %w", b.Name(), err)
 	}

@@ -63,7 +63,7 @@ func TestKeyCheckWithOldView(t *testing.T) {
 				go func() { _ = requests.Run(t.Context()) }()
 				keys := NewKeyCheck(w.watch(), requests, slog.New(slog.DiscardHandler))
 				expect := func(want bool, when string) {
-					known, err := keys.Prepare(t.Context())
+					known, err := keys.Prepare(t.Context(), 0)
 					require.NoError(t, err, when)
 					require.Equal(t, want, known, when)
 					require.Equal(t, !want, keys.Taken("acme", "key"), when)
@@ -75,7 +75,7 @@ func TestKeyCheckWithOldView(t *testing.T) {
 				expect(false, "without listings")
 				b.down.Store(true)
 				time.Sleep(unknownFor)
-				_, err := keys.Prepare(t.Context())
+				_, err := keys.Prepare(t.Context(), 0)
 				require.ErrorIs(t, err, objstore.ErrUnavailable)
 
 				b.refusing.Store(false)

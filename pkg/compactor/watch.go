@@ -20,7 +20,9 @@ func (c *Config) watchInterval() time.Duration {
 
 // Watch reads the notices of the leader on each member, whether it is the leader or not. It is safe for concurrent use.
 type Watch struct {
-	cfg     Config
+	cfg Config
+	// index has the bucket of each period, and buckets has each of them once.
+	index   []objstore.Bucket
 	buckets []objstore.Bucket
 	logger  *slog.Logger
 	poller  *poller.Poller
@@ -45,7 +47,7 @@ func (v *watchView) youngerThan(age time.Duration) bool {
 
 // NewWatch returns a watch over the buckets of the index that has not read them yet.
 func NewWatch(cfg *Config, index []objstore.Bucket, logger *slog.Logger) *Watch {
-	w := &Watch{cfg: *cfg, logger: logger, view: &watchView{horizon: &horizon{}}}
+	w := &Watch{cfg: *cfg, index: index, logger: logger, view: &watchView{horizon: &horizon{}}}
 	// Without new chunks only the horizon counts: it is read several times before a published change is seen.
 	w.poller = poller.New(poller.Config{Interval: cfg.watchInterval(), IdleInterval: cfg.Grace / 4})
 	for _, b := range index {
@@ -79,6 +81,10 @@ func (w *Watch) current() *watchView {
 // read reads the notices. Several readings may run at the same time; the one that began last is kept.
 func (w *Watch) read(ctx context.Context) (*watchView, error) {
 	began := time.Now()
+	if len(w.buckets) > 1 {
+		// The store of one period must not hold up those who wait for the reading because of another period.
+		ctx = objstore.WithUnavailableTimeout(ctx, objstore.ShortUnavailableTimeout)
+	}
 	all, err := readNotices(ctx, w.buckets, w.current().notices)
 	if err != nil {
 		return nil, err
@@ -151,13 +157,17 @@ func (b watchedBucket) List(ctx context.Context, prefix string, fn func(objstore
 		b.watch.poller.Use(0) // Concurrent listings share this reading.
 	}
 	v := b.watch.current()
+	revoked := v.revoked
 	if compacted && (!v.youngerThan(b.watch.cfg.LockTTL/4) || len(v.notices.of(kindUpload)) > 0) {
-		if v, err = b.watch.read(ctx); err != nil {
+		// The notices on index files are in the bucket of these files, so no other bucket has to answer.
+		own, err := readNotices(ctx, []objstore.Bucket{b.Bucket}, v.notices)
+		if err != nil {
 			return err
 		}
+		revoked = own.revoked()
 	}
 	for _, o := range listed {
-		if v.revoked[o.Key] {
+		if revoked[o.Key] {
 			continue
 		}
 		if err := fn(o); err != nil {

@@ -127,7 +127,7 @@ func (i *Ingester) marshal(
 	}
 	ctx, cancel := context.WithTimeout(ctx, i.cfg.FlushTimeout)
 	defer cancel()
-	known, err := i.keys.Prepare(ctx)
+	known, err := i.keys.Prepare(ctx, i.periods.At(p.first/int64(time.Millisecond)))
 	if err != nil {
 		return nil, ref, err
 	}
@@ -143,8 +143,9 @@ func (i *Ingester) marshal(
 
 // KeyCheck knows the keys that a new chunk must not get; *compactor.KeyCheck implements it.
 type KeyCheck interface {
-	// Prepare is called before Taken. Unless known is set, any key may be taken. After an error no chunk is written.
-	Prepare(ctx context.Context) (known bool, err error)
+	// Prepare is called before Taken, with the period of the chunk. Unless known is set, any key may be taken. After an
+	// error no chunk is written.
+	Prepare(ctx context.Context, period int) (known bool, err error)
 	// Taken reports whether the chunk with a content key is being removed, or a delete request hides lines in it.
 	Taken(tenant, contentKey string) bool
 }

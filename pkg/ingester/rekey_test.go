@@ -18,7 +18,7 @@ type takenKeys struct {
 	unknown bool
 }
 
-func (k *takenKeys) Prepare(context.Context) (bool, error) { return !k.unknown, nil }
+func (k *takenKeys) Prepare(context.Context, int) (bool, error) { return !k.unknown, nil }
 
 func (k *takenKeys) Taken(tenant, key string) bool { return !k.unknown && tenant == "a" && k.keys[key] }
 

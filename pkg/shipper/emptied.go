@@ -58,10 +58,12 @@ func (s *Shipper) mark(ctx context.Context) {
 	if err != nil && ctx.Err() == nil {
 		s.logger.Warn("cannot write marker file, an emptied object store will not be noticed", "err", err)
 	}
+	s.spreadMarker(ctx)
 }
 
 // markOld calls mark for a bucket with logs that were written without a marker object.
 func (s *Shipper) markOld(ctx context.Context) {
+	s.spreadMarker(ctx)
 	if !s.wasMarked() && s.hasTables(ctx, func(int64) bool { return true }) {
 		s.mark(ctx)
 	}
@@ -91,17 +93,6 @@ func (s *Shipper) hasOldTables(ctx context.Context) bool {
 	return s.hasTables(ctx, func(day int64) bool { return day < schema.Day(s.now().UnixMilli())-1 })
 }
 
-// hasEarlierMarker reports whether the bucket of an earlier period has the marker object.
-func (s *Shipper) hasEarlierMarker(ctx context.Context) bool {
-	ctx = objstore.WithUnavailableTimeout(ctx, objstore.ShortUnavailableTimeout)
-	for i := range len(s.periods) - 1 {
-		if _, err := s.bucket(i).Stat(ctx, markerKey); err == nil {
-			return true
-		}
-	}
-	return false
-}
-
 // warnIfEmptied adds a warning to a query's result if the bucket was emptied. It is called for empty listings; listed
 // is when the listing began.
 func (s *Shipper) warnIfEmptied(ctx context.Context, listed time.Time) {
@@ -118,16 +109,24 @@ func (s *Shipper) warnIfEmptied(ctx context.Context, listed time.Time) {
 }
 
 func (s *Shipper) lookForMarker(ctx context.Context) error {
+	if !s.unreadNotes.lastFailure().IsZero() {
+		return nil // The bucket of the marker does not answer, and results have a warning about that.
+	}
+	if len(s.periods) > 1 {
+		var cancel context.CancelFunc
+		ctx, cancel = briefly(ctx) // The query may be about another period.
+		defer cancel()
+	}
 	gone := false
 	if s.wasMarked() {
 		_, err := s.recent.bucket.Stat(objstore.WithUnavailableTimeout(ctx, objstore.ShortUnavailableTimeout), markerKey)
 		if err != nil && !errors.Is(err, objstore.ErrNotFound) {
 			return err // The index lookup reports the error.
 		}
-		gone = err != nil
+		gone = err != nil && !s.spreadMarker(ctx)
 	}
-	if gone && (s.hasOldTables(ctx) || s.hasEarlierMarker(ctx)) {
-		// The logs were copied without the marker object, or a period with another store was added.
+	if gone && s.hasOldTables(ctx) {
+		// The logs were copied without the marker object.
 		gone = s.recent.bucket.Put(ctx, markerKey, []byte(marker)) != nil
 	}
 	e := &s.emptiness

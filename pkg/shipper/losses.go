@@ -133,6 +133,9 @@ func (s *Shipper) recordLoss(key tableKey, table, segmentPath string) {
 // warnOfLosses adds a warning to the query's result for each of the days of which a member has lost a local file. It
 // returns an error instead if reads are strict.
 func (s scope) warnOfLosses(ctx context.Context, spans []schema.DayRange) error {
+	if !s.own {
+		s.warnOfUnreadNotes(ctx)
+	}
 	for _, table := range append(s.losses.tables(), s.recent.lostByPeers()...) {
 		period, day, ok := s.periods.FindTable(table)
 		ofTable := func(r schema.DayRange) bool { return r.Period == period && r.Day == day }

@@ -114,7 +114,11 @@ func later(a, b time.Time) time.Time {
 // confirmGone checks by key each known or recently uploaded file that was not listed, and adds the existing ones to
 // found: a stale listing would leave a gap in every result until the next one. began is when the listing began.
 func (t *remoteTable) confirmGone(ctx context.Context, found map[schema.IndexFile]bool, began time.Time) error {
-	recent, err := t.c.s.recent.of(ctx, t.key)
+	var recent map[schema.IndexFile]time.Time
+	err := t.c.s.withNotes(ctx, t.key.period, func(ctx context.Context) (err error) {
+		recent, err = t.c.s.recent.of(ctx, t.key)
+		return err
+	})
 	if err != nil {
 		return err
 	}

@@ -57,7 +57,8 @@ type Shipper struct {
 	// seen has the announcements of uploads that lookups know of.
 	seen positions
 	// emptiness caches whether the bucket was emptied.
-	emptiness emptiness
+	emptiness   emptiness
+	unreadNotes unreadNotes
 	// deliveries knows of lines in other buckets, and adopted has the files of earlier runs, which may belong there.
 	deliveries *deliveries.Tracker
 	adopted    adoptedFiles

@@ -148,7 +148,10 @@ func (c *downloads) tablesOf(ctx context.Context, period int) (map[string]bool, 
 		})
 		var recent []string
 		if err == nil {
-			recent, err = c.s.recent.tables(ctx, period)
+			err = c.s.withNotes(ctx, period, func(ctx context.Context) (err error) {
+				recent, err = c.s.recent.tables(ctx, period)
+				return err
+			})
 		}
 		if err != nil {
 			return fmt.Errorf("cannot list index tables in %s: %w", c.bucket(period).Name(), err)

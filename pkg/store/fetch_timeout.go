@@ -42,5 +42,6 @@ func (s *Store) fetch(ctx context.Context, ref model.ChunkRef, do func(ctx conte
 // WhileAnswering returns a context that ends once the bucket of new chunks has been unresponsive for a while. done must
 // be called.
 func (s *Store) WhileAnswering(ctx context.Context) (_ context.Context, done func()) {
-	return objstore.WhileAnswering(ctx, s.stores[len(s.stores)-1].Bucket, objstore.UnavailableTimeout)
+	current := s.stores[s.deps.Periods.At(time.Now().UnixMilli())] // The last period may not have begun.
+	return objstore.WhileAnswering(ctx, current.Bucket, objstore.UnavailableTimeout)
 }
