@@ -339,6 +339,7 @@ func (a *App) Run(ctx context.Context) error {
 	if err := a.listenSyslog(); err != nil {
 		return errors.Join(err, srv.Close(), calls.Close())
 	}
+	a.forgetEmptyDays()
 	parts := server.NewGroup(ctx, a.logger, &a.states)
 	// Bottom up: the last part started is the first one stopped.
 	parts.Start("tracing", a.tracer.Run)
@@ -392,6 +393,7 @@ func (a *App) Run(ctx context.Context) error {
 		err = errors.Join(err, parts.Stop("ring", "rpc")) // The parts of queries that still run here need the index.
 	}
 	err = errors.Join(err, parts.Stop("shipper"))
+	a.noteEmptyDays(context.WithoutCancel(ctx), true)
 	if a.watermarks.Drained() {
 		a.ledger.Leave(context.WithoutCancel(ctx))
 	} else if a.writes() && a.ingester.HasUnflushed() {

@@ -4,11 +4,13 @@ import (
 	"context"
 	"time"
 
+	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
 	"logstore/pkg/shipper"
 )
 
 // saveSchemaHistory saves the schema periods once there are logs, so that later mistakes in schema_config are detected.
+// Then it watches which days have no logs.
 func (a *App) saveSchemaHistory(ctx context.Context) {
 	tick := time.NewTicker(5 * time.Second)
 	defer tick.Stop()
@@ -16,6 +18,7 @@ func (a *App) saveSchemaHistory(ctx context.Context) {
 		if a.sourcesReady() == nil {
 			if oldest := a.oldestDay(ctx); len(a.streamsInMemory()) > 0 || !oldest.IsZero() {
 				a.saveSchemaHistoryNow(oldest)
+				a.watchEmptyDays(ctx)
 				return
 			}
 		}
@@ -56,13 +59,12 @@ func (a *App) saveSchemaHistoryNow(oldest time.Time) {
 	}
 }
 
-// oldestDay returns the first day with an index table in the bucket, zero if there is none or the bucket does not answer.
-func (a *App) oldestDay(ctx context.Context) time.Time {
-	index, err := a.buckets.Index()
-	if err != nil {
-		return time.Time{}
-	}
-	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
-	defer cancel()
-	return shipper.OldestDay(ctx, a.periods, func(period int) objstore.Bucket { return index[period] })
+// oldestDay returns the first day with an index table, zero if there is none in the buckets that answer.
+func (a *App) oldestDay(ctx context.Context) (oldest time.Time) {
+	a.shipper.EachIndexedDay(ctx, func(day int64) {
+		if at := time.UnixMilli(day * schema.MillisPerDay).UTC(); oldest.IsZero() || at.Before(oldest) {
+			oldest = at
+		}
+	})
+	return oldest
 }

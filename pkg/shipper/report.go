@@ -62,20 +62,22 @@ func Tables(ctx context.Context, periods schema.Periods, bucket func(period int)
 	return out, nil
 }
 
-// OldestDay returns the first day with a table in the buckets, zero if there is none or if a bucket cannot be listed.
-func OldestDay(ctx context.Context, periods schema.Periods, bucket func(period int) objstore.Bucket) (oldest time.Time) {
-	for i := range periods {
-		err := EachTable(ctx, periods, i, bucket(i), func(day int64, _ string) error {
-			if at := dayTime(day); oldest.IsZero() || at.Before(oldest) {
-				oldest = at
-			}
+// EachIndexedDay calls fn for each day that has a local file or a table in the buckets, perhaps twice. It returns the
+// periods whose buckets cannot be listed, and does not wait for unresponsive ones.
+func (s *Shipper) EachIndexedDay(ctx context.Context, fn func(day int64)) (unlisted map[int]bool) {
+	for _, f := range s.local.filter(func(f *localFile) bool { return f.uploaded.IsZero() }) {
+		fn(f.day)
+	}
+	ctx = objstore.WithUnavailableTimeout(ctx, objstore.ShortUnavailableTimeout)
+	unlisted = map[int]bool{}
+	for i := range s.periods {
+		err := EachTable(ctx, s.periods, i, s.bucket(i), func(day int64, _ string) error {
+			fn(day)
 			return nil
 		})
-		if err != nil {
-			return time.Time{}
-		}
+		unlisted[i] = err != nil
 	}
-	return oldest
+	return unlisted
 }
 
 func dayTime(day int64) time.Time { return time.UnixMilli(day * schema.MillisPerDay).UTC() }

@@ -25,6 +25,13 @@ type schemaHistory struct {
 	// Since is not after the first day with logs.
 	Since   time.Time `json:"since"`
 	Periods []layout  `json:"periods"`
+	// Empty are the days from Since on that are known to have no logs, in ascending order.
+	Empty []dayRange `json:"empty,omitempty"`
+}
+
+// firstDay returns the first day that may have logs.
+func (k *schemaHistory) firstDay() time.Time {
+	return time.Unix(max(0, k.Since.Unix()), 0).UTC().Truncate(day)
 }
 
 // layout has the settings of a period that must not change once it has logs. The address of a bucket or a directory may
@@ -110,14 +117,9 @@ func (s *Settings) checkSchemaHistory(now time.Time) error {
 	}
 	today := now.UTC().Truncate(day)
 	periods := s.layouts()
-	days := []time.Time{k.Since, today}
-	for _, p := range append(slices.Clone(periods), k.Periods...) {
-		days = append(days, p.From)
-	}
-	slices.SortFunc(days, time.Time.Compare)
-	for _, d := range days {
+	for d := k.firstDay(); !d.After(today); d = d.Add(day) {
 		then, is := at(k.Periods, d), at(periods, d)
-		if d.Before(k.Since) || d.After(today) || then == nil {
+		if then == nil || k.isEmpty(d) {
 			continue
 		}
 		if is != nil && is.From.Equal(today) && is.follows(then) {
@@ -141,6 +143,9 @@ func (s *Settings) SaveSchemaHistory(now, oldest time.Time, log *slog.Logger) er
 	})
 	// Clients may push entries that are a week old.
 	k := schemaHistory{Version: schemaHistoryVersion, Since: now.UTC().Truncate(day).Add(-7 * day), Periods: s.layouts()}
+	if before != nil {
+		k.Empty = before.Empty
+	}
 	if before != nil && before.Since.Before(k.Since) {
 		k.Since = before.Since
 	}
@@ -150,6 +155,10 @@ func (s *Settings) SaveSchemaHistory(now, oldest time.Time, log *slog.Logger) er
 	if before != nil && before.Since.Equal(k.Since) && slices.Equal(before.Periods, k.Periods) {
 		return nil
 	}
+	return s.writeSchemaHistory(&k)
+}
+
+func (s *Settings) writeSchemaHistory(k *schemaHistory) error {
 	text, err := json.MarshalIndent(k, "", "  ")
 	if err != nil {
 		return err
