@@ -327,7 +327,8 @@ func TestMigrateTakesStateAlong(t *testing.T) {
 	require.Contains(t, migrate(), "1 saved query to copy")
 	require.Empty(t, harness.FilesBelow(t, s.s3.Directory("one"), ""), "a dry run has written")
 	out := migrate("-write")
-	for _, what := range []string{"delete request", "retention record", "saved query", "rule group", "alert state record"} {
+	kinds := []string{"delete request", "retention record", "saved query", "rule group", "alert state record"}
+	for _, what := range kinds {
 		require.Contains(t, out, "1 "+what+" copied")
 	}
 	require.Contains(t, out, "1 rule file not copied")

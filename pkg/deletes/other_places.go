@@ -166,7 +166,8 @@ func (s *Store) everywhere(ctx context.Context, change func(context.Context, *pl
 	}
 	for _, p := range s.places[1:] {
 		if err := change(p.bounded(ctx), p); err != nil {
-			s.logger.Warn("cannot copy delete requests to another store, retrying", "bucket", p.bucket.Name(), "err", err)
+			s.logger.Warn("cannot copy delete requests to another store, retrying",
+				"bucket", p.bucket.Name(), "err", err)
 		}
 	}
 	return nil

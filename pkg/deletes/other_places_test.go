@@ -28,7 +28,8 @@ func startIn(t *testing.T, directory, keyPrefix string, places ...objstore.Bucke
 	cfg := DefaultConfig
 	cfg.Directory, cfg.KeyPrefix = directory, keyPrefix
 	m := &member{clock: t0}
-	m.Store, err = New(cfg, Deps{Bucket: places[0], Others: places[1:], Limits: l, Now: func() time.Time { return m.clock }})
+	now := func() time.Time { return m.clock }
+	m.Store, err = New(cfg, Deps{Bucket: places[0], Others: places[1:], Limits: l, Now: now})
 	require.NoError(t, err)
 	return m
 }

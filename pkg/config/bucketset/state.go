@@ -59,7 +59,7 @@ type places struct {
 
 // placesOfState decides where a configuration keeps its state.
 func placesOfState(cfg *config.Config) (places, error) {
-	// These are the stores of the periods, the newest first, each with the store of its index before that of its chunks.
+	// These are the stores of the periods, the newest period first, and its index before its chunks.
 	var logs, shared []place
 	for i, indexStore := range slices.Backward(componentconfig.IndexStores(cfg)) {
 		for _, name := range []string{indexStore, cfg.Schema.Configs[i].ObjectStore} {
@@ -162,7 +162,11 @@ func (b *Buckets) State() (*State, error) {
 		config mirror.Config
 	}{
 		{&s.Retention, at.index, mirror.Config{Name: "retention", Prefix: RetentionPrefix, KeepsOwn: true}},
-		{&s.SavedQueries, at.index, mirror.Config{Name: "saved-queries", Prefix: savedqueries.Prefix, ReadsAnywhere: true}},
+		{&s.SavedQueries, at.index, mirror.Config{
+			Name:          "saved-queries",
+			Prefix:        savedqueries.Prefix,
+			ReadsAnywhere: true,
+		}},
 		{&s.Rules, at.rules, mirror.Config{
 			Name:         "rules",
 			Prefix:       ruler.GroupsPrefix,

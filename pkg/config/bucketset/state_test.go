@@ -16,10 +16,11 @@ import (
 
 // periodsIn returns a schema_config with a period for each store.
 func periodsIn(stores ...string) string {
+	const rest = ", store: tsdb, schema: v13, index: {period: 24h}}"
 	var periods []string
 	for i, name := range stores {
 		from := time.Date(2024, 1, 1+i, 0, 0, 0, 0, time.UTC).Format(time.DateOnly)
-		periods = append(periods, "{from: "+from+", object_store: "+name+", store: tsdb, schema: v13, index: {period: 24h}}")
+		periods = append(periods, "{from: "+from+", object_store: "+name+rest)
 	}
 	return "schema_config: {configs: [" + strings.Join(periods, ", ") + "]}\n"
 }

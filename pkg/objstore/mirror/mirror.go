@@ -15,7 +15,8 @@ import (
 type Config struct {
 	// Name is the name of the journals, and names the state in messages.
 	Name string
-	// Prefix is the beginning of the keys of the objects. Owns selects among these keys; nil selects all.
+	// Prefix is the beginning of the keys of the objects. Owns selects among these keys; nil selects all but
+	// the files of other programs.
 	Prefix string
 	Owns   func(key string) bool
 	// Rewritten is set for objects that their writers replace every few seconds. Put writes them to all places without

@@ -135,6 +135,10 @@ func TestChangesReachAllPlaces(t *testing.T) {
 		put(t, m, "a", "2")
 		expect(t, []string{"a=2"}, m, old)
 	})
+	run(t, "except for the files of other programs", func(t *testing.T, old, next objstore.Bucket) {
+		put(t, old, ".DS_Store", "1")
+		expect(t, nil, open(kind, next, old))
+	})
 	run(t, "rewritten objects", func(t *testing.T, old, next objstore.Bucket) {
 		put(t, open(Config{Prefix: "k/", Rewritten: true}, next, old), "a", "1")
 		expect(t, []string{"a=1"}, next, old)
@@ -166,7 +170,8 @@ func TestRemovedObjectsDoNotComeBack(t *testing.T) {
 			put(t, old, "a", "1")
 			put(t, old, "b", "1")
 			time.Sleep(time.Minute)
-			_ = open(kind, faulty{Bucket: next, writes: &writes}, faulty{Bucket: old, writes: &writes}).Sync(t.Context())
+			crashing := open(kind, faulty{Bucket: next, writes: &writes}, faulty{Bucket: old, writes: &writes})
+			_ = crashing.Sync(t.Context())
 			remove(t, old, "a")
 			expect(t, []string{"b=1"}, open(kind, next, old), old)
 		})

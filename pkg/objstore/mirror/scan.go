@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"logstore/internal/foreign"
 	"logstore/pkg/objstore"
 )
 
@@ -56,7 +57,8 @@ func (m *Mirror) scanPlace(ctx context.Context, p *place, changed []string) (*sc
 		}
 	}
 	if errors.Is(err, objstore.ErrCorrupt) {
-		m.logger.Warn("journal of state damaged, replacing", "bucket", p.bucket.Name(), "key", m.journalKey(), "err", err)
+		m.logger.Warn("journal of state damaged, replacing",
+			"bucket", p.bucket.Name(), "key", m.journalKey(), "err", err)
 	} else if err != nil && !errors.Is(err, objstore.ErrNotFound) {
 		return nil, err
 	}
@@ -199,5 +201,11 @@ func newest(scans []*scan, key string) (best entry, where *scan) {
 func (m *Mirror) journalKey() string { return journalPrefix + m.cfg.Name + ".journal" }
 
 func (m *Mirror) owns(key string) bool {
-	return strings.HasPrefix(key, m.cfg.Prefix) && (m.cfg.Owns == nil || m.cfg.Owns(key))
+	if !strings.HasPrefix(key, m.cfg.Prefix) {
+		return false
+	}
+	if m.cfg.Owns != nil {
+		return m.cfg.Owns(key)
+	}
+	return !foreign.IsFile(key)
 }

@@ -1,0 +1,60 @@
+package shipper
+
+import (
+	"errors"
+	"log/slog"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"logstore/pkg/format/schema"
+	"logstore/pkg/logql"
+	"logstore/pkg/objstore"
+	"logstore/pkg/objstore/objstoretest"
+)
+
+type namedBucket struct {
+	objstore.Bucket
+	name string
+}
+
+func (n namedBucket) Name() string { return n.name }
+
+func TestMarkerFollowsThePeriods(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		cfg := w.forStore(w.config())
+		open := func(buckets ...objstore.Bucket) *Shipper {
+			var periods schema.Periods
+			for i := range buckets {
+				periods = append(periods, w.periods[0])
+				periods[i].From = periods[i].From.Add(time.Duration(i) * 24 * time.Hour)
+			}
+			s, err := New(cfg, Deps{
+				Periods: periods,
+				Bucket:  func(period int) objstore.Bucket { return buckets[period] },
+				Logger:  slog.New(slog.DiscardHandler),
+			})
+			require.NoError(t, err)
+			t.Cleanup(func() { _ = errors.Join(s.pool.close(), s.tsdb.pool.close()) })
+			return s
+		}
+		warns := func(buckets ...objstore.Bucket) bool {
+			s, facts := open(buckets...), &logql.FetchStats{}
+			s.markOld(t.Context())
+			s.warnIfEmptied(logql.WithFetchStats(t.Context(), facts), s.now())
+			return facts.Missing.Load() > 0
+		}
+		bucket := func(name string) objstore.Bucket { return namedBucket{objstoretest.NewMemory(), name} }
+
+		first, second, third := bucket("first"), bucket("second"), bucket("third")
+		open(first, second).mark(t.Context())
+		require.True(t, warns(first, bucket("second")), "the newest bucket was emptied")
+		require.True(t, warns(first, bucket("mistyped")), "the newest bucket is another one")
+		require.False(t, warns(first), "the period was taken back")
+		require.False(t, warns(first, third), "a period was added")
+		require.False(t, warns(third), "the first period was removed")
+	})
+}
