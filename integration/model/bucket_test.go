@@ -32,12 +32,19 @@ var errBucket = errors.New("the bucket fails")
 type bucketServer struct {
 	mu sync.Mutex
 	// written has the virtual time at which each object was written. The files of a directory have the real time.
-	written map[string]time.Time
+	written map[objectID]time.Time
 	// removed has the keys of the objects that were removed while a member had a fault.
 	removed map[string]bool
 	// flushes has the time at which an ingester last wrote each chunk.
 	flushes map[string]time.Time
 	trap    *trap
+}
+
+// objectID names an object in one of the buckets.
+type objectID struct {
+	store  string
+	bucket string
+	key    string
 }
 
 // trap kills or freezes the member that sends a certain write, before or after the write takes effect.
@@ -95,26 +102,52 @@ func (s *bucketServer) armed() bool {
 	return s.trap != nil
 }
 
-// removedDuringFault takes the key of a chunk as S3 has it. A directory has the last part of the key in base64.
-func (s *bucketServer) removedDuringFault(key string) bool {
+// inDirectory returns the key that a chunk of S3 has in a directory, with its last part in base64.
+func inDirectory(key string) string {
 	dir, name := path.Split(key)
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.removed[key] || s.removed[dir+base64.StdEncoding.EncodeToString([]byte(name))]
+	return dir + base64.StdEncoding.EncodeToString([]byte(name))
 }
 
-func (s *bucketServer) stamp(info objstore.ObjectInfo) objstore.ObjectInfo {
+// removedDuringFault takes the key of a chunk as S3 has it.
+func (s *bucketServer) removedDuringFault(key string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	info.ModTime = s.written[info.Key]
-	return info
+	return s.removed[key] || s.removed[inDirectory(key)]
+}
+
+// isInWrongBucket takes the key of a chunk as S3 has it.
+func (s *bucketServer) isInWrongBucket(key string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	_, inS3 := s.written[objectID{storeS3, wrongBucket, key}]
+	_, inDir := s.written[objectID{storeDirectory, wrongBucket, inDirectory(key)}]
+	return inS3 || inDir
 }
 
 // bucketClient is the bucket as one process sees it: with latency and faults, and not at all once it is dead.
 type bucketClient struct {
 	objstore.Bucket
+	store   string
+	name    string
 	server  *bucketServer
 	process *process
+}
+
+// Name is how warnings name the bucket.
+func (b *bucketClient) Name() string {
+	if b.store == storeS3 {
+		return "s3 " + b.name
+	}
+	return b.Bucket.Name()
+}
+
+func (b *bucketClient) id(key string) objectID { return objectID{b.store, b.name, key} }
+
+func (b *bucketClient) stamp(info objstore.ObjectInfo) objstore.ObjectInfo {
+	b.server.mu.Lock()
+	defer b.server.mu.Unlock()
+	info.ModTime = b.server.written[b.id(info.Key)]
+	return info
 }
 
 // Unwrap lets the store find a directory behind the client.
@@ -207,10 +240,10 @@ func (b *bucketClient) write(ctx context.Context, key string, do func(context.Co
 	return b.request(ctx, key, func(ctx context.Context) error {
 		err := do(ctx)
 		if err == nil {
-			b.process.world.trace("%s writes %s", b.process.member, key)
+			b.process.world.trace("%s writes %s in %s %s", b.process.member, key, b.store, b.name)
 			b.server.mu.Lock()
 			defer b.server.mu.Unlock()
-			b.server.written[key] = time.Now()
+			b.server.written[b.id(key)] = time.Now()
 			if objectClass(key) == "chunk" && bytes.Contains(debug.Stack(), []byte("logstore/pkg/ingester.")) {
 				b.server.flushes[key] = time.Now()
 			}
@@ -219,25 +252,27 @@ func (b *bucketClient) write(ctx context.Context, key string, do func(context.Co
 	})
 }
 
-// sizeOnDisk returns the size of the blocks that an object takes in a directory, which logstore.max_bytes bounds.
-func sizeOnDisk(body []byte) int64 {
+// countBytes adds the blocks that an object takes in a directory, which logstore.max_bytes bounds.
+func (b *bucketClient) countBytes(body []byte) {
 	const block = 4096
-	return int64(len(body)+block-1) / block * block
+	if b.store == storeDirectory {
+		b.process.world.oracle.bytesWritten.Add(int64(len(body)+block-1) / block * block)
+	}
 }
 
 func (b *bucketClient) Put(ctx context.Context, key string, body []byte) error {
-	b.process.world.oracle.bytesWritten.Add(sizeOnDisk(body))
+	b.countBytes(body)
 	return b.write(ctx, key, func(ctx context.Context) error { return b.Bucket.Put(ctx, key, body) })
 }
 
 func (b *bucketClient) Create(ctx context.Context, key string, body []byte) error {
-	b.process.world.oracle.bytesWritten.Add(sizeOnDisk(body))
+	b.countBytes(body)
 	return b.write(ctx, key, func(ctx context.Context) error { return b.Bucket.Create(ctx, key, body) })
 }
 
 func (b *bucketClient) Delete(ctx context.Context, key string) error {
 	return b.request(ctx, key, func(ctx context.Context) error {
-		b.process.world.trace("%s removes %s", b.process.member, key)
+		b.process.world.trace("%s removes %s in %s %s", b.process.member, key, b.store, b.name)
 		if !b.process.world.calm() {
 			b.server.mu.Lock()
 			b.server.removed[key] = true
@@ -273,7 +308,7 @@ func (b *bucketClient) GetRange(ctx context.Context, key string, offset, length 
 func (b *bucketClient) Stat(ctx context.Context, key string) (objstore.ObjectInfo, error) {
 	return read(ctx, b, func(ctx context.Context) (objstore.ObjectInfo, error) {
 		info, err := b.Bucket.Stat(ctx, key)
-		return b.server.stamp(info), err
+		return b.stamp(info), err
 	})
 }
 
@@ -296,7 +331,7 @@ func list[T any](ctx context.Context, b *bucketClient, fn func(T) error,
 
 func (b *bucketClient) List(ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error) error {
 	return list(ctx, b, fn, func(ctx context.Context, add func(objstore.ObjectInfo) error) error {
-		return b.Bucket.List(ctx, prefix, func(info objstore.ObjectInfo) error { return add(b.server.stamp(info)) })
+		return b.Bucket.List(ctx, prefix, func(info objstore.ObjectInfo) error { return add(b.stamp(info)) })
 	})
 }
 

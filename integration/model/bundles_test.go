@@ -78,10 +78,10 @@ func (d *drawer) mergeBacklog() {
 
 // loseBundles does opLoseBundles, and counts the shared objects.
 func (w *world) loseBundles() {
-	var bucket objstore.Bucket = w.s3
+	var bucket objstore.Bucket = w.s3[rightBucket]
 	if w.cfg.Bucket != "s3" {
 		var err error
-		bucket, err = objstore.NewFilesystem(objstore.FilesystemConfig{Directory: w.sharedDir})
+		bucket, err = objstore.NewFilesystem(objstore.FilesystemConfig{Directory: w.bucketDir(w.members[0])})
 		w.must(err)
 	}
 	ctx := context.Background()

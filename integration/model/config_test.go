@@ -3,6 +3,7 @@
 package model
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
@@ -45,12 +46,15 @@ type Config struct {
 	Split       time.Duration
 	ShardBytes  string
 
-	// Retention is retention_period, and RetentionOfA the period of the streams {app="a"}; 0 keeps all lines.
-	Retention      time.Duration
-	RetentionOfA   time.Duration
-	MaxBytes       string
-	MaxDiskPercent int
+	Expiry
+	// ShortenAfter is logstore.shorten_retention_after, and DeleteDelay is compactor.retention_delete_delay.
+	ShortenAfter time.Duration `json:",omitempty"`
+	DeleteDelay  time.Duration `json:",omitempty"`
+	// LaterPeriods follow the period that Index and Bucket describe. A directory is local only if Bucket says so.
+	LaterPeriods []Period `json:",omitempty"`
 }
+
+func (c *Config) deleteDelay() time.Duration { return cmp.Or(c.DeleteDelay, 30*time.Second) }
 
 // The periods that the members are configured with. They are short, so that a history sees many cycles.
 const (
@@ -175,17 +179,9 @@ func seconds(d time.Duration) string { return fmt.Sprint(int64(d/time.Second), "
 
 // keys returns the settings that all members have.
 func (c *Config) keys(dir, bucketDir string) map[string]any {
-	store := "filesystem"
-	if c.Bucket == "s3" {
-		store = "s3"
-	}
 	keys := map[string]any{
 		"auth_enabled":       true,
 		"common.path_prefix": dir,
-		"schema_config.configs": []any{map[string]any{
-			"from": "2030-01-01", "store": c.Index, "schema": "v13", "object_store": store,
-			"index": map[string]any{"prefix": "index_", "period": "24h"},
-		}},
 		"storage_config.tsdb_shipper.resync_interval":   resyncInterval,
 		"storage_config.boltdb_shipper.resync_interval": resyncInterval,
 		"ingester.chunk_block_size":                     c.BlockSize,
@@ -197,8 +193,7 @@ func (c *Config) keys(dir, bucketDir string) map[string]any {
 		"ingester.lifecycler.min_ready_duration":        time.Second,
 		"compactor.compaction_interval":                 compactionInterval,
 		"compactor.retention_enabled":                   true,
-		"compactor.retention_delete_delay":              30 * time.Second,
-		"compactor.delete_request_store":                store,
+		"compactor.retention_delete_delay":              c.deleteDelay(),
 		"compactor.delete_request_cancel_period":        10 * time.Second,
 		"lbac.enabled":                                  true,
 		"logstore.all_tenants_queries":                  true,
@@ -212,18 +207,12 @@ func (c *Config) keys(dir, bucketDir string) map[string]any {
 		"limits_config.tsdb_max_bytes_per_shard":        c.ShardBytes,
 		"limits_config.retention_period":                c.Retention,
 		"logstore.merge_chunks_after":                   day,
-		"logstore.shorten_retention_after":              time.Duration(0),
+		"logstore.shorten_retention_after":              c.ShortenAfter,
 		"logstore.max_disk_percent":                     c.MaxDiskPercent,
 		"logstore.skip_index.enabled":                   c.SkipIndexes,
 		"logstore.columns.enabled":                      c.ColumnsDisk != "",
 	}
-	if c.Bucket == "s3" {
-		keys["storage_config.aws"] = map[string]any{"bucketnames": "logs", "region": "r", "endpoint": "127.0.0.1:1"}
-		keys["ruler.storage.type"], keys["ruler.storage.s3"] = "s3", keys["storage_config.aws"]
-	} else {
-		keys["ruler.storage.local.directory"] = bucketDir + "-rules"
-		keys["storage_config.filesystem.directory"] = bucketDir
-	}
+	c.addStoreKeys(keys, bucketDir)
 	if c.ColumnsDisk != "" {
 		keys["logstore.columns.disk_size"] = c.ColumnsDisk
 		// The chunks of a history are small, and need a large share for columns. Without any, all are built on demand.

@@ -16,6 +16,9 @@
 //
 // Some histories end with a rolling restart, or with a compactor that is behind (rolling_test.go, bundles_test.go).
 //
+// In the histories of TestModel/changes an operator also changes the retention or a size bound and changes it back,
+// adds a period with another store, or runs the cluster on the wrong bucket for a while (draw_changes_test.go).
+//
 // Some queries are repeated under a label policy or for all tenants, or are followed by a count of distinct values or
 // by alerts with lines (viewer_test.go, alert_test.go).
 //
@@ -25,13 +28,18 @@
 // # The model
 //
 // The model is a list of lines (oracle_test.go). A line is required once its push is acknowledged, and forbidden once
-// a delete request selects it. It is optional if its push failed, if retention may have removed it, or if as many
-// disks were lost or members forgotten before its flush as it surely had replicas.
+// a delete request selects it. It is optional if its push failed, if it may have expired, or if as many disks were lost
+// or members forgotten before its flush as it surely had replicas.
+//
+// A line may have expired only if the retention or a size bound has selected it for the whole of
+// logstore.shorten_retention_after. It is required again if the settings are corrected within
+// compactor.retention_delete_delay (expiry_test.go).
 //
 //   - An answer equals that of the reference evaluator over the required lines, or it is marked as incomplete by a
 //     warning or a status 5xx. Where lines are optional, it agrees with the lines that the same member lists.
 //   - Even an answer with a warning has the flushed lines, as long as the bucket can be read.
-//   - No answer has a forbidden line.
+//   - No answer has a forbidden line, and no change of settings makes a member forget a delete request.
+//   - An answer has the lines that went to the wrong bucket, or a warning (stores_test.go).
 //   - An alert has the newest of the lines that the reference evaluator counts for it.
 //   - No answer is marked as incomplete without need (promise_test.go). There is no need in a cluster that has been
 //     without faults for a while, if the bucket only fails writes, or 30 seconds after spare replicas have died or
@@ -46,7 +54,7 @@
 //
 //	go test ./integration/model                      the fixed seeds, and the histories in testdata
 //	LOGSTORE_SOAK=1h go test -timeout 0 ...          new seeds for an hour
-//	LOGSTORE_SEED=7 go test ...                      the history of one seed
+//	LOGSTORE_SEED=7 go test -run TestModel/faults    the history of one seed
 //	LOGSTORE_HISTORY=FILE go test ...                a history that a failure has saved; it is JSON and may be edited
 //	LOGSTORE_TRACE=1                                 prints operations, logs of the members and writes to the bucket
 //	LOGSTORE_SHRINK=5m                               the time for shortening a history; a minute, none for a saved one

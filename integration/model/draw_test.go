@@ -27,10 +27,9 @@ type drawer struct {
 	faults  []func()
 }
 
-func drawHistory(seed uint64) *History {
-	r := rand.New(rand.NewPCG(seed, 2))
-	h := &History{Seed: seed, Config: drawConfig(r)}
-	d := &drawer{Rand: r, cfg: &h.Config, logql: refeval.NewRandom(seed), deletes: r.IntN(3) > 0}
+// newDrawer chooses the windows, the panels and the kinds of faults of a history.
+func newDrawer(r *rand.Rand, h *History) *drawer {
+	d := &drawer{Rand: r, cfg: &h.Config, logql: refeval.NewRandom(h.Seed), deletes: r.IntN(3) > 0}
 	d.windows = r.Perm(windows)[:2+r.IntN(2)]
 	d.windows = append(d.windows, 4+r.IntN(2))
 	for range 6 {
@@ -52,6 +51,13 @@ func drawHistory(seed uint64) *History {
 	for range 1 + r.IntN(3) {
 		d.faults = append(d.faults, oneOf(r, faults...))
 	}
+	return d
+}
+
+func drawHistory(seed uint64) *History {
+	r := rand.New(rand.NewPCG(seed, 2))
+	h := &History{Seed: seed, Config: drawConfig(r)}
+	d := newDrawer(r, h)
 	if d.cfg.Members == 1 && d.cfg.ColumnsDisk != "" && r.IntN(2) == 0 {
 		d.squeeze()
 	}

@@ -54,21 +54,25 @@ type Op struct {
 	Members []int `json:",omitempty"`
 
 	Batch *Batch `json:",omitempty"`
-	// Batches are the pushes of a race.
+	// Batches are the pushes of a race, or those to the wrong bucket.
 	Batches  []*Batch  `json:",omitempty"`
 	Query    *Query    `json:",omitempty"`
 	Settings *Settings `json:",omitempty"`
-	// Sleep is the time that passes, the latency of a slow link, or the pause between the requests of a race.
+	Expiry   *Expiry   `json:",omitempty"`
+	Period   *Period   `json:",omitempty"`
+	// Sleep is the time that passes, the latency of a slow link, or the pause between the requests of a race or after
+	// a flush to the wrong bucket.
 	Sleep time.Duration `json:",omitempty"`
-	// Fault is the fault of a bucket or of a partition, or the kind of operation that a trap does.
+	// Fault is the fault of a bucket or of a partition, or the kind of operation by which a trap, a roll-out or the
+	// return from the wrong bucket ends a process.
 	Fault string `json:",omitempty"`
 	// Direction is the direction of a partition.
 	Direction string `json:",omitempty"`
 	// Object is the class of objects whose writes spring a trap, and After tells whether the write takes effect first.
 	Object string `json:",omitempty"`
 	After  bool   `json:",omitempty"`
-	// N is how often a query is asked, how many writes a trap lets pass, how many KiB a full disk has left, or how many
-	// KiB a slow link carries in a second.
+	// N is how often a query is asked, how many writes a trap lets pass, how many KiB a full disk has left, how many
+	// KiB a slow link carries in a second, or after how many pushes to the wrong bucket a member flushes.
 	N int `json:",omitempty"`
 }
 
@@ -166,6 +170,12 @@ func (o Op) String() string {
 	}
 	if o.Settings != nil {
 		parts = append(parts, fmt.Sprintf("%+v", *o.Settings))
+	}
+	if o.Expiry != nil {
+		parts = append(parts, fmt.Sprintf("%+v", *o.Expiry))
+	}
+	if p := o.Period; p != nil {
+		parts = append(parts, fmt.Sprintf("%s in %s, takes delete requests: %t", p.Index, p.Store, p.TakesDeletes))
 	}
 	if o.Sleep > 0 {
 		parts = append(parts, o.Sleep.String())

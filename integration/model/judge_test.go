@@ -29,6 +29,7 @@ const (
 	unavailable  = "an answer has a warning or an error without need"
 	refused      = "a write is refused without need"
 	forgotten    = "a restart invalidates the cached result of a past day"
+	unlisted     = "a delete request is forgotten"
 	stuck        = "the compactor does not do its work"
 	retained     = "deleted lines stay in the bucket"
 	inconsistent = "the index and the chunks in the bucket differ"
@@ -62,7 +63,8 @@ func (w *world) isComplete(m *member, params url.Values, r response, demanded bo
 	if !r.unavailable() && len(warnings) == 0 {
 		return true
 	}
-	if demanded {
+	needless := slices.DeleteFunc(slices.Clone(warnings), w.isAboutWrongBucket)
+	if demanded && (r.unavailable() || len(needless) > 0) {
 		w.fail(unavailable, "%s answers %s with warnings %q: %s", m, params["query"], warnings, r)
 	}
 	w.count("answers marked as incomplete")
@@ -73,13 +75,19 @@ func (w *world) isComplete(m *member, params url.Values, r response, demanded bo
 // with a size limit. Such a store does not wait for absent members, which may upload rows of the chunk afterwards
 // (docs/operations.md, "Corrupt data in the bucket"). No line is missing then, so the answer is judged as complete.
 func (w *world) isAboutLateRows(warning string) bool {
-	key, ok := strings.CutPrefix(warning, "lines may be missing: chunk ")
-	key, _, _ = strings.Cut(key, " ")
-	if !ok || w.cfg.MaxBytes == "" || !w.bucket.removedDuringFault(key) {
+	key, ok := missingChunk(warning)
+	if !ok || !w.oracle.hadMaxBytes() || !w.bucket.removedDuringFault(key) {
 		return false
 	}
 	w.count("warnings of chunks that were removed during a fault")
 	return true
+}
+
+// missingChunk returns the key of the chunk that a warning names.
+func missingChunk(warning string) (key string, ok bool) {
+	key, ok = strings.CutPrefix(warning, "lines may be missing: chunk ")
+	key, _, _ = strings.Cut(key, " ")
+	return key, ok
 }
 
 // fresh returns a selector that selects the same streams and that no cache has seen.
@@ -205,11 +213,16 @@ func (w *world) judgeListing(m *member, q listing, r response, demand func(*line
 	var missing []*line
 	for _, l := range w.oracle.within(q.viewer, time.Unix(0, q.params.Start), time.Unix(0, q.params.End)) {
 		if _, found := slices.BinarySearchFunc(visible, l, byTime); found {
+			if l.seenExpired && demand(l) == required {
+				l.seenExpired = false
+				w.count("lines seen back after an expiry")
+			}
 			continue
 		}
 		if demand(l) == required {
 			missing = append(missing, l)
 		} else if l.presence == required && w.calm() && w.oracle.mayExpire(l) {
+			l.seenExpired = true
 			w.count("lines seen expired")
 		}
 	}

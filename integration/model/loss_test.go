@@ -125,6 +125,6 @@ func (o *oracle) mayTransfer() {
 // allFlushed records that all members have flushed in a calm cluster.
 func (o *oracle) allFlushed() {
 	for _, l := range o.all {
-		l.stored, l.flushed = l.presence == required, true
+		l.stored, l.flushed = l.presence == required && !l.astray, true
 	}
 }

@@ -16,7 +16,6 @@ import (
 	"logstore/pkg/api"
 	"logstore/pkg/app"
 	"logstore/pkg/config"
-	"logstore/pkg/objstore"
 )
 
 // member is a machine of the cluster: an address and a disk, on which one process runs after the other.
@@ -37,6 +36,7 @@ type member struct {
 	started  time.Time
 	config   *config.Config
 	settings Settings
+	edition  int
 	// wasAlone is set while the member may have unflushed lines from its time as a single store.
 	wasAlone bool
 	// renames counts the changes of the name, and copies the times that the disk was replaced by its snapshot.
@@ -68,6 +68,7 @@ type process struct {
 	world    *world
 	member   *member
 	endpoint *endpoint
+	term     *term
 	cancel   context.CancelFunc
 	stopping bool
 	// ended is closed when the process has ended or was killed.
@@ -84,19 +85,6 @@ func (p *process) condition() (frozen, dead bool, bucketFault string, changed <-
 	return p.endpoint.frozen, p.endpoint.dead, p.member.bucketFault, n.changed
 }
 
-// openBucket opens the bucket without latency and faults.
-func (w *world) openBucket(where config.ObjectStore) (objstore.Bucket, error) {
-	if where.Kind != config.KindFilesystem {
-		return w.s3, nil
-	}
-	return objstore.NewFilesystem(objstore.FilesystemConfig{Directory: where.Directory})
-}
-
-func (p *process) openBucket(where config.ObjectStore) (objstore.Bucket, error) {
-	bucket, err := p.world.openBucket(where)
-	return &bucketClient{Bucket: bucket, server: &p.world.bucket, process: p}, err
-}
-
 // Write adds a line of the process's log to the trace.
 func (p *process) Write(line []byte) (int, error) {
 	if _, dead, _, _ := p.condition(); !dead {
@@ -107,11 +95,7 @@ func (p *process) Write(line []byte) (int, error) {
 
 // start runs a process on the member's disk. It does not wait until the process is ready.
 func (w *world) start(m *member, alone bool) {
-	bucketDir := w.sharedDir
-	if w.cfg.Bucket == "local" {
-		bucketDir = filepath.Join(m.disk.dir, "chunks")
-	}
-	text, err := w.cfg.file(m, bucketDir, alone)
+	text, err := w.cfg.file(m, w.bucketDir(m), alone)
 	w.must(err)
 	file := filepath.Join(w.dir, m.String()+".yaml")
 	w.must(os.WriteFile(file, text, 0o600))
@@ -121,7 +105,7 @@ func (w *world) start(m *member, alone bool) {
 	if w.cfg.NoWAL && !m.settings.NoWAL {
 		w.loseWAL(m, walRemoved)
 	}
-	m.settings = w.cfg.Settings
+	m.settings, m.edition = w.cfg.Settings, w.edition
 
 	p := &process{world: w, member: m, endpoint: &endpoint{net: w.net, ip: m.ip}, ended: make(chan struct{})}
 	env := app.Environment{
@@ -139,6 +123,8 @@ func (w *world) start(m *member, alone bool) {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	p.cancel, m.process = cancel, p
+	p.term = w.oracle.currentTerm()
+	p.term.processStarts()
 	go func() {
 		err := store.Run(ctx)
 		w.atRest(func() {
@@ -179,6 +165,7 @@ func (w *world) killAtRest(m *member) {
 		w.loseReplicas(m)
 	}
 	m.process = nil
+	p.term.processEnds()
 	p.endpoint.kill()
 	p.cancel()
 	close(p.ended)

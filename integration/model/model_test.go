@@ -27,8 +27,11 @@ const (
 	envShrink  = "LOGSTORE_SHRINK"
 )
 
-// histories is the number of fixed seeds.
-const histories = 40
+// The numbers of fixed seeds.
+const (
+	historiesOfFaults  = 40
+	historiesOfChanges = 10
+)
 
 // watchedMetrics show that histories reach the mechanisms whose work the answers do not show.
 var watchedMetrics = []string{
@@ -49,17 +52,45 @@ func TestModel(t *testing.T) {
 	if os.Getenv(envHistory) != "" {
 		t.Skip("TestHistory runs the file")
 	}
+	t.Run("faults", func(t *testing.T) {
+		runSeeds(t, historiesOfFaults, drawHistory, append([]string{
+			"shared objects",
+			"answers compared", "answers marked as incomplete", "lists of names judged", "tails judged",
+			"delete requests processed", "lines seen expired", "traps sprung",
+			"queries with a label policy", "queries of all tenants", "alerts judged",
+			"readers started", "results recalled",
+			"racing listings judged", "disks lost", "members forgotten", "chunks examined",
+			"answers demanded beside a silent member",
+			"operations: " + opLoseWAL, "operations: " + opRestore,
+			"operations: " + opRename, "operations: " + opConfigure,
+			"single stores joined", "dead names settled by time",
+		}, watchedMetrics...))
+	})
+	t.Run("changes", func(t *testing.T) {
+		runSeeds(t, historiesOfChanges, drawChanges, []string{
+			"operations: " + opExpiry, "lines seen expired", "lines seen back after an expiry",
+			"operations: " + opAddPeriod, "delete requests listed after a change",
+			"operations: " + opWrongBucket, "warnings of the wrong bucket",
+		})
+	})
+}
+
+// slots bounds the histories that run at a time.
+var slots = make(chan struct{}, runtime.GOMAXPROCS(0))
+
+// runSeeds runs the histories of some seeds. Together they must reach all that is listed.
+func runSeeds(t *testing.T, histories int, draw func(seed uint64) *History, mustReach []string) {
+	t.Parallel()
 	var (
 		mu     sync.Mutex
 		counts = map[string]int{}
 		wg     sync.WaitGroup
-		slots  = make(chan struct{}, runtime.GOMAXPROCS(0))
 	)
 	for seed := range difftest.Seeds(t, envSeed, histories) {
 		slots <- struct{}{}
 		wg.Go(func() {
 			defer func() { <-slots }()
-			h := drawHistory(seed)
+			h := draw(seed)
 			result := runIsolated(t, h)
 			if result.Violation != "" {
 				report(t, h, result)
@@ -79,17 +110,7 @@ func TestModel(t *testing.T) {
 	if counts["histories"] < histories {
 		return
 	}
-	for _, what := range append([]string{
-		"shared objects",
-		"answers compared", "answers marked as incomplete", "lists of names judged", "tails judged",
-		"delete requests processed", "lines seen expired", "traps sprung",
-		"queries with a label policy", "queries of all tenants", "alerts judged",
-		"readers started", "results recalled",
-		"racing listings judged", "disks lost", "members forgotten", "chunks examined",
-		"answers demanded beside a silent member",
-		"operations: " + opLoseWAL, "operations: " + opRestore, "operations: " + opRename, "operations: " + opConfigure,
-		"single stores joined", "dead names settled by time",
-	}, watchedMetrics...) {
+	for _, what := range mustReach {
 		assert.Positive(t, counts[what], "no history reaches this: %s", what)
 	}
 }

@@ -179,7 +179,8 @@ func (w *world) mayOmit(kind string, matchers []*labels.Matcher, l *line) bool {
 		return l.Line == ""
 	case kindLabels, kindValues:
 		lacks := func(m *labels.Matcher) bool { return !l.Stream.Has(m.Name) }
-		return w.cfg.Index == "boltdb-shipper" && slices.ContainsFunc(matchers, lacks)
+		isBoltDB := func(p Period) bool { return p.Index == "boltdb-shipper" }
+		return slices.ContainsFunc(w.cfg.periods(), isBoltDB) && slices.ContainsFunc(matchers, lacks)
 	}
 	return false
 }

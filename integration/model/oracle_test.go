@@ -11,7 +11,6 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
-	"logstore/internal/bytesize"
 	"logstore/pkg/logql/logqltest/refeval"
 	"logstore/pkg/logql/syntax"
 	pkgmodel "logstore/pkg/model"
@@ -57,6 +56,12 @@ type line struct {
 	replicas int
 	// flushed is set while no member has the line in its memory, its log or its hints.
 	flushed bool
+	// created is a time before the first push of the line.
+	created time.Time
+	// seenExpired is set while the last listing has lacked the line because of an expiry.
+	seenExpired bool
+	// astray is set if the line may have gone to the wrong bucket. No later flush makes it stored.
+	astray bool
 }
 
 // identityOf returns the text and the labels with which a query without stages returns an entry.
@@ -97,9 +102,12 @@ type oracle struct {
 	all     []*line
 	byTime  map[int64][]*line
 	deletes []*deleteRequest
+	// terms has the settings of expiry in the order of their changes.
+	terms []*term
 	// diskWasFull is set once another program has filled the disk, after which max_disk_percent may remove days.
 	diskWasFull bool
-	// bytesWritten is the size of all objects that were ever written. Below max_bytes no day may be removed.
+	// bytesWritten is the size of all objects that were ever written to a directory. Below max_bytes no day may be
+	// removed.
 	bytesWritten atomic.Int64
 	// bucketReadable is set while nothing keeps a member from reading the bucket.
 	bucketReadable bool
@@ -111,6 +119,7 @@ func newOracle(h *History) *oracle {
 		pool:           refeval.NewRandom(h.Seed).Entries(10*maxBatch, 0, time.Hour),
 		batches:        map[int][]*line{},
 		byTime:         map[int64][]*line{},
+		terms:          []*term{{Expiry: h.Config.Expiry}},
 		bucketReadable: true,
 	}
 }
@@ -142,7 +151,14 @@ func (o *oracle) linesOf(b *Batch) []*line {
 				e = edge
 			}
 		}
-		l := &line{Entry: e, identity: identityOf(&e), tenant: b.Tenant, batch: b.ID, presence: optional}
+		l := &line{
+			Entry:    e,
+			identity: identityOf(&e),
+			tenant:   b.Tenant,
+			batch:    b.ID,
+			presence: optional,
+			created:  time.Now(),
+		}
 		if o.find(l.tenant, l.Timestamp, l.identity) == nil {
 			lines, o.all = append(lines, l), append(o.all, l)
 			o.byTime[l.Timestamp] = append(o.byTime[l.Timestamp], l)
@@ -223,25 +239,6 @@ func (o *oracle) deleted(r *deleteRequest) {
 		}
 	}
 	o.deletes = append(o.deletes, r)
-}
-
-// retention returns the retention period of a line, 0 if it has none.
-func (o *oracle) retention(l *line) time.Duration {
-	if o.cfg.RetentionOfA > 0 && l.Stream.Get("app") == "a" {
-		return o.cfg.RetentionOfA
-	}
-	return o.cfg.Retention
-}
-
-// mayExpire reports whether retention may have removed a line by now.
-func (o *oracle) mayExpire(l *line) bool {
-	at := time.Unix(0, l.Timestamp)
-	if period := o.retention(l); period > 0 && time.Since(at) > period {
-		return true
-	}
-	limit, _ := bytesize.Parse(o.cfg.MaxBytes)
-	bySize := o.cfg.MaxBytes != "" && o.bytesWritten.Load() > int64(limit) || o.cfg.MaxDiskPercent > 0 && o.diskWasFull
-	return bySize && at.Before(time.Now().Truncate(day))
 }
 
 // pollTime is how long a member that missed the broadcast of a delete request may take to find it in the bucket.

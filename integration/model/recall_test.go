@@ -58,10 +58,10 @@ func (w *world) recall(op Op) {
 }
 
 // indexWrites returns when each index file was written.
-func (s *bucketServer) indexWrites() map[string]time.Time {
+func (s *bucketServer) indexWrites() map[objectID]time.Time {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	files := maps.Clone(s.written)
-	maps.DeleteFunc(files, func(key string, _ time.Time) bool { return objectClass(key) != "index" })
+	maps.DeleteFunc(files, func(o objectID, _ time.Time) bool { return objectClass(o.key) != "index" })
 	return files
 }

@@ -3,6 +3,7 @@
 package model
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -15,9 +16,15 @@ import (
 )
 
 // findDeletedSkipIndex decodes all skip indexes in all bundles and shared objects, whether their chunks exist or not.
-func (w *world) findDeletedSkipIndex(b *fsck.Bucket) string {
+func (w *world) findDeletedSkipIndex(b *fsck.Bucket) (message string) {
+	for _, store := range b.Chunks {
+		message = cmp.Or(message, w.findDeletedSkipIndexIn(store.Bucket))
+	}
+	return message
+}
+
+func (w *world) findDeletedSkipIndexIn(in objstore.Bucket) string {
 	ctx := context.Background()
-	in := b.Chunks[b.Periods[0].ObjectStore].Bucket
 	var objects []skipstore.ListedBundle
 	w.must(in.List(ctx, skipstore.BundlePrefix, func(o objstore.ObjectInfo) error {
 		name, ok := skipstore.ParseBundleKey(o.Key)

@@ -21,18 +21,17 @@ const flushTime = 8 * time.Second
 
 // world is a cluster with all that is around it, and the model that judges it.
 type world struct {
-	seed      uint64
-	cfg       *Config
-	oracle    *oracle
-	dir       string
-	sharedDir string
-	net       *memNetwork
-	s3        *objstoretest.Memory
-	bucket    bucketServer
-	redis     sync.Map
-	client    *http.Client
-	members   []*member
-	verbose   bool
+	seed    uint64
+	cfg     *Config
+	oracle  *oracle
+	dir     string
+	net     *memNetwork
+	s3      map[string]*objstoretest.Memory
+	bucket  bucketServer
+	redis   sync.Map
+	client  *http.Client
+	members []*member
+	verbose bool
 	// resting is the semaphore of atRest.
 	resting chan struct{}
 	// finish reports the result and ends the process.
@@ -50,23 +49,31 @@ type world struct {
 	sure      Settings
 	deadNames []*deadName
 	nonce     int
+	// edition counts the changes of the expiry and of the periods.
+	edition int
+	// bucketName is the bucket of the processes that start now, and wasAstray is set once that was the wrong bucket.
+	bucketName string
+	wasAstray  bool
 }
 
 // run runs a history in a synctest bubble. It does not return: finish ends the process.
 func run(h *History, dir string, finish func(Result)) {
 	time.Sleep(time.Until(h.Config.Start))
 	w := &world{
-		seed:      h.Seed,
-		cfg:       &h.Config,
-		sure:      h.Config.Settings,
-		oracle:    newOracle(h),
-		dir:       dir,
-		sharedDir: filepath.Join(dir, "bucket"),
-		net:       newMemNetwork(h.Config.Latency),
-		episode:   newEpisode(),
-		s3:        objstoretest.NewMemory(),
+		seed:       h.Seed,
+		cfg:        &h.Config,
+		sure:       h.Config.Settings,
+		oracle:     newOracle(h),
+		dir:        dir,
+		bucketName: rightBucket,
+		net:        newMemNetwork(h.Config.Latency),
+		episode:    newEpisode(),
+		s3: map[string]*objstoretest.Memory{
+			rightBucket: objstoretest.NewMemory(),
+			wrongBucket: objstoretest.NewMemory(),
+		},
 		bucket: bucketServer{
-			written: map[string]time.Time{},
+			written: map[objectID]time.Time{},
 			removed: map[string]bool{},
 			flushes: map[string]time.Time{},
 		},
@@ -156,6 +163,16 @@ func (w *world) apply(op Op) {
 		w.startMembers(op.Members)
 	case opConfigure:
 		w.configure(*op.Settings)
+	case opExpiry:
+		w.changeExpiry(*op.Expiry)
+	case opAddPeriod:
+		w.addPeriod(*op.Period)
+	case opRollOut:
+		w.rollOut(op.Fault)
+	case opNight:
+		w.passNight()
+	case opWrongBucket:
+		w.useWrongBucket(op)
 	case opSnapshot:
 		w.atRest(func() { w.snapshotAtRest(w.members[op.Members[0]]) })
 	case opStop, opKill, opWipe:
@@ -299,6 +316,22 @@ func (w *world) startAll() {
 	time.Sleep(3 * time.Second)
 }
 
+// stopAll stops or kills all members, and waits for their end.
+func (w *world) stopAll(kind string) {
+	w.apply(Op{Kind: kind, Members: w.indexes()})
+	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
+	defer cancel()
+	for _, m := range w.members {
+		if p := m.process; p != nil {
+			select {
+			case <-p.ended:
+			case <-ctx.Done():
+				w.fail(unavailable, "%s does not stop", m)
+			}
+		}
+	}
+}
+
 // settle ends all faults and waits until the cluster is calm.
 func (w *world) settle() {
 	w.bucket.setTrap(nil)
@@ -342,18 +375,7 @@ func (w *world) flush(indexes []int) {
 func (w *world) checkBucket() {
 	w.apply(Op{Kind: opSettle})
 	lastFault := w.disturbed
-	w.apply(Op{Kind: opStop, Members: w.indexes()})
-	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
-	defer cancel()
-	for _, m := range w.members {
-		if p := m.process; p != nil {
-			select {
-			case <-p.ended:
-			case <-ctx.Done():
-				w.fail(unavailable, "%s does not stop", m)
-			}
-		}
-	}
+	w.stopAll(opStop)
 	m := w.members[0]
 	if w.cfg.Bucket != "local" {
 		var err error
@@ -365,7 +387,7 @@ func (w *world) checkBucket() {
 	w.startAll()
 	w.disturbed = time.Time{}
 	w.checkAll()
-	time.Sleep(10 * time.Minute)
+	time.Sleep(10*time.Minute + w.cfg.DeleteDelay)
 	w.checkAll()
 	w.checkCompactorDone()
 	w.checkObjects(m, lastFault)

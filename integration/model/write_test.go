@@ -82,24 +82,28 @@ func (w *world) allKnowDeletes() {
 	}
 }
 
+// statusOf returns the status with which a member lists a delete request. It is empty if the member does not list it.
+func (w *world) statusOf(m *member, request *deleteRequest) string {
+	var list []struct {
+		ID     string `json:"request_id"`
+		Status string
+	}
+	r := w.send(m, request.tenant, http.MethodGet, "/loki/api/v1/delete", nil, nil)
+	if json.Unmarshal(r.body, &list) == nil {
+		for _, listed := range list {
+			if listed.ID == request.id {
+				return listed.Status
+			}
+		}
+	}
+	return ""
+}
+
 // isProcessed reports whether all members list a delete request as processed.
 func (w *world) isProcessed(request *deleteRequest) bool {
 	for _, m := range w.members {
-		if w.cfg.isReader(m.index) && !m.serving() {
-			continue
-		}
-		var list []struct {
-			ID     string `json:"request_id"`
-			Status string
-		}
-		r := w.send(m, request.tenant, http.MethodGet, "/loki/api/v1/delete", nil, nil)
-		found := false
-		if json.Unmarshal(r.body, &list) == nil {
-			for _, listed := range list {
-				found = found || listed.ID == request.id && listed.Status == "processed"
-			}
-		}
-		if !found {
+		absentReader := w.cfg.isReader(m.index) && !m.serving()
+		if !absentReader && w.statusOf(m, request) != "processed" {
 			return false
 		}
 	}
@@ -127,7 +131,7 @@ func (w *world) checkCompactorDone() {
 	for _, tenant := range tenants {
 		visible, _ := w.list(w.members[0], tenant, allWindows)
 		for _, l := range visible {
-			if period := w.oracle.retention(l); period > 0 && time.Since(time.Unix(0, l.Timestamp)) > period+day {
+			if period := w.cfg.retention(l); period > 0 && time.Since(time.Unix(0, l.Timestamp)) > period+day {
 				w.fail(stuck, "retention has not removed %s", l)
 			}
 		}
