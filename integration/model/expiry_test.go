@@ -75,7 +75,9 @@ func (o *oracle) selectsBySize(e *Expiry, l *line) bool {
 	tooLarge := e.MaxBytes != "" && o.bytesWritten.Load() > int64(limit)
 	tooFull := e.MaxDiskPercent > 0 && o.diskWasFull
 	at := time.Unix(0, l.Timestamp)
-	return (tooLarge || tooFull) && at.Before(time.Now().Truncate(day)) && o.cfg.storeAt(at) == storeDirectory
+	// A chunk that crosses midnight is in the store of its first day.
+	onDisk := o.cfg.storeAt(at) == storeDirectory || o.cfg.storeAt(at.Add(-day)) == storeDirectory
+	return (tooLarge || tooFull) && onDisk && at.Before(time.Now().Truncate(day))
 }
 
 // mayExpire reports whether a line may be absent because of the retention or a size bound.
