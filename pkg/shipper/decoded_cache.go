@@ -1,6 +1,7 @@
 package shipper
 
 import (
+	"runtime"
 	"sync"
 	"time"
 
@@ -23,6 +24,9 @@ type decodedCache[V interface{ bytes() int64 }] struct {
 	size  prometheus.Gauge
 	// decoding deduplicates concurrent decodes of a value.
 	decoding singleflight.Group
+	// decoders bounds the concurrent decodes by the processors. A decode allocates several times its result, and a
+	// lookup opens many days at once.
+	decoders chan struct{}
 
 	mu     sync.Mutex
 	values *lru.Cache[fileKey, *decoded[V]]
@@ -41,7 +45,12 @@ const (
 )
 
 func newDecodedCache[V interface{ bytes() int64 }](limit int64, size prometheus.Gauge) *decodedCache[V] {
-	return &decodedCache[V]{limit: limit, size: size, values: lru.New[fileKey, *decoded[V]](limit)}
+	return &decodedCache[V]{
+		limit:    limit,
+		size:     size,
+		decoders: make(chan struct{}, max(runtime.GOMAXPROCS(0), 2)),
+		values:   lru.New[fileKey, *decoded[V]](limit),
+	}
 }
 
 // find returns a value if it is cached.
@@ -61,6 +70,8 @@ func (c *decodedCache[V]) get(key fileKey, decode func() (V, error)) (V, error) 
 		return value, nil
 	}
 	value, err, _ := c.decoding.Do(key.path+"\x00"+key.tenant, func() (any, error) {
+		c.decoders <- struct{}{}
+		defer func() { <-c.decoders }()
 		value, err := decode()
 		if err == nil {
 			c.put(key, value)

@@ -43,7 +43,8 @@ type CacheConfig struct {
 	MemoryBytes int64
 	// MaxOpenFiles bounds the open files.
 	MaxOpenFiles int
-	// Parallelism bounds the concurrent downloads of a lookup, and the tables that it reads concurrently.
+	// Parallelism bounds the tables that a lookup opens concurrently, and the concurrent downloads of each. The bytes
+	// of all downloads are bounded, too (download_room.go).
 	Parallelism int
 }
 
@@ -54,7 +55,7 @@ var DefaultCacheConfig = CacheConfig{
 	ResyncInterval: 5 * time.Minute,
 	MemoryBytes:    256 << 20,
 	MaxOpenFiles:   1024,
-	Parallelism:    8,
+	Parallelism:    64,
 }
 
 // DefaultTSDBCacheConfig is the same for the files of store tsdb.
@@ -94,6 +95,8 @@ type downloads struct {
 	unpack func(object schema.IndexFile, path string, r io.Reader, admit func(bytes int) error) error
 	// account has the bytes of the copies in the budget of the disk.
 	account *diskbudget.Account
+	// inFlight bounds the bytes of running downloads.
+	inFlight downloadRoom
 	// names are the tables in the bucket, by period.
 	names []tableNames
 
@@ -115,7 +118,7 @@ func newDownloads(cfg CacheConfig, store string, s *Shipper, deps Deps, p *pool,
 	return &downloads{
 		cfg: cfg, store: store, periods: deps.Periods, bucket: deps.Bucket, logger: s.logger, metrics: m, now: time.Now, pool: p,
 		s: s, unpack: unpackIndex, names: make([]tableNames, len(deps.Periods)), tables: make(map[tableKey]*remoteTable),
-		disk: lru.New[string, int64](math.MaxInt64),
+		disk: lru.New[string, int64](math.MaxInt64), inFlight: newDownloadRoom(),
 	}
 }
 

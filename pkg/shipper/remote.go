@@ -36,6 +36,8 @@ type remoteFile struct {
 	path string
 	// lost is the last error of an object that could not be read; the table's mutex guards it.
 	lost outage
+	// size is that of the object in the last listing, zero if no listing had it.
+	size atomic.Int64
 	// adopted is set for the copy of an earlier run until it is checked.
 	adopted atomic.Bool
 }
@@ -67,10 +69,10 @@ func (t *remoteTable) empty() (listed time.Time, empty bool) {
 func (t *remoteTable) list(ctx context.Context) error {
 	began := t.c.now()
 	prefix := t.keyPrefix()
-	found := make(map[schema.IndexFile]bool)
+	found, sizes := make(map[schema.IndexFile]bool), make(map[schema.IndexFile]int64)
 	err := t.bucket().List(ctx, prefix, func(o objstore.ObjectInfo) error {
 		if f, ok := schema.ParseIndexKey(prefix, o.Key); ok && !isPartial(f.Name) {
-			found[f] = true
+			found[f], sizes[f] = true, o.Size
 		}
 		return nil
 	})
@@ -93,6 +95,7 @@ func (t *remoteTable) list(ctx context.Context) error {
 		if t.files[object] == nil {
 			t.files[object] = &remoteFile{object: object, path: t.localPath(object)}
 		}
+		t.files[object].size.Store(sizes[object])
 	}
 	t.listed = later(began, t.listed)
 	t.mu.Unlock()
@@ -275,6 +278,11 @@ func (t *remoteTable) download(ctx context.Context, f *remoteFile) (file openedF
 	if lastErr != nil && t.isRecent() {
 		return file, fmt.Errorf("%w: %w", errUnavailable, lastErr)
 	}
+	release, err := t.c.inFlight.acquire(ctx, f.size.Load())
+	if err != nil {
+		return file, err
+	}
+	defer release()
 	for range downloadAttempts {
 		file, err = t.fetchAnywhere(ctx, f)
 		t.c.metrics.downloads.WithLabelValues(status(err)).Inc()
