@@ -192,6 +192,9 @@ const (
 
 // Select implements logql.Queryable.
 func (s *Store) Select(ctx context.Context, sel logql.Selection) ([]logql.Stream, error) {
+	if id, err := tenant.ID(ctx); err == nil {
+		s.skipIndexes.ListAhead(ctx, id, sel.Interval)
+	}
 	series, err := s.find(ctx, sel, Index.Select)
 	if err != nil {
 		return nil, err
@@ -212,6 +215,7 @@ func (s *Store) Select(ctx context.Context, sel logql.Selection) ([]logql.Stream
 			}
 		}
 	})
+	queryBatch.Shard = sel.ShardCount > 1
 	for i := range series {
 		from := len(chunks)
 		for k := range series[i].Chunks {

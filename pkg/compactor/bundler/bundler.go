@@ -50,6 +50,10 @@ type Bundler struct {
 	memory  *semaphore.Weighted
 	// changed is set when the index of a past day has changed.
 	changed atomic.Bool
+	// openChanged is the same for the days that are not past. removeOpenAt is when their replaced bundles may be
+	// removed; zero if there are none.
+	openChanged  atomic.Bool
+	removeOpenAt time.Time
 	// idleUntil is when tables are listed again after a pass that left nothing to do.
 	idleUntil time.Time
 	// unreadable has the unreadable chunks of tables without a note, as keys.
@@ -85,12 +89,15 @@ func (s *Bundler) Register(r prometheus.Registerer) {
 	s.memory = semaphore.NewWeighted(s.Memory)
 	s.backlog = compactor.NewBacklog("skip_indexes", s.Now, r)
 	s.metrics = newMetrics(r, s.backlog)
+	s.openChanged.Store(true)
 }
 
 // Changed tells the bundler that the index of a day has new files, so that the next pass does not stay idle.
 func (s *Bundler) Changed(day int64) {
 	if pastDays(s.Now()).Contains(day) {
 		s.changed.Store(true)
+	} else {
+		s.openChanged.Store(true)
 	}
 }
 
@@ -123,6 +130,10 @@ func (p *pass) outOfTime() bool { return p.PassTime > 0 && p.Now().Sub(p.began) 
 // Pass builds missing skip indexes of some chunks, and merges bundles, those of the newest days first. The failure of
 // one table does not stop the others.
 func (s *Bundler) Pass(ctx context.Context) error {
+	return errors.Join(s.mergeOpenDays(ctx, s.Now()), s.passOverPastDays(ctx))
+}
+
+func (s *Bundler) passOverPastDays(ctx context.Context) error {
 	now := s.Now()
 	if !s.changed.Swap(false) && now.Before(s.idleUntil) {
 		return nil

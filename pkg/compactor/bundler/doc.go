@@ -1,6 +1,6 @@
-// Package bundler maintains the skip indexes of past days while the store runs. It builds missing ones, and merges the
-// small bundles of a day into large ones. Each pass of the compactor calls Bundler.Pass, which does a part of this
-// work. Queries never wait for it.
+// Package bundler maintains the skip indexes while the store runs. It builds the missing ones of past days, and merges
+// the small bundles of a day into large ones, also before the day is over (open_days.go). Each pass of the compactor
+// calls Bundler.Pass, which does a part of this work. Queries never wait for it.
 //
 // Terms:
 //

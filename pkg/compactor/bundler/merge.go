@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/cespare/xxhash/v2"
@@ -50,17 +49,6 @@ func memoryFor(size int64) int64 { return size + 2*min(size, maxBundle) }
 // mergedState returns the state in the key of a merged bundle. Equal bundles get equal keys.
 func mergedState(generation int, data []byte) string {
 	return fmt.Sprintf("%sg%xh%016x", skipstore.BundleVersions, generation, xxhash.Sum64(data))
-}
-
-// generationOf returns the generation in a state. The states that members and earlier releases write have none.
-func generationOf(state string) int {
-	_, rest, _ := strings.Cut(state, "g")
-	digits, _, _ := strings.Cut(rest, "h")
-	generation, err := strconv.ParseUint(digits, 16, 24)
-	if err != nil {
-		return 0
-	}
-	return int(generation)
 }
 
 // keptRow is a skip index that a task copies.

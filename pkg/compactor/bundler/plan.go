@@ -93,7 +93,7 @@ func assignOwners(
 ) (candidates []*candidate, missing []model.ChunkRef) {
 	directoryOf := make(map[*candidate]*skipindex.Bundle, len(bundles))
 	for i := range bundles {
-		c := &candidate{Source: Source{ListedBundle: bundles[i]}, generation: generationOf(bundles[i].State)}
+		c := &candidate{Source: Source{ListedBundle: bundles[i]}, generation: bundles[i].Generation()}
 		candidates, directoryOf[c] = append(candidates, c), directories[i]
 	}
 	slices.SortFunc(candidates, func(x, y *candidate) int {

@@ -17,6 +17,9 @@ import (
 // bundles that may have those of all chunks. Each read includes adjacent skip indexes of the batch. A QueryBatch is for
 // one Store and safe for concurrent use.
 type QueryBatch struct {
+	// Shard is set if the chunks are those of one shard of a query. The other shards will need the skip indexes that lie
+	// between them, so these are cached, too.
+	Shard  bool
 	chunks iter.Seq[model.ChunkRef]
 
 	once   sync.Once
@@ -33,12 +36,14 @@ type wantedBundles struct {
 	refs []model.ChunkRef
 	// inShared is set if the bundles are sections of shared objects. All chunks then begin on one day.
 	inShared bool
+	// shard is QueryBatch.Shard.
+	shard bool
 
 	planning shared[struct{}]
 	planned  atomic.Bool
 	bundles  intervals[*wantedBundle]
 
-	// mu guards sharedDays, and the fields asked and ahead of the bundles.
+	// mu guards sharedDays, and the fields used and ahead of the bundles.
 	mu sync.Mutex
 	// sharedDays has the sections of shared objects, for the days on which the tenant's own bundles lack a chunk.
 	sharedDays map[int64]*wantedBundles
@@ -52,14 +57,20 @@ type wantedBundle struct {
 	refs []model.ChunkRef
 	// roomy is set if everything that the query may read of bundles fits into the cache.
 	roomy bool
-	// number is the index of the bundle, oldest first. asked is set after the query has read from the bundle, ahead
-	// after its readahead has begun. The mutex of the wantedBundles guards both.
-	number       int
-	asked, ahead bool
+	// among are the bundles of the batch, and number is the index of this one, oldest first.
+	among  *wantedBundles
+	number int
+	// replaced is set if a merged bundle probably has all skip indexes of this one.
+	replaced bool
+	// used are the parts that the query has read from the bundle, ahead those whose readahead has begun.
+	used  partsRead
+	ahead partsRead
 
 	planning shared[struct{}]
 	// plan is the current read plan.
 	plan atomic.Pointer[readPlan]
+	// opened is set when the batch has read the middle of the bundle.
+	opened atomic.Pointer[openedBundle]
 }
 
 const (
@@ -73,7 +84,7 @@ const (
 	// maxPerWanted is the number of bytes of a small bundle that may be read for each requested skip index.
 	maxPerWanted = 128 << 10
 	// rangesAtOnce bounds the concurrent requests of one run.
-	rangesAtOnce = 4
+	rangesAtOnce = 16
 )
 
 // ownerOf returns the bucket and the tenant whose bundles may have a chunk.
@@ -89,7 +100,7 @@ func (s *Store) wantedWith(ref model.ChunkRef, f *QueryBatch) *wantedBundles {
 			key := s.ownerOf(member)
 			w := f.owners[key]
 			if w == nil {
-				w = &wantedBundles{bundleOwner: key}
+				w = &wantedBundles{bundleOwner: key, shard: f.Shard}
 				f.owners[key] = w
 			}
 			if len(w.refs) == cap(w.refs) {
@@ -136,14 +147,15 @@ func (s *Store) readWanted(
 	if err := s.findBundles(ctx, w); err != nil {
 		return nil, err
 	}
-	for bundle := range w.bundles.at(ref.From) {
-		if !bundle.holds(ref) {
-			continue
-		}
-		s.readAhead(ctx, w, bundle, want)
-		o, err := s.readFromBundle(ctx, bundle, ref, want)
-		if o != nil || err != nil {
-			return o, err
+	for _, replaced := range [2]bool{false, true} {
+		for bundle := range w.bundles.at(ref.From) {
+			if bundle.replaced != replaced || !bundle.holds(ref) {
+				continue
+			}
+			o, err := s.readFromBundle(ctx, bundle, ref, want)
+			if o != nil || err != nil {
+				return o, err
+			}
 		}
 	}
 	return nil, nil
@@ -167,6 +179,10 @@ func (s *Store) findBundles(ctx context.Context, w *wantedBundles) error {
 			return struct{}{}, err
 		}
 		w.bundles = newWantedBundles(bundles, w.bucket, w.refs, s.cache.ring.Limit()/2)
+		for _, p := range w.bundles.list {
+			p.among = w
+		}
+		markReplaced(w.bundles.list)
 		w.planned.Store(true)
 		return struct{}{}, nil
 	})
@@ -196,6 +212,22 @@ func newWantedBundles(bundles intervals[*bundleInfo], bucket objstore.Bucket, re
 		p.roomy = room >= 0
 	}
 	return out
+}
+
+// markReplaced marks the bundles that a merged one covers and postdates. The sources of a merge stay in the bucket for
+// BundleGrace. A wrong mark costs a round trip: marked bundles are read for the chunks that all others lack.
+func markReplaced(bundles []*wantedBundle) {
+	for _, merged := range bundles {
+		if merged.generation == 0 {
+			continue
+		}
+		for _, p := range bundles {
+			covered := merged.First <= p.First && p.Last <= merged.Last
+			if covered && p.generation < merged.generation && !p.ModTime.After(merged.ModTime) {
+				p.replaced = true
+			}
+		}
+	}
 }
 
 // bridgedGap returns the largest gap between two parts of the bundle that is cheaper to read than to skip.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -68,6 +69,18 @@ func ParseBundleKey(key string) (n BundleName, ok bool) {
 	n.Middle.To = n.Middle.From + size
 	first, end := n.Days()
 	return n, k >= 5 && n.Key() == key && first <= end && end-first < maxDays
+}
+
+// Generation returns the generation in the state of a merged bundle. The states that members and earlier releases write
+// have none, which is 0.
+func (n BundleName) Generation() int {
+	_, rest, _ := strings.Cut(n.State, "g")
+	digits, _, _ := strings.Cut(rest, "h")
+	generation, err := strconv.ParseUint(digits, 16, 24)
+	if err != nil {
+		return 0
+	}
+	return int(generation)
 }
 
 // Days returns the first and the last day on which chunks of the bundle begin.
@@ -155,12 +168,16 @@ type bundleInfo struct {
 	ListedBundle
 	// key identifies the bundle in the cache of directories.
 	key string
+	// generation is that of its name.
+	generation int
 	// damaged is set after an error. The bundle is not read again before the next listing.
 	damaged atomic.Bool
 	opening shared[openedBundle]
 }
 
-func newBundleInfo(b *ListedBundle) *bundleInfo { return &bundleInfo{ListedBundle: *b, key: b.ID()} }
+func newBundleInfo(b *ListedBundle) *bundleInfo {
+	return &bundleInfo{ListedBundle: *b, key: b.ID(), generation: b.Generation()}
+}
 
 func (p *bundleInfo) span() (first, last int64) { return p.First, p.Last }
 

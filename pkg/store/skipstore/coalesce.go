@@ -71,11 +71,14 @@ func (s *Store) runOf(ctx context.Context, p *wantedBundle, plan *readPlan, run 
 }
 
 // runsOf groups the chunks, which are sorted, into runs whose wanted parts are close to each other in the bundle.
-// bridged is the largest gap between two parts that is read with them.
-func runsOf(d *skipindex.Bundle, refs []model.ChunkRef, want skipindex.Parts, bridged int) (out []*bundleRun) {
+// The runs include the heads of the skip indexes if heads is set. bridged is the largest gap between two parts that is
+// read with them. A run begins and ends with a chunk that the bundle has.
+func runsOf(
+	d *skipindex.Bundle, refs []model.ChunkRef, want skipindex.Parts, heads bool, bridged int,
+) (out []*bundleRun) {
 	var last, parts []skipindex.ByteRange
 	end := func(begin, end int) {
-		if last != nil {
+		if end > begin {
 			run := &bundleRun{refs: refs[begin:end]}
 			for _, e := range last {
 				if e.Len() > 0 {
@@ -85,31 +88,32 @@ func runsOf(d *skipindex.Bundle, refs []model.ChunkRef, want skipindex.Parts, br
 			out = append(out, run)
 		}
 	}
-	begin := 0
+	begin, next := 0, 0
 	for i, ref := range refs {
 		at, ok := d.Find(ref)
 		if !ok {
 			continue
 		}
-		parts = wantedOf(parts, &at, want)
+		parts = wantedOf(parts, &at, want, heads)
 		gap, filled := 0, 0
 		for k := range last {
 			gap, filled = gap+parts[k].From-last[k].To, filled+min(1, last[k].Len())
 		}
-		if last == nil || gap > maxGap || sizeOf(last) > maxRun*(1+filled)/2 {
-			end(begin, i)
+		if next == 0 || gap > maxGap || sizeOf(last) > maxRun*(1+filled)/2 {
+			end(begin, next)
 			last, begin = append([]skipindex.ByteRange{}, parts...), i
 		}
 		for k := range last {
 			last[k].To = parts[k].To
 		}
+		next = i + 1
 	}
-	end(begin, len(refs))
+	end(begin, next)
 	return out
 }
 
 // wantedOf returns the positions of the wanted parts of a skip index, ascending. It reuses out.
-func wantedOf(out []skipindex.ByteRange, at *skipindex.Location, want skipindex.Parts) []skipindex.ByteRange {
+func wantedOf(out []skipindex.ByteRange, at *skipindex.Location, want skipindex.Parts, head bool) []skipindex.ByteRange {
 	out = out[:0]
 	for g := range want.EachGroup {
 		out = append(out, at.Group(g))
@@ -117,6 +121,9 @@ func wantedOf(out []skipindex.ByteRange, at *skipindex.Location, want skipindex.
 	slices.Reverse(out)
 	if want.Has(skipindex.Columns) {
 		out = append(out, at.Columns)
+	}
+	if head {
+		out = append(out, at.Head)
 	}
 	for z := range want.EachZone {
 		out = append(out, at.Zone(z))
@@ -138,7 +145,10 @@ func (s *Store) readRun(ctx context.Context, p *wantedBundle, plan *readPlan, ru
 	if err != nil {
 		return nil, nil //nolint:nilerr // it was counted, and the query reads the chunks
 	}
-	out := &runBytes{directory: plan.directory, ranges: append(read, plan.heads), parts: plan.want}
+	out := &runBytes{directory: plan.directory, ranges: read, parts: plan.want}
+	if opened := p.opened.Load(); opened != nil {
+		out.ranges = append(out.ranges, bundleRange{p.Middle.From, opened.middle})
+	}
 	if out.directory == nil {
 		out.directory = s.bundles.directory(p.key)
 	}
@@ -146,6 +156,10 @@ func (s *Store) readRun(ctx context.Context, p *wantedBundle, plan *readPlan, ru
 		if out.directory, err = s.takeDirectory(p.bundleInfo, read.cut(p.Middle)); err != nil {
 			return nil, nil //nolint:nilerr // as above
 		}
+	}
+	if run.whole && !objstore.IsDirectory(p.bucket) {
+		// The query may need other parts next. The copy frees the rest of the bytes.
+		p.opened.Store(&openedBundle{out.directory, slices.Clone(read.cut(p.Middle))})
 	}
 	s.unpack(p, run, out)
 	return out, nil

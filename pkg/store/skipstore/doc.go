@@ -7,14 +7,15 @@
 //   - cache: the records of skip indexes that were read or written, in memory-mapped files with LRU eviction
 //     (mmap_cache.go). Queries read single fields of a record without decoding it. Missing skip indexes are cached, too.
 //   - bundle: an object with the skip indexes of many chunks of a tenant and a day. FlushBuffer writes bundles of new
-//     chunks, and package bundler merges those of past days. A query lists the bundles of its own days (lists.go).
+//     chunks, and package bundler merges them. A query lists the bundles of its own days (lists.go).
 //   - shared object: the small bundles of many tenants in one object, each in a section (shared_objects.go). A query
 //     looks there for the chunks that the tenant's own bundles lack.
 //   - write buffer: the skip indexes that FlushBuffer will upload. A process that is killed loses them. Results stay correct:
 //     queries read the chunks instead, until package bundler has rebuilt the skip indexes after the end of the day.
 //   - Erasure: the removal of single skip indexes from the bucket, for delete requests (erase.go).
 //   - QueryBatch: the chunks of one query. Its missing skip indexes are read with coalesced range requests (coalesce.go). A
-//     query that proceeds through the bundles of several days reads the next ones ahead (readahead.go).
+//     miss also reads the same parts from the bundles of its other days, so that a month takes one round trip
+//     (readahead.go).
 //
 // The skip index of a small chunk that has none is built and cached when a query first reads the chunk. A damaged skip
 // index counts as missing, and the chunk is read instead.

@@ -21,7 +21,7 @@ const (
 	// listUnusedFor is the time after which a list that no query has used is dropped.
 	listUnusedFor = 3 * negativeFor
 	// requestsAtOnce bounds the concurrent listings of a query, and the concurrent reads of directories.
-	requestsAtOnce = 16
+	requestsAtOnce = 64
 )
 
 // bundleList is the cached listing of the bundles of a tenant and a day. The mutex of the bundleCache guards it.
@@ -143,6 +143,36 @@ func (s *Store) bundlesOf(
 	return newIntervals(slices.Concat(days...)), err
 }
 
+// ListAhead starts listing the bundles of the days in an interval, as far as no query has used them
+// lately. Called before an index lookup, it saves the round trip after the lookup. The goroutines end with the context.
+func (s *Store) ListAhead(ctx context.Context, tenant string, span model.Interval) {
+	const day = int64(24 * time.Hour)
+	first := model.FloorDiv(span.Start, day)
+	last := model.FloorDiv(min(span.End-1, s.now().UnixNano()), day)
+	// Most days of a very long range have no table, which only the index knows.
+	if !s.Enabled() || s.suspended() || last-first >= requestsAtOnce {
+		return
+	}
+	for d := first; d <= last; d++ {
+		g := s.groupOf(model.ChunkRef{Tenant: tenant, From: d * schema.MillisPerDay})
+		if objstore.IsDirectory(g.bucket) || s.bundles.hasList(g) {
+			continue
+		}
+		l := s.bundles.listOf(g, s.now())
+		go func() {
+			ctx := objstore.WithUnavailableTimeout(ctx, objstore.ShortUnavailableTimeout)
+			_, _ = l.do(ctx, func() (struct{}, error) { return struct{}{}, s.renewList(ctx, g, l) })
+		}()
+	}
+}
+
+// hasList reports whether the list of a group is cached, valid or not.
+func (p *bundleCache) hasList(g bundleGroup) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.lists[g] != nil
+}
+
 // renewList lists the bundles of a group unless the list is valid. If the listing fails, the previous list is used for
 // a short time. The error is that of the context.
 func (s *Store) renewList(ctx context.Context, g bundleGroup, l *bundleList) error {
@@ -154,7 +184,7 @@ func (s *Store) renewList(ctx context.Context, g bundleGroup, l *bundleList) err
 	var found []*bundleInfo
 	err := s.listDay(ctx, g, func(o objstore.ObjectInfo) {
 		if name, ok := ParseBundleKey(o.Key); ok && o.Size <= math.MaxInt32 && name.fits(o.Size) {
-			found = append(found, newBundleInfo(&ListedBundle{BundleName: name, Size: o.Size}))
+			found = append(found, newBundleInfo(&ListedBundle{BundleName: name, Size: o.Size, ModTime: o.ModTime}))
 		}
 	})
 	if ctx.Err() != nil {

@@ -15,10 +15,8 @@ type readPlan struct {
 	// were not cached.
 	asked, want skipindex.Parts
 	runs        []*bundleRun
-	// directory is that of the bundle, and heads are the bytes with the heads of the wanted skip indexes, unless the
-	// runs include both.
+	// directory is that of the bundle, unless the runs include it.
 	directory *skipindex.Bundle
-	heads     bundleRange
 	// extra counts the reads that needed more parts than planned.
 	extra atomic.Int32
 }
@@ -27,15 +25,14 @@ type readPlan struct {
 // planned. After that, a new plan reads these parts of all.
 const maxExtra = 2
 
-// covers reports whether the plan has the wanted parts, or was used for less than maxExtra reads that need more.
-func (p *readPlan) covers(want skipindex.Parts) bool {
-	return p.asked.Has(want) || p.extra.Add(1) <= maxExtra
-}
-
 // readFromBundle returns a skip index from a bundle, nil if the bundle does not have it, or if it was read and evicted since.
 func (s *Store) readFromBundle(ctx context.Context, p *wantedBundle, ref model.ChunkRef, want skipindex.Parts) (*skipindex.ChunkIndex, error) {
 	plan, err := s.planFor(ctx, p, want)
-	if err != nil || !plan.asked.Has(want) {
+	if err == nil && !plan.asked.Has(want) {
+		s.awaitRuns(ctx, p, plan)
+		plan, err = s.newReadPlan(ctx, p, []model.ChunkRef{ref}, want)
+	}
+	if err != nil {
 		return nil, ctx.Err()
 	}
 	var read *runBytes
@@ -61,11 +58,20 @@ func (s *Store) readFromBundle(ctx context.Context, p *wantedBundle, ref model.C
 }
 
 // planFor returns the read plan of a bundle. The first caller determines the parts that are read of all skip indexes,
-// until more than maxExtra callers need other parts.
+// until more than maxExtra callers need other parts. The parts of each new plan are also read ahead.
 func (s *Store) planFor(ctx context.Context, p *wantedBundle, want skipindex.Parts) (*readPlan, error) {
+	if last := p.plan.Load(); last != nil && !last.asked.Has(want) && last.extra.Add(1) <= maxExtra {
+		return last, nil
+	}
+	s.readAhead(ctx, p, want)
+	return s.planWith(ctx, p, want)
+}
+
+// planWith returns a read plan of a bundle that has the wanted parts.
+func (s *Store) planWith(ctx context.Context, p *wantedBundle, want skipindex.Parts) (*readPlan, error) {
 	for {
 		last := p.plan.Load()
-		if last != nil && last.covers(want) {
+		if last != nil && last.asked.Has(want) {
 			return last, nil
 		}
 		_, err := p.planning.do(ctx, func() (struct{}, error) {
@@ -75,8 +81,9 @@ func (s *Store) planFor(ctx context.Context, p *wantedBundle, want skipindex.Par
 			asked := want
 			if last != nil {
 				asked |= last.asked
+				s.awaitRuns(ctx, p, last)
 			}
-			next, err := s.newReadPlan(ctx, p, asked)
+			next, err := s.newReadPlan(ctx, p, p.refs, asked)
 			if err == nil {
 				p.plan.Store(next)
 			}
@@ -88,43 +95,68 @@ func (s *Store) planFor(ctx context.Context, p *wantedBundle, want skipindex.Par
 	}
 }
 
+// awaitRuns waits for the runs of a plan that are being read, or are about to be. The next plan would read their bytes
+// again.
+func (s *Store) awaitRuns(ctx context.Context, p *wantedBundle, plan *readPlan) {
+	for _, run := range plan.runs {
+		if run.whole || run.reading.running.Load() != nil {
+			_, _ = s.runOf(ctx, p, plan, run) // The error is that of the context.
+		}
+	}
+}
+
 // newReadPlan makes a read plan for the skip indexes that are not cached. If the wanted parts of all skip indexes in the
 // bundle are small compared to the number of requested ones, they are read together with the middle, without a prior
-// read of the directory.
-func (s *Store) newReadPlan(ctx context.Context, p *wantedBundle, asked skipindex.Parts) (*readPlan, error) {
-	plan := &readPlan{asked: asked}
-	directory := s.bundles.directory(p.key)
-	if directory == nil && len(p.refs) > manyChunks {
-		if s.readHeads(ctx, p, plan, nil) != nil {
-			return plan, ctx.Err()
-		}
-		directory = plan.directory
+// read of the directory. A batch reads the middle once.
+func (s *Store) newReadPlan(
+	ctx context.Context, p *wantedBundle, refs []model.ChunkRef, asked skipindex.Parts,
+) (*readPlan, error) {
+	plan := &readPlan{asked: asked, directory: s.bundles.directory(p.key)}
+	if opened := p.opened.Load(); opened != nil {
+		plan.directory = opened.directory
+	}
+	if plan.directory == nil && len(refs) > manyChunks && !s.readMiddle(ctx, p, plan) {
+		return plan, ctx.Err()
 	}
 
-	missing := slices.DeleteFunc(p.candidates(directory), func(ref model.ChunkRef) bool {
+	missing := slices.DeleteFunc(candidates(refs, plan.directory), func(ref model.ChunkRef) bool {
 		parts, known := s.lacks(ref, asked, p.roomy)
 		if !known {
 			plan.want |= parts
 		}
 		return known
 	})
-	if plan.want.Zones() > 0 && p.roomy && directory != nil && directory.FilterBytes() <= smallFilters*len(missing) {
+	fewFilters := plan.directory != nil && plan.directory.FilterBytes() <= smallFilters*len(missing)
+	if plan.want.Zones() > 0 && p.roomy && fewFilters {
 		plan.want |= skipindex.Filters
 	}
 
 	whole, parts := p.ranges(plan.want)
+	small := parts.Has(plan.want) && sizeOf(whole) <= min(maxWhole, maxPerWanted*len(missing))
 	switch {
 	case len(missing) == 0:
-	case plan.heads.data != nil:
-		plan.runs = runsOf(directory, missing, plan.want, p.bridgedGap())
-	case parts.Has(plan.want) && sizeOf(whole) <= min(maxWhole, maxPerWanted*len(missing)):
+	case small && p.opened.Load() == nil:
 		plan.want, plan.runs = parts, []*bundleRun{{refs: missing, ranges: whole, whole: true}}
-	default:
-		if err := s.readHeads(ctx, p, plan, missing); err == nil {
-			plan.runs = runsOf(plan.directory, missing, plan.want, p.bridgedGap())
+	case plan.directory != nil || s.readMiddle(ctx, p, plan):
+		plan.runs = runsOf(plan.directory, missing, plan.want, p.opened.Load() == nil, p.bridgedGap())
+		if p.among.shard && len(missing) > 1 {
+			includeNeighbours(plan.runs, plan.directory)
 		}
 	}
 	return plan, ctx.Err()
+}
+
+// includeNeighbours adds to each run the chunks that lie between its own, whose bytes the run reads anyway.
+func includeNeighbours(runs []*bundleRun, directory *skipindex.Bundle) {
+	rows := directory.Refs()
+	for _, run := range runs {
+		from, _ := slices.BinarySearchFunc(rows, run.refs[0], skipindex.CompareBundled)
+		to, found := slices.BinarySearchFunc(rows, run.refs[len(run.refs)-1], skipindex.CompareBundled)
+		if found {
+			to++
+		}
+		run.refs = rows[from:to]
+	}
 }
 
 // smallFilters is the size of a bundle's filters, for each wanted chunk, up to which a search reads all zones. These
@@ -135,39 +167,30 @@ const smallFilters = 1 << 10
 // cache. With very many streams, the time range of each bundle covers the chunks of all other bundles of its day.
 const manyChunks = 10_000
 
-// candidates returns the chunks of the batch that the bundle may have. directory may be nil.
-func (p *wantedBundle) candidates(directory *skipindex.Bundle) []model.ChunkRef {
+// candidates returns those of the sorted chunks that a bundle may have. directory may be nil.
+func candidates(refs []model.ChunkRef, directory *skipindex.Bundle) []model.ChunkRef {
 	switch {
 	case directory == nil:
-		return slices.Clone(p.refs)
-	case directory.Len() < len(p.refs):
-		return slices.DeleteFunc(directory.Refs(), func(ref model.ChunkRef) bool { return !p.holds(ref) })
+		return slices.Clone(refs)
+	case directory.Len() < len(refs):
+		return slices.DeleteFunc(directory.Refs(), func(ref model.ChunkRef) bool {
+			_, ok := slices.BinarySearchFunc(refs, ref, skipindex.CompareBundled)
+			return !ok
+		})
 	}
-	return slices.DeleteFunc(slices.Clone(p.refs), func(ref model.ChunkRef) bool {
+	return slices.DeleteFunc(slices.Clone(refs), func(ref model.ChunkRef) bool {
 		_, ok := directory.Find(ref)
 		return !ok
 	})
 }
 
-// readHeads reads the heads of the wanted skip indexes, and the directory if it is not cached.
-func (s *Store) readHeads(ctx context.Context, p *wantedBundle, plan *readPlan, refs []model.ChunkRef) (err error) {
-	if plan.directory = s.bundles.directory(p.key); plan.directory == nil {
-		opened, err := s.openBundle(ctx, p.bucket, p.bundleInfo)
-		plan.directory, plan.heads = opened.directory, bundleRange{p.Middle.From, opened.middle}
-		return err
+// readMiddle reads the directory of a bundle and the heads of its skip indexes, and reports whether it could.
+func (s *Store) readMiddle(ctx context.Context, p *wantedBundle, plan *readPlan) bool {
+	opened, err := s.openBundle(ctx, p.bucket, p.bundleInfo)
+	if err != nil {
+		return false
 	}
-	var heads skipindex.ByteRange
-	for _, ref := range refs {
-		if at, ok := plan.directory.Find(ref); ok {
-			if heads.To == 0 {
-				heads.From = at.Head.From
-			}
-			heads.To = at.Head.To
-		}
-	}
-	if heads.Len() > 0 {
-		plan.heads.from = heads.From
-		plan.heads.data, err = s.readBundle(ctx, p.bucket, p.bundleInfo, heads, "directory")
-	}
-	return err
+	p.opened.Store(&opened)
+	plan.directory = opened.directory
+	return true
 }

@@ -130,7 +130,12 @@ func (w *wantedBundles) sharedOn(day int64) *wantedBundles {
 		w.sharedDays = map[int64]*wantedBundles{}
 	}
 	if w.sharedDays[day] == nil {
-		w.sharedDays[day] = &wantedBundles{bundleOwner: w.bundleOwner, refs: refsOn(w.refs, day), inShared: true}
+		w.sharedDays[day] = &wantedBundles{
+			bundleOwner: w.bundleOwner,
+			refs:        refsOn(w.refs, day),
+			inShared:    true,
+			shard:       w.shard,
+		}
 	}
 	return w.sharedDays[day]
 }

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -103,6 +105,31 @@ func (s *Store) Read(ctx context.Context, ref model.ChunkRef, want skipindex.Par
 	s.metrics.read.WithLabelValues("missing").Inc()
 	s.put(ref, nil)
 	return nil, nil
+}
+
+// ReadAll returns the skip indexes of some chunks with at least the wanted parts, nil for those that cannot be read.
+func (s *Store) ReadAll(ctx context.Context, refs []model.ChunkRef, want skipindex.Parts) []*skipindex.ChunkIndex {
+	out := make([]*skipindex.ChunkIndex, len(refs))
+	batch := NewQueryBatch(slices.Values(refs))
+	var missing []int
+	for i, ref := range refs {
+		var known bool
+		if out[i], known = s.get(ref, want); !known {
+			missing = append(missing, i)
+		}
+	}
+
+	// Neighbours mostly come with the same request, so a few readers are enough.
+	var readers sync.WaitGroup
+	for part := range slices.Chunk(missing, len(missing)/rangesAtOnce+1) {
+		readers.Go(func() {
+			for _, i := range part {
+				out[i], _ = s.Read(ctx, refs[i], want, batch)
+			}
+		})
+	}
+	readers.Wait()
+	return out
 }
 
 // failed records a failed request. If the bucket is unavailable, queries send no requests for skip indexes for a while:

@@ -183,7 +183,7 @@ func TestSkipIndexesAnswer(t *testing.T) {
 		d.open()
 		require.Equal(t, want[i], d.run(q, 5000), q)
 		require.Less(t, d.ChunkBytes*3, cost[i], q)
-		require.Equal(t, 1, d.Lists, q)
+		require.LessOrEqual(t, d.Lists, 2, "the day, and the one into which the first window reaches: %s", q)
 		require.Equal(t, 1.0, d.bundleRequests("sidecars"), q)
 		require.Equal(t, want[i], d.run(q, 5000), q)
 		require.Equal(t, 1.0, d.bundleRequests("sidecars"), "they are in memory: %s", q)

@@ -1,0 +1,140 @@
+package bundler
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"logstore/pkg/format/schema"
+	"logstore/pkg/model"
+	"logstore/pkg/objstore"
+	"logstore/pkg/store/fsck"
+	"logstore/pkg/store/skipstore"
+)
+
+// An open day is one that is not past yet. Each upload of each member adds a bundle to it, and each bundle costs a
+// query a request. So the bundles of open days are merged, too, by the same size tiers. The index is not consulted,
+// because it may still lack chunks: all rows are kept, nothing is built, and no note is written. Shared objects stay
+// as they are, since a bundle for each of their tenants would cost the writes that they save.
+
+// fewBundles is the number of a tenant's bundles of an open day that are not worth a merge.
+const fewBundles = 4
+
+// openDay identifies the bundles of a tenant and an open day.
+type openDay struct {
+	bucket objstore.Bucket
+	tenant string
+	table  string
+}
+
+// mergeOpenDays merges the bundles of open days if their index has changed, and removes replaced bundles when they are
+// due.
+func (s *Bundler) mergeOpenDays(ctx context.Context, now time.Time) error {
+	removalDue := !s.removeOpenAt.IsZero() && now.After(s.removeOpenAt)
+	if s.PerPass == 0 || !s.openChanged.Swap(false) && !removalDue {
+		return nil
+	}
+	s.removeOpenAt = time.Time{}
+
+	p := &pass{Bundler: s, began: now, workers: newWorkers(s)}
+	jobs, err := p.openJobs(ctx)
+	next, errs := make([]time.Time, len(jobs)), make([]error, len(jobs))
+	var group errgroup.Group
+	group.SetLimit(jobsAtOnce)
+	for i, j := range jobs {
+		group.Go(func() error {
+			next[i], errs[i] = j.runOpen(ctx)
+			return nil
+		})
+	}
+	_ = group.Wait() // The functions return nil.
+	for _, at := range next {
+		s.removeOpenAt = later(s.removeOpenAt, at)
+	}
+
+	if err = errors.Join(append(errs, err)...); err != nil {
+		s.openChanged.Store(true)
+		return fmt.Errorf("cannot merge today's bundles of skip indexes: %w", err)
+	}
+	return nil
+}
+
+// openJobs returns a job for each tenant and open day with many bundles.
+func (p *pass) openJobs(ctx context.Context) (jobs []*job, err error) {
+	past, byDay := pastDays(p.began), map[openDay]*job{}
+	for _, bucket := range p.chunkBuckets() {
+		err := bucket.List(ctx, skipstore.BundlePrefix, func(o objstore.ObjectInfo) error {
+			name, ok := skipstore.ParseBundleKey(o.Key)
+			first, last := name.Days()
+			if !ok || first != last || first <= past.Through || name.Tenant == skipstore.SharedTenant {
+				return nil
+			}
+			period := &p.Bucket.Periods[p.Bucket.Periods.At(first*schema.MillisPerDay)]
+			if p.Bucket.Chunks[period.ObjectStore].Bucket != bucket || name.Table != period.Table(first) {
+				return nil
+			}
+			day := openDay{bucket, name.Tenant, name.Table}
+			if byDay[day] == nil {
+				t := &pastTable{Table: fsck.Table{Name: name.Table}, chunks: bucket, store: period.ObjectStore}
+				byDay[day] = &job{pass: p, t: t, tenant: name.Tenant}
+			}
+			j := byDay[day]
+			j.bundles = append(j.bundles, skipstore.ListedBundle{BundleName: name, Size: o.Size, ModTime: o.ModTime})
+			return nil
+		})
+		if err != nil {
+			return nil, fmt.Errorf("cannot list bundles of skip indexes in %s: %w", bucket.Name(), err)
+		}
+	}
+	for _, j := range byDay {
+		if len(j.bundles) > fewBundles {
+			jobs = append(jobs, j)
+		}
+	}
+	return jobs, nil
+}
+
+// runOpen merges the bundles of an open day, and removes those that were replaced long enough ago. next is when all
+// other replaced bundles may be removed. It is zero if there are none.
+func (j *job) runOpen(ctx context.Context) (next time.Time, err error) {
+	if j.outOfTime() {
+		j.openChanged.Store(true)
+		return next, nil
+	}
+	directories, err := skipstore.ReadDirectories(ctx, j.t.chunks, j.bundles)
+	if err != nil {
+		return next, err
+	}
+	// Bundles that are damaged or of another version are left to the end of the day.
+	var refs []model.ChunkRef
+	readable := 0
+	for i, directory := range directories {
+		if directory != nil {
+			refs = append(refs, directory.Refs()...)
+			j.bundles[readable], directories[readable] = j.bundles[i], directory
+			readable++
+		}
+	}
+	j.bundles = j.bundles[:readable]
+	plan := j.newPlan(sortRefs(refs), directories[:readable])
+
+	var old []objectID
+	for key, due := range plan.replaced {
+		if j.began.After(due) {
+			old = append(old, objectID{j.t.chunks, key})
+		} else {
+			next = later(next, due)
+		}
+	}
+	if err := remove(ctx, old); err != nil || len(j.bundles)-len(plan.replaced) <= fewBundles {
+		return next, err
+	}
+	written, _, err := j.merge(ctx, plan.tasks)
+	if len(written) > 0 {
+		next = j.Now().Add(skipstore.BundleGrace)
+	}
+	return next, err
+}
