@@ -104,6 +104,7 @@ func (a *App) queryPeers() querier.Peers {
 			return a.peers.Call(ctx, member, callPart.Name, req)
 		},
 		Recent: recent, Stored: a.store, Copies: a.set.Copies,
+		SkipIndexes: a.store.SkipIndexes().ReadAll,
 		TSDB: func(at int64) bool {
 			p := a.cfg.Schema.At(time.Unix(0, at))
 			return p != nil && p.Store == config.StoreTSDB

@@ -1,13 +1,19 @@
 package querier
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
+	"errors"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
 
+	"github.com/cespare/xxhash/v2"
+
 	"logstore/internal/decbuf"
+	"logstore/internal/membudget"
 	"logstore/pkg/cache"
 	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/limits"
@@ -48,56 +54,89 @@ type cost struct {
 	chunks  float64
 	streams int
 	cost    *perChunk
+	// sampled is set if skip indexes have told what the chunks in the bucket cost.
+	sampled bool
 }
 
 // estimateCost estimates how much of some logs must be read: a wrong estimate costs time and nothing else.
-func (r *request) estimateCost(ctx context.Context, sel logql.Selection, plain bool) cost {
+func (r *request) estimateCost(ctx context.Context, read reading, span model.Interval) cost {
+	sel := logql.Selection{Matchers: read.query.Matchers, Interval: span}
 	peers := &r.q.deps.Peers
 	w := cost{cost: &r.q.costs[0]}
-	if plain {
+	if read.plain() {
 		w.cost = &r.q.costs[1]
 	}
 	if peers.Recent != nil {
 		// Each of the others has as much.
-		chunks, streams := r.countChunks(ctx, peers.Recent, sel)
+		recent := r.countChunks(ctx, peers.Recent, sel, nil)
 		writers := r.workers.size
 		if peers.Writers != nil {
 			writers = peers.Writers()
 		}
 		factor := float64(writers) / float64(max(1, min(peers.Copies, writers)))
-		w.chunks, w.streams = chunks*factor, int(float64(streams)*factor)
+		w.chunks, w.streams = recent.chunks*factor, int(float64(recent.streams)*factor)
 	}
+	guess := w.cost.get()
+	w.bytes = int64(w.chunks * guess)
 	if peers.Stored != nil {
-		chunks, streams := r.storedChunks(ctx, sel)
-		w.chunks += chunks
-		w.streams = max(w.streams, streams)
+		stored := r.storedChunks(ctx, sel, read, guess)
+		w.chunks += stored.chunks
+		w.streams = max(w.streams, stored.streams)
+		w.bytes += int64(stored.chunks * cmp.Or(stored.bytesEach, guess))
+		w.sampled = stored.bytesEach > 0
 	}
-	w.bytes = int64(w.chunks * w.cost.get())
 	return w
 }
 
-// countChunks returns how many chunks a source has, those that reach beyond the interval in part, and how many streams.
-func (r *request) countChunks(ctx context.Context, src logql.Queryable, sel logql.Selection) (chunks float64, streams int) {
+// chunkCount is the size of a selection.
+type chunkCount struct {
+	// chunks counts those that reach beyond the interval in part.
+	chunks  float64
+	streams int
+	// bytesEach is what the query reads of the average chunk; zero if that is unknown.
+	bytesEach float64
+	// failed is set if the selection has failed.
+	failed bool
+}
+
+// chunkSampler returns chunkCount.bytesEach for the streams of a selection.
+type chunkSampler func(ctx context.Context, streams []logql.Stream, span model.Interval) float64
+
+// countChunks returns the size of a selection in a source. sample may be nil.
+func (r *request) countChunks(
+	ctx context.Context, src logql.Queryable, sel logql.Selection, sample chunkSampler,
+) (count chunkCount) {
 	if len(r.ids) > 1 {
 		src = fanout.Tenants(src, r.ids)
 	}
 	ctx, cancel := context.WithCancel(ctx) // Another member keeps its selection until the context ends.
 	defer cancel()
+	ctx, end := membudget.Scope(ctx)
+	defer end()
 	found, err := src.Select(ctx, sel)
+	if errors.Is(err, membudget.ErrTooLarge) {
+		// The number of chunks is unknown. The selections of enough shards may fit.
+		chunks := float64(minSlots * membudget.Of(ctx).Limit() / runBytesPerChunk)
+		return chunkCount{chunks: chunks, streams: maxParts, failed: true}
+	}
 	if err != nil {
-		return 0, 0 // the query reports the error
+		return chunkCount{failed: true} // the query reports the error
 	}
 	for i := range found {
 		for _, p := range found[i].Chunks {
-			chunks += share(p, sel.Interval)
+			first, last := p.Bounds()
+			count.chunks += share(first, last, sel.Interval)
 		}
 	}
-	return chunks, len(found)
+	count.streams = len(found)
+	if sample != nil {
+		count.bytesEach = sample(ctx, found, sel.Interval)
+	}
+	return count
 }
 
 // share returns which part of a chunk's time is in an interval.
-func share(p logql.LazyChunk, span model.Interval) float64 {
-	first, last := p.Bounds()
+func share(first, last int64, span model.Interval) float64 {
 	return float64(max(0, min(last+1, span.End)-max(first, span.Start))) / float64(last+1-first)
 }
 
@@ -110,37 +149,39 @@ const (
 
 // storedChunks is countChunks of the bucket, where it is not in the cache of index queries. Estimates are of whole
 // hours, so that a query finds that of another one a little earlier.
-func (r *request) storedChunks(ctx context.Context, sel logql.Selection) (chunks float64, streams int) {
+func (r *request) storedChunks(ctx context.Context, sel logql.Selection, read reading, guess float64) chunkCount {
 	stored, c := r.q.deps.Peers.Stored, r.q.deps.Caches.Index
+	sample := func(ctx context.Context, streams []logql.Stream, span model.Interval) float64 {
+		return r.sampleBytes(ctx, streams, span, read, guess)
+	}
 	if !cache.Enabled(c) {
-		return r.countChunks(ctx, stored, sel)
+		return r.countChunks(ctx, stored, sel, sample)
 	}
 	wide := sel
 	wide.Interval.Start, wide.Interval.End = model.FloorDiv(sel.Interval.Start, hour)*hour, -model.FloorDiv(-sel.Interval.End, hour)*hour
 	part := float64(sel.Interval.End-sel.Interval.Start) / float64(max(1, wide.Interval.End-wide.Interval.Start))
 	key := decbuf.AppendString(nil, strings.Join(r.ids, "|"))
-	key = decbuf.AppendString(key, matchersText(sel.Matchers))
+	key = binary.BigEndian.AppendUint64(key, xxhash.Sum64String(read.String()))
 	key = binary.BigEndian.AppendUint64(key, uint64(wide.Interval.Start))
 	key = binary.BigEndian.AppendUint64(key, uint64(wide.Interval.End))
 	now := r.q.now()
 	if older := r.q.cfg.KeepLookupsAfter; older > 0 && wide.Interval.End > now.Add(-older).UnixNano() {
-		return r.countChunks(ctx, stored, sel)
+		return r.countChunks(ctx, stored, sel, sample)
 	}
 	d := decoderOf(c.Get(ctx, string(key))[0])
 	at := time.Unix(d.Varint(), 0)
-	chunks, streams = d.Float(), int(d.Uvarint())
+	count := chunkCount{chunks: d.Float(), streams: int(d.Uvarint()), bytesEach: d.Float()}
 	settled := at.Add(-settledAfter).UnixNano() > wide.Interval.End
-	if d.Whole() && (settled || now.Sub(at) < youngEstimate) {
-		return chunks * part, streams
+	if valid := d.Whole() && (settled || now.Sub(at) < youngEstimate); !valid {
+		fetches := &logql.FetchStats{}
+		count = r.countChunks(logql.WithFetchStats(ctx, fetches), stored, wide, sample)
+		if !count.failed && completeness.Of(fetches).Cacheable {
+			value := appendFloat(binary.AppendVarint(nil, now.Unix()), count.chunks)
+			c.Put(string(key), appendFloat(binary.AppendUvarint(value, uint64(count.streams)), count.bytesEach))
+		}
 	}
-	fetches := &logql.FetchStats{}
-	chunks, streams = r.countChunks(logql.WithFetchStats(ctx, fetches), stored, wide)
-	if !completeness.Of(fetches).Cacheable {
-		return chunks * part, streams
-	}
-	value := appendFloat(binary.AppendVarint(nil, now.Unix()), chunks)
-	c.Put(string(key), binary.AppendUvarint(value, uint64(streams)))
-	return chunks * part, streams
+	count.chunks *= part
+	return count
 }
 
 // estimateMetricCost estimates how much a metric query has to read for the steps from start to end.
@@ -153,16 +194,16 @@ func (r *request) estimateMetricCost(ctx context.Context, expr syntax.SampleExpr
 			return
 		}
 		seen[agg.String()] = true
-		sel := logql.Selection{Matchers: agg.Query.Matchers, Interval: model.Interval{
+		w := r.estimateCost(ctx, reading{query: agg.Query, agg: agg}, model.Interval{
 			Start: start - int64(agg.Range) - int64(agg.Offset) + 1, End: end - int64(agg.Offset) + 1,
-		}}
-		w := r.estimateCost(ctx, sel, len(agg.Query.Stages) == 0 && agg.Unwrap == nil)
+		})
 		if len(seen) == 1 {
 			all = w
 			return
 		}
 		all.cost = nil // of several kinds
 		all.bytes += w.bytes
+		all.sampled = all.sampled || w.sampled
 		all.streams = max(all.streams, w.streams)
 	})
 	return all
@@ -177,6 +218,9 @@ func (w *cost) learn(bytes int64) {
 
 // payingBytes is the minimum size of a part that is worth a remote call.
 const payingBytes = 32 << 20
+
+// runBytesPerChunk is about the memory that a run takes for each chunk, with room for its result.
+const runBytesPerChunk = 1 << 10
 
 // maxParts bounds the parts of one query.
 const maxParts = 128
@@ -199,9 +243,15 @@ func (q *Querier) parts(s *workers, lim *limits.Limits, w cost) int {
 }
 
 // partsOf returns into how many parts the request cuts what has a cost. If there are several, it surveys the members,
-// so that not every part has to ask all of them.
+// so that not every part has to ask all of them. A single part stays here after a sample: this member has the index
+// and some skip indexes now, and the home of the part would have to read them again.
 func (r *request) partsOf(w cost) int {
 	parts := r.q.parts(r.workers, r.lim, w)
+	if s := r.workers; s != nil {
+		fitting := 1 + w.chunks*runBytesPerChunk/float64(membudget.Of(r.ctx).Limit())
+		parts = max(parts, int(min(fitting, maxParts)))
+		s.unneeded = parts == 1 && w.sampled && slices.Contains(s.members, s.self)
+	}
 	if parts > 1 {
 		fanout.Survey(r.ctx, r.ids)
 	}

@@ -12,10 +12,12 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"logstore/internal/rendezvous"
+	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/labelpolicy"
 	"logstore/pkg/logql/syntax"
+	"logstore/pkg/model"
 	"logstore/pkg/querier/fanout"
 )
 
@@ -35,6 +37,9 @@ type Peers struct {
 	// Recent and Stored are used to estimate how much there is to read: the memory of one member, and the bucket's
 	// index.
 	Recent, Stored logql.Queryable
+	// SkipIndexes returns the skip indexes of chunks of Stored with some parts, nil for a chunk that has none. Without
+	// it the sizes of chunks are guessed.
+	SkipIndexes func(ctx context.Context, refs []model.ChunkRef, want skipindex.Parts) []*skipindex.ChunkIndex
 	// Asked names the members that a run here queries for their recent logs; nil means that there are no others.
 	Asked func() string
 	// Copies is how many members have each recent entry.
@@ -101,7 +106,7 @@ func selectorHash(expr syntax.Expr) uint64 {
 // execShard runs a part of the query, such as a shard, on a free worker. A part that fails elsewhere is run again on another member, and
 // at last here; parts change nothing, so that it does not matter how far it came.
 func (r *request) execShard(ctx context.Context, p engine.Params, lim engine.Limits) (engine.Result, error) {
-	if r.workers == nil {
+	if r.workers == nil || r.workers.unneeded {
 		return r.execLocal(ctx, p, lim)
 	}
 	for {

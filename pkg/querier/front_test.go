@@ -8,6 +8,8 @@ import (
 	"math/rand/v2"
 	"os"
 	"slices"
+	"sort"
+	"sync"
 	"testing"
 	"time"
 
@@ -351,12 +353,16 @@ func TestKeptLabelsAndSizes(t *testing.T) {
 // spans records the intervals of requests for label names.
 type spans struct {
 	logql.Queryable
+	mu    sync.Mutex
 	asked []model.Interval
 }
 
 // LabelNames implements logql.Queryable.
 func (s *spans) LabelNames(_ context.Context, sel logql.Selection) ([]string, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	s.asked = append(s.asked, sel.Interval)
+	sort.Slice(s.asked, func(i, k int) bool { return s.asked[i].Start < s.asked[k].Start })
 	return nil, nil
 }
 

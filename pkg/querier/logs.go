@@ -3,9 +3,11 @@ package querier
 import (
 	"slices"
 
+	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
+	"logstore/pkg/querier/fanout"
 )
 
 const hour = int64(3600e9)
@@ -17,11 +19,15 @@ const (
 	// names in memory. Those that the next split has anyway do not count: to go over the same chunks of slow streams in
 	// each split takes as many times as long.
 	maxBatchChunks = 20_000
+	// slowStreamSplits is how many runs like the last one the chunks of slow streams are expected to last.
+	slowStreamSplits = 8
+	// maxDaysOpened bounds the days whose index a log query opens ahead of its runs.
+	maxDaysOpened = 32
 )
 
 // logs evaluates a log query split by split in the order of its direction, until the limit is reached: at first one
-// split, then two, four, and so on, and far more while nothing is found. Splits that are empty according to the cache
-// are skipped. A query that thins out its lines is not split, since each line that it leaves depends on the one before.
+// split, then as many as the lines so far suggest (nextBatch). Splits that are empty according to the cache are
+// skipped. A query that thins out its lines is not split, since each line that it leaves depends on the one before.
 func (r *request) logs() (engine.Result, error) {
 	query, ok := r.p.Expr.(*syntax.LogQuery)
 	if !ok || r.p.End <= r.p.Start || r.p.Interval > 0 || r.p.Unsplit {
@@ -47,12 +53,15 @@ type logRun struct {
 	// left is how many entries are still wanted; zero means all.
 	left  int
 	parts []engine.Streams
+	// opened is the time whose index openDays has opened last.
+	opened model.Interval
 }
 
 func (l *logRun) result() (engine.Result, error) {
 	var warnings []string
 	for size := 1; len(l.splits) > 0; {
-		batch, found, before := l.splits[:min(size, len(l.splits))], len(l.parts), l.stats
+		batch, left, before := l.splits[:min(size, len(l.splits))], l.left, l.stats
+		parts := len(l.parts)
 		l.splits = l.splits[len(batch):]
 		done, warned, err := l.batch(batch)
 		if err != nil {
@@ -62,23 +71,78 @@ func (l *logRun) result() (engine.Result, error) {
 		if done {
 			break
 		}
-		size = nextBatch(len(batch), l.stats.ChunksOpened-before.ChunksOpened, l.stats.ChunksReaching-before.ChunksReaching, len(l.parts) > found)
+		last := batchOutcome{
+			splits:   len(batch),
+			chunks:   l.stats.ChunksOpened - before.ChunksOpened,
+			reaching: l.stats.ChunksReaching - before.ChunksReaching,
+			found:    len(l.parts) > parts,
+			lines:    left - l.left,
+			left:     l.left,
+		}
+		if size = last.nextBatch(); last.chunks == 0 && size == maxBlindBatch && l.stats.Subqueries > before.Subqueries {
+			l.openDays()
+		}
 	}
 	streams := joinLogs(l.parts)
 	return engine.Result{Value: streams, Warnings: warnings}, nil
 }
 
-// nextBatch returns of how many splits the run is that follows one of so many, which met some chunks and found
-// something or nothing. Some of the chunks reach into the splits that follow.
-func nextBatch(splits int, chunks, reaching int64, found bool) int {
+// batchOutcome is what the run of some splits has met.
+type batchOutcome struct {
+	splits int
+	// chunks were met, and reaching of them continue in the splits that follow.
+	chunks   int64
+	reaching int64
+	found    bool
+	// lines were found, and left are still wanted. Both are zero without a limit.
+	lines int
+	left  int
+}
+
+// nextBatch returns the number of splits of the next run. Each run waits several times for the bucket, so the next one
+// should be the last: it gets twice the splits that the missing lines need at the rate so far, as far as the names of
+// their chunks fit into memory. A run that is too long stops at the limit.
+func (o batchOutcome) nextBatch() int {
 	factor := 32
-	if found && 2*reaching <= chunks {
+	if o.found && 2*o.reaching <= o.chunks {
 		factor = 2
+		if o.lines > 0 {
+			factor = min(max(2*o.left/o.lines, 2), 32)
+		}
 	}
-	if chunks == 0 {
-		return min(min(factor, 8)*splits, maxBlindBatch)
+	if o.chunks == 0 {
+		return min(min(factor, 8)*o.splits, maxBlindBatch)
 	}
-	return int(max(1, min(int64(factor*splits), maxBatchChunks*int64(splits)/max(chunks-reaching, 1))))
+
+	fitting := func(chunks int64) int64 { return maxBatchChunks * int64(o.splits) / max(chunks, 1) }
+	next := min(int64(factor*o.splits), fitting(o.chunks-o.reaching))
+	if !o.found {
+		next = max(next, fitting(max(o.chunks-o.reaching, o.chunks/slowStreamSplits)))
+	}
+	return int(max(1, next))
+}
+
+// openDays opens the index of the next days together, for a query that meets no chunk. Its runs stay short, because
+// nothing tells how many chunks there will be. A lookup of label names reads the same files, and holds no chunks.
+func (l *logRun) openDays() {
+	stored := l.q.deps.Peers.Stored
+	if stored == nil || len(l.splits) <= maxBlindBatch {
+		return
+	}
+	next, last := l.splits[0], l.splits[len(l.splits)-1]
+	if next.from < l.opened.End && next.to > l.opened.Start {
+		return
+	}
+	l.opened = model.Interval{
+		Start: max(min(next.from, last.from), next.to-maxDaysOpened*day),
+		End:   min(max(next.to, last.to), next.from+maxDaysOpened*day),
+	}
+	if len(l.ids) > 1 {
+		stored = fanout.Tenants(stored, l.ids)
+	}
+	// The runs report errors and warnings.
+	ctx := logql.WithFetchStats(l.ctx, &logql.FetchStats{})
+	_, _ = stored.LabelNames(ctx, logql.Selection{Interval: l.opened})
 }
 
 // batch reads some splits, which lie one behind the other, and reports whether nothing more is wanted.

@@ -6,21 +6,31 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestNextBatch checks that a log query runs more splits at once while it finds nothing and meets few chunks, up to
-// maxBlindBatch if it meets none.
+// TestNextBatch checks that a log query runs as many splits at once as its missing lines suggest, as far as their
+// chunks fit into memory, and up to maxBlindBatch if it meets no chunk.
 func TestNextBatch(t *testing.T) {
+	const many = 10 * maxBatchChunks
 	for _, c := range []struct {
-		splits           int
-		chunks, reaching int64
-		found            bool
-		want             int
+		last batchOutcome
+		want int
 	}{
-		{1, 0, 0, false, 8}, {8, 0, 0, false, maxBlindBatch}, {64, 0, 0, false, maxBlindBatch}, {1, 0, 0, true, 2},
-		{1, 10, 0, false, 32}, {64, 100, 0, false, 2048}, {64, 100, 0, true, 128},
-		{8, 10_000, 0, false, 16}, {8, 40_000, 0, false, 4}, {1, 10 * maxBatchChunks, 0, false, 1},
-		{1, 10 * maxBatchChunks, 10 * maxBatchChunks, false, 32}, {1, 10 * maxBatchChunks, 9.75 * maxBatchChunks, false, 4},
-		{1, 10 * maxBatchChunks, 10 * maxBatchChunks, true, 32}, {1, 100, 50, true, 2},
+		{batchOutcome{splits: 1}, 8},
+		{batchOutcome{splits: 8}, maxBlindBatch},
+		{batchOutcome{splits: 64}, maxBlindBatch},
+		{batchOutcome{splits: 1, found: true}, 2},
+		{batchOutcome{splits: 1, chunks: 10}, 2000},
+		{batchOutcome{splits: 1, chunks: 80, reaching: 80}, 2000},
+		{batchOutcome{splits: 64, chunks: 100, found: true}, 128},
+		{batchOutcome{splits: 8, chunks: 10_000}, 16},
+		{batchOutcome{splits: 8, chunks: 40_000}, 4},
+		{batchOutcome{splits: 1, chunks: many}, 1},
+		{batchOutcome{splits: 1, chunks: many, reaching: many}, 32},
+		{batchOutcome{splits: 1, chunks: many, reaching: 9.75 * maxBatchChunks}, 4},
+		{batchOutcome{splits: 1, chunks: many, reaching: many, found: true}, 32},
+		{batchOutcome{splits: 1, chunks: 100, reaching: 50, found: true, lines: 90, left: 10}, 2},
+		{batchOutcome{splits: 1, chunks: 100, reaching: 50, found: true, lines: 10, left: 90}, 18},
+		{batchOutcome{splits: 2, chunks: 100, reaching: 50, found: true, lines: 1, left: 99}, 64},
 	} {
-		require.Equal(t, c.want, nextBatch(c.splits, c.chunks, c.reaching, c.found), "%+v", c)
+		require.Equal(t, c.want, c.last.nextBatch(), "%+v", c.last)
 	}
 }

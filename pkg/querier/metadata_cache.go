@@ -5,10 +5,12 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/prometheus/prometheus/model/labels"
+	"golang.org/x/sync/errgroup"
 
 	"logstore/pkg/cache"
 	"logstore/pkg/cluster/completeness"
@@ -51,7 +53,7 @@ func cachedRequestOf[T any](ctx context.Context, r cachedRequest, span model.Int
 	}
 	ctx = r.q.deps.Surveys.Begin(ctx, model.Interval{})
 	req := &request{q: r.q, ctx: ctx, ids: r.ids, lim: r.lim}
-	k := req.openResultsCache(r.from, model.Interval{Start: first, End: last + 1}, r.freshness, append(r.what, number(span.Start), number(span.End))...)
+	k := req.openResultsCache(r.from, model.Interval{Start: first, End: last + 1}, r.freshness, append(slices.Clip(r.what), number(span.Start), number(span.End))...)
 	if k == nil || last > k.newest || first < k.oldest {
 		answer, _, err := askWarned(ctx, span, ask)
 		return answer, err
@@ -105,20 +107,36 @@ func cachedRequestParts[T any](ctx context.Context, r cachedRequest, span model.
 		return cachedRequestOf(ctx, r, span, ask)
 	}
 	ctx = r.q.deps.Surveys.Begin(ctx, model.Covering(span.Start, span.End-1, time.Duration(day)))
-	var answers []T
-	for _, s := range parts {
-		// What is fresh is asked for at once, and so is a rest that only the rounding of the request's end made.
-		if s.from >= newest && s.from > span.Start || span.End-s.to < int64(time.Second) {
-			s.to = span.End
+	// What is fresh is asked for at once, and so is a rest that only the rounding of the request's end made.
+	if i := slices.IndexFunc(parts, func(s timeSplit) bool {
+		fresh := s.from >= newest && s.from > span.Start
+		return fresh || span.End-s.to < int64(time.Second)
+	}); i >= 0 {
+		parts = parts[:i+1]
+		parts[i].to = span.End
+	}
+	if len(parts) == 1 {
+		return cachedRequestOf(ctx, r, span, ask)
+	}
+
+	// The parts wait for the bucket together. They share one survey, which the first of them would make anyway.
+	if r.q.deps.Changes != nil && parts[0].to <= newest {
+		for _, id := range r.ids {
+			_, _ = r.q.deps.Changes(ctx, id, model.Covering(span.Start, span.End-1, time.Duration(day)))
 		}
-		answer, err := cachedRequestOf(ctx, r, model.Interval{Start: s.from, End: s.to}, ask)
-		if err != nil {
-			return answer, err
-		}
-		answers = append(answers, answer)
-		if s.to == span.End {
-			break
-		}
+	}
+	answers := make([]T, len(parts))
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(maxChunks)
+	for i, s := range parts {
+		group.Go(func() (err error) {
+			answers[i], err = cachedRequestOf(ctx, r, model.Interval{Start: s.from, End: s.to}, ask)
+			return err
+		})
+	}
+	if err := group.Wait(); err != nil {
+		var none T
+		return none, err
 	}
 	return join(answers), nil
 }

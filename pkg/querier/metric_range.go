@@ -185,6 +185,9 @@ func (m *rangeRun) weighGaps(gaps []gap) cost {
 // cut cuts the gaps of a query of some parts into about timeParts runs, of so many steps at most. Each run reads the
 // window before its first step once more, so a run is much longer than a window.
 func (m *rangeRun) cut(gaps []gap, parts, timeParts int) (runs []gap, steps int) {
+	if m.workers != nil && m.workers.unneeded {
+		return gaps, m.grid.n // The query is short, and each further run would wait for the bucket again.
+	}
 	if parts <= 1 {
 		steps = max(1, int(max(splitsPerRun*m.interval, 8*m.window)/m.grid.step))
 		return cutGaps(gaps, steps), steps

@@ -7,7 +7,6 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"golang.org/x/sync/errgroup"
 
-	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -116,7 +115,7 @@ func (r *request) execShardedLogs(ctx context.Context, p engine.Params) (engine.
 	if r.workers == nil || !r.workers.sharded || query == nil || len(query.Stages) == 0 || p.Interval > 0 {
 		return r.execLocal(ctx, p, r.engine)
 	}
-	w := r.estimateCost(ctx, logql.Selection{Matchers: query.Matchers, Interval: model.Interval{Start: p.Start, End: p.End}}, false)
+	w := r.estimateCost(ctx, reading{query: query}, model.Interval{Start: p.Start, End: p.End})
 	shards := r.workers.shards(r.partsOf(w), 1, w.streams)
 	if shards <= 1 {
 		return r.execShard(ctx, p, r.engine)

@@ -20,6 +20,8 @@ type workers struct {
 	// size is how many there were at first, and sharded says whether shards may be made.
 	size    int
 	sharded bool
+	// unneeded is set while the query is not worth a call to another member. It changes only while no part runs.
+	unneeded bool
 
 	mu      sync.Mutex
 	busy    map[string]bool

@@ -93,7 +93,8 @@ func (p *Plan) measure(ctx context.Context) (Counts, error) {
 	for _, within := range p.req.Ranges {
 		// The querier must see the whole range once: max_query_length refuses neither counts nor short parts.
 		selector := &syntax.LogQuery{Matchers: p.req.Query.Matchers}
-		probe := engine.Params{Text: selector.String(), Start: within.Start, End: within.End, Limit: 1}
+		// One run opens the index and the skip indexes of all its days together, which the counts need next.
+		probe := engine.Params{Text: selector.String(), Start: within.Start, End: within.End, Limit: 1, Unsplit: true}
 		if _, err := p.source.Query(ctx, probe); err != nil {
 			return nil, err
 		}
