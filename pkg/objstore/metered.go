@@ -45,6 +45,7 @@ func (m *meter) call(ctx context.Context, op operation, do request) error {
 	name := m.prefix + string(op)
 	start := time.Now()
 	n, err := do(ctx)
+	countTraffic(ctx, n, err)
 	took := time.Since(start).Seconds()
 	m.metrics.duration.WithLabelValues(name, statusOf(err)).Observe(took)
 	thanos := thanosNames[op]

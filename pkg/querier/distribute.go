@@ -194,6 +194,7 @@ func (q *Querier) Serve(ctx context.Context, req []byte) ([]byte, error) {
 	}
 	ctx, _, leave := q.deps.Memory.Enter(labelpolicy.Inject(ctx, sub.policy))
 	defer leave()
+	ctx, addTraffic := countTraffic(ctx)
 	p := sub.params
 	selectors, read := readBy(&p)
 	if ctx, err = q.deps.Surveys.Adopt(q.withMemory(ctx, ids, selectors, read), sub.surveys); err != nil {
@@ -206,6 +207,7 @@ func (q *Querier) Serve(ctx context.Context, req []byte) ([]byte, error) {
 	res, err := r.execLocal(ctx, p, r.engine)
 	q.metrics.subqueries.WithLabelValues("served").Inc()
 	res.Stats = r.stats
+	addTraffic(&res.Stats)
 	if err != nil && !engine.IsBadQuery(err) {
 		return nil, err
 	}

@@ -2,6 +2,7 @@ package querier
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"regexp"
 	"slices"
@@ -12,6 +13,7 @@ import (
 	"logstore/pkg/logql/blockplan"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
+	"logstore/pkg/objstore"
 )
 
 // Explanation describes how a query was answered.
@@ -20,9 +22,21 @@ type Explanation struct {
 	// CachedResults is how many results of earlier queries were used, of how many that were looked for.
 	CachedResults   int64 `json:"cached_results"`
 	RequestedCached int64 `json:"requested_cached_results"`
-	// BytesFetched is how many compressed bytes came from the bucket, and BytesFromCache from the cache of chunks.
+	// BytesFetched is how many compressed bytes of chunks came from the bucket, and BytesFromCache from the cache of chunks.
 	BytesFetched   int64 `json:"bytes_fetched"`
 	BytesFromCache int64 `json:"bytes_from_cache"`
+	// BucketRequests and BucketBytes count all that the members asked of the bucket: index, skip indexes and chunks.
+	BucketRequests int64 `json:"bucket_requests"`
+	BucketBytes    int64 `json:"bucket_bytes"`
+}
+
+// countTraffic returns a context that counts its requests to the bucket, and a function that adds them to statistics.
+func countTraffic(ctx context.Context) (_ context.Context, add func(*engine.Stats)) {
+	traffic := &objstore.Traffic{}
+	return objstore.WithTraffic(ctx, traffic), func(s *engine.Stats) {
+		s.BucketRequests += traffic.Requests.Load()
+		s.BucketBytes += traffic.Bytes.Load()
+	}
 }
 
 // ExplainedPart is a selector of a query with the stages behind it.
@@ -85,6 +99,7 @@ func Explain(params engine.Params, s *engine.Stats, run func(engine.Params) (eng
 	e := Explanation{
 		Parts: []ExplainedPart{}, CachedResults: s.Results.Found, RequestedCached: s.Results.Requested,
 		BytesFetched: s.Chunks.BytesFromBucket, BytesFromCache: s.Chunks.BytesFromCache,
+		BucketRequests: s.BucketRequests, BucketBytes: s.BucketBytes,
 	}
 	var seen []uint64
 	add := func(q *syntax.LogQuery, metric bool) {

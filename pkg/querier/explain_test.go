@@ -42,6 +42,9 @@ func TestExplain(t *testing.T) {
 	require.Equal(t, querier.ExplainedBlock{Lines: 10}, parsed.Blocks)
 	require.EqualValues(t, 1000, parsed.LinesRead)
 	require.Greater(t, parsed.BytesRead, int64(9_000_000))
+	require.Len(t, parsed.Reasons, 1)
+	require.Equal(t, "column_missing", parsed.Reasons[0].Reason)
+	require.EqualValues(t, 10, parsed.Reasons[0].Blocks)
 	require.Len(t, parsed.Advice, 2)
 	require.Contains(t, parsed.Advice[0], "line filter")
 	require.Contains(t, parsed.Advice[1], "columns")
@@ -53,6 +56,7 @@ func TestExplain(t *testing.T) {
 	require.Equal(t, querier.ExplainedBlock{Columns: 10}, third.Parts[0].Blocks)
 	require.Zero(t, third.Parts[0].BytesRead)
 	require.Empty(t, third.Parts[0].Advice)
+	require.Empty(t, third.Parts[0].Reasons)
 }
 
 // TestExplainLineFilter checks that a filter on a field is suggested only where stored columns would answer.

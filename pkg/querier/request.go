@@ -45,6 +45,8 @@ type request struct {
 func (r *request) evaluate() (engine.Result, error) {
 	var res engine.Result
 	var err error
+	var addTraffic func(*engine.Stats)
+	r.ctx, addTraffic = countTraffic(r.ctx)
 	_, metric := r.p.Expr.(syntax.SampleExpr)
 	switch {
 	case r.p.CheckColumns, !metric && (r.p.Catalogue || r.p.Thinning != nil):
@@ -58,6 +60,7 @@ func (r *request) evaluate() (engine.Result, error) {
 	}
 	r.stats.EntriesReturned = entriesOf(res.Value) // those of the whole, not of its parts
 	res.Stats = r.stats
+	addTraffic(&res.Stats)
 	return res, err
 }
 

@@ -224,9 +224,9 @@ func decodeAnswer(b []byte) (*answer, error) {
 // appendStats writes the statistics as one list of numbers, of which members of earlier versions read the first ones. Behind
 // the fields come the parts of the query: how many, how many numbers each has, and these. What is new goes to the end.
 func appendStats(b []byte, s *engine.Stats) []byte {
-	fields := s.Fields()
+	fields, later := s.Fields(), s.LaterFields()
 	perPart := 1 + len(new(engine.PartStats).Fields())
-	b = binary.AppendUvarint(b, uint64(len(fields)+2+len(s.Parts)*perPart))
+	b = binary.AppendUvarint(b, uint64(len(fields)+2+len(s.Parts)*perPart+len(later)))
 	for _, n := range fields {
 		b = binary.AppendVarint(b, *n)
 	}
@@ -236,6 +236,9 @@ func appendStats(b []byte, s *engine.Stats) []byte {
 		for _, n := range s.Parts[i].Fields() {
 			b = binary.AppendVarint(b, *n)
 		}
+	}
+	for _, n := range later {
+		b = binary.AppendVarint(b, *n)
 	}
 	return b
 }
@@ -264,6 +267,10 @@ func (d *decoder) stats(s *engine.Stats) {
 			*n = part[i+1]
 		}
 		s.Parts = append(s.Parts, p)
+	}
+	numbers, later := numbers[parts*perPart:], s.LaterFields()
+	for i := range min(len(later), len(numbers)) {
+		*later[i] = numbers[i]
 	}
 }
 

@@ -29,6 +29,7 @@ func sampleAnswers() []*answer {
 	a, b := labels.FromStrings("app", "a"), labels.FromStrings("app", "b", "pod", "p")
 	series := []engine.Series{{Labels: a, Points: []engine.Point{{T: 1, V: 0.5}, {T: 61, V: -2}}}, {Labels: b, Points: []engine.Point{}}}
 	stats := engine.Stats{Streams: 1, BytesProcessed: 1 << 40, BlocksSkipped: 3, QueueTime: time.Second, Subqueries: 2}
+	stats.BucketRequests, stats.BucketBytes = 7, 7000
 	return []*answer{
 		{result: engine.Result{Value: engine.Matrix(series), Stats: stats, Warnings: []string{"w"}}},
 		{result: engine.Result{Value: engine.Vector(series)}, incomplete: true},

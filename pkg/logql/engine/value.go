@@ -134,6 +134,8 @@ type Stats struct {
 	// Results counts requests to the results cache, and Chunks how chunks were fetched.
 	Results CacheStats
 	Chunks  FetchStats
+	// BucketRequests and BucketBytes count all that the query asked of the bucket: index, skip indexes and chunks.
+	BucketRequests, BucketBytes int64
 }
 
 // CacheStats counts the use of a cache by one query.
@@ -149,7 +151,8 @@ type FetchStats struct {
 	Time time.Duration
 }
 
-// Fields returns the numbers that add up over the parts of a query, in a stable order: new ones are appended.
+// Fields returns the numbers that add up over the parts of a query, in a stable order. The list is closed, because
+// members find the Parts behind it: new numbers go to LaterFields.
 func (s *Stats) Fields() []*int64 {
 	return []*int64{
 		&s.Streams, &s.ChunksOpened, &s.BlocksDecompressed, &s.BlocksSkipped, &s.BlocksDescribed, &s.BytesProcessed, &s.LinesProcessed,
@@ -159,10 +162,17 @@ func (s *Stats) Fields() []*int64 {
 	}
 }
 
+// LaterFields returns the other numbers that add up, in a stable order: new ones are appended.
+func (s *Stats) LaterFields() []*int64 { return []*int64{&s.BucketRequests, &s.BucketBytes} }
+
 // Add adds the statistics of another part of the query; ExecTime is left to the caller.
 func (s *Stats) Add(o Stats) {
 	to := s.Fields()
 	for i, n := range o.Fields() {
+		*to[i] += *n
+	}
+	to = s.LaterFields()
+	for i, n := range o.LaterFields() {
 		*to[i] += *n
 	}
 	for i := range o.Parts {

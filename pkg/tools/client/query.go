@@ -81,7 +81,19 @@ func (e *Entry) UnmarshalJSON(text []byte) error {
 }
 
 // Explanation describes the execution of a query. It has no parts if the store returns none.
-type Explanation struct{ Parts []ExplainedPart }
+type Explanation struct {
+	Parts []ExplainedPart
+	// BucketRequests and BucketBytes count all that the query asked of the bucket.
+	BucketRequests int64 `json:"bucket_requests"`
+	BucketBytes    int64 `json:"bucket_bytes"`
+}
+
+// ExplainedReason counts the blocks that were decompressed for one reason.
+type ExplainedReason struct {
+	Reason string
+	Text   string
+	Blocks int64
+}
 
 // ExplainedPart is a selector with its stages.
 type ExplainedPart struct {
@@ -92,6 +104,7 @@ type ExplainedPart struct {
 	Blocks    map[string]int64
 	BytesRead int64 `json:"bytes_read"`
 	LinesRead int64 `json:"lines_read"`
+	Reasons   []ExplainedReason
 	Advice    []string
 }
 

@@ -1,6 +1,7 @@
 package logcli
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -13,8 +14,10 @@ import (
 const explainHelp = "write the source of each part of the result to the standard error, and hints to make the query faster"
 
 // explain sums up the execution of the parts of a query, and keeps the latest advice.
-func (s *stats) explain(parts []client.ExplainedPart) {
-	for _, p := range parts {
+func (s *stats) explain(e *client.Explanation) {
+	s.bucketRequests += e.BucketRequests
+	s.bucketBytes += e.BucketBytes
+	for _, p := range e.Parts {
 		i := slices.IndexFunc(s.parts, func(o client.ExplainedPart) bool { return o.Query == p.Query })
 		if i < 0 {
 			i, s.parts = len(s.parts), append(s.parts, client.ExplainedPart{Query: p.Query, Blocks: map[string]int64{}})
@@ -25,7 +28,21 @@ func (s *stats) explain(parts []client.ExplainedPart) {
 		for what, n := range p.Blocks {
 			to.Blocks[what] += n
 		}
+		to.Reasons = addReasons(to.Reasons, p.Reasons)
 	}
+}
+
+// addReasons adds counts of reasons to their sums, and returns the sums with the most frequent reason first.
+func addReasons(sums, more []client.ExplainedReason) []client.ExplainedReason {
+	for _, r := range more {
+		if i := slices.IndexFunc(sums, func(sum client.ExplainedReason) bool { return sum.Reason == r.Reason }); i >= 0 {
+			sums[i].Blocks += r.Blocks
+		} else {
+			sums = append(sums, r)
+		}
+	}
+	slices.SortStableFunc(sums, func(a, b client.ExplainedReason) int { return cmp.Compare(b.Blocks, a.Blocks) })
+	return sums
 }
 
 // noteParts writes how the parts were executed.
@@ -46,8 +63,14 @@ func (s *stats) noteParts(io *cli.IO) {
 			io.Notef("  blocks:  %s", strings.Join(blocks, ", "))
 		}
 		io.Notef("  read:    %s, %d lines", bytesize.Short(float64(p.BytesRead)), p.LinesRead)
+		for _, r := range p.Reasons {
+			io.Notef("  why:     %d read because %s", r.Blocks, r.Text)
+		}
 		for _, text := range p.Advice {
 			io.Notef("  advice:  %s", text)
 		}
+	}
+	if s.bucketRequests > 0 {
+		io.Notef("bucket: %d requests, %s", s.bucketRequests, bytesize.Short(float64(s.bucketBytes)))
 	}
 }

@@ -29,3 +29,19 @@ func TestExplain(t *testing.T) {
   advice:  Add labels.
 `)
 }
+
+// TestExplainPrintsReasons prints why blocks were read, and what was asked of the bucket.
+func TestExplainPrintsReasons(t *testing.T) {
+	store := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		_, _ = w.Write([]byte(`{"data":{"resultType":"matrix","result":[{"metric":{},"values":[[1,"2"]]}],"stats":{},
+			"explain":{"bucket_requests":12,"bucket_bytes":340000,"parts":[{"query":"{app=\"a\"}","blocks":{"lines":3},
+			"reasons":[{"reason":"a","text":"of this","blocks":1},{"reason":"b","text":"of that","blocks":2}]}]}}}`))
+	}))
+	defer store.Close()
+	code, _, errs := runQuery(t, strings.NewReader(""), "-addr="+store.URL, "-explain", `sum(rate({app="a"}[1m]))`)
+	require.Equal(t, 0, code, errs)
+	require.Contains(t, errs, `  why:     2 read because of that
+  why:     1 read because of this
+bucket: 12 requests, 340kB
+`)
+}

@@ -19,6 +19,9 @@ type stats struct {
 	sums     map[string]float64
 	warnings []string
 	parts    []client.ExplainedPart
+	// bucketRequests and bucketBytes are those of the explanations.
+	bucketRequests int64
+	bucketBytes    int64
 }
 
 // add adds an answer's numbers, by their path in the answer. Rates cannot be added and are left out.
@@ -37,7 +40,7 @@ func (s *stats) add(r *client.Result) {
 			s.warnings = append(s.warnings, w)
 		}
 	}
-	s.explain(r.Explain.Parts)
+	s.explain(&r.Explain)
 	var tree map[string]any
 	if json.Unmarshal(r.Stats, &tree) == nil {
 		s.walk("", tree)
