@@ -18,6 +18,8 @@
 //     a change of its key prefix (key_prefix.go).
 //   - Filter: a compiled request that matches entries. Queries use it through QueryFilter, package compactor applies it
 //     to chunks.
+//   - mask: the filters that overlap a chunk. A masked chunk keeps its skip index, so a request costs a query only the
+//     blocks that may have its lines (mask.go, masked_chunk.go).
 //   - generation: a text for each tenant that changes whenever a request of the tenant is created, cancelled or
 //     processed. Members with the same requests have the same generation. It is part of the keys of cached results. A
 //     member runs a part of another member's query only if their generations are equal. The generation is a hash of the

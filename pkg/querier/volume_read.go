@@ -75,24 +75,29 @@ func (r *volumeReader) stream(ctx context.Context, t *volumeScan, s *logql.Strea
 	}
 	slices.SortStableFunc(all, func(a, b blockplan.Chunk) int { return cmp.Compare(a.First, b.First) })
 
+	// Only the plan of the first chunk is kept: most streams have one chunk, and some have too many to keep all plans.
+	var first blockplan.Plan
 	chunks := all[:0]
 	for len(all) > 0 {
-		n, byIndex, err := r.planner.Estimates(ctx, all)
+		e, err := r.planner.Estimate(ctx, s.Labels, all)
 		if err != nil {
 			return err
 		}
-		for i := range all[:n] {
-			if byIndex {
+		if len(chunks) == 0 {
+			first = e.First
+		}
+		for i := range all[:e.Chunks] {
+			if e.ByIndex {
 				t.addSized(&all[i])
 			} else {
 				chunks = append(chunks, all[i])
 			}
 		}
-		all = all[n:]
+		all = all[e.Chunks:]
 	}
 	t.opened = int64(len(chunks))
 
-	if err := r.runs(ctx, t, s, chunks); err != nil {
+	if err := r.runs(ctx, t, s, chunks, first); err != nil {
 		return err
 	}
 	t.finish()
@@ -100,14 +105,18 @@ func (r *volumeReader) stream(ctx context.Context, t *volumeScan, s *logql.Strea
 }
 
 // runs plans the runs of a stream's sorted chunks one after the other, and reads those that need lines side by side.
-func (r *volumeReader) runs(ctx context.Context, t *volumeScan, s *logql.Stream, chunks []blockplan.Chunk) error {
+// first is the plan of the first chunk, or has no index.
+func (r *volumeReader) runs(
+	ctx context.Context, t *volumeScan, s *logql.Stream, chunks []blockplan.Chunk, first blockplan.Plan,
+) error {
 	var reading errgroup.Group
 	var counting sync.Mutex
 	for len(chunks) > 0 {
 		n := overlapping(chunks)
 		run := &volumeRun{planner: r.planner, stream: s, scan: t, counting: &counting, chunks: chunks[:n]}
 		chunks = chunks[n:]
-		bytes, err := run.plan(ctx)
+		bytes, err := run.plan(ctx, first)
+		first = blockplan.Plan{}
 		if err == nil && bytes > 0 {
 			err = r.reads.Enter(&run.ticket, bytes, true)
 		}
@@ -157,19 +166,21 @@ type volumeRun struct {
 }
 
 // plan plans the chunks, counts what needs no fetch, and returns the bytes that the rest has to fetch.
-func (r *volumeRun) plan(ctx context.Context) (bytes int64, err error) {
+func (r *volumeRun) plan(ctx context.Context, first blockplan.Plan) (bytes int64, err error) {
 	for i := range r.chunks {
 		c := &r.chunks[i]
 		if !r.scan.interval.Overlaps(c.First, c.Last) {
 			continue
 		}
-		plan, err := r.planner.Plan(ctx, r.stream.Labels, c, nil)
-		if err != nil {
-			return 0, err
+		plan := first
+		if i > 0 || plan.Index == nil {
+			if plan, err = r.planner.Plan(ctx, r.stream.Labels, c, nil); err != nil {
+				return 0, err
+			}
 		}
 		if plan.Index == nil {
 			r.unindexed = append(r.unindexed, c)
-			bytes += plan.FetchBytes(c)
+			bytes += r.planner.FetchBytes(c, &plan)
 		}
 		r.add(plan.Steps)
 	}

@@ -3,7 +3,7 @@
 //
 // A Planner decides in up to four stages, each of which costs more than the one before:
 //
-//  1. Whole chunks, from memory: Excludes rules a chunk out, Count and Estimates answer it by numbers.
+//  1. Whole chunks, from memory: Excludes rules a chunk out, Count and Estimate answer it by numbers.
 //  2. Blocks, from the skip index: Cached or Plan load the fewest parts that may suffice, and return a step for each
 //     block that matters.
 //  3. Fetch reads the blocks that the steps need, with one call for each chunk. A chunk without a skip index gets its

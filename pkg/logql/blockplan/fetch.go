@@ -10,6 +10,30 @@ import (
 	"logstore/pkg/format/chunk"
 )
 
+// targetChunkBytes is the default size of a full chunk.
+const targetChunkBytes = 1500 << 10
+
+// FetchBytes estimates the memory that Fetch takes for a chunk. It is 0 only if there is nothing to fetch.
+func (p *Planner) FetchBytes(c *Chunk, plan *Plan) int64 {
+	if plan.Index != nil {
+		return FetchBytes(plan.Steps)
+	}
+	if kb, _, ok := c.IndexSize(); ok { // The index has the size before compression.
+		return min(int64(kb+1)<<10, targetChunkBytes)
+	}
+	return max(p.openedBytes.Load(), 1)
+}
+
+// learnSize updates the average size. An update that is lost to a concurrent one does no harm.
+func (p *Planner) learnSize(c *chunk.Chunk) {
+	size := int64(0)
+	for i := range c.Blocks {
+		size += int64(c.Blocks[i].Bytes())
+	}
+	average := p.openedBytes.Load()
+	p.openedBytes.Store(average + (size-average)/8)
+}
+
 // Fetch reads the blocks that a plan needs, and removes the steps of blocks that turn out to be empty. If the plan has
 // no block index, it opens the chunk and makes the steps.
 func (p *Planner) Fetch(ctx context.Context, stream labels.Labels, c *Chunk, plan *Plan) (err error) {
@@ -20,6 +44,7 @@ func (p *Planner) Fetch(ctx context.Context, stream labels.Labels, c *Chunk, pla
 	if plan.Opened, err = c.Open(ctx); err != nil {
 		return err
 	}
+	p.learnSize(plan.Opened)
 
 	blocks := plan.Opened.Blocks
 	plan.Steps = make([]Step, 0, len(blocks))

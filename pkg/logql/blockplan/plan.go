@@ -89,20 +89,6 @@ type Plan struct {
 	Hidden   int
 }
 
-// unknownSize is the assumed size of a chunk that neither an index nor a skip index describes: the default target size.
-const unknownSize = 1500 << 10
-
-// FetchBytes estimates the memory that Fetch takes for a chunk. It is 0 only if there is nothing to fetch.
-func (p *Plan) FetchBytes(c *Chunk) int64 {
-	if p.Index != nil {
-		return FetchBytes(p.Steps)
-	}
-	if kb, _, ok := c.IndexSize(); ok {
-		return min(int64(kb+1)<<10, unknownSize)
-	}
-	return unknownSize
-}
-
 // FetchBytes estimates the memory that Read takes for some steps. It is 0 only if there is nothing to read.
 func FetchBytes(steps []Step) (bytes int64) {
 	for i := range steps {

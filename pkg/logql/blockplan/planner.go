@@ -3,6 +3,7 @@ package blockplan
 import (
 	"context"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/prometheus/model/labels"
@@ -24,11 +25,14 @@ type Planner struct {
 	finestBound int64
 	// alwaysLines is set if the query needs the lines of every block, whatever its skip index has.
 	alwaysLines Reason
+	// openedBytes is a moving average of the sizes of the chunks that were opened without a block index.
+	openedBytes atomic.Int64
 }
 
 // New returns the planner of a query.
 func New(needs Needs) *Planner {
 	p := &Planner{needs: needs}
+	p.openedBytes.Store(targetChunkBytes / 2)
 	if needs.Pipeline != nil {
 		p.filters = needs.Pipeline.Filters()
 	}

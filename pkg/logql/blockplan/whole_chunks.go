@@ -84,7 +84,17 @@ func (p *Planner) total(c *Chunk) Total {
 // minSizedKB is the size from which on the rounding of an index to whole KiB is at most 3 % of a chunk.
 const minSizedKB = 16
 
-// Estimates returns how many of the sorted chunks of a stream hang together, from the first on, and whether a volume
+// Estimate says how a volume counts some chunks that hang together.
+type Estimate struct {
+	// Chunks is their number.
+	Chunks int
+	// ByIndex is set if their sizes are taken from the index, so that they need no plans.
+	ByIndex bool
+	// First is the plan of the first chunk, if its block index was loaded for the decision.
+	First Plan
+}
+
+// Estimate returns how many of the sorted chunks of a stream hang together, from the first on, and whether a volume
 // takes their sizes from the index without opening them. It does not if one of them is unknown to the index, such as
 // what is in memory, or if some were merged to another, which lies beside them for a while. Other chunks of the same
 // time are counted each, as Loki does.
@@ -92,25 +102,32 @@ const minSizedKB = 16
 // The index is only an estimate for a chunk that is small, or that reaches beyond one bucket. Such a chunk is left to
 // its skip index. If it has none, as the chunks of a Loki, the estimate is taken, because reading all these chunks
 // would take too long. But a chunk whose size was rounded to 0 is read.
-func (p *Planner) Estimates(ctx context.Context, chunks []Chunk) (n int, byIndex bool, err error) {
-	n = entangled(chunks)
-	if merged(chunks[:n]) {
-		return n, false, nil
+func (p *Planner) Estimate(ctx context.Context, stream labels.Labels, chunks []Chunk) (Estimate, error) {
+	e := Estimate{Chunks: entangled(chunks)}
+	if chunks = chunks[:e.Chunks]; merged(chunks) {
+		return e, nil
 	}
-	for i := range chunks[:n] {
+	for i := range chunks {
 		c := &chunks[i]
 		kb, _, ok := c.IndexSize()
 		if !ok || kb == 0 {
-			return n, false, nil
+			return e, nil
 		}
 		inside := c.First >= p.needs.First && c.Last <= p.needs.Last
-		if kb < minSizedKB || !inside || !p.inOneBucket(c.First, c.Last) {
-			if index, err := c.BlockIndex(ctx, p.parts(c)); err != nil || index != nil {
-				return n, false, err
-			}
+		if kb >= minSizedKB && inside && p.inOneBucket(c.First, c.Last) {
+			continue
+		}
+
+		plan, err := p.Plan(ctx, stream, c, nil)
+		if i == 0 {
+			e.First = plan
+		}
+		if plan.Index != nil || err != nil {
+			return e, err
 		}
 	}
-	return n, true, nil
+	e.ByIndex = true
+	return e, nil
 }
 
 // entangled returns how many sorted chunks may have the same entries as others of them, from the first on. One that

@@ -127,7 +127,7 @@ func (q *query) runCatalogue(ctx context.Context, expr *syntax.LogQuery) (Value,
 		return nil, err
 	}
 	chunks = slices.DeleteFunc(chunks, func(u unlistedChunk) bool { return u.Chunk == nil })
-	if err := c.each(ctx, chunks, (*unlistedChunk).parseBytes, c.parse); err != nil {
+	if err := c.each(ctx, chunks, c.parseBytes, c.parse); err != nil {
 		return nil, err
 	}
 	return c.result(), ctx.Err()
@@ -157,15 +157,15 @@ func (c *cataloguer) each(
 
 // parseBytes estimates the bytes that parse takes of the budget for lines. The window is about as large as that budget,
 // so few chunks are fetched in vain.
-func (u *unlistedChunk) parseBytes() (bytes int64) {
+func (c *cataloguer) parseBytes(u *unlistedChunk) (bytes int64) {
 	if u.plan.Index == nil {
 		const compression = 4
-		return compression * u.plan.FetchBytes(u.Chunk)
+		return compression * c.planner.FetchBytes(u.Chunk, &u.plan)
 	}
 	for i := range u.plan.Steps {
 		bytes += int64(u.plan.Index.Size(u.plan.Steps[i].Number))
 	}
-	return max(bytes, u.plan.FetchBytes(u.Chunk))
+	return max(bytes, c.planner.FetchBytes(u.Chunk, &u.plan))
 }
 
 // allot sets the bytes that may be parsed.
@@ -243,7 +243,7 @@ func metadataField(name string, values ...string) *skipindex.Field {
 func (c *cataloguer) parse(ctx context.Context, u *unlistedChunk, fetched func()) error {
 	defer func() { u.plan = blockplan.Plan{} }() // The plan holds the blocks.
 	u.plan.Steps = slices.DeleteFunc(u.plan.Steps, func(s blockplan.Step) bool { return c.addsNothing(u.stream, &s) })
-	if u.plan.FetchBytes(u.Chunk) == 0 || !c.mayRead(u.stream) {
+	if c.planner.FetchBytes(u.Chunk, &u.plan) == 0 || !c.mayRead(u.stream) {
 		return nil
 	}
 	err := c.planner.Fetch(ctx, u.stream.labels, u.Chunk, &u.plan)

@@ -1,5 +1,5 @@
-// Package engine plans and evaluates LogQL log and metric queries over a logql.Queryable: predicate and aggregation
-// pushdown, block pruning, deduplication of replicas.
+// Package engine plans and evaluates LogQL log and metric queries over a logql.Queryable: aggregation pushdown
+// and deduplication of replicas. Package blockplan decides how each block is answered; the engine executes its steps.
 //
 // Terms:
 //
@@ -30,5 +30,6 @@
 // The order in which values are added differs from run to run. So sums, averages and deviations have twice the digits
 // of a float64 until they are complete (sum.go). If values are equal, topk decides by labels which one it keeps.
 //
-// A query holds no locks. Its goroutines share only channels and the memory account, which is atomic.
+// Workers do not wait for the bucket: feed.go and log_wave.go fetch the blocks ahead of them. The goroutines of a query
+// share only channels, the windows of their fetches and the memory account.
 package engine

@@ -155,7 +155,7 @@ func (f *feed) begin(
 	var planned bool
 	bytes, fetch := int64(openedBytes), true
 	if o.plan, planned = f.planner.Cached(o.stream.labels, c, shared); planned {
-		unread := o.plan.FetchBytes(c)
+		unread := f.planner.FetchBytes(c, &o.plan)
 		bytes, fetch = bytes+unread+blockplan.ColumnBytes(o.plan.Steps), unread > 0
 	}
 	if err := f.chunks.Enter(&o.ticket, bytes, fetch); err != nil {
@@ -181,7 +181,8 @@ func (f *feed) fetch(ctx context.Context, o *opened, c *blockplan.Chunk, shared 
 		if o.plan, err = f.planner.Plan(ctx, o.stream.labels, c, shared); err != nil {
 			return err
 		}
-		if err := f.chunks.Grow(&o.ticket, o.plan.FetchBytes(c)+blockplan.ColumnBytes(o.plan.Steps)); err != nil {
+		bytes := f.planner.FetchBytes(c, &o.plan) + blockplan.ColumnBytes(o.plan.Steps)
+		if err := f.chunks.Grow(&o.ticket, bytes); err != nil {
 			return err
 		}
 	}

@@ -339,6 +339,7 @@ func (r *logRun) take(o *logOutcome) error {
 	_ = r.q.acct.holdPlan(-queuedBlockBytes)
 	r.seen += o.seen
 	r.passed += len(o.entries)
+	r.countFound(o.entries)
 	err := o.err
 	_ = r.q.acct.hold(-o.reader.held) // releasing never fails, and the collector accounts for what it keeps
 	if err == nil {

@@ -18,6 +18,8 @@ type logWave struct {
 	// planned counts the chunks that were planned, and plannedLines the entries of their steps.
 	planned      int
 	plannedLines int
+	// found counts the entries that have passed, and were better than all chunks that had not been opened.
+	found int
 }
 
 // width returns how many items may be opened at a time.
@@ -67,7 +69,7 @@ func (r *logRun) openAhead(item *logItem) bool {
 
 	bytes := blockplan.FetchBytes(item.steps)
 	if item.whole {
-		bytes = new(blockplan.Plan).FetchBytes(item.chunk)
+		bytes = r.planner.FetchBytes(item.chunk, &blockplan.Plan{})
 	}
 	if w.spare+bytes > blockplan.MaxAhead || !r.q.lim.Memory.TakeSpare(bytes) {
 		return false
@@ -77,9 +79,17 @@ func (r *logRun) openAhead(item *logItem) bool {
 	return true
 }
 
-// expected estimates how many entries before an edge the items in progress add to the result. It assumes that the
-// entries of an item are spread evenly over its time, that a chunk has as many as the earlier chunks had, and that as
-// many of them pass as so far.
+// countFound counts the entries of a block that no chunk in the queue can displace.
+func (r *logRun) countFound(entries []entry) {
+	edge := r.chunks.edge()
+	for i := 0; i < len(entries) && !r.order.better(edge, entries[i].ts); i++ {
+		r.wave.found++
+	}
+}
+
+// expected estimates how many entries before an edge the result has when the items in progress are done. It assumes
+// that the entries of an item are spread evenly over its time, that a chunk has as many as the earlier chunks had, and
+// that as many of them pass as so far.
 func (r *logRun) expected(edge int64) float64 {
 	perChunk := float64(r.wave.plannedLines) / float64(r.wave.planned)
 	best, _ := r.edgesOf(r.span.Start, r.span.End-1)
@@ -106,7 +116,7 @@ func (r *logRun) expected(edge int64) float64 {
 			lines += n
 		}
 	}
-	return lines * float64(r.passed+1) / float64(r.seen+1)
+	return float64(r.wave.found) + lines*float64(r.passed+1) / float64(r.seen+1)
 }
 
 // endWave gives back the memory of the wave.

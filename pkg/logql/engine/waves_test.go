@@ -99,6 +99,7 @@ func (x *distantIndex) Read(ctx context.Context, blocks []int) (*chunk.Chunk, er
 func TestWaves(t *testing.T) {
 	const streams, all = 600, `{app=~".+"}`
 	countOf := func(stages string) string { return `sum(count_over_time(` + all + stages + `[1d]))` }
+	word := countOf(`|= "timeout"`)
 	for name, c := range map[string]struct {
 		query     string
 		catalogue bool
@@ -110,15 +111,17 @@ func TestWaves(t *testing.T) {
 		// The most round trips, fetches, and fetches at a time.
 		trips, fetches, peak int
 	}{
-		"count of a word":     {query: countOf(`|= "timeout"`), want: streams, trips: 4, fetches: streams, peak: 150},
-		"without skip index":  {query: countOf(`|= "timeout"`), bare: true, want: streams, trips: 30, fetches: streams, peak: 26},
-		"rare merges":         {query: countOf(""), ties: true, want: 4 * streams, trips: 1, fetches: 30, peak: 30},
-		"large blocks":        {query: countOf(`|= "timeout"`), blockBytes: 4 << 20, want: streams, trips: 90, fetches: streams, peak: 13},
-		"little memory":       {query: countOf(`|= "timeout"`), blockBytes: 4 << 20, memory: 4 << 20, want: streams, trips: 160, fetches: streams, peak: 5},
-		"search finds none":   {query: all + ` |= "timeout" != "out"`, trips: 8, fetches: streams, peak: 150},
-		"newest lines":        {query: all, want: 100, trips: 2, fetches: 130, peak: 130},
-		"newest with a word":  {query: all + ` |= "timeout"`, want: 100, trips: 3, fetches: 250, peak: 150},
-		"catalogue of blocks": {query: all, catalogue: true, want: 1, trips: 4, fetches: streams, peak: 150},
+		"count of a word":    {query: word, want: streams, trips: 8, fetches: streams, peak: 150},
+		"without skip index": {query: word, bare: true, want: streams, trips: 12, fetches: streams, peak: 150},
+		"rare merges":        {query: countOf(""), ties: true, want: 4 * streams, trips: 2, fetches: 30, peak: 30},
+		"large blocks":       {query: word, blockBytes: 4 << 20, want: streams, trips: 120, fetches: streams, peak: 13},
+		"little memory": {
+			query: word, blockBytes: 4 << 20, memory: 4 << 20, want: streams, trips: 300, fetches: streams, peak: 5,
+		},
+		"search finds none":  {query: all + ` |= "timeout" != "out"`, trips: 12, fetches: streams, peak: 150},
+		"newest lines":       {query: all, want: 100, trips: 5, fetches: 130, peak: 130},
+		"newest with a word": {query: all + ` |= "timeout"`, want: 100, trips: 5, fetches: 310, peak: 150},
+		"catalogue":          {query: all, catalogue: true, want: 1, trips: 8, fetches: streams, peak: 150},
 	} {
 		t.Run(name, func(t *testing.T) {
 			opts := enginetest.Options{BlockEntries: 2, Described: sharply}
@@ -132,7 +135,8 @@ func TestWaves(t *testing.T) {
 					if c.ties && k == 2 && i%20 == 0 {
 						second -= 1000
 					}
-					src.Add(labels.FromStrings("app", fmt.Sprint(i)), model.Entry{Timestamp: (1 + second) * 1e9, Line: line})
+					e := model.Entry{Timestamp: (1 + second) * 1e9, Line: line}
+					src.Add(labels.FromStrings("app", fmt.Sprint(i)), e)
 				}
 			}
 			expr, err := syntax.Parse(c.query)
