@@ -24,8 +24,8 @@ const (
 // and the request's account has memory to spare. A ticket that fetches nothing counts only by its bytes, so the rare
 // blocks that a query reads among thousands of chunks are in flight together.
 //
-// A consumer that needs the results in order calls Hurry for the next one. Otherwise later tickets could hold all the
-// room that the next one waits for.
+// Large amounts of memory go to the tickets in their order, because a consumer that needs the results in order cannot
+// give back the room of a later ticket. For the same reason it calls Hurry for the ticket that it waits for.
 type Window struct {
 	ctx    context.Context
 	memory *membudget.Account
@@ -42,8 +42,11 @@ type Window struct {
 	// fetching counts the fetches in flight, and entering those that still wait for memory.
 	fetching int
 	entering int
-	// waiting has the tickets that wait for room, in the order in which they get spare memory.
-	waiting []*Ticket
+	// unsized has the tickets of EnterUnsized that have not grown yet, in their order. growing of them wait for room.
+	unsized []*Ticket
+	growing int
+	// waiting counts all calls that wait for room.
+	waiting int
 	wide    bool
 	// watchdog widens the window if no ticket was admitted since its last call.
 	watchdog *time.Timer
@@ -54,6 +57,7 @@ type Window struct {
 type Ticket struct {
 	free     bool
 	due      bool
+	unsized  bool
 	fetching bool
 	spare    int64
 }
@@ -75,12 +79,26 @@ func NewWindow(ctx context.Context, memory *membudget.Account, least, most int) 
 func (w *Window) Enter(t *Ticket, bytes int64, fetch bool) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	return w.enterLocked(t, bytes, fetch)
+}
 
+// EnterUnsized is Enter for a fetch that first has to load its skip index, and then calls Grow.
+func (w *Window) EnterUnsized(t *Ticket, bytes int64) error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if err := w.enterLocked(t, bytes, true); err != nil {
+		return err
+	}
+	t.unsized = true
+	w.unsized = append(w.unsized, t)
+	return nil
+}
+
+func (w *Window) enterLocked(t *Ticket, bytes int64, fetch bool) error {
 	if !fetch {
 		return w.reserveLocked(t, bytes)
 	}
 
-	// This wait is outside of the line for memory, in which the fetches in flight may have to stand.
 	for w.fetching+w.entering >= w.most && w.ctx.Err() == nil {
 		w.changed.Wait()
 	}
@@ -94,39 +112,53 @@ func (w *Window) Enter(t *Ticket, bytes int64, fetch bool) error {
 	return err
 }
 
-// Grow waits until there is room for further bytes of a ticket.
+// Grow waits until there is room for the rest of the bytes of an unsized ticket.
 func (w *Window) Grow(t *Ticket, bytes int64) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.reserveLocked(t, bytes)
+
+	w.growing++
+	err := w.reserveLocked(t, bytes)
+	w.growing--
+	w.sizedLocked(t)
+	return err
+}
+
+// sizedLocked lets the tickets behind an unsized one have their turn.
+func (w *Window) sizedLocked(t *Ticket) {
+	if !t.unsized {
+		return
+	}
+	t.unsized = false
+	i := slices.Index(w.unsized, t)
+	w.unsized = slices.Delete(w.unsized, i, i+1)
+	if w.wide && w.waiting > 0 {
+		w.changed.Broadcast()
+	}
 }
 
 func (w *Window) reserveLocked(t *Ticket, bytes int64) error {
-	if w.admitLocked(t, bytes) {
-		return w.ctx.Err()
-	}
-
-	w.waiting = append(w.waiting, t)
-	for w.ctx.Err() == nil {
+	for w.ctx.Err() == nil && !w.admitLocked(t, bytes) {
 		w.watchLocked()
+		w.waiting++
 		w.changed.Wait()
-		if w.admitLocked(t, bytes) {
-			break
-		}
+		w.waiting--
 	}
-	w.waiting = slices.DeleteFunc(w.waiting, func(other *Ticket) bool { return other == t })
-	w.changed.Broadcast() // The next ticket in line may fit, too.
 	return w.ctx.Err()
 }
 
 func (w *Window) admitLocked(t *Ticket, bytes int64) bool {
-	firstInLine := len(w.waiting) == 0 || w.waiting[0] == t
+	inTurn := len(w.unsized) == 0 || w.unsized[0] == t
+	overtakes := !inTurn && w.growing > 0
+	// If all fetches in flight were this small, they would fit together.
+	small := bytes <= MaxAhead/int64(w.most)
+
 	switch {
 	case t.free:
-	case t.due || w.free < w.least:
+	case t.due, w.free < w.least && !overtakes:
 		t.free = true
 		w.free++
-	case w.wide && firstInLine && w.spare+bytes <= MaxAhead && w.memory.TakeSpare(bytes):
+	case w.wide && (inTurn || small) && w.spare+bytes <= MaxAhead && w.memory.TakeSpare(bytes):
 		t.spare += bytes
 		w.spare += bytes
 	default:
@@ -149,7 +181,7 @@ func (w *Window) watchLocked() {
 		case stalled:
 			w.wide = true
 			w.changed.Broadcast()
-		case len(w.waiting) > 0:
+		case w.waiting > 0:
 			w.admitted = false
 			w.watchdog.Reset(SlowFetch)
 		default:
@@ -166,6 +198,7 @@ func (w *Window) Fetched(t *Ticket) {
 }
 
 func (w *Window) fetchedLocked(t *Ticket) {
+	w.sizedLocked(t)
 	if !t.fetching {
 		return
 	}

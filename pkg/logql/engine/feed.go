@@ -153,16 +153,17 @@ func (f *feed) begin(
 	ctx context.Context, pool *workerPool, o *opened, c *blockplan.Chunk, shared blockplan.Shared,
 ) error {
 	var planned bool
-	bytes, fetch := int64(openedBytes), true
 	if o.plan, planned = f.planner.Cached(o.stream.labels, c, shared); planned {
-		unread := f.planner.FetchBytes(c, &o.plan)
-		bytes, fetch = bytes+unread+blockplan.ColumnBytes(o.plan.Steps), unread > 0
-	}
-	if err := f.chunks.Enter(&o.ticket, bytes, fetch); err != nil {
+		unread := blockplan.FetchBytes(o.plan.Steps)
+		bytes := openedBytes + unread + blockplan.ColumnBytes(o.plan.Steps)
+		if err := f.chunks.Enter(&o.ticket, bytes, unread > 0); err != nil {
+			return err
+		}
+		if unread == 0 {
+			return f.holdPlan(o)
+		}
+	} else if err := f.chunks.EnterUnsized(&o.ticket, openedBytes); err != nil {
 		return err
-	}
-	if !fetch {
-		return f.holdPlan(o)
 	}
 
 	o.done = make(chan struct{})
@@ -262,7 +263,7 @@ func (f *feed) emit(ctx context.Context, t task) error {
 // untangleLater untangles a task in a goroutine, which sends it itself: that may decode columns and fetch blocks.
 func (f *feed) untangleLater(ctx context.Context, t task) error {
 	ticket := &blockplan.Ticket{}
-	if err := f.merges.Enter(ticket, openedBytes, true); err != nil {
+	if err := f.merges.EnterUnsized(ticket, openedBytes); err != nil {
 		return err
 	}
 	f.untangling.Add(1)
