@@ -8,7 +8,6 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/internal/cpupool"
-	"logstore/internal/growstack"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/logql/blockplan"
 	"logstore/pkg/logql/pipeline"
@@ -44,7 +43,6 @@ func newWorker(ctx context.Context, s *scan) *worker {
 }
 
 func (w *worker) run(ctx context.Context, tasks <-chan []task) error {
-	growstack.Grow()
 	w.batch = chunk.GetBatch()
 	defer func() {
 		chunk.PutBatch(w.batch)
