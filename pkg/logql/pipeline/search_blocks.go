@@ -7,6 +7,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/internal/cpupool"
+	"logstore/pkg/format/logline"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -77,12 +78,9 @@ func (c *Columnar) Refutes(cpu *cpupool.Slot, stream labels.Labels, b *skipindex
 	}
 	defer runtime.KeepAlive(b)
 
-	var metadata []skipindex.Column
-	if b.MetaBytes > 0 {
-		var complete bool
-		if metadata, complete = b.Columns(c.from.searchReadsMetadata); !complete {
-			return false
-		}
+	metadata, complete := b.Columns(c.from.searchReadsMetadata)
+	if !complete && b.MetaBytes > 0 && n.rest.mayReadMetadata(b) {
+		return false
 	}
 
 	s := &Stream{stream: stream}
@@ -125,6 +123,22 @@ func (c *Columnar) Refutes(cpu *cpupool.Slot, stream labels.Labels, b *skipindex
 		}
 	}
 	return true
+}
+
+// mayReadMetadata reports whether the Bloom filter of a block may have metadata that a term looks up. Small blocks have
+// no room for the names of their metadata, so only the filter can tell.
+func (c *clause) mayReadMetadata(b *skipindex.Block) bool {
+	return slices.ContainsFunc(c.leaves(nil), func(leaf *clause) bool {
+		return leaf.term != nil && b.MayContain([]skipindex.Predicate{leaf.term.inMetadata()})
+	})
+}
+
+// inMetadata returns the predicate for the metadata that the term looks up. Levels and requests have many names.
+func (t *term) inMetadata() skipindex.Predicate {
+	if t.aboutLevel() || t.part != logline.NoPart {
+		return skipindex.Predicate{{}}
+	}
+	return skipindex.Predicate{skipindex.MetadataName(t.Label), skipindex.MetadataName(t.Key)}
 }
 
 func valueAt(c *skipindex.Column, entry int) ColumnValue {

@@ -9,6 +9,7 @@ import (
 
 	"logstore/pkg/format/logline"
 	"logstore/pkg/format/skipindex"
+	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
 )
 
@@ -233,6 +234,10 @@ func (s *searches) parts() (parts skipindex.Parts) {
 		return 0
 	}
 	for _, leaf := range s.leaves(nil) {
+		if leaf.term != nil && leaf.term.Kind == searchexpr.Service {
+			// This term is tested in the streams of all services, many of which have small blocks: see Refutes.
+			parts |= skipindex.Wanted([]skipindex.Predicate{leaf.term.inMetadata()})
+		}
 		for _, c := range leaf.clues() {
 			if !c.probes.Blind() {
 				parts |= skipindex.Wanted([]skipindex.Predicate{c.probes})

@@ -118,3 +118,17 @@ func TestMessyLinesBeyondTheLimits(t *testing.T) {
 		}
 	}
 }
+
+// TestSmallBlocksOfOtherServices has blocks without room for the names of their metadata.
+func TestSmallBlocksOfOtherServices(t *testing.T) {
+	lim := limits.DefaultLimits()
+	lim.MaxChunksPerQuery = 2
+	s := newLimitedStore(t, storages["cramped"], lim)
+	const longName = "kubernetes_deployment_name_and_revision"
+	for i := range 5 {
+		s.add(serviceStream(fmt.Sprint("batch", i)), `{"service":"db"}`, longName, "a")
+	}
+	s.add(serviceStream("web"), `{"service":"db"}`, longName, "a")
+	s.add(serviceStream("proxy"), `{"service":"db"}`, longName, "a", "service", "web")
+	require.Equal(t, []int{5, 6}, s.find(s.translate("service:web").LogQL))
+}
