@@ -5,11 +5,15 @@ import (
 	"sync"
 
 	"logstore/internal/diskbudget"
+	"logstore/internal/membudget"
 )
 
 const (
 	// leastSegment and maxSegment bound the size of segments; there are about segmentsOf of them.
 	leastSegment, maxSegment, segmentsOf = 4 << 10, 64 << 20, 32
+	// The owner of a ring keeps about positionBytes on the heap for each record. These positions may take
+	// 1/positionsShare of the memory: gigabytes of tiny records on the disk would otherwise fill a small process.
+	positionBytes, positionsShare = 100, 16
 )
 
 // Ring is a ring buffer of records with a size limit. When it is full, it evicts a segment that was not used lately,
@@ -18,6 +22,8 @@ type Ring struct {
 	sync.RWMutex
 	dir   string
 	limit int64
+	// maxRecords bounds the number of records.
+	maxRecords int
 	// heapLimit bounds the segments on the heap. account is nil without a budget of the disk.
 	heapLimit int64
 	account   *diskbudget.Account
@@ -30,6 +36,7 @@ type Ring struct {
 	segments []*Segment
 	order    []uint32
 	bytes    int64
+	records  int
 	// heap is the part of bytes that is on the heap.
 	heap int64
 	// retired are the files of evicted segments that may still be mapped.
@@ -56,6 +63,7 @@ type Config struct {
 // segment.
 func NewRing(cfg Config, dropped func(number uint32, hashes []uint64)) *Ring {
 	r := &Ring{limit: cfg.MemoryBytes, heapLimit: cfg.MemoryBytes, dropped: dropped}
+	r.maxRecords = int(membudget.Available() / positionsShare / positionBytes)
 	if cfg.Dir != "" && cfg.DiskBytes > 0 && CanMap {
 		r.dir, r.limit = cfg.Dir, cfg.DiskBytes
 		r.account = cfg.Budget.Cache(cfg.Kind, cfg.Dir, r.shrink)
@@ -104,6 +112,9 @@ func (r *Ring) Append(data []byte, hashes []uint64, placed func(number uint32, s
 	}
 	placed(number, seg, at)
 	seg.hashes = append(seg.hashes, hashes...)
+	for r.records += len(hashes); r.records > r.maxRecords; {
+		r.removeLocked(anySegment)
+	}
 	return nil
 }
 
@@ -175,6 +186,7 @@ func (r *Ring) removeLocked(wanted func(*Segment) bool) int64 {
 		size := int64(len(seg.Data))
 		r.segments[number] = nil
 		r.bytes -= size
+		r.records -= len(seg.hashes)
 		if r.writing == seg {
 			r.writing = nil
 		}
