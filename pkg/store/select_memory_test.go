@@ -24,11 +24,12 @@ func TestSelectionsCountAgainstMemory(t *testing.T) {
 		entries = append(entries, schema.IndexEntry{Ref: c.ref, Labels: lbls})
 	}
 	require.NoError(t, r.store.PutIndex(t.Context(), entries))
+	all := logql.Selection{Interval: model.Interval{Start: midnight, End: midnight + 2*dayNanos}}
 	selectWith := func(limit int64) (held int64, err error) {
 		ctx, account, leave := membudget.New(limit, limit).Enter(tenant.Inject(t.Context(), "acme"))
 		defer leave()
 		ctx, end := membudget.Scope(ctx)
-		_, err = r.store.Select(ctx, logql.Selection{Interval: model.Interval{Start: midnight, End: midnight + 2*dayNanos}})
+		_, err = r.store.Select(ctx, all)
 		held = account.Held()
 		end()
 		require.Zero(t, account.Held())
@@ -40,6 +41,12 @@ func TestSelectionsCountAgainstMemory(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, kept, held, "the lists of the index are given back")
 
-	_, err = selectWith(kept + 1000)
-	require.ErrorIs(t, err, membudget.ErrTooLarge, "the lists of the index count while it merges them")
+	_, err = selectWith(kept - 1)
+	require.ErrorIs(t, err, membudget.ErrTooLarge)
+
+	// Series leases nothing itself, so its refusal comes from the lists of the index.
+	ctx, _, leave := membudget.New(kept/2, kept/2).Enter(tenant.Inject(t.Context(), "acme"))
+	defer leave()
+	_, err = r.store.Series(ctx, all)
+	require.ErrorIs(t, err, membudget.ErrTooLarge)
 }

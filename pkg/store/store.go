@@ -184,10 +184,12 @@ func (s *Store) find(ctx context.Context, sel logql.Selection, look lookup) ([]s
 	return series, err
 }
 
-// The memory of a stream and of a chunk in the result of Select. A chunk is an interface, a reference and a name.
+// The memory of a stream and of a chunk in the result of Select. A chunk is an interface, a reference and a name, and
+// a row in two lists of the batch that reads the skip indexes.
 const (
 	selectedStreamBytes = int64(unsafe.Sizeof(logql.Stream{}))
-	selectedChunkBytes  = int64(unsafe.Sizeof(any(nil)) + unsafe.Sizeof(chunkRef{}) + unsafe.Sizeof(schema.ChunkName{}))
+	selectedChunkBytes  = int64(unsafe.Sizeof(any(nil)) + unsafe.Sizeof(chunkRef{}) + unsafe.Sizeof(schema.ChunkName{}) +
+		2*unsafe.Sizeof(model.ChunkRef{}))
 )
 
 // Select implements logql.Queryable.

@@ -198,7 +198,7 @@ func TestSecondNeedle(t *testing.T) {
 func TestPackDirectoriesAreBounded(t *testing.T) {
 	var p bundleCache
 	w := &skipindex.BundleWriter{Tenant: "acme"}
-	for i := range maxDirectoryRows / 4 {
+	for i := range maxDirectoryRows() / 4 {
 		w.Add(model.ChunkRef{Tenant: "acme", From: int64(i)}, nil)
 	}
 	data, layout := w.Bytes()
@@ -207,7 +207,7 @@ func TestPackDirectoriesAreBounded(t *testing.T) {
 	for i := range 20 {
 		p.keepDirectory(fmt.Sprint(i), d)
 		require.NotNil(t, p.directory(fmt.Sprint(i)))
-		require.LessOrEqual(t, p.rows, maxDirectoryRows)
+		require.LessOrEqual(t, p.rows, maxDirectoryRows())
 		require.LessOrEqual(t, len(p.directories), 4)
 	}
 	for i := range 3 * maxBundleLists {

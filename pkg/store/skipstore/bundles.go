@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"logstore/internal/membudget"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/model"
@@ -197,7 +198,7 @@ type openedBundle struct {
 const failedFor = 15 * time.Second
 
 // maxDirectoryRows bounds the rows of cached directories, which take 40 bytes each, or 168 with fields.
-const maxDirectoryRows = 200_000
+func maxDirectoryRows() int { return int(membudget.Scaled(200_000)) }
 
 func (p *bundleCache) directory(key string) *skipindex.Bundle {
 	p.mu.Lock()
@@ -208,10 +209,10 @@ func (p *bundleCache) directory(key string) *skipindex.Bundle {
 func (p *bundleCache) keepDirectory(key string, d *skipindex.Bundle) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.directories == nil || p.rows+d.Len() > maxDirectoryRows {
+	if p.directories == nil || p.rows+d.Len() > maxDirectoryRows() {
 		p.directories, p.rows = map[string]*skipindex.Bundle{}, 0
 	}
-	if p.directories[key] == nil && d.Len() <= maxDirectoryRows {
+	if p.directories[key] == nil && d.Len() <= maxDirectoryRows() {
 		p.directories[key] = d
 		p.rows += d.Len()
 	}

@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"logstore/internal/membudget"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/model"
 	"logstore/pkg/objstore"
@@ -190,7 +191,7 @@ func (s *Store) contentsOf(ctx context.Context, in objstore.Bucket, object *bund
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.contents == nil || p.sections+len(sections) > maxCachedSections {
+	if p.contents == nil || int64(p.sections+len(sections)) > membudget.Scaled(maxCachedSections) {
 		p.contents, p.sections = map[string][]skipindex.Section{}, 0
 	}
 	p.sections += len(sections) - len(p.contents[object.key])
