@@ -80,7 +80,8 @@ func TestLimitsKnowTheTenant(t *testing.T) {
 	lookup := func(text string) ([]logql.Stream, error) {
 		query, err := syntax.ParseLog(s.translate(text).LogQL)
 		require.NoError(t, err)
-		return source.Select(tenant.Inject(t.Context(), "x|y"), logql.Selection{Interval: s.interval, Stages: query.Stages})
+		sel := logql.Selection{Interval: s.interval, Stages: query.Stages}
+		return source.Select(tenant.Inject(t.Context(), "x|y"), sel)
 	}
 	streams, err := lookup("service:web")
 	require.NoError(t, err)
