@@ -15,7 +15,7 @@
 //
 // Runs wait in a queue. It serves the tenant that has used the least so far (fair queuing, queue.go). A run that failed
 // with a temporary error is retried (retry.go). All requests that run, on any member, can be listed and stopped
-// (active_queries.go).
+// (active_queries.go). A request that finds the memory budget taken waits and runs again as a whole (memory.go).
 //
 // # What is cached
 //
