@@ -424,3 +424,26 @@ func TestPeriodWithoutLogsCanBeRemoved(t *testing.T) {
 		})
 	}
 }
+
+// The register of a cluster is in the store of the newest period, too.
+func TestClusterWithoutItsFutureStore(t *testing.T) {
+	s := newPeriodStores(t)
+	s.proxy.Break(faultproxy.Rule{PathPrefix: "/two", Fault: faultproxy.Hang()})
+	c := &harness.Cluster{
+		T:    t,
+		Size: 2,
+		Way:  s.proxy,
+		Net:  harness.LoopbackNet(),
+		File: s.configure(t.TempDir(), layout{first: "one", next: "two"}),
+		Args: []string{"-distributor.replication-factor=2"},
+	}
+	c.Start()
+	s.pushLines(c.Members[0])
+	for _, p := range c.Members {
+		harness.WaitFlushed(t, p, time.Minute)
+	}
+	for _, p := range c.Members {
+		lines, _ := linesAround(t, p, harness.RulerTenant, s.at)
+		require.Equal(t, stateNames, lines)
+	}
+}
