@@ -257,7 +257,7 @@ func (a *App) newAPI() error {
 		Flush: a.flush, Ready: a.ready, Services: a.states.All,
 		WriteConfig: a.cfg.WriteYAML, WriteValues: config.WriteValues, Ring: func() []api.RingMember { return api.RingMembers(a.ring) }, Forget: a.forget, Gossip: a.ring.GossipStatus,
 		AllTenants: a.newTenantLister().List, Patterns: a.newPatternFinder(), OffersPatterns: a.patterns != nil, Ruler: rules, Auth: a.auth, Tracer: a.tracer,
-		Deletes: a.deletes, DeletedLines: a.hidden.Count, Compactor: func() any { return a.compactor.Status() },
+		Deletes: a.deletes, DeletedLines: a.hidden.Count, Compactor: a.compactorStatus,
 		Tenants: func() []api.TenantReport {
 			if !a.writes() {
 				return api.TenantReports(nil, nil, a.limits)
