@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -42,9 +43,49 @@ func parseRetention(body []byte) (retentionObject, error) {
 		return retentionObject{}, fmt.Errorf("%w: its version is %d, not %d", errDamaged, o.Version, retentionVersion)
 	}
 	if len(o.Current) == 0 {
-		o.Current = []retention.Policy{{Defaults: o.Defaults, Tenants: o.Tenants}}
+		if err := o.adoptEarlierForm(body); err != nil {
+			return retentionObject{}, err
+		}
 	}
 	return o, nil
+}
+
+// earlierRules is what releases up to 0.6.0 stored for the defaults and for each tenant.
+type earlierRules struct {
+	retention.Rules
+	// Next is a shorter retention that has waited since Since, in milliseconds.
+	Next  *retention.Rules `json:"next"`
+	Since int64            `json:"since"`
+}
+
+// adoptEarlierForm makes the schedule of an object that an earlier release has written. A change that was waiting goes
+// on waiting. If there are several, all end with the last one.
+func (o *retentionObject) adoptEarlierForm(body []byte) error {
+	var earlier struct {
+		Defaults earlierRules            `json:"defaults"`
+		Tenants  map[string]earlierRules `json:"tenants"`
+	}
+	if err := json.Unmarshal(body, &earlier); err != nil {
+		return fmt.Errorf("%w: %w", errDamaged, err)
+	}
+
+	var since int64
+	latest := func(r earlierRules) retention.Rules {
+		if r.Next == nil {
+			return r.Rules
+		}
+		since = max(since, r.Since)
+		return *r.Next
+	}
+	current := retention.Policy{Defaults: latest(earlier.Defaults), Tenants: maps.Clone(o.Tenants)}
+	for tenant, r := range earlier.Tenants {
+		current.Tenants[tenant] = latest(r)
+	}
+	o.Current = []retention.Policy{current}
+	if since > 0 {
+		o.Replaced = []retention.Replaced{{Policy: retention.Policy{Defaults: o.Defaults, Tenants: o.Tenants}, At: since}}
+	}
+	return nil
 }
 
 // storedRetention is the object as this process last read and advanced it.

@@ -140,7 +140,9 @@ func TestRetentionFormat(t *testing.T) {
 	o, err := parseRetention([]byte(earlier))
 	require.NoError(t, err)
 	require.Len(t, o.Current, 1)
-	require.Equal(t, `1y, {app="a"} 1d`, o.Current[0].For("audit").String())
+	require.Equal(t, "3d", o.Current[0].For("audit").String())
+	require.Equal(t, `1y, {app="a"} 1d`, o.Replaced[0].Policy.For("audit").String())
+	require.EqualValues(t, 1767225600000, o.Replaced[0].At)
 	require.Equal(t, "30d", o.Current[0].For("acme").String())
 
 	const text = `{"version":1,"defaults":{"period":2592000000},"current":[{"defaults":{"period":259200000},"max_bytes":1048576}],` +
