@@ -127,8 +127,8 @@ type Compactor struct {
 	waits bool
 	// sweepWaits is true while the removal of chunks waits for a member.
 	sweepWaits bool
-	// claims finds the other clusters on the bucket. others and claimsErr are the result of its last exchange.
-	claims    *retention.Claims
+	// claims find the other clusters on each bucket. others and claimsErr are the result of the last exchange.
+	claims    []*retention.Claims
 	others    []*retention.Claim
 	claimsErr error
 	// conflicts are the other clusters that disagree, and conflictsLogged is when the log has last named them.
@@ -174,9 +174,10 @@ func New(cfg Config, deps Deps) (*Compactor, error) {
 		bucket: deps.Bucket(len(c.periods) - 1), id: cfg.ID, nonce: rand.Text(), ttl: cfg.LockTTL, settle: min(cfg.LockTTL/4, 5*time.Second),
 		now: c.now, logger: c.logger, clock: c.checkClock,
 	}
-	c.claims = retention.NewClaims(c.lock.bucket, retention.Claimant{
-		Cluster: cfg.Cluster, Member: cfg.Member, ID: cfg.ID, Directory: cfg.Directory, IsPeer: deps.IsPeer,
-	})
+	self := retention.Claimant{Cluster: cfg.Cluster, Member: cfg.Member, ID: cfg.ID, Directory: cfg.Directory, IsPeer: deps.IsPeer}
+	for _, b := range c.buckets() {
+		c.claims = append(c.claims, retention.NewClaims(b, self))
+	}
 	return c, c.removeWork()
 }
 

@@ -125,8 +125,8 @@ func (r *rescue) replace(ctx context.Context, e expiredChunk, filters []*deletes
 	return r.writer.replace(ctx, e.name, filters, condemned)
 }
 
-func (e *expiredChunk) concerns(f *deletes.Filter) bool {
-	return f.Overlaps(e.name.Bounds()) && f.MatchStream(e.labels)
+func (c *expiredChunk) concerns(f *deletes.Filter) bool {
+	return f.Overlaps(c.name.Bounds()) && f.MatchStream(c.labels)
 }
 
 // commit stores the marks. The replacements must be in the index or among the expired marks by now.

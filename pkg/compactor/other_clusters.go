@@ -26,15 +26,23 @@ type OtherCluster struct {
 // elected does so whether it gets the lock or not, because the leader may belong to another cluster.
 func (c *Compactor) exchangeClaims(ctx context.Context) {
 	own, now := c.policy(), c.now()
-	c.others, c.claimsErr = c.claims.Exchange(ctx, own, now)
-	if errors.Is(c.claimsErr, retention.ErrNotClaimed) {
-		if ctx.Err() == nil {
-			c.logger.Warn("retention not published, other clusters on this bucket would ignore it", "err", c.claimsErr)
+	c.others, c.claimsErr = nil, nil
+	// After a new period, a cluster may share only its older bucket with another one.
+	for _, claims := range c.claims {
+		found, err := claims.Exchange(ctx, own, now)
+		if err != nil && !errors.Is(err, retention.ErrNotClaimed) {
+			c.claimsErr = err
+			return
 		}
-		c.claimsErr = nil
-	}
-	if c.claimsErr != nil {
-		return
+		if err != nil && ctx.Err() == nil {
+			c.logger.Warn("retention not published, other clusters on this bucket would ignore it", "err", err)
+		}
+		for _, claim := range found {
+			same := func(o *retention.Claim) bool { return o.Key == claim.Key && o.Policy.Equal(claim.Policy) }
+			if !slices.ContainsFunc(c.others, same) {
+				c.others = append(c.others, claim)
+			}
+		}
 	}
 
 	disagreeing := slices.DeleteFunc(slices.Clone(c.others), func(o *retention.Claim) bool { return !o.Disagrees(own) })
@@ -56,7 +64,9 @@ func (c *Compactor) exchangeClaims(ctx context.Context) {
 
 // resignClaim notes that the ring has elected another member.
 func (c *Compactor) resignClaim() {
-	c.claims.Resign()
+	for _, claims := range c.claims {
+		claims.Resign()
+	}
 	c.conflicts = nil
 	c.metrics.conflicts.Set(0)
 }

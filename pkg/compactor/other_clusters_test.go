@@ -9,7 +9,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"logstore/pkg/format/schema"
 	"logstore/pkg/limits"
+	"logstore/pkg/objstore"
+	"logstore/pkg/objstore/objstoretest"
 	"logstore/pkg/retention"
 )
 
@@ -79,6 +82,26 @@ func TestLongerRetentionOfTwoClustersHolds(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The cluster with the shorter retention has got a period in another bucket, where it holds a lock of its own.
+func TestClustersThatShareOnlyAnOlderBucket(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, nil)
+		w.put("acme", app("a"), line(daysAgo(5), "old"))
+		w.flush()
+		prod, staging := w.cluster("prod", "a", 0), w.cluster("staging", "b", 2*oneDay)
+		first, second := w.periods[0], w.periods[0]
+		first.From, second.From = daysAgo(100), daysAgo(1)
+		buckets := []objstore.Bucket{w.bucket, objstoretest.NewMemory()}
+		staging.deps.Periods = schema.Periods{first, second}
+		staging.deps.Bucket = func(period int) objstore.Bucket { return buckets[period] }
+		staging.restart(t)
+
+		runClusters(t, time.Hour, time.Minute, prod, staging)
+		require.Empty(t, staging.Status().Marked)
+		require.Contains(t, prod.log.String(), "cluster=staging")
+	})
 }
 
 func TestFormerNamesHoldNothing(t *testing.T) {

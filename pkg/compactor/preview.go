@@ -101,9 +101,9 @@ type lossTally struct {
 }
 
 type tenantTally struct {
-	before  *retention.Tenant
-	after   *retention.Tenant
-	chunks  chunkSet
+	before *retention.Tenant
+	after  *retention.Tenant
+	chunks chunkSet
 	// days and streams are those of the chunks that the listing has found. Streams are known by their fingerprints.
 	days    map[int64]bool
 	streams map[uint64]struct{}

@@ -74,6 +74,9 @@ type Claims struct {
 	bucket objstore.Bucket
 	self   Claimant
 	key    string
+	// formerKey is the key of the last claim that was written from this member's disk. If the cluster or the member was
+	// renamed since, that claim need not wait for its end.
+	formerKey string
 
 	// written is the last claim that this process has stored.
 	written *Claim
@@ -88,7 +91,8 @@ type Claims struct {
 // NewClaims returns the claims of a bucket.
 func NewClaims(b objstore.Bucket, self Claimant) *Claims {
 	key := fmt.Sprintf("%s%016x.json", claimPrefix, xxhash.Sum64String(self.Cluster+"\n"+self.ID))
-	return &Claims{bucket: b, self: self, key: key}
+	formerKey, _ := os.ReadFile(filepath.Join(self.Directory, lastClaimFile))
+	return &Claims{bucket: b, self: self, key: key, formerKey: string(formerKey)}
 }
 
 // Resign notes that the ring has elected another member. The claim stays until that member has written its own.
@@ -107,9 +111,8 @@ func (c *Claims) Exchange(ctx context.Context, own Policy, now time.Time) ([]*Cl
 	claim := &Claim{Version: claimVersion, Cluster: c.self.Cluster, Member: c.self.Member, Policy: own}
 	var others []*Claim
 	rivals, predecessors := map[string]bool{}, map[string]int64{}
-	formerKey := c.formerKey()
 	for _, f := range found {
-		if f.Key == formerKey || !now.Before(f.Ends()) || !c.isOtherCluster(f, own) {
+		if f.Key == c.formerKey || !now.Before(f.Ends()) || !c.isOtherCluster(f, own) {
 			predecessors[f.Key] = f.Renewed
 			continue
 		}
@@ -126,7 +129,7 @@ func (c *Claims) Exchange(ctx context.Context, own Policy, now time.Time) ([]*Cl
 			return others, fmt.Errorf("%w: %w", ErrNotClaimed, err)
 		}
 	}
-	if formerKey != c.key {
+	if c.formerKey != c.key {
 		c.noteKey()
 	}
 	return others, nil
@@ -196,16 +199,10 @@ func (c *Claims) publish(ctx context.Context, claim *Claim, published bool, now 
 	return nil
 }
 
-// formerKey returns the key of the last claim that was written from this member's disk. If the cluster or the member
-// was renamed since, that claim need not wait for its end.
-func (c *Claims) formerKey() string {
-	key, _ := os.ReadFile(filepath.Join(c.self.Directory, lastClaimFile))
-	return string(key)
-}
-
-// noteKey stores the key for formerKey. Without the file, a claim under a former name ends after ClaimTTL.
+// noteKey stores the key on the disk. Without the file, a claim under a former name ends after ClaimTTL.
 func (c *Claims) noteKey() {
-	if os.MkdirAll(c.self.Directory, 0o777) == nil {
-		_ = os.WriteFile(filepath.Join(c.self.Directory, lastClaimFile), []byte(c.key), 0o666)
+	path := filepath.Join(c.self.Directory, lastClaimFile)
+	if os.MkdirAll(c.self.Directory, 0o777) == nil && os.WriteFile(path, []byte(c.key), 0o666) == nil {
+		c.formerKey = c.key
 	}
 }

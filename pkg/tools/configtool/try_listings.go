@@ -55,8 +55,9 @@ func listingsOf(cfg *config.Config, set *componentconfig.Settings, use bucketUse
 		last := i == len(set.Periods)-1
 		add(index, "", set.Periods[i].PathPrefix)
 		add(index, "__logstore__/", "sidecars/tables/")
-		add(index, "__logstore__/compactor/", "damaged/", "manifests/", "marks", "marks/", "marks-expired/", "notices/")
-		add(index && last, "__logstore__/", "compactor/claims/", "compactor/lock/", "uploads/")
+		add(index, "__logstore__/compactor/", "claims/", "damaged/", "manifests/", "notices/")
+		add(index, "__logstore__/compactor/", "marks", "marks/", "marks-expired/")
+		add(index && last, "__logstore__/", "compactor/lock/", "uploads/")
 		add(index && last && set.Clustered, "__logstore__/", "placements/")
 
 		chunks := cfg.Schema.Configs[i].ObjectStore == use.name
