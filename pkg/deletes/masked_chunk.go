@@ -115,6 +115,11 @@ func (c *maskedChunk) CanSkip(predicates []skipindex.Predicate, first, last int6
 	return c.stored.CanSkip(predicates, first, last)
 }
 
+// Prefetch implements logql.LazyChunk.
+func (c *maskedChunk) Prefetch(chunks []logql.LazyChunk, predicates []skipindex.Predicate) {
+	c.stored.Prefetch(chunks, predicates)
+}
+
 // maskedIndex describes the stored blocks of a chunk, and reads them without their hidden entries.
 type maskedIndex struct {
 	logql.BlockIndex

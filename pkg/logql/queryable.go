@@ -82,4 +82,8 @@ type LazyChunk interface {
 	CanSkip(predicates []skipindex.Predicate, first, last int64) (blocks int, ok bool)
 	// CachedBlockIndex returns what BlockIndex would. It spares the caller a goroutine for an answer from memory.
 	CachedBlockIndex(want skipindex.Parts) BlockIndex
+	// Prefetch loads what BlockStats of some chunks will read, and CanSkip of them with the predicates, into the CPU's
+	// cache. There may be very many chunks, whose skip indexes lie all over the memory: loading one after the other
+	// takes most of the time of a query that reads hardly anything else.
+	Prefetch(chunks []LazyChunk, predicates []skipindex.Predicate)
 }

@@ -31,3 +31,6 @@ func (Unindexed) BlockStats() (t skipindex.Stats, ok bool) { return t, false }
 
 // CanSkip implements LazyChunk.
 func (Unindexed) CanSkip([]skipindex.Predicate, int64, int64) (blocks int, ok bool) { return 0, false }
+
+// Prefetch implements LazyChunk.
+func (Unindexed) Prefetch([]LazyChunk, []skipindex.Predicate) {}

@@ -15,6 +15,7 @@ import (
 	"logstore/pkg/format/schema"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql"
+	"logstore/pkg/model"
 )
 
 var _ logql.LazyChunk = (*chunkRef)(nil)
@@ -43,6 +44,17 @@ func (p *chunkRef) CachedBlockIndex(want skipindex.Parts) logql.BlockIndex {
 // CanSkip implements logql.LazyChunk.
 func (p *chunkRef) CanSkip(predicates []skipindex.Predicate, first, last int64) (blocks int, ok bool) {
 	return p.store.skipIndexes.CanSkip(&p.name.ChunkRef, predicates, first, last)
+}
+
+// Prefetch implements logql.LazyChunk.
+func (p *chunkRef) Prefetch(chunks []logql.LazyChunk, predicates []skipindex.Predicate) {
+	p.store.skipIndexes.Prefetch(predicates, func(yield func(*model.ChunkRef) bool) {
+		for _, other := range chunks {
+			if other, ok := other.(*chunkRef); ok && !yield(&other.name.ChunkRef) {
+				return
+			}
+		}
+	})
 }
 
 // BlockStats implements logql.LazyChunk.

@@ -51,6 +51,7 @@ func TestDigests(t *testing.T) {
 						excluded++
 					}
 				}
+				d.Nearest(data, predicates)
 			}
 		}
 	}

@@ -14,10 +14,11 @@ func (s *scan) count(ctx context.Context, w *worker, streams []*stream) ([]*stre
 		return streams, nil
 	}
 	left := streams[:0]
-	for _, st := range streams {
+	for i, st := range streams {
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
+		s.q.prefetch(streams, i, s.plan.pipe)
 		if s.countStream(w, st); len(st.chunks) > 0 {
 			left = append(left, st)
 		}
