@@ -31,6 +31,10 @@ func TestDaysAreOpenedTogether(t *testing.T) {
 			month := model.Interval{Start: wholeDay.Start, End: wholeDay.Start + days*(wholeDay.End-wholeDay.Start)}
 			trips := objstoretest.RoundTrips(func() { require.Len(t, find(t, reader, "acme", month), days) })
 			require.LessOrEqual(t, trips, 5)
+
+			reader.Refresh()
+			again := objstoretest.RoundTrips(func() { require.Len(t, find(t, reader, "acme", month), days) })
+			require.LessOrEqual(t, again, trips-2, "the files are cached, and all listings are renewed together")
 		})
 	})
 }

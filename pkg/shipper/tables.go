@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"logstore/pkg/format/schema"
+	"logstore/pkg/logql"
 )
 
 // manySpans is the number of days above which a lookup first lists the names of the tables. Otherwise a query over
@@ -59,6 +60,7 @@ func (c *downloads) existing(ctx context.Context, spans []schema.DayRange, local
 	if len(spans) <= manySpans {
 		return spans, nil
 	}
+	defer c.relistKnown(ctx, spans)()
 	out := make([]schema.DayRange, 0, manySpans)
 	for len(spans) > 0 {
 		period := spans[0].Period
@@ -75,6 +77,30 @@ func (c *downloads) existing(ctx context.Context, spans []schema.DayRange, local
 		}
 	}
 	return out, nil
+}
+
+// relistKnown starts renewing the listings of the spans' tables that are in use, if the names of tables have to be
+// listed again. The lookup would otherwise wait for one kind of listing after the other. The caller calls wait.
+func (c *downloads) relistKnown(ctx context.Context, spans []schema.DayRange) (wait func()) {
+	names := &c.names[spans[len(spans)-1].Period]
+	names.mu.Lock()
+	outdated := !names.listed.IsZero() && (names.stale || c.now().Sub(names.listed) > c.cfg.ResyncInterval)
+	names.mu.Unlock()
+	if !outdated {
+		return func() {}
+	}
+
+	ctx = logql.WithFetchStats(ctx, &logql.FetchStats{}) // The lookup of each table reports its errors.
+	var listing sync.WaitGroup
+	listing.Go(func() {
+		_ = forEach(ctx, len(spans), c.cfg.Parallelism, func(ctx context.Context, i int) error {
+			if t := c.s.known(tableKey{spans[i].Period, spans[i].Day}); t != nil {
+				return t.refresh(ctx, t.c.cfg.ResyncInterval)
+			}
+			return nil
+		})
+	})
+	return listing.Wait
 }
 
 // namesListed returns when the newest listing of the tables of spans began.
