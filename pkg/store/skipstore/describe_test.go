@@ -11,6 +11,7 @@ import (
 	"logstore/pkg/format/compress"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/format/skipindex"
+	"logstore/pkg/model"
 )
 
 // TestShortBlock searches for IDs that are not in a chunk of a long and a short block: the filters must exclude nearly all.
@@ -40,5 +41,24 @@ func TestShortBlock(t *testing.T) {
 			}
 		}
 		require.Less(t, seem, 20, "block %d of %d entries", i, o.Blocks[i].Entries)
+	}
+}
+
+// TestTinyChunksHaveLevels checks that the skip index of a chunk of a few lines can count them by level.
+func TestTinyChunksHaveLevels(t *testing.T) {
+	for _, lines := range []int{1, 2, 5, 10} {
+		b := chunk.NewBuilder(chunk.Version4)
+		for i := range lines {
+			level := []model.Pair{{Name: "detected_level", Value: []string{"unknown", "info", "error"}[i%3]}}
+			require.NoError(t, b.Append(Midnight+int64(i)*1_234_567_890_123, []byte("the lock is released"), level))
+		}
+		c := b.Chunk()
+		c.Labels, c.Tenant = labels.FromStrings("app", "a"), "acme"
+		c.Fingerprint = schema.Fingerprint(c.Labels)
+		object, ref, err := chunk.Marshal(c, chunk.Options{Encoding: compress.Zstd, Version4: true})
+		require.NoError(t, err)
+		o, err := DefaultConfig.Describe(object, ref, nil)
+		require.NoError(t, err)
+		require.True(t, o.Blocks[0].HasTimes() && o.Blocks[0].HasColumns(nil), "%d lines", lines)
 	}
 }
