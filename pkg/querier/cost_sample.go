@@ -61,13 +61,17 @@ type sampledChunk struct {
 	labels labels.Labels
 }
 
-// sampleChunks returns the groups of a sample of the chunks in the bucket. With oneDay, a group has only chunks that
-// begin on the same day, and so are in one bundle.
-func sampleChunks(streams []logql.Stream, oneDay bool) []sampledChunk {
-	total := 0
+func chunksIn(streams []logql.Stream) (total int) {
 	for i := range streams {
 		total += len(streams[i].Chunks)
 	}
+	return total
+}
+
+// sampleChunks returns the groups of a sample of the chunks in the bucket. With oneDay, a group has only chunks that
+// begin on the same day, and so are in one bundle.
+func sampleChunks(streams []logql.Stream, oneDay bool) []sampledChunk {
+	total := chunksIn(streams)
 	stride, seen := total/maxCandidates+1, 0
 	candidates := make([]sampledChunk, 0, total/stride+1)
 	for i := range streams {
@@ -107,6 +111,13 @@ func (r *request) sampleBytes(
 	if load == nil {
 		return 0
 	}
+	// Each sample is a round trip. That of an earlier run of a log query will do if it is far from suggesting parts.
+	if each := r.workers.bytesEach; read.agg == nil && each > 0 {
+		most := float64(smaller(int(payingBytes), r.lim.TSDBMaxBytesPerShard)) / 4
+		if each*float64(chunksIn(streams)) < most {
+			return each
+		}
+	}
 	// A log query reads the filters of all its chunks anyway. A metric query may get by with other parts.
 	sample := sampleChunks(streams, read.agg != nil)
 	if len(sample) == 0 {
@@ -137,7 +148,11 @@ func (r *request) sampleBytes(
 	if chunks == 0 {
 		return 0
 	}
-	return chunkOverhead + bytes/chunks
+	each := chunkOverhead + bytes/chunks
+	if read.agg == nil {
+		r.workers.bytesEach = each
+	}
+	return each
 }
 
 // bytesToRead returns the size of the blocks in an interval that predicates do not rule out.

@@ -3,6 +3,7 @@ package querier
 import (
 	"slices"
 
+	"logstore/internal/membudget"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
@@ -19,6 +20,8 @@ const (
 	// names in memory. Those that the next split has anyway do not count: to go over the same chunks of slow streams in
 	// each split takes as many times as long.
 	maxBatchChunks = 20_000
+	// maxSearchChunks replaces it after a run that has found nothing, as far as the memory budget has room.
+	maxSearchChunks = 200_000
 	// slowStreamSplits is how many runs like the last one the chunks of slow streams are expected to last.
 	slowStreamSplits = 8
 	// maxDaysOpened bounds the days whose index a log query opens ahead of its runs.
@@ -78,6 +81,7 @@ func (l *logRun) result() (engine.Result, error) {
 			found:    len(l.parts) > parts,
 			lines:    left - l.left,
 			left:     l.left,
+			room:     min(membudget.Of(l.ctx).Limit()/(2*runBytesPerChunk), maxSearchChunks),
 		}
 		if size = last.nextBatch(); last.chunks == 0 && size == maxBlindBatch && l.stats.Subqueries > before.Subqueries {
 			l.openDays()
@@ -97,6 +101,8 @@ type batchOutcome struct {
 	// lines were found, and left are still wanted. Both are zero without a limit.
 	lines int
 	left  int
+	// room is the number of chunks that a run may meet if nothing was found; at least maxBatchChunks count.
+	room int64
 }
 
 // nextBatch returns the number of splits of the next run. Each run waits several times for the bucket, so the next one
@@ -114,10 +120,10 @@ func (o batchOutcome) nextBatch() int {
 		return min(min(factor, 8)*o.splits, maxBlindBatch)
 	}
 
-	fitting := func(chunks int64) int64 { return maxBatchChunks * int64(o.splits) / max(chunks, 1) }
-	next := min(int64(factor*o.splits), fitting(o.chunks-o.reaching))
+	fitting := func(room, chunks int64) int64 { return room * int64(o.splits) / max(chunks, 1) }
+	next := min(int64(factor*o.splits), fitting(maxBatchChunks, o.chunks-o.reaching))
 	if !o.found {
-		next = max(next, fitting(max(o.chunks-o.reaching, o.chunks/slowStreamSplits)))
+		next = max(next, fitting(max(o.room, maxBatchChunks), max(o.chunks-o.reaching, o.chunks/slowStreamSplits)))
 	}
 	return int(max(1, next))
 }

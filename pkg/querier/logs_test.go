@@ -23,6 +23,7 @@ func TestNextBatch(t *testing.T) {
 		{batchOutcome{splits: 64, chunks: 100, found: true}, 128},
 		{batchOutcome{splits: 8, chunks: 10_000}, 16},
 		{batchOutcome{splits: 8, chunks: 40_000}, 4},
+		{batchOutcome{splits: 8, chunks: 40_000, room: maxSearchChunks}, 40},
 		{batchOutcome{splits: 1, chunks: many}, 1},
 		{batchOutcome{splits: 1, chunks: many, reaching: many}, 32},
 		{batchOutcome{splits: 1, chunks: many, reaching: 9.75 * maxBatchChunks}, 4},

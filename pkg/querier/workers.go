@@ -22,6 +22,8 @@ type workers struct {
 	sharded bool
 	// unneeded is set while the query is not worth a call to another member. It changes only while no part runs.
 	unneeded bool
+	// bytesEach is the result of the last sample of a log query (cost_sample.go), zero before the first one.
+	bytesEach float64
 
 	mu      sync.Mutex
 	busy    map[string]bool

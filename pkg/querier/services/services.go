@@ -21,6 +21,9 @@ import (
 // MaxServices is the number of services that are listed, the largest first.
 const MaxServices = 500
 
+// maxJoined is the longest range that is read together with the earlier one. Longer ones have more work than waiting.
+const maxJoined = 24 * time.Hour
+
 // Request asks for the steps of a time range, and for those of the range that lies Shift before it.
 type Request struct {
 	// Range begins and ends at multiples of Step.
@@ -189,12 +192,21 @@ func (r *reader) eachPoint(ctx context.Context, text string, add func(s *Service
 		return err
 	}
 
-	for i, back := range []time.Duration{r.Shift, 0} {
+	// One query for both ranges waits half as often for the bucket. The lookups have checked the length of a range.
+	queries := [][]time.Duration{{r.Shift}, {0}}
+	length := time.Duration(r.Range.End - r.Range.Start)
+	adjacent := r.Shift >= 0 && r.Shift <= length && r.Shift%r.Step == 0
+	if adjacent && length <= maxJoined {
+		queries = [][]time.Duration{{r.Shift, 0}}
+		ctx = querier.WithLeastLength(ctx, length+r.Shift)
+	}
+
+	for first, shifts := range queries {
 		p := engine.Params{
 			Text:  text,
 			Expr:  expr,
-			Start: r.Range.Start + int64(r.Step-back),
-			End:   r.Range.End - int64(back),
+			Start: r.Range.Start + int64(r.Step-shifts[0]),
+			End:   r.Range.End - int64(shifts[len(shifts)-1]),
 			Step:  r.Step,
 		}
 		res, err := r.querier.Query(ctx, p)
@@ -204,15 +216,23 @@ func (r *reader) eachPoint(ctx context.Context, text string, add func(s *Service
 		querier.Warn(ctx, res.Warnings...)
 
 		matrix, _ := res.Value.(engine.Matrix)
-		for _, series := range matrix {
-			s := r.byName[series.Labels.Get(r.label)]
-			for _, point := range series.Points {
-				step := int(model.FloorDiv(point.T*int64(time.Millisecond)-p.Start, int64(r.Step)))
-				if s != nil && step >= 0 && step < r.steps() {
-					add(s, i*r.steps()+step, point.V)
-				}
-			}
+		for i, back := range shifts {
+			r.addPoints(matrix, back, func(s *Service, step int, v float64) { add(s, (first+i)*r.steps()+step, v) })
 		}
 	}
 	return nil
+}
+
+// addPoints calls add for the points of the range that lies back before the requested one.
+func (r *reader) addPoints(matrix engine.Matrix, back time.Duration, add func(s *Service, step int, v float64)) {
+	start := r.Range.Start + int64(r.Step-back)
+	for _, series := range matrix {
+		s := r.byName[series.Labels.Get(r.label)]
+		for _, point := range series.Points {
+			step := int(model.FloorDiv(point.T*int64(time.Millisecond)-start, int64(r.Step)))
+			if s != nil && step >= 0 && step < r.steps() {
+				add(s, step, point.V)
+			}
+		}
+	}
 }
