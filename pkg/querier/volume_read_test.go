@@ -33,7 +33,8 @@ func TestMaskedVolumesAgainstPlain(t *testing.T) {
 	for round := range 12 {
 		cfg := deletes.DefaultConfig
 		cfg.Directory = t.TempDir()
-		requests, err := deletes.New(cfg, deletes.Deps{Bucket: objstoretest.NewMemory(), Limits: overrides, Now: time.Now})
+		deps := deletes.Deps{Bucket: objstoretest.NewMemory(), Limits: overrides, Now: time.Now}
+		requests, err := deletes.New(cfg, deps)
 		require.NoError(t, err)
 
 		// One request deletes the lines with a word, and one a time range.
@@ -74,7 +75,7 @@ func TestMaskedVolumesAgainstPlain(t *testing.T) {
 		b, err := got.Volume(ctx, v)
 		require.NoError(t, err)
 		require.Equal(t, a, b, "round %d", round)
-		require.LessOrEqual(t, stored.Read.Load(), int64(4), "two blocks with the word, and two at the ends of the range")
+		require.LessOrEqual(t, stored.Read.Load(), int64(4), "two blocks with the word, two at the ends of the range")
 
 		s, err := want.IndexStats(ctx, v.Matchers, v.Interval)
 		require.NoError(t, err)

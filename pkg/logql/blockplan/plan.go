@@ -83,8 +83,8 @@ type Plan struct {
 	Opened *chunk.Chunk
 	// Steps has the blocks that are not skipped, in the order of their numbers.
 	Steps []Step
-	// RuledOut counts the blocks that their skip index rules out, and Hidden the blocks that the mask covers. They get no
-	// step, because a search skips nearly all blocks.
+	// RuledOut counts the blocks that their skip index rules out, and Hidden the blocks that the mask covers. They
+	// get no step, because a search skips nearly all blocks.
 	RuledOut int
 	Hidden   int
 }

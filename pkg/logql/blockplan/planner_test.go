@@ -94,6 +94,7 @@ func TestPlans(t *testing.T) {
 		count   = `sum by (app) (count_over_time({app="a"}[1m]))`
 		byField = `sum by (state) (count_over_time({app="a"} | json [1m]))`
 		byText  = `sum by (app) (count_over_time({app="a"} |= "needle" [1m]))`
+		search  = `{app="a"} |= "needle"`
 		rewrite = `sum by (state) (count_over_time({app="a"} | line_format "{{.app}}" | json [1m]))`
 	)
 	for name, c := range map[string]struct {
@@ -111,8 +112,8 @@ func TestPlans(t *testing.T) {
 		"field, masked":    {query: byField, oldest: 15, want: "1 lines (masked), 2 columns, 1 hidden"},
 		"text":             {query: byText, want: "1 lines (column_missing), 2 ruled out"},
 		"rewritten line":   {query: rewrite, first: 20, want: "2 lines (query_shape)"},
-		"log":              {query: `{app="a"} |= "needle"`, want: "1 lines (returned), 2 ruled out"},
-		"log, masked":      {query: `{app="a"} |= "needle"`, oldest: 15, want: "1 lines (masked), 1 ruled out, 1 hidden"},
+		"log":              {query: search, want: "1 lines (returned), 2 ruled out"},
+		"log, masked":      {query: search, oldest: 15, want: "1 lines (masked), 1 ruled out, 1 hidden"},
 		"volume":           {query: "sizes", width: 15, want: "0 stats, 1 columns, 2 stats"},
 		"volume, masked":   {query: "sizes", width: 15, oldest: 12, want: "1 lines (masked), 2 stats, 1 hidden"},
 		"catalogue":        {query: "fields", first: 15, want: "1 lines (partly_in_range), 2 columns"},

@@ -102,7 +102,8 @@ type unlistedChunk struct {
 func (q *query) runCatalogue(ctx context.Context, expr *syntax.LogQuery) (Value, error) {
 	c := &cataloguer{q: q, fields: map[catalogueKey]*skipindex.Field{}}
 	c.span = model.Interval{Start: q.p.Start, End: max(q.p.End, min(q.p.Start, math.MaxInt64-1)+1)}
-	streams, err := q.selectStreams(ctx, &syntax.LogQuery{Matchers: expr.Matchers}, c.span, func(int64, int64) bool { return true })
+	selector := &syntax.LogQuery{Matchers: expr.Matchers}
+	streams, err := q.selectStreams(ctx, selector, c.span, func(int64, int64) bool { return true })
 	if err != nil {
 		return nil, err
 	}

@@ -170,7 +170,7 @@ func TestWaves(t *testing.T) {
 	}
 }
 
-// TestPlansCountAgainstMemory selects more streams than the memory of the query has room for, though the result is tiny.
+// TestPlansCountAgainstMemory selects more streams than the query has memory for, though the result is tiny.
 func TestPlansCountAgainstMemory(t *testing.T) {
 	src := manySlow(enginetest.Options{})
 	for _, query := range []string{`{app=~".+"} |= "absent"`, `sum(count_over_time({app=~".+"} |= "absent" [1h]))`} {
