@@ -72,7 +72,7 @@ func (m *mask) apply(ctx context.Context, c *chunk.Chunk, touches func(block int
 			return nil, err
 		}
 		err := removeMatches(matcher, &out.Blocks[i])
-		if err = errors.Join(err, slot.Err()); err != nil {
+		if err := errors.Join(err, slot.Err()); err != nil {
 			return nil, err
 		}
 	}

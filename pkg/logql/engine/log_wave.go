@@ -116,7 +116,7 @@ func (r *logRun) expected(edge int64) float64 {
 			lines += n
 		}
 	}
-	return float64(r.wave.found) + lines*float64(r.passed+1) / float64(r.seen+1)
+	return float64(r.wave.found) + lines*float64(r.passed+1)/float64(r.seen+1)
 }
 
 // endWave gives back the memory of the wave.
