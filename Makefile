@@ -118,8 +118,8 @@ bench: ## Go benchmarks; compare two runs with benchstat
 overhead: build ## CPU time of three members for a line, against one member; wants a machine that does nothing else
 	LOGSTORE_BIN=$(BIN)/logstore LOGSTORE_SOAK=1 $(GO) test -v -count 1 -run TestReplicationOverhead ./integration/soak
 
-month: build ## requests, bytes and time of queries over a month in S3 with 100 GB of lines; ten minutes and 15 GB of disk, less with LOGSTORE_DAY=300MB
-	LOGSTORE_BIN=$(BIN)/logstore LOGSTORE_SOAK=1 $(GO) test -v -count 1 -timeout 1h -run 'TestWholeMonth$$' ./integration/soak
+month: build ## round trips of three members, and costs of 100 GB of lines, for a month in S3; 15 minutes and 15 GB of disk, less with LOGSTORE_DAY=300MB
+	LOGSTORE_BIN=$(BIN)/logstore LOGSTORE_SOAK=1 $(GO) test -v -count 1 -timeout 1h -run '(TestRoundTrips|TestWholeMonth)$$' ./integration/soak
 
 soak: build ## the long forms of the tests
 	LOGSTORE_SOAK=10m $(GO) test -timeout 1h -run AgainstPlain ./pkg/logql/engine ./pkg/querier
