@@ -27,7 +27,6 @@ import (
 	"logstore/pkg/config/bucketset"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/format/skipindex"
-	"logstore/pkg/logql"
 	"logstore/pkg/model"
 	"logstore/pkg/objstore"
 	"logstore/pkg/store"
