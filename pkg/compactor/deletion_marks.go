@@ -218,6 +218,8 @@ type garbageCollector struct {
 	tables    map[tableID]*openTable
 	// began is when the members were asked for their index rows. The age of a chunk counts up to then.
 	began time.Time
+	// expired has the marks of expired chunks. It is read on first use.
+	expired *markDues
 }
 
 type tableID struct {
@@ -244,6 +246,13 @@ func (s *garbageCollector) object(ctx context.Context, b objstore.Bucket, key st
 		return false, err
 	}
 	name, _ := parseMarksKey(key)
+	if s.expired == nil && len(free) > 0 {
+		if s.expired, err = readMarkDues(ctx, func(name marksName) bool { return name.expired }, b); err != nil {
+			return false, err
+		}
+	}
+	// A chunk that has expired since it got this mark may still come back. Its later mark removes it.
+	free = slices.DeleteFunc(free, func(m mark) bool { return s.expired.latest(m.name) > name.due })
 	young, err := s.remove(ctx, free, name)
 	if err != nil {
 		return false, err

@@ -22,42 +22,36 @@ import (
 
 // replacedChunks are the chunks whose marks say that they are gone for good. It reads the marks on first use.
 //
-// Only the marks of chunks outside the index count. The mark of a table proves nothing, because the chunk may have been
-// indexed again before it expired, as when a merge yields one of its sources.
+// Only the marks of chunks outside the index count, and only for an earlier expiry (mark_dues.go).
 type replacedChunks struct {
-	c      *Compactor
-	chunks chunkSet
+	c    *Compactor
+	dues *markDues
 }
 
-func (r *replacedChunks) load(ctx context.Context) error {
-	if r.chunks != nil {
-		return nil
+func (r *replacedChunks) load(ctx context.Context) (err error) {
+	if r.dues == nil {
+		r.dues, err = readMarkDues(ctx, func(name marksName) bool { return name.ofOrphans }, r.c.buckets()...)
 	}
-	chunks := chunkSet{}
-	forGood := func(name marksName) bool { return name.ofOrphans }
-	for _, b := range r.c.buckets() {
-		// The hash is that of the whole key: a chunk that was copied to another layout has the same content key.
-		if err := eachMarked(ctx, b, forGood, chunks.addKey); err != nil {
-			return err
-		}
-	}
-	slices.Sort(chunks)
-	r.chunks = chunks
-	return nil
+	return err
 }
 
 // rescue takes deleted lines out of expired chunks.
 type rescue struct {
 	writer *chunkWriter
 	gone   *replacedChunks
+	// due is the due time of the expiry record that has the chunks.
+	due int64
 	// marks get the chunks that are replaced.
 	marks *removals
 }
 
-func (c *Compactor) newRescue(b objstore.Bucket, gone *replacedChunks) *rescue {
+func (c *Compactor) newRescue(record expiryRecord, gone *replacedChunks) *rescue {
+	b := record.bucket
+	name, _ := parseMarksKey(marksKeyOfRecord(record.key))
 	return &rescue{
 		writer: c.newChunkWriter(orphansTable, b, c.notices, c.lock.checkHeld),
 		gone:   gone,
+		due:    name.due,
 		marks:  c.newRemovals(b, orphansTable),
 	}
 }
@@ -79,7 +73,7 @@ func (r *rescue) clean(
 	var mu sync.Mutex
 	err = r.writer.each(ctx, len(chunks), func(ctx context.Context, i int) error {
 		e := chunks[i]
-		if r.gone.chunks.hasKey(e.name) {
+		if r.gone.dues.latest(e.name) >= r.due {
 			return nil
 		}
 		object, err := c.deps.Chunks.StatChunk(ctx, e.name)
@@ -163,7 +157,7 @@ func (c *Compactor) deleteFromRecord(
 		return err
 	}
 
-	r := c.newRescue(record.bucket, gone)
+	r := c.newRescue(record, gone)
 	_, replacements, err := r.clean(ctx, chunks, filters)
 	if err != nil {
 		return err

@@ -89,6 +89,13 @@ func anyMarks(marksName) bool { return true }
 
 // eachMarked calls fn with the chunks in the selected objects of marks.
 func eachMarked(ctx context.Context, b objstore.Bucket, selected func(marksName) bool, fn func(schema.ChunkName)) error {
+	return eachMark(ctx, b, selected, func(_ marksName, chunk schema.ChunkName) { fn(chunk) })
+}
+
+// eachMark is eachMarked with the name of the object that has the mark.
+func eachMark(
+	ctx context.Context, b objstore.Bucket, selected func(marksName) bool, fn func(marksName, schema.ChunkName),
+) error {
 	var keys []string
 	err := b.List(ctx, allMarksPrefix, func(o objstore.ObjectInfo) error {
 		if name, ok := parseMarksKey(o.Key); ok && selected(name) {
@@ -104,8 +111,9 @@ func eachMarked(ctx context.Context, b objstore.Bucket, selected func(marksName)
 		if err != nil && !isDamaged(err) {
 			return err
 		}
+		name, _ := parseMarksKey(key)
 		for _, m := range marks {
-			fn(m.name)
+			fn(name, m.name)
 		}
 	}
 	return nil

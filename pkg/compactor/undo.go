@@ -108,7 +108,7 @@ func (u *undo) planRecord(ctx context.Context, record expiryRecord, gone *replac
 		return err
 	}
 
-	rescue := u.c.newRescue(record.bucket, gone)
+	rescue := u.c.newRescue(record, gone)
 	if chunks, err = rescue.restorable(ctx, chunks); err != nil {
 		return fmt.Errorf("cannot restore expired chunks: %w", err)
 	}

@@ -232,12 +232,40 @@ func TestUndoIgnoresMarksFromBeforeTheExpiry(t *testing.T) {
 			w.runFor(15 * time.Minute)
 		}
 
+		// The mark of the merge becomes due while the chunk is expired.
+		w.runFor(time.Hour)
 		w.retain(oneDay)
-		w.runFor(30 * time.Minute)
+		w.runFor(90 * time.Minute)
 		require.Empty(t, w.stored())
 		w.retain(0)
 		w.settle()
 		require.Equal(t, []string{"x", "y"}, w.stored())
+		w.check()
+	})
+}
+
+// A chunk is replaced while it is expired. Later its lines are pushed again, which yields the same chunk.
+func TestUndoRestoresAReplacedChunkThatWasPushedAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newRetainingWorld(t, schema.StoreBoltDB)
+		at := daysAgo(5)
+		push := func() {
+			w.put("acme", app("a"), line(at, "again"))
+			w.flush()
+		}
+		push()
+		w.retain(oneDay)
+		w.runFor(20 * time.Minute)
+		w.delete("acme", `{app="a"}`, at.Add(-time.Hour), at.Add(time.Hour))
+		w.runFor(testCancelPeriod + 20*time.Minute)
+		require.NotContains(t, w.status("acme"), "received")
+
+		push()
+		w.runFor(20 * time.Minute)
+		require.Empty(t, w.stored())
+		w.retain(0)
+		w.settle()
+		require.Equal(t, []string{"again"}, w.stored())
 		w.check()
 	})
 }
