@@ -88,7 +88,9 @@ func (c *Compactor) knownChunks(
 func anyMarks(marksName) bool { return true }
 
 // eachMarked calls fn with the chunks in the selected objects of marks.
-func eachMarked(ctx context.Context, b objstore.Bucket, selected func(marksName) bool, fn func(schema.ChunkName)) error {
+func eachMarked(
+	ctx context.Context, b objstore.Bucket, selected func(marksName) bool, fn func(schema.ChunkName),
+) error {
 	return eachMark(ctx, b, selected, func(_ marksName, chunk schema.ChunkName) { fn(chunk) })
 }
 
