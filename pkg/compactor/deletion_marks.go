@@ -51,7 +51,13 @@ type marksWriter struct {
 }
 
 func (c *Compactor) newMarks(b objstore.Bucket, table string) *marksWriter {
-	due := c.now().Add(c.cfg.chunkDelay()).UnixMilli()
+	return newMarksDue(b, table, c.newDue())
+}
+
+// newDue returns the due time of marks that are written now, in milliseconds.
+func (c *Compactor) newDue() int64 { return c.now().Add(c.cfg.chunkDelay()).UnixMilli() }
+
+func newMarksDue(b objstore.Bucket, table string, due int64) *marksWriter {
 	return &marksWriter{bucket: b, prefix: fmt.Sprintf("%s%016x-%s", marksPrefix, due, table)}
 }
 

@@ -52,7 +52,8 @@ func (c *Compactor) newRescue(record expiryRecord, gone *replacedChunks) *rescue
 		writer: c.newChunkWriter(orphansTable, b, c.notices, c.lock.checkHeld),
 		gone:   gone,
 		due:    name.due,
-		marks:  c.newRemovals(b, orphansTable),
+		// The marks must count as later than the record, even if the delay was lowered meanwhile.
+		marks: newRemovals(b, orphansTable, max(c.newDue(), name.due)),
 	}
 }
 

@@ -54,8 +54,8 @@ type removals struct {
 	expired  *marksWriter
 }
 
-func (c *Compactor) newRemovals(b objstore.Bucket, table string) *removals {
-	return &removals{replaced: c.newMarks(b, table), expired: c.newMarks(b, table+expiredSuffix)}
+func newRemovals(b objstore.Bucket, table string, due int64) *removals {
+	return &removals{replaced: newMarksDue(b, table, due), expired: newMarksDue(b, table+expiredSuffix, due)}
 }
 
 // finish stores the marks. Those of expired chunks come first, because they may list the replacements of the others.

@@ -126,7 +126,7 @@ func (j *tableJob) write(ctx context.Context, o *openTable, plans map[*compactio
 	for u, p := range plans {
 		dirt = dirt || (u.dirty && p.changes())
 	}
-	marks := j.c.newRemovals(o.bucket, o.name)
+	marks := newRemovals(o.bucket, o.name, j.c.newDue())
 	var outputs []*output
 	for i, u := range o.groups {
 		if err := ctx.Err(); err != nil {

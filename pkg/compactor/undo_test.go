@@ -160,6 +160,14 @@ func TestUndoBringsNoDeletedLineBack(t *testing.T) {
 				require.NoError(w.t, w.deletes.Cancel(w.t.Context(), "acme", r.ID, true))
 			}
 		},
+		"removed after the delay was lowered": func(w *world) {
+			w.cfg.DeleteDelay = 30 * time.Minute
+			w.restart()
+			w.runFor(20 * time.Minute)
+			for _, r := range w.deletes.Requests("acme") {
+				require.NoError(w.t, w.deletes.Cancel(w.t.Context(), "acme", r.ID, true))
+			}
+		},
 		"processed by an earlier release": func(w *world) {
 			var parts []deletes.Part
 			for _, f := range w.deletes.Due(0) {
