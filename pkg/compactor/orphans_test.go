@@ -18,8 +18,9 @@ import (
 // storedTexts returns the sorted lines of all chunk objects of the tenant acme, whether they are indexed or not.
 func (w *world) storedTexts() (texts []string) {
 	w.t.Helper()
-	require.NoError(w.t, w.store.EachChunkOf(w.t.Context(), []string{"acme"}, func(name schema.ChunkName, _ objstore.ObjectInfo) error {
-		c, err := w.store.OpenChunk(w.t.Context(), name)
+	ctx, tenants := w.t.Context(), []string{"acme"}
+	require.NoError(w.t, w.store.EachChunkOf(ctx, tenants, func(name schema.ChunkName, _ objstore.ObjectInfo) error {
+		c, err := w.store.OpenChunk(ctx, name)
 		require.NoError(w.t, err)
 		it := chunk.Iterate(c)
 		defer it.Close()

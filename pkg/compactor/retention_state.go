@@ -83,7 +83,8 @@ func (o *retentionObject) adoptEarlierForm(body []byte) error {
 	}
 	o.Current = []retention.Policy{current}
 	if since > 0 {
-		o.Replaced = []retention.Replaced{{Policy: retention.Policy{Defaults: o.Defaults, Tenants: o.Tenants}, At: since}}
+		inForce := retention.Policy{Defaults: o.Defaults, Tenants: o.Tenants}
+		o.Replaced = []retention.Replaced{{Policy: inForce, At: since}}
 	}
 	return nil
 }

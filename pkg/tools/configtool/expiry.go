@@ -85,7 +85,10 @@ func readOverrides(cfg *config.Config) (*limits.Overrides, error) {
 	if err != nil {
 		return nil, err
 	}
-	return overrides, overrides.Reload(tenants)
+	if err := overrides.Reload(tenants); err != nil {
+		return nil, err
+	}
+	return overrides, nil
 }
 
 // addExpiry adds the preview to the report of a configuration whose buckets work.
