@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/sync/errgroup"
+
 	"logstore/pkg/format/logline"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql/engine"
@@ -60,19 +62,30 @@ func (r *reader) addLatencies(ctx context.Context, names []string) error {
 	return nil
 }
 
+// concurrentLookups bounds the services whose newest lines are read at a time. Each lookup waits for the bucket.
+const concurrentLookups = 8
+
 // measure adds the latencies that the fields of a source give. The services with the same field share a query.
 func (r *reader) measure(ctx context.Context, names []string, of func(string) ([]engine.CatalogueField, error)) error {
+	fields := make([][]engine.CatalogueField, len(names))
+	var lookups errgroup.Group
+	lookups.SetLimit(concurrentLookups)
+	for i, name := range names {
+		if s := r.byName[name]; s.Latency == nil && s.Bytes > 0 {
+			lookups.Go(func() (err error) {
+				fields[i], err = of(name)
+				return err
+			})
+		}
+	}
+	if err := lookups.Wait(); err != nil {
+		return err
+	}
+
 	type key struct{ name, stages string }
 	groups := map[key][]string{}
-	for _, name := range names {
-		if s := r.byName[name]; s.Latency != nil || s.Bytes == 0 {
-			continue
-		}
-		fields, err := of(name)
-		if err != nil {
-			return err
-		}
-		if f, ok := latencyField(fields); ok {
+	for i, name := range names {
+		if f, ok := latencyField(fields[i]); ok {
 			k := key{f.Name, unwrapping(f)}
 			groups[k] = append(groups[k], name)
 		}
