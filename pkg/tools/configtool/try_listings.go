@@ -57,7 +57,7 @@ func listingsOf(cfg *config.Config, set *componentconfig.Settings, use bucketUse
 		add(index, "__logstore__/", "sidecars/tables/")
 		add(index, "__logstore__/compactor/", "claims/", "damaged/", "manifests/", "notices/")
 		add(index, "__logstore__/compactor/", "marks", "marks/", "marks-expired/")
-		add(index && last, "__logstore__/", "compactor/lock/", "uploads/")
+		add(index && last, "__logstore__/", "compactor/lock/", "receipts/", "uploads/", "uploads/strays/")
 		add(index && last && set.Clustered, "__logstore__/", "placements/")
 
 		chunks := cfg.Schema.Configs[i].ObjectStore == use.name
