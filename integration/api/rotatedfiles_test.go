@@ -113,7 +113,7 @@ func TestRotatedFilesNewestFirst(t *testing.T) {
 			t.Parallel()
 			dir := t.TempDir()
 			args := append([]string{"-config.file=" + harness.WriteConfig(t, dir, rotatedFiles, "{{STORE}}", store), "-frontend.max-cache-freshness=0s"}, harness.QuickCompaction...)
-			p := harness.NewProcess(t, dir, append(args, "-tsdb.shipper.resync-interval=1s", "-compactor.retention-enabled=false")...)
+			p := harness.NewProcess(t, dir, append(args, "-tsdb.shipper.resync-interval=1s", "-compactor.retention-enabled=false", "-logstore.shorten-retention-after=0s")...)
 			p.Start()
 			r := &rotated{t: t, p: p, now: time.Now().Truncate(time.Hour).Add(-time.Hour), streams: 50, hours: 96}
 			if harness.Soak() {

@@ -90,6 +90,7 @@ schema_config: {configs: [{from: 2020-01-01, store: {{STORE}}, object_store: fil
 ingester: {chunk_retain_period: 0s}
 compactor: {compaction_interval: 500ms, retention_enabled: true, delete_request_store: filesystem, delete_request_cancel_period: 500ms, retention_delete_delay: 1s, apply_retention_interval: 500ms}
 limits_config: {reject_old_samples: false, retention_period: 30d}
+logstore: {shorten_retention_after: 0s}
 `
 
 // TestCompactionFailpoints kills the process at each failpoint of compaction, of retention and of delete requests. It
