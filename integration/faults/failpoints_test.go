@@ -27,6 +27,9 @@ func TestFailpoints(t *testing.T) {
 		if forCompactor(point) {
 			continue // TestCompactionFailpoints covers these.
 		}
+		if point == stateCopied {
+			continue
+		}
 		walked++
 		stores := indexStores
 		if !strings.HasPrefix(point, "shipper/") {
@@ -75,6 +78,9 @@ func onStores(t *testing.T, name string, stores []string, test func(t *testing.T
 		})
 	}
 }
+
+// stateCopied is passed only by a store with several object stores. TestCrashWhileStateIsCopied covers it.
+const stateCopied = "mirror/copied"
 
 func forCompactor(point string) bool {
 	group, _, _ := strings.Cut(point, "/")

@@ -240,7 +240,7 @@ func TestStateFollowsTheStore(t *testing.T) {
 
 func TestCrashWhileStateIsCopied(t *testing.T) {
 	t.Parallel()
-	for _, point := range []string{"mirror/copied", "deletes/table"} {
+	for _, point := range []string{stateCopied, "deletes/table"} {
 		t.Run(point, func(t *testing.T) {
 			s := newPeriodStores(t)
 			before, after := layout{first: "filesystem"}, layout{first: "filesystem", next: "one", rules: "one"}
