@@ -107,7 +107,7 @@ func TestAlertsFire(t *testing.T) {
 	full := harness.NewProcess(t, t.TempDir(), freely...)
 	full.Env = []string{"GOMEMLIMIT=100MiB", "LOGSTORE_FAILPOINTS=ingester/sealed=error"} // it stores nothing
 	full.Start()
-	bounded := harness.NewProcess(t, t.TempDir(), "-logstore.max-bytes=1", "-compactor.compaction-interval=1s")
+	bounded := harness.NewProcess(t, t.TempDir(), "-logstore.max-bytes=1") // Further passes would hide a stuck compactor.
 	bounded.Start()
 	try("POST", bounded.URL+"/loki/api/v1/push", "", "application/json", fmt.Sprintf(`{"streams":[{"stream":{"app":"x"},"values":[["%d","x"]]}]}`, time.Now().AddDate(0, 0, -3).UnixNano()))
 	harness.PostFlush(bounded.URL)
