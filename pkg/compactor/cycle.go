@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -337,12 +336,13 @@ func (c *Compactor) recordRewritten(ctx context.Context, filters map[string][]*d
 			if err != nil {
 				return err
 			}
+			name, _ := parseMarksKey(key)
 			for _, m := range marks {
 				first, last := m.name.Bounds()
 				tenant := m.name.Tenant
 				if len(parts[tenant]) > 0 && slices.ContainsFunc(filters[tenant], func(f *deletes.Filter) bool { return f.Overlaps(first, last+int64(time.Millisecond)-1) }) {
 					chunks[tenant] = append(chunks[tenant], m)
-					if !strings.Contains(key, "-"+orphansTable+"-") && !expiredMarksKey.MatchString(key) {
+					if !name.ofOrphans && !name.expired {
 						indexed[tenant] = append(indexed[tenant], m)
 					}
 				}

@@ -135,7 +135,7 @@ func (s *chunkCensus) gone(ctx context.Context, refs []model.ChunkRef) (map[mode
 	if len(unreferenced) > 0 && s.marked == nil {
 		s.marked = chunkSet{}
 		for _, b := range s.c.buckets() {
-			if err := eachMarked(ctx, b, anyMarks, s.marked.add); err != nil {
+			if err := eachMarked(ctx, b, s.marked.add); err != nil {
 				return nil, err
 			}
 		}

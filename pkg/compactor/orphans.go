@@ -75,7 +75,7 @@ func (c *Compactor) knownChunks(
 		}
 	}
 	for _, b := range c.buckets() {
-		if err := eachMarked(ctx, b, anyMarks, add); err != nil {
+		if err := eachMarked(ctx, b, add); err != nil {
 			return nil, err
 		}
 	}
@@ -83,18 +83,14 @@ func (c *Compactor) knownChunks(
 	return hashes, nil
 }
 
-// anyMarks selects all chunks that a sweep will look at. Kept marks count: the late chunk of a frozen leader has lines
-// of earlier delete requests, and its replacement would escape the sweep.
-func anyMarks(marksName) bool { return true }
-
-// eachMarked calls fn with the chunks in the selected objects of marks.
-func eachMarked(
-	ctx context.Context, b objstore.Bucket, selected func(marksName) bool, fn func(schema.ChunkName),
-) error {
-	return eachMark(ctx, b, selected, func(_ marksName, chunk schema.ChunkName) { fn(chunk) })
+// eachMarked calls fn with the chunks that a sweep will look at. Kept marks count: the late chunk of a frozen leader
+// has lines of earlier delete requests, and its replacement would escape the sweep.
+func eachMarked(ctx context.Context, b objstore.Bucket, fn func(schema.ChunkName)) error {
+	all := func(marksName) bool { return true }
+	return eachMark(ctx, b, all, func(_ marksName, chunk schema.ChunkName) { fn(chunk) })
 }
 
-// eachMark is eachMarked with the name of the object that has the mark.
+// eachMark calls fn with the chunks in the selected objects of marks, and with the name of each chunk's object.
 func eachMark(
 	ctx context.Context, b objstore.Bucket, selected func(marksName) bool, fn func(marksName, schema.ChunkName),
 ) error {

@@ -77,11 +77,8 @@ func (s *ruleset) fingerprint(tenants []string) string {
 // sizeCutoff returns the end of the latest day that a size bound expires, or retention.Never.
 func (s *ruleset) sizeCutoff() int64 { return s.c.latestSizeCutoff(s.expiry) }
 
-// mayExpire reports whether a table can have an expired chunk: each of its chunks ends on its day or later.
-func (s *ruleset) mayExpire(t *table) bool {
-	first := t.day * schema.MillisPerDay
-	return s.expiry.LatestCutoff() > first || s.mayHaveSwept(t)
-}
+// mayExpire reports whether a table can have rows that retention removes.
+func (s *ruleset) mayExpire(t *table) bool { return mayLose(t, s.expiry) || s.mayHaveSwept(t) }
 
 // mayHaveSwept reports whether a table may have rows of chunks that a size bound has removed from a disk. Its first
 // chunks may have begun on the day before, in another period.

@@ -104,14 +104,15 @@ func (s *Store) EachChunkOf(
 			continue
 		}
 		done[o.Bucket] = true
-		for i, tenant := range tenants {
-			prefix := tenant + "/"
-			if o.Filesystem {
-				prefix = "" // Old schemas encode the tenant in the name of the file, so one listing has all tenants.
-			}
-			if o.Filesystem && i > 0 {
-				break
-			}
+		var prefixes []string
+		for _, tenant := range tenants {
+			prefixes = append(prefixes, tenant+"/")
+		}
+		if o.Filesystem && len(tenants) > 0 {
+			// Old schemas encode the tenant in the name of the file, so one listing has all tenants.
+			prefixes = []string{""}
+		}
+		for _, prefix := range prefixes {
 			err := o.Bucket.List(ctx, prefix, func(info objstore.ObjectInfo) error {
 				name, err := o.ParseChunkKey(info.Key)
 				_, wanted := slices.BinarySearch(tenants, name.Tenant)
