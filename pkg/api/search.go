@@ -36,5 +36,8 @@ func (a *API) search(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	out.Notes = append(out.Notes, warnings.List()...)
-	return writeJSON(w, http.StatusOK, out)
+	return writeJSON(w, http.StatusOK, struct {
+		search.Translation
+		Warnings []string `json:"warnings,omitempty"`
+	}{out, warnings.List()})
 }
