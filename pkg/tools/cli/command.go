@@ -117,6 +117,7 @@ func (c *Command) run(ctx context.Context, io *IO, args []string) (path string, 
 	if err := c.count(rest); err != nil {
 		return path, err
 	}
+	defer io.FlushWarnings()
 	return path, io.endPager(c.Run(ctx, io, rest))
 }
 

@@ -23,6 +23,8 @@ type IO struct {
 	pager *pager
 	// notes is the Stderr from before the pager.
 	notes io.Writer
+
+	warnings warnings
 }
 
 // OS returns the IO of the process.

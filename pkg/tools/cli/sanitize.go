@@ -5,6 +5,7 @@ import (
 	"io"
 	"os"
 	"regexp"
+	"sync"
 	"unicode"
 	"unicode/utf8"
 )
@@ -40,8 +41,10 @@ func unwrap(w io.Writer) io.Writer {
 }
 
 type sanitizer struct {
-	w        io.Writer
-	colours  bool
+	w       io.Writer
+	colours bool
+
+	mu       sync.Mutex
 	rest     []byte // start of a character or colour sequence that the next Write may complete
 	coloured bool   // a colour is active
 }
@@ -54,6 +57,9 @@ var (
 
 // Write implements io.Writer.
 func (s *sanitizer) Write(p []byte) (int, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
 	in := append(s.rest, p...)
 	out := make([]byte, 0, len(in)+16)
 	for len(in) > 0 {

@@ -73,9 +73,8 @@ func marshalText(v any) ([]byte, error) {
 type Comparison struct {
 	Changes []Change
 	// Read is the number of lines that were read, of a total of Of.
-	Read     int64
-	Of       int64
-	Warnings []string
+	Read int64
+	Of   int64
 	// OtherStart and OtherEnd are set, in nanoseconds, if the store compared with an earlier range.
 	OtherStart string `json:"other_start"`
 	OtherEnd   string `json:"other_end"`

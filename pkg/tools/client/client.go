@@ -44,6 +44,8 @@ type Config struct {
 	MinBackoff, MaxBackoff time.Duration
 	// Notify is called before each retry with the error, if it is not nil.
 	Notify func(reason error, pause time.Duration)
+	// Warn is called for each warning of each answer, if it is not nil. Concurrent requests call it concurrently.
+	Warn func(warning string)
 }
 
 // DefaultConfig returns the defaults.
@@ -76,6 +78,9 @@ func WithScheme(address string) string {
 
 // New checks the configuration. It sends nothing.
 func New(cfg Config) (*Client, error) {
+	if cfg.Warn == nil {
+		cfg.Warn = func(string) {}
+	}
 	c := &Client{cfg: cfg}
 	base, err := url.Parse(WithScheme(cfg.Address))
 	switch {
@@ -195,6 +200,9 @@ func (c *Client) once(ctx context.Context, r Request) ([]byte, http.Header, erro
 	}
 	if resp.StatusCode/100 != 2 {
 		return nil, nil, newStatusError(r, resp, body)
+	}
+	for _, warning := range readWarnings(body) {
+		c.cfg.Warn(warning)
 	}
 	return body, resp.Header, nil
 }

@@ -14,6 +14,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"logstore/pkg/tools/cli"
+
 	"logstore/pkg/model"
 	"logstore/pkg/push/wire"
 )
@@ -26,7 +28,7 @@ func fromFlags(t *testing.T, env map[string]string, args ...string) (*Client, er
 	var f Flags
 	f.Register(set)
 	require.NoError(t, set.Parse(args))
-	return f.Client(func(name string) (string, bool) { v, ok := env[name]; return v, ok }, nil)
+	return f.Client(&cli.IO{LookupEnv: func(name string) (string, bool) { v, ok := env[name]; return v, ok }}, true)
 }
 
 func TestFlagsBeatTheEnvironment(t *testing.T) {

@@ -13,7 +13,6 @@ type DeletePreview struct {
 	// SparedLines are not selected, because a parser, a comparison or a template fails on them.
 	SparedLines int64           `json:"spared_lines"`
 	Examples    []DeleteExample `json:"examples"`
-	Warnings    []string        `json:"warnings"`
 }
 
 // DeleteExample is a line that a delete request would select.

@@ -10,6 +10,9 @@
 //   - Tail: an open websocket that delivers the frames of a tail. It does not reconnect by itself, because only the
 //     caller knows which lines have arrived.
 //
+// Results have no warnings. Every answer passes through Client.Do, which gives its warnings to Config.Warn, and Flags
+// connects Config.Warn to the standard error. So a command cannot drop a warning.
+//
 // Advise adds to an error a sentence that says what to do. Passwords and tokens are sent, but they are never part of an
 // error.
 package client

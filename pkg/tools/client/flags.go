@@ -6,6 +6,8 @@ import (
 	"net/http"
 	"strings"
 	"time"
+
+	"logstore/pkg/tools/cli"
 )
 
 // Flags are the flags of a command that connects to a store. They and their variables have the names of logcli.
@@ -48,9 +50,10 @@ func (f *Flags) Register(set *flag.FlagSet) {
 	set.DurationVar(&c.MaxBackoff, "max-backoff", def.MaxBackoff, "maximum backoff between retries")
 }
 
-// Client returns a client for the flags, and for the environment where a flag is not set.
-func (f *Flags) Client(lookup func(string) (string, bool), notify func(error, time.Duration)) (*Client, error) {
-	cfg := f.cfg
+// Client returns a client for the flags, and for the environment where a flag is not set. The client writes the
+// store's warnings to the console, and notes on retries unless quiet is set.
+func (f *Flags) Client(console *cli.IO, quiet bool) (*Client, error) {
+	cfg, lookup := f.cfg, console.Env
 	env := func(to *string, names ...string) {
 		for _, name := range names {
 			if value, ok := lookup(name); ok && *to == "" {
@@ -78,7 +81,12 @@ func (f *Flags) Client(lookup func(string) (string, bool), notify func(error, ti
 		return nil, err
 	}
 	cfg.Headers = f.header(tags, f.compress || compress == "true" || compress == "1")
-	cfg.Notify = notify
+	cfg.Warn = console.Warn
+	if !quiet {
+		cfg.Notify = func(err error, pause time.Duration) {
+			console.Notef("%v; trying again in %s", err, pause.Round(10*time.Millisecond))
+		}
+	}
 	return New(cfg)
 }
 

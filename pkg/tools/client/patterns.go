@@ -23,14 +23,9 @@ func (p Pattern) Lines() (n int64) {
 	return n
 }
 
-// Patterns returns the templates of a query's lines, and the store's warnings.
-func (c *Client) Patterns(
-	ctx context.Context, query string, span TimeRange, step time.Duration,
-) (list []Pattern, warnings []string, err error) {
-	var a struct {
-		Data     []Pattern
-		Warnings []string
-	}
-	err = c.get(ctx, "/loki/api/v1/patterns", span.with("query", query, "step", seconds(step)), &a)
-	return a.Data, a.Warnings, err
+// Patterns returns the templates of a query's lines.
+func (c *Client) Patterns(ctx context.Context, query string, span TimeRange, step time.Duration) ([]Pattern, error) {
+	var a struct{ Data []Pattern }
+	err := c.get(ctx, "/loki/api/v1/patterns", span.with("query", query, "step", seconds(step)), &a)
+	return a.Data, err
 }

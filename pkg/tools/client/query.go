@@ -110,14 +110,13 @@ type ExplainedPart struct {
 
 // Result is the answer of a query. Type determines which of the fields for results is set.
 type Result struct {
-	Type     string
-	Streams  []Stream
-	Matrix   model.Matrix
-	Vector   model.Vector
-	Scalar   *model.Scalar
-	Stats    json.RawMessage
-	Explain  Explanation
-	Warnings []string
+	Type    string
+	Streams []Stream
+	Matrix  model.Matrix
+	Vector  model.Vector
+	Scalar  *model.Scalar
+	Stats   json.RawMessage
+	Explain Explanation
 }
 
 // Entries returns all entries of the streams, in no particular order.
@@ -141,7 +140,6 @@ type queryAnswer struct {
 		Stats      json.RawMessage `json:"stats"`
 		Explain    Explanation     `json:"explain"`
 	} `json:"data"`
-	Warnings []string `json:"warnings"`
 }
 
 // QueryRange runs a query over a time range.
@@ -171,7 +169,7 @@ func (c *Client) query(ctx context.Context, request Request) (*Result, error) {
 	if err := c.fetch(ctx, request, &a); err != nil {
 		return nil, err
 	}
-	r := &Result{Type: a.Data.ResultType, Stats: a.Data.Stats, Explain: a.Data.Explain, Warnings: a.Warnings}
+	r := &Result{Type: a.Data.ResultType, Stats: a.Data.Stats, Explain: a.Data.Explain}
 	var err error
 	switch r.Type {
 	case Streams:

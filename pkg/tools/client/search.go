@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 )
 
 // ErrNoSearches is wrapped by the error of a store without the route for searches, such as Loki.
@@ -25,7 +26,10 @@ func (c *Client) Search(ctx context.Context, text string, span TimeRange, lookup
 		values.Set("lookups", "false")
 	}
 	var out Translation
-	err := c.get(ctx, "/logstore/api/v1/search", values, &out)
+	warned := map[string]bool{}
+	err := c.OnWarning(func(w string) { warned[w] = true }).get(ctx, "/logstore/api/v1/search", values, &out)
+	// This route repeats its warnings among the notes.
+	out.Notes = slices.DeleteFunc(out.Notes, func(note string) bool { return warned[note] })
 	if refused := (*StatusError)(nil); errors.As(err, &refused) && refused.Status == http.StatusNotFound {
 		return out, fmt.Errorf("%w: %w", ErrNoSearches, err)
 	}

@@ -59,9 +59,6 @@ The argument is a search, the name of a service, or a log query. Without it all 
 			if err != nil {
 				return err
 			}
-			for _, warning := range found.Warnings {
-				io.Notef("Warning: %s", warning)
-			}
 			if found.OtherStart != "" {
 				io.Notef("The change began before this time range, so it is compared with an earlier one: %s to %s.",
 					nanosText(found.OtherStart, time.DateTime), nanosText(found.OtherEnd, time.DateTime))

@@ -4,7 +4,6 @@ import (
 	"context"
 	"flag"
 	"strings"
-	"time"
 
 	"logstore/pkg/tools/cli"
 	"logstore/pkg/tools/client"
@@ -29,7 +28,7 @@ type conn struct {
 
 func (c *conn) register(set *flag.FlagSet) {
 	c.flags.Register(set)
-	set.BoolVar(&c.quiet, "quiet", false, "suppress notes; write only results and errors")
+	set.BoolVar(&c.quiet, "quiet", false, "suppress notes; write only results, warnings and errors")
 	set.BoolVar(&c.quiet, "q", false, "short for -quiet")
 }
 
@@ -48,11 +47,7 @@ func (c *conn) run(do runner) func(context.Context, *cli.IO, []string) error {
 }
 
 func (c *conn) open(io *cli.IO) (*client.Client, error) {
-	cl, err := c.flags.Client(io.Env, func(err error, pause time.Duration) {
-		if !c.quiet {
-			io.Notef("%v; trying again in %s", err, pause.Round(10*time.Millisecond))
-		}
-	})
+	cl, err := c.flags.Client(io, c.quiet)
 	if err != nil {
 		return nil, cli.Usagef("%w", err)
 	}

@@ -36,9 +36,6 @@ func previewDelete(
 		return errNoPreview // A gateway has answered with other JSON, which must not pass for "no lines".
 	}
 
-	for _, warning := range preview.Warnings {
-		io.Notef("Warning: %s", warning)
-	}
 	_, err = fmt.Fprint(io.Stdout, describeDeletion(&preview, span))
 	return err
 }

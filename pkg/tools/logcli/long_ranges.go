@@ -10,6 +10,7 @@ import (
 
 	"github.com/prometheus/common/model"
 
+	"logstore/pkg/tools/cli"
 	"logstore/pkg/tools/client"
 )
 
@@ -67,14 +68,15 @@ func statsInParts(
 const partSeries = 1000
 
 // volumeInParts returns the volumes of a request, the largest first.
-func volumeInParts(ctx context.Context, cl *client.Client, whole client.VolumeRequest) (*client.Result, error) {
+func volumeInParts(
+	ctx context.Context, io *cli.IO, cl *client.Client, whole client.VolumeRequest,
+) (*client.Result, error) {
 	result, err := cl.Volume(ctx, whole)
 	if !client.TooLong(err) {
 		return result, err
 	}
 
 	sums := volumeSums{request: whole, series: map[string]*volumeSum{}}
-	var warnings []string
 	r := whole
 	r.Limit = max(whole.Limit, partSeries)
 	err = inParts(whole.TimeRange, time.Millisecond, client.Forward, func(part client.TimeRange) error {
@@ -83,9 +85,8 @@ func volumeInParts(ctx context.Context, cl *client.Client, whole client.VolumeRe
 		if err != nil {
 			return err
 		}
-		warnings = append(warnings, found.Warnings...)
 		if len(found.Vector)+len(found.Matrix) >= r.Limit {
-			warnings = append(warnings, fmt.Sprintf("the time range was fetched in parts, and only the %d largest "+
+			io.Warn(fmt.Sprintf("the time range was fetched in parts, and only the %d largest "+
 				"series of each part were added up; sum up by fewer labels (-targetLabels)", r.Limit))
 		}
 		sums.addPart(found, part)
@@ -94,10 +95,7 @@ func volumeInParts(ctx context.Context, cl *client.Client, whole client.VolumeRe
 	if err != nil {
 		return nil, err
 	}
-	result = sums.result()
-	slices.Sort(warnings)
-	result.Warnings = slices.Compact(warnings)
-	return result, nil
+	return sums.result(), nil
 }
 
 // volumeSums adds up the answers to the parts of a request.

@@ -11,7 +11,9 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync/atomic"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -53,7 +55,13 @@ func (q *query) partPath(cl *client.Client, r client.Range) string {
 	return fmt.Sprintf("%s-%s-%s-%s.part", q.parts.prefix, r.Start.UTC().Format(partTime), r.End.UTC().Format(partTime), hex.EncodeToString(sum[:4]))
 }
 
-// download fetches each part of the time range into a file, several at a time. A file with its final name is complete.
+// incompletePath returns the name of a part's file if the part may lack lines. A glob for all parts still finds it.
+func incompletePath(path string) string {
+	return strings.TrimSuffix(path, ".part") + ".incomplete.part"
+}
+
+// download fetches each part of the time range into a file, several at a time. A file at partPath is complete, and is
+// not fetched again.
 func (q *query) download(ctx context.Context, io *cli.IO, cl *client.Client, r client.Range, all *stats, show *progress) error {
 	r.Limit = 0
 	list := q.split(r)
@@ -62,19 +70,25 @@ func (q *query) download(ctx context.Context, io *cli.IO, cl *client.Client, r c
 	}
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(q.workers)
-	var fetched, present, entries atomic.Int64
-	for _, part := range list {
+	var fetched, present, incomplete, entries atomic.Int64
+	files := make([]string, len(list))
+	for i, part := range list {
 		group.Go(func() error {
 			path := q.partPath(cl, part)
+			files[i] = path
 			if _, err := os.Stat(path); err == nil && !q.parts.overwrite {
 				present.Add(1)
 				return nil
 			}
-			n, err := q.fetchPart(ctx, io, cl, part, path, all)
-			if err == nil {
-				show.Show("%d of %d parts, %d entries", fetched.Add(1)+present.Load(), len(list), entries.Add(int64(n)))
+			n, written, err := q.fetchPart(ctx, cl, part, path, all)
+			if err != nil {
+				return err
 			}
-			return err
+			if files[i] = written; written != path {
+				incomplete.Add(1)
+			}
+			show.Show("%d of %d parts, %d entries", fetched.Add(1)+present.Load(), len(list), entries.Add(int64(n)))
+			return nil
 		})
 	}
 	if err := group.Wait(); err != nil {
@@ -84,9 +98,13 @@ func (q *query) download(ctx context.Context, io *cli.IO, cl *client.Client, r c
 	if !q.quiet {
 		io.Notef("%d parts with %d entries, and %d parts that were there already", fetched.Load(), entries.Load(), present.Load())
 	}
+	if n := incomplete.Load(); n > 0 {
+		io.Warn(fmt.Sprintf("%d of %d parts may lack lines, because the store has warned or their time has not ended; "+
+			"the same command fetches them again", n, len(list)))
+	}
 	if q.parts.merge {
-		for _, part := range list {
-			if err := q.mergePart(io, q.partPath(cl, part)); err != nil {
+		for _, path := range files {
+			if err := q.mergePart(io, path); err != nil {
 				return err
 			}
 		}
@@ -94,12 +112,18 @@ func (q *query) download(ctx context.Context, io *cli.IO, cl *client.Client, r c
 	return q.check(entries.Load()+present.Load() > 0)
 }
 
-// fetchPart writes a part to path and returns how many entries it has. Until it is complete the file has a temporary name.
-func (q *query) fetchPart(ctx context.Context, console *cli.IO, cl *client.Client, r client.Range, path string, all *stats) (entries int, err error) {
+// fetchPart writes a part, and returns the number of its entries and the name of its file. That name is path only if
+// the part is complete: its time had ended before the first request, and no answer had a warning.
+func (q *query) fetchPart(
+	ctx context.Context, cl *client.Client, r client.Range, path string, all *stats,
+) (entries int, written string, err error) {
+	complete := !r.End.After(time.Now())
+	cl = cl.OnWarning(func(string) { complete = false })
+
 	unfinished := path + ".tmp"
 	file, err := os.Create(filepath.Clean(unfinished))
 	if err != nil {
-		return 0, fmt.Errorf("cannot write a part: %w", err)
+		return 0, "", fmt.Errorf("cannot write a part: %w", err)
 	}
 	defer func() {
 		if err != nil {
@@ -107,24 +131,31 @@ func (q *query) fetchPart(ctx context.Context, console *cli.IO, cl *client.Clien
 			_ = os.Remove(unfinished) // the first error is returned
 		}
 	}()
-	to := *console
-	to.Stdout = file
-	p, err := q.printer(&to, true)
+	p, err := q.printer(&cli.IO{Stdout: file}, true)
 	if err != nil {
-		return 0, err
+		return 0, "", err
 	}
 	p.includeCommon = true // other parts may have other common labels
 	pages := &pager{client: cl, query: r, batch: q.batch, most: maxPage, stats: all}
 	if err := pages.run(ctx, p.page); err != nil {
-		return 0, err
+		return 0, "", err
 	}
 	if err := errors.Join(file.Sync(), file.Close()); err != nil {
-		return 0, fmt.Errorf("cannot write %s: %w", unfinished, err)
+		return 0, "", fmt.Errorf("cannot write %s: %w", unfinished, err)
 	}
-	if err := os.Rename(unfinished, path); err != nil {
-		return 0, fmt.Errorf("cannot write a part: %w", err)
+
+	// A part has one file, so that the files together have each line once.
+	written, outdated := path, incompletePath(path)
+	if !complete {
+		written, outdated = outdated, written
 	}
-	return p.count, nil
+	if err := os.Remove(outdated); err != nil && !errors.Is(err, os.ErrNotExist) {
+		return 0, "", fmt.Errorf("cannot replace a part: %w", err)
+	}
+	if err := os.Rename(unfinished, written); err != nil {
+		return 0, "", fmt.Errorf("cannot write a part: %w", err)
+	}
+	return p.count, written, nil
 }
 
 // mergePart writes the file of a part to the standard output.

@@ -68,12 +68,9 @@ func (f *patternsFlags) list(
 	if err != nil {
 		return err
 	}
-	list, warnings, err := cl.Patterns(ctx, query, span, time.Duration(f.step))
+	list, err := cl.Patterns(ctx, query, span, time.Duration(f.step))
 	if err != nil {
 		return err
-	}
-	for _, warning := range warnings {
-		io.Notef("Warning: %s", warning)
 	}
 	var total int64
 	for _, p := range list {

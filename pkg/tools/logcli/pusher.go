@@ -47,9 +47,7 @@ type pusher struct {
 func newPusher(p *pushFlags, cl *client.Client, io *cli.IO) *pusher {
 	progress := io.Progress("lines pushed", 0)
 	if p.quiet {
-		quiet := *io
-		quiet.Terminal = false
-		progress = quiet.Progress("", 0)
+		progress = new(cli.IO).Progress("", 0) // Without a terminal it shows nothing.
 	}
 	push := func(ctx context.Context, streams []wire.PushStream) error {
 		return cl.Push(ctx, streams, p.compression)

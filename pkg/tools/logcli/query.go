@@ -61,7 +61,8 @@ away, and -limit counts the matches. The default output marks a match with > and
 
 A store returns a limited number of entries per request. The others are fetched page by page (-batch). A time range that is too long
 for the store is fetched in parts. -parallel-duration and -parallel-max-workers fetch several parts at a time, and write them in order.
--part-path-prefix writes each part to a file. If the download breaks, run it again: it fetches only what is missing.
+-part-path-prefix writes each part to a file. If the download breaks, run it again: it fetches only what is missing, and
+the files named *.incomplete.part: parts with a warning of the store, or whose time had not ended.
 
   logstore query -from=2026-01-01T00:00:00Z -to=2026-01-31T00:00:00Z -output=jsonl -parallel-duration=15m -parallel-max-workers=4 \
     -part-path-prefix=/tmp/january -merge-parts '{app="web"}' > january.jsonl

@@ -40,7 +40,7 @@ func (r *reading) noteEmpty(ctx context.Context, io *cli.IO, cl *client.Client) 
 	if time.Since(r.span.End).Abs() > time.Minute {
 		parts[0] = fmt.Sprintf("nothing from %s to %s", r.clock(r.span.Start), r.clock(r.span.End))
 	}
-	describe := func(side client.Side, line, beyond string) {
+	describe := func(side search.Side, line, beyond string) {
 		if side.Line != 0 {
 			at := time.Unix(0, side.Line)
 			parts = append(parts, fmt.Sprintf("%s %s (try %s)", line, r.clock(at), r.flagsToReach(at)))
@@ -58,9 +58,6 @@ func (r *reading) noteEmpty(ctx context.Context, io *cli.IO, cl *client.Client) 
 		parts[0] += ", nor at any other time"
 	}
 	io.Notef("%s", strings.Join(parts, "; "))
-	for _, warning := range nearest.Warnings {
-		io.Notef("Warning: %s", warning)
-	}
 	return nearest.Before.Line != 0 || nearest.After.Line != 0
 }
 
@@ -71,7 +68,7 @@ func isConstant(query string) bool {
 }
 
 // nearest asks the store for the lines around a time range that is known to have none.
-func (r *reading) nearest(ctx context.Context, cl *client.Client, known client.TimeRange) (client.Nearest, error) {
+func (r *reading) nearest(ctx context.Context, cl *client.Client, known client.TimeRange) (search.Nearest, error) {
 	ctx, cancel := context.WithTimeout(ctx, nearestTimeout)
 	defer cancel()
 
@@ -89,20 +86,20 @@ func (r *reading) nearest(ctx context.Context, cl *client.Client, known client.T
 }
 
 // newestInLoki looks for the last line before a time with a plain log query.
-func newestInLoki(ctx context.Context, cl *client.Client, query string, end time.Time) (client.Side, error) {
+func newestInLoki(ctx context.Context, cl *client.Client, query string, end time.Time) (search.Side, error) {
 	ctx, cancel := context.WithTimeout(ctx, lokiTimeout)
 	defer cancel()
 
 	before := client.Range{Query: query, Start: end.Add(-lokiReach), End: end, Limit: 1, Direction: client.Backward}
-	side := client.Side{Searched: before.Start.UnixNano(), Stopped: "try a longer -since"}
+	side := search.Side{Searched: before.Start.UnixNano(), Stopped: "try a longer -since"}
 	err := (&pager{client: cl, query: before, batch: 1, most: maxPage}).run(ctx, func(page []client.Entry) error {
 		if len(page) > 0 {
-			side = client.Side{Line: page[0].Timestamp}
+			side = search.Side{Line: page[0].Timestamp}
 		}
 		return nil
 	})
 	if err != nil {
-		return client.Side{}, err
+		return search.Side{}, err
 	}
 	return side, nil
 }

@@ -14,11 +14,10 @@ import (
 
 // stats sums up the statistics of answers. A nil one does nothing. It is safe for concurrent use.
 type stats struct {
-	mu       sync.Mutex
-	answers  int
-	sums     map[string]float64
-	warnings []string
-	parts    []client.ExplainedPart
+	mu      sync.Mutex
+	answers int
+	sums    map[string]float64
+	parts   []client.ExplainedPart
 	// bucketRequests and bucketBytes are those of the explanations.
 	bucketRequests int64
 	bucketBytes    int64
@@ -35,11 +34,6 @@ func (s *stats) add(r *client.Result) {
 		s.sums = map[string]float64{}
 	}
 	s.answers++
-	for _, w := range r.Warnings {
-		if !slices.Contains(s.warnings, w) {
-			s.warnings = append(s.warnings, w)
-		}
-	}
 	s.explain(&r.Explain)
 	var tree map[string]any
 	if json.Unmarshal(r.Stats, &tree) == nil {
@@ -60,11 +54,8 @@ func (s *stats) walk(path string, tree map[string]any) {
 	}
 }
 
-// note writes warnings, and optionally the sums, to the standard error.
+// note writes the explanations, and optionally the sums, to the standard error.
 func (s *stats) note(io *cli.IO, sums bool) {
-	for _, w := range s.warnings {
-		io.Notef("Warning: %s", w)
-	}
 	s.noteParts(io)
 	if !sums {
 		return

@@ -52,6 +52,7 @@ func (q *query) follow(ctx context.Context, io *cli.IO, cl *client.Client, r cli
 	f := &follower{
 		dial: func(ctx context.Context, r client.TailRequest) (frames, error) { return dialTail(ctx, cl, r) },
 		fetch: func(ctx context.Context, r client.Range, emit func([]client.Entry) error) error {
+			defer io.FlushWarnings()
 			return (&pager{client: cl, query: r, batch: defaultBatch, most: maxPage}).run(ctx, emit)
 		},
 		show: p.page, request: r,

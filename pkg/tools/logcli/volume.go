@@ -72,7 +72,7 @@ func (v *volume) do(ctx context.Context, io *cli.IO, cl *client.Client, span cli
 		return err
 	}
 	v.noteZone = p.location
-	r, err := volumeInParts(ctx, cl, client.VolumeRequest{
+	r, err := volumeInParts(ctx, io, cl, client.VolumeRequest{
 		Query: selector, TimeRange: span, Limit: v.limit, TargetLabels: v.targets, ByLabels: v.byLabels, Step: time.Duration(v.step),
 	})
 	if err != nil {
@@ -80,9 +80,6 @@ func (v *volume) do(ctx context.Context, io *cli.IO, cl *client.Client, span cli
 	}
 	if err := p.result(r); err != nil {
 		return err
-	}
-	for _, warning := range r.Warnings {
-		io.Notef("Warning: %s", warning)
 	}
 	v.noteLimit(io, len(r.Vector)+len(r.Matrix), v.limit, "series")
 	return v.check(!isEmpty(r))

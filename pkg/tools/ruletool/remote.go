@@ -9,7 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"time"
 
 	"logstore/pkg/ruler/rules"
 	"logstore/pkg/tools/cli"
@@ -31,9 +30,7 @@ func (s *remoteFlags) register(set *flag.FlagSet) {
 }
 
 func (s *remoteFlags) client(to *cli.IO) (*client.Client, error) {
-	c, err := s.flags.Client(to.Env, func(err error, pause time.Duration) {
-		to.Notef("%v; trying again in %s", err, pause.Round(10*time.Millisecond))
-	})
+	c, err := s.flags.Client(to, false)
 	if err != nil {
 		return nil, cli.Usagef("%w", err)
 	}
