@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
 	"regexp"
@@ -37,6 +38,13 @@ type Range struct {
 	Explain bool
 }
 
+// The client always asks for categorized labels, and merges them itself. Otherwise the store splits a stream by its
+// metadata and parsed labels, such as the level, which loses the order of lines with the same timestamp.
+const (
+	encodingFlags    = "X-Loki-Response-Encoding-Flags"
+	categorizeLabels = "categorize-labels"
+)
+
 // Kinds of results.
 const (
 	Streams = "streams"
@@ -45,7 +53,7 @@ const (
 	Scalar  = "scalar"
 )
 
-// Stream holds entries of one set of labels: those of the stream, of metadata, and those that the query added.
+// Stream holds entries of one stream. A store that cannot categorize labels returns one for each set of labels.
 type Stream struct {
 	Labels map[string]string `json:"stream"`
 	Values []Entry           `json:"values"` // without Labels
@@ -62,7 +70,19 @@ type Entry struct {
 	Parsed map[string]string
 }
 
-// UnmarshalJSON reads an array of a time, a line and, with Range.Categorize, metadata.
+// Uncategorized returns the entry with its metadata and its parsed labels among its labels.
+func (e *Entry) Uncategorized() Entry {
+	all := e.Labels
+	if more := len(e.Metadata) + len(e.Parsed); more > 0 {
+		all = make(map[string]string, len(e.Labels)+more)
+		maps.Copy(all, e.Metadata)
+		maps.Copy(all, e.Parsed)
+		maps.Copy(all, e.Labels)
+	}
+	return Entry{Timestamp: e.Timestamp, Labels: all, Line: e.Line}
+}
+
+// UnmarshalJSON reads an array of a time, a line and optional categorized labels.
 func (e *Entry) UnmarshalJSON(text []byte) error {
 	var at string
 	var third struct {
@@ -117,16 +137,22 @@ type Result struct {
 	Scalar  *model.Scalar
 	Stats   json.RawMessage
 	Explain Explanation
+
+	// categorized is Range.Categorize.
+	categorized bool
 }
 
-// Entries returns all entries of the streams, in no particular order.
-func (r *Result) Entries() []Entry { return entriesOf(r.Streams) }
+// Entries returns all entries, stream by stream, in the store's order.
+func (r *Result) Entries() []Entry { return entriesOf(r.Streams, r.categorized) }
 
-func entriesOf(streams []Stream) []Entry {
+func entriesOf(streams []Stream, categorized bool) []Entry {
 	var out []Entry
 	for _, s := range streams {
 		for _, e := range s.Values {
 			e.Labels = s.Labels
+			if !categorized {
+				e = e.Uncategorized()
+			}
 			out = append(out, e)
 		}
 	}
@@ -148,11 +174,12 @@ func (c *Client) QueryRange(ctx context.Context, r Range) (*Result, error) {
 	if r.Explain {
 		v.Set("explain", "true")
 	}
-	var header http.Header
-	if r.Categorize {
-		header = http.Header{"X-Loki-Response-Encoding-Flags": {"categorize-labels"}}
+	header := http.Header{encodingFlags: {categorizeLabels}}
+	result, err := c.query(ctx, Request{Method: http.MethodGet, Path: "/loki/api/v1/query_range", Query: v, Header: header})
+	if err == nil {
+		result.categorized = r.Categorize
 	}
-	return c.query(ctx, Request{Method: http.MethodGet, Path: "/loki/api/v1/query_range", Query: v, Header: header})
+	return result, err
 }
 
 // Query runs a metric query at one time.

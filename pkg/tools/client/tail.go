@@ -37,8 +37,8 @@ type Dropped struct {
 	Timestamp string            `json:"timestamp"`
 }
 
-// Entries returns the entries of a frame, in no particular order.
-func (f *Frame) Entries() []Entry { return entriesOf(f.Streams) }
+// Entries returns the entries of a frame, stream by stream, in the store's order.
+func (f *Frame) Entries() []Entry { return entriesOf(f.Streams, false) }
 
 // TailEnded is the error of a tail that the store ended with a reason.
 type TailEnded struct {
@@ -61,6 +61,7 @@ func (c *Client) Tail(ctx context.Context, r TailRequest) (*Tail, error) {
 	if err := c.setHeaders(h); err != nil {
 		return nil, err
 	}
+	h.Set(encodingFlags, categorizeLabels)
 	const path = "/loki/api/v1/tail"
 	dial, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()

@@ -64,8 +64,8 @@ var errNoContext = cli.Usagef("-A, -B and -C are for log queries over a time ran
 type contextWriter struct {
 	finder  *neighbours
 	printer *printer
-	// backward is set if the newest lines come first.
-	backward bool
+	// found has the matches by their stored lines: those of the page, and earlier ones with its first timestamp.
+	found map[entryKey]client.Entry
 	// written has for each stream the lines around its last match.
 	written map[string]map[entryKey]bool
 	// last is the stream of the last line that was written.
@@ -83,16 +83,21 @@ type contextGroup struct {
 
 // page writes some matches, which come in the order of the query.
 func (w *contextWriter) page(ctx context.Context, matches []client.Entry) error {
+	if len(matches) == 0 {
+		return nil
+	}
+	maps.DeleteFunc(w.found, func(key entryKey, _ client.Entry) bool { return key.at != matches[0].Timestamp })
+
 	var groups []*contextGroup
-	open, found := map[string]*contextGroup{}, map[entryKey]client.Entry{}
+	open := map[string]*contextGroup{}
 	for _, match := range matches {
 		stream := w.finder.streamOf(match)
-		s, err := w.finder.around(ctx, stream, match, found)
+		s, err := w.finder.around(ctx, stream, match, w.found)
 		if err != nil {
 			return err
 		}
-		found[s.match] = match
-		if w.backward {
+		w.found[s.match] = match
+		if w.finder.backward {
 			s.reverse()
 		}
 		name := formatLabels(stream)
@@ -110,7 +115,7 @@ func (w *contextWriter) page(ctx context.Context, matches []client.Entry) error 
 		w.written[name] = open[name].add(s.entries, before)
 	}
 	for _, g := range groups {
-		if err := w.write(g, found); err != nil {
+		if err := w.write(g); err != nil {
 			return err
 		}
 	}
@@ -132,18 +137,17 @@ func (g *contextGroup) add(entries []client.Entry, before map[entryKey]bool) map
 }
 
 // write writes a group. Its matches are written as the query has returned them.
-func (w *contextWriter) write(g *contextGroup, found map[entryKey]client.Entry) error {
+func (w *contextWriter) write(g *contextGroup) error {
 	if len(g.entries) == 0 {
 		return nil
 	}
 	for i, e := range g.entries {
-		match, ok := found[keyOf(e)]
+		match, ok := w.found[keyOf(e)]
 		if g.matches = append(g.matches, ok); ok {
 			e = match
 		}
 		if w.printer.mode != modeExport {
-			e.Labels = allLabels(e)
-			e.Metadata = nil
+			e = e.Uncategorized()
 		}
 		g.entries[i] = e
 	}
@@ -152,13 +156,4 @@ func (w *contextWriter) write(g *contextGroup, found map[entryKey]client.Entry) 
 	}
 	w.last, w.printer.matches = g.stream, g.matches
 	return w.printer.page(g.entries)
-}
-
-// allLabels returns the labels of an entry as a store returns them if they are not categorized.
-func allLabels(e client.Entry) map[string]string {
-	all := map[string]string{}
-	for _, set := range []map[string]string{e.Metadata, e.Parsed, e.Labels} {
-		maps.Copy(all, set)
-	}
-	return all
 }

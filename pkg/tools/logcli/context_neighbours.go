@@ -22,6 +22,8 @@ const contextWithin = 24 * time.Hour
 type neighbours struct {
 	client        *client.Client
 	before, after int
+	// backward is set if the newest matches come first.
+	backward bool
 	// names are the labels that streams have. Stores that do not categorize labels mix others in with them.
 	names []string
 }
@@ -30,7 +32,7 @@ type neighbours struct {
 func newContextWriter(
 	ctx context.Context, cl *client.Client, r client.Range, flags *contextFlags, p *printer,
 ) (*contextWriter, error) {
-	n := &neighbours{client: cl}
+	n := &neighbours{client: cl, backward: r.Direction == client.Backward}
 	n.before, n.after = flags.lines()
 	err := inParts(client.TimeRange{Start: r.Start, End: r.End}, time.Millisecond, r.Direction,
 		func(part client.TimeRange) error {
@@ -48,7 +50,10 @@ func newContextWriter(
 			"label_format changes here: leave that stage out, and choose labels with -include-label or -exclude-label")
 	}
 	return &contextWriter{
-		finder: n, printer: p, backward: r.Direction == client.Backward, written: map[string]map[entryKey]bool{},
+		finder:  n,
+		printer: p,
+		found:   map[entryKey]client.Entry{},
+		written: map[string]map[entryKey]bool{},
 	}, nil
 }
 
@@ -116,7 +121,7 @@ func (n *neighbours) around(
 		return surroundings{}, err
 	}
 	slices.Reverse(earlier)
-	all, i := slices.Concat(earlier, later), storedLine(later, match, taken)
+	all, i := slices.Concat(earlier, later), n.storedLine(later, match, taken)
 	if i < 0 { // it was deleted meanwhile
 		all, i = slices.Insert(all, len(earlier), match), 0
 	}
@@ -133,16 +138,26 @@ func (n *neighbours) around(
 }
 
 // storedLine returns the index of a match among the stored lines, or -1. If the query has rewritten the line, it is the
-// first line of that time that no other match has taken.
-func storedLine(stored []client.Entry, match client.Entry, taken map[entryKey]client.Entry) int {
-	free := func(e client.Entry) bool {
-		_, isTaken := taken[keyOf(e)]
-		return e.Timestamp == match.Timestamp && !isTaken
+// first line of that time, in the direction of the query, that no other match has taken.
+func (n *neighbours) storedLine(stored []client.Entry, match client.Entry, taken map[entryKey]client.Entry) int {
+	lines := slices.All(stored)
+	if n.backward {
+		lines = slices.Backward(stored)
 	}
-	if i := slices.IndexFunc(stored, func(e client.Entry) bool { return free(e) && e.Line == match.Line }); i >= 0 {
-		return i
+
+	firstFree := -1
+	for i, e := range lines {
+		if _, isTaken := taken[keyOf(e)]; isTaken || e.Timestamp != match.Timestamp {
+			continue
+		}
+		if e.Line == match.Line {
+			return i
+		}
+		if firstFree < 0 {
+			firstFree = i
+		}
 	}
-	return slices.IndexFunc(stored, free)
+	return firstFree
 }
 
 var errEnough = errors.New("enough lines")

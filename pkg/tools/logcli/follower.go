@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"net/http"
 	"slices"
 	"strconv"
@@ -112,10 +113,35 @@ func (f *follower) past(ctx context.Context) error {
 		return err
 	}
 	slices.Reverse(found)
+	var skipped map[entryKey]int
 	if len(found) >= f.request.Limit {
+		// The limit may have cut the lines of one timestamp. The earlier ones count as shown, or else the query for
+		// missed lines would show them after the later ones.
 		f.horizon = found[0].Timestamp
+		if skipped, err = f.countUpTo(ctx, keyOf(found[0])); err != nil {
+			return err
+		}
 	}
-	return f.take(found, map[entryKey]int{})
+	err = f.take(found, map[entryKey]int{})
+	maps.Copy(f.shown, skipped)
+	return err
+}
+
+// countUpTo returns how often the store has an entry, and each entry that precedes it within its timestamp.
+func (f *follower) countUpTo(ctx context.Context, last entryKey) (map[entryKey]int, error) {
+	at := time.Unix(0, last.at)
+	r := client.Range{Query: f.request.Query, Start: at, End: at.Add(1), Direction: client.Backward}
+	all, upTo := map[entryKey]int{}, map[entryKey]int{}
+	err := f.fetch(ctx, r, func(page []client.Entry) error {
+		for _, e := range page {
+			k := keyOf(e)
+			if all[k]++; all[last] > 0 {
+				upTo[k] = all[k]
+			}
+		}
+		return nil
+	})
+	return upTo, err
 }
 
 // session opens a tail, queries the lines before it, and shows its lines until it fails.
