@@ -39,6 +39,7 @@ const commandLineHead = "# Command line\n\n" +
 	"- The argument is [a search](search.md) or LogQL, or `-` to read it from the standard input. `query` and `tail` take plain words, also `service:web`, as\n" +
 	"  literal text unless `-search` is given. `instant-query` takes a metric query and `-now`.\n" +
 	"- `labels`, `series`, `stats` and the volumes read only the index. They apply the terms about services and stream labels, and a warning names the others.\n" +
+	"  They fail if they can apply no term.\n" +
 	"- `-since`, `-from` and `-to` set the time range, and `-json` writes JSON. The store's warnings go to the standard error, also with `-quiet`.\n" +
 	"- If the time range has no matching line, a note names the nearest lines before and after it, however far away, and the flags that reach them. The store\n" +
 	"  looks for at most 5 seconds, and the note says where it stopped. In Loki the note reaches 30 days back. `-quiet` skips the note and its cost.\n\n"

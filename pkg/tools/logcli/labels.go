@@ -7,10 +7,8 @@ import (
 	"time"
 
 	"github.com/prometheus/common/model"
-	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/pkg/logql/syntax"
-	"logstore/pkg/querier/search"
 	"logstore/pkg/tools/cli"
 	"logstore/pkg/tools/client"
 )
@@ -57,7 +55,8 @@ func (f *labelsFlags) list(
 	f.subject.inStore = true
 	if model.LegacyValidation.IsValidLabelName(name) { // Only streams with the label have values.
 		matchers, _ := syntax.ParseMatchers(selector) // An empty selector has none.
-		f.subject.lines = search.Selector(append(matchers, labels.MustNewMatcher(labels.MatchRegexp, name, ".+")))
+		f.subject.lines = withLabel(matchers, name)
+		f.subject.namesAreLabels = true
 	}
 
 	list, err := listLabels(ctx, cl, span, name, selector)

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/prometheus/prometheus/model/labels"
+
 	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/querier/search"
@@ -24,6 +26,8 @@ type subject struct {
 	// search is the argument if it was read as a search, and literal if it could have been but was not.
 	search  string
 	literal string
+	// namesAreLabels is set if names that a search would also look for in lines were taken for stream labels.
+	namesAreLabels bool
 }
 
 // isLogQL reports whether a text goes to the store as it is. The store reports its errors, and a newer store may accept
@@ -94,6 +98,8 @@ func (r *reading) literalLinesOf(ctx context.Context, io *cli.IO, cl *client.Cli
 	return r.readAs(io, text, text), nil
 }
 
+const onlyLabels = "this command reads only the labels of streams"
+
 // streamsOf is linesOf for commands that read only the index. It returns a selector, which every store understands.
 func (r *reading) streamsOf(ctx context.Context, io *cli.IO, cl *client.Client, args ...string) (string, error) {
 	text, err := queryText(io, args...)
@@ -117,18 +123,37 @@ func (r *reading) streamsOf(ctx context.Context, io *cli.IO, cl *client.Client, 
 		return "", err
 	}
 	matchers, leftOut := search.Streams(query, func(name string) bool { return slices.Contains(names, name) })
-	if len(matchers) == 0 { // The streams with these labels may lie outside of the time range.
-		matchers, leftOut = search.Streams(query, func(string) bool { return true })
+	if len(matchers) == 0 {
+		// The streams with these labels may lie outside of the time range. In an empty store no name matches.
+		storeIsEmpty := len(names) == 0 && !r.hasOtherLines(ctx, cl, search.Selector(nil))
+		matchers, leftOut = search.Streams(query, func(name string) bool {
+			return storeIsEmpty || r.hasOtherLines(ctx, cl, withLabel(nil, name))
+		})
+		if len(matchers) > 0 && len(names) > 0 {
+			io.Warn(onlyLabels + ", and no stream of this time range has the labels of " + text)
+		}
 	}
+	r.subject.namesAreLabels = len(searchedFields(translation.LogQL)) > 0
 
 	if len(leftOut) > 0 {
-		problem := "this command reads only the labels of streams, so it cannot test " + strings.Join(leftOut, " ")
+		problem := onlyLabels + ", so it cannot test " + strings.Join(leftOut, " ")
 		if len(matchers) == 0 {
 			return "", fmt.Errorf("%s: name a service or a label, as in service:web, or use logstore search", problem)
 		}
-		io.Notef("Warning: %s", problem)
+		io.Warn(problem)
 	}
 	return r.readAs(io, text, search.Selector(matchers)), nil
+}
+
+// withLabel returns the selector of the streams that satisfy the matchers and have a label.
+func withLabel(matchers []*labels.Matcher, name string) string {
+	return search.Selector(append(matchers, labels.MustNewMatcher(labels.MatchRegexp, name, ".+")))
+}
+
+// hasOtherLines reports whether the store finds lines of a selector outside of the time range.
+func (r *reading) hasOtherLines(ctx context.Context, cl *client.Client, selector string) bool {
+	found, err := nearestLines(ctx, cl, subject{lines: selector}, r.span)
+	return err == nil && (found.Before.Line != 0 || found.After.Line != 0)
 }
 
 // readAs records and returns the LogQL of a text. A note shows the LogQL if the user has not written it.
@@ -147,6 +172,9 @@ func (r *reading) noteArgument(ctx context.Context, io *cli.IO, cl *client.Clien
 	if text := r.subject.literal; text != "" && (r.empty && !located || differsAsSearch(text)) {
 		io.Notef("the argument is taken literally; for fields, OR, -word and attributes, add -search or use: "+
 			"logstore search %s", shellQuoted(text))
+	}
+	if r.subject.namesAreLabels && r.empty {
+		io.Notef("%s; logstore search also tests the fields of lines", onlyLabels)
 	}
 	if r.subject.search == "" {
 		return

@@ -31,7 +31,7 @@ func (r *reading) noteEmpty(ctx context.Context, io *cli.IO, cl *client.Client) 
 	if !r.listsLines {
 		known.Start = known.End
 	}
-	nearest, err := r.nearest(ctx, cl, known)
+	nearest, err := nearestLines(ctx, cl, r.subject, known)
 	if line := nearest.Before.Line; line != 0 && !time.Unix(0, line).Before(r.span.Start) {
 		return false
 	}
@@ -67,20 +67,20 @@ func isConstant(query string) bool {
 	return err == nil && !strings.Contains(query, "{")
 }
 
-// nearest asks the store for the lines around a time range that is known to have none.
-func (r *reading) nearest(ctx context.Context, cl *client.Client, known client.TimeRange) (search.Nearest, error) {
+// nearestLines asks the store for the lines around a time range that is known to have none.
+func nearestLines(ctx context.Context, cl *client.Client, s subject, known client.TimeRange) (search.Nearest, error) {
 	ctx, cancel := context.WithTimeout(ctx, nearestTimeout)
 	defer cancel()
 
-	query := r.subject.lines
-	if isWords(r.subject.literal) { // The selector of words fits only the streams of the time range.
-		query = search.Selector(nil) + wordFilters(r.subject.literal)
+	query := s.lines
+	if isWords(s.literal) { // The selector of words fits only the streams of the time range.
+		query = search.Selector(nil) + wordFilters(s.literal)
 	}
 	nearest, err := cl.Nearest(ctx, query, known)
 
 	_, refused := errors.AsType[*client.StatusError](err)
-	if _, parseErr := syntax.ParseLog(r.subject.lines); refused && parseErr == nil {
-		nearest.Before, err = newestInLoki(ctx, cl, r.subject.lines, known.Start)
+	if _, parseErr := syntax.ParseLog(s.lines); refused && parseErr == nil {
+		nearest.Before, err = newestInLoki(ctx, cl, s.lines, known.Start)
 	}
 	return nearest, err
 }

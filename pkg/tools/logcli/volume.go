@@ -67,6 +67,9 @@ func (v *volume) do(ctx context.Context, io *cli.IO, cl *client.Client, span cli
 	if err != nil {
 		return err
 	}
+	if len(v.targets) > 0 {
+		v.subject.namesAreLabels = true
+	}
 	p, err := v.printer(io, v.quiet)
 	if err != nil {
 		return err
