@@ -163,16 +163,12 @@ func (p *Pipeline) searchReadsMetadata(metadata string) bool {
 // namesSearchedBy returns the names in the searches and extractions among some stages.
 func namesSearchedBy(stages []syntax.Stage) (names []searchexpr.Name) {
 	for _, st := range stages {
-		switch st := st.(type) {
-		case *syntax.Extract:
-			names = append(names, searchexpr.NameOf(st.Name))
-		case *syntax.Search:
-			for n := range searchexpr.Leaves(st.Nodes...) {
-				if n.Term != nil {
-					names = append(names, n.Term.Name)
-				}
-			}
+		if extract, ok := st.(*syntax.Extract); ok {
+			names = append(names, searchexpr.NameOf(extract.Name))
 		}
+	}
+	for _, term := range syntax.SearchedTerms(stages) {
+		names = append(names, term.Name)
 	}
 	return names
 }

@@ -175,3 +175,19 @@ func SearchAddition(expr Expr) string {
 	}
 	return found[0]
 }
+
+// SearchedTerms returns the terms with a name in all searches among some stages.
+func SearchedTerms(stages []Stage) (terms []*searchexpr.Term) {
+	for _, stage := range stages {
+		search, ok := stage.(*Search)
+		if !ok {
+			continue
+		}
+		for n := range searchexpr.Leaves(search.Nodes...) {
+			if n.Term != nil {
+				terms = append(terms, n.Term)
+			}
+		}
+	}
+	return terms
+}

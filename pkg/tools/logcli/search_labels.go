@@ -17,15 +17,9 @@ func searchedFields(logQL string) (names []searchexpr.Name) {
 		return nil
 	}
 
-	for _, stage := range query.Stages {
-		search, ok := stage.(*syntax.Search)
-		if !ok {
-			continue
-		}
-		for n := range searchexpr.Leaves(search.Nodes...) {
-			if n.Term != nil && n.Term.Kind == searchexpr.Field {
-				names = append(names, n.Term.Name)
-			}
+	for _, term := range syntax.SearchedTerms(query.Stages) {
+		if term.Kind == searchexpr.Field {
+			names = append(names, term.Name)
 		}
 	}
 	return names
