@@ -13,8 +13,6 @@ import (
 	"logstore/pkg/querier"
 )
 
-const defaultVolumeLimit = 100
-
 // indexStats returns how much a selector matches, as an object without an envelope.
 func (a *API) indexStats(w http.ResponseWriter, r *http.Request) error {
 	in := a.params(r)
@@ -44,7 +42,7 @@ func (a *API) volumeRequest(r *http.Request) (v querier.VolumeRequest, end int64
 	if v.Limit = in.int("limit", 0); v.Limit < 0 {
 		in.fail(badRequest("limit must be a positive value"))
 	}
-	v.Limit = cmp.Or(v.Limit, defaultVolumeLimit)
+	v.Limit = cmp.Or(v.Limit, querier.DefaultVolumeLimit)
 	if err := checkList("targetLabels", r.Form.Get("targetLabels")); err != nil {
 		return v, end, err
 	}
@@ -78,7 +76,7 @@ func (a *API) volume(w http.ResponseWriter, r *http.Request) error {
 }
 
 // volumeRange answers with a matrix, or a vector if there is one step or nothing. Steps end at multiples of their
-// length. The timestamp of a point is a millisecond before the end of its step, that of the last one the end.
+// length.
 func (a *API) volumeRange(w http.ResponseWriter, r *http.Request) error {
 	v, end, err := a.volumeRequest(r)
 	if err != nil {
@@ -93,11 +91,11 @@ func (a *API) volumeRange(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	var stamps []int64
+	stamps := []int64{querier.VolumeTimestamp(v.Interval.Start, v.Step, end)}
 	for at := nextMultiple(v.Interval.Start, v.Step); at < end; at += v.Step {
-		stamps = append(stamps, at/1e6-1)
+		stamps = append(stamps, querier.VolumeTimestamp(at, v.Step, end))
 	}
-	return writeVolumes(w, volumes, append(stamps, end/1e6), warnings.List())
+	return writeVolumes(w, volumes, stamps, warnings.List())
 }
 
 // nextMultiple returns the least multiple of step that is greater than t.

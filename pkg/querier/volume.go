@@ -32,6 +32,20 @@ type VolumeRequest struct {
 	ByLabel bool
 }
 
+// DefaultVolumeLimit is the limit of a request for volumes that names none.
+const DefaultVolumeLimit = 100
+
+// VolumeTimestamp returns the timestamp, in milliseconds, of the point that covers an instant: a millisecond before the
+// end of the instant's step, or for the last step the end of the range. The arguments are in nanoseconds.
+func VolumeTimestamp(instant, step, end int64) int64 {
+	if step > 0 {
+		if stepEnd := instant - mod(instant, step) + step; stepEnd < end {
+			return stepEnd/1e6 - 1
+		}
+	}
+	return end / 1e6
+}
+
 // Volume is the size of one series or label.
 type Volume struct {
 	Labels labels.Labels

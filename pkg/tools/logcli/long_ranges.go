@@ -10,6 +10,8 @@ import (
 
 	"github.com/prometheus/common/model"
 
+	"logstore/pkg/limits"
+	"logstore/pkg/querier"
 	"logstore/pkg/tools/cli"
 	"logstore/pkg/tools/client"
 )
@@ -63,10 +65,6 @@ func statsInParts(
 	return sum, nil
 }
 
-// partSeries is how many series a part of a volume is asked for, at least: the default of volume_max_series. A series
-// may be among the largest of the whole range without being among the largest of each part.
-const partSeries = 1000
-
 // volumeInParts returns the volumes of a request, the largest first.
 func volumeInParts(
 	ctx context.Context, io *cli.IO, cl *client.Client, whole client.VolumeRequest,
@@ -78,7 +76,8 @@ func volumeInParts(
 
 	sums := volumeSums{request: whole, series: map[string]*volumeSum{}}
 	r := whole
-	r.Limit = max(whole.Limit, partSeries)
+	// A series may be among the largest of the whole range without being among the largest of each part.
+	r.Limit = max(whole.Limit, limits.DefaultLimits().VolumeMaxSeries)
 	err = inParts(whole.TimeRange, time.Millisecond, client.Forward, func(part client.TimeRange) error {
 		r.TimeRange = part
 		found, err := cl.Volume(ctx, r)
@@ -135,16 +134,9 @@ func (v *volumeSums) add(metric model.Metric, part client.TimeRange, at model.Ti
 	sum.points[v.pointAt(min(at.UnixNano(), part.End.UnixNano()-1))] += bytes
 }
 
-// pointAt returns the timestamp of the point that covers an instant in an answer for the whole range: a millisecond
-// before the end of the instant's step, or for the last step the end of the range.
+// pointAt returns the timestamp of the point that covers an instant in an answer for the whole range.
 func (v *volumeSums) pointAt(nanos int64) model.Time {
-	end := v.request.End.UnixNano()
-	if step := int64(v.request.Step); step > 0 {
-		if stepEnd := nanos - nanos%step + step; stepEnd < end {
-			return model.TimeFromUnixNano(stepEnd) - 1
-		}
-	}
-	return model.TimeFromUnixNano(end)
+	return model.Time(querier.VolumeTimestamp(nanos, int64(v.request.Step), v.request.End.UnixNano()))
 }
 
 // result returns the largest series in the form of the store: a vector if there is one step or nothing.
@@ -154,7 +146,7 @@ func (v *volumeSums) result() *client.Result {
 	})
 	limit := v.request.Limit
 	if limit <= 0 {
-		limit = storeVolumeLimit
+		limit = querier.DefaultVolumeLimit
 	}
 	texts = texts[:min(len(texts), limit)]
 
@@ -180,6 +172,3 @@ func (v *volumeSums) result() *client.Result {
 	}
 	return out
 }
-
-// storeVolumeLimit is how many series the store returns to a request without a limit.
-const storeVolumeLimit = 100
