@@ -66,15 +66,22 @@ def store(binary, directory):
         process.wait()
 
 
-def fill(binary, logs, directory, end):
-    """Pushes each file as a stream whose lines are spread over twelve hours."""
+def fill(binary, files, directory, labels, metadata=None):
+    """Pushes each file as a stream whose lines are spread over twelve hours, and returns the end of these hours.
+
+    labels gets the name of a file, and metadata the numbers of a file and a line. A directory that exists is kept.
+    """
+    end = (int(max(map(os.path.getmtime, files))) // 300) * 300
+    if os.path.exists(directory):
+        return end
+
     os.mkdir(directory)
     with store(binary, directory) as cpu:
-        for file in sorted(glob.glob(logs + "/*.log")):
-            name = os.path.basename(file)
-            stream = {"service_name": re.sub(r"(-\d+)?\.log$", "", name), "filename": name}
+        for number, file in enumerate(files):
+            stream = labels(os.path.basename(file))
             lines = open(file, errors="replace").read().splitlines()
             values = [[str(((end - SPAN) * 1000 + 1 + SPAN * 1000 * i // len(lines)) * 10**6), line]
+                      + ([metadata(number, i)] if metadata else [])
                       for i, line in enumerate(lines)]
             for i in range(0, len(values), 1000):
                 body = json.dumps({"streams": [{"stream": stream, "values": values[i:i + 1000]}]}).encode()
@@ -83,27 +90,37 @@ def fill(binary, logs, directory, end):
         urllib.request.urlopen(URL + "/flush", b"")
         time.sleep(5)
         print(f"ingest: {cpu() / 1e3:.1f} s")
+    return end
+
+
+def timed_count(text, end, cpu):
+    """Returns the LogQL of a search, the CPU time of its count, and the data of the answer."""
+    query = json.loads(get("/logstore/api/v1/search", q=text, lookups="false"))["logql"]
+    before = cpu()
+    count = json.loads(get("/loki/api/v1/query", query=f"sum(count_over_time({query} [12h]))", time=end))
+    return query, cpu() - before, count["data"]
+
+
+def medians(measure, texts, runs):
+    """Measures the texts in turn, and returns the medians of each text's figures."""
+    rounds = [[measure(text) for text in texts] for _ in range(runs)]
+    return [[statistics.median(figure) for figure in zip(*results)] for results in zip(*rounds)]
 
 
 def main(binary, logs, directory):
-    end = (int(max(map(os.path.getmtime, glob.glob(logs + "/*.log")))) // 300) * 300
-    if not os.path.exists(directory):
-        fill(binary, logs, directory, end)
+    end = fill(binary, sorted(glob.glob(logs + "/*.log")), directory,
+               lambda name: {"service_name": re.sub(r"(-\d+)?\.log$", "", name), "filename": name})
 
     def measure(text):
         """Returns the CPU time of a count, the count, and the bytes that the newest 100 lines read."""
         with store(binary, directory) as cpu:
-            query = json.loads(get("/logstore/api/v1/search", q=text, lookups="false"))["logql"]
-            before = cpu()
-            count = json.loads(get("/loki/api/v1/query", query=f"sum(count_over_time({query} [12h]))", time=end))
-            took = cpu() - before
+            query, took, count = timed_count(text, end, cpu)
             lines = json.loads(get("/loki/api/v1/query_range", query=query, limit=100, start=end - SPAN, end=end))
-        return took, int(count["data"]["result"][0]["value"][1]), lines["data"]["stats"]["summary"]["totalBytesProcessed"]
+        return took, int(count["result"][0]["value"][1]), lines["data"]["stats"]["summary"]["totalBytesProcessed"]
 
     print("| search for | lines | search, ms | LogQL, ms | ratio | newest 100: search, MB | LogQL, MB |")
     for name, search, queries in ROWS:
-        runs = [[measure(text) for text in (search, *queries)] for _ in range(RUNS)]
-        own, *others = [[statistics.median(figure) for figure in zip(*results)] for results in zip(*runs)]
+        own, *others = medians(measure, (search, *queries), RUNS)
         assert all(other[1] == own[1] for other in others), (name, own, others)
         best = min(others)
         print(f"| {name} | {own[1]:,} | {own[0]:.0f} | {best[0]:.0f} | {own[0] / best[0]:.2f} "

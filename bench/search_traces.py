@@ -8,14 +8,10 @@ of the store for the first count of a new process, as the median of alternating 
 """
 import glob
 import hashlib
-import json
 import os
-import statistics
 import sys
-import time
-import urllib.request
 
-from search import ALL, SPAN, URL, get, store
+from search import ALL, fill, medians, store, timed_count
 
 RUNS = 3
 
@@ -24,39 +20,21 @@ def identifier(kind, stream, number, digits):
     return hashlib.sha256(f"{kind} {stream} {number}".encode()).hexdigest()[:digits]
 
 
-def fill(binary, files, directory, end):
-    """Pushes each file as a stream. Four successive lines belong to one trace, and two to one span."""
-    os.mkdir(directory)
-    with store(binary, directory) as cpu:
-        for stream, file in enumerate(files):
-            lines = open(file, errors="replace").read().splitlines()
-            values = [[str(((end - SPAN) * 1000 + 1 + SPAN * 1000 * i // len(lines)) * 10**6), line,
-                       {"trace_id": identifier("trace", stream, i // 4, 32),
-                        "span_id": identifier("span", stream, i // 2, 16)}]
-                      for i, line in enumerate(lines)]
-            for i in range(0, len(values), 1000):
-                labels = {"service_name": os.path.basename(file)}
-                body = json.dumps({"streams": [{"stream": labels, "values": values[i:i + 1000]}]}).encode()
-                headers = {"Content-Type": "application/json"}
-                urllib.request.urlopen(urllib.request.Request(URL + "/loki/api/v1/push", body, headers))
-        urllib.request.urlopen(URL + "/flush", b"")
-        time.sleep(5)
-        print(f"ingest: {cpu() / 1e3:.1f} s")
+def attributes(stream, line):
+    """Four successive lines belong to one trace, and two to one span."""
+    return {"trace_id": identifier("trace", stream, line // 4, 32),
+            "span_id": identifier("span", stream, line // 2, 16)}
 
 
 def main(binary, logs, directory):
     files = sorted(glob.glob(logs + "/*.log"), key=os.path.getsize, reverse=True)
-    end = (int(max(map(os.path.getmtime, files))) // 300) * 300
-    if not os.path.exists(directory):
-        fill(binary, files, directory, end)
+    end = fill(binary, files, directory, lambda name: {"service_name": name}, attributes)
 
     def measure(text):
         """Returns the CPU time of a count, and the bytes that it reads."""
         with store(binary, directory) as cpu:
-            query = json.loads(get("/logstore/api/v1/search", q=text, lookups="false"))["logql"]
-            before = cpu()
-            count = json.loads(get("/loki/api/v1/query", query=f"sum(count_over_time({query} [12h]))", time=end))
-            return cpu() - before, count["data"]["stats"]["summary"]["totalBytesProcessed"]
+            _, took, count = timed_count(text, end, cpu)
+            return took, count["stats"]["summary"]["totalBytesProcessed"]
 
     trace, span = identifier("trace", 0, 7, 32), identifier("span", 0, 7, 16)
     absent = identifier("absent", 0, 0, 32)
@@ -68,8 +46,7 @@ def main(binary, logs, directory):
         ("an absent word", "deadlock", '|~ "(?i)deadlock"'),
         ("a frequent word", "order", '|~ "(?i)order"'),
     ]:
-        runs = [[measure(text) for text in (search, f"{ALL} {stages}")] for _ in range(RUNS)]
-        own, other = [[statistics.median(figure) for figure in zip(*results)] for results in zip(*runs)]
+        own, other = medians(measure, (search, f"{ALL} {stages}"), RUNS)
         print(f"| {name} | {own[0]:.0f} | {other[0]:.0f} | {own[1] / 1e6:.1f} | {other[1] / 1e6:.1f} |", flush=True)
 
 
