@@ -12,8 +12,8 @@ import (
 // Thinning makes a log query return a pseudo-random part of its entries. A hash of the stored entry decides before any
 // stage runs, so that replicas and runs agree. Its methods are called concurrently.
 type Thinning interface {
-	// Blocks returns n if one in n blocks of a stream is read.
-	Blocks(stream labels.Labels) int64
+	// Block reports whether a block of a stream is read. The lot is a pseudo-random number that identifies the block.
+	Block(stream labels.Labels, lot uint64) bool
 	// Entries returns a function that returns n if one in n entries with that metadata is kept, within the blocks that
 	// are read. One goroutine calls the function, for entries of one block. No n is below least.
 	Entries(stream labels.Labels) (oneIn func(metadata []model.Pair) int64, least int64)
@@ -22,7 +22,7 @@ type Thinning interface {
 // skipsBlock reports whether thinning leaves out a block, given its number in its chunk and its first timestamp.
 func (r *logRun) skipsBlock(stream labels.Labels, number int, first int64) bool {
 	thinning := r.q.p.Thinning
-	return thinning != nil && !isDrawn(stream.Hash()^scramble(uint64(number)), first, thinning.Blocks(stream))
+	return thinning != nil && !thinning.Block(stream, drawLot(stream.Hash()^scramble(uint64(number)), first))
 }
 
 // thin removes the entries that thinning leaves out from the selection. The timestamp identifies most entries, so that
@@ -51,9 +51,11 @@ func (r *logReader) thin(s *stream) {
 
 // isDrawn is true for one in n pairs of a hash and a timestamp. What is drawn at n is drawn at any lower n.
 func isDrawn(hash uint64, ts, n int64) bool {
-	lot, _ := bits.Mul64(scramble(hash+scramble(uint64(ts))), uint64(n))
+	lot, _ := bits.Mul64(drawLot(hash, ts), uint64(n))
 	return lot == 0
 }
+
+func drawLot(hash uint64, ts int64) uint64 { return scramble(hash + scramble(uint64(ts))) }
 
 // scramble spreads regular numbers, such as timestamps, over all bits.
 func scramble(x uint64) uint64 {

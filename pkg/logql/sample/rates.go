@@ -68,15 +68,20 @@ type thinning struct {
 	level  string
 }
 
-// Blocks implements engine.Thinning.
-func (t thinning) Blocks(stream labels.Labels) int64 {
+// Block implements engine.Thinning.
+func (t thinning) Block(stream labels.Labels, lot uint64) bool {
+	return lot <= math.MaxUint64/uint64(t.blockRate(stream))
+}
+
+// blockRate returns n if one in n blocks of a stream is read.
+func (t thinning) blockRate(stream labels.Labels) int64 {
 	return max(1, t.blocks[Group{stream.Get(serviceLabel), t.level}])
 }
 
 // Entries implements engine.Thinning.
 func (t thinning) Entries(stream labels.Labels) (func([]model.Pair) int64, int64) {
 	ofStream := Group{stream.Get(serviceLabel), stream.Get(levelLabel)}
-	blocks := t.Blocks(stream)
+	blocks := t.blockRate(stream)
 	least := int64(1)
 	if ofStream.Service != "" {
 		least = divideUp(cmp.Or(t.least[ofStream.Service], t.others), blocks)
