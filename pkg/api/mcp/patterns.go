@@ -9,6 +9,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/pkg/logql/sample"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/patterns"
 	"logstore/pkg/querier"
@@ -51,6 +52,10 @@ func (c *call) patterns(ctx context.Context) error {
 		p := &found.Patterns[i]
 		own := patternQuery(query, p, found.Patterns)
 		variants, err := c.variantsOf(ctx, own, p, step)
+		if sample.ExceedsLimit(err) {
+			querier.Warn(ctx, "some patterns have no example: "+err.Error())
+			err = nil
+		}
 		return c.patternRow(p, variants) + c.out.logQLLine(own.String()), err
 	})
 }

@@ -25,7 +25,8 @@ type Querier interface {
 type Source struct {
 	Querier Querier
 
-	warnings []string
+	warnings  []string
+	bytesRead int64
 }
 
 // Query runs a query. It parses p.Text if p.Expr is nil.
@@ -38,6 +39,7 @@ func (s *Source) Query(ctx context.Context, p engine.Params) (res engine.Result,
 
 	res, err = s.Querier.Query(ctx, p)
 	s.warnings = append(s.warnings, res.Warnings...)
+	s.bytesRead += res.Stats.BytesProcessed
 	return res, err
 }
 

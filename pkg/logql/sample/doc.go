@@ -15,4 +15,7 @@
 //
 // Drawing single lines decompresses all blocks. From twice scanBytesPerLine*S bytes on, large groups are therefore
 // drawn from a random part of their blocks. The error of a burst then depends on the number of its blocks.
+//
+// If one of these queries exceeds a limit on bytes or chunks, the rest of its range gets a limited sample, with a
+// warning: as many blocks as the limit allows (limited.go, blocks.go). It needs no counts, and has no bound of error.
 package sample

@@ -39,13 +39,17 @@ type Request struct {
 	Size int64
 	// Quick quarters a sample that would have less than a tenth of the lines, and so misses rare lines anyway.
 	Quick bool
+	// NoGaps makes a limit an error. It is for callers that draw conclusions from absent lines, because a limited
+	// sample lacks whole times and services.
+	NoGaps bool
 	// Direction is the order of a stream's lines within a batch.
 	Direction model.Direction
 }
 
 // Plan says which share of each group is read.
 type Plan struct {
-	// Lines is the number of all lines, and Sampled is set if only some of them are read.
+	// Lines is the number of all lines, and Sampled is set if only some of them are read. Read updates both
+	// if it meets a limit.
 	Lines   int64
 	Sampled bool
 
@@ -54,6 +58,8 @@ type Plan struct {
 	// counts has the lines of each range, and lineBytes the mean size of each service's lines.
 	counts    []Counts
 	lineBytes map[string]int64
+	// refusals has for each range the error of a limit that its measuring has exceeded, or nil.
+	refusals []error
 	// oneIn has the rate of each group, and overall is the rate of all lines together.
 	oneIn   Counts
 	overall int64
@@ -91,31 +97,16 @@ func (s *Source) Plan(ctx context.Context, req Request) (*Plan, error) {
 func (p *Plan) measure(ctx context.Context) (Counts, error) {
 	lines, serviceLines, serviceBytes := Counts{}, Counts{}, Counts{}
 	for _, within := range p.req.Ranges {
-		// The querier must see the whole range once: max_query_length refuses neither counts nor short parts.
-		selector := &syntax.LogQuery{Matchers: p.req.Query.Matchers}
-		// One run opens the index and the skip indexes of all its days together, which the counts need next.
-		probe := engine.Params{Text: selector.String(), Start: within.Start, End: within.End, Limit: 1, Unsplit: true}
-		if _, err := p.source.Query(ctx, probe); err != nil {
-			return nil, err
-		}
-
-		counts, err := p.source.Count(ctx, p.req.Query, within)
-		if err != nil {
+		counts, bytes, err := p.measureRange(ctx, within)
+		if err != nil && !p.fallsBack(err) {
 			return nil, err
 		}
 		p.counts = append(p.counts, counts)
+		p.refusals = append(p.refusals, err)
+
 		for g, n := range counts {
 			lines[g] += n
 			serviceLines[Group{Service: g.Service}] += n
-		}
-		if counts.Total() <= maxBytes/blockBytes { // So few lines fit even if each fills a block.
-			continue
-		}
-
-		// Skip indexes have the bytes of streams, but not those of levels.
-		bytes, err := p.source.sum(ctx, "bytes_over_time", serviceLabel, p.req.Query, within)
-		if err != nil {
-			return nil, err
 		}
 		for g, n := range bytes {
 			serviceBytes[g] += n
@@ -127,6 +118,29 @@ func (p *Plan) measure(ctx context.Context) (Counts, error) {
 	}
 	p.oneInBlocks = serviceBytes.Total() / (scanBytesPerLine * p.req.Size)
 	return lines, nil
+}
+
+// measureRange returns the lines of each group and the bytes of each service. If only the query for the bytes fails, it
+// returns the lines beside the error.
+func (p *Plan) measureRange(ctx context.Context, within model.Interval) (lines, bytes Counts, err error) {
+	// The querier must see the whole range once: max_query_length refuses neither counts nor short parts.
+	selector := &syntax.LogQuery{Matchers: p.req.Query.Matchers}
+	// One run opens the index and the skip indexes of all its days together, which the counts need next.
+	probe := engine.Params{Text: selector.String(), Start: within.Start, End: within.End, Limit: 1, Unsplit: true}
+	if _, err := p.source.Query(ctx, probe); err != nil && !p.fallsBack(err) {
+		return nil, nil, err
+	}
+
+	if lines, err = p.source.Count(ctx, p.req.Query, within); err != nil {
+		return nil, nil, err
+	}
+	if lines.Total() <= maxBytes/blockBytes { // So few lines fit even if each fills a block.
+		return lines, nil, nil
+	}
+
+	// Skip indexes have the bytes of streams, but not those of levels.
+	bytes, err = p.source.sum(ctx, "bytes_over_time", serviceLabel, p.req.Query, within)
+	return lines, bytes, err
 }
 
 // regroups reports whether a stage may move lines to another group. Lines are counted after the stages but drawn before

@@ -3,6 +3,7 @@ package sample
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/prometheus/prometheus/model/labels"
@@ -31,10 +32,31 @@ type Line struct {
 
 // Read calls add with batches of the sample of Request.Ranges[i]. The batches are in the order of time.
 func (p *Plan) Read(ctx context.Context, i int, add func([]Line) error) error {
-	return p.read(ctx, p.req.Ranges[i], p.counts[i], 0, add)
+	rest, restCounts, err := p.req.Ranges[i], maps.Clone(p.counts[i]), p.refusals[i]
+	if err == nil {
+		err = p.read(ctx, rest, p.counts[i], 0, func(end int64, batch []Line) error {
+			rest.Start = end
+			for j := range batch {
+				restCounts[batch[j].Group] -= batch[j].Weight
+			}
+			return add(batch)
+		})
+	}
+	if !p.fallsBack(err) {
+		return err
+	}
+
+	batch, err := p.drawLimited(ctx, rest, restCounts, err)
+	if err != nil {
+		return err
+	}
+	return add(batch)
 }
 
-func (p *Plan) read(ctx context.Context, part model.Interval, counts Counts, depth int, add func([]Line) error) error {
+// read calls add with the end and the sample of each piece of a part.
+func (p *Plan) read(
+	ctx context.Context, part model.Interval, counts Counts, depth int, add func(end int64, batch []Line) error,
+) error {
 	if len(counts) == 0 {
 		return nil
 	}
@@ -47,7 +69,7 @@ func (p *Plan) read(ctx context.Context, part model.Interval, counts Counts, dep
 		if err != nil {
 			return err
 		}
-		return add(batch)
+		return add(part.End, batch)
 	}
 
 	step := divideUp(part.End-part.Start, pieces)
@@ -67,7 +89,25 @@ func (p *Plan) read(ctx context.Context, part model.Interval, counts Counts, dep
 
 // draw returns the sample of a part.
 func (p *Plan) draw(ctx context.Context, part model.Interval, counts Counts, limit int64) ([]Line, error) {
-	params := engine.Params{
+	queries := []engine.Params{p.params(part, limit)}
+	thins := p.overall > 1
+	if thins {
+		queries = p.thinned(queries[0], counts)
+	}
+
+	batch, full, err := p.source.lines(ctx, queries...)
+	if full {
+		p.source.warnings = append(p.source.warnings, "many lines arrived during the request, and some are not counted")
+	}
+	if thins {
+		weigh(batch, counts)
+	}
+	return batch, err
+}
+
+// params returns the query for all lines of a part.
+func (p *Plan) params(part model.Interval, limit int64) engine.Params {
+	return engine.Params{
 		Text:       p.text(),
 		Start:      part.Start,
 		End:        part.End,
@@ -75,26 +115,27 @@ func (p *Plan) draw(ctx context.Context, part model.Interval, counts Counts, lim
 		Limit:      int(limit),
 		Categorize: true,
 	}
-	if !p.Sampled {
-		return p.source.lines(ctx, params)
-	}
+}
 
+// thinned returns the queries that draw the sample of a query's lines.
+func (p *Plan) thinned(params engine.Params, counts Counts) []engine.Params {
 	t := p.thinningOf(counts)
 	params.Thinning = t
 	queries := []engine.Params{params}
 	if len(t.blocks) > 0 { // The blocks that a frequent level leaves out may have the lines of a rare level.
 		queries = nil
 		for _, t.level = range counts.Levels() {
-			level := labels.MustNewMatcher(labels.MatchEqual, levelLabel, t.level)
-			params.Text = p.text(&syntax.LabelFilterStage{Filter: &syntax.StringFilter{Matcher: level}})
+			params.Text = p.text(levelFilter(t.level))
 			params.Thinning = t
 			queries = append(queries, params)
 		}
 	}
+	return queries
+}
 
-	batch, err := p.source.lines(ctx, queries...)
-	weigh(batch, counts)
-	return batch, err
+func levelFilter(level string) syntax.Stage {
+	matcher := labels.MustNewMatcher(labels.MatchEqual, levelLabel, level)
+	return &syntax.LabelFilterStage{Filter: &syntax.StringFilter{Matcher: matcher}}
 }
 
 // text returns the log query that reads the lines, with further filters.
@@ -103,12 +144,12 @@ func (p *Plan) text(filters ...syntax.Stage) string {
 	return (&syntax.LogQuery{Matchers: p.req.Query.Matchers, Stages: stages}).String()
 }
 
-// lines returns the lines of log queries, each with the weight 1.
-func (s *Source) lines(ctx context.Context, queries ...engine.Params) (batch []Line, _ error) {
+// lines returns the lines of log queries, each with the weight 1. full is set if a query has reached its Limit.
+func (s *Source) lines(ctx context.Context, queries ...engine.Params) (batch []Line, full bool, _ error) {
 	for i := range queries {
 		res, err := s.Query(ctx, queries[i])
 		if err != nil {
-			return nil, err
+			return nil, false, err
 		}
 
 		before := len(batch)
@@ -120,11 +161,9 @@ func (s *Source) lines(ctx context.Context, queries ...engine.Params) (batch []L
 				batch = append(batch, l)
 			}
 		}
-		if len(batch)-before == queries[i].Limit {
-			s.warnings = append(s.warnings, "many lines arrived during the request, and some are not counted")
-		}
+		full = full || len(batch)-before == queries[i].Limit
 	}
-	return batch, nil
+	return batch, full, nil
 }
 
 func (l *Line) label(name string) string {

@@ -101,7 +101,14 @@ func otherParts(req Request) int {
 
 func compare(ctx context.Context, q *sampler.Source, req Request, report func(Progress) error) (*comparison, error) {
 	ranges := []model.Interval{model.Interval(req.Other), model.Interval(req.Now)}
-	plan, err := q.Plan(ctx, sampler.Request{Query: req.Expr, Ranges: ranges, Size: maxLines, Quick: req.Quick})
+	plan, err := q.Plan(ctx, sampler.Request{
+		Query:  req.Expr,
+		Ranges: ranges,
+		Size:   maxLines,
+		Quick:  req.Quick,
+		// A gap would pass for an outage. In a quick list, which is searched for new patterns, it would make them up.
+		NoGaps: !req.Patterns || req.Quick,
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -116,7 +123,7 @@ func compare(ctx context.Context, q *sampler.Source, req Request, report func(Pr
 				t.add(l.Stream, l.LogEntry, now, l.Weight)
 			}
 			progress.Read += int64(len(batch))
-			progress.Of = max(progress.Of, progress.Read)
+			progress.Of = max(plan.Lines, progress.Read)
 			return report(progress)
 		}); err != nil {
 			return nil, err
