@@ -233,7 +233,7 @@ func (a *App) newPatterns() (err error) {
 	a.patterns, err = patterns.NewService(*a.set.Patterns, patterns.Deps{
 		Deletes: a.deletes, Logger: a.logger.With("component", "patterns"),
 		Observe: a.observe,
-		Horizon: a.notices.KnownHorizon,
+		Horizon: a.notices.Horizon,
 		Owns: func(tenant string, hash uint64) bool {
 			owner, ok := a.ring.Owner(ring.Token(tenant, hash))
 			return !ok || owner.Self

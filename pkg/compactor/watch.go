@@ -110,9 +110,6 @@ func (w *Watch) Horizon(tenant string) int64 {
 	return v.horizon.of(tenant)
 }
 
-// KnownHorizon is like Horizon, but returns what was read last, however long ago that was.
-func (w *Watch) KnownHorizon(tenant string) int64 { return w.current().horizon.of(tenant) }
-
 // Condemned reports whether a chunk with this content key may be removed at any moment. A new chunk must not get it.
 // Condemned waits for a reading of the notices if the last one is too old. Without a recent reading it returns true for
 // every key, because the leader may have announced and begun a sweep since (announceSweeps).
