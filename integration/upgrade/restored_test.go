@@ -1,12 +1,20 @@
 package upgrade
 
 import (
+	"compress/gzip"
+	"encoding/json"
+	"fmt"
+	"net/http"
 	"os/exec"
+	"path/filepath"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"logstore/integration/harness"
+	"logstore/pkg/tools/client"
 )
 
 // The tests of this file hold behaviour of 0.5.0 that 0.6.0 lacks.
@@ -39,4 +47,84 @@ func TestReleasedRefusalOfFields(t *testing.T) {
 			})
 		}
 	}
+}
+
+// pushOrders pushes 1,000 lines of about 200 bytes for each of so many seconds.
+func pushOrders(t *testing.T, p *harness.Process, start time.Time, length int) {
+	var values [][]string
+	for i := range 1000 * length {
+		at := start.Add(time.Duration(i) * time.Millisecond)
+		values = append(values, []string{fmt.Sprint(at.UnixNano()), fmt.Sprintf("order %0200d was paid", i)})
+	}
+	body, err := json.Marshal(values)
+	require.NoError(t, err)
+	harness.Send(t, p.URL+"/loki/api/v1/push", "application/json",
+		`{"streams":[{"stream":{"app":"shop"},"values":`+string(body)+`}]}`)
+}
+
+const (
+	oneTenant    = sceneConfig + "auth_enabled: false\n"
+	shopPatterns = `/loki/api/v1/patterns?query={app="shop"}`
+)
+
+func TestReleasedPatternsUnderLimits(t *testing.T) {
+	t.Parallel()
+	for _, limit := range []string{"max_query_bytes_read: 1MB", "max_querier_bytes_read: 1MB", "max_chunks_per_query: 2"} {
+		t.Run(limit, func(t *testing.T) {
+			o := newObserver(t)
+			p := o.start(oneTenant + "logstore: {mcp: {max_bytes_read: 0}}\nlimits_config: {" + limit + "}")
+			for i := range 4 {
+				pushOrders(t, p, o.begin.Add(time.Duration(i)*time.Minute), 3)
+				harness.PostFlush(p.URL)
+				harness.WaitFlushed(t, p, time.Minute)
+			}
+
+			const want = "(?s)was paid.*a limit allows only a sample"
+			require.Regexp(t, want, harness.Request(t, p, http.MethodGet, shopPatterns, "", http.StatusOK))
+			const changed = `/logstore/api/v1/changed?query={app="shop"}`
+			require.Regexp(t, want, harness.Request(t, p, http.MethodGet, changed+"&patterns=true", "", http.StatusOK))
+			harness.Request(t, p, http.MethodGet, changed, "", http.StatusBadRequest) // Gaps would pass for outages.
+
+			agent, err := client.New(client.Config{Address: p.URL})
+			require.NoError(t, err)
+			text, _, err := agent.CallTool(t.Context(), "patterns", []byte("{}"))
+			require.NoError(t, err)
+			require.Contains(t, text, "was paid")
+		})
+	}
+}
+
+func TestReleasedSavedPatternsBesideASample(t *testing.T) {
+	t.Parallel()
+	o := newObserver(t)
+	p := o.start(oneTenant + "limits_config: {max_query_bytes_read: 1MB, max_query_lookback: 30m}")
+	pushOrders(t, p, o.begin, 10)
+	require.NoError(t, p.Stop())
+
+	// The file has the form that 0.5.0 writes. A recorded file would have expired.
+	var file strings.Builder
+	packed := gzip.NewWriter(&file)
+	fmt.Fprintln(packed, `{"version":1}`)
+	for word, at := range map[string]time.Time{"rare": o.begin, "old": o.begin.Add(-40 * time.Minute)} {
+		fmt.Fprintf(packed, `{"tenant":"fake","labels":{"app":"shop","pod":%[1]q},"templates":[{"level":"info",`+
+			`"tokens":[%[1]q," ","event"],"kinds":"wsw","step":10000000000,"samples":[[%d,1]],"bytes":[9]}]}`+"\n",
+			word, at.Unix()/10)
+	}
+	require.NoError(t, packed.Close())
+	harness.WriteFile(t, filepath.Join(o.dir, "data"), "patterns.gz", file.String())
+	p.Start()
+
+	list := func() string {
+		body := harness.Request(t, p, http.MethodGet, shopPatterns, "", http.StatusOK)
+		require.Contains(t, body, "was paid")
+		return body
+	}
+	harness.Eventually(t, time.Minute, "the saved pattern is listed", func() bool {
+		return strings.Contains(list(), "rare event")
+	})
+	require.NotContains(t, list(), "old event", "the lookback hides it")
+
+	deletion := `/loki/api/v1/delete?query={pod="rare"}&start=` + seconds(o.begin.Unix())
+	harness.Request(t, p, http.MethodPost, deletion, "", http.StatusNoContent)
+	require.NotContains(t, list(), "rare event")
 }

@@ -81,12 +81,18 @@ func (f *Finder) Find(ctx context.Context, req Request) (Result, error) {
 	if ids, err := tenant.IDs(ctx); err == nil && f.Messages != nil {
 		m.cfg.Messages = f.Messages(ids[0])
 	}
-	found, err := m.find(ctx, req)
-	if err == nil && len(found) == 0 {
-		found, err = f.fromIngest(ctx, req)
-	}
+	saved, err := f.fromIngest(ctx, req)
 	if err != nil {
 		return Result{}, err
+	}
+	m.saved = newSavedMerge(saved, req.Step)
+	found, err := m.find(ctx, req)
+	if err != nil {
+		return Result{}, err
+	}
+	// If all lines were mined, the saved patterns have nothing to add.
+	if len(found) == 0 || len(m.samples) > 0 {
+		found = m.saved.complete(found)
 	}
 
 	incomplete := m.source.Warnings()
@@ -123,6 +129,7 @@ type mining struct {
 	cfg      Config
 	source   sample.Source
 	services map[string]*Miner
+	saved    *savedMerge
 	// samples has a warning for each sample.
 	samples []string
 	// templates counts the templates of all services. full is set once a line lost its pattern for lack of room.
@@ -219,6 +226,7 @@ func (m *mining) patterns(previous int64) []Pattern {
 }
 
 func (m *mining) add(service string, l Line) {
+	m.saved.observe(l)
 	one := m.services[service]
 	if one == nil {
 		one = NewMiner(m.cfg)

@@ -13,6 +13,7 @@ import (
 	"logstore/internal/atomicfile"
 	"logstore/pkg/deletes"
 	"logstore/pkg/logql/labelpolicy"
+	"logstore/pkg/model"
 	"logstore/pkg/model/tenant"
 )
 
@@ -33,17 +34,36 @@ func (s *Service) load() {
 		s.deps.Logger.Warn("cannot restore patterns", "quarantine", to, "err", errors.Join(err, failed))
 	}
 
-	kept := slices.DeleteFunc(streams, func(stream savedStream) bool {
-		first, last := stream.bounds()
-		return s.deps.Deletes != nil && s.deps.Deletes.KnownFilters(stream.Tenant).Touch(stream.Labels, first, last)
-	})
-	if len(kept) < len(streams) || len(kept) == 0 {
+	if len(streams) == 0 {
 		s.removeFile()
 	}
 
 	s.mu.Lock()
+	s.saved = streams
+	s.mu.Unlock()
+	s.forgetDeleted("")
+}
+
+// forgetDeleted applies all delete requests of a tenant, or of all tenants for "". That includes the requests that were
+// processed before this member learnt of them, of which Forget is never told.
+func (s *Service) forgetDeleted(id string) {
+	if s.deps.Deletes == nil || len(s.streams()) == 0 {
+		return
+	}
+
+	for _, request := range s.deps.Deletes.Requests(id) {
+		// The parts of a request differ only in their times. A query that cannot be read may select any stream.
+		f, err := deletes.NewFilter(request.Parts[0])
+		s.forget(request.Tenant, request.First, request.Last, func(stream labels.Labels) bool {
+			return err != nil || f.MatchStream(stream)
+		})
+	}
+}
+
+func (s *Service) streams() []savedStream {
+	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.saved = kept
+	return slices.Clone(s.saved)
 }
 
 // expire drops the streams whose counts are older than Config.Keep, and the file with the last stream.
@@ -61,13 +81,18 @@ func (s *Service) expire() {
 // Forget drops the saved patterns of the streams that a new delete request affects. It also removes the file, which may
 // have text of the deleted lines. s may be nil.
 func (s *Service) Forget(f *deletes.Filter) {
-	if s == nil {
-		return
+	if s != nil {
+		s.forget(f.Part.Tenant, f.First, f.Last, f.MatchStream)
 	}
+}
 
+func (s *Service) forget(id string, from, through int64, matches func(labels.Labels) bool) {
 	dropped, _ := s.drop(func(stream savedStream) bool {
+		if stream.Tenant != id || !matches(stream.Labels) {
+			return false
+		}
 		first, last := stream.bounds()
-		return stream.Tenant == f.Part.Tenant && f.MatchStream(stream.Labels) && first <= f.Last && last >= f.First
+		return first <= through && last >= from
 	})
 	if dropped > 0 {
 		s.removeFile()
@@ -92,17 +117,25 @@ func (s *Service) removeFile() {
 // Saved returns the saved patterns of this member for the tenants of the context. It implements Ingested.
 func (s *Service) Saved(ctx context.Context, matchers []*labels.Matcher, from, to, step int64) ([]Pattern, error) {
 	ids, err := tenant.IDs(ctx)
-	if err != nil {
+	if err != nil || len(s.streams()) == 0 {
 		return nil, err
 	}
 
-	s.mu.Lock()
-	streams := slices.Clone(s.saved)
-	s.mu.Unlock()
+	for _, id := range ids {
+		if s.deps.Deletes != nil && s.deps.Deletes.Filters(id).Unread {
+			return nil, nil // An unknown request may hide any line.
+		}
+		s.forgetDeleted(id)
+	}
 
 	var found []Pattern
-	for _, stream := range streams {
-		refuses := func(m *labels.Matcher) bool { return !m.Matches(stream.Labels.Get(m.Name)) }
+	for _, stream := range s.streams() {
+		refuses := func(m *labels.Matcher) bool {
+			if m.Name == model.TenantLabel && len(ids) > 1 {
+				return !m.Matches(stream.Tenant)
+			}
+			return !m.Matches(stream.Labels.Get(m.Name))
+		}
 		allowed := slices.Contains(ids, stream.Tenant) && labelpolicy.From(ctx).Allows(stream.Tenant, stream.Labels)
 		if !allowed || slices.ContainsFunc(matchers, refuses) {
 			continue

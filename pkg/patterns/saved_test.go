@@ -16,6 +16,7 @@ import (
 
 	"logstore/pkg/deletes"
 	"logstore/pkg/limits"
+	"logstore/pkg/logql/labelpolicy"
 	"logstore/pkg/model/tenant"
 	"logstore/pkg/objstore/objstoretest"
 )
@@ -60,7 +61,7 @@ func savedOf(t *testing.T, s *Service, id string, matchers ...*labels.Matcher) [
 	return found
 }
 
-func TestSavedPatternsAnswerOnlyWithoutLines(t *testing.T) {
+func TestSavedPatternsGiveWayToAllLines(t *testing.T) {
 	s, lines := loaded(t, savedText+`{"cut off`, nil), newShop()
 	require.Equal(t, []Pattern{{Text: "user <_>", Exact: "user 7", Samples: []Sample{{noon, 1, 6}}}},
 		savedOf(t, s, "beta"))
@@ -107,5 +108,52 @@ func TestSavedPatternsAreDeletedAndExpire(t *testing.T) {
 		s.expire()
 		require.Empty(t, savedOf(t, s, "beta"))
 		require.NoFileExists(t, s.cfg.File)
+	})
+}
+
+func TestSavedPatternsOfHiddenLines(t *testing.T) {
+	t.Run("deleted while the member was away", func(t *testing.T) {
+		overrides, err := limits.New(limits.DefaultLimits())
+		require.NoError(t, err)
+		bucket := objstoretest.NewMemory()
+		open := func() *deletes.Store {
+			c := deletes.DefaultConfig
+			c.Directory = t.TempDir()
+			requests, err := deletes.New(c, deletes.Deps{Bucket: bucket, Limits: overrides})
+			require.NoError(t, err)
+			require.NoError(t, requests.Refresh(t.Context()))
+			return requests
+		}
+		leader, cutOff := open(), loaded(t, savedText, open())
+		_, err = leader.Add(t.Context(), "acme", deletes.Params{Query: everything, Start: noon, End: noon + 1e9})
+		require.NoError(t, err)
+		require.NoError(t, leader.MergeEvents(t.Context(), leader.Requests("acme")[0].Parts, func() error { return nil }))
+		require.NoError(t, cutOff.deps.Deletes.Refresh(t.Context()))
+
+		for _, s := range []*Service{cutOff, loaded(t, savedText, open())} {
+			require.Empty(t, savedOf(t, s, "acme"))
+			require.Len(t, savedOf(t, s, "beta"), 1)
+			require.NoFileExists(t, s.cfg.File)
+		}
+	})
+
+	t.Run("excluded tenant", func(t *testing.T) {
+		notAcme := labels.MustNewMatcher(labels.MatchNotEqual, "__tenant_id__", "acme")
+		require.Len(t, savedOf(t, loaded(t, savedText, nil), "acme|beta", notAcme), 1)
+	})
+
+	t.Run("label policy", func(t *testing.T) {
+		policy, err := labelpolicy.New([]string{`{service_name="b"}`})
+		require.NoError(t, err)
+		ctx := labelpolicy.Inject(tenant.Inject(t.Context(), "acme"), policy)
+		found, err := loaded(t, savedText, nil).Saved(ctx, nil, 0, maxTime, int64(time.Minute))
+		require.NoError(t, err)
+		require.Empty(t, found)
+	})
+
+	t.Run("retention", func(t *testing.T) {
+		s := loaded(t, savedText, nil)
+		s.deps.Horizon = func(string) int64 { return noon + 1 }
+		require.Empty(t, savedOf(t, s, "beta"))
 	})
 }
