@@ -89,6 +89,8 @@ func TestDrainBeforeTheDiskIsFull(t *testing.T) {
 			want = append(want, expect("t", bigPush(k))...)
 			time.Sleep(10 * time.Millisecond)
 		}
+		// A flush that ends at this very instant would move its entries while they are collected.
+		synctest.Wait()
 		require.Equal(t, sorted(want), sorted(append(inMemory(t, n.Ingester, "t"), n.store.all(t)...)))
 		require.LessOrEqual(t, n.store.count(), 12, "a drain stores few chunks")
 		n.end()
@@ -118,6 +120,7 @@ func TestDrainOfAFullDisk(t *testing.T) {
 				n = disk.start(t, store)
 			}
 			time.Sleep(5 * time.Second)
+			synctest.Wait()
 			require.Less(t, disk.used(), int64(smallDiskSize/2))
 			require.Equal(t, sorted(want), sorted(append(inMemory(t, n.Ingester, "t"), store.all(t)...)))
 			n.push("t", bigPush(1000))
