@@ -35,7 +35,7 @@ func plainExample(q *syntax.LogQuery) string {
 			return general
 		}
 		for _, n := range search.Conjuncts() {
-			m := plainMatcher(n)
+			m := n.Matcher()
 			switch {
 			case len(n.Words) == 1 && !n.Not:
 				words = append(words, fmt.Sprintf("|~ %q", "(?i)"+n.Words[0].Regexp()))
@@ -57,20 +57,4 @@ func plainExample(q *syntax.LogQuery) string {
 		words = append(words, `| json | __error__=""`)
 	}
 	return strings.Join(slices.Concat([]string{selector.String()}, words, fields), " ")
-}
-
-// plainMatcher returns nil if no label filter resembles a node.
-func plainMatcher(n *searchexpr.Node) (m *labels.Matcher) {
-	switch {
-	case n.Term == nil:
-	case n.Term.Kind == searchexpr.Service:
-		m = n.Term.Matcher(searchexpr.ServiceName)
-	case n.Term.Kind == searchexpr.Field:
-		m = n.Term.Matcher(n.Term.Label)
-	}
-
-	if m != nil && n.Not {
-		m, _ = m.Inverse() // The expression has been compiled before.
-	}
-	return m
 }

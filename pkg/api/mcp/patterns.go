@@ -64,7 +64,7 @@ func (c *call) patterns(ctx context.Context) error {
 func patternQuery(query *syntax.LogQuery, p *patterns.Pattern, all []patterns.Pattern) *syntax.LogQuery {
 	own := &syntax.LogQuery{Matchers: query.Matchers, Stages: query.Stages}
 	if len(p.Services) == 1 && slices.ContainsFunc(query.Matchers, func(m *labels.Matcher) bool {
-		return m.Name == serviceLabel && (!m.Matches("") || syntax.IsAllStreams(m))
+		return m.Name == serviceLabel && syntax.IsSelective(m)
 	}) {
 		own = query.WithLabel(serviceLabel, p.Services[0])
 	}

@@ -41,9 +41,9 @@ func levelOf(value string) Level {
 
 // Detector finds the level of an entry, as detected_level stores it. It is safe for concurrent use.
 type Detector struct {
-	names   []string
-	byFirst [256][]string
-	depth   int
+	names  []string
+	byLast [256][]string
+	depth  int
 }
 
 // DefaultDetector has the defaults of log_level_fields and log_level_from_json_max_depth.
@@ -58,7 +58,8 @@ func NewDetector(names []string, depth int) *Detector {
 	f := &Detector{names: names, depth: depth}
 	for _, name := range names {
 		if name != "" {
-			f.byFirst[name[0]] = append(f.byFirst[name[0]], name)
+			last := name[len(name)-1]
+			f.byLast[last] = append(f.byLast[last], name)
 		}
 	}
 	return f
@@ -68,7 +69,7 @@ func hasField[T string | []byte](f *Detector, name T) bool {
 	if len(name) == 0 {
 		return false
 	}
-	for _, want := range f.byFirst[name[0]] {
+	for _, want := range f.byLast[name[len(name)-1]] {
 		if string(name) == want {
 			return true
 		}
@@ -151,7 +152,7 @@ func (f *Detector) OfLine(line []byte) Level {
 			found = f.ofInnerJSON(message)
 		}
 	} else {
-		found = f.ofLogfmt(line)
+		found = f.ofPairs(line)
 	}
 	if found == NoLevel {
 		found = priority
@@ -165,28 +166,38 @@ func (f *Detector) OfLine(line []byte) Level {
 	return found
 }
 
-// ofLogfmt returns the level of the first key=value pair whose key is one of the fields.
-func (f *Detector) ofLogfmt(line []byte) Level {
-	for from := 0; ; {
-		eq := bytes.IndexByte(line[from:], '=')
-		if eq < 0 {
-			return NoLevel
-		}
-		eq += from
-		key := eq
-		for key > from && line[key-1] > ' ' {
-			key--
-		}
-		from = eq + 1
-		if !hasField(f, line[key:eq]) {
+// ofPairs returns the level of the first key=value pair whose key is one of the fields.
+func (f *Detector) ofPairs(line []byte) Level {
+	format := FormatOf(line)
+	if format == Text && !f.mayHavePair(line) {
+		return NoLevel
+	}
+
+	s := scanPairs(line, format)
+	for s.nextAssignment() {
+		if !hasField(f, line[s.key:s.keyEnd]) {
 			continue
 		}
-		end := from
-		for end < len(line) && line[end] > ' ' {
-			end++
-		}
-		if l := LevelOfName(bytes.Trim(line[from:end], `"',;`)); l != NoLevel {
+		if l := LevelOfName(bytes.TrimSpace(s.value)); l != NoLevel {
 			return l
 		}
+	}
+	return NoLevel
+}
+
+// mayHavePair reports whether one of the fields, or a color code, may precede an equals sign. It spares ingest the scan
+// of most lines of plain text.
+func (f *Detector) mayHavePair(line []byte) bool {
+	for rest := line; ; {
+		sign := bytes.IndexByte(rest, '=')
+		if sign < 0 {
+			return len(rest) < len(line) && bytes.IndexByte(line, escape) >= 0
+		}
+		for _, name := range f.byLast[at(rest, sign-1)] {
+			if bytes.HasSuffix(rest[:sign], []byte(name)) {
+				return true
+			}
+		}
+		rest = rest[sign+1:]
 	}
 }

@@ -3,10 +3,11 @@
 //
 //	question                       answer
 //	where does the message begin?  Parse
-//	which fields has the line?     Reader.Fields, Reader.Lookup
+//	which fields has the line?     Reader.Fields, Reader.Lookup, Assigned
+//	which of them can be clicked?  Reader.Offers
 //	which level has the entry?     Detector, LevelOfName, Level.Class
 //	which request has the line?    Reader.Request, RequestFields
-//	what does a name measure?      IsLatencyName, UnitOfName
+//	what does a name measure?      IsLatencyName, UnitOfName, BytesOfName
 //
 // # Headers
 //

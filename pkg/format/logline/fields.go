@@ -29,18 +29,10 @@ func FormatOf(line []byte) Format {
 		return Text
 	}
 
-	if end := keyEnd(line, 0); end > 0 && at(line, end) == '=' {
+	if beginsPair(line, 0) {
 		return Logfmt
 	}
 	return Text
-}
-
-// keyEnd returns the end of the key of a pair that begins at b[i].
-func keyEnd(b []byte, i int) int {
-	for i < len(b) && (isWord(b[i]) || b[i] == '.' || b[i] == '-') {
-		i++
-	}
-	return i
 }
 
 // Field is a name with a value that is not empty.
@@ -59,10 +51,12 @@ type Field struct {
 	InArray bool
 	// Object is set if the value is a JSON object. Only Reader.Values yields objects.
 	Object bool
-	// Loose is set for a field of plain text that the logfmt parser of LogQL does not read alike.
+	// Loose is set for a field outside of a JSON line that the logfmt parser of LogQL does not read alike.
 	Loose bool
 	// Aside is set for a loose field in brackets or quotes, or with a colon. It is often a part of a printed object.
 	Aside bool
+	// Colon is set for name:value, which may just as well be an address or a place in a file.
+	Colon bool
 }
 
 // Reader reads the fields and the request of lines. What it returns is valid until its next call. The zero value is
@@ -71,6 +65,8 @@ type Reader struct {
 	line []byte
 	// want is the only name that is yielded, unless it is empty.
 	want string
+	// spelled is set if names keep their characters beyond ASCII.
+	spelled bool
 	// field is the field that is being read. Its name grows and shrinks with the nesting.
 	field Field
 	// decoded holds the values whose escapes were resolved.
@@ -81,7 +77,8 @@ type Reader struct {
 	stopped bool
 }
 
-// Fields calls yield with each field of a line, in the order of the line, until yield returns false.
+// Fields calls yield with each field of a line until yield returns false. The order is that of the line, except that
+// pairs within a quoted sentence come last.
 func (r *Reader) Fields(line []byte, yield func(*Field) bool) { r.Values(line, "", yield) }
 
 // Outer is Fields for a user of offsets alone. It yields no nested field, resolves no escape, and may set no name.
@@ -92,21 +89,24 @@ func (r *Reader) Outer(line []byte, yield func(*Field) bool) {
 }
 
 // Values calls yield with the values that a line has under a name, until yield returns false. As in LogQL, the first
-// value of a repeated key counts. Each element of an array is a value.
+// value of a repeated key counts. Each element of an array is a value. The name is a result of AppendName or of
+// AppendSpelled.
 func (r *Reader) Values(line []byte, name string, yield func(*Field) bool) {
+	r.read(line, name, IsSpelled(name), yield)
+}
+
+func (r *Reader) read(line []byte, name string, spelled bool, yield func(*Field) bool) {
+	r.spelled = spelled
 	r.line = line
 	r.want = name
 	r.field = Field{Name: r.field.Name[:0]}
 	r.decoded = r.decoded[:0]
 	r.stopped = false
 
-	switch FormatOf(line) {
-	case JSON:
+	if format := FormatOf(line); format == JSON {
 		r.object(jsonscan.Blanks(line, 0), yield)
-	case Logfmt:
-		r.logfmt(yield)
-	case Text:
-		r.text(yield)
+	} else {
+		r.pairs(format, yield)
 	}
 }
 
@@ -145,7 +145,23 @@ var wordBytes = func() (t [256]bool) {
 
 // AppendName appends a key to the name of the object around it, which may be empty. White space around the key is
 // removed, each character that no label may have becomes an underscore, and one precedes a leading digit.
-func AppendName(name, key []byte) []byte {
+func AppendName(name, key []byte) []byte { return appendName(name, key, false) }
+
+// AppendSpelled is AppendName that keeps the characters beyond ASCII. In LogQL, all Russian keys of five letters have
+// the same name.
+func AppendSpelled(name, key []byte) []byte { return appendName(name, key, true) }
+
+// IsSpelled reports whether a result of AppendSpelled differs from the name in LogQL.
+func IsSpelled(name string) bool {
+	for i := range len(name) {
+		if name[i] >= utf8.RuneSelf {
+			return true
+		}
+	}
+	return false
+}
+
+func appendName(name, key []byte, spelled bool) []byte {
 	clean := 0
 	for clean < len(key) && wordBytes[key[clean]] {
 		clean++
@@ -159,7 +175,7 @@ func AppendName(name, key []byte) []byte {
 
 	name = append(name, key[:clean]...)
 	for i := clean; i < len(key); {
-		if isWord(key[i]) {
+		if isWord(key[i]) || (spelled && key[i] >= utf8.RuneSelf) {
 			name = append(name, key[i])
 			i++
 			continue

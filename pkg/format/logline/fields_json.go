@@ -58,7 +58,7 @@ func (r *Reader) enter(key []byte, escaped bool, first byte) bool {
 		key, _ = AppendUnquoted(nil, key)
 	}
 	outer := len(r.field.Name)
-	name := AppendName(r.field.Name, key)
+	name := appendName(r.field.Name, key, r.spelled)
 	r.field.Name = name
 
 	if len(name) == outer {

@@ -27,7 +27,7 @@ func TestValues(t *testing.T) {
 		{`{"a":[1 2],"b":3}`, "b", "3"},
 		{`{"msg":"cut of`, "msg", "cut of"},
 		{`{"msg":"no session for user=ann"}`, "user", ""},
-		{`a=1 msg="user=bob" user=ann,`, "user", "ann,"},
+		{`a=1 msg="user=bob" user=ann,`, "user", "ann"},
 		{`failed for user=ann, retrying`, "user", "ann"},
 		{`failed [trace=1f,span=2e] again`, "span", "2e"},
 		{`Order(id=7, note='a b')`, "note", "a b"},

@@ -2,7 +2,10 @@ package logline
 
 import (
 	"iter"
+	"regexp"
 	"time"
+
+	"logstore/internal/bytesize"
 )
 
 // NameWords yields the words of a name in small letters: "http", "response" and "time" for http_responseTime. A word is
@@ -40,6 +43,26 @@ func UnitOfName(name []byte) (unit time.Duration) {
 		return 0 // a namespace, or the United States
 	}
 	return unit
+}
+
+// sizeName matches a unit of size among the words of a name, each of which is followed by a blank. MiB is two words.
+var sizeName = regexp.MustCompile(`\b(?:(k|m|g|t|kilo|mega|giga|tera) ?(i)? ?b(?:ytes?)?|bytes?) `)
+
+// BytesOfName returns the bytes of the unit of size that the name of a field gives its numbers, or 0: free_mb, heapMiB,
+// kb_read, bytes_sent.
+func BytesOfName(name []byte) float64 {
+	var words []byte
+	for word := range NameWords(name) {
+		words = append(append(words, word...), ' ')
+	}
+	m := sizeName.FindSubmatch(words)
+	if m == nil {
+		return 0
+	}
+
+	prefix := m[1][:min(1, len(m[1]))]
+	size, _ := bytesize.ParseFloat("1" + string(prefix) + string(m[2]) + "b") // The expression admits only known units.
+	return size
 }
 
 // IsLatencyName reports whether the name of a field says how long some work took.

@@ -282,11 +282,19 @@ func (b *Block) MayContain(predicates []Predicate) bool {
 // mayBeIn reports whether one of the probes may be in the filter.
 func (d Predicate) mayBeIn(f *filter, b *Block) bool {
 	for i := range d {
-		if m := d[i].metadata; m == nil && f.has(&d[i]) || m != nil && (b == nil || m.mayBeIn(f, b)) {
+		if d[i].mayBeIn(f, b) {
 			return true
 		}
 	}
 	return false
+}
+
+// mayBeIn reports whether the probe may be in the filter of a block. The block is nil for the filter of a chunk.
+func (n *Probe) mayBeIn(f *filter, b *Block) bool {
+	if n.metadata != nil {
+		return b == nil || n.metadata.mayBeIn(f, b)
+	}
+	return f.has(n) && (n.onlyIn == nil || b == nil || n.onlyIn(b))
 }
 
 // Times is a block's timestamps, rounded up.

@@ -57,7 +57,7 @@ func Wanted(predicates []Predicate) (parts Parts) {
 	for _, d := range predicates {
 		keyed := 0
 		for i := range d {
-			if d[i].metadata == nil {
+			if d[i].metadata == nil && d[i].onlyIn == nil {
 				keyed++
 			}
 		}
@@ -73,6 +73,9 @@ func Wanted(predicates []Predicate) (parts Parts) {
 func (n *Probe) wanted(count int) Parts {
 	if n.metadata != nil {
 		return Columns
+	}
+	if n.onlyIn != nil {
+		return FieldCatalogue
 	}
 	// A term of an ID is selective enough. Without one, a fragment needs all the keys by which it is ruled out.
 	hasID := n.hasID()

@@ -20,6 +20,8 @@ type Probe struct {
 	verbatim bool
 	// metadata, unless it is nil, takes the place of all keys.
 	metadata *metadataTest
+	// onlyIn, unless it is nil, accepts the blocks that may have the probe at all.
+	onlyIn func(*Block) bool
 }
 
 // term is a key with its kind.
@@ -42,7 +44,9 @@ type fragment struct {
 }
 
 // Blind reports whether the probe excludes no block.
-func (n Probe) Blind() bool { return len(n.terms)+len(n.fragments) == 0 && n.metadata == nil }
+func (n Probe) Blind() bool {
+	return len(n.terms)+len(n.fragments) == 0 && n.metadata == nil && n.onlyIn == nil
+}
 
 // Text returns the probe for a substring of a line. With fold, letters match case-insensitively, by Unicode case
 // folding.

@@ -24,6 +24,13 @@ func (n Probe) And(other Probe) Probe {
 	return both
 }
 
+// OnlyIn returns the probe for the text in those blocks that a function accepts. The function may look at the part
+// FieldCatalogue. The probe asks for no zones: it is meant as the weaker alternative of a probe with its keys.
+func (n Probe) OnlyIn(accepts func(*Block) bool) Probe {
+	n.onlyIn = accepts
+	return n
+}
+
 // VerbatimFolded is Verbatim for a text in any case.
 func VerbatimFolded(text string) Probe {
 	p := Text(text, true)

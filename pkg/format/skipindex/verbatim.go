@@ -21,10 +21,10 @@ var verbatimBytes = func() (t [256]bool) {
 func IsVerbatimByte(c byte) bool { return verbatimBytes[c] }
 
 // IsVerbatim reports whether a line is verbatim.
-func IsVerbatim(line []byte) bool { return !escapesVerbatim(line) && utf8.Valid(line) }
+func IsVerbatim(line []byte) bool { return !EscapesVerbatim(line) && utf8.Valid(line) }
 
-// escapesVerbatim reports whether the text may have an escape for a verbatim byte. Only \u can stand for one.
-func escapesVerbatim(text []byte) bool {
+// EscapesVerbatim reports whether the text may have an escape for a verbatim byte. Only \u can stand for one.
+func EscapesVerbatim(text []byte) bool {
 	const prefix = `\u00`
 	for {
 		i := bytes.Index(text, []byte(prefix))
@@ -42,7 +42,7 @@ func escapesVerbatim(text []byte) bool {
 // flagsOf returns the flags of a profile for the lines of a block. Lines of ASCII alone take a single pass.
 func flagsOf(in *Input) profile {
 	flags := flagVerbatim
-	if escapesVerbatim(in.Buf) {
+	if EscapesVerbatim(in.Buf) {
 		flags = 0
 	}
 	for i := range in.Start {

@@ -11,6 +11,7 @@ import (
 	"logstore/internal/cpupool"
 	"logstore/internal/jsonscan"
 	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/logline"
 	"logstore/pkg/format/skipindex"
 )
 
@@ -70,15 +71,7 @@ func isObject(line []byte) bool {
 	return i < len(line) && line[i] == '{'
 }
 
-// isLogfmt reports whether a line begins with a key and an equals sign.
-func isLogfmt(line []byte) bool {
-	for i, c := range line {
-		if !nameByte[c] && c != '.' && c != '-' {
-			return c == '=' && i > 0
-		}
-	}
-	return false
-}
+func isLogfmt(line []byte) bool { return logline.FormatOf(line) == logline.Logfmt }
 
 // hasPairs reports whether the logfmt parser may find a value in a line.
 func hasPairs(line []byte) bool { return bytes.IndexByte(line, '=') >= 0 }

@@ -3,8 +3,9 @@ package pipeline
 import (
 	"bytes"
 	"encoding/binary"
-	"strings"
 	"unicode/utf8"
+
+	"logstore/pkg/format/logline"
 )
 
 // verdict is how a parser continues after it extracted a label.
@@ -132,36 +133,21 @@ func (x *extractor) fillMissing(k *key, sl *slot) {
 // Sanitize turns a key into a label name: surrounding white space is removed, every other character becomes one
 // underscore, and one precedes a leading digit unless something precedes the key. A blank key has no name.
 func Sanitize(key string, first bool) string {
-	key = strings.TrimSpace(key)
-	clean := key != "" && !(first && key[0] >= '0' && key[0] <= '9')
-	for i := 0; clean && i < len(key); i++ {
-		clean = nameByte[key[i]]
+	var buf [64]byte
+	name := buf[:0]
+	if first {
+		name = logline.AppendName(name, raw(key))
+	} else {
+		const outer = "a"
+		name = logline.AppendName(append(name, outer...), raw(key))
+		name = name[min(len(name), len(outer+"_")):]
 	}
-	if clean || key == "" {
+
+	if string(name) == key {
 		return key
 	}
-	var b strings.Builder
-	if first && key[0] >= '0' && key[0] <= '9' {
-		b.WriteByte('_')
-	}
-	for _, r := range key {
-		if r < utf8.RuneSelf && nameByte[byte(r)] {
-			b.WriteByte(byte(r))
-		} else {
-			b.WriteByte('_')
-		}
-	}
-	return b.String()
+	return string(name)
 }
-
-// nameByte holds the bytes that a label name may consist of.
-var nameByte = func() (t [256]bool) {
-	for c := range t {
-		b := byte(c)
-		t[c] = b == '_' || b >= '0' && b <= '9' || b|0x20 >= 'a' && b|0x20 <= 'z'
-	}
-	return t
-}()
 
 const (
 	lowBits  = 0x0101010101010101

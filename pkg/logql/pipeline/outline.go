@@ -1,32 +1,46 @@
 package pipeline
 
 import (
-	"strings"
-
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/logline"
 	"logstore/pkg/format/skipindex"
 )
 
 // outline is what skip indexes keep of the reading of a line: the letter of its format, and the status of its request
-// if it has one, as in "t502".
+// if it has one, as in "t502". The letter is a capital if the line is irregular (logline.IsIrregular).
 type outline string
 
-// outlineVersion names the rules of package logline by which outlines were made. Stored outlines of another version are
-// not used. Change it whenever a line gets another format or status.
-const outlineVersion = "1"
+// outlineVersion names the rules of package logline by which outlines were made. Change it whenever a line gets another
+// outline or other fields.
+const outlineVersion = "2"
+
+// unmarkedVersion has no marks of irregular lines, and lacks most requests that are written as irregular pairs. Its
+// outlines are used all the same: without them, each count of errors would read all lines that were stored with it.
+const unmarkedVersion = "1"
+
+// smallLetter is the bit in which the letter of a regular line differs from that of an irregular one.
+const smallLetter = 'a' - 'A'
 
 func appendOutline(dst []byte, r *logline.Reader, line []byte) []byte {
-	dst = append(dst, byte(logline.FormatOf(line)))
+	format := logline.FormatOf(line)
+	letter := byte(format)
+	if logline.IsIrregular(line, format) {
+		letter &^= smallLetter
+	}
+
+	dst = append(dst, letter)
 	if request, ok := r.Request(line, logline.Status); ok {
 		dst = request.Append(dst, logline.Status)
 	}
 	return dst
 }
 
-func (o outline) is(format logline.Format) bool {
-	return strings.IndexByte(string(o), byte(format)) == 0
-}
+func (o outline) is(format logline.Format) bool { return o != "" && o[0]|smallLetter == byte(format) }
+
+func (o outline) isRegular() bool { return o != "" && o[0]&smallLetter != 0 }
+
+// isRegularLogfmt reports whether the logfmt parser finds the fields of the line.
+func (o outline) isRegularLogfmt() bool { return o.isRegular() && o.is(logline.Logfmt) }
 
 // status is empty for a line without a request, and unread if there is no outline.
 func (o outline) status() string {
@@ -64,6 +78,9 @@ type blockOutline struct {
 	json   bool
 	logfmt bool
 	text   bool
+	// irregular is set if some line may be irregular, and regularLogfmt if some line of logfmt is known not to be.
+	irregular     bool
+	regularLogfmt bool
 	// requests is set if some line has a request, and others if some has none.
 	requests bool
 	others   bool
@@ -72,6 +89,10 @@ type blockOutline struct {
 func outlineOf(b *skipindex.Block) (out blockOutline) {
 	var c skipindex.Column
 	column := b.Outlines(outlineVersion)
+	marked := column != nil
+	if !marked {
+		column = b.Outlines(unmarkedVersion)
+	}
 	if _, ok := c.DecodeValues(column); !ok {
 		return out
 	}
@@ -82,8 +103,17 @@ func outlineOf(b *skipindex.Block) (out blockOutline) {
 		out.json = out.json || o.is(logline.JSON)
 		out.logfmt = out.logfmt || o.is(logline.Logfmt)
 		out.text = out.text || o.is(logline.Text)
+		regular := o.is(logline.JSON) || (marked && o.isRegular())
+		out.irregular = out.irregular || !regular
+		out.regularLogfmt = out.regularLogfmt || (regular && o.is(logline.Logfmt))
 		out.requests = out.requests || o.status() != ""
 		out.others = out.others || o.status() == ""
 	}
 	return out
+}
+
+// mayHaveColors reports whether a color code may precede a value in some line of a block.
+func mayHaveColors(b *skipindex.Block) bool {
+	o := outlineOf(b)
+	return o.column == nil || o.irregular
 }

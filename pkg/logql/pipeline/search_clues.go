@@ -61,11 +61,7 @@ func (t *term) findClue() *clue {
 				return nil
 			}
 
-			var probe skipindex.Probe
-			for _, r := range runs {
-				probe = probe.And(r.probe())
-			}
-			c.probes = append(c.probes, probe)
+			c.probes = append(c.probes, lineProbes(runs)...)
 			c.texts = append(c.texts, literal{text: runs[0].text})
 
 			for _, a.name = range slices.Compact([]string{t.Label, t.Key}) {
@@ -79,6 +75,26 @@ func (t *term) findClue() *clue {
 		c.probes = append(c.probes, skipindex.Metadata(holdsPart, nil))
 	}
 	return c.withFilter(func(name string) bool { return name == t.Label || name == t.Key || holdsPart(name) })
+}
+
+// lineProbes returns the alternative probes for a line with all runs.
+//
+// A color code ends in a letter, so a value that follows one does not begin a word of the Bloom filter. An ID is found
+// by its end anyway. Any other value keeps the stronger probe in blocks without colors.
+func lineProbes(runs []run) skipindex.Predicate {
+	var plain, colored skipindex.Probe
+	beginsWord := false
+	for _, r := range runs {
+		beginsWord = beginsWord || r.begins
+		plain = plain.And(r.probe())
+		r.begins = false
+		colored = colored.And(r.probe())
+	}
+
+	if either := (skipindex.Predicate{colored}); !beginsWord || either.SeeksID() {
+		return either
+	}
+	return skipindex.Predicate{plain, colored.OnlyIn(mayHaveColors)}
 }
 
 // alternatives returns texts of which each value that passes a test has one. They may be empty.

@@ -220,7 +220,7 @@ func (e *entryReader) columnValues(key string, part logline.Part, inText bool, y
 	case isText && !inText:
 		return no
 	case isText && part == logline.Status && o.status() != "":
-	case own.Text == unread || exempt.Present && !outline(exempt.Text).is(logline.Logfmt):
+	case own.Text == unread || exempt.Present && !outline(exempt.Text).isRegularLogfmt():
 		return maybe
 	case own.Present:
 		if !yield(fieldValue{text: own.Text, inText: isText}) || part.HiddenBy(raw(own.Text)) {

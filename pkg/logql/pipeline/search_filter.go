@@ -3,7 +3,6 @@ package pipeline
 import (
 	"bytes"
 	"slices"
-	"strconv"
 	"sync"
 
 	"logstore/internal/cpupool"
@@ -77,21 +76,10 @@ func (f *entryFilter) inDecoded(cpu *cpupool.Slot, line []byte) bool {
 	return f.text.keeps(cpu, *decoded)
 }
 
-var asciiEscape = newSearcher(`\u00`)
-
 // mayBeEscaped reports whether a line or a block has an escape that may stand for a part of the text.
 func (f *entryFilter) mayBeEscaped(b []byte) bool {
 	at := bytes.IndexByte(b, '\\')
-	for at >= 0 && f.verbatim {
-		_, at = asciiEscape.find(b, at)
-		if at < 0 || at+2 > len(b) {
-			return false
-		}
-		if c, err := strconv.ParseUint(text(b[at:at+2]), 16, 8); err == nil && skipindex.IsVerbatimByte(byte(c)) {
-			return true
-		}
-	}
-	return at >= 0
+	return at >= 0 && (!f.verbatim || skipindex.EscapesVerbatim(b[at:]))
 }
 
 func (f *entryFilter) inMetadata(cpu *cpupool.Slot, meta []model.Pair) bool {

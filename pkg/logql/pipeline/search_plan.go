@@ -1,10 +1,8 @@
 package pipeline
 
 import (
-	"cmp"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/prometheus/prometheus/model/labels"
 
@@ -128,8 +126,8 @@ type term struct {
 	tests []valueTest
 	// part is the part of a request that has the name, if there is one.
 	part logline.Part
-	// base is the unit of time of plain numbers.
-	base time.Duration
+	// scale has the units of plain numbers.
+	scale searchexpr.Scale
 	// levels has the levels that pass a test.
 	levels [logline.Levels]bool
 	// inText is set if a test applies to the pairs of plain text.
@@ -150,9 +148,9 @@ type valueTest struct {
 
 func newTerm(source *searchexpr.Term) (*term, error) {
 	t := &term{
-		Name: source.Name,
-		part: logline.PartNamed(source.Key),
-		base: cmp.Or(logline.UnitOfName(raw(source.Key)), time.Millisecond),
+		Name:  source.Name,
+		part:  logline.PartNamed(source.Key),
+		scale: source.Scale(),
 	}
 
 	for _, test := range source.Tests {
@@ -244,7 +242,7 @@ func (t *term) passes(cpu *cpupool.Slot, test *valueTest, value string) bool {
 	case test.Bounds != nil:
 		q, ok := searchexpr.ParseQuantity(value)
 		for i := 0; ok && i < len(test.Bounds); i++ {
-			ok = test.Bounds[i].Holds(q, t.base)
+			ok = test.Bounds[i].Holds(q, t.scale)
 		}
 		return ok
 	case test.Number != nil:

@@ -2,6 +2,7 @@ package pipeline
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/prometheus/prometheus/model/labels"
 
@@ -12,10 +13,10 @@ import (
 // The columns of json and logfmt in a skip index also answer searches. Package logline finds the same value under a
 // name as these parsers do, provided that
 //
-//   - the line is written in the parser's format, and is well-formed JSON without repeated keys if that is json. The
-//     column isExempt marks all other lines;
+//   - the line is regular logfmt, or well-formed JSON without repeated keys. The column isExempt marks all other lines;
 //   - the line is valid UTF-8, since the parsers drop other bytes;
-//   - no array lies on the way to the name, and no array or object has the name.
+//   - no array lies on the way to the name, and no array or object has the name;
+//   - a name with characters beyond ASCII is known to be the only one behind its label.
 //
 // FuzzParsersReadAsSearchesDo compares the two.
 
@@ -25,7 +26,7 @@ func (a *answer) parts() skipindex.Parts {
 	case hasWords:
 		return 0
 	case valueOfKey, structuredValue:
-		return skipindex.FieldParts(a.name)
+		return skipindex.FieldParts(Sanitize(a.name, true))
 	}
 	return skipindex.FieldCatalogue
 }
@@ -80,10 +81,10 @@ func mainParser(b *skipindex.Block) (parser skipindex.Parser, exempt []byte, ok 
 	}
 
 	o := outlineOf(b)
-	if !o.logfmt || b.Coverage(skipindex.Logfmt) < skipindex.Complete {
+	if !o.regularLogfmt || b.Coverage(skipindex.Logfmt) < skipindex.Complete {
 		return 0, nil, false
 	}
-	if o.json || o.text {
+	if o.json || o.text || o.irregular {
 		exempt = o.column
 	}
 	return skipindex.Logfmt, exempt, true
@@ -95,18 +96,30 @@ func storedAnswer(b *skipindex.Block, q question) (column []byte, ok bool) {
 		return valuesOfText(b, q)
 	}
 
-	f, presence := b.Field(parser, q.name)
+	label := Sanitize(q.name, true)
+	f, presence := b.Field(parser, label)
 	switch {
-	case presence == skipindex.Unknown || f.Irregular || isErrorLabel(q.name):
+	case presence == skipindex.Unknown || f.Irregular || isErrorLabel(label):
 		return nil, false
-	case parser == skipindex.JSON && mayBeInArray(b, q.name):
+	case parser == skipindex.JSON && mayBeInArray(b, label):
 		return nil, false
 	case f.Values == 0:
 		// If requests have the values, a column of the cache is the faster way.
 		part := logline.PartNamed(q.name)
 		return nil, part <= logline.Status || !outlineOf(b).requests
+	case label != q.name && spelledName(f.Path) != q.name:
+		return nil, false
 	}
 	return f.Column, f.Column != nil
+}
+
+// spelledName returns the name that searches have for a path of a catalogue. Fields of logfmt have no path.
+func spelledName(path string) string {
+	var name []byte
+	for key := range strings.SplitSeq(path, skipindex.PathSeparator) {
+		name = logline.AppendSpelled(name, raw(key))
+	}
+	return string(name)
 }
 
 // valuesOfText is storedAnswer for a block without columns of fields. Its outlines may suffice for most lines.

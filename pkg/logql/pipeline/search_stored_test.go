@@ -17,6 +17,8 @@ func FuzzParsersReadAsSearchesDo(f *testing.F) {
 		`{"a":{"b c":"x\u00e4","1":-2.5e3," ":{"d":true}},"e":[{"f":1}],"2":null,"g":"\q"} tail`,
 		`{"a_b":"","a":{"b":"1"},"c":[1 {],"d":"it\'s",}`,
 		`a=1 b="x \"y\"" c.d=/e?f=g "h i=j"k l= ä=1 m="n"o=p q="cut`,
+		`a=1, b=2`, `a="1",b=2`, `a=1 b=2,c=3`, `a='b c=d' e=f`, `a=1,2 b=c;d=e f='g h="i, j"`, "a=\x1b[1mb",
+		`{"да":1,"но":2}`, `{"ä":{"b":1}}`, `да=1 но=2`,
 	} {
 		f.Add([]byte(line))
 	}
@@ -38,6 +40,9 @@ func FuzzParsersReadAsSearchesDo(f *testing.F) {
 			names[string(f.Name)] = true
 			return true
 		})
+		for _, offer := range reader.Offers(line, 100) {
+			names[offer.Name] = true
+		}
 		delete(names, skipindex.Problems)
 
 		for name := range names {

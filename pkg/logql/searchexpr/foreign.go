@@ -42,6 +42,11 @@ func (p *parser) refuseForeign(text string) bool {
 	return false
 }
 
+// network matches a range of addresses, such as 10.0.0.0/8.
+var network = regexp.MustCompile(`^(?:\d+(?:\.\d+){3}|[[:xdigit:]:]*::)/\d{1,3}$`)
+
+const networkAdvice = "A search has no ranges of addresses: write 10.1.*, or use ip() of LogQL."
+
 // lookalikes match a word or a value without quotes.
 var lookalikes = []struct {
 	form   *regexp.Regexp
@@ -55,6 +60,7 @@ var lookalikes = []struct {
 	{regexp.MustCompile(`\w[~^][\d.]*$`), "Searches are not fuzzy, and have no boosts."},
 	{regexp.MustCompile(`^[^=]*\?[^=]*$|^%.*\pL$|\pL%$`), "The only wildcard is the star."},
 	{regexp.MustCompile(`\\(?:\W|$)`), "A backslash escapes nothing: put special characters in double quotes."},
+	{network, networkAdvice},
 	{regexp.MustCompile(`^[!=]|^-$`), "A negation is written -term or NOT term."},
 	{
 		regexp.MustCompile(`^(?:i|re|exact|seq|range|contains\w*|like|match|is(?:not)?null|exists|TERM|CASE)[(\[].`),
@@ -68,6 +74,8 @@ var (
 	sqlPhrase = regexp.MustCompile(`^(?:in\s*\(|(?:i?like|contains)\s+["'%]|between\s+\d+\s+(?i:and)|is (?:not )?null)`)
 	valueList = regexp.MustCompile(`^\w+(?:,\w+)+$`)
 	wildName  = regexp.MustCompile(`^[\w.@]*\*[\w.*]*:[^\s:]`)
+	// starred matches a text with a single star beside a word, but neither "*/*" nor "SELECT * FROM".
+	starred = regexp.MustCompile(`^\*[\pL\d]|[\pL\d]\*(?:\pL|$)`)
 )
 
 func (p *parser) remark(at Span, instead, note string) {
@@ -114,4 +122,26 @@ func (p *parser) remarkOnText(at Span) {
 			return
 		}
 	}
+}
+
+// remarkOnPhrase is about the forms that other products interpret even within quotes.
+func (p *parser) remarkOnPhrase(at Span, text string) {
+	switch {
+	case network.MatchString(text):
+		p.remark(at, "", Phrase(text)+" is taken as text. "+networkAdvice)
+	case starred.MatchString(text):
+		p.remark(at, "", Phrase(text)+" is taken as text. A star is a wildcard only outside of quotes.")
+	}
+}
+
+func (p *parser) remarkOnNegation(at Span) {
+	text := p.Text[at.From:at.To]
+	if _, isQuantity := ParseQuantity(strings.TrimRight(text, ",.:;")); isQuantity {
+		p.remark(at, Phrase(text), NegationNote(text))
+	}
+}
+
+// NegationNote returns the note on a negation that may have been meant as text, such as -1 or NOT FOUND.
+func NegationNote(typed string) string {
+	return typed + " is read as a negation. To search for this text, put it in quotes."
 }

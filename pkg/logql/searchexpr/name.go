@@ -32,7 +32,8 @@ type Name struct {
 	// Typed is the name as the user wrote it, without quotes.
 	Typed string
 	// Label is its name among labels and metadata, and Key that among the fields of a line. They differ for a name
-	// such as host_extracted, which reaches the field that a label hides.
+	// such as host_extracted, which reaches the field that a label hides, and for a name with characters
+	// beyond ASCII, which only Key keeps.
 	Label string
 	Key   string
 	Kind  Kind
@@ -42,8 +43,10 @@ var brackets = strings.NewReplacer("[]", "", "[*]", "")
 
 // NameOf returns what a name means.
 func NameOf(typed string) Name {
-	label := cmp.Or(string(logline.AppendName(nil, []byte(brackets.Replace(typed)))), "_")
-	name := Name{Typed: typed, Label: label, Key: cmp.Or(strings.TrimSuffix(label, "_extracted"), label)}
+	path := []byte(brackets.Replace(typed))
+	label := cmp.Or(string(logline.AppendName(nil, path)), "_")
+	key := cmp.Or(string(logline.AppendSpelled(nil, path)), "_")
+	name := Name{Typed: typed, Label: label, Key: cmp.Or(strings.TrimSuffix(key, "_extracted"), key)}
 
 	switch {
 	case typed == ServiceName:
@@ -58,21 +61,26 @@ func NameOf(typed string) Name {
 	return name
 }
 
+// Scale returns the units that the name gives its numbers.
+func (n *Name) Scale() Scale {
+	return Scale{Time: logline.UnitOfName([]byte(n.Key)), Bytes: logline.BytesOfName([]byte(n.Key))}
+}
+
 // ServiceName is the label that the store gives each stream by default.
 const ServiceName = "service_name"
 
 // ServiceLabels are the labels that name the service of a stream, in order of preference.
-var ServiceLabels = []string{ServiceName, "job", "app", "namespace", "container", "host", "filename"}
+var ServiceLabels = []string{
+	ServiceName, "job", "app", "namespace", "container", "host", "filename", "application", "component",
+}
+
+// ServiceLabel returns the label that names the service of a stream. It is ServiceName if the stream has no such label.
+func ServiceLabel(has func(name string) bool) string {
+	return ServiceLabels[max(0, slices.IndexFunc(ServiceLabels, has))]
+}
 
 // ServiceOf returns the service of a stream, which may be empty.
-func ServiceOf(stream labels.Labels) string {
-	for _, name := range ServiceLabels {
-		if value := stream.Get(name); value != "" {
-			return value
-		}
-	}
-	return ""
-}
+func ServiceOf(stream labels.Labels) string { return stream.Get(ServiceLabel(stream.Has)) }
 
 // CommonLabel returns the label that the most bytes have. Of equals it prefers ServiceLabels. names must not be empty.
 func CommonLabel(names []string, bytes map[string]float64) string {

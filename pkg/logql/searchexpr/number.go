@@ -1,6 +1,7 @@
 package searchexpr
 
 import (
+	"cmp"
 	"math"
 	"strconv"
 	"strings"
@@ -23,6 +24,45 @@ const (
 type Quantity struct {
 	Value float64
 	Unit  Unit
+	// exact is the text of a plain number that is too large for Value to tell it from its neighbours.
+	exact string
+}
+
+// maxExact is the first integer that shares its float with another one.
+const maxExact = 1 << 53
+
+// compare orders two quantities of one unit.
+func (q Quantity) compare(other Quantity) int {
+	if q.Value != other.Value || q.exact == "" {
+		return cmp.Compare(q.Value, other.Value)
+	}
+	x, okX := ParseDecimal(q.exact)
+	y, okY := ParseDecimal(other.exact)
+	if !okX || !okY {
+		return 0
+	}
+
+	// The floats are equal, and so are the signs.
+	order := cmp.Or(cmp.Compare(x.point, y.point), strings.Compare(x.digits, y.digits))
+	if x.negative {
+		return -order
+	}
+	return order
+}
+
+// Scale has the units of plain numbers beside a duration and beside a size. Zero means milliseconds, and bytes.
+type Scale struct {
+	Time  time.Duration
+	Bytes float64
+}
+
+// convert gives a plain number a unit.
+func (s Scale) convert(q Quantity, unit Unit) Quantity {
+	factor := cmp.Or(s.Bytes, 1)
+	if unit == Duration {
+		factor = float64(cmp.Or(s.Time, time.Millisecond))
+	}
+	return Quantity{Value: math.Round(q.Value * factor), Unit: unit}
 }
 
 // ParseQuantity reads a number, a duration or a size.
@@ -41,13 +81,17 @@ func ParseQuantity(text string) (Quantity, bool) {
 
 	if !letters {
 		v, err := strconv.ParseFloat(text, 64)
-		return Quantity{Value: v}, err == nil
+		q := Quantity{Value: v}
+		if math.Abs(v) >= maxExact {
+			q.exact = text
+		}
+		return q, err == nil
 	}
 	if d, err := time.ParseDuration(strings.Replace(text, " ", "", 1)); err == nil {
 		return Quantity{Value: float64(d), Unit: Duration}, true
 	}
 	v, err := bytesize.ParseFloat(text)
-	return Quantity{Value: v, Unit: Size}, err == nil
+	return Quantity{Value: math.Round(v), Unit: Size}, err == nil
 }
 
 // Bound is a comparison with a quantity. Op is one of <, <=, ==, >= and >.
@@ -56,23 +100,22 @@ type Bound struct {
 	Quantity
 }
 
-// Holds reports whether a value is within the bound. A plain number beside a duration is in the unit base, and beside
-// a size it is in bytes.
-func (b Bound) Holds(v Quantity, base time.Duration) bool {
+// Holds reports whether a value is within the bound.
+func (b Bound) Holds(v Quantity, scale Scale) bool {
 	switch {
 	case v.Unit == b.Unit:
-	case v.Unit != Plain && b.Unit != Plain:
+	case v.Unit == Plain:
+		v = scale.convert(v, b.Unit)
+	case b.Unit == Plain:
+		b.Quantity = scale.convert(b.Quantity, v.Unit)
+	default:
 		return false
-	case b.Unit == Duration:
-		v.Value = math.Round(v.Value * float64(base))
-	case v.Unit == Duration:
-		b.Value = math.Round(b.Value * float64(base))
 	}
 
-	switch {
-	case v.Value < b.Value:
+	switch order := v.compare(b.Quantity); {
+	case order < 0:
 		return b.Op[0] == '<'
-	case v.Value > b.Value:
+	case order > 0:
 		return b.Op[0] == '>'
 	}
 	return len(b.Op) == 2

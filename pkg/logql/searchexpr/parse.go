@@ -179,6 +179,7 @@ func (p *parser) unary() *Node {
 	case p.accept("NOT") || p.sign(negation):
 		n = p.unary()
 		n.Not = !n.Not
+		p.remarkOnNegation(Span{from, p.pos})
 	case p.sign(required):
 		n = p.unary()
 	case rest[0] == '(':

@@ -14,14 +14,14 @@ var (
 	// otherQuotes are those of SQL, LogsQL and word processors.
 	otherQuotes = regexp.MustCompile("^('[^']+'|`[^`]+`|[“„][^“”]+[“”])(?:[\\s),]|$)")
 	// fieldStart matches a name and its operator. A colon with a space only after it is plain text.
-	fieldStart = regexp.MustCompile(`^([\pL_@](?:[\pL\d_.@/-]|\[\*?\])*|` + quoted + `)` +
+	fieldStart = regexp.MustCompile(`^([\pL_@](?:[\pL\pM\pN_.@/-]|\[\*?\])*|` + quoted + `)` +
 		`(\s*(?:>=|<=|<>|!=|=~|!~|==|=|>|<)\s*|(?:\s+(?:NOT\s+)?IN\s*|:in)\(|\s+:\s*|:(?:!=|!~|=|~)?)`)
 	// noValue follows a colon or an equals sign in plain text, such as http://host and std::vector.
 	noValue = regexp.MustCompile(`^(?:[\s):]|//|$)`)
 	// code matches a->b, a=>b and List<String>.
 	code    = regexp.MustCompile(`^[^\s<>=:"]+(?:->|=>|<[^\s\d=>]\S*>)`)
 	escapes = strings.NewReplacer(`\"`, `"`, `\\`, `\`)
-	bare    = regexp.MustCompile(`^[\pL\d_@][\pL\d_.@/-]*$`)
+	bare    = regexp.MustCompile(`^[\pL\d_@][\pL\pM\d_.@/-]*$`)
 )
 
 // fieldAt returns the match of fieldStart if a text begins with a term about a field.
@@ -61,6 +61,7 @@ func (p *parser) text() *Node {
 			if text == "" {
 				p.fail(from, "the phrase is empty", "")
 			}
+			p.remarkOnPhrase(Span{from, p.pos}, text)
 			return &Node{Words: []Word{{text}}}
 		}
 	}

@@ -68,6 +68,8 @@ type Term struct {
 // Test is a condition on one value. Without Any, Pattern and Bounds, the value must equal Text.
 type Test struct {
 	Span
+	// Op is the operator that gives the text of the span this meaning: a colon, =~ or a comparison.
+	Op   string
 	Text string
 	// Any is set for name:*.
 	Any bool
@@ -105,9 +107,9 @@ func eachLeaf(nodes []*Node, yield func(*Node) bool) bool {
 	})
 }
 
-// Matcher returns the matcher of a label that accepts exactly the values that pass the tests. It returns nil if there
+// matcher returns the matcher of a label that accepts exactly the values that pass the tests. It returns nil if there
 // is none, as for numbers.
-func (t *Term) Matcher(label string) *labels.Matcher {
+func (t *Term) matcher(label string) *labels.Matcher {
 	patterns := make([]string, len(t.Tests))
 	for i, test := range t.Tests {
 		switch {
@@ -133,6 +135,23 @@ func (t *Term) Matcher(label string) *labels.Matcher {
 	return m
 }
 
+// Matcher returns the matcher that the node would be if its name were a stream label, or nil if there is none. The
+// label of a service is ServiceName.
+func (n *Node) Matcher() (m *labels.Matcher) {
+	switch t := n.Term; {
+	case t == nil:
+	case t.Kind == Service:
+		m = t.matcher(ServiceName)
+	case t.Kind == Field, t.Kind == StreamLabel:
+		m = t.matcher(t.Label)
+	}
+
+	if m != nil && n.Not {
+		m, _ = m.Inverse() // The expression has been compiled before.
+	}
+	return m
+}
+
 // Implied returns matchers that the stream of each matching entry satisfies. For env:prod the stream has that label, or
 // no label env at all.
 func (s *Search) Implied() (out []*labels.Matcher) {
@@ -140,7 +159,7 @@ func (s *Search) Implied() (out []*labels.Matcher) {
 		if n.Term == nil || n.Term.Kind != Field {
 			continue
 		}
-		m := n.Term.Matcher(n.Term.Label)
+		m := n.Matcher()
 		if m == nil {
 			continue
 		}
@@ -148,7 +167,6 @@ func (s *Search) Implied() (out []*labels.Matcher) {
 		var err error
 		switch {
 		case n.Not:
-			m, err = m.Inverse()
 		case m.Type == labels.MatchEqual:
 			m, err = labels.NewMatcher(labels.MatchRegexp, m.Name, regexp.QuoteMeta(m.Value)+"|")
 		default:

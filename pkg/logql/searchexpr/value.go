@@ -22,7 +22,7 @@ func (p *parser) test(op string) Test {
 		p.rest()
 	}
 
-	t := Test{Span: Span{From: p.pos}}
+	t := Test{Span: Span{From: p.pos}, Op: op}
 	if m := interval.FindStringSubmatch(p.Text[p.pos:]); m != nil && op == ":" {
 		p.pos += len(m[0])
 		t.To = p.pos
@@ -52,6 +52,8 @@ func (p *parser) test(op string) Test {
 	case !literal:
 		p.remarkOnValue(t.Span)
 		p.bareValue(&t)
+	default:
+		p.remarkOnPhrase(t.Span, t.Text)
 	}
 	return t
 }
@@ -97,7 +99,7 @@ func (p *parser) interval(t *Test, opening, low, high, closing string) {
 		t.Any = true
 	case len(b) == 2 && b[0].Unit != b[1].Unit && b[0].Unit != Plain && b[1].Unit != Plain:
 		p.fail(t.From, "one bound is a duration, and the other a size", "")
-	case len(b) == 2 && b[0].Unit == b[1].Unit && b[0].Value > b[1].Value:
+	case len(b) == 2 && b[0].Unit == b[1].Unit && b[0].compare(b[1].Quantity) > 0:
 		p.fail(t.From, "the lower bound is above the upper bound", "")
 	}
 }

@@ -3,6 +3,7 @@ package syntax
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -67,7 +68,7 @@ func ParseSelector(query string) ([]*labels.Matcher, error) {
 
 // CheckSelective returns the error of ParseSelector for the matchers of a query if all of them accept the empty string.
 func CheckSelective(query string, matchers []*labels.Matcher) error {
-	if !selective(matchers) {
+	if !slices.ContainsFunc(matchers, IsSelective) {
 		return NewError(query, 0, errNotSelective, hintNotSelective)
 	}
 	return nil
@@ -293,15 +294,8 @@ const (
 	hintNotSelective = `for instance, app=~".*" does not meet this requirement, but app=~".+" will`
 )
 
-// selective reports whether some matcher does not accept the empty string, or asks for all streams.
-func selective(matchers []*labels.Matcher) bool {
-	for _, m := range matchers {
-		if !m.Matches("") || IsAllStreams(m) {
-			return true
-		}
-	}
-	return false
-}
+// IsSelective reports whether a matcher does not accept the empty string, or asks for all streams.
+func IsSelective(m *labels.Matcher) bool { return !m.Matches("") || IsAllStreams(m) }
 
 // parseSelector reads {a="b"} that has a selective matcher.
 func (p *parser) parseSelector() ([]*labels.Matcher, error) {
@@ -310,7 +304,7 @@ func (p *parser) parseSelector() ([]*labels.Matcher, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !selective(matchers) {
+	if !slices.ContainsFunc(matchers, IsSelective) {
 		return nil, p.fail(start, errNotSelective, hintNotSelective)
 	}
 	return matchers, nil

@@ -12,6 +12,7 @@ import (
 
 	"logstore/pkg/format/logline"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/searchexpr"
 )
 
 // entry is a line with its labels and the fields that a parser finds in it.
@@ -78,7 +79,7 @@ func (e *entry) key(name, stage string) fieldKey {
 // addFields records the labels, fields and numbers of the last line, which has the pattern p.
 func (t *table) addFields(s *service, e *entry, p *pattern, message string) {
 	e.labels.Range(func(l labels.Label) {
-		if l.Name != serviceNames[0] && l.Value != s.name {
+		if l.Name != searchexpr.ServiceName && l.Value != s.name {
 			t.note(s, fieldKey{name: l.Name}, l.Value)
 		}
 	})

@@ -9,6 +9,7 @@ import (
 
 	"logstore/pkg/logql/engine"
 	sampler "logstore/pkg/logql/sample"
+	"logstore/pkg/logql/searchexpr"
 )
 
 const (
@@ -66,7 +67,7 @@ func (t *table) findRecurring(ctx context.Context, q *sampler.Source, sampled bo
 // markRecurring marks the rare patterns that some earlier lines have.
 func (t *table) markRecurring(streams engine.Streams) {
 	for i := range streams {
-		_, name := serviceOf(streams[i].Labels)
+		name := searchexpr.ServiceOf(streams[i].Labels)
 		s := t.services[name]
 		for j := 0; s != nil && j < len(streams[i].Entries); j++ {
 			e := t.parse(streams[i].Labels, &streams[i].Entries[j])

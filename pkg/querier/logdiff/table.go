@@ -9,6 +9,7 @@ import (
 
 	"logstore/pkg/format/logline"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/searchexpr"
 )
 
 const (
@@ -131,21 +132,10 @@ func (t *table) rangeOf(part int) TimeRange {
 // partLength returns the length of a part of the time to explain.
 func (t *table) partLength() int64 { return t.rangeOf(t.other).length() }
 
-// serviceNames are the labels that name a service, in order of preference.
-var serviceNames = []string{"service_name", "app", "application", "container", "component", "job", "filename"}
-
-func serviceOf(set labels.Labels) (label, name string) {
-	for _, label := range serviceNames {
-		if v := set.Get(label); v != "" && v != "unknown_service" {
-			return label, v
-		}
-	}
-	return serviceNames[0], set.Get(serviceNames[0])
-}
-
 // add adds an entry of a stream, which represents weight lines.
 func (t *table) add(stream labels.Labels, read *engine.LogEntry, now bool, weight int64) {
-	label, name := serviceOf(stream)
+	label := searchexpr.ServiceLabel(stream.Has)
+	name := stream.Get(label)
 	s := t.services[name]
 	if s == nil {
 		s = &service{name: name, label: label, fields: map[fieldKey]*field{}, patternSet: newPatternSet()}

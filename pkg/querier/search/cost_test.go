@@ -66,3 +66,16 @@ func TestWordsAmongTraceIDs(t *testing.T) {
 		require.EqualValues(t, 1, res.Stats.BlocksDecompressed, name)
 	}
 }
+
+// TestShortValuesSkipBlocks requires that a value which a color code could precede keeps the use of its whole word.
+func TestShortValuesSkipBlocks(t *testing.T) {
+	s := newStore(t, inBucket)
+	for i := range 800 {
+		s.add(serviceStream("shop"), fmt.Sprintf("INFO login user=u%04d", i))
+	}
+
+	query := s.translate("user:u0077").LogQL
+	res := s.run(engine.Params{Text: query, Start: s.interval.Start, End: s.interval.End, Limit: 100})
+	require.Len(t, res.Value, 1)
+	require.Less(t, res.Stats.BlocksDecompressed, int64(5), "of 20")
+}

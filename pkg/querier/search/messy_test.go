@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
@@ -38,6 +37,8 @@ var (
 		`{"m":"a K=V b"}`,
 		`saw K=V, then [K=V] at K:V.`, `x {"K":"V"}`, `{main} K=V`, `GET /cart 200 500ms K=V`, `a=1 "b K=V"c K=V`, `V`,
 		`{"msg":"GET /cart 502 10ms","K":"V"}`,
+		`K=V, K=V;`, `K="V",K=V`, `a=1 K='V' K=V,K=V`, `method=GET, uri=/cart, code=502, K=V`, `"a K=V" K=V`,
+		"K=\x1b[1mV\x1b[0m", "INF \x1b[36mK=\x1b[0mV",
 	}
 	placeholder = regexp.MustCompile(`[KV]`)
 )
@@ -137,7 +138,7 @@ func passes(test searchexpr.Test, value string) bool {
 	case test.Pattern != "":
 		return strings.HasPrefix(value, strings.TrimSuffix(test.Text, "*"))
 	case test.Bounds != nil:
-		return isQuantity && test.Bounds[0].Holds(q, time.Millisecond)
+		return isQuantity && test.Bounds[0].Holds(q, searchexpr.Scale{})
 	case test.Number != nil:
 		typed, _ := searchexpr.ParseQuantity(test.Text)
 		return isQuantity && q == typed

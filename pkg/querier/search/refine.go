@@ -69,15 +69,7 @@ func Focus(query *syntax.LogQuery, names ...string) []*labels.Matcher {
 
 func asMatchers(search *searchexpr.Search) (out []*labels.Matcher) {
 	for _, n := range search.Conjuncts() {
-		var m *labels.Matcher
-		switch {
-		case n.Term == nil || n.Not:
-		case n.Term.Kind == searchexpr.Service:
-			m = n.Term.Matcher(searchexpr.ServiceName)
-		case n.Term.Kind == searchexpr.Field:
-			m = n.Term.Matcher(n.Term.Label)
-		}
-		if m != nil {
+		if m := n.Matcher(); m != nil && !n.Not && n.Term.Kind != searchexpr.StreamLabel {
 			out = append(out, m)
 		}
 	}

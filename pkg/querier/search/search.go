@@ -91,15 +91,14 @@ func Translate(text string) (Translation, error) {
 func queryOf(matchers []*labels.Matcher, search *searchexpr.Search) *syntax.LogQuery {
 	var rest []*searchexpr.Node
 	for _, n := range search.Nodes {
-		if m := matcherOf(n); m != nil {
+		if m := n.Matcher(); m != nil && n.Term.Kind == searchexpr.StreamLabel {
 			matchers = append(matchers, m)
 		} else if n.Not || n.Words != nil || n.Term != nil || n.Children != nil {
 			rest = append(rest, n)
 		}
 	}
 
-	selects := func(m *labels.Matcher) bool { return !m.Matches("") || syntax.IsAllStreams(m) }
-	if !slices.ContainsFunc(matchers, selects) {
+	if !slices.ContainsFunc(matchers, syntax.IsSelective) {
 		matchers = slices.Insert(matchers, 0, syntax.AllStreams())
 	}
 	query := &syntax.LogQuery{Matchers: matchers}
@@ -108,17 +107,6 @@ func queryOf(matchers []*labels.Matcher, search *searchexpr.Search) *syntax.LogQ
 		query.Stages = append(query.Stages, &syntax.Search{Search: &searchexpr.Search{Text: text}})
 	}
 	return query
-}
-
-func matcherOf(n *searchexpr.Node) *labels.Matcher {
-	if n.Term == nil || n.Term.Kind != searchexpr.StreamLabel {
-		return nil
-	}
-	m := n.Term.Matcher(n.Term.Label)
-	if m != nil && n.Not {
-		m, _ = m.Inverse() // The expression has been compiled before.
-	}
-	return m
 }
 
 // Highlights returns regular expressions for the text that some nodes ask for.

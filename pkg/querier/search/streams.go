@@ -38,34 +38,29 @@ func streamMatcher(n *searchexpr.Node, isLabel func(string) bool) *labels.Matche
 		alternatives = n.Children
 	}
 
-	var label string
 	var merged searchexpr.Term
 	for _, one := range alternatives {
 		if one.Term == nil || one.Not {
 			return nil
 		}
 		name := streamLabel(one.Term, isLabel)
-		if name == "" || label != "" && name != label {
+		if name == "" || merged.Label != "" && name != merged.Label {
 			return nil
 		}
-		label = name
+		merged.Label = name
 		for _, test := range one.Term.Tests {
 			test.Number = nil // The index compares numbers as text.
 			merged.Tests = append(merged.Tests, test)
 		}
 	}
 
-	m := merged.Matcher(label)
-	if m != nil && n.Not {
-		m, _ = m.Inverse() // The expression has been compiled before.
-	}
-	return m
+	return (&searchexpr.Node{Term: &merged, Not: n.Not}).Matcher()
 }
 
 func streamLabel(t *searchexpr.Term, isLabel func(string) bool) string {
 	switch {
 	case t.Kind == searchexpr.Service:
-		return searchexpr.ServiceLabels[max(0, slices.IndexFunc(searchexpr.ServiceLabels, isLabel))]
+		return searchexpr.ServiceLabel(isLabel)
 	case t.Kind == searchexpr.StreamLabel, t.Kind == searchexpr.Field && isLabel(t.Label):
 		return t.Label
 	}

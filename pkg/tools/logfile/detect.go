@@ -128,7 +128,7 @@ func (e *election) voteForNumber(line []byte, date *logline.Stamp, dateStart int
 		var certain bool
 		switch position.place {
 		case atKey:
-			if certain = namesTime(position.key[:len(position.key)-1]); !certain {
+			if certain = namesTime(position.keyName()); !certain {
 				continue
 			}
 		case atStart:
@@ -242,7 +242,10 @@ func positionOf(line []byte, at int) layout {
 		for start > 0 && isKeyByte(line[start-1]) {
 			start--
 		}
-		return layout{place: atKey, key: string(line[start:i])}
+		l := layout{place: atKey, key: string(line[start:i])}
+		value, _ := logline.Assigned(line, l.keyName())
+		l.inPair = sep == '=' && value != nil
+		return l
 	}
 	if sep == ' ' {
 		fields := bytes.FieldsFunc(line[:i], func(c rune) bool { return c == ' ' })

@@ -13,8 +13,10 @@ type layout struct {
 	sep   byte
 	count int
 	// key is the text before the timestamp of atKey, such as ts=.
-	key  string
-	kind stampKind
+	key string
+	// inPair is set if the key begins a pair. Any other key, such as "audit(", is looked for as text.
+	inPair bool
+	kind   stampKind
 }
 
 type timePosition uint8
@@ -54,7 +56,7 @@ func (l *layout) find(line []byte, order DateOrder, s *logline.Stamp) bool {
 	case atHeader:
 		text = logline.Parse(line).Time
 	case atKey:
-		text = afterKey(line, l.key)
+		text = l.afterKey(line)
 		return s.Scan(text[lead(text):], order) > 0 && s.Dated()
 	case atField:
 		text = afterFields(line, l.sep, l.count)
@@ -95,18 +97,20 @@ func afterFields(line []byte, sep byte, count int) []byte {
 	return line
 }
 
-// afterKey returns the text after a key, or nil if the line lacks the key.
-func afterKey(line []byte, key string) []byte {
-	for i := 0; ; i += len(key) {
-		j := bytes.Index(line[i:], []byte(key))
-		if j < 0 {
-			return nil
-		}
-		if i += j; i == 0 || !isKeyByte(line[i-1]) {
-			return line[i+len(key):]
-		}
+// afterKey returns the text after the key of the layout, or nil if the line lacks the key.
+func (l *layout) afterKey(line []byte) []byte {
+	if !l.inPair {
+		_, after, _ := bytes.Cut(line, []byte(l.key))
+		return after
 	}
+	if value, from := logline.Assigned(line, l.keyName()); value != nil {
+		return line[from:] // A timestamp may go on after a blank.
+	}
+	return nil
 }
+
+// keyName returns the key without its sign.
+func (l *layout) keyName() string { return l.key[:len(l.key)-1] }
 
 // nextStamp finds the next timestamp from line[from] on, and returns its range, which is empty if there is none.
 func nextStamp(line []byte, from int, order DateOrder, s *logline.Stamp) (start, end int) {
