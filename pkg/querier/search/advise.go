@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -33,11 +32,13 @@ var errSlowAdvice = errors.New("the lookups took too long")
 // adviser adds the notes of one search.
 type adviser struct {
 	lookups
-	out *Translation
+	out   *Translation
+	first firstLines
 }
 
 // Advise adds the notes and suggestions that depend on the lines of a time range. If the search finds nothing, a note
-// names the term that is the cause. A lookup that fails leaves a note, too.
+// names the term that is the cause. Whatever it finds, each term that was likely meant otherwise gets a note. A lookup
+// that fails leaves a note, too.
 func (t *Translation) Advise(ctx context.Context, q Querier, interval model.Interval) {
 	if t.search == nil || len(t.Terms) == 0 {
 		return
@@ -46,25 +47,11 @@ func (t *Translation) Advise(ctx context.Context, q Querier, interval model.Inte
 	defer cancel()
 
 	a := &adviser{lookups: lookups{ctx: ctx, querier: q, interval: interval, selector: t.selector}, out: t}
-	seen, found := a.firstValues(t.search)
-	if found {
-		a.checkOptionalTerms(seen)
-	} else {
+	a.first = a.firstLines(t.search)
+	if len(a.first.lines) == 0 {
 		a.explainNothing()
 	}
-	for _, n := range t.search.Nodes {
-		a.checkServiceWord(n)
-	}
-	for n := range searchexpr.Leaves(t.search.Nodes...) {
-		if !mayAssumeUnit(n.Term) {
-			continue
-		}
-		values := seen[n.Term.Typed]
-		if !found {
-			values = a.sample(n.Term.Typed, shownValues, a.text(n.Term.NameSpan)+":*")
-		}
-		a.checkUnits(n.Term, values)
-	}
+	a.checkTerms()
 
 	if a.err != nil && ctx.Err() != nil {
 		a.err = context.Cause(ctx)
@@ -116,7 +103,7 @@ func (a *adviser) explainNothing() {
 		case leaf.Term == nil:
 			readings = append(readings, "It is read as text.")
 		default:
-			readings = append(readings, a.explainTerm(leaf, before))
+			readings = append(readings, a.explainTerm(leaf.Term, &leaf.Term.Tests[0], before))
 		}
 	}
 	a.note("%s. %s", lead, strings.Join(slices.Compact(readings), " "))
@@ -129,46 +116,13 @@ func distinctLeaves(nodes ...*searchexpr.Node) []*searchexpr.Node {
 	})
 }
 
-// checkOptionalTerms looks at the negated terms and the alternatives of a search that finds lines, since a mistake in
-// these still leaves lines. It makes further lookups only where the values seen in the first lines give a reason.
-func (a *adviser) checkOptionalTerms(seen map[string][]string) {
-	for _, n := range a.out.search.Nodes {
-		leaves := distinctLeaves(n)
-		for _, leaf := range leaves {
-			t := leaf.Term
-			if t == nil || t.Kind != searchexpr.Field || len(leaves) == 1 && !n.Not {
-				continue
-			}
-
-			test := &t.Tests[0]
-			value := "*"
-			if isText(test) && nearlyHas(seen[t.Typed], test.Text) {
-				value = a.text(test.Span)
-			} else if seen[t.Typed] != nil {
-				continue
-			}
-			if !a.finds(a.text(t.NameSpan) + ":" + value) {
-				a.note("%s", a.explainTerm(leaf, nil))
-			}
-		}
-	}
-}
-
-// nearlyHas reports whether no value is a text, but one has it as whole words in any case.
-func nearlyHas(values []string, text string) bool {
-	words, err := regexp.Compile(`(?i)(?:^|\W)` + regexp.QuoteMeta(text) + `(?:\W|$)`)
-	return err == nil && !slices.Contains(values, text) && slices.ContainsFunc(values, words.MatchString)
-}
-
 func isText(test *searchexpr.Test) bool {
 	return !test.Any && test.Pattern == "" && test.Bounds == nil && test.Number == nil
 }
 
 // explainTerm says how a term is read that matches none of the lines of some other terms, and suggests searches that
 // do.
-func (a *adviser) explainTerm(n *searchexpr.Node, others []string) (reading string) {
-	t := n.Term
-	test := &t.Tests[0]
+func (a *adviser) explainTerm(t *searchexpr.Term, test *searchexpr.Test, others []string) (reading string) {
 	name := a.text(t.NameSpan)
 	works := func(term string) bool { return a.finds(append(others, term)...) }
 
@@ -188,7 +142,7 @@ func (a *adviser) explainTerm(n *searchexpr.Node, others []string) (reading stri
 
 	values := a.labelValues(t.Label)
 	if isText(test) && len(values) == 0 && !strings.ContainsAny(test.Text, `"()`) {
-		part := "*" + strings.Join(strings.Fields(test.Text), "*") + "*"
+		part := "*" + strings.Join(strings.Fields(strings.ReplaceAll(test.Text, "*", " ")), "*") + "*"
 		if works(name + ":" + part) {
 			a.out.suggest(test.Span, part)
 			return reading + someValues(a.sample(t.Typed, sampleLines, append(others, name+":*")...))
@@ -244,37 +198,6 @@ func someValues(values []string) string {
 		shown = append(shown, searchexpr.Quote(truncate.Prefix(value, width)))
 	}
 	return " Values include " + strings.Join(shown, ", ") + "."
-}
-
-func (a *adviser) checkServiceWord(n *searchexpr.Node) {
-	word := a.text(n.Span)
-	if n.Words == nil || searchexpr.Quote(word) != word {
-		return
-	}
-	if services := a.labelValues(searchexpr.ServiceName); len(services) > 1 && slices.Contains(services, word) {
-		a.note("%q is searched for as a word. It is also the name of a service.", word)
-		a.out.suggest(n.Span, "service:"+word)
-	}
-}
-
-// mayAssumeUnit reports whether a term, which may be nil, compares numbers whose name has no unit.
-func mayAssumeUnit(t *searchexpr.Term) bool {
-	return t != nil && t.Tests[0].Bounds != nil && logline.UnitOfName([]byte(t.Key)) == 0
-}
-
-// checkUnits says so if a comparison with some values takes a number for milliseconds.
-func (a *adviser) checkUnits(t *searchexpr.Term, values []string) {
-	name := a.text(t.NameSpan)
-	typed := t.Tests[0].Bounds[0].Unit
-	for _, value := range values {
-		switch q, ok := searchexpr.ParseQuantity(value); {
-		case !ok:
-		case typed == searchexpr.Plain && q.Unit == searchexpr.Duration:
-			a.note("A number without a unit means milliseconds for %s.", name)
-		case typed == searchexpr.Duration && q.Unit == searchexpr.Plain:
-			a.note("Values of %s without a unit are taken as milliseconds.", name)
-		}
-	}
 }
 
 // nearest returns a candidate that a text misspells, or else the shortest one that contains the text.

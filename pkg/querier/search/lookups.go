@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -69,32 +70,79 @@ func (l *lookups) finds(terms ...string) bool {
 	return len(streams) > 0
 }
 
-// firstValues reports whether a search finds lines, and returns the values of its names in the first of them.
-func (l *lookups) firstValues(search *searchexpr.Search) (values map[string][]string, found bool) {
-	const lines = 20
+// firstLines describes the newest lines of a search, as many as a first page has.
+type firstLines struct {
+	lines []string
+	// values has the values of the names of the search.
+	values map[string][]string
+	// labels has the names of the search that are labels or metadata of these lines.
+	labels map[string]bool
+	// searched is the part of the time range that had to be read for them.
+	searched model.Interval
+}
+
+// firstLines runs a search.
+func (l *lookups) firstLines(search *searchexpr.Search) firstLines {
+	const page = 100
+	limit := 1
 	query := l.query(typed(search, search.Nodes)...)
-	labelOf := map[string]string{}
+	labelOf := map[searchexpr.Name]string{}
 	for n := range searchexpr.Leaves(search.Nodes...) {
-		if t := n.Term; t != nil && t.Kind == searchexpr.Field && t.Typed != "" && labelOf[t.Typed] == "" {
-			labelOf[t.Typed] = "__value_" + strconv.Itoa(len(labelOf))
-			query = withStages(query, &syntax.Extract{Label: labelOf[t.Typed], Name: t.Typed})
+		if isField(n.Term) || n.Not {
+			limit = page
+		}
+		if t := n.Term; isField(t) && labelOf[t.Name] == "" {
+			labelOf[t.Name] = "__value_" + strconv.Itoa(len(labelOf))
+			query = withStages(query, &syntax.Extract{Label: labelOf[t.Name], Name: t.Typed})
 		}
 	}
 
-	limit := 1
-	if len(labelOf) > 0 {
-		limit = lines
-	}
+	out := firstLines{values: map[string][]string{}, labels: map[string]bool{}, searched: l.interval}
+	oldest := l.interval.End
 	streams, _ := l.run(query, engine.Params{Limit: limit}).(engine.Streams)
-	values = map[string][]string{}
 	for _, stream := range streams {
 		for name, label := range labelOf {
 			if value := stream.Labels.Get(label); value != "" {
-				values[name] = append(values[name], value)
+				out.values[name.Typed] = append(out.values[name.Typed], value)
 			}
+			out.labels[name.Typed] = out.labels[name.Typed] || stream.Labels.Has(name.Label)
+		}
+		for i := range stream.Entries {
+			out.lines = append(out.lines, stream.Entries[i].Line)
+			oldest = min(oldest, stream.Entries[i].Timestamp)
 		}
 	}
-	return values, len(streams) > 0
+	if len(out.lines) == limit {
+		out.searched.Start = oldest
+	}
+	return out
+}
+
+// isField reports whether a term, which may be nil, is about an ordinary field.
+func isField(t *searchexpr.Term) bool { return t != nil && t.Kind == searchexpr.Field && t.Typed != "" }
+
+// within returns the result of a lookup in a part of the time range.
+func within[T any](l *lookups, part model.Interval, lookup func() T) T {
+	whole := l.interval
+	defer func() { l.interval = whole }()
+	l.interval = part
+	return lookup()
+}
+
+// findsText reports whether some line that matches all terms has a text as whole words, and in this case.
+func (l *lookups) findsText(text string, terms ...string) bool {
+	// A path may follow an address, but a path that goes on is another path.
+	continues := `\pL\w@-`
+	if strings.Contains(text, "/") {
+		continues = "/" + continues
+	}
+	whole := `(?:^|[^\pL\w.-]|\\[nt])` + regexp.QuoteMeta(text) + `\.*(?:$|[^.` + continues + `])`
+
+	query := withStages(l.query(terms...),
+		&syntax.LineFilter{Op: syntax.LineContains, Alternatives: []syntax.LineMatch{{Text: text}}},
+		&syntax.LineFilter{Op: syntax.LineMatches, Alternatives: []syntax.LineMatch{{Text: whole}}})
+	streams, _ := l.run(query, engine.Params{Limit: 1}).(engine.Streams)
+	return len(streams) > 0
 }
 
 // sample returns the values of a name in the newest lines that match some terms.

@@ -118,7 +118,7 @@ func TestNotesAndSuggestions(t *testing.T) {
 		{"placed charged", "matches charged together with placed", ""},
 		{"level:debug", "Values include error, info, warn", ""},
 		{"size>5s", "Values include 2KB", ""},
-		{"-msg:plac?d", "only wildcard", ""},
+		{"-msg:plac?d", "only wildcard", "-msg:placed"},
 		{"-/pl.ced/", "regular expression", ""},
 		{"env:prod,dev", "one value", "env:(prod OR dev)"},
 		{`{n="3"}`, "selector of stream labels", ""},

@@ -1,0 +1,248 @@
+package search
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"unicode"
+
+	"logstore/internal/didyoumean"
+	"logstore/pkg/format/logline"
+	"logstore/pkg/logql/searchexpr"
+)
+
+// A term that was meant otherwise need not leave the result empty: it may be negated, be one of several alternatives,
+// or match some of the lines that were meant. The checks of this file therefore ignore the sign of a term. They look
+// for a line that another reading of the term would match, and that the term does not.
+//
+// Most searches have no such line, and proving that must not cost much more than the search. So a check reads only the
+// time range of the first lines, unless these lines give it a reason to read all of it.
+
+// maxChecked bounds the values and words of a search that get lookups of their own.
+const maxChecked = 16
+
+// checkTerms adds the notes on the terms that were likely meant otherwise.
+func (a *adviser) checkTerms() {
+	nodes := a.out.search.Nodes
+	services := sync.OnceValue(func() []string { return a.labelValues(searchexpr.ServiceName) })
+	left := maxChecked
+	for i, n := range nodes {
+		a.checkServiceWord(n, services)
+
+		others := slices.Clip(slices.Delete(typed(a.out.search, nodes), i, i+1))
+		leaves := distinctLeaves(n)
+		for _, leaf := range leaves {
+			t := leaf.Term
+			if t == nil && leaf.Not && left > 0 {
+				left--
+				a.checkNegatedWord(leaf, others)
+			}
+			for k := 0; t != nil && k < len(t.Tests) && left > 0; k++ {
+				left--
+				c := check{adviser: a, term: t, test: &t.Tests[k], others: others, negated: n.Not || leaf.Not}
+				c.optional = c.negated || len(leaves) > 1 || len(t.Tests) > 1
+				c.run()
+			}
+		}
+	}
+}
+
+func (a *adviser) checkServiceWord(n *searchexpr.Node, services func() []string) {
+	if len(n.Words) != 1 {
+		return
+	}
+	word := n.Words[0][0]
+	isBare := searchexpr.Quote(word) == word && strings.HasSuffix(a.text(n.Span), word)
+	if isBare && len(services()) > 1 && slices.Contains(services(), word) {
+		a.note("%q is searched for as a word. It is also the name of a service.", word)
+		a.out.suggest(searchexpr.Span{From: n.To - len(word), To: n.To}, "service:"+word)
+	}
+}
+
+// checkNegatedWord looks for lines that have the word with its sign, as in "rm -rf" or "404 NOT FOUND".
+func (a *adviser) checkNegatedWord(n *searchexpr.Node, others []string) {
+	text := a.text(n.Span)
+	if within(&a.lookups, a.first.searched, func() bool { return a.findsText(text, others...) }) {
+		a.note("%s", searchexpr.NegationNote(text))
+		a.out.suggest(n.Span, searchexpr.Phrase(text))
+	}
+}
+
+// check examines one value of a term.
+type check struct {
+	*adviser
+	term *searchexpr.Term
+	test *searchexpr.Test
+	// others are the other terms that a line must match.
+	others []string
+	// optional is set if the search can find lines although the test matches none.
+	optional bool
+	negated  bool
+}
+
+func (c *check) name() string { return c.text(c.term.NameSpan) }
+
+// alone returns the search for the lines that pass the test.
+func (c *check) alone() string {
+	if c.test.Any {
+		return c.name() + ":*"
+	}
+	return c.name() + c.test.Op + c.text(c.test.Span)
+}
+
+// failing returns the terms for the lines that match the rest of the search and some more terms, but fail the term.
+func (c *check) failing(more ...string) []string {
+	each := *c
+	for i := range min(len(c.term.Tests), maxChecked) {
+		each.test = &c.term.Tests[i]
+		more = append(more, "NOT "+each.alone())
+	}
+	return slices.Concat(c.others, more)
+}
+
+func (c *check) run() {
+	found := len(c.first.lines) > 0
+	values := sync.OnceValue(c.values)
+	if c.test.Bounds != nil {
+		c.checkUnits(values)
+	}
+
+	if found && c.optional && c.isSuspect(values()) && !c.finds(c.alone()) {
+		c.note("No line of this time range matches %s. %s", c.alone(), c.explainTerm(c.term, c.test, nil))
+		return
+	}
+	if !isField(c.term) || c.test.Any || c.first.labels[c.term.Typed] {
+		return
+	}
+	c.checkAsText()
+	if found && isText(c.test) {
+		c.checkLooseMatch()
+	}
+}
+
+// values returns some of the values that the name has, whether or not they pass the test.
+func (c *check) values() []string {
+	seen := c.first.values[c.term.Typed]
+	switch kind := c.term.Kind; {
+	case kind == searchexpr.Service || kind == searchexpr.StreamLabel:
+		return c.labelValues(searchexpr.ServiceName)
+	case kind != searchexpr.Field:
+		return nil
+	case seen != nil && (c.negated || !c.optional):
+		return seen
+	}
+	return c.sample(c.term.Typed, sampleLines, c.name()+":*")
+}
+
+// ordinary matches the values in which no other product sees any syntax.
+var ordinary = regexp.MustCompile(`^[\pL\pM\d_ ./@-]*$`)
+
+// isSuspect reports whether a test that matches no line would be a mistake, given some values of its name. It is none
+// to exclude a user who has not signed in today.
+func (c *check) isSuspect(values []string) bool {
+	text := c.test.Text
+	isQuantity := func(value string) bool {
+		_, ok := searchexpr.ParseQuantity(value)
+		return ok
+	}
+	isWord := func(value string) bool { return !isQuantity(value) }
+
+	switch kind := c.term.Kind; {
+	case kind == searchexpr.Level || kind == searchexpr.Severity:
+		return logline.LevelOfName([]byte(text)) == logline.NoLevel && !strings.EqualFold(text, "unknown")
+	case len(values) == 0:
+		return true
+	case c.test.Any || slices.Contains(values, text):
+		return false
+	case c.test.Bounds != nil:
+		return !slices.ContainsFunc(values, c.isComparable)
+	case c.test.Pattern != "":
+		return someMatch(values, `(?i)`+c.test.Pattern)
+	}
+
+	wordAmongNumbers := isWord(text) && !slices.ContainsFunc(values, isWord)
+	misspelled := !strings.ContainsFunc(text, unicode.IsDigit) && didyoumean.Nearest(text, values...) != ""
+	return wordAmongNumbers || misspelled || !ordinary.MatchString(text) ||
+		someMatch(values, `(?i)(?:^|\W)`+regexp.QuoteMeta(text)+`(?:\W|$)`)
+}
+
+func someMatch(values []string, expr string) bool {
+	re, err := regexp.Compile(expr)
+	return err == nil && slices.ContainsFunc(values, re.MatchString)
+}
+
+func (c *check) isComparable(value string) bool {
+	q, ok := searchexpr.ParseQuantity(value)
+	bound := c.test.Bounds[0]
+	return ok && (q.Unit == bound.Unit || q.Unit == searchexpr.Plain || bound.Unit == searchexpr.Plain)
+}
+
+// checkAsText looks for lines that have the term as it was typed, such as redis:6379 within a message.
+func (c *check) checkAsText() {
+	whole := searchexpr.Span{From: c.term.NameSpan.From, To: c.test.To}
+	if c.test != &c.term.Tests[0] {
+		whole.From = max(0, c.test.From-len(c.name()+":")) // The parser has joined redis:6379 OR redis:6380.
+	}
+	text := c.text(whole)
+	if !strings.HasPrefix(text, c.name()) || strings.ContainsAny(text, `("*`) {
+		return
+	}
+
+	// Programs write their fields with an equals sign or in JSON. A line that has the colon is a sign of text.
+	part := c.first.searched
+	hasText := func(line string) bool { return strings.Contains(line, text) }
+	if strings.HasPrefix(text, c.name()+":") && slices.ContainsFunc(c.first.lines, hasText) {
+		part = c.interval
+	}
+	if within(&c.lookups, part, func() bool { return c.findsText(text, c.failing()...) }) {
+		c.note("%s is read as the field %s. Some lines have this text elsewhere: put it in quotes to match them.",
+			text, c.name())
+		c.out.suggest(whole, searchexpr.Phrase(text))
+	}
+}
+
+// checkLooseMatch looks for the values that the full-text search of other products matches: the text in another case,
+// or among other words. Quotes ask for the exact value, as a click on a value does, so there only case is in doubt.
+func (c *check) checkLooseMatch() {
+	text := c.test.Text
+	if !strings.ContainsFunc(text, unicode.IsLetter) || len(text) > maxLooseText {
+		return
+	}
+	loose := regexp.QuoteMeta(text)
+	if c.negated || c.text(c.test.Span) == text {
+		loose = `(.*\s)?` + loose + `(\W*\s.*|[.!])?`
+	}
+
+	// The word lets Bloom filters rule out blocks, which an expression that ignores case does not.
+	terms := c.failing(searchexpr.Phrase(text), c.name()+"=~"+searchexpr.Phrase("(?i)"+loose))
+	values := within(&c.lookups, c.first.searched, func() []string { return c.sample(c.term.Typed, 1, terms...) })
+	if len(values) > 0 {
+		c.note("The whole value of %s must match, and case matters.%s", c.name(), someValues(values))
+	}
+}
+
+// maxLooseText keeps the lookup for a long value within the limits of a search.
+const maxLooseText = 256
+
+// checkUnits says so if a comparison with some values has to assume the unit of a number.
+func (c *check) checkUnits(values func() []string) {
+	scale := c.term.Scale()
+	typed := c.test.Bounds[len(c.test.Bounds)-1].Unit
+	namesTime := scale.Time != 0 && typed != searchexpr.Size
+	namesSize := scale.Bytes != 0 && typed != searchexpr.Duration
+	if namesTime || namesSize {
+		return
+	}
+
+	assumed := map[searchexpr.Unit]string{searchexpr.Duration: "milliseconds", searchexpr.Size: "bytes"}
+	for _, value := range values() {
+		switch q, ok := searchexpr.ParseQuantity(value); {
+		case !ok || q.Unit == typed:
+		case typed == searchexpr.Plain:
+			c.note("A number without a unit means %s for %s.", assumed[q.Unit], c.name())
+		case q.Unit == searchexpr.Plain:
+			c.note("Values of %s without a unit are taken as %s.", c.name(), assumed[typed])
+		}
+	}
+}
