@@ -30,17 +30,28 @@ func (a *API) fieldParams(r *http.Request) (p engine.Params, limit int, err erro
 	return p, limit, in.err
 }
 
+// fieldOptions reads the parameters that Loki lacks.
+func fieldOptions(r *http.Request) (opts querier.FieldOptions, err error) {
+	if opts.Arrays, err = strconv.ParseBool(cmp.Or(r.Form.Get("arrays"), "false")); err != nil {
+		return opts, badRequest("arrays must be true or false")
+	}
+	if opts.AsSearch, err = strconv.ParseBool(cmp.Or(r.Form.Get("as_search"), "false")); err != nil {
+		return opts, badRequest("as_search must be true or false")
+	}
+	return opts, nil
+}
+
 func (a *API) detectedFields(w http.ResponseWriter, r *http.Request) error {
 	p, limit, err := a.fieldParams(r)
 	if err != nil {
 		return err
 	}
-	arrays, err := strconv.ParseBool(cmp.Or(r.Form.Get("arrays"), "false"))
+	opts, err := fieldOptions(r)
 	if err != nil {
-		return badRequest("arrays must be true or false")
+		return err
 	}
 	r, warnings := withWarnings(r)
-	fields, err := a.deps.Querier.DetectedFields(r.Context(), p, limit, arrays)
+	fields, err := a.deps.Querier.DetectedFields(r.Context(), p, limit, opts)
 	if err != nil {
 		return err
 	}
@@ -52,8 +63,12 @@ func (a *API) detectedFieldValues(w http.ResponseWriter, r *http.Request) error 
 	if err != nil {
 		return err
 	}
+	opts, err := fieldOptions(r)
+	if err != nil {
+		return err
+	}
 	r, warnings := withWarnings(r)
-	values, err := a.deps.Querier.DetectedFieldValues(r.Context(), p, r.PathValue("name"), limit)
+	values, err := a.deps.Querier.DetectedFieldValues(r.Context(), p, r.PathValue("name"), limit, opts)
 	if err != nil {
 		return err
 	}

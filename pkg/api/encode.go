@@ -243,7 +243,7 @@ func (e *encoder) entry(en *engine.LogEntry, categorize bool) {
 			e.labels(en.Parsed)
 		}
 		if e.requests {
-			e.request(en)
+			e.reading(en)
 		}
 		e.raw("}")
 	}

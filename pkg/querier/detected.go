@@ -47,6 +47,8 @@ type fieldSet struct {
 	json, logfmt *pipeline.Pipeline
 	// memory is what names and values draw on.
 	memory *membudget.Account
+	// asSearch is FieldOptions.AsSearch.
+	asSearch bool
 }
 
 func newFieldSet(memory *membudget.Account) (*fieldSet, error) {
@@ -127,6 +129,9 @@ func parse(s *pipeline.Stream, line string) (found labels.Labels, ok bool) {
 // and what the query's own stages found. Clients build stages of their own from the answer, so each field names the
 // parser that reads such lines, json for objects and logfmt for all others, and is called as that parser will call it.
 func (f *fieldSet) stream(ctx context.Context, s *engine.LogStream) error {
+	if f.asSearch {
+		return f.streamAsSearch(ctx, s)
+	}
 	asJSON, asLogfmt := f.json.ForStream(s.Labels), f.logfmt.ForStream(s.Labels)
 	for i := range s.Entries {
 		if err := ctx.Err(); err != nil {
@@ -190,7 +195,7 @@ func (p *paths) take(keys int, prefix string) bool {
 
 // detect runs the log query of p and gathers the fields of its lines. If p asks for the catalogue and the time range
 // may have further lines, it also applies the widening, which may be nil.
-func (q *Querier) detect(ctx context.Context, p engine.Params, more widening) (*fieldSet, error) {
+func (q *Querier) detect(ctx context.Context, p engine.Params, more widening, opts FieldOptions) (*fieldSet, error) {
 	if _, ok := p.Expr.(*syntax.LogQuery); !ok {
 		return nil, limitError("only log selector is supported")
 	}
@@ -208,6 +213,7 @@ func (q *Querier) detect(ctx context.Context, p engine.Params, more widening) (*
 	if err != nil {
 		return nil, err
 	}
+	set.asSearch = opts.AsSearch
 	if n, _ := countEntries(streams); whole && n == p.Limit {
 		q.widen(ctx, p, set, more) // The newest lines come last, and so decide the types.
 	}
@@ -220,14 +226,14 @@ func (q *Querier) detect(ctx context.Context, p engine.Params, more widening) (*
 }
 
 // DetectedFields returns the fields of the newest p.Limit lines, at most limit of them. With p.Catalogue, the fields of
-// the other lines in the time range follow as far as the limit allows, and with withArrays also the JSON arrays.
+// the other lines in the time range follow as far as the limit allows.
 // A sample takes the place of the catalogue for a query that filters or rewrites lines.
-func (q *Querier) DetectedFields(ctx context.Context, p engine.Params, limit int, withArrays bool) ([]Field, error) {
+func (q *Querier) DetectedFields(ctx context.Context, p engine.Params, limit int, opts FieldOptions) ([]Field, error) {
 	more := (*fieldSet).addSample
 	if keepsFields(p.Expr) {
 		more = nil
 	}
-	set, err := q.detect(ctx, p, more)
+	set, err := q.detect(ctx, p, more, opts)
 	if err != nil {
 		return nil, err
 	}
@@ -237,7 +243,10 @@ func (q *Querier) DetectedFields(ctx context.Context, p engine.Params, limit int
 	}
 	slices.SortFunc(fields, byLabel)
 	others, arrays := q.catalogue(ctx, p)
-	if withArrays {
+	if opts.AsSearch {
+		spell(others)
+	}
+	if opts.Arrays {
 		others = append(others, arrays...)
 	}
 	fields = append(fields, slices.DeleteFunc(others, func(f Field) bool { return set.fields[f.Label] != nil })...)
@@ -247,18 +256,24 @@ func (q *Querier) DetectedFields(ctx context.Context, p engine.Params, limit int
 // DetectedFieldValues returns the values of one field within the newest p.Limit lines, at most limit of them. Sizes are
 // written in one way. With p.Catalogue, it adds the values in a sample of the time range, or all levels, and looks for
 // lines with the field if none of the newest lines has it.
-func (q *Querier) DetectedFieldValues(ctx context.Context, p engine.Params, name string, limit int) ([]string, error) {
+func (q *Querier) DetectedFieldValues(
+	ctx context.Context, p engine.Params, name string, limit int, opts FieldOptions,
+) ([]string, error) {
 	more := (*fieldSet).addSample
 	if name == levelField {
 		more = (*fieldSet).addLevels
 	}
-	set, err := q.detect(ctx, p, more)
+	set, err := q.detect(ctx, p, more, opts)
 	if err != nil {
 		return nil, err
 	}
 	d := set.fields[name]
 	if d == nil || d.older { // A sample has only a few of the lines with a rare field.
-		searched, err := q.detectField(ctx, p, name)
+		find := q.detectField
+		if opts.AsSearch {
+			find = q.searchField
+		}
+		searched, err := find(ctx, p, name)
 		d = cmp.Or(d, searched)
 		if err != nil || d == nil {
 			return nil, err
@@ -269,7 +284,7 @@ func (q *Querier) DetectedFieldValues(ctx context.Context, p engine.Params, name
 	}
 	seen := map[string]struct{}{}
 	for v := range d.values {
-		if n, ok := pipeline.SizeWithUnit(v); ok && d.kind == "bytes" {
+		if n, ok := pipeline.SizeWithUnit(v); ok && d.kind == "bytes" && !opts.AsSearch {
 			v = bytesize.Short(n)
 		}
 		seen[v] = struct{}{}

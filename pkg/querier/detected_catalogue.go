@@ -110,7 +110,7 @@ func (q *Querier) detectField(ctx context.Context, p engine.Params, name string)
 	hasValue := &syntax.StringFilter{Matcher: labels.MustNewMatcher(labels.MatchNotEqual, name, "")}
 	query.Stages = append(query.Stages, &syntax.LabelFilterStage{Filter: hasValue})
 	p.Expr, p.Text = query, query.String()
-	set, err := q.detect(ctx, p, nil)
+	set, err := q.detect(ctx, p, nil, FieldOptions{})
 	if err != nil {
 		return nil, err
 	}

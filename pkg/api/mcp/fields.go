@@ -94,7 +94,7 @@ func (c *call) detectedFields(ctx context.Context, query *syntax.LogQuery) ([]qu
 		Direction: model.Backward,
 		Limit:     fieldLines,
 		Catalogue: true,
-	}, maxCounted+1, true)
+	}, maxCounted+1, querier.FieldOptions{Arrays: true, AsSearch: true})
 }
 
 // fieldValues lists the most frequent values of a label or a field.

@@ -35,7 +35,7 @@ type Querier interface {
 	search.Querier
 	Scan(ctx context.Context, p engine.Params) (engine.Result, error)
 	WithTimeout(ctx context.Context, fn func(context.Context) error) error
-	DetectedFields(ctx context.Context, p engine.Params, limit int, withArrays bool) ([]querier.Field, error)
+	DetectedFields(ctx context.Context, p engine.Params, limit int, opts querier.FieldOptions) ([]querier.Field, error)
 	IndexStats(ctx context.Context, matchers []*labels.Matcher, interval model.Interval) (querier.IndexStats, error)
 }
 

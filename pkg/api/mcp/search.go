@@ -8,11 +8,12 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/model"
 )
 
 const (
-	serviceLabel = "service_name"
+	serviceLabel = searchexpr.ServiceName
 	levelLabel   = "detected_level"
 	// maxLines is the most lines of a page. No more fit into a result.
 	maxLines = 2000

@@ -228,7 +228,10 @@ type fieldValue struct {
 func (t *term) accepts(cpu *cpupool.Slot, v fieldValue) bool {
 	for i := range t.tests {
 		test := &t.tests[i]
-		if test.Any || !v.object && (test.inText || !v.inText) && t.passes(cpu, test, v.text) {
+		// An object equals only its own text, which the list of fields offers for the elements of an array.
+		canEqual := !v.object || v.text == test.Text
+		applies := canEqual && (test.inText || !v.inText)
+		if test.Any || (applies && t.passes(cpu, test, v.text)) {
 			return true
 		}
 	}

@@ -88,6 +88,7 @@ func TestReadings(t *testing.T) {
 		"Greek in logfmt":          {"πόλη:a", `οδός=b πόλη=a`, `οδός=a πόλη=b`},
 		"Hindi in text":            {"नाम:a", `INFO काम=b, नाम=a`, `INFO काम=a`},
 		"the name in LogQL":        {"gr__e:1", `{"größe":1}`, `{"größe":2}`},
+		"an object in an array":    {`a:"{\"b\":1}"`, `{"a":[{"b":2},{"b":1}]}`, `{"a":[{"b":2}]}`},
 		"megabytes":                {"free_mb<1GB", `{"free_mb":20}`, `{"free_mb":4096}`},
 		"mebibytes":                {"heapMiB:1GiB", `heapMiB=1024`, `heapMiB=1000`},
 		"a unit within the name":   {"disk.kb_read>1.5MB", `{"disk":{"kb_read":1501}}`, `{"disk":{"kb_read":1500}}`},
