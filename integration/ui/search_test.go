@@ -21,3 +21,11 @@ func TestUIFormats(t *testing.T) {
 	p.Start()
 	pageTests(t, "formats.test.mjs", "UI_URL="+p.URL)
 }
+
+// TestUIOffers requires that whatever the page offers to click in the recorded logs finds its lines.
+func TestUIOffers(t *testing.T) {
+	t.Parallel()
+	p := harness.NewProcess(t, t.TempDir())
+	p.Start()
+	pageTests(t, "offers.test.mjs", "UI_URL="+p.URL)
+}

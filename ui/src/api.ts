@@ -4,7 +4,7 @@
 export const base = location.pathname.replace(/\/ui(\/.*)?$/, '');
 
 export type Labels = Record<string, string>;
-export interface EntryMeta { structuredMetadata?: Labels; parsed?: Labels; request?: Labels }
+export interface EntryMeta { structuredMetadata?: Labels; parsed?: Labels; request?: Labels; pairs?: Labels }
 export interface Entry { ts: string; line: string; labels: Labels; meta: EntryMeta; id: string }
 export interface Series { metric: Labels; values: [number, string][] }
 export interface Field { label: string; type: string; cardinality: number; parsers: string[] | null; jsonPath?: string[] }
@@ -136,7 +136,7 @@ export const labelNames = (start: number, end: number, query?: string, signal?: 
   json<Listing>('/loki/api/v1/labels', { start: ns(start), end: ns(end), query }, signal).then((r) => r.data ?? []);
 export const labelValues = (name: string, start: number, end: number, query?: string, signal?: AbortSignal) =>
   json<Listing>(`/loki/api/v1/label/${encodeURIComponent(name)}/values`, { start: ns(start), end: ns(end), query }, signal).then((r) => r.data ?? []);
-export const detectedFields = (query: string, start: number, end: number) =>
-  json<{ fields?: Field[] }>('/loki/api/v1/detected_fields', { query, start: ns(start), end: ns(end) }).then((r) => r.fields ?? []);
-export const fieldValues = (name: string, query: string, start: number, end: number) =>
-  json<{ values?: string[] }>(`/loki/api/v1/detected_field/${encodeURIComponent(name)}/values`, { query, start: ns(start), end: ns(end) }).then((r) => r.values ?? []);
+export const detectedFields = (query: string, start: number, end: number, asSearch = false) =>
+  json<{ fields?: Field[] }>('/loki/api/v1/detected_fields', { query, start: ns(start), end: ns(end), as_search: `${asSearch}` }).then((r) => r.fields ?? []);
+export const fieldValues = (name: string, query: string, start: number, end: number, asSearch = false) =>
+  json<{ values?: string[] }>(`/loki/api/v1/detected_field/${encodeURIComponent(name)}/values`, { query, start: ns(start), end: ns(end), as_search: `${asSearch}` }).then((r) => r.values ?? []);

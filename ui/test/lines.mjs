@@ -10,14 +10,6 @@ const entry = (line, structuredMetadata = {}, ts = '1') => ({ ts, line, labels: 
 
 const examples = (path) => JSON.parse(readFileSync(new URL(`../../pkg/${path}`, import.meta.url)));
 
-test('the page finds the fields that the store finds', async () => {
-  const fields = await source('explore/fields/fields.ts');
-  for (const [line, want] of Object.entries(examples('format/logline/testdata/fields.json'))) {
-    const found = fields.namesOf(entry(line)).map((name) => [name, fields.valueOf(entry(line), name)]);
-    assert.deepEqual(Object.fromEntries(found), want, line);
-  }
-});
-
 test("the page tells a search from LogQL as the store does, and Grafana's grammar accepts translations", async () => {
   const { isSearch } = await source('search/terms.ts');
   const { firstError } = await source('logql.ts');

@@ -112,8 +112,10 @@ test('each searched word is in sight, wherever the line has it', () => {
   assert.deepEqual(row('a short line', { filters: '|= "line"' }), ['a short «line»']);
 });
 
-test('pairs in brackets are fields', () => {
-  const values = valuesOf(entry(`ERROR [trace_id=${traceId} span_id=b7] failed a[i=1] user=ann`));
+test('the pairs that the store sends are fields', () => {
+  const sent = entry(`ERROR [trace_id=${traceId} span_id=b7] failed at /a?i=1 user=ann`);
+  sent.meta.pairs = { trace_id: traceId, span_id: 'b7', user: 'ann' };
+  const values = valuesOf(sent);
   assert.deepEqual(Object.fromEntries(values.map((v) => [v.name, v.value])), {
     trace_id: traceId,
     span_id: 'b7',

@@ -4,7 +4,6 @@ import { PatternText } from '../changed/pattern';
 import { Icon } from '../icons/icon';
 import { later } from '../later';
 import { toLevel } from '../level';
-import { addMatcher, addStage } from '../logql';
 import { Axis, Notice, Spark } from '../parts';
 import { setSort, sortOf } from '../sort';
 import { spanText } from '../span';
@@ -13,6 +12,7 @@ import type { Shown } from './answer';
 import { change } from './charts/compare';
 import { Waiting } from './load';
 import { type Choice, Menu, type MenuAt } from './menu';
+import { patternQuery } from './patternquery';
 import './patterns.css';
 
 const DropDialog = later(() => import('./dropdialog').then((m) => m.DropDialog));
@@ -124,17 +124,7 @@ export function Patterns({ found, start, end, show, filter }: Props) {
     for (const [at, n] of r.samples) values[Math.max(0, Math.floor(at / step) - first)] += n;
     return values;
   };
-  // The query of a row names its service and its level only if other rows differ in them.
-  const queryOf = (r: Row) => {
-    let q = query;
-    if (r.services.length === 1 && rows.some((o) => o.services.join() !== r.services[0])) {
-      q = addMatcher(q, 'service_name', '=', r.services[0]);
-    }
-    if (rows.some((o) => o.level !== r.level && o.pattern === r.pattern)) {
-      q = addStage(q, `| detected_level=${JSON.stringify(r.level)}`);
-    }
-    return addStage(q, `|> ${JSON.stringify(r.pattern)}`);
-  };
+  const queryOf = (r: Row) => patternQuery(query, r, rows);
   const head = (to: Order) => (
     <th
       class={to === 'Service' ? '' : 'num'}

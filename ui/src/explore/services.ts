@@ -1,8 +1,7 @@
 // Which services there are, by the index alone.
 import { json, ns } from '../api';
+import usual from '../servicelabels.json';
 
-// usual labels of streams, the best first.
-const usual = ['service_name', 'job', 'app', 'namespace', 'container', 'host', 'filename'];
 const rank = (name: string) => (usual.includes(name) ? usual.indexOf(name) : usual.length);
 
 interface Volume { data?: { result?: { metric: Record<string, string>; value: [number, string] }[] } }

@@ -19,6 +19,8 @@ const searchStage = /\| __search__=~(?:"(?:[^"\\]|\\.)*"|`[^`]*`)/g;
 export const searchesIn = (logql: string) =>
   (logql.match(searchStage) ?? []).flatMap((stage) => translated.get(stage) ?? []);
 
+export const withoutSearches = (logql: string) => logql.replace(searchStage, '').trim();
+
 // searchOf asks the store what a text means. It returns null for LogQL.
 export async function searchOf(text: string, start: number, end: number, signal?: AbortSignal): Promise<Search | null> {
   if (!isSearch(text)) return null;

@@ -11,13 +11,22 @@ export const literal = (text: string) =>
 // labelTerm selects the streams that have a value of a label.
 export const labelTerm = (name: string, value: string) => `${name}:${literal(value)}`;
 
+// nameOf prefers the name that a field has in its lines. Only that name tells keys beyond ASCII apart. A search gives
+// some names a meaning of their own, and reaches the field of the line by the ending _extracted.
+function nameOf({ name, path = '', from }: Value): string {
+  if (name.endsWith('_extracted')) return name;
+  const plain = /^[\p{L}_][\p{L}\p{M}\w.]*$/u.test(path);
+  const typed = plain ? path : /[^ -~]/.test(path) ? phrase(path) : name;
+  return from !== 'label' && /^(service_name|_time|_exists_|_missing_)$/.test(typed) ? `${typed}_extracted` : typed;
+}
+
 // termOf writes the filter for a value or a word. The duration of an access log is in seconds, while a bare number in a
 // search means milliseconds.
 export function termOf(op: Op, by: Value | string): string {
   const not = op === '!=' ? '-' : '';
   if (typeof by === 'string') return not + literal(by);
-  const { value, from, path = '' } = by;
-  const name = /^[A-Za-z_][\w.]*$/.test(path) && !by.name.endsWith('_extracted') ? path : by.name;
+  const { value, from } = by;
+  const name = nameOf(by);
   const unit = from === 'access' && name === 'duration' ? 's' : '';
   if (op.endsWith('=')) return not + labelTerm(name, value + unit);
   return `${name}${op}${value.replace(/^\+|\s/g, '')}${unit}`;

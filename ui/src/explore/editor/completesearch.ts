@@ -18,7 +18,7 @@ async function vocabulary(text: string, { start, end }: Scope) {
     once('n ', () => labelNames(start, end)),
   ]);
   const selector = (text.startsWith('{') && selectorOf(text)) || `{${service}=~".+"}`;
-  const fields = () => once(`f ${selector}`, () => detectedFields(selector, start, end)).catch(() => []);
+  const fields = () => once(`s ${selector}`, () => detectedFields(selector, start, end, true)).catch(() => []);
   return { service, labels, selector, fields };
 }
 
@@ -29,7 +29,7 @@ async function valuesOf(name: string, text: string, scope: Scope): Promise<reado
   const label = labels.includes(name) ? name : name === 'service' && service;
   if (label) return once(`v ${label} `, () => labelValues(label, start, end));
   if (!(await fields()).some((field) => field.label === name)) return [];
-  return once(`fv ${name} ${selector}`, () => fieldValues(name, selector, start, end));
+  return once(`sv ${name} ${selector}`, () => fieldValues(name, selector, start, end, true));
 }
 
 // nameOf returns the name that a field has in its lines, such as http.status, unless that would need quotes.
@@ -51,7 +51,7 @@ const nameOption = (label: string, detail: string): Completion => ({
 
 // termOptions completes the term before the cursor.
 export async function termOptions(before: string, scope: Scope): Promise<CompletionResult> {
-  const [, name, begun = ''] = /(?:^|[\s(])-?@?(?:([\w.]+)(?::|!?=))?([^\s"()]*)$/.exec(before) ?? [];
+  const [, name, begun = ''] = /(?:^|[\s(])-?@?(?:([\p{L}\p{M}\w.]+)(?::|!?=))?([^\s"()]*)$/u.exec(before) ?? [];
   const flat = (text: string) => text.toLowerCase().replaceAll('.', '_');
   const fitting = (options: Completion[]) => ({
     from: before.length - begun.length,

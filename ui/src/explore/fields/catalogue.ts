@@ -1,11 +1,11 @@
 // The labels and fields that the lines of a query have in its whole time range, and the LogQL that reads them.
 import { type Field as Detected, json, labelNames, ns, queryRange } from '../../api';
 import { addFirst, addStage, quote, selectorOf } from '../../logql';
-import { searchesIn } from '../../search/refine';
+import { searchesIn, withoutSearches } from '../../search/refine';
 import { ofName } from '../charts/measure';
 import { accessFields, accessNames, accessParser, onlyRequests } from './access';
 import { type Value, withParser } from './clicks';
-import { fieldsIn } from './fields';
+import { fieldsIn, searched } from './fields';
 
 export interface Field {
   // name is the field's name in LogQL, and title its name in the lines. id identifies the field in the address.
@@ -20,7 +20,7 @@ export interface Field {
   values: number;
   // recent is true if the newest lines of the query have the field.
   recent: boolean;
-  // stage extracts the values inside arrays.
+  // stage extracts the values inside arrays, or those that only a search reads properly.
   stage?: string;
 }
 
@@ -46,7 +46,7 @@ export const isGroup = (field: Field) => field.type !== 'array';
 
 export const isLabel = (field: Field) => field.sources[0] === 'label';
 
-// The store also reads pieces of free text as logfmt, such as Order(id=7. Their names mostly begin with no small letter.
+// Catalogues also have pieces of free text as logfmt, such as Order(id=7. Their names mostly begin with no small letter.
 export const isOdd = (field: Field) => field.sources.join() === 'logfmt' && !/^[a-z]/.test(field.name);
 
 export const clicked = ({ name, title, sources, stage }: Field, value = ''): Value => ({
@@ -89,10 +89,19 @@ const created = (name: string): Field => ({
   recent: false,
 });
 
+function readAsSearch(field: Field) {
+  const { name, stage } = searched(field.id);
+  Object.assign(field, { name, stage });
+}
+
 // merge adds what one answer says about a field. An answer has the type of a single value, such as a 0 among
 // durations, so the most specific numeric type wins.
 function merge(field: Field, { type, cardinality, parsers, jsonPath }: Detected, recent: boolean) {
   const sources = [...field.sources, ...(parsers?.length ? parsers : ['metadata'])];
+  if (parsers?.includes('search')) {
+    sources.push('logfmt');
+    readAsSearch(field);
+  }
   field.sources = (['json', 'logfmt', 'access', 'metadata'] as const).filter((from) => sources.includes(from));
   field.type = [...Object.keys(conversions), 'array'].find((known) => [type, field.type].includes(known)) ?? type;
   field.values = Math.max(field.values, cardinality);
@@ -152,7 +161,7 @@ export async function loadCatalogue(
   const detect = (query: string, line_limit?: number) =>
     json<{ fields?: Detected[]; warnings?: string[] }>(
       '/loki/api/v1/detected_fields',
-      { query, start: ns(start), end: ns(end), line_limit, arrays: 'true' },
+      { query, start: ns(start), end: ns(end), line_limit, arrays: 'true', as_search: 'true' },
       signal,
     ).catch(warn);
   const withPairs = async (fields: Detected[] = []) => ({
@@ -188,6 +197,10 @@ export async function loadCatalogue(
       values.size > 0,
       id,
     );
+  }
+  // A click adds a term to a search, so its value must be the one that a search finds, also in the older lines.
+  if (withoutSearches(log) === selectorOf(log)) {
+    for (const field of all.values()) if (field.sources.includes('logfmt') && !isMeasure(field)) readAsSearch(field);
   }
   const arrays = [...all.values()].filter((field) => field.type === 'array');
   for (const array of arrays) array.stage = listParser(array.name);

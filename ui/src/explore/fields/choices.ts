@@ -5,7 +5,7 @@ import { copy as copyText } from '../../saved/copy';
 import { phrase } from '../../search/write';
 import { plain } from '../lines/ansi';
 import { accessFields } from './access';
-import { conversion, countBy, countText, draw, filterText, filterValue, isIdentifier, parserStage, valuesOf, valueStage, type Op, type Value } from './clicks';
+import { conversion, countBy, countText, draw, filterText, filterValue, isIdentifier, parserStage, titleOf, valuesOf, valueStage, type Op, type Value } from './clicks';
 import type { Choice } from '../menu';
 
 export interface Acts {
@@ -50,11 +50,11 @@ function filters(e: Entry, v: Value, acts: Acts): Choice[] {
   // A field of an access log keeps its unit when the query has parsed it already.
   const compared: Value = accessFields(e).get(v.name) === v.value ? { ...v, from: 'access' } : v;
   return [
-    filterChoice('equal', `Filter for ${v.name} = ${short(v.value)}`, '=', v, acts),
-    filterChoice('equal-not', `Filter out ${v.name} = ${short(v.value)}`, '!=', v, acts),
+    filterChoice('equal', `Filter for ${titleOf(v)} = ${short(v.value)}`, '=', v, acts),
+    filterChoice('equal-not', `Filter out ${titleOf(v)} = ${short(v.value)}`, '!=', v, acts),
     ...(number === null ? [] : [filterChoice('chevron-right', `Greater than ${v.value}`, '>', compared, acts), filterChoice('chevron-left', `Less than ${v.value}`, '<', compared, acts)]),
-    { icon: 'chart-column', text: `Count by ${v.name} over time`, code: `sum by (${v.name}) (count_over_time(…))`, act: () => apply((q) => countBy(q, v, e)) },
-    ...(number === null ? [] : [{ icon: 'chart-line' as const, text: `Chart ${v.name} over time`, code: `avg_over_time(… | unwrap ${number ? `${number}(${v.name})` : v.name})`, act: () => apply((q) => draw(q, v, e)) }]),
+    { icon: 'chart-column', text: `Count by ${titleOf(v)} over time`, code: `sum by (${v.name}) (count_over_time(…))`, act: () => apply((q) => countBy(q, v, e)) },
+    ...(number === null ? [] : [{ icon: 'chart-line' as const, text: `Chart ${titleOf(v)} over time`, code: `avg_over_time(… | unwrap ${number ? `${number}(${v.name})` : v.name})`, act: () => apply((q) => draw(q, v, e)) }]),
   ];
 }
 
@@ -62,7 +62,7 @@ function filters(e: Entry, v: Value, acts: Acts): Choice[] {
 export const valueChoices = (e: Entry, v: Value, acts: Acts): Choice[] => [
   ...follow(v.value, acts),
   ...filters(e, v, acts),
-  { icon: 'columns-3', text: acts.columns.includes(v.name) ? 'Remove column' : `Show ${v.name} as a column`, act: () => acts.column(v.name) },
+  { icon: 'columns-3', text: acts.columns.includes(titleOf(v)) ? 'Remove column' : `Show ${titleOf(v)} as a column`, act: () => acts.column(titleOf(v)) },
   { icon: 'copy', text: 'Copy value', act: () => copy(v.value) },
 ];
 

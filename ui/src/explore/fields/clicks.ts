@@ -3,8 +3,9 @@ import { DecolorizeExpr, Json, LabelParser, LineFilter, LineFormatExpr, Logfmt, 
 import type { SyntaxNode } from '@lezer/common';
 import type { Entry } from '../../api';
 import { addMatcher, addStage, logPart, parse, quote } from '../../logql';
+import services from '../../servicelabels.json';
 import { accessFields, accessParser } from './access';
-import { bracketParser, fieldsIn } from './fields';
+import { fieldsIn, isSpelled, pairsIn, searched } from './fields';
 
 // Value is something of a line that can be clicked. from says what a query needs to know it: a label stands in the selector;
 // json, logfmt and access name the parser that finds a field; metadata is there without one, as is what the query has parsed already.
@@ -17,15 +18,23 @@ export function valuesOf(e: Entry): Value[] {
   const list = (set: Record<string, string> | undefined, from: Value['from']) => Object.entries(set ?? {}).map(([name, value]) => ({ name, value, from }));
   const known = [...list(e.meta.structuredMetadata, 'metadata'), ...list(e.labels, 'label')];
   const own = new Map(known.map((v) => [v.name, v.value]));
-  const { parser, values, bracketed } = fieldsIn(e);
-  const parsed = list(e.meta.parsed, 'parsed').filter((v) => !v.name.startsWith('__error') && !bracketed.has(v.name.replace(/^_/, '')) && own.get(v.name.replace(/_extracted$/, '')) !== v.value);
+  const { parser, values } = fieldsIn(e), pairs = pairsIn(e);
+  // The logfmt parser keeps the punctuation of text in its names and values. The pairs of the store take their place.
+  const misread = ({ name, value }: Value) => !!e.meta.pairs && pairs.get(name) !== value && (values.get(name) === value || (name[0] === '_' && pairs.has(name.slice(1))));
+  const parsed = list(e.meta.parsed, 'parsed').filter((v) => !v.name.startsWith('__error') && !misread(v) && own.get(v.name.replace(/_extracted$/, '')) !== v.value);
   const there = new Set(parsed.map((v) => v.name));
-  const fields = [...new Map([...values, ...bracketed])]
-    .map(([name, value]): Value => ({ name: own.has(name) ? `${name}_extracted` : name, value, from: parser || 'logfmt', ...(bracketed.has(name) && { stage: bracketParser(name) }) }))
+  const fields = [...pairs]
+    .map(([key, value]): Value => {
+      const name = own.has(key) ? `${key}_extracted` : key;
+      return { name, value, from: (!e.meta.pairs && parser) || 'logfmt', ...(values.get(key) !== value && searched(name)) };
+    })
     .filter((v) => !there.has(v.name) && own.get(v.name.replace(/_extracted$/, '')) !== v.value);
-  const access = list(Object.fromEntries(accessFields(e)), 'access').filter((v) => !there.has(v.name) && !own.has(v.name) && !values.has(v.name));
+  const access = list(Object.fromEntries(accessFields(e)), 'access').filter((v) => !there.has(v.name) && !own.has(v.name) && !pairs.has(v.name));
   return [...access, ...fields, ...parsed, ...known];
 }
+
+// titleOf returns the name of a value in menus and columns.
+export const titleOf = ({ name, path = '' }: Value) => (isSpelled(path) ? path : name);
 
 // stages lists the stages of the first pipeline in their order.
 function stages(text: string): SyntaxNode[] {
@@ -120,9 +129,6 @@ export function draw(text: string, v: Value, e?: Entry): string {
   const log = withParser(chartOf(text, e), v);
   return `avg_over_time(${log} | unwrap ${by ? `${by}(${v.name})` : v.name} | __error__="" [$__step]) by ()`;
 }
-
-// services are the labels that say where a line comes from.
-export const services = ['service_name', 'job', 'app', 'namespace', 'container'];
 
 // isIdentifier tells whether a value is one that follows a request through several services.
 export const isIdentifier = (value: string) => /^([0-9a-f]{16}|[0-9a-f]{32}|[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12})$/i.test(value);

@@ -1,11 +1,11 @@
 import { useState } from 'preact/hooks';
 import { Icon } from '../../icons/icon';
 import { logPart, selectorOf } from '../../logql';
+import services from '../../servicelabels.json';
 import { count } from '../../units';
 import { Note } from '../load';
 import { type Field, isGroup, isLabel, isMeasure, isOdd } from './catalogue';
 import type { Acts } from './choices';
-import { services } from './clicks';
 import { type Scope, useFields } from './fieldpick';
 import { Numbers } from './numbers';
 import { TopValues, useValues } from './values';

@@ -1,5 +1,6 @@
 // The fields of a JSON or logfmt line, with the names that the parsers of LogQL give them. The page finds them by itself, so
-// that they can be clicked and shown in columns before the query has a parser.
+// that they can be clicked and shown in columns before the query has a parser. Where a search reads a line otherwise than these
+// parsers, as in plain text, the store sends its pairs.
 import type { Entry } from '../../api';
 import { accessFields } from './access';
 
@@ -7,8 +8,8 @@ import { accessFields } from './access';
 // Inside an array, each is the JSON expression for it, as in "items[*].sku". opens and size describe an object or array.
 export interface Node { key: string; depth: number; name: string; path: string; each: string; value: string | null; opens: string; size: number }
 
-// values are what the parser extracts. arrays has the values in arrays by their name, and bracketed the pairs in brackets of plain text.
-export interface Fields { parser: 'json' | 'logfmt' | ''; values: Map<string, string>; nodes: Node[]; arrays: Map<string, string[]>; bracketed: Map<string, string> }
+// values are what the parser extracts. arrays has the values in arrays by their name.
+export interface Fields { parser: 'json' | 'logfmt' | ''; values: Map<string, string>; nodes: Node[]; arrays: Map<string, string[]> }
 
 const nameOf = (key: string, first: boolean) => {
   const name = key.trim().replace(/[^A-Za-z0-9_]/gu, '_');
@@ -73,17 +74,16 @@ function logfmt(line: string): Map<string, string> {
   return out.size > 1 || words === 1 || [...out.keys()].some((name) => name.length > 1) ? out : new Map();
 }
 
-// bracketed finds the pairs of plain text that the parser of logfmt reads with their brackets or punctuation, as in
-// "[trace_id=1f… span_id=2e…] for user=ann, at last".
-function bracketed(line: string): Map<string, string> {
-  const text = /^[\w.-]+=/.test(line) ? '' : line.slice(0, 2000).split('\n')[0];
-  const groups = text.match(/(?<![^\s\]])\[[^[\]"]*\]/g) ?? [];
-  const inside = groups.flatMap((group) => [...group.matchAll(/[[ ,]([A-Za-z_]\w*)=([^\s,\]]+)/g)]);
-  return new Map([...text.matchAll(/ ([A-Za-z_]\w*)=([^\s"'=(]+?)[,;:.)]+(?!\S)/g), ...inside].map(([, name, value]) => [name, value]));
-}
+// isSpelled tells whether a name has characters beyond ASCII, all of which LogQL writes as underscores.
+export const isSpelled = (name: string) => /[^\0-\x7f]/.test(name);
 
-// bracketParser is the stage that extracts such a pair.
-export const bracketParser = (name: string) => `| label_format ${name}=\`{{field "${name}"}}\``;
+// searched returns a label for a field that only a search reads properly, with the stage that sets this label. For a search
+// some names mean more than the field, unless they end in _extracted.
+export function searched(path: string) {
+  const name = nameOf(path.replace(/[^\0-\x7f]/gu, (c) => `u${c.codePointAt(0)!.toString(16)}`), true);
+  const typed = /^(service|service_name|level)$/i.test(name) ? `${path}_extracted` : path;
+  return { name, path, stage: `| label_format ${name}=\`{{field ${JSON.stringify(typed).replaceAll('`', '_')}}}\`` };
+}
 
 // fieldsOf finds the fields of a line. Nulls give no field, and of equal names the first one counts.
 export function fieldsOf(line: string): Fields {
@@ -94,7 +94,7 @@ export function fieldsOf(line: string): Fields {
     if (value === null || !name) continue;
     if (each) arrays.get(name)!.push(value); else if (!values.has(name)) values.set(name, value);
   }
-  return { parser: nodes.length ? 'json' : values.size ? 'logfmt' : '', values, nodes, arrays, bracketed: pairs ? bracketed(line) : new Map() };
+  return { parser: nodes.length ? 'json' : values.size ? 'logfmt' : '', values, nodes, arrays };
 }
 
 const known = new WeakMap<Entry, Fields>();
@@ -106,17 +106,20 @@ export function fieldsIn(e: Entry): Fields {
   return f;
 }
 
+// pairsIn returns the values that a search finds in an entry's line, apart from those in arrays.
+export const pairsIn = (e: Entry) => (e.meta.pairs ? new Map(Object.entries(e.meta.pairs)) : fieldsIn(e).values);
+
 // valueOf returns what an entry has under a name, wherever it came from. A parser adds "_extracted" to the name of a label.
 export function valueOf(e: Entry, name: string): string {
   const known = e.meta.parsed?.[name] ?? e.meta.structuredMetadata?.[name] ?? e.labels[name];
   if (known !== undefined) return known;
-  const { values, arrays, bracketed } = fieldsIn(e), own = name.replace(/_extracted$/, '');
-  return bracketed.get(own) ?? values.get(own) ?? arrays.get(own)?.join(', ') ?? accessFields(e).get(name) ?? '';
+  const { nodes, arrays } = fieldsIn(e), own = name.replace(/_extracted$/, '');
+  return pairsIn(e).get(own) ?? arrays.get(own)?.join(', ') ?? accessFields(e).get(name) ?? nodes.find((n) => n.path === own)?.value ?? '';
 }
 
 // namesOf lists all that an entry has a value for.
 export function namesOf(e: Entry): string[] {
-  const { values, arrays, bracketed } = fieldsIn(e);
+  const { arrays } = fieldsIn(e);
   return [e.labels, e.meta.parsed ?? {}, e.meta.structuredMetadata ?? {}].flatMap(Object.keys)
-    .concat([...values.keys(), ...bracketed.keys(), ...accessFields(e).keys()], [...arrays].filter(([, all]) => all.length).map(([name]) => name));
+    .concat([...pairsIn(e).keys(), ...accessFields(e).keys()], [...arrays].filter(([, all]) => all.length).map(([name]) => name));
 }

@@ -28,7 +28,7 @@ const top = 6;
 const byLines = (a: Counted, b: Counted) => b.lines - a.lines || (a.value < b.value ? -1 : 1);
 
 // countValues counts the lines of a field's values, and the errors among them.
-async function countValues(log: string, field: Field, times: Times, signal: AbortSignal) {
+export async function countValues(log: string, field: Field, times: Times, signal: AbortSignal) {
   const names = [field.name];
   const lines = isLabel(field)
     ? addMatcher(log, field.name, '!=', '')

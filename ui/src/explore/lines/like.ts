@@ -5,7 +5,7 @@ import { toLevel } from '../../level';
 import { parse, quote, selectorOf } from '../../logql';
 import { plain } from './ansi';
 import { accessFields } from '../fields/access';
-import { services } from '../fields/clicks';
+import services from '../../servicelabels.json';
 import { headOf, thrownBy } from './message';
 import { isBad } from '../charts/rise';
 

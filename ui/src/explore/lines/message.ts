@@ -1,7 +1,7 @@
 // What a line says: its message first, and the fields that stand quietly behind it.
 import type { Entry } from '../../api';
 import { toLevel } from '../../level';
-import { fieldsIn, type Fields } from '../fields/fields';
+import { fieldsIn, pairsIn, type Fields } from '../fields/fields';
 import { plain } from './ansi';
 import { attributesOf } from './attributes';
 import { headerOf } from './header';
@@ -45,7 +45,8 @@ export function saidBy(e: Entry): Said | null {
   if (said !== undefined) return said;
   const fields = fieldsIn(e), { parser, values } = fields;
   said = null;
-  if (structured(e.line, parser)) {
+  // A line that comes with pairs has more than the parser shows, such as keys in another script.
+  if (!e.meta.pairs && structured(e.line, parser)) {
     const name = messages.find((m) => values.get(m)) ?? '';
     const rest = listed(fields).filter(([n, v]) => n !== name && v !== '' && !(own.test(n) && (!/l(e?ve?)l|severity/.test(n) || toLevel(v) !== 'unknown')));
     said = { message: values.get(name) ?? '', name, rest: [...rest.filter(([n]) => !late.test(n)), ...rest.filter(([n]) => late.test(n))] };
@@ -93,7 +94,7 @@ const traceInText = /\btrace[_.-]?id"?\s*[=:]\s*"?([\w-]{8,})|\b00-([0-9a-f]{32}
 
 // traceOf returns the name and value of what follows a request through several services. A trace comes before a request.
 export function traceOf(e: Entry): [string, string] | null {
-  const all = { ...e.labels, ...Object.fromEntries([...fieldsIn(e).values, ...fieldsIn(e).bracketed]), ...e.meta.structuredMetadata, ...e.meta.parsed };
+  const all = { ...e.labels, ...Object.fromEntries(pairsIn(e)), ...e.meta.structuredMetadata, ...e.meta.parsed };
   const named = Object.entries(all).filter(([n]) => traceName.test(n)).map(([n, v]): [string, string] => [n, v.replace(/[,;\])].*/s, '')]);
   const inText: [string, string] = ['trace_id', traceInText.exec(e.line)?.slice(1).find(Boolean) ?? ''];
   return [...named.filter(([n]) => /trace/i.test(n)), inText, ...named].find(([, v]) => v.length >= 8 && !/^(0+|none|null)$/.test(v)) ?? null;

@@ -6,8 +6,8 @@ import { quote } from '../../logql';
 import { Name } from '../../parts';
 import { count } from '../../units';
 import { type Acts, valueChoices } from '../fields/choices';
-import { countBy, type Value, valuesOf } from '../fields/clicks';
-import { fieldsIn } from '../fields/fields';
+import { countBy, titleOf, type Value, valuesOf } from '../fields/clicks';
+import { fieldsIn, isSpelled, searched } from '../fields/fields';
 import type { Choice } from '../menu';
 import { plain } from './ansi';
 import { LineText } from './linetext';
@@ -23,15 +23,16 @@ interface Item {
   opens?: boolean;
 }
 
-const flat = (field: Value): Item => ({ key: field.name, depth: 0, text: field.value, field });
+const flat = (field: Value): Item => ({ key: titleOf(field), depth: 0, text: field.value, field });
 
 // itemsOf lists the fields of an entry, and its labels.
-function itemsOf(entry: Entry): Record<'Fields' | 'Labels', Item[]> {
+export function itemsOf(entry: Entry): Record<'Fields' | 'Labels', Item[]> {
   const { nodes, values, arrays } = fieldsIn(entry);
   const all = valuesOf(entry);
   const tree = nodes.map(({ key, depth, name, path, each, value, opens, size }): Item => {
     const item = { key, depth, text: value ?? 'null' };
     if (opens) return { ...item, text: opens === '[' ? `[${size}]` : `{${size}}`, opens: size > 0 };
+    if (value && !each && isSpelled(path)) return { ...item, field: { ...searched(path), value, from: 'json' } };
     if (value === null || (!each && values.get(name) !== value)) return item;
     // A label or attribute of this name stands for the field if it has the same value.
     const taken = all.find((v) => v.name === name && (v.from === 'label' || v.from === 'metadata'));
@@ -44,6 +45,7 @@ function itemsOf(entry: Entry): Record<'Fields' | 'Labels', Item[]> {
   // What the header of the panel says already comes last.
   const others = all
     .filter((v) => v.from !== 'label' && !inTree.has(`${v.name}=${v.value}`))
+    .filter((v) => v.from !== 'json')
     .filter((v) => v.from !== 'parsed' || !arrays.has(v.name))
     .sort((a, b) => Number(own.test(a.name)) - Number(own.test(b.name)));
   return { Fields: [...tree, ...others.map(flat)], Labels: all.filter((v) => v.from === 'label').map(flat) };
@@ -136,8 +138,8 @@ function Cell({ field, entry, acts, find, offer }: Props & { field: Value }) {
       <span class="acts">
         {filter('equal', 'Filter for value', '=')}
         {filter('equal-not', 'Filter out value', '!=')}
-        {button('columns-3', 'Toggle column', `Column ${path}`, () => acts.column(name), {
-          'aria-pressed': acts.columns.includes(name),
+        {button('columns-3', 'Toggle column', `Column ${path}`, () => acts.column(titleOf(field)), {
+          'aria-pressed': acts.columns.includes(titleOf(field)),
         })}
         {button('chart-column', `Count by ${path} over time`, `Count by ${path}`, () =>
           acts.apply((q) => countBy(q, field, entry)),

@@ -1,0 +1,11 @@
+// The parts of the page that offer clicks. As one module they are compiled once.
+export * from '../../src/api';
+export * from '../../src/explore/fields/catalogue';
+export { filterValue } from '../../src/explore/fields/clicks';
+export { namesOf, valueOf } from '../../src/explore/fields/fields';
+export { countValues } from '../../src/explore/fields/values';
+export { itemsOf } from '../../src/explore/lines/values';
+export { patternQuery } from '../../src/explore/patternquery';
+export { counted, loadNumber } from '../../src/explore/table/groups';
+export { logPart } from '../../src/logql';
+export * from '../../src/search/write';
