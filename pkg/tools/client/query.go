@@ -146,11 +146,21 @@ type Result struct {
 func (r *Result) Entries() []Entry { return entriesOf(r.Streams, r.categorized) }
 
 func entriesOf(streams []Stream, categorized bool) []Entry {
-	var out []Entry
+	total := 0
 	for _, s := range streams {
-		for _, e := range s.Values {
+		total += len(s.Values)
+	}
+
+	out := make([]Entry, 0, total)
+	for _, s := range streams {
+		for i, e := range s.Values {
 			e.Labels = s.Labels
-			if !categorized {
+			switch {
+			case categorized:
+			case i > 0 && maps.Equal(e.Metadata, s.Values[i-1].Metadata) && maps.Equal(e.Parsed, s.Values[i-1].Parsed):
+				// Most lines have the labels of the line before, and share its map.
+				e = Entry{Timestamp: e.Timestamp, Labels: out[len(out)-1].Labels, Line: e.Line}
+			default:
 				e = e.Uncategorized()
 			}
 			out = append(out, e)

@@ -152,6 +152,9 @@ func drop(page []client.Entry, seen map[entryKey]int) []client.Entry {
 	}
 	left := maps.Clone(seen)
 	return slices.DeleteFunc(slices.Clone(page), func(e client.Entry) bool {
+		if e.Timestamp != page[0].Timestamp {
+			return false // Pages overlap only in their first timestamp.
+		}
 		k := keyOf(e)
 		left[k]--
 		return left[k] >= 0
