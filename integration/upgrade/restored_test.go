@@ -69,7 +69,8 @@ const (
 
 func TestReleasedPatternsUnderLimits(t *testing.T) {
 	t.Parallel()
-	for _, limit := range []string{"max_query_bytes_read: 1MB", "max_querier_bytes_read: 1MB", "max_chunks_per_query: 2"} {
+	limits := []string{"max_query_bytes_read: 1MB", "max_querier_bytes_read: 1MB", "max_chunks_per_query: 2"}
+	for _, limit := range limits {
 		t.Run(limit, func(t *testing.T) {
 			o := newObserver(t)
 			p := o.start(oneTenant + "logstore: {mcp: {max_bytes_read: 0}}\nlimits_config: {" + limit + "}")

@@ -127,7 +127,8 @@ func TestSavedPatternsOfHiddenLines(t *testing.T) {
 		leader, cutOff := open(), loaded(t, savedText, open())
 		_, err = leader.Add(t.Context(), "acme", deletes.Params{Query: everything, Start: noon, End: noon + 1e9})
 		require.NoError(t, err)
-		require.NoError(t, leader.MergeEvents(t.Context(), leader.Requests("acme")[0].Parts, func() error { return nil }))
+		processed := leader.Requests("acme")[0].Parts
+		require.NoError(t, leader.MergeEvents(t.Context(), processed, func() error { return nil }))
 		require.NoError(t, cutOff.deps.Deletes.Refresh(t.Context()))
 
 		for _, s := range []*Service{cutOff, loaded(t, savedText, open())} {
