@@ -66,6 +66,7 @@ func TestGenericFields(t *testing.T) {
 	f(`{a="b", trace_id="7"}`, `plain`, `trace=7`)
 	f(`{a="b"}`, `msg="status=1" status=200 traceID="x y"`, `code=200,trace=x y`)
 	f(`{a="b"}`, `{"http":{"status":404},"span":{"trace":"z\u00e9"},"status":null}`, `code=404,trace=zé`)
+	f(`{a="b"}`, `msg="saw status=1" status=200, traceID=x`, `code=200,trace=x`)
 	f(`{a="b"}`, `status=`, ``)
 	f(`{a="b"}`, `status=5`, `code=1`, model.Pair{Name: "code", Value: "1"})
 	f(`{a="b"}`, `status=5`, `code=5,trace=m,traceID=m`, model.Pair{Name: "traceID", Value: "m"})

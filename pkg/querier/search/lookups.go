@@ -121,14 +121,6 @@ func (l *lookups) firstLines(search *searchexpr.Search) firstLines {
 // isField reports whether a term, which may be nil, is about an ordinary field.
 func isField(t *searchexpr.Term) bool { return t != nil && t.Kind == searchexpr.Field && t.Typed != "" }
 
-// within returns the result of a lookup in a part of the time range.
-func within[T any](l *lookups, part model.Interval, lookup func() T) T {
-	whole := l.interval
-	defer func() { l.interval = whole }()
-	l.interval = part
-	return lookup()
-}
-
 // findsText reports whether some line that matches all terms has a text as whole words, and in this case.
 func (l *lookups) findsText(text string, terms ...string) bool {
 	// A path may follow an address, but a path that goes on is another path.

@@ -48,6 +48,14 @@ func (a *adviser) checkTerms() {
 	}
 }
 
+// glance returns the lookups for a check without a reason: they read only the time range of the first lines. Their
+// errors get no note, since a limit may refuse the other reading of a term that is perfectly right.
+func (a *adviser) glance() *lookups {
+	l := a.lookups
+	l.interval = a.first.searched
+	return &l
+}
+
 func (a *adviser) checkServiceWord(n *searchexpr.Node, services func() []string) {
 	if len(n.Words) != 1 {
 		return
@@ -63,7 +71,7 @@ func (a *adviser) checkServiceWord(n *searchexpr.Node, services func() []string)
 // checkNegatedWord looks for lines that have the word with its sign, as in "rm -rf" or "404 NOT FOUND".
 func (a *adviser) checkNegatedWord(n *searchexpr.Node, others []string) {
 	text := a.text(n.Span)
-	if within(&a.lookups, a.first.searched, func() bool { return a.findsText(text, others...) }) {
+	if a.glance().findsText(text, others...) {
 		a.note("%s", searchexpr.NegationNote(text))
 		a.out.suggest(n.Span, searchexpr.Phrase(text))
 	}
@@ -190,12 +198,12 @@ func (c *check) checkAsText() {
 	}
 
 	// Programs write their fields with an equals sign or in JSON. A line that has the colon is a sign of text.
-	part := c.first.searched
+	look := c.glance()
 	hasText := func(line string) bool { return strings.Contains(line, text) }
 	if strings.HasPrefix(text, c.name()+":") && slices.ContainsFunc(c.first.lines, hasText) {
-		part = c.interval
+		look = &c.lookups
 	}
-	if within(&c.lookups, part, func() bool { return c.findsText(text, c.failing()...) }) {
+	if look.findsText(text, c.failing()...) {
 		c.note("%s is read as the field %s. Some lines have this text elsewhere: put it in quotes to match them.",
 			text, c.name())
 		c.out.suggest(whole, searchexpr.Phrase(text))
@@ -216,8 +224,7 @@ func (c *check) checkLooseMatch() {
 
 	// The word lets Bloom filters rule out blocks, which an expression that ignores case does not.
 	terms := c.failing(searchexpr.Phrase(text), c.name()+"=~"+searchexpr.Phrase("(?i)"+loose))
-	values := within(&c.lookups, c.first.searched, func() []string { return c.sample(c.term.Typed, 1, terms...) })
-	if len(values) > 0 {
+	if values := c.glance().sample(c.term.Typed, 1, terms...); len(values) > 0 {
 		c.note("The whole value of %s must match, and case matters.%s", c.name(), someValues(values))
 	}
 }

@@ -56,6 +56,8 @@ func TestPositionsOfTimes(t *testing.T) {
 		"08:15:01 Done", "08:15:01 Cleaning", "09:15:02 Log started: 2025-03-14  09:15:02", "09:15:02 Removing a",
 		"09:15:02 Purging a", "09:15:02 Done")
 	// A date in a message is not the time of a line.
+	checkText(t, `08:15:01 msg=a ts=2025-03-14T08:15:01Z`,
+		`08:15:02 msg="skipped ts=2025-03-14T07:00:00Z" ts=2025-03-14T08:15:02Z`)
 	checkText(t, "- a", "- b", "- the key expires 2025-03-14 08:15:01", "- c", "- d")
 	checkText(t, "2025-04-02T08:15:01Z 08:15:01 INFO order due 2025-03-14 10:00:00")
 }
