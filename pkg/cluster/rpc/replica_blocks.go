@@ -141,7 +141,7 @@ func (x *remoteIndex) Texts() (n int) {
 // Read implements logql.BlockIndex.
 func (x *remoteIndex) Read(ctx context.Context, blocks []int) (*chunk.Chunk, error) {
 	if x.content != nil {
-		c := &chunk.Chunk{Blocks: make([]chunk.Block, len(blocks))}
+		c := &chunk.Chunk{Blocks: make([]chunk.Block, len(blocks)), Sequence: x.content.Sequence}
 		for k, i := range blocks {
 			c.Blocks[k] = x.content.Blocks[i]
 		}

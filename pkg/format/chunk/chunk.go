@@ -52,6 +52,8 @@ type Header struct {
 	From, Through int64
 	// Labels are the stream's, sorted, without __name__.
 	Labels labels.Labels
+	// Sequence is Chunk.Sequence.
+	Sequence uint64
 }
 
 // Chunk is a sequence of blocks of one stream, sealed or not. It is immutable and safe for concurrent use.
@@ -65,6 +67,8 @@ type Chunk struct {
 	Fingerprint uint64
 	// From and Through bound the entries in milliseconds, both inclusive, as the envelope has them.
 	From, Through int64
+	// Sequence orders the chunks of a stream that have equal bounds (Position). Most chunks have 0.
+	Sequence uint64
 	// Version is that of the payload, 0 for a chunk that is still being built.
 	Version byte
 	// Encoding is the codec of the blocks of a chunk that was opened.

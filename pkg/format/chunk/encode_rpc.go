@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
+	"slices"
+	"strconv"
 
 	"logstore/internal/decbuf"
 	"logstore/pkg/format/compress"
@@ -17,6 +19,9 @@ import (
 //	uv number of symbol tables, each: uv number of strings, (uv length, bytes) each
 //	uv number of blocks, each: sv oldest, uv newest - oldest, uv entries, uv size, u8 flags, uv encoding, u32 checksum (little-endian),
 //	    uv symbol table counted from 1 or 0, uv length, bytes
+//
+// A last symbol table that no block refers to has the chunk's sequence number, in decimal. Members of earlier releases
+// ignore such a table, whereas they would reject a new field.
 
 const transferVersion = 1
 
@@ -32,6 +37,9 @@ func AppendTransfer(dst []byte, c *Chunk) ([]byte, error) {
 	tables, of, err := transferTables(c)
 	if err != nil {
 		return dst, err
+	}
+	if c.Sequence != 0 {
+		tables = append(tables, []string{strconv.FormatUint(c.Sequence, 10)})
 	}
 	dst = append(dst, transferVersion)
 	dst = binary.AppendUvarint(dst, uint64(len(tables)))
@@ -115,6 +123,12 @@ func OpenTransfer(b []byte) (*Chunk, error) {
 	}
 	if !r.Whole() {
 		return nil, fmt.Errorf("%w: transfer of %d bytes", ErrCorrupt, len(b))
+	}
+	if len(tables) > 0 {
+		last := tables[len(tables)-1]
+		if len(last.strings) == 1 && !slices.ContainsFunc(c.Blocks, func(b Block) bool { return b.Symbols == last }) {
+			c.Sequence, _ = strconv.ParseUint(last.strings[0], 10, 64) // Another text is no sequence number.
+		}
 	}
 	return c, nil
 }

@@ -43,6 +43,7 @@ func Open(data []byte) (*Chunk, error) {
 	return &Chunk{
 		Labels: h.Labels, Blocks: blocks, Tenant: h.Tenant, Fingerprint: h.Fingerprint, From: h.From, Through: h.Through,
 		Version: l.version, Encoding: l.enc, payloadAt: at, symbols: symbols,
+		Sequence: h.Sequence,
 	}, nil
 }
 
@@ -107,6 +108,7 @@ func readHeader(data []byte) (h Header, rest []byte, end int, err error) {
 		text, err = compress.Snappy.AppendDecompress(nil, data[4:stop], 0, maxHeader)
 		if err == nil {
 			h, err = parseHeader(text)
+			h.Sequence = readSequence(text)
 			return h, data[stop:], int(stop), err
 		}
 	}
@@ -177,7 +179,7 @@ func parseUsualHeader(text []byte) (h Header, usual bool) {
 	h.Fingerprint, h.Tenant = fingerprint, strings.Clone(until(`"`))
 	usual = until(`,"from":`) == "" && usual
 	from, through := until(`,"through":`), until(`,"metric":{`)
-	metric, encoding := until(`},"encoding":`), until("}\n")
+	metric, encoding := until(`},"encoding":`), strings.TrimRight(until(headerEnd), " \t")
 	if !usual || err != nil || rest != "" || encoding != "129" && encoding != "128" {
 		return h, false
 	}
@@ -213,7 +215,7 @@ func appendEnvelope(dst []byte, h *Header, salt uint64) ([]byte, error) {
 	if err != nil {
 		return dst, err
 	}
-	text = withSalt(text, salt)
+	text = withSalt(withSequence(text, h.Sequence), salt)
 	start := len(dst)
 	dst = append(dst, 0, 0, 0, 0)
 	if dst, err = compress.Snappy.AppendCompress(dst, text); err != nil {
@@ -251,7 +253,7 @@ func appendHeader(dst []byte, h *Header) ([]byte, error) {
 	}
 	dst = append(dst, `},"encoding":`...)
 	dst = strconv.AppendInt(dst, logsEncoding, 10)
-	return append(dst, "}\n"...), nil
+	return append(dst, headerEnd...), nil
 }
 
 func appendSeconds(dst []byte, ms int64) []byte {

@@ -27,9 +27,5 @@ func MarshalAvoiding(c *Chunk, opts Options, taken func(model.ChunkRef) bool) ([
 
 // withSalt puts the bits of a salt into a JSON header as white space, after the opening brace.
 func withSalt(header []byte, salt uint64) []byte {
-	var blanks []byte
-	for ; salt > 0; salt >>= 1 {
-		blanks = append(blanks, " \t"[salt&1])
-	}
-	return slices.Insert(header, 1, blanks...)
+	return slices.Insert(header, 1, blankBits(salt)...)
 }

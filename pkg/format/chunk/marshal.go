@@ -46,7 +46,11 @@ func Marshal(c *Chunk, opts Options) ([]byte, model.ChunkRef, error) {
 		first, last = min(first, blocks[i].MinTime), max(last, blocks[i].MaxTime)
 		size += len(blocks[i].data) + 64
 	}
-	h.From, h.Through = roundBounds(first, last)
+	at := NewPosition(first, last)
+	h.From, h.Through = at.From, at.Through
+	if at.StoresSequence() {
+		h.Sequence = c.Sequence
+	}
 	out, err := appendEnvelope(slices.Grow(opts.Buffer[:0], size+1024+64*c.Labels.Len()), h, opts.Salt)
 	if err != nil {
 		return nil, model.ChunkRef{}, err
