@@ -105,14 +105,12 @@ func (w *chunkWriter) open(ctx context.Context, name schema.ChunkName) (*chunk.C
 	return c, err
 }
 
-// encode returns the object and the name of a new chunk. like is a chunk of the stream that it replaces.
+// encode returns the object and the name of a new chunk. like is the first of the chunks that it replaces.
 func (w *chunkWriter) encode(
 	like *chunk.Chunk, b *chunk.Builder, opts chunk.Options,
 ) ([]byte, schema.ChunkName, error) {
-	n := b.Chunk()
-	n.Tenant, n.Fingerprint, n.Labels = like.Tenant, like.Fingerprint, like.Labels
 	opts.BlockSize = w.c.cfg.BlockSize
-	object, ref, err := chunk.MarshalAvoiding(n, opts, w.isKeyTaken)
+	object, ref, err := chunk.MarshalAvoiding(b.Replacing(like), opts, w.isKeyTaken)
 	if err != nil {
 		return nil, schema.ChunkName{}, fmt.Errorf("cannot write a new chunk for %s: %w", like.Tenant, err)
 	}

@@ -1,7 +1,6 @@
 package compactor
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -110,6 +109,9 @@ func (m *merger) mergeStream(ctx context.Context, stream int, keys []string) err
 		byFingerprint[name.Fingerprint] = append(byFingerprint[name.Fingerprint], sized)
 	}
 	for _, all := range byFingerprint {
+		if err := m.readSequences(ctx, all); err != nil {
+			return err
+		}
 		merged := map[schema.ChunkName]bool{}
 		for _, group := range groupSmall(all, int64(m.c.cfg.ChunkTarget)) {
 			for _, c := range group {
@@ -131,15 +133,42 @@ type sizedChunk struct {
 	name    schema.ChunkName
 	size    int64
 	written time.Time
+	// sequence is set by readSequences.
+	sequence uint64
+}
+
+func (c *sizedChunk) position() chunk.Position {
+	return chunk.Position{From: c.name.From, Through: c.name.Through, Sequence: c.sequence}
+}
+
+// readSequences reads the sequence numbers of the chunks whose bounds do not tell their order.
+func (m *merger) readSequences(ctx context.Context, all []sizedChunk) error {
+	withBounds := map[chunk.Position]int{}
+	for i := range all {
+		if at := all[i].position(); at.StoresSequence() {
+			withBounds[at]++
+		}
+	}
+	for i := range all {
+		if withBounds[all[i].position()] < 2 {
+			continue
+		}
+		c, err := m.open(ctx, all[i].name)
+		if err != nil {
+			return err
+		}
+		if c != nil {
+			all[i].sequence = c.Sequence
+		}
+	}
+	return nil
 }
 
 // groupSmall returns the small ones of some chunks, by time, in groups of at least two that are about full together. No
 // other chunk begins between those of a group: the new one would overlap it, and then counts must read the lines of
 // both.
 func groupSmall(all []sizedChunk, target int64) [][]sizedChunk {
-	slices.SortFunc(all, func(a, b sizedChunk) int {
-		return cmp.Or(cmp.Compare(a.name.From, b.name.From), cmp.Compare(a.name.Through, b.name.Through))
-	})
+	slices.SortStableFunc(all, func(a, b sizedChunk) int { return a.position().Compare(b.position()) })
 	var out [][]sizedChunk
 	var group []sizedChunk
 	size := int64(0)

@@ -193,7 +193,7 @@ func (i *Ingester) withoutCovered(
 	for k := range covers {
 		ref := covers[k].ref(c.Fingerprint)
 		cover, err := i.replicas.OpenCover(ctx, ref)
-		if err == nil && labels.Equal(cover.Labels, c.Labels) {
+		if err == nil && labels.Equal(cover.Labels, c.Labels) && !followsInSequence(cover, c) {
 			opened, rows = append(opened, cover), append(rows, newIndexRow(ref, c.Labels, cover))
 		} else {
 			i.log.Debug("chunk of a peer not used", "chunk", schema.ContentKey(ref), "err", err)
@@ -225,7 +225,7 @@ func (i *Ingester) subtract(
 	if err != nil || dropped == 0 {
 		return nil, 0, err
 	}
-	rest = &chunk.Chunk{Labels: c.Labels, Tenant: c.Tenant, Fingerprint: c.Fingerprint}
+	rest = &chunk.Chunk{Labels: c.Labels, Tenant: c.Tenant, Fingerprint: c.Fingerprint, Sequence: c.Sequence + 1}
 	for _, raw := range b.Chunk().Blocks {
 		sealed, err := chunk.Seal(raw, i.cfg.Encoding)
 		if err != nil {

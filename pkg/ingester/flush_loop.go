@@ -43,6 +43,7 @@ func (i *Ingester) flushDue(now time.Time) (standIns []*memChunk) {
 		for _, s := range empty {
 			s.mu.Lock()
 			if s.emptyLocked() {
+				i.newestForgotten.Store(max(i.newestForgotten.Load(), s.newest))
 				s.dead.Store(true)
 				sh.removeLocked(s)
 				i.metrics.streamsRemoved.WithLabelValues(s.tenant.name).Inc()

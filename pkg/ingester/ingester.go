@@ -164,6 +164,8 @@ type Ingester struct {
 	memorySignal, walSignal chan struct{}
 	// checkpointsLong is set if the log of checkpoints exceeds WALSize.
 	checkpointsLong atomic.Bool
+	// newestForgotten is the newest timestamp of the streams that have left memory. Only the flush loop raises it.
+	newestForgotten atomic.Int64
 	// hand is the stripe at which the next search for chunks to spill or flush begins (clock algorithm).
 	hand atomic.Int64
 
@@ -203,6 +205,7 @@ func New(cfg Config, deps Deps) (*Ingester, error) {
 	i.inflight.init()
 	i.inflightCheckpoints.init()
 	i.pages.init()
+	i.newestForgotten.Store(newestOfEarlierRuns(cfg.WALDir))
 	fs := deps.FS
 	if fs == nil {
 		fs = wal.OS

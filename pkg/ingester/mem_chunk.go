@@ -12,6 +12,8 @@ type memChunk struct {
 	// id is the stream's number, or an older number of the same labels for entries from a replay.
 	id    uint64
 	state chunkState
+	// sequence is chunk.Chunk.Sequence. It never changes.
+	sequence uint64
 	// opened and appended are clock times in nanoseconds.
 	opened, appended int64
 	// memory and head are the chunk's part of Ingester.memory and Ingester.heads.

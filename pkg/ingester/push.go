@@ -370,6 +370,7 @@ func (i *Ingester) openLocked(s *stream, id uint64, oldest, newest, now int64) *
 		i.closeChunkLocked(p, reasonForced)
 	}
 	p = i.newChunk(s, id, oldest, now)
+	p.sequence = i.nextSequenceLocked(s, oldest, now)
 	p.firstOfStream, s.hadChunk = !s.hadChunk, true
 	if late {
 		i.addLateLocked(s, p)

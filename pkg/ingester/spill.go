@@ -216,6 +216,7 @@ func (i *Ingester) assemble(p *memChunk, g *unspilled) (assembled, error) {
 	content := p.contentLocked()
 	s.mu.Unlock()
 	out := assembled{Chunk: &chunk.Chunk{Labels: s.whole(), Tenant: s.tenant.name, Blocks: content.blocks}, descriptions: content.descriptions}
+	out.Sequence = p.sequence
 	if len(content.fragments) == 0 && len(content.spilling) == 0 && len(content.small) == 0 {
 		return out, nil
 	}

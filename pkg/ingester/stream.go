@@ -37,6 +37,8 @@ type stream struct {
 	hadChunk bool
 	// lastSeq is the last assigned sequence number.
 	lastSeq uint64
+	// chunkSequence is the sequence number of the last new chunk (chunk_sequence.go).
+	chunkSequence uint64
 	// newest is the maximum appended timestamp, initially minTime. Much older entries are late and are added to chunks
 	// of their own, see late.go.
 	newest int64

@@ -92,8 +92,7 @@ func applyDeletes(filters []*deletes.Filter, c *chunk.Chunk) (rest *chunk.Chunk,
 	if err != nil || !ok || b.Entries() == 0 {
 		return nil, ref, nil, ok, err
 	}
-	n := b.Chunk()
-	n.Tenant, n.Fingerprint, n.Labels = c.Tenant, c.Fingerprint, c.Labels
+	n := b.Replacing(c)
 	object, ref, err = chunk.Marshal(n, chunk.Options{Encoding: c.Encoding, Version4: c.Version >= chunk.Version4})
 	if err == nil {
 		rest, err = chunk.OpenRef(object, ref)
