@@ -80,7 +80,7 @@ func (m *mask) apply(ctx context.Context, c *chunk.Chunk, touches func(block int
 }
 
 // removeMatches replaces a block by its entries that do not match. A block without a match stays compressed. The block
-// keeps its MinTime: lines with equal timestamps are ordered by their blocks, and this order must not change.
+// keeps its MinTime, so that it keeps its place where blocks are sorted by time.
 func removeMatches(m *Matcher, b *chunk.Block) error {
 	stored := &chunk.Chunk{Blocks: []chunk.Block{*b}}
 	if found, err := hasMatch(m, stored); !found || err != nil {

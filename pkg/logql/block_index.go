@@ -11,8 +11,8 @@ import (
 // BlockIndex has the blocks of a chunk as they were when it was requested, and reads some of them. It is safe for
 // concurrent use. It describes the blocks as they are stored: see Mask.
 type BlockIndex interface {
-	// Blocks has one element for each block, in no particular order. They belong to the BlockIndex. Blocks of which
-	// only the bounds are known are among them.
+	// Blocks has one element for each block, in the order in which entries of one timestamp have arrived. They belong
+	// to the BlockIndex. Blocks of which only the bounds are known are among them.
 	Blocks() []skipindex.Block
 	// Size returns chunk.Block.Size of a block, 0 if it is unknown.
 	Size(block int) int

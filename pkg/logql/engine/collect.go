@@ -28,16 +28,6 @@ type entry struct {
 	size int64
 }
 
-// entryPosition is the position of an entry in its stream: the first timestamp of its block, and its number in it.
-type entryPosition struct {
-	block int64
-	index int
-}
-
-func (p entryPosition) compare(o entryPosition) int {
-	return cmp.Or(cmp.Compare(p.block, o.block), cmp.Compare(p.index, o.index))
-}
-
 // entryBytes is about what an entry takes besides its line and labels.
 const entryBytes = 128
 
@@ -89,7 +79,7 @@ func (o order) directed(c int) int {
 
 // collector gathers the entries of a result. Only the query's own goroutine uses it, except for threshold.
 type collector interface {
-	// add takes the entries of one block, each once and in order.
+	// add takes the entries of one block, in order.
 	add(entries []entry) error
 	// settled is called when no later call of add has a better entry than the given time. It reports whether the result
 	// is complete.
@@ -115,6 +105,8 @@ type firstPositions struct {
 	first map[repeatKey]entryPosition
 	// moved is set once the place of an entry changed, until settle.
 	moved bool
+	// repeated is set once there was a duplicate.
+	repeated bool
 }
 
 func newPlaces() firstPositions { return firstPositions{first: map[repeatKey]entryPosition{}} }
@@ -125,6 +117,7 @@ func (e *entry) repeatKey() repeatKey { return repeatKey{e.stream, e.ts, e.hash}
 func (p *firstPositions) repeat(e *entry) bool {
 	key := e.repeatKey()
 	first, repeat := p.first[key]
+	p.repeated = p.repeated || repeat
 	if !repeat || e.place.compare(first) < 0 {
 		p.first[key] = e.place
 		p.moved = p.moved || repeat

@@ -17,8 +17,8 @@ import (
 // between equal timestamps.
 func TestCollectorsKeepTheOrderOfCopies(t *testing.T) {
 	st := &stream{labels: labels.FromStrings("app", "a")}
-	copied := func(block int64, index int, hash uint64) entry {
-		return entry{stream: st, ts: 100 + int64(hash/10), place: entryPosition{block, index}, hash: hash, line: "line"}
+	copied := func(block, index int32, hash uint64) entry {
+		return entry{stream: st, ts: 100 + int64(hash/10), place: entryPosition{block: block, index: index}, hash: hash, line: "line"}
 	}
 	// In the order of arrival: 1, 2 and 3 have one timestamp, 11 and 12 the next.
 	blocks := [][]entry{

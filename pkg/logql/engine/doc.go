@@ -13,7 +13,8 @@
 //
 // A log query reads the most promising data first. Chunks and blocks wait in a priority queue, ordered by the best time
 // that they can hold. The query ends when the result is full and nothing in the queue can be better than its worst
-// entry. So blocks need no merge. Entries are deduplicated where they are collected.
+// entry. So blocks need no merge. Entries are deduplicated where they are collected. Entries of one stream and
+// timestamp keep the order of their arrival (log_ties.go).
 //
 // A metric query needs no order. Each worker adds entries to the buckets of its own series. At the end the series of
 // all workers are merged, and windows are merged from buckets. Blocks of one stream that overlap in time are the

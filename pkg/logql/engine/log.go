@@ -22,6 +22,7 @@ type logItem struct {
 	edge, far int64
 	stream    *stream
 	chunk     *blockplan.Chunk
+	position  chunkPosition
 	// steps are nil for a chunk.
 	steps []blockplan.Step
 	// kept are the entries that may pass, by the number of the block. Other blocks have all of theirs.
@@ -30,8 +31,12 @@ type logItem struct {
 	lines int
 	// more is set if better blocks of the chunk are read before these.
 	more bool
-	// whole is set for a chunk that is known to have no block index.
+	// whole is set for a chunk that is opened without its block index.
 	whole bool
+	// needsSequence is set for a chunk whose position depends on its sequence number, which only its object has.
+	needsSequence bool
+	// allTies is set for a block that is read beyond the limit, to the end of a timestamp.
+	allTies bool
 	// ahead is set for an item that is opened beyond the few that are always allowed, with so many bytes of memory.
 	ahead bool
 	spare int32
@@ -89,6 +94,7 @@ type logRun struct {
 	stop           context.CancelFunc
 	pool           *workerPool
 	wave           logWave
+	cut            cutBlocks
 }
 
 // logOutcome is the result of a goroutine.
@@ -124,7 +130,8 @@ func (q *query) runLog(ctx context.Context, expr *syntax.LogQuery) (Value, error
 		chunks: logQueue{order: o}, blocks: logQueue{order: o}, outcomes: make(chan logOutcome),
 		columns: q.newColumnFilter(ctx, expr),
 	}
-	r.collector = newTopEntries(o, limit, &q.acct)
+	top := newTopEntries(o, limit, &q.acct)
+	r.collector = top
 	if q.p.Interval > 0 {
 		r.collector = newIntervalSampler(o, limit, q.p.Interval, &q.acct)
 	}
@@ -152,12 +159,7 @@ func (q *query) runLog(ctx context.Context, expr *syntax.LogQuery) (Value, error
 	}
 	r.chunks.items = make([]logItem, 0, total)
 	for _, s := range streams {
-		for i := range s.chunks {
-			c := &s.chunks[i]
-			item := logItem{stream: s, chunk: c}
-			item.edge, item.far = r.edgesOf(c.First, c.Last)
-			r.chunks.items = append(r.chunks.items, item)
-		}
+		r.chunks.items = r.appendChunks(r.chunks.items, s)
 	}
 	heap.Init(&r.chunks)
 	ctx, r.stop = context.WithCancel(ctx)
@@ -168,6 +170,9 @@ func (q *query) runLog(ctx context.Context, expr *syntax.LogQuery) (Value, error
 	defer r.pool.close()
 	defer r.endWave()
 	if err := r.run(ctx); err != nil {
+		return nil, err
+	}
+	if err := r.finishCut(ctx, &top.seen); err != nil {
 		return nil, err
 	}
 	return r.value(), nil
@@ -344,6 +349,9 @@ func (r *logRun) take(o *logOutcome) error {
 	_ = r.q.acct.hold(-o.reader.held) // releasing never fails, and the collector accounts for what it keeps
 	if err == nil {
 		err = r.collector.add(o.entries)
+	}
+	if err == nil && len(o.reader.unreadTies) > 0 {
+		err = r.noteCut(o)
 	}
 	clear(o.entries)
 	r.idle = append(r.idle, o.reader)

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"context"
+	"math"
 	"slices"
 	"sort"
 
@@ -22,6 +23,11 @@ type logReader struct {
 	sel     []int32
 	meta    []model.Pair
 	entries []entry
+	// distinct counts the entries without their copies.
+	distinct int
+	// unreadTies has the hashes of the entries that share the timestamp of the last entry, and that a backward query
+	// has not read because of its limit (cutBlocks).
+	unreadTies []uint64
 	// seen is how many entries of the last block were processed. The one at which reading stopped does not count: it
 	// may not have been refused by the query.
 	seen int
@@ -55,6 +61,7 @@ func (r *logReader) read(ctx context.Context, item logItem) ([]entry, error) {
 	}
 	defer r.slot.Release()
 	r.seen, r.held, r.made, r.last = 0, 0, 0, nil
+	r.distinct, r.unreadTies = 0, r.unreadTies[:0]
 	clear(r.counted)
 	r.batch = chunk.GetBatch()
 	defer func() {
@@ -80,8 +87,11 @@ func (r *logReader) read(ctx context.Context, item logItem) ([]entry, error) {
 	r.entries = r.entries[:0]
 	r.dupes.reset()
 	limit := r.run.collector.perBlock()
+	if item.allTies {
+		limit = math.MaxInt // The threshold ends the reading.
+	}
 	backward := model.Direction(r.run.order) == model.Backward
-	for n := firstRun; from < to && len(r.entries) < limit; n = min(2*n, maxRun) {
+	for n := firstRun; from < to; n = min(2*n, maxRun) {
 		low, high := from, min(from+n, to)
 		if backward {
 			low, high = max(to-n, from), to
@@ -109,7 +119,7 @@ func (r *logReader) read(ctx context.Context, item logItem) ([]entry, error) {
 		}
 		r.seen += high - low
 	}
-	acct.passed.Add(int64(len(r.entries)))
+	acct.passed.Add(int64(r.distinct))
 	return r.entries, r.slot.Err()
 }
 
@@ -135,6 +145,7 @@ func (r *logReader) take(item logItem, limit int) (stopped int, err error) {
 	bound := r.bound.get(item.stream, func() *pipeline.Stream { return r.run.pipe.ForStream(item.stream.labels).WithSlot(r.slot) })
 	threshold := r.run.collector.threshold()
 	kept := item.kept[item.steps[0].Number]
+	backward := model.Direction(r.run.order) == model.Backward
 	for _, index := range r.sel {
 		i := int(index)
 		if !kept.has(i) {
@@ -144,7 +155,9 @@ func (r *logReader) take(item logItem, limit int) (stopped int, err error) {
 		if r.run.order.better(threshold, ts) {
 			return i, nil
 		}
-		if r.dupes.repeated(r.batch, i) {
+		// A backward query meets the first copy last, and the collector needs the position of that copy.
+		repeat := r.dupes.repeated(r.batch, i)
+		if repeat && !backward {
 			continue
 		}
 		r.meta = r.meta[:0]
@@ -164,10 +177,16 @@ func (r *logReader) take(item logItem, limit int) (stopped int, err error) {
 			r.held, r.made = r.held+r.made, 0
 		}
 		r.entries = append(r.entries, entry{
-			stream: item.stream, ts: ts, place: entryPosition{item.steps[0].Block.MinTime, i},
+			stream: item.stream, ts: ts, place: entryPosition{item.position, int32(item.steps[0].Number), index},
 			hash: r.dupes.hash(entryRef{r.batch, i}), line: string(line), res: res, size: size,
 		})
-		if len(r.entries) == limit {
+		if !repeat {
+			r.distinct++
+		}
+		if r.distinct == limit {
+			for k := i - 1; backward && k >= 0 && r.batch.Ts[k] == ts; k-- {
+				r.unreadTies = append(r.unreadTies, r.dupes.hash(entryRef{r.batch, k}))
+			}
 			return i, nil
 		}
 	}
