@@ -160,7 +160,7 @@ func (t *tail) showMissed(ctx context.Context, id string, streams engine.Streams
 	slices.SortStableFunc(all, func(a, b entry) int { return cmp.Compare(b.push.Timestamp, a.push.Timestamp) })
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	now := time.Now()
+	now, waited := time.Now(), len(t.waiting)
 	for i := range all {
 		e := &all[i]
 		if t.repeatedLocked(e.stream.key, &e.push) {
@@ -173,6 +173,7 @@ func (t *tail) showMissed(ctx context.Context, id string, streams engine.Streams
 		limit--
 		t.addLocked(e.stream, &e.push, now)
 	}
+	slices.Reverse(t.waiting[waited:]) // Entries of one timestamp are sent in the order in which they wait.
 	if found >= most {
 		t.dropLocked(t.named(), oldest) // there may be more before it
 	}

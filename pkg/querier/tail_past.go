@@ -9,6 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/prometheus/prometheus/model/labels"
+
 	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/model"
@@ -44,7 +46,7 @@ func (q *Querier) sendPast(ctx context.Context, t *tail, send func(*TailFrame) e
 	return sendEntries(t.release(time.Now().Add(-t.request.Delay), nil), nil, send)
 }
 
-// findPast returns the newest entries from start on, those of clocks that are ahead included.
+// findPast returns the newest entries from start on, oldest first, those of clocks that are ahead included.
 func (q *Querier) findPast(ctx context.Context, t *tail, start int64, limit int) ([]tailEntry, []string, error) {
 	end := q.now().UnixNano() + 1
 	for _, id := range t.tenants {
@@ -57,7 +59,7 @@ func (q *Querier) findPast(ctx context.Context, t *tail, start int64, limit int)
 	}
 	res, err := q.Query(ctx, engine.Params{
 		Text: t.request.Text, Expr: t.request.Expr, Start: start, End: max(end, start+1), Step: time.Minute, Direction: model.Backward,
-		Limit: limit, Categorize: t.request.Categorize,
+		Limit: limit, Categorize: t.request.Categorize, Origins: true,
 	})
 	if err != nil {
 		return nil, nil, err
@@ -69,6 +71,15 @@ func (q *Querier) findPast(ctx context.Context, t *tail, start int64, limit int)
 			found = append(found, tailEntry{labels: s.Labels, entry: e})
 		}
 	}
+	// The labels of the result may part the entries of one stream, so their origins say which came first.
+	slices.SortFunc(found, func(a, b tailEntry) int {
+		x, y := &a.entry, &b.entry
+		return cmp.Or(
+			cmp.Compare(x.Timestamp, y.Timestamp),
+			labels.Compare(x.Origin.Stream, y.Origin.Stream),
+			cmp.Compare(y.Origin.Rank, x.Origin.Rank),
+		)
+	})
 	return found, res.Warnings, nil
 }
 

@@ -1,6 +1,7 @@
 package querier
 
 import (
+	"hash/maphash"
 	"sync"
 	"testing"
 	"time"
@@ -8,6 +9,8 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/assert"
 
+	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/push/wire"
 )
 
@@ -32,4 +35,20 @@ func TestTakeWhatCameTogether(t *testing.T) {
 		}
 		writer.Wait()
 	}
+}
+
+// TestMissedTiesKeepTheirOrder shows missed entries of one timestamp, which a backward query has found.
+func TestMissedTiesKeepTheirOrder(t *testing.T) {
+	pipe, err := pipeline.Build(nil)
+	assert.NoError(t, err)
+	reader := &tail{pipe: pipe, streams: map[tailKey]*tailStream{}, seed: maphash.MakeSeed()}
+	found := engine.Streams{{Entries: []engine.LogEntry{{Line: "c"}, {Line: "b"}, {Line: "a"}}}}
+	_, err = reader.showMissed(t.Context(), "x", found, 2, 10)
+	assert.NoError(t, err)
+
+	var lines []string
+	for _, e := range reader.waiting {
+		lines = append(lines, string(e.line))
+	}
+	assert.Equal(t, []string{"b", "c"}, lines)
 }

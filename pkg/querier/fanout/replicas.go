@@ -1,6 +1,7 @@
 package fanout
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -10,9 +11,9 @@ import (
 	"logstore/pkg/logql"
 )
 
-// replicatedChunk is what members have of one stream in memory: one chunk that was or is being flushed, or all that
-// have no key yet. Replicas that got the same pushes have the same blocks. These are deduplicated, and read from this
-// process if it has them.
+// replicatedChunk is what members have of one stream in memory: one chunk that was or is being flushed, or chunks that
+// have no key yet and overlap. Replicas that got the same pushes have the same blocks. These are deduplicated, and read
+// from this process if it has them.
 type replicatedChunk struct {
 	logql.Unindexed
 	key         string
@@ -33,7 +34,7 @@ func (m *Members) joinReplicas(chunks []logql.LazyChunk) []logql.LazyChunk {
 	if !slices.ContainsFunc(chunks, isRemote) {
 		return chunks
 	}
-	var open *replicatedChunk
+	var own, remote []logql.LazyChunk
 	left := chunks[:0]
 	for _, p := range chunks {
 		switch {
@@ -46,15 +47,55 @@ func (m *Members) joinReplicas(chunks []logql.LazyChunk) []logql.LazyChunk {
 				joined.AddOther(other)
 			}
 			left = append(left, joined)
+		case isRemote(p):
+			remote = append(remote, p)
 		default:
-			if open == nil {
-				open = &replicatedChunk{described: m.described}
-				left = append(left, open)
-			}
-			open.add(p)
+			own = append(own, p)
 		}
 	}
+
+	// The order of blocks is the order of entries with one timestamp, so a replica that has begun late follows the others.
+	keyless := slices.Concat(own, remote)
+	slices.SortStableFunc(keyless, func(a, b logql.LazyChunk) int {
+		firstA, lastA := a.Bounds()
+		firstB, lastB := b.Bounds()
+		return cmp.Or(cmp.Compare(firstA, firstB), cmp.Compare(lastA, lastB))
+	})
+	for len(keyless) > 0 {
+		n := countReplicas(keyless)
+		joined := &replicatedChunk{described: m.described}
+		for _, p := range keyless[:n] {
+			joined.add(p)
+		}
+		left, keyless = append(left, joined), keyless[n:]
+	}
 	return left
+}
+
+// countReplicas returns how many of some sorted chunks, from the first one on, are taken for replicas of each other.
+// Chunks that follow each other are not joined: a chunk that has a key already may belong between them.
+func countReplicas(chunks []logql.LazyChunk) int {
+	begin, end := chunks[0].Bounds()
+	for n := 1; n < len(chunks); n++ {
+		first, last := chunks[n].Bounds()
+		switch {
+		case first < end:
+			end = max(end, last)
+		case first != begin || last != end:
+			return n
+		case memberOf(chunks[n]) == memberOf(chunks[n-1]):
+			return 1 // One timestamp fills several chunks, and their bounds do not tell which are replicas.
+		}
+	}
+	return len(chunks)
+}
+
+// memberOf returns the ID of the member that has a chunk. It is empty for this process.
+func memberOf(p logql.LazyChunk) string {
+	if remote, ok := p.(*memberChunk); ok {
+		return remote.member.ID
+	}
+	return ""
 }
 
 // isRemote reports whether a chunk is read from another member.
@@ -69,18 +110,14 @@ func isReplica(p logql.LazyChunk) bool {
 	return ok
 }
 
-// add adds a replica. Those of this process are first, as they are read without a remote call.
+// add adds a replica.
 func (p *replicatedChunk) add(c logql.LazyChunk) {
 	first, last := c.Bounds()
 	if len(p.chunks) == 0 {
 		p.first, p.last = first, last
 	}
 	p.first, p.last = min(p.first, first), max(p.last, last)
-	if isRemote(c) {
-		p.chunks = append(p.chunks, c)
-	} else {
-		p.chunks = slices.Insert(p.chunks, 0, c)
-	}
+	p.chunks = append(p.chunks, c)
 }
 
 // AddOther adds another replica, or the chunk in the bucket.
@@ -192,6 +229,12 @@ func (x *replicatedIndex) add(r replica, known map[chunk.BlockID]int) {
 			if x.others == nil {
 				x.others = map[int][]blockPlace{}
 			}
+			if r.member == nil && x.replicas[x.places[k].replica].member != nil { // Reading it here saves a call.
+				x.places[k], at = at, x.places[k]
+				if b.Unique {
+					x.blocks[k] = b
+				}
+			}
 			x.others[k] = append(x.others[k], at)
 			continue
 		}
@@ -233,6 +276,7 @@ func (x *replicatedIndex) Texts() (n int) {
 // replica are empty, and the answer has a warning.
 func (x *replicatedIndex) Read(ctx context.Context, blocks []int) (*chunk.Chunk, error) {
 	out := chunk.Placeholder(len(blocks))
+	out.Sequence = chunk.LastSequence
 	for n, r := range x.replicas {
 		var at, numbers []int
 		for k, i := range blocks {
@@ -246,6 +290,7 @@ func (x *replicatedIndex) Read(ctx context.Context, blocks []int) (*chunk.Chunk,
 		c, err := r.Read(ctx, numbers)
 		switch {
 		case err == nil:
+			out.Sequence = min(out.Sequence, c.Sequence)
 			for k, i := range at {
 				out.Blocks[i] = c.Blocks[k]
 				if !x.blocks[blocks[i]].Unique && c.Blocks[k].Compressed() {

@@ -72,7 +72,7 @@ func (p *memoryChunk) Read(_ context.Context, blocks []int) (*chunk.Chunk, error
 		return nil, errors.New("the member fails")
 	}
 	p.read += len(blocks)
-	c := &chunk.Chunk{}
+	c := &chunk.Chunk{Sequence: p.chunk.Sequence}
 	for _, i := range blocks {
 		c.Blocks = append(c.Blocks, p.chunk.Blocks[i])
 	}
@@ -250,4 +250,32 @@ func TestMemberStopsMeanwhile(t *testing.T) {
 	require.NoError(t, err)
 	require.Nil(t, index)
 	require.Equal(t, []string{"line 1", "line 2", "line 3"}, linesOf(t, chunks))
+}
+
+// TestReplicasKeepTheOrderOfBlocks has a replica in this process that has begun late, and a chunk of late entries.
+func TestReplicasKeepTheOrderOfBlocks(t *testing.T) {
+	late, own, other := chunkOf(t, []int{1}, 3), chunkOf(t, []int{13, 14, 15}, 3), chunkOf(t, []int{10, 11, 12, 13, 14, 15}, 3)
+	chunks := selectOf(t, membersOf([][]logql.LazyChunk{{late, own}, {other}}, nil), &logql.FetchStats{})
+	require.Len(t, chunks, 2)
+	c, err := chunks[1].Open(t.Context())
+	require.NoError(t, err)
+	require.True(t, c.Ordered())
+	require.Equal(t, []int{1, 1}, []int{own.read, other.read}, "the common block is read here")
+}
+
+// TestChunksOfOneTimestampStayApart has a member that still holds a chunk which this process has flushed.
+func TestChunksOfOneTimestampStayApart(t *testing.T) {
+	numbered := func(sequence uint64) *memoryChunk {
+		c := chunkOf(t, []int{1}, 3)
+		c.chunk.Sequence = sequence
+		return c
+	}
+	members := membersOf([][]logql.LazyChunk{{numbered(4)}, {numbered(2), numbered(4)}}, nil)
+	var sequences []uint64
+	for _, p := range selectOf(t, members, &logql.FetchStats{}) {
+		c, err := p.Open(t.Context())
+		require.NoError(t, err)
+		sequences = append(sequences, c.Sequence)
+	}
+	require.Equal(t, []uint64{4, 2, 4}, sequences)
 }
