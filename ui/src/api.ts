@@ -114,9 +114,12 @@ export async function queryRange(p: QueryParams, tags: string, signal?: AbortSig
 // byTime compares nanosecond times, which are strings of digits of equal length in this century.
 const byTime = (a: Entry, b: Entry) => (a.ts.length - b.ts.length) || (a.ts < b.ts ? -1 : a.ts > b.ts ? 1 : 0);
 
+// flatten merges streams into one list. forward is the direction of the list, and of the values of each stream. Lines of
+// one timestamp keep their order.
 export function flatten(streams: { stream: Labels; values: [string, string, EntryMeta?][] }[], forward: boolean): Entry[] {
   const out: Entry[] = [];
   for (const s of streams) for (const [ts, line, meta] of s.values) out.push({ ts, line, labels: s.stream, meta: meta ?? {}, id: ts });
+  if (!forward) out.reverse();
   out.sort(byTime);
   // Lines keep their id when the query changes, mostly, so that what is open stays open.
   for (let i = 1, same = 0; i < out.length; i++) if ((same = out[i].ts === out[i - 1].ts ? same + 1 : 0)) out[i].id = `${out[i].ts}-${same}`;

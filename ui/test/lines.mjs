@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { source } from '../e2e/source.mjs';
 
+const { flatten } = await source('api.ts');
 const { saidBy, traceOf } = await source('explore/lines/message.ts');
 const { allLines, linesAround } = await source('explore/lines/pages.ts');
 
@@ -63,6 +64,13 @@ test('pages have each line once, or say that they do not', async () => {
   const [lines, warnings] = await pages([1, 2, 2, 2, 2, 2, 3], 'forward');
   assert.deepEqual(lines, [0, 1, 2, 3, 4, 6]);
   assert.match(warnings[0], /some may be missing/);
+});
+
+test('lines of one timestamp keep the order of the answer', () => {
+  const values = ['1a', '2b', '2c', '2d', '3e'].map((text) => [...text]);
+  const forward = flatten([{ stream: {}, values }], true);
+  assert.equal(forward.map((e) => e.line).join(''), 'abcde');
+  assert.deepEqual(flatten([{ stream: {}, values: values.toReversed() }], false), forward.toReversed());
 });
 
 test('the lines around an instant are in the order of the list', async () => {

@@ -53,7 +53,7 @@ export class Tail {
   }
 
   private frame(f: any) {
-    const all = flatten(f.streams ?? [], false), { resumed } = this;
+    const all = flatten(f.streams ?? [], true).reverse(), { resumed } = this;
     const unknown = resumed ? all.filter((e) => !resumed.known.has(identityOf(e))) : all;
     if (resumed) {
       resumed.met ||= unknown.length < all.length;

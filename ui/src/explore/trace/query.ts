@@ -37,6 +37,8 @@ export async function loadTrace(
   const seen = new Set(inText.entries.map(identityOf));
   const others = inMetadata.entries.filter((entry) => !seen.has(identityOf(entry)));
   const entries = [...inText.entries, ...others.map((entry): Entry => ({ ...entry, id: `m${entry.id}` }))];
+  // The time axis runs forward, also for lines of one timestamp.
+  if (params.direction !== 'forward') entries.reverse();
   const warnings = [...new Set(answers.flatMap((answer) => answer.warnings))];
   return { answer: { ...inText, entries, warnings }, left: answers.some((a) => a.entries.length >= params.limit!) };
 }
