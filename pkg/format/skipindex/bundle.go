@@ -193,30 +193,16 @@ type bundleRow struct {
 
 // OpenBundle decodes the directory of a tenant's bundle. middle are the bundle's bytes from its directory on.
 func OpenBundle(middle []byte, tenant string) (*Bundle, error) {
-	if len(middle) < frontSize {
-		return nil, errShort
+	directory, version, err := cutDirectory(middle, bundleMagic, bundleVersion2, BundleVersion)
+	if err != nil {
+		return nil, err
 	}
-	version := middle[len(bundleMagic)]
-	if string(middle[:len(bundleMagic)]) != bundleMagic || version != BundleVersion && version != bundleVersion2 {
-		return nil, fmt.Errorf("%w: directory of a bundle begins with %q", ErrCorrupt, middle[:len(bundleMagic)+1])
-	}
-	length := binary.BigEndian.Uint32(middle[len(bundleMagic)+1:])
-	if length > math.MaxInt32-frontSize-4 {
-		return nil, fmt.Errorf("%w: bundle with a directory of %d bytes", ErrCorrupt, length)
-	}
-	end := frontSize + int(length)
-	if len(middle) < end+4 {
-		return nil, errShort
-	}
-	if sumOf(middle[:end]) != binary.BigEndian.Uint32(middle[end:]) {
-		return nil, fmt.Errorf("%w: checksum of the directory of a bundle", ErrCorrupt)
-	}
-	owner, rest, ok := cutSection(middle[frontSize:end])
+	owner, rest, ok := cutSection(directory)
 	if ok && string(owner) != tenant {
 		return nil, fmt.Errorf("%w: bundle of tenant %q", ErrForeign, owner)
 	}
 	p := &Bundle{tenant: tenant}
-	if !ok || !p.readRows(rest, version) || !p.place(uint64(end+4)) {
+	if !ok || !p.readRows(rest, version) || !p.place(uint64(frontSize+len(directory)+4)) {
 		return nil, fmt.Errorf("%w: bad directory of a bundle", ErrCorrupt)
 	}
 	return p, nil

@@ -68,8 +68,8 @@ type ChunkIndex struct {
 
 	// filter is the filter of the whole chunk (chunk_filter.go). In each zone it precedes those of the blocks.
 	filter filter
-	// zones are shared by all filters of a skip index that a Decoder has returned. Otherwise they are nil.
-	zones *strips
+	// decoded is set if a Decoder has returned the skip index. All its filters then share filter.strips.
+	decoded bool
 	// fields is nil if no block has any.
 	fields *storedFields
 }
@@ -113,8 +113,8 @@ func (o *ChunkIndex) Append(dst []byte) []byte {
 
 // appendZone appends one zone of the filters of the chunk and of its blocks.
 func (o *ChunkIndex) appendZone(dst []byte, z int) []byte {
-	if o.zones != nil {
-		return append(dst, o.zones[z]...)
+	if o.decoded {
+		return append(dst, o.filter.strips[z]...)
 	}
 	dst = append(dst, o.filter.zone(z)...)
 	for i := range o.Blocks {

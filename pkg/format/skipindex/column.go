@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"hash/maphash"
 	"slices"
-	"unsafe"
 )
 
 // Column has the values that a name of metadata or a field has in the entries of a block. All columns have one
@@ -40,7 +39,7 @@ func (c *Column) DecodeValues(data []byte) (rest []byte, ok bool) {
 		if value, rest, ok = cutSection(rest); !ok {
 			return nil, false
 		}
-		c.Values = append(c.Values, unsafe.String(unsafe.SliceData(value), len(value)))
+		c.Values = append(c.Values, view(value))
 	}
 	return rest, true
 }
@@ -155,7 +154,7 @@ func (b *ColumnBuilder) Values() int { return len(b.spans) }
 func (b *ColumnBuilder) Value(number int) string {
 	s := b.spans[number-1]
 	value := b.text[s.from:s.to]
-	return unsafe.String(unsafe.SliceData(value), len(value))
+	return view(value)
 }
 
 // DictionaryBytes returns the encoded size of the values.

@@ -61,7 +61,7 @@ func (d *Decoder) OpenParts(b *Bytes, parts Parts, ref model.ChunkRef) (*ChunkIn
 
 // openHead decodes the front and the directory.
 func (d *Decoder) openHead(data []byte, ref model.ChunkRef) error {
-	directory, version, err := cutDirectory(data)
+	directory, version, err := cutDirectory(data, magic, version3, Version)
 	if err != nil {
 		return err
 	}
@@ -92,13 +92,14 @@ func (d *Decoder) openHead(data []byte, ref model.ChunkRef) error {
 	return nil
 }
 
-// cutDirectory returns the directory of a skip index, having verified its checksum.
-func cutDirectory(data []byte) (directory []byte, version byte, err error) {
+// cutDirectory returns the directory of a skip index or a bundle, having verified its checksum. The data must begin
+// with the prefix and a version from oldest through newest.
+func cutDirectory(data []byte, prefix string, oldest, newest byte) (directory []byte, version byte, err error) {
 	if len(data) < frontSize {
 		return nil, 0, errShort
 	}
-	version = data[len(magic)]
-	if string(data[:len(magic)]) != magic || version > Version || version < version3 {
+	version = data[len(prefix)]
+	if string(data[:len(prefix)]) != prefix || version > newest || version < oldest {
 		return nil, 0, fmt.Errorf("%w: it begins with %q", ErrCorrupt, data[:5])
 	}
 
@@ -172,7 +173,7 @@ func (d *Decoder) attachZones(b *Bytes, parts Parts) error {
 	}
 
 	o := &d.index
-	o.zones = &d.zones
+	o.decoded = true
 	o.filter.strips, o.filter.ofChunk = &d.zones, true
 	o.shareFilter()
 	at := o.filter.size

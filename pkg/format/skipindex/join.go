@@ -10,7 +10,7 @@ func (o *ChunkIndex) Join(r Cached) bool {
 		return false
 	}
 
-	r.strips(o.zones)
+	r.strips(o.filter.strips)
 	at, _ := r.rows()
 	for i := range o.Blocks {
 		b := &o.Blocks[i]
