@@ -259,9 +259,6 @@ func (c *Compactor) finishRequests(ctx context.Context, tables []*table, rules *
 		if err := c.deleteFromOrphans(ctx, tenant, filters, tables); err != nil {
 			return err
 		}
-		if err := c.deleteFromExpired(ctx, tenant, filters); err != nil {
-			return err
-		}
 		finished[tenant] = filters
 		for _, f := range filters {
 			done = append(done, f.Part)
@@ -269,6 +266,9 @@ func (c *Compactor) finishRequests(ctx context.Context, tables []*table, rules *
 	}
 	if len(done) == 0 {
 		return nil
+	}
+	if err := c.deleteFromExpired(ctx, finished); err != nil {
+		return err
 	}
 	if err := c.eraseSkipIndexes(ctx, finished, tables, map[string]bool{}); err != nil {
 		return err

@@ -63,9 +63,9 @@ func (r *rescue) restorable(ctx context.Context, chunks []expiredChunk) ([]expir
 	return append(unchanged, replacements...), err
 }
 
-// clean applies delete requests to the chunks that may still come back, and stores the replacements.
+// clean applies delete requests, by tenant, to the chunks that may still come back, and stores the replacements.
 func (r *rescue) clean(
-	ctx context.Context, chunks []expiredChunk, due []*deletes.Filter,
+	ctx context.Context, chunks []expiredChunk, due map[string][]*deletes.Filter,
 ) (unchanged, replacements []expiredChunk, err error) {
 	if err := r.gone.load(ctx); err != nil {
 		return nil, nil, err
@@ -84,7 +84,7 @@ func (r *rescue) clean(
 		if err != nil {
 			return err
 		}
-		rest, err := r.replace(ctx, e, slices.Concat(due, c.missedRequests(e.name, object)))
+		rest, err := r.replace(ctx, e, slices.Concat(due[e.name.Tenant], c.missedRequests(e.name, object)))
 		if err != nil {
 			return err
 		}
@@ -117,7 +117,7 @@ func (r *rescue) replace(ctx context.Context, e expiredChunk, filters []*deletes
 	if len(filters) == 0 && !condemned {
 		return nil, nil
 	}
-	return r.writer.replace(ctx, e.name, filters, condemned)
+	return r.writer.replace(ctx, rewriteRequest{name: e.name, filters: filters, newKey: condemned})
 }
 
 func (c *expiredChunk) concerns(f *deletes.Filter) bool {
@@ -132,27 +132,27 @@ func (r *rescue) commit(ctx context.Context) error {
 	return withdrawMarks(ctx, r.writer.bucket, r.writer.marksKeys)
 }
 
-// deleteFromExpired applies delete requests of one tenant to the tenant's expired chunks.
-func (c *Compactor) deleteFromExpired(ctx context.Context, tenant string, filters []*deletes.Filter) error {
+// deleteFromExpired applies delete requests, by tenant, to the expired chunks.
+func (c *Compactor) deleteFromExpired(ctx context.Context, filters map[string][]*deletes.Filter) error {
 	records, err := c.listRecords(ctx)
 	if err != nil {
 		return err
 	}
 	gone := &replacedChunks{c: c}
 	for _, record := range records {
-		if err := c.deleteFromRecord(ctx, record, tenant, filters, gone); err != nil {
-			return fmt.Errorf("cannot apply delete requests to the expired chunks of %s: %w", tenant, err)
+		if err := c.deleteFromRecord(ctx, record, filters, gone); err != nil {
+			return fmt.Errorf("cannot apply delete requests to expired chunks: %w", err)
 		}
 	}
 	return nil
 }
 
 func (c *Compactor) deleteFromRecord(
-	ctx context.Context, record expiryRecord, tenant string, filters []*deletes.Filter, gone *replacedChunks,
+	ctx context.Context, record expiryRecord, filters map[string][]*deletes.Filter, gone *replacedChunks,
 ) error {
 	chunks, err := c.readRecord(ctx, record)
 	chunks = slices.DeleteFunc(chunks, func(e expiredChunk) bool {
-		return e.name.Tenant != tenant || !slices.ContainsFunc(filters, e.concerns)
+		return !slices.ContainsFunc(filters[e.name.Tenant], e.concerns)
 	})
 	if err != nil || len(chunks) == 0 {
 		return err

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"logstore/pkg/deletes"
-	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
 )
@@ -39,7 +38,7 @@ func (c *Compactor) deleteFromOrphans(
 			return nil
 		}
 		// The replacement is younger than earlier requests, so rebuild-index would not apply these to it.
-		r, err := w.replace(ctx, name, slices.Concat(filters, c.missedRequests(name, o)), false)
+		r, err := w.replace(ctx, rewriteRequest{name: name, filters: slices.Concat(filters, c.missedRequests(name, o))})
 		if r == nil || err != nil {
 			return err
 		}
@@ -159,43 +158,4 @@ func (c *Compactor) missedRequests(name schema.ChunkName, object objstore.Object
 		}
 	}
 	return missed
-}
-
-// substitute is what takes the place of a chunk outside the index.
-type substitute struct {
-	mark
-	// empty is set if no entry is left, so that there is no new chunk.
-	empty bool
-}
-
-// replace writes a chunk again without the entries that delete requests match. It returns nil if the chunk stays as it
-// is. With newKey the chunk is written again in any case.
-func (w *chunkWriter) replace(
-	ctx context.Context, name schema.ChunkName, filters []*deletes.Filter, newKey bool,
-) (*substitute, error) {
-	c, err := w.open(ctx, name)
-	if c == nil {
-		return nil, err
-	}
-	release, err := w.encoder(ctx, false)
-	if err != nil {
-		return nil, err
-	}
-	defer release()
-	filters = slices.DeleteFunc(filters, func(f *deletes.Filter) bool { return !f.MatchStream(c.Labels) })
-	rest, gone, err := w.without(c, filters)
-	if err != nil || (gone == 0 && !newKey) {
-		return nil, err
-	}
-
-	r := &substitute{mark: mark{series: schema.SeriesIDOf(c.Labels)}, empty: rest.Entries() == 0}
-	if r.empty {
-		return r, nil
-	}
-	var object []byte
-	object, r.name, err = w.encode(c, rest, chunk.Options{Encoding: c.Encoding, Version4: c.Version >= chunk.Version4})
-	if release(); err != nil {
-		return nil, err
-	}
-	return r, w.put(ctx, r.mark, object)
 }

@@ -124,8 +124,12 @@ func (c *Compactor) advanceSchedule(ctx context.Context, now time.Time) (retenti
 	var replaced []retention.Policy
 	s.Schedule, replaced = s.Advance(current, now, c.cfg.ShortenAfter)
 	s.Others, s.known, s.unsaved = c.conflicts, true, true
+	var changes []retention.Change
 	for _, old := range replaced {
-		c.logShortening(ctx, own.Shortens(old), now.Add(c.cfg.ShortenAfter))
+		changes = append(changes, own.Shortens(old)...)
+	}
+	if len(changes) > 0 {
+		c.logShortening(ctx, changes, now.Add(c.cfg.ShortenAfter))
 	}
 	if at := s.NextChange(c.cfg.ShortenAfter); !at.IsZero() {
 		c.wake(at)

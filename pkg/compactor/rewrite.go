@@ -120,41 +120,75 @@ func (r *rewriter) work(ctx context.Context) error {
 
 // rewrite removes the entries of a chunk that match delete requests.
 func (r *rewriter) rewrite(ctx context.Context, t touchedChunk) error {
-	c, err := r.open(ctx, t.name)
-	if c == nil {
+	rest, err := r.replace(ctx, rewriteRequest{name: t.name, filters: t.filters, indexed: &t.id})
+	if rest == nil || err != nil {
 		return err
 	}
-	release, err := r.encoder(ctx, false)
-	if err != nil {
-		return err
-	}
-	defer release()
-	b, gone, err := r.without(c, t.filters)
-	if err != nil {
-		return fmt.Errorf("cannot rewrite chunk %s: %w", t.name.Key(), err)
-	}
-	if gone == 0 {
-		return nil
-	}
-	r.c.metrics.linesDeleted.WithLabelValues(t.id.tenant).Add(float64(gone))
-	var name schema.ChunkName
-	if b.Entries() > 0 {
-		var object []byte
-		object, name, err = r.encode(c, b, chunk.Options{Encoding: c.Encoding, Version4: c.Version >= chunk.Version4})
-		if release(); err != nil {
-			return err
-		}
-		if err := r.put(ctx, mark{t.id.series, name}, object); err != nil {
-			return err
-		}
-	}
+	r.c.metrics.linesDeleted.WithLabelValues(t.id.tenant).Add(float64(rest.gone))
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if b.Entries() > 0 {
-		r.p.addChunk(t.id, name)
+	if !rest.empty {
+		r.p.addChunk(t.id, rest.name)
 	}
 	r.p.removed[t.name.Key()] = reasonDelete
 	return nil
+}
+
+// rewriteRequest asks for a chunk without the entries that delete requests match.
+type rewriteRequest struct {
+	name    schema.ChunkName
+	filters []*deletes.Filter
+	// indexed is the chunk's stream in the index, which all filters select. If it is nil, the chunk's labels decide.
+	indexed *streamID
+	// newKey has the chunk written again even if no entry matches.
+	newKey bool
+}
+
+// substitute is what takes the place of a chunk.
+type substitute struct {
+	mark
+	// gone counts the removed entries. empty is set if no entry is left, so that there is no new chunk.
+	gone  int
+	empty bool
+}
+
+// replace writes a chunk again. It returns nil if the chunk stays as it is.
+func (w *chunkWriter) replace(ctx context.Context, r rewriteRequest) (*substitute, error) {
+	c, err := w.open(ctx, r.name)
+	if c == nil {
+		return nil, err
+	}
+	s := &substitute{}
+	if r.indexed != nil {
+		s.series = r.indexed.series
+	} else {
+		s.series = schema.SeriesIDOf(c.Labels)
+		r.filters = slices.DeleteFunc(r.filters, func(f *deletes.Filter) bool { return !f.MatchStream(c.Labels) })
+	}
+
+	release, err := w.encoder(ctx, false)
+	if err != nil {
+		return nil, err
+	}
+	defer release()
+	rest, gone, err := w.without(c, r.filters)
+	if err != nil {
+		return nil, fmt.Errorf("cannot rewrite chunk %s: %w", r.name.Key(), err)
+	}
+	if gone == 0 && !r.newKey {
+		return nil, nil
+	}
+	if s.gone, s.empty = gone, rest.Entries() == 0; s.empty {
+		return s, nil
+	}
+
+	var object []byte
+	object, s.name, err = w.encode(c, rest, chunk.Options{Encoding: c.Encoding, Version4: c.Version >= chunk.Version4})
+	if release(); err != nil {
+		return nil, err
+	}
+	return s, w.put(ctx, s.mark, object)
 }
 
 // without returns the entries of a chunk that no filter matches, and the number of the others. The filters must select
