@@ -9,6 +9,7 @@ import (
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql"
+	"logstore/pkg/model"
 )
 
 // maskedChunk is a chunk with a mask. It does not embed the stored chunk: each method decides what stays true when
@@ -53,6 +54,9 @@ func (c *maskedChunk) AddOther(other logql.LazyChunk) {
 
 // Bounds implements logql.LazyChunk.
 func (c *maskedChunk) Bounds() (first, last int64) { return c.stored.Bounds() }
+
+// Ref implements logql.LazyChunk. The object in the bucket has the hidden entries, too.
+func (c *maskedChunk) Ref() (ref model.ChunkRef, ok bool) { return ref, false }
 
 // Mask implements logql.LazyChunk.
 func (c *maskedChunk) Mask() logql.Mask { return &c.mask }

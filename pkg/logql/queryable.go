@@ -69,6 +69,8 @@ type LazyChunk interface {
 	// The methods below answer from the chunk's index entry and from skip indexes in memory. They neither fetch nor
 	// block; if the answer is not in memory, ok is false or the result nil.
 
+	// Ref returns the reference by which any member can fetch the chunk from the bucket. ok is also false under a mask.
+	Ref() (ref model.ChunkRef, ok bool)
 	// IndexSize returns the bytes of lines and metadata in units of 1024, rounded, and the number of entries, as the index
 	// has them. Statistics are taken from it.
 	IndexSize() (kb, entries uint32, ok bool)

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"logstore/pkg/format/skipindex"
+	"logstore/pkg/model"
 )
 
 // Unindexed has the methods of a LazyChunk that knows nothing before it is opened, and hides nothing. A source embeds
@@ -19,6 +20,9 @@ func (Unindexed) BlockIndex(context.Context, skipindex.Parts) (BlockIndex, error
 
 // CachedBlockIndex implements LazyChunk.
 func (Unindexed) CachedBlockIndex(skipindex.Parts) BlockIndex { return nil }
+
+// Ref implements LazyChunk.
+func (Unindexed) Ref() (ref model.ChunkRef, ok bool) { return ref, false }
 
 // IndexSize implements LazyChunk.
 func (Unindexed) IndexSize() (kb, entries uint32, ok bool) { return 0, 0, false }

@@ -8,8 +8,8 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/pkg/format/schema"
-	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql"
+	"logstore/pkg/logql/blockplan"
 	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -79,8 +79,8 @@ func sampleChunks(streams []logql.Stream, oneDay bool) []sampledChunk {
 			if seen++; seen%stride != 0 {
 				continue
 			}
-			if stored, ok := c.(interface{ Ref() model.ChunkRef }); ok {
-				candidates = append(candidates, sampledChunk{stored.Ref(), streams[i].Labels})
+			if ref, ok := c.Ref(); ok {
+				candidates = append(candidates, sampledChunk{ref, streams[i].Labels})
 			}
 		}
 	}
@@ -132,6 +132,7 @@ func (r *request) sampleBytes(
 		refs[i] = sample[i].ref
 	}
 
+	planner := blockplan.New(blockplan.Needs{First: span.Start, Last: span.End - 1, Pipeline: pipe})
 	var bytes, chunks float64
 	for i, index := range load(ctx, refs, pipe.Filters()) {
 		first, last := refs[i].Bounds()
@@ -142,7 +143,7 @@ func (r *request) sampleBytes(
 		case index == nil:
 			bytes += part * guess
 		case !pipe.MetadataOnly():
-			bytes += float64(bytesToRead(index, pipe.Predicates(sample[i].labels), span))
+			bytes += float64(planner.BytesToRead(sample[i].labels, index))
 		}
 	}
 	if chunks == 0 {
@@ -153,14 +154,4 @@ func (r *request) sampleBytes(
 		r.workers.bytesEach = each
 	}
 	return each
-}
-
-// bytesToRead returns the size of the blocks in an interval that predicates do not rule out.
-func bytesToRead(index *skipindex.ChunkIndex, predicates []skipindex.Predicate, span model.Interval) (bytes int) {
-	for i := range index.Blocks {
-		if b := &index.Blocks[i]; b.Touches(span.Start, span.End-1) && b.MayContain(predicates) {
-			bytes += index.Metas[i].Size
-		}
-	}
-	return bytes
 }

@@ -24,9 +24,9 @@ type storedSource struct{ logql.Queryable }
 
 type storedChunk struct{ logql.LazyChunk }
 
-func (c storedChunk) Ref() model.ChunkRef {
+func (c storedChunk) Ref() (model.ChunkRef, bool) {
 	first, last := c.Bounds()
-	return model.ChunkRef{From: first / 1e6, Through: last / 1e6}
+	return model.ChunkRef{From: first / 1e6, Through: last / 1e6}, true
 }
 
 func (s storedSource) Select(ctx context.Context, sel logql.Selection) ([]logql.Stream, error) {

@@ -33,7 +33,7 @@ const (
 // skipped. A query that thins out its lines is not split, since each line that it leaves depends on the one before.
 func (r *request) logs() (engine.Result, error) {
 	query, ok := r.p.Expr.(*syntax.LogQuery)
-	if !ok || r.p.End <= r.p.Start || r.p.Interval > 0 || r.p.Unsplit {
+	if !ok || r.p.End <= r.p.Start || r.p.Interval > 0 {
 		return r.execLocal(r.ctx, r.p, r.engine)
 	}
 	span := model.Interval{Start: r.p.Start, End: r.p.End}

@@ -49,7 +49,7 @@ func (r *request) evaluate() (engine.Result, error) {
 	r.ctx, addTraffic = countTraffic(r.ctx)
 	_, metric := r.p.Expr.(syntax.SampleExpr)
 	switch {
-	case r.p.CheckColumns, !metric && (r.p.Catalogue || r.p.Thinning != nil):
+	case r.p.CheckColumns, !metric && (r.p.Catalogue || r.p.Thinning != nil || r.p.Unsplit):
 		res, err = r.execLocal(r.ctx, r.p, r.engine) // Neither the results cache nor other members know these.
 	case !metric:
 		res, err = r.logs()

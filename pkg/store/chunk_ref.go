@@ -31,8 +31,8 @@ type chunkRef struct {
 // Key implements logql.LazyChunk.
 func (p *chunkRef) Key() string { return schema.ContentKey(p.name.ChunkRef) }
 
-// Ref returns the reference of the chunk.
-func (p *chunkRef) Ref() model.ChunkRef { return p.name.ChunkRef }
+// Ref implements logql.LazyChunk.
+func (p *chunkRef) Ref() (model.ChunkRef, bool) { return p.name.ChunkRef, true }
 
 // Chunk returns a chunk of the bucket that another member found in an index.
 func (s *Store) Chunk(ref model.ChunkRef) logql.LazyChunk {

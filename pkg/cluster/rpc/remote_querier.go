@@ -31,11 +31,6 @@ const (
 	seriesName      = "series"
 )
 
-// RefChunk is a LazyChunk whose content is a chunk in the bucket, which every member can fetch.
-type RefChunk interface {
-	Ref() model.ChunkRef
-}
-
 const (
 	// inlineBytes is the size up to which a chunk is sent with the selection: a call for it would take longer.
 	inlineBytes = 16 << 10
@@ -230,8 +225,8 @@ func (e *selectEncoder) stream(s *logql.Stream) error {
 }
 
 func (e *selectEncoder) chunk(p logql.LazyChunk) error {
-	if r, ok := p.(RefChunk); ok {
-		e.b = appendRef(append(e.b, chunkRef), r.Ref())
+	if ref, ok := p.Ref(); ok {
+		e.b = appendRef(append(e.b, chunkRef), ref)
 		return nil
 	}
 	first, last := p.Bounds()

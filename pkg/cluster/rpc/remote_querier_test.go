@@ -57,7 +57,7 @@ type bucketChunk struct {
 	ref model.ChunkRef
 }
 
-func (p *bucketChunk) Ref() model.ChunkRef { return p.ref }
+func (p *bucketChunk) Ref() (model.ChunkRef, bool) { return p.ref, true }
 
 func (s *memorySource) note(ctx context.Context, sel logql.Selection) error {
 	s.asked = sel

@@ -33,13 +33,13 @@ func (p *Planner) planBlocks(in *chunkFacts, index logql.BlockIndex) Plan {
 
 	for i := range blocks {
 		b := &blocks[i]
-		switch {
-		case !p.wants(in.stream, i, b.MinTime, b.MaxTime) || !b.Touches(p.needs.First, p.needs.Last):
+		switch p.whySkipped(in, i, b) {
+		case skippedUnwanted:
 			continue
-		case in.mask != nil && in.mask.Covers(b.MinTime, b.MaxTime):
+		case skippedHidden:
 			plan.Hidden++
 			continue
-		case !b.MayContain(in.predicates):
+		case skippedByFilters:
 			plan.RuledOut++
 			continue
 		}
@@ -73,6 +73,29 @@ func (p *Planner) planBlocks(in *chunkFacts, index logql.BlockIndex) Plan {
 		plan.shareTexts()
 	}
 	return plan
+}
+
+// skipReason says why a block gets no step.
+type skipReason uint8
+
+const (
+	notSkipped skipReason = iota
+	skippedUnwanted
+	skippedHidden
+	skippedByFilters
+)
+
+// whySkipped tests a block against the time range, the mask and the Bloom filters.
+func (p *Planner) whySkipped(in *chunkFacts, number int, b *skipindex.Block) skipReason {
+	switch {
+	case !p.wants(in.stream, number, b.MinTime, b.MaxTime) || !b.Touches(p.needs.First, p.needs.Last):
+		return skippedUnwanted
+	case in.mask != nil && in.mask.Covers(b.MinTime, b.MaxTime):
+		return skippedHidden
+	case !b.MayContain(in.predicates):
+		return skippedByFilters
+	}
+	return notSkipped
 }
 
 func touchesAny(mask logql.Mask, blocks []skipindex.Block) bool {

@@ -8,6 +8,7 @@ import (
 
 	"logstore/pkg/limits"
 	"logstore/pkg/logql"
+	"logstore/pkg/logql/blockplan"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/model/tenant"
@@ -43,10 +44,9 @@ func (b limited) Select(ctx context.Context, sel logql.Selection) ([]logql.Strea
 		return nil, cmp.Or(err, exceeded)
 	}
 	s := &sifter{
-		filter:   filter,
-		parts:    filter.Parts(),
-		interval: sel.Interval,
-		check:    func(streams, chunks int) error { return b.check(ctx, streams, chunks) },
+		filter:  filter,
+		planner: blockplan.New(blockplan.Needs{First: sel.Interval.Start, Last: sel.Interval.End - 1}),
+		check:   func(streams, chunks int) error { return b.check(ctx, streams, chunks) },
 	}
 	return s.sift(ctx, streams)
 }

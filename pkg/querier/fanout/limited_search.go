@@ -7,11 +7,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"logstore/internal/cpupool"
-	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql"
+	"logstore/pkg/logql/blockplan"
 	"logstore/pkg/logql/pipeline"
-	"logstore/pkg/model"
 )
 
 // The index cannot select the streams of a search such as service:web, which also finds a field of that name in any
@@ -24,9 +22,8 @@ const siftedAtOnce = 32
 
 // sifter removes what cannot match a search from the result of a lookup.
 type sifter struct {
-	filter   *pipeline.BlockFilter
-	parts    skipindex.Parts
-	interval model.Interval
+	filter  *pipeline.BlockFilter
+	planner *blockplan.Planner
 	// check returns an error if so many streams and chunks exceed a limit.
 	check func(streams, chunks int) error
 
@@ -61,7 +58,7 @@ func (s *sifter) siftStream(ctx context.Context, st *logql.Stream) error {
 	for _, c := range st.Chunks {
 		if !decided {
 			var err error
-			if matches, err = s.mayMatch(ctx, st, c); err != nil {
+			if matches, err = s.planner.MayMatch(ctx, st.Labels, c, s.filter); err != nil {
 				return err
 			}
 		}
@@ -78,22 +75,4 @@ func (s *sifter) siftStream(ctx context.Context, st *logql.Stream) error {
 	}
 	st.Chunks = kept
 	return ctx.Err()
-}
-
-// mayMatch reports whether a chunk lacks a skip index, or has a block in the interval that may match.
-func (s *sifter) mayMatch(ctx context.Context, st *logql.Stream, c logql.LazyChunk) (bool, error) {
-	index, err := c.BlockIndex(ctx, s.parts)
-	if index == nil || err != nil {
-		return true, err
-	}
-
-	slot := cpupool.NewSlot(ctx)
-	defer slot.Release()
-	blocks := index.Blocks()
-	for i := range blocks {
-		if b := &blocks[i]; b.Touches(s.interval.Start, s.interval.End-1) && s.filter.MayMatch(slot, st.Labels, b) {
-			return true, nil
-		}
-	}
-	return false, slot.Err()
 }

@@ -16,7 +16,6 @@ import (
 	"logstore/pkg/cluster"
 	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/cluster/rpc"
-	"logstore/pkg/format/chunk"
 	"logstore/pkg/logql"
 	"logstore/pkg/model"
 	"logstore/pkg/ring"
@@ -172,8 +171,8 @@ func (m *Members) Select(ctx context.Context, sel logql.Selection) ([]logql.Stre
 		for i := range streams {
 			for k, p := range streams[i].Chunks {
 				// Chunks in the bucket and in this process do not fail with the member.
-				if _, ok := p.(rpc.RefChunk); !ok && !member.Self {
-					streams[i].Chunks[k] = &memberChunk{LazyChunk: p, read: r, member: member}
+				if replica, ok := p.(logql.ReplicaChunk); ok && !member.Self {
+					streams[i].Chunks[k] = &memberChunk{ReplicaChunk: replica, read: r, member: member}
 				}
 			}
 		}
@@ -192,9 +191,10 @@ func (m *Members) Select(ctx context.Context, sel logql.Selection) ([]logql.Stre
 	return streams, nil
 }
 
-// memberChunk is a chunk of a member, with its replicas on others.
+// memberChunk is a chunk of a member, with its replicas on others. It is read only through a replicatedChunk, which
+// fails over to them.
 type memberChunk struct {
-	logql.LazyChunk
+	logql.ReplicaChunk
 	read   *read
 	member ring.Member
 	others []logql.LazyChunk
@@ -202,22 +202,6 @@ type memberChunk struct {
 
 // AddOther adds a replica of the chunk.
 func (p *memberChunk) AddOther(other logql.LazyChunk) { p.others = append(p.others, other) }
-
-// Open opens the chunk, or fails over to a replica. If all fail, the chunk is empty: other chunks have its entries, or
-// the answer has a warning.
-func (p *memberChunk) Open(ctx context.Context) (*chunk.Chunk, error) {
-	c, err := p.LazyChunk.Open(ctx)
-	if err == nil || ctx.Err() != nil {
-		return c, err
-	}
-	for _, other := range p.others {
-		if c, err := other.Open(ctx); err == nil || ctx.Err() != nil {
-			return c, err
-		}
-	}
-	p.read.goWithout(p.member, err)
-	return &chunk.Chunk{}, nil
-}
 
 // daysOf returns the whole days of a selection: an index knows labels and series by the day.
 func daysOf(sel logql.Selection) model.Interval {

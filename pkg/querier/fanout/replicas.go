@@ -103,9 +103,6 @@ func isRemote(p logql.LazyChunk) bool { _, ok := p.(*memberChunk); return ok }
 
 // isReplica reports whether a chunk has a replica index of its blocks.
 func isReplica(p logql.LazyChunk) bool {
-	if r, ok := p.(*memberChunk); ok {
-		p = r.LazyChunk
-	}
 	_, ok := p.(logql.ReplicaChunk)
 	return ok
 }
@@ -174,9 +171,7 @@ func (p *replicatedChunk) open(ctx context.Context) (*replicatedIndex, error) {
 	known := map[chunk.BlockID]int{}
 	for _, c := range p.chunks {
 		replica := replica{}
-		if replica.member, _ = c.(*memberChunk); replica.member != nil {
-			c = replica.member.LazyChunk
-		}
+		replica.member, _ = c.(*memberChunk)
 		var err error
 		replica.ReplicaIndex, err = c.(logql.ReplicaChunk).ReplicaIndex(ctx)
 		if err != nil {

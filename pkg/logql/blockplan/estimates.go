@@ -1,0 +1,47 @@
+package blockplan
+
+import (
+	"context"
+
+	"github.com/prometheus/prometheus/model/labels"
+
+	"logstore/internal/cpupool"
+	"logstore/pkg/format/skipindex"
+	"logstore/pkg/logql"
+	"logstore/pkg/logql/pipeline"
+)
+
+// These methods say what a query would read, before it runs. They skip blocks as its plans do, but make no steps and
+// apply no mask.
+
+// BytesToRead returns the uncompressed size of the blocks of a chunk that the query cannot skip.
+func (p *Planner) BytesToRead(stream labels.Labels, index *skipindex.ChunkIndex) (bytes int) {
+	in := chunkFacts{stream: stream, predicates: p.predicates(stream)}
+	for i := range index.Blocks {
+		if p.whySkipped(&in, i, &index.Blocks[i]) == notSkipped {
+			bytes += index.Metas[i].Size
+		}
+	}
+	return bytes
+}
+
+// MayMatch reports whether a chunk lacks a skip index, or has a block that neither the query nor its searches skip.
+func (p *Planner) MayMatch(
+	ctx context.Context, stream labels.Labels, c logql.LazyChunk, searches *pipeline.BlockFilter,
+) (bool, error) {
+	index, err := c.BlockIndex(ctx, p.filters|searches.Parts())
+	if index == nil || err != nil {
+		return true, err
+	}
+
+	slot := cpupool.NewSlot(ctx)
+	defer slot.Release()
+	in := chunkFacts{stream: stream, predicates: p.predicates(stream)}
+	blocks := index.Blocks()
+	for i := range blocks {
+		if b := &blocks[i]; p.whySkipped(&in, i, b) == notSkipped && searches.MayMatch(slot, stream, b) {
+			return true, nil
+		}
+	}
+	return false, slot.Err()
+}
