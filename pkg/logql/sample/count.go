@@ -6,12 +6,13 @@ import (
 	"slices"
 
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 )
 
 const (
-	serviceLabel = "service_name"
+	serviceLabel = searchexpr.ServiceName
 	levelLabel   = "detected_level"
 )
 

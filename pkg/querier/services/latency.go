@@ -17,6 +17,7 @@ import (
 	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
+	"logstore/pkg/querier"
 )
 
 // Latency is the 95th percentile of the field that says how long the work of a service took.
@@ -135,6 +136,7 @@ func (r *reader) lines(ctx context.Context, names []string, p engine.Params) (en
 	p.Direction = model.Backward
 
 	res, err := r.querier.Query(ctx, p)
+	querier.Warn(ctx, res.Warnings...)
 	return res.Value, err
 }
 
