@@ -104,15 +104,36 @@ func (s *pairScanner) skipObject() { s.pos = max(s.pos, skipValue(s.line, s.from
 func (s *pairScanner) nextInLogfmt() bool {
 	b := s.line
 	for s.pos < len(b) {
-		key := s.skipColors(s.pos)
-		end := key
+		if b[s.pos] == ' ' {
+			s.pos++
+		}
+		key := s.pos
+		if at(b, key) == escape {
+			key = s.skipColors(key)
+		}
+		if isSeparator(at(b, key)) && beginsPair(b, key+1) {
+			s.inText = true
+			s.irregular = true
+			return s.next()
+		}
+
+		end := plainEnd(b, key)
 		for end < len(b) && b[end] > ' ' && b[end] != '=' && b[end] != '"' {
 			end++
 		}
 
-		switch sign := s.skipColors(end); {
+		sign, from := end, end+1
+		if at(b, sign) == escape || at(b, from) == escape {
+			sign = s.skipColors(end)
+			from = s.skipColors(sign + 1)
+		}
+
+		switch {
 		case at(b, sign) == '=' && end > key:
-			s.pair = pair{key: key, keyEnd: end, from: s.skipColors(sign + 1)}
+			s.key = key
+			s.keyEnd = end
+			s.from = from
+			s.escaped = false
 			if s.readLogfmtValue() {
 				return true
 			}
@@ -126,10 +147,8 @@ func (s *pairScanner) nextInLogfmt() bool {
 	return false
 }
 
+// skipColors is called where a line in logfmt has an escape character.
 func (s *pairScanner) skipColors(i int) int {
-	if at(s.line, i) != escape {
-		return i
-	}
 	s.irregular = true
 	return skipColors(s.line, i)
 }
@@ -137,8 +156,8 @@ func (s *pairScanner) skipColors(i int) int {
 // readLogfmtValue completes the pair, and reports whether it counts.
 func (s *pairScanner) readLogfmtValue() bool {
 	b := s.line
-	if s.readQuoted() {
-		s.irregular = s.irregular || b[s.from] == '\''
+	if first := at(b, s.from); (first == '"' || first == '\'') && s.readQuoted() {
+		s.irregular = s.irregular || first == '\''
 	} else {
 		s.to = s.bareValueEnd()
 		s.value = b[s.from:s.to]
@@ -160,11 +179,10 @@ func isSeparator(c byte) bool { return c == ',' || c == ';' || c == '|' }
 func (s *pairScanner) bareValueEnd() int {
 	b := s.line
 	nested := false
-	for i := s.from; i < len(b); i++ {
+	for i := plainEnd(b, s.from); i < len(b); i = plainEnd(b, i+1) {
 		switch c := b[i]; {
 		case c <= ' ':
 			return i
-		case !boundaries[c] && c != '=':
 		case !isSeparator(c):
 			nested = true
 		case c != '|' && at(b, i+1) <= ' ':
@@ -176,6 +194,21 @@ func (s *pairScanner) bareValueEnd() int {
 		}
 	}
 	return len(b)
+}
+
+var plainBytes = func() (t [256]bool) {
+	for c := range t {
+		t[c] = !boundaries[c] && c != '='
+	}
+	return t
+}()
+
+// plainEnd returns the index of the first boundary or equals sign from i on, or the length of b.
+func plainEnd(b []byte, i int) int {
+	for plain := &plainBytes; uint(i) < uint(len(b)) && plain[b[i]]; {
+		i++
+	}
+	return i
 }
 
 // beginsPair reports whether a key and an equals sign begin at b[i].

@@ -7,6 +7,15 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// BenchmarkLogfmt reads a line as ingest does.
+func BenchmarkLogfmt(b *testing.B) {
+	line := []byte(`ts=2026-01-15T00:00:01.123Z caller=flush.go:112 level=warn msg="cannot store chunk, retrying" n=2`)
+	for b.Loop() {
+		DefaultDetector.OfLine(line)
+		IsIrregular(line, FormatOf(line))
+	}
+}
+
 func offered(line string) string {
 	var all []string
 	for _, o := range new(Reader).Offers([]byte(line), 100) {
@@ -22,6 +31,7 @@ func TestPairsAfterAnyWord(t *testing.T) {
 		"commas":           {`a=1, b=2, c=3.`, `a=1 / b=2 / c=3`},
 		"commas alone":     {`a=1,b="x y",c=3`, `a=1 / b=x y / c=3`},
 		"late commas":      {`a=1 b=2,c=3`, `a=1 / b=2 / c=3`},
+		"leading commas":   {`a=1 ,b=2 ,c=3`, `a=1 / b=2 / c=3`},
 		"semicolons":       {`a=1;b=2; c=3;`, `a=1 / b=2 / c=3`},
 		"bars":             {`a=1|b=2 | c=3`, `a=1 / b=2 / c=3`},
 		"a list":           {`a=1,2 b=x,y`, `a=1,2 / b=x,y`},
