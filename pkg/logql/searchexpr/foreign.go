@@ -75,7 +75,7 @@ var (
 	valueList = regexp.MustCompile(`^\w+(?:,\w+)+$`)
 	wildName  = regexp.MustCompile(`^[\w.@]*\*[\w.*]*:[^\s:]`)
 	// starred matches a text with a single star beside a word, but neither "*/*" nor "SELECT * FROM".
-	starred = regexp.MustCompile(`^\*[\pL\d]|[\pL\d]\*(?:\pL|$)`)
+	starred = regexp.MustCompile(`^\*[\pL\d]|[\pL\d]\.?\*(?:\pL|$)`)
 )
 
 func (p *parser) remark(at Span, instead, note string) {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -121,20 +120,14 @@ func (l *lookups) firstLines(search *searchexpr.Search) firstLines {
 // isField reports whether a term, which may be nil, is about an ordinary field.
 func isField(t *searchexpr.Term) bool { return t != nil && t.Kind == searchexpr.Field && t.Typed != "" }
 
-// findsText reports whether some line that matches all terms has a text as whole words, and in this case.
-func (l *lookups) findsText(text string, terms ...string) bool {
-	// A path may follow an address, but a path that goes on is another path.
-	continues := `\pL\w@-`
-	if strings.Contains(text, "/") {
-		continues = "/" + continues
+// lineWith returns the newest line that matches a regular expression and all terms, or "".
+func (l *lookups) lineWith(expr string, terms ...string) string {
+	filter := &syntax.LineFilter{Op: syntax.LineMatches, Alternatives: []syntax.LineMatch{{Text: expr}}}
+	streams, _ := l.run(withStages(l.query(terms...), filter), engine.Params{Limit: 1}).(engine.Streams)
+	if len(streams) == 0 {
+		return ""
 	}
-	whole := `(?:^|[^\pL\w.-]|\\[nt])` + regexp.QuoteMeta(text) + `\.*(?:$|[^.` + continues + `])`
-
-	query := withStages(l.query(terms...),
-		&syntax.LineFilter{Op: syntax.LineContains, Alternatives: []syntax.LineMatch{{Text: text}}},
-		&syntax.LineFilter{Op: syntax.LineMatches, Alternatives: []syntax.LineMatch{{Text: whole}}})
-	streams, _ := l.run(query, engine.Params{Limit: 1}).(engine.Streams)
-	return len(streams) > 0
+	return streams[0].Entries[0].Line
 }
 
 // sample returns the values of a name in the newest lines that match some terms.

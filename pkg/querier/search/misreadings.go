@@ -71,7 +71,11 @@ func (a *adviser) checkServiceWord(n *searchexpr.Node, services func() []string)
 // checkNegatedWord looks for lines that have the word with its sign, as in "rm -rf" or "404 NOT FOUND".
 func (a *adviser) checkNegatedWord(n *searchexpr.Node, others []string) {
 	text := a.text(n.Span)
-	if a.glance().findsText(text, others...) {
+	expr := `(?:^|[^\pL\w-])` + regexp.QuoteMeta(text)
+	if !strings.HasPrefix(text, "NOT") { // "not found" is prose, but -xmx may stand for -Xmx2g.
+		expr = "(?i)" + expr
+	}
+	if a.glance().lineWith(expr, append(others, searchexpr.Phrase(text))...) != "" {
 		a.note("%s", searchexpr.NegationNote(text))
 		a.out.suggest(n.Span, searchexpr.Phrase(text))
 	}
@@ -111,16 +115,19 @@ func (c *check) failing(more ...string) []string {
 
 func (c *check) run() {
 	found := len(c.first.lines) > 0
-	values := sync.OnceValue(c.values)
-	if c.test.Bounds != nil {
-		c.checkUnits(values)
+	if c.test.Bounds != nil && isField(c.term) {
+		c.checkNumbers()
 	}
 
-	if found && c.optional && c.isSuspect(values()) && !c.finds(c.alone()) {
+	if found && c.optional && c.isSuspect(c.values()) && !c.finds(c.alone()) {
 		c.note("No line of this time range matches %s. %s", c.alone(), c.explainTerm(c.term, c.test, nil))
 		return
 	}
-	if !isField(c.term) || c.test.Any || c.first.labels[c.term.Typed] {
+
+	isPort := c.term.Kind == searchexpr.Service && c.test.Number != nil
+	inLines := isField(c.term) && !c.first.labels[c.term.Typed]
+	hasOneValue := c.test.Op == ":" && (isText(c.test) || c.test.Number != nil) && len(c.test.Text) <= maxLooseText
+	if !hasOneValue || (!inLines && !isPort) {
 		return
 	}
 	c.checkAsText()
@@ -137,14 +144,14 @@ func (c *check) values() []string {
 		return c.labelValues(searchexpr.ServiceName)
 	case kind != searchexpr.Field:
 		return nil
-	case seen != nil && (c.negated || !c.optional):
+	case seen != nil && c.negated:
 		return seen
 	}
 	return c.sample(c.term.Typed, sampleLines, c.name()+":*")
 }
 
-// ordinary matches the values in which no other product sees any syntax.
-var ordinary = regexp.MustCompile(`^[\pL\pM\d_ ./@-]*$`)
+// hasSyntax matches the values in which another product may see an operator, or a range such as 400-499.
+var hasSyntax = regexp.MustCompile(`[^\pL\pM\d_ ./@-]|^[\d.]+-[\d.]+$`)
 
 // isSuspect reports whether a test that matches no line would be a mistake, given some values of its name. It is none
 // to exclude a user who has not signed in today.
@@ -171,8 +178,8 @@ func (c *check) isSuspect(values []string) bool {
 
 	wordAmongNumbers := isWord(text) && !slices.ContainsFunc(values, isWord)
 	misspelled := !strings.ContainsFunc(text, unicode.IsDigit) && didyoumean.Nearest(text, values...) != ""
-	return wordAmongNumbers || misspelled || !ordinary.MatchString(text) ||
-		someMatch(values, `(?i)(?:^|\W)`+regexp.QuoteMeta(text)+`(?:\W|$)`)
+	isPart := c.test.Number == nil && someMatch(values, `(?i)`+regexp.QuoteMeta(text))
+	return wordAmongNumbers || misspelled || isPart || hasSyntax.MatchString(text)
 }
 
 func someMatch(values []string, expr string) bool {
@@ -186,35 +193,53 @@ func (c *check) isComparable(value string) bool {
 	return ok && (q.Unit == bound.Unit || q.Unit == searchexpr.Plain || bound.Unit == searchexpr.Plain)
 }
 
-// checkAsText looks for lines that have the term as it was typed, such as redis:6379 within a message.
+// The parts of the expression for a name and a value in any notation: user = ann, 'user': 'ann' or \"user\":\"ann\".
+const (
+	color      = `\x1b\[[\d;]*m`
+	beforeName = `(?i)(?:^|[^\pL\w]|\\[nt]|` + color + `)`
+	aroundSign = `(?:[ "'\\]|` + color + `)*`
+	afterValue = `(?:$|[^\pL\w])`
+)
+
+// checkAsText looks for lines that have the name and the value, but not as a field: redis:6379 within a message.
 func (c *check) checkAsText() {
-	whole := searchexpr.Span{From: c.term.NameSpan.From, To: c.test.To}
-	if c.test != &c.term.Tests[0] {
-		whole.From = max(0, c.test.From-len(c.name()+":")) // The parser has joined redis:6379 OR redis:6380.
+	name := c.term.Typed
+	value := c.test.Text
+	address := name + ":" + value
+
+	// Programs write their fields with an equals sign or in JSON, so a line with the colon is a sign of an address. The
+	// other lines may then have several addresses, of which only the first is a field.
+	look := c.glance()
+	terms := []string{searchexpr.Phrase(name), searchexpr.Phrase(value)}
+	if slices.ContainsFunc(c.first.lines, func(line string) bool { return strings.Contains(line, address) }) {
+		look = &c.lookups
+		terms = c.failing(terms...)
+	} else {
+		terms = slices.Concat(c.others, terms, []string{"NOT " + c.name() + ":*"})
 	}
-	text := c.text(whole)
-	if !strings.HasPrefix(text, c.name()) || strings.ContainsAny(text, `("*`) {
+
+	sign := aroundSign + `(?:[:=：]|=>)` + aroundSign
+	line := look.lineWith(beforeName+regexp.QuoteMeta(name)+sign+regexp.QuoteMeta(value)+afterValue, terms...)
+	if line == "" {
 		return
 	}
 
-	// Programs write their fields with an equals sign or in JSON. A line that has the colon is a sign of text.
-	look := c.glance()
-	hasText := func(line string) bool { return strings.Contains(line, text) }
-	if strings.HasPrefix(text, c.name()+":") && slices.ContainsFunc(c.first.lines, hasText) {
-		look = &c.lookups
-	}
-	if look.findsText(text, c.failing()...) {
+	whole := searchexpr.Span{From: c.term.NameSpan.From, To: c.test.To}
+	if text := c.text(whole); strings.Contains(strings.ToLower(line), strings.ToLower(text)) {
 		c.note("%s is read as the field %s. Some lines have this text elsewhere: put it in quotes to match them.",
 			text, c.name())
 		c.out.suggest(whole, searchexpr.Phrase(text))
+		return
 	}
+	c.note("Some lines have %s with the value %s, but not as the field of that name. "+
+		"Search for the value alone to match them.", c.name(), searchexpr.Quote(value))
 }
 
 // checkLooseMatch looks for the values that the full-text search of other products matches: the text in another case,
 // or among other words. Quotes ask for the exact value, as a click on a value does, so there only case is in doubt.
 func (c *check) checkLooseMatch() {
 	text := c.test.Text
-	if !strings.ContainsFunc(text, unicode.IsLetter) || len(text) > maxLooseText {
+	if !strings.ContainsFunc(text, unicode.IsLetter) {
 		return
 	}
 	loose := regexp.QuoteMeta(text)
@@ -232,24 +257,33 @@ func (c *check) checkLooseMatch() {
 // maxLooseText keeps the lookup for a long value within the limits of a search.
 const maxLooseText = 256
 
-// checkUnits says so if a comparison with some values has to assume the unit of a number.
-func (c *check) checkUnits(values func() []string) {
+// checkNumbers says so if a comparison has to assume the unit of some numbers, or cannot read them.
+func (c *check) checkNumbers() {
+	assumed := map[searchexpr.Unit]string{}
 	scale := c.term.Scale()
-	typed := c.test.Bounds[len(c.test.Bounds)-1].Unit
-	namesTime := scale.Time != 0 && typed != searchexpr.Size
-	namesSize := scale.Bytes != 0 && typed != searchexpr.Duration
-	if namesTime || namesSize {
-		return
+	if scale.Time == 0 {
+		assumed[searchexpr.Duration] = "milliseconds"
+	}
+	if scale.Bytes == 0 {
+		assumed[searchexpr.Size] = "bytes"
 	}
 
-	assumed := map[searchexpr.Unit]string{searchexpr.Duration: "milliseconds", searchexpr.Size: "bytes"}
-	for _, value := range values() {
+	var unread []string
+	typed := c.test.Bounds[len(c.test.Bounds)-1].Unit
+	newest := c.glance().sample(c.term.Typed, sampleLines, append(c.others, c.name()+":*")...)
+	for _, value := range append(newest, c.first.values[c.term.Typed]...) {
 		switch q, ok := searchexpr.ParseQuantity(value); {
-		case !ok || q.Unit == typed:
-		case typed == searchexpr.Plain:
+		case !ok:
+			if unicode.IsDigit(rune(value[0])) && !slices.Contains(unread, value) {
+				unread = append(unread, value)
+			}
+		case typed == searchexpr.Plain && assumed[q.Unit] != "":
 			c.note("A number without a unit means %s for %s.", assumed[q.Unit], c.name())
-		case q.Unit == searchexpr.Plain:
+		case q.Unit == searchexpr.Plain && assumed[typed] != "":
 			c.note("Values of %s without a unit are taken as %s.", c.name(), assumed[typed])
 		}
+	}
+	if len(unread) > 0 {
+		c.note("Some values of %s are not read as numbers.%s", c.name(), someValues(unread))
 	}
 }

@@ -22,7 +22,8 @@ func TestNotesBesideResults(t *testing.T) {
 		`dial tcp redis:6379: refused`, `{"err":"dial tcp redis:6379: refused"}`, `{"url":"redis://redis:6380/0"}`,
 		`job ended with exit code -1`, `job ended with exit code 0`, `ran rm -rf /x`, `ran rm /y`, `404 NOT FOUND`,
 		`{"ip":"10.1.2.3","status":404,"user":"ann","msg":"the health check passed","size":4096}`,
-		`{"user":"Ann","msg":"timeout","wait":"3s"}`, `{"user":"robert","msg":"read timeout"}`, `user=anna`)
+		`{"user":"Ann","msg":"timeout","wait":"3s"}`, `{"user":"robert","msg":"read timeout"}`, `user=anna`,
+		`shop=north n=2000`, `saw {'shop': 'north'}`, `{"n":"1,234"}`)
 	s.add(serviceStream("mail"), "sent")
 
 	for text, want := range map[string]struct{ note, suggestion string }{
@@ -45,6 +46,8 @@ func TestNotesBesideResults(t *testing.T) {
 		`user:(anna OR robbert)`:  {"matches user:robbert", "user:(anna OR robert)"},
 		`user:ann`:                {"case matters. Values include Ann", ""},
 		`msg:timeout`:             {`Values include "read timeout"`, ""},
+		`shop:north`:              {"not as the field of that name", ""},
+		`n>1000`:                  {`not read as numbers. Values include "1,234"`, ""},
 		`size<1GB`:                {"taken as bytes", ""},
 		`user:anna OR size>=1GiB`: {"taken as bytes", ""},
 	} {
