@@ -33,7 +33,7 @@ func TestFieldsOfOlderLines(t *testing.T) {
 		p := params(t, query, 0, 3000*second)
 		p.Limit, p.Catalogue = 100, catalogue
 		ctx, gathered := querier.WithWarnings(ctx)
-		found, err := q.DetectedFields(ctx, p, limit, FieldOptions{})
+		found, err := q.DetectedFields(ctx, p, limit, querier.FieldOptions{})
 		require.NoError(t, err)
 		for _, f := range found {
 			names = append(names, fmt.Sprint(f.Label, " ", f.Type, f.Parsers, f.JSONPath))
@@ -55,11 +55,11 @@ func TestFieldsOfOlderLines(t *testing.T) {
 
 	p := params(t, `{app="a"}`, 0, 3000*second)
 	p.Limit, p.Catalogue = 100, true
-	values, err := q.DetectedFieldValues(ctx, p, "err_type", 10, FieldOptions{})
+	values, err := q.DetectedFieldValues(ctx, p, "err_type", 10, querier.FieldOptions{})
 	require.NoError(t, err)
 	require.Equal(t, []string{"Upstream"}, values)
 
-	found, err := q.DetectedFields(ctx, p, 1000, FieldOptions{Arrays: true})
+	found, err := q.DetectedFields(ctx, p, 1000, querier.FieldOptions{Arrays: true})
 	require.NoError(t, err)
 	require.Len(t, found, 3)
 	tags := querier.Field{Label: "tags", Type: "array", Parsers: []string{"json"}, JSONPath: []string{"tags"}}
@@ -73,7 +73,7 @@ func TestFieldsWithoutCatalogue(t *testing.T) {
 	p := params(t, `{app="a"}`, 0, 100*second)
 	p.Limit, p.Catalogue = 100, true
 	ctx, gathered := querier.WithWarnings(tenant.Inject(t.Context(), "x"))
-	found, err := newQuerier(t, &pushes{}, nil, src).DetectedFields(ctx, p, 10, FieldOptions{})
+	found, err := newQuerier(t, &pushes{}, nil, src).DetectedFields(ctx, p, 10, querier.FieldOptions{})
 	require.NoError(t, err)
 	require.Len(t, found, 1)
 	require.Len(t, gathered.List(), 1)

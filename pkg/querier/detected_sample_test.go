@@ -48,7 +48,7 @@ func TestValuesOfTheWholeRange(t *testing.T) {
 	values := func(stages, name string, whole bool) []string {
 		p := params(t, `{app="a"}`+stages, 0, second)
 		p.Limit, p.Catalogue = 100, whole
-		found, err := q.DetectedFieldValues(ctx, p, name, 100, FieldOptions{})
+		found, err := q.DetectedFieldValues(ctx, p, name, 100, querier.FieldOptions{})
 		require.NoError(t, err)
 		return found
 	}
@@ -64,7 +64,7 @@ func TestValuesOfTheWholeRange(t *testing.T) {
 
 	p := params(t, `{app="a"} |= "version"`, 0, second)
 	p.Limit, p.Catalogue = 100, true
-	fields, err := q.DetectedFields(ctx, p, 100, FieldOptions{})
+	fields, err := q.DetectedFields(ctx, p, 100, querier.FieldOptions{})
 	require.NoError(t, err)
 	require.Equal(t, "cause", fields[0].Label)
 }

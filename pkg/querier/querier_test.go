@@ -628,7 +628,7 @@ func TestDetected(t *testing.T) {
 	}
 	q := newQuerier(t, &pushes{}, nil, src)
 	ctx := tenant.Inject(t.Context(), "x")
-	fields, err := q.DetectedFields(ctx, params(t, `{app="a"}`, 0, 100*second), 100, FieldOptions{})
+	fields, err := q.DetectedFields(ctx, params(t, `{app="a"}`, 0, 100*second), 100, querier.FieldOptions{})
 	require.NoError(t, err)
 	got := map[string]string{}
 	for _, f := range fields {
@@ -645,7 +645,7 @@ func TestDetected(t *testing.T) {
 		`{app="a"} | regexp "^(?P<first>.)" | drop level`:            {"first": "string3[logfmt json][]", "took": "duration1[logfmt][]", "level": "string2[json logfmt][level]"},
 		`{app="a"} | line_format "a=1 trace=2" | label_format b="x"`: {"a": "int1[logfmt][]", "b": "string1[logfmt][]", "trace": "int2[logfmt][]", "took": ""},
 	} {
-		fields, err = q.DetectedFields(ctx, params(t, query, 0, 100*second), 100, FieldOptions{})
+		fields, err = q.DetectedFields(ctx, params(t, query, 0, 100*second), 100, querier.FieldOptions{})
 		require.NoError(t, err)
 		clear(got)
 		for _, f := range fields {
@@ -655,7 +655,7 @@ func TestDetected(t *testing.T) {
 			require.Equal(t, field, got[name], "%s of %s", name, query)
 		}
 	}
-	values, err := q.DetectedFieldValues(ctx, params(t, `{app="a"}`, 0, 100*second), "size", 10, FieldOptions{})
+	values, err := q.DetectedFieldValues(ctx, params(t, `{app="a"}`, 0, 100*second), "size", 10, querier.FieldOptions{})
 	require.NoError(t, err)
 	require.Equal(t, []string{"5.0kB"}, values)
 	detected, err := q.DetectedLabels(ctx, querier.LabelRequest{Interval: model.Interval{End: 100 * second}})
