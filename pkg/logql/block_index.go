@@ -22,9 +22,20 @@ type BlockIndex interface {
 	// Texts returns about what chunk.Chunk.Texts returns for all blocks together.
 	Texts() int
 	// Read returns a chunk of the blocks with the given numbers, ascending, in that order. A block that is
-	// lost, or all entries of which are hidden, has no entries.
+	// lost, or all entries of which are hidden, has no entries. See also WithSequence.
 	Read(ctx context.Context, blocks []int) (*chunk.Chunk, error)
 }
+
+type sequenceKey struct{}
+
+// WithSequence makes BlockIndex.Read return the Sequence of the chunk. Otherwise it may be 0, because it is in the
+// header of the object, and only chunks with equal bounds need it.
+func WithSequence(ctx context.Context) context.Context {
+	return context.WithValue(ctx, sequenceKey{}, true)
+}
+
+// WantsSequence reports whether a context comes from WithSequence.
+func WantsSequence(ctx context.Context) bool { return ctx.Value(sequenceKey{}) != nil }
 
 // Describe builds the skip index of a block that was decompressed and decoded.
 func Describe(b *chunk.Batch, opts skipindex.Options) skipindex.Block {

@@ -162,6 +162,10 @@ func (o *blockReads) readRanges(ctx context.Context, blocks []int) (*chunk.Chunk
 	if co.Symbols.Length > 0 {
 		extents = append(extents, co.Symbols)
 	}
+	withHeader := len(blocks) > 0 && logql.WantsSequence(ctx)
+	if withHeader {
+		extents = append(extents, chunk.ByteRange{Length: o.object.Metas[0].Offset})
+	}
 	parts, fromBucket, err := o.fetch(ctx, extents)
 	if err != nil {
 		return nil, err
@@ -171,6 +175,11 @@ func (o *blockReads) readRanges(ctx context.Context, blocks []int) (*chunk.Chunk
 		symbols = parts[len(blocks)]
 	}
 	c, err := co.Open(blocks, parts[:len(blocks)], symbols)
+	if err == nil && withHeader {
+		var h chunk.Header
+		h, err = chunk.OpenHeader(parts[len(parts)-1])
+		c.Sequence = h.Sequence
+	}
 	if err == nil && fromBucket {
 		o.lc.store.metrics.blocksFetched.Add(float64(len(blocks)))
 	}

@@ -54,6 +54,7 @@ func (p *Planner) Fetch(ctx context.Context, stream labels.Labels, c *Chunk, pla
 			continue
 		}
 		s := Step{Access: Lines, Reason: p.whyOpened(c, b), First: b.MinTime, Last: b.MaxTime, Number: i, Block: b}
+		s.Sequence = plan.Opened.Sequence
 		if p.needs.Detail == Samples && !s.narrow(c) {
 			continue
 		}
@@ -125,7 +126,7 @@ func (p *Planner) readChunk(ctx context.Context, stream labels.Labels, steps []S
 		if s.Block = &c.Blocks[k]; s.Block.Entries == 0 {
 			continue
 		}
-		s.First, s.Last = s.Block.MinTime, s.Block.MaxTime
+		s.First, s.Last, s.Sequence = s.Block.MinTime, s.Block.MaxTime, c.Sequence
 		if p.needs.Detail == Sizes && s.Reason == Masked && s.Block.Entries < s.Described.Entries {
 			s.useOwnTexts()
 		}

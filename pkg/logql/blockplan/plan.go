@@ -45,6 +45,8 @@ type Step struct {
 	texts float64
 	// Block is nil until the block is read.
 	Block *chunk.Block
+	// Sequence is the sequence number of the chunk (logql.WithSequence), once the planner has read the block.
+	Sequence uint64
 }
 
 // Unread reports whether the step needs a block that has not been read.

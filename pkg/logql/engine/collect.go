@@ -22,8 +22,10 @@ type entry struct {
 	place entryPosition
 	// hash is that of the stored line and metadata, to find repeats.
 	hash uint64
-	line string
-	res  *pipeline.Result
+	// lineHash is the hash of the stored line alone (cutBlocks).
+	lineHash uint64
+	line     string
+	res      *pipeline.Result
 	// size is the memory that the query accounts for it: the line, and the labels if it is the first with them.
 	size int64
 }
@@ -86,10 +88,13 @@ type collector interface {
 	settled(edge int64) bool
 	// threshold returns a time after which entries are not wanted any more. It may be called by every goroutine.
 	threshold() int64
+	// rejects reports whether the entries of a stream are not wanted any more from a time on. At the threshold itself
+	// that depends on the stream.
+	rejects(s *stream, ts int64) bool
 	// perBlock is the most entries that one block needs to yield.
 	perBlock() int
 	// result returns the entries in order.
-	result() []entry
+	result() []*entry
 }
 
 // repeatKey identifies duplicate entries.
@@ -232,13 +237,22 @@ func (b *topEntries) settled(edge int64) bool {
 	return b.full && b.order.better(b.entries[0].ts, edge)
 }
 
+func (b *topEntries) rejects(s *stream, ts int64) bool {
+	return b.full && b.order.compareInstants(&entry{stream: s, ts: ts}, &b.entries[0]) > 0
+}
+
 func (b *topEntries) threshold() int64 { return b.limitAt.Load() }
 func (b *topEntries) perBlock() int    { return b.limit }
 
-func (b *topEntries) result() []entry {
+func (b *topEntries) result() []*entry {
 	b.seen.settle(b.entries)
-	slices.SortFunc(b.entries, func(x, y entry) int { return b.order.compare(&x, &y) })
-	return b.entries[:min(b.limit, len(b.entries))]
+	// Entries are large, and with ties they may be many more than the limit. So only pointers are sorted.
+	sorted := make([]*entry, len(b.entries))
+	for i := range sorted {
+		sorted[i] = &b.entries[i]
+	}
+	slices.SortFunc(sorted, b.order.compare)
+	return sorted[:min(b.limit, len(sorted))]
 }
 
 // intervalSampler is the collector that leaves at least interval between an entry and the next, over all streams together.
@@ -249,7 +263,7 @@ type intervalSampler struct {
 	acct     *memTracker
 	seen     firstPositions
 	pending  []entry // unordered
-	taken    []entry
+	taken    []*entry
 	limitAt  atomic.Int64
 }
 
@@ -281,7 +295,7 @@ func (t *intervalSampler) settled(edge int64) bool {
 		e := &t.pending[done]
 		t.seen.drop(e)
 		if t.due(e.ts) {
-			t.taken = append(t.taken, *e)
+			t.taken = append(t.taken, new(*e))
 		} else {
 			_ = t.acct.hold(-e.size) // giving back never fails
 		}
@@ -304,9 +318,11 @@ func (t *intervalSampler) due(ts int64) bool {
 
 func abs(n int64) int64 { return max(n, -n) }
 
+func (t *intervalSampler) rejects(*stream, int64) bool { return false }
+
 func (t *intervalSampler) threshold() int64 { return t.limitAt.Load() }
 func (t *intervalSampler) perBlock() int    { return math.MaxInt }
-func (t *intervalSampler) result() []entry {
+func (t *intervalSampler) result() []*entry {
 	t.settled(t.order.worst())
 	return t.taken
 }

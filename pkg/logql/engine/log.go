@@ -31,9 +31,9 @@ type logItem struct {
 	lines int
 	// more is set if better blocks of the chunk are read before these.
 	more bool
-	// whole is set for a chunk that is opened without its block index.
+	// whole is set for a chunk that is known to have no block index.
 	whole bool
-	// needsSequence is set for a chunk whose position depends on its sequence number, which only its object has.
+	// needsSequence is set if another chunk of the stream has the same bounds.
 	needsSequence bool
 	// allTies is set for a block that is read beyond the limit, to the end of a timestamp.
 	allTies bool
@@ -172,10 +172,11 @@ func (q *query) runLog(ctx context.Context, expr *syntax.LogQuery) (Value, error
 	if err := r.run(ctx); err != nil {
 		return nil, err
 	}
-	if err := r.finishCut(ctx, &top.seen); err != nil {
+	entries, err := r.finish(ctx, &top.seen)
+	if err != nil {
 		return nil, err
 	}
-	return r.value(), nil
+	return r.value(entries), nil
 }
 
 // filters reports whether some stage may drop lines.
@@ -266,11 +267,16 @@ func (r *logRun) dispatch(ctx context.Context) error {
 			return nil
 		})
 	}
+	queued := r.blocks.Len()
 	for len(r.idle) > 0 && r.blocks.Len() > 0 && !r.collector.settled(r.edge()) && r.wanted(r.blocks.edge()) {
 		if !r.eager && r.order.better(r.waiting(), r.blocks.edge()) {
 			break
 		}
 		item := heap.Pop(&r.blocks).(logItem)
+		if r.collector.rejects(item.stream, item.edge) {
+			_ = r.q.acct.holdPlan(-queuedBlockBytes)
+			continue
+		}
 		r.reading = append(r.reading, item)
 		reader := r.idle[len(r.idle)-1]
 		r.idle = r.idle[:len(r.idle)-1]
@@ -279,6 +285,9 @@ func (r *logRun) dispatch(ctx context.Context) error {
 			r.outcomes <- logOutcome{item: item, reader: reader, entries: entries, seen: reader.seen, err: err}
 			return nil
 		})
+	}
+	if r.blocks.Len() < queued && len(r.reading) == 0 {
+		return r.dispatch(ctx) // All these blocks were rejected, so no outcome of theirs will open further chunks.
 	}
 	return nil
 }
@@ -371,13 +380,11 @@ func drop(items []logItem, item *logItem) []logItem {
 }
 
 // value groups the entries by their labels.
-func (r *logRun) value() Streams {
-	entries := r.collector.result()
+func (r *logRun) value(entries []*entry) Streams {
 	byResult := map[*pipeline.Result]int{}
 	var numbers LabelNumbers
 	streams := Streams{}
-	for i := range entries {
-		e := &entries[i]
+	for i, e := range entries {
 		at, known := byResult[e.res]
 		if !known {
 			l := e.res.Labels

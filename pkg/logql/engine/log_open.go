@@ -7,6 +7,7 @@ import (
 	"slices"
 	"unsafe"
 
+	"logstore/pkg/logql"
 	"logstore/pkg/logql/blockplan"
 )
 
@@ -14,6 +15,9 @@ import (
 // item that is ahead and has no memory for it.
 func (r *logRun) open(ctx context.Context, item logItem) logOutcome {
 	o, stream := logOutcome{item: item}, item.stream.labels
+	if item.needsSequence {
+		ctx = logql.WithSequence(ctx)
+	}
 	if item.steps != nil {
 		o.plan.Steps, o.err = r.planner.Read(ctx, stream, item.steps)
 		return o
@@ -41,28 +45,23 @@ func (r *logRun) takeOpened(o *logOutcome) error {
 		if err := r.countPlan(o.plan.Steps); err != nil {
 			return err
 		}
-		if item.needsSequence {
-			item.position.sequence = o.plan.Opened.Sequence
-		}
 	case item.steps == nil:
-		r.queueWhole(item)
+		item.whole, item.ahead, item.spare = true, false, 0
+		heap.Push(&r.chunks, item)
 	}
 
 	for i := range o.plan.Steps {
 		s := &o.plan.Steps[i]
 		block := logItem{stream: item.stream, steps: o.plan.Steps[i : i+1], kept: item.kept, lines: s.Block.Entries}
 		block.position = item.position
+		if item.needsSequence {
+			block.position.sequence = s.Sequence
+		}
 		if block.edge, block.far = r.edgesOf(s.First, s.Last); r.wanted(block.edge) {
 			heap.Push(&r.blocks, block)
 		}
 	}
 	return nil
-}
-
-// queueWhole queues a chunk again, to be fetched as a whole.
-func (r *logRun) queueWhole(item logItem) {
-	item.whole, item.ahead, item.spare = true, false, 0
-	heap.Push(&r.chunks, item)
 }
 
 // countPlan counts a chunk that was planned, and the memory of its steps.
@@ -85,11 +84,6 @@ const (
 
 // takePlan queues the blocks of a chunk that may hold what is wanted.
 func (r *logRun) takePlan(item logItem, plan *blockplan.Plan) error {
-	if item.needsSequence && len(plan.Steps) > 0 {
-		r.queueWhole(item)
-		return nil
-	}
-
 	r.q.acct.skipped.Add(int64(plan.RuledOut))
 	steps, kept := r.filterSteps(item.stream, plan.Steps)
 	if err := r.countPlan(steps); err != nil {
@@ -112,7 +106,7 @@ func (r *logRun) takePlan(item logItem, plan *blockplan.Plan) error {
 	for more := false; len(steps) > 0; n, more = n*moreBlocks, true {
 		n = min(n, len(steps))
 		run := logItem{stream: item.stream, chunk: item.chunk, steps: steps[:n:n], kept: kept, more: more}
-		run.position = item.position
+		run.position, run.needsSequence = item.position, item.needsSequence
 		steps = steps[n:]
 		first, last := run.steps[0].First, run.steps[0].Last
 		for i := range run.steps {

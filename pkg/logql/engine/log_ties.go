@@ -61,8 +61,8 @@ func (r *logRun) appendChunks(items []logItem, s *stream) []logItem {
 // cutBlocks are the blocks in which a backward query has reached its limit between ties.
 //
 // Such a query reads the last copy of an entry first. If the first copy is in the unread part of a block, the entry has
-// a wrong position. And a block whose last entries are copies has yielded too few others. Both are rare, and ties may be
-// many. So readers only hash the unread ties, and the blocks are read again if the query has met a copy.
+// a wrong position. And a block whose last entries are copies has yielded too few others. Both are rare, and ties may
+// be many. So readers only hash the lines of the unread ties, and the blocks are read again if there may be a copy.
 type cutBlocks struct {
 	// at has the stream and the timestamp of the ties. Each block has filled the result up to there, so only the best
 	// such place matters.
@@ -90,32 +90,41 @@ func (r *logRun) noteCut(o *logOutcome) error {
 	return r.q.acct.hold(bytes)
 }
 
-// finishCut reads the cut blocks again, with all their ties, if copies may have changed the result.
-func (r *logRun) finishCut(ctx context.Context, seen *firstPositions) error {
-	cut := r.cut
+// finish returns the result. If copies may have changed it, the cut blocks are first read again with all their ties.
+func (r *logRun) finish(ctx context.Context, seen *firstPositions) ([]*entry, error) {
+	cut, result := &r.cut, r.collector.result()
 	_ = r.q.acct.hold(-cut.bytes) // Releasing never fails.
-	if len(cut.items) == 0 || !r.wanted(cut.at.ts) || !cut.mayHaveCopies(seen) {
-		return nil
+	if len(cut.items) == 0 || r.collector.rejects(cut.at.stream, cut.at.ts) {
+		return result, nil
+	}
+	if !seen.repeated && !cut.hasLineOf(result) {
+		return result, nil
 	}
 
 	if err := r.q.acct.holdPlan(int64(len(cut.items)) * queuedBlockBytes); err != nil {
-		return err
+		return nil, err
 	}
 	for _, item := range cut.items {
 		item.allTies = true
 		heap.Push(&r.blocks, item)
 	}
-	return r.run(ctx)
+	if err := r.run(ctx); err != nil {
+		return nil, err
+	}
+	return r.collector.result(), nil
 }
 
-// mayHaveCopies reports whether a collected entry may have a copy among the ties, read or not.
-func (c *cutBlocks) mayHaveCopies(seen *firstPositions) bool {
-	if seen.repeated {
-		return true
+// hasLineOf reports whether an entry of the result may have a copy among the unread ties.
+func (c *cutBlocks) hasLineOf(result []*entry) bool {
+	returned := map[uint64]bool{}
+	for _, e := range result {
+		if e.stream == c.at.stream && e.ts == c.at.ts {
+			returned[e.lineHash] = true
+		}
 	}
 	for _, hashes := range c.hashes {
 		for _, hash := range hashes {
-			if _, ok := seen.first[repeatKey{c.at.stream, c.at.ts, hash}]; ok {
+			if returned[hash] {
 				return true
 			}
 		}

@@ -58,3 +58,16 @@ func TestTiesKeepTheirOrder(t *testing.T) {
 		})
 	}
 }
+
+// TestTiesOfLosingStreamsAreNotRead has one timestamp in many streams, of which the first one fills the result.
+func TestTiesOfLosingStreamsAreNotRead(t *testing.T) {
+	const streams, lines = 1000, 10
+	src := enginetest.New(enginetest.Options{})
+	for n := range streams * lines {
+		stream := labels.FromStrings("app", "a", "n", strconv.Itoa(n/lines))
+		src.Add(stream, model.Entry{Timestamp: 1e9, Line: strconv.Itoa(n)})
+	}
+	res := run(t, src, `{app="a"}`, engine.Params{End: 9e9, Limit: lines})
+	require.Equal(t, "0", res.Value.(engine.Streams)[0].Labels.Get("n"))
+	require.Less(t, res.Stats.LinesProcessed, int64(streams*lines))
+}

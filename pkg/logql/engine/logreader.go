@@ -6,6 +6,8 @@ import (
 	"slices"
 	"sort"
 
+	"github.com/cespare/xxhash/v2"
+
 	"logstore/internal/cpupool"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/logql/pipeline"
@@ -25,7 +27,7 @@ type logReader struct {
 	entries []entry
 	// distinct counts the entries without their copies.
 	distinct int
-	// unreadTies has the hashes of the entries that share the timestamp of the last entry, and that a backward query
+	// unreadTies has the hashes of the lines that share the timestamp of the last entry, and that a backward query
 	// has not read because of its limit (cutBlocks).
 	unreadTies []uint64
 	// seen is how many entries of the last block were processed. The one at which reading stopped does not count: it
@@ -179,13 +181,14 @@ func (r *logReader) take(item logItem, limit int) (stopped int, err error) {
 		r.entries = append(r.entries, entry{
 			stream: item.stream, ts: ts, place: entryPosition{item.position, int32(item.steps[0].Number), index},
 			hash: r.dupes.hash(entryRef{r.batch, i}), line: string(line), res: res, size: size,
+			lineHash: xxhash.Sum64(r.batch.Line(i)),
 		})
 		if !repeat {
 			r.distinct++
 		}
 		if r.distinct == limit {
 			for k := i - 1; backward && k >= 0 && r.batch.Ts[k] == ts; k-- {
-				r.unreadTies = append(r.unreadTies, r.dupes.hash(entryRef{r.batch, k}))
+				r.unreadTies = append(r.unreadTies, xxhash.Sum64(r.batch.Line(k)))
 			}
 			return i, nil
 		}
