@@ -17,7 +17,8 @@ func TestReleasedSearchForAnAddress(t *testing.T) {
 	p := newObserver(t).start(oneTenant)
 	run := func(stdin, command string, args ...string) (stdout, stderr string) {
 		var notes bytes.Buffer
-		cmd := exec.CommandContext(t.Context(), harness.Binary(t), append([]string{command, "-addr=" + p.URL}, args...)...)
+		args = append([]string{command, "-addr=" + p.URL}, args...)
+		cmd := exec.CommandContext(t.Context(), harness.Binary(t), args...)
 		cmd.Stdin = strings.NewReader(stdin)
 		cmd.Stderr = &notes
 		out, err := cmd.Output()

@@ -54,7 +54,7 @@ func TestOffers(t *testing.T) {
 		"a quoted sentence":   {`E "no login for user=root port=22" user=ann`, `user=ann / port=22`},
 		"a colon comes first": {`dial db:5432 db=main n=1`, `n=1`},
 		"a request":           {`"GET /a?b HTTP/1.1" 200 7 duration=0.5`, `duration=0.500s`},
-		"values of logfmt":    {`a=x. b=text/html;charset=utf-8 c=cn=a,ou=b`, `a=x. / b=text/html;charset=utf-8 / c=cn=a,ou=b`},
+		"values of logfmt":    {`a=x. b=text/html;q=1 c=cn=a,ou=b`, `a=x. / b=text/html;q=1 / c=cn=a,ou=b`},
 	} {
 		t.Run(name, func(t *testing.T) { require.Equal(t, c.want, offered(c.line)) })
 	}
