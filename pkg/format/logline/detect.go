@@ -168,12 +168,11 @@ func (f *Detector) OfLine(line []byte) Level {
 
 // ofPairs returns the level of the first key=value pair whose key is one of the fields.
 func (f *Detector) ofPairs(line []byte) Level {
-	format := FormatOf(line)
-	if format == Text && !f.mayHavePair(line) {
+	if !f.mayHavePair(line) {
 		return NoLevel
 	}
 
-	s := scanPairs(line, format)
+	s := scanPairs(line, FormatOf(line))
 	for s.nextAssignment() {
 		if !hasField(f, line[s.key:s.keyEnd]) {
 			continue
@@ -186,7 +185,7 @@ func (f *Detector) ofPairs(line []byte) Level {
 }
 
 // mayHavePair reports whether one of the fields, or a color code, may precede an equals sign. It spares ingest the scan
-// of most lines of plain text.
+// of most lines without such a pair.
 func (f *Detector) mayHavePair(line []byte) bool {
 	for rest := line; ; {
 		sign := bytes.IndexByte(rest, '=')
