@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -120,14 +121,20 @@ func (l *lookups) firstLines(search *searchexpr.Search) firstLines {
 // isField reports whether a term, which may be nil, is about an ordinary field.
 func isField(t *searchexpr.Term) bool { return t != nil && t.Kind == searchexpr.Field && t.Typed != "" }
 
-// lineWith returns the newest line that matches a regular expression and all terms, or "".
+// lineWith returns one of the newest lines of some terms that matches a regular expression, or "". As a line filter the
+// expression would run before the terms, and so on far more lines.
 func (l *lookups) lineWith(expr string, terms ...string) string {
-	filter := &syntax.LineFilter{Op: syntax.LineMatches, Alternatives: []syntax.LineMatch{{Text: expr}}}
-	streams, _ := l.run(withStages(l.query(terms...), filter), engine.Params{Limit: 1}).(engine.Streams)
-	if len(streams) == 0 {
-		return ""
+	re, err := regexp.Compile(expr)
+	l.err = cmp.Or(l.err, err)
+	streams, _ := l.run(l.query(terms...), engine.Params{Limit: sampleLines}).(engine.Streams)
+	for _, stream := range streams {
+		for i := range stream.Entries {
+			if line := stream.Entries[i].Line; re.MatchString(line) {
+				return line
+			}
+		}
 	}
-	return streams[0].Entries[0].Line
+	return ""
 }
 
 // sample returns the values of a name in the newest lines that match some terms.

@@ -210,16 +210,15 @@ func (c *check) checkAsText() {
 	// Programs write their fields with an equals sign or in JSON, so a line with the colon is a sign of an address. The
 	// other lines may then have several addresses, of which only the first is a field.
 	look := c.glance()
-	terms := []string{searchexpr.Phrase(name), searchexpr.Phrase(value)}
+	terms := append(slices.Clone(c.others), searchexpr.Phrase(name), searchexpr.Phrase(value), "NOT "+c.name()+":*")
 	if slices.ContainsFunc(c.first.lines, func(line string) bool { return strings.Contains(line, address) }) {
 		look = &c.lookups
-		terms = c.failing(terms...)
-	} else {
-		terms = slices.Concat(c.others, terms, []string{"NOT " + c.name() + ":*"})
+		terms = c.failing(searchexpr.Phrase(address))
 	}
 
 	sign := aroundSign + `(?:[:=：]|=>)` + aroundSign
-	line := look.lineWith(beforeName+regexp.QuoteMeta(name)+sign+regexp.QuoteMeta(value)+afterValue, terms...)
+	expr := beforeName + regexp.QuoteMeta(name) + sign + regexp.QuoteMeta(value) + afterValue
+	line := look.lineWith(expr, terms...)
 	if line == "" {
 		return
 	}
