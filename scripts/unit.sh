@@ -9,7 +9,7 @@ packages=$(go list ./pkg/... ./internal/... ./cmd/...)
 for package in $packages; do
 	case ${package##*/} in
 	# These packages depend on what a real file system does, such as reusing inodes. No other part runs them on one.
-	atomicfile | diskbudget | mapped | wal | logcli | logfile) on_disk+=("$package") ;;
+	atomicfile | diskbudget | mapped | wal | logfile | pushtool) on_disk+=("$package") ;;
 	*) grep -qxF "$package" <<<"${EXCEPT:-}" || in_memory+=("$package") ;;
 	esac
 done

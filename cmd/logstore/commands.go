@@ -15,6 +15,7 @@ import (
 	"logstore/pkg/tools/configtool"
 	"logstore/pkg/tools/ingesttool"
 	"logstore/pkg/tools/logcli"
+	"logstore/pkg/tools/pushtool"
 	"logstore/pkg/tools/ruletool"
 )
 
@@ -30,7 +31,9 @@ func commands() *cli.Command {
 }
 
 // clients returns the commands that work with the logs of a running store.
-func clients() []*cli.Command { return append(logcli.Commands(), logcli.MCPCommand(version)) }
+func clients() []*cli.Command {
+	return append(logcli.Commands(), pushtool.Command(), logcli.MCPCommand(version))
+}
 
 // tools returns the commands that do not query logs.
 func tools(root *cli.Command) []*cli.Command {

@@ -23,6 +23,7 @@ import (
 	"logstore/pkg/tools/cli"
 	"logstore/pkg/tools/client"
 	"logstore/pkg/tools/logcli"
+	"logstore/pkg/tools/pushtool"
 )
 
 const (
@@ -67,7 +68,7 @@ func TestEveryReaderIsListed(t *testing.T) {
 			check(name+" ", c.Sub)
 		}
 	}
-	check("", logcli.Commands())
+	check("", append(logcli.Commands(), pushtool.Command()))
 }
 
 // forEachReader runs a subtest for each entry of readers.

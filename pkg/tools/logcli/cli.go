@@ -13,12 +13,11 @@ import (
 func Commands() []*cli.Command {
 	return []*cli.Command{
 		queryCommand(), searchCommand(), instantCommand(), tailCommand(), labelsCommand(), seriesCommand(), statsCommand(),
-		volumeCommand(), volumeRangeCommand(), fieldsCommand(), patternsCommand(), changedCommand(), formatCommand(), pushCommand(), deleteCommand(),
+		volumeCommand(), volumeRangeCommand(), fieldsCommand(), patternsCommand(), changedCommand(), formatCommand(), deleteCommand(),
 	}
 }
 
-const connectHelp = "The store's address comes from -addr or $LOKI_ADDR, the tenant from -org-id or $LOKI_ORG_ID, user and password\n" +
-	"from $LOKI_USERNAME and $LOKI_PASSWORD, a token from $LOKI_BEARER_TOKEN or $LOKI_BEARER_TOKEN_FILE."
+const connectHelp = client.FlagsHelp
 
 // conn is the connection of a command, and its flag -quiet.
 type conn struct {
@@ -28,8 +27,7 @@ type conn struct {
 
 func (c *conn) register(set *flag.FlagSet) {
 	c.flags.Register(set)
-	set.BoolVar(&c.quiet, "quiet", false, "suppress notes; write only results, warnings and errors")
-	set.BoolVar(&c.quiet, "q", false, "short for -quiet")
+	cli.QuietVar(set, &c.quiet)
 }
 
 // runner is the work of a command that has a client.

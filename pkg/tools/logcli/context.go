@@ -100,7 +100,7 @@ func (w *contextWriter) page(ctx context.Context, matches []client.Entry) error 
 		if w.finder.backward {
 			s.reverse()
 		}
-		name := formatLabels(stream)
+		name := client.FormatLabels(stream)
 		before := w.written[name]
 		// The previous lines of the stream join these if they include one of them, or the line next to them.
 		joins := before[s.edges[0]] ||

@@ -1,5 +1,5 @@
 // Package logcli has the client commands for a running store: query, instant-query, tail, labels, series, stats, volume,
-// volume-range, detected-fields, patterns, fmt, push and delete. They are the commands of logcli, with the same flags
+// volume-range, detected-fields, patterns, fmt and delete. They are the commands of logcli, with the same flags
 // and environment variables. They work with every store that has Loki's API.
 //
 // Only results go to the standard output, so they can be piped: `push -input=jsonl` reads what `query -output=export`
@@ -15,11 +15,7 @@
 //   - partFlags: a long download. Each part of its time range has its own file, so an interrupted download can go on
 //     later.
 //   - printer: writes entries as text, raw lines or JSON.
-//   - pusher: collects lines into requests and sends them.
-//   - shipper: the loop of `push -follow`. It connects a logfile.Follower, a pusher and the positions file (FORMAT.md).
-//   - outbox, parcel: the entries that the shipper has read and the store has not judged yet; a run of them.
-//   - lanes: keep equal lines of different logs in one stream apart.
 //
 // Exit codes: 0, success, whether something was found or not. 1, it failed. 2, the command line is bad. 3, nothing
-// was found and -fail-if-empty was given, or the store rejected some lines of a push.
+// was found and -fail-if-empty was given.
 package logcli

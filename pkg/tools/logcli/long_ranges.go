@@ -26,7 +26,7 @@ func seriesInParts(
 	err := inParts(whole, time.Millisecond, client.Forward, func(part client.TimeRange) error {
 		found, err := cl.Series(ctx, selectors, part)
 		for _, s := range found {
-			byText[formatLabels(s)] = s
+			byText[client.FormatLabels(s)] = s
 		}
 		return err
 	})

@@ -155,8 +155,8 @@ func TestParseTime(t *testing.T) {
 }
 
 func TestFormatLabels(t *testing.T) {
-	require.Equal(t, `{a="1", b="x\"y\n"}`, formatLabels(map[string]string{"b": "x\"y\n", "a": "1"}))
-	require.Equal(t, `{}`, formatLabels(nil))
+	require.Equal(t, `{a="1", b="x\"y\n"}`, client.FormatLabels(map[string]string{"b": "x\"y\n", "a": "1"}))
+	require.Equal(t, `{}`, client.FormatLabels(nil))
 	require.NotEqual(t, keyOf(client.Entry{Labels: map[string]string{"a": "bc"}}), keyOf(client.Entry{Labels: map[string]string{"ab": "c"}}))
 	require.NotEqual(t, keyOf(client.Entry{Labels: map[string]string{"a": "b"}}), keyOf(client.Entry{Metadata: map[string]string{"a": "b"}}))
 	require.True(t, strings.HasPrefix(colour("{}"), "\x1b["))

@@ -212,7 +212,7 @@ func (p *printer) findCommon(entries []client.Entry) {
 		p.common = common
 	}
 	if len(p.common) > 0 && !p.quiet {
-		p.io.Notef("Common labels: %s", formatLabels(p.common))
+		p.io.Notef("Common labels: %s", client.FormatLabels(p.common))
 	}
 }
 
@@ -237,21 +237,7 @@ func (p *printer) labels(labels map[string]string) string {
 		v, ok := p.common[name]
 		return ok && v == value && !slices.Contains(p.include, name)
 	})
-	return formatLabels(out)
-}
-
-// formatLabels formats labels as a selector, in ascending order.
-func formatLabels(labels map[string]string) string {
-	var out strings.Builder
-	out.WriteByte('{')
-	for i, name := range slices.Sorted(maps.Keys(labels)) {
-		if i > 0 {
-			out.WriteString(", ")
-		}
-		out.WriteString(name + "=" + strconv.Quote(labels[name]))
-	}
-	out.WriteByte('}')
-	return out.String()
+	return client.FormatLabels(out)
 }
 
 const (

@@ -23,7 +23,7 @@ const (
 	forgetTime = 15 * time.Second
 )
 
-// Position says how far a file has been read, and how to recognize the file. FORMAT.md of package logcli describes
+// Position says how far a file has been read, and how to recognize the file. FORMAT.md of package pushtool describes
 // its JSON.
 type Position struct {
 	// Serial names the position. The older files of a log have the lower numbers. It is 0 in release 0.5.

@@ -1,10 +1,11 @@
-package logcli
+package pushtool
 
 import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 
+	"logstore/pkg/tools/client"
 	"logstore/pkg/tools/logfile"
 )
 
@@ -27,10 +28,10 @@ func TestLabelsOfContainer(t *testing.T) {
 	p := pusher{flags: flags}
 	for _, name := range []string{"0.log", "0.log.20250314-081501", "0.log.20250314-081501.gz"} {
 		assert.Equal(t, `{container="server", filename="`+dir+`0.log", namespace="shop", pod="cart-5d9c", `+
-			`service_name="server"}`, formatLabels(p.labelsOf(logfile.LogName(dir+name))))
+			`service_name="server"}`, client.FormatLabels(p.labelsOf(logfile.LogName(dir+name))))
 	}
 	flags.labels = map[string]string{"node": "a", "namespace": "mine"}
 	assert.Equal(t, `{container="server", namespace="mine", node="a", pod="cart-5d9c"}`,
-		formatLabels(p.labelsOf(dir+"3.log")))
+		client.FormatLabels(p.labelsOf(dir+"3.log")))
 	assert.Equal(t, flags.labels, p.labelsOf("/var/log/pods/shop/server/0.log"))
 }

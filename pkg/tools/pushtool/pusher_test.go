@@ -1,4 +1,4 @@
-package logcli
+package pushtool
 
 import (
 	"context"
@@ -34,7 +34,7 @@ func TestInterruptedPushSendsWhatItHasRead(t *testing.T) {
 		Stderr: &stderr,
 	}
 	args := []string{"-addr", store.URL, "-label", "app=a", "-compression=none", "-batch-lines=2", "-batch-wait=1h"}
-	require.Equal(t, cli.ExitFailure, pushCommand().Main(ctx, in, args))
+	require.Equal(t, cli.ExitFailure, Command().Main(ctx, in, args))
 	require.Equal(t, "push: interrupted after 3 lines in 2 requests\n", stderr.String())
 	require.Contains(t, <-bodies, "second line")
 	require.Contains(t, <-bodies, "third line")

@@ -1,4 +1,4 @@
-package logcli
+package pushtool
 
 import (
 	"context"
@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"logstore/pkg/push/wire"
+	"logstore/pkg/tools/cli"
 	"logstore/pkg/tools/client"
 	"logstore/pkg/tools/logfile"
 )
@@ -94,7 +95,7 @@ func (s *shipper) deferStreams(request []wire.PushStream, refused *client.Status
 		s.toldDeferral = time.Now()
 		reason, _, _ := strings.Cut(refused.Message, "\n")
 		s.io.Notef("the lines of %s wait until the store takes them, and other streams go on: %.600s",
-			plural(len(s.outbox.deferred), "stream"), reason)
+			cli.Plural(len(s.outbox.deferred), "stream"), reason)
 	}
 }
 

@@ -1,4 +1,4 @@
-package logcli
+package pushtool
 
 import (
 	"github.com/cespare/xxhash/v2"

@@ -1,4 +1,4 @@
-package logcli
+package pushtool
 
 import (
 	"cmp"

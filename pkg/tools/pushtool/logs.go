@@ -1,4 +1,4 @@
-package logcli
+package pushtool
 
 import (
 	"context"
@@ -13,6 +13,7 @@ import (
 
 	"logstore/pkg/model"
 	"logstore/pkg/push/wire"
+	"logstore/pkg/tools/client"
 	"logstore/pkg/tools/logfile"
 )
 
@@ -37,7 +38,7 @@ type logConverter struct {
 }
 
 func (p *pusher) converter(name string, set map[string]string) *logConverter {
-	return &logConverter{p: p, name: name, set: set, labels: formatLabels(set), metadata: metadataOf(p.flags.metadata)}
+	return &logConverter{p: p, name: name, set: set, labels: client.FormatLabels(set), metadata: metadataOf(p.flags.metadata)}
 }
 
 // convert converts an entry to an item.
@@ -97,7 +98,7 @@ func (c *logConverter) convertExported(e logfile.Entry) (pushItem, error) {
 		one.timestamp = c.p.times.now()
 	}
 	c.summary.span.add(one.timestamp)
-	return pushItem{labels: formatLabels(set), end: e.End, entry: wire.PushEntry{Timestamp: one.timestamp, Line: []byte(one.line), Metadata: metadataOf(meta)}}, nil
+	return pushItem{labels: client.FormatLabels(set), end: e.End, entry: wire.PushEntry{Timestamp: one.timestamp, Line: []byte(one.line), Metadata: metadataOf(meta)}}, nil
 }
 
 // readLog sends the entries of a file.

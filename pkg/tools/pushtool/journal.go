@@ -1,4 +1,4 @@
-package logcli
+package pushtool
 
 import (
 	"cmp"
@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"logstore/pkg/model"
+	"logstore/pkg/tools/client"
 	"logstore/pkg/tools/logfile"
 )
 
@@ -72,7 +73,7 @@ func (j *journalLabels) split(fields []model.Pair) (labels string, metadata []mo
 		service = identifier
 	}
 	set[serviceLabel] = cmp.Or(service, logfile.JournalLog)
-	return formatLabels(j.flags.withGivenLabels(set)), metadata
+	return client.FormatLabels(j.flags.withGivenLabels(set)), metadata
 }
 
 func (j *journalLabels) admits(identifier string) bool {

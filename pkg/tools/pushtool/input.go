@@ -1,4 +1,4 @@
-package logcli
+package pushtool
 
 import (
 	"bytes"
@@ -16,6 +16,7 @@ import (
 
 	"logstore/pkg/model"
 	"logstore/pkg/tools/cli"
+	"logstore/pkg/tools/client"
 	"logstore/pkg/tools/logfile"
 )
 
@@ -60,7 +61,7 @@ func newPushSource(p *pusher, args []string, to chan<- []pushItem) (*pushSource,
 	s.files = slices.DeleteFunc(s.files, func(f logfile.Found) bool { return f.First < 0 })
 	if !p.flags.restart {
 		// The saved positions are offsets in the decoded text, so that they hold for one encoding only.
-		p.state = openPushState(p.client.Address(), p.client.Tenant(), formatLabels(p.flags.labels)+p.flags.encodingName, s.files)
+		p.state = openPushState(p.client.Address(), p.client.Tenant(), client.FormatLabels(p.flags.labels)+p.flags.encodingName, s.files)
 	}
 	return s, nil
 }

@@ -1,4 +1,4 @@
-package logcli
+package pushtool
 
 import (
 	"context"
@@ -17,7 +17,8 @@ import (
 
 // pushFlags are the flags of `push`.
 type pushFlags struct {
-	conn
+	connection       client.Flags
+	quiet            bool
 	labels, metadata map[string]string
 	input            string
 	zone, dateOrder  string
@@ -46,7 +47,8 @@ const (
 	inputJSONL = "jsonl"
 )
 
-func pushCommand() *cli.Command {
+// Command returns the command push.
+func Command() *cli.Command {
 	p := &pushFlags{}
 	return &cli.Command{
 		Name: "push", Args: "[FILE|DIRECTORY...]", Summary: "store the logs of files, or lines of the standard input",
@@ -84,14 +86,15 @@ An interrupted push of files resumes where it stopped when the same command is r
 (-retries). The store keeps each line once, even if it is sent twice. Exit code 3 means that the store rejected some lines. The reason
 is on the standard error.
 
-` + connectHelp,
+` + client.FlagsHelp,
 		Flags: p.register,
-		Run:   p.run(p.do),
+		Run:   p.run,
 	}
 }
 
 func (p *pushFlags) register(set *flag.FlagSet) {
-	p.conn.register(set)
+	p.connection.Register(set)
+	cli.QuietVar(set, &p.quiet)
 	retries := set.Lookup("retries")
 	_ = retries.Value.Set("10") // a number is valid
 	retries.DefValue = "10"
@@ -164,6 +167,14 @@ func (p *pushFlags) check(fromStdin bool) error {
 	return nil
 }
 
+func (p *pushFlags) run(ctx context.Context, io *cli.IO, args []string) error {
+	cl, err := p.connection.Client(io, p.quiet)
+	if err != nil {
+		return cli.Usagef("%w", err)
+	}
+	return client.Advise(p.do(ctx, io, cl, args))
+}
+
 func (p *pushFlags) do(ctx context.Context, io *cli.IO, cl *client.Client, args []string) error {
 	if len(args) == 0 && !p.journal {
 		args = []string{"-"}
@@ -195,22 +206,5 @@ func (p *pushFlags) do(ctx context.Context, io *cli.IO, cl *client.Client, args 
 }
 
 func (p *pusher) pushed() string {
-	return plural(p.stored, "line") + " in " + plural(p.requests, "request")
-}
-
-// plural formats a count and its noun.
-func plural(n int, what string) string {
-	if n != 1 {
-		what += "s"
-	}
-	return grouped(n) + " " + what
-}
-
-// grouped formats a number as 12,345.
-func grouped(n int) string {
-	text := fmt.Sprint(n)
-	for i := len(text) - 3; i > 0; i -= 3 {
-		text = text[:i] + "," + text[i:]
-	}
-	return text
+	return cli.Plural(p.stored, "line") + " in " + cli.Plural(p.requests, "request")
 }

@@ -1,4 +1,4 @@
-package logcli
+package pushtool
 
 import (
 	"crypto/sha256"
@@ -15,6 +15,7 @@ import (
 
 	"logstore/internal/atomicfile"
 	"logstore/pkg/tools/cli"
+	"logstore/pkg/tools/client"
 	"logstore/pkg/tools/logfile"
 )
 
@@ -61,7 +62,7 @@ func (p *pusher) openPositions(paths []string) (*positionsFile, error) {
 		dir, err = stateDirectory(p.io)
 		// Offsets are those of the decoded text, so that they hold for one encoding only.
 		family = filepath.Join(dir, "follow-"+
-			shortHash(p.client.Address(), p.client.Tenant(), formatLabels(p.flags.labels), p.flags.encodingName))
+			shortHash(p.client.Address(), p.client.Tenant(), client.FormatLabels(p.flags.labels), p.flags.encodingName))
 		sources := paths
 		if p.flags.journal {
 			sources = append(slices.Clip(paths), logfile.JournalLog+p.flags.journalDirectory)
