@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"testing"
@@ -21,6 +20,7 @@ import (
 	"go.opentelemetry.io/otel/sdk/resource"
 
 	"logstore/integration/harness"
+	"logstore/integration/harness/needs"
 )
 
 // multiTenant is the configuration of the client tests: tenants by header, and otherwise mostly defaults.
@@ -44,11 +44,9 @@ func node(t *testing.T, stdin []byte, script string, args ...string) []byte {
 	t.Helper()
 	dir, err := filepath.Abs("../testdata/node")
 	require.NoError(t, err)
-	_, err = os.Stat(filepath.Join(dir, "node_modules"))
-	require.NoError(t, err, "run scripts/install-test-tools.sh first")
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, "node", append([]string{script}, args...)...)
+	cmd := exec.CommandContext(ctx, needs.Node(t, dir), append([]string{script}, args...)...)
 	cmd.Dir, cmd.Stdin = dir, bytes.NewReader(stdin)
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr

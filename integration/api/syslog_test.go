@@ -19,6 +19,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/integration/harness"
+	"logstore/integration/harness/needs"
 	"logstore/internal/certs/certstest"
 )
 
@@ -98,20 +99,9 @@ func (s *syslogStore) send(t *testing.T, text string) {
 	require.NoError(t, err)
 }
 
-// senderProgram returns the path of a program that scripts/install-test-tools.sh installs.
-func senderProgram(t *testing.T, name string) string {
-	t.Helper()
-	path, err := exec.LookPath(name)
-	if err != nil {
-		path, err = exec.LookPath("/usr/sbin/" + name)
-	}
-	require.NoError(t, err, "make tools installs %s", name)
-	return path
-}
-
 func runLogger(t *testing.T, input string, args ...string) {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), senderProgram(t, "logger"), args...)
+	cmd := exec.CommandContext(t.Context(), needs.Program(t, "logger"), args...)
 	cmd.Stdin = strings.NewReader(input)
 	out, err := cmd.CombinedOutput()
 	require.NoError(t, err, "%s", out)
@@ -135,9 +125,22 @@ func TestSyslogFromLogger(t *testing.T) {
 	s.await(t, `{service_name="shop"} | syslog_msgid="PAY" | sd_order_1_item="a \"b\""`, "paid")
 }
 
+// copyOfRsyslogd returns the path of a copy of rsyslogd. On Ubuntu, AppArmor confines /usr/sbin/rsyslogd by its path,
+// even in a container, and lets it open none of the test's files.
+func copyOfRsyslogd(t *testing.T) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "rsyslogd")
+	// If this process wrote the copy, a child of a parallel test could inherit the open file: "text file busy".
+	out, err := exec.CommandContext(t.Context(), "cp", needs.Program(t, "rsyslogd"), path).CombinedOutput()
+	require.NoError(t, err, "%s", out)
+	return path
+}
+
 // TestSyslogFromRsyslog runs the configurations of the manual, and rsyslog's defaults.
 func TestSyslogFromRsyslog(t *testing.T) {
 	t.Parallel()
+	rsyslogd := copyOfRsyslogd(t)
+	needs.Program(t, "rsyslog-gnutls")
 	s := startSyslogStore(t)
 	page, err := os.ReadFile(filepath.Join(harness.Root, "docs/syslog.md"))
 	require.NoError(t, err)
@@ -161,7 +164,7 @@ input(type="imuxsock" Socket="%s")
 %s
 `, socket, action))
 		daemon := harness.NewBareProcess(t, dir, "-n", "-f", config, "-i", filepath.Join(dir, "pid"))
-		daemon.Bin = senderProgram(t, "rsyslogd")
+		daemon.Bin = rsyslogd
 		daemon.Launch()
 		harness.Eventually(t, time.Minute, "rsyslog listens", func() bool {
 			_, err := os.Stat(socket)
@@ -176,17 +179,16 @@ input(type="imuxsock" Socket="%s")
 // TestSyslogFromBusybox gives busybox a /dev and a /run of its own, because its socket and its PID file are fixed.
 func TestSyslogFromBusybox(t *testing.T) {
 	t.Parallel()
-	private := []string{"unshare", "--map-root-user", "--mount", "sh", "-c",
+	needs.Program(t, "mount")
+	private := []string{needs.Program(t, "unshare"), "--map-root-user", "--mount", "sh", "-c",
 		`mount -t tmpfs none /dev && mount -t tmpfs none /run && : >/dev/null && exec "$@"`, "sh"}
 	probe := exec.CommandContext(t.Context(), private[0], append(private[1:], "true")...)
-	if out, err := probe.CombinedOutput(); err != nil {
-		t.Skipf("needs the namespaces of Linux: %v: %s", err, out)
-	}
+	needs.Permission(t, "mount in a namespace", probe)
 	s := startSyslogStore(t)
 	daemon := harness.NewBareProcess(t, t.TempDir(), "sh", "-c", `
 		(for i in $(seq 600); do [ -S /dev/log ] && break; sleep 0.1; done
 		 printf 'same\nsame\nlast\n' | "$0" logger -t udhcpc -p daemon.notice) &
-		exec "$0" syslogd -n -R 127.0.0.1:`+s.ports["udp"], senderProgram(t, "busybox"))
+		exec "$0" syslogd -n -R 127.0.0.1:`+s.ports["udp"], needs.Program(t, "busybox"))
 	daemon.Bin, daemon.Through = daemon.Args[3], private
 	daemon.Launch()
 	s.await(t, `{host="127.0.0.1", service_name="udhcpc"} | detected_level="notice"`, "same", "same", "last")

@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/integration/harness"
+	"logstore/integration/harness/needs"
 )
 
 // follower is push -follow with a directory of its own.
@@ -72,17 +73,6 @@ func (f *follower) expect(query string, want ...string) {
 	}, time.Minute, 300*time.Millisecond)
 }
 
-// systemProgram returns the path of a program that may be outside PATH, or skips the test.
-func systemProgram(t *testing.T, name string) string {
-	for _, dir := range []string{"", "/usr/sbin/", "/lib/systemd/"} {
-		if path, err := exec.LookPath(dir + name); err == nil {
-			return path
-		}
-	}
-	t.Skip(name + " is not installed: run make tools")
-	return ""
-}
-
 func TestFollowStoresLinesWhoseTimesAreRefused(t *testing.T) {
 	t.Parallel()
 	f := newFollower(t, startStore(t, "reject_old_samples_max_age: 3h, creation_grace_period: 1m"), "DIR/logs")
@@ -132,7 +122,7 @@ func TestFollowGoesOnAtTheStreamLimit(t *testing.T) {
 
 func TestFollowTheJournal(t *testing.T) {
 	t.Parallel()
-	writer := systemProgram(t, "systemd-journal-remote")
+	writer := needs.Program(t, "systemd-journal-remote")
 	f := newFollower(t, startStore(t, "max_global_streams_per_user: 3"), "-journal-directory=DIR")
 	// log writes entries of the same microsecond. Each boot has a file of its own.
 	log := func(boot int, entries ...string) {

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/integration/harness"
+	"logstore/integration/harness/needs"
 	"logstore/internal/testseed"
 )
 
@@ -61,7 +62,7 @@ func (l *rotatedLog) rotate(f *follower, logrotate string) {
 // written while logrotate works on it, since copytruncate itself would lose those lines.
 func TestFollowWithLogrotate(t *testing.T) {
 	t.Parallel()
-	logrotate := systemProgram(t, "logrotate")
+	logrotate := needs.Program(t, "logrotate")
 	rnd := rand.New(rand.NewPCG(testseed.Of(t), 0))
 	logs, steps := make([]*rotatedLog, 16), 400
 	if harness.Soak() {

@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/integration/harness"
+	"logstore/integration/harness/needs"
 	"logstore/integration/harness/testservers"
 )
 
@@ -70,6 +71,7 @@ func waitRing(t testing.TB, p *harness.Process, want map[string]string) map[stri
 // ringProcess prepares member i of three with ClusterFile. They listen on 127.0.0.1 to 127.0.0.3.
 func ringProcess(t *testing.T, s3 *testservers.VersityGW, i, gossipPort int, args ...string) *harness.Process {
 	t.Helper()
+	needs.LoopbackNetwork(t)
 	file, err := filepath.Abs(harness.ClusterFile)
 	require.NoError(t, err)
 	dir, host := t.TempDir(), "127.0.0."+strconv.Itoa(i)

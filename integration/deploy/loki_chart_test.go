@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/integration/harness"
+	"logstore/integration/harness/needs"
 )
 
 const readyPods = "gossip.logs.svc.cluster.local"
@@ -44,7 +45,8 @@ func TestServiceOfReadyPods(t *testing.T) {
 		file := harness.WriteFile(t, dir, "config.yaml", text)
 		p := harness.NewBareProcess(t, dir, "-config.file="+file, "-memberlist.advertise-addr="+ip, "-target="+target)
 		p.URL = "http://" + ip + ":3100"
-		p.Through = []string{"unshare", "-m", "sh", "-c", `mount --bind "$0" /etc/resolv.conf && exec "$@"`, resolver}
+		needs.Program(t, "mount")
+		p.Through = []string{needs.Program(t, "unshare"), "-m", "sh", "-c", `mount --bind "$0" /etc/resolv.conf && exec "$@"`, resolver}
 		p.Launch()
 		pods, addresses = append(pods, p), append(addresses, ip)
 	}

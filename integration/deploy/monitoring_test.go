@@ -18,6 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/integration/harness"
+	"logstore/integration/harness/needs"
 	"logstore/integration/harness/testservers"
 )
 
@@ -61,7 +62,7 @@ func dashboardPanels(t *testing.T) (out []panel) {
 // TestAlerts runs promtool's unit tests of the alert rules.
 func TestAlerts(t *testing.T) {
 	t.Parallel()
-	out, err := exec.Command("promtool", "test", "rules", filepath.Join(harness.Root, "deploy/monitoring/alerts_test.yaml")).CombinedOutput()
+	out, err := exec.Command(needs.Program(t, "promtool"), "test", "rules", filepath.Join(harness.Root, "deploy/monitoring/alerts_test.yaml")).CombinedOutput()
 	require.NoError(t, err, string(out))
 }
 

@@ -17,15 +17,18 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/integration/harness"
+	"logstore/integration/harness/needs"
 )
 
 // TestPackages builds the release packages for the architecture of this machine. It installs the Debian package in a
 // copy of this system, pushes, queries and removes it there.
 func TestPackages(t *testing.T) {
 	t.Parallel()
-	if _, err := exec.LookPath("dpkg"); err != nil || os.Geteuid() != 0 || runtime.GOOS != "linux" {
-		t.Skip("needs root on Debian")
+	needs.Root(t)
+	for _, program := range []string{"dpkg", "bsdtar", "zstd", "curl", "ip", "mount"} {
+		needs.Program(t, program)
 	}
+	needs.Permission(t, "mount in a namespace", exec.Command(needs.Program(t, "unshare"), "--mount", "--net", "true"))
 	dir := t.TempDir()
 	run := func(name string, args ...string) {
 		cmd := exec.Command(filepath.Join(harness.Root, "scripts", name), args...)

@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/integration/harness"
+	"logstore/integration/harness/needs"
 )
 
 // copyOfSource copies the files for a build, so that the store's ./data is not created in the repository.
@@ -56,8 +57,7 @@ var (
 )
 
 // TestReadme runs the commands of the README: it builds and starts the store, pushes a file and a line, and queries
-// them. It uses the README's port, in its own network namespace if the machine permits it, so that no other process
-// conflicts.
+// them. It uses the README's port, in its own network namespace, so that no other process conflicts.
 func TestReadme(t *testing.T) {
 	t.Parallel()
 	pages := documents(t)
@@ -76,13 +76,9 @@ func TestReadme(t *testing.T) {
 func inOwnNetwork(t *testing.T, dir, script string) string {
 	t.Helper()
 	attr := &syscall.SysProcAttr{Setpgid: true}
-	harness.WithOwnNetwork(attr)
-	if err := (&exec.Cmd{Path: "/bin/sh", Args: []string{"sh", "-c", "ip link set lo up"}, SysProcAttr: attr}).Run(); err != nil {
-		t.Logf("no network of its own (%v), so this uses port 3100 of the machine", err)
-		attr = &syscall.SysProcAttr{Setpgid: true}
-	} else {
-		script = "ip link set lo up\n" + script
-	}
+	harness.WithOwnNetwork(t, attr)
+	needs.Program(t, "curl")
+	script = needs.Program(t, "ip") + " link set lo up\n" + script
 	// The flags are those of the Makefile, so that the build is cached. The commands are the README's. Dependencies are
 	// downloaded and compiled before, because the namespace of the store has no network access.
 	env := append(os.Environ(), "CGO_ENABLED=0", "GOFLAGS=-trimpath -gcflags=all=-dwarf=false")

@@ -3,7 +3,6 @@ package docs
 import (
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"time"
@@ -16,6 +15,7 @@ import (
 	sdklog "go.opentelemetry.io/otel/sdk/log"
 
 	"logstore/integration/harness"
+	"logstore/integration/harness/needs"
 )
 
 // shipHost ships the logs of a host whose root is the store's directory.
@@ -28,10 +28,9 @@ func shipHost(r *recipe) {
 		`{"log":"line of web\n","stream":"stdout","time":"`+at.UTC().Format(time.RFC3339Nano)+`"}`+"\n")
 	r.write("journal/export", fmt.Sprintf("__REALTIME_TIMESTAMP=%d\n__MONOTONIC_TIMESTAMP=1\n_BOOT_ID=%032d\n"+
 		"_HOSTNAME=web-1\n_SYSTEMD_UNIT=sshd.service\nMESSAGE=line of sshd\n\n", at.UnixMicro(), 1))
-	r.run(`/lib/systemd/systemd-journal-remote --output="$PWD/journal/system.journal" - <journal/export`)
+	r.run(needs.Program(r, "systemd-journal-remote") + ` --output="$PWD/journal/system.journal" - <journal/export`)
 
-	journalctl, err := exec.LookPath("journalctl")
-	require.NoError(r, err)
+	journalctl := needs.Program(r, "journalctl")
 	wrapper := "#!/bin/sh\nexec " + journalctl + " --directory=journal \"$@\"\n"
 	require.NoError(r, os.WriteFile(filepath.Join(r.bin, "journalctl"), []byte(wrapper), 0o700))
 

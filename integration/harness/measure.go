@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -22,14 +21,7 @@ import (
 // CPUSeconds returns the CPU time that the process has used.
 func (p *Process) CPUSeconds() float64 {
 	p.T.Helper()
-	text, err := os.ReadFile(filepath.Join("/proc", strconv.Itoa(p.Cmd.Process.Pid), "stat"))
-	require.NoError(p.T, err)
-	fields := strings.Fields(string(text[strings.LastIndexByte(string(text), ')')+2:]))
-	user, err := strconv.ParseFloat(fields[11], 64)
-	require.NoError(p.T, err)
-	system, err := strconv.ParseFloat(fields[12], 64)
-	require.NoError(p.T, err)
-	return (user + system) / 100
+	return p.CPU().Seconds()
 }
 
 // Scheduled returns how long the threads of the process ran, and how long they waited for a processor. Both are 0 if

@@ -13,7 +13,6 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -26,6 +25,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/integration/harness/faultproxy"
+	"logstore/integration/harness/needs"
 	"logstore/integration/harness/testservers"
 )
 
@@ -58,9 +58,6 @@ type Cluster struct {
 // the flags for the addresses and the ring.
 func NewCluster(t testing.TB, size int, args ...string) *Cluster {
 	t.Helper()
-	if runtime.GOOS != "linux" {
-		t.Skip("needs the whole loopback network 127.0.0.0/8")
-	}
 	c := &Cluster{T: t, Size: size, Args: args, File: ClusterFile, Net: LoopbackNet()}
 	c.InBucket()
 	return c
@@ -89,6 +86,7 @@ func NewCabledCluster(t testing.TB, size int, args ...string) *Cluster {
 
 func (c *Cluster) Start() {
 	c.T.Helper()
+	needs.LoopbackNetwork(c.T)
 	c.Redis = testservers.StartRedis(c.T)
 	s3, redis := c.Way.Address, c.Redis.Address
 	if c.Cables != nil {
@@ -216,6 +214,7 @@ func (p *Process) Resume() {
 // CPU returns the CPU time that a process has used.
 func (p *Process) CPU() time.Duration {
 	p.T.Helper()
+	needs.Linux(p.T, "/proc")
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.PID()))
 	require.NoError(p.T, err)
 	fields := strings.Fields(string(text[strings.LastIndexByte(string(text), ')')+1:]))

@@ -1,11 +1,11 @@
 package harness
 
 import (
-	"errors"
 	"io"
 	"net"
 	"os"
 	"os/exec"
+	"regexp"
 	"runtime"
 	"strconv"
 	"strings"
@@ -14,10 +14,27 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"logstore/integration/harness/needs"
 )
 
 // ownNetwork is set to the name of the test that runs in its own network namespace.
 const ownNetwork = "LOGSTORE_TEST_NETWORK"
+
+// skipReason matches the message with which package needs skips a test.
+var skipReason = regexp.MustCompile(`(?m)^ +\S+\.go:\d+: (needs .*)$`)
+
+// WithOwnNetwork changes the attributes so that the process starts in a new network namespace, where it is root. It
+// skips the test if such a process cannot configure its network.
+func WithOwnNetwork(t testing.TB, attr *syscall.SysProcAttr) {
+	t.Helper()
+	needs.Linux(t, "network namespaces")
+	probe := exec.Command(needs.Program(t, "ip"), "link", "set", "lo", "up")
+	probe.SysProcAttr = &syscall.SysProcAttr{}
+	unshareNetwork(probe.SysProcAttr)
+	needs.Permission(t, "create a network namespace", probe)
+	unshareNetwork(attr)
+}
 
 // MayLayCables reports whether the test runs in its own network namespace, where it may create links. If not, it runs
 // the test again, as a process in a new namespace, and the caller has to return. Nothing of it stays on the machine.
@@ -27,13 +44,7 @@ func MayLayCables(t *testing.T) bool {
 		return true
 	}
 	attr := diesWithParent()
-	if !WithOwnNetwork(attr) {
-		t.Skip("needs the network namespaces of Linux")
-	}
-	for _, program := range []string{"ip", "nsenter", "unshare"} {
-		_, err := exec.LookPath(program)
-		require.NoError(t, err, "scripts/install-test-tools.sh installs it")
-	}
+	WithOwnNetwork(t, attr)
 	limit := 10 * time.Minute
 	if deadline, ok := t.Deadline(); ok {
 		limit = time.Until(deadline) - 5*time.Second
@@ -44,12 +55,12 @@ func MayLayCables(t *testing.T) bool {
 	runtime.LockOSThread() // the kernel kills the process when the thread that started it exits
 	defer runtime.UnlockOSThread()
 	out, err := cmd.CombinedOutput()
-	if errors.Is(err, syscall.EPERM) || errors.Is(err, syscall.ENOSPC) {
-		t.Skipf("needs the right to create a network namespace: %v", err)
-	}
 	require.NoError(t, err, string(out))
 	t.Logf("in a network of its own:\n%s", out)
 	if strings.Contains(string(out), "--- SKIP: ") {
+		if reason := skipReason.FindSubmatch(out); reason != nil {
+			t.Skip(string(reason[1]))
+		}
 		t.Skip("was skipped in its own network, wholly or in part")
 	}
 	require.Contains(t, string(out), "--- PASS: "+t.Name()+" ", "the test has not run in its own network")
@@ -63,7 +74,7 @@ func OnLoopbackAlone(t *testing.T) bool {
 	if !MayLayCables(t) {
 		return false
 	}
-	out, err := exec.Command("ip", "link", "set", "lo", "up").CombinedOutput()
+	out, err := exec.Command(needs.Program(t, "ip"), "link", "set", "lo", "up").CombinedOutput()
 	require.NoError(t, err, string(out))
 	return true
 }
@@ -94,7 +105,7 @@ func newCables(t testing.TB) *cables {
 
 func (c *cables) ip(args string) {
 	c.t.Helper()
-	out, err := exec.Command("ip", strings.Fields(args)...).CombinedOutput()
+	out, err := exec.Command(needs.Program(c.t, "ip"), strings.Fields(args)...).CombinedOutput()
 	require.NoError(c.t, err, "ip %s: %s", args, out)
 }
 
@@ -103,7 +114,7 @@ func MachineIP(n int) string { return "10.77.0." + strconv.Itoa(n) }
 // plug creates the namespace of member n, and returns the command prefix that runs a program in it.
 func (c *cables) plug(n int) []string {
 	c.t.Helper()
-	keep := exec.Command("unshare", "--net", "sleep", "infinity")
+	keep := exec.Command(needs.Program(c.t, "unshare"), "--net", "sleep", "infinity")
 	keep.SysProcAttr = diesWithParent()
 	started := make(chan error)
 	go func() {
@@ -124,7 +135,7 @@ func (c *cables) plug(n int) []string {
 		its, err := os.Readlink("/proc/" + pid + "/ns/net")
 		return err == nil && its != own
 	}, time.Minute, 5*time.Millisecond)
-	there := []string{"nsenter", "--net=/proc/" + pid + "/ns/net", "--"}
+	there := []string{needs.Program(c.t, "nsenter"), "--net=/proc/" + pid + "/ns/net", "--"}
 	name, ip := "member"+strconv.Itoa(n), MachineIP(n)
 	c.ip("link add " + name + " type veth peer name eth0 netns " + pid)
 	c.ip("link set " + name + " up")
@@ -132,7 +143,7 @@ func (c *cables) plug(n int) []string {
 	for _, line := range []string{
 		"link set lo up", "addr add " + ip + "/32 dev eth0", "link set eth0 up", "route add " + gatewayIP + " dev eth0", "route add default via " + gatewayIP,
 	} {
-		cmd := append(append(there[1:], "ip"), strings.Fields(line)...)
+		cmd := append(append(there[1:], needs.Program(c.t, "ip")), strings.Fields(line)...)
 		out, err := exec.Command(there[0], cmd...).CombinedOutput()
 		require.NoError(c.t, err, "%s: %s", line, out)
 	}

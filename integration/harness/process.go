@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"logstore/integration/harness/needs"
 	"logstore/integration/harness/testservers"
 )
 
@@ -125,6 +126,7 @@ func (p *Process) Running() bool { return p.Cmd != nil }
 // PeakMemory returns the maximum resident memory of the process, in bytes.
 func (p *Process) PeakMemory() int64 {
 	p.T.Helper()
+	needs.Linux(p.T, "/proc")
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.PID()))
 	if err != nil {
 		p.T.Fatal(err)

@@ -11,16 +11,14 @@ import (
 // diesWithParent returns the attributes of a process that the kernel kills when the thread that started it exits.
 func diesWithParent() *syscall.SysProcAttr { return &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} }
 
-// WithOwnNetwork changes the attributes so that the process starts in a new network namespace, where it is root. It
-// reports whether this system has namespaces.
-func WithOwnNetwork(attr *syscall.SysProcAttr) bool {
+// unshareNetwork adds a network namespace to the attributes, and for an ordinary user a user namespace.
+func unshareNetwork(attr *syscall.SysProcAttr) {
 	attr.Cloneflags = syscall.CLONE_NEWNET
 	if os.Getuid() != 0 {
 		attr.Cloneflags |= syscall.CLONE_NEWUSER
 		attr.UidMappings = []syscall.SysProcIDMap{{HostID: os.Getuid(), Size: 1}}
 		attr.GidMappings = []syscall.SysProcIDMap{{HostID: os.Getgid(), Size: 1}}
 	}
-	return true
 }
 
 // MountDisk mounts a disk in memory on a directory until the test ends. The size is in bytes, or has a unit, as in 2m.

@@ -11,8 +11,8 @@ import (
 // diesWithParent returns empty attributes, because this system cannot tie a process to its parent.
 func diesWithParent() *syscall.SysProcAttr { return &syscall.SysProcAttr{} }
 
-// WithOwnNetwork reports that this system has no network namespaces.
-func WithOwnNetwork(*syscall.SysProcAttr) bool { return false }
+// unshareNetwork does nothing, because this system has no namespaces.
+func unshareNetwork(*syscall.SysProcAttr) {}
 
 // MountDisk fails, because this system has no tmpfs.
 func MountDisk(testing.TB, string, string) error { return errors.ErrUnsupported }

@@ -7,7 +7,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"syscall"
 	"testing"
@@ -16,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/integration/harness"
+	"logstore/integration/harness/needs"
 	"logstore/integration/harness/testservers"
 )
 
@@ -36,9 +36,8 @@ func TestLokisPaths(t *testing.T) {
 // inImage runs the store in a root file system like that of the image, with one writable directory.
 func inImage(t *testing.T, directory string, args ...string) {
 	t.Helper()
-	if runtime.GOOS != "linux" || os.Geteuid() != 0 {
-		t.Skip("only root can change the root directory and the user")
-	}
+	needs.Linux(t, "the layout of the image")
+	needs.Root(t)
 	const user = 10001
 	dir := t.TempDir()
 	for d := dir; d != "/" && d != os.TempDir(); d = filepath.Dir(d) {
@@ -102,9 +101,8 @@ func inImage(t *testing.T, directory string, args ...string) {
 // succeed, because they need only the write-ahead log.
 func TestDirectoryOfAnotherUser(t *testing.T) {
 	t.Parallel()
-	if runtime.GOOS != "linux" || os.Geteuid() != 0 {
-		t.Skip("only root can give a directory to another user")
-	}
+	needs.Linux(t, "the layout of the image")
+	needs.Root(t)
 	const user = 10001
 	dir := t.TempDir()
 	for d := dir; d != "/" && d != os.TempDir(); d = filepath.Dir(d) {
@@ -113,7 +111,7 @@ func TestDirectoryOfAnotherUser(t *testing.T) {
 	require.NoError(t, os.Chown(dir, user, user))
 	chunks := filepath.Join(dir, "data", "chunks")
 	p := harness.NewProcess(t, dir)
-	p.Through = []string{"setpriv", fmt.Sprint("--reuid=", user), fmt.Sprint("--regid=", user), "--clear-groups"}
+	p.Through = []string{needs.Program(t, "setpriv"), fmt.Sprint("--reuid=", user), fmt.Sprint("--regid=", user), "--clear-groups"}
 	p.Start()
 	require.NoError(t, os.Chown(chunks, 0, 0))
 	require.Eventually(t, func() bool {

@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/integration/harness"
+	"logstore/integration/harness/needs"
 	"logstore/integration/harness/testservers"
 	"logstore/pkg/auth"
 )
@@ -80,6 +81,7 @@ func newProxiedStore(t *testing.T) *proxiedStore {
 	}))
 	t.Cleanup(sessions.Close)
 	address := testservers.FreeAddress(t)
+	needs.LoopbackNetwork(t)
 	testservers.StartNginx(t, address, fmt.Sprintf(proxyServer, address, sessions.URL, s.p.URL))
 	s.front = "http://" + address
 	return s

@@ -10,7 +10,7 @@ import (
 // TestUIUnits runs the tests of the page's functions, which need no browser.
 func TestUIUnits(t *testing.T) {
 	t.Parallel()
-	pageTests(t, "../test/units.test.mjs")
+	nodeTests(t, "../test/units.test.mjs")
 }
 
 // TestUIHome tests the first page: its numbers, marks and charts, and its refresh.

@@ -19,20 +19,29 @@ import (
 
 	"logstore/integration/harness"
 	"logstore/integration/harness/faultproxy"
+	"logstore/integration/harness/needs"
 	"logstore/pkg/auth"
 )
 
-// pageTests runs a file of ui/e2e, which has the tests of the web page in JavaScript. SHOTS is a directory for
+// pageTests runs a file of ui/e2e in a browser. CHROMIUM names another browser than Debian's, and SHOTS a directory for
 // screenshots of every page.
 func pageTests(t *testing.T, file string, env ...string) {
 	t.Helper()
+	if os.Getenv("CHROMIUM") == "" && os.Getenv("LOGSTORE_FIREFOX") == "" {
+		needs.Program(t, "chromium")
+		needs.Program(t, "chromium-headless-shell")
+	}
+	nodeTests(t, file, env...)
+}
+
+// nodeTests runs a file of ui/e2e, which has the tests of the web page in JavaScript.
+func nodeTests(t *testing.T, file string, env ...string) {
+	t.Helper()
 	dir, err := filepath.Abs("../../ui")
 	require.NoError(t, err)
-	_, err = os.Stat(filepath.Join(dir, "node_modules"))
-	require.NoError(t, err, "run scripts/install-test-tools.sh first")
 	ctx, cancel := context.WithTimeout(t.Context(), 8*time.Minute)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, "node", "--test", "--test-reporter=spec", filepath.Join("e2e", file))
+	cmd := exec.CommandContext(ctx, needs.Node(t, dir), "--test", "--test-reporter=spec", filepath.Join("e2e", file))
 	cmd.Dir = dir
 	cmd.Env = append(os.Environ(), env...)
 	out, err := cmd.CombinedOutput()
@@ -79,7 +88,7 @@ func TestUITenants(t *testing.T) {
 }
 
 // TestUICells checks that cells of exported CSV files are text in a spreadsheet.
-func TestUICells(t *testing.T) { pageTests(t, "csv.test.mjs") }
+func TestUICells(t *testing.T) { nodeTests(t, "csv.test.mjs") }
 
 // TestUIPassword tests the page of a store with users: the browser prompts for a password, and the requests of the page
 // include it.

@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/integration/harness"
+	"logstore/integration/harness/needs"
 )
 
 // These are the users of all released data, as name and password or as a token.
@@ -95,7 +96,7 @@ func (s *store) get(who caller, path string, params ...string) (status int, body
 // jq applies a filter to a response. The output has one line for each result, with sorted keys.
 func (s *store) jq(filter, body string) string {
 	s.t.Helper()
-	cmd := exec.Command("jq", "--compact-output", "--sort-keys", filter)
+	cmd := exec.Command(needs.Program(s.t, "jq"), "--compact-output", "--sort-keys", filter)
 	cmd.Stdin = strings.NewReader(body)
 	out, err := cmd.CombinedOutput()
 	require.NoError(s.t, err, "jq %s: %s\nThe response was: %.1000s", filter, out, body)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"logstore/integration/harness/needs"
 	"logstore/internal/diskbudget"
 )
 
@@ -29,9 +30,7 @@ type smallDisk struct {
 }
 
 func newSmallDisk(t *testing.T) *smallDisk {
-	if runtime.GOOS != "linux" {
-		t.Skip("the blocks of files without names are read from /proc")
-	}
+	needs.Linux(t, "/proc")
 	d, dir := &smallDisk{}, t.TempDir()
 	d.budget = diskbudget.New(diskbudget.Deps{Space: func(string) (int64, int64, error) {
 		return d.others.Load() + occupied(dir), diskSize, nil

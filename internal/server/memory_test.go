@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"logstore/integration/harness/needs"
 	"logstore/internal/membudget"
 )
 
@@ -38,6 +39,7 @@ func TestTuneMemory(t *testing.T) {
 // TestBallast checks that the ballast counts as live and takes no resident memory. It needs a new process: memory that was used
 // before is cleared, and so becomes resident.
 func TestBallast(t *testing.T) {
+	needs.Linux(t, "/proc")
 	const child = "LOGSTORE_TEST_BALLAST"
 	if os.Getenv(child) == "" {
 		cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestBallast$", "-test.count=1")

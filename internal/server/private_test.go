@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"logstore/integration/harness/needs"
 )
 
 func TestTighten(t *testing.T) {
@@ -53,9 +55,7 @@ func TestTightenLeavesOthers(t *testing.T) {
 	sticky := t.TempDir()
 	require.NoError(t, os.Chmod(sticky, fs.ModeSticky|0o777))
 	f(sticky)
-	if os.Geteuid() != 0 {
-		t.Skip("only root can change the owner of a file")
-	}
+	needs.Root(t)
 	others := t.TempDir()
 	require.NoError(t, os.Chmod(others, 0o755))
 	require.NoError(t, os.WriteFile(filepath.Join(others, "file"), nil, 0o600))

@@ -16,6 +16,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
+	"logstore/integration/harness/needs"
 	"logstore/pkg/format/boltindex"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/limits"
@@ -124,6 +125,7 @@ func writeLargeFile(t *testing.T, bucket objstore.Bucket, p *schema.PeriodConfig
 // peakMemory returns the peak memory of the process, in bytes.
 func peakMemory(t *testing.T) int64 {
 	t.Helper()
+	needs.Linux(t, "/proc")
 	status, err := os.ReadFile("/proc/self/status")
 	require.NoError(t, err)
 	for line := range strings.Lines(string(status)) {

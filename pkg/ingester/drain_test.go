@@ -8,7 +8,6 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -18,6 +17,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 
+	"logstore/integration/harness/needs"
 	"logstore/internal/diskbudget"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/limits"
@@ -148,9 +148,7 @@ func TestCachesRejectNoPush(t *testing.T) {
 
 // Spilled pages keep their segments open. A drain closes them, or the disk would not get their blocks back.
 func TestDrainClosesRemovedSegments(t *testing.T) {
-	if runtime.GOOS != "linux" {
-		t.Skip("the open files are read from /proc")
-	}
+	needs.Linux(t, "/proc")
 	cfg := testConfig(t.TempDir())
 	cfg.ChunkRetain = time.Hour
 	n := start(t, cfg, newMemStore(), nil)

@@ -6,13 +6,13 @@ import (
 	"io"
 	"io/fs"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"syscall"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"logstore/integration/harness/needs"
 	"logstore/pkg/format/schema"
 )
 
@@ -21,9 +21,7 @@ import (
 func TestFullCacheDisk(t *testing.T) { inBothStores(t, testFullCacheDisk) }
 
 func testFullCacheDisk(t *testing.T, store string) {
-	if runtime.GOOS != "linux" {
-		t.Skip("no anonymous memory files")
-	}
+	needs.Linux(t, "anonymous memory files")
 	w := newWorldIn(t, store)
 	writer := w.open(w.config())
 	put(t, writer, chunkOf("acme", 1, stream(1)))

@@ -3,11 +3,11 @@ package shipper
 import (
 	"os"
 	"path/filepath"
-	"runtime"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"logstore/integration/harness/needs"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/logql"
 	"logstore/pkg/model"
@@ -143,9 +143,7 @@ func TestOpenCopyIsDownloadedAgain(t *testing.T) {
 
 // Open index files need no file descriptors, so a lookup may cover any number of them.
 func TestOpenFilesHaveNoDescriptors(t *testing.T) {
-	if runtime.GOOS != "linux" {
-		t.Skip("the open files are read from /proc")
-	}
+	needs.Linux(t, "/proc")
 	inBothStores(t, func(t *testing.T, store string) {
 		w := newWorldIn(t, store)
 		writer, cfg := w.open(w.config()), w.config()

@@ -3,12 +3,12 @@ package shipper
 import (
 	"os"
 	"path/filepath"
-	"runtime"
 	"sync/atomic"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"logstore/integration/harness/needs"
 	"logstore/internal/diskbudget"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
@@ -16,9 +16,7 @@ import (
 
 // withMemoryFiles runs a test in both index stores, on a bucket that has one chunk.
 func withMemoryFiles(t *testing.T, test func(t *testing.T, w *world)) {
-	if runtime.GOOS != "linux" {
-		t.Skip("no anonymous memory files")
-	}
+	needs.Linux(t, "anonymous memory files")
 	inBothStores(t, func(t *testing.T, store string) {
 		w := newWorldIn(t, store)
 		writer := w.open(w.configOf("writer"))

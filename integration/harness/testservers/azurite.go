@@ -6,11 +6,12 @@ import (
 	"encoding/base64"
 	"net"
 	"net/http"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
+
+	"logstore/integration/harness/needs"
 )
 
 // The account of every Azurite server. Its key is public.
@@ -33,14 +34,13 @@ func StartAzurite(tb testing.TB, containers ...string) *Azurite {
 	if err != nil {
 		tb.Fatal(err)
 	}
-	program := filepath.Join(root, "integration/testdata/node/node_modules/azurite/dist/src/blob/main.js")
-	if _, err := os.Stat(program); err != nil {
-		tb.Fatalf("azurite is missing, scripts/install-test-tools.sh installs it: %v", err)
-	}
+	dir := filepath.Join(root, "integration/testdata/node")
+	node := needs.Node(tb, dir)
+	program := filepath.Join(dir, "node_modules/azurite/dist/src/blob/main.js")
 	for attempt := 1; ; attempt++ {
 		a := &Azurite{Address: FreeAddress(tb)}
 		host, port, _ := net.SplitHostPort(a.Address)
-		a.Process = startProcess(tb, "node", nil, program, "--disableTelemetry", "--inMemoryPersistence", "--skipApiVersionCheck", "--silent", "--blobHost", host, "--blobPort", port)
+		a.Process = startProcess(tb, node, nil, program, "--disableTelemetry", "--inMemoryPersistence", "--skipApiVersionCheck", "--silent", "--blobHost", host, "--blobPort", port)
 		if err = a.waitAnswer("http://" + a.Address); err == nil {
 			for _, name := range containers {
 				a.CreateContainer(tb, name)

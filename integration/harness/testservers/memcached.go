@@ -4,6 +4,8 @@ import (
 	"net"
 	"syscall"
 	"testing"
+
+	"logstore/integration/harness/needs"
 )
 
 // Memcached is a running memcached.
@@ -24,7 +26,7 @@ func StartMemcached(tb testing.TB, args ...string) *Memcached {
 			tb.Fatal(err)
 		}
 		// As root, memcached requires the name of a user.
-		m.Process = startProcess(tb, find(tb, "memcached"), nil, append([]string{"-l", "127.0.0.1", "-p", port, "-U", "0", "-u", "nobody", "-m", "64"}, args...)...)
+		m.Process = startProcess(tb, needs.Program(tb, "memcached"), nil, append([]string{"-l", "127.0.0.1", "-p", port, "-U", "0", "-u", "nobody", "-m", "64"}, args...)...)
 		if failed = m.waitListening(m.Address); failed == nil {
 			return m
 		}

@@ -4,6 +4,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"logstore/integration/harness/needs"
 )
 
 // StartNginx starts nginx with server blocks, and waits until it listens on the address. nginx runs as one process, so
@@ -23,7 +25,7 @@ func StartNginx(tb testing.TB, address, servers string) {
 		tb.Fatal(err)
 	}
 
-	p := startProcess(tb, find(tb, "nginx", "/usr/sbin/nginx"), nil, "-e", "stderr", "-p", dir, "-c", file)
+	p := startProcess(tb, needs.Program(tb, "nginx"), nil, "-e", "stderr", "-p", dir, "-c", file)
 	if err := p.waitListening(address); err != nil {
 		tb.Fatal(err)
 	}

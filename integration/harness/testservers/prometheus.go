@@ -7,11 +7,12 @@ import (
 	"net/http"
 	"net/url"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
+
+	"logstore/integration/harness/needs"
 )
 
 // Prometheus is a running Prometheus with a remote write receiver.
@@ -33,7 +34,7 @@ func StartPrometheus(tb testing.TB, targets ...string) *Prometheus {
 // StartPrometheusWithRules is StartPrometheus with a rule file, whose rules are evaluated every second.
 func StartPrometheusWithRules(tb testing.TB, rules string, targets ...string) *Prometheus {
 	tb.Helper()
-	p := &Prometheus{dir: tb.TempDir(), path: find(tb, "prometheus"), address: FreeAddress(tb)}
+	p := &Prometheus{dir: tb.TempDir(), path: needs.Program(tb, "prometheus"), address: FreeAddress(tb)}
 	if err := os.WriteFile(filepath.Join(p.dir, "rules.yml"), []byte(rules), 0o600); err != nil {
 		tb.Fatal(err)
 	}
@@ -139,7 +140,7 @@ func StartAlertmanager(tb testing.TB) *Alertmanager {
 // StartAlertmanagerWith starts an Alertmanager on an address, with the text of a configuration file.
 func StartAlertmanagerWith(tb testing.TB, address, config string) *Alertmanager {
 	tb.Helper()
-	a := &Alertmanager{dir: tb.TempDir(), path: find(tb, "prometheus-alertmanager", "alertmanager"), address: address}
+	a := &Alertmanager{dir: tb.TempDir(), path: needs.Program(tb, "alertmanager"), address: address}
 	if err := os.WriteFile(filepath.Join(a.dir, "alertmanager.yml"), []byte(config), 0o600); err != nil {
 		tb.Fatal(err)
 	}
@@ -191,16 +192,4 @@ func getJSON(tb testing.TB, url string, into any) {
 	if err != nil {
 		tb.Fatalf("%s: %v", url, err)
 	}
-}
-
-// find returns the path of an installed program.
-func find(tb testing.TB, names ...string) string {
-	tb.Helper()
-	for _, name := range names {
-		if path, err := exec.LookPath(name); err == nil {
-			return path
-		}
-	}
-	tb.Fatalf("%s is not installed: scripts/install-test-tools.sh does that", names[0])
-	return ""
 }

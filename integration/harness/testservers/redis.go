@@ -18,6 +18,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"logstore/integration/harness/needs"
 )
 
 // RedisPassword is the password of servers that require one. Its characters need escaping in URLs.
@@ -60,7 +62,7 @@ func (r *Redis) start(tb testing.TB) error {
 	for _, a := range r.args {
 		args = append(args, strings.ReplaceAll(a, "$PORT", port))
 	}
-	r.Process = startProcess(tb, redisProgram(tb, "redis-server"), nil, args...)
+	r.Process = startProcess(tb, needs.Program(tb, "redis-server"), nil, args...)
 	return r.waitListening(r.Address)
 }
 
@@ -94,7 +96,7 @@ func (r *Redis) CLI(tb testing.TB, args ...string) string {
 	if err != nil {
 		tb.Fatal(err)
 	}
-	cmd := exec.Command(redisProgram(tb, "redis-cli"), append([]string{"-p", port}, args...)...)
+	cmd := exec.Command(needs.Program(tb, "redis-cli"), append([]string{"-p", port}, args...)...)
 	out, err := cmd.CombinedOutput()
 	if err != nil {
 		tb.Fatalf("redis-cli %v: %v\n%s", args, err, out)
@@ -141,7 +143,7 @@ func StartRedisCluster(tb testing.TB) []*Redis {
 		nodes = append(nodes, n)
 		args = append(args, n.Address)
 	}
-	cmd := exec.Command(redisProgram(tb, "redis-cli"), append(args, "--cluster-yes")...)
+	cmd := exec.Command(needs.Program(tb, "redis-cli"), append(args, "--cluster-yes")...)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		tb.Fatalf("cannot make a cluster: %v\n%s", err, out)
 	}
@@ -189,7 +191,7 @@ func StartRedisGuarded(tb testing.TB, password, sentinelPassword string) (sentin
 	if err != nil {
 		tb.Fatal(err)
 	}
-	s.Process = startProcess(tb, redisProgram(tb, "redis-server"), nil, file, "--sentinel", "--bind", "127.0.0.1", "--port", sentinelPort)
+	s.Process = startProcess(tb, needs.Program(tb, "redis-server"), nil, file, "--sentinel", "--bind", "127.0.0.1", "--port", sentinelPort)
 	if err := s.waitListening(s.Address); err != nil {
 		tb.Fatal(err)
 	}
@@ -217,7 +219,7 @@ func startSentinels(tb testing.TB) (master, replica *Redis, sentinels []*Redis) 
 		if err != nil {
 			tb.Fatal(err)
 		}
-		s.Process = startProcess(tb, redisProgram(tb, "redis-server"), nil, file, "--sentinel", "--bind", "127.0.0.1", "--port", sentinelPort)
+		s.Process = startProcess(tb, needs.Program(tb, "redis-server"), nil, file, "--sentinel", "--bind", "127.0.0.1", "--port", sentinelPort)
 		if err := s.waitListening(s.Address); err != nil {
 			tb.Fatal(err)
 		}
@@ -241,16 +243,6 @@ func Addresses(servers []*Redis) string {
 		list = append(list, s.Address)
 	}
 	return strings.Join(list, ",")
-}
-
-// redisProgram returns the path of a program of Debian's redis package.
-func redisProgram(tb testing.TB, name string) string {
-	tb.Helper()
-	path, err := exec.LookPath(name)
-	if err != nil {
-		tb.Fatalf("there is no %s: run scripts/install-test-tools.sh", name)
-	}
-	return path
 }
 
 // selfSigned writes a certificate for 127.0.0.1 and its key.
