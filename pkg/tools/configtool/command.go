@@ -196,6 +196,9 @@ it reports only that they differ. Exit code 3 means that there are differences.
 				rows = append(rows, []string{d.Path, quoteEmpty(d.A), quoteEmpty(d.B)})
 			}
 			err := io.Result(asJSON, list, func(io *cli.IO) error { return io.Table(rows...) })
+			if len(list) == 1 {
+				return cli.Findings(err, 1, "1 key differs")
+			}
 			return cli.Findings(err, len(list), "%d keys differ", len(list))
 		},
 	}

@@ -1,0 +1,53 @@
+// Package yamlerr turns the syntax errors of the YAML parser into messages that name the mistake and its line.
+package yamlerr
+
+import (
+	"bytes"
+	"fmt"
+	"sort"
+	"strings"
+)
+
+// Explain returns the line and the cause of err, which parse has returned for text. The line is 0 if it is unknown.
+// The message quotes nothing of the text, which may have secrets.
+func Explain(text []byte, err error, parse func([]byte) error) (line int, message string) {
+	message = strings.TrimPrefix(err.Error(), "yaml: ")
+	if _, scanErr := fmt.Sscanf(message, "line %d:", &line); scanErr == nil {
+		_, message, _ = strings.Cut(message, ": ")
+	}
+
+	const tab = "a tab, where only spaces are allowed"
+	switch {
+	case strings.HasPrefix(message, "unknown anchor"):
+		return line, "a value that begins with * must stand in quotation marks"
+	case strings.HasPrefix(message, "found character that cannot start any token"):
+		return firstFailingLine(text, err, parse), tab + ", or a value that must stand in quotation marks"
+	case strings.HasPrefix(message, "found a tab character"):
+		return firstFailingLine(text, err, parse), tab
+	case message == "did not find expected key",
+		message == "did not find expected '-' indicator",
+		message == "did not find expected <document start>",
+		strings.HasSuffix(message, "are not allowed in this context"):
+		return firstFailingLine(text, err, parse), message + ": check the indentation and the quotes of this line"
+	case strings.HasPrefix(message, "did not find expected"), strings.HasPrefix(message, "could not find expected"):
+		return line, message // These messages quote only YAML's own punctuation.
+	}
+
+	if i := strings.IndexAny(message, "'\"`"); i > 0 {
+		message = strings.TrimSpace(message[:i])
+	}
+	return line, message
+}
+
+// firstFailingLine returns how many lines of text it takes to cause err. The parser itself names the beginning of the
+// enclosing block, which may be far above the mistake.
+func firstFailingLine(text []byte, err error, parse func([]byte) error) int {
+	ends := []int{0}
+	for line := range bytes.Lines(text) {
+		ends = append(ends, ends[len(ends)-1]+len(line))
+	}
+	return sort.Search(len(ends)-1, func(lines int) bool {
+		got := parse(text[:ends[lines]])
+		return got != nil && got.Error() == err.Error()
+	})
+}
