@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -98,6 +99,9 @@ func (p rejections) answer(stored int) error {
 		total += p[i].count
 		refused += p[i].lines
 		status = max(status, p[i].status)
+	}
+	if slices.ContainsFunc(p, func(r rejection) bool { return r.status == statusTooMany }) {
+		status = statusTooMany
 	}
 	var b strings.Builder
 	for i := range p {
