@@ -55,8 +55,8 @@ type Config struct {
 	PublishedLimits []string
 	// MaxForm limits the form of a read, in bytes.
 	MaxForm int64
-	// WriteTimeout is the server's time to write an answer, 0 for no limit. For queries it begins with the answer, not with
-	// the request.
+	// WriteTimeout is the server's time to write an answer, 0 for no limit. For queries and pushes it begins with the
+	// answer, not with the request.
 	WriteTimeout time.Duration
 	// OpenMetrics answers /metrics without credentials.
 	OpenMetrics bool
@@ -233,8 +233,8 @@ func (a *API) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 type handlerFunc func(w http.ResponseWriter, r *http.Request) error
 
 func (a *API) writeRoutes() {
-	a.tenantRoute("/loki/api/v1/push", auth.Write, a.push, http.MethodPost)
-	a.tenantRoute("/api/prom/push", auth.Write, a.push, http.MethodPost)
+	a.tenantRoute(pathPush, auth.Write, a.push, http.MethodPost)
+	a.tenantRoute(pathPushLegacy, auth.Write, a.push, http.MethodPost)
 	a.tenantRoute(pathOTLP, auth.Write, a.pushOTLP, http.MethodPost)
 	a.tenantRoute(pathOTLPShort, auth.Write, a.pushOTLP, http.MethodPost)
 	a.refuseOtherSignals()

@@ -16,12 +16,21 @@ func (a *API) withDeadlines(h handlerFunc) handlerFunc {
 		if !ok {
 			return h(w, r)
 		}
-		conn := http.NewResponseController(rec.ResponseWriter)
 		// A writer that does not support deadlines has none.
-		_ = conn.SetReadDeadline(time.Time{})
-		if timeout := a.cfg.WriteTimeout; timeout > 0 && conn.SetWriteDeadline(time.Time{}) == nil {
-			rec.begin = func() { _ = conn.SetWriteDeadline(time.Now().Add(timeout)) } // fails only if the connection is closed
-		}
+		_ = http.NewResponseController(rec).SetReadDeadline(time.Time{})
+		rec.begin = a.suspendWriteTimeout(rec)
 		return h(w, r)
+	}
+}
+
+// suspendWriteTimeout stops the server's write time-out until restart is called. When that time-out expires, HTTP/2
+// resets the stream with INTERNAL_ERROR, which gRPC clients do not retry.
+func (a *API) suspendWriteTimeout(w http.ResponseWriter) (restart func()) {
+	conn := http.NewResponseController(w)
+	if a.cfg.WriteTimeout <= 0 || conn.SetWriteDeadline(time.Time{}) != nil {
+		return func() {}
+	}
+	return func() {
+		_ = conn.SetWriteDeadline(time.Now().Add(a.cfg.WriteTimeout)) // fails only if the connection is closed
 	}
 }

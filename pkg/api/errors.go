@@ -27,9 +27,13 @@ type statusError struct {
 	status     int
 	text       string
 	retryAfter time.Duration
+	// cause may be nil.
+	cause error
 }
 
 func (e *statusError) Error() string { return e.text }
+
+func (e *statusError) Unwrap() error { return e.cause }
 
 func badRequest(format string, args ...any) error {
 	return &statusError{status: http.StatusBadRequest, text: fmt.Sprintf(format, args...)}
@@ -47,13 +51,21 @@ func writeError(w http.ResponseWriter, r *http.Request, err error) {
 		w.Header().Add("WWW-Authenticate", `Bearer realm="logstore"`)
 	}
 	status, text := statusOf(r, err)
-	otlp := isOTLP(r)
-	if otlp && status == http.StatusInternalServerError {
-		status = http.StatusServiceUnavailable
+	text = failureText(w, status, text)
+	rec, recorded := w.(*responseRecorder)
+	if isPush(r) {
+		if recorded && status == statusClientClosed {
+			rec.started(status) // Metrics and logs must not blame the store, whatever is sent.
+		}
+		status = pushStatus(r, status, err)
 	}
 	setRetryAfter(w, status, err)
-	text = failureText(w, status, text)
-	if otlp {
+	if recorded {
+		if call, ok := rec.ResponseWriter.(*grpcAnswer); ok {
+			call.err = err
+		}
+	}
+	if isOTLP(r) {
 		writeOTLPError(w, r, status, text)
 		return
 	}

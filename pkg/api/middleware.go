@@ -87,10 +87,13 @@ func (w *responseRecorder) started(status int) {
 // Unwrap lets http.ResponseController reach the underlying writer, for websockets and deadlines.
 func (w *responseRecorder) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 
-// observe serves the request, counts and logs it, and turns a panic into a 500, so that other requests continue.
+// observe serves the request, counts and logs it, and turns a panic into an error, so that other requests continue.
 func (a *API) observe(w http.ResponseWriter, r *http.Request, h http.Handler) {
 	start := time.Now()
 	rec := &responseRecorder{ResponseWriter: w}
+	if isPush(r) {
+		rec.begin = a.suspendWriteTimeout(w)
+	}
 	r, span := a.startSpan(r)
 	if a.deps.Memory != nil {
 		// The memory of an answer is reserved until it is written.
@@ -108,7 +111,7 @@ func (a *API) observe(w http.ResponseWriter, r *http.Request, h http.Handler) {
 			a.metrics.panics.Inc()
 			a.deps.Logger.Error("panic while serving a request", "path", r.URL.Path, "panic", fmt.Sprint(p), "stack", string(debug.Stack()))
 			if rec.status == 0 {
-				http.Error(rec, "internal error", http.StatusInternalServerError)
+				writeError(rec, r, errors.New("internal error"))
 			}
 		}
 		a.logRequest(rec, r, time.Since(start))

@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"net/url"
@@ -29,8 +30,6 @@ import (
 
 const (
 	grpcContentType = "application/grpc"
-	// grpcPrefixSize is the size of the flag for compression and of the length, which precede a message.
-	grpcPrefixSize = 5
 	// maxGRPCText keeps an error, which is sent in two headers, within the 8 KiB that clients accept.
 	maxGRPCText = 1500
 )
@@ -43,7 +42,7 @@ func isGRPC(r *http.Request) bool {
 // serveGRPC answers any gRPC call. Only the calls of OTLP reach a route.
 func (a *API) serveGRPC(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", grpcContentType)
-	w.Header().Set("Grpc-Accept-Encoding", "identity,gzip,zstd")
+	w.Header().Set("Grpc-Accept-Encoding", grpcEncodings)
 
 	signal := slices.IndexFunc(otlpSignals, func(s otlpSignal) bool {
 		return r.URL.Path == "/opentelemetry.proto.collector."+s.service+"/Export"
@@ -53,36 +52,28 @@ func (a *API) serveGRPC(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
-	var prefix [grpcPrefixSize]byte
-	if _, err := io.ReadFull(r.Body, prefix[:]); err != nil {
-		writeGRPCError(w, code.Code_INVALID_ARGUMENT, "cannot read the message of the call: "+err.Error(), 0)
-		return
-	}
-
 	r = r.Clone(r.Context())
 	r.URL = &url.URL{Path: otlpSignals[signal].path}
-	r.ContentLength = int64(binary.BigEndian.Uint32(prefix[1:]))
-	r.Body = io.NopCloser(&grpcMessage{io.LimitedReader{R: r.Body, N: r.ContentLength}})
 	r.Header.Set("Content-Type", wire.OTLPAnswerType(false))
-	r.Header.Del("Content-Encoding")
-	if prefix[0] != 0 {
-		r.Header.Set("Content-Encoding", r.Header.Get("Grpc-Encoding"))
-	}
 
+	restartTimeout := a.suspendWriteTimeout(w)
 	answer := &grpcAnswer{header: http.Header{}}
-	a.observe(answer, r, a.mux)
+	a.observe(answer, r, a.withErrors(a.routeGRPC))
+	restartTimeout()
 	answer.writeTo(w)
 }
 
-// grpcMessage reads a message, and fails if the call ends within it.
-type grpcMessage struct{ rest io.LimitedReader }
-
-func (m *grpcMessage) Read(p []byte) (int, error) {
-	n, err := m.rest.Read(p)
-	if errors.Is(err, io.EOF) && m.rest.N > 0 {
-		err = io.ErrUnexpectedEOF
+// routeGRPC makes the message of a call the body of its request, and serves that request.
+func (a *API) routeGRPC(w http.ResponseWriter, r *http.Request) error {
+	message, err := openGRPCMessage(r)
+	if err != nil {
+		_, r.Pattern = a.mux.Handler(r) // Metrics count the failure under its route.
+		return unreadable(r, err)
 	}
-	return n, err
+	r.Body, r.ContentLength = io.NopCloser(message), message.unread
+	r.Header.Set("Content-Encoding", message.encoding)
+	a.mux.ServeHTTP(w, r)
+	return nil
 }
 
 // grpcAnswer is an http.ResponseWriter that keeps an answer of OTLP/HTTP.
@@ -90,6 +81,8 @@ type grpcAnswer struct {
 	header http.Header
 	status int
 	body   []byte
+	// err is set by writeError, since gRPC has several codes for the status 400.
+	err error
 }
 
 func (g *grpcAnswer) Header() http.Header { return g.header }
@@ -111,14 +104,15 @@ func (g *grpcAnswer) writeTo(w http.ResponseWriter) {
 	}
 
 	var refusal statuspb.Status
-	_ = proto.Unmarshal(g.body, &refusal) // The answer to a panic is plain text.
+	_ = proto.Unmarshal(g.body, &refusal) // Without a message, the text of the status is sent.
 	seconds, _ := strconv.Atoi(g.header.Get("Retry-After"))
 	text := cmp.Or(refusal.GetMessage(), http.StatusText(g.status))
-	writeGRPCError(w, grpcCode(g.status), text, time.Duration(seconds)*time.Second)
+	writeGRPCError(w, grpcCode(g.status, g.err), text, time.Duration(seconds)*time.Second)
 }
 
-// grpcCode returns a code that exporters retry exactly if they retry the status.
-func grpcCode(status int) code.Code {
+// grpcCode returns the code that gRPC's specification has for a failure. Exporters retry the code exactly if they retry
+// the status.
+func grpcCode(status int, err error) code.Code {
 	switch {
 	case retryable(status):
 		return code.Code_UNAVAILABLE
@@ -126,21 +120,39 @@ func grpcCode(status int) code.Code {
 		return code.Code_UNAUTHENTICATED
 	case status == http.StatusForbidden:
 		return code.Code_PERMISSION_DENIED
-	case status == http.StatusNotFound:
+	case status == http.StatusRequestEntityTooLarge:
+		return code.Code_RESOURCE_EXHAUSTED // By OTLP it is final, as it has no RetryInfo.
+	case status == http.StatusNotFound, errors.Is(err, errGRPCCount), errors.Is(err, errGRPCEncoding):
 		return code.Code_UNIMPLEMENTED
+	case errors.Is(err, errGRPCFlag), errors.Is(err, errGRPCCut), errors.As(err, new(wire.DecompressError)):
+		return code.Code_INTERNAL
 	case status < http.StatusInternalServerError:
 		return code.Code_INVALID_ARGUMENT
 	}
 	return code.Code_INTERNAL
 }
 
+// escapeGRPCText percent-encodes only the bytes that gRPC requires, since Node's client does not decode all others.
+func escapeGRPCText(text string) string {
+	var escaped []byte
+	for _, c := range []byte(text) {
+		if c < ' ' || c > '~' || c == '%' {
+			escaped = fmt.Appendf(escaped, "%%%02X", c)
+		} else {
+			escaped = append(escaped, c)
+		}
+	}
+	return string(escaped)
+}
+
 // writeGRPCError ends a call with headers alone. Unless retryAfter is 0, exporters wait so long before they retry.
 func writeGRPCError(w http.ResponseWriter, c code.Code, text string, retryAfter time.Duration) {
+	text = strings.TrimSpace(text)
 	if len(text) > maxGRPCText {
 		text = strings.ToValidUTF8(text[:maxGRPCText], "") + "..."
 	}
 	w.Header().Set("Grpc-Status", strconv.Itoa(int(c)))
-	w.Header().Set("Grpc-Message", strings.ReplaceAll(url.PathEscape(strings.TrimSpace(text)), "%20", " "))
+	w.Header().Set("Grpc-Message", escapeGRPCText(text))
 	if retryAfter == 0 {
 		return
 	}

@@ -3,6 +3,7 @@ package api
 import (
 	"errors"
 	"net/http"
+	"os"
 	"strconv"
 
 	"logstore/internal/membudget"
@@ -45,7 +46,13 @@ func (a *API) readOptions(r *http.Request) wire.Options {
 	return o
 }
 
-// unreadable is the error of a body that cannot be decoded.
+// errStalled is not 408, which neither Loki's shippers nor OTLP exporters retry.
+var errStalled = &statusError{
+	status: http.StatusServiceUnavailable,
+	text:   "the body has not arrived within server.http_server_read_timeout: retry, or send smaller batches",
+}
+
+// unreadable is the error of a body that cannot be read or decoded.
 func unreadable(r *http.Request, err error) error {
 	var large *wire.SizeError
 	switch {
@@ -53,10 +60,12 @@ func unreadable(r *http.Request, err error) error {
 		return &statusError{status: http.StatusRequestEntityTooLarge, text: err.Error()}
 	case errors.Is(err, membudget.ErrTooLarge), errors.Is(err, membudget.ErrFull):
 		return err
+	case errors.Is(err, os.ErrDeadlineExceeded):
+		return errStalled
 	case r.Context().Err() != nil:
 		return r.Context().Err()
 	}
-	return badRequest("%v", err)
+	return &statusError{status: http.StatusBadRequest, text: err.Error(), cause: err}
 }
 
 // pushFailed maps an error of the distributor to a status and, if the client should retry, the time to wait.
@@ -75,7 +84,7 @@ func (a *API) pushOTLP(w http.ResponseWriter, r *http.Request) error {
 	answer := wire.AppendSuccess(nil, isJSON)
 	if err := a.readOTLP(r); err != nil {
 		var refused *distributor.PushError
-		if !errors.As(err, &refused) || refused.Stored == 0 || retryable(refused.Status) {
+		if !errors.As(err, &refused) || refused.Stored == 0 || temporary(refused.Status) {
 			return pushFailed(err)
 		}
 		answer = wire.AppendPartialSuccess(nil, isJSON, refused.Refused, refused.Text)
@@ -88,13 +97,19 @@ func (a *API) pushOTLP(w http.ResponseWriter, r *http.Request) error {
 // isOTLP reports whether a request comes from an exporter of OTLP.
 func isOTLP(r *http.Request) bool { return r.URL.Path == pathOTLP || r.URL.Path == pathOTLPShort }
 
+// isPush reports whether a request is a push in any protocol.
+func isPush(r *http.Request) bool {
+	return r.URL.Path == pathPush || r.URL.Path == pathPushLegacy || isOTLP(r)
+}
+
 const (
-	pathOTLP      = "/otlp/v1/logs"
-	pathOTLPShort = "/v1/logs"
+	pathPush       = "/loki/api/v1/push"
+	pathPushLegacy = "/api/prom/push"
+	pathOTLP       = "/otlp/v1/logs"
+	pathOTLPShort  = "/v1/logs"
 )
 
-// writeOTLPError answers with a google.rpc.Status in the encoding of the request. A temporary failure is 503, since
-// exporters drop data on 500.
+// writeOTLPError answers with a google.rpc.Status in the encoding of the request.
 func writeOTLPError(w http.ResponseWriter, r *http.Request, status int, text string) {
 	isJSON := wire.OTLPIsJSON(r.Header.Get("Content-Type"))
 	body := wire.AppendStatus(nil, text)
@@ -105,6 +120,24 @@ func writeOTLPError(w http.ResponseWriter, r *http.Request, status int, text str
 	w.Header().Set("X-Content-Type-Options", "nosniff")
 	w.WriteHeader(status)
 	_, _ = w.Write(body) // the client may be disconnected
+}
+
+// temporary reports whether a push that has failed with this status can succeed later. A client that seems to be gone
+// may only have closed its sending side, and still read the answer.
+func temporary(status int) bool {
+	return status == http.StatusTooManyRequests || status == statusClientClosed ||
+		status >= http.StatusInternalServerError
+}
+
+// pushStatus returns the status to send for a failed push: if the failure is temporary, one that all clients retry.
+func pushStatus(r *http.Request, status int, err error) int {
+	// Loki's clients get block_ingestion_status_code as the operator has chosen it.
+	_, chosen := errors.AsType[*statusError](err)
+	verbatim := chosen && !isOTLP(r) && r.Context().Err() == nil
+	if temporary(status) && !retryable(status) && !verbatim {
+		return http.StatusServiceUnavailable
+	}
+	return status
 }
 
 // retryable reports whether OTLP exporters retry a request after this status.

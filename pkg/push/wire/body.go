@@ -58,6 +58,12 @@ func (e *SizeError) Error() string {
 	return fmt.Sprintf("%s is larger than %d bytes, the limit %s", what, e.Max, e.Limit)
 }
 
+// DecompressError wraps an error that occurred while the body of an OTLP request was decompressed.
+type DecompressError struct{ error }
+
+// Unwrap returns the cause, which may be a limit.
+func (e DecompressError) Unwrap() error { return e.error }
+
 // errSnappy is Loki's text for a body that isn't in snappy's block format.
 var errSnappy = errors.New("snappy: corrupt input")
 

@@ -345,7 +345,9 @@ func ReadOTLP(body io.Reader, h Header, o Options, rules *limits.OTLPRules, now 
 	r := GetPushRequest()
 	b, err := []byte(nil), r.read(body, h, o)
 	if err == nil {
-		b, err = r.inflate(coding, o)
+		if b, err = r.inflate(coding, o); err != nil {
+			err = DecompressError{err}
+		}
 	}
 	if err == nil {
 		r.BodyBytes = len(b)

@@ -12,8 +12,8 @@ import (
 )
 
 // ReadPush reads and decodes a push from a request's body: JSON if the content type says so, else protobuf in snappy's
-// block format. The caller releases the request, which is nil if there is an error. A *SizeError means 413; any other
-// error is the client's, 400, with its text for the client.
+// block format. The caller releases the request, which is nil if there is an error. A *SizeError means 413; errors of
+// body and of the memory budget are passed on. Any other error is the client's, 400, with its text for the client.
 func ReadPush(body io.Reader, h Header, o Options) (*PushRequest, error) {
 	media, err := pushType(h.ContentType)
 	if err != nil {
