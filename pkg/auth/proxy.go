@@ -134,7 +134,7 @@ func (p *trustedProxy) checkEntries() (errs []error) {
 
 // claimed reports whether a request has a name in the proxy's header, whoever has put the name there.
 func (p *trustedProxy) claimed(r *http.Request) bool {
-	return p != nil && slices.ContainsFunc(r.Header.Values(p.UserHeader), func(name string) bool { return name != "" })
+	return p != nil && slices.ContainsFunc(r.Header.Values(p.UserHeader), p.namesSomebody)
 }
 
 // verify returns nil if the proxy has sent the request. Only the peer of the connection counts, since anybody can

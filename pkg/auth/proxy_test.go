@@ -176,3 +176,32 @@ func TestPersonHasWhatSomeEntryGrants(t *testing.T) {
 		}
 	}
 }
+
+func TestPlaceholderIsNoUser(t *testing.T) {
+	file := proxyFile()
+	file.Users[1].ProxyUsers = []string{everybody, "$listed"}
+	a := authOf(t, file)
+
+	for _, name := range []string{
+		"{http.reverse_proxy.header.Remote-User}", "{http.auth.user.id}@example.com", "{user}", "{>Remote-User}",
+		"$remote_user", "${USER}", "$(USER)", "%{REMOTE_USER}e", "(null)", "%[var(txn.user)]", "%REQ(x-user)%",
+		"{{ .User }}", "<no value>", "<nil>",
+	} {
+		t.Run("placeholder "+name, func(t *testing.T) {
+			_, err := a.Identify(requestFrom(proxyPeer, "User", name, "Groups", "dev"))
+			require.ErrorIs(t, err, ErrNoCredentials)
+			u, err := a.Identify(requestFrom(proxyPeer, "User", name, "Authorization", "Bearer token"))
+			require.NoError(t, err)
+			require.Equal(t, "shipper", u.Name)
+		})
+	}
+	for _, name := range []string{
+		"{abcdefab-1234-4abc-8abc-0123456789ab}", `CORP\host$`, "ann%ops@example.com", "Ann {ops}", "null", "$listed",
+	} {
+		t.Run("name "+name, func(t *testing.T) {
+			u, err := a.Identify(requestFrom(proxyPeer, "User", name))
+			require.NoError(t, err)
+			require.Equal(t, name, u.Name)
+		})
+	}
+}
