@@ -38,7 +38,7 @@ func Convert(file string, text []byte, expand bool, env LookupEnv, now time.Time
 	}
 	var doc yaml.Node
 	if err := yaml.Unmarshal(text, &doc); err != nil {
-		return nil, newDecoder(file).syntaxError(err)
+		return nil, newDecoder(file).syntaxError(text, err)
 	}
 	c := &converter{reports: map[string]KeyReport{}, notes: map[string][]string{}}
 	if doc.Kind == 0 || len(doc.Content) == 0 || doc.Content[0].Kind != yaml.MappingNode {

@@ -50,6 +50,8 @@ type decoder struct {
 	ignored  map[string]position // the positions of those
 	nodes    int
 	empty    bool // there is no document
+	// trailing is a syntax error after the end of the document.
+	trailing *Error
 	// start, if not nil, initialises a new element of a map or a list before it is decoded.
 	start func(path string, element reflect.Value)
 }

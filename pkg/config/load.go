@@ -14,6 +14,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"logstore/internal/textenc"
+	"logstore/internal/yamlerr"
 )
 
 // Setup is the result of parsing a command line and a configuration file.
@@ -107,6 +108,9 @@ func (s *Setup) decode(text []byte, later ...func(c *Config, d *decoder)) (*deco
 			s.Warnings = append(s.Warnings, w)
 		}
 	}
+	if d.trailing != nil {
+		s.Warnings = append(s.Warnings, d.trailing.Error()+": the rest of the file is ignored")
+	}
 	if d.empty && s.File != "" {
 		s.Warnings = append(s.Warnings, fmt.Sprintf("the configuration file %s is empty: the defaults hold, and the data is in %s", s.File, c.Common.PathPrefix))
 	}
@@ -147,36 +151,36 @@ func (d *decoder) documents(text []byte, v reflect.Value, known *key) {
 		d.empty = true
 		return
 	}
-	if err == nil && reader.Decode(&second) == nil {
-		d.fail(&second, "", "a second document begins here, only one is allowed")
-	}
 	if err != nil {
-		d.errs = append(d.errs, d.syntaxError(err))
+		d.errs = append(d.errs, d.syntaxError(text, err))
 		return
+	}
+	switch err := reader.Decode(&second); {
+	case err == nil:
+		d.fail(&second, "", "a second document begins here, only one is allowed")
+	case !errors.Is(err, io.EOF):
+		// This is no error, because stores that run with such a file must keep starting.
+		d.trailing = d.syntaxError(text, err)
 	}
 	d.empty = isNull(doc.Content[0])
 	d.block(d.resolve(doc.Content[0], 0), v, "", known)
 }
 
-// syntaxError converts an error of the YAML parser to an Error with its position. It removes text that the parser quotes from
-// the file, since that may be a secret.
-func (d *decoder) syntaxError(err error) *Error {
-	e := &Error{At: position{file: d.file}}
-	message := strings.TrimPrefix(err.Error(), "yaml: ")
-	var line int
-	if _, scanErr := fmt.Sscanf(message, "line %d:", &line); scanErr == nil {
-		e.At.line, e.At.column = line, 1
-		_, message, _ = strings.Cut(message, ": ")
+// syntaxError converts an error of the YAML parser to an Error with its position.
+func (d *decoder) syntaxError(text []byte, err error) *Error {
+	line, message := yamlerr.Explain(text, err, checkSyntax)
+	return &Error{At: position{file: d.file, line: line, column: min(line, 1)}, Message: "bad YAML: " + message}
+}
+
+// checkSyntax returns the first syntax error in the documents of a text.
+func checkSyntax(text []byte) error {
+	reader := yaml.NewDecoder(bytes.NewReader(text))
+	for {
+		switch err := reader.Decode(new(yaml.Node)); {
+		case errors.Is(err, io.EOF):
+			return nil
+		case err != nil:
+			return err
+		}
 	}
-	switch {
-	case strings.HasPrefix(message, "unknown anchor"):
-		message = "a value that begins with * must stand in quotation marks"
-	case strings.HasPrefix(message, "found character that cannot start any token"):
-		message = "a tab, where only spaces are allowed, or a value that must stand in quotation marks"
-	}
-	if i := strings.IndexAny(message, "'\"`"); i > 0 && !strings.HasPrefix(message[i:], "':'") && !strings.HasPrefix(message[i:], "'-'") {
-		message = strings.TrimSpace(message[:i])
-	}
-	e.Message = "bad YAML: " + message
-	return e
 }
