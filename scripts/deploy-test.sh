@@ -1,16 +1,16 @@
 #!/usr/bin/env bash
 # Runs the image, Compose, the gateways and the chart beside the real programs: deploy-test.sh [PART...]. As root.
 #
-# The parts are image, compose, gateway, minio and chart. The script installs Docker and nginx from Debian. Where there
-# is micromamba, it installs the other programs from conda-forge into bin/deploy-tools, or into $DEPLOY_TOOLS. Each part
-# runs in a network of its own, which reaches no other host. The last lines say what has passed, failed or was skipped.
+# The parts are image, compose, gateway, signin, minio and chart. The script installs Docker and nginx from Debian. Where
+# there is micromamba, it installs the other programs from conda-forge into bin/deploy-tools, or into $DEPLOY_TOOLS. Each
+# part runs in a network of its own, which reaches no other host. The last lines say what passed, failed or was skipped.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 parts=("$@")
-(($#)) || parts=(image compose gateway minio chart)
+(($#)) || parts=(image compose gateway signin minio chart)
 tools=${DEPLOY_TOOLS:-$PWD/bin/deploy-tools}
 export LOGSTORE_BIN=${LOGSTORE_BIN:-$PWD/bin/logstore} LOGSTORE_DEPLOY_TEST=1
-export PATH=$tools/new/sbin:$tools/new/bin:$PATH:/usr/sbin
+export PATH=$tools/proxies/sbin:$tools/proxies/bin:$tools/new/bin:$PATH:/usr/sbin
 log=$(mktemp)
 trap 'rm -f "$log"' EXIT
 results=()
@@ -26,10 +26,14 @@ conda() {
 }
 
 ((EUID == 0)) || { echo "deploy-test: needs root, for Docker and for network namespaces" >&2 && exit 1; }
-./scripts/install-test-tools.sh dockerd=docker.io
-# Debian's nginx is too old for the gateway of Compose. The old Kubernetes is the oldest that the chart allows.
-conda new 'nginx>=1.28' docker-compose minio-server minio-client etcd kubernetes-server 'kubernetes-helm>=4'
-conda old kubernetes-server=1.25 kubernetes-helm=3
+# Debian's nginx is too old for the gateway of Compose.
+conda proxies 'nginx>=1.28' oauth2-proxy
+if [[ ${parts[*]} != signin ]]; then
+	./scripts/install-test-tools.sh dockerd=docker.io
+	conda new docker-compose minio-server minio-client etcd kubernetes-server 'kubernetes-helm>=4'
+	# The oldest Kubernetes that the chart allows.
+	conda old kubernetes-server=1.25 kubernetes-helm=3
+fi
 
 # script NAME PROGRAM... runs scripts/NAME-test.sh, which needs the programs.
 script() {
@@ -68,6 +72,13 @@ for part in "${parts[@]}"; do
 		fi
 		;;
 	gateway) tests gateway 'TestReal.*Gateway' ;;
+	signin)
+		tests signin TestRealSignIn
+		# Since 1.23, nginx joins repeated Set-Cookie headers in its variables. The recipe must work either way.
+		if [[ -x /usr/sbin/nginx && $(command -v nginx) != /usr/sbin/nginx ]]; then
+			PATH=/usr/sbin:$PATH tests "signin with the system's nginx" TestRealSignIn
+		fi
+		;;
 	minio) tests minio TestRealMinIO ;;
 	chart)
 		tests chart 'TestReal(Chart|Pods)$'
