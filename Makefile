@@ -1,4 +1,4 @@
-# make test runs every test and installs what it needs; .ci/run calls it.
+# make test installs what it can, runs every test that can run, and lists the others. .ci/run calls it.
 GO      ?= go
 BIN     := $(CURDIR)/bin
 VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
@@ -13,7 +13,7 @@ export GOFLAGS := $(filter-out $(COMPILE),$(shell $(GO) env GOFLAGS)) $(COMPILE)
 # As the binary is built, so that tests need no second set of compiled packages.
 export CGO_ENABLED ?= 0
 # The compiler, the linters and the tests spend less time collecting garbage. The stores that tests start keep their own setting.
-tools build lint unit race fuzz deploy-check model integration-serial integration-parallel: export GOGC ?= 400
+tools build check lint unit race fuzz deploy-check model integration-serial integration-parallel: export GOGC ?= 400
 lint: export GOMEMLIMIT ?= 4GiB
 TEST := $(CURDIR)/scripts/go-test.sh
 # The newest that Go 1.26 builds.
@@ -37,10 +37,10 @@ pictures: build ## takes the pictures of the web page for the README and the man
 build: ## the binary, static
 	CGO_ENABLED=0 $(GO) build -trimpath -ldflags '$(LDFLAGS)' -o $(BIN)/logstore ./cmd/logstore
 
-test: ## everything; the last lines have the time of each part, and the tests that were skipped
+test: ## everything, or some PARTS="unit race"; the last lines have the time of each part, and the tests that were skipped
 	@./scripts/test.sh
 
-check: ## lint and tests of what differs from main, in less than two minutes
+check: ## lint and tests of what differs from main, and of the packages that import it
 	./scripts/check.sh
 
 tools: ## what the tests need that Go does not bring
@@ -71,9 +71,9 @@ deploy-test: build ## the image, Compose, the gateways and the chart beside Dock
 # What a release is built for; goreleaser builds the first two systems.
 PLATFORMS := linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64
 
-cross: ## compiles for each platform, and the integration tests for macOS
+cross: ## compiles for each platform, and type-checks all tests for macOS
 	@for p in $(PLATFORMS); do echo $$p; CGO_ENABLED=0 GOOS=$${p%/*} GOARCH=$${p#*/} $(GO) build -trimpath -ldflags '$(LDFLAGS)' -o $(BIN)/cross/$${p%/*}-$${p#*/}/ ./cmd/logstore || exit 1; done
-	GOOS=darwin GOARCH=arm64 $(GO) vet ./integration/...
+	GOOS=darwin GOARCH=arm64 $(GO) vet ./...
 
 sbom: build ## what the binary is made of, in the format of CycloneDX
 	$(GO) run github.com/CycloneDX/cyclonedx-gomod/cmd/cyclonedx-gomod@v1.10.0 bin -json -output $(BIN)/logstore.cdx.json $(BIN)/logstore

@@ -3,7 +3,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/../integration/harness/fakegcs"
 mkdir -p ../../../bin
-temp=$(mktemp -p ../../../bin .fakegcs-XXXXXX)
+temp=$(mktemp ../../../bin/.fakegcs-XXXXXX)
 trap 'rm -f "$temp"' EXIT
 CGO_ENABLED=0 go build -trimpath -ldflags '-s -w' -tags disable_grpc_modules -o "$temp" .
 chmod 755 "$temp"

@@ -1,23 +1,18 @@
 #!/usr/bin/env bash
-# Lints and tests what differs from a commit, by default from where the branch left main: check.sh [COMMIT]
+# Lints what differs from a commit, by default from where the branch left main: check.sh [COMMIT]
+# Then runs the unit tests of the changed packages and of their importers. Results that are still valid are reused.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 base=${1:-$(git merge-base HEAD origin/main 2>/dev/null || git merge-base HEAD main 2>/dev/null || echo HEAD)}
-mapfile -t files < <(git diff --name-only --no-renames "$base" && git ls-files --others --exclude-standard)
+files=()
+while IFS= read -r file; do files+=("$file"); done < <(git diff --name-only --no-renames "$base" && git ls-files --others --exclude-standard)
 if [[ ${#files[@]} -eq 0 ]]; then
   echo "no file differs from $(git rev-parse --short "$base")"
   exit 0
 fi
-mapfile -t packages < <(
-  printf '%s\n' "${files[@]}" | grep -E '^(cmd|pkg|internal)/.*\.go$' | grep -v /testdata/ |
-    xargs -r -n 1 dirname | sort -u | while read -r dir; do
-      compgen -G "$dir/*.go" >/dev/null && echo "./$dir"
-    done
-)
-if ! [[ -x bin/golangci-lint && -x ui/node_modules/.bin/biome ]] || ! command -v shellcheck >/dev/null; then
-  ./scripts/install-test-tools.sh
-fi
+PATH=$PWD/bin:$PATH command -v golangci-lint >/dev/null || ./scripts/install-test-tools.sh
 ./scripts/lint.sh "${files[@]}"
-if [[ ${#packages[@]} -gt 0 ]]; then
-  ./scripts/go-test.sh "${packages[@]}"
-fi
+# The tests of internal/lint read the whole tree.
+packages=$(./scripts/affected-packages.sh internal/lint "${files[@]}")
+# shellcheck disable=SC2086 # Each word is a package.
+./scripts/unit.sh $packages

@@ -13,8 +13,9 @@ export found
 
 dirs=(pkg internal)
 [[ $# -lt 2 ]] || dirs=("$2")
-mapfile -t targets < <(grep -roH --include='*_test.go' -E '^func Fuzz[A-Za-z0-9_]+' "${dirs[@]}" | sed -E 's|^(.*)/[^/]*:func |\1 |' | sort)
-mapfile -t packages < <(printf './%s\n' "${targets[@]% *}" | sort -u)
+targets=() packages=()
+while read -r target; do targets+=("$target"); done < <(grep -roH --include='*_test.go' -E '^func Fuzz[A-Za-z0-9_]+' "${dirs[@]}" | sed -E 's|^(.*)/[^/]*:func |\1 |' | sort)
+while read -r package; do packages+=("$package"); done < <(printf './%s\n' "${targets[@]% *}" | sort -u)
 
 # One binary for each package. Only packages of this module count what an input reaches: with `go test -fuzz`, all dependencies and the
 # standard library would be compiled once more.
@@ -39,5 +40,5 @@ fuzz() {
 }
 export -f log run outOfTime fuzz
 
-printf '%s\n' "${targets[@]}" | xargs -P "$(nproc)" -L 1 bash -c 'fuzz "$@"' fuzz
+printf '%s\n' "${targets[@]}" | xargs -P "$(nproc 2>/dev/null || getconf _NPROCESSORS_ONLN)" -L 1 bash -c 'fuzz "$@"' fuzz
 echo "fuzzed ${#targets[@]} targets for $duration each"

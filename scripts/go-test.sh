@@ -1,26 +1,46 @@
 #!/usr/bin/env bash
 # Runs go test as all parts of make test do: go-test.sh [FLAG...] PACKAGE...
 #
-# Tests always run, and lint has done what go vet does. Without debug information and symbols, which stack traces do not
-# need, a test binary links faster. If TEST_RESULTS names a directory, the results go there for test-summary.sh.
+# lint has done what go vet does. Without debug information and symbols, which stack traces do not need, a test binary
+# links faster. If TEST_RESULTS names a directory, the results go there for the summary of make test.
+#
+# TEST_REUSE=1 reuses the results of unchanged packages, unless CI is set. It is not for integration tests: go test does
+# not know that they depend on the binary.
 #
 # Temporary files are in memory if there is room, because the tests spend much of their time in fsync otherwise.
 # TEST_ON_DISK=1 leaves them in the usual directory.
 set -euo pipefail
+scripts=$(dirname "$0")
 # One more package than processors runs at a time, because some tests wait.
-flags=(-count=1 -vet=off '-ldflags=-s -w' -p $(($(getconf _NPROCESSORS_ONLN) + 1)))
+flags=(-vet=off '-ldflags=-s -w' -timeout=25m -p $(($(getconf _NPROCESSORS_ONLN) + 1)))
+reuses() { [[ -n ${TEST_REUSE:-} && -z ${CI:-} ]]; }
+reuses || flags+=(-count=1)
+
+# Package needs reads this variable, so that no skip is reused after its program has been installed.
+TEST_MISSING=$("$scripts/missing-tools.sh" names)
+export TEST_MISSING
 
 free_kilobytes=$(df -Pk /dev/shm 2>/dev/null | awk 'NR == 2 { print $4 }') || true
-if [[ -z ${TEST_ON_DISK:-}${LOGSTORE_SOAK:-} ]] && ((${free_kilobytes:-0} > 6000000)) &&
+if [[ -z ${TEST_ON_DISK:-}${LOGSTORE_SOAK:-} && -w /dev/shm ]] && ((${free_kilobytes:-0} > 6000000)) &&
 	! grep -q ' /dev/shm .*noexec' /proc/mounts; then
-	TMPDIR=$(mktemp -d /dev/shm/test.XXXX)
-	export TMPDIR
-	trap 'rm -rf "$TMPDIR"' EXIT
-	chmod 1777 "$TMPDIR"
+	# go test reuses no result after TMPDIR has changed. So these runs share a directory, which none of them may remove.
+	TMPDIR=/dev/shm/test.$EUID
+	if reuses && mkdir -p "$TMPDIR" && [[ -O $TMPDIR && ! -L $TMPDIR ]]; then
+		# Interrupted runs leave files behind.
+		find "$TMPDIR" -mindepth 1 -maxdepth 1 -mmin +240 -exec rm -rf {} + || true
+	else
+		TMPDIR=$(mktemp -d /dev/shm/test.XXXXXX)
+		trap 'rm -rf "$TMPDIR"' EXIT
+		chmod 1777 "$TMPDIR"
+	fi
+else
+	# On macOS the usual directory lies behind a symbolic link, and tests compare paths.
+	TMPDIR=$(cd "${TMPDIR:-/tmp}" && pwd -P)
 fi
+export TMPDIR
 
 if [[ -n ${TEST_RESULTS:-} ]]; then
-	"$(dirname "$0")/../bin/gotestsum" --format=standard-quiet --hide-summary=skipped \
+	"$scripts/../bin/gotestsum" --format=standard-quiet --hide-summary=skipped \
 		--jsonfile="$(mktemp "$TEST_RESULTS/tests.XXXXXX")" -- "${flags[@]}" "$@"
 else
 	"${GO:-go}" test "${flags[@]}" "$@"

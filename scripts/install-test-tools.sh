@@ -1,10 +1,11 @@
 #!/usr/bin/env bash
 # Installs what the tests and the linters need. What is there already is left alone, so a second run takes no time.
-#   - Debian packages: the servers that the tests start, Chromium, Node, shellcheck and some small tools.
+#   - Debian packages: those of integration/harness/needs/programs.txt. This needs root and apt-get.
 #   - Go programs, into bin/ of the checkout: versitygw (an S3 server), fakegcs (Google Cloud Storage), golangci-lint,
 #     gotestsum.
 #   - npm packages: clients that push, azurite, the grammar of Grafana's editor, and the tools of the web page.
 # Each argument PROGRAM=PACKAGE names one more Debian package, for a suite that needs more.
+# Debian and npm packages that cannot be installed are left out, and their tests are skipped. If CI is set, that is an error.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -26,6 +27,7 @@ compile() {
 	[[ -x bin/gotestsum ]] || install gotest.tools/gotestsum@v1.13.0
 	have versitygw || install "$versitygw"
 	[[ bin/fakegcs -nt integration/harness/fakegcs/go.mod ]] || ./scripts/build-fakegcs.sh
+	[[ ${PARTS:-lint} == *lint* ]] || return 0
 	[[ $(linter_version) == *"has version $golangci "* ]] || install "github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v$golangci"
 }
 
@@ -33,38 +35,9 @@ compile() {
 compile &
 compiling=$!
 
-packages=()
-have redis-server || packages+=(redis-server)
-have memcached || packages+=(memcached)
-have prometheus-alertmanager || have alertmanager || packages+=(prometheus-alertmanager)
-have node || packages+=(nodejs)
-have npm || packages+=(npm)
-have chromium || packages+=(chromium)
-have chromium-headless-shell || packages+=(chromium-headless-shell)
-have prometheus || packages+=(prometheus)
-have ip || packages+=(iproute2)
-have curl || packages+=(curl)
-have jq || packages+=(jq)
-have bsdtar || packages+=(libarchive-tools)
-have zstd || packages+=(zstd)
-have logger || packages+=(bsdutils)
-have logrotate || packages+=(logrotate)
-# systemd-journal-remote writes the journals of the tests. Its package brings journalctl.
-[[ -x /lib/systemd/systemd-journal-remote ]] || packages+=(systemd-journal-remote)
-have nginx || packages+=(nginx-light)
-have busybox || packages+=(busybox)
-# rsyslog loads its driver for TLS from a package of its own.
-[[ -n $(find /usr/lib* -maxdepth 3 -name lmnsd_gtls.so -print -quit 2>/dev/null) ]] || packages+=(rsyslog rsyslog-gnutls)
-have shellcheck || packages+=(shellcheck)
-for extra in "$@"; do have "${extra%=*}" || packages+=("${extra#*=}"); done
-if ((${#packages[@]})); then
-	if ! command -v apt-get >/dev/null 2>&1; then
-		echo "install-test-tools: please install ${packages[*]}: there is no apt-get here" >&2
-		exit 1
-	elif [[ $(id -u) -ne 0 ]]; then
-		echo "install-test-tools: please install ${packages[*]}, for example: sudo apt-get install ${packages[*]}" >&2
-		exit 1
-	fi
+extras=
+for extra in "$@"; do have "${extra%=*}" || extras+=" ${extra#*=}"; done
+if [[ -n $(./scripts/missing-tools.sh names)$extras ]] && ((EUID == 0)) && have apt-get; then
 	export DEBIAN_FRONTEND=noninteractive
 	# The tests start servers of their own; a package must not start one with the machine's configuration. Policy 101
 	# forbids that, and is only put in place where nobody else has a policy.
@@ -73,16 +46,25 @@ if ((${#packages[@]})); then
 		chmod 755 /usr/sbin/policy-rc.d
 		trap 'rm -f /usr/sbin/policy-rc.d' EXIT
 	fi
-	# The lists may be missing or old; they are only fetched when the install fails for it.
-	apt-get install -y -q --no-install-recommends "${packages[@]}" ||
-		{ apt-get update -q && apt-get install -y -q --no-install-recommends "${packages[@]}"; }
+	# Old lists may lack a package, or name a version that is gone. One broken source must not stop the others.
+	apt-get update -q || true
+	# shellcheck disable=SC2046,SC2086 # Each word is a package.
+	apt-get install -y -q --no-install-recommends $(./scripts/missing-tools.sh debian) $extras || true
 fi
+missing=$(./scripts/missing-tools.sh names | paste -s -d ' ' -)
 
 # npm leaves a copy of the lock file behind, which tells what is installed. Packages run no scripts of their own.
+# With an old Node they would install, and then fail the tests. CI may skip nothing, so it tries any version.
+node_is_usable() { have npm && { [[ -n ${CI:-} ]] || node -e 'process.exit(+(parseInt(process.versions.node) < 20))'; }; }
 for node in integration/testdata/node ui; do
 	if [[ ! $node/node_modules/.package-lock.json -nt $node/package-lock.json ]]; then
-		(cd "$node" && npm ci --ignore-scripts --no-audit --no-fund)
+		(node_is_usable && cd "$node" && npm ci --ignore-scripts --no-audit --no-fund) || missing+=" $node/node_modules"
 	fi
 done
 
 wait $compiling
+if [[ -n $missing ]]; then
+	echo "Not installed: ${missing# }"
+	./scripts/missing-tools.sh advice
+	[[ -z ${CI:-} ]] || exit 1
+fi

@@ -1,24 +1,34 @@
 #!/usr/bin/env bash
 # Runs the formatters and linters on the whole tree, or on some files and their Go packages: lint.sh [FILE...]
 # Paths are relative to the root of the checkout. New files (see new-files.sh) get more checks than old files.
-# All checks run, also after one has failed.
+# All checks run, also after one has failed. A check whose program is not installed is reported as skipped.
 set -euo pipefail
 export LC_ALL=C
 cd "$(dirname "$0")/.."
 root=$PWD
-PATH=$root/bin:$root/ui/node_modules/.bin:$PATH
+# Only the go command itself may be in PATH, without gofmt.
+PATH=$root/bin:$root/ui/node_modules/.bin:$PATH:$(go env GOROOT)/bin
 # The linters for new Go files. Their settings are in .golangci.yml.
 strict=gocritic,lll,revive
 
-for tool in golangci-lint shellcheck tsc biome; do
-	command -v "$tool" >/dev/null || { echo "lint: $tool is not installed: run make tools" >&2; exit 1; }
-done
+command -v golangci-lint >/dev/null || { echo "lint: golangci-lint is not installed: run make tools" >&2; exit 1; }
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
 failed=()
 # check NAME COMMAND... runs a command, and records the name if the command fails.
 check() { "${@:2}" || failed+=("$1"); }
+
+# check_web NAME COMMAND... is check for a program among the npm packages of the page.
+check_web() {
+	if ! command -v node >/dev/null; then
+		check "$1" ./scripts/skip.sh lint "$1" "needs node"
+	elif [[ ! -x ui/node_modules/.bin/$1 ]]; then
+		check "$1" ./scripts/skip.sh lint "$1" "needs the npm packages, which make tools installs with Node 20 or later"
+	else
+		check "$@"
+	fi
+}
 
 # module_of prints the directory of the Go module that a file belongs to.
 module_of() {
@@ -47,14 +57,14 @@ check_gofmt() {
 # check_new_go MODULE FILE... lints new files of one module. golangci-lint reads whole packages, and a patch that adds
 # the new files tells it which findings to report.
 check_new_go() (
-	local module=$1 file packages linters=--enable
+	local module=$1 file package packages=() linters=--enable
 	shift
 	cd "$module"
 	set -- "${@#"$module"/}"
 	for file; do diff -u -L /dev/null -L "b/$file" /dev/null "$file" || true; done >"$work/new.patch"
 	# The basic linters have already seen all files of the main module.
 	[[ $module != . ]] || linters=--enable-only
-	mapfile -t packages < <(packages_of "$@")
+	while IFS= read -r package; do packages+=("$package"); done < <(packages_of "$@")
 	golangci "$linters" "$strict" --new-from-patch "$work/new.patch" --whole-files "${packages[@]}"
 )
 
@@ -63,42 +73,51 @@ check_new_web() {
 		{ echo "To format a file and apply safe fixes: ui/node_modules/.bin/biome check --write FILE"; return 1; }
 }
 
+check_new_shell() {
+	if command -v shellcheck >/dev/null; then
+		shellcheck --external-sources --source-path=SCRIPTDIR "$@"
+	else
+		./scripts/skip.sh lint shellcheck "needs shellcheck"
+	fi
+}
+
 ./scripts/new-files.sh >"$work/new"
 if (($# == 0)); then
 	check gofmt check_gofmt cmd pkg internal integration deploy bench
 	check golangci-lint golangci ./...
-	check tsc tsc --noEmit -p ui
+	check_web tsc tsc --noEmit -p ui
 else
 	printf '%s\n' "${@#./}" | sort -u >"$work/chosen"
 	comm -12 "$work/chosen" "$work/new" >"$work/both"
 	mv "$work/both" "$work/new"
-	existing=() in_main_module=()
+	existing=() packages=()
 	while IFS= read -r file; do
 		[[ $file == *.go && $file != */testdata/* ]] || continue
 		[[ ! -f $file ]] || existing+=("$file")
-		[[ $(module_of "$file") != . ]] || in_main_module+=("$file")
-	done <"$work/chosen"
-	mapfile -t packages < <(packages_of "${in_main_module[@]}")
+		[[ $(module_of "$file") != . ]] || packages_of "$file"
+	done <"$work/chosen" >"$work/packages"
+	while IFS= read -r package; do packages+=("$package"); done < <(sort -u "$work/packages")
 	((${#existing[@]} == 0)) || check gofmt check_gofmt "${existing[@]}"
 	((${#packages[@]} == 0)) || check golangci-lint golangci "${packages[@]}"
-	if grep -q '^ui/' "$work/chosen"; then check tsc tsc --noEmit -p ui; fi
+	if grep -q '^ui/' "$work/chosen"; then check_web tsc tsc --noEmit -p ui; fi
 fi
 
-declare -A go_files=()
 web_files=() shell_files=()
 while IFS= read -r file; do
 	case $file in
-	*.go) go_files[$(module_of "$file")]+=$file$'\n' ;;
+	*.go) echo "$(module_of "$file") $file" ;;
 	*.ts | *.tsx | *.[mc]ts | *.js | *.jsx | *.[mc]js | *.css) web_files+=("$file") ;;
 	*) shell_files+=("$file") ;;
 	esac
-done <"$work/new"
-for module in "${!go_files[@]}"; do
-	mapfile -t files < <(printf %s "${go_files[$module]}")
+done <"$work/new" >"$work/go-files"
+modules=$(cut -d ' ' -f 1 "$work/go-files" | sort -u)
+for module in $modules; do
+	files=()
+	while read -r owner file; do [[ $owner != "$module" ]] || files+=("$file"); done <"$work/go-files"
 	check "golangci-lint (new files of $module/go.mod)" check_new_go "$module" "${files[@]}"
 done
-((${#web_files[@]} == 0)) || check biome check_new_web "${web_files[@]}"
-((${#shell_files[@]} == 0)) || check shellcheck shellcheck --external-sources --source-path=SCRIPTDIR "${shell_files[@]}"
+((${#web_files[@]} == 0)) || check_web biome check_new_web "${web_files[@]}"
+((${#shell_files[@]} == 0)) || check shellcheck check_new_shell "${shell_files[@]}"
 
 if ((${#failed[@]})); then
 	printf 'lint: failed: %s\n' "${failed[@]}" >&2

@@ -1,12 +1,19 @@
 #!/usr/bin/env bash
 # Runs the tests of the concurrent packages under the race detector: race.sh [FLAGS OF GO TEST]
-# With -list as the only argument it prints these packages, and with -list-whole those of them that have no short form.
+# With -list as the only argument it prints these packages, and with -list-whole those that it would test whole.
 #
 # A package is concurrent if its code or its tests start a goroutine or a server, or have a lock or an atomic variable.
 # A concurrent package without tests is covered by the tests of the packages that import it.
 # The tests run with -short. A test that takes much CPU time has a short form: see internal/testshort.
 set -euo pipefail
 cd "$(dirname "$0")/.."
+
+# On Linux, the race detector needs a C compiler and the headers of the C library.
+if [[ $* != -list ]] && ! problem=$(CGO_ENABLED=1 go build -race runtime/race 2>&1); then
+	[[ $* != -list-whole ]] || exit 0
+	echo "$problem"
+	exec ./scripts/skip.sh race all "needs a C compiler, for the race detector"
+fi
 
 concurrent='(^|[{;])[[:space:]]*go [[:alpha:]_(][^ ]*\(|\.(Try)?Go\(|AfterFunc\(|httptest\.New[[:alpha:]]*Server\('
 concurrent+='|sync\.(Mutex|RWMutex|Map|WaitGroup)|"sync/atomic"|"golang\.org/x/sync/'
@@ -32,5 +39,5 @@ elif [[ $* == -list-whole ]]; then
 		grep -qE 'testing\.Short|testshort|difftest' "${package#*/}"/*.go || echo "$package"
 	done
 else
-	CGO_ENABLED=1 ./scripts/go-test.sh -race -short "$@" "${packages[@]}"
+	CGO_ENABLED=1 TEST_REUSE=1 ./scripts/go-test.sh -race -short "$@" "${packages[@]}"
 fi

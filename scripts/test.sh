@@ -1,13 +1,24 @@
 #!/usr/bin/env bash
-# Runs all parts of make test, prints the time of each, and counts the tests that have not run.
+# Runs the parts of make test: all, or those that PARTS names. The last lines have the time of each part, the tests that
+# have not run, and the command that installs what they need.
 set -euo pipefail
 cd "$(dirname "$0")/.."
+
+all='lint deploy-check model integration-serial integration-parallel unit race fuzz'
+parts=${PARTS:-$all}
+for target in $parts; do
+	[[ " $all " == *" $target "* ]] || { echo "make test: unknown part $target: expected some of $all" >&2 && exit 2; }
+done
+
 TEST_RESULTS=$(mktemp -d)
 export TEST_RESULTS
 trap 'rm -rf "$TEST_RESULTS"' EXIT
 
+chosen() { [[ " tools build $parts " == *" $1 "* ]]; }
+
 # part TARGET [COMMAND...] makes a target, through the command if there is one, and records its time and its failure.
 part() {
+	chosen "$1" || return 0
 	local TIMEFORMAT
 	TIMEFORMAT="$(printf '%-21s' "$1") %0R s elapsed, %0U s user, %0S s system"
 	if ! { time "${@:2}" make --no-print-directory "$1" 2>&1; } 2>>"$TEST_RESULTS/times"; then
@@ -27,13 +38,23 @@ part build
 
 part integration-parallel
 # A package whose tests all run whole under the race detector does not run a second time without it.
-part unit env EXCEPT="$(./scripts/race.sh -list-whole)"
+left_to_race=
+if chosen race; then left_to_race=$(./scripts/race.sh -list-whole) || true; fi
+part unit env EXCEPT="$left_to_race"
 part race
 part fuzz
 
 echo
 cat "$TEST_RESULTS/times"
 printf '%-21s %d s elapsed\n' all "$SECONDS"
-[[ ! -e $TEST_RESULTS/failed ]] || cat "$TEST_RESULTS/failed"
-./scripts/test-summary.sh "$TEST_RESULTS"/tests.*
-[[ ! -e $TEST_RESULTS/failed ]]
+status=0
+# lint and fuzz leave no results of tests.
+if compgen -G "$TEST_RESULTS/tests.*" >/dev/null; then
+	cat "$TEST_RESULTS"/tests.* | go run ./integration/harness/testsummary || status=1
+fi
+if [[ -e $TEST_RESULTS/failed ]]; then
+	cat "$TEST_RESULTS/failed"
+	status=1
+fi
+./scripts/missing-tools.sh advice
+exit "$status"

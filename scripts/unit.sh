@@ -1,11 +1,13 @@
 #!/usr/bin/env bash
-# Runs the tests beside the code. EXCEPT may list packages to leave out, one on a line.
+# Runs the tests beside the code, by default all: unit.sh [PACKAGE...]
+# EXCEPT may list packages to leave out, one on a line.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
+export TEST_REUSE=1
 on_disk=()
 in_memory=()
-packages=$(go list ./pkg/... ./internal/... ./cmd/...)
+packages=${*:-$(go list ./pkg/... ./internal/... ./cmd/...)}
 for package in $packages; do
 	case ${package##*/} in
 	# These packages depend on what a real file system does, such as reusing inodes. No other part runs them on one.
@@ -15,7 +17,7 @@ for package in $packages; do
 done
 
 status=0
-./scripts/go-test.sh "${in_memory[@]}" || status=$?
-TEST_ON_DISK=1 ./scripts/go-test.sh "${on_disk[@]}" || status=$?
-(cd bench && ../scripts/go-test.sh ./...) || status=$?
+((${#in_memory[@]} == 0)) || ./scripts/go-test.sh "${in_memory[@]}" || status=$?
+((${#on_disk[@]} == 0)) || TEST_ON_DISK=1 ./scripts/go-test.sh "${on_disk[@]}" || status=$?
+(($# > 0)) || (cd bench && ../scripts/go-test.sh ./...) || status=$?
 exit "$status"

@@ -7,6 +7,9 @@ on:
       command:
         type: string
         required: true
+      runner:
+        type: string
+        default: ubuntu-latest
       minutes:
         type: number
         default: 90
@@ -21,13 +24,14 @@ permissions:
 jobs:
   run:
     name: ${{ inputs.command }}
-    runs-on: ubuntu-latest
+    runs-on: ${{ inputs.runner }}
     timeout-minutes: ${{ inputs.minutes }}
     # The tests install Debian's packages, create network namespaces and mount small disks. So they run as root, in a
     # privileged container. Ubuntu has Chromium only as a snap. Overlay mounts need a /tmp that is not an overlay itself.
     container:
       image: golang:1.26-bookworm
-      options: --privileged --init --shm-size=4g
+      # scripts/go-test.sh uses /dev/shm if it has 6 GB free and may hold programs, which --shm-size does not allow.
+      options: --privileged --init --tmpfs /dev/shm:exec,size=8g
       volumes: [/tmp]
     steps:
       - uses: actions/checkout@v5

@@ -14,6 +14,34 @@ concurrency:
 
 jobs:
   test:
+    strategy:
+      fail-fast: false
+      matrix:
+        # race skips the long tests that unit runs, so the two share a job.
+        parts:
+          - lint deploy-check model fuzz
+          - integration-serial
+          - integration-parallel
+          - unit race
     uses: ./.github/workflows/make.yaml
     with:
-      command: .ci/run
+      command: .ci/run ${{ matrix.parts }}
+  arm64:
+    uses: ./.github/workflows/make.yaml
+    with:
+      command: .ci/run unit
+      runner: ubuntu-24.04-arm
+  macos:
+    runs-on: macos-latest
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@v6
+        with:
+          go-version: "1.26"
+          check-latest: true
+      - run: brew install redis memcached
+      # Some tests need Linux, so skips are allowed here.
+      - run: env -u CI make test PARTS=unit

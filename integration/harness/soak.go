@@ -9,7 +9,7 @@ import (
 // Soak reports whether long tests are enabled.
 func Soak() bool { return os.Getenv("LOGSTORE_SOAK") != "" }
 
-// OnlyInSoak skips a test unless long tests are enabled. scripts/test-summary.sh knows the wording of the skip.
+// OnlyInSoak skips a test unless long tests are enabled. Command testsummary knows the wording of the skip.
 func OnlyInSoak(t *testing.T, why string) {
 	t.Helper()
 	if !Soak() {

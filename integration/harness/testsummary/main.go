@@ -1,0 +1,137 @@
+package main
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+const lineWidth = 120
+
+var (
+	logMessage  = regexp.MustCompile(`^ +\S+\.go:\d+: (.*)`)
+	otherTarget = regexp.MustCompile(`^(make [a-z-]+) runs it`)
+	// precedence says which outcome counts for a test that several parts have run.
+	precedence = map[string]int{"skip": 1, "pass": 2, "fail": 3}
+)
+
+type testID struct {
+	Package string
+	Test    string
+}
+
+type result struct {
+	outcome string
+	// reason is the last message that the test has logged.
+	reason string
+}
+
+func main() {
+	if err := summarize(os.Stdout, os.Stdin, os.Getenv("CI") != ""); err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
+	}
+}
+
+// readResults returns one result for each test and subtest.
+func readResults(events io.Reader) (map[testID]result, error) {
+	results := map[testID]result{}
+	messages := map[testID]string{}
+	for decoder := json.NewDecoder(events); decoder.More(); {
+		var event struct {
+			testID
+			Action string
+			Output string
+		}
+		if err := decoder.Decode(&event); err != nil {
+			return nil, fmt.Errorf("cannot read the results of the tests: %w", err)
+		}
+		id := event.testID
+		if id.Test == "" {
+			continue
+		}
+		if m := logMessage.FindStringSubmatch(event.Output); m != nil {
+			messages[id] = m[1]
+		}
+		if precedence[event.Action] > precedence[results[id].outcome] {
+			// scripts/skip.sh puts its reason into the event itself.
+			results[id] = result{outcome: event.Action, reason: cmp.Or(event.Output, messages[id])}
+		}
+	}
+	return results, nil
+}
+
+// summarize prints the summary, and returns an error if the run has failed.
+func summarize(w io.Writer, events io.Reader, skipsFail bool) error {
+	results, err := readResults(events)
+	if err != nil {
+		return err
+	}
+
+	counts := map[string]int{}
+	elsewhere := map[string]int{}
+	skipped := map[string][]testID{}
+	var failed []testID
+	for _, id := range slices.SortedFunc(maps.Keys(results), compareIDs) {
+		r := results[id]
+		switch r.outcome {
+		case "fail":
+			failed = append(failed, id)
+		case "skip":
+			if m := otherTarget.FindStringSubmatch(r.reason); m != nil {
+				elsewhere[m[1]]++
+				continue
+			}
+			skipped[r.reason] = append(skipped[r.reason], id)
+		}
+		counts[r.outcome]++
+	}
+
+	for _, target := range slices.Sorted(maps.Keys(elsewhere)) {
+		fmt.Fprintf(w, "tests that only %s runs: %d\n", target, elsewhere[target])
+	}
+	for _, reason := range slices.Sorted(maps.Keys(skipped)) {
+		printTests(w, fmt.Sprintf("SKIPPED %d: %s", len(skipped[reason]), reason), skipped[reason])
+	}
+	for _, id := range failed {
+		fmt.Fprintln(w, "FAILED", id.Package, id.Test)
+	}
+	fmt.Fprintf(w, "%d passed, %d failed, %d skipped\n", counts["pass"], counts["fail"], counts["skip"])
+
+	switch {
+	case len(failed) > 0:
+		return errors.New("some tests have failed")
+	case len(skipped) > 0 && skipsFail:
+		return errors.New("a skipped test is a failure when CI is set")
+	case len(counts) == 0:
+		return errors.New("no test has run")
+	}
+	return nil
+}
+
+func compareIDs(a, b testID) int {
+	return cmp.Or(cmp.Compare(a.Package, b.Package), cmp.Compare(a.Test, b.Test))
+}
+
+// printTests prints a heading, and below it a paragraph for each package. The tests must be sorted.
+func printTests(w io.Writer, heading string, tests []testID) {
+	line := heading
+	for i, id := range tests {
+		if i == 0 || id.Package != tests[i-1].Package {
+			fmt.Fprintln(w, line)
+			line = "  " + strings.TrimPrefix(id.Package, "logstore/") + ":"
+		} else if len(line)+len(id.Test) >= lineWidth {
+			fmt.Fprintln(w, line)
+			line = "   "
+		}
+		line += " " + id.Test
+	}
+	fmt.Fprintln(w, line)
+}
