@@ -68,6 +68,7 @@ func objectsWith(t *testing.T, bucket, pattern string) string {
 const deletedValuesConfig = `
 auth_enabled: true
 common: {path_prefix: data}
+ingester: {wal: {flush_on_shutdown: true}}
 schema_config:
   configs: [{from: 2024-01-01, store: %s, object_store: filesystem, schema: v13, index: {prefix: index_, period: 24h}}]
 storage_config:
@@ -76,7 +77,7 @@ storage_config:
   tsdb_shipper: {resync_interval: 200ms}
 compactor:
   retention_enabled: true
-  compaction_interval: 300ms
+  compaction_interval: %s
   retention_delete_delay: 1s
   delete_request_cancel_period: 1ms
 logstore: {columns: {chunk_share: 1}, skip_index: {%s}}
@@ -95,7 +96,9 @@ func TestNoObjectKeepsDeletedValues(t *testing.T) {
 			t.Parallel()
 			dir := t.TempDir()
 			bucket := filepath.Join(dir, "bucket")
-			file := harness.WriteFile(t, dir, "config.yaml", fmt.Sprintf(deletedValuesConfig, c.index, ""))
+			// Tenants share an object only if their skip indexes are uploaded together, and each compaction and each
+			// call of /flush starts an upload. So the first process does not compact, and flushes once, when it stops.
+			file := harness.WriteFile(t, dir, "config.yaml", fmt.Sprintf(deletedValuesConfig, c.index, "1h", ""))
 			p := harness.NewProcess(t, dir, "-config.file="+file)
 			p.Start()
 
@@ -126,7 +129,6 @@ func TestNoObjectKeepsDeletedValues(t *testing.T) {
 			for i := range 10 {
 				push(fmt.Sprint("other", i), `"app":"mixed"`, now, fmt.Sprint("other", i))
 			}
-			harness.WaitFlushed(t, p, time.Minute)
 			require.NoError(t, p.Stop())
 
 			const secrets = `secret_(field|key|metadata|name|value)`
@@ -138,7 +140,7 @@ func TestNoObjectKeepsDeletedValues(t *testing.T) {
 			}
 			require.Regexp(t, "/index/.* secret_name", before)
 
-			harness.WriteFile(t, dir, "config.yaml", fmt.Sprintf(deletedValuesConfig, c.index, c.later))
+			harness.WriteFile(t, dir, "config.yaml", fmt.Sprintf(deletedValuesConfig, c.index, "300ms", c.later))
 			p.Start()
 			start := fmt.Sprint(now.Add(-100 * time.Hour).Unix())
 			request := url.Values{"query": {`{app=~".+"} |= "secret"`}, "start": {start}}

@@ -172,6 +172,7 @@ func TestAlertsFire(t *testing.T) {
 	if fillDisk(t, sick) {
 		x.until("LogstoreDiskNearlyFull", "LogstoreDiskFull", "LogstoreRequestErrors")
 	} else {
+		t.Run("full disk", func(t *testing.T) { t.Skip("needs permission to mount a small disk") })
 		uncaused = append(uncaused, "LogstoreDiskNearlyFull", "LogstoreDiskFull", "LogstoreRequestErrors")
 	}
 	require.ElementsMatch(t, names, append(x.seen, uncaused...))

@@ -61,12 +61,11 @@ func pushHours(t *testing.T, p *harness.Process, hours, streams int) {
 	}
 }
 
-// refresh queries all panels concurrently as a dashboard does, and returns the CPU time that this took.
-func refresh(t *testing.T, p *harness.Process, now time.Time) float64 {
+// refresh queries all panels concurrently as a dashboard does.
+func refresh(t *testing.T, p *harness.Process, now time.Time) {
 	t.Helper()
 	const step = 15 * time.Second
 	end := now.Truncate(step)
-	before := p.CPUSeconds()
 	var wg sync.WaitGroup
 	for _, query := range panels {
 		wg.Go(func() {
@@ -83,22 +82,28 @@ func refresh(t *testing.T, p *harness.Process, now time.Time) float64 {
 		})
 	}
 	wg.Wait()
-	return p.CPUSeconds() - before
 }
 
 // TestDashboardRefresh refreshes a dashboard of six hours, and checks that cached results are not computed again.
 func TestDashboardRefresh(t *testing.T) {
-	p := harness.NewProcess(t, t.TempDir(), freely...)
+	t.Parallel()
+	// Without columns, only the results cache can spare a panel its lines. Blocks are small, because they are read whole.
+	p := harness.NewProcess(t, t.TempDir(), append(freely, "-logstore.columns.enabled=false", "-ingester.chunks-block-size=16384")...)
 	p.Start()
 	pushHours(t, p, 6, int(harness.PickFactor(10, 60)))
-	now := time.Now()
-	first := refresh(t, p, now)
-	var later []float64
-	for i := range 3 {
-		later = append(later, refresh(t, p, now.Add(time.Duration(i+1)*10*time.Second)))
+	linesRead := func(at time.Time) float64 {
+		const processed = "logstore_query_lines_processed_total"
+		before := p.Metric(processed)
+		refresh(t, p, at)
+		return p.Metric(processed) - before
 	}
-	t.Logf("first round %.2f s of CPU time, refreshes %.2f s", first, later)
-	require.Less(t, (later[0]+later[1]+later[2])/3, first/harness.PickFactor(4, 10), "a refresh must cost far less than the first round")
+	now := time.Now()
+	first := linesRead(now)
+	for i := range 3 {
+		later := linesRead(now.Add(time.Duration(i+1) * 10 * time.Second))
+		t.Logf("the first round read %.0f lines, a refresh %.0f", first, later)
+		require.Less(t, later, first/4, "a refresh must read far fewer lines than the first round")
+	}
 }
 
 // TestManyQueriesInLittleMemory runs fifty mixed queries concurrently on a process with a memory limit of 512 MiB.

@@ -86,41 +86,54 @@ func TestAnswersWhileTheBucketFails(t *testing.T) {
 		{"all hangs", faultproxy.Rule{Fault: faultproxy.Hang()}, harness.Pick(5*time.Second, 40*time.Second), false},
 		{"refuses connections", faultproxy.Rule{Fault: faultproxy.Reset()}, harness.Pick(5*time.Second, 40*time.Second), false},
 	} {
-		watched, unwatch := context.WithCancel(ctx)
-		slowest := make(chan time.Duration, 1)
-		go func() { slowest <- slowestAnswer(c, watched) }()
-		c.Way.Requests()
-		c.Way.Break(f.rule)
-		time.Sleep(f.length)
-		harness.Eventually(t, time.Minute, f.name+": somebody needs the bucket", func() bool {
-			_, broken := c.Way.Requests()
-			return broken > 0
-		})
-		c.Way.Heal()
-		for i, p := range c.Members {
-			wrong, why := "", ""
-			require.Eventually(t, func() bool {
-				var warning string
-				var err error
-				wrong, warning, err = j.Ask(p, 0, time.Now().Add(-50*time.Second))
-				if err != nil {
-					why = err.Error()
-				}
-				return err == nil && warning == ""
-			}, 3*time.Minute, 100*time.Millisecond, "loki-%d is not well again after: %s %s", i+1, f.name, why)
-			require.Empty(t, strings.TrimSpace(wrong))
+		// strike applies the fault once. It returns the number of incomplete answers, and the slowest small request.
+		strike := func() (int, time.Duration) {
+			watched, unwatch := context.WithCancel(ctx)
+			slowest := make(chan time.Duration, 1)
+			go func() { slowest <- slowestAnswer(c, watched) }()
+			c.Way.Requests()
+			c.Way.Break(f.rule)
+			time.Sleep(f.length)
+			harness.Eventually(t, time.Minute, f.name+": somebody needs the bucket", func() bool {
+				_, broken := c.Way.Requests()
+				return broken > 0
+			})
+			c.Way.Heal()
+			for i, p := range c.Members {
+				wrong, why := "", ""
+				require.Eventually(t, func() bool {
+					var warning string
+					var err error
+					wrong, warning, err = j.Ask(p, 0, time.Now().Add(-50*time.Second))
+					if err != nil {
+						why = err.Error()
+					}
+					return err == nil && warning == ""
+				}, 3*time.Minute, 100*time.Millisecond, "loki-%d is not well again after: %s %s", i+1, f.name, why)
+				require.Empty(t, strings.TrimSpace(wrong))
+			}
+			// Queries in flight wait for the bucket a little longer.
+			require.Eventually(t, func() bool { return j.Number("right")+j.Number("right, with a warning") > 0 }, time.Minute, 100*time.Millisecond, f.name)
+			lacking := j.Number("wrong, with a warning")
+			j.Verdict(t, f.name, true)
+			unwatch()
+			return lacking, <-slowest
 		}
-		// Queries in flight wait for the bucket a little longer.
-		require.Eventually(t, func() bool { return j.Number("right")+j.Number("right, with a warning") > 0 }, time.Minute, 100*time.Millisecond, f.name)
-		lacking := j.Number("wrong, with a warning")
-		j.Verdict(t, f.name, true)
-		unwatch()
 		// A member treats a bucket as unresponsive after 1.5 s without data. On a busy machine that can happen to one
-		// that responds.
-		if took := <-slowest; f.responds && took < 300*time.Millisecond {
-			require.Zero(t, lacking, f.name)
-		} else if f.responds {
-			t.Logf("%s: %d answers lacked lines and said so, while the machine needed %s for a small one", f.name, lacking, took.Round(time.Millisecond))
+		// that responds. Such a round proves nothing, so it is repeated.
+		lacking, took := strike()
+		if !f.responds {
+			continue
 		}
+		inconclusive := func() bool { return lacking > 0 && took >= 300*time.Millisecond }
+		for round := 1; round < 8 && inconclusive(); round++ {
+			lacking, took = strike()
+		}
+		t.Run(f.name, func(t *testing.T) {
+			if inconclusive() {
+				t.Skip("needs a less busy machine")
+			}
+			require.Zero(t, lacking, "incomplete answers")
+		})
 	}
 }

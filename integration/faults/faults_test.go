@@ -169,7 +169,7 @@ func TestClusterFaults(t *testing.T) {
 	time.Sleep(2 * time.Second)
 	for _, f := range clusterFaults() {
 		if strings.Contains(f.name, "disk") && mountErr != nil {
-			t.Run(f.name, func(t *testing.T) { t.Skipf("needs the right to mount a small disk: %v", mountErr) })
+			t.Run(f.name, func(t *testing.T) { t.Skipf("needs permission to mount a small disk: %v", mountErr) })
 			continue
 		}
 		t.Logf("load before: %s", l.Figures())

@@ -153,7 +153,7 @@ func TestDiskFull(t *testing.T) {
 	wal := filepath.Join(dir, "wal")
 	require.NoError(t, os.Mkdir(wal, 0o755))
 	if err := harness.MountDisk(t, wal, "2m"); err != nil {
-		t.Skipf("needs the right to mount a small disk: %v", err)
+		t.Skipf("needs permission to mount a small disk: %v", err)
 	}
 	config := strings.NewReplacer("chunk_idle_period: 2s", "chunk_idle_period: 30m", "chunk_target_size: 20000", "chunk_target_size: 2000000").Replace(smallChunks)
 	p := harness.NewProcess(t, dir, "-config.file="+harness.WriteConfig(t, dir, config), "-ingester.wal-disk-full-threshold=0")

@@ -97,7 +97,7 @@ func TestIsolated(t *testing.T) {
 	dir := os.Getenv(envDir)
 	if dir == "" {
 		if err := isolationError(); err != nil {
-			t.Skipf("no history fills a disk without the right to create namespaces: %v", err)
+			t.Skipf("needs permission to create namespaces, or no history fills a disk: %v", err)
 		}
 		h := drawHistory(1)
 		h.Ops = nil

@@ -242,8 +242,8 @@ ruler: {enable_api: true}
 `
 
 // TestHostileSizes sends well-formed requests of one, ten and a hundred times the usual size to a store with little
-// memory. It checks that none crashes the store or delays other requests, and that ten times the size costs about ten
-// times the CPU time, not a hundred times.
+// memory. It checks that none crashes the store or fails other requests, and that ten times the size allocates about
+// ten times the bytes, not a hundred times. make soak also bounds the CPU time, and the delay of other requests.
 func TestHostileSizes(t *testing.T) {
 	sizes := []int{512}
 	if harness.Soak() {
@@ -278,6 +278,7 @@ func hostileSizes(t *testing.T, megabytes int) {
 	for _, d := range doors() {
 		var cost [3]time.Duration
 		var status [3]int
+		var allocatedMB [3]int
 		stop := others(t, p)
 		for i, factor := range []int{1, 10, 100} {
 			n := d.usual * factor
@@ -285,14 +286,24 @@ func hostileSizes(t *testing.T, megabytes int) {
 				require.Equal(t, http.StatusNoContent, send(d.before(n)))
 			}
 			request := d.request(n)
+			bytesBefore := p.Metric("go_memstats_alloc_bytes_total")
 			before := p.CPU()
 			status[i] = send(request)
 			cost[i] = p.CPU() - before
+			allocatedMB[i] = int(p.Metric("go_memstats_alloc_bytes_total")-bytesBefore) >> 20
 		}
 		waited := stop()
-		t.Logf("%s: %v in %v, others waited %s, %d MB", d.name, status, cost, waited.Round(time.Millisecond), p.PeakMemory()>>20)
-		require.Less(t, waited, time.Second, "%s held up others", d.name)
+		t.Logf("%s: %v in %v with %v MB, others waited %s, %d MB", d.name, status, cost, allocatedMB, waited.Round(time.Millisecond), p.PeakMemory()>>20)
 		require.Less(t, p.PeakMemory(), int64(megabytes)<<20, d.name)
+		for i := 1; i < 3; i++ {
+			// Pooled buffers, the other requests and background work hide smaller amounts.
+			noiseMB := megabytes / 16
+			require.Less(t, allocatedMB[i], 30*max(allocatedMB[i-1], noiseMB), "%s allocates %v MB", d.name, allocatedMB)
+		}
+		if !harness.Soak() {
+			continue
+		}
+		require.Less(t, waited, time.Second, "%s held up others", d.name)
 		for i := 1; i < 3; i++ {
 			// Smaller amounts cannot be distinguished from garbage collection and background work. CPU time is measured
 			// in steps of 10 ms, and a busy processor may need twice as long for the same work.
@@ -330,7 +341,9 @@ func hostileTogether(t *testing.T, p *harness.Process, send func(hostileRequest)
 	waited := stop()
 	t.Logf("together: %v, others waited %s, %d MB", answers, waited.Round(time.Millisecond), p.PeakMemory()>>20)
 	// Two dozen requests that use all processors still leave a small one its share.
-	require.Less(t, waited, 3*time.Second)
+	if harness.Soak() {
+		require.Less(t, waited, 3*time.Second)
+	}
 	for status := range answers {
 		require.Contains(t, []int{200, 400, 413, 429, 503}, status)
 	}

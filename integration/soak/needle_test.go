@@ -307,8 +307,6 @@ func TestNeedleInAMonth(t *testing.T) {
 	m.measure("skip indexes as they were written")
 	m.pack()
 	m.measure("skip indexes in bundles of a day")
-	var bareCPU float64
-	coldCPU, warmCPU := leastCPU{}, leastCPU{}
 	for name, query := range queries {
 		got, cold, warm := m.ask("true", query)
 		t.Logf("%s, skip indexes in packs: %s", name, cold)
@@ -319,33 +317,9 @@ func TestNeedleInAMonth(t *testing.T) {
 		require.Less(t, warm.requests*20, bare[name].requests)
 		require.Less(t, warm.chunkBytes*20, bare[name].chunkBytes)
 		t.Logf("%s: a cold query takes 1/%.1f of the CPU time and 1/%.1f of the time", name, bare[name].cpu/cold.cpu, float64(bare[name].took)/float64(cold.took))
-		bareCPU += bare[name].cpu
-		coldCPU[name], warmCPU[name] = cold.cpu, warm.cpu
 		if harness.Soak() {
 			require.Less(t, cold.cpu*map[string]float64{"absent": 15, "present": 15, "counted": 8}[name], bare[name].cpu)
 			require.Less(t, warm.cpu*20, bare[name].cpu)
 		}
 	}
-
-	// A new process has page faults for all of its bundles, and on some virtual machines these triple the CPU time of a
-	// short query now and then. Such noise only adds time, so the least time of each query counts.
-	cheap := func() bool { return coldCPU.sum()*1.5 < bareCPU && warmCPU.sum()*4 < bareCPU }
-	for round := 0; round < 20 && !cheap(); round++ {
-		for name, query := range queries {
-			_, cold, warm := m.ask("true", query)
-			coldCPU[name] = min(coldCPU[name], cold.cpu)
-			warmCPU[name] = min(warmCPU[name], warm.cpu)
-		}
-	}
-	require.True(t, cheap(), "CPU seconds: %.3f without skip indexes, %v cold, %v warm", bareCPU, coldCPU, warmCPU)
-}
-
-// leastCPU has the least CPU time of each query, in seconds.
-type leastCPU map[string]float64
-
-func (l leastCPU) sum() (seconds float64) {
-	for _, s := range l {
-		seconds += s
-	}
-	return seconds
 }

@@ -16,6 +16,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"logstore/integration/harness/needs"
 )
 
 // roundCounter is a proxy for a bucket that counts round trips. While it measures, it holds all requests until the
@@ -56,6 +58,7 @@ func (t *traffic) chain() string {
 }
 
 func startRoundCounter(t *testing.T, target string) *roundCounter {
+	needs.Linux(t, "/proc")
 	t.Helper()
 	c := &roundCounter{
 		proxy:   httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: target}),

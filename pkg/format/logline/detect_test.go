@@ -1,10 +1,8 @@
 package logline
 
 import (
-	"math"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -118,20 +116,11 @@ func TestLevelWords(t *testing.T) {
 	f("warn", "/error/info?x=debug:fatal:warn warn", "/error:x,warn", "error.log=/x:error:debug info=(warn)")
 }
 
-// TestLevelOfLongToken checks that the time grows with the length of the line, not with its square. The lines are so short
-// that some of the rounds are not interrupted on a busy host.
+// TestLevelOfLongToken checks that a token is not scanned again for each word in it. One scan of this line reads 16 MB.
+// A scan for each word would read 16 TB, and the test would time out.
 func TestLevelOfLongToken(t *testing.T) {
-	seconds := func(n int) float64 {
-		line := []byte("/" + strings.Repeat("x:error:", n))
-		best := math.Inf(1)
-		for range 20 {
-			start := time.Now()
-			require.Equal(t, Unknown, testFields().OfLine(line))
-			best = min(best, time.Since(start).Seconds())
-		}
-		return best
-	}
-	require.Less(t, seconds(8000), 40*seconds(1000))
+	line := []byte("/" + strings.Repeat("x:error:", 2_000_000))
+	require.Equal(t, Unknown, testFields().OfLine(line))
 }
 
 func TestLevelOfTruncatedJSON(t *testing.T) {
