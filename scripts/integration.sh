@@ -9,8 +9,9 @@ cd "$(dirname "$0")/.."
 files=()
 for file in ./integration/*/*_test.go; do [[ $file == ./integration/model/* ]] || files+=("$file"); done
 # The two longest packages start first, so that none runs alone at the end. Packages that mostly wait run beside them.
+ordered=(./integration/{ui,faults,ruler,cluster,loki,security,upgrade,deploy,docs,...})
 all=()
-while read -r package; do all+=("$package"); done < <(go list ./integration/{ui,faults,ruler,cluster,loki,security,upgrade,deploy,docs,...} | grep -v '/model$')
+while read -r package; do all+=("$package"); done < <(go list "${ordered[@]}" | grep -v '/model$')
 
 # Each line has the directory and the name of a test that runs alone.
 alone=$(awk '

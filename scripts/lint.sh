@@ -46,7 +46,8 @@ packages_of() {
 	done | sort -u
 }
 
-golangci() { golangci-lint run --config "$root/.golangci.yml" --allow-serial-runners "$@"; }
+# Build constraints decide which files are read and which code is unused, so all machines lint for one platform.
+golangci() { GOOS=linux GOARCH=amd64 golangci-lint run --config "$root/.golangci.yml" --allow-serial-runners "$@"; }
 
 check_gofmt() {
 	local files

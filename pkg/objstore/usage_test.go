@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"logstore/integration/harness/needs"
 )
 
 // directory returns an empty bucket.
@@ -15,6 +17,7 @@ func directory(t *testing.T) *Filesystem {
 }
 
 func TestDiskSpace(t *testing.T) {
+	needs.Linux(t, "DiskSpace")
 	used, size, err := DiskSpace(t.TempDir())
 	require.NoError(t, err)
 	require.Positive(t, used)
