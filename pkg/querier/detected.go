@@ -269,11 +269,7 @@ func (q *Querier) DetectedFieldValues(
 	}
 	d := set.fields[name]
 	if d == nil || d.older { // A sample has only a few of the lines with a rare field.
-		find := q.detectField
-		if opts.AsSearch {
-			find = q.searchField
-		}
-		searched, err := find(ctx, p, name)
+		searched, err := q.detectField(ctx, p, name, opts.AsSearch)
 		d = cmp.Or(d, searched)
 		if err != nil || d == nil {
 			return nil, err

@@ -92,27 +92,40 @@ func (q *Querier) catalogue(ctx context.Context, p engine.Params) (fields, array
 
 func byLabel(a, b Field) int { return strings.Compare(a.Label, b.Label) }
 
-// detectField gathers the fields of the newest lines that have a field of the catalogue. It returns nil if the
-// catalogue has no such field.
-func (q *Querier) detectField(ctx context.Context, p engine.Params, name string) (*detected, error) {
-	fields, _ := q.catalogue(ctx, p)
-	i := slices.IndexFunc(fields, func(f Field) bool { return f.Label == name })
-	if i < 0 {
+// detectField gathers a field from the newest lines that have it. It returns nil if these cannot be searched for.
+func (q *Querier) detectField(ctx context.Context, p engine.Params, name string, asSearch bool) (*detected, error) {
+	var stages []syntax.Stage
+	if asSearch {
+		stages = searchForField(p, name)
+	} else {
+		stages = q.parseField(ctx, p, name)
+	}
+	if stages == nil {
 		return nil, nil
 	}
-	query := &syntax.LogQuery{Matchers: p.Expr.(*syntax.LogQuery).Matchers}
-	if slices.Contains(fields[i].Parsers, "json") {
-		query.Stages = append(query.Stages, &syntax.JSONParser{})
-	}
-	if slices.Contains(fields[i].Parsers, "logfmt") {
-		query.Stages = append(query.Stages, &syntax.LogfmtParser{})
-	}
-	hasValue := &syntax.StringFilter{Matcher: labels.MustNewMatcher(labels.MatchNotEqual, name, "")}
-	query.Stages = append(query.Stages, &syntax.LabelFilterStage{Filter: hasValue})
+
+	query := &syntax.LogQuery{Matchers: p.Expr.(*syntax.LogQuery).Matchers, Stages: stages}
 	p.Expr, p.Text = query, query.String()
-	set, err := q.detect(ctx, p, nil, FieldOptions{})
+	set, err := q.detect(ctx, p, nil, FieldOptions{AsSearch: asSearch})
 	if err != nil {
 		return nil, err
 	}
 	return set.fields[name], nil
+}
+
+// parseField returns the parsers and the filter for the lines that have a field, or nil if the catalogue lacks it.
+func (q *Querier) parseField(ctx context.Context, p engine.Params, name string) (stages []syntax.Stage) {
+	fields, _ := q.catalogue(ctx, p)
+	i := slices.IndexFunc(fields, func(f Field) bool { return f.Label == name })
+	if i < 0 {
+		return nil
+	}
+	if slices.Contains(fields[i].Parsers, "json") {
+		stages = append(stages, &syntax.JSONParser{})
+	}
+	if slices.Contains(fields[i].Parsers, "logfmt") {
+		stages = append(stages, &syntax.LogfmtParser{})
+	}
+	hasValue := &syntax.StringFilter{Matcher: labels.MustNewMatcher(labels.MatchNotEqual, name, "")}
+	return append(stages, &syntax.LabelFilterStage{Filter: hasValue})
 }

@@ -69,25 +69,11 @@ func spell(fields []Field) {
 	}
 }
 
-// searchField is detectField for FieldOptions.AsSearch.
-func (q *Querier) searchField(ctx context.Context, p engine.Params, name string) (*detected, error) {
-	if !p.Catalogue || !keepsFields(p.Expr) {
-		return nil, nil
-	}
+// searchForField returns the search for the lines that have a field, or nil if the query or the name allows none.
+func searchForField(p engine.Params, name string) []syntax.Stage {
 	present, problem := searchexpr.Parse(searchexpr.Phrase(name)+":*", 0)
-	if problem != nil {
-		return nil, limitError("invalid name of a field: %s", problem.Message)
+	if problem != nil || !p.Catalogue || !keepsFields(p.Expr) {
+		return nil
 	}
-
-	query := &syntax.LogQuery{
-		Matchers: p.Expr.(*syntax.LogQuery).Matchers,
-		Stages:   []syntax.Stage{&syntax.Search{Search: present}},
-	}
-	p.Expr = query
-	p.Text = query.String()
-	set, err := q.detect(ctx, p, nil, FieldOptions{AsSearch: true})
-	if err != nil {
-		return nil, err
-	}
-	return set.fields[name], nil
+	return []syntax.Stage{&syntax.Search{Search: present}}
 }
