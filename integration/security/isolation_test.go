@@ -224,6 +224,10 @@ func tenantCases() map[string]attempt {
 	} {
 		m["GET "+path], m["POST "+path] = a, a
 	}
+	m["POST /loki/api/v1/rules/{namespace}/{group}/test"] = func(s *isolation, method, path string) {
+		status, text := s.ask(bert, method, path+"?rule="+alice, "")
+		require.Contains(s, []int{400, 404}, status, "bert has no such rule: %s", text)
+	}
 	m["PATCH /loki/api/v1/rules/{namespace}"] = changes(
 		fmt.Sprintf(`{"group":%q,"old":{"alert":%[1]q,"expr":"sum(count_over_time({env=\"x\"}[1m])) > 0"}}`, alice), 409)
 	for _, path := range []string{"/loki/api/v1/rules", "/api/prom/rules", "/api/v1/rules"} {

@@ -52,7 +52,7 @@ var accessTable = []struct {
 		PUT /logstore/api/v1/saved_queries  DELETE /logstore/api/v1/saved_queries
 		POST /loki/api/v1/delete  PUT /loki/api/v1/delete  DELETE /loki/api/v1/delete  POST /compactor/ui/api/v1/deletes
 		POST /loki/api/v1/rules/{namespace}  DELETE /loki/api/v1/rules/{namespace}  DELETE /loki/api/v1/rules/{namespace}/{group}
-		PATCH /loki/api/v1/rules/{namespace}
+		PATCH /loki/api/v1/rules/{namespace}  POST /loki/api/v1/rules/{namespace}/{group}/test
 		POST /api/prom/rules/{namespace}  DELETE /api/prom/rules/{namespace}  DELETE /api/prom/rules/{namespace}/{group}
 		POST /api/v1/rules/{namespace}  DELETE /api/v1/rules/{namespace}  DELETE /api/v1/rules/{namespace}/{group}`},
 	{access{scope: auth.Read, tenant: true, obeys: true}, `

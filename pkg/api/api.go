@@ -29,6 +29,8 @@ import (
 	"logstore/pkg/querier"
 	"logstore/pkg/ring"
 	"logstore/pkg/ruler"
+	"logstore/pkg/ruler/alertmanager"
+	"logstore/pkg/ruler/rules"
 	"logstore/pkg/savedqueries"
 )
 
@@ -144,8 +146,10 @@ type Deps struct {
 	PreviewDelete func(ctx context.Context, draft deletes.Request, asked string) (querier.DraftedLines, error)
 	// SavedQueries stores the queries that users have saved under a name.
 	SavedQueries *savedqueries.Store
-	// HasAlertmanager reports whether the alerts of a tenant are sent to an Alertmanager.
-	HasAlertmanager func(tenant string) bool
+	// AlertmanagerURL returns the address at which browsers reach the Alertmanager of a tenant, or "" if it has none.
+	AlertmanagerURL func(tenant string) string
+	// TryAlert sends an alert to the Alertmanagers of a tenant, and returns their answers.
+	TryAlert func(ctx context.Context, tenant string, alert *rules.DueAlert) ([]alertmanager.Answer, error)
 	// AllTenants returns the tenants that may have streams in an interval, on any member or in the bucket, and
 	// warnings if some may be missing.
 	AllTenants func(ctx context.Context, span model.Interval) (ids, warnings []string, err error)

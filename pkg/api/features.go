@@ -17,6 +17,8 @@ type featureReport struct {
 	Manage bool `json:"manage"`
 	// Alertmanager is true if the alerts of the tenants are sent to an Alertmanager.
 	Alertmanager bool `json:"alertmanager"`
+	// AlertmanagerURL is the address of its web page. Only users who may manage the rules of a single tenant get it.
+	AlertmanagerURL string `json:"alertmanager_url,omitempty"`
 	// DeleteRequests is true if the routes of delete requests exist.
 	DeleteRequests bool `json:"delete_requests"`
 	// User is the name of the user. It is empty without built-in authentication.
@@ -40,12 +42,16 @@ func (a *API) features(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	user, policy := auth.From(r.Context()), labelpolicy.From(r.Context())
+	hasAlertmanager := func(id string) bool { return a.deps.AlertmanagerURL != nil && a.deps.AlertmanagerURL(id) != "" }
 	report := featureReport{
 		Manage:         user == nil || user.MayIn(auth.Manage, ids),
-		Alertmanager:   a.deps.HasAlertmanager != nil && slices.ContainsFunc(ids, a.deps.HasAlertmanager),
+		Alertmanager:   slices.ContainsFunc(ids, hasAlertmanager),
 		DeleteRequests: a.deps.Deletes != nil,
 		Restricted:     slices.ContainsFunc(ids, policy.Restricts),
 		WritableRules:  a.deps.Ruler != nil && a.deps.Ruler.Writable(),
+	}
+	if managesRules := report.Manage && !report.Restricted && len(ids) == 1; managesRules && report.Alertmanager {
+		report.AlertmanagerURL = a.deps.AlertmanagerURL(ids[0])
 	}
 	if user == nil || user.May(auth.Admin) {
 		// The routes for operators have no tenant, and a user's selectors for reading do not apply to them.

@@ -6,6 +6,7 @@ import (
 	"net/url"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -60,11 +61,12 @@ func TestRuleGroupPages(t *testing.T) {
 // TestAlertLinkToStore follows the link that an alert has if ruler.external_url is the store's own address.
 func TestAlertLinkToStore(t *testing.T) {
 	const query = `count_over_time({a="b"} |= "x & y+#" [1m]) > 0`
+	incident := rules.Link{Expr: query, Lines: `{a="b"} |= "x & y+#"`, From: time.Unix(1, 0), To: time.Unix(2, 0)}
 	store := &url.URL{Scheme: "https", Host: "logs.example", Path: "/prefix"}
 	for link, want := range map[string]string{
-		ruler.ExploreURL(store, "", query):    ruler.PageURL(store, query),
-		ruler.ExploreURL(store, "uid", query): ruler.PageURL(store, query),
-		store.String() + "/explore?left=[":    store.String() + "/ui/#/explore",
+		ruler.ExploreURL(store, "", "a", incident):    ruler.PageURL(store, "a", incident),
+		ruler.ExploreURL(store, "uid", "a", incident): ruler.PageURL(store, "a", incident),
+		store.String() + "/explore?left=[":            store.String() + "/ui/#/explore",
 	} {
 		w, r := httptest.NewRecorder(), httptest.NewRequest(http.MethodGet, link, http.NoBody)
 		require.NoError(t, redirectExplore(w, r))

@@ -26,6 +26,7 @@ func (a *API) ruleRoutes() {
 	}
 	// Single rules are served under Loki's path, so that a gateway routes and guards them as it does whole groups.
 	a.tenantRoute("/loki/api/v1/rules/{namespace}", auth.Manage, forTenant(a.changeRule), http.MethodPatch)
+	a.tenantRoute("/loki/api/v1/rules/{namespace}/{group}/test", auth.Manage, forTenant(a.testAlert), http.MethodPost)
 	a.tenantRoute("/prometheus/api/v1/rules", auth.Read, a.withForm(a.ruleStatus), http.MethodGet)
 	a.tenantRoute("/prometheus/api/v1/alerts", auth.Read, a.withForm(a.alertStatus), http.MethodGet)
 }

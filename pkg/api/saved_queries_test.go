@@ -21,7 +21,7 @@ func TestSavedQueryRoutes(t *testing.T) {
 	reg := prometheus.NewRegistry()
 	a := api.New(api.DefaultConfig, api.Deps{
 		SavedQueries:    savedqueries.New(savedqueries.Config{MaxPerTenant: 1, MaxSize: 50}, savedQueryBucket()),
-		HasAlertmanager: func(id string) bool { return id == "a" },
+		AlertmanagerURL: func(id string) string { return map[string]string{"a": "http://am.test"}[id] },
 		Now:             func() time.Time { return time.Unix(1e9, 5) },
 		Logger:          slog.New(slog.DiscardHandler),
 		Registerer:      reg,

@@ -250,7 +250,7 @@ func (a *App) newAPI() error {
 	}
 	saved := savedqueries.New(a.set.SavedQueries, a.state.SavedQueries)
 	a.api = api.New(a.set.API, api.Deps{
-		SavedQueries: saved, HasAlertmanager: a.hasAlertmanager,
+		SavedQueries: saved, AlertmanagerURL: a.alertmanagerURL, TryAlert: a.tryAlert,
 		Missing:       a.ledger.Missing,
 		PreviewDelete: a.querier.PreviewDelete,
 		Distributor:   pusher{a}, Querier: a.querier, Limits: a.limits, Memory: a.memory,

@@ -1,6 +1,9 @@
 package app
 
 import (
+	"cmp"
+	"context"
+
 	"logstore/pkg/ruler"
 	"logstore/pkg/ruler/alertmanager"
 	"logstore/pkg/ruler/rules"
@@ -36,15 +39,30 @@ func (a *App) newRuler() error {
 // notify sends alerts to the Alertmanagers of a tenant.
 func (a *App) notify(tenant string, alerts []rules.DueAlert) {
 	out := make([]alertmanager.Alert, len(alerts))
-	for i, al := range alerts {
-		link := ruler.PageURL(a.set.Ruler.ExternalURL, al.Expr)
-		if a.set.Rules.LinksToGrafana {
-			link = ruler.ExploreURL(a.set.Ruler.ExternalURL, a.set.Rules.DataSource, al.Expr)
-		}
-		out[i] = alertmanager.Alert{Labels: al.Labels, Annotations: al.Annotations, StartsAt: al.FiredAt, EndsAt: al.ValidUntil, GeneratorURL: link}
-		if !al.ResolvedAt.IsZero() {
-			out[i].EndsAt = al.ResolvedAt
-		}
+	for i := range alerts {
+		out[i] = a.outgoingAlert(tenant, &alerts[i])
 	}
 	a.notifiers.Send(tenant, out)
+}
+
+func (a *App) tryAlert(ctx context.Context, tenant string, alert *rules.DueAlert) ([]alertmanager.Answer, error) {
+	return a.notifiers.Try(ctx, tenant, a.outgoingAlert(tenant, alert))
+}
+
+// outgoingAlert returns an alert as Alertmanager gets it.
+func (a *App) outgoingAlert(tenant string, alert *rules.DueAlert) alertmanager.Alert {
+	if !a.set.API.AuthEnabled {
+		tenant = ""
+	}
+	link := ruler.PageURL(a.set.Ruler.ExternalURL, tenant, alert.Link)
+	if a.set.Rules.LinksToGrafana {
+		link = ruler.ExploreURL(a.set.Ruler.ExternalURL, a.set.Rules.DataSource, tenant, alert.Link)
+	}
+	return alertmanager.Alert{
+		Labels:       alert.Labels,
+		Annotations:  alert.Annotations,
+		StartsAt:     alert.FiredAt,
+		EndsAt:       cmp.Or(alert.ResolvedAt, alert.ValidUntil),
+		GeneratorURL: link,
+	}
 }

@@ -77,6 +77,8 @@ type LogstoreRuler struct {
 	ExternalLabels map[string]string `loki:"external_labels"`
 	// AlertmanagerHeaders are sent to Alertmanagers with each request.
 	AlertmanagerHeaders map[string]string `loki:"alertmanager_headers,secret"`
+	// AlertmanagerExternalURL is the address of Alertmanager's web page, for links to silences.
+	AlertmanagerExternalURL string `loki:"alertmanager_external_url,url"`
 	// Concurrency is how many rule groups are evaluated concurrently.
 	Concurrency int `loki:"concurrency" default:"16"`
 }

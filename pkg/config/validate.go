@@ -120,6 +120,7 @@ func (c *Config) validateRuler(add addError) {
 	}
 	for key, address := range map[string]string{
 		"ruler.external_url": c.Ruler.ExternalURL, "ruler.alertmanager_url": c.Ruler.AlertmanagerURL,
+		"logstore.ruler.alertmanager_external_url": c.Logstore.Ruler.AlertmanagerExternalURL,
 	} {
 		if key == "ruler.alertmanager_url" && c.Ruler.EnableAlertmanagerDiscovery {
 			continue

@@ -5,9 +5,9 @@
 //
 //   - Store: the groups of all tenants, in files or as objects of a bucket (FORMAT.md).
 //   - namespace: a named set of groups of a tenant.
-//   - runner: the goroutine of one group that this member owns.
-//   - state of a group: its alerts. It is saved to a bucket, so the next owner can go on with it, or this member after
-//     a restart.
+//   - runner: evaluates one group that this member owns. A second goroutine sends the alerts of the group.
+//   - state of a group: its alerts, and the history and last error of each rule. It is saved to a bucket, so the next
+//     owner can go on with it, or this member after a restart.
 //
 // # Time
 //

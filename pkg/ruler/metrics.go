@@ -9,7 +9,7 @@ import (
 type metrics struct {
 	evaluations, failures, missed, scheduled   *prometheus.CounterVec
 	interval, lastTime, lastDuration, numRules *prometheus.GaugeVec
-	samples                                    *prometheus.GaugeVec
+	samples, failing                           *prometheus.GaugeVec
 	ruleSeconds, groupSeconds                  *prometheus.SummaryVec
 
 	lag          prometheus.Histogram
@@ -51,6 +51,7 @@ func newMetrics(reg prometheus.Registerer, groupLabel bool) *metrics {
 		groupSeconds: f.NewSummaryVec(prometheus.SummaryOpts{Name: p + "group_duration_seconds", Help: "Duration of rule group evaluations in seconds.", Objectives: objectives}, byUser),
 		lag: f.NewHistogram(prometheus.HistogramOpts{Name: "logstore_ruler_evaluation_lag_seconds",
 			Help: "Delay in seconds between the timestamp of a rule group evaluation and its start.", Buckets: []float64{.01, .1, 1, 5, 15, 60}}),
+		failing:      f.NewGaugeVec(prometheus.GaugeOpts{Name: "logstore_ruler_failing_rules", Help: "Current number of rules whose last evaluation has failed."}, byGroup),
 		owned:        f.NewGauge(prometheus.GaugeOpts{Name: "logstore_ruler_owned_groups", Help: "Current number of rule groups that this member evaluates."}),
 		known:        f.NewGauge(prometheus.GaugeOpts{Name: "logstore_ruler_known_groups", Help: "Current number of rule groups of all members."}),
 		loadFailures: f.NewGauge(prometheus.GaugeOpts{Name: "logstore_ruler_bad_rules", Help: "Number of groups, files or whole stores that the last load of the rules could not read."}),
@@ -78,7 +79,7 @@ func (m *metrics) forget(k key) {
 	for _, c := range []*prometheus.CounterVec{m.evaluations, m.failures, m.missed, m.scheduled} {
 		c.DeleteLabelValues(l...)
 	}
-	for _, g := range []*prometheus.GaugeVec{m.interval, m.lastTime, m.lastDuration, m.numRules, m.samples} {
+	for _, g := range []*prometheus.GaugeVec{m.interval, m.lastTime, m.lastDuration, m.numRules, m.samples, m.failing} {
 		g.DeleteLabelValues(l...)
 	}
 }

@@ -1,6 +1,7 @@
 package ruler
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -25,7 +26,7 @@ type Ruler struct {
 	metrics *metrics
 	slots   chan struct{} // semaphore of Concurrency evaluations
 	wake    chan string   // requests a synchronisation; the value is its reason
-	dirty   atomic.Bool   // an alert has changed its state since the last save
+	dirty   atomic.Bool   // the state of a group has changed since the last save
 	// synced returns the fingerprints of the last synchronisation; it is nil before the first.
 	synced atomic.Pointer[func() (map[string]string, error)]
 
@@ -41,8 +42,8 @@ type Ruler struct {
 
 	mu      sync.Mutex
 	runners map[key]*runner
-	stopped map[key]rules.Snapshot // state of groups that were reassigned or removed
-	stray   []string               // warnings about files that belong to no tenant
+	stopped map[key]stoppedGroup // state of groups that were reassigned or removed
+	stray   []string             // warnings about files that belong to no tenant
 }
 
 // New returns a ruler. It starts nothing.
@@ -53,7 +54,7 @@ func New(cfg Config, deps Deps) (*Ruler, error) {
 	return &Ruler{
 		cfg: cfg, deps: deps, log: deps.Logger, metrics: newMetrics(deps.Registerer, !cfg.DisableGroupLabel),
 		slots: make(chan struct{}, cfg.Concurrency), wake: make(chan string, 1),
-		runners: map[key]*runner{}, stopped: map[key]rules.Snapshot{},
+		runners: map[key]*runner{}, stopped: map[key]stoppedGroup{},
 	}, nil
 }
 
@@ -219,7 +220,7 @@ func (r *Ruler) stopOthers(ctx context.Context, want map[key]storedGroup, got *l
 		run.stop()
 		r.metrics.forget(run.key)
 		r.mu.Lock()
-		r.stopped[run.key] = run.eval.Snapshot()
+		r.stopped[run.key] = stoppedGroup{groupState: run.state(), at: time.Now()}
 		r.mu.Unlock()
 		if got.has(run.key) && r.enabled(run.key.tenant) {
 			reassigned = true
@@ -241,7 +242,7 @@ func (l *loaded) has(k key) bool {
 
 // startMissing starts the groups of want that do not run, and replaces runners whose group has changed.
 func (r *Ruler) startMissing(ctx context.Context, want map[key]storedGroup) {
-	var state map[string]rules.Snapshot
+	var state map[string]groupState
 	for k, e := range want {
 		text, err := rules.Marshal(e.group)
 		if err != nil {
@@ -259,22 +260,24 @@ func (r *Ruler) startMissing(ctx context.Context, want map[key]storedGroup) {
 		var last time.Time
 		if old != nil {
 			old.stop()
+			run.started = old.started
 			run.record(ctx, run.eval.CopyState(old.eval, time.Now()))
 		} else {
 			if state == nil {
 				state = r.loadState(ctx)
 			}
 			now := time.Now()
-			s, ok := state[k.String()]
-			if !stopped.Last.IsZero() && !stopped.Last.Before(s.Last) { // no other member has evaluated it since
-				if s, ok = stopped, true; now.Sub(s.Last) < r.cfg.ForGracePeriod {
+			s := state[k.String()]
+			if !stopped.at.IsZero() && !stopped.Last.Before(s.Last) { // no other member has evaluated it since
+				if s = stopped.groupState; now.Sub(s.Last) < r.cfg.ForGracePeriod {
 					now = s.Last // no outage
 				}
 			}
-			if ok && run.eval.Restore(s, now) {
-				last = s.Last
+			if run.eval.Restore(s.Snapshot, now) {
 				r.metrics.restored.Inc()
 			}
+			run.started, last = cmp.Or(s.Started, now), cmp.Or(s.Last, s.Started)
+			r.dirty.Store(true)
 		}
 		run.start(context.WithoutCancel(ctx), last)
 		r.mu.Lock()

@@ -38,6 +38,7 @@ type testCluster struct {
 	mu     sync.Mutex
 	owner  string // of all groups
 	slow   time.Duration
+	query  func(context.Context) ([]rules.Sample, error) // replaces the usual answer
 	log    strings.Builder
 	logger *slog.Logger
 }
@@ -72,8 +73,11 @@ func (c *testCluster) start(t *testing.T, name string) *member {
 		Store: NewBucket(c.bucket, false), State: c.bucket, Limits: c.limits, Logger: c.logger, Registerer: prometheus.NewRegistry(),
 		Query: func(ctx context.Context, _ string, ts time.Time) ([]rules.Sample, error) {
 			c.mu.Lock()
-			slow := c.slow
+			slow, query := c.slow, c.query
 			c.mu.Unlock()
+			if query != nil {
+				return query(ctx)
+			}
 			time.Sleep(slow)
 			return []rules.Sample{{Labels: labels.FromStrings("app", "web"), Value: float64(ts.Unix())}}, nil
 		},

@@ -33,6 +33,10 @@ type runner struct {
 	key  key
 	eval *rules.Evaluator
 	text string // the group as YAML, to detect changes
+	// started is when the group was first scheduled, by any member.
+	started time.Time
+	// evaluated wakes the sender of alerts after an evaluation.
+	evaluated chan struct{}
 
 	cancel context.CancelFunc
 	done   chan struct{}
@@ -57,10 +61,45 @@ func (run *runner) start(ctx context.Context, last time.Time) {
 	for _, c := range []*prometheus.CounterVec{m.evaluations, m.failures, m.missed, m.scheduled} {
 		c.WithLabelValues(l...).Add(0) // so that rate() sees the first failure
 	}
+	run.evaluated = make(chan struct{}, 1)
 	go func() {
-		defer close(run.done)
+		defer close(run.evaluated)
 		run.loop(ctx, last)
 	}()
+	go func() {
+		defer close(run.done)
+		run.publish()
+	}()
+}
+
+func (run *runner) state() groupState {
+	return groupState{Snapshot: run.eval.Snapshot(), Started: run.started}
+}
+
+// publish sends the alerts of the group and reports its failing rules, until the evaluations have ended. It runs beside
+// them, so that no alert expires in Alertmanager while a query hangs or waits for its turn.
+func (run *runner) publish() {
+	resend := time.NewTicker(run.eval.ResendPeriod())
+	defer resend.Stop()
+	// Without the label rule_group, all groups of a tenant add to one gauge.
+	gauge, failing := run.r.metrics.failing.WithLabelValues(run.r.metrics.labelsOf(run.key)...), 0
+	defer func() { gauge.Sub(float64(failing)) }()
+	for {
+		before := failing
+		failing = run.eval.Failing()
+		gauge.Add(float64(failing - before))
+
+		select {
+		case <-resend.C:
+		case _, running := <-run.evaluated:
+			if !running {
+				return
+			}
+		}
+		if due := run.eval.Due(time.Now()); len(due) > 0 {
+			run.r.deps.Notify(run.key.tenant, due)
+		}
+	}
 }
 
 // stop cancels the evaluations of the group and waits until they have ended.
@@ -165,8 +204,9 @@ func (run *runner) once(ctx context.Context, ts time.Time) {
 	if res.Changed {
 		run.r.dirty.Store(true)
 	}
-	if len(res.Alerts) > 0 {
-		run.r.deps.Notify(run.key.tenant, res.Alerts)
+	select {
+	case run.evaluated <- struct{}{}:
+	default: // The sender has been woken already.
 	}
 	run.record(ctx, res.Samples)
 }

@@ -34,9 +34,22 @@ const (
 
 // savedState is the object of one member.
 type savedState struct {
-	Version int                       `json:"version"`
-	Saved   time.Time                 `json:"saved"`
-	Groups  map[string]rules.Snapshot `json:"groups"`
+	Version int                   `json:"version"`
+	Saved   time.Time             `json:"saved"`
+	Groups  map[string]groupState `json:"groups"`
+}
+
+// groupState is what the next owner of a group needs.
+type groupState struct {
+	rules.Snapshot
+	// Started is when the group was first scheduled. It tells whether its first evaluation was missed.
+	Started time.Time `json:"started,omitzero"`
+}
+
+// stoppedGroup is the state of a group that this member has stopped at some time.
+type stoppedGroup struct {
+	groupState
+	at time.Time
 }
 
 func (k key) String() string {
@@ -51,21 +64,19 @@ func (r *Ruler) saveState(ctx context.Context) error {
 		return nil
 	}
 	now := time.Now()
-	state := savedState{Version: stateVersion, Saved: now.UTC(), Groups: map[string]rules.Snapshot{}}
+	state := savedState{Version: stateVersion, Saved: now.UTC(), Groups: map[string]groupState{}}
 	r.mu.Lock()
 	for k, s := range r.stopped {
-		if now.Sub(s.Last) > r.cfg.ForOutageTolerance {
+		if now.Sub(s.at) > max(r.cfg.ForOutageTolerance, r.cfg.PollInterval) {
 			delete(r.stopped, k)
 			continue
 		}
-		state.Groups[k.String()] = s
+		state.Groups[k.String()] = s.groupState
 	}
 	running := slices.Collect(maps.Values(r.runners))
 	r.mu.Unlock()
 	for _, run := range running {
-		if s := run.eval.Snapshot(); !s.Last.IsZero() {
-			state.Groups[run.key.String()] = s
-		}
+		state.Groups[run.key.String()] = run.state()
 	}
 	if len(state.Groups) == 0 && !r.stateThere {
 		return nil
@@ -87,8 +98,8 @@ func (r *Ruler) saveState(ctx context.Context) error {
 }
 
 // loadState returns the latest state of each group that any member has saved. Unreadable objects are skipped.
-func (r *Ruler) loadState(ctx context.Context) map[string]rules.Snapshot {
-	latest := map[string]rules.Snapshot{}
+func (r *Ruler) loadState(ctx context.Context) map[string]groupState {
+	latest := map[string]groupState{}
 	if r.deps.State == nil {
 		return latest
 	}
@@ -122,7 +133,7 @@ func (r *Ruler) loadState(ctx context.Context) map[string]rules.Snapshot {
 			continue
 		}
 		for k, s := range state.Groups {
-			if s.Last.After(latest[k].Last) {
+			if other, ok := latest[k]; !ok || s.Last.After(other.Last) {
 				latest[k] = s
 			}
 		}

@@ -153,6 +153,7 @@ var others = map[string]any{
 	"tls_cipher_suites":                    []string{"TLS_RSA_WITH_AES_128_CBC_SHA"},
 	"ruler.external_url":                   "http://x",
 	"ruler.alertmanager_url":               "http://x",
+	"ruler.alertmanager_external_url":      "http://x",
 	"remote_write.client.url":              "http://x",
 	"shared_store":                         "filesystem",
 	"delete_request_store":                 "filesystem",

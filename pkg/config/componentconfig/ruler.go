@@ -26,6 +26,8 @@ type Rules struct {
 	DataSource string
 	// LinksToGrafana is true if alerts link to Grafana's Explore, and false if they link to the store's page.
 	LinksToGrafana bool
+	// AlertmanagerExternalURL is the address of Alertmanager for browsers, if the store uses another one.
+	AlertmanagerExternalURL string
 }
 
 // ruler builds the settings of rules, alerts and recorded samples.
@@ -46,6 +48,7 @@ func (m *builder) ruler() {
 
 	m.Rules = Rules{Served: in.EnableAPI, StateDirectory: in.RulePath, DataSource: in.DatasourceUID}
 	m.Rules.LinksToGrafana = in.ExternalURL != "" || in.DatasourceUID != ""
+	m.Rules.AlertmanagerExternalURL = own.AlertmanagerExternalURL
 	where, writable, err := m.cfg.RulerStore()
 	m.check("ruler.storage", err)
 	if err == nil {

@@ -85,7 +85,7 @@ func (t *target) drain(ctx context.Context) {
 func (t *target) sendBatch(ctx context.Context) bool {
 	batch := t.queue.take(batchSize)
 	start := time.Now()
-	retry, err := t.post(ctx, batch)
+	retry, err := t.n.post(ctx, t.endpoint, batch)
 	m, user := t.n.metrics, t.n.tenant
 	m.latency.WithLabelValues(user, t.name).Observe(time.Since(start).Seconds())
 	if err == nil {
@@ -112,21 +112,21 @@ func (t *target) sendBatch(ctx context.Context) bool {
 }
 
 // post sends one request. retry is true if the failure may be temporary.
-func (t *target) post(ctx context.Context, batch []*Alert) (retry bool, err error) {
+func (n *Notifier) post(ctx context.Context, endpoint string, batch []*Alert) (retry bool, err error) {
 	body, err := json.Marshal(batch)
 	if err != nil {
 		return false, fmt.Errorf("cannot encode alerts: %w", err)
 	}
-	ctx, cancel := context.WithTimeout(ctx, t.n.cfg.Timeout)
+	ctx, cancel := context.WithTimeout(ctx, n.cfg.Timeout)
 	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, t.endpoint, bytes.NewReader(body))
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, endpoint, bytes.NewReader(body))
 	if err != nil {
 		return false, err
 	}
 	req.Header.Set("Content-Type", "application/json")
 	req.Header.Set("User-Agent", "logstore")
-	httpclient.SetHeaders(req, t.n.cfg.Headers)
-	resp, err := t.n.client.Do(req)
+	httpclient.SetHeaders(req, n.cfg.Headers)
+	resp, err := n.client.Do(req)
 	if err != nil {
 		return true, err
 	}

@@ -25,6 +25,8 @@ type Alert struct {
 	Labels      labels.Labels `json:"labels"`
 	Annotations labels.Labels `json:"annotations"`
 	State       State         `json:"state"`
+	// Series has the labels of the expression's result, without those of the rule.
+	Series labels.Labels `json:"series,omitzero"`
 	// Value is the last result of the expression.
 	Value float64 `json:"-"`
 	// ActiveAt is when the alert became pending, FiredAt when it began to fire, ResolvedAt when it was resolved.
@@ -48,6 +50,8 @@ func (a *Alert) needsSending(ts time.Time, resendDelay time.Duration) bool {
 		return false
 	case a.ResolvedAt.After(a.LastSentAt):
 		return true
+	case a.State == Inactive && ts.Sub(a.ResolvedAt) > resolvedRetention:
+		return false // A slow or failing rule removes it late.
 	}
 	return a.LastSentAt.Add(resendDelay).Before(ts)
 }
@@ -55,12 +59,12 @@ func (a *Alert) needsSending(ts time.Time, resendDelay time.Duration) bool {
 // alerts are the alerts of one rule by the hash of their labels.
 type alerts map[uint64]*Alert
 
-// advance updates the state of every alert from the result of an evaluation at ts. It returns how many alerts are
-// pending or firing, and whether any has changed its state.
-func (as alerts) advance(found alerts, r *Rule, ts time.Time) (active int, changed bool) {
+// advance updates the state of every alert from the result of an evaluation at ts. It reports whether any alert has
+// changed its state.
+func (as alerts) advance(found alerts, r *Rule, ts time.Time) (changed bool) {
 	for h, f := range found {
 		if a, ok := as[h]; ok && a.State != Inactive {
-			a.Value, a.Annotations = f.Value, f.Annotations
+			a.Value, a.Annotations, a.Series = f.Value, f.Annotations, f.Series
 			continue
 		}
 		as[h], changed = f, true
@@ -78,12 +82,11 @@ func (as alerts) advance(found alerts, r *Rule, ts time.Time) (active int, chang
 			}
 			continue
 		}
-		active++
 		before := a.State
 		a.applyFor(r, ts)
 		changed = changed || a.State != before
 	}
-	return active, changed
+	return changed
 }
 
 // keepsFiring reports whether an alert without a result still fires because of keep_firing_for.
@@ -106,19 +109,4 @@ func (a *Alert) applyFor(r *Rule, ts time.Time) {
 	case a.State == Firing && !waited:
 		a.State, a.FiredAt, a.LastSentAt, a.KeepFiringSince = Pending, time.Time{}, time.Time{}, time.Time{}
 	}
-}
-
-// due returns copies of the alerts that must be sent at ts and marks them as sent.
-func (as alerts) due(ts time.Time, resendDelay, interval time.Duration) []Alert {
-	var out []Alert
-	for _, a := range as {
-		if !a.needsSending(ts, resendDelay) {
-			continue
-		}
-		a.LastSentAt = ts
-		// Two evaluations or notifications may fail before Alertmanager resolves the alert.
-		a.ValidUntil = ts.Add(4 * max(interval, resendDelay))
-		out = append(out, *a)
-	}
-	return out
 }

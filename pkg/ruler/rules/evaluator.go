@@ -51,7 +51,7 @@ type Options struct {
 	DefaultInterval time.Duration
 	// QueryOffset returns the offset of groups without one. It is called at each evaluation. nil: 0.
 	QueryOffset func() time.Duration
-	// OutageTolerance is the maximum age of a Snapshot that is restored. GracePeriod is how long a restored pending
+	// OutageTolerance is the longest outage after which alerts are restored. GracePeriod is how long a restored pending
 	// alert stays pending at least, unless its rule's `for` is shorter.
 	OutageTolerance, GracePeriod time.Duration
 	Logger                       *slog.Logger
@@ -61,20 +61,12 @@ type Options struct {
 type Result struct {
 	// Samples are the recorded samples, including staleness markers of series that ended.
 	Samples []Sample
-	// Alerts are the alerts to send.
-	Alerts []DueAlert
-	// Changed is true if an alert has changed its state.
+	// Changed is true if an alert has changed its state, or a rule its health.
 	Changed bool
 	// Failed is the number of rules that failed, Evaluated that of all evaluated rules.
 	Failed, Evaluated int
 	// RuleSeconds are the durations of the rules, in their order.
 	RuleSeconds []float64
-}
-
-// DueAlert is an alert that must be sent, with the expression of its rule.
-type DueAlert struct {
-	Alert
-	Expr string
 }
 
 // Evaluator is a rule group with its state. Eval must not be called concurrently; the other methods may.
@@ -97,8 +89,11 @@ type ruleState struct {
 	expr   syntax.Expr
 	query  string
 	labels map[string]string // the group's and the rule's
+	// warning says why the rule may not do what was meant.
+	warning string
 
 	active    alerts
+	history   history
 	series    map[string]labels.Labels // recorded by the last evaluation, those of alerts too
 	err       error
 	evaluated bool
@@ -116,6 +111,7 @@ func NewEvaluator(g Group, opts Options) *Evaluator {
 		st := &ruleState{rule: r, query: r.Expr, active: alerts{}, labels: map[string]string{}}
 		if expr, err := syntax.Parse(r.Expr); err == nil {
 			st.expr, st.query = expr, expr.String()
+			st.warning = missedEventWarning(expr, time.Duration(r.For), e.interval)
 		}
 		for _, set := range []map[string]string{g.Labels, r.Labels} {
 			for name, v := range set {
@@ -179,6 +175,7 @@ func (e *Evaluator) eval(ctx context.Context, ts time.Time, query QueryFunc, onl
 			e.opts.Logger.Warn("rule evaluation failed", "group", e.group.Name, "rule", st.rule.Name(), "err", err)
 		}
 		e.mu.Lock()
+		res.Changed = res.Changed || (err == nil) != (st.err == nil)
 		st.err, st.evaluated, st.last, st.took = err, true, start, took
 		e.mu.Unlock()
 	}
@@ -192,16 +189,26 @@ func (e *Evaluator) evalRule(ctx context.Context, st *ruleState, ts time.Time, q
 	ctx, span := trace.Start(ctx, "rule")
 	span.Text("logstore.rule", st.rule.Name())
 	defer func() { span.End(err) }()
-	if st.rule.Alert != "" {
-		return e.evalAlert(ctx, st, ts, query, res)
+	if st.rule.Alert == "" {
+		return e.evalRecord(ctx, st, ts, query, res)
 	}
-	return e.evalRecord(ctx, st, ts, query, res)
+	err = e.evalAlert(ctx, st, ts, query, res)
+	// The alerts of a rule that has failed go on, and so do their series.
+	if interrupted := err != nil && ctx.Err() != nil; !interrupted {
+		e.mu.Lock()
+		defer e.mu.Unlock()
+		st.recordAlerts(ts.Add(-e.offset()), res)
+	}
+	return err
 }
 
 func (e *Evaluator) evalAlert(ctx context.Context, st *ruleState, ts time.Time, query QueryFunc, res *Result) error {
 	samples, queryErr := query(ctx, st.rule.Expr, ts.Add(-e.offset()))
 	if !hasSamples(queryErr) {
 		return queryErr
+	}
+	if limit := e.group.Limit; limit > 0 && len(samples) > limit {
+		return fmt.Errorf("exceeded limit of %d with %d alerts", limit, len(samples))
 	}
 	found := make(alerts, len(samples))
 	b := labels.NewBuilder(labels.EmptyLabels())
@@ -225,7 +232,7 @@ func (e *Evaluator) evalAlert(ctx context.Context, st *ruleState, ts time.Time, 
 		if _, ok := found[h]; ok {
 			return ErrDuplicateAlert
 		}
-		found[h] = &Alert{Labels: set, Annotations: annotations, State: Pending, Value: s.Value, ActiveAt: ts}
+		found[h] = &Alert{Labels: set, Annotations: annotations, Series: s.Labels, State: Pending, Value: s.Value, ActiveAt: ts}
 	}
 	if linesErr != nil {
 		e.opts.Logger.Warn("cannot look up the lines of an alert", "group", e.group.Name, "rule", st.rule.Alert, "err", linesErr)
@@ -238,17 +245,8 @@ func (e *Evaluator) evalAlert(ctx context.Context, st *ruleState, ts time.Time, 
 	if queryErr != nil {
 		st.active.keepFiring(found)
 	}
-	active, changed := st.active.advance(found, &st.rule, ts)
-	res.Changed = res.Changed || changed
-	if limit := e.group.Limit; limit > 0 && active > limit {
-		st.active = alerts{}
-		st.recordAlerts(ts.Add(-e.offset()), res)
-		return fmt.Errorf("exceeded limit of %d with %d alerts", limit, active)
-	}
-	for _, a := range st.active.due(ts, e.opts.ResendDelay, e.interval) {
-		res.Alerts = append(res.Alerts, DueAlert{Alert: a, Expr: st.rule.Expr})
-	}
-	st.recordAlerts(ts.Add(-e.offset()), res)
+	res.Changed = st.active.advance(found, &st.rule, ts) || res.Changed
+	st.history = st.history.after(st.active, ts)
 	return queryErr
 }
 

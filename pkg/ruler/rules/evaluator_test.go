@@ -41,12 +41,19 @@ func newBench(t *testing.T, text string) *bench {
 
 func (b *bench) set(samples ...Sample) { b.vector, b.err = samples, nil }
 
+// outcome is the result of an evaluation, and the alerts that are due after it.
+type outcome struct {
+	Result
+	Alerts []DueAlert
+}
+
 // at evaluates at a time after epoch.
-func (b *bench) at(after time.Duration) Result {
-	return b.e.Eval(context.Background(), epoch.Add(after), func(_ context.Context, _ string, ts time.Time) ([]Sample, error) {
+func (b *bench) at(after time.Duration) outcome {
+	res := b.e.Eval(context.Background(), epoch.Add(after), func(_ context.Context, _ string, ts time.Time) ([]Sample, error) {
 		b.asked = append(b.asked, ts)
 		return append([]Sample(nil), b.vector...), b.err
 	})
+	return outcome{res, b.e.Due(epoch.Add(after))}
 }
 
 // state returns the state of the only alert, or inactive.
@@ -165,9 +172,8 @@ func TestLimits(t *testing.T) {
 	b.set(web(1), Sample{Labels: labels.FromStrings("app", "db")})
 	res := b.at(time.Minute)
 	require.Equal(t, 2, res.Failed)
-	for _, s := range res.Samples {
-		require.Equal(t, value.StaleNaN, math.Float64bits(s.Value), s.Labels.String()) // the alert's series end, nothing is recorded
-	}
+	require.Len(t, res.Samples, 2, "only the series of the alert are recorded")
+	require.Equal(t, "firing", b.state(), "the alert stays, and the new one is not added")
 	s := b.e.Status("")
 	require.Equal(t, "exceeded limit of 1 with 2 alerts", s.Rules[0].LastError)
 	require.Equal(t, "exceeded limit of 1 with 2 series", s.Rules[1].LastError)

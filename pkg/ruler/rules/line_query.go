@@ -26,6 +26,8 @@ type lineSource struct {
 	query          *syntax.LogQuery
 	selected       selection
 	window, offset time.Duration
+	// unwraps is true if values of the lines are aggregated, and not the lines themselves.
+	unwraps bool
 }
 
 // sourceOf returns the source of the lines that the selected series of a range aggregation have counted.
@@ -48,7 +50,7 @@ func sourceOf(agg *syntax.RangeAggregation, sel selection) (lineSource, error) {
 			q.Stages = append(q.Stages, &syntax.LabelFilterStage{Filter: f})
 		}
 	}
-	return lineSource{query: q, selected: sel, window: agg.Range, offset: agg.Offset}, nil
+	return lineSource{query: q, selected: sel, window: agg.Range, offset: agg.Offset, unwraps: agg.Unwrap != nil}, nil
 }
 
 // conversionFilter returns a filter that treats a line as unwrap does. It drops a line without the label, and sets an

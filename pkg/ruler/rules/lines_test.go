@@ -28,7 +28,7 @@ func ruleWith(expr, annotation string) string {
 
 // evalOver evaluates a rule over the lines of a source. It also returns the log. Each query is parsed from its text, as
 // other members do.
-func evalOver(t *testing.T, source *enginetest.Queryable, expr, annotation string) (Result, string) {
+func evalOver(t *testing.T, source *enginetest.Queryable, expr, annotation string) (outcome, string) {
 	t.Helper()
 	run := func(ctx context.Context, p engine.Params) (_ engine.Result, err error) {
 		if p.Expr, err = syntax.Parse(p.Text); err != nil {
@@ -54,7 +54,7 @@ func evalOver(t *testing.T, source *enginetest.Queryable, expr, annotation strin
 	var res Result
 	// On virtual time a slow machine does not use up the time for lookups.
 	synctest.Test(t, func(t *testing.T) { res = b.e.Eval(t.Context(), epoch, query) })
-	return res, log.String()
+	return outcome{res, b.e.Due(epoch)}, log.String()
 }
 
 // annotationsOver evaluates a rule over some lines, and returns the annotation by the labels of each alert.
@@ -77,7 +77,7 @@ func annotationsOver(t *testing.T, expr, annotation string) map[string]string {
 	return annotationsByLabels(res)
 }
 
-func annotationsByLabels(res Result) texts {
+func annotationsByLabels(res outcome) texts {
 	got := map[string]string{}
 	for i := range res.Alerts {
 		a := &res.Alerts[i]

@@ -10,7 +10,7 @@ import (
 )
 
 // written returns samples by series, and the end of a series as "gone".
-func written(res Result) map[string]any {
+func written(res outcome) map[string]any {
 	out := map[string]any{}
 	for _, s := range res.Samples {
 		if math.Float64bits(s.Value) == value.StaleNaN {
@@ -43,14 +43,13 @@ func TestAlertSeries(t *testing.T) {
 	require.Empty(t, written(next.at(3*time.Minute)), "an alert that is resolved has no series")
 }
 
-func TestAlertSeriesEndAtTheLimit(t *testing.T) {
+func TestAlertSeriesGoOnAtTheLimit(t *testing.T) {
 	b := newBench(t, "groups: [{name: g, limit: 1, rules: [{alert: A, expr: vector(1)}]}]")
 	b.set(web(1))
-	require.Len(t, b.at(0).Samples, 2)
+	before := written(b.at(0))
+	require.Len(t, before, 2)
 	other := web(1)
 	other.Labels = other.Labels.MatchLabels(false, "app")
 	b.set(web(1), other)
-	for name, v := range written(b.at(time.Minute)) {
-		require.Equal(t, "gone", v, name)
-	}
+	require.Equal(t, before, written(b.at(time.Minute)))
 }

@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"math"
@@ -18,12 +19,15 @@ type Snapshot struct {
 	Rules []RuleSnapshot `json:"rules,omitempty"`
 }
 
-// RuleSnapshot is the state of a rule with alerts or recorded series. Key identifies the rule even after the group has
-// changed.
+// RuleSnapshot is the state of a rule. Key identifies the rule even after the group has changed.
 type RuleSnapshot struct {
-	Key    string          `json:"key"`
-	Alerts []AlertSnapshot `json:"alerts,omitempty"`
-	Series []labels.Labels `json:"series,omitempty"`
+	Key     string          `json:"key"`
+	Alerts  []AlertSnapshot `json:"alerts,omitempty"`
+	Series  []labels.Labels `json:"series,omitempty"`
+	History []Incident      `json:"history,omitempty"`
+	// Error is why the last evaluation has failed, and FailedExpr the expression that the rule had then.
+	Error      string `json:"error,omitempty"`
+	FailedExpr string `json:"failedExpr,omitempty"`
 }
 
 // AlertSnapshot is an alert; its value is text, since JSON has no NaN.
@@ -42,7 +46,10 @@ func (e *Evaluator) Snapshot() Snapshot {
 	defer e.mu.Unlock()
 	out := Snapshot{Last: e.last}
 	for i, st := range e.rules {
-		rs := RuleSnapshot{Key: e.ruleKey(i)}
+		rs := RuleSnapshot{Key: e.ruleKey(i), History: st.history}
+		if st.err != nil {
+			rs.Error, rs.FailedExpr = st.err.Error(), st.rule.Expr
+		}
 		for _, h := range slices.Sorted(maps.Keys(st.active)) {
 			a := st.active[h]
 			rs.Alerts = append(rs.Alerts, AlertSnapshot{Alert: *a, Value: strconv.FormatFloat(a.Value, 'g', -1, 64)})
@@ -52,7 +59,7 @@ func (e *Evaluator) Snapshot() Snapshot {
 				rs.Series = append(rs.Series, st.series[key])
 			}
 		}
-		if len(rs.Alerts) > 0 || len(rs.Series) > 0 {
+		if len(rs.Alerts) > 0 || len(rs.Series) > 0 || len(rs.History) > 0 || rs.Error != "" {
 			out.Rules = append(out.Rules, rs)
 		}
 	}
@@ -88,9 +95,13 @@ func (e *Evaluator) CopyState(from *Evaluator, ts time.Time) []Sample {
 	for i, st := range e.rules {
 		old := states[e.ruleKey(i)]
 		if old == nil {
+			// Other labels make other alerts, but a rule whose severity was edited keeps its history.
+			if len(e.rules) == len(from.rules) && from.rules[i].rule.Alert == st.rule.Alert {
+				st.history = from.rules[i].history
+			}
 			continue
 		}
-		st.active, st.series = old.active, old.series
+		st.active, st.series, st.history = old.active, old.series, old.history
 		if st.rule.Expr == old.rule.Expr {
 			st.err, st.evaluated, st.last, st.took = old.err, old.evaluated, old.last, old.took
 		}
@@ -106,12 +117,11 @@ func (e *Evaluator) CopyState(from *Evaluator, ts time.Time) []Sample {
 
 // Restore restores the state of a snapshot. ts is the time of the next evaluation. An outage of up to two intervals has
 // no effect. A longer one does not count for pending alerts, and they stay pending for at least GracePeriod if their
-// `for` is that long. After an outage beyond OutageTolerance, Restore restores nothing and returns false.
+// `for` is that long. After an outage beyond OutageTolerance, Restore restores only the history and returns false.
 func (e *Evaluator) Restore(s Snapshot, ts time.Time) bool {
 	down := ts.Sub(s.Last)
-	if s.Last.IsZero() || down > e.opts.OutageTolerance {
-		return false
-	}
+	// The outage begins when the next evaluation is due. That evaluation is made up for during a whole interval.
+	tolerated := !s.Last.IsZero() && down-e.interval <= max(e.opts.OutageTolerance, e.interval)
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	byKey := map[string]*ruleState{}
@@ -124,6 +134,12 @@ func (e *Evaluator) Restore(s Snapshot, ts time.Time) bool {
 		if st == nil {
 			continue
 		}
+		if st.history = rs.History; !tolerated {
+			continue
+		}
+		if rs.Error != "" && rs.FailedExpr == st.rule.Expr {
+			st.err, st.last = errors.New(rs.Error), s.Last
+		}
 		for _, a := range rs.Alerts {
 			st.restore(a, down, e.interval, e.opts.GracePeriod, s.Last, ts)
 		}
@@ -132,7 +148,7 @@ func (e *Evaluator) Restore(s Snapshot, ts time.Time) bool {
 			st.series[string(set.Bytes(nil))] = set
 		}
 	}
-	return true
+	return tolerated
 }
 
 func (st *ruleState) restore(saved AlertSnapshot, down, interval, grace time.Duration, last, ts time.Time) {

@@ -41,6 +41,9 @@ type RuleStatus struct {
 	Type           string            `json:"type"`
 	LastEvaluation time.Time         `json:"lastEvaluation"`
 	EvaluationTime float64           `json:"evaluationTime"`
+	// History and Warning are not in Prometheus' API. History has the latest incidents, the newest first.
+	History []Incident `json:"history,omitempty"`
+	Warning string     `json:"warning,omitempty"`
 }
 
 // AlertStatus is a pending or firing alert.
@@ -65,6 +68,18 @@ func (e *Evaluator) Status(namespace string) GroupStatus {
 		out.Rules = append(out.Rules, st.status())
 	}
 	return out
+}
+
+// Failing returns the number of rules whose last evaluation has failed.
+func (e *Evaluator) Failing() (n int) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	for _, st := range e.rules {
+		if st.err != nil {
+			n++
+		}
+	}
+	return n
 }
 
 func (st *ruleState) status() RuleStatus {
@@ -93,6 +108,7 @@ func (st *ruleState) status() RuleStatus {
 	}
 	slices.SortFunc(alerts, func(a, b AlertStatus) int { return labels.Compare(a.Labels, b.Labels) })
 	out.Type, out.State, out.Duration, out.Alerts = TypeAlerting, state.String(), &seconds, &alerts
+	out.History, out.Warning = st.history, st.warning
 	out.KeepFiringFor = time.Duration(st.rule.KeepFiringFor).Seconds()
 	if out.Annotations = st.rule.Annotations; out.Annotations == nil {
 		out.Annotations = map[string]string{}

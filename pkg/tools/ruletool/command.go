@@ -7,9 +7,11 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"logstore/internal/textenc"
+	"logstore/pkg/ruler"
 	"logstore/pkg/ruler/rules"
 	"logstore/pkg/tools/cli"
 )
@@ -35,7 +37,7 @@ func checkCommand() *cli.Command {
 	var asJSON bool
 	return &cli.Command{
 		Name: "check", Args: "FILE...", Summary: "validate rule files",
-		Help: "Checks files, and in directories every file that the store would read. Every mistake is named with its group, rule, line and column. Of a file of Grafana's alerting, a ConfigMap or a PrometheusRule it says what to do with it.\n\n" +
+		Help: "Checks files, and in directories every file that the store would read. Every mistake is named with its group, rule, line and column. Of a file of Grafana's alerting, a ConfigMap or a PrometheusRule it says what to do with it. It warns of an alert with > 0 whose `for` is too long for a single line.\n\n" +
 			"Exit code 3 means that something is wrong.",
 		Flags: func(set *flag.FlagSet) { set.BoolVar(&asJSON, "json", false, "write JSON") },
 		Run: func(_ context.Context, io *cli.IO, args []string) error {
@@ -98,6 +100,11 @@ func ruleFiles(args []string) ([]string, error) {
 	return files, nil
 }
 
+// warnings returns what is valid in a group, but may not do what was meant.
+func warnings(g *rules.Group) []error {
+	return slices.Concat(g.Warnings(), g.MissedEvents(ruler.DefaultConfig.EvaluationInterval))
+}
+
 func check1(file string) (CheckResult, error) {
 	text, err := os.ReadFile(filepath.Clean(file))
 	if err != nil {
@@ -111,7 +118,7 @@ func check1(file string) (CheckResult, error) {
 	}
 	for _, g := range groups {
 		r.Rules += len(g.Rules)
-		for _, w := range g.Warnings() {
+		for _, w := range warnings(&g) {
 			r.Warnings = append(r.Warnings, w.Error())
 		}
 		for _, err := range g.LogQueries() {

@@ -4,10 +4,12 @@ import (
 	"context"
 	"flag"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"logstore/pkg/ruler/rules"
@@ -56,6 +58,11 @@ func (s *remoteFlags) request(ctx context.Context, to *cli.IO, method string, bo
 // show writes the answer of a path as YAML, or as JSON.
 func (s *remoteFlags) show(ctx context.Context, to *cli.IO, path []string) error {
 	text, err := s.request(ctx, to, http.MethodGet, nil, path...)
+	for _, g := range listedGroups(text) {
+		for _, w := range warnings(&g) {
+			to.Notef("warning: %v", w)
+		}
+	}
 	if err == nil && !s.json {
 		_, err = to.Stdout.Write(text)
 	}
@@ -67,6 +74,20 @@ func (s *remoteFlags) show(ctx context.Context, to *cli.IO, path []string) error
 		return err
 	}
 	return to.JSON(v)
+}
+
+// listedGroups returns the groups in an answer of the store, which has namespaces or a single group.
+func listedGroups(text []byte) (groups []rules.Group) {
+	var single rules.Group
+	if rules.Decode(text, &single) == nil {
+		return []rules.Group{single}
+	}
+	var namespaces map[string][]rules.Group
+	_ = rules.Decode(text, &namespaces) // An answer that is not understood is still shown.
+	for _, name := range slices.Sorted(maps.Keys(namespaces)) {
+		groups = append(groups, namespaces[name]...)
+	}
+	return groups
 }
 
 const remoteHelp = "The store's address comes from -addr or $LOKI_ADDR, the tenant from -org-id or $LOKI_ORG_ID; -url and $LOGSTORE_URL, -tenant and $LOGSTORE_TENANT are aliases."
@@ -104,7 +125,7 @@ func remoteCommands() []*cli.Command {
 					if _, err := s.request(ctx, io, http.MethodPost, text, args[0]); err != nil {
 						return fmt.Errorf("group %s: %w", g.Name, err)
 					}
-					for _, w := range g.Warnings() {
+					for _, w := range warnings(&g) {
 						io.Notef("warning: %v", w)
 					}
 					io.Notef("stored %s/%s", args[0], g.Name)

@@ -25,8 +25,8 @@ func searchesCommand() *cli.Command {
 	return &cli.Command{
 		Name:    "searches",
 		Summary: "list the rules and saved queries that have the LogQL of a search",
-		Help: "Loki and releases up to 0.5.0 cannot run that LogQL. Rewrite or remove these rules and queries before " +
-			"you go back to one of them. Exit code 3 means that the tenant has some.\n\n" + remoteHelp,
+		Help: "Loki cannot run that LogQL. Rewrite or remove these rules and queries before " +
+			"you go back to Loki. Exit code 3 means that the tenant has some.\n\n" + remoteHelp,
 		Flags: s.register,
 		Run:   s.listSearches,
 	}

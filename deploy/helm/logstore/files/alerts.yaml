@@ -147,12 +147,14 @@ groups:
           summary: Another cluster uses the same bucket with another retention
           description: The longer retention holds for both. The page Operate and /compactor/status name the other cluster.
       - alert: LogstoreRulesFailing
-        expr: sum by (namespace, pod, instance, user, rule_group) (rate(loki_prometheus_rule_evaluation_failures_total[5m])) > 0
+        expr: >-
+          sum by (namespace, pod, instance, user, rule_group) (logstore_ruler_failing_rules) > 0
+          or sum by (namespace, pod, instance, user, rule_group) (rate(loki_prometheus_rule_evaluation_failures_total[5m])) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: Rules of {{ $labels.rule_group }} of the tenant {{ $labels.user }} fail
-          description: Their alerts do not fire. /ui/#/rules shows the error.
+          description: New alerts of these rules may not fire, and firing ones do not resolve. /ui/#/rules shows the error.
       - alert: LogstoreRulesNotShared
         expr: max by (namespace) (logstore_ruler_divergent_tenants) > 0
         for: 5m
