@@ -191,7 +191,8 @@ test('a search is saved and copied as typed; Grafana, alerts and "What changed?"
   assert.match(logql, /^\{.*favicon/);
   await button('Create alert').click();
   const form = page.getByRole('complementary', { name: /alert/i });
-  assert.ok((await form.locator('textarea').first().inputValue()).includes(logql));
+  assert.equal(await form.locator('textarea').first().inputValue(), text);
+  assert.ok((await form.locator('pre').textContent()).includes(logql));
   await button('Close', form).click();
 
   const compared = page.waitForRequest(/\/changed\?/);

@@ -7,6 +7,8 @@ export interface Features {
   tenant?: string;
   manage: boolean;
   alertmanager: boolean;
+  // alertmanager_url is the address of Alertmanager's web page, if the user may manage rules.
+  alertmanager_url?: string;
   delete_requests: boolean;
   // user is missing if the store has no users.
   user?: string;

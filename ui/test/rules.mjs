@@ -4,7 +4,8 @@ import { test } from 'node:test';
 import { source } from '../e2e/source.mjs';
 
 const { proposeName } = await source('saved/rulename.ts');
-const { fromStored, toStored, thresholdUnit, withWindow } = await source('saved/rule.ts');
+const { describe, fromStored, proposeThreshold, toStored, thresholdUnit, withWindow } = await source('saved/rule.ts');
+const { asSearch, withTypedSearches } = await source('search/refine.ts');
 const count = (log) => `sum(count_over_time(${log} [5m]))`;
 const p95 = 'quantile_over_time(0.95, {service_name="orders"} | json | unwrap duration_ms | __error__="" [5m]) by ()';
 
@@ -53,4 +54,30 @@ test('a rule has a threshold only if all of its expression is compared', () => {
     assert.deepEqual([rule.when, rule.query], [when, query ?? expr], expr);
     assert.deepEqual(JSON.parse(JSON.stringify(toStored(rule, stored))), stored, 'an unchanged rule stays as it is');
   }
+});
+
+test('one line of a rare event is above the proposed threshold', () => {
+  const propose = (query, value, times) => proposeThreshold(query, 'above', Array(times).fill(value), 60);
+  assert.equal(propose(count('{a="b"}'), 1, 5), 0, 'one line');
+  assert.equal(propose(count('{a="b"}'), 200, 10), 0, 'one burst');
+  assert.equal(propose(count('{a="b"}'), 1, 60), 0, 'a line now and then');
+  assert.equal(propose('sum(rate({a="b"}[5m]))', 0.003, 5), 0, 'the rate of one line');
+  assert.equal(propose(count('{a="b"}'), 200, 60), 200, 'steady traffic');
+  assert.equal(propose(p95, 200, 5), 200, 'a latency');
+});
+
+test('a rule shows the search that was typed', () => {
+  const search = '{service_name=~".+|"} | __search__=~`? "a [1m]) }" -b`';
+  const typed = '"a [1m]) }" -b';
+  for (const [expr, condition] of [
+    [`sum(count_over_time(${search}[5m])) > 3`, 'above 3 lines in 5m'],
+    [`(sum(count_over_time(${search}[5m])) > 3)`, 'above 3 lines in 5m'],
+    [`((sum(count_over_time(${search}[5m])) or vector(0.000000)) < 3)`, 'below 3 lines in 5m'],
+    [`absent_over_time(${search}[5m])`, 'no lines in 5m'],
+  ]) {
+    assert.deepEqual(describe(expr), { query: typed, condition, windowMs: 300e3 }, expr);
+  }
+  assert.equal(asSearch('{env="prod"} | __search__=~"? a\\\\b"'), '{env="prod"} a\\b');
+  assert.equal(asSearch(`${search} | json`), `${search} | json`);
+  assert.equal(withTypedSearches(`sum by (a) (rate(${search}[1m]))`), `sum by (a) (rate(‹${typed}›[1m]))`);
 });

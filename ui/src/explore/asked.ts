@@ -1,4 +1,5 @@
 // What the address asks the page for queries to show.
+import { asSearch } from '../search/refine';
 import type { Range } from '../time';
 import { go, type Place } from '../url';
 import { view } from './table/address';
@@ -39,7 +40,7 @@ export function askedBy({ params }: Place): Asked {
   // A place without a query and a time, such as a link to this page, is at the time that was looked at last.
   const last = params.get('q') || params.get('from') ? null : lastRange();
   return {
-    query: get('q', ''), range: last ?? { from: get('from', 'now-1h'), to: get('to', 'now') }, limit: Number(get('limit', '')) || 500,
+    query: get('as', '') === 'search' ? asSearch(get('q', '')) : get('q', ''), range: last ?? { from: get('from', 'now-1h'), to: get('to', 'now') }, limit: Number(get('limit', '')) || 500,
     direction: get('dir', '') === 'forward' ? 'forward' : 'backward', tab: get('tab', 'lines'), marked: instant('line'), turn: Number(get('run', '')) || 0,
     versus: versus === 'before' || versus === 'yesterday' ? versus : '', trace: get('trace', ''),
     hash: get('hash', ''), around: instant('at') && get('around', ''), at: instant('at'), columns: params.get('cols') ? get('cols', '').split(',') : null,

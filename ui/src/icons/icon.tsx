@@ -4,7 +4,7 @@ import {
   ArrowLeft, BellPlus, BellRing, BookOpen, ChartColumn, ChartLine, ChevronDown, ChevronLeft, ChevronRight, ChevronUp, CircleAlert, CircleQuestionMark, Clock, Columns3, Copy, Download, Equal,
   EqualNot, GitCompareArrows, Info, Layers, LayoutDashboard, Link, ListFilter, Lock, Pause, Pencil, Play, Plus, Quote, Radio, RefreshCw, RotateCcwClock, Search, Server, SkipBack, Square, Star,
   SunMoon, Terminal, TextSearch, TextWrap, Timer, Trash2, TriangleAlert, UnfoldVertical, User, Waypoints, X, ZoomIn, ZoomOut,
-  ArrowDownWideNarrow, Ellipsis, Table2,
+  ArrowDownWideNarrow, BellOff, Ellipsis, Send, Table2,
 } from 'lucide';
 import { h } from 'preact';
 
@@ -16,7 +16,7 @@ const icons = {
   'list-filter': ListFilter, pause: Pause, play: Play, plus: Plus, quote: Quote, radio: Radio, 'refresh-cw': RefreshCw, 'rotate-ccw-clock': RotateCcwClock, search: Search,
   server: Server, 'skip-back': SkipBack, square: Square, star: Star, 'sun-moon': SunMoon, terminal: Terminal, 'text-search': TextSearch, 'text-wrap': TextWrap, timer: Timer,
   'trash-2': Trash2, 'triangle-alert': TriangleAlert, 'unfold-vertical': UnfoldVertical, user: User, waypoints: Waypoints, x: X, 'zoom-in': ZoomIn,
-  'chevron-left': ChevronLeft, 'zoom-out': ZoomOut, lock: Lock, pencil: Pencil,
+  'chevron-left': ChevronLeft, 'zoom-out': ZoomOut, lock: Lock, pencil: Pencil, 'bell-off': BellOff, send: Send,
 };
 
 export type IconName = keyof typeof icons;

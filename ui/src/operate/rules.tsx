@@ -2,26 +2,18 @@ import { useEffect, useState } from 'preact/hooks';
 import { json } from '../api';
 import { loadFeatures, useFeatures } from '../features';
 import { Icon } from '../icons/icon';
-import { Name, Notice } from '../parts';
+import { Notice } from '../parts';
 import { openAlert } from '../saved/alert';
 import { changeRule, listRules, ruleName, rulesChanged, whyReadOnly, type ListedRule } from '../saved/rulestore';
-import { clockText } from '../span';
 import { loadHistory } from '../store';
-import { ago, local, never } from '../time';
-import { number, seconds } from '../units';
-import { address } from '../url';
+import { ago, never } from '../time';
+import { seconds } from '../units';
 import { orNone, usePoll, type Poll } from './poll';
+import { RuleRows, stateOf, states, type RuleStatus } from './rulerows';
 import { Section } from './section';
 
-interface Alert { labels: Record<string, string>; annotations: Record<string, string>; state: string; activeAt: string; value: string }
-interface Rule { name: string; query: string; state?: string; health: string; lastError?: string; type: string; labels?: Record<string, string>; alerts?: Alert[]; evaluationTime?: number; lastEvaluation?: string }
-interface Group { name: string; file: string; interval: number; rules: Rule[]; evaluationTime?: number; lastEvaluation?: string }
+interface Group { name: string; file: string; interval: number; rules: RuleStatus[]; evaluationTime?: number; lastEvaluation?: string }
 export interface Rules { groups: Group[]; warnings: string[]; stored?: ListedRule[] }
-
-// states in the order in which somebody wants to see them, with their looks.
-const states: [string, string][] = [['failing', 'bad'], ['firing', 'bad'], ['pending', 'odd'], ['inactive', 'good'], ['recording', 'good']];
-const stateOf = (r: Rule) => (r.health === 'err' ? 'failing' : r.type === 'recording' ? 'recording' : r.state ?? 'inactive');
-const lookOf = (state: string) => states.find(([s]) => s === state)?.[1] ?? '';
 
 // loadRules gets the state of the rules and, for a user who may change them, the rules as they are written.
 async function loadRules(signal: AbortSignal): Promise<Rules> {
@@ -51,8 +43,6 @@ export function rulesState({ groups }: Rules): [string, string] {
   for (const [s, look] of states.slice(0, 3)) { const n = all.filter((x) => x === s).length; if (n) return [`${n} ${s}`, look]; }
   return all.length ? ['0 firing', 'good'] : ['none', ''];
 }
-
-const since = (t: string) => (Date.now() - Date.parse(t) < 86400e3 ? clockText(Date.parse(t)) : local(Date.parse(t)).slice(0, 16));
 
 export function RulesPart({ poll }: { poll: Poll<Rules> }) {
   const [only, setOnly] = useState(''), [error, setError] = useState('');
@@ -85,29 +75,10 @@ export function RulesPart({ poll }: { poll: Poll<Rules> }) {
       {unheard && rows.some(({ r }) => r.type !== 'recording') && <Notice kind="odd">Nobody is notified of these alerts: no Alertmanager is configured (<code>ruler.alertmanager_url</code>).</Notice>}
       {error && <Notice kind="bad">Failed to delete the rule: {error}</Notice>}
       {rows.length === 0 ? <p class="none">No rules yet.</p> : (
-        <table class="rules"><thead><tr><th>State</th><th>Rule</th><th>Query</th><th class="num">Value</th><th class="num">Since</th>{mayChange && <th><span class="unseen">Actions</span></th>}</tr></thead><tbody>
-          {rows.filter((r) => !only || r.state === only).map(({ g, r, i, state, stored }) => {
-            const alerts = [...r.alerts ?? []].sort((a, b) => a.activeAt.localeCompare(b.activeAt)), [first] = alerts;
-            const one = alerts.length === 1;
-            return [
-              <tr key={`${g.file}/${g.name}/${i}`}>
-                <td><span class={`state ${lookOf(state)}`}>{state}</span></td><td title={`${g.file} / ${g.name} / ${r.name}`}><b><Name>{r.name}</Name></b></td>
-                <td><a class="cut" href={address('explore', { q: r.query })} title={r.query}><code>{r.query}</code></a></td>
-                <td class="num">{one ? number(Number(first.value)) : alerts.length > 1 ? `${alerts.length} alerts` : <span class="quiet">–</span>}</td><td class="num">{first ? since(first.activeAt) : <span class="quiet">–</span>}</td>
-                {mayChange && <td class="num">{stored && actions(stored)}</td>}
-              </tr>,
-              r.lastError && <tr key={r.name + 'why'} class="under"><td /><td colSpan={mayChange ? 5 : 4} class="why">{r.lastError}</td></tr>,
-              ...alerts.slice(0, 20).map((a, i) => {
-                const labels = Object.entries(a.labels).filter(([n]) => n !== 'alertname').map(([n, v]) => `${n}=${v}`).join(' ');
-                return (
-                  <tr key={r.name + i} class="under"><td /><td colSpan={mayChange ? 5 : 4}>
-                    {!one && <span class={`state ${lookOf(a.state)}`}>{a.state}</span>} <code>{labels}</code>{!one && <> = {number(Number(a.value))}, since {since(a.activeAt)}</>} <span class="quiet">{Object.values(a.annotations).join(' · ')}</span>
-                  </td></tr>
-                );
-              }),
-              alerts.length > 20 && <tr key={r.name + 'more'} class="under"><td /><td colSpan={mayChange ? 5 : 4} class="quiet">and {alerts.length - 20} more</td></tr>,
-            ];
-          })}
+        <table class="rules"><thead><tr><th>State</th><th>Rule</th><th>Query</th><th class="num">Value</th><th class="num">Since</th><th><span class="unseen">Actions</span></th></tr></thead><tbody>
+          {rows.filter((r) => !only || r.state === only).map(({ g, r, i, stored }) => (
+            <RuleRows key={`${g.file}/${g.name}/${i}`} rule={r} namespace={g.file} group={g.name} index={i}>{stored && actions(stored)}</RuleRows>
+          ))}
         </tbody></table>
       )}
     </Section>

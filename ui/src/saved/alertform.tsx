@@ -10,14 +10,16 @@ import { niceStep, type Range, resolveRange } from '../time';
 import { openAlert } from './alert';
 import { Trial } from './alerttrial';
 import { copy } from './copy';
-import { asFile, numberOf, threshold } from './export';
+import { asFile, numberOf } from './export';
 import {
+  asTyped,
   type Condition,
   compares,
   countsAsZero,
   defaultSummary,
   fromStored,
-  lowThreshold,
+  missesSingleLine,
+  proposeThreshold,
   type Rule,
   ruleYAML,
   thresholdUnit,
@@ -28,6 +30,7 @@ import {
 } from './rule';
 import { proposeName } from './rulename';
 import { changeRule, type ListedRule, listRules, ruleName, whyReadOnly } from './rulestore';
+import { TestAlert } from './testalert';
 
 export interface Asked {
   query: string;
@@ -39,6 +42,8 @@ export interface Asked {
 // Input is what the user has entered. The form proposes a name and a threshold until there are some. The query
 // may be a search or a log query, whose lines are then counted within the window.
 type Input = Omit<Rule, 'name' | 'threshold'> & { name?: string; threshold?: number | string; window?: string };
+
+type Place = Pick<ListedRule, 'namespace' | 'group'>;
 
 interface Preview {
   // key tells which input this is the preview of.
@@ -118,10 +123,14 @@ export function AlertForm({ query, range, edit, close }: Asked & { close: () => 
   const readOnly = features && whyReadOnly(features);
   // edited follows the rule through each save.
   const [edited, setEdited] = useState(edit);
+  const original = useMemo(() => edit && fromStored(edit.rule), []);
+  // The window already smooths the values, and a pending period as long as the window would miss every short burst.
   const [input, setInput] = useState<Input>(() =>
-    edit ? fromStored(edit.rule) : { query, when: 'above', wait: '5m', severity: 'warning', lines: false },
+    original
+      ? { ...original, ...(edit?.rule.alert && asTyped(original)) }
+      : { query, when: 'above', wait: '0s', severity: 'warning', lines: true },
   );
-  const [status, setStatus] = useState<{ busy?: boolean; saved?: boolean; copied?: boolean; error?: string }>({});
+  const [status, setStatus] = useState<{ busy?: boolean; saved?: Place; copied?: boolean; error?: string }>({});
   const change = (changed: Partial<Input>) => {
     setInput((now) => ({ ...now, ...changed }));
     setStatus((now) => ({ busy: now.busy }));
@@ -135,14 +144,17 @@ export function AlertForm({ query, range, edit, close }: Asked & { close: () => 
   const box = useRef<HTMLElement>(null);
   useEffect(() => box.current!.querySelector<HTMLElement>(query ? 'input' : 'textarea')!.focus(), []);
 
-  const { start, end } = useMemo(() => resolveRange(range), [range]);
+  const { start: selected, end } = useMemo(() => resolveRange(range), [range]);
+  // In a few minutes around an incident, a rare event would look usual.
+  const start = Math.min(selected, end - 3600e3);
   const step = Math.max(60e3, niceStep(end - start, 500));
-  const preview = usePreview(input, edit && fromStored(edit.rule).query, start, end, step);
+  const preview = usePreview(input, original?.query, start, end, step);
   const { when } = input;
   const previewed = preview?.key === keyOf(input);
   const metric = preview?.query ?? '';
   const values = (preview?.series ?? []).flatMap((s) => s.values.map(([, v]) => Number(v)));
-  const limit = input.threshold ?? (when === 'below' ? lowThreshold : threshold)(values);
+  const points = ((preview?.series?.length ?? 0) * (end - start)) / step;
+  const limit = input.threshold ?? proposeThreshold(metric, when, values, points);
   const name =
     input.name ??
     (metric &&
@@ -169,7 +181,7 @@ export function AlertForm({ query, range, edit, close }: Asked & { close: () => 
     const error = await changeRule(place, stored).catch((e: Error) => e.message);
     if (edited && !error) setEdited({ ...edited, rule: stored });
     await loadExisting();
-    setStatus(error ? { error } : { saved: true });
+    setStatus(error ? { error } : { saved: place });
   };
   const newer =
     edited &&
@@ -263,6 +275,12 @@ export function AlertForm({ query, range, edit, close }: Asked & { close: () => 
                   set={(severity) => change({ severity })}
                 />
               </div>
+              {metric && missesSingleLine(rule) && (
+                <Notice kind="odd">
+                  A single line never fires this alert: it leaves the window before the pending period ends. Choose
+                  “None” if one line should be enough.
+                </Notice>
+              )}
               {when === 'below' && !countsAsZero(metric) && (
                 <p class="small quiet">
                   A series without lines has no value, so it is never below the threshold. Use “Has no lines” for that
@@ -339,6 +357,7 @@ export function AlertForm({ query, range, edit, close }: Asked & { close: () => 
               </a>
             </p>
           )}
+          {status.saved && !records && features?.alertmanager && <TestAlert {...status.saved} rule={rule.name} />}
           <div class="do">
             {!readOnly && (
               <button
@@ -349,7 +368,7 @@ export function AlertForm({ query, range, edit, close }: Asked & { close: () => 
                   !metric ||
                   (features && !existing) ||
                   status.busy ||
-                  status.saved ||
+                  !!status.saved ||
                   (other && !replaces)
                 }
               >

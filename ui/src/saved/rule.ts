@@ -1,6 +1,8 @@
 // A rule as its form shows it: its expression, its stored form, and the times in which it would have fired.
 import { countsLines, unitOf } from '../explore/charts/measure';
 import { firstError, logPart, parse } from '../logql';
+import { asSearch } from '../search/refine';
+import { threshold as highThreshold } from './export';
 import { ruleName, type StoredRule } from './rulestore';
 
 // Condition says when an alert fires: above or below a threshold, if there are no lines, or for any result of the query.
@@ -51,7 +53,8 @@ export function defaultSummary({ name, when, threshold }: Rule): string {
 // conditionOf takes an expression apart. An expression that ruleExpr would not write in the same sense stays whole.
 function conditionOf(expr: string): Pick<Rule, 'query' | 'when' | 'threshold'> {
   const absent = { query: expr.replace(/^absent_/, 'count_'), when: 'none', threshold: 0 } as const;
-  if (ruleExpr(absent) === expr) return absent;
+  const tight = (text: string) => text.replace(/\s+(?=\[\w+\]\)$)/, '');
+  if (tight(ruleExpr(absent)) === tight(expr)) return absent;
   const [, left = '', operator, number] = /^(.*\S)\s*([<>])\s*(-?[\d.]+(?:e[-+]?\d+)?)$/s.exec(expr) ?? [];
   const when = operator === '>' ? 'above' : 'below';
   const inner = left.slice(1, -1);
@@ -165,7 +168,49 @@ export function firings(
 }
 
 // lowThreshold proposes half of the median of the values above zero.
-export function lowThreshold(values: number[]): number {
+function lowThreshold(values: number[]): number {
   const all = values.filter((value) => value > 0).sort((a, b) => a - b);
   return all.length ? Number((all[all.length >> 1] / 2).toPrecision(2)) : 1;
+}
+
+// fewLines is the usual number of lines in a window below which each of them is an event.
+const fewLines = 5;
+
+// proposeThreshold proposes a threshold from the values of a query. points is the number of values if none is missing.
+export function proposeThreshold(query: string, when: Condition, values: number[], points: number): number {
+  if (when === 'below') return lowThreshold(values);
+  const usual = /^lines in/.test(thresholdUnit(query)) ? values.filter((value) => value >= fewLines) : values;
+  // A count has no value at a time without lines. If most times have none or few, one line is worth an alert.
+  const rare = countsLines(query) && usual.length <= points / 2;
+  return rare ? 0 : highThreshold(values);
+}
+
+// missesSingleLine tells whether a rule asks for any line, but waits for longer than a line stays in its window.
+export function missesSingleLine(rule: Rule): boolean {
+  const { query, when, threshold } = conditionOf(ruleExpr(rule));
+  const window = durationMs(windowOf(query));
+  const anyLine = when === 'above' && threshold === 0 && !/\babsent_over_time\b/.test(query);
+  return anyLine && window > 0 && durationMs(rule.wait) >= window;
+}
+
+// asTyped returns the search and the window of which the form makes a count. Any other query stays as it is.
+export function asTyped({ query, when }: Pick<Rule, 'query' | 'when'>): { query: string; window?: string } {
+  const count = when === 'none' ? `sum(${query})` : query;
+  const [, lines = '', window] = /^sum\(count_over_time\((.*?)\s*\[(\w+)\]\)\)$/s.exec(count) ?? [];
+  const search = asSearch(lines);
+  return search === lines ? { query } : { query: search, window };
+}
+
+// describe takes the expression of a rule apart: the query to look at, and the condition in words.
+export function describe(expr: string) {
+  // The store prints each operation in parentheses, and the number of a vector with decimals.
+  const bare = outermost(expr).trim() ? expr : expr.slice(1, -1);
+  const { query, when, threshold } = conditionOf(bare.replace('vector(0.000000)', 'vector(0)'));
+  const window = windowOf(query);
+  const comparison = compares(when) ? `${when} ${threshold} ${thresholdUnit(query)}`.trim() : '';
+  return {
+    query: when === 'any' ? query : asTyped({ query, when }).query,
+    condition: when === 'none' ? `no lines in ${window}` : comparison,
+    windowMs: durationMs(window),
+  };
 }

@@ -13,7 +13,7 @@ import { saveForTeam, severalTenants, useTeamQueries } from './team';
 import { currentView } from './view';
 import './saved.css';
 
-// query is a search or LogQL, and is saved as it is. Alerts and Grafana get the LogQL, which is empty while a search has none.
+// query is a search or LogQL, and is saved as it is. Grafana gets the LogQL, which is empty while a search has none.
 interface Props { query: string; logql: string; range: Range; settings: Settings }
 
 // SaveButton is the star of a query bar. Its menu keeps the query under a name, and gives it to others: as a link, an alert, a
@@ -70,7 +70,7 @@ function SaveMenu({ query, logql, range: asked, settings, known, anchor, close }
       <p class="small quiet" role="status">{said}</p>
       <ul>
         {choice('link', 'Copy link', () => give('Link', linkTo(paramsOf(saved()), features?.tenant)))}
-        {logql && choice('bell-plus', 'Create alert', () => { close(); openAlert({ query: logql, range }); })}
+        {logql && choice('bell-plus', 'Create alert', () => { close(); openAlert({ query, range }); })}
         {logql && choice('layout-dashboard', 'Copy as Grafana panel', () => give('Panel', grafanaPanel(logql, name.trim()), ' In Grafana, open Inspect, Panel JSON in a new panel and paste it.'))}
         {choice('terminal', 'Copy as command', () => give('Command', command(query, range)))}
       </ul>

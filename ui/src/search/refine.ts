@@ -21,6 +21,33 @@ export const searchesIn = (logql: string) =>
 
 export const withoutSearches = (logql: string) => logql.replace(searchStage, '').trim();
 
+const quoted = /"(?:[^"\\]|\\.)*"|`[^`]*`/.source;
+const translatedSearch = `(\\{(?:${quoted}|[^}"\`])*\\})\\s*\\| __search__=~(${quoted})`;
+
+// typed returns the search that the store translates into a selector and the string of a search stage.
+function typed(selector: string, literal: string): string | undefined {
+  try {
+    const terms = (literal[0] === '`' ? literal.slice(1, -1) : (JSON.parse(literal) as string)).slice(1).trim();
+    const text = selector === '{service_name=~".+|"}' ? terms : `${selector} ${terms}`;
+    return isSearch(text) ? text : undefined;
+  } catch {
+    return undefined; // LogQL has escapes that JSON lacks.
+  }
+}
+
+// asSearch returns the search of which a query is the translation, or else the query.
+export function asSearch(logql: string): string {
+  const [, selector, literal] = new RegExp(`^${translatedSearch}$`).exec(logql.trim()) ?? [];
+  return (selector && typed(selector, literal)) || logql;
+}
+
+// withTypedSearches shows the searches within a query as they were typed. The result is only for reading.
+export const withTypedSearches = (logql: string) =>
+  logql.replace(
+    new RegExp(translatedSearch, 'g'),
+    (whole, selector, literal) => `‹${typed(selector, literal) ?? whole}›`,
+  );
+
 // searchOf asks the store what a text means. It returns null for LogQL.
 export async function searchOf(text: string, start: number, end: number, signal?: AbortSignal): Promise<Search | null> {
   if (!isSearch(text)) return null;

@@ -1,0 +1,122 @@
+// The whole way of an alert: from a search, through a real Alertmanager with the manual's file, to Slack, and back by
+// the link. SLACK_URL lists the bodies that the stand-in for Slack has received.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { look } from './axe.mjs';
+import { find, nano, newPage, open, push, store } from './browser.mjs';
+
+const { SLACK_URL: slack, ALERTMANAGER_URL: alertmanager } = process.env;
+const tenant = { 'X-Scope-OrgID': 'shop' };
+const page = await newPage();
+const form = page.locator('.sidepanel');
+const rules = page.locator('#rules');
+const button = (name) => page.getByRole('button', { name, exact: true });
+const log = (line, age = 0) => push({ service_name: 'orders' }, [[nano(Date.now() - age), line]], tenant);
+
+async function until(what, ask) {
+  for (let tries = 0; tries < 1200; tries++) {
+    const answer = await ask();
+    if (answer) return answer;
+    await sleep(100);
+  }
+  assert.fail(`gave up waiting for ${what}`);
+}
+
+const message = (text) =>
+  until(text, async () =>
+    (await (await fetch(slack)).json()).map((body) => body.attachments[0].text).find((sent) => sent.includes(text)),
+  );
+
+// setRule stores a group of one rule, and waits until the status of the rule passes a test.
+async function setRule(rule, passes) {
+  const body = JSON.stringify({ name: rule.alert, limit: 1, rules: [rule] });
+  const answer = await fetch(`${store}/loki/api/v1/rules/team`, { method: 'POST', headers: tenant, body });
+  assert.equal(answer.status, 202, await answer.text());
+  await until(rule.expr, async () => {
+    const status = await fetch(`${store}/prometheus/api/v1/rules?rule_name=${rule.alert}`, { headers: tenant });
+    return (await status.json()).data.groups.some((group) => passes(group.rules[0]));
+  });
+}
+
+test('the form proposes an alert for one line, and warns of a pending period that misses it', async () => {
+  await log('ERROR java.lang.OutOfMemoryError: Metaspace', 40 * 60e3);
+  await open(page, find('OutOfMemoryError', { tenant: 'shop' }));
+  await page.locator('.row').first().waitFor();
+  await button('Save or share').click();
+  await button('Create alert').click();
+  await form.getByText('It would have fired once above 0').waitFor();
+  assert.equal(await form.locator('textarea').inputValue(), 'OutOfMemoryError');
+
+  const period = form.getByLabel('Pending period', { exact: true });
+  const proposed = await period.inputValue();
+  await period.selectOption('5m');
+  await form.getByText('A single line never fires this alert').waitFor();
+  assert.deepEqual(await look(page, 'alert-warning'), []);
+  await period.selectOption(proposed);
+  await form.getByText('A single line never fires this alert').waitFor({ state: 'detached' });
+  await button('Save rule').click();
+  await form.getByText(/^Saved\./).waitFor();
+});
+
+test('a test alert is marked, and the form has the answer of Alertmanager', async () => {
+  await button('Send test alert').click();
+  await form.getByText(`Alertmanager at ${alertmanager} accepted the test alert`).waitFor();
+  await message('[TEST] OutOfMemoryError');
+});
+
+test('one line reaches Slack, and the link shows it to a colleague the next morning', async () => {
+  await log('INFO order placed');
+  await log('ERROR java.lang.OutOfMemoryError: Java heap space <!channel>');
+  const sent = await message('Java heap space');
+  assert.match(sent, /heap space &lt;!channel/, 'a line cannot mention anybody');
+
+  const colleague = await newPage();
+  await colleague.clock.install({ time: Date.now() + 14 * 3600e3 });
+  await colleague.goto(/heap space.*?<(http[^|]+)\|/s.exec(sent)[1]);
+  await colleague.locator('.row', { hasText: 'Java heap space' }).waitFor();
+  assert.equal(await colleague.locator('.row').count(), 1);
+  assert.equal(await colleague.locator('.cm-content').textContent(), 'OutOfMemoryError');
+  await colleague.close();
+});
+
+test('a rule shows its search and its threshold, and links to a silence', async () => {
+  await open(page, 'rules?tenant=shop');
+  await rules.getByText(/^Last fired .*still firing/).waitFor();
+  assert.equal(await rules.locator('.watched').textContent(), 'OutOfMemoryErrorabove 0 lines in 5m');
+
+  const link = await rules.getByRole('link', { name: 'Silence OutOfMemoryError' }).getAttribute('href');
+  assert.equal(decodeURIComponent(link), `${alertmanager}/#/silences/new?filter={alertname="OutOfMemoryError"}`);
+
+  await button('Edit OutOfMemoryError').click();
+  await form.getByText(/^It would have fired/).waitFor();
+  assert.equal(await form.locator('textarea').inputValue(), 'OutOfMemoryError');
+  await form.getByLabel(/^Threshold/).fill('5');
+  await button('Save rule').click();
+  await rules.getByText('above 5 lines in 5m').waitFor();
+});
+
+test('the list has the history, warnings and failures of rules', async () => {
+  const lines = '{service_name="orders"} | pattern "<kind> <_>"';
+  await setRule({ alert: 'Patient', expr: `sum(count_over_time(${lines} [1h])) > 0`, for: '1h' }, () => true);
+  const flap = (expr, passes) => setRule({ alert: 'Flapping', expr }, passes);
+  await flap('vector(1)', (rule) => rule.state === 'firing');
+  await flap('vector(1) > 2', (rule) => rule.state === 'inactive');
+  await flap('vector(1)', (rule) => rule.state === 'firing');
+  await flap(`sum by (kind) (count_over_time(${lines} [1h]))`, (rule) => rule.health === 'err');
+
+  await open(page, 'rules?tenant=shop');
+  await page.locator('.sum .bad', { hasText: '1 failing' }).waitFor();
+  await rules.getByText('exceeded limit of 1 with 2 alerts').waitFor();
+  await rules.getByText('Its alerts keep firing').waitFor();
+  await rules.getByText('Warning: a single line never fires this alert').waitFor();
+  await button('1 earlier').click();
+  await rules.getByText(/^Fired .*, resolved/).waitFor();
+  await button('Send test alert for Patient').click();
+  await rules.getByText('accepted the test alert').waitFor();
+  await message('[TEST] Patient');
+  assert.deepEqual(await look(page, 'rules-history'), []);
+
+  await rules.getByRole('link', { name: /^Last fired .*, resolved/ }).click();
+  await page.locator('.row', { hasText: 'Java heap space' }).waitFor();
+});
