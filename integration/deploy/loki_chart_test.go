@@ -46,7 +46,8 @@ func TestServiceOfReadyPods(t *testing.T) {
 		p := harness.NewBareProcess(t, dir, "-config.file="+file, "-memberlist.advertise-addr="+ip, "-target="+target)
 		p.URL = "http://" + ip + ":3100"
 		needs.Program(t, "mount")
-		p.Through = []string{needs.Program(t, "unshare"), "-m", "sh", "-c", `mount --bind "$0" /etc/resolv.conf && exec "$@"`, resolver}
+		unshare := needs.Program(t, "unshare")
+		p.Through = []string{unshare, "-m", "sh", "-c", `mount --bind "$0" /etc/resolv.conf && exec "$@"`, resolver}
 		p.Launch()
 		pods, addresses = append(pods, p), append(addresses, ip)
 	}
