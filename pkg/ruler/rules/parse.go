@@ -89,10 +89,7 @@ func ParseFile(text []byte) ([]File, []error) {
 			break
 		}
 		if err != nil {
-			if p := textenc.Suspect(text); p != nil {
-				err = &Error{position: position{p.Line, p.Column}, Message: p.Message}
-			}
-			return nil, []error{err}
+			return nil, []error{explainSyntax(text, err)}
 		}
 		var doc document
 		if err := doc.decode(&n); err != nil {
@@ -194,6 +191,9 @@ func Decode(text []byte, into any) error {
 	dec := yaml.NewDecoder(bytes.NewReader(text))
 	dec.KnownFields(true)
 	if err := dec.Decode(into); err != nil && !errors.Is(err, io.EOF) {
+		if syntax := checkSyntax(text); syntax != nil {
+			return explainSyntax(text, syntax)
+		}
 		return err
 	}
 	return nil

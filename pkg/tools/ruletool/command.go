@@ -116,6 +116,12 @@ func check1(file string) (CheckResult, error) {
 	for _, err := range errs {
 		r.Errors = append(r.Errors, err.Error())
 	}
+	if single, err := rules.DecodeGroup(text); err == nil {
+		// The store reads no such file, but the command set takes it.
+		for _, w := range warnings(&single) {
+			r.Warnings = append(r.Warnings, w.Error())
+		}
+	}
 	for _, g := range groups {
 		r.Rules += len(g.Rules)
 		for _, w := range warnings(&g) {
