@@ -28,8 +28,14 @@ func Findings(err error, n int, format string, args ...any) error {
 	if err != nil || n == 0 {
 		return err
 	}
-	return fmt.Errorf("%s: %w", fmt.Sprintf(format, args...), ErrFindings)
+	return findingsError(fmt.Sprintf(format, args...))
 }
+
+// findingsError is an ErrFindings with a text of its own: a difference or an empty result need not be wrong.
+type findingsError string
+
+func (e findingsError) Error() string        { return string(e) }
+func (e findingsError) Is(target error) bool { return target == ErrFindings }
 
 // Command is a node of the tree of commands.
 type Command struct {

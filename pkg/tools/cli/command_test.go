@@ -150,3 +150,9 @@ func TestTable(t *testing.T) {
 	require.NoError(t, o.JSON(map[string]string{"a": "<b>"}))
 	require.Equal(t, "{\n  \"a\": \"<b>\"\n}\n", out.String())
 }
+
+func TestFindingsSayOnlyWhatWasFound(t *testing.T) {
+	err := Findings(nil, 2, "%d keys differ", 2)
+	require.ErrorIs(t, err, ErrFindings)
+	require.EqualError(t, err, "2 keys differ")
+}
