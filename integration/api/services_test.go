@@ -21,6 +21,7 @@ func TestServicesRoute(t *testing.T) {
 	p.Start()
 	start := time.Now().Add(-time.Hour).Truncate(time.Minute)
 	for name, lines := range map[string][]string{
+		"cron":   {"job ended"},
 		"edge":   {"GET / 502 1s", "GET / 200 2s", "GET / 200 3s", "INFO GET / 503 4s"},
 		"shop":   {`{"level":"fatal","took_ms":7}`},
 		"worker": {"INFO done", "INFO done", "INFO done, took=5ms"},
@@ -45,16 +46,16 @@ func TestServicesRoute(t *testing.T) {
 		_, body, err := p.Get(path + "step=1m")
 		require.NoError(t, err)
 		require.NoError(t, json.Unmarshal([]byte(body), &answer), body)
-		require.Equal(t, "[{edge [1,1,1,1] [1,1,1,1] [1,0,0,1] {[1,2,3,4]}} "+
+		require.Equal(t, "[{cron [0,0,0,1] null null {}} {edge [1,1,1,1] [1,1,1,1] [1,0,0,1] {[1,2,3,4]}} "+
 			"{shop [0,0,0,1] null [0,0,0,1] {[null,null,null,7]}} "+
-			"{worker [0,1,1,1] null null {[null,null,null,0.005]}}]", fmt.Sprintf("%s", answer.Services))
+			"{worker [0,1,1,1] null [0,0,0,0] {[null,null,null,0.005]}}]", fmt.Sprintf("%s", answer.Services))
 	}
 	requireRows()
 	require.NoError(t, p.Stop(), p.Log())
 	p.Start()
 	requireRows()
 
-	for _, bad := range []string{"step=1ms", "step=0", "step=1d", "shift=-1h", "only=errors"} {
+	for _, bad := range []string{"step=1ms", "step=0", "step=1d", "shift=-1h", "only=errors", "scope=prod"} {
 		status, body, err := p.Get(path + bad)
 		require.NoError(t, err)
 		require.Equal(t, http.StatusBadRequest, status, "%s: %s", bad, body)

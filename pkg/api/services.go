@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"time"
 
+	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 	"logstore/pkg/querier/services"
 )
@@ -39,6 +40,12 @@ func (a *API) serviceOverview(w http.ResponseWriter, r *http.Request) error {
 		Shift:   in.duration("shift", time.Duration(span.End-span.Start)),
 		Counts:  only != "latency",
 		Latency: only != "counts",
+	}
+	if scope := r.Form.Get("scope"); scope != "" {
+		var err error
+		if req.Scope, err = syntax.ParseMatchers(scope); err != nil {
+			in.fail(badRequest(`invalid scope: expected a stream selector such as {namespace="prod"}: %v`, err))
+		}
 	}
 	if req.Shift <= 0 {
 		in.fail(badRequest("invalid shift: expected a positive duration"))

@@ -47,7 +47,7 @@ func (c *call) overview(ctx context.Context) error {
 		return err
 	}
 	if len(errorsOf) < len(services) {
-		c.out.note("unknown errors: no line has an error level, and no request is recognised")
+		c.out.note("unknown errors: no line has a level, and no request is recognised")
 	}
 	c.out.note("%s, lines, errors, first line, last line:", word(label))
 
@@ -111,11 +111,11 @@ func (c *call) serviceLabel(ctx context.Context) (string, error) {
 	return cmp.Or(label, serviceLabel), err
 }
 
-// errorsByService counts the lines that a search for errors finds. It leaves out the services with neither errors nor
+// errorsByService counts the lines that a search for errors finds. It leaves out the services with neither levels nor
 // requests, whose failures may be written in a way that is not read. If the lines are too many to read, the level alone
 // counts.
 func (c *call) errorsByService(ctx context.Context, query *syntax.LogQuery, label string) (map[string]int64, error) {
-	var requests []valueCount
+	var requests, levelled []valueCount
 	failed := search.Errors(query)
 	err := c.afford(ctx, query, c.span)
 	if costly := (*tooCostly)(nil); errors.As(err, &costly) {
@@ -123,13 +123,16 @@ func (c *call) errorsByService(ctx context.Context, query *syntax.LogQuery, labe
 		failed, err = syntax.ParseLog(fmt.Sprintf("%s | %s=~%q", query, levelLabel, logline.ErrorLevels))
 	} else if err == nil {
 		requests, err = c.frequent(ctx, search.Requests(query), label, maxCounted)
+		if err == nil {
+			levelled, err = c.frequent(ctx, search.BelowError(query), label, maxCounted+1)
+		}
 	}
 	if err != nil {
 		return nil, err
 	}
 
 	errorsOf := map[string]int64{}
-	for _, s := range requests {
+	for _, s := range slices.Concat(requests, levelled) {
 		errorsOf[s.value] = 0
 	}
 	counts, err := c.frequent(ctx, failed, label, maxCounted)

@@ -77,7 +77,7 @@ func TestResultSaysHowManyRowsItHas(t *testing.T) {
 		s.add(service(fmt.Sprint("service-", i)), 1, "info", "served")
 	}
 	lines := s.call("overview", args{"query": "service:service-1*", "max_bytes": 1000})
-	require.Contains(t, lines[0], fmt.Sprintf("cut: %d of 111 services; for more, raise max_bytes, or ", len(lines)-5))
+	require.Contains(t, lines[0], fmt.Sprintf("cut: %d of 111 services; for more, raise max_bytes, or ", len(lines)-4))
 	lines = s.call("overview", args{"max_bytes": maxBudget})
 	require.Contains(t, lines[0], "cut: the first 400 services; for more, name")
 }

@@ -45,12 +45,19 @@ func TestOverview(t *testing.T) {
 	require.Equal(t, []string{
 		theHour + "complete: 3 services",
 		"labels: env, service_name",
-		"unknown errors: no line has an error level, and no request is recognised",
 		"service_name, lines, errors, first line, last line:",
 		`"web" 540 180 08:00:00 08:59:52`,
 		`"edge" 60 30 08:00:03 08:59:03`,
-		`"cart" 180 unknown 08:00:01 08:29:51`,
+		`"cart" 180 0 08:00:01 08:29:51`,
 	}, newShop(t).call("overview", nil))
+}
+
+func TestOverviewWithoutLevels(t *testing.T) {
+	s := newStore(t)
+	s.add(service("cron"), 1, "unknown", "job ended")
+	lines := s.call("overview", nil)
+	require.Contains(t, lines, "unknown errors: no line has a level, and no request is recognised")
+	require.Contains(t, lines, `"cron" 1 unknown 08:00:01 08:00:01`)
 }
 
 func TestChanged(t *testing.T) {

@@ -175,13 +175,14 @@ func (l *lookups) names() (names []string) {
 
 // ServiceLabel returns the label by which summaries list the services of a time range: the one that the most bytes
 // have. It is empty if there are no streams.
-func ServiceLabel(ctx context.Context, q Querier, interval model.Interval) (string, error) {
+func ServiceLabel(ctx context.Context, q Querier, interval model.Interval, scope ...*labels.Matcher) (string, error) {
 	const limit = 1000
-	names, err := q.LabelNames(ctx, querier.LabelRequest{Interval: interval})
+	names, err := q.LabelNames(ctx, querier.LabelRequest{Matchers: scope, Interval: interval})
 	if err != nil || len(names) == 0 {
 		return "", err
 	}
-	volumes, err := q.Volume(ctx, querier.VolumeRequest{Interval: interval, Limit: limit, ByLabel: true})
+	req := querier.VolumeRequest{Matchers: scope, Interval: interval, Limit: limit, ByLabel: true}
+	volumes, err := q.Volume(ctx, req)
 	if err != nil && !errors.Is(err, querier.ErrVolumeDisabled) {
 		return "", err
 	}

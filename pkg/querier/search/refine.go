@@ -22,6 +22,14 @@ func Errors(query *syntax.LogQuery) *syntax.LogQuery {
 	return withStages(query, &syntax.Search{Search: anyError})
 }
 
+var belowError, _ = searchexpr.Parse("level:(warn OR info OR debug OR trace)", 0)
+
+// BelowError returns the query for those lines of a log query that have a lower level than error. A service with such
+// lines would mark its errors, too, so that a count of 0 errors can be trusted.
+func BelowError(query *syntax.LogQuery) *syntax.LogQuery {
+	return withStages(query, &syntax.Search{Search: belowError})
+}
+
 // Requests returns the query for those lines of a log query in which a request is recognised.
 func Requests(query *syntax.LogQuery) *syntax.LogQuery {
 	const label = "__status__"

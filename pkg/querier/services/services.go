@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/prometheus/prometheus/model/labels"
+	"golang.org/x/sync/errgroup"
 
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
@@ -30,6 +31,8 @@ type Request struct {
 	Range model.Interval
 	Step  time.Duration
 	Shift time.Duration
+	// Scope selects the streams. Without matchers, all streams count.
+	Scope []*labels.Matcher
 	// Counts and Latency select the parts of the answer.
 	Counts  bool
 	Latency bool
@@ -48,11 +51,14 @@ type Service struct {
 	Name  string  `json:"name"`
 	Bytes int64   `json:"bytes"`
 	Lines []int64 `json:"lines,omitempty"`
-	// Requests is nil if no request is recognised. Errors is nil if no line has an error level, either: the service may
+	// Requests is nil if no request is recognised. Errors is nil if no line has a level, either: the service may
 	// write its failures in a way that is not read.
 	Requests []int64  `json:"requests"`
 	Errors   []int64  `json:"errors"`
 	Latency  *Latency `json:"latency,omitempty"`
+
+	// belowError counts the lines with a lower level, if the service has no errors.
+	belowError []int64
 }
 
 // reader runs the queries of one overview.
@@ -74,7 +80,7 @@ func Read(ctx context.Context, q search.Querier, req Request) (Overview, error) 
 
 	names := slices.Sorted(maps.Keys(r.byName))
 	if req.Counts {
-		if err := r.count(ctx, r.selector(names)); err != nil {
+		if err := r.count(ctx, names); err != nil {
 			return out, err
 		}
 	}
@@ -105,7 +111,7 @@ func (r *reader) lookupRange(back time.Duration) model.Interval {
 func (r *reader) list(ctx context.Context) (err error) {
 	for _, back := range []time.Duration{0, r.Shift} {
 		if r.label == "" {
-			r.label, err = search.ServiceLabel(ctx, r.querier, r.lookupRange(back))
+			r.label, err = search.ServiceLabel(ctx, r.querier, r.lookupRange(back), r.Scope...)
 		}
 		if err != nil {
 			return err
@@ -115,7 +121,7 @@ func (r *reader) list(ctx context.Context) (err error) {
 		}
 
 		volumes, err := r.querier.Volume(ctx, querier.VolumeRequest{
-			Matchers:     []*labels.Matcher{labels.MustNewMatcher(labels.MatchRegexp, r.label, ".+")},
+			Matchers:     r.matchers(".+"),
 			Interval:     r.lookupRange(back),
 			Limit:        MaxServices,
 			TargetLabels: []string{r.label},
@@ -147,37 +153,55 @@ func (r *reader) selector(names []string) *syntax.LogQuery {
 		}
 		expr = strings.Join(quoted, "|")
 	}
-	return &syntax.LogQuery{Matchers: []*labels.Matcher{labels.MustNewMatcher(labels.MatchRegexp, r.label, expr)}}
+	return &syntax.LogQuery{Matchers: r.matchers(expr)}
 }
 
-func (r *reader) count(ctx context.Context, all *syntax.LogQuery) error {
-	for _, column := range []struct {
-		query *syntax.LogQuery
-		of    func(*Service) *[]int64
-	}{
-		{all, func(s *Service) *[]int64 { return &s.Lines }},
-		{search.Errors(all), func(s *Service) *[]int64 { return &s.Errors }},
-		{search.Requests(all), func(s *Service) *[]int64 { return &s.Requests }},
-	} {
-		text := fmt.Sprintf("sum by (%s) (count_over_time(%s %s))", r.label, column.query, r.window())
-		err := r.eachPoint(ctx, text, func(s *Service, step int, v float64) {
-			counts := column.of(s)
-			if *counts == nil {
-				*counts = make([]int64, 2*r.steps())
-			}
-			(*counts)[step] = int64(v)
-		})
-		if err != nil {
-			return err
-		}
+// matchers selects the streams in the scope whose service matches a regular expression.
+func (r *reader) matchers(expr string) []*labels.Matcher {
+	return append([]*labels.Matcher{labels.MustNewMatcher(labels.MatchRegexp, r.label, expr)}, r.Scope...)
+}
+
+func (r *reader) count(ctx context.Context, names []string) error {
+	all := r.selector(names)
+	if err := r.countInto(ctx, all, func(s *Service) *[]int64 { return &s.Lines }); err != nil {
+		return err
+	}
+	if err := r.countInto(ctx, search.Errors(all), func(s *Service) *[]int64 { return &s.Errors }); err != nil {
+		return err
 	}
 
-	for _, s := range r.byName {
-		if s.Errors == nil && s.Requests != nil {
+	// These two queries wait for the bucket together. Only the services without errors need the second one.
+	group, ctx := errgroup.WithContext(ctx)
+	group.Go(func() error {
+		return r.countInto(ctx, search.Requests(all), func(s *Service) *[]int64 { return &s.Requests })
+	})
+	calm := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return r.byName[name].Errors != nil })
+	if len(calm) > 0 {
+		query := search.BelowError(r.selector(calm))
+		group.Go(func() error { return r.countInto(ctx, query, func(s *Service) *[]int64 { return &s.belowError }) })
+	}
+	if err := group.Wait(); err != nil {
+		return err
+	}
+
+	for _, name := range calm {
+		if s := r.byName[name]; s.Requests != nil || s.belowError != nil {
 			s.Errors = make([]int64, 2*r.steps())
 		}
 	}
 	return nil
+}
+
+// countInto counts the lines of a query into a list of each service. Without such lines the list stays nil.
+func (r *reader) countInto(ctx context.Context, query *syntax.LogQuery, list func(*Service) *[]int64) error {
+	text := fmt.Sprintf("sum by (%s) (count_over_time(%s %s))", r.label, query, r.window())
+	return r.eachPoint(ctx, text, func(s *Service, step int, v float64) {
+		counts := list(s)
+		if *counts == nil {
+			*counts = make([]int64, 2*r.steps())
+		}
+		(*counts)[step] = int64(v)
+	})
 }
 
 func (r *reader) steps() int { return int((r.Range.End - r.Range.Start) / int64(r.Step)) }
