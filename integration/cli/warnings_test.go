@@ -49,6 +49,7 @@ var readers = map[string][]string{
 	"detected-fields": {allApps, allApps + " done"},
 	"patterns":        {allApps},
 	"changed":         {allApps, "-json " + allApps},
+	"usage":           {""},
 	"delete create":   {"-dry-run -from=1h " + allApps},
 }
 
@@ -111,6 +112,10 @@ func TestReadersWarnOfALostChunk(t *testing.T) {
 		switch args[0] {
 		case "tail":
 			sh.until(lostLines, args...)
+		case "usage": // It opens no chunk, not even one without a skip index.
+			r := sh.run(args...)
+			require.Contains(t, r.stderr, "chunks that have no skip index (2)")
+			require.NotContains(t, r.stderr, lostLines)
 		case "labels", "series": // The index still has both streams.
 			require.Regexp(t, `(?s)mail.*shop|^app\n`, sh.ok(args...))
 		default:
@@ -148,6 +153,7 @@ func TestReadersPassOnEveryWarning(t *testing.T) {
 			}
 			defer r.Body.Close()
 			body, err := io.ReadAll(r.Body)
+			body = bytes.ReplaceAll(body, []byte(`"warnings"`), []byte(`"replaced"`)) // A key must not occur twice.
 			body = fmt.Appendf(nil, `{"warnings":["answer %d"],%s`, answers.Add(1), bytes.TrimPrefix(body, []byte("{")))
 			r.Body = io.NopCloser(bytes.NewReader(bytes.Replace(body, []byte("],}"), []byte("]}"), 1)))
 			r.Header.Del("Content-Length")

@@ -228,6 +228,7 @@ func tenantCases() map[string]attempt {
 		status, text := s.ask(bert, method, path+"?rule="+alice, "")
 		require.Contains(s, []int{400, 404}, status, "bert has no such rule: %s", text)
 	}
+	m["GET /logstore/api/v1/usage"] = reads()
 	m["PATCH /loki/api/v1/rules/{namespace}"] = changes(
 		fmt.Sprintf(`{"group":%q,"old":{"alert":%[1]q,"expr":"sum(count_over_time({env=\"x\"}[1m])) > 0"}}`, alice), 409)
 	for _, path := range []string{"/loki/api/v1/rules", "/api/prom/rules", "/api/v1/rules"} {
@@ -258,7 +259,7 @@ var processRoutes = map[string]string{
 	"POST /ring": "forgets members", "POST /distributor/ring": "forgets members", "POST /compactor/ring": "forgets members", "POST /scheduler/ring": "forgets members", "POST /ruler/ring": "forgets members",
 	"GET /compactor/status": "", "GET /memberlist": "", "POST /memberlist": "", "GET /metrics": "",
 	"/debug/pprof/": "", "/debug/pprof/cmdline": "", "/debug/pprof/symbol": "", "/debug/pprof/profile": "takes a while", "/debug/pprof/trace": "takes a while",
-	"GET /explore": "", "GET /ui": "", "GET /ui/{path...}": "", "GET /logstore/api/v1/tenants": "", "GET /logstore/api/v1/storage": "", "GET /logstore/api/v1/disk": "",
+	"GET /explore": "", "GET /ui": "", "GET /ui/{path...}": "", "GET /logstore/api/v1/tenants": "", "GET /logstore/api/v1/storage": "", "GET /logstore/api/v1/usage/all": "", "GET /logstore/api/v1/disk": "",
 	"GET /loki/api/v1/format_query": "", "POST /loki/api/v1/format_query": "",
 	"POST /mcp":                        "each call of a tool finds its tenants: TestMCPTenants",
 	"GET /compactor/ui/api/v1/deletes": "for operators: the delete requests of all tenants; built-in authentication wants the scope admin",

@@ -131,6 +131,9 @@ func TestLabelPolicyOnEveryRoute(t *testing.T) {
 			return text
 		}
 		whole, want := ask("all", "acme", ""), ask("all", "twin", "")
+		if strings.HasSuffix(path, "/usage") { // Any policy hides the figures that cover a whole tenant.
+			want = ask("all", "twin", devPolicy("twin"))
+		}
 		showsStreams := !regexp.MustCompile(`limits|queries|features`).MatchString(path)
 		if showsStreams {
 			require.NotEqual(t, want, whole, "%s does not show the hidden streams to anybody", name)

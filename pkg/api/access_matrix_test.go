@@ -40,7 +40,7 @@ var accessTable = []struct {
 	{access{scope: auth.Admin}, `
 		GET /services  GET /config  GET /log_level  GET /ingester/prepare_shutdown  GET /compactor/status  GET /memberlist  POST /memberlist
 		GET /ring  GET /distributor/ring  GET /compactor/ring  GET /scheduler/ring  GET /ruler/ring  GET /indexgateway/ring
-		GET /logstore/api/v1/storage  GET /logstore/api/v1/disk  GET /compactor/ui/api/v1/deletes
+		GET /logstore/api/v1/storage  GET /logstore/api/v1/disk  GET /logstore/api/v1/usage/all  GET /compactor/ui/api/v1/deletes
 		/debug/pprof/  /debug/pprof/cmdline  /debug/pprof/profile  /debug/pprof/symbol  /debug/pprof/trace`},
 	{access{scope: auth.Admin, changes: true}, `
 		POST /log_level  GET /flush  POST /flush  POST /ingester/prepare_shutdown  DELETE /ingester/prepare_shutdown
@@ -66,7 +66,7 @@ var accessTable = []struct {
 		GET /loki/api/v1/patterns  POST /loki/api/v1/patterns  GET /loki/api/v1/tail  GET /api/prom/tail
 		GET /api/prom/query  POST /api/prom/query  GET /api/prom/label  POST /api/prom/label
 		GET /api/prom/label/{name}/values  POST /api/prom/label/{name}/values  GET /api/prom/series  POST /api/prom/series
-		GET /logstore/api/v1/features
+		GET /logstore/api/v1/features  GET /logstore/api/v1/usage
 		GET /logstore/api/v1/changed  POST /logstore/api/v1/changed  GET /logstore/api/v1/search  POST /logstore/api/v1/search
 		GET /logstore/api/v1/services  POST /logstore/api/v1/services  GET /logstore/api/v1/nearest  POST /logstore/api/v1/nearest
 		GET /logstore/api/v1/queries  GET /loki/api/v1/drilldown-limits  GET /config/tenant/v1/limits`},

@@ -63,7 +63,7 @@ func (a *API) withTenantsOf(ctx context.Context, span model.Interval) (context.C
 func (a *API) timeRead(r *http.Request) (model.Interval, error) {
 	in := a.params(r)
 	start, end := in.bounds(labelsSince)
-	if r.URL.Path == pathNearest {
+	if r.URL.Path == pathNearest || r.URL.Path == pathUsage {
 		return model.Interval{End: latest}, in.err
 	}
 	if r.Form.Has("time") {

@@ -25,8 +25,10 @@ import (
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/model"
 	"logstore/pkg/patterns"
+	"logstore/pkg/push/discards"
 	"logstore/pkg/push/wire"
 	"logstore/pkg/querier"
+	"logstore/pkg/querier/usage"
 	"logstore/pkg/ring"
 	"logstore/pkg/ruler"
 	"logstore/pkg/ruler/alertmanager"
@@ -156,6 +158,9 @@ type Deps struct {
 	// Tenants and Storage are shown on the pages for operators.
 	Tenants func() []TenantReport
 	Storage func(ctx context.Context) (*StorageReport, error)
+	// Usage reports what the cluster stores and refuses. Discards counts the pushes that cannot be decoded; it may be nil.
+	Usage    *usage.Reporter
+	Discards *discards.Counter
 	// Disk says who uses the disks of this member.
 	Disk func() []diskbudget.Report
 	// Compactor returns the status of the last compaction as JSON; nil without a compactor.
@@ -209,6 +214,7 @@ func New(cfg Config, deps Deps) *API {
 	a.mcpRoutes()
 	a.uiRoutes()
 	a.reportRoutes()
+	a.usageRoutes()
 	a.measured = measuredRoutes(a.routes)
 	return a
 }

@@ -25,7 +25,7 @@ const storedHeader = "X-Logstore-Stored"
 func (a *API) push(w http.ResponseWriter, r *http.Request) error {
 	req, err := wire.ReadPush(r.Body, header(r), a.readOptions(r))
 	if err != nil {
-		return unreadable(r, err)
+		return a.refuseUnreadable(r, err)
 	}
 	defer req.Release()
 	if err := a.deps.Distributor.Push(r.Context(), req); err != nil {
@@ -156,7 +156,7 @@ func (a *API) readOTLP(r *http.Request) error {
 	}
 	req, err := wire.ReadOTLP(r.Body, header(r), a.readOptions(r), a.deps.Limits.For(id).OTLP(), a.deps.Now().UnixNano())
 	if err != nil {
-		return unreadable(r, err)
+		return a.refuseUnreadable(r, err)
 	}
 	defer req.Release()
 	if len(req.Streams) == 0 && len(req.Refused) == 0 {

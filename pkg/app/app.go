@@ -38,6 +38,7 @@ import (
 	"logstore/pkg/limits"
 	"logstore/pkg/objstore"
 	"logstore/pkg/patterns"
+	"logstore/pkg/push/discards"
 	"logstore/pkg/querier"
 	"logstore/pkg/ring"
 	"logstore/pkg/ruler"
@@ -46,6 +47,7 @@ import (
 	"logstore/pkg/savedqueries"
 	"logstore/pkg/shipper"
 	"logstore/pkg/store"
+	"logstore/pkg/store/inventory"
 	"logstore/pkg/syslog"
 	"logstore/pkg/wal"
 )
@@ -77,6 +79,8 @@ type App struct {
 	// hidden counts the lines that delete requests hide.
 	hidden      *querier.DeletePreview
 	compactor   *compactor.Compactor
+	inventory   *inventory.Keeper
+	discards    discards.Counter
 	notices     *compactor.Watch
 	chunkKeys   *compactor.KeyCheck
 	ring        *ring.Ring
@@ -211,6 +215,7 @@ func (a *App) newDistributor() error {
 	deps := distributor.Deps{
 		Limits: a.limits, Members: a.ring, Ingester: a.ingester, ID: a.ring.Self().ID,
 		Rules:      a.ingestRules.Rules,
+		Discards:   &a.discards,
 		ClockSkew:  func() (time.Duration, bool) { return objstore.ClockSkew(index...) },
 		Registerer: a.registry, Log: a.logger.With("component", "distributor"),
 	}
@@ -252,6 +257,8 @@ func (a *App) newAPI() error {
 	a.api = api.New(a.set.API, api.Deps{
 		SavedQueries: saved, AlertmanagerURL: a.alertmanagerURL, TryAlert: a.tryAlert,
 		Missing:       a.ledger.Missing,
+		Usage:         a.newUsageReporter(),
+		Discards:      &a.discards,
 		PreviewDelete: a.querier.PreviewDelete,
 		Distributor:   pusher{a}, Querier: a.querier, Limits: a.limits, Memory: a.memory,
 		Flush: a.flush, Ready: a.ready, Services: a.states.All,

@@ -25,6 +25,7 @@ func (a *App) newCompactor() error {
 	}
 	serveTasks(a, callMergeChunks, a.mergeChunks)
 	skipIndexes := func(ctx context.Context) error {
+		defer a.inventory.Compacted()
 		a.writeSkipIndexes(ctx) // those of merged chunks, and those of the last pass
 		return bundles.Pass(ctx)
 	}

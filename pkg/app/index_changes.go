@@ -28,6 +28,7 @@ var callIndexChanged = cluster.Call[shipper.Change, cluster.None]{
 // notifyIndexChanged tells the other members of the index files that this one has uploaded. A member that misses the
 // call notices that at its next survey.
 func (a *App) notifyIndexChanged(change shipper.Change) {
+	a.inventory.Flushed()
 	for _, other := range callIndexChanged.Ask(context.Background(), a.members, cluster.Reachable, change) {
 		if other.Err != nil {
 			a.logger.Debug("cannot notify peer of new index files", "member", other.Member.ID, "err", other.Err)
@@ -37,6 +38,7 @@ func (a *App) notifyIndexChanged(change shipper.Change) {
 
 // onIndexChanged serves callIndexChanged.
 func (a *App) onIndexChanged(_ context.Context, change shipper.Change) (cluster.None, error) {
+	a.inventory.Flushed()
 	if all := a.shipper.Apply(change); all {
 		a.store.SkipIndexes().ListAgain()
 	}

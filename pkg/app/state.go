@@ -19,10 +19,11 @@ func (a *App) runCompactor(ctx context.Context) error {
 	defer a.syncState(context.WithoutCancel(ctx))
 
 	ctx, cancel := context.WithCancel(ctx)
-	var syncing sync.WaitGroup
-	defer syncing.Wait()
+	var background sync.WaitGroup
+	defer background.Wait()
 	defer cancel()
-	syncing.Go(func() {
+	background.Go(func() { a.inventory.Run(ctx) })
+	background.Go(func() {
 		tick := time.NewTicker(min(a.set.Compactor.Interval, maxStateInterval))
 		defer tick.Stop()
 		for {

@@ -9,6 +9,8 @@ import (
 	"logstore/pkg/objstore"
 	"logstore/pkg/shipper"
 	"logstore/pkg/store"
+	"logstore/pkg/store/fsck"
+	"logstore/pkg/store/inventory"
 )
 
 // newStorage builds the buckets, the indexes and the store over them.
@@ -30,6 +32,11 @@ func (a *App) newStorage() error {
 	}
 	if a.state, err = a.buckets.State(); err != nil {
 		return err
+	}
+	a.inventory = &inventory.Keeper{
+		Bucket: &fsck.Bucket{Periods: a.periods, Index: index, Chunks: chunks},
+		Leads:  a.ownsCompaction,
+		Logger: a.logger.With("component", "compactor"),
 	}
 	a.notices = compactor.NewWatch(&a.set.Compactor, index, a.logger.With("component", "compactor"))
 	index = a.notices.WithoutRevoked(index...)

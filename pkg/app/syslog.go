@@ -23,6 +23,7 @@ func (a *App) newSyslog() error {
 	deps := syslog.Deps{
 		Distributor: pusher{a},
 		Limits:      a.limits,
+		Discards:    &a.discards,
 		Ready:       a.ingester.Replayed,
 		Registerer:  a.registry,
 		Log:         log,

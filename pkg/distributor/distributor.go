@@ -15,6 +15,7 @@ import (
 	"logstore/pkg/ingestrules"
 	"logstore/pkg/limits"
 	"logstore/pkg/model/tenant"
+	"logstore/pkg/push/discards"
 	"logstore/pkg/push/wire"
 	"logstore/pkg/push/writeapi"
 )
@@ -78,6 +79,8 @@ type Deps struct {
 	FreeBytes func() (int64, bool)
 	// Rules returns the ingest rules in effect; nil: there never are any.
 	Rules func() *ingestrules.Set
+	// Discards counts refused and dropped lines. It may be nil.
+	Discards *discards.Counter
 	// ClockSkew returns how far the clock is ahead of that of the object store, if that is known; nil: it never is.
 	ClockSkew  func() (time.Duration, bool)
 	Registerer prometheus.Registerer
@@ -93,7 +96,7 @@ func New(cfg Config, deps Deps) (*Distributor, error) {
 		cfg:        cfg,
 		limits:     deps.Limits,
 		members:    deps.Members,
-		metrics:    newMetrics(deps.Registerer),
+		metrics:    newMetrics(deps.Registerer, deps.Discards),
 		log:        deps.Log,
 		schema:     cfg.schema(),
 		clockSkew:  deps.ClockSkew,
@@ -213,7 +216,7 @@ func (d *Distributor) putValidator(c *validator) {
 func (d *Distributor) refuseAll(t *tenantState, c *validator, now time.Time) (bool, error) {
 	lim := c.limits
 	if until := lim.BlockIngestionUntil; now.Before(until) {
-		d.metrics.discard(t.id, reasonBlocked, c.keptLines, c.keptBytes)
+		d.metrics.discard(t.id, reasonBlocked, lim.BlockIngestionStatusCode, c.keptLines, c.keptBytes)
 		status := lim.BlockIngestionStatusCode
 		if status == 200 {
 			return true, nil
@@ -225,7 +228,7 @@ func (d *Distributor) refuseAll(t *tenantState, c *validator, now time.Time) (bo
 	if wait == 0 {
 		return false, nil
 	}
-	d.metrics.discard(t.id, reasonRateLimited, c.keptLines, c.keptBytes)
+	d.metrics.discard(t.id, reasonRateLimited, statusTooMany, c.keptLines, c.keptBytes)
 	text := fmt.Sprintf(
 		"ingestion rate limit exceeded for user %s (limit: %d bytes/sec) while attempting to ingest '%d' lines totaling '%d' bytes,"+
 			" reduce log volume or contact your Loki administrator to see if the limit can be increased", t.id, int(perSecond), c.keptLines, c.keptBytes)
@@ -247,12 +250,15 @@ func (d *Distributor) write(ctx context.Context, t *tenantState, c *validator) e
 		for i := range refused.Rejections {
 			r := &refused.Rejections[i]
 			r.Labels = writeapi.TextWithoutShard(r.Labels)
-			d.metrics.discard(t.id, r.Kind.Reason(), r.Entries, r.Bytes)
+			d.metrics.discard(t.id, r.Kind.Reason(), rejectionStatus(r.Kind), r.Entries, r.Bytes)
 			stored -= r.Entries
 		}
 		c.rejections.refused(refused, t.id)
 	default:
 		d.log.WarnContext(ctx, "push not stored", "tenant", t.id, "streams", len(c.streams), "lines", c.keptLines, "err", err)
+		if ctx.Err() == nil {
+			d.metrics.remember(t.id, unavailableReason(err), discards.Retried, c.keptLines, c.keptBytes)
+		}
 		return ingesterError(ctx, err)
 	}
 	return c.rejections.answer(max(0, stored))

@@ -120,15 +120,19 @@ func (p rejections) answer(stored int) error {
 	return e
 }
 
+// rejectionStatus returns the status for entries that an ingester has rejected.
+func rejectionStatus(kind writeapi.RejectionKind) int {
+	if kind == writeapi.StreamLimit || kind == writeapi.StreamRate {
+		return statusTooMany
+	}
+	return statusBadRequest
+}
+
 // refused adds the rejections of an ingester.
 func (p *rejections) refused(err *writeapi.RejectedError, tenantID string) {
 	for i := range err.Rejections {
 		r := &err.Rejections[i]
-		status := statusBadRequest
-		if r.Kind == writeapi.StreamLimit || r.Kind == writeapi.StreamRate {
-			status = statusTooMany
-		}
-		if one := p.add(r.Kind.Reason(), status, r.Entries); one.text == "" {
+		if one := p.add(r.Kind.Reason(), rejectionStatus(r.Kind), r.Entries); one.text == "" {
 			one.text = r.Text(tenantID)
 		}
 	}

@@ -4,6 +4,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
 	dto "github.com/prometheus/client_model/go"
+
+	"logstore/pkg/push/discards"
 )
 
 // The reasons of discarded entries, as Loki names them. Those of ingesters are in package wire.
@@ -33,9 +35,11 @@ type metrics struct {
 	degraded, hedged, repaired       prometheus.Counter
 	cachedStreamHits, parsedLabelSet prometheus.Counter
 	splits                           prometheus.Counter
+	// recent is Deps.Discards.
+	recent *discards.Counter
 }
 
-func newMetrics(reg prometheus.Registerer) *metrics {
+func newMetrics(reg prometheus.Registerer, recent *discards.Counter) *metrics {
 	f := promauto.With(reg)
 	perTenant := func(name, help string) *prometheus.CounterVec {
 		return f.NewCounterVec(prometheus.CounterOpts{Name: name, Help: help}, []string{"tenant"})
@@ -50,6 +54,7 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 		return f.NewCounter(prometheus.CounterOpts{Name: name, Help: help})
 	}
 	return &metrics{
+		recent:           recent,
 		bytes:            perTenant("loki_distributor_bytes_received_total", "Total number of bytes of lines and structured metadata received."),
 		metadataBytes:    perTenant("loki_distributor_structured_metadata_bytes_received_total", "Total number of bytes of structured metadata received."),
 		lines:            perTenant("loki_distributor_lines_received_total", "Total number of lines received."),
@@ -91,8 +96,9 @@ func (m *metrics) forget(tenant string) {
 	}
 }
 
-// discard counts refused entries.
-func (m *metrics) discard(tenant, reason string, entries, bytes int) {
+// discard counts entries that are refused with a status.
+func (m *metrics) discard(tenant, reason string, status, entries, bytes int) {
+	m.remember(tenant, reason, discards.ForStatus(status), entries, bytes)
 	m.discarded.WithLabelValues(reason, tenant).Add(float64(entries))
 	m.discardedBytes.WithLabelValues(reason, tenant).Add(float64(bytes))
 }

@@ -11,6 +11,7 @@ import (
 	"logstore/pkg/ingestrules"
 	"logstore/pkg/limits"
 	"logstore/pkg/model"
+	"logstore/pkg/push/discards"
 	"logstore/pkg/push/wire"
 	"logstore/pkg/push/writeapi"
 )
@@ -79,7 +80,7 @@ func (c *validator) unread(refused []wire.Refused) {
 		if c.rules.Masks(c.tenant) {
 			p.text = withoutExcerpts(p.text)
 		}
-		c.metrics.discard(c.tenant, r.Reason, r.Lines, r.Bytes)
+		c.metrics.discard(c.tenant, r.Reason, statusBadRequest, r.Lines, r.Bytes)
 	}
 }
 
@@ -97,7 +98,7 @@ func (c *validator) stream(info *streamInfo, entries []wire.PushEntry) {
 		if p := c.rejections.add(info.reason, statusBadRequest, len(entries)); p.text == "" {
 			p.text = info.refusal
 		}
-		c.metrics.discard(c.tenant, info.reason, len(entries), size)
+		c.metrics.discard(c.tenant, info.reason, statusBadRequest, len(entries), size)
 		return
 	}
 	if c.now.Before(info.blocked) {
@@ -125,8 +126,8 @@ func (c *validator) blocked(info *streamInfo, entries []wire.PushEntry) {
 		size += entries[i].Size()
 	}
 	c.lines, c.bytes = c.lines+len(entries), c.bytes+size
-	c.metrics.discard(c.tenant, reasonBlockedPolicy, len(entries), size)
 	status := c.limits.BlockIngestionStatusCode
+	c.metrics.discard(c.tenant, reasonBlockedPolicy, status, len(entries), size)
 	if status == 200 {
 		return
 	}
@@ -145,6 +146,7 @@ func (c *validator) entries(info *streamInfo, entries []wire.PushEntry) []wire.P
 	c.completer = completer{validator: c, info: info}
 	hasRules := c.streamRules.Bind(c.rules, c.tenant, info.labels, info.hash, &c.completer)
 	defer c.streamRules.Release()
+	dropped, droppedBytes := 0, 0
 	for i := range entries {
 		e := &entries[i]
 		// completed is the metadata to store, if a rule has needed it already.
@@ -152,7 +154,7 @@ func (c *validator) entries(info *streamInfo, entries []wire.PushEntry) []wire.P
 		if hasRules {
 			var ok bool
 			if completed, ok = c.streamRules.Apply(entries, i); !ok {
-				c.lines--
+				dropped, droppedBytes = dropped+1, droppedBytes+e.Size()
 				continue
 			}
 		}
@@ -185,6 +187,10 @@ func (c *validator) entries(info *streamInfo, entries []wire.PushEntry) []wire.P
 		}
 		kept++
 	}
+	if dropped > 0 {
+		c.lines -= dropped
+		c.metrics.remember(c.tenant, discards.IngestRule, discards.Dropped, dropped, droppedBytes)
+	}
 	c.keptLines += kept
 	c.bytes += c.keptBytes - before
 	return entries[:kept:kept]
@@ -207,7 +213,7 @@ func (c *validator) refuse(e *wire.PushEntry, reason string, text func() string)
 	if p := c.rejections.add(reason, statusBadRequest, 1); p.text == "" {
 		p.text = text()
 	}
-	c.metrics.discard(c.tenant, reason, 1, size)
+	c.metrics.discard(c.tenant, reason, statusBadRequest, 1, size)
 }
 
 func (c *validator) badTime(info *streamInfo, e *wire.PushEntry) {

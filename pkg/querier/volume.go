@@ -30,6 +30,8 @@ type VolumeRequest struct {
 	TargetLabels []string
 	// ByLabel adds up per label name instead of per series.
 	ByLabel bool
+	// estimated forbids reading chunks from the bucket (EstimateStreams). It needs a Step of zero.
+	estimated bool
 }
 
 // DefaultVolumeLimit is the limit of a request for volumes that names none.

@@ -19,6 +19,8 @@ type volumeReader struct {
 	planner *blockplan.Planner
 	// reads bounds the runs of chunks whose blocks are fetched.
 	reads *blockplan.Window
+	// estimated is VolumeRequest.estimated.
+	estimated bool
 }
 
 // scanVolumes counts the streams, and calls fn with one after the other.
@@ -39,7 +41,8 @@ func (r *request) scanVolumes(
 			Last:   v.Interval.End - 1,
 			Bucket: grid.bucket,
 		}),
-		reads: blockplan.NewWindow(ctx, r.engine.Memory, least, most),
+		reads:     blockplan.NewWindow(ctx, r.engine.Memory, least, most),
+		estimated: v.estimated,
 	}
 	defer reader.reads.Close()
 
@@ -72,6 +75,12 @@ func (r *volumeReader) stream(ctx context.Context, t *volumeScan, s *logql.Strea
 	all := make([]blockplan.Chunk, len(s.Chunks))
 	for i, c := range s.Chunks {
 		all[i] = blockplan.NewChunk(c)
+	}
+	if r.estimated {
+		var err error
+		if all, err = r.estimateStored(ctx, t, s.Labels, all); err != nil {
+			return err
+		}
 	}
 	slices.SortStableFunc(all, func(a, b blockplan.Chunk) int { return cmp.Compare(a.First, b.First) })
 

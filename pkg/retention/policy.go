@@ -58,6 +58,14 @@ func (r Rules) extremes() (shortest, longest int64) {
 	return shortest, longest
 }
 
+// Longest returns the longest period of any stream. It is 0 if some streams are kept for ever.
+func (r Rules) Longest() time.Duration {
+	if _, longest := r.extremes(); longest < math.MaxInt64 {
+		return time.Duration(longest) * time.Millisecond
+	}
+	return 0
+}
+
 // lengthFor returns the length of the period of the rule that has the selector and the priority of another rule.
 func (r Rules) lengthFor(like StreamRule) (shortest int64, ok bool) {
 	shortest = math.MaxInt64

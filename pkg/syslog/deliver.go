@@ -12,6 +12,7 @@ import (
 	"logstore/pkg/distributor"
 	"logstore/pkg/limits"
 	"logstore/pkg/model/tenant"
+	"logstore/pkg/push/discards"
 	"logstore/pkg/push/wire"
 )
 
@@ -64,6 +65,9 @@ func (s *Server) push(ctx context.Context, streams []wire.PushStream) bool {
 		if refused, ok := errors.AsType[*distributor.PushError](err); ok {
 			if isFinal(refused) && ctx.Err() == nil {
 				s.metrics.rejected.Add(float64(refused.Refused))
+				if refused.Status == http.StatusTooManyRequests { // The distributor expects a retry.
+					s.countLost(discards.SyslogStreamLimit, refused.Refused)
+				}
 				s.warnings.warn("syslog messages rejected", "messages", refused.Refused, "err", err)
 				return true
 			}

@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"logstore/pkg/limits"
+	"logstore/pkg/push/discards"
 	"logstore/pkg/push/wire"
 )
 
@@ -31,6 +32,8 @@ type Deps struct {
 	Limits      *limits.Overrides
 	// Ready returns an error until the store has started. Messages wait in the queue until then.
 	Ready func() error
+	// Discards counts the messages that are lost in the listener. It may be nil.
+	Discards *discards.Counter
 	// TLS is needed for Config.ListenTLS.
 	TLS        *tls.Config
 	Registerer prometheus.Registerer
@@ -67,6 +70,12 @@ func New(cfg Config, deps Deps) *Server {
 }
 
 func (s *Server) limits() *limits.Limits { return s.deps.Limits.For(s.cfg.Tenant) }
+
+// countLost counts lost messages for the usage report.
+func (s *Server) countLost(reason string, messages int) {
+	key := discards.Key{Tenant: s.cfg.Tenant, Reason: reason, Outcome: discards.Lost}
+	s.deps.Discards.Add(key, discards.Amount{Lines: int64(messages)})
+}
 
 // Listen binds all ports or none. Run closes them.
 func (s *Server) Listen() error {

@@ -1,0 +1,54 @@
+package app
+
+import (
+	"context"
+	"time"
+
+	"logstore/pkg/cluster"
+	"logstore/pkg/querier/usage"
+)
+
+// callUsage asks a member for its discards and its inventory.
+var callUsage = cluster.Call[usage.Question, usage.Answer]{
+	Name:     "usage",
+	Question: cluster.JSON[usage.Question](),
+	Answer:   cluster.JSON[usage.Answer](),
+	Timeout:  3 * time.Second,
+}
+
+// newUsageReporter returns the reporter of this member, and answers the reporters of the others.
+func (a *App) newUsageReporter() *usage.Reporter {
+	started := time.Now()
+	callUsage.Serve(a.rpcServer, func(_ context.Context, q usage.Question) (usage.Answer, error) {
+		return a.ownUsage(q, started), nil
+	})
+	ask := func(ctx context.Context, q usage.Question) []usage.Answer {
+		answers := []usage.Answer{a.ownUsage(q, started)}
+		for _, other := range callUsage.Ask(ctx, a.members, cluster.Processes, q) {
+			other.Value.Member, other.Value.Err = other.Member.ID, other.Err
+			answers = append(answers, other.Value)
+		}
+		return answers
+	}
+	return &usage.Reporter{Querier: a.querier, Limits: a.limits, Ask: ask}
+}
+
+func (a *App) ownUsage(q usage.Question, started time.Time) usage.Answer {
+	inventory, failed := a.inventory.Last()
+	answer := usage.Answer{Member: a.ring.Self().ID, Discards: a.discards.Counts(q.Wants), ListingFailed: failed}
+	if a.writes() {
+		answer.CountsSince = started
+	}
+	if inventory == nil {
+		return answer
+	}
+
+	answer.Storage = inventory.Summarize(q.Wants)
+	if q.Disks {
+		disks, _ := a.chunkDisks() // Some systems do not tell how full a disk is, and so get no forecast.
+		for _, d := range disks {
+			answer.Storage.Disks = append(answer.Storage.Disks, inventory.Forecast(d, a.set.Compactor.Policy(a.limits)))
+		}
+	}
+	return answer
+}

@@ -1,0 +1,12 @@
+// Package usage owns the figures that the Usage page and the command usage show: what the cluster stores, who sends
+// it, and what was refused.
+//
+// A report neither lists nor reads chunks in the bucket. It joins three sources, and the failure of one is a warning:
+//
+//   - the newest inventory that any member has (package inventory);
+//   - the discards of all members (package discards). Only the member that received a push counts it, so replication
+//     counts nothing twice;
+//   - the estimated volumes of streams, which obey label policies as queries do.
+//
+// The first two sources know tenants but no streams. So they leave out a tenant that a label policy restricts.
+package usage

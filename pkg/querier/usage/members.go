@@ -1,0 +1,123 @@
+package usage
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"logstore/pkg/push/discards"
+	"logstore/pkg/querier"
+	"logstore/pkg/store/inventory"
+)
+
+// Question asks a member for its figures. Questions and answers travel as JSON.
+type Question struct {
+	Tenants    []string `json:"tenants,omitempty"`
+	AllTenants bool     `json:"all_tenants,omitempty"`
+	Disks      bool     `json:"disks,omitempty"`
+}
+
+// Wants reports whether the question is about a tenant.
+func (q Question) Wants(tenant string) bool {
+	return q.AllTenants || slices.Contains(q.Tenants, tenant)
+}
+
+// Answer has the figures in the memory of one member.
+type Answer struct {
+	// Member and Err are set by the caller.
+	Member string `json:"-"`
+	Err    error  `json:"-"`
+
+	// CountsSince is zero if the member takes no pushes.
+	CountsSince time.Time        `json:"counts_since,omitzero"`
+	Discards    []discards.Count `json:"discards,omitempty"`
+	// Storage is nil unless the member leads compaction, or once did.
+	Storage       *inventory.Summary `json:"storage,omitempty"`
+	ListingFailed bool               `json:"listing_failed,omitempty"`
+}
+
+// Discard is the count of a tenant and a reason on all members.
+type Discard struct {
+	discards.Count
+	Description string `json:"description"`
+	// Setting is the key that decides, if there is one. Value is the tenant's value, if the setting is a limit.
+	Setting string `json:"setting,omitempty"`
+	Value   string `json:"value,omitempty"`
+}
+
+// addMembers adds the storage and the discards to a report.
+func (r *Reporter) addMembers(ctx context.Context, report *Report, q Question) {
+	report.DiscardsSince = time.Now().Add(-discards.Window)
+	var counts []discards.Count
+	for _, a := range r.Ask(ctx, q) {
+		if a.Err != nil {
+			report.Unreachable = append(report.Unreachable, a.Member)
+			querier.Warn(ctx, fmt.Sprintf("member %s did not answer: the lines that it refused are missing", a.Member))
+			continue
+		}
+		if a.ListingFailed {
+			querier.Warn(ctx, fmt.Sprintf("member %s cannot count the stored bytes: its log has the cause", a.Member))
+		}
+		if a.Storage != nil && (report.Storage == nil || a.Storage.CountedAt.After(report.Storage.CountedAt)) {
+			report.Storage = a.Storage
+		}
+		if a.CountsSince.After(report.DiscardsSince) {
+			report.DiscardsSince = a.CountsSince
+		}
+		counts = append(counts, a.Discards...)
+	}
+	report.Discards = r.merge(counts)
+}
+
+var worstFirst = []discards.Outcome{discards.Lost, discards.Retried, discards.Dropped}
+
+// merge adds up the counts of equal keys.
+func (r *Reporter) merge(counts []discards.Count) []Discard {
+	rows, places := []Discard{}, map[discards.Key]int{}
+	for _, c := range counts {
+		if _, ok := places[c.Key]; !ok {
+			places[c.Key] = len(rows)
+			rows = append(rows, r.explain(c.Key))
+		}
+		row := &rows[places[c.Key]]
+		row.Add(c.Amount)
+		row.Recent.Add(c.Recent)
+		if c.Last.After(row.Last) {
+			row.Last = c.Last
+		}
+	}
+	slices.SortFunc(rows, func(a, b Discard) int {
+		return cmp.Or(
+			slices.Index(worstFirst, a.Outcome)-slices.Index(worstFirst, b.Outcome),
+			cmp.Compare(b.Lines, a.Lines),
+			cmp.Compare(a.Tenant, b.Tenant),
+			cmp.Compare(a.Reason, b.Reason),
+		)
+	})
+	return rows
+}
+
+// explain returns the row of a key, without amounts.
+func (r *Reporter) explain(key discards.Key) Discard {
+	row := Discard{Count: discards.Count{Key: key}}
+	row.Description, row.Setting = discards.Explain(key.Reason)
+	name, isLimit := strings.CutPrefix(row.Setting, discards.LimitsPrefix)
+	if !isLimit {
+		return row
+	}
+
+	// Two reasons have a second limit.
+	lim := r.Limits.For(key.Tenant)
+	local, global := lim.MaxLocalStreamsPerUser, lim.MaxGlobalStreamsPerUser
+	switch localIsLower := local > 0 && (global == 0 || local < global); {
+	case name == "max_global_streams_per_user" && localIsLower:
+		name = "max_streams_per_user"
+	case name == "enforced_labels" && len(lim.EnforcedLabels) == 0:
+		name = "policy_enforced_labels"
+	}
+	row.Setting, row.Value = discards.LimitsPrefix+name, fmt.Sprint(lim.Values()[name])
+	return row
+}
