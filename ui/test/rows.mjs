@@ -150,3 +150,12 @@ test('the error of a line follows its message, or stands below it', () => {
     assert.match(json(fields).join('\n'), /^failed far x+$/);
   }
 });
+
+test('the words of a pattern cut no message, and other filters still bring their match into sight', () => {
+  const message = 'the ledger refused the booking because the account is frozen';
+  const line = `ERROR TraceID: ${traceId} SpanID: 00f067aa0ba902b7 ${message}`;
+  const filters = '|> "ERROR TraceID: <_> SpanID: <_> the ledger <_>"';
+  assert.deepEqual(row(line, { filters, room: 70 }), [message.replace('the ledger', '«$&»')]);
+  assert.deepEqual(row(line, { filters: `|= "${line}"`, room: 70 }), [`«${message}»`]);
+  assert.match(row(line, { filters: `${filters} |= "00f067"`, room: 70 })[0], /«00f067»/);
+});

@@ -48,7 +48,7 @@ export function excerpt(pieces: Piece[], terms: Term[], room: number): Shown[] {
     text += piece.text;
     const found = terms.map((term) => term(piece.text));
     found.forEach(([first], i) => {
-      if (first) anchors[i] ??= [start + first[0], start + Math.min(first[1], first[0] + 40)];
+      if (first && !terms[i].passive) anchors[i] ??= [start + first[0], start + Math.min(first[1], first[0] + 40)];
     });
     return { ...piece, start, hits: merged(found.flat()) };
   });

@@ -1,6 +1,7 @@
 import type { ComponentChildren } from 'preact';
 import { useCallback, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { Entry } from '../../api';
+import { levelOf } from '../../level';
 import type { Settings } from '../../store';
 import { localNs } from '../../time';
 import { useZone } from '../../zone';
@@ -52,7 +53,9 @@ export function LogList({ query, entries, settings, change, marked, open, show, 
   const whoWidth = widths.service ?? Math.min(160, 12 + 7.3 * Math.max(4, who.length * 0.85, ...entries.slice(0, looked).map((e) => e.labels[who]?.length ?? 0)));
   const date = useMemo(() => new Set([entries[0], entries.at(-1)].map((e) => (e ? localNs(e.ts).slice(0, 10) : ''))).size > 1, [entries, zone]);
   const whoShown = columns.includes(who) ? '' : who;
-  const sizes = [time ? (date ? 132 : 88) : 6, 44, ...(whoShown ? [whoWidth] : []), ...cols.map((c) => c.width)].map(Math.round);
+  // Only "critical" has more than five letters.
+  const levelWidth = useMemo(() => (entries.some((e) => levelOf(e) === 'critical') ? 60 : 44), [entries]);
+  const sizes = [time ? (date ? 132 : 88) : 6, levelWidth, ...(whoShown ? [whoWidth] : []), ...cols.map((c) => c.width)].map(Math.round);
   const grid = sizes.map((w) => `${w}px`).join(' ');
 
   const box = useRef<HTMLElement>(null), [width, setListWidth] = useState(innerWidth);

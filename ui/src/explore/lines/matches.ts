@@ -49,14 +49,15 @@ function translate(re: string): RegExp | null {
   return null;
 }
 
-// wanted lists the expressions of the filters that keep lines.
-function wanted(query: string): RegExp[] {
+// wanted lists the expressions of the filters that keep lines, and apart from them the literal parts of patterns.
+function wanted(query: string): { sought: RegExp[]; patterns: RegExp[] } {
   const out: (RegExp | null)[] = [];
+  const patterns: RegExp[] = [];
   const add = (kind: number, text: string) => {
     if (!text) return;
     if (kind === PipeExact) out.push(new RegExp(literal(text), 'g'));
     else if (kind === PipeMatch) out.push(translate(text));
-    else for (const piece of text.split(/<[A-Za-z_]\w*>/)) if (piece.trim()) out.push(new RegExp(literal(piece.trim()), 'g'));
+    else for (const piece of text.split(/<[A-Za-z_]\w*>/)) if (piece.trim()) patterns.push(new RegExp(literal(piece.trim()), 'g'));
   };
   parse(query).iterate({
     enter: (n) => {
@@ -77,14 +78,15 @@ function wanted(query: string): RegExp[] {
   for (const [, name, text] of query.matchAll(/(\w+)=("(?:[^"\\]|\\.)*"|`[^`]*`)/g)) {
     if (lists.includes(name) && text.length > 2 && !text.includes('[*]')) out.push(new RegExp(`(?<![\\w-])${literal(unquote(text))}(?![\\w-])`, 'g'));
   }
-  return out.filter((r) => r !== null);
+  return { sought: out.filter((r) => r !== null), patterns };
 }
 
 const longest = 10000; // characters of a line that an expression with a repetition looks through
 const patience = 30; // milliseconds for such an expression in one line
 
 // Term finds the matches of one expression. Find finds those of all terms of a query, in order and without overlaps.
-export type Term = (text: string) => Range[];
+// A passive term is marked where it shows, but a row cuts nothing to show it: all lines of a pattern have its words.
+export type Term = ((text: string) => Range[]) & { passive?: boolean };
 export type Find = Term & { terms: Term[] };
 
 function termOf(re: RegExp): Term {
@@ -111,6 +113,7 @@ export function merged(found: Range[]): Range[] {
 }
 
 export function matcher(query: string): Find {
-  const terms = wanted(query).map(termOf);
+  const { sought, patterns } = wanted(query);
+  const terms = [...sought.map(termOf), ...patterns.map((re) => Object.assign(termOf(re), { passive: true }))];
   return Object.assign((text: string) => merged(terms.flatMap((term) => term(text))), { terms });
 }

@@ -47,7 +47,7 @@ function requestPieces({ status, method, target, duration, client, rest }: Reque
 // as `"status":500`, has no such text in the row: its term is replaced by one for the value.
 function matchesLeftOut(line: string, pieces: Piece[], terms: Term[]): Piece[] {
   return terms.flatMap((term, i) => {
-    const hit = !pieces.some((p) => term(p.text).length) && term(line)[0];
+    const hit = !term.passive && !pieces.some((p) => term(p.text).length) && term(line)[0];
     if (!hit) return [];
     const [from, to] = hit;
     const [value, name] = (line.slice(from, to).match(/[^\s"=:,{}[\]]+/g) ?? []).reverse();
@@ -61,6 +61,15 @@ function matchesLeftOut(line: string, pieces: Piece[], terms: Term[]): Piece[] {
     terms[i] = (other) => (other === text ? [[before.length, text.length - after.length]] : []);
     return [piece(' … ', 'i'), piece(text)];
   });
+}
+
+// withoutHeader replaces a term whose match runs from the header into the message, as that of a whole line does, by a
+// term for the part in the message.
+function withoutHeader(term: Term, line: string, messageStart: number): Term {
+  const hit = messageStart > 0 && term(line).find(([from, to]) => from < messageStart && to > messageStart);
+  if (!hit) return term;
+  const [shown] = line.slice(messageStart, hit[1]).split('\n');
+  return (text) => (text.startsWith(shown) ? [[0, shown.length]] : term(text));
 }
 
 const shifted = (styled: Span[], by: number) => styled.map((s) => ({ ...s, from: s.from - by, to: s.to - by }));
@@ -120,7 +129,7 @@ export function rowOf(entry: Entry, layout: Layout, whole = false): { lines: Sho
     const failed = /status(_?code)?$/i.test(name) && /^[45]\d\d$/.test(shown);
     first.push(piece(' '), piece(plain(label), 'i'), piece(' '), piece(shown, failed ? statusKind(shown) : ''));
   }
-  const terms = [...find.terms];
+  const terms = find.terms.map((term) => withoutHeader(term, raw.text, start));
   first.push(...matchesLeftOut(plain(entry.line), lines.flat(), terms));
 
   const width = whole ? Infinity : room;
