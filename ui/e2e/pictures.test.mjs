@@ -1,7 +1,9 @@
 // Takes the pictures of the README and the manual, and writes them to docs/. make pictures runs it.
+import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { find, newPage, open } from './browser.mjs';
+import { find, nano, newPage, open, push, store } from './browser.mjs';
 import { end, release, slowdown, time } from './pictures/shop.mjs';
 
 const page = await newPage({ timezoneId: 'UTC', reducedMotion: 'reduce' });
@@ -21,10 +23,10 @@ test('the first page', async () => {
   await open(page, '');
   await page.locator('.new li a').first().waitFor();
   await page.locator('.panels canvas').nth(2).waitFor();
-  await take('page.png', 904);
+  await take('page.png', 937);
   await open(page, 'services?from=now-1h');
   await page.locator('.new li a').first().waitFor();
-  await take('pictures/services.png', 632);
+  await take('pictures/services.png', 665);
 });
 
 test('what changed', async () => {
@@ -53,4 +55,19 @@ test('an alert', async () => {
   await page.getByRole('button', { name: /alert/i }).click();
   await page.getByText(/would have fired/).waitFor();
   await take('pictures/alert.png', 900);
+});
+
+test('usage', async () => {
+  const line = (at, text) => [[nano(at), text]];
+  await assert.rejects(push({ service_name: 'orders' }, line(end, 'x'.repeat(300e3))));
+  await assert.rejects(push({ service_name: 'cron' }, line(Date.now() + 3600e3, 'Starting job')));
+  await fetch(`${store}/flush`, { method: 'POST' });
+  while (!(await (await fetch(`${store}/logstore/api/v1/usage`)).json()).storage?.index) await sleep(100);
+
+  // The counters go by the store's clock, but the last hour of the shop was yesterday.
+  await page.clock.setSystemTime(Date.now());
+  await page.route('**/v1/usage?*', (route) => route.continue({ url: `${route.request().url()}&end=${nano(end)}` }));
+  await open(page, 'usage?since=1h');
+  await page.getByRole('link', { name: 'nginx' }).waitFor();
+  await take('pictures/usage.png', 756);
 });

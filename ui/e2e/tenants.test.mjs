@@ -54,3 +54,15 @@ test('pages of the process need no tenant', async () => {
   await page.getByRole('form', { name: 'Tenant' }).waitFor();
   await page.context().close();
 });
+
+test('Operate shows the losses of any tenant, and Usage those of one or of all', async () => {
+  await assert.rejects(push({ app: 'lamp' }, [[nano(Date.UTC(2001, 0)), 'old']], { 'X-Scope-OrgID': 'blue' }), /too old/);
+  const page = await newPage();
+  await open(page, 'operate?tenant=red');
+  await page.getByRole('link', { name: '1 line lost' }).click();
+  await page.getByText('blue: Timestamp too old').waitFor();
+  await shot(page, 'usage-tenants');
+  await page.getByRole('button', { name: 'All tenants' }).click();
+  await page.getByText('No lines were refused or dropped.').waitFor();
+  await page.context().close();
+});

@@ -3,3 +3,4 @@ import './views/services.mjs';
 import './views/saved.mjs';
 import './views/room.mjs';
 import './views/nearest.mjs';
+import './views/scope.mjs';

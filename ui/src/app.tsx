@@ -1,9 +1,10 @@
 import type { ComponentType } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useRef, useState } from 'preact/hooks';
 import { json } from './api';
-import { Help, helpWanted } from './explore/editor/help';
+import { Help, helpWanted } from './explore/editor/openhelp';
 import { useKeys } from './explore/keys';
 import { HomePage } from './home/home';
+import { scopeSelector } from './home/scope';
 import { Icon, type IconName } from './icons/icon';
 import { later } from './later';
 import { useFiring } from './operate/alerts';
@@ -12,13 +13,15 @@ import { AlertPanel } from './saved/alert';
 import { SessionNotice } from './session';
 import { applyTheme, loadSettings, saveSettings, type Settings } from './store';
 import { TenantForm, UserButton, useTenantWanted } from './tenant';
-import { go, usePlace, type Place } from './url';
+import { address, go, usePlace, type Place } from './url';
 import { useZone } from './zone';
 
 const Explore = later(() => import('./explore/explore').then((m) => m.Explore)), OperatePage = later(() => import('./operate/operate').then((m) => m.OperatePage));
+const UsagePage = later(() => import('./usage/usage').then((m) => m.UsagePage));
 
 const pages: Record<string, [string, IconName, ComponentType<{ place: Place }>]> = {
   services: ['Services', 'layers', HomePage], explore: ['Explore', 'text-search', Explore], operate: ['Operate', 'server', OperatePage],
+  usage: ['Usage', 'chart-column', UsagePage],
 };
 
 const alerts = (n: number) => (n === 1 ? '1 alert is firing' : `${n} alerts are firing`);
@@ -65,13 +68,20 @@ export function App() {
   const [helps, setHelps] = useState(false);
   useKeys({ '?': () => setHelps(!helps), Escape: () => { if (!helps) return false; setHelps(false); } });
   useEffect(() => { const on = () => setHelps((now) => !now); addEventListener(helpWanted, on); return () => removeEventListener(helpWanted, on); }, []);
+  // The rail leads back to the last scope of the first page, and from there to the lines of that scope.
+  const scope = useRef('');
+  if (page === 'services') scope.current = scopeSelector();
+  const linkTo = (id: string) => {
+    if (scope.current && id === 'services') return address(id, { scope: scope.current });
+    return scope.current && id === 'explore' && page === 'services' ? address(id, { q: `${scope.current} *` }) : `#/${id}`;
+  };
   const [, , Current] = pages[page], firing = useFiring().length;
   return (
     <>
       <SessionNotice />
       <nav class="rail" aria-label="Pages">
         <a class="home" href="#/" aria-label="logstore" title={version && `logstore ${version}`}><Mark /></a>
-        {Object.entries(pages).map(([id, [title, icon]]) => <a key={id} href={`#/${id}`} aria-current={page === id ? 'page' : undefined}><Icon name={icon} />{title}{id === 'operate' && firing > 0 && <span class="dot" role="img" aria-label={alerts(firing)} title={alerts(firing)} />}</a>)}
+        {Object.entries(pages).map(([id, [title, icon]]) => <a key={id} href={linkTo(id)} aria-current={page === id ? 'page' : undefined}><Icon name={icon} />{title}{id === 'operate' && firing > 0 && <span class="dot" role="img" aria-label={alerts(firing)} title={alerts(firing)} />}</a>)}
         <span class="grow" />
         <UserButton open={wanted} toggle={() => setWanted(!wanted)} />
         <button aria-expanded={helps} aria-label="Help and shortcuts" title="Help and shortcuts (?)" onClick={() => setHelps(!helps)}><Icon name="circle-question-mark" /></button>

@@ -11,3 +11,4 @@ import './rules.mjs';
 import './droprule.mjs';
 import './largest.mjs';
 import './licences.mjs';
+import './scope.mjs';

@@ -30,7 +30,7 @@ test('the service whose errors rose most is on top, and a click finds them', asy
   const rows = page.locator('.overview tbody tr');
   await rows.filter({ hasText: '20×' }).waitFor();
   const seen = (await rows.evaluateAll((all) => all.map((r) => [r.cells[0], r.cells[5], r.cells[6]].map((c) => c.textContent)))).filter(([name]) => ['risen', 'steady', 'calm'].includes(name));
-  assert.deepEqual(seen, [['risen', '40', '20×'], ['steady', '21', '+5 %'], ['calm', 'unknown', '–']]);
+  assert.deepEqual(seen, [['risen', '40', '20×'], ['steady', '21', '+5 %'], ['calm', '0', '–']]);
   assert.deepEqual(await look(page, 'services'), []);
   await page.getByRole('button', { name: 'Service', exact: true }).click();
   assert.deepEqual((await rows.locator('td:first-child').allTextContents()).filter((n) => ['risen', 'steady', 'calm'].includes(n)), ['calm', 'risen', 'steady']);

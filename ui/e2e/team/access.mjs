@@ -41,6 +41,14 @@ test('Operate says what is not allowed, without errors', async () => {
   assert.deepEqual(await look(dev, 'operate-restricted'), []);
 });
 
+test('Usage shows a restricted user only their services', async () => {
+  await open(dev, 'usage');
+  await notice(dev).waitFor();
+  await dev.getByRole('link', { name: 'web', exact: true }).waitFor();
+  assert.doesNotMatch(await dev.locator('main').textContent(), /payments|In the bucket/);
+  await shot(dev, 'usage-restricted');
+});
+
 test('a user who may only read sees the rules, and no way to change them', async () => {
   const reader = await signIn('reader');
   await open(reader, 'operate');

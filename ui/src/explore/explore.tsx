@@ -26,7 +26,7 @@ import { sum, totals } from './charts/bars';
 import { filtered, stage, type Acts } from './fields/choices';
 import { FaultNotice } from './fault';
 import { FieldList } from './fields/fieldlist';
-import { Help } from './editor/help';
+import { Help } from './editor/openhelp';
 import { useKeys } from './keys';
 import { allServices, serviceLabelOf } from './lines/like';
 import { LinePanel, type LineActions } from './lines/linepanel';
@@ -38,12 +38,12 @@ import { previews } from './editor/previews';
 import { Progress } from './progress';
 import { QueryBar, refreshSeconds } from './editor/querybar';
 import { Results } from './results';
-import { StatsPanel } from './stats';
 import { traceQuery } from './trace/query';
 import { Welcome } from './welcome';
 import './explore.css';
 import './bar.css';
 
+const StatsPanel = later(() => import('./stats').then((m) => m.StatsPanel));
 const TraceView = later(() => import('./trace/traceview').then((m) => m.TraceView));
 
 const wide = () => innerWidth > 1100;

@@ -1,15 +1,16 @@
 import { useRef, useState } from 'preact/hooks';
 import { Editor } from '../explore/editor/editor';
-import { openHelp } from '../explore/editor/help';
+import { openHelp } from '../explore/editor/openhelp';
 import { Recent } from '../explore/editor/recent';
 import { TimeMoves } from '../explore/editor/timemoves';
 import { TimeRange } from '../explore/editor/timerange';
 import { Icon } from '../icons/icon';
 import { resolveRange, type Range } from '../time';
 import { go } from '../url';
+import { inScope } from './scope';
 
-// explore shows the lines of a query in a range.
-export const explore = (query: string, { from, to }: Range) => go('explore', { q: query, from, to });
+// explore shows the lines of a query in a range, within the scope.
+export const explore = (query: string, { from, to }: Range) => go('explore', { q: inScope(query), from, to });
 
 // Ask is the query bar of a page that has no query yet: what is written there leads to its lines.
 export function Ask({ range, setRange, refresh }: { range: Range; setRange: (r: Range) => void; refresh: () => void }) {

@@ -14,6 +14,8 @@ import { Empty } from './empty';
 import { type Found, loadNew, NewLines, noneFound } from './newlines';
 import { Charts, Queries } from './queries';
 import { refreshEvery, useRefresh } from './refresh';
+import { inScope, scopeMatchers, scopeSelector } from './scope';
+import { ScopeBar } from './scopebar';
 import { loadOverview, mostServices, type Overview, sum } from './services';
 import { stepsOf } from './steps';
 import { Services } from './table';
@@ -32,11 +34,12 @@ const comparisonShare = 0.02;
 export function HomePage({ place }: { place: Place }) {
   const range: Range = { from: place.params.get('from') || 'now-6h', to: place.params.get('to') || 'now' };
   const vs = place.params.get('vs') ?? '';
+  const scope = scopeMatchers();
   // request is equal for addresses that show the same.
-  const request = JSON.stringify([range, vs]);
+  const request = JSON.stringify([range, vs, scope]);
   const [seen, setSeen] = useState<Overview & { request: string; at: number; found?: Found }>();
   const [turn, setTurn] = useState(0);
-  const { busy, error } = useRefresh(range, [vs, turn], () => {
+  const { busy, error } = useRefresh(range, [request, turn], () => {
     let nextComparison = 0;
     return async (signal) => {
       const steps = stepsOf(range);
@@ -49,7 +52,7 @@ export function HomePage({ place }: { place: Place }) {
           old?.request !== request ? { ...next, request, at } : next.pending ? old : { ...old, ...next, at },
         );
       const shift = comparisons.get(vs)?.shift ?? steps.end - steps.start;
-      const overview = await loadOverview(steps, shift, show, signal);
+      const overview = await loadOverview(steps, shift, scope, show, signal);
       show(overview);
       const began = performance.now();
       if (!overview.known || began < nextComparison) return;
@@ -74,12 +77,19 @@ export function HomePage({ place }: { place: Place }) {
   const every = refreshEvery(range);
   const shorter = shortened(error, range);
   const nearest = seen && !lines && (
-    <Nearest key={seen.at} start={seen.end - seen.length} end={seen.end} show={setRange} />
+    <Nearest
+      key={seen.at}
+      query={scopeSelector(seen.scope) && inScope('*', seen.scope)}
+      start={seen.end - seen.length}
+      end={seen.end}
+      show={setRange}
+    />
   );
   return (
     <main class="home">
       <h1 class="unseen">Services</h1>
       <Ask range={range} setRange={setRange} refresh={refresh} />
+      <ScopeBar range={range} />
       <Loading on={busy} />
       <Restricted>Some services may be hidden.</Restricted>
       {error && (
@@ -105,7 +115,7 @@ export function HomePage({ place }: { place: Place }) {
         )}
         {!seen && !error && <Waiting rows={8} />}
         {seen?.services.length === 0 && (
-          <Empty range={range} text={spanText(seen.length)}>
+          <Empty scoped={seen.scope.length > 0} range={range} text={spanText(seen.length)}>
             {nearest}
           </Empty>
         )}

@@ -14,6 +14,7 @@ import { local, type Range } from '../time';
 import { count } from '../units';
 import { address } from '../url';
 import { useKeptFocus } from './refresh';
+import { inScope } from './scope';
 import type { Overview } from './services';
 
 interface NewLine {
@@ -42,8 +43,8 @@ const mostFolded = 6;
 
 const sparkKinds: Partial<Record<Level, 'e' | 'w'>> = { critical: 'e', error: 'e', warn: 'w' };
 
-const timesOf = ({ label, start, end, shift }: Overview): Compared => ({
-  query: `{${label}=~".+"}`,
+const timesOf = ({ label, scope, start, end, shift }: Overview): Compared => ({
+  query: inScope(`{${label}=~".+"}`, scope),
   from: start,
   to: end,
   otherFrom: start - shift,

@@ -10,6 +10,7 @@ import { loadHistory } from '../store';
 import type { Range } from '../time';
 import { address } from '../url';
 import type { PanelProps } from './panel';
+import { inScope } from './scope';
 
 const Panel = later(() => import('./panel').then((m) => m.Panel));
 
@@ -34,7 +35,7 @@ export function Charts(props: Omit<PanelProps, 'saved'>) {
       </header>
       <ul class="panels">
         {metrics.slice(0, most).map((saved) => (
-          <Panel key={`${saved.team} ${saved.name}`} saved={saved} {...props} />
+          <Panel key={`${saved.team} ${saved.name}`} saved={{ ...saved, query: inScope(saved.query) }} {...props} />
         ))}
       </ul>
     </section>
@@ -60,7 +61,7 @@ export function Queries({ range }: { range: Range }) {
         <ul class="list">
           {past.map(({ query, at }) => (
             <li key={query}>
-              <a href={address('explore', { q: query, ...range })}>
+              <a href={address('explore', { q: inScope(query), ...range })}>
                 <code class="cut">{query}</code>
                 <time class="quiet num">{clockText(at)}</time>
               </a>

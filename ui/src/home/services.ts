@@ -3,6 +3,7 @@ import { json, ns } from '../api';
 import { type Unit, unitOf } from '../explore/charts/measure';
 import { escapeRegExp, quote } from '../logql';
 import { lastSilence, lastSlowdown, type Run, type Slowdown } from './marks';
+import { scopeSelector } from './scope';
 import type { History, Steps } from './steps';
 
 // Duration is the field that holds the latency of a service, and the stages that unwrap it.
@@ -17,7 +18,6 @@ interface Row {
   bytes: number;
   lines: History;
   errors: History | null;
-  requests: History | null;
   latency?: Duration & { p95: (number | null)[] };
 }
 
@@ -41,7 +41,7 @@ export interface Service {
   size: number;
   lines: Counts;
   errors: Counts;
-  // errorsUnknown is true if no line of the range has an error level, and no request is recognised.
+  // errorsUnknown is true if no line has a level, and no request is recognised.
   errorsUnknown: boolean;
   latency?: Latency;
   slow?: Slowdown;
@@ -53,6 +53,8 @@ export interface Overview extends Steps {
   // label names the services, and shift is the time between the comparison range and the range.
   label: string;
   shift: number;
+  // scope has the matchers that all streams meet.
+  scope: string[];
   // known is true if the comparison range has lines.
   known: boolean;
   // pending is true while latencies are still being read.
@@ -79,24 +81,26 @@ export const p95Query = (selector: string, stages: string, range: string) =>
 export async function loadOverview(
   steps: Steps,
   shift: number,
+  scope: string[],
   early: (overview: Overview) => void,
   signal: AbortSignal,
 ): Promise<Overview> {
   type Answer = { label: string; services: Row[]; warnings?: string[] };
   const params = { start: ns(steps.start), end: ns(steps.end), step: `${steps.step}ms`, shift: `${shift}ms` };
-  const ask = (only: string) => json<Answer>('/logstore/api/v1/services', { ...params, only }, signal, 'Source=ui');
+  const ask = (only: string) =>
+    json<Answer>('/logstore/api/v1/services', { ...params, scope: scopeSelector(scope), only }, signal, 'Source=ui');
 
   const { label, services: rows, warnings = [] } = await ask('counts');
-  const services = rows.map(({ name, bytes, lines, errors, requests }) => ({
+  const services = rows.map(({ name, bytes, lines, errors }) => ({
     name,
     size: bytes,
     lines: countsOf(steps, lines),
     errors: countsOf(steps, errors ?? lines.map(() => 0)),
-    errorsUnknown: ![errors, requests].some((history) => history?.slice(steps.count).some(Boolean)),
+    errorsUnknown: !errors,
     silent: silenceOf(steps, lines),
   }));
   const known = services.some((s) => s.lines.before > 0);
-  const counts = { ...steps, label, shift, known, pending: false, services, warnings };
+  const counts = { ...steps, label, shift, scope, known, pending: false, services, warnings };
   if (!services.length) return counts;
   early({ ...counts, pending: true });
 

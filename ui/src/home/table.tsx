@@ -13,6 +13,7 @@ import { Choose, chosen, errorsRose, serviceSort } from './choose';
 import { useDrag } from './drag';
 import type { Run } from './marks';
 import { useKeptFocus } from './refresh';
+import { inScope } from './scope';
 import { changeText, completeSteps, type Overview, p95Query, type Service, selectorFor } from './services';
 
 // firstRows is how many services are listed until the user asks for all, so that the charts below stay in reach.
@@ -95,9 +96,9 @@ interface RowProps {
 
 function Row({ service, seen, range, mostErrors, handlers }: RowProps) {
   const { name, lines, errors, latency, slow, silent } = service;
-  const { label, start, end, step, shift, known } = seen;
+  const { label, scope, start, end, step, shift, known } = seen;
   const selector = selectorFor(label, [name]);
-  const explore = (q: string, { from, to } = range) => address('explore', { q, from, to });
+  const explore = (q: string, { from, to } = range) => address('explore', { q: inScope(q, scope), from, to });
   // The steps before the first one are those of the comparison range.
   const timeOf = (i: number) => (i < 0 ? end - shift : start) + i * step;
   const timeText = (i: number) =>
@@ -121,7 +122,11 @@ function Row({ service, seen, range, mostErrors, handlers }: RowProps) {
   const withLines = lines.sum ? range : { from: String(start - shift), to: range.to };
   const p95Text = (value: number) => written(Number(value.toPrecision(2)), latency?.unit ?? '');
   const compare = ({ from, to }: Run) =>
-    openChanged({ query: `{${label}=~".+"}`, from: timeOf(Math.max(0, from)), to: Math.min(timeOf(to), Date.now()) });
+    openChanged({
+      query: inScope(`{${label}=~".+"}`, scope),
+      from: timeOf(Math.max(0, from)),
+      to: Math.min(timeOf(to), Date.now()),
+    });
   return (
     <tr>
       <td>
@@ -174,7 +179,7 @@ function Row({ service, seen, range, mostErrors, handlers }: RowProps) {
             {count(errors.sum)}
           </a>
         ) : service.errorsUnknown ? (
-          <span class="quiet" title="No line has an error level, and no request is recognised">
+          <span class="quiet" title="No line has a level, and no request is recognised">
             unknown
           </span>
         ) : (

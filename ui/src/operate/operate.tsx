@@ -3,6 +3,7 @@ import { base, json } from '../api';
 import { useFeatures } from '../features';
 import licences from '../licences.txt?url&no-inline';
 import type { Place } from '../url';
+import { usageState } from '../usage/report';
 import { DiskPart, diskState, useDisk } from './disk';
 import { MembersPart, membersState, useMembers } from './members';
 import './operate.css';
@@ -12,11 +13,13 @@ import { QueriesPart, queriesState, useQueries } from './queries';
 import { RulesPart, rulesState, useRules } from './rules';
 import { StoragePart, storageState, useCompactor, useStorage } from './storage';
 import { TenantsPart, tenantsState, useTenants } from './tenants';
+import { useUsage } from './usage';
 
 // OperatePage shows how the store is: rules, members, queries, storage, disk and tenants, with the state of each on top.
 export function OperatePage({ place }: { place: Place }) {
   const rules = useRules(), members = useMembers(), queries = useQueries(), storage = useStorage(), compactor = useCompactor(), tenants = useTenants();
   const disk = useDisk();
+  const usage = useUsage();
   const box = useRef<HTMLDivElement>(null);
   const ready = [rules, members, queries, storage, disk, tenants].every((p) => p.data !== undefined || p.error || p.denied);
   useEffect(() => {
@@ -29,12 +32,13 @@ export function OperatePage({ place }: { place: Place }) {
     ['queries', 'Queries', queries.data && queriesState(queries.data), queries], ['storage', 'Storage', storage.data && storageState(storage.data, compactor.data), storage],
     ['disk', 'Disk', disk.data && diskState(disk.data), disk],
     ['tenants', 'Tenants', tenants.data && tenantsState(tenants.data), tenants],
+    [usage.data?.place ?? 'usage', 'Usage', usage.data && usageState(usage.data), usage],
   ];
   return (
     <main class="operate">
       <h1 class="unseen">Operate</h1>
       <nav class="sum" aria-label="Sections">
-        {sums.map(([page, title, state, { error, denied }]) => <a key={page} href={`#/${page}`} aria-current={place.page === page ? 'true' : undefined}><span>{title}</span><b class={`state ${state?.[1] ?? (error ? 'bad' : '')}`}>{state?.[0] ?? (denied ? 'not allowed' : error ? 'unknown' : '…')}</b></a>)}
+        {sums.map(([page, title, state, { error, denied }]) => <a key={title} href={`#/${page}`} aria-current={place.page === page ? 'true' : undefined}><span>{title}</span><b class={`state ${state?.[1] ?? (error ? 'bad' : '')}`}>{state?.[0] ?? (denied ? 'not allowed' : error ? 'unknown' : '…')}</b></a>)}
       </nav>
       <div class="scroll inside" ref={box} tabIndex={0} role="region" aria-label="Store status">
         <RulesPart poll={rules} />

@@ -3,12 +3,12 @@ import { json } from '../api';
 import { loadFeatures } from '../features';
 import { Locked, Notice } from '../parts';
 import { ago, local, never } from '../time';
-import { bytes, count } from '../units';
+import { count } from '../units';
 import { orNone, usePoll, type Poll } from './poll';
 import { inForce, RetentionNotices, retentionState, type Retention } from './retention';
 import { Section } from './section';
 
-interface Table { name: string; day: string; store: string; files: number; bytes: number; compacted: boolean; tenants: string[] | null }
+interface Table { name: string; day: string; store: string; files: number; compacted: boolean; tenants: string[] | null }
 export interface Storage { object_store: string; tables: Table[] | null; facts: [string, string][] | null }
 interface Delete { request_id: string; query: string; start_time: number; end_time: number; status: string; created_at: number; hidden_lines?: number }
 export interface Compactor { owner: boolean; last_run: string; last_success: string; last_error?: string; tables: number; pending_files: number; damaged_objects?: string[]; chunks_marked: Record<string, number> | null; chunks_deleted: Record<string, number> | null; chunks_restored?: number; retention?: Retention }
@@ -54,12 +54,12 @@ export function StoragePart({ poll, compactor, members }: { poll: Poll<Storage>;
   const tables = [...(poll.data?.tables ?? [])].sort((a, b) => (a.day < b.day ? 1 : -1));
   const tenants = new Set(tables.flatMap((t) => t.tenants ?? [])).size > 1;
   return (
-    <Section id="storage" title="Storage" about={poll.data && `in ${poll.data.object_store}`} poll={poll}>
+    <Section id="storage" title="Storage" about={poll.data && `in ${poll.data.object_store}`} act={<a class="b" href="#/usage">Stored bytes by day</a>} poll={poll}>
       {compactor?.retention && <RetentionNotices retention={compactor.retention} />}
       {tables.length === 0 ? <p class="none">No index files yet. They are uploaded minutes after the first chunks.</p> : (
-        <table class="storage"><thead><tr><th>Day</th><th>Index</th>{tenants && <th class="wide">Tenants</th>}<th class="num">Files</th><th class="num">Size</th></tr></thead><tbody>
+        <table class="storage"><thead><tr><th>Day</th><th>Index</th>{tenants && <th class="wide">Tenants</th>}<th class="num">Files</th></tr></thead><tbody>
           {tables.slice(0, all ? undefined : few).map((t) => (
-            <tr key={t.name} title={`${t.name}, ${t.store}`}><td>{t.day}</td><td><span class={`state ${t.compacted ? 'good' : ''}`}>{t.compacted ? 'compacted' : 'not compacted'}</span></td>{tenants && <td class="wide">{t.tenants?.join(', ')}</td>}<td class="num">{count(t.files)}</td><td class="num">{bytes(t.bytes)}</td></tr>
+            <tr key={t.name} title={`${t.name}, ${t.store}`}><td>{t.day}</td><td><span class={`state ${t.compacted ? 'good' : ''}`}>{t.compacted ? 'compacted' : 'not compacted'}</span></td>{tenants && <td class="wide">{t.tenants?.join(', ')}</td>}<td class="num">{count(t.files)}</td></tr>
           ))}
         </tbody></table>
       )}

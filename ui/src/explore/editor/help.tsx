@@ -23,10 +23,6 @@ const keys: [what: string, keys: string[]][] = [
   ['Live tail', ['L']], ['Pause the tail', ['Space']], ['Close', ['Esc']], ['Help', ['?']],
 ];
 
-// openHelp shows the help from anywhere in the page.
-export const helpWanted = 'logstore-help';
-export const openHelp = () => dispatchEvent(new Event(helpWanted));
-
 // Help says what one can write, with examples that a click runs, and which keys there are.
 export function Help({ query, run, close }: { query: string; run: (query: string) => void; close: () => void }) {
   const [on, setOn] = useState(keysOn);

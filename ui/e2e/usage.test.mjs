@@ -1,0 +1,95 @@
+// What the store holds and refuses. Its rate limit lets 2 MiB pass.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { look } from './axe.mjs';
+import { click, nano, newPage, open, push, store } from './browser.mjs';
+import { source } from './source.mjs';
+
+const { bytes } = await source('units.ts');
+const page = await newPage();
+const now = Date.now();
+const hour = 3600e3;
+const lines = (n, age, length = 992) =>
+  Array.from({ length: n }, (_, i) => [nano(now - age + i), `${i} `.padEnd(length, 'x')]);
+
+async function rows(name) {
+  const all = page.getByRole('region', { name, exact: true }).locator('tbody tr');
+  await all.first().waitFor();
+  return all.evaluateAll((list) => list.map((row) => [...row.cells].map((cell) => cell.textContent).filter(Boolean)));
+}
+
+async function statusOfOperate(style, text) {
+  await open(page, 'operate');
+  const state = page.locator(`.sum .${style}`, { hasText: text });
+  await state.waitFor();
+  return state;
+}
+
+test('an empty store is green', async () => {
+  await click(await statusOfOperate('good', 'no recent losses'));
+  await page.getByText('No lines were refused or dropped.').waitFor();
+  await page.getByText('No lines in this time range.').waitFor();
+});
+
+test('the largest services and labels show before a flush, and lead to their lines', async () => {
+  for (const pod of 'abcde')
+    await push({ service_name: 'checkout', pod }, [...lines(20, 30 * hour), ...lines(100, hour / 2)]);
+  await push({ service_name: 'mailer' }, [...lines(200, 30 * hour), ...lines(200, 3 * hour)]);
+  await open(page, 'usage');
+  assert.deepEqual(await rows('Largest services'), [
+    ['checkout', '500 kB', '100 kB', '5×', '5'],
+    ['mailer', '200 kB', '200 kB', '±0 %', '1'],
+  ]);
+  assert.deepEqual(await page.locator('.two .odd').allTextContents(), ['5×']);
+  assert.deepEqual((await rows('Labels that make most streams'))[0], ['pod', 'checkout', '5', '5']);
+
+  await page.getByLabel('Time range').selectOption('1h');
+  await page.getByRole('link', { name: 'mailer' }).waitFor({ state: 'detached' });
+  await click(page.getByRole('link', { name: 'checkout' }));
+  await page.locator('.row').first().waitFor();
+});
+
+test('refused lines turn Operate from green, and Usage names the settings', async () => {
+  await assert.rejects(push({ service_name: 'checkout' }, lines(2000, 0)), /rate limit/);
+  await statusOfOperate('odd', '2,000 lines refused');
+  await assert.rejects(push({ service_name: 'checkout' }, lines(1, 0, 300e3)), /max entry size/);
+  const state = await statusOfOperate('bad', '1 line lost');
+  assert.deepEqual(await look(page, 'operate-losses'), []);
+  await click(state);
+  assert.deepEqual(
+    (await rows('Refused and dropped lines')).map((row) => row.slice(0, 5)),
+    [
+      ['lost', 'Line too long line_too_long', 'limits_config.max_line_size: 256KB', '1', '1'],
+      [
+        'retried',
+        "Tenant's rate limit exceeded rate_limited",
+        'limits_config.ingestion_rate_mb: 0.001',
+        '2,000',
+        '2,000',
+      ],
+    ],
+  );
+});
+
+test('a flush brings the stored bytes of each day', { timeout: 120e3 }, async ({ signal }) => {
+  await fetch(`${store}/flush`, { method: 'POST' });
+  const path = '/logstore/api/v1/usage';
+  while (!(await (await fetch(store + path)).json()).storage?.index) await sleep(100, null, { signal });
+
+  await open(page, 'storage');
+  const answer = page.waitForResponse((r) => r.url().includes(`${path}?since`));
+  await click(page.getByRole('link', { name: 'Stored bytes by day' }));
+  const { days, disks = [] } = (await (await answer).json()).storage;
+  assert.deepEqual(
+    await rows('Stored'),
+    days.map((d) => [d.day, ...[d.chunks, d.skip_indexes, d.index, d.total].map(bytes)]),
+  );
+  await page
+    .locator('.totals')
+    .getByText(new Date(now - 30 * hour).toISOString().slice(0, 10))
+    .waitFor();
+  assert.equal(disks.length, process.platform === 'linux' ? 1 : 0);
+  for (const disk of disks) await page.getByText(disk.outlook).waitFor();
+  assert.deepEqual(await look(page, 'usage'), []);
+});

@@ -1,0 +1,60 @@
+// The usage report as the store sends it. The store owns all figures and verdicts; pkg/querier/usage describes them.
+import { json, type Params } from '../api';
+
+export interface Sizes {
+  chunks: number;
+  skip_indexes: number;
+  index: number;
+  total: number;
+}
+
+export interface Storage extends Sizes {
+  counted_at: string;
+  oldest_day: string;
+  days: (Sizes & { day: string })[];
+  tenants: (Sizes & { tenant: string })[];
+  disks?: { directory: string; size: number; free: number; daily_growth: number; outlook: string }[];
+}
+
+export interface Traffic {
+  bytes: number;
+  bytes_before: number;
+  streams: number;
+  service_count: number;
+  services: { name: string; label: string; bytes: number; bytes_before: number; grew: boolean; streams: number }[];
+  labels: { name: string; values: number; streams: number; service: string }[];
+}
+
+export interface Amount {
+  lines: number;
+  pushes: number;
+}
+
+export interface Discard extends Amount {
+  tenant: string;
+  reason: string;
+  outcome: 'lost' | 'retried' | 'dropped';
+  recent: Amount;
+  last: string;
+  description: string;
+  setting?: string;
+  value?: string;
+}
+
+export interface Report {
+  restricted?: boolean;
+  storage?: Storage;
+  traffic?: Traffic;
+  discards: Discard[];
+  discards_since: string;
+  status: { level: string; text: string };
+  warnings?: string[];
+}
+
+export const loadReport = (allTenants: boolean, params: Params, signal: AbortSignal) =>
+  json<Report>(`/logstore/api/v1/usage${allTenants ? '/all' : ''}`, params, signal, 'Source=ui');
+
+const looks: Record<string, string> = { ok: 'good', warning: 'odd', error: 'bad' };
+
+// usageState returns the text and the class of a report's status.
+export const usageState = ({ status }: Report): [string, string] => [status.text, looks[status.level] ?? ''];
