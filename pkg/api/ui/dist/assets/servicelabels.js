@@ -1,1 +1,1 @@
-var e=[`status`,`method`,`path`,`duration`,`client`,`user_agent`,`referrer`,`bytes`];function t({meta:{request:e}}){return new Map(e?.in===`text`?Object.entries(e).filter(([e])=>e!==`in`):[])}var n=(e,t=e)=>`| label_format ${t}=\`{{request "${e}"}}\``,r=`${n(`status`,`__status__`)} | __status__!=""`,i=[`service_name`,`job`,`app`,`namespace`,`container`,`host`,`filename`,`application`,`component`];export{r as a,n as i,t as n,e as r,i as t};
+var e=[`service_name`,`job`,`app`,`namespace`,`container`,`host`,`filename`,`application`,`component`];export{e as t};
