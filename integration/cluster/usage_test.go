@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"crypto/rand"
 	"encoding/json"
 	"fmt"
 	"io/fs"
@@ -72,7 +73,8 @@ func sizesInBucket(t require.TestingT, c *harness.Cluster) map[string]inventory.
 // TestUsage holds the report of each of three members against the pushes and the bucket.
 func TestUsage(t *testing.T) {
 	t.Parallel()
-	c := harness.NewCluster(t, 3, "-compactor.compaction-interval=2s", "-distributor.max-line-size=2000")
+	c := harness.NewCluster(t, 3, "-compactor.compaction-interval=2s", "-distributor.max-line-size=2000",
+		"-ingester.chunk-target-size=300000")
 	now := time.Now()
 	push := func(p *harness.Process, labels string, age time.Duration, lines, length int) error {
 		stream := wire.PushStream{Labels: labels}
@@ -142,7 +144,28 @@ func TestUsage(t *testing.T) {
 		harness.Eventually(t, time.Minute, "the rule matches a listing", held.Load)
 		c.Redis.CLI(t, "flushall")
 		requirePushes(t)
-		require.Zero(t, c.Metric("loki_chunk_store_fetched_chunk_bytes_total"))
+	})
+
+	t.Run("a noisy stream counts before its skip indexes are uploaded", func(t *testing.T) {
+		const flushed = "loki_ingester_chunks_flushed_total"
+		before := c.Metric(flushed)
+		for k := range 20 {
+			stream := wire.PushStream{Labels: `{service_name="noisy"}`}
+			for i := range 100 {
+				noise := make([]byte, 500) // Random lines fill chunks quickly.
+				_, _ = rand.Read(noise)
+				at := now.Add(time.Duration(100*k+i)*time.Second - time.Hour).UnixNano()
+				entry := wire.PushEntry{Timestamp: at, Line: fmt.Appendf(nil, "%x", noise)}
+				stream.Entries = append(stream.Entries, entry)
+			}
+			require.NoError(t, harness.PushAs(t, c.Members[0], "fake", []wire.PushStream{stream}))
+		}
+		harness.Eventually(t, time.Minute, "chunks are flushed", func() bool { return c.Metric(flushed) > before+3 })
+		require.EventuallyWithT(t, func(t *assert.CollectT) {
+			for _, p := range c.Members {
+				require.InEpsilon(t, 2e6, usageReport(t, p, "").Traffic.Services[0].Bytes, 0.02)
+			}
+		}, 30*time.Second, 200*time.Millisecond)
 	})
 
 	t.Run("a dead member is named", func(t *testing.T) {

@@ -51,7 +51,8 @@ func (a *App) newQuerier() error {
 	}
 	var err error
 	a.querier, err = querier.New(a.set.Querier, querier.Deps{
-		Sources: a.hideDeleted(read), Limits: a.limits, Observe: pushes.Observe, Logger: a.logger.With("component", "querier"), Registerer: a.registry,
+		PeerSizes: a.peerSizes,
+		Sources:   a.hideDeleted(read), Limits: a.limits, Observe: pushes.Observe, Logger: a.logger.With("component", "querier"), Registerer: a.registry,
 		Changes: a.cacheVersions(written), Surveys: surveys, Generation: generation,
 		Horizon: a.notices.Horizon,
 		Caches: querier.Caches{

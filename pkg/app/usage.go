@@ -2,9 +2,11 @@ package app
 
 import (
 	"context"
+	"maps"
 	"time"
 
 	"logstore/pkg/cluster"
+	"logstore/pkg/querier"
 	"logstore/pkg/querier/usage"
 )
 
@@ -16,11 +18,31 @@ var callUsage = cluster.Call[usage.Question, usage.Answer]{
 	Timeout:  3 * time.Second,
 }
 
+// callChunkSizes asks a member for the sizes of the chunks that it has flushed lately.
+var callChunkSizes = cluster.Call[querier.SizeQuestion, querier.ChunkSizes]{
+	Name:     "usage.chunk-sizes",
+	Question: cluster.JSON[querier.SizeQuestion](),
+	Answer:   cluster.JSON[querier.ChunkSizes](),
+	Timeout:  3 * time.Second,
+}
+
+// peerSizes joins the answers of the peers. The querier warns of the chunks that stay unknown.
+func (a *App) peerSizes(ctx context.Context, q querier.SizeQuestion) querier.ChunkSizes {
+	sizes := querier.ChunkSizes{}
+	for _, other := range callChunkSizes.Ask(ctx, a.members, cluster.Reachable, q) {
+		maps.Copy(sizes, other.Value)
+	}
+	return sizes
+}
+
 // newUsageReporter returns the reporter of this member, and answers the reporters of the others.
 func (a *App) newUsageReporter() *usage.Reporter {
 	started := time.Now()
 	callUsage.Serve(a.rpcServer, func(_ context.Context, q usage.Question) (usage.Answer, error) {
 		return a.ownUsage(q, started), nil
+	})
+	callChunkSizes.Serve(a.rpcServer, func(_ context.Context, q querier.SizeQuestion) (querier.ChunkSizes, error) {
+		return q.Answer(a.store.Chunk)
 	})
 	ask := func(ctx context.Context, q usage.Question) []usage.Answer {
 		answers := []usage.Answer{a.ownUsage(q, started)}

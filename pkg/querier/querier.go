@@ -93,6 +93,8 @@ type Deps struct {
 	Generation func(tenant string) string
 	Caches     Caches
 	Peers      Peers
+	// PeerSizes returns the sizes of the chunks whose skip indexes other members have in memory. It may be nil.
+	PeerSizes func(ctx context.Context, q SizeQuestion) ChunkSizes
 	// Others returns what ServeRunning of each other member answers that is up; nil means that there never are any.
 	Others func(ctx context.Context, req []byte) [][]byte
 	// Observe subscribes to pushes, for tails.

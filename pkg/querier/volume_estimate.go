@@ -35,29 +35,41 @@ func (q *Querier) EstimateStreams(ctx context.Context, interval model.Interval) 
 	if err := checkLength(interval, 0, lim, q.now()); err != nil {
 		return nil, err
 	}
-	sizes, _, err := askWarned(ctx, interval, q.estimateStreams)
+	sizes, _, err := askWarned(ctx, interval, func(ctx context.Context, span model.Interval) ([]StreamSize, error) {
+		return q.estimateStreams(ctx, ids, span)
+	})
 	return sizes, err
 }
 
-func (q *Querier) estimateStreams(ctx context.Context, interval model.Interval) (sizes []StreamSize, err error) {
-	const streamOverhead = 64
-	var unsized int64
+func (q *Querier) estimateStreams(ctx context.Context, ids []string, interval model.Interval) ([]StreamSize, error) {
+	const streamBytes, chunkBytes = 64, 128
+	var sizes []StreamSize
+	var unsized []unsizedChunk
 	req := VolumeRequest{Interval: interval, estimated: true}
-	err = q.count(ctx, "volume", req, func() func(*logql.Stream, *volumeScan) error {
-		sizes, unsized = nil, 0
+	err := q.count(ctx, "volume", req, func() func(*logql.Stream, *volumeScan) error {
+		sizes, unsized = nil, nil
 		return func(s *logql.Stream, t *volumeScan) error {
-			if t.empty() && t.unsized == 0 {
+			if t.empty() && len(t.unsized) == 0 {
 				return nil
 			}
-			unsized += t.unsized
+			id := ids[0]
+			if len(ids) > 1 {
+				id = s.Labels.Get(model.TenantLabel)
+			}
+			for _, c := range t.unsized {
+				unsized = append(unsized, unsizedChunk{key: id + "/" + c.Key(), last: c.Last, stream: len(sizes)})
+			}
 			sizes = append(sizes, StreamSize{Labels: s.Labels.Copy(), Bytes: t.bytes[0]})
-			return t.limits.Memory.Take(int64(s.Labels.ByteSize()) + streamOverhead)
+			return t.limits.Memory.Take(int64(s.Labels.ByteSize()) + streamBytes + chunkBytes*int64(len(t.unsized)))
 		}
 	})
-	if unsized > 0 {
-		Warn(ctx, fmt.Sprintf("the volumes leave out chunks that have no skip index (%d)", unsized))
+	if err != nil {
+		return nil, err
 	}
-	return sizes, err
+	if unknown := q.addPeerSizes(ctx, interval, unsized, sizes); unknown > 0 {
+		Warn(ctx, fmt.Sprintf("the volumes leave out chunks that have no skip index (%d)", unknown))
+	}
+	return sizes, nil
 }
 
 // estimateStored counts the chunks of a stream that are in the bucket, and returns the others.
@@ -82,7 +94,7 @@ func (r *volumeReader) estimateStored(
 		case sized:
 			t.addSized(&c)
 		default:
-			t.unsized++
+			t.unsized = append(t.unsized, c)
 		}
 	}
 	return inMemory, nil
@@ -96,10 +108,14 @@ func (r *volumeReader) estimateBlocks(t *volumeScan, steps []blockplan.Step) {
 			continue
 		}
 		entries, bytes := r.planner.Totals(s)
-		inside := min(s.Last+1, t.interval.End) - max(s.First, t.interval.Start)
-		share := float64(inside) / float64(s.Last+1-s.First)
-		t.put(0, int64(share*float64(bytes)), entries)
+		t.put(0, bytesWithin(t.interval, s.First, s.Last, bytes), entries)
 	}
+}
+
+// bytesWithin spreads bytes evenly from first to last, both inclusive, and returns those in an interval.
+func bytesWithin(interval model.Interval, first, last, bytes int64) int64 {
+	inside := max(min(last+1, interval.End)-max(first, interval.Start), 0)
+	return int64(float64(inside) / float64(last+1-first) * float64(bytes))
 }
 
 // isStored reports whether reading a chunk may fetch it from the bucket. A mask hides the reference, but not the key.

@@ -28,8 +28,8 @@ type volumeScan struct {
 	limits engine.Limits
 	// sized counts the chunks that were taken from the index, opened those that were read.
 	sized, opened int64
-	// unsized counts the chunks that an estimate has left out.
-	unsized int64
+	// unsized has the chunks that an estimate has left out.
+	unsized []blockplan.Chunk
 }
 
 func newVolumeScan(interval model.Interval, step int64) *volumeScan {
