@@ -108,44 +108,6 @@ type Follower struct {
 	muted map[string]time.Time
 }
 
-// followed is the state of one content.
-type followed struct {
-	Position
-	// file is nil if the file has been quiet for long, has gone, or if too many files are open.
-	file   *os.File
-	reader *resumedReader
-
-	// found is when this Follower found the file, zero for a position of an earlier one.
-	found time.Time
-	// changed is when the file last grew, and seen is when it was last open or listed.
-	changed time.Time
-	seen    time.Time
-	// verified is set once this Follower has seen the content in a file.
-	verified bool
-	// listed is set if the last scan found the file. superseded is set if its log has a newer file.
-	listed     bool
-	superseded bool
-	deleted    bool
-	// missing is set if the last listing had no file with the content. searches counts the searches since then.
-	missing  bool
-	searches int
-	// rehearsing is set while a skipped file is read (see rehearse).
-	rehearsing bool
-	// firstDue is when the file could first have been read.
-	firstDue time.Time
-	// truncated is set if the open file lost the content.
-	truncated bool
-	// caughtUp is set if all complete entries were taken.
-	caughtUp bool
-	// cut is set if a line of a container then lacked its last part.
-	cut bool
-
-	// asLines is set after the text has broken its format. The rest is read line by line.
-	asLines  bool
-	failures int
-	retry    time.Time
-}
-
 // NewFollower returns a Follower that has not looked at the files yet.
 func NewFollower(cfg FollowConfig) *Follower {
 	f := &Follower{cfg: cfg, budget: openFileBudget(), muted: map[string]time.Time{}}
@@ -154,7 +116,7 @@ func NewFollower(cfg FollowConfig) *Follower {
 			p.upgrade()
 		}
 		if !cfg.Exclude.hasFile(p.Log) {
-			f.files = append(f.files, &followed{Position: p, seen: time.Now(), caughtUp: p.Drained})
+			f.files = append(f.files, restored(p))
 			f.serial = max(f.serial, p.Serial)
 		}
 	}
@@ -212,9 +174,16 @@ func (f *Follower) observe(t *followed) bool {
 	if err != nil {
 		return true // Reading it tells the error.
 	}
-	t.deleted, t.seen = isDeleted(info), now
+	t.seen = now
+	seenAs := intact
+	if isDeleted(info) {
+		seenAs = deleted
+	}
+	if t.isVerified() {
+		t.condition = seenAs
+	}
 	// The clock of a file system is coarse, so that a file may change again without a new time.
-	if t.verified && t.isUnchanged(info.Size(), info.ModTime()) && now.Sub(t.changed) > quietTime {
+	if t.isVerified() && t.isUnchanged(info.Size(), info.ModTime()) && now.Sub(t.changed) > quietTime {
 		return true
 	}
 	// The new fingerprint is taken first. If the old one holds afterwards, no truncation came between the two.
@@ -230,18 +199,18 @@ func (f *Follower) observe(t *followed) bool {
 	}
 	grown := content.Size != t.Content.Size
 	switch {
-	case !t.verified && info.ModTime().Before(now):
+	case !t.isVerified() && info.ModTime().Before(now):
 		t.changed = info.ModTime()
-	case !t.verified || grown:
+	case !t.isVerified() || grown:
 		t.changed = now
 	}
 	if grown {
-		t.Drained, t.caughtUp, t.failures = false, false, min(t.failures, 1)
+		t.Drained, t.progress, t.failures = false, behind, min(t.failures, 1)
 		if soon := now.Add(settleTime); t.retry.After(soon) {
 			t.retry = soon
 		}
 	}
-	t.Content, t.verified = content, true
+	t.Content, t.condition = content, seenAs
 	return true
 }
 
@@ -252,7 +221,13 @@ func (t *followed) isUnchanged(size int64, modified time.Time) bool {
 // lose separates a content from the file that had it: the file was truncated, or is a new one with the same ID.
 func (f *Follower) lose(t *followed) {
 	f.closeFile(t)
-	t.ID, t.listed, t.truncated, t.changed = fileID{}, false, t.verified, time.Now()
+	t.ID, t.changed = fileID{}, time.Now()
+	if t.isListed() {
+		t.location = unlisted
+	}
+	if t.isVerified() {
+		t.condition = truncated
+	}
 	if t.reader != nil {
 		t.reader.cutOff = true
 	}
@@ -304,7 +279,7 @@ func (f *Follower) closeFile(t *followed) {
 
 // keepBudget closes a file if too many are open, unless it could not be opened again.
 func (f *Follower) keepBudget(t *followed) {
-	if f.open > f.budget && t.listed {
+	if f.open > f.budget && t.isListed() {
 		f.closeFile(t)
 	}
 }
@@ -314,20 +289,20 @@ func (f *Follower) release() {
 	maps.DeleteFunc(f.muted, func(_ string, until time.Time) bool { return time.Now().After(until) })
 	f.files = slices.DeleteFunc(f.files, func(t *followed) bool {
 		idle := time.Since(t.changed)
-		done := t.Drained || t.Skipped || t.failures > 0 || t.caughtUp && t.listed
-		if done && (idle > keepOpenTime || t.deleted && idle > settleTime) {
+		done := t.Drained || t.Skipped || t.failures > 0 || t.isCaughtUp() && t.isListed()
+		if done && (idle > keepOpenTime || t.condition == deleted && idle > settleTime) {
 			f.closeFile(t)
 		}
-		resting := t.listed && t.caughtUp && idle > time.Minute || !t.listed && t.Drained
+		resting := t.isListed() && t.isCaughtUp() && idle > time.Minute || !t.isListed() && t.Drained
 		if resting && t.reader != nil && t.reader.plain {
 			t.closeReader()
 		}
-		if t.listed || t.file != nil || t.reader != nil || t.Content.Size > 0 && time.Since(t.seen) < forgetTime {
+		if t.isReachable() || t.Content.Size > 0 && time.Since(t.seen) < forgetTime {
 			return false
 		}
 		if !t.Drained && !t.Skipped && t.failures == 0 && t.Content.Size > t.End {
 			f.tell(fmt.Errorf("%s was deleted or truncated before its last lines were read", t.Path), time.Minute)
-		} else if !t.verified && t.Content.Size > 0 && t.Path == t.Log && isFile(t.Log) {
+		} else if !t.isVerified() && t.Content.Size > 0 && t.Path == t.Log && isFile(t.Log) {
 			f.tell(fmt.Errorf("%s was replaced while it was not followed, and the old file may have had more lines: "+
 				"if it is rotated into a distant directory, name that directory, too", t.Path), time.Minute)
 		}

@@ -35,7 +35,8 @@ func (t *followed) kinshipOf(c *candidate) kinship {
 	case c.Path == t.Path:
 		// The IDs of all files may change with a restart of the machine, and rsync replaces a file by a longer copy.
 		// But a job may write the same few lines without a time in each run.
-		if !t.verified || t.Time != 0 || t.Content.Size >= windowSize || !t.truncated && c.Size > t.Content.Size {
+		longerCopy := t.condition != truncated && c.Size > t.Content.Size
+		if !t.isVerified() || t.Time != 0 || t.Content.Size >= windowSize || longerCopy {
 			return samePath
 		}
 		return unrelated
@@ -96,7 +97,7 @@ func (f *Follower) bestCopy(t *followed, candidates []*candidate) int {
 		}
 		m := t.compare(c)
 		// Only its first line speaks for a partial copy. So a second listing must show that there is no better one.
-		if m == noMatch || m == partialMatch && (!t.missing || f.isCopyOfAnother(t, c)) {
+		if m == noMatch || m == partialMatch && (t.location != missing || f.isCopyOfAnother(t, c)) {
 			continue
 		}
 		if best < 0 || cmp.Or(int(kin-bestKin), m-bestMatch, candidates[best].Modified.Compare(c.Modified)) > 0 {
@@ -109,7 +110,7 @@ func (f *Follower) bestCopy(t *followed, candidates []*candidate) int {
 // isCopyOfAnother reports whether a file has all bytes of another content of a log, whose file has gone or is about to.
 func (f *Follower) isCopyOfAnother(t *followed, c *candidate) bool {
 	return slices.ContainsFunc(f.files, func(other *followed) bool {
-		going := !other.listed || other.Path != other.Log && IsPacked(c.Path)
+		going := !other.isListed() || other.Path != other.Log && IsPacked(c.Path)
 		return other != t && other.Log == t.Log && going && other.compare(c) == fullMatch
 	})
 }
@@ -117,7 +118,7 @@ func (f *Follower) isCopyOfAnother(t *followed, c *candidate) bool {
 // moveToCopy moves a content that is not listed to the candidate that has its bytes, and returns the index of that
 // candidate, or -1. A deleted file that is open may still be written, so its content moves only to its own path.
 func (f *Follower) moveToCopy(t *followed, candidates []*candidate) int {
-	replaces := func(c *candidate) bool { return t.deleted && c.Path == t.Path }
+	replaces := func(c *candidate) bool { return t.condition == deleted && c.Path == t.Path }
 	if t.file != nil && !slices.ContainsFunc(candidates, replaces) {
 		return -1
 	}
@@ -141,7 +142,7 @@ func (f *Follower) moveToCopy(t *followed, candidates []*candidate) int {
 	}
 	t.Drained = t.Drained && content.Packed == t.Content.Packed && content.Size == t.Content.Size
 	t.Path, t.ID, t.Content, t.file = c.Path, c.id, content, file
-	t.listed, t.verified, t.deleted, t.truncated, t.caughtUp = true, false, false, false, false
+	t.location, t.condition, t.progress = listed, unverified, behind
 	f.open++
 	f.observe(t)
 	f.keepBudget(t)
@@ -179,7 +180,7 @@ func (t *followed) compare(c *candidate) int {
 		return fullMatch
 	case size >= t.Content.Size || t.Content.Packed || !c.isRotatedFrom(t.Log) && !t.hasRotatedName(c.Path):
 		return noMatch
-	case t.truncated || c.Modified.UnixNano() <= t.Content.Modified:
+	case t.condition == truncated || c.Modified.UnixNano() <= t.Content.Modified:
 		return partialMatch
 	}
 	return noMatch // It is a later file of a log whose files all begin with the same line.
@@ -211,10 +212,10 @@ func (f *Follower) isOriginal(t *followed, c *possibleCopy) bool {
 	switch {
 	case t.Content.Packed:
 		return false
-	case c.content.Packed && (beside || !t.listed && t.file != nil):
+	case c.content.Packed && (beside || !t.isListed() && t.file != nil):
 		// The original is about to go, and moveToCopy compares the rest then.
 		return t.Content.beginsText(bytes.NewReader(c.head)) || beside && len(c.head) < t.Content.HeadSize
-	case !t.listed:
+	case !t.isListed():
 		return t.kinshipOf(c.candidate) != unrelated && c.Path != t.Log && t.compare(c.candidate) != noMatch
 	case !c.isRotatedFrom(t.Log) || t.Path != t.Log && !c.content.Packed:
 		// The names do not say that this is a copy, so it waits only for a short time.

@@ -33,7 +33,7 @@ func (t *followed) handOver(next *followed) bool {
 	}
 	next.closeReader()
 	next.Carried = &carried
-	next.caughtUp = false
+	next.progress = behind
 
 	r.parts = nil
 	r.head = nil

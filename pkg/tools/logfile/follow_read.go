@@ -56,14 +56,14 @@ func (f *Follower) Read(take func(FollowedEntry) Verdict) (more bool) {
 
 // readLog reads the files of a log in their order, on which the times, the ties and the parts of entries depend.
 func (f *Follower) readLog(files []*followed, take func(FollowedEntry) Verdict) turnResult {
-	behind := false
+	olderIsBehind := false
 	for _, t := range files {
 		if !t.isDue() {
 			continue
 		}
 		// The first entry of a file waits for the last entry of the file before it, unless that file keeps growing.
 		t.firstDue = cmp.Or(t.firstDue, time.Now())
-		if behind && t.End == 0 && time.Since(t.firstDue) < 2*quietTime {
+		if olderIsBehind && t.End == 0 && time.Since(t.firstDue) < 2*quietTime {
 			return postponed
 		}
 
@@ -72,23 +72,12 @@ func (f *Follower) readLog(files []*followed, take func(FollowedEntry) Verdict) 
 		if result != exhausted {
 			return result
 		}
-		behind = behind || !t.caughtUp
-		t.rehearsing = t.rehearsing && !t.caughtUp
+		olderIsBehind = olderIsBehind || !t.isCaughtUp()
+		if t.mode == rehearsing && t.isCaughtUp() {
+			t.mode = skipping
+		}
 	}
 	return exhausted
-}
-
-// isDue reports whether a file may have an entry to give.
-func (t *followed) isDue() bool {
-	readable := t.listed || t.file != nil || t.reader != nil
-	return readable && !t.Drained && (!t.Skipped || t.rehearsing) && t.Content.Size > 0 &&
-		(!t.caughtUp || t.hasEnded() || t.superseded && t.cut) && !time.Now().Before(t.retry)
-}
-
-// hasEnded reports whether the end of the content is the end of its last line, with or without a line feed.
-func (t *followed) hasEnded() bool {
-	idle := time.Since(t.changed)
-	return t.Content.Packed && idle >= quietTime || (t.superseded || !t.listed) && idle >= settleTime
 }
 
 // turnResult says why the turn of a file has ended.
@@ -104,7 +93,7 @@ const (
 
 // turn reads some entries of a content, which is one of the files of a log.
 func (f *Follower) turn(t *followed, files []*followed, take func(FollowedEntry) Verdict) turnResult {
-	if t.listed && t.file == nil {
+	if t.isListed() && t.file == nil {
 		if err := f.reopen(t); err != nil || !f.observe(t) {
 			return f.fail(t, err)
 		}
@@ -136,13 +125,16 @@ func (f *Follower) turn(t *followed, files []*followed, take func(FollowedEntry)
 		case errors.Is(err, io.EOF):
 			t.closeReader()
 			t.Drained = r.position >= t.Content.Size && !r.replaced
-			t.caughtUp, t.failures = t.Drained, 0
+			t.progress, t.failures = behind, 0
+			if t.Drained {
+				t.progress = caughtUp
+			}
 			return exhausted
 		case err != nil:
 			return f.fail(t, err)
 		case e.orphan && t.handOver(next):
 			continue
-		case e.orphan && next == nil && t.superseded && time.Since(t.changed) < lastPartTime:
+		case e.orphan && next == nil && t.writer == movedOn && time.Since(t.changed) < lastPartTime:
 			return exhausted
 		case t.covers(&e):
 			r.advance(&t.Position)
@@ -185,8 +177,14 @@ func (t *followed) starved() turnResult {
 		t.closeReader() // The next reader resumes in the copy.
 		return unfinished
 	}
-	t.caughtUp = r.pending.Text == nil && !t.Content.Packed
-	t.cut = len(r.parts) > 0
+	switch {
+	case r.pending.Text != nil || t.Content.Packed:
+		t.progress = behind
+	case len(r.parts) > 0:
+		t.progress = awaitingPart
+	default:
+		t.progress = caughtUp
+	}
 	t.Drained = r.plain && t.Offset >= t.Content.Size
 	// The format of a young file is detected again when there is more to go by.
 	if t.file != nil && (t.End == 0 || t.Content.Size < 4<<10 || r.sampled < min(sampleSize, t.Content.Size/2)) {
@@ -202,10 +200,10 @@ func (f *Follower) fail(t *followed, err error) turnResult {
 	case err == nil || errors.Is(err, errMoved): // The next scan finds the content.
 		return exhausted
 	case t.Skipped:
-		t.rehearsing = false
+		t.mode = skipping
 		return exhausted
-	case !t.asLines && (errors.Is(err, errNoObject) || errors.As(err, new(*json.SyntaxError))):
-		t.asLines = true
+	case t.mode == parsing && (errors.Is(err, errNoObject) || errors.As(err, new(*json.SyntaxError))):
+		t.mode = lineByLine
 		f.cfg.Problem(fmt.Errorf("%s: %w; the rest is read line by line", t.Path, err))
 		return unfinished
 	case t.failures == 0:

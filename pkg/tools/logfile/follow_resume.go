@@ -111,8 +111,8 @@ func (t *followed) sample(plain bool) (io.Reader, error) {
 func (f *Follower) optionsFor(t *followed) Options {
 	opts := f.cfg.Options
 	opts.Latest = time.Unix(0, t.Content.Modified)
-	opts.Order, opts.Raw = cmp.Or(opts.Order, t.Order), opts.Raw || t.asLines
-	if t.End == 0 && t.listed && time.Since(t.changed) > time.Minute {
+	opts.Order, opts.Raw = cmp.Or(opts.Order, t.Order), opts.Raw || t.mode == lineByLine
+	if t.End == 0 && t.isListed() && time.Since(t.changed) > time.Minute {
 		// The years and days of an old file are inferred from all of its lines.
 		if file, r, err := OpenEntries(t.Path, opts); err == nil {
 			opts = r.Options()

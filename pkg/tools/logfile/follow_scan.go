@@ -74,14 +74,18 @@ func (f *Follower) locate() (l *listing, unknown []*candidate, settled bool) {
 
 	settled = true
 	for i, t := range f.files {
-		if !t.listed && t.Content.Size > 0 {
+		if !t.isListed() && t.Content.Size > 0 {
 			if taken := f.moveToCopy(t, unknown); taken >= 0 {
 				unknown = slices.Delete(unknown, taken, taken+1)
 			}
 		}
-		t.missing = !t.listed && !l.hides(t.Path)
-		if t.listed {
+		switch {
+		case t.isListed():
 			t.searches = 0
+		case l.hides(t.Path):
+			t.location = unlisted
+		default:
+			t.location = missing
 		}
 		if t.isSought() && t.searches == 0 || filepath.Dir(t.Path) != filepath.Dir(paths[i]) {
 			settled = false
@@ -118,7 +122,9 @@ func (t *followed) setBeginning(c *candidate, since int64, known, firstScan bool
 		old = true
 	}
 
-	t.Skipped = old && c.standing == sibling
+	if old && c.standing == sibling {
+		t.Skipped, t.mode = true, skipping
+	}
 	if old || !known && time.Since(c.Modified) > freshTime {
 		t.Backlog = t.extent()
 	}
@@ -134,13 +140,18 @@ func (f *Follower) match(t *followed, l *listing) {
 		}
 		c, t.ID = nil, fileID{}
 	}
-	if t.listed = c != nil; t.listed || l.hides(t.Path) {
+	if c != nil {
+		t.location = listed
+	} else if t.isListed() {
+		t.location = unlisted
+	}
+	if t.isListed() || l.hides(t.Path) {
 		t.seen = time.Now()
 	}
 	path := t.Path
-	if t.listed {
+	if t.isListed() {
 		t.Path = c.Path
-		if !t.verified || !t.isUnchanged(c.Size, c.Modified) {
+		if !t.isVerified() || !t.isUnchanged(c.Size, c.Modified) {
 			if err := f.reopen(t); errors.Is(err, errMoved) {
 				t.Path = path // The ID may have been reused.
 			} else if err != nil {
@@ -186,7 +197,7 @@ func (f *Follower) add(c *candidate, suspects map[fileID]time.Time) (*followed, 
 		return nil, file.Close()
 	}
 	t := &followed{Position: Position{Log: c.log, Path: c.Path, ID: c.id, Target: targetOf(c.log)}, file: file}
-	t.found, t.listed = now, true
+	t.found, t.location = now, listed
 	f.open++
 	f.observe(t)
 	f.keepBudget(t)
@@ -204,7 +215,7 @@ func (f *Follower) order(from int) {
 	}
 	var rotated, current []*followed
 	for _, t := range f.files {
-		if t.listed && t.Path == t.Log {
+		if t.isListed() && t.Path == t.Log {
 			current = append(current, t)
 		} else {
 			rotated = append(rotated, t)
@@ -221,7 +232,10 @@ func (f *Follower) order(from int) {
 	}
 	newer := map[string]bool{}
 	for _, t := range slices.Backward(f.files) {
-		t.superseded = newer[t.Log]
-		newer[t.Log] = newer[t.Log] || t.listed
+		t.writer = writing
+		if newer[t.Log] {
+			t.writer = movedOn
+		}
+		newer[t.Log] = newer[t.Log] || t.isListed()
 	}
 }

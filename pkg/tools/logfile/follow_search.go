@@ -182,4 +182,6 @@ func (l *listing) search(root string, depth int) {
 const maxSearches = 3
 
 // isSought reports whether the next listing must search for the content.
-func (t *followed) isSought() bool { return t.missing && !t.Skipped && t.searches < maxSearches }
+func (t *followed) isSought() bool {
+	return t.location == missing && !t.Skipped && t.searches < maxSearches
+}

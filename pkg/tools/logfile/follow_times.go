@@ -107,7 +107,7 @@ func rehearse(files []*followed) {
 		left := rehearsalSize - spent[t.Log]
 		spent[t.Log] += t.Content.Size
 		if left > 0 && (!t.Content.Packed || t.Content.Size <= left) {
-			t.rehearsing = true
+			t.mode = rehearsing
 			t.End = max(0, t.Content.Size-left)
 			t.Offset = t.End
 		}
