@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"maps"
 	"path/filepath"
-	"regexp"
-	"slices"
 
 	"logstore/pkg/tools/logfile"
 )
@@ -15,24 +13,6 @@ const serviceLabel = "service_name"
 
 // hostLabel names the machine on which the lines were written.
 const hostLabel = "host"
-
-// nameSuffix matches what follows the name of a program in the name of its log: a date, a number and an extension.
-var nameSuffix = regexp.MustCompile(
-	`(?i)([._-](\d{4}-\d\d-\d\d[\d._T-]*|\d{8}[\d._-]*)|\.\d+)?(\.(log|txt|out|jsonl?|ndjson|csv|tsv))*$`)
-
-// serviceOf returns the service of a file's lines: the name of the file without rotation and extension. A file that is
-// named by a number or a date alone, as the kubelet's 0.log is, gets the name of its directory.
-func serviceOf(path string) string {
-	dir, file := filepath.Split(logfile.LogName(path))
-	name := nameSuffix.ReplaceAllString(file, "")
-	if !slices.ContainsFunc([]rune(name), func(c rune) bool { return c > '9' && c != '_' }) && len(dir) > 1 {
-		return filepath.Base(dir)
-	}
-	if name == "" {
-		return file
-	}
-	return name
-}
 
 // labelsOf returns the labels of a log's stream: those of -label, or else the path of the log and a service that is
 // named after it. The host and the names of a container are added in both cases.
@@ -48,6 +28,7 @@ func (p *pusher) labelsOf(log string) map[string]string {
 	service := serviceOf(log)
 	if c, ok := logfile.ContainerOf(log); ok {
 		labels["namespace"], labels["pod"], labels["container"] = c.Namespace, c.Pod, c.Name
+		service = c.Name
 	} else if c, err := logfile.DockerContainerOf(log); c != nil {
 		if err != nil {
 			p.io.Notef("%v", err)

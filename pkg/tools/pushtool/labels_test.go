@@ -1,6 +1,7 @@
 package pushtool
 
 import (
+	"path/filepath"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -11,14 +12,30 @@ import (
 
 func TestServiceOfFile(t *testing.T) {
 	for path, want := range map[string]string{
-		"/var/log/dpkg.log.2.gz":        "dpkg",
-		"/var/log/syslog":               "syslog",
-		"/srv/shop-2025-03-14.1.log":    "shop",
-		"/srv/postgresql-15-main.log":   "postgresql-15-main",
-		"/var/log/pods/p/shop/0.log":    "shop",
-		"/var/log/shop/2025-03-14.json": "shop",
+		"/var/log/dpkg.log.2.gz":                   "dpkg",
+		"/var/log/syslog":                          "syslog",
+		"/srv/shop-2025-03-14.1.log":               "shop",
+		"/srv/postgresql-15-main.log":              "postgresql-15-main",
+		"/var/log/pods/p/shop/0.log":               "shop",
+		"/var/log/shop/2025-03-14.json":            "shop",
+		"/srv/shop/logs/2025-03-14.log":            "shop",
+		"/srv/10.0.0.1/2025-03-14.log":             "10.0.0.1",
+		"/var/log/nginx/error.log.1":               "nginx",
+		"/var/log/httpd/ssl_access_log":            "httpd",
+		"/srv/shop/releases/17/log/production.log": "shop",
+		"/var/www/shop/app/logs/Error.log":         "shop",
+		"/app/logs/error.log":                      "app",
+		"/srv/shop/app/app.log":                    "shop",
+		"/var/log/shop/orders.log":                 "orders",
+		"/var/log/shop/app-1.log":                  "app-1",
+		"/var/log/audit/audit.log":                 "audit",
+		"/var/log/debug":                           "debug",
+		"/host/var/log/error.log":                  "error",
+		"/home/ann/app.log":                        "app",
+		"/app.log":                                 "app",
+		filepath.Join(t.TempDir(), "app.log"):      "app",
 	} {
-		assert.Equal(t, want, serviceOf(path), path)
+		t.Run(want, func(t *testing.T) { assert.Equal(t, want, serviceOf(path), path) })
 	}
 }
 
