@@ -26,6 +26,10 @@ type election struct {
 	indented int
 	// numberLabels counts the words before bare numbers.
 	numberLabels map[string]int
+	// columns counts the bare numbers that fill a column and are too precise to be seconds.
+	columns map[layout]int
+	// namesTimeColumn is set if the first voter may be a header with a column of times.
+	namesTimeColumn bool
 	// firstVoter has the number of the first voter for each layout of a written date.
 	firstVoter map[layout]int
 	// sentences counts the votes of dates that end a sentence, and startMarker is set if a marker says "start".
@@ -52,6 +56,7 @@ func newElection(sample [][]byte, opts *Options) *election {
 		newest:       max(opts.Latest.UnixNano(), time.Now().UnixNano()) + int64(24*time.Hour),
 		votes:        map[layout]int{},
 		firstVoter:   map[layout]int{},
+		columns:      map[layout]int{},
 		sentences:    map[layout]int{},
 		numberLabels: map[string]int{},
 	}
@@ -75,6 +80,9 @@ func (e *election) vote(line []byte) {
 		e.indented++
 	}
 	e.voters++
+	if e.voters == 1 && !bytes.ContainsAny(line, "0123456789") {
+		e.namesTimeColumn = timeName.Match(bytes.ToLower(line))
+	}
 	if line[0] == ' ' {
 		e.padded++
 	}
@@ -140,6 +148,10 @@ func (e *election) voteForNumber(line []byte, date *logline.Stamp, dateStart int
 			e.votes[position]++
 			return true
 		}
+		if column, ok := columnAround(line, from, to); ok && to-from >= millisecondDigits {
+			position = column
+			e.columns[column]++
+		}
 		position.kind = bareNumber
 		e.votes[position]++
 		if words := bytes.FieldsFunc(line[:from], isNoLetter); len(words) > 0 {
@@ -148,6 +160,20 @@ func (e *election) voteForNumber(line []byte, date *logline.Stamp, dateStart int
 		break
 	}
 	return false
+}
+
+// millisecondDigits is the length of a time in milliseconds since 1970.
+const millisecondDigits = 13
+
+// columnAround returns the layout of the number line[from:to], if it fills a column other than the first.
+func columnAround(line []byte, from, to int) (layout, bool) {
+	before, after := bytes.TrimRight(line[:from], ` "`), bytes.TrimLeft(line[to:], ` "`)
+	if len(before) == 0 {
+		return layout{}, false
+	}
+	sep := before[len(before)-1]
+	fills := strings.IndexByte("|,;\t", sep) >= 0 && (len(after) == 0 || after[0] == sep)
+	return layout{place: atField, sep: sep, count: bytes.Count(before, []byte{sep}), kind: bareNumber}, fills
 }
 
 // sameInstant reports whether a written time without a zone is a time since 1970 in any zone. The number then tells the
@@ -194,7 +220,13 @@ func (e *election) mostlyDated() bool { return e.dated > 0 && e.dated*5 >= e.vot
 // more lines must agree.
 func (e *election) enough(l layout) bool {
 	n, first := e.votes[l], e.firstVoter[l]
+	rows := e.voters
+	if e.namesTimeColumn {
+		rows--
+	}
 	switch {
+	case e.columns[l] > 0 && e.columns[l]*10 >= rows*9:
+		return true // The word before the number is in another column, and does not say what the number is.
 	case l.kind == bareNumber && l.place != atStart:
 		for label, count := range e.numberLabels {
 			if count*10 >= n*9 && !namesTime(label) {

@@ -6,24 +6,7 @@ import (
 	"errors"
 	"io"
 	"strconv"
-
-	"logstore/pkg/format/logline"
-	"logstore/pkg/model"
 )
-
-// journalFields are the fields of the journal that become metadata, and the names of the metadata.
-var journalFields = map[string]string{
-	"_HOSTNAME": "hostname", "_SYSTEMD_UNIT": "unit", "SYSLOG_IDENTIFIER": "identifier", "_PID": "pid", "PRIORITY": "level",
-}
-
-func journalPair(name, value string) model.Pair {
-	if name == "level" {
-		if n, err := strconv.Atoi(value); err == nil && logline.LevelOfSeverity(n) != logline.NoLevel {
-			value = logline.LevelOfSeverity(n).String()
-		}
-	}
-	return model.Pair{Name: name, Value: value}
-}
 
 // journalValue reads a binary value. A follower cannot stop at a value that is longer than maxLine, such as a core
 // dump, so it keeps the beginning.
@@ -50,6 +33,7 @@ func (r *Reader) journalValue(size uint64) ([]byte, error) {
 // ends or control codes has its name alone on a line, then its length in eight bytes.
 func (r *Reader) nextOfJournal() (Entry, error) {
 	var e Entry
+	fields := journalEntry{}
 	found := false
 	for {
 		line, err := r.lines.wait()
@@ -65,9 +49,10 @@ func (r *Reader) nextOfJournal() (Entry, error) {
 			}
 			if e.Text == nil {
 				e, found = Entry{}, false // skip an entry without a message
+				clear(fields)
 				continue
 			}
-			e.End = r.lines.offset
+			e.End, e.Metadata = r.lines.offset, fields.metadata(e.Text)
 			return e, nil
 		}
 		if !found {
@@ -98,9 +83,7 @@ func (r *Reader) nextOfJournal() (Entry, error) {
 				e.Time, r.last = n*1000, n*1000
 			}
 		default:
-			if name, ok := journalFields[field]; ok {
-				e.Metadata = append(e.Metadata, journalPair(name, string(value)))
-			}
+			fields.add(field, value)
 		}
 	}
 }

@@ -125,6 +125,7 @@ const (
 	formatJournal
 	formatSlowLog
 	formatCMTrace
+	formatW3C
 )
 
 // sampleSize is the size of the sample in which the format is detected.
@@ -244,6 +245,8 @@ func (r *Reader) sampleStamp(line []byte, s *logline.Stamp) bool {
 		return slowLogStamp(line, s)
 	case r.format == formatCMTrace:
 		return cmTraceStamp(line, s)
+	case r.format == formatW3C:
+		return w3cDateStamp(line, s)
 	case hasPrefix(line, "{") && r.objectStamp(line, s):
 		return true
 	}
@@ -339,6 +342,9 @@ func formatOf(sample []byte, lines [][]byte) format {
 	if first, _, _ := bytes.Cut(sample[start:], []byte{'\n'}); isCMTrace(first) {
 		return formatCMTrace
 	}
+	if isW3CWithoutDates(lines) {
+		return formatW3C
+	}
 	if isSlowLog(lines) {
 		return formatSlowLog
 	}
@@ -428,10 +434,9 @@ func (e *Entry) unwrap(object []byte) (ok, docker bool) {
 		return false, false // fast path: most objects need no second scan
 	}
 	var log, stream, message, at json.RawMessage
-	var meta []model.Pair
 	others := false
 	jsonscan.Each(object, func(name, value []byte) bool {
-		switch key := string(name); key {
+		switch string(name) {
 		case "log":
 			log = value
 		case "stream":
@@ -443,11 +448,6 @@ func (e *Entry) unwrap(object []byte) (ok, docker bool) {
 			at = value
 		default:
 			others = true
-			if name, ok := journalFields[key]; ok {
-				if text, ok := jsonText(value); ok {
-					meta = append(meta, journalPair(name, string(text)))
-				}
-			}
 		}
 		return true
 	})
@@ -459,7 +459,14 @@ func (e *Entry) unwrap(object []byte) (ok, docker bool) {
 		return ok, true
 	case message != nil && at != nil:
 		text, ok := jsonText(message)
-		e.Text, e.Metadata = bytes.Clone(text), meta
+		fields := journalEntry{}
+		jsonscan.Each(object, func(name, value []byte) bool {
+			if key := string(name); key != "MESSAGE" {
+				fields.addJSON(key, value)
+			}
+			return true
+		})
+		e.Text, e.Metadata = bytes.Clone(text), fields.metadata(text)
 		return ok, false
 	}
 	return false, false

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"strings"
 	"time"
 
 	"logstore/pkg/format/logline"
@@ -90,9 +91,16 @@ func (r *Reader) parseLine(line []byte) (Entry, lineRole) {
 		role = r.slowLogLine(line)
 	case r.format == formatCMTrace:
 		role = r.cmTraceLine(line)
+	case r.format == formatW3C:
+		role = r.w3cLine(line)
+	case r.isInObject() && beginsInsideJSON(line):
+		role = continuingLine
 	case line[0] == '{' && (r.format == formatObjects || r.isOwnObject(line)):
 		if e, role, ok := r.object(line); ok {
 			return e, role
+		}
+		if r.objectStamp(line, &s) { // The object goes on in the next line, or is cut short.
+			r.last, role = r.clock.timestamp(&s), timedLine
 		}
 	case r.format == formatCRI:
 		if c, ok := cutCRI(line); ok && s.Scan(c.time, r.order) > 0 {
@@ -200,19 +208,34 @@ func (r *Reader) appendToPending(e *Entry, role lineRole) bool {
 	r.guesses.Joined++
 	p.Text = append(p.Text, e.Text...)
 	p.End = e.End
-	if r.format == formatObjects && e.Text[0] == '}' {
+	// Each attempt scans the whole entry, so a long one is tried only at a brace that is not indented.
+	mayClose := len(p.Text) < 16<<10 && bytes.HasSuffix(bytes.TrimSpace(e.Text), []byte{'}'})
+	if r.isInObject() && (mayClose || e.Text[0] == '}') {
 		r.closeObject()
 	}
 	return true
 }
 
+// isInObject reports whether the pending entry is a JSON object that has not ended.
+func (r *Reader) isInObject() bool {
+	return r.format == formatObjects && !r.sealed && hasPrefix(r.pending.Text, "{")
+}
+
+// beginsInsideJSON reports whether a line begins as only the later lines of a JSON object do.
+func beginsInsideJSON(line []byte) bool {
+	line = bytes.TrimSpace(line)
+	return len(line) > 0 && strings.IndexByte(`",}]`, line[0]) >= 0
+}
+
 // closeObject reads the pending entry as an object, if it is a JSON object of several lines.
 func (r *Reader) closeObject() {
 	var line bytes.Buffer
-	if r.pending.Text[0] != '{' || json.Compact(&line, r.pending.Text) != nil {
+	if json.Compact(&line, r.pending.Text) != nil {
 		return
 	}
-	r.guesses.Untimed = max(0, r.guesses.Untimed-1) // Its first line was counted.
+	if r.pending.borrowed {
+		r.guesses.Untimed = max(0, r.guesses.Untimed-1) // Its first line was counted.
+	}
 	e, _, _ := r.object(line.Bytes())
 	e.Line, e.begin, e.End = r.pending.Line, r.pending.begin, r.pending.End
 	r.pending, r.sealed = e, true

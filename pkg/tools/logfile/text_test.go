@@ -303,3 +303,32 @@ func TestHoles(t *testing.T) {
 	many := strings.Repeat(line, 50)
 	require.Equal(t, entries(t, many+line, Options{}), entries(t, many+hole+line, Options{}))
 }
+
+func TestTimesThatTheFileHas(t *testing.T) {
+	t.Run("day of a W3C log", func(t *testing.T) {
+		checkText(t, "23:59:00 #Version: 1.0", "23:59:00 #Date: 2025-03-14 23:59:00", "23:59:00 #Fields: c-ip time",
+			"23:59:01 ::1 23:59:01", "2025-03-15T00:00:02.5Z ::1 00:00:02.5",
+			"2025-03-18T10:00:00Z #Date: 18-Mar-2025 10:00:00", "2025-03-18T10:00:00Z #Fields: time c-ip",
+			"2025-03-18T10:01:00Z 10:01 ::1")
+	})
+	t.Run("milliseconds in a column", func(t *testing.T) {
+		checkText(t, "08:15:01 ann | Login | 1741940101000 | ok", "08:15:02 bo b | Login | 1741940102000 | ok")
+		checkText(t, "08:15:01 user|time", "08:15:01 ann|1741940101000", "08:15:02 ann|1741940102000")
+		checkText(t, "08:15:01 a,in,1741940101000", "08:15:02 b,in,1741940102000")
+		checkText(t, "- user|order", "- ann|1741940101000", "- ann|1741940102000")
+		checkText(t, "- a | order 1741940101000 | ok", "- b | order 1741940102000 | ok")
+	})
+
+	const first, at = `{"time":"2025-03-14T08:15:01Z"}`, `"time":"2025-03-14T09:15:02Z"`
+	for name, object := range map[string]string{
+		"time in the first line of an object": "{" + at + ",\n" + `"msg":"a"}`,
+		"time in the last line of an object":  `{"a":{"b":1}` + "\n," + at + "}",
+		"object that is cut short":            "{" + at + `,"msg":"a`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			got := entries(t, first+"\n"+object+"\n"+first+"\n", Options{})
+			require.Len(t, got, 3)
+			require.Equal(t, "2025-03-14T09:15:02Z "+strings.ReplaceAll(object, "\n", ""), got[1])
+		})
+	}
+}
