@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 )
@@ -34,15 +33,20 @@ func isDockerLog(path string) bool {
 	return isDockerID(id) && strings.HasPrefix(filepath.Base(path), id+dockerLogSuffix)
 }
 
-// isDockerState reports whether an absolute path lies in the directory of a container, and is not its log.
-func isDockerState(path string) bool {
-	for dir := filepath.Dir(path); dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+// containerDirectory returns the directory of a container that is an absolute path or lies above it, or "".
+func containerDirectory(path string) string {
+	for dir := path; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
 		if isDockerID(filepath.Base(dir)) &&
 			(filepath.Base(filepath.Dir(dir)) == "containers" || isFile(filepath.Join(dir, dockerConfig))) {
-			return !isDockerLog(path)
+			return dir
 		}
 	}
-	return false
+	return ""
+}
+
+// isDockerState reports whether an absolute path lies in the directory of a container, and is not its log.
+func isDockerState(path string) bool {
+	return containerDirectory(filepath.Dir(path)) != "" && !isDockerLog(path)
 }
 
 // DockerContainerOf returns the container whose log has an absolute path, or nil for another file. If the container's
@@ -52,8 +56,10 @@ func DockerContainerOf(path string) (*DockerContainer, error) {
 	if !isDockerLog(path) {
 		return nil, nil
 	}
+	return readDockerContainer(filepath.Dir(path))
+}
 
-	dir := filepath.Dir(path)
+func readDockerContainer(dir string) (*DockerContainer, error) {
 	shortID := filepath.Base(dir)[:12]
 	var saved struct {
 		Name   string
@@ -62,11 +68,7 @@ func DockerContainerOf(path string) (*DockerContainer, error) {
 			Labels map[string]string
 		}
 	}
-	text, err := os.ReadFile(filepath.Join(dir, dockerConfig)) //nolint:gosec // The user names the directory.
-	if err == nil {
-		err = json.Unmarshal(text, &saved)
-	}
-	if err != nil {
+	if err := readJSON(filepath.Join(dir, dockerConfig), &saved); err != nil {
 		return &DockerContainer{Name: shortID}, fmt.Errorf("cannot read the name of container %s: %w", shortID, err)
 	}
 	return &DockerContainer{
@@ -75,4 +77,61 @@ func DockerContainerOf(path string) (*DockerContainer, error) {
 		ComposeProject: saved.Config.Labels["com.docker.compose.project"],
 		ComposeService: saved.Config.Labels["com.docker.compose.service"],
 	}, nil
+}
+
+func readJSON(path string, into any) error {
+	file, _, err := openChecked(path, noWait, nil)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	if info, err := file.Stat(); err != nil || !info.Mode().IsRegular() {
+		return cmp.Or(err, fmt.Errorf("%s is no regular file", path))
+	}
+	return json.NewDecoder(file).Decode(into)
+}
+
+// hasDockerStopped reports whether a path is the log of a container that does not run.
+func hasDockerStopped(log string) bool {
+	var saved struct{ State struct{ Running bool } }
+	saved.State.Running = true
+	return isDockerLog(log) && readJSON(filepath.Join(filepath.Dir(log), dockerConfig), &saved) == nil &&
+		!saved.State.Running
+}
+
+// JournalDriver is the logging driver of Docker that writes to the journal.
+const JournalDriver = "journald"
+
+// LogDriverError names a container whose logging driver writes no file that can be read.
+type LogDriverError struct {
+	Container string
+	Driver    string
+}
+
+// Error implements error.
+func (e *LogDriverError) Error() string {
+	advice := "create it with --log-driver=json-file"
+	if e.Driver == JournalDriver {
+		advice = "use -follow -journal"
+	}
+	return fmt.Sprintf("container %s: it has the logging driver %q: to ship its log, %s", e.Container, e.Driver, advice)
+}
+
+// reportLogDriver reports a LogDriverError if a path belongs to such a container, and the user has not excluded it.
+func reportLogDriver(path string, exclude Exclusions, report func(error)) {
+	dir := containerDirectory(absolute(path))
+	if dir == "" || exclude.hasDirectory(dir) || isFile(filepath.Join(dir, filepath.Base(dir)+dockerLogSuffix)) {
+		return
+	}
+
+	var saved struct{ LogConfig struct{ Type string } }
+	_ = readJSON(filepath.Join(dir, "hostconfig.json"), &saved) // The container may be in the making.
+	driver := saved.LogConfig.Type
+	if driver == "" && isFile(filepath.Join(dir, "local-logs", "container.log")) {
+		driver = "local"
+	}
+	if driver != "" && driver != "json-file" {
+		container, _ := readDockerContainer(dir) // Its short ID will do.
+		report(&LogDriverError{Container: container.Name, Driver: driver})
+	}
 }

@@ -32,20 +32,8 @@ type Found struct {
 // Find returns the files for the arguments: files, directories with everything below them, and patterns that the
 // shell did not expand. skip is called with the errors of what cannot be read below a directory.
 func Find(args []string, exclude Exclusions, skip func(error)) ([]Found, error) {
-	var out []Found
-	seen := map[fileID]bool{}
-	add := func(path string, named bool) error {
-		if exclude.hasFile(path) {
-			return nil
-		}
-		found, err := statFile(path)
-		if err != nil || seen[found.id] || found.Pipe && !named {
-			return err
-		}
-		seen[found.id], found.Named = found.id != fileID{}, named
-		out = append(out, found)
-		return nil
-	}
+	f := newFinder(args, exclude, skip)
+	add, skip := f.add, f.skip
 	for _, arg := range args {
 		info, err := os.Stat(arg)
 		if errors.Is(err, fs.ErrNotExist) {
@@ -74,7 +62,7 @@ func Find(args []string, exclude Exclusions, skip func(error)) ([]Found, error) 
 			return nil, err
 		}
 	}
-	return out, nil
+	return f.files, nil
 }
 
 func statFile(path string) (Found, error) {
@@ -116,11 +104,15 @@ func findBelow(root string, exclude Exclusions, add func(string, bool) error, sk
 			}
 			return nil
 		case entry.IsDir() && exclude.hasDirectory(path):
+			if path == root {
+				reportLogDriver(path, exclude, skip)
+			}
 			return fs.SkipDir
 		case entry.IsDir():
+			reportLogDriver(path, exclude, skip)
 			return nil
 		}
-		if err := add(path, false); err != nil && !errors.Is(err, fs.ErrNotExist) { // a broken link
+		if err := add(path, false); err != nil && !errors.Is(err, fs.ErrNotExist) { // It was removed during the walk.
 			skip(err)
 		}
 		return nil

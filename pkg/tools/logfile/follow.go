@@ -35,6 +35,8 @@ type Position struct {
 	Content fingerprint `json:"content"`
 	// Target is where the links in Log led when the file was found, if there are any.
 	Target string `json:"target,omitempty"`
+	// LinkOwners has the other users whose links led to the file. The slice is immutable.
+	LinkOwners *[]uint32 `json:"link_owners,omitempty"`
 	// End is the end of the last entry that was taken, as an offset in the decoded text. Reading resumes at Offset,
 	// which is before End while a line of a container lacks its last part.
 	End    int64 `json:"end"`
@@ -115,6 +117,7 @@ func NewFollower(cfg FollowConfig) *Follower {
 		if p.Serial == 0 {
 			p.upgrade()
 		}
+		p.updateLinkOwners()
 		if !cfg.Exclude.hasFile(p.Log) {
 			f.files = append(f.files, restored(p))
 			f.serial = max(f.serial, p.Serial)
@@ -236,9 +239,9 @@ func (f *Follower) lose(t *followed) {
 // errMoved is returned if a path names another file than at the last scan.
 var errMoved = errors.New("the file was moved")
 
-// openFile opens a path, which must name the file with an ID.
-func openFile(path string, id fileID) (*os.File, os.FileInfo, error) {
-	file, err := os.Open(path) //nolint:gosec // The user names it.
+// openFile opens a path, which must name the file with an ID. The readers must be able to read the file.
+func openFile(path string, id fileID, readers []uint32) (*os.File, os.FileInfo, error) {
+	file, _, err := openChecked(path, noWait, readers)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, nil, errMoved
 	} else if err != nil {
@@ -260,7 +263,7 @@ func (f *Follower) reopen(t *followed) error {
 	if t.file != nil {
 		return nil
 	}
-	file, _, err := openFile(t.Path, t.ID)
+	file, _, err := openFile(t.Path, t.ID, t.linkOwners())
 	if err == nil {
 		t.file = file
 		f.open++

@@ -127,7 +127,7 @@ func (f *Follower) moveToCopy(t *followed, candidates []*candidate) int {
 		return -1
 	}
 	c := candidates[best]
-	file, info, err := openFile(c.Path, c.id)
+	file, info, err := openFile(c.Path, c.id, t.linkOwners())
 	if err != nil {
 		return best // The next scan finds it again.
 	}
@@ -158,7 +158,7 @@ const (
 )
 
 func (t *followed) compare(c *candidate) int {
-	file, _, err := openFile(c.Path, c.id)
+	file, _, err := openFile(c.Path, c.id, t.linkOwners())
 	if err != nil {
 		return noMatch
 	}

@@ -102,7 +102,7 @@ func (f *Follower) list() *listing {
 		}
 		for _, one := range found {
 			if one.link {
-				one.Path = podFileOf(one.Path)
+				one.Path = resolvePodLink(one.Path)
 			}
 			if !one.Pipe && l.files[one.id] == nil && !f.cfg.Ignore(one.Path) {
 				l.files[one.id] = &candidate{Found: one}
@@ -134,7 +134,11 @@ func (l *listing) add(path string, why standing) {
 		return
 	}
 	l.paths[path] = true
-	if found, err := statFile(path); err == nil && !found.Pipe && l.files[found.id] == nil {
+	found, err := statFile(path)
+	if err != nil || found.Pipe || l.files[found.id] != nil {
+		return
+	}
+	if !found.link || checkLinks(path) == nil {
 		l.files[found.id] = &candidate{Found: found, standing: why}
 	}
 }

@@ -8,6 +8,13 @@ import (
 // lastPartTime is how long the first parts of a line at the end of a rotated file wait for the log's next file.
 const lastPartTime = 15 * time.Second
 
+// lastWordsTime is how long the first parts of a line wait in a file that does not grow. A runtime writes output
+// without a line feed as such a part, and the kubelet's files do not show that a container has ended for good.
+const lastWordsTime = 30 * time.Second
+
+// hasContainerExited reports whether a path is the log of a container that is known to have ended.
+func hasContainerExited(log string) bool { return hasLaterRun(log) || hasDockerStopped(log) }
+
 // carriedPart is the beginning of a container's line that the next file of the log continues.
 type carriedPart struct {
 	Time   int64  `json:"time"`

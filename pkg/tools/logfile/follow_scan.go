@@ -151,6 +151,9 @@ func (f *Follower) match(t *followed, l *listing) {
 	path := t.Path
 	if t.isListed() {
 		t.Path = c.Path
+		if c.standing == named && c.Path == t.Target {
+			t.LinkOwners = nil // A path names the file itself.
+		}
 		if !t.isVerified() || !t.isUnchanged(c.Size, c.Modified) {
 			if err := f.reopen(t); errors.Is(err, errMoved) {
 				t.Path = path // The ID may have been reused.
@@ -169,7 +172,8 @@ func (f *Follower) match(t *followed, l *listing) {
 
 // add follows a file as a new content, which it returns. It returns nil for a copy.
 func (f *Follower) add(c *candidate, suspects map[fileID]time.Time) (*followed, error) {
-	file, info, err := openFile(c.Path, c.id)
+	position := f.newPosition(c)
+	file, info, err := openFile(c.Path, c.id, position.linkOwners())
 	if err != nil {
 		return nil, err
 	}
@@ -196,7 +200,7 @@ func (f *Follower) add(c *candidate, suspects map[fileID]time.Time) (*followed, 
 		suspects[c.id] = since
 		return nil, file.Close()
 	}
-	t := &followed{Position: Position{Log: c.log, Path: c.Path, ID: c.id, Target: targetOf(c.log)}, file: file}
+	t := &followed{Position: position, file: file}
 	t.found, t.location = now, listed
 	f.open++
 	f.observe(t)
@@ -235,6 +239,8 @@ func (f *Follower) order(from int) {
 		t.writer = writing
 		if newer[t.Log] {
 			t.writer = movedOn
+		} else if t.isCaughtUp() && !t.Drained && hasContainerExited(t.Log) {
+			t.writer = exited
 		}
 		newer[t.Log] = newer[t.Log] || t.isListed()
 	}

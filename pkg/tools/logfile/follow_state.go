@@ -70,6 +70,8 @@ const (
 	writing writerState = iota
 	// movedOn has a newer file of the same log, which may continue a line.
 	movedOn
+	// exited is the log of a container that has ended.
+	exited
 )
 
 // progress says how far the reader is. New bytes lead back to behind.
@@ -137,5 +139,5 @@ func (t *followed) hasEnded() bool {
 	case t.writer != writing || !t.isListed():
 		return idle >= settleTime
 	}
-	return false
+	return t.progress == awaitingPart && idle >= lastWordsTime
 }

@@ -22,7 +22,7 @@ type File struct {
 
 // Open opens a file and decompresses gzip, zstd, bzip2, xz and lz4, whatever its name.
 func Open(path string) (*File, error) {
-	f, err := os.Open(path) //nolint:gosec // the user names it
+	f, _, err := openChecked(path, os.O_RDONLY, nil)
 	if err != nil {
 		return nil, err
 	}

@@ -36,6 +36,7 @@ func namesPath(patterns []string, file string) bool {
 // files that the walk of a directory finds: it enters neither hidden directories nor links.
 func glob(pattern string, exclude Exclusions, skip func(error)) ([]string, error) {
 	paths, err := filepath.Glob(pattern)
+	reportUnmatched(pattern, exclude, skip)
 	before, _, deep := strings.Cut(pattern, anyLevels)
 	if err != nil || !deep {
 		return paths, err

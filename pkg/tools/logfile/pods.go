@@ -1,9 +1,14 @@
 package logfile
 
 import (
+	"cmp"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
+	"strconv"
+	"strings"
 )
 
 // Container names a container of Kubernetes.
@@ -38,4 +43,32 @@ func podFileOf(path string) string {
 		}
 	}
 	return path
+}
+
+// resolvePodLink is podFileOf for a file that is to be read. The link of another user stays in the path, so that it is
+// checked whenever the file is opened.
+func resolvePodLink(path string) string {
+	if target := podFileOf(path); target != path {
+		way, err := traceLinks(path)
+		if err == nil && len(way.owners) == 0 && way.target == cmp.Or(targetOf(target), target) {
+			return target
+		}
+	}
+	return path
+}
+
+// hasLaterRun reports whether a path is the log of a pod's container that has been restarted since. The kubelet names
+// each log after the number of restarts.
+func hasLaterRun(log string) bool {
+	if !podFile.MatchString(filepath.ToSlash(log)) {
+		return false
+	}
+	restarts := func(name string) int {
+		number, _, _ := strings.Cut(name, ".")
+		n, _ := strconv.Atoi(number) // Another file is no later run.
+		return n
+	}
+	own := restarts(filepath.Base(log))
+	entries, _ := os.ReadDir(filepath.Dir(log)) // A scan reports a directory that cannot be listed.
+	return slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return restarts(e.Name()) > own })
 }

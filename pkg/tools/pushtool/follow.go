@@ -236,6 +236,10 @@ func (s *shipper) load() (*positions, error) {
 }
 
 func (s *shipper) tellProblem(err error) {
+	var container *logfile.LogDriverError
+	if errors.As(err, &container) && container.Driver == logfile.JournalDriver && s.flags.journal {
+		return // Its lines come from the journal.
+	}
 	if errors.Is(err, logfile.ErrDateOrder) {
 		err = fmt.Errorf("%w: say -date-order=dmy or -date-order=mdy", err)
 	}
