@@ -26,7 +26,7 @@ const zipMagic = "PK\x03\x04"
 // notText are file types that are often found among logs, by their magic bytes, with advice.
 var notText = []struct{ magic, advice string }{
 	{zipMagic, "it is a ZIP archive: unpack it first"},
-	{"LPKSHHRH", "it is a journal of systemd: journalctl --file=FILE -o export | logstore push -input=log"},
+	{journalMagic, "it is a journal of systemd: journalctl --file=FILE -o export | logstore push -input=log"},
 	{"7z\xbc\xaf\x27\x1c", "it is a 7-Zip archive: unpack it first"},
 	{"ElfFile\x00", "it is an event log of Windows: save it as CSV or text first"},
 	{"LZIP\x01", "it is packed with lzip: unpack it first"},

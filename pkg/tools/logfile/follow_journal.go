@@ -1,17 +1,12 @@
 package logfile
 
 import (
-	"bytes"
-	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"io"
+	"maps"
 	"os"
 	"os/exec"
 	"time"
-
-	"logstore/internal/backoff"
 )
 
 // JournalLog is the Log of the journal's entries. The Log of a file is an absolute path.
@@ -21,24 +16,46 @@ const JournalLog = "journal"
 type JournalPosition struct {
 	// Directory has the files of the journal. It is empty for the journal of the machine.
 	Directory string `json:"directory,omitempty"`
-	// Cursor names the last entry that was taken.
+	// Files has a position for the ID of each file.
+	Files map[string]JournalFilePosition `json:"files,omitempty"`
+	// Cursor names the newest entry that was taken. It is the position if there are no Files, and for release 0.6.
 	Cursor string `json:"cursor,omitempty"`
 	// Since is when the journal was first followed, in nanoseconds since 1970.
 	Since int64 `json:"since"`
 	Ties  Ties  `json:"ties,omitzero"`
 }
 
-// JournalFollower reads the entries of systemd's journal from journalctl, each entry once. Run may be concurrent with
-// the other methods. While no entries are taken, journalctl waits at its pipe and the entries stay in the journal.
+// JournalFilePosition says how far one file of the journal has been read.
+type JournalFilePosition struct {
+	// Number, Time and Tie are those of the last entry that was taken.
+	Number uint64 `json:"number"`
+	Time   int64  `json:"time,omitempty"`
+	Tie    int64  `json:"tie,omitempty"`
+	// Backlog is the number of the last entry that was written before the journal was followed.
+	Backlog uint64 `json:"backlog,omitempty"`
+}
+
+// JournalFollower reads the entries of systemd's journal, each entry once. Run may be concurrent with the other
+// methods. While no entries are taken, journalctl waits at its pipe and the entries stay in the journal.
+//
+// journalctl --follow has one position for all files, and passes over each entry that sorts before it: those of a host
+// whose clock or upload is behind. So each file has a position of its own, and journalctl runs for a file that has
+// grown (see journalScanner).
 type JournalFollower struct {
-	program string
-	start   JournalPosition
-	problem func(error)
-	entries chan Entry
+	scanner *journalScanner
+	updates chan journalUpdate
 
 	position JournalPosition
-	// head is the entry that Read has passed last, if it is not taken yet.
-	head *Entry
+	// head is the update whose entry Read has passed last, if that entry is not taken yet.
+	head *journalUpdate
+}
+
+// journalUpdate is a change of the position, which may depend on an entry being taken.
+type journalUpdate struct {
+	entry *FollowedEntry
+	// files has the new positions, and forgotten the IDs of the files that have gone.
+	files     map[string]JournalFilePosition
+	forgotten []string
 }
 
 // NewJournalFollower returns a follower of the entries after a position. problem is called by Run with the messages
@@ -52,109 +69,29 @@ func NewJournalFollower(from JournalPosition, problem func(error)) (*JournalFoll
 		return nil, fmt.Errorf("cannot follow the journal: %w", err)
 	}
 
-	from.Since = cmp.Or(from.Since, time.Now().UnixNano())
-	return &JournalFollower{
-		program:  program,
-		start:    from,
-		problem:  problem,
-		entries:  make(chan Entry, 256),
-		position: from,
-	}, nil
+	updates := make(chan journalUpdate, 256)
+	scanner := newJournalScanner(journalctl(program), from, updates, problem)
+	from.Since = scanner.start.Since
+	from.Files = maps.Clone(scanner.files)
+	return &JournalFollower{scanner: scanner, updates: updates, position: from}, nil
 }
 
 // Position returns the position after the entries that have been taken.
-func (j *JournalFollower) Position() JournalPosition { return j.position }
-
-// Run runs journalctl until ctx ends, and starts it again whenever it ends.
-func (j *JournalFollower) Run(ctx context.Context) {
-	cursor := j.start.Cursor
-	for failures := 0; ctx.Err() == nil; failures++ {
-		last, err := j.runOnce(ctx, cursor)
-		if ctx.Err() != nil {
-			return
-		}
-		if last != cursor {
-			cursor = last
-			failures = 0
-		}
-		j.problem(fmt.Errorf("journalctl has ended, and is started again: %w", err))
-		_ = backoff.Sleep(ctx, backoff.Exponential(time.Second, time.Minute, failures)) // The loop sees the end of ctx.
-	}
+func (j *JournalFollower) Position() JournalPosition {
+	position := j.position
+	position.Files = maps.Clone(position.Files)
+	return position
 }
 
-// runOnce queues the entries after a cursor until journalctl ends. It returns the cursor of the last queued entry.
-func (j *JournalFollower) runOnce(ctx context.Context, cursor string) (string, error) {
-	// Without --merge, --follow keeps to the last boot, even after a cursor. --after-cursor would skip an entry if the
-	// entry of the cursor has been removed.
-	args := []string{"--follow", "--no-tail", "--merge", "--all", "--output=export"}
-	if cursor != "" {
-		args = append(args, "--cursor="+cursor)
-	}
-	if j.start.Directory != "" {
-		args = append(args, "--directory="+j.start.Directory)
-	}
-
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	cmd := exec.CommandContext(ctx, j.program, args...) //nolint:gosec // Each value is a part of one option.
-	cmd.Stderr = journalMessages(j.problem)
-	cmd.WaitDelay = time.Second
-	out, err := cmd.StdoutPipe()
-	if err == nil {
-		err = cmd.Start()
-	}
-	if err != nil {
-		return cursor, err
-	}
-	context.AfterFunc(ctx, func() { _ = out.Close() }) // A child of a wrapper may keep the pipe open.
-
-	cursor, err = j.queue(ctx, out, cursor)
-	if !errors.Is(err, io.ErrUnexpectedEOF) {
-		cancel()
-		_ = cmd.Wait() // It was killed because of err.
-		return cursor, err
-	}
-	return cursor, cmp.Or(cmd.Wait(), err)
-}
-
-// queue parses the output of journalctl. An entry that the end of the output cuts short is not queued.
-func (j *JournalFollower) queue(ctx context.Context, out io.Reader, cursor string) (string, error) {
-	endless := io.MultiReader(out, readerFunc(func([]byte) (int, error) { return 0, io.ErrUnexpectedEOF }))
-	r := &Reader{lines: newLines(endless, sampleSize, false)}
-	r.lines.binary = true
-	r.lines.cut = true
-	r.read = r.nextOfJournal
-	for {
-		e, err := r.Next()
-		if err != nil {
-			return cursor, err
-		}
-		if e.cursor == cursor {
-			continue
-		}
-		select {
-		case j.entries <- e:
-			cursor = e.cursor
-		case <-ctx.Done():
-			return cursor, ctx.Err()
-		}
-	}
-}
-
-// journalMessages reports what journalctl writes to its standard error, such as the hint that it lacks permissions.
-type journalMessages func(error)
-
-func (report journalMessages) Write(p []byte) (int, error) {
-	report(fmt.Errorf("journalctl: %s", bytes.Join(bytes.Fields(p), []byte{' '})))
-	return len(p), nil
-}
+// Run queues the entries for Read until ctx ends.
+func (j *JournalFollower) Run(ctx context.Context) { j.scanner.run(ctx) }
 
 // journalTurn is how long Read waits for journalctl to write further entries.
 const journalTurn = 20 * time.Millisecond
 
 // Read passes entries as Follower.Read does.
 func (j *JournalFollower) Read(take func(FollowedEntry) Verdict) (more bool) {
-	if j.head == nil && len(j.entries) == 0 {
+	if j.head == nil && len(j.updates) == 0 {
 		return false
 	}
 
@@ -162,20 +99,39 @@ func (j *JournalFollower) Read(take func(FollowedEntry) Verdict) (more bool) {
 	for range turnSize {
 		if j.head == nil {
 			select {
-			case e := <-j.entries:
-				j.head = &e
+			case update := <-j.updates:
+				j.head = &update
 			case <-end:
 				return true
 			}
 		}
-		e := FollowedEntry{Entry: *j.head, Log: JournalLog, Tie: j.position.Ties.next(j.head.Time)}
-		e.Live = max(e.Time, j.position.Ties.newest()) >= j.position.Since // The clock may have been set back.
-		if verdict := take(e); verdict != Taken {
-			return verdict == Full
+		if e := j.head.entry; e != nil {
+			if verdict := take(*e); verdict != Taken {
+				return verdict == Full
+			}
 		}
-		j.position.Cursor = e.cursor
-		j.position.Ties.record(e.Time, e.Tie)
+		j.position.apply(j.head)
 		j.head = nil
 	}
 	return true
+}
+
+func (p *JournalPosition) apply(update *journalUpdate) {
+	maps.Copy(p.Files, update.files)
+	for _, id := range update.forgotten {
+		delete(p.Files, id)
+	}
+	if e := update.entry; e != nil && (len(p.Files) == 0 || p.isBefore(e)) {
+		p.Cursor = e.cursor
+		p.Ties.record(e.Time, e.Tie)
+	}
+}
+
+// isBefore reports whether journalctl sorts the cursor before an entry: by numbers in one sequence, or else by times.
+func (p *JournalPosition) isBefore(e *FollowedEntry) bool {
+	own, last := parseCursor(p.Cursor)
+	if sequence, number := parseCursor(e.cursor); sequence == own {
+		return last < number
+	}
+	return p.Ties.last() <= e.Time
 }

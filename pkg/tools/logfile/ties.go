@@ -34,6 +34,9 @@ func (t *Ties) next(at int64) int64 {
 	return 0
 }
 
+// last returns the time that has appeared last.
+func (t *Ties) last() int64 { return t.Recent[0][0] }
+
 // newest returns the highest time so far.
 func (t *Ties) newest() int64 {
 	newest := t.To

@@ -146,7 +146,7 @@ func (p *pusher) ship(ctx context.Context, args []string) error {
 	s := &shipper{
 		pusher:        p,
 		paths:         paths,
-		journalLabels: journalLabels{flags: p.flags, identifiers: map[string]bool{}},
+		journalLabels: newJournalLabels(p.flags),
 		logs:          map[string]*shippedLog{},
 		outbox:        outbox{deferred: map[string]deferral{}},
 		leeway:        anyTime,

@@ -2,7 +2,6 @@ package pushtool
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -120,6 +119,7 @@ func (p *positions) apply(changes []byte) error {
 
 	files := map[int64]logfile.Position{}
 	parcels := map[int64]savedParcel{}
+	journalFiles := map[string]logfile.JournalFilePosition{}
 	for i := range records {
 		r := &records[i]
 		for _, file := range r.Files {
@@ -134,7 +134,13 @@ func (p *positions) apply(changes []byte) error {
 		for _, serial := range r.Settled {
 			delete(parcels, serial)
 		}
-		p.Journal = cmp.Or(r.Journal, p.Journal)
+		if r.Journal.Since != 0 {
+			p.Journal = r.Journal
+			maps.Copy(journalFiles, r.Journal.Files)
+		}
+	}
+	if len(journalFiles) > 0 {
+		p.Journal.Files = journalFiles
 	}
 	p.Files = bySerial(files)
 	p.Unacknowledged = bySerial(parcels)
@@ -178,12 +184,24 @@ func (s *savedState) advance(files []logfile.Position, parcels []*parcel, journa
 		next.parcels[p.serial] = true
 		delete(s.parcels, p.serial)
 	}
-	if journal != s.journal {
-		change.Journal = journal
-	}
+	change.Journal = journalChange(s.journal, journal)
 
 	change.Forgotten = slices.Sorted(maps.Keys(s.files))
 	change.Settled = slices.Sorted(maps.Keys(s.parcels))
 	*s = next
 	return change
+}
+
+// journalChange returns a position with only the files that have changed, or the zero value if nothing has. The files
+// that have gone stay in the positions file until it is replaced.
+func journalChange(old, now logfile.JournalPosition) logfile.JournalPosition {
+	now.Files = maps.Clone(now.Files)
+	maps.DeleteFunc(now.Files, func(id string, p logfile.JournalFilePosition) bool {
+		saved, ok := old.Files[id]
+		return ok && saved == p
+	})
+	if len(now.Files) == 0 && now.Cursor == old.Cursor && now.Since == old.Since {
+		return logfile.JournalPosition{}
+	}
+	return now
 }
