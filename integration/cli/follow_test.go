@@ -24,6 +24,8 @@ type follower struct {
 	t   *testing.T
 	dir string
 	sh  *shell
+	// span has the flags for the time range of expect. The default is the last hour.
+	span []string
 }
 
 // startStore starts a store with some keys of limits_config.
@@ -57,12 +59,13 @@ func (f *follower) write(name string, lines ...string) []string {
 	return lines
 }
 
-// expect waits until a query has just these lines in the last hour.
+// expect waits until a query has just these lines.
 func (f *follower) expect(query string, want ...string) {
 	f.t.Helper()
+	args := slices.Concat([]string{"query", "-o=raw", "-q", "-limit=0"}, f.span, []string{query})
 	require.EventuallyWithT(f.t, func(t *assert.CollectT) {
 		surplus := map[string]int{}
-		for line := range strings.Lines(f.sh.run("query", "-o=raw", "-q", "-limit=0", query).stdout) {
+		for line := range strings.Lines(f.sh.run(args...).stdout) {
 			surplus[strings.TrimSuffix(line, "\n")]++
 		}
 		for _, line := range want {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"slices"
 	"syscall"
 	"time"
 
@@ -68,15 +69,23 @@ func newJournalScanner(
 }
 
 func (s *journalScanner) run(ctx context.Context) {
-	if s.start.Directory == "" && len(s.files) == 0 {
-		if files, _ := listJournal(""); len(files) == 0 {
-			s.followMerged(ctx)
-		}
+	if s.start.Directory == "" && len(s.files) == 0 && !s.sharesFiles(ctx) {
+		s.followMerged(ctx)
+		return
 	}
 	for ctx.Err() == nil {
 		pause := time.Duration(s.scan(ctx)) * journalRunPause
 		_ = backoff.Sleep(ctx, min(max(pause, 2*PollInterval), settleTime)) // The loop sees the end of ctx.
 	}
+}
+
+// sharesFiles reports whether both this process and journalctl can open a file of the machine's journal.
+func (s *journalScanner) sharesFiles(ctx context.Context) bool {
+	files, _ := listJournal("")
+	return slices.ContainsFunc(files, func(file *journalFile) bool {
+		options := []string{"--lines=1", "--file=" + literalPath.Replace(file.path)}
+		return s.program.read(ctx, options, nil, func(Entry) error { return nil }) == nil
+	})
 }
 
 func (s *journalScanner) queue(ctx context.Context, update journalUpdate) error {
@@ -252,8 +261,8 @@ func (s *journalScanner) nextTie(p JournalFilePosition, number uint64, at int64)
 	return 0
 }
 
-// followMerged leaves it to journalctl to find and to merge the files, until ctx ends. It is for a journal of which
-// this process sees no file: journalctl may be a wrapper that enters the host, or can say which right is missing.
+// followMerged leaves it to journalctl to find and to merge the files, until ctx ends. It is the way out if the two
+// share no file: journalctl may be a wrapper that enters the host, or can say which right is missing.
 func (s *journalScanner) followMerged(ctx context.Context) {
 	p := s.start
 	for failures := 0; ctx.Err() == nil; failures++ {
