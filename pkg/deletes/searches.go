@@ -7,13 +7,21 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
 )
 
-// refuseSearch refuses a query with the LogQL of a search. A request outlives a rollback and a move back to Loki, and
-// neither could apply it.
+// refuseSearch refuses a query with the LogQL of a search, or with [*] in a JSON path. A request outlives a rollback
+// and a move back to Loki, and neither could apply it.
 func refuseSearch(q *syntax.LogQuery) error {
+	for _, stage := range q.Stages {
+		if p, ok := stage.(*syntax.JSONParser); ok && slices.ContainsFunc(p.Extractions, pipeline.MakesList) {
+			return refuse("invalid query: Loki cannot read [*] in %s, so a delete request must not have it. "+
+				"Name the index of the element, or use a line filter", stage)
+		}
+	}
+
 	addition := syntax.SearchAddition(q)
 	if addition == "" {
 		return nil

@@ -92,7 +92,7 @@ func (p *Pipeline) hasFieldColumns(parser syntax.Stage, behind []syntax.Stage) b
 	if !p.grouped || p.hints.required.all {
 		return false
 	}
-	if slices.ContainsFunc(extractions(parser), makesList) {
+	if slices.ContainsFunc(extractions(parser), MakesList) {
 		return false // A column has the text of a list label, but not its elements.
 	}
 	// Fields that are named like the labels of errors have no columns, yet with the suffix they fill labels.

@@ -38,8 +38,8 @@ type listPath struct {
 	comparisons []*syntax.NumberFilter
 }
 
-// makesList reports whether a JSON expression has [*].
-func makesList(e syntax.Extraction) bool {
+// MakesList reports whether a JSON expression has [*].
+func MakesList(e syntax.Extraction) bool {
 	return strings.Contains(e.Expression, "[*]") && slices.Contains(listSteps.FindAllString(e.Expression, -1), "[*]")
 }
 
@@ -88,7 +88,7 @@ func newJSONLists(st *syntax.JSONParser, h parserHints) (stage, error) {
 	var paths []listPath
 	others := &syntax.JSONParser{}
 	for _, e := range st.Extractions {
-		if !makesList(e) {
+		if !MakesList(e) {
 			others.Extractions = append(others.Extractions, e)
 			continue
 		}

@@ -177,7 +177,7 @@ func compileStage(st syntax.Stage, h parserHints) (stage, error) {
 	case *syntax.Extract:
 		return extractStage(st, nil), nil
 	case *syntax.JSONParser:
-		if slices.ContainsFunc(st.Extractions, makesList) {
+		if slices.ContainsFunc(st.Extractions, MakesList) {
 			return newJSONLists(st, h)
 		}
 		if len(st.Extractions) > 0 {
