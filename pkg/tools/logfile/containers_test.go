@@ -65,3 +65,24 @@ func TestFollowNamesContainersWithOtherDrivers(t *testing.T) {
 		})
 	}
 }
+
+// Docker appends to the same file after a restart, so the file is neither idle nor at its end.
+func TestFollowLastWordsBeforeABusyRun(t *testing.T) {
+	const text = `{"log":"fatal","stream":"stderr","time":"2025-03-14T08:15:01Z"}
+{"log":"up\n","stream":"stdout","time":"2025-03-14T08:16:01Z"}
+{"log":"busy\n","stream":"stdout","time":"2025-03-14T08:16:02Z"}
+`
+	onSite(t, func(s *site) {
+		s.write("a.log", text)
+		s.expect("up", "fatal", "busy")
+		s.restart()
+		s.expect()
+
+		// Release 0.6 had sent the later lines, and still waited for the rest of the first one.
+		s.follower.files[0].Offset, s.follower.files[0].Drained = 0, false
+		s.restart()
+		s.expect("fatal")
+		s.restart()
+		s.expect()
+	}, "a.log")
+}

@@ -10,7 +10,8 @@
 // reports all that was inferred. If a date is ambiguous, the caller must decide.
 //
 // A Follower reads files while they are written and rotated, from positions that its user saves. A JournalFollower
-// does the same for the journal of systemd.
+// does the same for the journal of systemd. follow_state.go has the states of a followed file, and links.go the rule
+// for the links of other users.
 //
 // A text is read whole, or reading fails: binary data, and compressed data that are cut short or damaged, are errors.
 package logfile

@@ -8,7 +8,7 @@ import (
 // lastPartTime is how long the first parts of a line at the end of a rotated file wait for the log's next file.
 const lastPartTime = 15 * time.Second
 
-// lastWordsTime is how long the first parts of a line wait in a file that does not grow. A runtime writes output
+// lastWordsTime is how long the first parts of a line wait for their last part. A runtime writes output
 // without a line feed as such a part, and the kubelet's files do not show that a container has ended for good.
 const lastWordsTime = 30 * time.Second
 

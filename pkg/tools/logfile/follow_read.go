@@ -132,6 +132,7 @@ func (f *Follower) turn(t *followed, files []*followed, take func(FollowedEntry)
 			return exhausted
 		case err != nil:
 			return f.fail(t, err)
+		case e.overdue: // No later file continues it.
 		case e.orphan && t.handOver(next):
 			continue
 		case e.orphan && next == nil && t.writer == movedOn && time.Since(t.changed) < lastPartTime:

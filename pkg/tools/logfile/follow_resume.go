@@ -222,7 +222,7 @@ func (r *resumedReader) advance(p *Position) {
 	if r.head = nil; p.covers(e) {
 		return
 	}
-	p.End, p.Offset, p.Time, p.Order = e.End, e.End, e.Time, r.order
+	p.End, p.Offset, p.Time, p.Order = max(p.End, e.End), e.End, e.Time, r.order
 	p.Line = e.Line + bytes.Count(e.Text, []byte{'\n'})
 	if r.pending.Text != nil {
 		p.Offset = min(p.Offset, r.pending.begin)

@@ -41,6 +41,17 @@ func (p *partialLines) pop(end int64) (line Entry, ok bool) {
 	return line, true
 }
 
+// nextOverdue returns a line that has waited too long for its last part, but first the pending entry that shows this.
+func (r *Reader) nextOverdue() (Entry, bool) {
+	if len(r.parts) == 0 || !r.parts[0].overdue {
+		return Entry{}, false
+	}
+	if e, ok := r.takePending(); ok {
+		return e, true
+	}
+	return r.parts.pop(r.lines.offset)
+}
+
 func streamMetadata(name []byte) []model.Pair {
 	return []model.Pair{{Name: "stream", Value: string(name)}}
 }

@@ -34,6 +34,8 @@ type Entry struct {
 	begin int64
 	// orphan is set for a container's line that lacks its last part. It may have the End of the entry before it.
 	orphan bool
+	// overdue is set for such a line once the container's other stream is far ahead of it.
+	overdue bool
 	// borrowed is set if the entry has no time of its own.
 	borrowed bool
 	// cursor is the place of the entry in the journal of systemd.

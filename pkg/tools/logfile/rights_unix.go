@@ -40,7 +40,7 @@ func hasRight(uid uint32, fd int, right uint16) bool {
 		return true // The owner can give itself any right.
 	}
 
-	mode := uint16(stat.Mode & 0o777) //nolint:unconvert // The type depends on the system.
+	mode := uint16(stat.Mode & 0o777)
 	// With an ACL, the mode's bits for the group limit all entries.
 	masked := right & (mode >> 3)
 	acl := readACL(fd)

@@ -31,6 +31,9 @@ const (
 // nextText returns a line, together with the lines that continue it.
 func (r *Reader) nextText() (Entry, error) {
 	for {
+		if e, ok := r.nextOverdue(); ok {
+			return e, nil
+		}
 		begin := r.lines.offset
 		line, number, err := r.nextRecord()
 		if err != nil {
@@ -60,6 +63,9 @@ func (r *Reader) nextText() (Entry, error) {
 			var complete bool
 			if e, complete = r.parts.join(e, role == lastPart, r.opts.MaxText); !complete {
 				continue
+			}
+			if len(r.parts) > 0 {
+				r.parts[0].overdue = time.Duration(e.Time-r.parts[0].Time) > lastWordsTime
 			}
 		case untimedLine, continuingLine:
 			if r.appendToPending(&e, role) {
