@@ -93,6 +93,7 @@ test('alerts for no lines and for too few say that nobody is notified', async ()
     return (await fetch(`${store}/loki/api/v1/rules/alerts/${name}`)).text();
   };
   await form.getByLabel('Condition').selectOption('below');
+  await form.getByLabel('Pending period').selectOption('5m'); // The first window of the store is not full.
   await form.getByText('It would have fired once below 15').waitFor();
   await form.getByLabel('Include the newest lines').check();
   await inspect('incident-alert');
