@@ -65,7 +65,7 @@ deploy-check: ## the Kubernetes objects against their types; a module of its own
 	cd deploy/check && $(GO) vet ./... && $(TEST) ./...
 
 .PHONY: deploy-test
-deploy-test: build ## the image, Compose, the gateways and the chart beside Docker, nginx, MinIO and Kubernetes; as root, no part of make test
+deploy-test: build ## the image, Compose, the gateways and the chart beside Docker, nginx, oauth2-proxy, MinIO and Kubernetes; as root, no part of make test
 	LOGSTORE_BIN=$(BIN)/logstore ./scripts/deploy-test.sh
 
 # What a release is built for; goreleaser builds the first two systems.

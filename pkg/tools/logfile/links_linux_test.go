@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"logstore/integration/harness/needs"
 )
 
 // otherUser has no groups, since no machine knows it.
@@ -39,9 +41,7 @@ func (s *site) setACL(name string, rights, world uint32) {
 }
 
 func TestFollowLinksOfOtherUsers(t *testing.T) {
-	if os.Geteuid() != 0 {
-		t.Skip("only root can create the links of another user")
-	}
+	needs.Root(t)
 	run := func(name string, refuses bool, test func(*site)) {
 		t.Run(name, func(t *testing.T) {
 			onSite(t, func(s *site) {
