@@ -66,10 +66,11 @@ func quantile(q float64, n int, at func(rank int) float64) float64 {
 	case q > 1:
 		return math.Inf(1)
 	}
-	rank := q * float64(n-1)
+	// The conversions forbid fused multiply-adds, with which arm64 would give other results than amd64.
+	rank := float64(q * float64(n-1))
 	low := math.Floor(rank)
 	weight := rank - low
-	return at(int(low))*(1-weight) + at(min(int(low)+1, n-1))*weight
+	return float64(at(int(low))*(1-weight)) + float64(at(min(int(low)+1, n-1))*weight)
 }
 
 // counterRate is the value function of rate_counter: by how much a counter rises per second over the window. A value

@@ -5,6 +5,9 @@ import "math"
 // Sum is a number of twice the digits of a float64: Value is the nearest float64, and Rest the rounding error. Sums of
 // decimals are compensated with it, as in Prometheus, so that the average of equal values is that value. They do not
 // depend on the order in which values are added up, on shards or on members.
+//
+// Products are converted to float64 before they are added. Otherwise the compiler fuses the two operations on arm64, and
+// the rounding error that Rest corrects never happens.
 type Sum struct{ Value, Rest float64 }
 
 // twoSum returns a+b and what the rounding took from it.
@@ -38,8 +41,8 @@ func (s *Sum) add(v float64) {
 func (s Sum) negative() Sum { return Sum{-s.Value, -s.Rest} }
 
 func (s Sum) times(o Sum) Sum {
-	v := s.Value * o.Value
-	return rounded(v, math.FMA(s.Value, o.Value, -v)+(s.Value*o.Rest+s.Rest*o.Value))
+	v := float64(s.Value * o.Value)
+	return rounded(v, math.FMA(s.Value, o.Value, -v)+(float64(s.Value*o.Rest)+float64(s.Rest*o.Value)))
 }
 
 func (s Sum) over(n float64) Sum {
@@ -71,7 +74,7 @@ const meanScale = 0x1p-32
 var means = cellKind[mean]{
 	size:  24,
 	first: func(_ int64, v float64) mean { return mean{1, Sum{Value: v * meanScale}} },
-	add:   func(c *mean, _ int64, v float64) { c.n++; c.sum.add(v * meanScale) },
+	add:   func(c *mean, _ int64, v float64) { c.n++; c.sum.add(float64(v * meanScale)) },
 	merge: func(a, b mean) mean { return mean{a.n + b.n, a.sum.Plus(b.sum)} },
 	value: func(c mean) float64 { return c.sum.over(c.n).Value / meanScale },
 }
@@ -88,9 +91,9 @@ func (s *varianceCell) add(v float64) {
 	d := twoSum(v, -s.origin)
 	s.sum.add(d.Value)
 	s.sum.Rest += d.Rest
-	square := d.Value * d.Value
+	square := float64(d.Value * d.Value)
 	s.squares.add(square)
-	s.squares.Rest += math.FMA(d.Value, d.Value, -square) + 2*d.Value*d.Rest
+	s.squares.Rest += math.FMA(d.Value, d.Value, -square) + float64(2*d.Value*d.Rest)
 }
 
 func (s *varianceCell) variance() float64 {

@@ -290,7 +290,7 @@ func quantile(q float64, values []float64) float64 {
 	case q > 1:
 		return math.Inf(1)
 	}
-	rank := q * float64(len(values)-1)
+	rank := float64(q * float64(len(values)-1)) // The conversion forbids a fused multiply-add.
 	low := int(rank)
 	high := min(low+1, len(values)-1)
 	return values[low] + (values[high]-values[low])*(rank-float64(low))
