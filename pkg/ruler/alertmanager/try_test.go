@@ -20,7 +20,9 @@ func TestTry(t *testing.T) {
 		}
 	}))
 	defer echo.Close()
-	broken := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }))
+	broken := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
+		panic(http.ErrAbortHandler)
+	}))
 	defer broken.Close()
 
 	cfg := DefaultConfig
@@ -30,7 +32,8 @@ func TestTry(t *testing.T) {
 	_, err := tenants.Try(t.Context(), "t", Alert{})
 	require.ErrorIs(t, err, ErrNotConfigured)
 
-	cfg.URLs = []string{echo.URL, echo.URL + "/other", strings.Replace(broken.URL, "//", "//u:secret@", 1) + "?t=secret"}
+	withSecrets := strings.Replace(broken.URL, "//", "//u:secret@", 1) + "?t=secret"
+	cfg.URLs = []string{echo.URL, echo.URL + "/other", withSecrets}
 	answers, err := tenants.Try(t.Context(), "t", Alert{})
 	require.NoError(t, err)
 	require.Contains(t, answers, Answer{Address: echo.URL})
