@@ -168,19 +168,6 @@ func (d *decoder) documents(text []byte, v reflect.Value, known *key) {
 
 // syntaxError converts an error of the YAML parser to an Error with its position.
 func (d *decoder) syntaxError(text []byte, err error) *Error {
-	line, message := yamlerr.Explain(text, err, checkSyntax)
+	line, message := yamlerr.Explain(text, err)
 	return &Error{At: position{file: d.file, line: line, column: min(line, 1)}, Message: "bad YAML: " + message}
-}
-
-// checkSyntax returns the first syntax error in the documents of a text.
-func checkSyntax(text []byte) error {
-	reader := yaml.NewDecoder(bytes.NewReader(text))
-	for {
-		switch err := reader.Decode(new(yaml.Node)); {
-		case errors.Is(err, io.EOF):
-			return nil
-		case err != nil:
-			return err
-		}
-	}
 }

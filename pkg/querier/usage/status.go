@@ -2,9 +2,9 @@ package usage
 
 import (
 	"slices"
-	"strconv"
 	"time"
 
+	"logstore/internal/english"
 	"logstore/pkg/push/discards"
 	"logstore/pkg/store/inventory"
 )
@@ -49,7 +49,7 @@ func (r *Report) recent(outcome discards.Outcome) (sum discards.Amount) {
 
 // AmountText writes an amount, such as "14,734 lines" or "1 line, 2 pushes".
 func AmountText(a discards.Amount) string {
-	lines, pushes := plural(a.Lines, "line", "lines"), plural(a.Pushes, "push", "pushes")
+	lines, pushes := english.Plural(int(a.Lines), "line"), english.Plural(int(a.Pushes), "push")
 	switch {
 	case a.Pushes == 0:
 		return lines
@@ -57,15 +57,4 @@ func AmountText(a discards.Amount) string {
 		return pushes
 	}
 	return lines + ", " + pushes
-}
-
-func plural(n int64, one, many string) string {
-	if n == 1 {
-		return "1 " + one
-	}
-	digits := strconv.FormatInt(n, 10)
-	for i := len(digits) - 3; i > 0; i -= 3 {
-		digits = digits[:i] + "," + digits[i:]
-	}
-	return digits + " " + many
 }

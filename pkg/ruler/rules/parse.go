@@ -11,6 +11,7 @@ import (
 
 	"logstore/internal/textenc"
 	"logstore/internal/truncate"
+	"logstore/internal/yamlerr"
 )
 
 // Error is an error in a rule file or a group, with its position.
@@ -191,7 +192,7 @@ func Decode(text []byte, into any) error {
 	dec := yaml.NewDecoder(bytes.NewReader(text))
 	dec.KnownFields(true)
 	if err := dec.Decode(into); err != nil && !errors.Is(err, io.EOF) {
-		if syntax := checkSyntax(text); syntax != nil {
+		if syntax := yamlerr.Check(text); syntax != nil {
 			return explainSyntax(text, syntax)
 		}
 		return err

@@ -1,12 +1,8 @@
 package rules
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
-	"io"
-
-	"go.yaml.in/yaml/v3"
 
 	"logstore/internal/textenc"
 	"logstore/internal/yamlerr"
@@ -17,21 +13,9 @@ func explainSyntax(text []byte, err error) error {
 	if p := textenc.Suspect(text); p != nil {
 		return &Error{position: position{p.Line, p.Column}, Message: p.Message}
 	}
-	line, message := yamlerr.Explain(text, err, checkSyntax)
+	line, message := yamlerr.Explain(text, err)
 	if line == 0 {
 		return errors.New("yaml: " + message)
 	}
 	return fmt.Errorf("yaml: line %d: %s", line, message)
-}
-
-// checkSyntax returns the first syntax error in the documents of a text.
-func checkSyntax(text []byte) error {
-	dec := yaml.NewDecoder(bytes.NewReader(text))
-	for {
-		if err := dec.Decode(new(yaml.Node)); errors.Is(err, io.EOF) {
-			return nil
-		} else if err != nil {
-			return err
-		}
-	}
 }

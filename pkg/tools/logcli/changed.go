@@ -13,6 +13,7 @@ import (
 	"unicode"
 
 	"logstore/internal/bytesize"
+	"logstore/internal/english"
 	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/tools/cli"
 	"logstore/pkg/tools/client"
@@ -67,9 +68,9 @@ The argument is a search, the name of a service, or a log query. Without it all 
 			switch {
 			case l.json || l.quiet:
 			case read < of:
-				io.Notef("a sample of %s of %s", cli.Grouped(int(read)), cli.Plural(int(of), "line"))
+				io.Notef("a sample of %s of %s", english.Grouped(int(read)), english.Plural(int(of), "line"))
 			default:
-				io.Notef("%s compared", cli.Plural(int(read), "line"))
+				io.Notef("%s compared", english.Plural(int(read), "line"))
 			}
 			if len(list) == 0 && !l.json {
 				return l.check(false)
@@ -134,7 +135,7 @@ func nanosText(nanos, layout string) string {
 
 // changeRow formats a difference as a row of a table.
 func changeRow(c client.Change) []string {
-	now, before := cli.Plural(int(c.Lines), "line"), cli.Plural(int(c.OtherLines), "line")
+	now, before := english.Plural(int(c.Lines), "line"), english.Plural(int(c.OtherLines), "line")
 	switch {
 	case c.Kind == "number":
 		now, before = quantity(c.Now, c.Unit), quantity(c.Other, c.Unit)

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"logstore/internal/english"
 	"logstore/pkg/tools/cli"
 	"logstore/pkg/tools/client"
 	"logstore/pkg/tools/logfile"
@@ -207,5 +208,5 @@ func (p *pushFlags) do(ctx context.Context, io *cli.IO, cl *client.Client, args 
 }
 
 func (p *pusher) pushed() string {
-	return cli.Plural(p.stored, "line") + " in " + cli.Plural(p.requests, "request")
+	return english.Plural(p.stored, "line") + " in " + english.Plural(p.requests, "request")
 }

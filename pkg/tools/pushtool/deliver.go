@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"logstore/internal/english"
 	"logstore/pkg/push/wire"
-	"logstore/pkg/tools/cli"
 	"logstore/pkg/tools/client"
 	"logstore/pkg/tools/logfile"
 )
@@ -95,7 +95,7 @@ func (s *shipper) deferStreams(request []wire.PushStream, refused *client.Status
 		s.toldDeferral = time.Now()
 		reason, _, _ := strings.Cut(refused.Message, "\n")
 		s.io.Notef("the lines of %s wait until the store takes them, and other streams go on: %.600s",
-			cli.Plural(len(s.outbox.deferred), "stream"), reason)
+			english.Plural(len(s.outbox.deferred), "stream"), reason)
 	}
 }
 

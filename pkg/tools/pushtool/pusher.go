@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"logstore/internal/english"
 	"logstore/internal/truncate"
 	"logstore/pkg/push/wire"
 	"logstore/pkg/tools/cli"
@@ -223,7 +224,7 @@ func (p *pusher) count(streams []wire.PushStream, err error) error {
 	case refused != nil && refused.RejectsLines(), tooLarge && p.flags.follow: // One line must not stop a service.
 		if p.refused.requests++; p.refused.requests <= maxRefusals || p.flags.follow {
 			p.progress.End()
-			p.io.Notef("the store refused some or all of %s: %.600s", cli.Plural(lines, "line"), refused.Message)
+			p.io.Notef("the store refused some or all of %s: %.600s", english.Plural(lines, "line"), refused.Message)
 		}
 		stored := p.refused.add(refused, lines)
 		if _, tooOld := refused.OldestAccepted(); tooOld && p.flags.follow { // The summary may be months away.
@@ -264,9 +265,9 @@ func (r *refusals) add(err *client.StatusError, lines int) int {
 func (r *refusals) err(stored int) error {
 	all := stored + r.lines + r.unknown
 	if r.unknown > 0 {
-		return refusedError(fmt.Sprintf("at least %s of %s stored: %s", cli.Grouped(stored), cli.Grouped(all), r.reason))
+		return refusedError(fmt.Sprintf("at least %s of %s stored: %s", english.Grouped(stored), english.Grouped(all), r.reason))
 	}
-	return refusedError(fmt.Sprintf("%s of %s stored: %s", cli.Grouped(stored), cli.Grouped(all), r.reason))
+	return refusedError(fmt.Sprintf("%s of %s stored: %s", english.Grouped(stored), english.Grouped(all), r.reason))
 }
 
 // refusedError has the number of stored lines, and the reasons for the others.

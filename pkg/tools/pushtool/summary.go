@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"logstore/internal/bytesize"
+	"logstore/internal/english"
 	"logstore/pkg/push/wire"
-	"logstore/pkg/tools/cli"
 	"logstore/pkg/tools/logfile"
 )
 
@@ -78,8 +78,8 @@ func describeGuesses(g *logfile.Guesses, counts bool) []string {
 	add(g.Day, "day inferred from when the file was last written")
 	add(g.Time, "no times found, so lines have the time of reading")
 	add(g.Recoded, "bytes that are not UTF-8 read as Windows-1252 (see -encoding)")
-	add(counts && g.Untimed > 0, cli.Plural(g.Untimed, "line")+" without a time dated like the line before")
-	add(counts && g.Joined > 0, cli.Plural(g.Joined, "more line")+" joined as continuations")
+	add(counts && g.Untimed > 0, english.Plural(g.Untimed, "line")+" without a time dated like the line before")
+	add(counts && g.Joined > 0, english.Plural(g.Joined, "more line")+" joined as continuations")
 	return out
 }
 
@@ -119,7 +119,7 @@ func (p *pusher) report() {
 	timed, seen := false, false
 	for _, in := range p.summaries {
 		if len(p.summaries) > 1 {
-			p.io.Notef("%s: read %s%s%s", in.name, cli.Plural(in.entries, "line"), in.span.text(p.flags.location),
+			p.io.Notef("%s: read %s%s%s", in.name, english.Plural(in.entries, "line"), in.span.text(p.flags.location),
 				commaList(in.guesses))
 		}
 		if in.entries == 0 {
@@ -141,8 +141,8 @@ func (p *pusher) report() {
 	if len(p.summaries) == 1 && p.summaries[0].name != stdinName {
 		name = fmt.Sprintf(" (%s)", p.summaries[0].name)
 	}
-	p.io.Notef("pushed %s%s%s, %s, in %s%s", cli.Plural(p.stored, "line"), span, commaList(common),
-		bytesize.ShortLimit(int64(p.bytes)), cli.Plural(p.requests, "request"), name)
+	p.io.Notef("pushed %s%s%s, %s, in %s%s", english.Plural(p.stored, "line"), span, commaList(common),
+		bytesize.ShortLimit(int64(p.bytes)), english.Plural(p.requests, "request"), name)
 }
 
 // commaList returns the texts, each with a comma before it.

@@ -1,10 +1,17 @@
-package cli
+package english
 
-import "fmt"
+import (
+	"fmt"
+	"strings"
+)
 
 // Plural formats a count and its noun.
 func Plural(n int, what string) string {
-	if n != 1 {
+	switch {
+	case n == 1:
+	case strings.HasSuffix(what, "sh"):
+		what += "es"
+	default:
 		what += "s"
 	}
 	return Grouped(n) + " " + what

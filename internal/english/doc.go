@@ -1,0 +1,2 @@
+// Package english writes counts for people to read.
+package english
