@@ -30,9 +30,11 @@ test('the errors of each format are counted or unknown, with a few requests for 
   await shot(page, 'formats');
 
   assert.equal(cells.size, formats.length + 301);
-  for (const [name, { parts }] of formats) {
+  for (const [name, { line, parts }] of formats) {
     const [errors, p95] = cells.get(name);
-    assert.equal(errors, parts ? '10' : 'unknown', name);
+    // If its requests are not recognised, the levels of a service decide.
+    const unrecognised = /\binfo\b/i.test(line) ? '0' : 'unknown';
+    assert.equal(errors, parts ? '10' : unrecognised, name);
     if (parts.includes('0.013')) assert.match(p95, /^13\sms$/, name);
   }
   assert.equal(cells.get('healthy')[0], '0');
