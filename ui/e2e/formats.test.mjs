@@ -11,6 +11,7 @@ const entries = (line) => Array.from({ length: 20 }, (_, i) => [nano(start + i *
 const write = (service_name, line) => push({ service_name }, entries(line));
 
 for (const [name, { line }] of formats) await write(name, (i) => (i % 2 ? line : line.replace('502', '200')));
+await write('plain', () => 'Completed 502 in 13ms');
 await write('healthy', () => 'GET /cart 200 13ms');
 for (let i = 0; i < 300; i++) await write(`worker${i}`, (n) => `level=info msg=done took=${n}ms`);
 
@@ -29,15 +30,15 @@ test('the errors of each format are counted or unknown, with a few requests for 
   const cells = new Map(rows.map(([name, ...rest]) => [name, rest]));
   await shot(page, 'formats');
 
-  assert.equal(cells.size, formats.length + 301);
-  for (const [name, { line, parts }] of formats) {
+  assert.equal(cells.size, formats.length + 302);
+  for (const [name, { parts }] of formats) {
     const [errors, p95] = cells.get(name);
     // If its requests are not recognised, the levels of a service decide.
-    const unrecognised = /\binfo\b/i.test(line) ? '0' : 'unknown';
-    assert.equal(errors, parts ? '10' : unrecognised, name);
+    assert.equal(errors, parts ? '10' : '0', name);
     if (parts.includes('0.013')) assert.match(p95, /^13\sms$/, name);
   }
   assert.equal(cells.get('healthy')[0], '0');
+  assert.equal(cells.get('plain')[0], 'unknown');
   assert.ok(asked.length <= 10, asked.join('\n'));
 });
 
