@@ -113,7 +113,10 @@ func TestReleasedRoutes(t *testing.T) {
 		}
 		want := append(r.listed(t, "metrics.txt"), r.listed(t, "labels.txt")...)
 		if runtime.GOOS != "linux" {
-			want = slices.DeleteFunc(want, func(line string) bool { return strings.HasPrefix(line, "process_") })
+			// Only Linux reports the resources of the process and the space of disks.
+			want = slices.DeleteFunc(want, func(line string) bool {
+				return strings.HasPrefix(line, "process_") || strings.HasPrefix(line, "logstore_disk_")
+			})
 		}
 		gone := want
 		for end := time.Now().Add(time.Minute); len(gone) > 0 && time.Now().Before(end); {
