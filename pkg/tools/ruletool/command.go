@@ -100,9 +100,14 @@ func ruleFiles(args []string) ([]string, error) {
 	return files, nil
 }
 
-// warnings returns what is valid in a group, but may not do what was meant.
-func warnings(g *rules.Group) []error {
-	return slices.Concat(g.Warnings(), g.MissedEvents(ruler.DefaultConfig.EvaluationInterval))
+// warnings returns what is valid in some groups, but may not do what was meant.
+func warnings(groups ...rules.Group) (texts []string) {
+	for _, g := range groups {
+		for _, w := range slices.Concat(g.Warnings(), g.MissedEvents(ruler.DefaultConfig.EvaluationInterval)) {
+			texts = append(texts, w.Error())
+		}
+	}
+	return texts
 }
 
 func check1(file string) (CheckResult, error) {
@@ -118,15 +123,11 @@ func check1(file string) (CheckResult, error) {
 	}
 	if single, err := rules.DecodeGroup(text); err == nil {
 		// The store reads no such file, but the command set takes it.
-		for _, w := range warnings(&single) {
-			r.Warnings = append(r.Warnings, w.Error())
-		}
+		r.Warnings = append(r.Warnings, warnings(single)...)
 	}
 	for _, g := range groups {
 		r.Rules += len(g.Rules)
-		for _, w := range warnings(&g) {
-			r.Warnings = append(r.Warnings, w.Error())
-		}
+		r.Warnings = append(r.Warnings, warnings(g)...)
 		for _, err := range g.LogQueries() {
 			r.Errors = append(r.Errors, err.Error())
 		}

@@ -58,10 +58,8 @@ func (s *remoteFlags) request(ctx context.Context, to *cli.IO, method string, bo
 // show writes the answer of a path as YAML, or as JSON.
 func (s *remoteFlags) show(ctx context.Context, to *cli.IO, path []string) error {
 	text, err := s.request(ctx, to, http.MethodGet, nil, path...)
-	for _, g := range listedGroups(text) {
-		for _, w := range warnings(&g) {
-			to.Notef("warning: %v", w)
-		}
+	for _, w := range warnings(listedGroups(text)...) {
+		to.Notef("warning: %v", w)
 	}
 	if err == nil && !s.json {
 		_, err = to.Stdout.Write(text)
@@ -125,7 +123,7 @@ func remoteCommands() []*cli.Command {
 					if _, err := s.request(ctx, io, http.MethodPost, text, args[0]); err != nil {
 						return fmt.Errorf("group %s: %w", g.Name, err)
 					}
-					for _, w := range warnings(&g) {
+					for _, w := range warnings(g) {
 						io.Notef("warning: %v", w)
 					}
 					io.Notef("stored %s/%s", args[0], g.Name)

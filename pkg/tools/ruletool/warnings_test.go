@@ -32,6 +32,6 @@ func TestWarningOfMissedEvents(t *testing.T) {
 	for _, answer := range []string{group, "alerts: [" + group + "]", "rules: [" + group + "]"} {
 		groups := listedGroups([]byte(answer))
 		require.Len(t, groups, 1, answer)
-		require.Len(t, warnings(&groups[0]), 1, answer)
+		require.Len(t, warnings(groups[0]), 1, answer)
 	}
 }
