@@ -73,3 +73,30 @@ func TestDeleteDryRunShowsWhatIsDeleted(t *testing.T) {
 	require.Equal(t, 1, refused.code)
 	require.Contains(t, refused.stderr, "invalid query expression")
 }
+
+// TestDeleteUpToNow deletes lines of the current second by their text, behind a parser that fails on some of them.
+func TestDeleteUpToNow(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	const config = "auth_enabled: false\ncompactor: {retention_enabled: true, delete_request_store: filesystem}\n"
+	p := harness.NewProcess(t, dir, "-config.file="+harness.WriteFile(t, dir, "config.yaml", config))
+	p.Start()
+	sh := newShell(t)
+
+	for i, stages := range []string{`| json |= "ann"`, `| json | app!="other" |= "ann"`, `| json | logfmt |= "ann"`} {
+		selector := fmt.Sprintf(`{app="%d"}`, i)
+		stream := wire.PushStream{Labels: selector}
+		for _, line := range []string{`{"user":"ann"}`, "mail to ann", "mail to bob"} {
+			stream.Entries = append(stream.Entries, wire.PushEntry{Timestamp: time.Now().UnixNano(), Line: []byte(line)})
+		}
+		require.NoError(t, harness.PushProto(t.Context(), http.DefaultClient, p.URL, []wire.PushStream{stream}))
+
+		preview := sh.ok("delete", "create", "-dry-run", "-addr="+p.URL, "-since=1h", selector+stages)
+		require.Contains(t, preview, "Would delete 2 lines.")
+		require.NotContains(t, preview, "Would keep")
+		sh.ok("delete", "create", "-addr="+p.URL, "-since=1h", selector+stages)
+		visible := harness.QueryAll(t, p.URL, selector, time.Now().Add(-time.Hour), time.Now())
+		require.Equal(t, []string{"mail to bob"}, visible)
+	}
+	require.Equal(t, 3, strings.Count(harness.Request(t, p, "GET", "/loki/api/v1/delete", "", 200), `"hidden_lines":2`))
+}

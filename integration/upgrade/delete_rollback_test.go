@@ -56,9 +56,11 @@ func TestDeleteRequestsAcrossRollback(t *testing.T) {
 		"number":   {other, guest, text},
 		"negative": {meant, text},
 		"errors":   {meant, other, guest},
+		"label":    {meant, other, guest},
+		"second":   {meant, other, guest},
 	}
 	start(old, "1h")
-	for _, app := range []string{"stored", "number", "negative", "errors"} {
+	for _, app := range []string{"stored", "number", "negative", "errors", "label", "second"} {
 		stream := wire.PushStream{Labels: `{app="` + app + `"}`}
 		for i, line := range []string{meant, other, guest, text} {
 			at := time.Now().Add(-time.Minute).UnixNano() + int64(i)
@@ -81,6 +83,8 @@ func TestDeleteRequestsAcrossRollback(t *testing.T) {
 	create(`({app="number"} | json | customer=42) # one customer`)
 	create(`{app="negative"} | json | customer!="42"`)
 	create(`{app="errors"} | json | __error__!=""`)
+	create(`{app="label"} | json | app!="other" |= "JSON"`)
+	create(`{app="second"} | json | line_format "{{lower __line__}}" |= "json"`)
 	check("hidden by this version")
 	require.NoError(t, p.Stop())
 

@@ -89,11 +89,8 @@ func (a *API) deleteParams(q url.Values) (p deletes.Params, err error) {
 	if p.Start, err = deleteTime(q.Get("start")); err != nil {
 		return p, badRequest("invalid start time: %s", err)
 	}
-	p.End = a.deps.Now().Truncate(time.Millisecond).UnixNano()
-	if end := q.Get("end"); end != "" {
-		if p.End, err = deleteTime(end); err != nil {
-			return p, badRequest("invalid end time: %s", err)
-		}
+	if p.End, err = deleteEnd(q.Get("end"), a.deps.Now()); err != nil {
+		return p, badRequest("invalid end time: %s", err)
 	}
 	if text := q.Get("max_interval"); text != "" {
 		d, err := model.ParseDuration(truncate.Short(text))
@@ -133,6 +130,20 @@ func deleteTime(text string) (int64, error) {
 		return 0, errDeleteRange
 	}
 	return at.UnixNano(), nil
+}
+
+// deleteEnd reads the end of a new request. A client that counts whole seconds can say "now" only by the current
+// second, and means the lines that it has just pushed, too. Every other end is exact.
+func deleteEnd(text string, now time.Time) (int64, error) {
+	if text == "" {
+		return deletes.UpTo(now), nil
+	}
+	end, err := deleteTime(text)
+	hasFraction := strings.ContainsAny(text, ".,")
+	if err == nil && !hasFraction && end == now.Truncate(time.Second).UnixNano() {
+		return deletes.UpTo(now), nil
+	}
+	return end, err
 }
 
 // deleteRequest is the JSON of a request. Times are seconds.

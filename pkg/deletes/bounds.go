@@ -25,6 +25,13 @@ func wholeMillis(first, last int64) (start, end int64) {
 	return -model.FloorDiv(-first, millisecond), model.FloorDiv(last, millisecond)
 }
 
+// UpTo returns the end of a request that reaches up to the present, in nanoseconds. The end is rounded up to a whole
+// millisecond, so that Loki and earlier releases delete the newest lines, too.
+func UpTo(now time.Time) int64 {
+	next, _ := wholeMillis(now.UnixNano(), 0)
+	return next * millisecond
+}
+
 // storedQuery returns the query of a request as it is stored.
 func storedQuery(p Params) string {
 	// A query that ends like the comment gets the comment, too: the last one counts.

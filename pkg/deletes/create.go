@@ -84,14 +84,14 @@ func (s *Store) plan(tenant string, p Params, now time.Time) (Params, []timeRang
 }
 
 // spareFailedLines returns the query of a new request. In LogQL a line passes a parser or a comparison that fails on
-// it, so customer=42 would also delete the customer guest. The filter against such lines becomes part of the stored
-// query: Loki and earlier releases then apply it, too, and the requests that were stored without it keep their meaning.
+// it, so customer=42 would also delete the customer guest. The filters against such lines become part of the stored
+// query: Loki and earlier releases then apply them, too, and requests that were stored without them keep their meaning.
 func spareFailedLines(query string) string {
 	q, err := syntax.ParseLog(query)
-	if err != nil || !pipeline.HasUnhandledErrors(q.Stages) || syntax.SearchAddition(q) != "" {
+	if err != nil || syntax.SearchAddition(q) != "" {
 		return query // check refuses invalid queries and searches in the words of the client.
 	}
-	spared, err := syntax.AppendStage(query, pipeline.WithoutErrors())
+	spared, err := syntax.InsertStages(query, pipeline.ErrorGuards(q.Stages))
 	if err != nil {
 		panic("BUG: a delete request's query cannot be parsed again: " + err.Error())
 	}
@@ -138,7 +138,7 @@ func (s *Store) Allowed(tenant string) error {
 // check validates the parameters and returns the time spans of the request's parts.
 func (s *Store) check(p Params, now time.Time) ([]timeRange, error) {
 	start, end := wholeMillis(p.Start, p.End)
-	if end > now.UnixMilli() {
+	if end*millisecond > UpTo(now) {
 		return nil, refuse("deletes in the future are not allowed")
 	}
 	if p.Start >= p.End {

@@ -20,23 +20,34 @@ const (
 	handledErrors
 )
 
-// WithoutErrors returns the stage | __error__="", which removes the lines on which an earlier stage has failed.
-func WithoutErrors() syntax.Stage {
-	noError := labels.MustNewMatcher(labels.MatchEqual, errorLabel, "")
-	return &syntax.LabelFilterStage{Filter: &syntax.StringFilter{Matcher: noError}}
-}
-
-// HasUnhandledErrors reports whether the result of some stages may have lines on which a parser, a comparison or a
-// template has failed, although no stage asks for such lines.
+// firstUnhandled returns the index of the first stage whose errors the query leaves to chance. ok is false if the
+// result has no lines on which a parser, a comparison or a template has failed, or if a stage asks for such lines.
 //
 // The stages | __error__="" and | drop __error__ only settle the errors before them. So the comparison in
 // | json | __error__="" | customer=42 has unhandled errors.
-func HasUnhandledErrors(stages []syntax.Stage) bool {
+func firstUnhandled(stages []syntax.Stage) (first int, ok bool) {
 	state := noErrors
-	for _, st := range stages {
+	for i, st := range stages {
+		filter, isFilter := st.(*syntax.LabelFilterStage)
+		if state == noErrors || isFilter && slices.ContainsFunc(filterNames(filter.Filter), isErrorLabel) {
+			first = i
+		}
 		state = state.afterStage(st)
 	}
-	return state == unhandledErrors
+	return first, state == unhandledErrors
+}
+
+// canFail reports whether a stage is a parser or a template that may set the error of a line.
+func canFail(st syntax.Stage) bool {
+	switch st := st.(type) {
+	case *syntax.JSONParser, *syntax.UnpackParser, *syntax.LineFormat:
+		return true
+	case *syntax.LogfmtParser:
+		return st.Strict
+	case *syntax.LabelFormat:
+		return slices.ContainsFunc(st.Ops, func(op syntax.LabelFormatOp) bool { return !op.Rename })
+	}
+	return false
 }
 
 // afterFailure returns the state after a step that can fail.
@@ -51,21 +62,12 @@ func (e errorState) afterLook() errorState {
 }
 
 func (e errorState) afterStage(st syntax.Stage) errorState {
+	if canFail(st) {
+		return e.afterReads(st).afterFailure()
+	}
 	switch st := st.(type) {
-	case *syntax.JSONParser, *syntax.UnpackParser:
-		return e.afterFailure()
-	case *syntax.LogfmtParser:
-		if st.Strict {
-			return e.afterFailure()
-		}
 	case *syntax.LabelFilterStage:
 		return e.afterFilter(st.Filter)
-	case *syntax.LineFormat:
-		return e.afterReads(st).afterFailure()
-	case *syntax.LabelFormat:
-		if slices.ContainsFunc(st.Ops, func(op syntax.LabelFormatOp) bool { return !op.Rename }) {
-			return e.afterReads(st).afterFailure()
-		}
 	case *syntax.Drop:
 		for _, item := range st.Items {
 			if item.Name == errorLabel && item.Matcher == nil {

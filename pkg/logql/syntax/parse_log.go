@@ -16,6 +16,14 @@ type logParts struct {
 	offset      time.Duration
 	unwrap      *Unwrap
 	unwrapToken token
+	// stageEnds has the offset in the text at which each stage ends.
+	stageEnds []int
+}
+
+// addStage adds the stage that was read last.
+func (p *parser) addStage(parts *logParts, stage Stage) {
+	parts.query.Stages = append(parts.query.Stages, stage)
+	parts.stageEnds = append(parts.stageEnds, p.tokens[p.at-1].end)
 }
 
 // parseLogParts reads a selector with its pipeline, range, offset and unwrap; the range may be before or after the
@@ -115,7 +123,7 @@ func (p *parser) parsePipeline(parts *logParts) error {
 			if err != nil {
 				return err
 			}
-			parts.query.Stages = append(parts.query.Stages, filter)
+			p.addStage(parts, filter)
 			continue
 		}
 		if !t.is("|") {
@@ -212,7 +220,7 @@ func (p *parser) parsePipedStage(parts *logParts) error {
 	if err != nil {
 		return err
 	}
-	parts.query.Stages = append(parts.query.Stages, stage)
+	p.addStage(parts, stage)
 	return nil
 }
 

@@ -136,7 +136,8 @@ func (c *Client) Deletes(ctx context.Context) ([]Delete, error) {
 }
 
 // CreateDelete requests the deletion of the lines of a query and returns the request's ID, or "" if the store
-// returns none. maxInterval splits a request with line filters; 0: the store's default.
+// returns none. maxInterval splits a request with line filters; 0: the store's default. A span without an end
+// reaches up to the present of the store.
 func (c *Client) CreateDelete(ctx context.Context, query string, span TimeRange, maxInterval time.Duration) (string, error) {
 	v := deleteParameters(query, span, maxInterval)
 	_, h, err := c.Do(ctx, Request{Method: http.MethodPost, Path: deletePath, Query: v})
@@ -144,7 +145,10 @@ func (c *Client) CreateDelete(ctx context.Context, query string, span TimeRange,
 }
 
 func deleteParameters(query string, span TimeRange, maxInterval time.Duration) url.Values {
-	v := parameters("query", query, "start", deleteTime(span.Start), "end", deleteTime(span.End))
+	v := parameters("query", query, "start", deleteTime(span.Start))
+	if !span.End.IsZero() {
+		v.Set("end", deleteTime(span.End))
+	}
 	if maxInterval > 0 {
 		v.Set("max_interval", maxInterval.String())
 	}

@@ -63,7 +63,8 @@ func deleteCreateCommand() *cli.Command {
 		Help: `The query is a selector, perhaps with filters and parsers. -from must be given. Queries hide the lines at once. The
 store deletes them later, and until then the request can be cancelled. The command writes the id of the request.
 
-A line on which a parser, a comparison or a template fails is not deleted, unless the query asks for it by __error__.
+A line that passes a filter only because a parser, a comparison or a template fails on it is not deleted, unless the
+query asks for it by __error__.
 
   logstore delete create -dry-run -since=24h '{app="web"} | json | customer=42'
   logstore delete create -from=2026-01-31T10:00:00Z -to=2026-01-31T11:00:00Z '{app="web"} |= "secret"'
@@ -80,9 +81,13 @@ A line on which a parser, a comparison or a template fails is not deleted, unles
 			if s.from == "" && s.since == 0 {
 				return cli.Usagef("-from or -since must say from when on lines are deleted")
 			}
-			span, err := s.at(time.Now().Truncate(time.Second)) // The store refuses an end that is ahead of its clock.
+			now := time.Now().Truncate(time.Millisecond)
+			span, err := s.at(now)
 			if err != nil {
 				return err
+			}
+			if span.End.Equal(now) {
+				span.End = time.Time{} // The store's clock decides: the store refuses an end that is ahead of it.
 			}
 			if dryRun {
 				return previewDelete(ctx, io, cl, args[0], span, time.Duration(interval))

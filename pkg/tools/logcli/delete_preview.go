@@ -1,6 +1,7 @@
 package logcli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -45,7 +46,8 @@ func describeDeletion(preview *client.DeletePreview, span client.TimeRange) stri
 	fmt.Fprintf(&text, "Would delete %s. No request was created.\n", linesText(preview.Lines))
 	fmt.Fprintf(&text, "query: %s\n", preview.Query)
 	fmt.Fprintf(&text, "from:  %s\n", span.Start.Local().Format(time.RFC3339Nano))
-	fmt.Fprintf(&text, "to:    %s\n", span.End.Local().Format(time.RFC3339Nano))
+	end := cmp.Or(span.End, time.Now().Truncate(time.Millisecond))
+	fmt.Fprintf(&text, "to:    %s\n", end.Local().Format(time.RFC3339Nano))
 	if preview.SparedLines > 0 {
 		fmt.Fprintf(&text, "Would keep %s on which a parser, a comparison or a template fails.\n",
 			linesText(preview.SparedLines))
