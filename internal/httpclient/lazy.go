@@ -27,9 +27,12 @@ func (l *lazyTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	resp, err := made.RoundTrip(req)
 	var refused *oauth2.RetrieveError
 	if errors.As(err, &refused) || err == nil && (resp.StatusCode == http.StatusUnauthorized || resp.StatusCode == http.StatusForbidden) {
-		// The credentials may have been replaced since they were read.
+		// The credentials may have been replaced since they were read. Of all requests that were under way with them,
+		// only the first discards them.
 		l.mu.Lock()
-		l.made = nil
+		if l.made == made {
+			l.made = nil
+		}
 		l.mu.Unlock()
 	}
 	return resp, err

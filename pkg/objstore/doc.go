@@ -40,6 +40,6 @@
 //     Without them it could not notice a proxy or a server that announces too short a length. Objects without this
 //     metadata can be read, too.
 //
-// Locks: the mutexes of the health checks and of the metrics are innermost locks. None is held over I/O or over a
-// callback.
+// Locks: the mutexes of the health checks, the credentials and the metrics are innermost locks. None is held over I/O
+// or over a callback.
 package objstore

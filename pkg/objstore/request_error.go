@@ -23,6 +23,8 @@ type RequestError struct {
 	Err error
 
 	temporary, throttled bool
+	// outdated is set if the store has refused credentials that may have been renewed since.
+	outdated bool
 }
 
 // Error implements error. The causes name the end point, which may hold a token.
@@ -75,6 +77,13 @@ func retryable(err error) bool {
 	}
 	_, ok := errors.AsType[net.Error](err)
 	return ok
+}
+
+// outdated reports whether a request may succeed with renewed credentials. Unlike a temporary failure, it is a verdict
+// of the store once the retries are used up.
+func outdated(err error) bool {
+	e, ok := errors.AsType[*RequestError](err)
+	return ok && e.outdated
 }
 
 // IsBusy reports whether the store answered that it cannot serve the request now: it throttles, or one of its servers

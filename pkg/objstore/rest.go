@@ -177,6 +177,7 @@ func (b *httpBucket) refused(resp *http.Response, text []byte) error {
 	}
 	e.throttled = e.Status == http.StatusTooManyRequests || e.Status == http.StatusServiceUnavailable
 	e.temporary = e.Status >= 500 && e.Status != http.StatusNotImplemented || e.Status == http.StatusRequestTimeout
+	e.outdated = e.Status == http.StatusUnauthorized // The transport gets a new token for the next request.
 	return e
 }
 

@@ -55,8 +55,8 @@ func RetryUntilDone(ctx context.Context) context.Context {
 const maxQueryPause = 3 * time.Second
 
 // Retried returns a bucket that retries requests that failed for a temporary reason: throttling, server errors,
-// time-outs, broken connections, truncated and corrupt bodies. Permanent errors, such as ErrNotFound, are returned at
-// once, and the end of the context ends the pauses too.
+// time-outs, broken connections, truncated and corrupt bodies, rotated credentials. Permanent errors, such as
+// ErrNotFound, are returned at once, and the end of the context ends the pauses too.
 func Retried(b Bucket, cfg BackoffConfig, logger *slog.Logger, reg prometheus.Registerer) Bucket {
 	r := &retrier{cfg: cfg, logger: logger, name: b.Name(), metrics: newRetryMetrics(reg)}
 	return &middleware{inner: pagerOf(b), call: r.call}
@@ -88,7 +88,7 @@ func (r *retrier) call(ctx context.Context, op operation, do request) error {
 		if ctx.Err() != nil {
 			return r.giveUp(err, last, retry, start)
 		}
-		if !retryable(err) {
+		if !retryable(err) && !outdated(err) {
 			return err
 		}
 		if throttled(err) {

@@ -65,12 +65,17 @@ func newS3Client(cfg S3Config, t s3Endpoint, logger *slog.Logger) (*s3.Client, *
 	if base.Region == "" {
 		base.Region = defaultRegion
 	}
-	credentials := newS3Credentials(t, func(source string) {
-		if t.credentialsFrom != "" {
-			source = "configuration (" + t.credentialsFrom + ")"
-		}
-		logger.Info("S3 credentials found", "source", source, "region", base.Region, "endpoint", redact.URL(t.endpoint))
-	})
+	credentials := &s3Credentials{
+		load:       func(ctx context.Context) (aws.Credentials, error) { return loadS3Credentials(ctx, t) },
+		configured: t.accessKeyID != "",
+		found: func(source string) {
+			if t.credentialsFrom != "" {
+				source = "configuration (" + t.credentialsFrom + ")"
+			}
+			logger.Info("S3 credentials found", "source", source, "region", base.Region, "endpoint", redact.URL(t.endpoint))
+		},
+		failed: func(err error) { logger.Warn("cannot renew the S3 credentials, using the old ones", "err", redact.Text(err.Error())) },
+	}
 	base.Credentials = credentials
 	return s3.NewFromConfig(base, func(o *s3.Options) {
 		// End point, certificates and time-outs are the bucket's: requests for credentials, to STS or to the instance's

@@ -49,7 +49,7 @@ func (b *s3Bucket) listPage(ctx context.Context, l listing) (listPage, error) {
 
 // refusesKind reports whether the server may not support this kind of request.
 func (e *RequestError) refusesKind() bool {
-	return e.Status == http.StatusNotImplemented || e.Status == http.StatusMethodNotAllowed || e.Status == http.StatusBadRequest && !e.temporary
+	return e.Status == http.StatusNotImplemented || e.Status == http.StatusMethodNotAllowed || e.Status == http.StatusBadRequest && !e.temporary && !e.outdated
 }
 
 // listFirst requests a page with version 1 of ListObjects.

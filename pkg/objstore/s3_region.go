@@ -61,8 +61,13 @@ func (h *s3Region) moved(err error) bool {
 func (b *s3Bucket) failed(ctx, attempt context.Context, err error) error {
 	moved := b.home.moved(err)
 	out := requestError(ctx, attempt, err)
-	if e, ok := errors.AsType[*RequestError](out); ok && (moved || b.credentials.outdated(e)) {
+	e, ok := errors.AsType[*RequestError](out)
+	answer, answered := errors.AsType[*awshttp.ResponseError](err)
+	switch {
+	case ok && moved:
 		e.temporary = true
+	case ok && answered && e.Status != 0:
+		e.outdated = b.credentials.renew(ctx, e, answer.Response.Request.Header)
 	}
 	return out
 }
