@@ -171,7 +171,8 @@ func (r *request) storedChunks(ctx context.Context, sel logql.Selection, read re
 	d := decoderOf(c.Get(ctx, string(key))[0])
 	at := time.Unix(d.Varint(), 0)
 	count := chunkCount{chunks: d.Float(), streams: int(d.Uvarint()), bytesEach: d.Float()}
-	settled := at.Add(-settledAfter).UnixNano() > wide.Interval.End
+	// A span without chunks may be restored from a backup.
+	settled := at.Add(-settledAfter).UnixNano() > wide.Interval.End && count.chunks > 0
 	if valid := d.Whole() && (settled || now.Sub(at) < youngEstimate); !valid {
 		fetches := &logql.FetchStats{}
 		count = r.countChunks(logql.WithFetchStats(ctx, fetches), stored, wide, sample)

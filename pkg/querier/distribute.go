@@ -211,5 +211,6 @@ func (q *Querier) Serve(ctx context.Context, req []byte) ([]byte, error) {
 	if err != nil && !engine.IsBadQuery(err) {
 		return nil, err
 	}
-	return appendAnswer(nil, &answer{result: res, incomplete: r.incomplete || q.deps.Changes == nil, failed: err}), nil
+	incomplete := r.incomplete || q.deps.Changes == nil || fanout.LacksDelegated(ctx)
+	return appendAnswer(nil, &answer{result: res, incomplete: incomplete, failed: err}), nil
 }

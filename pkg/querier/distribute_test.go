@@ -484,6 +484,29 @@ func TestYoungEstimatesAreNotKept(t *testing.T) {
 	}
 }
 
+// TestEmptyEstimatesExpire checks that the estimate of a past time without chunks does not outlast a restore.
+func TestEmptyEstimatesExpire(t *testing.T) {
+	f := newFront(t, nil)
+	c := newCrew(t, 2, f.src)
+	index := &countingSource{Queryable: f.src}
+	f.use(t, func(_ *limits.Limits, _ *querier.Config, d *querier.Deps) {
+		d.Caches = querier.Caches{Index: cache.NewLocal("index", cache.LocalConfig{MaxBytes: 1 << 20}, cache.Deps{})}
+		d.Peers = c.peers(index)
+	}, f.src)
+	e, err := syntax.Parse(`sum(count_over_time({app=~".+"} |= "x" [5m]))`)
+	require.NoError(t, err)
+	end := f.now.Add(-30 * time.Hour)
+	lookups := func() int64 {
+		f.now = f.now.Add(6 * time.Minute)
+		f.query(t, engine.Params{Expr: e, Start: end.Add(-time.Hour).UnixNano(), End: end.UnixNano(), Step: time.Minute})
+		return index.asked.Swap(0)
+	}
+	require.EqualValues(t, 1, lookups())
+	f.add("a", end.UnixNano()-1, "x")
+	require.EqualValues(t, 1, lookups())
+	require.Zero(t, lookups())
+}
+
 // countingSource counts its calls.
 type countingSource struct {
 	logql.Queryable

@@ -19,12 +19,11 @@
 //
 // # What is cached
 //
-// Results of runs are cached, and so are labels, series and sizes of past days (metadata_cache.go). Each has the hash
-// of the members' write counters for its time range, its data version (package dataversion). The hash is taken before
-// the run. A result of lines that are all in the bucket has a second version, a hash of the names of the index files,
-// which outlasts restarts. The result is valid only while one of its versions is the same.
-// The key has everything else that the answer depends on,
-// such as delete requests (cachekey.go).
+// Results of runs are cached, and so are labels, series and sizes of past days (metadata_cache.go). Each has two data
+// versions, which are taken before the run, and is valid while either is the same. Both cover the pushes into its time
+// range (package dataversion) and the index of its days (fanout.StoredVersions). The local version outlasts uploads and
+// compactions. The shared version holds on all members, and outlasts restarts if all lines are in the bucket. The key
+// has everything else that the answer depends on, such as delete requests (cachekey.go).
 //
 // Some results are not cached:
 //

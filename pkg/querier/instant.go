@@ -137,7 +137,8 @@ func (w *window) value(ctx context.Context, parts, streams int) (engine.Matrix, 
 		return nil, nil, err
 	}
 	warned := slices.Concat(warnings...)
-	if w.cache != nil && len(warned) == 0 {
+	if w.cache != nil && len(warned) == 0 && len(runs) > 0 {
+		w.cache.prepare(ctx, w.endOf(runs[0].from)-w.length+1, w.endOf(runs[len(runs)-1].to-1))
 		w.keep(runs, found)
 	}
 	for _, list := range w.known {

@@ -214,6 +214,8 @@ func (l *logRun) keepEmpty(splits []timeSplit, known [][]extent, streams engine.
 	if l.cache == nil || l.incomplete {
 		return
 	}
+	head, tail := splits[0], splits[len(splits)-1]
+	l.cache.prepare(l.ctx, min(head.from, tail.from), max(head.to, tail.to)-1)
 	for i, s := range splits {
 		first, last, ok := l.cache.clip(s.from, s.to-1)
 		if !ok || hasEntry(streams, s) {

@@ -60,8 +60,8 @@ func cachedRequestOf[T any](ctx context.Context, r cachedRequest, span model.Int
 	}
 	key := k.keyOf(0)
 	if v := r.from.Get(ctx, key)[0]; len(v) > 16 {
-		digest, stored := binary.LittleEndian.Uint64(v), binary.LittleEndian.Uint64(v[8:])
-		found := [][]extent{{{first: first, last: last, digest: digest, stored: stored}}}
+		local, shared := binary.LittleEndian.Uint64(v), binary.LittleEndian.Uint64(v[8:])
+		found := [][]extent{{{first: first, last: last, local: local, shared: shared}}}
 		var answer T
 		if k.validate(ctx, found); len(found[0]) > 0 && json.Unmarshal(v[16:], &answer) == nil {
 			return answer, nil
@@ -74,8 +74,9 @@ func cachedRequestOf[T any](ctx context.Context, r cachedRequest, span model.Int
 		if err != nil {
 			return answer, fmt.Errorf("cannot encode an answer for the cache: %w", err)
 		}
+		k.prepare(ctx, first, last)
 		e := k.newExtent(first, last, nil)
-		versions := binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint64(nil, e.digest), e.stored)
+		versions := binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint64(nil, e.local), e.shared)
 		r.from.Put(key, append(versions, value...))
 	}
 	return answer, err

@@ -235,6 +235,7 @@ func cutGaps(gaps []gap, length int) []gap {
 
 // keep puts what was run into the cache, joined with what was there.
 func (m *rangeRun) keep(runs []gap, results []engine.Result) {
+	m.cache.prepare(m.ctx, m.grid.at(runs[0].from), m.grid.at(runs[len(runs)-1].to-1))
 	for i, s := range m.splits {
 		list := m.known[i]
 		grown := false

@@ -22,11 +22,11 @@ import (
 
 // extent is the cached result of a time range of one query: the series of a metric query at the steps from first to
 // last, or that a log query has no line in [first, last]. It is valid as long as one of its two data versions is
-// current: digest by the write counters, or stored by the index. stored is 0 if members held some of its lines.
+// current: local in the process that has cached it, or shared on any member (fanout.StoredVersions). 0 is no version.
 type extent struct {
 	first, last int64
-	digest      uint64
-	stored      uint64
+	local       uint64
+	shared      uint64
 	series      engine.Matrix
 }
 
@@ -44,7 +44,7 @@ func appendExtents(b []byte, list []extent) []byte {
 		e := &list[i]
 		b = binary.AppendVarint(b, e.first)
 		b = binary.AppendVarint(b, e.last-e.first)
-		b = binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint64(b, e.digest), e.stored)
+		b = binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint64(b, e.local), e.shared)
 		b = appendRests(appendSeries(b, e.series), e.series)
 	}
 	return b
@@ -61,7 +61,7 @@ func decodeExtents(b []byte) []extent {
 	for range n {
 		e := extent{first: d.Varint()}
 		e.last = e.first + d.Varint()
-		e.digest, e.stored = d.Le64(), d.Le64()
+		e.local, e.shared = d.Le64(), d.Le64()
 		e.series = d.series()
 		d.rests(e.series)
 		list = append(list, e)
@@ -91,7 +91,7 @@ type resultsCache struct {
 
 // meaning changes whenever a release answers queries differently from the one before: a cache may outlive the process,
 // and its results would be wrong.
-const meaning = "5"
+const meaning = "6"
 
 // openResultsCache prepares the use of the cache for a query over data in span. It returns nil if results cannot be
 // kept: there is no cache, a member did not return its write counters, or the query reads the clock.
@@ -168,12 +168,7 @@ func (k *resultsCache) keyOf(number int64) string {
 	return string(binary.BigEndian.AppendUint64(slices.Clone(k.key), uint64(number)))
 }
 
-// digest returns that of the data that an extent is made of.
-func (k *resultsCache) digest(first, last int64) uint64 {
-	return k.view.Hash(first-k.before, last+k.ahead)
-}
-
-// prepare must be called before the results from first to last are computed, so that they get a stored version.
+// prepare must be called before the results from first to last are computed, and again before they are kept.
 func (k *resultsCache) prepare(ctx context.Context, first, last int64) {
 	if k == nil {
 		return
@@ -185,34 +180,52 @@ func (k *resultsCache) prepare(ctx context.Context, first, last int64) {
 
 // newExtent returns an extent with the current data versions.
 func (k *resultsCache) newExtent(first, last int64, series engine.Matrix) extent {
-	stored := k.index.Hash(first-k.before, last+k.ahead)
-	return extent{first: first, last: last, digest: k.digest(first, last), stored: stored, series: series}
+	from, to := first-k.before, last+k.ahead
+	counters := k.view.Hash(from, to)
+	return extent{
+		first:  first,
+		last:   last,
+		local:  k.index.Local(from, to, counters),
+		shared: k.index.Shared(from, to, counters),
+		series: series,
+	}
 }
 
-// isStored reports whether the stored version of an extent is known to be current.
-func (k *resultsCache) isStored(e *extent) bool {
-	return e.stored != 0 && e.stored == k.index.Hash(e.first-k.before, e.last+k.ahead)
+// current reports which data versions of an extent are current.
+func (k *resultsCache) current(e *extent) (local, shared bool) {
+	now := k.newExtent(e.first, e.last, nil)
+	return e.local != 0 && e.local == now.local, e.shared != 0 && e.shared == now.shared
 }
 
-// validate removes the extents that are not valid any more. The index is consulted only for those whose write counters
-// have changed.
+// derive returns an extent that is cut or joined from valid ones.
+func (k *resultsCache) derive(first, last int64, series engine.Matrix, parts ...extent) extent {
+	e := k.newExtent(first, last, series)
+	for i := range parts {
+		// The index may have been listed after the counters were read, and then have lines that a cached part lacks.
+		if _, shared := k.current(&parts[i]); !shared {
+			e.shared = 0
+		}
+	}
+	return e
+}
+
+// validate removes the extents that are not valid any more.
 func (k *resultsCache) validate(ctx context.Context, lists [][]extent) {
 	first, last := int64(math.MaxInt64), int64(minInt)
-	for _, list := range lists {
-		for i := range list {
-			if e := &list[i]; e.stored != 0 && e.first <= e.last && k.digest(e.first, e.last) != e.digest {
-				first, last = min(first, e.first), max(last, e.last)
-			}
+	for i := range lists {
+		lists[i] = slices.DeleteFunc(lists[i], func(e extent) bool { return k.young(e.first) > e.last })
+		for _, e := range lists[i] {
+			first, last = min(first, e.first), max(last, e.last)
 		}
 	}
 	if first <= last {
-		k.prepare(ctx, first, last)
+		k.index.Prepare(ctx, first-k.before, last+k.ahead)
 	}
 	for i, list := range lists {
 		lists[i] = list[:0]
 		for _, e := range list {
-			if e.last >= e.first && (k.digest(e.first, e.last) == e.digest || k.isStored(&e)) && k.age(&e) {
-				lists[i] = append(lists[i], e)
+			if local, shared := k.current(&e); local || shared {
+				lists[i] = append(lists[i], k.age(e))
 			}
 		}
 	}
@@ -281,16 +294,12 @@ func (k *resultsCache) young(first int64) int64 {
 	return first
 }
 
-// age cuts off what has become too old since the extent was kept, and reports whether something is left.
-func (k *resultsCache) age(e *extent) bool {
-	first := k.young(e.first)
-	if first > e.last {
-		return false
+// age cuts off what has become too old since the extent was kept.
+func (k *resultsCache) age(e extent) extent {
+	if first := k.young(e.first); first > e.first {
+		return k.derive(first, e.last, cutMatrix(e.series, first, e.last), e)
 	}
-	if first > e.first {
-		*e = extent{first: first, last: e.last, digest: k.digest(first, e.last), series: cutMatrix(e.series, first, e.last)}
-	}
-	return true
+	return e
 }
 
 // joinExtents sorts extents that do not overlap and joins those that are at most a step apart.
@@ -308,11 +317,7 @@ func (k *resultsCache) joinExtents(list []extent) []extent {
 			for _, p := range list[i:j] {
 				parts = append(parts, matrixPart{first: p.first, last: p.last, series: p.series})
 			}
-			e = k.newExtent(e.first, list[j-1].last, joinMatrix(parts))
-			// The index may have been listed after the counters were read, and then have lines that a cached part lacks.
-			if slices.ContainsFunc(list[i:j], func(part extent) bool { return !k.isStored(&part) }) {
-				e.stored = 0
-			}
+			e = k.derive(e.first, list[j-1].last, joinMatrix(parts), list[i:j]...)
 		}
 		out = append(out, e)
 		i = j

@@ -85,7 +85,7 @@ func (s *Shipper) applyFile(f *ChangedFile) {
 	if !ok {
 		return
 	}
-	s.recent.add([]upload{f.upload})
+	s.recent.add([]upload{f.upload}, true)
 	if t := s.known(tableKey{period, day}); t != nil {
 		t.outdateFor(f.Tenants)
 	}

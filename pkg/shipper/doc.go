@@ -56,7 +56,8 @@
 // has named in its note when it stopped, by their keys (recent_uploads.go).
 //
 // A member announces its uploads to the others, with their tables and tenants, and only those listings are renewed
-// (changes.go). The names of the listed files are the version of a day, by which results are cached (versions.go).
+// (changes.go). The names of the listed files are the version of a day, by which results are cached (versions.go). A
+// file that nobody has announced, such as a restored one, also ends the lineage of its day (lineage.go).
 //
 // While the bucket is unavailable, lookups use the last listing and the local copies. The query's result has a warning if
 // lines may be missing (unavailable.go).
@@ -66,7 +67,8 @@
 //
 // # Locks
 //
-// Lock order: the mutex of a remote table, then that of downloads, then that of the pool. That of adoptedFiles is taken
+// Lock order: the mutex of a remote table, then that of downloads, then that of the pool. The mutexes of lineages and
+// recentUploads come after a remote table's, too. That of adoptedFiles is taken
 // before those of the local files and of package deliveries. All other mutexes are taken alone, or within
 // localFile.writing, the only one that is held during I/O, on the local disk. Long operations, such as a commit, a
 // download or a listing, are only registered under the mutex, and other goroutines wait for their results. The fields

@@ -26,6 +26,10 @@ const (
 	markedFile = "bucket"
 	// emptiedRest is the pause between checks of a bucket that was found empty.
 	emptiedRest = time.Second
+	// A backup may be copied into a bucket that was found empty, and nobody announces its index files. So listings
+	// expire after restoreListingAge, until restoreTime has passed since the marker object was last missing.
+	restoreListingAge = 2 * time.Second
+	restoreTime       = 24 * time.Hour
 )
 
 const emptiedWarning = "the object store has none of the logs that were there: its volume may not be mounted, or it was emptied, or it is another one"
@@ -36,6 +40,14 @@ type emptiness struct {
 	checked time.Time
 	gone    bool
 	asking  *inflightCall
+	// lastGone is the last check that has found the object missing.
+	lastGone time.Time
+}
+
+func (e *emptiness) awaitsRestore(now time.Time) bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return now.Sub(e.lastGone) < restoreTime
 }
 
 func (s *Shipper) markedPath() string { return filepath.Join(s.dirs[0], uploaderDirectory, markedFile) }
@@ -133,6 +145,9 @@ func (s *Shipper) lookForMarker(ctx context.Context) error {
 	e.mu.Lock()
 	before := e.gone
 	e.checked, e.gone = s.now(), gone
+	if gone {
+		e.lastGone = e.checked
+	}
 	e.mu.Unlock()
 	switch {
 	case gone && !before:

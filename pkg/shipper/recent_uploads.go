@@ -110,6 +110,8 @@ type recentUploads struct {
 
 type recentUpload struct {
 	at time.Time
+	// announced is set if a running member has named the file. A note may have been restored together with its files.
+	announced bool
 	// gone is set if the compactor has replaced the file since.
 	gone bool
 }
@@ -203,7 +205,7 @@ func (r *recentUploads) read(ctx context.Context, key string) (files []upload, e
 	return nil, nil
 }
 
-func (r *recentUploads) add(uploaded []upload) {
+func (r *recentUploads) add(uploaded []upload, announced bool) {
 	since := r.now().Add(-maxLag)
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -217,8 +219,16 @@ func (r *recentUploads) add(uploaded []upload) {
 		if r.files[key] == nil {
 			r.files[key] = make(map[schema.IndexFile]recentUpload)
 		}
-		r.files[key][f] = recentUpload{at: at}
+		r.files[key][f] = recentUpload{at: at, announced: announced}
 	}
+}
+
+// wasAnnounced reports whether a running member has announced a file, and no listing has missed the file since.
+func (r *recentUploads) wasAnnounced(key tableKey, f schema.IndexFile) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	u := r.files[key][f]
+	return u.announced && !u.gone
 }
 
 // outdate makes the next refresh read the notes again, because another member has uploaded files.
@@ -285,7 +295,7 @@ func (r *recentUploads) readAll(ctx context.Context) error {
 				_ = r.bucket.Delete(ctx, key) // It is tried again.
 				return nil
 			}
-			r.add(files)
+			r.add(files, false)
 			return nil
 		})
 	}

@@ -23,7 +23,7 @@ type remoteTable struct {
 	name string
 
 	bucketListing
-	// compared has the versions of other members for which the table was listed again.
+	// compared has the versions of other members for which the table was listed again since its last change.
 	compared []uint64
 	used     time.Time
 	files    map[schema.IndexFile]*remoteFile
@@ -65,6 +65,16 @@ func (t *remoteTable) empty() (listed time.Time, empty bool) {
 	return t.listed, len(t.files) == 0 && !t.listed.IsZero()
 }
 
+// hasFiles reports whether the last listing, or an earlier run, has found files. t may be nil.
+func (t *remoteTable) hasFiles() bool {
+	if t == nil {
+		return false
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return len(t.files) > 0
+}
+
 // list lists the table's objects and removes the copies of deleted ones.
 func (t *remoteTable) list(ctx context.Context) error {
 	began := t.c.now()
@@ -89,10 +99,15 @@ func (t *remoteTable) list(ctx context.Context) error {
 		if !found[object] {
 			delete(t.files, object)
 			gone = append(gone, f)
+			t.compared = nil
 		}
 	}
 	for object := range found {
 		if t.files[object] == nil {
+			if !t.continuesLineageLocked(object) {
+				t.c.s.lineages.end(t.key.day)
+			}
+			t.compared = nil
 			t.files[object] = &remoteFile{object: object, path: t.localPath(object)}
 		}
 		t.files[object].size.Store(sizes[object])

@@ -56,6 +56,8 @@ type Shipper struct {
 	recent *recentUploads
 	// seen has the announcements of uploads that lookups know of.
 	seen positions
+	// lineages tell whether cached results have outlasted the changes of the index.
+	lineages lineages
 	// emptiness caches whether the bucket was emptied.
 	emptiness   emptiness
 	unreadNotes unreadNotes
@@ -104,6 +106,7 @@ func New(cfg Config, deps Deps) (*Shipper, error) {
 		s.logger = slog.New(slog.DiscardHandler)
 	}
 	s.local.announced.Run = rand.Uint64()
+	s.lineages.first, s.lineages.ended = rand.Uint64(), map[int64]uint64{}
 	s.seen.setLocked(s.local.announced)
 	s.recent = newRecentUploads(cfg.IngesterID, deps, s.logger)
 	s.recent.ownLost = s.losses.tables

@@ -70,7 +70,9 @@ func (c *downloads) existing(ctx context.Context, spans []schema.DayRange, local
 		}
 		for len(spans) > 0 && spans[0].Period == period {
 			span := spans[0]
-			if names[c.periods[period].Table(span.Day)] || local[tableKey{period, span.Day}] {
+			// The table's own listing counts, too, so that long and short lookups find the same files.
+			key := tableKey{period, span.Day}
+			if names[c.periods[period].Table(span.Day)] || local[key] || c.s.known(key).hasFiles() {
 				out = append(out, span)
 			}
 			spans = spans[1:]
@@ -119,6 +121,9 @@ func (c *downloads) namesListed(spans []schema.DayRange) (newest time.Time) {
 // ingesters may have the listed lines in memory.
 func (c *downloads) relist(ctx context.Context, l *bucketListing, period int, name string, recent bool, maxAge time.Duration, list func(context.Context) error) error {
 	asked := c.now()
+	if c.s.emptiness.awaitsRestore(asked) {
+		maxAge = min(maxAge, restoreListingAge)
+	}
 	var lastErr error
 	err := doOrWait(ctx, &l.mu, func() (**inflightCall, bool) {
 		now, rest := c.now(), outageRest

@@ -100,3 +100,14 @@ func (s *Shipper) CatchUp(ctx context.Context, tenant string, span model.Interva
 		t.mu.Unlock()
 	}
 }
+
+// LacksDay reports whether the index has no file of a day for which another member has found some. The listing of the
+// other member is from before their loss then.
+func (s *Shipper) LacksDay(ctx context.Context, tenant string, span model.Interval, theirs map[int64]uint64) bool {
+	for day, own := range s.Versions(ctx, tenant, span) {
+		if own == emptyVersion && theirs[day] != emptyVersion {
+			return true
+		}
+	}
+	return false
+}

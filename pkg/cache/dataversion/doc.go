@@ -22,8 +22,8 @@
 // (WriteCounters.Renew) before it answers a query without that member. A hash is computed in the same order: first the
 // list of members, then their States.
 //
-// So these versions last only as long as all members do. Results of times of which all lines are in the bucket have a
-// second version, which outlasts them (fanout.StoredVersions).
+// So these versions last only as long as all members do, and know nothing of lines that are restored to the bucket.
+// fanout.StoredVersions combines them with the state of the index.
 //
 // Caveat: when a tenant has too many minutes, the oldest ones are counted together. That changes their hashes once.
 package dataversion

@@ -20,6 +20,8 @@ type inquiry struct {
 	span model.Interval
 	// ticket marks the beginning of the request.
 	ticket completeness.Ticket
+	// adopted are the delegations of the member for which the request runs a part.
+	adopted []delegation
 
 	mu      sync.Mutex
 	surveys map[string]*survey
@@ -116,6 +118,7 @@ func (w *DataVersions) Adopt(ctx context.Context, b []byte) (context.Context, er
 		return ctx, err
 	}
 	q := w.newInquiry(model.Interval{})
+	q.adopted = all
 	for i := range all {
 		g := &all[i]
 		for _, h := range g.survey.holdings {
@@ -125,6 +128,15 @@ func (w *DataVersions) Adopt(ctx context.Context, b []byte) (context.Context, er
 		q.surveys[g.tenant] = g.survey
 	}
 	return context.WithValue(ctx, inquiryKey{}, q), nil
+}
+
+// LacksDelegated reports whether a part has been read from an index without a day that the delegating member has listed.
+// That member must not cache the result, because a restore of the day would make its versions current again.
+func LacksDelegated(ctx context.Context) bool {
+	q := inquiryOf(ctx)
+	return q != nil && slices.ContainsFunc(q.adopted, func(g delegation) bool {
+		return q.versions.Index.LacksDay(ctx, g.tenant, g.span, g.versions)
+	})
 }
 
 func allCurrent(versions map[int64]uint64) bool {

@@ -19,7 +19,10 @@ import (
 type oneDayIndex struct {
 	Index
 	version uint64
+	lineage uint64
 }
+
+func (x *oneDayIndex) Lineage(int64) uint64 { return x.lineage }
 
 func (*oneDayIndex) Observe(shipper.Position) bool                                     { return false }
 func (*oneDayIndex) CatchUp(context.Context, string, model.Interval, map[int64]uint64) {}
@@ -73,16 +76,37 @@ func TestWhomAReadAsks(t *testing.T) {
 }
 
 func TestStoredVersions(t *testing.T) {
-	hash := func(version uint64, span model.Interval) uint64 {
-		ctx := surveyed(t, &oneDayIndex{version: version}, completeness.AskHolders)
-		v := Stored(ctx, []string{"t"})
-		require.Zero(t, v.Hash(span.Start, span.End-1), "a version is taken before the lines are read")
-		v.Prepare(ctx, span.Start, span.End-1)
-		return v.Hash(span.Start, span.End-1)
+	type versions struct{ local, shared uint64 }
+	of := func(version, lineage, counters uint64, span model.Interval) versions {
+		ctx := surveyed(t, &oneDayIndex{version: version, lineage: lineage}, completeness.AskHolders)
+		v, first, last := Stored(ctx, []string{"t"}), span.Start, span.End-1
+		require.Zero(t, v.Local(first, last, counters), "a version is taken before the lines are read")
+		require.Zero(t, v.Shared(first, last, counters))
+		v.Prepare(ctx, first, last)
+		return versions{v.Local(first, last, counters), v.Shared(first, last, counters)}
 	}
-	require.Zero(t, hash(1, heldHour))
-	require.NotZero(t, hash(1, nextHour))
-	require.NotEqual(t, hash(1, nextHour), hash(2, nextHour))
+	for _, span := range []model.Interval{heldHour, nextHour} {
+		before := of(1, 1, 1, span)
+		uploaded, restored, pushed := of(2, 1, 1, span), of(2, 2, 1, span), of(1, 1, 2, span)
+		require.NotZero(t, before.shared)
+		require.Equal(t, before.shared, of(1, 2, 1, span).shared, "another member has the same files")
+		require.Equal(t, before.local, uploaded.local)
+		require.NotEqual(t, before.shared, uploaded.shared)
+		require.NotEqual(t, before.local, restored.local)
+		require.NotEqual(t, before.local, pushed.local)
+		require.Equal(t, span == nextHour, before.shared == pushed.shared, "counters matter only for held lines")
+	}
+}
+
+func TestIndexChangesDuringARead(t *testing.T) {
+	index := &oneDayIndex{version: 2, lineage: 1}
+	ctx := surveyed(t, index, completeness.AskHolders)
+	v, first, last := Stored(ctx, []string{"t"}), nextHour.Start, nextHour.End-1
+	v.Prepare(ctx, first, last)
+	index.version = 1
+	v.Prepare(ctx, first, last)
+	require.Zero(t, v.Shared(first, last, 1))
+	require.Zero(t, v.Local(first, last, 1))
 }
 
 func TestHoldingsOfALargeTenantHaveLaterWrites(t *testing.T) {

@@ -23,7 +23,9 @@ type Index interface {
 	Unannounced(tenant string) (model.Intervals, shipper.Position)
 	Observe(at shipper.Position) (missed bool)
 	Versions(ctx context.Context, tenant string, span model.Interval) map[int64]uint64
+	Lineage(day int64) uint64
 	CatchUp(ctx context.Context, tenant string, span model.Interval, theirs map[int64]uint64)
+	LacksDay(ctx context.Context, tenant string, span model.Interval, theirs map[int64]uint64) bool
 }
 
 // callSurvey asks a member for its write counters of an interval, and for the times of which it holds lines.
