@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -98,7 +99,7 @@ func (s scene) compare(t *testing.T) {
 	for _, r := range s.releases() {
 		for name, facts := range parseBehaviour(r.read(t, s.file())) {
 			delete(unrecorded, name)
-			gone := missing(facts, now[name])
+			gone := slices.DeleteFunc(missing(facts, now[name]), needsLinux)
 			if len(gone) == 0 {
 				continue
 			}
@@ -113,6 +114,11 @@ func (s scene) compare(t *testing.T) {
 	}
 	assert.Empty(t, intended, "%s lists differences that do not exist", differencesFile)
 	assert.Empty(t, slices.Collect(maps.Keys(unrecorded)), "no release has answered these; see testdata/README.md")
+}
+
+// needsLinux reports whether a fact is about the space of disks, on a system that does not report that space.
+func needsLinux(fact string) bool {
+	return runtime.GOOS != "linux" && strings.HasPrefix(fact, ".storage.disks")
 }
 
 // differences returns the intended differences of the scene: a fact of today's answer, by commit and name.

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"strings"
 	"time"
@@ -23,6 +24,7 @@ var scenes = []scene{
 	{"limits", &release285862c, playLimits},
 	{"users", &release285862c, playUsers},
 	{"policies", &releaseD5b5dc58, playPolicies},
+	{"alerts", &release3105c58e, playAlerts},
 	{"lone-member", &release285862c, playLoneMember},
 	{"cluster", &release285862c, playCluster},
 }
@@ -136,6 +138,13 @@ func playAPI(o *observer) {
 	o.send(http.MethodPost, "/otlp/v1/logs",
 		`{"resourceLogs":[{"scopeLogs":[{"logRecords":[{"body":{"stringValue":"x"}}]}]}]}`)
 
+	o.get("/logstore/api/v1/usage")
+	o.get("/logstore/api/v1/usage", "traffic=false")
+	o.get("/logstore/api/v1/usage", "traffic=maybe")
+	o.get("/logstore/api/v1/usage/all")
+	o.get("/logstore/api/v1/delete_preview", `query={app="web"} | json | took > 130`)
+	o.get("/logstore/api/v1/delete_preview", `query={app=`)
+
 	o.manage()
 	o.get("delete")
 	o.get("rules/team/g")
@@ -176,6 +185,11 @@ func playCommands(o *observer) {
 	} {
 		o.command(strings.Fields(line)...)
 	}
+
+	o.exitCode("usage")
+	o.command("usage", "-json")
+	o.command("usage", "-all-tenants", "-json")
+	o.exitCode("delete", "create", "-dry-run", "-since=1h", shop)
 
 	harness.WriteFile(o.t, o.dir, "app.log", "a line\n")
 	harness.WriteFile(o.t, o.dir, "rules.yaml", "groups: ["+ruleGroup+"]")
@@ -270,6 +284,9 @@ func playUsers(o *observer) {
 	} {
 		user := o.with(name, "Authorization", credentials, tenantName, "a")
 		user.read()
+		user.get("/logstore/api/v1/usage", "traffic=false")
+		user.get("/logstore/api/v1/usage/all")
+		user.get("/logstore/api/v1/delete_preview", shopStream)
 		users = append(users, user)
 	}
 	for _, user := range users {
@@ -313,6 +330,31 @@ func playPolicies(o *observer) {
 		user.read()
 		user.manage()
 	}
+}
+
+// playAlerts lets an alert fire and resolve, and sends a test alert.
+func playAlerts(o *observer) {
+	alertmanager := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	o.t.Cleanup(alertmanager.Close)
+	o.start(sceneConfig+"auth_enabled: false", "-ruler.alertmanager-url="+alertmanager.URL,
+		"-ruler.evaluation-interval=1s", "-ruler.poll-interval=1s")
+	const (
+		group  = `{name: g, rules: [{alert: A, expr: 'vector(1) > %d'}]}`
+		status = "/prometheus/api/v1/rules"
+	)
+
+	firing := o.with("firing")
+	firing.send(http.MethodPost, "rules/team", fmt.Sprintf(group, 0))
+	firing.await(".data.groups[].rules[].history[].firedAt string", status)
+	firing.get(status)
+	firing.get("/prometheus/api/v1/alerts")
+	o.send(http.MethodPost, "rules/team/g/test", "", "rule=A")
+	o.send(http.MethodPost, "rules/team/g/test", "", "rule=none")
+
+	resolved := o.with("resolved")
+	resolved.send(http.MethodPost, "rules/team", fmt.Sprintf(group, 1))
+	resolved.await(".data.groups[].rules[].history[].resolvedAt string", status)
+	resolved.get(status)
 }
 
 const loneMemberConfig = `auth_enabled: false

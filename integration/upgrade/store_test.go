@@ -31,6 +31,8 @@ type store struct {
 	t       *testing.T
 	release *release
 	dir     string
+	// bucket is the URL of the release's bucket in S3, or empty if the release has none.
+	bucket string
 	// gossip is the address at which other members join Process.
 	gossip  string
 	started []*harness.Process
@@ -40,7 +42,21 @@ type store struct {
 
 func newStore(t *testing.T, r *release) *store {
 	t.Helper()
-	return &store{t: t, release: r, dir: unpack(t, r)}
+	dir := unpack(t, r)
+	return &store{t: t, release: r, dir: dir, bucket: serveBucket(t, filepath.Join(dir, "s3"))}
+}
+
+// serveBucket starts an S3 server with the files of a directory as its objects, and returns the URL of the bucket.
+// Without that directory it starts nothing.
+func serveBucket(t *testing.T, objects string) string {
+	t.Helper()
+	if _, err := os.Stat(objects); errors.Is(err, fs.ErrNotExist) {
+		return ""
+	}
+	const name = "logs"
+	s3 := testservers.StartVersityGW(t)
+	require.NoError(t, os.Rename(objects, s3.Directory(name))) // A copy would lose the times of the objects.
+	return s3.URL(name)
 }
 
 // prepare makes a new process on a data directory the current process, and does not start it.
@@ -55,6 +71,7 @@ func (s *store) prepare(dir string, env ...string) {
 		"HTTP=" + strconv.Itoa(s.Port),
 		"GRPC=" + strconv.Itoa(testservers.FreePort(s.t)),
 		"GOSSIP=" + gossip,
+		"S3=" + s.bucket,
 	}, env...)
 }
 
