@@ -22,21 +22,26 @@ type dirEntry struct {
 
 func (e dirEntry) isDir() bool { return strings.HasSuffix(e.name, "/") }
 
-// List implements Bucket. Objects that are put or deleted concurrently may be listed or not.
+// List implements Bucket. Objects that are put or deleted concurrently may be listed or not. An unreadable
+// directory fails the listing, unless it is lost+found, or the context is one of SkipUnreadable.
 func (f *Filesystem) List(ctx context.Context, prefix string, fn func(ObjectInfo) error) error {
 	dir, rest := splitPrefix(prefix)
-	return f.walk(ctx, dir, rest, fn)
+	return f.walk(ctx, dir, rest, fn, func(_ string, err error) error { return err })
 }
 
-// walk lists the objects below dir, which is empty or ends with a slash, whose next name begins with rest.
-func (f *Filesystem) walk(ctx context.Context, dir, rest string, fn func(ObjectInfo) error) error {
+// walk lists the objects below dir, which is empty or ends with a slash, whose next name begins with rest. If dir cannot
+// be read, walk returns what failed makes of the error.
+func (f *Filesystem) walk(
+	ctx context.Context, dir, rest string, fn func(ObjectInfo) error, failed func(dir string, err error) error,
+) error {
 	entries, err := f.readDir(ctx, dir, rest)
 	if err != nil {
-		return fmt.Errorf("cannot list objects under %q: %w", dir+rest, err)
+		return failed(dir, fmt.Errorf("cannot list objects under %q: %w", dir+rest, err))
 	}
+	skipBelow := func(dir string, err error) error { return skip(ctx, dir, err) }
 	for k, e := range entries {
 		if e.isDir() {
-			if err := f.walk(ctx, dir+e.name, "", fn); err != nil {
+			if err := f.walk(ctx, dir+e.name, "", fn, skipBelow); err != nil {
 				return err
 			}
 			continue
@@ -49,7 +54,7 @@ func (f *Filesystem) walk(ctx context.Context, dir, rest string, fn func(ObjectI
 			if errors.Is(err, ErrNotFound) {
 				continue
 			}
-			return fmt.Errorf("cannot list objects under %q: %w", dir+rest, err)
+			return failed(dir, fmt.Errorf("cannot list objects under %q: %w", dir+rest, err))
 		}
 		if k == len(entries)-1 && dir != "" && rest == "" {
 			if own, err := os.Stat(f.dirPath(dir)); err == nil {
@@ -103,9 +108,13 @@ func (f *Filesystem) ListDirs(ctx context.Context, prefix string, fn func(dir st
 	return nil
 }
 
-// holdsObject reports whether there is any object in dir or below.
+// holdsObject reports whether there is any object in dir or below. An unreadable directory may hold one: it is shown,
+// so that only its own listing fails.
 func (f *Filesystem) holdsObject(ctx context.Context, dir string) (bool, error) {
 	entries, err := f.readDir(ctx, dir, "")
+	if IsUnreadable(err) {
+		return !isLostAndFound(dir), nil
+	}
 	if err != nil {
 		return false, err
 	}
@@ -160,6 +169,9 @@ func (f *Filesystem) mode(dir string, e foundEntry) fs.FileMode {
 		return e.Type()
 	}
 	info, err := os.Stat(f.dirPath(dir + e.name))
+	if IsUnreadable(err) {
+		return fs.ModeDir // The link may lead to a directory of objects, which must not seem empty.
+	}
 	if err != nil {
 		return fs.ModeIrregular
 	}

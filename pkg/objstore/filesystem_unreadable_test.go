@@ -1,0 +1,44 @@
+//go:build unix
+
+package objstore_test
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"logstore/pkg/objstore"
+	"logstore/pkg/objstore/objstoretest"
+)
+
+func TestUnreadableDirectories(t *testing.T) {
+	objstoretest.DropRoot(t)
+	fs, root := newFilesystem(t)
+	b := objstore.FailWhenUnavailable(objstore.Metered(fs, "filesystem", 0, nil))
+	for _, key := range []string{"a/1", "b/x/2", "c/3"} {
+		require.NoError(t, b.Put(t.Context(), key, nil))
+	}
+	objstoretest.Forbid(t, filepath.Join(root, "lost+found"))
+	require.Equal(t, []string{"a/1", "b/x/2", "c/3"}, objstoretest.Keys(t, b, ""))
+
+	objstoretest.Forbid(t, filepath.Join(root, "b", "x"))
+	require.NoError(t, os.Symlink(filepath.Join(root, "b", "x", "y"), filepath.Join(root, "link")))
+	var keys []string
+	collect := func(o objstore.ObjectInfo) error {
+		keys = append(keys, o.Key)
+		return nil
+	}
+	require.True(t, objstore.IsUnreadable(b.List(t.Context(), "", collect)))
+	require.Equal(t, []string{"a/", "b/", "c/", "link/"}, objstoretest.Dirs(t, b, ""))
+
+	keys = nil
+	ctx, skipped := objstore.SkipUnreadable(t.Context())
+	require.NoError(t, b.List(ctx, "", collect))
+	require.Equal(t, []string{"a/1", "c/3"}, keys)
+	require.Equal(t, []string{"b/x/", "link/"}, skipped.Dirs())
+	require.ErrorIs(t, skipped.Within("b"), os.ErrPermission)
+	require.NoError(t, skipped.Within("a"))
+	require.ErrorIs(t, b.List(ctx, "b/x/", collect), os.ErrPermission, "the listed directory itself")
+}
