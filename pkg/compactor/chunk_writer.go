@@ -37,6 +37,10 @@ type chunkWriter struct {
 	batch   chunkBatch
 	// marksKeys are the keys of the marks of all stored batches.
 	marksKeys []string
+
+	unread unreadChunks
+	// warnOnce logs the first chunk that merges leave out for good. A lifecycle rule archives whole days.
+	warnOnce sync.Once
 }
 
 func (c *Compactor) newChunkWriter(table string, b objstore.Bucket, ns notices, checkHeld func() error) *chunkWriter {
@@ -97,12 +101,17 @@ func (w *chunkWriter) encoder(ctx context.Context, dense bool) (release func(), 
 // neither the table nor the request, because no reader could use the chunk.
 func (w *chunkWriter) open(ctx context.Context, name schema.ChunkName) (*chunk.Chunk, error) {
 	c, err := w.c.deps.Chunks.OpenChunk(ctx, name)
-	if errors.Is(err, objstore.ErrNotFound) || errors.Is(err, chunk.ErrCorrupt) || errors.Is(err, chunk.ErrForeign) {
+	if isLost(err) {
 		w.c.metrics.badChunks.Inc()
 		w.c.logger.Error("cannot read chunk, keeping it", "table", w.table, "chunk", name.Key(), "err", err)
 		return nil, nil
 	}
-	return c, err
+	return c, w.unread.tolerate(ctx, err)
+}
+
+// isLost reports whether the error of OpenChunk means that the chunk is missing or damaged.
+func isLost(err error) bool {
+	return errors.Is(err, objstore.ErrNotFound) || errors.Is(err, chunk.ErrCorrupt) || errors.Is(err, chunk.ErrForeign)
 }
 
 // encode returns the object and the name of a new chunk. like is the first of the chunks that it replaces.

@@ -137,8 +137,12 @@ type Compactor struct {
 	// stored is the retention in force, and lastForecast says what its next change will delete.
 	stored       storedRetention
 	lastForecast cachedForecast
-	// undone is the fingerprint of the last decision under which no expired chunk had to come back.
-	undone string
+	// steady says how long the retention in force has lasted.
+	steady steadyPolicies
+	// arrivals recognizes the marks of a restored backup.
+	arrivals markArrivals
+	// unmeasured are the unreadable directories that the log has last named.
+	unmeasured []string
 	// meter has the history of the disks.
 	meter retention.Meter
 	// freedUntil is the end of the days that this process has removed from a disk while their rows were in the index.
@@ -168,6 +172,7 @@ func New(cfg Config, deps Deps) (*Compactor, error) {
 		c.logger = slog.New(slog.DiscardHandler)
 	}
 	c.bad.now = c.now
+	c.arrivals = markArrivals{delay: cfg.chunkDelay(), listings: map[objstore.Bucket]marksListing{}}
 	c.backlog = NewBacklog("index", c.now, deps.Registerer)
 	c.status.metrics = c.metrics
 	c.lock = &lock{

@@ -3,16 +3,15 @@ package compactor
 import (
 	"context"
 	"encoding/binary"
-	"errors"
 	"slices"
 	"sort"
 
 	"github.com/cespare/xxhash/v2"
 
 	"logstore/internal/backoff"
+	"logstore/pkg/compactor/marks"
 	"logstore/pkg/deletes"
 	"logstore/pkg/format/schema"
-	"logstore/pkg/objstore"
 )
 
 const (
@@ -35,32 +34,31 @@ func (ns notices) condemned(contentKey string) bool {
 
 // sweep is an object of marks whose chunks are announced.
 type sweep struct {
-	key    string
+	marks  marks.Object
 	notice *notice
 	// err is the error if the marks could not be announced. No chunk may be removed then.
 	err error
 }
 
-// announceSweeps announces the chunks of the first objects of marks, at least of one object, and waits until all
-// members have read the notices.
-func (c *Compactor) announceSweeps(ctx context.Context, b objstore.Bucket, keys []string) ([]sweep, error) {
+// announce announces the chunks of the first objects of marks, at least of one object, and waits until all members
+// have read the notices.
+func (s *garbageCollector) announce(ctx context.Context, objects []marks.Object) ([]sweep, error) {
 	var sweeps []sweep
 	count := 0
-	for _, key := range keys {
+	for _, o := range objects {
 		if count >= maxAnnounced {
 			break
 		}
-		s := sweep{key: key, notice: c.newNotice(b, kindCondemned, key)}
-		marks, err := readMarks(ctx, b, key)
-		if err == nil || errors.Is(err, errDamaged) {
-			s.notice.Chunks = deletes.HashChunks(contentKeysOf(marks))
-			err = s.notice.write(ctx)
+		announced := s.c.newNotice(o.Bucket, kindCondemned, o.Key)
+		proposed, err := s.read(ctx, o)
+		if err == nil {
+			announced.Chunks = deletes.HashChunks(contentKeysOf(proposed.chunks))
+			err = announced.write(ctx)
 		}
-		s.err = err
-		sweeps = append(sweeps, s)
-		count += len(marks)
+		sweeps = append(sweeps, sweep{marks: o, notice: announced, err: err})
+		count += len(proposed.chunks)
 	}
-	return sweeps, backoff.Sleep(ctx, 2*c.cfg.watchInterval())
+	return sweeps, backoff.Sleep(ctx, 2*s.c.cfg.watchInterval())
 }
 
 // recordAnnounced records the chunks that were rewritten for the parts of one tenant while a notice condemns them. A
@@ -78,21 +76,21 @@ func (c *Compactor) recordAnnounced(ctx context.Context, parts []deletes.Part, c
 	return announced.remove(ctx)
 }
 
-func contentKeysOf(marks []mark) []string {
-	keys := make([]string, len(marks))
-	for i := range marks {
-		keys[i] = schema.ContentKey(marks[i].name.ChunkRef)
+func contentKeysOf(chunks []marks.Mark) []string {
+	keys := make([]string, len(chunks))
+	for i := range chunks {
+		keys[i] = schema.ContentKey(chunks[i].Name.ChunkRef)
 	}
 	return keys
 }
 
 // sweep removes the chunks of an announced object of marks, and then the notice. After an error the notice stays, since
 // a removal may still take effect. again is true if some chunks must wait.
-func (s *garbageCollector) sweep(ctx context.Context, b objstore.Bucket, announced sweep) (again bool, err error) {
+func (s *garbageCollector) sweep(ctx context.Context, announced sweep) (again bool, err error) {
 	if announced.err != nil {
 		return false, announced.err
 	}
-	if again, err = s.object(ctx, b, announced.key); err != nil {
+	if again, err = s.object(ctx, announced.marks); err != nil {
 		return again, err
 	}
 	return again, announced.notice.remove(ctx)

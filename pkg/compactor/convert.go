@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"logstore/pkg/compactor/marks"
 	"logstore/pkg/format/boltindex"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/format/tsdb"
@@ -210,7 +211,7 @@ func (s *splitter) readRows() error {
 					// The schema of its day was changed, too. A TSDB file has only those parts of a chunk's key that it
 					// has under the current schema.
 					s.o.mu.Lock()
-					s.o.moved[name.Key()] = mark{r.Series, name}
+					s.o.moved[name.Key()] = marks.Mark{Series: r.Series, Name: name}
 					s.o.mu.Unlock()
 					name.Layout = s.periods.LayoutOf(name.From)
 					s.append(s.bucket(last), r.Series, name)
@@ -231,14 +232,14 @@ func (s *splitter) readRows() error {
 
 // copyChunks copies chunks to their keys under the current schema. The objects under the old keys get deletion marks
 // when the table is published.
-func (w *chunkWriter) copyChunks(ctx context.Context, moved map[string]mark) error {
+func (w *chunkWriter) copyChunks(ctx context.Context, moved map[string]marks.Mark) error {
 	old := slices.Collect(maps.Values(moved))
 	copies := slices.Clone(old)
 	for i := range copies {
-		copies[i].name.Layout = w.c.periods.LayoutOf(copies[i].name.From)
+		copies[i].Name.Layout = w.c.periods.LayoutOf(copies[i].Name.From)
 	}
 	return w.writeMarked(ctx, copies, func(ctx context.Context, i int) error {
-		if err := w.c.deps.Chunks.CopyChunk(ctx, old[i].name); !errors.Is(err, objstore.ErrNotFound) {
+		if err := w.c.deps.Chunks.CopyChunk(ctx, old[i].Name); !errors.Is(err, objstore.ErrNotFound) {
 			return err
 		}
 		return nil // It is missing under either key.

@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
+	"logstore/pkg/compactor/marks"
 	"logstore/pkg/deletes"
 	"logstore/pkg/objstore"
 )
@@ -38,17 +40,19 @@ func (c *Compactor) cycle(ctx context.Context) error {
 		c.retentionFailed(ctx, err)
 		return errors.Join(append(errs, err)...)
 	}
-	errs = append(errs, c.forecast(ctx, tables, ms, rules))
-	undo, err := c.planUndo(ctx, rules)
+	undo := c.newUndo()
 	defer undo.close()
+	if v := rules.retention; v != nil {
+		errs = append(errs, c.forecast(ctx, tables, ms, v), undo.plan(ctx, v))
+	}
 	tables = undo.withTables(tables)
-	errs = append(errs, err, c.tables(ctx, tables, ms, rules, undo), c.repairManifests(ctx, ms, tables))
+	errs = append(errs, c.tables(ctx, tables, ms, rules, undo), c.repairManifests(ctx, ms, tables))
 	if err := ctx.Err(); err != nil {
 		return errors.Join(append(errs, err)...)
 	}
 	errs = append(errs, undo.finish(ctx), c.finishRequests(ctx, tables, rules))
 	// What was published just now is due after Config.Grace.
-	errs = append(errs, c.collectAllGarbage(ctx, rules, undo))
+	errs = append(errs, c.collectAllGarbage(ctx, rules))
 	errs = append(errs, c.countDamaged(ctx))
 	if c.deps.Deletes != nil {
 		errs = append(errs, c.deps.Deletes.Forget(ctx, c.oldest), c.eraseLate(ctx, tables))
@@ -125,7 +129,7 @@ func (c *Compactor) removeExpired(ctx context.Context) (bucketManifests, error) 
 }
 
 // collectAllGarbage removes the chunks whose deletion marks are due.
-func (c *Compactor) collectAllGarbage(ctx context.Context, rules *ruleset, undo *undo) error {
+func (c *Compactor) collectAllGarbage(ctx context.Context, rules *ruleset) error {
 	var errs []error
 	c.oldest = c.now()
 	c.metrics.markFiles.Set(0)
@@ -135,11 +139,7 @@ func (c *Compactor) collectAllGarbage(ctx context.Context, rules *ruleset, undo 
 			c.oldest = time.Time{}
 		}
 		if err == nil {
-			var next int64
-			next, err = c.collectGarbage(ctx, b, ms, rules, undo)
-			if next > 0 {
-				c.wake(time.UnixMilli(next))
-			}
+			err = c.collectGarbage(ctx, b, ms, rules)
 		}
 		for _, m := range ms {
 			if m.unread == nil && !ms.holdBack(m) {
@@ -222,19 +222,18 @@ func (c *Compactor) tables(ctx context.Context, tables []*table, ms bucketManife
 				tableCtx, cancel = context.WithTimeout(ctx, c.cfg.TableTimeout)
 			}
 			defer cancel()
-			if err := j.run(tableCtx, ms[t.bucket]); err != nil {
+			err := j.run(tableCtx, ms[t.bucket])
+			mu.Lock()
+			defer mu.Unlock()
+			if j.published {
+				delete(undo.rows, t.id())
+			}
+			if err != nil {
 				c.metrics.tables.WithLabelValues("failed").Inc()
-				mu.Lock()
-				defer mu.Unlock()
 				errs = append(errs, fmt.Errorf("cannot compact table %s: %w", t.name, err))
 				return nil
 			}
 			c.backlog.Done(t.prefix())
-			if j.published {
-				mu.Lock()
-				defer mu.Unlock()
-				delete(undo.rows, t.id())
-			}
 			return nil
 		})
 	}
@@ -242,33 +241,35 @@ func (c *Compactor) tables(ctx context.Context, tables []*table, ms bucketManife
 	return errors.Join(errs...)
 }
 
-// finishRequests marks the delete requests as processed that were applied to all of their tables. Readers may still
-// find the replaced chunks for a while: these are recorded, so that the requests still hide lines in them, and only in
-// them.
+// finishRequests applies the delete requests that are done in all of their tables to the chunks outside the index, and
+// marks them as processed. A request that may concern an unread chunk stays pending, and holds up no other.
 func (c *Compactor) finishRequests(ctx context.Context, tables []*table, rules *ruleset) error {
-	if c.deps.Deletes == nil {
-		return nil
-	}
-	var done []deletes.Part
+	var errs []error
 	finished := map[string][]*deletes.Filter{}
 	for tenant, filters := range rules.filters {
 		filters = slices.DeleteFunc(slices.Clone(filters), func(f *deletes.Filter) bool { return !c.isDone(f, tables) })
-		if len(filters) == 0 {
-			continue
+		if len(filters) > 0 {
+			var err error
+			finished[tenant], err = c.deleteFromOrphans(ctx, tenant, filters, tables)
+			errs = append(errs, err)
 		}
-		if err := c.deleteFromOrphans(ctx, tenant, filters, tables); err != nil {
-			return err
-		}
-		finished[tenant] = filters
+	}
+	finished, err := c.deleteFromExpired(ctx, finished)
+	return errors.Join(append(errs, err, c.markProcessed(ctx, finished, tables, rules))...)
+}
+
+// markProcessed marks delete requests, by tenant, as processed. Readers may still find the replaced chunks for a while:
+// these are recorded, so that the requests still hide lines in them, and only in them.
+func (c *Compactor) markProcessed(ctx context.Context, finished map[string][]*deletes.Filter, tables []*table, rules *ruleset) error {
+	maps.DeleteFunc(finished, func(_ string, filters []*deletes.Filter) bool { return len(filters) == 0 })
+	var done []deletes.Part
+	for _, filters := range finished {
 		for _, f := range filters {
 			done = append(done, f.Part)
 		}
 	}
 	if len(done) == 0 {
 		return nil
-	}
-	if err := c.deleteFromExpired(ctx, finished); err != nil {
-		return err
 	}
 	if err := c.eraseSkipIndexes(ctx, finished, tables, map[string]bool{}); err != nil {
 		return err
@@ -313,36 +314,29 @@ func (c *Compactor) recordRewritten(ctx context.Context, filters map[string][]*d
 	for _, p := range done {
 		parts[p.Tenant] = append(parts[p.Tenant], p)
 	}
-	chunks := map[string][]mark{}
+	chunks := map[string][]marks.Mark{}
 	// The rest of an orphan has no row, so the tables cannot tell whether an orphan is emptied. An expired chunk is
 	// not emptied either: it may come back.
-	indexed := map[string][]mark{}
+	indexed := map[string][]marks.Mark{}
 	for _, b := range c.buckets() {
-		var keys []string
-		err := b.List(ctx, marksPrefix, func(o objstore.ObjectInfo) error {
-			if name, ok := parseMarksKey(o.Key); ok && !name.ofNewChunks {
-				keys = append(keys, o.Key)
-			}
-			return nil
-		})
+		objects, err := marks.List(ctx, b, marks.Replaced, marks.Orphan, marks.Expired)
 		if err != nil {
-			return fmt.Errorf("cannot list marks: %w", err)
+			return err
 		}
-		for _, key := range keys {
-			marks, err := readMarks(ctx, b, key)
-			if due, ok := marksDue(key); errors.Is(err, errDamaged) && ok && due <= c.now().UnixMilli() {
+		for _, o := range objects {
+			marked, err := o.Read(ctx)
+			if isDamaged(err) && !o.Due.After(c.now()) {
 				err = nil // Readers no longer find those chunks. Until then the requests hide lines in all.
 			}
 			if err != nil {
 				return err
 			}
-			name, _ := parseMarksKey(key)
-			for _, m := range marks {
-				first, last := m.name.Bounds()
-				tenant := m.name.Tenant
+			for _, m := range marked {
+				first, last := m.Name.Bounds()
+				tenant := m.Name.Tenant
 				if len(parts[tenant]) > 0 && slices.ContainsFunc(filters[tenant], func(f *deletes.Filter) bool { return f.Overlaps(first, last+int64(time.Millisecond)-1) }) {
 					chunks[tenant] = append(chunks[tenant], m)
-					if !name.ofOrphans && !name.expired {
+					if o.Kind == marks.Replaced {
 						indexed[tenant] = append(indexed[tenant], m)
 					}
 				}
@@ -350,7 +344,7 @@ func (c *Compactor) recordRewritten(ctx context.Context, filters map[string][]*d
 		}
 	}
 	for tenant, list := range parts {
-		var emptied []mark
+		var emptied []marks.Mark
 		if tables != nil {
 			var err error
 			if emptied, err = c.emptiedChunks(ctx, tenant, indexed[tenant], tables); err != nil {

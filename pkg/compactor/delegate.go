@@ -1,6 +1,7 @@
 package compactor
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -58,7 +59,7 @@ func (c *Compactor) MergeFor(ctx context.Context, task *MergeTask) MergeResult {
 	}
 	result, err := m.run(ctx, task)
 	if err == nil {
-		err = m.flush(ctx)
+		err = cmp.Or(m.flush(ctx), m.unread.err)
 	}
 	result.Marks = m.marksKeys
 	if err != nil {

@@ -6,7 +6,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/prometheus/prometheus/model/labels"
+
 	"logstore/pkg/format/schema"
+	"logstore/pkg/objstore"
 	"logstore/pkg/retention"
 )
 
@@ -14,6 +17,9 @@ import (
 // when pushes are refused for lack of room. The oldest days that a size bound has expired are then removed in the
 // opposite order: first the chunks, which takes no free byte, and then their rows (findSwept). Until the rows are gone,
 // queries of those days warn of missing chunks.
+//
+// Retention periods never shorten the delay, because they may be mistyped. But on a disk without a free byte no row can
+// leave the index, so that the delay would never begin. There it is counted in memory (freeByAge).
 
 // measure returns the usage of the disks, or an empty one if no policy has a size bound.
 func (c *Compactor) measure(ctx context.Context, policies []retention.Policy, now time.Time) (*retention.Usage, error) {
@@ -21,12 +27,18 @@ func (c *Compactor) measure(ctx context.Context, policies []retention.Policy, no
 	if !slices.ContainsFunc(policies, retention.Policy.IsSet) {
 		return usage, nil
 	}
-	err := c.deps.Chunks.EachChunk(ctx, func(name schema.ChunkName, size int64) error {
+	// The chunks of an unreadable directory cannot be removed, so they count like the files of other programs.
+	listing, skipped := objstore.SkipUnreadable(ctx)
+	err := c.deps.Chunks.EachChunk(listing, func(name schema.ChunkName, size int64) error {
 		usage.Add(name, size)
 		return nil
 	})
 	if err != nil {
 		return nil, err
+	}
+	if dirs := skipped.Dirs(); len(dirs) > 0 && !slices.Equal(dirs, c.unmeasured) {
+		c.logger.Warn("directories unreadable, the size limit leaves them out", "count", len(dirs), "first", dirs[0])
+		c.unmeasured = dirs
 	}
 	c.metrics.storeBytes.Set(float64(usage.Bytes()))
 
@@ -55,73 +67,139 @@ func (c *Compactor) latestSizeCutoff(d *retention.Decision) int64 {
 }
 
 // logSize warns while the store is above a size bound.
-func (c *Compactor) logSize(r *ruleset) {
-	switch {
-	case r.usage == nil:
-	case r.sizeCutoff() != retention.Never:
-		c.logger.Warn("store exceeds its size limit, deleting the oldest days", "bytes", r.usage.Bytes(),
-			"before", dayText(schema.Day(r.sizeCutoff())))
-	case r.usage.Exceeds(c.cfg.bounds()) && c.latestSizeCutoff(r.schedule.Outlook(r.now, r.usage)) == retention.Never:
+func (c *Compactor) logSize(v *verdict) {
+	switch cutoff := c.latestSizeCutoff(v.inForce.Decision); {
+	case cutoff != retention.Never:
+		c.logger.Warn("store exceeds its size limit, deleting the oldest days", "bytes", v.usage.Bytes(),
+			"before", dayText(schema.Day(cutoff)))
+	case v.usage.Exceeds(c.cfg.bounds()) && c.latestSizeCutoff(v.outlook.Decision) == retention.Never:
 		c.logger.Warn("store exceeds its size limit, nothing is deleted: other files or today's logs take the room",
-			"bytes", r.usage.Bytes())
+			"bytes", v.usage.Bytes())
 	}
 }
 
 // urgent returns the chunks that must be removed at once, or nil. Their rows will be looked for from now on.
-func (c *Compactor) urgent(r *ruleset) *retention.Decision {
-	if r.usage == nil {
-		return nil
-	}
-	urgent := r.usage.Urgent(r.expiry)
+func (c *Compactor) urgent(v *verdict) *retention.Decision {
+	urgent := v.usage.Urgent(v.inForce.Decision)
 	if urgent != nil {
 		c.freedUntil = max(c.freedUntil, c.latestSizeCutoff(urgent))
 	}
 	return urgent
 }
 
-// freeRoom removes the objects of the urgent chunks.
-func (c *Compactor) freeRoom(ctx context.Context, urgent *retention.Decision) error {
+// freeBySize removes the objects of the urgent chunks.
+func (c *Compactor) freeBySize(ctx context.Context, urgent *retention.Decision) (freed bool, err error) {
+	return c.freeRoom(ctx, "disk nearly full, deleting the oldest days at once; this cannot be undone",
+		urgent.ExpiresBySize)
+}
+
+// steadyPolicies are the policies in force, and since when this process has seen them unchanged.
+type steadyPolicies struct {
+	policies []retention.Policy
+	since    time.Time
+}
+
+func (s *steadyPolicies) note(inForce []retention.Policy, now time.Time) {
+	if !slices.EqualFunc(inForce, s.policies, retention.Policy.Equal) {
+		s.policies, s.since = inForce, now
+	}
+}
+
+// freeByAge removes the chunks on full disks that the policies in force have expired for a whole Config.DeleteDelay.
+func (c *Compactor) freeByAge(ctx context.Context, v *verdict) (freed bool, err error) {
+	disks, err := c.disks()
+	full := map[int]bool{}
+	for _, d := range disks {
+		for _, period := range d.Periods {
+			full[period] = d.InDanger()
+		}
+	}
+	then := v.at.Add(-c.cfg.DeleteDelay)
+	expiry := newJudge(v.schedule.Decide(then, retention.NewUsage(c.periods, then)))
+	latest := expiry.LatestCutoff()
+	if err != nil || len(full) == 0 || latest == retention.Never {
+		return false, err
+	}
+	if from := c.steady.since.Add(c.cfg.DeleteDelay); from.After(v.at) {
+		c.logger.Warn("disk full, expired logs wait for compactor.retention_delete_delay",
+			"until", from.UTC().Format(time.RFC3339))
+		return false, nil
+	}
+
+	// The index cannot be opened without room, so the labels come from the chunks. A fingerprint may belong to several
+	// streams: it saves the reading of a chunk that stays, but never condemns one.
+	streams := map[uint64]labels.Labels{}
+	return c.freeRoom(ctx, "disk full, deleting expired logs; this cannot be undone", func(name schema.ChunkName) bool {
+		if !full[c.periods.At(name.From)] || name.Through >= latest {
+			return false
+		}
+		rules := expiry.tenant(name.Tenant)
+		if stream, known := streams[name.Fingerprint]; known && !rules.Stream(stream).Expires(name) {
+			return false
+		}
+		if rules.ByStream() {
+			opened, err := c.deps.Chunks.OpenChunk(ctx, name)
+			if err != nil {
+				return false
+			}
+			streams[name.Fingerprint] = opened.Labels.Copy()
+		}
+		return rules.Stream(streams[name.Fingerprint]).Expires(name)
+	})
+}
+
+// freeRoom removes the objects of the selected chunks, whether a table references them or not.
+func (c *Compactor) freeRoom(
+	ctx context.Context, warning string, selected func(schema.ChunkName) bool,
+) (freed bool, err error) {
 	var names []schema.ChunkName
-	var bytes int64
-	err := c.deps.Chunks.EachChunk(ctx, func(name schema.ChunkName, size int64) error {
-		if urgent.ExpiresBySize(name) {
-			names, bytes = append(names, name), bytes+size
+	var bytes, end int64
+	listing, _ := objstore.SkipUnreadable(ctx)
+	err = c.deps.Chunks.EachChunk(listing, func(name schema.ChunkName, size int64) error {
+		if selected(name) {
+			names, bytes, end = append(names, name), bytes+size, max(end, name.Through+1)
 		}
 		return nil
 	})
-	if err != nil {
-		return err
+	if err != nil || len(names) == 0 {
+		return false, err
 	}
 
-	c.logger.Warn("disk nearly full, deleting the oldest days at once; this cannot be undone",
-		"before", dayText(schema.Day(c.latestSizeCutoff(urgent))), "chunks", len(names), "bytes", bytes)
+	c.freedUntil = max(c.freedUntil, end)
+	c.logger.Warn(warning, "before", dayText(schema.Day(end-1)+1), "chunks", len(names), "bytes", bytes)
+	var failure error
 	for _, name := range names {
 		if err := c.deps.Chunks.DeleteChunk(ctx, name); err != nil {
-			return err
+			failure = err // The other chunks still make room.
+			continue
 		}
+		freed = true
 		c.metrics.chunksDeleted.Inc()
 		c.status.deleted(dayText(schema.Day(name.Through)), 1)
 	}
-	return nil
+	return freed, failure
 }
 
-// freeRoomWithoutLock frees room when the disk is too full for the writes that begin a pass, and reports whether it
-// did. No other member can take or renew the lock on that disk either, and any leader would remove the same chunks.
-func (c *Compactor) freeRoomWithoutLock(ctx context.Context) bool {
+// freeRoomWithoutLock frees room when the disk is too full for the writes of a pass. No other member can take or renew
+// the lock on that disk either, and any leader would remove the same chunks.
+func (c *Compactor) freeRoomWithoutLock(ctx context.Context) (freed bool) {
 	var err error
 	if c.notices, err = readNotices(ctx, c.buckets(), c.notices); err != nil {
 		return false
 	}
-	r, _ := c.decide(ctx) // With an error nothing is urgent, and the error of the pass is reported.
-	urgent := c.urgent(r)
-	if urgent == nil {
-		return false
+	v, err := c.decide(ctx)
+	if err != nil {
+		return false // The error of the pass is reported.
 	}
-	if err := c.freeRoom(ctx, urgent); err != nil {
+	if urgent := c.urgent(v); urgent != nil {
+		freed, err = c.freeBySize(ctx, urgent)
+	} else {
+		freed, err = c.freeByAge(ctx, v)
+	}
+	if err != nil {
 		c.logger.Error("cannot free room on the disk", "err", err)
-		return false
 	}
-	return true
+	return freed
 }
 
 // diskWatchInterval is the time between two looks at the disks.

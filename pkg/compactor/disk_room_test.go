@@ -69,8 +69,14 @@ func (w *world) putDay(age int) {
 
 // newDiskWorld returns a store whose ten past days take 4 % of its disk each.
 func newDiskWorld(t *testing.T, percent float64) (*world, *smallDisk) {
+	return newDiskWorldIn(t, schema.StoreBoltDB, percent)
+}
+
+func newDiskWorldIn(t *testing.T, index string, percent float64) (*world, *smallDisk) {
+	p := schema.DefaultPeriod
+	p.Store = index
 	disk := &smallDisk{Bucket: objstoretest.NewMemory(), size: 1 << 40}
-	w := newWorldOn(t, disk, schema.Periods{schema.DefaultPeriod}, func(cfg *Config, _ *limits.Limits) {
+	w := newWorldOn(t, disk, schema.Periods{p}, func(cfg *Config, _ *limits.Limits) {
 		cfg.MaxDiskPercent, cfg.ShortenAfter = percent, 10*time.Minute
 	})
 	w.deps.Disks = disk.report
@@ -193,5 +199,37 @@ func TestSizeBoundSparesOtherStores(t *testing.T) {
 		w.settle()
 		require.Empty(t, w.chunkKeys())
 		require.Len(t, w.lines("acme"), 2)
+	})
+}
+
+// The disk has no byte left for the lock or an index file. A shorter retention frees it, but only after both delays.
+func TestShorterRetentionFreesAFullDisk(t *testing.T) {
+	inBothStores(t, func(t *testing.T, index string) {
+		synctest.Test(t, func(t *testing.T) {
+			w, disk := newDiskWorldIn(t, index, 0)
+			w.put("acme", app("audit"), line(daysAgo(9), "audit"))
+			w.flush()
+			disk.fillTo(100)
+			w.cfg.RetentionEnabled = true
+			w.restart()
+			failFor := func(d time.Duration) {
+				for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(5 * time.Minute) {
+					require.ErrorIs(t, w.comp.RunOnce(t.Context()), syscall.ENOSPC)
+					require.Len(t, w.chunkKeys(), 11)
+				}
+			}
+			w.retain(oneDay)
+			failFor(time.Hour)
+			w.retain(3*oneDay+12*time.Hour, limits.StreamRetention{Selector: `{app="audit"}`, Period: 30 * oneDay})
+			failFor(w.cfg.DeleteDelay)
+			w.run()
+			require.Len(t, w.chunkKeys(), 4)
+
+			w.retain(0)
+			w.restart()
+			w.settle()
+			require.Equal(t, []string{"audit", "day01", "day02", "day03"}, w.stored())
+			w.check()
+		})
 	})
 }

@@ -65,7 +65,7 @@
 // the notice is older than the end of the lease, and every successor finds it before it changes anything (takeOver).
 //
 //   - A new chunk is referenced only by index files that are uploaded after it. So no query finds a late one. Its
-//     deletion mark was stored before it, and is kept as long as the notice of a write (kept_marks.go).
+//     deletion mark was stored before it, and is kept as long as the notice of a write.
 //   - An index file would bring back rows that the successor has removed, so it is announced. The successor treats the
 //     announced files that exist like all files, and revokes the others (revoke.go). Lookups and passes ignore a
 //     revoked file, and the next pass removes it. Until then Loki and older releases see it. No row is lost with a

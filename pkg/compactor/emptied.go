@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"logstore/pkg/compactor/marks"
 	"logstore/pkg/format/schema"
 )
 
@@ -11,13 +12,13 @@ import (
 // chunk of the same stream that overlaps it. The tables say whether there is one, so the result does not depend on
 // which pass has replaced the chunk.
 func (c *Compactor) emptiedChunks(
-	ctx context.Context, tenant string, replaced []mark, tables []*table,
-) ([]mark, error) {
-	byStream := map[schema.SeriesID][]mark{}
+	ctx context.Context, tenant string, replaced []marks.Mark, tables []*table,
+) ([]marks.Mark, error) {
+	byStream := map[schema.SeriesID][]marks.Mark{}
 	concerned := map[tableID]bool{}
 	for _, m := range replaced {
-		byStream[m.series] = append(byStream[m.series], m)
-		for _, span := range c.periods.DayRanges(m.name.From, m.name.Through) {
+		byStream[m.Series] = append(byStream[m.Series], m)
+		for _, span := range c.periods.DayRanges(m.Name.From, m.Name.Through) {
 			concerned[tableID{span.Period, span.Day}] = true
 		}
 	}
@@ -26,10 +27,10 @@ func (c *Compactor) emptiedChunks(
 		if !concerned[tableID{t.period, t.day}] {
 			continue
 		}
-		err := c.eachReferenced(ctx, t, []string{tenant}, func(left mark) {
-			if marks := byStream[left.series]; len(marks) > 0 {
-				byStream[left.series] = slices.DeleteFunc(marks, func(m mark) bool {
-					return m.name.From <= left.name.Through && left.name.From <= m.name.Through
+		err := c.eachReferenced(ctx, t, []string{tenant}, func(left marks.Mark) {
+			if chunks := byStream[left.Series]; len(chunks) > 0 {
+				byStream[left.Series] = slices.DeleteFunc(chunks, func(m marks.Mark) bool {
+					return m.Name.From <= left.Name.Through && left.Name.From <= m.Name.Through
 				})
 			}
 		})
@@ -38,9 +39,9 @@ func (c *Compactor) emptiedChunks(
 		}
 	}
 
-	var emptied []mark
-	for _, marks := range byStream {
-		emptied = append(emptied, marks...)
+	var emptied []marks.Mark
+	for _, chunks := range byStream {
+		emptied = append(emptied, chunks...)
 	}
 	return emptied, nil
 }

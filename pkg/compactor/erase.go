@@ -12,6 +12,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 	"golang.org/x/sync/errgroup"
 
+	"logstore/pkg/compactor/marks"
 	"logstore/pkg/deletes"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/model"
@@ -134,10 +135,9 @@ func (s *chunkCensus) gone(ctx context.Context, refs []model.ChunkRef) (map[mode
 
 	if len(unreferenced) > 0 && s.marked == nil {
 		s.marked = chunkSet{}
-		for _, b := range s.c.buckets() {
-			if err := eachMarked(ctx, b, s.marked.add); err != nil {
-				return nil, err
-			}
+		err := marks.Each(ctx, s.c.buckets(), func(_ marks.Object, m marks.Mark) { s.marked.add(m.Name) })
+		if err != nil {
+			return nil, err
 		}
 		slices.Sort(s.marked)
 	}
@@ -175,7 +175,7 @@ func (s *chunkCensus) referencedOn(ctx context.Context, day int64) (chunkSet, er
 		if t.day != day {
 			continue
 		}
-		if err := s.c.eachReferenced(ctx, t, s.tenants, func(m mark) { set.add(m.name) }); err != nil {
+		if err := s.c.eachReferenced(ctx, t, s.tenants, func(m marks.Mark) { set.add(m.Name) }); err != nil {
 			return nil, err
 		}
 	}

@@ -4,9 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
+	"time"
 
+	"logstore/pkg/compactor/marks"
 	"logstore/pkg/deletes"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
@@ -22,15 +25,15 @@ import (
 
 // replacedChunks are the chunks whose marks say that they are gone for good. It reads the marks on first use.
 //
-// Only the marks of chunks outside the index count, and only for an earlier expiry (mark_dues.go).
+// Only the marks of chunks outside the index count, and only for an earlier expiry (marks.Dues).
 type replacedChunks struct {
 	c    *Compactor
-	dues *markDues
+	dues *marks.Dues
 }
 
 func (r *replacedChunks) load(ctx context.Context) (err error) {
 	if r.dues == nil {
-		r.dues, err = readMarkDues(ctx, func(name marksName) bool { return name.ofOrphans }, r.c.buckets()...)
+		r.dues, err = marks.ReadDues(ctx, marks.Orphan, r.c.buckets()...)
 	}
 	return err
 }
@@ -40,134 +43,150 @@ type rescue struct {
 	writer *chunkWriter
 	gone   *replacedChunks
 	// due is the due time of the expiry record that has the chunks.
-	due int64
-	// marks get the chunks that are replaced.
-	marks *removals
+	due time.Time
+	// removed gets the chunks that are replaced.
+	removed *removals
 }
 
-func (c *Compactor) newRescue(record expiryRecord, gone *replacedChunks) *rescue {
-	b := record.bucket
-	name, _ := parseMarksKey(marksKeyOfRecord(record.key))
+func (c *Compactor) newRescue(record marks.Object, gone *replacedChunks) *rescue {
+	// The marks must count as later than the record, even if the delay was lowered meanwhile.
+	due := slices.MaxFunc([]time.Time{c.newDue(), record.Due}, time.Time.Compare)
 	return &rescue{
-		writer: c.newChunkWriter(orphansTable, b, c.notices, c.lock.checkHeld),
-		gone:   gone,
-		due:    name.due,
-		// The marks must count as later than the record, even if the delay was lowered meanwhile.
-		marks: newRemovals(b, orphansTable, max(c.newDue(), name.due)),
+		writer:  c.newChunkWriter(marks.OrphansTable, record.Bucket, c.notices, c.lock.checkHeld),
+		gone:    gone,
+		due:     record.Due,
+		removed: newRemovals(record.Bucket, marks.OrphansTable, due),
 	}
 }
 
-// restorable returns the chunks that can take the place of expired chunks in the index.
-func (r *rescue) restorable(ctx context.Context, chunks []expiredChunk) ([]expiredChunk, error) {
-	unchanged, replacements, err := r.clean(ctx, chunks, nil)
-	return append(unchanged, replacements...), err
+// cleaned sorts the chunks that may still come back.
+type cleaned struct {
+	unchanged    []marks.ExpiredChunk
+	replacements []marks.ExpiredChunk
+	// absent chunks have no object, and unread ones could not be examined.
+	absent []marks.ExpiredChunk
+	unread []marks.ExpiredChunk
 }
 
 // clean applies delete requests, by tenant, to the chunks that may still come back, and stores the replacements.
 func (r *rescue) clean(
-	ctx context.Context, chunks []expiredChunk, due map[string][]*deletes.Filter,
-) (unchanged, replacements []expiredChunk, err error) {
+	ctx context.Context, chunks []marks.ExpiredChunk, due map[string][]*deletes.Filter,
+) (*cleaned, error) {
 	if err := r.gone.load(ctx); err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	c := r.writer.c
+	c, result := r.writer.c, &cleaned{}
 	var mu sync.Mutex
-	err = r.writer.each(ctx, len(chunks), func(ctx context.Context, i int) error {
+	err := r.writer.each(ctx, len(chunks), func(ctx context.Context, i int) error {
 		e := chunks[i]
-		if r.gone.dues.latest(e.name) >= r.due {
+		if !r.gone.dues.Latest(e.Name).Before(r.due) {
 			return nil
 		}
-		object, err := c.deps.Chunks.StatChunk(ctx, e.name)
-		if errors.Is(err, objstore.ErrNotFound) {
-			return nil
-		}
-		if err != nil {
-			return err
-		}
-		rest, err := r.replace(ctx, e, slices.Concat(due[e.name.Tenant], c.missedRequests(e.name, object)))
-		if err != nil {
-			return err
+		var rest *substitute
+		object, err := c.deps.Chunks.StatChunk(ctx, e.Name)
+		absent := errors.Is(err, objstore.ErrNotFound)
+		if err == nil {
+			rest, err = r.replace(ctx, e, slices.Concat(due[e.Name.Tenant], c.missedRequests(e.Name, object)))
+		} else if !absent {
+			err = r.writer.unread.tolerate(ctx, err)
 		}
 
 		mu.Lock()
 		defer mu.Unlock()
-		if rest == nil {
-			unchanged = append(unchanged, e)
-			return nil
+		switch {
+		case absent:
+			result.absent = append(result.absent, e)
+		case err != nil:
+			result.unread = append(result.unread, e)
+			return r.writer.unread.postpone(err, concerning(e, due[e.Name.Tenant])...)
+		case rest == nil:
+			result.unchanged = append(result.unchanged, e)
+		default:
+			r.removed.replaced.Add(e.Mark)
+			if !rest.empty {
+				e.Name = rest.Name
+				result.replacements = append(result.replacements, e)
+			}
 		}
-		if !rest.empty {
-			replacements = append(replacements, expiredChunk{mark{e.series, rest.name}, e.labels})
-		}
-		return r.marks.replaced.add(e.series, []byte(e.name.Key()))
+		return nil
 	})
-	if err == nil {
-		err = r.writer.flush(ctx)
+	if err != nil {
+		return nil, err
 	}
-	return unchanged, replacements, err
+	return result, r.writer.flush(ctx)
 }
 
 // replace returns what takes the place of a chunk, or nil if the chunk stays as it is.
-func (r *rescue) replace(ctx context.Context, e expiredChunk, filters []*deletes.Filter) (*substitute, error) {
-	filters = slices.DeleteFunc(filters, func(f *deletes.Filter) bool { return !e.concerns(f) })
-	if slices.ContainsFunc(filters, func(f *deletes.Filter) bool { return f.Covers(e.name.Bounds()) }) {
+func (r *rescue) replace(ctx context.Context, e marks.ExpiredChunk, filters []*deletes.Filter) (*substitute, error) {
+	filters = concerning(e, filters)
+	if slices.ContainsFunc(filters, func(f *deletes.Filter) bool { return f.Covers(e.Name.Bounds()) }) {
 		return &substitute{empty: true}, nil
 	}
 	// A frozen leader may yet remove a condemned chunk, so its lines need another key.
-	condemned := r.writer.notices.condemned(schema.ContentKey(e.name.ChunkRef))
+	condemned := r.writer.notices.condemned(schema.ContentKey(e.Name.ChunkRef))
 	if len(filters) == 0 && !condemned {
 		return nil, nil
 	}
-	return r.writer.replace(ctx, rewriteRequest{name: e.name, filters: filters, newKey: condemned})
+	return r.writer.replace(ctx, rewriteRequest{name: e.Name, filters: filters, newKey: condemned})
 }
 
-func (c *expiredChunk) concerns(f *deletes.Filter) bool {
-	return f.Overlaps(c.name.Bounds()) && f.MatchStream(c.labels)
+// concerning returns the delete requests that may match lines of an expired chunk.
+func concerning(e marks.ExpiredChunk, filters []*deletes.Filter) (found []*deletes.Filter) {
+	for _, f := range filters {
+		if f.Overlaps(e.Name.Bounds()) && f.MatchStream(e.Labels) {
+			found = append(found, f)
+		}
+	}
+	return found
 }
 
 // commit stores the marks. The replacements must be in the index or among the expired marks by now.
 func (r *rescue) commit(ctx context.Context) error {
-	if err := r.marks.finish(ctx); err != nil {
+	if err := r.removed.finish(ctx); err != nil {
 		return err
 	}
 	return withdrawMarks(ctx, r.writer.bucket, r.writer.marksKeys)
 }
 
-// deleteFromExpired applies delete requests, by tenant, to the expired chunks.
-func (c *Compactor) deleteFromExpired(ctx context.Context, filters map[string][]*deletes.Filter) error {
-	records, err := c.listRecords(ctx)
+// deleteFromExpired applies delete requests, by tenant, to the expired chunks. It returns the requests that have
+// reached all of these chunks, also with an error.
+func (c *Compactor) deleteFromExpired(
+	ctx context.Context, filters map[string][]*deletes.Filter,
+) (map[string][]*deletes.Filter, error) {
+	if len(filters) == 0 {
+		return nil, nil
+	}
+	records, err := c.listExpired(ctx)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	gone := &replacedChunks{c: c}
+	var errs []error
+	gone, finished := &replacedChunks{c: c}, maps.Clone(filters)
 	for _, record := range records {
-		if err := c.deleteFromRecord(ctx, record, filters, gone); err != nil {
-			return fmt.Errorf("cannot apply delete requests to expired chunks: %w", err)
+		r := c.newRescue(record, gone)
+		if err := r.deleteFrom(ctx, record, filters); err != nil {
+			return nil, fmt.Errorf("cannot apply delete requests to expired chunks: %w", err)
 		}
+		for tenant := range finished {
+			finished[tenant] = slices.DeleteFunc(slices.Clone(finished[tenant]), r.writer.unread.holdsUp)
+		}
+		errs = append(errs, r.writer.unread.err)
 	}
-	return nil
+	return finished, errors.Join(errs...)
 }
 
-func (c *Compactor) deleteFromRecord(
-	ctx context.Context, record expiryRecord, filters map[string][]*deletes.Filter, gone *replacedChunks,
-) error {
-	chunks, err := c.readRecord(ctx, record)
-	chunks = slices.DeleteFunc(chunks, func(e expiredChunk) bool {
-		return !slices.ContainsFunc(filters[e.name.Tenant], e.concerns)
+func (r *rescue) deleteFrom(ctx context.Context, record marks.Object, filters map[string][]*deletes.Filter) error {
+	chunks, err := r.writer.c.readExpired(ctx, record)
+	chunks = slices.DeleteFunc(chunks, func(e marks.ExpiredChunk) bool {
+		return len(concerning(e, filters[e.Name.Tenant])) == 0
 	})
 	if err != nil || len(chunks) == 0 {
 		return err
 	}
-
-	r := c.newRescue(record, gone)
-	_, replacements, err := r.clean(ctx, chunks, filters)
+	result, err := r.clean(ctx, chunks, filters)
 	if err != nil {
 		return err
 	}
-	for _, e := range replacements {
-		if err := r.marks.expired.addExpired(e); err != nil {
-			return err
-		}
-	}
-	c.undone = "" // The undo has not seen the new record.
+	r.removed.expired.AddExpired(result.replacements...)
 	return r.commit(ctx)
 }

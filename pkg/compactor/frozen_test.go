@@ -144,7 +144,7 @@ func (w *world) watch() *Watch {
 // sees what Loki would.
 func (w *world) textsIn(b objstore.Bucket, requests *deletes.Store) []string {
 	w.t.Helper()
-	reader := &world{t: w.t, periods: w.periods, bucket: b}
+	reader := &world{t: w.t, periods: w.periods, bucket: b, older: w.older}
 	reader.openReaders()
 	filters := func(string) deletes.Filters { return deletes.Filters{} }
 	if requests != nil {

@@ -34,6 +34,8 @@ type world struct {
 	t       testing.TB
 	periods schema.Periods
 	bucket  objstore.Bucket
+	// older is the bucket of the periods of olderStore.
+	older   objstore.Bucket
 	limits  *limits.Overrides
 	ship    *shipper.Shipper
 	store   *store.Store
@@ -42,6 +44,14 @@ type world struct {
 	cfg     Config
 	deps    Deps
 }
+
+// The prefixes of keys in FORMAT.md.
+const (
+	allMarksPrefix = "__logstore__/compactor/marks"
+	marksPrefix    = allMarksPrefix + "/"
+	recordPrefix   = allMarksPrefix + "-expired/"
+	keptPrefix     = allMarksPrefix + "-kept/"
+)
 
 // testResync is the resync interval of the test's shippers. The grace period is derived from it.
 const testResync = time.Minute
@@ -68,7 +78,25 @@ func inBothStores(t *testing.T, test func(t *testing.T, store string)) {
 
 func newWorldOn(t testing.TB, b objstore.Bucket, periods schema.Periods, change func(cfg *Config, l *limits.Limits)) *world {
 	t.Helper()
-	w := &world{t: t, bucket: b, periods: periods, cfg: DefaultConfig}
+	w := &world{t: t, bucket: b, periods: periods}
+	w.start(change)
+	return w
+}
+
+// olderStore names the object store of a world's second bucket.
+const olderStore = "older"
+
+func (w *world) bucketOf(period int) objstore.Bucket {
+	if w.periods[period].ObjectStore == olderStore {
+		return w.older
+	}
+	return w.bucket
+}
+
+// start creates the components of a process.
+func (w *world) start(change func(cfg *Config, l *limits.Limits)) {
+	t := w.t
+	w.cfg = DefaultConfig
 	w.cfg.Directory, w.cfg.Grace, w.cfg.Staleness, w.cfg.MergeAfter = t.TempDir(), 2*testResync, 3*testResync, 0
 	w.cfg.ShortenAfter = 0
 	// zstd coders are pooled, but belong to the synctest bubble that created them.
@@ -83,13 +111,12 @@ func newWorldOn(t testing.TB, b objstore.Bucket, periods schema.Periods, change 
 	w.openReaders()
 	dc := deletes.DefaultConfig
 	dc.Directory, dc.Linger = t.TempDir(), 4*testResync
-	w.deletes, err = deletes.New(dc, deletes.Deps{Bucket: b, Limits: w.limits})
+	w.deletes, err = deletes.New(dc, deletes.Deps{Bucket: w.bucket, Limits: w.limits})
 	require.NoError(t, err)
 	w.deps = Deps{
-		Periods: periods, Bucket: func(int) objstore.Bucket { return b }, Chunks: w.store, Limits: w.limits, Deletes: w.deletes,
+		Periods: w.periods, Bucket: w.bucketOf, Chunks: w.store, Limits: w.limits, Deletes: w.deletes,
 	}
 	w.restart()
-	return w
 }
 
 // openReaders creates a shipper and a store without local copies.
@@ -98,12 +125,15 @@ func (w *world) openReaders() { w.openReadersWith(map[string]store.ObjectStore{}
 // openReadersWith is openReaders with further stores of chunks.
 func (w *world) openReadersWith(stores map[string]store.ObjectStore) {
 	stores[schema.Filesystem] = store.ObjectStore{Bucket: w.bucket, Filesystem: true}
+	if w.older != nil {
+		stores[olderStore] = store.ObjectStore{Bucket: w.older, Filesystem: true}
+	}
 	cfg := shipper.DefaultConfig
 	cfg.ActiveIndexDirectory, cfg.CacheLocation = w.t.TempDir(), w.t.TempDir()
 	cfg.ResyncInterval, cfg.IndexCacheValidity = testResync, 5*time.Minute
 	cfg.TSDB.CacheLocation, cfg.TSDB.ResyncInterval = w.t.TempDir(), testResync
 	var err error
-	w.ship, err = shipper.New(cfg, shipper.Deps{Periods: w.periods, Bucket: func(int) objstore.Bucket { return w.bucket }})
+	w.ship, err = shipper.New(cfg, shipper.Deps{Periods: w.periods, Bucket: w.bucketOf})
 	require.NoError(w.t, err)
 	w.store, err = store.New(store.Deps{
 		Periods: w.periods, Stores: stores,

@@ -50,7 +50,9 @@ func (j *tableJob) run(ctx context.Context, ms manifests) (err error) {
 	n := j.needs()
 	j.mu.Unlock()
 	if len(n.tenants) == 0 {
-		j.noteSeen(nil, nil, false) // No file can have rows of the tenants whose delete requests are due.
+		// No file can have rows of the tenants whose delete requests are due.
+		j.noteSeen(nil, nil, false)
+		j.carry(&unreadChunks{})
 		return nil
 	}
 	began := j.c.now()
@@ -77,7 +79,8 @@ func (j *tableJob) run(ctx context.Context, ms manifests) (err error) {
 	if err != nil {
 		return err
 	}
-	merged := !o.recompression.unfinished() && (n.merge || j.t.allMerged(j.t.files) && !n.compact)
+	unfinished := o.recompression.unfinished() || writer.unread.failed.Load() > 0
+	merged := !unfinished && (n.merge || j.t.allMerged(j.t.files) && !n.compact)
 	outputs, err := j.write(ctx, o, plans, n, merged)
 	if err != nil {
 		return err
@@ -89,10 +92,13 @@ func (j *tableJob) run(ctx context.Context, ms manifests) (err error) {
 		j.c.metrics.tables.WithLabelValues("unchanged").Inc()
 	}
 	j.noteSeen(o.groups, plans, merged)
+	if len(plans) > 0 || len(o.groups) == 0 {
+		j.carry(&writer.unread)
+	}
 	if (n.compact || n.merge) && len(outputs) > 0 && j.c.deps.Compacted != nil {
 		j.c.deps.Compacted(j.t.day)
 	}
-	return withdrawMarks(ctx, o.bucket, append(writer.marksKeys, o.helpersMarks...))
+	return errors.Join(withdrawMarks(ctx, o.bucket, append(writer.marksKeys, o.helpersMarks...)), writer.unread.err)
 }
 
 // plan returns the plans of all compaction groups, or none if no row can change.
@@ -126,7 +132,7 @@ func (j *tableJob) write(ctx context.Context, o *openTable, plans map[*compactio
 	for u, p := range plans {
 		dirt = dirt || (u.dirty && p.changes())
 	}
-	marks := newRemovals(o.bucket, o.name, j.c.newDue())
+	removed := newRemovals(o.bucket, o.name, j.c.newDue())
 	var outputs []*output
 	for i, u := range o.groups {
 		if err := ctx.Err(); err != nil {
@@ -137,7 +143,7 @@ func (j *tableJob) write(ctx context.Context, o *openTable, plans map[*compactio
 		if !(u.dirty && dirt) && !(p != nil && p.changes()) && !n.merge {
 			continue
 		}
-		out, err := j.c.writeGroup(o, u, p, i, marks)
+		out, err := j.c.writeGroup(o, u, p, i, removed)
 		if err != nil {
 			return nil, err
 		}
@@ -147,28 +153,28 @@ func (j *tableJob) write(ctx context.Context, o *openTable, plans map[*compactio
 		return nil, nil
 	}
 	for _, m := range o.moved {
-		if err := marks.replaced.add(m.series, []byte(m.name.Key())); err != nil {
-			return nil, err
-		}
+		removed.replaced.Add(m)
 	}
-	removed := &horizon{}
+	expired := &horizon{}
 	for _, p := range plans {
-		removed.raise(&p.horizon)
+		expired.raise(&p.horizon)
 	}
-	if err := j.c.announceHorizon(ctx, removed); err != nil {
+	if err := j.c.announceHorizon(ctx, expired); err != nil {
 		return nil, err
 	}
-	if err := j.c.publish(ctx, o, outputs, merged, marks, j.damaged); err != nil {
+	if err := j.c.publish(ctx, o, outputs, merged, removed, j.damaged); err != nil {
 		return nil, err
 	}
 	return outputs, nil
 }
 
-// carryLocked records that the delete requests of this pass were applied to the table.
-func (j *tableJob) carryLocked() {
+// carry records that the delete requests of this pass were applied to the table, unless an unread chunk holds them up.
+func (j *tableJob) carry(unread *unreadChunks) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
 	for _, filters := range j.rules.filters {
 		for _, f := range filters {
-			if j.c.concerns(f, j.t.day) {
+			if j.c.concerns(f, j.t.day) && !unread.holdsUp(f) {
 				j.c.carried[f.Part.Name()][tableID{j.t.period, j.t.day}] = j.t.state()
 			}
 		}

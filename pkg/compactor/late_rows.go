@@ -56,7 +56,7 @@ func (p *plan) findSwept(ctx context.Context) error {
 		_, err := c.deps.Chunks.StatChunk(ctx, name)
 		if errors.Is(err, objstore.ErrNotFound) {
 			p.swept[string(key)] = true
-		} else if err != nil {
+		} else if err != nil && !objstore.IsUnreadable(err) {
 			return fmt.Errorf("cannot look for chunk %s: %w", key, err)
 		}
 		return nil

@@ -177,9 +177,9 @@ func (l *lock) newest(ctx context.Context) (*lease, uint64, error) {
 	h := &lease{}
 	if err == nil {
 		if err = json.Unmarshal(body, h); err != nil {
-			err = fmt.Errorf("%w: %w", errDamaged, err)
+			err = fmt.Errorf("%w: %w", objstore.ErrDamaged, err)
 		} else if h.Holder == "" {
-			err = fmt.Errorf("%w: it names no holder", errDamaged)
+			err = fmt.Errorf("%w: it names no holder", objstore.ErrDamaged)
 		}
 	}
 	if err != nil && !isDamaged(err) {

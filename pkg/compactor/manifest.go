@@ -5,16 +5,21 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"logstore/internal/foreign"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
 )
 
 const manifestPrefix = "__logstore__/compactor/manifests/"
+
+// manifestKey matches a time, the name of a table, and a number. All other objects below the prefix are foreign files.
+var manifestKey = regexp.MustCompile(`^` + manifestPrefix + `[0-9a-f]{16}-.*[0-9a-f]\.json$`)
 
 // manifest lists the superseded index files of a table, and when they may be removed.
 type manifest struct {
@@ -107,7 +112,7 @@ func (m *manifest) next(staleness time.Duration) time.Time {
 func readManifests(ctx context.Context, b objstore.Bucket) (manifests, error) {
 	var keys []string
 	err := b.List(ctx, manifestPrefix, func(o objstore.ObjectInfo) error {
-		if isManifestKey(o.Key) {
+		if manifestKey.MatchString(o.Key) && !foreign.IsFile(o.Key) {
 			keys = append(keys, o.Key)
 		}
 		return nil
@@ -127,9 +132,9 @@ func readManifests(ctx context.Context, b objstore.Bucket) (manifests, error) {
 		m := &manifest{key: key}
 		if err == nil {
 			if err = json.Unmarshal(body, m); err != nil {
-				err = fmt.Errorf("%w: %w", errDamaged, err)
+				err = fmt.Errorf("%w: %w", objstore.ErrDamaged, err)
 			} else if m.Table == "" || m.Created == 0 {
-				err = fmt.Errorf("%w: it names no table or no time", errDamaged)
+				err = fmt.Errorf("%w: it names no table or no time", objstore.ErrDamaged)
 			}
 		}
 		if err != nil {
@@ -307,21 +312,28 @@ func (c *Compactor) removeFiles(ctx context.Context, b objstore.Bucket, m *manif
 	return nil
 }
 
-// missing returns a published file of the manifest that is not in the bucket and that no later manifest supersedes.
+// missing returns a published file of the manifest whose rows are not in the bucket. A file that a later manifest
+// supersedes may be gone, unless that manifest lacks a file, too.
 func (c *Compactor) missing(ctx context.Context, b objstore.Bucket, m *manifest, all manifests) (string, error) {
-	later := map[string]bool{}
-	for _, other := range all {
-		if other != m {
-			for _, key := range other.Superseded {
-				later[key] = true
-			}
-		}
-	}
-	gone, err := absent(ctx, b, slices.DeleteFunc(slices.Clone(m.Published), func(key string) bool { return later[key] }))
-	if err != nil || len(gone) == 0 {
+	gone, err := absent(ctx, b, m.Published)
+	if err != nil {
 		return "", err
 	}
-	return gone[0], nil
+	others := slices.DeleteFunc(slices.Clone(all), func(other *manifest) bool { return other == m })
+	complete := map[*manifest]bool{}
+	for _, key := range gone {
+		i := slices.IndexFunc(others, func(other *manifest) bool { return slices.Contains(other.Superseded, key) })
+		if i < 0 {
+			return key, nil
+		}
+		if later := others[i]; !complete[later] {
+			if key, err := c.missing(ctx, b, later, others); key != "" || err != nil {
+				return key, err
+			}
+			complete[later] = true
+		}
+	}
+	return "", nil
 }
 
 // repairManifests quarantines the damaged manifests whose tables were rewritten or do not exist.

@@ -3,9 +3,9 @@ package compactor
 import (
 	"context"
 	"errors"
-	"fmt"
-	"strings"
+	"slices"
 
+	"logstore/pkg/compactor/marks"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
 )
@@ -15,35 +15,27 @@ import (
 // quarantined: the other chunks that they listed are unknown. isNew is set if the mark was written before the chunk, so
 // that it does not tell whether the chunk was ever taken out of the index.
 func Marked(ctx context.Context, b objstore.Bucket, fn func(name schema.ChunkName, isNew bool)) (damaged []string, err error) {
-	var keys []string
-	for _, prefix := range []string{marksPrefix, quarantinedMarksPrefix} {
-		err := b.List(ctx, prefix, func(o objstore.ObjectInfo) error {
-			if _, ok := marksDue(marksPrefix + strings.TrimPrefix(o.Key, prefix)); ok {
-				keys = append(keys, o.Key)
-			}
-			return nil
-		})
-		if err != nil {
-			return nil, fmt.Errorf("cannot list the compactor's marks: %w", err)
-		}
+	listed, err := marks.List(ctx, b, marks.Replaced, marks.New, marks.Orphan, marks.Expired)
+	if err != nil {
+		return nil, err
 	}
-	for _, key := range keys {
-		marks, err := readMarks(ctx, b, key)
+	quarantined, err := marks.ListQuarantined(ctx, b)
+	if err != nil {
+		return nil, err
+	}
+	for i, o := range slices.Concat(listed, quarantined) {
+		chunks, err := o.Read(ctx)
 		switch {
 		case errors.Is(err, objstore.ErrNotFound):
 			continue // Its chunks are removed.
-		case isDamaged(err) || strings.HasPrefix(key, quarantinedMarksPrefix):
-			damaged = append(damaged, key)
+		case isDamaged(err) || i >= len(listed):
+			damaged = append(damaged, o.Key)
 		case err != nil:
-			return nil, fmt.Errorf("cannot read the compactor's marks: %w", err)
+			return nil, err
 		}
-		isNew := newMarksKey.MatchString(key)
-		for _, m := range marks {
-			fn(m.name, isNew)
+		for _, m := range chunks {
+			fn(m.Name, o.Kind == marks.New)
 		}
 	}
 	return damaged, nil
 }
-
-// quarantinedMarksPrefix is the prefix of quarantined marks.
-const quarantinedMarksPrefix = objstore.QuarantinePrefix + "marks/"

@@ -11,6 +11,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/pkg/compactor/marks"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
@@ -76,7 +77,7 @@ func (m *merger) run(ctx context.Context, task *MergeTask) (MergeResult, error) 
 		return m.result, errors.New("the task does not have a valid ID for each of its streams")
 	}
 	err := m.each(ctx, len(task.Streams), func(ctx context.Context, i int) error {
-		return m.mergeStream(ctx, i, task.Streams[i])
+		return m.unread.postpone(m.mergeStream(ctx, i, task.Streams[i]))
 	})
 	return m.result, err
 }
@@ -85,6 +86,25 @@ func (m *merger) note(change func(r *MergeResult)) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	change(&m.result)
+}
+
+// leavesOut reports whether an error keeps a chunk out of merges for good. A retry in each pass would cost a request
+// for each archived chunk, and would gain little.
+func (m *merger) leavesOut(err error) bool {
+	if !objstore.IsUnreadable(err) {
+		return false
+	}
+	m.warnOnce.Do(func() { m.c.logger.Warn("chunks unreadable, not merging them", "table", m.table, "err", err) })
+	return true
+}
+
+// open returns nil without an error for a chunk that cannot be merged.
+func (m *merger) open(ctx context.Context, name schema.ChunkName) (*chunk.Chunk, error) {
+	c, err := m.chunkWriter.open(ctx, name)
+	if m.leavesOut(err) {
+		return nil, nil
+	}
+	return c, err
 }
 
 // mergeStream merges the small chunks of a stream, those of one fingerprint with each other. It compresses the
@@ -102,8 +122,11 @@ func (m *merger) mergeStream(ctx context.Context, stream int, keys []string) err
 			m.c.logger.Error("indexed chunk missing in the bucket", "table", m.table, "chunk", key)
 			continue
 		}
+		if m.leavesOut(err) {
+			continue
+		}
 		if err != nil {
-			return err
+			return m.unread.tolerate(ctx, err)
 		}
 		sized := sizedChunk{name: name, size: object.Size, written: object.ModTime}
 		byFingerprint[name.Fingerprint] = append(byFingerprint[name.Fingerprint], sized)
@@ -239,5 +262,5 @@ func (m *merger) replace(ctx context.Context, stream int, keys []string, chunks 
 	}
 	merged := MergedChunk{Stream: stream, Sources: keys, Key: name.Key(), KB: name.KB, Entries: name.Entries}
 	m.note(func(r *MergeResult) { r.Chunks = append(r.Chunks, merged) })
-	return m.put(ctx, mark{m.series[stream], name}, object)
+	return m.put(ctx, marks.Mark{Series: m.series[stream], Name: name}, object)
 }

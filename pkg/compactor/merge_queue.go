@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 
+	"logstore/pkg/compactor/marks"
 	"logstore/pkg/format/schema"
 )
 
@@ -127,7 +128,7 @@ func (q *mergeQueue) delegate(ctx context.Context, helper MergeHelper, job *merg
 		err = errors.New("a new chunk has the key of one that is being removed")
 	}
 	for _, key := range result.Marks {
-		if name, _ := parseMarksKey(key); !name.ofNewChunks {
+		if o, _ := marks.Parse(q.o.bucket, key); o.Kind != marks.New {
 			err = fmt.Errorf("%q is no key of the marks of new chunks", key)
 		}
 	}

@@ -98,7 +98,4 @@ func (j *tableJob) noteSeen(groups []*compactionGroup, plans map[*compactionGrou
 		all[u.tenant] = seen
 	}
 	j.c.seen[id] = all
-	if len(plans) > 0 || len(groups) == 0 {
-		j.carryLocked()
-	}
 }

@@ -6,6 +6,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"logstore/pkg/compactor/marks"
 	"logstore/pkg/objstore"
 )
 
@@ -15,7 +16,7 @@ import (
 //  1. The writer, which is the leader or a helper, stores a deletion mark for each new chunk before the chunk.
 //  2. The leader withdraws these marks when it has published the table.
 //  3. Marks that are not withdrawn fall due like all others. The sweep removes the chunks that no table references,
-//     and keeps the marks for chunks that arrive later still (kept_marks.go).
+//     and keeps the marks for chunks that arrive later still.
 //
 // The key of a chunk is known only when the chunk is encoded. So encoded chunks wait in a batch, which shares one
 // object of marks. A writer has two batches in memory at most: it fills one while it stores the other.
@@ -26,13 +27,13 @@ const (
 
 // chunkBatch has new chunks that are neither marked nor stored. Marks and objects have the same order.
 type chunkBatch struct {
-	marks   []mark
+	marks   []marks.Mark
 	objects [][]byte
 	size    int
 }
 
 // put adds a new chunk to the batch, and stores the batch if it is full. The chunk is in the bucket after flush.
-func (w *chunkWriter) put(ctx context.Context, m mark, object []byte) error {
+func (w *chunkWriter) put(ctx context.Context, m marks.Mark, object []byte) error {
 	release, err := occupy(ctx, w.filling)
 	if err != nil {
 		return err
@@ -66,7 +67,7 @@ func (w *chunkWriter) flush(ctx context.Context) error {
 
 func (w *chunkWriter) store(ctx context.Context, b chunkBatch) error {
 	return w.writeMarked(ctx, b.marks, func(ctx context.Context, i int) error {
-		if _, err := w.c.deps.Chunks.PutObject(ctx, b.marks[i].name.ChunkRef, b.objects[i]); err != nil {
+		if _, err := w.c.deps.Chunks.PutObject(ctx, b.marks[i].Name.ChunkRef, b.objects[i]); err != nil {
 			return err
 		}
 		w.c.metrics.chunksWritten.Inc()
@@ -77,20 +78,16 @@ func (w *chunkWriter) store(ctx context.Context, b chunkBatch) error {
 
 // writeMarked stores the marks of new chunks, and then calls write concurrently with the index of each chunk. It is
 // the only way in which the compactor writes chunks. Calls must not overlap.
-func (w *chunkWriter) writeMarked(ctx context.Context, chunks []mark, write func(context.Context, int) error) error {
+func (w *chunkWriter) writeMarked(ctx context.Context, chunks []marks.Mark, write func(context.Context, int) error) error {
 	if len(chunks) == 0 {
 		return nil
 	}
-	marks := w.c.newMarks(w.bucket, w.table+newChunksSuffix)
-	for _, m := range chunks {
-		if err := marks.add(m.series, []byte(m.name.Key())); err != nil {
-			return err
-		}
-	}
-	if err := marks.finish(ctx); err != nil {
+	marked := marks.NewWriter(w.bucket, marks.New, w.table, w.c.newDue())
+	marked.Add(chunks...)
+	if err := marked.Finish(ctx); err != nil {
 		return err
 	}
-	w.marksKeys = append(w.marksKeys, marks.keys...)
+	w.marksKeys = append(w.marksKeys, marked.Keys()...)
 	group, groupCtx := errgroup.WithContext(ctx)
 	group.SetLimit(rewriteWorkers)
 	for i := range chunks {
@@ -116,3 +113,23 @@ func withdrawMarks(ctx context.Context, b objstore.Bucket, keys []string) error 
 		return nil
 	})
 }
+
+// keep stores swept marks of new chunks again, unless no late write is expected any more.
+//
+// The writer of marks that were not withdrawn may be frozen, so its chunks may arrive after their sweep. These marks
+// are therefore kept for frozenDoubt, and swept again after pauses that grow with their age.
+//
+// Another pass has mostly published the same chunks meanwhile. Kept marks concern only the objects that were written
+// since their last sweep. Otherwise they would remove published chunks if an index file were lost.
+func (s *garbageCollector) keep(ctx context.Context, o marks.Object, chunks []marks.Mark) error {
+	age, delay := s.began.Sub(o.FirstDue), s.c.cfg.chunkDelay()
+	if !precedesChunks(o) || age >= frozenDoubt {
+		return nil
+	}
+	kept := o.Keep(s.began.Add(max(age/4, delay)), s.began.Add(-delay))
+	kept.Add(chunks...)
+	return kept.Finish(ctx)
+}
+
+// precedesChunks reports whether marks were written before their chunks.
+func precedesChunks(o marks.Object) bool { return o.Kind == marks.New || o.Kind == marks.Kept }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"logstore/pkg/compactor/marks"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/limits"
 	"logstore/pkg/objstore"
@@ -165,36 +166,17 @@ func TestNewChunksShareMarks(t *testing.T) {
 			w.put("acme", app(fmt.Sprint(i/2)), line(at.Add(time.Duration(i)*time.Second), "text"))
 		}
 		w.flush()
-		chunks, marks := 0, 0
+		chunks, objects := 0, 0
 		counting := &dyingBucket{Bucket: w.bucket, at: func(key string) bool {
 			if isChunkKey(key) {
 				chunks++
-			} else if newMarksKey.MatchString(key) {
-				marks++
+			} else if o, _ := marks.Parse(nil, key); o.Kind == marks.New {
+				objects++
 			}
 			return false
 		}}
 		require.NoError(t, w.member("leader", counting).RunOnce(t.Context()))
 		require.Equal(t, streams, chunks)
-		require.Equal(t, 2*2, marks)
+		require.Equal(t, 2*2, objects)
 	})
-}
-
-func TestKeysOfMarks(t *testing.T) {
-	const dir = "__logstore__/compactor/"
-	for key, want := range map[string]marksName{
-		"marks/0000019b76daa800-index_20454-17.gz": {due: 1767225600000, firstDue: 1767225600000},
-		"marks/0000019b76daa800-index_20454-new-17.gz": {
-			due: 1767225600000, firstDue: 1767225600000, ofNewChunks: true,
-		},
-		"marks-kept/0000019b76daa802-0000019b76daa800-0000019b76daa801-17.gz": {
-			due: 1767225600002, firstDue: 1767225600000, since: 1767225600001, ofNewChunks: true, kept: true,
-		},
-	} {
-		got, ok := parseMarksKey(dir + key)
-		require.True(t, ok, key)
-		require.Equal(t, want, got, key)
-		_, ok = parseMarksKey(dir + strings.Replace(key, ".gz", " (1).gz", 1))
-		require.False(t, ok, key)
-	}
 }

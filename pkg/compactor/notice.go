@@ -163,7 +163,7 @@ func listNotices(
 		case err != nil:
 			return nil, false, err
 		case json.Unmarshal(body, n) != nil || n.Version < noticeVersion || len(n.Chunks)%hashSize != 0:
-			n.damage = fmt.Errorf("%w: it is no notice", errDamaged)
+			n.damage = fmt.Errorf("%w: it is no notice", objstore.ErrDamaged)
 		default:
 			known[n.key] = n
 		}

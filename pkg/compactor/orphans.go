@@ -1,10 +1,12 @@
 package compactor
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
 
+	"logstore/pkg/compactor/marks"
 	"logstore/pkg/deletes"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
@@ -18,31 +20,32 @@ import (
 // chunk, except that the replacement gets no row either. A chunk whose row is still on its way is taken for an orphan.
 // That does no harm, because the sweep spares a marked chunk that a table references.
 
-// orphansTable takes the place of the table in the keys of the marks of orphans.
-const orphansTable = "orphans"
-
-// deleteFromOrphans applies delete requests of one tenant to the tenant's orphans.
+// deleteFromOrphans applies delete requests of one tenant to the tenant's orphans. It returns the requests that have
+// reached all orphans, also with an error.
 func (c *Compactor) deleteFromOrphans(
 	ctx context.Context, tenant string, filters []*deletes.Filter, tables []*table,
-) error {
+) ([]*deletes.Filter, error) {
 	known, err := c.knownChunks(ctx, tenant, filters, tables)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	b := c.deps.Bucket(len(c.periods) - 1)
-	w, marks := c.newChunkWriter(orphansTable, b, c.notices, c.lock.checkHeld), c.newMarks(b, orphansTable)
-	err = c.deps.Chunks.EachChunkOf(ctx, []string{tenant}, func(name schema.ChunkName, o objstore.ObjectInfo) error {
-		first, last := name.Bounds()
-		overlaps := func(f *deletes.Filter) bool { return f.Overlaps(first, last) }
-		if known.hasKey(name) || !slices.ContainsFunc(filters, overlaps) {
+	w := c.newChunkWriter(marks.OrphansTable, b, c.notices, c.lock.checkHeld)
+	replaced := marks.NewWriter(b, marks.Replaced, marks.OrphansTable, c.newDue())
+	listing, skipped := objstore.SkipUnreadable(ctx)
+	err = c.deps.Chunks.EachChunkOf(listing, []string{tenant}, func(name schema.ChunkName, o objstore.ObjectInfo) error {
+		misses := func(f *deletes.Filter) bool { return !f.Overlaps(name.Bounds()) }
+		overlapping := slices.DeleteFunc(slices.Clone(filters), misses)
+		if known.hasKey(name) || len(overlapping) == 0 {
 			return nil
 		}
 		// The replacement is younger than earlier requests, so rebuild-index would not apply these to it.
 		r, err := w.replace(ctx, rewriteRequest{name: name, filters: slices.Concat(filters, c.missedRequests(name, o))})
 		if r == nil || err != nil {
-			return err
+			return w.unread.postpone(err, overlapping...)
 		}
-		return marks.add(r.series, []byte(name.Key()))
+		replaced.Add(marks.Mark{Series: r.Series, Name: name})
+		return nil
 	})
 	if err == nil {
 		err = w.flush(ctx)
@@ -50,10 +53,14 @@ func (c *Compactor) deleteFromOrphans(
 	if err == nil {
 		err = withdrawMarks(ctx, b, w.marksKeys)
 	}
-	if err != nil {
-		return fmt.Errorf("cannot apply delete requests to the unindexed chunks of %s: %w", tenant, err)
+	if err == nil {
+		err = replaced.Finish(ctx)
 	}
-	return marks.finish(ctx)
+	// An unreadable directory of the tenant may have orphans of any stream and time.
+	if err = cmp.Or(err, skipped.Within(tenant)); err != nil {
+		return nil, fmt.Errorf("cannot apply delete requests to the unindexed chunks of %s: %w", tenant, err)
+	}
+	return slices.DeleteFunc(filters, w.unread.holdsUp), w.unread.err
 }
 
 // knownChunks returns the sorted hashes of the keys of a tenant's chunks that are marked, or referenced by a table that
@@ -68,56 +75,25 @@ func (c *Compactor) knownChunks(
 	}
 	for _, t := range tables {
 		if slices.ContainsFunc(filters, func(f *deletes.Filter) bool { return c.concerns(f, t.day) }) {
-			if err := c.eachReferenced(ctx, t, []string{tenant}, func(m mark) { add(m.name) }); err != nil {
+			if err := c.eachReferenced(ctx, t, []string{tenant}, func(m marks.Mark) { add(m.Name) }); err != nil {
 				return nil, err
 			}
 		}
 	}
-	for _, b := range c.buckets() {
-		if err := eachMarked(ctx, b, add); err != nil {
-			return nil, err
-		}
+	// Kept marks count: the late chunk of a frozen leader has lines of earlier delete requests, and its replacement
+	// would escape the sweep.
+	if err := marks.Each(ctx, c.buckets(), func(_ marks.Object, m marks.Mark) { add(m.Name) }); err != nil {
+		return nil, err
 	}
 	slices.Sort(hashes)
 	return hashes, nil
 }
 
-// eachMarked calls fn with the chunks that a sweep will look at. Kept marks count: the late chunk of a frozen leader
-// has lines of earlier delete requests, and its replacement would escape the sweep.
-func eachMarked(ctx context.Context, b objstore.Bucket, fn func(schema.ChunkName)) error {
-	all := func(marksName) bool { return true }
-	return eachMark(ctx, b, all, func(_ marksName, chunk schema.ChunkName) { fn(chunk) })
-}
-
-// eachMark calls fn with the chunks in the selected objects of marks, and with the name of each chunk's object.
-func eachMark(
-	ctx context.Context, b objstore.Bucket, selected func(marksName) bool, fn func(marksName, schema.ChunkName),
-) error {
-	var keys []string
-	err := b.List(ctx, allMarksPrefix, func(o objstore.ObjectInfo) error {
-		if name, ok := parseMarksKey(o.Key); ok && selected(name) {
-			keys = append(keys, o.Key)
-		}
-		return nil
-	})
-	if err != nil {
-		return fmt.Errorf("cannot list marks: %w", err)
-	}
-	for _, key := range keys {
-		marks, err := readMarks(ctx, b, key)
-		if err != nil && !isDamaged(err) {
-			return err
-		}
-		name, _ := parseMarksKey(key)
-		for _, m := range marks {
-			fn(name, m.name)
-		}
-	}
-	return nil
-}
-
 // eachReferenced calls fn with the chunks of some tenants that a table references.
-func (c *Compactor) eachReferenced(ctx context.Context, t *table, tenants []string, fn func(mark)) error {
+func (c *Compactor) eachReferenced(ctx context.Context, t *table, tenants []string, fn func(marks.Mark)) error {
+	if t.objects == nil {
+		return fmt.Errorf("cannot tell which chunks index table %s references: it was not listed", t.name)
+	}
 	wanted := map[string]bool{}
 	for _, tenant := range tenants {
 		wanted[tenant] = true
@@ -129,14 +105,14 @@ func (c *Compactor) eachReferenced(ctx context.Context, t *table, tenants []stri
 	}
 	defer o.close()
 	for _, m := range o.moved {
-		if wanted[m.name.Tenant] {
+		if wanted[m.Name.Tenant] {
 			fn(m)
 		}
 	}
 	for _, u := range o.groups {
 		err := (&plan{o: o, u: u}).eachChunk(func(id streamID, _ []byte, name schema.ChunkName) error {
 			if wanted[name.Tenant] {
-				fn(mark{id.series, name})
+				fn(marks.Mark{Series: id.series, Name: name})
 			}
 			return nil
 		})

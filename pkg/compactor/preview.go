@@ -170,7 +170,9 @@ func (t *lossTally) losses(ctx context.Context, chunks Chunks) ([]Loss, error) {
 		slices.Sort(tally.chunks)
 	}
 	tenants := slices.Sorted(maps.Keys(t.tenants))
-	err := chunks.EachChunkOf(ctx, tenants, func(name schema.ChunkName, o objstore.ObjectInfo) error {
+	// Nothing is removed from an unreadable directory either.
+	listing, _ := objstore.SkipUnreadable(ctx)
+	err := chunks.EachChunkOf(listing, tenants, func(name schema.ChunkName, o objstore.ObjectInfo) error {
 		if tally := t.tenants[name.Tenant]; tally.chunks.has(name.ChunkRef) {
 			tally.count(name, o.Size)
 		}
@@ -220,11 +222,8 @@ type cachedForecast struct {
 }
 
 // forecast publishes what is about to expire, in the log, the metrics and the status.
-func (c *Compactor) forecast(ctx context.Context, tables []*table, ms bucketManifests, r *ruleset) error {
-	if r.usage == nil {
-		return nil // The pass reports why.
-	}
-	f, err := c.newForecast(ctx, tables, ms, r)
+func (c *Compactor) forecast(ctx context.Context, tables []*table, ms bucketManifests, v *verdict) error {
+	f, err := c.newForecast(ctx, tables, ms, v)
 	if err != nil {
 		return fmt.Errorf("cannot tell which logs are about to expire: %w", err)
 	}
@@ -235,26 +234,26 @@ func (c *Compactor) forecast(ctx context.Context, tables []*table, ms bucketMani
 
 // newForecast returns nil if nothing waits.
 func (c *Compactor) newForecast(
-	ctx context.Context, tables []*table, ms bucketManifests, r *ruleset,
+	ctx context.Context, tables []*table, ms bucketManifests, v *verdict,
 ) (*Forecast, error) {
-	f := &Forecast{From: r.schedule.NextChange(c.cfg.ShortenAfter)}
-	for _, old := range r.schedule.Replaced {
-		f.Changes = append(f.Changes, r.schedule.Current[0].Shortens(old.Policy)...)
+	f := &Forecast{From: v.schedule.NextChange(c.cfg.ShortenAfter)}
+	for _, old := range v.schedule.Replaced {
+		f.Changes = append(f.Changes, v.schedule.Current[0].Shortens(old.Policy)...)
 	}
 	if f.From.IsZero() {
-		if r.schedule.Outlook(r.now, r.usage).Fingerprint(nil) == r.schedule.Decide(r.now, r.usage).Fingerprint(nil) {
+		if v.outlook.Fingerprint(nil) == v.inForce.Fingerprint(nil) {
 			c.lastForecast = cachedForecast{}
 			return nil, nil
 		}
-		f.From = r.usage.SettlesAt()
+		f.From = v.usage.SettlesAt()
 		c.wake(f.From)
 	}
 	f.From = f.From.UTC()
 
-	before, after := r.schedule.Decide(f.From, r.usage), r.schedule.Outlook(f.From, r.usage)
+	before, after := v.schedule.Decide(f.From, v.usage), v.schedule.Outlook(f.From, v.usage)
 	losing := slices.DeleteFunc(slices.Clone(tables), func(t *table) bool { return !mayLose(t, after) })
 	key := fmt.Sprintln(len(losing), before.FingerprintAll(), after.FingerprintAll())
-	if last := c.lastForecast; last.key == key && r.now.Sub(last.at) < forecastValidity {
+	if last := c.lastForecast; last.key == key && v.at.Sub(last.at) < forecastValidity {
 		f.Expiry = *last.expiry
 		return f, nil
 	}
@@ -264,8 +263,8 @@ func (c *Compactor) newForecast(
 		return nil, err
 	}
 	last := c.lastForecast
-	c.lastForecast, f.Expiry = cachedForecast{key: key, at: r.now, expiry: expiry}, *expiry
-	if r.now.Sub(last.at) < forecastValidity && reflect.DeepEqual(last.expiry, expiry) {
+	c.lastForecast, f.Expiry = cachedForecast{key: key, at: v.at, expiry: expiry}, *expiry
+	if v.at.Sub(last.at) < forecastValidity && reflect.DeepEqual(last.expiry, expiry) {
 		return f, nil
 	}
 	for _, l := range f.Losses {

@@ -19,12 +19,9 @@ import (
 // damagedPrefix is the prefix of quarantined objects. They are kept there for inspection, and do not stop other work.
 const damagedPrefix = objstore.QuarantinePrefix
 
-// errDamaged is wrapped by errors about damaged objects, for which a retry does not help.
-var errDamaged = errors.New("the object is damaged")
-
 // isDamaged reports whether err means that the object is damaged. A failed request does not.
 func isDamaged(err error) bool {
-	return errors.Is(err, errDamaged) || errors.Is(err, objstore.ErrCorrupt) || errors.Is(err, boltindex.ErrCorrupt) || errors.Is(err, tsdb.ErrCorrupt)
+	return objstore.IsDamaged(err) || errors.Is(err, boltindex.ErrCorrupt) || errors.Is(err, tsdb.ErrCorrupt)
 }
 
 // quarantine moves a damaged object to damagedPrefix.

@@ -11,6 +11,7 @@ import (
 
 	"logstore/pkg/deletes"
 	"logstore/pkg/limits"
+	"logstore/pkg/objstore"
 )
 
 // TestDamagedMarks damages deletion marks. Chunks that can still be read from them are removed, other marks are processed
@@ -46,7 +47,7 @@ func TestDamagedMarks(t *testing.T) {
 
 		w.delete("acme", `{app="c"}`, at.Add(-time.Minute), at.Add(time.Minute))
 		time.Sleep(25 * time.Hour)
-		require.ErrorIs(t, w.comp.RunOnce(t.Context()), errDamaged)
+		require.ErrorIs(t, w.comp.RunOnce(t.Context()), objstore.ErrDamaged)
 		require.Equal(t, "processed,received", w.status("acme"))
 		require.Len(t, w.lines("acme"), 1)
 		time.Sleep(24 * time.Hour)
@@ -134,7 +135,7 @@ func testDamagedManifest(t *testing.T, store string) {
 			}
 			if len(w.keys(manifestPrefix)) > 0 {
 				_, err := Superseded(t.Context(), w.bucket)
-				require.ErrorIs(t, err, errDamaged, "the old files would count, and with them what was deleted")
+				require.ErrorIs(t, err, objstore.ErrDamaged, "the old files would count, and with them what was deleted")
 			}
 			w.restart()
 			w.run()

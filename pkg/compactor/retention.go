@@ -17,51 +17,39 @@ type ruleset struct {
 	now time.Time
 	// enabled is set if this cycle applies retention_period and retention_stream.
 	enabled bool
-	// schedule and usage are what the decision was made of. usage is nil if one of them is unknown.
-	schedule retention.Schedule
-	usage    *retention.Usage
-	expiry   *retention.Decision
+	// retention is nil if any of its inputs is unknown.
+	retention *verdict
+	// expiry is the part of the verdict that this cycle applies to the tables. Without a verdict it keeps everything.
+	expiry *retention.Decision
 	// sizeHorizon is the end of the days that passes have removed because the store was too large; 0 if there are none.
 	sizeHorizon int64
 	// filters are the delete requests that are due.
 	filters map[string][]*deletes.Filter
 }
 
-// decide returns rules that have the retention of this moment. They are usable with an error too: they remove less.
-func (c *Compactor) decide(ctx context.Context) (*ruleset, error) {
-	r := &ruleset{c: c, now: c.now(), filters: map[string][]*deletes.Filter{}}
-	var err error
-	if r.schedule, err = c.advanceSchedule(ctx, r.now); err != nil {
-		r.schedule = retention.Schedule{Current: []retention.Policy{{}}}
-	} else {
-		r.enabled = c.cfg.RetentionEnabled && r.now.Sub(c.lastRetention) >= c.cfg.RetentionInterval
-		r.usage, err = c.measure(ctx, r.schedule.InForce(), r.now)
-	}
-
-	usage := r.usage
-	if usage == nil {
-		usage = retention.NewUsage(c.periods, r.now)
-	}
-	if r.expiry = r.schedule.Decide(r.now, usage); !r.enabled {
-		r.expiry = r.expiry.OnlyBySize()
-	}
-	return r, err
-}
-
 // newRules returns the retention and the delete requests of this pass, and frees room if pushes are in danger. The
 // rules are usable with an error too.
 func (c *Compactor) newRules(ctx context.Context) (*ruleset, error) {
 	c.recompressed.Store(0)
-	r, err := c.decide(ctx)
+	v, err := c.decide(ctx)
 	errs := []error{err}
-	// A full disk may have no room for the horizon. It is then announced after the chunks are gone.
-	if urgent := c.urgent(r); urgent != nil {
-		_ = c.announceHorizon(ctx, &horizon{Size: c.freedUntil})
-		errs = append(errs, c.freeRoom(ctx, urgent))
+	r := &ruleset{c: c, now: c.now(), retention: v, expiry: retention.KeepAll(c.periods), filters: map[string][]*deletes.Filter{}}
+	r.enabled = c.cfg.RetentionEnabled && r.now.Sub(c.lastRetention) >= c.cfg.RetentionInterval
+	if v != nil {
+		r.now, r.expiry = v.at, v.inForce.Decision
+		if !r.enabled {
+			r.expiry = r.expiry.OnlyBySize()
+		}
+		// A full disk may have no room for the horizon. It is then announced after the chunks are gone.
+		if urgent := c.urgent(v); urgent != nil {
+			_ = c.announceHorizon(ctx, &horizon{Size: c.freedUntil})
+			_, err := c.freeBySize(ctx, urgent)
+			errs = append(errs, err)
+		}
+		c.logSize(v)
 	}
 	errs = append(errs, c.announceHorizon(ctx, &horizon{Size: c.freedUntil}), c.saveRetention(ctx))
 	r.sizeHorizon = max(c.horizons.horizon().Size, c.freedUntil)
-	c.logSize(r)
 	if c.cfg.RetentionEnabled && c.deps.Deletes != nil {
 		errs = append(errs, c.dueRequests(ctx, r))
 	}

@@ -37,10 +37,10 @@ type retentionObject struct {
 func parseRetention(body []byte) (retentionObject, error) {
 	var o retentionObject
 	if err := json.Unmarshal(body, &o); err != nil {
-		return retentionObject{}, fmt.Errorf("%w: %w", errDamaged, err)
+		return retentionObject{}, fmt.Errorf("%w: %w", objstore.ErrDamaged, err)
 	}
 	if o.Version != retentionVersion {
-		return retentionObject{}, fmt.Errorf("%w: its version is %d, not %d", errDamaged, o.Version, retentionVersion)
+		return retentionObject{}, fmt.Errorf("%w: its version is %d, not %d", objstore.ErrDamaged, o.Version, retentionVersion)
 	}
 	if len(o.Current) == 0 {
 		if err := o.adoptEarlierForm(body); err != nil {
@@ -66,7 +66,7 @@ func (o *retentionObject) adoptEarlierForm(body []byte) error {
 		Tenants  map[string]earlierRules `json:"tenants"`
 	}
 	if err := json.Unmarshal(body, &earlier); err != nil {
-		return fmt.Errorf("%w: %w", errDamaged, err)
+		return fmt.Errorf("%w: %w", objstore.ErrDamaged, err)
 	}
 
 	var since int64

@@ -8,6 +8,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/pkg/compactor/marks"
 	"logstore/pkg/deletes"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/schema"
@@ -121,6 +122,10 @@ func (r *rewriter) work(ctx context.Context) error {
 // rewrite removes the entries of a chunk that match delete requests.
 func (r *rewriter) rewrite(ctx context.Context, t touchedChunk) error {
 	rest, err := r.replace(ctx, rewriteRequest{name: t.name, filters: t.filters, indexed: &t.id})
+	// A request that is applied again cannot wait: its lines would come back with the new files.
+	if err != nil && !r.again {
+		return r.unread.postpone(err, t.filters...)
+	}
 	if rest == nil || err != nil {
 		return err
 	}
@@ -129,7 +134,7 @@ func (r *rewriter) rewrite(ctx context.Context, t touchedChunk) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if !rest.empty {
-		r.p.addChunk(t.id, rest.name)
+		r.p.addChunk(t.id, rest.Name)
 	}
 	r.p.removed[t.name.Key()] = reasonDelete
 	return nil
@@ -147,7 +152,7 @@ type rewriteRequest struct {
 
 // substitute is what takes the place of a chunk.
 type substitute struct {
-	mark
+	marks.Mark
 	// gone counts the removed entries. empty is set if no entry is left, so that there is no new chunk.
 	gone  int
 	empty bool
@@ -161,9 +166,9 @@ func (w *chunkWriter) replace(ctx context.Context, r rewriteRequest) (*substitut
 	}
 	s := &substitute{}
 	if r.indexed != nil {
-		s.series = r.indexed.series
+		s.Series = r.indexed.series
 	} else {
-		s.series = schema.SeriesIDOf(c.Labels)
+		s.Series = schema.SeriesIDOf(c.Labels)
 		r.filters = slices.DeleteFunc(r.filters, func(f *deletes.Filter) bool { return !f.MatchStream(c.Labels) })
 	}
 
@@ -184,11 +189,11 @@ func (w *chunkWriter) replace(ctx context.Context, r rewriteRequest) (*substitut
 	}
 
 	var object []byte
-	object, s.name, err = w.encode(c, rest, chunk.Options{Encoding: c.Encoding, Version4: c.Version >= chunk.Version4})
+	object, s.Name, err = w.encode(c, rest, chunk.Options{Encoding: c.Encoding, Version4: c.Version >= chunk.Version4})
 	if release(); err != nil {
 		return nil, err
 	}
-	return s, w.put(ctx, s.mark, object)
+	return s, w.put(ctx, s.Mark, object)
 }
 
 // without returns the entries of a chunk that no filter matches, and the number of the others. The filters must select

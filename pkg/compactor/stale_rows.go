@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"logstore/pkg/compactor/marks"
 	"logstore/pkg/objstore"
 )
 
@@ -19,7 +20,7 @@ type staleRows struct {
 	chunks  chunkSet
 }
 
-func (s *staleRows) mayHave(m mark) bool { return s.unknown || s.chunks.has(m.name.ChunkRef) }
+func (s *staleRows) mayHave(m marks.Mark) bool { return s.unknown || s.chunks.has(m.Name.ChunkRef) }
 
 // readStaleRows reads the marks that the manifests of a table name.
 func readStaleRows(ctx context.Context, t *table, ms manifests) (staleRows, error) {
@@ -33,15 +34,15 @@ func readStaleRows(ctx context.Context, t *table, ms manifests) (staleRows, erro
 		}
 
 		for _, key := range m.Marks {
-			marks, err := readMarks(ctx, t.bucket, key)
+			chunks, err := marks.Object{Bucket: t.bucket, Key: key}.Read(ctx)
 			if isDamaged(err) || errors.Is(err, objstore.ErrNotFound) {
 				return staleRows{unknown: true}, nil
 			}
 			if err != nil {
 				return staleRows{}, err
 			}
-			for i := range marks {
-				stale.chunks.add(marks[i].name)
+			for i := range chunks {
+				stale.chunks.add(chunks[i].Name)
 			}
 		}
 	}

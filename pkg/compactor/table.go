@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"logstore/pkg/compactor/marks"
 	"logstore/pkg/format/boltindex"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/format/tsdb"
@@ -176,7 +177,7 @@ type openTable struct {
 
 	mu sync.Mutex
 	// moved are chunks under old keys, by these keys. A job copies them to the keys that the converted rows have.
-	moved map[string]mark
+	moved map[string]marks.Mark
 	// helpersMarks are the keys of the marks of the new chunks that helpers have written and that the plans use.
 	helpersMarks []string
 }
@@ -207,7 +208,7 @@ const downloads = 8
 // open fetches the common files of a table, the files of the given tenants, and the files of the tenants whose rows
 // will move out of the common files. more are local files with rows that count like a common file.
 func (c *Compactor) open(ctx context.Context, t *table, tenants map[string]bool, more ...string) (_ *openTable, err error) {
-	o := &openTable{table: t, tenants: maps.Clone(tenants), moved: map[string]mark{}}
+	o := &openTable{table: t, tenants: maps.Clone(tenants), moved: map[string]marks.Mark{}}
 	if err := os.MkdirAll(c.cfg.Directory, 0o777); err != nil {
 		return nil, fmt.Errorf("cannot open table %s: %w", t.name, err)
 	}

@@ -10,45 +10,41 @@ import (
 	"slices"
 	"strconv"
 
+	"logstore/pkg/compactor/marks"
 	"logstore/pkg/format/boltindex"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
-	"logstore/pkg/retention"
 )
 
 // An expired chunk comes back when the retention keeps it again, as long as its object exists:
 //
-//  1. planUndo compares the expiry records with the current policies. It writes the rows of the chunks that are kept
+//  1. plan compares the expiry records with the current policies. It writes the rows of the chunks that are kept
 //     to local index files.
 //  2. The job of each table merges these files like those of an ingester, and so publishes the rows.
 //  3. finish takes the chunks out of their marks and records. If they expire again, their delay begins anew.
 //
-// Each step may be repeated after a crash, because equal rows count once. The sweep spares the marks of an unfinished
-// undo, so a correction holds even if the store was down for longer than the delay.
+// Each step may be repeated after a crash, because equal rows count once. The sweep asks the same verdict about each
+// chunk, so a correction holds even if the undo fails, or the store was down for longer than the delay.
 //
 // Lines of delete requests do not come back (expired_deletes.go).
 
 // undo is the state of the undo in one pass.
 type undo struct {
-	c        *Compactor
-	decision *retention.Decision
-	tenants  map[string]*retention.Tenant
-	// fingerprint becomes Compactor.undone when no chunk has to come back.
-	fingerprint string
-	// blind is set if it is unknown which records have such chunks.
-	blind bool
-	// records are those with such chunks, by the keys of their marks.
-	records map[string]*undoneRecord
+	c *Compactor
+	// records are those of which chunks come back.
+	records []*undoneRecord
 	// rows are the local index files that are not published yet, by table.
 	rows map[tableID][]string
 	dir  string
 }
 
-// undoneRecord is an expiry record of which chunks come back.
+// undoneRecord is an expiry record whose restored chunks have all their rows in local files.
 type undoneRecord struct {
-	expiryRecord
-	// rescue has written the replacements of chunks. It is nil until all rows of the record are in local files.
+	marks.Object
+	// rescue has written the replacements of chunks.
 	rescue *rescue
+	// rest has the chunks that stay in the record.
+	rest   *marks.Writer
 	tables map[tableID]bool
 	chunks int
 }
@@ -56,73 +52,54 @@ type undoneRecord struct {
 // undoBatch bounds the chunks whose rows are in memory at a time.
 const undoBatch = 16 << 10
 
-// planUndo prepares the rows of the expired chunks that come back. The result is usable with an error too.
-func (c *Compactor) planUndo(ctx context.Context, rules *ruleset) (*undo, error) {
-	u := &undo{
-		c:       c,
-		tenants: map[string]*retention.Tenant{},
-		records: map[string]*undoneRecord{},
-		rows:    map[tableID][]string{},
-		blind:   !c.stored.known,
-	}
-	if rules.usage == nil {
-		c.undone = ""
-		return u, nil // The pass reports why.
-	}
-	u.decision = rules.schedule.Outlook(rules.now, rules.usage)
-	// Cutoffs only move forward while the policies stay, so records need another look only after a change.
-	if u.fingerprint = fmt.Sprintln(c.lock.currentFence(), u.decision.FingerprintAll()); u.fingerprint == c.undone {
-		return u, nil
-	}
+func (c *Compactor) newUndo() *undo { return &undo{c: c, rows: map[tableID][]string{}} }
 
-	c.undone = ""
-	records, err := c.listRecords(ctx)
-	if u.blind = err != nil; u.blind {
-		return u, err
-	}
-	var errs []error
-	gone := &replacedChunks{c: c}
+// plan prepares the rows of the expired chunks that come back. The undo can go on after an error.
+func (u *undo) plan(ctx context.Context, v *verdict) error {
+	records, err := u.c.listExpired(ctx)
+	errs := []error{err}
+	gone := &replacedChunks{c: u.c}
 	for _, r := range records {
-		errs = append(errs, u.planRecord(ctx, r, gone))
+		if err := u.planRecord(ctx, v, r, gone); err != nil {
+			errs = append(errs, fmt.Errorf("cannot restore expired chunks: %w", err))
+		}
 	}
-	return u, errors.Join(errs...)
+	return errors.Join(errs...)
 }
 
-func (u *undo) stillExpired(e expiredChunk) bool {
-	t := u.tenants[e.name.Tenant]
-	if t == nil {
-		t = u.decision.Tenant(e.name.Tenant)
-		u.tenants[e.name.Tenant] = t
+func (u *undo) planRecord(ctx context.Context, v *verdict, record marks.Object, gone *replacedChunks) error {
+	all, err := u.c.readExpired(ctx, record)
+	kept := slices.DeleteFunc(slices.Clone(all), v.outlook.expires)
+	if err != nil || len(kept) == 0 {
+		return err
 	}
-	return t.Stream(e.labels).Expires(e.name)
-}
-
-func (u *undo) planRecord(ctx context.Context, record expiryRecord, gone *replacedChunks) error {
-	chunks, err := u.c.readRecord(ctx, record)
-	if chunks = slices.DeleteFunc(chunks, u.stillExpired); err == nil && len(chunks) == 0 {
-		return nil
-	}
-	r := &undoneRecord{expiryRecord: record, tables: map[tableID]bool{}}
-	u.records[marksKeyOfRecord(record.key)] = r
+	r := &undoneRecord{Object: record, rescue: u.c.newRescue(record, gone), rest: record.Rest(), tables: map[tableID]bool{}}
+	result, err := r.rescue.clean(ctx, kept, nil)
 	if err != nil {
 		return err
 	}
-
-	rescue := u.c.newRescue(record, gone)
-	if chunks, err = rescue.restorable(ctx, chunks); err != nil {
-		return fmt.Errorf("cannot restore expired chunks: %w", err)
+	waiting := result.unread
+	if u.c.arrivals.restoring(record, v.at) {
+		waiting = append(waiting, result.absent...)
 	}
-	for batch := range slices.Chunk(chunks, undoBatch) {
+	if len(waiting) == len(kept) {
+		return r.rescue.writer.unread.err
+	}
+
+	restored := append(result.unchanged, result.replacements...)
+	for batch := range slices.Chunk(restored, undoBatch) {
 		if err := u.writeRows(r, batch); err != nil {
-			return fmt.Errorf("cannot restore expired chunks: %w", err)
+			return err
 		}
 	}
-	r.rescue, r.chunks = rescue, len(chunks)
-	return nil
+	r.rest.AddExpired(slices.DeleteFunc(all, func(e marks.ExpiredChunk) bool { return !v.outlook.expires(e) })...)
+	r.rest.AddExpired(waiting...)
+	r.chunks, u.records = len(restored), append(u.records, r)
+	return r.rescue.writer.unread.err
 }
 
 // writeRows writes a local index file for each table of some chunks.
-func (u *undo) writeRows(r *undoneRecord, chunks []expiredChunk) error {
+func (u *undo) writeRows(r *undoneRecord, chunks []marks.ExpiredChunk) error {
 	type streamInTable struct {
 		tableID
 		streamID
@@ -130,11 +107,11 @@ func (u *undo) writeRows(r *undoneRecord, chunks []expiredChunk) error {
 	hasLabels := map[streamInTable]bool{}
 	tables := map[tableID]map[string]*schema.RowBuffer{}
 	for _, e := range chunks {
-		for _, span := range u.c.periods.DayRanges(e.name.From, e.name.Through) {
+		for _, span := range u.c.periods.DayRanges(e.Name.From, e.Name.Through) {
 			id, p := tableID{span.Period, span.Day}, &u.c.periods[span.Period]
 			bucket := boltindex.SharedBucket
 			if p.Store == schema.StoreTSDB {
-				bucket = tenantMark + e.name.Tenant
+				bucket = tenantMark + e.Name.Tenant
 			}
 			if tables[id] == nil {
 				tables[id] = map[string]*schema.RowBuffer{}
@@ -144,11 +121,11 @@ func (u *undo) writeRows(r *undoneRecord, chunks []expiredChunk) error {
 			}
 
 			rows := tables[id][bucket]
-			if stream := (streamInTable{id, streamID{e.name.Tenant, e.series}}); !hasLabels[stream] {
+			if stream := (streamInTable{id, streamID{e.Name.Tenant, e.Series}}); !hasLabels[stream] {
 				hasLabels[stream] = true
-				p.AppendSeries(rows, e.name.Tenant, span.Day, e.series, e.labels)
+				p.AppendSeries(rows, e.Name.Tenant, span.Day, e.Series, e.Labels)
 			}
-			p.AppendChunk(rows, span, e.series, e.name)
+			p.AppendChunk(rows, span, e.Series, e.Name)
 		}
 	}
 
@@ -193,19 +170,12 @@ func (u *undo) withTables(tables []*table) []*table {
 	return tables
 }
 
-// spares reports whether the sweep must leave the chunks of an object of expired marks alone.
-func (u *undo) spares(marksKey string) bool { return u.blind || u.records[marksKey] != nil }
-
 // finish withdraws the marks of the chunks whose rows are published.
 func (u *undo) finish(ctx context.Context) error {
-	if u.fingerprint != "" && !u.blind && len(u.records) == 0 {
-		u.c.undone = u.fingerprint
-	}
 	restored, days := 0, map[int64]bool{}
 	var errs []error
-	for _, key := range slices.Sorted(maps.Keys(u.records)) {
-		r := u.records[key]
-		published := r.rescue != nil
+	for _, r := range u.records {
+		published := true
 		for id := range r.tables {
 			published = published && len(u.rows[id]) == 0
 		}
@@ -232,32 +202,18 @@ func (u *undo) finish(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// withdraw replaces the marks of a record by those of the chunks that are still expired, which keep their due time.
+// withdraw replaces the marks of a record by those of the chunks that stay expired, which keep their due time.
 func (u *undo) withdraw(ctx context.Context, r *undoneRecord) error {
 	if err := r.rescue.commit(ctx); err != nil {
 		return err
 	}
-	chunks, err := u.c.readRecord(ctx, r.expiryRecord)
-	if err != nil {
+	if err := r.rest.Finish(ctx); err != nil {
 		return err
 	}
-	key := marksKeyOfRecord(r.key)
-	rest := &marksWriter{bucket: r.bucket, prefix: expiredMarksKey.ReplaceAllLiteralString(key, expiredSuffix)}
-	for _, e := range chunks {
-		if !u.stillExpired(e) {
-			continue
-		}
-		if err := rest.addExpired(e); err != nil {
-			return err
-		}
-	}
-	if err := rest.finish(ctx); err != nil {
+	if err := u.c.arrivals.remove(ctx, r.Object, r.rest.Keys()...); err != nil {
 		return err
 	}
-	if err := removeMarks(ctx, r.bucket, key); err != nil {
-		return err
-	}
-	return objstore.Sync(ctx, r.bucket)
+	return objstore.Sync(ctx, r.Bucket)
 }
 
 // close removes the local files. If that fails, they are removed at the next start.

@@ -112,7 +112,7 @@ func (w *Watch) Horizon(tenant string) int64 {
 
 // Condemned reports whether a chunk with this content key may be removed at any moment. A new chunk must not get it.
 // Condemned waits for a reading of the notices if the last one is too old. Without a recent reading it returns true for
-// every key, because the leader may have announced and begun a sweep since (announceSweeps).
+// every key, because the leader may have announced and begun a sweep since (condemn.go).
 func (w *Watch) Condemned(contentKey string) bool {
 	w.poller.Use(0)
 	v := w.current()

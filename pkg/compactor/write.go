@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"logstore/pkg/compactor/marks"
 	"logstore/pkg/format/boltindex"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
@@ -24,9 +25,39 @@ type output struct {
 	name string
 }
 
+// removals has the deletion marks of one change of a table.
+type removals struct {
+	// replaced are the chunks that are gone for good: merged, rewritten or deleted.
+	replaced *marks.Writer
+	expired  *marks.Writer
+}
+
+func newRemovals(b objstore.Bucket, table string, due time.Time) *removals {
+	return &removals{
+		replaced: marks.NewWriter(b, marks.Replaced, table, due),
+		expired:  marks.NewWriter(b, marks.Expired, table, due),
+	}
+}
+
+// finish stores the marks. Those of expired chunks come first, because they may list the replacements of the others.
+func (r *removals) finish(ctx context.Context) error {
+	if err := r.expired.Finish(ctx); err != nil {
+		return err
+	}
+	return r.replaced.Finish(ctx)
+}
+
+// keys returns the keys of the stored marks. The result is not nil.
+func (r *removals) keys() []string {
+	return append(append([]string{}, r.replaced.Keys()...), r.expired.Keys()...)
+}
+
+// newDue returns the due time of marks that are written now.
+func (c *Compactor) newDue() time.Time { return c.now().Add(c.cfg.chunkDelay()) }
+
 // writeGroup writes the rows of a compaction group according to the plan, and adds the chunks whose rows are removed to
 // the marks. A nil plan keeps all rows.
-func (c *Compactor) writeGroup(o *openTable, u *compactionGroup, p *plan, number int, marks *removals) (out *output, err error) {
+func (c *Compactor) writeGroup(o *openTable, u *compactionGroup, p *plan, number int, removed *removals) (out *output, err error) {
 	out = &output{group: u, path: filepath.Join(o.dir, fmt.Sprintf("out-%d", number))}
 	b, err := boltindex.NewBuilder(out.path)
 	if err != nil {
@@ -41,7 +72,7 @@ func (c *Compactor) writeGroup(o *openTable, u *compactionGroup, p *plan, number
 	if err := b.Bucket(boltindex.SharedBucket); err != nil {
 		return nil, err
 	}
-	w := &groupWriter{c: c, o: o, p: p, b: b, marks: marks, out: out}
+	w := &groupWriter{c: c, o: o, p: p, b: b, removed: removed, out: out}
 	if p != nil {
 		w.added = p.added
 	}
@@ -58,13 +89,13 @@ func (c *Compactor) writeGroup(o *openTable, u *compactionGroup, p *plan, number
 
 // groupWriter copies rows from the sources to the builder.
 type groupWriter struct {
-	c     *Compactor
-	o     *openTable
-	p     *plan
-	b     *boltindex.Builder
-	marks *removals
-	out   *output
-	added []schema.Row
+	c       *Compactor
+	o       *openTable
+	p       *plan
+	b       *boltindex.Builder
+	removed *removals
+	out     *output
+	added   []schema.Row
 	// names counts the rows of label names.
 	names int
 }
@@ -84,7 +115,7 @@ func (w *groupWriter) row(row schema.Row) error {
 	var keep bool
 	switch r.Kind {
 	case schema.KindChunk:
-		keep, err = w.keepChunk(&r, row.Value)
+		keep = w.keepChunk(&r, row.Value)
 	case schema.KindLabelNames:
 		// All tenants share it, and it references no chunk: it is kept as long as any tenant has the stream.
 		keep = !w.p.deadSeries[r.Series]
@@ -94,29 +125,31 @@ func (w *groupWriter) row(row schema.Row) error {
 	default:
 		keep = !w.p.dead[streamID{string(r.Tenant), r.Series}]
 	}
-	if err != nil || !keep {
-		return err
+	if !keep {
+		return nil
 	}
 	return w.b.Add(row)
 }
 
 // keepChunk reports whether a chunk's row is kept. If not, the chunk is marked.
-func (w *groupWriter) keepChunk(r *schema.ParsedRow, value []byte) (bool, error) {
+func (w *groupWriter) keepChunk(r *schema.ParsedRow, value []byte) bool {
 	name, err := schema.ParseChunkKey(string(r.Chunk))
 	if err != nil {
-		return true, nil
+		return true
 	}
 	id := streamID{string(r.Tenant), r.Series}
 	if _, goes := w.p.goes(id, r.Chunk, name); !goes {
-		return true, nil
+		return true
 	}
 	if !w.p.cutoff(id).Expires(name) {
-		return false, w.marks.replaced.add(r.Series, r.Chunk)
+		w.removed.replaced.Add(marks.Mark{Series: r.Series, Name: name})
+		return false
 	}
 	if w.o.isTSDB() {
 		name.SetSize(value)
 	}
-	return false, w.marks.expired.addExpired(expiredChunk{mark{r.Series, name}, w.p.expiring[id]})
+	w.removed.expired.AddExpired(marks.ExpiredChunk{Mark: marks.Mark{Series: r.Series, Name: name}, Labels: w.p.expiring[id]})
+	return false
 }
 
 // addBefore adds the rows of new chunks that sort before a key; nil means all.
@@ -132,7 +165,7 @@ func (w *groupWriter) addBefore(key []byte) error {
 
 // publish uploads the new files, the deletion marks, and the manifest that supersedes the old files and replaces
 // damaged manifests.
-func (c *Compactor) publish(ctx context.Context, o *openTable, outputs []*output, merged bool, marks *removals, insteadOf manifests) error {
+func (c *Compactor) publish(ctx context.Context, o *openTable, outputs []*output, merged bool, removed *removals, insteadOf manifests) error {
 	stamp := c.newStamp(o.table, merged)
 	m := &manifest{PathPrefix: o.p.PathPrefix, Table: o.name, Created: c.now().UnixMilli()}
 	m.Due = m.Created + c.cfg.Grace.Milliseconds()
@@ -153,11 +186,11 @@ func (c *Compactor) publish(ctx context.Context, o *openTable, outputs []*output
 	if err := pointPublished.Hit(); err != nil {
 		return err
 	}
-	if err := marks.finish(ctx); err != nil {
+	if err := removed.finish(ctx); err != nil {
 		return err
 	}
 	if len(insteadOf) == 0 {
-		m.Marks = marks.keys()
+		m.Marks = removed.keys()
 	}
 	if err := pointMarked.Hit(); err != nil {
 		return err

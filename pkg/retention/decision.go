@@ -34,6 +34,11 @@ func newDecision(policies []Policy, at time.Time, usage *Usage, outlook bool) *D
 	return d
 }
 
+// KeepAll returns a decision that expires nothing.
+func KeepAll(periods schema.Periods) *Decision {
+	return newDecision([]Policy{{}}, time.Time{}, NewUsage(periods, time.Time{}), false)
+}
+
 // OnlyBySize returns the decision without the retention periods.
 func (d *Decision) OnlyBySize() *Decision {
 	only := *d

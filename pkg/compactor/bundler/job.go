@@ -128,7 +128,7 @@ func (j *job) build(ctx context.Context, missing []model.ChunkRef) (all bool, er
 			defer func() { <-j.workers.builds }()
 			switch err := j.Build(ctx, j.Bucket.NameOf(ref)); {
 			case errors.Is(err, objstore.ErrNotFound), errors.Is(err, chunk.ErrCorrupt),
-				errors.Is(err, chunk.ErrForeign):
+				errors.Is(err, chunk.ErrForeign), objstore.IsUnreadable(err):
 				// The check of the bucket reports such chunks.
 				j.unreadable.Store(ref, true)
 				j.metrics.chunks.WithLabelValues("failed").Inc()

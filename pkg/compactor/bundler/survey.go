@@ -27,6 +27,8 @@ type pastTable struct {
 	// chunks is the bucket of the chunks that begin on its day, and store is the name of its object store.
 	chunks objstore.Bucket
 	store  string
+	// unread is the error if a directory of the table is unreadable. The table then keeps all its bundles.
+	unread error
 	// state is a hash of the names of its files, after the versions of skip indexes and bundles.
 	state string
 	// noted is set if a note says that the table needs no work while its bundles have the hash notedBundles.
@@ -92,7 +94,8 @@ func (s *Bundler) listTables(ctx context.Context, days fsck.Days) (tables []*pas
 	if err != nil {
 		return nil, err
 	}
-	listed, err := s.Bucket.Tables(ctx, days)
+	listing, skipped := objstore.SkipUnreadable(ctx)
+	listed, err := s.Bucket.Tables(listing, days)
 	if err != nil {
 		return nil, err
 	}
@@ -100,13 +103,14 @@ func (s *Bundler) listTables(ctx context.Context, days fsck.Days) (tables []*pas
 		index, store := s.Bucket.Index[t.Period], s.Bucket.Periods[t.Period].ObjectStore
 		gone := superseded[index]
 		t.Files = slices.DeleteFunc(t.Files, func(f fsck.File) bool { return gone[f.Key] })
-		if len(t.Files) > 0 {
+		if unread := skipped.Within(t.Name); len(t.Files) > 0 || unread != nil {
 			tables = append(tables, &pastTable{
 				Table:  t,
 				index:  index,
 				chunks: s.Bucket.Chunks[store].Bucket,
 				store:  store,
 				state:  stateOf(&t),
+				unread: unread,
 			})
 		}
 	}

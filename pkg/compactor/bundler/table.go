@@ -26,6 +26,9 @@ const (
 // table runs the jobs of a table's tenants that have changed, releases the bundles that are replaced, and writes the
 // notes.
 func (p *pass) table(ctx context.Context, t *pastTable) (err error) {
+	if t.unread != nil {
+		return t.unread
+	}
 	known := p.outcomes[t.Name]
 	if known == nil {
 		if known, err = t.readTenants(ctx); err != nil {

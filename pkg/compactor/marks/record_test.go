@@ -1,4 +1,4 @@
-package compactor
+package marks
 
 import (
 	"bytes"
@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"logstore/pkg/objstore"
 )
 
 func gzipped(t testing.TB, text []byte) []byte {
@@ -19,14 +21,13 @@ func gzipped(t testing.TB, text []byte) []byte {
 	return buf.Bytes()
 }
 
-func encodeRecord(t testing.TB, chunks []expiredChunk) []byte {
+func encodeRecord(chunks []ExpiredChunk) []byte {
 	e := newRecordEncoder()
 	for _, c := range chunks {
 		e.add(c)
 	}
-	body, err := e.close()
-	require.NoError(t, err)
-	return body
+	e.close()
+	return e.Bytes()
 }
 
 func TestExpiryRecordFormat(t *testing.T) {
@@ -35,18 +36,18 @@ func TestExpiryRecordFormat(t *testing.T) {
 	chunks, err := parseRecord(gzipped(t, text))
 	require.NoError(t, err)
 	require.Len(t, chunks, 3)
-	require.Equal(t, "a \"b\"\n\xff", chunks[2].labels.Get("app"))
-	require.Equal(t, [2]uint32{12, 345}, [2]uint32{chunks[0].name.KB, chunks[0].name.Entries})
-	require.False(t, chunks[2].name.Sized)
+	require.Equal(t, "a \"b\"\n\xff", chunks[2].Labels.Get("app"))
+	require.Equal(t, [2]uint32{12, 345}, [2]uint32{chunks[0].Name.KB, chunks[0].Name.Entries})
+	require.False(t, chunks[2].Name.Sized)
 
-	zr, err := gzip.NewReader(bytes.NewReader(encodeRecord(t, chunks)))
+	zr, err := gzip.NewReader(bytes.NewReader(encodeRecord(chunks)))
 	require.NoError(t, err)
 	written, err := io.ReadAll(zr)
 	require.NoError(t, err)
 	require.Equal(t, string(text), string(written))
 
 	_, err = parseRecord(gzipped(t, text[:len(text)-3]))
-	require.ErrorIs(t, err, errDamaged)
+	require.ErrorIs(t, err, objstore.ErrDamaged)
 }
 
 func FuzzExpiryRecord(f *testing.F) {
@@ -56,10 +57,10 @@ func FuzzExpiryRecord(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text []byte) {
 		chunks, err := parseRecord(gzipped(t, text))
 		if err != nil {
-			require.ErrorIs(t, err, errDamaged)
+			require.ErrorIs(t, err, objstore.ErrDamaged)
 			return
 		}
-		again, err := parseRecord(encodeRecord(t, chunks))
+		again, err := parseRecord(encodeRecord(chunks))
 		require.NoError(t, err)
 		require.Len(t, again, len(chunks))
 	})

@@ -1,9 +1,10 @@
-package compactor
+package marks
 
 import (
 	"cmp"
 	"context"
 	"slices"
+	"time"
 
 	"github.com/cespare/xxhash/v2"
 
@@ -15,8 +16,8 @@ import (
 // yields it again. Marks from before its expiry say nothing about an expired chunk: they neither let the sweep remove
 // it, nor keep the undo from restoring it. The due times tell the order of the marks.
 
-// markDues has the due times of some kind of marks, by chunk.
-type markDues struct {
+// Dues has the due times of some kind of marks, by chunk.
+type Dues struct {
 	// marks are sorted by hash, and the latest mark of a chunk comes first.
 	marks []dueMark
 }
@@ -27,30 +28,28 @@ type dueMark struct {
 	due  int64
 }
 
-// readMarkDues reads the selected objects of marks in some buckets.
-func readMarkDues(ctx context.Context, selected func(marksName) bool, buckets ...objstore.Bucket) (*markDues, error) {
+// ReadDues reads the marks of a kind in some buckets.
+func ReadDues(ctx context.Context, kind Kind, buckets ...objstore.Bucket) (*Dues, error) {
 	var marks []dueMark
-	for _, b := range buckets {
-		err := eachMark(ctx, b, selected, func(of marksName, chunk schema.ChunkName) {
-			marks = append(marks, dueMark{xxhash.Sum64String(chunk.Key()), of.due})
-		})
-		if err != nil {
-			return nil, err
-		}
+	err := Each(ctx, buckets, func(o Object, m Mark) {
+		marks = append(marks, dueMark{xxhash.Sum64String(m.Name.Key()), o.Due.UnixMilli()})
+	}, kind)
+	if err != nil {
+		return nil, err
 	}
 	slices.SortFunc(marks, func(a, b dueMark) int {
 		return cmp.Or(cmp.Compare(a.hash, b.hash), cmp.Compare(b.due, a.due))
 	})
-	return &markDues{marks: marks}, nil
+	return &Dues{marks: marks}, nil
 }
 
-// latest returns the due time of a chunk's latest mark, or 0 if the chunk has no mark.
-func (d *markDues) latest(chunk schema.ChunkName) int64 {
+// Latest returns the due time of a chunk's latest mark, or the zero time if the chunk has no mark.
+func (d *Dues) Latest(chunk schema.ChunkName) time.Time {
 	i, found := slices.BinarySearchFunc(d.marks, xxhash.Sum64String(chunk.Key()), func(m dueMark, hash uint64) int {
 		return cmp.Compare(m.hash, hash)
 	})
 	if !found {
-		return 0
+		return time.Time{}
 	}
-	return d.marks[i].due
+	return time.UnixMilli(d.marks[i].due)
 }
