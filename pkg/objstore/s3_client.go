@@ -74,7 +74,9 @@ func newS3Client(cfg S3Config, t s3Endpoint, logger *slog.Logger) (*s3.Client, *
 			}
 			logger.Info("S3 credentials found", "source", source, "region", base.Region, "endpoint", redact.URL(t.endpoint))
 		},
-		failed: func(err error) { logger.Warn("cannot renew the S3 credentials, using the old ones", "err", redact.Text(err.Error())) },
+		failed: func(err error) {
+			logger.Warn("cannot renew the S3 credentials, using the old ones", "err", redact.Text(err.Error()))
+		},
 	}
 	base.Credentials = credentials
 	return s3.NewFromConfig(base, func(o *s3.Options) {

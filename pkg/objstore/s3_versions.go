@@ -2,7 +2,6 @@ package objstore
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"strings"
 
@@ -51,15 +50,8 @@ func (b *s3Bucket) versioned(ctx context.Context, key string) bool {
 
 // expiresVersions reports whether a lifecycle rule expires all noncurrent versions under a prefix.
 func (b *s3Bucket) expiresVersions(ctx context.Context, prefix string) (bool, error) {
-	in := &s3.GetBucketLifecycleConfigurationInput{Bucket: &b.bucket}
-	out, err := b.client.GetBucketLifecycleConfiguration(ctx, in, b.home.option)
-	if err != nil {
-		if err = requestError(ctx, ctx, err); errors.Is(err, ErrNotFound) {
-			return false, nil // The bucket has no rules.
-		}
-		return false, err
-	}
-	return slices.ContainsFunc(out.Rules, func(rule types.LifecycleRule) bool { return expiresAll(&rule, prefix) }), nil
+	rules, err := b.lifecycleRules(ctx)
+	return slices.ContainsFunc(rules, func(rule types.LifecycleRule) bool { return expiresAll(&rule, prefix) }), err
 }
 
 // expiresAll reports whether a rule expires the noncurrent versions of all objects under a prefix.

@@ -42,7 +42,8 @@ func checkCommand() *cli.Command {
 		Help: `Reads the file strictly and lists its keys with their lines: used, used under an old name, without effect and why, or rejected and what to do.
 A * marks values that differ from the default. Then it puts, gets, lists and deletes an object in each bucket, tries a conditional put,
 sets, gets and deletes a key in each Redis, and asks each Alertmanager for its status. Nothing else is touched. It warns of a bucket without
-conditional puts, and of an S3 bucket that keeps old versions of deleted objects for good.
+conditional puts, of an S3 bucket that keeps old versions of deleted objects for good, and of a lifecycle rule of S3 that would remove or
+archive the store's state, or chunks and index files that the retention keeps.
 
 If the file sets a retention or a size bound, the command reads the index, and says for each tenant which days, streams and bytes the file would delete.
 It warns of retention selectors and overrides that match nothing.

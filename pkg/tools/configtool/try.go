@@ -108,7 +108,7 @@ func try(ctx context.Context, cfg *config.Config, timeout time.Duration) []Resul
 func objectName() string {
 	b := make([]byte, 8)
 	_, _ = rand.Read(b) // never fails
-	return "logstore-config-check/" + hex.EncodeToString(b)
+	return ownPrefix + "config-check/" + hex.EncodeToString(b)
 }
 
 // bucketUse is an object store and its purpose.
@@ -192,6 +192,10 @@ func tryBuckets(ctx context.Context, cfg *config.Config, set *componentconfig.Se
 		if r.Error == "" {
 			r.tryListings(ctx, bucket, listingsOf(cfg, set, use), timeout)
 		}
+		if r.Error == "" {
+			lifecycle := lifecycleCheck{cfg: cfg, set: set, use: use, where: where, bucket: bucket}
+			r.Warnings = append(r.Warnings, lifecycle.warnings(ctx, timeout)...)
+		}
 		if r.Error != "" && r.Advice == "" {
 			r.Advice = bucketAdvice(r.Error, where)
 		}
@@ -209,7 +213,7 @@ func removeCreated(dirs []string) func() {
 		if err != nil {
 			continue
 		}
-		made = append(made, filepath.Join(dir, path.Dir(objectName())))
+		dir = filepath.Join(dir, path.Dir(objectName()))
 		for {
 			if _, err := os.Stat(dir); !errors.Is(err, fs.ErrNotExist) {
 				break
