@@ -87,7 +87,8 @@ func TestDeleteUpToNow(t *testing.T) {
 		selector := fmt.Sprintf(`{app="%d"}`, i)
 		stream := wire.PushStream{Labels: selector}
 		for _, line := range []string{`{"user":"ann"}`, "mail to ann", "mail to bob"} {
-			stream.Entries = append(stream.Entries, wire.PushEntry{Timestamp: time.Now().UnixNano(), Line: []byte(line)})
+			now := time.Now().UnixNano()
+			stream.Entries = append(stream.Entries, wire.PushEntry{Timestamp: now, Line: []byte(line)})
 		}
 		require.NoError(t, harness.PushProto(t.Context(), http.DefaultClient, p.URL, []wire.PushStream{stream}))
 

@@ -40,13 +40,18 @@ type glanceKey struct{}
 
 // Glance returns a context in which ListDirs ends at the first page without a directory, and so may miss later
 // directories. A store pages through the objects beside the directories, too, which the caller of ListDirs never sees:
-// a directory of a million objects would cost a thousand requests.
+// a directory of a million objects would cost a thousand requests. A glance also misses the directories that a policy
+// does not allow to be listed.
 func Glance(ctx context.Context) context.Context { return context.WithValue(ctx, glanceKey{}, true) }
 
 // nextPage requests the next page of a listing, and makes it the last one where a glance ends.
 func nextPage(ctx context.Context, p pager, l listing) (listPage, error) {
 	found, err := p.listPage(ctx, l)
-	if l.dirs && len(found.dirs) == 0 && ctx.Value(glanceKey{}) != nil {
+	glance := l.dirs && ctx.Value(glanceKey{}) != nil
+	if glance && IsDenied(err) {
+		return listPage{}, nil
+	}
+	if glance && len(found.dirs) == 0 {
 		found.next = ""
 	}
 	return found, err

@@ -93,6 +93,12 @@ func IsBusy(err error) bool {
 	return ok && (e.throttled || e.temporary && (e.Status >= 500 || e.Status == http.StatusRequestTimeout))
 }
 
+// IsDenied reports whether the store has refused a request that the credentials do not allow.
+func IsDenied(err error) bool {
+	e, ok := errors.AsType[*RequestError](err)
+	return ok && e.Status == http.StatusForbidden && !e.mayBeOutdated()
+}
+
 // isUnreachable reports whether a request got no response at all.
 func isUnreachable(err error) bool {
 	e, ok := errors.AsType[*RequestError](err)

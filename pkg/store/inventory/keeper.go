@@ -52,21 +52,22 @@ func (k *Keeper) Flushed() {
 
 // Run takes inventories until ctx ends.
 func (k *Keeper) Run(ctx context.Context) {
+	bucket := k.Bucket.ListingByTenant(func(string) {})
 	k.Flushed() // The previous process may have flushed.
 	for pause := time.Duration(0); backoff.Sleep(ctx, pause) == nil; {
 		pause = pollInterval
 		if !k.Leads() {
 			k.failed.Store(false)
 		} else if k.stale.Swap(false) {
-			pause = max(pause, k.take(ctx))
+			pause = max(pause, k.take(ctx, bucket))
 		}
 	}
 }
 
 // take takes an inventory, and returns how long to rest.
-func (k *Keeper) take(ctx context.Context) time.Duration {
+func (k *Keeper) take(ctx context.Context, bucket *fsck.Bucket) time.Duration {
 	began := time.Now()
-	inv, err := Take(ctx, k.Bucket)
+	inv, err := Take(ctx, bucket)
 	rest := timeShare * time.Since(began)
 	k.failed.Store(err != nil)
 	if err == nil {

@@ -68,7 +68,7 @@ a configuration that leads to it, and add -from.config.file.
 
 			r := &reclaiming{to: b, strays: strays, write: write, parallel: t.parallel}
 			if fromFile != "" {
-				from, err := (&target{file: fromFile, expandEnv: t.expandEnv}).open(o)
+				from, err := (&target{file: fromFile, expandEnv: t.expandEnv, tenants: r.tenants()}).open(o)
 				if err != nil {
 					return err
 				}
@@ -181,6 +181,14 @@ func (r *reclaiming) run(ctx context.Context, o *cli.IO) (*rebuilt, error) {
 	return out, r.to.settle(ctx, r.strays, deliveries.Reclaimed)
 }
 
+// tenants returns the tenants of the strays.
+func (r *reclaiming) tenants() (tenants []string) {
+	for _, s := range r.strays {
+		tenants = slices.AppendSeq(tenants, maps.Keys(s.Hours))
+	}
+	return tenants
+}
+
 // openSource opens the bucket of the strays, and makes sure that it is the one to which they went.
 func (r *reclaiming) openSource(ctx context.Context) error {
 	name := r.strays[0].Bucket
@@ -196,7 +204,7 @@ func (r *reclaiming) openSource(ctx context.Context) error {
 		for _, p := range from.Periods {
 			from.Chunks[p.ObjectStore] = other
 		}
-		r.from = &from
+		r.from = from.ListingByTenant(func(string) {}, r.tenants()...)
 	}
 
 	for _, s := range r.strays {

@@ -28,6 +28,8 @@ type target struct {
 	from, to  string
 	parallel  int
 	json      bool
+	// tenants may have chunks in the bucket although nothing else there names them.
+	tenants []string
 }
 
 func (t *target) flags(set *flag.FlagSet) {
@@ -103,6 +105,9 @@ func (t *target) open(o *cli.IO) (*opened, error) {
 		return nil, fmt.Errorf("cannot make a directory for index files: %w", err)
 	}
 	b := &fsck.Bucket{Periods: bs.Periods, Index: index, Chunks: chunks, Superseded: compactor.Superseded, Marked: compactor.Marked, Dir: dir}
+	b = b.ListingByTenant(func(bucket string) {
+		o.Notef("%s may not be listed whole: only the tenants that the index or a skip index names are included", bucket)
+	}, t.tenants...)
 	return &opened{Bucket: b, days: days, cfg: cfg, buckets: bs}, nil
 }
 
