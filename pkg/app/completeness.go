@@ -24,7 +24,7 @@ func (a *App) newLedger() error {
 		Factor:           a.set.Copies,
 		ZoneAware:        a.set.Ring.ZoneAware,
 		AcceptUnrecorded: a.set.AcceptUnrecorded,
-		AwaitFor:         a.set.Ring.ForgetHolderAfter,
+		AwaitFor:         a.awaitDeadFor(),
 		ExcludedZones:    a.set.Ring.ExcludedZones,
 		Horizon:          max(a.cfg.Ingester.MaxChunkAge, a.cfg.Logstore.SmallChunkAge) + indexUploadDelay,
 	}
@@ -57,6 +57,27 @@ func (a *App) newLedger() error {
 	}
 	a.ledger = completeness.New(cfg, deps)
 	return a.registry.Register(a.ledger)
+}
+
+// awaitDeadFor returns how long a dead member is kept while answers lack its lines. By then a member that is only cut
+// off has flushed them. Loki's autoforget_unhealthy does not shorten that time: only logstore.forget_after does.
+func (a *App) awaitDeadFor() time.Duration {
+	if a.cfg.Logstore.ForgetAfter > 0 {
+		return 0
+	}
+	return max(a.cfg.Ingester.MaxChunkAge, a.cfg.Logstore.SmallChunkAge)
+}
+
+// ringWithoutStopped is the ring without the members that have stopped cleanly but stay listed. Nothing has to call
+// them or wait for them.
+type ringWithoutStopped struct {
+	*ring.Ring
+	a *App
+}
+
+// Readable implements cluster.Ring.
+func (r ringWithoutStopped) Readable(dst []ring.Member) []ring.Member {
+	return append(dst, r.a.ledger.Members()...)
 }
 
 // hasLocalLines reports whether the last run may have left lines on the disk that are not in the bucket.

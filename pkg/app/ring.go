@@ -14,6 +14,7 @@ import (
 // configuration.
 func (a *App) newRing() error {
 	cfg := a.set.Ring
+	cfg.ForgetHolderAfter = a.awaitDeadFor()
 	var err error
 	if cfg.Gossip != nil {
 		cfg.Gossip = new(*cfg.Gossip)

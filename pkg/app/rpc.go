@@ -54,7 +54,7 @@ func (a *App) newRPC() error {
 		return err
 	}
 	a.peers.OnBack(a.peerUp)
-	a.members = cluster.New(a.ring, a.peers, a.logger.With("component", "cluster"))
+	a.members = cluster.New(ringWithoutStopped{a.ring, a}, a.peers, a.logger.With("component", "cluster"))
 	a.serveNotifications()
 	a.newWatermarks()
 	return a.newLedger()

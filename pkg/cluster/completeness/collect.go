@@ -59,6 +59,10 @@ func (l *Ledger) needs(v *view, key string) bool {
 	if r == nil {
 		return time.Since(v.objects[v.newest[a]]) < l.cfg.Horizon
 	}
+	stopped := func(m ring.Member) bool { return r == v.latest(m.ID) && v.hasLeft(m) }
+	if slices.ContainsFunc(l.deps.Members(nil), stopped) {
+		return true // Without its record, the ring's entry would count as a dead member.
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	name, outside := l.departureNameLocked(v, r)

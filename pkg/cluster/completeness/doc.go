@@ -62,7 +62,8 @@
 //
 // A record whose member is not in the ring is a departure (departure.go), and so is a member that the ring loses.
 //
-//   - A member that has left with all its lines in the bucket says so in its last record. Reads do not miss it.
+//   - A member that has left with all its lines in the bucket says so in its last record. Reads do not miss it, and
+//     it counts as outside the ring even if the ring still lists it (Ledger.Members).
 //   - Any other member may be running: it was removed during a partition, or has started behind one. Reads miss it like
 //     a member of the ring, for as long after its last record as the ring would keep a dead one. The ring keeps dead
 //     members longer while answers lack their lines (Holds).

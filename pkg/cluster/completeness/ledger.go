@@ -212,12 +212,18 @@ func (l *Ledger) expectedLocked() (members, zones int) {
 	return min(l.cfg.Factor, members), min(l.cfg.Factor, len(seen))
 }
 
-// sync brings the departures up to date with the ring and the view. It returns the members of the ring, which must not
-// be modified.
+// Members returns the members of the ring, without those that the register shows to have left.
+func (l *Ledger) Members() []ring.Member {
+	return slices.DeleteFunc(l.deps.Members(nil), l.view.Load().hasLeft)
+}
+
+// sync brings the departures up to date with the ring and the view. It returns the result of Members, which must not be
+// modified.
 func (l *Ledger) sync() []ring.Member {
 	l.syncing.Lock()
 	defer l.syncing.Unlock()
 	members, v := l.deps.Members(nil), l.view.Load()
+	members = slices.DeleteFunc(members, v.hasLeft)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	before := l.members

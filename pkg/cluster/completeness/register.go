@@ -84,6 +84,13 @@ func (v *view) recordOf(m *ring.Member) *record {
 	return nil
 }
 
+// hasLeft reports whether the process of a peer has ended with all its lines in the bucket. With
+// unregister_on_shutdown: false the ring goes on listing such a member.
+func (v *view) hasLeft(m ring.Member) bool {
+	r := v.latest(m.ID)
+	return !m.Self && r != nil && r.Left && r.Incarnation == m.Incarnation
+}
+
 // ends returns a number that changes whenever lines that were outside the bucket may have arrived there unannounced.
 func (v *view) ends() (sum uint64) {
 	for a, r := range v.records {
