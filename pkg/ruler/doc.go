@@ -34,8 +34,9 @@
 //
 // # Caveats
 //
-// The state is saved every 15 seconds, within two seconds after an alert changes, and at shutdown. The next owner repeats
-// the changes of alerts after the last save. If a rule file becomes invalid, its last valid groups are still evaluated.
+// The state is saved within two seconds after an alert changes, and at shutdown. Evaluations that change no alert are
+// saved every 15 seconds if they record samples or advance a timer, and otherwise seldom (state.go). The next owner
+// repeats the changes of alerts after the last save. If a rule file becomes invalid, its last valid groups are still evaluated.
 // A group of a file is changed or removed only when it has been read the same for five seconds (settle.go).
 //
 // # Locks

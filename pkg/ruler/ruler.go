@@ -32,13 +32,13 @@ type Ruler struct {
 
 	// storeMu serialises the calls of the Store.
 	storeMu iolock.Mutex
-	// syncMu serialises synchronisations. It guards the fields up to stateThere.
-	syncMu     iolock.Mutex
-	reported   string // the files and errors that were logged last
-	begun      bool
-	files      fileGroups
-	again      <-chan time.Time // fires while a change of a rule file is held back; nil otherwise
-	stateThere bool
+	// syncMu serialises synchronisations. It guards the fields up to saved.
+	syncMu   iolock.Mutex
+	reported string // the files and errors that were logged last
+	begun    bool
+	files    fileGroups
+	again    <-chan time.Time // fires while a change of a rule file is held back; nil otherwise
+	saved    lastSave
 
 	mu      sync.Mutex
 	runners map[key]*runner
@@ -64,7 +64,7 @@ func (r *Ruler) Run(ctx context.Context) error {
 	poll, save := time.NewTicker(r.cfg.PollInterval), time.NewTicker(dirtyPeriod)
 	defer poll.Stop()
 	defer save.Stop()
-	saved := time.Now()
+	compared := time.Now()
 	for {
 		select {
 		case <-ctx.Done():
@@ -77,9 +77,9 @@ func (r *Ruler) Run(ctx context.Context) error {
 		case why := <-r.wake:
 			r.sync(ctx, why)
 		case now := <-save.C:
-			if r.dirty.Swap(false) || now.Sub(saved) >= statePeriod {
-				r.save(ctx)
-				saved = now
+			if dirty := r.dirty.Swap(false); dirty || now.Sub(compared) >= statePeriod {
+				r.save(ctx, dirty)
+				compared = now
 			}
 		}
 	}
@@ -93,9 +93,13 @@ func (r *Ruler) Changed(why string) {
 	}
 }
 
-func (r *Ruler) save(ctx context.Context) {
+// save saves the state if it has changed, or if a save is due for another reason.
+func (r *Ruler) save(ctx context.Context, changed bool) {
 	r.syncMu.Lock()
 	defer r.syncMu.Unlock()
+	if !changed && !r.saveIsDueLocked(time.Now()) {
+		return
+	}
 	if err := r.saveState(ctx); err != nil && ctx.Err() == nil {
 		r.log.Error("cannot save alert state", "err", err)
 	}
@@ -113,7 +117,7 @@ func (r *Ruler) stopAll() {
 	}
 	ctx, cancel := context.WithTimeout(objstore.WithUnavailableTimeout(context.Background(), objstore.UnavailableTimeout), 20*time.Second)
 	defer cancel()
-	r.save(ctx)
+	r.save(ctx, true)
 }
 
 func (r *Ruler) acquire(ctx context.Context) bool {

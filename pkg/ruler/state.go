@@ -23,7 +23,8 @@ const (
 	StatePrefix  = "ruler-state/"
 	stateSuffix  = ".json.gz"
 	stateVersion = 1
-	// statePeriod is how often the state is saved, dirtyPeriod how soon after an alert has changed its state.
+	// statePeriod is how often the state is compared with the saved one, and dirtyPeriod how soon it is saved after an
+	// alert has changed its state.
 	statePeriod = 15 * time.Second
 	dirtyPeriod = 2 * time.Second
 	// stateGarbage is the age at which the saved state of another member is removed.
@@ -58,12 +59,47 @@ func (k key) String() string {
 
 func stateKey(member string) string { return StatePrefix + url.PathEscape(member) + stateSuffix }
 
+// lastSave describes the state that was saved last.
+type lastSave struct {
+	at time.Time
+	// progress is Ruler.progress at that time.
+	progress  map[string]int64
+	hasAlerts bool
+}
+
+// progress returns the time of the last evaluation of each group whose next owner needs it: to catch up on recording
+// rules, or to go on with the timer of an alert. The other groups change their state only when an alert does.
+func (r *Ruler) progress() map[string]int64 {
+	r.mu.Lock()
+	running := slices.Collect(maps.Values(r.runners))
+	r.mu.Unlock()
+	progress := map[string]int64{}
+	for _, run := range running {
+		if last, counts := run.eval.Progress(); counts {
+			progress[run.key.String()] = last.UnixMilli()
+		}
+	}
+	return progress
+}
+
+// saveIsDueLocked reports whether the state must be saved although no alert has changed.
+func (r *Ruler) saveIsDueLocked(now time.Time) bool {
+	// Other members remove a state that is older than stateGarbage.
+	maxAge := stateGarbage / 4
+	if r.saved.hasAlerts {
+		// After a crash, the next owner counts the age of the state as a part of the outage.
+		maxAge = min(maxAge, max(statePeriod, r.cfg.ForOutageTolerance/12))
+	}
+	return now.Sub(r.saved.at) >= maxAge || !maps.Equal(r.progress(), r.saved.progress)
+}
+
 // saveState uploads the state of this member's groups, and of those that it has stopped recently.
 func (r *Ruler) saveState(ctx context.Context) error {
 	if r.deps.State == nil {
 		return nil
 	}
 	now := time.Now()
+	saved := lastSave{at: now, progress: r.progress()}
 	state := savedState{Version: stateVersion, Saved: now.UTC(), Groups: map[string]groupState{}}
 	r.mu.Lock()
 	for k, s := range r.stopped {
@@ -78,8 +114,12 @@ func (r *Ruler) saveState(ctx context.Context) error {
 	for _, run := range running {
 		state.Groups[run.key.String()] = run.state()
 	}
-	if len(state.Groups) == 0 && !r.stateThere {
+	if len(state.Groups) == 0 && r.saved.at.IsZero() {
 		return nil
+	}
+	for _, g := range state.Groups {
+		hasAlerts := func(rule rules.RuleSnapshot) bool { return len(rule.Alerts) > 0 }
+		saved.hasAlerts = saved.hasAlerts || slices.ContainsFunc(g.Rules, hasAlerts)
 	}
 	var b bytes.Buffer
 	zw := gzip.NewWriter(&b)
@@ -90,9 +130,10 @@ func (r *Ruler) saveState(ctx context.Context) error {
 		return fmt.Errorf("cannot encode the state of alerts: %w", err)
 	}
 	if err := r.deps.State.Put(ctx, stateKey(r.cfg.Member), b.Bytes()); err != nil {
+		r.saved.at = time.Unix(0, 0) // The next comparison finds the save overdue.
 		return fmt.Errorf("cannot save the state of alerts: %w", err)
 	}
-	r.stateThere = true
+	r.saved = saved
 	r.metrics.stateSaved.Set(float64(now.UnixNano()) / 1e9)
 	return nil
 }

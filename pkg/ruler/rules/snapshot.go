@@ -66,6 +66,20 @@ func (e *Evaluator) Snapshot() Snapshot {
 	return out
 }
 
+// Progress returns the timestamp of the last evaluation, and whether Restore and the catch-up depend on it: the group
+// records samples, or has an alert that is pending or that keep_firing_for holds.
+func (e *Evaluator) Progress() (last time.Time, counts bool) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	for _, st := range e.rules {
+		counts = counts || st.rule.Alert == ""
+		for _, a := range st.active {
+			counts = counts || a.State == Pending || a.State == Firing && !a.KeepFiringSince.IsZero()
+		}
+	}
+	return e.last, counts
+}
+
 // ruleKey identifies a rule by its type, name and labels. Equal ones are numbered.
 func (e *Evaluator) ruleKey(i int) string {
 	name := func(st *ruleState) string {
