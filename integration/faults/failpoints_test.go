@@ -80,7 +80,7 @@ func onStores(t *testing.T, name string, stores []string, test func(t *testing.T
 }
 
 // stateCopied is passed only by a store with several object stores. TestCrashWhileStateIsCopied covers it.
-const stateCopied = "mirror/copied"
+const stateCopied = "home/carried"
 
 func forCompactor(point string) bool {
 	group, _, _ := strings.Cut(point, "/")

@@ -369,7 +369,10 @@ func TestQueriesNeedOnlyTheirOwnStores(t *testing.T) {
 			harness.WaitFlushed(t, p, time.Minute)
 			lines, warnings := linesAround(t, p, harness.RulerTenant, s.at)
 			require.Equal(t, []string{"b", "c", "d"}, lines)
-			require.Contains(t, strings.Join(warnings, "\n"), "the delete requests cannot be read")
+			require.NotContains(t, strings.Join(warnings, "\n"), "delete requests")
+			if c.after == past {
+				require.Empty(t, warnings)
+			}
 			lines, _ = linesAround(t, p, harness.RulerTenant, s.at.Add(-24*time.Hour))
 			require.Empty(t, lines)
 			require.Equal(t, []string{"a"}, s.found(p, "/logstore/api/v1/saved_queries", `"name":"(\w)"`))

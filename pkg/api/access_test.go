@@ -46,7 +46,7 @@ func apiWith(t *testing.T, cfg api.Config, who *auth.Authenticator) *api.API {
 	return api.New(cfg, api.Deps{
 		Limits: overrides, Logger: slog.New(slog.DiscardHandler), Registerer: reg, Gatherer: reg, LogLevel: new(slog.LevelVar), Auth: who,
 		Ruler: &ruler.Cluster{}, Deletes: requests, Compactor: func() any { return nil }, Ring: func() []api.RingMember { return nil }, WriteValues: func(io.Writer, any) error { return nil },
-		SavedQueries: savedqueries.New(savedqueries.Config{MaxPerTenant: 1, MaxSize: 100}, savedQueryBucket()),
+		SavedQueries: savedqueries.New(savedqueries.Config{MaxPerTenant: 1, MaxSize: 100}, objstoretest.NewMemory()),
 		Tenants:      func() []api.TenantReport { return []api.TenantReport{{Tenant: "a"}, {Tenant: "b"}} },
 	})
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/pkg/api"
-	"logstore/pkg/objstore/mirror"
 	"logstore/pkg/objstore/objstoretest"
 	"logstore/pkg/savedqueries"
 )
@@ -20,7 +19,7 @@ func TestSavedQueryRoutes(t *testing.T) {
 	const path = "/logstore/api/v1/saved_queries"
 	reg := prometheus.NewRegistry()
 	a := api.New(api.DefaultConfig, api.Deps{
-		SavedQueries:    savedqueries.New(savedqueries.Config{MaxPerTenant: 1, MaxSize: 50}, savedQueryBucket()),
+		SavedQueries:    savedqueries.New(savedqueries.Config{MaxPerTenant: 1, MaxSize: 50}, objstoretest.NewMemory()),
 		AlertmanagerURL: func(id string) string { return map[string]string{"a": "http://am.test"}[id] },
 		Now:             func() time.Time { return time.Unix(1e9, 5) },
 		Logger:          slog.New(slog.DiscardHandler),
@@ -60,8 +59,4 @@ func TestSavedQueryRoutes(t *testing.T) {
 		require.Equal(t, step.status, w.Code, "%v: %s", step, w.Body)
 		require.Contains(t, w.Body.String(), step.text)
 	}
-}
-
-func savedQueryBucket() *mirror.Mirror {
-	return mirror.New(mirror.Config{}, nil, objstoretest.NewMemory())
 }

@@ -75,7 +75,8 @@ type App struct {
 	periods schema.Periods
 	shipper *shipper.Shipper
 	store   *store.Store
-	deletes *deletes.Store
+	// requests are the delete requests that queries obey. deletes is the same store, or nil without retention.
+	requests, deletes *deletes.Store
 	// hidden counts the lines that delete requests hide.
 	hidden      *querier.DeletePreview
 	compactor   *compactor.Compactor
@@ -236,7 +237,7 @@ func (a *App) newPatterns() (err error) {
 		return nil
 	}
 	a.patterns, err = patterns.NewService(*a.set.Patterns, patterns.Deps{
-		Deletes: a.deletes, Logger: a.logger.With("component", "patterns"),
+		Deletes: a.requests, Logger: a.logger.With("component", "patterns"),
 		Observe: a.observe,
 		Horizon: a.notices.Horizon,
 		Owns: func(tenant string, hash uint64) bool {
@@ -327,6 +328,9 @@ func (a *App) ready() error {
 	if err := cmp.Or(a.sourcesReady(), a.ring.Ready()); err != nil {
 		return fmt.Errorf("Ingester not ready: %w", err)
 	}
+	if err := a.stateReady(); err != nil {
+		return fmt.Errorf("State not ready: %w", err)
+	}
 	if err := a.shipper.Ready(); err != nil {
 		return fmt.Errorf("Index not ready: %w", err)
 	}
@@ -354,11 +358,12 @@ func (a *App) Run(ctx context.Context) error {
 	parts.Start("limits", a.runtime.Run)
 	parts.Start("ingest rules", server.IfAny(a.ingestRules != nil, a.runIngestRules))
 	parts.Start("caches", a.caches.run)
+	a.startState(ctx)
 	a.ledger.Register(ctx, a.hasLocalLines())
 	parts.Start("ring", a.ring.Run)
 	parts.Start("peers", a.runPeers)
 	a.readDeletes(ctx)
-	parts.Start("deletes", server.IfAny(a.deletes != nil, a.deletes.Run))
+	parts.Start("deletes", a.runState)
 	parts.Start("shipper", a.runIndex)
 	if a.writes() {
 		parts.Start("ingester", a.ingester.Run)

@@ -4,9 +4,12 @@ import (
 	"context"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"logstore/pkg/cluster"
 	"logstore/pkg/deletes"
 	"logstore/pkg/logql"
+	"logstore/pkg/objstore"
 )
 
 var (
@@ -15,20 +18,24 @@ var (
 	callDeletesChanged = cluster.Call[[]byte, cluster.None]{Name: "deletes-changed", Question: cluster.Bytes, Answer: cluster.Nothing, Timeout: 2 * time.Second}
 )
 
-// newDeletes builds the store of delete requests. Without retention no compactor processes them, so there is none.
+// newDeletes builds the store of delete requests. Without retention no compactor processes requests and the API takes
+// none, but those that were pending when retention was turned off still hide their lines.
 func (a *App) newDeletes() (err error) {
-	if a.set.Deletes == nil {
-		return nil
-	}
-	cfg := *a.set.Deletes
+	cfg := a.set.Deletes
 	cfg.PurgeAfter = a.set.Compactor.DeleteDelay / 2 // A request may wait for two purges.
-	a.deletes, err = deletes.New(cfg, deletes.Deps{
+	var registry prometheus.Registerer
+	if !cfg.Frozen {
+		registry = a.registry
+	}
+	a.requests, err = deletes.New(cfg, deletes.Deps{
 		Purge:     a.purgeCaches,
 		PeersAway: a.somePeerAway,
-		Bucket:    a.state.Deletes[0],
-		Others:    a.state.Deletes[1:],
-		Limits:    a.limits, Broadcast: a.broadcastDelete, Made: func(f *deletes.Filter) { a.patterns.Forget(f) }, Logger: a.logger.With("component", "deletes"), Registerer: a.registry,
+		Bucket:    a.state.Deletes,
+		Limits:    a.limits, Broadcast: a.broadcastDelete, Made: func(f *deletes.Filter) { a.patterns.Forget(f) }, Logger: a.logger.With("component", "deletes"), Registerer: registry,
 	})
+	if !cfg.Frozen {
+		a.deletes = a.requests
+	}
 	return err
 }
 
@@ -40,11 +47,8 @@ func (a *App) purgeCaches() {
 
 // hideDeleted filters out the lines of delete requests that are not applied yet.
 func (a *App) hideDeleted(sources []logql.Queryable) []logql.Queryable {
-	if a.deletes == nil {
-		return sources
-	}
 	for i, src := range sources {
-		sources[i] = deletes.QueryFilter(src, a.deletes.Filters)
+		sources[i] = deletes.QueryFilter(src, a.requests.Filters)
 	}
 	return sources
 }
@@ -55,13 +59,19 @@ const firstRefresh = 10 * time.Second
 // readDeletes reads the delete requests before the first query is answered. If the bucket is unavailable, the next poll
 // reads them, and the store starts anyway.
 func (a *App) readDeletes(ctx context.Context) {
-	if a.deletes == nil {
-		return
-	}
 	ctx, cancel := context.WithTimeout(ctx, firstRefresh)
 	defer cancel()
-	if err := a.deletes.Refresh(ctx); err != nil {
+	if a.deletes == nil {
+		ctx = objstore.WithUnavailableTimeout(ctx, objstore.ShortUnavailableTimeout)
+	}
+	switch err := a.requests.Refresh(ctx); {
+	case err != nil && a.deletes != nil:
 		a.logger.Error("cannot read delete requests, query results carry a warning", "err", err)
+	case err != nil:
+		a.logger.Warn("cannot look for pending delete requests, retrying", "err", err)
+	case a.deletes == nil && a.requests.Pending() > 0:
+		a.logger.Warn("delete requests hide lines; set compactor.retention_enabled to process or cancel them",
+			"pending", a.requests.Pending())
 	}
 }
 
@@ -80,11 +90,8 @@ func (a *App) broadcastDelete(message []byte) {
 
 // onDeleteBroadcast receives such a message.
 func (a *App) onDeleteBroadcast(ctx context.Context, message []byte) (cluster.None, error) {
-	if a.deletes == nil {
-		return cluster.None{}, nil
-	}
 	if len(message) == 0 {
 		a.store.SkipIndexes().ListAgain() // The leader may have processed a request, which replaces bundles.
 	}
-	return cluster.None{}, a.deletes.OnBroadcast(ctx, message)
+	return cluster.None{}, a.requests.OnBroadcast(ctx, message)
 }

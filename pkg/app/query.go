@@ -28,10 +28,6 @@ func (a *App) newQuerier() error {
 	}
 	pool := cpupool.New(runtime.GOMAXPROCS(0))
 	a.hidden = querier.NewDeletePreview(fanout.Union(slices.Clone(read)...), pool, a.logger)
-	var generation func(string) string
-	if a.deletes != nil {
-		generation = a.deletes.Generation
-	}
 	written := &fanout.DataVersions{Log: a.changes, Members: a.members, Ledger: a.ledger, Ready: a.sourcesReady} // writes of the replay are not counted
 	written.Readable, written.Index, written.MissedUploads = a.ring.Readable, a.shipper, a.store.SkipIndexes().ListAgain
 	if a.writes() {
@@ -53,7 +49,7 @@ func (a *App) newQuerier() error {
 	a.querier, err = querier.New(a.set.Querier, querier.Deps{
 		PeerSizes: a.peerSizes,
 		Sources:   a.hideDeleted(read), Limits: a.limits, Observe: pushes.Observe, Logger: a.logger.With("component", "querier"), Registerer: a.registry,
-		Changes: a.cacheVersions(written), Surveys: surveys, Generation: generation,
+		Changes: a.cacheVersions(written), Surveys: surveys, Generation: a.requests.Generation, NoRetention: a.deletes == nil,
 		Horizon: a.notices.Horizon,
 		Caches: querier.Caches{
 			Results: a.caches.results, Instant: a.caches.instant, Stats: a.caches.stats, Volume: a.caches.volume,

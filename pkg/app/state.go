@@ -2,49 +2,88 @@ package app
 
 import (
 	"context"
+	"fmt"
 	"sync"
 	"time"
 
-	"logstore/pkg/objstore/mirror"
+	"logstore/pkg/cluster"
+	"logstore/pkg/objstore/home"
+	"logstore/pkg/ring"
 )
 
-// maxStateInterval is the longest time for which a change of state may stay in one object store only, if its writer
-// has not brought it to the others.
-const maxStateInterval = time.Minute
-
-// runCompactor runs the compactor, and meanwhile keeps the state alike in all its object stores. The compactor finds
-// the retention in force in its bucket before its first pass, and its last change is copied before the process ends.
-func (a *App) runCompactor(ctx context.Context) error {
-	a.syncState(ctx)
-	defer a.syncState(context.WithoutCancel(ctx))
-
-	ctx, cancel := context.WithCancel(ctx)
-	var background sync.WaitGroup
-	defer background.Wait()
-	defer cancel()
-	background.Go(func() { a.inventory.Run(ctx) })
-	background.Go(func() {
-		tick := time.NewTicker(min(a.set.Compactor.Interval, maxStateInterval))
-		defer tick.Stop()
-		for {
-			select {
-			case <-ctx.Done():
-				return
-			case <-tick.C:
-				a.syncState(ctx)
-			}
-		}
-	})
-	return a.compactor.Run(ctx)
+// callStateHome exchanges the views of two members on where a kind of state lives.
+var callStateHome = cluster.Call[home.View, home.View]{
+	Name:     "state-home",
+	Question: cluster.JSON[home.View](),
+	Answer:   cluster.JSON[home.View](),
+	Timeout:  2 * time.Second,
 }
 
-// syncState leaves out the state of alerts, which the ruler writes to all its stores every few seconds.
-func (a *App) syncState(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, maxStateInterval)
-	defer cancel()
-	for _, m := range []*mirror.Mirror{a.state.Retention, a.state.SavedQueries, a.state.Rules} {
-		if m != nil {
-			_ = m.Sync(ctx) // Sync logs its errors.
+// startState finds the state, and carries it over if this process runs alone. Nothing may write to a bucket before.
+func (a *App) startState(ctx context.Context) {
+	c := home.Cluster{Moved: a.stateMoved}
+	if a.set.Clustered {
+		c.Joined = func() bool { return a.ring.Self().State != ring.Pending }
+		c.Ask = a.askStateHome
+	}
+	home.Start(ctx, c, a.state.Homes()...)
+}
+
+// runState keeps the state in its homes, and polls the delete requests.
+func (a *App) runState(ctx context.Context) error {
+	var homes sync.WaitGroup
+	defer homes.Wait()
+	for _, h := range a.state.Homes() {
+		homes.Go(func() { h.Run(ctx) })
+	}
+	return a.requests.Run(ctx)
+}
+
+// stateMoved makes the components that poll the state read it again.
+func (a *App) stateMoved() {
+	a.requests.Poll()
+	a.ruler.Changed("periodic")
+}
+
+func (a *App) stateReady() error {
+	for _, h := range a.state.Homes() {
+		if err := h.Ready(); err != nil {
+			return err
 		}
 	}
+	return nil
+}
+
+func (a *App) askStateHome(ctx context.Context, own home.View) (views []home.View, silent []string) {
+	for _, peer := range callStateHome.Ask(ctx, a.members, cluster.Processes, own) {
+		switch {
+		case peer.Err != nil:
+			silent = append(silent, peer.Member.ID)
+		case len(peer.Value.Stores) > 0: // A peer that only reads rules from files has no view on rules.
+			views = append(views, peer.Value)
+		}
+	}
+	return views, silent
+}
+
+func (a *App) answerStateHome(ctx context.Context, peer home.View) (home.View, error) {
+	if len(peer.Stores) == 0 {
+		return home.View{}, fmt.Errorf("the view of %s names no store", peer.Member)
+	}
+	for _, h := range a.state.Homes() {
+		if h.Kind() == peer.Kind {
+			return h.Answer(ctx, peer), nil
+		}
+	}
+	return home.View{}, nil
+}
+
+// runCompactor runs the compactor and the inventory of the bucket.
+func (a *App) runCompactor(ctx context.Context) error {
+	ctx, cancel := context.WithCancel(ctx)
+	var inventory sync.WaitGroup
+	defer inventory.Wait()
+	defer cancel()
+	inventory.Go(func() { a.inventory.Run(ctx) })
+	return a.compactor.Run(ctx)
 }

@@ -20,7 +20,7 @@ func (a *App) newStorage() error {
 	if err != nil {
 		return err
 	}
-	a.buckets.Open = a.env.OpenBucket
+	a.buckets.Open, a.buckets.Scratch, a.buckets.Member = a.env.OpenBucket, a.set.Deletes.Directory, a.set.Member
 	a.periods = a.buckets.Periods
 	chunks, err := a.buckets.Chunks()
 	if err != nil {

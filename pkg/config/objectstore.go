@@ -3,6 +3,9 @@ package config
 import (
 	"errors"
 	"fmt"
+	"iter"
+	"maps"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -101,6 +104,26 @@ func meantKind(name string) string {
 // ObjectStore returns the object store with a name that is used by a period, a shared store or the delete request store.
 func (c *Config) ObjectStore(name string) (ObjectStore, error) {
 	return c.Storage.resolve(name, c.usesThanos(name))
+}
+
+// ObjectStoreNames returns a name for each object store that storage_config defines, except for missing directories.
+func (c *Config) ObjectStoreNames() []string {
+	own, thanos := &c.Storage.NamedStores, &c.Storage.ObjectStore.NamedStores
+	names := []string{KindS3, KindGCS, KindAzure, KindFilesystem}
+	for _, named := range []iter.Seq[string]{
+		maps.Keys(own.AWS), maps.Keys(own.GCS), maps.Keys(own.Azure), maps.Keys(own.Filesystem),
+		maps.Keys(thanos.S3), maps.Keys(thanos.GCS), maps.Keys(thanos.Azure), maps.Keys(thanos.Filesystem),
+	} {
+		names = slices.AppendSeq(names, named)
+	}
+	return slices.DeleteFunc(names, func(name string) (undefined bool) {
+		store, err := c.ObjectStore(name)
+		if err == nil && !store.Shared() {
+			_, err = os.Stat(store.Directory)
+		}
+		store.validate("", func(string, string, ...any) { undefined = true })
+		return undefined || err != nil
+	})
 }
 
 // resolve returns the object store with a name, from the Thanos blocks or from the legacy blocks.

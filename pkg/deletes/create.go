@@ -47,7 +47,7 @@ func (s *Store) Add(ctx context.Context, tenant string, p Params) (id string, er
 		_ = s.refresh(ctx) // Queries report this error. A new request does not depend on the others.
 	}
 	e := s.newEvent(tenant, p, parts, now)
-	if err := s.putEvent(ctx, e); err != nil {
+	if err := e.put(ctx, s.bucket); err != nil {
 		return "", err
 	}
 	if err := pointAdded.Hit(); err != nil {
@@ -199,7 +199,7 @@ func (s *Store) Cancel(ctx context.Context, tenant, id string, force bool) error
 		return ErrStarted
 	}
 	e := &event{Tenant: tenant, ID: id, Generation: s.generationAfter(tenant, now), cancel: true}
-	if err := s.putEvent(ctx, e); err != nil {
+	if err := e.put(ctx, s.bucket); err != nil {
 		return err
 	}
 	s.note(e)

@@ -13,9 +13,8 @@
 //     Loki finds all requests in its own table.
 //   - copy: the table under a numbered key, written before the table itself. If the late write of a former leader
 //     replaces the table, readers use the newest copy, and the leader writes the table again (table_copies.go).
-//   - place: a bucket with a table, its copies, events and rewrites. The home is the place of delete_request_store. The
-//     requests are also kept in the other stores of the configuration (other_places.go), and the table is found after
-//     a change of its key prefix (key_prefix.go).
+//   - place: a bucket with a table, its copies, events and rewrites. A store has one place. Package home carries the
+//     requests to another place (items.go), and the table is found after a change of its key prefix (key_prefix.go).
 //   - Filter: a compiled request that matches entries. Queries use it through QueryFilter, package compactor applies it
 //     to chunks.
 //   - mask: the filters that overlap a chunk. A masked chunk keeps its skip index, so a request costs a query only the

@@ -46,23 +46,51 @@ func (s *Store) MergeEvents(ctx context.Context, processed []Part, checkHeld fun
 	return nil
 }
 
-// refreshRepaired reads the requests, and repairs the places that have damaged objects.
+// UnmergedEvents reports whether this store has read events that are not in the table yet, or an outdated table.
+func (s *Store) UnmergedEvents(ctx context.Context) bool {
+	release, err := s.turn(ctx)
+	if err != nil {
+		return false
+	}
+	defer release()
+	return len(s.events) > 0 || !s.has(s.stored)
+}
+
+// storeTable writes a table. If the bucket has that table already, it removes the events.
+func (s *Store) storeTable(ctx context.Context, next *requestTable, checkHeld func() error) error {
+	if s.has(next) {
+		return s.removeEvents(ctx)
+	}
+	object, err := next.encode(s.cfg.Directory)
+	if err != nil {
+		return err
+	}
+	if err := s.writeTable(ctx, object, checkHeld); err != nil {
+		return err
+	}
+	if err := pointTable.Hit(); err != nil {
+		return err
+	}
+	s.stored, s.object = next, object
+	s.rebuildViews()
+	return nil
+}
+
+// refreshRepaired reads the requests, and repairs damaged objects.
 func (s *Store) refreshRepaired(ctx context.Context, checkHeld func() error) error {
 	err := s.refresh(ctx)
-	for _, p := range s.places {
-		if len(p.damaged) > 0 && errors.Is(p.failure, errDamaged) {
-			if err := p.quarantine(ctx, checkHeld); err != nil {
-				return errors.Join(errDamaged, err)
-			}
-			err = s.refresh(ctx)
+	if len(s.damaged) > 0 && errors.Is(err, errDamaged) {
+		if err := s.quarantine(ctx, checkHeld); err != nil {
+			return errors.Join(errDamaged, err)
 		}
-		if why := p.failure; p.object != nil && isDamaged(why) {
-			if err := p.restoreTable(ctx, checkHeld); err != nil {
-				return errors.Join(why, err)
-			}
-			if err = s.refresh(ctx); p.failure == nil {
-				s.logger.Error("delete request table damaged, rewriting", "key", p.tableKey(), "err", why)
-			}
+		err = s.refresh(ctx)
+	}
+	if why := err; s.object != nil && isDamaged(why) {
+		if err := s.restoreTable(ctx, checkHeld); err != nil {
+			return errors.Join(why, err)
+		}
+		if err = s.refresh(ctx); err == nil {
+			s.logger.Error("delete request table damaged, rewriting", "key", s.tableKey(), "err", why)
 		}
 	}
 	return err

@@ -42,6 +42,12 @@ func newMetrics(r prometheus.Registerer, waiting func() (n int, oldest time.Dura
 	}
 }
 
+// Pending returns how many requests are not processed.
+func (s *Store) Pending() int {
+	n, _ := s.waiting()
+	return n
+}
+
 // waiting returns how many requests are not processed, and the age of the oldest of them.
 func (s *Store) waiting() (n int, oldest time.Duration) {
 	for _, r := range s.Requests("") {

@@ -13,7 +13,7 @@ import (
 	"logstore/pkg/objstore"
 )
 
-// Listings are the prefixes that a Store lists in each of its buckets.
+// Listings are the prefixes that a Store lists in its bucket.
 var Listings = []string{ownPrefix, addPrefix, cancelPrefix, replacedPrefix, copyPrefix}
 
 // place is a bucket that holds the requests, with its contents as they were last read. Store.refreshing guards it.
@@ -22,8 +22,6 @@ type place struct {
 	cfg    *Config
 	logger *slog.Logger
 	now    func() time.Time
-	// shared is set if the requests have other places, too.
-	shared bool
 
 	// object is the encoded table, and stored its contents.
 	object []byte
@@ -35,26 +33,30 @@ type place struct {
 	copies tableCopies
 	// misplaced is set if the table has to be written under the configured key prefix, or that prefix has to be noted.
 	misplaced bool
-	// held has the requests that this place has had at some time (other_places.go).
-	held heldRequests
 	// damaged are the events and rewrites that cannot be read.
 	damaged damaged
-	// failure is the error of the last read.
-	failure error
+}
+
+func newPlace(b objstore.Bucket, cfg *Config, logger *slog.Logger, now func() time.Time) *place {
+	return &place{
+		bucket:   b,
+		cfg:      cfg,
+		logger:   logger,
+		now:      now,
+		stored:   newTable(),
+		events:   map[string]*event{},
+		replaced: map[string]*rewrite{},
+	}
 }
 
 func (p *place) tableKey() string { return tableKeyUnder(p.cfg.KeyPrefix) }
 
 func tableKeyUnder(prefix string) string { return prefix + "delete_requests/delete_requests.gz" }
 
-// read reads the place, and reports whether its contents have changed. It reads the note of held requests first,
-// because a request is noted after it has arrived. It reads the events before the table, because an event is removed
-// only when the table has it. The rewrites come last: they are written before their requests are marked as processed.
+// read reads the place, and reports whether its contents have changed. It reads the events before the table, because an
+// event is removed only when the table has it. The rewrites come last: they are written before their requests are
+// marked as processed.
 func (p *place) read(ctx context.Context, first bool) (changed bool, err error) {
-	held, err := p.readHeld(ctx)
-	if err != nil {
-		return false, fmt.Errorf("cannot read delete requests: %w", err)
-	}
 	bad := damaged{}
 	events, err := readEvents(ctx, p.bucket, p.events, bad)
 	if err != nil {
@@ -66,16 +68,16 @@ func (p *place) read(ctx context.Context, first bool) (changed bool, err error) 
 			return false, damage
 		}
 		// The newer contents of the table still exist as events.
-		stored, object, held = p.stored, p.object, p.held
+		stored, object = p.stored, p.object
 	}
 	replaced, err := readNew(ctx, p.bucket, replacedPrefix, p.replaced, parseRewrite, bad)
 	if err != nil {
 		return false, fmt.Errorf("cannot read delete requests: %w", err)
 	}
 
-	sameObjects := maps.Equal(events, p.events) && maps.Equal(replaced, p.replaced) && maps.Equal(held, p.held)
+	sameObjects := maps.Equal(events, p.events) && maps.Equal(replaced, p.replaced)
 	changed = stored != p.stored || !sameObjects
-	p.events, p.replaced, p.held, p.damaged = events, replaced, held, bad
+	p.events, p.replaced, p.damaged = events, replaced, bad
 	p.stored, p.object = stored, object
 	return changed, errors.Join(damage, bad.err())
 }
@@ -101,13 +103,11 @@ func (p *place) readTable(ctx context.Context) (*requestTable, []byte, error) {
 	return t, object, nil
 }
 
-// withAdds returns the table with the requests of the add events.
-func (p *place) withAdds() *requestTable {
+// eventsMerged returns the table with the events applied. Their keys put adds before cancels.
+func (p *place) eventsMerged() *requestTable {
 	t := p.stored.clone()
 	for _, key := range slices.Sorted(maps.Keys(p.events)) {
-		if e := p.events[key]; !e.cancel {
-			t.apply(e)
-		}
+		t.apply(p.events[key])
 	}
 	return t
 }
@@ -124,12 +124,4 @@ func (p *place) putSynced(ctx context.Context, key string, body []byte) error {
 		return err
 	}
 	return objstore.Sync(ctx, p.bucket)
-}
-
-// bounded returns the context for requests to a place that must not hold up the other places.
-func (p *place) bounded(ctx context.Context) context.Context {
-	if !p.shared {
-		return ctx
-	}
-	return objstore.WithUnavailableTimeout(ctx, objstore.ShortUnavailableTimeout)
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 	"golang.org/x/sync/errgroup"
 
+	"logstore/internal/backoff"
 	"logstore/internal/poller"
 	"logstore/pkg/objstore"
 )
@@ -26,6 +27,10 @@ const (
 // Run reads the requests of other members until the context ends: every Config.PollInterval while queries use them or
 // a broadcast may be missed, and seldom otherwise. The first query after a pause waits for a poll.
 func (s *Store) Run(ctx context.Context) error {
+	if s.cfg.Frozen {
+		s.readOnce(ctx)
+		return nil
+	}
 	s.polling.Store(true)
 	var purging sync.WaitGroup
 	defer purging.Wait()
@@ -44,6 +49,33 @@ func (s *Store) Run(ctx context.Context) error {
 	})
 	s.saveSnapshotLogged(context.WithoutCancel(ctx))
 	return nil
+}
+
+// readOnce is Run for a store whose requests do not change. It repeats the first read until that succeeds.
+func (s *Store) readOnce(ctx context.Context) {
+	retry := backoff.Backoff{Min: time.Second, Max: idlePolls * s.cfg.PollInterval}
+	for !s.hasRead() && retry.Wait(ctx) == nil {
+		_ = s.Refresh(ctx) // The process has logged the first failure.
+	}
+	if len(s.Requests("")) > 0 {
+		s.saveSnapshotLogged(context.WithoutCancel(ctx))
+	}
+	<-ctx.Done()
+}
+
+func (s *Store) hasRead() bool {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return !s.readAt.IsZero()
+}
+
+// mayLackRequestsLocked reports whether the bucket may have requests that this store does not apply. A frozen store that
+// has never seen a request expects none: most stores without retention have never had one.
+func (s *Store) mayLackRequestsLocked() bool {
+	if s.cfg.Frozen {
+		return s.readAt.IsZero() && len(s.current.parts) > 0
+	}
+	return s.unread != nil || s.polling.Load() && !s.isRecentLocked()
 }
 
 // Use is called before an answer is made that depends on the requests. If the last poll is too long ago, it waits for
@@ -93,18 +125,6 @@ func (s *Store) refreshUnless(ctx context.Context, known uint64) (uint64, error)
 		return 0, err
 	}
 	return current, nil
-}
-
-// fingerprint returns a hash of the contents of all places.
-func (s *Store) fingerprint(ctx context.Context) (sum uint64, err error) {
-	for _, p := range s.places {
-		one, err := p.fingerprint(p.bounded(ctx))
-		if err != nil {
-			return 0, err
-		}
-		sum = 31*sum + one
-	}
-	return sum, nil
 }
 
 // fingerprint returns a hash of the table and of the listing of all other objects. It takes one listing, where a

@@ -42,12 +42,10 @@ func (s *Store) DamagedRewrites(ctx context.Context) []string {
 	defer release()
 	_ = s.refresh(ctx) // MergeEvents returns the same error.
 	var tenants []string
-	for _, p := range s.places {
-		for key := range p.damaged {
-			if rest, ok := strings.CutPrefix(key, replacedPrefix); ok {
-				tenant, _, _ := strings.Cut(rest, "/")
-				tenants = append(tenants, tenant)
-			}
+	for key := range s.damaged {
+		if rest, ok := strings.CutPrefix(key, replacedPrefix); ok {
+			tenant, _, _ := strings.Cut(rest, "/")
+			tenants = append(tenants, tenant)
 		}
 	}
 	slices.Sort(tenants)

@@ -118,8 +118,7 @@ func (s *Store) RecordRewritten(ctx context.Context, parts []Part, contentKeys, 
 		return err
 	}
 	defer release()
-	err = s.everywhere(ctx, func(ctx context.Context, p *place) error { return p.putSynced(ctx, r.key, body) })
-	if err != nil {
+	if err := s.putSynced(ctx, r.key, body); err != nil {
 		return fmt.Errorf("cannot write which chunks were replaced: %w", err)
 	}
 	s.replaced[r.key] = r
@@ -162,23 +161,22 @@ func (s *Store) Forget(ctx context.Context, before time.Time) error {
 	defer release()
 	oldest := min(before.UnixMilli(), s.now().Add(-s.cfg.Linger).UnixMilli())
 	changed := false
-	err = s.everywhere(ctx, func(ctx context.Context, p *place) error {
-		for key, r := range p.replaced {
-			if r.Created >= oldest {
-				continue
-			}
-			if err := p.bucket.Delete(ctx, key); err != nil {
-				return fmt.Errorf("cannot remove a note on replaced chunks: %w", err)
-			}
-			delete(p.replaced, key)
-			changed = true
+	defer func() {
+		if changed {
+			s.rebuildViews()
 		}
-		return nil
-	})
-	if changed {
-		s.rebuildViews()
+	}()
+	for key, r := range s.replaced {
+		if r.Created >= oldest {
+			continue
+		}
+		if err := s.bucket.Delete(ctx, key); err != nil {
+			return fmt.Errorf("cannot remove a note on replaced chunks: %w", err)
+		}
+		delete(s.replaced, key)
+		changed = true
 	}
-	return err
+	return nil
 }
 
 func parseRewrite(key string, body []byte) (*rewrite, error) {

@@ -23,18 +23,10 @@ func (p *place) snapshotPath() string { return filepath.Join(p.cfg.Directory, "k
 // saveSnapshot writes the snapshot. Without one, a member that starts while the bucket is unavailable has no requests.
 func (s *Store) saveSnapshot() error {
 	k := snapshot[any]{Table: s.object, Objects: map[string]any{}}
-	if s.shared {
-		// No single place may have all requests.
-		var err error
-		if k.Table, err = s.eventsMerged().encode(s.cfg.Directory); err != nil {
-			return err
-		}
-	} else {
-		for key, e := range s.events {
-			k.Objects[key] = e
-		}
+	for key, e := range s.events {
+		k.Objects[key] = e
 	}
-	for key, r := range s.rewrites() {
+	for key, r := range s.replaced {
 		k.Objects[key] = r
 	}
 	text, err := json.Marshal(k)
@@ -71,6 +63,6 @@ func (p *place) take(text []byte) (err error) {
 			return err
 		}
 	}
-	p.stored, p.object, p.events, p.replaced, p.held = stored, k.Table, events, replaced, nil
+	p.stored, p.object, p.events, p.replaced = stored, k.Table, events, replaced
 	return nil
 }

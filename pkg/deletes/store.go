@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"strconv"
 	"sync"
@@ -52,6 +51,8 @@ type Config struct {
 	Linger time.Duration
 	// PurgeAfter is the time from a processed request to the call of Deps.Purge.
 	PurgeAfter time.Duration
+	// Frozen is set if no member creates, cancels or processes requests. The stored ones still hide their lines.
+	Frozen bool
 }
 
 // DefaultConfig holds Loki's defaults where Loki has the setting.
@@ -75,9 +76,8 @@ func (c *Config) Validate() error {
 
 // Deps are the dependencies of a Store.
 type Deps struct {
-	// Bucket is the home of the requests, where Loki looks for them. Others hold them, too (other_places.go).
+	// Bucket is the home of the requests, where Loki looks for them.
 	Bucket objstore.Bucket
-	Others []objstore.Bucket
 	Limits *limits.Overrides
 	// Broadcast sends a message to the other members, which call OnBroadcast; nil if there are none.
 	Broadcast func(message []byte)
@@ -114,9 +114,8 @@ type Store struct {
 
 	// refreshing holds a value while the bucket is read or written.
 	refreshing chan struct{}
-	// Guarded by refreshing: the home of the requests, and all their places, of which the home is the first.
+	// Guarded by refreshing: the contents of the bucket.
 	*place
-	places []*place
 	// asked is true after the first read of the bucket, dirty if the snapshot is out of date.
 	asked, dirty bool
 
@@ -176,19 +175,7 @@ func New(cfg Config, deps Deps) (*Store, error) {
 	if s.logger == nil {
 		s.logger = slog.New(slog.DiscardHandler)
 	}
-	for _, b := range append([]objstore.Bucket{deps.Bucket}, deps.Others...) {
-		s.places = append(s.places, &place{
-			bucket:   b,
-			cfg:      &s.cfg,
-			logger:   s.logger,
-			now:      s.now,
-			shared:   len(deps.Others) > 0,
-			stored:   newTable(),
-			events:   map[string]*event{},
-			replaced: map[string]*rewrite{},
-		})
-	}
-	s.place = s.places[0]
+	s.place = newPlace(deps.Bucket, &s.cfg, s.logger, s.now)
 	return s, nil
 }
 
@@ -250,22 +237,14 @@ func (s *Store) turn(ctx context.Context) (release func(), err error) {
 	}
 }
 
-// refresh reads all places. For a place that cannot be read, its last contents count, or those of the snapshot.
+// refresh reads the bucket. If that fails, its last contents count, or those of the snapshot.
 func (s *Store) refresh(ctx context.Context) error {
 	began := time.Now()
-	changed := !s.asked
-	for _, p := range s.places {
-		differs, err := p.read(p.bounded(ctx), !s.asked)
-		if err != nil && p.shared {
-			err = fmt.Errorf("in %s: %w", p.bucket.Name(), err)
-		}
-		if err != nil && !s.asked {
-			p.loadSnapshot()
-		}
-		p.failure, changed = err, changed || differs
+	changed, err := s.read(ctx, !s.asked)
+	if err != nil && !s.asked {
+		s.loadSnapshot()
 	}
-	err := s.failures()
-	if changed {
+	if changed || !s.asked {
 		s.rebuildViews()
 	}
 	if err != nil && !s.asked {
@@ -290,8 +269,8 @@ func (s *Store) rebuildViews() {
 	s.dirty = true
 	next := s.eventsMerged()
 	now := s.now()
-	noted, rewrites := map[string]bool{}, s.rewrites()
-	for _, r := range rewrites {
+	noted := map[string]bool{}
+	for _, r := range s.replaced {
 		for i := range r.Parts {
 			noted[r.Parts[i].Name()] = true
 		}
@@ -327,7 +306,7 @@ func (s *Store) rebuildViews() {
 	for _, p := range next.parts {
 		s.viewPartLocked(p)
 	}
-	for _, r := range rewrites {
+	for _, r := range s.replaced {
 		v := s.viewLocked(r.Tenant)
 		v.replaced = append(v.replaced, r)
 		if p, ok := next.parts[r.Parts[0].Name()]; len(r.emptied) > 0 && (!ok || p.State == Processed) {
@@ -473,7 +452,7 @@ func (s *Store) KnownFilters(tenant string) Filters {
 	if s.limits.For(tenant).DeletionMode == limits.DeletionDisabled {
 		return Filters{}
 	}
-	f := Filters{now: s.now(), Unread: s.unread != nil || s.polling.Load() && !s.isRecentLocked()}
+	f := Filters{now: s.now(), Unread: s.mayLackRequestsLocked()}
 	if v := s.views[tenant]; v != nil {
 		f.waiting, f.replaced = v.waiting, v.replaced
 		f.emptied = v.emptied

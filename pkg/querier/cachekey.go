@@ -15,8 +15,12 @@ func (q *Querier) hidden(ids []string) []byte {
 	for _, id := range ids {
 		b = decbuf.AppendString(b, id)
 		b = decbuf.AppendString(b, q.deps.Limits.For(id).DeletionMode)
-		if q.deps.Generation != nil {
-			b = decbuf.AppendString(b, q.deps.Generation(id))
+		if q.deps.Generation == nil {
+			continue
+		}
+		// Without retention, the keys of earlier releases have no generation.
+		if generation := q.deps.Generation(id); generation != "" || !q.deps.NoRetention {
+			b = decbuf.AppendString(b, generation)
 		}
 	}
 	return b

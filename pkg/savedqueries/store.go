@@ -11,7 +11,6 @@ import (
 
 	"logstore/internal/iolock"
 	"logstore/pkg/objstore"
-	"logstore/pkg/objstore/mirror"
 )
 
 var (
@@ -37,27 +36,24 @@ type Config struct {
 // Store reads and writes saved queries. It is safe for concurrent use. Its callers validate the IDs of tenants.
 type Store struct {
 	cfg    Config
-	bucket *mirror.Mirror
+	bucket objstore.Bucket
 
 	saving iolock.Mutex
 }
 
-// New returns a Store over the places of saved queries.
-func New(cfg Config, bucket *mirror.Mirror) *Store { return &Store{cfg: cfg, bucket: bucket} }
+// New returns a Store over the home of saved queries.
+func New(cfg Config, bucket objstore.Bucket) *Store { return &Store{cfg: cfg, bucket: bucket} }
 
 // MaxSize returns the limit on the size of a query.
 func (s *Store) MaxSize() int { return s.cfg.MaxSize }
 
 // List returns the queries of a tenant in the order of their names, and a warning for each object that is left out
-// because it cannot be decoded, and for a place that cannot be read.
+// because it cannot be decoded.
 func (s *Store) List(ctx context.Context, tenant string) (queries []Query, warnings []string, err error) {
 	ctx = objstore.WithUnavailableTimeout(ctx, objstore.UnavailableTimeout)
 	keys, err := s.keys(ctx, tenant)
 	if err != nil {
 		return nil, nil, err
-	}
-	if err := s.bucket.Unread(); err != nil {
-		warnings = append(warnings, fmt.Sprintf("saved queries may be missing or out of date: %v", err))
 	}
 	bodies, errs := make([][]byte, len(keys)), make([]error, len(keys))
 	var reads errgroup.Group

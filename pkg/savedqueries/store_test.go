@@ -2,7 +2,6 @@ package savedqueries
 
 import (
 	"fmt"
-	"log/slog"
 	"os"
 	"strings"
 	"sync"
@@ -13,19 +12,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/pkg/objstore"
-	"logstore/pkg/objstore/mirror"
 	"logstore/pkg/objstore/objstoretest"
 )
 
 var roomy = Config{MaxPerTenant: 100, MaxSize: 1000}
 
 // listed returns the names and texts of a tenant's queries.
-// newStore returns a store with a home and other places.
-func newStore(cfg Config, home objstore.Bucket, others ...objstore.Bucket) *Store {
-	kind := mirror.Config{Name: "saved-queries", Prefix: Prefix}
-	return New(cfg, mirror.New(kind, slog.New(slog.DiscardHandler), home, others...))
-}
-
 func listed(t *testing.T, s *Store, tenant string) []string {
 	t.Helper()
 	queries, warnings, err := s.List(t.Context(), tenant)
@@ -52,11 +44,11 @@ func TestVersion1(t *testing.T) {
 		SavedAt: time.Date(2026, 3, 17, 12, 0, 0, 0, time.UTC),
 	}
 	bucket := objstoretest.NewMemory()
-	require.NoError(t, newStore(roomy, bucket).Save(t.Context(), "a", &q))
+	require.NoError(t, New(roomy, bucket).Save(t.Context(), "a", &q))
 	written, err := bucket.Get(t.Context(), key)
 	require.NoError(t, err)
 	require.Equal(t, string(golden), string(written))
-	read, _, err := newStore(roomy, bucket).List(t.Context(), "a")
+	read, _, err := New(roomy, bucket).List(t.Context(), "a")
 	require.NoError(t, err)
 	require.Equal(t, []Query{q}, read)
 }
@@ -64,7 +56,7 @@ func TestVersion1(t *testing.T) {
 // The view is an optional field of version 1, because earlier releases leave out objects of any other version.
 func TestViewIsKeptInVersion1(t *testing.T) {
 	bucket := objstoretest.NewMemory()
-	s := newStore(roomy, bucket)
+	s := New(roomy, bucket)
 	q := Query{Name: "n", Query: "q", View: map[string]string{"tab": "table", "by": "status"}}
 	require.NoError(t, s.Save(t.Context(), "a", &q))
 
@@ -82,7 +74,7 @@ func TestViewIsKeptInVersion1(t *testing.T) {
 func TestProcessesShareQueriesAndTenantsDoNot(t *testing.T) {
 	bucket, err := objstore.NewFilesystem(objstore.FilesystemConfig{Directory: t.TempDir()})
 	require.NoError(t, err)
-	one, other := newStore(roomy, bucket), newStore(roomy, bucket)
+	one, other := New(roomy, bucket), New(roomy, bucket)
 	require.Empty(t, listed(t, one, "a"))
 	long := strings.Repeat("ü", maxNameLength)
 	for _, name := range []string{"x", "X", "../b/x", long} {
@@ -97,7 +89,7 @@ func TestProcessesShareQueriesAndTenantsDoNot(t *testing.T) {
 }
 
 func TestLimits(t *testing.T) {
-	s := newStore(Config{MaxPerTenant: 3, MaxSize: 20}, objstoretest.NewMemory())
+	s := New(Config{MaxPerTenant: 3, MaxSize: 20}, objstoretest.NewMemory())
 	var saves sync.WaitGroup
 	for i := range 10 {
 		saves.Go(func() {
@@ -116,7 +108,7 @@ func TestLimits(t *testing.T) {
 }
 
 func TestInvalidQueries(t *testing.T) {
-	s := newStore(roomy, objstoretest.NewMemory())
+	s := New(roomy, objstoretest.NewMemory())
 	for _, name := range []string{"", " ", "a\nb", "\xff", strings.Repeat("x", maxNameLength+1)} {
 		require.ErrorIs(t, s.Save(t.Context(), "a", &Query{Name: name, Query: "1"}), ErrInvalid, "%q", name)
 	}
@@ -126,7 +118,7 @@ func TestInvalidQueries(t *testing.T) {
 
 func TestUnreadableObjectsAreNamed(t *testing.T) {
 	bucket := objstoretest.NewMemory()
-	s := newStore(roomy, bucket)
+	s := New(roomy, bucket)
 	require.NoError(t, s.Save(t.Context(), "a", &Query{Name: "good", Query: "1"}))
 	require.NoError(t, bucket.Put(t.Context(), Prefix+"a/1.json", nil))
 	require.NoError(t, bucket.Put(t.Context(), Prefix+"a/2.json", []byte(`{"version":2,"name":"n","query":"1"}`)))
@@ -136,19 +128,6 @@ func TestUnreadableObjectsAreNamed(t *testing.T) {
 	require.Len(t, warnings, 2)
 	require.Contains(t, warnings[0], "a/1.json is left out: it is damaged")
 	require.Contains(t, warnings[1], "it has version 2")
-}
-
-func TestQueriesOutliveAMoveToAnotherBucket(t *testing.T) {
-	old, next := objstoretest.NewMemory(), objstoretest.NewMemory()
-	for _, name := range []string{"kept", "changed", "deleted"} {
-		require.NoError(t, newStore(roomy, old).Save(t.Context(), "a", &Query{Name: name, Query: "1"}))
-	}
-	s := newStore(roomy, next, old)
-	for _, name := range []string{"changed", "deleted"} {
-		require.NoError(t, s.Save(t.Context(), "a", &Query{Name: name, Query: "2"}))
-	}
-	require.NoError(t, s.Delete(t.Context(), "a", "deleted"))
-	require.Equal(t, []string{"changed=2", "kept=1"}, listed(t, s, "a"))
 }
 
 func FuzzDecode(f *testing.F) {

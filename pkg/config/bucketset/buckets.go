@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"sync"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
@@ -16,22 +17,26 @@ import (
 	"logstore/pkg/store"
 )
 
-// Buckets are the object stores of a configuration. Each is opened once, even if several periods name it. They are not
-// safe for concurrent use; the buckets that they return are.
+// Buckets are the object stores of a configuration. Each is opened once, even if several periods name it. State is not
+// safe for concurrent use.
 type Buckets struct {
 	// Periods are the schema periods, oldest first.
 	Periods schema.Periods
 	// Open replaces the clients of the object stores, if it is set before the first bucket is used.
 	Open Opener
-	// OnlyExisting keeps State from creating the directories of rules and alerts. It leaves out those that are missing.
+	// OnlyExisting keeps State from creating directories.
 	OnlyExisting bool
+	// Scratch is a directory for the temporary files of State, and Member the name under which it writes its records.
+	Scratch, Member string
 
 	cfg    *config.Config
 	logger *slog.Logger
 	reg    prometheus.Registerer
-	open   map[string]objstore.Bucket
 	hedged prometheus.Counter
 	state  *State
+
+	mu   sync.Mutex
+	open map[string]objstore.Bucket
 }
 
 // Opener opens an object store, without its prefix.
@@ -69,6 +74,8 @@ func (b *Buckets) Rules(where config.ObjectStore) (objstore.Bucket, error) {
 // openAs returns the bucket that is open under a name, and opens it on the first call. An object below one of the
 // markers shows that a prefix is in use.
 func (b *Buckets) openAs(name string, where config.ObjectStore, markers []string) (objstore.Bucket, error) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
 	if bucket := b.open[name]; bucket != nil {
 		return bucket, nil
 	}
@@ -152,6 +159,8 @@ func (b *Buckets) Index() ([]objstore.Bucket, error) {
 
 // Close releases the resources of the buckets.
 func (b *Buckets) Close() error {
+	b.mu.Lock()
+	defer b.mu.Unlock()
 	var errs []error
 	for name, bucket := range b.open {
 		if err := objstore.Close(bucket); err != nil {

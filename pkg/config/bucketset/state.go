@@ -3,6 +3,7 @@ package bucketset
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -10,7 +11,7 @@ import (
 	"logstore/pkg/config/componentconfig"
 	"logstore/pkg/deletes"
 	"logstore/pkg/objstore"
-	"logstore/pkg/objstore/mirror"
+	"logstore/pkg/objstore/home"
 	"logstore/pkg/ruler"
 	"logstore/pkg/savedqueries"
 )
@@ -18,28 +19,28 @@ import (
 // RetentionPrefix is the beginning of the keys of all objects in which the compactor keeps the retention in force.
 const RetentionPrefix = "__logstore__/compactor/retention"
 
-// State is what a store remembers apart from its logs. This file alone decides where that is kept.
-//
-// Each kind of state has a home, where Loki and earlier releases look for it. The home changes with the configuration,
-// for example when a period is added. So the state is also kept in all other stores that a period names: then it is
-// there already when the home moves, when it moves back, and when a period is removed.
+// stateDirectory is the directory below common.path_prefix in which a member notes where its state is.
+const stateDirectory = "state-home"
+
+// State is what a store remembers apart from its logs. This file alone decides where that is kept: each kind has one
+// home, where Loki and earlier releases look for it.
 type State struct {
-	// Deletes are the places of delete requests, the home first. Package deletes merges them request by request.
-	Deletes []objstore.Bucket
-	// Retention is the retention in force. The compactor uses its home directly.
-	Retention    *mirror.Mirror
-	SavedQueries *mirror.Mirror
+	Deletes *home.Home
+	// Retention is the retention in force.
+	Retention    *home.Home
+	SavedQueries *home.Home
 	// Rules are the groups that the API has written; nil if rules are only read from files.
-	Rules  *mirror.Mirror
-	Alerts *mirror.Mirror
+	Rules  *home.Home
+	Alerts *home.Home
 }
 
-// Mirrors returns all state except the delete requests, in the same order for each configuration. Elements may be nil.
-func (s *State) Mirrors() []*mirror.Mirror {
-	return []*mirror.Mirror{s.Retention, s.SavedQueries, s.Rules, s.Alerts}
+// Homes returns the homes of all kinds that the configuration has.
+func (s *State) Homes() []*home.Home {
+	all := []*home.Home{s.Deletes, s.Retention, s.SavedQueries, s.Rules, s.Alerts}
+	return slices.DeleteFunc(all, func(h *home.Home) bool { return h == nil })
 }
 
-// place is an object store that holds state.
+// place is an object store that may hold state.
 type place struct {
 	where config.ObjectStore
 	// name is the name for Get. It is empty for the store of rules and for local directories.
@@ -52,9 +53,15 @@ func (p place) same(q place) bool {
 	return p.where.SameBucket(q.where) && p.where.Prefix == q.where.Prefix
 }
 
-// places are the places of each kind of state, the home first. They may have duplicates.
+// private reports whether a place is a directory that holds no logs.
+func (p place) private() bool { return p.name == "" && !p.where.Shared() }
+
+// places has the home of each kind of state, followed by the places from which that state may have to be carried over.
+// They may have duplicates.
 type places struct {
 	deletes, index, rules, alerts []place
+	// rulerFollows is set if the homes of rules and alerts may have changed with the periods.
+	rulerFollows bool
 }
 
 // placesOfState decides where a configuration keeps its state.
@@ -73,8 +80,6 @@ func placesOfState(cfg *config.Config) (places, error) {
 			}
 		}
 	}
-	newestChunks := logs[1]
-	several, someLocal := len(distinct(logs)) > 1, len(shared) < len(logs)
 	out := places{index: logs}
 
 	requests, err := cfg.ObjectStore(cfg.Compactor.DeleteRequestStore)
@@ -88,18 +93,13 @@ func placesOfState(cfg *config.Config) (places, error) {
 		return places{}, err
 	}
 	rules := place{where: where, rules: true}
-	// A bucket that is only for rules does not change with the periods.
-	withLogs := !where.Shared() || slices.ContainsFunc(shared, func(p place) bool { return p.where.SameBucket(where) })
+	sameBucket := func(p place) bool { return p.where.SameBucket(where) }
+	out.rulerFollows = len(distinct(logs)) > 1 && (!where.Shared() || slices.ContainsFunc(shared, sameBucket))
 	if writable && !isPattern(where.Directory) {
-		out.rules = []place{rules}
-		if several && withLogs {
-			out.rules = append(out.rules, shared...)
-		}
+		out.rules = append([]place{rules}, shared...)
 		// Without a bucket for rules, the API writes to a directory.
-		for i, dir := range cfg.RulesDirectories() {
-			_, err := os.Stat(dir.Root(ruler.GroupsPrefix))
-			wayBack := i == 0 && several && someLocal
-			if where.Shared() && !isPattern(dir.Directory) && (err == nil || wayBack) {
+		for _, dir := range cfg.RulesDirectories() {
+			if where.Shared() && !isPattern(dir.Directory) {
 				out.rules = append(out.rules, place{where: dir})
 			}
 		}
@@ -107,7 +107,7 @@ func placesOfState(cfg *config.Config) (places, error) {
 
 	// The next owner of a group needs the state of its alerts, so a bucket that all members see comes first.
 	local := place{where: config.ObjectStore{Kind: config.KindFilesystem, Directory: cfg.Ruler.RulePath}}
-	switch {
+	switch newestChunks := logs[1]; {
 	case where.Shared():
 		out.alerts = []place{rules}
 	case newestChunks.where.Shared():
@@ -115,12 +115,7 @@ func placesOfState(cfg *config.Config) (places, error) {
 	default:
 		out.alerts = []place{local}
 	}
-	if several && withLogs {
-		out.alerts = append(out.alerts, shared...)
-	}
-	if several && someLocal {
-		out.alerts = append(out.alerts, local)
-	}
+	out.alerts = append(append(out.alerts, shared...), local)
 	return out, nil
 }
 
@@ -128,7 +123,7 @@ func placesOfState(cfg *config.Config) (places, error) {
 func StateListings(cfg *config.Config, where config.ObjectStore) (prefixes []string) {
 	at, _ := placesOfState(cfg) // State reports the error.
 	add := func(all []place, more ...string) {
-		if slices.ContainsFunc(all, place{where: where}.same) {
+		if len(all) > 0 && all[0].same(place{where: where}) {
 			prefixes = append(prefixes, more...)
 		}
 	}
@@ -141,7 +136,7 @@ func StateListings(cfg *config.Config, where config.ObjectStore) (prefixes []str
 	return prefixes
 }
 
-// State opens the places of the state. Each call returns the same State.
+// State opens the homes of the state. Each call returns the same State.
 func (b *Buckets) State() (*State, error) {
 	if b.state != nil {
 		return b.state, nil
@@ -150,82 +145,100 @@ func (b *Buckets) State() (*State, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &State{}
-	if b.cfg.Compactor.RetentionEnabled {
-		if s.Deletes, err = b.openPlaces(at.deletes); err != nil {
-			return nil, err
-		}
+	disk, err := b.openDirectory(filepath.Join(b.cfg.Common.PathPrefix, stateDirectory), !b.OnlyExisting)
+	if err != nil {
+		b.logger.Warn("cannot note where the state is kept", "err", err)
 	}
+	requests := deletes.Items{Logger: b.logger, Config: deletes.Config{
+		KeyPrefix: b.cfg.Compactor.DeleteRequestStoreKeyPrefix,
+		Directory: b.Scratch,
+	}}
+	retention := home.Objects{Name: "retention", Prefix: RetentionPrefix, Fixed: true}
+	saved := home.Objects{Name: "saved-queries", Prefix: savedqueries.Prefix}
+	rules := home.Objects{Name: "rules", Prefix: ruler.GroupsPrefix, Owns: ruler.IsGroupKey, NotesPrefix: "__logstore__/"}
+	alerts := home.Objects{Name: "alerts", Prefix: ruler.StatePrefix}
+
+	s := &State{}
 	for _, kind := range []struct {
-		mirror **mirror.Mirror
-		places []place
-		config mirror.Config
+		home    **home.Home
+		places  []place
+		follows bool
+		home.Config
 	}{
-		{&s.Retention, at.index, mirror.Config{Name: "retention", Prefix: RetentionPrefix, KeepsOwn: true}},
-		{&s.SavedQueries, at.index, mirror.Config{
-			Name:          "saved-queries",
-			Prefix:        savedqueries.Prefix,
-			ReadsAnywhere: true,
-		}},
-		{&s.Rules, at.rules, mirror.Config{
-			Name:         "rules",
-			Prefix:       ruler.GroupsPrefix,
-			Owns:         ruler.IsGroupKey,
-			RemovedAfter: ruler.CopiedGroupTime,
-		}},
-		{&s.Alerts, at.alerts, mirror.Config{
-			Name:          "alerts",
-			Prefix:        ruler.StatePrefix,
-			Rewritten:     true,
-			ReadsAnywhere: true,
-		}},
+		{&s.Deletes, at.deletes, true, home.Config{Name: "deletes", Items: requests}},
+		{&s.Retention, at.index, true, home.Config{Name: retention.Name, Items: retention}},
+		{&s.SavedQueries, at.index, true, home.Config{Name: saved.Name, Items: saved}},
+		{&s.Rules, at.rules, at.rulerFollows, home.Config{Name: rules.Name, Items: rules}},
+		{&s.Alerts, at.alerts, at.rulerFollows, home.Config{Name: alerts.Name, Items: alerts, Transient: true}},
 	} {
-		buckets, err := b.openPlaces(kind.places)
-		if err != nil {
-			return nil, fmt.Errorf("cannot open the store of %s: %w", kind.config.Name, err)
+		if len(kind.places) == 0 {
+			continue
 		}
-		if len(buckets) > 0 {
-			*kind.mirror = mirror.New(kind.config, b.logger, buckets[0], buckets[1:]...)
+		if kind.Stores, err = b.openPlaces(kind.places); err != nil {
+			return nil, fmt.Errorf("cannot open the store of %s: %w", kind.Name, err)
 		}
+		kind.Open, kind.Disk = b.defined, disk
+		kind.Cluster, kind.Member = b.cfg.Memberlist.Label, b.Member
+		if kind.follows {
+			kind.Markers = append(b.indexPrefixes(), usageMarkers...)
+			// Only the store of a period can be taken back, and only if there is another period.
+			mayBeTakenBack := len(distinct(at.index)) > 1 && !kind.Stores[0].Private
+			kind.KeepsCopy = mayBeTakenBack && !kind.Transient && disk != nil
+		}
+		*kind.home = home.New(kind.Config, b.logger)
 	}
 	b.state = s
 	return s, nil
 }
 
-// openPlaces opens the distinct places.
-func (b *Buckets) openPlaces(all []place) ([]objstore.Bucket, error) {
-	var out []objstore.Bucket
+// usageMarkers are beginnings of keys that earlier releases write soon after they have begun to use a store.
+var usageMarkers = []string{"__logstore__/compactor/lock/", "__logstore__/placements/", ruler.StatePrefix}
+
+// openPlaces opens the distinct places. It creates no directory but the home, and leaves out those that are missing.
+func (b *Buckets) openPlaces(all []place) (out []home.Store, err error) {
 	for i, p := range distinct(all) {
-		ownDirectory := p.name == "" && !p.where.Shared()
-		if _, err := os.Stat(p.where.Directory); b.OnlyExisting && ownDirectory && err != nil {
-			continue
-		}
-		bucket, err := b.openPlace(p)
+		var bucket objstore.Bucket
+		_, missing := os.Stat(p.where.Root())
 		switch {
-		case err == nil:
-			out = append(out, bucket)
-		case i > 0 && ownDirectory:
-			b.logger.Warn("cannot keep a copy of state in a directory", "directory", p.where.Directory, "err", err)
+		case p.private() && missing != nil && i > 0:
+			continue
+		case p.private() && missing != nil && b.OnlyExisting:
+			bucket, err = b.openDirectory(filepath.Join(b.Scratch, "empty"), true)
+		case p.rules:
+			bucket, err = b.Rules(p.where)
+		case p.name != "":
+			bucket, _, err = b.Get(p.name)
 		default:
+			bucket, err = b.openDirectory(p.where.Root(), true)
+		}
+		if err != nil {
 			return nil, err
 		}
+		out = append(out, home.Store{Bucket: bucket, Private: p.private()})
 	}
 	return out, nil
 }
 
-func (b *Buckets) openPlace(p place) (objstore.Bucket, error) {
-	switch {
-	case p.rules:
-		return b.Rules(p.where)
-	case p.name != "":
-		bucket, _, err := b.Get(p.name)
-		return bucket, err
+// openDirectory opens a directory as a bucket. Unless create is set, it returns nil for a directory that is missing.
+func (b *Buckets) openDirectory(path string, create bool) (objstore.Bucket, error) {
+	if _, err := os.Stat(path); err != nil && !create {
+		return nil, nil
 	}
-	directory, err := objstore.NewFilesystem(objstore.FilesystemConfig{Directory: p.where.Root()})
+	directory, err := objstore.NewFilesystem(objstore.FilesystemConfig{Directory: path})
 	if err != nil {
 		return nil, err
 	}
 	return directory, nil
+}
+
+// defined returns the store that has a name and is defined in storage_config, whether a period uses it or not, or nil.
+func (b *Buckets) defined(name string) objstore.Bucket {
+	for _, alias := range b.cfg.ObjectStoreNames() {
+		if bucket, _, err := b.Get(alias); err == nil && bucket.Name() == name {
+			return bucket
+		}
+	}
+	return nil
 }
 
 // distinct returns the places without those that have the objects of an earlier one.

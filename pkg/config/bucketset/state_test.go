@@ -11,6 +11,7 @@ import (
 
 	"logstore/pkg/config"
 	"logstore/pkg/objstore"
+	"logstore/pkg/objstore/home"
 	"logstore/pkg/objstore/objstoretest"
 )
 
@@ -33,7 +34,7 @@ func TestPlacesOfState(t *testing.T) {
 	)
 	for name, c := range map[string]struct{ text, deletes, index, rules, alerts string }{
 		"a directory":           {periodsIn("filesystem"), "chunks", "chunks", "rules", "rules-temp"},
-		"two names, one bucket": {common + periodsIn("aws", "s3"), "logs", "logs", "logs", "logs"},
+		"two names, one bucket": {common + periodsIn("aws", "s3"), "logs", "logs", "logs rules", "logs rules-temp"},
 		"S3 was added": {
 			aws + periodsIn("filesystem", "s3"), "logs chunks", "logs chunks", "rules logs", "logs rules-temp",
 		},
@@ -43,7 +44,7 @@ func TestPlacesOfState(t *testing.T) {
 		"a bucket for rules": {
 			"ruler: {storage: {type: s3, s3: {bucketnames: own}}}\n" + periodsIn("s3", "gcs") +
 				"storage_config: {aws: {bucketnames: logs}, gcs: {bucket_name: g}}",
-			"g logs", "g logs", "own", "own",
+			"g logs", "g logs", "own g logs rules", "own g logs rules-temp",
 		},
 		"rule files and a store for requests": {
 			aws + periodsIn("filesystem") + "ruler: {storage: {type: local}}\ncompactor: {delete_request_store: s3}",
@@ -86,7 +87,7 @@ func TestRulesOfDirectoriesReachTheBucket(t *testing.T) {
 		b.Open = func(config.ObjectStore) (objstore.Bucket, error) { return bucket, nil }
 		state, err := b.State()
 		require.NoError(t, err)
-		require.NoError(t, state.Rules.Sync(t.Context()))
+		home.Start(t.Context(), home.Cluster{}, state.Rules)
 	}
 	start(1, deleted, both)
 	start(3, both, own)

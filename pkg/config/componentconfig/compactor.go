@@ -42,9 +42,7 @@ func (m *builder) compactor() {
 	if own.SkipIndex.Enabled {
 		m.SkipIndexesAt.PerPass = own.SkipIndex.BuildPerPass
 	}
-	if in.RetentionEnabled && in.DeleteRequestStore != "" {
-		m.deletes(c.Grace + c.Staleness)
-	}
+	m.deletes(c.Grace + c.Staleness)
 }
 
 // resync returns how long lookups cache a listing: the longest interval of the index stores in use.
@@ -67,6 +65,7 @@ func (m *builder) deletes(lookups time.Duration) {
 	// For this time after a request was processed, a member may still return deleted entries: from old listings, and from
 	// chunks that stay in memory after their flush.
 	c.Linger = lookups + m.Ingester.ChunkRetain
-	m.Deletes = &c
+	c.Frozen = !in.RetentionEnabled
+	m.Deletes = c
 	m.check("compactor", c.Validate())
 }

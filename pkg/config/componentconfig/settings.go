@@ -98,7 +98,7 @@ type Settings struct {
 	SavedQueries savedqueries.Config
 
 	Compactor     compactor.Config
-	Deletes       *deletes.Config // nil: off
+	Deletes       deletes.Config
 	SkipIndexesAt SkipIndexesAt
 
 	Ruler        ruler.Config

@@ -22,8 +22,9 @@ Reads the chunks that the index of -config.file names and indexes them under -to
 schema, or in tables of the other index store. The objects are copied if the other
 configuration looks for them elsewhere; those that are there already are not copied again, so that a run that was
 interrupted can be repeated. The old bucket is never changed. Delete requests, the retention in force, saved queries,
-the rule groups of the API and the state of alerts go along. Rule files stay behind, and so do chunks that the index does not
-name, such as those that wait for their removal.
+the rule groups of the API and the state of alerts go along. A repeated run brings only what has changed in them since the
+last run, removals included. Rule files stay behind, and so do chunks that the index does not name, such as those that
+wait for their removal.
 
 Without -write it is a dry run. -verify then compares chunks and entries of each day and tenant by
 reading everything back through both indexes; with -verify and without -write it compares what is there.
@@ -64,7 +65,7 @@ To reindex days in the same bucket, give the new file a period for them with ano
 
 func migrate(ctx context.Context, o *cli.IO, from, to *opened, parallel int, write, verify bool) (*rebuilt, error) {
 	// Requests are read before the index: one that is processed meanwhile is copied as not processed.
-	requests, err := deletesOf(ctx, from)
+	requests, err := requestsOf(ctx, from)
 	if err != nil {
 		return nil, err
 	}
@@ -91,7 +92,7 @@ func migrate(ctx context.Context, o *cli.IO, from, to *opened, parallel int, wri
 	})
 	end()
 	if err == nil {
-		out.DeleteRequests, err = requests.copyTo(ctx, o, to, write)
+		out.DeleteRequests, err = copyRequests(ctx, o, requests, from, to, write)
 	}
 	if err == nil {
 		out.State, err = copyState(ctx, o, from, to, write)

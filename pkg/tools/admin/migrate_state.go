@@ -7,6 +7,8 @@ import (
 	"os"
 	"slices"
 
+	"logstore/pkg/deletes"
+	"logstore/pkg/objstore/home"
 	"logstore/pkg/tools/cli"
 )
 
@@ -21,6 +23,43 @@ var stateNouns = map[string]string{
 	"alerts":        "alert state record",
 }
 
+// requestsOf reads the delete requests of a bucket.
+func requestsOf(ctx context.Context, b *opened) (map[string]home.Item, error) {
+	state, err := b.buckets.State()
+	if err != nil {
+		return nil, err
+	}
+	return state.Deletes.Items(ctx)
+}
+
+// copyRequests copies delete requests to another bucket, and prints a note if some are not processed yet.
+func copyRequests(
+	ctx context.Context, o *cli.IO, requests map[string]home.Item, from, to *opened, write bool,
+) (int, error) {
+	if pending := deletes.OnlyRequests(requests); pending > 0 {
+		o.Notef("%s not carried out yet: the new configuration does it. Do not start the store with the old one any "+
+			"more, or migrate again afterwards", plural(int64(pending), "delete request"))
+	}
+	if !write {
+		return 0, nil
+	}
+	if len(requests) > 0 && from.cfg.Compactor.RetentionEnabled && !to.cfg.Compactor.RetentionEnabled {
+		return 0, fmt.Errorf("%s cannot go along, and deleted lines could come back: the new configuration has no "+
+			"delete requests; set compactor.retention_enabled and compactor.delete_request_store",
+			plural(int64(len(requests)), "delete request"))
+	}
+	source, _ := from.buckets.State() // requestsOf has opened it.
+	target, err := to.buckets.State()
+	if err != nil {
+		return 0, err
+	}
+	copied, err := source.Deletes.Migrate(ctx, requests, target.Deletes, true)
+	if err != nil {
+		return 0, fmt.Errorf("cannot copy delete requests: %w", err)
+	}
+	return copied, nil
+}
+
 // copyState copies all state apart from the delete requests. Without write it only counts.
 func copyState(ctx context.Context, o *cli.IO, from, to *opened, write bool) (copiedState, error) {
 	sources, err := from.buckets.State()
@@ -32,12 +71,21 @@ func copyState(ctx context.Context, o *cli.IO, from, to *opened, write bool) (co
 		return nil, err
 	}
 	copied := copiedState{}
-	for i, source := range sources.Mirrors() {
-		target := targets.Mirrors()[i]
+	for _, pair := range [][2]*home.Home{
+		{sources.Retention, targets.Retention},
+		{sources.SavedQueries, targets.SavedQueries},
+		{sources.Rules, targets.Rules},
+		{sources.Alerts, targets.Alerts},
+	} {
+		source, target := pair[0], pair[1]
 		if source == nil {
 			continue
 		}
-		n, err := source.CopyTo(ctx, target, write)
+		items, err := source.Items(ctx)
+		n := len(items)
+		if err == nil && target != nil {
+			n, err = source.Migrate(ctx, items, target, write)
+		}
 		switch {
 		case err != nil:
 			return copied, fmt.Errorf("cannot copy the state of the store: %w", err)

@@ -222,7 +222,7 @@ func (r *reclaiming) openSource(ctx context.Context) error {
 // processedDeletes makes the destination know its processed delete requests, and returns their number.
 func (r *reclaiming) processedDeletes(ctx context.Context) (parts int, err error) {
 	all, err := deletesOf(ctx, r.to)
-	if err != nil || all.Store == nil {
+	if err != nil {
 		return 0, err
 	}
 	r.to.Deleted = all.Applied

@@ -104,6 +104,7 @@ func (t *target) open(o *cli.IO) (*opened, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cannot make a directory for index files: %w", err)
 	}
+	bs.Scratch = dir
 	b := &fsck.Bucket{Periods: bs.Periods, Index: index, Chunks: chunks, Superseded: compactor.Superseded, Marked: compactor.Marked, Dir: dir}
 	b = b.ListingByTenant(func(bucket string) {
 		o.Notef("%s may not be listed whole: only the tenants that the index or a skip index names are included", bucket)

@@ -49,7 +49,7 @@ func listingsOf(cfg *config.Config, set *componentconfig.Settings, use bucketUse
 	where, _ := cfg.ObjectStore(use.name) // The check of the bucket has reported the error.
 	add(true, "", bucketset.StateListings(cfg, where)...)
 
-	deletes := set.Deletes != nil
+	deletes := !set.Deletes.Frozen
 	for i, indexStore := range componentconfig.IndexStores(cfg) {
 		index := indexStore == use.name
 		last := i == len(set.Periods)-1
