@@ -27,6 +27,7 @@ import (
 	"logstore/pkg/cluster/rpc"
 	"logstore/pkg/cluster/watermark"
 	"logstore/pkg/compactor"
+	"logstore/pkg/compactor/leader"
 	"logstore/pkg/config"
 	"logstore/pkg/config/bucketset"
 	"logstore/pkg/config/componentconfig"
@@ -82,8 +83,8 @@ type App struct {
 	compactor   *compactor.Compactor
 	inventory   *inventory.Keeper
 	discards    discards.Counter
-	notices     *compactor.Watch
-	chunkKeys   *compactor.KeyCheck
+	notices     *leader.Watch
+	chunkKeys   *leader.KeyCheck
 	ring        *ring.Ring
 	rpcServer   *rpc.Server
 	peers       *rpc.Pool
@@ -192,7 +193,7 @@ func (a *App) newIngester() error {
 	if a.set.Store.SkipIndexes.Enabled {
 		deps.SkipIndexes = a.store.SkipIndexes()
 	}
-	a.chunkKeys = compactor.NewKeyCheck(a.notices, a.deletes, a.logger.With("component", "compactor"))
+	a.chunkKeys = leader.NewKeyCheck(a.notices, a.deletes, a.logger.With("component", "compactor"))
 	deps.Keys = a.chunkKeys
 	if a.set.Clustered {
 		deps.IsSecondary = a.isSecondaryReplica

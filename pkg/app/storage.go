@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"logstore/pkg/cache"
-	"logstore/pkg/compactor"
+	"logstore/pkg/compactor/leader"
 	"logstore/pkg/config/bucketset"
 	"logstore/pkg/objstore"
 	"logstore/pkg/shipper"
@@ -38,7 +38,7 @@ func (a *App) newStorage() error {
 		Leads:  a.ownsCompaction,
 		Logger: a.logger.With("component", "compactor"),
 	}
-	a.notices = compactor.NewWatch(&a.set.Compactor, index, a.logger.With("component", "compactor"))
+	a.notices = leader.NewWatch(a.set.Compactor.Leader(), index, a.logger.With("component", "compactor"))
 	index = a.notices.WithoutRevoked(index...)
 	deps := shipper.Deps{
 		Periods: a.periods, Bucket: func(i int) objstore.Bucket { return index[i] }, Uploading: a.writeSkipIndexes, Uploaded: a.notifyIndexChanged,

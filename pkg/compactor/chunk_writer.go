@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"sync"
 
+	"logstore/pkg/compactor/leader"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/model"
@@ -22,10 +23,8 @@ type chunkWriter struct {
 	table string
 	// bucket has the index of the table.
 	bucket objstore.Bucket
-	// notices are those of the pass. A helper has none.
-	notices notices
-	// checkHeld fails when the lease of the pass has ended.
-	checkHeld func() error
+	// term is that of the pass. A helper has none, and relies on the guard of its context.
+	term *leader.Term
 	// workers holds a value for each running worker, encoders and denseEncoders for each one that encodes.
 	workers       chan struct{}
 	encoders      chan struct{}
@@ -43,13 +42,12 @@ type chunkWriter struct {
 	warnOnce sync.Once
 }
 
-func (c *Compactor) newChunkWriter(table string, b objstore.Bucket, ns notices, checkHeld func() error) *chunkWriter {
+func (c *Compactor) newChunkWriter(table string, b objstore.Bucket, term *leader.Term) *chunkWriter {
 	return &chunkWriter{
 		c:             c,
 		table:         table,
 		bucket:        b,
-		notices:       ns,
-		checkHeld:     checkHeld,
+		term:          term,
 		workers:       make(chan struct{}, rewriteWorkers),
 		encoders:      make(chan struct{}, maxEncoders),
 		denseEncoders: make(chan struct{}, maxDenseEncoders),
@@ -134,5 +132,6 @@ func (w *chunkWriter) encode(
 // isKeyTaken reports whether a key is that of a condemned chunk, or of one in which a delete request hides lines.
 func (w *chunkWriter) isKeyTaken(ref model.ChunkRef) bool {
 	key := schema.ContentKey(ref)
-	return w.notices.condemned(key) || w.c.deps.Deletes != nil && w.c.deps.Deletes.WasRewritten(ref.Tenant, key)
+	rewritten := w.c.deps.Deletes != nil && w.c.deps.Deletes.WasRewritten(ref.Tenant, key)
+	return rewritten || (w.term != nil && w.term.Condemned(key))
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"logstore/pkg/compactor/leader"
 	"logstore/pkg/objstore"
 )
 
@@ -19,7 +20,7 @@ var errClock = errors.New("the clock of this machine and that of the object stor
 func (c *Compactor) askClock(ctx context.Context) error {
 	for _, b := range c.buckets() {
 		// The result does not matter: any response has a Date header.
-		_, _ = b.Stat(ctx, probePrefix+"clock")
+		_, _ = b.Stat(ctx, leader.ProbePrefix+"clock")
 	}
 	return c.checkClock()
 }

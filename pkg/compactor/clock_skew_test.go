@@ -30,7 +30,7 @@ func TestClockOff(t *testing.T) {
 		w.deps.Bucket = func(int) objstore.Bucket { return b }
 		w.restart()
 		require.ErrorIs(t, w.comp.RunOnce(t.Context()), errClock)
-		require.ErrorIs(t, w.comp.lock.checkHeld(), errClock)
+		require.ErrorIs(t, w.comp.lock.CheckHeld(), errClock)
 		require.Empty(t, w.keys(lockPrefix))
 		require.Equal(t, want, w.lines("acme"))
 		b.off = time.Minute

@@ -2,18 +2,18 @@ package compactor
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"logstore/internal/diskbudget"
+	"logstore/pkg/compactor/leader"
 	"logstore/pkg/deletes"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/schema"
@@ -93,8 +93,8 @@ type Deps struct {
 // request was processed, so delete requests wait until it responds or is removed from the ring.
 var ErrUnresponsive = errors.New("a member does not answer")
 
-// Compactor runs compaction, retention and delete requests. Only Status, Report, OnBehalfOf and MergeFor may be
-// called concurrently.
+// Compactor runs compaction, retention and delete requests. It keeps the caches and the schedules that outlast a
+// pass. Only Status, Report, OnBehalfOf and MergeFor may be called concurrently.
 type Compactor struct {
 	cfg     Config
 	deps    Deps
@@ -102,17 +102,9 @@ type Compactor struct {
 	logger  *slog.Logger
 	metrics *metrics
 	now     func() time.Time
-	lock    *lock
+	lock    *leader.Lock
 	status  status
 
-	// notices are those that the pass found at its beginning, and revoked are the index files that they revoke.
-	notices notices
-	revoked map[string]bool
-	// announcing holds a value while a job writes the horizon. It guards horizons, the notices of that kind.
-	announcing chan struct{}
-	horizons   notices
-	// recompressed is the size of the chunks that this pass has compressed again.
-	recompressed atomic.Int64
 	// seen caches what earlier passes found in tables, by the tenant of the files.
 	seen map[tableID]map[string]*seenFiles
 	// backlog has the tables that need work.
@@ -127,10 +119,8 @@ type Compactor struct {
 	waits bool
 	// sweepWaits is true while the removal of chunks waits for a member.
 	sweepWaits bool
-	// claims find the other clusters on each bucket. others and claimsErr are the result of the last exchange.
-	claims    []*retention.Claims
-	others    []*retention.Claim
-	claimsErr error
+	// claims find the other clusters on each bucket.
+	claims []*retention.Claims
 	// conflicts are the other clusters that disagree, and conflictsLogged is when the log has last named them.
 	conflicts       []OtherCluster
 	conflictsLogged time.Time
@@ -149,8 +139,6 @@ type Compactor struct {
 	freedUntil int64
 	// lastRetention is when retention was applied last.
 	lastRetention time.Time
-	// oldest is the time of the oldest table change that readers may not see yet.
-	oldest time.Time
 	// next is when a pass is due before the interval has passed; zero if none is.
 	next time.Time
 }
@@ -163,7 +151,6 @@ func New(cfg Config, deps Deps) (*Compactor, error) {
 	c := &Compactor{
 		cfg: cfg, deps: deps, periods: deps.Periods, logger: deps.Logger, metrics: newMetrics(deps.Registerer), now: deps.Now,
 		seen: map[tableID]map[string]*seenFiles{}, carried: map[string]map[tableID]string{},
-		announcing: make(chan struct{}, 1),
 	}
 	if c.now == nil {
 		c.now = time.Now
@@ -175,10 +162,13 @@ func New(cfg Config, deps Deps) (*Compactor, error) {
 	c.arrivals = markArrivals{delay: cfg.chunkDelay(), listings: map[objstore.Bucket]marksListing{}}
 	c.backlog = NewBacklog("index", c.now, deps.Registerer)
 	c.status.metrics = c.metrics
-	c.lock = &lock{
-		bucket: deps.Bucket(len(c.periods) - 1), id: cfg.ID, nonce: rand.Text(), ttl: cfg.LockTTL, settle: min(cfg.LockTTL/4, 5*time.Second),
-		now: c.now, logger: c.logger, clock: c.checkClock,
-	}
+	c.lock = leader.NewLock(cfg.Leader(), leader.Deps{
+		Bucket:     c.home(),
+		CheckClock: c.checkClock,
+		Quarantine: c.quarantine,
+		Logger:     c.logger,
+		Now:        c.now,
+	})
 	self := retention.Claimant{Cluster: cfg.Cluster, Member: cfg.Member, ID: cfg.ID, Directory: cfg.Directory, IsPeer: deps.IsPeer}
 	for _, b := range c.buckets() {
 		c.claims = append(c.claims, retention.NewClaims(b, self))
@@ -224,7 +214,7 @@ func (c *Compactor) Run(ctx context.Context) error {
 			}
 			c.foldLast(last)
 			c.metrics.holdsLock(0)
-			if err := c.lock.release(last); err != nil {
+			if err := c.lock.Release(last); err != nil {
 				c.logger.Warn("cannot release the compactor's lock, the next leader waits until it expires", "err", err)
 			}
 			return nil
@@ -250,10 +240,10 @@ func (c *Compactor) foldLast(ctx context.Context) {
 	if c.deps.Deletes == nil || !c.deps.Deletes.UnmergedEvents(ctx) {
 		return
 	}
-	held, err := c.lock.acquire(ctx)
+	held, err := c.lock.Acquire(ctx)
 	for range 2 {
 		if err == nil && held {
-			err = c.deps.Deletes.MergeEvents(c.lock.guard(ctx), nil, c.lock.checkHeld)
+			err = c.deps.Deletes.MergeEvents(c.lock.Guard(ctx), nil, c.lock.CheckHeld)
 		}
 	}
 	if err != nil {
@@ -280,24 +270,24 @@ func (c *Compactor) RunOnce(ctx context.Context) error {
 	if c.deps.Owner != nil && !c.deps.Owner() {
 		c.follow()
 		c.resignClaim()
-		return c.lock.release(ctx)
+		return c.lock.Release(ctx)
 	}
 	if err := c.askClock(ctx); err != nil {
 		c.metrics.holdsLock(0)
 		c.status.update(func(s *Status) { s.LastError = err.Error() })
 		return err
 	}
-	c.exchangeClaims(ctx)
-	err := c.lead(ctx)
-	if diskbudget.IsFull(err) && c.freeRoomWithoutLock(ctx) {
-		err = c.lead(ctx)
+	others := c.exchangeClaims(ctx)
+	err := c.lead(ctx, others)
+	if diskbudget.IsFull(err) && c.freeRoomWithoutLock(ctx, others) {
+		err = c.lead(ctx, others)
 	}
 	return err
 }
 
 // lead runs one pass if this member gets the lock.
-func (c *Compactor) lead(ctx context.Context) error {
-	held, err := c.lock.acquire(ctx)
+func (c *Compactor) lead(ctx context.Context, others otherClaims) error {
+	held, err := c.lock.Acquire(ctx)
 	if err != nil {
 		c.metrics.holdsLock(0)
 		return err
@@ -307,12 +297,12 @@ func (c *Compactor) lead(ctx context.Context) error {
 		return nil
 	}
 	c.metrics.holdsLock(1)
-	work, stop := c.lock.keep(ctx)
+	work, stop := c.lock.Keep(ctx)
 	began := c.now()
-	err = c.cycle(work)
+	err = c.runPass(work, others)
 	stop()
-	if cause := context.Cause(work); errors.Is(cause, errLost) {
-		err = errors.Join(errLost, err)
+	if cause := context.Cause(work); errors.Is(cause, leader.ErrLost) {
+		err = errors.Join(leader.ErrLost, err)
 	}
 	c.metrics.duration.Set(c.now().Sub(began).Seconds())
 	c.metrics.runs.WithLabelValues(statusOf(err)).Inc()
@@ -348,3 +338,24 @@ func statusOf(err error) string {
 	}
 	return "success"
 }
+
+// wake schedules the next pass for the given time at the latest.
+func (c *Compactor) wake(at time.Time) {
+	if c.next.IsZero() || at.Before(c.next) {
+		c.next = at
+	}
+}
+
+// buckets returns the distinct buckets of index tables.
+func (c *Compactor) buckets() []objstore.Bucket {
+	var out []objstore.Bucket
+	for i := range c.periods {
+		if b := c.deps.Bucket(i); !slices.Contains(out, b) {
+			out = append(out, b)
+		}
+	}
+	return out
+}
+
+// home returns the bucket of the newest period, which has the lock.
+func (c *Compactor) home() objstore.Bucket { return c.deps.Bucket(len(c.periods) - 1) }

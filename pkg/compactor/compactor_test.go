@@ -14,6 +14,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
+	"logstore/pkg/compactor/leader"
 	"logstore/pkg/deletes"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/format/tsdb"
@@ -475,8 +476,8 @@ func TestTwoCompactors(t *testing.T) {
 		require.Greater(t, other.Status().Fence, w.comp.Status().Fence)
 		w.run()
 		require.False(t, w.comp.Status().Owner)
-		require.ErrorIs(t, w.comp.lock.checkHeld(), errLost)
-		require.NoError(t, other.lock.release(t.Context()))
+		require.ErrorIs(t, w.comp.lock.CheckHeld(), leader.ErrLost)
+		require.NoError(t, other.lock.Release(t.Context()))
 		w.run()
 		require.True(t, w.comp.Status().Owner)
 	})

@@ -2,40 +2,19 @@ package compactor
 
 import (
 	"context"
-	"encoding/binary"
-	"slices"
-	"sort"
 
-	"github.com/cespare/xxhash/v2"
-
-	"logstore/internal/backoff"
+	"logstore/pkg/compactor/leader"
 	"logstore/pkg/compactor/marks"
-	"logstore/pkg/deletes"
 	"logstore/pkg/format/schema"
 )
 
-const (
-	// hashSize is the size of a chunk's hash in a notice.
-	hashSize = 8
-	// maxAnnounced is about the greatest number of chunks that are announced at a time. Each member holds their hashes.
-	maxAnnounced = 1 << 20
-)
-
-// condemned reports whether a notice condemns a chunk.
-func (ns notices) condemned(contentKey string) bool {
-	want := xxhash.Sum64String(contentKey)
-	return slices.ContainsFunc(ns, func(n *notice) bool {
-		at := func(i int) uint64 { return binary.LittleEndian.Uint64(n.Chunks[i*hashSize:]) }
-		count := len(n.Chunks) / hashSize
-		i := sort.Search(count, func(i int) bool { return at(i) >= want })
-		return i < count && at(i) == want
-	})
-}
+// maxAnnounced is about the greatest number of chunks that are announced at a time. Each member holds their hashes.
+const maxAnnounced = 1 << 20
 
 // sweep is an object of marks whose chunks are announced.
 type sweep struct {
 	marks  marks.Object
-	notice *notice
+	notice *leader.Notice
 	// err is the error if the marks could not be announced. No chunk may be removed then.
 	err error
 }
@@ -49,31 +28,15 @@ func (s *garbageCollector) announce(ctx context.Context, objects []marks.Object)
 		if count >= maxAnnounced {
 			break
 		}
-		announced := s.c.newNotice(o.Bucket, kindCondemned, o.Key)
+		var announced *leader.Notice
 		proposed, err := s.read(ctx, o)
 		if err == nil {
-			announced.Chunks = deletes.HashChunks(contentKeysOf(proposed.chunks))
-			err = announced.write(ctx)
+			announced, err = s.pass.term.Condemn(ctx, o.Bucket, o.Key, contentKeysOf(proposed.chunks))
 		}
 		sweeps = append(sweeps, sweep{marks: o, notice: announced, err: err})
 		count += len(proposed.chunks)
 	}
-	return sweeps, backoff.Sleep(ctx, 2*s.c.cfg.watchInterval())
-}
-
-// recordAnnounced records the chunks that were rewritten for the parts of one tenant while a notice condemns them. A
-// record that arrives late would otherwise hide lines that were pushed again.
-func (c *Compactor) recordAnnounced(ctx context.Context, parts []deletes.Part, contentKeys, emptied []string) error {
-	hashes := deletes.HashChunks(contentKeys)
-	announced := c.newNotice(c.lock.bucket, kindCondemned, string(hashes))
-	announced.Chunks = hashes
-	if err := announced.write(ctx); err != nil {
-		return err
-	}
-	if err := c.deps.Deletes.RecordRewritten(ctx, parts, contentKeys, emptied); err != nil {
-		return err
-	}
-	return announced.remove(ctx)
+	return sweeps, s.pass.term.AwaitReaders(ctx)
 }
 
 func contentKeysOf(chunks []marks.Mark) []string {
@@ -93,5 +56,5 @@ func (s *garbageCollector) sweep(ctx context.Context, announced sweep) (again bo
 	if again, err = s.object(ctx, announced.marks); err != nil {
 		return again, err
 	}
-	return again, announced.notice.remove(ctx)
+	return again, announced.notice.Remove(ctx)
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"logstore/pkg/compactor/leader"
 	"logstore/pkg/format/compress"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/limits"
@@ -109,6 +110,11 @@ func (c *Config) bounds() retention.Bounds {
 // Policy returns the retention of a member with these settings and limits.
 func (c *Config) Policy(overrides *limits.Overrides) retention.Policy {
 	return retention.NewPolicy(overrides, c.RetentionEnabled, c.bounds())
+}
+
+// Leader returns the settings of the election.
+func (c *Config) Leader() leader.Config {
+	return leader.Config{ID: c.ID, LockTTL: c.LockTTL, Grace: c.Grace}
 }
 
 // SpreadAfter returns the lag from which on other members run merges for the leader.

@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"logstore/pkg/compactor/leader"
 	"logstore/pkg/compactor/marks"
 	"logstore/pkg/format/boltindex"
 	"logstore/pkg/format/schema"
@@ -20,9 +21,6 @@ import (
 
 // This file has what differs between the index stores: the names and the format of compacted files. Index files of
 // either format are converted to rows when they are fetched, and to the format of the period when they are published.
-
-// filePrefix begins the names of compacted files of store boltdb-shipper; no writer's file has this prefix.
-const filePrefix = "compactor"
 
 // mergedMark is in the name of such a file if its small chunks were merged. The names of store tsdb have no room for
 // it: there the last digit of the timestamp marks them. Other timestamps are in whole milliseconds.
@@ -37,10 +35,10 @@ func (t *table) stampOf(f schema.IndexFile) (stamp int64, ok bool) {
 		stamp, ok = tsdb.ParseCompactedName(f.Name)
 		return stamp, ok && f.Tenant != ""
 	}
-	if !strings.HasPrefix(f.Name, filePrefix) {
+	if !strings.HasPrefix(f.Name, leader.FilePrefix) {
 		return 0, false
 	}
-	digits, _, _ := strings.Cut(strings.TrimPrefix(f.Name, filePrefix+"-"), ".")
+	digits, _, _ := strings.Cut(strings.TrimPrefix(f.Name, leader.FilePrefix+"-"), ".")
 	stamp, _ = strconv.ParseInt(digits, 10, 64) // 0 if another program made the name
 	return stamp, true
 }
@@ -60,7 +58,7 @@ func (t *table) isMerged(f schema.IndexFile) bool {
 // table had when it was listed, even if the clock is behind: readers fetch a name once, and a file must not supersede
 // itself.
 func (c *Compactor) newStamp(t *table, merged bool) int64 {
-	stamp := max(c.now().UnixNano(), t.stamp+1, c.revokedStamp(t)+1)
+	stamp := max(c.now().UnixNano(), t.stamp+1, t.revokedStamp()+1)
 	if t.isTSDB() {
 		stamp = (stamp + nanosPerMilli - 1) / nanosPerMilli * nanosPerMilli
 		if merged {
@@ -73,7 +71,7 @@ func (c *Compactor) newStamp(t *table, merged bool) int64 {
 // marshal returns the name and the object of a group's new file. A TSDB file without chunks has no object.
 func (t *table) marshal(out *output, stamp int64, merged bool) (name string, object []byte, err error) {
 	if !t.isTSDB() {
-		name = filePrefix + "-" + strconv.FormatInt(stamp, 10)
+		name = leader.FilePrefix + "-" + strconv.FormatInt(stamp, 10)
 		if merged {
 			name += mergedMark
 		}
@@ -286,4 +284,16 @@ func (s *splitter) finish() error {
 		files = append(files, f)
 	}
 	return boltindex.Merge(s.path, files...)
+}
+
+// revokedStamp returns the latest timestamp in the names of a table's revoked files. A new file must not get the name
+// of a revoked file, even if the clock is behind.
+func (t *table) revokedStamp() (latest int64) {
+	for key := range t.revoked {
+		if f, ok := schema.ParseIndexKey(t.p.TableKey(t.name), key); ok {
+			stamp, _ := t.stampOf(f)
+			latest = max(latest, stamp)
+		}
+	}
+	return latest
 }

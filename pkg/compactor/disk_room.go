@@ -182,14 +182,20 @@ func (c *Compactor) freeRoom(
 
 // freeRoomWithoutLock frees room when the disk is too full for the writes of a pass. No other member can take or renew
 // the lock on that disk either, and any leader would remove the same chunks.
-func (c *Compactor) freeRoomWithoutLock(ctx context.Context) (freed bool) {
-	var err error
-	if c.notices, err = readNotices(ctx, c.buckets(), c.notices); err != nil {
+func (c *Compactor) freeRoomWithoutLock(ctx context.Context, others otherClaims) (freed bool) {
+	// Without a verdict nothing is removed, and the error of the pass is reported.
+	term, err := c.lock.Observe(ctx, c.buckets()...)
+	if err != nil {
 		return false
 	}
-	v, err := c.decide(ctx)
+	p := c.newPass(term)
+	schedule, err := p.advanceSchedule(ctx, others)
 	if err != nil {
-		return false // The error of the pass is reported.
+		return false
+	}
+	v, err := p.decide(ctx, schedule)
+	if err != nil {
+		return false
 	}
 	if urgent := c.urgent(v); urgent != nil {
 		freed, err = c.freeBySize(ctx, urgent)

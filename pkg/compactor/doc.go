@@ -116,7 +116,7 @@
 // chunks for some time after that. These chunks are recorded, and the request still hides lines in them, and only in
 // them (package deletes).
 //
-// Locks: cycles do not overlap, so the state of a cycle needs a lock only where its jobs share it. The mutex of the
+// Locks: passes do not overlap, so the state of a cycle needs a lock only where its jobs share it. The mutex of the
 // lock is an innermost lock; that of the status is taken before it. Neither is held over I/O, nor is the
 // mutex of a Watch.
 package compactor

@@ -35,16 +35,16 @@ type lateBundles struct {
 }
 
 // eraseLate applies all processed requests to the bundles that this leader has not examined, twice in a chunk delay.
-func (c *Compactor) eraseLate(ctx context.Context, tables []*table) error {
-	began := c.now()
-	if began.Sub(c.late.searched) < c.cfg.chunkDelay()/2 {
+func (p *pass) eraseLate(ctx context.Context) error {
+	began := p.now()
+	if began.Sub(p.late.searched) < p.cfg.chunkDelay()/2 {
 		return nil
 	}
 
 	filters := map[string][]*deletes.Filter{}
-	for _, r := range c.deps.Deletes.Requests("") {
+	for _, r := range p.deps.Deletes.Requests("") {
 		if _, ok := filters[r.Tenant]; !ok {
-			filters[r.Tenant] = c.deps.Deletes.Processed(r.Tenant)
+			filters[r.Tenant] = p.deps.Deletes.Processed(r.Tenant)
 		}
 	}
 	maps.DeleteFunc(filters, func(_ string, processed []*deletes.Filter) bool { return len(processed) == 0 })
@@ -52,32 +52,31 @@ func (c *Compactor) eraseLate(ctx context.Context, tables []*table) error {
 		return nil
 	}
 
-	if c.late.clean == nil {
-		c.late.clean = map[string]bool{}
+	if p.late.clean == nil {
+		p.late.clean = map[string]bool{}
 	}
-	if err := c.eraseSkipIndexes(ctx, filters, tables, c.late.clean); err != nil {
+	if err := p.eraseSkipIndexes(ctx, filters, p.late.clean); err != nil {
 		return err
 	}
-	c.late.searched = began
+	p.late.searched = began
 	return nil
 }
 
 // eraseSkipIndexes applies the delete requests of some tenants to all bundles but the clean ones.
-func (c *Compactor) eraseSkipIndexes(
-	ctx context.Context, filters map[string][]*deletes.Filter, tables []*table, clean map[string]bool,
+func (p *pass) eraseSkipIndexes(
+	ctx context.Context, filters map[string][]*deletes.Filter, clean map[string]bool,
 ) error {
 	census := &chunkCensus{
-		c:          c,
+		pass:       p,
 		tenants:    slices.Sorted(maps.Keys(filters)),
-		tables:     tables,
 		referenced: map[int64]chunkSet{},
 	}
-	err := c.deps.Chunks.EraseSkipIndexes(ctx, &skipstore.Erasure{
+	err := p.deps.Chunks.EraseSkipIndexes(ctx, &skipstore.Erasure{
 		Tenants: census.tenants,
 		Overlaps: func(tenant string, first, last int64) bool {
 			return slices.ContainsFunc(filters[tenant], func(f *deletes.Filter) bool { return f.Overlaps(first, last) })
 		},
-		MaxChunkSpan: c.cfg.MaxChunkSpan,
+		MaxChunkSpan: p.cfg.MaxChunkSpan,
 		Gone:         census.gone,
 		Clean:        clean,
 	})
@@ -111,9 +110,8 @@ func (s *chunkSet) hasKey(name schema.ChunkName) bool {
 
 // chunkCensus tells which chunks of some tenants stay in the bucket. It reads tables and marks on first use.
 type chunkCensus struct {
-	c       *Compactor
+	pass    *pass
 	tenants []string
-	tables  []*table
 	// referenced has the chunks of the tables, by day.
 	referenced map[int64]chunkSet
 	marked     chunkSet
@@ -135,7 +133,7 @@ func (s *chunkCensus) gone(ctx context.Context, refs []model.ChunkRef) (map[mode
 
 	if len(unreferenced) > 0 && s.marked == nil {
 		s.marked = chunkSet{}
-		err := marks.Each(ctx, s.c.buckets(), func(_ marks.Object, m marks.Mark) { s.marked.add(m.Name) })
+		err := marks.Each(ctx, s.pass.buckets(), func(_ marks.Object, m marks.Mark) { s.marked.add(m.Name) })
 		if err != nil {
 			return nil, err
 		}
@@ -145,12 +143,12 @@ func (s *chunkCensus) gone(ctx context.Context, refs []model.ChunkRef) (map[mode
 	var mu sync.Mutex
 	gone := map[model.ChunkRef]bool{}
 	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(s.c.cfg.DeleteWorkers)
+	group.SetLimit(s.pass.cfg.DeleteWorkers)
 	for _, ref := range unreferenced {
 		group.Go(func() error {
 			if !s.marked.has(ref) {
-				name := schema.ChunkName{ChunkRef: ref, Layout: s.c.periods.LayoutOf(ref.From)}
-				if _, err := s.c.deps.Chunks.StatChunk(ctx, name); !errors.Is(err, objstore.ErrNotFound) {
+				name := schema.ChunkName{ChunkRef: ref, Layout: s.pass.periods.LayoutOf(ref.From)}
+				if _, err := s.pass.deps.Chunks.StatChunk(ctx, name); !errors.Is(err, objstore.ErrNotFound) {
 					return err
 				}
 			}
@@ -171,11 +169,11 @@ func (s *chunkCensus) referencedOn(ctx context.Context, day int64) (chunkSet, er
 		return set, nil
 	}
 
-	for _, t := range s.tables {
+	for _, t := range s.pass.tables {
 		if t.day != day {
 			continue
 		}
-		if err := s.c.eachReferenced(ctx, t, s.tenants, func(m marks.Mark) { set.add(m.Name) }); err != nil {
+		if err := s.pass.eachReferenced(ctx, t, s.tenants, func(m marks.Mark) { set.add(m.Name) }); err != nil {
 			return nil, err
 		}
 	}

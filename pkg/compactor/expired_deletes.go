@@ -27,13 +27,13 @@ import (
 //
 // Only the marks of chunks outside the index count, and only for an earlier expiry (marks.Dues).
 type replacedChunks struct {
-	c    *Compactor
-	dues *marks.Dues
+	buckets []objstore.Bucket
+	dues    *marks.Dues
 }
 
 func (r *replacedChunks) load(ctx context.Context) (err error) {
 	if r.dues == nil {
-		r.dues, err = marks.ReadDues(ctx, marks.Orphan, r.c.buckets()...)
+		r.dues, err = marks.ReadDues(ctx, marks.Orphan, r.buckets...)
 	}
 	return err
 }
@@ -48,11 +48,11 @@ type rescue struct {
 	removed *removals
 }
 
-func (c *Compactor) newRescue(record marks.Object, gone *replacedChunks) *rescue {
+func (p *pass) newRescue(record marks.Object, gone *replacedChunks) *rescue {
 	// The marks must count as later than the record, even if the delay was lowered meanwhile.
-	due := slices.MaxFunc([]time.Time{c.newDue(), record.Due}, time.Time.Compare)
+	due := slices.MaxFunc([]time.Time{p.newDue(), record.Due}, time.Time.Compare)
 	return &rescue{
-		writer:  c.newChunkWriter(marks.OrphansTable, record.Bucket, c.notices, c.lock.checkHeld),
+		writer:  p.newChunkWriter(marks.OrphansTable, record.Bucket, p.term),
 		gone:    gone,
 		due:     record.Due,
 		removed: newRemovals(record.Bucket, marks.OrphansTable, due),
@@ -123,7 +123,7 @@ func (r *rescue) replace(ctx context.Context, e marks.ExpiredChunk, filters []*d
 		return &substitute{empty: true}, nil
 	}
 	// A frozen leader may yet remove a condemned chunk, so its lines need another key.
-	condemned := r.writer.notices.condemned(schema.ContentKey(e.Name.ChunkRef))
+	condemned := r.writer.term.Condemned(schema.ContentKey(e.Name.ChunkRef))
 	if len(filters) == 0 && !condemned {
 		return nil, nil
 	}
@@ -150,20 +150,20 @@ func (r *rescue) commit(ctx context.Context) error {
 
 // deleteFromExpired applies delete requests, by tenant, to the expired chunks. It returns the requests that have
 // reached all of these chunks, also with an error.
-func (c *Compactor) deleteFromExpired(
+func (p *pass) deleteFromExpired(
 	ctx context.Context, filters map[string][]*deletes.Filter,
 ) (map[string][]*deletes.Filter, error) {
 	if len(filters) == 0 {
 		return nil, nil
 	}
-	records, err := c.listExpired(ctx)
+	records, err := p.listExpired(ctx)
 	if err != nil {
 		return nil, err
 	}
 	var errs []error
-	gone, finished := &replacedChunks{c: c}, maps.Clone(filters)
+	gone, finished := &replacedChunks{buckets: p.buckets()}, maps.Clone(filters)
 	for _, record := range records {
-		r := c.newRescue(record, gone)
+		r := p.newRescue(record, gone)
 		if err := r.deleteFrom(ctx, record, filters); err != nil {
 			return nil, fmt.Errorf("cannot apply delete requests to expired chunks: %w", err)
 		}

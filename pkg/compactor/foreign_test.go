@@ -76,12 +76,3 @@ func TestForeignFiles(t *testing.T) {
 		})
 	})
 }
-
-// TestLockWithoutHolder reads a lock that is valid JSON, but names no holder.
-func TestLockWithoutHolder(t *testing.T) {
-	w := newWorld(t, nil)
-	require.NoError(t, w.bucket.Put(t.Context(), lockKey(1), []byte("{}")))
-	newest, _, err := w.comp.lock.newest(t.Context())
-	require.NoError(t, err)
-	require.EqualError(t, newest.damage, lockKey(1)+": the object is damaged: it names no holder")
-}

@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/internal/testshort"
+	"logstore/pkg/compactor/leader"
 	"logstore/pkg/deletes"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/compress"
@@ -58,7 +59,7 @@ func (f *freezer) begin(ctx context.Context, verb, key string) context.Context {
 	f.mu.Lock()
 	if !closed(f.thawed) {
 		f.requests = append(f.requests, request)
-	} else if (verb == "put" || verb == "delete") && !strings.HasPrefix(key, probePrefix) {
+	} else if (verb == "put" || verb == "delete") && !strings.HasPrefix(key, leader.ProbePrefix) {
 		f.late = append(f.late, request)
 	}
 	if !closed(f.frozen) && f.at(request) {
@@ -133,8 +134,8 @@ func (w *world) member(id string, b objstore.Bucket) *Compactor {
 }
 
 // watch starts a watch of the world's bucket, which runs until the end of the test.
-func (w *world) watch() *Watch {
-	watch := NewWatch(&w.cfg, []objstore.Bucket{w.bucket}, slog.New(slog.DiscardHandler))
+func (w *world) watch() *leader.Watch {
+	watch := leader.NewWatch(w.cfg.Leader(), []objstore.Bucket{w.bucket}, slog.New(slog.DiscardHandler))
 	go func() { _ = watch.Run(w.t.Context()) }()
 	synctest.Wait()
 	return watch
@@ -160,7 +161,7 @@ func (w *world) textsIn(b objstore.Bucket, requests *deletes.Store) []string {
 }
 
 // pushAgain stores an entry as the ingester does, which avoids the keys of condemned and of rewritten chunks.
-func (w *world) pushAgain(watch *Watch, name string, e model.Entry) {
+func (w *world) pushAgain(watch *leader.Watch, name string, e model.Entry) {
 	require.NoError(w.t, w.deletes.Refresh(w.t.Context()))
 	b := chunk.NewBuilder(chunk.Version4)
 	require.NoError(w.t, b.Append(e.Timestamp, []byte(e.Line), nil))
@@ -240,14 +241,14 @@ func freezeAt(t *testing.T, index string, n int, early bool) []string {
 
 	count := 0
 	f := newFreezer(w.bucket, func(string) bool { count++; return count-1 == n })
-	leader, ended := w.member("leader", f), make(chan struct{})
+	former, ended := w.member("leader", f), make(chan struct{})
 	go func() {
 		defer close(ended)
-		for leader.RunOnce(t.Context()) == nil && !closed(f.frozen) && !leader.next.IsZero() {
+		for former.RunOnce(t.Context()) == nil && !closed(f.frozen) && !former.next.IsZero() {
 			select {
 			case <-f.frozen:
 				return
-			case <-time.After(max(time.Until(leader.next), time.Second)):
+			case <-time.After(max(time.Until(former.next), time.Second)):
 			}
 		}
 	}()

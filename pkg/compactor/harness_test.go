@@ -47,6 +47,8 @@ type world struct {
 
 // The prefixes of keys in FORMAT.md.
 const (
+	lockPrefix     = "__logstore__/compactor/lock/"
+	noticePrefix   = "__logstore__/compactor/notices/"
 	allMarksPrefix = "__logstore__/compactor/marks"
 	marksPrefix    = allMarksPrefix + "/"
 	recordPrefix   = allMarksPrefix + "-expired/"

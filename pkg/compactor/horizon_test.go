@@ -1,7 +1,6 @@
 package compactor
 
 import (
-	"log/slog"
 	"math"
 	"testing"
 	"testing/synctest"
@@ -9,9 +8,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"logstore/pkg/compactor/leader"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/limits"
-	"logstore/pkg/objstore"
 )
 
 // TestHorizonOfSize removes a day by size. A member that is not the leader knows that before its lookups lack the day,
@@ -57,20 +56,6 @@ func TestHorizonOfTenant(t *testing.T) {
 	})
 }
 
-// TestHorizonUnknown has a member that has not read the notices yet, and one that has not done so for a long time.
-func TestHorizonUnknown(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, nil)
-		watch := NewWatch(&w.cfg, []objstore.Bucket{w.bucket}, slog.New(slog.DiscardHandler))
-		require.EqualValues(t, math.MaxInt64, watch.Horizon("acme"))
-		_, err := watch.read(t.Context())
-		require.NoError(t, err)
-		require.EqualValues(t, math.MinInt64, watch.Horizon("acme"))
-		time.Sleep(w.cfg.Grace)
-		require.EqualValues(t, math.MaxInt64, watch.Horizon("acme"))
-	})
-}
-
 // TestLateRetention has a leader that freezes while it notes a mistaken retention. The mistake is mended, and made
 // again much later. The late write does not let the second mistake take effect at once.
 func TestLateRetention(t *testing.T) {
@@ -80,19 +65,19 @@ func TestLateRetention(t *testing.T) {
 		})
 		w.fill("acme", "a", time.Now().Add(-5*24*time.Hour), 1)
 		w.settle()
-		require.NoError(t, w.comp.lock.release(t.Context()))
+		require.NoError(t, w.comp.lock.Release(t.Context()))
 		short := limits.DefaultLimits()
 		short.RetentionPeriod = 24 * time.Hour
 		require.NoError(t, w.limits.Set("acme", short))
 		f := newFreezer(w.bucket, func(request string) bool { return request == "put "+retentionKey })
-		leader, ended := w.member("leader", f), make(chan error)
-		go func() { ended <- leader.RunOnce(t.Context()) }()
+		former, ended := w.member("leader", f), make(chan error)
+		go func() { ended <- former.RunOnce(t.Context()) }()
 		<-f.frozen
 		require.NoError(t, w.limits.Set("acme", limits.DefaultLimits()))
 		time.Sleep(2 * time.Hour)
 		w.run()
 		close(f.thawed)
-		require.ErrorIs(t, <-ended, errLost)
+		require.ErrorIs(t, <-ended, leader.ErrLost)
 		require.NoError(t, w.limits.Set("acme", short))
 		w.run()
 		require.Empty(t, w.keys(marksPrefix))

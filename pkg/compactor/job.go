@@ -3,18 +3,15 @@ package compactor
 import (
 	"context"
 	"errors"
-	"sync"
 
+	"logstore/pkg/compactor/leader"
 	"logstore/pkg/objstore"
 )
 
 // tableJob is the work on one table in a pass.
 type tableJob struct {
-	c     *Compactor
-	t     *table
-	rules *ruleset
-	// mu guards what the jobs of a pass share: the compactor's seen and carried.
-	mu *sync.Mutex
+	*pass
+	t *table
 	// compact is set if the table may be compacted in this pass.
 	compact bool
 	// damaged are the manifests of the table that cannot be read: the table is rewritten.
@@ -26,12 +23,13 @@ type tableJob struct {
 }
 
 // run lists the table and does the work that it needs.
-func (j *tableJob) run(ctx context.Context, ms manifests) (err error) {
+func (j *tableJob) run(ctx context.Context) (err error) {
+	ms := j.manifests[j.t.bucket]
 	if err := j.t.list(ctx, ms); err != nil {
 		return err
 	}
 	for _, key := range j.t.late {
-		if err := j.c.removeLate(ctx, j.t.bucket, key); err != nil {
+		if err := j.term.RemoveLate(ctx, j.t.bucket, key); err != nil {
 			return err
 		}
 	}
@@ -55,8 +53,8 @@ func (j *tableJob) run(ctx context.Context, ms manifests) (err error) {
 		j.carry(&unreadChunks{})
 		return nil
 	}
-	began := j.c.now()
-	o, err := j.c.open(ctx, j.t, n.tenants, j.restored...)
+	began := j.now()
+	o, err := j.open(ctx, j.t, n.tenants, j.restored...)
 	if errors.Is(err, objstore.ErrNotFound) {
 		return nil // A file was removed concurrently: the next pass lists the table again.
 	}
@@ -65,10 +63,10 @@ func (j *tableJob) run(ctx context.Context, ms manifests) (err error) {
 	}
 	defer o.close()
 	if n.expire || n.requests {
-		defer func() { j.c.metrics.markSeconds.WithLabelValues(statusOf(err)).Observe(j.c.now().Sub(began).Seconds()) }()
+		defer func() { j.metrics.markSeconds.WithLabelValues(statusOf(err)).Observe(j.now().Sub(began).Seconds()) }()
 	}
-	j.c.metrics.bytesFetched.Add(float64(o.bytes))
-	writer := j.c.newChunkWriter(o.name, o.bucket, j.c.notices, j.c.lock.checkHeld)
+	j.metrics.bytesFetched.Add(float64(o.bytes))
+	writer := j.newChunkWriter(o.name, o.bucket, j.term)
 	if err := writer.copyChunks(ctx, o.moved); err != nil {
 		return err
 	}
@@ -86,17 +84,17 @@ func (j *tableJob) run(ctx context.Context, ms manifests) (err error) {
 		return err
 	}
 	if j.published = len(outputs) > 0; j.published {
-		j.c.logTable(o, outputs, plans, began)
-		j.c.metrics.tables.WithLabelValues("written").Inc()
+		j.logTable(o, outputs, plans, began)
+		j.metrics.tables.WithLabelValues("written").Inc()
 	} else {
-		j.c.metrics.tables.WithLabelValues("unchanged").Inc()
+		j.metrics.tables.WithLabelValues("unchanged").Inc()
 	}
 	j.noteSeen(o.groups, plans, merged)
 	if len(plans) > 0 || len(o.groups) == 0 {
 		j.carry(&writer.unread)
 	}
-	if (n.compact || n.merge) && len(outputs) > 0 && j.c.deps.Compacted != nil {
-		j.c.deps.Compacted(j.t.day)
+	if (n.compact || n.merge) && len(outputs) > 0 && j.deps.Compacted != nil {
+		j.deps.Compacted(j.t.day)
 	}
 	return errors.Join(withdrawMarks(ctx, o.bucket, append(writer.marksKeys, o.helpersMarks...)), writer.unread.err)
 }
@@ -107,10 +105,10 @@ func (j *tableJob) plan(ctx context.Context, o *openTable, writer *chunkWriter, 
 	if !n.expire && !n.requests && !n.merge && !n.again {
 		return plans, nil
 	}
-	merges := j.c.newMergeQueue(ctx, o, writer)
+	merges := j.newMergeQueue(ctx, o, writer)
 	var err error
 	for _, u := range o.groups {
-		if plans[u], err = newPlan(ctx, merges, u, j.rules, n); err != nil {
+		if plans[u], err = newPlan(ctx, merges, u, j.pass, n); err != nil {
 			break
 		}
 	}
@@ -132,7 +130,7 @@ func (j *tableJob) write(ctx context.Context, o *openTable, plans map[*compactio
 	for u, p := range plans {
 		dirt = dirt || (u.dirty && p.changes())
 	}
-	removed := newRemovals(o.bucket, o.name, j.c.newDue())
+	removed := newRemovals(o.bucket, o.name, j.newDue())
 	var outputs []*output
 	for i, u := range o.groups {
 		if err := ctx.Err(); err != nil {
@@ -143,7 +141,7 @@ func (j *tableJob) write(ctx context.Context, o *openTable, plans map[*compactio
 		if !(u.dirty && dirt) && !(p != nil && p.changes()) && !n.merge {
 			continue
 		}
-		out, err := j.c.writeGroup(o, u, p, i, removed)
+		out, err := j.writeGroup(o, u, p, i, removed)
 		if err != nil {
 			return nil, err
 		}
@@ -155,14 +153,14 @@ func (j *tableJob) write(ctx context.Context, o *openTable, plans map[*compactio
 	for _, m := range o.moved {
 		removed.replaced.Add(m)
 	}
-	expired := &horizon{}
+	expired := &leader.Horizon{}
 	for _, p := range plans {
-		expired.raise(&p.horizon)
+		expired.Raise(&p.horizon)
 	}
-	if err := j.c.announceHorizon(ctx, expired); err != nil {
+	if err := j.term.AnnounceHorizon(ctx, expired); err != nil {
 		return nil, err
 	}
-	if err := j.c.publish(ctx, o, outputs, merged, removed, j.damaged); err != nil {
+	if err := j.publish(ctx, o, outputs, merged, removed, j.damaged); err != nil {
 		return nil, err
 	}
 	return outputs, nil
@@ -172,10 +170,10 @@ func (j *tableJob) write(ctx context.Context, o *openTable, plans map[*compactio
 func (j *tableJob) carry(unread *unreadChunks) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	for _, filters := range j.rules.filters {
+	for _, filters := range j.filters {
 		for _, f := range filters {
-			if j.c.concerns(f, j.t.day) && !unread.holdsUp(f) {
-				j.c.carried[f.Part.Name()][tableID{j.t.period, j.t.day}] = j.t.state()
+			if j.concerns(f, j.t.day) && !unread.holdsUp(f) {
+				j.carried[f.Part.Name()][tableID{j.t.period, j.t.day}] = j.t.state()
 			}
 		}
 	}

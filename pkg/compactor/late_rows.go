@@ -25,18 +25,18 @@ func (c *Config) ReuseFor() time.Duration { return c.chunkDelay() / 4 }
 //
 // A store above its size limit asks for the rows too, but does not wait for a member that fails: a full disk would be
 // worse. findSwept removes the rows that such a member uploads later.
-func (c *Compactor) maySweep(ctx context.Context, rules *ruleset) bool {
-	if c.deps.UploadIndexes == nil {
+func (p *pass) maySweep(ctx context.Context) bool {
+	if p.deps.UploadIndexes == nil {
 		return true
 	}
-	err := c.deps.UploadIndexes(ctx, c.cfg.chunkDelay()/2)
-	if rules.sizeCutoff() != retention.Never {
+	err := p.deps.UploadIndexes(ctx, p.cfg.chunkDelay()/2)
+	if p.sizeCutoff() != retention.Never {
 		err = nil
 	}
-	if err != nil && !c.sweepWaits && ctx.Err() == nil {
-		c.logger.Warn("peer has index files to upload, delaying the removal of chunks", "err", err)
+	if err != nil && !p.sweepWaits && ctx.Err() == nil {
+		p.logger.Warn("peer has index files to upload, delaying the removal of chunks", "err", err)
 	}
-	c.sweepWaits = err != nil
+	p.sweepWaits = err != nil
 	return err == nil
 }
 
@@ -44,13 +44,13 @@ func (c *Compactor) maySweep(ctx context.Context, rules *ruleset) bool {
 // days that retention by size has removed, and asks for each chunk, because lines may have been pushed anew for such a
 // day. A chunk is stored before its row, so a chunk that is missing here is not on its way.
 func (p *plan) findSwept(ctx context.Context) error {
-	if !p.rules.mayHaveSwept(p.o.table) {
+	if !p.pass.mayHaveSwept(p.o.table) {
 		return nil
 	}
 	return p.eachChunk(func(id streamID, key []byte, name schema.ChunkName) error {
-		c := p.rules.c
+		c := p.pass
 		onDisk := c.deps.Chunks.InDirectory(c.periods.At(name.From))
-		if !onDisk || name.Through >= p.rules.sizeHorizon || p.cutoff(id).Expires(name) {
+		if !onDisk || name.Through >= p.pass.sizeHorizon || p.cutoff(id).Expires(name) {
 			return nil
 		}
 		_, err := c.deps.Chunks.StatChunk(ctx, name)

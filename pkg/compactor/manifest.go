@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"logstore/internal/foreign"
+	"logstore/pkg/compactor/leader"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
 )
@@ -186,11 +187,10 @@ func Superseded(ctx context.Context, b objstore.Bucket) (map[string]bool, error)
 	if err != nil {
 		return nil, err
 	}
-	ns, err := readNotices(ctx, []objstore.Bucket{b}, nil)
+	gone, err := leader.Revoked(ctx, b)
 	if err != nil {
 		return nil, err
 	}
-	gone := ns.revoked()
 	for _, m := range ms {
 		if isDamaged(m.unread) {
 			return nil, fmt.Errorf("cannot tell which index files of table %s count: start the store, and its next compaction repairs that: %w", m.Table, m.unread)
@@ -208,14 +208,14 @@ func Superseded(ctx context.Context, b objstore.Bucket) (map[string]bool, error)
 // removeSuperseded removes the files that are due, and later, when no reader can have them in a listing any more, their
 // manifests. It returns the remaining manifests. The files are removed only if those that replace them exist: a bucket
 // that was restored from a backup may lack them.
-func (c *Compactor) removeSuperseded(ctx context.Context, b objstore.Bucket, all manifests) (manifests, error) {
+func (p *pass) removeSuperseded(ctx context.Context, b objstore.Bucket, all manifests) (manifests, error) {
 	var left manifests
 	var errs []error
 	for _, m := range all {
 		done := false
-		if m.unread == nil && (c.isRevoked(m) || !left.holdBack(m) && !m.next(c.cfg.Staleness).After(c.now())) {
+		if m.unread == nil && (p.isRevoked(m) || !left.holdBack(m) && !m.next(p.cfg.Staleness).After(p.now())) {
 			var err error
-			done, err = c.apply(ctx, b, m, all)
+			done, err = p.apply(ctx, b, m, all)
 			errs = append(errs, err) // A failure does not stop the others.
 		}
 		if !done {
@@ -227,18 +227,18 @@ func (c *Compactor) removeSuperseded(ctx context.Context, b objstore.Bucket, all
 
 // apply removes the superseded files of a manifest that is due, or the manifest. It reports whether the manifest was
 // removed.
-func (c *Compactor) apply(ctx context.Context, b objstore.Bucket, m *manifest, all manifests) (gone bool, err error) {
-	if err := errors.Join(ctx.Err(), c.lock.checkHeld()); err != nil {
+func (p *pass) apply(ctx context.Context, b objstore.Bucket, m *manifest, all manifests) (gone bool, err error) {
+	if err := errors.Join(ctx.Err(), p.term.CheckHeld()); err != nil {
 		return false, err
 	}
-	remove := m.Removed > 0 || c.isRevoked(m)
+	remove := m.Removed > 0 || p.isRevoked(m)
 	if !remove {
-		missing, err := c.missing(ctx, b, m, all)
+		missing, err := p.missing(ctx, b, m, all)
 		if err != nil {
 			return false, err
 		}
 		if missing != "" {
-			c.logger.Error("compacted index file missing, merging its sources again", "key", missing, "table", m.Table)
+			p.logger.Error("compacted index file missing, merging its sources again", "key", missing, "table", m.Table)
 			remove = true
 		}
 	}
@@ -248,10 +248,10 @@ func (c *Compactor) apply(ctx context.Context, b objstore.Bucket, m *manifest, a
 		}
 		return true, nil
 	}
-	if err := c.removeFiles(ctx, b, m); err != nil {
+	if err := p.removeFiles(ctx, b, m); err != nil {
 		return false, err
 	}
-	m.Removed = c.now().UnixMilli()
+	m.Removed = p.now().UnixMilli()
 	return false, m.write(ctx, b)
 }
 
@@ -270,52 +270,48 @@ func (c *Compactor) leave(ctx context.Context) error {
 				files++
 			}
 		}
-		ns, err := readNotices(ctx, []objstore.Bucket{b}, nil)
+		term, err := c.lock.Observe(ctx, b)
 		if err != nil {
 			return err
 		}
-		if files+len(ns.of(kindRevoked)) == 0 {
+		if files+len(term.Revoked) == 0 {
 			continue
 		}
-		if held, err := c.lock.acquire(ctx); err != nil || !held {
-			return errors.Join(err, errLost)
+		if held, err := c.lock.Acquire(ctx); err != nil || !held {
+			return errors.Join(err, leader.ErrLost)
 		}
-		work := c.lock.guard(ctx)
-		c.revoked = ns.revoked()
-		_, err = c.removeSuperseded(work, b, all)
-		for _, n := range ns.of(kindRevoked) {
-			err = errors.Join(err, c.removeListed(work, n))
-		}
-		if err != nil {
+		work := c.lock.Guard(ctx)
+		_, err = c.newPass(term).removeSuperseded(work, b, all)
+		if err := errors.Join(err, term.RemoveRevoked(work)); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (c *Compactor) removeFiles(ctx context.Context, b objstore.Bucket, m *manifest) error {
-	err := eachKey(ctx, m.Superseded, func(ctx context.Context, key string) error {
-		if err := c.lock.checkHeld(); err != nil {
+func (p *pass) removeFiles(ctx context.Context, b objstore.Bucket, m *manifest) error {
+	err := objstore.EachKey(ctx, m.Superseded, func(ctx context.Context, key string) error {
+		if err := p.term.CheckHeld(); err != nil {
 			return err
 		}
 		if err := b.Delete(ctx, key); err != nil {
 			return fmt.Errorf("cannot remove a superseded index file: %w", err)
 		}
-		c.metrics.filesRemoved.Inc()
+		p.metrics.filesRemoved.Inc()
 		return pointFileRemoved.Hit()
 	})
 	if err != nil {
 		return err
 	}
-	c.logger.Info("superseded index files deleted", "table", m.Table, "files", len(m.Superseded),
-		"after", time.Duration(c.now().UnixMilli()-m.Created)*time.Millisecond)
+	p.logger.Info("superseded index files deleted", "table", m.Table, "files", len(m.Superseded),
+		"after", time.Duration(p.now().UnixMilli()-m.Created)*time.Millisecond)
 	return nil
 }
 
 // missing returns a published file of the manifest whose rows are not in the bucket. A file that a later manifest
 // supersedes may be gone, unless that manifest lacks a file, too.
 func (c *Compactor) missing(ctx context.Context, b objstore.Bucket, m *manifest, all manifests) (string, error) {
-	gone, err := absent(ctx, b, m.Published)
+	gone, err := objstore.Absent(ctx, b, m.Published)
 	if err != nil {
 		return "", err
 	}
@@ -337,19 +333,25 @@ func (c *Compactor) missing(ctx context.Context, b objstore.Bucket, m *manifest,
 }
 
 // repairManifests quarantines the damaged manifests whose tables were rewritten or do not exist.
-func (c *Compactor) repairManifests(ctx context.Context, all bucketManifests, tables []*table) error {
+func (p *pass) repairManifests(ctx context.Context) error {
 	var errs []error
-	for b, ms := range all {
+	for b, ms := range p.manifests {
 		for _, m := range ms {
-			there := slices.ContainsFunc(tables, func(t *table) bool { return t.bucket == b && m.concerns(t.p, t.name) })
+			there := slices.ContainsFunc(p.tables, func(t *table) bool { return t.bucket == b && m.concerns(t.p, t.name) })
 			switch {
 			case m.unread == nil:
 			case !isDamaged(m.unread):
 				errs = append(errs, m.unread)
 			case m.repaired || !there:
-				errs = append(errs, c.quarantine(ctx, b, m.key, m.unread))
+				errs = append(errs, p.quarantine(ctx, b, m.key, m.unread))
 			}
 		}
 	}
 	return errors.Join(errs...)
+}
+
+// isRevoked reports whether a manifest publishes a revoked file. That takes two leaders at the same time, such as two
+// processes with one ID. The manifest is void then, and the files that it supersedes still count.
+func (p *pass) isRevoked(m *manifest) bool {
+	return slices.ContainsFunc(m.Published, func(key string) bool { return p.term.Revoked[key] })
 }

@@ -27,6 +27,7 @@ type MergeHelper = Helper[MergeTask, MergeResult]
 // mergeQueue turns the streams of all plans of a table into tasks, and runs these in the background: in this process,
 // and on helpers when the leader is behind. One goroutine calls add and finish.
 type mergeQueue struct {
+	pass    *pass
 	writer  *chunkWriter
 	o       *openTable
 	workers *Workers[mergeJob, MergeResult]
@@ -57,21 +58,21 @@ type replacement struct {
 	sources []string
 }
 
-func (c *Compactor) newMergeQueue(ctx context.Context, o *openTable, writer *chunkWriter) *mergeQueue {
-	q := &mergeQueue{writer: writer, o: o, next: &mergeJob{}}
+func (p *pass) newMergeQueue(ctx context.Context, o *openTable, writer *chunkWriter) *mergeQueue {
+	q := &mergeQueue{pass: p, writer: writer, o: o, next: &mergeJob{}}
 	q.ctx, q.cancel = context.WithCancelCause(ctx)
 	cfg := WorkersConfig[mergeJob, MergeResult]{
 		Local: func(ctx context.Context, job *mergeJob) (MergeResult, error) {
-			m := &merger{chunkWriter: writer, spent: &c.recompressed, budget: c.cfg.RecompressBytes}
+			m := &merger{chunkWriter: writer, spent: &p.recompressed, budget: p.cfg.RecompressBytes}
 			return m.run(ctx, &job.task)
 		},
 		LocalTasks: localMerges,
-		Behind:     func() bool { return c.backlog.Lag() >= c.cfg.SpreadAfter() },
-		Delegated:  c.metrics.delegated,
-		Logger:     c.logger,
+		Behind:     func() bool { return p.backlog.Lag() >= p.cfg.SpreadAfter() },
+		Delegated:  p.metrics.delegated,
+		Logger:     p.logger,
 	}
-	if c.deps.Helpers != nil {
-		for _, h := range c.deps.Helpers() {
+	if p.deps.Helpers != nil {
+		for _, h := range p.deps.Helpers() {
 			merge := func(ctx context.Context, job *mergeJob) (MergeResult, error) { return q.delegate(ctx, h, job) }
 			cfg.Helpers = append(cfg.Helpers, Helper[mergeJob, MergeResult]{Name: h.Name, Merge: merge})
 		}
@@ -97,9 +98,10 @@ func (q *mergeQueue) add(p *plan, id streamID, chunks []schema.ChunkName) error 
 
 // start starts the task that was being filled.
 func (q *mergeQueue) start() {
-	job, helper, c := q.next, q.workers.Acquire(), q.writer.c
+	job, helper := q.next, q.workers.Acquire()
 	q.next, q.chunks = &mergeJob{}, 0
-	job.task.Table, job.task.Budget = q.o.name, min(c.cfg.RecompressBytes-c.recompressed.Load(), maxHelperBudget)
+	job.task.Table = q.o.name
+	job.task.Budget = min(q.pass.cfg.RecompressBytes-q.pass.recompressed.Load(), maxHelperBudget)
 	q.running.Go(func() {
 		result, err := q.workers.Run(q.ctx, helper, job)
 		done, invalid := job.replacements(&result)
@@ -138,7 +140,7 @@ func (q *mergeQueue) delegate(ctx context.Context, helper MergeHelper, job *merg
 	q.o.mu.Lock()
 	defer q.o.mu.Unlock()
 	q.o.helpersMarks = append(q.o.helpersMarks, result.Marks...)
-	q.writer.c.recompressed.Add(result.Spent)
+	q.pass.recompressed.Add(result.Spent)
 	return result, nil
 }
 

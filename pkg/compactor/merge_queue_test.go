@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil"
 	"github.com/stretchr/testify/require"
 
+	"logstore/pkg/compactor/leader"
 	"logstore/pkg/format/compress"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/limits"
@@ -143,7 +144,7 @@ func TestHelperOfAnEndedLease(t *testing.T) {
 		w.run()
 		time.Sleep(w.cfg.LockTTL)
 		before := w.chunkKeys()
-		require.Contains(t, merge(t.Context(), late).Failure, errLost.Error())
+		require.Contains(t, merge(t.Context(), late).Failure, leader.ErrLost.Error())
 		require.Equal(t, before, w.chunkKeys())
 	})
 }

@@ -36,12 +36,12 @@ type seenFiles struct {
 
 // needs returns the work that the table needs. The caller holds j.mu.
 func (j *tableJob) needs() need {
-	c, t := j.c, j.t
+	t := j.t
 	id := tableID{t.period, t.day}
 	n := need{again: len(j.damaged) > 0, tenants: map[string]bool{}}
-	for _, filters := range j.rules.filters {
+	for _, filters := range j.filters {
 		for _, f := range filters {
-			if c.concerns(f, t.day) && c.carried[f.Part.Name()][id] != t.state() {
+			if j.concerns(f, t.day) && j.carried[f.Part.Name()][id] != t.state() {
 				n.requests = true
 			}
 		}
@@ -51,16 +51,16 @@ func (j *tableJob) needs() need {
 		// Only a plan applies the delete requests that are due to the restored rows.
 		n.compact, n.expire, n.tenants[""] = true, true, true
 	}
-	now := j.rules.now.UnixMilli()
-	mayExpire := j.rules.mayExpire(t)
-	old := c.cfg.MergesDay(t.day, j.rules.now)
+	now := j.began.UnixMilli()
+	mayExpire := j.mayExpire(t)
+	old := j.cfg.MergesDay(t.day, j.began)
 	for tenant, files := range t.byTenant() {
-		seen := c.seen[id][tenant]
+		seen := j.seen[id][tenant]
 		same := seen != nil && seen.state == stateOf(files) && !n.again
 		compact := j.compact && (len(files) > 1 || !t.isCompacted(files[0]))
-		expire := mayExpire && (!same || seen.rules != j.rules.fingerprint(seen.tenants) || now >= seen.nextExpiry)
+		expire := mayExpire && (!same || seen.rules != j.fingerprint(seen.tenants) || now >= seen.nextExpiry)
 		merge := j.compact && old && !t.allMerged(files) && (!same || !seen.merged)
-		requests := n.requests && (tenant == "" || len(j.rules.filtersOn(tenant, t.day)) > 0)
+		requests := n.requests && (tenant == "" || len(j.filtersOn(tenant, t.day)) > 0)
 		if compact || expire || merge || requests || n.again {
 			n.tenants[tenant] = true
 		}
@@ -76,7 +76,7 @@ func (j *tableJob) noteSeen(groups []*compactionGroup, plans map[*compactionGrou
 	id, files := tableID{j.t.period, j.t.day}, j.t.byTenant()
 	all := map[string]*seenFiles{}
 	for tenant := range files {
-		all[tenant] = j.c.seen[id][tenant]
+		all[tenant] = j.seen[id][tenant]
 	}
 	for _, u := range groups {
 		seen := &seenFiles{state: stateOf(files[u.tenant]), nextExpiry: maxMilli, merged: merged}
@@ -93,9 +93,9 @@ func (j *tableJob) noteSeen(groups []*compactionGroup, plans map[*compactionGrou
 		slices.Sort(seen.tenants)
 		seen.tenants = slices.Compact(seen.tenants)
 		if len(plans) > 0 {
-			seen.rules = j.rules.fingerprint(seen.tenants)
+			seen.rules = j.fingerprint(seen.tenants)
 		}
 		all[u.tenant] = seen
 	}
-	j.c.seen[id] = all
+	j.seen[id] = all
 }

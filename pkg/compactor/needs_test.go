@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
+	"logstore/pkg/compactor/leader"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/limits"
 	"logstore/pkg/objstore"
@@ -103,12 +104,12 @@ func TestWritesOnBehalfOfTheLeader(t *testing.T) {
 		w.restart()
 		write := func(fence uint64) error { return w.bucket.Put(w.comp.OnBehalfOf(t.Context(), fence), "key", nil) }
 		require.NoError(t, write(fence))
-		require.ErrorIs(t, write(fence+1), errLost)
+		require.ErrorIs(t, write(fence+1), leader.ErrLost)
 		time.Sleep(w.cfg.LockTTL)
-		require.ErrorIs(t, write(fence), errLost, "the lease has ended")
+		require.ErrorIs(t, write(fence), leader.ErrLost, "the lease has ended")
 		time.Sleep(w.cfg.LockTTL)
 		w.run()
-		require.ErrorIs(t, write(fence), errLost, "there is a successor")
+		require.ErrorIs(t, write(fence), leader.ErrLost, "there is a successor")
 		require.NoError(t, write(fence+1))
 	})
 }

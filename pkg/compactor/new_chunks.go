@@ -6,6 +6,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"logstore/pkg/compactor/leader"
 	"logstore/pkg/compactor/marks"
 	"logstore/pkg/objstore"
 )
@@ -95,8 +96,10 @@ func (w *chunkWriter) writeMarked(ctx context.Context, chunks []marks.Mark, writ
 			if err := groupCtx.Err(); err != nil {
 				return err
 			}
-			if err := w.checkHeld(); err != nil {
-				return err
+			if w.term != nil {
+				if err := w.term.CheckHeld(); err != nil {
+					return err
+				}
 			}
 			return write(groupCtx, i)
 		})
@@ -106,7 +109,7 @@ func (w *chunkWriter) writeMarked(ctx context.Context, chunks []marks.Mark, writ
 
 // withdrawMarks removes the marks of new chunks that the index references now.
 func withdrawMarks(ctx context.Context, b objstore.Bucket, keys []string) error {
-	return eachKey(ctx, keys, func(ctx context.Context, key string) error {
+	return objstore.EachKey(ctx, keys, func(ctx context.Context, key string) error {
 		if err := b.Delete(ctx, key); err != nil {
 			return fmt.Errorf("cannot remove the marks of published chunks: %w", err)
 		}
@@ -117,13 +120,13 @@ func withdrawMarks(ctx context.Context, b objstore.Bucket, keys []string) error 
 // keep stores swept marks of new chunks again, unless no late write is expected any more.
 //
 // The writer of marks that were not withdrawn may be frozen, so its chunks may arrive after their sweep. These marks
-// are therefore kept for frozenDoubt, and swept again after pauses that grow with their age.
+// are therefore kept for leader.FrozenDoubt, and swept again after pauses that grow with their age.
 //
 // Another pass has mostly published the same chunks meanwhile. Kept marks concern only the objects that were written
 // since their last sweep. Otherwise they would remove published chunks if an index file were lost.
 func (s *garbageCollector) keep(ctx context.Context, o marks.Object, chunks []marks.Mark) error {
-	age, delay := s.began.Sub(o.FirstDue), s.c.cfg.chunkDelay()
-	if !precedesChunks(o) || age >= frozenDoubt {
+	age, delay := s.began.Sub(o.FirstDue), s.pass.cfg.chunkDelay()
+	if !precedesChunks(o) || age >= leader.FrozenDoubt {
 		return nil
 	}
 	kept := o.Keep(s.began.Add(max(age/4, delay)), s.began.Add(-delay))

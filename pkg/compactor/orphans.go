@@ -22,25 +22,25 @@ import (
 
 // deleteFromOrphans applies delete requests of one tenant to the tenant's orphans. It returns the requests that have
 // reached all orphans, also with an error.
-func (c *Compactor) deleteFromOrphans(
-	ctx context.Context, tenant string, filters []*deletes.Filter, tables []*table,
+func (p *pass) deleteFromOrphans(
+	ctx context.Context, tenant string, filters []*deletes.Filter,
 ) ([]*deletes.Filter, error) {
-	known, err := c.knownChunks(ctx, tenant, filters, tables)
+	known, err := p.knownChunks(ctx, tenant, filters)
 	if err != nil {
 		return nil, err
 	}
-	b := c.deps.Bucket(len(c.periods) - 1)
-	w := c.newChunkWriter(marks.OrphansTable, b, c.notices, c.lock.checkHeld)
-	replaced := marks.NewWriter(b, marks.Replaced, marks.OrphansTable, c.newDue())
+	b := p.home()
+	w := p.newChunkWriter(marks.OrphansTable, b, p.term)
+	replaced := marks.NewWriter(b, marks.Replaced, marks.OrphansTable, p.newDue())
 	listing, skipped := objstore.SkipUnreadable(ctx)
-	err = c.deps.Chunks.EachChunkOf(listing, []string{tenant}, func(name schema.ChunkName, o objstore.ObjectInfo) error {
+	err = p.deps.Chunks.EachChunkOf(listing, []string{tenant}, func(name schema.ChunkName, o objstore.ObjectInfo) error {
 		misses := func(f *deletes.Filter) bool { return !f.Overlaps(name.Bounds()) }
 		overlapping := slices.DeleteFunc(slices.Clone(filters), misses)
 		if known.hasKey(name) || len(overlapping) == 0 {
 			return nil
 		}
 		// The replacement is younger than earlier requests, so rebuild-index would not apply these to it.
-		r, err := w.replace(ctx, rewriteRequest{name: name, filters: slices.Concat(filters, c.missedRequests(name, o))})
+		r, err := w.replace(ctx, rewriteRequest{name: name, filters: slices.Concat(filters, p.missedRequests(name, o))})
 		if r == nil || err != nil {
 			return w.unread.postpone(err, overlapping...)
 		}
@@ -65,24 +65,22 @@ func (c *Compactor) deleteFromOrphans(
 
 // knownChunks returns the sorted hashes of the keys of a tenant's chunks that are marked, or referenced by a table that
 // the delete requests concern.
-func (c *Compactor) knownChunks(
-	ctx context.Context, tenant string, filters []*deletes.Filter, tables []*table,
-) (hashes chunkSet, err error) {
+func (p *pass) knownChunks(ctx context.Context, tenant string, filters []*deletes.Filter) (hashes chunkSet, err error) {
 	add := func(name schema.ChunkName) {
 		if name.Tenant == tenant {
 			hashes.addKey(name)
 		}
 	}
-	for _, t := range tables {
-		if slices.ContainsFunc(filters, func(f *deletes.Filter) bool { return c.concerns(f, t.day) }) {
-			if err := c.eachReferenced(ctx, t, []string{tenant}, func(m marks.Mark) { add(m.Name) }); err != nil {
+	for _, t := range p.tables {
+		if slices.ContainsFunc(filters, func(f *deletes.Filter) bool { return p.concerns(f, t.day) }) {
+			if err := p.eachReferenced(ctx, t, []string{tenant}, func(m marks.Mark) { add(m.Name) }); err != nil {
 				return nil, err
 			}
 		}
 	}
 	// Kept marks count: the late chunk of a frozen leader has lines of earlier delete requests, and its replacement
 	// would escape the sweep.
-	if err := marks.Each(ctx, c.buckets(), func(_ marks.Object, m marks.Mark) { add(m.Name) }); err != nil {
+	if err := marks.Each(ctx, p.buckets(), func(_ marks.Object, m marks.Mark) { add(m.Name) }); err != nil {
 		return nil, err
 	}
 	slices.Sort(hashes)

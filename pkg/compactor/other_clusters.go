@@ -22,30 +22,41 @@ type OtherCluster struct {
 	Claim string `json:"claim"`
 }
 
+// otherClaims is the result of an exchange of claims.
+type otherClaims struct {
+	claims []*retention.Claim
+	// err is set if the claims are unknown. There is no verdict then.
+	err error
+}
+
 // exchangeClaims publishes the retention of this cluster and reads those of others. The member that the ring has
 // elected does so whether it gets the lock or not, because the leader may belong to another cluster.
-func (c *Compactor) exchangeClaims(ctx context.Context) {
+func (c *Compactor) exchangeClaims(ctx context.Context) otherClaims {
 	own, now := c.policy(), c.now()
-	c.others, c.claimsErr = nil, nil
+	var others []*retention.Claim
 	// After a new period, a cluster may share only its older bucket with another one.
 	for _, claims := range c.claims {
 		found, err := claims.Exchange(ctx, own, now)
 		if err != nil && !errors.Is(err, retention.ErrNotClaimed) {
-			c.claimsErr = err
-			return
+			return otherClaims{err: err}
 		}
 		if err != nil && ctx.Err() == nil {
 			c.logger.Warn("retention not published, other clusters on this bucket would ignore it", "err", err)
 		}
 		for _, claim := range found {
 			same := func(o *retention.Claim) bool { return o.Key == claim.Key && o.Policy.Equal(claim.Policy) }
-			if !slices.ContainsFunc(c.others, same) {
-				c.others = append(c.others, claim)
+			if !slices.ContainsFunc(others, same) {
+				others = append(others, claim)
 			}
 		}
 	}
+	c.noteConflicts(others, own, now)
+	return otherClaims{claims: others}
+}
 
-	disagreeing := slices.DeleteFunc(slices.Clone(c.others), func(o *retention.Claim) bool { return !o.Disagrees(own) })
+// noteConflicts reports the clusters that have another retention.
+func (c *Compactor) noteConflicts(others []*retention.Claim, own retention.Policy, now time.Time) {
+	disagreeing := slices.DeleteFunc(slices.Clone(others), func(o *retention.Claim) bool { return !o.Disagrees(own) })
 	var conflicts []OtherCluster
 	for _, o := range disagreeing {
 		conflicts = append(conflicts, OtherCluster{o.Cluster, o.Member, o.Policy.String(), o.Key})

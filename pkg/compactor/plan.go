@@ -9,6 +9,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/pkg/compactor/leader"
 	"logstore/pkg/deletes"
 	"logstore/pkg/format/boltindex"
 	"logstore/pkg/format/schema"
@@ -17,9 +18,9 @@ import (
 
 // plan is what a pass removes from a compaction group and adds to it.
 type plan struct {
-	o     *openTable
-	u     *compactionGroup
-	rules *ruleset
+	o    *openTable
+	u    *compactionGroup
+	pass *pass
 	// retention is by tenant.
 	retention map[string]*retention.Tenant
 	// cutoffs are by stream, for tenants whose streams may have different ones.
@@ -45,7 +46,7 @@ type plan struct {
 	count map[reason]int
 	kept  int
 	// horizon covers the chunks that retention removes.
-	horizon horizon
+	horizon leader.Horizon
 }
 
 // streamID is a stream of a tenant.
@@ -71,13 +72,13 @@ const dayNanos = int64(24 * time.Hour)
 
 // newPlan returns the plan of a compaction group. It writes new chunks, but no index. The plan is ready for complete
 // when the queue of merges has finished.
-func newPlan(ctx context.Context, merges *mergeQueue, u *compactionGroup, rules *ruleset, n need) (*plan, error) {
+func newPlan(ctx context.Context, merges *mergeQueue, u *compactionGroup, pass *pass, n need) (*plan, error) {
 	p := &plan{
-		o: merges.o, u: u, rules: rules, retention: map[string]*retention.Tenant{}, cutoffs: map[streamID]retention.Cutoffs{}, removed: map[string]reason{},
+		o: merges.o, u: u, pass: pass, retention: map[string]*retention.Tenant{}, cutoffs: map[streamID]retention.Cutoffs{}, removed: map[string]reason{},
 		addedTo: map[streamID]int{}, dead: map[streamID]bool{}, count: map[reason]int{}, nextExpiry: maxMilli,
 		swept: map[string]bool{}, expiring: map[streamID]labels.Labels{},
 	}
-	lbls, err := p.readSeries(rules, n.again)
+	lbls, err := p.readSeries(n.again)
 	if err != nil {
 		return nil, err
 	}
@@ -126,7 +127,7 @@ func (p *plan) findDeadSeries() error {
 
 // addChunk adds the row of a new chunk of a stream.
 func (p *plan) addChunk(id streamID, name schema.ChunkName) {
-	for _, span := range p.rules.c.periods.DayRanges(name.From, name.Through) {
+	for _, span := range p.pass.periods.DayRanges(name.From, name.Through) {
 		// The rows of another day are added when that day's table has its turn: its chunk is rewritten to the same
 		// bytes.
 		if span.Period == p.o.period && span.Day == p.o.day {
@@ -141,14 +142,14 @@ func (p *plan) addChunk(id streamID, name schema.ChunkName) {
 const maxMilli = int64(1) << 62
 
 // readSeries collects the tenants, and returns the labels of streams if the rules of their tenant need them.
-func (p *plan) readSeries(rules *ruleset, all bool) (map[streamID]labels.Labels, error) {
+func (p *plan) readSeries(all bool) (map[streamID]labels.Labels, error) {
 	wanted := map[string]bool{}
 	lbls, err := p.readLabels(func(name []byte, _ schema.SeriesID) bool {
 		if _, known := wanted[string(name)]; !known {
 			tenant := string(name)
 			p.tenants = append(p.tenants, tenant)
-			p.retention[tenant] = rules.expiry.Tenant(tenant)
-			wanted[tenant] = all || p.retention[tenant].ByStream() || len(rules.filtersOn(tenant, p.o.day)) > 0
+			p.retention[tenant] = p.pass.expiry.Tenant(tenant)
+			wanted[tenant] = all || p.retention[tenant].ByStream() || len(p.pass.filtersOn(tenant, p.o.day)) > 0
 		}
 		return wanted[string(name)]
 	})
@@ -221,7 +222,7 @@ func (p *plan) cutoff(id streamID) retention.Cutoffs {
 // goes reports whether the row of a chunk is removed, and why.
 func (p *plan) goes(id streamID, key []byte, name schema.ChunkName) (reason, bool) {
 	if p.cutoff(id).Expires(name) {
-		if p.rules.expiry.ExpiresBySize(name) {
+		if p.pass.expiry.ExpiresBySize(name) {
 			return reasonSize, true
 		}
 		return reasonRetention, true
@@ -238,7 +239,7 @@ func (p *plan) planChunks(ctx context.Context, merges *mergeQueue, lbls map[stre
 	filters := map[string][]*deletes.Filter{}
 	deleting := false
 	for _, tenant := range p.tenants {
-		filters[tenant] = p.rules.filtersOn(tenant, p.o.day)
+		filters[tenant] = p.pass.filtersOn(tenant, p.o.day)
 		deleting = deleting || len(filters[tenant]) > 0
 	}
 	if !deleting && !n.merge && !n.again {
@@ -251,7 +252,7 @@ func (p *plan) planChunks(ctx context.Context, merges *mergeQueue, lbls map[stre
 		filters:     filters,
 		labels:      lbls,
 		merge:       n.merge,
-		again:       n.again && p.rules.c.deps.Deletes != nil,
+		again:       n.again && p.pass.deps.Deletes != nil,
 	}
 	err := p.eachChunk(func(id streamID, key []byte, name schema.ChunkName) error {
 		if p.cutoff(id).Expires(name) || p.swept[string(key)] {
@@ -294,10 +295,22 @@ func (p *plan) countChunks() error {
 		p.kept++
 		if cutoff := p.cutoff(id).For(name); cutoff != retention.Never {
 			// The chunk expires when the cutoff has moved past its end.
-			p.nextExpiry = min(p.nextExpiry, p.rules.now.UnixMilli()+name.Through-cutoff+1)
+			p.nextExpiry = min(p.nextExpiry, p.pass.began.UnixMilli()+name.Through-cutoff+1)
 		}
 		return nil
 	})
 	flush()
 	return err
+}
+
+// noteRemoved raises the horizon of a plan for a chunk that it removes, which ends at the given time. The times of
+// tenants are rounded up to hours, so that few passes have to write them.
+func (p *plan) noteRemoved(tenant string, through int64, why reason) {
+	const hour = int64(time.Hour / time.Millisecond)
+	if why == reasonSize {
+		p.horizon.Size = max(p.horizon.Size, (schema.Day(through)+1)*schema.MillisPerDay)
+	}
+	if why == reasonRetention {
+		p.horizon.RaiseTenant(tenant, (through/hour+1)*hour)
+	}
 }

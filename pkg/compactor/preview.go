@@ -42,48 +42,42 @@ func (c *Compactor) Preview(ctx context.Context) (*Expiry, error) {
 	if err != nil {
 		return nil, err
 	}
-	if c.notices, err = readNotices(ctx, c.buckets(), nil); err != nil {
-		return nil, err
-	}
-	c.revoked = c.notices.revoked()
-	ms := bucketManifests{}
-	for _, b := range c.buckets() {
-		if ms[b], err = readManifests(ctx, b); err != nil {
-			return nil, err
-		}
-	}
-	tables, err := c.listTables(ctx)
+	term, err := c.lock.Observe(ctx, c.buckets()...)
 	if err != nil {
 		return nil, err
 	}
-	nothing := retention.Schedule{Current: []retention.Policy{{}}}
-	return c.compare(ctx, tables, ms, nothing.Decide(now, usage), schedule.Outlook(now, usage))
+	p := c.newPass(term)
+	if p.manifests, err = c.readAllManifests(ctx); err != nil {
+		return nil, err
+	}
+	if p.tables, err = p.listTables(ctx); err != nil {
+		return nil, err
+	}
+	return p.compare(ctx, retention.KeepAll(c.periods), schedule.Outlook(now, usage))
 }
 
 // auditedTables is how many of the newest tables are searched for the streams that the rules name, beside the tables
 // that lose chunks.
 const auditedTables = 3
 
-// compare returns the indexed chunks that one decision keeps and the other one expires. The tables are newest first.
-func (c *Compactor) compare(
-	ctx context.Context, tables []*table, ms bucketManifests, before, after *retention.Decision,
-) (*Expiry, error) {
+// compare returns the indexed chunks that one decision keeps and the other one expires.
+func (p *pass) compare(ctx context.Context, before, after *retention.Decision) (*Expiry, error) {
 	t := &lossTally{
 		before:  before,
 		after:   after,
 		tenants: map[string]*tenantTally{},
-		audit:   retention.NewAudit(c.policy()),
+		audit:   retention.NewAudit(p.policy()),
 	}
-	for i, listed := range tables {
+	for i, listed := range p.tables {
 		audited := i < auditedTables && t.audit.Open()
 		if !audited && !mayLose(listed, after) {
 			continue
 		}
-		if err := t.addTable(ctx, c, c.newTable(listed.id()), ms[listed.bucket]); err != nil {
+		if err := t.addTable(ctx, p.Compactor, p.newTable(listed.id()), p.manifests[listed.bucket]); err != nil {
 			return nil, err
 		}
 	}
-	losses, err := t.losses(ctx, c.deps.Chunks)
+	losses, err := t.losses(ctx, p.deps.Chunks)
 	return &Expiry{Losses: losses, Warnings: t.audit.Warnings()}, err
 }
 
@@ -222,57 +216,55 @@ type cachedForecast struct {
 }
 
 // forecast publishes what is about to expire, in the log, the metrics and the status.
-func (c *Compactor) forecast(ctx context.Context, tables []*table, ms bucketManifests, v *verdict) error {
-	f, err := c.newForecast(ctx, tables, ms, v)
+func (p *pass) forecast(ctx context.Context, v *verdict) error {
+	f, err := p.newForecast(ctx, v)
 	if err != nil {
 		return fmt.Errorf("cannot tell which logs are about to expire: %w", err)
 	}
-	c.metrics.showForecast(f)
-	c.stored.Forecast = f
-	return c.saveRetention(ctx)
+	p.metrics.showForecast(f)
+	p.stored.Forecast = f
+	return p.saveRetention(ctx)
 }
 
 // newForecast returns nil if nothing waits.
-func (c *Compactor) newForecast(
-	ctx context.Context, tables []*table, ms bucketManifests, v *verdict,
-) (*Forecast, error) {
-	f := &Forecast{From: v.schedule.NextChange(c.cfg.ShortenAfter)}
+func (p *pass) newForecast(ctx context.Context, v *verdict) (*Forecast, error) {
+	f := &Forecast{From: v.schedule.NextChange(p.cfg.ShortenAfter)}
 	for _, old := range v.schedule.Replaced {
 		f.Changes = append(f.Changes, v.schedule.Current[0].Shortens(old.Policy)...)
 	}
 	if f.From.IsZero() {
 		if v.outlook.Fingerprint(nil) == v.inForce.Fingerprint(nil) {
-			c.lastForecast = cachedForecast{}
+			p.lastForecast = cachedForecast{}
 			return nil, nil
 		}
 		f.From = v.usage.SettlesAt()
-		c.wake(f.From)
+		p.wake(f.From)
 	}
 	f.From = f.From.UTC()
 
 	before, after := v.schedule.Decide(f.From, v.usage), v.schedule.Outlook(f.From, v.usage)
-	losing := slices.DeleteFunc(slices.Clone(tables), func(t *table) bool { return !mayLose(t, after) })
+	losing := slices.DeleteFunc(slices.Clone(p.tables), func(t *table) bool { return !mayLose(t, after) })
 	key := fmt.Sprintln(len(losing), before.FingerprintAll(), after.FingerprintAll())
-	if last := c.lastForecast; last.key == key && v.at.Sub(last.at) < forecastValidity {
+	if last := p.lastForecast; last.key == key && v.at.Sub(last.at) < forecastValidity {
 		f.Expiry = *last.expiry
 		return f, nil
 	}
 
-	expiry, err := c.compare(ctx, tables, ms, before, after)
+	expiry, err := p.compare(ctx, before, after)
 	if err != nil {
 		return nil, err
 	}
-	last := c.lastForecast
-	c.lastForecast, f.Expiry = cachedForecast{key: key, at: v.at, expiry: expiry}, *expiry
+	last := p.lastForecast
+	p.lastForecast, f.Expiry = cachedForecast{key: key, at: v.at, expiry: expiry}, *expiry
 	if v.at.Sub(last.at) < forecastValidity && reflect.DeepEqual(last.expiry, expiry) {
 		return f, nil
 	}
 	for _, l := range f.Losses {
-		c.logger.Warn("logs are about to expire", "tenant", l.Tenant, "from", f.From.Format(time.RFC3339),
+		p.logger.Warn("logs are about to expire", "tenant", l.Tenant, "from", f.From.Format(time.RFC3339),
 			"days", l.Days, "first_day", l.FirstDay, "last_day", l.LastDay, "streams", l.Streams, "bytes", l.Bytes)
 	}
 	for _, warning := range f.Warnings {
-		c.logger.Warn("retention setting matches no stored logs", "warning", warning)
+		p.logger.Warn("retention setting matches no stored logs", "warning", warning)
 	}
 	return f, nil
 }

@@ -95,8 +95,6 @@ type storedRetention struct {
 	// body is what the bucket has, and damage the error if that cannot be parsed.
 	body   []byte
 	damage error
-	// known is set if the object could be read in this pass.
-	known bool
 	// unsaved is set while the bucket lacks changes of the object. They count all the same, as long as nobody else
 	// changes the object: on a full disk the delay of a new size bound must run without a write.
 	unsaved bool
@@ -106,42 +104,41 @@ type storedRetention struct {
 func (c *Compactor) policy() retention.Policy { return c.cfg.Policy(c.deps.Limits) }
 
 // advanceSchedule reads the schedule and adds the current policies of all clusters. It writes nothing.
-func (c *Compactor) advanceSchedule(ctx context.Context, now time.Time) (retention.Schedule, error) {
-	s := &c.stored
-	s.known = false
-	if c.claimsErr != nil {
-		return retention.Schedule{}, c.claimsErr
+func (p *pass) advanceSchedule(ctx context.Context, others otherClaims) (retention.Schedule, error) {
+	s, now := &p.stored, p.began
+	if others.err != nil {
+		return retention.Schedule{}, others.err
 	}
-	if err := c.readRetention(ctx); err != nil {
+	if err := p.readRetention(ctx); err != nil {
 		return retention.Schedule{}, fmt.Errorf("cannot read which retention was in force: %w", err)
 	}
 
-	own := c.policy()
+	own := p.policy()
 	current := []retention.Policy{own}
-	for _, other := range c.others {
+	for _, other := range others.claims {
 		current = append(current, other.Policy)
 	}
 	var replaced []retention.Policy
-	s.Schedule, replaced = s.Advance(current, now, c.cfg.ShortenAfter)
-	s.Others, s.known, s.unsaved = c.conflicts, true, true
+	s.Schedule, replaced = s.Advance(current, now, p.cfg.ShortenAfter)
+	s.Others, s.unsaved = p.conflicts, true
 	var changes []retention.Change
 	for _, old := range replaced {
 		changes = append(changes, own.Shortens(old)...)
 	}
 	if len(changes) > 0 {
-		c.logShortening(ctx, changes, now.Add(c.cfg.ShortenAfter))
+		p.logShortening(ctx, changes, now.Add(p.cfg.ShortenAfter))
 	}
-	if at := s.NextChange(c.cfg.ShortenAfter); !at.IsZero() {
-		c.wake(at)
+	if at := s.NextChange(p.cfg.ShortenAfter); !at.IsZero() {
+		p.wake(at)
 	}
 	return s.Schedule, nil
 }
 
 // readRetention reads the object. If it is absent or damaged, or its write was not finished, the schedule is empty:
 // all chunks are then kept for Config.ShortenAfter.
-func (c *Compactor) readRetention(ctx context.Context) error {
-	s := &c.stored
-	body, err := c.lock.bucket.Get(ctx, retentionKey)
+func (p *pass) readRetention(ctx context.Context) error {
+	s := &p.stored
+	body, err := p.home().Get(ctx, retentionKey)
 	absent := errors.Is(err, objstore.ErrNotFound)
 	if err != nil && !absent && !isDamaged(err) {
 		return err
@@ -158,20 +155,17 @@ func (c *Compactor) readRetention(ctx context.Context) error {
 		s.retentionObject, s.damage = parseRetention(body)
 	}
 	// The write may have been late, and have replaced a newer object.
-	if slices.ContainsFunc(c.notices.of(kindRetention), func(n *notice) bool { return n.writer == s.Writer }) {
+	if p.term.DoubtsRetention(s.Writer) {
 		s.retentionObject = retentionObject{}
 	}
 	return nil
 }
 
-// saveRetention writes the object if it has changed.
-func (c *Compactor) saveRetention(ctx context.Context) error {
-	s, b := &c.stored, c.lock.bucket
-	if !s.known {
-		return nil
-	}
+// saveRetention writes the object if it has changed. The pass must have advanced the schedule.
+func (p *pass) saveRetention(ctx context.Context) error {
+	s, b := &p.stored, p.home()
 	if s.damage != nil {
-		if err := c.quarantine(ctx, b, retentionKey, s.damage); err != nil {
+		if err := p.quarantine(ctx, b, retentionKey, s.damage); err != nil {
 			return err
 		}
 		s.body, s.damage = nil, nil
@@ -179,7 +173,7 @@ func (c *Compactor) saveRetention(ctx context.Context) error {
 
 	inForce := s.InForce()
 	s.Version, s.Defaults, s.Tenants = retentionVersion, inForce[0].Defaults, inForce[0].Tenants
-	c.status.update(func(status *Status) { status.Retention = s.status() })
+	p.status.update(func(status *Status) { status.Retention = s.status() })
 	body, err := json.Marshal(&s.retentionObject)
 	if err != nil {
 		return err
@@ -190,28 +184,28 @@ func (c *Compactor) saveRetention(ctx context.Context) error {
 		return nil
 	}
 
-	s.Writer = c.lock.nonce
+	s.Writer = p.term.Writer()
 	if body, err = json.Marshal(&s.retentionObject); err != nil {
 		return err
 	}
-	announced := c.newNotice(b, kindRetention, "")
-	if err := announced.write(ctx); err != nil {
+	announced, err := p.term.AnnounceRetention(ctx)
+	if err != nil {
 		return err
 	}
 	if err := b.Put(ctx, retentionKey, body); err != nil {
 		return fmt.Errorf("cannot note which retention is in force: %w", err)
 	}
 	s.body, s.unsaved = body, false
-	return announced.remove(ctx)
+	return announced.Remove(ctx)
 }
 
 // logShortening warns of settings that will delete more. A new store has nothing to lose, and gets no warning.
-func (c *Compactor) logShortening(ctx context.Context, changes []retention.Change, from time.Time) {
-	if tables, err := c.listTables(ctx); err == nil && len(tables) == 0 {
+func (p *pass) logShortening(ctx context.Context, changes []retention.Change, from time.Time) {
+	if tables, err := p.listTables(ctx); err == nil && len(tables) == 0 {
 		return
 	}
 	for _, change := range changes {
-		c.logger.Warn("retention shortened, older logs will be deleted", "tenant", change.Tenant,
+		p.logger.Warn("retention shortened, older logs will be deleted", "tenant", change.Tenant,
 			"before", change.Before, "now", change.Now, "from", from.UTC().Format(time.RFC3339))
 	}
 }
@@ -243,7 +237,7 @@ func (c *Compactor) Report(ctx context.Context) Status {
 		return status
 	}
 	// Without the object, the status has what this member knew last.
-	if body, err := c.lock.bucket.Get(ctx, retentionKey); err == nil {
+	if body, err := c.home().Get(ctx, retentionKey); err == nil {
 		if o, err := parseRetention(body); err == nil {
 			status.Retention = o.status()
 		}

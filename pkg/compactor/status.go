@@ -32,7 +32,7 @@ type Status struct {
 	Retention RetentionStatus `json:"retention,omitzero"`
 }
 
-// status is shared between cycles and the page.
+// status is shared between passes and the page.
 type status struct {
 	metrics *metrics
 
@@ -80,10 +80,7 @@ func (c *Compactor) Status() Status {
 	out := c.status.s
 	out.Damaged = slices.Clone(out.Damaged)
 	out.Marked, out.Deleted = maps.Clone(out.Marked), maps.Clone(out.Deleted)
-	c.lock.mu.Lock()
-	defer c.lock.mu.Unlock()
-	out.Fence = c.lock.fence
-	out.Owner = c.lock.runningLocked()
+	out.Fence, out.Owner = c.lock.State()
 	return out
 }
 

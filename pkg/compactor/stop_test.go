@@ -11,15 +11,25 @@ import (
 	"logstore/pkg/objstore"
 )
 
-// unwritableBucket fails every put.
-type unwritableBucket struct{ objstore.Bucket }
+// unwritableBucket fails every put once it is broken.
+type unwritableBucket struct {
+	objstore.Bucket
+	broken bool
+}
 
-func (unwritableBucket) Put(context.Context, string, []byte) error { return errors.New("unavailable") }
+func (b *unwritableBucket) Put(ctx context.Context, key string, body []byte) error {
+	if b.broken {
+		return errors.New("unavailable")
+	}
+	return b.Bucket.Put(ctx, key, body)
+}
 
 func TestUnreleasedLockDoesNotFailTheStop(t *testing.T) {
 	inDeletingWorld(t, func(t *testing.T, w *world, _ time.Time) {
+		b := &unwritableBucket{Bucket: w.bucket}
+		w.comp = w.member("compactor", b)
 		w.run()
-		w.comp.lock.bucket = unwritableBucket{w.bucket}
+		b.broken = true
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
 		require.NoError(t, w.comp.Run(ctx))

@@ -29,7 +29,7 @@ func TestRetentionCannotBegin(t *testing.T) {
 		b := w.bucket
 		w.deps.Bucket = func(int) objstore.Bucket { return unlistedBucket{b} }
 		w.restart()
-		require.ErrorIs(t, w.comp.cycle(t.Context()), errUnlisted)
+		require.ErrorIs(t, w.comp.runPass(t.Context(), otherClaims{}), errUnlisted)
 		require.EqualValues(t, 1, testutil.ToFloat64(w.comp.metrics.retentionRuns.WithLabelValues("failure")))
 	})
 }

@@ -20,18 +20,18 @@ import (
 
 // collectGarbage removes the chunks of deletion marks that are due, unless a table references them or the retention
 // keeps them. It lists the marks afresh, because helpers write marks during a pass.
-func (c *Compactor) collectGarbage(ctx context.Context, b objstore.Bucket, ms manifests, rules *ruleset) error {
-	defer c.metrics.sweepTime.Set(0)
-	objects, err := c.arrivals.list(ctx, b, c.now())
+func (p *pass) collectGarbage(ctx context.Context, b objstore.Bucket, ms manifests) error {
+	defer p.metrics.sweepTime.Set(0)
+	objects, err := p.arrivals.list(ctx, b, p.now())
 	if err != nil {
 		return err
 	}
-	s := &garbageCollector{c: c, manifests: ms, retention: rules.retention, began: c.now()}
+	s := &garbageCollector{pass: p, manifests: ms, began: p.now()}
 	defer s.close()
 	due := s.selectDue(objects)
-	retry := s.began.Add(max(c.cfg.Grace, time.Second))
-	if len(due) > 0 && !c.maySweep(ctx, rules) {
-		c.wake(retry)
+	retry := s.began.Add(max(p.cfg.Grace, time.Second))
+	if len(due) > 0 && !p.maySweep(ctx) {
+		p.wake(retry)
 		return nil
 	}
 
@@ -41,15 +41,15 @@ func (c *Compactor) collectGarbage(ctx context.Context, b objstore.Bucket, ms ma
 		if len(announced) == 0 {
 			announced, err = s.announce(ctx, due[i:])
 		}
-		if err := errors.Join(err, ctx.Err(), c.lock.checkHeld()); err != nil {
+		if err := errors.Join(err, ctx.Err(), p.term.CheckHeld()); err != nil {
 			return errors.Join(append(errs, err)...)
 		}
-		c.metrics.sweepTime.Set(float64(c.now().Unix()))
+		p.metrics.sweepTime.Set(float64(p.now().Unix()))
 		again, err := s.sweep(ctx, announced[0])
 		announced = announced[1:]
 		errs = append(errs, err) // A failure does not stop the others.
 		if again {
-			c.wake(retry)
+			p.wake(retry)
 		}
 	}
 	return errors.Join(errs...)
@@ -61,14 +61,14 @@ func (s *garbageCollector) selectDue(objects []marks.Object) (due []marks.Object
 		// A regular pass is soon enough for the kinds that have no chunk to remove as a rule.
 		waiting := o.Kind != marks.Kept && o.Kind != marks.LoneRecord
 		if waiting {
-			s.c.metrics.markFiles.Inc()
+			s.pass.metrics.markFiles.Inc()
 		}
-		switch at := s.c.arrivals.due(o); {
-		case o.HasRecord() && s.retention == nil: // The retention may keep any of these chunks.
+		switch at := s.pass.arrivals.due(o); {
+		case o.HasRecord() && s.pass.retention == nil: // The retention may keep any of these chunks.
 		case !at.After(s.began):
 			due = append(due, o)
 		case waiting:
-			s.c.wake(at)
+			s.pass.wake(at)
 		}
 	}
 	return due
@@ -76,10 +76,8 @@ func (s *garbageCollector) selectDue(objects []marks.Object) (due []marks.Object
 
 // garbageCollector removes marked chunks. It caches the tables that it opens.
 type garbageCollector struct {
-	c         *Compactor
+	pass      *pass
 	manifests manifests
-	// retention is nil if it is unknown. Marks of expired chunks are not swept then.
-	retention *verdict
 	tables    map[tableID]*openTable
 	// began is when the members were asked for their index rows. The age of a chunk counts up to then.
 	began time.Time
@@ -120,13 +118,13 @@ func (s *garbageCollector) read(ctx context.Context, o marks.Object) (proposal, 
 		return proposal{chunks: chunks, damage: damage}, nil
 	}
 
-	expired, err := s.c.readExpired(ctx, o)
+	expired, err := s.pass.readExpired(ctx, o)
 	if err != nil {
 		return proposal{}, err
 	}
 	kept := map[string]bool{}
 	for _, e := range expired {
-		if !s.retention.inForce.expires(e) {
+		if !s.pass.retention.inForce.expires(e) {
 			kept[e.Name.Key()] = true
 		}
 	}
@@ -142,7 +140,7 @@ func (s *garbageCollector) object(ctx context.Context, o marks.Object) (again bo
 		return false, err
 	}
 	// An index that is still to be restored cannot save a chunk that the retention expires.
-	restoring := !o.HasRecord() && s.c.arrivals.restoring(o, s.began)
+	restoring := !o.HasRecord() && s.pass.arrivals.restoring(o, s.began)
 	free, waiting, err := s.unnamed(ctx, proposed.chunks, restoring)
 	if err != nil {
 		return false, err
@@ -165,12 +163,12 @@ func (s *garbageCollector) object(ctx context.Context, o marks.Object) (again bo
 		return false, err
 	}
 	if proposed.damage != nil {
-		return false, s.c.quarantine(ctx, o.Bucket, o.Key, proposed.damage)
+		return false, s.pass.quarantine(ctx, o.Bucket, o.Key, proposed.damage)
 	}
 	if err := s.keep(ctx, o, proposed.chunks); err != nil {
 		return false, err
 	}
-	return false, s.c.arrivals.remove(ctx, o)
+	return false, s.pass.arrivals.remove(ctx, o)
 }
 
 // unnamed returns the marks of chunks that no index file references. waiting counts those that a superseded or damaged
@@ -179,7 +177,7 @@ func (s *garbageCollector) object(ctx context.Context, o marks.Object) (again bo
 func (s *garbageCollector) unnamed(ctx context.Context, chunks []marks.Mark, restoring bool) (free []marks.Mark, waiting int, err error) {
 	byTable := map[tableID][]int{}
 	for i, m := range chunks {
-		for _, span := range s.c.periods.DayRanges(m.Name.From, m.Name.Through) {
+		for _, span := range s.pass.periods.DayRanges(m.Name.From, m.Name.Through) {
 			id := tableID{span.Period, span.Day}
 			byTable[id] = append(byTable[id], i)
 		}
@@ -196,7 +194,7 @@ func (s *garbageCollector) unnamed(ctx context.Context, chunks []marks.Mark, res
 		}
 		files := o.byTenant()
 		for _, i := range byTable[id] {
-			found, err := o.names(s.c.periods, chunks[i])
+			found, err := o.names(s.pass.periods, chunks[i])
 			if err != nil {
 				return nil, 0, err
 			}
@@ -228,7 +226,7 @@ func (s *garbageCollector) table(ctx context.Context, id tableID, tenants map[st
 		o.close()
 		delete(s.tables, id)
 	}
-	t := s.c.newTable(id)
+	t := s.pass.newTable(id)
 	if err := t.list(ctx, s.manifests); err != nil {
 		return nil, err
 	}
@@ -236,7 +234,7 @@ func (s *garbageCollector) table(ctx context.Context, id tableID, tenants map[st
 	if err != nil {
 		return nil, err
 	}
-	o, err := s.c.open(ctx, t, tenants)
+	o, err := s.pass.open(ctx, t, tenants)
 	if err != nil {
 		return nil, err
 	}
@@ -285,7 +283,7 @@ func (o *openTable) names(ps schema.Periods, m marks.Mark) (bool, error) {
 // not be in the bucket yet.
 func (s *garbageCollector) remove(ctx context.Context, chunks []marks.Mark, of marks.Object) (young int, err error) {
 	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(s.c.cfg.DeleteWorkers)
+	group.SetLimit(s.pass.cfg.DeleteWorkers)
 	var mu sync.Mutex
 	var refused error
 	days := map[int64]int{}
@@ -312,32 +310,32 @@ func (s *garbageCollector) remove(ctx context.Context, chunks []marks.Mark, of m
 	}
 	err = group.Wait()
 	for day, n := range days {
-		s.c.status.deleted(dayText(day), n)
-		s.c.logger.Info("unreferenced chunks deleted", "day", dayText(day), "chunks", n)
+		s.pass.status.deleted(dayText(day), n)
+		s.pass.logger.Info("unreferenced chunks deleted", "day", dayText(day), "chunks", n)
 	}
 	return young, cmp.Or(err, refused)
 }
 
 func (s *garbageCollector) removeChunk(ctx context.Context, name schema.ChunkName, of marks.Object) (removed, young bool, err error) {
-	if err := s.c.lock.checkHeld(); err != nil {
+	if err := s.pass.term.CheckHeld(); err != nil {
 		return false, false, err
 	}
-	began := s.c.now()
-	object, err := s.c.deps.Chunks.StatChunk(ctx, name)
+	began := s.pass.now()
+	object, err := s.pass.deps.Chunks.StatChunk(ctx, name)
 	if err == nil && of.Kind == marks.Kept && object.ModTime.Before(of.Since) {
 		return false, false, nil
 	}
-	if err == nil && s.began.Sub(object.ModTime) < s.c.cfg.chunkDelay() {
+	if err == nil && s.began.Sub(object.ModTime) < s.pass.cfg.chunkDelay() {
 		return false, true, nil
 	}
 	absent := errors.Is(err, objstore.ErrNotFound)
 	if err == nil || absent {
-		err = s.c.deps.Chunks.DeleteChunk(ctx, name)
+		err = s.pass.deps.Chunks.DeleteChunk(ctx, name)
 	}
-	s.c.metrics.sweepSeconds.WithLabelValues(statusOf(err)).Observe(s.c.now().Sub(began).Seconds())
+	s.pass.metrics.sweepSeconds.WithLabelValues(statusOf(err)).Observe(s.pass.now().Sub(began).Seconds())
 	if neverWritten := absent && precedesChunks(of); err != nil || neverWritten {
 		return false, false, err
 	}
-	s.c.metrics.chunksDeleted.Inc()
+	s.pass.metrics.chunksDeleted.Inc()
 	return true, false, pointChunkRemoved.Hit()
 }

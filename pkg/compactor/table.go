@@ -47,26 +47,26 @@ type table struct {
 }
 
 // newTable returns a table whose files are not listed yet.
-func (c *Compactor) newTable(id tableID) *table {
-	p := &c.periods[id.period]
+func (p *pass) newTable(id tableID) *table {
+	period := &p.periods[id.period]
 	return &table{
 		period:  id.period,
 		day:     id.day,
-		name:    p.Table(id.day),
-		p:       p,
-		bucket:  c.deps.Bucket(id.period),
-		bad:     &c.bad,
-		revoked: c.revoked,
+		name:    period.Table(id.day),
+		p:       period,
+		bucket:  p.deps.Bucket(id.period),
+		bad:     &p.bad,
+		revoked: p.term.Revoked,
 	}
 }
 
 // listTables returns the tables of all periods, newest first.
-func (c *Compactor) listTables(ctx context.Context) ([]*table, error) {
+func (p *pass) listTables(ctx context.Context) ([]*table, error) {
 	var out []*table
-	for i := range c.periods {
-		b := c.deps.Bucket(i)
-		err := shipper.EachTable(ctx, c.periods, i, b, func(day int64, name string) error {
-			t := c.newTable(tableID{i, day})
+	for i := range p.periods {
+		b := p.deps.Bucket(i)
+		err := shipper.EachTable(ctx, p.periods, i, b, func(day int64, name string) error {
+			t := p.newTable(tableID{i, day})
 			t.name = name
 			out = append(out, t)
 			return nil

@@ -30,7 +30,7 @@ import (
 
 // undo is the state of the undo in one pass.
 type undo struct {
-	c *Compactor
+	pass *pass
 	// records are those of which chunks come back.
 	records []*undoneRecord
 	// rows are the local index files that are not published yet, by table.
@@ -52,13 +52,13 @@ type undoneRecord struct {
 // undoBatch bounds the chunks whose rows are in memory at a time.
 const undoBatch = 16 << 10
 
-func (c *Compactor) newUndo() *undo { return &undo{c: c, rows: map[tableID][]string{}} }
+func (p *pass) newUndo() *undo { return &undo{pass: p, rows: map[tableID][]string{}} }
 
 // plan prepares the rows of the expired chunks that come back. The undo can go on after an error.
 func (u *undo) plan(ctx context.Context, v *verdict) error {
-	records, err := u.c.listExpired(ctx)
+	records, err := u.pass.listExpired(ctx)
 	errs := []error{err}
-	gone := &replacedChunks{c: u.c}
+	gone := &replacedChunks{buckets: u.pass.buckets()}
 	for _, r := range records {
 		if err := u.planRecord(ctx, v, r, gone); err != nil {
 			errs = append(errs, fmt.Errorf("cannot restore expired chunks: %w", err))
@@ -68,18 +68,18 @@ func (u *undo) plan(ctx context.Context, v *verdict) error {
 }
 
 func (u *undo) planRecord(ctx context.Context, v *verdict, record marks.Object, gone *replacedChunks) error {
-	all, err := u.c.readExpired(ctx, record)
+	all, err := u.pass.readExpired(ctx, record)
 	kept := slices.DeleteFunc(slices.Clone(all), v.outlook.expires)
 	if err != nil || len(kept) == 0 {
 		return err
 	}
-	r := &undoneRecord{Object: record, rescue: u.c.newRescue(record, gone), rest: record.Rest(), tables: map[tableID]bool{}}
+	r := &undoneRecord{Object: record, rescue: u.pass.newRescue(record, gone), rest: record.Rest(), tables: map[tableID]bool{}}
 	result, err := r.rescue.clean(ctx, kept, nil)
 	if err != nil {
 		return err
 	}
 	waiting := result.unread
-	if u.c.arrivals.restoring(record, v.at) {
+	if u.pass.arrivals.restoring(record, v.at) {
 		waiting = append(waiting, result.absent...)
 	}
 	if len(waiting) == len(kept) {
@@ -107,8 +107,8 @@ func (u *undo) writeRows(r *undoneRecord, chunks []marks.ExpiredChunk) error {
 	hasLabels := map[streamInTable]bool{}
 	tables := map[tableID]map[string]*schema.RowBuffer{}
 	for _, e := range chunks {
-		for _, span := range u.c.periods.DayRanges(e.Name.From, e.Name.Through) {
-			id, p := tableID{span.Period, span.Day}, &u.c.periods[span.Period]
+		for _, span := range u.pass.periods.DayRanges(e.Name.From, e.Name.Through) {
+			id, p := tableID{span.Period, span.Day}, &u.pass.periods[span.Period]
 			bucket := boltindex.SharedBucket
 			if p.Store == schema.StoreTSDB {
 				bucket = tenantMark + e.Name.Tenant
@@ -140,10 +140,10 @@ func (u *undo) writeRows(r *undoneRecord, chunks []marks.ExpiredChunk) error {
 
 func (u *undo) writeFile(id tableID, buckets map[string]*schema.RowBuffer) (err error) {
 	if u.dir == "" {
-		if err := os.MkdirAll(u.c.cfg.Directory, 0o777); err != nil {
+		if err := os.MkdirAll(u.pass.cfg.Directory, 0o777); err != nil {
 			return err
 		}
-		if u.dir, err = os.MkdirTemp(u.c.cfg.Directory, workPrefix+"undo-"); err != nil {
+		if u.dir, err = os.MkdirTemp(u.pass.cfg.Directory, workPrefix+"undo-"); err != nil {
 			return err
 		}
 	}
@@ -151,7 +151,7 @@ func (u *undo) writeFile(id tableID, buckets map[string]*schema.RowBuffer) (err 
 	for name, b := range buckets {
 		rows[name] = b.Rows
 	}
-	path := filepath.Join(u.dir, u.c.periods[id.period].Table(id.day)+"-"+strconv.Itoa(len(u.rows[id])))
+	path := filepath.Join(u.dir, u.pass.periods[id.period].Table(id.day)+"-"+strconv.Itoa(len(u.rows[id])))
 	if err := boltindex.Build(path, rows); err != nil {
 		return err
 	}
@@ -163,7 +163,7 @@ func (u *undo) writeFile(id tableID, buckets map[string]*schema.RowBuffer) (err 
 func (u *undo) withTables(tables []*table) []*table {
 	for id := range u.rows {
 		if !slices.ContainsFunc(tables, func(t *table) bool { return t.id() == id }) {
-			tables = append(tables, u.c.newTable(id))
+			tables = append(tables, u.pass.newTable(id))
 		}
 	}
 	slices.SortStableFunc(tables, func(a, b *table) int { return int(b.day - a.day) })
@@ -194,10 +194,10 @@ func (u *undo) finish(ctx context.Context) error {
 
 	if restored > 0 {
 		sorted := slices.Sorted(maps.Keys(days))
-		u.c.logger.Info("retention keeps expired logs again, restored", "chunks", restored,
+		u.pass.logger.Info("retention keeps expired logs again, restored", "chunks", restored,
 			"first_day", dayText(sorted[0]), "last_day", dayText(sorted[len(sorted)-1]))
-		u.c.metrics.chunksRestored.Add(float64(restored))
-		u.c.status.update(func(s *Status) { s.Restored += restored })
+		u.pass.metrics.chunksRestored.Add(float64(restored))
+		u.pass.status.update(func(s *Status) { s.Restored += restored })
 	}
 	return errors.Join(errs...)
 }
@@ -210,7 +210,7 @@ func (u *undo) withdraw(ctx context.Context, r *undoneRecord) error {
 	if err := r.rest.Finish(ctx); err != nil {
 		return err
 	}
-	if err := u.c.arrivals.remove(ctx, r.Object, r.rest.Keys()...); err != nil {
+	if err := u.pass.arrivals.remove(ctx, r.Object, r.rest.Keys()...); err != nil {
 		return err
 	}
 	return objstore.Sync(ctx, r.Bucket)

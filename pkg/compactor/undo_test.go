@@ -315,8 +315,8 @@ func TestUndoAvoidsCondemnedKeys(t *testing.T) {
 		time.Sleep(2 * time.Hour)
 
 		f := newFreezer(w.bucket, func(request string) bool { return strings.HasPrefix(request, "delete acme/") })
-		leader, ended := w.member("leader", f), make(chan error)
-		go func() { ended <- leader.RunOnce(t.Context()) }()
+		former, ended := w.member("leader", f), make(chan error)
+		go func() { ended <- former.RunOnce(t.Context()) }()
 		<-f.frozen
 		time.Sleep(time.Hour)
 		w.retain(0)

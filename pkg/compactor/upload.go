@@ -7,7 +7,6 @@ import (
 	"iter"
 	"os"
 	"slices"
-	"strings"
 
 	"golang.org/x/sync/errgroup"
 )
@@ -32,12 +31,12 @@ func batches(outputs []*output, n int) iter.Seq[[]*output] {
 }
 
 // uploadFiles uploads the new files of a table, up to Config.UploadParallelism at a time, and returns their keys.
-func (c *Compactor) uploadFiles(
+func (p *pass) uploadFiles(
 	ctx context.Context, o *openTable, outputs []*output, stamp int64, merged bool,
 ) (published []string, err error) {
 	// If nothing is left of a compaction group, no file replaces the superseded ones.
 	outputs = slices.DeleteFunc(slices.Clone(outputs), func(out *output) bool { return out.rows == 0 })
-	for batch := range batches(outputs, c.cfg.UploadParallelism) {
+	for batch := range batches(outputs, p.cfg.UploadParallelism) {
 		objects := make([][]byte, len(batch))
 		var group errgroup.Group
 		for i, out := range batch {
@@ -56,7 +55,7 @@ func (c *Compactor) uploadFiles(
 			}
 		}
 		objects = slices.DeleteFunc(objects, func(object []byte) bool { return object == nil })
-		if err := c.uploadAnnounced(ctx, o, keys, objects); err != nil {
+		if err := p.uploadAnnounced(ctx, o, keys, objects); err != nil {
 			return nil, err
 		}
 		published = append(published, keys...)
@@ -66,13 +65,12 @@ func (c *Compactor) uploadFiles(
 
 // uploadAnnounced uploads index files while a notice names them. After an error the notice stays, and the next pass
 // revokes the files that are missing.
-func (c *Compactor) uploadAnnounced(ctx context.Context, o *openTable, keys []string, objects [][]byte) error {
+func (p *pass) uploadAnnounced(ctx context.Context, o *openTable, keys []string, objects [][]byte) error {
 	if len(keys) == 0 {
 		return nil
 	}
-	announced := c.newNotice(o.bucket, kindUpload, strings.Join(keys, "\n"))
-	announced.Files = keys
-	if err := announced.write(ctx); err != nil {
+	announced, err := p.term.AnnounceUpload(ctx, o.bucket, keys)
+	if err != nil {
 		return err
 	}
 	group, groupCtx := errgroup.WithContext(ctx)
@@ -81,12 +79,12 @@ func (c *Compactor) uploadAnnounced(ctx context.Context, o *openTable, keys []st
 			if err := o.bucket.Put(groupCtx, key, objects[i]); err != nil {
 				return fmt.Errorf("cannot upload %s: %w", key, err)
 			}
-			c.metrics.bytesUploaded.Add(float64(len(objects[i])))
+			p.metrics.bytesUploaded.Add(float64(len(objects[i])))
 			return pointUploaded.Hit()
 		})
 	}
 	if err := group.Wait(); err != nil {
 		return err
 	}
-	return announced.remove(ctx)
+	return announced.Remove(ctx)
 }

@@ -21,15 +21,11 @@ type verdict struct {
 	outlook *judge
 }
 
-// decide returns the verdict of this moment, or nil with an error. It writes nothing.
-func (c *Compactor) decide(ctx context.Context) (*verdict, error) {
-	now := c.now()
-	schedule, err := c.advanceSchedule(ctx, now)
-	if err != nil {
-		return nil, err
-	}
-	c.steady.note(schedule.InForce(), now)
-	usage, err := c.measure(ctx, schedule.InForce(), now)
+// decide returns the verdict of this pass, or nil with an error. It writes nothing.
+func (p *pass) decide(ctx context.Context, schedule retention.Schedule) (*verdict, error) {
+	now := p.began
+	p.steady.note(schedule.InForce(), now)
+	usage, err := p.measure(ctx, schedule.InForce(), now)
 	if err != nil {
 		return nil, err
 	}

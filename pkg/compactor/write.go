@@ -165,10 +165,10 @@ func (w *groupWriter) addBefore(key []byte) error {
 
 // publish uploads the new files, the deletion marks, and the manifest that supersedes the old files and replaces
 // damaged manifests.
-func (c *Compactor) publish(ctx context.Context, o *openTable, outputs []*output, merged bool, removed *removals, insteadOf manifests) error {
-	stamp := c.newStamp(o.table, merged)
-	m := &manifest{PathPrefix: o.p.PathPrefix, Table: o.name, Created: c.now().UnixMilli()}
-	m.Due = m.Created + c.cfg.Grace.Milliseconds()
+func (p *pass) publish(ctx context.Context, o *openTable, outputs []*output, merged bool, removed *removals, insteadOf manifests) error {
+	stamp := p.newStamp(o.table, merged)
+	m := &manifest{PathPrefix: o.p.PathPrefix, Table: o.name, Created: p.now().UnixMilli()}
+	m.Due = m.Created + p.cfg.Grace.Milliseconds()
 	m.name(stamp)
 	for _, damaged := range insteadOf {
 		m.Since = min(cmp.Or(m.Since, m.Created), damaged.Created)
@@ -177,7 +177,7 @@ func (c *Compactor) publish(ctx context.Context, o *openTable, outputs []*output
 		m.Superseded = append(m.Superseded, o.superseded(out.group)...)
 	}
 	var err error
-	if m.Published, err = c.uploadFiles(ctx, o, outputs, stamp, merged); err != nil {
+	if m.Published, err = p.uploadFiles(ctx, o, outputs, stamp, merged); err != nil {
 		return err
 	}
 	if err := objstore.Sync(ctx, o.bucket); err != nil {
@@ -195,7 +195,7 @@ func (c *Compactor) publish(ctx context.Context, o *openTable, outputs []*output
 	if err := pointMarked.Hit(); err != nil {
 		return err
 	}
-	if err := c.lock.checkHeld(); err != nil {
+	if err := p.term.CheckHeld(); err != nil {
 		return err
 	}
 	if err := m.write(ctx, o.bucket); err != nil {

@@ -141,7 +141,7 @@ func (i *Ingester) marshal(
 	return chunk.Marshal(c, opts)
 }
 
-// KeyCheck knows the keys that a new chunk must not get; *compactor.KeyCheck implements it.
+// KeyCheck knows the keys that a new chunk must not get; *leader.KeyCheck implements it.
 type KeyCheck interface {
 	// Prepare is called before Taken, with the period of the chunk. Unless known is set, any key may be taken. After an
 	// error no chunk is written.

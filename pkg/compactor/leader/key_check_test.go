@@ -1,4 +1,4 @@
-package compactor
+package leader
 
 import (
 	"context"
@@ -12,6 +12,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"logstore/pkg/deletes"
+	"logstore/pkg/limits"
 	"logstore/pkg/objstore"
 	"logstore/pkg/objstore/objstoretest"
 )
@@ -57,11 +59,17 @@ func TestKeyCheckWithOldView(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				b.Bucket = objstoretest.NewMemory()
-				w := newWorld(t, nil)
-				w.bucket = b
-				requests := w.newDeletes(b)
+				overrides, err := limits.New(limits.DefaultLimits())
+				require.NoError(t, err)
+				cfg := deletes.DefaultConfig
+				cfg.Directory = t.TempDir()
+				requests, err := deletes.New(cfg, deletes.Deps{Bucket: b, Limits: overrides})
+				require.NoError(t, err)
 				go func() { _ = requests.Run(t.Context()) }()
-				keys := NewKeyCheck(w.watch(), requests, slog.New(slog.DiscardHandler))
+				watch := NewWatch(testConfig, []objstore.Bucket{b}, slog.New(slog.DiscardHandler))
+				go func() { _ = watch.Run(t.Context()) }()
+				synctest.Wait()
+				keys := NewKeyCheck(watch, requests, slog.New(slog.DiscardHandler))
 				expect := func(want bool, when string) {
 					known, err := keys.Prepare(t.Context(), 0)
 					require.NoError(t, err, when)
@@ -75,7 +83,7 @@ func TestKeyCheckWithOldView(t *testing.T) {
 				expect(false, "without listings")
 				b.down.Store(true)
 				time.Sleep(unknownFor)
-				_, err := keys.Prepare(t.Context(), 0)
+				_, err = keys.Prepare(t.Context(), 0)
 				require.ErrorIs(t, err, objstore.ErrUnavailable)
 
 				b.refusing.Store(false)

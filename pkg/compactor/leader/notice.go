@@ -1,11 +1,14 @@
-package compactor
+package leader
 
 import (
 	"context"
+	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
+	"sort"
 	"time"
 
 	"github.com/cespare/xxhash/v2"
@@ -16,6 +19,8 @@ import (
 const (
 	noticePrefix  = "__logstore__/compactor/notices/"
 	noticeVersion = 1
+	// hashSize is the size of a chunk's hash in a notice.
+	hashSize = 8
 )
 
 // The kinds of notices. The first three announce writes, and their writer removes them when the writes have succeeded.
@@ -34,8 +39,8 @@ const (
 
 // How long an announced write is expected to take effect at the latest.
 const (
-	// frozenDoubt is for a write of another process, which may be frozen.
-	frozenDoubt = 30 * 24 * time.Hour
+	// FrozenDoubt is for a write of another process, which may be frozen.
+	FrozenDoubt = 30 * 24 * time.Hour
 	// failedDoubt is for a write of this process, whose request has returned with an error.
 	failedDoubt = time.Hour
 )
@@ -43,9 +48,9 @@ const (
 // noticeKey matches the key of a notice: its kind, the nonce of the process that wrote it, and a hash of its subject.
 var noticeKey = regexp.MustCompile(`^` + noticePrefix + `([a-z]+)-([A-Z2-7]+)-[0-9a-f]{16}\.json$`)
 
-// notice is an object with which the leader tells its successors and all members of a change (FORMAT.md). Two notices
+// Notice is an object with which the leader tells its successors and all members of a change (FORMAT.md). Two notices
 // with the same key have the same effect.
-type notice struct {
+type Notice struct {
 	Version int `json:"version"`
 	// Expires is when the notice may be removed, in milliseconds; 0 means never.
 	Expires int64 `json:"expires,omitempty"`
@@ -54,7 +59,7 @@ type notice struct {
 	// Chunks are the hashes of the content keys of condemned chunks, of 8 bytes each, in ascending order.
 	Chunks []byte `json:"chunks,omitempty"`
 	// Horizon is set in a notice of kindHorizon.
-	Horizon *horizon `json:"horizon,omitempty"`
+	Horizon *Horizon `json:"horizon,omitempty"`
 
 	key    string
 	kind   string
@@ -65,18 +70,18 @@ type notice struct {
 }
 
 // newNotice returns a notice of this process that is not written yet.
-func (c *Compactor) newNotice(b objstore.Bucket, kind, subject string) *notice {
-	return &notice{
+func (l *Lock) newNotice(b objstore.Bucket, kind, subject string) *Notice {
+	return &Notice{
 		Version: noticeVersion,
-		Expires: c.now().Add(frozenDoubt).UnixMilli(),
-		key:     fmt.Sprintf("%s%s-%s-%016x.json", noticePrefix, kind, c.lock.nonce, xxhash.Sum64String(subject)),
+		Expires: l.deps.Now().Add(FrozenDoubt).UnixMilli(),
+		key:     fmt.Sprintf("%s%s-%s-%016x.json", noticePrefix, kind, l.nonce, xxhash.Sum64String(subject)),
 		kind:    kind,
-		writer:  c.lock.nonce,
+		writer:  l.nonce,
 		bucket:  b,
 	}
 }
 
-func (n *notice) write(ctx context.Context) error {
+func (n *Notice) write(ctx context.Context) error {
 	body, err := json.Marshal(n)
 	if err == nil {
 		err = n.bucket.Put(ctx, n.key, body)
@@ -87,19 +92,20 @@ func (n *notice) write(ctx context.Context) error {
 	return nil
 }
 
-func (n *notice) remove(ctx context.Context) error {
+// Remove removes the notice. The writer of an announcement calls it when the announced writes have succeeded.
+func (n *Notice) Remove(ctx context.Context) error {
 	if err := n.bucket.Delete(ctx, n.key); err != nil {
 		return fmt.Errorf("cannot remove notice %s: %w", n.key, err)
 	}
 	return nil
 }
 
-// notices are the notices of one or more buckets.
-type notices []*notice
+// Notices are the notices of one or more buckets.
+type Notices []*Notice
 
 // of returns the notices of a kind.
-func (ns notices) of(kind string) notices {
-	var out notices
+func (ns Notices) of(kind string) Notices {
+	var out Notices
 	for _, n := range ns {
 		if n.kind == kind && n.damage == nil {
 			out = append(out, n)
@@ -108,18 +114,29 @@ func (ns notices) of(kind string) notices {
 	return out
 }
 
+// Condemned reports whether a notice condemns a chunk.
+func (ns Notices) Condemned(contentKey string) bool {
+	want := xxhash.Sum64String(contentKey)
+	return slices.ContainsFunc(ns, func(n *Notice) bool {
+		at := func(i int) uint64 { return binary.LittleEndian.Uint64(n.Chunks[i*hashSize:]) }
+		count := len(n.Chunks) / hashSize
+		i := sort.Search(count, func(i int) bool { return at(i) >= want })
+		return i < count && at(i) == want
+	})
+}
+
 // listAttempts bounds the listings of notices that are replaced while they are read.
 const listAttempts = 4
 
 // readNotices returns the notices of the buckets. The known notices are not fetched again.
-func readNotices(ctx context.Context, buckets []objstore.Bucket, known notices) (notices, error) {
-	byKey := make(map[string]*notice, len(known))
+func readNotices(ctx context.Context, buckets []objstore.Bucket, known Notices) (Notices, error) {
+	byKey := make(map[string]*Notice, len(known))
 	for _, n := range known {
 		if n.damage == nil {
 			byKey[n.key] = n
 		}
 	}
-	var all notices
+	var all Notices
 	for _, b := range buckets {
 		for attempt := 1; ; attempt++ {
 			found, replaced, err := listNotices(ctx, b, byKey)
@@ -138,14 +155,14 @@ func readNotices(ctx context.Context, buckets []objstore.Bucket, known notices) 
 // listNotices reads the notices of a bucket once. replaced is true if a listed notice was gone: the listing may lack
 // the notice that took its place.
 func listNotices(
-	ctx context.Context, b objstore.Bucket, known map[string]*notice,
-) (found notices, replaced bool, err error) {
-	var listed notices
+	ctx context.Context, b objstore.Bucket, known map[string]*Notice,
+) (found Notices, replaced bool, err error) {
+	var listed Notices
 	err = b.List(ctx, noticePrefix, func(o objstore.ObjectInfo) error {
 		if n := known[o.Key]; n != nil {
 			found = append(found, n)
 		} else if parts := noticeKey.FindStringSubmatch(o.Key); parts != nil {
-			listed = append(listed, &notice{key: o.Key, kind: parts[1], writer: parts[2], bucket: b})
+			listed = append(listed, &Notice{key: o.Key, kind: parts[1], writer: parts[2], bucket: b})
 		}
 		return nil
 	})
@@ -158,7 +175,7 @@ func listNotices(
 		case errors.Is(err, objstore.ErrNotFound):
 			replaced = true
 			continue
-		case isDamaged(err):
+		case objstore.IsDamaged(err):
 			n.damage = err
 		case err != nil:
 			return nil, false, err
@@ -170,38 +187,4 @@ func listNotices(
 		found = append(found, n)
 	}
 	return found, replaced, nil
-}
-
-// takeOver reads the notices at the beginning of a pass, and makes the writes harmless that earlier passes announced
-// and did not finish. The pass must not go on after an error.
-func (c *Compactor) takeOver(ctx context.Context) error {
-	all, err := readNotices(ctx, c.buckets(), c.notices)
-	if err != nil {
-		return err
-	}
-	var left notices
-	for _, n := range all {
-		switch {
-		case n.damage != nil:
-			err = c.quarantine(ctx, n.bucket, n.key, n.damage)
-		case n.kind == kindUpload:
-			if n, err = c.revoke(ctx, n); n != nil {
-				left = append(left, n)
-			}
-		case n.Expires > 0 && n.Expires <= c.now().UnixMilli():
-			if n.kind == kindRevoked {
-				err = c.removeListed(ctx, n)
-			}
-			if err == nil {
-				err = n.remove(ctx)
-			}
-		default:
-			left = append(left, n)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	c.notices, c.revoked, c.horizons = left, left.revoked(), left.of(kindHorizon)
-	return nil
 }

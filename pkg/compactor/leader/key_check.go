@@ -1,10 +1,12 @@
-package compactor
+package leader
 
 import (
 	"context"
 	"fmt"
 	"log/slog"
 	"time"
+
+	"golang.org/x/sync/semaphore"
 
 	"logstore/pkg/deletes"
 	"logstore/pkg/objstore"
@@ -15,7 +17,7 @@ const (
 	readTimeout = 5 * time.Second
 	unknownFor  = 10 * time.Second
 	// absentKey is only asked for, to see whether a bucket answers.
-	absentKey = probePrefix + "absent"
+	absentKey = ProbePrefix + "absent"
 )
 
 // KeyCheck tells a member which keys a new chunk must not get: those of chunks that the leader may remove at any
@@ -26,14 +28,14 @@ type KeyCheck struct {
 	deletes *deletes.Store
 	logger  *slog.Logger
 
-	// reading holds a value while Prepare reads the bucket. It guards failed, the time of the last failed reading.
-	reading chan struct{}
+	// reading is held while Prepare reads the bucket. It guards failed, the time of the last failed reading.
+	reading *semaphore.Weighted
 	failed  time.Time
 }
 
 // NewKeyCheck returns the check of a member. requests is nil if there are no delete requests.
 func NewKeyCheck(watch *Watch, requests *deletes.Store, logger *slog.Logger) *KeyCheck {
-	return &KeyCheck{watch: watch, deletes: requests, logger: logger, reading: make(chan struct{}, 1)}
+	return &KeyCheck{watch: watch, deletes: requests, logger: logger, reading: semaphore.NewWeighted(1)}
 }
 
 // Taken reports whether a new chunk must not get a content key. Every key counts as taken while the notices or the
@@ -61,11 +63,10 @@ func (k *KeyCheck) Prepare(ctx context.Context, period int) (known bool, err err
 	if _, err := b.Stat(ctx, absentKey); objstore.IsTemporary(err) {
 		return false, fmt.Errorf("cannot write a chunk to %s: %w", b.Name(), err)
 	}
-	release, err := occupy(ctx, k.reading)
-	if err != nil {
+	if err := k.reading.Acquire(ctx, 1); err != nil {
 		return false, err
 	}
-	defer release()
+	defer k.reading.Release(1)
 	if known = k.isRecent(); known || time.Since(k.failed) < unknownFor {
 		return known, nil
 	}

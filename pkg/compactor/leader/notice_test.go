@@ -1,4 +1,4 @@
-package compactor
+package leader
 
 import (
 	"encoding/json"
@@ -38,6 +38,6 @@ func TestNoticeFormat(t *testing.T) {
 	require.Equal(t, map[string]bool{"index/index_20454/compactor-1767225600000000000.gz": true}, all.revoked())
 	require.EqualValues(t, 1766797200e9, all.horizon().of("audit"))
 	require.EqualValues(t, 1766793600e9, all.horizon().of("other"))
-	require.True(t, all.condemned("a"))
-	require.False(t, all.condemned("b"))
+	require.True(t, all.Condemned("a"))
+	require.False(t, all.Condemned("b"))
 }

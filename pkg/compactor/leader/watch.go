@@ -1,4 +1,4 @@
-package compactor
+package leader
 
 import (
 	"context"
@@ -12,6 +12,10 @@ import (
 	"logstore/internal/poller"
 	"logstore/pkg/objstore"
 )
+
+// FilePrefix begins the names of compacted index files of store boltdb-shipper, and is a part of those of store tsdb.
+// No writer's file has it.
+const FilePrefix = "compactor"
 
 // watchInterval returns how old the notices may be with which a member chooses the key of a new chunk.
 func (c *Config) watchInterval() time.Duration {
@@ -35,9 +39,9 @@ type Watch struct {
 type watchView struct {
 	// began is when the reading began; zero before the first.
 	began   time.Time
-	notices notices
+	notices Notices
 	revoked map[string]bool
-	horizon *horizon
+	horizon *Horizon
 }
 
 // youngerThan reports whether the reading began less than the given time ago, by the monotonic and the wall clock.
@@ -46,8 +50,8 @@ func (v *watchView) youngerThan(age time.Duration) bool {
 }
 
 // NewWatch returns a watch over the buckets of the index that has not read them yet.
-func NewWatch(cfg *Config, index []objstore.Bucket, logger *slog.Logger) *Watch {
-	w := &Watch{cfg: *cfg, index: index, logger: logger, view: &watchView{horizon: &horizon{}}}
+func NewWatch(cfg Config, index []objstore.Bucket, logger *slog.Logger) *Watch {
+	w := &Watch{cfg: cfg, index: index, logger: logger, view: &watchView{horizon: &Horizon{}}}
 	// Without new chunks only the horizon counts: it is read several times before a published change is seen.
 	w.poller = poller.New(poller.Config{Interval: cfg.watchInterval(), IdleInterval: cfg.Grace / 4})
 	for _, b := range index {
@@ -92,7 +96,7 @@ func (w *Watch) read(ctx context.Context) (*watchView, error) {
 	v := &watchView{began: began, notices: all, revoked: all.revoked(), horizon: all.horizon()}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	v.horizon.raise(w.view.horizon)
+	v.horizon.Raise(w.view.horizon)
 	if !began.Before(w.view.began) {
 		w.view = v
 	}
@@ -112,11 +116,11 @@ func (w *Watch) Horizon(tenant string) int64 {
 
 // Condemned reports whether a chunk with this content key may be removed at any moment. A new chunk must not get it.
 // Condemned waits for a reading of the notices if the last one is too old. Without a recent reading it returns true for
-// every key, because the leader may have announced and begun a sweep since (condemn.go).
+// every key, because the leader may have announced and begun a sweep since (Term.Condemn).
 func (w *Watch) Condemned(contentKey string) bool {
 	w.poller.Use(0)
 	v := w.current()
-	return !v.youngerThan(2*w.cfg.watchInterval()) || v.notices.condemned(contentKey)
+	return !v.youngerThan(2*w.cfg.watchInterval()) || v.notices.Condemned(contentKey)
 }
 
 // WithoutRevoked returns buckets whose listings lack the revoked index files, for lookups. Equal buckets stay equal.
@@ -144,7 +148,7 @@ func (b watchedBucket) List(ctx context.Context, prefix string, fn func(objstore
 	compacted := false
 	err := b.Bucket.List(ctx, prefix, func(o objstore.ObjectInfo) error {
 		listed = append(listed, o)
-		compacted = compacted || strings.Contains(o.Key[strings.LastIndexByte(o.Key, '/')+1:], filePrefix)
+		compacted = compacted || strings.Contains(o.Key[strings.LastIndexByte(o.Key, '/')+1:], FilePrefix)
 		return nil
 	})
 	if err != nil {

@@ -1,4 +1,4 @@
-package compactor
+package leader
 
 import (
 	"context"
@@ -16,35 +16,55 @@ import (
 	"logstore/pkg/objstore"
 )
 
-const (
-	lockPrefix  = "__logstore__/compactor/lock/"
-	probePrefix = "__logstore__/compactor/probe/"
-)
+const lockPrefix = "__logstore__/compactor/lock/"
 
-// errLost is returned by work that must stop because another member may hold the lock.
-var errLost = errors.New("the compactor's lock is no longer held")
+// ProbePrefix begins the keys with which members test a bucket.
+const ProbePrefix = "__logstore__/compactor/probe/"
 
-// lock is a leader election among the compactors, with a fencing token. The token, the fence, is in the key of the
+// Config has the settings of a Lock and of a Watch.
+type Config struct {
+	// ID identifies this process in the lock: it must be unique.
+	ID string
+	// LockTTL is how long the lock is held without being renewed.
+	LockTTL time.Duration
+	// Grace is how long a superseded index file is kept.
+	Grace time.Duration
+}
+
+// Deps holds the dependencies of a Lock.
+type Deps struct {
+	// Bucket has the lock, and the notices that concern no table.
+	Bucket objstore.Bucket
+	// CheckClock returns an error while the clock cannot be relied on.
+	CheckClock func() error
+	// Quarantine moves a damaged notice away.
+	Quarantine func(ctx context.Context, b objstore.Bucket, key string, why error) error
+	Logger     *slog.Logger
+	Now        func() time.Time
+}
+
+// ErrLost is returned by work that must stop because another member may hold the lock.
+var ErrLost = errors.New("the compactor's lock is no longer held")
+
+// Lock is a leader election among the compactors, with a fencing token. The token, the fence, is in the key of the
 // lock's object and grows with each holder. The object is created with a conditional put, so that only one of several
 // candidates succeeds. Without conditional puts the last writer wins: see contend.
 //
 // The holder renews its object. Another member takes over when it was not renewed for 1.5 times its TTL, the half being
 // for clock skew. A member that was killed takes its own lock back at once.
-type lock struct {
-	bucket objstore.Bucket
-	id     string
+type Lock struct {
+	cfg  Config
+	deps Deps
 	// nonce distinguishes processes with the same id.
 	nonce string
-	ttl   time.Duration
 	// settle is how long a member waits for others where the bucket has no conditional put.
 	settle time.Duration
-	now    func() time.Time
-	logger *slog.Logger
-	// clock returns an error while the clock cannot be relied on.
-	clock func() error
 
 	// conditional is 1 if the bucket has conditional puts, -1 if not, 0 if that is not known yet.
 	conditional int
+
+	// known are the notices of the last term. They are not fetched again.
+	known Notices
 
 	// seen is the lock of another holder that was read last, and since when it has not changed.
 	seen struct {
@@ -57,6 +77,11 @@ type lock struct {
 	fence uint64
 	// until is when the lock ends on the own clock; zero if it is not held.
 	until time.Time
+}
+
+// NewLock returns a lock that is not held.
+func NewLock(cfg Config, deps Deps) *Lock {
+	return &Lock{cfg: cfg, deps: deps, nonce: rand.Text(), settle: min(cfg.LockTTL/4, 5*time.Second)}
 }
 
 // lease is the content of a lock's object.
@@ -83,21 +108,21 @@ func (h *lease) free(now time.Time, ttl time.Duration) bool {
 
 func lockKey(fence uint64) string { return fmt.Sprintf("%s%016x", lockPrefix, fence) }
 
-// checkHeld returns errLost unless the lock is held.
-func (l *lock) checkHeld() error {
-	if err := l.clock(); err != nil {
+// CheckHeld returns ErrLost unless the lock is held.
+func (l *Lock) CheckHeld() error {
+	if err := l.deps.CheckClock(); err != nil {
 		return err
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if !l.runningLocked() {
-		return errLost
+		return ErrLost
 	}
 	return nil
 }
 
-// acquire takes or renews the lock before a pass, and reports whether it is held now.
-func (l *lock) acquire(ctx context.Context) (bool, error) {
+// Acquire takes or renews the lock before a pass, and reports whether it is held now.
+func (l *Lock) Acquire(ctx context.Context) (bool, error) {
 	newest, fence, err := l.newest(ctx)
 	if err != nil {
 		return false, fmt.Errorf("cannot read the compactor's lock: %w", err)
@@ -107,8 +132,8 @@ func (l *lock) acquire(ctx context.Context) (bool, error) {
 		return err == nil, err
 	}
 	l.lose()
-	begun := l.now()
-	if newest != nil && newest.Holder != l.id && !newest.free(begun, l.ttl) {
+	begun := l.deps.Now()
+	if newest != nil && newest.Holder != l.cfg.ID && !newest.free(begun, l.cfg.LockTTL) {
 		return false, nil
 	}
 	fence++
@@ -124,7 +149,7 @@ func (l *lock) acquire(ctx context.Context) (bool, error) {
 		return false, err
 	}
 	l.mu.Lock()
-	l.fence, l.until = fence, begun.Add(l.ttl)
+	l.fence, l.until = fence, begun.Add(l.cfg.LockTTL)
 	l.mu.Unlock()
 	if newest != nil && newest.damage != nil {
 		l.quarantine(ctx, fence-1, newest.damage)
@@ -134,13 +159,13 @@ func (l *lock) acquire(ctx context.Context) (bool, error) {
 }
 
 // quarantine moves a damaged lock to the quarantine, for inspection.
-func (l *lock) quarantine(ctx context.Context, fence uint64, why error) {
-	to, err := objstore.Quarantine(ctx, l.bucket, lockKey(fence))
-	l.logger.Error("compactor lock damaged, taking over", "key", lockKey(fence), "to", to, "why", why, "err", err)
+func (l *Lock) quarantine(ctx context.Context, fence uint64, why error) {
+	to, err := objstore.Quarantine(ctx, l.deps.Bucket, lockKey(fence))
+	l.deps.Logger.Error("compactor lock damaged, taking over", "key", lockKey(fence), "to", to, "why", why, "err", err)
 }
 
-func (l *lock) body(now time.Time) []byte {
-	body, err := json.Marshal(lease{Holder: l.id, Nonce: l.nonce, Expires: now.Add(l.ttl).UnixMilli(), TTL: l.ttl.Milliseconds()})
+func (l *Lock) body(now time.Time) []byte {
+	body, err := json.Marshal(lease{Holder: l.cfg.ID, Nonce: l.nonce, Expires: now.Add(l.cfg.LockTTL).UnixMilli(), TTL: l.cfg.LockTTL.Milliseconds()})
 	if err != nil {
 		panic(fmt.Sprintf("BUG: the lock has no JSON: %v", err))
 	}
@@ -154,8 +179,8 @@ func fenceOf(key string) (fence uint64, ok bool) {
 }
 
 // greatest returns the greatest fence, 0 if there is none, and when its object was written.
-func (l *lock) greatest(ctx context.Context) (fence uint64, written time.Time, err error) {
-	err = l.bucket.List(ctx, lockPrefix, func(o objstore.ObjectInfo) error {
+func (l *Lock) greatest(ctx context.Context) (fence uint64, written time.Time, err error) {
+	err = l.deps.Bucket.List(ctx, lockPrefix, func(o objstore.ObjectInfo) error {
 		if n, ok := fenceOf(o.Key); ok && n >= fence {
 			fence, written = n, o.ModTime
 		}
@@ -165,12 +190,12 @@ func (l *lock) greatest(ctx context.Context) (fence uint64, written time.Time, e
 }
 
 // newest returns the object with the greatest fence, nil if there is none.
-func (l *lock) newest(ctx context.Context) (*lease, uint64, error) {
+func (l *Lock) newest(ctx context.Context) (*lease, uint64, error) {
 	fence, written, err := l.greatest(ctx)
 	if err != nil || fence == 0 {
 		return nil, 0, err
 	}
-	body, err := l.bucket.Get(ctx, lockKey(fence))
+	body, err := l.deps.Bucket.Get(ctx, lockKey(fence))
 	if errors.Is(err, objstore.ErrNotFound) {
 		return nil, fence, nil // It was removed by hand.
 	}
@@ -182,99 +207,99 @@ func (l *lock) newest(ctx context.Context) (*lease, uint64, error) {
 			err = fmt.Errorf("%w: it names no holder", objstore.ErrDamaged)
 		}
 	}
-	if err != nil && !isDamaged(err) {
+	if err != nil && !objstore.IsDamaged(err) {
 		return nil, 0, err
 	}
 	if err != nil {
-		h = &lease{TTL: l.ttl.Milliseconds(), Expires: written.Add(l.ttl).UnixMilli(), damage: fmt.Errorf("%s: %w", lockKey(fence), err)}
+		h = &lease{TTL: l.cfg.LockTTL.Milliseconds(), Expires: written.Add(l.cfg.LockTTL).UnixMilli(), damage: fmt.Errorf("%s: %w", lockKey(fence), err)}
 	}
 	if l.seen.fence != fence || l.seen.body != string(body) {
-		l.seen.fence, l.seen.body, l.seen.since = fence, string(body), l.now()
+		l.seen.fence, l.seen.body, l.seen.since = fence, string(body), l.deps.Now()
 	}
-	h.still = l.now().Sub(l.seen.since)
+	h.still = l.deps.Now().Sub(l.seen.since)
 	return h, fence, nil
 }
 
 // create writes the object of a fence unless another member was first.
-func (l *lock) create(ctx context.Context, fence uint64, body []byte) (bool, error) {
+func (l *Lock) create(ctx context.Context, fence uint64, body []byte) (bool, error) {
 	if err := l.probe(ctx); err != nil {
 		return false, err
 	}
 	if l.conditional < 0 {
 		return l.contend(ctx, fence, body)
 	}
-	err := l.bucket.Create(ctx, lockKey(fence), body)
+	err := l.deps.Bucket.Create(ctx, lockKey(fence), body)
 	if errors.Is(err, objstore.ErrExists) {
 		// Our own attempt may have succeeded although its response was lost.
-		got, err := l.bucket.Get(ctx, lockKey(fence))
+		got, err := l.deps.Bucket.Get(ctx, lockKey(fence))
 		return err == nil && string(got) == string(body), nil
 	}
 	return err == nil, err
 }
 
 // probe determines whether the bucket has conditional puts.
-func (l *lock) probe(ctx context.Context) error {
+func (l *Lock) probe(ctx context.Context) error {
 	if l.conditional != 0 {
 		return nil
 	}
-	has, err := objstore.HasConditionalPut(ctx, l.bucket, probePrefix+rand.Text())
+	has, err := objstore.HasConditionalPut(ctx, l.deps.Bucket, ProbePrefix+rand.Text())
 	switch {
 	case has:
 		l.conditional = 1
 	case err == nil:
 		l.conditional = -1
-		l.logger.Info("bucket has no conditional put, taking the compactor lock takes longer", "bucket", l.bucket.Name())
+		l.deps.Logger.Info("bucket has no conditional put, taking the compactor lock takes longer", "bucket", l.deps.Bucket.Name())
 	}
 	return err
 }
 
 // contend decides between members without a conditional put. Each that finds the fence free writes its lock there and
 // waits longer than a write may take: the one whose lock is still there then has it.
-func (l *lock) contend(ctx context.Context, fence uint64, body []byte) (bool, error) {
+func (l *Lock) contend(ctx context.Context, fence uint64, body []byte) (bool, error) {
 	put, cancel := context.WithTimeout(ctx, l.settle/2)
 	defer cancel()
-	if err := l.bucket.Put(put, lockKey(fence), body); err != nil {
+	if err := l.deps.Bucket.Put(put, lockKey(fence), body); err != nil {
 		return false, err
 	}
 	if err := backoff.Sleep(ctx, l.settle); err != nil {
 		return false, err
 	}
-	got, err := l.bucket.Get(ctx, lockKey(fence))
+	got, err := l.deps.Bucket.Get(ctx, lockKey(fence))
 	return err == nil && string(got) == string(body), err
 }
 
 // removeOlder removes the objects of earlier holders.
-func (l *lock) removeOlder(ctx context.Context, fence uint64) {
-	err := l.bucket.List(ctx, lockPrefix, func(o objstore.ObjectInfo) error {
+func (l *Lock) removeOlder(ctx context.Context, fence uint64) {
+	err := l.deps.Bucket.List(ctx, lockPrefix, func(o objstore.ObjectInfo) error {
 		if n, ok := fenceOf(o.Key); ok && n < fence {
-			return l.bucket.Delete(ctx, o.Key)
+			return l.deps.Bucket.Delete(ctx, o.Key)
 		}
 		return nil
 	})
 	if err != nil {
-		l.logger.Debug("cannot delete old compactor locks", "err", err)
+		l.deps.Logger.Debug("cannot delete old compactor locks", "err", err)
 	}
 }
 
 // lose marks the lock as not held.
-func (l *lock) lose() {
+func (l *Lock) lose() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.until = time.Time{}
 }
 
-// release lets others take over at once. The object is kept, so that fences grow.
-func (l *lock) release(ctx context.Context) error {
-	if l.checkHeld() != nil {
+// Release lets others take over at once. The object is kept, so that fences grow.
+func (l *Lock) Release(ctx context.Context) error {
+	if l.CheckHeld() != nil {
 		return nil
 	}
 	l.mu.Lock()
 	fence := l.fence
 	l.fence, l.until = 0, time.Time{}
 	l.mu.Unlock()
-	body, err := json.Marshal(lease{Holder: l.id, Nonce: l.nonce})
+	body, err := json.Marshal(lease{Holder: l.cfg.ID, Nonce: l.nonce})
 	if err == nil {
-		err = l.bucket.Put(ctx, lockKey(fence), body)
+		err = l.deps.Bucket.Put(ctx, lockKey(fence), body)
 	}
 	return err
 }
