@@ -269,7 +269,7 @@ func (c *Compactor) pause() time.Duration {
 func (c *Compactor) RunOnce(ctx context.Context) error {
 	if c.deps.Owner != nil && !c.deps.Owner() {
 		c.follow()
-		c.resignClaim()
+		c.resignClaim(ctx)
 		return c.lock.Release(ctx)
 	}
 	if err := c.askClock(ctx); err != nil {
@@ -325,7 +325,7 @@ func (c *Compactor) follow() {
 	c.metrics.holdsLock(0)
 	c.backlog.Set()
 	c.late = lateBundles{}
-	c.meter, c.lastForecast = retention.Meter{}, cachedForecast{}
+	c.meter, c.lastForecast, c.steady = retention.Meter{}, cachedForecast{}, steadyPolicies{}
 	c.metrics.showForecast(nil)
 	if c.deps.NotLeader != nil {
 		c.deps.NotLeader()

@@ -74,9 +74,11 @@ func (c *Compactor) noteConflicts(others []*retention.Claim, own retention.Polic
 }
 
 // resignClaim notes that the ring has elected another member.
-func (c *Compactor) resignClaim() {
+func (c *Compactor) resignClaim(ctx context.Context) {
 	for _, claims := range c.claims {
-		claims.Resign()
+		if err := claims.Resign(ctx); err != nil && ctx.Err() == nil {
+			c.logger.Warn("cannot remove the retention of this cluster's former name, retrying", "err", err)
+		}
 	}
 	c.conflicts = nil
 	c.metrics.conflicts.Set(0)

@@ -133,3 +133,21 @@ func TestFormerNamesHoldNothing(t *testing.T) {
 		})
 	}
 }
+
+// During a rolling restart that sets the label, the member that restarts last was elected under the old label.
+func TestFollowerRemovesItsFormerClaim(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, nil)
+		w.put("acme", app("a"), line(daysAgo(5), "old"))
+		w.flush()
+		last := w.cluster("", "member-1", 0)
+		runClusters(t, time.Minute, time.Minute, last)
+		last.cfg.Cluster, last.deps.Owner = "prod", func() bool { return false }
+		last.restart(t)
+		runClusters(t, time.Minute, time.Minute, last)
+		require.Len(t, w.keys("__logstore__/compactor/claims/"), 1, "no other claim speaks for the cluster yet")
+
+		runClusters(t, 30*time.Minute, time.Minute, w.cluster("prod", "member-0", 2*oneDay), last)
+		require.Empty(t, w.stored())
+	})
+}

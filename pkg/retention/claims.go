@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"time"
 
 	"github.com/cespare/xxhash/v2"
@@ -95,8 +96,26 @@ func NewClaims(b objstore.Bucket, self Claimant) *Claims {
 	return &Claims{bucket: b, self: self, key: key, formerKey: string(formerKey)}
 }
 
-// Resign notes that the ring has elected another member. The claim stays until that member has written its own.
-func (c *Claims) Resign() { c.elected = false }
+// Resign notes that the ring has elected another member. The claim stays until that member has written its own. That
+// member cannot recognize a claim under a former name, so this member removes it then.
+func (c *Claims) Resign(ctx context.Context) error {
+	c.elected = false
+	if c.formerKey == "" || c.formerKey == c.key {
+		return nil
+	}
+	found, _, err := c.read(ctx)
+	succeeds := func(f *Claim) bool { return f.Key != c.formerKey && !f.damaged && f.Cluster == c.self.Cluster }
+	if err != nil || !slices.ContainsFunc(found, succeeds) {
+		return err
+	}
+	if slices.ContainsFunc(found, func(f *Claim) bool { return f.Key == c.formerKey }) {
+		if err := c.bucket.Delete(ctx, c.formerKey); err != nil {
+			return err
+		}
+	}
+	c.noteKey()
+	return nil
+}
 
 // ErrNotClaimed is wrapped by errors of Exchange after which the claims of the other clusters are valid all the same.
 var ErrNotClaimed = errors.New("cannot publish the retention of this cluster")
