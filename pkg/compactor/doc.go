@@ -5,10 +5,12 @@
 //
 // Terms:
 //
+//   - pass: one run of the leader over all tables. It owns what it has read (pass.go).
+//   - verdict: which chunks the retention keeps. A pass has one only if it could read all inputs (verdict.go).
 //   - lock: an object in the bucket that names the leader. The ring proposes a member; the lock decides (leader
-//     election). Each holder has a fencing token, the fence, and a lease that it renews.
+//     election). Each holder has a fencing token, the fence, and a lease that it renews (package leader).
 //   - notice: an object with which the leader announces a write, or tells all members of a change. Each member reads
-//     the notices through a Watch.
+//     the notices through a leader.Watch.
 //   - table: the index of one day. It has common files, which hold all tenants, and files of single tenants.
 //   - compaction group: the rows that become one new file: either those of the bucket "index" of all common files, or
 //     those of one tenant.
@@ -16,7 +18,7 @@
 //     rewritten, and small chunks that were merged.
 //   - manifest: an object that lists the index files which new files supersede, and when the old ones may be removed.
 //   - deletion marks: an object that lists chunks whose rows were removed or are not written yet, and when the chunk
-//     objects may be removed unless a table references them.
+//     objects may be removed unless a table references them (package marks).
 //
 // # What a pass costs
 //
@@ -41,7 +43,10 @@
 // A crash may leave rows and chunks behind. The next pass finds the rows in the tables, and the chunks by the deletion
 // marks that precede every new chunk (new_chunks.go). What is removed depends only on what is in the bucket, never on
 // the state of an earlier pass. In particular, a chunk is removed only if no file of any of its tables references it,
-// and no member has yet to upload such a file (late_rows.go).
+// and no member has yet to upload such a file (late_rows.go). An expired chunk also needs the verdict (sweep.go). An
+// earlier pass can only delay a removal: the marks of a restored backup wait for the rest of it (restore.go).
+//
+// A chunk that cannot be read holds up only the work that needs it (unread_chunks.go).
 //
 // A chunk whose flush was interrupted is in no table. Delete requests find it by a listing (orphans.go).
 // They also remove the skip indexes of the chunks that have gone from their time ranges (erase.go).
@@ -56,18 +61,18 @@
 // # A pass whose lease has ended
 //
 // A pass is bound to the fence with which it began. A renewal never takes another fence, and never revives a lease
-// that has ended (lease.go). The context of the pass has a write guard, so that no bucket starts a write for it after
-// the end of the lease, whichever package asks for the write (objstore.Guarded).
+// that has ended (leader/lease.go). The context of the pass has a write guard, so that no bucket starts a write for it
+// after the end of the lease, whichever package asks for the write (objstore.Guarded).
 //
 // But a process may freeze between the guard and the request. The request is then a late write: it may take effect at
 // any time, even after whole passes of a successor. No write that follows it takes place. A late write is either
 // harmless, or it was announced by a notice. The guard let the announced write through after the notice was stored, so
-// the notice is older than the end of the lease, and every successor finds it before it changes anything (takeOver).
+// the notice is older than the end of the lease, and every successor finds it before it changes anything (TakeOver).
 //
 //   - A new chunk is referenced only by index files that are uploaded after it. So no query finds a late one. Its
 //     deletion mark was stored before it, and is kept as long as the notice of a write.
 //   - An index file would bring back rows that the successor has removed, so it is announced. The successor treats the
-//     announced files that exist like all files, and revokes the others (revoke.go). Lookups and passes ignore a
+//     announced files that exist like all files, and revokes the others (leader/revoke.go). Lookups and passes ignore a
 //     revoked file, and the next pass removes it. Until then Loki and older releases see it. No row is lost with a
 //     revoked file, because the manifest that would supersede its sources was never written.
 //   - A manifest is written after all of its files. So the successor has found these files, and their rows replace
@@ -78,8 +83,8 @@
 //   - The removal of a chunk would lose lines if the same chunk were written again, so it is announced. The leader
 //     waits until the members have read the notice, and then spares the chunks that are young. While the notice exists,
 //     ingesters and the leader give new chunks other keys (condemn.go), as does a member that cannot read the notices
-//     (key_check.go). A record of rewritten chunks is announced in the same way, because it would hide lines in such a
-//     chunk.
+//     (leader.KeyCheck). A record of rewritten chunks is announced in the same way, because it would hide lines in such
+//     a chunk.
 //   - The table of delete requests has numbered copies, by which readers recognize a late one (package deletes). An
 //     event is removed only when the table has it.
 //   - The retention in force is announced. The successor does not trust it, and keeps all for Config.ShortenAfter.
@@ -96,8 +101,8 @@
 // # Cached results
 //
 // Before a pass publishes what retention removes, it raises the horizon: the time before which lines may be missing
-// (horizon.go). Lookups lack these lines after Config.Grace at the earliest. By then each member has read the horizon,
-// or knows that its Watch is out of date. In both cases it uses no cached result of those times.
+// (leader.Horizon). Lookups lack these lines after Config.Grace at the earliest. By then each member has read the
+// horizon, or knows that its Watch is out of date. In both cases it uses no cached result of those times.
 //
 // # Memory
 //
@@ -116,7 +121,6 @@
 // chunks for some time after that. These chunks are recorded, and the request still hides lines in them, and only in
 // them (package deletes).
 //
-// Locks: passes do not overlap, so the state of a cycle needs a lock only where its jobs share it. The mutex of the
-// lock is an innermost lock; that of the status is taken before it. Neither is held over I/O, nor is the
-// mutex of a Watch.
+// Locks: passes do not overlap, so the state of a pass needs a lock only where its jobs share it. The mutex of the
+// status is taken before that of the leader's lock. Neither is held over I/O.
 package compactor

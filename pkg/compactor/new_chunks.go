@@ -79,7 +79,9 @@ func (w *chunkWriter) store(ctx context.Context, b chunkBatch) error {
 
 // writeMarked stores the marks of new chunks, and then calls write concurrently with the index of each chunk. It is
 // the only way in which the compactor writes chunks. Calls must not overlap.
-func (w *chunkWriter) writeMarked(ctx context.Context, chunks []marks.Mark, write func(context.Context, int) error) error {
+func (w *chunkWriter) writeMarked(
+	ctx context.Context, chunks []marks.Mark, write func(context.Context, int) error,
+) error {
 	if len(chunks) == 0 {
 		return nil
 	}

@@ -32,8 +32,7 @@ func (p *pass) deleteFromOrphans(
 	b := p.home()
 	w := p.newChunkWriter(marks.OrphansTable, b, p.term)
 	replaced := marks.NewWriter(b, marks.Replaced, marks.OrphansTable, p.newDue())
-	listing, skipped := objstore.SkipUnreadable(ctx)
-	err = p.deps.Chunks.EachChunkOf(listing, []string{tenant}, func(name schema.ChunkName, o objstore.ObjectInfo) error {
+	clean := func(name schema.ChunkName, o objstore.ObjectInfo) error {
 		misses := func(f *deletes.Filter) bool { return !f.Overlaps(name.Bounds()) }
 		overlapping := slices.DeleteFunc(slices.Clone(filters), misses)
 		if known.hasKey(name) || len(overlapping) == 0 {
@@ -46,7 +45,9 @@ func (p *pass) deleteFromOrphans(
 		}
 		replaced.Add(marks.Mark{Series: r.Series, Name: name})
 		return nil
-	})
+	}
+	listing, skipped := objstore.SkipUnreadable(ctx)
+	err = p.deps.Chunks.EachChunkOf(listing, []string{tenant}, clean)
 	if err == nil {
 		err = w.flush(ctx)
 	}

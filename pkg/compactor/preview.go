@@ -1,6 +1,7 @@
 package compactor
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -32,6 +33,8 @@ type Expiry struct {
 	Losses []Loss `json:"tenants"`
 	// Warnings name the rules and the overrides that match no stored stream.
 	Warnings []string `json:"warnings,omitempty"`
+	// unreadable is the error of a table or a directory that Losses leave out.
+	unreadable error
 }
 
 // Preview returns what the settings of this compactor would expire if they were in force now. It takes no lock and
@@ -53,7 +56,12 @@ func (c *Compactor) Preview(ctx context.Context) (*Expiry, error) {
 	if p.tables, err = p.listTables(ctx); err != nil {
 		return nil, err
 	}
-	return p.compare(ctx, retention.KeepAll(c.periods), schedule.Outlook(now, usage))
+	expiry, err := p.compare(ctx, retention.KeepAll(c.periods), schedule.Outlook(now, usage))
+	if err != nil {
+		return nil, err
+	}
+	// The store may be able to read what this process cannot.
+	return expiry, expiry.unreadable
 }
 
 // auditedTables is how many of the newest tables are searched for the streams that the rules name, beside the tables
@@ -68,17 +76,25 @@ func (p *pass) compare(ctx context.Context, before, after *retention.Decision) (
 		tenants: map[string]*tenantTally{},
 		audit:   retention.NewAudit(p.policy()),
 	}
+	var unreadable error
 	for i, listed := range p.tables {
 		audited := i < auditedTables && t.audit.Open()
 		if !audited && !mayLose(listed, after) {
 			continue
 		}
-		if err := t.addTable(ctx, p.Compactor, p.newTable(listed.id()), p.manifests[listed.bucket]); err != nil {
+		err := t.addTable(ctx, p.Compactor, p.newTable(listed.id()), p.manifests[listed.bucket])
+		if objstore.IsUnreadable(err) {
+			unreadable = err
+		} else if err != nil {
 			return nil, err
 		}
 	}
-	losses, err := t.losses(ctx, p.deps.Chunks)
-	return &Expiry{Losses: losses, Warnings: t.audit.Warnings()}, err
+	listing, skipped := objstore.SkipUnreadable(ctx)
+	losses, err := t.losses(listing, p.deps.Chunks)
+	for tenant := range t.tenants {
+		unreadable = cmp.Or(unreadable, skipped.Within(tenant))
+	}
+	return &Expiry{Losses: losses, Warnings: t.audit.Warnings(), unreadable: unreadable}, err
 }
 
 // mayLose reports whether a table can have an expired chunk: each of its chunks ends on its day or later.
@@ -164,9 +180,7 @@ func (t *lossTally) losses(ctx context.Context, chunks Chunks) ([]Loss, error) {
 		slices.Sort(tally.chunks)
 	}
 	tenants := slices.Sorted(maps.Keys(t.tenants))
-	// Nothing is removed from an unreadable directory either.
-	listing, _ := objstore.SkipUnreadable(ctx)
-	err := chunks.EachChunkOf(listing, tenants, func(name schema.ChunkName, o objstore.ObjectInfo) error {
+	err := chunks.EachChunkOf(ctx, tenants, func(name schema.ChunkName, o objstore.ObjectInfo) error {
 		if tally := t.tenants[name.Tenant]; tally.chunks.has(name.ChunkRef) {
 			tally.count(name, o.Size)
 		}

@@ -13,7 +13,7 @@ import (
 // chunks need not look young either, because cp -a keeps the times of files.
 //
 // The leader recognizes such marks by their age: they were written before its last listing, yet that listing lacked
-// them. Their delay then begins anew. For up to maxRestore, an index or a chunk that is missing may still be on its way.
+// them. Their delay then begins anew. For up to maxRestore, a missing index or chunk may still be on its way.
 
 // maxRestore is the longest restore that is provided for.
 const maxRestore = 24 * time.Hour

@@ -40,7 +40,8 @@ func parseRetention(body []byte) (retentionObject, error) {
 		return retentionObject{}, fmt.Errorf("%w: %w", objstore.ErrDamaged, err)
 	}
 	if o.Version != retentionVersion {
-		return retentionObject{}, fmt.Errorf("%w: its version is %d, not %d", objstore.ErrDamaged, o.Version, retentionVersion)
+		return retentionObject{}, fmt.Errorf("%w: its version is %d, not %d",
+			objstore.ErrDamaged, o.Version, retentionVersion)
 	}
 	if len(o.Current) == 0 {
 		if err := o.adoptEarlierForm(body); err != nil {

@@ -73,7 +73,12 @@ func (u *undo) planRecord(ctx context.Context, v *verdict, record marks.Object, 
 	if err != nil || len(kept) == 0 {
 		return err
 	}
-	r := &undoneRecord{Object: record, rescue: u.pass.newRescue(record, gone), rest: record.Rest(), tables: map[tableID]bool{}}
+	r := &undoneRecord{
+		Object: record,
+		rescue: u.pass.newRescue(record, gone),
+		rest:   record.Rest(),
+		tables: map[tableID]bool{},
+	}
 	result, err := r.rescue.clean(ctx, kept, nil)
 	if err != nil {
 		return err
@@ -86,7 +91,7 @@ func (u *undo) planRecord(ctx context.Context, v *verdict, record marks.Object, 
 		return r.rescue.writer.unread.err
 	}
 
-	restored := append(result.unchanged, result.replacements...)
+	restored := slices.Concat(result.unchanged, result.replacements)
 	for batch := range slices.Chunk(restored, undoBatch) {
 		if err := u.writeRows(r, batch); err != nil {
 			return err
@@ -94,6 +99,7 @@ func (u *undo) planRecord(ctx context.Context, v *verdict, record marks.Object, 
 	}
 	r.rest.AddExpired(slices.DeleteFunc(all, func(e marks.ExpiredChunk) bool { return !v.outlook.expires(e) })...)
 	r.rest.AddExpired(waiting...)
+	r.rest.Cut()
 	r.chunks, u.records = len(restored), append(u.records, r)
 	return r.rescue.writer.unread.err
 }

@@ -166,3 +166,27 @@ func TestUnreadableTableHoldsUpOnlyItself(t *testing.T) {
 		require.Len(t, w.keys("acme/"), 1)
 	})
 }
+
+// The forecast has the readable days. A preview may run as another user than the store, so it must not seem complete.
+func TestForecastBesideAnUnreadableTable(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, root := newDirectoryWorld(t)
+		w.cfg.ShortenAfter = time.Hour
+		w.restart()
+		for _, age := range []int{20, 15} {
+			w.put("acme", app("a"), line(daysAgo(age), "old"))
+		}
+		w.flush()
+		w.retain(10 * oneDay)
+		_, err := w.comp.Preview(t.Context())
+		require.NoError(t, err)
+
+		objstoretest.Forbid(t, filepath.Join(root, "index", w.periods[0].Table(day(daysAgo(15)))))
+		require.ErrorIs(t, w.comp.RunOnce(t.Context()), os.ErrPermission)
+		forecast := w.comp.Status().Retention.Forecast
+		require.NotNil(t, forecast)
+		require.Equal(t, 1, forecast.Losses[0].Days)
+		_, err = w.comp.Preview(t.Context())
+		require.ErrorIs(t, err, os.ErrPermission)
+	})
+}

@@ -80,13 +80,15 @@ func (t *Term) Writer() string { return t.lock.nonce }
 func (t *Term) AnnounceUpload(ctx context.Context, b objstore.Bucket, keys []string) (*Notice, error) {
 	n := t.lock.newNotice(b, kindUpload, strings.Join(keys, "\n"))
 	n.Files = keys
-	return n, n.write(ctx)
+	err := n.write(ctx)
+	return n, err
 }
 
 // AnnounceRetention announces a write of the retention in force.
 func (t *Term) AnnounceRetention(ctx context.Context) (*Notice, error) {
 	n := t.lock.newNotice(t.lock.deps.Bucket, kindRetention, "")
-	return n, n.write(ctx)
+	err := n.write(ctx)
+	return n, err
 }
 
 // DoubtsRetention reports whether a write of the retention in force may have been late.
@@ -100,7 +102,8 @@ func (t *Term) Condemn(ctx context.Context, b objstore.Bucket, subject string, c
 	// Members fetch a notice only once, so other chunks need another key.
 	n := t.lock.newNotice(b, kindCondemned, subject+string(hashes))
 	n.Chunks = hashes
-	return n, n.write(ctx)
+	err := n.write(ctx)
+	return n, err
 }
 
 // AwaitReaders waits until each member has read the notices, or knows that its Watch is out of date.

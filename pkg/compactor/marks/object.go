@@ -28,7 +28,7 @@ const (
 	Orphan
 	// Expired chunks were taken out of the index by retention, and may come back.
 	Expired
-	// LoneRecord is an expiry record without its marks. A crash leaves one, and so does the sweep of an earlier release.
+	// LoneRecord is an expiry record without its marks. A crash leaves one, as does an earlier release's sweep.
 	LoneRecord
 )
 

@@ -72,7 +72,8 @@ func TestFullObjectsAndTheirRecords(t *testing.T) {
 }
 
 func FuzzMarks(f *testing.F) {
-	f.Add([]byte("47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU acme/1a2b3c4d5e6f7081/19b76daa800:19b76e3cfc0:5d41402a\n"))
+	const stream = "47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU"
+	f.Add([]byte(stream + " acme/1a2b3c4d5e6f7081/19b76daa800:19b76e3cfc0:5d41402a\n"))
 	f.Fuzz(func(t *testing.T, text []byte) {
 		if _, err := parseMarks(gzipped(t, text)); err != nil {
 			require.ErrorIs(t, err, objstore.ErrDamaged)

@@ -29,6 +29,7 @@ type part struct {
 	marks  *gzipText
 	record *recordEncoder
 	count  int
+	closed bool
 }
 
 // NewWriter returns a writer of Replaced, New or Expired marks. The Replaced marks of OrphansTable are Orphan marks.
@@ -48,8 +49,8 @@ func (o Object) Keep(due, since time.Time) *Writer {
 // Add marks chunks that are not expired.
 func (w *Writer) Add(chunks ...Mark) {
 	for _, m := range chunks {
-		if len(w.parts) == 0 || w.last().count == maxMarks {
-			w.closeLast()
+		if len(w.parts) == 0 || w.last().closed || w.last().count == maxMarks {
+			w.Cut()
 			w.parts = append(w.parts, &part{marks: newGzipText()})
 		}
 		w.last().marks.printf("%s %s\n", m.Series[:], m.Name.Key())
@@ -70,10 +71,12 @@ func (w *Writer) AddExpired(chunks ...ExpiredChunk) {
 
 func (w *Writer) last() *part { return w.parts[len(w.parts)-1] }
 
-func (w *Writer) closeLast() {
-	if len(w.parts) == 0 {
+// Cut ends the current object, and frees its compressors. It is for a writer that waits long for Finish.
+func (w *Writer) Cut() {
+	if len(w.parts) == 0 || w.last().closed {
 		return
 	}
+	w.last().closed = true
 	w.last().marks.close()
 	if record := w.last().record; record != nil {
 		record.close()
@@ -85,7 +88,7 @@ func (w *Writer) Finish(ctx context.Context) error {
 	if len(w.parts) == 0 {
 		return nil
 	}
-	w.closeLast()
+	w.Cut()
 	for _, p := range w.parts {
 		// Several members write marks of one table.
 		o := Object{Key: fmt.Sprintf("%s-%d.gz", w.stem, rand.Int64())}
@@ -120,10 +123,7 @@ func newGzipText() *gzipText {
 
 func (t *gzipText) printf(format string, args ...any) { _, _ = fmt.Fprintf(t.zip, format, args...) }
 
-// close also frees the compressor, which is larger than most texts.
 func (t *gzipText) close() {
-	if t.zip != nil {
-		_ = t.zip.Close()
-		t.zip = nil
-	}
+	_ = t.zip.Close()
+	t.zip = nil
 }
