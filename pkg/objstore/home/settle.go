@@ -253,11 +253,11 @@ func (h *Home) checkRecord(ctx context.Context) (departure record, err error) {
 	return record{}, nil
 }
 
-// needsRecord reports whether anybody but this process may look for the record of a position. No store that is only
-// the source of a move needs one.
+// needsRecord reports whether anybody but this process may look for the record of a position. People keep their rule
+// files in the private directory of a single store, so it gets no record without a reason.
 func (h *Home) needsRecord(at *position) bool {
-	alone := h.cluster.Load().Ask == nil
-	return at.Store == h.configured().Name() && !(alone && h.configured().Private) || !alone
+	inCluster := h.cluster.Load().Ask != nil || h.cfg.Cluster != ""
+	return inCluster || at.Store == h.configured().Name() && !h.configured().Private
 }
 
 // waitAsStranded asks the peers to bring the state to a store that this member can open.
