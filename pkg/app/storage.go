@@ -41,6 +41,7 @@ func (a *App) newStorage() error {
 	a.notices = leader.NewWatch(a.set.Compactor.Leader(), index, a.logger.With("component", "compactor"))
 	index = a.notices.WithoutRevoked(index...)
 	deps := shipper.Deps{
+		Cluster: a.cfg.Memberlist.Label,
 		Periods: a.periods, Bucket: func(i int) objstore.Bucket { return index[i] }, Uploading: a.writeSkipIndexes, Uploaded: a.notifyIndexChanged,
 		Transfer: a.indexTransfer(), Disk: a.disk, Logger: a.logger.With("component", "shipper"), Registerer: a.registry,
 	}

@@ -115,6 +115,8 @@ func (c *Config) activeDir(p *schema.PeriodConfig) string {
 // Deps are the dependencies of a Shipper.
 type Deps struct {
 	Periods schema.Periods
+	// Cluster is memberlist.cluster_label. What a cluster with another label lacks causes no warning here.
+	Cluster string
 	// Bucket returns the bucket with the index objects of a period.
 	Bucket func(period int) objstore.Bucket
 	// Uploading, if not nil, is called before index files are uploaded. It uploads the skip indexes of their chunks.

@@ -152,10 +152,19 @@ func (s scope) warnOfLosses(ctx context.Context, spans []schema.DayRange) error 
 	return nil
 }
 
+// lossesToPublish returns the tables that the note of this member names as lost. A visitor names none, because the
+// readers of its note may belong to another installation. Its peers learn of the losses by asking it.
+func (s *Shipper) lossesToPublish() []string {
+	if s.deliveries.IsVisitor() {
+		return nil
+	}
+	return s.losses.tables()
+}
+
 // publishLosses writes the note of this member if the losses in it are out of date.
 func (s *Shipper) publishLosses(ctx context.Context) {
 	s.losses.forgetUnmarked()
-	r, tables := s.recent, s.losses.tables()
+	r, tables := s.recent, s.lossesToPublish()
 	r.mu.Lock()
 	old := len(tables) > 0 && r.now().Sub(r.noted) >= republishPeriod
 	due := old || !slices.Equal(tables, r.lost[noteKey(r.member)])
@@ -176,12 +185,15 @@ func (s *Shipper) publishLosses(ctx context.Context) {
 // takeLosses records the lost tables of a note.
 func (r *recentUploads) takeLosses(key string, note []byte) {
 	var n struct {
-		Lost []string `json:"lost"`
+		Lost    []string `json:"lost"`
+		Cluster string   `json:"cluster"`
 	}
 	_ = json.Unmarshal(note, &n) // The reader of the note reports its damage.
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if delete(r.lost, key); len(n.Lost) > 0 {
+	delete(r.lost, key)
+	ofOtherCluster := n.Cluster != "" && n.Cluster != r.cluster
+	if len(n.Lost) > 0 && !ofOtherCluster {
 		r.lost[key] = n.Lost
 	}
 }

@@ -59,6 +59,7 @@ func (s *Shipper) trackDeliveries(unmarked bool) {
 	s.deliveries = deliveries.New(cfg, deliveries.Deps{
 		Stores:   Stores(s.periods, index),
 		Member:   s.cfg.IngesterID,
+		Cluster:  s.recent.cluster,
 		Marked:   s.wasMarked(),
 		Unmarked: unmarked,
 		HadLogs:  s.hadLogs,

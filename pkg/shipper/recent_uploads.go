@@ -51,6 +51,8 @@ type uploadNote struct {
 	Files   []upload `json:"files"`
 	// Lost are the tables of which the member has lost local files (losses.go).
 	Lost []string `json:"lost,omitempty"`
+	// Cluster is the cluster label of the member.
+	Cluster string `json:"cluster,omitempty"`
 }
 
 // upload is an index file that is in the bucket.
@@ -62,10 +64,10 @@ type upload struct {
 }
 
 // encodeNote returns the note of a member with its previous and new files, except those uploaded before since.
-func encodeNote(before, fresh []upload, since int64, lost ...string) ([]byte, error) {
+func encodeNote(before, fresh []upload, since int64, cluster string, lost ...string) ([]byte, error) {
 	files := slices.DeleteFunc(slices.Concat(before, fresh), func(u upload) bool { return u.At < since })
 	slices.SortStableFunc(files, func(a, b upload) int { return cmp.Compare(a.At, b.At) })
-	return json.Marshal(uploadNote{notesVersion, files[max(0, len(files)-maxNoted):], lost})
+	return json.Marshal(uploadNote{notesVersion, files[max(0, len(files)-maxNoted):], lost, cluster})
 }
 
 func decodeNote(b []byte) ([]upload, error) {
@@ -84,6 +86,7 @@ type recentUploads struct {
 	periods schema.Periods
 	bucket  objstore.Bucket
 	member  string
+	cluster string
 	logger  *slog.Logger
 	now     func() time.Time
 	// ownLost returns the tables of which this member has lost local files.
@@ -119,7 +122,7 @@ type recentUpload struct {
 func newRecentUploads(member string, deps Deps, logger *slog.Logger) *recentUploads {
 	return &recentUploads{
 		periods: deps.Periods, bucket: deps.Bucket(len(deps.Periods) - 1), member: member, logger: logger, now: time.Now, files: make(map[tableKey]map[schema.IndexFile]recentUpload), named: make(map[string]bool),
-		lost: make(map[string][]string), ownLost: func() []string { return nil },
+		cluster: deps.Cluster, lost: make(map[string][]string), ownLost: func() []string { return nil },
 	}
 }
 
@@ -153,7 +156,7 @@ func (r *recentUploads) note(ctx context.Context) {
 	var b []byte
 	if err == nil {
 		before = slices.DeleteFunc(before, func(u upload) bool { return slices.Contains(own, u) })
-		b, err = encodeNote(before, own, r.now().Add(-maxLag).UnixMilli(), r.ownLost()...)
+		b, err = encodeNote(before, own, r.now().Add(-maxLag).UnixMilli(), r.cluster, r.ownLost()...)
 	}
 	if err == nil {
 		err = r.bucket.Put(ctx, noteKey(r.member), b)

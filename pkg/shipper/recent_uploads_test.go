@@ -110,7 +110,7 @@ func TestRunningMemberWritesNoNote(t *testing.T) {
 // TestUploadNote compares the bytes of a note.
 func TestUploadNote(t *testing.T) {
 	a, b := upload{"index_20464", "me-1768089600.gz", 1768090500000}, upload{"index_20464", "me-1768090500.gz", 1768091400000}
-	got, err := encodeNote([]upload{{"index_20463", "me-1768003200.gz", 1}, a}, []upload{b}, 2)
+	got, err := encodeNote([]upload{{"index_20463", "me-1768003200.gz", 1}, a}, []upload{b}, 2, "")
 	require.NoError(t, err)
 	const golden = `{"version":1,"files":[{"table":"index_20464","name":"me-1768089600.gz","at":1768090500000},` +
 		`{"table":"index_20464","name":"me-1768090500.gz","at":1768091400000}]}`
@@ -123,7 +123,7 @@ func TestUploadNote(t *testing.T) {
 		_, err = decodeNote([]byte(bad))
 		require.ErrorContains(t, err, "cannot read a note of uploads", bad)
 	}
-	got, err = encodeNote(make([]upload, maxNoted), []upload{b}, 0)
+	got, err = encodeNote(make([]upload, maxNoted), []upload{b}, 0, "")
 	require.NoError(t, err)
 	files, err = decodeNote(got)
 	require.NoError(t, err)

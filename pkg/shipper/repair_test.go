@@ -178,3 +178,19 @@ func TestUploadIsRecordedWithoutTheList(t *testing.T) {
 	require.NoError(t, err)
 	require.Empty(t, markers)
 }
+
+// The files that another cluster has lost cause no warning in a bucket that both use.
+func TestLossOfAnotherCluster(t *testing.T) {
+	w := newWorld(t)
+	note, err := encodeNote(nil, nil, 0, "staging", w.periods[0].Table(testDay))
+	require.NoError(t, err)
+	require.NoError(t, w.bucket.Put(t.Context(), noteKey("other"), note))
+	for cluster, want := range map[string]int{"staging": 1, "production": 0} {
+		cfg := w.config()
+		cfg.WithoutLost = true
+		s := w.open(cfg)
+		s.recent.cluster = cluster
+		_, lost := findWithLosses(t, s, wholeDay)
+		require.Len(t, lost, want, cluster)
+	}
+}

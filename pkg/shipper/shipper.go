@@ -109,7 +109,7 @@ func New(cfg Config, deps Deps) (*Shipper, error) {
 	s.lineages.first, s.lineages.ended = rand.Uint64(), map[int64]uint64{}
 	s.seen.setLocked(s.local.announced)
 	s.recent = newRecentUploads(cfg.IngesterID, deps, s.logger)
-	s.recent.ownLost = s.losses.tables
+	s.recent.ownLost = s.lossesToPublish
 	s.copies = newDownloads(cfg.CacheConfig, schema.StoreBoltDB, s, deps, s.pool, newDownloadMetrics(deps.Registerer, "boltdb"))
 	s.tsdb = newDownloads(cfg.TSDB, schema.StoreTSDB, s, deps, newPool(cfg.TSDB.MaxOpenFiles, m.openTSDB), newDownloadMetrics(deps.Registerer, "tsdb"))
 	unmarked := s.wasUnmarked()

@@ -15,7 +15,8 @@
 // their receipt. A stray ends only by a receipt, which logstore reclaim writes when it has copied the lines or is told
 // to give them up. So every member comes to the same verdict by itself.
 //
-// The package does not know which bucket is the right one. That only decides how long a stray lasts (expiry.go).
+// The package does not know which bucket is the right one. That only decides how long a stray lasts (expiry.go), and
+// whether it makes other members warn (visitors.go).
 //
 // Lock order: Tracker.asking, Tracker.saving, Tracker.mu. asking is held during requests to the bucket, and saving
 // while the file is written.

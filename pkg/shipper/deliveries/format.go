@@ -49,6 +49,9 @@ type Stray struct {
 	Delivery
 	// Expires is when the stray ends by itself. It is zero if the stray waits for an operator.
 	Expires time.Time `json:"expires,omitzero"`
+	// Visitor is set if the member may belong to another installation (visitors.go). Cluster is its cluster label.
+	Visitor bool   `json:"visitor,omitempty"`
+	Cluster string `json:"cluster,omitempty"`
 	// lacks is set if only these days are missing.
 	lacks []int64
 }
@@ -74,6 +77,8 @@ type file struct {
 	Version int `json:"version"`
 	// Marked is set if the disk had the shipper's marker file.
 	Marked bool `json:"marked,omitempty"`
+	// Familiar has the names of the buckets in which the disk has once had no stray.
+	Familiar []string `json:"familiar,omitempty"`
 	// Deliveries are in the order in which they last got lines.
 	Deliveries []*ownDelivery `json:"deliveries"`
 }

@@ -26,8 +26,9 @@ func (t *Tracker) Maintain(ctx context.Context) {
 	}
 	t.Review(ctx)
 	t.writeReceipts(ctx)
+	t.announceEnded(ctx)
 
-	for _, e := range t.entries(func(e *entry) bool { return e.written.After(e.announced) }) {
+	for _, e := range t.entries(func(e *entry) bool { return e.written.After(e.announced) && !e.asVisitor }) {
 		t.mu.Lock()
 		written := e.written
 		t.mu.Unlock()
@@ -93,6 +94,8 @@ func (t *Tracker) reviewOwn(ctx context.Context) error {
 		}
 	}
 
+	t.noteFamiliar()
+
 	due := func(e *entry) bool { return e.judged && e.in == "" && time.Since(e.written) >= republishPeriod }
 	for _, e := range t.entries(due) {
 		errs = append(errs, t.publish(ctx, e))
@@ -148,6 +151,9 @@ func (t *Tracker) findUpload(ctx context.Context, d *Delivery, key string) (stri
 func (t *Tracker) record(e *entry, found finding) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	if e.asVisitor && found.in != "" {
+		t.ended, e.asVisitor = append(t.ended, e.stray()), false
+	}
 	e.judged, e.finding = true, found
 	if found.in == "" {
 		maps.DeleteFunc(t.current, func(_ string, current *entry) bool { return current == e })
@@ -191,7 +197,11 @@ func (t *Tracker) publish(ctx context.Context, e *entry) error {
 	}
 	t.mu.Lock()
 	stray := e.stray()
+	stray.Cluster, stray.Visitor = t.deps.Cluster, t.isVisitorLocked()
 	t.mu.Unlock()
+	if stray.Visitor {
+		stray.Expires = time.Now().UTC().Add(2 * republishPeriod)
+	}
 	if ended {
 		if err := t.deps.Stores.Settle(ctx, &stray.Delivery, GivenUp); err != nil {
 			return err
@@ -206,7 +216,7 @@ func (t *Tracker) publish(ctx context.Context, e *entry) error {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	e.written = time.Now()
+	e.written, e.asVisitor = time.Now(), stray.Visitor
 	return nil
 }
 
@@ -264,8 +274,11 @@ func (t *Tracker) Read(ctx context.Context, key string) error {
 		_ = t.deps.Stores.Notes.Delete(ctx, key) // The next reader tries again.
 		return nil
 	}
-	t.keep(stray)
-	t.log(stray)
+	ofOtherCluster := stray.Cluster != "" && stray.Cluster != t.deps.Cluster
+	if !stray.Visitor && !ofOtherCluster {
+		t.keep(stray)
+		t.log(stray)
+	}
 	return nil
 }
 
@@ -279,7 +292,7 @@ func (t *Tracker) keep(stray *Stray) {
 // collectLocked brings Tracker.strays and Tracker.unpublished up to date.
 func (t *Tracker) collectLocked() {
 	byID := maps.Clone(t.peers)
-	t.unpublished = nil
+	t.unpublished = slices.Clone(t.ended)
 	for _, e := range t.own {
 		if e.in != "" {
 			continue

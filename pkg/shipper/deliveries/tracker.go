@@ -29,6 +29,8 @@ type Config struct {
 type Deps struct {
 	Stores Stores
 	Member string
+	// Cluster is memberlist.cluster_label. Strays with another label belong to a cluster that shares the bucket.
+	Cluster string
 	// Marked is set if the disk has the shipper's marker file. Unmarked is set if only that file is gone from its
 	// directory, which is how an operator says that the bucket is meant to be a new one.
 	Marked   bool
@@ -53,6 +55,8 @@ type entry struct {
 	expires   time.Time
 	written   time.Time
 	announced time.Time
+	// asVisitor is set if the stray was last written by a visitor.
+	asVisitor bool
 	// receiptDue is set if the receipt lacks lines of the delivery.
 	receiptDue bool
 }
@@ -78,8 +82,12 @@ type Tracker struct {
 	// strays has the strays of own and peers, unpublished those that other members may not know. Both are immutable.
 	strays      []*Stray
 	unpublished []*Stray
+	// ended has the former strays of a visitor, until its peers have been told to list the index again.
+	ended []*Stray
 	// obsolete are the local index files of deliveries that an operator has settled.
 	obsolete []string
+	// familiar is the field of that name in the file.
+	familiar []string
 	// logged has the IDs of the strays that the log has named.
 	logged map[string]bool
 	// nextReview is the earliest time at which a query asks the buckets again.
@@ -111,6 +119,7 @@ func New(cfg Config, deps Deps, files []LocalFile) *Tracker {
 		current:  map[string]*entry{},
 		peers:    map[string]*Stray{},
 		logged:   map[string]bool{},
+		familiar: saved.Familiar,
 		marked:   deps.Marked,
 		changed:  len(saved.Deliveries) > 0 && saved.Marked != deps.Marked,
 	}
@@ -293,7 +302,7 @@ func (t *Tracker) save() {
 		t.mu.Unlock()
 		return
 	}
-	f := file{Version: formatVersion, Marked: t.marked}
+	f := file{Version: formatVersion, Marked: t.marked, Familiar: t.familiar}
 	for _, e := range t.own {
 		f.Deliveries = append(f.Deliveries, e.ownDelivery)
 	}

@@ -67,6 +67,7 @@ type member struct {
 	*Tracker
 	t        *testing.T
 	name     string
+	cluster  string
 	file     string
 	unmarked bool
 	files    []LocalFile
@@ -92,6 +93,7 @@ func (m *member) startWith(b *testBucket, stores Stores) *member {
 	m.Tracker = New(Config{File: m.file}, Deps{
 		Stores:   stores,
 		Member:   m.name,
+		Cluster:  m.cluster,
 		Marked:   !m.unmarked,
 		Unmarked: m.unmarked,
 		HadLogs:  func(context.Context) (bool, error) { return b.hadLogs, nil },
