@@ -15,4 +15,9 @@ for old; do
 	echo "from $old and back:"
 	LOGSTORE_OLD=$dir/logstore-$old LOGSTORE_BIN=${LOGSTORE_BIN:-$PWD/bin/logstore} \
 		go test -v -count=1 -vet=off -timeout 30m -run 'Test(RollingUpgrade|DeleteRequestsAcrossRollback|UndoAcrossRollback)$' ./integration/upgrade
+	# Only this release merges the state of several stores.
+	if [[ $old == 3105c58e ]]; then
+		LOGSTORE_OLD=$dir/logstore-$old LOGSTORE_BIN=${LOGSTORE_BIN:-$PWD/bin/logstore} \
+			go test -v -count=1 -vet=off -run 'TestStateAcrossRollback$' ./integration/faults
+	fi
 done

@@ -46,6 +46,9 @@ func (h *Home) Run(ctx context.Context) {
 		pause := checkInterval
 		if err := h.settle(ctx); err != nil && ctx.Err() == nil {
 			pause = retry.Next()
+			if at := h.position(); at.usable() && at.Store == h.configured().Name() && !objstore.IsTemporary(err) {
+				pause *= 10 // The state is served, and a store that refuses a request is likely to go on refusing it.
+			}
 			// A wait for peers is worth a warning only if it lasts.
 			if !logged && (!errors.Is(err, errWaiting) || pause > time.Second) {
 				logged = true
@@ -68,7 +71,7 @@ func (h *Home) Run(ctx context.Context) {
 	h.remember(context.WithoutCancel(ctx))
 }
 
-// PeerReturned is called when a peer answers again. The peer may have moved the state meanwhile, or be awaited for a move.
+// PeerReturned is called when a peer answers again. It may have moved the state meanwhile, or a move may wait for it.
 func (h *Home) PeerReturned() {
 	if len(h.cfg.Stores) > 1 {
 		h.wakeUp()
