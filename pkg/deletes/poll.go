@@ -69,8 +69,8 @@ func (s *Store) hasRead() bool {
 	return !s.readAt.IsZero()
 }
 
-// mayLackRequestsLocked reports whether the bucket may have requests that this store does not apply. A frozen store that
-// has never seen a request expects none: most stores without retention have never had one.
+// mayLackRequestsLocked reports whether the bucket may have requests that this store does not apply. A frozen store
+// that has never seen a request expects none: most stores without retention have never had one.
 func (s *Store) mayLackRequestsLocked() bool {
 	if s.cfg.Frozen {
 		return s.readAt.IsZero() && len(s.current.parts) > 0

@@ -155,7 +155,12 @@ func (b *Buckets) State() (*State, error) {
 	}}
 	retention := home.Objects{Name: "retention", Prefix: RetentionPrefix, Fixed: true}
 	saved := home.Objects{Name: "saved-queries", Prefix: savedqueries.Prefix}
-	rules := home.Objects{Name: "rules", Prefix: ruler.GroupsPrefix, Owns: ruler.IsGroupKey, NotesPrefix: "__logstore__/"}
+	rules := home.Objects{
+		Name:        "rules",
+		Prefix:      ruler.GroupsPrefix,
+		Owns:        ruler.IsGroupKey,
+		NotesPrefix: "__logstore__/",
+	}
 	alerts := home.Objects{Name: "alerts", Prefix: ruler.StatePrefix}
 
 	s := &State{}

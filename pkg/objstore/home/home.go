@@ -21,7 +21,7 @@ type Config struct {
 	// Name names the kind in keys and messages.
 	Name  string
 	Items Items
-	// Transient is set for state that its writers soon replace anyway. A move may miss a write, and the disk has no copy.
+	// Transient is set for state that its writers soon replace anyway. A move may miss a write of such state.
 	Transient bool
 
 	// Stores are the stores that the configuration names. The first one is the configured home.

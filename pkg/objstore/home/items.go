@@ -48,7 +48,7 @@ type Objects struct {
 	Owns   func(key string) bool
 	// Fixed is Item.Fixed.
 	Fixed bool
-	// NotesPrefix precedes the keys of the notes on objects that came from a member's directory; empty if there are none.
+	// NotesPrefix precedes the keys of the notes on objects that came from a member's directory. It may be empty.
 	NotesPrefix string
 }
 
