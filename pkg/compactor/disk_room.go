@@ -108,17 +108,20 @@ func (s *steadyPolicies) note(inForce []retention.Policy, now time.Time) {
 // freeByAge removes the chunks on full disks that the policies in force have expired for a whole Config.DeleteDelay.
 func (c *Compactor) freeByAge(ctx context.Context, v *verdict) (freed bool, err error) {
 	disks, err := c.disks()
-	full := map[int]bool{}
+	if err != nil {
+		return false, err
+	}
+	var fullPeriods []int
 	for _, d := range disks {
-		for _, period := range d.Periods {
-			full[period] = d.InDanger()
+		if d.InDanger() {
+			fullPeriods = append(fullPeriods, d.Periods...)
 		}
 	}
 	then := v.at.Add(-c.cfg.DeleteDelay)
 	expiry := newJudge(v.schedule.Decide(then, retention.NewUsage(c.periods, then)))
 	latest := expiry.LatestCutoff()
-	if err != nil || len(full) == 0 || latest == retention.Never {
-		return false, err
+	if len(fullPeriods) == 0 || latest == retention.Never {
+		return false, nil
 	}
 	if from := c.steady.since.Add(c.cfg.DeleteDelay); from.After(v.at) {
 		c.logger.Warn("disk full, expired logs wait for compactor.retention_delete_delay",
@@ -130,7 +133,7 @@ func (c *Compactor) freeByAge(ctx context.Context, v *verdict) (freed bool, err 
 	// streams: it saves the reading of a chunk that stays, but never condemns one.
 	streams := map[uint64]labels.Labels{}
 	return c.freeRoom(ctx, "disk full, deleting expired logs; this cannot be undone", func(name schema.ChunkName) bool {
-		if !full[c.periods.At(name.From)] || name.Through >= latest {
+		if !slices.Contains(fullPeriods, c.periods.At(name.From)) || name.Through >= latest {
 			return false
 		}
 		rules := expiry.tenant(name.Tenant)
