@@ -30,7 +30,8 @@ const lifecyclerStreams = 60
 // startWithStreams starts four members with two replicas, and gives each pair of them some streams.
 func startWithStreams(t *testing.T, autoforget bool) (c *harness.Cluster, survivor *harness.Process) {
 	t.Parallel()
-	c = startOnDirectory(t, 4, harness.WriteConfig(t, t.TempDir(), lifecyclerConfig, "{{FORGET}}", fmt.Sprint(autoforget)))
+	file := harness.WriteConfig(t, t.TempDir(), lifecyclerConfig, "{{FORGET}}", fmt.Sprint(autoforget))
+	c = startOnDirectory(t, 4, file)
 	for n := range lifecyclerStreams {
 		pushAt(t, c.Members[n%4], fmt.Sprint("shop", n), time.Now().Add(-time.Minute))
 	}

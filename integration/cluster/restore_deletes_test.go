@@ -83,9 +83,10 @@ func TestDeleteRequestsOfABackup(t *testing.T) {
 		params := url.Values{"query": {query}, "start": {fmt.Sprint(at.Unix() - 1)}, "end": {fmt.Sprint(at.Unix() + 1)}}
 		require.Equal(t, http.StatusNoContent, harness.Post(t, p, "/loki/api/v1/delete?"+params.Encode()))
 	}
-	cancel := func(query string, flags ...string) string {
+	cancel := func(query string, flags ...string) {
 		ids, _ := deleteRequests(t, p)
-		return harness.Output(t, slices.Concat([]string{"delete", "cancel", "-addr=" + p.URL}, flags, []string{ids[query]})...)
+		args := append([]string{"delete", "cancel", "-addr=" + p.URL}, flags...)
+		harness.Output(t, append(args, ids[query])...)
 	}
 	waitFor := func(statuses map[string]string, lines ...string) {
 		t.Helper()

@@ -40,9 +40,9 @@ query_range:
 `
 
 // startOnDirectory starts members whose bucket is a directory. They need no S3 server.
-func startOnDirectory(t *testing.T, size int, file string, args ...string) *harness.Cluster {
+func startOnDirectory(t *testing.T, size int, file string) *harness.Cluster {
 	t.Helper()
-	c := &harness.Cluster{T: t, Size: size, File: file, Args: args, Net: harness.LoopbackNet(), Way: &faultproxy.Proxy{}}
+	c := &harness.Cluster{T: t, Size: size, File: file, Net: harness.LoopbackNet(), Way: &faultproxy.Proxy{}}
 	c.Start()
 	return c
 }
@@ -56,6 +56,7 @@ func pushAt(t *testing.T, p *harness.Process, app string, at time.Time) {
 // dashboard returns the answers to one request of each kind that has a cache, without statistics.
 func dashboard(t *testing.T, p *harness.Process, all string, from, to time.Time) (answers []string) {
 	t.Helper()
+	hours := int(to.Sub(from).Hours())
 	count := `sum by (app) (count_over_time(` + all + `[%dh]))`
 	for _, panel := range []struct {
 		path   string
@@ -63,7 +64,7 @@ func dashboard(t *testing.T, p *harness.Process, all string, from, to time.Time)
 	}{
 		{"query_range", url.Values{"query": {all}}},
 		{"query_range", url.Values{"query": {fmt.Sprintf(count, 1)}, "step": {"3600"}}},
-		{"query", url.Values{"query": {fmt.Sprintf(count, int(to.Sub(from).Hours()))}, "time": {fmt.Sprint(to.Unix())}}},
+		{"query", url.Values{"query": {fmt.Sprintf(count, hours)}, "time": {fmt.Sprint(to.Unix())}}},
 		{"labels", url.Values{"query": {all}}},
 		{"label/app/values", url.Values{"query": {all}}},
 		{"series", url.Values{"match[]": {all}}},

@@ -68,9 +68,9 @@
 // # Locks
 //
 // Lock order: the mutex of a remote table, then that of downloads, then that of the pool. The mutexes of lineages and
-// recentUploads come after a remote table's, too. That of adoptedFiles is taken
-// before those of the local files and of package deliveries. All other mutexes are taken alone, or within
-// localFile.writing, the only one that is held during I/O, on the local disk. Long operations, such as a commit, a
-// download or a listing, are only registered under the mutex, and other goroutines wait for their results. The fields
-// of a headTable that describe its file are guarded by its semaphore turn.
+// recentUploads come after a remote table's, too. That of adoptedFiles is taken before those of the local files and of
+// package deliveries. All other mutexes are taken alone, or within localFile.writing, the only one that is held during
+// I/O, on the local disk. Long operations, such as a commit, a download or a listing, are only registered under the
+// mutex, and other goroutines wait for their results. The fields of a headTable that describe its file are guarded by
+// its semaphore turn.
 package shipper

@@ -130,7 +130,7 @@ func (w *DataVersions) Adopt(ctx context.Context, b []byte) (context.Context, er
 	return context.WithValue(ctx, inquiryKey{}, q), nil
 }
 
-// LacksDelegated reports whether a part has been read from an index without a day that the delegating member has listed.
+// LacksDelegated reports whether a part was read from an index without a day that the delegating member has listed.
 // That member must not cache the result, because a restore of the day would make its versions current again.
 func LacksDelegated(ctx context.Context) bool {
 	q := inquiryOf(ctx)
