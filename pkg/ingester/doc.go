@@ -9,8 +9,10 @@
 //     queued for a flush, or indexed. A small chunk keeps its batches as they were pushed. A larger one has a chunk
 //     builder with a head block, and a pool of workers compresses its full blocks. A stream has one open chunk for new
 //     entries, and one for each day of late entries (late.go).
-//   - page: the batches of many small chunks, compressed together, on disk. If there is not enough memory for all
-//     streams, the largest of the small chunks are spilled into pages. Queries and flushes read them back.
+//   - page: the batches of many small chunks, compressed, on disk. If there is not enough memory for all streams, the
+//     largest of the small chunks are spilled into pages. The part of one chunk is a fragment, which can be read alone.
+//   - section: some consecutive fragments of a page, which share a Bloom filter.
+//   - head: the entries of a chunk that are neither spilled nor in a closed block.
 //   - cover: a chunk that a peer has stored, and whose time range overlaps a chunk in memory.
 //   - checkpoint: the entries of a larger chunk, written again because only old segments have them.
 //
@@ -36,6 +38,16 @@
 //
 // Backpressure: pushes wait while too many bytes are not compressed, and are rejected beyond the memory limit
 // (memory.go) and before the disk of the logs is full (disk.go), since a flush needs some free space.
+//
+// # Queries
+//
+// The planner of a query sees each fragment as a block with a skip index, as it sees a sealed block (mem_index.go). The
+// statistics and columns of a fragment answer counts, and the filter of its section rules it out of searches
+// (spill_index.go). These skip indexes exist only in memory, and a replay builds them again. They have no columns of
+// fields, so parsers read the lines.
+//
+// A head has no skip index. A search scans it in place, except for the runs that their filters rule out
+// (head_filters.go). The head of a small chunk gets its columns when a count of many streams asks for them.
 //
 // # Drain
 //
@@ -67,6 +79,6 @@
 // storing a chunk and logging that, the replay restores the chunk, and it is stored again. Queries drop the duplicates.
 //
 // Lock order: spilling, stripe.mu, stream.mu, index.mu, flushQueue.mu. The mutexes of queues, inflightAppends,
-// walTruncator and the logs are innermost locks. Only four locks are held during I/O or compression: spilling, which
-// serializes the writers of pages, walTruncator.hold, disk.reading, and the lock of a cached page that is being loaded.
+// walTruncator and the logs are innermost locks. Only three locks are held during I/O or compression: spilling, which
+// serializes the writers of pages, walTruncator.hold, and disk.reading.
 package ingester

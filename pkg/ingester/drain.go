@@ -182,13 +182,7 @@ func (i *Ingester) releasePages() {
 		i.lastFile = nil
 	}
 	i.spilling.Unlock()
-	if !hasPages {
-		return
-	}
-	i.pages.mu.Lock()
-	i.pages.init()
-	i.pages.mu.Unlock()
-	if i.drain.active.Load() {
+	if hasPages && i.drain.active.Load() {
 		runtime.GC()
 	}
 }

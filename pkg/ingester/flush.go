@@ -22,7 +22,6 @@ import (
 //	runSealer             several; the one that seals the last block of a closed chunk passes the chunk on
 //	   |
 //	   | flushQueue.ready <-- timers <-------- flushQueue.waiting <-- failed chunks (retry), secondary replicas (delaysFlush)
-//	   |                  <-- runUnspiller <-- flushQueue.paged <---- runFlusher, if entries were spilled
 //	   |                  <-- runOfferer <---- flushQueue.offers <--- runFlusher, if a peer may have more (offer.go)
 //	   v
 //	runFlusher            several; stores the chunk object and its skip index in the bucket
@@ -117,16 +116,8 @@ func (i *Ingester) runFlusher(ctx context.Context) {
 			i.flushes.offers.put(p)
 			continue
 		}
-		if !p.stored && p.unspilled == nil {
-			if p.paged = p.pagedBytes(); p.paged > 0 {
-				i.flushes.paged.put(p)
-				continue
-			}
-		}
 		if !p.stored {
-			err := i.storeObject(ctx, p)
-			i.releaseUnspilled(p)
-			if err != nil {
+			if err := i.storeObject(ctx, p); err != nil {
 				i.retry(ctx, p, "cannot store chunk, retrying", err)
 				continue
 			}

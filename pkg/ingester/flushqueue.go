@@ -10,12 +10,10 @@ import (
 type flushQueue struct {
 	// outstanding is the number of chunks that are closed and not indexed.
 	outstanding atomic.Int64
-	// ready are those that wait for a flusher, and paged those whose pages have to be read back first (unspill.go).
-	ready, paged *queue[*memChunk]
+	// ready are those that wait for a flusher.
+	ready *queue[*memChunk]
 	// offers are those that wait to be offered to the peers (offer.go).
 	offers *queue[*memChunk]
-	// unspills is a semaphore: it has an item for each batch of chunks that was read back and is not completely stored.
-	unspills chan struct{}
 
 	mu sync.Mutex
 	// waiting are those whose next attempt is not due, with their timers.
@@ -24,14 +22,14 @@ type flushQueue struct {
 
 func newFlushQueue() *flushQueue {
 	return &flushQueue{
-		ready: newQueue[*memChunk](), paged: newQueue[*memChunk](), unspills: make(chan struct{}, maxUnspills), waiting: map[*memChunk]*time.Timer{},
-		offers: newQueue[*memChunk](),
+		ready:   newQueue[*memChunk](),
+		offers:  newQueue[*memChunk](),
+		waiting: map[*memChunk]*time.Timer{},
 	}
 }
 
 func (q *flushQueue) close() {
 	q.ready.close()
-	q.paged.close()
 	q.offers.close()
 }
 

@@ -128,6 +128,8 @@ type Ingester struct {
 	identity    *wal.Identity
 	log         *slog.Logger
 	metrics     *metrics
+	// manyStreams is the number of selected streams from which on a query describes heads (chunkView.CachedBlockIndex).
+	manyStreams int
 
 	// The logs; nil without one.
 	data, checkpoints, flushed *wal.Log
@@ -169,7 +171,6 @@ type Ingester struct {
 	// hand is the stripe at which the next search for chunks to spill or flush begins (clock algorithm).
 	hand atomic.Int64
 
-	pages pageCache
 	// spilling is held while pages are written; it guards spill and the file. It is held during I/O, and is the
 	// outermost lock.
 	spilling        sync.Mutex
@@ -200,11 +201,11 @@ func New(cfg Config, deps Deps) (*Ingester, error) {
 	if i.local == nil {
 		i.local = func(n int) int { return n }
 	}
+	i.manyStreams = manyStreams
 	i.subtracting = make(chan struct{}, i.cfg.SealWorkers)
 	i.drain.requests, i.drain.stopped = make(chan drainRequest), make(chan struct{})
 	i.inflight.init()
 	i.inflightCheckpoints.init()
-	i.pages.init()
 	i.newestForgotten.Store(newestOfEarlierRuns(cfg.WALDir))
 	fs := deps.FS
 	if fs == nil {
@@ -293,7 +294,6 @@ func (i *Ingester) Run(ctx context.Context) error {
 	for range i.cfg.ConcurrentFlushes {
 		flushers.Go(func() { i.runFlusher(work) })
 	}
-	flushers.Go(func() { i.runUnspiller(work) })
 	flushers.Go(func() { i.runOfferer(work) })
 	flushers.Go(func() { i.runIndexer(work) })
 	flushers.Go(func() { i.runMemory(work) })

@@ -54,11 +54,16 @@ type chunkContent struct {
 	// being written. Written bytes never change.
 	small, spilling []byte
 	fragments       []fragment
+	// fragmentBytes is the part of the fragments in the memory of their pages.
+	fragmentBytes int
 	// These are set if a reader may hold the buffer.
 	smallShared, spillingShared bool
 	// The number and the time range of the entries in small.
 	smallEntries             int
 	smallOldest, smallNewest int64
+
+	// filters are those of small or of the head block; see headFiltersLocked.
+	filters *headFilters
 
 	// b is nil while the chunk is small.
 	b *chunk.Builder
@@ -122,12 +127,10 @@ type flushState struct {
 	// indexed is the time at which the chunk was stored and indexed, in nanoseconds.
 	indexed int64
 
-	// The others belong to the goroutine that flushes the chunk: the number of failed attempts, whether the object is
-	// in the bucket, the size of its spilled entries, and those that were read back.
-	attempts  int
-	stored    bool
-	paged     int
-	unspilled *unspilled
+	// The others belong to the goroutine that flushes the chunk: the number of failed attempts, and whether the object
+	// is in the bucket.
+	attempts int
+	stored   bool
 	// rows are the index rows of the objects with the chunk's entries. written is set if this member uploaded one.
 	rows    []indexRow
 	written bool

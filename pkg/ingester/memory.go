@@ -114,37 +114,6 @@ func (i *Ingester) sealHeads(ctx context.Context) {
 	}
 }
 
-// spillChunks spills the small chunks for which wanted returns true. The next call continues at the following stripe.
-func (i *Ingester) spillChunks(ctx context.Context, wanted func(*memChunk) bool) error {
-	i.spilling.Lock()
-	defer i.spilling.Unlock()
-	w := &i.spill
-	from := int(i.hand.Load())
-	for k := range stripeCount {
-		took := false
-		stripe := (from + k) % stripeCount
-		i.eachChunkOf(stripe, func(p *memChunk) {
-			if p.canSpillLocked() && wanted(p) {
-				w.takeLocked(p)
-				took = true
-			}
-		})
-		if took {
-			i.hand.Store(int64(stripe) + 1)
-		}
-		// A page has streams of few stripes, so that a scan of the streams by stripe reads each page once.
-		if len(w.data) >= pageSize/4 || k == stripeCount-1 || ctx.Err() != nil {
-			if err := i.writeSpill(w); err != nil {
-				return err
-			}
-		}
-		if ctx.Err() != nil {
-			return ctx.Err()
-		}
-	}
-	return nil
-}
-
 // liveHeads returns the size and the number of head blocks and of small chunks, closed ones included: they may wait
 // long for the store.
 func (i *Ingester) liveHeads() (bytes, count int64) {

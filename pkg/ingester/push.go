@@ -345,6 +345,7 @@ func (i *Ingester) appendedLocked(p *memChunk, now int64) {
 			i.closeChunkLocked(p, reasonFull)
 		}
 	}
+	i.filterHeadLocked(p, now)
 	i.accountLocked(p)
 }
 

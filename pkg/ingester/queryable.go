@@ -1,7 +1,6 @@
 package ingester
 
 import (
-	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -10,40 +9,11 @@ import (
 
 	"logstore/internal/membudget"
 	"logstore/internal/trace"
-	"logstore/pkg/format/chunk"
 	"logstore/pkg/logql"
 	"logstore/pkg/model/tenant"
 )
 
 var _ logql.Queryable = (*Ingester)(nil)
-
-// chunkView is a lazy chunk of a query.
-type chunkView struct {
-	logql.Unindexed
-	i           *Ingester
-	p           *memChunk
-	key         string
-	first, last int64
-	size        int
-}
-
-// Key is the content key of the chunk's object, empty until it is encoded.
-func (v *chunkView) Key() string { return v.key }
-
-// Bounds returns the time range of the entries at the time of Select.
-func (v *chunkView) Bounds() (first, last int64) { return v.first, v.last }
-
-// Size returns the approximate size of the entries in bytes.
-func (v *chunkView) Size() int { return v.size }
-
-// Open returns a snapshot of the chunk. Blocks are not copied; the lines of a small chunk are.
-func (v *chunkView) Open(ctx context.Context) (*chunk.Chunk, error) {
-	if err := ctx.Err(); err != nil {
-		return nil, err
-	}
-	c, err := v.i.assemble(v.p, nil)
-	return c.Chunk, err
-}
 
 // find returns the selected streams of the context's tenant, for any time.
 func (i *Ingester) find(ctx context.Context, sel logql.Selection) ([]*stream, error) {
@@ -62,10 +32,6 @@ func (i *Ingester) find(ctx context.Context, sel logql.Selection) ([]*stream, er
 	if sel.ShardCount > 0 {
 		found = slices.DeleteFunc(found, func(s *stream) bool { return s.wholeHash()%sel.ShardCount != sel.ShardIndex })
 	}
-	// Streams of one stripe are in the same pages.
-	slices.SortFunc(found, func(a, b *stream) int {
-		return cmp.Or(cmp.Compare(a.hash%stripeCount, b.hash%stripeCount), cmp.Compare(a.hash, b.hash))
-	})
 	return found, ctx.Err()
 }
 
@@ -85,10 +51,18 @@ func (i *Ingester) Select(ctx context.Context, sel logql.Selection) ([]logql.Str
 		return nil, err
 	}
 	out := make([]logql.Stream, 0, len(found))
+	// Few allocations for all, since there may be very many streams of one chunk.
+	views, chunks := make([]chunkView, 0, len(found)), make([]logql.LazyChunk, 0, len(found))
 	for _, s := range found {
-		if chunks := i.views(s, sel); len(chunks) > 0 {
-			out = append(out, logql.Stream{Labels: s.whole(), Chunks: chunks})
+		begin := len(views)
+		if views = i.appendViews(views, s, sel); len(views) == begin {
+			continue
 		}
+		for k := begin; k < len(views); k++ {
+			views[k].oneOfMany = len(found) >= i.manyStreams
+			chunks = append(chunks, &views[k])
+		}
+		out = append(out, logql.Stream{Labels: s.whole(), Chunks: slices.Clip(chunks[begin:])})
 	}
 	if slices.ContainsFunc(found, (*stream).isShard) {
 		out = mergeShards(out)
@@ -112,14 +86,13 @@ func mergeShards(streams []logql.Stream) []logql.Stream {
 	return out
 }
 
-// views returns the chunks that may have entries in the interval.
-func (i *Ingester) views(s *stream, sel logql.Selection) []logql.LazyChunk {
+// appendViews appends the chunks that may have entries in the interval.
+func (i *Ingester) appendViews(out []chunkView, s *stream, sel logql.Selection) []chunkView {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	var out []logql.LazyChunk
 	s.chunksLocked(func(p *memChunk) {
 		if sel.Interval.Overlaps(p.first, p.last) {
-			out = append(out, &chunkView{i: i, p: p, key: p.key, first: p.first, last: p.last, size: p.size})
+			out = append(out, chunkView{i: i, p: p, key: p.key, first: p.first, last: p.last, size: p.size})
 		}
 	})
 	return out

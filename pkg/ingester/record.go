@@ -246,7 +246,7 @@ func appendPage(dst []byte, w *spill) []byte {
 		dst = d.appendTo(dst)
 		dst = item.seqs.appendTo(dst)
 		f := &item.fragment
-		dst = binary.AppendUvarint(dst, uint64(f.hi-f.lo))
+		dst = binary.AppendUvarint(dst, uint64(f.size))
 		dst = binary.AppendUvarint(dst, uint64(f.entries))
 		dst = binary.AppendVarint(dst, f.oldest)
 		dst = binary.AppendUvarint(dst, uint64(f.newest-f.oldest))
@@ -281,7 +281,7 @@ func readPage(b []byte) (items []pageItem, size, skip int, err error) {
 		if d.Failed() {
 			break
 		}
-		item.fragment = fragment{lo: uint32(at), hi: uint32(at + length), entries: uint32(entries), oldest: oldest, newest: newest}
+		item.fragment = fragment{size: uint32(length), entries: uint32(entries), oldest: oldest, newest: newest}
 		items = append(items, item)
 		at += length
 	}

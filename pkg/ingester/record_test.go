@@ -124,20 +124,35 @@ func TestPageRecord(t *testing.T) {
 	for _, item := range got {
 		require.Equal(t, item.def.id, item.seqs.last())
 	}
-	require.EqualValues(t, size, got[2].fragment.hi)
-	pg := &spillPage{memory: b[skip:], size: size}
-	data, err := pg.load()
+	fragments, err := indexedPage(got, b[skip:], size)
 	require.NoError(t, err)
-	kind, run, _, err := readSmallBatch(data[got[1].fragment.lo:got[1].fragment.hi])
+	data, err := new(fragmentReader).read(fragments[1])
 	require.NoError(t, err)
+	kind, run, rest, err := readSmallBatch(data)
+	require.NoError(t, err)
+	require.Empty(t, rest)
 	require.Equal(t, writeapi.KindPlain, kind)
 	ts, line, _, err := chunk.ReadEntry(run)
 	require.NoError(t, err)
 	require.EqualValues(t, 1, ts)
 	require.Equal(t, "line", string(line))
-	pg.size--
-	_, err = pg.load()
+	got[2].fragment.size++
+	_, err = indexedPage(got, b[skip:], size)
 	require.Error(t, err)
+}
+
+// indexedPage returns the fragments of a page record, as a replay makes them.
+func indexedPage(items []pageItem, frames []byte, size int) ([]*fragment, error) {
+	data, err := pageEncoding.AppendDecompress(nil, frames, size, size)
+	if err != nil {
+		return nil, err
+	}
+	var fragments []*fragment
+	for k := range items {
+		fragments = append(fragments, &items[k].fragment)
+	}
+	i := &Ingester{cfg: Config{SealWorkers: 1}}
+	return fragments, i.indexPage(pagePlace{memory: frames}, frames, data, fragments)
 }
 
 func FuzzRecords(f *testing.F) {
@@ -162,11 +177,14 @@ func FuzzRecords(f *testing.F) {
 		_, _, _, _ = readCheckpoint(b)
 		_ = readMarks(b, func(_ uint64, s seqSet) { require.False(t, len(s) == 0 && s.last() != 0) })
 		items, size, skip, err := readPage(b)
-		for _, item := range items {
-			require.LessOrEqual(t, item.fragment.lo, item.fragment.hi)
+		if err != nil || size >= 1<<20 {
+			return
 		}
-		if err == nil && size < 1<<20 {
-			_, _ = (&spillPage{memory: b[skip:], size: size}).load()
+		if fragments, err := indexedPage(items, b[skip:], size); err == nil {
+			for _, f := range fragments {
+				_, err := new(fragmentReader).read(f)
+				require.NoError(t, err)
+			}
 		}
 	})
 }

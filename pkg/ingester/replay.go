@@ -66,6 +66,8 @@ type replayer struct {
 	marks   map[uint64]seqSet
 	highest uint64
 	pairs   []model.Pair
+	// page is the buffer for a decompressed page.
+	page []byte
 
 	orphans      []orphan
 	orphanBytes  int
@@ -247,22 +249,42 @@ func (r *replayer) readPage(b []byte, at wal.Position) error {
 	if err != nil {
 		return err
 	}
-	r.i.spilling.Lock()
-	file, err := r.i.segmentFile(at.Segment)
-	r.i.spilling.Unlock()
-	if err != nil {
-		return err
+	fragments, needed := make([]*fragment, len(items)), false
+	for k := range items {
+		fragments[k] = &items[k].fragment
+		needed = needed || !r.define(items[k].def).seen.containsAll(items[k].seqs)
 	}
-	pg := &spillPage{file: file, offset: at.Offset, size: size, skip: skip + 1} // the type precedes what was read
+	if needed {
+		// The type of the record precedes b.
+		offset := at.Offset + wal.HeaderSize + 1 + int64(skip)
+		if err := r.indexPage(at.Segment, offset, b[skip:], size, fragments); err != nil {
+			return err
+		}
+	}
+
 	now := time.Now().UnixNano()
 	for k := range items {
-		r.takeFragment(&items[k], pg, at.Segment, now)
+		r.takeFragment(&items[k], at.Segment, now)
 	}
 	return nil
 }
 
+// indexPage completes the fragments of a page. The log does not have the skip indexes, so they are built again.
+func (r *replayer) indexPage(seg uint64, offset int64, frames []byte, size int, fragments []*fragment) error {
+	r.i.spilling.Lock()
+	file, err := r.i.segmentFile(seg)
+	r.i.spilling.Unlock()
+	if err != nil {
+		return err
+	}
+	if r.page, err = pageEncoding.AppendDecompress(r.page[:0], frames, size, size); err != nil {
+		return err
+	}
+	return r.i.indexPage(pagePlace{file: file, offset: offset}, frames, r.page, fragments)
+}
+
 // takeFragment adds a fragment of a page to its chunk, unless that was flushed or replayed before.
-func (r *replayer) takeFragment(item *pageItem, pg *spillPage, seg uint64, now int64) {
+func (r *replayer) takeFragment(item *pageItem, seg uint64, now int64) {
 	rs, f := r.define(item.def), item.fragment
 	if rs.seen.containsAll(item.seqs) {
 		r.left++
@@ -271,16 +293,15 @@ func (r *replayer) takeFragment(item *pageItem, pg *spillPage, seg uint64, now i
 	}
 	rs.seen.union(item.seqs)
 	r.stream(rs)
-	f.page = pg
 	r.i.progress.entries.Add(int64(f.entries))
 	s := rs.s
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	p := r.i.openLocked(s, rs.def.id, f.oldest, f.newest, now)
-	p.fragments = append(p.fragments, f)
+	p.addFragmentLocked(f)
 	p.seqs.union(item.seqs)
 	p.first, p.last = min(p.first, f.oldest), max(p.last, f.newest)
-	p.size += int(f.hi - f.lo)
+	p.size += int(f.size)
 	if p.checkpoint == 0 || seg < p.checkpoint {
 		p.checkpoint = seg
 	}

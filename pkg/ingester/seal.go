@@ -5,11 +5,12 @@ import (
 	"logstore/pkg/format/skipindex"
 )
 
-// sealJob is a block that waits for compression.
+// sealJob is a block that waits for compression, or a head that waits for the next of its filters.
 type sealJob struct {
-	p     *memChunk
-	index int
-	raw   chunk.Block
+	p       *memChunk
+	index   int
+	raw     chunk.Block
+	filters *headFilters
 }
 
 // runSealer compresses blocks until the queue is closed.
@@ -19,7 +20,11 @@ func (i *Ingester) runSealer() {
 		if !ok {
 			return
 		}
-		i.seal(j)
+		if j.filters != nil {
+			i.filterHead(j.p, j.filters)
+		} else {
+			i.seal(j)
+		}
 	}
 }
 
@@ -91,11 +96,9 @@ func (i *Ingester) accountLocked(p *memChunk) {
 	if !p.unlinked {
 		memory = int64(cap(p.small)+cap(p.spilling)) + chunkMemory + fragmentMemory*int64(cap(p.fragments)) + spanMemory*int64(cap(p.seqs)+cap(p.fresh))
 		head = int64(len(p.small) + p.rawBytes)
-		for k := range p.fragments {
-			// Pages in memory are shared; each fragment accounts for its part.
-			if pg := p.fragments[k].page; pg.memory != nil {
-				memory += int64(p.fragments[k].hi-p.fragments[k].lo) * int64(len(pg.memory)) / int64(pg.size)
-			}
+		memory += int64(p.fragmentBytes)
+		if h := p.headFiltersLocked(); h != nil {
+			memory += int64(h.memory)
 		}
 		if p.b != nil {
 			memory += int64(p.b.Memory() + p.descriptionBytes + descriptionMemory*cap(p.descriptions))
@@ -112,7 +115,7 @@ func (i *Ingester) accountLocked(p *memChunk) {
 // numbers.
 const (
 	chunkMemory       = 1000
-	fragmentMemory    = 40
+	fragmentMemory    = 56
 	descriptionMemory = 112
 	spanMemory        = 16
 )

@@ -5,7 +5,6 @@ import (
 
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/skipindex"
-	"logstore/pkg/logql"
 )
 
 // buildsSkipIndex reports whether the skip index of the stream's blocks is built when they are sealed. Only the first
@@ -99,76 +98,4 @@ func (p *memChunk) knownBlocks() map[chunk.BlockID]skipindex.Block {
 		}
 	}
 	return known
-}
-
-var _ logql.ReplicaChunk = (*chunkView)(nil)
-
-// memBlockIndex is the block index of a snapshot of a chunk in memory.
-type memBlockIndex struct {
-	all    assembled
-	blocks []skipindex.Block
-}
-
-// BlockIndex implements logql.LazyChunk. Blocks without a skip index have only their bounds.
-func (v *chunkView) BlockIndex(ctx context.Context, _ skipindex.Parts) (logql.BlockIndex, error) {
-	if err := ctx.Err(); err != nil {
-		return nil, err
-	}
-	if v.i.skipIndexes == nil || !v.p.hasSealed() {
-		return nil, nil
-	}
-	return v.ReplicaIndex(ctx)
-}
-
-// ReplicaIndex implements logql.ReplicaChunk.
-func (v *chunkView) ReplicaIndex(context.Context) (logql.ReplicaIndex, error) {
-	all, err := v.i.assemble(v.p, nil)
-	if err != nil {
-		return nil, err
-	}
-	o := &memBlockIndex{all: all, blocks: make([]skipindex.Block, len(all.Blocks))}
-	for k := range all.Blocks {
-		b, n := &all.Blocks[k], k-all.small
-		if n >= 0 && n < len(all.descriptions) && all.descriptions[n].Entries > 0 && b.Compressed() {
-			o.blocks[k] = all.descriptions[n]
-		} else {
-			o.blocks[k] = skipindex.Block{MinTime: b.MinTime, MaxTime: b.MaxTime, Entries: b.Entries}
-		}
-	}
-	return o, nil
-}
-
-// hasSealed reports whether a block of the chunk is compressed.
-func (p *memChunk) hasSealed() bool {
-	p.stream.mu.Lock()
-	defer p.stream.mu.Unlock()
-	return p.b != nil && p.b.Blocks() > p.sealing
-}
-
-// Blocks implements logql.BlockIndex.
-func (o *memBlockIndex) Blocks() []skipindex.Block { return o.blocks }
-
-// Size implements logql.BlockIndex.
-func (o *memBlockIndex) Size(block int) int { return o.all.Blocks[block].Size }
-
-// Sum implements logql.BlockIndex.
-func (o *memBlockIndex) Sum(block int) (sum uint32, length int, ok bool) {
-	b := &o.all.Blocks[block]
-	return b.Sum(), b.Bytes(), b.Compressed()
-}
-
-// ID implements logql.ReplicaIndex.
-func (o *memBlockIndex) ID(block int) chunk.BlockID { return o.all.Blocks[block].ID() }
-
-// Texts implements logql.BlockIndex.
-func (o *memBlockIndex) Texts() int { return o.all.Texts() }
-
-// Read implements logql.BlockIndex.
-func (o *memBlockIndex) Read(_ context.Context, blocks []int) (*chunk.Chunk, error) {
-	out := *o.all.Chunk
-	out.Blocks = make([]chunk.Block, len(blocks))
-	for k, i := range blocks {
-		out.Blocks[k] = o.all.Blocks[i]
-	}
-	return &out, nil
 }

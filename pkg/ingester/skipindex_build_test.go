@@ -197,10 +197,10 @@ func (n *node) blockIndex() logql.BlockIndex {
 // described returns the numbers of the blocks that are described, and of the sealed ones that are not.
 func described(o logql.BlockIndex) (done, left []int) {
 	for k, b := range o.Blocks() {
-		switch c := &o.(*memBlockIndex).all.Blocks[k]; {
+		switch _, _, compressed := o.Sum(k); {
 		case b.Unique:
 			done = append(done, k)
-		case c.Compressed():
+		case compressed:
 			left = append(left, k)
 		}
 	}
@@ -224,8 +224,10 @@ func TestSecondDescribesNothing(t *testing.T) {
 	c, err := o.Read(t.Context(), left[1:3])
 	require.NoError(t, err)
 	require.Len(t, c.Blocks, 2)
+	replica, err := n.chunks()[0].(logql.ReplicaChunk).ReplicaIndex(t.Context())
+	require.NoError(t, err)
 	for k, b := range c.Blocks {
-		require.Equal(t, o.(logql.ReplicaIndex).ID(left[1+k]), b.ID())
+		require.Equal(t, replica.ID(left[1+k]), b.ID())
 	}
 	require.Zero(t, descriptions.count())
 	n.end()

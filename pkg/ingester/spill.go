@@ -1,21 +1,25 @@
 package ingester
 
 import (
+	"cmp"
+	"context"
 	"fmt"
 	"runtime"
 	"slices"
 
+	"github.com/prometheus/prometheus/model/labels"
+
 	"logstore/internal/bufpool"
 	"logstore/pkg/format/chunk"
-	"logstore/pkg/format/skipindex"
+	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/model"
-	"logstore/pkg/push/writeapi"
 	"logstore/pkg/wal"
 )
 
-// smallBuffers is the buffer pool of small chunks: streams that are spilled repeatedly need many buffers. One that a
-// reader may hold is left to the garbage collector.
-var smallBuffers = bufpool.New(256, 20)
+// smallBuffers is the buffer pool of small chunks: very many streams that are spilled repeatedly need many buffers. It
+// keeps buffers of up to 4 KiB. Streams grow through the larger sizes together, and would leave a buffer of each size
+// behind. These, and buffers that a reader may hold, are left to the garbage collector.
+var smallBuffers = bufpool.New(256, 9)
 
 // smallChunk returns the size up to which a chunk keeps its batches as they were pushed: a quarter of a block. Beyond
 // it they are moved to a builder. Tenants with very many streams have few entries in each, for which the overhead of a
@@ -33,17 +37,23 @@ type spillItem struct {
 type spill struct {
 	items []spillItem
 	data  []byte
+	// record is the buffer of the page's record.
+	record []byte
 }
 
 // takeLocked moves the batches of a small chunk to the page that is being collected. Until the page is written, queries
 // read them from p.spilling.
 func (w *spill) takeLocked(p *memChunk) {
-	f := fragment{lo: uint32(len(w.data)), entries: uint32(p.smallEntries), oldest: p.smallOldest, newest: p.smallNewest}
+	f := fragment{
+		oldest:  p.smallOldest,
+		newest:  p.smallNewest,
+		entries: uint32(p.smallEntries),
+		size:    uint32(len(p.small)),
+	}
 	w.data = append(w.data, p.small...)
-	f.hi = uint32(len(w.data))
 	w.items = append(w.items, spillItem{p: p, seqs: p.fresh, fragment: f})
 	p.spilling, p.spillingShared = p.small, p.smallShared
-	p.small, p.smallShared, p.smallEntries = nil, false, 0
+	p.small, p.smallShared, p.smallEntries, p.filters = nil, false, 0, nil
 	p.fresh, p.checkpointing, p.segment = nil, p.segment, 0
 }
 
@@ -52,13 +62,69 @@ func (p *memChunk) canSpillLocked() bool {
 	return len(p.small) > 0 && p.spilling == nil && p.checkpointing == 0 && p.state != chunkIndexed
 }
 
+// spillChunks spills the small chunks for which wanted returns true. The next call continues at the following stripe.
+func (i *Ingester) spillChunks(ctx context.Context, wanted func(*memChunk) bool) error {
+	i.spilling.Lock()
+	defer i.spilling.Unlock()
+
+	w := &i.spill
+	for _, c := range i.chooseForSpill(wanted) {
+		s := c.p.stream
+		s.mu.Lock()
+		if c.p.canSpillLocked() {
+			w.takeLocked(c.p)
+		}
+		s.mu.Unlock()
+		if len(w.data) < pageSize {
+			continue
+		}
+		if err := cmp.Or(i.writeSpill(w), ctx.Err()); err != nil {
+			return err
+		}
+	}
+	return cmp.Or(i.writeSpill(w), ctx.Err())
+}
+
+// spillCandidate is a chunk that is about to be spilled, with the service of its stream.
+type spillCandidate struct {
+	p       *memChunk
+	service string
+}
+
+// chooseForSpill returns the wanted chunks, ordered by tenant, service and labels. Neighbors in this order have similar
+// lines, so that the filter of a section has few words and rules out many searches.
+func (i *Ingester) chooseForSpill(wanted func(*memChunk) bool) []spillCandidate {
+	var chosen []spillCandidate
+	from := int(i.hand.Load())
+	for k := range stripeCount {
+		stripe, before := (from+k)%stripeCount, len(chosen)
+		i.eachChunkOf(stripe, func(p *memChunk) {
+			if p.canSpillLocked() && wanted(p) {
+				chosen = append(chosen, spillCandidate{p: p, service: searchexpr.ServiceOf(p.stream.labels)})
+			}
+		})
+		if len(chosen) > before {
+			i.hand.Store(int64(stripe) + 1)
+		}
+	}
+
+	slices.SortStableFunc(chosen, func(a, b spillCandidate) int {
+		x, y := a.p.stream, b.p.stream
+		if c := cmp.Or(cmp.Compare(x.tenant.name, y.tenant.name), cmp.Compare(a.service, b.service)); c != 0 {
+			return c
+		}
+		return labels.Compare(x.labels, y.labels)
+	})
+	return chosen
+}
+
 // writeSpill writes a page and adds references to it to the chunks. If the write fails, the page stays in memory.
 func (i *Ingester) writeSpill(w *spill) error {
 	if len(w.items) == 0 {
 		return nil
 	}
 	defer i.holdCheckpoints()()
-	pg, seg, err := i.writePage(w)
+	seg, err := i.writePage(w)
 	if err != nil {
 		i.log.Error("cannot spill to disk, entries stay in memory", "err", err)
 	}
@@ -68,8 +134,7 @@ func (i *Ingester) writeSpill(w *spill) error {
 		s := p.stream
 		s.mu.Lock()
 		if p.state != chunkIndexed {
-			item.fragment.page = pg
-			p.fragments = append(p.fragments, item.fragment)
+			p.addFragmentLocked(item.fragment)
 			if seg == 0 {
 				p.unlogged = lowest(p.unlogged, p.checkpointing)
 			} else if p.checkpoint == 0 {
@@ -88,34 +153,43 @@ func (i *Ingester) writeSpill(w *spill) error {
 	return err
 }
 
-// writePage compresses the page and writes it to the log. The segment is 0 if the page is only in memory.
-func (i *Ingester) writePage(w *spill) (*spillPage, uint64, error) {
-	var record []byte
-	if i.checkpoints != nil {
-		record = appendPage(record, w)
+// writePage compresses the page, writes it to the log, and completes the fragments. The segment is 0 if the page is
+// only in memory.
+func (i *Ingester) writePage(w *spill) (seg uint64, err error) {
+	fragments := make([]*fragment, len(w.items))
+	for k := range w.items {
+		fragments[k] = &w.items[k].fragment
 	}
-	head := len(record)
-	record, err := pageEncoding.AppendCompress(record, w.data)
-	if err != nil {
-		panic(fmt.Sprintf("BUG: cannot compress a page: %v", err))
-	}
-	pg := &spillPage{size: len(w.data)}
+	w.record = appendPage(w.record[:0], w)
+	head := len(w.record)
+	w.record = appendFrames(w.record, w.data, fragments)
 	i.metrics.spilled(len(w.items), len(w.data))
+
+	var place pagePlace
 	if i.checkpoints != nil {
-		at, err := i.checkpoints.Append(record, wal.AnySegment)
-		if err == nil {
-			pg.file, err = i.segmentFile(at.Segment)
-		}
-		if err == nil {
-			pg.offset, pg.skip = at.Offset, head-wal.HeaderSize
-			return pg, at.Segment, nil
-		}
-		i.logFailed(err)
-		pg.memory = slices.Clone(record[head:])
-		return pg, 0, err
+		place, seg, err = i.logPage(w.record, head)
 	}
-	pg.memory = slices.Clone(record[head:])
-	return pg, 0, nil
+	if seg == 0 {
+		place = pagePlace{memory: slices.Clone(w.record[head:])}
+	}
+	if err := i.indexPage(place, w.record[head:], w.data, fragments); err != nil {
+		panic(fmt.Sprintf("BUG: cannot index a new page: %v", err))
+	}
+	return seg, err
+}
+
+// logPage writes the record of a page, whose frames begin at the offset head.
+func (i *Ingester) logPage(record []byte, head int) (place pagePlace, seg uint64, err error) {
+	at, err := i.checkpoints.Append(record, wal.AnySegment)
+	if err == nil {
+		place.file, err = i.segmentFile(at.Segment)
+	}
+	if err != nil {
+		i.logFailed(err)
+		return pagePlace{}, 0, err
+	}
+	place.offset = at.Offset + int64(head)
+	return place, at.Segment, nil
 }
 
 // segmentFile returns the file of a segment of checkpoints, which all pages in it share.
@@ -179,80 +253,4 @@ func (i *Ingester) appendSmallBatches(b *chunk.Builder, data []byte, pairs *[]mo
 		data = rest
 	}
 	return nil
-}
-
-// contentSnapshot is a snapshot of a chunk's content, which is read without the stream's lock.
-type contentSnapshot struct {
-	fragments       []fragment
-	spilling, small []byte
-	blocks          []chunk.Block
-	// descriptions are the skip indexes of the first blocks.
-	descriptions []skipindex.Block
-}
-
-func (p *memChunk) contentLocked() contentSnapshot {
-	p.smallShared, p.spillingShared = true, true
-	c := contentSnapshot{fragments: p.fragments, spilling: p.spilling, small: p.small, descriptions: p.descriptions}
-	if p.b != nil {
-		c.blocks = p.b.Chunk().Blocks
-	}
-	return c
-}
-
-// assembled is a snapshot of a memChunk as a chunk.Chunk.
-type assembled struct {
-	*chunk.Chunk
-	// small is the number of blocks that were built from batches and pages; those of the builder follow.
-	small int
-	// descriptions are the skip indexes of the builder's first blocks.
-	descriptions []skipindex.Block
-}
-
-// assemble returns a snapshot of all entries of a chunk, with tenant and labels. It does not read the fragments in g
-// again, which may be nil.
-func (i *Ingester) assemble(p *memChunk, g *unspilled) (assembled, error) {
-	s := p.stream
-	s.mu.Lock()
-	content := p.contentLocked()
-	s.mu.Unlock()
-	out := assembled{Chunk: &chunk.Chunk{Labels: s.whole(), Tenant: s.tenant.name, Blocks: content.blocks}, descriptions: content.descriptions}
-	out.Sequence = p.sequence
-	if len(content.fragments) == 0 && len(content.spilling) == 0 && len(content.small) == 0 {
-		return out, nil
-	}
-	b := chunk.NewBuilder(p.version)
-	withMetadata := p.version >= chunk.Version4
-	var pairs []model.Pair
-	before := func(kind byte) {
-		if b.HeadSize() >= i.cfg.BlockSize || kind == writeapi.KindWithMetadata && !withMetadata {
-			b.Cut()
-			withMetadata = withMetadata || kind == writeapi.KindWithMetadata
-		}
-	}
-	add := func(data []byte) error { return i.appendSmallBatches(b, data, &pairs, before) }
-	fragments := content.fragments
-	if g != nil && g.fragments > 0 {
-		if err := add(g.data); err != nil {
-			return assembled{}, err
-		}
-		fragments = fragments[g.fragments:]
-	}
-	for _, f := range fragments {
-		data, err := i.pages.fragment(f)
-		if err != nil {
-			return assembled{}, err
-		}
-		if err := add(data); err != nil {
-			return assembled{}, err
-		}
-	}
-	if err := add(content.spilling); err != nil {
-		return assembled{}, err
-	}
-	if err := add(content.small); err != nil {
-		return assembled{}, err
-	}
-	old := b.Chunk().Blocks
-	out.Blocks, out.small = append(old, content.blocks...), len(old)
-	return out, nil
 }

@@ -5,135 +5,142 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"runtime"
 	"slices"
 	"sync"
 	"time"
 
-	"logstore/internal/lru"
-	"logstore/internal/membudget"
 	"logstore/pkg/format/compress"
+	"logstore/pkg/format/skipindex"
 	"logstore/pkg/wal"
 )
 
-// pageSize is the uncompressed size of a page.
-const pageSize = 512 << 10
+const (
+	// pageSize is the uncompressed size at which a page is written.
+	pageSize = 512 << 10
+	// frameSize is the least uncompressed size of a frame. A fragment is read by decompressing its frames, so larger
+	// fragments have frames of their own. Smaller ones would hardly shrink alone.
+	frameSize = 4 << 10
+	// pageEncoding is the codec of pages. Queries read them again and again, so a fast one is best.
+	pageEncoding = compress.Snappy
+)
 
-// pageEncoding is the codec of pages. They are read soon and once, so a fast one is best.
-const pageEncoding = compress.Snappy
-
-// spillPage has fragments of many streams, compressed together: in a segment of the log of checkpoints, or in memory if
-// there is no log.
-type spillPage struct {
+// pagePlace says where the frames of a page are: in a segment of the log of checkpoints, or else in memory.
+type pagePlace struct {
 	file   *segmentFile
 	offset int64
-	// skip is the offset of the compressed bytes in the record, and size their uncompressed size.
-	skip, size int
-	// memory holds the compressed bytes of a page that is in no log.
 	memory []byte
-}
-
-// fragment is a part of a page: batches of one chunk, each as {kind, uv length, bytes}.
-type fragment struct {
-	page   *spillPage
-	lo, hi uint32
-	// entries, oldest and newest are the number and the time range of the entries.
-	entries        uint32
-	oldest, newest int64
 }
 
 // segmentFile is a segment that is open for reading pages. It is closed when its last page is garbage collected, and
 // stays readable for running queries after the log has removed it.
 type segmentFile struct{ wal.ReadOnlyFile }
 
-// pageCache is an LRU cache of decompressed pages: streams that are flushed or queried one after the other are in the
-// same pages.
-type pageCache struct {
-	mu    sync.Mutex
-	pages *lru.Cache[*spillPage, *cachedPage]
+// section is some consecutive fragments of a page, with their skip index.
+type section struct {
+	pagePlace
+	index skipindex.Group
 }
 
-// cachedPage is loaded by the first reader while others wait for its lock (singleflight).
-type cachedPage struct {
-	mu   sync.Mutex
-	data []byte
+// fragment is a part of a page: batches of one chunk, each as {kind, uv length, bytes}. For queries it is a block.
+type fragment struct {
+	section *section
+	// oldest and newest are the time range of the entries.
+	oldest, newest int64
+	entries        uint32
+	// from and to bound the frames within those of the page. The fragment has size bytes, and begins skip bytes into
+	// the decompressed frames.
+	from, to   uint32
+	skip, size uint32
+	// blockSize is chunk.Block.Size of the entries.
+	blockSize uint32
+	// number is the place of the fragment in its section, and memory its part of the section's memory.
+	number, memory uint32
 }
 
-// pageCacheSize bounds the bytes of cached pages.
-const pageCacheSize = 24 << 20
-
-func (c *pageCache) init() {
-	c.pages = lru.New[*spillPage, *cachedPage](membudget.Scaled(pageCacheSize))
+// addFragmentLocked appends a fragment to a chunk.
+func (p *memChunk) addFragmentLocked(f fragment) {
+	p.fragments = append(p.fragments, f)
+	p.fragmentBytes += int(f.memory)
 }
 
-// get returns the decompressed page, which is read-only.
-func (c *pageCache) get(p *spillPage) ([]byte, error) {
-	c.mu.Lock()
-	e, ok := c.pages.Get(p)
-	if !ok {
-		e = &cachedPage{}
-		c.pages.Put(p, e, int64(p.size))
-	}
-	c.mu.Unlock()
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	if e.data != nil {
-		return e.data, nil
-	}
-	data, err := p.load()
-	if err != nil {
-		return nil, err
-	}
-	e.data = data
-	return data, nil
-}
-
-// fragment returns the batches of a fragment, which are read-only.
-func (c *pageCache) fragment(f fragment) ([]byte, error) {
-	data, err := c.get(f.page)
-	if err != nil {
-		return nil, err
-	}
-	if int(f.hi) > len(data) || f.lo > f.hi {
-		return nil, fmt.Errorf("cannot read a page: %w", errRecord)
-	}
-	return data[f.lo:f.hi], nil
-}
-
-// load reads and decompresses a page.
-func (p *spillPage) load() ([]byte, error) {
-	var r pageReader
-	return r.read(p)
-}
-
-// pageReader reads pages and reuses its buffers.
-type pageReader struct{ record, data []byte }
-
-// read returns the decompressed page, which is valid until the next one is read.
-func (r *pageReader) read(p *spillPage) ([]byte, error) {
-	record := p.memory
-	if p.file != nil {
+// appendFrames compresses a page. Its frames end where fragments end.
+func appendFrames(dst, data []byte, fragments []*fragment) []byte {
+	size := 0
+	for k, f := range fragments {
+		if size += int(f.size); size < frameSize && k < len(fragments)-1 {
+			continue
+		}
 		var err error
-		if record, err = wal.ReadRecord(p.file, p.offset, r.record); err != nil {
-			return nil, fmt.Errorf("cannot read a page: %w", err)
+		if dst, err = pageEncoding.AppendCompress(dst, data[:size]); err != nil {
+			panic(fmt.Sprintf("BUG: cannot compress a page: %v", err))
 		}
-		r.record = record
-		if len(record) < p.skip {
-			return nil, fmt.Errorf("cannot read a page: %w", errRecord)
+		data, size = data[size:], 0
+	}
+	return dst
+}
+
+// findFrames finds the frames of each fragment in a compressed page. They may end anywhere, as in the pages of earlier
+// releases.
+func findFrames(compressed []byte, fragments []*fragment) error {
+	frames, err := compress.SnappyFrames(compressed)
+	if err != nil {
+		return err
+	}
+	skip := 0 // the bytes of frames[0] that belong to earlier fragments
+	for _, f := range fragments {
+		for len(frames) > 0 && skip >= frames[0].Size {
+			skip, frames = skip-frames[0].Size, frames[1:]
 		}
-		record = record[p.skip:]
+		n, end := 0, skip+int(f.size)
+		for covered := 0; covered < end && n < len(frames); n++ {
+			covered += frames[n].Size
+		}
+		if n == 0 {
+			return fmt.Errorf("%w: a fragment has no frame", errRecord)
+		}
+		f.from, f.to, f.skip = uint32(frames[0].From), uint32(frames[n-1].To), uint32(skip)
+		skip = end
 	}
-	if cap(r.data) < p.size {
-		r.data = make([]byte, 0, p.size)
-	}
-	data, err := pageEncoding.AppendDecompress(r.data[:0], record, p.size, p.size)
-	if err == nil && len(data) != p.size {
-		err = fmt.Errorf("%w: page of %d bytes, not %d", errRecord, len(data), p.size)
-	}
+	return nil
+}
+
+// fragmentReader reads fragments and reuses its buffers.
+type fragmentReader struct{ frames, data []byte }
+
+var fragmentReaders = sync.Pool{New: func() any { return new(fragmentReader) }}
+
+// maxFrame is the largest uncompressed size of a frame.
+const maxFrame = 64 << 10
+
+// read returns the batches of a fragment, which are valid until the next call.
+func (r *fragmentReader) read(f *fragment) ([]byte, error) {
+	frames, err := r.readFrames(f)
 	if err != nil {
 		return nil, fmt.Errorf("cannot read a page: %w", err)
 	}
-	r.data = data
-	return data, nil
+	end := int(f.skip + f.size)
+	r.data, err = compress.AppendSnappyFrames(r.data[:0], frames, end+maxFrame)
+	if err == nil && len(r.data) < end {
+		err = fmt.Errorf("frames of %d bytes, not %d", len(r.data), end)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("cannot read a page: %w at offset %d: %w", errRecord, f.section.offset+int64(f.from), err)
+	}
+	return r.data[f.skip:end], nil
+}
+
+// readFrames returns the compressed frames of a fragment. They have checksums of their own.
+func (r *fragmentReader) readFrames(f *fragment) ([]byte, error) {
+	place := &f.section.pagePlace
+	if place.file == nil {
+		return place.memory[f.from:f.to], nil
+	}
+	size := int(f.to - f.from)
+	r.frames = slices.Grow(r.frames[:0], size)[:size]
+	_, err := place.file.ReadAt(r.frames, place.offset+int64(f.from))
+	runtime.KeepAlive(place.file)
+	return r.frames, err
 }
 
 // damagedAttempts is the number of attempts to flush a chunk with a damaged page. Then the rest is stored without that
@@ -142,7 +149,7 @@ const damagedAttempts = 4
 
 // isDamage reports whether an error is caused by damaged data, so that retries are pointless.
 func isDamage(err error) bool {
-	return errors.Is(err, wal.ErrDamaged) || errors.Is(err, errRecord) || errors.Is(err, compress.ErrCorrupt) || errors.Is(err, io.EOF)
+	return errors.Is(err, errRecord) || errors.Is(err, io.EOF)
 }
 
 // dropDamaged removes the fragments of a closed chunk whose pages are damaged, and logs what is lost. It returns an
@@ -156,8 +163,9 @@ func (i *Ingester) dropDamaged(p *memChunk) error {
 	var entries uint64
 	var why error
 	oldest, newest := int64(math.MaxInt64), int64(math.MinInt64)
+	var r fragmentReader
 	for _, f := range fragments {
-		_, err := i.pages.fragment(f)
+		_, err := r.read(&f)
 		if err == nil {
 			continue
 		}

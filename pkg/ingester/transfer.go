@@ -106,7 +106,7 @@ func (i *Ingester) FlushedBefore() time.Time {
 
 // transferChunk sends the entries of a chunk.
 func (i *Ingester) transferChunk(ctx context.Context, p *memChunk) error {
-	c, err := i.assemble(p, nil)
+	c, err := i.assemble(p)
 	if err != nil {
 		return err
 	}

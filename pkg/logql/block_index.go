@@ -22,7 +22,7 @@ type BlockIndex interface {
 	// Texts returns about what chunk.Chunk.Texts returns for all blocks together.
 	Texts() int
 	// Read returns a chunk of the blocks with the given numbers, ascending, in that order. A block that is
-	// lost, or all entries of which are hidden, has no entries. See also WithSequence.
+	// lost, or all entries of which are hidden, has no entries. See also WithSequence and WithTextTest.
 	Read(ctx context.Context, blocks []int) (*chunk.Chunk, error)
 }
 
@@ -36,6 +36,20 @@ func WithSequence(ctx context.Context) context.Context {
 
 // WantsSequence reports whether a context comes from WithSequence.
 func WantsSequence(ctx context.Context) bool { return ctx.Value(sequenceKey{}) != nil }
+
+type textTestKey struct{}
+
+// WithTextTest allows BlockIndex.Read to leave out the entries whose lines fail a test. A source that has to build its
+// blocks for the query then builds only what may match.
+func WithTextTest(ctx context.Context, test skipindex.TextTest) context.Context {
+	return context.WithValue(ctx, textTestKey{}, test)
+}
+
+// TextTestOf returns the test of WithTextTest, or nil.
+func TextTestOf(ctx context.Context) skipindex.TextTest {
+	test, _ := ctx.Value(textTestKey{}).(skipindex.TextTest)
+	return test
+}
 
 // Describe builds the skip index of a block that was decompressed and decoded.
 func Describe(b *chunk.Batch, opts skipindex.Options) skipindex.Block {

@@ -80,7 +80,7 @@ type LazyChunk interface {
 	// the chunk may hold an entry twice.
 	BlockStats() (t skipindex.Stats, ok bool)
 	// CanSkip reports whether no entry in the span from first to last meets the predicates, and how many blocks may have one
-	// by their bounds.
+	// by their bounds. It may search lines that are in memory (skipindex.TextTest).
 	CanSkip(predicates []skipindex.Predicate, first, last int64) (blocks int, ok bool)
 	// CachedBlockIndex returns what BlockIndex would. It spares the caller a goroutine for an answer from memory.
 	CachedBlockIndex(want skipindex.Parts) BlockIndex

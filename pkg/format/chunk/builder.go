@@ -115,6 +115,12 @@ func (b *Builder) HeadEntries() int { return b.head.entries }
 // block size.
 func (b *Builder) HeadSize() int { return b.head.size }
 
+// HeadBytes returns the encoded entries of the head block. They are valid until the builder is changed.
+func (b *Builder) HeadBytes() []byte { return b.head.buf }
+
+// HeadBounds returns the time range of the head block, both inclusive. If it is empty, first is after last.
+func (b *Builder) HeadBounds() (first, last int64) { return b.head.min, b.head.max }
+
 // Entries returns the number of entries in the chunk.
 func (b *Builder) Entries() int { return b.entries + b.head.entries }
 

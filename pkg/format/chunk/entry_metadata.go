@@ -33,24 +33,32 @@ func ReadEntryWithMetadata(b []byte, pairs []model.Pair) (ts int64, line []byte,
 	if err != nil {
 		return 0, nil, pairs, b, err
 	}
-	n, size := binary.Uvarint(rest)
-	if size <= 0 || n > uint64(len(rest)) {
-		return 0, nil, pairs, b, fmt.Errorf("%w: bad number of pairs", ErrCorrupt)
+	if pairs, rest, err = ReadPairs(rest, pairs); err != nil {
+		return 0, nil, pairs, b, err
 	}
-	rest = rest[size:]
+	return ts, line, pairs, rest, nil
+}
+
+// ReadPairs decodes the metadata behind a line and appends it to pairs. The pairs alias b.
+func ReadPairs(b []byte, pairs []model.Pair) (all []model.Pair, rest []byte, err error) {
+	n, size := binary.Uvarint(b)
+	if size <= 0 || n > uint64(len(b)) {
+		return pairs, b, fmt.Errorf("%w: bad number of pairs", ErrCorrupt)
+	}
+	rest = b[size:]
 	for ; n > 0; n-- {
 		var p model.Pair
 		for _, s := range [...]*string{&p.Name, &p.Value} {
 			l, size := binary.Uvarint(rest)
 			if size <= 0 || l > uint64(len(rest)-size) {
-				return 0, nil, pairs, b, fmt.Errorf("%w: bad pair", ErrCorrupt)
+				return pairs, b, fmt.Errorf("%w: bad pair", ErrCorrupt)
 			}
 			*s = borrow(rest[size : size+int(l)])
 			rest = rest[size+int(l):]
 		}
 		pairs = append(pairs, p)
 	}
-	return ts, line, pairs, rest, nil
+	return pairs, rest, nil
 }
 
 // borrow returns b as a string that aliases it.

@@ -111,9 +111,15 @@ func (h *head) reserve(n int) {
 		return
 	}
 	bigger := append(buffers.Get(len(h.buf)+n), h.buf...)
-	h.recycle()
+	if cap(h.buf) <= maxOutgrown {
+		h.recycle()
+	}
 	h.buf, h.shared = bigger, false
 }
+
+// maxOutgrown is the size of the largest outgrown buffer that is reused. Streams grow through the larger sizes
+// together, and would leave a buffer of each size behind in the pool.
+const maxOutgrown = 16 << 10
 
 func (h *head) recycle() {
 	if !h.shared {

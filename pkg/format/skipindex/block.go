@@ -90,15 +90,8 @@ func Build(in Input, opts Options) Block {
 	}
 	bd := builders.Get().(*builder)
 	defer builders.Put(bd)
-	b := Block{MinTime: in.Ts[0], MaxTime: in.Ts[len(in.Ts)-1], Entries: len(in.Ts), Unique: !in.Repeats}
-	for i := range in.Start {
-		b.LineBytes += int64(in.End[i] - in.Start[i])
-	}
 	bd.keys.reset(len(in.Buf))
-	bd.names.reset()
-	if in.Metadata != nil {
-		b.MetaBytes = bd.metadata(in)
-	}
+	b := bd.statistics(in)
 	var front, names []byte
 	if b.Unique {
 		front, names = bd.columns(in, opts)
@@ -123,6 +116,19 @@ func Build(in Input, opts Options) Block {
 	}
 	if opts.ChunkBytes > 0 && b.filter.size > 0 {
 		b.chunkKeys = newChunkKeys(&bd.keys, opts.ChunkBytes)
+	}
+	return b
+}
+
+// statistics returns the statistics of a block, and collects its metadata.
+func (bd *builder) statistics(in Input) Block {
+	b := Block{MinTime: in.Ts[0], MaxTime: in.Ts[len(in.Ts)-1], Entries: len(in.Ts), Unique: !in.Repeats}
+	for i := range in.Start {
+		b.LineBytes += int64(in.End[i] - in.Start[i])
+	}
+	bd.names.reset()
+	if in.Metadata != nil {
+		b.MetaBytes = bd.metadata(in)
 	}
 	return b
 }

@@ -9,6 +9,7 @@ import (
 
 // chunkFacts is what the decisions about all blocks of a chunk have in common.
 type chunkFacts struct {
+	chunk      *Chunk
 	stream     labels.Labels
 	predicates []skipindex.Predicate
 	// mask is nil if nothing is hidden.
@@ -57,6 +58,14 @@ func (p *Planner) planBlocks(in *chunkFacts, index logql.BlockIndex) Plan {
 			s.Access, s.Reason = p.decide(in.stream, &s)
 		}
 
+		mayHaveGrown := p.needs.Detail == Samples && !isSealed(index, i)
+		if mayHaveGrown && !s.narrow(in.chunk) {
+			continue
+		}
+		if s.Narrowed && s.Access != Lines {
+			s.FallBack(Undescribed)
+		}
+
 		// Columns that do not answer a search may still rule it out. Like Bloom filters they do so under a mask.
 		needsLines := s.Access == Lines || s.Reason == Undecided
 		if needsLines && p.fields != 0 && p.needs.Columns.Refutes(nil, in.stream, b) {
@@ -73,6 +82,12 @@ func (p *Planner) planBlocks(in *chunkFacts, index logql.BlockIndex) Plan {
 		plan.shareTexts()
 	}
 	return plan
+}
+
+// isSealed reports whether a block is compressed, and so cannot have grown.
+func isSealed(index logql.BlockIndex, block int) bool {
+	_, _, compressed := index.Sum(block)
+	return compressed
 }
 
 // skipReason says why a block gets no step.

@@ -8,6 +8,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/pkg/format/chunk"
+	"logstore/pkg/logql"
 )
 
 // targetChunkBytes is the default size of a full chunk.
@@ -118,6 +119,9 @@ func (p *Planner) readChunk(ctx context.Context, stream labels.Labels, steps []S
 		numbers[k] = s.Number
 	}
 
+	if p.textTest != nil {
+		ctx = logql.WithTextTest(ctx, p.textTest)
+	}
 	c, err := index.Read(ctx, numbers)
 	if err != nil {
 		return err
@@ -126,7 +130,9 @@ func (p *Planner) readChunk(ctx context.Context, stream labels.Labels, steps []S
 		if s.Block = &c.Blocks[k]; s.Block.Entries == 0 {
 			continue
 		}
-		s.First, s.Last, s.Sequence = s.Block.MinTime, s.Block.MaxTime, c.Sequence
+		if s.Sequence = c.Sequence; !s.Narrowed {
+			s.First, s.Last = s.Block.MinTime, s.Block.MaxTime
+		}
 		if p.needs.Detail == Sizes && s.Reason == Masked && s.Block.Entries < s.Described.Entries {
 			s.useOwnTexts()
 		}

@@ -18,6 +18,8 @@ type Planner struct {
 	// filters are the zones of the Bloom filters that the pipeline needs, and fields the parts that its columns need.
 	filters skipindex.Parts
 	fields  skipindex.Parts
+	// textTest is nil if the pipeline requires no text.
+	textTest skipindex.TextTest
 	// metadataOnly is set if timestamps, lengths and metadata give the samples. lengths is set if a sample is a length.
 	metadataOnly bool
 	lengths      bool
@@ -34,7 +36,7 @@ func New(needs Needs) *Planner {
 	p := &Planner{needs: needs}
 	p.openedBytes.Store(targetChunkBytes / 2)
 	if needs.Pipeline != nil {
-		p.filters = needs.Pipeline.Filters()
+		p.filters, p.textTest = needs.Pipeline.Filters(), needs.Pipeline.TextTest()
 	}
 	if needs.Columns != nil {
 		p.fields = needs.Columns.parts
@@ -109,7 +111,7 @@ func (p *Planner) Plan(ctx context.Context, stream labels.Labels, c *Chunk, shar
 // Survey returns the plan of a chunk as if its Bloom filters ruled out nothing, and with the columns of all its fields.
 // It shows what columns could answer.
 func (p *Planner) Survey(ctx context.Context, stream labels.Labels, c *Chunk) (Plan, error) {
-	in := chunkFacts{stream: stream, mask: c.Mask()}
+	in := chunkFacts{chunk: c, stream: stream, mask: c.Mask()}
 	index, err := c.BlockIndex(ctx, skipindex.Columns|skipindex.Fields|in.maskParts())
 	if index == nil || err != nil {
 		return Plan{}, err
@@ -128,7 +130,7 @@ func (p *Planner) plan(
 	if !p.wantsIndex(c) {
 		return Plan{}, nil
 	}
-	in := chunkFacts{stream: stream, predicates: p.predicates(stream), mask: c.Mask(), shared: shared}
+	in := chunkFacts{chunk: c, stream: stream, predicates: p.predicates(stream), mask: c.Mask(), shared: shared}
 	maskParts := in.maskParts()
 	parts, fields := p.parts(c)|maskParts, p.fields
 

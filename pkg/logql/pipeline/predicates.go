@@ -15,6 +15,7 @@ func (f *filterSet) textPredicates() []skipindex.Predicate {
 		if m.negate {
 			continue
 		}
+		first := len(out)
 		for _, group := range m.groups {
 			d := make(skipindex.Predicate, 0, len(group))
 			for _, l := range group {
@@ -24,8 +25,21 @@ func (f *filterSet) textPredicates() []skipindex.Predicate {
 				out = append(out, d)
 			}
 		}
+		if len(out) > first && m.scan != nil {
+			out[first].SetTextTest(m.scan.in)
+		}
 	}
 	return out
+}
+
+// TextTest returns a test that holds for each line that passes the pipeline. It is nil if no text is required.
+func (p *Pipeline) TextTest() skipindex.TextTest {
+	for _, m := range p.leading.filters {
+		if !m.negate && m.scan != nil {
+			return m.scan.in
+		}
+	}
+	return nil
 }
 
 // Predicates returns what a block of a stream must hold if one of its entries is to pass the pipeline.

@@ -1,0 +1,146 @@
+package ingester
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/cespare/xxhash/v2"
+
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/skipindex"
+	"logstore/pkg/model"
+	"logstore/pkg/push/writeapi"
+)
+
+// pairSize is what chunk.Block.Size counts for a pair of metadata.
+const pairSize = 8
+
+// entryList has the entries of the batches of a small chunk. It refers to their bytes, and reuses its own buffers.
+type entryList struct {
+	buf     []byte
+	entries []listedEntry
+	pairs   []model.Pair
+	// blockSize is chunk.Block.Size of the entries.
+	blockSize int
+
+	// The columns of skipindex.Input.
+	ts    []int64
+	start []uint32
+	end   []uint32
+}
+
+// listedEntry has the bounds of an entry's line in the buffer, and of its metadata in the pairs.
+type listedEntry struct {
+	ts        int64
+	start     uint32
+	end       uint32
+	firstPair uint32
+	endPair   uint32
+}
+
+var entryLists = sync.Pool{New: func() any { return new(entryList) }}
+
+func (l *entryList) release() {
+	l.buf = nil
+	clear(l.pairs)
+	entryLists.Put(l)
+}
+
+// decode lists the entries of the batches in buf[from:], in the order of their arrival.
+func (l *entryList) decode(buf []byte, from int) error {
+	clear(l.pairs)
+	l.buf, l.entries, l.pairs, l.blockSize = buf, l.entries[:0], l.pairs[:0], 0
+	for batches := buf[from:]; len(batches) > 0; {
+		kind, batch, rest, err := readSmallBatch(batches)
+		if err != nil {
+			return err
+		}
+		if err := l.decodeBatch(kind, batch, len(buf)-len(rest)); err != nil {
+			return fmt.Errorf("%w: %w", errRecord, err)
+		}
+		batches = rest
+	}
+	if len(l.entries) == 0 {
+		return fmt.Errorf("%w: a fragment has no entries", errRecord)
+	}
+	return nil
+}
+
+// decodeBatch lists the entries of a batch that ends at an offset of the buffer.
+func (l *entryList) decodeBatch(kind byte, batch []byte, batchEnd int) error {
+	for len(batch) > 0 {
+		ts, line, rest, err := chunk.ReadEntry(batch)
+		if err != nil {
+			return err
+		}
+		end, firstPair := batchEnd-len(rest), len(l.pairs)
+		if kind == writeapi.KindWithMetadata {
+			if l.pairs, rest, err = chunk.ReadPairs(rest, l.pairs); err != nil {
+				return err
+			}
+		}
+		l.entries = append(l.entries, listedEntry{
+			ts:        ts,
+			start:     uint32(end - len(line)),
+			end:       uint32(end),
+			firstPair: uint32(firstPair),
+			endPair:   uint32(len(l.pairs)),
+		})
+		l.blockSize += len(line) + pairSize*(len(l.pairs)-firstPair)
+		batch = rest
+	}
+	return nil
+}
+
+func (l *entryList) line(e *listedEntry) []byte { return l.buf[e.start:e.end] }
+
+// input sorts the entries by time, and returns them for a skip index.
+func (l *entryList) input() skipindex.Input {
+	byTime := func(a, b listedEntry) int { return cmp.Compare(a.ts, b.ts) }
+	if !slices.IsSortedFunc(l.entries, byTime) {
+		slices.SortStableFunc(l.entries, byTime)
+	}
+	l.ts, l.start, l.end = l.ts[:0], l.start[:0], l.end[:0]
+	for k := range l.entries {
+		e := &l.entries[k]
+		l.ts, l.start, l.end = append(l.ts, e.ts), append(l.start, e.start), append(l.end, e.end)
+	}
+
+	in := skipindex.Input{Repeats: l.mayRepeat(), Buf: l.buf, Ts: l.ts, Start: l.start, End: l.end}
+	if len(l.pairs) > 0 {
+		in.Metadata = l.metadata
+	}
+	return in
+}
+
+func (l *entryList) metadata(k int, dst []model.Pair) []model.Pair {
+	e, begin := &l.entries[k], len(dst)
+	dst = append(dst, l.pairs[e.firstPair:e.endPair]...)
+	return dst[:begin+len(chunk.CleanPairs(dst[begin:]))]
+}
+
+// mayRepeat reports whether two of the sorted entries may be equal. It ignores their metadata: a false alarm only makes
+// queries read the lines.
+func (l *entryList) mayRepeat() bool {
+	var hashes []uint64
+	for rest := l.entries; len(rest) > 0; {
+		n := 1
+		for n < len(rest) && rest[n].ts == rest[0].ts {
+			n++
+		}
+		if n > 1 {
+			hashes = hashes[:0]
+			for k := range rest[:n] {
+				hashes = append(hashes, xxhash.Sum64(l.line(&rest[k])))
+			}
+			slices.Sort(hashes)
+			if len(slices.Compact(hashes)) < n {
+				return true
+			}
+		}
+		rest = rest[n:]
+	}
+	return false
+}

@@ -1,0 +1,120 @@
+package ingester
+
+import (
+	"sync"
+	"time"
+
+	"logstore/pkg/format/skipindex"
+)
+
+// The newest entries of a chunk are in its head: the batches of a small chunk, or the head block of a builder. A head
+// has no skip index, so a search has to scan it. The head of a slow stream is searched many times before it is sealed
+// or spilled. So each run of its bytes gets a Bloom filter, and a search scans only the rest.
+
+const (
+	// runSize is the least size of a run.
+	runSize = 32 << 10
+	// filterDelay is the time that a head must have had runSize bytes before it gets filters. The head of a fast stream
+	// is sealed sooner, and its filters would be wasted.
+	filterDelay = int64(time.Second)
+)
+
+// headFilters are the filters of one head. The stream's lock guards them.
+type headFilters struct {
+	// block is the number of the head block, or -1 for batches.
+	block int
+	// since is the clock time at which the head has reached runSize.
+	since int64
+	// queued is set while a sealer builds the next filter.
+	queued bool
+	runs   []headRun
+	memory int
+}
+
+// headRun is the part of a head from the end of the previous run up to end. No entry of it is newer than newest.
+type headRun struct {
+	end    int
+	newest int64
+	filter skipindex.TextFilter
+}
+
+// filtered returns the number of bytes that have filters.
+func (h *headFilters) filtered() int {
+	if len(h.runs) == 0 {
+		return 0
+	}
+	return h.runs[len(h.runs)-1].end
+}
+
+// headLocked returns the bytes of the head, which are valid while the lock is held, and the number of its block.
+func (p *memChunk) headLocked() (text []byte, block int) {
+	if p.b == nil {
+		return p.small, -1
+	}
+	return p.b.HeadBytes(), p.b.Blocks()
+}
+
+// headFiltersLocked returns the filters of the present head, or nil. It drops those of an earlier head block.
+func (p *memChunk) headFiltersLocked() *headFilters {
+	if _, block := p.headLocked(); p.filters != nil && p.filters.block != block {
+		p.filters = nil
+	}
+	return p.filters
+}
+
+// filterHeadLocked queues the head of a chunk for the sealers if its next filter is due.
+func (i *Ingester) filterHeadLocked(p *memChunk, now int64) {
+	text, block := p.headLocked()
+	switch h := p.headFiltersLocked(); {
+	case len(text) < runSize:
+	case h == nil:
+		p.filters = &headFilters{block: block, since: now}
+	case !h.queued && now-h.since >= filterDelay && len(text)-h.filtered() >= runSize:
+		h.queued = true
+		i.seals.put(sealJob{p: p, filters: h})
+	}
+}
+
+var runBuffers = sync.Pool{New: func() any { return new([]byte) }}
+
+// filterHead builds the next filter of a head, unless the head is gone.
+func (i *Ingester) filterHead(p *memChunk, h *headFilters) {
+	buffer := runBuffers.Get().(*[]byte)
+	defer runBuffers.Put(buffer)
+
+	s := p.stream
+	s.mu.Lock()
+	if p.headFiltersLocked() != h {
+		s.mu.Unlock()
+		return
+	}
+	text, _ := p.headLocked()
+	*buffer = append((*buffer)[:0], text[h.filtered():]...)
+	run := headRun{end: len(text), newest: p.last}
+	s.mu.Unlock()
+
+	run.filter = skipindex.NewTextFilter(*buffer, filterBits, filterRoom(len(*buffer)))
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	h.runs, h.queued = append(h.runs, run), false
+	h.memory += run.filter.Memory()
+	i.accountLocked(p)
+}
+
+// headMayContainLocked reports whether the head may have an entry from the time first on that meets the predicates.
+func (p *memChunk) headMayContainLocked(predicates []skipindex.Predicate, first int64) bool {
+	text, _ := p.headLocked()
+	from := 0
+	if h := p.headFiltersLocked(); h != nil {
+		for k := range h.runs {
+			run := &h.runs[k]
+			isCandidate := run.newest >= first && run.filter.MayContain(predicates)
+			if isCandidate && skipindex.TextMayContain(text[from:run.end], predicates) {
+				return true
+			}
+			from = run.end
+		}
+	}
+	return from < len(text) && skipindex.TextMayContain(text[from:], predicates)
+}

@@ -1,0 +1,233 @@
+package ingester
+
+import (
+	"context"
+	"strings"
+
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/skipindex"
+	"logstore/pkg/logql"
+)
+
+// memIndex is the block index of a snapshot of a chunk in memory. Its blocks are the fragments, then the batches that
+// are not spilled, and then the blocks of the builder. Fragments and batches become a chunk.Block only when they are
+// read.
+type memIndex struct {
+	p      *memChunk
+	blocks []skipindex.Block
+
+	fragments []fragment
+	unspilled []unspilledBatches
+	built     []chunk.Block
+	// room is the array behind unspilled.
+	room [2]unspilledBatches
+}
+
+// unspilledBatches are the batches of a small chunk that are in memory.
+type unspilledBatches struct {
+	data []byte
+	// blockSize is chunk.Block.Size of the entries. It is an upper bound unless they are described.
+	blockSize int
+}
+
+// newMemIndex returns the block index of a chunk. Batches that are not spilled get columns if describe is set.
+func newMemIndex(p *memChunk, describe bool) *memIndex {
+	p.stream.mu.Lock()
+	content := p.contentLocked()
+	small := skipindex.Block{MinTime: p.smallOldest, MaxTime: p.smallNewest, Entries: p.smallEntries}
+	p.stream.mu.Unlock()
+
+	x := &memIndex{p: p, fragments: content.fragments, built: content.blocks}
+	x.unspilled = x.room[:0]
+	x.blocks = make([]skipindex.Block, 0, len(x.fragments)+1+len(x.built))
+	for k := range x.fragments {
+		f := &x.fragments[k]
+		x.blocks = append(x.blocks, f.section.index.Block(int(f.number)))
+	}
+	if len(content.spilling) > 0 {
+		x.addDescribed(content.spilling)
+	}
+	switch {
+	case len(content.small) == 0:
+	case describe:
+		x.addDescribed(content.small)
+	default:
+		x.unspilled = append(x.unspilled, unspilledBatches{data: content.small, blockSize: len(content.small)})
+		x.blocks = append(x.blocks, small)
+	}
+	for k := range x.built {
+		x.blocks = append(x.blocks, content.description(k))
+	}
+	return x
+}
+
+// addDescribed adds batches that are not spilled, with their statistics and columns.
+func (x *memIndex) addDescribed(batches []byte) {
+	entries := entryLists.Get().(*entryList)
+	defer entries.release()
+	if err := entries.decode(batches, 0); err != nil {
+		// They were encoded by this process, or decoded by the replay.
+		panic("BUG: cannot read back batches: " + err.Error())
+	}
+	x.unspilled = append(x.unspilled, unspilledBatches{data: batches, blockSize: entries.blockSize})
+	x.blocks = append(x.blocks, skipindex.BuildColumns(entries.input(), columnRoom(len(batches))))
+}
+
+// Blocks implements logql.BlockIndex.
+func (x *memIndex) Blocks() []skipindex.Block { return x.blocks }
+
+// builtBlock returns a block of the builder, or nil if the number is that of batches.
+func (x *memIndex) builtBlock(block int) *chunk.Block {
+	if n := block - len(x.fragments) - len(x.unspilled); n >= 0 {
+		return &x.built[n]
+	}
+	return nil
+}
+
+// Size implements logql.BlockIndex.
+func (x *memIndex) Size(block int) int {
+	if b := x.builtBlock(block); b != nil {
+		return b.Size
+	}
+	if block < len(x.fragments) {
+		return int(x.fragments[block].blockSize)
+	}
+	return x.unspilled[block-len(x.fragments)].blockSize
+}
+
+// Sum implements logql.BlockIndex.
+func (x *memIndex) Sum(block int) (sum uint32, length int, ok bool) {
+	if b := x.builtBlock(block); b != nil {
+		return b.Sum(), b.Bytes(), b.Compressed()
+	}
+	return 0, 0, false
+}
+
+// Texts implements logql.BlockIndex. The columns of fragments and batches mostly have their names and values. If not,
+// the entries are read.
+func (x *memIndex) Texts() int {
+	texts := map[string]struct{}{}
+	for k := range len(x.fragments) + len(x.unspilled) {
+		if addTextsOfColumns(texts, &x.blocks[k]) {
+			continue
+		}
+		// After an error the result is an estimate. A query that reads the damaged block reports it.
+		_ = x.addTextsOfEntries(texts, k)
+	}
+	size := (&chunk.Chunk{Blocks: x.built}).Texts()
+	for text := range texts {
+		size += len(text)
+	}
+	return size
+}
+
+// addTextsOfColumns adds the names and values of a block's metadata to a set, and reports whether these are all.
+func addTextsOfColumns(texts map[string]struct{}, b *skipindex.Block) bool {
+	if b.Unique && b.MetaBytes == 0 {
+		return true
+	}
+	complete := true
+	listed := b.EachMetadata(func(c *skipindex.Column) {
+		complete = complete && c.Values != nil
+		texts[c.Name] = struct{}{}
+		for _, value := range c.Values {
+			texts[value] = struct{}{}
+		}
+	})
+	return listed && complete
+}
+
+// addTextsOfEntries adds the names and values of the metadata in a fragment or in batches to a set.
+func (x *memIndex) addTextsOfEntries(texts map[string]struct{}, block int) error {
+	reader := fragmentReaders.Get().(*fragmentReader)
+	defer fragmentReaders.Put(reader)
+	entries := entryLists.Get().(*entryList)
+	defer entries.release()
+
+	batches, err := x.batches(reader, block)
+	if err != nil {
+		return err
+	}
+	if err := entries.decode(batches, 0); err != nil {
+		return err
+	}
+	for _, p := range entries.pairs {
+		for _, text := range [...]string{p.Name, p.Value} {
+			if _, known := texts[text]; !known {
+				texts[strings.Clone(text)] = struct{}{}
+			}
+		}
+	}
+	return nil
+}
+
+// Read implements logql.BlockIndex.
+func (x *memIndex) Read(ctx context.Context, blocks []int) (*chunk.Chunk, error) {
+	out := x.p.withBlocks(chunk.Placeholder(len(blocks)).Blocks)
+	reader := fragmentReaders.Get().(*fragmentReader)
+	defer fragmentReaders.Put(reader)
+	builder := batchBuilder{test: logql.TextTestOf(ctx)}
+
+	for k, block := range blocks {
+		if b := x.builtBlock(block); b != nil {
+			out.Blocks[k] = *b
+			continue
+		}
+		batches, err := x.batches(reader, block)
+		if err != nil {
+			return nil, err
+		}
+		if err := builder.build(&out.Blocks[k], batches); err != nil {
+			return nil, err
+		}
+	}
+	return out, nil
+}
+
+// batches returns the batches of a block that is not of the builder.
+func (x *memIndex) batches(reader *fragmentReader, block int) ([]byte, error) {
+	if block < len(x.fragments) {
+		return reader.read(&x.fragments[block])
+	}
+	return x.unspilled[block-len(x.fragments)].data, nil
+}
+
+// batchBuilder builds blocks of batches for a query. The blocks share one table of symbols.
+type batchBuilder struct {
+	// test selects the lines that the query may want. It is nil if it wants all.
+	test    skipindex.TextTest
+	builder *chunk.Builder
+}
+
+// build makes one block of batches. It leaves dst unchanged if no line is wanted.
+func (b *batchBuilder) build(dst *chunk.Block, batches []byte) error {
+	if b.test != nil && !b.test(batches) {
+		return nil
+	}
+	l := entryLists.Get().(*entryList)
+	defer l.release()
+	if err := l.decode(batches, 0); err != nil {
+		return err
+	}
+
+	wanted, size := l.entries[:0], 0
+	for _, e := range l.entries {
+		if b.test == nil || b.test(l.line(&e)) {
+			wanted = append(wanted, e)
+			size += chunk.EntryBound + int(e.end-e.start) + pairSize*int(1+e.endPair-e.firstPair)
+		}
+	}
+	if b.builder == nil {
+		b.builder = chunk.NewBuilder(chunk.Version4)
+	}
+	b.builder.Reserve(size)
+	for _, e := range wanted {
+		if err := b.builder.Append(e.ts, l.line(&e), l.pairs[e.firstPair:e.endPair]); err != nil {
+			return err
+		}
+	}
+	if _, block, ok := b.builder.Cut(); ok {
+		*dst = block
+	}
+	return nil
+}

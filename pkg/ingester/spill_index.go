@@ -1,0 +1,87 @@
+package ingester
+
+import (
+	"cmp"
+	"fmt"
+	"sync"
+
+	"golang.org/x/sync/errgroup"
+
+	"logstore/pkg/format/skipindex"
+)
+
+const (
+	// sectionSize is the uncompressed size at which a section ends. A search reads all fragments of a section that its
+	// filter does not rule out, and smaller sections repeat the keys of common words more often.
+	sectionSize = 64 << 10
+	// filterBits are the bits of a word in a filter.
+	filterBits = 6
+	// A filter takes at most a part of the size of its lines, plus room for the common words. Only lines that consist
+	// mostly of IDs reach that.
+	filterShare = 0.025
+	filterExtra = 1 << 10
+	// The columns of a fragment take at most a part of its size, plus room for the names of its metadata.
+	columnShare = 0.06
+	columnExtra = 96
+)
+
+// filterRoom returns the bytes that the filter of lines of a size may take.
+func filterRoom(size int) int { return filterExtra + int(filterShare*float64(size)) }
+
+// columnRoom returns the bytes that the columns of batches of a size may take.
+func columnRoom(size int) int { return columnExtra + int(columnShare*float64(size)) }
+
+// indexPage completes the fragments of a page: it finds their frames, and builds the skip indexes of their sections.
+func (i *Ingester) indexPage(place pagePlace, compressed, data []byte, fragments []*fragment) error {
+	if err := findFrames(compressed, fragments); err != nil {
+		return err
+	}
+
+	var group errgroup.Group
+	group.SetLimit(i.cfg.SealWorkers)
+	for len(fragments) > 0 {
+		n, size := 0, 0
+		for ; n < len(fragments) && size < sectionSize; n++ {
+			size += int(fragments[n].size)
+		}
+		if size > len(data) {
+			return cmp.Or(group.Wait(), fmt.Errorf("%w: the page is shorter than its fragments", errRecord))
+		}
+		part, members := data[:size], fragments[:n]
+		group.Go(func() error { return indexSection(place, part, members) })
+		data, fragments = data[size:], fragments[n:]
+	}
+	return group.Wait()
+}
+
+var groupBuilders = sync.Pool{New: func() any { return new(skipindex.GroupBuilder) }}
+
+// indexSection makes a section of consecutive fragments, whose batches are data.
+func indexSection(place pagePlace, data []byte, fragments []*fragment) error {
+	builder := groupBuilders.Get().(*skipindex.GroupBuilder)
+	defer groupBuilders.Put(builder)
+	entries := entryLists.Get().(*entryList)
+	defer entries.release()
+
+	builder.Reset(data)
+	from := 0
+	for _, f := range fragments {
+		to := from + int(f.size)
+		if err := entries.decode(data[:to], from); err != nil {
+			return err
+		}
+		builder.Add(entries.input(), columnRoom(to-from))
+		f.blockSize, from = uint32(entries.blockSize), to
+	}
+	s := &section{pagePlace: place, index: builder.Finish(filterBits, filterRoom(len(data)))}
+
+	memory := s.index.Memory()
+	if place.memory != nil {
+		memory += int(fragments[len(fragments)-1].to - fragments[0].from)
+	}
+	for k, f := range fragments {
+		f.section, f.number = s, uint32(k)
+		f.memory = uint32(int64(memory) * int64(f.size) / int64(len(data)))
+	}
+	return nil
+}
