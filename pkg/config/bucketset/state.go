@@ -186,8 +186,7 @@ func (b *Buckets) State() (*State, error) {
 		kind.Cluster, kind.Member = b.cfg.Memberlist.Label, b.Member
 		if kind.follows {
 			kind.Markers = append(b.indexPrefixes(), usageMarkers...)
-			// Only the store of a period can be taken back, and only if there is another period.
-			mayBeTakenBack := len(distinct(at.index)) > 1 && !kind.Stores[0].Private
+			mayBeTakenBack := len(distinct(at.index)) > 1
 			kind.KeepsCopy = mayBeTakenBack && !kind.Transient && disk != nil
 		}
 		*kind.home = home.New(kind.Config, b.logger)

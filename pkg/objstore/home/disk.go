@@ -19,6 +19,7 @@ func (h *Home) saveNoteLocked(ctx context.Context) {
 	}
 	h.update(func(p *position) {
 		p.Version, p.Stores, p.Seen = version, h.storeNames(), time.Now().UTC()
+		p.Private = h.isPrivate(p.Store)
 		p.Copied = p.Copied && h.cfg.KeepsCopy
 	})
 	n := h.position().note

@@ -137,6 +137,10 @@ func (h *Home) named(name string) objstore.Bucket {
 	return nil
 }
 
+func (h *Home) isPrivate(name string) bool {
+	return slices.ContainsFunc(h.cfg.Stores, func(s Store) bool { return s.Private && s.Name() == name })
+}
+
 func (h *Home) storeNames() (names []string) {
 	for _, s := range h.cfg.Stores {
 		names = append(names, s.Name())

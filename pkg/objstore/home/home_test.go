@@ -51,6 +51,13 @@ func TestMoves(t *testing.T) {
 		m.restart(old)
 		m.requireItems("b")
 	})
+	scenario(t, "through a misspelt bucket", func(_ *testing.T, m *member, old, next *server) {
+		m.restart(old)
+		m.put("a")
+		m.restart(newServer("nxet"), old)
+		m.restart(next, old)
+		m.requireItems("a")
+	})
 	scenario(t, "once the new store works", func(t *testing.T, m *member, old, next *server) {
 		m.restart(old)
 		next.down.Store(true)
@@ -134,6 +141,16 @@ func TestOtherStoresChangeNothing(t *testing.T) {
 			requireItems(t, next, "prod")
 		}
 		staging.requireItems("staging")
+	})
+	scenario(t, "an empty bucket after a crash", func(t *testing.T, m *member, old, next *server) {
+		m.restart(next, old)
+		m.put("removed")
+		m.kill()
+		require.NoError(t, next.Delete(t.Context(), kind.Prefix+"removed")) // A peer has done that.
+		put(t, next, "new")
+		m.restart(newServer("wrong"), old)
+		m.restart(next, old)
+		m.requireItems("new")
 	})
 	scenario(t, "a cluster with another label", func(t *testing.T, prod *member, old, next *server) {
 		prod.restart(old)

@@ -122,11 +122,10 @@ func (h *Home) carry(ctx context.Context, from, to objstore.Bucket, p *plan) (in
 		return 0, err
 	}
 	objects, _ := h.cfg.Items.(Objects)
-	isSource := func(s Store) bool { return s.Private && s.Name() == from.Name() }
 	switch {
 	case p.action == replace:
 		err = h.apply(ctx, to, replacement(items, p.items))
-	case objects.NotesPrefix != "" && slices.ContainsFunc(h.cfg.Stores, isSource):
+	case objects.NotesPrefix != "" && h.isPrivate(from.Name()):
 		err = h.addFromDirectory(ctx, to, objects.NotesPrefix, items)
 	default:
 		err = h.apply(ctx, to, merge(items, p.items, nil))

@@ -44,8 +44,9 @@ func (h *Home) plan(ctx context.Context, at *position, to objstore.Bucket, peers
 
 	if r.State == stateHome {
 		usedByPeer := slices.ContainsFunc(peers, func(v View) bool { return v.ID == r.ID && v.Store == to.Name() })
-		arrived := r.Epoch > at.Epoch || r.Epoch == at.Epoch && !added
-		if isOwn && arrived || !isOwn && !(usedByPeer && added) {
+		// The state has never left a store that was only replaced for a while.
+		isCurrent := r.Epoch > at.Epoch || !added && (r.Epoch == at.Epoch || !takenBack)
+		if isOwn && isCurrent || !isOwn && !(usedByPeer && added) {
 			return p, nil
 		}
 	}
@@ -57,14 +58,17 @@ func (h *Home) plan(ctx context.Context, at *position, to objstore.Bucket, peers
 		return p, err
 	}
 
-	switch oldCopy := isOwn || r.State != stateHome && takenBack && (mirror || !added); {
+	// Without a record or a journal, only the end of a period shows that a store's items are leftovers. Rules that leave
+	// a directory may meet those that Loki has written.
+	periodEnded := !added && !at.Private
+	switch oldCopy := isOwn || r.State != stateHome && takenBack && (mirror || periodEnded); {
 	case isOwn && r.State == stateArriving:
 		p.action = replace
 	case oldCopy && changedAfter(p.items, at.Seen.Add(clockMargin)):
 		// Loki or an earlier release has used the store since this member last ran.
 	case oldCopy:
 		p.action = replace
-	case added:
+	case added || takenBack:
 		p.action = add
 	default:
 		used, err := h.wasUsed(ctx, to)

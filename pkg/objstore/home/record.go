@@ -51,6 +51,8 @@ type note struct {
 	// Store names the store in which the state lives, and Stores all stores of the configuration.
 	Store  string   `json:"store"`
 	Stores []string `json:"stores"`
+	// Private is set if the state lives in a private directory.
+	Private bool `json:"private,omitempty"`
 	// Seen is the last time at which the member ran.
 	Seen time.Time `json:"seen"`
 	// Copied is set if the disk has a whole copy of the state.
