@@ -34,7 +34,7 @@ func (a *App) newCompactor() error {
 		Compacted: bundles.Changed,
 		NotLeader: bundles.Resign,
 		Periods:   a.periods, Bucket: func(period int) objstore.Bucket { return index[period] }, Chunks: skipIndexingWriter{a.store, a.logger},
-		Limits: a.limits, Deletes: a.deletes,
+		Limits: a.limits, Deletes: a.deletes, Retention: a.state.Retention,
 		UploadIndexes: a.uploadIndexes,
 		AfterPass:     skipIndexes,
 		Owner:         a.ownsCompaction, Alone: func() bool { return len(a.members.List(cluster.Everybody))+len(a.members.List(cluster.Backends)) == 0 }, Flush: a.flushMembers, Disks: a.chunkDisks,

@@ -56,6 +56,8 @@ type Deps struct {
 	Bucket func(period int) objstore.Bucket
 	Chunks Chunks
 	Limits *limits.Overrides
+	// Retention is the home of the retention in force; nil means the bucket of the newest period.
+	Retention objstore.Bucket
 	// Deletes may be nil.
 	Deletes *deletes.Store
 	// Owner reports whether the ring selects this member as the compactor; nil means always.
@@ -152,6 +154,9 @@ func New(cfg Config, deps Deps) (*Compactor, error) {
 		cfg: cfg, deps: deps, periods: deps.Periods, logger: deps.Logger, metrics: newMetrics(deps.Registerer), now: deps.Now,
 		seen: map[tableID]map[string]*seenFiles{}, carried: map[string]map[tableID]string{},
 	}
+	if deps.Retention == nil {
+		c.deps.Retention = deps.Bucket(len(deps.Periods) - 1)
+	}
 	if c.now == nil {
 		c.now = time.Now
 	}
@@ -163,7 +168,7 @@ func New(cfg Config, deps Deps) (*Compactor, error) {
 	c.backlog = NewBacklog("index", c.now, deps.Registerer)
 	c.status.metrics = c.metrics
 	c.lock = leader.NewLock(cfg.Leader(), leader.Deps{
-		Bucket:     c.home(),
+		Bucket:     c.lockBucket(),
 		CheckClock: c.checkClock,
 		Quarantine: c.quarantine,
 		Logger:     c.logger,
@@ -357,5 +362,5 @@ func (c *Compactor) buckets() []objstore.Bucket {
 	return out
 }
 
-// home returns the bucket of the newest period, which has the lock.
-func (c *Compactor) home() objstore.Bucket { return c.deps.Bucket(len(c.periods) - 1) }
+// lockBucket returns the bucket of the newest period, which has the lock.
+func (c *Compactor) lockBucket() objstore.Bucket { return c.deps.Bucket(len(c.periods) - 1) }

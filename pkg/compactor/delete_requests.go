@@ -222,7 +222,7 @@ func (p *pass) filtersOn(tenant string, day int64) []*deletes.Filter {
 // recordAnnounced records the chunks that were rewritten for the parts of one tenant while a notice condemns them. A
 // record that arrives late would otherwise hide lines that were pushed again.
 func (p *pass) recordAnnounced(ctx context.Context, parts []deletes.Part, contentKeys, emptied []string) error {
-	announced, err := p.term.Condemn(ctx, p.home(), "", contentKeys)
+	announced, err := p.term.Condemn(ctx, p.lockBucket(), "", contentKeys)
 	if err != nil {
 		return err
 	}

@@ -29,7 +29,7 @@ func (p *pass) deleteFromOrphans(
 	if err != nil {
 		return nil, err
 	}
-	b := p.home()
+	b := p.lockBucket()
 	w := p.newChunkWriter(marks.OrphansTable, b, p.term)
 	replaced := marks.NewWriter(b, marks.Replaced, marks.OrphansTable, p.newDue())
 	clean := func(name schema.ChunkName, o objstore.ObjectInfo) error {

@@ -139,7 +139,7 @@ func (p *pass) advanceSchedule(ctx context.Context, others otherClaims) (retenti
 // all chunks are then kept for Config.ShortenAfter.
 func (p *pass) readRetention(ctx context.Context) error {
 	s := &p.stored
-	body, err := p.home().Get(ctx, retentionKey)
+	body, err := p.deps.Retention.Get(ctx, retentionKey)
 	absent := errors.Is(err, objstore.ErrNotFound)
 	if err != nil && !absent && !isDamaged(err) {
 		return err
@@ -164,7 +164,7 @@ func (p *pass) readRetention(ctx context.Context) error {
 
 // saveRetention writes the object if it has changed. The pass must have advanced the schedule.
 func (p *pass) saveRetention(ctx context.Context) error {
-	s, b := &p.stored, p.home()
+	s, b := &p.stored, p.deps.Retention
 	if s.damage != nil {
 		if err := p.quarantine(ctx, b, retentionKey, s.damage); err != nil {
 			return err
@@ -238,7 +238,7 @@ func (c *Compactor) Report(ctx context.Context) Status {
 		return status
 	}
 	// Without the object, the status has what this member knew last.
-	if body, err := c.home().Get(ctx, retentionKey); err == nil {
+	if body, err := c.deps.Retention.Get(ctx, retentionKey); err == nil {
 		if o, err := parseRetention(body); err == nil {
 			status.Retention = o.status()
 		}

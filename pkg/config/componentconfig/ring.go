@@ -33,10 +33,6 @@ func (m *builder) ring() {
 	c.JoinAfter, c.ObservePeriod, c.MinReady = life.JoinAfter, life.ObservePeriod, life.MinReadyDuration
 	c.FinalSleep, c.Unregister, c.WarnUnhealthy = life.FinalSleep, life.UnregisterOnShutdown, life.ReadinessRingHealth
 	c.ForgetAfter = forgetAfter(m.cfg, c.HeartbeatTimeout)
-	if m.cfg.Logstore.ForgetAfter == 0 && !m.cfg.Ingester.AutoforgetGiven {
-		// By then the under-replicated entries of such a member are in the bucket, if it is alive.
-		c.ForgetHolderAfter = max(m.cfg.Ingester.MaxChunkAge, m.cfg.Logstore.SmallChunkAge)
-	}
 	if m.Clustered {
 		if c.TokensFile = life.TokensFilePath; c.TokensFile == "" {
 			c.TokensFile = filepath.Join(m.cfg.Common.PathPrefix, "ingester.tokens")
