@@ -3,7 +3,6 @@ package app
 import (
 	"context"
 	"log/slog"
-	"slices"
 	"time"
 
 	"logstore/pkg/cluster"
@@ -38,7 +37,7 @@ func (a *App) newCompactor() error {
 		UploadIndexes: a.uploadIndexes,
 		AfterPass:     skipIndexes,
 		Owner:         a.ownsCompaction, Alone: func() bool { return len(a.members.List(cluster.Everybody))+len(a.members.List(cluster.Backends)) == 0 }, Flush: a.flushMembers, Disks: a.chunkDisks,
-		IsPeer: a.isPeer,
+		Addrs:  a.memberAddrs,
 		Logger: a.logger.With("component", "compactor"), Registerer: a.registry,
 	})
 	return err
@@ -54,9 +53,13 @@ func (a *App) ownsCompaction() bool {
 	return ok && owner.Self
 }
 
-// isPeer reports whether another member of the ring has a name.
-func (a *App) isPeer(name string) bool {
-	return slices.ContainsFunc(a.members.List(cluster.Processes), func(m ring.Member) bool { return m.ID == name })
+// memberAddrs returns the addresses of all members of the ring by their names.
+func (a *App) memberAddrs() map[string]string {
+	addrs := map[string]string{}
+	for _, m := range append(a.members.List(cluster.Processes), a.ring.Self()) {
+		addrs[m.ID] = m.Addr
+	}
+	return addrs
 }
 
 // statusTimeout bounds the reading of the retention for the compactor's status.

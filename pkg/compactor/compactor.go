@@ -73,8 +73,8 @@ type Deps struct {
 	// Disks returns the disks of the directories with chunks. It is called each second if there is a size bound. It may
 	// be nil.
 	Disks func() ([]retention.Disk, error)
-	// IsPeer reports whether another member of the ring has a name. It may be nil.
-	IsPeer func(member string) bool
+	// Addrs returns the addresses of all members of the ring by their names. It may be nil.
+	Addrs func() map[string]string
 	// AfterPass is called at the end of each pass, while the lock is held; its context is cancelled when the lock is
 	// lost. It may be nil. It is for work that only one member of the cluster should do, such as building missing skip
 	// indexes.
@@ -174,7 +174,7 @@ func New(cfg Config, deps Deps) (*Compactor, error) {
 		Logger:     c.logger,
 		Now:        c.now,
 	})
-	self := retention.Claimant{Cluster: cfg.Cluster, Member: cfg.Member, ID: cfg.ID, Directory: cfg.Directory, IsPeer: deps.IsPeer}
+	self := retention.Claimant{Cluster: cfg.Cluster, Member: cfg.Member, ID: cfg.ID, Directory: cfg.Directory, Addrs: deps.Addrs}
 	for _, b := range c.buckets() {
 		c.claims = append(c.claims, retention.NewClaims(b, self))
 	}

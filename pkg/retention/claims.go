@@ -1,6 +1,7 @@
 package retention
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -35,6 +36,8 @@ type Claim struct {
 	// Cluster is memberlist.cluster_label, which may be empty.
 	Cluster string `json:"cluster,omitempty"`
 	Member  string `json:"member"`
+	// Addr is the address of the member in its ring. Earlier releases leave it out.
+	Addr string `json:"addr,omitempty"`
 	// Renewed is in milliseconds.
 	Renewed int64 `json:"renewed"`
 	// Contested is set while the writer knows of another cluster with the same label.
@@ -61,8 +64,8 @@ type Claimant struct {
 	ID string
 	// Directory is on the member's disk.
 	Directory string
-	// IsPeer reports whether another member of the own ring has a name; nil means that there are no peers.
-	IsPeer func(member string) bool
+	// Addrs returns the addresses of the members of the own ring by their names; nil means that there is no ring.
+	Addrs func() map[string]string
 }
 
 // Claims publishes the policy of this cluster, and finds those of the other clusters on a bucket.
@@ -127,11 +130,16 @@ func (c *Claims) Exchange(ctx context.Context, own Policy, now time.Time) ([]*Cl
 		return nil, fmt.Errorf("cannot read the retention of other clusters: %w", err)
 	}
 
+	var ring map[string]string
+	if c.self.Addrs != nil {
+		ring = c.self.Addrs()
+	}
 	claim := &Claim{Version: claimVersion, Cluster: c.self.Cluster, Member: c.self.Member, Policy: own}
+	claim.Addr = ring[c.self.Member]
 	var others []*Claim
 	rivals, predecessors := map[string]bool{}, map[string]int64{}
 	for _, f := range found {
-		if f.Key == c.formerKey || !now.Before(f.Ends()) || !c.isOtherCluster(f, own) {
+		if f.Key == c.formerKey || !now.Before(f.Ends()) || !c.isOtherCluster(f, own, ring) {
 			predecessors[f.Key] = f.Renewed
 			continue
 		}
@@ -154,11 +162,13 @@ func (c *Claims) Exchange(ctx context.Context, own Policy, now time.Time) ([]*Cl
 	return others, nil
 }
 
-func (c *Claims) isOtherCluster(f *Claim, own Policy) bool {
+func (c *Claims) isOtherCluster(f *Claim, own Policy, ring map[string]string) bool {
 	if f.damaged || f.Cluster != c.self.Cluster {
 		return true
 	}
-	if c.self.IsPeer != nil && c.self.IsPeer(f.Member) {
+	// Two clusters from one file have the same names, but other addresses.
+	addr, known := ring[f.Member]
+	if known && f.Member != c.self.Member && cmp.Or(f.Addr, addr) == addr {
 		return false
 	}
 	// Both sides of a partition elect a member, too. But those two agree.

@@ -43,8 +43,8 @@ func TestDamagedClaimKeepsEverything(t *testing.T) {
 func TestPeersAreNoOtherCluster(t *testing.T) {
 	b := objstoretest.NewMemory()
 	member := func(name string) *Claims {
-		isPeer := func(other string) bool { return other != name }
-		return NewClaims(b, Claimant{Member: name, ID: name, Directory: t.TempDir(), IsPeer: isPeer})
+		addrs := func() map[string]string { return map[string]string{"a": "10.0.0.1:9095", "b": "10.0.0.2:9095"} }
+		return NewClaims(b, Claimant{Member: name, ID: name, Directory: t.TempDir(), Addrs: addrs})
 	}
 	members := []*Claims{member("a"), member("b")}
 	for turn := range 6 {
@@ -53,4 +53,23 @@ func TestPeersAreNoOtherCluster(t *testing.T) {
 		require.NoError(t, err)
 		require.Empty(t, others)
 	}
+}
+
+func TestClustersWithTheSameNames(t *testing.T) {
+	b := objstoretest.NewMemory()
+	member := func(network, name string) *Claims {
+		addrs := func() map[string]string { return map[string]string{"a": network + "1", "b": network + "2"} }
+		return NewClaims(b, Claimant{Member: name, ID: name, Directory: t.TempDir(), Addrs: addrs})
+	}
+	prod, staging := member("10.0.0.", "a"), member("10.0.1.", "b")
+	var others []*Claim
+	for turn := range 2 {
+		now := testNow.Add(time.Duration(turn) * time.Minute)
+		_, err := prod.Exchange(t.Context(), Policy{}, now)
+		require.NoError(t, err)
+		others, err = staging.Exchange(t.Context(), Policy{Defaults: Rules{Period: day}}, now)
+		require.NoError(t, err)
+	}
+	require.Len(t, others, 1)
+	require.Zero(t, others[0].Policy)
 }
