@@ -2,6 +2,7 @@ package cache
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -33,7 +34,8 @@ func cooldown(relapses int) time.Duration {
 const largeBytes = 256 << 10
 
 // breaker is a circuit breaker: it stops calls to a server that does not respond in time. It is closed in normal
-// operation. The first failure opens it, and it closes when a probe with the key that failed succeeds.
+// operation. The first failure opens it, and so does a series of slow responses. It closes when a probe with the key
+// that failed succeeds.
 type breaker struct {
 	guard *breakerRegistry
 	// at is the server's address, if the cache has several.
@@ -53,6 +55,9 @@ type breaker struct {
 	lost        int       // calls that were not made since then
 	refusals    int       // values that the server refused in a row
 	refused     time.Time // when it refused all writes last
+	// slowFor is how long reads have waited for the server since its last prompt response.
+	slowFor      time.Duration
+	lastResponse time.Time
 }
 
 func newBreaker(g *breakerRegistry, at string, probe func(ctx context.Context, key string) error) *breaker {
@@ -78,6 +83,27 @@ func (b *breaker) isDown() bool {
 
 // busy reports whether the server has returned much data since brought had the given value.
 func (b *breaker) busy(since int64) bool { return b.brought.Load()-since >= largeBytes }
+
+// maxSlowFor is how long a server may respond slowly, without one prompt response, before the breaker opens.
+const maxSlowFor = 500 * time.Millisecond
+
+// responded records a successful read of key and others, which brought so many bytes. Time in which several reads were
+// slow together counts once, so that one pause of the server or of this process does not open the breaker.
+func (b *breaker) responded(key string, took time.Duration, bytes int) {
+	now := time.Now()
+	b.mu.Lock()
+	if isPrompt(took, bytes) {
+		b.slowFor = 0
+	} else {
+		b.slowFor += min(took, now.Sub(b.lastResponse))
+	}
+	b.lastResponse = now
+	tooSlow := b.slowFor >= maxSlowFor
+	b.mu.Unlock()
+	if tooSlow {
+		b.failed(key, errSlow)
+	}
+}
 
 // failed opens the breaker: a read or write of key failed with err, or was late.
 func (b *breaker) failed(key string, err error) {
@@ -105,10 +131,11 @@ func (b *breaker) failed(key string, err error) {
 	b.guard.do(b.probeUntilUp)
 }
 
-// check probes the server with a key in the background, before a query needs it.
+// check probes the server with a key in the background, before a query needs it. A slow response is no failure: a
+// process that starts is busy.
 func (b *breaker) check(key string) {
 	b.guard.do(func(ctx context.Context) {
-		if err := b.probe(ctx, key); err != nil && ctx.Err() == nil {
+		if err := b.probe(ctx, key); err != nil && !errors.Is(err, errSlow) && ctx.Err() == nil {
 			b.failed(key, err)
 		}
 	})
@@ -165,7 +192,7 @@ func (b *breaker) close() time.Time {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.open {
-		b.open, b.closed = false, time.Now()
+		b.open, b.closed, b.slowFor = false, time.Now(), 0
 		b.guard.count(-1)
 	}
 	return b.closed

@@ -13,7 +13,8 @@ import (
 // is a miss, and one that cannot be stored is dropped.
 type Cache interface {
 	// Get returns a value for each key, in the order of the keys; nil for a miss. The values are shared: the caller
-	// must not change them. It takes no longer than ReadBudget, and less if ctx ends before.
+	// must not change them. It waits while a server delivers values, but not beyond ReadBudget for a silent one, and
+	// not beyond the end of ctx.
 	Get(ctx context.Context, keys ...string) [][]byte
 	// Put stores a value, which must not be empty. It never waits; the value may be found at once, later or never. The
 	// cache owns the bytes from now on: the caller must not change them.
@@ -23,8 +24,9 @@ type Cache interface {
 	Run(ctx context.Context) error
 }
 
-// ReadBudget is the longest that a Get waits for a cache that is not in this process.
-const ReadBudget = 50 * time.Millisecond
+// ReadBudget is how long a server has for one batch of reads, not counting the transfer of the values. It is far above
+// promptRead, because a busy machine delays the client, too.
+const ReadBudget = 250 * time.Millisecond
 
 // Config describes a cache. The zero value is a cache that stores nothing.
 type Config struct {

@@ -1,7 +1,6 @@
 package cache
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"crypto/tls"
@@ -10,7 +9,6 @@ import (
 	"fmt"
 	"hash/crc32"
 	"net"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -42,7 +40,7 @@ type MemcachedConfig struct {
 	// Update is the interval between look-ups of the names; zero means never.
 	Update time.Duration `loki:"update_interval" default:"1m"`
 	// BatchSize is the most keys of one read, and Parallelism how many reads of one server there are at a time; zero
-	// bounds nothing.
+	// leaves it to the read queue.
 	BatchSize, Parallelism int
 	// Expiration is how long servers keep a value; zero means until there is no room.
 	Expiration time.Duration
@@ -88,6 +86,7 @@ func NewMemcached(cfg Config, deps Deps) *Memcached {
 		return nil, nil, ""
 	}
 	m.guard.join(cfg.Name, m.metrics.open)
+	m.reads = newReadQueues(c.Parallelism, c.BatchSize, m.metrics)
 	m.writes = newWriteBehind(cfg.Write, m.metrics, m.write)
 	return m
 }
@@ -158,34 +157,19 @@ type node struct {
 	addr    string
 	client  *memcache.Client
 	breaker *breaker
-	batch   int           // the most keys of one read; 0 does not bound
-	slots   chan struct{} // nil does not bound
 }
 
 // connect returns a server.
 func (m *Memcached) connect(addr string) *node {
-	n := &node{addr: addr, client: memcache.New(addr), batch: m.cfg.BatchSize}
+	n := &node{addr: addr, client: memcache.New(addr)}
 	n.client.Timeout, n.client.MaxIdleConns = m.cfg.Timeout, m.cfg.MaxIdle
 	if m.cfg.TLS != nil {
 		n.client.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
 			return (&tls.Dialer{NetDialer: &net.Dialer{Timeout: m.cfg.Timeout}, Config: certs.Current(m.cfg.TLS)}).DialContext(ctx, network, address)
 		}
 	}
-	if m.cfg.Parallelism > 0 {
-		n.slots = make(chan struct{}, m.cfg.Parallelism)
-	}
-	n.breaker = newBreaker(m.guard, addr, func(_ context.Context, key string) error {
-		// The first read may include the time to connect.
-		for _, budget := range []time.Duration{2 * m.cfg.Timeout, ReadBudget} {
-			begin := time.Now()
-			if _, err := n.client.Get(key); err != nil && !errors.Is(err, memcache.ErrCacheMiss) {
-				return err
-			}
-			if time.Since(begin) > budget {
-				return errLate
-			}
-		}
-		return nil
+	n.breaker = newBreaker(m.guard, addr, func(ctx context.Context, key string) error {
+		return probeServer(ctx, n, key, 2*m.cfg.Timeout) // The first read may include the time to connect.
 	})
 	return n
 }
@@ -199,37 +183,23 @@ func (n *node) get(ctx context.Context, names []string) (values [][]byte, missin
 		items map[string]*memcache.Item
 		err   error
 	}
-	size := len(names)
-	if n.batch > 0 {
-		size = n.batch
-	}
-	batches := slices.Collect(slices.Chunk(names, size))
-	answers := make(chan answer, len(batches))
-	for _, batch := range batches {
-		go func() {
-			if n.slots != nil {
-				n.slots <- struct{}{}
-				defer func() { <-n.slots }()
-			}
-			items, err := n.client.GetMulti(batch)
-			answers <- answer{items, err}
-		}()
-	}
+	answered := make(chan answer, 1)
+	go func() {
+		items, err := n.client.GetMulti(names)
+		answered <- answer{items, err}
+	}()
 	values = make([][]byte, len(names))
-	for range batches {
-		select {
-		case a := <-answers:
-			for i, name := range names {
-				if item := a.items[name]; item != nil {
-					values[i] = item.Value
-				}
+	select {
+	case a := <-answered:
+		for i, name := range names {
+			if item := a.items[name]; item != nil {
+				values[i] = item.Value
 			}
-			err = cmp.Or(err, a.err)
-		case <-ctx.Done():
-			return values, names[0], errLate
 		}
+		return values, names[0], a.err
+	case <-ctx.Done():
+		return values, names[0], errLate
 	}
-	return values, names[0], err
 }
 
 // set implements server. Most values that a server refuses are too large for it.

@@ -5,8 +5,7 @@ import (
 	"fmt"
 )
 
-// Redis is a cache in a Redis server, a sentinel group or a cluster. Reads of many keys are one pipeline, in a cluster one
-// for each server that has some of them.
+// Redis is a cache in a Redis server, a sentinel group or a cluster. A batch of reads is one pipeline to one server.
 type Redis struct {
 	remote
 	client *redisClient
@@ -20,14 +19,14 @@ func NewRedis(cfg Config, deps Deps) (*Redis, error) {
 	}
 	r := &Redis{client: client, remote: remote{
 		name: cfg.Name, prefix: cfg.Prefix, timeout: client.timeout, expiration: cfg.Redis.Expiration,
-		metrics: newMetrics(cfg.Name, "redis", deps.Registerer), turns: make(chan struct{}, largeReads),
+		metrics:   newMetrics(cfg.Name, "redis", deps.Registerer),
 		reachable: func() bool { return client.breaker("").allow() },
 		locate: func(ctx context.Context, key string) (server, *breaker, string) {
 			name := cfg.Prefix + key
 			return client, client.shard(ctx, name), name
 		},
 	}}
-	r.typical.Store(largeBytes) // until it is known
+	r.reads = newReadQueues(cfg.Redis.PoolSize, 0, r.metrics)
 	r.writes = newWriteBehind(cfg.Write, r.metrics, r.write)
 	client.join(cfg.Name, r.metrics)
 	return r, nil

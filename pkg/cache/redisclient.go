@@ -196,13 +196,13 @@ func (c *redisClient) breaker(addr string) *breaker {
 // get implements server. A key with a value of another type, which another program wrote, has an empty value.
 func (c *redisClient) get(ctx context.Context, names []string) (values [][]byte, missing string, err error) {
 	commands := make([]*redis.StringCmd, len(names))
-	_ = c.do(func(client redis.UniversalClient) error {
+	pipelineErr := c.do(func(client redis.UniversalClient) error {
 		return pipelined(ctx, client, func(pipe redis.Pipeliner) {
 			for i, name := range names {
 				commands[i] = pipe.Get(ctx, name)
 			}
 		})
-	}) // each command has its error
+	})
 	values = make([][]byte, len(names))
 	for i, command := range commands {
 		data, failed := command.Bytes()
@@ -214,6 +214,9 @@ func (c *redisClient) get(ctx context.Context, names []string) (values [][]byte,
 		case !isAnswer(failed) && err == nil:
 			missing, err = names[i], failed
 		}
+	}
+	if err == nil && !isAnswer(pipelineErr) { // No command has the error of a server that refuses the password.
+		return make([][]byte, len(names)), names[0], pipelineErr
 	}
 	return values, missing, err
 }
@@ -248,18 +251,9 @@ func pipelined(ctx context.Context, client redis.UniversalClient, fill func(redi
 	return err
 }
 
-// probe reads a key twice: once to connect, and once more to see whether the server responds in time. It does not send
-// a PING, since some servers are fast with that and slow with values.
+// probe probes the server that has a key.
 func (c *redisClient) probe(ctx context.Context, key string) error {
-	for _, budget := range []time.Duration{c.timeout, min(ReadBudget, c.timeout)} {
-		limited, cancel := context.WithTimeout(ctx, budget)
-		err := c.do(func(client redis.UniversalClient) error { return client.Get(limited, key).Err() })
-		cancel()
-		if !isAnswer(err) {
-			return err
-		}
-	}
-	return nil
+	return probeServer(ctx, c, key, c.timeout)
 }
 
 // probeWhole probes a single server with a key, and a cluster with the look-up of a shard.

@@ -21,12 +21,21 @@ import (
 // fakeRedis responds to GET with a value, over a link that all connections share, and to anything else at once. It runs in a
 // synctest bubble.
 type fakeRedis struct {
-	late  time.Duration // delay of a response to GET
+	link chan struct{}
+	lc   time.Duration // time to send 64 KB over the link
+	gets atomic.Int64
+	wg   sync.WaitGroup
+
+	mu    sync.Mutex
+	late  time.Duration // delay of the response to a pipeline of GETs
 	value []byte
-	link  chan struct{}
-	lc    time.Duration // time to send 64 KB over the link
-	gets  atomic.Int64
-	wg    sync.WaitGroup
+}
+
+// change sets the delay and the value of later responses.
+func (f *fakeRedis) change(late time.Duration, value []byte) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.late, f.value = late, value
 }
 
 func (f *fakeRedis) dial(context.Context, string, string) (net.Conn, error) {
@@ -35,8 +44,9 @@ func (f *fakeRedis) dial(context.Context, string, string) (net.Conn, error) {
 		defer func() { _ = server.Close() }()
 		r := bufio.NewReader(server)
 		for {
+			first := r.Buffered() == 0
 			command, err := readCommand(r)
-			if err != nil || f.answer(server, command) != nil {
+			if err != nil || f.answer(server, command, first) != nil {
 				return
 			}
 		}
@@ -65,7 +75,8 @@ func readCommand(r *bufio.Reader) (string, error) {
 	return name, nil
 }
 
-func (f *fakeRedis) answer(w io.Writer, command string) error {
+// answer responds to a command, which may be the first of its pipeline.
+func (f *fakeRedis) answer(w io.Writer, command string, first bool) error {
 	switch command {
 	case "get":
 	case "hello":
@@ -76,8 +87,13 @@ func (f *fakeRedis) answer(w io.Writer, command string) error {
 		return err
 	}
 	f.gets.Add(1)
-	time.Sleep(f.late)
-	answer := fmt.Appendf(nil, "$%d\r\n%s\r\n", len(f.value), f.value)
+	f.mu.Lock()
+	late, value := f.late, f.value
+	f.mu.Unlock()
+	if first {
+		time.Sleep(late)
+	}
+	answer := fmt.Appendf(nil, "$%d\r\n%s\r\n", len(value), value)
 	for len(answer) > 0 {
 		n := min(len(answer), 64<<10)
 		f.link <- struct{}{}
@@ -103,6 +119,7 @@ func runFake(t *testing.T, f *fakeRedis, log io.Writer, test func(t *testing.T, 
 		ctx, cancel := context.WithCancel(t.Context())
 		done := make(chan error, 1)
 		go func() { done <- r.Run(ctx) }()
+		time.Sleep(2 * f.late) // The cache probes the server when it starts.
 		synctest.Wait()
 		test(t, r)
 		cancel()
@@ -111,7 +128,7 @@ func runFake(t *testing.T, f *fakeRedis, log io.Writer, test func(t *testing.T, 
 	})
 }
 
-// TestRedisSlowWithValues has a server that is slow only when it returns values: after the first read nobody waits for it.
+// TestRedisSlowWithValues has a server that is slow only when it returns values: after the first reads nobody waits for it.
 func TestRedisSlowWithValues(t *testing.T) {
 	var log lockedLog
 	f := &fakeRedis{late: 100 * time.Millisecond, value: []byte("x")}
@@ -123,7 +140,7 @@ func TestRedisSlowWithValues(t *testing.T) {
 			waited += time.Since(begin)
 			time.Sleep(10 * time.Millisecond)
 		}
-		require.LessOrEqual(t, waited, ReadBudget)
+		require.LessOrEqual(t, waited, maxSlowFor)
 		require.Equal(t, 1, strings.Count(log.String(), "\n"), log.String())
 	})
 	require.Greater(t, f.gets.Load(), int64(2))
