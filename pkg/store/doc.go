@@ -14,6 +14,6 @@
 // A chunk is stored once in the bucket. The schema period of its first timestamp decides its name. It is indexed in
 // every day and period that it touches. The object is written before its index rows, so no row names a missing object.
 //
-// Caveat: Select reads only the index. A chunk is fetched when its LazyChunk is opened. The caller limits how many are
-// fetched at a time.
+// Caveat: Select reads only the index. A chunk is fetched when its LazyChunk is opened. The caller limits how many it
+// fetches at a time, and all callers share the places for downloads (download_places.go).
 package store

@@ -27,6 +27,12 @@ func required(ctx context.Context) context.Context {
 
 // fetch runs do, which reads the object of a chunk.
 func (s *Store) fetch(ctx context.Context, ref model.ChunkRef, do func(ctx context.Context) error) error {
+	release, err := s.downloads.acquire(ctx)
+	if err != nil {
+		return err
+	}
+	defer release()
+
 	if _, last := ref.Bounds(); s.deps.WithoutLost && time.Since(time.Unix(0, last)) < recent {
 		err := do(objstore.RetryUntilDone(objstore.WithUnavailableTimeout(ctx, objstore.ShortUnavailableTimeout)))
 		if !errors.Is(err, objstore.ErrUnavailable) {

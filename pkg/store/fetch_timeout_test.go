@@ -35,7 +35,7 @@ func TestBucketIsBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := &mutableBucket{Bucket: objstoretest.NewMemory()}
 		bucket := objstore.FailWhenUnavailable(b)
-		s := &Store{deps: Deps{WithoutLost: true}}
+		s := &Store{deps: Deps{WithoutLost: true}, downloads: &downloadPlaces{}}
 		readOf := func(at int64) error {
 			return s.fetch(t.Context(), model.ChunkRef{From: at, Through: at}, func(ctx context.Context) error {
 				if _, err := bucket.Stat(ctx, "chunk"); !errors.Is(err, objstore.ErrNotFound) {

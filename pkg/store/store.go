@@ -115,6 +115,7 @@ type Store struct {
 	// oneBlock is a size that no chunk of several blocks has: they are small only at the end of a chunk.
 	oneBlock    int
 	skipIndexes *skipstore.Store
+	downloads   *downloadPlaces
 	metrics     *metrics
 }
 
@@ -126,7 +127,7 @@ func New(deps Deps) (*Store, error) {
 		return nil, err
 	}
 	deps.CacheWritten = deps.CacheWritten && deps.Cache != nil
-	s := &Store{deps: deps, metrics: newMetrics(deps.Registerer)}
+	s := &Store{deps: deps, downloads: &downloadPlaces{}, metrics: newMetrics(deps.Registerer)}
 	if s.oneBlock = chunk.DefaultBlockSize / 4; deps.BlockSize > 0 {
 		s.oneBlock = min(s.oneBlock, deps.BlockSize/4)
 	}
