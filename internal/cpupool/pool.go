@@ -24,23 +24,23 @@ type Pool struct {
 	created time.Time
 	// reservedUntil is the age of the pool until which slots are withheld.
 	reservedUntil atomic.Int64
-	// held is the number of slots in use, and queued the length of waiting. Both are written under mu.
+	// entered counts the queries.
+	entered atomic.Int64
+	// held is the length of holders, and queued the length of waiting. Both are written under mu.
 	held   atomic.Int64
 	queued atomic.Int64
 	// epoch counts how often all slots were taken back. It is written under mu.
 	epoch atomic.Int64
 
 	mu      sync.Mutex
-	waiting []*waiter
+	holders []*Slot
+	waiting []*Slot
+	// maxLong bounds the long queries that get slots (long_queries.go). Zero is no bound.
+	maxLong int
 	// inOrder is set if the next free slot goes to the oldest waiter.
 	inOrder bool
 	// overdue calls takeBack. It runs while goroutines wait, and each granted slot starts it anew.
 	overdue *time.Timer
-}
-
-type waiter struct {
-	slot    *Slot
-	granted chan struct{}
 }
 
 // New returns a pool with a slot for each processor.
@@ -57,25 +57,36 @@ func (p *Pool) Size() int {
 	return max(1, p.slots-max(1, p.slots/reservedShare))
 }
 
-// grantLocked gives the free slots to waiters. They go alternately to the query that has had the fewest, so that a
-// small query does not queue behind large ones, and to the oldest waiter, so that no query starves.
+// nextLocked returns the index of the waiter that gets the next slot, or -1. Slots go alternately to the query that has
+// computed the least, so that a small query does not queue behind large ones, and to the oldest waiter, so that no
+// query starves. Paused queries get none.
+func (p *Pool) nextLocked() int {
+	next, paused := -1, p.pausedLocked()
+	for i, s := range p.waiting {
+		goesFirst := next < 0 || !p.inOrder && s.query.used < p.waiting[next].query.used
+		if goesFirst && !slices.Contains(paused, s.query) {
+			next = i
+		}
+	}
+	return next
+}
+
+// grantLocked gives the free slots to waiters.
 func (p *Pool) grantLocked() {
 	restart := p.queued.Load() == 0
-	for len(p.waiting) > 0 && p.held.Load() < int64(p.Size()) {
-		next := 0
-		for i, w := range p.waiting {
-			if !p.inOrder && w.slot.query.turns < p.waiting[next].slot.query.turns {
-				next = i
-			}
+	for len(p.holders) < p.Size() {
+		next := p.nextLocked()
+		if next < 0 {
+			break
 		}
-		w := p.waiting[next]
+		s := p.waiting[next]
 		p.waiting, p.inOrder = slices.Delete(p.waiting, next, next+1), !p.inOrder
-		p.held.Add(1)
-		w.slot.query.turns++
-		w.slot.held, w.slot.epoch = true, p.epoch.Load()
-		close(w.granted)
+		p.holders = append(p.holders, s)
+		s.held, s.epoch, s.heldSince = true, p.epoch.Load(), time.Now()
+		close(s.granted)
 		restart = true
 	}
+	p.held.Store(int64(len(p.holders)))
 	p.queued.Store(int64(len(p.waiting)))
 	switch {
 	case len(p.waiting) == 0:
@@ -94,15 +105,22 @@ func (p *Pool) takeBack() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.epoch.Add(1)
-	p.held.Store(0)
+	p.holders = nil
 	p.grantLocked()
 }
 
 // query is the account of one query in a pool.
 type query struct {
 	pool *Pool
-	// turns counts the slots that the query has got. The mutex of the pool guards it.
-	turns int
+	// owner may be nil.
+	owner *Owner
+	// number is larger for a younger query.
+	number int64
+
+	// The mutex of the pool guards the fields below. used is how long the query has held slots, and rank is scratch
+	// memory of pausedLocked.
+	used time.Duration
+	rank int
 }
 
 type queryKey struct{}
@@ -112,28 +130,31 @@ func (p *Pool) Enter(ctx context.Context) context.Context {
 	if p == nil {
 		return ctx
 	}
-	return context.WithValue(ctx, queryKey{}, &query{pool: p})
+	owner, _ := ctx.Value(ownerKey{}).(*Owner)
+	return context.WithValue(ctx, queryKey{}, &query{pool: p, owner: owner, number: p.entered.Add(1)})
 }
 
 // acquire waits until the slot is held, or until its context ends.
 func (p *Pool) acquire(s *Slot) error {
-	if s.held && s.epoch == p.epoch.Load() && p.queued.Load() == 0 && p.held.Load() <= int64(p.Size()) {
+	// Without contention the slot is kept, but its time is still charged after each turn.
+	uncontended := s.held && s.epoch == p.epoch.Load() && p.queued.Load() == 0 && p.held.Load() <= int64(p.Size())
+	if uncontended && time.Since(s.heldSince) < turn {
 		return nil
 	}
-	w := &waiter{slot: s, granted: make(chan struct{})}
+	s.granted = make(chan struct{})
 	p.mu.Lock()
 	p.freeLocked(s)
-	p.waiting = append(p.waiting, w)
+	p.waiting = append(p.waiting, s)
 	p.grantLocked()
 	p.mu.Unlock()
 	select {
-	case <-w.granted:
+	case <-s.granted:
 		return nil
 	case <-s.ctx.Done():
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if i := slices.Index(p.waiting, w); i >= 0 {
+	if i := slices.Index(p.waiting, s); i >= 0 {
 		p.waiting = slices.Delete(p.waiting, i, i+1)
 	}
 	p.freeLocked(s)
@@ -148,10 +169,16 @@ func (p *Pool) release(s *Slot) {
 	p.grantLocked()
 }
 
-// freeLocked ends the hold of a slot. A slot that was taken back is free already.
+// freeLocked ends the hold of a slot, and charges its time. A slot that was taken back is free already.
 func (p *Pool) freeLocked(s *Slot) {
-	if s.held && s.epoch == p.epoch.Load() {
-		p.held.Add(-1)
+	if !s.held {
+		return
 	}
 	s.held = false
+	p.holders = slices.DeleteFunc(p.holders, func(holder *Slot) bool { return holder == s })
+	took := time.Since(s.heldSince)
+	s.query.used += took
+	if owner := s.query.owner; owner != nil {
+		owner.used.Add(int64(took))
+	}
 }

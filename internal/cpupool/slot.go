@@ -21,8 +21,11 @@ type Slot struct {
 	// query is nil if the context has no account: then the slot never waits.
 	query *query
 	// held is set while the goroutine has a slot. The slot counts only while epoch is the pool's epoch.
-	held  bool
-	epoch int64
+	held      bool
+	epoch     int64
+	heldSince time.Time
+	// granted is closed when the goroutine, which waits for a slot, has got one.
+	granted chan struct{}
 	// began is the time of the first check of the current turn, or zero.
 	began time.Time
 	err   error

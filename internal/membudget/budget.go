@@ -97,6 +97,8 @@ type holdings struct {
 	refused atomic.Int64
 	// attempts counts the attempts of InTurn that run.
 	attempts atomic.Int64
+	// preferred is set by Prefer.
+	preferred atomic.Bool
 
 	mu     sync.Mutex
 	closed bool
@@ -110,6 +112,13 @@ func (b *Budget) Open() *Account {
 		return nil
 	}
 	return &Account{holdings: &holdings{budget: b}}
+}
+
+// Prefer lets the request use the share of the budget that is reserved for small requests, whatever its size.
+func (a *Account) Prefer() {
+	if a != nil {
+		a.preferred.Store(true)
+	}
 }
 
 // Take takes n more bytes. If it fails, nothing was taken.
@@ -158,7 +167,7 @@ func (a *Account) draw(held int64) error {
 		return nil
 	}
 	bound := b.all
-	if held > b.one/smallShare {
+	if held > b.one/smallShare && !a.preferred.Load() {
 		bound = b.largeBound()
 		if a.attempt != nil && a.attempt.yields && b.waiting.Load() > 0 {
 			bound = 0

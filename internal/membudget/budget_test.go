@@ -34,6 +34,17 @@ func TestBounds(t *testing.T) {
 	require.Zero(t, b.Used())
 }
 
+func TestPreferredRequestUsesTheReserve(t *testing.T) {
+	b := New(16*mb, 6*mb)
+	require.NoError(t, b.Open().Take(5*mb))
+	require.NoError(t, b.Open().Take(5*mb))
+	rule := b.Open()
+	require.ErrorIs(t, rule.Take(4*mb), ErrFull)
+	rule.Prefer()
+	require.NoError(t, rule.Take(4*mb))
+	require.ErrorIs(t, rule.Take(2*mb), ErrFull, "the budget still holds")
+}
+
 func TestWithoutBudget(t *testing.T) {
 	var b *Budget
 	ctx, a, leave := b.Enter(context.Background())

@@ -12,6 +12,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
+	"logstore/internal/membudget"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/limits"
 	"logstore/pkg/logql"
@@ -154,7 +155,8 @@ func TestQueuedRequestsSaySo(t *testing.T) {
 	asked := make(chan struct{})
 	f := newFront(t, nil)
 	f.use(t, func(_ *limits.Limits, cfg *querier.Config, d *querier.Deps) {
-		d.Caches, cfg.MaxConcurrent = querier.Caches{}, 1
+		// So little memory allows no run beyond max_concurrent.
+		d.Caches, d.Memory, cfg.MaxConcurrent = querier.Caches{}, membudget.New(16<<20, 16<<20), 1
 	}, hangingSource{asked: asked})
 	ctx, cancel := context.WithCancel(ofTenant(t))
 	span := model.Interval{Start: f.now.UnixNano() - 3600*second, End: f.now.UnixNano()}

@@ -48,7 +48,7 @@ func (q *Querier) PreviewDelete(ctx context.Context, draft deletes.Request, aske
 	var out DraftedLines
 	fetches := &logql.FetchStats{}
 	err := within(logql.WithFetchStats(ctx, fetches), q.strictest(ids), func(ctx context.Context) error {
-		release, err := q.queue.acquire(ctx, draft.Tenant)
+		ctx, release, err := q.admit(ctx, draft.Tenant, model.Interval{Start: draft.First, End: draft.Last})
 		if err != nil {
 			return err
 		}

@@ -156,6 +156,7 @@ func (r *request) execRemote(ctx context.Context, member string, p engine.Params
 		cacheKey: r.q.partKey(r.ids, p.Expr),
 		surveys:  fanout.Delegate(ctx, r.ids, read),
 		policy:   labelpolicy.From(ctx),
+		rule:     isRule(ctx),
 	})
 	answer, err := r.q.deps.Peers.Call(ctx, member, req)
 	if err != nil {
@@ -191,6 +192,9 @@ func (q *Querier) Serve(ctx context.Context, req []byte) ([]byte, error) {
 	}
 	if sub.cacheKey != q.partKey(ids, sub.params.Expr) {
 		return appendAnswer(nil, &answer{refused: true}), nil
+	}
+	if sub.rule {
+		ctx = asRule(ctx)
 	}
 	ctx, _, leave := q.deps.Memory.Enter(labelpolicy.Inject(ctx, sub.policy))
 	defer leave()

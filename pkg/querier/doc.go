@@ -13,7 +13,8 @@
 //     without any line are cached (logs.go).
 //   - An instant query with a long window is cut into slices of the window. Their results are cached, too (instant.go).
 //
-// Runs wait in a queue. It serves the tenant that has used the least so far (fair queuing, queue.go). A run that failed
+// Runs wait in a queue if very many have begun, except those of rules. It serves the tenant that has computed the least
+// so far (fair queuing, queue.go). Package cpupool decides which of the runs compute. A run that failed
 // with a temporary error is retried (retry.go). All requests that run, on any member, can be listed and stopped
 // (active_queries.go). A request that finds the memory budget taken waits and runs again as a whole (memory.go).
 //

@@ -42,7 +42,7 @@ type Config struct {
 	// AlignStep rounds the end of metric range queries down to a multiple of the step, as the start always is, and not
 	// up.
 	AlignStep bool
-	// MaxConcurrent bounds the goroutines of one query.
+	// MaxConcurrent bounds the long runs that compute at a time, and the workers of each run.
 	MaxConcurrent int
 	// MaxFetches bounds the chunks that one run fetches at a time; zero leaves it to the engine.
 	MaxFetches int
@@ -149,8 +149,9 @@ func New(cfg Config, deps Deps) (*Querier, error) {
 		now = time.Now
 	}
 	m := newMetrics(deps.Registerer)
+	deps.Pool.LimitLong(cfg.MaxConcurrent)
 	return &Querier{
-		cfg: cfg, deps: deps, queue: newQueue(cfg.MaxConcurrent, cfg.MaxWaiting, m), source: labelpolicy.Restrict(fanout.Union(deps.Sources...)),
+		cfg: cfg, deps: deps, queue: newQueue(queueSlots(cfg.MaxConcurrent, deps.Memory), cfg.MaxWaiting, m), source: labelpolicy.Restrict(fanout.Union(deps.Sources...)),
 		engine: &engine.Engine{Columns: columns.New(cfg.Columns, deps.Registerer), Pool: deps.Pool}, metrics: m, now: now, registry: newActiveQueries(),
 	}, nil
 }

@@ -4,9 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"sync"
 	"time"
+
+	"logstore/internal/membudget"
 )
 
 var (
@@ -19,11 +22,16 @@ var (
 // errWaited is wrapped by the error of a run whose time was over while it waited.
 var errWaited = errors.New("no turn in time")
 
-// queue limits the concurrent runs of the process, with fair queuing between tenants: the one that has used the least
-// time so far is next, so that a tenant with many queries delays only itself. Waiting is the rule and not an error.
+// queue bounds the runs that have begun, because each of them takes some memory that no budget counts. It has several
+// slots for each of max_concurrent, since most runs wait for the bucket most of the time: the pool of processors decides
+// which of them compute (package cpupool). The runs of rules do not enter the queue; the ruler bounds them.
 //
-// A run keeps its slot to its end, so slow runs of one tenant could take all slots for minutes. While all runs are older
-// than longRun, a tenant that runs nothing may therefore start one run beyond the slots, up to twice their number.
+// Tenants are queued fairly: the one that has computed the least so far is next, so that a tenant with many queries
+// delays only itself. Waiting is the rule and not an error.
+//
+// A run keeps its slot to its end, so slow runs could take all slots for minutes. A waiter is therefore favoured if its
+// tenant runs nothing, or only queries of much longer time ranges. It passes the other waiters of its tenant, and while
+// all runs are older than longRun, it may start beyond the slots, up to twice their number.
 type queue struct {
 	slots int
 	// maxWaiting bounds the queries of one tenant that wait; zero means no bound.
@@ -41,47 +49,76 @@ type queue struct {
 // tenantQueue is a tenant that waits or runs. It is removed when it does neither, and starts again at the level of the
 // others.
 type tenantQueue struct {
-	// used is the seconds that the tenant has used, as far as that matters between those who are there.
+	// used is the seconds that the tenant has computed, as far as that matters between those who are there.
 	used    float64
-	running int
+	running []*waiter
 	waiting []*waiter
 }
 
+// waiter is a run, from its arrival to its end.
 type waiter struct {
+	// span is the length of the time range of the run's query, in nanoseconds.
+	span int64
 	// ready is closed when it is this one's turn.
 	ready chan struct{}
 	// began is set before that.
 	began time.Time
 }
 
-// guess is what a run is charged until it is known how long it took.
+// guess is what a run is charged until it is known how long it computed.
 const guess = 0.05
 
 // longRun is the age from which a run is not expected to end soon.
 const longRun = 100 * time.Millisecond
 
+// muchLonger is how many times longer the time ranges of a tenant's runs must be for its waiter to be favoured.
+const muchLonger = 4
+
+const (
+	// slotsPerConcurrent is the number of slots for each of max_concurrent, if the memory allows it.
+	slotsPerConcurrent = 8
+	// slotBytes is how much of the memory for requests there must be for each slot beyond max_concurrent.
+	slotBytes = 16 << 20
+)
+
+// queueSlots returns the number of runs that may have begun. memory may be nil.
+func queueSlots(maxConcurrent int, memory *membudget.Budget) int {
+	affordable := math.MaxInt32
+	if memory != nil {
+		all, _ := memory.Limits()
+		affordable = int(all / slotBytes)
+	}
+	return max(maxConcurrent, min(slotsPerConcurrent*maxConcurrent, affordable))
+}
+
 func newQueue(slots, maxWaiting int, m *metrics) *queue {
 	return &queue{slots: slots, maxWaiting: maxWaiting, metrics: m, tenants: map[string]*tenantQueue{}}
 }
 
-// acquire waits for a turn. The caller calls release when its run has ended.
-func (q *queue) acquire(ctx context.Context, tenant string) (release func(), err error) {
+// acquire waits for a turn for a query whose time range has the length span. When the run has ended, the caller calls
+// release with the time for which it has computed.
+func (q *queue) acquire(ctx context.Context, tenant string, span int64) (release func(time.Duration), err error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
+	}
+	w := &waiter{span: span, ready: make(chan struct{})}
+	release = func(computed time.Duration) {
+		q.mu.Lock()
+		defer q.mu.Unlock()
+		q.endLocked(tenant, w, computed)
 	}
 	q.mu.Lock()
 	t := q.tenantLocked(tenant)
 	if len(q.running) < q.slots {
-		began := q.startLocked(t)
+		q.startLocked(t, w)
 		q.mu.Unlock()
-		return q.releaser(tenant, began), nil
+		return release, nil
 	}
 	if q.maxWaiting > 0 && len(t.waiting) >= q.maxWaiting {
 		n := len(t.waiting)
 		q.mu.Unlock()
 		return nil, fmt.Errorf("%w: %d queries of the tenant wait already (max_outstanding_per_tenant)", ErrOutstanding, n)
 	}
-	w := &waiter{ready: make(chan struct{})}
 	t.waiting = append(t.waiting, w)
 	q.metrics.waiting.Inc()
 	q.dispatchLocked()
@@ -89,7 +126,7 @@ func (q *queue) acquire(ctx context.Context, tenant string) (release func(), err
 	defer q.metrics.waiting.Dec()
 	select {
 	case <-w.ready:
-		return q.releaser(tenant, w.began), nil
+		return release, nil
 	case <-ctx.Done():
 		q.leave(tenant, w)
 		return nil, fmt.Errorf("%w: %w", errWaited, ctx.Err())
@@ -113,12 +150,11 @@ func (q *queue) tenantLocked(id string) *tenantQueue {
 	return t
 }
 
-func (q *queue) startLocked(t *tenantQueue) (began time.Time) {
-	began = time.Now()
-	q.running = append(q.running, began)
-	t.running++
+func (q *queue) startLocked(t *tenantQueue, w *waiter) {
+	w.began = time.Now()
+	q.running = append(q.running, w.began)
+	t.running = append(t.running, w)
 	t.used += guess
-	return began
 }
 
 // leave takes a waiter out whose time is over. If its turn came at the same moment, the turn goes on to the next.
@@ -128,27 +164,19 @@ func (q *queue) leave(tenant string, w *waiter) {
 	t := q.tenants[tenant]
 	i := slices.Index(t.waiting, w)
 	if i < 0 {
-		q.endLocked(tenant, w.began)
+		q.endLocked(tenant, w, 0)
 		return
 	}
 	t.waiting = slices.Delete(t.waiting, i, i+1)
 	q.forgetLocked(tenant, t)
 }
 
-func (q *queue) releaser(tenant string, began time.Time) func() {
-	return sync.OnceFunc(func() {
-		q.mu.Lock()
-		defer q.mu.Unlock()
-		q.endLocked(tenant, began)
-	})
-}
-
 // endLocked charges the tenant for a run and gives its slot to the next tenant.
-func (q *queue) endLocked(tenant string, began time.Time) {
+func (q *queue) endLocked(tenant string, w *waiter, computed time.Duration) {
 	t := q.tenants[tenant]
-	t.used += time.Since(began).Seconds() - guess
-	t.running--
-	i := slices.Index(q.running, began)
+	t.used += computed.Seconds() - guess
+	t.running = slices.DeleteFunc(t.running, func(run *waiter) bool { return run == w })
+	i := slices.Index(q.running, w.began)
 	q.running = slices.Delete(q.running, i, i+1)
 	q.forgetLocked(tenant, t)
 	q.dispatchLocked()
@@ -162,9 +190,10 @@ func (q *queue) dispatchLocked() {
 		if next == nil || beyond && !q.stalledLocked() {
 			return
 		}
-		w := next.waiting[0]
-		next.waiting = next.waiting[1:]
-		w.began = q.startLocked(next)
+		i := max(0, next.favoured())
+		w := next.waiting[i]
+		next.waiting = slices.Delete(next.waiting, i, i+1)
+		q.startLocked(next, w)
 		close(w.ready)
 	}
 }
@@ -188,18 +217,29 @@ func (q *queue) stalledLocked() bool {
 }
 
 func (q *queue) forgetLocked(id string, t *tenantQueue) {
-	if t.running == 0 && len(t.waiting) == 0 {
+	if len(t.running) == 0 && len(t.waiting) == 0 {
 		delete(q.tenants, id)
 	}
 }
 
-// nextLocked returns the tenant that has used the least of those that wait; with idle, of those that run nothing.
-func (q *queue) nextLocked(idle bool) *tenantQueue {
+// nextLocked returns the tenant that has used the least of those that wait; with beyond, of those that have a favoured
+// waiter.
+func (q *queue) nextLocked(beyond bool) *tenantQueue {
 	var next *tenantQueue
 	for _, t := range q.tenants {
-		if len(t.waiting) > 0 && (!idle || t.running == 0) && (next == nil || t.used < next.used) {
+		if len(t.waiting) > 0 && (next == nil || t.used < next.used) && (!beyond || t.favoured() >= 0) {
 			next = t
 		}
 	}
 	return next
+}
+
+// favoured returns the index of the first waiter whose time range is much shorter than those of all the tenant's runs,
+// or -1.
+func (t *tenantQueue) favoured() int {
+	shortest := int64(math.MaxInt64)
+	for _, run := range t.running {
+		shortest = min(shortest, run.span/muchLonger)
+	}
+	return slices.IndexFunc(t.waiting, func(w *waiter) bool { return len(t.running) == 0 || w.span < shortest })
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
+	"logstore/internal/membudget"
 	"logstore/pkg/logql/engine"
 )
 
@@ -24,7 +25,7 @@ func TestQueueServesTheOneThatUsedLeast(t *testing.T) {
 		var order []string
 		ask := func(tenant string, takes time.Duration) {
 			go func() {
-				release, err := q.acquire(t.Context(), tenant)
+				release, err := q.acquire(t.Context(), tenant, 0)
 				if err != nil {
 					return
 				}
@@ -32,7 +33,7 @@ func TestQueueServesTheOneThatUsedLeast(t *testing.T) {
 				order = append(order, tenant)
 				mu.Unlock()
 				time.Sleep(takes)
-				release()
+				release(takes)
 			}()
 			synctest.Wait()
 		}
@@ -58,11 +59,11 @@ func TestQueueServesTheOneThatUsedLeast(t *testing.T) {
 func TestQueueLetsOthersPassLongRuns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q := newQueue(2, 0, newMetrics(prometheus.NewRegistry()))
-		ask := func(tenant string) (release func(), waited time.Duration) {
+		ask := func(tenant string) (release func(time.Duration), waited time.Duration) {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()
 			began := time.Now()
-			release, _ = q.acquire(ctx, tenant) // An error shows as a wait of a minute.
+			release, _ = q.acquire(ctx, tenant, 0) // An error shows as a wait of a minute.
 			return release, time.Since(began)
 		}
 		ask("slow")
@@ -70,7 +71,7 @@ func TestQueueLetsOthersPassLongRuns(t *testing.T) {
 		for _, want := range []time.Duration{longRun, 0, 0} {
 			release, waited := ask("quick")
 			require.Equal(t, want, waited)
-			release()
+			release(0)
 		}
 		for _, next := range []struct {
 			tenant string
@@ -82,32 +83,62 @@ func TestQueueLetsOthersPassLongRuns(t *testing.T) {
 	})
 }
 
+// TestQueueChargesOnlyComputing lets one tenant wait for the bucket, while another one computes for less time.
+func TestQueueChargesOnlyComputing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		q := newQueue(4, 0, newMetrics(prometheus.NewRegistry()))
+		ask := func(tenant string) func(time.Duration) {
+			release, err := q.acquire(t.Context(), tenant, 0)
+			require.NoError(t, err)
+			return release
+		}
+		waits, computes := ask("waits"), ask("computes")
+		ask("waits")
+		ask("computes")
+		time.Sleep(time.Second)
+		computes(time.Second)
+		time.Sleep(time.Minute)
+		waits(time.Millisecond)
+		require.Less(t, q.tenants["waits"].used, q.tenants["computes"].used)
+	})
+}
+
+func TestQueueSlotsFollowMemory(t *testing.T) {
+	for _, tc := range []struct {
+		maxConcurrent int
+		memory        int64
+		want          int
+	}{{4, 4 << 30, 32}, {4, 128 << 20, 8}, {4, 16 << 20, 4}, {64, 128 << 20, 64}} {
+		require.Equal(t, tc.want, queueSlots(tc.maxConcurrent, membudget.New(tc.memory, tc.memory)))
+	}
+}
+
 func TestQueueWaitsAndGivesUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q := newQueue(1, 2, newMetrics(prometheus.NewRegistry()))
-		release, err := q.acquire(t.Context(), "a")
+		release, err := q.acquire(t.Context(), "a", 0)
 		require.NoError(t, err)
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		failed := make(chan error, 2)
 		for range 2 {
 			go func() {
-				_, err := q.acquire(ctx, "a")
+				_, err := q.acquire(ctx, "a", 0)
 				failed <- err
 			}()
 		}
 		synctest.Wait()
-		_, err = q.acquire(t.Context(), "a")
+		_, err = q.acquire(t.Context(), "a", 0)
 		require.ErrorIs(t, err, ErrOutstanding)
 		for range 2 {
 			err := <-failed
 			require.ErrorIs(t, err, errWaited)
 			require.ErrorIs(t, err, context.DeadlineExceeded)
 		}
-		release()
-		release, err = q.acquire(t.Context(), "b")
+		release(0)
+		release, err = q.acquire(t.Context(), "b", 0)
 		require.NoError(t, err, "those who gave up hold nothing")
-		release()
+		release(0)
 		require.Empty(t, q.tenants)
 	})
 }

@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"strings"
 	"sync"
 	"time"
 
+	"logstore/internal/cpupool"
 	"logstore/internal/membudget"
 	"logstore/internal/trace"
 	"logstore/pkg/cluster/completeness"
@@ -15,6 +17,7 @@ import (
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
+	"logstore/pkg/model"
 )
 
 // request is one query under way, made of runs of the engine.
@@ -83,7 +86,8 @@ func entriesOf(v engine.Value) int64 {
 // execLocal runs a part of the query here, when the queue lets it, and again after a temporary error.
 func (r *request) execLocal(ctx context.Context, p engine.Params, lim engine.Limits) (res engine.Result, err error) {
 	err = r.q.retry(ctx, func() error {
-		release, err := r.acquire(ctx)
+		_, read := readBy(&r.p)
+		ctx, release, err := r.acquire(ctx, read)
 		if err != nil {
 			return err
 		}
@@ -118,14 +122,15 @@ func fetchStats(f *logql.FetchStats) engine.FetchStats {
 	}
 }
 
-// acquire waits in the queue until the query may run here; release must be called.
-func (r *request) acquire(ctx context.Context) (release func(), err error) {
+// acquire waits in the queue until the query may run here, and returns the context of the run. read is the time
+// range of the whole query. release must be called.
+func (r *request) acquire(ctx context.Context, read model.Interval) (inner context.Context, release func(), err error) {
 	begin := time.Now()
 	if r.running != nil {
 		r.q.registry.wait(r.running, 1)
 		defer r.q.registry.wait(r.running, -1)
 	}
-	release, err = r.q.queue.acquire(ctx, strings.Join(r.ids, "|"))
+	inner, release, err = r.q.admit(ctx, strings.Join(r.ids, "|"), read)
 	waited := time.Since(begin)
 	r.q.metrics.queueSeconds.Observe(waited.Seconds())
 	r.mu.Lock()
@@ -133,7 +138,29 @@ func (r *request) acquire(ctx context.Context) (release func(), err error) {
 	r.stats.QueueTime += waited
 	r.mu.Unlock()
 	if first && errors.Is(err, errWaited) && errors.Is(context.Cause(ctx), ErrTimeout) {
-		return nil, fmt.Errorf("%w (waited %s, limit query_timeout)", ErrQueued, waited.Round(time.Millisecond))
+		return nil, nil, fmt.Errorf("%w (waited %s, limit query_timeout)", ErrQueued, waited.Round(time.Millisecond))
 	}
-	return release, err
+	return inner, release, err
+}
+
+// admit lets a run of a tenant begin: that of a rule at once, any other when the queue lets it. It returns the context
+// of the run, which tells the pool of processors whose run it is.
+func (q *Querier) admit(
+	ctx context.Context, tenant string, read model.Interval,
+) (inner context.Context, release func(), err error) {
+	owner := &cpupool.Owner{Tenant: tenant, Urgent: isRule(ctx)}
+	inner = cpupool.WithOwner(ctx, owner)
+	if owner.Urgent {
+		membudget.Of(ctx).Prefer()
+		return inner, func() {}, nil
+	}
+	span := read.End - read.Start
+	if span < 0 {
+		span = math.MaxInt64 // The difference has overflowed.
+	}
+	end, err := q.queue.acquire(ctx, tenant, span)
+	if err != nil {
+		return nil, nil, err
+	}
+	return inner, func() { end(owner.Used()) }, nil
 }

@@ -10,6 +10,16 @@ import (
 	"logstore/pkg/ruler/rules"
 )
 
+type ruleKey struct{}
+
+// asRule returns the context for the query of a rule. The source alone does not mark it, since any client can name one.
+func asRule(ctx context.Context) context.Context {
+	return context.WithValue(WithSource(ctx, RuleSource), ruleKey{}, true)
+}
+
+// isRule reports whether the context comes from asRule.
+func isRule(ctx context.Context) bool { return ctx.Value(ruleKey{}) != nil }
+
 // QueryRule evaluates the query of a rule as the API would. A result with warnings comes with a *rules.IncompleteError.
 func (q *Querier) QueryRule(ctx context.Context, query string, ts time.Time) ([]rules.Sample, error) {
 	expr, err := syntax.Parse(query)
@@ -17,7 +27,7 @@ func (q *Querier) QueryRule(ctx context.Context, query string, ts time.Time) ([]
 		return nil, err
 	}
 	at := ts.UnixNano()
-	res, err := q.Query(WithSource(ctx, RuleSource), engine.Params{Text: query, Expr: expr, Start: at, End: at, Instant: true})
+	res, err := q.Query(asRule(ctx), engine.Params{Text: query, Expr: expr, Start: at, End: at, Instant: true})
 	if err != nil {
 		return nil, err
 	}
@@ -39,5 +49,5 @@ func (q *Querier) QueryRule(ctx context.Context, query string, ts time.Time) ([]
 
 // QueryRuleLines runs a log query of an alert's template.
 func (q *Querier) QueryRuleLines(ctx context.Context, p engine.Params) (engine.Result, error) {
-	return q.Scan(WithSource(ctx, RuleSource), p)
+	return q.Scan(asRule(ctx), p)
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
+	"logstore/internal/membudget"
 	"logstore/pkg/limits"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
@@ -57,7 +58,8 @@ func TestQueueTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFront(t, nil)
 		f.use(t, func(_ *limits.Limits, cfg *querier.Config, d *querier.Deps) {
-			cfg.MaxConcurrent, d.Caches = 1, querier.Caches{}
+			// So little memory allows no run beyond max_concurrent.
+			cfg.MaxConcurrent, d.Caches, d.Memory = 1, querier.Caches{}, membudget.New(16<<20, 16<<20)
 		}, slowSource{enginetest.New(enginetest.Options{})})
 		e := params(t, `rate({app="a"}[1m])`, 0, f.now.UnixNano())
 		e.Start, e.Instant = e.End, true

@@ -31,6 +31,7 @@ const (
 	flagOrigins
 	flagRests
 	flagSurveys
+	flagRule
 )
 
 var errSubquery = errors.New("cannot read a part of a query")
@@ -45,6 +46,8 @@ type subquery struct {
 	surveys []byte
 	// policy is the label policy of the query.
 	policy *labelpolicy.Policy
+	// rule is set for a part of the query of a rule.
+	rule bool
 }
 
 func appendSubquery(b []byte, q *subquery) []byte {
@@ -52,7 +55,7 @@ func appendSubquery(b []byte, q *subquery) []byte {
 	flags := byte(0)
 	for flag, on := range map[byte]bool{
 		flagInstant: p.Instant, flagBackward: p.Direction == model.Backward, flagCategorize: p.Categorize, flagOrigins: p.Origins,
-		flagRests: p.Rests, flagSurveys: len(q.surveys) > 0,
+		flagRests: p.Rests, flagSurveys: len(q.surveys) > 0, flagRule: q.rule,
 	} {
 		if on {
 			flags |= flag
@@ -99,7 +102,7 @@ func decodeSubquery(b []byte) (*subquery, error) {
 	if lim.MaxSeries < 0 {
 		lim.MaxSeries, lim.PartialSeries = -lim.MaxSeries, true
 	}
-	q.cacheKey = d.Text()
+	q.cacheKey, q.rule = d.Text(), flags&flagRule != 0
 	if flags&flagSurveys != 0 {
 		q.surveys = d.Section()
 	}

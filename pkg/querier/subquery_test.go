@@ -22,7 +22,7 @@ func sampleSubquery(t testing.TB) *subquery {
 	return &subquery{params: engine.Params{
 		Text: e.String(), Expr: e, Start: -5, End: 1 << 60, Step: time.Minute, Interval: time.Second, Limit: 7, Instant: true, Categorize: true,
 		Origins: true, Rests: true, Direction: model.Backward, ShardIndex: 2, ShardCount: 3,
-	}, limits: engine.Limits{MaxSeries: 500, PartialSeries: true, MaxBytesRead: 1 << 40}, cacheKey: "one and two"}
+	}, limits: engine.Limits{MaxSeries: 500, PartialSeries: true, MaxBytesRead: 1 << 40}, cacheKey: "one and two", rule: true}
 }
 
 func sampleAnswers() []*answer {

@@ -100,7 +100,7 @@ func (q *Querier) count(ctx context.Context, kind string, r VolumeRequest, begin
 }
 
 func (r *request) countOnce(ctx context.Context, v VolumeRequest, fn func(s *logql.Stream, t *volumeScan) error) error {
-	release, err := r.acquire(ctx)
+	ctx, release, err := r.acquire(ctx, v.Interval)
 	if err != nil {
 		return err
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"math"
+	"runtime"
 	"slices"
 	"sync"
 
@@ -29,7 +30,7 @@ func (r *request) scanVolumes(
 ) error {
 	g, ctx := errgroup.WithContext(ctx)
 	ctx = r.q.deps.Pool.Enter(ctx)
-	least, most := r.q.cfg.MaxConcurrent, r.engine.MaxOpen
+	least, most := min(r.q.cfg.MaxConcurrent, 2*runtime.GOMAXPROCS(0)), r.engine.MaxOpen
 	scans := blockplan.NewWindow(ctx, r.engine.Memory, least, most)
 	defer scans.Close()
 

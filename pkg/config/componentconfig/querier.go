@@ -16,8 +16,7 @@ func (m *builder) querier() {
 	m.SavedQueries.MaxPerTenant, m.SavedQueries.MaxSize = saved.MaxPerTenant, saved.MaxSize
 	c := querier.DefaultConfig
 	c.MultiTenantQueries, c.AlignStep = q.MultiTenantQueriesEnabled || m.cfg.Logstore.AllTenantsQueries, r.AlignQueriesWithStep
-	// More goroutines than the processors can use would only wait for each other.
-	c.MaxConcurrent = max(1, min(q.MaxConcurrent, 2*m.host.Processors))
+	c.MaxConcurrent = q.MaxConcurrent
 	c.TailMaxDuration = q.TailMaxDuration
 	if c.LogLongerThan = f.LogQueriesLongerThan; f.QueryStatsEnabled {
 		c.LogLongerThan = -1
