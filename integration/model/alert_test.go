@@ -46,7 +46,7 @@ func (w *world) alert(m *member, tenant string) {
 	const namespace = "/loki/api/v1/rules/model"
 	all := &Query{Tenant: tenant, Window: allWindows}
 	lines, certain := w.certain(m, all)
-	if !w.calm() || !certain || !m.serving() {
+	if !w.calm() || !certain || !m.serving() || w.cfg.isGivenUp(allWindows) {
 		return
 	}
 	var set []string

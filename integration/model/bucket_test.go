@@ -24,6 +24,8 @@ const (
 	bucketFlaky   = "flaky"   // some requests fail, and some of these have had their effect
 	bucketNoPuts  = "no-puts" // writes fail, reads work
 	bucketSlow    = "slow"    // every request takes half a second more
+	// bucketNoListing is followed by a prefix. A listing fails when it comes to the keys with that prefix.
+	bucketNoListing = "no-listing:"
 )
 
 var errBucket = errors.New("the bucket fails")
@@ -90,6 +92,12 @@ func (s *bucketServer) takeTrap(key string) *trap {
 	return t
 }
 
+func (s *bucketServer) noteWrite(o objectID) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.written[o] = time.Now()
+}
+
 func (s *bucketServer) setTrap(t *trap) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -146,7 +154,12 @@ func (b *bucketClient) id(key string) objectID { return objectID{b.store, b.name
 func (b *bucketClient) stamp(info objstore.ObjectInfo) objstore.ObjectInfo {
 	b.server.mu.Lock()
 	defer b.server.mu.Unlock()
-	info.ModTime = b.server.written[b.id(info.Key)]
+	// The store also writes to a directory of rules without a client. Such a write must change the time, too.
+	var jitter time.Duration
+	if strings.HasSuffix(b.name, rulesSuffix) {
+		jitter = time.Duration(info.ModTime.UnixMicro() % int64(time.Millisecond))
+	}
+	info.ModTime = b.server.written[b.id(info.Key)].Add(-jitter)
 	return info
 }
 
@@ -329,14 +342,34 @@ func list[T any](ctx context.Context, b *bucketClient, fn func(T) error,
 	return err
 }
 
+// unlistable returns the prefix whose listing fails for this process, if there is one.
+func (b *bucketClient) unlistable() (prefix string, ok bool) {
+	_, _, fault, _ := b.process.condition()
+	return strings.CutPrefix(fault, bucketNoListing)
+}
+
 func (b *bucketClient) List(ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error) error {
-	return list(ctx, b, fn, func(ctx context.Context, add func(objstore.ObjectInfo) error) error {
-		return b.Bucket.List(ctx, prefix, func(info objstore.ObjectInfo) error { return add(b.stamp(info)) })
+	bad, fails := b.unlistable()
+	fails = fails && (strings.HasPrefix(prefix, bad) || strings.HasPrefix(bad, prefix))
+	err := list(ctx, b, fn, func(ctx context.Context, add func(objstore.ObjectInfo) error) error {
+		return b.Bucket.List(ctx, prefix, func(info objstore.ObjectInfo) error {
+			if fails && info.Key >= bad {
+				return nil
+			}
+			return add(b.stamp(info))
+		})
 	})
+	if err == nil && fails {
+		return errBucket
+	}
+	return err
 }
 
 func (b *bucketClient) ListDirs(ctx context.Context, prefix string, fn func(string) error) error {
 	return list(ctx, b, fn, func(ctx context.Context, add func(string) error) error {
+		if bad, fails := b.unlistable(); fails && strings.HasPrefix(prefix, bad) {
+			return errBucket
+		}
 		return b.Bucket.ListDirs(ctx, prefix, add)
 	})
 }

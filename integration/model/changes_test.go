@@ -4,6 +4,7 @@ package model
 
 import (
 	"net/http"
+	"slices"
 	"time"
 )
 
@@ -11,6 +12,7 @@ import (
 const (
 	opExpiry      = "expiry"       // processes that start from now on have another retention or size bound
 	opAddPeriod   = "add-period"   // processes that start from now on have a further period
+	opDropPeriod  = "drop-period"  // processes that start from now on lack the period that was added last
 	opRollOut     = "roll-out"     // outdated processes restart, and time passes until the compactor has made a pass
 	opNight       = "night"        // the cluster is down until a minute before the first midnight
 	opWrongBucket = "wrong-bucket" // all members take pushes with another bucket, and return
@@ -55,6 +57,12 @@ func (w *world) rollOut(end string) {
 	w.checkDeletesListed()
 }
 
+// isRolledOut reports whether all members but the readers have been started with the current settings.
+func (w *world) isRolledOut() bool {
+	isOutdated := func(m *member) bool { return m.edition != w.edition && !w.cfg.isReader(m.index) }
+	return !slices.ContainsFunc(w.members, isOutdated)
+}
+
 // awaitPass waits until a pass of the compactor has succeeded that began after a certain time.
 func (w *world) awaitPass(after time.Time) {
 	for end := time.Now().Add(passWithin); time.Now().Before(end); time.Sleep(compactionInterval / 2) {
@@ -75,7 +83,7 @@ func (w *world) awaitPass(after time.Time) {
 func (w *world) checkDeletesListed() {
 	for _, request := range w.oracle.deletes {
 		for _, m := range w.members {
-			if request.id == "" || !m.serving() {
+			if !request.counts() || !m.serving() {
 				continue
 			}
 			if w.statusOf(m, request) == "" {

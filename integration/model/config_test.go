@@ -50,9 +50,18 @@ type Config struct {
 	// ShortenAfter is logstore.shorten_retention_after, and DeleteDelay is compactor.retention_delete_delay.
 	ShortenAfter time.Duration `json:",omitempty"`
 	DeleteDelay  time.Duration `json:",omitempty"`
+	// CancelPeriod is compactor.delete_request_cancel_period.
+	CancelPeriod time.Duration `json:",omitempty"`
 	// LaterPeriods follow the period that Index and Bucket describe. A directory is local only if Bucket says so.
 	LaterPeriods []Period `json:",omitempty"`
+
+	// keptFrom is set when an operator removes the logs of the old store. Earlier days are given up.
+	keptFrom time.Time
+	// wasCluster is set when a single store takes the place of a cluster. It keeps the label of that cluster.
+	wasCluster bool
 }
+
+func (c *Config) cancelPeriod() time.Duration { return cmp.Or(c.CancelPeriod, 10*time.Second) }
 
 func (c *Config) deleteDelay() time.Duration { return cmp.Or(c.DeleteDelay, 30*time.Second) }
 
@@ -141,6 +150,9 @@ func (c *Config) file(m *member, bucketDir string, alone bool) ([]byte, error) {
 	keys := c.keys(m.disk.dir, bucketDir)
 	keys["ingester.lifecycler.id"] = m.String()
 	keys["common.instance_addr"] = m.ip.String()
+	if !alone || c.wasCluster {
+		keys["memberlist.cluster_label"] = "model"
+	}
 	if !alone {
 		keys["target"] = c.target(m.index)
 		var join []string
@@ -152,12 +164,16 @@ func (c *Config) file(m *member, bucketDir string, alone bool) ([]byte, error) {
 		keys["memberlist.node_name"] = m.String()
 		keys["memberlist.bind_addr"] = []string{m.ip.String()}
 		keys["memberlist.join_members"] = join
-		keys["memberlist.cluster_label"] = "model"
 		if c.Zones {
 			keys["common.ring.zone_awareness_enabled"] = true
 			keys["common.ring.instance_availability_zone"] = fmt.Sprint("zone", c.zone(m.index))
 		}
 	}
+	return nested(keys)
+}
+
+// nested returns a configuration file with some settings, which are given by their paths.
+func nested(keys map[string]any) ([]byte, error) {
 	root := map[string]any{}
 	for key, value := range keys {
 		block, path := root, strings.Split(key, ".")
@@ -194,7 +210,7 @@ func (c *Config) keys(dir, bucketDir string) map[string]any {
 		"compactor.compaction_interval":                 compactionInterval,
 		"compactor.retention_enabled":                   true,
 		"compactor.retention_delete_delay":              c.deleteDelay(),
-		"compactor.delete_request_cancel_period":        10 * time.Second,
+		"compactor.delete_request_cancel_period":        c.cancelPeriod(),
 		"lbac.enabled":                                  true,
 		"logstore.all_tenants_queries":                  true,
 		"querier.multi_tenant_queries_enabled":          true,

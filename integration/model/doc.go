@@ -7,7 +7,7 @@
 //
 //	processes   restarts, kills and freezes, also at a certain write of a flush or of the compactor
 //	network     slow links; partitions that drop or refuse, in one direction or in both (link_test.go)
-//	bucket      requests that fail, hang or are slow (bucket_test.go)
+//	bucket      requests that fail, hang or are slow; listings that fail (bucket_test.go)
 //	disks       disks that fill or are lost; members that are forgotten and return (loss_test.go)
 //	operators   logs that are removed or cut; disks that are restored or cloned; new names; another factor, other
 //	            zones or no log; a single store that becomes a member (operator_test.go, dead_names_test.go)
@@ -18,6 +18,11 @@
 //
 // In the histories of TestModel/changes an operator also changes the retention or a size bound and changes it back,
 // adds a period with another store, or runs the cluster on the wrong bucket for a while (draw_changes_test.go).
+//
+// In the histories of TestModel/state clients also write and delete rule groups and saved queries, and cancel delete
+// requests (draw_state_test.go). An operator adds a period and takes it back, corrects a retention while listings fail,
+// or restores a backup into the running cluster (backup_test.go). The store of an earlier period is emptied, or another
+// cluster shares it (old_bucket_test.go).
 //
 // Some queries are repeated under a label policy or for all tenants, or are followed by a count of distinct values or
 // by alerts with lines (viewer_test.go, alert_test.go).
@@ -32,13 +37,17 @@
 // or members forgotten before its flush as it surely had replicas.
 //
 // A line may have expired only if the retention or a size bound has selected it for the whole of
-// logstore.shorten_retention_after. It is required again if the settings are corrected within
-// compactor.retention_delete_delay (expiry_test.go).
+// logstore.shorten_retention_after. It is required again if the last process with these settings has ended within
+// compactor.retention_delete_delay, or if a backup with its chunk is restored (expiry_test.go).
 //
 //   - An answer equals that of the reference evaluator over the required lines, or it is marked as incomplete by a
 //     warning or a status 5xx. Where lines are optional, it agrees with the lines that the same member lists.
 //   - Even an answer with a warning has the flushed lines, as long as the bucket can be read.
 //   - No answer has a forbidden line, and no change of settings makes a member forget a delete request.
+//   - Each member lists exactly the rule groups, saved queries and delete requests that the clients have made, and not
+//     deleted or cancelled (state_test.go).
+//   - What happens in the store of an earlier period is no fault. Only the days whose logs are removed there are given
+//     up. A restore is over after a pass of the compactor, and no answer from its time may be repeated then.
 //   - An answer has the lines that went to the wrong bucket, or a warning (stores_test.go).
 //   - An alert has the newest of the lines that the reference evaluator counts for it.
 //   - No answer is marked as incomplete without need (promise_test.go). There is no need in a cluster that has been
@@ -46,9 +55,9 @@
 //     fallen silent, unless one of them took pushes while it was cut off. Dead names cause no need once all members
 //     have flushed between their deaths, and the ring has removed them.
 //   - A member refuses no push while its own disk and bucket work, nor while only the bucket fails.
-//   - At the end one process on an empty disk finds the same lines in the bucket, and the compactor finishes its work.
-//     Then no chunk, skip index or index file has a trace of a forbidden line (traces_test.go), and every chunk is
-//     indexed or marked for deletion, except for those of interrupted flushes (objects_test.go).
+//   - At the end one process on an empty disk finds the same lines and state in the bucket, and the compactor finishes
+//     its work. Then no chunk, skip index or index file has a trace of a forbidden line (traces_test.go), and every
+//     chunk is indexed or marked for deletion, except for those of interrupted flushes (objects_test.go).
 //
 // # Running it
 //

@@ -81,18 +81,27 @@ func (o *oracle) selectsBySize(e *Expiry, l *line) bool {
 }
 
 // mayExpire reports whether a line may be absent because of the retention or a size bound.
-//
-// That needs settings which have selected the line for the whole of Config.ShortenAfter. Settings that keep the line
-// start this wait anew, and undo an expiry that is younger than the delete delay. They do both only if the compactor
-// has surely seen them, because another term may have followed before the next pass.
 func (o *oracle) mayExpire(l *line) bool {
-	var (
-		// selectedSince is the beginning of the wait, and expired is the earliest time of the expiry.
-		selectedSince, expired time.Time
-		// removedEarly is set if the chunk may have been removed before the delete delay, to make room for pushes.
-		removedEarly bool
-	)
-	for _, t := range o.terms {
+	expired, _ := o.expiryOf(l)
+	return !expired.IsZero()
+}
+
+// mayBeRemoved reports whether the chunk of a line may have been removed after an expiry.
+func (o *oracle) mayBeRemoved(l *line) bool {
+	_, removed := o.expiryOf(l)
+	return removed
+}
+
+// expiryOf returns the earliest time at which a line may have expired, or zero, and whether its chunk may be gone.
+//
+// An expiry needs settings which have selected the line for the whole of Config.ShortenAfter. Only a process with such
+// settings removes the chunk, after the delete delay. Settings that keep the line start the wait anew, and undo the
+// expiry of a chunk that is still there. They do both only if the compactor has surely seen them, because another term
+// may have followed before the next pass.
+func (o *oracle) expiryOf(l *line) (expired time.Time, removed bool) {
+	// selectedSince is the beginning of the wait.
+	var selectedSince time.Time
+	for _, t := range o.terms[l.firstTerm:] {
 		bySize := o.selectsBySize(&t.Expiry, l)
 		switch {
 		case t.began.IsZero():
@@ -104,15 +113,19 @@ func (o *oracle) mayExpire(l *line) bool {
 			if expired.IsZero() && t.lastsUntil(due) {
 				expired = due
 			}
-			removedEarly = removedEarly || bySize && o.diskWasFull && !expired.IsZero()
+			// A chunk may be removed before the delete delay, to make room for pushes.
+			early := bySize && o.diskWasFull
+			if !expired.IsZero() && (early || t.lastsUntil(expired.Add(o.cfg.deleteDelay()))) {
+				removed = true
+			}
 		case !t.seen.IsZero():
 			selectedSince = time.Time{}
-			if !removedEarly && t.seen.Before(expired.Add(o.cfg.deleteDelay())) {
+			if !removed {
 				expired = time.Time{}
 			}
 		}
 	}
-	return !expired.IsZero()
+	return expired, removed
 }
 
 func latest(times ...time.Time) time.Time { return slices.MaxFunc(times, time.Time.Compare) }

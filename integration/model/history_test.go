@@ -34,6 +34,8 @@ const (
 	opKill      = "kill"
 	opWipe      = "wipe" // a kill, and the loss of the disk
 	opStart     = "start"
+	opStopAll   = "stop-all" // the members of all targets stop, and time passes until they have ended
+	opStartAll  = "start-all"
 	opFreeze    = "freeze"
 	opThaw      = "thaw"
 	opPartition = "partition" // the members are cut off from the others; no members: the partition ends
@@ -60,11 +62,12 @@ type Op struct {
 	Settings *Settings `json:",omitempty"`
 	Expiry   *Expiry   `json:",omitempty"`
 	Period   *Period   `json:",omitempty"`
-	// Sleep is the time that passes, the latency of a slow link, or the pause between the requests of a race or after
-	// a flush to the wrong bucket.
+	Item     *Item     `json:",omitempty"`
+	// Sleep is the time that passes, the latency of a slow link, the time that it takes to empty a store, or the pause
+	// between the requests of a race, a restore or another cluster, or after a flush to the wrong bucket.
 	Sleep time.Duration `json:",omitempty"`
-	// Fault is the fault of a bucket or of a partition, or the kind of operation by which a trap, a roll-out or the
-	// return from the wrong bucket ends a process.
+	// Fault is the fault of a bucket or of a partition, the variant of an operation, or the kind of operation by which
+	// a trap, a roll-out or the return from the wrong bucket ends a process.
 	Fault string `json:",omitempty"`
 	// Direction is the direction of a partition.
 	Direction string `json:",omitempty"`
@@ -72,7 +75,8 @@ type Op struct {
 	Object string `json:",omitempty"`
 	After  bool   `json:",omitempty"`
 	// N is how often a query is asked, how many writes a trap lets pass, how many KiB a full disk has left, how many
-	// KiB a slow link carries in a second, or after how many pushes to the wrong bucket a member flushes.
+	// KiB a slow link carries in a second, after how many pushes to the wrong bucket a member flushes, or the version
+	// of an item.
 	N int `json:",omitempty"`
 }
 
@@ -134,7 +138,7 @@ func (c *Config) window(n int) (from, to time.Time) {
 	midnight := c.Start.Truncate(day)
 	switch n {
 	case allWindows:
-		return midnight.Add(-6 * day), time.Now().Truncate(time.Second).Add(time.Second)
+		return latest(midnight.Add(-6*day), c.keptFrom), time.Now().Truncate(time.Second).Add(time.Second)
 	case liveWindow:
 		return c.Start.Add(-5 * time.Minute), time.Now().Truncate(time.Second).Add(time.Second)
 	}
@@ -175,7 +179,11 @@ func (o Op) String() string {
 		parts = append(parts, fmt.Sprintf("%+v", *o.Expiry))
 	}
 	if p := o.Period; p != nil {
-		parts = append(parts, fmt.Sprintf("%s in %s, takes delete requests: %t", p.Index, p.Store, p.TakesDeletes))
+		parts = append(parts, fmt.Sprintf("%s in %s, takes delete requests: %t, rules: %t",
+			p.Index, p.Store, p.TakesDeletes, p.TakesRules))
+	}
+	if o.Item != nil {
+		parts = append(parts, fmt.Sprintf("version %d of the %s %s", o.N, o.Item.Kind, o.Item.Name))
 	}
 	if o.Sleep > 0 {
 		parts = append(parts, o.Sleep.String())

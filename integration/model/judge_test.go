@@ -22,19 +22,21 @@ import (
 
 // The guarantees that a history can violate.
 const (
-	lost         = "acknowledged lines are missing"
-	resurrected  = "deleted lines are returned"
-	wrong        = "an answer is wrong"
-	stale        = "a repeated query differs from a new one"
-	unavailable  = "an answer has a warning or an error without need"
-	refused      = "a write is refused without need"
-	forgotten    = "a restart invalidates the cached result of a past day"
-	unlisted     = "a delete request is forgotten"
-	stuck        = "the compactor does not do its work"
-	retained     = "deleted lines stay in the bucket"
-	inconsistent = "the index and the chunks in the bucket differ"
-	crashed      = "a process crashes or hangs"
-	broken       = "the test itself fails"
+	lost          = "acknowledged lines are missing"
+	resurrected   = "deleted lines are returned"
+	wrong         = "an answer is wrong"
+	stale         = "a repeated query differs from a new one"
+	unavailable   = "an answer has a warning or an error without need"
+	refused       = "a write is refused without need"
+	forgotten     = "a restart invalidates the cached result of a past day"
+	unlisted      = "a delete request is forgotten"
+	stateLost     = "a rule group or a saved query is forgotten"
+	stateUnwanted = "a member has state that was deleted, or that no client has made"
+	stuck         = "the compactor does not do its work"
+	retained      = "deleted lines stay in the bucket"
+	inconsistent  = "the index and the chunks in the bucket differ"
+	crashed       = "a process crashes or hangs"
+	broken        = "the test itself fails"
 )
 
 func (l *line) String() string {
@@ -244,7 +246,7 @@ func (w *world) checkAll() {
 		for _, tenant := range tenants {
 			for window := range windows {
 				from, to := w.cfg.window(window)
-				if m.serving() && len(w.oracle.within(tenant, from, to)) > 0 {
+				if m.serving() && !w.cfg.isGivenUp(window) && len(w.oracle.within(tenant, from, to)) > 0 {
 					w.list(m, tenant, window)
 				}
 			}

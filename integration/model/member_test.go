@@ -97,16 +97,26 @@ func (p *process) Write(line []byte) (int, error) {
 func (w *world) start(m *member, alone bool) {
 	text, err := w.cfg.file(m, w.bucketDir(m), alone)
 	w.must(err)
-	file := filepath.Join(w.dir, m.String()+".yaml")
-	w.must(os.WriteFile(file, text, 0o600))
-	setup, err := config.Load([]string{"-config.file=" + file}, os.LookupEnv)
-	w.must(err)
+	setup := w.load(m, text)
 	m.started, m.config = time.Now(), setup.Config
 	if w.cfg.NoWAL && !m.settings.NoWAL {
 		w.loseWAL(m, walRemoved)
 	}
 	m.settings, m.edition = w.cfg.Settings, w.edition
+	w.launch(m, setup, w.oracle.currentTerm())
+}
 
+// load reads the text of a member's configuration file.
+func (w *world) load(m *member, text []byte) *config.Setup {
+	file := filepath.Join(w.dir, m.String()+".yaml")
+	w.must(os.WriteFile(file, text, 0o600))
+	setup, err := config.Load([]string{"-config.file=" + file}, os.LookupEnv)
+	w.must(err)
+	return setup
+}
+
+// launch runs a process with a configuration, whose settings of expiry are those of a term.
+func (w *world) launch(m *member, setup *config.Setup, t *term) {
 	p := &process{world: w, member: m, endpoint: &endpoint{net: w.net, ip: m.ip}, ended: make(chan struct{})}
 	env := app.Environment{
 		Network:    p.endpoint,
@@ -123,7 +133,7 @@ func (w *world) start(m *member, alone bool) {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	p.cancel, m.process = cancel, p
-	p.term = w.oracle.currentTerm()
+	p.term = t
 	p.term.processStarts()
 	go func() {
 		err := store.Run(ctx)

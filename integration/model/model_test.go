@@ -31,6 +31,7 @@ const (
 const (
 	historiesOfFaults  = 40
 	historiesOfChanges = 10
+	historiesOfState   = 10
 )
 
 // watchedMetrics show that histories reach the mechanisms whose work the answers do not show.
@@ -71,6 +72,13 @@ func TestModel(t *testing.T) {
 			"operations: " + opExpiry, "lines seen expired", "lines seen back after an expiry",
 			"operations: " + opAddPeriod, "delete requests listed after a change",
 			"operations: " + opWrongBucket, "warnings of the wrong bucket",
+		})
+	})
+	t.Run("state", func(t *testing.T) {
+		runSeeds(t, historiesOfState, drawState, []string{
+			"states judged", "delete requests cancelled", "operations: " + opDropPeriod,
+			"old stores emptied", "other clusters started",
+			"backups restored", "lines seen back after an expiry",
 		})
 	})
 }

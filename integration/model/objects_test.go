@@ -97,7 +97,11 @@ func (w *world) findDeletedLine(b *fsck.Bucket) string {
 // findInconsistency compares the index with the chunks. A chunk that nothing names or marks is a finding even if other
 // chunks have its lines, unless a flush has left it.
 func (w *world) findInconsistency(b *fsck.Bucket, lastFault time.Time) string {
-	report, err := fsck.Check(context.Background(), b, fsck.Options{Days: fsck.AllDays, Quick: true})
+	days := fsck.AllDays
+	if !w.cfg.keptFrom.IsZero() {
+		days.From = schema.Day(w.cfg.keptFrom.UnixMilli())
+	}
+	report, err := fsck.Check(context.Background(), b, fsck.Options{Days: days, Quick: true})
 	if err != nil {
 		return err.Error()
 	}

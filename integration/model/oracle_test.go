@@ -62,6 +62,8 @@ type line struct {
 	seenExpired bool
 	// astray is set if the line may have gone to the wrong bucket. No later flush makes it stored.
 	astray bool
+	// firstTerm is the first term that may have expired the line. A restore makes up for the terms before it.
+	firstTerm int
 }
 
 // identityOf returns the text and the labels with which a query without stages returns an entry.
@@ -82,7 +84,13 @@ type deleteRequest struct {
 	// processed is set when all members have long reported the request as processed. It does not apply to lines that
 	// are pushed after that.
 	processed bool
+	cancelled bool
+	// hidStored has the lines that were surely in the bucket when the request made them forbidden.
+	hidStored map[*line]bool
 }
+
+// counts reports whether the store must list the request and carry it out.
+func (r *deleteRequest) counts() bool { return r.id != "" && !r.cancelled }
 
 func (r *deleteRequest) selects(l *line) bool {
 	if l.tenant != r.tenant || l.Timestamp < r.from || l.Timestamp > r.to {
@@ -229,12 +237,14 @@ func (o *oracle) pushed(lines []*line, acknowledged bool, replicas int) {
 
 // deleted records a delete request. One that was not acknowledged has no ID, and may still have been stored.
 func (o *oracle) deleted(r *deleteRequest) {
+	r.hidStored = map[*line]bool{}
 	for _, l := range o.all {
 		switch {
 		case l.presence == forbidden || !r.selects(l):
 		case r.id == "" || l.straggler:
 			l.presence = optional
 		default:
+			r.hidStored[l] = l.presence == required && l.stored
 			l.presence, l.deletedBy = forbidden, len(o.deletes)
 		}
 	}

@@ -22,9 +22,13 @@ const (
 
 // The names of the buckets in S3, and of the directories.
 const (
-	rightBucket = "logs"
-	wrongBucket = "wrong-bucket"
+	rightBucket     = "logs"
+	wrongBucket     = "wrong-bucket"
+	neighbourBucket = "staging"
 )
+
+// rulesSuffix makes the name of the directory of rules from that of the directory of logs.
+const rulesSuffix = "-rules"
 
 // Period is a period of schema_config.
 type Period struct {
@@ -34,6 +38,8 @@ type Period struct {
 	Store string
 	// TakesDeletes makes the store of the period the delete_request_store.
 	TakesDeletes bool `json:",omitempty"`
+	// TakesRules makes it the store of the ruler.
+	TakesRules bool `json:",omitempty"`
 }
 
 // periods returns all periods, the oldest first.
@@ -43,6 +49,7 @@ func (c *Config) periods() []Period {
 		Index:        c.Index,
 		Store:        storeDirectory,
 		TakesDeletes: true,
+		TakesRules:   true,
 	}
 	if c.Bucket == "s3" {
 		first.Store = storeS3
@@ -60,10 +67,6 @@ func (c *Config) storeAt(at time.Time) (store string) {
 	return store
 }
 
-func (c *Config) usesStore(store string) bool {
-	return slices.ContainsFunc(c.periods(), func(p Period) bool { return p.Store == store })
-}
-
 // addStoreKeys adds the periods and their stores to the settings of a member. bucketDir is the directory of the
 // filesystem store, and its last element is also the name of the bucket in S3.
 func (c *Config) addStoreKeys(keys map[string]any, bucketDir string) {
@@ -79,20 +82,30 @@ func (c *Config) addStoreKeys(keys map[string]any, bucketDir string) {
 		if p.TakesDeletes {
 			keys["compactor.delete_request_store"] = p.Store
 		}
+		if p.TakesRules {
+			keys["ruler.storage.type"] = p.Store
+		}
+		c.addStore(keys, p.Store, bucketDir)
 	}
 	keys["schema_config.configs"] = periods
+}
 
-	s3 := map[string]any{"bucketnames": filepath.Base(bucketDir), "region": "r", "endpoint": "127.0.0.1:1"}
-	if c.usesStore(storeS3) {
-		keys["storage_config.aws"] = s3
-	}
-	if c.usesStore(storeDirectory) {
+// addStore adds the settings of a store. The ruler keeps the settings of a store that it has left.
+func (c *Config) addStore(keys map[string]any, store, bucketDir string) {
+	takesRules := func(p Period) bool { return p.Store == store && p.TakesRules }
+	hadRules := slices.ContainsFunc(c.periods(), takesRules)
+
+	if store == storeDirectory {
 		keys["storage_config.filesystem.directory"] = bucketDir
+		if hadRules {
+			keys["ruler.storage.local.directory"] = bucketDir + rulesSuffix
+		}
+		return
 	}
-	if c.Bucket == "s3" {
-		keys["ruler.storage.type"], keys["ruler.storage.s3"] = "s3", s3
-	} else {
-		keys["ruler.storage.local.directory"] = bucketDir + "-rules"
+	s3 := map[string]any{"bucketnames": filepath.Base(bucketDir), "region": "r", "endpoint": "127.0.0.1:1"}
+	keys["storage_config.aws"] = s3
+	if hadRules {
+		keys["ruler.storage.s3"] = s3
 	}
 }
 
@@ -129,6 +142,17 @@ func (w *world) addPeriod(p Period) {
 	periods := w.cfg.periods()
 	p.From = latest(time.Now().Truncate(day), periods[len(periods)-1].From).Add(day)
 	w.cfg.LaterPeriods = append(w.cfg.LaterPeriods, p)
+	w.edition++
+}
+
+// dropPeriod takes back the last period, unless its first day has come.
+func (w *world) dropPeriod() {
+	last := len(w.cfg.LaterPeriods) - 1
+	if last < 0 || !w.cfg.LaterPeriods[last].From.After(time.Now()) {
+		return
+	}
+	w.count("operations: " + opDropPeriod)
+	w.cfg.LaterPeriods = w.cfg.LaterPeriods[:last]
 	w.edition++
 }
 

@@ -54,6 +54,11 @@ type world struct {
 	// bucketName is the bucket of the processes that start now, and wasAstray is set once that was the wrong bucket.
 	bucketName string
 	wasAstray  bool
+	// items has what clients were told about rule groups and saved queries.
+	items itemVersions
+	// neighbour is the other cluster, and backup the last backup. Both are nil until there is one.
+	neighbour *member
+	backup    *backup
 }
 
 // run runs a history in a synctest bubble. It does not return: finish ends the process.
@@ -68,9 +73,11 @@ func run(h *History, dir string, finish func(Result)) {
 		bucketName: rightBucket,
 		net:        newMemNetwork(h.Config.Latency),
 		episode:    newEpisode(),
+		items:      itemVersions{},
 		s3: map[string]*objstoretest.Memory{
-			rightBucket: objstoretest.NewMemory(),
-			wrongBucket: objstoretest.NewMemory(),
+			rightBucket:     objstoretest.NewMemory(),
+			wrongBucket:     objstoretest.NewMemory(),
+			neighbourBucket: objstoretest.NewMemory(),
 		},
 		bucket: bucketServer{
 			written: map[objectID]time.Time{},
@@ -133,6 +140,9 @@ func (w *world) apply(op Op) {
 	if !slices.Contains(racedKinds, op.Kind) {
 		w.endRace()
 	}
+	if w.cfg.concernsGivenUp(op) {
+		return
+	}
 	switch op.Kind {
 	case opRace:
 		w.startRace(op)
@@ -157,16 +167,32 @@ func (w *world) apply(op Op) {
 		w.recall(op)
 	case opCheck:
 		w.checkAll()
-	case opPush, opAsk, opTail, opDelete, opSqueeze:
+	case opCheckState:
+		w.checkState()
+	case opPush, opAsk, opTail, opDelete, opSqueeze, opSave, opCancel:
 		w.request(op)
 	case opStart:
 		w.startMembers(op.Members)
+	case opStartAll:
+		w.startAll()
+	case opStopAll:
+		w.stopAll(opStop)
 	case opConfigure:
 		w.configure(*op.Settings)
 	case opExpiry:
 		w.changeExpiry(*op.Expiry)
 	case opAddPeriod:
 		w.addPeriod(*op.Period)
+	case opDropPeriod:
+		w.dropPeriod()
+	case opEmpty:
+		w.emptyOldStore(op)
+	case opNeighbour:
+		w.startNeighbour(op)
+	case opBackUp:
+		w.backUp()
+	case opRestoreBackup:
+		w.restoreBackup(op)
 	case opRollOut:
 		w.rollOut(op.Fault)
 	case opNight:
@@ -196,6 +222,10 @@ func (w *world) request(op Op) {
 		w.squeeze(m, op.Batch)
 	case op.Kind == opDelete:
 		w.delete(m, op.Query)
+	case op.Kind == opSave:
+		w.save(m, *op.Item, op.N)
+	case op.Kind == opCancel:
+		w.cancel(m)
 	case op.Query.Kind == kindLogs || op.Query.Kind == kindRange || op.Query.Kind == kindInstant:
 		w.ask(m, op.Query, op.N)
 		w.askVariant(m, op)
@@ -302,18 +332,22 @@ func (w *world) startAll() {
 	w.startMembers(w.indexes())
 	end := time.Now().Add(2 * time.Minute)
 	for _, m := range w.members {
-		for {
-			r := w.send(m, "", http.MethodGet, "/ready", nil, nil)
-			if r.status == http.StatusOK {
-				break
-			}
-			if time.Now().After(end) {
-				w.fail(unavailable, "%s does not become ready: %s", m, r)
-			}
-			time.Sleep(time.Second)
-		}
+		w.awaitReady(m, end)
 	}
 	time.Sleep(3 * time.Second)
+}
+
+func (w *world) awaitReady(m *member, end time.Time) {
+	for {
+		r := w.send(m, "", http.MethodGet, "/ready", nil, nil)
+		if r.status == http.StatusOK {
+			return
+		}
+		if time.Now().After(end) {
+			w.fail(unavailable, "%s does not become ready: %s", m, r)
+		}
+		time.Sleep(time.Second)
+	}
 }
 
 // stopAll stops or kills all members, and waits for their end.
@@ -374,7 +408,8 @@ func (w *world) flush(indexes []int) {
 // themselves are examined.
 func (w *world) checkBucket() {
 	w.apply(Op{Kind: opSettle})
-	lastFault := w.disturbed
+	// State is carried over by the members that have used it, not by a process on an empty disk.
+	lastFault, rolledOut := w.disturbed, w.isRolledOut()
 	w.stopAll(opStop)
 	m := w.members[0]
 	if w.cfg.Bucket != "local" {
@@ -382,13 +417,17 @@ func (w *world) checkBucket() {
 		m.disk, err = newDisk(w.dir, w.cfg.DiskMB<<20)
 		w.must(err)
 	}
+	w.cfg.wasCluster = w.cfg.Members > 1
 	w.members, w.cfg.Members, w.cfg.Backends, w.cfg.Readers = w.members[:1], 1, 0, 0
 	w.deadNames = nil
 	w.startAll()
 	w.disturbed = time.Time{}
 	w.checkAll()
-	time.Sleep(10*time.Minute + w.cfg.DeleteDelay)
+	time.Sleep(10*time.Minute + w.cfg.DeleteDelay + w.cfg.CancelPeriod)
 	w.checkAll()
+	if rolledOut {
+		w.checkState()
+	}
 	w.checkCompactorDone()
 	w.checkObjects(m, lastFault)
 	w.collectMetrics(w.indexes())

@@ -55,8 +55,12 @@ func (w *world) delete(m *member, q *Query) {
 	w.must(err)
 	wasCalm := w.calm()
 	params := url.Values{"query": {q.Text}, "start": {fmt.Sprint(from.Unix())}, "end": {fmt.Sprint(to.Unix())}}
-	r := w.send(m, q.Tenant, http.MethodPost, "/loki/api/v1/delete", params, nil)
+	r := w.send(m, q.Tenant, http.MethodPost, deletePath, params, nil)
 	w.trace("delete at %s: %s", m, r)
+	if q.Window == liveWindow {
+		// An end in the current second reaches up to the moment of the request. Only later pushes have such lines.
+		to = time.Now().Add(time.Millisecond)
+	}
 	request := &deleteRequest{
 		tenant: q.Tenant,
 		query:  expr.(*syntax.LogQuery),
@@ -82,13 +86,17 @@ func (w *world) allKnowDeletes() {
 	}
 }
 
+// listedRequest is a delete request as a member lists it.
+type listedRequest struct {
+	ID     string `json:"request_id"`
+	Query  string
+	Status string
+}
+
 // statusOf returns the status with which a member lists a delete request. It is empty if the member does not list it.
 func (w *world) statusOf(m *member, request *deleteRequest) string {
-	var list []struct {
-		ID     string `json:"request_id"`
-		Status string
-	}
-	r := w.send(m, request.tenant, http.MethodGet, "/loki/api/v1/delete", nil, nil)
+	var list []listedRequest
+	r := w.send(m, request.tenant, http.MethodGet, deletePath, nil, nil)
 	if json.Unmarshal(r.body, &list) == nil {
 		for _, listed := range list {
 			if listed.ID == request.id {
@@ -112,7 +120,7 @@ func (w *world) isProcessed(request *deleteRequest) bool {
 
 func (w *world) findProcessed() {
 	for _, request := range w.oracle.deletes {
-		if !request.processed && request.id != "" && w.isProcessed(request) {
+		if !request.processed && request.counts() && w.isProcessed(request) {
 			request.processed = true
 			w.count("delete requests processed")
 		}
@@ -124,7 +132,7 @@ func (w *world) findProcessed() {
 func (w *world) checkCompactorDone() {
 	w.findProcessed()
 	for _, request := range w.oracle.deletes {
-		if request.id != "" && !request.processed {
+		if request.counts() && !request.processed {
 			w.fail(stuck, "the delete request %s is not processed", request.query)
 		}
 	}
