@@ -85,7 +85,7 @@ func (b *breaker) isDown() bool {
 func (b *breaker) busy(since int64) bool { return b.brought.Load()-since >= largeBytes }
 
 // maxSlowFor is how long a server may respond slowly, without one prompt response, before the breaker opens.
-const maxSlowFor = 500 * time.Millisecond
+const maxSlowFor = time.Second
 
 // responded records a successful read of key and others, which brought so many bytes. Time in which several reads were
 // slow together counts once, so that one pause of the server or of this process does not open the breaker.

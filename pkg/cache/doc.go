@@ -17,7 +17,7 @@
 //
 // # Unavailable servers
 //
-// A breaker opens after one failure, after a batch of reads got no response within ReadBudget, or after half a second of
+// A breaker opens after one failure, after a batch of reads got no response within ReadBudget, or after a second of
 // slow responses. Then no query calls this server. A goroutine in the background probes it with the key that failed.
 // When the server responds to that promptly, the breaker closes. So a query loses time to a server only once.
 //

@@ -39,6 +39,8 @@ type keyRead struct {
 	// caller is the context of the Get. The key is not read after it has ended.
 	caller context.Context
 	name   string
+	// retried is set when the key was read a second time, because this process was paused.
+	retried bool
 	// value is set before done is closed. It is nil for a miss.
 	value []byte
 	done  chan struct{}
@@ -161,7 +163,8 @@ func (r *readQueues) read(q *readQueue, batch []*keyRead, expectedBytes int) (fi
 	}
 	// A batch serves several callers, so it ends with the client and not with one of them.
 	client := q.breaker.guard.ctx
-	ctx, cancel := context.WithTimeout(client, ReadBudget+transferTime(expectedBytes))
+	budget := ReadBudget + transferTime(expectedBytes)
+	ctx, cancel := context.WithTimeout(client, budget)
 	defer cancel()
 	began, before := time.Now(), q.breaker.brought.Load()
 	values, missing, err := q.server.get(ctx, names)
@@ -181,6 +184,13 @@ func (r *readQueues) read(q *readQueue, batch []*keyRead, expectedBytes int) (fi
 		return batch, nil
 	}
 
+	// A process that notices its own deadline late has not been running, which says nothing about the server.
+	if paused := isLate(err) && took > budget+promptRead; paused && !batch[0].retried {
+		for _, k := range batch {
+			k.retried = true
+		}
+		return nil, batch
+	}
 	delivers := isLate(err) && q.breaker.busy(before)
 	if delivers && hits > 0 {
 		r.learn(bytes / hits)

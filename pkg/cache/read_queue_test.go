@@ -5,6 +5,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -88,6 +89,33 @@ func TestHangingServerCostsWavesOnce(t *testing.T) {
 		}
 		require.LessOrEqual(t, time.Since(began), ReadBudget+transferTime(maxBatchBytes))
 		require.Contains(t, log.String(), "cache unavailable")
+	})
+}
+
+// pausingServer ends its first read long after the deadline, as a read does whose process was not running.
+type pausingServer struct {
+	server
+	reads atomic.Int64
+}
+
+func (s *pausingServer) get(_ context.Context, names []string) ([][]byte, string, error) {
+	if s.reads.Add(1) == 1 {
+		time.Sleep(10 * ReadBudget)
+		return make([][]byte, 1), names[0], errLate
+	}
+	return [][]byte{[]byte("value")}, "", nil
+}
+
+func TestPauseOfTheProcessIsNoFailure(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		guard := newBreakerRegistry(nil)
+		defer guard.close()
+		b := newBreaker(guard, "", func(context.Context, string) error { return nil })
+		queues := newReadQueues(0, 0, newMetrics("chunks", "redis", nil))
+		read := queues.add(t.Context(), &serverKeys{server: &pausingServer{}, breaker: b, names: []string{"key"}})[0]
+		<-read.done
+		require.Equal(t, "value", string(read.value))
+		require.False(t, b.isDown())
 	})
 }
 
