@@ -301,7 +301,7 @@ func TestEveryKey(t *testing.T) {
 		if err != nil {
 			return nil, nil
 		}
-		s, err := New(setup.Config, Host{Name: "here", Memory: 1 << 40, Processors: 1000})
+		s, err := New(setup.Config, Host{Name: "here", Memory: 1 << 40})
 		if err != nil {
 			return nil, nil
 		}

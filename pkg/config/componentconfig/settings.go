@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"runtime"
 
 	"logstore/internal/trace"
 	"logstore/pkg/api"
@@ -33,9 +32,8 @@ import (
 type Host struct {
 	// Name is the default name of the member.
 	Name string
-	// Memory is how many bytes the process may use, Processors how many processors.
-	Memory     int64
-	Processors int
+	// Memory is how many bytes the process may use.
+	Memory int64
 	// Version is the version of the build.
 	Version string
 
@@ -48,7 +46,7 @@ func ThisHost() Host {
 	if err != nil {
 		name = "logstore"
 	}
-	return Host{Name: name, Memory: 1 << 30, Processors: runtime.GOMAXPROCS(0)}
+	return Host{Name: name, Memory: 1 << 30}
 }
 
 // Settings has the Config of every package.

@@ -16,7 +16,7 @@ import (
 	"logstore/pkg/ring"
 )
 
-var host = Host{Name: "here", Memory: 7 << 26, Processors: 2}
+var host = Host{Name: "here", Memory: 7 << 26}
 
 // load loads a configuration file with the text.
 func load(t *testing.T, text string) *config.Config {
