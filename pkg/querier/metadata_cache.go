@@ -17,6 +17,7 @@ import (
 	"logstore/pkg/limits"
 	"logstore/pkg/logql"
 	"logstore/pkg/model"
+	"logstore/pkg/querier/fanout"
 )
 
 const day = 24 * hour
@@ -46,6 +47,7 @@ func (q *Querier) cachedRequest(ctx context.Context, c cache.Cache, what ...stri
 // cachedRequestOf answers from the cache if the answer holds, and by ask if not. Indexes know streams by the day, so an answer
 // holds as long as nothing is written on its days.
 func cachedRequestOf[T any](ctx context.Context, r cachedRequest, span model.Interval, ask func(context.Context, model.Interval) (T, error)) (T, error) {
+	r.q.surveyFirst(ctx, r.ids)
 	first, last := model.FloorDiv(span.Start, day)*day, (model.FloorDiv(span.End-1, day)+1)*day-1
 	if last > r.q.now().Add(-r.freshness).UnixNano() { // Nothing so fresh is cached, so the members need not be asked.
 		answer, _, err := askWarned(ctx, span, ask)
@@ -80,6 +82,14 @@ func cachedRequestOf[T any](ctx context.Context, r cachedRequest, span model.Int
 		r.from.Put(key, append(versions, value...))
 	}
 	return answer, err
+}
+
+// surveyFirst makes a survey if the process has made none for a lookup yet. The first answer of each member outdates all
+// listings of the bucket, so a lookup before it would have to list them again.
+func (q *Querier) surveyFirst(ctx context.Context, ids []string) {
+	if !q.surveyed.Swap(true) {
+		fanout.Survey(q.deps.Surveys.Begin(ctx, model.Interval{}), ids[:min(1, len(ids))])
+	}
 }
 
 // askWarned calls ask, adds its warnings to the context, and reports whether the answer may be cached.

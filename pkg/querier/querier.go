@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -137,6 +138,8 @@ type Querier struct {
 	// costs is of chunks whose lines are read, and of those that are only counted.
 	costs     [2]perChunk
 	placement lastPlacement
+	// surveyed is set by surveyFirst.
+	surveyed atomic.Bool
 }
 
 // New returns a querier over the sources.

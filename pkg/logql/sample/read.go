@@ -90,6 +90,8 @@ func (p *Plan) read(
 // draw returns the sample of a part.
 func (p *Plan) draw(ctx context.Context, part model.Interval, counts Counts, limit int64) ([]Line, error) {
 	queries := []engine.Params{p.params(part, limit)}
+	// Without stages, the count of the lines bounds the work, and each split would wait for the bucket again.
+	queries[0].Unsplit = len(p.req.Query.Stages) == 0
 	thins := p.overall > 1
 	if thins {
 		queries = p.thinned(queries[0], counts)

@@ -29,6 +29,8 @@ type store struct {
 	lines int64
 	// scanned counts the lines that log queries have decompressed.
 	scanned int64
+	// splittable counts the log queries that a querier would run split by split.
+	splittable int
 }
 
 func newStore(opts enginetest.Options) *store {
@@ -39,6 +41,9 @@ func (s *store) Query(ctx context.Context, p engine.Params) (engine.Result, erro
 	res, err := new(engine.Engine).Run(ctx, s.Queryable, p, engine.Limits{})
 	if !p.Instant {
 		s.scanned += res.Stats.LinesProcessed
+	}
+	if !p.Instant && !p.Unsplit && p.Thinning == nil {
+		s.splittable++
 	}
 	return res, err
 }
@@ -118,6 +123,7 @@ func TestFewLinesAreAllRead(t *testing.T) {
 	s.write(Group{"web", "info"}, 0, "instant", 2*partLines, hour/2, 0)
 	s.write(Group{"web", ""}, 0, "steady", partLines, 0, hour)
 	require.Equal(t, s.kinds, s.estimate(t, "", s.lines))
+	require.Zero(t, s.splittable)
 }
 
 func TestQuickSample(t *testing.T) {

@@ -17,6 +17,8 @@ const (
 	maxEarlier = 11_000
 	// maxSearched limits the patterns, other than warnings and errors, that are searched for.
 	maxSearched = 20
+	// maxUnsplit is the longest range that is searched in one run. Each split would wait for the bucket again.
+	maxUnsplit = 6 * time.Hour
 )
 
 // findRecurring marks the rare new patterns that also occurred in the hours before both time ranges, or in the lines of
@@ -52,6 +54,7 @@ func (t *table) findRecurring(ctx context.Context, q *sampler.Source, sampled bo
 	for _, query := range queries {
 		for _, span := range spans {
 			p := engine.Params{Text: query, Start: span.Start, End: span.End, Limit: maxEarlier, Categorize: true}
+			p.Unsplit = span.length() <= int64(maxUnsplit)
 			res, err := q.Query(ctx, p)
 			// Other errors are ignored: the earlier time may be beyond the tenant's limits.
 			if err != nil && ctx.Err() != nil {

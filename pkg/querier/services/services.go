@@ -1,6 +1,7 @@
 package services
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -108,14 +109,23 @@ func (r *reader) lookupRange(back time.Duration) model.Interval {
 }
 
 // list finds the label and the services in the index.
-func (r *reader) list(ctx context.Context) (err error) {
-	for _, back := range []time.Duration{0, r.Shift} {
-		if r.label == "" {
-			r.label, err = search.ServiceLabel(ctx, r.querier, r.lookupRange(back), r.Scope...)
-		}
-		if err != nil {
+func (r *reader) list(ctx context.Context) error {
+	// Both ranges are looked up together, so that they wait for the bucket together.
+	shifts := []time.Duration{0, r.Shift}
+	found := make([]string, len(shifts))
+	var lookups errgroup.Group
+	for i, back := range shifts {
+		lookups.Go(func() (err error) {
+			found[i], err = search.ServiceLabel(ctx, r.querier, r.lookupRange(back), r.Scope...)
 			return err
-		}
+		})
+	}
+	if err := lookups.Wait(); err != nil {
+		return err
+	}
+
+	for i, back := range shifts {
+		r.label = cmp.Or(r.label, found[i])
 		if r.label == "" {
 			continue
 		}
