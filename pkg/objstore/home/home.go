@@ -69,8 +69,8 @@ type Home struct {
 	cluster atomic.Pointer[Cluster]
 	// moving is set during a move, and asked once the peers have been asked.
 	moving, asked atomic.Bool
-	// stranded is the view of a peer that cannot reach the state, and that answers no calls yet.
-	stranded atomic.Pointer[View]
+	// stranded is the last peer that has called without reaching the state.
+	stranded atomic.Pointer[strandedPeer]
 
 	settling iolock.Mutex
 	// blindSince is when the first attempt to find the state failed.

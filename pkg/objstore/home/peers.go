@@ -3,7 +3,11 @@ package home
 import (
 	"context"
 	"slices"
+	"time"
 )
+
+// strandedFor is how long the view of a stranded peer counts if that peer never answers.
+const strandedFor = time.Minute
 
 // Cluster connects a Home with its process. The zero value is that of a store that runs alone.
 type Cluster struct {
@@ -47,12 +51,18 @@ func (h *Home) Answer(ctx context.Context, peer View) View {
 		h.follow(ctx, at, h.named(peer.Store))
 	}
 	if peer.Store == "" {
-		h.stranded.Store(&peer)
+		h.stranded.Store(&strandedPeer{View: peer, called: time.Now()})
 	}
 	if peer.News || peer.Store == "" {
 		h.wakeUp()
 	}
 	return h.view()
+}
+
+// strandedPeer is a peer that cannot reach the state, and that may answer no calls yet.
+type strandedPeer struct {
+	View
+	called time.Time
 }
 
 // peerViews are the answers of the peers.
@@ -70,9 +80,15 @@ func (h *Home) askLocked(ctx context.Context, c *Cluster) (p peerViews) {
 	own.News = h.announced == nil || h.announced.Store != at.Store || h.announced.Epoch != at.Epoch
 	h.announced = at
 	p.views, p.silent = c.Ask(ctx, own)
-	// A peer that is starting calls others before it answers them.
-	if v := h.stranded.Swap(nil); v != nil && !p.answered(v.Member) {
-		p.views = append(p.views, *v)
+
+	// A peer that is starting calls others before it answers them, and before their rings have it. Without its view,
+	// this member would carry the state away again right after it has brought the state to that peer.
+	switch v := h.stranded.Load(); {
+	case v == nil:
+	case p.answered(v.Member) || time.Since(v.called) > strandedFor:
+		h.stranded.CompareAndSwap(v, nil)
+	default:
+		p.views = append(p.views, v.View)
 		p.silent = slices.DeleteFunc(p.silent, func(name string) bool { return name == v.Member })
 	}
 	return p

@@ -36,6 +36,22 @@ func TestMoveWaitsForAllMembers(t *testing.T) {
 	})
 }
 
+// A starting member calls its peers before their rings have it. Its wish holds until it answers, but not for ever.
+func TestStateStaysWhereStartingPeerNeedsIt(t *testing.T) {
+	scenario(t, "", func(t *testing.T, _ *member, old, next *server) {
+		one := newInstallation(t, "", true).member("one")
+		one.restart(old)
+		one.restart(next, old)
+		own := one.view()
+
+		one.Answer(t.Context(), View{Member: "two", ID: own.ID, Epoch: own.Epoch, Stores: []string{old.name}})
+		time.Sleep(strandedFor / 2)
+		require.Equal(t, old.name, one.Name())
+		time.Sleep(2 * strandedFor)
+		require.Equal(t, next.name, one.Name())
+	})
+}
+
 // Members change their configuration one by one, in both directions, while clients write through all of them.
 func TestRollingRestartsLoseNoWrite(t *testing.T) {
 	for seed := range uint64(testshort.Rounds(30)) {
