@@ -105,10 +105,10 @@ func (d *stateDrawer) changeItems() {
 
 func (d *stateDrawer) check() { d.add(Op{Kind: opSettle}, Op{Kind: opCheckState}, Op{Kind: opCheck}) }
 
-// move rolls out a change of the periods. Sometimes clients change the state while only one member has a new period.
+// move rolls out a change of the periods. Sometimes clients change the state while the members differ.
 func (d *stateDrawer) move(change Op) {
 	d.add(change)
-	if d.cfg.Members > 1 && d.IntN(2) == 0 && change.Kind == opAddPeriod {
+	if d.cfg.Members > 1 && d.IntN(2) == 0 {
 		m := d.one()
 		d.add(Op{Kind: opStop, Members: m}, Op{Kind: opStart, Members: m}, Op{Kind: opSleep, Sleep: 6 * time.Second})
 		d.changeItems()
