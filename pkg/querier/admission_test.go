@@ -49,7 +49,9 @@ func TestRulesAndShortQueriesPassLongOnes(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				f, src := newFront(t, nil), &stallingSource{Queryable: enginetest.New(enginetest.Options{})}
-				f.use(t, func(_ *limits.Limits, _ *querier.Config, d *querier.Deps) { d.Caches = querier.Caches{} }, src)
+				f.use(t, func(_ *limits.Limits, _ *querier.Config, d *querier.Deps) {
+					d.Caches = querier.Caches{}
+				}, src)
 				now := f.now.UnixNano()
 				src.Add(labels.FromStrings("app", "web"), model.Entry{Timestamp: now - 1, Line: "panic"})
 				ctx, cancel := context.WithCancel(ofTenant(t))
