@@ -110,7 +110,9 @@ func losesOne(t *testing.T, servers []*testservers.Memcached, consistent bool, k
 	}
 	require.NoError(t, servers[0].Resume())
 	text := log.String()
-	if left[0] == 300 || took > time.Second || strings.Contains(text, servers[1].Address) || strings.Contains(text, servers[2].Address) {
+	// The keys of a server are read in several batches, so it may have responded to some of them before it stopped.
+	responded := left[0] == 300 || left[0] > left[1]
+	if responded || took > time.Second || strings.Contains(text, servers[1].Address) || strings.Contains(text, servers[2].Address) {
 		return false
 	}
 	require.Greater(t, left[0], 150)

@@ -39,7 +39,7 @@ type keyRead struct {
 	// caller is the context of the Get. The key is not read after it has ended.
 	caller context.Context
 	name   string
-	// retried is set when the key was read a second time, because this process was paused.
+	// retried is set once the key is queued again after a time-out. A second time-out counts.
 	retried bool
 	// value is set before done is closed. It is nil for a miss.
 	value []byte
@@ -184,8 +184,10 @@ func (r *readQueues) read(q *readQueue, batch []*keyRead, expectedBytes int) (fi
 		return batch, nil
 	}
 
-	// A process that notices its own deadline late has not been running, which says nothing about the server.
-	if paused := isLate(err) && took > budget+promptRead; paused && !batch[0].retried {
+	// A process that notices its own deadline late has not been running, which says nothing about the server. Nor does
+	// one time-out of the client that is shorter than ReadBudget, as memcached's is by default.
+	inconclusive := isLate(err) && (took > budget+promptRead || took < ReadBudget)
+	if inconclusive && !batch[0].retried {
 		for _, k := range batch {
 			k.retried = true
 		}

@@ -92,31 +92,58 @@ func TestHangingServerCostsWavesOnce(t *testing.T) {
 	})
 }
 
-// pausingServer ends its first read long after the deadline, as a read does whose process was not running.
+// pausingServer lets its first read time out after a pause.
 type pausingServer struct {
 	server
+	pause time.Duration
 	reads atomic.Int64
 }
 
 func (s *pausingServer) get(_ context.Context, names []string) ([][]byte, string, error) {
 	if s.reads.Add(1) == 1 {
-		time.Sleep(10 * ReadBudget)
+		time.Sleep(s.pause)
 		return make([][]byte, 1), names[0], errLate
 	}
 	return [][]byte{[]byte("value")}, "", nil
 }
 
-func TestPauseOfTheProcessIsNoFailure(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		guard := newBreakerRegistry(nil)
-		defer guard.close()
-		b := newBreaker(guard, "", func(context.Context, string) error { return nil })
-		queues := newReadQueues(0, 0, newMetrics("chunks", "redis", nil))
-		read := queues.add(t.Context(), &serverKeys{server: &pausingServer{}, breaker: b, names: []string{"key"}})[0]
-		<-read.done
-		require.Equal(t, "value", string(read.value))
-		require.False(t, b.isDown())
-	})
+// TestInconclusiveTimeoutIsRetried has a short time-out of the client, and a process that was not running.
+func TestInconclusiveTimeoutIsRetried(t *testing.T) {
+	for _, pause := range []time.Duration{100 * time.Millisecond, 10 * ReadBudget} {
+		synctest.Test(t, func(t *testing.T) {
+			guard := newBreakerRegistry(nil)
+			defer guard.close()
+			b := newBreaker(guard, "", func(context.Context, string) error { return nil })
+			keys := &serverKeys{server: &pausingServer{pause: pause}, breaker: b, names: []string{"key"}}
+			read := newReadQueues(0, 0, newMetrics("chunks", "redis", nil)).add(t.Context(), keys)[0]
+			<-read.done
+			require.Equal(t, "value", string(read.value))
+			require.False(t, b.isDown())
+		})
+	}
+}
+
+type lateWriter struct{ server }
+
+func (lateWriter) set(context.Context, []string, [][]byte, time.Duration) (bool, error) {
+	return false, errLate
+}
+
+func TestLateWriteLetsTheProbeDecide(t *testing.T) {
+	for _, probeErr := range []error{nil, errLate} {
+		synctest.Test(t, func(t *testing.T) {
+			guard := newBreakerRegistry(nil)
+			defer guard.close()
+			b := newBreaker(guard, "", func(context.Context, string) error { return probeErr })
+			r := &remote{
+				metrics: newMetrics("chunks", "redis", nil),
+				locate:  func(context.Context, string) (server, *breaker, string) { return lateWriter{}, b, "key" },
+			}
+			r.write(t.Context(), []pair{{key: "key", value: []byte("value")}})
+			synctest.Wait()
+			require.Equal(t, probeErr != nil, b.isDown())
+		})
+	}
 }
 
 func TestCallerLeavesTheReadQueue(t *testing.T) {

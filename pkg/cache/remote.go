@@ -145,9 +145,12 @@ func (r *remote) write(ctx context.Context, batch []pair) {
 		case err != nil:
 			r.metrics.failures.Inc()
 		}
-		if err == nil || refused {
+		switch {
+		case err == nil || refused:
 			p.breaker.wrote(len(values), err)
-		} else {
+		case isLate(err):
+			p.breaker.check(p.names[0]) // A server that is late with a large write may still be read.
+		default:
 			p.breaker.failed(p.names[0], err)
 		}
 	}
