@@ -15,6 +15,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"logstore/internal/certs"
+	"logstore/internal/cpupool"
 	"logstore/internal/diskbudget"
 	"logstore/internal/membudget"
 	"logstore/internal/server"
@@ -64,6 +65,7 @@ type App struct {
 	registry *prometheus.Registry
 	certs    *certs.Metrics
 	memory   *membudget.Budget
+	cpu      *cpupool.Pool
 	disk     *diskbudget.Budget
 	tracer   *trace.Tracer
 

@@ -26,7 +26,12 @@ func (a *App) newQuerier() error {
 	case a.set.Sources.MemoryOnly:
 		read = read[:1]
 	}
+	peers := a.queryPeers()
+	if members, ok := read[0].(*fanout.Members); ok {
+		peers.Shares = members.Shares
+	}
 	pool := cpupool.New(runtime.GOMAXPROCS(0))
+	a.cpu = pool
 	a.hidden = querier.NewDeletePreview(fanout.Union(slices.Clone(read)...), pool, a.logger)
 	written := &fanout.DataVersions{Log: a.changes, Members: a.members, Ledger: a.ledger, Ready: a.sourcesReady} // writes of the replay are not counted
 	written.Readable, written.Index, written.MissedUploads = a.ring.Readable, a.shipper, a.store.SkipIndexes().ListAgain
@@ -55,7 +60,7 @@ func (a *App) newQuerier() error {
 			Results: a.caches.results, Instant: a.caches.instant, Stats: a.caches.stats, Volume: a.caches.volume,
 			Series: a.caches.series, Labels: a.caches.labels, Index: a.caches.index,
 		},
-		Peers: a.queryPeers(), Others: a.listRemoteQueries, Memory: a.memory, Pool: pool,
+		Peers: peers, Others: a.listRemoteQueries, Memory: a.memory, Pool: pool,
 	})
 	if err == nil {
 		callPart.Serve(a.rpcServer, func(ctx context.Context, part []byte) ([]byte, error) {

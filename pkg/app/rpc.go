@@ -80,7 +80,7 @@ func (a *App) recentLogs() logql.Queryable {
 		own = a.ingester
 	}
 	return fanout.NewMembers(fanout.MembersDeps{
-		Own: own, PeerState: a.peers.PeerState, Ledger: a.ledger,
+		Own: own, PeerState: a.peers.PeerState, Ledger: a.ledger, Readable: a.ring.Readable,
 		Remote:   func(m ring.Member) logql.Queryable { return a.peers.RemoteQuerier(m.Addr, a.store.Chunk) },
 		Describe: func(b *chunk.Batch, size int) skipindex.Block { return a.store.SkipIndexes().DescribeBlock(b, size) },
 		Logger:   a.logger.With("component", "querier"), Registerer: a.registry,
@@ -97,6 +97,7 @@ func (a *App) serveMembers() {
 		Queryable:  fanout.Union(a.ingester, a.store.Over(a.shipper.Own())),
 		Uploaded:   a.shipper.Closing,
 		HandedOver: a.watermarks.HandedOver,
+		Enter:      func(ctx context.Context) context.Context { return a.cpu.Enter(ctx) },
 	})
 	a.rpcServer.HandleObserve(a.observe)
 	callIndexFile.Serve(a.rpcServer, func(_ context.Context, file shipper.Transferred) (cluster.None, error) {

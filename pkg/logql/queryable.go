@@ -20,8 +20,12 @@ type Selection struct {
 	// ShardIndex and ShardCount keep only streams whose labels.StableHash modulo ShardCount is ShardIndex.
 	// A ShardCount of zero keeps all.
 	ShardIndex, ShardCount uint64
-	// Stages are those of the query, if it reads entries. A source may leave out chunks that cannot pass them.
+	// Stages are those of the query, if it reads entries. A source may leave out entries that cannot pass them.
 	Stages []syntax.Stage
+	// WholeBlocks is set if the query samples blocks. A source then leaves out no entries of the chunks that it returns.
+	WholeBlocks bool
+	// Share has the streams that the query wants. A source may return others, too.
+	Share *Share
 }
 
 // Queryable is data that a query can read. The context carries the tenant (package tenant).

@@ -252,6 +252,7 @@ func (r *request) partsOf(w cost) int {
 		fitting := 1 + w.chunks*runBytesPerChunk/float64(membudget.Of(r.ctx).Limit())
 		parts = max(parts, int(min(fitting, maxParts)))
 		s.unneeded = parts == 1 && w.sampled && slices.Contains(s.members, s.self)
+		s.large = parts > 1
 	}
 	if parts > 1 {
 		fanout.Survey(r.ctx, r.ids)

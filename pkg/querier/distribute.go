@@ -34,6 +34,8 @@ type Peers struct {
 	Writers func() int
 	// Call runs a part on a member, by Serve of its querier.
 	Call func(ctx context.Context, member string, req []byte) ([]byte, error)
+	// Shares is fanout.Members.Shares; nil means that no query is evaluated in shares.
+	Shares func(ctx context.Context, selections []logql.Selection, runners []string, spread bool) map[string]*logql.Share
 	// Recent and Stored are used to estimate how much there is to read: the memory of one member, and the bucket's
 	// index.
 	Recent, Stored logql.Queryable
@@ -109,11 +111,18 @@ func (r *request) execShard(ctx context.Context, p engine.Params, lim engine.Lim
 	if r.workers == nil || r.workers.unneeded {
 		return r.execLocal(ctx, p, lim)
 	}
+	return r.execOn(ctx, p, lim, func() (string, error) { return r.workers.take(ctx, r.slotOf(&p)) })
+}
+
+// execOn runs a part on the worker that take returns, and on the next one if that worker fails.
+func (r *request) execOn(
+	ctx context.Context, p engine.Params, lim engine.Limits, take func() (string, error),
+) (engine.Result, error) {
 	for {
 		if err := ctx.Err(); err != nil {
 			return engine.Result{}, err
 		}
-		member, err := r.workers.take(ctx, r.slotOf(&p))
+		member, err := take()
 		if err != nil {
 			return engine.Result{}, err
 		}

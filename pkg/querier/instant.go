@@ -42,7 +42,7 @@ func (r *request) instant() (engine.Result, error) {
 		if v := windows[i]; v != nil {
 			return v.value(ctx, parts, w.streams)
 		}
-		return r.execSubexpr(ctx, &subexprs[i], r.p, shards)
+		return r.execSubexpr(ctx, &subexprs[i], r.p, shards, r.sharesOf(ctx, r.p))
 	})
 }
 
@@ -118,7 +118,8 @@ func (w *window) value(ctx context.Context, parts, streams int) (engine.Matrix, 
 			if parts > 1 {
 				p.Part = uint64(model.FloorDiv(w.first+int64(run.from), int64(length)))
 			}
-			found[i], warnings[i], err = w.execSubexpr(inner, w.subexpr.Over(w.length), p, shards)
+			slice := w.subexpr.Over(w.length)
+			found[i], warnings[i], err = w.execSubexpr(inner, slice, p, shards, w.sharesFor(inner, slice, p))
 			return err
 		})
 	}
@@ -149,12 +150,22 @@ func (w *window) value(ctx context.Context, parts, streams int) (engine.Matrix, 
 	return w.subexpr.Join(w.fold(found)), warned, nil
 }
 
-// edge evaluates the subexpression over the head or the tail: here, for they are short, and their length may be one that no
-// query can be written with.
+// sharesFor returns the shares of a run of the subexpression over a part of the window.
+func (w *window) sharesFor(ctx context.Context, part *engine.Subexpr, p engine.Params) shares {
+	p.Expr = part.Expr
+	return w.sharesOf(ctx, p)
+}
+
+// edge evaluates the subexpression over the head or the tail. They are short, so they run here, unless other members
+// hold their lines.
 func (w *window) edge(ctx context.Context, length int64, p engine.Params) (engine.Matrix, []string, error) {
 	lim := w.engine
 	lim.MaxSeries = 0
-	p.Expr, p.Text, p.Rests = w.subexpr.Over(length).Expr, "", w.subexpr.Combine == engine.CombineSum
+	part := w.subexpr.Over(length)
+	p.Expr, p.Text, p.Rests = part.Expr, "", w.subexpr.Combine == engine.CombineSum
+	if held := w.sharesOf(ctx, p); held != nil {
+		return w.execSubexpr(ctx, part, p, 1, held)
+	}
 	res, err := w.execLocal(ctx, p, lim)
 	if err != nil {
 		return nil, nil, err

@@ -15,13 +15,17 @@ import (
 // execSharded is query sharding, the job of Loki's shard mapper: it evaluates a metric query, its subexpressions in shards of the streams.
 func (r *request) execSharded(ctx context.Context, p engine.Params, shards int) (engine.Result, error) {
 	expr, _ := p.Expr.(syntax.SampleExpr)
-	if shards <= 1 || !shardable(expr) {
+	if !shardable(expr) {
+		return r.execShard(ctx, p, r.engine)
+	}
+	held := r.sharesOf(ctx, p)
+	if shards <= 1 && held == nil {
 		return r.execShard(ctx, p, r.engine)
 	}
 	subexprs := engine.Subexprs(expr)
-	r.noteShards(shards)
+	r.noteShards(held.parts(shards))
 	return r.execSubexprs(ctx, p, subexprs, func(ctx context.Context, i int) (engine.Matrix, []string, error) {
-		return r.execSubexpr(ctx, &subexprs[i], p, shards)
+		return r.execSubexpr(ctx, &subexprs[i], p, shards, held)
 	})
 }
 
@@ -59,33 +63,22 @@ func (r *request) execSubexprs(ctx context.Context, p engine.Params, subexprs []
 }
 
 // execSubexpr runs the shards of a subexpression and joins their results, not yet divided.
-func (r *request) execSubexpr(ctx context.Context, l *engine.Subexpr, p engine.Params, shards int) (engine.Matrix, []string, error) {
+func (r *request) execSubexpr(ctx context.Context, l *engine.Subexpr, p engine.Params, shards int, held shares) (engine.Matrix, []string, error) {
 	if l.Combine == engine.CombineNone {
-		shards = 1
+		shards, held = 1, nil
 	}
 	lim := r.engine
 	if !lim.PartialSeries || l.At != p.Expr {
 		lim.MaxSeries = 0 // that of the result counts, not that of what it is made of
 	} // else the first series of the result are among the first ones of each part
 	p.Expr, p.Text, p.Rests = l.Expr, "", l.Combine == engine.CombineSum
-	parts := make([]engine.Matrix, shards)
-	warnings := make([][]string, shards)
-	eg, inner := errgroup.WithContext(ctx)
-	for k := range shards {
-		eg.Go(func() error {
-			part := p
-			if shards > 1 {
-				part.ShardIndex, part.ShardCount = uint64(k), uint64(shards)
-			}
-			res, err := r.execShard(inner, part, lim)
-			if err != nil {
-				return err
-			}
-			parts[k], warnings[k] = seriesOf(res.Value), res.Warnings
-			return r.engine.Hold(matrixBytes(parts[k]))
-		})
-	}
-	if err := eg.Wait(); err != nil {
+	parts := make([]engine.Matrix, held.parts(shards))
+	warnings := make([][]string, len(parts))
+	err := r.execParts(ctx, p, lim, shards, held, func(k int, res engine.Result) error {
+		parts[k], warnings[k] = seriesOf(res.Value), res.Warnings
+		return r.engine.Hold(matrixBytes(parts[k]))
+	})
+	if err != nil {
 		return nil, nil, err
 	}
 	return l.Join(parts), slices.Concat(warnings...), nil
@@ -109,33 +102,36 @@ func (r *request) noteShards(n int) {
 	r.stats.Shards = max(r.stats.Shards, int64(n))
 }
 
-// execShardedLogs runs a log query over a stretch of time, in shards if it filters lines of which there are very many.
+// execShardedLogs runs a log query over a stretch of time, in the shares of the members that hold its lines, and in
+// shards if it filters lines of which there are very many.
 func (r *request) execShardedLogs(ctx context.Context, p engine.Params) (engine.Result, error) {
 	query, _ := p.Expr.(*syntax.LogQuery)
-	if r.workers == nil || !r.workers.sharded || query == nil || len(query.Stages) == 0 || p.Interval > 0 {
+	if r.workers == nil || !r.workers.sharded || query == nil || p.Interval > 0 {
 		return r.execLocal(ctx, p, r.engine)
 	}
-	w := r.estimateCost(ctx, reading{query: query}, model.Interval{Start: p.Start, End: p.End})
-	shards := r.workers.shards(r.partsOf(w), 1, w.streams)
-	if shards <= 1 {
+	shards := 1
+	if len(query.Stages) > 0 {
+		w := r.estimateCost(ctx, reading{query: query}, model.Interval{Start: p.Start, End: p.End})
+		shards = r.workers.shards(r.partsOf(w), 1, w.streams)
+	}
+	held := r.sharesOf(ctx, p)
+	if len(query.Stages) == 0 && held == nil {
+		return r.execLocal(ctx, p, r.engine)
+	}
+	if shards <= 1 && held == nil {
 		return r.execShard(ctx, p, r.engine)
 	}
-	r.noteShards(shards)
-	results := make([]engine.Result, shards)
-	eg, inner := errgroup.WithContext(ctx)
-	for k := range shards {
-		eg.Go(func() (err error) {
-			part := p
-			part.ShardIndex, part.ShardCount, part.Origins = uint64(k), uint64(shards), true
-			if results[k], err = r.execShard(inner, part, r.engine); err != nil {
-				return err
-			}
-			streams, _ := results[k].Value.(engine.Streams)
-			_, bytes := countEntries(streams)
-			return r.engine.Hold(bytes)
-		})
-	}
-	if err := eg.Wait(); err != nil {
+	results := make([]engine.Result, held.parts(shards))
+	r.noteShards(len(results))
+	part := p
+	part.Origins = true
+	err := r.execParts(ctx, part, r.engine, shards, held, func(k int, res engine.Result) error {
+		results[k] = res
+		streams, _ := res.Value.(engine.Streams)
+		_, bytes := countEntries(streams)
+		return r.engine.Hold(bytes)
+	})
+	if err != nil {
 		return engine.Result{}, err
 	}
 	return joinShards(results, &p), nil

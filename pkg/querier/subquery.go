@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/internal/decbuf"
+	"logstore/pkg/cluster/rpc"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/labelpolicy"
 	"logstore/pkg/logql/syntax"
@@ -32,6 +33,7 @@ const (
 	flagRests
 	flagSurveys
 	flagRule
+	flagShare
 )
 
 var errSubquery = errors.New("cannot read a part of a query")
@@ -55,7 +57,7 @@ func appendSubquery(b []byte, q *subquery) []byte {
 	flags := byte(0)
 	for flag, on := range map[byte]bool{
 		flagInstant: p.Instant, flagBackward: p.Direction == model.Backward, flagCategorize: p.Categorize, flagOrigins: p.Origins,
-		flagRests: p.Rests, flagSurveys: len(q.surveys) > 0, flagRule: q.rule,
+		flagRests: p.Rests, flagSurveys: len(q.surveys) > 0, flagRule: q.rule, flagShare: p.Share != nil,
 	} {
 		if on {
 			flags |= flag
@@ -75,6 +77,9 @@ func appendSubquery(b []byte, q *subquery) []byte {
 	b = decbuf.AppendString(b, q.cacheKey)
 	if len(q.surveys) > 0 {
 		b = decbuf.AppendString(b, q.surveys)
+	}
+	if p.Share != nil {
+		b = rpc.AppendShare(b, p.Share) // a member that knows no shares cannot read the message
 	}
 	if q.policy != nil {
 		b = decbuf.AppendString(b, q.policy.Text()) // a member that knows no policies cannot read the message
@@ -105,6 +110,9 @@ func decodeSubquery(b []byte) (*subquery, error) {
 	q.cacheKey, q.rule = d.Text(), flags&flagRule != 0
 	if flags&flagSurveys != 0 {
 		q.surveys = d.Section()
+	}
+	if flags&flagShare != 0 {
+		p.Share = rpc.ReadShare(&d.Buf)
 	}
 	var err error
 	if !d.Whole() {

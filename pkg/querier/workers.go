@@ -1,6 +1,7 @@
 package querier
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -22,6 +23,8 @@ type workers struct {
 	sharded bool
 	// unneeded is set while the query is not worth a call to another member. It changes only while no part runs.
 	unneeded bool
+	// large is set while the query is worth several parts. It changes at the same times.
+	large bool
 	// bytesEach is the result of the last sample of a log query (cost_sample.go), zero before the first one.
 	bytesEach float64
 
@@ -52,15 +55,26 @@ func newWorkers(self string, p *placement, sharded bool) *workers {
 
 // take returns a member for a part with a slot, when one is free. It must be given back or dropped.
 func (s *workers) take(ctx context.Context, slot uint64) (member string, err error) {
-	w := &waitingPart{choices: s.choices[slot%uint64(len(s.choices))], taken: make(chan string, 1)}
-	s.update(func() { s.waiting = append(s.waiting, w) })
 	patience := time.NewTimer(stealAfter)
 	defer patience.Stop()
+	return s.wait(ctx, s.choices[slot%uint64(len(s.choices))], patience.C)
+}
+
+// takeHolder is take for the part of a share. Nobody steals it, because a thief would have to copy its lines. If the
+// holder has failed, or is "", this process runs the part.
+func (s *workers) takeHolder(ctx context.Context, holder string) (member string, err error) {
+	return s.wait(ctx, []string{cmp.Or(holder, s.self), s.self}, nil)
+}
+
+// wait returns the first of the choices that has not failed, when it is free. Once patience ends, any of them will do.
+func (s *workers) wait(ctx context.Context, choices []string, patience <-chan time.Time) (member string, err error) {
+	w := &waitingPart{choices: choices, taken: make(chan string, 1)}
+	s.update(func() { s.waiting = append(s.waiting, w) })
 	for {
 		select {
 		case member = <-w.taken:
 			return member, nil
-		case <-patience.C:
+		case <-patience:
 			s.update(func() { w.overdue = true })
 		case <-ctx.Done():
 			s.update(func() {

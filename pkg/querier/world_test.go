@@ -74,6 +74,7 @@ func newWorld(t testing.TB, members int, change func(*limits.Limits, *querier.Co
 				d.Generation = func(id string) string { return w.there.Generation(id) }
 			})
 			d.Peers = w.crew.peers(theirs)
+			d.Peers.Shares = sharesOver(theirs)
 		}
 		if change != nil {
 			change(l, c, d)

@@ -26,6 +26,8 @@ type UploadingSource struct {
 	// HandedOver returns an error once the source may have given lines to other members; nil: it never does. Reads then
 	// fail, because the member that asks may have read the receiver before the lines arrived there.
 	HandedOver func() error
+	// Enter returns the context in which a search takes turns with the queries of this member; nil: it takes no turns.
+	Enter func(context.Context) context.Context
 }
 
 // reportingSource is a source whose losses are sent to the member that asks, so that its answer has the warning.

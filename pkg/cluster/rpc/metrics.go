@@ -17,9 +17,9 @@ var measured = map[string]bool{
 	labelNamesName: false, labelValuesName: false, seriesName: false,
 }
 
-// operationOf returns the name under which a call is measured: both versions of select are one operation.
+// operationOf returns the name under which a call is measured: all versions of select are one operation.
 func operationOf(name string) string {
-	if name == selectBlocks {
+	if name == selectBlocks || name == selectMatches {
 		return selectName
 	}
 	return name

@@ -24,6 +24,7 @@ import (
 const (
 	selectName      = "select"
 	selectBlocks    = "select-blocks"
+	selectMatches   = "select-matches"
 	openName        = "open"
 	openBlocks      = "open-blocks"
 	labelNamesName  = "label-names"
@@ -46,6 +47,7 @@ const (
 	chunkLater
 	chunkRef
 	chunkBlocks
+	chunkMatches
 )
 
 // sizedChunk is a LazyChunk with an estimate of the bytes that Open returns.
@@ -92,13 +94,32 @@ func (s *selections) chunk(id uint64, n int) (heldChunk, error) {
 
 // HandleSource registers the handlers for queries of other members over src.
 func (s *Server) HandleSource(src logql.Queryable) {
+	s.handleStreamSizes(src)
+	enter := func(ctx context.Context) context.Context { return ctx }
+	if uploading, ok := src.(UploadingSource); ok && uploading.Enter != nil {
+		enter = uploading.Enter
+	}
 	src = reportingSource{src}
 	open := &selections{byID: map[uint64][]heldChunk{}}
 	// A query may outlast a restart of this member. Its ID must not name a selection of the new process.
 	open.last.Store(rand.Uint64() >> 2)
-	for name, identify := range map[string]bool{selectName: false, selectBlocks: true} {
+	for _, name := range []string{selectName, selectBlocks, selectMatches} {
 		s.HandleStream(name, func(ctx context.Context, req []byte, send func([]byte) error) error {
-			return serveSelect(ctx, src, open, req, &selectEncoder{ctx: ctx, send: send, identify: identify})
+			d := newDecoder(req)
+			sel := d.selection()
+			if name == selectMatches {
+				sel.Stages, sel.Share = filterStages(d.Text()), ReadShare(&d.Buf)
+			}
+			if err := d.end(); err != nil {
+				return err
+			}
+			return serveSelect(ctx, src, open, sel, &selectEncoder{
+				ctx:        enter(ctx),
+				send:       send,
+				identify:   name != selectName,
+				finder:     newMatchFinder(sel),
+				hasReplica: sel.Share != nil,
+			})
 		})
 	}
 	s.Handle(openName, func(ctx context.Context, req []byte) ([]byte, error) {
@@ -160,16 +181,12 @@ func (s *Server) HandleSource(src logql.Queryable) {
 }
 
 // serveSelect sends the streams, and keeps the chunks that were not sent with them until the caller ends the call.
-func serveSelect(ctx context.Context, src logql.Queryable, open *selections, req []byte, e *selectEncoder) error {
-	d := newDecoder(req)
-	sel := d.selection()
-	if err := d.end(); err != nil {
-		return err
-	}
+func serveSelect(ctx context.Context, src logql.Queryable, open *selections, sel logql.Selection, e *selectEncoder) error {
 	streams, err := src.Select(ctx, sel)
 	if err != nil {
 		return err
 	}
+	streams = sel.Share.Keep(streams)
 	for i := range streams {
 		if err := e.stream(&streams[i]); err != nil {
 			return err
@@ -202,40 +219,58 @@ type selectEncoder struct {
 	send func([]byte) error
 	// identify is set if the caller requests the block IDs of large chunks.
 	identify bool
-	b        []byte
-	inline   int
-	later    []heldChunk
+	// finder is nil if the caller has sent no filters.
+	finder *matchFinder
+	// hasReplica is set if the caller holds most of the streams itself. It then gets the block IDs of small chunks, too.
+	hasReplica bool
+
+	b      []byte
+	chunks []byte // of the current stream
+	inline int
+	later  []heldChunk
 }
 
 func (e *selectEncoder) stream(s *logql.Stream) error {
-	if len(e.b) == 0 {
-		e.b = append(make([]byte, 0, selectMessage+selectMessage/4), formatVersion, messageStreams)
-	}
-	e.b = appendLabels(e.b, s.Labels)
-	e.b = binary.AppendUvarint(e.b, uint64(len(s.Chunks)))
+	e.chunks = e.chunks[:0]
+	count := 0
 	for _, p := range s.Chunks {
-		if err := e.chunk(p); err != nil {
+		before := len(e.chunks)
+		if err := e.chunk(s.Labels, p); err != nil {
 			return err
 		}
+		if len(e.chunks) > before {
+			count++
+		}
 	}
-	if len(e.b) >= selectMessage {
+	if count == 0 && e.finder != nil {
+		return e.ctx.Err()
+	}
+	if len(e.b) == 0 {
+		e.b = append(e.b, formatVersion, messageStreams)
+	}
+	e.b = binary.AppendUvarint(appendLabels(e.b, s.Labels), uint64(count))
+	if e.b = append(e.b, e.chunks...); len(e.b) >= selectMessage {
 		return e.flush()
 	}
 	return nil
 }
 
-func (e *selectEncoder) chunk(p logql.LazyChunk) error {
+// chunk appends a chunk of a stream to e.chunks, unless it has no matches.
+func (e *selectEncoder) chunk(stream labels.Labels, p logql.LazyChunk) error {
 	if ref, ok := p.Ref(); ok {
-		e.b = appendRef(append(e.b, chunkRef), ref)
+		e.chunks = appendRef(append(e.chunks, chunkRef), ref)
 		return nil
 	}
-	first, last := p.Bounds()
-	head := func(kind byte) {
-		e.b = decbuf.AppendString(append(e.b, kind), p.Key())
-		e.b = binary.AppendVarint(e.b, first)
-		e.b = binary.AppendVarint(e.b, last)
+	if e.finder != nil && e.inline <= inlineTotal {
+		if matches := e.finder.find(e.ctx, stream, p); matches != nil {
+			// A key is sent even without matches, so that the caller does not search the chunk in the bucket.
+			if len(matches.Blocks) == 0 && p.Key() == "" {
+				return nil
+			}
+			return e.content(chunkMatches, p, matches)
+		}
 	}
-	if sized, ok := p.(sizedChunk); !ok || sized.Size() > inlineBytes || e.inline > inlineTotal {
+	if sized, ok := p.(sizedChunk); !ok || sized.Size() > inlineBytes || e.inline > inlineTotal || e.hasReplica {
 		held := heldChunk{LazyChunk: p}
 		if r, ok := p.(logql.ReplicaChunk); ok && e.identify {
 			held.index, _ = r.ReplicaIndex(e.ctx) // opening the chunk returns the error again
@@ -244,10 +279,10 @@ func (e *selectEncoder) chunk(p logql.LazyChunk) error {
 		if held.index != nil {
 			kind = chunkBlocks
 		}
-		head(kind)
-		e.b = binary.AppendUvarint(e.b, uint64(len(e.later)))
+		e.head(kind, p)
+		e.chunks = binary.AppendUvarint(e.chunks, uint64(len(e.later)))
 		if held.index != nil {
-			e.b = appendBlockIDs(e.b, held.index)
+			e.chunks = appendBlockIDs(e.chunks, held.index, e.hasReplica)
 		}
 		e.later = append(e.later, held)
 		return nil
@@ -256,13 +291,23 @@ func (e *selectEncoder) chunk(p logql.LazyChunk) error {
 	if err != nil {
 		return err
 	}
-	head(chunkInline)
+	return e.content(chunkInline, p, c)
+}
+
+func (e *selectEncoder) head(kind byte, p logql.LazyChunk) {
+	first, last := p.Bounds()
+	e.chunks = decbuf.AppendString(append(e.chunks, kind), p.Key())
+	e.chunks = binary.AppendVarint(binary.AppendVarint(e.chunks, first), last)
+}
+
+// content appends a chunk together with its entries.
+func (e *selectEncoder) content(kind byte, p logql.LazyChunk, c *chunk.Chunk) error {
 	content, err := chunk.AppendTransfer(nil, c)
 	if err != nil {
 		return err
 	}
-	e.b = binary.AppendUvarint(e.b, uint64(len(content)))
-	e.b = append(e.b, content...)
+	e.head(kind, p)
+	e.chunks = decbuf.AppendString(e.chunks, content)
 	e.inline += len(content)
 	return nil
 }
@@ -300,6 +345,12 @@ func (s *RemoteQuerier) Select(ctx context.Context, sel logql.Selection) ([]logq
 		return nil, err
 	}
 	req := appendSelection([]byte{formatVersion}, sel)
+	if filter := filterQuery(sel); filter != "" || sel.Share != nil {
+		streams, err := s.selectBy(ctx, selectMatches, id, AppendShare(decbuf.AppendString(req, filter), sel.Share))
+		if !errors.Is(err, ErrUnknown) {
+			return streams, err
+		}
+	}
 	streams, err := s.selectBy(ctx, selectBlocks, id, req)
 	if errors.Is(err, ErrUnknown) { // a member of an older version
 		return s.selectBy(ctx, selectName, id, req)
@@ -387,6 +438,8 @@ func (r *selectReader) chunk(d *decoder) logql.LazyChunk {
 	switch kind {
 	case chunkInline:
 		p.content = d.Section()
+	case chunkMatches:
+		return &matchedChunk{member: r.source.member, key: p.key, first: p.first, last: p.last, content: d.Section()}
 	case chunkLater:
 		p.number = d.int()
 	case chunkBlocks:

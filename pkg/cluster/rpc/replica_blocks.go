@@ -16,19 +16,32 @@ type identifiedBlock struct {
 	size int
 }
 
-// appendBlockIDs writes the IDs and sizes of a chunk's blocks.
-func appendBlockIDs(b []byte, index logql.ReplicaIndex) []byte {
+// The states of an identified block.
+const (
+	blockRaw byte = iota
+	blockSealed
+	blockRawWithSymbolSum
+)
+
+// appendBlockIDs writes the IDs and sizes of a chunk's blocks. symbolSums is for callers with a share: earlier
+// releases cannot read them.
+func appendBlockIDs(b []byte, index logql.ReplicaIndex, symbolSums bool) []byte {
 	n := len(index.Blocks())
 	b = binary.AppendUvarint(b, uint64(n))
 	for i := range n {
 		id := index.ID(i)
-		sealed := byte(0)
+		state := blockRaw
 		if id.Sealed {
-			sealed = 1
+			state = blockSealed
+		} else if symbolSums {
+			state = blockRawWithSymbolSum
 		}
 		b = binary.AppendVarint(b, id.MinTime)
 		b = binary.AppendUvarint(b, uint64(id.MaxTime-id.MinTime))
-		b = binary.LittleEndian.AppendUint32(append(b, sealed), id.Sum)
+		b = binary.LittleEndian.AppendUint32(append(b, state), id.Sum)
+		if state == blockRawWithSymbolSum {
+			b = binary.LittleEndian.AppendUint32(b, id.SymbolSum)
+		}
 		for _, v := range []int{id.Entries, id.Length, id.Symbols, id.Texts, index.Size(i)} {
 			b = binary.AppendUvarint(b, uint64(v))
 		}
@@ -44,8 +57,11 @@ func (d *decoder) blockIDs() []identifiedBlock {
 		b := &blocks[i]
 		b.id.MinTime = d.Varint()
 		b.id.MaxTime = b.id.MinTime + int64(d.Uvarint())
-		b.id.Sealed = d.Byte() != 0
-		b.id.Sum = d.Le32()
+		state := d.Byte()
+		b.id.Sealed, b.id.Sum = state == blockSealed, d.Le32()
+		if state == blockRawWithSymbolSum {
+			b.id.SymbolSum = d.Le32()
+		}
 		for _, v := range []*int{&b.id.Entries, &b.id.Length, &b.id.Symbols, &b.id.Texts, &b.size} {
 			*v = d.int()
 		}

@@ -75,6 +75,7 @@ func TestReplicaBlocks(t *testing.T) {
 			if older { // symbols are sent once for all blocks
 				want.Symbols, want.Texts = got.Symbols, got.Texts
 			}
+			want.SymbolSum = got.SymbolSum // Only a caller with a share gets it.
 			require.Equal(t, want, got)
 			require.Equal(t, held.Size(i), index.Size(i))
 			require.Equal(t, int64(10*i), index.Blocks()[i].MinTime)

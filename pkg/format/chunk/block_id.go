@@ -13,6 +13,8 @@ type BlockID struct {
 	Sum    uint32
 	// Symbols is the number of strings to which metadata may refer, and Texts their length.
 	Symbols, Texts int
+	// SymbolSum is the checksum of these strings, if the block is not sealed. It is 0 if it is unknown.
+	SymbolSum uint32
 }
 
 // ID returns the block's ID. It computes the checksum of a block that is not sealed.
@@ -23,6 +25,9 @@ func (b *Block) ID() BlockID {
 	}
 	if b.Symbols != nil {
 		id.Symbols, id.Texts = b.Symbols.Len(), b.Symbols.texts
+	}
+	if b.raw {
+		id.SymbolSum = b.symbolSum(id.Symbols)
 	}
 	return id
 }

@@ -36,6 +36,8 @@ type Params struct {
 	Categorize bool
 	// ShardIndex and ShardCount evaluate over a part of the streams only, as in logql.Selection.
 	ShardIndex, ShardCount uint64
+	// Share, if it is set, restricts the query to its streams.
+	Share *logql.Share
 	// Part numbers the parts of time that a query is run in; the engine does not look at it.
 	Part uint64
 	// Precomputed has the values of subexpressions of Expr that were computed before, by their nodes; they are not

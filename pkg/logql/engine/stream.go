@@ -38,10 +38,12 @@ func (q *query) selectStreams(ctx context.Context, query *syntax.LogQuery, span 
 	}
 	found, err := q.src.Select(ctx, logql.Selection{
 		Matchers: matchers, Interval: span, ShardIndex: q.p.ShardIndex, ShardCount: q.p.ShardCount, Stages: query.Stages,
+		WholeBlocks: q.p.Thinning != nil, Share: q.p.Share,
 	})
 	if err != nil {
 		return nil, err
 	}
+	found = q.p.Share.Keep(found)
 	total := 0
 	for i := range found {
 		total += len(found[i].Chunks)

@@ -17,6 +17,12 @@
 //
 // Two more types gather what is stored on all members: Tailer for tails, and DataVersions.
 //
+// # Answers in place of lines
+//
+// Shares (shares.go) lets the querier evaluate each stream on a member that holds it. That member gets only the IDs of
+// the blocks of other replicas, and fetches the blocks that it lacks (replicas.go). Apart from that, members apply the
+// filters of a query to their memory, and send the matches (package rpc).
+//
 // # Surveys
 //
 // DataVersions asks all members once for a request and a tenant (survey.go). Each answers with its write counters for

@@ -38,6 +38,8 @@ type MembersDeps struct {
 	// Own is the source of this process, nil if it holds no lines, and Remote that of another member.
 	Own    logql.Queryable
 	Remote func(ring.Member) logql.Queryable
+	// Readable appends the members with lines.
+	Readable func(dst []ring.Member) []ring.Member
 	// PeerState returns the state of the member at an address.
 	PeerState func(ctx context.Context, addr string) rpc.PeerState
 	// Ledger says which members a read must query, and decides what an answer may lack.

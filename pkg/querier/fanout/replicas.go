@@ -168,7 +168,7 @@ func (p *replicatedChunk) open(ctx context.Context) (*replicatedIndex, error) {
 		return p.index, nil
 	}
 	x := &replicatedIndex{described: p.described, stored: p.stored}
-	known := map[chunk.BlockID]int{}
+	var replicas []replica
 	for _, c := range p.chunks {
 		replica := replica{}
 		replica.member, _ = c.(*memberChunk)
@@ -181,10 +181,32 @@ func (p *replicatedChunk) open(ctx context.Context) (*replicatedIndex, error) {
 			replica.member.read.goWithout(replica.member.member, err)
 			continue
 		}
-		x.add(replica, known)
+		replicas = append(replicas, replica)
+	}
+	known := map[chunk.BlockID]int{}
+	for _, r := range replicas {
+		x.add(r, known, func(id chunk.BlockID) bool { return r.member != nil && continuedHere(ctx, replicas, id) })
 	}
 	p.index = x
 	return x, nil
+}
+
+// continuedHere reports whether this process has all entries of another member's head block, and later ones. That is
+// usual while pushes arrive, because the replicas are not looked at in the same instant.
+func continuedHere(ctx context.Context, replicas []replica, id chunk.BlockID) bool {
+	for _, r := range replicas {
+		head := len(r.Blocks()) - 1
+		if r.member != nil || id.Sealed || head < 0 {
+			continue
+		}
+		if b := &r.Blocks()[head]; b.Entries <= id.Entries || b.MinTime > id.MinTime || b.MaxTime < id.MaxTime {
+			continue
+		}
+		if c, err := r.Read(ctx, []int{head}); err == nil && c.Blocks[0].Continues(id) {
+			return true
+		}
+	}
+	return false
 }
 
 // replica is the block index of one member's chunk.
@@ -211,8 +233,8 @@ type replicatedIndex struct {
 // since the query began.
 func (x *replicatedIndex) onlyStored() bool { return len(x.replicas) == 0 && x.stored != nil }
 
-// add adds the blocks of a replica that no other had.
-func (x *replicatedIndex) add(r replica, known map[chunk.BlockID]int) {
+// add adds the blocks of a replica that no other had, and that are not a part of another block.
+func (x *replicatedIndex) add(r replica, known map[chunk.BlockID]int, isPart func(chunk.BlockID) bool) {
 	n := len(x.replicas)
 	x.replicas = append(x.replicas, r)
 	for i, b := range r.Blocks() {
@@ -220,7 +242,9 @@ func (x *replicatedIndex) add(r replica, known map[chunk.BlockID]int) {
 			continue
 		}
 		id, at := r.ID(i), blockPlace{n, i}
-		if k, ok := known[id]; ok {
+		key := id
+		key.SymbolSum = 0 // Not all members send it.
+		if k, ok := known[key]; ok {
 			if x.others == nil {
 				x.others = map[int][]blockPlace{}
 			}
@@ -233,7 +257,10 @@ func (x *replicatedIndex) add(r replica, known map[chunk.BlockID]int) {
 			x.others[k] = append(x.others[k], at)
 			continue
 		}
-		known[id] = len(x.blocks)
+		if isPart(id) {
+			continue
+		}
+		known[key] = len(x.blocks)
 		if !b.Unique && id.Sealed { // its member has not described it
 			if d, ok := x.described.of(id); ok {
 				b = d

@@ -1,0 +1,199 @@
+package rpc
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/prometheus/prometheus/model/labels"
+
+	"logstore/internal/cpupool"
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/logql"
+	"logstore/pkg/logql/blockplan"
+	"logstore/pkg/logql/pipeline"
+	"logstore/pkg/logql/syntax"
+	"logstore/pkg/model"
+)
+
+// Filter pushdown: a member applies the filters of a query to its memory, and sends the matches in place of its
+// chunks. Matches are entries as they are stored, and the caller runs the whole query over them. So duplicates among
+// replicas, delete requests and the lookback are handled as for any other chunk.
+
+// filterQuery returns a query with the leading stages of a selection that a member can apply, or "" if they filter
+// nothing. Its selector has no meaning.
+func filterQuery(sel logql.Selection) string {
+	if sel.WholeBlocks {
+		return ""
+	}
+	filters := 0
+stages:
+	for i, stage := range sel.Stages {
+		if strings.Contains(stage.String(), model.TenantLabel) {
+			break // Only the caller's streams have this label.
+		}
+		switch stage.(type) {
+		case *syntax.LineFilter, *syntax.LabelFilterStage, *syntax.Search:
+			filters = i + 1
+		case *syntax.JSONParser, *syntax.LogfmtParser, *syntax.RegexpParser, *syntax.PatternParser, *syntax.Extract:
+		default:
+			break stages // A template may depend on the clock.
+		}
+	}
+	if filters == 0 {
+		return ""
+	}
+	query := syntax.LogQuery{
+		Matchers: []*labels.Matcher{labels.MustNewMatcher(labels.MatchEqual, "any", "stream")},
+		Stages:   sel.Stages[:filters],
+	}
+	return query.String()
+}
+
+// filterStages is the inverse of filterQuery. It returns no stages for a query that it cannot read: the caller may be
+// of a later release, and then filters the chunks itself.
+func filterStages(text string) []syntax.Stage {
+	expr, err := syntax.Parse(text)
+	if query, ok := expr.(*syntax.LogQuery); ok && err == nil {
+		return query.Stages
+	}
+	return nil
+}
+
+// matchLimit says when a chunk has too many matches, so that its blocks are offered instead: the matches exceed both
+// some bytes and one part in so many of the bytes that were searched.
+type matchLimit struct {
+	bytes int
+	part  int
+}
+
+var (
+	// fetchLimit weighs the matches against fetching compressed blocks.
+	fetchLimit = matchLimit{bytes: inlineBytes, part: 4}
+	// replicaLimit is for a caller with a share. That caller has a replica, and needs only the IDs of the blocks.
+	replicaLimit = matchLimit{bytes: 1 << 10, part: 32}
+)
+
+// matchFinder finds the matches of one selection.
+type matchFinder struct {
+	pipe     *pipeline.Pipeline
+	planner  *blockplan.Planner
+	interval model.Interval
+	limit    matchLimit
+}
+
+// newMatchFinder returns nil if the selection has no valid stages.
+func newMatchFinder(sel logql.Selection) *matchFinder {
+	if len(sel.Stages) == 0 {
+		return nil
+	}
+	pipe, err := pipeline.Build(sel.Stages)
+	if err != nil {
+		return nil
+	}
+	f := &matchFinder{
+		pipe:     pipe,
+		planner:  blockplan.New(blockplan.Needs{First: sel.Interval.Start, Last: sel.Interval.End - 1, Pipeline: pipe}),
+		interval: sel.Interval,
+		limit:    fetchLimit,
+	}
+	if sel.Share != nil {
+		f.limit = replicaLimit
+	}
+	return f
+}
+
+// find returns the matches of a chunk. It returns nil if they are too many, or if the chunk cannot be read: the caller
+// then gets the error if it needs the chunk.
+func (f *matchFinder) find(ctx context.Context, stream labels.Labels, lazy logql.LazyChunk) *chunk.Chunk {
+	chunks, _ := f.planner.Excludes(stream, []blockplan.Chunk{blockplan.NewChunk(lazy)})
+	if len(chunks) == 0 || f.pipe.Refuses(stream) {
+		return &chunk.Chunk{}
+	}
+	ctx = logql.WithSequence(ctx)
+	plan, err := f.planner.Plan(ctx, stream, &chunks[0], nil)
+	if err == nil && plan.Index == nil {
+		err = f.planner.Fetch(ctx, stream, &chunks[0], &plan)
+	}
+	if err != nil {
+		return nil
+	}
+
+	slot, batch := cpupool.NewSlot(ctx), chunk.GetBatch()
+	defer slot.Release()
+	defer chunk.PutBatch(batch)
+	matches, searched, sequence := chunk.NewBuilder(chunk.Version4), 0, uint64(0)
+	for i := range plan.Steps {
+		// Blocks are read one by one, so that a filter which keeps most lines is given up early.
+		steps, err := f.planner.Read(ctx, stream, plan.Steps[i:i+1])
+		if err != nil {
+			return nil
+		}
+		if len(steps) == 0 {
+			continue
+		}
+		if batch.DecompressForScan(steps[0].Block) != nil || f.search(slot, stream, batch, matches) != nil {
+			return nil
+		}
+		searched, sequence = searched+len(batch.Buf), steps[0].Sequence
+		if matches.Size() > max(f.limit.bytes, searched/f.limit.part) {
+			return nil
+		}
+	}
+	found := matches.Chunk()
+	found.Sequence = sequence
+	return found
+}
+
+// search appends the matches of a decompressed block to a builder.
+func (f *matchFinder) search(slot *cpupool.Slot, stream labels.Labels, b *chunk.Batch, dst *chunk.Builder) error {
+	pipe := f.pipe.Within(stream)
+	if !pipe.MayMatch(slot, b) {
+		return slot.Err()
+	}
+	if err := b.Decode(); err != nil {
+		return err
+	}
+	from, _ := slices.BinarySearch(b.Ts, f.interval.Start)
+	to, _ := slices.BinarySearch(b.Ts, f.interval.End)
+	stages := f.pipe.ForStream(stream).WithSlot(slot)
+	var metadata []model.Pair
+	for _, index := range pipe.Select(slot, b, from, max(from, to), nil) {
+		i := int(index)
+		metadata = b.Metadata(i, metadata[:0])
+		if !stages.Keeps(b.Ts[i], b.Line(i), metadata) {
+			continue
+		}
+		if err := dst.Append(b.Ts[i], b.Line(i), metadata); err != nil {
+			return err
+		}
+	}
+	return slot.Err()
+}
+
+// matchedChunk has the matches of a chunk in the memory of a member, and the key and the bounds of the whole chunk. It
+// is no logql.ReplicaChunk, since its blocks are not those of any replica.
+type matchedChunk struct {
+	logql.Unindexed
+	member  string
+	key     string
+	first   int64
+	last    int64
+	content []byte
+}
+
+// Key implements logql.LazyChunk.
+func (c *matchedChunk) Key() string { return c.key }
+
+// Bounds implements logql.LazyChunk.
+func (c *matchedChunk) Bounds() (first, last int64) { return c.first, c.last }
+
+// Open implements logql.LazyChunk.
+func (c *matchedChunk) Open(context.Context) (*chunk.Chunk, error) {
+	matches, err := chunk.OpenTransfer(c.content)
+	if err != nil {
+		return nil, fmt.Errorf("cannot read recent logs of member %s: %w", c.member, err)
+	}
+	return matches, nil
+}

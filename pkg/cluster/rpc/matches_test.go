@@ -1,0 +1,62 @@
+package rpc
+
+import (
+	"context"
+	"testing"
+
+	"github.com/prometheus/prometheus/model/labels"
+	"github.com/stretchr/testify/require"
+
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/logql"
+	"logstore/pkg/model"
+	"logstore/pkg/model/tenant"
+)
+
+func TestFilterQuery(t *testing.T) {
+	for stages, want := range map[string]string{
+		``:                                      ``,
+		`| json`:                                ``,
+		`|= "a" | json`:                         `{any="stream"} |= "a"`,
+		`| json | a="b"`:                        `{any="stream"} | json | a="b"`,
+		`|= "a" | line_format "{{now}}" |= "b"`: `{any="stream"} |= "a"`,
+		`|= "a" | __tenant_id__="t"`:            `{any="stream"} |= "a"`,
+	} {
+		sel := logql.Selection{Stages: filterStages(`{a="b"} ` + stages)}
+		require.Equal(t, want, filterQuery(sel), stages)
+		sel.WholeBlocks = true
+		require.Empty(t, filterQuery(sel), stages)
+	}
+}
+
+// TestMatches gets the matches of a chunk, and the whole chunk from a member of an earlier release.
+func TestMatches(t *testing.T) {
+	b := chunk.NewBuilder(chunk.Version4)
+	for i, line := range []string{"early error", "error", "fine", "late error"} {
+		require.NoError(t, b.Append(int64(i), []byte(line), nil))
+	}
+	held := &replicaChunk{content: b.Chunk()}
+	held.content.Sequence = 7
+	sel := logql.Selection{
+		Interval: model.Interval{Start: 1, End: 3},
+		Stages:   filterStages(`{a="b"} |= "error"`),
+	}
+	for older, want := range map[bool]int{false: 1, true: 4} {
+		m := startMember(t, testConfig())
+		stream := logql.Stream{Labels: labels.FromStrings("app", "x"), Chunks: []logql.LazyChunk{held}}
+		m.HandleSource(&memorySource{streams: []logql.Stream{stream}})
+		if older {
+			m.mu.Lock()
+			delete(m.handlers, selectMatches)
+			m.mu.Unlock()
+		}
+		ctx, cancel := context.WithCancel(tenant.Inject(t.Context(), "acme"))
+		t.Cleanup(cancel)
+		streams, err := startPool(t, testConfig(), nil).RemoteQuerier(m.addr, nil).Select(ctx, sel)
+		require.NoError(t, err)
+		c, err := streams[0].Chunks[0].Open(ctx)
+		require.NoError(t, err)
+		require.Equal(t, want, c.Entries())
+		require.Equal(t, uint64(7), c.Sequence)
+	}
+}

@@ -1,0 +1,29 @@
+package logql
+
+import (
+	"slices"
+
+	"github.com/prometheus/prometheus/model/labels"
+)
+
+// Share is the set of streams for which one member evaluates a query. It is immutable. A nil Share has all streams.
+type Share struct {
+	// Hashes are those of StreamHash, ascending.
+	Hashes []uint32
+	// Rest is set if the share has the streams whose hashes are not listed.
+	Rest bool
+}
+
+// StreamHash returns the hash by which a share lists a stream. Streams with equal hashes are always in the same share.
+func StreamHash(stream labels.Labels) uint32 { return uint32(labels.StableHash(stream) >> 32) }
+
+// Keep removes the streams that are not in the share, in place.
+func (s *Share) Keep(streams []Stream) []Stream {
+	if s == nil {
+		return streams
+	}
+	return slices.DeleteFunc(streams, func(stream Stream) bool {
+		_, listed := slices.BinarySearch(s.Hashes, StreamHash(stream.Labels))
+		return listed == s.Rest
+	})
+}

@@ -1,0 +1,79 @@
+package querier
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"logstore/internal/membudget"
+	"logstore/pkg/logql"
+	"logstore/pkg/logql/engine"
+)
+
+// maxSharedRange is the longest time range that is evaluated in shares. A longer one lies mostly in the bucket, and its
+// parts go to their homes, whose caches have the chunks.
+const maxSharedRange = int64(8 * time.Hour)
+
+// shares has the streams that each member evaluates, by its address. The key of this process is "".
+type shares map[string]*logql.Share
+
+// sharesOf divides the streams of a run among the members that hold their unflushed lines, so that these members send
+// results in place of lines. It returns nil if that does not pay, or if the query may not be sharded.
+func (r *request) sharesOf(ctx context.Context, p engine.Params) shares {
+	s, divide := r.workers, r.q.deps.Peers.Shares
+	if divide == nil || s == nil || !s.sharded || !slices.Contains(s.members, s.self) {
+		return nil
+	}
+	selectors, read := readBy(&p)
+	// In a query of several tenants, streams have a label that their holders do not know, and so other hashes.
+	if length := read.End - read.Start; len(r.ids) > 1 || length < 0 || length > maxSharedRange {
+		return nil
+	}
+	selections := make([]logql.Selection, len(selectors))
+	for i, matchers := range selectors {
+		selections[i] = logql.Selection{Matchers: matchers, Interval: read}
+	}
+	ctx, end := membudget.Scope(ctx)
+	defer end()
+	return divide(ctx, selections, s.members, s.large)
+}
+
+// shardsEach returns into how many shards each share is cut, for a query that wants so many parts.
+func (s shares) shardsEach(parts int) int { return (parts-1)/max(1, len(s)) + 1 }
+
+// parts returns the number of parts of a query that wants so many.
+func (s shares) parts(wanted int) int { return max(1, len(s)) * s.shardsEach(wanted) }
+
+// execParts runs a query for each shard of each share, and passes the results to a function, concurrently. The parts
+// are numbered from 0 up to held.parts(wanted).
+func (r *request) execParts(
+	ctx context.Context, p engine.Params, lim engine.Limits, wanted int, held shares,
+	take func(part int, res engine.Result) error,
+) error {
+	shards, holders := held.shardsEach(wanted), slices.Sorted(maps.Keys(held))
+	eg, ctx := errgroup.WithContext(ctx)
+	for n := range held.parts(wanted) {
+		eg.Go(func() (err error) {
+			part := p
+			if shards > 1 {
+				part.ShardIndex, part.ShardCount = uint64(n%shards), uint64(shards)
+			}
+			var res engine.Result
+			if held == nil {
+				res, err = r.execShard(ctx, part, lim)
+			} else {
+				holder := holders[n/shards]
+				part.Share = held[holder]
+				res, err = r.execOn(ctx, part, lim, func() (string, error) { return r.workers.takeHolder(ctx, holder) })
+			}
+			if err != nil {
+				return err
+			}
+			return take(n, res)
+		})
+	}
+	return eg.Wait()
+}
