@@ -185,7 +185,7 @@ func (b *Buckets) State() (*State, error) {
 		kind.Open, kind.Disk = b.defined, disk
 		kind.Cluster, kind.Member = b.cfg.Memberlist.Label, b.Member
 		if kind.follows {
-			kind.Markers = append(b.indexPrefixes(), usageMarkers...)
+			kind.Markers = append(b.indexPrefixes(), "__logstore__/", ruler.StatePrefix)
 			mayBeTakenBack := len(distinct(at.index)) > 1
 			kind.KeepsCopy = mayBeTakenBack && !kind.Transient && disk != nil
 		}
@@ -194,9 +194,6 @@ func (b *Buckets) State() (*State, error) {
 	b.state = s
 	return s, nil
 }
-
-// usageMarkers are beginnings of keys that earlier releases write soon after they have begun to use a store.
-var usageMarkers = []string{"__logstore__/compactor/lock/", "__logstore__/placements/", ruler.StatePrefix}
 
 // openPlaces opens the distinct places. It creates no directory but the home, and leaves out those that are missing.
 func (b *Buckets) openPlaces(all []place) (out []home.Store, err error) {

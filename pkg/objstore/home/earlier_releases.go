@@ -74,8 +74,11 @@ func (h *Home) wasUsed(ctx context.Context, b objstore.Bucket) (bool, error) {
 	if items, err := h.readItems(ctx, b); err != nil || len(items) > 0 {
 		return err == nil, err
 	}
-	// If the store was down when this process started, other components may have written to it since.
-	isOlder := func(o objstore.ObjectInfo) bool { return h.blindSince.IsZero() || o.ModTime.Before(h.blindSince) }
+	isOlder := func(o objstore.ObjectInfo) bool {
+		// If the store was down when this process started, other components may have written to it since.
+		isOwn := strings.HasPrefix(o.Key, Prefix) || !h.blindSince.IsZero() && !o.ModTime.Before(h.blindSince)
+		return !isOwn
+	}
 	for _, marker := range h.cfg.Markers {
 		if found, err := exists(ctx, b, marker, isOlder); found || err != nil {
 			return found, err

@@ -58,8 +58,8 @@ func (h *Home) plan(ctx context.Context, at *position, to objstore.Bucket, peers
 		return p, err
 	}
 
-	// Without a record or a journal, only the end of a period shows that a store's items are leftovers. Rules that leave
-	// a directory may meet those that Loki has written.
+	// Without a record or a journal, only the end of a period shows that a store's items are leftovers. Rules that
+	// leave a directory may meet those that Loki has written.
 	periodEnded := !added && !at.Private
 	switch oldCopy := isOwn || r.State != stateHome && takenBack && (mirror || periodEnded); {
 	case isOwn && r.State == stateArriving:
