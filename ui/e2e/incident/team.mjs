@@ -92,6 +92,10 @@ test('alerts for no lines and for too few say that nobody is notified', async ()
     await form.getByText('Saved, but nobody will be notified.').waitFor();
     return (await fetch(`${store}/loki/api/v1/rules/alerts/${name}`)).text();
   };
+  // The list of windows appears with the preview, and leaves the list that the user has reached as it is.
+  const pending = await form.getByLabel('Pending period').elementHandle();
+  await form.getByLabel('Window').waitFor();
+  assert.equal(await pending.getAttribute('aria-label'), 'Pending period');
   await form.getByLabel('Condition').selectOption('below');
   await form.getByLabel('Pending period').selectOption('5m'); // The first window of the store is not full.
   await form.getByText('It would have fired once below 15').waitFor();

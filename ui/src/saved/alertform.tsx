@@ -256,6 +256,7 @@ export function AlertForm({ query, range, edit, close }: Asked & { close: () => 
               <div class="when">
                 {window && (
                   <Choice
+                    key="window" // Without a key, this list would take over the element of the next one when it appears.
                     label="Window"
                     value={window}
                     values={durations}
