@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"math/rand/v2"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 
@@ -41,7 +42,7 @@ type memoryChunk struct {
 	fails  bool
 	blocks []skipindex.Block
 	// read counts the blocks that were read.
-	read int
+	read atomic.Int64
 }
 
 func (p *memoryChunk) Key() string { return p.key }
@@ -71,7 +72,7 @@ func (p *memoryChunk) Read(_ context.Context, blocks []int) (*chunk.Chunk, error
 	if p.fails {
 		return nil, errors.New("the member fails")
 	}
-	p.read += len(blocks)
+	p.read.Add(int64(len(blocks)))
 	c := &chunk.Chunk{Sequence: p.chunk.Sequence}
 	for _, i := range blocks {
 		c.Blocks = append(c.Blocks, p.chunk.Blocks[i])
@@ -216,7 +217,9 @@ func TestReplicasAreReadOnce(t *testing.T) {
 			return logql.Describe(b, skipindex.Options{MaxBytes: 1 << 10})
 		})
 		for round := range 2 {
-			own.read, other.read, more.read = 0, 0, 0
+			own.read.Store(0)
+			other.read.Store(0)
+			more.read.Store(0)
 			chunks := selectOf(t, m, &logql.FetchStats{})
 			require.Len(t, chunks, 1)
 			index, err := chunks[0].BlockIndex(t.Context(), skipindex.Whole)
@@ -226,7 +229,7 @@ func TestReplicasAreReadOnce(t *testing.T) {
 			require.Equal(t, round == 1, blocks[4].Unique, "the sealed block of another member is described")
 			require.Equal(t, round == 1, blocks[0].Unique, "and so is one of this process that its ingester left to another")
 			require.Len(t, linesOf(t, chunks), 41)
-			require.Equal(t, []int{4, 0, 2}, []int{own.read, other.read, more.read})
+			require.Equal(t, []int64{4, 0, 2}, []int64{own.read.Load(), other.read.Load(), more.read.Load()})
 			synctest.Wait()
 		}
 	})
@@ -260,7 +263,7 @@ func TestReplicasKeepTheOrderOfBlocks(t *testing.T) {
 	c, err := chunks[1].Open(t.Context())
 	require.NoError(t, err)
 	require.True(t, c.Ordered())
-	require.Equal(t, []int{1, 1}, []int{own.read, other.read}, "the common block is read here")
+	require.Equal(t, []int64{1, 1}, []int64{own.read.Load(), other.read.Load()}, "the common block is read here")
 }
 
 // TestChunksOfOneTimestampStayApart has a member that still holds a chunk which this process has flushed.
