@@ -153,6 +153,9 @@ func TestRedisLargeValuesSideBySide(t *testing.T) {
 	var log lockedLog
 	f := &fakeRedis{value: seal("key", make([]byte, 1<<20)), lc: time.Second / 120 / 16}
 	runFake(t, f, &log, func(t *testing.T, r *Redis) {
+		// The first batches do not know the size of the values. One of them may use up its time, and its remaining keys
+		// then share the link with the reads of all callers.
+		longest := ReadBudget + transferTime(maxBatchBytes) + 16*16*f.lc
 		var hits atomic.Int64
 		start := time.Now()
 		var wg sync.WaitGroup
@@ -163,7 +166,7 @@ func TestRedisLargeValuesSideBySide(t *testing.T) {
 					if r.Get(t.Context(), "key")[0] != nil {
 						hits.Add(1)
 					}
-					require.LessOrEqual(t, time.Since(begin), ReadBudget)
+					require.LessOrEqual(t, time.Since(begin), longest)
 				}
 			})
 		}
