@@ -112,7 +112,8 @@ func (a *API) actionRoute(path string, h handlerFunc, methods ...string) {
 	}
 }
 
-// withTenant puts the tenant into the context. The ID is validated where it is used, or with the credentials.
+// withTenant puts the tenant into the context, and whether reads are strict. The ID is validated where it is used, or
+// with the credentials.
 func (a *API) withTenant(route Route, h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		id, err := a.tenantOf(r, a.namedTenant(r), route.ObeysPolicy)
@@ -127,7 +128,7 @@ func (a *API) withTenant(route Route, h http.Handler) http.Handler {
 		if rec, ok := w.(*responseRecorder); ok {
 			rec.tenant = id
 		}
-		h.ServeHTTP(w, r.WithContext(tenant.Inject(r.Context(), id)))
+		h.ServeHTTP(w, r.WithContext(tenant.Inject(a.strictContext(r.Context(), r), id)))
 	})
 }
 

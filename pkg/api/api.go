@@ -68,6 +68,8 @@ type Config struct {
 	AllowedOrigins []string
 	// LogRequests logs every request at level info instead of debug.
 	LogRequests bool
+	// StrictReads makes all requests fail rather than warn of missing lines. Without it only some clients' requests do.
+	StrictReads bool
 	// MCP configures the tools for agents; nil disables their route.
 	MCP *mcp.Config
 }

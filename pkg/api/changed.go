@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"time"
 
+	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/querier"
 	"logstore/pkg/querier/logdiff"
@@ -39,6 +40,9 @@ func (a *API) changed(w http.ResponseWriter, r *http.Request) error {
 	enc := json.NewEncoder(w)
 	enc.SetEscapeHTML(false)
 	emit := func(v any) error {
+		if err := completeness.Refusal(r.Context()); err != nil {
+			return err
+		}
 		if !begun {
 			begun = true
 			w.Header().Set("Content-Type", "application/x-ndjson")

@@ -12,6 +12,7 @@ import (
 	"logstore/internal/redact"
 	"logstore/pkg/api/mcp"
 	"logstore/pkg/auth"
+	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model/tenant"
@@ -126,7 +127,8 @@ func statusOf(r *http.Request, err error) (int, string) {
 		return http.StatusGatewayTimeout, err.Error()
 	case errors.Is(err, membudget.ErrTooLarge):
 		return http.StatusRequestEntityTooLarge, err.Error()
-	case errors.Is(err, writeapi.ErrUnavailable), errors.Is(err, querier.ErrUndeleted), errors.Is(err, membudget.ErrFull):
+	case errors.Is(err, writeapi.ErrUnavailable), errors.Is(err, querier.ErrUndeleted), errors.Is(err, membudget.ErrFull),
+		errors.Is(err, completeness.ErrIncomplete):
 		return http.StatusServiceUnavailable, err.Error()
 	}
 	return http.StatusInternalServerError, err.Error()

@@ -146,7 +146,7 @@ func (c mcpCaller) Tenants(ctx context.Context, named string, read model.Interva
 		a.countRefusal(err)
 		return nil, err
 	}
-	return a.withTenantsOf(tenant.Inject(ctx, id), read)
+	return a.withTenantsOf(tenant.Inject(a.strictContext(ctx, c.request), id), read)
 }
 
 var errNoTenantHeader = &statusError{

@@ -1,8 +1,10 @@
 package api
 
 import (
+	"cmp"
 	"net/http"
 
+	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 	"logstore/pkg/querier/search"
@@ -33,7 +35,7 @@ func (a *API) nearest(w http.ResponseWriter, r *http.Request) error {
 	}
 	r, warnings := withWarnings(r)
 	out.Nearest, err = search.FindNearest(r.Context(), a.deps.Querier, expr, interval)
-	if err != nil {
+	if err := cmp.Or(err, completeness.Refusal(r.Context())); err != nil {
 		return err
 	}
 	out.Warnings = warnings.List()

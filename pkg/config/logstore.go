@@ -50,8 +50,7 @@ type Logstore struct {
 	// AcceptUnrecordedWrites makes a member acknowledge writes that lack replicas without waiting for the object store to
 	// record their placement. Queries then warn whenever a member is missing.
 	AcceptUnrecordedWrites bool `loki:"accept_unrecorded_writes"`
-	// StrictReads makes queries fail if a chunk or an index file is missing or damaged. By default they skip it, with a
-	// warning.
+	// StrictReads makes every read fail that would otherwise warn of missing lines.
 	StrictReads bool `loki:"strict_reads"`
 	// SplitStreamsFrom is the rate of a stream, in bytes per second, up to which it is not sharded, even if the desired_rate
 	// of limits_config.shard_streams is lower.

@@ -57,7 +57,7 @@ func (q *Querier) PreviewDelete(ctx context.Context, draft deletes.Request, aske
 		return err
 	})
 	out.Warnings = append(completeness.Of(fetches).Warnings, out.Warnings...)
-	return out, err
+	return out, cmp.Or(err, completeness.Refusal(ctx, out.Warnings...))
 }
 
 func (q *Querier) findDrafted(ctx context.Context, draft deletes.Request, asked string) (out DraftedLines, err error) {

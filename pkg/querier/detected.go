@@ -14,6 +14,7 @@ import (
 
 	"logstore/internal/bytesize"
 	"logstore/internal/membudget"
+	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/logql/syntax"
@@ -222,7 +223,7 @@ func (q *Querier) detect(ctx context.Context, p engine.Params, more widening, op
 			return nil, err
 		}
 	}
-	return set, nil
+	return set, completeness.Refusal(ctx)
 }
 
 // DetectedFields returns the fields of the newest p.Limit lines, at most limit of them. With p.Catalogue, the fields of

@@ -99,6 +99,7 @@ func askWarned[T any](ctx context.Context, span model.Interval, ask func(context
 	verdict := completeness.Of(fetches)
 	if err == nil {
 		Warn(ctx, verdict.Warnings...)
+		err = completeness.Refusal(ctx)
 	}
 	return answer, verdict.Cacheable, err
 }

@@ -1,6 +1,7 @@
 package querier
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,6 +17,7 @@ import (
 	"logstore/internal/trace"
 	"logstore/pkg/cache"
 	"logstore/pkg/cache/dataversion"
+	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/limits"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/columns"
@@ -217,7 +219,7 @@ func (q *Querier) query(ctx context.Context, p engine.Params, scan bool) (engine
 	slices.Sort(res.Warnings)
 	res.Warnings = slices.Compact(res.Warnings)
 	res.Stats.ExecTime = q.now().Sub(start)
-	err = explain(inner, err, lim)
+	err = cmp.Or(explain(inner, err, lim), completeness.Refusal(ctx, res.Warnings...))
 	traceQuery(span, &p, &res, err)
 	q.observe(ctx, p, res, err, res.Stats.ExecTime)
 	return res, err
@@ -238,11 +240,13 @@ func (q *Querier) WithTimeout(ctx context.Context, fn func(context.Context) erro
 	})
 }
 
-// within runs fn under query_timeout and says so where that is why it failed.
+// within runs fn under query_timeout and says so where that is why it failed. A strict request also fails if fn has
+// warned of missing lines.
 func within(ctx context.Context, lim *limits.Limits, fn func(context.Context) error) error {
 	ctx, cancel := timed(ctx, lim)
 	defer cancel()
-	return explain(ctx, fn(ctx), lim)
+	err := explain(ctx, fn(ctx), lim)
+	return cmp.Or(err, completeness.Refusal(ctx))
 }
 
 // timed bounds what is done for a request by query_timeout. Whatever it holds ends with the cancel that is returned.

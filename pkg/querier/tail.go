@@ -1,6 +1,7 @@
 package querier
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/internal/cpupool"
+	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/labelpolicy"
 	"logstore/pkg/logql/pipeline"
@@ -113,6 +115,8 @@ type tail struct {
 	policy   *labelpolicy.Policy
 	// oldestVisible returns the timestamp before which max_query_lookback hides entries, also if they are pushed now.
 	oldestVisible func() int64
+	// endIfStrict ends the tail of a strict request, because it has missed entries.
+	endIfStrict func()
 
 	// begun is when live entries began to be gathered: those of tenants, by the matchers stored.
 	begun   time.Time
@@ -216,6 +220,13 @@ func (q *Querier) Tail(ctx context.Context, r TailRequest, send func(*TailFrame)
 		Query: r.Text, Type: "tail", Start: time.Unix(0, r.Start).UTC(), End: q.now().UTC(),
 	}, q.now())
 	defer done()
+	ctx, end := context.WithCancelCause(ctx)
+	defer end(nil)
+	t.endIfStrict = func() {
+		if err := completeness.Refusal(ctx, completeness.WarnTail); err != nil {
+			end(err)
+		}
+	}
 	// Live entries are gathered before the past is asked for, so that none falls between; those seen twice are dropped.
 	onTenant, stored := []*labels.Matcher(nil), t.matchers
 	if t.several {
@@ -234,7 +245,7 @@ func (q *Querier) Tail(ctx context.Context, r TailRequest, send func(*TailFrame)
 	if errors.Is(context.Cause(ctx), ErrStopped) {
 		return ErrStopped
 	}
-	return err
+	return cmp.Or(completeness.Refusal(ctx), err)
 }
 
 // tailEntry is an entry of the result.

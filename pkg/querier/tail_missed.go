@@ -30,6 +30,7 @@ func (t *tail) missed(since time.Time, over bool) {
 		since = t.begun
 	}
 	if !over {
+		t.endIfStrict()
 		t.dropLocked(t.named(), since.UnixNano())
 		return
 	}

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"slices"
 	"sync"
+
+	"logstore/pkg/cluster/completeness"
 )
 
 // ErrUndeleted refuses a tail, which cannot show that warning.
@@ -27,6 +29,7 @@ func WithWarnings(ctx context.Context) (context.Context, *Warnings) {
 
 // Warn adds warnings to those of the context, if it gathers them.
 func Warn(ctx context.Context, list ...string) {
+	_ = completeness.Refusal(ctx, list...) // A strict request gets the error when it ends.
 	w, _ := ctx.Value(warningsKey{}).(*Warnings)
 	if w == nil || len(list) == 0 {
 		return

@@ -8,6 +8,7 @@
 //	fanout           which members a survey went without     Read.Scope says whom later reads may skip
 //	store, shipper   which objects could not be read         logql.FetchStats
 //	querier          warns, and caches, as it is told        Of
+//	querier          fails a strict request                  Refusal
 //
 // The package never asks why a member is missing. A dead process, a silent machine and a refused connection are the
 // same to it.
@@ -87,6 +88,11 @@
 // read from an old listing of the index. A missing member may flush lines without a reader hearing of it. Its record
 // counts the placements that have ended: when that count changes, the reader lists the index again, and cached results
 // get another data version (Read.Version).
+//
+// # Strict requests
+//
+// A strict request fails where another one would get a warning of missing lines (strict.go). Package api says which
+// requests are strict. The member that got the request decides, so the parts that other members run are never strict.
 //
 // # What the rule cannot know
 //

@@ -2,6 +2,7 @@ package completeness
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"logstore/pkg/logql"
@@ -30,7 +31,19 @@ const (
 	WarnLost = "lines may be missing: "
 	// WarnLostMore follows the last WarnLost if not all objects are named.
 	WarnLostMore = WarnLost + "more objects of the store cannot be read than are named here"
+	// WarnTail is the reason why a strict tail ends. Other tails send a dropped entry.
+	WarnTail = WarnLost + "the tail cannot get the lines of all members"
+	// WarnUnflushed means that a read-only store has read a time of which the store that writes the bucket may still
+	// hold lines. The beginning of that time follows, in the format of RFC 3339.
+	WarnUnflushed = "this store is read-only: lines that Loki has not flushed yet are missing from the time after "
 )
+
+// MissesLines reports whether a warning says that lines may be missing. It goes by the text, because members send
+// their warnings to each other as text.
+func MissesLines(warning string) bool {
+	beginnings := []string{WarnTooMany, WarnUnreplicated, WarnRejected, WarnUnread, WarnLost, WarnUnflushed}
+	return slices.ContainsFunc(beginnings, func(b string) bool { return strings.HasPrefix(warning, b) })
+}
 
 // Verdict is the decision about an answer.
 type Verdict struct {

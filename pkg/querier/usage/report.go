@@ -1,11 +1,13 @@
 package usage
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
 
 	"logstore/internal/redact"
+	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/limits"
 	"logstore/pkg/logql/labelpolicy"
 	"logstore/pkg/model"
@@ -80,7 +82,7 @@ func (r *Reporter) Tenants(ctx context.Context, req Request) (*Report, error) {
 	}
 
 	report.Status, report.Warnings = report.status(), warnings.List()
-	return report, ctx.Err()
+	return report, cmp.Or(ctx.Err(), completeness.Refusal(ctx))
 }
 
 // All returns the report of all tenants. It names no stream, because an operator need not have the right to read.
