@@ -12,6 +12,7 @@ import (
 	"logstore/pkg/config"
 	"logstore/pkg/tools/admin"
 	"logstore/pkg/tools/cli"
+	"logstore/pkg/tools/comparetool"
 	"logstore/pkg/tools/configtool"
 	"logstore/pkg/tools/ingesttool"
 	"logstore/pkg/tools/logcli"
@@ -42,6 +43,7 @@ func tools(root *cli.Command) []*cli.Command {
 		admin.Check(),
 		admin.Rebuild(),
 		admin.Migrate(),
+		comparetool.Command(),
 		admin.Reclaim(),
 		ruletool.Command(),
 		ingesttool.Command(),

@@ -55,7 +55,7 @@ func deleteListCommand() *cli.Command {
 
 func deleteCreateCommand() *cli.Command {
 	var c conn
-	var s rangeFlags
+	var s RangeFlags
 	var interval durationFlag
 	var dryRun bool
 	return &cli.Command{
@@ -72,7 +72,7 @@ query asks for it by __error__.
 ` + deleteHelp + connectHelp,
 		Flags: func(set *flag.FlagSet) {
 			c.register(set)
-			s.register(set, 0)
+			s.Register(set, 0)
 			interval = 0
 			set.Var(&interval, "max-interval", "with line filters: `DURATION` of the parts into which the request is split")
 			set.BoolVar(&dryRun, "dry-run", false, "show the number of lines and examples, and create no request")
@@ -82,7 +82,7 @@ query asks for it by __error__.
 				return cli.Usagef("-from or -since must say from when on lines are deleted")
 			}
 			now := time.Now().Truncate(time.Millisecond)
-			span, err := s.at(now)
+			span, err := s.At(now)
 			if err != nil {
 				return err
 			}

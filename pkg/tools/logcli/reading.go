@@ -16,7 +16,7 @@ const jsonHelp = "write JSON; in a command with -output, the same as -output=jso
 // of their argument (reading_argument.go), and explains an empty result (reading_empty.go).
 type reading struct {
 	conn
-	rangeFlags
+	RangeFlags
 	failIfEmpty bool
 	// command is the command line that takes a search as its next argument.
 	command string
@@ -41,7 +41,7 @@ type reader func(ctx context.Context, io *cli.IO, cl *client.Client, span client
 func (r *reading) register(set *flag.FlagSet) {
 	r.registerConn(set)
 	r.registerFailure(set)
-	r.rangeFlags.register(set, time.Hour)
+	r.RangeFlags.Register(set, time.Hour)
 }
 
 // registerConn also resets what an earlier command line has left.
@@ -57,7 +57,7 @@ func (r *reading) registerFailure(set *flag.FlagSet) {
 // over returns the Run function of a command with the time range of the flags.
 func (r *reading) over(do reader) func(context.Context, *cli.IO, []string) error {
 	return r.withNotes(func(ctx context.Context, io *cli.IO, cl *client.Client, args []string) (err error) {
-		r.span, err = r.at(time.Now())
+		r.span, err = r.At(time.Now())
 		if err != nil {
 			return err
 		}

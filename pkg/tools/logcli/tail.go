@@ -28,7 +28,7 @@ line once, and runs until it is interrupted.
 			*q = query{tail: true, batch: defaultBatch, workers: 1, part: durationFlag(time.Hour)}
 			q.registerConn(set)
 			q.registerSearch(set)
-			q.rangeFlags.register(set, time.Hour)
+			q.RangeFlags.Register(set, time.Hour)
 			q.outputFlags.register(set)
 			set.IntVar(&q.limit, "limit", defaultLimit, "number of past `LINES` to show first")
 			set.Var(&q.delay, "delay-for", "delay lines by this `DURATION` of whole seconds, at most 5s, to sort in late ones")

@@ -18,8 +18,8 @@ import (
 	"logstore/pkg/tools/client"
 )
 
-// rangeFlags are the flags of a time range.
-type rangeFlags struct {
+// RangeFlags are the flags of a time range.
+type RangeFlags struct {
 	since    durationFlag
 	from, to string
 }
@@ -34,7 +34,8 @@ func (d *durationFlag) Set(text string) error {
 	return err
 }
 
-func (s *rangeFlags) register(set *flag.FlagSet, since time.Duration) {
+// Register adds the flags to a set. since is the default length of the time range.
+func (s *RangeFlags) Register(set *flag.FlagSet, since time.Duration) {
 	s.since = durationFlag(since)
 	set.Var(&s.since, "since", "begin so long before now, if there is no -from: a `DURATION` such as 15m, 24h or 7d")
 	set.StringVar(&s.from, "from", "", "start of the time range, a `TIME`: 2h for two hours ago, yesterday, 14:00, now-1d/d,\n"+
@@ -44,8 +45,8 @@ func (s *rangeFlags) register(set *flag.FlagSet, since time.Duration) {
 		"yesterday is the end of that day here, and 2026-01-31 still its start")
 }
 
-// at returns the time range of the flags.
-func (s *rangeFlags) at(now time.Time) (client.TimeRange, error) {
+// At returns the time range of the flags.
+func (s *RangeFlags) At(now time.Time) (client.TimeRange, error) {
 	out := client.TimeRange{Start: now.Add(-time.Duration(s.since)), End: now}
 	var err error
 	if s.to != "" {

@@ -26,7 +26,7 @@ applies to services and labels, and is compared with the range before. Refused l
 // usageFlags are the flags of the command usage.
 type usageFlags struct {
 	conn
-	span       rangeFlags
+	span       RangeFlags
 	json       bool
 	allTenants bool
 }
@@ -39,7 +39,7 @@ func usageCommand() *cli.Command {
 		Help:    usageHelp + connectHelp,
 		Flags: func(set *flag.FlagSet) {
 			f.register(set)
-			f.span.register(set, 24*time.Hour)
+			f.span.Register(set, 24*time.Hour)
 			set.BoolVar(&f.json, "json", false, "write one JSON document instead of text")
 			set.BoolVar(&f.allTenants, "all-tenants", false,
 				"show all tenants, without services and labels; needs the scope admin")
@@ -49,7 +49,7 @@ func usageCommand() *cli.Command {
 }
 
 func (f *usageFlags) show(ctx context.Context, io *cli.IO, cl *client.Client, _ []string) error {
-	span, err := f.span.at(time.Now())
+	span, err := f.span.At(time.Now())
 	if err != nil {
 		return err
 	}
