@@ -118,20 +118,29 @@ func (r *request) execShard(ctx context.Context, p engine.Params, lim engine.Lim
 func (r *request) execOn(
 	ctx context.Context, p engine.Params, lim engine.Limits, take func() (string, error),
 ) (engine.Result, error) {
+	return onWorker(ctx, r, take,
+		func() (engine.Result, error) { return r.execLocal(ctx, p, lim) },
+		func(member string) (engine.Result, error) { return r.execRemote(ctx, member, p, lim) })
+}
+
+// onWorker is execOn for any kind of part, which local runs in this process and remote on another member.
+func onWorker[T any](
+	ctx context.Context, r *request, take func() (string, error), local func() (T, error), remote func(string) (T, error),
+) (none T, _ error) {
 	for {
 		if err := ctx.Err(); err != nil {
-			return engine.Result{}, err
+			return none, err
 		}
 		member, err := take()
 		if err != nil {
-			return engine.Result{}, err
+			return none, err
 		}
 		if member == r.workers.self {
-			res, err := r.execLocal(ctx, p, lim)
+			res, err := local()
 			r.workers.give(member)
 			return res, err
 		}
-		res, err := r.execRemote(ctx, member, p, lim)
+		res, err := remote(member)
 		if err == nil || ctx.Err() != nil || engine.IsBadQuery(err) {
 			r.workers.give(member)
 			return res, err
@@ -155,28 +164,31 @@ var errRefused = errors.New("the member knows something else")
 
 // execRemote runs a part on another member.
 func (r *request) execRemote(ctx context.Context, member string, p engine.Params, lim engine.Limits) (engine.Result, error) {
-	if lim.MaxBytesRead > 0 {
-		lim.MaxBytesRead = max(1, lim.MaxBytesRead-r.engine.Budget.BytesRead())
-	}
-	_, read := readBy(&p)
-	req := appendSubquery(nil, &subquery{
-		params:   p,
-		limits:   lim,
-		cacheKey: r.q.partKey(r.ids, p.Expr),
-		surveys:  fanout.Delegate(ctx, r.ids, read),
-		policy:   labelpolicy.From(ctx),
-		rule:     isRule(ctx),
-	})
-	answer, err := r.q.deps.Peers.Call(ctx, member, req)
+	a, err := r.call(ctx, member, &subquery{params: p, limits: lim})
 	if err != nil {
 		return engine.Result{}, err
+	}
+	return a.result, nil
+}
+
+// call completes a subquery with what the context says, has a member run it, and counts the statistics of its answer.
+func (r *request) call(ctx context.Context, member string, sub *subquery) (*answer, error) {
+	if lim := &sub.limits; lim.MaxBytesRead > 0 {
+		lim.MaxBytesRead = max(1, lim.MaxBytesRead-r.engine.Budget.BytesRead())
+	}
+	_, read := sub.reads()
+	sub.cacheKey, sub.surveys = r.q.partKey(r.ids, sub.params.Expr), fanout.Delegate(ctx, r.ids, read)
+	sub.policy, sub.rule = labelpolicy.From(ctx), isRule(ctx)
+	answer, err := r.q.deps.Peers.Call(ctx, member, appendSubquery(nil, sub))
+	if err != nil {
+		return nil, err
 	}
 	a, err := decodeAnswer(answer)
 	if err != nil {
-		return engine.Result{}, err
+		return nil, err
 	}
 	if a.refused {
-		return engine.Result{}, errRefused
+		return nil, errRefused
 	}
 	r.q.metrics.subqueries.WithLabelValues("remote").Inc()
 	r.mu.Lock()
@@ -184,9 +196,9 @@ func (r *request) execRemote(ctx context.Context, member string, p engine.Params
 	r.incomplete = r.incomplete || a.incomplete
 	r.mu.Unlock()
 	if a.failed != nil {
-		return engine.Result{}, a.failed
+		return nil, a.failed
 	}
-	return a.result, r.engine.Budget.Read(a.result.Stats.BytesProcessed, r.engine)
+	return a, r.engine.Budget.Read(a.result.Stats.BytesProcessed, r.engine)
 }
 
 // Serve runs a part of a query of another member, for the tenant or tenants of the context, when it is its turn here.
@@ -209,7 +221,7 @@ func (q *Querier) Serve(ctx context.Context, req []byte) ([]byte, error) {
 	defer leave()
 	ctx, addTraffic := countTraffic(ctx)
 	p := sub.params
-	selectors, read := readBy(&p)
+	selectors, read := sub.reads()
 	if ctx, err = q.deps.Surveys.Adopt(q.withMemory(ctx, ids, selectors, read), sub.surveys); err != nil {
 		return nil, err
 	}
@@ -217,13 +229,18 @@ func (q *Querier) Serve(ctx context.Context, req []byte) ([]byte, error) {
 	r.engine = q.engineLimits(ctx, r.lim)
 	r.engine.MaxSeries, r.engine.PartialSeries = sub.limits.MaxSeries, sub.limits.PartialSeries
 	r.engine.MaxBytesRead, r.engine.Budget = sub.limits.MaxBytesRead, &engine.Budget{}
-	res, err := r.execLocal(ctx, p, r.engine)
+	var a answer
+	if sub.volume != nil {
+		a, err = r.serveTally(*sub.volume, p.Share)
+	} else {
+		a.result, err = r.execLocal(ctx, p, r.engine)
+	}
 	q.metrics.subqueries.WithLabelValues("served").Inc()
-	res.Stats = r.stats
-	addTraffic(&res.Stats)
+	a.result.Stats = r.stats
+	addTraffic(&a.result.Stats)
 	if err != nil && !engine.IsBadQuery(err) {
 		return nil, err
 	}
-	incomplete := r.incomplete || q.deps.Changes == nil || fanout.LacksDelegated(ctx)
-	return appendAnswer(nil, &answer{result: res, incomplete: incomplete, failed: err}), nil
+	a.incomplete, a.failed = r.incomplete || q.deps.Changes == nil || fanout.LacksDelegated(ctx), err
+	return appendAnswer(nil, &a), nil
 }

@@ -6,11 +6,13 @@ import (
 	"slices"
 	"time"
 
+	"github.com/prometheus/prometheus/model/labels"
 	"golang.org/x/sync/errgroup"
 
 	"logstore/internal/membudget"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/model"
 )
 
 // maxSharedRange is the longest time range that is evaluated in shares. A longer one lies mostly in the bucket, and its
@@ -23,11 +25,16 @@ type shares map[string]*logql.Share
 // sharesOf divides the streams of a run among the members that hold their unflushed lines, so that these members send
 // results in place of lines. It returns nil if that does not pay, or if the query may not be sharded.
 func (r *request) sharesOf(ctx context.Context, p engine.Params) shares {
+	selectors, read := readBy(&p)
+	return r.sharesOfSelectors(ctx, selectors, read)
+}
+
+// sharesOfSelectors is sharesOf for what a run reads.
+func (r *request) sharesOfSelectors(ctx context.Context, selectors [][]*labels.Matcher, read model.Interval) shares {
 	s, divide := r.workers, r.q.deps.Peers.Shares
 	if divide == nil || s == nil || !s.sharded || !slices.Contains(s.members, s.self) {
 		return nil
 	}
-	selectors, read := readBy(&p)
 	// In a query of several tenants, streams have a label that their holders do not know, and so other hashes.
 	if length := read.End - read.Start; len(r.ids) > 1 || length < 0 || length > maxSharedRange {
 		return nil

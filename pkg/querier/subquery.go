@@ -21,7 +21,9 @@ import (
 
 const (
 	subqueryVersion = 2
-	answerVersion   = 1
+	// volumeVersion begins a subquery that has a request for volumes in place of a query.
+	volumeVersion = 3
+	answerVersion = 1
 )
 
 // The flags of a subquery.
@@ -50,6 +52,16 @@ type subquery struct {
 	policy *labelpolicy.Policy
 	// rule is set for a part of the query of a rule.
 	rule bool
+	// volume, if it is set, is counted in place of a query. Of params only the share then counts.
+	volume *VolumeRequest
+}
+
+// reads returns the selectors of a subquery, and the interval that it reads.
+func (q *subquery) reads() ([][]*labels.Matcher, model.Interval) {
+	if q.volume != nil {
+		return [][]*labels.Matcher{q.volume.Matchers}, q.volume.Interval
+	}
+	return readBy(&q.params)
 }
 
 func appendSubquery(b []byte, q *subquery) []byte {
@@ -67,8 +79,11 @@ func appendSubquery(b []byte, q *subquery) []byte {
 	if lim.PartialSeries {
 		series = -series // a member of an earlier version returns all series
 	}
-	b = append(b, subqueryVersion, flags)
-	b = decbuf.AppendString(b, p.Expr.String())
+	if q.volume != nil {
+		b = appendVolumeRequest(append(b, volumeVersion, flags), q.volume)
+	} else {
+		b = decbuf.AppendString(append(b, subqueryVersion, flags), p.Expr.String())
+	}
 	for _, n := range []int64{
 		p.Start, p.End, int64(p.Step), int64(p.Interval), int64(p.Limit), int64(p.ShardIndex), int64(p.ShardCount), series, lim.MaxBytesRead,
 	} {
@@ -89,14 +104,18 @@ func appendSubquery(b []byte, q *subquery) []byte {
 
 // decodeSubquery is the inverse of appendSubquery.
 func decodeSubquery(b []byte) (*subquery, error) {
-	if len(b) < 2 || b[0] != subqueryVersion {
+	if len(b) < 2 || b[0] != subqueryVersion && b[0] != volumeVersion {
 		return nil, fmt.Errorf("%w: unknown version", errSubquery)
 	}
 	q := &subquery{}
 	p, lim := &q.params, &q.limits
 	flags := b[1]
 	d := decoderOf(b[2:])
-	p.Text = d.Text()
+	if b[0] == volumeVersion {
+		q.volume = d.volumeRequest()
+	} else {
+		p.Text = d.Text()
+	}
 	p.Instant, p.Categorize, p.Origins, p.Rests = flags&flagInstant != 0, flags&flagCategorize != 0, flags&flagOrigins != 0, flags&flagRests != 0
 	if p.Direction = model.Forward; flags&flagBackward != 0 {
 		p.Direction = model.Backward
@@ -123,6 +142,9 @@ func decodeSubquery(b []byte) (*subquery, error) {
 	if !d.Whole() || p.Limit < 0 || p.Step < 0 || p.Interval < 0 || p.ShardCount > 0 && p.ShardIndex >= p.ShardCount {
 		return nil, errSubquery
 	}
+	if q.volume != nil {
+		return q, nil
+	}
 	if p.Expr, err = syntax.Parse(p.Text); err != nil {
 		// Not the query's fault: another member may read it, and this one's caller can.
 		return nil, fmt.Errorf("%w: %s", errSubquery, err.Error())
@@ -139,6 +161,8 @@ type answer struct {
 	refused bool
 	// failed is why the query cannot be answered by anyone.
 	failed error
+	// tally is the encoded answer to a request for volumes, which has no value in result.
+	tally []byte
 }
 
 // The kinds of answers.
@@ -150,6 +174,7 @@ const (
 	answerScalar
 	answerRefused
 	answerSums // a matrix with what its values lack, only for a subquery that asks for it
+	answerTally
 )
 
 func appendAnswer(b []byte, a *answer) []byte {
@@ -167,6 +192,9 @@ func appendAnswer(b []byte, a *answer) []byte {
 		b = append(b, answerFailed)
 		b = decbuf.AppendString(b, engine.ErrorName(a.failed))
 		return decbuf.AppendString(b, a.failed.Error())
+	}
+	if a.tally != nil {
+		return decbuf.AppendString(append(b, answerTally), a.tally)
 	}
 	if series := seriesOf(a.result.Value); slices.ContainsFunc(series, func(s engine.Series) bool { return s.Rests != nil }) {
 		return appendRests(appendSeries(append(b, answerSums), series), series)
@@ -221,6 +249,8 @@ func decodeAnswer(b []byte) (*answer, error) {
 		series := d.series()
 		d.rests(series)
 		a.result.Value = engine.Matrix(series)
+	case answerTally:
+		a.tally = d.Section()
 	case answerRefused:
 		a.refused = true
 	default:

@@ -77,13 +77,14 @@ func TestSubqueryMessages(t *testing.T) {
 
 func FuzzSubquery(f *testing.F) {
 	f.Add(appendSubquery(nil, sampleSubquery(f)))
+	f.Add(appendSubquery(nil, &subquery{volume: &VolumeRequest{Step: 1, TargetLabels: []string{"app"}}}))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		q, err := decodeSubquery(b)
 		if err != nil {
 			return
 		}
 		again, err := decodeSubquery(appendSubquery(nil, q))
-		if err != nil || again.params.Expr.String() != q.params.Expr.String() {
+		if err != nil || q.volume == nil && again.params.Expr.String() != q.params.Expr.String() {
 			t.Fatalf("%q is not read back: %v", q.params.Expr, err)
 		}
 	})
@@ -94,5 +95,11 @@ func FuzzAnswer(f *testing.F) {
 		f.Add(appendAnswer(nil, a))
 	}
 	f.Add(appendAnswer(nil, &answer{failed: errors.New("x")}))
-	f.Fuzz(func(_ *testing.T, b []byte) { _, _ = decodeAnswer(b) })
+	sums := &tally{groups: map[string]*Volume{"": {Labels: labels.FromStrings("app", "a"), Bytes: []int64{1, 2}}}}
+	f.Add(appendAnswer(nil, &answer{tally: appendTally(nil, sums)}))
+	f.Fuzz(func(_ *testing.T, b []byte) {
+		if a, err := decodeAnswer(b); err == nil {
+			_, _ = decodeTally(a.tally, 2, nil)
+		}
+	})
 }

@@ -32,6 +32,8 @@ type VolumeRequest struct {
 	ByLabel bool
 	// estimated forbids reading chunks from the bucket (EstimateStreams). It needs a Step of zero.
 	estimated bool
+	// totalsOnly asks for the statistics of all streams, without groups.
+	totalsOnly bool
 }
 
 // DefaultVolumeLimit is the limit of a request for volumes that names none.
@@ -81,25 +83,38 @@ func kibibytes(n int64) int64 {
 	return (n + 512) / 1024 * 1024
 }
 
-// count tallies every stream that matches and hands it to what begin returns, one at a time. It begins anew if it fails
-// for a reason that may pass. The interval has been checked.
-func (q *Querier) count(ctx context.Context, kind string, r VolumeRequest, begin func() func(s *logql.Stream, t *volumeScan) error) error {
+// count runs a request that reads the sizes of streams, and begins anew if it fails for a reason that may pass. The
+// interval has been checked.
+//
+// An attempt keeps its sums to itself and returns them only if it succeeds. A request that waits for memory has given
+// back its share of the budget, so nothing may keep the sums of its failed attempt alive.
+func count[T any](
+	ctx context.Context, q *Querier, kind string, v VolumeRequest, attempt func(*request, VolumeRequest) (T, error),
+) (result T, err error) {
 	ids, err := q.tenantIDs(ctx)
 	if err != nil {
-		return err
+		return result, err
 	}
 	lim := q.strictest(ids)
-	return q.attend(ctx, ids, runningOf(kind, r.Matchers, r.Interval), func(ctx context.Context, run *runningQuery) error {
-		ctx = q.withMemory(ctx, ids, [][]*labels.Matcher{r.Matchers}, r.Interval)
+	err = q.attend(ctx, ids, runningOf(kind, v.Matchers, v.Interval), func(ctx context.Context, run *runningQuery) error {
+		ctx = q.withMemory(ctx, ids, [][]*labels.Matcher{v.Matchers}, v.Interval)
 		return q.retry(ctx, func() error {
-			req := &request{q: q, ctx: ctx, ids: ids, lim: lim, engine: q.engineLimits(ctx, lim), running: run}
-			req.engine.Budget = run.begin()
-			return req.countOnce(ctx, r, begin())
+			r := &request{q: q, ctx: ctx, ids: ids, lim: lim, engine: q.engineLimits(ctx, lim), running: run}
+			r.p.Start, r.p.End, r.engine.Budget = v.Interval.Start, v.Interval.End, run.begin()
+			sums, err := attempt(r, v)
+			if err == nil {
+				result = sums
+			}
+			return err
 		})
 	})
+	return result, err
 }
 
-func (r *request) countOnce(ctx context.Context, v VolumeRequest, fn func(s *logql.Stream, t *volumeScan) error) error {
+// countStreams counts each stream of a share that matches, and passes it to fn, one at a time.
+func (r *request) countStreams(
+	ctx context.Context, v VolumeRequest, share *logql.Share, fn func(*logql.Stream, *volumeScan) error,
+) error {
 	ctx, release, err := r.acquire(ctx, v.Interval)
 	if err != nil {
 		return err
@@ -110,11 +125,11 @@ func (r *request) countOnce(ctx context.Context, v VolumeRequest, fn func(s *log
 	defer cancel()
 	ctx, endLeases := membudget.Scope(ctx)
 	defer endLeases()
-	streams, err := r.q.sourceOf(r.ids).Select(ctx, logql.Selection{Matchers: v.Matchers, Interval: v.Interval})
+	streams, err := r.q.sourceOf(r.ids).Select(ctx, logql.Selection{Matchers: v.Matchers, Interval: v.Interval, Share: share})
 	if err != nil {
 		return err
 	}
-	return r.scanVolumes(ctx, v, streams, fn)
+	return r.scanVolumes(ctx, v, share.Keep(streams), fn)
 }
 
 // IndexStats counts streams, chunks, bytes and entries of a selector.
@@ -133,21 +148,12 @@ func (q *Querier) IndexStats(ctx context.Context, matchers []*labels.Matcher, in
 }
 
 func (q *Querier) indexStats(ctx context.Context, matchers []*labels.Matcher, interval model.Interval) (IndexStats, error) {
-	var out IndexStats
-	err := q.count(ctx, "stats", VolumeRequest{Matchers: matchers, Interval: interval}, func() func(*logql.Stream, *volumeScan) error {
-		out = IndexStats{}
-		return func(_ *logql.Stream, t *volumeScan) error {
-			if t.empty() {
-				return nil
-			}
-			out.Streams++
-			out.Chunks += t.opened + t.sized
-			out.Entries += t.entries
-			out.Bytes += kibibytes(t.bytes[0])
-			return nil
-		}
-	})
-	return out, err
+	v := VolumeRequest{Matchers: matchers, Interval: interval, totalsOnly: true}
+	sums, err := count(ctx, q, "stats", v, (*request).tally)
+	if err != nil {
+		return IndexStats{}, err
+	}
+	return sums.totals, nil
 }
 
 // Volume returns sizes, the largest first.
@@ -179,43 +185,14 @@ func (q *Querier) Volume(ctx context.Context, r VolumeRequest) ([]Volume, error)
 	})
 }
 
-// volumeSums are sizes by the text of their labels.
-type volumeSums map[string]*Volume
-
-func (v volumeSums) add(s *logql.Stream, t *volumeScan, g *grouping, memory *membudget.Account) error {
-	if t.empty() {
-		return nil
-	}
-	for _, key := range g.keys(s.Labels) {
-		text := string(key.Bytes(nil))
-		sum := v[text]
-		if sum == nil {
-			if err := memory.Take(int64(2*len(text) + 8*len(t.bytes) + 128)); err != nil {
-				return err
-			}
-			sum = &Volume{Labels: key, Bytes: make([]int64, len(t.bytes))}
-			v[text] = sum
-		}
-		for i, n := range t.bytes {
-			sum.Bytes[i] += kibibytes(n)
-		}
-	}
-	return nil
-}
-
 // volume returns sizes without a cache.
 func (q *Querier) volume(ctx context.Context, r VolumeRequest) ([]Volume, error) {
-	group := groupingOf(r)
-	var sums volumeSums
-	err := q.count(ctx, "volume", r, func() func(*logql.Stream, *volumeScan) error {
-		sums = volumeSums{}
-		return func(s *logql.Stream, t *volumeScan) error { return sums.add(s, t, &group, t.limits.Memory) }
-	})
+	sums, err := count(ctx, q, "volume", r, (*request).tally)
 	if err != nil {
 		return nil, err
 	}
-	out := make([]Volume, 0, len(sums))
-	for _, v := range sums {
+	out := make([]Volume, 0, len(sums.groups))
+	for _, v := range sums.groups {
 		out = append(out, *v)
 	}
 	slices.SortFunc(out, func(a, b Volume) int {

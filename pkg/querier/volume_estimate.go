@@ -36,40 +36,45 @@ func (q *Querier) EstimateStreams(ctx context.Context, interval model.Interval) 
 		return nil, err
 	}
 	sizes, _, err := askWarned(ctx, interval, func(ctx context.Context, span model.Interval) ([]StreamSize, error) {
-		return q.estimateStreams(ctx, ids, span)
+		return q.estimateStreams(ctx, span)
 	})
 	return sizes, err
 }
 
-func (q *Querier) estimateStreams(ctx context.Context, ids []string, interval model.Interval) ([]StreamSize, error) {
-	const streamBytes, chunkBytes = 64, 128
-	var sizes []StreamSize
-	var unsized []unsizedChunk
-	req := VolumeRequest{Interval: interval, estimated: true}
-	err := q.count(ctx, "volume", req, func() func(*logql.Stream, *volumeScan) error {
-		sizes, unsized = nil, nil
-		return func(s *logql.Stream, t *volumeScan) error {
-			if t.empty() && len(t.unsized) == 0 {
-				return nil
-			}
-			id := ids[0]
-			if len(ids) > 1 {
-				id = s.Labels.Get(model.TenantLabel)
-			}
-			for _, c := range t.unsized {
-				unsized = append(unsized, unsizedChunk{key: id + "/" + c.Key(), last: c.Last, stream: len(sizes)})
-			}
-			sizes = append(sizes, StreamSize{Labels: s.Labels.Copy(), Bytes: t.bytes[0]})
-			return t.limits.Memory.Take(int64(s.Labels.ByteSize()) + streamBytes + chunkBytes*int64(len(t.unsized)))
-		}
-	})
+func (q *Querier) estimateStreams(ctx context.Context, interval model.Interval) ([]StreamSize, error) {
+	e, err := count(ctx, q, "volume", VolumeRequest{Interval: interval, estimated: true}, (*request).estimateSizes)
 	if err != nil {
 		return nil, err
 	}
-	if unknown := q.addPeerSizes(ctx, interval, unsized, sizes); unknown > 0 {
+	if unknown := q.addPeerSizes(ctx, interval, e.unsized, e.sizes); unknown > 0 {
 		Warn(ctx, fmt.Sprintf("the volumes leave out chunks that have no skip index (%d)", unknown))
 	}
-	return sizes, nil
+	return e.sizes, nil
+}
+
+// sizeEstimate has the sizes of streams, and the chunks that these leave out.
+type sizeEstimate struct {
+	sizes   []StreamSize
+	unsized []unsizedChunk
+}
+
+func (r *request) estimateSizes(v VolumeRequest) (e sizeEstimate, err error) {
+	const streamBytes, chunkBytes = 64, 128
+	err = r.countStreams(r.ctx, v, nil, func(s *logql.Stream, t *volumeScan) error {
+		if t.empty() && len(t.unsized) == 0 {
+			return nil
+		}
+		id := r.ids[0]
+		if len(r.ids) > 1 {
+			id = s.Labels.Get(model.TenantLabel)
+		}
+		for _, c := range t.unsized {
+			e.unsized = append(e.unsized, unsizedChunk{key: id + "/" + c.Key(), last: c.Last, stream: len(e.sizes)})
+		}
+		e.sizes = append(e.sizes, StreamSize{Labels: s.Labels.Copy(), Bytes: t.bytes[0]})
+		return t.limits.Memory.Take(int64(s.Labels.ByteSize()) + streamBytes + chunkBytes*int64(len(t.unsized)))
+	})
+	return e, err
 }
 
 // estimateStored counts the chunks of a stream that are in the bucket, and returns the others.

@@ -33,12 +33,19 @@ type volumeScan struct {
 }
 
 func newVolumeScan(interval model.Interval, step int64) *volumeScan {
-	n, origin := int64(1), interval.Start
+	origin := interval.Start
 	if step > 0 {
 		origin -= mod(origin, step)
-		n = max(1, (interval.End-origin+step-1)/step)
 	}
-	return &volumeScan{interval: interval, step: step, origin: origin, bytes: make([]int64, n)}
+	return &volumeScan{interval: interval, step: step, origin: origin, bytes: make([]int64, stepsOf(interval, step))}
+}
+
+// stepsOf returns into how many steps the multiples of step cut an interval.
+func stepsOf(interval model.Interval, step int64) int {
+	if step <= 0 {
+		return 1
+	}
+	return int(max(1, (interval.End-interval.Start+mod(interval.Start, step)+step-1)/step))
 }
 
 // at returns the step of a timestamp within the interval.

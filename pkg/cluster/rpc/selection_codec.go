@@ -16,8 +16,13 @@ func appendSelection(b []byte, sel logql.Selection) []byte {
 	b = binary.AppendVarint(b, sel.Interval.End)
 	b = binary.AppendUvarint(b, sel.ShardIndex)
 	b = binary.AppendUvarint(b, sel.ShardCount)
-	b = binary.AppendUvarint(b, uint64(len(sel.Matchers)))
-	for _, m := range sel.Matchers {
+	return AppendMatchers(b, sel.Matchers)
+}
+
+// AppendMatchers appends the matchers of a selector.
+func AppendMatchers(b []byte, matchers []*labels.Matcher) []byte {
+	b = binary.AppendUvarint(b, uint64(len(matchers)))
+	for _, m := range matchers {
 		b = append(b, byte(m.Type))
 		b = decbuf.AppendString(b, m.Name)
 		b = decbuf.AppendString(b, m.Value)
@@ -28,6 +33,12 @@ func appendSelection(b []byte, sel logql.Selection) []byte {
 // selection is the inverse of appendSelection.
 func (d *decoder) selection() logql.Selection {
 	sel := logql.Selection{Interval: model.Interval{Start: d.Varint(), End: d.Varint()}, ShardIndex: d.Uvarint(), ShardCount: d.Uvarint()}
+	sel.Matchers = ReadMatchers(&d.Buf)
+	return sel
+}
+
+// ReadMatchers is the inverse of AppendMatchers.
+func ReadMatchers(d *decbuf.Buf) (matchers []*labels.Matcher) {
 	for n := d.Count(1); n > 0 && !d.Failed(); n-- {
 		t, name, value := labels.MatchType(d.Byte()), d.Text(), d.Text()
 		if d.Failed() {
@@ -42,9 +53,9 @@ func (d *decoder) selection() logql.Selection {
 			d.Fail(err.Error())
 			break
 		}
-		sel.Matchers = append(sel.Matchers, m)
+		matchers = append(matchers, m)
 	}
-	return sel
+	return matchers
 }
 
 func appendRef(b []byte, ref model.ChunkRef) []byte {
