@@ -30,6 +30,8 @@ type server struct {
 	name     string
 	down     atomic.Bool
 	requests atomic.Int64
+	// writeError, if it is set, is the answer to all writes.
+	writeError atomic.Pointer[error]
 }
 
 func newServer(name string) *server { return &server{Memory: objstoretest.NewMemory(), name: name} }
@@ -50,6 +52,9 @@ func (c client) request(write bool) error {
 	}
 	if c.down.Load() || c.of.crashed.Load() {
 		return errors.Join(errRefused, objstore.ErrUnavailable)
+	}
+	if err := c.writeError.Load(); write && err != nil {
+		return *err
 	}
 	return nil
 }

@@ -6,8 +6,11 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"io/fs"
 	"slices"
+	"syscall"
 
+	"logstore/internal/diskbudget"
 	"logstore/internal/failpoint"
 	"logstore/pkg/objstore"
 )
@@ -85,7 +88,7 @@ func (h *Home) unlessOvertaken(ctx context.Context, at *position, to objstore.Bu
 // markArrival marks a store whose items may all be replaced. Members without a note then look for the state elsewhere.
 func (h *Home) markArrival(ctx context.Context, at *position, to objstore.Bucket, p *plan) error {
 	marked := p.record.State == stateArriving && p.record.ID == at.ID
-	if marked || p.action == adopt || p.action == add && (len(p.items) > 0 || p.record.State == stateHome) {
+	if marked || p.action == add && (len(p.items) > 0 || p.record.State == stateHome) {
 		return nil
 	}
 	arriving := record{ID: at.ID, Epoch: at.Epoch, State: stateArriving}
@@ -108,11 +111,17 @@ func (h *Home) markDeparture(
 		return nil, err
 	}
 	left := record{ID: next.ID, Epoch: next.Epoch, State: stateLeft, To: to.Name(), Migrated: old.Migrated}
-	// A store that refuses writes needs no mark.
-	if err := h.writeRecord(ctx, from, left); objstore.IsTemporary(err) || errors.Is(err, errOvertaken) {
+	if err := h.writeRecord(ctx, from, left); err != nil && !takesNoWrites(err) {
 		return nil, err
 	}
 	return old.Migrated, nil
+}
+
+// takesNoWrites reports whether a write has failed because its store is read-only or full. Such a store refuses the
+// writes of peers, too, so it needs no mark. After any other failure a peer could still write to it.
+func takesNoWrites(err error) bool {
+	return objstore.IsDenied(err) || errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EROFS) ||
+		diskbudget.IsFull(err)
 }
 
 // carry copies the items as a plan says, and returns their number.

@@ -3,9 +3,11 @@ package home
 import (
 	"fmt"
 	"math/rand/v2"
+	"net/http"
 	"slices"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -13,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/internal/testshort"
+	"logstore/pkg/objstore"
 	"logstore/pkg/objstore/objstoretest"
 )
 
@@ -34,6 +37,30 @@ func TestMoveWaitsForAllMembers(t *testing.T) {
 		one.remove("a")
 		two.requireItems()
 	})
+}
+
+// The mark of departure stops the writes of peers. Only a store that takes no writes at all can do without it.
+func TestMoveNeedsTheMarkOfDeparture(t *testing.T) {
+	for refusal, moves := range map[error]bool{
+		&objstore.RequestError{Status: http.StatusForbidden, Code: "AccessDenied"}:    true,
+		&objstore.RequestError{Status: http.StatusBadRequest, Code: "IncompleteBody"}: false,
+		syscall.EROFS:  true,
+		syscall.ENOSPC: true,
+		syscall.EMFILE: false,
+	} {
+		scenario(t, refusal.Error(), func(t *testing.T, m *member, old, next *server) {
+			m.restart(old)
+			m.put("a")
+			old.writeError.Store(&refusal)
+			m.restart(next, old)
+			time.Sleep(time.Hour)
+			require.Equal(t, moves, m.Name() == next.name)
+
+			old.writeError.Store(nil)
+			time.Sleep(time.Hour)
+			requireItems(t, next, "a")
+		})
+	}
 }
 
 // A starting member calls its peers before their rings have it. Its wish holds until it answers, but not for ever.
