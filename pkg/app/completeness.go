@@ -38,6 +38,7 @@ func (a *App) newLedger() error {
 		Members:    a.ring.Readable,
 		Changed:    a.ring.Changed,
 		Peers:      a.peers,
+		Lokis:      a.ring.Lokis,
 		Watermarks: a.watermarks.Marks,
 		Watermark:  a.watermarks.Own,
 		WAL:        a.walIdentity,

@@ -23,6 +23,8 @@ type FetchStats struct {
 	Unreplicated atomic.Bool
 	// Refused is set if a running member rejects the requests of this one, because their secrets or clusters differ.
 	Refused atomic.Bool
+	// BesideLoki is set if Loki runs in the cluster: the lines that it has not flushed are not in the result.
+	BesideLoki atomic.Bool
 	// Unread is set if the bucket is unavailable, so that there is only an old copy of its index, or none: what only
 	// the bucket holds may not be in the result.
 	Unread atomic.Bool

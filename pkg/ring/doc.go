@@ -44,7 +44,8 @@
 //
 // The state of all members is a CRDT (state_crdt.go, FORMAT.md): members converge to the same state, in whatever order
 // messages reach them. Only a member itself, or a member that forgets it, writes its body. Each member measures ages by
-// its own clock. Gossip is hashicorp/memberlist over TCP (transport.go).
+// its own clock. Gossip is hashicorp/memberlist over TCP (transport.go). Loki
+// cannot take part in it, but is recognized (lokis.go).
 //
 // # Placement of streams
 //
@@ -57,5 +58,5 @@
 //
 // Ring.mu guards the members. Pushes never take it: they read the last snapshot, which is immutable. gossip.mu is taken
 // after Ring.mu and is held only briefly. memberlist holds locks of its own when it calls gossip. So code that holds
-// Ring.mu or gossip.mu may call only memberlist's queue of broadcasts.
+// Ring.mu or gossip.mu may call only memberlist's queue of broadcasts. lokis.mu is taken without the other two.
 package ring

@@ -33,6 +33,11 @@ type gossip struct {
 	// alsoLabel is a second label that members of this cluster may have.
 	alsoLabel string
 	again     chan struct{} // receives a value when unreachable members may be back
+	tcp       *tcpTransport // set by start; nil with the transport of a test
+	lokis     lokis
+	// loopback is the loopback address that this member advertises for gossip or calls, if any. It is set by start.
+	loopback       string
+	loopbackLogged sync.Once
 
 	mu    sync.Mutex
 	alive map[uint64]memberlist.Node // by incarnation
@@ -59,10 +64,12 @@ func (g *gossip) start() error {
 	if listen == nil {
 		listen = listenTCP
 	}
+	g.loopback = g.advertisedLoopback()
 	transport, port, err := listen(g)
 	if err != nil {
 		return err
 	}
+	g.tcp, _ = transport.(*tcpTransport)
 	if g.cfg.AdvertisePort != 0 {
 		port = g.cfg.AdvertisePort
 	}
@@ -129,6 +136,7 @@ func (g *gossip) NotifyJoin(n *memberlist.Node) {
 	delete(g.dead, incarnation)
 	g.nodes.Store(int64(len(g.alive)))
 	g.mu.Unlock()
+	g.forgetLoki(n.Address(), 0) // A member has taken Loki's place.
 	g.ring.touch()
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
+	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -116,8 +117,7 @@ func (g *gossip) tryJoin(ctx context.Context, names []string) (r joinResult) {
 	others := slices.DeleteFunc(addrs, func(addr string) bool { return addr == g.self })
 	failed := g.connect(others)
 	for addr, e := range failed {
-		// memberlist keeps only the text of an error.
-		if r.last = e; strings.Contains(e.Error(), syscall.ECONNREFUSED.Error()) {
+		if r.last = e; isRefused(e) {
 			r.down = append(r.down, addr)
 		} else {
 			r.unresponsive = append(r.unresponsive, addr)
@@ -129,6 +129,10 @@ func (g *gossip) tryJoin(ctx context.Context, names []string) (r joinResult) {
 	r.reached, r.self = !g.alone(), len(addrs) > len(failed) // if one answers and there is no other node, it is this member by another address
 	return r
 }
+
+// isRefused and isTimeout classify the error of a join. memberlist keeps only the text of an error.
+func isRefused(err error) bool { return strings.Contains(err.Error(), syscall.ECONNREFUSED.Error()) }
+func isTimeout(err error) bool { return strings.Contains(err.Error(), os.ErrDeadlineExceeded.Error()) }
 
 // resolve returns the addresses of names, and the errors of the names that have none.
 func (g *gossip) resolve(ctx context.Context, names []string) ([]string, map[string]error) {
@@ -150,7 +154,8 @@ func (g *gossip) connect(addrs []string) map[string]error {
 		wg.Go(func() {
 			slots <- struct{}{}
 			defer func() { <-slots }()
-			if _, err := g.list.Join([]string{addr}); err != nil {
+			g.checkReachable(addr)
+			if err := g.joinUnlessLoki(addr); err != nil {
 				mu.Lock()
 				failed[addr] = err
 				mu.Unlock()
@@ -204,8 +209,9 @@ func (g *gossip) rejoin(ctx context.Context) {
 	}
 }
 
-// missing returns the addresses without a live node, and those of dead nodes whose members have not left.
+// missing returns the addresses without a live node, those of dead nodes whose members have not left, and those of Loki.
 func (g *gossip) missing(addrs []string) []string {
+	lokis := g.ring.Lokis()
 	remembered := map[uint64]bool{}
 	g.ring.mu.Lock()
 	for _, e := range g.ring.state {
@@ -225,8 +231,9 @@ func (g *gossip) missing(addrs []string) []string {
 	for _, n := range g.alive {
 		there[n.Address()] = true
 	}
+	addrs = append(slices.DeleteFunc(addrs, func(a string) bool { return there[a] || g.isSelf(a) }), lokis...)
 	slices.Sort(addrs)
-	return slices.DeleteFunc(slices.Compact(addrs), func(a string) bool { return there[a] || g.isSelf(a) })
+	return slices.Compact(addrs)
 }
 
 // isSelf reports whether an address is this node, by any address of this machine.
@@ -237,14 +244,7 @@ func (g *gossip) isSelf(addr string) bool {
 		return addr == g.self
 	}
 	ip := net.ParseIP(host)
-	local, err := net.InterfaceAddrs()
-	if err != nil || ip == nil {
-		return false
-	}
-	return slices.ContainsFunc(local, func(a net.Addr) bool {
-		n, ok := a.(*net.IPNet)
-		return ok && n.IP.Equal(ip)
-	})
+	return ip != nil && isOfThisMachine(ip)
 }
 
 // jitter varies a duration randomly, so that members that start together do not act at the same time.

@@ -9,6 +9,7 @@ import (
 	"os"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"testing/synctest"
@@ -160,6 +161,8 @@ type node struct {
 	stop context.CancelFunc
 	done chan error
 	log  *logBuffer
+	// losses counts the calls of Deps.Lost.
+	losses *atomic.Int64
 }
 
 type logBuffer struct {
@@ -203,11 +206,11 @@ func testHost(i int) string { return fmt.Sprintf("10.0.%d.%d", i/250, i%250+1) }
 // launch runs a member until the test ends.
 func launch(t testing.TB, cfg Config) *node {
 	t.Helper()
-	log := &logBuffer{}
-	r, err := New(cfg, Deps{Log: slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelDebug})).With("self", cfg.ID)})
+	log, lost := &logBuffer{}, &atomic.Int64{}
+	r, err := New(cfg, Deps{Lost: func() { lost.Add(1) }, Log: slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelDebug})).With("self", cfg.ID)})
 	require.NoError(t, err)
 	ctx, cancel := context.WithCancel(context.Background())
-	n := &node{Ring: r, t: t, stop: cancel, done: make(chan error, 1), log: log}
+	n := &node{Ring: r, t: t, stop: cancel, done: make(chan error, 1), log: log, losses: lost}
 	go func() { n.done <- r.Run(ctx); close(n.done) }()
 	t.Cleanup(func() { endAll(n) })
 	r.Activate()

@@ -69,8 +69,8 @@ type Deps struct {
 	Registerer prometheus.Registerer // nil: no metrics
 	Log        *slog.Logger          // nil: none
 	// Lost is called when a member has left, was removed or is unhealthy, before reads continue without it; also if it
-	// joined and left between two snapshots. It is called under the ring's lock and must not call the ring. It may be
-	// nil.
+	// joined and left between two snapshots, and when a Loki has stopped. It is called under a lock of the ring and must
+	// not call the ring. It may be nil.
 	Lost func()
 	// Holds reports whether the member at an address, which is down, may have unreplicated data. It must not call the
 	// ring. nil: none has.

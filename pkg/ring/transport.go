@@ -142,6 +142,7 @@ func (t *tcpTransport) serve(conn net.Conn) {
 			err = conn.SetDeadline(time.Time{})
 		}
 		if err == nil {
+			t.checkReachable(raw.RemoteAddr().String())
 			select {
 			case t.streams <- stream:
 				return
@@ -150,6 +151,8 @@ func (t *tcpTransport) serve(conn net.Conn) {
 		}
 	} else if err == nil && kind[0] == kindPacket {
 		err = t.readPackets(conn)
+	} else if err == nil && kind[0] == kindLokiStream {
+		err = t.readLokiStream(conn)
 	} else if err == nil {
 		err = fmt.Errorf("it begins with the unknown byte %#x", kind[0])
 	}

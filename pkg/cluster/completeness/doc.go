@@ -4,6 +4,7 @@
 //	distributor      where the replicas of a write are       Ledger.Expose, Ledger.Pin, Ledger.Record
 //	watermark        which lines are in the bucket           Deps.Watermarks
 //	wal              whether the log has lost records        Deps.WAL
+//	ring             whether Loki runs in the cluster        Deps.Lokis
 //	fanout           which members a read went without       Read.Miss
 //	fanout           which members a survey went without     Read.Scope says whom later reads may skip
 //	store, shipper   which objects could not be read         logql.FetchStats
@@ -29,6 +30,8 @@
 // answer.
 //
 // The rule (rule.go) is these two conditions, and a third one: the reader must know all placements.
+//
+// No member can read the lines that Loki holds. So no answer is complete while Loki runs in the cluster.
 //
 // # The register
 //

@@ -53,6 +53,8 @@ type Deps struct {
 	// Changed returns a channel that is closed at the next change of the ring.
 	Changed func() <-chan struct{}
 	Peers   Peers
+	// Lokis returns the addresses at which Loki runs in the cluster. It may be nil.
+	Lokis func() []string
 	// Bucket has the register. It is nil for a process that forms no cluster.
 	Bucket objstore.Bucket
 	// WAL is the identity of the write-ahead log. It must be open before Register.

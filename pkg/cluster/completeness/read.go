@@ -55,6 +55,9 @@ func (l *Ledger) Begin(ctx context.Context, request Ticket, fetches *logql.Fetch
 		// The member is still looking for the others, and does not know whom it misses.
 		r.record(finding{unreplicated: true})
 	}
+	if l.BesideLoki() {
+		r.record(finding{besideLoki: true})
+	}
 	for i := range r.members {
 		// Nothing says where the lines of a leaving member without a record go, or that this member is told of them.
 		if m := &r.members[i]; r.current && m.State == ring.Leaving && !m.Self && r.before.recordOf(m) == nil {
@@ -66,6 +69,9 @@ func (l *Ledger) Begin(ctx context.Context, request Ticket, fetches *logql.Fetch
 	}
 	return r
 }
+
+// BesideLoki reports whether Loki runs in the cluster, so that all answers and tails may lack lines.
+func (l *Ledger) BesideLoki() bool { return l.deps.Lokis != nil && len(l.deps.Lokis()) > 0 }
 
 // outsideLocked returns the departures that a read goes without.
 func (l *Ledger) outsideLocked() (outside []absentee) {

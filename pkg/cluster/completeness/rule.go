@@ -104,6 +104,8 @@ type finding struct {
 	unreplicated bool
 	// rejected is set if an absent member rejects the calls of the reader.
 	rejected bool
+	// besideLoki is set if Loki runs in the cluster.
+	besideLoki bool
 	// unsettled is set if a member has failed during the read, so that even a complete answer is not cached.
 	unsettled bool
 	// causes are the absent members because of which the answer may lack lines. A member may be there twice.
@@ -111,7 +113,7 @@ type finding struct {
 }
 
 // incomplete reports whether the answer may lack lines.
-func (f finding) incomplete() bool { return f.tooMany || f.unreplicated || f.rejected }
+func (f finding) incomplete() bool { return f.tooMany || f.unreplicated || f.rejected || f.besideLoki }
 
 // judge is the rule. The package comment argues it.
 func judge(f *facts) (out finding) {

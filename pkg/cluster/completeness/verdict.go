@@ -23,6 +23,9 @@ const (
 	// WarnRejected means that a running member does not let this one read its lines.
 	WarnRejected = "a member rejects the calls of another, as their secrets or cluster labels differ: " +
 		"lines that are not in the object store yet may be missing"
+	// WarnLoki means that Loki runs in the cluster, and may have lines that no member can read.
+	WarnLoki = "Loki runs in this cluster: lines that it has not flushed are missing; " +
+		"flush and stop the Loki processes that the member's log names"
 	// WarnUnread means that the bucket could not be read.
 	WarnUnread = "the object store is unavailable: lines that are only there may be missing"
 	// WarnUndeleted means that delete requests may not have been applied.
@@ -64,6 +67,9 @@ func Of(f *logql.FetchStats) Verdict {
 	case f.Unreplicated.Load():
 		list = append(list, WarnUnreplicated+causes(f))
 	}
+	if f.BesideLoki.Load() {
+		list = append(list, WarnLoki)
+	}
 	if f.Unread.Load() {
 		list = append(list, WarnUnread)
 	}
@@ -102,6 +108,9 @@ func (f finding) record(to *logql.FetchStats) {
 	}
 	if f.rejected {
 		to.Refused.Store(true)
+	}
+	if f.besideLoki {
+		to.BesideLoki.Store(true)
 	}
 	for _, a := range f.causes {
 		to.MissMember(fmt.Sprintf("%s (%s)", a.id, a.describe().Remedy))

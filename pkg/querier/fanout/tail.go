@@ -7,6 +7,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/internal/backoff"
 	"logstore/pkg/cluster"
 	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/logql"
@@ -40,10 +41,29 @@ func (p *Tailer) Observe(id string, matchers []*labels.Matcher, see func([]write
 	var wg sync.WaitGroup
 	subscriber := cluster.Subscriber{Pushed: fn, Missed: missed, Incomplete: p.incomplete}
 	wg.Go(func() { p.Members.Subscribe(ctx, matchers, subscriber) })
+	wg.Go(func() { reportLoki(ctx, p.Ledger.BesideLoki, missed) })
 	return func() {
 		stopOwn()
 		stop()
 		wg.Wait()
+	}
+}
+
+// reportLoki reports each time in which Loki runs in the cluster as a gap of a tail, until ctx ends.
+func reportLoki(ctx context.Context, besideLoki func() bool, missed func(since time.Time, over bool)) {
+	var since time.Time
+	for {
+		switch runs := besideLoki(); {
+		case runs && since.IsZero():
+			since = time.Now()
+			missed(since, false)
+		case !runs && !since.IsZero():
+			missed(since, true)
+			since = time.Time{}
+		}
+		if backoff.Sleep(ctx, time.Second) != nil {
+			return
+		}
 	}
 }
 
