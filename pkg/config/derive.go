@@ -27,12 +27,25 @@ func (d deriver) run() {
 	d.directories()
 	d.commonStorage()
 	d.rings()
+	d.bareHosts()
 	d.replicationFactor()
 	d.oldKeys()
 	d.caches()
 	d.indexPaths()
 	if c := d.c; d.isSet("ingester.max_chunk_age") { // a user who sets it means all chunks
 		derive(d, "logstore.small_chunk_age", &c.Logstore.SmallChunkAge, "ingester.max_chunk_age", c.Ingester.MaxChunkAge)
+	}
+}
+
+// bareHosts removes the brackets around the IPv6 address of this member, which older releases of Loki needed.
+func (d deriver) bareHosts() {
+	c := d.c
+	for _, host := range []*string{
+		&c.Common.InstanceAddr, &c.Common.Ring.InstanceAddr, &c.Ingester.Lifecycler.Address, &c.Memberlist.AdvertiseAddr,
+	} {
+		if strings.HasPrefix(*host, "[") && strings.HasSuffix(*host, "]") {
+			*host = (*host)[1 : len(*host)-1]
+		}
 	}
 }
 

@@ -52,6 +52,23 @@ func TestListenHosts(t *testing.T) {
 	}
 }
 
+func TestOwnAddressInBrackets(t *testing.T) {
+	for _, text := range []string{
+		`common: {instance_addr: "[fd00::7]"}`,
+		`common: {ring: {instance_addr: "[fd00::7]"}}`,
+		`ingester: {lifecycler: {address: "[fd00::7]"}}`,
+	} {
+		dir := t.TempDir()
+		require.NoError(t, os.WriteFile(dir+"/loki.yaml", []byte(text), 0o600))
+		args := []string{"-config.file=" + dir + "/loki.yaml", "-common.path-prefix=" + dir}
+		setup, err := config.Load(args, os.LookupEnv)
+		require.NoError(t, err)
+		settings, err := Check(setup.Config, host)
+		require.NoError(t, err, text)
+		require.Equal(t, "[fd00::7]:9095", settings.Ring.Addr, text)
+	}
+}
+
 // Verify finds sockets that overlap, and a host of gossip that is no address although the process does not gossip. Such
 // a host does not hinder a start.
 func TestVerifySockets(t *testing.T) {
