@@ -119,16 +119,7 @@ func firstDifference(loki, logstore answer) *Difference {
 		return &Difference{Loki: "a result of type " + loki.resultType, Logstore: "of type " + logstore.resultType}
 	}
 
-	a, b := loki.items, logstore.items
-	if loki.limited && logstore.limited {
-		// A line that one store lacks lets it reach further back, which is only a consequence. And the limit may cut
-		// through the lines of one timestamp, of which each store may return any.
-		cut := max(a[0].nanos, b[0].nanos)
-		a, b = after(a, cut), after(b, cut)
-		if slices.EqualFunc(a, b, equalItems) && loki.items[0].nanos != logstore.items[0].nanos {
-			a, b = loki.items, logstore.items
-		}
-	}
+	a, b := comparableItems(loki, logstore)
 	for len(a) > 0 && len(b) > 0 && equalItems(a[0], b[0]) {
 		a, b = a[1:], b[1:]
 	}
@@ -138,6 +129,28 @@ func firstDifference(loki, logstore answer) *Difference {
 	return describeHeads(a, b, loki.resultType == client.Streams)
 }
 
+// comparableItems returns the items of two answers without what says nothing about the stores.
+func comparableItems(loki, logstore answer) (a, b []item) {
+	// Without structured metadata, Loki's lines have no level. A further label on a line takes nothing away, whereas
+	// a further label on a series splits the series.
+	if loki.resultType == client.Streams && !loki.hasLabel(levelLabel) {
+		logstore = logstore.withoutLabels(named(levelLabel))
+	}
+	a, b = loki.items, logstore.items
+	if !loki.limited || !logstore.limited || slices.EqualFunc(a, b, equalItems) {
+		return a, b
+	}
+
+	// The limit may cut through the lines of one timestamp, of which each store may return any. And a store that lacks
+	// a line reaches further back, which is only a consequence.
+	cut := max(a[0].nanos, b[0].nanos)
+	newerA, newerB := after(a, cut), after(b, cut)
+	if a[0].nanos != b[0].nanos && slices.EqualFunc(newerA, newerB, equalItems) {
+		return a, b // The missing line has the timestamp of the cut.
+	}
+	return newerA, newerB
+}
+
 func after(items []item, nanos int64) []item {
 	for len(items) > 0 && items[0].nanos <= nanos {
 		items = items[1:]
@@ -145,24 +158,41 @@ func after(items []item, nanos int64) []item {
 	return items
 }
 
-// distance counts the items, and the labels at each time, that one answer has more often than the other answer. It
-// shows whether a step has removed a difference from items that still differ in another way.
+// distance counts the items that one answer has more often than the other answer, and likewise the labels at each time
+// and line that both answers have. It shows whether a step has removed a difference from items that still differ.
 func distance(loki, logstore answer) (n int) {
+	type place struct {
+		nanos int64
+		line  string
+	}
 	type part struct {
-		nanos       int64
-		name, value string
+		place
+		name  string
+		value string
 	}
 	surplus := map[part]int{}
-	for sign, a := range map[int]answer{1: loki, -1: logstore} {
-		for _, it := range a.items {
-			surplus[part{it.nanos, "", it.line + strconv.FormatFloat(it.value, 'g', 9, 64)}] += sign
+	count := func(items, others []item, sign int) {
+		shared := map[place]bool{}
+		for _, it := range others {
+			shared[place{it.nanos, it.line}] = true
+		}
+		for _, it := range items {
+			at := place{it.nanos, it.line}
+			surplus[part{at, "", strconv.FormatFloat(it.value, 'g', 9, 64)}] += sign
+			if !shared[at] {
+				continue
+			}
 			for name, value := range it.labels {
-				surplus[part{it.nanos, name, value}] += sign
+				surplus[part{at, name, value}] += sign
 			}
 		}
 	}
-	for _, count := range surplus {
-		n += max(count, -count)
+
+	a, b := comparableItems(loki, logstore)
+	count(a, b, 1)
+	count(b, a, -1)
+	for _, s := range surplus {
+		n += max(s, -s)
 	}
 	return n
 }

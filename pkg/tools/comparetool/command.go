@@ -29,9 +29,10 @@ Loki's query frontend or ruler, a directory of such files, or - for the standard
     untested    both answers are empty, or both stores reject the query
     skipped     the query cannot be read, or a variable has no value
 
-Rules are asked as range queries. An alert that never fires is asked again without its threshold. Dashboards use the
-saved values of their variables, but no ad hoc filters. Queries from a log go to the tenants that the log names; -org-id
-selects one of them. If Loki's log lines have no detected_level, that label is not compared.
+Rules are asked as range queries. An alert that never fires is asked again without its threshold, and an empty instant
+query as a range query. Dashboards use the saved values of their variables, but no ad hoc filters. Queries from a log go
+to the tenants that the log names, and -org-id selects one of them.
+If Loki's log lines have no detected_level, that label is not compared.
 
 The connection flags and $LOKI_ORG_ID, $LOKI_PASSWORD and the like apply to both stores. -loki and -logstore set a flag
 for one store. For logstore, a variable such as $LOGSTORE_PASSWORD replaces $LOKI_PASSWORD.
@@ -123,8 +124,8 @@ func (c *command) run(ctx context.Context, console *cli.IO, args []string) error
 		if ctx.Err() != nil {
 			break // The report has what was compared before the interruption.
 		}
-		if operand, ok := withoutThreshold(q); ok && result.Verdict == Untested {
-			queries = slices.Insert(queries, 0, operand)
+		if next, ok := followUp(q); ok && result.Note == bothEmpty {
+			queries = slices.Insert(queries, 0, next)
 		}
 
 		report.Results = append(report.Results, result)

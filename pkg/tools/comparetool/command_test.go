@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"regexp"
 	"strconv"
 	"strings"
 	"testing"
@@ -105,7 +106,6 @@ func TestVerdicts(t *testing.T) {
 		"infinity":         {metric, points("a=1 +Inf"), points("a=1 1"), Different},
 		"one of a billion": {metric, points("a=1 1000000001"), points("a=1 1000000000"), Different},
 		"missing series":   {metric, points("a=1 1"), points(), Different},
-		"split by level":   {metric, points("a=1 1"), points("a=1,detected_level=info 1"), Different},
 		"empty":            {metric, points(), points(), Untested},
 		"both reject":      {metric, "400", "400", Untested},
 		"one rejects":      {metric, points(), "400", Failed},
@@ -142,14 +142,51 @@ func TestVerdicts(t *testing.T) {
 
 func TestTiesInTopK(t *testing.T) {
 	const top = `topk(1, rate({a=~".+"}[1m]))`
-	for want, all := range map[Verdict]string{
-		Equal:     points("a=1 5", "a=2 5"),
-		Different: points("a=1 5", "a=2 4"),
+	for _, c := range []struct {
+		ofLoki, ofLogstore string
+		want               Verdict
+	}{
+		{points("a=1 5", "a=2 5"), points("a=1 5", "a=2 5"), Equal},
+		{points("a=1 5", "a=2 5", "a=3,x= 1"), points("a=1 5", "a=2 5", "a=3 1"), Known},
+		{points("a=1 5", "a=2 4"), points("a=1 4", "a=2 5"), Different},
+		{points("a=1 5", "a=2 5", "a=3 6"), points("a=1 5", "a=2 5", "a=3 6"), Different},
+		{points("a=1 5"), points("a=1 5"), Different},
 	} {
-		loki, logstore := recorded{top: points("a=1 5"), "": all}, recorded{top: points("a=2 5"), "": all}
+		loki := recorded{top: points("a=1 5"), "": c.ofLoki}
+		logstore := recorded{top: points("a=2 5"), "": c.ofLogstore}
 		_, results := compareAll(t, panelOf(top), loki, logstore)
+		require.Equal(t, c.want, results[0].Verdict, c)
+	}
+}
+
+func TestSeriesSplitByLevel(t *testing.T) {
+	const text = `rate({a="1"}[1m])`
+	logstore := recorded{text: points("a=1,detected_level=info 1"), "": points("a=1 1")}
+	for want, loki := range map[Verdict]recorded{
+		Known:     {text: points("a=1,detected_level=unknown 1"), `{a="1"}`: lines("detected_level=unknown 1 x")},
+		Different: {text: points("a=1 1"), `{a="1"}`: lines("a=1 1 x")},
+	} {
+		loki[""] = points("a=1 1")
+		_, results := compareAll(t, panelOf(text), loki, logstore)
 		require.Equal(t, want, results[0].Verdict)
 	}
+}
+
+func TestBareLogfmtValues(t *testing.T) {
+	with := func(labels string) recorded {
+		return recorded{"": strings.Replace(lines("a=1 1 x"), `"a":"1"`, labels, 1)}
+	}
+	for want, loki := range map[Verdict]recorded{Known: with(`"a":"1"`), Different: with(`"a":"1","uri":"/?x=2"`)} {
+		_, results := compareAll(t, panelOf(`{a="1"} | logfmt`), loki, with(`"a":"1","uri":"/?x=1"`))
+		require.Equal(t, want, results[0].Verdict)
+	}
+}
+
+func TestEmptyInstantQuery(t *testing.T) {
+	store := recorded{"": points()}
+	_, results := compareAll(t, `{"expr": "rate({a=\"1\"}[1m])", "queryType": "instant"}`, store, store)
+	require.Len(t, results, 2)
+	require.Equal(t, "stdin, over the whole time range", results[1].Source)
 }
 
 func TestKnownDifferenceHidesNoOther(t *testing.T) {
@@ -167,11 +204,32 @@ func TestKnownDifferenceHidesNoOther(t *testing.T) {
 	require.Equal(t, `"y" {env="prod"}`, results[0].Difference.Loki)
 }
 
+func TestOnlyDifferencesThatOccurAreNamed(t *testing.T) {
+	const text = `{a="1"} |~ "disk.*(error|failed)"`
+	found := lines("detected_level=info 1 x")
+	_, results := compareAll(t, panelOf(text), recorded{text: lines(), "": found}, recorded{"": found})
+	require.Equal(t, []string{"docs/loki-differences.md#line-regexp"}, results[0].Known)
+
+	more := lines("detected_level=info 1 x", "detected_level=info,empty= 2 y")
+	_, results = compareAll(t, panelOf(`{a="1"} | size > 3KiB`), recorded{"": found}, recorded{"": more})
+	require.Equal(t, Different, results[0].Verdict)
+	require.Empty(t, results[0].Known)
+	require.Equal(t, []string{"docs/loki-differences.md#filters"}, results[0].Suspected)
+}
+
 func TestKnownDifferencesAreDocumented(t *testing.T) {
 	page, err := os.ReadFile("../../../" + differencesPage)
 	require.NoError(t, err)
+	var anchors []string
+	for _, suspect := range suspects {
+		anchors = append(anchors, suspect.anchor)
+	}
 	for _, known := range knownDifferences {
-		require.True(t, bytes.Contains(page, []byte(`<a id="`+known.anchor+`">`)), known.anchor)
+		anchors = append(anchors, known.anchor)
+	}
+	for _, anchor := range anchors {
+		target := regexp.MustCompile(`(?im)<a id="` + anchor + `">|^## ` + strings.ReplaceAll(anchor, "-", " ") + `$`)
+		require.True(t, target.Match(page), anchor)
 	}
 }
 

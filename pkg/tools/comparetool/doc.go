@@ -4,7 +4,7 @@
 //
 //  1. sources.go collects the queries of rule files, of dashboards (dashboard.go, variables.go) and of Loki's log
 //     (querylog.go). A query that cannot be read is kept with its problem, so that the report names it.
-//  2. judge.go asks both stores and gives each query a verdict. answer.go compares two answers by their meaning.
+//  2. judge.go asks both stores and gives each query a verdict. answer.go and ranking.go compare answers by meaning.
 //  3. report.go writes the verdicts.
 //
 // A difference counts as known only with proof (known.go): the answers must be equal once the documented difference is

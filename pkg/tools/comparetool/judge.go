@@ -1,11 +1,9 @@
 package comparetool
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"net/http"
-	"slices"
 	"time"
 
 	"logstore/pkg/logql/syntax"
@@ -25,6 +23,8 @@ const (
 	Untested   Verdict = "untested"   // the answers prove nothing
 	Skipped    Verdict = "skipped"    // the query could not be read
 )
+
+const bothEmpty = "both answers are empty"
 
 // judge compares the answers of two stores.
 type judge struct {
@@ -87,7 +87,7 @@ func (j *judge) compare(ctx context.Context, q query) Result {
 	case !loki.complete() || !logstore.complete():
 		r.Verdict, r.Difference = Incomplete, firstDifference(loki, logstore)
 	case len(loki.items) == 0 && len(logstore.items) == 0:
-		r.Verdict, r.Note = Untested, "both answers are empty"
+		r.Verdict, r.Note = Untested, bothEmpty
 	default:
 		j.compareAnswers(ctx, q, loki, logstore, &r)
 	}
@@ -96,73 +96,31 @@ func (j *judge) compare(ctx context.Context, q query) Result {
 
 // compareAnswers gives the verdict on two complete answers, of which at least one has items.
 func (j *judge) compareAnswers(ctx context.Context, q query, loki, logstore answer, r *Result) {
-	// Without structured metadata, Loki's lines have no level. A further label on a line takes nothing away, whereas
-	// a further label on a series splits the series.
-	if loki.resultType == client.Streams && !loki.hasLabel(levelLabel) {
-		logstore = logstore.withoutLabels(isLevel)
-	}
-
 	r.Difference = firstDifference(loki, logstore)
+	compared, _ := comparableItems(loki, logstore)
 	switch {
-	case r.Difference == nil && onlyTies(loki) && !slices.EqualFunc(loki.items, logstore.items, equalItems):
+	case r.Difference == nil && len(compared) == 0:
 		r.Verdict, r.Note = Untested, "all lines have one timestamp, and the limit cuts through them: raise -limit"
 	case r.Difference == nil:
 		r.Verdict = Equal
-	case j.differInTies(ctx, q, loki, logstore):
-		r.Verdict, r.Difference, r.Note = Equal, nil, "the stores choose different series among those with equal values"
 	default:
-		j.explain(ctx, q, loki, logstore, r)
+		j.compareRankings(ctx, q, loki, logstore, r)
 	}
 }
 
-func onlyTies(a answer) bool { return a.limited && a.items[0].nanos == a.items[len(a.items)-1].nanos }
-
-// differInTies reports whether two answers of topk or bottomk are both right. They are if they have the same values at
-// each time, the stores agree on the series to choose from, and each chosen point is one of those series' points.
-func (j *judge) differInTies(ctx context.Context, q query, loki, logstore answer) bool {
+// followUp returns a query that may test what a query with empty answers has left untested.
+func followUp(q query) (query, bool) {
 	expr, _ := syntax.Parse(q.text)
-	ranking, _ := expr.(*syntax.VectorAggregation)
-	for ranking != nil && (ranking.Op == syntax.OpSort || ranking.Op == syntax.OpSortDesc) {
-		ranking, _ = ranking.Expr.(*syntax.VectorAggregation)
-	}
-	if !isRanking(ranking) || !slices.EqualFunc(valuesOf(loki), valuesOf(logstore), equalItems) {
-		return false
+	if _, isMetric := expr.(syntax.SampleExpr); isMetric && q.kind == instantQuery {
+		q.kind, q.source = rangeQuery, q.source+", over the whole time range"
+		return q, true
 	}
 
-	q.text = ranking.Expr.String()
-	candidates, others := j.ask(ctx, j.loki, q), j.ask(ctx, j.logstore, q)
-	if !candidates.complete() || !others.complete() || firstDifference(candidates, others) != nil {
-		return false
-	}
-	return !slices.ContainsFunc(slices.Concat(loki.items, logstore.items), func(it item) bool {
-		i, found := slices.BinarySearchFunc(candidates.items, it, compareItems)
-		return !found || !equalItems(candidates.items[i], it)
-	})
-}
-
-func isRanking(e *syntax.VectorAggregation) bool {
-	return e != nil && (e.Op == syntax.OpTopK || e.Op == syntax.OpBottomK)
-}
-
-// valuesOf returns the points without their labels, sorted by time and value.
-func valuesOf(a answer) []item {
-	points := make([]item, len(a.items))
-	for i, it := range a.items {
-		points[i] = item{nanos: it.nanos, value: it.value}
-	}
-	slices.SortFunc(points, func(a, b item) int { return cmp.Or(compareItems(a, b), cmp.Compare(a.value, b.value)) })
-	return points
-}
-
-// withoutThreshold returns the operand that a rule compares with a number. Most alerts do not fire in a given time
-// range, but their operands show whether they would fire alike.
-func withoutThreshold(q query) (query, bool) {
-	expr, _ := syntax.Parse(q.text)
+	// Most alerts do not fire in a given time range, but their operands show whether they would fire alike.
 	comparison, ok := expr.(*syntax.BinaryExpr)
 	if q.kind != ruleQuery || !ok || !syntax.IsComparison(comparison.Op) {
 		return q, false
 	}
-
 	operand, threshold := comparison.Left, comparison.Right
 	if _, reversed := operand.(*syntax.Literal); reversed {
 		operand, threshold = threshold, operand

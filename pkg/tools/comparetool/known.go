@@ -2,12 +2,12 @@ package comparetool
 
 import (
 	"context"
+	"regexp"
 	"slices"
 	"strings"
 
-	"github.com/prometheus/prometheus/model/labels"
-
 	"logstore/pkg/logql/syntax"
+	"logstore/pkg/tools/client"
 )
 
 const (
@@ -15,39 +15,34 @@ const (
 	levelLabel      = "detected_level"
 )
 
-// knownDifference is an entry of the page of differences. It has one of three functions.
-type knownDifference struct {
-	anchor string
-	// rewrite changes a part of a query into a form that means the same, and that Loki evaluates as documented. Only
-	// Loki is asked again, so logstore's answer to the original query is still the one that is checked.
-	rewrite func(part syntax.Expr)
-	// dropLabel selects the labels to which the difference is confined.
-	dropLabel func(it item, name, value string) bool
-	// suspect selects the parts of a query that may cause the difference, if there is no way to prove that they do.
-	suspect func(part syntax.Expr, loki answer) bool
+// inquiry is the search for the causes of a difference.
+type inquiry struct {
+	judge *judge
+	query query
+	// forLoki is the query with the rewrites so far.
+	forLoki syntax.Expr
+	// loki and logstore are the answers without the differences that were found so far.
+	loki     answer
+	logstore answer
 }
 
-// knownDifferences has the rewrites first, since each of them replaces Loki's answer.
-var knownDifferences = []knownDifference{
-	{anchor: "label-regexp", rewrite: anchorLabelFilters},
-	{anchor: "line-regexp", rewrite: spellOutLineFilters},
-	{anchor: "average", rewrite: requireUnwrappedLabel},
-	{anchor: "empty-labels", dropLabel: func(_ item, _, value string) bool { return value == "" }},
-	{anchor: "logfmt-values", dropLabel: isBareLogfmtValue},
-	{anchor: "error-details", dropLabel: func(_ item, name, _ string) bool { return name == "__error_details__" }},
-	{anchor: "levels", dropLabel: func(it item, name, _ string) bool { return name == levelLabel && it.line != "" }},
-	{anchor: "levels", suspect: func(part syntax.Expr, loki answer) bool {
-		_, isMetric := part.(syntax.SampleExpr)
-		return isMetric && loki.hasLabel(levelLabel)
-	}},
-	{anchor: "rate-counter", suspect: func(part syntax.Expr, _ answer) bool {
-		e, ok := part.(*syntax.RangeAggregation)
-		return ok && e.Op == syntax.OpRateCounter
-	}},
-	{anchor: "ties", suspect: func(part syntax.Expr, _ answer) bool {
-		e, _ := part.(*syntax.VectorAggregation)
-		return isRanking(e)
-	}},
+// remover returns the answers of an inquiry as they would be without one known difference.
+type remover func(ctx context.Context, in *inquiry) (loki, logstore answer)
+
+// knownDifferences are entries of the page of differences. Those that ask a store again come first, since a new answer
+// undoes the removal of labels.
+var knownDifferences = []struct {
+	anchor string
+	remove remover
+}{
+	{"label-regexp", rewrite(anchorLabelFilters)},
+	{"line-regexp", rewrite(spellOutLineFilters)},
+	{"average", rewrite(requireUnwrappedLabel)},
+	{"levels", mergeLevels},
+	{"levels", dropFromLines(levelLabel)},
+	{"error-details", dropFromLines("__error_details__")},
+	{"empty-labels", dropEmptyLabels},
+	{"logfmt-values", dropBareLogfmtValues},
 }
 
 // explain takes known differences away, one after the other, until the answers are equal. If a difference remains, the
@@ -59,103 +54,125 @@ func (j *judge) explain(ctx context.Context, q query, loki, logstore answer, r *
 		return
 	}
 
-	remaining := r.Difference
+	in := &inquiry{judge: j, query: q, forLoki: expr, loki: loki, logstore: logstore}
 	for _, known := range knownDifferences {
-		link := differencesPage + "#" + known.anchor
-		a, b := loki, logstore
-		switch {
-		case known.rewrite != nil:
-			original := expr.String()
-			syntax.Walk(expr, known.rewrite)
-			if q.text = expr.String(); q.text != original {
-				a = j.ask(ctx, j.loki, q)
-			}
-		case known.dropLabel != nil:
-			a, b = a.withoutLabels(known.dropLabel), b.withoutLabels(known.dropLabel)
-		default:
-			syntax.Walk(expr, func(part syntax.Expr) {
-				if known.suspect(part, loki) && !slices.Contains(r.Suspected, link) {
-					r.Suspected = append(r.Suspected, link)
-				}
-			})
-		}
-		if !a.complete() || distance(a, b) == distance(loki, logstore) {
+		a, b := known.remove(ctx, in)
+		if !a.complete() || !b.complete() || distance(a, b) == distance(in.loki, in.logstore) {
 			continue
 		}
-
-		loki, logstore = a, b
-		r.Known = append(r.Known, link)
-		remaining = firstDifference(loki, logstore)
-		if remaining == nil {
+		in.loki, in.logstore = a, b
+		r.Known = append(r.Known, differencesPage+"#"+known.anchor)
+		if firstDifference(a, b) == nil {
 			r.Verdict = Known
 			return
 		}
 	}
-	r.Difference = remaining
-}
 
-func isLevel(_ item, name, _ string) bool { return name == levelLabel }
-
-// isBareLogfmtValue reports whether a line has a value without quotes in which Loki's parser accepts no = or ".
-func isBareLogfmtValue(it item, name, value string) bool {
-	return strings.ContainsAny(value, `="`) && strings.Contains(it.line, name+"="+value)
-}
-
-// neverMatches is an alternative that changes no result, and keeps Loki from simplifying a regular expression.
-const neverMatches = `|\b\B`
-
-func anchorLabelFilters(part syntax.Expr) {
-	var anchor func(filter syntax.LabelFilter)
-	anchor = func(filter syntax.LabelFilter) {
-		switch f := filter.(type) {
-		case *syntax.AndFilter:
-			anchor(f.Left)
-			anchor(f.Right)
-		case *syntax.OrFilter:
-			anchor(f.Left)
-			anchor(f.Right)
-		case *syntax.StringFilter:
-			m := f.Matcher
-			if m.Type != labels.MatchRegexp && m.Type != labels.MatchNotRegexp {
-				return
-			}
-			if anchored, err := labels.NewMatcher(m.Type, m.Name, `^(?s:`+m.Value+`)$`+neverMatches); err == nil {
-				f.Matcher = anchored
-			}
-		}
-	}
-
-	for _, stage := range stagesOf(part) {
-		if s, ok := stage.(*syntax.LabelFilterStage); ok {
-			anchor(s.Filter)
+	r.Difference = firstDifference(in.loki, in.logstore)
+	for _, suspect := range suspects {
+		if suspect.construct.MatchString(q.text) {
+			r.Suspected = append(r.Suspected, differencesPage+"#"+suspect.anchor)
 		}
 	}
 }
 
-func spellOutLineFilters(part syntax.Expr) {
-	for _, stage := range stagesOf(part) {
-		f, ok := stage.(*syntax.LineFilter)
-		if !ok || (f.Op != syntax.LineMatches && f.Op != syntax.LineNotMatches) {
-			continue
+// suspects are the known differences that cannot be taken away, with the constructs that can cause them. They never
+// change a verdict.
+var suspects = []struct {
+	anchor    string
+	construct *regexp.Regexp
+}{
+	{"filters", regexp.MustCompile(`\bip\(|\bor\s*""|[<>=]\s*[\d.]+[kKMGT]i?B\b|\|[^|]*__error_details__`)},
+	{"the-order-of-stages", regexp.MustCompile(`(?s)\|\s*(label_format|drop|keep|decolorize)\b.*\|`)},
+	{"parsers-and-labels", regexp.MustCompile(`\|\s*(json|logfmt|unpack)\b`)},
+	{"templates", regexp.MustCompile(`\{\{-?\s*[\w(]|\{\{[^}]*\|`)},
+	{"several-tenants", regexp.MustCompile(`__tenant_id__`)},
+	{"rate-counter", regexp.MustCompile(`\brate_counter\b`)},
+	{"approx-topk", regexp.MustCompile(`\bapprox_topk\b`)},
+	{"ties", regexp.MustCompile(`\b(topk|bottomk)\b`)},
+}
+
+func (in *inquiry) ask(ctx context.Context, store *client.Client, expr syntax.Expr) answer {
+	q := in.query
+	q.text = expr.String()
+	return in.judge.ask(ctx, store, q)
+}
+
+// rewrite changes parts of the query into forms that mean the same, and that Loki evaluates as documented. Only Loki is
+// asked again, so logstore's answer to the original query is still the one that is checked.
+func rewrite(change func(part syntax.Expr)) remover {
+	return func(ctx context.Context, in *inquiry) (loki, logstore answer) {
+		before := in.forLoki.String()
+		syntax.Walk(in.forLoki, change)
+		if in.forLoki.String() == before {
+			return in.loki, in.logstore
 		}
-		for i, alternative := range f.Alternatives {
-			f.Alternatives[i].Text = `(?s:` + alternative.Text + `)` + neverMatches
-		}
+		return in.ask(ctx, in.judge.loki, in.forLoki), in.logstore
 	}
 }
 
-func requireUnwrappedLabel(part syntax.Expr) {
-	e, ok := part.(*syntax.RangeAggregation)
-	if !ok || e.Op != syntax.OpAvgOverTime {
-		return
+// mergeLevels asks both stores a metric query again, without the levels that split its series.
+func mergeLevels(ctx context.Context, in *inquiry) (loki, logstore answer) {
+	if in.loki.resultType == client.Streams || strings.Contains(in.query.text, levelLabel) {
+		return in.loki, in.logstore
 	}
-	present := &syntax.StringFilter{Matcher: labels.MustNewMatcher(labels.MatchNotEqual, e.Unwrap.Label, "")}
-	e.Query.Stages = append(e.Query.Stages, &syntax.LabelFilterStage{Filter: present})
+
+	// If Loki detects no levels, series that logstore splits by level are no known difference.
+	var selector *syntax.LogQuery
+	dropLevel := func(part syntax.Expr) {
+		if q, ok := part.(*syntax.LogQuery); ok {
+			selector = &syntax.LogQuery{Matchers: q.Matchers}
+			q.Stages = append(q.Stages, &syntax.Drop{Items: []syntax.LabelItem{{Name: levelLabel}}})
+		}
+	}
+	forLogstore, _ := syntax.Parse(in.query.text) // It has been parsed before.
+	syntax.Walk(forLogstore, dropLevel)
+	if selector == nil || !in.ask(ctx, in.judge.loki, selector).hasLabel(levelLabel) {
+		return in.loki, in.logstore
+	}
+
+	syntax.Walk(in.forLoki, dropLevel)
+	loki, logstore = in.ask(ctx, in.judge.loki, in.forLoki), in.ask(ctx, in.judge.logstore, forLogstore)
+	if len(loki.items) == 0 {
+		return in.loki, in.logstore // Two empty answers would prove nothing.
+	}
+	return loki, logstore
 }
 
-func stagesOf(part syntax.Expr) []syntax.Stage {
-	if q, ok := part.(*syntax.LogQuery); ok {
-		return q.Stages
+func named(label string) func(item, string, string) bool {
+	return func(_ item, name, _ string) bool { return name == label }
+}
+
+func dropFromLines(label string) remover {
+	return func(_ context.Context, in *inquiry) (loki, logstore answer) {
+		if in.loki.resultType != client.Streams {
+			return in.loki, in.logstore
+		}
+		return in.loki.withoutLabels(named(label)), in.logstore.withoutLabels(named(label))
 	}
-	return nil
+}
+
+func dropEmptyLabels(_ context.Context, in *inquiry) (loki, logstore answer) {
+	isEmpty := func(_ item, _, value string) bool { return value == "" }
+	return in.loki.withoutLabels(isEmpty), in.logstore.withoutLabels(isEmpty)
+}
+
+// dropBareLogfmtValues drops the labels that only logstore's lines have, if their values are words with = or ".
+func dropBareLogfmtValues(_ context.Context, in *inquiry) (loki, logstore answer) {
+	isLogfmt := func(stage syntax.Stage) bool {
+		_, ok := stage.(*syntax.LogfmtParser)
+		return ok
+	}
+	if !slices.ContainsFunc(stagesOf(in.forLoki), isLogfmt) {
+		return in.loki, in.logstore
+	}
+
+	return in.loki, in.logstore.withoutLabels(func(it item, name, value string) bool {
+		if !strings.ContainsAny(value, `="`) || strings.Contains(value, " ") {
+			return false
+		}
+		// An item without labels sorts before the other items of its time and line.
+		i, _ := slices.BinarySearchFunc(in.loki.items, item{nanos: it.nanos, line: it.line}, compareItems)
+		return i < len(in.loki.items) && in.loki.items[i].labels[name] == ""
+	})
 }

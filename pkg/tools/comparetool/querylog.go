@@ -8,7 +8,8 @@ import (
 	"logstore/pkg/format/logline"
 )
 
-// loggedQuery returns the query of a line in which Loki's query frontend or ruler reports a finished query.
+// loggedQuery returns the query of a line in which Loki's query frontend or ruler reports a finished query. If the
+// line seems to be such a report but cannot be read, the query has a problem.
 func loggedQuery(line []byte) (query, bool) {
 	if !bytes.Contains(line, []byte("range_type")) {
 		return query{}, false
@@ -17,8 +18,9 @@ func loggedQuery(line []byte) (query, bool) {
 	field := fieldsOf(line)
 	q := query{text: field("query"), tenant: field("org_id")}
 	switch {
-	case q.text == "" || field("caller") == "":
-		return q, false
+	case q.text == "" || field("caller") == "" || field("query_type") == "":
+		q.problem = "cannot read this line: a log must have one entry on each line, in logfmt or JSON"
+		return q, bytes.Contains(line, []byte("metrics.go"))
 	case field("component") == "querier":
 		// Queriers log the parts into which the frontend has rewritten a query.
 		return q, false

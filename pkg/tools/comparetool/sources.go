@@ -114,10 +114,19 @@ func (c *collector) read(name string, r io.Reader) error {
 	lines := bufio.NewScanner(textenc.Reader(r))
 	lines.Buffer(nil, maxDocument)
 	var document []byte
+	var unreadable []query
 	isLog := false
 	for number := 1; lines.Scan(); number++ {
-		if q, ok := loggedQuery(lines.Bytes()); ok {
+		for line := range bytes.SplitSeq(lines.Bytes(), []byte("\r")) {
+			q, ok := loggedQuery(line)
+			if !ok {
+				continue
+			}
 			q.source = fmt.Sprintf("%s:%d", name, number)
+			if q.problem != "" {
+				unreadable = append(unreadable, q) // It may be a dashboard's query about Loki's log.
+				continue
+			}
 			c.add(q)
 			isLog = true
 		}
@@ -130,6 +139,9 @@ func (c *collector) read(name string, r io.Reader) error {
 	case lines.Err() != nil:
 		return lines.Err()
 	case isLog || !exprKey.Match(document):
+		for _, q := range unreadable {
+			c.add(q)
+		}
 		return nil
 	case len(document) > maxDocument:
 		return fmt.Errorf("a dashboard or a rule file may have at most %d MiB", maxDocument>>20)

@@ -143,6 +143,18 @@ func TestQueryLog(t *testing.T) {
 	require.Len(t, read(t, logfmtLine+"\n"+strings.Replace(logfmtLine, "acme", "other", 1)), 2)
 }
 
+func TestDamagedLog(t *testing.T) {
+	queries := read(t, logfmtLine+"\n"+strings.TrimSuffix(jsonLine, "}"))
+	require.Len(t, queries, 2)
+	require.Equal(t, "f:2", queries[1].source)
+	require.Contains(t, queries[1].problem, "cannot read this line")
+
+	require.Len(t, read(t, logfmtLine+"\r"+strings.Replace(logfmtLine, "acme", "other", 1)), 2)
+
+	const aboutLoki = `{app="loki"} |= "metrics.go" | logfmt | range_type="range"`
+	require.Equal(t, []query{{source: "f: Panel", text: aboutLoki}}, read(t, panelOf(aboutLoki)))
+}
+
 func TestRuleFiles(t *testing.T) {
 	want := []query{{source: "f: ManyErrors", text: `sum(rate({app="shop"} |= "error" [5m])) > 1`, kind: ruleQuery}}
 	require.Equal(t, want, read(t, ruleFile))
