@@ -130,12 +130,12 @@ rules:
 		return len(samples) > 0
 	})
 	require.Len(t, samples, 1)
-	recorded := samples[`{"__name__":"job:lines:count","detected_level":"unknown","job":"fast","service_name":"fast"}`]
+	recorded := samples[`{"__name__":"job:lines:count","job":"fast","service_name":"fast"}`]
 	require.NotEmpty(t, recorded, "%v", samples)
 	require.Equal(t, strconv.Itoa(lines), recorded[0].Value)
 	alerts := harness.AlertsOf(t, c.Members[1])
 	require.Len(t, alerts, 1)
-	require.Equal(t, map[string]string{"alertname": "Fast", "detected_level": "unknown", "job": "fast", "service_name": "fast"}, alerts[0].Labels)
+	require.Equal(t, map[string]string{"alertname": "Fast", "job": "fast", "service_name": "fast"}, alerts[0].Labels)
 }
 
 // deleteOfSplit sends a delete request for some lines of the sharded stream to one member, and checks that no member

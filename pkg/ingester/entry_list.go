@@ -109,6 +109,7 @@ func (l *entryList) input() skipindex.Input {
 	}
 
 	in := skipindex.Input{Repeats: l.mayRepeat(), Buf: l.buf, Ts: l.ts, Start: l.start, End: l.end}
+	in.Levels = true
 	if len(l.pairs) > 0 {
 		in.Metadata = l.metadata
 	}

@@ -54,6 +54,7 @@ func TextTestOf(ctx context.Context) skipindex.TextTest {
 // Describe builds the skip index of a block that was decompressed and decoded.
 func Describe(b *chunk.Batch, opts skipindex.Options) skipindex.Block {
 	in := skipindex.Input{Repeats: b.HasDuplicates(), Buf: b.Buf, Ts: b.Ts, Start: b.Start, End: b.End}
+	in.Levels = b.Plain()
 	if b.Meta != nil {
 		in.Metadata = b.Metadata
 	}

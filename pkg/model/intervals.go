@@ -15,6 +15,11 @@ func (s Intervals) Overlaps(i Interval) bool {
 	return slices.ContainsFunc(s, func(have Interval) bool { return max(have.Start, i.Start) < min(have.End, i.End) })
 }
 
+// Contains reports whether the set has a timestamp.
+func (s Intervals) Contains(ts int64) bool {
+	return slices.ContainsFunc(s, func(have Interval) bool { return have.Contains(ts) })
+}
+
 // Merged sorts the intervals and joins those that touch, in place.
 func (s Intervals) Merged() Intervals {
 	slices.SortFunc(s, func(a, b Interval) int { return cmp.Compare(a.Start, b.Start) })

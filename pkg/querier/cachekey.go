@@ -4,6 +4,7 @@ import (
 	"regexp"
 
 	"logstore/internal/decbuf"
+	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
 )
 
@@ -41,11 +42,12 @@ func (q *Querier) cacheKey(ids []string) string {
 
 // partKey is the cacheKey for a part of a query that another member runs. Members of releases up to 0.5.0 cannot run a
 // search. With this key they refuse the part, which then runs elsewhere.
-func (q *Querier) partKey(ids []string, expr syntax.Expr) string {
-	if syntax.SearchAddition(expr) != "" {
-		return q.cacheKey(ids) + "search"
+func (q *Querier) partKey(ids []string, p *engine.Params) string {
+	key := q.cacheKey(ids)
+	if syntax.SearchAddition(p.Expr) != "" {
+		key += "search"
 	}
-	return q.cacheKey(ids)
+	return key + levelsKey(ids, &p.Levels)
 }
 
 // clock matches the template function that returns the time.

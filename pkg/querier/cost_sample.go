@@ -127,6 +127,7 @@ func (r *request) sampleBytes(
 	if err != nil {
 		return 0 // The query reports the error.
 	}
+	pipe = pipe.WithLevels(r.p.Levels.Within(span))
 	refs := make([]model.ChunkRef, len(sample))
 	for i := range sample {
 		refs[i] = sample[i].ref

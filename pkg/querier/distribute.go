@@ -177,7 +177,7 @@ func (r *request) call(ctx context.Context, member string, sub *subquery) (*answ
 		lim.MaxBytesRead = max(1, lim.MaxBytesRead-r.engine.Budget.BytesRead())
 	}
 	_, read := sub.reads()
-	sub.cacheKey, sub.surveys = r.q.partKey(r.ids, sub.params.Expr), fanout.Delegate(ctx, r.ids, read)
+	sub.cacheKey, sub.surveys = r.q.partKey(r.ids, &sub.params), fanout.Delegate(ctx, r.ids, read)
 	sub.policy, sub.rule = labelpolicy.From(ctx), isRule(ctx)
 	answer, err := r.q.deps.Peers.Call(ctx, member, appendSubquery(nil, sub))
 	if err != nil {
@@ -211,7 +211,10 @@ func (q *Querier) Serve(ctx context.Context, req []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if sub.cacheKey != q.partKey(ids, sub.params.Expr) {
+	if sub.volume == nil {
+		sub.params.Levels = q.levelsOf(ids, strings.HasSuffix(sub.cacheKey, levelsAsked))
+	}
+	if sub.cacheKey != q.partKey(ids, &sub.params) {
 		return appendAnswer(nil, &answer{refused: true}), nil
 	}
 	if sub.rule {

@@ -66,6 +66,8 @@ type Config struct {
 	Columns columns.Config
 	// LogRules logs all queries of rules: those whose source is RuleSource.
 	LogRules bool
+	// BeforeV13 are the periods whose schema has no structured metadata.
+	BeforeV13 model.Intervals
 }
 
 // DefaultConfig holds Loki's defaults.
@@ -196,6 +198,7 @@ func (q *Querier) query(ctx context.Context, p engine.Params, scan bool) (engine
 		}
 	}
 	align(&p, q.cfg.AlignStep)
+	p.Levels = q.levelsOf(ids, asksForLevels(ctx, &p))
 	ctx, cancel := timed(ctx, lim)
 	defer cancel()
 	start := q.now()

@@ -85,6 +85,8 @@ func entriesOf(v engine.Value) int64 {
 
 // execLocal runs a part of the query here, when the queue lets it, and again after a temporary error.
 func (r *request) execLocal(ctx context.Context, p engine.Params, lim engine.Limits) (res engine.Result, err error) {
+	_, within := readBy(&p)
+	p.Levels = p.Levels.Within(within)
 	err = r.q.retry(ctx, func() error {
 		_, read := readBy(&r.p)
 		ctx, release, err := r.acquire(ctx, read)

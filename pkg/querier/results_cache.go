@@ -118,7 +118,7 @@ func (r *request) openResultsCache(c cache.Cache, span model.Interval, freshness
 	add(string(rune(extentsVersion))) // Members of two releases do not overwrite each other's values.
 	add(string(r.q.hidden(r.ids)))
 	add(labelpolicy.From(r.ctx).Text())
-	add(limitsKey(r.lim))
+	add(limitsKey(r.lim) + levelsKey(r.ids, &r.p.Levels))
 	for _, p := range parts {
 		add(p)
 	}

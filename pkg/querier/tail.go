@@ -209,6 +209,7 @@ func (q *Querier) Tail(ctx context.Context, r TailRequest, send func(*TailFrame)
 	if err != nil {
 		return err
 	}
+	pipe = pipe.WithLevels(q.levelsOf(ids, asksForLevels(ctx, &engine.Params{Expr: query, Categorize: r.Categorize})))
 	lim := q.strictest(ids)
 	t := &tail{
 		several: len(ids) > 1, matchers: query.Matchers, pipe: pipe, request: r,
@@ -390,7 +391,10 @@ func (t *tail) repeatedLocked(key tailKey, e *wire.PushEntry) bool {
 	maphash.WriteComparable(&h, len(e.Line))
 	_, _ = h.Write(e.Line) // never fails
 	for i := range e.Metadata {
-		maphash.WriteComparable(&h, e.Metadata[i])
+		// An entry that fetchMissed has found may have a level that its push lacks.
+		if e.Metadata[i].Name != levelField {
+			maphash.WriteComparable(&h, e.Metadata[i])
+		}
 	}
 	sum := h.Sum64()
 	if _, ok := t.recent[sum]; ok {

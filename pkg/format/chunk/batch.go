@@ -292,6 +292,9 @@ func (b *Batch) sort() {
 // Len returns the number of decoded entries.
 func (b *Batch) Len() int { return len(b.Ts) }
 
+// Plain reports whether the block has the layout of the versions 1 to 3, without a place for metadata.
+func (b *Batch) Plain() bool { return !b.pairs }
+
 // Line returns line i, which aliases Buf.
 func (b *Batch) Line(i int) []byte { return b.Buf[b.Start[i]:b.End[i]:b.End[i]] }
 

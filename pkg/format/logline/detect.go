@@ -2,6 +2,7 @@ package logline
 
 import (
 	"bytes"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -65,6 +66,17 @@ func NewDetector(names []string, depth int) *Detector {
 	return f
 }
 
+// DetectorFor is NewDetector for callers that keep no detector. It returns DefaultDetector for the default settings.
+func DetectorFor(names []string, depth int) *Detector {
+	if depth == DefaultDetector.depth && slices.Equal(names, DefaultDetector.names) {
+		return DefaultDetector
+	}
+	return NewDetector(names, depth)
+}
+
+// String returns the settings of the detector.
+func (f *Detector) String() string { return fmt.Sprintf("%q %d", f.names, f.depth) }
+
 func hasField[T string | []byte](f *Detector, name T) bool {
 	if len(name) == 0 {
 		return false
@@ -97,6 +109,13 @@ func (f *Detector) OfLabels(set []labels.Label) string {
 		}
 	}
 	return found
+}
+
+// OfStream is OfLabels for the labels of a stored stream.
+func (f *Detector) OfStream(stream labels.Labels) string {
+	set := make([]labels.Label, 0, 16)
+	stream.Range(func(l labels.Label) { set = append(set, l) })
+	return f.OfLabels(set)
 }
 
 // OfMetadata returns the level in an entry's metadata, "" if there is none. OTLP's severity number takes precedence,

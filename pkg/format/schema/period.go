@@ -188,6 +188,27 @@ func (ps Periods) Bounds(i int) (from, through int64) {
 	return from, through
 }
 
+// BeforeV13 returns the times of the periods whose schema has no structured metadata.
+func (ps Periods) BeforeV13() (times model.Intervals) {
+	for i, p := range ps {
+		if p.Schema >= 13 {
+			continue
+		}
+		period := model.Interval{Start: math.MinInt64, End: math.MaxInt64}
+		if i > 0 {
+			period.Start = nanosOf(p.From)
+		}
+		if i+1 < len(ps) {
+			period.End = nanosOf(ps[i+1].From)
+		}
+		times = append(times, period)
+	}
+	return times.Merged()
+}
+
+// nanosOf is UnixNano that does not overflow: a period may begin in any year.
+func nanosOf(t time.Time) int64 { return int64(t.Sub(time.Unix(0, 0))) }
+
 // LayoutOf returns the key layout of a chunk that begins at the timestamp from.
 func (ps Periods) LayoutOf(from int64) Layout { return ps[ps.At(from)].Schema.Layout() }
 

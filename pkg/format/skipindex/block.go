@@ -66,6 +66,8 @@ type Input struct {
 	Start, End []uint32
 	// Metadata appends entry i's metadata to dst; nil if there is none.
 	Metadata func(i int, dst []model.Pair) []model.Pair
+	// Levels asks for the column LineLevels, if there is no metadata.
+	Levels bool
 	// Catalogue has the fields of the lines. Build retains their names and columns.
 	Catalogue Catalogue
 }
@@ -129,6 +131,8 @@ func (bd *builder) statistics(in Input) Block {
 	bd.names.reset()
 	if in.Metadata != nil {
 		b.MetaBytes = bd.metadata(in)
+	} else if in.Levels && b.Unique {
+		bd.addLevels(in)
 	}
 	return b
 }

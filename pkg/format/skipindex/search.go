@@ -47,10 +47,15 @@ type metadataTest struct {
 	value func(string) bool
 	// texts is set by Attributes. Each accepted value has one of the texts.
 	texts Predicate
+	// block is set by ByColumns, and takes the place of the other fields.
+	block func(*Block) bool
 }
 
 // mayBeIn reports whether a block with the filter f may have metadata that the test accepts.
 func (m *metadataTest) mayBeIn(f *filter, b *Block) bool {
+	if m.block != nil {
+		return m.block(b)
+	}
 	if b.MetaBytes == 0 {
 		return false
 	}

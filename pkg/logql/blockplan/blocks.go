@@ -54,6 +54,8 @@ func (p *Planner) planBlocks(in *chunkFacts, index logql.BlockIndex) Plan {
 		case in.shared.touches(b.MinTime, b.MaxTime):
 			// Untangle would find the overlap, too. But it takes fewer requests to read the blocks with their chunk.
 			s.FallBack(Overlap)
+		case p.needs.Pipeline.LevelsNeedLines(in.stream, b):
+			s.FallBack(MetadataWithoutColumn)
 		default:
 			s.Access, s.Reason = p.decide(in.stream, &s)
 		}
@@ -171,7 +173,7 @@ func (p *Planner) decideSamples(stream labels.Labels, s *Step) (Access, Reason) 
 		return Lines, RoundedTimes
 	case p.lengths && !b.HasLengths():
 		return Lines, NoLengths
-	case p.metadataOnly && (oneSeries || b.HasColumns(p.needs.Pipeline.WantsMetadata)):
+	case p.metadataOnly && (oneSeries || b.MetaBytes == 0 || b.HasColumns(p.needs.Pipeline.WantsMetadata)):
 		return Columns, NoReason
 	case p.metadataOnly:
 		return Lines, MetadataWithoutColumn

@@ -22,7 +22,7 @@ func (q *query) newColumnFilter(ctx context.Context, expr *syntax.LogQuery) *col
 		return nil
 	}
 	count := &syntax.RangeAggregation{Op: syntax.OpCountOverTime, Query: expr, Range: 1}
-	plan, err := newRangePlan(count, &syntax.Grouping{})
+	plan, err := newRangePlan(count, &syntax.Grouping{}, q.p.Levels)
 	if err != nil {
 		return nil // running the query returns the error
 	}
@@ -63,7 +63,7 @@ func (f *columnFilter) kept(st *stream, a *blockplan.Step) (kept entrySet, ok bo
 		k := r.outcome(number)
 		if k == 0 {
 			r.valuesOf(f.w, i)
-			k = r.remember(number, f.w.decide(b))
+			k = r.remember(number, f.w.decide(b, a))
 		}
 		if o := &r.outcomes[k]; o.line || o.err != nil || o.series != nil {
 			kept[i/64] |= 1 << (i % 64)

@@ -168,13 +168,11 @@ func (w *worker) addRuns(series *rangeSeries) {
 // many combinations.
 func (w *worker) combine(s *blockplan.Step) bool {
 	r := &w.columns
-	r.metadata, r.unwrapped = nil, nil
+	r.unwrapped = nil
 	r.fields = slices.Grow(r.fields[:0], len(s.Columns))[:len(s.Columns)]
-	if s.Described.MetaBytes > 0 {
-		var ok bool
-		if r.metadata, ok = s.Described.Columns(w.plan.pipe.WantsMetadata); !ok {
-			return false
-		}
+	var ok bool
+	if r.metadata, ok = w.plan.pipe.MetadataColumns(s.Described); !ok {
+		return false
 	}
 	size := 1.0
 	r.numbers = append(r.numbers[:0], make([]uint64, s.Described.Entries)...)
@@ -264,7 +262,7 @@ func (w *worker) countRun(b *binding, s *blockplan.Step, i, end, j int) error {
 		k := table[number]
 		if k == 0 {
 			r.valuesOf(w, i+n)
-			k = r.remember(number, w.decide(b))
+			k = r.remember(number, w.decide(b, s))
 			counts = append(counts, 0)
 		}
 		counts[k]++
@@ -318,7 +316,7 @@ func (w *worker) addRun(b *binding, s *blockplan.Step, i, end, j int) error {
 		k := r.outcome(r.numbers[i])
 		if k == 0 {
 			r.valuesOf(w, i)
-			k = r.remember(r.numbers[i], w.decide(b))
+			k = r.remember(r.numbers[i], w.decide(b, s))
 		}
 		o := &r.outcomes[k]
 		if o.line {
@@ -389,8 +387,8 @@ func metadataOf(dst []model.Pair, columns []skipindex.Column, i int) []model.Pai
 	return dst
 }
 
-// decide runs the pipeline on the current combination.
-func (w *worker) decide(b *binding) (o outcome) {
+// decide runs the pipeline on the current combination of a block.
+func (w *worker) decide(b *binding, s *blockplan.Step) (o outcome) {
 	r := &w.columns
 	var pipe *pipeline.Stream
 	if len(r.values) == 0 {
@@ -405,7 +403,10 @@ func (w *worker) decide(b *binding) (o outcome) {
 		pipe = b.columns(w)
 		pipe.SetColumns(r.values)
 	}
-	v, series, ok, err := w.sample(b, pipe, 0, nil)
+	if pipe.LacksLevel(s.First, w.meta) {
+		return outcome{line: true}
+	}
+	v, series, ok, err := w.sample(b, pipe, s.First, nil)
 	switch {
 	case !ok:
 		return outcome{line: pipe.Undecided()}

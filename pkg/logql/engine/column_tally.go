@@ -15,7 +15,7 @@ func (w *worker) addTally(b *binding, s *blockplan.Step, j int) bool {
 	if ok {
 		r.counts, ok = c.OpenTally(s.Columns[k], s.Described.Entries, r.counts)
 	}
-	if !ok || !w.decideValues(b, len(s.Columns), k) {
+	if !ok || !w.decideValues(b, s, k) {
 		return false
 	}
 
@@ -52,7 +52,7 @@ func (w *worker) onlyColumn(s *blockplan.Step) (column int, ok bool) {
 
 // decideValues finds the class of each value of the tallied column k, and the outcome of each class that has entries.
 // It reports false if some of them have an error or need their lines.
-func (w *worker) decideValues(b *binding, columns, k int) bool {
+func (w *worker) decideValues(b *binding, s *blockplan.Step, k int) bool {
 	r := &w.columns
 	r.metadata = nil
 	r.unwrapped = nil
@@ -70,7 +70,7 @@ func (w *worker) decideValues(b *binding, columns, k int) bool {
 
 	r.outcomes = append(r.outcomes[:0], outcome{})
 	r.table = append(r.table[:0], make([]uint32, classes)...)
-	r.values = append(r.values[:0], make([]pipeline.ColumnValue, columns)...)
+	r.values = append(r.values[:0], make([]pipeline.ColumnValue, len(s.Columns))...)
 	for i, class := range r.classes {
 		if r.counts[i] == 0 || r.table[class] != 0 {
 			continue
@@ -78,7 +78,7 @@ func (w *worker) decideValues(b *binding, columns, k int) bool {
 		if i > 0 {
 			r.values[k] = pipeline.ColumnValue{Text: r.dictionary.Values[i-1], Present: true}
 		}
-		o := w.decide(b)
+		o := w.decide(b, s)
 		if o.line || o.err != nil {
 			return false
 		}

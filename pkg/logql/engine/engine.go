@@ -11,6 +11,7 @@ import (
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/blockplan"
 	"logstore/pkg/logql/columns"
+	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 )
@@ -34,6 +35,8 @@ type Params struct {
 	Thinning Thinning
 	// Categorize keeps the labels of a log query's entries apart by origin.
 	Categorize bool
+	// Levels says which entries have detected_level.
+	Levels pipeline.Levels
 	// ShardIndex and ShardCount evaluate over a part of the streams only, as in logql.Selection.
 	ShardIndex, ShardCount uint64
 	// Share, if it is set, restricts the query to its streams.

@@ -112,6 +112,7 @@ func (q *query) runLog(ctx context.Context, expr *syntax.LogQuery) (Value, error
 	if err != nil {
 		return nil, buildError(err)
 	}
+	pipe = pipe.WithLevels(q.p.Levels)
 	span := model.Interval{Start: q.p.Start, End: q.p.End}
 	if span.Start == span.End && span.End < math.MaxInt64 {
 		span.End++

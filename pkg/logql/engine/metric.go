@@ -33,7 +33,7 @@ func (q *query) runMetric(ctx context.Context, expr syntax.SampleExpr) (Value, e
 		return nil, err
 	}
 	e := &evaluation{q: q, steps: s, ranges: map[string]*matrix{}}
-	if e.plans, err = plans(expr); err != nil {
+	if e.plans, err = plans(expr, q.p.Levels); err != nil {
 		return nil, err
 	}
 	if q.p.CheckColumns {

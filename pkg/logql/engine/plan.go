@@ -36,7 +36,7 @@ type rangePlan struct {
 
 // plans compiles all range aggregations of an expression, so that what is wrong with any of them is found before the
 // first one runs.
-func plans(expr syntax.SampleExpr) (map[*syntax.RangeAggregation]*rangePlan, error) {
+func plans(expr syntax.SampleExpr, levels pipeline.Levels) (map[*syntax.RangeAggregation]*rangePlan, error) {
 	pushed := map[*syntax.RangeAggregation]*syntax.Grouping{}
 	all := map[*syntax.RangeAggregation]*rangePlan{}
 	var failed error
@@ -53,13 +53,13 @@ func plans(expr syntax.SampleExpr) (map[*syntax.RangeAggregation]*rangePlan, err
 			if failed != nil {
 				return
 			}
-			all[e], failed = newRangePlan(e, pushed[e])
+			all[e], failed = newRangePlan(e, pushed[e], levels)
 		}
 	})
 	return all, failed
 }
 
-func newRangePlan(agg *syntax.RangeAggregation, pushed *syntax.Grouping) (*rangePlan, error) {
+func newRangePlan(agg *syntax.RangeAggregation, pushed *syntax.Grouping, levels pipeline.Levels) (*rangePlan, error) {
 	p := &rangePlan{agg: agg, group: agg.Grouping, per: 1, absent: agg.Op == syntax.OpAbsentOverTime}
 	if pushed != nil {
 		p.group, p.summed = pushed, true
@@ -71,7 +71,7 @@ func newRangePlan(agg *syntax.RangeAggregation, pushed *syntax.Grouping) (*range
 	if err != nil {
 		return nil, buildError(err)
 	}
-	p.pipe = pipe
+	p.pipe = pipe.WithLevels(levels)
 	p.key = agg.String()
 	if p.group != nil {
 		p.key += " " + p.group.String()

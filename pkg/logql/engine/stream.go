@@ -37,8 +37,8 @@ func (q *query) selectStreams(ctx context.Context, query *syntax.LogQuery, span 
 		matchers = append(slices.Clip(matchers), labels.MustNewMatcher(labels.MatchEqual, model.AggregatedMetricLabel, ""))
 	}
 	found, err := q.src.Select(ctx, logql.Selection{
-		Matchers: matchers, Interval: span, ShardIndex: q.p.ShardIndex, ShardCount: q.p.ShardCount, Stages: query.Stages,
-		WholeBlocks: q.p.Thinning != nil, Share: q.p.Share,
+		Matchers: matchers, Interval: span, ShardIndex: q.p.ShardIndex, ShardCount: q.p.ShardCount,
+		Stages: q.p.Levels.StagesForSource(query.Stages), WholeBlocks: q.p.Thinning != nil, Share: q.p.Share,
 	})
 	if err != nil {
 		return nil, err

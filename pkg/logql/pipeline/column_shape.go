@@ -173,6 +173,9 @@ func (c *Columnar) foldable(i int) bool {
 		c.from.hints.required.has(spec.field+extractedSuffix) {
 		return false
 	}
+	if isLevelLabel(spec.field) {
+		return false // The label may have a level that is in no metadata (levels.go).
+	}
 	for k := range c.Columns {
 		if k != i && c.Columns[k].field == spec.field {
 			return false // another parser has the field, too

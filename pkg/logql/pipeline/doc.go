@@ -31,6 +31,9 @@
 // Columns may answer a metric pipeline in place of its lines. Only column_shape.go decides this, and it gives the
 // reasons.
 //
+// Where Loki has no structured metadata, an entry has detected_level only if the query asks for it. Only levels.go
+// decides this.
+//
 // The answer to a metric query has only the labels that the query names. So a line that has these labels counts, even
 // if something else is wrong with it. Parsers may stop reading when they have found them all. Only a query that looks
 // at __error__ needs all errors.

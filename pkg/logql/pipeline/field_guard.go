@@ -7,6 +7,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/pkg/format/logline"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql/syntax"
 )
@@ -134,6 +135,8 @@ type labelGuard struct {
 	// names are the labels. The guard says nothing about a stream that has one of them.
 	names      []string
 	predicates []skipindex.Predicate
+	// levels are the alternatives that a detected level may satisfy.
+	levels []alternative
 	// texts finds one text for each alternative in a verbatim line. It is nil if no parser precedes the filter.
 	texts *scan
 }
@@ -146,6 +149,9 @@ func (g guard) compile(parsed, delimited bool) (out labelGuard, ok bool) {
 	var inMetadata skipindex.Predicate
 	for _, a := range g {
 		out.names, inMetadata = append(out.names, a.name), append(inMetadata, a.metadata())
+		if a.name == logline.DetectedLevel {
+			out.levels = append(out.levels, a)
+		}
 	}
 	out.names = slices.Compact(out.names)
 	if !parsed {

@@ -36,6 +36,11 @@ type Pipeline struct {
 	filters skipindex.Parts
 	// shape says which columns can answer the pipeline.
 	shape shape
+	// levels is nil if each entry has its stored level, or if no level matters. detects is set if some entries get a
+	// level that is not stored, and levelsFromLines if skip indexes do not have it.
+	levels          *Levels
+	detects         bool
+	levelsFromLines bool
 	// regexps are the regular expressions of templates, which are known only when a template runs.
 	regexps *regexpCache
 
@@ -211,7 +216,7 @@ func (p *Pipeline) ValueIsLength() bool { return p.bytes }
 
 // Trivial reports whether no stage follows the leading filters, so that the result of an entry depends on the stream
 // and its metadata only.
-func (p *Pipeline) Trivial() bool { return len(p.stages) == 0 && p.unwrap == nil }
+func (p *Pipeline) Trivial() bool { return len(p.stages) == 0 && p.unwrap == nil && !p.detects }
 
 // FiltersLines reports whether there are line filters over the stored line.
 func (p *Pipeline) FiltersLines() bool { return len(p.leading.filters)+len(p.leading.entries) > 0 }

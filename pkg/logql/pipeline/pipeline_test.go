@@ -289,7 +289,7 @@ func TestSamples(t *testing.T) {
 	f(`count_over_time({app="x"} | json [1m])`, `{"a":1,broken`, "error JSONParserErr")
 	f(`sum by (b) (count_over_time({app="x"} | json | __error__!="" [1m]))`, `{"a":1,broken`, "1")
 	f(`sum by (__error__) (count_over_time({app="x"} | json [1m]))`, `{"a":1,broken`, "1 __error__=JSONParserErr")
-	f(`count_over_time({app="x"} | json | __error__!="" [1m])`, `{"a":1,broken`, "error JSONParserErr")
+	f(`count_over_time({app="x"} | json | __error__!="" [1m])`, `{"a":1,broken`, "1 __error__=JSONParserErr a=1 app=x pod=p")
 	f(`sum by (s) (count_over_time({app="x"} | json | n > 5 [1m]))`, `{"n":6,"s":"t"}`, "1 s=t")
 	f(`sum by (s) (count_over_time({app="x"} | json | n > 5 [1m]))`, `{"n":5,"s":"t"}`, "none")
 	f(`sum by (l) (count_over_time({app="x"} | logfmt | label_format l="{{.lvl | upper}}" [1m]))`, "a=1 lvl=warn", "1 l=WARN")

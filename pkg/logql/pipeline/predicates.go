@@ -47,7 +47,7 @@ func (p *Pipeline) Predicates(stream labels.Labels) []skipindex.Predicate {
 	out := p.Within(stream).texts
 	for i := range p.guards {
 		if g := &p.guards[i]; !slices.ContainsFunc(g.names, stream.Has) {
-			out = append(slices.Clip(out), g.predicates...)
+			out = append(slices.Clip(out), p.orDetected(g, stream)...)
 		}
 	}
 	return out

@@ -69,7 +69,7 @@ const maxAsked = 1 << 17
 //
 // The result is wrong once the slot's query has ended.
 func (c *Columnar) Refutes(cpu *cpupool.Slot, stream labels.Labels, b *skipindex.Block) bool {
-	if c.from.searches == nil {
+	if c.from.searches == nil || c.from.levelsFromLines {
 		return false
 	}
 	n := c.from.narrow(stream)

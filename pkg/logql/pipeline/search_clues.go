@@ -20,6 +20,8 @@ type clue struct {
 	// filter finds one of the texts in the entry. It is nil if the clue is only for Bloom filters.
 	filter *entryFilter
 	texts  []literal
+	// ofLevel is set if the clue presumes that detected_level is stored.
+	ofLevel bool
 }
 
 // withFilter sets the filter. Metadata of the names may hold the value in place of the line.
@@ -53,7 +55,7 @@ func (t *term) findClue() *clue {
 		slices.SortStableFunc(key, longestFirst)
 	}
 
-	c := &clue{}
+	c := &clue{ofLevel: isLevelLabel(t.Label)}
 	for i := range t.tests {
 		for _, a := range t.alternatives(&t.tests[i]) {
 			runs := append(a.runs(own), key...)
@@ -145,6 +147,7 @@ func cluesOfAny(alternatives []*clause) []*clue {
 		}
 		joined.probes = append(joined.probes, clues[0].probes...)
 		joined.texts = append(joined.texts, clues[0].texts...)
+		joined.ofLevel = joined.ofLevel || clues[0].ofLevel
 		filters = append(filters, clues[0].filter)
 	}
 
@@ -217,6 +220,9 @@ func (p *Pipeline) narrow(stream labels.Labels) *narrowing {
 	n.rest, n.verdict = p.searches.within(stream)
 	n.questions = n.rest.questions()
 	for _, c := range n.rest.clues() {
+		if p.levelsFromLines && c.ofLevel {
+			continue
+		}
 		if !c.probes.Blind() {
 			n.texts = append(slices.Clip(n.texts), c.probes)
 		}

@@ -155,7 +155,8 @@ func (p *Pipeline) searchReadsMetadata(metadata string) bool {
 	return slices.ContainsFunc(p.searchedNames, func(name searchexpr.Name) bool {
 		part := logline.PartNamed(name.Key)
 		level := name.Kind == searchexpr.Level || name.Kind == searchexpr.Severity
-		return metadata == name.Label || metadata == name.Key || level && metadata == logline.DetectedLevel ||
+		hasLevels := metadata == logline.DetectedLevel || isLineLevels(metadata)
+		return metadata == name.Label || metadata == name.Key || level && hasLevels ||
 			(level || part != logline.NoPart) && describesRequest(metadata, part)
 	})
 }

@@ -4,9 +4,8 @@ import (
 	"cmp"
 	"strings"
 
-	"github.com/prometheus/prometheus/model/labels"
-
 	"logstore/pkg/format/logline"
+	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -207,14 +206,19 @@ func (e *entryReader) failed() truth {
 // writtenLevel returns detected_level. For an entry that was stored without it, it returns what ingest would detect.
 func (e *entryReader) writtenLevel() (name string, known bool) {
 	name = cmp.Or(e.s.stream.Get(logline.DetectedLevel), metadataValue(e.s.meta, logline.DetectedLevel))
-	if name != "" || e.columns != nil {
-		return name, name != ""
+	if name != "" {
+		return name, true
 	}
 
-	set := make([]labels.Label, 0, 16)
-	e.s.stream.Range(func(l labels.Label) { set = append(set, l) })
 	d := logline.DefaultDetector
-	return cmp.Or(d.OfLabels(set), d.OfMetadata(e.s.meta), d.OfLine(e.line).String()), true
+	ofLine := metadataValue(e.s.meta, skipindex.LineLevels)
+	if e.columns == nil {
+		ofLine = d.OfLine(e.line).String()
+	}
+	if ofLine == "" {
+		return "", false
+	}
+	return cmp.Or(d.OfStream(e.s.stream), d.OfMetadata(e.s.meta), ofLine), true
 }
 
 // hasLevel says whether the level of the entry passes a test of a term. A response of 5xx has the level that it is

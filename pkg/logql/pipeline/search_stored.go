@@ -162,7 +162,7 @@ func (a *answer) readsLines(column []byte) bool {
 }
 
 // Admits reports whether columns can answer the searches of the pipeline in a block. The columns of words know nothing
-// of metadata, and a level that is not stored needs the line.
+// of metadata, and a level that is neither stored nor detected by the pipeline needs the line.
 func (c *Columnar) Admits(b *skipindex.Block) bool {
 	for i := range c.Columns {
 		if a := c.Columns[i].answer; a != nil && a.words != nil {
@@ -171,12 +171,12 @@ func (c *Columnar) Admits(b *skipindex.Block) bool {
 			}
 		}
 	}
-	return !c.readsLevel || b.MetaBytes > 0
+	return !c.readsLevel || b.MetaBytes > 0 || c.from.detects
 }
 
 // RulesOut reports whether a search requires a field that no entry of a block has. Empty columns then give the result.
 func (c *Columnar) RulesOut(stream labels.Labels, b *skipindex.Block) bool {
-	if c.from.searches == nil {
+	if c.from.searches == nil || c.from.levelsFromLines {
 		return false
 	}
 

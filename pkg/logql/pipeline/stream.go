@@ -27,6 +27,8 @@ type Stream struct {
 	results resultCache
 	// plain is set if the labels of entries differ from the stream's only by metadata.
 	plain bool
+	// levels is nil if each entry has its stored level.
+	levels *streamLevels
 }
 
 func newStream(p *Pipeline, stream labels.Labels) *Stream {
@@ -34,6 +36,9 @@ func newStream(p *Pipeline, stream labels.Labels) *Stream {
 	s.byName = make(map[string]*slot, stream.Len()+8)
 	s.results = newResultCache()
 	s.seq = 1
+	if p.levels != nil {
+		s.levels = p.levels.forStream(stream)
+	}
 	stream.Range(func(l labels.Label) {
 		sl := s.pin(l.Name)
 		sl.inBase, sl.base = true, l.Value
@@ -105,6 +110,9 @@ func (s *Stream) WithSlot(cpu *cpupool.Slot) *Stream {
 const stageCost = 32
 
 func (s *Stream) run(ts int64, line []byte, meta []model.Pair) ([]byte, bool) {
+	if s.levels != nil {
+		meta = s.levels.apply(ts, line, meta)
+	}
 	s.begin(ts, meta)
 	for _, st := range s.stages {
 		if !s.cpu.Work(stageCost + len(line) + s.made) {
@@ -167,8 +175,8 @@ func (s *Stream) sample(ts int64, line []byte, meta []model.Pair) (value float64
 }
 
 // failed reports whether the entry has an error that the query does not handle. It does by grouping by it, and by a
-// filter on errors that kept the entry, unless its answer has labels of its own for each error.
-func (s *Stream) failed() bool { return s.err != "" && !s.p.byError && !(s.seen && s.p.grouped) }
+// filter on errors that kept the entry.
+func (s *Stream) failed() bool { return s.err != "" && !s.p.byError && !s.seen }
 
 func (s *Stream) failure(series labels.Labels) *Error {
 	return &Error{Kind: strings.Clone(s.err), Details: s.details, Series: series}

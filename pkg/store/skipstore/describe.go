@@ -68,7 +68,7 @@ func (c Config) room() mapped.Config {
 const (
 	// smallShare is the least room of a block below MinChunk.
 	smallShare = 0.25
-	// minColumnBytes is the least room for the columns of a small block with metadata. The names of metadata take as
+	// minColumnBytes is the least room for the columns of a small block with metadata or levels. The names take as
 	// much for one line as for many. Without their columns, a count by level takes a request for each tiny chunk.
 	minColumnBytes = 96
 	// fineShare is the part of MaxShare that milliseconds and line lengths may take. They serve only queries of bytes
@@ -102,7 +102,7 @@ func (c Config) DescribeBlock(b *chunk.Batch, size int) skipindex.Block {
 		small = smallShare * float64(size)
 	}
 	columns := max(c.MaxShare*float64(size), small*2/3)
-	if small > 0 && b.Meta != nil {
+	if small > 0 && (b.Meta != nil || b.Plain()) {
 		columns = max(columns, minColumnBytes)
 	}
 	scale := max(1, c.FilterBits/DefaultConfig.FilterBits)

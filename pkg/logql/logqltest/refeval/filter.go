@@ -64,6 +64,9 @@ func (l *Line) holds(f syntax.LabelFilter) bool {
 	case *syntax.OrFilter:
 		return l.holds(f.Left) || l.holds(f.Right)
 	case *syntax.StringFilter:
+		if name := f.Matcher.Name; name == errorLabel || name == detailsLabel {
+			l.handled = l.Labels[errorLabel] != ""
+		}
 		return f.Matcher.Matches(l.Labels[f.Matcher.Name])
 	case *syntax.IPFilter:
 		return l.Labels[f.Name] != "" && hasAddress(l.Labels[f.Name], f.Pattern) == (f.Op == syntax.CompareEqual)

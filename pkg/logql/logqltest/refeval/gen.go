@@ -76,6 +76,8 @@ func (r Random) value(name string) string {
 		return r.of("a", "b", "api-1")
 	case "env":
 		return r.of("prod", "nonprod", "prod-eu", "test")
+	case "detected_level":
+		return r.of("error", "warn", "info", "unknown")
 	case "level", "level_extracted":
 		return r.of("error", "warn", "info", "WARN", "err")
 	case "status":
@@ -354,12 +356,14 @@ func (r Random) rangeQuery() string {
 	stages := r.Stages(r.IntN(7))
 	errors := r.some(5, " | __error__=``") // it prevents optimizations of the engine
 	if !r.pure && mayFail.MatchString(stages) {
-		errors = r.of(" | __error__=``", " | __error__=``", " | __error__=``", "")
+		const wanted = " | __error__!=`` | drop __error_details__" // The details have no defined text.
+		errors = r.of(" | __error__=``", " | __error__=``", wanted, "")
 	}
 	if r.IntN(2) == 0 {
 		return r.of("count_over_time", "rate", "bytes_over_time", "bytes_rate", "absent_over_time", "count_over_time") + "(" + r.Selector() + stages + errors + " " + window + ")"
 	}
-	unwrap := " | unwrap " + r.of("n", strings.NewReplacer("took", "duration(took)", "size", "bytes(size)").Replace(r.of(r.names...)), "duration_seconds(took)", "n") + errors
+	unwrap := " | unwrap " + r.of("n", strings.NewReplacer("took", "duration(took)", "size", "bytes(size)").Replace(r.of(r.names...)), "duration_seconds(took)", "n")
+	unwrap += strings.TrimSuffix(errors, " | drop __error_details__")
 	in := "(" + r.Selector() + r.of(" "+r.parser(), " "+r.parser(), stages+" "+r.parser(), "") + r.some(2, stages) + unwrap + " " + window + ")"
 	switch op := r.of("sum", "rate", "rate_counter", "avg", "min", "max", "first", "last", "stddev", "stdvar", "quantile"); op {
 	case "rate", "rate_counter":

@@ -28,6 +28,8 @@ type Line struct {
 	own map[string]bool
 	// Unsure is set for invalid JSON: the documentation does not say which fields before the error count.
 	Unsure bool
+	// handled is set if a filter has looked at the error that the line has.
+	handled bool
 	// unread are the values that an unwrap or a label filter could not parse.
 	unread []string
 }
@@ -133,7 +135,9 @@ func (l *Line) drop(name string) {
 	delete(l.own, name)
 }
 
-func (l *Line) fail(kind string) { l.Labels[errorLabel], l.Labels[detailsLabel] = kind, "*" }
+func (l *Line) fail(kind string) {
+	l.Labels[errorLabel], l.Labels[detailsLabel], l.handled = kind, "*", false
+}
 
 var notInName = regexp.MustCompile(`[^a-zA-Z0-9_]`)
 

@@ -22,7 +22,7 @@ type Sample struct {
 }
 
 var (
-	// ErrLine is returned for a metric query that counts a line with an error.
+	// ErrLine is returned for a metric query that counts a line with an error, unless a filter has asked for it.
 	ErrLine = errors.New("a line has an error")
 	// ErrMatching is returned if an operator finds several matches, ErrDuplicate if a result has a label set twice.
 	ErrMatching  = errors.New("several series match")
@@ -85,10 +85,10 @@ func (q *Metric) take(agg *syntax.RangeAggregation, around *syntax.Grouping) []t
 				continue
 			}
 		}
-		if l.Labels[errorLabel] != "" {
+		if l.Labels[errorLabel] != "" && !l.handled {
 			t.err = ErrLine
 		}
-		if l.Unsure || l.Labels[errorLabel] == "" && l.Labels[detailsLabel] != "" {
+		if l.Unsure || t.err == nil && l.Labels[detailsLabel] != "" {
 			t.err = ErrUnsure // the text of the details depends on the parser, and would be a label of the series
 		}
 		q.Unread = append(q.Unread, l.unread...)

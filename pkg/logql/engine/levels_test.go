@@ -1,0 +1,134 @@
+package engine_test
+
+import (
+	"fmt"
+	"math"
+	"testing"
+	"time"
+
+	"github.com/prometheus/prometheus/model/labels"
+	"github.com/stretchr/testify/require"
+
+	"logstore/pkg/format/logline"
+	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/difftest"
+	"logstore/pkg/logql/logqltest/enginetest"
+	"logstore/pkg/logql/logqltest/refeval"
+	"logstore/pkg/logql/pipeline"
+	"logstore/pkg/logql/syntax"
+	"logstore/pkg/model"
+)
+
+// ruleOf returns the rule of a query in the store that the reference evaluator is told of.
+func ruleOf(store refeval.Levels, query syntax.Expr) pipeline.Levels {
+	return pipeline.Levels{
+		Asked:     pipeline.NamesLevel(query),
+		BeforeV13: model.Intervals{{Start: math.MinInt64, End: store.V13From}},
+		Tenants:   map[string]pipeline.TenantLevels{"t": {Disallowed: store.Disallowed, Detector: store.Detector}},
+	}
+}
+
+// TestLevelsAgainstPlain runs random queries over lines with and without stored levels, around a change of the schema.
+func TestLevelsAgainstPlain(t *testing.T) {
+	const span = 10 * time.Minute
+	detectors := []*logline.Detector{
+		logline.DefaultDetector, logline.DefaultDetector, logline.DefaultDetector,
+		logline.NewDetector([]string{"detected_level"}, 1), nil,
+	}
+	for seed := range difftest.Seeds(t, "PLAIN_SEED", 30) {
+		r := refeval.NewRandom(seed).AboutLevels()
+		entries := r.Entries(20+r.IntN(100), sceneBegin, span)
+		r.StoreLevels(entries)
+		store := refeval.Levels{
+			V13From:    sceneBegin + r.Int64N(2*int64(span)),
+			Disallowed: r.IntN(2) == 0,
+			Detector:   detectors[r.IntN(len(detectors))],
+		}
+		described := *sharply
+		described.FieldBytes = r.IntN(2) << 20
+		src := enginetest.New(enginetest.Options{
+			BlockEntries: 2 + r.IntN(8),
+			ChunkEntries: 20,
+			Replicas:     r.IntN(3),
+			Described:    &described,
+		})
+		for _, e := range entries {
+			src.Add(e.Stream, e.Entry)
+		}
+
+		asker := newColumnAsker()
+		for range 25 {
+			p, err := difftest.RandomParams(r, sceneBegin, span)
+			require.NoError(t, err, p.Text)
+			p.Levels = ruleOf(store, p.Expr)
+			for run := range 3 { // The second query builds columns, and the third reads them.
+				diff := difftest.Diff(store.Seen(entries, p.Expr), p, func(p engine.Params) (engine.Value, error) {
+					return asker.ask(t.Context(), src, p)
+				})
+				require.Empty(t, diff, "PLAIN_SEED=%d, run %d: %s", seed, run, p.Text)
+			}
+		}
+	}
+}
+
+// TestLevelsOfPlainLinesNeedNoLines requires that skip indexes answer queries about levels that are not stored.
+func TestLevelsOfPlainLinesNeedNoLines(t *testing.T) {
+	described := *sharply
+	described.FieldBytes = 1 << 20
+	src := enginetest.New(enginetest.Options{BlockEntries: 10, ChunkEntries: 50, Described: &described})
+	for i := range 100 {
+		level := map[bool]string{true: "error", false: "info"}[i == 42]
+		entry := model.Entry{Timestamp: sceneBegin + int64(i+1)*1e9, Line: fmt.Sprintf("level=%s n=%d", level, i)}
+		src.Add(labels.FromStrings("app", "a"), entry)
+	}
+
+	for query, want := range map[string]struct {
+		answer string
+		lines  int64
+	}{
+		`count_over_time({app="a"} [1h])`:                                    {`{app="a"} 100`, 0},
+		`sum by (detected_level) (count_over_time({app="a"} [1h])) < 9`:      {`{detected_level="error"} 1`, 0},
+		`sum(count_over_time({app="a"} | detected_level="info" [1h]))`:       {`{} 99`, 0},
+		`sum(count_over_time({app="a"} | __search__=~"? level:error" [1h]))`: {`{} 1`, 0},
+		`sum(rate({app="a"} | logfmt | detected_level="error" [1h]))*3600`:   {`{} 1`, 0},
+		`{app="a"} | detected_level="error"`:                                 {`{app="a", detected_level="error"} 1`, 10},
+		`{app="a"} | __search__=~"? level:error"`:                            {`{app="a", detected_level="error"} 1`, 10},
+		`{app="a"} | __search__=~"? detected_level:error"`:                   {`{app="a", detected_level="error"} 1`, 100},
+	} {
+		p := engine.Params{Start: sceneBegin, End: sceneBegin + int64(time.Hour)}
+		var err error
+		p.Expr, err = syntax.Parse(query)
+		require.NoError(t, err, query)
+		_, p.Instant = p.Expr.(syntax.SampleExpr)
+		p.Levels = ruleOf(refeval.Levels{V13From: math.MaxInt64, Detector: logline.DefaultDetector}, p.Expr)
+
+		asker := newColumnAsker()
+		value, err := asker.ask(t.Context(), src, p)
+		require.NoError(t, err, query)
+		require.Len(t, value, 1, query)
+		switch v := value.(type) {
+		case engine.Vector:
+			require.Equal(t, want.answer, fmt.Sprint(v[0].Labels, " ", v[0].Points[0].V), query)
+		case engine.Streams:
+			require.Equal(t, want.answer, fmt.Sprint(v[0].Labels, " ", len(v[0].Entries)), query)
+		}
+		require.Equal(t, want.lines, asker.last.LinesProcessed, query)
+	}
+}
+
+// TestCountingErrors counts the lines with errors in each grouping, if a filter asks for them.
+func TestCountingErrors(t *testing.T) {
+	src := enginetest.New(enginetest.Options{})
+	for i, line := range []string{`{"a":1}`, "broken", "broken too"} {
+		src.Add(labels.FromStrings("app", "a", "pod", "p"), model.Entry{Timestamp: sceneBegin - int64(i), Line: line})
+	}
+	const count = `count_over_time({app="a"} | json | __error__!="" [1h])`
+	for _, around := range []string{"%s", "max(%s)", "sum without (pod) (%s)", "topk(1, %s)", "sum by (pod) (%s)"} {
+		expr, err := syntax.Parse(fmt.Sprintf(around, count))
+		require.NoError(t, err)
+		value, err := newColumnAsker().ask(t.Context(), src, engine.Params{Expr: expr, End: sceneBegin, Instant: true})
+		require.NoError(t, err, around)
+		require.Len(t, value, 1, around)
+		require.InDelta(t, 2, value.(engine.Vector)[0].Points[0].V, 0, around)
+	}
+}

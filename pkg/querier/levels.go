@@ -1,0 +1,67 @@
+package querier
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"logstore/pkg/format/logline"
+	"logstore/pkg/limits"
+	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/pipeline"
+	"logstore/pkg/logql/syntax"
+)
+
+// asksForLevels reports whether a query gets levels where Loki has none (pipeline.Levels). Categorized lines do, as
+// their levels split no stream: the page, the commands and Grafana ask for those.
+func asksForLevels(ctx context.Context, p *engine.Params) bool {
+	_, lines := p.Expr.(*syntax.LogQuery)
+	internal := ctx.Value(internalKey{}) != nil
+	return lines && (p.Categorize || internal) || pipeline.NamesLevel(p.Expr)
+}
+
+// levelsOf returns the rule of levels for a query of the tenants.
+func (q *Querier) levelsOf(ids []string, asked bool) pipeline.Levels {
+	l := pipeline.Levels{Asked: asked, BeforeV13: q.cfg.BeforeV13, Tenants: map[string]pipeline.TenantLevels{}}
+	for _, id := range ids {
+		lim := q.deps.Limits.For(id)
+		t := pipeline.TenantLevels{Disallowed: !lim.AllowStructuredMetadata}
+		if asked && len(l.BeforeV13) > 0 {
+			t.Detector = LevelDetector(lim)
+		}
+		l.Tenants[id] = t
+	}
+	return l
+}
+
+// LevelDetector returns the detector of a tenant's levels, and nil if its lines get no levels.
+func LevelDetector(lim *limits.Limits) *logline.Detector {
+	if !lim.DiscoverLogLevels {
+		return nil
+	}
+	return logline.DetectorFor(lim.LogLevelFields, lim.LogLevelFromJSONMaxDepth)
+}
+
+// levelsAsked ends the levelsKey of a query that asks for levels. The text of a part need not show that its query does.
+const levelsAsked = "with levels"
+
+// levelsKey is equal for rules that give the same levels. It is empty if all entries have their stored level, as in
+// earlier releases. Otherwise their cached results are not found, and their members refuse the parts of the query.
+func levelsKey(ids []string, l *pipeline.Levels) string {
+	disallowed := func(id string) bool { return l.Tenants[id].Disallowed }
+	if len(l.BeforeV13) == 0 && !slices.ContainsFunc(ids, disallowed) {
+		return ""
+	}
+
+	key := fmt.Append(nil, l.BeforeV13)
+	for _, id := range ids {
+		key = fmt.Appendln(key, disallowed(id))
+		if detector := l.Tenants[id].Detector; detector != nil {
+			key = fmt.Appendln(key, detector)
+		}
+	}
+	if l.Asked {
+		key = append(key, levelsAsked...)
+	}
+	return string(key)
+}
