@@ -34,6 +34,7 @@ import (
 	"logstore/pkg/config/componentconfig"
 	"logstore/pkg/deletes"
 	"logstore/pkg/distributor"
+	"logstore/pkg/format/logline"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/ingester"
 	"logstore/pkg/ingestrules"
@@ -248,6 +249,7 @@ func (a *App) newPatterns() (err error) {
 			return !ok || owner.Self
 		},
 		Counts: func(tenant string) bool { return a.limits.For(tenant).MetricAggregationEnabled }, Push: pusher{a}.Push,
+		Detector: func(tenant string) *logline.Detector { return querier.LevelDetector(a.limits.For(tenant)) },
 	})
 	return err
 }

@@ -216,20 +216,36 @@ func groupSmall(all []sizedChunk, target int64) [][]sizedChunk {
 	return out
 }
 
-// mergeGroup merges several chunks into one.
+// mergeGroup merges several chunks into one. Chunks before version 4 are merged only with each other: the Loki of a
+// period before v13 may read no later version.
 func (m *merger) mergeGroup(ctx context.Context, stream int, group []sizedChunk) error {
 	var chunks []*chunk.Chunk
 	var keys []string
-	for _, small := range group {
+	first := 0
+	for i, small := range group {
 		c, err := m.open(ctx, small.name)
 		if err != nil {
 			return err
 		}
 		// A chunk without blocks has lost its lines. Its row and object are useless, but harmless.
-		if c != nil && len(c.Blocks) > 0 && (len(chunks) == 0 || labels.Equal(c.Labels, chunks[0].Labels)) {
-			chunks, keys = append(chunks, c), append(keys, small.name.Key())
+		if c == nil || len(c.Blocks) == 0 || len(chunks) > 0 && !labels.Equal(c.Labels, chunks[0].Labels) {
+			continue
 		}
+		if len(chunks) > 0 && (c.Version < chunk.Version4) != (chunks[0].Version < chunk.Version4) {
+			if err := m.mergeOpened(ctx, stream, group[first:i], keys, chunks); err != nil {
+				return err
+			}
+			chunks, keys, first = nil, nil, i
+		}
+		chunks, keys = append(chunks, c), append(keys, small.name.Key())
 	}
+	return m.mergeOpened(ctx, stream, group[first:], keys, chunks)
+}
+
+// mergeOpened merges the usable chunks of a group, which have these keys.
+func (m *merger) mergeOpened(
+	ctx context.Context, stream int, group []sizedChunk, keys []string, chunks []*chunk.Chunk,
+) error {
 	if len(chunks) < 2 {
 		return nil
 	}

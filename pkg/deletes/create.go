@@ -1,6 +1,7 @@
 package deletes
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -155,7 +156,7 @@ func (s *Store) check(p Params, now time.Time) ([]timeRange, error) {
 	if err != nil {
 		return nil, refuse("invalid query expression: %s", err)
 	}
-	if err := refuseSearch(q); err != nil {
+	if err := cmp.Or(refuseSearch(q), s.refuseDetectedLevel(q, p)); err != nil {
 		return nil, err
 	}
 	length := time.Duration(p.End - p.Start)

@@ -16,6 +16,7 @@ import (
 	"logstore/internal/failpoint"
 	"logstore/internal/poller"
 	"logstore/pkg/limits"
+	"logstore/pkg/model"
 	"logstore/pkg/objstore"
 )
 
@@ -53,6 +54,8 @@ type Config struct {
 	PurgeAfter time.Duration
 	// Frozen is set if no member creates, cancels or processes requests. The stored ones still hide their lines.
 	Frozen bool
+	// BeforeV13 are the periods whose plain lines are stored without a level.
+	BeforeV13 model.Intervals
 }
 
 // DefaultConfig holds Loki's defaults where Loki has the setting.

@@ -3,6 +3,8 @@ package distributor
 import (
 	"errors"
 	"time"
+
+	"logstore/pkg/model"
 )
 
 // Config is the configuration of a distributor.
@@ -14,6 +16,9 @@ type Config struct {
 	CachedStreamAge time.Duration
 	// Oldest is the beginning of the first schema period: entries before it are refused. The zero time: none are.
 	Oldest time.Time
+	// BeforeV13 are the periods in which an entry without metadata is stored without its level, too. Its chunk then has
+	// the version that Loki expects there. Queries detect the level (pipeline.Levels).
+	BeforeV13 model.Intervals
 	// ReplicationFactor is the number of copies of a stream, on different members.
 	ReplicationFactor int
 	// RemoteTimeout (ingester_client.remote_timeout) bounds a push to another member.

@@ -176,6 +176,7 @@ func (d *Distributor) push(ctx context.Context, req *wire.PushRequest, span *tra
 	c := d.validators.Get().(*validator)
 	defer d.putValidator(c)
 	c.reset(t.id, lim, d.metrics, d.schema, now)
+	c.beforeV13 = d.cfg.BeforeV13
 	c.split, c.clockSkew = d.split, d.clockSkew
 	if d.rules != nil {
 		c.rules = d.rules()

@@ -35,6 +35,8 @@ type validator struct {
 	completer   completer
 	// oldest and newest bound the timestamps; before schema there is no period of the schema to store an entry in.
 	oldest, newest, schema int64
+	// beforeV13 is Config.BeforeV13.
+	beforeV13 model.Intervals
 
 	rejections rejections
 	// lines and bytes count what was received and not dropped by a rule, keptLines and keptBytes what is valid.
@@ -54,7 +56,7 @@ func (c *validator) reset(tenantID string, lim *limits.Limits, m *metrics, schem
 	c.tenant, c.limits, c.metrics = tenantID, lim, m
 	c.schema, c.now = schema, now
 	c.generic = nil
-	if len(lim.DiscoverGenericFields) > 0 {
+	if len(lim.DiscoverGenericFields) > 0 && lim.AllowStructuredMetadata {
 		c.generic = genericFields(lim.DiscoverGenericFields)
 	}
 	c.oldest, c.newest = schema, now.Add(lim.CreationGracePeriod).UnixNano()
@@ -176,9 +178,14 @@ func (c *validator) entries(info *streamInfo, entries []wire.PushEntry) []wire.P
 				continue
 			}
 		}
-		if completed != nil {
+		switch {
+		case len(e.Metadata) == 0 && c.beforeV13.Contains(e.Timestamp):
+			if len(c.generic) > 0 {
+				c.addGenericFields(info, e)
+			}
+		case completed != nil:
 			e.Metadata = completed
-		} else {
+		default:
 			c.discover(info, e)
 		}
 		c.keptBytes += size

@@ -1,12 +1,15 @@
 package patterns
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
+	"strings"
 	"sync"
 	"time"
 
 	"logstore/pkg/deletes"
+	"logstore/pkg/format/logline"
 	"logstore/pkg/model"
 	"logstore/pkg/model/tenant"
 	"logstore/pkg/push/wire"
@@ -31,7 +34,9 @@ type Deps struct {
 	// Counts reports whether Aggregates are enabled for a tenant, and Push writes them.
 	Counts func(tenant string) bool
 	Push   func(context.Context, *wire.PushRequest) error
-	Logger *slog.Logger
+	// Detector finds the levels of a tenant's lines that are stored without one. It and its result may be nil.
+	Detector func(tenant string) *logline.Detector
+	Logger   *slog.Logger
 }
 
 // Service counts the pushed lines of the streams that this member owns, and keeps the saved patterns.
@@ -77,6 +82,10 @@ func (s *Service) count(id string, streams []writeapi.Stream) {
 	if !s.deps.Counts(id) {
 		return
 	}
+	var detector *logline.Detector
+	if s.deps.Detector != nil {
+		detector = s.deps.Detector(id)
+	}
 
 	for i := range streams {
 		stream := &streams[i]
@@ -86,7 +95,11 @@ func (s *Service) count(id string, streams []writeapi.Stream) {
 		name, whole := writeapi.TextWithoutShard(stream.Text), writeapi.WithoutShard(stream.Labels)
 		for j := range stream.Entries {
 			e := &stream.Entries[j]
-			s.counts.Count(id, name, whole, Line{Timestamp: e.Timestamp, Text: e.Line, Level: levelOf(e.Metadata)})
+			level := levelOf(e.Metadata)
+			if level == "" && detector != nil {
+				level = cmp.Or(strings.Clone(detector.OfStream(whole)), detector.OfLine(e.Line).String())
+			}
+			s.counts.Count(id, name, whole, Line{Timestamp: e.Timestamp, Text: e.Line, Level: level})
 		}
 	}
 }

@@ -66,6 +66,7 @@ func (m *builder) deletes(lookups time.Duration) {
 	// chunks that stay in memory after their flush.
 	c.Linger = lookups + m.Ingester.ChunkRetain
 	c.Frozen = !in.RetentionEnabled
+	c.BeforeV13 = m.Periods.BeforeV13()
 	m.Deletes = c
 	m.check("compactor", c.Validate())
 }

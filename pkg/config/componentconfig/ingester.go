@@ -16,6 +16,7 @@ func (m *builder) ingester() {
 	if periods := m.cfg.Schema.Configs; len(periods) > 0 {
 		d.Oldest = periods[0].From
 	}
+	d.BeforeV13 = m.Periods.BeforeV13()
 	writes := m.Ring.Roles.Has(ring.Write)
 	if m.Clustered && writes {
 		d.ReplicationFactor, d.RemoteTimeout = m.Copies, m.cfg.IngesterClient.RemoteTimeout
