@@ -393,6 +393,7 @@ func (a *App) Run(ctx context.Context) error {
 	waiting.Go(func() { a.activate(starting) })
 	waiting.Go(func() { a.saveSchemaHistory(starting) })
 	waiting.Go(func() { a.findUncovered(starting) })
+	waiting.Go(func() { a.checkLokiWAL(starting) })
 	a.logger.Info("logstore started", "version", a.build.Version, "http", srv.Addr(), "grpc", calls.Addr().String(), "target", a.cfg.Target)
 	a.logger.Info("listening", "api", a.address(srv, "/loki/api/v1/"), "page", a.address(srv, "/ui/"), "open_to", a.openTo(srv))
 	parts.Wait(a.stopping.c)

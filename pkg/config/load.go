@@ -103,10 +103,8 @@ func (s *Setup) decode(text []byte, later ...func(c *Config, d *decoder)) (*deco
 	s.Config = &c
 	s.NoEffect = slices.Compact(d.noEffect)
 	s.Warnings = append(c.warnings(derived.isSet), ignoredBlocks...)
-	for _, w := range []string{c.lokiWAL(), c.orphanedPeriods()} {
-		if w != "" {
-			s.Warnings = append(s.Warnings, w)
-		}
+	if w := c.orphanedPeriods(); w != "" {
+		s.Warnings = append(s.Warnings, w)
 	}
 	if d.trailing != nil {
 		s.Warnings = append(s.Warnings, d.trailing.Error()+": the rest of the file is ignored")

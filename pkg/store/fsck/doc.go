@@ -15,8 +15,9 @@
 //     when it is indexed.
 //   - Copy: indexes chunks again, and can copy their objects to another bucket. The chunks are all chunk objects of the
 //     bucket (Bucket.List), or those that another index references (Bucket.Indexed).
+//   - LokiWAL: a write-ahead log that Loki has left, whose lines the bucket may lack.
 //
-// The package writes only in Copy: chunks, and into the Index that a caller passes in.
+// The package writes to a bucket only in Copy: chunks, and into the Index that a caller passes in.
 //
 // A live bucket changes while it is read. So an object that is missing is looked up once more before it is reported. A
 // chunk that is younger than Options.Grace need not be in the index yet. Memory grows by 8 bytes for each row and each

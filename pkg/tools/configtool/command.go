@@ -4,6 +4,7 @@ import (
 	"context"
 	"flag"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -95,7 +96,10 @@ func (c *check) run(ctx context.Context, io *cli.IO, args []string) error {
 	r := Report{Explanation: e}
 	if e.Config != nil && !c.offline {
 		r.Tried = try(ctx, e.Config, c.timeout)
-		r.addExpiry(ctx)
+		if !slices.ContainsFunc(r.Tried, func(t Result) bool { return t.What == "bucket" && t.Error != "" }) {
+			r.addExpiry(ctx)
+			r.addLokiWAL(ctx)
+		}
 	}
 	failed := 0
 	for _, t := range r.Tried {

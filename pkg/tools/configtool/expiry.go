@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
-	"slices"
 	"strconv"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -93,9 +92,6 @@ func readOverrides(cfg *config.Config) (*limits.Overrides, error) {
 
 // addExpiry adds the preview to the report of a configuration whose buckets work.
 func (r *Report) addExpiry(ctx context.Context) {
-	if slices.ContainsFunc(r.Tried, func(t Result) bool { return t.What == "bucket" && t.Error != "" }) {
-		return
-	}
 	expiry, err := previewExpiry(ctx, r.Config)
 	if err != nil {
 		r.Tried = append(r.Tried, Result{
