@@ -17,6 +17,7 @@ func TestBesideLoki(t *testing.T) {
 		read := c.read("c")
 		require.Equal(t, Verdict{Warnings: []string{WarnLoki}}, Of(read.fetches))
 		require.True(t, read.Incomplete())
+		require.True(t, MissesLines(WarnLoki), "strict reads fail")
 
 		lokis.Store(new([]string))
 		require.Equal(t, Verdict{Cacheable: true}, Of(c.read("c").fetches))

@@ -44,7 +44,7 @@ const (
 // MissesLines reports whether a warning says that lines may be missing. It goes by the text, because members send
 // their warnings to each other as text.
 func MissesLines(warning string) bool {
-	beginnings := []string{WarnTooMany, WarnUnreplicated, WarnRejected, WarnUnread, WarnLost, WarnUnflushed}
+	beginnings := []string{WarnTooMany, WarnUnreplicated, WarnRejected, WarnUnread, WarnLost, WarnUnflushed, WarnLoki}
 	return slices.ContainsFunc(beginnings, func(b string) bool { return strings.HasPrefix(warning, b) })
 }
 
