@@ -41,6 +41,7 @@ func (a *API) Routes() []Route { return a.routes }
 // handle registers a route.
 func (a *API) handle(route Route, h http.Handler) {
 	a.routes = append(a.routes, route)
+	h = a.unlessReadOnly(route, h)
 	if route.Changes && route.Method == http.MethodGet {
 		h = refuseHead(h)
 	}

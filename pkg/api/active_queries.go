@@ -33,6 +33,8 @@ func (a *API) stopQuery(w http.ResponseWriter, r *http.Request) error {
 // maxTags is the length to which query tags are cut.
 const maxTags = 256
 
+const pathRunningQuery = "/logstore/api/v1/queries/{id}"
+
 // tagsOf returns the tags that the client gave its query, such as "Source=logvolhist,Other=x".
 func tagsOf(r *http.Request) string {
 	tags := r.Header.Get("X-Query-Tags")

@@ -70,6 +70,8 @@ type Config struct {
 	LogRequests bool
 	// StrictReads makes all requests fail rather than warn of missing lines. Without it only some clients' requests do.
 	StrictReads bool
+	// ReadOnly refuses pushes, changes and tails.
+	ReadOnly bool
 	// MCP configures the tools for agents; nil disables their route.
 	MCP *mcp.Config
 }
@@ -282,7 +284,7 @@ func (a *API) readRoutes() {
 	a.queryRoute("/logstore/api/v1/features", auth.Read, a.features, http.MethodGet)
 	a.queryRoute(pathChanged, auth.Read, a.withForm(a.withDeadlines(a.withAllTenants(a.changed))), http.MethodGet, http.MethodPost)
 	a.queryRoute("/logstore/api/v1/queries", auth.Read, a.runningQueries, http.MethodGet)
-	a.queryRoute("/logstore/api/v1/queries/{id}", auth.Manage, a.stopQuery, http.MethodDelete)
+	a.queryRoute(pathRunningQuery, auth.Manage, a.stopQuery, http.MethodDelete)
 	a.queryRoute("/loki/api/v1/drilldown-limits", auth.Read, a.drilldownLimits, http.MethodGet)
 	a.queryRoute("/config/tenant/v1/limits", auth.Read, a.tenantLimits, http.MethodGet)
 	a.route("/loki/api/v1/format_query", auth.Any, a.withForm(a.formatQuery), http.MethodGet, http.MethodPost)

@@ -48,7 +48,7 @@ func (a *API) features(w http.ResponseWriter, r *http.Request) error {
 		Alertmanager:   slices.ContainsFunc(ids, hasAlertmanager),
 		DeleteRequests: a.deps.Deletes != nil,
 		Restricted:     slices.ContainsFunc(ids, policy.Restricts),
-		WritableRules:  a.deps.Ruler != nil && a.deps.Ruler.Writable(),
+		WritableRules:  a.deps.Ruler != nil && a.deps.Ruler.Writable() && !a.cfg.ReadOnly,
 	}
 	if managesRules := report.Manage && !report.Restricted && len(ids) == 1; managesRules && report.Alertmanager {
 		report.AlertmanagerURL = a.deps.AlertmanagerURL(ids[0])

@@ -158,8 +158,9 @@ func (a *API) logRequest(rec *responseRecorder, r *http.Request, took time.Durat
 	route := cmp.Or(a.measured[r.Pattern], "other")
 	a.metrics.seconds.WithLabelValues(measuredMethod(r.Method), route, strconv.Itoa(rec.status)).Observe(took.Seconds())
 	level := slog.LevelDebug
+	refusedPush := a.cfg.ReadOnly && isPush(r) // The shipper logs the reason, and retries.
 	switch {
-	case rec.status >= 500:
+	case rec.status >= 500 && !refusedPush:
 		level = slog.LevelWarn
 	case a.cfg.LogRequests:
 		level = slog.LevelInfo

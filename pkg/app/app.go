@@ -10,6 +10,7 @@ import (
 	"os"
 	"slices"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -116,6 +117,8 @@ type App struct {
 	tasks *server.Tasks
 	// unlock releases the lock of the write-ahead log's directory; the end of the process does, too.
 	unlock func() error
+	// tempDir has all local files of a read-only store.
+	tempDir string
 }
 
 // New builds the process; it starts nothing and binds no port.
@@ -124,15 +127,22 @@ func New(setup *config.Setup, build api.BuildInfo, log io.Writer) (*App, error) 
 }
 
 // NewIn is New for a process whose network, buckets or caches are replaced.
-func NewIn(env Environment, setup *config.Setup, build api.BuildInfo, log io.Writer) (*App, error) {
+func NewIn(env Environment, setup *config.Setup, build api.BuildInfo, log io.Writer) (_ *App, err error) {
 	cfg := setup.Config
 	a := &App{env: env, cfg: cfg, build: build, stopping: stopRequest{c: make(chan struct{})}, level: &slog.LevelVar{}, registry: newRegistry(build), changes: dataversion.NewWriteCounters(), tasks: server.NewTasks(), unlock: func() error { return nil }}
 	a.logger, a.certs = NewLogger(cfg, log, a.level), certs.NewMetrics(a.registry)
 	LogSetup(a.logger, setup)
 	server.TuneMemory(a.logger)
 	a.memory = server.RequestMemory(a.registry)
-	var err error
-	if a.set, err = componentconfig.Check(cfg, a.host()); err != nil {
+	if err := a.isolate(); err != nil {
+		return nil, err
+	}
+	defer func() {
+		if err != nil {
+			a.removeTempDir()
+		}
+	}()
+	if a.set, err = componentconfig.Check(a.cfg, a.host()); err != nil {
 		return nil, err
 	}
 	a.restrictFiles()
@@ -298,6 +308,9 @@ func (a *App) listen() (*server.Server, error) {
 		}
 	}
 	s, err := server.Listen(cfg, a.api, a.api.CloseTails, a.logger.With("component", "http"))
+	if errors.Is(err, syscall.EADDRINUSE) && a.readOnly() {
+		err = fmt.Errorf("%w: beside Loki, choose another port, such as -server.http-listen-port=3101", err)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("cannot listen for HTTP on %s (server.http_listen_address, server.http_listen_port): %w", cfg.Address, err)
 	}
@@ -344,6 +357,7 @@ func (a *App) ready() error {
 
 // Run serves until ctx ends and then stops in the order of the package comment. It returns the first failure.
 func (a *App) Run(ctx context.Context) error {
+	defer a.removeTempDir()
 	srv, err := a.listen()
 	if err != nil {
 		return err
@@ -381,7 +395,11 @@ func (a *App) Run(ctx context.Context) error {
 		parts.Start("ruler", a.ruler.Run)
 	}
 	parts.Start("patterns", server.IfAny(a.patterns != nil, a.patterns.Run))
-	parts.Start("rpc", func(ctx context.Context) error { return a.rpcServer.Serve(ctx, calls) })
+	grpcAddr := "none"
+	if calls != nil {
+		grpcAddr = calls.Addr().String()
+		parts.Start("rpc", func(ctx context.Context) error { return a.rpcServer.Serve(ctx, calls) })
+	}
 	parts.Start("authentication", server.IfAny(a.auth != nil, a.runAuth))
 	parts.Start("server", srv.Run)
 	parts.Start("syslog", server.IfAny(a.syslog != nil, a.syslog.Run))
@@ -394,7 +412,7 @@ func (a *App) Run(ctx context.Context) error {
 	waiting.Go(func() { a.saveSchemaHistory(starting) })
 	waiting.Go(func() { a.findUncovered(starting) })
 	waiting.Go(func() { a.checkLokiWAL(starting) })
-	a.logger.Info("logstore started", "version", a.build.Version, "http", srv.Addr(), "grpc", calls.Addr().String(), "target", a.cfg.Target)
+	a.logger.Info("logstore started", "version", a.build.Version, "http", srv.Addr(), "grpc", grpcAddr, "target", a.cfg.Target)
 	a.logger.Info("listening", "api", a.address(srv, "/loki/api/v1/"), "page", a.address(srv, "/ui/"), "open_to", a.openTo(srv))
 	parts.Wait(a.stopping.c)
 	started() // cancels what still waits for the start, also if ctx has not ended

@@ -21,6 +21,8 @@ import (
 func (a *App) newQuerier() error {
 	read := []logql.Queryable{a.recentLogs(), fanout.Limited(a.store, a.limits)}
 	switch {
+	case a.readOnly():
+		read[0] = fanout.Unflushed{For: a.unflushedFor()}
 	case a.set.Sources.StoreOnly:
 		read = read[1:]
 	case a.set.Sources.MemoryOnly:

@@ -60,8 +60,11 @@ func (a *App) newRPC() error {
 	return a.newLedger()
 }
 
-// listenRPC binds the port for calls of other members.
+// listenRPC binds the port for calls of other members. A read-only store has no peers and gets no listener.
 func (a *App) listenRPC() (net.Listener, error) {
+	if a.readOnly() {
+		return nil, nil
+	}
 	at := &a.set.Server.GRPC
 	l, err := network.System{}.Or(a.env.Network).Listen(context.Background(), at.Network, at.Address)
 	if err != nil {

@@ -21,6 +21,7 @@ func (a *App) newRuler() error {
 	deps := ruler.ClusterDeps{
 		Members: a.members, Server: a.rpcServer, Tasks: a.tasks, Ready: a.sourcesReady, RingChanged: a.ring.Changed,
 		Evaluates: a.runsJobs(),
+		ReadOnly:  a.readOnly(),
 		Ruler: ruler.Deps{
 			Store: store, State: a.state.Alerts, Query: a.querier.QueryRule, Logs: a.querier.QueryRuleLines, Notify: a.notify, Record: a.record,
 			Owns: func(tenant, namespace, group string) bool {

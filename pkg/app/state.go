@@ -21,6 +21,9 @@ var callStateHome = cluster.Call[home.View, home.View]{
 
 // startState finds the state, and carries it over if this process runs alone. Nothing may write to a bucket before.
 func (a *App) startState(ctx context.Context) {
+	if a.readOnly() {
+		return // A home that is not started finds the state, and writes nothing.
+	}
 	c := home.Cluster{Moved: a.stateMoved}
 	if a.set.Clustered {
 		c.Joined = func() bool { return a.ring.Self().State != ring.Pending }
@@ -34,7 +37,9 @@ func (a *App) runState(ctx context.Context) error {
 	var homes sync.WaitGroup
 	defer homes.Wait()
 	for _, h := range a.state.Homes() {
-		homes.Go(func() { h.Run(ctx) })
+		if !a.readOnly() {
+			homes.Go(func() { h.Run(ctx) })
+		}
 	}
 	return a.requests.Run(ctx)
 }

@@ -13,17 +13,17 @@ import (
 
 // A target leaves components out. Without the role Write there is no ingester, distributor or write-ahead log, and
 // a.ingester and a.distributor are nil. Without the role Backend the compactor and the ruler serve their routes,
-// but do not run.
+// but do not run. A read-only store has neither role.
 // The functions here stand for the missing components.
 
 // writePath names the parts that only a member with the role Write has.
 var writePath = []string{"write-ahead log", "ingester", "distributor"}
 
 // writes reports whether this member accepts pushes and holds lines.
-func (a *App) writes() bool { return a.set.Ring.Roles.Has(ring.Write) }
+func (a *App) writes() bool { return a.set.Ring.Roles.Has(ring.Write) && !a.readOnly() }
 
 // runsJobs reports whether this member runs the compactor and the ruler.
-func (a *App) runsJobs() bool { return a.set.Ring.Roles.Has(ring.Backend) }
+func (a *App) runsJobs() bool { return a.set.Ring.Roles.Has(ring.Backend) && !a.readOnly() }
 
 // errNoIngester answers the requests that need the ingester.
 func (a *App) errNoIngester() error {

@@ -16,6 +16,9 @@ func (a *App) newTenantLister() *fanout.TenantLister {
 		Members: a.members,
 		Ledger:  a.ledger,
 		Own: func(ctx context.Context, span model.Interval) ([]string, error) {
+			if !a.writes() {
+				return nil, nil
+			}
 			if err := a.ingester.Replayed(); err != nil {
 				return nil, err
 			}

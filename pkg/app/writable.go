@@ -25,6 +25,9 @@ type writable struct {
 
 // localDirectories returns the configured directories that hold logs or their index.
 func (a *App) localDirectories() []string {
+	if a.readOnly() {
+		return nil
+	}
 	dirs := []string{a.set.Ingester.WALDir, a.set.Index.ActiveIndexDirectory, a.set.Index.TSDBActiveDirectory}
 	for _, b := range a.set.Buckets {
 		dirs = append(dirs, b.Directory)

@@ -32,6 +32,7 @@ func (d deriver) run() {
 	d.oldKeys()
 	d.caches()
 	d.indexPaths()
+	d.readOnly()
 	if c := d.c; d.isSet("ingester.max_chunk_age") { // a user who sets it means all chunks
 		derive(d, "logstore.small_chunk_age", &c.Logstore.SmallChunkAge, "ingester.max_chunk_age", c.Ingester.MaxChunkAge)
 	}

@@ -52,6 +52,8 @@ type Logstore struct {
 	AcceptUnrecordedWrites bool `loki:"accept_unrecorded_writes"`
 	// StrictReads makes every read fail that would otherwise warn of missing lines.
 	StrictReads bool `loki:"strict_reads"`
+	// ReadOnly runs the store on the bucket of a running Loki, where it writes nothing: see Config.Isolated.
+	ReadOnly bool `loki:"read_only"`
 	// SplitStreamsFrom is the rate of a stream, in bytes per second, up to which it is not sharded, even if the desired_rate
 	// of limits_config.shard_streams is lower.
 	SplitStreamsFrom int          `loki:"split_streams_from,bytes" default:"16MB"`

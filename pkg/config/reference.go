@@ -408,7 +408,7 @@ func (r *reference) ignoredGroups(groups map[string][]string) {
 
 // refusals are examples of rejected values, one of each kind.
 var refusals = [][2]string{
-	{"target", "querier"}, {"common.ring.kvstore.store", "consul"}, {"storage_config.boltdb_shipper.mode", "ReadOnly"},
+	{"target", "querier"}, {"common.ring.kvstore.store", "consul"}, {"storage_config.boltdb_shipper.mode", "WO"},
 	{"compactor.delete_request_store_db_type", "sqlite"}, {"ingester.kafka_ingestion.enabled", "true"},
 	{"common.storage.swift.container_name", "logs"}, {"storage_config.boltdb_shipper.shared_store", "swift"},
 }

@@ -21,8 +21,8 @@ func unsupported(path, value string) error {
 	case strings.HasSuffix(path, "kvstore.store"):
 		return refuseRing(value)
 	case strings.HasSuffix(path, "_shipper.mode"):
-		if value != "" && value != "RW" {
-			return fmt.Errorf("the mode %q is not supported, only RW: every member reads and writes", value)
+		if value != "" && value != "RW" && value != modeReadOnly {
+			return fmt.Errorf("the mode %q is not supported, only RW (read and write) and RO (read-only)", value)
 		}
 	case strings.HasSuffix(path, "delete_request_store_db_type"):
 		if value == "sqlite" {

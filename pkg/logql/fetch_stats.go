@@ -30,6 +30,9 @@ type FetchStats struct {
 	Unread atomic.Bool
 	// Undeleted is set if the delete requests could not be read: entries that match them may be in the result.
 	Undeleted atomic.Bool
+	// UnflushedAfter is set by a read-only store: the result lacks the lines after this time, in nanoseconds, that the
+	// writers of the bucket have not flushed.
+	UnflushedAfter atomic.Int64
 
 	// Of identifies the user's request to which the chunks belong; nil: a request of their own.
 	Of *RequestID

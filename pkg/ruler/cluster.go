@@ -42,6 +42,8 @@ type ClusterDeps struct {
 	RingChanged func() <-chan struct{}
 	// Evaluates is set if the target of this member lets it run its ruler.
 	Evaluates bool
+	// ReadOnly is set if the store is read-only, so that no member evaluates rules.
+	ReadOnly bool
 	// Compare is how often members compare their rules; 0: never, for a single member.
 	Compare time.Duration
 }
@@ -142,7 +144,10 @@ func (m *Cluster) notifyMembers() {
 // RuleWarnings returns warnings if not all rules of a tenant are evaluated.
 func (m *Cluster) RuleWarnings(tenant string) []string {
 	warnings := slices.Concat(m.Warnings(), m.divergence.Warnings(tenant))
-	if !m.deps.Evaluates && len(m.deps.Members.List(cluster.Backends)) == 0 {
+	switch {
+	case m.deps.ReadOnly:
+		warnings = append(warnings, "no rules are evaluated: this store is read-only")
+	case !m.deps.Evaluates && len(m.deps.Members.List(cluster.Backends)) == 0:
 		warnings = append(warnings, "no rules are evaluated: start a member with the target backend or all")
 	}
 	return warnings

@@ -46,6 +46,8 @@ type Config struct {
 	// WithoutLost makes lookups skip missing and damaged index files, with a warning in the query's result. Without it,
 	// they fail.
 	WithoutLost bool
+	// ReadOnly is set if the bucket takes no writes. It then gets no marker object.
+	ReadOnly bool
 	// SeriesCacheBytes bounds the decoded series of fetched files.
 	SeriesCacheBytes int64
 	// RowCacheBytes bounds the cache of chunk rows. Zero disables it.

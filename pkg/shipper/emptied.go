@@ -75,6 +75,9 @@ func (s *Shipper) mark(ctx context.Context) {
 
 // markOld calls mark for a bucket with logs that were written without a marker object.
 func (s *Shipper) markOld(ctx context.Context) {
+	if s.cfg.ReadOnly {
+		return
+	}
 	s.spreadMarker(ctx)
 	if !s.wasMarked() && s.hasTables(ctx, func(int64) bool { return true }) {
 		s.mark(ctx)

@@ -7,6 +7,7 @@
 //	ring             whether Loki runs in the cluster        Deps.Lokis
 //	fanout           which members a read went without       Read.Miss
 //	fanout           which members a survey went without     Read.Scope says whom later reads may skip
+//	fanout           what a read-only store cannot see       logql.FetchStats
 //	store, shipper   which objects could not be read         logql.FetchStats
 //	querier          warns, and caches, as it is told        Of
 //	querier          fails a strict request                  Refusal

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"logstore/pkg/logql"
 )
@@ -38,7 +39,8 @@ const (
 	WarnTail = WarnLost + "the tail cannot get the lines of all members"
 	// WarnUnflushed means that a read-only store has read a time of which the store that writes the bucket may still
 	// hold lines. The beginning of that time follows, in the format of RFC 3339.
-	WarnUnflushed = "this store is read-only: lines that Loki has not flushed yet are missing from the time after "
+	WarnUnflushed = "this store is read-only, so the lines that Loki has not flushed yet are missing; " +
+		"answers are complete up to "
 )
 
 // MissesLines reports whether a warning says that lines may be missing. It goes by the text, because members send
@@ -75,6 +77,9 @@ func Of(f *logql.FetchStats) Verdict {
 	}
 	if f.Undeleted.Load() {
 		list = append(list, WarnUndeleted)
+	}
+	if after := f.UnflushedAfter.Load(); after != 0 {
+		list = append(list, WarnUnflushed+time.Unix(0, after).UTC().Format(time.RFC3339))
 	}
 	lost, more := f.Lost()
 	for _, what := range lost {

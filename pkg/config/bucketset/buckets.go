@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"os"
 	"slices"
 	"sync"
 
@@ -45,6 +46,7 @@ type Opener func(where config.ObjectStore) (objstore.Bucket, error)
 // New parses the periods. Buckets are opened on first use.
 func New(cfg *config.Config, logger *slog.Logger, reg prometheus.Registerer) (*Buckets, error) {
 	b := &Buckets{cfg: cfg, logger: logger, reg: reg, open: map[string]objstore.Bucket{}}
+	b.OnlyExisting = cfg.Logstore.ReadOnly
 	b.hedged = promauto.With(reg).NewCounter(prometheus.CounterOpts{
 		Name: "logstore_objstore_hedged_requests_total", Help: "Total number of hedged requests: reads of chunks that were sent again because the first request was slow.",
 	})
@@ -88,8 +90,16 @@ func (b *Buckets) openAs(name string, where config.ObjectStore, markers []string
 	} else {
 		bucket = objstore.PrefixedUnless(bucket, where.Prefix, objstore.FormerPrefix{Prefix: where.FormerPrefix, Markers: markers}, b.logger)
 	}
-	b.open[name] = objstore.Guarded(bucket)
+	b.open[name] = b.guard(bucket)
 	return b.open[name], nil
+}
+
+// guard restricts the writes to a bucket. Every bucket that is opened passes through it.
+func (b *Buckets) guard(bucket objstore.Bucket) objstore.Bucket {
+	if b.cfg.Logstore.ReadOnly {
+		return objstore.ReadOnly(bucket)
+	}
+	return objstore.Guarded(bucket)
 }
 
 // indexPrefixes returns the beginnings of the keys of index tables and delete requests.
@@ -118,6 +128,9 @@ func (b *Buckets) build(name string, where config.ObjectStore) (objstore.Bucket,
 		return objstore.NewGCS(componentconfig.GCS(where.GCS), b.logger, reg)
 	case config.KindAzure:
 		return objstore.NewAzure(componentconfig.Azure(where.Azure), b.logger, reg)
+	}
+	if _, err := os.Stat(where.Directory); err != nil && b.cfg.Logstore.ReadOnly {
+		return nil, fmt.Errorf("a read-only store must see the directory in which Loki keeps its objects: %w", err)
 	}
 	fs, err := objstore.NewFilesystem(objstore.FilesystemConfig{Directory: where.Directory})
 	if err != nil {

@@ -1,6 +1,8 @@
 package bucketset
 
 import (
+	"os"
+
 	"logstore/pkg/config"
 	"logstore/pkg/ruler"
 )
@@ -10,6 +12,9 @@ func (b *Buckets) RuleStore(single bool) (*ruler.Store, error) {
 	where, _, err := b.cfg.RulerStore()
 	if err != nil {
 		return nil, err
+	}
+	if _, missing := os.Stat(where.Directory); missing != nil && b.cfg.Logstore.ReadOnly && !isPattern(where.Directory) {
+		where.Directory = b.emptyDirectory()
 	}
 	state, err := b.State()
 	switch {

@@ -204,7 +204,7 @@ func (b *Buckets) openPlaces(all []place) (out []home.Store, err error) {
 		case p.private() && missing != nil && i > 0:
 			continue
 		case p.private() && missing != nil && b.OnlyExisting:
-			bucket, err = b.openDirectory(filepath.Join(b.Scratch, "empty"), true)
+			bucket, err = b.openDirectory(b.emptyDirectory(), true)
 		case p.rules:
 			bucket, err = b.Rules(p.where)
 		case p.name != "":
@@ -220,6 +220,9 @@ func (b *Buckets) openPlaces(all []place) (out []home.Store, err error) {
 	return out, nil
 }
 
+// emptyDirectory stands for a directory that is missing and must not be created.
+func (b *Buckets) emptyDirectory() string { return filepath.Join(b.Scratch, "empty") }
+
 // openDirectory opens a directory as a bucket. Unless create is set, it returns nil for a directory that is missing.
 func (b *Buckets) openDirectory(path string, create bool) (objstore.Bucket, error) {
 	if _, err := os.Stat(path); err != nil && !create {
@@ -229,7 +232,7 @@ func (b *Buckets) openDirectory(path string, create bool) (objstore.Bucket, erro
 	if err != nil {
 		return nil, err
 	}
-	return directory, nil
+	return b.guard(directory), nil
 }
 
 // defined returns the store that has a name and is defined in storage_config, whether a period uses it or not, or nil.

@@ -65,8 +65,8 @@ func (m *builder) deletes(lookups time.Duration) {
 	// For this time after a request was processed, a member may still return deleted entries: from old listings, and from
 	// chunks that stay in memory after their flush.
 	c.Linger = lookups + m.Ingester.ChunkRetain
-	c.Frozen = !in.RetentionEnabled
 	c.BeforeV13 = m.Periods.BeforeV13()
+	c.Frozen = !in.RetentionEnabled && !m.cfg.Logstore.ReadOnly // Loki may get other settings at any time.
 	m.Deletes = c
 	m.check("compactor", c.Validate())
 }

@@ -10,6 +10,9 @@ import (
 // Directories returns the directories to which the process writes data that other users must not read: path_prefix, and
 // those that are configured outside of it. A directory of rules is included only if the API writes to it.
 func (s *Settings) Directories() []string {
+	if s.cfg.Logstore.ReadOnly {
+		return nil // It writes only to a temporary directory, which is private from the start.
+	}
 	all := []string{
 		s.cfg.Common.PathPrefix, s.Ingester.WALDir, s.Index.ActiveIndexDirectory, s.Index.CacheLocation, s.Index.TSDBActiveDirectory, s.Index.TSDB.CacheLocation,
 		s.cfg.Compactor.WorkingDirectory, s.RemoteWrite.Dir, s.Rules.StateDirectory,

@@ -92,7 +92,7 @@ func (m *builder) server() {
 		NumericTimes: cfg.Logstore.LenientPush,
 	}
 	override(&m.API.MaxForm, int64(cfg.Frontend.MaxBodySize))
-	m.API.StrictReads = cfg.Logstore.StrictReads
+	m.API.StrictReads, m.API.ReadOnly = cfg.Logstore.StrictReads, cfg.Logstore.ReadOnly
 	m.API.AllowedOrigins = cfg.Logstore.AllowedOrigins
 	m.API.OpenMetrics, m.API.WriteTimeout = cfg.Logstore.Auth.OpenMetrics, s.HTTPServerWriteTimeout
 	m.API.CompressResponses, m.API.LogRequests = cfg.Frontend.CompressResponses, s.LogRequestAtInfoLevel

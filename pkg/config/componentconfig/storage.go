@@ -135,7 +135,10 @@ func (m *builder) indexes() {
 	c.ShutdownTimeout, c.IndexCacheValidity = m.cfg.Logstore.ShutdownUploadTimeout, st.IndexCacheValidity
 	c.BuildPerTenantIndex, c.IngesterID = s.BuildPerTenantIndex, m.Instance
 	c.WithoutLost = !m.cfg.Logstore.StrictReads
-	c.Deliveries = Deliveries(m.cfg)
+	c.ReadOnly = m.cfg.Logstore.ReadOnly
+	if !c.ReadOnly {
+		c.Deliveries = Deliveries(m.cfg)
+	}
 	t := &st.TSDBShipper
 	c.TSDBActiveDirectory, c.TSDB.CacheLocation = t.ActiveIndexDirectory, t.CacheLocation
 	c.TSDB.CacheTTL, c.TSDB.ResyncInterval, c.TSDB.QueryReadyDays = t.CacheTTL, t.ResyncInterval, t.QueryReadyNumDays

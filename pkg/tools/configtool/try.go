@@ -100,6 +100,9 @@ func try(ctx context.Context, cfg *config.Config, timeout time.Duration) []Resul
 	if !slices.ContainsFunc(out, func(r Result) bool { return r.Error != "" }) {
 		out = append(out, tryPeriods(ctx, set.Periods, open, timeout)...)
 	}
+	if cfg.Logstore.ReadOnly {
+		return out // Such a store uses neither cache servers nor Alertmanagers.
+	}
 	out = append(out, tryCaches(ctx, cfg, timeout)...)
 	return append(out, tryAlertmanagers(ctx, set.Alertmanager, timeout)...)
 }
@@ -184,7 +187,7 @@ func tryBuckets(ctx context.Context, cfg *config.Config, set *componentconfig.Se
 		switch {
 		case err != nil:
 			r.fail(err, "")
-		case !writable:
+		case !writable || cfg.Logstore.ReadOnly:
 			r.tryList(ctx, bucket, timeout)
 		default:
 			r.tryBucket(ctx, bucket, use, where.Prefix, timeout)

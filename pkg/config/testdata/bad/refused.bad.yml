@@ -22,7 +22,7 @@ query_scheduler:
 storage_config:
   boltdb_shipper:
     shared_store: swift
-    mode: RO
+    mode: WO
 compactor:
   delete_request_store_db_type: sqlite
   backup_delete_request_store_db_type: sqlite

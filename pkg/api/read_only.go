@@ -1,0 +1,34 @@
+package api
+
+import (
+	"net/http"
+	"strings"
+
+	"logstore/pkg/auth"
+)
+
+const readOnlyReason = "this store is read-only (-read-only, or mode: RO of the index shipper)"
+
+// refusalOf returns the error with which a read-only store answers a route, or nil if it serves the route.
+func refusalOf(route Route) error {
+	staysInProcess := route.Path == "/log_level" || route.Path == pathRunningQuery
+	switch {
+	case strings.HasSuffix(route.Path, "/tail"):
+		return &statusError{status: http.StatusForbidden, text: readOnlyReason + ": it gets no new lines to tail"}
+	case !route.Changes || staysInProcess:
+		return nil
+	case route.Scope == auth.Write:
+		// Shippers drop a batch after a status of 4xx. After 503 their retry may reach a store that writes.
+		return &statusError{status: http.StatusServiceUnavailable, text: readOnlyReason + ": send pushes to Loki"}
+	}
+	return &statusError{status: http.StatusForbidden, text: readOnlyReason + ": it changes nothing"}
+}
+
+// unlessReadOnly returns the handler of a route, or in a read-only store the handler that refuses the route.
+func (a *API) unlessReadOnly(route Route, h http.Handler) http.Handler {
+	refusal := refusalOf(route)
+	if !a.cfg.ReadOnly || refusal == nil {
+		return h
+	}
+	return a.withErrors(func(http.ResponseWriter, *http.Request) error { return refusal })
+}
