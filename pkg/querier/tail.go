@@ -107,6 +107,8 @@ func (t *tails) done(id string) {
 
 // tail is one reader.
 type tail struct {
+	// beforeV13 is Config.BeforeV13.
+	beforeV13 model.Intervals
 	// several is set if there are several tenants, so that streams have the label of theirs.
 	several  bool
 	matchers []*labels.Matcher
@@ -214,7 +216,7 @@ func (q *Querier) Tail(ctx context.Context, r TailRequest, send func(*TailFrame)
 	t := &tail{
 		several: len(ids) > 1, matchers: query.Matchers, pipe: pipe, request: r,
 		streams: map[tailKey]*tailStream{}, past: map[uint64]struct{}{}, seed: maphash.MakeSeed(),
-		begun: time.Now(), policy: labelpolicy.From(ctx),
+		begun: time.Now(), policy: labelpolicy.From(ctx), beforeV13: q.cfg.BeforeV13,
 		oldestVisible: func() int64 { return oldestVisible(lim, q.now()) },
 	}
 	_, ctx, done := q.registry.add(ctx, ids, Running{
@@ -392,7 +394,7 @@ func (t *tail) repeatedLocked(key tailKey, e *wire.PushEntry) bool {
 	_, _ = h.Write(e.Line) // never fails
 	for i := range e.Metadata {
 		// An entry that fetchMissed has found may have a level that its push lacks.
-		if e.Metadata[i].Name != levelField {
+		if e.Metadata[i].Name != levelField || !t.beforeV13.Contains(e.Timestamp) {
 			maphash.WriteComparable(&h, e.Metadata[i])
 		}
 	}

@@ -11,6 +11,7 @@ import (
 
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/pipeline"
+	"logstore/pkg/model"
 	"logstore/pkg/push/wire"
 )
 
@@ -51,4 +52,18 @@ func TestMissedTiesKeepTheirOrder(t *testing.T) {
 		lines = append(lines, string(e.line))
 	}
 	assert.Equal(t, []string{"b", "c"}, lines)
+}
+
+// TestMissedEntryWithDetectedLevel finds an entry again that the reader has got. Only the query gives it a level.
+func TestMissedEntryWithDetectedLevel(t *testing.T) {
+	pipe, err := pipeline.Build(nil)
+	assert.NoError(t, err)
+	reader := &tail{pipe: pipe, streams: map[tailKey]*tailStream{}, seed: maphash.MakeSeed()}
+	reader.beforeV13 = model.Intervals{{Start: 0, End: 1}}
+	for _, metadata := range []labels.Labels{labels.EmptyLabels(), labels.FromStrings(levelField, "unknown")} {
+		found := engine.Streams{{Entries: []engine.LogEntry{{Line: "a", Metadata: metadata}}}}
+		_, err = reader.showMissed(t.Context(), "x", found, 2, 10)
+		assert.NoError(t, err)
+	}
+	assert.Len(t, reader.waiting, 1)
 }

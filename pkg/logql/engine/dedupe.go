@@ -7,12 +7,17 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/logline"
 	"logstore/pkg/model"
 )
 
 // deduper finds duplicate entries of one stream. It is called with entries in the order of time, in either direction,
 // and keeps those of one timestamp.
 type deduper struct {
+	// beforeV13 are the periods in which a stored level tells no entries apart (pipeline.Levels). Earlier releases store
+	// a level there, so a push that is repeated across an upgrade leaves one copy with and one without.
+	beforeV13 model.Intervals
+
 	ts    int64
 	valid bool
 	seen  []entryRef
@@ -74,9 +79,17 @@ func (d *deduper) equal(a, b entryRef) bool {
 	if a.batch.Meta == nil && b.batch.Meta == nil {
 		return true
 	}
-	d.metaA = a.batch.Metadata(a.i, d.metaA[:0])
-	d.metaB = b.batch.Metadata(b.i, d.metaB[:0])
+	d.metaA, d.metaB = d.metadata(a, d.metaA), d.metadata(b, d.metaB)
 	return slices.Equal(d.metaA, d.metaB)
+}
+
+// metadata returns the metadata that tells an entry from others. It reuses the memory of dst.
+func (d *deduper) metadata(e entryRef, dst []model.Pair) []model.Pair {
+	dst = e.batch.Metadata(e.i, dst[:0])
+	if len(dst) == 1 && dst[0].Name == logline.DetectedLevel && d.beforeV13.Contains(e.batch.Ts[e.i]) {
+		return dst[:0]
+	}
+	return dst
 }
 
 // hash is that of the entry's line and metadata.
@@ -85,7 +98,7 @@ func (d *deduper) hash(e entryRef) uint64 {
 	if e.batch.Meta == nil {
 		return xxhash.Sum64(line)
 	}
-	d.metaA = e.batch.Metadata(e.i, d.metaA[:0])
+	d.metaA = d.metadata(e, d.metaA)
 	if len(d.metaA) == 0 {
 		return xxhash.Sum64(line)
 	}

@@ -17,6 +17,7 @@ import (
 	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
+	"logstore/pkg/model/tenant"
 )
 
 // ruleOf returns the rule of a query in the store that the reference evaluator is told of.
@@ -130,5 +131,77 @@ func TestCountingErrors(t *testing.T) {
 		require.NoError(t, err, around)
 		require.Len(t, value, 1, around)
 		require.InDelta(t, 2, value.(engine.Vector)[0].Points[0].V, 0, around)
+	}
+}
+
+// TestEntryWithAndWithoutItsLevel has lines that a client sent again across an upgrade, so that only their first copies
+// have a stored level. From v13 on, a level makes another entry.
+func TestEntryWithAndWithoutItsLevel(t *testing.T) {
+	const lines = 12 // More entries of one timestamp than the engine compares one by one.
+	src := enginetest.New(enginetest.Options{BlockEntries: lines, ChunkEntries: lines, Described: sharply})
+	for _, metadata := range [][]model.Pair{{{Name: logline.DetectedLevel, Value: "warn"}}, nil} {
+		for i := range lines {
+			entry := model.Entry{Timestamp: sceneBegin, Line: fmt.Sprint("level=warn n=", i), Metadata: metadata}
+			src.Add(labels.FromStrings("app", "a"), entry)
+		}
+	}
+
+	for v13From, want := range map[int64]int{math.MaxInt64: lines, 0: 2 * lines} {
+		ask := func(query string, p engine.Params) engine.Value {
+			var err error
+			p.Expr, err = syntax.Parse(query)
+			require.NoError(t, err)
+			p.Levels = ruleOf(refeval.Levels{V13From: v13From, Disallowed: true}, p.Expr)
+			value, err := newColumnAsker().ask(t.Context(), src, p)
+			require.NoError(t, err)
+			return value
+		}
+		count := ask(`count_over_time({app="a"} [1h])`, engine.Params{End: sceneBegin, Instant: true})
+		require.InDelta(t, want, count.(engine.Vector)[0].Points[0].V, 0)
+		found := ask(`{app="a"}`, engine.Params{Start: sceneBegin, End: sceneBegin + 1})
+		require.Len(t, found.(engine.Streams)[0].Entries, want)
+	}
+}
+
+// TestLevelsOfSeveralTenants hides the level only for the tenant without structured metadata.
+func TestLevelsOfSeveralTenants(t *testing.T) {
+	all := tenants{}
+	for _, id := range []string{"a", "b"} {
+		all[id] = enginetest.New(enginetest.Options{Described: sharply})
+		level := []model.Pair{{Name: logline.DetectedLevel, Value: "warn"}}
+		all[id].Add(labels.FromStrings("app", "a"), model.Entry{Timestamp: sceneBegin, Metadata: level})
+	}
+	expr, err := syntax.Parse(`sum without (app) (count_over_time({app="a"} [1h]))`)
+	require.NoError(t, err)
+	p := engine.Params{Expr: expr, End: sceneBegin, Instant: true}
+	p.Levels.Tenants = map[string]pipeline.TenantLevels{"a": {Disallowed: true}, "b": {}}
+
+	value, err := newColumnAsker().ask(tenant.Inject(t.Context(), "a|b"), all, p)
+	require.NoError(t, err)
+	var series []string
+	for _, s := range value.(engine.Vector) {
+		series = append(series, s.Labels.String())
+	}
+	require.ElementsMatch(t, []string{`{__tenant_id__="a"}`, `{__tenant_id__="b", detected_level="warn"}`}, series)
+}
+
+// TestStagesForSource keeps from a source the filters that it would decide without the detected levels.
+func TestStagesForSource(t *testing.T) {
+	own := logline.NewDetector([]string{"prio"}, 1)
+	for _, c := range []struct {
+		detector     *logline.Detector
+		stages, want string
+	}{
+		{logline.DefaultDetector, `| x="y" | detected_level="warn" |= "z" | a="b"`, `|= "z" | x="y"`},
+		{logline.DefaultDetector, `| __search__=~"? level:warn"`, `| __search__=~"? level:warn"`},
+		{logline.DefaultDetector, `|= "z" | __search__=~"? detected_level:warn"`, `|= "z"`},
+		{own, `|= "z" | __search__=~"? level:warn"`, `|= "z"`},
+		{nil, `| detected_level="warn"`, `| detected_level="warn"`},
+	} {
+		query, err := syntax.ParseLog(`{app="a"} ` + c.stages)
+		require.NoError(t, err)
+		rule := ruleOf(refeval.Levels{V13From: math.MaxInt64, Detector: c.detector}, query)
+		query.Stages = rule.StagesForSource(query.Stages)
+		require.Equal(t, `{app="a"} `+c.want, query.String())
 	}
 }

@@ -42,7 +42,12 @@ type logReader struct {
 }
 
 func newLogReader(run *logRun) *logReader {
-	return &logReader{run: run, bound: bindings[*pipeline.Stream]{}, counted: map[*pipeline.Result]struct{}{}}
+	return &logReader{
+		run:     run,
+		bound:   bindings[*pipeline.Stream]{},
+		counted: map[*pipeline.Result]struct{}{},
+		dupes:   deduper{beforeV13: run.q.p.Levels.BeforeV13},
+	}
 }
 
 // firstRun is how many entries are filtered at once at first, and maxRun later: a query of few entries should not

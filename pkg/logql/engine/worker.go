@@ -39,7 +39,13 @@ type worker struct {
 }
 
 func newWorker(ctx context.Context, s *scan) *worker {
-	return &worker{scan: s, slot: cpupool.NewSlot(ctx), groups: newGrouper(s.plan.group), keyed: s.plan.keyed()}
+	return &worker{
+		scan:   s,
+		slot:   cpupool.NewSlot(ctx),
+		groups: newGrouper(s.plan.group),
+		keyed:  s.plan.keyed(),
+		dupes:  deduper{beforeV13: s.q.p.Levels.BeforeV13},
+	}
 }
 
 func (w *worker) run(ctx context.Context, tasks <-chan []task) error {
