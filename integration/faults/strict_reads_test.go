@@ -77,7 +77,7 @@ func TestStrictReads(t *testing.T) {
 	tail := func() ([]byte, error) {
 		params := url.Values{"query": {`{app=~".+"}`}, "start": {fmt.Sprint(yesterday.UnixNano())}}
 		conn := harness.DialTail(t.Context(), t, p, "fake", params)
-		defer conn.CloseNow() //nolint:errcheck // The store may have closed it.
+		defer conn.CloseNow()
 		_, frame, err := conn.Read(t.Context())
 		return frame, err
 	}
