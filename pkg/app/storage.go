@@ -6,6 +6,7 @@ import (
 	"logstore/pkg/cache"
 	"logstore/pkg/compactor/leader"
 	"logstore/pkg/config/bucketset"
+	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
 	"logstore/pkg/shipper"
 	"logstore/pkg/store"
@@ -41,7 +42,7 @@ func (a *App) newStorage() error {
 	a.notices = leader.NewWatch(a.set.Compactor.Leader(), index, a.logger.With("component", "compactor"))
 	index = a.notices.WithoutRevoked(index...)
 	deps := shipper.Deps{
-		Cluster: a.cfg.Memberlist.Label,
+		Cluster: a.cfg.Memberlist.Label, Adopting: a.restoreSkipIndexes,
 		Periods: a.periods, Bucket: func(i int) objstore.Bucket { return index[i] }, Uploading: a.writeSkipIndexes, Uploaded: a.notifyIndexChanged,
 		Transfer: a.indexTransfer(), Disk: a.disk, Logger: a.logger.With("component", "shipper"), Registerer: a.registry,
 	}
@@ -56,6 +57,16 @@ func (a *App) newStorage() error {
 	}
 	a.store, err = store.New(storeDeps)
 	return err
+}
+
+// restoreSkipIndexes builds the skip indexes that an earlier run has not uploaded.
+func (a *App) restoreSkipIndexes(ctx context.Context, chunks []schema.ChunkName) {
+	built, err := a.store.RestoreSkipIndexes(ctx, chunks)
+	if err != nil && ctx.Err() == nil {
+		a.logger.Warn("cannot restore all skip indexes, queries read whole chunks", "restored", built, "err", err)
+	} else if built > 0 {
+		a.logger.Info("restored skip indexes", "chunks", built)
+	}
 }
 
 // writeSkipIndexes uploads the skip indexes of new chunks.

@@ -123,6 +123,9 @@ type Deps struct {
 	Bucket func(period int) objstore.Bucket
 	// Uploading, if not nil, is called before index files are uploaded. It uploads the skip indexes of their chunks.
 	Uploading func(ctx context.Context)
+	// Adopting, if not nil, is called before Uploading with the chunks of the files that an earlier run has left. That
+	// run may have been killed before it uploaded their skip indexes.
+	Adopting func(ctx context.Context, chunks []schema.ChunkName)
 	// Uploaded, if not nil, is called after index files were uploaded, so that other members Apply the change.
 	Uploaded func(Change)
 	// Transfer, if not nil, transfers a file to another member if it cannot be uploaded before this process ends. The

@@ -30,6 +30,9 @@ type localFile struct {
 	entries []headEntry
 	partial bool
 
+	// justAdopted is set for a file of an earlier run, until its first upload begins. uploadTurn guards it.
+	justAdopted bool
+
 	// The state of the upload is guarded by localFiles.mu.
 	sealed bool
 	// uploaded is the time of the upload, zero before.

@@ -30,7 +30,8 @@ type Shipper struct {
 	cfg     Config
 	periods schema.Periods
 	bucket  func(period int) objstore.Bucket
-	// uploading and uploaded are those of Deps.
+	// adopting, uploading and uploaded are those of Deps.
+	adopting  func(context.Context, []schema.ChunkName)
 	uploading func(context.Context)
 	uploaded  func(Change)
 	logger    *slog.Logger
@@ -100,7 +101,7 @@ func New(cfg Config, deps Deps) (*Shipper, error) {
 		started: time.Now(), dirs: cfg.activeDirs(deps.Periods), pool: newPool(cfg.MaxOpenFiles, m.openFiles), sets: newDecodedCache[decodedStreams](cfg.SeriesCacheBytes, m.seriesBytes),
 		rows:       newDecodedCache[*wholeRows](cfg.RowCacheBytes, m.rowBytes),
 		uploadTurn: make(chan struct{}, 1), noting: make(chan struct{}, 1), active: make(map[tableKey]*headTable),
-		disk: deps.Disk, opening: make(chan struct{}, maxOpening()),
+		adopting: deps.Adopting, disk: deps.Disk, opening: make(chan struct{}, maxOpening()),
 	}
 	if s.logger == nil {
 		s.logger = slog.New(slog.DiscardHandler)

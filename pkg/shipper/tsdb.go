@@ -201,18 +201,8 @@ func tsdbName(local, uploader string, day int64) string {
 // marshalTSDB returns a sealed file as an object of store tsdb, nil if it has no chunks.
 func (f *localFile) marshalTSDB() ([]byte, error) {
 	rows := tsdb.NewRows(&f.s.periods[f.period])
-	for _, p := range *f.segments.Load() {
-		file, release, err := p.open(f.s.pool)
-		if err != nil {
-			return nil, err
-		}
-		defer release()
-		err = file.ViewBuckets(func(_ string, c *boltindex.Cursor) error {
-			return c.Scan(nil, func(key, value []byte) error { return rows.Add(schema.Row{Key: key, Value: value}) })
-		})
-		if err != nil {
-			return nil, fmt.Errorf("cannot make a TSDB index file of table %s: %w", f.table, err)
-		}
+	if err := f.eachRow(rows.Add); err != nil {
+		return nil, fmt.Errorf("cannot make a TSDB index file of table %s: %w", f.table, err)
 	}
 	b, err := rows.Index(true)
 	if err != nil {

@@ -185,7 +185,7 @@ func (s *Shipper) adoptFile(period int, day int64, table, name, path string) {
 		return
 	}
 	f := newLocalFile(s, period, day, table, name)
-	f.sealed, f.partial = true, true
+	f.sealed, f.partial, f.justAdopted = true, true, true
 	f.setSegments([]*segment{{path: path}})
 	s.local.add(f)
 }
@@ -231,6 +231,7 @@ func (s *Shipper) upload(ctx context.Context, force bool) error {
 	var done []*localFile
 	s.sortAdoptedBeforeUpload(ctx)
 	due := s.local.due(s.now(), force)
+	s.announceAdopted(ctx, due)
 	if len(due) > 0 && s.uploading != nil {
 		s.uploading(ctx)
 	}

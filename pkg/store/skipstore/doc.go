@@ -10,8 +10,9 @@
 //     chunks, and package bundler merges them. A query lists the bundles of its own days (lists.go).
 //   - shared object: the small bundles of many tenants in one object, each in a section (shared_objects.go). A query
 //     looks there for the chunks that the tenant's own bundles lack.
-//   - write buffer: the skip indexes that FlushBuffer will upload. A process that is killed loses them. Results stay correct:
-//     queries read the chunks instead, until package bundler has rebuilt the skip indexes after the end of the day.
+//   - write buffer: the skip indexes that FlushBuffer will upload. A process that is killed loses them, and its next
+//     start builds them again (store.RestoreSkipIndexes). If that fails, queries read the chunks instead, until package
+//     bundler has rebuilt the skip indexes after the end of the day.
 //   - Erasure: the removal of single skip indexes from the bucket, for delete requests (erase.go).
 //   - QueryBatch: the chunks of one query. Its missing skip indexes are read with coalesced range requests (coalesce.go). A
 //     miss also reads the same parts from the bundles of its other days, so that a month takes one round trip
