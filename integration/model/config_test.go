@@ -37,6 +37,8 @@ type Config struct {
 	ChunkSize     int
 	IdlePeriod    time.Duration
 	ChunkRetain   time.Duration
+	// MemoryLimit is logstore.memory_limit. A small one makes members spill their slow streams.
+	MemoryLimit string `json:",omitempty"`
 
 	// Caches has "local" or "redis" for each cache that is on.
 	Caches map[string]string
@@ -233,6 +235,9 @@ func (c *Config) keys(dir, bucketDir string) map[string]any {
 		keys["logstore.columns.disk_size"] = c.ColumnsDisk
 		// The chunks of a history are small, and need a large share for columns. Without any, all are built on demand.
 		keys["logstore.columns.chunk_share"] = map[string]float64{"0B": 1, "256KB": 0.15, "2GB": 0.5}[c.ColumnsDisk]
+	}
+	if c.MemoryLimit != "" {
+		keys["logstore.memory_limit"] = c.MemoryLimit
 	}
 	if c.MaxBytes != "" {
 		keys["logstore.max_bytes"] = c.MaxBytes
