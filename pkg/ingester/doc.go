@@ -42,12 +42,12 @@
 // # Queries
 //
 // The planner of a query sees each fragment as a block with a skip index, as it sees a sealed block (mem_index.go). The
-// statistics and columns of a fragment answer counts, and the filter of its section rules it out of searches
-// (spill_index.go). These skip indexes exist only in memory, and a replay builds them again. They have no columns of
-// fields, so parsers read the lines.
+// statistics and columns of a fragment answer counts, also by its cheapest fields, and the filter of its section rules
+// it out of searches (spill_index.go). These skip indexes exist only in memory, and a replay builds them again.
 //
 // A head has no skip index. A search scans it in place, except for the runs that their filters rule out
-// (head_filters.go). The head of a small chunk gets its columns when a count of many streams asks for them.
+// (head_filters.go). So does a filter of a field, which seeks the text of its value. Parsers read the lines that are
+// left. The head of a small chunk gets its columns of times and metadata when a count of many streams asks for them.
 //
 // # Drain
 //

@@ -10,6 +10,7 @@ import (
 
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/skipindex"
+	"logstore/pkg/logql"
 	"logstore/pkg/model"
 	"logstore/pkg/push/writeapi"
 )
@@ -31,11 +32,13 @@ type entryList struct {
 	end   []uint32
 }
 
-// listedEntry has the bounds of an entry's line in the buffer, and of its metadata in the pairs.
+// listedEntry has the bounds of an entry's line in the buffer, and of its metadata in the pairs. In the buffer, the
+// metadata is between end and next.
 type listedEntry struct {
 	ts        int64
 	start     uint32
 	end       uint32
+	next      uint32
 	firstPair uint32
 	endPair   uint32
 }
@@ -50,6 +53,7 @@ func (l *entryList) release() {
 
 // decode lists the entries of the batches in buf[from:], in the order of their arrival.
 func (l *entryList) decode(buf []byte, from int) error {
+	_ = prefetch(buf[from:])
 	clear(l.pairs)
 	l.buf, l.entries, l.pairs, l.blockSize = buf, l.entries[:0], l.pairs[:0], 0
 	for batches := buf[from:]; len(batches) > 0; {
@@ -66,6 +70,19 @@ func (l *entryList) decode(buf []byte, from int) error {
 		return fmt.Errorf("%w: a fragment has no entries", errRecord)
 	}
 	return nil
+}
+
+// prefetch loads some bytes into the CPU caches. Each entry tells where the next one begins, so a walk over cold
+// entries waits for one cache miss after the other. These loads are independent, and overlap. The function is not
+// inlined and returns a result, so that the compiler keeps them.
+//
+//go:noinline
+func prefetch(b []byte) (sum byte) {
+	const cacheLine = 64
+	for i := 0; i < len(b); i += cacheLine {
+		sum ^= b[i]
+	}
+	return sum
 }
 
 // decodeBatch lists the entries of a batch that ends at an offset of the buffer.
@@ -85,6 +102,7 @@ func (l *entryList) decodeBatch(kind byte, batch []byte, batchEnd int) error {
 			ts:        ts,
 			start:     uint32(end - len(line)),
 			end:       uint32(end),
+			next:      uint32(batchEnd - len(rest)),
 			firstPair: uint32(firstPair),
 			endPair:   uint32(len(l.pairs)),
 		})
@@ -95,6 +113,18 @@ func (l *entryList) decodeBatch(kind byte, batch []byte, batchEnd int) error {
 }
 
 func (l *entryList) line(e *listedEntry) []byte { return l.buf[e.start:e.end] }
+
+// mayPass reports whether a test leaves an entry. verbatim is set if its line is known to be.
+func (l *entryList) mayPass(e *listedEntry, test *logql.EntryTest, verbatim bool) bool {
+	switch {
+	case e.ts < test.First || e.ts > test.Last:
+		return false
+	case !test.OfValue:
+		return test.Holds(l.line(e))
+	}
+	withMetadata := l.buf[e.start:e.next]
+	return test.Holds(withMetadata) || (!verbatim && !skipindex.IsVerbatim(l.line(e)))
+}
 
 // input sorts the entries by time, and returns them for a skip index.
 func (l *entryList) input() skipindex.Input {

@@ -1,10 +1,15 @@
 package ingester
 
 import (
+	"slices"
 	"sync"
 	"time"
+	"unicode/utf8"
 
+	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/skipindex"
+	"logstore/pkg/model"
+	"logstore/pkg/push/writeapi"
 )
 
 // The newest entries of a chunk are in its head: the batches of a small chunk, or the head block of a builder. A head
@@ -105,16 +110,44 @@ func (i *Ingester) filterHead(p *memChunk, h *headFilters) {
 // headMayContainLocked reports whether the head may have an entry from the time first on that meets the predicates.
 func (p *memChunk) headMayContainLocked(predicates []skipindex.Predicate, first int64) bool {
 	text, _ := p.headLocked()
-	from := 0
+	byValues, from := p.headHasValuesLocked(predicates), 0
 	if h := p.headFiltersLocked(); h != nil {
 		for k := range h.runs {
 			run := &h.runs[k]
 			isCandidate := run.newest >= first && run.filter.MayContain(predicates)
-			if isCandidate && skipindex.TextMayContain(text[from:run.end], predicates) {
+			if isCandidate && skipindex.TextMayContain(text[from:run.end], predicates, byValues) {
 				return true
 			}
 			from = run.end
 		}
 	}
-	return from < len(text) && skipindex.TextMayContain(text[from:], predicates)
+	from = max(from, p.smallMarks.olderThan(first))
+	return from < len(text) && skipindex.TextMayContain(text[from:], predicates, byValues)
+}
+
+// headHasValuesLocked reports whether the bytes of the head show all values that the predicates seek. They do not if a
+// line has an escape in place of a value's text, or if a value is among the symbols of the builder.
+func (p *memChunk) headHasValuesLocked(predicates []skipindex.Predicate) bool {
+	return p.verbatim && !slices.ContainsFunc(predicates, func(d skipindex.Predicate) bool {
+		test := d.TextTest()
+		return test != nil && test.OfValue && p.b != nil && p.b.HasSymbol(test.Holds)
+	})
+}
+
+// isVerbatimBatch reports whether all lines of a batch are known to be verbatim. pairs is scratch memory.
+func isVerbatimBatch(kind byte, data []byte, pairs *[]model.Pair) bool {
+	if skipindex.EscapesVerbatim(data) {
+		return false
+	}
+	for len(data) > 0 {
+		_, line, rest, err := chunk.ReadEntry(data)
+		if err == nil && kind == writeapi.KindWithMetadata {
+			*pairs, rest, err = chunk.ReadPairs(rest, (*pairs)[:0])
+		}
+		if err != nil || !utf8.Valid(line) {
+			return false
+		}
+		data = rest
+	}
+	return true
 }

@@ -30,10 +30,10 @@ func TestSearchScansLittleOfSlowHeads(t *testing.T) {
 
 			search := func(text string) (skipped bool, scanned int) {
 				predicate := skipindex.Predicate{skipindex.Text(text, false)}
-				predicate.SetTextTest(func(b []byte) bool {
+				predicate.SetTextTest(&skipindex.TextTest{Holds: func(b []byte) bool {
 					scanned += len(b)
 					return strings.Contains(string(b), text)
-				})
+				}})
 				_, skipped = n.chunks()[0].CanSkip([]skipindex.Predicate{predicate}, 0, math.MaxInt64)
 				return skipped, scanned
 			}
@@ -49,5 +49,34 @@ func TestSearchScansLittleOfSlowHeads(t *testing.T) {
 				require.Less(t, scanned, runSize)
 			}
 		})
+	}
+}
+
+// TestSearchOfLastMinutesScansEndOfHead checks that a search passes over the older batches of a small chunk, but not
+// over a new entry that has arrived before them.
+func TestSearchOfLastMinutesScansEndOfHead(t *testing.T) {
+	const lines, lineBytes, first = 50, 500, 45
+	for _, early := range []bool{false, true} {
+		cfg := testConfig("")
+		cfg.BlockSize = 256 << 10
+		n := start(t, cfg, newMemStore(), nil)
+		if early {
+			n.push("t", app("a", at(first, "needle")))
+		}
+		for k := range lines {
+			n.push("t", app("a", at(int64(k), strings.Repeat("x", lineBytes))))
+		}
+
+		scanned := 0
+		test := &skipindex.TextTest{Holds: func(b []byte) bool {
+			scanned += len(b)
+			return strings.Contains(string(b), "needle")
+		}}
+		_, skipped := n.chunks()[0].CanSkip(test.Predicates(), first, math.MaxInt64)
+		require.Equal(t, !early, skipped)
+		if !early {
+			require.Less(t, scanned, (lines-first)*lineBytes+2*markDistance)
+		}
+		n.end()
 	}
 }

@@ -36,6 +36,8 @@ type ChunkStore interface {
 type SkipIndexes interface {
 	// DescribeBlock returns the skip index of a decoded block; size is its compressed size.
 	DescribeBlock(b *chunk.Batch, size int) skipindex.Block
+	// HasFields reports whether skip indexes get the fields of lines.
+	HasFields() bool
 	// PutDescribed stores the skip index of a chunk object. known returns the skip indexes of blocks that exist
 	// already.
 	PutDescribed(ctx context.Context, ref model.ChunkRef, object []byte, known func(*chunk.Block) (skipindex.Block, bool)) error
@@ -130,6 +132,8 @@ type Ingester struct {
 	metrics     *metrics
 	// manyStreams is the number of selected streams from which on a query describes heads (chunkView.CachedBlockIndex).
 	manyStreams int
+	// fieldShare bounds the fields of a fragment relative to its size. It is 0 if skip indexes have no fields.
+	fieldShare float64
 
 	// The logs; nil without one.
 	data, checkpoints, flushed *wal.Log
@@ -202,6 +206,9 @@ func New(cfg Config, deps Deps) (*Ingester, error) {
 		i.local = func(n int) int { return n }
 	}
 	i.manyStreams = manyStreams
+	if i.skipIndexes != nil && i.skipIndexes.HasFields() {
+		i.fieldShare = fieldShare
+	}
 	i.subtracting = make(chan struct{}, i.cfg.SealWorkers)
 	i.drain.requests, i.drain.stopped = make(chan drainRequest), make(chan struct{})
 	i.inflight.init()

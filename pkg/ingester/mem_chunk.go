@@ -58,12 +58,15 @@ type chunkContent struct {
 	fragmentBytes int
 	// These are set if a reader may hold the buffer.
 	smallShared, spillingShared bool
-	// The number and the time range of the entries in small.
+	// The number and the times of the entries in small.
 	smallEntries             int
 	smallOldest, smallNewest int64
+	smallMarks               batchMarks
 
 	// filters are those of small or of the head block; see headFiltersLocked.
 	filters *headFilters
+	// verbatim is set as long as all lines of the heads have been verbatim (skipindex.IsVerbatim).
+	verbatim bool
 
 	// b is nil while the chunk is small.
 	b *chunk.Builder

@@ -19,13 +19,16 @@ type memIndex struct {
 	fragments []fragment
 	unspilled []unspilledBatches
 	built     []chunk.Block
+	// verbatim is set if all lines of unspilled are.
+	verbatim bool
 	// room is the array behind unspilled.
 	room [2]unspilledBatches
 }
 
 // unspilledBatches are the batches of a small chunk that are in memory.
 type unspilledBatches struct {
-	data []byte
+	data  []byte
+	marks batchMarks
 	// blockSize is chunk.Block.Size of the entries. It is an upper bound unless they are described.
 	blockSize int
 }
@@ -35,9 +38,10 @@ func newMemIndex(p *memChunk, describe bool) *memIndex {
 	p.stream.mu.Lock()
 	content := p.contentLocked()
 	small := skipindex.Block{MinTime: p.smallOldest, MaxTime: p.smallNewest, Entries: p.smallEntries}
+	verbatim, marks := p.verbatim, p.smallMarks
 	p.stream.mu.Unlock()
 
-	x := &memIndex{p: p, fragments: content.fragments, built: content.blocks}
+	x := &memIndex{p: p, fragments: content.fragments, built: content.blocks, verbatim: verbatim}
 	x.unspilled = x.room[:0]
 	x.blocks = make([]skipindex.Block, 0, len(x.fragments)+1+len(x.built))
 	for k := range x.fragments {
@@ -52,7 +56,8 @@ func newMemIndex(p *memChunk, describe bool) *memIndex {
 	case describe:
 		x.addDescribed(content.small)
 	default:
-		x.unspilled = append(x.unspilled, unspilledBatches{data: content.small, blockSize: len(content.small)})
+		batches := unspilledBatches{data: content.small, marks: marks, blockSize: len(content.small)}
+		x.unspilled = append(x.unspilled, batches)
 		x.blocks = append(x.blocks, small)
 	}
 	for k := range x.built {
@@ -166,7 +171,7 @@ func (x *memIndex) Read(ctx context.Context, blocks []int) (*chunk.Chunk, error)
 	out := x.p.withBlocks(chunk.Placeholder(len(blocks)).Blocks)
 	reader := fragmentReaders.Get().(*fragmentReader)
 	defer fragmentReaders.Put(reader)
-	builder := batchBuilder{test: logql.TextTestOf(ctx)}
+	builder := batchBuilder{test: logql.EntryTestOf(ctx)}
 
 	for k, block := range blocks {
 		if b := x.builtBlock(block); b != nil {
@@ -177,7 +182,10 @@ func (x *memIndex) Read(ctx context.Context, blocks []int) (*chunk.Chunk, error)
 		if err != nil {
 			return nil, err
 		}
-		if err := builder.build(&out.Blocks[k], batches); err != nil {
+		if n := block - len(x.fragments); n >= 0 && builder.test != nil {
+			batches = batches[x.unspilled[n].marks.olderThan(builder.test.First):]
+		}
+		if err := builder.build(&out.Blocks[k], batches, x.isVerbatim(block)); err != nil {
 			return nil, err
 		}
 	}
@@ -192,16 +200,25 @@ func (x *memIndex) batches(reader *fragmentReader, block int) ([]byte, error) {
 	return x.unspilled[block-len(x.fragments)].data, nil
 }
 
+// isVerbatim reports whether all lines of a fragment or of batches are known to be verbatim.
+func (x *memIndex) isVerbatim(block int) bool {
+	if block < len(x.fragments) {
+		return x.fragments[block].section.index.Verbatim()
+	}
+	return x.verbatim
+}
+
 // batchBuilder builds blocks of batches for a query. The blocks share one table of symbols.
 type batchBuilder struct {
-	// test selects the lines that the query may want. It is nil if it wants all.
-	test    skipindex.TextTest
+	// test selects the entries that the query may want. It is nil if it wants all.
+	test    *logql.EntryTest
 	builder *chunk.Builder
 }
 
-// build makes one block of batches. It leaves dst unchanged if no line is wanted.
-func (b *batchBuilder) build(dst *chunk.Block, batches []byte) error {
-	if b.test != nil && !b.test(batches) {
+// build makes one block of batches. It leaves dst unchanged if no line is wanted. verbatim is set if all lines are
+// known to be.
+func (b *batchBuilder) build(dst *chunk.Block, batches []byte, verbatim bool) error {
+	if b.test != nil && (verbatim || !b.test.OfValue) && !b.test.Holds(batches) {
 		return nil
 	}
 	l := entryLists.Get().(*entryList)
@@ -212,7 +229,7 @@ func (b *batchBuilder) build(dst *chunk.Block, batches []byte) error {
 
 	wanted, size := l.entries[:0], 0
 	for _, e := range l.entries {
-		if b.test == nil || b.test(l.line(&e)) {
+		if b.test == nil || l.mayPass(&e, b.test, verbatim) {
 			wanted = append(wanted, e)
 			size += chunk.EntryBound + int(e.end-e.start) + pairSize*int(1+e.endPair-e.firstPair)
 		}

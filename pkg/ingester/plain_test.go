@@ -15,6 +15,7 @@ import (
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/limits"
 	"logstore/pkg/logql"
+	"logstore/pkg/logql/columns"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/logqltest/refeval"
@@ -83,9 +84,12 @@ func TestTiesAgainstWholeChunks(t *testing.T) {
 	}
 }
 
+// withColumns reads columns of fields. Its cache stays empty, because it has no queue.
+var withColumns = engine.Engine{Columns: columns.New(columns.Config{MemoryBytes: 1 << 20}, nil)}
+
 func ask(t *testing.T, src logql.Queryable, p engine.Params) (engine.Result, error) {
 	t.Helper()
-	return new(engine.Engine).Run(tenant.Inject(t.Context(), "t"), src, p, engine.Limits{})
+	return withColumns.Run(tenant.Inject(t.Context(), "t"), src, p, engine.Limits{})
 }
 
 // randomNode returns an ingester that holds the entries in a random layout.
@@ -103,6 +107,8 @@ func randomNode(t *testing.T, r refeval.Random, entries []refeval.Entry) *node {
 		if r.IntN(4) > 0 {
 			n.manyStreams = 1
 		}
+		// The fragments are small, so only a large share gives them columns of fields.
+		n.fieldShare = []float64{fieldShare, 0.5, 4, 4}[r.IntN(4)]
 		n.run()
 		require.Eventually(t, func() bool { return n.Ready() == nil }, waitLong, waitShort)
 		return n
@@ -288,7 +294,10 @@ func TestSizesAgainstWholeChunks(t *testing.T) {
 				got += index.Size(k)
 			}
 			require.Equal(t, want, got, "PLAIN_SEED=%d", seed)
-			require.Equal(t, whole.Texts(), index.Texts(), "PLAIN_SEED=%d", seed)
+			// The builder has a table of its own, which Texts may take for a continuation of the assembled one.
+			own := len(whole.Blocks) - len(index.(*memIndex).built)
+			assembled, built := chunk.Chunk{Blocks: whole.Blocks[:own]}, chunk.Chunk{Blocks: whole.Blocks[own:]}
+			require.Equal(t, assembled.Texts()+built.Texts(), index.Texts(), "PLAIN_SEED=%d", seed)
 		}
 		n.end()
 	}

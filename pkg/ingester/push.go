@@ -291,6 +291,7 @@ func (i *Ingester) appendBatchLocked(s *stream, id uint64, r entryBatch, data []
 		i.closeChunkLocked(p, reasonFull)
 		p = i.openLocked(s, id, r.Oldest, r.Newest, now)
 	}
+	p.verbatim = p.verbatim && isVerbatimBatch(r.Kind(), data, pairs)
 	if p.b == nil && len(p.small)+len(data) <= i.smallChunk() {
 		p.appendSmall(r.Kind(), data, r.Entries, r.Oldest, r.Newest)
 	} else {
@@ -391,7 +392,7 @@ func (i *Ingester) newChunk(s *stream, id uint64, ts, now int64) *memChunk {
 	i.metrics.chunks.Add(1)
 	return &memChunk{
 		stream: s, id: id, opened: now, appended: now,
-		chunkContent: chunkContent{version: version, first: math.MaxInt64, last: math.MinInt64, blockStart: ts},
+		chunkContent: chunkContent{version: version, first: math.MaxInt64, last: math.MinInt64, blockStart: ts, verbatim: true},
 	}
 }
 

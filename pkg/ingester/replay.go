@@ -12,6 +12,7 @@ import (
 
 	"logstore/internal/backoff"
 	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/skipindex"
 	"logstore/pkg/model"
 	"logstore/pkg/push/writeapi"
 	"logstore/pkg/wal"
@@ -421,6 +422,7 @@ func (i *Ingester) appendChunkLocked(p *memChunk, c *chunk.Chunk) (entries int) 
 		if len(meta) > 0 {
 			i.beforeBatchLocked(p, writeapi.KindWithMetadata)
 		}
+		p.verbatim = p.verbatim && skipindex.IsVerbatim(it.Line())
 		if err := p.b.Append(it.Timestamp(), it.Line(), meta); err != nil {
 			i.log.Error("BUG: cannot append checkpoint entry", "stream", p.stream.labels.String(), "err", err)
 			i.metrics.lostBatches.Inc()

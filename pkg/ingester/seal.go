@@ -96,7 +96,7 @@ func (i *Ingester) accountLocked(p *memChunk) {
 	if !p.unlinked {
 		memory = int64(cap(p.small)+cap(p.spilling)) + chunkMemory + fragmentMemory*int64(cap(p.fragments)) + spanMemory*int64(cap(p.seqs)+cap(p.fresh))
 		head = int64(len(p.small) + p.rawBytes)
-		memory += int64(p.fragmentBytes)
+		memory += int64(p.fragmentBytes + markMemory*cap(p.smallMarks))
 		if h := p.headFiltersLocked(); h != nil {
 			memory += int64(h.memory)
 		}
@@ -111,11 +111,12 @@ func (i *Ingester) accountLocked(p *memChunk) {
 	p.memory, p.head = memory, head
 }
 
-// Estimated overhead in bytes of a chunk with its stream, a fragment, a block's skip index, and a range of sequence
+// Estimated overhead in bytes of a chunk with its stream, a fragment, a mark, a block's skip index, and a range of sequence
 // numbers.
 const (
 	chunkMemory       = 1000
 	fragmentMemory    = 56
+	markMemory        = 16
 	descriptionMemory = 112
 	spanMemory        = 16
 )

@@ -35,6 +35,8 @@ func (m *memSkipIndexes) DescribeBlock(b *chunk.Batch, size int) skipindex.Block
 	return describeBlock(b, size)
 }
 
+func (*memSkipIndexes) HasFields() bool { return true }
+
 func describeBlock(b *chunk.Batch, size int) skipindex.Block {
 	return logql.Describe(b, skipindex.Options{BitsPerKey: 6, MaxBytes: size})
 }

@@ -53,7 +53,7 @@ func (w *spill) takeLocked(p *memChunk) {
 	w.data = append(w.data, p.small...)
 	w.items = append(w.items, spillItem{p: p, seqs: p.fresh, fragment: f})
 	p.spilling, p.spillingShared = p.small, p.smallShared
-	p.small, p.smallShared, p.smallEntries, p.filters = nil, false, 0, nil
+	p.small, p.smallShared, p.smallEntries, p.smallMarks, p.filters = nil, false, 0, nil, nil
 	p.fresh, p.checkpointing, p.segment = nil, p.segment, 0
 }
 
@@ -219,6 +219,7 @@ func (p *memChunk) appendSmall(kind byte, data []byte, entries int, oldest, newe
 	if p.smallEntries == 0 {
 		p.smallOldest, p.smallNewest = oldest, newest
 	}
+	p.smallMarks = p.smallMarks.with(len(p.small), p.smallNewest)
 	p.small = appendSmallBatch(p.small, kind, data)
 	p.smallEntries += entries
 	p.smallOldest, p.smallNewest = min(p.smallOldest, oldest), max(p.smallNewest, newest)
@@ -229,7 +230,7 @@ func (i *Ingester) promoteLocked(p *memChunk, pairs *[]model.Pair) {
 	p.b = chunk.NewBuilder(p.version)
 	p.withMetadata = p.version >= chunk.Version4
 	small, shared := p.small, p.smallShared
-	p.small, p.smallShared, p.smallEntries = nil, false, 0
+	p.small, p.smallShared, p.smallEntries, p.smallMarks = nil, false, 0, nil
 	if err := i.appendSmallBatches(p.b, small, pairs, func(kind byte) { i.beforeBatchLocked(p, kind) }); err != nil {
 		i.log.Error("BUG: cannot read back batch", "stream", p.stream.labels.String(), "err", err)
 		i.metrics.lostBatches.Inc()

@@ -3,11 +3,14 @@ package ingester
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"sync"
 
 	"golang.org/x/sync/errgroup"
 
+	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/skipindex"
+	"logstore/pkg/logql/pipeline"
 )
 
 const (
@@ -23,6 +26,10 @@ const (
 	// The columns of a fragment take at most a part of its size, plus room for the names of its metadata.
 	columnShare = 0.06
 	columnExtra = 96
+	// The catalogue of a fragment and the columns of its fields take at most a part of its size. With less room than
+	// minFieldRoom its lines are not parsed: hardly a column would fit.
+	fieldShare   = 0.06
+	minFieldRoom = 128
 )
 
 // filterRoom returns the bytes that the filter of lines of a size may take.
@@ -48,16 +55,24 @@ func (i *Ingester) indexPage(place pagePlace, compressed, data []byte, fragments
 			return cmp.Or(group.Wait(), fmt.Errorf("%w: the page is shorter than its fragments", errRecord))
 		}
 		part, members := data[:size], fragments[:n]
-		group.Go(func() error { return indexSection(place, part, members) })
+		group.Go(func() error { return i.indexSection(place, part, members) })
 		data, fragments = data[size:], fragments[n:]
 	}
 	return group.Wait()
 }
 
+// catalogueOf returns the fields of some lines. The outlines come first, so that their column gets room.
+func catalogueOf(in *skipindex.Input, room int) skipindex.Catalogue {
+	lines := &chunk.Batch{Buf: in.Buf, Ts: in.Ts, Start: in.Start, End: in.End}
+	c := pipeline.Catalogue(nil, lines, 0, lines.Len(), room)
+	c.Fields = slices.Insert(c.Fields, 0, pipeline.Outlines(lines))
+	return c
+}
+
 var groupBuilders = sync.Pool{New: func() any { return new(skipindex.GroupBuilder) }}
 
 // indexSection makes a section of consecutive fragments, whose batches are data.
-func indexSection(place pagePlace, data []byte, fragments []*fragment) error {
+func (i *Ingester) indexSection(place pagePlace, data []byte, fragments []*fragment) error {
 	builder := groupBuilders.Get().(*skipindex.GroupBuilder)
 	defer groupBuilders.Put(builder)
 	entries := entryLists.Get().(*entryList)
@@ -70,7 +85,11 @@ func indexSection(place pagePlace, data []byte, fragments []*fragment) error {
 		if err := entries.decode(data[:to], from); err != nil {
 			return err
 		}
-		builder.Add(entries.input(), columnRoom(to-from))
+		in, fieldRoom := entries.input(), int(i.fieldShare*float64(f.size))
+		if fieldRoom >= minFieldRoom {
+			in.Catalogue = catalogueOf(&in, fieldRoom)
+		}
+		builder.Add(in, columnRoom(to-from), fieldRoom)
 		f.blockSize, from = uint32(entries.blockSize), to
 	}
 	s := &section{pagePlace: place, index: builder.Finish(filterBits, filterRoom(len(data)))}

@@ -22,7 +22,7 @@ type BlockIndex interface {
 	// Texts returns about what chunk.Chunk.Texts returns for all blocks together.
 	Texts() int
 	// Read returns a chunk of the blocks with the given numbers, ascending, in that order. A block that is
-	// lost, or all entries of which are hidden, has no entries. See also WithSequence and WithTextTest.
+	// lost, or all entries of which are hidden, has no entries. See also WithSequence and WithEntryTest.
 	Read(ctx context.Context, blocks []int) (*chunk.Chunk, error)
 }
 
@@ -37,17 +37,25 @@ func WithSequence(ctx context.Context) context.Context {
 // WantsSequence reports whether a context comes from WithSequence.
 func WantsSequence(ctx context.Context) bool { return ctx.Value(sequenceKey{}) != nil }
 
-type textTestKey struct{}
-
-// WithTextTest allows BlockIndex.Read to leave out the entries whose lines fail a test. A source that has to build its
-// blocks for the query then builds only what may match.
-func WithTextTest(ctx context.Context, test skipindex.TextTest) context.Context {
-	return context.WithValue(ctx, textTestKey{}, test)
+// EntryTest rules out entries that a query does not want.
+type EntryTest struct {
+	*skipindex.TextTest
+	// First and Last bound the wanted entries, both inclusive.
+	First int64
+	Last  int64
 }
 
-// TextTestOf returns the test of WithTextTest, or nil.
-func TextTestOf(ctx context.Context) skipindex.TextTest {
-	test, _ := ctx.Value(textTestKey{}).(skipindex.TextTest)
+type entryTestKey struct{}
+
+// WithEntryTest allows BlockIndex.Read to leave out the entries that a test rules out. A source that has to build its
+// blocks for the query then builds only what may match. Compressed blocks stay whole.
+func WithEntryTest(ctx context.Context, test *EntryTest) context.Context {
+	return context.WithValue(ctx, entryTestKey{}, test)
+}
+
+// EntryTestOf returns the test of WithEntryTest, or nil.
+func EntryTestOf(ctx context.Context) *EntryTest {
+	test, _ := ctx.Value(entryTestKey{}).(*EntryTest)
 	return test
 }
 

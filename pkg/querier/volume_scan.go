@@ -159,7 +159,7 @@ func (t *volumeScan) addColumns(b *skipindex.Block) blockplan.Reason {
 		return blockplan.UnusableColumn
 	}
 	if b.MetaBytes > 0 {
-		columns, complete := b.Columns(nil)
+		columns, complete := b.Columns(nil, nil)
 		if !complete {
 			return blockplan.MetadataWithoutColumn
 		}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"unsafe"
 
 	"logstore/pkg/model"
 )
@@ -117,6 +118,13 @@ func (b *Builder) HeadSize() int { return b.head.size }
 
 // HeadBytes returns the encoded entries of the head block. They are valid until the builder is changed.
 func (b *Builder) HeadBytes() []byte { return b.head.buf }
+
+// HasSymbol reports whether a test holds for some name or value of the chunk's metadata. The test must not change it.
+func (b *Builder) HasSymbol(test func(symbol []byte) bool) bool {
+	return b.table != nil && slices.ContainsFunc(b.table.strings, func(s string) bool {
+		return test(unsafe.Slice(unsafe.StringData(s), len(s)))
+	})
+}
 
 // HeadBounds returns the time range of the head block, both inclusive. If it is empty, first is after last.
 func (b *Builder) HeadBounds() (first, last int64) { return b.head.min, b.head.max }

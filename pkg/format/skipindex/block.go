@@ -25,7 +25,7 @@ type Block struct {
 
 	columns []byte
 	filter  filter
-	// fields is nil if the block has none. number is the block's place in its chunk, if fields are those of the chunk.
+	// fields is nil if the block has none. number is the block's place in its chunk or Group, if fields are theirs.
 	fields   *fieldTable
 	number   uint32
 	coverage [Parsers]Coverage

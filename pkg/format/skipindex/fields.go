@@ -87,7 +87,7 @@ type Field struct {
 	// Irregular is set if Path does not always lead to the values of the column: other keys yield the same name, or
 	// some line has an array or an object there.
 	Irregular bool
-	// Lines is the number of lines with a value. Only a block that Build has returned knows it.
+	// Lines is the number of lines with a value. A block of an encoded chunk does not know it.
 	Lines int
 	// Values is a lower bound of the number of distinct values in the block's chunk. It is 0 only if no line of the
 	// block has a value.
@@ -111,10 +111,11 @@ type Catalogue struct {
 	Fields   []Field
 }
 
-// fieldTable has the fields of a block that was built, or those of all blocks of an encoded chunk.
+// fieldTable has the fields of a block that was built, or those of all blocks of an encoded chunk or of a Group.
 type fieldTable struct {
-	built  []builtField
-	stored *storedFields
+	built   []builtField
+	stored  *storedFields
+	grouped *groupFields
 }
 
 // builtField is a Field in few bytes. Blocks wait in memory until their chunk is flushed, and share the names.
@@ -165,6 +166,9 @@ func (t *fieldTable) memory() (n int) {
 	if t == nil {
 		return 0
 	}
+	if t.grouped != nil {
+		return t.grouped.memory()
+	}
 	for i := range t.built {
 		name := t.built[i].name.Value() // It counts for each block, because no other block may share it.
 		n += builtFieldBytes + len(t.built[i].column) + len(name.Name) + len(name.Path)
@@ -210,6 +214,9 @@ func (t *fieldTable) find(p Parser, name string, block int) (Field, Presence) {
 	if t.stored != nil {
 		return t.stored.field(p, name, block)
 	}
+	if t.grouped != nil {
+		return t.grouped.field(p, name, block)
+	}
 
 	for i := range t.built {
 		if id := t.built[i].name.Value(); id.Parser == p && id.Name == name {
@@ -227,6 +234,8 @@ func (b *Block) EachField(fn func(*Field)) bool {
 	case t == nil:
 	case t.stored != nil:
 		return t.stored.each(int(b.number), fn)
+	case t.grouped != nil:
+		t.grouped.each(int(b.number), fn)
 	default:
 		var f Field
 		for i := range t.built {

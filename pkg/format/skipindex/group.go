@@ -13,6 +13,9 @@ type Group struct {
 	members []groupMember
 	// columns has the columns of all members, one after the other.
 	columns []byte
+	// fields is nil if no member has any.
+	fields   *fieldTable
+	verbatim bool
 }
 
 // groupMember has the statistics of one block of a Group.
@@ -25,12 +28,14 @@ type groupMember struct {
 	// columnsEnd is the end of the block's columns in Group.columns.
 	columnsEnd uint32
 	unique     bool
+	coverage   [Parsers]Coverage
 }
 
 // GroupBuilder builds a Group. The lines of all blocks must be in one buffer. The zero value is ready for Reset.
 type GroupBuilder struct {
 	builder builder
 	group   Group
+	fields  groupFieldsBuilder
 	// all has the lines of all blocks.
 	all       Input
 	lineBytes int64
@@ -41,11 +46,13 @@ func (g *GroupBuilder) Reset(buf []byte) {
 	g.builder.keys.reset(len(buf))
 	g.group = Group{members: g.group.members[:0], columns: g.group.columns[:0]}
 	g.all = Input{Buf: buf, Start: g.all.Start[:0], End: g.all.End[:0]}
+	g.fields.reset()
 	g.lineBytes = 0
 }
 
-// Add adds a block, which has at least one entry and no catalogue. Its columns take at most columnBytes.
-func (g *GroupBuilder) Add(in Input, columnBytes int) {
+// Add adds a block, which has at least one entry. Its columns take at most columnBytes, and its catalogue with the
+// columns of fields about fieldBytes.
+func (g *GroupBuilder) Add(in Input, columnBytes, fieldBytes int) {
 	b := g.builder.withoutFilter(in, columnBytes, g.group.columns)
 	g.group.columns = b.columns
 	g.group.members = append(g.group.members, groupMember{
@@ -56,6 +63,7 @@ func (g *GroupBuilder) Add(in Input, columnBytes int) {
 		metaBytes:  uint32(b.MetaBytes),
 		columnsEnd: uint32(len(b.columns)),
 		unique:     b.Unique,
+		coverage:   g.fields.add(in.Catalogue, fieldBytes),
 	})
 	g.all.Start, g.all.End = append(g.all.Start, in.Start...), append(g.all.End, in.End...)
 	g.lineBytes += b.LineBytes
@@ -72,18 +80,21 @@ func (g *GroupBuilder) Finish(bitsPerKey float64, filterBytes int) Group {
 
 	all := g.all
 	g.all.Buf = nil
+	flags := flagsOf(&all)
 	return Group{
-		filter:  g.builder.filterOf(&all, g.lineBytes, bitsPerKey, filterBytes),
-		members: slices.Clone(g.group.members),
-		columns: slices.Clone(g.group.columns),
+		filter:   g.builder.filterOf(&all, flags, g.lineBytes, bitsPerKey, filterBytes),
+		fields:   g.fields.finish(),
+		verbatim: flags&flagVerbatim != 0,
+		members:  slices.Clone(g.group.members),
+		columns:  slices.Clone(g.group.columns),
 	}
 }
 
 // filterOf adds the keys of lines to those that were collected, and returns their filter.
-func (bd *builder) filterOf(in *Input, lineBytes int64, bitsPerKey float64, maxBytes int) filter {
+func (bd *builder) filterOf(in *Input, flags profile, lineBytes int64, bitsPerKey float64, maxBytes int) filter {
 	bd.keys.text(in.Buf, in.Start, in.End)
 	plan := planFilter(&bd.keys, bitsPerKey, lineBytes)
-	base := newProfile(bd.keys.longestID, bd.keys.longestNumber, false) | flagsOf(in)
+	base := newProfile(bd.keys.longestID, bd.keys.longestNumber, false) | flags
 	return plan.fill(&bd.keys, base, maxBytes, nil)
 }
 
@@ -127,14 +138,20 @@ func (g *Group) Block(number int) Block {
 		MetaBytes: int64(m.metaBytes),
 		columns:   g.columns[from:m.columnsEnd:m.columnsEnd],
 		filter:    g.filter,
+		fields:    g.fields,
+		number:    uint32(number),
+		coverage:  m.coverage,
 	}
 }
 
 // MayContain reports whether some block of the group may match all predicates.
 func (g *Group) MayContain(predicates []Predicate) bool { return g.filter.mayContain(predicates, nil) }
 
+// Verbatim reports whether all lines of the group are known to be verbatim.
+func (g *Group) Verbatim() bool { return g.verbatim }
+
 // Memory returns the size of the group in bytes.
 func (g *Group) Memory() int {
 	members := len(g.members) * int(unsafe.Sizeof(groupMember{}))
-	return int(unsafe.Sizeof(*g)) + g.filter.memory() + len(g.columns) + members
+	return int(unsafe.Sizeof(*g)) + g.filter.memory() + len(g.columns) + g.fields.memory() + members
 }

@@ -1,7 +1,6 @@
 package skipindex
 
 import (
-	"bytes"
 	"encoding/binary"
 	"runtime"
 	"slices"
@@ -70,18 +69,21 @@ func (t *nameTable) appendTo(dst []byte, entries int, columns bool) []byte {
 }
 
 // Columns decodes the columns of the names that want accepts, all if it is nil. complete is false if one of them is not
-// stored as a column, or if the block has no columns. The result shares no memory with the block, but the argument of
-// want does.
-func (b *Block) Columns(want func(name string) bool) (columns []Column, complete bool) {
+// stored as a column, or if the block has no columns. It reuses the memory of earlier columns. The values, and the
+// argument of want, point into the block.
+func (b *Block) Columns(reused []Column, want func(name string) bool) (columns []Column, complete bool) {
 	defer runtime.KeepAlive(b)
+	columns = reused[:0]
 	complete = b.eachName(func(name, section []byte) bool {
 		if want != nil && !want(view(name)) {
 			return true
 		}
-		c := Column{Name: string(name)}
-		ok := c.Decode(bytes.Clone(section), b.Entries) && len(c.Values) <= maxValues
-		columns = append(columns, c)
-		return ok
+		columns = slices.Grow(columns, 1)[:len(columns)+1]
+		c := &columns[len(columns)-1]
+		if c.Name != view(name) {
+			c.Name = string(name)
+		}
+		return c.Decode(section, b.Entries) && len(c.Values) <= maxValues
 	})
 	if !complete {
 		return nil, false

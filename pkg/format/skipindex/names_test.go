@@ -21,7 +21,7 @@ func TestNameTwiceInAnEntry(t *testing.T) {
 			return dst
 		},
 	}, Options{MaxBytes: 1 << 10})
-	columns, complete := b.Columns(nil)
+	columns, complete := b.Columns(nil, nil)
 	require.True(t, complete)
 	require.Equal(t, []Column{{Name: "n", Values: []string{"a", "b", "c"}, Index: []uint64{2, 3, 0}}}, columns)
 }

@@ -23,7 +23,7 @@ type Probe struct {
 	// onlyIn, unless it is nil, accepts the blocks that may have the probe at all.
 	onlyIn func(*Block) bool
 	// textTest may be set in the first probe of a predicate. It belongs to the whole predicate.
-	textTest TextTest
+	textTest *TextTest
 }
 
 // term is a key with its kind.

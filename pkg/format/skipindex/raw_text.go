@@ -2,25 +2,41 @@ package skipindex
 
 import "unsafe"
 
-// TextTest reports whether a text may be, or may contain, a line that a query wants. It takes the place of a Bloom
-// filter for lines that are in memory and have none.
-type TextTest func(text []byte) bool
+// TextTest takes the place of a Bloom filter for lines that are in memory and have none.
+type TextTest struct {
+	// Holds reports whether a text may be, or may contain, a line that a query wants.
+	Holds func(text []byte) bool
+	// OfValue is set if the test seeks the value of a label. Then an entry may also be wanted if its line is not
+	// verbatim, or if the test holds for a value of its metadata.
+	OfValue bool
+}
 
-// SetTextTest marks a predicate that consists of probes of Text, and gives it a test that holds for each line which the
-// query wants.
-func (d Predicate) SetTextTest(test TextTest) { d[0].textTest = test }
+// SetTextTest gives a predicate a test. Unless that is the test of a value, the predicate consists of probes of Text.
+func (d Predicate) SetTextTest(test *TextTest) { d[0].textTest = test }
 
-func (d Predicate) textTest() TextTest {
+// Predicates returns predicates that have the test, and rule out no block by its filter. t may be nil.
+func (t *TextTest) Predicates() []Predicate {
+	if t == nil {
+		return nil
+	}
+	return []Predicate{{Probe{textTest: t}}}
+}
+
+// TextTest returns the test of a predicate, or nil.
+func (d Predicate) TextTest() *TextTest {
 	if len(d) == 0 {
 		return nil
 	}
 	return d[0].textTest
 }
 
-// TextMayContain reports whether a text may contain a line for which the predicates hold.
-func TextMayContain(text []byte, predicates []Predicate) bool {
+// TextMayContain reports whether a text may contain a line for which the predicates hold. The tests of values count
+// only if byValues is set.
+func TextMayContain(text []byte, predicates []Predicate, byValues bool) bool {
 	for _, d := range predicates {
-		if test := d.textTest(); test != nil && !test(text) {
+		test := d.TextTest()
+		counts := test != nil && (byValues || !test.OfValue)
+		if counts && !test.Holds(text) {
 			return false
 		}
 	}
@@ -38,13 +54,15 @@ func NewTextFilter(text []byte, bitsPerKey float64, maxBytes int) TextFilter {
 	defer builders.Put(bd)
 	bd.keys.reset(len(text))
 	in := Input{Buf: text, Start: []uint32{0}, End: []uint32{uint32(len(text))}}
-	return TextFilter{filter: bd.filterOf(&in, int64(len(text)), bitsPerKey, maxBytes)}
+	return TextFilter{filter: bd.filterOf(&in, flagsOf(&in), int64(len(text)), bitsPerKey, maxBytes)}
 }
 
-// MayContain reports whether the text may contain a line for which the predicates with a TextTest hold.
+// MayContain reports whether the text may contain a line for which the predicates with a TextTest hold. It
+// ignores the predicates of values, whose probes rely on the bytes around a value.
 func (f *TextFilter) MayContain(predicates []Predicate) bool {
 	for k, d := range predicates {
-		if d.textTest() != nil && !f.filter.mayContain(predicates[k:k+1], nil) {
+		test := d.TextTest()
+		if test != nil && !test.OfValue && !f.filter.mayContain(predicates[k:k+1], nil) {
 			return false
 		}
 	}

@@ -212,7 +212,7 @@ func checkColumns(t *testing.T, s *sample, b *Block) {
 		require.Equal(t, uint64(len(line)), lengths[i])
 		sum += int64(len(line))
 	}
-	columns, complete := b.Columns(func(name string) bool { return name == "level" })
+	columns, complete := b.Columns(nil, func(name string) bool { return name == "level" })
 	require.True(t, complete)
 	for i := range s.meta {
 		want, got := "none", "none"
@@ -237,7 +237,7 @@ func checkColumns(t *testing.T, s *sample, b *Block) {
 			}
 		}
 	}
-	_, complete = b.Columns(nil)
+	_, complete = b.Columns(nil, nil)
 	require.Equal(t, len(distinct) <= maxValues, complete)
 }
 
@@ -378,7 +378,7 @@ func use(b *Block) {
 	var times Times
 	b.Times(&times)
 	b.Lengths(nil)
-	b.Columns(nil)
+	b.Columns(nil, nil)
 	b.Clean(1)
 	b.MayContain([]Predicate{{Text("needle in a haystack 0123456789abcdef", false)}})
 }

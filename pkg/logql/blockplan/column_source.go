@@ -101,11 +101,12 @@ func (c *ColumnSource) blockID(
 // find returns the columns of a described block, from its skip index or else from the cache. Those that its stream
 // does not need are empty. If one is missing, it returns the reason.
 func (c *ColumnSource) find(stream labels.Labels, s *Step) ([]columns.Encoded, Reason) {
-	sum, length, ok := s.Index.Sum(s.Number)
-	if !ok {
+	d := s.Described
+	// The cache knows a block by its checksum. A block that is not sealed has only the columns of its skip index.
+	sum, length, sealed := s.Index.Sum(s.Number)
+	if !sealed && !d.Unique {
 		return nil, Undescribed
 	}
-	d := s.Described
 	id := c.blockID(stream, d.MinTime, d.MaxTime, d.Entries, sum, length)
 	found := make([]columns.Encoded, len(c.Columns))
 	if c.RulesOut(stream, d) {
@@ -118,11 +119,15 @@ func (c *ColumnSource) find(stream labels.Labels, s *Step) ([]columns.Encoded, R
 		if !c.Needs(i, stream) {
 			continue
 		}
+		var ok bool
 		if found[i].Data, ok = c.Stored(i, d); ok {
 			if found[i].Data != nil {
 				c.cache.CountStored()
 			}
 			continue
+		}
+		if !sealed {
+			return nil, Undescribed
 		}
 		if found[i], ok = c.cache.Get(&id, c.Columns[i].ID); !ok {
 			return nil, ColumnMissing
@@ -154,7 +159,7 @@ func (c *ColumnSource) RefusesAll(slot *cpupool.Slot, scratch *columns.Column, s
 				return false
 			}
 		}
-		metadata, ok := s.Described.Columns(c.wantsMetadata)
+		metadata, ok := s.Described.Columns(nil, c.wantsMetadata)
 		return s.Described.MetaBytes == 0 || (ok && c.Folds(k, metadata))
 	}
 	for k := range s.Columns {

@@ -119,8 +119,14 @@ func (p *Planner) readChunk(ctx context.Context, stream labels.Labels, steps []S
 		numbers[k] = s.Number
 	}
 
-	if p.textTest != nil {
-		ctx = logql.WithTextTest(ctx, p.textTest)
+	if test := p.textTest(stream); test != nil {
+		ctx = logql.WithEntryTest(ctx, &logql.EntryTest{TextTest: test, First: p.needs.First, Last: p.needs.Last})
+		for _, s := range unread {
+			// Columns refer to entries by their places, which change if the test leaves some out.
+			if s.Access == Columns && !isSealed(index, s.Number) {
+				s.FallBack(s.Reason)
+			}
+		}
 	}
 	c, err := index.Read(ctx, numbers)
 	if err != nil {

@@ -18,8 +18,6 @@ type Planner struct {
 	// filters are the zones of the Bloom filters that the pipeline needs, and fields the parts that its columns need.
 	filters skipindex.Parts
 	fields  skipindex.Parts
-	// textTest is nil if the pipeline requires no text.
-	textTest skipindex.TextTest
 	// metadataOnly is set if timestamps, lengths and metadata give the samples. lengths is set if a sample is a length.
 	metadataOnly bool
 	lengths      bool
@@ -36,7 +34,7 @@ func New(needs Needs) *Planner {
 	p := &Planner{needs: needs}
 	p.openedBytes.Store(targetChunkBytes / 2)
 	if needs.Pipeline != nil {
-		p.filters, p.textTest = needs.Pipeline.Filters(), needs.Pipeline.TextTest()
+		p.filters = needs.Pipeline.Filters()
 	}
 	if needs.Columns != nil {
 		p.fields = needs.Columns.parts
@@ -91,6 +89,13 @@ func (p *Planner) predicates(stream labels.Labels) []skipindex.Predicate {
 		return nil
 	}
 	return p.needs.Pipeline.Predicates(stream)
+}
+
+func (p *Planner) textTest(stream labels.Labels) *skipindex.TextTest {
+	if p.needs.Pipeline == nil {
+		return nil
+	}
+	return p.needs.Pipeline.TextTest(stream)
 }
 
 // Cached returns the plan of a chunk if its skip index is in memory, which spares the caller a goroutine.

@@ -13,6 +13,10 @@ import (
 // chunks, and the number of blocks that were ruled out. In a search for something rare, nearly no chunk is left.
 func (p *Planner) Excludes(stream labels.Labels, chunks []Chunk) (left []Chunk, ruledOut int) {
 	predicates := p.predicates(stream)
+	if len(predicates) == 0 {
+		// A text that is too short for Bloom filters still rules out lines in memory.
+		predicates = p.textTest(stream).Predicates()
+	}
 	left = chunks[:0]
 	for i := range chunks {
 		c := &chunks[i]

@@ -171,7 +171,7 @@ func (w *worker) combine(s *blockplan.Step) bool {
 	r.unwrapped = nil
 	r.fields = slices.Grow(r.fields[:0], len(s.Columns))[:len(s.Columns)]
 	var ok bool
-	if r.metadata, ok = w.plan.pipe.MetadataColumns(s.Described); !ok {
+	if r.metadata, ok = w.plan.pipe.MetadataColumns(r.metadata, s.Described); !ok {
 		return false
 	}
 	size := 1.0

@@ -54,7 +54,7 @@ func (w *worker) onlyColumn(s *blockplan.Step) (column int, ok bool) {
 // It reports false if some of them have an error or need their lines.
 func (w *worker) decideValues(b *binding, s *blockplan.Step, k int) bool {
 	r := &w.columns
-	r.metadata = nil
+	r.metadata = r.metadata[:0]
 	r.unwrapped = nil
 	w.meta = w.meta[:0]
 

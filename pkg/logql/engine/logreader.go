@@ -10,6 +10,7 @@ import (
 
 	"logstore/internal/cpupool"
 	"logstore/pkg/format/chunk"
+	"logstore/pkg/logql/blockplan"
 	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/model"
 )
@@ -151,7 +152,10 @@ func (r *logReader) take(item logItem, limit int) (stopped int, err error) {
 	}
 	bound := r.bound.get(item.stream, func() *pipeline.Stream { return r.run.pipe.ForStream(item.stream.labels).WithSlot(r.slot) })
 	threshold := r.run.collector.threshold()
-	kept := item.kept[item.steps[0].Number]
+	var kept entrySet
+	if s := &item.steps[0]; s.Access == blockplan.Columns {
+		kept = item.kept[s.Number]
+	}
 	backward := model.Direction(r.run.order) == model.Backward
 	for _, index := range r.sel {
 		i := int(index)

@@ -152,7 +152,7 @@ type binding struct {
 // lines returns the pipeline that reads lines.
 func (b *binding) lines(w *worker) *pipeline.Stream {
 	if b.pipe == nil {
-		b.pipe = w.plan.pipe.ForStream(b.stream.labels).WithSlot(w.slot)
+		b.pipe = w.linePipes.For(w.plan.pipe, b.stream.labels, w.plan.pipe.ForStream).WithSlot(w.slot)
 	}
 	return b.pipe
 }
@@ -160,7 +160,7 @@ func (b *binding) lines(w *worker) *pipeline.Stream {
 // columns returns the pipeline that reads columns.
 func (b *binding) columns(w *worker) *pipeline.Stream {
 	if b.over == nil {
-		b.over = w.fields.ForStream(b.stream.labels).WithSlot(w.slot)
+		b.over = w.columnPipes.For(w.plan.pipe, b.stream.labels, w.fields.ForStream).WithSlot(w.slot)
 	}
 	return b.over
 }

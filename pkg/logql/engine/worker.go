@@ -32,6 +32,9 @@ type worker struct {
 	meta    []model.Pair
 	columns columnReader
 	totals  []blockplan.Total
+	// linePipes and columnPipes are the pipelines of bindings.
+	linePipes   pipeline.SharedStreams
+	columnPipes pipeline.SharedStreams
 	// key is scratch memory for the key of labels.
 	key []byte
 	// grown is memory that was taken and not yet counted; passed and pairs likewise.
@@ -48,6 +51,10 @@ func newWorker(ctx context.Context, s *scan) *worker {
 	}
 }
 
+// turnEntries is the number of entries after which a worker offers its slot to others. A switch of goroutines takes
+// longer than a small block.
+const turnEntries = 1024
+
 func (w *worker) run(ctx context.Context, tasks <-chan []task) error {
 	w.batch = chunk.GetBatch()
 	defer func() {
@@ -56,9 +63,16 @@ func (w *worker) run(ctx context.Context, tasks <-chan []task) error {
 	}()
 	defer w.slot.Release()
 	for batch := range tasks {
+		entries := turnEntries
 		for _, t := range batch {
-			if err := w.slot.Acquire(); err != nil {
-				return err
+			if entries >= turnEntries {
+				if err := w.slot.Acquire(); err != nil {
+					return err
+				}
+				entries = 0
+			}
+			for i := range t.blocks {
+				entries += t.blocks[i].Entries()
 			}
 			if err := w.do(ctx, t); err != nil {
 				return err

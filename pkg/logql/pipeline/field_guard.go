@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/prometheus/prometheus/model/labels"
 
@@ -139,6 +140,8 @@ type labelGuard struct {
 	levels []alternative
 	// texts finds one text for each alternative in a verbatim line. It is nil if no parser precedes the filter.
 	texts *scan
+	// test rules out lines in memory. It may be nil.
+	test *skipindex.TextTest
 }
 
 // runsPerValue is the number of a value's runs that are looked up in Bloom filters.
@@ -178,8 +181,34 @@ func (g guard) compile(parsed, delimited bool) (out labelGuard, ok bool) {
 		}
 	}
 	out.texts = newScan(longest)
+	if out.texts == nil || len(out.levels) > 0 { // A level may be detected, and then is in no text.
+		return out, true
+	}
+	out.test = &skipindex.TextTest{Holds: g.withSlashes(out.texts), OfValue: true}
+	if len(out.predicates) > 0 {
+		out.predicates[0].SetTextTest(out.test)
+	}
 	return out, true
 }
+
+// withSlashes sharpens the search for the runs of the values. The runs of a path are short and common. But few encoders
+// escape slashes, and a verbatim line without such an escape has the runs together with the slashes between them.
+func (g guard) withSlashes(runs *scan) func(text []byte) bool {
+	endsPath := func(r rune) bool { return r != '/' && (r >= utf8.RuneSelf || !skipindex.IsVerbatimByte(byte(r))) }
+	byLength := func(x, y string) int { return cmp.Compare(len(x), len(y)) }
+	paths, hasSlash := make([]literal, len(g)), false
+	for i, a := range g {
+		paths[i].text = slices.MaxFunc(strings.FieldsFunc(a.value, endsPath), byLength)
+		hasSlash = hasSlash || strings.Contains(paths[i].text, "/")
+	}
+	if !hasSlash {
+		return runs.in
+	}
+	whole := newScan(paths)
+	return func(text []byte) bool { return whole.in(text) || (escapedSlashes.in(text) && runs.in(text)) }
+}
+
+var escapedSlashes = newScan([]literal{{text: `\/`}, {text: `\u002`}})
 
 // maxGuards bounds the guards of a pipeline.
 const maxGuards = 16

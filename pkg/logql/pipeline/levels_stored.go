@@ -44,13 +44,15 @@ func (l *Levels) StagesForSource(stages []syntax.Stage) []syntax.Stage {
 	return stages
 }
 
-// MetadataColumns returns the columns of a block that take the place of metadata. ok is false if one is missing.
-func (p *Pipeline) MetadataColumns(b *skipindex.Block) (columns []skipindex.Column, ok bool) {
+// MetadataColumns returns the columns of a block that take the place of metadata. ok is false if one is missing. It
+// reuses the memory of earlier columns.
+func (p *Pipeline) MetadataColumns(columns []skipindex.Column, b *skipindex.Block) (_ []skipindex.Column, ok bool) {
+	columns = columns[:0]
 	if b.MetaBytes > 0 {
-		return b.Columns(p.WantsMetadata)
+		return b.Columns(columns, p.WantsMetadata)
 	}
 	if p.detects && !p.levelsFromLines {
-		columns, _ = b.Columns(isLineLevels)
+		columns, _ = b.Columns(columns, isLineLevels)
 	}
 	return columns, true
 }
@@ -98,7 +100,7 @@ func storesAllLevels(b *skipindex.Block) bool {
 	if b.MetaBytes == 0 {
 		return false
 	}
-	columns, _ := b.Columns(func(name string) bool { return name == logline.DetectedLevel })
+	columns, _ := b.Columns(nil, func(name string) bool { return name == logline.DetectedLevel })
 	return len(columns) == 1 && !slices.Contains(columns[0].Index, 0) && !slices.Contains(columns[0].Values, "")
 }
 

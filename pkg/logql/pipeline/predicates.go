@@ -26,17 +26,23 @@ func (f *filterSet) textPredicates() []skipindex.Predicate {
 			}
 		}
 		if len(out) > first && m.scan != nil {
-			out[first].SetTextTest(m.scan.in)
+			out[first].SetTextTest(&skipindex.TextTest{Holds: m.scan.in})
 		}
 	}
 	return out
 }
 
-// TextTest returns a test that holds for each line that passes the pipeline. It is nil if no text is required.
-func (p *Pipeline) TextTest() skipindex.TextTest {
+// TextTest returns a test that rules out no entry of a stream that passes the pipeline. It is nil if no text is
+// required.
+func (p *Pipeline) TextTest(stream labels.Labels) *skipindex.TextTest {
 	for _, m := range p.leading.filters {
 		if !m.negate && m.scan != nil {
-			return m.scan.in
+			return &skipindex.TextTest{Holds: m.scan.in}
+		}
+	}
+	for i := range p.guards {
+		if g := &p.guards[i]; g.test != nil && !slices.ContainsFunc(g.names, stream.Has) {
+			return g.test
 		}
 	}
 	return nil

@@ -78,7 +78,7 @@ func (c *Columnar) Refutes(cpu *cpupool.Slot, stream labels.Labels, b *skipindex
 	}
 	defer runtime.KeepAlive(b)
 
-	metadata, complete := b.Columns(c.from.searchReadsMetadata)
+	metadata, complete := b.Columns(nil, c.from.searchReadsMetadata)
 	if !complete && b.MetaBytes > 0 && n.rest.mayReadMetadata(b) {
 		return false
 	}

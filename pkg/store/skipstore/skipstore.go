@@ -65,6 +65,9 @@ func New(deps Deps) (*Store, error) {
 // Enabled reports whether skip indexes are written and used.
 func (s *Store) Enabled() bool { return s.cfg.Enabled }
 
+// HasFields reports whether skip indexes get the fields of lines.
+func (s *Store) HasFields() bool { return s.cfg.FieldShare > 0 }
+
 // DescribeBlock calls Config.DescribeBlock with the configuration of the store.
 func (s *Store) DescribeBlock(b *chunk.Batch, size int) skipindex.Block {
 	return s.cfg.DescribeBlock(b, size)
