@@ -122,9 +122,15 @@ func (s *store) ask(name string, who caller, filter, path string, params ...stri
 	}
 }
 
+// withLevels keeps all lines, and asks for their levels. The releases also return them unasked in periods before v13.
+const withLevels = ` | detected_level=~".*"`
+
 // query asks a range query over all released data.
 func (s *store) query(name string, who caller, filter, query string, params ...string) {
 	s.t.Helper()
+	if strings.Contains(filter, ".stream") {
+		query += withLevels
+	}
 	s.ask(name, who, filter, "/loki/api/v1/query_range", append(s.span("query", query), params...)...)
 }
 
@@ -144,7 +150,7 @@ func (s *store) allLines(tenant string, apps ...string) {
 	}
 	for _, app := range apps {
 		status, body := s.get(caller{operator, tenant}, "/loki/api/v1/query_range",
-			s.span("query", `{app="`+app+`"}`, "limit", limit)...)
+			s.span("query", `{app="`+app+`"}`+withLevels, "limit", limit)...)
 		text := s.jq(eachLine, body)
 		hash := sha256.Sum256([]byte(text))
 		fmt.Fprintf(&s.transcript, "== all lines of %s, %s: %d %d lines, %x\n",
