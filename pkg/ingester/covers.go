@@ -216,8 +216,8 @@ func (i *Ingester) subtract(
 	ctx context.Context, p *memChunk, c *chunk.Chunk, covers []*chunk.Chunk,
 ) (rest *chunk.Chunk, dropped int, err error) {
 	select {
-	case i.subtracting <- struct{}{}:
-		defer func() { <-i.subtracting }()
+	case i.computing <- struct{}{}: // This also bounds the uncompressed chunks in memory.
+		defer func() { <-i.computing }()
 	case <-ctx.Done():
 		return nil, 0, ctx.Err()
 	}

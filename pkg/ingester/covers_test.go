@@ -56,7 +56,7 @@ func TestCoverWithGap(t *testing.T) {
 		c.push(300)
 		c.push(7, 1)
 		c.push(300)
-		require.NoError(t, c.running()[0].FlushWait(t.Context()))
+		c.stop(0)
 		time.Sleep(time.Second)
 		c.requireStoredOnce(3)
 		require.Equal(t, c.pushed, sorted(c.rows[1].all(t)))

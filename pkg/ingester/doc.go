@@ -66,8 +66,8 @@
 // The bounds of blocks and chunks depend only on the entries (chunk_bounds.go). So the replicas of a stream write
 // identical objects. The first replica stores a chunk; the others delay their flush, and then find it stored.
 //
-// Replicas diverge when a member restarts, and others stand in for it. Then a flush leaves out the entries that a peer
-// has stored (covers.go), and the member with most of a chunk stores it first (offer.go).
+// Replicas diverge when a member restarts and others stand in for it, or when a flush is forced. Then a flush leaves
+// out the entries that a peer has stored (covers.go), and the member with most of a chunk stores it first (offer.go).
 //
 // The first replica also builds the skip index of each block when it is sealed (skipindex_build.go). The others do that
 // only if they have to store the chunk themselves.

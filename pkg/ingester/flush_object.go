@@ -123,6 +123,7 @@ func (i *Ingester) marshal(
 	ctx context.Context, p *memChunk, c *chunk.Chunk, opts chunk.Options,
 ) (data []byte, ref model.ChunkRef, err error) {
 	if i.keys == nil {
+		defer i.compute()()
 		return chunk.Marshal(c, opts)
 	}
 	ctx, cancel := context.WithTimeout(ctx, i.cfg.FlushTimeout)
@@ -131,6 +132,7 @@ func (i *Ingester) marshal(
 	if err != nil {
 		return nil, ref, err
 	}
+	defer i.compute()()
 	if known {
 		taken := func(ref model.ChunkRef) bool { return i.keys.Taken(c.Tenant, schema.ContentKey(ref)) }
 		if data, ref, err = chunk.MarshalAvoiding(c, opts, taken); err != nil || !taken(ref) {
@@ -139,6 +141,14 @@ func (i *Ingester) marshal(
 	}
 	opts.Salt = uint64(p.opened) | 1
 	return chunk.Marshal(c, opts)
+}
+
+// compute waits until a flusher may do work that needs only a processor, and returns the function that ends it. There
+// are many flushers, because they mostly wait for the bucket. If all computed at once, each other goroutine would wait
+// for a time slice of each, and the member would take its peers and its caches for unavailable.
+func (i *Ingester) compute() (done func()) {
+	i.computing <- struct{}{}
+	return func() { <-i.computing }
 }
 
 // KeyCheck knows the keys that a new chunk must not get; *leader.KeyCheck implements it.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math/rand/v2"
 	"path/filepath"
 	"sync"
 	"sync/atomic"
@@ -143,9 +144,11 @@ type Ingester struct {
 	seals   *queue[sealJob]
 	flushes *flushQueue
 	rows    chan *memChunk
-	// subtracting has a value for each flusher that holds the uncompressed entries of a chunk with covers.
-	subtracting chan struct{}
-	inflight    inflightAppends
+	// computing has a value for each flusher that compresses or describes entries: see compute.
+	computing chan struct{}
+	// secondaryRank is the OfferedChunk.Rank of the streams whose first replica is another member. It is random.
+	secondaryRank uint32
+	inflight      inflightAppends
 	// inflightCheckpoints counts writes to the log of checkpoints that no chunk refers to yet.
 	inflightCheckpoints inflightAppends
 	truncator           walTruncator
@@ -209,7 +212,8 @@ func New(cfg Config, deps Deps) (*Ingester, error) {
 	if i.skipIndexes != nil && i.skipIndexes.HasFields() {
 		i.fieldShare = fieldShare
 	}
-	i.subtracting = make(chan struct{}, i.cfg.SealWorkers)
+	i.computing = make(chan struct{}, i.cfg.SealWorkers)
+	i.secondaryRank = rand.Uint32() | 1
 	i.drain.requests, i.drain.stopped = make(chan drainRequest), make(chan struct{})
 	i.inflight.init()
 	i.inflightCheckpoints.init()

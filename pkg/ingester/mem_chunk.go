@@ -139,6 +139,6 @@ type flushState struct {
 	written bool
 	// trimmed is set if covers have some of the entries.
 	trimmed bool
-	// offered is set once shouldOffer has decided.
-	offered bool
+	// offers is the number of times that shouldOffer has decided.
+	offers int
 }

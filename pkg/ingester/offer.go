@@ -1,6 +1,7 @@
 package ingester
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -9,6 +10,9 @@ import (
 // A member that has started, or that stands in for a replica, has only a part of a chunk that another replica holds. If
 // it stored its part first, the other replica would need a second chunk for the rest. So it offers such a chunk to the
 // replicas before the flush. A replica whose chunk spans more promises a cover (covers.go), and stores its chunk first.
+//
+// A forced flush offers its chunks, too. It often reaches all replicas at about the same time, and each ends its chunk
+// at another entry. Without an order among them, none would have a cover yet, and each would store all of its lines.
 
 // Offer asks a replica for which chunks it will store a cover.
 type Offer struct {
@@ -21,26 +25,60 @@ type Offer struct {
 type OfferedChunk struct {
 	Span
 	Size int `json:"size"`
+	// Rank decides between equal chunks: the lower one is stored. It is 0 on the first replica, which has built the
+	// skip indexes, and on members of earlier releases.
+	Rank uint32 `json:"rank,omitempty"`
 }
 
 const (
 	// offerBatch bounds the chunks of one offer.
 	offerBatch = 8 << 10
-	// promiseTime is how long a closed chunk waits for a promised cover.
+	// promiseTime is how long a closed chunk waits for a promised cover. Then it is offered again, since the peer may
+	// have many chunks to store, up to maxOffers times in all.
 	promiseTime = 5 * time.Second
+	maxOffers   = 6
 )
 
-func (p *memChunk) offeredLocked() OfferedChunk {
-	return OfferedChunk{Span: p.uncoveredLocked(), Size: p.size}
+func (i *Ingester) offeredLocked(p *memChunk) OfferedChunk {
+	c := OfferedChunk{Span: p.uncoveredLocked(), Size: p.size}
+	if i.isSecondaryReplica(p.stream) {
+		c.Rank = i.secondaryRank
+	}
+	return c
 }
 
-// exceeds reports whether c is likely to have all entries of the other chunk, and more. This is a strict order, so no
-// two members wait for each other.
-func (c OfferedChunk) exceeds(other OfferedChunk) bool {
-	if c.First == other.First && c.Last == other.Last {
-		return c.Size > other.Size
+// precedes reports whether c is stored before the other chunk: it ends later, or else begins earlier, or else is
+// larger. This is a strict order, so no members wait for each other in a circle.
+func (c OfferedChunk) precedes(other OfferedChunk) bool {
+	return cmp.Or(
+		cmp.Compare(other.Last, c.Last),
+		cmp.Compare(c.First, other.First),
+		cmp.Compare(other.Size, c.Size),
+		cmp.Compare(c.Rank, other.Rank),
+	) < 0
+}
+
+// coverForLocked returns the chunk of a stream that is to be stored before an offered one, or nil. A peer that flushes
+// now waits briefly, so any overlap is worth it. Other offers need a chunk that spans all of the offered chunk.
+func (i *Ingester) coverForLocked(s *stream, offered OfferedChunk, now bool) *memChunk {
+	latestFirst := offered.First
+	if now {
+		latestFirst = offered.Last
 	}
-	return c.First <= other.First && c.Last >= other.Last
+	var cover *memChunk
+	hasEqual := false
+	s.chunksLocked(func(p *memChunk) {
+		own := i.offeredLocked(p)
+		equal := own.Span == offered.Span
+		if equal && !hasEqual {
+			// The replicas have not diverged, so the neighbours of this chunk cover nothing: see addCoverLocked.
+			cover, hasEqual = nil, true
+		}
+		if equal == hasEqual && p.state != chunkIndexed && own.First <= latestFirst && own.precedes(offered) {
+			cover = p
+		}
+	})
+	return cover
 }
 
 // AnswerOffer handles the offer of a peer. It returns the indexes of the chunks for which it promises a cover.
@@ -51,12 +89,7 @@ func (i *Ingester) AnswerOffer(offer Offer) (promised []int) {
 	spanOf := func(k int) *Span { return &offer.Chunks[k].Span }
 	i.eachNamedStream(len(offer.Chunks), spanOf, func(s *stream, indexes []int) {
 		for _, k := range indexes {
-			var cover *memChunk
-			s.chunksLocked(func(p *memChunk) {
-				if p.state != chunkIndexed && p.offeredLocked().exceeds(offer.Chunks[k]) {
-					cover = p
-				}
-			})
+			cover := i.coverForLocked(s, offer.Chunks[k], offer.Now)
 			if cover == nil {
 				continue
 			}
@@ -79,14 +112,19 @@ func (i *Ingester) isStandIn(s *stream) bool {
 // shouldOffer reports whether a chunk is offered before its flush. A flush that frees memory or disk, or that precedes
 // a shutdown, waits for nobody.
 func (i *Ingester) shouldOffer(p *memChunk) bool {
-	if i.replicas == nil || p.offered {
+	if i.replicas == nil || i.State() != Running {
 		return false
 	}
-	p.offered = true
 	p.stream.mu.Lock()
 	defer p.stream.mu.Unlock()
-	return i.State() == Running && p.reason != reasonMemory && p.reason != reasonWAL && !p.isCoveredLocked() &&
-		(p.firstOfStream || i.isStandIn(p.stream))
+	p.offers++
+	switch {
+	case p.reason == reasonMemory || p.reason == reasonWAL || p.isCoveredLocked():
+		return false
+	case p.offers > 1:
+		return p.awaitsCover && p.offers <= maxOffers
+	}
+	return p.reason == reasonForced || p.reason == reasonPeer || p.firstOfStream || i.isStandIn(p.stream)
 }
 
 // runOfferer offers closed chunks in batches, and returns them to the flushers, until the queue is closed.
@@ -97,13 +135,13 @@ func (i *Ingester) runOfferer(ctx context.Context) {
 		if len(batch) == 0 {
 			return
 		}
-		offer := offerOf(batch)
+		offer := i.offerOf(batch)
 		offer.Now = true
 		for k, promised := range i.replicas.Offer(ctx, offer) {
 			p := batch[k]
 			p.stream.mu.Lock()
 			// The cover may have arrived before the promise.
-			if p.awaitsCover = promised && p.offeredLocked() == offer.Chunks[k]; p.awaitsCover {
+			if p.awaitsCover = promised && i.offeredLocked(p) == offer.Chunks[k]; p.awaitsCover {
 				i.flushes.later(p, promiseTime)
 			} else {
 				i.flushes.ready.put(p)
@@ -113,10 +151,10 @@ func (i *Ingester) runOfferer(ctx context.Context) {
 	}
 }
 
-func offerOf(chunks []*memChunk) (offer Offer) {
+func (i *Ingester) offerOf(chunks []*memChunk) (offer Offer) {
 	for _, p := range chunks {
 		p.stream.mu.Lock()
-		offer.Chunks = append(offer.Chunks, p.offeredLocked())
+		offer.Chunks = append(offer.Chunks, i.offeredLocked(p))
 		p.stream.mu.Unlock()
 	}
 	return offer
@@ -126,7 +164,7 @@ func offerOf(chunks []*memChunk) (offer Offer) {
 // a stand-in goes on at its replicas, so the other chunks stay open until their covers arrive, or until they are old.
 func (i *Ingester) closeUnpromised(ctx context.Context, idle []*memChunk) {
 	for batch := range slices.Chunk(idle, offerBatch) {
-		offer := offerOf(batch)
+		offer := i.offerOf(batch)
 		for k, promised := range i.replicas.Offer(ctx, offer) {
 			p := batch[k]
 			p.stream.mu.Lock()

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/model"
+	"logstore/pkg/push/writeapi"
 )
 
 // standIn is the member of a trio that is no replica. Member 0 is the first replica.
@@ -29,6 +31,9 @@ type trio struct {
 	changes []func(*Config)
 	// pushed are the entries of all pushes.
 	pushed []entry
+	// uploadTime is the time that storing a new object takes. uploads counts the attempts that found no object.
+	uploadTime time.Duration
+	uploads    atomic.Int64
 
 	mu    sync.Mutex
 	nodes [3]*node
@@ -43,7 +48,7 @@ type trioMember struct {
 }
 
 func newTrio(t *testing.T, changes ...func(*Config)) *trio {
-	c := &trio{t: t, bucket: newMemStore(), changes: changes}
+	c := &trio{t: t, bucket: newMemStore(), changes: changes, uploadTime: 20 * time.Millisecond}
 	for m := range c.nodes {
 		c.rows[m], c.dirs[m] = newMemStore(), t.TempDir()
 		c.start(m)
@@ -91,8 +96,8 @@ func (c *trio) running() map[int]*node {
 	return nodes
 }
 
-// push stores new lines on some members, by default on the first two that run.
-func (c *trio) push(lines int, members ...int) {
+// push stores new lines on some members, by default on the first two that run, and returns the lines.
+func (c *trio) push(lines int, members ...int) writeapi.Stream {
 	s := app("a")
 	for range lines {
 		n := len(c.pushed) + len(s.Entries)
@@ -106,6 +111,7 @@ func (c *trio) push(lines int, members ...int) {
 	for _, m := range members {
 		nodes[m].push("t1", s)
 	}
+	return s
 }
 
 // flush flushes all members at the same time.
@@ -126,7 +132,10 @@ func (c *trio) requireStoredOnce(chunks int) {
 }
 
 func (m trioMember) PutObject(ctx context.Context, ref model.ChunkRef, object []byte) (bool, error) {
-	time.Sleep(20 * time.Millisecond)
+	if m.object(ref) == nil {
+		m.uploads.Add(1)
+		time.Sleep(m.uploadTime)
+	}
 	return m.bucket.PutObject(ctx, ref, object)
 }
 

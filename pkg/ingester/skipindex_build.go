@@ -61,6 +61,7 @@ func (i *Ingester) storeSkipIndex(ctx context.Context, p *memChunk, o *object) {
 	known := p.knownBlocks()
 	err := i.skipIndexes.PutDescribed(ctx, o.row.entry.Ref, o.data, func(b *chunk.Block) (skipindex.Block, bool) {
 		if raw := o.sourceOf(b); raw != nil {
+			defer i.compute()()
 			description := i.describe(raw, b)
 			return description, description.Entries > 0
 		}
