@@ -1,11 +1,13 @@
 package store
 
 import (
+	"bytes"
 	"context"
 	"encoding/binary"
 	"fmt"
 	"hash/crc32"
 	"slices"
+	"sync"
 	"sync/atomic"
 
 	"golang.org/x/sync/errgroup"
@@ -193,10 +195,14 @@ func (o *blockReads) fetch(ctx context.Context, extents []chunk.ByteRange) (out 
 	var asked atomic.Bool
 	g, gctx := errgroup.WithContext(ctx)
 	g.SetLimit(rangesAtOnce)
+	cachedObject := sync.OnceValue(func() []byte {
+		_, object := o.lc.store.cachedChunk(gctx, *o.lc.name)
+		return object
+	})
 	for k, r := range ranges {
 		g.Go(func() (err error) {
 			var cached bool
-			data[k], cached, err = o.lc.store.fetchRange(gctx, *o.lc.name, r)
+			data[k], cached, err = o.lc.store.fetchRange(gctx, *o.lc.name, r, cachedObject)
 			if !cached {
 				asked.Store(true)
 			}
@@ -230,24 +236,39 @@ func (r byteRange) key(name schema.ChunkName) string {
 }
 
 // fetchRange returns a part of a chunk from the cache or the bucket; it is shorter if the object is. In the cache it is
-// followed by its checksum.
-func (s *Store) fetchRange(ctx context.Context, name schema.ChunkName, r byteRange) (data []byte, cached bool, err error) {
-	n := r.end - r.offset
-	data, from, err := s.load(ctx, name.ChunkRef, r.key(name), func(value []byte) bool {
+// followed by its checksum. cachedObject returns the whole object if the cache has it, as it does after a flush. The
+// part then gets its own key, too, so that the next query does not fetch the whole object again.
+func (s *Store) fetchRange(
+	ctx context.Context, name schema.ChunkName, r byteRange, cachedObject func() []byte,
+) (data []byte, cached bool, err error) {
+	n, hasKey := r.end-r.offset, false
+	valid := func(value []byte) bool {
 		return len(value) == n+4 && crc32.Checksum(value[:n], castagnoli) == binary.BigEndian.Uint32(value[n:])
+	}
+	data, from, err := s.load(ctx, name.ChunkRef, func(ctx context.Context) []byte {
+		if value := s.cached(ctx, r.key(name), valid); value != nil {
+			hasKey = true
+			return value[:n:n]
+		}
+		if object := cachedObject(); r.end <= len(object) {
+			return bytes.Clone(object[r.offset:r.end]) // The query must not keep more memory than it has asked for.
+		}
+		return nil
 	}, func(ctx context.Context) ([]byte, error) {
 		o := s.storeOf(name.ChunkRef)
 		return o.Bucket.GetRange(ctx, o.ChunkKey(name), int64(r.offset), int64(n))
 	})
-	if err == nil && from == fromCache {
-		s.metrics.rangesCached.Inc()
-		return data[:n:n], true, nil
+	if err != nil {
+		return nil, false, err
 	}
-	if err == nil && s.deps.Cache != nil && len(data) == n && !s.tooOld(name.ChunkRef) {
+	if from == fromCache {
+		s.metrics.rangesCached.Inc()
+	}
+	if !hasKey && s.deps.Cache != nil && len(data) == n && !s.tooOld(name.ChunkRef) {
 		value := append(make([]byte, 0, n+4), data...)
 		s.deps.Cache.Put(ctx, r.key(name), binary.BigEndian.AppendUint32(value, crc32.Checksum(data, castagnoli)))
 	}
-	return data, false, err
+	return data, from == fromCache, nil
 }
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)

@@ -164,24 +164,44 @@ const (
 	fromBucket = "bucket"
 )
 
-// load returns the object of a chunk, or a part of it, from the cache or the bucket. valid reports whether a cached
-// value is that of its key.
-func (s *Store) load(ctx context.Context, ref model.ChunkRef, key string, valid func([]byte) bool, read func(context.Context) ([]byte, error)) (data []byte, from string, err error) {
+// cached returns a value of the cache, or nil. valid reports whether the value is that of its key.
+func (s *Store) cached(ctx context.Context, key string, valid func([]byte) bool) []byte {
+	if s.deps.Cache == nil {
+		return nil
+	}
+	value, ok := s.deps.Cache.Get(ctx, key)
+	if !ok {
+		return nil
+	}
+	if !valid(value) {
+		s.metrics.corruptCached.Inc()
+		return nil
+	}
+	logql.FetchStatsOf(ctx).BytesFromCache.Add(int64(len(value)))
+	return value
+}
+
+// cachedChunk returns a chunk and its object from the cache, or nil.
+func (s *Store) cachedChunk(ctx context.Context, name schema.ChunkName) (c *chunk.Chunk, object []byte) {
+	object = s.cached(ctx, name.Key(), func(object []byte) bool {
+		var err error
+		c, err = chunk.OpenRef(object, name.ChunkRef)
+		return err == nil
+	})
+	return c, object
+}
+
+// load returns the object of a chunk, or a part of it. It reads the bucket if lookUp finds nothing in the cache.
+func (s *Store) load(ctx context.Context, ref model.ChunkRef, lookUp func(context.Context) []byte, read func(context.Context) ([]byte, error)) (data []byte, from string, err error) {
 	ctx, span := trace.Start(ctx, "fetch chunk")
 	defer func() {
 		span.Text("logstore.from", from)
 		span.End(err)
 	}()
-	fetches := logql.FetchStatsOf(ctx)
-	if s.deps.Cache != nil {
-		if value, ok := s.deps.Cache.Get(ctx, key); ok {
-			if valid(value) {
-				fetches.BytesFromCache.Add(int64(len(value)))
-				return value, fromCache, nil
-			}
-			s.metrics.corruptCached.Inc()
-		}
+	if value := lookUp(ctx); value != nil {
+		return value, fromCache, nil
 	}
+	fetches := logql.FetchStatsOf(ctx)
 	begin := time.Now()
 	err = s.fetch(ctx, ref, func(ctx context.Context) (err error) {
 		data, err = read(ctx)
@@ -198,10 +218,9 @@ func (s *Store) load(ctx context.Context, ref model.ChunkRef, key string, valid 
 
 // open fetches a chunk from the cache or the bucket. size is that of its object.
 func (s *Store) open(ctx context.Context, name schema.ChunkName) (c *chunk.Chunk, size int, err error) {
-	key := name.Key()
-	object, from, err := s.load(ctx, name.ChunkRef, key, func(object []byte) bool {
-		c, err = chunk.OpenRef(object, name.ChunkRef)
-		return err == nil
+	object, from, err := s.load(ctx, name.ChunkRef, func(ctx context.Context) (object []byte) {
+		c, object = s.cachedChunk(ctx, name)
+		return object
 	}, func(ctx context.Context) ([]byte, error) { return s.object(ctx, name) })
 	if err != nil {
 		return nil, 0, err
@@ -224,7 +243,7 @@ func (s *Store) open(ctx context.Context, name schema.ChunkName) (c *chunk.Chunk
 		return nil, 0, err
 	}
 	if s.deps.Cache != nil && !s.tooOld(name.ChunkRef) {
-		s.deps.Cache.Put(ctx, key, object)
+		s.deps.Cache.Put(ctx, name.Key(), object)
 	}
 	return c, len(object), nil
 }

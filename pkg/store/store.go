@@ -86,8 +86,8 @@ type Deps struct {
 	Index  Index
 	// Cache may be nil.
 	Cache Cache
-	// CacheWritten caches chunks when they are stored (write-through), for other processes that read them soon. It is
-	// not for an in-process cache, which would fill with chunks that no query has read.
+	// CacheWritten caches chunks and skip indexes when they are stored (write-through), for other processes that read
+	// them soon. It is not for an in-process cache, which would fill with chunks that no query has read.
 	CacheWritten bool
 	// SkipWriteBackOlderThan keeps chunks that are older out of the cache when queries fetch them; zero keeps none out.
 	SkipWriteBackOlderThan time.Duration
@@ -131,13 +131,17 @@ func New(deps Deps) (*Store, error) {
 	if s.oneBlock = chunk.DefaultBlockSize / 4; deps.BlockSize > 0 {
 		s.oneBlock = min(s.oneBlock, deps.BlockSize/4)
 	}
+	var shared skipstore.Cache
+	if deps.CacheWritten {
+		shared = deps.Cache
+	}
 	var err error
 	s.skipIndexes, err = skipstore.New(skipstore.Deps{
 		Bucket: func(ref model.ChunkRef) objstore.Bucket { return s.storeOf(ref).Bucket },
 		Table: func(ref model.ChunkRef) string {
 			return s.deps.Periods[s.deps.Periods.At(ref.From)].Table(schema.Day(ref.From))
 		},
-		Config: deps.SkipIndexes, Registerer: deps.Registerer,
+		Shared: shared, Config: deps.SkipIndexes, Registerer: deps.Registerer,
 	})
 	if err != nil {
 		return nil, err

@@ -246,6 +246,9 @@ func (s *Store) takeDirectory(info *bundleInfo, middle []byte) (*skipindex.Bundl
 
 // readBundle reads a range of a bundle. what is its label in the metrics.
 func (s *Store) readBundle(ctx context.Context, b objstore.Bucket, info *bundleInfo, e skipindex.ByteRange, what string) ([]byte, error) {
+	if data := s.cachedRange(ctx, info, e); data != nil {
+		return data, nil
+	}
 	s.metrics.bundleRequests.WithLabelValues(what).Inc()
 	data, err := info.readRange(ctx, b, e)
 	if err == nil && len(data) != e.Len() {

@@ -13,6 +13,7 @@
 //   - write buffer: the skip indexes that FlushBuffer will upload. A process that is killed loses them, and its next
 //     start builds them again (store.RestoreSkipIndexes). If that fails, queries read the chunks instead, until package
 //     bundler has rebuilt the skip indexes after the end of the day.
+//   - slice: a piece of a new bundle in the cache that members share, such as Redis (write_through.go).
 //   - Erasure: the removal of single skip indexes from the bucket, for delete requests (erase.go).
 //   - QueryBatch: the chunks of one query. Its missing skip indexes are read with coalesced range requests (coalesce.go). A
 //     miss also reads the same parts from the bundles of its other days, so that a month takes one round trip

@@ -28,7 +28,9 @@ type Deps struct {
 	// Bucket returns the bucket of a chunk and of its skip index.
 	Bucket func(ref model.ChunkRef) objstore.Bucket
 	// Table returns the name of the index table of the day on which a chunk begins.
-	Table      func(ref model.ChunkRef) string
+	Table func(ref model.ChunkRef) string
+	// Shared is the cache that all members share. It may be nil.
+	Shared     Cache
 	Config     Config
 	Registerer prometheus.Registerer
 }
@@ -37,6 +39,7 @@ type Deps struct {
 type Store struct {
 	bucket  func(ref model.ChunkRef) objstore.Bucket
 	table   func(ref model.ChunkRef) string
+	shared  Cache
 	cfg     Config
 	now     func() time.Time
 	buffer  *writeBuffer
@@ -57,7 +60,7 @@ func New(deps Deps) (*Store, error) {
 		return nil, err
 	}
 	return &Store{
-		bucket: deps.Bucket, table: deps.Table, cfg: deps.Config, now: time.Now, buffer: newWriteBuffer(), metrics: newMetrics(deps.Registerer),
+		bucket: deps.Bucket, table: deps.Table, shared: deps.Shared, cfg: deps.Config, now: time.Now, buffer: newWriteBuffer(), metrics: newMetrics(deps.Registerer),
 		cache: newMmapCache(deps.Config.room()), undescribed: background.NewQueue(maxUndescribed),
 	}, nil
 }

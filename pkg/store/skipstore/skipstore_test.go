@@ -59,6 +59,8 @@ type described struct {
 	cache *sharedCache
 	ship  *shipper.Shipper
 	refs  []model.ChunkRef
+
+	writeThrough bool
 }
 
 const (
@@ -138,7 +140,7 @@ func (d *described) open() {
 		Index: d.ship, SkipIndexes: d.cfg, Registerer: d.reg,
 	}
 	if d.cache != nil {
-		deps.Cache = d.cache
+		deps.Cache, deps.CacheWritten = d.cache, d.writeThrough
 		clear(d.cache.objects)
 	}
 	var err error

@@ -160,7 +160,7 @@ func (s *Store) writeGroup(ctx context.Context, g bundleGroup, objects map[model
 	write := func() error {
 		data, layout := w.Bytes()
 		name := BundleName{Tenant: g.tenant, Table: g.table, State: state, Part: part, First: w.First(), Last: w.Last(), BundleLayout: layout}
-		if err := g.bucket.Put(ctx, name.Key(), data); err != nil {
+		if err := s.upload(ctx, g.bucket, name.Key(), data); err != nil {
 			return fmt.Errorf("cannot write a bundle of skip indexes of table %s: %w", g.table, err)
 		}
 		s.metrics.stored.Add(float64(w.Len()))
