@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
-# Shows that the model test finds each planted bug, or the named ones: planted-bugs.sh [NAME...]
+# Shows that the random tests find each planted bug, or the named ones: planted-bugs.sh [NAME...]
 # A bug is a patch in integration/model/testdata/planted. The head of the patch names a history and the violation that
-# the history must report. The patched files are copies, which the compiler reads in place of the originals.
+# the history must report. Or it names a package and its random comparison with the reference evaluator, which must
+# fail with the violation. The patched files are copies, which the compiler reads in place of the originals.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 root=$PWD
@@ -11,7 +12,7 @@ runs=10
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
-# build PATCH DIRECTORY builds the model test with the patch, as DIRECTORY/model.test.
+# build PATCH DIRECTORY PACKAGE builds the tests of a package with the patch, as DIRECTORY/planted.test.
 build() {
 	local file entries=()
 	while read -r file; do
@@ -20,29 +21,34 @@ build() {
 	done < <(sed -n 's|^+++ b/||p' "$1")
 	(cd "$2" && GIT_CEILING_DIRECTORIES=$work git apply "$1") || return
 	(IFS=, && echo "{\"Replace\": {${entries[*]}}}") >"$2/overlay.json"
-	go test -c -vet=off -ldflags=-w -overlay "$2/overlay.json" -o "$2/model.test" ./integration/model
+	go test -c -vet=off -ldflags=-w -overlay "$2/overlay.json" -o "$2/planted.test" "$3"
 }
 
 # try NAME prints whether a bug is found, and fails if it is not.
 try() {
-	local patch=$model/testdata/planted/$1.patch dir=$work/$1 history violation run
+	local patch=$model/testdata/planted/$1.patch dir=$work/$1 history violation package test run
 	history=$(sed -n 's/^History: //p' "$patch") && violation=$(sed -n 's/^Violation: //p' "$patch") || return
-	if [[ -z $violation || ! -f $model/$history ]]; then
-		echo "BROKEN     $1: the patch needs the lines 'History: FILE' and 'Violation: TEXT'"
+	read -r package test <<<"$(sed -n 's/^Test: //p' "$patch")"
+	local report=$violation
+	if [[ -f $model/$history ]]; then
+		package=integration/model test=TestHistory report="$violation at operation"
+	fi
+	if [[ -z $violation || -z $test ]]; then
+		echo "BROKEN     $1: the patch needs the line 'Violation: TEXT', and 'History: FILE' or 'Test: PACKAGE NAME'"
 		return 1
 	fi
-	if ! build "$patch" "$dir"; then
+	if ! build "$patch" "$dir" "./$package"; then
 		echo "BROKEN     $1: the patch does not apply or compile; write it again for today's code"
 		return 1
 	fi
 	for ((run = 1; run <= runs; run++)); do
-		LOGSTORE_HISTORY=$model/$history "$dir/model.test" -test.run 'TestHistory$' >"$dir/log" 2>&1 || true
-		if grep -qF "$violation at operation" "$dir/log"; then
+		LOGSTORE_HISTORY=$model/$history "$dir/planted.test" -test.run "^$test\$" >"$dir/log" 2>&1 || true
+		if grep -qF "$report" "$dir/log"; then
 			echo "found      $1: $violation (run $run)"
 			return
 		fi
 	done
-	echo "NOT FOUND  $1: $history does not report \"$violation\" in $runs runs. The last run:"
+	echo "NOT FOUND  $1: ${history:-$test} does not report \"$violation\" in $runs runs. The last run:"
 	cut -c 1-200 "$dir/log" | head -n 5
 	return 1
 }
