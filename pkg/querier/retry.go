@@ -7,6 +7,7 @@ import (
 
 	"logstore/internal/backoff"
 	"logstore/internal/membudget"
+	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/objstore"
 )
@@ -32,7 +33,10 @@ func (q *Querier) retry(ctx context.Context, fn func() error) error {
 // mayPass reports whether another attempt may succeed. The bucket client retries requests by itself: after it gave up, or
 // if the bucket refused the request, the error is final.
 func mayPass(err error) bool {
-	for _, final := range []error{ErrLimit, ErrOutstanding, membudget.ErrTooLarge, objstore.ErrGaveUp, context.Canceled, context.DeadlineExceeded} {
+	for _, final := range []error{
+		ErrLimit, ErrOutstanding, membudget.ErrTooLarge, objstore.ErrGaveUp, completeness.ErrIncomplete,
+		context.Canceled, context.DeadlineExceeded,
+	} {
 		if errors.Is(err, final) {
 			return false
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
+	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/limits"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/logqltest/enginetest"
@@ -109,6 +110,7 @@ func TestWhatIsTriedAgain(t *testing.T) {
 		fails, failed int64
 	}{
 		{gaveUp, 1000, 1},
+		{completeness.ErrIncomplete, 1000, 1},
 		{&objstore.RequestError{Status: 403, Code: "AccessDenied"}, 1000, 1},
 		{errors.New("a line was cut"), 1000, 1 + int64(querier.DefaultConfig.MaxRetries)},
 		{errors.New("a line was cut"), 2, 2},
