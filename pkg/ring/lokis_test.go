@@ -19,6 +19,7 @@ type fakeLoki struct {
 	*memberlist.Memberlist
 	listener net.Listener
 	streams  chan net.Conn
+	stopped  chan struct{}
 	// strangers counts the connections in another protocol, for each of which Loki logs an error.
 	strangers atomic.Int64
 	pings     atomic.Int64
@@ -28,7 +29,7 @@ func startFakeLoki(t *testing.T, label string, compress bool) *fakeLoki {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
-	l := &fakeLoki{listener: listener, streams: make(chan net.Conn, 1024)}
+	l := &fakeLoki{listener: listener, streams: make(chan net.Conn), stopped: make(chan struct{})}
 	go l.accept()
 
 	cfg := memberlist.DefaultLANConfig()
@@ -53,13 +54,17 @@ func (l *fakeLoki) accept() {
 			return
 		}
 		var kind [1]byte
-		if _, err := io.ReadFull(conn, kind[:]); err == nil && kind[0] == 2 {
-			l.pings.Add(1)
-			l.streams <- conn
+		if _, err := io.ReadFull(conn, kind[:]); err != nil || kind[0] != 2 {
+			l.strangers.Add(1)
+			_ = conn.Close()
 			continue
 		}
-		l.strangers.Add(1)
-		_ = conn.Close()
+		select {
+		case l.streams <- conn:
+			l.pings.Add(1)
+		case <-l.stopped:
+			_ = conn.Close()
+		}
 	}
 }
 
@@ -79,7 +84,11 @@ func (l *fakeLoki) DialTimeout(addr string, timeout time.Duration) (net.Conn, er
 func (*fakeLoki) WriteTo([]byte, string) (time.Time, error) { return time.Now(), nil }
 func (*fakeLoki) PacketCh() <-chan *memberlist.Packet       { return nil }
 func (l *fakeLoki) StreamCh() <-chan net.Conn               { return l.streams }
-func (l *fakeLoki) Shutdown() error                         { return l.listener.Close() }
+
+func (l *fakeLoki) Shutdown() error {
+	close(l.stopped)
+	return l.listener.Close()
+}
 
 // onSockets returns the configuration of a member on a free port of the loopback address, with quick retries.
 func onSockets(label string, join ...string) Config {
@@ -181,7 +190,7 @@ func TestSilentLokiIsRemembered(t *testing.T) {
 		member := launch(t, testConfig(n, 1))
 		time.Sleep(time.Minute)
 
-		member.gossip.noteLoki(silent.gossip.self)
+		member.gossip.noteLoki(silent.GossipStatus().Address)
 		time.Sleep(lokiMemory - time.Second)
 		require.Len(t, member.Lokis(), 1)
 		time.Sleep(3 * maxRejoin)
