@@ -14,6 +14,7 @@ import (
 // The types of records.
 const (
 	recordLabels     = 1
+	recordPlain      = 2
 	recordCheckpoint = 3
 	recordEntries    = 5
 )
@@ -48,8 +49,8 @@ func (l *Log) readRecord(record []byte) error {
 	d := decbuf.Buf{B: record}
 	switch kind := d.Byte(); kind {
 	case recordLabels:
-	case recordEntries:
-		l.readEntries(&d)
+	case recordPlain, recordEntries:
+		l.readEntries(&d, kind == recordPlain)
 	case recordCheckpoint:
 		l.readCheckpoint(&d)
 	default:
@@ -71,20 +72,26 @@ func (l *Log) add(id StreamID, newest, last int64, lastLine []byte) {
 	}
 }
 
-func (l *Log) readEntries(d *decbuf.Buf) {
+// readEntries reads a record of pushed entries. A plain record has neither counters nor metadata.
+func (l *Log) readEntries(d *decbuf.Buf, plain bool) {
 	tenant := d.Text()
 	base := int64(d.Be64())
 	for len(d.B) > 0 && !d.Failed() {
 		id := StreamID{Tenant: tenant, Fingerprint: d.Be64()}
-		d.Be64() // the counter of entries
+		if !plain {
+			d.Be64() // the counter of entries
+		}
 
 		var newest, last int64
 		var line []byte
-		entries := d.Count(3)
+		entries := d.Count(2)
 		for range entries {
 			last = base + d.Varint()
 			newest = max(newest, last)
 			line = d.Section()
+			if plain {
+				continue
+			}
 			for range 2 * d.Count(2) {
 				d.Section() // a name or a value of metadata
 			}

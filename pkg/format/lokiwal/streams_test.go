@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// golden returns a file that Loki 3.7.6 has written, without most of its padding. The checkpoint has two streams with
+// golden returns a file that Loki has written, without most of its padding. The checkpoint has two streams with
 // "line 0" and "line 1", and the segment adds "line 2" to both.
 func golden(t testing.TB, name string) []byte {
 	t.Helper()
@@ -34,6 +34,15 @@ func TestReadSegment(t *testing.T) {
 	require.Equal(t, want, log.Streams[first])
 }
 
+func TestSegmentOfLoki22(t *testing.T) {
+	var log Log
+	require.NoError(t, log.ReadSegment(bytes.NewReader(golden(t, "segment-2.2"))))
+	require.Len(t, log.Streams, 2)
+	const pushed = 0x18f5c87081d229ad
+	want := End{Newest: pushed, Last: pushed, LastLine: xxhash.Sum64String("line"), Order: 1}
+	require.Equal(t, want, log.Streams[StreamID{Tenant: "fake", Fingerprint: 0xd099b0bbce6ed87f}])
+}
+
 func TestUnreadable(t *testing.T) {
 	segment := golden(t, "segment")
 	for name, b := range map[string][]byte{
@@ -44,7 +53,7 @@ func TestUnreadable(t *testing.T) {
 	} {
 		require.ErrorIs(t, new(Log).ReadSegment(bytes.NewReader(b)), ErrUnreadable, name)
 	}
-	require.ErrorIs(t, new(Log).readRecord([]byte{2}), ErrUnreadable, "another type of record")
+	require.ErrorIs(t, new(Log).readRecord([]byte{9}), ErrUnreadable, "another type of record")
 }
 
 func FuzzReadSegment(f *testing.F) {
