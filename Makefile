@@ -68,6 +68,11 @@ deploy-check: ## the Kubernetes objects against their types; a module of its own
 deploy-test: build ## the image, Compose, the gateways and the chart beside Docker, nginx, oauth2-proxy, MinIO and Kubernetes; as root, no part of make test
 	LOGSTORE_BIN=$(BIN)/logstore ./scripts/deploy-test.sh
 
+.PHONY: clients-test
+clients-test: build ## a cluster with Loki's clients, through faults and both moves; takes LOKI=PATH PROMTAIL=PATH LOGCLI=PATH CANARY=PATH, no part of make test
+	LOGSTORE_BIN=$(BIN)/logstore LOGSTORE_CLIENTS=1 LOKI="$(abspath $(LOKI))" PROMTAIL="$(abspath $(PROMTAIL))" LOGCLI="$(abspath $(LOGCLI))" CANARY="$(abspath $(CANARY))" \
+		$(TEST) -v -timeout 15m ./integration/clients
+
 # What a release is built for; goreleaser builds the first two systems.
 PLATFORMS := linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64
 
