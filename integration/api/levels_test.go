@@ -48,9 +48,9 @@ func TestLevelsWithSchemaV11(t *testing.T) {
 	}
 
 	tail := harness.DialTail(ctx, t, p, id, url.Values{"query": {`{app="shop"}`}})
-	defer tail.CloseNow() //nolint:errcheck // The test is over.
+	defer tail.CloseNow()
 	errorTail := harness.DialTail(ctx, t, p, id, url.Values{"query": {`{app="shop"} | detected_level="error"`}})
-	defer errorTail.CloseNow() //nolint:errcheck // The test is over.
+	defer errorTail.CloseNow()
 	s, begin := wire.PushStream{Labels: `{app="shop"}`}, time.Now().Add(-time.Minute).UnixNano()
 	for i := range 90 {
 		line := fmt.Appendf(nil, "level=%s n=%d", []string{"info", "warn", "error"}[i%3], i)

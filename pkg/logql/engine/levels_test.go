@@ -83,6 +83,7 @@ func TestLevelsOfPlainLinesNeedNoLines(t *testing.T) {
 		src.Add(labels.FromStrings("app", "a"), entry)
 	}
 
+	const oneError = `{app="a", detected_level="error"} 1`
 	for query, want := range map[string]struct {
 		answer string
 		lines  int64
@@ -92,9 +93,9 @@ func TestLevelsOfPlainLinesNeedNoLines(t *testing.T) {
 		`sum(count_over_time({app="a"} | detected_level="info" [1h]))`:       {`{} 99`, 0},
 		`sum(count_over_time({app="a"} | __search__=~"? level:error" [1h]))`: {`{} 1`, 0},
 		`sum(rate({app="a"} | logfmt | detected_level="error" [1h]))*3600`:   {`{} 1`, 0},
-		`{app="a"} | detected_level="error"`:                                 {`{app="a", detected_level="error"} 1`, 10},
-		`{app="a"} | __search__=~"? level:error"`:                            {`{app="a", detected_level="error"} 1`, 10},
-		`{app="a"} | __search__=~"? detected_level:error"`:                   {`{app="a", detected_level="error"} 1`, 100},
+		`{app="a"} | detected_level="error"`:                                 {oneError, 10},
+		`{app="a"} | __search__=~"? level:error"`:                            {oneError, 10},
+		`{app="a"} | __search__=~"? detected_level:error"`:                   {oneError, 100},
 	} {
 		p := engine.Params{Start: sceneBegin, End: sceneBegin + int64(time.Hour)}
 		var err error
