@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
-	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -117,7 +116,7 @@ func (g *gossip) tryJoin(ctx context.Context, names []string) (r joinResult) {
 	others := slices.DeleteFunc(addrs, func(addr string) bool { return addr == g.self })
 	failed := g.connect(others)
 	for addr, e := range failed {
-		if r.last = e; isRefused(e) {
+		if r.last = e; failedWith(e, syscall.ECONNREFUSED) {
 			r.down = append(r.down, addr)
 		} else {
 			r.unresponsive = append(r.unresponsive, addr)
@@ -130,9 +129,10 @@ func (g *gossip) tryJoin(ctx context.Context, names []string) (r joinResult) {
 	return r
 }
 
-// isRefused and isTimeout classify the error of a join. memberlist keeps only the text of an error.
-func isRefused(err error) bool { return strings.Contains(err.Error(), syscall.ECONNREFUSED.Error()) }
-func isTimeout(err error) bool { return strings.Contains(err.Error(), os.ErrDeadlineExceeded.Error()) }
+// failedWith reports whether the error of a join has one of the causes. memberlist keeps only the text of an error.
+func failedWith(err error, causes ...error) bool {
+	return slices.ContainsFunc(causes, func(cause error) bool { return strings.Contains(err.Error(), cause.Error()) })
+}
 
 // resolve returns the addresses of names, and the errors of the names that have none.
 func (g *gossip) resolve(ctx context.Context, names []string) ([]string, map[string]error) {

@@ -2,10 +2,12 @@ package ring
 
 import (
 	"errors"
+	"io"
 	"maps"
 	"net"
 	"slices"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/hashicorp/memberlist"
@@ -62,12 +64,15 @@ func (g *gossip) joinUnlessLoki(addr string) error {
 
 	_, err := g.list.Join([]string{addr})
 	switch {
-	case err == nil || isRefused(err):
+	case err == nil || failedWith(err, syscall.ECONNREFUSED):
 		g.forgetLoki(addr, 0)
 	case known:
 		g.forgetLoki(addr, lokiMemory)
-	case !isTimeout(err) && g.pingLoki(addr): // Loki closes a connection in our protocol at once.
-		return errLoki
+	case failedWith(err, io.EOF, syscall.ECONNRESET, syscall.EPIPE):
+		// Loki closes a connection in our protocol at once, but so does a member of another cluster.
+		if g.pingLoki(addr) {
+			return errLoki
+		}
 	}
 	return err
 }
