@@ -24,7 +24,7 @@ type volumeReader struct {
 	estimated bool
 }
 
-// scanVolumes counts the streams, and calls fn with one after the other.
+// scanVolumes counts the streams, and calls fn with one after the other. fn must not keep the scan.
 func (r *request) scanVolumes(
 	ctx context.Context, v VolumeRequest, streams []logql.Stream, fn func(*logql.Stream, *volumeScan) error,
 ) error {
@@ -50,6 +50,7 @@ func (r *request) scanVolumes(
 	// A scan has two numbers for each step, and a plan for each chunk.
 	const stepBytes, chunkBytes = 16, 1 << 10
 	var mu sync.Mutex
+	idle := sync.Pool{New: func() any { return newVolumeScan(v.Interval, v.Step) }}
 	for i := range streams {
 		ticket := &blockplan.Ticket{}
 		bytes := stepBytes*len(grid.bytes) + chunkBytes*len(streams[i].Chunks)
@@ -58,8 +59,9 @@ func (r *request) scanVolumes(
 		}
 		g.Go(func() error {
 			defer scans.Leave(ticket)
-			t := newVolumeScan(v.Interval, v.Step)
-			t.limits = r.engine
+			t := idle.Get().(*volumeScan)
+			defer idle.Put(t)
+			t.reset(r.engine)
 			if err := reader.stream(ctx, t, &streams[i]); err != nil {
 				return err
 			}

@@ -18,7 +18,7 @@ type volumeScan struct {
 	step, origin int64
 	bytes        []int64
 	entries      int64
-	// texts are the names and values of metadata, per step; nil if there are none. density is how much of them comes
+	// texts are the names and values of metadata, per step; nil until there are any. density is how much of them comes
 	// with a byte of the blocks that are being counted.
 	texts   []float64
 	density float64
@@ -38,6 +38,14 @@ func newVolumeScan(interval model.Interval, step int64) *volumeScan {
 		origin -= mod(origin, step)
 	}
 	return &volumeScan{interval: interval, step: step, origin: origin, bytes: make([]int64, stepsOf(interval, step))}
+}
+
+// reset prepares the scan for another stream, and keeps its memory.
+func (t *volumeScan) reset(limits engine.Limits) {
+	clear(t.bytes)
+	clear(t.texts)
+	t.entries, t.density, t.sized, t.opened, t.unsized = 0, 0, 0, 0, nil
+	t.limits = limits
 }
 
 // stepsOf returns into how many steps the multiples of step cut an interval.

@@ -124,3 +124,27 @@ func TestWaitingVolumeHoldsNoMemory(t *testing.T) {
 	other.Close()
 	require.NoError(t, <-done)
 }
+
+// TestVolumeReusesItsSteps checks that many streams with many steps make little garbage. A collector that is short of
+// CPU time cannot keep up with a gigabyte a second, and the process then outgrows its memory limit.
+func TestVolumeReusesItsSteps(t *testing.T) {
+	const streams, steps = 2000, 10_000
+	src := enginetest.New(enginetest.Options{})
+	for i := range streams {
+		entry := model.Entry{Timestamp: int64(i) * second, Line: "x", Metadata: []model.Pair{{Name: "a", Value: "b"}}}
+		src.Add(labels.FromStrings("app", "a", "id", fmt.Sprint(i)), entry)
+	}
+	q := newQuerier(t, &pushes{}, func(l *limits.Limits) { l.VolumeEnabled = true }, src)
+
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	volumes, err := q.Volume(tenant.Inject(t.Context(), "t"), querier.VolumeRequest{
+		Matchers: selector(t, `{app="a"}`),
+		Interval: model.Interval{End: steps * second},
+		Step:     second,
+	})
+	runtime.ReadMemStats(&after)
+	require.NoError(t, err)
+	require.Equal(t, streams*volumes[0].Bytes[0], volumes[0].Total())
+	require.Less(t, after.TotalAlloc-before.TotalAlloc, uint64(streams*steps*8), "one array of steps for each stream")
+}
