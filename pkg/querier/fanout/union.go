@@ -34,24 +34,26 @@ func (u union) Select(ctx context.Context, sel logql.Selection) ([]logql.Stream,
 // changed; within a list each stream must be there once.
 func joinStreams(lists [][]logql.Stream) []logql.Stream {
 	var all []logql.Stream
-	byLabels := map[labels.Labels]int{}
 	for _, streams := range lists {
 		if len(all) == 0 {
 			all = streams
 			continue
 		}
-		if len(streams) > 0 && len(byLabels) == 0 {
-			for i := range all {
-				byLabels[all[i].Labels] = i
+		// The later list is mapped, because for recent lines the bucket adds a few streams to the many in memory.
+		unjoined := make(map[labels.Labels]int, len(streams))
+		for k := range streams {
+			unjoined[streams[k].Labels] = k
+		}
+		for i := 0; i < len(all) && len(unjoined) > 0; i++ {
+			if k, known := unjoined[all[i].Labels]; known {
+				all[i].Chunks = joinChunks(all[i].Chunks, streams[k].Chunks)
+				delete(unjoined, all[i].Labels)
 			}
 		}
-		for _, s := range streams {
-			if i, known := byLabels[s.Labels]; known {
-				all[i].Chunks = joinChunks(all[i].Chunks, s.Chunks)
-				continue
+		for k := 0; k < len(streams) && len(unjoined) > 0; k++ {
+			if _, isNew := unjoined[streams[k].Labels]; isNew {
+				all = append(all, streams[k])
 			}
-			byLabels[s.Labels] = len(all)
-			all = append(all, s)
 		}
 	}
 	return all
