@@ -28,6 +28,8 @@ type OfferedChunk struct {
 	// Rank decides between equal chunks: the lower one is stored. It is 0 on the first replica, which has built the
 	// skip indexes, and on members of earlier releases.
 	Rank uint32 `json:"rank,omitempty"`
+	// Forced is set if a flush was asked for, which the other replicas are likely to get, too.
+	Forced bool `json:"forced,omitempty"`
 }
 
 const (
@@ -40,7 +42,7 @@ const (
 )
 
 func (i *Ingester) offeredLocked(p *memChunk) OfferedChunk {
-	c := OfferedChunk{Span: p.uncoveredLocked(), Size: p.size}
+	c := OfferedChunk{Span: p.uncoveredLocked(), Size: p.size, Forced: p.reason == reasonForced}
 	if i.isSecondaryReplica(p.stream) {
 		c.Rank = i.secondaryRank
 	}
@@ -58,13 +60,10 @@ func (c OfferedChunk) precedes(other OfferedChunk) bool {
 	) < 0
 }
 
-// coverForLocked returns the chunk of a stream that is to be stored before an offered one, or nil. A peer that flushes
-// now waits briefly, so any overlap is worth it. Other offers need a chunk that spans all of the offered chunk.
-func (i *Ingester) coverForLocked(s *stream, offered OfferedChunk, now bool) *memChunk {
-	latestFirst := offered.First
-	if now {
-		latestFirst = offered.Last
-	}
+// coverForLocked returns the chunk of a stream that is to be stored before an offered one, or nil. That chunk must span
+// all of the offered chunk. In a forced flush a closed chunk need only overlap it. An open chunk must never do so:
+// replicas with different bounds would then close each other's next chunk in turn, for as long as pushes arrive.
+func (i *Ingester) coverForLocked(s *stream, offered OfferedChunk) *memChunk {
 	var cover *memChunk
 	hasEqual := false
 	s.chunksLocked(func(p *memChunk) {
@@ -73,6 +72,10 @@ func (i *Ingester) coverForLocked(s *stream, offered OfferedChunk, now bool) *me
 		if equal && !hasEqual {
 			// The replicas have not diverged, so the neighbours of this chunk cover nothing: see addCoverLocked.
 			cover, hasEqual = nil, true
+		}
+		latestFirst := offered.First
+		if offered.Forced && p.state != chunkOpen {
+			latestFirst = offered.Last
 		}
 		if equal == hasEqual && p.state != chunkIndexed && own.First <= latestFirst && own.precedes(offered) {
 			cover = p
@@ -89,15 +92,19 @@ func (i *Ingester) AnswerOffer(offer Offer) (promised []int) {
 	spanOf := func(k int) *Span { return &offer.Chunks[k].Span }
 	i.eachNamedStream(len(offer.Chunks), spanOf, func(s *stream, indexes []int) {
 		for _, k := range indexes {
-			cover := i.coverForLocked(s, offer.Chunks[k], offer.Now)
+			cover := i.coverForLocked(s, offer.Chunks[k])
 			if cover == nil {
 				continue
 			}
 			cover.promised, promised = true, append(promised, k)
-			if offer.Now && cover.state == chunkOpen {
-				i.closeChunkLocked(cover, reasonPeer)
-			} else if offer.Now && !cover.awaitsCover {
+			switch {
+			case !offer.Now || cover.awaitsCover:
+			case cover.state != chunkOpen:
 				i.flushes.hurry(cover)
+			case offer.Chunks[k].Forced:
+				i.closeChunkLocked(cover, reasonForced) // It is offered in turn, since a third replica may have more.
+			default:
+				i.closeChunkLocked(cover, reasonPeer)
 			}
 		}
 	})
@@ -124,7 +131,7 @@ func (i *Ingester) shouldOffer(p *memChunk) bool {
 	case p.offers > 1:
 		return p.awaitsCover && p.offers <= maxOffers
 	}
-	return p.reason == reasonForced || p.reason == reasonPeer || p.firstOfStream || i.isStandIn(p.stream)
+	return p.reason == reasonForced || p.firstOfStream || i.isStandIn(p.stream)
 }
 
 // runOfferer offers closed chunks in batches, and returns them to the flushers, until the queue is closed.

@@ -67,3 +67,20 @@ func TestBrokenPromise(t *testing.T) {
 		require.Equal(t, c.pushed, sorted(c.rows[1].all(t)))
 	})
 }
+
+// TestOverlapClosesNoChunk offers a chunk that begins before the open chunk of a replica. If the replica closed its
+// chunk for that offer, its own offer would close the peer's next chunk, and so on while pushes arrive.
+func TestOverlapClosesNoChunk(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newTrio(t)
+		c.push(100)
+		n := c.running()[0]
+		var earlier OfferedChunk
+		n.eachChunk(func(p *memChunk) { earlier = n.offeredLocked(p) })
+		earlier.First, earlier.Last = earlier.First-1, earlier.Last-1
+		for _, forced := range []bool{false, true} {
+			earlier.Forced = forced
+			require.Empty(t, n.AnswerOffer(Offer{Chunks: []OfferedChunk{earlier}, Now: true}))
+		}
+	})
+}
