@@ -20,7 +20,6 @@ import (
 var refused = map[string]string{
 	"api-not-found-root":                     "/ is a page for people and a health check for clients, so it answers 200",
 	"api-push-headers-encoding-deflate-zlib": "HTTP's deflate is the format of zlib; Loki takes the raw one alone, and this store both",
-	"error.metric.046":                       "a filter that asks for lines with errors counts them in any grouping, not only under sum by",
 }
 
 // startConformance starts a store with the reference's configuration, except for paths and ports, and loads the

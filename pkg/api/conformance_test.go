@@ -82,7 +82,6 @@ func helpers(of querier.Deps, n int) querier.Peers {
 // reasons.
 var refused = map[string]bool{
 	"params.window.008": true, "filter.regex.063": true, "range.unwrap.057": true, "filter.count.011": true, "wide.metric.001": true,
-	"error.metric.046": true,
 }
 
 // tenantSources has a source for each tenant.
