@@ -2,6 +2,7 @@ package cache
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -56,6 +57,24 @@ func TestWaveOfLargeValues(t *testing.T) {
 			require.Empty(t, log.String())
 		})
 	}
+}
+
+// TestOversizedBatchIsContinued reads one batch that cannot arrive in time. The values that did arrive show that the
+// server delivers, so the other keys are read in smaller batches.
+func TestOversizedBatchIsContinued(t *testing.T) {
+	var log lockedLog
+	f := &fakeRedis{value: seal("key", []byte("x")), lc: gigabit}
+	runFake(t, f, &log, func(t *testing.T, r *Redis) {
+		keys := slices.Repeat([]string{"key"}, maxBatchKeys)
+		for range 20 {
+			r.Get(t.Context(), keys...)
+		}
+		f.change(0, seal("key", make([]byte, 1<<20)))
+		for _, value := range r.Get(t.Context(), keys...) {
+			require.Equal(t, 1<<20, len(value))
+		}
+		require.Empty(t, log.String())
+	})
 }
 
 func TestOnePauseOpensNoBreaker(t *testing.T) {

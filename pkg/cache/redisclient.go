@@ -207,7 +207,7 @@ func (c *redisClient) get(ctx context.Context, names []string) (values [][]byte,
 	for i, command := range commands {
 		data, failed := command.Bytes()
 		switch {
-		case failed == nil:
+		case failed == nil, len(data) > 0: // After a time-out, the commands that were answered have its error, too.
 			values[i] = data
 		case isForeign(failed):
 			values[i] = []byte{}
