@@ -104,7 +104,8 @@ func TestGrafanaPage(t *testing.T) {
 
 	body := fmt.Sprintf(`{"streams":[{"stream":{"app":"shop"},"values":[["%d","card refused",{%q:%q}]]}]}`,
 		time.Now().Add(-time.Minute).UnixNano(), file.DerivedFields[0]["matcherRegex"], id)
-	status, text := harness.Asked(t, http.DefaultClient, http.MethodPost, store.URL+"/loki/api/v1/push", "", "acme", body)
+	pushURL := store.URL + "/loki/api/v1/push"
+	status, text := harness.Asked(t, http.DefaultClient, http.MethodPost, pushURL, "", "acme", body)
 	require.Equal(t, http.StatusNoContent, status, text)
 	_, text = ask(harness.Expand(file.TracesToLogs["query"], "$${__trace.traceId}", id), true)
 	require.Contains(t, text, "card refused")

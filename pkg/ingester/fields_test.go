@@ -44,7 +44,8 @@ func TestFieldsAgainstPlain(t *testing.T) {
 // read all lines.
 func TestSearchesAgainstWholeChunks(t *testing.T) {
 	terms := []string{
-		"user:ann", "-user:ann", "user:*", "status:5xx", "status:200", "level:error", "took>500", "path:/cart", "refund",
+		"user:ann", "-user:ann", "user:*", "status:5xx", "status:200", "level:error", "took>500", "path:/cart",
+		"refund",
 	}
 	for seed := range difftest.Seeds(t, "PLAIN_SEED", 20) {
 		r := refeval.NewRandom(seed)
@@ -65,7 +66,8 @@ func TestSearchesAgainstWholeChunks(t *testing.T) {
 
 		for range 20 {
 			search := of(terms...) + of("", " "+of(terms...), " OR "+of(terms...))
-			text := fmt.Sprintf(of("%s", "sum by (app) (count_over_time(%s [1m]))"), `{app=~".+"} | __search__=~"? `+search+`"`)
+			lines := `{app=~".+"} | __search__=~"? ` + search + `"`
+			text := fmt.Sprintf(of("%s", "sum by (app) (count_over_time(%s [1m]))"), lines)
 			p := queryOfMinutes(t, text, 2, 10)
 			want, err := ask(t, wholeChunks{n.Ingester}, p)
 			require.NoError(t, err)
@@ -85,7 +87,8 @@ func pushJSON(n *node) {
 		for k := range 20 {
 			const format = `{"level":%q,"path":"/p/%d","ms":%d,"status":%d,"msg":"took %d, %s"}`
 			level := []string{"info", "info", "warn"}[(minute+k)%3]
-			line := fmt.Sprintf(format, level, minute%4, minute%7, 200+k%2*300, minute, strings.Repeat("as before ", 30))
+			padding := strings.Repeat("as before ", 30)
+			line := fmt.Sprintf(format, level, minute%4, minute%7, 200+k%2*300, minute, padding)
 			ts := plainBegin + int64(minute)*int64(time.Minute) + 1
 			push = append(push, app(fmt.Sprint(k), at(ts, line, "detected_level", level)))
 		}
