@@ -67,6 +67,11 @@ func isPlainSyslog(line []byte, i int) bool {
 	if at(tag, len(tag)-1) != ':' || at(tag, len(tag)-2) != ']' && string(tag) != "kernel:" {
 		return false
 	}
+	for _, c := range line[i : i+len(host)+1+len(tag)] {
+		if c < ' ' {
+			return false // It ends a word, which may be a priority such as daemon.err.
+		}
+	}
 	word := message[:lettersAt(message, 0)]
 	if len(word) < 2 || LevelOfName(word) != NoLevel || string(word) == "fail" {
 		return false

@@ -225,5 +225,6 @@ func FuzzParse(f *testing.F) {
 	for _, c := range requests {
 		f.Add([]byte(c.line))
 	}
+	f.Add([]byte("Mar 14 08:15:01 web1 daemon.err\x0f]: Accepted key"))
 	f.Fuzz(checkLine)
 }
