@@ -1,11 +1,11 @@
 package pipeline
 
 import (
-	"encoding/binary"
 	"slices"
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/internal/decbuf"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 )
@@ -32,12 +32,13 @@ func (c *SharedStreams) For(p *Pipeline, stream labels.Labels, bind func(labels.
 	c.key = c.key[:0]
 	stream.Range(func(l labels.Label) {
 		if p.WantsMetadata(l.Name) {
-			c.key = appendText(appendText(c.key, l.Name), l.Value)
+			c.key = decbuf.AppendString(decbuf.AppendString(c.key, l.Name), l.Value)
 		}
 	})
 	if p.levels != nil {
 		// The rule for levels also reads the tenant, and the labels that give a stream its level.
-		c.key = appendText(appendText(c.key, stream.Get(model.TenantLabel)), p.levels.forStream(stream).ofLabels)
+		c.key = decbuf.AppendString(c.key, stream.Get(model.TenantLabel))
+		c.key = decbuf.AppendString(c.key, p.levels.forStream(stream).ofLabels)
 	}
 	if s, ok := c.byKey[string(c.key)]; ok {
 		return s
@@ -49,10 +50,6 @@ func (c *SharedStreams) For(p *Pipeline, stream labels.Labels, bind func(labels.
 	s := bind(stream)
 	c.byKey[string(c.key)] = s
 	return s
-}
-
-func appendText(dst []byte, text string) []byte {
-	return append(binary.AppendUvarint(dst, uint64(len(text))), text...)
 }
 
 // knowsItsLabels reports whether the required labels are all that the pipeline reads. Searches and extractions read
