@@ -28,10 +28,11 @@ run() {
 	"$work/$(basename "$1").test" -test.paniconexit0 -test.timeout 10m -test.run '^$' -test.parallel 1 -test.fuzz "^$2\$" -test.fuzztime "$duration" \
 		-test.fuzzcachedir "$found/$1" >"$(log "$@")" 2>&1 && grep -q '^fuzz: elapsed' "$(log "$@")"
 }
-# Go's fuzzing sometimes fails a target whose time ran out, without an input that fails. Only that is tried again.
-outOfTime() { grep -q 'context deadline exceeded' "$(log "$@")" && ! grep -q 'Failing input written' "$(log "$@")"; }
+# Before Go 1.27, a race in the fuzzer sometimes reports the end of -fuzztime as a failure (https://go.dev/issue/75804). The run has then
+# used all of its time, and this bare message is its only finding.
+outOfTime() { [[ $(grep -v '^fuzz: ' "$(log "$@")" | sed 's/ (.*s)$//') == "--- FAIL: $2"$'\n    context deadline exceeded\nFAIL' ]]; }
 fuzz() {
-	if (run "$@") || { outOfTime "$@" && (run "$@"); }; then
+	if (run "$@") || outOfTime "$@"; then
 		echo "fuzz ./$1 $2"
 	else
 		printf 'fuzz ./%s %s failed:\n%s\n' "$1" "$2" "$(cat "$(log "$@")")"
