@@ -1,7 +1,6 @@
 package skipindex
 
 import (
-	"encoding/hex"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -127,10 +126,9 @@ func TestAttributesGolden(t *testing.T) {
 	opts.ColumnBytes = 100
 	o := testObject()
 	o.Metas, o.Blocks = o.Metas[:1], []Block{Build(s.input(), opts)}
-	golden := readHex(t, "testdata/attributes-version5.hex")
-	require.Equal(t, hex.EncodeToString(golden), hex.EncodeToString(o.Append(nil)))
+	golden(t, "testdata/attributes-version6.hex", o.Append(nil))
 
-	o, _, err := Open(golden, o.Ref)
+	o, _, err := Open(readHex(t, "testdata/attributes-version5.hex"), o.Ref)
 	require.NoError(t, err)
 	b := &o.Blocks[0]
 	require.True(t, b.MayContain(inAttribute(s.meta[3][3].Value)))

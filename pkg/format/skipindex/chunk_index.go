@@ -19,8 +19,8 @@ var ErrCorrupt = errors.New("corrupt skip index")
 // ErrForeign is returned for a valid skip index of another chunk.
 var ErrForeign = errors.New("skip index belongs to another chunk")
 
-// Version is the version that Append writes. Open also accepts the versions 3 and 4.
-const Version = 5
+// Version is the version that Append writes. Open also accepts the versions 3 to 5.
+const Version = 6
 
 // version4 has no fields, and no filter of it is known to be of verbatim lines.
 const version4 = 4

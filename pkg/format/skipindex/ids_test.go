@@ -234,7 +234,7 @@ var linesOfFixtures = []string{
 // TestFixtures searches in the bytes that each version has written.
 func TestFixtures(t *testing.T) {
 	lines := linesOfFixtures
-	golden(t, "testdata/ids-version5.hex", chunkOf(t, withChunkFilter, lines, lines, lines, lines).Append(nil))
+	golden(t, "testdata/ids-version6.hex", chunkOf(t, withChunkFilter, lines, lines, lines, lines).Append(nil))
 	for version := version3; version <= Version; version++ {
 		file := fmt.Sprintf("testdata/ids-version%d.hex", version)
 		o, _, err := Open(readHex(t, file), (&ChunkIndex{}).Ref)

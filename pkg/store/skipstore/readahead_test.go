@@ -167,7 +167,7 @@ func TestReplacedBundlesAreNotRead(t *testing.T) {
 			}
 		}
 		data, layout := merged.Bytes()
-		name := BundleName{Tenant: "other", Table: TableOf(refs[0]), State: "0503g1h0", BundleLayout: layout}
+		name := BundleName{Tenant: "other", Table: TableOf(refs[0]), State: BundleVersions + "g1h0", BundleLayout: layout}
 		name.First, name.Last = merged.First(), merged.Last()
 		require.NoError(t, d.Put(t.Context(), name.Key(), data))
 
