@@ -22,6 +22,9 @@ var ErrForeign = errors.New("skip index belongs to another chunk")
 // Version is the version that Append writes. Open also accepts the versions 3 to 5.
 const Version = 6
 
+// version5 has no rune grams.
+const version5 = 5
+
 // version4 has no fields, and no filter of it is known to be of verbatim lines.
 const version4 = 4
 
@@ -247,9 +250,7 @@ func (r *reader) filter(f *filter, version byte) {
 		return
 	}
 	if version != version3 {
-		if f.profile = profile(r.Be64()); version == version4 {
-			f.profile = profileVersion4(f.profile)
-		}
+		f.profile = profile(r.Be64()).upgraded(version)
 		return
 	}
 	var ok bool

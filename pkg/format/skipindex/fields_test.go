@@ -252,7 +252,7 @@ func TestEarlierVersions(t *testing.T) {
 	require.False(t, b.MayContain([]Predicate{{Text(" quetzal ", false)}}))
 	require.True(t, b.MayContain([]Predicate{{Verbatim(" quetzal ")}, {MetadataName("pod")}}))
 
-	long := profileVersion4(100 << shiftLongestNumber)
+	long := profile(100 << shiftLongestNumber).upgraded(version4)
 	require.True(t, long&flagVerbatim == 0 && exceeds(long.longestNumber(), 99))
 
 	contents, err := hex.DecodeString("4c5353480102" + "0161040a003c00" + "0162020c003c00")

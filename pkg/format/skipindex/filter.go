@@ -144,7 +144,7 @@ func (f *filter) hasPhase(g *fragment, k kind) bool {
 phases:
 	for _, hashes := range g.phases {
 		for _, hash := range hashes {
-			if !f.hasTerm(term{anchorKey(hash, k), k}) {
+			if !f.hasTerm(term{key: anchorKey(hash, k), kind: k}) {
 				continue phases
 			}
 		}
@@ -167,6 +167,9 @@ func (f *filter) hasAll(terms []term) bool {
 func (f *filter) hasTerm(t term) bool { return f.hasKey(t) && (f.chunk == nil || f.chunk.hasKey(t)) }
 
 func (f *filter) hasKey(t term) bool {
+	if t.runeGram && f.profile&flagRuneGrams == 0 {
+		return true
+	}
 	probes := f.profile.probes(t.kind)
 	if probes == omitted || probes == absent {
 		return probes == omitted

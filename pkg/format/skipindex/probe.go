@@ -30,6 +30,8 @@ type Probe struct {
 type term struct {
 	key  uint64
 	kind kind
+	// runeGram is set for a key that only filters with flagRuneGrams have.
+	runeGram bool
 }
 
 // fragment is an ID or a number of a text that may be a part of a longer one in the line (ids.go).
@@ -88,6 +90,7 @@ const (
 	rankID          = 0
 	rankWord        = 100
 	rankGram        = 200
+	rankRuneGram    = 250
 	rankShortNumber = 300
 	rankHexGram     = 400
 )
@@ -109,7 +112,7 @@ type rankedTerm struct {
 type rankedTerms []rankedTerm
 
 func (r *rankedTerms) add(rank int, k kind, key uint64) {
-	*r = append(*r, rankedTerm{term{key, k}, rank})
+	*r = append(*r, rankedTerm{term{key: key, kind: k}, rank})
 }
 
 // sorted returns the terms by rank, without duplicates.
@@ -138,6 +141,9 @@ func (p *probeBuilder) word(word []byte, begins, ends bool) {
 		}
 	})
 	eachHexGram(word, func(key uint64) { p.found.add(rankHexGram, kindGram, key) })
+	eachRuneGramKey(word, func(key uint64) {
+		p.found = append(p.found, rankedTerm{term{key: key, kind: kindGram, runeGram: true}, rankRuneGram})
+	})
 	eachNumber(word, func(from, to int) { p.number(word[from:to], begins || from > 0, ends || to < len(word)) })
 	digits, only := shape(word)
 	switch {
@@ -162,15 +168,16 @@ func (p *probeBuilder) id(id []byte, begins, ends bool) {
 		p.found.add(rankID, kindTail, tailKey(id))
 		return
 	}
-	f := fragment{own: term{tailKey(id), kindTail}, length: len(id), hex: isHex(id), phases: phasesOf(id, begins)}
+	own := term{key: tailKey(id), kind: kindTail}
+	f := fragment{own: own, length: len(id), hex: isHex(id), phases: phasesOf(id, begins)}
 	if len(id) == longWord {
-		eachSample(id, lowerCase, func(key uint64) { f.sample = append(f.sample, term{key, kindSample}) })
+		eachSample(id, lowerCase, func(key uint64) { f.sample = append(f.sample, term{key: key, kind: kindSample}) })
 	}
 	p.fragments = append(p.fragments, f)
 }
 
 func (p *probeBuilder) number(digits []byte, begins, ends bool) {
-	own := term{numberKey(digits), kindNumber}
+	own := term{key: numberKey(digits), kind: kindNumber}
 	if begins && ends {
 		p.found.add(rankID, own.kind, own.key)
 		return
@@ -197,7 +204,7 @@ func phasesOf(text []byte, begins bool) (phases [][]uint64) {
 // Pair returns the probe for a pair of metadata.
 func Pair(name, value string) Probe {
 	key := pairKey(name, value)
-	return Probe{terms: []term{{key, kindPair}}, version3: []term{{key, kindWord}}}
+	return Probe{terms: []term{{key: key, kind: kindPair}}, version3: []term{{key: key, kind: kindWord}}}
 }
 
 // Predicate is a condition on a block: it must contain at least one of the probes. A query's predicates are combined by

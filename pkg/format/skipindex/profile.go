@@ -22,7 +22,7 @@ const (
 )
 
 // profile says how a filter is to be read. It has four bits for the probes of each kind, the lengths of the longest ID
-// and of the longest number, and three flags.
+// and of the longest number, and four flags.
 type profile uint64
 
 const (
@@ -35,9 +35,11 @@ const (
 	shiftLongestNumber = 55
 	// maxLength stands for this length and all greater ones.
 	maxLength = 1<<7 - 1
-	// maxNumber is the same for the length of a number, which has one bit less.
-	maxNumber = 1<<6 - 1
+	// maxNumber is the same for the length of a number, which has two bits less.
+	maxNumber = 1<<5 - 1
 
+	// flagRuneGrams is set if the grams include those of letters beyond ASCII (rune_grams.go).
+	flagRuneGrams profile = 1 << 60
 	// flagVerbatim is set if all lines are verbatim (verbatim.go).
 	flagVerbatim profile = 1 << 61
 	// flagFolds is set if lines have characters beyond ASCII that case folding maps to ASCII letters.
@@ -60,13 +62,20 @@ func (p profile) longestNumber() int {
 	return maxLength
 }
 
-// profileVersion4 converts a profile of version 4, in which the length of the longest number had the bit of
-// flagVerbatim.
-func profileVersion4(p profile) profile {
-	if p&flagVerbatim == 0 {
+// upgraded converts a profile of an earlier version. The length of the longest number had the bit of flagRuneGrams up
+// to version 5, and also that of flagVerbatim in version 4.
+func (p profile) upgraded(version byte) profile {
+	var taken profile
+	switch version {
+	case version4:
+		taken = flagRuneGrams | flagVerbatim
+	case version5:
+		taken = flagRuneGrams
+	}
+	if p&taken == 0 {
 		return p
 	}
-	return p&^flagVerbatim | maxNumber<<shiftLongestNumber
+	return p&^taken | maxNumber<<shiftLongestNumber
 }
 
 // newProfile returns a profile in which all kinds are omitted.
@@ -75,7 +84,7 @@ func newProfile(longestID, longestNumber int, folds bool) profile {
 	if folds {
 		p |= flagFolds
 	}
-	return p
+	return p | flagRuneGrams
 }
 
 // exceeds reports whether a length from a profile may be greater than n.

@@ -13,6 +13,7 @@ import (
 //   - every word, except IDs and numbers of less than minShortNumber digits, which are not selective;
 //   - every n-gram of four consecutive letters within a word, in lower case, unless all four are hex digits;
 //   - every five consecutive letters that are hex digits, of which IDs have a third as many as of four;
+//   - every n-gram with a letter beyond ASCII (rune_grams.go);
 //   - of an ID, which is a word of at least minID bytes with digits and other bytes, its last tailSize bytes: a search
 //     for an ID does not include the text before it;
 //   - of an ID of more than longWord bytes also samples (minimizers): of every sampleWindow consecutive substrings of
@@ -313,6 +314,9 @@ func (k *tokenizer) addGrams(word []byte) {
 	})
 	if hex {
 		eachHexGram(word, func(key uint64) { k.addOnce(kindGram, key) })
+	}
+	if !isASCII(word) {
+		eachRuneGramKey(word, func(key uint64) { k.addOnce(kindGram, key) })
 	}
 }
 

@@ -1,0 +1,85 @@
+package skipindex
+
+import (
+	"unicode"
+	"unicode/utf8"
+)
+
+// Words beyond ASCII have n-grams, too. A rune gram is the shortest run of letters from some place on that has at least
+// runeGramBytes bytes in UTF-8. So it has three Cyrillic or Greek letters, two Chinese characters, or four Latin letters
+// of which one has an accent. Scripts without spaces need nothing else: each part of a text has the grams of its
+// places.
+//
+// Each valid rune beyond ASCII counts as a letter here, also punctuation. Grams ignore case, by the folding of regular
+// expressions. UTF-8 is self-synchronizing, so a valid rune of a text is the same rune in each line that has the text,
+// whatever invalid bytes surround it.
+const (
+	runeGramBytes = 5
+	runeGramSeed  = 0x2545f4914f6cdd1d
+)
+
+// eachRuneGram calls fn with each rune gram of a text, as its folded bytes in UTF-8, the last one lowest.
+func eachRuneGram(text []byte, fn func(gram uint64)) {
+	// The window has the letters of the grams that are not complete yet.
+	window, size := uint64(0), 0
+	for len(text) > 0 {
+		r, n := utf8.DecodeRune(text)
+		text = text[n:]
+		// A regular expression takes invalid bytes for U+FFFD, so this rune says nothing about the bytes of a line.
+		if r == utf8.RuneError || (r < utf8.RuneSelf && class[r]&classLetter == 0) {
+			window, size = 0, 0
+			continue
+		}
+
+		var encoded [utf8.UTFMax]byte
+		for _, c := range utf8.AppendRune(encoded[:0], foldRune(r)) {
+			window, size = window<<8|uint64(c), size+1
+		}
+		for size >= runeGramBytes {
+			fn(window)
+			size--
+			for size > 0 && !utf8.RuneStart(byte(window>>(8*size-8))) {
+				size--
+			}
+			window &= 1<<(8*size) - 1
+		}
+	}
+}
+
+// eachRuneGramKey calls fn with the key of each rune gram of a word that has a letter beyond ASCII.
+func eachRuneGramKey(word []byte, fn func(key uint64)) {
+	eachRuneGram(word, func(gram uint64) {
+		if gram&0x8080808080808080 != 0 {
+			fn(mix(gram ^ runeGramSeed))
+		}
+	})
+}
+
+// foldRune returns the least of the runes that equal r under simple case folding. None of them is shorter in UTF-8.
+func foldRune(r rune) rune {
+	switch {
+	case r >= 'a' && r <= 'z':
+		return r - 'a' + 'A'
+	case r < utf8.RuneSelf, r >= 0x3000 && r <= 0x9fff, r >= 0xac00 && r <= 0xd7ff:
+		return r // Chinese, Japanese and Korean have no case.
+	case r < rune(len(foldedAlphabets)):
+		return rune(foldedAlphabets[r])
+	}
+	return leastFold(r)
+}
+
+// foldedAlphabets has the results of leastFold for Latin, Greek and Cyrillic.
+var foldedAlphabets = func() (t [0x500]uint16) {
+	for r := range t {
+		t[r] = uint16(leastFold(rune(r)))
+	}
+	return t
+}()
+
+func leastFold(r rune) rune {
+	least := r
+	for other := unicode.SimpleFold(r); other != r; other = unicode.SimpleFold(other) {
+		least = min(least, other)
+	}
+	return least
+}

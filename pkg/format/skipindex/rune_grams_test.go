@@ -1,0 +1,81 @@
+package skipindex
+
+import (
+	"math/rand/v2"
+	"regexp"
+	"strings"
+	"testing"
+	"unicode"
+
+	"github.com/stretchr/testify/require"
+)
+
+// inputOfLines returns a block with one line in each nanosecond.
+func inputOfLines(lines ...string) (in Input) {
+	for i, line := range lines {
+		in.Ts, in.Start = append(in.Ts, int64(i)), append(in.Start, uint32(len(in.Buf)))
+		in.Buf = append(in.Buf, line...)
+		in.End, in.Buf = append(in.End, uint32(len(in.Buf))), append(in.Buf, 0)
+	}
+	return in
+}
+
+func filterOfLines(lines ...string) Block {
+	return Build(inputOfLines(lines...), Options{BitsPerKey: 6, MaxBytes: 1 << 20})
+}
+
+func TestWordsOfAnyScriptSkipBlocks(t *testing.T) {
+	b := filterOfLines("Заказ 17 оплачен", "订单123456789012支付成功，用户：张三", "Größe geändert", "ΟΔΟΣ 𞤀𞤁𞤂")
+	for _, text := range []string{"плач", "支付", "功，用", "9012支付", "röße", "аказ 17 опл", "\xb0каз", "𞤀𞤁"} {
+		require.True(t, b.MayContain([]Predicate{{Text(text, false)}}), text)
+	}
+	for _, text := range []string{"ОПЛАЧЕН", "заказ", "GRÖẞE", "οδος", "οδοσ", "𞤢𞤣"} {
+		require.True(t, b.MayContain([]Predicate{{Text(text, true)}}), text)
+	}
+	for _, text := range []string{"переполнение", "сбой", "连接池已耗尽", "超时", "タイムアウト", "오류", "über", "σφάλμα"} {
+		require.False(t, b.MayContain([]Predicate{{Text(text, false)}}), text)
+		require.False(t, b.MayContain([]Predicate{{Text(text, true)}}), text)
+	}
+}
+
+func TestRuneGramsRuleOutNoSubstring(t *testing.T) {
+	alphabet := strings.Split("a k K K s ſ ß ẞ ö Ö σ ς Σ ж Ж ᲀ в ⱥ Ⱥ 支 付 ， 𞤀 𞤢 1 _ \ufffd \xd0 \xb0 \xe6", " ")
+	random := rand.New(rand.NewPCG(1, 2))
+	for range 500 {
+		var line string
+		for range 12 {
+			line += alphabet[random.IntN(len(alphabet))]
+		}
+		b := filterOfLines(line)
+		for range 20 {
+			from := random.IntN(len(line))
+			text := line[from : from+1+random.IntN(len(line)-from)]
+			require.True(t, b.MayContain([]Predicate{{Text(text, false)}}), "%q in %q", text, line)
+
+			other := strings.Map(unicode.SimpleFold, text)
+			if !strings.ContainsRune(other, '\ufffd') && regexp.MustCompile("(?i)"+other).MatchString(line) {
+				require.True(t, b.MayContain([]Predicate{{Text(other, true)}}), "%q in %q", other, line)
+			}
+		}
+	}
+}
+
+func TestFoldRune(t *testing.T) {
+	for r := range rune(0x20000) {
+		if foldRune(r) != leastFold(r) {
+			t.Fatalf("%U is folded to %U instead of %U", r, foldRune(r), leastFold(r))
+		}
+	}
+}
+
+// A long number sets the bit of a profile of version 5 that now promises rune grams.
+func TestFiltersOfVersion5HaveNoRuneGrams(t *testing.T) {
+	b := filterOfLines("plain words")
+	for _, longestNumber := range []profile{8, 40} {
+		old := b.filter.profile&^(63<<shiftLongestNumber) | longestNumber<<shiftLongestNumber
+		b.filter.profile = old.upgraded(version5)
+		require.True(t, b.MayContain([]Predicate{{Text("переполнение", false)}}))
+		require.False(t, b.MayContain([]Predicate{{Text("overflow", false)}}))
+		require.GreaterOrEqual(t, b.filter.profile.longestNumber(), int(longestNumber))
+	}
+}
