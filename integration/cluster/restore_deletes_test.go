@@ -68,7 +68,7 @@ func deleteRequests(t require.TestingT, p *harness.Process) (ids, statuses map[s
 	return ids, statuses
 }
 
-// TestDeleteRequestsOfABackup follows the section of docs/recovery.md on delete requests.
+// TestDeleteRequestsOfABackup follows the section of docs/backup.md on delete requests.
 func TestDeleteRequestsOfABackup(t *testing.T) {
 	t.Parallel()
 	const pending, cancelled, later = `{app="pending"}`, `{app="cancelled"}`, `{app="later"}`

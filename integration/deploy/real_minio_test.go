@@ -11,12 +11,12 @@ import (
 	"logstore/integration/harness"
 )
 
-// TestRealMinIO uses a versioned bucket with the policy and the lifecycle rule of docs/operations.md.
+// TestRealMinIO uses a versioned bucket with the policy and the lifecycle rule of docs/storage.md.
 func TestRealMinIO(t *testing.T) {
 	if !beside(t, "minio", "mc") {
 		return
 	}
-	const page, address = "docs/operations.md", "127.0.0.1:9000"
+	const page, address = "docs/storage.md", "127.0.0.1:9000"
 	dir := t.TempDir()
 	t.Setenv("HOME", dir)
 	t.Setenv("MINIO_ROOT_USER", "admin")

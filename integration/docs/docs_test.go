@@ -51,7 +51,7 @@ func TestDocsCommands(t *testing.T) {
 	printed := map[string][]string{
 		"docs/getting-started.md": {
 			`level=error msg="card refused" user=9 took=230ms`, "shop", "numbers",
-			"2\n3\n4\n", `"value":[`, `,"2"]`, "1 tests, 0 failures",
+			"2\n3\n4\n", `"value":[`, `,"2"]`,
 			`"metric":{},"value":`, "no problem found", "config is valid", "on two members",
 		},
 		"docs/security.md": {
@@ -59,7 +59,6 @@ func TestDocsCommands(t *testing.T) {
 			"do not allow the tenant other 403", "do not allow this 403",
 			`"metric":{"__tenant_id__":"acme"}`, `"data":["dev"]`, `"data":["blog"]`,
 		},
-		"docs/recovery.md": slices.Repeat([]string{`,"4"]`}, 11), // every query finds all lines
 		"docs/migration.md": {
 			"config is valid", "1946 entries", "request 1 of acme", " tsdb ", "1947 entries", "no problem found",
 			"verified: all days have the same chunks and entries on both sides", "1947 entries",
@@ -69,7 +68,7 @@ func TestDocsCommands(t *testing.T) {
 		require.NotEmpty(t, shellBlocks(pages[name]), "%s has no commands", name)
 	}
 	for name, page := range pages {
-		if len(shellBlocks(page)) == 0 || slices.Contains(readmePages, name) || name == recipesPage || name == retentionPage {
+		if len(shellBlocks(page)) == 0 || slices.Contains(readmePages, name) || recipes[name] != nil || name == retentionPage {
 			continue
 		}
 		t.Run(filepath.Base(name), func(t *testing.T) {

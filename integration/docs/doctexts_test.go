@@ -21,27 +21,36 @@ import (
 // value, and queries.
 var notTexts = regexp.MustCompile(`^(logstore [a-z-]|(GET|POST|DELETE) /|[a-z0-9_.]+: \S+$|[a-z_]+\()`)
 
-// TestDocsTexts checks that the log lines and error texts quoted in docs/operations.md exist in the source, so that a
+// runbook returns the parts of the manual that say what to do about messages and alerts.
+func runbook(t *testing.T) string {
+	t.Helper()
+	pages := documents(t)
+	_, ofRules, found := strings.Cut(pages[alertsPage], "\n## Troubleshooting\n")
+	require.True(t, found)
+	return pages["docs/operations.md"] + ofRules
+}
+
+// TestDocsTexts checks that the log lines and error texts quoted in the runbook exist in the source, so that a
 // search for a message finds its section.
 func TestDocsTexts(t *testing.T) {
 	t.Parallel()
 	texts := sourceTexts(t)
 	require.Greater(t, len(texts), 1000)
 	quoted := 0
-	for _, m := range regexp.MustCompile("`([^`]+)`").FindAllStringSubmatch(withoutBlocks(documents(t)["docs/operations.md"]), -1) {
+	for _, m := range regexp.MustCompile("`([^`]+)`").FindAllStringSubmatch(withoutBlocks(runbook(t)), -1) {
 		text := strings.Join(strings.Fields(m[1]), " ")
 		if !strings.Contains(text, " ") || notTexts.MatchString(text) {
 			continue
 		}
 		quoted++
 		if !said(texts, text) {
-			t.Errorf("docs/operations.md quotes %q, which nothing says", text)
+			t.Errorf("the runbook quotes %q, which nothing says", text)
 		}
 	}
 	require.Greater(t, quoted, 20)
 }
 
-// TestDocsAlerts checks that docs/operations.md names exactly the alerts of the alert rules.
+// TestDocsAlerts checks that the runbook names exactly the alerts of the alert rules.
 func TestDocsAlerts(t *testing.T) {
 	t.Parallel()
 	rules, err := os.ReadFile(filepath.Join(harness.Root, "deploy/helm/logstore/files/alerts.yaml"))
@@ -51,15 +60,15 @@ func TestDocsAlerts(t *testing.T) {
 		alerts[m[1]] = false
 	}
 	require.NotEmpty(t, alerts)
-	for _, m := range regexp.MustCompile("`(Logstore[A-Z]\\w+)`").FindAllStringSubmatch(documents(t)["docs/operations.md"], -1) {
+	for _, m := range regexp.MustCompile("`(Logstore[A-Z]\\w+)`").FindAllStringSubmatch(runbook(t), -1) {
 		if _, ok := alerts[m[1]]; !ok {
-			t.Errorf("docs/operations.md names the alert %s, which is not in the rules", m[1])
+			t.Errorf("the runbook names the alert %s, which is not in the rules", m[1])
 		}
 		alerts[m[1]] = true
 	}
 	for name, named := range alerts {
 		if !named {
-			t.Errorf("docs/operations.md does not say what to do about the alert %s", name)
+			t.Errorf("the runbook does not say what to do about the alert %s", name)
 		}
 	}
 }

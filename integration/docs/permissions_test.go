@@ -38,12 +38,12 @@ type policedS3 struct {
 }
 
 func startPolicedS3(t *testing.T, tenants []string, buckets ...string) *policedS3 {
-	const page, heading = "docs/operations.md", "Permissions on S3"
+	const page, heading = "docs/storage.md", "Permissions on S3"
 	s := &policedS3{backend: s3mem.New()}
 	var policy struct {
 		Statement []struct{ Action, Resource []string }
 	}
-	_, section, _ := strings.Cut(documents(t)[page], "### "+heading)
+	_, section, _ := strings.Cut(documents(t)[page], "## "+heading)
 	block := regexp.MustCompile("(?s)```json(.*?)```").FindStringSubmatch(section)[1]
 	require.NoError(t, json.Unmarshal([]byte(block), &policy))
 	for _, statement := range policy.Statement {

@@ -49,7 +49,7 @@ func alertInSlack(r *recipe) {
 }
 
 func alertOnSilence(r *recipe) {
-	r.blocks = append(codeBlocks(r.T, recipesPage, slackRecipe)[:2], r.blocks...)
+	r.blocks = append(codeBlocks(r.T, alertsPage, slackRecipe)[:2], r.blocks...)
 	await := r.startWithSlack()
 	r.push("host=retired", 2*day, "up")
 	r.push("host=db-1", 20*time.Minute, "up")
@@ -63,4 +63,8 @@ func alertOnSilence(r *recipe) {
 
 	r.push("host=db-1", 0, "up again")
 	harness.Eventually(r.T, patience, "one alert ends", func() bool { return len(harness.AlertsOf(r.T, r.store)) == 1 })
+}
+
+func testRule(r *recipe) {
+	require.Contains(r, r.run(r.next()), "1 tests, 0 failures")
 }

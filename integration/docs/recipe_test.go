@@ -19,6 +19,8 @@ import (
 
 const (
 	recipesPage = "docs/recipes.md"
+	alertsPage  = "docs/alerts.md"
+	backupPage  = "docs/backup.md"
 	// patience bounds each wait for a command or a condition.
 	patience = 3 * time.Minute
 )
@@ -48,34 +50,46 @@ func codeBlocks(t *testing.T, page, heading string) (blocks []string) {
 	return blocks
 }
 
-// TestRecipes follows each recipe in a network of its own, so that the ports are those of the page. A recipe fails if
-// it has no test, or if its test leaves out a code block.
-func TestRecipes(t *testing.T) {
-	t.Parallel()
-	tests := map[string]func(*recipe){
+// recipes are the tests of the sections that follow the README's first configuration, by page and heading.
+var recipes = map[string]map[string]func(*recipe){
+	recipesPage: {
 		"Keep logs for 30 days": keepLogs,
 		"Store in S3":           storeInS3,
 		"Ship a host's files, journal and Docker logs": shipHost,
 		"Send from an OpenTelemetry SDK":               sendFromSDK,
-		slackRecipe:                                    alertInSlack,
-		"Alert when any host goes silent":              alertOnSilence,
-		"Find out why a query is slow":                 explainQuery,
 		"Add passwords or sign-in":                     signIn,
-		"Back up":                                      backUp,
 		"Upgrade":                                      upgrade,
-	}
-	headings := regexp.MustCompile(`(?m)^## (.*)$`).FindAllStringSubmatch(withoutBlocks(documents(t)[recipesPage]), -1)
-	require.Len(t, headings, len(tests))
-	for _, m := range headings {
-		t.Run(m[1], func(t *testing.T) {
-			t.Parallel()
-			require.Contains(t, tests, m[1])
-			if harness.OnLoopbackAlone(t) {
-				r := newRecipe(t, recipesPage, m[1])
-				tests[m[1]](r)
-				require.Empty(t, r.blocks, "the test does not use these blocks")
-			}
-		})
+	},
+	alertsPage: {
+		slackRecipe:                       alertInSlack,
+		"Alert when any host goes silent": alertOnSilence,
+		"Test a rule":                     testRule,
+	},
+	"docs/performance.md": {"Find out why a query is slow": explainQuery},
+	backupPage:            {"A single store": backUp},
+}
+
+// TestRecipes follows each recipe in a network of its own, so that the ports are those of the page. A page fails if
+// it has a code block that no test uses.
+func TestRecipes(t *testing.T) {
+	t.Parallel()
+	for page, tests := range recipes {
+		tested := 0
+		if page == backupPage {
+			tested = len(rehearsedSections)
+		}
+		for heading, test := range tests {
+			tested += len(codeBlocks(t, page, heading))
+			t.Run(heading, func(t *testing.T) {
+				t.Parallel()
+				if harness.OnLoopbackAlone(t) {
+					r := newRecipe(t, page, heading)
+					test(r)
+					require.Empty(t, r.blocks, "the test does not use these blocks")
+				}
+			})
+		}
+		require.Equal(t, 2*tested, strings.Count(documents(t)[page], "```"), "%s has an untested block", page)
 	}
 }
 

@@ -14,7 +14,7 @@ import (
 	"logstore/pkg/objstore"
 )
 
-// What operators do with a backup of all stores, as docs/recovery.md says. Between these two operations a history has
+// What operators do with a backup of all stores, as docs/backup.md says. Between these two operations a history has
 // no push, and no change of rule groups, saved queries or delete requests: a restore may lose those.
 const (
 	opBackUp        = "back-up"

@@ -1,4 +1,4 @@
-# The values of a release of Loki's chart with its data, as docs/recovery.md says.
+# The values of a release of Loki's chart with its data, as docs/migration.md says.
 multiTenant: true
 retention: 720h
 s3: {endpoint: s3.eu-west-1.amazonaws.com, region: eu-west-1, bucket: company-logs, accessKey: key, secretKey: secret, pathStyle: false}

@@ -1,5 +1,5 @@
 // Package logdiff compares the lines of two time ranges: the volume of each service, the patterns of its messages, the
-// values of its labels and fields, and the distributions of its numbers. docs/changed.md describes the result for
+// values of its labels and fields, and the distributions of its numbers. docs/patterns.md describes the result for
 // users.
 //
 // A comparison has five steps:
