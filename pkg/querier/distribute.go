@@ -111,7 +111,7 @@ func (r *request) execShard(ctx context.Context, p engine.Params, lim engine.Lim
 	if r.workers == nil || r.workers.unneeded {
 		return r.execLocal(ctx, p, lim)
 	}
-	return r.execOn(ctx, p, lim, func() (string, error) { return r.workers.take(ctx, r.slotOf(&p)) })
+	return r.execOn(ctx, p, lim, func() (string, error) { return r.workers.take(ctx, r.slotOf(&p), p.Start) })
 }
 
 // execOn runs a part on the worker that take returns, and on the next one if that worker fails.

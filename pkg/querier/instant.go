@@ -106,23 +106,32 @@ func (w *window) value(ctx context.Context, parts, streams int) (engine.Matrix, 
 	}
 	runs, length := cutAligned(runs, w.workers.timeParts(parts, streams), 1, w.first)
 	shards := w.workers.shards(parts, len(runs), streams)
-	found := make([]engine.Matrix, len(runs)+2)
-	warnings := make([][]string, len(runs)+2)
+	runner := &gapRunner{
+		request: w.request,
+		cache:   w.cache,
+		step:    time.Duration(w.length),
+		window:  time.Duration(w.length),
+		keep:    w.keep,
+	}
+	runner.exec = func(ctx context.Context, run gap, checkpoint *engine.Checkpoint) (engine.Matrix, []string, error) {
+		p := w.p
+		p.Instant, p.Step = false, time.Duration(w.length)
+		p.Start, p.End, p.Checkpoint = w.endOf(run.from), w.endOf(run.to-1), checkpoint
+		if parts > 1 {
+			p.Part = uint64(model.FloorDiv(w.first+int64(run.from), int64(length)))
+		}
+		slice := w.subexpr.Over(w.length)
+		return w.execSubexpr(ctx, slice, p, shards, w.sharesFor(ctx, slice, p))
+	}
+
+	var finished []finishedRun
+	found, warnings := make([]engine.Matrix, 2), make([][]string, 2) // of the head and the tail
 	eg, inner := errgroup.WithContext(ctx)
 	eg.SetLimit(w.workers.parallel())
-	for i, run := range runs {
-		eg.Go(func() (err error) {
-			p := w.p
-			p.Instant, p.Step = false, time.Duration(w.length)
-			p.Start, p.End = w.endOf(run.from), w.endOf(run.to-1)
-			if parts > 1 {
-				p.Part = uint64(model.FloorDiv(w.first+int64(run.from), int64(length)))
-			}
-			slice := w.subexpr.Over(w.length)
-			found[i], warnings[i], err = w.execSubexpr(inner, slice, p, shards, w.sharesFor(inner, slice, p))
-			return err
-		})
-	}
+	eg.Go(func() (err error) {
+		finished, err = runner.run(inner, runs)
+		return err
+	})
 	for i, edge := range [][2]int64{{w.begin, w.first * w.length}, {w.last * w.length, w.end}} {
 		if edge[0] == edge[1] {
 			continue
@@ -130,7 +139,7 @@ func (w *window) value(ctx context.Context, parts, streams int) (engine.Matrix, 
 		eg.Go(func() (err error) {
 			p := w.p
 			p.Start, p.End = edge[1], edge[1]
-			found[len(runs)+i], warnings[len(runs)+i], err = w.edge(inner, edge[1]-edge[0], p)
+			found[i], warnings[i], err = w.edge(inner, edge[1]-edge[0], p)
 			return err
 		})
 	}
@@ -138,9 +147,8 @@ func (w *window) value(ctx context.Context, parts, streams int) (engine.Matrix, 
 		return nil, nil, err
 	}
 	warned := slices.Concat(warnings...)
-	if w.cache != nil && len(warned) == 0 && len(runs) > 0 {
-		w.cache.prepare(ctx, w.endOf(runs[0].from)-w.length+1, w.endOf(runs[len(runs)-1].to-1))
-		w.keep(runs, found)
+	for _, run := range finished {
+		found, warned = append(found, run.series), append(warned, run.warnings...)
 	}
 	for _, list := range w.known {
 		for _, e := range list {
@@ -186,21 +194,24 @@ func (w *window) numbers() []int64 {
 }
 
 // keep puts the slices of runs into the cache.
-func (w *window) keep(runs []gap, found []engine.Matrix) {
-	w.mu.Lock()
+func (w *window) keep(ctx context.Context, runs []finishedRun) (kept bool) {
+	w.cache.prepare(ctx, w.endOf(runs[0].from)-w.length+1, w.endOf(runs[len(runs)-1].to-1))
+	w.mu.Lock() // The statistics of the cache are those of the request.
 	defer w.mu.Unlock()
-	if w.incomplete {
-		return
-	}
-	for i, run := range runs {
+	for _, run := range runs {
 		for n := run.from; n < run.to; n++ {
 			end := w.endOf(n)
 			first := end - w.length + 1
-			if _, _, ok := w.cache.clip(first, end); ok {
-				w.cache.store(w.first+int64(n), []extent{w.cache.newExtent(first, end, cutMatrix(found[i], end, end))})
+			if _, _, ok := w.cache.clip(first, end); !ok {
+				continue
+			}
+			if e := w.cache.newExtent(first, end, cutMatrix(run.series, end, end)); e.hasVersion() {
+				w.cache.store(w.first+int64(n), []extent{e})
+				kept = true
 			}
 		}
 	}
+	return kept
 }
 
 // fold merges the points of each series of a part into one.

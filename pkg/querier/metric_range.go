@@ -1,9 +1,9 @@
 package querier
 
 import (
+	"context"
 	"strconv"
-
-	"golang.org/x/sync/errgroup"
+	"time"
 
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
@@ -100,36 +100,34 @@ func (m *rangeRun) result() (engine.Result, error) {
 		m.cache.prepare(m.ctx, m.grid.at(gaps[0].from), m.grid.at(gaps[len(gaps)-1].to-1))
 	}
 	read := m.stats.BytesProcessed
-	results := make([]engine.Result, len(runs))
-	eg, ctx := errgroup.WithContext(m.ctx)
-	eg.SetLimit(m.workers.parallel())
-	for i, run := range runs {
-		eg.Go(func() error {
-			p := m.p
-			p.Start, p.End = m.grid.at(run.from), m.grid.at(run.to-1)
-			if parts > 1 {
-				p.Part = uint64(model.FloorDiv(p.Start, int64(steps)*m.grid.step))
-			}
-			res, err := m.execSharded(ctx, p, shards)
-			results[i] = res
-			return err
-		})
+	runner := &gapRunner{
+		request: m.request,
+		cache:   m.cache,
+		step:    m.p.Step,
+		window:  time.Duration(m.window),
+		keep:    m.keep,
 	}
-	if err := eg.Wait(); err != nil {
+	runner.exec = func(ctx context.Context, run gap, checkpoint *engine.Checkpoint) (engine.Matrix, []string, error) {
+		p := m.p
+		p.Start, p.End, p.Checkpoint = m.grid.at(run.from), m.grid.at(run.to-1), checkpoint
+		if parts > 1 {
+			p.Part = uint64(model.FloorDiv(p.Start, int64(steps)*m.grid.step))
+		}
+		res, err := m.execSharded(ctx, p, shards)
+		return seriesOf(res.Value), res.Warnings, err
+	}
+	finished, err := runner.run(m.ctx, runs)
+	if err != nil {
 		return engine.Result{}, err
 	}
 	w.learn(m.stats.BytesProcessed - read)
 	var warnings []string
-	for i, run := range runs {
-		series, _ := results[i].Value.(engine.Matrix)
-		warnings = append(warnings, results[i].Warnings...)
-		if err := m.engine.Hold(matrixBytes(series)); err != nil {
+	for _, run := range finished {
+		warnings = append(warnings, run.warnings...)
+		if err := m.engine.Hold(matrixBytes(run.series)); err != nil {
 			return engine.Result{}, err
 		}
-		m.parts = append(m.parts, matrixPart{first: m.grid.at(run.from), last: m.grid.at(run.to - 1), series: series})
-	}
-	if m.cache != nil && !m.incomplete && len(warnings) == 0 && len(runs) > 0 {
-		m.keep(runs, results)
+		m.parts = append(m.parts, matrixPart{first: m.grid.at(run.from), last: m.grid.at(run.to - 1), series: run.series})
 	}
 	joined := joinMatrix(m.parts)
 	if limit := m.engine.MaxSeries; limit > 0 && len(joined) > limit {
@@ -234,12 +232,12 @@ func cutGaps(gaps []gap, length int) []gap {
 }
 
 // keep puts what was run into the cache, joined with what was there.
-func (m *rangeRun) keep(runs []gap, results []engine.Result) {
-	m.cache.prepare(m.ctx, m.grid.at(runs[0].from), m.grid.at(runs[len(runs)-1].to-1))
+func (m *rangeRun) keep(ctx context.Context, runs []finishedRun) (kept bool) {
+	m.cache.prepare(ctx, m.grid.at(runs[0].from), m.grid.at(runs[len(runs)-1].to-1))
 	for i, s := range m.splits {
 		list := m.known[i]
 		grown := false
-		for j, run := range runs {
+		for _, run := range runs {
 			from, to := max(run.from, s.from), min(run.to, s.to)
 			if from >= to {
 				continue
@@ -248,12 +246,15 @@ func (m *rangeRun) keep(runs []gap, results []engine.Result) {
 			if !ok {
 				continue
 			}
-			series, _ := results[j].Value.(engine.Matrix)
-			list = append(list, m.cache.newExtent(first, last, cutMatrix(series, first, last)))
-			grown = true
+			// An extent without a version would invalidate the cached extents that it is joined with.
+			if e := m.cache.newExtent(first, last, cutMatrix(run.series, first, last)); e.hasVersion() {
+				list, grown = append(list, e), true
+			}
 		}
 		if grown {
 			m.cache.store(s.number, m.cache.joinExtents(list))
+			kept = true
 		}
 	}
+	return kept
 }

@@ -42,6 +42,8 @@ type request struct {
 	stats engine.Stats
 	// incomplete is set if the verdict on one of the runs forbids caching the result.
 	incomplete bool
+	// progress is what the runs so far have left for another attempt of the query.
+	progress progress
 }
 
 // evaluate runs the whole query.

@@ -30,6 +30,9 @@ type extent struct {
 	series      engine.Matrix
 }
 
+// hasVersion reports whether the extent can ever be valid.
+func (e *extent) hasVersion() bool { return e.local != 0 || e.shared != 0 }
+
 // maxExtents bounds the extents of one key; beyond it the oldest are removed.
 const maxExtents = 16
 

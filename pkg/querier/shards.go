@@ -22,6 +22,7 @@ func (r *request) execSharded(ctx context.Context, p engine.Params, shards int) 
 	if shards <= 1 && held == nil {
 		return r.execShard(ctx, p, r.engine)
 	}
+	p.Checkpoint = nil // All subexpressions must have the same steps.
 	subexprs := engine.Subexprs(expr)
 	r.noteShards(held.parts(shards))
 	return r.execSubexprs(ctx, p, subexprs, func(ctx context.Context, i int) (engine.Matrix, []string, error) {
@@ -73,6 +74,9 @@ func (r *request) execSubexpr(ctx context.Context, l *engine.Subexpr, p engine.P
 	} // else the first series of the result are among the first ones of each part
 	p.Expr, p.Text, p.Rests = l.Expr, "", l.Combine == engine.CombineSum
 	parts := make([]engine.Matrix, held.parts(shards))
+	if len(parts) > 1 {
+		p.Checkpoint = nil // All parts must have the same steps.
+	}
 	warnings := make([][]string, len(parts))
 	err := r.execParts(ctx, p, lim, shards, held, func(k int, res engine.Result) error {
 		parts[k], warnings[k] = seriesOf(res.Value), res.Warnings

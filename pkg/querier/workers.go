@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"sort"
 	"sync"
 	"time"
 )
@@ -37,6 +38,8 @@ type workers struct {
 // waitingPart is a part that no member has taken.
 type waitingPart struct {
 	choices []string
+	// start is the beginning of the part's time range.
+	start int64
 	// overdue is set when the part has waited for stealAfter.
 	overdue bool
 	taken   chan string
@@ -53,23 +56,27 @@ func newWorkers(self string, p *placement, sharded bool) *workers {
 	}
 }
 
-// take returns a member for a part with a slot, when one is free. It must be given back or dropped.
-func (s *workers) take(ctx context.Context, slot uint64) (member string, err error) {
+// take returns a member for a part with a slot, when one is free. It must be given back or dropped. Parts with an
+// earlier start go first, so that the shards of a run finish together, and an interrupted query can cache that run.
+func (s *workers) take(ctx context.Context, slot uint64, start int64) (member string, err error) {
 	patience := time.NewTimer(stealAfter)
 	defer patience.Stop()
-	return s.wait(ctx, s.choices[slot%uint64(len(s.choices))], patience.C)
+	return s.wait(ctx, &waitingPart{choices: s.choices[slot%uint64(len(s.choices))], start: start}, patience.C)
 }
 
 // takeHolder is take for the part of a share. Nobody steals it, because a thief would have to copy its lines. If the
 // holder has failed, or is "", this process runs the part.
 func (s *workers) takeHolder(ctx context.Context, holder string) (member string, err error) {
-	return s.wait(ctx, []string{cmp.Or(holder, s.self), s.self}, nil)
+	return s.wait(ctx, &waitingPart{choices: []string{cmp.Or(holder, s.self), s.self}}, nil)
 }
 
 // wait returns the first of the choices that has not failed, when it is free. Once patience ends, any of them will do.
-func (s *workers) wait(ctx context.Context, choices []string, patience <-chan time.Time) (member string, err error) {
-	w := &waitingPart{choices: choices, taken: make(chan string, 1)}
-	s.update(func() { s.waiting = append(s.waiting, w) })
+func (s *workers) wait(ctx context.Context, w *waitingPart, patience <-chan time.Time) (member string, err error) {
+	w.taken = make(chan string, 1)
+	s.update(func() {
+		behind := sort.Search(len(s.waiting), func(i int) bool { return s.waiting[i].start > w.start })
+		s.waiting = slices.Insert(s.waiting, behind, w)
+	})
 	for {
 		select {
 		case member = <-w.taken:
@@ -141,6 +148,14 @@ func (s *workers) parallel() int {
 		return 1
 	}
 	return maxParts
+}
+
+// parallelDays is parallel for runs of single days. Few are under way, so that they finish one after the other.
+func (s *workers) parallelDays() int {
+	if s == nil || s.unneeded {
+		return 1
+	}
+	return s.size
 }
 
 // byStream reports whether a query of so many parts and streams is cut into shards of the slots. Each stream then

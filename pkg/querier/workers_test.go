@@ -40,7 +40,7 @@ func TestPartsWaitForTheirHome(t *testing.T) {
 		s := newWorkers("self", newPlacement(memberNames(2)), true)
 		take := func() (string, time.Duration) {
 			began := time.Now()
-			member, err := s.take(t.Context(), 0)
+			member, err := s.take(t.Context(), 0, 0)
 			require.NoError(t, err)
 			return member, time.Since(began)
 		}
@@ -56,7 +56,7 @@ func TestPartsWaitForTheirHome(t *testing.T) {
 
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
-		_, err := s.take(ctx, 0)
+		_, err := s.take(ctx, 0, 0)
 		require.ErrorIs(t, err, context.DeadlineExceeded)
 		require.Empty(t, s.waiting)
 

@@ -43,6 +43,8 @@ type Params struct {
 	Share *logql.Share
 	// Part numbers the parts of time that a query is run in; the engine does not look at it.
 	Part uint64
+	// Checkpoint, if it is set, lets a metric range query without Precomputed end early. Other members ignore it.
+	Checkpoint *Checkpoint
 	// Precomputed has the values of subexpressions of Expr that were computed before, by their nodes; they are not
 	// evaluated. Their labels are distinct, and their points are of the steps. They are not changed.
 	Precomputed map[syntax.Expr]Matrix

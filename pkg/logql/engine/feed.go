@@ -79,7 +79,7 @@ func (f *feed) close() {
 
 // open begins to open chunks. Where block indexes can spare reads, all streams' chunks of a day are opened before those
 // of the next: the skip indexes of a day's chunks may be in the same bundles, which are read once if memory holds those
-// of a day or two.
+// of a day or two. A scan that may end at a checkpoint has the same order.
 func (f *feed) open(ctx context.Context, streams []*stream) error {
 	defer close(f.openings)
 	pool := newWorkerPool(f.group.Go)
@@ -87,9 +87,10 @@ func (f *feed) open(ctx context.Context, streams []*stream) error {
 
 	const never = int64(math.MaxInt64)
 	day, from := never, make([]int, len(streams))
-	if f.planner.UsesSkipIndexes() {
+	if f.planner.UsesSkipIndexes() || f.early != nil {
 		day = math.MinInt64
 	}
+	reached := int64(math.MinInt64)
 	for {
 		upcoming := never
 		for i, st := range streams {
@@ -97,14 +98,17 @@ func (f *feed) open(ctx context.Context, streams []*stream) error {
 			if err := f.openStretch(ctx, pool, st, st.chunks[from[i]:to]); err != nil {
 				return err
 			}
+			if to > 0 {
+				reached = max(reached, st.chunks[to-1].First)
+			}
 			if from[i] = to; to < len(st.chunks) {
-				upcoming = min(upcoming, dayOf(st.chunks[to].First))
+				upcoming = min(upcoming, st.chunks[to].First)
 			}
 		}
-		if upcoming == never {
+		if upcoming == never || f.early.reached(reached, upcoming) {
 			return nil
 		}
-		day = upcoming
+		day = dayOf(upcoming)
 	}
 }
 

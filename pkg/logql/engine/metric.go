@@ -2,6 +2,7 @@ package engine
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -39,7 +40,14 @@ func (q *query) runMetric(ctx context.Context, expr syntax.SampleExpr) (Value, e
 	if q.p.CheckColumns {
 		return e.checkColumns(ctx)
 	}
+	if q.p.Checkpoint != nil {
+		q.p.Checkpoint.Steps = 0 // A failed run may have set it.
+	}
 	o, err := e.evaluate(ctx, expr)
+	if errors.Is(err, errCheckpoint) {
+		e.shorten(q.p.Checkpoint.Steps)
+		o, err = e.evaluate(ctx, expr)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -47,7 +55,7 @@ func (q *query) runMetric(ctx context.Context, expr syntax.SampleExpr) (Value, e
 		if q.p.Instant {
 			return Scalar{T: model.FloorDiv(q.p.End, 1e6), V: o.value}, nil
 		}
-		o.matrix = constant(s.n, o.value)
+		o.matrix = constant(e.steps.n, o.value)
 	}
 	return e.value(expr, o.matrix)
 }
@@ -148,9 +156,11 @@ func (e *evaluation) rangeAggregation(ctx context.Context, agg *syntax.RangeAggr
 		return m.clone(), nil
 	}
 	m := newMatrix(e.steps.n)
+	early := e.newEarlyEnd(agg)
 	if e.steps.n > 0 {
 		plan.exact.reset(e.q.lim.Memory)
 		s := e.q.newScan(ctx, plan, newBuckets(e.steps, agg.Range, agg.Offset))
+		s.early = early
 		end := e.q.acct.countPart(agg.Query)
 		set, err := s.run(ctx)
 		end()
@@ -165,6 +175,9 @@ func (e *evaluation) rangeAggregation(ctx context.Context, agg *syntax.RangeAggr
 		m = absence(m, agg.Query.Matchers)
 	}
 	e.ranges[plan.key] = m
+	if early != nil && early.checkpoint.Steps > 0 {
+		return nil, errCheckpoint
+	}
 	return m.clone(), nil
 }
 

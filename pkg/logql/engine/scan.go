@@ -21,6 +21,8 @@ type scan struct {
 	fields *blockplan.ColumnSource
 	// lengths is set if the samples are the lengths of the lines.
 	lengths bool
+	// early is nil unless the scan may end at a checkpoint.
+	early *earlyEnd
 }
 
 // newScan returns the scan of a range aggregation.
