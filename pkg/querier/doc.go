@@ -3,7 +3,8 @@
 //
 // A request is first checked against the tenant's limits (limits.go). Then the engine runs it (querier.go), in one run
 // or in several (request.go). The source of a request lacks what its label policy hides (package labelpolicy) and what
-// is older than max_query_lookback (lookback.go).
+// is older than max_query_lookback (lookback.go). A search that names a service and exceeds a limit runs again over
+// the streams of that service (own_streams.go).
 //
 // # How a request is split
 //
@@ -25,6 +26,8 @@
 // range (package dataversion) and the index of its days (fanout.StoredVersions). The local version outlasts uploads and
 // compactions. The shared version holds on all members, and outlasts restarts if all lines are in the bucket. The key
 // has everything else that the answer depends on, such as delete requests (cachekey.go).
+//
+// A metric query that times out or is abandoned caches the runs that it has finished (runs.go).
 //
 // Some results are not cached:
 //

@@ -209,20 +209,33 @@ func (q *Querier) query(ctx context.Context, p engine.Params, scan bool) (engine
 	var res engine.Result
 	selectors, read := readBy(&p)
 	traced, span := trace.Start(inner, "query")
-	err = q.inTurn(traced, run, func(ctx context.Context) (err error) {
-		r := &request{q: q, ids: ids, lim: lim, p: p, src: q.sourceOf(ids), engine: q.engineLimits(ctx, lim), running: run}
+	var r *request
+	begin := func(ctx context.Context) *request {
+		r = &request{q: q, ids: ids, lim: lim, p: p, src: q.sourceOf(ids), engine: q.engineLimits(ctx, lim), running: run}
 		r.engine.Budget = run.begin()
 		r.workers = r.openWorkers()
 		r.ctx = q.deps.Surveys.Begin(q.withMemory(ctx, ids, selectors, read), model.Interval{})
-		res, err = r.evaluate()
+		return r
+	}
+	err = q.inTurn(traced, run, func(ctx context.Context) (err error) {
+		res, err = begin(ctx).evaluate()
 		return err
 	})
+	if refusal := err; exceededCostLimit(refusal) != "" && namesService(p.Expr) {
+		err = q.inTurn(traced, run, func(ctx context.Context) (err error) {
+			res, err = begin(ctx).evaluateOwnStreams(refusal)
+			return err
+		})
+	}
 	res.Warnings = append(res.Warnings, warningsOf(ctx)...)
 	// Parts of a query warn of the same.
 	slices.Sort(res.Warnings)
 	res.Warnings = slices.Compact(res.Warnings)
 	res.Stats.ExecTime = q.now().Sub(start)
 	err = cmp.Or(explain(inner, err, lim), completeness.Refusal(ctx, res.Warnings...))
+	if errors.Is(err, ErrTimeout) && r != nil {
+		err = fmt.Errorf("%w%s", err, r.progress.advice())
+	}
 	traceQuery(span, &p, &res, err)
 	q.observe(ctx, p, res, err, res.Stats.ExecTime)
 	return res, err

@@ -1,8 +1,10 @@
 package mcp
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/prometheus/prometheus/model/labels"
 
@@ -11,7 +13,6 @@ import (
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 	"logstore/pkg/querier"
-	"logstore/pkg/querier/search"
 )
 
 // tooCostly refuses a query that may read more than Config.MaxBytesRead.
@@ -40,11 +41,12 @@ func (c *call) afford(ctx context.Context, expr syntax.Expr, intervals ...model.
 	var estimate int64
 	for _, query := range queries {
 		for _, interval := range intervals {
-			// Other services match service:a only by a field, which their skip indexes mostly rule out.
-			named := &syntax.LogQuery{Matchers: search.Focus(query, serviceLabel), Stages: query.Stages}
-			bytes, err := c.bytesOf(ctx, named.Selection(), interval)
-			if bytes == 0 && err == nil {
-				bytes, err = c.bytesOf(ctx, query.Selection(), interval)
+			bytes, err := c.bytesOf(ctx, query.Selection(), interval)
+			if share := c.cfg.MaxBytesRead / int64(len(queries)*len(intervals)); bytes > share {
+				// Other services match service:a only by a field, which their skip indexes mostly rule out.
+				var own int64
+				own, err = c.bytesOfService(ctx, query, interval)
+				bytes = cmp.Or(own, bytes)
 			}
 			if err != nil {
 				return err
@@ -56,6 +58,19 @@ func (c *call) afford(ctx context.Context, expr syntax.Expr, intervals ...model.
 		return &tooCostly{estimate: estimate, limit: c.cfg.MaxBytesRead}
 	}
 	return nil
+}
+
+// bytesOfService returns the bytes in the streams of the service that a query requires, and 0 if it requires none.
+func (c *call) bytesOfService(ctx context.Context, query *syntax.LogQuery, interval model.Interval) (int64, error) {
+	var total int64
+	for _, matchers := range syntax.ServiceSelectors(query.Stages) {
+		bytes, err := c.bytesOf(ctx, slices.Concat(query.Selection(), matchers), interval)
+		if err != nil {
+			return 0, err
+		}
+		total += bytes
+	}
+	return total, nil
 }
 
 func (c *call) bytesOf(ctx context.Context, matchers []*labels.Matcher, interval model.Interval) (int64, error) {

@@ -31,7 +31,7 @@ const (
 	WarnUnread = "the object store is unavailable: lines that are only there may be missing"
 	// WarnUndeleted means that delete requests may not have been applied.
 	WarnUndeleted = "the delete requests cannot be read: lines that are to be deleted may be among these"
-	// WarnLost is followed by the object of the bucket that is missing or damaged.
+	// WarnLost is followed by the reason, such as the object of the bucket that is missing or damaged.
 	WarnLost = "lines may be missing: "
 	// WarnLostMore follows the last WarnLost if not all objects are named.
 	WarnLostMore = WarnLost + "more objects of the store cannot be read than are named here"
