@@ -73,7 +73,7 @@ func (a *API) listRules(w http.ResponseWriter, r *http.Request, id string) error
 	if err != nil {
 		return withRuleWarnings(ruleError(err), warnings)
 	}
-	return writeRules(w, groups, warnings)
+	return writeRules(w, groups, append(warnings, a.deps.Ruler.DeliveryWarnings(r.Context(), id)...))
 }
 
 func (a *API) getRuleGroup(w http.ResponseWriter, r *http.Request, id string) error {
@@ -82,7 +82,7 @@ func (a *API) getRuleGroup(w http.ResponseWriter, r *http.Request, id string) er
 	if err != nil {
 		return withRuleWarnings(ruleError(err), warnings)
 	}
-	return writeRules(w, g, warnings)
+	return writeRules(w, g, append(warnings, a.deps.Ruler.DeliveryWarnings(r.Context(), id)...))
 }
 
 func (a *API) setRuleGroup(w http.ResponseWriter, r *http.Request, id string) error {

@@ -24,6 +24,9 @@ func (a *App) newRuler() error {
 		ReadOnly:  a.readOnly(),
 		Ruler: ruler.Deps{
 			Store: store, State: a.state.Alerts, Query: a.querier.QueryRule, Logs: a.querier.QueryRuleLines, Notify: a.notify, Record: a.record,
+			Undelivered: func(tenant string) *rules.Undelivered {
+				return (*rules.Undelivered)(a.notifiers.Failure(tenant))
+			},
 			Owns: func(tenant, namespace, group string) bool {
 				return a.ring.OwnsShard(tenant, namespace+"\x00"+group, a.limits.For(tenant).RulerTenantShardSize)
 			},

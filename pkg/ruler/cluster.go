@@ -153,22 +153,30 @@ func (m *Cluster) RuleWarnings(tenant string) []string {
 	return warnings
 }
 
-// AllStatus returns the groups of the context's tenant that all members evaluate, and warnings if some did not answer.
+// AllStatus returns the groups of the context's tenant that all members evaluate, and warnings if some did not answer
+// or do not deliver their alerts.
 func (m *Cluster) AllStatus(ctx context.Context) ([]rules.GroupStatus, []string, error) {
 	id, err := tenant.ID(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
-	groups, warnings := m.Status(id), m.RuleWarnings(id)
+	groups, unanswered := m.gatherStatus(ctx, id)
+	if err := ctx.Err(); err != nil {
+		return nil, nil, err
+	}
+	return groups, slices.Concat(m.RuleWarnings(id), unanswered, deliveryWarnings(groups)), nil
+}
+
+// gatherStatus returns the groups of all members that answer, and a warning for each other member. id is the tenant of
+// the context.
+func (m *Cluster) gatherStatus(ctx context.Context, id string) (groups []rules.GroupStatus, unanswered []string) {
+	groups = m.Status(id)
 	for _, other := range callStatus.Ask(ctx, m.deps.Members, cluster.Backends, cluster.None{}) {
 		if other.Err != nil {
-			warnings = append(warnings, fmt.Sprintf("member %s: %v", other.Member.ID, other.Err))
+			unanswered = append(unanswered, fmt.Sprintf("member %s: %v", other.Member.ID, other.Err))
 			continue
 		}
 		groups = append(groups, other.Value...)
 	}
-	if err := ctx.Err(); err != nil {
-		return nil, nil, err
-	}
-	return MergeStatus(groups), warnings, nil
+	return MergeStatus(groups), unanswered
 }

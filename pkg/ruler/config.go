@@ -73,6 +73,8 @@ type Deps struct {
 	Logs rules.LogsFunc
 	// Notify queues alerts to send. It does not block.
 	Notify func(tenant string, alerts []rules.DueAlert)
+	// Undelivered returns why this member does not deliver the alerts of a tenant, or nil; it may be nil.
+	Undelivered func(tenant string) *rules.Undelivered
 	// Record stores samples. It returns when they are durable, or an error.
 	Record func(ctx context.Context, tenant string, samples []rules.Sample) error
 	// Owns reports whether this member evaluates a group. It is called often.

@@ -32,6 +32,11 @@
 // groups of the tenant that the API wrote to its store. A member that evaluates no rules refuses changes that the others
 // would not see (reach.go).
 //
+// # Delivery
+//
+// A member that cannot deliver a tenant's alerts says so in the status of each group that it evaluates, so any member
+// can warn of it. The alerts of a removed rule are resolved at once (delivery.go).
+//
 // # Caveats
 //
 // The state is saved within two seconds after an alert changes, and at shutdown. Evaluations that change no alert are

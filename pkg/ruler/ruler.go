@@ -174,7 +174,7 @@ func (r *Ruler) sync(ctx context.Context, why string) {
 	r.metrics.loadFailures.Set(float64(len(got.errs)))
 	r.metrics.owned.Set(float64(len(want)))
 	r.stopOthers(ctx, want, &got)
-	r.startMissing(ctx, want)
+	r.startMissing(ctx, want, &got)
 	r.begun = true
 	r.synced.Store(new(sync.OnceValues(got.fingerprints)))
 }
@@ -205,7 +205,7 @@ func (r *Ruler) wanted(got *loaded) (map[key]storedGroup, []error) {
 }
 
 // stopOthers stops the runners of groups that are not in want. It ends the series of removed groups with staleness
-// markers. The state of the groups is kept: for the new owner, or until a group is back.
+// markers, and resolves their alerts. The state of the groups is kept: for the new owner, or until a group is back.
 func (r *Ruler) stopOthers(ctx context.Context, want map[key]storedGroup, got *loaded) {
 	var stopped []*runner
 	r.mu.Lock()
@@ -231,6 +231,7 @@ func (r *Ruler) stopOthers(ctx context.Context, want map[key]storedGroup, got *l
 			continue
 		}
 		run.record(ctx, run.eval.End(time.Now()))
+		run.resolveRemoved(got)
 	}
 	if !reassigned {
 		return
@@ -245,7 +246,7 @@ func (l *loaded) has(k key) bool {
 }
 
 // startMissing starts the groups of want that do not run, and replaces runners whose group has changed.
-func (r *Ruler) startMissing(ctx context.Context, want map[key]storedGroup) {
+func (r *Ruler) startMissing(ctx context.Context, want map[key]storedGroup, got *loaded) {
 	var state map[string]groupState
 	for k, e := range want {
 		text, err := rules.Marshal(e.group)
@@ -266,6 +267,7 @@ func (r *Ruler) startMissing(ctx context.Context, want map[key]storedGroup) {
 			old.stop()
 			run.started = old.started
 			run.record(ctx, run.eval.CopyState(old.eval, time.Now()))
+			old.resolveRemoved(got) // It has kept only the alerts of rules that the new version lacks.
 		} else {
 			if state == nil {
 				state = r.loadState(ctx)

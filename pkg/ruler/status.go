@@ -17,6 +17,15 @@ func (r *Ruler) Status(tenant string) []rules.GroupStatus {
 		}
 	}
 	r.mu.Unlock()
+	if r.deps.Undelivered != nil {
+		failure := r.deps.Undelivered(tenant)
+		isAlerting := func(rule rules.RuleStatus) bool { return rule.Type == rules.TypeAlerting }
+		for i := range out {
+			if slices.ContainsFunc(out[i].Rules, isAlerting) {
+				out[i].Undelivered = failure
+			}
+		}
+	}
 	return MergeStatus(out)
 }
 

@@ -16,6 +16,9 @@
 // retried with exponential backoff until they are delivered or replaced. So an outage of a receiver loses nothing until
 // the queue is full. Alerts that the receiver rejects (other 4xx) are dropped and counted.
 //
+// Tenants.Failure tells users that alerts do not arrive (failure.go). A failure lasts until a request succeeds. After
+// alerts were rejected, these alerts must arrive, or others five minutes later.
+//
 // Locks: Tenants.mu guards the table of notifiers, Notifier.mu the table of targets, and queue.mu one queue.
-// Notifier.mu is taken before queue.mu. Neither of these two is held over I/O.
+// Notifier.mu is taken before queue.mu and health.mu. None of these three is held over I/O.
 package alertmanager

@@ -35,6 +35,8 @@ type Notifier struct {
 	resolver Resolver
 	metrics  *Metrics
 	log      *slog.Logger
+	// discovery fails while an address has never led to an Alertmanager.
+	discovery health
 
 	mu      sync.Mutex
 	targets map[string]*target // by end point
@@ -144,6 +146,11 @@ func (n *Notifier) refresh(ctx context.Context, known map[string][]string, sende
 		if ctx.Err() == nil {
 			n.log.Warn("Alertmanager discovery failed, keeping the last targets", "err", err)
 		}
+	}
+	if slices.ContainsFunc(n.cfg.URLs, func(u string) bool { return len(known[u]) == 0 }) {
+		n.discovery.fail(unresolved)
+	} else {
+		n.discovery.succeed(nil)
 	}
 	n.metrics.discovered.WithLabelValues(n.tenant).Set(float64(len(endpoints)))
 	n.mu.Lock()

@@ -31,6 +31,7 @@ type target struct {
 	queue    *queue
 	cancel   context.CancelFunc
 	failing  bool // the last request failed: further failures are not logged
+	health   health
 }
 
 func newTarget(n *Notifier, endpoint string) *target {
@@ -45,7 +46,11 @@ func (t *target) put(alerts []*Alert) {
 	if len(alerts) == 0 {
 		return
 	}
-	t.n.drop(t.queue.put(alerts))
+	dropped := t.queue.put(alerts)
+	if dropped > 0 {
+		t.health.overflow()
+	}
+	t.n.drop(dropped)
 	t.n.metrics.length.WithLabelValues(t.n.tenant, t.name).Set(float64(t.queue.len()))
 }
 
@@ -95,11 +100,14 @@ func (t *target) sendBatch(ctx context.Context) bool {
 			t.n.log.Info("Alertmanager reachable again", "alertmanager", t.name)
 		}
 		t.failing = false
+		t.health.succeed(batch)
 	} else {
 		m.errors.WithLabelValues(user, t.name).Add(float64(len(batch)))
 		if retry {
+			t.health.fail(reasonOf(err))
 			t.n.drop(t.queue.putBack(batch))
 		} else {
+			t.health.reject(reasonOf(err), batch)
 			m.dropped.WithLabelValues(user).Add(float64(len(batch)))
 		}
 		if !t.failing || !retry {
@@ -135,7 +143,7 @@ func (n *Notifier) post(ctx context.Context, endpoint string, batch []*Alert) (r
 	if resp.StatusCode/100 == 2 {
 		return false, nil
 	}
-	err = fmt.Errorf("status %s: %s", resp.Status, strings.TrimSpace(string(truncate.Prefix(text, 512))))
+	err = &statusError{code: resp.StatusCode, text: resp.Status + ": " + strings.TrimSpace(string(truncate.Prefix(text, 512)))}
 	// A redirect that cannot be followed is often the login page of a proxy.
 	return resp.StatusCode/100 == 5 || resp.StatusCode/100 == 3 || resp.StatusCode == http.StatusTooManyRequests || resp.StatusCode == http.StatusRequestTimeout, err
 }

@@ -1,9 +1,11 @@
 package alertmanager
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"sync"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 )
@@ -18,12 +20,20 @@ type Tenants struct {
 	mu     sync.Mutex
 	ctx    context.Context // of the notifiers; nil before run and after it
 	tenant map[string]*Notifier
+	// unusable says since when the settings of a tenant yield no notifier.
+	unusable map[string]time.Time
 }
 
 // NewTenants returns Tenants that send alerts while Run runs. config returns the settings of a tenant and their version,
 // a string that changes with them.
 func NewTenants(config func(tenant string) (Config, string, error), reg prometheus.Registerer, log *slog.Logger) *Tenants {
-	return &Tenants{config: config, metrics: NewMetrics(reg), log: log, tenant: map[string]*Notifier{}}
+	return &Tenants{
+		config:   config,
+		metrics:  NewMetrics(reg),
+		log:      log,
+		tenant:   map[string]*Notifier{},
+		unusable: map[string]time.Time{},
+	}
 }
 
 // Run runs the notifiers until ctx ends. Then they try the queued alerts once more.
@@ -61,6 +71,8 @@ func (n *Tenants) notifier(tenant string) *Notifier {
 		old.cancel()
 		delete(n.tenant, tenant)
 	}
+	since := cmp.Or(n.unusable[tenant], time.Now())
+	delete(n.unusable, tenant)
 	if len(cfg.URLs) == 0 {
 		return nil
 	}
@@ -71,6 +83,7 @@ func (n *Tenants) notifier(tenant string) *Notifier {
 	}
 	if err != nil {
 		log.Error("cannot start notifier", "err", err)
+		n.unusable[tenant] = since
 		return nil
 	}
 	ctx, cancel := context.WithCancel(n.ctx)

@@ -33,7 +33,7 @@ type Alert struct {
 	ActiveAt   time.Time `json:"activeAt"`
 	FiredAt    time.Time `json:"firedAt,omitzero"`
 	ResolvedAt time.Time `json:"resolvedAt,omitzero"`
-	// LastSentAt is when the alert was last sent, ValidUntil when it then ends unless it is sent again.
+	// LastSentAt is when the alert was last sent in its state, ValidUntil when it then ends unless it is sent again.
 	LastSentAt time.Time `json:"lastSentAt,omitzero"`
 	ValidUntil time.Time `json:"validUntil,omitzero"`
 	// KeepFiringSince is since when the alert fires only because of keep_firing_for.
@@ -48,7 +48,7 @@ func (a *Alert) needsSending(ts time.Time, resendDelay time.Duration) bool {
 	switch {
 	case a.State == Pending:
 		return false
-	case a.ResolvedAt.After(a.LastSentAt):
+	case a.LastSentAt.IsZero():
 		return true
 	case a.State == Inactive && ts.Sub(a.ResolvedAt) > resolvedRetention:
 		return false // A slow or failing rule removes it late.
@@ -79,6 +79,8 @@ func (as alerts) advance(found alerts, r *Rule, ts time.Time) (changed bool) {
 			}
 			if a.State != Inactive {
 				a.State, a.ResolvedAt, changed = Inactive, ts, true
+				// The resolution is due at once, even if the alert was sent between ts and this late evaluation.
+				a.LastSentAt = time.Time{}
 			}
 			continue
 		}

@@ -1,14 +1,9 @@
 package rules
 
 import (
-	"context"
+	"maps"
 	"time"
-
-	"github.com/prometheus/prometheus/model/labels"
 )
-
-// testAlertLifetime outlasts Alertmanager's default group_interval. An alert that ends sooner may never be notified.
-const testAlertLifetime = 10 * time.Minute
 
 // DueAlert is an alert that must be sent, with the link to its incident.
 type DueAlert struct {
@@ -46,32 +41,30 @@ func (e *Evaluator) ResendPeriod() time.Duration {
 	return min(e.interval, max(e.opts.ResendDelay, time.Second))
 }
 
-// TestAlert returns an alert of the rule at an index that is marked as a test. It has the labels of the rule, so that
-// Alertmanager routes it like a real alert. It runs no query and changes no state.
-func (e *Evaluator) TestAlert(ctx context.Context, index int, now time.Time) DueAlert {
-	st := e.rules[index]
-	noResult := func(context.Context, string, time.Time) ([]Sample, error) { return nil, nil }
-	x := newExpander(st.rule.Alert, Sample{}, &e.opts, now, noResult)
-	x.lines = alertLines{finder: newLineFinder(nil, noResult, e.interval), expr: st.expr, at: now}
+// Resolutions returns the alerts that Alertmanager may still have as firing, resolved at now. It leaves out the rules
+// for which goesOn is true, and changes no state. It is called when the evaluations have ended for good.
+func (e *Evaluator) Resolutions(now time.Time, goesOn func(*Rule) bool) []DueAlert {
+	offset := e.offset()
+	e.mu.Lock()
+	defer e.mu.Unlock()
 
-	b := labels.NewBuilder(labels.EmptyLabels())
-	for name, text := range st.labels {
-		if value, err := x.expand(ctx, text); err == nil { // A template may need a real sample.
-			b.Set(name, value)
+	var out []DueAlert
+	for _, st := range e.rules {
+		if len(st.active) == 0 || goesOn(&st.rule) {
+			continue
+		}
+		for _, a := range st.active {
+			if a.State == Firing {
+				ended := *a
+				ended.State, ended.ResolvedAt = Inactive, now
+				out = append(out, DueAlert{Alert: ended, Link: st.link(&ended, now, offset)})
+			}
 		}
 	}
-	b.Set(labels.AlertName, st.rule.Alert)
-	b.Set("test", "true")
-	// Alertmanager would take a second test with the same labels for a repetition, and stay silent.
-	b.Set("test_sent_at", now.UTC().Format(time.RFC3339))
+	return out
+}
 
-	a := Alert{
-		Labels:      b.Labels(),
-		Annotations: labels.FromStrings("summary", "[TEST] "+st.rule.Alert+": this is a test, no action is needed"),
-		State:       Firing,
-		ActiveAt:    now,
-		FiredAt:     now,
-		ValidUntil:  now.Add(testAlertLifetime),
-	}
-	return DueAlert{Alert: a, Link: st.link(&a, now, e.offset())}
+// SameAlerts reports whether two rules make alerts with the same labels, if their groups add the same labels.
+func (r *Rule) SameAlerts(other Rule) bool {
+	return r.Alert == other.Alert && r.Expr == other.Expr && maps.Equal(r.Labels, other.Labels)
 }

@@ -20,18 +20,20 @@ const (
 // Link says what shows the incident of an alert, also long after the notification.
 type Link struct {
 	// Expr is the expression of the rule.
-	Expr string
+	Expr string `json:"expr"`
 	// Lines is the log query for the lines that the alert has counted. It is empty if the chart of Expr says more, as
 	// for a latency or for absent lines.
-	Lines    string
-	From, To time.Time
+	Lines string    `json:"lines,omitempty"`
+	From  time.Time `json:"from"`
+	To    time.Time `json:"to"`
 }
 
 // link returns the link of an alert. offset is the query offset of the group.
 func (st *ruleState) link(a *Alert, now time.Time, offset time.Duration) Link {
 	// The end advances in steps, so that the link does not change each time that the alert is sent.
-	lasted := cmp.Or(a.ResolvedAt, now).Sub(a.FiredAt)
-	to := a.FiredAt.Add(lasted.Truncate(linkMargin) + linkMargin)
+	began := cmp.Or(a.FiredAt, a.ActiveAt)
+	lasted := cmp.Or(a.ResolvedAt, now).Sub(began)
+	to := began.Add(lasted.Truncate(linkMargin) + linkMargin)
 	span := min(to.Sub(a.ActiveAt), maxLinkedIncident) + linkMargin
 
 	link := Link{Expr: st.rule.Expr}

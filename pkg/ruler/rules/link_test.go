@@ -40,11 +40,12 @@ func TestLinkCoversTheIncident(t *testing.T) {
 	require.Less(t, link.To.Sub(link.From), 2*maxLinkedIncident)
 }
 
-func TestTestAlert(t *testing.T) {
+func TestStatusLinksToTheLinesOfAPendingAlert(t *testing.T) {
 	b := newBench(t, alertText)
-	first := b.e.TestAlert(t.Context(), 0, epoch)
-	require.Subset(t, first.Labels.Map(), map[string]string{"alertname": "A", "team": "a", "test": "true"})
-	require.Contains(t, first.Annotations.Get("summary"), "[TEST]")
-	require.NotEqual(t, first.Labels, b.e.TestAlert(t.Context(), 0, epoch.Add(time.Second)).Labels)
-	require.Equal(t, "inactive", b.state())
+	b.set(web(1))
+	b.at(0)
+	link := (*b.e.Status("").Rules[0].Alerts)[0].Link
+	require.Equal(t, `{app="web"} | app="web"`, link.Lines)
+	require.Equal(t, epoch.Add(-time.Minute-linkMargin), link.From)
+	require.Equal(t, epoch.Add(linkMargin), link.To)
 }

@@ -18,6 +18,16 @@ type GroupStatus struct {
 	Limit          int          `json:"limit"`
 	LastEvaluation time.Time    `json:"lastEvaluation"`
 	EvaluationTime float64      `json:"evaluationTime"` // seconds
+	// Undelivered is not in Prometheus' API. It is set if the member that evaluates the group cannot deliver alerts.
+	Undelivered *Undelivered `json:"undelivered,omitempty"`
+}
+
+// Undelivered says why alerts do not reach an Alertmanager.
+type Undelivered struct {
+	Since  time.Time `json:"since"`
+	Reason string    `json:"reason"`
+	// Working is the number of other Alertmanagers that do get the alerts.
+	Working int `json:"working"`
 }
 
 // Types of a RuleStatus.
@@ -54,10 +64,13 @@ type AlertStatus struct {
 	ActiveAt        time.Time     `json:"activeAt"`
 	KeepFiringSince time.Time     `json:"keepFiringSince,omitzero"`
 	Value           string        `json:"value"`
+	// Link is not in Prometheus' API.
+	Link Link `json:"link,omitzero"`
 }
 
 // Status returns the status of the group, which belongs to a namespace.
 func (e *Evaluator) Status(namespace string) GroupStatus {
+	offset := e.offset()
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	out := GroupStatus{
@@ -65,7 +78,7 @@ func (e *Evaluator) Status(namespace string) GroupStatus {
 		EvaluationTime: e.took.Seconds(), Rules: []RuleStatus{},
 	}
 	for _, st := range e.rules {
-		out.Rules = append(out.Rules, st.status())
+		out.Rules = append(out.Rules, st.status(e.last, offset))
 	}
 	return out
 }
@@ -82,7 +95,7 @@ func (e *Evaluator) Failing() (n int) {
 	return n
 }
 
-func (st *ruleState) status() RuleStatus {
+func (st *ruleState) status(last time.Time, offset time.Duration) RuleStatus {
 	out := RuleStatus{
 		Name: st.rule.Name(), Query: st.query, Labels: st.labels, Health: "unknown", Type: TypeRecording, LastEvaluation: st.last,
 		EvaluationTime: st.took.Seconds(),
@@ -103,6 +116,7 @@ func (st *ruleState) status() RuleStatus {
 			alerts = append(alerts, AlertStatus{
 				Labels: a.Labels, Annotations: a.Annotations, State: a.State.String(), ActiveAt: a.ActiveAt, KeepFiringSince: a.KeepFiringSince,
 				Value: strconv.FormatFloat(a.Value, 'e', -1, 64),
+				Link:  st.link(a, last, offset),
 			})
 		}
 	}

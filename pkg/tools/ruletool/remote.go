@@ -58,9 +58,11 @@ func (s *remoteFlags) request(ctx context.Context, to *cli.IO, method string, bo
 // show writes the answer of a path as YAML, or as JSON.
 func (s *remoteFlags) show(ctx context.Context, to *cli.IO, path []string) error {
 	text, err := s.request(ctx, to, http.MethodGet, nil, path...)
-	for _, w := range warnings(listedGroups(text)...) {
+	groups := listedGroups(text)
+	for _, w := range warnings(groups...) {
 		to.Notef("warning: %v", w)
 	}
+	s.warnIfUnheard(ctx, to, groups)
 	if err == nil && !s.json {
 		_, err = to.Stdout.Write(text)
 	}

@@ -1,0 +1,166 @@
+package alertmanager
+
+import (
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"maps"
+	"net"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+)
+
+// lossMemory is how long dropped alerts are reported although other alerts arrive. An alert that still matters is sent
+// again within that time.
+const lossMemory = 5 * time.Minute
+
+const unresolved = "the host name does not resolve"
+
+// Failure says why the alerts of a tenant are not delivered.
+type Failure struct {
+	Since time.Time
+	// Reason is for all users of the tenant. It has no address, and no text that a server has sent.
+	Reason string
+	// Working is the number of other Alertmanagers that do get the alerts.
+	Working int
+}
+
+// statusError is the answer of an Alertmanager that has not accepted alerts.
+type statusError struct {
+	code int
+	text string
+}
+
+func (e *statusError) Error() string { return "status " + e.text }
+
+// reasonOf describes an error in fixed words. The error's own text may repeat credentials in any form, as when a proxy
+// echoes the request.
+func reasonOf(err error) string {
+	var (
+		status      *statusError
+		lookup      *net.DNSError
+		certificate *tls.CertificateVerificationError
+		errno       syscall.Errno
+		network     net.Error
+	)
+	switch {
+	case errors.As(err, &status):
+		return strings.TrimSpace(fmt.Sprintf("status %d %s", status.code, http.StatusText(status.code)))
+	case errors.As(err, &lookup):
+		return unresolved
+	case errors.As(err, &certificate):
+		return "the certificate is not valid"
+	case errors.As(err, &errno):
+		return errno.Error()
+	case errors.As(err, &network) && network.Timeout():
+		return "no answer in time"
+	}
+	return "the request failed"
+}
+
+// health remembers whether alerts reach their destination. It is safe for concurrent use.
+type health struct {
+	mu      sync.Mutex
+	failure Failure // zero while alerts arrive
+	// lostAt is when alerts were last dropped. rejected has the hashes of those alerts that were last rejected, and
+	// overflowed is set if a full queue has dropped any.
+	lostAt     time.Time
+	rejected   map[uint64]bool
+	overflowed bool
+}
+
+// fail records a failure after which the alerts are tried again.
+func (h *health) fail(reason string) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.failLocked(reason)
+}
+
+func (h *health) failLocked(reason string) {
+	if h.failure.Since.IsZero() {
+		h.failure.Since = time.Now()
+	}
+	h.failure.Reason = reason
+}
+
+// reject records that an Alertmanager has refused a batch for good.
+func (h *health) reject(reason string, batch []*Alert) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.failLocked(reason)
+	h.lostAt = time.Now()
+	h.rejected = make(map[uint64]bool, len(batch))
+	for _, a := range batch {
+		h.rejected[a.Labels.Hash()] = true
+	}
+}
+
+// overflow records that a full queue has dropped alerts. An earlier failure stays the reason, since it is the cause.
+func (h *health) overflow() {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.failure.Reason == "" {
+		h.failLocked("the queue is full")
+		h.lostAt, h.overflowed = time.Now(), true
+	}
+}
+
+// succeed records that a batch has arrived. That ends the failure, unless other alerts were dropped recently.
+func (h *health) succeed(batch []*Alert) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, a := range batch {
+		delete(h.rejected, a.Labels.Hash())
+	}
+	stillMissing := len(h.rejected) > 0 || h.overflowed
+	if !stillMissing || time.Since(h.lostAt) > lossMemory {
+		h.failure, h.rejected, h.overflowed = Failure{}, nil, false
+	}
+}
+
+func (h *health) state() Failure {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.failure
+}
+
+// failure returns the oldest failure of the notifier's Alertmanagers, or nil if all of them get their alerts.
+func (n *Notifier) failure() *Failure {
+	n.mu.Lock()
+	targets := slices.Collect(maps.Values(n.targets))
+	n.mu.Unlock()
+
+	oldest, working := n.discovery.state(), 0
+	for _, t := range targets {
+		switch f := t.health.state(); {
+		case f.Reason == "":
+			working++
+		case oldest.Reason == "" || f.Since.Before(oldest.Since):
+			oldest = f
+		}
+	}
+	if oldest.Reason == "" {
+		return nil
+	}
+	oldest.Working = working
+	return &oldest
+}
+
+// Failure returns why this member does not deliver the alerts of a tenant. It returns nil if the last alerts have
+// arrived, or if none were sent.
+func (n *Tenants) Failure(tenant string) *Failure {
+	n.mu.Lock()
+	to, since := n.tenant[tenant], n.unusable[tenant]
+	n.mu.Unlock()
+	switch {
+	case to != nil:
+		return to.failure()
+	case !since.IsZero():
+		return &Failure{Since: since, Reason: "the settings of the Alertmanager are not valid"}
+	}
+	return nil
+}

@@ -1,0 +1,69 @@
+package ruler
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"logstore/pkg/model/tenant"
+	"logstore/pkg/ruler/rules"
+)
+
+// deliveryTimeout bounds how long a listing of rules waits for the delivery status of other members.
+const deliveryTimeout = 2 * time.Second
+
+// DeliveryWarnings returns a warning for each reason why a member does not deliver the alerts of a tenant.
+// Members that do not answer in time are left out.
+func (m *Cluster) DeliveryWarnings(ctx context.Context, id string) []string {
+	ctx, cancel := context.WithTimeout(tenant.Inject(ctx, id), deliveryTimeout)
+	defer cancel()
+	groups, _ := m.gatherStatus(ctx, id)
+	return deliveryWarnings(groups)
+}
+
+// deliveryWarnings returns one warning for each reason in the groups, with the earliest time of that reason.
+func deliveryWarnings(groups []rules.GroupStatus) (warnings []string) {
+	var failures []rules.Undelivered
+	for i := range groups {
+		if f := groups[i].Undelivered; f != nil {
+			failures = append(failures, *f)
+		}
+	}
+	slices.SortFunc(failures, func(a, b rules.Undelivered) int { return a.Since.Compare(b.Since) })
+
+	seen := map[string]bool{}
+	for _, f := range failures {
+		if seen[f.Reason] {
+			continue
+		}
+		seen[f.Reason] = true
+		to := "Alertmanager"
+		if f.Working > 0 {
+			to = "every Alertmanager"
+		}
+		warnings = append(warnings, fmt.Sprintf("notifications are not delivered to %s: %s, since %s; "+
+			"check ruler.alertmanager_url and the store's log", to, f.Reason, f.Since.UTC().Format(time.RFC3339)))
+	}
+	return warnings
+}
+
+// resolveRemoved tells Alertmanager that the alerts of a stopped runner have ended, because their rules were removed.
+// The alerts of a rule that another group of the tenant has go on, since that group sends them again.
+func (run *runner) resolveRemoved(got *loaded) {
+	elsewhere := func(rule *rules.Rule) bool {
+		for namespace, groups := range got.groups[run.key.tenant] {
+			for i := range groups {
+				g := &groups[i].group
+				isOwn := namespace == run.key.namespace && g.Name == run.key.group
+				if !isOwn && slices.ContainsFunc(g.Rules, rule.SameAlerts) {
+					return true
+				}
+			}
+		}
+		return false
+	}
+	if ended := run.eval.Resolutions(time.Now(), elsewhere); len(ended) > 0 {
+		run.r.deps.Notify(run.key.tenant, ended)
+	}
+}
