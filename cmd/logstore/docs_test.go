@@ -147,6 +147,7 @@ func TestVersionAndCompletion(t *testing.T) {
 	for _, name := range []string{"query", "tail", "push", "config", "flags"} {
 		require.Contains(t, help.String(), "\n  "+name+" ")
 	}
+	require.Contains(t, help.String(), "http://localhost:3100/ui/")
 	require.Less(t, strings.Count(help.String(), "\n"), 45, "it fits on a screen")
 	help.Reset()
 	require.Equal(t, 0, run([]string{"flags"}, &help, &help))

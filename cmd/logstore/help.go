@@ -13,7 +13,7 @@ import (
 const helpHead = `logstore stores logs and serves LogQL queries over the API of Grafana Loki.
 
 Run the store:
-  logstore                           one process, its files in ./data, its page at http://localhost:3100
+  logstore                           one process, its files in ./data, its page at http://localhost:3100/ui/
   logstore -config.file=loki.yaml    with a configuration file of Loki; -verify-config only checks it
 `
 

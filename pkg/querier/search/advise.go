@@ -76,7 +76,7 @@ func (a *adviser) explainNothing() {
 		if a.selector == "" {
 			a.note(NoLines)
 		} else {
-			a.note("No line of this time range matches %s. It is read as a selector of stream labels.", a.out.Terms[0])
+			a.note("Nothing in this time range matches %s. It is read as a selector of stream labels.", a.out.Terms[0])
 		}
 		return
 	}
@@ -90,7 +90,7 @@ func (a *adviser) explainNothing() {
 
 	n := nodes[i]
 	before := terms[:i:i]
-	lead := "No line of this time range matches " + terms[i]
+	lead := "Nothing in this time range matches " + terms[i]
 	if i > 0 && a.finds(terms[i]) {
 		lead += " together with " + strings.Join(before, " ")
 	}
@@ -101,7 +101,7 @@ func (a *adviser) explainNothing() {
 		case n.Not || leaf.Not:
 			readings = append(readings, "It is read as a negation.")
 		case leaf.Term == nil:
-			readings = append(readings, "It is read as text.")
+			readings = append(readings, "It was searched for as plain text.")
 		default:
 			readings = append(readings, a.explainTerm(leaf.Term, &leaf.Term.Tests[0], before))
 		}

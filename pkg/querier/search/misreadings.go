@@ -120,7 +120,7 @@ func (c *check) run() {
 	}
 
 	if found && c.optional && c.isSuspect(c.values()) && !c.finds(c.alone()) {
-		c.note("No line of this time range matches %s. %s", c.alone(), c.explainTerm(c.term, c.test, nil))
+		c.note("Nothing in this time range matches %s. %s", c.alone(), c.explainTerm(c.term, c.test, nil))
 		return
 	}
 
