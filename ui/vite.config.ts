@@ -19,6 +19,8 @@ export default defineConfig({
     cssCodeSplit: false,
     rollupOptions: {
       output: {
+        // One file for all that the first paint needs compresses better than nine.
+        codeSplitting: { groups: [{ name: 'start', tags: ['$initial'] }] },
         entryFileNames: 'assets/[name].js',
         chunkFileNames: 'assets/[name].js',
         assetFileNames: 'assets/[name][extname]',

@@ -10,6 +10,7 @@ import (
 	"regexp"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -58,4 +59,24 @@ func TestUIAlerts(t *testing.T) {
 	p.Args = append(p.Args, "-ruler.external.url="+p.URL)
 	p.Start()
 	pageTests(t, "alerts.test.mjs", "UI_URL="+p.URL, "SLACK_URL="+slack, "ALERTMANAGER_URL="+alertmanager.URL)
+}
+
+// TestUIAlertList tests the list of alerts, with an Alertmanager that fails until the test mends it.
+func TestUIAlertList(t *testing.T) {
+	t.Parallel()
+	var mended atomic.Bool
+	alertmanager := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/mend" {
+			mended.Store(true)
+		}
+		if !mended.Load() {
+			http.Error(w, "bad credentials: "+r.Header.Get("Authorization"), http.StatusUnauthorized)
+		}
+	}))
+	t.Cleanup(alertmanager.Close)
+
+	p := harness.NewProcess(t, t.TempDir(), "-ruler.evaluation-interval=1s", "-ruler.resend-delay=1s",
+		"-ruler.alertmanager-url="+strings.Replace(alertmanager.URL, "//", "//ann:hunter2@", 1))
+	p.Start()
+	pageTests(t, "alertlist.test.mjs", "UI_URL="+p.URL, "MEND_URL="+alertmanager.URL+"/mend")
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"logstore/integration/harness"
+	"logstore/integration/harness/testservers"
 )
 
 // TestUIUnits runs the tests of the page's functions, which need no browser.
@@ -41,7 +42,8 @@ func TestUIPictures(t *testing.T) {
 	if os.Getenv("LOGSTORE_PICTURES") == "" {
 		t.Skip("make pictures runs it")
 	}
-	p := harness.NewProcess(t, t.TempDir(),
+	alertmanager := testservers.StartAlertmanager(t)
+	p := harness.NewProcess(t, t.TempDir(), "-ruler.alertmanager-url="+alertmanager.URL,
 		"-distributor.ingestion-rate-limit-mb=1000", "-distributor.ingestion-burst-size-mb=1000")
 	p.Start()
 	pageTests(t, "pictures.test.mjs", "UI_URL="+p.URL)

@@ -12,7 +12,8 @@ const page = await newPage();
 const form = page.locator('.sidepanel');
 const rules = page.locator('#rules');
 const button = (name) => page.getByRole('button', { name, exact: true });
-const log = (line, age = 0) => push({ service_name: 'orders' }, [[nano(Date.now() - age), line]], tenant);
+const log = (line, age = 0, service_name = 'orders') =>
+  push({ service_name, env: 'prod' }, [[nano(Date.now() - age), line]], tenant);
 
 async function until(what, ask) {
   for (let tries = 0; tries < 1200; tries++) {
@@ -45,8 +46,14 @@ test('the form proposes an alert for one line, and warns of a pending period tha
   await page.locator('.row').first().waitFor();
   await button('Save or share').click();
   await button('Create alert').click();
-  await form.getByText('It would have fired once above 0').waitFor();
+  await form.getByText('It would have fired once above 0 for orders').waitFor();
   assert.equal(await form.locator('textarea').inputValue(), 'OutOfMemoryError');
+
+  await form.getByLabel('Group by', { exact: true }).selectOption('env');
+  await form.getByText('It would have fired once above 0 for prod orders').waitFor();
+  await button('Do not group by env').click();
+  await form.getByText('It would have fired once above 0 for orders').waitFor();
+  assert.deepEqual(await look(page, 'alert-form'), []);
 
   const period = form.getByLabel('Pending period', { exact: true });
   const proposed = await period.inputValue();
@@ -69,6 +76,8 @@ test('one line reaches Slack, and the link shows it to a colleague the next morn
   await log('INFO order placed');
   await log('ERROR java.lang.OutOfMemoryError: Java heap space <!channel>');
   const sent = await message('Java heap space');
+  assert.match(sent, /OutOfMemoryError in orders: expected no lines in 5m, found 1/);
+  assert.doesNotMatch(sent, /TEST/, 'the test alert has a message of its own');
   assert.match(sent, /heap space &lt;!channel/, 'a line cannot mention anybody');
 
   const colleague = await newPage();
@@ -76,14 +85,19 @@ test('one line reaches Slack, and the link shows it to a colleague the next morn
   await colleague.goto(/heap space.*?<(http[^|]+)\|/s.exec(sent)[1]);
   await colleague.locator('.row', { hasText: 'Java heap space' }).waitFor();
   assert.equal(await colleague.locator('.row').count(), 1);
-  assert.equal(await colleague.locator('.cm-content').textContent(), 'OutOfMemoryError');
+  assert.equal(await colleague.locator('.cm-content').textContent(), 'OutOfMemoryError service_name:orders');
   await colleague.close();
+});
+
+test('a second service that fails meanwhile is notified, too', async () => {
+  await log('ERROR java.lang.OutOfMemoryError: GC overhead limit exceeded', 0, 'billing');
+  await message('OutOfMemoryError in billing');
 });
 
 test('a rule shows its search and its threshold, and links to a silence', async () => {
   await open(page, 'rules?tenant=shop');
-  await rules.getByText(/^Last fired .*still firing/).waitFor();
-  assert.equal(await rules.locator('.watched').textContent(), 'OutOfMemoryErrorabove 0 lines in 5m');
+  await rules.getByText(/ to now$/).waitFor();
+  assert.equal(await rules.locator('.watched').textContent(), 'OutOfMemoryErrorabove 0 lines in 5m, by service_name');
 
   const link = await rules.getByRole('link', { name: 'Silence OutOfMemoryError' }).getAttribute('href');
   assert.equal(decodeURIComponent(link), `${alertmanager}/#/silences/new?filter={alertname="OutOfMemoryError"}`);
@@ -91,9 +105,10 @@ test('a rule shows its search and its threshold, and links to a silence', async 
   await button('Edit OutOfMemoryError').click();
   await form.getByText(/^It would have fired/).waitFor();
   assert.equal(await form.locator('textarea').inputValue(), 'OutOfMemoryError');
+  await button('Do not group by service_name').waitFor();
   await form.getByLabel(/^Threshold/).fill('5');
   await button('Save rule').click();
-  await rules.getByText('above 5 lines in 5m').waitFor();
+  await rules.getByText('above 5 lines in 5m, by service_name').waitFor();
 });
 
 test('the list has the history, warnings and failures of rules', async () => {
@@ -105,18 +120,21 @@ test('the list has the history, warnings and failures of rules', async () => {
   await flap('vector(1)', (rule) => rule.state === 'firing');
   await flap(`sum by (kind) (count_over_time(${lines} [1h]))`, (rule) => rule.health === 'err');
 
-  await open(page, 'rules?tenant=shop');
-  await page.locator('.sum .bad', { hasText: '1 failing' }).waitFor();
+  await open(page, 'operate?tenant=shop');
+  await page.locator('.sum .bad', { hasText: '1 rule failing' }).click();
   await rules.getByText('exceeded limit of 1 with 2 alerts').waitFor();
   await rules.getByText('Its alerts keep firing').waitFor();
   await rules.getByText('Warning: a single line never fires this alert').waitFor();
   await button('1 earlier').click();
-  await rules.getByText(/^Fired .*, resolved/).waitFor();
+  await rules.getByText(/^Fired before: .* to \d/).waitFor();
   await button('Send test alert for Patient').click();
   await rules.getByText('accepted the test alert').waitFor();
   await message('[TEST] Patient');
   assert.deepEqual(await look(page, 'rules-history'), []);
 
-  await rules.getByRole('link', { name: /^Last fired .*, resolved/ }).click();
+  await rules
+    .locator('tr', { hasText: 'OutOfMemoryError' })
+    .getByRole('link', { name: / to \d/ })
+    .click();
   await page.locator('.row', { hasText: 'Java heap space' }).waitFor();
 });

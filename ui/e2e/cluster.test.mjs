@@ -59,8 +59,11 @@ test('the ring has three members, and one of them is dead', async () => {
 test('rules, and an alert that fires', async () => {
   const first = page.locator('#rules tbody tr').first();
   await atBoth('rules', () => first.locator('.state.bad', { hasText: 'firing' }).waitFor());
-  assert.match(await first.textContent(), /ErrorsInShop.*50/, 'what fires is on top');
-  await page.locator('#rules .under').getByText('severity=critical').waitFor();
+  assert.match(await first.textContent(), /ErrorsInShop/, 'what fires is on top');
+  const alert = page.locator('#alerts').getByRole('button', { name: /ErrorsInShop/ });
+  assert.match(await alert.textContent(), /50 lines in 1h, above 5/);
+  await alert.click();
+  await page.locator('#alerts').getByText('severity=critical').waitFor();
   await page.getByText('app:lines:count1m').first().waitFor();
   await page.locator('.rail').getByLabel('1 alert is firing').waitFor();
 });

@@ -57,6 +57,35 @@ test('an alert', async () => {
   await take('pictures/alert.png', 900);
 });
 
+test('alerts', async () => {
+  // The rules look at yesterday's last minutes, and the page shows their times as if they had been evaluated then.
+  const offset = Math.round((Date.now() - end) / 1e3);
+  const count = (search) =>
+    `sum by (service_name) (count_over_time({service_name=~".+|"} | __search__=~"? ${search}" [5m]))`;
+  const rule = (alert, expr, summary) => ({ alert, expr, labels: { severity: 'critical' }, annotations: { summary } });
+  const rules = [
+    rule(
+      'Errors',
+      `${count('level:error')} > 3`,
+      'Errors in {{ $labels.service_name }}: expected at most 3 lines in 5m, found {{ $value }}',
+    ),
+    rule('MailerSilent', 'absent_over_time({service_name="mailer"}[15m])', 'MailerSilent: no lines in 15m'),
+    rule('OutOfMemory', `${count('OutOfMemoryError')} > 0`, 'Out of memory'),
+  ];
+  const body = JSON.stringify({ name: 'shop', interval: '1s', query_offset: `${offset}s`, rules });
+  assert.ok((await fetch(`${store}/loki/api/v1/rules/alerts`, { method: 'POST', body })).ok);
+  while ((await (await fetch(`${store}/prometheus/api/v1/alerts`)).json()).data.alerts.length < 4) await sleep(100);
+  await page.route('**/prometheus/api/v1/rules', async (route) => {
+    const text = await (await route.fetch()).text();
+    const then = (_, name, at) => `"${name}":"${new Date(Date.parse(at) - offset * 1e3).toISOString()}"`;
+    await route.fulfill({ body: text.replace(/"(activeAt|firedAt|lastEvaluation)":"([^"]+)"/g, then) });
+  });
+  await open(page, 'alerts');
+  await page.getByRole('button', { name: /Errors payments/ }).click();
+  await page.locator('.counted a').first().waitFor();
+  await take('pictures/alerts.png', 640);
+});
+
 test('usage', async () => {
   const line = (at, text) => [[nano(at), text]];
   await assert.rejects(push({ service_name: 'orders' }, line(end, 'x'.repeat(300e3))));

@@ -1,5 +1,6 @@
 import type { ComponentType } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
+import { useFiring } from './alerts/firing';
 import { json } from './api';
 import { Help, helpWanted } from './explore/editor/openhelp';
 import { useKeys } from './explore/keys';
@@ -7,7 +8,6 @@ import { HomePage } from './home/home';
 import { scopeSelector } from './home/scope';
 import { Icon, type IconName } from './icons/icon';
 import { later } from './later';
-import { useFiring } from './operate/alerts';
 import { parts } from './operate/parts';
 import { AlertPanel } from './saved/alert';
 import { SessionNotice } from './session';
@@ -17,19 +17,23 @@ import { address, go, usePlace, type Place } from './url';
 import { useZone } from './zone';
 
 const Explore = later(() => import('./explore/explore').then((m) => m.Explore)), OperatePage = later(() => import('./operate/operate').then((m) => m.OperatePage));
+const AlertsPage = later<{ place: Place }>(() => import('./alerts/alerts').then((m) => m.AlertsPage));
 const UsagePage = later(() => import('./usage/usage').then((m) => m.UsagePage));
 
 const pages: Record<string, [string, IconName, ComponentType<{ place: Place }>]> = {
-  services: ['Services', 'layers', HomePage], explore: ['Explore', 'text-search', Explore], operate: ['Operate', 'server', OperatePage],
-  usage: ['Usage', 'chart-column', UsagePage],
+  services: ['Services', 'layers', HomePage], explore: ['Explore', 'text-search', Explore], alerts: ['Alerts', 'bell-ring', AlertsPage],
+  operate: ['Operate', 'server', OperatePage], usage: ['Usage', 'chart-column', UsagePage],
 };
 
 const alerts = (n: number) => (n === 1 ? '1 alert is firing' : `${n} alerts are firing`);
 
+// pageOf also knows the addresses that people have saved.
+const pageOf = (name: string) => (name === 'rules' ? 'alerts' : name in parts ? 'operate' : name in pages ? name : 'services');
+
 const themes: Settings['theme'][] = ['', 'dark', 'light'];
 
 export function App() {
-  const place = usePlace();
+  const place = usePlace(), page = pageOf(place.page);
   useZone(); // all pages show times
   const [theme, setTheme] = useState(loadSettings().theme);
   const [, setColors] = useState(''); // charts are drawn anew in others
@@ -37,7 +41,7 @@ export function App() {
   const { wanted, set: setWanted } = useTenantWanted();
   useEffect(() => setWanted(false), [place.page]);
   // A link to a saved query brings its name.
-  const name = place.params.get('name') || pages[place.page]?.[0];
+  const name = place.params.get('name') || pages[page][0];
   useEffect(() => { document.title = name ? `${name} – logstore` : 'logstore'; }, [name]);
   useEffect(() => {
     setColors(applyTheme(theme));
@@ -63,7 +67,6 @@ export function App() {
     saveSettings({ theme: next });
     setTheme(next);
   };
-  const page = place.page in parts ? 'operate' : place.page in pages ? place.page : 'services';
   // Explore has a help of its own for this key, beside its lines.
   const [helps, setHelps] = useState(false);
   useKeys({ '?': () => setHelps(!helps), Escape: () => { if (!helps) return false; setHelps(false); } });
@@ -75,13 +78,13 @@ export function App() {
     if (scope.current && id === 'services') return address(id, { scope: scope.current });
     return scope.current && id === 'explore' && page === 'services' ? address(id, { q: `${scope.current} *` }) : `#/${id}`;
   };
-  const [, , Current] = pages[page], firing = useFiring().length;
+  const [, , Current] = pages[page], firing = useFiring().alerts.length;
   return (
     <>
       <SessionNotice />
       <nav class="rail" aria-label="Pages">
         <a class="home" href="#/" aria-label="logstore" title={version && `logstore ${version}`}><Mark /></a>
-        {Object.entries(pages).map(([id, [title, icon]]) => <a key={id} href={linkTo(id)} aria-current={page === id ? 'page' : undefined}><Icon name={icon} />{title}{id === 'operate' && firing > 0 && <span class="dot" role="img" aria-label={alerts(firing)} title={alerts(firing)} />}</a>)}
+        {Object.entries(pages).map(([id, [title, icon]]) => <a key={id} href={linkTo(id)} aria-current={page === id ? 'page' : undefined}><Icon name={icon} />{title}{id === 'alerts' && firing > 0 && <span class="dot" role="img" aria-label={alerts(firing)} title={alerts(firing)} />}</a>)}
         <span class="grow" />
         <UserButton open={wanted} toggle={() => setWanted(!wanted)} />
         <button aria-expanded={helps} aria-label="Help and shortcuts" title="Help and shortcuts (?)" onClick={() => setHelps(!helps)}><Icon name="circle-question-mark" /></button>

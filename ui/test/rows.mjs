@@ -159,3 +159,17 @@ test('the words of a pattern cut no message, and other filters still bring their
   assert.deepEqual(row(line, { filters: `|= "${line}"`, room: 70 }), [`«${message}»`]);
   assert.match(row(line, { filters: `${filters} |= "00f067"`, room: 70 })[0], /«00f067»/);
 });
+
+test('JSON and logfmt behind a timestamp show their message first', () => {
+  const time = '2026-03-17T14:05:09.120345678Z';
+  const json = '{"level":"error","caller":"pay.go:41","msg":"card declined"}';
+  const want = ['card declined caller pay.go:41'];
+  assert.deepEqual(row(`${time} ${json}`), want);
+  assert.deepEqual(row(`${time} stderr F ${json}`), want);
+  assert.deepEqual(row(`${time} level=error caller=pay.go:41 msg="card declined"`), want);
+  assert.deepEqual(row(`${time} got ${json}`), [`got ${json}`]);
+
+  const withPairs = { ...entry(`${time} ${json}`), meta: { pairs: { msg: 'card declined' } } };
+  const { lines } = rowOf(withPairs, { find: matcher('{a="b"}'), room: 200, target: 0, shown: [] });
+  assert.equal(lines[0][0].text, 'card declined');
+});

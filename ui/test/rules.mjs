@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { source } from '../e2e/source.mjs';
 
 const { proposeName } = await source('saved/rulename.ts');
+const { asTyped, defaultSummary, groupsOf, withGroups } = await source('saved/rule.ts');
 const { describe, fromStored, proposeThreshold, toStored, thresholdUnit, withWindow } = await source('saved/rule.ts');
 const { asSearch, withTypedSearches } = await source('search/refine.ts');
 const count = (log) => `sum(count_over_time(${log} [5m]))`;
@@ -75,9 +76,34 @@ test('a rule shows the search that was typed', () => {
     [`((sum(count_over_time(${search}[5m])) or vector(0.000000)) < 3)`, 'below 3 lines in 5m'],
     [`absent_over_time(${search}[5m])`, 'no lines in 5m'],
   ]) {
-    assert.deepEqual(describe(expr), { query: typed, condition, windowMs: 300e3 }, expr);
+    assert.deepEqual(describe(expr), { query: typed, condition, by: [], windowMs: 300e3 }, expr);
   }
   assert.equal(asSearch('{env="prod"} | __search__=~"? a\\\\b"'), '{env="prod"} a\\b');
   assert.equal(asSearch(`${search} | json`), `${search} | json`);
   assert.equal(withTypedSearches(`sum by (a) (rate(${search}[1m]))`), `sum by (a) (rate(‹${typed}›[1m]))`);
+});
+
+test('a sum is grouped by labels, and any other query is left alone', () => {
+  const search = '{service_name=~".+|"} | __search__=~`? a OR b`';
+  const grouped = withGroups(count(search), ['service_name', 'env']);
+  assert.deepEqual(groupsOf(grouped), ['service_name', 'env']);
+  assert.equal(withGroups(grouped, []), count(search));
+  for (const query of [p95, `${grouped} / ${grouped}`, `${count(search)} by (a)`, 'sum_over_time({a="b"}[1m])']) {
+    assert.equal(groupsOf(query), undefined, query);
+  }
+  const typed = { query: 'a OR b', window: '5m', by: ['service_name', 'env'] };
+  assert.deepEqual(asTyped({ query: grouped, when: 'above' }), typed);
+  assert.deepEqual(asTyped({ query: grouped, when: 'below' }), { query: grouped });
+  assert.equal(asSearch(`${search} | service_name="web" | version="1.10"`), 'a OR b service_name:web version:"1.10"');
+});
+
+test('the summary of an alert says where, and what was expected', () => {
+  const query = withGroups(count('{a="b"}'), ['app']);
+  const summary = (rule) => defaultSummary({ name: 'A', query, when: 'above', threshold: 0, ...rule });
+  assert.equal(summary(), 'A in {{ $labels.app }}: expected no lines in 5m, found {{ $value }}');
+  assert.match(summary({ threshold: 1 }), /expected at most 1 line in 5m,/);
+  assert.equal(summary({ query: p95, threshold: 200 }), 'A: expected at most 200 ms over 5m, found {{ $value }}');
+  assert.equal(summary({ when: 'none' }), 'A: no lines in 5m');
+  const old = fromStored({ alert: 'A', expr: `${query} > 3`, annotations: { summary: 'A: {{ $value }}, above 3' } });
+  assert.equal(old.summary, undefined, 'the default of an earlier release follows the threshold');
 });

@@ -108,6 +108,8 @@ test('alerts for no lines and for too few say that nobody is notified', async ()
   await button('Close', form).click();
   await go(page, 'rules');
   await page.getByText('Nobody is notified of these alerts').waitFor();
+  assert.doesNotMatch(await page.locator('main').textContent(), /days ago/);
+  await go(page, 'operate');
   await page
     .locator('#tenants')
     .getByText(/B\/s of/)

@@ -80,7 +80,8 @@ test('marks that turn text do not reach the page or a file', async () => {
   const rule = { name: 'late\u202e', query: 'vector(1)', state: 'firing', health: 'err', lastError: 'no\u202e', type: 'alerting', alerts: [alert] };
   await page.route('**/prometheus/api/v1/rules', (r) => r.fulfill({ json: { data: { groups: [{ name: 'g\u202e', file: 'f', interval: 60, rules: [rule] }] } } }));
   await page.goto(`${store}/ui/#/rules`);
-  await page.getByText('app=shopgpj').waitFor();
+  await page.getByText('app=shopgpj').click();
+  await page.locator('.details').getByText('paid').waitFor();
   assert.doesNotMatch(await page.locator('body').textContent(), bad);
 });
 

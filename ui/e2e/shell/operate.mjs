@@ -14,14 +14,18 @@ before(() => push({ app: 'operate' }, [[nano(Date.now()), 'fine']]));
 
 test('old addresses open their part', async () => {
   await open(page, 'rules');
+  await page.locator('.rail [aria-current]', { hasText: 'Alerts' }).waitFor();
+  await page.locator('#rules').waitFor();
+  await go(page, 'operate');
   await page.getByText('No running queries.').waitFor();
-  for (const [name, title] of Object.entries({ ring: 'Members', queries: 'Running queries', storage: 'Storage', tenants: 'Tenants', rules: 'Rules' })) {
+  for (const [name, title] of Object.entries({ ring: 'Members', queries: 'Running queries', storage: 'Storage', tenants: 'Tenants' })) {
     await go(page, name);
     await page.waitForFunction((t) => {
       const part = [...document.querySelectorAll('section')].find((s) => s.getAttribute('aria-label') === t), box = part.closest('.scroll');
       const off = part.getBoundingClientRect().top - box.getBoundingClientRect().top;
       return off >= 0 && (off < 40 || box.scrollTop + box.clientHeight >= box.scrollHeight - 1);
     }, title);
+    assert.equal(await page.locator('.rail').evaluate((rail) => rail.getBoundingClientRect().top), 0, `${name} shifts the frame`);
   }
   await page.locator('#members .state.good', { hasText: 'healthy' }).waitFor();
   assert.deepEqual(await look(page, 'operate'), []);

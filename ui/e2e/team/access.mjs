@@ -34,11 +34,13 @@ test('a restricted user is not offered to save a rule', async () => {
 
 test('Operate says what is not allowed, without errors', async () => {
   await open(dev, 'operate');
-  for (const id of ['rules', 'members', 'storage', 'disk']) {
+  for (const id of ['members', 'storage', 'disk']) {
     await dev.locator(`#${id}`).getByText('Not allowed: your access is restricted by labels.').waitFor();
   }
   assert.equal(await dev.locator('main').locator('[role=alert], .bad').count(), 0);
   assert.deepEqual(await look(dev, 'operate-restricted'), []);
+  await go(dev, 'alerts');
+  await dev.locator('#alerts').getByText('Not allowed: your access is restricted by labels.').waitFor();
 });
 
 test('Usage shows a restricted user only their services', async () => {
@@ -54,9 +56,10 @@ test('a user who may only read sees the rules, and no way to change them', async
   await open(reader, 'operate');
   await reader.getByRole('button', { name: 'User reader', exact: true }).waitFor();
   await reader.locator('#members').getByText('Not allowed: you need the admin scope.').waitFor();
+  assert.equal(await reader.getByRole('link', { name: 'Configuration' }).count(), 0);
+  await go(reader, 'alerts');
   await reader.locator('#rules').locator('td, .none').first().waitFor();
   assert.equal(await reader.locator('#rules button').count(), 0);
-  assert.equal(await reader.getByRole('link', { name: 'Configuration' }).count(), 0);
   await go(reader, find('{service_name="nothing"}'));
   await reader.locator('.empty').waitFor();
   assert.equal(await notice(reader).count(), 0);

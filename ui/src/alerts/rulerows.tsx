@@ -1,79 +1,17 @@
-// The rows of one rule: its condition, its problems, its alerts and its history.
+// The rows of one rule: its condition, its history and its problems.
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import type { Labels } from '../api';
 import { useFeatures } from '../features';
 import { Icon } from '../icons/icon';
 import { Name } from '../parts';
 import { describe } from '../saved/rule';
 import { useTestAlert } from '../saved/testalert';
 import { withTypedSearches } from '../search/refine';
-import { clockText } from '../span';
-import { local } from '../time';
-import { number } from '../units';
 import { address } from '../url';
+import { Silence, State, timeText } from './parts';
+import { type Incident, type RuleStatus, stateOf } from './status';
 
-interface Alert {
-  labels: Labels;
-  annotations: Labels;
-  state: string;
-  activeAt: string;
-  value: string;
-}
-
-interface Incident {
-  firedAt: string;
-  resolvedAt?: string;
-}
-
-export interface RuleStatus {
-  name: string;
-  query: string;
-  type: string;
-  health: string;
-  state?: string;
-  // duration is the pending period in seconds.
-  duration?: number;
-  lastError?: string;
-  warning?: string;
-  alerts?: Alert[];
-  // history has the latest incidents, the newest first.
-  history?: Incident[];
-}
-
-// states are in the order of their urgency, with their looks.
-export const states: [string, string][] = [
-  ['failing', 'bad'],
-  ['firing', 'bad'],
-  ['pending', 'odd'],
-  ['inactive', 'good'],
-  ['recording', 'good'],
-];
-
-export function stateOf(rule: RuleStatus): string {
-  if (rule.health === 'err') return 'failing';
-  return rule.type === 'recording' ? 'recording' : (rule.state ?? 'inactive');
-}
-
-const State = ({ state }: { state: string }) => (
-  <span class={`state ${states.find(([name]) => name === state)?.[1] ?? ''}`}>{state}</span>
-);
-
-// timeText leaves out the date of today.
-function timeText(time: string): string {
-  const text = local(Date.parse(time));
-  return text.slice(0, 10) === local(Date.now()).slice(0, 10) ? clockText(Date.parse(time)) : text.slice(0, 16);
-}
-
-// silenceLink opens Alertmanager's form for a new silence, with a matcher for each label.
-function silenceLink(alertmanager: string, labels: Labels): string {
-  const matchers = Object.entries(labels).map(([name, value]) => `${name}=${JSON.stringify(value)}`);
-  return `${alertmanager}/#/silences/new?filter=${encodeURIComponent(`{${matchers.join(',')}}`)}`;
-}
-
-const shownAlerts = 20;
 const marginMs = 15 * 60e3;
-const none = <span class="quiet">–</span>;
 
 interface Props {
   rule: RuleStatus;
@@ -90,53 +28,24 @@ export function RuleRows({ rule, namespace, group, index, children }: Props) {
   const alertmanager = rule.type === 'alerting' && features?.alertmanager_url;
   const test = useTestAlert(namespace, group, index + 1);
   const [wholeHistory, setWholeHistory] = useState(false);
-  const { name, history = [] } = rule;
-  const { query, condition, windowMs } = describe(rule.query);
-  const state = stateOf(rule);
-  const alerts = [...(rule.alerts ?? [])].sort((a, b) => a.activeAt.localeCompare(b.activeAt));
-  const several = alerts.length > 1;
+  const { name } = rule;
+  const [last, ...earlier] = rule.history ?? [];
+  const { query, condition, by, windowMs } = describe(rule.query);
 
   const under = (content: ComponentChildren, look = '') => (
     <tr class="under">
       <td />
-      <td colSpan={5} class={look}>
+      <td colSpan={4} class={look}>
         {content}
       </td>
     </tr>
   );
-  const silence = (labels: Labels, what: string) =>
-    alertmanager && (
-      <a
-        class="b tiny quiet"
-        href={silenceLink(alertmanager, labels)}
-        target="_blank"
-        rel="noreferrer"
-        aria-label={`Silence ${what}`}
-        title="Silence in Alertmanager"
-      >
-        <Icon name="bell-off" />
-      </a>
-    );
-  const alertRow = (alert: Alert) => {
-    const pairs = Object.entries(alert.labels).filter(([label]) => label !== 'alertname');
-    const labels = pairs.map((pair) => pair.join('=')).join(' ');
-    const annotations = Object.values(alert.annotations).join(' · ');
-    if (!several && !labels && !annotations) return null;
-    return under(
-      <>
-        {several && <State state={alert.state} />} <code>{labels}</code>
-        {several && ` = ${number(Number(alert.value))}, since ${timeText(alert.activeAt)}`}{' '}
-        <span class="quiet">{annotations}</span> {several && silence(alert.labels, labels)}
-      </>,
-    );
-  };
-  const incidentLink = ({ firedAt, resolvedAt }: Incident, i: number) => {
+  const incidentLink = ({ firedAt, resolvedAt }: Incident) => {
     const from = Date.parse(firedAt) - (rule.duration ?? 0) * 1e3 - windowMs - marginMs;
     const to = resolvedAt ? String(Date.parse(resolvedAt) + marginMs) : 'now';
     return (
       <a key={firedAt} class="link" href={address('explore', { q: query, from: String(from), to })}>
-        {i ? 'Fired' : 'Last fired'} {timeText(firedAt)},{' '}
-        {resolvedAt ? `resolved ${timeText(resolvedAt)}` : 'still firing'}
+        {timeText(firedAt)} to {resolvedAt ? timeText(resolvedAt) : 'now'}
       </a>
     );
   };
@@ -145,7 +54,7 @@ export function RuleRows({ rule, namespace, group, index, children }: Props) {
     <>
       <tr>
         <td>
-          <State state={state} />
+          <State state={stateOf(rule)} />
         </td>
         <td title={`${namespace} / ${group} / ${name}`}>
           <b>
@@ -157,11 +66,22 @@ export function RuleRows({ rule, namespace, group, index, children }: Props) {
             <a class="cut" href={address('explore', { q: query })} title={withTypedSearches(query)}>
               <code>{withTypedSearches(query)}</code>
             </a>
-            <span class="quiet">{condition}</span>
+            <span class="quiet">{condition && [condition, by.join(', ')].filter(Boolean).join(', by ')}</span>
           </div>
         </td>
-        <td class="num">{several ? `${alerts.length} alerts` : alerts[0] ? number(Number(alerts[0].value)) : none}</td>
-        <td class="num">{alerts[0] ? timeText(alerts[0].activeAt) : none}</td>
+        <td class="last">
+          {last && incidentLink(last)}
+          {earlier.length > 0 && (
+            <button
+              type="button"
+              class="b quiet"
+              aria-expanded={wholeHistory}
+              onClick={() => setWholeHistory(!wholeHistory)}
+            >
+              {earlier.length} earlier
+            </button>
+          )}
+        </td>
         <td class="num">
           {alertmanager && (
             <button
@@ -174,31 +94,14 @@ export function RuleRows({ rule, namespace, group, index, children }: Props) {
               <Icon name="send" />
             </button>
           )}{' '}
-          {silence({ alertname: name }, name)} {children}
+          {alertmanager && <Silence labels={{ alertname: name }} what={name} />} {children}
         </td>
       </tr>
       {test.answers && under(test.answers)}
       {rule.lastError && under(rule.lastError, 'why')}
       {rule.lastError && rule.state === 'firing' && under('Its alerts keep firing until an evaluation succeeds.')}
       {rule.warning && under(`Warning: ${rule.warning}.`, 'doubt')}
-      {alerts.slice(0, shownAlerts).map(alertRow)}
-      {alerts.length > shownAlerts && under(`and ${alerts.length - shownAlerts} more`, 'quiet')}
-      {history.length > 0 &&
-        under(
-          <div class="history">
-            {history.slice(0, wholeHistory ? undefined : 1).map(incidentLink)}
-            {history.length > 1 && (
-              <button
-                type="button"
-                class="b quiet"
-                aria-expanded={wholeHistory}
-                onClick={() => setWholeHistory(!wholeHistory)}
-              >
-                {wholeHistory ? 'Show less' : `${history.length - 1} earlier`}
-              </button>
-            )}
-          </div>,
-        )}
+      {wholeHistory && under(<div class="history">Fired before: {earlier.map(incidentLink)}</div>)}
     </>
   );
 }

@@ -7,7 +7,6 @@ import { instant, nowFrom, type Row, readChanged } from '../changed/read';
 import { traceback } from '../explore/lines/message';
 import { Icon } from '../icons/icon';
 import { type Level, toLevel } from '../level';
-import { useFiring } from '../operate/alerts';
 import { Spark } from '../parts';
 import { clockText } from '../span';
 import { local, type Range } from '../time';
@@ -110,7 +109,6 @@ interface Props {
 
 export function NewLines({ found, seen, range, other }: Props) {
   const [unfolded, setUnfolded] = useState(false);
-  const [alert, ...otherAlerts] = useFiring();
   useKeptFocus();
   const { lines, unlisted } = found ?? noneFound;
   const byTime = (list: NewLine[]) => list.sort((a, b) => a.since - b.since);
@@ -149,13 +147,6 @@ export function NewLines({ found, seen, range, other }: Props) {
       <header>
         <h2>New patterns</h2>
         <p class="quiet">not seen in {other}, earliest first</p>
-        <span class="grow" />
-        {alert && (
-          <a class="state bad" href="#/rules">
-            {alert.name} firing since {clockText(alert.since)}
-            {otherAlerts.length > 0 && `, ${otherAlerts.length} more`}
-          </a>
-        )}
       </header>
       <ol class="new">
         {first.map(row)}

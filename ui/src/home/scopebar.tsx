@@ -1,8 +1,10 @@
 import { useState } from 'preact/hooks';
+import { useFiring } from '../alerts/firing';
 import { labelNames, labelValues } from '../api';
 import { Note, useLoad } from '../explore/load';
 import { Icon } from '../icons/icon';
 import { quote } from '../logql';
+import { clockText } from '../span';
 import { type Range, resolveRange } from '../time';
 import { amend } from '../url';
 import { scopeMatchers, scopeSelector } from './scope';
@@ -11,7 +13,7 @@ import './scopebar.css';
 // usualLabel matches the labels that are proposed first.
 const usualLabel = /(^|_)(namespace|env|environment|cluster)(_name)?$/;
 
-// ScopeBar shows the scope of the first page, and changes it.
+// ScopeBar shows the scope of the first page with its alerts, and changes it.
 export function ScopeBar({ range }: { range: Range }) {
   const [adding, setAdding] = useState(false);
   const matchers = scopeMatchers();
@@ -44,7 +46,22 @@ export function ScopeBar({ range }: { range: Range }) {
         Narrow by label
       </button>
       {adding && <Picker range={range} add={add} />}
+      <Firing scope={matchers} />
     </section>
+  );
+}
+
+// Firing names the oldest alert of the scope.
+function Firing({ scope }: { scope: string[] }) {
+  const { alerts, undelivered } = useFiring(scope);
+  if (!alerts.length) return null;
+  const { alertname, service_name: service } = alerts[0].labels;
+  return (
+    <a class="state bad" href="#/alerts">
+      {alertname} firing{service && ` in ${service}`} since {clockText(Date.parse(alerts[0].activeAt))}
+      {alerts.length > 1 && `, ${alerts.length - 1} more`}
+      {undelivered && ', not delivered'}
+    </a>
   );
 }
 

@@ -1,4 +1,5 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
+import { alertsState, useRules } from '../alerts/status';
 import { base, json } from '../api';
 import { useFeatures } from '../features';
 import licences from '../licences.txt?url&no-inline';
@@ -10,25 +11,25 @@ import './operate.css';
 import { parts } from './parts';
 import type { Poll } from './poll';
 import { QueriesPart, queriesState, useQueries } from './queries';
-import { RulesPart, rulesState, useRules } from './rules';
 import { StoragePart, storageState, useCompactor, useStorage } from './storage';
 import { TenantsPart, tenantsState, useTenants } from './tenants';
 import { useUsage } from './usage';
 
-// OperatePage shows how the store is: rules, members, queries, storage, disk and tenants, with the state of each on top.
+// OperatePage shows how the store is: members, queries, storage, disk and tenants, with the state of each on top.
 export function OperatePage({ place }: { place: Place }) {
   const rules = useRules(), members = useMembers(), queries = useQueries(), storage = useStorage(), compactor = useCompactor(), tenants = useTenants();
   const disk = useDisk();
   const usage = useUsage();
   const box = useRef<HTMLDivElement>(null);
-  const ready = [rules, members, queries, storage, disk, tenants].every((p) => p.data !== undefined || p.error || p.denied);
+  const ready = [members, queries, storage, disk, tenants].every((p) => p.data !== undefined || p.error || p.denied);
   useEffect(() => {
     // Parts grow when they are loaded: the one that was asked for comes to the top then, too.
     const part = box.current?.querySelector<HTMLElement>(`#${parts[place.page] || 'none'}`);
-    if (part) part.scrollIntoView({ block: 'start' }); else box.current?.scrollTo(0, 0);
+    // scrollIntoView would also scroll the frame around the box.
+    box.current?.scrollTo(0, part ? part.offsetTop - 16 : 0);
   }, [place.page, ready]);
   const sums: [string, string, [string, string] | undefined, Poll<unknown>][] = [
-    ['rules', 'Rules', rules.data && rulesState(rules.data), rules], ['ring', 'Members', members.data && membersState(members.data), members],
+    ['alerts', 'Alerts', rules.data && alertsState(rules.data), rules], ['ring', 'Members', members.data && membersState(members.data), members],
     ['queries', 'Queries', queries.data && queriesState(queries.data), queries], ['storage', 'Storage', storage.data && storageState(storage.data, compactor.data), storage],
     ['disk', 'Disk', disk.data && diskState(disk.data), disk],
     ['tenants', 'Tenants', tenants.data && tenantsState(tenants.data), tenants],
@@ -41,7 +42,6 @@ export function OperatePage({ place }: { place: Place }) {
         {sums.map(([page, title, state, { error, denied }]) => <a key={title} href={`#/${page}`} aria-current={place.page === page ? 'true' : undefined}><span>{title}</span><b class={`state ${state?.[1] ?? (error ? 'bad' : '')}`}>{state?.[0] ?? (denied ? 'not allowed' : error ? 'unknown' : '…')}</b></a>)}
       </nav>
       <div class="scroll inside" ref={box} tabIndex={0} role="region" aria-label="Store status">
-        <RulesPart poll={rules} />
         <MembersPart poll={members} compacts={!!compactor.data} />
         <div class="two">
           <div><QueriesPart poll={queries} /><TenantsPart poll={tenants} /><DiskPart poll={disk} /></div>

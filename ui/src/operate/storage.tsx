@@ -33,7 +33,7 @@ function CompactorFacts({ s, members }: { s: Compactor; members: number }) {
       <p class="none">{roleOf(s, members)}</p>
       {s.last_error && <Notice kind="bad"><strong>The last run failed.</strong> {s.last_error}{never(s.last_success) ? '' : ` Last success: ${ago(s.last_success)}.`}</Notice>}
       {!!s.damaged_objects?.length && <Notice kind="odd"><strong>Damaged objects were quarantined:</strong> {s.damaged_objects.join(', ')}</Notice>}
-      {s.retention?.in_force && <dl class="facts"><div><dt>Retention in force</dt><dd>{inForce(s.retention.in_force)}</dd></div></dl>}
+      {s.retention?.in_force && <dl class="facts"><div><dt>Current retention</dt><dd>{inForce(s.retention.in_force)}</dd></div></dl>}
       {!never(s.last_run) && (
         <dl class="facts">
           <div><dt>Last run</dt><dd>{ago(s.last_run)}, {count(s.tables)} index {s.tables === 1 ? 'table' : 'tables'}</dd></div>

@@ -11,6 +11,7 @@ import { openAlert } from './alert';
 import { Trial } from './alerttrial';
 import { copy } from './copy';
 import { asFile, numberOf } from './export';
+import { GroupBy, useLabels } from './groupby';
 import {
   asTyped,
   type Condition,
@@ -18,6 +19,7 @@ import {
   countsAsZero,
   defaultSummary,
   fromStored,
+  groupsOf,
   missesSingleLine,
   proposeThreshold,
   type Rule,
@@ -26,6 +28,7 @@ import {
   toStored,
   watched,
   windowOf,
+  withGroups,
   withWindow,
 } from './rule';
 import { proposeName } from './rulename';
@@ -40,8 +43,13 @@ export interface Asked {
 }
 
 // Input is what the user has entered. The form proposes a name and a threshold until there are some. The query
-// may be a search or a log query, whose lines are then counted within the window.
-type Input = Omit<Rule, 'name' | 'threshold'> & { name?: string; threshold?: number | string; window?: string };
+// may be a search or a log query, whose lines are then counted within the window, for each value of the labels in by.
+type Input = Omit<Rule, 'name' | 'threshold'> & {
+  name?: string;
+  threshold?: number | string;
+  window?: string;
+  by?: string[];
+};
 
 type Place = Pick<ListedRule, 'namespace' | 'group'>;
 
@@ -55,12 +63,15 @@ interface Preview {
   error?: string;
 }
 
-const keyOf = ({ query, when, window }: Input) => `${when} ${window} ${query}`;
+const keyOf = ({ query, when, window, by }: Input) => `${when} ${window} ${by} ${query}`;
+
+// mayGroup tells whether a condition can hold for single series. A series without lines is missing, and not low.
+const mayGroup = (when: Condition) => when === 'above' || when === 'any';
 
 // usePreview runs the query of a rule, and again after a pause in typing. A stored query is taken as it is.
 function usePreview(input: Input, stored: string | undefined, start: number, end: number, step: number) {
   const [preview, set] = useState<Preview>();
-  const { query, when, window = '5m' } = input;
+  const { query, when, window = '5m', by = [] } = input;
   const key = keyOf(input);
   useEffect(() => {
     const stop = new AbortController();
@@ -68,7 +79,11 @@ function usePreview(input: Input, stored: string | undefined, start: number, end
       const next: Preview = { key, query: '', when };
       try {
         const logql = query === stored ? '' : await logqlOf(query.trim(), start, end, stop.signal);
-        next.query = !logql ? query : isMetric(logql) ? numberOf(logql) : withWindow(numberOf(logql), window);
+        next.query = !logql
+          ? query
+          : isMetric(logql)
+            ? numberOf(logql)
+            : withGroups(withWindow(numberOf(logql), window), by);
         const params = { query: watched(next), start: ns(start), end: ns(end), step: step / 1e3 };
         const answer = await json<{ data: { result: Series[] } }>(
           '/loki/api/v1/query_range',
@@ -148,10 +163,17 @@ export function AlertForm({ query, range, edit, close }: Asked & { close: () => 
   // In a few minutes around an incident, a rare event would look usual.
   const start = Math.min(selected, end - 3600e3);
   const step = Math.max(60e3, niceStep(end - start, 500));
-  const preview = usePreview(input, original?.query, start, end, step);
   const { when } = input;
-  const previewed = preview?.key === keyOf(input);
+  const [counted, setCounted] = useState('');
+  const { labels, service } = useLabels(counted, start, end);
+  // A metric query has its own grouping.
+  const countBy = mayGroup(when) ? (input.by ?? [service]) : [];
+  const by = isMetric(input.query) ? groupsOf(input.query) : countBy;
+  const asked = { ...input, by };
+  const preview = usePreview(asked, original?.query, start, end, step);
+  const previewed = preview?.key === keyOf(asked);
   const metric = preview?.query ?? '';
+  useEffect(() => setCounted(metric), [metric]);
   const values = (preview?.series ?? []).flatMap((s) => s.values.map(([, v]) => Number(v)));
   const points = ((preview?.series?.length ?? 0) * (end - start)) / step;
   const limit = input.threshold ?? proposeThreshold(metric, when, values, points);
@@ -276,6 +298,13 @@ export function AlertForm({ query, range, edit, close }: Asked & { close: () => 
                   set={(severity) => change({ severity })}
                 />
               </div>
+              {by && mayGroup(when) && (
+                <GroupBy
+                  by={by}
+                  labels={labels}
+                  set={(v) => change(isMetric(input.query) ? { query: withGroups(input.query, v) } : { by: v })}
+                />
+              )}
               {metric && missesSingleLine(rule) && (
                 <Notice kind="odd">
                   A single line never fires this alert: it leaves the window before the pending period ends. Choose
@@ -353,8 +382,8 @@ export function AlertForm({ query, range, edit, close }: Asked & { close: () => 
           {status.saved && (
             <p role="status" class="done">
               {records || features?.alertmanager ? 'Saved.' : 'Saved, but nobody will be notified.'}{' '}
-              <a class="link" href="#/rules">
-                View rules
+              <a class="link" href="#/alerts">
+                View alerts
               </a>
             </p>
           )}

@@ -45,7 +45,31 @@ export function ruleExpr(rule: Pick<Rule, 'query' | 'when' | 'threshold'>): stri
 
 const newestLines = '{{ range lines 3 }}{{ .Line }}\n{{ end }}';
 
-export function defaultSummary({ name, when, threshold }: Rule): string {
+const sum = /^sum\s*(?:by\s*\(([\w\s,]*)\)\s*)?(?=\()/;
+
+// groupsOf returns the labels by which a query sums. It returns undefined if the query is anything but one such sum.
+export function groupsOf(query: string): string[] | undefined {
+  const match = sum.exec(query);
+  if (!match || outermost(query.slice(match[0].length)).trim()) return undefined;
+  return match[1]?.match(/\w+/g) ?? [];
+}
+
+export const withGroups = (query: string, by: string[]) =>
+  query.replace(sum, by.length ? `sum by (${by.join(', ')}) ` : 'sum');
+
+// defaultSummary reads like "Errors in orders: expected no lines in 5m, found 3".
+export function defaultSummary({ name, query, when, threshold }: Rule): string {
+  if (when === 'none') return `${name}: no lines in ${windowOf(query) || '5m'}`;
+  const where = (groupsOf(query) ?? []).map((label) => `{{ $labels.${label} }}`).join(' ');
+  const subject = where ? `${name} in ${where}` : name;
+  if (when === 'any') return `${subject}: the value is {{ $value }}`;
+  const limit = `at ${when === 'above' ? 'most' : 'least'} ${threshold} ${thresholdUnit(query)}`.trim();
+  const expected = limit.replace(/^at most 0 lines /, 'no lines ').replace(/ 1 lines /, ' 1 line ');
+  return `${subject}: expected ${expected}, found {{ $value }}`;
+}
+
+// formerSummary is the default of earlier releases. Stored rules have it, and it must follow their threshold, too.
+function formerSummary({ name, when, threshold }: Rule): string {
   const comparison = when === 'any' ? '' : `, ${when} ${threshold}`;
   return `${name}: ${when === 'none' ? 'no lines' : `{{ $value }}${comparison}`}`;
 }
@@ -83,7 +107,7 @@ export function fromStored(stored: StoredRule): Rule {
     lines: !!stored.annotations?.lines,
   };
   const summary = stored.annotations?.summary ?? '';
-  return summary === defaultSummary(rule) ? rule : { ...rule, summary };
+  return [defaultSummary(rule), formerSummary(rule)].includes(summary) ? rule : { ...rule, summary };
 }
 
 // toStored returns the rule to store. It keeps all of the edited rule that the form does not show.
@@ -193,12 +217,19 @@ export function missesSingleLine(rule: Rule): boolean {
   return anyLine && window > 0 && durationMs(rule.wait) >= window;
 }
 
-// asTyped returns the search and the window of which the form makes a count. Any other query stays as it is.
-export function asTyped({ query, when }: Pick<Rule, 'query' | 'when'>): { query: string; window?: string } {
+// asTyped returns the search, the window and the labels of which the form makes a count. Any other query stays as it is.
+export function asTyped({ query, when }: Pick<Rule, 'query' | 'when'>): {
+  query: string;
+  window?: string;
+  by?: string[];
+} {
   const count = when === 'none' ? `sum(${query})` : query;
-  const [, lines = '', window] = /^sum\(count_over_time\((.*?)\s*\[(\w+)\]\)\)$/s.exec(count) ?? [];
+  const [, lines = '', window] = /^sum\(count_over_time\((.*?)\s*\[(\w+)\]\)\)$/s.exec(withGroups(count, [])) ?? [];
   const search = asSearch(lines);
-  return search === lines ? { query } : { query: search, window };
+  const by = groupsOf(count);
+  // The form would drop the grouping of a search that is compared with a lower bound.
+  const keepsText = search === lines || (when === 'below' && !!by?.length);
+  return keepsText ? { query } : { query: search, window, by };
 }
 
 // describe takes the expression of a rule apart: the query to look at, and the condition in words.
@@ -211,6 +242,7 @@ export function describe(expr: string) {
   return {
     query: when === 'any' ? query : asTyped({ query, when }).query,
     condition: when === 'none' ? `no lines in ${window}` : comparison,
+    by: groupsOf(query) ?? [],
     windowMs: durationMs(window),
   };
 }

@@ -14,9 +14,7 @@ function report({ address = '', error }: Answer) {
       The test alert was not delivered{address && ` to ${address}`}: {error}
     </p>
   ) : (
-    <p role="status">
-      Alertmanager at {address} accepted the test alert. Its routes decide who is notified, and how soon.
-    </p>
+    <p role="status">Alertmanager at {address} accepted the test alert. Its routes decide who is notified.</p>
   );
 }
 

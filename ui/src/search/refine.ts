@@ -35,10 +35,17 @@ function typed(selector: string, literal: string): string | undefined {
   }
 }
 
-// asSearch returns the search of which a query is the translation, or else the query.
+// asSearch returns the search of which a query is the translation, or else the query. The link of an alert adds a filter
+// for each of its labels, which becomes a term.
 export function asSearch(logql: string): string {
-  const [, selector, literal] = new RegExp(`^${translatedSearch}$`).exec(logql.trim()) ?? [];
-  return (selector && typed(selector, literal)) || logql;
+  const whole = new RegExp(`^${translatedSearch}((?: \\| [a-z]\\w*="[^"\\\\]+")*)$`);
+  const [, selector, literal, filters] = whole.exec(logql.trim()) ?? [];
+  const search = selector && typed(selector, literal);
+  if (!search) return logql;
+  const terms = [...filters.matchAll(/(\w+)=("[^"]+")/g)].map(
+    ([, name, value]) => `${name}:${value.replace(/^"([a-z][\w.-]*)"$/, '$1')}`,
+  );
+  return [search, ...terms].join(' ');
 }
 
 // withTypedSearches shows the searches within a query as they were typed. The result is only for reading.

@@ -19,6 +19,11 @@ const token = new RegExp(
 const ids = new RegExp(`(?:${id}) ?`, 'g');
 const longest = 400;
 
+const leadingTime = new RegExp(`^${time}\\s+(?:std(?:out|err) [FP] )?`);
+
+// withoutTime removes the time that kubectl logs --timestamps, or a container runtime, writes before a line.
+export const withoutTime = (line: string) => line.replace(leadingTime, '');
+
 // headerOf returns where the message begins, and the rest of the header: thread, logger and the like. A level other
 // than `shown` is part of that rest.
 export function headerOf(text: string, shown?: Level): { from: number; source: string } {

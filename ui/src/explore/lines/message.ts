@@ -1,10 +1,10 @@
 // What a line says: its message first, and the fields that stand quietly behind it.
 import type { Entry } from '../../api';
 import { toLevel } from '../../level';
-import { fieldsIn, pairsIn, type Fields } from '../fields/fields';
+import { fieldsIn, fieldsOf, pairsIn, type Fields } from '../fields/fields';
 import { plain } from './ansi';
 import { attributesOf } from './attributes';
-import { headerOf } from './header';
+import { headerOf, withoutTime } from './header';
 import { requestIn } from './request';
 import { exceptionsIn } from './stack';
 
@@ -43,10 +43,13 @@ const known = new WeakMap<Entry, Said | null>();
 export function saidBy(e: Entry): Said | null {
   let said = known.get(e);
   if (said !== undefined) return said;
-  const fields = fieldsIn(e), { parser, values } = fields;
+  const line = withoutTime(e.line), timed = line !== e.line;
+  const fields = timed ? fieldsOf(line) : fieldsIn(e), { parser, values } = fields;
   said = null;
-  // A line that comes with pairs has more than the parser shows, such as keys in another script.
-  if (!e.meta.pairs && structured(e.line, parser)) {
+  // A line that comes with pairs has more than the parser shows, such as keys in another script. JSON behind a time always has pairs.
+  const whole = !e.meta.pairs || (timed && parser === 'json');
+  // Behind a time, pairs without a message read better as the text that they are.
+  if (whole && structured(line, parser) && (!timed || parser === 'json' || messages.some((m) => values.get(m)))) {
     const name = messages.find((m) => values.get(m)) ?? '';
     const rest = listed(fields).filter(([n, v]) => n !== name && v !== '' && !(own.test(n) && (!/l(e?ve?)l|severity/.test(n) || toLevel(v) !== 'unknown')));
     said = { message: values.get(name) ?? '', name, rest: [...rest.filter(([n]) => !late.test(n)), ...rest.filter(([n]) => late.test(n))] };

@@ -1,0 +1,95 @@
+// The status of rules and their alerts, as the store reports it.
+import { useEffect } from 'preact/hooks';
+import { json, type Labels } from '../api';
+import { loadFeatures } from '../features';
+import { orNone, usePoll } from '../operate/poll';
+import { type ListedRule, listRules, rulesChanged, whyReadOnly } from '../saved/rulestore';
+import type { Alert } from './firing';
+
+export interface Incident {
+  firedAt: string;
+  resolvedAt?: string;
+}
+
+export interface RuleStatus {
+  name: string;
+  query: string;
+  type: string;
+  health: string;
+  state?: string;
+  labels?: Labels;
+  // duration is the pending period in seconds.
+  duration?: number;
+  lastError?: string;
+  warning?: string;
+  alerts?: Alert[];
+  // history has the latest incidents, the newest first.
+  history?: Incident[];
+}
+
+interface Group {
+  name: string;
+  file: string;
+  interval: number;
+  rules: RuleStatus[];
+  lastEvaluation?: string;
+  // working is the number of other Alertmanagers that do get the alerts.
+  undelivered?: { since: string; reason: string; working: number };
+}
+
+export interface Rules {
+  groups: Group[];
+  warnings: string[];
+  stored?: ListedRule[];
+}
+
+// loadRules gets the state of the rules and, for a user who may change them, the rules as they are written.
+async function loadRules(signal: AbortSignal): Promise<Rules> {
+  const [status, stored] = await Promise.all([
+    json<{ data: { groups: Group[] }; warnings?: string[] }>('/prometheus/api/v1/rules', {}, signal),
+    loadFeatures()
+      .then((features) => (whyReadOnly(features) ? undefined : listRules(signal)))
+      .catch(() => undefined),
+  ]);
+  return { groups: status.data.groups ?? [], warnings: status.warnings ?? [], stored };
+}
+
+export function useRules() {
+  const poll = usePoll((signal) => orNone(loadRules(signal), { groups: [], warnings: [] }), 10000);
+  useEffect(() => {
+    // The ruler takes a moment to load a change.
+    const on = () => setTimeout(poll.again, 300);
+    addEventListener(rulesChanged, on);
+    return () => removeEventListener(rulesChanged, on);
+  }, []);
+  return poll;
+}
+
+// looks has the states of rules in the order of their urgency.
+export const looks: Record<string, string> = {
+  failing: 'bad',
+  firing: 'bad',
+  pending: 'odd',
+  inactive: 'good',
+  recording: 'good',
+};
+
+export const urgency = (state: string) => Object.keys(looks).indexOf(state);
+
+export function stateOf(rule: RuleStatus): string {
+  if (rule.health === 'err') return 'failing';
+  return rule.type === 'recording' ? 'recording' : (rule.state ?? 'inactive');
+}
+
+// alertsState says in a few words what is most urgent, and how that looks.
+export function alertsState({ groups }: Rules): [string, string] {
+  if (groups.some((group) => group.undelivered)) return ['not delivered', 'bad'];
+  const rules = groups.flatMap((group) => group.rules);
+  const failing = rules.filter((rule) => rule.health === 'err').length;
+  if (failing) return [`${failing} ${failing === 1 ? 'rule' : 'rules'} failing`, 'bad'];
+  for (const state of ['firing', 'pending']) {
+    const n = rules.flatMap((rule) => rule.alerts ?? []).filter((alert) => alert.state === state).length;
+    if (n) return [`${n} ${state}`, looks[state]];
+  }
+  return rules.length ? ['0 firing', 'good'] : ['no rules', ''];
+}
