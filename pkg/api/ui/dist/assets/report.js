@@ -1,1 +1,1 @@
-import{T as e}from"./logql.js";var t=(t,n,r)=>e(`/logstore/api/v1/usage${t?`/all`:``}`,n,r,`Source=ui`),n={ok:`good`,warning:`odd`,error:`bad`},r=({status:e})=>[e.text,n[e.level]??``];export{r as n,t};
+import{_r as e}from"./index.js";var t=(t,n,r)=>e(`/logstore/api/v1/usage${t?`/all`:``}`,n,r,`Source=ui`),n={ok:`good`,warning:`odd`,error:`bad`},r=({status:e})=>[e.text,n[e.level]??``];export{r as n,t};

@@ -1,1 +1,0 @@
-var e=[`status`,`method`,`path`,`duration`,`client`,`user_agent`,`referrer`,`bytes`];function t({meta:{request:e}}){return new Map(e?.in===`text`?Object.entries(e).filter(([e])=>e!==`in`):[])}var n=(e,t=e)=>`| label_format ${t}=\`{{request "${e}"}}\``,r=`${n(`status`,`__status__`)} | __status__!=""`;export{r as i,e as n,n as r,t};

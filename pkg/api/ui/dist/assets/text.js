@@ -1,1 +1,0 @@
-var e=String.raw`\x7f-\x9f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069`,t=RegExp(`[${e}]`,`g`),n=e=>e.replace(t,``),r=e=>JSON.stringify(e).replace(t,e=>`\\u`+e.charCodeAt(0).toString(16).padStart(4,`0`));export{e as n,n as r,r as t};
