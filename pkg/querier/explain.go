@@ -62,6 +62,8 @@ type ExplainedBlock struct {
 	// SkipIndex and Columns: their timestamps and metadata were, or the fields that earlier queries had parsed.
 	SkipIndex int64 `json:"skip_index"`
 	Columns   int64 `json:"columns"`
+	// Vocabulary: the skip index says which of their lines have the words of the line filters.
+	Vocabulary int64 `json:"vocabulary"`
 	// Lines: they were decompressed.
 	Lines int64 `json:"lines"`
 }
@@ -112,7 +114,14 @@ func Explain(params engine.Params, s *engine.Stats, run func(engine.Params) (eng
 		if i := slices.IndexFunc(s.Parts, func(p engine.PartStats) bool { return p.Part == id }); i >= 0 {
 			p := &s.Parts[i]
 			part.Streams, part.Chunks, part.BytesRead, part.LinesRead = p.Streams, p.Chunks, p.Bytes, p.Lines
-			part.Blocks = ExplainedBlock{Index: p.Counted, RuledOut: p.Skipped, SkipIndex: p.Described, Columns: p.Columnar, Lines: p.Read}
+			part.Blocks = ExplainedBlock{
+				Index:      p.Counted,
+				RuledOut:   p.Skipped,
+				SkipIndex:  p.Described,
+				Columns:    p.Columnar - p.ByVocabulary,
+				Vocabulary: p.ByVocabulary,
+				Lines:      p.Read,
+			}
 			part.Reasons = explainReasons(p)
 			part.Advice = advise(q, p)
 			if metric && p.Read > 0 && (p.Read >= p.Skipped || p.Bytes >= fewBytes) && engine.FiltersLinesAndParses(q) {

@@ -2,6 +2,7 @@ package skipindex
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"math"
 	"runtime"
@@ -51,6 +52,8 @@ type Options struct {
 	ChunkBytes int
 	// FieldBytes bounds the columns of fields before compression. With 0, no fields are extracted.
 	FieldBytes int
+	// VocabularyBytes bounds the block's vocabulary before compression. With 0, or without a filter, it gets none.
+	VocabularyBytes int
 	// AttributeShare bounds the keys of the attributes without a column, relative to the bytes of their distinct
 	// values. They come on top of MaxBytes. With 0, the filter lacks these keys.
 	AttributeShare float64
@@ -105,7 +108,12 @@ func Build(in Input, opts Options) Block {
 	if opts.BitsPerKey <= 0 {
 		return b
 	}
+	bd.keys.runs.begin(opts.VocabularyBytes)
 	bd.keys.text(in.Buf, in.Start, in.End)
+	if v := bd.keys.runs.finish(); v != nil {
+		b.fields = cmp.Or(b.fields, new(fieldTable))
+		b.fields.vocabulary = v
+	}
 	var attributes *attributeKeys
 	if front != nil && opts.AttributeShare > 0 && bd.attributes.collect(&bd.names, opts) {
 		attributes = &bd.attributes

@@ -37,11 +37,11 @@ const (
 	atZones       = 108
 	atStrip       = 112
 	atFilter      = 116 // u32 size of each zone of the chunk's filter, u64 its profile
-	atGroups      = 128 // u32 the groups of fields among the parts
-	atFields      = 132 // u32 offset of the fields, 0 if the chunk has none
-	recordHead    = 136
+	atGroups      = 128 // u64 the groups of fields among the parts
+	atFields      = 136 // u32 offset of the fields, 0 if the chunk has none
+	recordHead    = 144
 
-	// flagNone marks a chunk without a skip index, flagCounted one with totals. Both are above the bits of Parts.
+	// flagNone marks a chunk without a skip index, flagCounted one with totals. Both are above the bits of the zones.
 	flagNone    = 1 << 30
 	flagCounted = 1 << 31
 
@@ -62,7 +62,7 @@ func AppendCached(dst []byte, ref *model.ChunkRef, o *ChunkIndex, parts Parts, m
 	dst = append(slices.Grow(dst, o.recordSize(parts)), make([]byte, recordHead)...)
 	dst = padded(append(dst, ref.Tenant...), start)
 	defer runtime.KeepAlive(o)
-	flags := uint32(parts)
+	flags := uint32(parts &^ Fields)
 	parts |= o.EmptyGroups()
 	if o == nil {
 		flags |= flagNone
@@ -76,7 +76,7 @@ func AppendCached(dst []byte, ref *model.ChunkRef, o *ChunkIndex, parts Parts, m
 	h := dst[start:]
 	le.PutUint32(h[atSize:], uint32(len(h)))
 	le.PutUint32(h[atParts:], flags)
-	le.PutUint32(h[atGroups:], uint32(parts>>shiftFields))
+	le.PutUint64(h[atGroups:], uint64(parts&Fields))
 	le.PutUint64(h[atMade:], uint64(made))
 	le.PutUint64(h[atFrom:], uint64(ref.From))
 	le.PutUint64(h[atThrough:], uint64(ref.Through))
@@ -191,7 +191,7 @@ func (r Cached) tenant() []byte { return r.b[recordHead:][:le.Uint16(r.b[atTenan
 // Parts returns the parts of the skip index that the record has. It returns all parts for a chunk without a skip index.
 func (r Cached) Parts() Parts {
 	defer runtime.KeepAlive(r.owner)
-	return Parts(le.Uint32(r.b[atParts:]))&Whole | Parts(le.Uint32(r.b[atGroups:]))<<shiftFields
+	return Parts(le.Uint32(r.b[atParts:]))&(Whole&^Fields) | Parts(le.Uint64(r.b[atGroups:]))
 }
 
 // None reports whether the chunk has no skip index, and when that was recorded, in ms.

@@ -2,7 +2,7 @@ package skipindex
 
 import "runtime"
 
-// The fields in a record are the u32 sum that identifies them, a u32 bitmap of the groups that are not empty, and the
+// The fields in a record are the u32 sum that identifies them, a u64 bitmap of the groups that are not empty, and the
 // groups that were read: each has its u8 number, its u32 length and its bytes. noGroup follows the last one.
 const noGroup = 0xff
 
@@ -15,7 +15,7 @@ func (o *ChunkIndex) EmptyGroups() Parts {
 }
 
 func (s *storedFields) appendCached(dst []byte) []byte {
-	dst = le.AppendUint32(le.AppendUint32(dst, s.sum), uint32(s.filled>>shiftFields))
+	dst = le.AppendUint64(le.AppendUint32(dst, s.sum), uint64(s.filled))
 	for g, part := range s.parts {
 		if len(part) > 0 {
 			dst = append(le.AppendUint32(append(dst, byte(g)), uint32(len(part))), part...)
@@ -26,8 +26,8 @@ func (s *storedFields) appendCached(dst []byte) []byte {
 
 // readCached adds the fields at the beginning of b. The groups point into b.
 func (s *storedFields) readCached(b []byte) {
-	s.sum, s.filled = le.Uint32(b), Parts(le.Uint32(b[4:]))<<shiftFields
-	for b = b[8:]; b[0] != noGroup; {
+	s.sum, s.filled = le.Uint32(b), Parts(le.Uint64(b[4:]))
+	for b = b[12:]; b[0] != noGroup; {
 		g, size := int(b[0]), le.Uint32(b[1:])
 		s.parts.set(g, b[5:][:size:size])
 		s.sizes[g] = size + 4

@@ -22,7 +22,7 @@ var ErrForeign = errors.New("skip index belongs to another chunk")
 // Version is the version that Append writes. Open also accepts the versions 3 to 5.
 const Version = 6
 
-// version5 has no rune grams.
+// version5 has no vocabulary, no rune grams.
 const version5 = 5
 
 // version4 has no fields, and no filter of it is known to be of verbatim lines.
@@ -75,6 +75,8 @@ type ChunkIndex struct {
 	decoded bool
 	// fields is nil if no block has any.
 	fields *storedFields
+	// vocabulary is the encoded vocabulary between BuildVocabulary and BuildFields.
+	vocabulary []byte
 }
 
 // Append appends the encoded object: front, directory and their checksum, the columns of all blocks, the filters of all

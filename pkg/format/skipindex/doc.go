@@ -12,6 +12,8 @@
 //   - Field: a label that the parser json or logfmt makes of the lines. The catalogue of a block has the names and kinds
 //     of its fields, and some of them have a Column (fields.go). Package pipeline finds them.
 //   - group: one of the partitions of a chunk's fields. A query reads only those of its fields.
+//   - vocabulary: the runs of letters in a chunk, and which of them each line has (vocabulary.go). A WordReader finds
+//     the lines that pass a WordTest in it.
 //   - Group: the skip index of small blocks of several streams, with one Bloom filter. It exists only in memory.
 //   - Bundle: the skip indexes of many chunks in one object, with their parts stored separately.
 //

@@ -116,6 +116,8 @@ type fieldTable struct {
 	built   []builtField
 	stored  *storedFields
 	grouped *groupFields
+	// vocabulary belongs to a block that was built. It may be nil.
+	vocabulary *vocabulary
 }
 
 // builtField is a Field in few bytes. Blocks wait in memory until their chunk is flushed, and share the names.
@@ -173,7 +175,7 @@ func (t *fieldTable) memory() (n int) {
 		name := t.built[i].name.Value() // It counts for each block, because no other block may share it.
 		n += builtFieldBytes + len(t.built[i].column) + len(name.Name) + len(name.Path)
 	}
-	return n
+	return n + t.vocabulary.memory()
 }
 
 // Coverage returns how much of a parser's output the catalogue of the block has.

@@ -13,15 +13,19 @@ import (
 )
 
 // FieldGroups is the number of parts that hold the fields of a chunk. Group 0 has the catalogue and the column of
-// problems. The hash of its name assigns each other field to a group, so a query reads only a few groups.
-const FieldGroups = 32
+// problems. The hash of its name assigns each other field to a group, so a query reads only a few groups. The last
+// group has the vocabulary and no field.
+const (
+	FieldGroups     = 33
+	vocabularyGroup = FieldGroups - 1
+)
 
 // groupOf returns the group with the columns of a field.
 func groupOf(name string) int {
 	if name == Problems {
 		return 0
 	}
-	return 1 + int(xxhash.Sum64String(name)%(FieldGroups-1))
+	return 1 + int(xxhash.Sum64String(name)%(vocabularyGroup-1))
 }
 
 // groupSizes are the encoded sizes of the groups of a chunk, each with its checksum. An empty group has none.
@@ -76,7 +80,7 @@ func (r *reader) fields(s *storedFields) bool {
 
 // groupSizes reads what groupSizes.appendTo has written into s, which must be zero. It returns the filled groups.
 func (r *reader) groupSizes(s *groupSizes) Parts {
-	filled := Parts(r.Upto(math.MaxUint32)) << shiftFields
+	filled := Parts(r.Upto(1<<FieldGroups-1)) << shiftFields
 	for g := range filled.EachGroup {
 		size := r.size(math.MaxInt32)
 		if size <= 4 {

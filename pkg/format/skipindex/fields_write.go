@@ -37,7 +37,7 @@ type chunkField struct {
 // before o is shared. The catalogue gets room first.
 func (o *ChunkIndex) BuildFields(room int) {
 	fields := o.mergeFields()
-	if len(fields) == 0 {
+	if len(fields) == 0 && o.vocabulary == nil {
 		return
 	}
 	plain := minCompressed
@@ -54,6 +54,7 @@ func (o *ChunkIndex) BuildFields(room int) {
 		g := groupOf(f.Name)
 		s.parts[g] = append(s.parts[g], f.frame...)
 	}
+	s.parts[vocabularyGroup] = o.vocabulary
 	var sums []byte
 	for g, part := range s.parts {
 		if len(part) > 0 {
@@ -133,7 +134,7 @@ func (o *ChunkIndex) fitCatalogue(fields []*chunkField, room, plain int) (kept [
 			return cmp.Or(cmp.Compare(x.Parser, y.Parser), cmp.Compare(x.Name, y.Name), cmp.Compare(x.Path, y.Path))
 		})
 		size = len(appendFrame(nil, appendCatalogue(nil, kept), plain))
-		if size <= room || len(fields) == 1 {
+		if size <= room || len(fields) <= 1 {
 			return kept, size
 		}
 		for _, f := range fields[len(fields)/2:] {

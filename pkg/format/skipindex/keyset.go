@@ -43,6 +43,16 @@ func (s *keySet) add(key uint64) bool {
 	return true
 }
 
+// has reports whether the set has a key, which must not be 0.
+func (s *keySet) has(key uint64) bool {
+	mask := uint64(len(s.slots) - 1)
+	at := key & mask
+	for s.slots[at] != 0 && s.slots[at] != key {
+		at = (at + 1) & mask
+	}
+	return s.slots[at] != 0
+}
+
 func (s *keySet) grow() {
 	s.old = append(s.old[:0], s.slots...)
 	s.slots, s.count = append(s.slots[:0], make([]uint64, 2*len(s.old))...), 0

@@ -13,10 +13,12 @@ const (
 	// Fields are all groups of the fields, and FieldCatalogue is the group with their catalogue.
 	Fields         Parts = (1<<FieldGroups - 1) << shiftFields
 	FieldCatalogue Parts = 1 << shiftFields
+	// Vocabulary is the group that says which lines have a word.
+	Vocabulary Parts = FieldCatalogue << vocabularyGroup
 	// Whole has all parts.
 	Whole = Columns | Filters | Fields
 
-	shiftFields = 32
+	shiftFields = 64 - FieldGroups
 )
 
 // FieldGroup returns the part for one group of the fields.
@@ -43,7 +45,7 @@ func (p Parts) EachZone(yield func(z int) bool) {
 
 // EachGroup yields the groups of fields in p, ascending.
 func (p Parts) EachGroup(yield func(g int) bool) {
-	for left := uint32(p >> shiftFields); left != 0 && yield(bits.TrailingZeros32(left)); {
+	for left := uint64(p >> shiftFields); left != 0 && yield(bits.TrailingZeros64(left)); {
 		left &= left - 1
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"math/bits"
+	"slices"
 
 	"github.com/cespare/xxhash/v2"
 )
@@ -148,6 +149,7 @@ func eachSample(word []byte, mask uint64, fn func(key uint64)) {
 type tokenizer struct {
 	mask  []uint64
 	known wordSet
+	runs  runCollector
 	// grams has a bit for each gram, and gramWords lists its elements that are not zero.
 	grams     [26*26*26*26/64 + 1]uint64
 	gramWords []uint16
@@ -164,6 +166,7 @@ type tokenizer struct {
 // reset begins a block of about so many bytes.
 func (k *tokenizer) reset(size int) {
 	k.known.reset(size)
+	k.runs.begin(0)
 	for _, w := range k.gramWords {
 		k.grams[w] = 0
 	}
@@ -181,13 +184,15 @@ func (k *tokenizer) text(buf []byte, start, end []uint32) {
 	k.mask = wordMask(k.mask, buf)
 	before := uint32(0)
 	for i := range start {
-		if start[i] < before { // the lines are not in order
+		if i > 0 && start[i] <= before { // the lines are not in order, or nothing separates them
 			var lines []byte
+			ends := make([]uint32, len(start))
 			for i := range start {
 				lines = append(append(lines, buf[start[i]:end[i]]...), '\n')
+				ends[i] = uint32(len(lines))
 			}
 			k.mask = wordMask(k.mask, lines)
-			k.words(lines)
+			k.words(lines, ends)
 			k.addresses(lines)
 			return
 		}
@@ -195,7 +200,7 @@ func (k *tokenizer) text(buf []byte, start, end []uint32) {
 		before = end[i]
 	}
 	clearBits(k.mask, before, uint32(len(buf)))
-	k.words(buf)
+	k.words(buf, end)
 	k.addresses(buf)
 }
 
@@ -215,9 +220,13 @@ func (k *tokenizer) addresses(buf []byte) {
 	eachAddress(buf[scanned:], add)
 }
 
-// words adds the keys of the words in the mask. The fast path for most of them, which are short and duplicates, is
-// inline in the loop: there are ninety million words in a gigabyte of logs.
-func (k *tokenizer) words(buf []byte) {
+// words adds the keys of the words in the mask, and collects their runs. ends are the ends of the lines. The fast path
+// for most words, which are short and duplicates, is inline in the loop: there are ninety million words in a gigabyte
+// of logs.
+func (k *tokenizer) words(buf []byte, ends []uint32) {
+	c := &k.runs
+	c.found, c.lineEnds = slices.Grow(c.found[:0], len(buf)/2+2), c.lineEnds[:0]
+	found, used, lineEnd := c.found[:cap(c.found)], 0, c.lineEnd(ends)
 	before, mask := uint64(0), k.mask
 	for w := 0; w+1 < len(mask); w++ {
 		m, next, starts := mask[w], mask[w+1], uint64(0)
@@ -225,30 +234,44 @@ func (k *tokenizer) words(buf []byte) {
 		for ; starts != 0; starts &= starts - 1 {
 			low := bits.TrailingZeros64(starts) & 63
 			from, n := 64*w+low, bits.TrailingZeros64(^(m>>low | next<<1<<(63-low)))
-			if n > maxShort || from+maxShort > len(buf) {
-				if n == 64 {
-					n = lengthAt(mask, w, low)
-				}
-				k.word(buf, from, from+n)
-			} else if word := shortAt((*[maxShort]byte)(buf[from:]), n); !k.known.inFirstSlot(word) && k.known.addShort(word) {
-				k.add(buf[from : from+n])
+			for from >= lineEnd {
+				c.lineEnds = append(c.lineEnds, uint32(used))
+				lineEnd = c.lineEnd(ends)
 			}
+
+			list, known := uint16(0), false
+			if n <= maxShort && from+maxShort <= len(buf) {
+				list, known = k.known.inFirstSlot(shortAt((*[maxShort]byte)(buf[from:]), n))
+			} else if n == 64 {
+				n = lengthAt(mask, w, low)
+			}
+			if !known {
+				list = k.word(buf, from, from+n)
+			}
+			le.PutUint16(found[used:], list)
+			used += int(uint32(list)+0xffff) >> 16 << 1 // A branch for words without runs would be mispredicted.
 		}
 	}
-}
-
-// word adds the keys of buf[from:to], unless it is a duplicate.
-func (k *tokenizer) word(buf []byte, from, to int) {
-	if k.known.add(buf, from, to) {
-		k.add(buf[from:to])
+	for c.wanted && len(c.lineEnds) < len(ends) {
+		c.lineEnds = append(c.lineEnds, uint32(used))
 	}
+	c.found = found[:used]
 }
 
-// add adds the keys of a new word.
-func (k *tokenizer) add(word []byte) {
+// word adds the keys of buf[from:to], unless it is a duplicate. It returns the number of the word's list of runs.
+func (k *tokenizer) word(buf []byte, from, to int) uint16 {
+	list, added := k.known.add(buf, from, to)
+	if added {
+		*list = k.add(buf[from:to])
+	}
+	return *list
+}
+
+// add adds the keys of a new word, and returns the number of its list of runs.
+func (k *tokenizer) add(word []byte) (list uint16) {
 	digits, only := shape(word)
-	if !only {
-		k.addGrams(word)
+	if !only && k.addGrams(word) {
+		list = k.runs.listOf(word)
 	}
 	switch {
 	case digits && len(word) >= minID:
@@ -262,6 +285,7 @@ func (k *tokenizer) add(word []byte) {
 	default:
 		k.keys[kindWord] = append(k.keys[kindWord], wordKey(word))
 	}
+	return list
 }
 
 // addOnce adds a key unless it was added before, and reports whether it is new.
@@ -302,14 +326,16 @@ func (k *tokenizer) number(digits []byte) {
 	}
 }
 
-// addGrams adds the grams of a word. It can have five hex letters in a row only if it has four.
-func (k *tokenizer) addGrams(word []byte) {
+// addGrams adds the grams of a word, and reports whether it may have a run (vocabulary.go). It can have five hex letters
+// in a row only if it has four.
+func (k *tokenizer) addGrams(word []byte) (mayHaveRun bool) {
 	hex := false
 	eachGram(word, func(gram uint32) {
 		if isHexGram(gram) {
 			hex = true
 		} else {
 			k.gram(gram)
+			mayHaveRun = true
 		}
 	})
 	if hex {
@@ -317,7 +343,9 @@ func (k *tokenizer) addGrams(word []byte) {
 	}
 	if !isASCII(word) {
 		eachRuneGramKey(word, func(key uint64) { k.addOnce(kindGram, key) })
+		mayHaveRun = true
 	}
+	return mayHaveRun
 }
 
 func (k *tokenizer) gram(gram uint32) {

@@ -19,13 +19,18 @@ func TestWordSet(t *testing.T) {
 			text[i] = "ba"[min(1, rng.IntN(rarity))]
 		}
 		s.reset(rarity * rarity)
-		seen := map[string]bool{}
+		seen := map[string]uint16{}
 		for range 30_000 {
 			from := rng.IntN(len(text) - minWord)
 			to := min(len(text), from+minWord+rng.IntN(3*maxShort))
 			word := string(text[from:to])
-			require.Equal(t, !seen[word], s.add(text, from, to), word)
-			seen[word] = true
+			note, added := s.add(text, from, to)
+			require.Equal(t, seen[word] == 0, added, word)
+			if added {
+				*note = uint16(1 + len(seen))
+				seen[word] = *note
+			}
+			require.Equal(t, seen[word], *note, word)
 		}
 	}
 }

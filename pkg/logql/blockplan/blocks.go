@@ -31,6 +31,7 @@ func (p *Planner) planBlocks(in *chunkFacts, index logql.BlockIndex) Plan {
 	blocks := index.Blocks()
 	// A catalogue counts the values of a field over the whole chunk, so one hidden line shows in that of every block.
 	allMasked := p.needs.Detail == Fields && touchesAny(in.mask, blocks)
+	var words skipindex.WordReader
 
 	for i := range blocks {
 		b := &blocks[i]
@@ -46,6 +47,10 @@ func (p *Planner) planBlocks(in *chunkFacts, index logql.BlockIndex) Plan {
 		}
 
 		s := Step{First: b.MinTime, Last: b.MaxTime, Number: i, Index: index, Described: b}
+		if !p.askVocabulary(&words, &s) {
+			plan.RuledOut++
+			continue
+		}
 		switch {
 		case allMasked || (in.mask != nil && in.mask.Touches(b)):
 			s.FallBack(Masked)
@@ -159,7 +164,7 @@ func (p *Planner) decideSamples(stream labels.Labels, s *Step) (Access, Reason) 
 	if !b.Unique {
 		return Lines, Undescribed
 	}
-	if !p.metadataOnly && p.fields == 0 {
+	if !p.metadataOnly && !p.usesColumns(s) {
 		return Lines, ColumnMissing
 	}
 
@@ -190,7 +195,7 @@ func (p *Planner) decideSamples(stream labels.Labels, s *Step) (Access, Reason) 
 
 // findColumns gives a step the columns of the pipeline, or says why it cannot.
 func (p *Planner) findColumns(stream labels.Labels, s *Step) Reason {
-	if p.fields == 0 {
+	if !p.usesColumns(s) {
 		return ColumnMissing
 	}
 	if b := s.Described; b.MetaBytes > 0 && !b.HasColumns(p.needs.Columns.wantsMetadata) {

@@ -32,6 +32,8 @@ type ColumnSource struct {
 	// parts are the parts of skip indexes that are read to make use of columns. There are none if some column is
 	// neither in skip indexes nor cached for any block.
 	parts skipindex.Parts
+	// partsBesideFilters replace parts in a chunk whose vocabulary has the column of the line filters.
+	partsBesideFilters skipindex.Parts
 	// allStored is set if skip indexes may have each of the columns.
 	allStored bool
 	builds    Builds
@@ -62,19 +64,25 @@ func NewColumnSource(ctx context.Context, pipe *pipeline.Pipeline, cache *column
 	if id, err := tenant.ID(ctx); err == nil {
 		c.tenant = xxhash.Sum64String(id)
 	}
-	missing, some := false, false
+	missing, otherMissing, some := false, false, false
 	c.allStored = true
 	for i := range c.Columns {
 		spec := &c.Columns[i]
 		c.parts |= spec.Parts()
 		c.allStored = c.allStored && spec.Parts() != 0
-		missing = missing || spec.Parts() == 0 && !c.cache.Has(spec.ID) && !spec.Optional()
+		if spec.Parts() == 0 && !c.cache.Has(spec.ID) && !spec.Optional() {
+			missing, otherMissing = true, otherMissing || !spec.OfLineFilters()
+		}
 		some = some || spec.Parts() != 0 || c.cache.Has(spec.ID)
 		if n := len(c.sources); n == 0 || c.sources[n-1] != spec.Source {
 			c.sources = append(c.sources, spec.Source)
 		}
 	}
-	if c.parts |= skipindex.Columns; missing || !some {
+	c.parts |= skipindex.Columns
+	if !otherMissing {
+		c.partsBesideFilters = c.parts
+	}
+	if missing || !some {
 		c.parts = 0
 	}
 	return c
@@ -117,6 +125,10 @@ func (c *ColumnSource) find(stream labels.Labels, s *Step) ([]columns.Encoded, R
 	}
 	for i := range c.Columns {
 		if !c.Needs(i, stream) {
+			continue
+		}
+		if c.Columns[i].OfLineFilters() && s.ByVocabulary() {
+			found[i].Data = s.kept
 			continue
 		}
 		var ok bool

@@ -41,6 +41,8 @@ type Step struct {
 	Described *skipindex.Block
 	// Columns are those of Needs.Columns. They are nil if the timestamps and the metadata in Described suffice.
 	Columns []columns.Encoded
+	// kept is the column of the line filters, if a vocabulary has it.
+	kept []byte
 	// texts is the part of the block in the names and values of its chunk's metadata, for Sizes.
 	texts float64
 	// Block is nil until the block is read.

@@ -10,6 +10,7 @@ import (
 
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql"
+	"logstore/pkg/logql/pipeline"
 )
 
 // Planner plans the blocks of one query. It is safe for concurrent use.
@@ -18,6 +19,11 @@ type Planner struct {
 	// filters are the zones of the Bloom filters that the pipeline needs, and fields the parts that its columns need.
 	filters skipindex.Parts
 	fields  skipindex.Parts
+	// words is nil if vocabularies cannot help. wordParts are the parts that they need, and countsWords is set if they
+	// may replace the lines.
+	words       *pipeline.Words
+	wordParts   skipindex.Parts
+	countsWords bool
 	// metadataOnly is set if timestamps, lengths and metadata give the samples. lengths is set if a sample is a length.
 	metadataOnly bool
 	lengths      bool
@@ -44,6 +50,7 @@ func New(needs Needs) *Planner {
 		p.lengths = needs.Pipeline.ValueIsLength()
 		p.finestBound = finest(needs.Bounds)
 	}
+	p.planWords()
 
 	switch {
 	case needs.Columns != nil || p.metadataOnly:
@@ -73,7 +80,7 @@ func finest(bounds []int64) int64 {
 
 // UsesSkipIndexes reports whether the query loads the skip indexes of all its chunks.
 func (p *Planner) UsesSkipIndexes() bool {
-	return p.needs.Detail != Samples || p.metadataOnly || p.fields != 0 || p.filters != 0
+	return p.needs.Detail != Samples || p.metadataOnly || p.fields != 0 || p.filters != 0 || p.words != nil
 }
 
 // wantsIndex reports whether the block index of a chunk could spare reads.
@@ -128,7 +135,7 @@ func (p *Planner) Survey(ctx context.Context, stream labels.Labels, c *Chunk) (P
 const fewBlocks = 16
 
 // plan loads as few parts of the skip index as possible. It first tries the parts that may answer all blocks. Then it
-// adds the Bloom filters, and the columns of fields only if the filters leave many blocks.
+// adds the Bloom filters, and the columns of fields and the vocabulary only if the filters leave many blocks.
 func (p *Planner) plan(
 	stream labels.Labels, c *Chunk, shared Shared, load func(skipindex.Parts) (logql.BlockIndex, error),
 ) (Plan, error) {
@@ -151,17 +158,19 @@ func (p *Planner) plan(
 		fields &^= first
 	}
 
-	if len(in.predicates) > 0 && fields != 0 {
+	words := p.wordParts
+	if len(in.predicates) > 0 && fields|words != 0 {
 		index, err := load(parts)
 		if index == nil || err != nil {
 			return Plan{}, err
 		}
-		if leavesFew(index.Blocks(), in.predicates) {
+		words = p.wordPartsOf(index.Blocks())
+		if fields|words == 0 || leavesFew(index.Blocks(), in.predicates) {
 			return p.planBlocks(&in, index), nil
 		}
 	}
 
-	index, err := load(parts | fields)
+	index, err := load(parts | fields | words)
 	if index == nil || err != nil {
 		return Plan{}, err
 	}

@@ -40,6 +40,8 @@ type memTracker struct {
 	skipped, described atomic.Int64
 	// columnar blocks were answered by what earlier queries found in their lines.
 	columnar atomic.Int64
+	// byVocabulary are those of them whose line filters were answered by a vocabulary.
+	byVocabulary atomic.Int64
 	// counted blocks are those of chunks whose statistics were enough.
 	counted atomic.Int64
 	// reasons counts the decompressed blocks by why their lines were needed.

@@ -14,6 +14,8 @@ type PartStats struct {
 	// Streams and Chunks were selected. The other numbers but Bytes and Lines are of blocks: those that were counted by the
 	// statistics of their chunk, ruled out by the skip index, answered by it, answered by columns, and decompressed.
 	Streams, Chunks, Counted, Skipped, Described, Columnar, Read int64
+	// ByVocabulary counts those of Columnar whose line filters were answered by a vocabulary.
+	ByVocabulary int64
 	// Bytes and Lines are what was decompressed and walked.
 	Bytes, Lines int64
 	// Reasons counts the decompressed blocks by why their lines were needed.
@@ -23,12 +25,16 @@ type PartStats struct {
 // PartOf names a part of a query in its statistics.
 func PartOf(q *syntax.LogQuery) uint64 { return xxhash.Sum64String(q.String()) }
 
-// Fields returns all numbers, in a stable order. The reasons come last, because their list grows.
+// Fields returns all numbers, in a stable order. Members of earlier releases know only the first ones, so each number
+// keeps its place: ByVocabulary follows the reasons that were there before it.
 func (p *PartStats) Fields() []*int64 {
-	fields := append(make([]*int64, 0, 9+len(p.Reasons)),
+	fields := append(make([]*int64, 0, 10+len(p.Reasons)),
 		&p.Streams, &p.Chunks, &p.Counted, &p.Skipped, &p.Described, &p.Columnar, &p.Read, &p.Bytes, &p.Lines)
 	for i := range p.Reasons {
 		fields = append(fields, &p.Reasons[i])
+		if blockplan.Reason(i) == blockplan.NoCatalogue {
+			fields = append(fields, &p.ByVocabulary)
+		}
 	}
 	return fields
 }
@@ -58,6 +64,7 @@ func (a *memTracker) total() PartStats {
 		Streams: a.streams.Load(), Chunks: a.chunks.Load(), Counted: a.counted.Load(), Skipped: a.skipped.Load(), Described: a.described.Load(),
 		Columnar: a.columnar.Load(), Read: a.blocks.Load(), Bytes: a.bytes.Load(), Lines: a.lines.Load(),
 	}
+	p.ByVocabulary = a.byVocabulary.Load()
 	for i := range p.Reasons {
 		p.Reasons[i] = a.reasons[i].Load()
 	}

@@ -174,6 +174,9 @@ func (w *worker) addBlock(ctx context.Context, t task, s *blockplan.Step) error 
 			} else {
 				w.q.acct.described.Add(1)
 			}
+			if s.ByVocabulary() {
+				w.q.acct.byVocabulary.Add(1)
+			}
 			return err
 		}
 		s.FallBack(blockplan.UnusableColumn)

@@ -315,7 +315,8 @@ func TestHalvesOfPacks(t *testing.T) {
 	n := d.bundle(0, d.refs...)
 	info, err := d.Bucket.Stat(d.ctx, n.Key())
 	require.NoError(t, err)
-	size := map[string]int{needle: int(info.Size) - n.Middle.From, count: n.Middle.To, both: int(info.Size)}
+	require.Positive(t, n.Fields, "the chunks have vocabularies, which none of these queries reads")
+	size := map[string]int{needle: int(info.Size) - n.Middle.From, count: n.Middle.To - n.Fields, both: int(info.Size) - n.Fields}
 	for _, order := range [][]string{{needle, count, both}, {count, needle, both}} {
 		d.open()
 		read := 0

@@ -87,6 +87,11 @@ const (
 	// FilterBits. Only random IDs reach it: a trace ID takes 6 bytes. With less, more than one block in twenty
 	// would be read for a span ID, which may also be a part of any trace ID.
 	attributeShare = 0.18
+	// vocabularyShare bounds the vocabulary relative to its chunk, and vocabularyLineShare relative to the uncompressed
+	// lines, whose reading it spares. Most take a quarter of that. Prose would take much more, and gets none.
+	vocabularyShare, vocabularyLineShare = 0.08, 0.01
+	// vocabularySlack is how many times vocabularyLineShare a block's vocabulary may take until its chunk is flushed.
+	vocabularySlack = 10
 )
 
 // fieldRoom returns the bytes for the fields of a chunk or block of the given compressed size.
@@ -107,6 +112,10 @@ func (c Config) DescribeBlock(b *chunk.Batch, size int) skipindex.Block {
 	}
 	scale := max(1, c.FilterBits/DefaultConfig.FilterBits)
 	filter := filterShare * scale * float64(len(b.Buf))
+	vocabulary := 0
+	if len(b.Buf) >= c.MinChunk { // Shorter lines are decompressed as fast as a vocabulary.
+		vocabulary = int(vocabularySlack * vocabularyLineShare * float64(len(b.Buf)))
+	}
 	return logql.Describe(b, skipindex.Options{
 		BitsPerKey:  c.FilterBits,
 		MaxBytes:    int(columns + max(columns/2, filter)),
@@ -115,7 +124,8 @@ func (c Config) DescribeBlock(b *chunk.Batch, size int) skipindex.Block {
 		ChunkBytes:  1 + int(max(chunkShare*float64(size), small/2)),
 		FieldBytes:  fieldSlack * c.fieldRoom(size),
 
-		AttributeShare: attributeShare * scale,
+		AttributeShare:  attributeShare * scale,
+		VocabularyBytes: vocabulary,
 	})
 }
 
@@ -153,6 +163,11 @@ func (c Config) describeOpened(opened *chunk.Chunk, size int, ref model.ChunkRef
 		o.Blocks[i] = c.DescribeBlock(b, p.Length)
 	}
 	o.BuildChunkFilter()
+	lineBytes := int64(0)
+	for i := range o.Blocks {
+		lineBytes += o.Blocks[i].LineBytes
+	}
+	o.BuildVocabulary(int(min(vocabularyShare*float64(size), vocabularyLineShare*float64(lineBytes))))
 	o.BuildFields(c.fieldRoom(size))
 	return o, nil
 }

@@ -119,8 +119,8 @@ type ExplainedReason struct {
 type ExplainedPart struct {
 	Query           string
 	Streams, Chunks int64
-	// Blocks counts blocks by what answered them: index, ruled_out, skip_index, columns, lines. BytesRead is how many
-	// bytes of them were decompressed.
+	// Blocks counts blocks by what answered them: index, ruled_out, skip_index, columns, vocabulary, lines. BytesRead
+	// is how many bytes of them were decompressed.
 	Blocks    map[string]int64
 	BytesRead int64 `json:"bytes_read"`
 	LinesRead int64 `json:"lines_read"`

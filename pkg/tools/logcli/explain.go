@@ -53,7 +53,7 @@ func (s *stats) noteParts(io *cli.IO) {
 		var blocks []string
 		for _, b := range [][2]string{
 			{"index", "counted by the index"}, {"ruled_out", "ruled out by the skip index"}, {"skip_index", "answered by the skip index"},
-			{"columns", "answered by columns"}, {"lines", "read"},
+			{"columns", "answered by columns"}, {"vocabulary", "answered by the vocabulary"}, {"lines", "read"},
 		} {
 			if n := p.Blocks[b[0]]; n > 0 {
 				blocks = append(blocks, fmt.Sprintf("%d %s", n, b[1]))

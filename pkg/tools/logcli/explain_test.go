@@ -17,14 +17,14 @@ func TestExplain(t *testing.T) {
 			return
 		}
 		_, _ = w.Write([]byte(`{"data":{"resultType":"matrix","result":[{"metric":{},"values":[[1,"2"]]}],"stats":{},"explain":{"parts":[{"query":"{app=\"a\"} | json",
-			"streams":3,"chunks":4,"blocks":{"index":0,"ruled_out":5,"skip_index":0,"columns":60,"lines":2},"bytes_read":250000,"lines_read":900,"advice":["Add labels."]}]}}}`))
+			"streams":3,"chunks":4,"blocks":{"index":0,"ruled_out":5,"skip_index":0,"columns":60,"vocabulary":7,"lines":2},"bytes_read":250000,"lines_read":900,"advice":["Add labels."]}]}}}`))
 	}))
 	defer store.Close()
 	code, _, errs := runQuery(t, strings.NewReader(""), "-addr="+store.URL, "-explain", `sum(rate({app="a"} | json [1m]))`)
 	require.Equal(t, 0, code, errs)
 	require.Contains(t, errs, `{app="a"} | json
   streams: 3, chunks: 4
-  blocks:  5 ruled out by the skip index, 60 answered by columns, 2 read
+  blocks:  5 ruled out by the skip index, 60 answered by columns, 7 answered by the vocabulary, 2 read
   read:    250kB, 900 lines
   advice:  Add labels.
 `)

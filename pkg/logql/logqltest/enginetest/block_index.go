@@ -47,7 +47,9 @@ func describe(p *lc, opts skipindex.Options) (*describedChunk, error) {
 	}
 	// The fields of a chunk in the bucket are encoded together. Those of blocks in memory are not.
 	if opts.FieldBytes > 0 && len(d.blocks) > 0 && d.blocks[0].LineBytes%2 == 0 {
-		(&skipindex.ChunkIndex{Blocks: d.blocks}).BuildFields(opts.FieldBytes)
+		o := skipindex.ChunkIndex{Blocks: d.blocks}
+		o.BuildVocabulary(opts.VocabularyBytes)
+		o.BuildFields(opts.FieldBytes)
 	}
 	return d, nil
 }
