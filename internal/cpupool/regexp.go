@@ -8,18 +8,22 @@ import (
 	"regexp/syntax"
 	"sync"
 	"unicode/utf8"
+
+	"logstore/internal/lazydfa"
 )
 
 // maxMatchCost is the cost up to which a text is matched in one step, which takes a few milliseconds at most. Above
 // this cost the package regexp gives up its backtracker, too, so that it loses little by reading from an io.RuneReader.
 const maxMatchCost = 256 << 10
 
-// Regexp is a regular expression that reports its cost to a Slot. A match takes up to one step for each byte of the
+// Regexp is a regular expression that reports its cost to a Slot. A DFA says whether a text has a match. Package regexp
+// finds the groups, and takes the texts that the DFA leaves undecided. It needs up to one step for each byte of the
 // text and each instruction of the expression, which is minutes for a long line and a large expression. Such a text is
 // passed through a reader that calls Slot.Work for each rune. A Regexp is safe for concurrent use.
 type Regexp struct {
 	// Plain is the expression, for all purposes but matching.
 	Plain *regexp.Regexp
+	dfa   *lazydfa.DFA
 	// size is about the number of instructions.
 	size int
 	// prefix is a text with which every match begins. It is empty if the expression looks at the start of the text.
@@ -38,7 +42,7 @@ func CompileRegexp(expr string) (*Regexp, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &Regexp{Plain: plain, size: sizeOf(tree)}
+	r := &Regexp{Plain: plain, dfa: lazydfa.New(expr), size: sizeOf(tree)}
 	if prefix, _ := plain.LiteralPrefix(); !anchored(tree) {
 		r.prefix = []byte(prefix)
 	}
@@ -78,6 +82,9 @@ func (r *Regexp) Short(length int) bool { return int64(length)*int64(r.size) <= 
 
 // Match is regexp.Regexp.Match.
 func (r *Regexp) Match(s *Slot, text []byte) bool {
+	if match, decided := r.dfa.Match(s, text); decided {
+		return match
+	}
 	if r.Short(len(text)) {
 		return s.Work(len(text)*r.size) && r.Plain.Match(text)
 	}
@@ -85,8 +92,17 @@ func (r *Regexp) Match(s *Slot, text []byte) bool {
 	return from >= 0 && r.Plain.MatchReader(&runeReader{slot: s, cost: r.size, text: text[from:]})
 }
 
+// lacks reports whether the DFA rules out a match. That takes about a tenth of the time of a search for groups.
+func (r *Regexp) lacks(s *Slot, text []byte) bool {
+	match, decided := r.dfa.Match(s, text)
+	return decided && !match
+}
+
 // Find is regexp.Regexp.FindSubmatchIndex.
 func (r *Regexp) Find(s *Slot, text []byte) []int {
+	if r.lacks(s, text) {
+		return nil
+	}
 	if r.Short(len(text)) {
 		if !s.Work(len(text) * r.size) {
 			return nil
@@ -115,7 +131,7 @@ func (r *Regexp) All(s *Slot, text []byte) iter.Seq[[]int] {
 	return func(yield func([]int) bool) {
 		// The search for each match may read all the rest of the text, though it seldom does.
 		if n := len(text); r.Short(n) && r.Short(n*(n/64)) {
-			if s.Work(n * r.size) {
+			if !r.lacks(s, text) && s.Work(n*r.size) {
 				yieldAll(r.Plain.FindAllSubmatchIndex(text, -1), yield)
 			}
 			return

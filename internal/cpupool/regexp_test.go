@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"logstore/internal/lazydfa"
 )
 
 // FuzzRegexp compares matches through a reader with the matches of the package regexp.
@@ -32,6 +34,7 @@ func FuzzRegexp(f *testing.F) {
 		for _, long := range []*Regexp{nil, re, next} {
 			if long != nil {
 				long.size = maxMatchCost + 1
+				long.dfa = lazydfa.New("(") // It decides nothing.
 			}
 			where := []any{"%q in %q", expr, text}
 			require.Equal(t, plain.Match(text), re.Match(nil, text), where...)
@@ -55,4 +58,18 @@ func TestRegexpEndsWithItsQuery(t *testing.T) {
 	slot := NewSlot(ctx)
 	require.Less(t, len(slices.Collect(quadratic.All(slot, text[:30_000]))), 10)
 	require.ErrorIs(t, slot.Err(), context.Canceled)
+}
+
+// TestTextWithoutMatchCostsOnePass requires that package regexp, whose cost grows with the expression, is not asked.
+func TestTextWithoutMatchCostsOnePass(t *testing.T) {
+	re, err := CompileRegexp(`(\d{1,3}\.){3}\d{1,3}`)
+	require.NoError(t, err)
+	text := []byte("version 1.22.3 läuft on port 8080")
+	require.False(t, re.Match(nil, text))
+
+	slot := NewSlot(t.Context())
+	require.False(t, re.Match(slot, text))
+	require.Nil(t, re.Find(slot, text))
+	require.Empty(t, slices.Collect(re.All(slot, text)))
+	require.Equal(t, 3*len(text), slot.cost)
 }
