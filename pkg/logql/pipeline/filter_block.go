@@ -34,10 +34,7 @@ func (f *filterSet) plan() {
 }
 
 func (m *lineMatcher) rank() int {
-	switch {
-	case m.scan == nil && m.cheap():
-		return 0
-	case m.scan == nil:
+	if m.scan == nil {
 		return -2
 	}
 	lits := make([]literal, 0, maxLiterals)
@@ -52,14 +49,6 @@ func (m *lineMatcher) rank() int {
 		w += 1 << 11
 	}
 	return w
-}
-
-func (m *lineMatcher) cheap() bool {
-	switch m.matcher.(type) {
-	case constMatcher, nonEmpty:
-		return true
-	}
-	return false
 }
 
 // MayMatch reports whether some line of the decompressed (not yet decoded) block can pass the leading line filters. It

@@ -31,7 +31,6 @@ func (m *lineMatcher) keeps(cpu *cpupool.Slot, line []byte) bool {
 
 type (
 	constMatcher   bool
-	nonEmpty       struct{}
 	scanMatcher    struct{ s *scan }
 	regexpMatcher  struct{ re *cpupool.Regexp }
 	guardedMatcher struct {
@@ -42,8 +41,6 @@ type (
 )
 
 func (m constMatcher) match(*cpupool.Slot, []byte) bool { return bool(m) }
-
-func (nonEmpty) match(_ *cpupool.Slot, line []byte) bool { return len(line) > 0 }
 
 func (m scanMatcher) match(_ *cpupool.Slot, line []byte) bool { return m.s.in(line) }
 
@@ -177,6 +174,9 @@ func planAddress(pattern string) (matchPlan, error) {
 	return p, nil
 }
 
+// maxCommonLiterals bounds the literals that replace an expression although nearly every line has them.
+const maxCommonLiterals = 3
+
 // planLineRegexp plans the match of a regular expression. Its dot matches newlines as well, as documented for line
 // filters.
 func planLineRegexp(expr string) (matchPlan, error) {
@@ -191,10 +191,10 @@ func planLineRegexp(expr string) (matchPlan, error) {
 	switch {
 	case p.always:
 		return matchPlan{matcher: constMatcher(true)}, nil
-	case p.nonEmpty:
-		return matchPlan{matcher: nonEmpty{}}, nil
 	case len(p.exact) > 0 && (p.begin || p.end):
 		p.required = append(p.required, usable(p.exact))
+	case len(p.exact) > maxCommonLiterals && worth(p.exact) == 0:
+		// One pass of the automaton is faster than a search for each literal, as for [0-9].
 	case len(p.exact) > 0:
 		if s := newScan(p.exact); s != nil {
 			return matchPlan{matcher: scanMatcher{s}, lits: p.exact, exact: true}, nil

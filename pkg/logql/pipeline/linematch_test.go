@@ -274,6 +274,7 @@ func BenchmarkSelect(b *testing.B) {
 	for name, q := range map[string]string{
 		"contains": "|= `timeout`", "dense": "|= `level`", "negated": "!= `completed`", "fold": "|~ `(?i)TIMEOUT`", "absent": "|= `quetzalcoatlus`",
 		"alternation": "|~ `refused|reset by peer|broken pipe`", "regexp": "|~ `id\":7{5}`", "chain": "|= `error` |= `reset` != `retry`",
+		"address": "|~ `\\d+(\\.\\d+){3}`", "id": "|~ `[0-9a-f]{32}`", "fold beyond ASCII": "|~ `(?i)ошибка`",
 		"pattern": "|> `<_>timeout<_>`", "ip": "|= ip(`10.0.0.0/8`)",
 	} {
 		p := build(b, q)

@@ -17,8 +17,8 @@ const maxExpanded = maxLiterals
 
 // regexpPlan is the analysis of a regular expression that is searched for in lines.
 type regexpPlan struct {
-	// always is set if every line matches, nonEmpty if every line but the empty one does.
-	always, nonEmpty bool
+	// always is set if every line matches.
+	always bool
 	// exact are literals one of which is in every matching line, and in no other unless anchored.
 	exact []literal
 	// begin and end anchor the exact literals at the line's bounds.
@@ -34,9 +34,6 @@ func planRegexp(expr string) (regexpPlan, error) {
 		return regexpPlan{}, err
 	}
 	re = stripCaptures(re).Simplify()
-	if re.Op == syntax.OpPlus && re.Sub[0].Op == syntax.OpAnyChar {
-		return regexpPlan{nonEmpty: true}, nil
-	}
 	parts := []*syntax.Regexp{re}
 	if re.Op == syntax.OpConcat {
 		parts = re.Sub

@@ -14,14 +14,15 @@ type searcher struct {
 	lit  string
 	fold bool
 	pair bytePair
-	// anchor is the offset of the pair in the literal; with fold only bytes without multi-byte variants stand in for
-	// it.
+	// anchor is the offset of the pair in the literal. With fold the pair lies in a run of runes whose variants all have
+	// the same length, which begins at the offset run.
 	anchor int
-	// slow is set for folded literals without two such bytes: they are compared at every position.
+	run    int
+	// slow is set for folded literals without such a rune: they are compared at every position.
 	slow bool
 }
 
-// bytePair is two bytes at a distance. A mask of 0x20 makes a letter match in either case.
+// bytePair is two bytes at a distance. A mask has the bits in which the cases of a letter differ.
 type bytePair struct {
 	c0, c1 uint64
 	m0, m1 uint64
@@ -36,6 +37,9 @@ var byteRank = func() (t [256]uint8) {
 		t[i] = 2
 		if i >= 0x80 {
 			t[i] = 1
+		}
+		if i >= 0xc0 {
+			t[i] = 3 // The letters of a script share their first byte, so their other bytes are rarer.
 		}
 	}
 	for i := 0; i < len(common); i++ {
@@ -62,30 +66,41 @@ func newFoldSearcher(lit string) *searcher {
 		return s
 	}
 	s.choose(from, to)
-	for i, c := range []byte{byte(s.pair.c0), byte(s.pair.c1)} {
-		if !isLetter(c) {
-			continue
-		}
-		if i == 0 {
-			s.pair.c0, s.pair.m0 = uint64(c|0x20)*lowBits, 0x20*lowBits
-		} else {
-			s.pair.c1, s.pair.m1 = uint64(c|0x20)*lowBits, 0x20*lowBits
-		}
-	}
+	s.run = from
+	s.pair.m0, s.pair.m1 = foldMask(lit, s.anchor), foldMask(lit, s.anchor+s.pair.dist)
+	s.pair.c0 |= s.pair.m0
+	s.pair.c1 |= s.pair.m1
 	return s
 }
 
-// foldRun returns the longest run of bytes of the literal that all case variants share or have as one byte.
+// foldMask returns, in each byte, the bits in which a byte of a run differs among the cases of its rune.
+func foldMask(lit string, at int) (mask uint64) {
+	start := at
+	for !utf8.RuneStart(lit[start]) {
+		start--
+	}
+	r, _ := utf8.DecodeRuneInString(lit[start:])
+	for other := unicode.SimpleFold(r); other != r; other = unicode.SimpleFold(other) {
+		mask |= uint64(string(other)[at-start] ^ lit[at])
+	}
+	return mask * lowBits
+}
+
+// foldRun returns the longest run of runes of the literal that have the same length in all their cases.
 func foldRun(lit string) (from, to int) {
 	start := 0
-	for i := 0; i <= len(lit); i++ {
-		if i < len(lit) && lit[i] < utf8.RuneSelf && lit[i]|0x20 != 'k' && lit[i]|0x20 != 's' {
-			continue
+	for i := 0; i < len(lit); {
+		r, width := utf8.DecodeRuneInString(lit[i:])
+		i += width
+		even := r != utf8.RuneError
+		for other := unicode.SimpleFold(r); other != r; other = unicode.SimpleFold(other) {
+			even = even && utf8.RuneLen(other) == width
 		}
-		if i-start > to-from {
+		if !even {
+			start = i
+		} else if i-start > to-from {
 			from, to = start, i
 		}
-		start = i + 1
 	}
 	return from, to
 }
@@ -149,17 +164,19 @@ func (s *searcher) findFold(b []byte, from int) (start, end int) {
 		}
 		return -1, -1
 	}
-	for i := from; ; i++ {
+	lead := s.anchor - s.run
+	for i := from + lead; ; i++ {
 		if i = s.pair.index(b, i); i < 0 {
 			return -1, -1
 		}
-		tail := foldPrefix(b[i:], s.lit[s.anchor:])
+		at := i - lead
+		tail := foldPrefix(b[at:], s.lit[s.run:])
 		if tail < 0 {
 			continue
 		}
-		head := foldSuffix(b[from:i], s.lit[:s.anchor])
+		head := foldSuffix(b[from:at], s.lit[:s.run])
 		if head >= 0 {
-			return i - head, i + tail
+			return at - head, at + tail
 		}
 	}
 }

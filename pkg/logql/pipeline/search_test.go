@@ -46,6 +46,8 @@ func TestFoldSearcher(t *testing.T) {
 	f("300k now", "temp 300\u212a NOW", 5, 15)
 	f("gr\u00fc\u00dfe", "GR\u00dc\u1e9eE", 0, 8)
 	f("\u03c3\u03af\u03c3\u03c5\u03c6\u03bf\u03c3", "\u03a3\u038a\u03a3\u03a5\u03a6\u039f\u03a3", 0, 14)
+	f("ошибка", strings.Repeat("ошиб ", 9)+"\u1c82ШИБКА", 81, 94)
+	f("ёр", "ер ЁР", 5, 9)
 	f("@[`{", "@[`{", 0, 4)
 	f("@[`{", "`{@[", -1, -1)
 	f("a_1", "A\x7f1", -1, -1)
@@ -99,6 +101,7 @@ func FuzzSearcher(f *testing.F) {
 	f.Add("error", "an error", 0)
 	f.Add("kS", "\u212a\u017f", 1)
 	f.Add("\xff", "a\xff", 0)
+	f.Add("сбой ς", "СБОЙ Σ сбой", 0)
 	f.Fuzz(func(t *testing.T, lit, text string, from int) {
 		if lit == "" || len(text) > 1<<12 {
 			return

@@ -1,6 +1,8 @@
 package pipeline
 
 import (
+	"regexp/syntax"
+	"slices"
 	"sync"
 
 	"github.com/prometheus/prometheus/model/labels"
@@ -31,12 +33,26 @@ func newValueMatcher(m *labels.Matcher) valueMatcher {
 	compile := sync.OnceValues(func() (*cpupool.Regexp, error) {
 		return cpupool.CompileRegexp("^(?s:" + m.Value + ")$")
 	})
+	tree, err := syntax.Parse(m.Value, syntax.Perl)
+	noShortcut := err == nil && beyondWildcards(tree)
 	return func(cpu *cpupool.Slot, value string) bool {
-		if len(value) > shortValue {
-			if re, err := compile(); err == nil && !re.Short(len(value)) {
+		if noShortcut || len(value) > shortValue {
+			if re, err := compile(); err == nil && (noShortcut || !re.Short(len(value))) {
 				return re.Match(cpu, raw(value)) == (m.Type == labels.MatchRegexp)
 			}
 		}
 		return cpu.Work(len(value)*min(len(m.Value), maxValueCost)) && m.Matches(value)
 	}
+}
+
+// beyondWildcards reports whether an expression has word boundaries, or repetitions other than wildcards such as .*.
+// A labels.Matcher then mostly runs package regexp, which is far slower than a cpupool.Regexp.
+func beyondWildcards(re *syntax.Regexp) bool {
+	switch re.Op {
+	case syntax.OpStar, syntax.OpPlus:
+		return re.Sub[0].Op != syntax.OpAnyCharNotNL && re.Sub[0].Op != syntax.OpAnyChar
+	case syntax.OpRepeat, syntax.OpWordBoundary, syntax.OpNoWordBoundary:
+		return true
+	}
+	return slices.ContainsFunc(re.Sub, beyondWildcards)
 }
