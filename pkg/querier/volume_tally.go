@@ -28,13 +28,15 @@ func newTally() *tally { return &tally{groups: map[string]*Volume{}} }
 // group returns the volume of a label set, which it adds if it is new.
 func (t *tally) group(key labels.Labels, steps int, memory *membudget.Account) (*Volume, error) {
 	text := string(key.Bytes(nil))
-	if t.groups[text] == nil {
-		if err := memory.Take(int64(2*len(text) + 8*steps + 128)); err != nil {
-			return nil, err
-		}
-		t.groups[text] = &Volume{Labels: key, Bytes: make([]int64, steps)}
+	if sum := t.groups[text]; sum != nil {
+		return sum, nil
 	}
-	return t.groups[text], nil
+	if err := memory.Take(int64(2*len(text) + 8*steps + 128)); err != nil {
+		return nil, err
+	}
+	sum := &Volume{Labels: key, Bytes: make([]int64, steps)}
+	t.groups[text] = sum
+	return sum, nil
 }
 
 // addStream adds a stream to the totals, and to the groups with the given keys.
