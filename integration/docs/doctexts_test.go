@@ -122,11 +122,13 @@ func literal(e ast.Expr) string {
 var verb = regexp.MustCompile(`%[-+# 0]*[0-9.]*[a-zA-Z]`)
 
 // said reports whether one of the texts can produce the line: it equals it, is a format that matches it, or, if the
-// line ends with three dots, begins with it. Prefixes from wrapped errors (%w) may be missing.
+// line ends with three dots, begins with it. A line between dots may be anywhere in the text. Prefixes from wrapped
+// errors (%w) may be missing.
 func said(texts map[string]*regexp.Regexp, line string) bool {
 	start, more := strings.CutSuffix(line, "...")
+	middle, inside := strings.CutPrefix(start, "...")
 	for text, pattern := range texts {
-		if text == line || more && strings.HasPrefix(text, start) {
+		if text == line || more && strings.HasPrefix(text, start) || inside && strings.Contains(text, middle) {
 			return true
 		}
 		// A format that has hardly more than verbs, such as "%s: %s", matches any line.

@@ -13,7 +13,10 @@ import (
 	"logstore/integration/harness/testservers"
 )
 
-const slackRecipe = "Get an alert in Slack"
+const (
+	slackRecipe  = "Get an alert in Slack"
+	errorsRecipe = "Alert on errors"
+)
 
 // startWithSlack starts Alertmanager and the store with the next two blocks. It returns a function that waits until a
 // stand-in for Slack has received a text.
@@ -40,6 +43,15 @@ func (r *recipe) startWithSlack() (await func(text string)) {
 
 func alertInSlack(r *recipe) {
 	await := r.startWithSlack()
+	r.run(codeBlocks(r.T, alertsPage, errorsRecipe)[0])
+	harness.Request(r.T, r.store, "POST", "/loki/api/v1/rules/alerts/errors/test?rule=Errors", "", 200)
+
+	await("Show the logs")
+}
+
+func alertOnErrors(r *recipe) {
+	r.blocks = append(codeBlocks(r.T, recipesPage, slackRecipe), r.blocks...)
+	await := r.startWithSlack()
 	r.run("echo 'INFO post read' | logstore push -label app=blog")
 	r.run("echo 'ERROR card refused' | logstore push -label app=shop")
 	r.run(r.next())
@@ -49,7 +61,7 @@ func alertInSlack(r *recipe) {
 }
 
 func alertOnSilence(r *recipe) {
-	r.blocks = append(codeBlocks(r.T, alertsPage, slackRecipe)[:2], r.blocks...)
+	r.blocks = append(codeBlocks(r.T, recipesPage, slackRecipe), r.blocks...)
 	await := r.startWithSlack()
 	r.push("host=retired", 2*day, "up")
 	r.push("host=db-1", 20*time.Minute, "up")

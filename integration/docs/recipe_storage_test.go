@@ -75,7 +75,7 @@ func backUp(r *recipe) {
 	const saved = "/logstore/api/v1/saved_queries"
 	r.store.Start()
 	r.push("app=shop", time.Minute, "order paid")
-	r.run(codeBlocks(r.T, alertsPage, slackRecipe)[2])
+	r.run(codeBlocks(r.T, alertsPage, errorsRecipe)[0])
 	harness.Request(r.T, r.store, "PUT", saved, `{"name":"payments","query":"paid"}`, 204)
 	r.stop()
 	r.run(r.next())

@@ -57,11 +57,12 @@ var recipes = map[string]map[string]func(*recipe){
 		"Store in S3":           storeInS3,
 		"Ship a host's files, journal and Docker logs": shipHost,
 		"Send from an OpenTelemetry SDK":               sendFromSDK,
+		slackRecipe:                                    alertInSlack,
 		"Add passwords or sign-in":                     signIn,
 		"Upgrade":                                      upgrade,
 	},
 	alertsPage: {
-		slackRecipe:                       alertInSlack,
+		errorsRecipe:                      alertOnErrors,
 		"Alert when any host goes silent": alertOnSilence,
 		"Test a rule":                     testRule,
 	},

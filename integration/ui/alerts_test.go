@@ -42,7 +42,7 @@ func startSlack(t *testing.T) string {
 // TestUIAlerts follows an alert from the form to Slack and back, with the Alertmanager file of the manual.
 func TestUIAlerts(t *testing.T) {
 	t.Parallel()
-	recipes, err := os.ReadFile(filepath.Join(harness.Root, "docs", "alerts.md"))
+	recipes, err := os.ReadFile(filepath.Join(harness.Root, "docs", "recipes.md"))
 	require.NoError(t, err)
 	file := regexp.MustCompile("(?s)## Get an alert in Slack\n.*?```yaml\n(.*?)```").FindSubmatch(recipes)
 	require.NotNil(t, file)
