@@ -16,6 +16,10 @@
 // Step 4 counts distinct words in one place, as Brain does (Yu, He, Chen, Wu: "Brain: Log Parsing with Bidirectional
 // Parallel Tree", IEEE TSC 2023), but online. It merges templates after they were returned; see Template.Current.
 //
+// Chinese, Japanese and Thai have no spaces, so step 2 makes one word of a whole phrase (scripts.go). Step 4 compares
+// phrases letter by letter, and cuts a wildcard out of them where many names occur (letters.go). A line's phrases are
+// then split at the words of such a template (split.go). No dictionary is used, except for the outcomes.
+//
 // The invariant of a template is that its text, as the pattern of the filter |>, matches every line that was added to
 // it: each literal token is text of the line, and each wildcard stands for at least one byte.
 //

@@ -114,21 +114,23 @@ func (m *Miner) Add(line string, create bool) Match {
 // find adds a line to an existing template: the one with the same words, or else the one with the most words that
 // accepts the line.
 func (m *Miner) find(s *shape, site uint64) *Template {
-	var a alignment
-	if t := m.byWords[s.hash]; t != nil && t.align(s, &a) && t.join(s, &a) {
+	line := Template{shape: *s}
+	if t := m.byWords[s.hash]; t != nil && t.add(&line) {
 		if t.site != site {
 			t.site = 0
 		}
 		return t
 	}
+
+	var a alignment
 	var best *Template
 	for _, t := range m.templates {
-		better := best == nil || len(t.words) > len(best.words)
-		if t.open > 0 && better && sitesAgree(t.site, site) && t.accepts(s, &a) {
+		better := t.open > 0 && (best == nil || t.width() > best.width())
+		if better && sitesAgree(t.site, site) && t.accepts(&t.fit(&line).shape, &a) {
 			best = t
 		}
 	}
-	if best == nil || !best.align(s, &a) || !best.join(s, &a) {
+	if best == nil || !best.add(&line) {
 		return nil
 	}
 	m.remember(best, s.hash)
@@ -140,24 +142,31 @@ func (m *Miner) create(s *shape, site uint64) *Template {
 	t := &Template{site: site, skips: make([]uint8, len(s.words)+1)}
 	t.setTokens(cloneTokens(s.tokens))
 	m.remember(t, s.hash)
-	for {
-		list, dropped := m.siblings(t)
-		if len(list) == 0 {
-			break
-		}
-		t.drop(dropped)
-		if !m.merge(t, list) {
-			break
-		}
+	for merged := true; merged; {
+		merged = m.merge(t, m.generalize(t))
 	}
 	if t.open > 0 {
 		var a alignment
 		m.merge(t, slices.DeleteFunc(slices.Clone(m.templates), func(other *Template) bool {
-			return !sitesAgree(t.site, other.site) || !t.accepts(&other.shape, &a)
+			return !sitesAgree(t.site, other.site) || !t.accepts(&t.fit(other).shape, &a)
 		}))
 	}
 	m.templates = append(m.templates, t)
 	return t
+}
+
+// generalize replaces those words or letters of t by wildcards in which other templates differ, if there is enough
+// evidence. It returns these templates.
+func (m *Miner) generalize(t *Template) []*Template {
+	if list, dropped := m.siblings(t); len(list) > 0 {
+		t.drop(dropped)
+		return list
+	}
+	list, bounds := m.namesakes(t)
+	if len(list) == 0 || !t.dropNames(bounds) {
+		return nil
+	}
+	return list
 }
 
 // cloneTokens returns a copy that does not keep the memory of a line alive.

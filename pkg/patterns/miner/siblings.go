@@ -10,15 +10,17 @@ const (
 	maxRun = 4
 	// maxSiblings bounds the templates whose words are compared with those of a new template.
 	maxSiblings = 48
+	// maxNamesakes bounds the templates whose letters are compared with those of a new template.
+	maxNamesakes = 200
 )
 
 // difference says where the words of a new template differ from those of an older one, its sibling.
 type difference struct {
 	sibling *Template
 	// dropped has a bit for each word of the new template that the sibling lacks.
-	dropped uint32
+	dropped uint64
 	// doubtful has a bit for the first word of each place where nothing but the difference suggests a variable.
-	doubtful uint32
+	doubtful uint64
 	// longest is the greatest number of words in such a place.
 	longest int
 }
@@ -40,13 +42,16 @@ func compare(t, sibling *Template) (difference, bool) {
 		own, other := t.between(i-1, i+n), sibling.between(j-1, j+m)
 		replaced := n == 0 && slots(own) > slots(other) || m == 0 && slots(other) > slots(own)
 		keys := t.keysAmong(i, n) + sibling.keysAmong(j, m)
+		short := max(t.widest(i, n), sibling.widest(j, m)) <= 1
 		switch {
 		case len(own) == 0 || len(other) == 0:
 			return d, false
 		case sameSite && keys == n+m: // optional fields of one statement
 		case keys > 0 || t.hasOutcome(i, n) || sibling.hasOutcome(j, m) || n*m == 0 && !replaced:
 			return d, false // another outcome or an additional word makes another message
-		case sameSite, replaced && n+m == 1, n == 1 && m == 1 && t.namesAt(i) && sibling.namesAt(j):
+		case sameSite, short && replaced && n+m == 1, short && n == 1 && m == 1 && t.namesAt(i) && sibling.namesAt(j):
+		case t.hasPhrase(i, n) || sibling.hasPhrase(j, m):
+			return d, false // A phrase may be a whole message, so its letters are compared.
 		default:
 			d.doubtful |= 1 << i
 			d.longest = max(d.longest, n, m)
@@ -81,10 +86,15 @@ func (s *shape) hasOutcome(i, n int) bool {
 	return false
 }
 
+// hasPhrase reports whether one of the n words from the word i on is a phrase.
+func (s *shape) hasPhrase(i, n int) bool {
+	return slices.ContainsFunc(s.words[i:i+n], func(at uint16) bool { return isPhrase(s.tokens[at].text) })
+}
+
 // keysAmong counts the words that an equals sign follows, among the n words from the word i on.
 func (s *shape) keysAmong(i, n int) (keys int) {
 	for ; n > 0; i, n = i+1, n-1 {
-		if behind := s.between(i, i+1); len(behind) > 0 && behind[0].text == "=" {
+		if behind := s.between(i, i+1); len(behind) > 0 && narrow(behind[0].text) == "=" {
 			keys++
 		}
 	}
@@ -116,14 +126,14 @@ func (s *shape) namesAt(i int) bool {
 		return true
 	}
 	alone := i == len(s.words)-1 || len(behind) > 0 && behind[0].text != " "
-	return before[0].text == ":" && len(before) <= 2 && alone && i >= 3 && !isOutcome(s.word(i-1))
+	return narrow(before[0].text) == ":" && len(before) <= 2 && alone && i >= 3 && !isOutcome(s.word(i-1))
 }
 
 // needed returns how many templates must differ in the doubtful places alone for these places to be variables. The
 // fewer words the templates share, the more likely they are different messages.
 func (d *difference) needed(words int) int {
 	n := 3
-	if common := words - bits.OnesCount32(d.dropped); common < 3 {
+	if common := words - bits.OnesCount64(d.dropped); common < 3 {
 		n += 3 - common
 	}
 	if d.doubtful&1 != 0 || d.longest > 1 {
@@ -134,7 +144,7 @@ func (d *difference) needed(words int) int {
 
 // siblings returns the templates that differ from the new template t only in variables, and the words of t that are
 // such variables.
-func (m *Miner) siblings(t *Template) (list []*Template, dropped uint32) {
+func (m *Miner) siblings(t *Template) (list []*Template, dropped uint64) {
 	var found []difference
 	compared := 0
 	for _, other := range slices.Backward(m.templates) {
@@ -161,7 +171,7 @@ func (m *Miner) siblings(t *Template) (list []*Template, dropped uint32) {
 				needed = max(needed, other.needed(len(t.words)))
 			}
 		}
-		if len(list)+1 >= needed && bits.OnesCount32(dropped) < len(t.words) {
+		if len(list)+1 >= needed && bits.OnesCount64(dropped) < len(t.words) {
 			return list, dropped
 		}
 	}
@@ -172,7 +182,7 @@ func (m *Miner) siblings(t *Template) (list []*Template, dropped uint32) {
 func sitesAgree(a, b uint64) bool { return a == b || a == 0 || b == 0 }
 
 // drop replaces words by wildcards that stand for words. dropped has a bit for each of them.
-func (t *Template) drop(dropped uint32) {
+func (t *Template) drop(dropped uint64) {
 	tokens, old := slices.Clone(t.tokens), t.skips
 	skips := []int{int(old[0])}
 	for i, at := range t.words {
@@ -182,6 +192,7 @@ func (t *Template) drop(dropped uint32) {
 		}
 		tokens[at] = token{kind: variable}
 		skips[len(skips)-1] += 1 + int(old[i+1])
+		t.longNames = t.longNames || t.widest(i, 1) > 1
 	}
 	t.setTokens(tokens)
 	t.skips, t.open = make([]uint8, len(skips)), 0
@@ -193,12 +204,14 @@ func (t *Template) drop(dropped uint32) {
 // absorb generalizes t so that it matches the lines of another template, if that template has the words of t.
 func (t *Template) absorb(other *Template) bool {
 	var a alignment
+	other = t.fit(other)
 	if !t.align(&other.shape, &a) || !t.join(&other.shape, &a) {
 		return false
 	}
 	for i := range t.skips {
 		left, right := t.gap(&other.shape, &a, i)
 		n := right - left - 1
+		t.longNames = t.longNames || other.longNames || other.widest(left+1, n) > 1
 		for _, more := range other.skips[left+1 : right+1] {
 			n += int(more)
 		}

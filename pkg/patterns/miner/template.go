@@ -16,12 +16,27 @@ type shape struct {
 	// hash identifies the words and which gaps are empty. signature has a bit for each word, as a Bloom filter has.
 	hash      uint64
 	signature uint64
+	// phrases is set if one of the words is a phrase.
+	phrases bool
+}
+
+// The constants of the hash FNV-1a.
+const (
+	hashOffset = 14695981039346656037
+	hashPrime  = 1099511628211
+)
+
+func hashOf(text string) uint64 {
+	h := uint64(hashOffset)
+	for i := range len(text) {
+		h = (h ^ uint64(text[i])) * hashPrime
+	}
+	return (h ^ h>>32) * 0x9e3779b97f4a7c15
 }
 
 // index computes the other fields from the tokens.
 func (s *shape) index() {
-	const offset, prime = 14695981039346656037, 1099511628211 // FNV-1a
-	s.words, s.hash, s.signature = s.words[:0], offset, 0
+	s.words, s.hash, s.signature, s.phrases = s.words[:0], hashOffset, 0, false
 	gap := uint64(0)
 	for i := range s.tokens {
 		t := &s.tokens[i]
@@ -29,19 +44,35 @@ func (s *shape) index() {
 			gap = 1
 			continue
 		}
-		h := uint64(offset)
-		for j := range len(t.text) {
-			h = (h ^ uint64(t.text[j])) * prime
-		}
-		h = (h ^ h>>32) * 0x9e3779b97f4a7c15
+		h := hashOf(t.text)
+		s.phrases = s.phrases || isPhrase(t.text)
 		s.words = append(s.words, uint16(i))
 		s.signature |= 1 << (h >> 58)
-		s.hash, gap = (s.hash^h+gap)*prime, 0
+		s.hash, gap = (s.hash^h+gap)*hashPrime, 0
 	}
 	s.hash += gap
 }
 
 func (s *shape) word(i int) string { return s.tokens[s.words[i]].text }
+
+// widest returns the most words for which one of the n words from the word i on counts.
+func (s *shape) widest(i, n int) (words int) {
+	for ; n > 0; i, n = i+1, n-1 {
+		words = max(words, wordsIn(s.word(i)))
+	}
+	return words
+}
+
+// width returns the width of all words.
+func (s *shape) width() (width int) {
+	if !s.phrases {
+		return wordWidth * len(s.words)
+	}
+	for i := range s.words {
+		width += widthOf(s.word(i))
+	}
+	return width
+}
 
 // between returns the tokens between two words. The word -1 is the beginning, and the word len(s.words) the end.
 func (s *shape) between(left, right int) []token {
@@ -61,6 +92,9 @@ type Template struct {
 	// skips has for each gap the number of words that its wildcard may stand for. open is their sum.
 	skips []uint8
 	open  int
+	// longNames is set if a wildcard has replaced a phrase that is wider than a usual name. Until then such a phrase
+	// rather is a name with further words, and belongs to another message.
+	longNames bool
 	// site is the hash of the call site of its lines. It is 0 if they have none, or several.
 	site uint64
 	// keys are its entries in Miner.byWords.
@@ -71,6 +105,8 @@ type Template struct {
 	merged bool
 	// literal has the tokens with the text of their variables, as long as all lines agree on it. Otherwise it is nil.
 	literal []token
+	// spelling is nil until spell is called.
+	spelling *spelling
 }
 
 // Current returns the template that has the lines of t now: t itself, or the one that t was merged into.
@@ -83,7 +119,7 @@ func (t *Template) Current() *Template {
 
 // setTokens replaces the tokens, whose text must not be a part of a line.
 func (t *Template) setTokens(tokens []token) {
-	t.tokens = tokens
+	t.tokens, t.spelling = tokens, nil
 	t.index()
 }
 
@@ -143,7 +179,7 @@ func format(tokens []token) string {
 }
 
 // alignment has for each word of a template the index of the same word in a line.
-type alignment [maxWords]int8
+type alignment [maxSplitWords]int8
 
 // align finds the words of the template in s, each at its first possible place.
 func (t *Template) align(s *shape, a *alignment) bool {
@@ -179,9 +215,13 @@ func (t *Template) accepts(s *shape, a *alignment) bool {
 	if extra < 0 || extra > t.open || t.signature&^s.signature != 0 || !t.align(s, a) {
 		return false
 	}
+	widest := 1
+	if t.longNames {
+		widest = maxLongName
+	}
 	for i, most := range t.skips {
 		left, right := t.gap(s, a, i)
-		if n := right - left - 1; n > int(most) || s.hasOutcome(left+1, n) {
+		if n := right - left - 1; n > int(most) || s.widest(left+1, n) > widest || s.hasOutcome(left+1, n) {
 			return false
 		}
 	}
@@ -211,6 +251,13 @@ func (t *Template) join(s *shape, a *alignment) bool {
 	}
 	t.setTokens(tokens)
 	return true
+}
+
+// add generalizes the template so that it matches a line that has its words, and reports whether that was possible.
+func (t *Template) add(line *Template) bool {
+	var a alignment
+	s := &t.fit(line).shape
+	return t.align(s, &a) && t.join(s, &a)
 }
 
 // allow lets the wildcard of the gap i stand for n words.

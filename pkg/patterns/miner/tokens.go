@@ -28,6 +28,8 @@ const (
 const (
 	// maxWords is the number of words after which the rest of a message is a wildcard.
 	maxWords = 30
+	// maxSplitWords limits the words once phrases are split. Each word has a bit in a uint64.
+	maxSplitWords = 60
 	// maxTokens is the highest limit of the tokens of a line.
 	maxTokens = 10_000
 	// maxSpan is the length in bytes from which a quoted or bracketed value is a wildcard at once.
@@ -79,7 +81,8 @@ func (z *tokenizer) add(text string, k kind) {
 		if last.kind == variable {
 			return
 		}
-		if n > 1 && z.tokens[n-2].kind == variable && (last.text == ":" || last.text == "," || last.text == " ") {
+		sign := narrow(last.text)
+		if n > 1 && z.tokens[n-2].kind == variable && (sign == ":" || sign == "," || sign == " ") {
 			z.tokens = z.tokens[:n-1]
 			return
 		}
@@ -119,7 +122,8 @@ func (z *tokenizer) message(s string) {
 
 // role returns whether the word s[at:end] is a value, by its place.
 func (z *tokenizer) role(s string, at, end int) kind {
-	if z.assigning || followsEquals(s[:at]) || at > 0 && s[at-1] == '@' {
+	assigned := z.assigning || followsEquals(s[:at]) || at > 0 && s[at-1] == '@'
+	if assigned && !isSentence(s[at:end]) {
 		return value
 	}
 	if n := len(z.tokens); n > 1 && z.tokens[n-2].kind == variable && isUnit(s[at:end]) {
@@ -127,21 +131,21 @@ func (z *tokenizer) role(s string, at, end int) kind {
 	}
 	z.words++
 	if z.quoteEnd == 0 && (end == len(s) || s[end] != '=') {
-		z.prose++
+		z.prose += wordsIn(s[at:end])
 	}
 	return word
 }
 
 // followsEquals reports whether the text behind before is assigned to a key.
 func followsEquals(before string) bool {
-	return strings.HasSuffix(before, "=") || strings.HasSuffix(before, " = ")
+	return strings.HasSuffix(before, "=") || strings.HasSuffix(before, " = ") || strings.HasSuffix(before, "＝")
 }
 
 // punctuation follows brackets and quotes. If the separator s[at:end] opens a value, it appends the whole value and
 // returns the offset behind it. Otherwise it returns 0.
 func (z *tokenizer) punctuation(s string, at, end int) int {
 	mark := s[at:end]
-	switch mark {
+	switch narrow(mark) {
 	case "=":
 		z.assigning = z.depth > 0 && z.quoteEnd == 0
 	case ",", ";":
@@ -198,7 +202,7 @@ func (z *tokenizer) isText(s string, at, from, closing int) bool {
 		return false
 	}
 	inner := s[from:closing]
-	spaced := strings.Contains(inner, " ") && (s[0] != '{' || isProse(inner))
+	spaced := strings.Contains(inner, " ") && (s[0] != '{' || isProse(inner)) || isSentence(inner)
 	z.sentence = spaced && (at == 0 || z.prose < 2 || isRequest(inner)) || z.words == 0 && !followsEquals(s[:at])
 	return z.sentence
 }
@@ -249,6 +253,12 @@ func closingBracket(s string, at int) int {
 
 // closingQuote returns the offset of the next quote from the offset at on that is not escaped, or -1.
 func closingQuote(s string, at int, quote string) int {
+	if quote[0] >= utf8.RuneSelf {
+		quote = closingQuotes[quote]
+		if quote == "" {
+			return -1
+		}
+	}
 	for ; at < len(s); at++ {
 		if s[at] == quote[0] && strings.HasPrefix(s[at:], quote) {
 			return at
@@ -287,30 +297,18 @@ func (z *tokenizer) next(s string, at int) (int, kind) {
 		return at + 1, separator
 	case c >= utf8.RuneSelf:
 		r, size := utf8.DecodeRuneInString(s[at:])
-		if r == utf8.RuneError {
+		if r == utf8.RuneError || unicode.IsDigit(r) {
 			return at + size, variable
 		}
 		if !unicode.IsLetter(r) {
 			return at + size, separator
 		}
-		if r >= firstIdeograph {
-			return endOfIdeographs(s, at), word
+		if inPhrase(r) {
+			return endOfPhrase(s, at), word
 		}
 	}
 	end := z.endOfName(s, at)
 	return end, classify(s[at:end], s[end:])
-}
-
-// firstIdeograph is where the scripts of East Asia begin, which have no spaces between words and numbers.
-const firstIdeograph = 0x2e80
-
-func endOfIdeographs(s string, at int) int {
-	for i, r := range s[at:] {
-		if r < firstIdeograph || !unicode.IsLetter(r) {
-			return at + i
-		}
-	}
-	return len(s)
 }
 
 // endOfName returns the end of the word, number, path or URL that begins at s[at]. A full stop is not a part of it.
@@ -324,7 +322,7 @@ scan:
 			break scan
 		case c >= utf8.RuneSelf:
 			r, size := utf8.DecodeRuneInString(s[end:])
-			if r >= firstIdeograph || !unicode.IsLetter(r) && !unicode.IsMark(r) {
+			if inPhrase(r) || !unicode.IsLetter(r) && !unicode.IsMark(r) {
 				break scan
 			}
 			end += size - 1

@@ -107,6 +107,9 @@ func isUnit(name string) bool { return units[name] }
 
 // isOutcome reports whether a word tells what happened.
 func isOutcome(name string) bool {
+	if isPhrase(name) {
+		return tellsOutcome(name)
+	}
 	if len(name) > 5 && (strings.HasSuffix(name, "ed") || strings.HasSuffix(name, "ing")) {
 		return true
 	}
