@@ -20,7 +20,7 @@ import (
 
 const (
 	// maxTemplates limits the templates and the patterns of one service in a request, and maxAllTemplates those of all
-	// services.
+	// services. The templates of errors may reach twice these numbers.
 	maxTemplates    = 2000
 	maxAllTemplates = 15_000
 	// maxTime bounds the times of a request, so that no sum of two times overflows. It is in the year 2116.
@@ -234,7 +234,8 @@ func (m *mining) add(service string, l Line) {
 		m.services[strings.Clone(service)] = one
 	}
 	known := one.templates.Len()
-	if !one.train(l, known < maxTemplates && m.templates < maxAllTemplates) {
+	room := 1 + urgency(l.Level) // Errors get templates after harmless lines have used up theirs.
+	if !one.train(l, known < room*maxTemplates && m.templates < room*maxAllTemplates) {
 		m.full = true
 	}
 	m.templates += one.templates.Len() - known

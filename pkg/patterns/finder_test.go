@@ -161,6 +161,18 @@ func TestTooManyTemplates(t *testing.T) {
 	require.Contains(t, res.Warnings[0], "too many patterns")
 }
 
+func TestErrorAfterTooManyTemplates(t *testing.T) {
+	s := newShop()
+	for i := range maxTemplates + 50 {
+		word := fmt.Sprintf("%c%c%cked ", 'a'+i%26, 'a'+i/26%26, 'a'+i/676)
+		s.write("chat", time.Duration(i), "info", strings.Repeat(word, 2))
+	}
+	s.write("chat", time.Minute, "error", "out of memory")
+	_, found := find(t, &Finder{Querier: s}, everything, time.Hour, false)
+	require.Len(t, found, maxTemplates+1)
+	require.NotNil(t, found["out of memory"])
+}
+
 func TestPathsCountForTheLimit(t *testing.T) {
 	s := newShop()
 	const files = 15 * 15 * 15
