@@ -48,8 +48,8 @@ var tools = []tool{
 	{
 		name: "changed",
 		description: "Start here for an incident. Compares the range with the one before it: new errors, services " +
-			"that fell silent, patterns and values that came or went, slower durations. The likeliest cause comes " +
-			"first, but check it. Each row has the LogQL of its lines.",
+			"that fell silent, patterns and values that came or went, slower durations. The order is a hint, " +
+			"not the cause. Each row has the LogQL of its lines.",
 		own: map[string]parameter{
 			"query":       queryParameter,
 			"other_start": {"string", "Start of a healthy range to compare with"},

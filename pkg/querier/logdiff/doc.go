@@ -15,6 +15,7 @@
 //     of its own. Each row has a query that finds its lines (query.go).
 //  5. Rank (score.go, blame.go). Each service gets a score, from the surprise of its rows and from the errors of other
 //     services that it explains. Events just before the first rows are listed with them (examples.go).
+//     The order is a hint, and names no cause. A limit cuts harmless rows before errors (limit.go).
 //
 // If that finds no trouble, the other time range may have the same trouble, and an earlier one is tried (earlier.go).
 package logdiff

@@ -10,7 +10,7 @@ import (
 // nearlyAll is the share from which a statement holds for a set of lines.
 const nearlyAll = 0.9
 
-// rows returns the differences. Those of the service that most likely is the cause come first.
+// rows returns the differences. Those of the service with the highest score come first.
 func (t *table) rows() (out []*Row) {
 	if end := t.endOfData(); end != nil {
 		if out = append(out, end); t.all.now == 0 {

@@ -55,7 +55,7 @@ func foldTogether(list []*Row) []*Row {
 	for _, r := range list {
 		i := slices.IndexFunc(out, func(lead *Row) bool {
 			switch {
-			case lead.routine != r.routine:
+			case lead.routine != r.routine || lead.isError() != r.isError():
 				return false
 			case lead.wrong != r.wrong || lead.isNew() != r.isNew() || lead.hasFallen() != r.hasFallen():
 				return false
@@ -80,7 +80,7 @@ func (r *Row) isRare() bool {
 }
 
 // foldRare reports the rare rows in the first of them, unless there are only two rows in all. Rows that help to explain
-// trouble stay.
+// trouble stay. Errors are reported apart from the other rare rows, which would hide them.
 func foldRare(suspects []*suspect) {
 	var rare []*Row
 	all := 0
@@ -91,12 +91,18 @@ func foldRare(suspects []*suspect) {
 			}
 		}
 	}
-	if all <= 2 || len(rare) == 0 {
+	if all <= 2 {
 		return
 	}
 	folded := map[*Row]bool{}
-	for _, r := range rare[1:] {
-		rare[0].fold(r)
+	leads := map[bool]*Row{} // by whether they are errors
+	for _, r := range rare {
+		lead := leads[r.isErrorAlarm()]
+		if lead == nil {
+			leads[r.isErrorAlarm()] = r
+			continue
+		}
+		lead.fold(r)
 		folded[r] = true
 	}
 	for _, s := range suspects {

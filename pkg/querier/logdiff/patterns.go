@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// maxPatterns limits the templates of one service. Warnings and errors have the same limit again.
+	// maxPatterns limits the templates of one service. Warnings and errors may exceed it; see hasRoom.
 	maxPatterns = 2000
 	// maxAllPatterns limits the patterns of all services in the same way. It bounds the memory.
 	maxAllPatterns = 15_000
@@ -97,8 +97,11 @@ func (s *patternSet) intern(level string) string {
 	return known
 }
 
-// hasRoom reports whether a line may add to n patterns. Warnings and errors may exceed the limit up to its double.
-func hasRoom(n, limit int, level string) bool { return n < limit || n < 2*limit && isWrong(level) }
+// hasRoom reports whether a line may add to n patterns. Warnings may exceed the limit by half, and errors up to its
+// double, so that no number of lesser patterns leaves an error without one.
+func hasRoom(n, limit int, level string) bool {
+	return n < limit || n < limit*3/2 && isWarning(level) || n < 2*limit && isError(level)
+}
 
 // patternOf returns the pattern and the message of a line. The pattern is nil if it does not exist and is not created.
 func (s *patternSet) patternOf(e *entry, create bool) (*pattern, string) {
@@ -179,6 +182,7 @@ func (s *patternSet) resolve() {
 		for _, q := range p.quantities {
 			if same := into.quantity(q.anchor, q.unit); same != nil {
 				same.samples, same.spaced = append(same.samples, q.samples...), same.spaced || q.spaced
+				same.local = cmp.Or(same.local, q.local)
 			}
 		}
 	}

@@ -18,6 +18,8 @@ type quantity struct {
 	anchor string
 	// spaced is set if a space precedes the unit, or the unit is spelled out.
 	spaced bool
+	// local is the unit, if it is written in a script without spaces.
+	local localUnit
 	numbers
 }
 
@@ -37,13 +39,14 @@ func (p *pattern) addQuantities(e *entry, message string, index int32) {
 		}
 		start := at
 		at += nameLength(message[at:])
-		if start > 0 && !strings.ContainsRune(" \t=:([", rune(message[start-1])) {
+		if start > 0 && !strings.ContainsRune(" \t=:([", rune(message[start-1])) && wideEnd(message[:start]) == "" {
 			continue
 		}
 		if at+1 < len(message) && message[at] == ':' && isDigit(message[at+1]) {
 			continue // a time, or an address with a port
 		}
-		value, unit, spaced, ok := readQuantity(message[start:at], message[at:])
+		local := localUnitAt(message[at:])
+		value, unit, spaced, ok := readQuantity(message[start:at]+local.symbol, message[at:])
 		anchor, name := anchorOf(message[:start])
 		if !ok || unit == "" && !isCount(name, value, at) || strings.HasSuffix(anchor, "=") && e.has(name) {
 			continue
@@ -52,6 +55,7 @@ func (p *pattern) addQuantities(e *entry, message string, index int32) {
 		q := p.quantity(anchor, unit)
 		if q != nil && (len(q.samples) == 0 || q.samples[len(q.samples)-1].line != index) {
 			q.samples, q.spaced = append(q.samples, sample{value, index}), q.spaced || spaced
+			q.local = local
 		}
 	}
 }
@@ -73,7 +77,8 @@ func (p *pattern) quantity(anchor, unit string) *quantity {
 // nameLength returns the length of the word or number at the beginning of s, without a final full stop.
 func nameLength(s string) int {
 	n := 0
-	for n < len(s) && (isDigit(s[n]) || isLetter(s[n]) || s[n] >= 0x80 || strings.IndexByte("._-/", s[n]) >= 0) {
+	for n < len(s) && s[n] < firstWideByte &&
+		(isDigit(s[n]) || isLetter(s[n]) || s[n] >= 0x80 || strings.IndexByte("._-/", s[n]) >= 0) {
 		n++
 	}
 	return len(strings.TrimRight(s[:n], "."))
@@ -110,8 +115,12 @@ func readQuantity(text, rest string) (value float64, unit string, spaced, ok boo
 }
 
 // anchorOf returns the end of a text from its last word on, and that word, if only a few separators follow the word.
+// In a text without spaces, the last characters are the anchor, and the word is unknown.
 func anchorOf(before string) (anchor, name string) {
 	end := len(strings.TrimRight(before, " \t=:(["))
+	if wide := wideEnd(before[:end]); wide != "" {
+		return before[end-len(wide):], ""
+	}
 	start := end
 	for start > 0 && (isLetter(before[start-1]) || before[start-1] == '_') {
 		start--
@@ -161,6 +170,9 @@ func (q *quantity) stages() string {
 		anchor = regexp.QuoteMeta(q.anchor)
 	}
 	switch {
+	case q.local.name != "":
+		return regexpStage(anchor+`(?P<value>[\d.]+) ?`+q.local.name) +
+			" | label_format value=`{{.value}}" + q.local.symbol + "`"
 	case q.unit == unitSeconds && q.spaced:
 		return regexpStage(anchor+`(?P<value>[\d.]+) ?(?P<unit>ns|us|µs|ms|millis|s|m)`) +
 			" | label_format value=`{{.value}}{{.unit | replace \"millis\" \"ms\"}}`"

@@ -85,7 +85,7 @@ func Compare(ctx context.Context, q Querier, req Request, emit func(any) error) 
 			c.progress.OtherEnd = strconv.FormatInt(c.req.Other.End, 10)
 		}
 	}
-	for _, r := range c.rows[:min(len(c.rows), req.Limit)] {
+	for _, r := range limitRows(c.rows, req.Limit) {
 		if err := emit(r); err != nil {
 			return err
 		}

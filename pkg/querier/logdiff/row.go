@@ -139,9 +139,12 @@ func (r *Row) isAlarm() bool { return r.wrong && !r.hasFallen() }
 // isError reports whether the lines of a row are errors. A status of 5xx is an error at any level but a warning.
 func (r *Row) isError() bool { return r.wrong && !isWarning(r.Level) }
 
+// isErrorAlarm reports whether a row is about additional errors.
+func (r *Row) isErrorAlarm() bool { return r.isAlarm() && r.isError() }
+
 // isTrouble reports whether a row is about additional errors, many additional warnings, higher numbers or an outage.
 func (r *Row) isTrouble() bool {
-	return !r.routine && r.isAlarm() && r.isError() || r.isClearTrouble()
+	return !r.routine && r.isErrorAlarm() || r.isClearTrouble()
 }
 
 // isClearTrouble reports whether a row is trouble, and chance does not explain it.

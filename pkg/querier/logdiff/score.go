@@ -85,10 +85,12 @@ func (t *table) rank(suspects []*suspect) {
 	})
 }
 
-// compareRows orders the rows of a service. That it stopped writing says more than any of its lines.
+// compareRows orders the rows of a service. That it stopped writing says more than any of its lines, and an
+// error says more than any number of harmless lines.
 func compareRows(a, b *Row) int {
 	return cmp.Or(
 		cmp.Compare(rank(b.Change == changeSilent), rank(a.Change == changeSilent)),
+		cmp.Compare(rank(b.isErrorAlarm()), rank(a.isErrorAlarm())),
 		cmp.Compare(b.strength(), a.strength()),
 		cmp.Compare(a.since, b.since),
 		cmp.Compare(a.LogQL, b.LogQL),

@@ -26,8 +26,9 @@ func changedCommand() *cli.Command {
 	return &cli.Command{
 		Name: "changed", Args: "[TERM...]", Summary: "compare the lines of a time range with those before",
 		Help: `Compares the time that -since, -from and -to name with the one before it, of the same length: the volume of each service, the patterns of
-messages, the values of labels and fields, and the distributions of numbers. The service that most likely is the cause comes first, each with
-its strongest evidence first. If the time before has the same trouble, an earlier one is compared. Beyond 100,000 lines a sample is read. With
+messages, the values of labels and fields, and the distributions of numbers. The services that changed most come first, each with its errors
+first. That order is a hint: the cause may be further down, or in no log. -limit cuts harmless differences before errors.
+If the time before has the same trouble, an earlier one is compared. Beyond 100,000 lines a sample is read. With
 -json each difference has the members of the API's rows, among them the query that finds its lines.
 
 The argument is a search, the name of a service, or a log query. Without it all services are compared.
