@@ -14,6 +14,8 @@ type clock struct {
 	// day is that of times without a date; it advances when the time of day starts over.
 	day  time.Time
 	last int64
+	// restored is set if day continues from an earlier reader, which has told how it was inferred.
+	restored bool
 
 	// The last hour of the zone is cached, since most lines have the same as the line before.
 	hour      [4]int

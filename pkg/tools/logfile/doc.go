@@ -6,8 +6,8 @@
 //
 // In a text whose entries begin with a header (a timestamp or a level), a line without a header belongs to the entry
 // before it. An entry without a timestamp has the time of the entry before it. What a timestamp lacks (the zone, the
-// year, the day) is inferred from the other lines, from the machine and from the last change of the file. Guesses
-// reports all that was inferred. If a date is ambiguous, the caller must decide.
+// year, the day) is inferred from the other lines, from the machine, and from the name and the last change of the
+// file. Guesses reports all that was inferred. If a date is ambiguous, the caller must decide.
 //
 // A Follower reads files while they are written and rotated, from positions that its user saves. A JournalFollower
 // does the same for the journal of systemd. follow_state.go has the states of a followed file, and links.go the rule

@@ -156,12 +156,8 @@ func OpenEntries(path string, opts Options) (*File, *Reader, error) {
 		_, err = r.Next()
 	}
 	opts.yearsBack = -r.clock.fewestYearsBack
-	if r.layout.kind == timeOfDay {
-		opts.daysBefore = int(r.clock.day.Truncate(24*time.Hour).Sub(begin.Truncate(24*time.Hour)) / (24 * time.Hour))
-		last, end := r.clock.day, r.opts.Latest.In(r.clock.zone)
-		if last.Hour()*60+last.Minute() > end.Hour()*60+end.Minute()+1 {
-			opts.daysBefore++ // the file changed after midnight, but without a new line
-		}
+	if r.clock.dayGuessed {
+		opts.settleFirstDay(path, r, int(r.clock.day.Sub(begin)/(24*time.Hour)))
 	}
 	return openEntries(path, opts)
 }

@@ -41,6 +41,8 @@ type Position struct {
 	// which is before End while a line of a container lacks its last part.
 	End    int64 `json:"end"`
 	Offset int64 `json:"offset"`
+	// KeepsUTF8 is set if the decoded text has the lines in UTF-8 as they are, although an encoding is named.
+	KeepsUTF8 bool `json:"keeps_utf8,omitempty"`
 	// Line, Time and Order are what the reader knew at End.
 	Line  int       `json:"line,omitempty"`
 	Time  int64     `json:"time,omitempty"`

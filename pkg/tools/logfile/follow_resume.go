@@ -45,6 +45,9 @@ func (f *Follower) resume(t *followed) (*resumedReader, error) {
 	if err != nil {
 		return nil, errMoved
 	}
+	if t.End == 0 {
+		t.KeepsUTF8 = f.cfg.Options.Encoding != nil
+	}
 	opts := f.optionsFor(t)
 	plain := !t.Content.Packed && opts.Encoding == nil && bytes.IndexByte(first, 0) < 0 && !hasByteOrderMark(first)
 	// Binary data must not end a file that has begun as a text.
@@ -112,8 +115,11 @@ func (f *Follower) optionsFor(t *followed) Options {
 	opts := f.cfg.Options
 	opts.Latest = time.Unix(0, t.Content.Modified)
 	opts.Order, opts.Raw = cmp.Or(opts.Order, t.Order), opts.Raw || t.mode == lineByLine
-	if t.End == 0 && t.isListed() && time.Since(t.changed) > time.Minute {
-		// The years and days of an old file are inferred from all of its lines.
+	// The offsets of an earlier release count the bytes of lines in UTF-8 after a wrong decoding.
+	opts.strictEncoding = !t.KeepsUTF8
+	mayBeOld := time.Since(t.changed) > time.Minute || !namedDay(t.Path, opts.Order).IsZero()
+	if t.End == 0 && t.isListed() && mayBeOld {
+		// The years and days of an old file, or of a fresh copy of one, are inferred from all of its lines.
 		if file, r, err := OpenEntries(t.Path, opts); err == nil {
 			opts = r.Options()
 			_ = file.Close() // It was only read.
@@ -131,7 +137,7 @@ func (r *Reader) restoreClock(last int64) {
 	if last == 0 {
 		return
 	}
-	r.last, r.clock.last = last, last
+	r.last, r.clock.last, r.clock.restored = last, last, true
 	if r.clock.neighbor != 0 {
 		r.clock.neighbor = last
 	}

@@ -74,7 +74,7 @@ func decoded(r io.Reader, opts *Options) (io.Reader, error) {
 		return textenc.Reader(in), nil
 	}
 	if opts.Encoding != nil {
-		if in, head, err = begin(opts.Encoding.NewDecoder().Reader(in), headSize); err != nil {
+		if in, head, err = begin(decodeNamed(in, opts), headSize); err != nil {
 			return nil, err
 		}
 	}

@@ -2,12 +2,14 @@ package logfile
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"regexp"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"logstore/internal/jsonscan"
@@ -48,7 +50,8 @@ type Options struct {
 	Zone *time.Location
 	// Order is the order of dates such as 03/04/2025.
 	Order DateOrder
-	// Encoding is the encoding of a text without a byte-order mark. With nil it is detected.
+	// Encoding is the encoding of a text without a byte-order mark. With nil it is detected. Lines that are
+	// evidently in UTF-8 stay as they are.
 	Encoding Encoding
 	// Latest is when the text was last written. The year of dates without one is inferred from it. Zero is now.
 	Latest time.Time
@@ -62,10 +65,15 @@ type Options struct {
 	// Binary lets a raw text have any bytes. Otherwise binary data are an error.
 	Binary bool
 
-	sample     int  // size of the sample, 0 is sampleSize
-	daysBefore int  // days between the first line and Latest, for timestamps without a date
-	yearsBack  int  // first value of clock.yearsBack
-	surveyed   bool // the three fields above are settled
+	// strictEncoding applies Encoding to lines in UTF-8, too. foundUTF8 is set by the decoder if it has spared a line.
+	strictEncoding bool
+	foundUTF8      *atomic.Bool
+
+	sample    int       // size of the sample, 0 is sampleSize
+	firstDay  time.Time // day of the first timestamp without a date; zero is the day of Latest
+	dayNamed  bool      // firstDay is from the file's name
+	yearsBack int       // first value of clock.yearsBack
+	surveyed  bool      // the four fields above are settled
 }
 
 // Reader finds the entries of a text.
@@ -144,6 +152,7 @@ func NewReader(r io.Reader, opts Options) (*Reader, error) {
 	if opts.MaxText == 0 {
 		opts.MaxText = 256 << 10
 	}
+	opts.foundUTF8 = new(atomic.Bool)
 	text, err := decoded(r, &opts)
 	if err != nil {
 		return nil, err
@@ -151,7 +160,7 @@ func NewReader(r io.Reader, opts Options) (*Reader, error) {
 	if opts.Grows {
 		text = newPipe(text)
 	}
-	y, m, d := opts.Latest.In(opts.Zone).AddDate(0, 0, -opts.daysBefore).Date()
+	y, m, d := cmp.Or(opts.firstDay, opts.Latest.In(opts.Zone)).Date()
 	out := &Reader{lines: newLines(text, sampleSize, opts.Grows), opts: opts, clock: clock{zone: opts.Zone, latest: opts.Latest, day: time.Date(y, m, d, 0, 0, 0, 0, time.UTC)}}
 	out.lines.binary = opts.Binary
 	out.order, out.keyRanks = opts.Order, map[string]int{}
@@ -480,6 +489,8 @@ type Guesses struct {
 	Zone *time.Location
 	// Year and Day are set if they were inferred, Time if there were no timestamps at all.
 	Year, Day, Time bool
+	// DayNamed is set in place of Day if the day was taken from the name of the file or of its directory.
+	DayNamed bool
 	// AmbiguousZone is an abbreviation in the timestamps that several zones share, if Zone is none of them.
 	AmbiguousZone string
 	// Order is the order in which dates were read that exist in another order, too.
@@ -491,12 +502,18 @@ type Guesses struct {
 	Joined  int
 	// Recoded is set if bytes that are not UTF-8 were read as Windows-1252.
 	Recoded bool
+	// KeptUTF8 is set if lines were read as UTF-8, although Options name another encoding.
+	KeptUTF8 bool
 }
 
 // Guesses returns what was inferred so far.
 func (r *Reader) Guesses() Guesses {
 	g := r.guesses
-	g.Year, g.Day, g.Time = r.clock.yearGuessed, r.clock.dayGuessed, r.last == 0 && !r.opts.Raw
+	g.Year, g.Time = r.clock.yearGuessed, r.last == 0 && !r.opts.Raw
+	if r.clock.dayGuessed && !r.clock.restored {
+		g.Day, g.DayNamed = !r.opts.dayNamed, r.opts.dayNamed
+	}
+	g.KeptUTF8 = r.opts.foundUTF8.Load()
 	g.AmbiguousZone, g.Numbers = r.clock.ambiguousZone, r.layout.kind == bareNumber
 	if r.clock.zoneGuessed {
 		g.Zone = r.clock.zone

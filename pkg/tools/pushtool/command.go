@@ -58,6 +58,7 @@ are found without configuration. In a file whose entries begin with a header (a 
 the entry before it, but a request of an access log is an entry by itself. Where the times end sentences, such as "Log started: TIME", each
 line that is not indented is an entry with the last such time. Lines that a container runtime has cut are joined, and so are the lines of a
 table's record and of a JSON object. The summary names each file, and what was assumed for its times and its encoding.
+Times without a date get the day in the name of the file or of its directory, as in info.2025-03-14.log, or else that of the last change.
 
 Files may be packed (gzip, zstd, bzip2, xz, lz4). One that is cut short or damaged ends the command with an error, after the lines before
 the damage. Binary data are refused, unless -input=raw is given. A directory is read with all below it, the oldest lines first; its binary
@@ -108,7 +109,7 @@ func (p *pushFlags) register(set *flag.FlagSet) {
 	set.StringVar(&p.input, "input", inputAuto, "`FORM` of the input: log (times are found), raw (each line as it is, at the time of reading), jsonl, or auto: log for files, raw for the standard input")
 	set.StringVar(&p.zone, "timezone", "", "`ZONE` of times that name none, such as Europe/Berlin, UTC or UTC+02:00; default is that of the machine")
 	set.StringVar(&p.dateOrder, "date-order", "", "`ORDER` of dates such as 03/04/2025: dmy, mdy or ymd; needed only where the dates do not tell")
-	set.StringVar(&p.encodingName, "encoding", "", "character `ENCODING` of the input, such as windows-1251, gbk or shift_jis; default is UTF-8 or UTF-16, and Windows-1252 for other bytes")
+	set.StringVar(&p.encodingName, "encoding", "", "character `ENCODING` of the input, such as windows-1251, gbk or shift_jis, except for lines in UTF-8; default is UTF-8 or UTF-16, and Windows-1252 for other bytes")
 	set.BoolVar(&p.follow, "follow", false, "follow the files as they are written and rotated, and new ones, until the command is stopped")
 	set.BoolVar(&p.journal, "journal", false, "with -follow, also follow the journal of systemd, by way of journalctl")
 	set.Func("journal-directory", "like -journal, for the journal files in a `DIRECTORY`", func(dir string) (err error) {

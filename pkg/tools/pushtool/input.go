@@ -60,8 +60,13 @@ func newPushSource(p *pusher, args []string, to chan<- []pushItem) (*pushSource,
 	}
 	s.files = slices.DeleteFunc(s.files, func(f logfile.Found) bool { return f.First < 0 })
 	if !p.flags.restart {
-		// The saved positions are offsets in the decoded text, so that they hold for one encoding only.
-		p.state = openPushState(p.client.Address(), p.client.Tenant(), client.FormatLabels(p.flags.labels)+p.flags.encodingName, s.files)
+		// The saved positions are offsets in the decoded text, so that they hold for one encoding only. Earlier releases
+		// applied the encoding to lines in UTF-8, too.
+		encoding := p.flags.encodingName
+		if encoding != "" {
+			encoding += " or utf-8"
+		}
+		p.state = openPushState(p.client.Address(), p.client.Tenant(), client.FormatLabels(p.flags.labels)+encoding, s.files)
 	}
 	return s, nil
 }

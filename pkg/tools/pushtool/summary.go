@@ -76,6 +76,8 @@ func describeGuesses(g *logfile.Guesses, counts bool) []string {
 	add(g.Numbers, "numbers in the lines taken for times since 1970 (-input=raw takes none)")
 	add(g.Year, "year inferred from when the file was last written")
 	add(g.Day, "day inferred from when the file was last written")
+	add(g.DayNamed, "day taken from the file's path")
+	add(g.KeptUTF8, "lines in UTF-8 kept as they are, despite -encoding")
 	add(g.Time, "no times found, so lines have the time of reading")
 	add(g.Recoded, "bytes that are not UTF-8 read as Windows-1252 (see -encoding)")
 	add(counts && g.Untimed > 0, english.Plural(g.Untimed, "line")+" without a time dated like the line before")
