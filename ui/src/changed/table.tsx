@@ -120,7 +120,7 @@ export function Table({ asked, answer: { rows, progress, done }, find, again }: 
       <table>
         <thead><tr>
           <th>Service</th><th aria-sort={order === 'since' ? 'ascending' : 'none'}>{sort('since', 'Since')}</th><th>What</th><th>{joined ? <Axis start={asked.otherFrom} end={asked.to} /> : <span class="unseen">Over time</span>}</th>
-          <th aria-sort={order === 'new' ? 'descending' : 'none'} title="Likeliest cause first">{sort('new', 'Change')}</th>
+          <th aria-sort={order === 'new' ? 'descending' : 'none'} title="Largest changes first">{sort('new', 'Change')}</th>
           <th class="num"><span class="side">This range</span></th><th class="num"><span class="side then">Baseline</span></th>
         </tr></thead>
         <tbody style={inside}>
@@ -142,7 +142,7 @@ export function Table({ asked, answer: { rows, progress, done }, find, again }: 
         </tbody>
       </table>
       <p class="small quiet foot">
-        {done ? 'The service that is most likely the cause comes first. Changes within the normal variation are hidden.' : 'Reading lines…'}
+        {done ? 'The services that changed most come first, but the cause may be elsewhere. Changes within the normal variation are hidden.' : 'Reading lines…'}
         {Math.abs(scale - 1) >= 0.01 && ' Baseline counts are scaled to the length of this range.'}
         {rows.length >= mostRows && ` These are the first ${mostRows} differences: narrow the query to see others.`}
         {progress.leftOut.length > 0 && <> {progress.leftOut.map((f, i) => <>{i > 0 && ', '}<code key={f}>{f}</code></>)} {progress.leftOut.length === 1 ? 'has' : 'have'} too many values to compare.</>}

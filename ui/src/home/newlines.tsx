@@ -26,7 +26,7 @@ interface NewLine {
   query: string;
 }
 
-// Found has the errors and warnings first, each group by time, since the earliest line is often the cause.
+// Found has the errors first and then the warnings, each group by time, since the earliest line is often the cause.
 export interface Found {
   lines: NewLine[];
   // unlisted counts the new kinds that the store has not named, and sampled is true if it has not read all lines.
@@ -41,6 +41,9 @@ export const noneFound: Found = { lines: [], unlisted: 0, sampled: false, warnin
 const mostFolded = 6;
 
 const sparkKinds: Partial<Record<Level, 'e' | 'w'>> = { critical: 'e', error: 'e', warn: 'w' };
+
+const ranks: Partial<Record<Level, number>> = { critical: 0, error: 1, warn: 2 };
+const rankOf = (line: NewLine) => ranks[line.level] ?? 3;
 
 const timesOf = ({ label, scope, start, end, shift }: Overview): Compared => ({
   query: inScope(`{${label}=~".+"}`, scope),
@@ -86,9 +89,8 @@ export async function loadNew(seen: Overview, signal: AbortSignal): Promise<Foun
           course: [],
           query: a.logql,
         }));
-      own.sort((a, b) => Number(b.level in sparkKinds) - Number(a.level in sparkKinds) || a.since - b.since);
       found = {
-        lines: [...own, ...others],
+        lines: [...own, ...others].sort((a, b) => rankOf(a) - rankOf(b) || a.since - b.since),
         unlisted: fresh.reduce((n, r) => n + (r.also_count ?? 0) - (r.also?.length ?? 0), 0),
         sampled: progress.of > progress.read,
         warnings: progress.warnings,
