@@ -27,9 +27,10 @@ func TestEachMemberWarnsOfUndeliveredAlerts(t *testing.T) {
 	const group = `{name: g, rules: [{alert: A, expr: vector(1)}]}`
 	harness.Request(t, members[0], http.MethodPost, "/loki/api/v1/rules/ns", group, http.StatusAccepted)
 
+	paths := []string{"/prometheus/api/v1/rules", "/prometheus/api/v1/alerts", "/loki/api/v1/rules"}
 	awaitWarning := func(want bool) {
 		for _, p := range members {
-			for _, path := range []string{"/prometheus/api/v1/rules", "/prometheus/api/v1/alerts", "/loki/api/v1/rules"} {
+			for _, path := range paths {
 				harness.Eventually(t, time.Minute, path+" says whether alerts are delivered", func() bool {
 					body := harness.Request(t, p, http.MethodGet, path, "", http.StatusOK)
 					require.NotContains(t, body, "hunter2")

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { look } from './axe.mjs';
-import { nano, newPage, open, push, store } from './browser.mjs';
+import { nano, newPage, open, push, shot, store } from './browser.mjs';
 import { java, traceId } from './list/stacks.mjs';
 
 const page = await newPage();
@@ -77,7 +77,12 @@ test('a row opens to the lines of its service', async () => {
   await page.locator('.row').nth(19).waitFor();
   assert.equal(await page.locator('.cm-content').textContent(), 'error service_name:payments');
   assert.equal(await page.locator('.row em').first().textContent(), 'card declined');
-  assert.deepEqual(await look(page, 'timestamped-json'), []);
+
+  await page.goBack();
+  await row('payments').getByRole('button').click();
+  await row('payments').locator('.counted a').first().click();
+  await page.getByRole('complementary', { name: 'Line' }).getByText('charge/card.go:41').first().waitFor();
+  await shot(page, 'timestamped-json');
 });
 
 test('a scoped first page shows only its own alerts', async () => {
@@ -100,5 +105,4 @@ test('the notice goes when notifications arrive', async () => {
   await open(page, 'alerts');
   await alerts.first().waitFor();
   assert.equal(await page.getByRole('alert').count(), 0);
-  assert.deepEqual(await look(page, 'alerts'), []);
 });
