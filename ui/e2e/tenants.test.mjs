@@ -51,7 +51,6 @@ test('pages of the process need no tenant', async () => {
   await page.getByRole('link', { name: 'Operate' }).click();
   await page.locator('#members .state.good').first().waitFor();
   await page.locator('.rail').getByRole('link', { name: 'Alerts' }).click();
-  await page.locator('#alerts').getByRole('button', { name: 'Select a tenant' }).click();
   await page.getByRole('form', { name: 'Tenant' }).waitFor();
   await page.context().close();
 });

@@ -87,7 +87,7 @@ test('alerts for no lines and for too few say that nobody is notified', async ()
   await button('Create alert').click();
   const form = page.getByRole('complementary', { name: 'New alert rule' });
   const saved = async (name) => {
-    await form.getByLabel('Name').fill(name);
+    await form.getByLabel('Name', { exact: true }).fill(name);
     await button('Save rule').click();
     await form.getByText('Saved, but nobody will be notified.').waitFor();
     return (await fetch(`${store}/loki/api/v1/rules/alerts/${name}`)).text();

@@ -47,7 +47,7 @@ test('an alert is made of a query, and removed', async () => {
   assert.equal(await panel.getByLabel('Query').inputValue(), query);
   await panel.getByRole('img', { name: /with the threshold/ }).waitFor();
   assert.deepEqual(await look(page, 'alert'), []);
-  await panel.getByLabel('Name').fill('LateAgain');
+  await panel.getByLabel('Name', { exact: true }).fill('LateAgain');
   await panel.getByLabel(/^Threshold/).fill('3');
   await panel.getByLabel('Pending period').selectOption('1m');
   await panel.getByRole('button', { name: 'Save rule' }).click();

@@ -34,7 +34,7 @@ async function save(name) {
 test('a second alert gets a name of its own, and replaces another one only if asked to', async () => {
   const failed = '{service_name="orders"} | json | status>=500';
   await newAlert(failed);
-  await form.getByText('lines in 5m').waitFor();
+  await form.getByText('Threshold (lines in 5m)').waitFor();
   for (const [width, height] of [
     [390, 844],
     [1440, 900],
@@ -50,7 +50,7 @@ test('a second alert gets a name of its own, and replaces another one only if as
   await newAlert(failed);
   await form.locator('textarea').fill('service:orders status:5xx');
   await field('Window').selectOption('15m');
-  await form.getByText('lines in 15m').waitFor();
+  await form.getByText('Threshold (lines in 15m)').waitFor();
   await threshold.fill('7');
   await save('Save rule');
   assert.deepEqual(
@@ -91,7 +91,7 @@ test('a rule is edited and deleted, and the rest of its group stays', async () =
   await setGroup('shop', { name: 'load', interval: '42s', rules: [busy] });
   await open(page, 'rules');
   await button('Edit Busy').click();
-  await form.getByText('lines/s over 2m').waitFor();
+  await form.getByText('Threshold (lines/s over 2m)').waitFor();
   assert.equal(await threshold.inputValue(), '5');
   await setGroup('shop', { name: 'load', interval: '42s', rules: [recorded, { ...busy, keep_firing_for: '1h' }] });
   await button('Save rule').click();
