@@ -36,8 +36,8 @@ func (e *extent) hasVersion() bool { return e.local != 0 || e.shared != 0 }
 // maxExtents bounds the extents of one key; beyond it the oldest are removed.
 const maxExtents = 16
 
-// extentsVersion is the first byte of encoded extents.
-const extentsVersion = 3
+// extentsVersion is the first byte of encoded extents. It also changes when the same lines give other results.
+const extentsVersion = 4
 
 // appendExtents encodes extents; empty ones of log queries have no series.
 func appendExtents(b []byte, list []extent) []byte {

@@ -42,19 +42,22 @@ func Assigned(line []byte, key string) (value []byte, from int) {
 	return nil, 0
 }
 
-// IsIrregular reports whether a line of a format has color codes, or is logfmt that the parser of LogQL reads
-// differently from this package. JSON is never irregular.
+// IsIrregular reports whether a line of a format has color codes, is text with full-width punctuation, or is logfmt
+// that the parser of LogQL reads differently from this package. JSON is never irregular.
 func IsIrregular(line []byte, format Format) bool {
 	if format == JSON {
 		return false
 	}
-	if colored := bytes.IndexByte(line, escape) >= 0; colored || format == Text {
-		return colored
+	if bytes.IndexByte(line, escape) >= 0 {
+		return true
+	}
+	last := lastWide(line)
+	if format == Text {
+		return last >= 0
 	}
 
 	// This runs on each line at ingest. Only the pairs up to the last suspicious byte need a scan, and most lines have
 	// no such byte.
-	last := -1
 	for _, c := range []byte(",;|'") {
 		for n := 0; n >= 0; last += n + 1 {
 			n = bytes.IndexByte(line[last+1:], c)

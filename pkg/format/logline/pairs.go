@@ -30,7 +30,7 @@ type pair struct {
 // parser of LogQL, which must read lines as Loki does.
 //
 // Well-formed logfmt is read exactly as that parser reads it. Beyond that, color codes may surround the parts of a
-// pair, single quotes may enclose a value, and commas may separate pairs.
+// pair, single quotes may enclose a value, and commas or full-width marks may separate pairs.
 type pairScanner struct {
 	// pair is the result of next.
 	pair
@@ -111,15 +111,16 @@ func (s *pairScanner) nextInLogfmt() bool {
 		if at(b, key) == escape {
 			key = s.skipColors(key)
 		}
-		if isSeparator(at(b, key)) && beginsPair(b, key+1) {
+
+		end := plainEnd(b, key)
+		for end < len(b) && b[end] > ' ' && b[end] != '=' && b[end] != '"' && !separatesWide(b, end) {
+			end++
+		}
+		followsSeparator := isSeparator(at(b, key)) && beginsPair(b, key+1)
+		if followsSeparator || wideAt(b, end) != 0 {
 			s.inText = true
 			s.irregular = true
 			return s.next()
-		}
-
-		end := plainEnd(b, key)
-		for end < len(b) && b[end] > ' ' && b[end] != '=' && b[end] != '"' {
-			end++
 		}
 
 		sign, from := end, end+1
@@ -162,7 +163,7 @@ func (s *pairScanner) readLogfmtValue() bool {
 		s.to = s.bareValueEnd()
 		s.value = b[s.from:s.to]
 	}
-	if isSeparator(at(b, s.to)) {
+	if isSeparator(at(b, s.to)) || wideAt(b, s.to) != 0 {
 		s.inText = true
 		s.irregular = true
 	}
@@ -183,6 +184,10 @@ func (s *pairScanner) bareValueEnd() int {
 		switch c := b[i]; {
 		case c <= ' ':
 			return i
+		case isWideLead(c):
+			if separatesWide(b, i) {
+				return i
+			}
 		case !isSeparator(c):
 			nested = true
 		case c != '|' && at(b, i+1) <= ' ':
@@ -198,12 +203,13 @@ func (s *pairScanner) bareValueEnd() int {
 
 var plainBytes = func() (t [256]bool) {
 	for c := range t {
-		t[c] = !boundaries[c] && c != '='
+		t[c] = !boundaries[c] && c != '=' && !isWideLead(byte(c))
 	}
 	return t
 }()
 
-// plainEnd returns the index of the first boundary or equals sign from i on, or the length of b.
+// plainEnd returns the index of the first boundary, equals sign or possible full-width mark from i on, or the length
+// of b.
 func plainEnd(b []byte, i int) int {
 	for plain := &plainBytes; uint(i) < uint(len(b)) && plain[b[i]]; {
 		i++
@@ -267,6 +273,9 @@ func (s *pairScanner) nextInText() bool {
 	b := s.line
 	for i := s.pos; i < len(b); {
 		switch c := b[i]; {
+		case isWideLead(c) && wideAt(b, i) != 0:
+			s.brackets = max(0, s.brackets+nesting(wideAt(b, i)))
+			i += wideLen
 		case isLetter(c) || c == '_' || c == '@' || c >= utf8.RuneSelf:
 			if s.readTextPair(i) {
 				return true
@@ -297,13 +306,18 @@ func (s *pairScanner) readTextPair(key int) bool {
 	end := keyEnd(b, key)
 	sign := skipColors(b, end)
 	colon := at(b, sign) == ':' && at(b, sign+1) != ':' && !hasPrefixAt(b, sign+1, "//")
+	signEnd := sign + 1
+	if wideAt(b, sign) == ':' {
+		colon = true
+		signEnd = sign + wideLen
+	}
 	if hasSign := colon || at(b, sign) == '='; !hasSign || end == key {
 		s.pos = boundaryAt(b, end)
 		return false
 	}
 
-	from := skipColors(b, sign+1)
-	if colon && at(b, skipColors(b, keyEnd(b, from))) == '=' {
+	from := skipColors(b, signEnd)
+	if colon && precedesSign(b, from) {
 		s.pos = from // INFO:user=ann
 		return false
 	}
@@ -319,16 +333,29 @@ func (s *pairScanner) readTextPair(key int) bool {
 	return true
 }
 
+// precedesSign reports whether the key of another pair begins at b[i]. A colon of ASCII may be a part of a value.
+func precedesSign(b []byte, i int) bool {
+	sign := skipColors(b, keyEnd(b, i))
+	return at(b, sign) == '=' || wideAt(b, sign) == ':'
+}
+
 // textValue returns a value of plain text without quotes. The punctuation of the sentence is no part of it.
 func textValue(b []byte, from int) []byte {
 	open := 0
 	end := from
 	for ; end < len(b) && b[end] > ' ' && b[end] != '"'; end++ {
-		if !boundaries[b[end]] {
-			continue
+		mark, next := b[end], end+1
+		if !boundaries[mark] {
+			mark, next = wideAt(b, end), end+wideLen
+			if mark == 0 {
+				continue
+			}
+			if nesting(mark) == 0 {
+				break
+			}
 		}
-		open += nesting(b[end])
-		if open < 0 || beginsPair(b, end+1) || hasPrefixAt(b, end, `{"`) {
+		open += nesting(mark)
+		if open < 0 || beginsPair(b, next) || hasPrefixAt(b, end, `{"`) {
 			break
 		}
 	}
@@ -370,7 +397,7 @@ var boundaries = func() (t [256]bool) {
 }()
 
 func boundaryAt(b []byte, i int) int {
-	for i < len(b) && !boundaries[b[i]] {
+	for i < len(b) && !boundaries[b[i]] && (b[i] < utf8.RuneSelf || wideAt(b, i) == 0) {
 		i++
 	}
 	return i

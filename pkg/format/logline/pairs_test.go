@@ -77,6 +77,7 @@ func FuzzOffers(f *testing.F) {
 	for _, line := range []string{`a=1 b='c', "d e=f" g:h {"ä":{"i":1}}`, "x \x1b[1mlevel\x1b[0m=warn", `a="b,c" d=e`} {
 		f.Add([]byte(line))
 	}
+	f.Add([]byte("a=1 好：b=（2），c：3。 d=あ、"))
 	f.Fuzz(func(t *testing.T, line []byte) {
 		format := FormatOf(line)
 		if format == JSON {
@@ -92,6 +93,7 @@ func FuzzOffers(f *testing.F) {
 				require.True(t, DefaultDetector.mayHavePair(line))
 			}
 		}
-		require.Equal(t, s.irregular || strings.Contains(string(line), "\x1b"), IsIrregular(line, format))
+		hasMarks := strings.Contains(string(line), "\x1b") || format == Text && lastWide(line) >= 0
+		require.Equal(t, s.irregular || hasMarks, IsIrregular(line, format))
 	})
 }

@@ -12,11 +12,12 @@ type outline string
 
 // outlineVersion names the rules of package logline by which outlines were made. Change it whenever a line gets another
 // outline or other fields.
-const outlineVersion = "2"
+const outlineVersion = "3"
 
-// unmarkedVersion has no marks of irregular lines, and lacks most requests that are written as irregular pairs. Its
-// outlines are used all the same: without them, each count of errors would read all lines that were stored with it.
-const unmarkedVersion = "1"
+// unmarkedVersions do not mark all irregular lines, and lack most requests in the pairs of such lines: version 2 knows
+// no full-width punctuation, and version 1 marks no line. Their outlines are used all the same: without them, each
+// count of errors would read all lines that were stored with them.
+var unmarkedVersions = []string{"2", "1"}
 
 // smallLetter is the bit in which the letter of a regular line differs from that of an irregular one.
 const smallLetter = 'a' - 'A'
@@ -90,8 +91,8 @@ func outlineOf(b *skipindex.Block) (out blockOutline) {
 	var c skipindex.Column
 	column := b.Outlines(outlineVersion)
 	marked := column != nil
-	if !marked {
-		column = b.Outlines(unmarkedVersion)
+	for i := 0; column == nil && i < len(unmarkedVersions); i++ {
+		column = b.Outlines(unmarkedVersions[i])
 	}
 	if _, ok := c.DecodeValues(column); !ok {
 		return out
@@ -112,8 +113,8 @@ func outlineOf(b *skipindex.Block) (out blockOutline) {
 	return out
 }
 
-// mayHaveColors reports whether a color code may precede a value in some line of a block.
-func mayHaveColors(b *skipindex.Block) bool {
+// mayJoinValues reports whether a color code or a full-width mark may touch a value in some line of a block.
+func mayJoinValues(b *skipindex.Block) bool {
 	o := outlineOf(b)
 	return o.column == nil || o.irregular
 }

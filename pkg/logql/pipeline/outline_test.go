@@ -49,15 +49,17 @@ func TestStoredOutlines(t *testing.T) {
 }
 
 func TestUnmarkedOutlines(t *testing.T) {
-	t.Run("they give formats and statuses", func(t *testing.T) {
-		b, column := storedOutlines(t, unmarkedVersion)
-		require.Equal(t, column, outlineOf(blockWithOutlines(b, unmarkedVersion, column)).column)
-	})
+	for version, line := range map[string]string{"1": "user=ann,took=5", "2": "user=ann，took=5"} {
+		t.Run("they give formats and statuses", func(t *testing.T) {
+			b, column := storedOutlines(t, version)
+			require.Equal(t, column, outlineOf(blockWithOutlines(b, version, column)).column)
+		})
 
-	t.Run("they do not vouch for the columns of logfmt", func(t *testing.T) {
-		block := blockWithOutlines(batchOfLines("user=ann,took=5"), unmarkedVersion, skipindex.ConstantColumn("l", 1))
-		_, ok := storedAnswer(block, question{valueOfKey, "took"})
-		require.False(t, ok)
-		require.True(t, mayHaveColors(block))
-	})
+		t.Run("they do not vouch for the columns of logfmt", func(t *testing.T) {
+			block := blockWithOutlines(batchOfLines(line), version, skipindex.ConstantColumn("l", 1))
+			_, ok := storedAnswer(block, question{valueOfKey, "took"})
+			require.False(t, ok)
+			require.True(t, mayJoinValues(block))
+		})
+	}
 }

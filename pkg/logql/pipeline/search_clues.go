@@ -63,7 +63,7 @@ func (t *term) findClue() *clue {
 				return nil
 			}
 
-			c.probes = append(c.probes, lineProbes(runs)...)
+			c.probes = append(c.probes, lineProbes(runs, append(a.runs(false), key...))...)
 			c.texts = append(c.texts, literal{text: runs[0].text})
 
 			for _, a.name = range slices.Compact([]string{t.Label, t.Key}) {
@@ -79,24 +79,23 @@ func (t *term) findClue() *clue {
 	return c.withFilter(func(name string) bool { return name == t.Label || name == t.Key || holdsPart(name) })
 }
 
-// lineProbes returns the alternative probes for a line with all runs.
+// lineProbes returns the alternative probes for a line with all runs. unbounded has the same runs, without a claim
+// about what surrounds the value.
 //
-// A color code ends in a letter, so a value that follows one does not begin a word of the Bloom filter. An ID is found
-// by its end anyway. Any other value keeps the stronger probe in blocks without colors.
-func lineProbes(runs []run) skipindex.Predicate {
-	var plain, colored skipindex.Probe
-	beginsWord := false
-	for _, r := range runs {
-		beginsWord = beginsWord || r.begins
-		plain = plain.And(r.probe())
-		r.begins = false
-		colored = colored.And(r.probe())
+// A color code ends in a letter, and the bytes of a full-width mark count as letters. So a value that touches one is
+// only a part of a word of the Bloom filter. An ID is found by its parts anyway. Any other value keeps the stronger
+// probe in blocks without such lines.
+func lineProbes(runs, unbounded []run) skipindex.Predicate {
+	var plain, joined skipindex.Probe
+	for i := range runs {
+		plain = plain.And(runs[i].probe())
+		joined = joined.And(unbounded[i].probe())
 	}
 
-	if either := (skipindex.Predicate{colored}); !beginsWord || either.SeeksID() {
+	if either := (skipindex.Predicate{joined}); slices.Equal(runs, unbounded) || either.SeeksID() {
 		return either
 	}
-	return skipindex.Predicate{plain, colored.OnlyIn(mayHaveColors)}
+	return skipindex.Predicate{plain, joined.OnlyIn(mayJoinValues)}
 }
 
 // alternatives returns texts of which each value that passes a test has one. They may be empty.

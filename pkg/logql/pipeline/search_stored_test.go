@@ -19,6 +19,7 @@ func FuzzParsersReadAsSearchesDo(f *testing.F) {
 		`a=1 b="x \"y\"" c.d=/e?f=g "h i=j"k l= ä=1 m="n"o=p q="cut`,
 		`a=1, b=2`, `a="1",b=2`, `a=1 b=2,c=3`, `a='b c=d' e=f`, `a=1,2 b=c;d=e f='g h="i, j"`, "a=\x1b[1mb",
 		`{"да":1,"но":2}`, `{"ä":{"b":1}}`, `да=1 но=2`,
+		`a=1，b=2`, `a="1"；b=2`, `a=1 好：b=2`, `a=你好，世界。 b="好，c=2"`,
 	} {
 		f.Add([]byte(line))
 	}

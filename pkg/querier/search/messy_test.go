@@ -39,6 +39,7 @@ var (
 		`{"msg":"GET /cart 502 10ms","K":"V"}`,
 		`K=V, K=V;`, `K="V",K=V`, `a=1 K='V' K=V,K=V`, `method=GET, uri=/cart, code=502, K=V`, `"a K=V" K=V`,
 		"K=\x1b[1mV\x1b[0m", "INF \x1b[36mK=\x1b[0mV",
+		`K=V，K=V。`, `a=1 K=V；K=V`, `好，K：V（K=V）`, `好：K=V，K=V。`,
 	}
 	placeholder = regexp.MustCompile(`[KV]`)
 )
