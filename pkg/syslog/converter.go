@@ -157,7 +157,11 @@ func metadata(f *frame, m *message, sender string) []model.Pair {
 		}
 	}
 	if m.priority != noPriority {
-		add("detected_level", logline.LevelOfSeverity(m.priority%8).String())
+		level := logline.LevelOfSeverity(m.priority % 8)
+		if !level.IsError() && logline.IsCrash(m.text) {
+			level = logline.Error // systemd gives info to all that a service prints.
+		}
+		add("detected_level", level.String())
 	}
 	pairs = append(pairs, m.structured...)
 	add("syslog_app", string(m.app))

@@ -73,6 +73,17 @@ func TestLabelsAndMetadata(t *testing.T) {
 	require.Empty(t, entry.Metadata)
 }
 
+func TestCrashIsAnError(t *testing.T) {
+	for message, want := range map[string]string{
+		"<30>Mar  1 08:15:01 web shop[7]: panic: no user":        "error",
+		"<26>Mar  1 08:15:01 web shop[7]: panic: no user":        "critical",
+		"<30>Mar  1 08:15:01 web shop[7]: no panic: all is well": "info",
+	} {
+		_, entry := newFixture().one("%s", message)
+		require.Equal(t, want, valueOf(entry.Metadata, "detected_level"), message)
+	}
+}
+
 func TestTimestamps(t *testing.T) {
 	f := newFixture()
 	kept := func(stamp string, age time.Duration) {

@@ -105,6 +105,12 @@ func (p *parser) readTimeInBracket(from *int, to int) bool {
 // [core:error] and [08:15:01 INF].
 func (p *parser) levelInBracket(from, to int) Level {
 	text := p.line[:to]
+	if t := translationAt(text, from); t != nil && skipBlanks(text, from+len(t.name)) == to {
+		isTag := t.kind == usualName && (t.capitals || p.line[to] != ')')
+		if isTag {
+			return t.level
+		}
+	}
 	for i := from; i < to; {
 		n := lettersAt(text, i)
 		if n == 0 {

@@ -12,18 +12,19 @@ var timeBytes = func() (set [256]bool) {
 
 // commonLevel is the fast path of the ingest. It reports whether a line has one of the most frequent forms, whose level
 // is known without reading the fields: JSON, logfmt, the common log format and most lines of syslog have none in a
-// header, and many loggers write it directly after the time.
-func commonLevel(line []byte) (level Level, ok bool) {
+// header, and many loggers write it directly after the time. message is the index after syslog's tag, or 0.
+func commonLevel(line []byte) (level Level, message int, ok bool) {
 	switch first := at(line, 0); {
 	case isDigit(first) || first == '[' && isDigit(at(line, 1)):
-		return levelAfterTime(line, 0)
+		level, ok = levelAfterTime(line, 0)
 	case first == '[' && at(line, 4) == ' ' && at(line, 8) == ' ' && at(line, 14) == ':':
-		return levelAfterTime(line, len("[Fri Mar "))
+		level, ok = levelAfterTime(line, len("[Fri Mar "))
 	case at(line, 3) == ' ' && at(line, 9) == ':' && at(line, 12) == ':' && at(line, 15) == ' ':
-		return NoLevel, isPlainSyslog(line, len("Mar 14 08:15:01 "))
+		message, ok = isPlainSyslog(line, len("Mar 14 08:15:01 "))
 	default:
-		return NoLevel, first == '{' || at(line, lettersAt(line, 0)) == '='
+		ok = first == '{' || at(line, lettersAt(line, 0)) == '='
 	}
+	return level, message, ok
 }
 
 // levelAfterTime is commonLevel for a line with the digits of a time at line[i].
@@ -60,22 +61,23 @@ func isCommonLogFormat(line []byte) bool {
 }
 
 // isPlainSyslog reports whether the text at line[i] is like "web1 sshd[812]: Accepted key": a host, a tag, and a word
-// that begins no header.
-func isPlainSyslog(line []byte, i int) bool {
+// that begins no header. It also returns the index of that word.
+func isPlainSyslog(line []byte, i int) (start int, ok bool) {
 	host, rest, _ := bytes.Cut(line[i:], []byte{' '})
 	tag, message, _ := bytes.Cut(rest, []byte{' '})
 	if at(tag, len(tag)-1) != ':' || at(tag, len(tag)-2) != ']' && string(tag) != "kernel:" {
-		return false
+		return 0, false
 	}
 	for _, c := range line[i : i+len(host)+1+len(tag)] {
 		if c < ' ' {
-			return false // It ends a word, which may be a priority such as daemon.err.
+			return 0, false // It ends a word, which may be a priority such as daemon.err.
 		}
 	}
 	word := message[:lettersAt(message, 0)]
-	if len(word) < 2 || LevelOfName(word) != NoLevel || string(word) == "fail" {
-		return false
+	if level, _, _ := levelAt(message, 0); level != NoLevel || len(word) < 2 || string(word) == "fail" {
+		return 0, false
 	}
 	name, _ := calendarNameAt(word, 0)
-	return name == 0 && isWord(at(host, 0)) && !holdsLevel(host) && !hasPrefixAt(tag, 0, "postgres")
+	ok = name == 0 && isWord(at(host, 0)) && !holdsLevel(host) && !hasPrefixAt(tag, 0, "postgres")
+	return len(line) - len(message), ok
 }

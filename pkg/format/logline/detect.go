@@ -2,6 +2,7 @@ package logline
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -157,32 +158,48 @@ func levelOfNumber(s string) Level {
 
 // OfLine returns the level detected in a line, Unknown if there is none. What the program wrote as its level
 // counts first, in the header or in a field. Then follows syslog's priority, which a transport may have set alike for
-// all lines, and last a word of the text.
+// all lines, and last a word of the text. Neither of these two makes a crash less than an error.
 func (f *Detector) OfLine(line []byte) Level {
-	found, priority, start := ParseLevel(line)
+	found, priority, start, timeEnd := parseLevel(line)
 	if found != NoLevel {
 		return found
 	}
-	for start < len(line) && (line[start] == ' ' || line[start] == '\t') {
-		start++
+
+	from := start
+	for from < len(line) && (line[from] == ' ' || line[from] == '\t') {
+		from++
 	}
-	if message := line[start:]; len(message) > 0 && message[0] == '{' {
-		if found = f.ofJSON(message); found == NoLevel && f.depth != 1 {
-			found = f.ofInnerJSON(message)
+	var wrapped []byte
+	isJSON := at(line, from) == '{'
+	if isJSON {
+		if found, wrapped = f.ofJSON(line[from:]); found == NoLevel && f.depth != 1 {
+			found = f.ofInnerJSON(line[from:])
 		}
 	} else {
 		found = f.ofPairs(line)
 	}
-	if found == NoLevel {
-		found = priority
+	if found != NoLevel && (isJSON || !f.isBeyondFirstLine(line)) {
+		return found
 	}
+
+	found = cmp.Or(found, priority)
 	if found == NoLevel {
 		found = ofWords(line)
 	}
-	if found == NoLevel {
-		found = Unknown
+	switch {
+	case found.IsError():
+		return found
+	case isJSON && isCrash(wrapped, escapedLineBreak), !isJSON && hasCrash(line, timeEnd, start):
+		return Error
 	}
-	return found
+	return cmp.Or(found, Unknown)
+}
+
+// isBeyondFirstLine reports whether the level of ofPairs is on a later line, where a trace may quote source
+// code such as level="DEBUG".
+func (f *Detector) isBeyondFirstLine(line []byte) bool {
+	end := bytes.IndexByte(line, '\n')
+	return end >= 0 && f.ofPairs(line[:end]) == NoLevel
 }
 
 // ofPairs returns the level of the first key=value pair whose key is one of the fields.

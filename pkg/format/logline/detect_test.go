@@ -132,9 +132,11 @@ func TestLevelOfTruncatedJSON(t *testing.T) {
 
 func TestLevelDepth(t *testing.T) {
 	deep := testFields(func(l *limits.Limits) { l.LogLevelFromJSONMaxDepth = 0 })
-	require.Equal(t, Fatal, deep.ofJSON([]byte(`{"a":{"b":{"level":"fatal"}}}`)))
+	found, _ := deep.ofJSON([]byte(`{"a":{"b":{"level":"fatal"}}}`))
+	require.Equal(t, Fatal, found)
 	flat := testFields(func(l *limits.Limits) { l.LogLevelFromJSONMaxDepth = 1 })
-	require.Equal(t, NoLevel, flat.ofJSON([]byte(`{"a":{"level":"fatal"}}`)))
+	found, _ = flat.ofJSON([]byte(`{"a":{"level":"fatal"}}`))
+	require.Equal(t, NoLevel, found)
 	require.Equal(t, Unknown, flat.OfLine([]byte(`{"a":"{\"level\":\"inf\"}"}`)))
 	own := testFields(func(l *limits.Limits) { l.LogLevelFields = []string{"prio"} })
 	require.Equal(t, Fatal, own.OfLine([]byte("level=info prio=fatal")))

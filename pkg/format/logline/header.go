@@ -25,7 +25,7 @@ type Header struct {
 func Parse(line []byte) Header {
 	p := parser{line: line[:min(len(line), maxHeader)]}
 	p.run()
-	if level, ok := commonLevel(line); ok {
+	if level, _, ok := commonLevel(line); ok {
 		p.level = level
 	}
 	start := skipBlanks(line, p.end)
@@ -52,12 +52,18 @@ func Parse(line []byte) Header {
 // ParseLevel returns the fields Level and Priority of Parse, and stops at the level. If there is no level and the
 // message is a JSON object, only blanks lie between the index message and that object.
 func ParseLevel(line []byte) (level, priority Level, message int) {
-	if level, ok := commonLevel(line); ok {
-		return level, NoLevel, 0
+	level, priority, message, _ = parseLevel(line)
+	return level, priority, message
+}
+
+// parseLevel also returns parser.timeEnd, or message where the fast path has read the header.
+func parseLevel(line []byte) (level, priority Level, message, timeEnd int) {
+	if level, message, ok := commonLevel(line); ok {
+		return level, NoLevel, message, message
 	}
 	p := parser{line: line[:min(len(line), maxHeader)], levelOnly: true}
 	p.run()
-	return p.level, p.priority, p.end
+	return p.level, p.priority, p.end, p.timeEnd
 }
 
 // span is a range of the bytes of a line. Headers are short, so that 16 bits are enough.

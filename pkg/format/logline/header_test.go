@@ -153,7 +153,7 @@ func TestCommonLevelAgainstParser(t *testing.T) {
 	for _, c := range headers {
 		p := parser{line: []byte(strings.Replace(c.line, "▸", "", 1))}
 		p.run()
-		if level, ok := commonLevel(p.line); ok {
+		if level, _, ok := commonLevel(p.line); ok {
 			decided++
 			assert.Equal(t, p.level, level, c.line)
 		}

@@ -65,6 +65,8 @@ const (
 	rareName
 	// ordinaryWord is a name such as "LOG" or "CONFIG", which needs capitals and a delimiter.
 	ordinaryWord
+	// postgresWord is a translated name such as "NOTA", which needs the delimiter of PostgreSQL.
+	postgresWord
 )
 
 // levelSpellings lists the names of the levels, in lower case.
@@ -115,12 +117,19 @@ var levelsByHash = func() (buckets [256][]levelName) {
 
 func levelHash(name []byte) uint8 { return name[0]&31*8 + name[2]&31*3 + uint8(len(name)) }
 
-// LevelOfName returns the level that the value of a level field names, in any case: "WARNING", "wrn", "SEVERE".
+// LevelOfName returns the level that the value of a level field names, in any case: "WARNING", "wrn", "SEVERE",
+// "ERREUR".
 func LevelOfName(name []byte) Level {
-	level, _ := lookUpLevel(name)
-	return level
+	if level, _ := lookUpLevel(name); level != NoLevel {
+		return level
+	}
+	if t := translationAt(name, 0); t != nil && len(t.name) == len(name) {
+		return t.level
+	}
+	return NoLevel
 }
 
+// lookUpLevel knows only the English names.
 func lookUpLevel(name []byte) (Level, spelling) {
 	if len(name) < 3 {
 		return NoLevel, usualName

@@ -1,12 +1,22 @@
 package logline
 
-import "bytes"
+import (
+	"bytes"
+	"unicode/utf8"
+)
+
+// expectsLevel reports whether the next field may be the level.
+func (p *parser) expectsLevel() bool {
+	return p.level == NoLevel && (p.pending.words == 0 || !p.time.empty())
+}
 
 // readLevel reads a level that is a word or a letter.
 func (p *parser) readLevel(i int) int {
-	w := &p.pending
-	if p.level != NoLevel || w.words > 0 && p.time.empty() {
+	if !p.expectsLevel() {
 		return 0
+	}
+	if t := translationAt(p.line, i); t != nil {
+		return p.readTranslatedLevel(i, t)
 	}
 	end := i + lettersAt(p.line, i)
 	if end == i+1 {
@@ -24,10 +34,22 @@ func (p *parser) readLevel(i int) int {
 		}
 		level = Error
 	}
-	if !p.isLevelField(word, kind, after) && !p.isLevelAfterProcess(i, level, after) {
+	if string(word) == "panic" && hasPrefixAt(p.line, after, ": ") {
+		return 0 // This is the message of Go's runtime, whether or not a time precedes it.
+	}
+	capitals := isUpper(word[0]) && isUpper(word[1])
+	if !p.isLevelField(word, kind, capitals, after) && !p.isLevelAfterProcess(i, level, after) {
 		return 0
 	}
+	return p.commitLevel(level, end, after)
+}
+
+// commitLevel extends the header by a level whose name ends at end. Color codes may lie between end and after.
+func (p *parser) commitLevel(level Level, end, after int) int {
 	p.level = level
+	if wideAt(p.line, after) == ':' {
+		return p.commit(after + wideLen)
+	}
 	if at(p.line, after) != ':' {
 		return p.commit(end)
 	}
@@ -42,9 +64,8 @@ func (p *parser) readLevel(i int) int {
 
 // isLevelField reports whether the name of a level, which ends at after, is a field of the header and not a word of the
 // message.
-func (p *parser) isLevelField(word []byte, kind spelling, after int) bool {
+func (p *parser) isLevelField(word []byte, kind spelling, capitals bool, after int) bool {
 	w := &p.pending
-	capitals := isUpper(word[0]) && isUpper(word[1])
 	delimited := false
 	switch at(p.line, after) {
 	case ':':
@@ -70,7 +91,10 @@ func (p *parser) isLevelField(word []byte, kind spelling, after int) bool {
 		}
 	case 0, '\n', '\r':
 	default:
-		return false
+		if wideAt(p.line, after) != ':' {
+			return false
+		}
+		delimited = true
 	}
 	switch {
 	case w.pairs:
@@ -168,7 +192,7 @@ func isIDPair(word []byte) bool {
 }
 
 // postgresColon follows the level of PostgreSQL.
-var postgresColon = []byte(":  ")
+const postgresColon = ":  "
 
 // maxPrefix bounds the prefix of PostgreSQL.
 const maxPrefix = 256
@@ -176,16 +200,24 @@ const maxPrefix = 256
 // readPostgresLevel looks for LOG: and the like after the end of the header. The prefix between PostgreSQL's time and
 // its level is configured freely, and may have the names of users, databases and applications.
 func (p *parser) readPostgresLevel() {
+	if at(p.line, int(p.time.to)) == ',' {
+		p.level = postgresCSVLevel(p.line[p.time.to:])
+		if p.level != NoLevel {
+			return
+		}
+	}
+
 	rest := p.line[p.end:min(len(p.line), p.end+maxPrefix)]
-	end := bytes.Index(rest, postgresColon)
+	end := bytes.Index(rest, []byte(postgresColon))
 	start := end
-	for start > 0 && (isUpper(rest[start-1]) || isDigit(rest[start-1])) {
+	for start > 0 && (isUpper(rest[start-1]) || isDigit(rest[start-1]) || rest[start-1] >= utf8.RuneSelf) {
 		start--
 	}
 	if end < 0 || isWord(at(rest, start-1)) || bytes.IndexByte(rest[:end], '"') >= 0 {
 		return
 	}
-	if p.level = LevelOfName(rest[start:end]); p.level != NoLevel {
+	if level, _, nameEnd := levelAt(rest, start); level != NoLevel && nameEnd == end {
+		p.level = level
 		p.pending = pending{}
 		p.commit(p.end + end + 1)
 	}

@@ -17,6 +17,12 @@ func TestLevelsOfThePage(t *testing.T) {
 		class := s.level.Class().String()
 		names[class] = strings.TrimSpace(names[class] + " " + s.names)
 	}
+	// The page takes these names out of the header of any line, so it gets no translation that is an ordinary word.
+	for _, s := range levelTranslations {
+		if s.kind == usualName {
+			names[s.level.Class().String()] += " " + strings.ToLower(s.names)
+		}
+	}
 	want, err := json.MarshalIndent(names, "", "  ")
 	require.NoError(t, err)
 

@@ -1,5 +1,7 @@
 package logline
 
+import "unicode/utf8"
+
 // Bounds of a header.
 const (
 	maxHeader  = 1024 // bytes
@@ -18,6 +20,8 @@ type parser struct {
 	end         int
 	previousEnd int
 	pending     pending
+	// timeEnd is the index after the last timestamp.
+	timeEnd int
 
 	time     span
 	host     span
@@ -68,6 +72,9 @@ func (p *parser) run() {
 	if p.level == NoLevel && !p.time.empty() {
 		p.readPostgresLevel()
 	}
+	if p.level == NoLevel {
+		p.readSecondLineLevel()
+	}
 }
 
 func (p *parser) readField(i int) int {
@@ -90,6 +97,8 @@ func (p *parser) readField(i int) int {
 		return p.readBracket(i)
 	case c == '"' || c == '{':
 		return stop
+	case c >= utf8.RuneSelf:
+		next = p.readLevelBeyondASCII(i)
 	default:
 		next = p.readSeparator(i)
 	}
@@ -175,7 +184,7 @@ func (p *parser) commitTime(stamp *Stamp, from, to int) {
 	p.epoch = stamp.Epoch
 	p.closed = false
 	p.time.fill(spanOf(from, to))
-	p.commit(to)
+	p.timeEnd = p.commit(to)
 }
 
 func (p *parser) setLevel(level Level) {

@@ -108,6 +108,9 @@ func holdsLevel(word []byte) bool {
 		return IsFacility(facility) && LevelOfName(name) != NoLevel
 	}
 	name, _, _ := bytes.Cut(word, []byte{':'})
+	if t := translationAt(name, 0); t != nil && len(t.name) == len(name) {
+		return t.capitals
+	}
 	level, kind := lookUpLevel(name)
 	return level != NoLevel && (kind != ordinaryWord || isUpper(name[0]))
 }

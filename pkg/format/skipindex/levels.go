@@ -10,7 +10,7 @@ import (
 // LineLevels names the column with the level that logline.DefaultDetector finds in each line. Only blocks without
 // metadata have this column, among the columns of metadata: earlier releases do not look there in such a block. No
 // metadata has this name. Change its number whenever a line gets another level.
-const LineLevels = "level 1"
+const LineLevels = "level 2"
 
 // addLevels fills the column LineLevels.
 func (bd *builder) addLevels(in Input) {

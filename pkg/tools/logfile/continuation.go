@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"regexp"
 	"strings"
+	"unicode/utf8"
 
 	"logstore/pkg/format/logline"
 )
@@ -99,6 +100,9 @@ func hasLevel(line []byte, lowerCase bool) bool {
 	}
 	if level, priority, _ := logline.ParseLevel(line); level == logline.NoLevel {
 		return priority != logline.NoLevel
+	}
+	if line[0] >= utf8.RuneSelf {
+		return false // A script without capitals does not tell a header from a message.
 	}
 	word := leadingLetters(line)
 	return bytes.Equal(word, bytes.ToUpper(word)) || lowerCase && bytes.Equal(word, bytes.ToLower(word))

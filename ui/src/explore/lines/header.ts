@@ -38,7 +38,7 @@ export function headerOf(text: string, shown?: Level): { from: number; source: s
     if (isTime ? timed || source : isSeparator && !header.from) break;
     timed ||= !!isTime;
     levelled ||= !!isLevel;
-    const repeated = isTime || (isLevel && (!shown || toLevel(isLevel.replace(/\W/g, '')) === shown));
+    const repeated = isTime || (isLevel && (!shown || toLevel(isLevel.replace(/[^\p{L}\d]/gu, '')) === shown));
     if (!repeated && !isSeparator) source += all.replace(ids, '').replace(/^\[\s*\]:?\s*/, '');
     if (!isTime && !isLevel && !isEnd) continue;
     header = { from: match.index + all.length, source: source.replace(/\s+/g, ' ').trim() };

@@ -1,0 +1,145 @@
+package logline
+
+import "bytes"
+
+// A runtime that reports a crash writes no level. Its report is known by the way in which one of its lines begins: with
+// a phrase of the runtime, or with the class of an exception. A line that has these words further on only mentions
+// them.
+//
+// Frames and causes do not count. So a trace that arrives line by line is one error, or two if the runtime both
+// announces the trace and ends it with the exception, however deep the stack is.
+
+const (
+	// maxCrashLine bounds the part of a line that is examined.
+	maxCrashLine = 1024
+	// maxSource bounds the padded name of a container before its lines.
+	maxSource = 96
+)
+
+// The line breaks of plain text, and of the text in a JSON string.
+var (
+	lineBreak        = []byte("\n")
+	escapedLineBreak = []byte(`\n`)
+)
+
+// nodeTrailer ends the report of Node.js, whatever was thrown. A line by itself could also be a program's greeting.
+var nodeTrailer = []byte("Node.js v")
+
+// IsCrash reports whether a message is a runtime's report of a crash, or the line that announces one.
+func IsCrash(message []byte) bool { return isCrash(message, lineBreak) }
+
+// hasCrash is IsCrash for a line whose header ends at start. The first words of a report may look like fields of a
+// header, as a class and a code in brackets do. So the report may also begin directly after the time.
+func hasCrash(line []byte, timeEnd, start int) bool {
+	after := func(header int) []byte {
+		if header > 0 && (at(line, header) == ' ' || at(line, header) == '\t') {
+			header++
+		}
+		return line[header:]
+	}
+	return IsCrash(after(start)) || timeEnd < start && beginsCrash(after(timeEnd))
+}
+
+func isCrash(message, separator []byte) bool {
+	first, rest, more := bytes.Cut(message, separator)
+	if beginsCrash(skipSource(first)) {
+		return true
+	}
+
+	for more {
+		var line []byte
+		line, rest, more = bytes.Cut(rest, separator)
+		if beginsCrash(line) || bytes.HasPrefix(line, nodeTrailer) {
+			// Node.js quotes the source before the exception. But a logger's message with a trace keeps its level.
+			return ofWords(first) == NoLevel
+		}
+	}
+	return false
+}
+
+// skipSource removes the prefixes that are no header by themselves: "web-1  | " of Docker Compose and process managers,
+// "[pod/web/app] " of kubectl, and the uptime of the kernel.
+func skipSource(line []byte) []byte {
+	if bytes.IndexByte(line[:min(len(line), maxSource)], '|') >= 0 {
+		name := skipColors(line, 0)
+		if bar := skipBlanks(line, wordEnd(line, name)); at(line, name) > ' ' && at(line, bar) == '|' {
+			line = bytes.TrimPrefix(line[skipColors(line, bar+1):], []byte{' '})
+		}
+	}
+	for at(line, 0) == '[' {
+		end := closingBracket(line, 0)
+		if end < 0 || at(line, end+1) != ' ' {
+			break
+		}
+		line = line[end+2:]
+	}
+	return line
+}
+
+// beginsCrash reports whether one line announces a crash. An indented line is a part of something else.
+func beginsCrash(line []byte) bool {
+	line = line[:min(len(line), maxCrashLine)]
+	if at(line, 0) == escape {
+		line = line[skipColors(line, 0):]
+	}
+	if crashPhrases.match(line) {
+		return true
+	}
+	if first := at(line, 0); !isLetter(first) && first != '/' && first != '.' && first != '-' {
+		return false // The other forms begin with the name of a class, a program or a file.
+	}
+
+	end := wordEnd(line, 0)
+	word, rest := line[:end], line[min(end+1, len(line)):]
+	if at(word, end-1) == ':' && (namedCrashPhrases.match(rest) || isFailedAssertion(rest)) {
+		return true
+	}
+	return isException(word, rest) || isRubyException(word, rest)
+}
+
+// isException reports whether a line with a first word is the head of a trace: the class of an exception, alone or
+// before a colon. Node.js and .NET may write a code in brackets between the two.
+func isException(word, rest []byte) bool {
+	class, colon := bytes.CutSuffix(word, []byte{':'})
+	if !bytes.HasSuffix(class, []byte("Exception")) && !bytes.HasSuffix(class, []byte("Error")) {
+		return false
+	}
+
+	name := 0
+	for i, c := range class {
+		if c == '.' || c == '$' || c == '\\' {
+			name = i + 1
+		} else if !isWord(c) {
+			return false
+		}
+	}
+	next := rest[:wordEnd(rest, 0)]
+	switch {
+	case !isUpper(class[name]):
+		return false
+	case !colon:
+		hasCode := nesting(at(next, 0)) > 0 && at(next, len(next)-1) == ':'
+		return hasCode || len(rest) == 0
+	}
+	return name > 0 || !isNothing(next)
+}
+
+// isNothing reports whether a value says that there was no error, as in the status report "LastError: none".
+func isNothing(value []byte) bool {
+	switch string(value) {
+	case "none", "None", "null", "nil", "<nil>", "false", "False", "0", `""`:
+		return true
+	}
+	return false
+}
+
+// isRubyException reports whether a line is like "app.rb:3:in 'load': no stock (RuntimeError)". A frame has no message.
+func isRubyException(word, rest []byte) bool {
+	return bytes.HasSuffix(word, []byte(":in")) && isDigit(at(word, len(word)-len("3:in"))) &&
+		bytes.Contains(rest, []byte("': ")) && !bytes.Contains(rest, []byte("': warning: "))
+}
+
+// isFailedAssertion reports whether the text after a program's name is like "main.c:3: main: Assertion `n' failed.".
+func isFailedAssertion(text []byte) bool {
+	return bytes.HasSuffix(text, []byte("' failed.")) && bytes.Contains(text, []byte(": Assertion `"))
+}
