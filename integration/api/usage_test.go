@@ -92,8 +92,9 @@ func TestUsage(t *testing.T) {
 		require.NotContains(t, body, "payroll")
 		require.Equal(t, 1, report.Traffic.Streams)
 		require.Nil(t, report.Storage)
-		require.Empty(t, report.Discards)
-		require.Equal(t, "unknown", report.Status.Level)
+		require.NotContains(t, body, "third")
+		require.Len(t, report.Discards, 2, "the long line and the dropped one, but not the unread push")
+		require.Equal(t, usage.Status{Level: "error", Text: "1 line lost"}, report.Status)
 	})
 	t.Run("a failed part leaves the others", func(t *testing.T) {
 		report, body := read(t, path+"?since=90d", "ann", "a")
@@ -112,6 +113,7 @@ func TestUsage(t *testing.T) {
 			"lost a push_too_large 1 push 1 push distributor.max_recv_msg_size",
 			"retried a stream_limit 1 line 1 line limits_config.max_global_streams_per_user: 2",
 			"dropped a ingest_rule 1 line 1 line logstore.ingest_rules.file",
+			`127.0.0.1 as root {service_name="third"}`,
 			"day chunks skip indexes index total",
 			"service_name 2 2 -",
 		} {

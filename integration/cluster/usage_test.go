@@ -101,6 +101,8 @@ func TestUsage(t *testing.T) {
 			require.Equal(t, usage.Status{Level: "error", Text: "6 lines lost"}, report.Status)
 			require.Len(t, report.Discards, 1)
 			require.EqualValues(t, 6*3000, report.Discards[0].Bytes)
+			require.Len(t, report.Discards[0].Senders, 3, "each member has refused one stream")
+			require.Equal(t, `{pod="2", service_name="web"}`, report.Discards[0].Senders[0].Stream)
 			require.Equal(t, usage.Label{Name: "pod", Values: 3, Streams: 3, Service: "web"}, report.Traffic.Labels[0])
 
 			web, db := report.Traffic.Services[0], report.Traffic.Services[1]

@@ -12,5 +12,7 @@ func TestUIUsage(t *testing.T) {
 	p := harness.NewProcess(t, t.TempDir(),
 		"-distributor.ingestion-rate-limit-mb=0.001", "-distributor.ingestion-burst-size-mb=2")
 	p.Start()
-	pageTests(t, "usage.test.mjs", "UI_URL="+p.URL)
+	withTenants := harness.NewProcess(t, t.TempDir(), "-auth.enabled=true")
+	withTenants.Start()
+	pageTests(t, "usage.test.mjs", "UI_URL="+p.URL, "UI_TENANTS_URL="+withTenants.URL)
 }

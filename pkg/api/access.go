@@ -120,7 +120,7 @@ func (a *API) withTenant(route Route, h http.Handler) http.Handler {
 		id, err := a.tenantOf(r, a.namedTenant(r), route.ObeysPolicy)
 		switch {
 		case errors.Is(err, tenant.ErrNoOrgID) && a.deps.Auth == nil && !isOTLP(r):
-			writeText(w, http.StatusUnauthorized, tenant.ErrNoOrgID.Error()+"\n")
+			writeError(w, r, &statusError{status: http.StatusUnauthorized, text: err.Error() + "\n", cause: err})
 			return
 		case err != nil:
 			a.refuse(w, r, err)
@@ -143,7 +143,8 @@ func (a *API) tenantOf(r *http.Request, id string, query bool) (string, error) {
 		return "", err
 	}
 	if strings.Contains(id, tenant.Nobody) {
-		return "", badRequest("the tenant ID %s is reserved", tenant.Nobody)
+		text := "the tenant ID " + tenant.Nobody + " is reserved"
+		return "", &statusError{status: http.StatusBadRequest, text: text, cause: tenant.ErrInvalid}
 	}
 	if query {
 		id = a.readableTenants(r, id)
@@ -229,7 +230,7 @@ func (a *API) withAuth(route Route, h http.Handler) http.Handler {
 			return
 		}
 		if rec, ok := w.(*responseRecorder); ok {
-			rec.user = user.Name
+			rec.user = user
 		}
 		switch {
 		case (guarded || isUpgrade(r)) && !a.sameSite(r):

@@ -162,7 +162,7 @@ type Deps struct {
 	// Tenants and Storage are shown on the pages for operators.
 	Tenants func() []TenantReport
 	Storage func(ctx context.Context) (*StorageReport, error)
-	// Usage reports what the cluster stores and refuses. Discards counts the pushes that cannot be decoded; it may be nil.
+	// Usage reports what the cluster stores and refuses. Discards counts the pushes that the API refuses; it may be nil.
 	Usage    *usage.Reporter
 	Discards *discards.Counter
 	// Disk says who uses the disks of this member.
@@ -232,7 +232,9 @@ func (a *API) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	path, ok := strings.CutPrefix(r.URL.Path, strings.TrimSuffix(a.cfg.PathPrefix, "/"))
 	if !ok || strings.Contains(r.URL.EscapedPath(), "//") {
-		http.NotFound(w, r)
+		rec := &responseRecorder{ResponseWriter: w}
+		http.NotFound(rec, r)
+		a.countRefusedPush(rec, r)
 		return
 	}
 	if path != r.URL.Path {

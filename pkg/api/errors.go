@@ -62,6 +62,7 @@ func writeError(w http.ResponseWriter, r *http.Request, err error) {
 	}
 	setRetryAfter(w, status, err)
 	if recorded {
+		rec.err = err
 		if call, ok := rec.ResponseWriter.(*grpcAnswer); ok {
 			call.err = err
 		}

@@ -20,6 +20,7 @@ import (
 
 	"logstore/internal/membudget"
 	"logstore/internal/trace"
+	"logstore/pkg/auth"
 	"logstore/pkg/querier"
 )
 
@@ -51,7 +52,10 @@ type responseRecorder struct {
 	// begin is called once before the answer's first byte; it may be nil.
 	begin func()
 	// tenant and user are those of the request, if known.
-	tenant, user string
+	tenant string
+	user   *auth.User
+	// err is the error of the answer, if writeError has written it.
+	err error
 	// failure is the error text that is logged for a status of 500 and above.
 	failure string
 }
@@ -114,6 +118,7 @@ func (a *API) observe(w http.ResponseWriter, r *http.Request, h http.Handler) {
 				writeError(rec, r, errors.New("internal error"))
 			}
 		}
+		a.countRefusedPush(rec, r)
 		a.logRequest(rec, r, time.Since(start))
 		endSpan(span, rec, r)
 	}()
@@ -172,8 +177,8 @@ func (a *API) logRequest(rec *responseRecorder, r *http.Request, took time.Durat
 		slog.String("method", r.Method), slog.String("path", r.URL.Path), slog.Int("status", rec.status),
 		slog.Duration("duration", took), slog.Int64("bytes", rec.bytes), slog.String("tenant", rec.tenant),
 	}
-	if rec.user != "" {
-		attrs = append(attrs, slog.String("user", rec.user))
+	if rec.user != nil {
+		attrs = append(attrs, slog.String("user", rec.user.Name))
 	}
 	if rec.failure != "" {
 		attrs = append(attrs, slog.String("err", rec.failure))

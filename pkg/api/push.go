@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"logstore/internal/membudget"
+	"logstore/pkg/auth"
 	"logstore/pkg/distributor"
 	"logstore/pkg/model/tenant"
 	"logstore/pkg/push/wire"
@@ -25,9 +26,10 @@ const storedHeader = "X-Logstore-Stored"
 func (a *API) push(w http.ResponseWriter, r *http.Request) error {
 	req, err := wire.ReadPush(r.Body, header(r), a.readOptions(r))
 	if err != nil {
-		return a.refuseUnreadable(r, err)
+		return unreadable(r, err)
 	}
 	defer req.Release()
+	req.Client = clientOf(r, auth.From(r.Context()))
 	if err := a.deps.Distributor.Push(r.Context(), req); err != nil {
 		var refused *distributor.PushError
 		if errors.As(err, &refused) {
@@ -57,7 +59,7 @@ func unreadable(r *http.Request, err error) error {
 	var large *wire.SizeError
 	switch {
 	case errors.As(err, &large):
-		return &statusError{status: http.StatusRequestEntityTooLarge, text: err.Error()}
+		return &statusError{status: http.StatusRequestEntityTooLarge, text: err.Error(), cause: err}
 	case errors.Is(err, membudget.ErrTooLarge), errors.Is(err, membudget.ErrFull):
 		return err
 	case errors.Is(err, os.ErrDeadlineExceeded):
@@ -72,7 +74,7 @@ func unreadable(r *http.Request, err error) error {
 func pushFailed(err error) error {
 	var refused *distributor.PushError
 	if errors.As(err, &refused) {
-		return &statusError{status: refused.Status, text: refused.Text, retryAfter: refused.RetryAfter}
+		return &statusError{status: refused.Status, text: refused.Text, retryAfter: refused.RetryAfter, cause: err}
 	}
 	return err
 }
@@ -156,9 +158,10 @@ func (a *API) readOTLP(r *http.Request) error {
 	}
 	req, err := wire.ReadOTLP(r.Body, header(r), a.readOptions(r), a.deps.Limits.For(id).OTLP(), a.deps.Now().UnixNano())
 	if err != nil {
-		return a.refuseUnreadable(r, err)
+		return unreadable(r, err)
 	}
 	defer req.Release()
+	req.Client = clientOf(r, auth.From(r.Context()))
 	if len(req.Streams) == 0 && len(req.Refused) == 0 {
 		return nil // by OTLP, a request without records succeeds
 	}

@@ -9,6 +9,12 @@ import (
 
 const readOnlyReason = "this store is read-only (-read-only, or mode: RO of the index shipper)"
 
+// errReadOnlyPush is no 4xx, after which shippers drop a batch. After 503 their retry may reach a store that writes.
+var errReadOnlyPush = &statusError{
+	status: http.StatusServiceUnavailable,
+	text:   readOnlyReason + ": send pushes to Loki",
+}
+
 // refusalOf returns the error with which a read-only store answers a route, or nil if it serves the route.
 func refusalOf(route Route) error {
 	staysInProcess := route.Path == "/log_level" || route.Path == pathRunningQuery
@@ -18,8 +24,7 @@ func refusalOf(route Route) error {
 	case !route.Changes || staysInProcess:
 		return nil
 	case route.Scope == auth.Write:
-		// Shippers drop a batch after a status of 4xx. After 503 their retry may reach a store that writes.
-		return &statusError{status: http.StatusServiceUnavailable, text: readOnlyReason + ": send pushes to Loki"}
+		return errReadOnlyPush
 	}
 	return &statusError{status: http.StatusForbidden, text: readOnlyReason + ": it changes nothing"}
 }

@@ -131,6 +131,7 @@ func NewIn(env Environment, setup *config.Setup, build api.BuildInfo, log io.Wri
 	cfg := setup.Config
 	a := &App{env: env, cfg: cfg, build: build, stopping: stopRequest{c: make(chan struct{})}, level: &slog.LevelVar{}, registry: newRegistry(build), changes: dataversion.NewWriteCounters(), tasks: server.NewTasks(), unlock: func() error { return nil }}
 	a.logger, a.certs = NewLogger(cfg, log, a.level), certs.NewMetrics(a.registry)
+	a.discards.Log = a.logger
 	LogSetup(a.logger, setup)
 	server.TuneMemory(a.logger)
 	a.memory = server.RequestMemory(a.registry)

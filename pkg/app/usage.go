@@ -57,7 +57,8 @@ func (a *App) newUsageReporter() *usage.Reporter {
 
 func (a *App) ownUsage(q usage.Question, started time.Time) usage.Answer {
 	inventory, failed := a.inventory.Last()
-	answer := usage.Answer{Member: a.ring.Self().ID, Discards: a.discards.Counts(q.Wants), ListingFailed: failed}
+	answer := usage.Answer{Member: a.ring.Self().ID, ListingFailed: failed}
+	answer.Discards = a.discards.Counts(q.WantsDiscards)
 	if a.writes() {
 		answer.CountsSince = started
 	}

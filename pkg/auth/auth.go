@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"os"
 	"runtime"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -124,6 +125,16 @@ func (a *Authenticator) Identify(r *http.Request) (*User, error) {
 		}
 	}
 	return u, err
+}
+
+// ListsTenant reports whether an entry of the users file has a tenant by its name.
+func (a *Authenticator) ListsTenant(id string) bool {
+	for _, u := range a.users.Load().users {
+		if id != allTenants && (u.DefaultTenant == id || slices.Contains(u.Tenants, id)) {
+			return true
+		}
+	}
+	return false
 }
 
 // Refused counts a request that the user is not allowed to make.

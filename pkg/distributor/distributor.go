@@ -176,13 +176,13 @@ func (d *Distributor) push(ctx context.Context, req *wire.PushRequest, span *tra
 	c := d.validators.Get().(*validator)
 	defer d.putValidator(c)
 	c.reset(t.id, lim, d.metrics, d.schema, now)
-	c.beforeV13 = d.cfg.BeforeV13
+	c.client, c.beforeV13 = req.Client, d.cfg.BeforeV13
 	c.split, c.clockSkew = d.split, d.clockSkew
 	if d.rules != nil {
 		c.rules = d.rules()
 	}
-	c.unread(req.Refused)
 	c.infos, c.fields = d.find(t, lim, req.Streams, c.infos, now)
+	c.unread(req)
 	for i := range req.Streams {
 		c.stream(c.infos[i], req.Streams[i].Entries)
 	}
@@ -217,7 +217,7 @@ func (d *Distributor) putValidator(c *validator) {
 func (d *Distributor) refuseAll(t *tenantState, c *validator, now time.Time) (bool, error) {
 	lim := c.limits
 	if until := lim.BlockIngestionUntil; now.Before(until) {
-		d.metrics.discard(t.id, reasonBlocked, lim.BlockIngestionStatusCode, c.keptLines, c.keptBytes)
+		c.discard(reasonBlocked, lim.BlockIngestionStatusCode, c.kept...)
 		status := lim.BlockIngestionStatusCode
 		if status == 200 {
 			return true, nil
@@ -229,7 +229,7 @@ func (d *Distributor) refuseAll(t *tenantState, c *validator, now time.Time) (bo
 	if wait == 0 {
 		return false, nil
 	}
-	d.metrics.discard(t.id, reasonRateLimited, statusTooMany, c.keptLines, c.keptBytes)
+	c.discard(reasonRateLimited, statusTooMany, c.kept...)
 	text := fmt.Sprintf(
 		"ingestion rate limit exceeded for user %s (limit: %d bytes/sec) while attempting to ingest '%d' lines totaling '%d' bytes,"+
 			" reduce log volume or contact your Loki administrator to see if the limit can be increased", t.id, int(perSecond), c.keptLines, c.keptBytes)
@@ -251,14 +251,14 @@ func (d *Distributor) write(ctx context.Context, t *tenantState, c *validator) e
 		for i := range refused.Rejections {
 			r := &refused.Rejections[i]
 			r.Labels = writeapi.TextWithoutShard(r.Labels)
-			d.metrics.discard(t.id, r.Kind.Reason(), rejectionStatus(r.Kind), r.Entries, r.Bytes)
+			c.discard(r.Kind.Reason(), rejectionStatus(r.Kind), part{stream: r.Labels, lines: r.Entries, bytes: r.Bytes})
 			stored -= r.Entries
 		}
 		c.rejections.refused(refused, t.id)
 	default:
 		d.log.WarnContext(ctx, "push not stored", "tenant", t.id, "streams", len(c.streams), "lines", c.keptLines, "err", err)
 		if ctx.Err() == nil {
-			d.metrics.remember(t.id, unavailableReason(err), discards.Retried, c.keptLines, c.keptBytes)
+			c.remember(unavailableReason(err), discards.Retried, c.kept...)
 		}
 		return ingesterError(ctx, err)
 	}

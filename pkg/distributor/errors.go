@@ -35,6 +35,8 @@ type PushError struct {
 	RetryAfter time.Duration
 	// Refused is the number of lines refused, Stored that of lines stored nonetheless.
 	Refused, Stored int
+	// OverStreamLimit has the streams that the limit of active streams has refused.
+	OverStreamLimit []writeapi.Rejection
 	cause           error
 }
 
@@ -70,6 +72,8 @@ type rejection struct {
 	count int
 	// lines is the number of lines in them.
 	lines int
+	// overStreamLimit is PushError.OverStreamLimit.
+	overStreamLimit []writeapi.Rejection
 }
 
 // rejections are those of one request, in the order of their appearance. There are no more than there are reasons.
@@ -114,6 +118,9 @@ func (p rejections) answer(stored int) error {
 		b.WriteString(p[i].text)
 	}
 	e := &PushError{Status: status, Text: b.String(), Refused: refused, Stored: stored}
+	for i := range p {
+		e.OverStreamLimit = append(e.OverStreamLimit, p[i].overStreamLimit...)
+	}
 	if status == statusTooMany {
 		e.RetryAfter = defaultRetryAfter
 	}
@@ -132,8 +139,12 @@ func rejectionStatus(kind writeapi.RejectionKind) int {
 func (p *rejections) refused(err *writeapi.RejectedError, tenantID string) {
 	for i := range err.Rejections {
 		r := &err.Rejections[i]
-		if one := p.add(r.Kind.Reason(), rejectionStatus(r.Kind), r.Entries); one.text == "" {
+		one := p.add(r.Kind.Reason(), rejectionStatus(r.Kind), r.Entries)
+		if one.text == "" {
 			one.text = r.Text(tenantID)
+		}
+		if r.Kind == writeapi.StreamLimit {
+			one.overStreamLimit = append(one.overStreamLimit, *r)
 		}
 	}
 }

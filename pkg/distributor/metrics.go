@@ -96,13 +96,6 @@ func (m *metrics) forget(tenant string) {
 	}
 }
 
-// discard counts entries that are refused with a status.
-func (m *metrics) discard(tenant, reason string, status, entries, bytes int) {
-	m.remember(tenant, reason, discards.ForStatus(status), entries, bytes)
-	m.discarded.WithLabelValues(reason, tenant).Add(float64(entries))
-	m.discardedBytes.WithLabelValues(reason, tenant).Add(float64(bytes))
-}
-
 // counterValue reads a counter.
 func counterValue(c prometheus.Counter) int64 {
 	var m dto.Metric

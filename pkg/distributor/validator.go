@@ -19,6 +19,7 @@ import (
 // validator validates and completes the entries of one request. It is pooled with its arenas.
 type validator struct {
 	tenant  string
+	client  wire.Client
 	limits  *limits.Limits
 	fields  *logline.Detector
 	metrics *metrics
@@ -45,6 +46,9 @@ type validator struct {
 
 	infos   []*streamInfo
 	streams []writeapi.Stream
+	// kept has the valid entries of each of the streams, and refused the invalid ones of the current stream.
+	kept    []part
+	refused []refusedPart
 	// meta is the arena for metadata that had to be completed.
 	meta    []model.Pair
 	cleaner wire.MetadataCleaner
@@ -68,21 +72,23 @@ func (c *validator) reset(tenantID string, lim *limits.Limits, m *metrics, schem
 	clear(c.infos)
 	clear(c.streams)
 	clear(c.meta)
+	clear(c.kept)
+	c.kept = c.kept[:0]
 	c.infos, c.streams, c.meta = c.infos[:0], c.streams[:0], c.meta[:0]
 	c.cleaner.Reset()
 }
 
 // unread adds the parts of the request that could not be decoded to the rejections.
-func (c *validator) unread(refused []wire.Refused) {
-	for i := range refused {
-		r := &refused[i]
+func (c *validator) unread(req *wire.PushRequest) {
+	for i := range req.Refused {
+		r := &req.Refused[i]
 		c.lines, c.bytes = c.lines+r.Lines, c.bytes+r.Bytes
 		p := c.rejections.add(r.Reason, statusBadRequest, r.Lines)
 		p.text, p.count = r.Text, r.Count
 		if c.rules.Masks(c.tenant) {
 			p.text = withoutExcerpts(p.text)
 		}
-		c.metrics.discard(c.tenant, r.Reason, statusBadRequest, r.Lines, r.Bytes)
+		c.discard(r.Reason, statusBadRequest, c.unreadParts(req, r)...)
 	}
 }
 
@@ -100,7 +106,7 @@ func (c *validator) stream(info *streamInfo, entries []wire.PushEntry) {
 		if p := c.rejections.add(info.reason, statusBadRequest, len(entries)); p.text == "" {
 			p.text = info.refusal
 		}
-		c.metrics.discard(c.tenant, info.reason, statusBadRequest, len(entries), size)
+		c.discard(info.reason, statusBadRequest, part{stream: info.text, lines: len(entries), bytes: size})
 		return
 	}
 	if c.now.Before(info.blocked) {
@@ -116,6 +122,7 @@ func (c *validator) stream(info *streamInfo, entries []wire.PushEntry) {
 		return
 	}
 	c.streams = append(c.streams, writeapi.Stream{Labels: info.labels, Text: info.text, Hash: info.hash, Entries: kept})
+	c.kept = append(c.kept, part{stream: info.text, lines: len(kept), bytes: c.keptBytes - before})
 	if c.split != nil {
 		c.split.name(&c.streams[len(c.streams)-1], info, c.tenant, c.limits, c.keptBytes-before, c.now)
 	}
@@ -129,7 +136,7 @@ func (c *validator) blocked(info *streamInfo, entries []wire.PushEntry) {
 	}
 	c.lines, c.bytes = c.lines+len(entries), c.bytes+size
 	status := c.limits.BlockIngestionStatusCode
-	c.metrics.discard(c.tenant, reasonBlockedPolicy, status, len(entries), size)
+	c.discard(reasonBlockedPolicy, status, part{stream: info.text, lines: len(entries), bytes: size})
 	if status == 200 {
 		return
 	}
@@ -196,8 +203,9 @@ func (c *validator) entries(info *streamInfo, entries []wire.PushEntry) []wire.P
 	}
 	if dropped > 0 {
 		c.lines -= dropped
-		c.metrics.remember(c.tenant, discards.IngestRule, discards.Dropped, dropped, droppedBytes)
+		c.remember(discards.IngestRule, discards.Dropped, part{stream: info.text, lines: dropped, bytes: droppedBytes})
 	}
+	c.discardRefused(info)
 	c.keptLines += kept
 	c.bytes += c.keptBytes - before
 	return entries[:kept:kept]
@@ -220,7 +228,7 @@ func (c *validator) refuse(e *wire.PushEntry, reason string, text func() string)
 	if p := c.rejections.add(reason, statusBadRequest, 1); p.text == "" {
 		p.text = text()
 	}
-	c.metrics.discard(c.tenant, reason, statusBadRequest, 1, size)
+	c.noteRefused(reason, size)
 }
 
 func (c *validator) badTime(info *streamInfo, e *wire.PushEntry) {

@@ -66,7 +66,7 @@ func (s *Server) push(ctx context.Context, streams []wire.PushStream) bool {
 			if isFinal(refused) && ctx.Err() == nil {
 				s.metrics.rejected.Add(float64(refused.Refused))
 				if refused.Status == http.StatusTooManyRequests { // The distributor expects a retry.
-					s.countLost(discards.SyslogStreamLimit, refused.Refused)
+					s.countNotRetried(refused)
 				}
 				s.warnings.warn("syslog messages rejected", "messages", refused.Refused, "err", err)
 				return true
@@ -78,6 +78,16 @@ func (s *Server) push(ctx context.Context, streams []wire.PushStream) bool {
 		_ = backoff.Sleep(ctx, pause) // The loop looks at ctx.
 	}
 	return false
+}
+
+// countNotRetried counts the messages that are lost although the distributor has counted them as retried.
+func (s *Server) countNotRetried(e *distributor.PushError) {
+	if len(e.OverStreamLimit) == 0 { // The tenant is blocked with the status 429.
+		s.countLost(discards.SyslogStreamLimit, discards.Sender{}, e.Refused)
+	}
+	for _, r := range e.OverStreamLimit {
+		s.countLost(discards.SyslogStreamLimit, discards.Sender{Stream: r.Labels}, r.Entries)
+	}
 }
 
 // isFinal reports whether a retry is of no use. The limit of active streams answers 429 as the rate limits do, but may

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"net/netip"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -72,9 +73,19 @@ func New(cfg Config, deps Deps) *Server {
 func (s *Server) limits() *limits.Limits { return s.deps.Limits.For(s.cfg.Tenant) }
 
 // countLost counts lost messages for the usage report.
-func (s *Server) countLost(reason string, messages int) {
+func (s *Server) countLost(reason string, sender discards.Sender, messages int) {
 	key := discards.Key{Tenant: s.cfg.Tenant, Reason: reason, Outcome: discards.Lost}
-	s.deps.Discards.Add(key, discards.Amount{Lines: int64(messages)})
+	s.deps.Discards.Add(key, sender, discards.Amount{Lines: int64(messages)})
+}
+
+// countBadHandshake counts a connection whose messages were never read. Its sender still has them.
+func (s *Server) countBadHandshake(from netip.Addr) {
+	key := discards.Key{Tenant: s.cfg.Tenant, Reason: discards.SyslogHandshake, Outcome: discards.Retried}
+	s.deps.Discards.Add(key, senderAt(from), discards.Amount{Pushes: 1})
+}
+
+func senderAt(address netip.Addr) discards.Sender {
+	return discards.Sender{Client: wire.Client{Address: address}}
 }
 
 // Listen binds all ports or none. Run closes them.

@@ -25,6 +25,7 @@ import (
 	"logstore/internal/certs/certstest"
 	"logstore/pkg/distributor"
 	"logstore/pkg/limits"
+	"logstore/pkg/push/discards"
 	"logstore/pkg/push/writeapi"
 )
 
@@ -146,6 +147,7 @@ func newRig(t *testing.T, change func(*Config, *limits.Limits)) *rig {
 		Distributor: d,
 		Limits:      overrides,
 		Ready:       ready,
+		Discards:    &discards.Counter{},
 		Log:         slog.New(slog.NewTextHandler(&r.log, nil)),
 	})
 	return r
@@ -186,6 +188,17 @@ func (r *rig) after(d time.Duration, want ...string) {
 	time.Sleep(d)
 	synctest.Wait()
 	require.Equal(r.t, want, r.store.lines())
+}
+
+func anyTenant(string) bool { return true }
+
+// onlySender returns the sender of the only discard that the server has counted.
+func (r *rig) onlySender(reason string) discards.SenderCount {
+	counts := r.deps.Discards.Counts(anyTenant)
+	require.Len(r.t, counts, 1)
+	require.Equal(r.t, reason, counts[0].Reason)
+	require.Len(r.t, counts[0].Senders, 1)
+	return counts[0].Senders[0]
 }
 
 func count(c prometheus.Collector) int { return int(testutil.ToFloat64(c)) }
@@ -235,6 +248,9 @@ func TestRejectionsCostOnlyTheirMessages(t *testing.T) {
 		require.Equal(t, 10, count(r.metrics.rejected))
 		require.Equal(t, 5, count(r.metrics.truncated))
 		require.Equal(t, 1, strings.Count(r.log.String(), "syslog messages rejected"))
+		lost := r.onlySender(discards.SyslogStreamLimit)
+		require.Contains(t, lost.Stream, `service_name="new"`)
+		require.EqualValues(t, 5, lost.Lines)
 	})
 }
 
@@ -301,6 +317,7 @@ func TestBadHandshakes(t *testing.T) {
 		require.Error(t, tls.Client(plain.dial(), &tls.Config{ServerName: "store"}).HandshakeContext(t.Context()))
 		plain.after(time.Minute)
 		require.Equal(t, 1, count(plain.metrics.badHandshakes))
+		require.EqualValues(t, 1, plain.deps.Discards.Counts(anyTenant)[0].Pushes)
 
 		secure := newRig(t, nil)
 		secure.deps.TLS = &tls.Config{}
@@ -309,6 +326,7 @@ func TestBadHandshakes(t *testing.T) {
 			time.Sleep(time.Second)
 		}
 		require.LessOrEqual(t, time.Since(begin), handshakeTimeout+time.Second)
+		require.Empty(t, secure.deps.Discards.Counts(anyTenant), "a client that times out was not refused")
 	})
 }
 

@@ -97,6 +97,9 @@ func (s *Server) serveConnection(ctx context.Context, c *connection, l listener)
 			s.metrics.badHandshakes.Inc()
 			s.warnings.warn("syslog handshake failed", "sender", sender, "err", err)
 		}
+		if isRefusal(err) {
+			s.countBadHandshake(sender)
+		}
 		return
 	}
 	received := s.metrics.received.WithLabelValues(l.transport)
@@ -142,6 +145,16 @@ func handshake(ctx context.Context, c *connection, cfg *tls.Config) (*framer, er
 	c.session = session
 	c.announceStop(session, c.Conn)
 	return newFramer(session), nil
+}
+
+// isRefusal reports whether a handshake has failed because the two sides disagree. A health check or a scanner only
+// closes or resets the connection, or stays silent.
+func isRefusal(err error) bool {
+	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "read" {
+		return false
+	}
+	return !errors.Is(err, io.EOF) && !errors.Is(err, errSilence) &&
+		!errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, context.Canceled)
 }
 
 // frameLimit bounds the memory for a message. A frame of this size has a line that is too long for the tenant, so the

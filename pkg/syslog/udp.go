@@ -57,7 +57,7 @@ func (s *Server) serveUDP(stop, abort context.Context) {
 		f := frame{data: bytes.Clone(data), sender: from.Addr().Unmap(), arrival: time.Now(), datagram: true}
 		if !s.queue.put(abort, f) {
 			s.metrics.queueFull.Inc()
-			s.countLost(discards.SyslogQueueFull, 1)
+			s.countLost(discards.SyslogQueueFull, senderAt(f.sender), 1)
 			s.warnings.warn("syslog queue is full, dropping datagrams", "udp_queue_size", s.cfg.UDPQueueSize)
 		}
 	}
@@ -69,7 +69,7 @@ func (s *Server) countSocketDrops(ctx context.Context) {
 	for backoff.Sleep(ctx, dropPoll) == nil {
 		if total, ok := socketDrops(s.udp); ok && total != counted {
 			s.metrics.socketFull.Add(float64(total - counted))
-			s.countLost(discards.SyslogSocketFull, int(total-counted))
+			s.countLost(discards.SyslogSocketFull, discards.Sender{}, int(total-counted)) // The kernel names none.
 			s.warnings.warn("kernel dropped syslog datagrams, raise net.core.rmem_max", "datagrams", total-counted)
 			counted = total
 		}

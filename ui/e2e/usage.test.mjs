@@ -14,7 +14,7 @@ const lines = (n, age, length = 992) =>
   Array.from({ length: n }, (_, i) => [nano(now - age + i), `${i} `.padEnd(length, 'x')]);
 
 async function rows(name) {
-  const all = page.getByRole('region', { name, exact: true }).locator('tbody tr');
+  const all = page.getByRole('region', { name, exact: true }).locator('tbody tr:not(.sender)');
   await all.first().waitFor();
   return all.evaluateAll((list) => list.map((row) => [...row.cells].map((cell) => cell.textContent).filter(Boolean)));
 }
@@ -42,7 +42,7 @@ test('the largest services and labels show before a flush, and lead to their lin
     ['mailer', '200 kB', '200 kB', '±0 %', '1'],
   ]);
   assert.deepEqual(await page.locator('.two .odd').allTextContents(), ['5×']);
-  assert.deepEqual((await rows('Labels that make most streams'))[0], ['pod', 'checkout', '5', '5']);
+  assert.deepEqual((await rows('Labels with the most values'))[0], ['pod', 'checkout', '5', '5']);
 
   await page.getByLabel('Time range').selectOption('1h');
   await page.getByRole('link', { name: 'mailer' }).waitFor({ state: 'detached' });
@@ -70,6 +70,42 @@ test('refused lines turn Operate from green, and Usage names the settings', asyn
       ],
     ],
   );
+});
+
+test('each loss names its streams, or else its client', async () => {
+  const refused = (stream, values) => assert.rejects(push(stream, values));
+  for (const n of [1, 2, 3, 4]) {
+    const pod = `billing-export-7d9f8b6c5d-${n}`;
+    const stream = { app: 'billing-export', container: 'exporter', namespace: 'payments', pod };
+    await refused(stream, lines(1 + n, 0, 300e3));
+  }
+  const headers = { 'Content-Type': 'application/json', 'X-Forwarded-For': '192.0.2.7' };
+  await fetch(`${store}/loki/api/v1/push/loki/api/v1/push`, { method: 'POST', headers, body: '{}' });
+
+  await open(page, 'usage');
+  const senders = (reason) => page.locator('.discards tbody', { hasText: reason }).locator('.who');
+  await senders('wrong_endpoint').getByText('192.0.2.7 via 127.0.0.1').waitFor();
+  assert.match(await senders('rate_limited').textContent(), /^checkout from 127.0.0.1{service_name="checkout"}$/);
+  assert.match(await senders('line_too_long').first().textContent(), /^billing-export from .*7d9f8b6c5d-4"/);
+  assert.equal(await senders('line_too_long').count(), 3);
+  assert.deepEqual(await look(page, 'usage-senders'), []);
+  await click(page.getByRole('button', { name: 'Show 2 more' }));
+  await senders('line_too_long').getByText('{service_name="checkout"}').waitFor();
+});
+
+test('pushes without a tenant lead from a tenant to all tenants', async () => {
+  const other = process.env.UI_TENANTS_URL;
+  for (let i = 0; i < 20; i++) {
+    assert.equal((await fetch(`${other}/loki/api/v1/push`, { method: 'POST', body: '{}' })).status, 401);
+  }
+  const operator = await newPage({ extraHTTPHeaders: { 'X-Scope-OrgID': 'acme' } });
+  await operator.goto(`${other}/ui/#/usage`);
+  await operator.getByText('20 pushes without a known tenant').waitFor();
+  assert.deepEqual(await look(operator, 'usage-unknown-tenant'), []);
+  await click(operator.getByRole('button', { name: 'Show the senders' }));
+  await operator.locator('header .bad', { hasText: '20 pushes lost' }).waitFor();
+  const group = operator.locator('.discards tbody', { hasText: 'Unknown tenant: No tenant in X-Scope-OrgID' });
+  await group.locator('.who', { hasText: '127.0.0.1' }).waitFor();
 });
 
 test('a flush brings the stored bytes of each day', { timeout: 120e3 }, async ({ signal }) => {

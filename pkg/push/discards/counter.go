@@ -1,12 +1,15 @@
 package discards
 
 import (
+	"log/slog"
 	"maps"
 	"net/http"
 	"slices"
 	"strings"
 	"sync"
 	"time"
+
+	"logstore/internal/tokenbucket"
 )
 
 const (
@@ -15,9 +18,12 @@ const (
 	// Recent is how long a discard counts as recent, with the same rounding.
 	Recent = time.Hour
 
-	slotLength = 10 * time.Minute
-	// maxKeys bounds the memory, because clients choose the names of tenants.
-	maxKeys = 10_000
+	// UnknownTenant is the tenant of the refused pushes that belong to no tenant.
+	UnknownTenant = ""
+
+	// maxKeys and maxSenders bound the memory, because clients choose the names of tenants and streams.
+	maxKeys    = 10_000
+	maxSenders = 2_000
 )
 
 // Outcome says what becomes of discarded lines.
@@ -63,68 +69,122 @@ func (a *Amount) Add(other Amount) {
 	a.Pushes += other.Pushes
 }
 
-// Count has the discards of a key within Window, and those within Recent.
-type Count struct {
-	Key
+// Tally has the discards within Window, and those within Recent.
+type Tally struct {
 	Amount
 	Recent Amount    `json:"recent"`
 	Last   time.Time `json:"last"`
 }
 
-// slot has the discards of at most slotLength.
-type slot struct {
-	Amount
-	first time.Time
-	last  time.Time
+// Merge adds another tally.
+func (t *Tally) Merge(other Tally) {
+	t.Add(other.Amount)
+	t.Recent.Add(other.Recent)
+	if other.Last.After(t.Last) {
+		t.Last = other.Last
+	}
+}
+
+// Count has the discards of a key, and the largest of their senders.
+type Count struct {
+	Key
+	Tally
+	Senders []SenderCount `json:"senders,omitempty"`
+}
+
+// keyState has the discards of one key.
+type keyState struct {
+	series
+	senders   []*senderState
+	logTokens tokenbucket.Bucket
 }
 
 // Counter counts discards. It is safe for concurrent use. The zero value is ready, and a nil Counter ignores Add.
 type Counter struct {
-	mu sync.Mutex
-	// slots are never empty, and have the oldest slot first.
-	slots map[Key][]slot
+	// Log gets warnings that name the senders of refused lines. It may be nil.
+	Log *slog.Logger
+
+	mu   sync.Mutex
+	keys map[Key]*keyState
+	// senders is the number of senders in all keys.
+	senders   int
+	logTokens tokenbucket.Bucket
 }
 
-// Add counts a discard.
-func (c *Counter) Add(key Key, amount Amount) {
+// Add counts a discard. The sender is zero if nothing is known of it.
+func (c *Counter) Add(key Key, sender Sender, amount Amount) {
 	if c == nil || amount == (Amount{}) {
 		return
 	}
+	sender = sender.bounded()
+	if recent, due := c.add(key, sender, amount); due {
+		c.logRefusal(key, sender, recent)
+	}
+}
+
+// add counts a discard. If a log message is due, it returns the sender's amount within Recent.
+func (c *Counter) add(key Key, sender Sender, amount Amount) (recent Amount, due bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	now, slots := time.Now(), c.slots[key]
-	if len(slots) == 0 {
+	now, k := time.Now(), c.keys[key]
+	if k == nil {
 		c.makeRoomLocked()
-	}
-	if len(slots) == 0 || now.Sub(slots[len(slots)-1].first) >= slotLength {
-		slots = slices.DeleteFunc(slots, func(s slot) bool { return now.Sub(s.last) >= Window })
-		slots = append(slots, slot{first: now})
 		key.Tenant = strings.Clone(key.Tenant) // The name may point into a request.
-		c.slots[key] = slots
+		k = &keyState{}
+		c.keys[key] = k
 	}
-	newest := &slots[len(slots)-1]
-	newest.Add(amount)
-	newest.last = now
+	k.add(amount, now)
+	if sender == (Sender{}) {
+		return Amount{}, false
+	}
+
+	if c.senders >= maxSenders {
+		c.forgetSendersLocked()
+	}
+	before := len(k.senders)
+	s := k.sender(sender, now)
+	c.senders += len(k.senders) - before
+	s.add(amount, now)
+	s.own += amount.Lines + amount.Pushes
+
+	if c.Log == nil || key.Outcome == Dropped || !c.mayLogLocked(k, s, now) {
+		return Amount{}, false
+	}
+	return s.tally(now).Recent, true
 }
 
 // makeRoomLocked prepares for a new key. A full counter forgets the tenth of its keys that has been quiet longest, so
 // that a flood of tenants rarely sorts.
 func (c *Counter) makeRoomLocked() {
-	if c.slots == nil {
-		c.slots = map[Key][]slot{}
+	if c.keys == nil {
+		c.keys = map[Key]*keyState{}
 	}
-	if len(c.slots) < maxKeys {
+	if len(c.keys) < maxKeys {
 		return
 	}
-	last := func(key Key) time.Time {
-		slots := c.slots[key]
-		return slots[len(slots)-1].last
+	byLast := func(a, b Key) int { return c.keys[a].last().Compare(c.keys[b].last()) }
+	for _, key := range slices.SortedFunc(maps.Keys(c.keys), byLast)[:maxKeys/10] {
+		c.senders -= len(c.keys[key].senders)
+		delete(c.keys, key)
 	}
-	keys := slices.SortedFunc(maps.Keys(c.slots), func(a, b Key) int { return last(a).Compare(last(b)) })
-	for _, key := range keys[:maxKeys/10] {
-		delete(c.slots, key)
+}
+
+// forgetSendersLocked forgets the tenth of the senders that has been quiet longest. The counts of their keys stay.
+func (c *Counter) forgetSendersLocked() {
+	var all []*senderState
+	for _, k := range c.keys {
+		all = append(all, k.senders...)
 	}
+	slices.SortFunc(all, func(a, b *senderState) int { return a.last().Compare(b.last()) })
+	forgotten := map[*senderState]bool{}
+	for _, s := range all[:maxSenders/10] {
+		forgotten[s] = true
+	}
+	for _, k := range c.keys {
+		k.senders = slices.DeleteFunc(k.senders, func(s *senderState) bool { return forgotten[s] })
+	}
+	c.senders -= len(forgotten)
 }
 
 // Counts returns the counts of the wanted tenants, in no order.
@@ -134,18 +194,14 @@ func (c *Counter) Counts(wanted func(tenant string) bool) []Count {
 
 	now := time.Now()
 	var counts []Count
-	for key, slots := range c.slots {
-		count := Count{Key: key, Last: slots[len(slots)-1].last}
-		if now.Sub(count.Last) >= Window || !wanted(key.Tenant) {
+	for key, k := range c.keys {
+		if now.Sub(k.last()) >= Window || !wanted(key.Tenant) {
 			continue
 		}
-		for _, s := range slots {
-			age := now.Sub(s.last)
-			if age < Window {
-				count.Add(s.Amount)
-			}
-			if age < Recent {
-				count.Recent.Add(s.Amount)
+		count := Count{Key: key, Tally: k.tally(now)}
+		for _, s := range k.senders {
+			if now.Sub(s.last()) < Window {
+				count.Senders = append(count.Senders, SenderCount{Sender: s.Sender, Tally: s.tally(now)})
 			}
 		}
 		counts = append(counts, count)

@@ -13,10 +13,23 @@ const (
 	SyslogQueueFull      = "syslog_queue_full"
 	SyslogSocketFull     = "syslog_socket_full"
 	SyslogStreamLimit    = "syslog_stream_limit"
+	SyslogHandshake      = "syslog_handshake"
+	NoTenant             = "no_tenant"
+	InvalidTenant        = "invalid_tenant"
+	NoCredentials        = "no_credentials"
+	InvalidCredentials   = "invalid_credentials"
+	TenantNotAllowed     = "tenant_not_allowed"
+	WriteNotAllowed      = "write_not_allowed"
+	OtherSite            = "other_site"
+	PasswordChecksBusy   = "password_checks_busy"
+	WrongEndpoint        = "wrong_endpoint"
+	ReadOnly             = "read_only"
 )
 
 // LimitsPrefix begins the settings that each tenant may have a value of its own for.
 const LimitsPrefix = "limits_config."
+
+const usersFile = "logstore.auth.file"
 
 // explanations has the description of each reason, and then the setting that decides, if there is one.
 var explanations = map[string][2]string{
@@ -60,6 +73,18 @@ var explanations = map[string][2]string{
 	SyslogQueueFull:      {"Syslog queue full", "logstore.syslog.udp_queue_size"},
 	SyslogSocketFull:     {"Syslog socket buffer full", "sysctl net.core.rmem_max"},
 	SyslogStreamLimit:    {"Too many active streams for syslog", LimitsPrefix + "max_global_streams_per_user"},
+	SyslogHandshake:      {"Syslog TLS handshake failed", "logstore.syslog.listen_tls"},
+
+	NoTenant:           {"No tenant in X-Scope-OrgID (401)", "auth_enabled"},
+	InvalidTenant:      {"Invalid tenant in X-Scope-OrgID, or several"},
+	NoCredentials:      {"No credentials (401)", usersFile},
+	InvalidCredentials: {"Invalid credentials (401)", usersFile},
+	TenantNotAllowed:   {"User named a tenant that is not theirs (403)", usersFile},
+	WriteNotAllowed:    {"User may not write (403)", usersFile},
+	OtherSite:          {"Push from a web page of another site (403)", "logstore.allowed_origins"},
+	PasswordChecksBusy: {"Too many password checks at once"},
+	WrongEndpoint:      {"Wrong path or method (404, 405)"},
+	ReadOnly:           {"Store is read-only", "logstore.read_only"},
 }
 
 // Explain returns a reason in words, and the setting that decides, which is empty if none does.

@@ -15,6 +15,10 @@ type PushRequest struct {
 	Streams []PushStream
 	// Refused are the parts that could not be read.
 	Refused []Refused
+	// LostEntries says to which streams the parts with the reason RefusedEntry belong, as far as that is known.
+	LostEntries []LostEntries
+	// Client is set by the receiver of the push.
+	Client Client
 	// WireBytes is the size of the body as received, BodyBytes its size after decompression.
 	WireBytes, BodyBytes int
 
@@ -81,6 +85,7 @@ func (r *PushRequest) reset() {
 	clear(r.meta)
 	r.Streams, r.entries, r.meta, r.text = r.Streams[:0], r.entries[:0], r.meta[:0], r.text[:0]
 	r.Refused, r.lost = nil, lostEntries{}
+	r.LostEntries, r.Client = nil, Client{}
 	r.WireBytes, r.BodyBytes = 0, 0
 	r.memory, r.counted = nil, 0
 }

@@ -3,6 +3,7 @@ package wire
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"logstore/internal/truncate"
 )
@@ -27,6 +28,17 @@ type Refused struct {
 	// Count is the number of entries, streams or documents, Lines and Bytes how much of the push is lost with them.
 	Count, Lines, Bytes int
 }
+
+// LostEntries counts the entries of one stream that could not be decoded.
+type LostEntries struct {
+	// Stream is the index in PushRequest.Streams.
+	Stream int
+	Lines  int
+	Bytes  int
+}
+
+// maxLostStreams bounds PushRequest.LostEntries, which the memory budget does not count.
+const maxLostStreams = 100
 
 // refuse records a refused part. text is called only for the first one of each reason.
 func (r *PushRequest) refuse(one Refused, text func() string) {
@@ -62,6 +74,9 @@ func (r *PushRequest) lose(e *PushEntry, err error) {
 func (r *PushRequest) refuseLost(labels string) {
 	lost := r.lost
 	r.lost = lostEntries{}
+	if len(r.LostEntries) < maxLostStreams {
+		r.LostEntries = append(r.LostEntries, LostEntries{Stream: len(r.Streams), Lines: lost.count, Bytes: lost.bytes})
+	}
 	r.refuse(Refused{Reason: RefusedEntry, Count: lost.count, Lines: lost.count, Bytes: lost.bytes}, func() string {
 		return fmt.Sprintf("%v, in an entry of stream '%s'", lost.first, truncate.Short(labels))
 	})
@@ -89,6 +104,7 @@ func (r *PushRequest) eachDocument(s *scanner, read func() error) error {
 		if _, bad := errors.AsType[*SyntaxError](err); bad {
 			clear(r.Streams[streams:])
 			r.Streams = r.Streams[:streams]
+			r.LostEntries = slices.DeleteFunc(r.LostEntries, func(l LostEntries) bool { return l.Stream >= streams })
 			r.lost.count++ // at least the entry in which it breaks off
 			r.refuseStream(RefusedDocument, entries, err)
 			return nil

@@ -8,5 +8,6 @@
 //     counts nothing twice;
 //   - the estimated volumes of streams, which obey label policies as queries do.
 //
-// The first two sources know tenants but no streams. So they leave out a tenant that a label policy restricts.
+// The inventory knows tenants but no streams, so it leaves out a tenant that a label policy restricts. Of the discards
+// of such a tenant, only those of the allowed streams are shown. The member that is asked applies the policy.
 package usage

@@ -15,7 +15,9 @@ import (
 
 // Question asks a member for its figures. Questions and answers travel as JSON.
 type Question struct {
-	Tenants    []string `json:"tenants,omitempty"`
+	Tenants []string `json:"tenants,omitempty"`
+	// DiscardsOf names further tenants, of which only the discards are wanted.
+	DiscardsOf []string `json:"discards_of,omitempty"`
 	AllTenants bool     `json:"all_tenants,omitempty"`
 	Disks      bool     `json:"disks,omitempty"`
 }
@@ -23,6 +25,11 @@ type Question struct {
 // Wants reports whether the question is about a tenant.
 func (q Question) Wants(tenant string) bool {
 	return q.AllTenants || slices.Contains(q.Tenants, tenant)
+}
+
+// WantsDiscards reports whether the question is about the discards of a tenant.
+func (q Question) WantsDiscards(tenant string) bool {
+	return q.Wants(tenant) || slices.Contains(q.DiscardsOf, tenant)
 }
 
 // Answer has the figures in the memory of one member.
@@ -41,15 +48,18 @@ type Answer struct {
 
 // Discard is the count of a tenant and a reason on all members.
 type Discard struct {
-	discards.Count
-	Description string `json:"description"`
+	discards.Key
+	discards.Tally
+	// Senders has the largest senders that the reader may see.
+	Senders     []Sender `json:"senders,omitempty"`
+	Description string   `json:"description"`
 	// Setting is the key that decides, if there is one. Value is the tenant's value, if the setting is a limit.
 	Setting string `json:"setting,omitempty"`
 	Value   string `json:"value,omitempty"`
 }
 
-// addMembers adds the storage and the discards to a report.
-func (r *Reporter) addMembers(ctx context.Context, report *Report, q Question) {
+// addMembers adds the storage to a report, and returns the discards of all members.
+func (r *Reporter) addMembers(ctx context.Context, report *Report, q Question) []discards.Count {
 	report.DiscardsSince = time.Now().Add(-discards.Window)
 	var counts []discards.Count
 	for _, a := range r.Ask(ctx, q) {
@@ -69,7 +79,7 @@ func (r *Reporter) addMembers(ctx context.Context, report *Report, q Question) {
 		}
 		counts = append(counts, a.Discards...)
 	}
-	report.Discards = r.merge(counts)
+	return counts
 }
 
 var worstFirst = []discards.Outcome{discards.Lost, discards.Retried, discards.Dropped}
@@ -77,22 +87,22 @@ var worstFirst = []discards.Outcome{discards.Lost, discards.Retried, discards.Dr
 // merge adds up the counts of equal keys.
 func (r *Reporter) merge(counts []discards.Count) []Discard {
 	rows, places := []Discard{}, map[discards.Key]int{}
+	senders := map[discards.Key][]discards.SenderCount{}
 	for _, c := range counts {
 		if _, ok := places[c.Key]; !ok {
 			places[c.Key] = len(rows)
 			rows = append(rows, r.explain(c.Key))
 		}
-		row := &rows[places[c.Key]]
-		row.Add(c.Amount)
-		row.Recent.Add(c.Recent)
-		if c.Last.After(row.Last) {
-			row.Last = c.Last
-		}
+		rows[places[c.Key]].Merge(c.Tally)
+		senders[c.Key] = append(senders[c.Key], c.Senders...)
+	}
+	for i := range rows {
+		rows[i].Senders = mergeSenders(senders[rows[i].Key])
 	}
 	slices.SortFunc(rows, func(a, b Discard) int {
 		return cmp.Or(
 			slices.Index(worstFirst, a.Outcome)-slices.Index(worstFirst, b.Outcome),
-			cmp.Compare(b.Lines, a.Lines),
+			cmp.Compare(b.Lines+b.Pushes, a.Lines+a.Pushes),
 			cmp.Compare(a.Tenant, b.Tenant),
 			cmp.Compare(a.Reason, b.Reason),
 		)
@@ -102,7 +112,7 @@ func (r *Reporter) merge(counts []discards.Count) []Discard {
 
 // explain returns the row of a key, without amounts.
 func (r *Reporter) explain(key discards.Key) Discard {
-	row := Discard{Count: discards.Count{Key: key}}
+	row := Discard{Key: key}
 	row.Description, row.Setting = discards.Explain(key.Reason)
 	name, isLimit := strings.CutPrefix(row.Setting, discards.LimitsPrefix)
 	if !isLimit {

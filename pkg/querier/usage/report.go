@@ -12,13 +12,15 @@ import (
 	"logstore/pkg/logql/labelpolicy"
 	"logstore/pkg/model"
 	"logstore/pkg/model/tenant"
+	"logstore/pkg/push/discards"
 	"logstore/pkg/querier"
 	"logstore/pkg/store/inventory"
 )
 
 // Report is the usage of some tenants in the whole cluster.
 type Report struct {
-	// Restricted is set if a label policy leaves no tenant for Storage and Discards.
+	// Restricted is set if a label policy restricts every tenant. Storage is then nil, and Discards has only
+	// what the allowed streams have caused.
 	Restricted bool `json:"restricted,omitempty"`
 	// Storage is nil until the bucket has been counted.
 	Storage *inventory.Summary `json:"storage,omitempty"`
@@ -27,7 +29,10 @@ type Report struct {
 	// Discards has the losses first. The counts are complete from DiscardsSince on: a member that starts counts anew.
 	Discards      []Discard `json:"discards"`
 	DiscardsSince time.Time `json:"discards_since,omitzero"`
-	Status        Status    `json:"status"`
+	// UnknownTenant has the refused pushes of the last hour that belong to no tenant. Only the report of all tenants
+	// lists them, so an operator's report of some tenants points to it.
+	UnknownTenant discards.Amount `json:"unknown_tenant,omitzero"`
+	Status        Status          `json:"status"`
 	// Unreachable names the members that did not answer.
 	Unreachable []string `json:"unreachable,omitempty"`
 	Warnings    []string `json:"warnings,omitempty"`
@@ -37,8 +42,8 @@ type Report struct {
 type Request struct {
 	// Traffic is the time range of the services and labels. If it is empty, they are left out.
 	Traffic model.Interval
-	// Disks adds the forecast of the disks, which concerns all tenants.
-	Disks bool
+	// Operator adds what concerns all tenants: the forecast of the disks, and Report.UnknownTenant.
+	Operator bool
 }
 
 // Querier estimates volumes. *querier.Querier implements it.
@@ -62,15 +67,7 @@ func (r *Reporter) Tenants(ctx context.Context, req Request) (*Report, error) {
 		return nil, err
 	}
 	ctx, warnings := querier.WithWarnings(ctx)
-	visible := slices.DeleteFunc(slices.Clone(ids), labelpolicy.From(ctx).Restricts)
-	report := &Report{Restricted: len(visible) == 0, Discards: []Discard{}}
-	if !report.Restricted && len(visible) < len(ids) {
-		querier.Warn(ctx, "stored bytes and refused lines leave out the tenants that a label policy restricts")
-	}
-
-	if !report.Restricted {
-		r.addMembers(ctx, report, Question{Tenants: visible, Disks: req.Disks && len(visible) == len(ids)})
-	}
+	report := r.storedAndRefused(ctx, ids, req.Operator)
 	if !req.Traffic.Empty() {
 		err = r.Querier.WithTimeout(ctx, func(ctx context.Context) (err error) {
 			report.Traffic, err = r.traffic(ctx, req.Traffic)
@@ -85,11 +82,46 @@ func (r *Reporter) Tenants(ctx context.Context, req Request) (*Report, error) {
 	return report, cmp.Or(ctx.Err(), completeness.Refusal(ctx))
 }
 
-// All returns the report of all tenants. It names no stream, because an operator need not have the right to read.
-func (r *Reporter) All(ctx context.Context) *Report {
+// storedAndRefused returns the figures of the members, as far as the context's label policy allows them.
+func (r *Reporter) storedAndRefused(ctx context.Context, ids []string, operator bool) *Report {
+	policy := labelpolicy.From(ctx)
+	q := Question{Tenants: slices.DeleteFunc(slices.Clone(ids), policy.Restricts), DiscardsOf: ids}
+	report := &Report{Restricted: len(q.Tenants) == 0}
+	unrestricted := len(q.Tenants) == len(ids)
+	if !report.Restricted && !unrestricted {
+		querier.Warn(ctx, "in the tenants that a label policy restricts, stored bytes are left out, "+
+			"and refused lines are only those of the allowed streams")
+	}
+	if operator && unrestricted {
+		q.Disks, q.DiscardsOf = true, []string{discards.UnknownTenant}
+	}
+
+	var counts []discards.Count
+	for _, c := range r.addMembers(ctx, report, q) {
+		if c.Tenant == discards.UnknownTenant {
+			report.UnknownTenant.Add(c.Recent)
+		} else if allowed := allowedBy(policy, c); allowed.Amount != (discards.Amount{}) {
+			counts = append(counts, allowed)
+		}
+	}
+	report.Discards = r.merge(counts)
+	if report.Restricted {
+		report.Storage = nil
+	}
+	return report
+}
+
+// All returns the report of all tenants. It names streams only in the tenants that the reader may read whole.
+func (r *Reporter) All(ctx context.Context, readsAllStreams func(tenant string) bool) *Report {
 	ctx, warnings := querier.WithWarnings(ctx)
 	report := &Report{}
-	r.addMembers(ctx, report, Question{AllTenants: true, Disks: true})
+	counts := r.addMembers(ctx, report, Question{AllTenants: true, Disks: true})
+	for i, c := range counts {
+		if !readsAllStreams(c.Tenant) {
+			counts[i] = withoutStreams(c)
+		}
+	}
+	report.Discards = r.merge(counts)
 	report.Status, report.Warnings = report.status(), warnings.List()
 	return report
 }

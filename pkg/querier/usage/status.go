@@ -24,16 +24,18 @@ func (r *Report) status() Status {
 	lost, retried := r.recent(discards.Lost), r.recent(discards.Retried)
 	fillsSoon := func(d inventory.Disk) bool { return !d.FullAt.IsZero() && time.Until(d.FullAt) < diskWarning }
 	switch none := (discards.Amount{}); {
-	case r.Restricted:
-		return Status{Level: "unknown", Text: "not allowed"}
 	case lost != none:
 		return Status{Level: "error", Text: AmountText(lost) + " lost"}
 	case retried != none:
 		return Status{Level: "warning", Text: AmountText(retried) + " refused"}
+	case r.Restricted: // Pushes of the reader's streams may have been refused before their labels were read.
+		return Status{Level: "unknown", Text: "not allowed"}
 	case r.Storage != nil && slices.ContainsFunc(r.Storage.Disks, fillsSoon):
 		return Status{Level: "warning", Text: "disk full within a week"}
 	case len(r.Unreachable) > 0:
 		return Status{Level: "warning", Text: "incomplete"}
+	case r.UnknownTenant != none:
+		return Status{Level: "ok", Text: "no recent losses in this tenant"}
 	}
 	return Status{Level: "ok", Text: "no recent losses"}
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"flag"
 	"fmt"
+	"slices"
 	"strconv"
 	"time"
 
@@ -68,7 +69,9 @@ func (f *usageFlags) show(ctx context.Context, io *cli.IO, cl *client.Client, _ 
 
 	var text usageText
 	if report.Restricted {
-		text.linef("Your access is restricted by labels, so stored bytes and refused lines are hidden.")
+		text.linef("Your access is restricted by labels, so stored bytes are hidden, " +
+			"and refused lines are only those of your streams.")
+		text.discards(&report)
 	} else {
 		text.linef("Status: %s", report.Status.Text)
 		text.discards(&report)
@@ -92,6 +95,10 @@ func usageBytes(n int64) string { return bytesize.Short(float64(n)) }
 func usageTime(t time.Time) string { return t.Local().Format(time.RFC3339) }
 
 func (u *usageText) discards(report *usage.Report) {
+	if pushes := report.UnknownTenant; pushes.Pushes > 0 {
+		u.linef("Refused in the last hour without a known tenant: %s. -all-tenants names the senders.",
+			usage.AmountText(pushes))
+	}
 	u.row()
 	if len(report.Discards) == 0 {
 		u.linef("No lines refused or dropped since %s.", usageTime(report.DiscardsSince))
@@ -104,7 +111,29 @@ func (u *usageText) discards(report *usage.Report) {
 		if d.Value != "" {
 			setting += ": " + d.Value
 		}
-		u.row(string(d.Outcome), d.Tenant, d.Reason, usage.AmountText(d.Recent), usage.AmountText(d.Amount), setting)
+		u.row(string(d.Outcome), cmp.Or(d.Tenant, "-"), d.Reason,
+			usage.AmountText(d.Recent), usage.AmountText(d.Amount), setting)
+	}
+	u.senders(report.Discards)
+}
+
+// senders lists the senders of all reasons. The stream is the last column, because it can be long.
+func (u *usageText) senders(rows []usage.Discard) {
+	if !slices.ContainsFunc(rows, func(d usage.Discard) bool { return len(d.Senders) > 0 }) {
+		return
+	}
+	u.row()
+	u.linef("Their largest senders")
+	u.row("tenant", "reason", "24 hours", "last seen", "client", "stream")
+	for _, d := range rows {
+		for _, s := range d.Senders {
+			stream := cmp.Or(s.Stream, "-")
+			if s.Shortened {
+				stream += " (shortened)"
+			}
+			u.row(cmp.Or(d.Tenant, "-"), d.Reason, usage.AmountText(s.Amount), usageTime(s.Last),
+				cmp.Or(s.Client.String(), "-"), stream)
+		}
 	}
 }
 

@@ -1,7 +1,7 @@
 import { Name } from '../parts';
-import { ago, local } from '../time';
-import { count } from '../units';
-import type { Amount, Report } from './report';
+import { local } from '../time';
+import type { Report } from './report';
+import { Counts, SenderRows } from './senders';
 
 // outcomes has the class of a recent outcome, and its meaning.
 const outcomes = {
@@ -10,9 +10,10 @@ const outcomes = {
   dropped: ['', 'Dropped: removed on purpose.'],
 };
 
-// amountText has the pushes if they were refused before their lines could be counted.
-const amountText = ({ lines, pushes }: Amount) =>
-  pushes ? `${lines ? `${count(lines)} + ` : ''}${count(pushes)} ${pushes === 1 ? 'push' : 'pushes'}` : count(lines);
+function noneText(report: Report) {
+  if (report.restricted) return 'No refused lines of your streams are known.';
+  return `No lines${report.unknown_tenant ? ' of this tenant' : ''} were refused or dropped.`;
+}
 
 export function Discards({ report, withTenants }: { report: Report; withTenants: boolean }) {
   const { discards } = report;
@@ -30,23 +31,23 @@ export function Discards({ report, withTenants }: { report: Report; withTenants:
           <thead>
             <tr>
               <th>Outcome</th>
-              <th>Reason</th>
+              <th>Reason and senders</th>
               <th>Setting</th>
               <th class="num">Last hour</th>
               <th class="num">24 hours</th>
               <th class="num">Last seen</th>
             </tr>
           </thead>
-          <tbody>
-            {discards.map((d) => (
-              <tr key={`${d.tenant} ${d.reason} ${d.outcome}`}>
+          {discards.map((d) => (
+            <tbody key={`${d.tenant} ${d.reason} ${d.outcome}`}>
+              <tr>
                 <td>
                   <span class={`state ${d.recent.lines || d.recent.pushes ? outcomes[d.outcome][0] : ''}`}>
                     {d.outcome}
                   </span>
                 </td>
                 <td>
-                  {withTenants && <b>{d.tenant}: </b>}
+                  {withTenants && <b>{d.tenant || 'Unknown tenant'}: </b>}
                   {d.description} <code class="quiet extra">{d.reason}</code>
                 </td>
                 <td>
@@ -59,19 +60,14 @@ export function Discards({ report, withTenants }: { report: Report; withTenants:
                     <span class="quiet">no setting</span>
                   )}
                 </td>
-                <td class="num" data-unit="last hour">
-                  {amountText(d.recent)}
-                </td>
-                <td class="num" data-unit="in 24 hours">
-                  {amountText(d)}
-                </td>
-                <td class="num">{ago(d.last)}</td>
+                <Counts of={d} />
               </tr>
-            ))}
-          </tbody>
+              <SenderRows discard={d} />
+            </tbody>
+          ))}
         </table>
       )}
-      <p class="none quiet">{[...meanings].join(' ') || 'No lines were refused or dropped.'}</p>
+      <p class="none quiet">{[...meanings].join(' ') || noneText(report)}</p>
     </section>
   );
 }

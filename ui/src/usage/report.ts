@@ -1,5 +1,6 @@
 // The usage report as the store sends it. The store owns all figures and verdicts; pkg/querier/usage describes them.
 import { json, type Params } from '../api';
+import { count } from '../units';
 
 export interface Sizes {
   chunks: number;
@@ -30,12 +31,28 @@ export interface Amount {
   pushes: number;
 }
 
+// amountText has the pushes if they were refused before their lines could be counted.
+export const amountText = ({ lines, pushes }: Amount) =>
+  pushes ? `${lines ? `${count(lines)} + ` : ''}${count(pushes)} ${pushes === 1 ? 'push' : 'pushes'}` : count(lines);
+
+export interface Sender extends Amount {
+  stream?: string;
+  shortened?: boolean;
+  service?: string;
+  address?: string;
+  via?: string;
+  user?: string;
+  recent: Amount;
+  last: string;
+}
+
 export interface Discard extends Amount {
   tenant: string;
   reason: string;
   outcome: 'lost' | 'retried' | 'dropped';
   recent: Amount;
   last: string;
+  senders?: Sender[];
   description: string;
   setting?: string;
   value?: string;
@@ -47,6 +64,7 @@ export interface Report {
   traffic?: Traffic;
   discards: Discard[];
   discards_since: string;
+  unknown_tenant?: Amount;
   status: { level: string; text: string };
   warnings?: string[];
 }

@@ -23,7 +23,7 @@ export function Stored({ storage }: { storage?: Storage }) {
     <section aria-label="Stored">
       <header>
         <h2>Stored</h2>
-        {storage && <p class="quiet">counted {ago(storage.counted_at)}, without lines that were not flushed yet</p>}
+        {storage && <p class="quiet">counted {ago(storage.counted_at)}, excluding unflushed lines</p>}
       </header>
       {storage ? (
         <>

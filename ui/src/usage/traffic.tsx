@@ -51,7 +51,7 @@ function Services({ traffic, since }: { traffic: Traffic; since: string }) {
             <th>Service</th>
             <td class="extra" />
             <th class="num">Volume</th>
-            <th class="num extra" title="In the equally long time before">
+            <th class="num extra" title="In the previous period of the same length">
               Before
             </th>
             <th class="num">Change</th>
@@ -98,9 +98,9 @@ function Services({ traffic, since }: { traffic: Traffic; since: string }) {
 
 function Labels({ traffic }: { traffic: Traffic }) {
   return (
-    <section aria-label="Labels that make most streams">
+    <section aria-label="Labels with the most values">
       <header>
-        <h2>Labels that make most streams</h2>
+        <h2>Labels with the most values</h2>
         <p class="quiet">
           {count(traffic.streams)} {traffic.streams === 1 ? 'stream' : 'streams'}
         </p>
@@ -109,7 +109,7 @@ function Labels({ traffic }: { traffic: Traffic }) {
         <thead>
           <tr>
             <th>Label</th>
-            <th title="The service with most of these streams">Top service</th>
+            <th title="The service that has the most streams with this label">Top service</th>
             <th class="num">Values</th>
             <th class="num">Streams</th>
           </tr>

@@ -4,7 +4,7 @@ import { usePoll } from '../operate/poll';
 import { Locked, Notice, Restricted } from '../parts';
 import { amend, type Place } from '../url';
 import { Discards } from './discards';
-import { loadReport, usageState } from './report';
+import { amountText, loadReport, usageState } from './report';
 import { Stored } from './stored';
 import { Senders } from './traffic';
 import './usage.css';
@@ -20,7 +20,7 @@ export function UsagePage({ place }: { place: Place }) {
     denied,
     again,
   } = usePoll((signal) => loadReport(all, { since }, signal), 60e3, [all, since]);
-  const [status, look] = report && !report.restricted ? usageState(report) : [];
+  const [status, look] = report && report.status.level !== 'unknown' ? usageState(report) : [];
   return (
     <main class="usage">
       <header>
@@ -43,11 +43,17 @@ export function UsagePage({ place }: { place: Place }) {
       </header>
       {denied && <Locked>Not allowed.</Locked>}
       {report?.restricted && (
-        <Restricted>Stored bytes and refused lines cover all streams, so they are hidden.</Restricted>
+        <Restricted>Stored bytes are hidden, and refused lines are only those of your streams.</Restricted>
       )}
       {error && (
         <Notice kind="bad" act={again}>
           <strong>Failed to load the usage.</strong> {error}
+        </Notice>
+      )}
+      {report?.unknown_tenant && (
+        <Notice kind="odd" act={() => amend({ tenants: 'all' }, false)} label="Show the senders">
+          <strong>{amountText(report.unknown_tenant)} without a known tenant</strong> could not be stored in the last
+          hour.
         </Notice>
       )}
       {report?.warnings?.map((warning) => (
@@ -58,12 +64,8 @@ export function UsagePage({ place }: { place: Place }) {
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard scrolls the region. */}
       <section class="scroll inside" tabIndex={0} aria-label="Usage of the cluster">
         {!report && !error && !denied && <Waiting rows={8} />}
-        {report && !report.restricted && (
-          <>
-            <Discards report={report} withTenants={all || /[|*]/.test(features?.tenant ?? '')} />
-            <Stored storage={report.storage} />
-          </>
-        )}
+        {report && <Discards report={report} withTenants={all || /[|*]/.test(features?.tenant ?? '')} />}
+        {report && !report.restricted && <Stored storage={report.storage} />}
         {report && !all && <Senders traffic={report.traffic} since={since} />}
       </section>
     </main>
