@@ -137,6 +137,7 @@ data:
         set $members logs-logstore-gossip.logs.svc.cluster.local;
         proxy_http_version 1.1;
         proxy_set_header Host $http_host;
+        proxy_set_header X-Forwarded-For $proxy_add_x_forwarded_for;
         proxy_set_header Upgrade $http_upgrade;
         proxy_set_header Connection $connection_upgrade;
         proxy_buffering off;
@@ -240,7 +241,7 @@ spec:
     metadata:
       labels: {app.kubernetes.io/name: logstore-gateway, app.kubernetes.io/instance: logs}
       annotations:
-        checksum/config: fb8c787e7e2697432fc93c8116d8ea0d467736ba61c62b414bdb250737485298
+        checksum/config: 23ea7b481ca123930e93fc914f8a8166165229c2ea2d1a225df5415cd9c1aa8e
     spec:
       automountServiceAccountToken: false
       affinity:

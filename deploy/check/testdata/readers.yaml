@@ -174,6 +174,7 @@ data:
         set $members logs-logstore-gossip.logs.svc.cluster.local;
         proxy_http_version 1.1;
         proxy_set_header Host $http_host;
+        proxy_set_header X-Forwarded-For $proxy_add_x_forwarded_for;
         proxy_set_header Upgrade $http_upgrade;
         proxy_set_header Connection $connection_upgrade;
         proxy_buffering off;
@@ -303,7 +304,7 @@ spec:
     metadata:
       labels: {app.kubernetes.io/name: logstore-gateway, app.kubernetes.io/instance: logs}
       annotations:
-        checksum/config: 8cf763ac40fc7eb822375de20e5c492920ad7f4e83b2772ccf8cf3b64ed288b3
+        checksum/config: 06121b811bcfc57bae5d441c1f7f604948ee5e8ce0d9929677f80ab4fcd90f9a
     spec:
       automountServiceAccountToken: false
       affinity:

@@ -161,6 +161,7 @@ data:
         proxy_ssl_trusted_certificate /etc/logstore-tls/ca.crt;
         proxy_http_version 1.1;
         proxy_set_header Host $http_host;
+        proxy_set_header X-Forwarded-For $proxy_add_x_forwarded_for;
         proxy_set_header Upgrade $http_upgrade;
         proxy_set_header Connection $connection_upgrade;
         proxy_buffering off;
@@ -262,7 +263,7 @@ spec:
     metadata:
       labels: {app.kubernetes.io/name: logstore-gateway, app.kubernetes.io/instance: logs}
       annotations:
-        checksum/config: 3ed118a156c8edc856e20c9b2a4cce60dc0e1828beee1f0edce9aa6400dfd966
+        checksum/config: 21dbb6ead3880bedf4ad99f2e039263c3886f53ecc10b561af321adb239d6bdd
     spec:
       automountServiceAccountToken: false
       affinity:
