@@ -6,7 +6,8 @@ project_name: logstore
 # The packages for Debian and Fedora are those of make package.
 before:
   hooks:
-    - rm -rf bin/packages
+    - rm -rf bin/packages bin/documents
+    - scripts/documents.sh bin/documents LICENSE deploy/logstore.yaml deploy/monitoring/dashboards
     - scripts/package.sh {{ .Version }} bin/packages amd64 arm64
 
 release:
@@ -36,12 +37,8 @@ archives:
   - formats: [tar.gz]
     name_template: "{{ .ProjectName }}_{{ .Version }}_{{ .Os }}_{{ .Arch }}"
     files:
-      - LICENSE
       - {src: "dist/notices/{{ .Os }}_{{ .Arch }}/THIRD-PARTY-NOTICES", strip_parent: true}
-      - README.md
-      - docs/*
-      - deploy/logstore.yaml
-      - deploy/monitoring/dashboards/*
+      - {src: bin/documents, dst: .}
 
 checksum:
   name_template: checksums.txt

@@ -6,7 +6,8 @@ WORKDIR /src
 COPY go.mod go.sum ./
 RUN [ -n "$PREBUILT" ] || go mod download
 COPY . .
-ARG VERSION=dev
+# The context has no history, so the times of the files give the version, unless this argument has the output of scripts/version.sh.
+ARG VERSION
 ARG TARGETPLATFORM
 ARG TARGETARCH
 RUN if [ -n "$PREBUILT" ]; then install -D "$TARGETPLATFORM/logstore" bin/logstore; \

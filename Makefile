@@ -1,7 +1,7 @@
 # make test installs what it can, runs every test that can run, and lists the others. .ci/run calls it.
 GO      ?= go
 BIN     := $(CURDIR)/bin
-VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
+override VERSION := $(or $(VERSION),$(shell ./scripts/version.sh))
 LDFLAGS := -s -w -X main.version=$(VERSION) -X main.revision=$(shell git rev-parse --short HEAD 2>/dev/null) -X main.branch=$(shell git rev-parse --abbrev-ref HEAD 2>/dev/null)
 FUZZTIME ?= 2s
 # How long make soak draws new histories for the model test.

@@ -83,8 +83,9 @@ archive/4)
 		{"architecture":"$3","os":"linux","created":"1970-01-01T00:00:00Z",
 		"rootfs":{"type":"layers","diff_ids":["sha256:$id"]},"config":{$config}}
 	JSON
+	tag=${4//+/_} # The tag of an image cannot have a plus.
 	cat >"$work/manifest.json" <<-JSON
-		[{"Config":"config.json","RepoTags":["logstore:$4","logstore:latest"],"Layers":["layer.tar"]}]
+		[{"Config":"config.json","RepoTags":["logstore:$tag","logstore:latest"],"Layers":["layer.tar"]}]
 	JSON
 	tar -C "$work" -cf - manifest.json config.json layer.tar
 	;;

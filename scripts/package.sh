@@ -10,12 +10,11 @@ stage=$(mktemp -d)
 trap 'rm -rf "$stage"' EXIT
 mkdir -p "$out"
 out=$(cd "$out" && pwd)
-# A tag has a v that packages do not want, and a commit alone is no version.
-case $version in
-v[0-9]*) number=${version#v} ;;
-[0-9]*.[0-9]*) number=$version ;;
-*) number=0.0.0~$version ;;
-esac
+number=${version#v} # A tag has a v that packages do not want.
+if [[ $number != [0-9]*.[0-9]* ]]; then
+	echo "package: dpkg and rpm cannot sort the version \"$version\": use one such as $(scripts/version.sh)" >&2
+	exit 2
+fi
 
 if [[ -n ${BINARY:-} ]]; then
 	cp "$BINARY" "$stage/here"
@@ -35,9 +34,8 @@ for arch in "$@"; do
 	for format in deb rpm; do
 		STAGE=$stage ARCH=$arch VERSION=$number GOARCH='' go run "$nfpm" package -f deploy/package/nfpm.yaml -p $format -t "$out" >/dev/null
 	done
-	mkdir -p "$stage/tar/logstore/docs"
-	cp "$stage/logstore" "$stage"/{logstore.1.gz,completion.*,THIRD-PARTY-NOTICES} LICENSE README.md deploy/package/{logstore.yaml,logstore.service,logstore-push.service,logstore-push.env} "$stage/tar/logstore/"
-	cp docs/*.md "$stage/tar/logstore/docs/"
+	scripts/documents.sh "$stage/tar/logstore"
+	cp "$stage/logstore" "$stage"/{logstore.1.gz,completion.*,THIRD-PARTY-NOTICES} LICENSE deploy/package/{logstore.yaml,logstore.service,logstore-push.service,logstore-push.env} "$stage/tar/logstore/"
 	tar -C "$stage/tar" --owner=0 --group=0 -czf "$out/logstore_${version}_linux_$arch.tar.gz" logstore
 	scripts/image.sh archive "$stage/logstore" "$arch" "$version" | gzip -n >"$out/logstore_${version}_linux_$arch.image.tar.gz"
 done

@@ -23,7 +23,7 @@ import (
 
 // Set by the linker, see the Makefile.
 var (
-	version   = "dev"
+	version   = ""
 	revision  = "unknown"
 	branch    = "unknown"
 	buildUser = ""

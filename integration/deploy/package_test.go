@@ -36,15 +36,16 @@ func TestPackages(t *testing.T) {
 		out, err := cmd.CombinedOutput()
 		require.NoError(t, err, "%s", out)
 	}
-	run("package.sh", "v1.2.3", dir, runtime.GOARCH)
-	for _, pattern := range []string{"logstore-1.2.3-1.*.rpm", "logstore_v1.2.3_linux_*.tar.gz"} {
+	const version = "1.2.3+20261229185138.107.g4caee5cf"
+	run("package.sh", "v"+version, dir, runtime.GOARCH)
+	for _, pattern := range []string{"logstore-" + version + "-1.*.rpm", "logstore_v" + version + "_linux_*.tar.gz"} {
 		found, err := filepath.Glob(filepath.Join(dir, pattern))
 		require.NoError(t, err)
 		require.NotEmpty(t, found, pattern)
 	}
-	checkImage(t, filepath.Join(dir, "logstore_v1.2.3_linux_"+runtime.GOARCH+".image.tar.gz"))
+	checkImage(t, filepath.Join(dir, "logstore_v"+version+"_linux_"+runtime.GOARCH+".image.tar.gz"))
 	checkPackagedNotices(t, dir)
-	run("package-test.sh", filepath.Join(dir, "logstore_1.2.3_"+runtime.GOARCH+".deb"))
+	run("package-test.sh", filepath.Join(dir, "logstore_"+version+"_"+runtime.GOARCH+".deb"))
 }
 
 // checkImage reads an image as docker load does, and checks that its layer matches the one in its configuration and
@@ -99,6 +100,7 @@ func checkImage(t *testing.T, file string) {
 	require.Len(t, manifest, 1)
 	require.Equal(t, []string{"layer.tar"}, manifest[0].Layers)
 	require.Contains(t, manifest[0].RepoTags, "logstore:latest")
+	require.Regexp(t, `^logstore:\w[\w.-]{0,127}$`, manifest[0].RepoTags[0], "Docker refuses other tags")
 	require.Equal(t, []string{"sha256:" + hex.EncodeToString(layer.Sum(nil))}, config.Rootfs.DiffIDs)
 	require.Contains(t, files, config.Config.Entrypoint[0])
 	for _, path := range []string{"/usr/bin/loki", "/etc/loki/local-config.yaml", "/data", "/loki", "/tmp"} {

@@ -1,11 +1,16 @@
 package docs
 
 import (
+	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"logstore/integration/harness"
 )
 
 var (
@@ -34,6 +39,24 @@ func TestManualNamesNoRelease(t *testing.T) {
 			assert.Empty(t, releaseMentions(page), "describe the present, and put upgrade steps into docs/upgrade.md")
 		})
 	}
+}
+
+// TestBuildsKnowTheReleases compares the list from which builds take their version with the manual's table of releases,
+// on whichever page that is.
+func TestBuildsKnowTheReleases(t *testing.T) {
+	t.Parallel()
+	const list = "cmd/logstore/releases.txt"
+	text, err := os.ReadFile(filepath.Join(harness.Root, list))
+	require.NoError(t, err)
+
+	var inManual []string
+	row := regexp.MustCompile(`(?m)^\| (\d+\.\d+\.\d+) \| ([0-9a-f]{7,40}) \|`)
+	for _, page := range documents(t) {
+		for _, m := range row.FindAllStringSubmatch(page, -1) {
+			inManual = append(inManual, m[1]+" "+m[2])
+		}
+	}
+	require.Equal(t, inManual, harness.LinesOf(string(text))[1:], "%s differs from the table of releases", list)
 }
 
 func TestReleaseMentions(t *testing.T) {
