@@ -1,1 +1,1 @@
-import{_r as e}from"./index.js";var t=(t,n,r)=>e(`/logstore/api/v1/usage${t?`/all`:``}`,n,r,`Source=ui`),n={ok:`good`,warning:`odd`,error:`bad`},r=({status:e})=>[e.text,n[e.level]??``];export{r as n,t};
+import{_r as e,gt as t}from"./index.js";var n=({lines:e,pushes:n})=>n?`${e?`${t(e)} + `:``}${t(n)} ${n===1?`push`:`pushes`}`:t(e),r=(t,n,r)=>e(`/logstore/api/v1/usage${t?`/all`:``}`,n,r,`Source=ui`),i={ok:`good`,warning:`odd`,error:`bad`},a=({status:e})=>[e.text,i[e.level]??``];export{r as n,a as r,n as t};
