@@ -18,8 +18,9 @@ const (
 	runeGramSeed  = 0x2545f4914f6cdd1d
 )
 
-// eachRuneGram calls fn with each rune gram of a text, as its folded bytes in UTF-8, the last one lowest.
-func eachRuneGram(text []byte, fn func(gram uint64)) {
+// eachRuneGram calls fn with each rune gram of a text, as its folded bytes in UTF-8, the last one lowest. The grams have
+// at least gramBytes bytes, which must not exceed runeGramBytes.
+func eachRuneGram(text []byte, gramBytes int, fn func(gram uint64)) {
 	// The window has the letters of the grams that are not complete yet.
 	window, size := uint64(0), 0
 	for len(text) > 0 {
@@ -35,7 +36,7 @@ func eachRuneGram(text []byte, fn func(gram uint64)) {
 		for _, c := range utf8.AppendRune(encoded[:0], foldRune(r)) {
 			window, size = window<<8|uint64(c), size+1
 		}
-		for size >= runeGramBytes {
+		for size >= gramBytes {
 			fn(window)
 			size--
 			for size > 0 && !utf8.RuneStart(byte(window>>(8*size-8))) {
@@ -48,7 +49,7 @@ func eachRuneGram(text []byte, fn func(gram uint64)) {
 
 // eachRuneGramKey calls fn with the key of each rune gram of a word that has a letter beyond ASCII.
 func eachRuneGramKey(word []byte, fn func(key uint64)) {
-	eachRuneGram(word, func(gram uint64) {
+	eachRuneGram(word, runeGramBytes, func(gram uint64) {
 		if gram&0x8080808080808080 != 0 {
 			fn(mix(gram ^ runeGramSeed))
 		}

@@ -3,9 +3,12 @@ package skipindex
 import (
 	"encoding/binary"
 	"iter"
+	"math"
 	"math/bits"
 	"slices"
 	"unicode/utf8"
+
+	"logstore/internal/decbuf"
 )
 
 // The vocabulary of a chunk says exactly which lines have a word, so a count of the word decompresses no block.
@@ -19,8 +22,9 @@ import (
 // phrases, need the lines. But their runs still rule out the lines that lack one.
 //
 // Random names and tokens bring many rare runs, and each of them a new set. A chunk may leave out rare runs, but only
-// those that share no rune gram with a listed run. Then a text that has a gram and is in some listed run is in no
-// missing run, and the answer is still exact. For other texts, the blocks that lack runs answer nothing.
+// those that have no mark of a listed run. The marks of a run are its rune grams, which ignore case, or the run itself
+// if it is too short for one. So a text that has such a mark is in no missing run, and its answer is still exact. For
+// other texts, the blocks that lack runs answer nothing.
 type vocabulary struct {
 	// states has listsNoRuns, listsAllRuns or listsSomeRuns for each block.
 	states []byte
@@ -86,6 +90,24 @@ func RunsOf(text string, fold bool) (runs []string) {
 	return runs
 }
 
+// eachMark calls fn with each mark of a run.
+func eachMark(run []byte, fn func(mark uint64)) {
+	hasGram := false
+	eachRuneGram(run, runeGramBytes, func(gram uint64) {
+		hasGram = true
+		fn(gram)
+	})
+	if !hasGram {
+		eachRuneGram(run, minWord, fn)
+	}
+}
+
+// eachPossibleMark calls fn with each part of a text that may be the mark of some run.
+func eachPossibleMark(text []byte, fn func(mark uint64)) {
+	eachRuneGram(text, runeGramBytes, fn)
+	eachRuneGram(text, minWord, fn)
+}
+
 // runSet collects the numbers of some runs.
 type runSet struct {
 	bits []uint64
@@ -116,24 +138,30 @@ func (s *runSet) flush(dst []byte) []byte {
 	return append(dst, 0)
 }
 
-// cutSet appends the numbers in the first of some sets to dst, and returns the other sets. It reports false unless
-// the set is valid and all its numbers are below count.
-func cutSet(dst []uint32, sets []byte, count int) (numbers []uint32, rest []byte, ok bool) {
-	for at := uint64(0); ; {
-		gap, n := binary.Uvarint(sets)
-		if n <= 0 || gap == 0 {
-			return dst, sets[max(n, 0):], n > 0
+// cutSet appends the ranges of the first of some sets to dst, and returns the other sets. It reports false unless the
+// set is valid and all its numbers are below count.
+func cutSet(dst []span, sets []byte, count int) (ranges []span, rest []byte, ok bool) {
+	for end := uint64(0); len(sets) > 0; {
+		if sets[0] == 0 {
+			return dst, sets[1:], true
 		}
-		length, k := binary.Uvarint(sets[n:])
-		if left := uint64(count) - at; k <= 0 || gap-1 > left || length > left-(gap-1) {
-			return dst, nil, false
+		var gap, length uint64
+		if len(sets) > 1 && sets[0]|sets[1] < 0x80 {
+			gap, length, sets = uint64(sets[0]), uint64(sets[1]), sets[2:]
+		} else {
+			r := decbuf.Buf{B: sets}
+			gap, length = r.Upto(math.MaxInt32), r.Upto(math.MaxInt32)
+			if sets = r.B; r.Failed() || gap == 0 {
+				break
+			}
 		}
-		sets, at = sets[n+k:], at+gap-1
-		for range length {
-			dst = append(dst, uint32(at))
-			at++
+		from := end + gap - 1
+		if end = from + length; end > uint64(count) {
+			break
 		}
+		dst = append(dst, span{uint32(from), uint32(end)})
 	}
+	return dst, nil, false
 }
 
 // readLines appends the number of each line's set to dst. It reports false unless all numbers are below count.

@@ -14,7 +14,7 @@ const (
 	rareLineBytes = 2
 	// Rare runs are left out if they would take more than 1/rareShare of the room.
 	rareShare = 8
-	// maxClosurePasses bounds the search for the runs that share grams with listed ones. In free prose nearly all do.
+	// maxClosurePasses bounds the search for the runs that have marks of listed ones. In prose nearly all do.
 	maxClosurePasses = 6
 )
 
@@ -61,8 +61,8 @@ type vocabularyMerger struct {
 	uses   []runUse
 	blocks []mergedBlock
 	lines  int
-	// numbers is scratch memory.
-	numbers []uint32
+	// ranges is scratch memory.
+	ranges []span
 }
 
 // runUse says in how many blocks and lines a run is.
@@ -78,6 +78,17 @@ type mergedBlock struct {
 	sets []byte
 	// lines has the block's number of each line's set.
 	lines []uint32
+}
+
+// state returns the state of the block in a vocabulary that lists some runs.
+func (b *mergedBlock) state(listed []bool) byte {
+	switch {
+	case b.lines == nil:
+		return listsNoRuns
+	case slices.ContainsFunc(b.runs, func(run uint32) bool { return !listed[run] }):
+		return listsSomeRuns
+	}
+	return listsAllRuns
 }
 
 // add adds the next block. v may be nil.
@@ -105,9 +116,11 @@ func (m *vocabularyMerger) add(v *vocabulary) {
 	}
 	sets := v.sets
 	for _, lines := range linesOfSet {
-		m.numbers, sets, _ = cutSet(m.numbers[:0], sets, len(b.runs))
-		for _, run := range m.numbers {
-			m.uses[b.runs[run]].lines += lines
+		m.ranges, sets, _ = cutSet(m.ranges[:0], sets, len(b.runs))
+		for _, r := range m.ranges {
+			for _, run := range b.runs[r.from:r.to] {
+				m.uses[run].lines += lines
+			}
 		}
 	}
 	m.blocks, m.lines = append(m.blocks, b), m.lines+len(b.lines)
@@ -125,31 +138,32 @@ func (m *vocabularyMerger) frequentRuns() (frequent []bool, rareBytes int) {
 	return frequent, rareBytes
 }
 
-// listSimilarRuns lists each run that shares a gram with a listed one, until there is none left. It reports false if
+// listSimilarRuns lists each run that has a mark of a listed one, until there is none left. It reports false if
 // that takes too long.
 func (m *vocabularyMerger) listSimilarRuns(listed []bool) bool {
-	var grams keySet
-	grams.reset()
-	var text []byte
-	eachGramOf := func(run int, fn func(key uint64)) {
-		text = append(text[:0], m.runs.Value(run+1)...)
-		eachRuneGram(text, func(gram uint64) { fn(mix(gram) | 1<<63) }) // The set cannot hold the key 0.
+	var marks keySet
+	marks.reset()
+	keyOf := func(mark uint64) uint64 { return mix(mark) | 1<<63 } // The set cannot hold the key 0.
+	addMarks := func(run int) {
+		eachMark([]byte(m.runs.Value(run+1)), func(mark uint64) { marks.add(keyOf(mark)) })
 	}
-	addGrams := func(run int) { eachGramOf(run, func(key uint64) { grams.add(key) }) }
 	for run := range listed {
 		if listed[run] {
-			addGrams(run)
+			addMarks(run)
 		}
 	}
+
 	for range maxClosurePasses {
 		closed := true
 		for run := range listed {
 			if listed[run] {
 				continue
 			}
-			eachGramOf(run, func(key uint64) { listed[run] = listed[run] || grams.has(key) })
+			eachPossibleMark([]byte(m.runs.Value(run+1)), func(mark uint64) {
+				listed[run] = listed[run] || marks.has(keyOf(mark))
+			})
 			if listed[run] {
-				addGrams(run)
+				addMarks(run)
 				closed = false
 			}
 		}
@@ -163,13 +177,18 @@ func (m *vocabularyMerger) listSimilarRuns(listed []bool) bool {
 // merge returns the vocabulary of the chunk with the listed runs.
 func (m *vocabularyMerger) merge(listed []bool) *vocabulary {
 	v := &vocabulary{states: make([]byte, len(m.blocks))}
-	numberOf, count := make([]uint32, len(listed)), 0
+	var order []int
 	for run := range listed {
 		if listed[run] {
-			numberOf[run] = uint32(count)
-			v.runs = append(append(v.runs, m.runs.Value(run+1)...), runEnd)
-			count++
+			order = append(order, run)
 		}
+	}
+	// Runs that occur together are in as many lines. This order makes them neighbours, so sets have few ranges.
+	slices.SortStableFunc(order, func(x, y int) int { return m.uses[y].lines - m.uses[x].lines })
+	numberOf := make([]uint32, len(listed))
+	for number, run := range order {
+		numberOf[run] = uint32(number)
+		v.runs = append(append(v.runs, m.runs.Value(run+1)...), runEnd)
 	}
 
 	var (
@@ -178,19 +197,17 @@ func (m *vocabularyMerger) merge(listed []bool) *vocabulary {
 		setOf   []uint32
 		scratch []byte
 	)
-	set.grow(count)
+	set.grow(len(order))
 	for i, b := range m.blocks {
-		if b.lines != nil {
-			v.states[i] = listsAllRuns
-		}
+		v.states[i] = b.state(listed)
 		setOf = setOf[:0]
 		for rest := b.sets; len(rest) > 0; {
-			m.numbers, rest, _ = cutSet(m.numbers[:0], rest, len(b.runs))
-			for _, own := range m.numbers {
-				if run := b.runs[own]; listed[run] {
-					set.add(numberOf[run])
-				} else {
-					v.states[i] = listsSomeRuns
+			m.ranges, rest, _ = cutSet(m.ranges[:0], rest, len(b.runs))
+			for _, r := range m.ranges {
+				for _, run := range b.runs[r.from:r.to] {
+					if listed[run] {
+						set.add(numberOf[run])
+					}
 				}
 			}
 			scratch = set.flush(scratch[:0])

@@ -22,8 +22,8 @@ type Needle struct {
 type WordTest struct {
 	needles []Needle
 	clauses []wordClause
-	// withGram has the needles that have a rune gram.
-	withGram uint64
+	// byMark has the needles that have each possible mark.
+	byMark map[uint64]uint64
 }
 
 // wordClause holds if a line has one of some needles, or with negate if it has none.
@@ -38,11 +38,14 @@ func (t *WordTest) Require(needles []Needle, negate bool) bool {
 	if len(t.needles)+len(needles) > maxNeedles {
 		return false
 	}
+	if t.byMark == nil {
+		t.byMark = map[uint64]uint64{}
+	}
 	clause := wordClause{negate: negate}
 	for _, n := range needles {
 		bit := uint64(1) << len(t.needles)
 		clause.needles |= bit
-		eachRuneGram([]byte(n.Text), func(uint64) { t.withGram |= bit })
+		eachPossibleMark([]byte(n.Text), func(mark uint64) { t.byMark[mark] |= bit })
 		t.needles = append(t.needles, n)
 	}
 	t.clauses = append(t.clauses, clause)
@@ -89,9 +92,10 @@ type WordReader struct {
 	vocabulary
 	// frames are those of the sets and the lines, until they are decoded.
 	frames []byte
-	// needlesOfRun has the needles in each run, and listed those in any run.
+	// needlesOfRun has the needles in each run, and listed those in any run. marked has the needles with a mark of a run.
 	needlesOfRun []uint64
 	listed       uint64
+	marked       uint64
 	// passes has for each state of a block, and each set, 1 if its lines may pass. sections has the lines of each
 	// block. Both are empty until they are needed.
 	passes   [listsSomeRuns + 1][]byte
@@ -139,7 +143,7 @@ func (r *WordReader) Answer(test *WordTest, b *Block, withColumn bool) (answer W
 // knownIn returns the needles for which the sets of a block with a state are exact.
 func (r *WordReader) knownIn(state byte) uint64 {
 	if state == listsSomeRuns {
-		return r.listed & r.test.withGram
+		return r.marked
 	}
 	return 1<<len(r.test.needles) - 1
 }
@@ -167,7 +171,8 @@ func (r *WordReader) open(test *WordTest, t *fieldTable) {
 
 	end := []byte{runEnd}
 	r.needlesOfRun = zeroed(r.needlesOfRun, bytes.Count(r.runs, end))
-	runs := r.runs[:bytes.LastIndexByte(r.runs, runEnd)+1]
+	r.runs = r.runs[:bytes.LastIndexByte(r.runs, runEnd)+1]
+	runs := r.runs
 	for i, n := range r.test.needles {
 		for run, from := 0, 0; ; run++ {
 			at, _ := n.Find(runs, from)
@@ -178,6 +183,26 @@ func (r *WordReader) open(test *WordTest, t *fieldTable) {
 			r.needlesOfRun[run] |= 1 << i
 			r.listed |= 1 << i
 			from = at + bytes.IndexByte(runs[at:], runEnd) + 1
+		}
+	}
+
+	if bytes.IndexByte(r.states, listsSomeRuns) >= 0 {
+		r.findMarks()
+	}
+}
+
+// findMarks sets marked. Most needles have a mark of the first run that they are in, so these runs come first.
+func (r *WordReader) findMarks() {
+	for _, withNeedles := range [...]bool{true, false} {
+		number := 0
+		for run := range bytes.Lines(r.runs) {
+			if r.marked == r.knownIn(listsAllRuns) {
+				return
+			}
+			if (r.needlesOfRun[number] != 0) == withNeedles {
+				eachMark(run, func(mark uint64) { r.marked |= r.test.byMark[mark] })
+			}
+			number++
 		}
 	}
 }
@@ -204,13 +229,24 @@ func (r *WordReader) readSets() (ok bool) {
 		}
 	}
 
+	// Few runs have a needle. next leads from each run to the first such run from there on.
+	count := len(r.needlesOfRun)
+	next := make([]uint32, count+1)
+	for run := count; run >= 0; run-- {
+		if next[run] = uint32(run); run < count && r.needlesOfRun[run] == 0 {
+			next[run] = next[run+1]
+		}
+	}
+	var ranges []span
 	for sets := r.sets; len(sets) > 0; {
-		if r.numbers, sets, ok = cutSet(r.numbers[:0], sets, len(r.needlesOfRun)); !ok {
+		if ranges, sets, ok = cutSet(ranges[:0], sets, count); !ok {
 			return false
 		}
 		needles := uint64(0)
-		for _, run := range r.numbers {
-			needles |= r.needlesOfRun[run]
+		for _, s := range ranges {
+			for run := next[s.from]; run < s.to; run = next[run+1] {
+				needles |= r.needlesOfRun[run]
+			}
 		}
 		for _, state := range [...]byte{listsAllRuns, listsSomeRuns} {
 			passes := byte(0)

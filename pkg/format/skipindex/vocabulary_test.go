@@ -137,6 +137,21 @@ func TestVocabularyAgainstLines(t *testing.T) {
 	require.Positive(t, answers[true][SomePass])
 }
 
+// Bloom filters ignore the case, so they do not rule out a frequent word in another case.
+func TestVocabularyWithoutRareRunsKnowsFrequentWordsInAnyCase(t *testing.T) {
+	var lines []string
+	for i := range 200 {
+		lines = append(lines, fmt.Sprintf("POST update of zq%c%c", 'a'+i%20, 'a'+i/20))
+	}
+	lines = append(lines, "REPOSTED", "preUpdates")
+	b := &chunkOfLines(400, lines).Blocks[0]
+	for text, want := range map[string]WordAnswer{
+		"UPDATE": NonePasses, "post": NonePasses, "POST": SomePass, "Update": SomePass, "zqab": SomeMayPass,
+	} {
+		require.Equal(t, want, requireRightAnswer(t, new(WordReader), b, lines, text, false), text)
+	}
+}
+
 func TestVocabularyOfLinesOutOfOrder(t *testing.T) {
 	in := inputOfLines("first line", "second line", "third")
 	slices.Reverse(in.Start)
@@ -194,8 +209,8 @@ func TestVocabularyIsAPartOfItsOwn(t *testing.T) {
 
 func TestVocabularyGolden(t *testing.T) {
 	o := chunkOfLines(1<<20, []string{"open file", "close file 7", "open file"}, []string{"", "file_lock open"})
-	want := "\x17\x17" + "\x01\x01" + "open\nfile\nclose\nlock\n" +
-		"\x0c\x0c" + "\x01\x02\x00" + "\x02\x02\x00" + "\x00" + "\x01\x02\x02\x01\x00" +
+	want := "\x17\x17" + "\x01\x01" + "file\nopen\nclose\nlock\n" +
+		"\x0e\x0e" + "\x01\x02\x00" + "\x01\x01\x02\x01\x00" + "\x00" + "\x01\x02\x02\x01\x00" +
 		"\x07\x07" + "\x03\x00\x01\x00" + "\x02\x02\x03"
 	require.Equal(t, want, string(o.fields.parts[vocabularyGroup]))
 }
