@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"logstore/pkg/format/compress"
 )
 
 func TestBlocksGrowIfLinesRepeat(t *testing.T) {
@@ -34,4 +36,25 @@ func TestBlocksGrowIfLinesRepeat(t *testing.T) {
 		require.Len(t, blocks, 2)
 		require.InDelta(t, c.want, blocks[0].Size, 200)
 	}
+}
+
+// A new buffer for each grown block costs ingest its zeroing, its page faults and more garbage collections.
+func TestBufferOfGrownBlockIsReused(t *testing.T) {
+	b := NewBuilder(Version3)
+	seen := map[*byte]bool{}
+	for i := range 100 { // A pool may drop any buffer.
+		b.Reserve(MaxGrownBlock + 64<<10)
+		require.NoError(t, b.Append(int64(i), []byte("line"), nil))
+		buffer := &b.HeadBytes()[0]
+		if seen[buffer] {
+			return
+		}
+		seen[buffer] = true
+
+		index, raw, _ := b.Cut()
+		sealed, err := Seal(raw, compress.Snappy)
+		require.NoError(t, err)
+		b.Replace(index, sealed)
+	}
+	t.Fatal("each block got a new buffer")
 }

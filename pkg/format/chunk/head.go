@@ -138,5 +138,5 @@ func (h *head) block(symbols *Symbols) Block {
 }
 
 // buffers is the pool for head blocks. They start small and grow by halves and thirds, since a tenant may have very
-// many streams of a few lines.
-var buffers = bufpool.New(512, 22)
+// many streams of a few lines. The largest class holds a block of MaxGrownBlock with its last batch.
+var buffers = bufpool.New(512, 24)
