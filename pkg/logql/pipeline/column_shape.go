@@ -30,6 +30,7 @@ import (
 //     N_extracted, and thereby decides whether a field of that name gets one more suffix. So it can only affect labels
 //     with the same root as N, and WantsMetadata loads the columns of all names with the root of a required label.
 //  2. Line filters. They read the stored line alone. Their column is built by the same code, and its ID is their text.
+//     A vocabulary yields the same column, by that code run on its runs of letters (words.go, skipindex/vocabulary.go).
 //  3. Parsers. No stage before a parser changes the line, so the parser yields a sequence of fields and perhaps an
 //     error that depend on the stored line and on the text of the stage alone. That text is a part of the column's ID.
 //     A line with an error is read (Judge), unless the error is that the line has no fields at all.
