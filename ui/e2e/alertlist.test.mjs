@@ -81,7 +81,7 @@ test('a row opens to the lines of its service', async () => {
   await page.goBack();
   await row('payments').getByRole('button').click();
   await row('payments').locator('.counted a').first().click();
-  await page.getByRole('complementary', { name: 'Line' }).getByText('charge/card.go:41').first().waitFor();
+  await page.getByRole('complementary', { name: 'Line' }).getByText('card declined', { exact: true }).first().waitFor();
   await shot(page, 'timestamped-json');
 });
 
