@@ -104,6 +104,9 @@ func (c *maskedChunk) IndexSize() (kb, entries uint32, ok bool) { return 0, 0, f
 // mask may touch any entry.
 func (c *maskedChunk) Count() (entries int, ok bool) { return 0, false }
 
+// AsBlock implements logql.LazyChunk. The planner finds the blocks that the mask misses, and uses their bounds.
+func (c *maskedChunk) AsBlock() *skipindex.AsBlock { return nil }
+
 // BlockStats implements logql.LazyChunk, if the skip index in memory shows that the mask misses the chunk.
 func (c *maskedChunk) BlockStats() (skipindex.Stats, bool) {
 	for _, f := range c.mask.filters {

@@ -86,6 +86,8 @@ type LazyChunk interface {
 	// CanSkip reports whether no entry in the span from first to last meets the predicates, and how many blocks may have one
 	// by their bounds. It may search lines that are in memory (skipindex.TextTest).
 	CanSkip(predicates []skipindex.Predicate, first, last int64) (blocks int, ok bool)
+	// AsBlock returns the chunk as one block with the bounds of its fields. It is also nil under a mask.
+	AsBlock() *skipindex.AsBlock
 	// CachedBlockIndex returns what BlockIndex would. It spares the caller a goroutine for an answer from memory.
 	CachedBlockIndex(want skipindex.Parts) BlockIndex
 	// Prefetch loads what BlockStats of some chunks will read, and CanSkip of them with the predicates, into the CPU's

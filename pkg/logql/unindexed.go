@@ -33,6 +33,9 @@ func (Unindexed) Count() (entries int, ok bool) { return 0, false }
 // BlockStats implements LazyChunk.
 func (Unindexed) BlockStats() (t skipindex.Stats, ok bool) { return t, false }
 
+// AsBlock implements LazyChunk.
+func (Unindexed) AsBlock() *skipindex.AsBlock { return nil }
+
 // CanSkip implements LazyChunk.
 func (Unindexed) CanSkip([]skipindex.Predicate, int64, int64) (blocks int, ok bool) { return 0, false }
 

@@ -64,6 +64,9 @@ func (p *chunkRef) BlockStats() (skipindex.Stats, bool) {
 	return p.store.skipIndexes.Totals(&p.name.ChunkRef)
 }
 
+// AsBlock implements logql.LazyChunk.
+func (p *chunkRef) AsBlock() *skipindex.AsBlock { return p.store.skipIndexes.AsBlock(&p.name.ChunkRef) }
+
 // blockReads reads blocks of a chunk in the bucket by its skip index.
 type blockReads struct {
 	lc     *chunkRef

@@ -4,7 +4,10 @@ import "runtime"
 
 // The fields in a record are the u32 sum that identifies them, a u64 bitmap of the groups that are not empty, and the
 // groups that were read: each has its u8 number, its u32 length and its bytes. noGroup follows the last one.
-const noGroup = 0xff
+const (
+	fieldsHead = 4 + 8
+	noGroup    = 0xff
+)
 
 // EmptyGroups returns the groups of fields that need not be read. o may be nil.
 func (o *ChunkIndex) EmptyGroups() Parts {
@@ -27,7 +30,7 @@ func (s *storedFields) appendCached(dst []byte) []byte {
 // readCached adds the fields at the beginning of b. The groups point into b.
 func (s *storedFields) readCached(b []byte) {
 	s.sum, s.filled = le.Uint32(b), Parts(le.Uint64(b[4:]))
-	for b = b[12:]; b[0] != noGroup; {
+	for b = b[fieldsHead:]; b[0] != noGroup; {
 		g, size := int(b[0]), le.Uint32(b[1:])
 		s.parts.set(g, b[5:][:size:size])
 		s.sizes[g] = size + 4
@@ -41,6 +44,15 @@ func (r Cached) fields() []byte {
 		return r.b[at:]
 	}
 	return nil
+}
+
+// firstGroup returns group 0 of the fields, nil if the record lacks it.
+func (r Cached) firstGroup() []byte {
+	b := r.fields()
+	if b == nil || b[fieldsHead] != 0 {
+		return nil
+	}
+	return b[fieldsHead+5:][:le.Uint32(b[fieldsHead+1:])]
 }
 
 // Unparsed reports whether the skip index was written without fields.

@@ -6,29 +6,43 @@ import (
 	"slices"
 )
 
-// Column has the values that a name of metadata or a field has in the entries of a block. All columns have one
-// encoding, in skip indexes and in the cache of columns: a dictionary of the values, and the packed number of each
-// entry's value.
+// Column has the values that a name of metadata or a field has in the entries of a block. In skip indexes and in the
+// cache of columns it is encoded as a dictionary of the values, and the packed number of each entry's value. Numeric
+// fields may also be encoded as decimals (decimals.go).
 type Column struct {
 	Name string
 	// Values are the distinct values.
 	Values []string
 	// Index has the number of each entry's value in Values plus one; 0 is none.
 	Index []uint64
+	// text has the values of a column of decimals.
+	text []byte
 }
 
 // Decode decodes the column of a block with so many entries, and reports whether it is valid. It reuses the slices of
-// c. The values point into data.
+// c. The values point into data, or into memory of c.
 func (c *Column) Decode(data []byte, entries int) bool {
-	rest, ok := c.DecodeValues(data)
+	if isDecimals(data) {
+		return c.decodeDecimals(data) && len(c.Index) == entries
+	}
+	rest, ok := c.decodeDictionary(data)
 	if ok {
 		c.Index, ok = readPacked(c.Index[:0], rest, entries)
 	}
 	return ok && (entries == 0 || slices.Max(c.Index) <= uint64(len(c.Values)))
 }
 
-// DecodeValues decodes only the values, and returns the packed numbers of the entries.
-func (c *Column) DecodeValues(data []byte) (rest []byte, ok bool) {
+// DecodeValues is Decode for the values alone. It leaves Index undefined.
+func (c *Column) DecodeValues(data []byte) bool {
+	if isDecimals(data) {
+		return c.decodeDecimals(data)
+	}
+	_, ok := c.decodeDictionary(data)
+	return ok
+}
+
+// decodeDictionary decodes the values, and returns the packed numbers of the entries.
+func (c *Column) decodeDictionary(data []byte) (rest []byte, ok bool) {
 	count, n := binary.Uvarint(data)
 	if n <= 0 || count > uint64(len(data)) {
 		return nil, false

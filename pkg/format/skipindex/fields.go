@@ -94,7 +94,21 @@ type Field struct {
 	Values int
 	// Column is the encoded column, nil if the field has none.
 	Column []byte
+	// Bounds are the encoded bounds of a numeric field, nil if it has none.
+	Bounds []byte
+	// Extremes are the least and the greatest value as numbers, by which the bounds of blocks are merged. A block of an
+	// encoded chunk does not know them.
+	Extremes [2]float64
 }
+
+// frameKind is what a frame has of each block of a field.
+type frameKind uint8
+
+const (
+	columnFrame frameKind = iota
+	boundsFrame
+	frameKinds
+)
 
 // FieldName identifies a field.
 type FieldName struct {
@@ -116,6 +130,8 @@ type fieldTable struct {
 	built   []builtField
 	stored  *storedFields
 	grouped *groupFields
+	// whole belongs to an AsBlock.
+	whole chunkBounds
 	// vocabulary belongs to a block that was built. It may be nil.
 	vocabulary *vocabulary
 }
@@ -123,14 +139,15 @@ type fieldTable struct {
 // builtField is a Field in few bytes. Blocks wait in memory until their chunk is flushed, and share the names.
 type builtField struct {
 	name          unique.Handle[FieldName]
-	column        []byte
+	sections      [frameKinds][]byte
+	extremes      [2]float64
 	lines, values uint32
 	kind          FieldKind
 	irregular     bool
 }
 
 // builtFieldBytes is the size of a builtField.
-const builtFieldBytes = 48
+const builtFieldBytes = 88
 
 func (f *builtField) field() Field {
 	return Field{
@@ -139,7 +156,8 @@ func (f *builtField) field() Field {
 		Irregular: f.irregular,
 		Lines:     int(f.lines),
 		Values:    int(f.values),
-		Column:    f.column,
+		Column:    f.sections[columnFrame],
+		Bounds:    f.sections[boundsFrame],
 	}
 }
 
@@ -153,7 +171,8 @@ func newFieldTable(fields []Field) *fieldTable {
 		f := &fields[i]
 		t.built[i] = builtField{
 			name:      unique.Make(f.FieldName),
-			column:    f.Column,
+			sections:  [...][]byte{columnFrame: f.Column, boundsFrame: f.Bounds},
+			extremes:  f.Extremes,
 			lines:     uint32(f.Lines),
 			values:    uint32(f.Values),
 			kind:      f.Kind,
@@ -172,8 +191,8 @@ func (t *fieldTable) memory() (n int) {
 		return t.grouped.memory()
 	}
 	for i := range t.built {
-		name := t.built[i].name.Value() // It counts for each block, because no other block may share it.
-		n += builtFieldBytes + len(t.built[i].column) + len(name.Name) + len(name.Path)
+		f := t.built[i].field() // Its name counts for each block, because no other block may share it.
+		n += builtFieldBytes + len(f.Column) + len(f.Bounds) + len(f.Name) + len(f.Path)
 	}
 	return n + t.vocabulary.memory()
 }
@@ -196,10 +215,15 @@ const (
 // Field looks up a field. It needs FieldParts(name). The column is valid as long as the block is referenced.
 func (b *Block) Field(p Parser, name string) (Field, Presence) {
 	defer runtime.KeepAlive(b)
+	return b.field(p, name, columnFrame)
+}
+
+// field looks up a field. Of an encoded chunk it decompresses only the frame of one kind.
+func (b *Block) field(p Parser, name string, kind frameKind) (Field, Presence) {
 	if b.coverage[p] < Complete {
 		return Field{}, Unknown
 	}
-	if f, presence := b.fields.find(p, name, int(b.number)); presence != Absent {
+	if f, presence := b.fields.find(p, name, int(b.number), kind); presence != Absent {
 		return f, presence
 	}
 	if b.coverage[p] == Partial && name != Problems {
@@ -209,15 +233,18 @@ func (b *Block) Field(p Parser, name string) (Field, Presence) {
 }
 
 // find looks up the entry of a block, whatever its coverage. t may be nil.
-func (t *fieldTable) find(p Parser, name string, block int) (Field, Presence) {
+func (t *fieldTable) find(p Parser, name string, block int, kind frameKind) (Field, Presence) {
 	if t == nil {
 		return Field{}, Absent
 	}
 	if t.stored != nil {
-		return t.stored.field(p, name, block)
+		return t.stored.field(p, name, block, kind)
 	}
 	if t.grouped != nil {
 		return t.grouped.field(p, name, block)
+	}
+	if t.whole != nil {
+		return t.whole.field(p, name)
 	}
 
 	for i := range t.built {

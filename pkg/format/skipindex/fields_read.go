@@ -12,9 +12,9 @@ import (
 	"logstore/pkg/format/compress"
 )
 
-// FieldGroups is the number of parts that hold the fields of a chunk. Group 0 has the catalogue and the column of
-// problems. The hash of its name assigns each other field to a group, so a query reads only a few groups. The last
-// group has the vocabulary and no field.
+// FieldGroups is the number of parts that hold the fields of a chunk. Group 0 has the catalogue, the column of problems
+// and the bounds. The hash of its name assigns each other column to a group, so a query reads only a few groups. The
+// last group has the vocabulary and no field.
 const (
 	FieldGroups     = 33
 	vocabularyGroup = FieldGroups - 1
@@ -135,6 +135,7 @@ type storedFields struct {
 type lookup struct {
 	parser Parser
 	name   string
+	kind   frameKind
 	// known is false if the catalogue was not read or is damaged.
 	known   bool
 	entries []catalogueEntry
@@ -144,11 +145,19 @@ type lookup struct {
 type catalogueEntry struct {
 	FieldName
 	values int
-	// frame is the size of its columns.
-	frame int
+	// sizes are those of its frames.
+	sizes [frameKinds]int
 	cells []byte
-	// columns has the column of each block. Only a lookup sets it.
-	columns [][]byte
+	// sections has what one frame has of each block. Only a lookup sets it.
+	sections [][]byte
+}
+
+// group returns the group that has the frame of a field.
+func (k frameKind) group(name string) int {
+	if k == boundsFrame {
+		return 0
+	}
+	return groupOf(name)
 }
 
 // attach sets the groups that are among the parts.
@@ -175,15 +184,20 @@ func (s *storedFields) attach(b *Bytes, parts Parts) error {
 func (s *storedFields) eachEntryLocked(fn func(*catalogueEntry) bool) bool {
 	if !s.opened {
 		s.opened = true
-		if data, rest, ok := cutFrame(s.parts.get(0)); ok {
+		_, group := cutChunkBounds(s.parts.get(0))
+		if data, rest, ok := cutFrame(group); ok {
 			s.catalogue, s.frames = data, len(s.parts.get(0))-len(rest)
 		}
 	}
 	r := reader{decbuf.Buf{B: s.catalogue}}
 	var e catalogueEntry
 	for range r.Count(5 + s.blocks) {
-		e.Parser, e.Name, e.Path = Parser(r.Byte()), r.sharedText(), r.sharedText()
-		e.values, e.frame = r.size(math.MaxInt32), r.size(math.MaxInt32)
+		first := r.Byte()
+		e.Parser, e.Name, e.Path = Parser(first&^flagBounds), r.sharedText(), r.sharedText()
+		e.values, e.sizes = r.size(math.MaxInt32), [frameKinds]int{columnFrame: r.size(math.MaxInt32)}
+		if first&flagBounds != 0 {
+			e.sizes[boundsFrame] = r.size(math.MaxInt32)
+		}
 		if e.cells = r.Take(uint64(s.blocks)); r.Failed() || e.Parser >= Parsers {
 			return false
 		}
@@ -198,37 +212,43 @@ func (s *storedFields) eachEntryLocked(fn func(*catalogueEntry) bool) bool {
 func (r *reader) sharedText() string { return view(r.Section()) }
 
 // field looks up the field of a block.
-func (s *storedFields) field(p Parser, name string, block int) (Field, Presence) {
+func (s *storedFields) field(p Parser, name string, block int, kind frameKind) (Field, Presence) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	l := s.lookupLocked(p, name)
+	l := s.lookupLocked(p, name, kind)
 	if !l.known {
 		return Field{}, Unknown
 	}
 	for i := range l.entries {
 		if e := &l.entries[i]; e.cells[block] != 0 {
 			f := e.field(block)
-			f.Column = e.columns[block]
+			if kind == boundsFrame {
+				f.Bounds = e.sections[block]
+			} else {
+				f.Column = e.sections[block]
+			}
 			return f, Present
 		}
 	}
 	return Field{}, Absent
 }
 
-func (s *storedFields) lookupLocked(p Parser, name string) *lookup {
+func (s *storedFields) lookupLocked(p Parser, name string, kind frameKind) *lookup {
 	for i := range s.lookups {
-		if l := &s.lookups[i]; l.parser == p && l.name == name {
+		if l := &s.lookups[i]; l.parser == p && l.kind == kind && l.name == name {
 			return l
 		}
 	}
-	l, group, at := lookup{parser: p, name: name}, groupOf(name), 0
+	l, group, at := lookup{parser: p, name: name, kind: kind}, kind.group(name), 0
 	l.known = s.eachEntryLocked(func(e *catalogueEntry) bool {
 		if e.Parser == p && e.Name == name {
 			l.entries = append(l.entries, *e)
-			l.entries[len(l.entries)-1].columns = s.columnsOf(e, group, at)
+			l.entries[len(l.entries)-1].sections = s.sectionsOf(e.cells, group, at, e.sizes[kind])
 		}
-		if e.frame > 0 && groupOf(e.Name) == group {
-			at += e.frame
+		for k, size := range e.sizes {
+			if size > 0 && frameKind(k).group(e.Name) == group {
+				at += size
+			}
 		}
 		return e.Parser < p || e.Parser == p && e.Name <= name // The entries ascend.
 	})
@@ -246,26 +266,26 @@ func (e *catalogueEntry) field(block int) Field {
 	}
 }
 
-// columnsOf returns the column of each block from the frame at an offset among the frames of a group. They are nil if
-// the group was not read or the frame is damaged.
-func (s *storedFields) columnsOf(e *catalogueEntry, group, at int) [][]byte {
-	columns, part := make([][]byte, s.blocks), s.parts.get(group)
+// sectionsOf returns the section of each block from the frame at an offset among the frames of a group. They are nil
+// if the group was not read or the frame is damaged.
+func (s *storedFields) sectionsOf(cells []byte, group, at, size int) [][]byte {
+	sections, part := make([][]byte, s.blocks), s.parts.get(group)
 	if group == 0 {
 		at += s.frames
 	}
-	if at+e.frame > len(part) {
-		return columns
+	if at+size > len(part) {
+		return sections
 	}
-	data, _, ok := cutFrame(part[at:][:e.frame])
-	for i := 0; ok && i < len(columns); i++ {
-		if e.cells[i] == 0 {
+	data, _, ok := cutFrame(part[at:][:size])
+	for i := 0; ok && i < len(sections); i++ {
+		if cells[i] == 0 {
 			continue
 		}
-		if columns[i], data, ok = cutSection(data); len(columns[i]) == 0 {
-			columns[i] = nil
+		if sections[i], data, ok = cutSection(data); len(sections[i]) == 0 {
+			sections[i] = nil
 		}
 	}
-	return columns
+	return sections
 }
 
 // each implements Block.EachField.

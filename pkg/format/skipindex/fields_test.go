@@ -290,7 +290,7 @@ func FuzzFields(f *testing.F) {
 			var fields []Field
 			s.each(block, func(f *Field) { fields = append(fields, *f) })
 			for _, f := range fields {
-				found, _ := s.field(f.Parser, f.Name, block)
+				found, _ := s.field(f.Parser, f.Name, block, columnFrame)
 				new(Column).Decode(found.Column, fieldEntries)
 			}
 		}

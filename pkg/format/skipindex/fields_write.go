@@ -19,6 +19,9 @@ const (
 	cellKind      = 0x0f
 )
 
+// flagBounds is set in the byte of a field's parser if the field has a frame of bounds.
+const flagBounds = 1 << 7
+
 // maxCells bounds the fields of a chunk times its blocks. Blocks that compress very well are very many.
 const maxCells = 1 << 20
 
@@ -29,12 +32,24 @@ type chunkField struct {
 	lines, values int
 	// blocks has an element for each block, nil for the blocks that lack the field.
 	blocks []*builtField
-	// frame has the columns. It is nil if none is stored.
-	frame []byte
+	// frames have the columns and the bounds. A frame is nil if it is not stored.
+	frames [frameKinds][]byte
 }
 
-// BuildFields encodes the catalogue and the columns of the blocks' fields in about room bytes. It must be called once,
-// before o is shared. The catalogue gets room first.
+// appendSections appends the content of a frame, and reports whether any block has something in it.
+func (f *chunkField) appendSections(dst []byte, kind frameKind) (_ []byte, some bool) {
+	for _, b := range f.blocks {
+		if b != nil {
+			dst, some = appendSection(dst, b.sections[kind]), some || b.sections[kind] != nil
+		}
+	}
+	return dst, some
+}
+
+func mostLinesFirst(x, y *chunkField) int { return cmp.Compare(y.lines, x.lines) }
+
+// BuildFields encodes the catalogue, the bounds and the columns of the blocks' fields in about room bytes, which they
+// get in this order. It must be called once, before o is shared.
 func (o *ChunkIndex) BuildFields(room int) {
 	fields := o.mergeFields()
 	if len(fields) == 0 && o.vocabulary == nil {
@@ -47,12 +62,17 @@ func (o *ChunkIndex) BuildFields(room int) {
 	plainCatalogue := min(plain, room*3/4)
 
 	fields, size := o.fitCatalogue(fields, room, plainCatalogue)
+	boundsRoom := min(room-size, room/boundsShare)
+	whole := o.appendChunkBounds(nil, fields, boundsRoom/2)
+	size += len(whole) + chooseBounds(fields, boundsRoom-len(whole), plain)
 	chooseColumns(fields, room-size, plain)
 	s := &storedFields{parts: make(groupParts, FieldGroups)}
-	s.parts[0] = appendFrame(nil, appendCatalogue(nil, fields), plainCatalogue)
+	s.parts[0] = appendFrame(whole, appendCatalogue(nil, fields), plainCatalogue)
 	for _, f := range fields {
-		g := groupOf(f.Name)
-		s.parts[g] = append(s.parts[g], f.frame...)
+		for kind, frame := range f.frames {
+			g := frameKind(kind).group(f.Name)
+			s.parts[g] = append(s.parts[g], frame...)
+		}
 	}
 	s.parts[vocabularyGroup] = o.vocabulary
 	var sums []byte
@@ -127,7 +147,7 @@ func (o *ChunkIndex) mergeFields() (fields []*chunkField) {
 // the remaining fields in the order of the catalogue, and an estimate of its size.
 func (o *ChunkIndex) fitCatalogue(fields []*chunkField, room, plain int) (kept []*chunkField, size int) {
 	slices.SortStableFunc(fields, func(x, y *chunkField) int {
-		return cmp.Or(compareProblems(x, y), cmp.Compare(y.lines, x.lines))
+		return cmp.Or(compareProblems(x, y), mostLinesFirst(x, y))
 	})
 	for {
 		kept = slices.SortedFunc(slices.Values(fields), func(x, y *chunkField) int {
@@ -185,24 +205,18 @@ const columnOverhead = 6
 func chooseColumns(fields []*chunkField, room, plain int) {
 	var scratch []byte
 	for _, f := range fields {
-		scratch = scratch[:0]
-		some := false
-		for _, b := range f.blocks {
-			if b != nil {
-				scratch, some = appendSection(scratch, b.column), some || b.column != nil
-			}
-		}
-		if some {
-			f.frame = appendFrame(nil, scratch, plain)
+		var some bool
+		if scratch, some = f.appendSections(scratch[:0], columnFrame); some {
+			f.frames[columnFrame] = appendFrame(nil, scratch, plain)
 		}
 	}
-	price := func(f *chunkField) ColumnPrice { return ColumnPrice{len(f.frame), f.lines, f.kind} }
+	price := func(f *chunkField) ColumnPrice { return ColumnPrice{len(f.frames[columnFrame]), f.lines, f.kind} }
 	for _, f := range slices.SortedStableFunc(slices.Values(fields), func(x, y *chunkField) int {
 		return cmp.Or(compareProblems(x, y), ComparePrices(price(x), price(y)))
 	}) {
-		if size := len(f.frame) + columnOverhead; size > room {
-			f.frame = nil
-		} else if f.frame != nil {
+		if size := len(f.frames[columnFrame]) + columnOverhead; size > room {
+			f.frames[columnFrame] = nil
+		} else if f.frames[columnFrame] != nil {
 			room -= size
 		}
 	}
@@ -211,10 +225,17 @@ func chooseColumns(fields []*chunkField, room, plain int) {
 func appendCatalogue(dst []byte, fields []*chunkField) []byte {
 	dst = binary.AppendUvarint(dst, uint64(len(fields)))
 	for _, f := range fields {
-		dst = append(dst, byte(f.Parser))
+		first, bounds := byte(f.Parser), f.frames[boundsFrame]
+		if bounds != nil {
+			first |= flagBounds
+		}
+		dst = append(dst, first)
 		dst = appendSection(appendSection(dst, []byte(f.Name)), []byte(f.Path))
 		dst = binary.AppendUvarint(dst, uint64(f.values))
-		dst = binary.AppendUvarint(dst, uint64(len(f.frame)))
+		dst = binary.AppendUvarint(dst, uint64(len(f.frames[columnFrame])))
+		if bounds != nil {
+			dst = binary.AppendUvarint(dst, uint64(len(bounds)))
+		}
 		for _, b := range f.blocks {
 			switch {
 			case b == nil:

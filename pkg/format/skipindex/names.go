@@ -104,7 +104,7 @@ func (b *Block) EachMetadata(fn func(*Column)) bool {
 	defer runtime.KeepAlive(b)
 	return b.eachName(func(name, section []byte) bool {
 		c := Column{Name: string(name)}
-		if _, ok := c.DecodeValues(section); !ok {
+		if _, ok := c.decodeDictionary(section); !ok {
 			c.Values = nil
 		}
 		fn(&c)

@@ -75,7 +75,7 @@ func (m *metadataTest) mayBeIn(f *filter, b *Block) bool {
 	complete := b.eachName(func(name, section []byte) bool {
 		if m.name(view(name)) && (len(section) > 0 || !filtered) {
 			var c Column
-			_, ok := c.DecodeValues(section)
+			_, ok := c.decodeDictionary(section)
 			found = !ok || m.value == nil || slices.ContainsFunc(c.Values, m.value)
 		}
 		return !found
@@ -117,7 +117,7 @@ func OutlinesName(version string) FieldName {
 // Outlines returns the column of OutlinesName, or nil. It needs the part FieldCatalogue.
 func (b *Block) Outlines(version string) []byte {
 	defer runtime.KeepAlive(b)
-	if f, _ := b.fields.find(Logfmt, Problems, int(b.number)); f.Path == version {
+	if f, _ := b.fields.find(Logfmt, Problems, int(b.number), columnFrame); f.Path == version {
 		return f.Column
 	}
 	return nil

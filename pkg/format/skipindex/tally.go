@@ -5,7 +5,18 @@ import "math/bits"
 // Tally decodes the values of a column of so many entries, and returns the number of entries with each value. Element
 // 0 counts the entries without a value. It reuses counts, and reports whether the column is valid.
 func (c *Column) Tally(data []byte, entries int, counts []uint32) ([]uint32, bool) {
-	src, ok := c.DecodeValues(data)
+	if isDecimals(data) {
+		if !c.Decode(data, entries) {
+			return counts, false
+		}
+		counts = zeroed(counts, len(c.Values)+1)
+		for _, number := range c.Index {
+			counts[number]++
+		}
+		return counts, true
+	}
+
+	src, ok := c.decodeDictionary(data)
 	counts = append(counts[:0], make([]uint32, len(c.Values)+1)...)
 
 	var buffer [packedGroup]uint64

@@ -56,6 +56,8 @@ func (p *Planner) planBlocks(in *chunkFacts, index logql.BlockIndex) Plan {
 			s.FallBack(Masked)
 		case p.alwaysLines != NoReason:
 			s.FallBack(p.alwaysLines)
+		case p.needs.Extreme && p.summarize(in.stream, &s):
+			s.Access = Bounds // Duplicates do not matter.
 		case in.shared.touches(b.MinTime, b.MaxTime):
 			// Untangle would find the overlap, too. But it takes fewer requests to read the blocks with their chunk.
 			s.FallBack(Overlap)
@@ -107,14 +109,14 @@ const (
 	skippedByFilters
 )
 
-// whySkipped tests a block against the time range, the mask and the Bloom filters.
+// whySkipped tests a block against the time range, the mask, the Bloom filters and the bounds of its fields.
 func (p *Planner) whySkipped(in *chunkFacts, number int, b *skipindex.Block) skipReason {
 	switch {
 	case !p.wants(in.stream, number, b.MinTime, b.MaxTime) || !b.Touches(p.needs.First, p.needs.Last):
 		return skippedUnwanted
 	case in.mask != nil && in.mask.Covers(b.MinTime, b.MaxTime):
 		return skippedHidden
-	case !b.MayContain(in.predicates):
+	case !b.MayContain(in.predicates), p.compares && p.needs.Pipeline.OutOfBounds(in.stream, b):
 		return skippedByFilters
 	}
 	return notSkipped
@@ -174,6 +176,8 @@ func (p *Planner) decideSamples(stream labels.Labels, s *Step) (Access, Reason) 
 	switch {
 	case oneSeries && oneBucket:
 		return Stats, NoReason
+	case p.needs.Additive && p.summarize(stream, s):
+		return Bounds, NoReason
 	case !bucketsKnown, p.needs.ExactTimes && !b.Exact():
 		return Lines, RoundedTimes
 	case p.lengths && !b.HasLengths():

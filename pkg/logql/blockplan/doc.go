@@ -3,7 +3,8 @@
 //
 // A Planner decides in up to four stages, each of which costs more than the one before:
 //
-//  1. Whole chunks, from memory: Excludes rules a chunk out, Count and Estimate answer it by numbers.
+//  1. Whole chunks, from memory: Excludes rules a chunk out, and Count, SummarizeChunk and Estimate answer it by
+//     numbers.
 //  2. Blocks, from the skip index: Cached or Plan load the fewest parts that may suffice, and return a step for each
 //     block that matters.
 //  3. Fetch reads the blocks that the steps need, with one call for each chunk. A chunk without a skip index gets its
@@ -15,7 +16,7 @@
 // allocates nothing.
 //
 // This package alone reads the mask of a chunk (logql.Mask). A block that the mask may touch is never answered by
-// statistics, columns or a catalogue. All other blocks are planned as if there were no mask.
+// statistics, bounds, columns or a catalogue. All other blocks are planned as if there were no mask.
 //
 // The vocabulary of a chunk rules out blocks exactly, and yields the column of line filters that look for words.
 //

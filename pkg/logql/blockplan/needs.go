@@ -41,6 +41,8 @@ type Needs struct {
 	Bounds []int64
 	// Additive is set if the samples count entries or their bytes.
 	Additive bool
+	// Extreme is set if only the least or the greatest sample matters.
+	Extreme bool
 	// ExactTimes is set if a sample needs its timestamp, and not just its bucket.
 	ExactTimes bool
 	// OneSeries reports whether all entries of a stream belong to one series, with or without metadata.

@@ -78,7 +78,7 @@ func (p *Planner) Untangle(slot *cpupool.Slot, stream labels.Labels, chain []Ste
 		})
 	}
 
-	for rest := chain; len(rest) > 0; {
+	for rest := p.setAside(chain); len(rest) > 0; {
 		n, _ := Chain(rest)
 		if s := &rest[0]; n > 1 || s.First <= low || s.Last > high {
 			for i := range rest[:n] {

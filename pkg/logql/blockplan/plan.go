@@ -9,6 +9,7 @@ import (
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/columns"
+	"logstore/pkg/logql/pipeline"
 )
 
 // Chunk is a chunk with the bounds that it had when it was selected.
@@ -41,6 +42,8 @@ type Step struct {
 	Described *skipindex.Block
 	// Columns are those of Needs.Columns. They are nil if the timestamps and the metadata in Described suffice.
 	Columns []columns.Encoded
+	// Summary is set for the access Bounds.
+	Summary pipeline.Summary
 	// kept is the column of the line filters, if a vocabulary has it.
 	kept []byte
 	// texts is the part of the block in the names and values of its chunk's metadata, for Sizes.

@@ -24,6 +24,9 @@ type Planner struct {
 	words       *pipeline.Words
 	wordParts   skipindex.Parts
 	countsWords bool
+	// compares is set if the bounds of fields may rule out blocks, and summarizes if they may answer blocks.
+	compares   bool
+	summarizes bool
 	// metadataOnly is set if timestamps, lengths and metadata give the samples. lengths is set if a sample is a length.
 	metadataOnly bool
 	lengths      bool
@@ -41,6 +44,7 @@ func New(needs Needs) *Planner {
 	p.openedBytes.Store(targetChunkBytes / 2)
 	if needs.Pipeline != nil {
 		p.filters = needs.Pipeline.Filters()
+		p.compares = needs.Pipeline.ComparesFields()
 	}
 	if needs.Columns != nil {
 		p.fields = needs.Columns.parts
@@ -48,6 +52,7 @@ func New(needs Needs) *Planner {
 	if needs.Detail == Samples {
 		p.metadataOnly = needs.Additive && needs.Pipeline.MetadataOnly()
 		p.lengths = needs.Pipeline.ValueIsLength()
+		p.summarizes = p.fields != 0 && (needs.Extreme || needs.Additive && !p.lengths)
 		p.finestBound = finest(needs.Bounds)
 	}
 	p.planWords()
@@ -80,7 +85,8 @@ func finest(bounds []int64) int64 {
 
 // UsesSkipIndexes reports whether the query loads the skip indexes of all its chunks.
 func (p *Planner) UsesSkipIndexes() bool {
-	return p.needs.Detail != Samples || p.metadataOnly || p.fields != 0 || p.filters != 0 || p.words != nil
+	hasParts := p.fields != 0 || p.filters != 0 || p.words != nil || p.compares
+	return p.needs.Detail != Samples || p.metadataOnly || hasParts
 }
 
 // wantsIndex reports whether the block index of a chunk could spare reads.
@@ -145,8 +151,11 @@ func (p *Planner) plan(
 	in := chunkFacts{chunk: c, stream: stream, predicates: p.predicates(stream), mask: c.Mask(), shared: shared}
 	maskParts := in.maskParts()
 	parts, fields := p.parts(c)|maskParts, p.fields
+	if p.compares {
+		fields |= pipeline.BoundsParts
+	}
 
-	if first, ok := p.sufficientParts(c, in.predicates); ok {
+	if first, ok := p.sufficientParts(&in); ok {
 		index, err := load(first | maskParts)
 		if index == nil || err != nil {
 			return Plan{}, err
@@ -189,7 +198,12 @@ func (p *Planner) parts(c *Chunk) skipindex.Parts {
 }
 
 // sufficientParts returns a subset of the query's parts that is likely to answer all blocks of a chunk.
-func (p *Planner) sufficientParts(c *Chunk, predicates []skipindex.Predicate) (parts skipindex.Parts, ok bool) {
+func (p *Planner) sufficientParts(in *chunkFacts) (parts skipindex.Parts, ok bool) {
+	c, predicates := in.chunk, in.predicates
+	if p.needs.Extreme && p.inOneBucket(c.First, c.Last) && p.MaySummarize(in.stream) {
+		// Bounds mostly leave some blocks of a comparison, but rarely of a least or greatest value.
+		return pipeline.BoundsParts, true
+	}
 	if p.metadataOnly {
 		// The columns are most of a skip index, and all entries of a bucket are counted without them.
 		return p.filters, p.inOneBucket(c.First, c.Last)

@@ -8,6 +8,8 @@ const (
 	Skip Access = iota
 	// Stats takes the number and the size of all its entries.
 	Stats
+	// Bounds takes the least and the greatest value of a field, and the number of its values.
+	Bounds
 	// Columns decodes columns or the catalogue in place of the lines.
 	Columns
 	// Lines decompresses the block.
@@ -16,7 +18,9 @@ const (
 	Merge
 )
 
-func (a Access) String() string { return [...]string{"skip", "stats", "columns", "lines", "merge"}[a] }
+func (a Access) String() string {
+	return [...]string{"skip", "stats", "bounds", "columns", "lines", "merge"}[a]
+}
 
 // Reason says why the lines of a block are needed. Members exchange counts in the order of these constants, so a new
 // reason goes to the end.

@@ -26,6 +26,10 @@ func (p *Planner) Excludes(stream labels.Labels, chunks []Chunk) (left []Chunk, 
 				continue
 			}
 		}
+		if blocks, ok := p.outOfBounds(stream, c); ok {
+			ruledOut += blocks
+			continue
+		}
 		left = append(left, *c)
 	}
 	return left, ruledOut
@@ -36,6 +40,8 @@ type Total struct {
 	skipindex.Stats
 	// Answers is set if the statistics answer the chunk.
 	Answers bool
+	// alone is set if the chunk shares no timestamp with another one.
+	alone bool
 	// after is the first timestamp of any later chunk.
 	after int64
 }
@@ -59,9 +65,9 @@ func (p *Planner) Count(dst []Total, stream labels.Labels, chunks []Chunk) []Tot
 	before := int64(math.MinInt64) // the last timestamp of any earlier chunk
 	for i := range dst {
 		t := &dst[i]
-		alone := (i == 0 || before < t.First) && t.Last < t.after
+		t.alone = (i == 0 || before < t.First) && t.Last < t.after
 		before = max(before, t.Last)
-		t.Answers = t.Answers && alone && p.needs.OneSeries(stream, t.MetaBytes > 0) && p.inOneBucket(t.First, t.Last)
+		t.Answers = t.Answers && t.alone && p.needs.OneSeries(stream, t.MetaBytes > 0) && p.inOneBucket(t.First, t.Last)
 	}
 	return dst
 }

@@ -53,12 +53,9 @@ func (c *Column) Open(e Encoded, entries int) bool {
 }
 
 // OpenValues is Open for the distinct values alone.
-func (c *Column) OpenValues(e Encoded) (ok bool) {
-	if c.Encoded, c.Values, c.Index = e, c.Values[:0], c.Index[:0]; e.Data == nil {
-		return true
-	}
-	_, ok = c.DecodeValues(e.Data)
-	return ok
+func (c *Column) OpenValues(e Encoded) bool {
+	c.Encoded, c.Values, c.Index = e, c.Values[:0], c.Index[:0]
+	return e.Data == nil || c.DecodeValues(e.Data)
 }
 
 // OpenTally is OpenValues that also counts the entries of each value: see skipindex.Column.Tally. e must have data.

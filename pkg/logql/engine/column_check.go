@@ -163,7 +163,7 @@ func (v *FieldValue) lookIn(b *skipindex.Block, st *stream, part *syntax.LogQuer
 	var column skipindex.Column
 	for _, name := range names {
 		f, _ := b.Field(name.Parser, name.Name)
-		if _, ok := column.DecodeValues(f.Column); !ok || v.Whole {
+		if v.Whole || !column.DecodeValues(f.Column) {
 			continue
 		}
 		whole := slices.Contains(column.Values, match.Text)

@@ -1,29 +1,37 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
 	"logstore/pkg/logql/blockplan"
 )
 
-// count adds the chunks that their totals answer, and returns the streams with the chunks that are left. In most counts
+// count adds the chunks that their totals or bounds answer, and returns the streams with the chunks that are left. In most counts
 // over much recent data these are few or none, so that workers have nothing to do.
 func (s *scan) count(ctx context.Context, w *worker, streams []*stream) ([]*stream, error) {
-	if !s.planner.CountsChunks() {
+	counts := s.planner.CountsChunks()
+	if !counts && s.fields == nil {
 		return streams, nil
 	}
+	defer w.slot.Release()
 	left := streams[:0]
 	for i, st := range streams {
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
-		s.q.prefetch(streams, i, s.plan.pipe)
-		if s.countStream(w, st); len(st.chunks) > 0 {
+		if counts {
+			s.q.prefetch(streams, i, s.plan.pipe)
+			s.countStream(w, st)
+		} else if s.planner.MaySummarize(st.labels) {
+			s.summarizeStream(w, st)
+		}
+		if len(st.chunks) > 0 {
 			left = append(left, st)
 		}
 	}
-	return left, w.flush()
+	return left, cmp.Or(w.slot.Err(), w.flush())
 }
 
 // countStream adds chunks of a stream by their totals and removes them from it.

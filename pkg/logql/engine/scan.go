@@ -45,6 +45,7 @@ func (q *query) newScan(ctx context.Context, plan *rangePlan, b *buckets) *scan 
 		Bucket:     b.index,
 		Bounds:     b.bounds,
 		Additive:   plan.additive,
+		Extreme:    plan.extreme,
 		ExactTimes: plan.timed,
 		OneSeries:  plan.fixed,
 	})

@@ -167,6 +167,15 @@ func (w *worker) addBlock(ctx context.Context, t task, s *blockplan.Step) error 
 		entries, bytes := w.planner.Totals(s)
 		w.addTotal(b, s.First, entries, bytes)
 		return nil
+	case blockplan.Bounds:
+		if w.addSummary(b, s) {
+			w.q.acct.described.Add(1)
+			return nil
+		}
+		s.FallBack(blockplan.Undecided)
+		if err := w.fetch(ctx, s); err != nil {
+			return err
+		}
 	case blockplan.Columns:
 		if done, err := w.addColumns(ctx, b, s); done || err != nil {
 			if s.Columns != nil {

@@ -100,6 +100,8 @@ type collected struct {
 	skipindex.Field
 	slot   *slot
 	values skipindex.ColumnBuilder
+	// decimals is the encoded column, if decimals are shorter than the dictionary.
+	decimals []byte
 	// located is set once Path is known.
 	located bool
 	// closed is set if the field gets no column.
@@ -235,30 +237,44 @@ func (c *collector) addValues(entry int, own bool) {
 			f.Kind = f.Kind.With(KindOf(sl.val))
 		}
 		n := f.values.Values()
-		f.closed = f.closed || f.values.DictionaryBytes() > c.room*3/4 ||
+		// Numbers have bounds, and take less room as decimals than in the dictionary.
+		f.closed = f.closed || !f.Kind.IsNumber() && f.values.DictionaryBytes() > c.room*3/4 ||
 			f.Kind == skipindex.String && n >= identifierValues && n > f.Lines-f.Lines/32
 	}
 }
 
-// finish returns the fields, with the columns that fit.
+// finish returns the fields, with the bounds of numbers and the columns that fit.
 func (c *collector) finish(entries int, coverage [skipindex.Parsers]skipindex.Coverage) []skipindex.Field {
 	fields := slices.DeleteFunc(slices.Clone(c.fields[:c.used]), func(f *collected) bool {
 		return f.Parser == skipindex.Logfmt && f.Lines == 0 // a key whose values are empty
 	})
+	for _, f := range fields {
+		f.closed = f.closed || coverage[f.Parser] < skipindex.Complete
+		if f.Kind.IsNumber() && !f.closed {
+			f.setBounds(entries)
+			f.decimals = f.values.Decimals(entries)
+		}
+	}
 	price := func(f *collected) skipindex.ColumnPrice {
 		if f.Name == skipindex.Problems {
 			return skipindex.ColumnPrice{}
 		}
 		size := f.values.DictionaryBytes() + f.Lines*bits.Len(uint(f.values.Values()-1))/8 + entries/64
+		if f.decimals != nil {
+			size = len(f.decimals)
+		}
 		return skipindex.ColumnPrice{Bytes: size, Lines: f.Lines, Kind: f.Kind}
 	}
 	slices.SortStableFunc(fields, func(x, y *collected) int { return skipindex.ComparePrices(price(x), price(y)) })
 	out, room := make([]skipindex.Field, len(fields)), c.room
 	for i, f := range fields {
 		f.Values = f.values.Values()
-		if !f.closed && f.Values > 0 && coverage[f.Parser] >= skipindex.Complete && price(f).Bytes <= room {
-			c.column = f.values.Append(c.column[:0], entries)
-			f.Column, room = bytes.Clone(c.column), room-len(c.column)
+		if !f.closed && f.Values > 0 && price(f).Bytes <= room {
+			if f.Column = f.decimals; f.Column == nil {
+				c.column = f.values.Append(c.column[:0], entries)
+				f.Column = bytes.Clone(c.column)
+			}
+			room -= len(f.Column)
 		}
 		out[i] = f.Field
 	}

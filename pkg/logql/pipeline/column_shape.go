@@ -53,7 +53,8 @@ import (
 // A search counts as a line filter here, and an extraction as a label stage. Both have columns of their own:
 // search_stored.go gives the reasons, and the random test of package querier/search draws them.
 //
-// Folding, which runs the pipeline once for many values of a column, has further conditions: see foldable.
+// Folding, which runs the pipeline once for many values of a column, has further conditions: see foldable. The bounds
+// of a folded column may take its place: see Summary.
 
 // shape is what can answer a pipeline in place of its lines.
 type shape uint8

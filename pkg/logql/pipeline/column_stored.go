@@ -122,10 +122,11 @@ func (spec *ColumnSpec) ReadsLines(column []byte) bool {
 	if spec.answer != nil {
 		return spec.answer.readsLines(column)
 	}
-	if spec.kind != problemColumn || column == nil {
-		return false
-	}
+	return spec.kind == problemColumn && column != nil && spec.stored.readsLines(column)
+}
+
+// readsLines reports whether a column of problems has a line that must be read. want may be nil.
+func (want *storedField) readsLines(problems []byte) bool {
 	var c skipindex.Column
-	_, ok := c.DecodeValues(column)
-	return !ok || slices.ContainsFunc(c.Values, spec.readsLine)
+	return !c.DecodeValues(problems) || slices.ContainsFunc(c.Values, want.readsLine)
 }

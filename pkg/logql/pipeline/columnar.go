@@ -82,9 +82,9 @@ const (
 	problemIrregular = "irregular"
 )
 
-// readsLine reports whether a line with a value in a problemColumn has to be read.
-func (spec *ColumnSpec) readsLine(problem string) bool {
-	byPath := spec.stored != nil && spec.stored.byPath
+// readsLine reports whether a line with a value in a problemColumn has to be read. want may be nil.
+func (want *storedField) readsLine(problem string) bool {
+	byPath := want != nil && want.byPath
 	return problem == problemLater || byPath && problem != "" && problem != problemAtOnce
 }
 
@@ -238,7 +238,7 @@ func (c *Columnar) Judge(values []ColumnValue) Verdict {
 		switch {
 		case spec.kind == filterColumn && !values[i].Present:
 			return Dropped
-		case spec.kind == problemColumn && spec.readsLine(values[i].Text), spec.kind == fieldColumn && c.ambiguous(i, values):
+		case spec.kind == problemColumn && spec.stored.readsLine(values[i].Text), spec.kind == fieldColumn && c.ambiguous(i, values):
 			verdict = ReadLine
 		}
 	}

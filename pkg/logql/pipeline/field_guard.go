@@ -22,7 +22,7 @@ import (
 //     UTF-8. So a verbatim line has each run of the value's verbatim bytes (package skipindex).
 //
 // A guard states this for one filter. It rules out blocks by their Bloom filters, and lines before they are parsed.
-// Comparisons of numbers have no guard, because a number has many spellings. Their columns answer them.
+// Comparisons of numbers have no such guard, because a number has many spellings. bounds_guard.go has theirs.
 
 // guard holds for an entry if one of its alternatives does.
 type guard []alternative

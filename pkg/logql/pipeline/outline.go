@@ -94,7 +94,7 @@ func outlineOf(b *skipindex.Block) (out blockOutline) {
 	for i := 0; column == nil && i < len(unmarkedVersions); i++ {
 		column = b.Outlines(unmarkedVersions[i])
 	}
-	if _, ok := c.DecodeValues(column); !ok {
+	if !c.DecodeValues(column) {
 		return out
 	}
 

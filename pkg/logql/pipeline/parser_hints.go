@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/prometheus/prometheus/model/labels"
+
 	"logstore/internal/cpupool"
 	"logstore/pkg/logql/syntax"
 )
@@ -53,6 +55,8 @@ type trial struct {
 	ok   try
 	// number is a comparison that ok makes; nil for other filters.
 	number *syntax.NumberFilter
+	// anyValue is set for the filter name!="", which keeps each value.
+	anyValue bool
 }
 
 // try reports whether a value satisfies a filter. certain is false for one that cannot be read: it is kept, for the
@@ -177,7 +181,8 @@ func newTrial(f syntax.LabelFilter) (trial, bool) {
 	case *syntax.StringFilter:
 		matches := newValueMatcher(f.Matcher)
 		ok := func(cpu *cpupool.Slot, v string) (keep, certain bool) { return matches(cpu, v), true }
-		return trial{name: f.Matcher.Name, ok: ok}, !isErrorLabel(f.Matcher.Name)
+		anyValue := f.Matcher.Type == labels.MatchNotEqual && f.Matcher.Value == ""
+		return trial{name: f.Matcher.Name, ok: ok, anyValue: anyValue}, !isErrorLabel(f.Matcher.Name)
 	case *syntax.NumberFilter:
 		read := conversions[f.Conversion]
 		return trial{name: f.Name, number: f, ok: func(_ *cpupool.Slot, v string) (keep, certain bool) {

@@ -34,6 +34,8 @@ type Pipeline struct {
 	texts   []skipindex.Predicate
 	guards  []labelGuard
 	filters skipindex.Parts
+	// boundsGuards rule out blocks by the bounds of their fields.
+	boundsGuards []boundsGuard
 	// shape says which columns can answer the pipeline.
 	shape shape
 	// levels is nil if each entry has its stored level, or if no level matters. detects is set if some entries get a
@@ -151,6 +153,7 @@ func (p *Pipeline) compile(stages []syntax.Stage, final needs, unwrap *syntax.Un
 	p.leading.plan()
 	p.texts, p.guards = p.leading.textPredicates(), labelGuards(stages)
 	p.filters = p.filterParts() | p.searches.parts()
+	p.boundsGuards = boundsGuards(stages)
 	p.searchedNames = namesSearchedBy(stages)
 	p.shape = p.columnShape()
 	return nil

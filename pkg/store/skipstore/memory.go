@@ -88,6 +88,14 @@ func (s *Store) Totals(ref *model.ChunkRef) (t skipindex.Stats, ok bool) {
 	return p.summary.Totals()
 }
 
+// AsBlock returns a chunk as one block, if its cached skip index has the bounds of the whole chunk.
+func (s *Store) AsBlock(ref *model.ChunkRef) *skipindex.AsBlock {
+	if r, ok := s.cache.find(ref); ok {
+		return r.AsBlock()
+	}
+	return nil
+}
+
 // put adds a whole skip index to the cache, nil if there is none.
 func (s *Store) put(ref model.ChunkRef, o *skipindex.ChunkIndex) {
 	if r, none, ok := s.find(&ref, 0); o == nil && ok && !none && r.Parts().Has(skipindex.Whole) {

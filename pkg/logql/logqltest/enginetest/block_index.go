@@ -23,6 +23,7 @@ func (p *countedChunk) Count() (entries int, ok bool) {
 type describedChunk struct {
 	countedChunk
 	blocks []skipindex.Block
+	whole  *skipindex.AsBlock
 }
 
 var _ logql.LazyChunk = (*describedChunk)(nil)
@@ -50,6 +51,7 @@ func describe(p *lc, opts skipindex.Options) (*describedChunk, error) {
 		o := skipindex.ChunkIndex{Blocks: d.blocks}
 		o.BuildVocabulary(opts.VocabularyBytes)
 		o.BuildFields(opts.FieldBytes)
+		d.whole = o.AsBlock()
 	}
 	return d, nil
 }
@@ -60,6 +62,14 @@ func (d *describedChunk) BlockStats() (t skipindex.Stats, ok bool) {
 		return t, false
 	}
 	return skipindex.StatsOf(d.blocks)
+}
+
+// AsBlock implements logql.LazyChunk.
+func (d *describedChunk) AsBlock() *skipindex.AsBlock {
+	if d.source.opts.Fresh {
+		return nil
+	}
+	return d.whole
 }
 
 // CanSkip implements logql.LazyChunk, for every other chunk.

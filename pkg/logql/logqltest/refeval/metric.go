@@ -221,9 +221,9 @@ func overTime(agg *syntax.RangeAggregation, list []taken, start, end int64) (flo
 	case syntax.OpAvgOverTime:
 		return mean(values), true
 	case syntax.OpMinOverTime:
-		return slices.Min(values), true
+		return slices.Min(numbersOrNaN(values)), true
 	case syntax.OpMaxOverTime:
-		return slices.Max(values), true
+		return slices.Max(numbersOrNaN(values)), true
 	case syntax.OpFirstOverTime:
 		return values[0], true
 	case syntax.OpLastOverTime:
@@ -325,4 +325,13 @@ func increase(list []taken, start, end int64) float64 {
 		before = min(before, span*first.value/grown)
 	}
 	return grown * (span + before + reach(float64(end-last.time))) / span
+}
+
+// numbersOrNaN returns the values that are not NaN, or all if there is no other. As in Prometheus, the least and the
+// greatest value pass over NaN.
+func numbersOrNaN(values []float64) []float64 {
+	if numbers := slices.DeleteFunc(slices.Clone(values), math.IsNaN); len(numbers) > 0 {
+		return numbers
+	}
+	return values
 }
