@@ -40,7 +40,7 @@ func (a *automaton) search(meter Meter, state uint32, text []byte, at, end int) 
 		if next <= failed {
 			return next, at
 		}
-		// If further foreign runes leave the state as it is, their number does not matter, and bytes may stand for them.
+		// If further foreign runes leave the state as it is, their number does not matter: bytes may stand for them.
 		if class == a.foreign && rows[next+class].Load() == next && rows[state+foreignByte].Load() == unknown {
 			rows[state+foreignByte].Store(next)
 		}

@@ -79,7 +79,7 @@ func (g *gapRunner) run(ctx context.Context, runs []gap) ([]finishedRun, error) 
 	divisible := g.cache != nil && len(days) > len(runs)
 	parallel := g.workers.parallel()
 	if divisible && g.cache.notedAsSlow(ctx, began) {
-		runs, parallel = days, g.workers.parallelDays()
+		runs, parallel, divisible = days, g.workers.parallelDays(), false
 	}
 
 	pieces := make([][]finishedRun, len(runs))

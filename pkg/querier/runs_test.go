@@ -183,7 +183,7 @@ func TestCheckpointsChangeNoResult(t *testing.T) {
 			`absent_over_time({app="b"} |= "n=3" [%s])`,
 			`topk(1, sum_over_time({app=~"a|b"} | logfmt | unwrap n [%s]))`,
 			`count_over_time({app="none"} [%[1]s]) or count_over_time({app="a"} |= "1" [%[1]s]) or vector(2)`,
-			`sum(count_over_time({app="a"} |= "1" [%[1]s])) / sum(count_over_time({app="b"} |= "1" [%[1]s] offset -3h))`,
+			`sum(count_over_time({app="a"} |= "1" [%[1]s])) / sum(rate({app="b"} |= "1" [%[1]s] offset -3h))`,
 		} {
 			for step, window := range map[time.Duration]string{time.Hour: "7h", 3 * time.Hour: "1h", oneDay: "1d"} {
 				p := f.slowQuery(t, fmt.Sprintf(text, window), step)

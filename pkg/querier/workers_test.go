@@ -71,6 +71,27 @@ func TestPartsWaitForTheirHome(t *testing.T) {
 	})
 }
 
+func TestEarlierPartsGoFirst(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newWorkers("self", newPlacement(memberNames(1)), true)
+		member, err := s.take(t.Context(), 0, 0)
+		require.NoError(t, err)
+		var order []int64
+		for _, start := range []int64{3, 1, 2, 1} {
+			go func() {
+				if member, err := s.take(t.Context(), 0, start); err == nil {
+					order = append(order, start)
+					s.give(member)
+				}
+			}()
+			synctest.Wait()
+		}
+		s.give(member)
+		synctest.Wait()
+		require.Equal(t, []int64{1, 1, 2, 3}, order)
+	})
+}
+
 func TestMovedQueryKeepsItsRuns(t *testing.T) {
 	runs, length := cutAligned([]gap{{0, 100}}, 5, 3, 1000)
 	require.Equal(t, 12, length)

@@ -252,6 +252,7 @@ func TestCostlyCallIsRefused(t *testing.T) {
 			s.refused(tool, args{"query": "user.name:ann served"}), tool)
 		s.call(tool, args{"query": "service:edge status:502", "start": "20m"})
 	}
+	s.call("search", args{"query": "service:edge OR service:none", "start": "20m"})
 	// The windows of a metric query reach beyond the time range.
 	s.call("metric", args{"query": `rate({service_name="web"}[1m])`, "start": "5m"})
 	s.refused("metric", args{"query": `rate({service_name="web"}[1h])`, "start": "5m"})

@@ -9,7 +9,9 @@ import (
 
 // TestValueMatcherAgreesWithLabels covers the expressions that go to the automaton, and some that do not.
 func TestValueMatcherAgreesWithLabels(t *testing.T) {
-	for _, expr := range []string{`5\d{2}`, `/api/[^/]+|`, `(?i)[а-я]+\b.*`, `a.{2}b`, `.*api.*`, `a|503`, `(?m)\w+$.*`} {
+	for _, expr := range []string{
+		`5\d{2}`, `/api/[^/]+|`, `(?i)[а-я]+\b.*`, `a.{2}b`, `.*api.*`, `a|503`, `(?m)\w+$.*`,
+	} {
 		for _, kind := range []labels.MatchType{labels.MatchRegexp, labels.MatchNotRegexp} {
 			m := labels.MustNewMatcher(kind, "v", expr)
 			matches := newValueMatcher(m)

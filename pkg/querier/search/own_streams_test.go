@@ -42,7 +42,8 @@ func TestOtherServicesDoNotExhaustLimits(t *testing.T) {
 					"service:web timeout", "service:(web OR shop)", label + ":web timeout",
 					"(service:web order) OR (service:shop cart)",
 				} {
-					require.Equal(t, 20, s.count(s.translate(text).LogQL), "%s, %s, %s: %s", limit, label, storage, text)
+					count := s.count(s.translate(text).LogQL)
+					require.Equal(t, 20, count, "%s, %s, %s: %s", limit, label, storage, text)
 				}
 				for _, text := range []string{"service:batch* timeout", "service:call", "service:web OR call"} {
 					require.Error(t, s.fail(text), "%s, %s, %s: %s", limit, label, storage, text)
