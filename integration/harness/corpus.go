@@ -32,8 +32,9 @@ type Corpus struct {
 	dir string
 }
 
-// NewCorpus builds logbench and generates lines of so many bytes, as "10MB", over the day before end.
-func NewCorpus(t testing.TB, size string, end time.Time) *Corpus {
+// NewCorpus builds logbench and generates lines of so many bytes, as "10MB", over the day before end. flags are
+// further flags of its command gen.
+func NewCorpus(t testing.TB, size string, end time.Time, flags ...string) *Corpus {
 	t.Helper()
 	tool, dir := filepath.Join(t.TempDir(), "logbench"), t.TempDir()
 	build := exec.Command("go", "build", "-o", tool, ".")
@@ -41,7 +42,8 @@ func NewCorpus(t testing.TB, size string, end time.Time) *Corpus {
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("cannot build logbench: %v: %s", err, out)
 	}
-	if out, err := exec.Command(tool, "gen", "-out", dir, "-size", size, "-span", "23h50m", "-end", end.Add(-5*time.Minute).Format(time.RFC3339)).CombinedOutput(); err != nil {
+	args := []string{"gen", "-out", dir, "-size", size, "-span", "23h50m", "-end", end.Add(-5 * time.Minute).Format(time.RFC3339)}
+	if out, err := exec.Command(tool, append(args, flags...)...).CombinedOutput(); err != nil {
 		t.Fatalf("cannot make a corpus: %v: %s", err, out)
 	}
 	text, err := os.ReadFile(filepath.Join(dir, "manifest.json"))

@@ -140,8 +140,8 @@ func (d *daily) overlapping() map[model.ChunkRef]bool {
 	return out
 }
 
-// mayRead reports whether a query reads the chunk: a search for one of the texts, because the filters do not exclude
-// it, or a count, because the skip index does not have all timestamps.
+// mayRead reports whether a query reads the chunk: a search for one of the texts in lines or as a trace_id, because
+// the filters do not exclude it, or a count, because the skip index does not have all timestamps.
 func (d *daily) mayRead(c *describedChunk) bool {
 	d.t.Helper()
 	o, l, err := skipindex.Open(c.skipIndex, c.ChunkRef)
@@ -153,8 +153,12 @@ func (d *daily) mayRead(c *describedChunk) bool {
 	for z, n := 0, (l.Filters-l.Columns)/skipindex.Zones; z < skipindex.Zones; z++ {
 		parts.Zones[z] = c.skipIndex[l.Columns+z*n:][:n]
 	}
+	var probes []skipindex.Probe
 	for _, text := range d.texts {
-		predicates := []skipindex.Predicate{{skipindex.Text(text, false)}}
+		probes = append(probes, skipindex.Text(text, false), skipindex.Pair("trace_id", text))
+	}
+	for _, probe := range probes {
+		predicates := []skipindex.Predicate{{probe}}
 		o, err := skipindex.OpenParts(&parts, skipindex.Wanted(predicates), c.ChunkRef)
 		require.NoError(d.t, err)
 		if slices.ContainsFunc(o.Blocks, func(b skipindex.Block) bool { return b.MayContain(predicates) }) {

@@ -123,12 +123,12 @@ type question struct {
 
 // price is the cost of a query.
 type price struct {
-	requests, bytes, cpu float64
-	took                 time.Duration
+	requests, bytes, skipIndexBytes, cpu float64
+	took                                 time.Duration
 }
 
 func (p price) String() string {
-	return fmt.Sprintf("%.0f | %.1f | %.0f | %d", p.requests, p.bytes/1e6, p.cpu*1e3, p.took.Milliseconds())
+	return fmt.Sprintf("%.0f | %.1f | %.2f | %.0f | %d", p.requests, p.bytes/1e6, p.skipIndexBytes/1e6, p.cpu*1e3, p.took.Milliseconds())
 }
 
 func (m *wholeMonth) ask(p *harness.Process, q *question) price {
@@ -151,14 +151,26 @@ func (m *wholeMonth) ask(p *harness.Process, q *question) price {
 	require.NotContains(m.t, begin, `"warnings"`)
 	require.True(m.t, q.right(answer), "%s: %s", q.name, begin)
 	more := func(name string, with ...string) float64 { return after(name, with...) - before(name, with...) }
-	return price{more("loki_s3_request_duration_seconds_count"), more("logstore_objstore_bytes_total", "GetObject"), used, took}
+	return price{more("loki_s3_request_duration_seconds_count"), more("logstore_objstore_bytes_total", "GetObject"),
+		more("logstore_store_skipindex_bundle_bytes_total"), used, took}
+}
+
+// roundTrips counts the round trips of a question in a new process. address is that of the bucket's server.
+func (m *wholeMonth) roundTrips(address string, q *question) int {
+	m.t.Helper()
+	counter, counted := startRoundCounter(m.t, address), *m
+	counted.s3 = strings.Replace(m.s3, address, counter.address, 1)
+	p := counted.start("24h")
+	measured := counter.measure([]int{p.PID()}, func() { m.ask(p, q) })
+	require.NoError(m.t, p.Stop(), p.Log())
+	return len(measured.rounds)
 }
 
 // TestWholeMonth runs typical queries on a store with a month of logs in S3, and logs the cost of the first run in a
 // new process, and of the second one. One day is pushed, and the others are copies of it. A soak run takes ten minutes
 // and 13 GB of disk for 100 GB of lines.
 func TestWholeMonth(t *testing.T) {
-	const nowhere = "5e0c29aa-41d2-4b6e-9d1c-0a1b2c3d4e5f"
+	const nowhere, noTrace = "5e0c29aa-41d2-4b6e-9d1c-0a1b2c3d4e5f", "5e0c29aa41d24b6e9d1c0a1b2c3d4e5f"
 	s3 := testservers.StartVersityGW(t, "chunks")
 	// The last day is old enough for its small chunks to be merged.
 	last := time.Now().UTC().Truncate(24*time.Hour).AddDate(0, 0, -4)
@@ -167,10 +179,10 @@ func TestWholeMonth(t *testing.T) {
 		m.days = monthDays
 	}
 	m.first = last.AddDate(0, 0, 1-m.days)
-	corpus := harness.NewCorpus(t, dayOfLines(), last.AddDate(0, 0, 1))
+	corpus := harness.NewCorpus(t, dayOfLines(), last.AddDate(0, 0, 1), "-metadata")
 	once, rare := corpus.Needles["uuid_1"].Text, corpus.Needles["rare_word_7"]
 	require.Equal(t, 1, corpus.Needles["uuid_1"].Count)
-	m.build(corpus, last, once, nowhere, rare.Text)
+	m.build(corpus, last, once, nowhere, noTrace, rare.Text)
 
 	const everything = `{cluster=~".+"}`
 	lines := func(name, query string, n int) question {
@@ -191,11 +203,13 @@ func TestWholeMonth(t *testing.T) {
 		}
 		return true
 	}
-	table := "\n| question | requests | MB | processor ms | ms | again: requests | MB | processor ms | ms | most memory MB |\n|---|---|---|---|---|---|---|---|---|---|\n"
+	table := "\n| question | requests | MB | MB of skip indexes | processor ms | ms | again: requests | MB | MB of skip indexes | processor ms | ms | most memory MB |\n|---|---|---|---|---|---|---|---|---|---|---|---|\n"
 	defer func() { t.Log(table) }()
 	for _, q := range []question{
-		lines("an id that is in no line", everything+` |= "`+nowhere+`"`, 0),
-		lines("an id that is in one line", everything+` |= "`+once+`"`, 1),
+		lines("an ID that is in no line", everything+` |= "`+nowhere+`"`, 0),
+		lines("a trace ID that is in no line", everything+` |= "`+noTrace+`"`, 0),
+		lines("a trace ID that is in no metadata", everything+` | trace_id="`+noTrace+`"`, 0),
+		lines("an ID that is in one line", everything+` |= "`+once+`"`, 1),
 		lines("a word that is in seven lines a day", everything+` |= "`+rare.Text+`"`, rare.Count*m.days),
 		counts("lines per day", `sum(count_over_time(`+everything+`[1d]))`, "1d"),
 		counts("lines per hour and level", `sum by (level) (count_over_time(`+everything+`[1h]))`, "1h"),
@@ -210,6 +224,9 @@ func TestWholeMonth(t *testing.T) {
 		require.NoError(t, p.Stop(), p.Log())
 		if !harness.Soak() {
 			require.LessOrEqual(t, again.requests, 5.0, "%s: what was read is at hand", q.name)
+		}
+		if harness.Soak() && strings.Contains(q.name, " ID ") {
+			t.Logf("%s: %d round trips", q.name, m.roundTrips(s3.Address, &q))
 		}
 	}
 }

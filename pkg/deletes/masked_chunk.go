@@ -122,6 +122,13 @@ func (c *maskedChunk) CanSkip(predicates []skipindex.Predicate, first, last int6
 	return c.stored.CanSkip(predicates, first, last)
 }
 
+// LacksIDs implements logql.LazyChunk, for the same reason.
+func (c *maskedChunk) LacksIDs(
+	ctx context.Context, search skipindex.IDSearch, want skipindex.Parts,
+) (blocks int, ok bool) {
+	return c.stored.LacksIDs(ctx, search, want)
+}
+
 // Prefetch implements logql.LazyChunk.
 func (c *maskedChunk) Prefetch(chunks []logql.LazyChunk, predicates []skipindex.Predicate) {
 	c.stored.Prefetch(chunks, predicates)

@@ -67,6 +67,9 @@ type LazyChunk interface {
 	// BlockIndex returns the block index, or nil if there is none. It has the wanted parts of the blocks' skip indexes,
 	// if there are any, and may lack the others. Like Open it may fetch.
 	BlockIndex(ctx context.Context, want skipindex.Parts) (BlockIndex, error)
+	// LacksIDs reports whether no entry matches a search, without the block index, and how many blocks the chunk then has.
+	// It may fetch. Otherwise the caller asks for the block index next, with the wanted parts.
+	LacksIDs(ctx context.Context, search skipindex.IDSearch, want skipindex.Parts) (blocks int, ok bool)
 	// Mask returns what the chunk hides of its stored entries, nil if it hides nothing.
 	Mask() Mask
 

@@ -18,6 +18,11 @@ func (Unindexed) Mask() Mask { return nil }
 // BlockIndex implements LazyChunk.
 func (Unindexed) BlockIndex(context.Context, skipindex.Parts) (BlockIndex, error) { return nil, nil }
 
+// LacksIDs implements LazyChunk.
+func (Unindexed) LacksIDs(context.Context, skipindex.IDSearch, skipindex.Parts) (blocks int, ok bool) {
+	return 0, false
+}
+
 // CachedBlockIndex implements LazyChunk.
 func (Unindexed) CachedBlockIndex(skipindex.Parts) BlockIndex { return nil }
 

@@ -57,6 +57,7 @@ func (r reading) pipeline() (*pipeline.Pipeline, error) {
 
 // sampledChunk is a chunk in the bucket with the labels of its stream.
 type sampledChunk struct {
+	chunk  logql.LazyChunk
 	ref    model.ChunkRef
 	labels labels.Labels
 }
@@ -80,7 +81,7 @@ func sampleChunks(streams []logql.Stream, oneDay bool) []sampledChunk {
 				continue
 			}
 			if ref, ok := c.Ref(); ok {
-				candidates = append(candidates, sampledChunk{ref, streams[i].Labels})
+				candidates = append(candidates, sampledChunk{c, ref, streams[i].Labels})
 			}
 		}
 	}
@@ -128,17 +129,22 @@ func (r *request) sampleBytes(
 		return 0 // The query reports the error.
 	}
 	pipe = pipe.WithLevels(r.p.Levels.Within(span))
+	planner := blockplan.New(blockplan.Needs{First: span.Start, Last: span.End - 1, Pipeline: pipe})
+	var bytes, chunks float64
+	for i := range sample {
+		first, last := sample[i].ref.Bounds()
+		chunks += share(first, last, span)
+	}
+
+	// A search for an ID reads the filters of hardly any chunk, and neither must its sample.
+	sample = slices.DeleteFunc(sample, func(c sampledChunk) bool { return planner.LacksIDs(ctx, c.labels, c.chunk) })
 	refs := make([]model.ChunkRef, len(sample))
 	for i := range sample {
 		refs[i] = sample[i].ref
 	}
-
-	planner := blockplan.New(blockplan.Needs{First: span.Start, Last: span.End - 1, Pipeline: pipe})
-	var bytes, chunks float64
 	for i, index := range load(ctx, refs, pipe.Filters()) {
 		first, last := refs[i].Bounds()
 		part := share(first, last, span)
-		chunks += part
 		switch {
 		case pipe.Refuses(sample[i].labels):
 		case index == nil:

@@ -45,7 +45,15 @@ func (p *chunkRef) CachedBlockIndex(want skipindex.Parts) logql.BlockIndex {
 
 // CanSkip implements logql.LazyChunk.
 func (p *chunkRef) CanSkip(predicates []skipindex.Predicate, first, last int64) (blocks int, ok bool) {
-	return p.store.skipIndexes.CanSkip(&p.name.ChunkRef, predicates, first, last)
+	if blocks, ok = p.store.skipIndexes.CanSkip(&p.name.ChunkRef, predicates, first, last); ok {
+		return blocks, true
+	}
+	return p.store.skipIndexes.Sifted(p.name.ChunkRef, predicates, p.queryBatch)
+}
+
+// LacksIDs implements logql.LazyChunk.
+func (p *chunkRef) LacksIDs(ctx context.Context, search skipindex.IDSearch, want skipindex.Parts) (blocks int, ok bool) {
+	return p.store.skipIndexes.Sift(ctx, p.name.ChunkRef, search, want, p.queryBatch)
 }
 
 // Prefetch implements logql.LazyChunk.

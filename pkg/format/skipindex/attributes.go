@@ -124,7 +124,7 @@ func (a *attributeKeys) appendNames(dst []byte, count int, names []byte) []byte 
 // Attributes returns the probe for an attribute whose value has one of some texts. accept is the exact test of a value,
 // and must not retain its argument. The probe needs the part Columns, and the zones of the texts.
 func Attributes(texts Predicate, accept func(value string) bool) Probe {
-	m := &metadataTest{name: IsAttribute, value: accept}
+	m := &metadataTest{name: IsAttribute, value: accept, unsalted: texts}
 	for _, n := range texts {
 		m.texts = append(m.texts, n.salted())
 	}

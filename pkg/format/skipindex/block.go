@@ -48,7 +48,8 @@ type Options struct {
 	// FineBytes, unless it is 0, bounds the timestamps in milliseconds together with the line lengths. If they exceed
 	// it, the lengths are omitted, and timestamps that take more than a quarter of it are rounded to seconds.
 	FineBytes int
-	// ChunkBytes bounds the block's part of the filter of its chunk. With 0, the chunk gets no filter.
+	// ChunkBytes bounds the block's part of the filter of its chunk. With 0, the chunk gets neither a filter nor an
+	// ID set.
 	ChunkBytes int
 	// FieldBytes bounds the columns of fields before compression. With 0, no fields are extracted.
 	FieldBytes int
@@ -79,9 +80,11 @@ type Input struct {
 type builder struct {
 	keys       tokenizer
 	attributes attributeKeys
+	ids        idSet
 	numbers    []uint64
 	names      nameTable
 	pairs      []model.Pair
+	value      []byte
 	out        []byte
 }
 
@@ -125,7 +128,7 @@ func Build(in Input, opts Options) Block {
 		b.columns = bytes.Clone(attributes.appendNames(front, len(bd.names.names), names))
 	}
 	if opts.ChunkBytes > 0 && b.filter.size > 0 {
-		b.chunkKeys = newChunkKeys(&bd.keys, opts.ChunkBytes)
+		b.chunkKeys = newChunkKeys(&bd.keys, bd.idSet(&b, base, opts.ChunkBytes), opts.ChunkBytes)
 	}
 	return b
 }
@@ -137,6 +140,7 @@ func (bd *builder) statistics(in Input) Block {
 		b.LineBytes += int64(in.End[i] - in.Start[i])
 	}
 	bd.names.reset()
+	bd.ids = idSet{hashes: bd.ids.hashes[:0]}
 	if in.Metadata != nil {
 		b.MetaBytes = bd.metadata(in)
 	} else if in.Levels && b.Unique {
@@ -158,7 +162,10 @@ func (bd *builder) metadata(in Input) (size int64) {
 		for _, p := range bd.pairs {
 			size += int64(len(p.Name) + len(p.Value))
 			if bd.names.add(i, p) {
-				bd.keys.keys[kindPair] = append(bd.keys.keys[kindPair], pairKey(p.Name, p.Value))
+				key := pairKey(p.Name, p.Value)
+				bd.keys.keys[kindPair] = append(bd.keys.keys[kindPair], key)
+				bd.value = append(bd.value[:0], p.Value...)
+				bd.ids.addPair(bd.value, key)
 			}
 		}
 	}

@@ -5,16 +5,19 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
+	"slices"
 	"sort"
+	"sync"
 
 	"logstore/internal/decbuf"
 	"logstore/pkg/model"
 )
 
-// BundleVersion is the version of the bundles that BundleWriter writes. OpenBundle also accepts bundleVersion2, which
-// has no fields.
+// BundleVersion is the version of the bundles that BundleWriter writes. OpenBundle also accepts bundleVersion3, which
+// has no ID table, and bundleVersion2, which has no fields either.
 const (
-	BundleVersion  = 3
+	BundleVersion  = 4
+	bundleVersion3 = 3
 	bundleVersion2 = 2
 )
 
@@ -56,6 +59,8 @@ type BundleLayout struct {
 	Fields int
 	// Middle has the directory and the heads of the skip indexes. The filters follow.
 	Middle ByteRange
+	// IDs describes the ID table, which follows the filters.
+	IDs IDLayout
 }
 
 // Zone returns the position of a zone of the filters, with its checksum.
@@ -63,7 +68,7 @@ func (p *Location) Zone(z int) ByteRange {
 	return ByteRange{p.first.From + z*p.step, p.first.To + z*p.step}
 }
 
-// ZonesOf returns the position of a zone of the filters of all skip indexes in a bundle of a size.
+// ZonesOf returns the position of a zone of the filters of all skip indexes in a bundle whose filters end at size.
 func ZonesOf(middle ByteRange, size, z int) ByteRange {
 	step := (size - middle.To) / Zones
 	return ByteRange{middle.To + z*step, middle.To + (z+1)*step}
@@ -76,6 +81,9 @@ type BundleWriter struct {
 	refs    []model.ChunkRef
 	objects [][]byte
 	layouts []Layout
+	ids     []idRow
+	// idSets has the encoded ID sets, which objects lacks.
+	idSets  [][]byte
 	size    int
 	decoder Decoder
 }
@@ -86,12 +94,16 @@ func (w *BundleWriter) Add(ref model.ChunkRef, object []byte) {
 	if n := len(w.refs); ref.Tenant != w.Tenant || n > 0 && CompareBundled(w.refs[n-1], ref) >= 0 {
 		panic("BUG: skip indexes of a bundle are out of order")
 	}
-	_, l, err := w.decoder.Open(object, ref)
+	var ids idRow
+	var idSet []byte
+	o, l, err := w.decoder.Open(object, ref)
 	if err != nil {
 		l = Layout{Directory: len(object), Columns: len(object), Filters: len(object)}
+	} else {
+		ids.blocks, idSet = int32(len(o.Blocks)), o.ids
 	}
-	w.refs, w.objects, w.size = append(w.refs, ref), append(w.objects, object), w.size+len(object)
-	w.layouts = append(w.layouts, l)
+	w.refs, w.objects, w.size = append(w.refs, ref), append(w.objects, object[:len(object)-len(idSet)]), w.size+len(object)
+	w.layouts, w.ids, w.idSets = append(w.layouts, l), append(w.ids, ids), append(w.idSets, idSet)
 }
 
 // Len returns the number of skip indexes.
@@ -107,10 +119,12 @@ func (w *BundleWriter) First() int64 { return w.refs[0].From }
 func (w *BundleWriter) Last() int64 { return w.refs[len(w.refs)-1].From }
 
 // Bytes returns the bundle and its layout. The groups of fields come first, the last group before the others, so that
-// the catalogues are next to the columns. The filters come last, zone by zone.
+// the catalogues are next to the columns. The filters follow the middle zone by zone, and the ID table comes last.
 func (w *BundleWriter) Bytes() (data []byte, layout BundleLayout) {
 	const row = 40 + 2*FieldGroups
-	dst := make([]byte, 0, w.size+len(w.Tenant)+row*(len(w.refs)+1))
+	var pages [][]byte
+	pages, layout.IDs = w.idTable()
+	dst := make([]byte, 0, w.size+len(w.Tenant)+row*(len(w.refs)+1)+layout.IDs.Size()/8)
 	ends := make([]int, len(w.objects))
 	for i, o := range w.objects {
 		ends[i] = len(o)
@@ -126,7 +140,10 @@ func (w *BundleWriter) Bytes() (data []byte, layout BundleLayout) {
 		dst = append(dst, o[w.layouts[i].Directory:w.layouts[i].Columns]...)
 	}
 	layout.Middle.From = len(dst)
-	dst = w.appendDirectory(dst)
+	dst = w.appendDirectory(dst, layout.IDs)
+	if len(pages) > 0 {
+		layout.IDs.Directory = len(dst) - layout.Middle.From
+	}
 	for i, o := range w.objects {
 		dst = append(dst, o[:w.layouts[i].Directory]...)
 	}
@@ -137,13 +154,30 @@ func (w *BundleWriter) Bytes() (data []byte, layout BundleLayout) {
 			dst = append(dst, o[w.layouts[i].Columns+z*n:][:n]...)
 		}
 	}
-	return dst, layout
+	return layout.IDs.appendPages(dst, pages), layout
 }
 
-func (w *BundleWriter) appendDirectory(dst []byte) []byte {
+// idTable completes the rows of the ID sets, and returns the pages of their table. Without a set there is no table.
+func (w *BundleWriter) idTable() ([][]byte, IDLayout) {
+	hashes := make([][]uint32, len(w.ids))
+	for i, encoded := range w.idSets {
+		if set := decodeIDSet(encoded); set != nil {
+			row := &w.ids[i]
+			row.present, row.idFacts, row.count = true, set.idFacts, int32(len(set.hashes))
+			hashes[i] = set.hashes
+		}
+	}
+	if !slices.ContainsFunc(w.ids, func(row idRow) bool { return row.present }) {
+		return nil, IDLayout{}
+	}
+	return encodeIDTable(hashes)
+}
+
+func (w *BundleWriter) appendDirectory(dst []byte, ids IDLayout) []byte {
 	begin := len(dst)
 	dst = append(append(dst, bundleMagic...), BundleVersion, 0, 0, 0, 0)
 	dst = appendSection(dst, []byte(w.Tenant))
+	dst = binary.AppendUvarint(append(dst, byte(ids.PageBits)), uint64(ids.PageSize))
 	dst = binary.AppendUvarint(dst, uint64(len(w.refs)))
 	before := int64(0)
 	for i, ref := range w.refs {
@@ -156,7 +190,7 @@ func (w *BundleWriter) appendDirectory(dst []byte) []byte {
 		for _, n := range []int{l.Directory, l.Columns - l.Directory, l.strip()} {
 			dst = binary.AppendUvarint(dst, uint64(n))
 		}
-		dst = l.groups.appendTo(dst)
+		dst = w.ids[i].appendTo(l.groups.appendTo(dst))
 	}
 	binary.BigEndian.PutUint32(dst[begin+len(bundleMagic)+1:], uint32(len(dst)-begin-frontSize))
 	return binary.BigEndian.AppendUint32(dst, sumOf(dst[begin:]))
@@ -171,7 +205,7 @@ func CompareBundled(a, b model.ChunkRef) int {
 	return cmp.Or(cmp.Compare(a.Fingerprint, b.Fingerprint), cmp.Compare(a.Through, b.Through), cmp.Compare(a.Checksum, b.Checksum))
 }
 
-// Bundle is the directory of a bundle. It is immutable and does not point into the bytes from which it was decoded.
+// Bundle is the directory of a bundle. It is safe for concurrent use, and does not point into the bytes from which it was decoded.
 type Bundle struct {
 	tenant string
 	rows   []bundleRow
@@ -179,7 +213,12 @@ type Bundle struct {
 	// zone of all filters.
 	fields, columns, directory, heads, zone uint32
 	// groups has the beginnings of the groups of fields, and then their ends for each row. It is nil without fields.
-	groups []groupSizes
+	groups   []groupSizes
+	idLayout IDLayout
+
+	// idSets has the encoded ID set of each row, once Object has decoded the table. It is nil if that is damaged.
+	decodeIDs sync.Once
+	idSets    [][]byte
 }
 
 type bundleRow struct {
@@ -189,6 +228,7 @@ type bundleRow struct {
 	// head, columns and zone are the ends of these parts of the skip index in the bundle. zone is the first zone of its
 	// filters.
 	head, columns, zone uint32
+	ids                 idRow
 }
 
 // OpenBundle decodes the directory of a tenant's bundle. middle are the bundle's bytes from its directory on.
@@ -211,6 +251,9 @@ func OpenBundle(middle []byte, tenant string) (*Bundle, error) {
 // readRows decodes the rows. It stores the lengths of the parts, which place converts to ends.
 func (p *Bundle) readRows(b []byte, version byte) bool {
 	r := reader{decbuf.Buf{B: b}}
+	if version > bundleVersion3 {
+		p.idLayout = IDLayout{PageBits: int(r.Byte()), PageSize: r.size(math.MaxInt32)}
+	}
 	p.rows = make([]bundleRow, r.Count(bundleRowSize))
 	from := int64(0)
 	for i := range p.rows {
@@ -223,11 +266,14 @@ func (p *Bundle) readRows(b []byte, version byte) bool {
 		if sizes := new(groupSizes); version != bundleVersion2 && r.groupSizes(sizes) != 0 {
 			p.setGroups(i, sizes)
 		}
+		if version > bundleVersion3 {
+			p.rows[i].ids = r.idRow()
+		}
 		if i > 0 && CompareBundled(p.ref(i-1), p.ref(i)) >= 0 {
 			return false
 		}
 	}
-	return r.Whole()
+	return r.Whole() && p.idLayout.Valid()
 }
 
 // setGroups stores the sizes of a row's groups of fields.
@@ -259,9 +305,12 @@ func (p *Bundle) place(directory uint64) bool {
 	p.columns = lay(func(r *bundleRow) *uint32 { return &r.columns })
 	at = min(at+directory, math.MaxUint32)
 	p.directory = uint32(at)
+	if p.idLayout.PageSize > 0 {
+		p.idLayout.Directory = int(directory)
+	}
 	p.heads = lay(func(r *bundleRow) *uint32 { return &r.head })
 	p.zone = lay(func(r *bundleRow) *uint32 { return &r.zone })
-	return uint64(p.heads)+Zones*uint64(p.zone-p.heads) <= math.MaxInt32
+	return uint64(p.heads)+Zones*uint64(p.zone-p.heads)+uint64(p.idLayout.Size()) <= math.MaxInt32
 }
 
 func (p *Bundle) ref(i int) model.ChunkRef {
@@ -273,7 +322,7 @@ func (p *Bundle) ref(i int) model.ChunkRef {
 func (p *Bundle) Len() int { return len(p.rows) }
 
 // Size returns the size of the whole bundle.
-func (p *Bundle) Size() int { return int(p.heads) + p.FilterBytes() }
+func (p *Bundle) Size() int { return int(p.heads) + p.FilterBytes() + p.idLayout.Size() }
 
 // FilterBytes returns the size of all filters.
 func (p *Bundle) FilterBytes() int { return Zones * p.step() }
@@ -283,7 +332,7 @@ func (p *Bundle) step() int { return int(p.zone - p.heads) }
 
 // Layout returns the layout of the bundle.
 func (p *Bundle) Layout() BundleLayout {
-	return BundleLayout{Fields: int(p.fields), Middle: ByteRange{int(p.columns), int(p.heads)}}
+	return BundleLayout{Fields: int(p.fields), Middle: ByteRange{int(p.columns), int(p.heads)}, IDs: p.idLayout}
 }
 
 // Refs returns the chunks whose skip indexes are in the bundle, in the order of CompareBundled.
@@ -295,13 +344,19 @@ func (p *Bundle) Refs() []model.ChunkRef {
 	return out
 }
 
-// Find returns the positions of a chunk's skip index in the bundle.
-func (p *Bundle) Find(ref model.ChunkRef) (at Location, ok bool) {
+// rowOf returns the number of a chunk's row.
+func (p *Bundle) rowOf(ref model.ChunkRef) (row int, ok bool) {
 	i := sort.Search(len(p.rows), func(i int) bool {
 		from := p.rows[i].from
 		return from > ref.From || from == ref.From && CompareBundled(p.ref(i), ref) >= 0
 	})
-	if i == len(p.rows) || p.ref(i) != ref {
+	return i, i < len(p.rows) && p.ref(i) == ref
+}
+
+// Find returns the positions of a chunk's skip index in the bundle.
+func (p *Bundle) Find(ref model.ChunkRef) (at Location, ok bool) {
+	i, ok := p.rowOf(ref)
+	if !ok {
 		return at, false
 	}
 	before := bundleRow{head: p.directory, columns: p.fields, zone: p.heads}
@@ -318,14 +373,20 @@ func (p *Bundle) Find(ref model.ChunkRef) (at Location, ok bool) {
 	return at, true
 }
 
-// Object returns a copy of the whole skip index of a chunk, nil if the bundle does not have it. bundle is the whole
-// bundle. It returns the bytes that were passed to Add, valid or not.
+// Object returns a copy of the whole skip index of a chunk, nil if the bundle does not have it or if the ID table is
+// damaged. bundle is the whole bundle. It returns the bytes that were passed to Add, valid or not.
 func (p *Bundle) Object(bundle []byte, ref model.ChunkRef) []byte {
 	at, ok := p.Find(ref)
 	if !ok || len(bundle) < p.Size() {
 		return nil
 	}
-	size := at.Head.Len() + at.Columns.Len() + Zones*at.first.Len()
+	p.decodeIDs.Do(func() { p.idSets = p.decodeIDTable(bundle[p.Size()-p.idLayout.Size() : p.Size()]) })
+	if p.idSets == nil {
+		return nil
+	}
+	row, _ := p.rowOf(ref)
+
+	size := at.Head.Len() + at.Columns.Len() + Zones*at.first.Len() + len(p.idSets[row])
 	for g := range FieldGroups {
 		size += at.Group(g).Len()
 	}
@@ -339,5 +400,5 @@ func (p *Bundle) Object(bundle []byte, ref model.ChunkRef) []byte {
 		e := at.Group(g)
 		out = append(out, bundle[e.From:e.To]...)
 	}
-	return out
+	return append(out, p.idSets[row]...)
 }

@@ -1,8 +1,9 @@
 package skipindex
 
-// The filter of a chunk has the keys of the IDs, numbers, addresses and pairs of all its blocks. A search asks it
-// first, and tests the blocks only if it passes. Its false positives are independent of those of the blocks' filters,
-// so its bits also make those rarer.
+// The filter of a chunk has the numbers, the addresses and the samples of IDs of all its blocks. Up to version 5 it
+// also had the tails of IDs and the pairs, which the ID set has now (id_set.go). A search asks the filter first, and
+// tests the blocks only if it passes. Its false positives are independent of those of the blocks' filters, so its bits
+// also make those rarer.
 //
 // The filter of a block is built when the block is sealed, long before its chunk is complete. So Build keeps the upper
 // half of each of these keys with the Block, and the filter of the chunk depends only on these halves.
@@ -15,17 +16,21 @@ type chunkKeys struct {
 	halves [kinds][]uint32
 	// kept has a bit for each kind whose halves are complete.
 	kept uint16
+	// ids is the part of the block in the ID set of its chunk. It is nil if there was no room.
+	ids *idSet
 }
 
 // chunkOrder has the kinds of a chunk's filter in the order in which they get room.
-var chunkOrder = [...]kind{
-	kindTail, kindNumber, kindPair, kindAddress, kindSample, kindAnchorLong, kindAnchor13, kindAnchor10,
-}
+var chunkOrder = [...]kind{kindNumber, kindAddress, kindSample, kindAnchorLong, kindAnchor13, kindAnchor10}
 
-// newChunkKeys keeps those kinds of keys that together take at most room bytes of the chunk's filter.
-func newChunkKeys(t *tokenizer, room int) *chunkKeys {
-	c := new(chunkKeys)
+// newChunkKeys keeps those kinds of keys that together take at most room bytes of the chunk's filter, less the bytes
+// of the ID set. ids may be nil.
+func newChunkKeys(t *tokenizer, ids *idSet, room int) *chunkKeys {
+	c := &chunkKeys{ids: ids}
 	left := float64(room)
+	if ids != nil {
+		left = max(0, left-bytesPerIDHash*float64(len(ids.hashes)))
+	}
 	for _, k := range chunkOrder {
 		size := float64(len(t.keys[k])*allowances[k].inChunk) * bytesPerProbe
 		if size > left {
@@ -48,15 +53,19 @@ func (c *chunkKeys) bytes() (n int) {
 	for _, halves := range c.halves {
 		n += 24 + 4*len(halves)
 	}
+	if c.ids != nil {
+		n += 32 + 4*len(c.ids.hashes)
+	}
 	return n
 }
 
 // chunkKey returns the key in a chunk's filter for the upper half of a key. Both keys are in the same zone.
 func chunkKey(half uint32) uint64 { return mix(uint64(half))&^zoneBits | uint64(half)<<32&zoneBits }
 
-// BuildChunkFilter adds the filter of the whole chunk, if the chunk has enough blocks and all of them were built with
-// Options.ChunkBytes. It must be called before o is shared.
+// BuildChunkFilter adds the ID set of the chunk, and its filter if it has enough blocks. All blocks must have been built
+// with Options.ChunkBytes. It must be called before o is shared.
 func (o *ChunkIndex) BuildChunkFilter() {
+	o.ids = encodeIDSet(o.Blocks)
 	base, kept, ok := commonOf(o.Blocks)
 	if !ok {
 		return

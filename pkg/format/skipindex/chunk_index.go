@@ -71,6 +71,8 @@ type ChunkIndex struct {
 
 	// filter is the filter of the whole chunk (chunk_filter.go). In each zone it precedes those of the blocks.
 	filter filter
+	// ids is the encoded ID set (id_set.go), nil if there is none. Queries read it only from the table of a bundle.
+	ids []byte
 	// decoded is set if a Decoder has returned the skip index. All its filters then share filter.strips.
 	decoded bool
 	// fields is nil if no block has any.
@@ -113,7 +115,7 @@ func (o *ChunkIndex) Append(dst []byte) []byte {
 			dst = binary.BigEndian.AppendUint32(dst, sumOf(dst[from:]))
 		}
 	}
-	return o.fields.appendGroups(dst)
+	return append(o.fields.appendGroups(dst), o.ids...)
 }
 
 // appendZone appends one zone of the filters of the chunk and of its blocks.
@@ -131,7 +133,7 @@ func (o *ChunkIndex) appendZone(dst []byte, z int) []byte {
 // size estimates the length that Append adds, slightly too high.
 func (o *ChunkIndex) size() int {
 	const front, row = 144 + 4*Zones, 72
-	n := front + len(o.Ref.Tenant) + row*len(o.Blocks) + Zones*int(o.filter.size)
+	n := front + len(o.Ref.Tenant) + len(o.ids) + row*len(o.Blocks) + Zones*int(o.filter.size)
 	for i := range o.Blocks {
 		n += o.Blocks[i].Bytes()
 	}

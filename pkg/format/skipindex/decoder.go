@@ -35,7 +35,11 @@ func (d *Decoder) Open(data []byte, ref model.ChunkRef) (*ChunkIndex, Layout, er
 	if err := d.openHead(data, ref); err != nil {
 		return nil, *l, err
 	}
-	if size := l.Filters + int(l.groups.total()); len(data) != size {
+	size := l.Filters + int(l.groups.total())
+	if len(data) > size && isIDSet(data[size:]) {
+		d.index.ids, data = data[size:], data[:size]
+	}
+	if len(data) != size {
 		return nil, *l, fmt.Errorf("%w: it has %d bytes instead of %d", ErrCorrupt, len(data), size)
 	}
 

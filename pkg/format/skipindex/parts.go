@@ -71,7 +71,8 @@ func Wanted(predicates []Predicate) (parts Parts) {
 	return parts
 }
 
-// wanted returns the zones of about count of the probe's most selective keys, in filters of each version.
+// wanted returns the zones of about count of the probe's most selective keys. The keys of version 3 may be in other
+// zones, so a reader takes all zones of such filters.
 func (n *Probe) wanted(count int) Parts {
 	if n.metadata != nil {
 		return Columns
@@ -82,11 +83,11 @@ func (n *Probe) wanted(count int) Parts {
 	// A term of an ID is selective enough. Without one, a fragment needs all the keys by which it is ruled out.
 	hasID := n.hasID()
 	if len(n.fragments) == 0 || hasID && count == 1 {
-		return zonesOf(n.terms, count) | zonesOf(n.version3, count)
+		return zonesOf(n.terms, count)
 	}
 	g := &n.fragments[0]
 	count = max(1, count-1)
-	parts := Zone(zoneOf(g.own.key)) | zonesOf(n.terms, count) | zonesOf(n.version3, count)
+	parts := Zone(zoneOf(g.own.key)) | zonesOf(n.terms, count)
 	if hasID {
 		return parts
 	}

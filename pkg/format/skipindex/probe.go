@@ -12,6 +12,8 @@ type Probe struct {
 	terms []term
 	// fragments are all required, too. The longest is the first.
 	fragments []fragment
+	// ids are hashes that are all required in the ID set of a chunk (id_set.go).
+	ids []uint32
 	// version3 replaces terms and fragments for a filter of that version.
 	version3 []term
 	// folded is set for text that is searched case-insensitively.
@@ -43,6 +45,8 @@ type fragment struct {
 	hex bool
 	// sample is the sample of an ID of exactly longWord bytes, which only longer IDs have in a filter.
 	sample []term
+	// longSample is the hash that an ID set has for a longer ID, if the fragment has at least longID bytes.
+	longSample uint32
 	// phases has the hashes of the anchors for each offset that the fragment may have.
 	phases [][]uint64
 }
@@ -81,7 +85,7 @@ func Text(text string, fold bool) Probe {
 		p.found.add(rankID+min(len(address)-i, rankWord/2), kindAddress, key)
 	}
 	slices.SortStableFunc(p.fragments, func(x, y fragment) int { return cmp.Compare(y.length, x.length) })
-	return Probe{terms: p.found.sorted(), fragments: p.fragments, version3: old.sorted(), folded: fold}
+	return Probe{terms: p.found.sorted(), fragments: p.fragments, ids: p.ids, version3: old.sorted(), folded: fold}
 }
 
 // Ranks of terms. The lower the rank, the more selective is the term: most IDs are in a single line, and long words
@@ -131,6 +135,7 @@ type probeBuilder struct {
 	folded    bool
 	found     rankedTerms
 	fragments []fragment
+	ids       []uint32
 }
 
 // word adds a word of the text. begins and ends are set if it also begins and ends there in the line.
@@ -166,10 +171,12 @@ func (p *probeBuilder) id(id []byte, begins, ends bool) {
 	}
 	if ends {
 		p.found.add(rankID, kindTail, tailKey(id))
+		p.ids = append(p.ids, idHash(tailKey(id)))
 		return
 	}
 	own := term{key: tailKey(id), kind: kindTail}
 	f := fragment{own: own, length: len(id), hex: isHex(id), phases: phasesOf(id, begins)}
+	eachLongSample(id, func(hash uint32) { f.longSample = hash })
 	if len(id) == longWord {
 		eachSample(id, lowerCase, func(key uint64) { f.sample = append(f.sample, term{key: key, kind: kindSample}) })
 	}
@@ -204,7 +211,9 @@ func phasesOf(text []byte, begins bool) (phases [][]uint64) {
 // Pair returns the probe for a pair of metadata.
 func Pair(name, value string) Probe {
 	key := pairKey(name, value)
-	return Probe{terms: []term{{key: key, kind: kindPair}}, version3: []term{{key: key, kind: kindWord}}}
+	p := Probe{terms: []term{{key: key, kind: kindPair}}, version3: []term{{key: key, kind: kindWord}}}
+	eachPairHash([]byte(value), key, func(hash uint32, _ []byte) { p.ids = append(p.ids, hash) })
+	return p
 }
 
 // Predicate is a condition on a block: it must contain at least one of the probes. A query's predicates are combined by
@@ -221,5 +230,5 @@ func (d Predicate) SeeksID() bool {
 	})
 }
 
-// hasID reports whether the most selective term is of a kind that the filter of a chunk has.
-func (n *Probe) hasID() bool { return len(n.terms) > 0 && allowances[n.terms[0].kind].inChunk > 0 }
+// hasID reports whether the most selective term is of a rare kind.
+func (n *Probe) hasID() bool { return len(n.terms) > 0 && allowances[n.terms[0].kind].rare }

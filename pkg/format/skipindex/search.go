@@ -12,13 +12,19 @@ func (n Probe) And(other Probe) Probe {
 	both := Probe{
 		terms:     slices.Concat(n.terms, other.terms),
 		fragments: slices.Concat(n.fragments, other.fragments),
+		ids:       slices.Concat(n.ids, other.ids),
 		version3:  slices.Concat(n.version3, other.version3),
 		folded:    n.folded || other.folded,
 		verbatim:  n.verbatim || other.verbatim,
 	}
 
 	// Only the zones of the first keys are read, so an ID must come first, whichever text has it.
-	lateness := func(t term) int { return 1 - min(allowances[t.kind].inChunk, 1) }
+	lateness := func(t term) int {
+		if allowances[t.kind].rare {
+			return 0
+		}
+		return 1
+	}
 	slices.SortStableFunc(both.terms, func(x, y term) int { return lateness(x) - lateness(y) })
 	slices.SortStableFunc(both.fragments, func(x, y fragment) int { return y.length - x.length })
 	return both
@@ -47,6 +53,8 @@ type metadataTest struct {
 	value func(string) bool
 	// texts is set by Attributes. Each accepted value has one of the texts.
 	texts Predicate
+	// unsalted has the same texts with the keys of lines.
+	unsalted Predicate
 	// block is set by ByColumns, and takes the place of the other fields.
 	block func(*Block) bool
 }

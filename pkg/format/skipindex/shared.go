@@ -10,9 +10,11 @@ import (
 	"logstore/internal/decbuf"
 )
 
-// sharedFront is the magic number and the version of a shared object. The bundles of version 1 have no fields.
+// sharedFront is the magic number and the version of a shared object. The bundles of version 2 have no ID table, and
+// those of version 1 no fields either.
 const (
-	sharedFront         = "LSSH\x02"
+	sharedFront         = "LSSH\x03"
+	sharedFrontVersion2 = "LSSH\x02"
 	sharedFrontVersion1 = "LSSH\x01"
 )
 
@@ -44,7 +46,10 @@ func EncodeShared(bundles []*BundleWriter) (data []byte, contentsSize int) {
 		data = decbuf.AppendString(data, w.Tenant)
 		data = binary.AppendVarint(data, w.First())
 		data = binary.AppendVarint(data, w.Last()-w.First())
-		for _, n := range []int{l.Middle.From, l.Middle.Len(), len(bundle) - l.Middle.To, l.Fields} {
+		for _, n := range []int{
+			l.Middle.From, l.Middle.Len(), len(bundle) - l.Middle.To, l.Fields,
+			l.IDs.Directory, l.IDs.PageBits, l.IDs.PageSize,
+		} {
 			data = binary.AppendUvarint(data, uint64(n))
 		}
 	}
@@ -56,7 +61,7 @@ func EncodeShared(bundles []*BundleWriter) (data []byte, contentsSize int) {
 func OpenShared(contents []byte, size int64) ([]Section, error) {
 	end := len(contents) - 4
 	front := string(contents[:min(len(sharedFront), max(end, 0))])
-	if front != sharedFront && front != sharedFrontVersion1 ||
+	if front != sharedFront && front != sharedFrontVersion2 && front != sharedFrontVersion1 ||
 		sumOf(contents[:end]) != binary.BigEndian.Uint32(contents[end:]) {
 		return nil, fmt.Errorf("%w: version or checksum of a shared object", ErrCorrupt)
 	}
@@ -73,8 +78,13 @@ func OpenShared(contents []byte, size int64) ([]Section, error) {
 		s.Bytes.From = int(at)
 		at += int64(s.Middle.To + r.size(math.MaxInt32/4))
 		s.Bytes.To = int(at)
-		if front == sharedFront {
+		if front != sharedFrontVersion1 {
 			s.Fields = r.size(uint64(s.Middle.From))
+		}
+		if front == sharedFront {
+			s.IDs.Directory = r.size(uint64(s.Middle.Len()))
+			s.IDs.PageBits = r.size(maxPageBits)
+			s.IDs.PageSize = r.size(uint64(s.Bytes.Len()-s.Middle.To) >> s.IDs.PageBits)
 		}
 		sorted = sorted && (i == 0 || sections[i-1].Tenant < s.Tenant)
 	}

@@ -25,7 +25,8 @@ func twoTenants() []*BundleWriter {
 func TestSharedObject(t *testing.T) {
 	bundles := twoTenants()
 	data, size := EncodeShared(bundles)
-	require.Equal(t, "4c5353480202"+"0161040a003e0000"+"0162020c003e0000", hex.EncodeToString(data[:size-4]))
+	require.Equal(t, "4c5353480302"+"0161040a00420000000000"+"0162020c00420000000000",
+		hex.EncodeToString(data[:size-4]))
 	sections, err := OpenShared(data[:size], int64(len(data)))
 	require.NoError(t, err)
 	require.Len(t, sections, 2)

@@ -16,21 +16,23 @@ type allowance struct {
 	least int
 	// inChunk are the probes in the filter of the chunk; 0 omits the kind there.
 	inChunk int
+	// rare is set if a key of the kind is mostly in few lines.
+	rare bool
 }
 
 var allowances = [kinds]allowance{
 	kindWord:        {weight: 1},
 	kindGram:        {weight: 1.5},
 	kindShortNumber: {weight: 1, share: 0.001, least: 3},
-	kindPair:        {weight: 2, inChunk: 3},
-	kindTail:        {weight: 2.25, inChunk: 3},
-	kindSample:      {weight: 2.25, inChunk: 1},
+	kindPair:        {weight: 2, rare: true},
+	kindTail:        {weight: 2.25, rare: true},
+	kindSample:      {weight: 2.25, inChunk: 1, rare: true},
 	kindIDAnchor:    {weight: 2.5, share: 0.001, least: 6},
-	kindNumber:      {weight: 2, inChunk: 3},
+	kindNumber:      {weight: 2, inChunk: 3, rare: true},
 	kindAnchor10:    {weight: 2.5, inChunk: 2},
 	kindAnchor13:    {weight: 2.5, inChunk: 2},
 	kindAnchorLong:  {weight: 2.5, inChunk: 2},
-	kindAddress:     {weight: 2, inChunk: 3},
+	kindAddress:     {weight: 2, inChunk: 3, rare: true},
 }
 
 const (

@@ -29,6 +29,9 @@ func (p *Planner) BytesToRead(stream labels.Labels, index *skipindex.ChunkIndex)
 func (p *Planner) MayMatch(
 	ctx context.Context, stream labels.Labels, c logql.LazyChunk, searches *pipeline.BlockFilter,
 ) (bool, error) {
+	if _, ok := p.lacksIDs(ctx, stream, c, p.filters|searches.Parts()); ok {
+		return false, nil
+	}
 	index, err := c.BlockIndex(ctx, p.filters|searches.Parts())
 	if index == nil || err != nil {
 		return true, err

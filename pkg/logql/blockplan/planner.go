@@ -113,6 +113,13 @@ func (p *Planner) textTest(stream labels.Labels) *skipindex.TextTest {
 
 // Cached returns the plan of a chunk if its skip index is in memory, which spares the caller a goroutine.
 func (p *Planner) Cached(stream labels.Labels, c *Chunk, shared Shared) (plan Plan, ok bool) {
+	if _, stored := c.Ref(); stored && p.soughtIDs(stream) != nil {
+		// If the filters leave a block, the ID table probably rules it out. But the table is not in memory.
+		if blocks, ok := c.CanSkip(p.predicates(stream), p.needs.First, p.needs.Last); ok {
+			return withoutSteps(blocks), true
+		}
+		return Plan{}, false
+	}
 	plan, _ = p.plan(stream, c, shared, func(parts skipindex.Parts) (logql.BlockIndex, error) {
 		return c.CachedBlockIndex(parts), nil
 	})
@@ -121,6 +128,9 @@ func (p *Planner) Cached(stream labels.Labels, c *Chunk, shared Shared) (plan Pl
 
 // Plan returns the plan of a chunk. It may fetch parts of the skip index, but reads no block.
 func (p *Planner) Plan(ctx context.Context, stream labels.Labels, c *Chunk, shared Shared) (Plan, error) {
+	if blocks, ok := p.lacksIDs(ctx, stream, c, p.parts(c)); ok {
+		return withoutSteps(blocks), nil
+	}
 	return p.plan(stream, c, shared, func(parts skipindex.Parts) (logql.BlockIndex, error) {
 		return c.BlockIndex(ctx, parts)
 	})

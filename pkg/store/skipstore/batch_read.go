@@ -24,6 +24,8 @@ type QueryBatch struct {
 
 	once   sync.Once
 	owners map[bundleOwner]*wantedBundles
+	// sifting is set once Sift has been called.
+	sifting atomic.Bool
 }
 
 // NewQueryBatch returns a batch of chunks. It iterates over them at most once.
@@ -42,6 +44,9 @@ type wantedBundles struct {
 	planning shared[struct{}]
 	planned  atomic.Bool
 	bundles  intervals[*wantedBundle]
+
+	// sieve is set by the first call of Sift.
+	sieve atomic.Pointer[sieve]
 
 	// mu guards sharedDays, and the fields used and ahead of the bundles.
 	mu sync.Mutex
@@ -71,6 +76,12 @@ type wantedBundle struct {
 	plan atomic.Pointer[readPlan]
 	// opened is set when the batch has read the middle of the bundle.
 	opened atomic.Pointer[openedBundle]
+
+	sifting shared[struct{}]
+	// sifted is set when the ID table has been consulted.
+	sifted atomic.Pointer[siftedBundle]
+	// sparse is set if refs are the few chunks that the ID table has left.
+	sparse bool
 }
 
 const (
@@ -150,6 +161,9 @@ func (s *Store) readWanted(
 	for _, replaced := range [2]bool{false, true} {
 		for bundle := range w.bundles.at(ref.From) {
 			if bundle.replaced != replaced || !bundle.holds(ref) {
+				continue
+			}
+			if bundle = bundle.narrowedTo(ref); bundle == nil {
 				continue
 			}
 			o, err := s.readFromBundle(ctx, bundle, ref, want)

@@ -42,9 +42,17 @@ type BundleName struct {
 	skipindex.BundleLayout
 }
 
+// idLayoutFormat has the numbers of an IDLayout in a key.
+const idLayoutFormat = "%xn%xs%x"
+
 // Key returns the key of the bundle.
 func (n BundleName) Key() string {
-	key := fmt.Sprintf("%s%s/%s/%s-%x-%x-%x-%x-%x", BundlePrefix, n.Tenant, n.Table, n.State, n.Part, n.First, n.Last, n.Middle.From, n.Middle.Len())
+	// Earlier releases take any text for a state, but no further number. They must know the key to erase the bundle.
+	state := n.State
+	if n.IDs != (skipindex.IDLayout{}) {
+		state += fmt.Sprintf("i"+idLayoutFormat, n.IDs.Directory, n.IDs.PageBits, n.IDs.PageSize)
+	}
+	key := fmt.Sprintf("%s%s/%s/%s-%x-%x-%x-%x-%x", BundlePrefix, n.Tenant, n.Table, state, n.Part, n.First, n.Last, n.Middle.From, n.Middle.Len())
 	if n.Fields > 0 {
 		key += fmt.Sprintf("-%x", n.Fields)
 	}
@@ -64,6 +72,10 @@ func ParseBundleKey(key string) (n BundleName, ok bool) {
 	}
 	var numbers string
 	n.State, numbers, _ = strings.Cut(rest[last+1:], "-")
+	if state, ids, found := strings.Cut(n.State, "i"); found {
+		n.State = state
+		_, _ = fmt.Sscanf(ids, idLayoutFormat, &n.IDs.Directory, &n.IDs.PageBits, &n.IDs.PageSize)
+	}
 	size := 0
 	// The last number is optional. The comparison with Key finds all other faults.
 	k, _ := fmt.Sscanf(strings.ReplaceAll(numbers, "-", " "), "%x %x %x %x %x %x", &n.Part, &n.First, &n.Last, &n.Middle.From, &size, &n.Fields)
@@ -104,6 +116,7 @@ func (n BundleName) ranges(size int64, want skipindex.Parts) (out []skipindex.By
 	if want.Zones() == 0 {
 		return out, parts
 	}
+	size -= int64(n.IDs.Size())
 	for z := range skipindex.Zones {
 		if want.Has(skipindex.Zone(z)) {
 			out = appendRange(out, skipindex.ZonesOf(n.Middle, int(size), z), maxGap)
@@ -140,7 +153,8 @@ func sizeOf(ranges []skipindex.ByteRange) (n int) {
 
 // fits reports whether the layout is that of a bundle of a size.
 func (n BundleName) fits(size int64) bool {
-	return n.Fields >= 0 && n.Fields <= n.Middle.From && n.Middle.From <= n.Middle.To && int64(n.Middle.To) <= size
+	return n.Fields >= 0 && n.Fields <= n.Middle.From && n.Middle.From <= n.Middle.To &&
+		n.IDs.Valid() && n.IDs.Directory <= n.Middle.Len() && int64(n.Middle.To) <= size-int64(n.IDs.Size())
 }
 
 // bundleCache caches the lists of bundles, and the directories of recently read bundles.
@@ -157,6 +171,9 @@ type bundleCache struct {
 	// contents has the sections of shared objects by key, and sections is their total number.
 	contents map[string][]skipindex.Section
 	sections int
+	// lookups has the rows that ID tables have for hashes, and lookedUp is the total number of hashes and rows.
+	lookups  map[idLookup][]int
+	lookedUp int
 }
 
 type bundleOwner struct {
@@ -174,6 +191,8 @@ type bundleInfo struct {
 	// damaged is set after an error. The bundle is not read again before the next listing.
 	damaged atomic.Bool
 	opening shared[openedBundle]
+	// lookingUp lets one query at a time read the ID table, so that the shards of a query read a page once.
+	lookingUp shared[struct{}]
 }
 
 func newBundleInfo(b *ListedBundle) *bundleInfo {
@@ -197,7 +216,7 @@ type openedBundle struct {
 // unavailable, or the bundles were replaced.
 const failedFor = 15 * time.Second
 
-// maxDirectoryRows bounds the rows of cached directories, which take 40 bytes each, or 168 with fields.
+// maxDirectoryRows bounds the rows of cached directories, which take 56 bytes each, or 184 with fields.
 func maxDirectoryRows() int { return int(membudget.Scaled(200_000)) }
 
 func (p *bundleCache) directory(key string) *skipindex.Bundle {

@@ -157,7 +157,8 @@ func TestSpoiledPacks(t *testing.T) {
 	f("longer", func(b []byte) []byte { return append(b, "behind"...) }, 1)
 	f("without columns", func(b []byte) []byte { return append(b[middle.From:], b[:middle.From]...) }, 1)
 	f("the middle alone", func(b []byte) []byte { return b[middle.From:middle.To] }, 0)
-	f("without filters", func(b []byte) []byte { return b[:middle.To] }, 1)
+	f("without filters", func(b []byte) []byte { return b[:middle.To] }, 0) // The ID table in its key has no room.
+	f("without the ID table", func(b []byte) []byte { return b[:len(b)-name.IDs.Size()] }, 1)
 	f("cut off", func(b []byte) []byte { return b[:len(b)-1] }, 1)
 	f("a bit of the directory", func(b []byte) []byte { b[middle.From+20] ^= 4; return b }, 1)
 	// A bundle whose key has another middle counts as damaged.
@@ -316,7 +317,8 @@ func TestHalvesOfPacks(t *testing.T) {
 	info, err := d.Bucket.Stat(d.ctx, n.Key())
 	require.NoError(t, err)
 	require.Positive(t, n.Fields, "the chunks have vocabularies, which none of these queries reads")
-	size := map[string]int{needle: int(info.Size) - n.Middle.From, count: n.Middle.To - n.Fields, both: int(info.Size) - n.Fields}
+	filtersEnd := int(info.Size) - n.IDs.Size()
+	size := map[string]int{needle: filtersEnd - n.Middle.From, count: n.Middle.To - n.Fields, both: filtersEnd - n.Fields}
 	for _, order := range [][]string{{needle, count, both}, {count, needle, both}} {
 		d.open()
 		read := 0

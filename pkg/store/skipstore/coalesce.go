@@ -137,7 +137,7 @@ func (s *Store) readRun(ctx context.Context, p *wantedBundle, plan *readPlan, ru
 	if run.read.Load() || p.damaged.Load() {
 		return nil, nil
 	}
-	read, err := s.readRanges(ctx, p, run.ranges)
+	read, err := s.readRanges(ctx, p, run.ranges, "sidecars")
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
@@ -165,12 +165,12 @@ func (s *Store) readRun(ctx context.Context, p *wantedBundle, plan *readPlan, ru
 	return out, nil
 }
 
-// readRanges reads ranges of a bundle, concurrently unless the bundle is a file.
-func (s *Store) readRanges(ctx context.Context, p *wantedBundle, ranges []skipindex.ByteRange) (bundleBytes, error) {
+// readRanges reads ranges of a bundle, concurrently unless the bundle is a file. what is their label in the metrics.
+func (s *Store) readRanges(ctx context.Context, p *wantedBundle, ranges []skipindex.ByteRange, what string) (bundleBytes, error) {
 	out := make(bundleBytes, len(ranges))
 	read := func(ctx context.Context, i int) (err error) {
 		out[i].from = ranges[i].From
-		out[i].data, err = s.readBundle(ctx, p.bucket, p.bundleInfo, ranges[i], "sidecars")
+		out[i].data, err = s.readBundle(ctx, p.bucket, p.bundleInfo, ranges[i], what)
 		return err
 	}
 	if len(ranges) == 1 || objstore.IsDirectory(p.bucket) {

@@ -18,6 +18,8 @@
 //   - QueryBatch: the chunks of one query. Its missing skip indexes are read with coalesced range requests (coalesce.go). A
 //     miss also reads the same parts from the bundles of its other days, so that a month takes one round trip
 //     (readahead.go).
+//   - sieve: a search for an ID first asks the ID tables of large bundles, and then reads only the skip indexes of the
+//     chunks that these leave (sieve.go).
 //
 // The skip index of a small chunk that has none is built and cached when a query first reads the chunk. A damaged skip
 // index counts as missing, and the chunk is read instead.

@@ -188,8 +188,8 @@ func (s *Store) copyWithout(
 
 		kept := map[model.ChunkRef][]byte{}
 		for _, ref := range directory.Refs() {
-			if !gone[ref] {
-				kept[ref] = directory.Object(section, ref)
+			if encoded := directory.Object(section, ref); encoded != nil && !gone[ref] {
+				kept[ref] = encoded
 			}
 		}
 		if len(kept) > 0 {

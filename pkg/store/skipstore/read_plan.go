@@ -3,6 +3,7 @@ package skipstore
 import (
 	"context"
 	"slices"
+	"strings"
 	"sync/atomic"
 
 	"logstore/pkg/format/skipindex"
@@ -127,7 +128,7 @@ func (s *Store) newReadPlan(
 		return known
 	})
 	fewFilters := plan.directory != nil && plan.directory.FilterBytes() <= smallFilters*len(missing)
-	if plan.want.Zones() > 0 && p.roomy && fewFilters {
+	if plan.want.Zones() > 0 && (p.roomy && fewFilters || strings.HasPrefix(p.State, stateOfVersion3)) {
 		plan.want |= skipindex.Filters
 	}
 
@@ -135,6 +136,10 @@ func (s *Store) newReadPlan(
 	small := parts.Has(plan.want) && sizeOf(whole) <= min(maxWhole, maxPerWanted*len(missing))
 	switch {
 	case len(missing) == 0:
+	case p.sparse && plan.directory != nil:
+		for i := range missing {
+			plan.runs = append(plan.runs, runsOf(plan.directory, missing[i:i+1], plan.want, true, maxSparseGap)...)
+		}
 	case small && p.opened.Load() == nil:
 		plan.want, plan.runs = parts, []*bundleRun{{refs: missing, ranges: whole, whole: true}}
 	case plan.directory != nil || s.readMiddle(ctx, p, plan):
@@ -158,6 +163,9 @@ func includeNeighbours(runs []*bundleRun, directory *skipindex.Bundle) {
 		run.refs = rows[from:to]
 	}
 }
+
+// stateOfVersion3 begins the state of bundles with skip indexes of version 3, whose keys are in other zones.
+const stateOfVersion3 = "03"
 
 // smallFilters is the size of a bundle's filters, for each wanted chunk, up to which a search reads all zones. These
 // bytes cost less than decoding and caching each skip index again for the next search.

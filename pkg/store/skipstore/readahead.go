@@ -42,7 +42,7 @@ func (w *wantedBundles) windowLocked(p *wantedBundle, want skipindex.Parts, coun
 				continue
 			}
 			n := w.bundles.list[i]
-			if n.replaced || n.used.has(want) {
+			if n.replaced || n.used.has(want) || n.leftToSieve() {
 				continue
 			}
 			if count, room = count-1, room-n.expectedBytes(want); count < 0 || room < 0 {

@@ -30,6 +30,9 @@ var SortRefs = sortRefs
 // SetNow sets the clock.
 func (s *Store) SetNow(now func() time.Time) { s.now = now }
 
+// SiftFrom replaces minSiftedBytes.
+func (s *Store) SiftFrom(bytes int) { s.minSifted = bytes }
+
 // DescribeNothing disables building skip indexes in the background.
 func (s *Store) DescribeNothing() { s.undescribed = background.NewQueue(0) }
 

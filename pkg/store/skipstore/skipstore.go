@@ -44,6 +44,8 @@ type Store struct {
 	now     func() time.Time
 	buffer  *writeBuffer
 	metrics *metrics
+	// minSifted is minSiftedBytes, except in tests.
+	minSifted int
 	// cache has the skip indexes that were read or written, and which chunks have none (negative cache). It has its
 	// own mutex, and so has bundles.
 	cache   *mmapCache
@@ -62,6 +64,7 @@ func New(deps Deps) (*Store, error) {
 	return &Store{
 		bucket: deps.Bucket, table: deps.Table, shared: deps.Shared, cfg: deps.Config, now: time.Now, buffer: newWriteBuffer(), metrics: newMetrics(deps.Registerer),
 		cache: newMmapCache(deps.Config.room()), undescribed: background.NewQueue(maxUndescribed),
+		minSifted: minSiftedBytes,
 	}, nil
 }
 

@@ -1,0 +1,48 @@
+package blockplan
+
+import (
+	"context"
+
+	"github.com/prometheus/prometheus/model/labels"
+
+	"logstore/pkg/format/skipindex"
+	"logstore/pkg/logql"
+)
+
+// soughtIDs returns the IDs of which each wanted entry of a stream has one, or nil.
+func (p *Planner) soughtIDs(stream labels.Labels) skipindex.IDSearch {
+	if p.filters == 0 {
+		return nil
+	}
+	return skipindex.SeekIDs(p.predicates(stream))
+}
+
+// lacksIDs reports whether a chunk is ruled out before its skip index is loaded, and how many blocks it has. next are
+// the parts that the query loads otherwise.
+func (p *Planner) lacksIDs(
+	ctx context.Context, stream labels.Labels, c logql.LazyChunk, next skipindex.Parts,
+) (blocks int, ok bool) {
+	search := p.soughtIDs(stream)
+	if search == nil {
+		return 0, false
+	}
+	return c.LacksIDs(ctx, search, next)
+}
+
+// LacksIDs reports whether a chunk is ruled out without its skip index, because the query seeks an ID that it lacks.
+func (p *Planner) LacksIDs(ctx context.Context, stream labels.Labels, c logql.LazyChunk) bool {
+	_, ok := p.lacksIDs(ctx, stream, c, p.filters)
+	return ok
+}
+
+// withoutSteps returns the plan of a chunk all of whose blocks are ruled out.
+func withoutSteps(blocks int) Plan { return Plan{Index: noBlocks{}, RuledOut: blocks} }
+
+// noBlocks stands for a block index that was not loaded. Its other methods need a block, and so are never called.
+type noBlocks struct{ logql.BlockIndex }
+
+// Blocks implements logql.BlockIndex.
+func (noBlocks) Blocks() []skipindex.Block { return nil }
+
+// Texts implements logql.BlockIndex.
+func (noBlocks) Texts() int { return 0 }
