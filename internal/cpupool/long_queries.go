@@ -16,6 +16,8 @@ type Owner struct {
 	Tenant string
 	// Urgent queries never count as long.
 	Urgent bool
+	// Background work is no query. It gets only the slots for which no query waits, and never counts as long.
+	Background bool
 
 	used atomic.Int64
 }
@@ -41,7 +43,11 @@ func (p *Pool) LimitLong(n int) {
 	p.maxLong = n
 }
 
-func (q *query) isLong() bool { return q.owner != nil && !q.owner.Urgent && q.used >= longAfter }
+func (q *query) isLong() bool {
+	return q.owner != nil && !q.owner.Urgent && !q.owner.Background && q.used >= longAfter
+}
+
+func (q *query) inBackground() bool { return q.owner != nil && q.owner.Background }
 
 // pausedLocked returns the long queries that get no slot now, because maxLong others go first.
 //

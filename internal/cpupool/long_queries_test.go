@@ -88,3 +88,14 @@ func TestShortQueryPassesLongOnesOfItsTenant(t *testing.T) {
 		require.GreaterOrEqual(t, short.Used(), longAfter/2)
 	})
 }
+
+func TestBackgroundWorkYieldsToQueries(t *testing.T) {
+	withLongLoad(t, 2, 2, func(t *testing.T, l *longLoad) {
+		l.start(&Owner{Background: true}, time.Hour)
+		l.start(&Owner{Tenant: "a"}, time.Hour)
+		require.Equal(t, []int{0, 1}, l.computing(), "a processor is free")
+		l.start(&Owner{Tenant: "a"}, 4*time.Second)
+		require.Equal(t, []int{1, 2}, l.computing())
+		require.Equal(t, []int{0, 1}, l.computing(), "the second query has ended")
+	})
+}

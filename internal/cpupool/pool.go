@@ -59,14 +59,17 @@ func (p *Pool) Size() int {
 
 // nextLocked returns the index of the waiter that gets the next slot, or -1. Slots go alternately to the query that has
 // computed the least, so that a small query does not queue behind large ones, and to the oldest waiter, so that no
-// query starves. Paused queries get none.
+// query starves. Paused queries get none, and background work gets a slot only if no query does.
 func (p *Pool) nextLocked() int {
 	next, paused := -1, p.pausedLocked()
 	for i, s := range p.waiting {
 		goesFirst := next < 0 || !p.inOrder && s.query.used < p.waiting[next].query.used
-		if goesFirst && !slices.Contains(paused, s.query) {
+		if goesFirst && !s.query.inBackground() && !slices.Contains(paused, s.query) {
 			next = i
 		}
+	}
+	if next < 0 {
+		return slices.IndexFunc(p.waiting, func(s *Slot) bool { return s.query.inBackground() })
 	}
 	return next
 }
