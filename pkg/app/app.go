@@ -29,6 +29,7 @@ import (
 	"logstore/pkg/cluster/rpc"
 	"logstore/pkg/cluster/watermark"
 	"logstore/pkg/compactor"
+	"logstore/pkg/compactor/bundler"
 	"logstore/pkg/compactor/leader"
 	"logstore/pkg/config"
 	"logstore/pkg/config/bucketset"
@@ -85,6 +86,7 @@ type App struct {
 	// hidden counts the lines that delete requests hide.
 	hidden      *querier.DeletePreview
 	compactor   *compactor.Compactor
+	bundler     *bundler.Bundler
 	inventory   *inventory.Keeper
 	discards    discards.Counter
 	notices     *leader.Watch

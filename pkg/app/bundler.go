@@ -1,11 +1,14 @@
 package app
 
 import (
+	"context"
 	"time"
 
+	"logstore/internal/cpupool"
 	"logstore/internal/membudget"
 	"logstore/pkg/cluster"
 	"logstore/pkg/compactor/bundler"
+	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
 	"logstore/pkg/store/fsck"
 )
@@ -21,18 +24,26 @@ func (a *App) newBundler(index []objstore.Bucket) (*bundler.Bundler, error) {
 		return nil, err
 	}
 	b := &bundler.Bundler{
-		Bucket:      &fsck.Bucket{Periods: a.periods, Index: index, Chunks: chunks, Dir: a.set.SkipIndexesAt.Directory},
-		Build:       a.store.BuildSkipIndex,
-		PerPass:     a.set.SkipIndexesAt.PerPass,
-		Memory:      min(membudget.Available()/10, maxMergeMemory),
-		PassTime:    max(a.set.Compactor.Interval, time.Minute),
-		Helpers:     func() []bundler.Helper { return helpers(a, callMergeBundles) },
-		SpreadAfter: a.set.Compactor.SpreadAfter(),
-		Logger:      a.logger.With("component", "compactor"),
+		Bucket:       &fsck.Bucket{Periods: a.periods, Index: index, Chunks: chunks, Dir: a.set.SkipIndexesAt.Directory},
+		Build:        a.rebuildSkipIndex,
+		Write:        a.store.SkipIndexes().WriteRebuilt,
+		PerPass:      a.set.SkipIndexesAt.PerPass,
+		Memory:       min(membudget.Available()/10, maxMergeMemory),
+		PassTime:     max(a.set.Compactor.Interval, time.Minute),
+		Helpers:      func() []bundler.Helper { return helpers(a, callMergeBundles) },
+		SpreadAfter:  a.set.Compactor.SpreadAfter(),
+		BuildHelpers: func() []bundler.BuildHelper { return helpers(a, callBuildSkipIndexes) },
+		Logger:       a.logger.With("component", "compactor"),
 	}
 	b.Register(a.registry)
 	serveTasks(a, callMergeBundles, b.Merge)
+	serveTasks(a, callBuildSkipIndexes, b.RunBuild)
 	return b, nil
+}
+
+// rebuildSkipIndex builds the skip index of a chunk on a processor that neither pushes nor queries need.
+func (a *App) rebuildSkipIndex(ctx context.Context, name schema.ChunkName) ([]byte, error) {
+	return a.store.RebuildSkipIndex(a.cpu.Enter(cpupool.WithOwner(ctx, &cpupool.Owner{Background: true})), name)
 }
 
 // somePeerAway reports whether a member is unhealthy in the ring.

@@ -22,10 +22,11 @@ func (a *App) newCompactor() error {
 	if err != nil {
 		return err
 	}
+	a.bundler = bundles
 	serveTasks(a, callMergeChunks, a.mergeChunks)
 	skipIndexes := func(ctx context.Context) error {
 		defer a.inventory.Compacted()
-		a.writeSkipIndexes(ctx) // those of merged chunks, and those of the last pass
+		a.writeSkipIndexes(ctx) // those of merged chunks
 		return bundles.Pass(ctx)
 	}
 	a.compactor, err = compactor.New(a.set.Compactor, compactor.Deps{
@@ -69,7 +70,9 @@ const statusTimeout = 3 * time.Second
 func (a *App) compactorStatus() any {
 	ctx, cancel := context.WithTimeout(context.Background(), statusTimeout)
 	defer cancel()
-	return a.compactor.Report(ctx)
+	status := a.compactor.Report(ctx)
+	status.SkipIndexes = a.bundler.Left()
+	return status
 }
 
 // skipIndexingWriter writes the chunks of the compactor with their skip indexes.

@@ -21,6 +21,8 @@ type fencedTask[T any] struct {
 var (
 	// callMergeBundles makes a member merge bundles of skip indexes for the leader.
 	callMergeBundles = taskCall[bundler.Task, bundler.Result]("bundles.merge", 2*time.Minute)
+	// callBuildSkipIndexes makes a member build skip indexes for the leader.
+	callBuildSkipIndexes = taskCall[bundler.BuildTask, bundler.BuildResult]("bundles.build", 2*bundler.MaxBuildTime)
 	// callMergeChunks makes a member merge chunks for the leader, and compress them again. Members that serve
 	// "chunks.merge" instead write no deletion marks before the chunks, and so get no tasks.
 	callMergeChunks = taskCall[compactor.MergeTask, compactor.MergeResult]("chunks.merge-marked", 15*time.Minute)

@@ -28,8 +28,17 @@ type Status struct {
 	Deleted map[string]int `json:"chunks_deleted"`
 	// Restored counts the expired chunks that this process has put back into the index.
 	Restored int `json:"chunks_restored,omitempty"`
+	// SkipIndexes is set by the caller, which runs package bundler.
+	SkipIndexes SkipIndexesLeft `json:"skip_indexes_left,omitzero"`
 	// Retention is known to every member (Report).
 	Retention RetentionStatus `json:"retention,omitzero"`
+}
+
+// SkipIndexesLeft counts the chunks of past days whose skip indexes the leader has yet to build.
+type SkipIndexesLeft struct {
+	// Missing chunks have no skip index, and Outdated ones have one of an earlier version.
+	Missing  int `json:"missing"`
+	Outdated int `json:"outdated"`
 }
 
 // status is shared between passes and the page.

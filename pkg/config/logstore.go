@@ -110,8 +110,9 @@ type SkipIndex struct {
 	DiskSize int `loki:"disk_size,bytes" default:"4GB"`
 	// CacheSize bounds the cache in memory, if DiskSize is 0.
 	CacheSize int `loki:"cache_size,bytes" default:"64MB"`
-	// BuildPerPass is how many missing skip indexes of chunks of past days the compactor builds in a pass; 0: none.
-	BuildPerPass int `loki:"build_per_pass" default:"1000"`
+	// BuildPerPass bounds the skip indexes of past days that a pass of the compactor builds; 0: none. The default is so
+	// large that the time of the pass ends first.
+	BuildPerPass int `loki:"build_per_pass" default:"1000000"`
 }
 
 // Columns configures the columns of the fields of lines: those in skip indexes, and the cache of those that queries

@@ -147,12 +147,30 @@ func (s *Store) EraseSkipIndexes(ctx context.Context, e *skipstore.Erasure) erro
 // BuildSkipIndex reads a chunk and builds its skip index. SkipIndexes().FlushBuffer writes it. Errors are those of a
 // chunk.
 func (s *Store) BuildSkipIndex(ctx context.Context, name schema.ChunkName) error {
+	object, err := s.verifiedObject(ctx, name)
+	if err != nil {
+		return err
+	}
+	return s.skipIndexes.PutDescribed(ctx, name.ChunkRef, object, nil)
+}
+
+// RebuildSkipIndex is BuildSkipIndex, but returns the skip index for SkipIndexes().WriteRebuilt.
+func (s *Store) RebuildSkipIndex(ctx context.Context, name schema.ChunkName) ([]byte, error) {
+	object, err := s.verifiedObject(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	return s.skipIndexes.Rebuild(ctx, name.ChunkRef, object)
+}
+
+// verifiedObject reads the object of a chunk from the bucket, and checks that it is this chunk.
+func (s *Store) verifiedObject(ctx context.Context, name schema.ChunkName) ([]byte, error) {
 	object, err := s.object(ctx, name)
 	if err == nil {
 		_, err = chunk.OpenRef(object, name.ChunkRef)
 	}
 	if err != nil {
-		return fmt.Errorf("cannot read chunk %s: %w", name.Key(), err)
+		return nil, fmt.Errorf("cannot read chunk %s: %w", name.Key(), err)
 	}
-	return s.skipIndexes.PutDescribed(ctx, name.ChunkRef, object, nil)
+	return object, nil
 }

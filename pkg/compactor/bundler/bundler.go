@@ -17,29 +17,33 @@ import (
 
 	"logstore/pkg/compactor"
 	"logstore/pkg/format/schema"
+	"logstore/pkg/model"
 	"logstore/pkg/store/fsck"
 )
 
 // Bundler builds missing skip indexes of past days, and merges their bundles. Skip indexes are missing if Loki wrote
 // the chunks, if skip indexes were disabled, if one was lost, or if its version is no longer supported.
 //
-// Register must be called first. Merge and Changed may be called concurrently with the other methods.
+// Register must be called first. Merge, RunBuild and Changed may be called concurrently with the other methods.
 type Bundler struct {
 	// Bucket has the tables and chunks. Index files are downloaded to its Dir, which is created if necessary.
 	Bucket *fsck.Bucket
-	// Build builds the skip index of a chunk, which must be in a bundle of its day before the next pass. It is called
-	// concurrently. *store.Store implements it.
-	Build func(ctx context.Context, name schema.ChunkName) error
+	// Build returns the encoded skip index of a chunk, and Write stores some of them as bundles. Both are called
+	// concurrently.
+	Build func(ctx context.Context, name schema.ChunkName) ([]byte, error)
+	Write func(ctx context.Context, encoded map[model.ChunkRef][]byte) error
 	// PerPass bounds the chunks that a pass reads. With 0, a pass only removes the bundles of deleted tables.
 	PerPass int
 	// Memory bounds the bytes of bundles that all merges of this process hold together. It is at least MinMemory.
 	Memory int64
 	// PassTime is how long a pass starts new work; 0: no bound.
 	PassTime time.Duration
-	// Helpers returns the other members that may run tasks; nil: there are none. They get tasks when the lag has
+	// Helpers returns the other members that may run merges; nil: there are none. They get merges when the lag has
 	// reached SpreadAfter.
 	Helpers     func() []Helper
 	SpreadAfter time.Duration
+	// BuildHelpers is the same for builds, which they get at once.
+	BuildHelpers func() []BuildHelper
 	// Logger may be nil.
 	Logger *slog.Logger
 	// Now is the clock; nil means time.Now.
@@ -48,6 +52,9 @@ type Bundler struct {
 	metrics *metrics
 	backlog *compactor.Backlog
 	memory  *semaphore.Weighted
+	// builds bounds the chunks that all tasks read together.
+	builds *semaphore.Weighted
+	left   leftCounts
 	// changed is set when the index of a past day has changed.
 	changed atomic.Bool
 	// openChanged is the same for the days that are not past. removeOpenAt is when their replaced bundles may be
@@ -87,8 +94,9 @@ func (s *Bundler) Register(r prometheus.Registerer) {
 	s.Logger = cmp.Or(s.Logger, slog.New(slog.DiscardHandler))
 	s.Memory = max(s.Memory, MinMemory)
 	s.memory = semaphore.NewWeighted(s.Memory)
+	s.builds = semaphore.NewWeighted(buildsAtOnce)
 	s.backlog = compactor.NewBacklog("skip_indexes", s.Now, r)
-	s.metrics = newMetrics(r, s.backlog)
+	s.metrics = newMetrics(r, s.backlog, s.Left)
 	s.openChanged.Store(true)
 }
 
@@ -104,6 +112,7 @@ func (s *Bundler) Changed(day int64) {
 // Resign drops the backlog, because another member is the leader.
 func (s *Bundler) Resign() {
 	s.backlog.Set()
+	s.left.keepOnly()
 	s.outcomes, s.idleUntil = nil, time.Time{}
 }
 
@@ -116,9 +125,10 @@ func pastDays(now time.Time) fsck.Days {
 type pass struct {
 	*Bundler
 	*inventory
-	began   time.Time
-	workers *workers
-	// room is the number of chunks that the pass may still read. It is negative if a job has needed more.
+	began    time.Time
+	workers  *compactor.Workers[Task, Result]
+	builders *compactor.Workers[BuildTask, BuildResult]
+	// room is the number of chunks that the pass may still read.
 	room atomic.Int64
 	// next is when an outcome of this pass needs another pass.
 	next time.Time
@@ -143,7 +153,8 @@ func (s *Bundler) passOverPastDays(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	p := &pass{Bundler: s, inventory: found, began: s.Now(), workers: newWorkers(s), next: now.Add(idle)}
+	p := &pass{Bundler: s, inventory: found, began: s.Now(), next: now.Add(idle)}
+	p.workers, p.builders = newWorkers(s), newBuilders(s)
 	p.room.Store(int64(s.PerPass))
 	if s.PerPass > 0 {
 		err = p.tables(ctx)
@@ -159,7 +170,8 @@ func (s *Bundler) passOverPastDays(ctx context.Context) error {
 	return err
 }
 
-// tables processes the tables without a note, until the pass has used up its time or its chunks.
+// tables processes the tables without a note, until the pass has used up its time or its chunks. It first merges bundles
+// and counts the chunks that need a skip index, so that the builds can take the most useful ones first.
 func (p *pass) tables(ctx context.Context) error {
 	names := make([]string, len(p.open))
 	outcomes := map[string]map[string]*outcome{}
@@ -167,6 +179,7 @@ func (p *pass) tables(ctx context.Context) error {
 		names[i], outcomes[t.Name] = t.Name, p.outcomes[t.Name]
 	}
 	p.backlog.Set(names...)
+	p.left.keepOnly(names...)
 	if p.outcomes = outcomes; len(p.open) == 0 {
 		return nil
 	}
@@ -175,16 +188,22 @@ func (p *pass) tables(ctx context.Context) error {
 	}
 	var errs []error
 	for _, t := range slices.Backward(p.open) {
-		if p.room.Load() < 0 || p.outOfTime() || ctx.Err() != nil {
+		if p.outOfTime() || ctx.Err() != nil {
 			break
+		}
+		if p.left.waits(t) {
+			continue
 		}
 		if err := p.table(ctx, t); err != nil {
 			errs = append(errs, fmt.Errorf("cannot make the skip indexes of table %s: %w", t.Name, err))
 		}
 	}
+	errs = append(errs, p.buildAll(ctx))
 	if limit := p.limitReached(); limit != "" && p.backlog.Len() > 0 {
+		left := p.Left()
 		p.Logger.Info("skip indexes of past days not finished, continuing in the next pass",
-			"limit", limit, "tables", p.backlog.Len(), "lag", p.backlog.Lag())
+			"limit", limit, "tables", p.backlog.Len(), "lag", p.backlog.Lag(),
+			"missing", left.Missing, "outdated", left.Outdated)
 	}
 	return errors.Join(append(errs, ctx.Err())...)
 }
@@ -192,7 +211,7 @@ func (p *pass) tables(ctx context.Context) error {
 // limitReached returns the setting that has ended the pass, or the empty string.
 func (p *pass) limitReached() string {
 	switch {
-	case p.room.Load() < 0:
+	case p.room.Load() == 0:
 		return "logstore.skip_index.build_per_pass"
 	case p.outOfTime():
 		return "compactor.compaction_interval"

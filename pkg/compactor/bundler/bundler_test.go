@@ -161,12 +161,9 @@ func (w *world) open(t *testing.T) *store.Store {
 	return s
 }
 
-// pass writes the skip indexes that the last pass has built, and runs another pass.
+// pass runs a pass.
 func (w *world) pass(t *testing.T) error {
 	t.Helper()
-	if err := w.store.SkipIndexes().FlushBuffer(t.Context()); err != nil {
-		return err
-	}
 	return w.builder.Pass(t.Context())
 }
 
@@ -174,7 +171,13 @@ func (w *world) pass(t *testing.T) error {
 func (w *world) restart(t *testing.T, perPass int) {
 	t.Helper()
 	w.store, w.reg = w.open(t), prometheus.NewRegistry()
-	w.builder = &bundler.Bundler{Bucket: w.bucket, Build: w.store.BuildSkipIndex, PerPass: perPass, Now: func() time.Time { return w.now }}
+	w.builder = &bundler.Bundler{
+		Bucket:  w.bucket,
+		Build:   w.store.RebuildSkipIndex,
+		Write:   w.store.SkipIndexes().WriteRebuilt,
+		PerPass: perPass,
+		Now:     func() time.Time { return w.now },
+	}
 	w.builder.Register(w.reg)
 }
 
@@ -632,17 +635,13 @@ func TestLargeBundles(t *testing.T) {
 	block := skipindex.Build(in, skipindex.Options{BitsPerKey: 32, MaxBytes: 6 << 20})
 	require.Greater(t, block.Bytes(), 3<<20)
 	var count atomic.Int64
-	w.builder.Build = func(ctx context.Context, name schema.ChunkName) error {
+	w.builder.Build = func(_ context.Context, name schema.ChunkName) ([]byte, error) {
 		o := &skipindex.ChunkIndex{Ref: name.ChunkRef, Size: 100, Metas: make([]skipindex.BlockMeta, 1), Blocks: make([]skipindex.Block, 1)}
 		built := count.Add(1)
 		if built <= 12 {
 			o.Blocks[0] = block
 		}
-		one := skipindex.BundleWriter{Tenant: name.Tenant}
-		one.Add(name.ChunkRef, o.Append(nil))
-		data, layout := one.Bytes()
-		n := skipstore.BundleName{Tenant: name.Tenant, Table: "any", State: skipstore.BundleVersions + fmt.Sprintf("%032x", built), First: name.From, Last: name.From, BundleLayout: layout}
-		return w.Put(ctx, n.Key(), data)
+		return o.Append(nil), nil
 	}
 	w.finish(t)
 	w.ripen(t)

@@ -99,7 +99,9 @@ func (d *pastDay) newBundler() *Bundler {
 			Chunks:  map[string]store.ObjectStore{d.period.ObjectStore: {Bucket: d.slowBucket}},
 			Dir:     d.t.TempDir(),
 		},
-		Build:   func(context.Context, schema.ChunkName) error { return errors.New("a skip index is missing") },
+		Build: func(context.Context, schema.ChunkName) ([]byte, error) {
+			return nil, errors.New("a skip index is missing")
+		},
 		PerPass: 1,
 	}
 	b.Register(nil)

@@ -11,6 +11,7 @@
 //   - generation: 0 for the bundle of a member. A merged bundle has a higher generation than its sources, and so takes
 //     over their chunks.
 //   - Task: the merge of as many bundles as fit into the memory budget (merge.go). Any member can run it.
+//   - BuildTask: the build of the skip indexes of some chunks (build_task.go). Any member can run it.
 //   - note: an object that says that a table, or some of its tenants, need no work (notes.go).
 //
 // # What is written again
@@ -21,10 +22,17 @@
 // a day that retention shortens in every pass is not rewritten. Delete requests do not wait for that: package compactor
 // erases their skip indexes itself.
 //
+// # Builds
+//
+// A pass first reads the tables that have changed, merges their bundles, and counts the chunks that need a skip index
+// (left.go). In the rest of its time all members build them (builds.go): first those of chunks without any, then those
+// of an earlier version, each from the newest day on. Bundles of an earlier version stay until their day is rebuilt.
+// The mutex of a task's results is held while it writes a bundle.
+//
 // # Falling behind
 //
 // A pass starts no work after Bundler.PassTime, so that retention and delete requests do not wait for it. When work has
-// waited for Bundler.SpreadAfter, other members run tasks, too (workers.go). They only write new bundles. The leader
+// waited for Bundler.SpreadAfter, other members run merges, too (workers.go). They only write new bundles. The leader
 // alone plans, removes bundles and writes notes.
 //
 // # Interruptions

@@ -2,20 +2,16 @@ package bundler
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"slices"
-	"sync/atomic"
 	"time"
 
 	"github.com/cespare/xxhash/v2"
 	"golang.org/x/sync/errgroup"
 
-	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/model"
-	"logstore/pkg/objstore"
 	"logstore/pkg/store/fsck"
 	"logstore/pkg/store/skipstore"
 )
@@ -31,6 +27,8 @@ type job struct {
 	// changed is when the newest of these files was written.
 	changed time.Time
 	bundles []skipstore.ListedBundle
+	// unbuilt is set by run.
+	unbuilt counts
 }
 
 // outcome is the result of a job that has left nothing to build or to merge.
@@ -75,20 +73,18 @@ func (j *job) stateOf(bundles []skipstore.ListedBundle, replaced map[string]time
 	return state
 }
 
-// run builds the missing skip indexes, or merges bundles if none is missing. The outcome is nil if work is left for the
-// next pass.
+// run counts the chunks that need a skip index, and merges bundles if there are none. The outcome is nil if work is
+// left.
 func (j *job) run(ctx context.Context) (*outcome, error) {
-	refs := slices.Clone(j.common)
-	if err := j.scan(ctx, j.t, j.files, func(ref model.ChunkRef) { refs = append(refs, ref) }); err != nil {
-		return nil, err
-	}
-	directories, err := skipstore.ReadDirectories(ctx, j.t.chunks, j.bundles)
+	plan, err := j.readPlan(ctx)
 	if err != nil {
 		return nil, err
 	}
-	plan := j.newPlan(sortRefs(refs), directories)
-	if all, err := j.build(ctx, plan.missing); !all || err != nil {
-		return nil, err
+	for n := range needs {
+		j.unbuilt[n] = len(plan.unbuilt[n])
+	}
+	if j.unbuilt != (counts{}) {
+		return nil, nil
 	}
 	written, all, err := j.merge(ctx, plan.tasks)
 	if !all || err != nil {
@@ -110,39 +106,18 @@ func (j *job) run(ctx context.Context) (*outcome, error) {
 	return &outcome{state: j.stateOf(bundles, plan.replaced), replaced: plan.replaced, purgeAt: plan.purgeAt}, nil
 }
 
-// build builds skip indexes until the pass has no room left, and reports whether all of the chunks are unreadable.
-func (j *job) build(ctx context.Context, missing []model.ChunkRef) (all bool, err error) {
-	var more atomic.Bool
-	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(buildsAtOnce)
-	for _, ref := range missing {
-		if _, unreadable := j.unreadable.Load(ref); unreadable {
-			continue
-		}
-		if ctx.Err() != nil || j.outOfTime() || j.room.Add(-1) < 0 {
-			more.Store(true)
-			break
-		}
-		group.Go(func() error {
-			j.workers.builds <- struct{}{}
-			defer func() { <-j.workers.builds }()
-			switch err := j.Build(ctx, j.Bucket.NameOf(ref)); {
-			case errors.Is(err, objstore.ErrNotFound), errors.Is(err, chunk.ErrCorrupt),
-				errors.Is(err, chunk.ErrForeign), objstore.IsUnreadable(err):
-				// The check of the bucket reports such chunks.
-				j.unreadable.Store(ref, true)
-				j.metrics.chunks.WithLabelValues("failed").Inc()
-			case err != nil:
-				return err
-			default:
-				more.Store(true)
-				j.metrics.chunks.WithLabelValues("built").Inc()
-			}
-			return nil
-		})
+// readPlan reads the tenant's index and the directories of its bundles, and returns what there is to do.
+func (j *job) readPlan(ctx context.Context) (*plan, error) {
+	refs := slices.Clone(j.common)
+	if err := j.scan(ctx, j.t, j.files, func(ref model.ChunkRef) { refs = append(refs, ref) }); err != nil {
+		return nil, err
 	}
-	err = group.Wait()
-	return !more.Load(), err
+	directories, err := skipstore.ReadDirectories(ctx, j.t.chunks, j.bundles)
+	if err != nil {
+		return nil, err
+	}
+	plan := j.newPlan(sortRefs(refs), directories)
+	return plan, j.findUnbuilt(ctx, plan)
 }
 
 // merge runs tasks until the pass is out of time. It returns the new bundles, and reports whether all tasks have

@@ -15,7 +15,9 @@ type metrics struct {
 	pruned      prometheus.Counter
 }
 
-func newMetrics(r prometheus.Registerer, backlog *compactor.Backlog) *metrics {
+func newMetrics(
+	r prometheus.Registerer, backlog *compactor.Backlog, left func() compactor.SkipIndexesLeft,
+) *metrics {
 	f := promauto.With(r)
 	counter := func(name, help string) prometheus.Counter {
 		return f.NewCounter(prometheus.CounterOpts{Name: name, Help: help})
@@ -26,6 +28,16 @@ func newMetrics(r prometheus.Registerer, backlog *compactor.Backlog) *metrics {
 		Name: "logstore_compactor_skipindex_pending_tables",
 		Help: "Current number of index tables of past days whose skip indexes are not all built and merged yet.",
 	}, func() float64 { return float64(backlog.Len()) })
+	pending := func(reason string, count func() int) {
+		f.NewGaugeFunc(prometheus.GaugeOpts{
+			Name: "logstore_compactor_skipindex_pending_chunks",
+			Help: "Current number of chunks of past days whose skip index the compactor has yet to build, by reason: " +
+				"missing, outdated.",
+			ConstLabels: prometheus.Labels{"reason": reason},
+		}, func() float64 { return float64(count()) })
+	}
+	pending("missing", func() int { return left().Missing })
+	pending("outdated", func() int { return left().Outdated })
 	return &metrics{
 		chunks: f.NewCounterVec(prometheus.CounterOpts{
 			Name: "logstore_compactor_skipindex_chunks_total",
@@ -37,7 +49,7 @@ func newMetrics(r prometheus.Registerer, backlog *compactor.Backlog) *metrics {
 		mergedBytes: counter("logstore_compactor_skipindex_bundle_bytes_total",
 			"Total number of bytes of bundles of skip indexes of past days written by the compactor."),
 		delegated: counter("logstore_compactor_delegated_tasks_total",
-			"Total number of merges of bundles that other members ran because the compactor was behind."),
+			"Total number of merges of bundles and builds of skip indexes that other members ran for the compactor."),
 		pruned: counter("logstore_compactor_skipindex_removed_total",
 			"Total number of skip indexes outside of bundles, written by old versions, that the compactor removed."),
 	}

@@ -22,8 +22,9 @@ const (
 
 // plan is what a job has to do.
 type plan struct {
-	// missing are the chunks that no bundle has.
+	// missing are the chunks that no bundle of the current version has. unbuilt has the readable ones, by their need.
 	missing []model.ChunkRef
+	unbuilt [needs][]model.ChunkRef
 	tasks   []Task
 	// replaced has the bundles that own nothing, by ID, with the time from which they may be removed.
 	replaced map[string]time.Time

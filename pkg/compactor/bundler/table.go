@@ -56,12 +56,17 @@ func (p *pass) table(ctx context.Context, t *pastTable) (err error) {
 	}
 	_ = group.Wait() // The functions return nil.
 	outcomes := map[string]*outcome{}
+	var unbuilt counts
 	for i, j := range jobs {
+		for n := range needs {
+			unbuilt[n] += j.unbuilt[n]
+		}
 		if results[i] != nil {
 			outcomes[j.tenant] = results[i]
 		}
 	}
 	p.outcomes[t.Name] = outcomes
+	p.left.set(t, unbuilt)
 	finished := p.release(t, jobs, outcomes)
 	err = errors.Join(append(errs, t.noteTenants(ctx, outcomes))...)
 	if err == nil && finished {

@@ -22,11 +22,11 @@ import (
 func TestArchivedChunkHoldsUpOnlyItself(t *testing.T) {
 	w := newWorld(t, "l29-v12-raw", 1000)
 	var archived atomic.Pointer[schema.ChunkName]
-	w.builder.Build = func(ctx context.Context, name schema.ChunkName) error {
+	w.builder.Build = func(ctx context.Context, name schema.ChunkName) ([]byte, error) {
 		if archived.CompareAndSwap(nil, &name); *archived.Load() == name {
-			return &objstore.RequestError{Status: 409, Code: "BlobArchived"}
+			return nil, &objstore.RequestError{Status: 409, Code: "BlobArchived"}
 		}
-		return w.store.BuildSkipIndex(ctx, name)
+		return w.store.RebuildSkipIndex(ctx, name)
 	}
 	w.finish(t)
 	require.NotEmpty(t, w.bundles(t))

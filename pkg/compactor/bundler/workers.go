@@ -2,24 +2,15 @@ package bundler
 
 import "logstore/pkg/compactor"
 
-const (
-	// localTasks bounds the tasks that the leader runs at a time. Large tasks also wait for its memory budget.
-	localTasks = 4
-	// buildsAtOnce bounds the chunks that are read at a time for their skip indexes.
-	buildsAtOnce = 4
-)
+// localTasks bounds the merges, and the builds, that the leader runs at a time. Large merges also wait for its memory
+// budget.
+const localTasks = 4
 
 // Helper is another member that calls Bundler.Merge for the leader.
 type Helper = compactor.Helper[Task, Result]
 
-// workers has the places where the tasks and the builds of a pass run.
-type workers struct {
-	*compactor.Workers[Task, Result]
-	// builds holds a value for each running build.
-	builds chan struct{}
-}
-
-func newWorkers(s *Bundler) *workers {
+// newWorkers returns the places where the merges of a pass run.
+func newWorkers(s *Bundler) *compactor.Workers[Task, Result] {
 	cfg := compactor.WorkersConfig[Task, Result]{
 		Local:      s.Merge,
 		LocalTasks: localTasks,
@@ -30,5 +21,20 @@ func newWorkers(s *Bundler) *workers {
 	if s.Helpers != nil {
 		cfg.Helpers = s.Helpers()
 	}
-	return &workers{Workers: compactor.NewWorkers(cfg), builds: make(chan struct{}, buildsAtOnce)}
+	return compactor.NewWorkers(cfg)
+}
+
+// newBuilders returns the places where the builds of a pass run.
+func newBuilders(s *Bundler) *compactor.Workers[BuildTask, BuildResult] {
+	cfg := compactor.WorkersConfig[BuildTask, BuildResult]{
+		Local:      s.RunBuild,
+		LocalTasks: localTasks,
+		Behind:     func() bool { return true },
+		Delegated:  s.metrics.delegated,
+		Logger:     s.Logger,
+	}
+	if s.BuildHelpers != nil {
+		cfg.Helpers = s.BuildHelpers()
+	}
+	return compactor.NewWorkers(cfg)
 }

@@ -66,6 +66,15 @@ func (b *ListedBundle) readMiddle(ctx context.Context, in objstore.Bucket) ([]by
 	return b.readAnyMiddle(ctx, in)
 }
 
+// readOutdatedMiddle returns the middle of a bundle of an earlier version that queries still use, and otherwise nil.
+func (b *ListedBundle) readOutdatedMiddle(ctx context.Context, in objstore.Bucket) ([]byte, error) {
+	// A state begins with the versions in a fixed number of digits, so states sort as their versions do.
+	if b.State < stateOfVersion3 || b.State >= BundleVersions {
+		return nil, nil
+	}
+	return b.readAnyMiddle(ctx, in)
+}
+
 // readAnyMiddle is readMiddle for a bundle of any version.
 func (b *ListedBundle) readAnyMiddle(ctx context.Context, in objstore.Bucket) ([]byte, error) {
 	if !b.fits(b.Size) {
@@ -107,6 +116,13 @@ func (b *ListedBundle) Read(ctx context.Context, in objstore.Bucket) ([]byte, *s
 // missing, damaged or of another version. Shared objects must have been replaced by ExpandShared.
 func ReadDirectories(ctx context.Context, in objstore.Bucket, bundles []ListedBundle) ([]*skipindex.Bundle, error) {
 	return readDirectories(ctx, in, bundles, (*ListedBundle).readMiddle)
+}
+
+// ReadOutdatedDirectories is ReadDirectories for the bundles of earlier versions that queries still use.
+func ReadOutdatedDirectories(
+	ctx context.Context, in objstore.Bucket, bundles []ListedBundle,
+) ([]*skipindex.Bundle, error) {
+	return readDirectories(ctx, in, bundles, (*ListedBundle).readOutdatedMiddle)
 }
 
 func readDirectories(

@@ -13,6 +13,7 @@ import (
 
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/model"
+	"logstore/pkg/objstore"
 )
 
 // writeBuffer has the skip indexes that this process has built and not uploaded yet. They are uploaded in bundles,
@@ -150,6 +151,14 @@ func (s *Store) uploadBuffer(ctx context.Context, due func() bool) error {
 
 // writeGroup uploads the skip indexes of a group, in one or more bundles.
 func (s *Store) writeGroup(ctx context.Context, g bundleGroup, objects map[model.ChunkRef][]byte) error {
+	return s.writeGroupBy(ctx, g, objects, s.upload)
+}
+
+// writeGroupBy is writeGroup with the function that stores a bundle.
+func (s *Store) writeGroupBy(
+	ctx context.Context, g bundleGroup, objects map[model.ChunkRef][]byte,
+	upload func(ctx context.Context, to objstore.Bucket, key string, data []byte) error,
+) error {
 	refs := make([]model.ChunkRef, 0, len(objects))
 	for ref := range objects {
 		refs = append(refs, ref)
@@ -160,7 +169,7 @@ func (s *Store) writeGroup(ctx context.Context, g bundleGroup, objects map[model
 	write := func() error {
 		data, layout := w.Bytes()
 		name := BundleName{Tenant: g.tenant, Table: g.table, State: state, Part: part, First: w.First(), Last: w.Last(), BundleLayout: layout}
-		if err := s.upload(ctx, g.bucket, name.Key(), data); err != nil {
+		if err := upload(ctx, g.bucket, name.Key(), data); err != nil {
 			return fmt.Errorf("cannot write a bundle of skip indexes of table %s: %w", g.table, err)
 		}
 		s.metrics.stored.Add(float64(w.Len()))
