@@ -91,7 +91,7 @@ export interface QueryAnswer { kind: 'logs' | 'series'; entries: Entry[]; series
 
 // Explain says what answered each part of a query, counted in blocks of lines.
 export interface Explain {
-  parts: { query: string; streams: number; chunks: number; blocks: Record<'index' | 'ruled_out' | 'skip_index' | 'columns' | 'lines', number>; bytes_read: number; lines_read: number; advice?: string[] }[];
+  parts: { query: string; streams: number; chunks: number; blocks: Record<'index' | 'ruled_out' | 'skip_index' | 'columns' | 'vocabulary' | 'lines', number>; bytes_read: number; lines_read: number; advice?: string[] }[];
   cached_results: number; requested_cached_results: number; bytes_fetched: number; bytes_from_cache: number;
 }
 

@@ -10,12 +10,13 @@ type Blocks = Explain['parts'][0]['blocks'];
 // ways are what can answer for a block of lines, the cheapest first.
 const ways: [key: keyof Blocks, what: string, how: string][] = [
   ['index', 'Index', 'Answered from the line counts of chunks'], ['ruled_out', 'Skipped', 'The skip index ruled out a match'], ['skip_index', 'Skip index', 'Answered from timestamps and metadata'],
-  ['columns', 'Columns', 'Fields parsed by earlier queries'], ['lines', 'Lines', 'Decompressed and scanned'],
+  ['columns', 'Columns', 'Fields parsed by earlier queries'], ['vocabulary', 'Vocabulary', 'The skip index lists the lines with the word'],
+  ['lines', 'Lines', 'Decompressed and scanned'],
 ];
 
 // Part says what answered one selector with its stages, and what would make it faster.
 function Part({ part }: { part: Explain['parts'][0] }) {
-  const all = ways.reduce((n, [key]) => n + part.blocks[key], 0);
+  const all = ways.reduce((n, [key]) => n + (part.blocks[key] ?? 0), 0); // A member of an earlier release lacks some keys.
   return (
     <section class="part" aria-label={part.query}>
       <pre>{part.query}</pre>
