@@ -92,7 +92,7 @@ type WordReader struct {
 	vocabulary
 	// frames are those of the sets and the lines, until they are decoded.
 	frames []byte
-	// needlesOfRun has the needles in each run, and listed those in any run. marked has the needles with a mark of a run.
+	// needlesOfRun has the needles in each run, and listed those in any run. marked has those with a mark of a run.
 	needlesOfRun []uint64
 	listed       uint64
 	marked       uint64
@@ -169,10 +169,17 @@ func (r *WordReader) open(test *WordTest, t *fieldTable) {
 		r.states, r.runs, r.frames = front[:t.stored.blocks], front[t.stored.blocks:], frames
 	}
 
-	end := []byte{runEnd}
-	r.needlesOfRun = zeroed(r.needlesOfRun, bytes.Count(r.runs, end))
 	r.runs = r.runs[:bytes.LastIndexByte(r.runs, runEnd)+1]
-	runs := r.runs
+	r.findNeedles()
+	if bytes.IndexByte(r.states, listsSomeRuns) >= 0 {
+		r.findMarks()
+	}
+}
+
+// findNeedles sets needlesOfRun and listed.
+func (r *WordReader) findNeedles() {
+	runs, end := r.runs, []byte{runEnd}
+	r.needlesOfRun = zeroed(r.needlesOfRun, bytes.Count(runs, end))
 	for i, n := range r.test.needles {
 		for run, from := 0, 0; ; run++ {
 			at, _ := n.Find(runs, from)
@@ -184,10 +191,6 @@ func (r *WordReader) open(test *WordTest, t *fieldTable) {
 			r.listed |= 1 << i
 			from = at + bytes.IndexByte(runs[at:], runEnd) + 1
 		}
-	}
-
-	if bytes.IndexByte(r.states, listsSomeRuns) >= 0 {
-		r.findMarks()
 	}
 }
 
@@ -233,7 +236,8 @@ func (r *WordReader) readSets() (ok bool) {
 	count := len(r.needlesOfRun)
 	next := make([]uint32, count+1)
 	for run := count; run >= 0; run-- {
-		if next[run] = uint32(run); run < count && r.needlesOfRun[run] == 0 {
+		next[run] = uint32(run)
+		if run < count && r.needlesOfRun[run] == 0 {
 			next[run] = next[run+1]
 		}
 	}
