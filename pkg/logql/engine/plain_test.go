@@ -17,7 +17,7 @@ import (
 )
 
 // sharply builds skip indexes with Bloom filters that have hardly any false positives.
-var sharply = &skipindex.Options{BitsPerKey: 64, MaxBytes: 1 << 20}
+var sharply = &skipindex.Options{BitsPerKey: 64, MaxBytes: 1 << 20, VocabularyBytes: 1 << 20}
 
 // plainLayouts are different ways to store the same entries.
 var plainLayouts = []enginetest.Options{
