@@ -22,7 +22,7 @@ type Column struct {
 // Decode decodes the column of a block with so many entries, and reports whether it is valid. It reuses the slices of
 // c. The values point into data, or into memory of c.
 func (c *Column) Decode(data []byte, entries int) bool {
-	if isDecimals(data) {
+	if IsDecimals(data) {
 		return c.decodeDecimals(data) && len(c.Index) == entries
 	}
 	rest, ok := c.decodeDictionary(data)
@@ -34,7 +34,7 @@ func (c *Column) Decode(data []byte, entries int) bool {
 
 // DecodeValues is Decode for the values alone. It leaves Index undefined.
 func (c *Column) DecodeValues(data []byte) bool {
-	if isDecimals(data) {
+	if IsDecimals(data) {
 		return c.decodeDecimals(data)
 	}
 	_, ok := c.decodeDictionary(data)

@@ -2,6 +2,7 @@ package skipindex
 
 import (
 	"encoding/binary"
+	"math"
 	"math/bits"
 	"math/rand/v2"
 	"slices"
@@ -22,8 +23,8 @@ const (
 	formNegative = 1 << 7
 )
 
-// isDecimals reports whether an encoded column is one of decimals. The empty dictionary begins with two zeros.
-func isDecimals(column []byte) bool { return len(column) > 1 && column[0] == 0 && column[1] != 0 }
+// IsDecimals reports whether an encoded column is one of decimals. The empty dictionary begins with two zeros.
+func IsDecimals(column []byte) bool { return len(column) > 1 && column[0] == 0 && column[1] != 0 }
 
 // splitDecimal appends the form of a value. ok is false if appendDecimal would not restore the value.
 func splitDecimal(dst []byte, value string) (form []byte, digits uint64, ok bool) {
@@ -135,23 +136,57 @@ var decimalSeed = rand.Uint64() //nolint:gosec // It is not observable.
 // decodeDecimals decodes a column of decimals, and reports whether it is valid.
 func (c *Column) decodeDecimals(data []byte) bool {
 	s := decimalScratches.Get().(*decimalScratch)
-	defer decimalScratches.Put(s)
-	defer func() { clear(s.forms.Values) }() // They point into data.
+	defer s.release()
 	if !s.read(data) {
 		return false
 	}
 	c.Index = s.number(c.Index[:0])
-
-	// The text has room for all values, so it does not move.
-	const longest = len("-0.") + maxDigits + 1 + maxUnit
-	c.text = slices.Grow(c.text[:0], longest*len(s.values))
-	c.Values = slices.Grow(c.Values[:0], len(s.values))
+	// If the text moves as it grows, the earlier values keep its old memory.
+	c.text, c.Values = c.text[:0], slices.Grow(c.Values[:0], len(s.values))
 	for _, v := range s.values {
 		from := len(c.text)
 		c.text = appendDecimal(c.text, s.forms.Values[v.form-1], v.digits)
 		c.Values = append(c.Values, view(c.text[from:]))
 	}
 	return true
+}
+
+// DecodeNumbers decodes a column of decimals without making their texts, which takes most of the time of Decode. Each
+// entry with a value gets its own element of Values, which is empty, and the number at the same place of the result.
+// ok is false for another column, and if a value has a unit, or more digits than a float64.
+func (c *Column) DecodeNumbers(data []byte, entries int, reused []float64) (numbers []float64, ok bool) {
+	s := decimalScratches.Get().(*decimalScratch)
+	defer s.release()
+	hasUnit := func(form string) bool { return len(form) > 1 }
+	if !IsDecimals(data) || !s.read(data) || len(s.forms.Index) != entries || slices.ContainsFunc(s.forms.Values, hasUnit) {
+		return reused, false
+	}
+	numbers, c.Index = reused[:0], c.Index[:0]
+	for _, number := range s.forms.Index {
+		if number == 0 {
+			c.Index = append(c.Index, 0)
+			continue
+		}
+		form, digits := s.forms.Values[number-1][0], s.digits[len(numbers)]
+		if digits > 1<<53 {
+			return numbers, false
+		}
+		// The quotient of two exact floats is the nearest float, which is what parsing the text yields.
+		v := float64(digits) / math.Pow10(int(form&^formNegative))
+		if form&formNegative != 0 {
+			v = -v
+		}
+		numbers = append(numbers, v)
+		c.Index = append(c.Index, uint64(len(numbers)))
+	}
+	c.Values = zeroed(c.Values, len(numbers))
+	return numbers, true
+}
+
+// release returns the scratch to its pool, without the pointers into the column that was read.
+func (s *decimalScratch) release() {
+	clear(s.forms.Values)
+	decimalScratches.Put(s)
 }
 
 // read decodes the forms and the digits of a column, and reports whether they are valid.
@@ -161,7 +196,7 @@ func (s *decimalScratch) read(data []byte) bool {
 		return false
 	}
 	forms, digits, ok := cutSection(data[1+n:])
-	if !ok || isDecimals(forms) || !s.forms.Decode(forms, int(entries)) {
+	if !ok || IsDecimals(forms) || !s.forms.Decode(forms, int(entries)) {
 		return false
 	}
 	if slices.ContainsFunc(s.forms.Values, func(form string) bool { return !isValidForm(form) }) {

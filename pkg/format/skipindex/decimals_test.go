@@ -2,8 +2,10 @@ package skipindex
 
 import (
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -21,12 +23,12 @@ func builderOf(values []string) *ColumnBuilder {
 	return b
 }
 
-// durations returns values that are mostly distinct.
+// durations returns numbers of milliseconds that are mostly distinct.
 func durations(count int) []string {
 	rng, values := rand.New(rand.NewPCG(1, 2)), make([]string, count)
 	for i := range values {
 		if i%9 != 4 {
-			values[i] = fmt.Sprintf("%d.%03dms", rng.IntN(100), rng.IntN(1000))
+			values[i] = fmt.Sprintf("%d.%03d", rng.IntN(100), rng.IntN(1000))
 		}
 	}
 	return values
@@ -47,6 +49,16 @@ func requireLikeDictionary(t *testing.T, b *ColumnBuilder, decimals []byte, entr
 	require.True(t, ok)
 	require.Equal(t, wantCounts, counts)
 	require.False(t, got.Decode(decimals, entries+1))
+
+	numbers, ok := got.DecodeNumbers(decimals, entries, nil)
+	for i := 0; ok && i < entries; i++ {
+		require.Equal(t, want.Index[i] == 0, got.Index[i] == 0)
+		if want.Index[i] > 0 {
+			parsed, err := strconv.ParseFloat(want.Values[want.Index[i]-1], 64)
+			require.NoError(t, err)
+			require.Equal(t, math.Float64bits(parsed), math.Float64bits(numbers[got.Index[i]-1]))
+		}
+	}
 }
 
 func TestDecimals(t *testing.T) {
@@ -67,11 +79,19 @@ func TestDecimals(t *testing.T) {
 	}
 	few := slices.Repeat([]string{"200", "204", "301", "404", "500", "502"}, 50)
 	require.Nil(t, builderOf(few).Decimals(len(few)), "a dictionary of few values is shorter")
-	require.False(t, isDecimals(builderOf(nil).Append(nil, 300)))
+	require.False(t, IsDecimals(builderOf(nil).Append(nil, 300)))
+}
+
+func TestDecodeNumbers(t *testing.T) {
+	for value, want := range map[string]bool{"-0.25": true, "3ms": false, "900719925474099.3": false} {
+		values := append(durations(300), value)
+		_, ok := new(Column).DecodeNumbers(builderOf(values).Decimals(len(values)), len(values), nil)
+		require.Equal(t, want, ok, value)
+	}
 }
 
 func TestDecimalsGolden(t *testing.T) {
-	values := append(durations(20), "-1.5", "7")
+	values := append(durations(40), "-1.5ms", "7")
 	golden(t, "testdata/decimals.hex", builderOf(values).Decimals(len(values)))
 }
 
@@ -86,6 +106,7 @@ func FuzzDecimals(f *testing.F) {
 		}
 		var c Column
 		c.DecodeValues(column)
+		c.DecodeNumbers(column, 40, nil)
 		c.Tally(column, 40, nil)
 		if c.Decode(column, 40) {
 			require.LessOrEqual(t, slices.Max(c.Index), uint64(len(c.Values)))

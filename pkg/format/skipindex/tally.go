@@ -5,7 +5,7 @@ import "math/bits"
 // Tally decodes the values of a column of so many entries, and returns the number of entries with each value. Element
 // 0 counts the entries without a value. It reuses counts, and reports whether the column is valid.
 func (c *Column) Tally(data []byte, entries int, counts []uint32) ([]uint32, bool) {
-	if isDecimals(data) {
+	if IsDecimals(data) {
 		if !c.Decode(data, entries) {
 			return counts, false
 		}

@@ -163,7 +163,9 @@ func (c *ColumnSource) readsLines(s *Step) bool {
 func (c *ColumnSource) RefusesAll(slot *cpupool.Slot, scratch *columns.Column, stream labels.Labels, s *Step) bool {
 	defer runtime.KeepAlive(s.Described)
 	refused := func(k int) bool {
-		if !c.Folds(k, nil) || !c.Needs(k, stream) || !scratch.OpenValues(s.Columns[k]) {
+		// Decimals take as long to decode without their entries as with them, and their bounds have had their say.
+		cheap := !skipindex.IsDecimals(s.Columns[k].Data)
+		if !cheap || !c.Folds(k, nil) || !c.Needs(k, stream) || !scratch.OpenValues(s.Columns[k]) {
 			return false
 		}
 		for i := range len(scratch.Values) + 1 {

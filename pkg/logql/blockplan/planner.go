@@ -238,5 +238,7 @@ func leavesFew(blocks []skipindex.Block, predicates []skipindex.Predicate) bool 
 			left++
 		}
 	}
-	return left*fewBlocks <= len(blocks)
+	// An ID that only one of several blocks has is in a few lines, and its field has too many values for a column.
+	rareID := left == 1 && len(blocks) > 2 && slices.ContainsFunc(predicates, skipindex.Predicate.SeeksID)
+	return rareID || left*fewBlocks <= len(blocks)
 }

@@ -3,6 +3,7 @@ package columns
 import (
 	"encoding/binary"
 	"math"
+	"strconv"
 
 	"logstore/pkg/format/skipindex"
 )
@@ -23,6 +24,8 @@ type Encoded struct {
 type Column struct {
 	skipindex.Column
 	Encoded
+	// floats are the numbers of a column that OpenNumbers has decoded.
+	floats []float64
 }
 
 // Kind is the numeric type of the values of a column.
@@ -52,6 +55,25 @@ func (c *Column) Open(e Encoded, entries int) bool {
 	return e.Data == nil || c.Decode(e.Data, entries)
 }
 
+// OpenNumbers is Open for a reader of Floats that needs no texts, and no distinct values. It must call Text in place of
+// reading Values.
+func (c *Column) OpenNumbers(e Encoded, entries int) bool {
+	var ok bool
+	if c.floats, ok = c.DecodeNumbers(e.Data, entries, c.floats); !ok {
+		return c.Open(e, entries)
+	}
+	c.Encoded = Encoded{Data: e.Data, kind: Floats, owner: e.owner}
+	return true
+}
+
+// Text returns value i, from 1 on. After OpenNumbers it may be another spelling of the same number.
+func (c *Column) Text(i int) string {
+	if c.kind == Floats && c.numbers == nil {
+		return strconv.FormatFloat(c.floats[i-1], 'f', -1, 64)
+	}
+	return c.Values[i-1]
+}
+
 // OpenValues is Open for the distinct values alone.
 func (c *Column) OpenValues(e Encoded) bool {
 	c.Encoded, c.Values, c.Index = e, c.Values[:0], c.Index[:0]
@@ -69,6 +91,9 @@ func (c *Column) Kind() Kind { return c.kind }
 
 // Number returns value i as a number, from 1 on, if the column has a Kind.
 func (c *Column) Number(i int) float64 {
+	if c.numbers == nil {
+		return c.floats[i-1]
+	}
 	return math.Float64frombits(binary.LittleEndian.Uint64(c.numbers[8*i-8:]))
 }
 

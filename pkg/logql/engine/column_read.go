@@ -181,7 +181,7 @@ func (w *worker) combine(s *blockplan.Step) bool {
 	}
 	for k := range r.fields {
 		switch c := &r.fields[k]; {
-		case !c.Open(s.Columns[k], s.Described.Entries):
+		case !w.open(c, k, s):
 			return false
 		case len(c.Values) == 0:
 		case w.folds(k):
@@ -204,6 +204,14 @@ func (w *worker) combine(s *blockplan.Step) bool {
 	}
 	clear(r.byNumber)
 	return true
+}
+
+// open decodes column k of a step.
+func (w *worker) open(c *columns.Column, k int, s *blockplan.Step) bool {
+	if w.fields.Columns[k].ReadsFloats() && w.folds(k) {
+		return c.OpenNumbers(s.Columns[k], s.Described.Entries)
+	}
+	return c.Open(s.Columns[k], s.Described.Entries)
 }
 
 // addValues adds the values of a column to the numbers of the combinations, and returns how many values there are.
@@ -371,7 +379,7 @@ func (r *columnReader) valuesOf(w *worker, i int) {
 	r.values = append(r.values[:0], make([]pipeline.ColumnValue, len(r.fields))...)
 	for k := range r.fields {
 		if c := &r.fields[k]; len(c.Values) > 0 && c.Index[i] > 0 {
-			r.values[k] = pipeline.ColumnValue{Text: c.Values[c.Index[i]-1], Present: true}
+			r.values[k] = pipeline.ColumnValue{Text: c.Text(int(c.Index[i])), Present: true}
 		}
 	}
 	w.meta = metadataOf(w.meta[:0], r.metadata, i)

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql/blockplan"
 	"logstore/pkg/logql/pipeline"
 )
@@ -10,6 +11,9 @@ import (
 // the entries must be visited one by one.
 func (w *worker) addTally(b *binding, s *blockplan.Step, j int) bool {
 	k, ok := w.onlyColumn(s)
+	if ok && w.fields.Columns[k].ReadsFloats() && skipindex.IsDecimals(s.Columns[k].Data) {
+		return false // Finding the distinct values would take longer than visiting the entries.
+	}
 	r := &w.columns
 	c := &r.dictionary
 	if ok {

@@ -94,7 +94,7 @@ func rangeOf(b *skipindex.Bounds, conversion string) (r numberRange, ok bool) {
 // judge returns whether a comparison keeps all numbers of the range, or none.
 func (r numberRange) judge(f *syntax.NumberFilter) (all, none bool) {
 	low, high := compare(f, r.least), compare(f, r.greatest)
-	if low != high || r.least < f.Value && f.Value < r.greatest {
+	if low != high || (r.least < f.Value && f.Value < r.greatest) {
 		return false, false
 	}
 	return low, !low

@@ -36,7 +36,7 @@ func (c *Columnar) ClassOf(cpu *cpupool.Slot, i int, col *columns.Column, k int)
 	if k > 0 && spec.reads[col.Kind()] {
 		v := col.Number(k)
 		for _, t := range spec.tests {
-			if !compare(t.number, v) {
+			if !t.anyValue && !compare(t.number, v) {
 				return Refused, 0
 			}
 		}
@@ -68,12 +68,15 @@ func (c *Columnar) ClassOf(cpu *cpupool.Slot, i int, col *columns.Column, k int)
 	return Accepted, sample
 }
 
+// ReadsFloats reports whether a folded column needs only the numbers of its values, if they have no unit.
+func (spec *ColumnSpec) ReadsFloats() bool { return spec.reads[columns.Floats] }
+
 // readsNumbers finds out of which kinds the values of column i may be, so that their texts are not read.
 func (c *Columnar) readsNumbers(i int) {
 	spec := &c.Columns[i]
 	only := func(conversion string) bool {
 		for _, t := range spec.tests {
-			if t.number == nil || t.number.Conversion != conversion {
+			if !t.anyValue && (t.number == nil || t.number.Conversion != conversion) {
 				return false
 			}
 		}
