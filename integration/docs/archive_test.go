@@ -18,8 +18,8 @@ import (
 // TestArchiveHasNoDeadLinks follows each link of the pages that an archive gets.
 func TestArchiveHasNoDeadLinks(t *testing.T) {
 	t.Parallel()
-	dir := t.TempDir()
-	out, err := exec.CommandContext(t.Context(), filepath.Join(harness.Root, "scripts/documents.sh"), dir).CombinedOutput()
+	dir, script := t.TempDir(), filepath.Join(harness.Root, "scripts/documents.sh")
+	out, err := exec.CommandContext(t.Context(), script, dir).CombinedOutput()
 	require.NoError(t, err, "%s", out)
 	require.FileExists(t, filepath.Join(dir, "README.md"))
 
