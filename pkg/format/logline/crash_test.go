@@ -11,16 +11,16 @@ import (
 
 // crashes are reports of runtimes. A mark precedes each line that is an error by itself.
 var crashes = map[string]string{
-	"Java": "▸Exception in thread \"main\" java.lang.IllegalStateException: no cache\n\tat a.Cache.load(Cache.java:8)\n" +
+	"Java": "▸Exception in thread \"main\" java.io.IOException: no cache\n\tat a.Cache.load(Cache.java:8)\n" +
 		"Caused by: java.lang.OutOfMemoryError: Java heap space\n\t... 1 more",
 	"Java, printed":     "▸java.lang.StackOverflowError\n\tat a.Tree.walk(Tree.java:8)",
 	"Java, inner class": "▸a.Pool$ClosedException: null\n\tat a.Pool.get(Pool.java:8)",
 	"Java, exit":        "▸Terminating due to java.lang.OutOfMemoryError: Java heap space",
-	"Python":            "▸Traceback (most recent call last):\n  File \"a.py\", line 3, in <module>\n    f()\n▸KeyError: 'db'",
-	"Python, own class": "▸Traceback (most recent call last):\n  File \"a.py\", line 3, in f\nshop.DoesNotExist: no order",
+	"Python":            "▸Traceback (most recent call last):\n  File \"a.py\", line 3\n    f()\n▸KeyError: 'db'",
+	"Python, own class": "▸Traceback (most recent call last):\n  File \"a.py\", line 3\nshop.DoesNotExist: x",
 	"Python, syntax":    "  File \"a.py\", line 1\n    def\n       ^\n▸SyntaxError: invalid syntax",
 	"Python, group":     "▸  + Exception Group Traceback (most recent call last):\n  |   File \"a.py\", line 1",
-	"Go":                "▸panic: assignment to entry in nil map\n\ngoroutine 1 [running]:\nmain.main()\n\t/a/main.go:5 +0x2c",
+	"Go":                "▸panic: no user\n\ngoroutine 1 [running]:\nmain.main()\n\t/a/main.go:5 +0x2c",
 	"Go, handler":       "▸http: panic serving 192.0.2.7:4100: no user\ngoroutine 7 [running]:",
 	"Node.js": "/app/a.js:3\n  user.name;\n       ^\n\n▸TypeError: Cannot read properties of null\n" +
 		"    at main (/app/a.js:3:8)\n\nNode.js v20.11.0",

@@ -15,6 +15,8 @@ import (
 // They count in headers and fields, but not as words of a message.
 
 // levelTranslations lists the names in capitals. An underscore stands for a blank.
+//
+//nolint:misspell // The names are not English.
 var levelTranslations = []struct {
 	level Level
 	kind  spelling
