@@ -74,9 +74,9 @@ func foldTogether(list []*Row) []*Row {
 }
 
 // isRare reports whether a row proves little, because nearly any time range has such rows: a routine one, or a few new
-// lines, unless they are errors that only this service writes.
+// lines, unless they are errors. Several services may well crash with the same words.
 func (r *Row) isRare() bool {
-	return r.routine || r.isNew() && r.Lines < 2*minLines && (!r.isError() || r.ownShare < 1)
+	return r.routine || r.isNew() && r.Lines < 2*minLines && !r.isError()
 }
 
 // foldRare reports the rare rows in the first of them, unless there are only two rows in all. Rows that help to explain

@@ -43,8 +43,7 @@ func TestErrorComesBeforeHarmlessRowsOfItsService(t *testing.T) {
 	require.Zero(t, indexOfValue(s.rows(), "out of memory"))
 }
 
-// An error that several services write once is rare, as single warnings are.
-func TestRareErrorIsNotFoldedIntoAHarmlessRow(t *testing.T) {
+func TestEachServiceWithTheSameNewErrorHasARow(t *testing.T) {
 	s := newScene(t)
 	for _, service := range []string{"api", "cart", "shop"} {
 		s.every(service, 5, 0, 2*half, "INFO served")
@@ -54,7 +53,19 @@ func TestRareErrorIsNotFoldedIntoAHarmlessRow(t *testing.T) {
 	}
 	s.put("cart", 2000, "ERROR out of memory")
 	s.put("shop", 2100, "ERROR out of memory")
-	require.GreaterOrEqual(t, indexOfValue(s.rows(), "out of memory"), 0)
+	crashes := slices.DeleteFunc(s.rows(), func(r *Row) bool { return r.Value != "out of memory" })
+	require.Len(t, crashes, 2)
+}
+
+func TestRoutineErrorIsNotFoldedIntoAHarmlessRow(t *testing.T) {
+	rows := []*Row{
+		{Level: "warn", Change: changeNew, wrong: true, routine: true},
+		{Level: "info", Change: changeNew, routine: true},
+		{Level: "error", Change: changeNew, wrong: true, routine: true},
+	}
+	s := &suspect{rows: slices.Clone(rows)}
+	foldRare([]*suspect{s})
+	require.Equal(t, []*Row{rows[0], rows[2]}, s.rows)
 }
 
 func TestErrorGetsAPatternAfterTooManyWarnings(t *testing.T) {
