@@ -61,20 +61,21 @@ test('alerts', async () => {
   // The rules look at yesterday's last minutes, and the page shows their times as if they had been evaluated then.
   const offset = Math.round((Date.now() - end) / 1e3);
   const count = (search) =>
-    `sum by (service_name) (count_over_time({service_name=~".+|"} | __search__=~"? ${search}" [5m]))`;
+    `sum by (service_name) (count_over_time({service_name=~".+|"} | __search__=~"? ${search}" [15m]))`;
   const rule = (alert, expr, summary) => ({ alert, expr, labels: { severity: 'critical' }, annotations: { summary } });
   const rules = [
     rule(
       'Errors',
       `${count('level:error')} > 3`,
-      'Errors in {{ $labels.service_name }}: expected at most 3 lines in 5m, found {{ $value }}',
+      'Errors in {{ $labels.service_name }}: expected at most 3 lines in 15m, found {{ $value }}',
     ),
     rule('MailerSilent', 'absent_over_time({service_name="mailer"}[15m])', 'MailerSilent: no lines in 15m'),
     rule('OutOfMemory', `${count('OutOfMemoryError')} > 0`, 'Out of memory'),
   ];
   const body = JSON.stringify({ name: 'shop', interval: '1s', query_offset: `${offset}s`, rules });
   assert.ok((await fetch(`${store}/loki/api/v1/rules/alerts`, { method: 'POST', body })).ok);
-  while ((await (await fetch(`${store}/prometheus/api/v1/alerts`)).json()).data.alerts.length < 4) await sleep(100);
+  // The rules are evaluated in their order, so this alert comes after those of the errors.
+  while (!(await (await fetch(`${store}/prometheus/api/v1/alerts`)).text()).includes('MailerSilent')) await sleep(100);
   await page.route('**/prometheus/api/v1/rules', async (route) => {
     const text = await (await route.fetch()).text();
     const then = (_, name, at) => `"${name}":"${new Date(Date.parse(at) - offset * 1e3).toISOString()}"`;
