@@ -105,12 +105,13 @@ func TestWordsAgainstPlain(t *testing.T) {
 	for seed := range difftest.Seeds(t, "PLAIN_SEED", 40) {
 		s := wordScene{rand.New(rand.NewPCG(seed, 0))}
 		entries := s.entries(count, begin)
-		room := []int{1 << 20, 1500}[s.IntN(2)]
+		described := &skipindex.Options{BitsPerKey: 2, MaxBytes: 1 << 20, FieldBytes: 1 << 20}
+		described.VocabularyBytes = []int{1 << 20, 1500}[s.IntN(2)]
 		src := enginetest.New(enginetest.Options{
 			BlockEntries: 5 + s.IntN(25),
 			ChunkEntries: 90,
 			Replicas:     1 + s.IntN(5)/4,
-			Described:    &skipindex.Options{BitsPerKey: 2, MaxBytes: 1 << 20, FieldBytes: 1 << 20, VocabularyBytes: room},
+			Described:    described,
 		})
 		for i := range entries {
 			src.Add(entries[i].Stream, entries[i].Entry)
@@ -118,7 +119,8 @@ func TestWordsAgainstPlain(t *testing.T) {
 
 		start := begin/1e6 + s.Int64N(count*500)
 		deleted := `{app="a"}` + s.of("", s.filter())
-		f, err := NewFilter(Part{Tenant: "acme", ID: "1", Query: deleted, Start: start, End: start + s.Int64N(count*300)})
+		end := start + s.Int64N(count*300)
+		f, err := NewFilter(Part{Tenant: "acme", ID: "1", Query: deleted, Start: start, End: end})
 		require.NoError(t, err, deleted)
 		left, sure := remaining(t, entries, []*Filter{f})
 		require.True(t, sure)

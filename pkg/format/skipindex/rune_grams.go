@@ -6,9 +6,8 @@ import (
 )
 
 // Words beyond ASCII have n-grams, too. A rune gram is the shortest run of letters from some place on that has at least
-// runeGramBytes bytes in UTF-8. So it has three Cyrillic or Greek letters, two Chinese characters, or four Latin letters
-// of which one has an accent. Scripts without spaces need nothing else: each part of a text has the grams of its
-// places.
+// runeGramBytes bytes in UTF-8. So it has three Cyrillic or Greek letters, two Chinese characters, or four Latin
+// letters of which one has an accent. Grams ignore the bounds of words, so they also serve scripts without spaces.
 //
 // Each valid rune beyond ASCII counts as a letter here, also punctuation. Grams ignore case, by the folding of regular
 // expressions. UTF-8 is self-synchronizing, so a valid rune of a text is the same rune in each line that has the text,
@@ -18,8 +17,8 @@ const (
 	runeGramSeed  = 0x2545f4914f6cdd1d
 )
 
-// eachRuneGram calls fn with each rune gram of a text, as its folded bytes in UTF-8, the last one lowest. The grams have
-// at least gramBytes bytes, which must not exceed runeGramBytes.
+// eachRuneGram calls fn with each rune gram of a text, as its folded bytes in UTF-8, the last one lowest. The grams
+// have at least gramBytes bytes, which must not exceed runeGramBytes.
 func eachRuneGram(text []byte, gramBytes int, fn func(gram uint64)) {
 	// The window has the letters of the grams that are not complete yet.
 	window, size := uint64(0), 0

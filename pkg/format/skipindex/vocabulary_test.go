@@ -64,7 +64,8 @@ func requireRightAnswer(t *testing.T, r *WordReader, b *Block, lines []string, t
 
 func TestVocabularyAnswersPartsOfWords(t *testing.T) {
 	lines := []string{
-		"startStation=suzhou", "", "restart_2 failed 17times", "数据库连接池已耗尽", "deadbeef00", "a" + strings.Repeat("xy", 70),
+		"startStation=suzhou", "", "restart_2 failed 17times", "数据库连接池已耗尽", "deadbeef00",
+		"a" + strings.Repeat("xy", 70),
 	}
 	built := Build(inputOfLines(lines...), withVocabulary)
 	stored := chunkOfLines(1<<20, []string{"other"}, lines)

@@ -183,7 +183,7 @@ func (p *Planner) plan(
 		if index == nil || err != nil {
 			return Plan{}, err
 		}
-		words = p.wordPartsOf(index.Blocks())
+		words = p.wordPartsOf(index.Blocks(), in.predicates)
 		if fields|words == 0 || leavesFew(index.Blocks(), in.predicates) {
 			return p.planBlocks(&in, index), nil
 		}

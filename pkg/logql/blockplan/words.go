@@ -23,8 +23,10 @@ func (p *Planner) planWords() {
 }
 
 // wordPartsOf returns the parts that a chunk needs to make use of its vocabulary, and none if it has no vocabulary.
-func (p *Planner) wordPartsOf(blocks []skipindex.Block) skipindex.Parts {
-	if !slices.ContainsFunc(blocks, func(b skipindex.Block) bool { return b.HasVocabulary() }) {
+// A search for an ID needs none either: the blocks that Bloom filters leave have the ID, and the words around it.
+func (p *Planner) wordPartsOf(blocks []skipindex.Block, predicates []skipindex.Predicate) skipindex.Parts {
+	hasVocabulary := slices.ContainsFunc(blocks, func(b skipindex.Block) bool { return b.HasVocabulary() })
+	if !hasVocabulary || slices.ContainsFunc(predicates, skipindex.Predicate.SeeksID) {
 		return 0
 	}
 	return p.wordParts

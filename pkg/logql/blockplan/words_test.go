@@ -11,6 +11,7 @@ import (
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/blockplan"
 	"logstore/pkg/logql/logqltest/enginetest"
+	"logstore/pkg/model"
 )
 
 // watchedChunk records the parts of its skip index that a query asks for.
@@ -25,7 +26,9 @@ func (c *watchedChunk) BlockIndex(ctx context.Context, want skipindex.Parts) (lo
 }
 
 func TestPlansWithVocabulary(t *testing.T) {
-	count := func(stages string) string { return fmt.Sprintf(`sum by (state) (count_over_time({app="a"} %s [1m]))`, stages) }
+	count := func(stages string) string {
+		return fmt.Sprintf(`sum by (state) (count_over_time({app="a"} %s [1m]))`, stages)
+	}
 	for _, c := range []struct {
 		query string
 		want  string
@@ -55,6 +58,24 @@ func TestPlansWithVocabulary(t *testing.T) {
 		require.Equal(t, c.want, plan.String(), c.query)
 		require.Equal(t, c.loads, stored.asked.Has(skipindex.Vocabulary), c.query)
 	}
+}
+
+// Bloom filters leave hardly a block without the ID, so the vocabulary would only cost a round trip.
+func TestSearchForIDLoadsNoVocabulary(t *testing.T) {
+	opts := *withFields
+	opts.VocabularyBytes = 1 << 20
+	src := enginetest.New(enginetest.Options{Described: &opts})
+	src.Add(stream, model.Entry{Timestamp: second, Line: "trace=4bf92f3577b34da6a3ce"})
+	streams, err := src.Select(t.Context(), logql.Selection{Interval: model.Interval{End: 2 * second}})
+	require.NoError(t, err)
+
+	stored := &watchedChunk{LazyChunk: streams[0].Chunks[0]}
+	chunk := blockplan.NewChunk(stored)
+	planner := blockplan.New(needsOf(t, `{app="a"} |= "trace=4bf92f3577b34da6a3ce"`, 60*second))
+	plan, err := planner.Plan(t.Context(), stream, &chunk, nil)
+	require.NoError(t, err)
+	require.Len(t, plan.Steps, 1)
+	require.False(t, stored.asked.Has(skipindex.Vocabulary))
 }
 
 func TestChunkWithoutVocabularyIsAskedOnlyForFilters(t *testing.T) {
