@@ -54,5 +54,9 @@ func (c *Counter) logRefusal(key Key, sender Sender, recent Amount) {
 	if recent.Pushes > 0 {
 		attrs = append(attrs, slog.Int64("pushes_last_hour", recent.Pushes))
 	}
-	c.Log.LogAttrs(context.Background(), slog.LevelWarn, "lines refused", attrs...)
+	level := slog.LevelWarn
+	if key.Reason == ReadOnly { // The operator has asked for these refusals, and the shipper retries elsewhere.
+		level = slog.LevelInfo
+	}
+	c.Log.LogAttrs(context.Background(), level, "lines refused", attrs...)
 }
