@@ -84,6 +84,8 @@ func (r *Requests) List(ctx context.Context, prefix string, fn func(objstore.Obj
 	return r.Bucket.List(ctx, prefix, fn)
 }
 
+func (r *Requests) Unwrap() objstore.Bucket { return r.Bucket }
+
 func (r *Requests) Reset() { r.Whole, r.Ranges, r.Lists, r.ChunkBytes = 0, 0, 0, 0 }
 
 // MapCache is a cache that a test can inspect and damage.

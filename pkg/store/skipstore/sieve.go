@@ -18,7 +18,7 @@ import (
 
 const (
 	// minSiftedBytes is what a search would read of a bundle, from which on sifting is worth a round trip. If the batch
-	// has such a bundle, it also sifts those of an eighth of that size.
+	// has such a bundle, or reads from a directory, it also sifts those of an eighth of that size.
 	minSiftedBytes = 2 * maxGap
 	// maxSparse is the number of chunks up to which their skip indexes are read one by one.
 	maxSparse = 8
@@ -40,7 +40,7 @@ type sieve struct {
 // newSieve returns the sieve for some bundles.
 func (s *Store) newSieve(w *wantedBundles, search skipindex.IDSearch, want skipindex.Parts) *sieve {
 	v := &sieve{search: search, want: want, minBytes: s.minSifted}
-	if slices.ContainsFunc(w.bundles.list, v.takes) {
+	if objstore.IsDirectory(w.bucket) || slices.ContainsFunc(w.bundles.list, v.takes) {
 		v.minBytes /= 8
 	}
 	return v

@@ -13,6 +13,7 @@ import (
 	"logstore/pkg/format/schema"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/model"
+	"logstore/pkg/objstore"
 	"logstore/pkg/store/skipstore"
 )
 
@@ -54,6 +55,14 @@ func newTraced(t *testing.T) (d *described, wanted tracedEntry, bundles []skipst
 	return d, wanted, bundles
 }
 
+// asDirectory is a bucket that objstore.IsDirectory takes for a directory.
+type asDirectory struct {
+	objstore.Bucket
+	directory objstore.Bucket
+}
+
+func (b asDirectory) Unwrap() objstore.Bucket { return b.directory }
+
 func TestSearchForAnIDSiftsBundles(t *testing.T) {
 	const bytesRead = "logstore_store_skipindex_bundle_bytes_total"
 	d, wanted, bundles := newTraced(t)
@@ -83,6 +92,16 @@ func TestSearchForAnIDSiftsBundles(t *testing.T) {
 	d.open()
 	require.Contains(t, d.run(searches[3], 100), wanted.order)
 	require.Zero(t, d.bundleRequests("ids"))
+
+	// In a directory a round trip costs little.
+	directory, err := objstore.NewFilesystem(objstore.FilesystemConfig{Directory: t.TempDir()})
+	require.NoError(t, err)
+	memory := d.Bucket
+	d.Bucket = asDirectory{Bucket: memory, directory: directory}
+	d.open()
+	require.Contains(t, d.run(searches[3], 100), wanted.order)
+	require.Positive(t, d.bundleRequests("ids"))
+	d.Bucket = memory
 
 	// A part of an ID may be in any chunk, so all filters are read.
 	open()
