@@ -31,7 +31,7 @@ func (s *Store) Rebuild(ctx context.Context, ref model.ChunkRef, object []byte) 
 		return nil, fmt.Errorf("cannot describe chunk %s: %w", schema.ContentKey(ref), err)
 	}
 
-	// A whole bucket would evict what queries need. So the cache only gets what it has a record of, perhaps a negative one.
+	// A whole bucket would evict what queries need. So the cache only replaces its records, also negative ones.
 	if _, cached := s.cache.find(&ref); cached {
 		s.put(ref, o)
 	}

@@ -90,7 +90,8 @@ func (s *Store) Sifted(ref model.ChunkRef, predicates []skipindex.Predicate, bat
 	if w == nil || w.sieve.Load() == nil {
 		return 0, false
 	}
-	return w.ruledOut(ref, skipindex.SeekIDs(predicates), func(p *wantedBundle) *siftedBundle { return p.sifted.Load() })
+	soFar := func(p *wantedBundle) *siftedBundle { return p.sifted.Load() }
+	return w.ruledOut(ref, skipindex.SeekIDs(predicates), soFar)
 }
 
 // ruledOut returns the verdict of the first sifted bundle that has a chunk, in the order of readWanted.
