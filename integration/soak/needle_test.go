@@ -260,16 +260,18 @@ func (m *month) measure(what string) {
 	chunks, packed := m.bytes("fake/"), m.bytes("logstore/sidecar-packs/")
 	m.t.Logf("%s: %d bytes of chunks, %d of packs: %.1f %%", what, chunks, packed, 100*float64(packed)/float64(chunks))
 	require.Positive(m.t, packed)
-	fields := 0
+	fields, ids := 0, 0
 	m.each(skipstore.BundlePrefix, func(path string, _ fs.FileInfo) {
 		_, rest, _ := strings.Cut(path, skipstore.BundlePrefix)
 		name, _ := skipstore.ParseBundleKey(skipstore.BundlePrefix + rest)
-		fields += name.Fields
+		fields, ids = fields+name.Fields, ids+name.IDs.Size()
 	})
 	require.Positive(m.t, fields)
 	require.LessOrEqual(m.t, float64(fields), 0.15*float64(chunks))
 	// Filters are sized by their keys, and each of these lines has an ID of its own.
-	require.LessOrEqual(m.t, float64(packed)-float64(fields), 0.2*float64(chunks))
+	require.LessOrEqual(m.t, float64(packed)-float64(fields+ids), 0.2*float64(chunks))
+	// A UUID takes two hashes of 12 bits in a chunk of 1,000 lines, whose lines compress to 40 bytes each.
+	require.LessOrEqual(m.t, float64(ids), 0.085*float64(chunks))
 }
 
 // TestNeedleInAMonth searches for a line in the chunks of thirty days, in S3. It checks that skip indexes avoid nearly

@@ -179,7 +179,7 @@ func TestWholeMonth(t *testing.T) {
 		m.days = monthDays
 	}
 	m.first = last.AddDate(0, 0, 1-m.days)
-	corpus := harness.NewCorpus(t, dayOfLines(), last.AddDate(0, 0, 1), "-metadata")
+	corpus := harness.NewCorpus(t, dayOfLines(), last.AddDate(0, 0, 1), fmt.Sprint("-metadata=", harness.Soak()))
 	once, rare := corpus.Needles["uuid_1"].Text, corpus.Needles["rare_word_7"]
 	require.Equal(t, 1, corpus.Needles["uuid_1"].Count)
 	m.build(corpus, last, once, nowhere, noTrace, rare.Text)
