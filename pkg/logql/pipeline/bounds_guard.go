@@ -61,9 +61,8 @@ func boundsGuardOf(f syntax.LabelFilter, parsers []syntax.Stage) boundsGuard {
 }
 
 func comparisonGuard(f *syntax.NumberFilter, parsers []syntax.Stage) boundsGuard {
-	hasOtherSource := strings.HasPrefix(f.Name, "__") || rootOf(f.Name) != f.Name || isLevelLabel(f.Name)
-	if hasOtherSource || len(parsers) == 0 {
-		return nil
+	if strings.HasPrefix(f.Name, "__") || rootOf(f.Name) != f.Name || isLevelLabel(f.Name) {
+		return nil // The label has other sources.
 	}
 	var fields []*storedField
 	for _, st := range parsers {
@@ -71,7 +70,8 @@ func comparisonGuard(f *syntax.NumberFilter, parsers []syntax.Stage) boundsGuard
 			fields = append(fields, storedFieldOf(st, f.Name))
 		}
 	}
-	if slices.Contains(fields, nil) {
+	// Only a field shows that a block is described. A block that is not seems to have no metadata.
+	if len(fields) == 0 || slices.Contains(fields, nil) {
 		return nil
 	}
 
