@@ -70,7 +70,7 @@ func (s *numberScene) hasDecimals(t *testing.T) bool {
 	index, err := streams[0].Chunks[0].BlockIndex(t.Context(), skipindex.Whole)
 	require.NoError(t, err)
 	f, _ := index.Blocks()[0].Field(skipindex.JSON, "n")
-	return f.Column != nil && f.Column[0] == 0
+	return skipindex.IsDecimals(f.Column)
 }
 
 // TestBoundsAgainstPlain compares the answers of bounds and of decimals with the reference evaluator, with and without
@@ -100,8 +100,9 @@ func TestBoundsAgainstPlain(t *testing.T) {
 			round := fmt.Sprintf("COLUMN_SEED=%d, deleted (%t) %s, asked %s", seed, deleted, query, p.Text)
 
 			lines, linesErr := new(engine.Engine).Run(ctx, bare, p, engine.Limits{})
-			require.Equal(t, linesErr != nil, err != nil, "the answer differs from the lines: %s", round)
-			require.Equal(t, fmt.Sprint(lines.Value), fmt.Sprint(got.Value), "the answer differs from the lines: %s", round)
+			const differs = "the answer differs from the lines: %s"
+			require.Equal(t, linesErr != nil, err != nil, differs, round)
+			require.Equal(t, fmt.Sprint(lines.Value), fmt.Sprint(got.Value), differs, round)
 			if !s.Malformed && (sure || !deleted) {
 				answer := func(engine.Params) (engine.Value, error) { return got.Value, err }
 				require.Empty(t, difftest.Diff(want, p, answer), round)

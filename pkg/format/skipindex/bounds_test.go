@@ -41,7 +41,8 @@ func TestBounds(t *testing.T) {
 			for name, has := range map[string]bool{"a": true, "bb": false, "ccc": i != 1} {
 				f, presence := b.FieldBounds(JSON, name)
 				require.Equal(t, Present, presence)
-				require.Equal(t, map[bool]Bounds{true: boundsOfBlock(name, i)}[has], DecodeBounds(f.Bounds, fieldEntries))
+				want := map[bool]Bounds{true: boundsOfBlock(name, i)}[has]
+				require.Equal(t, want, DecodeBounds(f.Bounds, fieldEntries))
 			}
 			problems, _ := b.Field(JSON, Problems)
 			require.Equal(t, []string{"0", "1", "0"}, valuesOf(t, problems.Column)[:3])

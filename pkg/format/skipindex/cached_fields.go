@@ -49,7 +49,7 @@ func (r Cached) fields() []byte {
 // firstGroup returns group 0 of the fields, nil if the record lacks it.
 func (r Cached) firstGroup() []byte {
 	b := r.fields()
-	if b == nil || b[fieldsHead] != 0 {
+	if len(b) <= fieldsHead || b[fieldsHead] != 0 {
 		return nil
 	}
 	return b[fieldsHead+5:][:le.Uint32(b[fieldsHead+1:])]

@@ -18,7 +18,9 @@ func (o *ChunkIndex) appendChunkBounds(dst []byte, fields []*chunkField, room in
 	if len(o.Blocks) < 2 {
 		return dst
 	}
-	hasProblems := slices.ContainsFunc(fields, func(f *chunkField) bool { return f.Parser == JSON && f.Name == Problems })
+	hasProblems := slices.ContainsFunc(fields, func(f *chunkField) bool {
+		return f.Parser == JSON && f.Name == Problems
+	})
 	var data []byte
 	for i, f := range fields {
 		sharesName := func(k int) bool {
@@ -124,13 +126,14 @@ func (c chunkBounds) field(p Parser, name string) (Field, Presence) {
 			return Field{}, Unknown
 		}
 		if Parser(first&^cellIrregular) == p && found == name {
-			return Field{FieldName: FieldName{p, found, path}, Irregular: first&cellIrregular != 0, Bounds: bounds}, Present
+			irregular := first&cellIrregular != 0
+			return Field{FieldName: FieldName{p, found, path}, Irregular: irregular, Bounds: bounds}, Present
 		}
 	}
 	return Field{}, Absent
 }
 
-// AsBlock is a whole chunk as one block. It has the statistics and the names of metadata, and the bounds of some fields.
+// AsBlock is a whole chunk as one block. It has the statistics, the names of metadata, and the bounds of some fields.
 // It is Unique if the chunk has no duplicate entries.
 type AsBlock struct {
 	Block

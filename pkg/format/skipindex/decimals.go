@@ -157,8 +157,9 @@ func (c *Column) decodeDecimals(data []byte) bool {
 func (c *Column) DecodeNumbers(data []byte, entries int, reused []float64) (numbers []float64, ok bool) {
 	s := decimalScratches.Get().(*decimalScratch)
 	defer s.release()
+	valid := IsDecimals(data) && s.read(data) && len(s.forms.Index) == entries
 	hasUnit := func(form string) bool { return len(form) > 1 }
-	if !IsDecimals(data) || !s.read(data) || len(s.forms.Index) != entries || slices.ContainsFunc(s.forms.Values, hasUnit) {
+	if !valid || slices.ContainsFunc(s.forms.Values, hasUnit) {
 		return reused, false
 	}
 	numbers, c.Index = reused[:0], c.Index[:0]

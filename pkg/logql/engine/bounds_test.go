@@ -62,7 +62,8 @@ func TestBoundsReadNoColumn(t *testing.T) {
 		_, err := asker.ask(t.Context(), src, instantOf(t, c.query))
 		require.NoError(t, err)
 		s := asker.last
-		require.Equal(t, c.want, blocks{s.BlocksSkipped, s.BlocksDescribed, s.BlocksColumnar, s.BlocksDecompressed}, c.query)
+		got := blocks{s.BlocksSkipped, s.BlocksDescribed, s.BlocksColumnar, s.BlocksDecompressed}
+		require.Equal(t, c.want, got, c.query)
 	}
 }
 
