@@ -23,8 +23,9 @@ func (a *App) newBundler(index []objstore.Bucket) (*bundler.Bundler, error) {
 	if err != nil {
 		return nil, err
 	}
+	bucket := &fsck.Bucket{Periods: a.periods, Index: index, Chunks: chunks, Dir: a.set.SkipIndexesAt.Directory}
 	b := &bundler.Bundler{
-		Bucket:       &fsck.Bucket{Periods: a.periods, Index: index, Chunks: chunks, Dir: a.set.SkipIndexesAt.Directory},
+		Bucket:       bucket,
 		Build:        a.rebuildSkipIndex,
 		Write:        a.store.SkipIndexes().WriteRebuilt,
 		PerPass:      a.set.SkipIndexesAt.PerPass,

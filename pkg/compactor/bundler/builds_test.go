@@ -131,7 +131,7 @@ func TestHelpersBuild(t *testing.T) {
 			{Name: "new", Merge: func(ctx context.Context, task *bundler.BuildTask) (bundler.BuildResult, error) {
 				var sent bundler.BuildTask
 				encoded, err := json.Marshal(task)
-				if err = errors.Join(err, json.Unmarshal(encoded, &sent)); err != nil {
+				if err := errors.Join(err, json.Unmarshal(encoded, &sent)); err != nil {
 					return bundler.BuildResult{}, err
 				}
 				return other.RunBuild(ctx, &sent)

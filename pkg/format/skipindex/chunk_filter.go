@@ -62,8 +62,8 @@ func (c *chunkKeys) bytes() (n int) {
 // chunkKey returns the key in a chunk's filter for the upper half of a key. Both keys are in the same zone.
 func chunkKey(half uint32) uint64 { return mix(uint64(half))&^zoneBits | uint64(half)<<32&zoneBits }
 
-// BuildChunkFilter adds the ID set of the chunk, and its filter if it has enough blocks. All blocks must have been built
-// with Options.ChunkBytes. It must be called before o is shared.
+// BuildChunkFilter adds the ID set of the chunk, and its filter if it has enough blocks. All blocks must have been
+// built with Options.ChunkBytes. It must be called before o is shared.
 func (o *ChunkIndex) BuildChunkFilter() {
 	o.ids = encodeIDSet(o.Blocks)
 	base, kept, ok := commonOf(o.Blocks)

@@ -170,7 +170,8 @@ func FuzzIDs(f *testing.F) {
 // TestVersionsWithoutIDTable reads a bundle and a table of contents as release 0.7.0 has written them.
 func TestVersionsWithoutIDTable(t *testing.T) {
 	data := readHex(t, "testdata/pack-version3.hex")
-	directory, err := OpenBundle(data[bytes.Index(data, []byte(bundleMagic)):], "acme")
+	columns, _, _ := bytes.Cut(data, []byte(bundleMagic))
+	directory, err := OpenBundle(data[len(columns):], "acme")
 	require.NoError(t, err)
 	require.Len(t, data, directory.Size())
 	require.Equal(t, 3, directory.Len())
