@@ -107,7 +107,8 @@ func TestContinuations(t *testing.T) {
 		checkText(t, first, first+more, first)
 	}
 	checkText(t, "08:15:01 Mar 14, 2025 8:15:01 AM a.Shop start\nSEVERE: failed")
-	checkText(t, "08:15:01 2025-03-14 08:15:01 a.Shop start\n严重: 失败", "08:15:02 2025-03-14 08:15:02 a.Shop stop\nGRAVE: x")
+	checkText(t, "08:15:01 2025-03-14 08:15:01 a.Shop start\n严重: 失败",
+		"08:15:02 2025-03-14 08:15:02 a.Shop stop\nGRAVE: x")
 	checkText(t, "08:15:01 2025-03-14T08:15:01Z\nArchive started\nWARNING: full", "08:15:02 2025-03-14T08:15:02Z\nDone")
 	checkText(t, "08:15:01 =ERROR REPORT==== 14-Mar-2025::08:15:01 ===\nno\nstock\nleft\nnow",
 		"08:15:02 =INFO REPORT==== 14-Mar-2025::08:15:02 ===\nall\nis\nwell\nagain")
