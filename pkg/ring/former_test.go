@@ -32,6 +32,10 @@ func TestNewName(t *testing.T) {
 			nodes[i] = launch(t, cfgs[i])
 			time.Sleep(5 * time.Second)
 		}
+		// Gossip may miss a member, which then learns the name by push and pull. A former name would stay for longer.
+		converged := 2 * cfgs[0].Gossip.PushPullInterval
+		require.Less(t, 2*converged, cfgs[0].ForgetAfter)
+		time.Sleep(converged)
 		for _, node := range nodes {
 			require.Equal(t, all("ACTIVE", "a", "b", "c"), node.states(), node.log.String())
 		}
@@ -45,7 +49,7 @@ func TestNewName(t *testing.T) {
 		for i := range nodes {
 			nodes[i] = launch(t, cfgs[i])
 		}
-		time.Sleep(30 * time.Second)
+		time.Sleep(converged)
 		for _, node := range nodes {
 			require.Equal(t, all("ACTIVE", "a2", "b2", "c2"), node.states(), node.log.String())
 		}
