@@ -138,18 +138,21 @@ func (p *Bundle) eachInPage(number int, page []byte, fn func(row int, hash uint3
 		}
 		low := l.lowBits(count)
 		buckets := uint32(1) << (l.widthBits() - low)
-		for bucket := uint32(number) * buckets; bucket < uint32(number+1)*buckets; {
-			if at >= 8*end {
-				return fmt.Errorf("%w: page %d of the IDs is cut off", ErrCorrupt, number)
+		bucket, last := uint32(number)*buckets, uint32(number+1)*buckets
+		// Each turn takes the zeros that end buckets, and the hash behind them. A branch for each bit would be
+		// mispredicted. The checksum follows the page, so four bytes can be read: at least 25 bits, of which a hash
+		// takes 22.
+		for bucket < last && at < 8*end {
+			const window = 24
+			zeros := min(uint32(bits.TrailingZeros32(le.Uint32(page[at>>3:])>>(at&7)|1<<window)), last-bucket)
+			at, bucket = at+int(zeros), bucket+zeros
+			if zeros < window && bucket < last && at < 8*end {
+				fn(i, bucket<<low|le.Uint32(page[at>>3:])>>(at&7+1)&(1<<low-1))
+				at += low + 1
 			}
-			// The checksum follows, so there are four bytes. They have at least 25 bits, and a hash takes 22.
-			next := le.Uint32(page[at/8:]) >> (at % 8)
-			if next&1 == 0 {
-				at, bucket = at+1, bucket+1
-				continue
-			}
-			fn(i, bucket<<low|next>>1&(1<<low-1))
-			at += low + 1
+		}
+		if bucket < last || at > 8*end {
+			return fmt.Errorf("%w: page %d of the IDs is cut off", ErrCorrupt, number)
 		}
 	}
 	return nil
