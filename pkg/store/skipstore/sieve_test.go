@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"testing"
+	"testing/synctest"
 
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
@@ -50,6 +51,10 @@ func newTraced(t *testing.T) (d *described, wanted tracedEntry, bundles []skipst
 		require.NoError(t, d.store.PutChunk(d.ctx, ref, object, stream))
 		refs[n%2] = append(refs[n%2], ref)
 	}
+	// A bundle without these chunks would only be read ahead, or not if the query ends first.
+	require.NoError(t, d.List(d.ctx, skipstore.BundlePrefix, func(o objstore.ObjectInfo) error {
+		return d.Delete(d.ctx, o.Key)
+	}))
 	bundles = append(bundles, d.bundle(1, refs[0]...), d.bundle(2, refs[1]...))
 	d.open()
 	return d, wanted, bundles
@@ -63,9 +68,16 @@ type asDirectory struct {
 
 func (b asDirectory) Unwrap() objstore.Bucket { return b.directory }
 
-func TestSearchForAnIDSiftsBundles(t *testing.T) {
+func TestSearchForAnIDSiftsBundles(t *testing.T) { synctest.Test(t, searchForAnIDSiftsBundles) }
+
+func searchForAnIDSiftsBundles(t *testing.T) {
 	const bytesRead = "logstore_store_skipindex_bundle_bytes_total"
 	d, wanted, bundles := newTraced(t)
+	// Reads ahead may still run when a query returns.
+	run := func(query string) string {
+		defer synctest.Wait()
+		return d.run(query, 100)
+	}
 	searches := []string{
 		`{app="traced"} |= "` + wanted.uuid + `"`,
 		`{app="traced"} |= "` + wanted.order + `"`,
@@ -78,19 +90,19 @@ func TestSearchForAnIDSiftsBundles(t *testing.T) {
 	}
 	for _, q := range searches {
 		open()
-		require.Contains(t, d.run(q, 100), wanted.order, q)
+		require.Contains(t, run(q), wanted.order, q)
 		require.Positive(t, d.bundleRequests("ids"), q)
 		require.Less(t, d.metric(bytesRead), 80e3, q)
 		require.LessOrEqual(t, d.results("packed"), 3.0, "skip indexes that were read for %s", q)
 
 		before := d.metric(bytesRead)
-		require.Contains(t, d.run(q, 100), wanted.order, q)
-		require.Equal(t, before, d.metric(bytesRead), "the lookups are cached")
+		require.Contains(t, run(q), wanted.order, q)
+		require.Equal(t, before, d.metric(bytesRead), "the lookups of %s are cached", q)
 	}
 
 	// Bundles of this size are not worth the round trip.
 	d.open()
-	require.Contains(t, d.run(searches[3], 100), wanted.order)
+	require.Contains(t, run(searches[3]), wanted.order)
 	require.Zero(t, d.bundleRequests("ids"))
 
 	// In a directory a round trip costs little.
@@ -99,13 +111,13 @@ func TestSearchForAnIDSiftsBundles(t *testing.T) {
 	memory := d.Bucket
 	d.Bucket = asDirectory{Bucket: memory, directory: directory}
 	d.open()
-	require.Contains(t, d.run(searches[3], 100), wanted.order)
+	require.Contains(t, run(searches[3]), wanted.order)
 	require.Positive(t, d.bundleRequests("ids"))
 	d.Bucket = memory
 
 	// A part of an ID may be in any chunk, so all filters are read.
 	open()
-	require.Contains(t, d.run(`{app="traced"} |= "`+wanted.order[5:25]+`"`, 100), wanted.order)
+	require.Contains(t, run(`{app="traced"} |= "`+wanted.order[5:25]+`"`), wanted.order)
 	require.GreaterOrEqual(t, d.results("packed"), 80.0)
 
 	// The filters also answer if the pages of the tables are damaged.
@@ -116,7 +128,7 @@ func TestSearchForAnIDSiftsBundles(t *testing.T) {
 		require.NoError(t, d.Put(d.ctx, name.Key(), data))
 	}
 	open()
-	require.Contains(t, d.run(searches[0], 100), wanted.order)
+	require.Contains(t, run(searches[0]), wanted.order)
 	require.Equal(t, 2.0, d.metric("logstore_store_skipindex_bundle_failures_total"))
 	require.LessOrEqual(t, d.Whole, 3, "chunks that were read")
 }
