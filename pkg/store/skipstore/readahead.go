@@ -66,6 +66,14 @@ type partsRead struct {
 func (r *partsRead) has(want skipindex.Parts) bool { return r.heads && r.parts.Has(want) }
 func (r *partsRead) add(want skipindex.Parts)      { r.heads, r.parts = true, r.parts|want }
 
+// aheadLimit returns how many bundles of a bucket are read ahead at a time.
+func aheadLimit(bucket objstore.Bucket) int {
+	if objstore.IsDirectory(bucket) {
+		return maxFilesAhead
+	}
+	return maxAhead
+}
+
 // readAhead notes that the query uses some parts of a bundle. The first time, it starts reading them from the bundles
 // of the window, as far as the memory budget has room. The goroutines end with the context.
 func (s *Store) readAhead(ctx context.Context, p *wantedBundle, want skipindex.Parts) {
@@ -79,11 +87,8 @@ func (s *Store) readAhead(ctx context.Context, p *wantedBundle, want skipindex.P
 		return
 	}
 	p.used.add(want)
-	remote, count := !objstore.IsDirectory(p.bucket), maxFilesAhead
-	if remote {
-		count = maxAhead
-	}
-	window := w.windowLocked(p, want, count, int(min(cache/4, maxAheadBytes)))
+	remote := !objstore.IsDirectory(p.bucket)
+	window := w.windowLocked(p, want, aheadLimit(p.bucket), int(min(cache/4, maxAheadBytes)))
 	w.mu.Unlock()
 
 	memory := membudget.Of(ctx)

@@ -77,7 +77,7 @@ func (s *Store) Sift(
 	if w.sieve.Load() == nil && w.sieve.CompareAndSwap(nil, s.newSieve(w, search, want)) {
 		batch.sifting.Store(true)
 		if slices.ContainsFunc(w.bundles.list, (*wantedBundle).worthSifting) {
-			go s.siftAhead(ctx, w, ref.From, objstore.IsDirectory(w.bucket))
+			go s.siftAhead(ctx, w, ref.From, aheadLimit(w.bucket))
 		}
 	}
 	return w.ruledOut(ref, search, func(p *wantedBundle) *siftedBundle { return s.sift(ctx, p) })
@@ -156,15 +156,11 @@ func (p *wantedBundle) leftToSieve() bool {
 }
 
 // siftAhead sifts the bundles of a batch, and reads the chunks that are left. It begins nearest to a time in ms.
-func (s *Store) siftAhead(ctx context.Context, w *wantedBundles, from int64, inDirectory bool) {
+func (s *Store) siftAhead(ctx context.Context, w *wantedBundles, from int64, limit int) {
 	list := w.bundles.list
 	nearest := max(0, slices.IndexFunc(list, func(p *wantedBundle) bool { return p.Last >= from }))
 	var group errgroup.Group
-	if inDirectory {
-		group.SetLimit(maxFilesAhead)
-	} else {
-		group.SetLimit(maxAhead)
-	}
+	group.SetLimit(limit)
 	for k := 0; k < 2*len(list) && ctx.Err() == nil; k++ {
 		i := nearest + k/2
 		if k%2 == 1 {
