@@ -68,7 +68,7 @@ func TestDocsCommands(t *testing.T) {
 		require.NotEmpty(t, shellBlocks(pages[name]), "%s has no commands", name)
 	}
 	for name, page := range pages {
-		if len(shellBlocks(page)) == 0 || slices.Contains(readmePages, name) || recipes[name] != nil || name == retentionPage {
+		if len(shellBlocks(page)) == 0 || slices.Contains(readmePages, name) || recipes[name] != nil {
 			continue
 		}
 		t.Run(filepath.Base(name), func(t *testing.T) {

@@ -66,6 +66,11 @@ var recipes = map[string]map[string]func(*recipe){
 		"Alert when any host goes silent": alertOnSilence,
 		"Test a rule":                     testRule,
 	},
+	retentionPage: {
+		"Different retentions by stream": hastily(retainByStream),
+		"Undo an expiry":                 hastily(undoExpiry),
+		"Remove one customer's lines":    hastily(removeCustomer),
+	},
 	"docs/performance.md": {"Find out why a query is slow": explainQuery},
 	backupPage:            {"A single store": backUp},
 }

@@ -2,7 +2,6 @@ package docs
 
 import (
 	"strings"
-	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -18,28 +17,12 @@ var hastyCompactor = []string{
 	"-logstore.shorten-retention-after=1s", "-compactor.delete-request-cancel-period=1s",
 }
 
-// TestRetentionExamples follows the examples of the page on retention and deletion.
-func TestRetentionExamples(t *testing.T) {
-	t.Parallel()
-	examples := map[string]func(*recipe){
-		"Different retentions by stream": retainByStream,
-		"Undo an expiry":                 undoExpiry,
-		"Remove one customer's lines":    removeCustomer,
+// hastily runs the test of an example with hastyCompactor.
+func hastily(example func(*recipe)) func(*recipe) {
+	return func(r *recipe) {
+		r.store.Args = append(r.store.Args, hastyCompactor...)
+		example(r)
 	}
-	tested := 0
-	for heading, example := range examples {
-		tested += len(codeBlocks(t, retentionPage, heading))
-		t.Run(heading, func(t *testing.T) {
-			t.Parallel()
-			if harness.OnLoopbackAlone(t) {
-				r := newRecipe(t, retentionPage, heading)
-				r.store.Args = append(r.store.Args, hastyCompactor...)
-				example(r)
-				require.Empty(t, r.blocks, "the test does not use these blocks")
-			}
-		})
-	}
-	require.Equal(t, 2*tested, strings.Count(documents(t)[retentionPage], "```"), "the page has an untested block")
 }
 
 // lines returns the texts of all lines of a selector, oldest first.
