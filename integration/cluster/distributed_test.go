@@ -45,16 +45,23 @@ func spreadAnswer(t *testing.T, base, query string, start, end time.Time) (resul
 func TestQueriesAreSpread(t *testing.T) {
 	c := harness.NewCluster(t, 3, "-querier.tsdb-max-bytes-per-shard=256KB", "-querier.cache-results=false")
 	w := harness.NewWorkload(8)
-	// Two megabytes, however long that takes. Shards follow an estimate, which may be less than half of that.
-	require.Eventually(t, func() bool {
-		harness.PushFor(w, c.Members[0].URL, 100*time.Millisecond)
-		return w.Acks() > 30_000
-	}, time.Minute, time.Millisecond)
+	push := func(lines int) {
+		t.Helper()
+		enough := w.Acks() + lines
+		require.Eventually(t, func() bool {
+			harness.PushFor(w, c.Members[0].URL, 100*time.Millisecond)
+			return w.Acks() > enough
+		}, time.Minute, time.Millisecond)
+	}
+	push(1_000)
 	alone := c.Members[2]
 	require.NoError(t, alone.Stop(), alone.Log())
 	alone.Args = append(alone.Args, "-querier.max-query-parallelism=1")
 	alone.Start()
 	c.WaitRing(3)
+	// The restart has flushed that member's lines, and parts go to the members that hold most unflushed lines of their
+	// streams. So most lines come now: two megabytes, because shards follow an estimate that may be less than half.
+	push(max(30_000, 2*w.Acks()))
 	end := time.Now().Truncate(time.Second)
 	start := end.Add(-time.Hour)
 	compare := func(when string) {
