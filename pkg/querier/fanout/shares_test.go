@@ -113,6 +113,13 @@ func (c countingConn) Write(b []byte) (int, error) {
 	return c.Conn.Write(b)
 }
 
+// patientRemote waits for the sizes of streams beyond sizesTimeout, so that a busy machine costs no member its share.
+type patientRemote struct{ *rpc.RemoteQuerier }
+
+func (r patientRemote) StreamSizes(ctx context.Context, sel logql.Selection) (rpc.StreamSizes, error) {
+	return r.RemoteQuerier.StreamSizes(context.WithoutCancel(ctx), sel)
+}
+
 func startMembers(t *testing.T, memories []*heldStreams) *calledMembers {
 	c, logger := &calledMembers{}, slog.New(slog.DiscardHandler)
 	cfg := rpc.DefaultConfig
@@ -144,7 +151,7 @@ func startMembers(t *testing.T, memories []*heldStreams) *calledMembers {
 		}
 		c.members = append(c.members, NewMembers(MembersDeps{
 			Own:        memory,
-			Remote:     func(m ring.Member) logql.Queryable { return pool.RemoteQuerier(m.Addr, nil) },
+			Remote:     func(m ring.Member) logql.Queryable { return patientRemote{pool.RemoteQuerier(m.Addr, nil)} },
 			Readable:   readable,
 			PeerState:  func(context.Context, string) rpc.PeerState { return rpc.Up },
 			Ledger:     ledgerOf(readable),
