@@ -51,9 +51,10 @@ func inImage(t *testing.T, directory string, args ...string) {
 	} else if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	text, err := os.ReadFile(binary)
-	require.NoError(t, err)
-	require.NoError(t, os.WriteFile(filepath.Join(dir, "logstore"), text, 0o555))
+	// If this process wrote the copy, a child of a parallel test could inherit the open file: "text file busy".
+	out, err := exec.CommandContext(t.Context(), "cp", binary, filepath.Join(dir, "logstore")).CombinedOutput()
+	require.NoError(t, err, "%s", out)
+	require.NoError(t, os.Chmod(filepath.Join(dir, "logstore"), 0o555))
 	require.NoError(t, os.Mkdir(filepath.Join(dir, directory), 0o700))
 	require.NoError(t, os.Chown(filepath.Join(dir, directory), user, user))
 	config, err := os.ReadFile(filepath.Join(harness.Root, "deploy/local-config.yaml"))
