@@ -55,7 +55,8 @@ func TestTailUnderLoad(t *testing.T) {
 	for writer := range writers {
 		wg.Go(func() {
 			for n := range pushes {
-				if n == 10 && writer > 0 { // the initial query of the tail has room for one large push
+				// The initial query of the tail has room for one large push, which is the first one of writer 0.
+				if n == 10 && writer > 0 || n == 30 {
 					select {
 					case <-read:
 					case <-ctx.Done():
