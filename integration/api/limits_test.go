@@ -69,7 +69,10 @@ func TestClientGoesAway(t *testing.T) {
 	}
 	// The request for metrics is in flight, too.
 	require.Eventually(t, func() bool { return p.Metric("loki_inflight_requests") == clients+1 }, time.Minute, 10*time.Millisecond)
-	require.Eventually(t, func() bool { all, _ := proxy.Requests(); return all > 0 }, time.Minute, 10*time.Millisecond)
+	harness.Eventually(t, time.Minute, "a request waits for the bucket", func() bool {
+		_, hanging := proxy.Requests()
+		return hanging > 0
+	})
 	cancel()
 	for range clients {
 		require.ErrorIs(t, <-left, context.Canceled)
