@@ -251,6 +251,9 @@ func TestTracesOfRulesAndCaches(t *testing.T) {
 	}, time.Minute, 200*time.Millisecond, "a miss and then a hit")
 	for id, list := range of("cache get") {
 		require.Equal(t, "redis", spanText(list[0].Attributes, "db.system.name"))
-		require.NotEmpty(t, of("results cache")[id], "it is asked on behalf of something")
+		// The parent ends later, so it may be in the next message.
+		harness.Eventually(t, time.Minute, "it is asked on behalf of something", func() bool {
+			return len(of("results cache")[id]) > 0
+		})
 	}
 }
