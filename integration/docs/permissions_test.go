@@ -181,8 +181,9 @@ func runUnderPolicy(t *testing.T, index string) {
 		require.NoError(t, err, "%s: %s", line, out)
 		return out
 	}
+	now := time.Now()
 	push := func(tenant string, age time.Duration, line string) {
-		entries := []wire.PushEntry{{Timestamp: time.Now().Add(-age).UnixNano(), Line: []byte(line)}}
+		entries := []wire.PushEntry{{Timestamp: now.Add(-age).UnixNano(), Line: []byte(line)}}
 		stream := wire.PushStream{Labels: fmt.Sprintf(`{app="a", line=%q}`, line), Entries: entries}
 		require.NoError(t, harness.PushAs(t, p, tenant, []wire.PushStream{stream}))
 	}
@@ -219,7 +220,7 @@ func runUnderPolicy(t *testing.T, index string) {
 
 	run("config check config.yaml")
 	require.Regexp(t, `(?s)acme.*shop`, run("inspect bucket"+file))
-	run("inspect index" + file + " " + time.Now().Add(-2*day).UTC().Format(time.DateOnly))
+	run("inspect index" + file + " " + now.Add(-2*day).UTC().Format(time.DateOnly))
 	require.Contains(t, run("inspect chunk -lines"+file+" "+s3.keys(t, "logs", "shop/")[0]), "kept")
 	require.Contains(t, run("check"+file), "no problem found")
 
