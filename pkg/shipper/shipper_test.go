@@ -14,6 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus/testutil"
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
@@ -236,6 +237,15 @@ func testReadYourWrites(t *testing.T, store string) {
 			}
 		}
 	}
+}
+
+func TestFileCountsUntilItsUpload(t *testing.T) {
+	w := newWorld(t)
+	s := w.open(w.config())
+	put(t, s, chunkOf("acme", 1, stream(1)))
+	require.EqualValues(t, 1, testutil.ToFloat64(s.metrics.pendingFiles))
+	require.NoError(t, s.Flush(t.Context()))
+	require.Zero(t, testutil.ToFloat64(s.metrics.pendingFiles))
 }
 
 // TestManyParts indexes batches of all sizes, which makes segments of every level, and reads them from memory and the bucket.

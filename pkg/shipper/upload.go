@@ -246,6 +246,7 @@ func (s *Shipper) upload(ctx context.Context, force bool) error {
 			s.logger.Error("cannot upload index file, retrying", "table", f.table, "file", f.name, "err", err)
 		}
 		s.local.uploadEnded(f, s.now(), err)
+		s.metrics.pendingFiles.Set(float64(s.local.waiting())) // publish may wait long for another store.
 		if err == nil {
 			f.delivered()
 			s.recordUploaded()
