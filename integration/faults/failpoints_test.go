@@ -128,14 +128,22 @@ func dieCompacting(t *testing.T, point, text string) {
 	for round := range 2 { // two files, and two chunks of each stream
 		pushAges(t, p, round, now)
 		require.NoError(t, p.Stop(), p.Log()) // flushes and uploads
-		if round == 1 {
-			p.Env = []string{"LOGSTORE_FAILPOINTS=" + point + "=kill"}
+		if round == 0 {
+			p.Start()
 		}
-		p.Start()
 	}
+	p.Env = []string{"LOGSTORE_FAILPOINTS=" + point + "=kill"}
+	p.Launch()
+	// The compactor may pass the point before the test has seen the process ready.
+	diedEarly := false
+	harness.Eventually(t, time.Minute, "the process is ready or has ended", func() bool {
+		status, _, _ := p.Get("/ready")
+		diedEarly = killed(p, time.Millisecond)
+		return status == http.StatusOK || !p.Running()
+	})
 	deleteErrors(p, now)
 	p.Env = nil
-	require.True(t, killed(p, 90*time.Second), "the point was not passed\n%s", p.Log())
+	require.True(t, diedEarly || killed(p, 90*time.Second), "the point was not passed\n%s", p.Log())
 	p.Start()
 	deleteErrors(p, now) // the first request may have been lost
 	want := map[string]string{"young": "20", "young error": "", "young info": "20", "old": ""}
