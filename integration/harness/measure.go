@@ -144,8 +144,10 @@ func (f chunkFigures) Once() float64 { return 2 * (f.Flushed - float64(f.Objects
 // ChunkFigures flushes all members and returns the numbers.
 func (c *Cluster) ChunkFigures() chunkFigures {
 	c.T.Helper()
-	c.Flush()
-	flushed := func() bool { return c.Metric("loki_ingester_memory_chunks") == 0 }
+	flushed := func() bool {
+		c.Flush() // A slow member may store an acknowledged push after the first flush.
+		return c.Metric("loki_ingester_memory_chunks") == 0
+	}
 	require.Eventually(c.T, flushed, time.Minute, 100*time.Millisecond)
 	f := chunkFigures{
 		Flushed:     c.Metric("loki_ingester_chunks_flushed_total"),
