@@ -106,7 +106,6 @@ func (t *headTable) fileFor(now time.Time) *localFile {
 	t.file = newLocalFile(t.s, t.period, t.day, t.name, name)
 	t.file.slot = slot
 	t.s.local.add(t.file)
-	t.s.metrics.pendingFiles.Set(float64(t.s.local.waiting()))
 	return t.file
 }
 

@@ -18,7 +18,6 @@ type metrics struct {
 	// uploads are by index store.
 	uploads        map[string]*prometheus.CounterVec
 	uploadedBytes  prometheus.Counter
-	pendingFiles   prometheus.Gauge
 	corruptFiles   prometheus.Counter
 	handedOver     prometheus.Counter
 	writtenRows    prometheus.Counter
@@ -55,6 +54,14 @@ func (m *metrics) observe(operation string, begin time.Time, err error) {
 	}
 }
 
+// newWaitingFiles registers the gauge of the files that are not uploaded, which counts them at each scrape.
+func newWaitingFiles(r prometheus.Registerer, files *localFiles) prometheus.GaugeFunc {
+	return promauto.With(r).NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "logstore_index_files_not_uploaded",
+		Help: "Current number of local index files that are not uploaded yet.",
+	}, func() float64 { return float64(files.waiting()) })
+}
+
 func newMetrics(r prometheus.Registerer) *metrics {
 	f := promauto.With(r)
 	vec := func(name, help string) *prometheus.CounterVec {
@@ -73,7 +80,6 @@ func newMetrics(r prometheus.Registerer) *metrics {
 			schema.StoreTSDB:   vec("loki_tsdb_shipper_tables_upload_operation_total", "Total number of uploads of index files of store tsdb, by status."),
 		},
 		uploadedBytes: f.NewCounter(prometheus.CounterOpts{Name: "logstore_index_uploaded_bytes_total", Help: "Total number of compressed bytes of uploaded index files."}),
-		pendingFiles:  f.NewGauge(prometheus.GaugeOpts{Name: "logstore_index_files_not_uploaded", Help: "Current number of local index files that are not uploaded yet."}),
 		handedOver:    f.NewCounter(prometheus.CounterOpts{Name: "logstore_index_transferred_files_total", Help: "Total number of index files that could not be uploaded before shutdown and were transferred to other members."}),
 		corruptFiles:  f.NewCounter(prometheus.CounterOpts{Name: "logstore_index_corrupt_files_total", Help: "Total number of index files that were corrupt and quarantined."}),
 		writtenRows:   f.NewCounter(prometheus.CounterOpts{Name: "logstore_index_written_rows_total", Help: "Total number of rows written to head tables."}),

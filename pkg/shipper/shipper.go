@@ -106,6 +106,7 @@ func New(cfg Config, deps Deps) (*Shipper, error) {
 	if s.logger == nil {
 		s.logger = slog.New(slog.DiscardHandler)
 	}
+	newWaitingFiles(deps.Registerer, &s.local)
 	s.local.announced.Run = rand.Uint64()
 	s.lineages.first, s.lineages.ended = rand.Uint64(), map[int64]uint64{}
 	s.seen.setLocked(s.local.announced)

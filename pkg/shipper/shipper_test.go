@@ -242,10 +242,11 @@ func testReadYourWrites(t *testing.T, store string) {
 func TestFileCountsUntilItsUpload(t *testing.T) {
 	w := newWorld(t)
 	s := w.open(w.config())
+	gauge := newWaitingFiles(nil, &s.local)
 	put(t, s, chunkOf("acme", 1, stream(1)))
-	require.EqualValues(t, 1, testutil.ToFloat64(s.metrics.pendingFiles))
+	require.EqualValues(t, 1, testutil.ToFloat64(gauge))
 	require.NoError(t, s.Flush(t.Context()))
-	require.Zero(t, testutil.ToFloat64(s.metrics.pendingFiles))
+	require.Zero(t, testutil.ToFloat64(gauge))
 }
 
 // TestManyParts indexes batches of all sizes, which makes segments of every level, and reads them from memory and the bucket.

@@ -60,7 +60,6 @@ func (s *Shipper) transferOut(ctx context.Context) {
 		done++
 	}
 	s.metrics.handedOver.Add(float64(done))
-	s.metrics.pendingFiles.Set(float64(s.local.waiting()))
 	s.logger.Info("transferred index files to peers", "files", done, "left", left, "duration", s.now().Sub(begin))
 }
 
@@ -115,7 +114,6 @@ func (s *Shipper) TransferIn(h Transferred) error {
 	s.markPending(h.Table, path)
 	f.setSegments([]*segment{{path: path}})
 	s.local.add(f)
-	s.metrics.pendingFiles.Set(float64(s.local.waiting()))
 	s.logger.Info("received index file from leaving peer", "table", h.Table, "file", h.Name, "bytes", len(h.Object))
 	return nil
 }

@@ -68,7 +68,6 @@ func (s *Shipper) openActiveDirectories() error {
 		sweepCorrupt(dir, maxCorruptFiles, s.logger)
 	}
 	s.findLosses()
-	s.metrics.pendingFiles.Set(float64(s.local.waiting()))
 	return nil
 }
 
@@ -246,7 +245,6 @@ func (s *Shipper) upload(ctx context.Context, force bool) error {
 			s.logger.Error("cannot upload index file, retrying", "table", f.table, "file", f.name, "err", err)
 		}
 		s.local.uploadEnded(f, s.now(), err)
-		s.metrics.pendingFiles.Set(float64(s.local.waiting())) // publish may wait long for another store.
 		if err == nil {
 			f.delivered()
 			s.recordUploaded()
@@ -256,7 +254,6 @@ func (s *Shipper) upload(ctx context.Context, force bool) error {
 	if len(done) > 0 {
 		s.publish(ctx, done)
 	}
-	s.metrics.pendingFiles.Set(float64(s.local.waiting()))
 	return errors.Join(errs...)
 }
 
