@@ -388,6 +388,21 @@ func TestQueriesNeedOnlyTheirOwnStores(t *testing.T) {
 	}
 }
 
+// TestFirstUploadsWhileAFutureStoreHangs checks that the marker object, which the first upload writes to the store of
+// the newest period, holds up no later upload.
+func TestFirstUploadsWhileAFutureStoreHangs(t *testing.T) {
+	s := newPeriodStores(t)
+	p := s.newProcess()
+	s.run(p, layout{first: "filesystem", next: "one"})
+	s.proxy.Break(faultproxy.Rule{Fault: faultproxy.Hang()})
+	for _, line := range []string{"a", "b"} {
+		pushLine(t, p, harness.RulerTenant, line, line, s.at)
+		harness.WaitFlushed(t, p, time.Minute)
+	}
+	lines, _ := linesAround(t, p, harness.RulerTenant, s.at)
+	require.Equal(t, []string{"a", "b"}, lines)
+}
+
 func TestPeriodWithoutLogsCanBeRemoved(t *testing.T) {
 	t.Parallel()
 	for name, crash := range map[string]bool{"after a stop": false, "after a crash": true} {

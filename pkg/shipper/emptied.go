@@ -63,7 +63,9 @@ func (s *Shipper) mark(ctx context.Context) {
 	if s.wasMarked() {
 		return
 	}
-	err := s.recent.bucket.Put(ctx, markerKey, []byte(marker))
+	// The marker's store may be that of a future period. If it does not respond, uploads to other stores must go on.
+	bounded := objstore.WithUnavailableTimeout(ctx, objstore.UnavailableTimeout)
+	err := s.recent.bucket.Put(bounded, markerKey, []byte(marker))
 	if err == nil {
 		err = atomicfile.Replace(s.markedPath(), []byte(s.recent.bucket.Name()+"\n"), 0o644)
 	}
