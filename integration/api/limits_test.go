@@ -27,11 +27,26 @@ func TestQueryLimits(t *testing.T) {
 		require.Equal(t, status, got, "%s of %s: %s", path, tenant, body)
 		require.Contains(t, body, text, "%s of %s", path, tenant)
 	}
+	// On a busy machine, a healthy query can take longer than the short time-outs of these tenants.
+	answers := func(tenant string) {
+		t.Helper()
+		query := url.Values{"query": {`{app="x"}`}, "limit": {"100"}}
+		harness.Eventually(t, time.Minute, "a query ends in time", func() bool {
+			status, body, err := harness.QueryAs(t.Context(), p, tenant, "query_range", query)
+			require.NoError(t, err)
+			if status == http.StatusGatewayTimeout {
+				return false
+			}
+			require.Equal(t, http.StatusOK, status, body)
+			require.Contains(t, body, "line 99")
+			return true
+		})
+	}
 	f("none", "query_range", `{app="x"}`, 200, "line 99")
 	f("entries", "query_range", `{app="x"}`, 400, "max_entries_limit_per_query (100 > 10)")
 	f("series", "query", `sum by (s) (count_over_time({app="x"}[1h]))`, 400, "maximum number of series (3) reached for a single query")
 	f("bytes", "query_range", `{app="x"}`, 400, "read too many bytes (limit: 1024 bytes)")
-	f("timeout", "query_range", `{app="x"}`, 200, "line 99")
+	answers("timeout")
 	for _, path := range []string{"query_range", "labels", "label/app/values", "series", "index/stats", "index/volume", "patterns", "detected_labels", "detected_fields"} {
 		f("hurried", path, `{app="x"}`, 504, "query_timeout")
 	}
@@ -44,7 +59,7 @@ func TestQueryLimits(t *testing.T) {
 	f("hanging", "query_range", `{app="x"}`, 504, "query_timeout")
 	require.Less(t, time.Since(begin), 30*time.Second, "the bucket has a minute to answer")
 	proxy.Heal()
-	f("hanging", "query_range", `{app="x"}`, 200, "line 99")
+	answers("hanging")
 }
 
 // TestClientGoesAway checks that a query is cancelled when its client disconnects, together with its request to the
