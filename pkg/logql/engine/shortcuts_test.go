@@ -64,6 +64,10 @@ func TestShortcutsAgainstPlain(t *testing.T) {
 			"sum by (level) (count_over_time({app=`a`} | logfmt | label_format level=`` | logfmt [5m]))",
 			"sum by (level) (count_over_time({app=`a`} | logfmt | label_format level=`{{ \"\" }}` | logfmt [5m]))",
 		}},
+		{"sizes with a point at either end", small, lines(30, begin, time.Second, "a=5. b=.5kB", a), begin + 60e9, []string{
+			"{app=`a`} | logfmt | a > 4B", "{app=`a`} | logfmt | b > 1kB",
+			"sum by (app) (sum_over_time({app=`a`} | logfmt | unwrap bytes(b) [5m]))",
+		}},
 		{"a text that is found over the end of a line", enginetest.Options{}, adjacent, 100, []string{"{app=`a`} |= `" + between + "`"}},
 		{"metadata of a name that the stream has", small, extracted, begin + 60e9, []string{
 			"{app=`a`} | level_extracted=`warn`",

@@ -113,7 +113,7 @@ func seconds(s string) (float64, error) {
 }
 
 var (
-	size  = regexp.MustCompile(`^([0-9]+(?:\.[0-9]+)?) ?([a-zA-Z]*)$`)
+	size  = regexp.MustCompile(`^([0-9]+\.?[0-9]*|\.[0-9]+) ?([a-zA-Z]*)$`)
 	units = map[string]float64{"": 1, "b": 1, "kb": 1e3, "mb": 1e6, "gb": 1e9, "kib": 1 << 10, "mib": 1 << 20, "gib": 1 << 30}
 )
 
