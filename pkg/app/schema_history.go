@@ -12,23 +12,37 @@ import (
 // saveSchemaHistory saves the schema periods once there are logs, so that later mistakes in schema_config are detected.
 // Then it watches which days have no logs.
 func (a *App) saveSchemaHistory(ctx context.Context) {
+	inMemory := func() bool { return len(a.streamsInMemory()) > 0 }
+	ready := func() bool { return a.sourcesReady() == nil }
+	if oldest, found := awaitLogs(ctx, ready, inMemory, a.oldestDay); found {
+		a.saveSchemaHistoryNow(oldest)
+		a.watchEmptyDays(ctx)
+	} else if inMemory() { // A process that ends soon may have stored logs, too.
+		a.saveSchemaHistoryNow(time.Time{})
+	}
+}
+
+// awaitLogs waits until there are logs in memory or in the bucket, and returns the bucket's oldest day. found is false
+// if the context ends first. Each listing is paid for, so the longer a bucket stays empty, the less often it is listed.
+func awaitLogs(
+	ctx context.Context, ready, inMemory func() bool, oldestDay func(context.Context) time.Time,
+) (oldest time.Time, found bool) {
+	const maxListPause = 5 * time.Minute
 	tick := time.NewTicker(5 * time.Second)
 	defer tick.Stop()
+	began := time.Now()
+	nextList := began
 	for {
-		if a.sourcesReady() == nil {
-			if oldest := a.oldestDay(ctx); len(a.streamsInMemory()) > 0 || !oldest.IsZero() {
-				a.saveSchemaHistoryNow(oldest)
-				a.watchEmptyDays(ctx)
-				return
+		if ready() && (inMemory() || !time.Now().Before(nextList)) {
+			oldest = oldestDay(ctx)
+			if inMemory() || !oldest.IsZero() {
+				return oldest, true
 			}
+			nextList = time.Now().Add(min(time.Since(began)/10, maxListPause))
 		}
 		select {
 		case <-ctx.Done():
-			// A process that ends soon may have stored logs, too.
-			if len(a.streamsInMemory()) > 0 {
-				a.saveSchemaHistoryNow(time.Time{})
-			}
-			return
+			return time.Time{}, false
 		case <-tick.C:
 		}
 	}
