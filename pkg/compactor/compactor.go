@@ -131,8 +131,9 @@ type Compactor struct {
 	lastForecast cachedForecast
 	// steady says how long the retention in force has lasted.
 	steady steadyPolicies
-	// arrivals recognizes the marks of a restored backup.
-	arrivals markArrivals
+	// arrivals and requestArrivals recognize the marks and the delete requests of a restored backup.
+	arrivals        markArrivals
+	requestArrivals requestArrivals
 	// unmeasured are the unreadable directories that the log has last named.
 	unmeasured []string
 	// meter has the history of the disks.

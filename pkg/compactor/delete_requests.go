@@ -24,7 +24,14 @@ func (p *pass) dueRequests(ctx context.Context) error {
 	if err := p.deps.Deletes.MergeEvents(ctx, nil, p.term.CheckHeld); err != nil {
 		return err
 	}
+	// The requests that are due are chosen first, so that none of them arrives unnoticed.
 	due := p.deps.Deletes.Due(p.cfg.DeleteBatch)
+	p.requestArrivals.note(p.deps.Deletes.Requests(""), p.began)
+	if len(due) > 0 {
+		if waits, err := p.awaitsRestore(ctx); waits || err != nil {
+			return err
+		}
+	}
 	known := map[string]bool{}
 	fresh := false
 	for _, f := range due {

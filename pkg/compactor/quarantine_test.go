@@ -44,6 +44,7 @@ func TestDamagedMarks(t *testing.T) {
 		require.NoError(t, w.bucket.Put(t.Context(), marksPrefix+"0000000000000001-index_1-1.gz", noise.Bytes()))
 		require.NoError(t, w.bucket.Put(t.Context(), marksPrefix+"0000000000000002-index_1-1.gz", nil))
 		require.Len(t, w.chunkKeys(), 4)
+		w.restart() // A running leader would take these old marks for a restored backup.
 
 		w.delete("acme", `{app="c"}`, at.Add(-time.Minute), at.Add(time.Minute))
 		time.Sleep(25 * time.Hour)

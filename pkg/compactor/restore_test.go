@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"logstore/pkg/deletes"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/limits"
 	"logstore/pkg/objstore"
@@ -151,4 +152,60 @@ func TestRestoredManifestsSpareTheOnlyIndexFiles(t *testing.T) {
 		w.settle()
 		require.Equal(t, []string{"x"}, w.stored())
 	})
+}
+
+// The cancel period of a request in a backup has kept running, so the request is due as soon as it is restored. A copy
+// of the index begins with the table of the requests.
+func TestRestoredDeleteRequestsWaitForTheIndex(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newRestoringWorld(t, schema.StoreTSDB)
+		w.put("acme", app("a"), line(daysAgo(5), "secret"), line(daysAgo(5).Add(time.Second), "x"))
+		w.flush()
+		w.delete("acme", `{app="a"} |= "secret"`, daysAgo(6), daysAgo(4))
+		w.settle()
+		backup := objstoretest.NewMemory()
+		copyObjects(t, w.bucket, backup, "")
+		w.empty()
+		time.Sleep(deletes.DefaultConfig.CancelPeriod)
+		w.run()
+
+		copyObjects(t, backup, w.bucket, "", indexPrefix)
+		copyObjects(t, backup, w.bucket, indexPrefix+"delete_requests/")
+		w.runFor(3 * time.Hour)
+		copyObjects(t, backup, w.bucket, indexPrefix, indexPrefix+"delete_requests/")
+		w.requireSecretGoneAfterRestore()
+	})
+}
+
+// The bucket has lost a day, and has kept the request. Only the marks of the backup show that a restore has begun.
+func TestDeleteRequestsWaitAfterRestoredMarks(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newRestoringWorld(t, schema.StoreTSDB)
+		w.put("acme", app("a"), line(daysAgo(5), "secret"))
+		w.put("acme", app("a"), line(daysAgo(5).Add(time.Second), "x"))
+		w.flush()
+		w.cfg.MergeAfter = oneDay
+		w.restart()
+		w.runFor(time.Hour)
+		backup := objstoretest.NewMemory()
+		copyObjects(t, w.bucket, backup, "")
+		w.empty()
+		w.delete("acme", `{app="a"} |= "secret"`, daysAgo(6), daysAgo(4))
+		time.Sleep(deletes.DefaultConfig.CancelPeriod - time.Hour)
+		w.run()
+
+		copyObjects(t, backup, w.bucket, "", indexPrefix)
+		w.runFor(4 * time.Hour)
+		copyObjects(t, backup, w.bucket, indexPrefix)
+		w.requireSecretGoneAfterRestore()
+	})
+}
+
+func (w *world) requireSecretGoneAfterRestore() {
+	w.t.Helper()
+	time.Sleep(maxRestore)
+	w.settle()
+	require.Equal(w.t, "processed", w.status("acme"))
+	require.Equal(w.t, []string{"x"}, w.stored())
+	w.check()
 }
