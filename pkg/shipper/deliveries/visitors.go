@@ -46,14 +46,15 @@ func (t *Tracker) noteFamiliar() {
 // announceEnded makes the peers of a visitor find the lines that were reclaimed, before it stops to warn them.
 func (t *Tracker) announceEnded(ctx context.Context) {
 	t.mu.Lock()
-	n := len(t.ended)
+	announced := t.ended
 	t.mu.Unlock()
-	if n == 0 || t.deps.Announce(ctx) != nil {
+	if len(announced) == 0 || t.deps.Announce(ctx) != nil {
 		return
 	}
 
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.ended = t.ended[n:]
+	// A concurrent call may have removed some of these strays already.
+	t.ended = slices.DeleteFunc(slices.Clone(t.ended), func(s *Stray) bool { return slices.Contains(announced, s) })
 	t.collectLocked()
 }

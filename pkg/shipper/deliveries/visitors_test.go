@@ -1,7 +1,10 @@
 package deliveries
 
 import (
+	"context"
+	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -42,6 +45,21 @@ func TestVisitors(t *testing.T) {
 		m.Maintain(t.Context())
 		require.Empty(t, m.Unpublished("acme"))
 		require.False(t, m.IsVisitor())
+	})
+	scenario(t, "the first call of Maintain overlaps a periodic one", func(t *testing.T, m *member) {
+		m.start(newBucket("wrong")).write().start(newBucket("right")).settle(Reclaimed)
+		require.Empty(t, m.lacking())
+		m.deps.Announce = func(context.Context) error {
+			time.Sleep(time.Second)
+			return nil
+		}
+		var calls sync.WaitGroup
+		for range 2 {
+			calls.Go(func() { m.Maintain(t.Context()) })
+			synctest.Wait()
+		}
+		calls.Wait()
+		require.Empty(t, m.Unpublished("acme"))
 	})
 	scenario(t, "two clusters share a bucket", func(t *testing.T, m *member) {
 		shared := newBucket("shared")
