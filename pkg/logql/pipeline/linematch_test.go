@@ -81,6 +81,7 @@ func TestLineFilters(t *testing.T) {
 	f("|~ `\\bser\\b`", "user", false)
 	f("|~ `a?b?`", "zzz", true)
 	f("|~ `\ufffd`", "\xff", true) // as in package regexp
+	f("|~ `a[\ufffd?]`", "a\xff", true)
 	f("|> `<_>b<_>`", "abc", true)
 	f("|> `<_>b<_>`", "bc", false)
 	f("|> `<_>b<_>`", "ab", false)

@@ -121,6 +121,9 @@ func expand(re *syntax.Regexp) ([]literal, bool) {
 				return nil, false
 			}
 			for r := re.Rune[i]; r <= re.Rune[i+1]; r++ {
+				if r == unicode.ReplacementChar {
+					return nil, false // It also matches each invalid byte.
+				}
 				out = append(out, literal{string(r), false})
 			}
 		}
