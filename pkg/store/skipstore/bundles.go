@@ -159,6 +159,9 @@ func (n BundleName) fits(size int64) bool {
 
 // bundleCache caches the lists of bundles, and the directories of recently read bundles.
 type bundleCache struct {
+	// listingAhead counts the goroutines of ListAhead, which may outlive the query that has started them.
+	listingAhead sync.WaitGroup
+
 	mu sync.Mutex
 	// lists has the bundles of each tenant and day. sweptAt is when unused lists were last dropped.
 	lists   map[bundleGroup]*bundleList

@@ -159,10 +159,10 @@ func (s *Store) ListAhead(ctx context.Context, tenant string, span model.Interva
 			continue
 		}
 		l := s.bundles.listOf(g, s.now())
-		go func() {
+		s.bundles.listingAhead.Go(func() {
 			ctx := objstore.WithUnavailableTimeout(ctx, objstore.ShortUnavailableTimeout)
 			_, _ = l.do(ctx, func() (struct{}, error) { return struct{}{}, s.renewList(ctx, g, l) })
-		}()
+		})
 	}
 }
 

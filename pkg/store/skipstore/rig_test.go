@@ -36,6 +36,9 @@ func (s *Store) SiftFrom(bytes int) { s.minSifted = bytes }
 // DescribeNothing disables building skip indexes in the background.
 func (s *Store) DescribeNothing() { s.undescribed = background.NewQueue(0) }
 
+// AwaitListings waits for the goroutines of ListAhead.
+func (s *Store) AwaitListings() { s.bundles.listingAhead.Wait() }
+
 // Forget removes the skip index of a chunk from memory.
 func (s *Store) Forget(ref model.ChunkRef) { s.cache.drop(&ref) }
 

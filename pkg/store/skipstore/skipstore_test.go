@@ -157,6 +157,7 @@ func (d *described) run(query string, limit int) string {
 	p := engine.Params{Text: query, Expr: expr, Start: midnight, End: at(describedLines), Step: 5 * time.Minute, Limit: limit, Direction: model.Backward}
 	res, err := new(engine.Engine).Run(d.ctx, d.store, p, engine.Limits{})
 	require.NoError(d.t, err)
+	d.store.SkipIndexes().AwaitListings() // A query does not wait for the list of a day without chunks.
 	return fmt.Sprint(res.Value)
 }
 
