@@ -104,7 +104,8 @@ func (a *requestArrivals) note(requests []deletes.Request, now time.Time) {
 			continue
 		}
 		key := [2]string{r.Tenant, r.ID}
-		if pending[key] = true; !a.pending[key] && a.read.Sub(time.UnixMilli(r.Created)) > maxWriteLag {
+		pending[key] = true
+		if !a.pending[key] && a.read.Sub(time.UnixMilli(r.Created)) > maxWriteLag {
 			a.lastRestored = now
 		}
 	}
@@ -118,10 +119,11 @@ func (p *pass) awaitsRestore(ctx context.Context) (bool, error) {
 			return false, err
 		}
 	}
-	until := p.arrivals.lastRestored.Add(maxRestore)
-	if other := p.requestArrivals.lastRestored.Add(maxRestore); other.After(until) {
-		until = other
+	noticed := p.arrivals.lastRestored
+	if p.requestArrivals.lastRestored.After(noticed) {
+		noticed = p.requestArrivals.lastRestored
 	}
+	until := noticed.Add(maxRestore)
 	if !p.now().Before(until) {
 		return false, nil
 	}
