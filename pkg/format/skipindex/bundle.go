@@ -255,7 +255,7 @@ func (p *Bundle) readRows(b []byte, version byte) bool {
 		p.idLayout = IDLayout{PageBits: int(r.Byte()), PageSize: r.size(math.MaxInt32)}
 	}
 	p.rows = make([]bundleRow, r.Count(bundleRowSize))
-	from := int64(0)
+	from, hasIDSets := int64(0), false
 	for i := range p.rows {
 		from += r.Varint()
 		row := bundleRow{from: from, fingerprint: r.Be64()}
@@ -268,12 +268,13 @@ func (p *Bundle) readRows(b []byte, version byte) bool {
 		}
 		if version > bundleVersion3 {
 			p.rows[i].ids = r.idRow()
+			hasIDSets = hasIDSets || p.rows[i].ids.present
 		}
 		if i > 0 && CompareBundled(p.ref(i-1), p.ref(i)) >= 0 {
 			return false
 		}
 	}
-	return r.Whole() && p.idLayout.Valid()
+	return r.Whole() && p.idLayout.Valid() && hasIDSets == (p.idLayout.PageSize > 0)
 }
 
 // setGroups stores the sizes of a row's groups of fields.

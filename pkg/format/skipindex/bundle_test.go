@@ -201,6 +201,8 @@ func FuzzOpenPack(f *testing.F) {
 	middle := layout.Middle
 	f.Add(data[middle.From:])
 	f.Add(data[middle.From:middle.To])
+	withIDs := newIDBundle(f, [][]string{linesOfFixtures, {"none"}}, nil)
+	f.Add(withIDs.data[withIDs.Layout().Middle.From:])
 	f.Fuzz(func(t *testing.T, data []byte) {
 		p, err := OpenBundle(resummed(data), "acme")
 		if err != nil {
@@ -217,9 +219,19 @@ func FuzzOpenPack(f *testing.F) {
 			columns, heads, zone = at.Columns.To, at.Head.To, at.first.To
 		}
 		require.Equal(t, ByteRange{columns, heads}, p.Layout().Middle)
-		require.Equal(t, p.Layout().Middle.To+Zones*(zone-p.Layout().Middle.To), p.Size())
+		require.Equal(t, heads+Zones*(zone-heads)+p.Layout().IDs.Size(), p.Size())
+		requireWithin(t, p.Layout(), p.Size())
 		_, _ = p.Find(refs[0])
 	})
+}
+
+// requireWithin checks that a bundle of a size has all the ranges that a query reads by its layout.
+func requireWithin(t *testing.T, l BundleLayout, size int) {
+	t.Helper()
+	require.True(t, l.IDs.Valid(), "%+v", l.IDs)
+	require.LessOrEqual(t, l.IDs.Directory, l.Middle.Len())
+	first, last := l.IDs.Page(size, 0), l.IDs.Page(size, 1<<idHashBits-1)
+	require.IsNonDecreasing(t, []int{0, l.Fields, l.Middle.From, l.Middle.To, first.From, last.From, last.To, size})
 }
 
 // FuzzOpenParts checks that damaged parts of skip indexes cause no panic.

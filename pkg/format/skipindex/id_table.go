@@ -29,10 +29,13 @@ type IDLayout struct {
 	PageSize int
 }
 
-// Valid reports whether the numbers are within their bounds.
+// Valid reports whether the numbers are within their bounds. Each page has at least its checksum.
 func (l IDLayout) Valid() bool {
+	if l == (IDLayout{}) {
+		return true
+	}
 	return l.Directory >= 0 && l.PageBits >= 0 && l.PageBits <= maxPageBits &&
-		l.PageSize >= 0 && l.PageSize <= math.MaxInt32>>l.PageBits
+		l.PageSize >= 4 && l.PageSize <= math.MaxInt32>>l.PageBits
 }
 
 // Size returns the size of the table.

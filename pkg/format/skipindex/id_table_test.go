@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"logstore/internal/testseed"
@@ -152,6 +153,29 @@ func TestDamagedIDTable(t *testing.T) {
 		_, err = directory.RowsWith(0, damaged[page.From:page.To])
 		require.ErrorIs(t, err, ErrCorrupt)
 		require.Nil(t, directory.Object(damaged, directory.ref(0)))
+	}
+}
+
+// TestDirectoryAgreesWithIDTable checks directories with a valid checksum. If the sets of a bundle without a table
+// counted as empty, merging that bundle would rule out its chunks for every ID.
+func TestDirectoryAgreesWithIDTable(t *testing.T) {
+	for name, c := range map[string]struct {
+		hasSet bool
+		table  IDLayout
+		valid  bool
+	}{
+		"neither":                      {valid: true},
+		"both":                         {hasSet: true, table: IDLayout{PageSize: 4}, valid: true},
+		"a set without a table":        {hasSet: true},
+		"a table without a set":        {table: IDLayout{PageSize: 4}},
+		"pages without a size":         {table: IDLayout{PageBits: 1}},
+		"pages that lack the checksum": {hasSet: true, table: IDLayout{PageSize: 3}},
+	} {
+		w := BundleWriter{Tenant: "acme"}
+		w.Add(model.ChunkRef{Tenant: "acme"}, nil)
+		w.ids[0].present = c.hasSet
+		_, err := OpenBundle(w.appendDirectory(nil, c.table), "acme")
+		assert.Equal(t, c.valid, err == nil, name)
 	}
 }
 

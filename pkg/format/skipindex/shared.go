@@ -67,7 +67,7 @@ func OpenShared(contents []byte, size int64) ([]Section, error) {
 	}
 	r := reader{decbuf.Buf{B: contents[len(sharedFront):end]}}
 	sections := make([]Section, r.Count(sectionRowSize))
-	at, sorted := int64(len(contents)), true
+	at, valid := int64(len(contents)), true
 	for i := range sections {
 		s := &sections[i]
 		s.Tenant = r.Text()
@@ -86,9 +86,9 @@ func OpenShared(contents []byte, size int64) ([]Section, error) {
 			s.IDs.PageBits = r.size(maxPageBits)
 			s.IDs.PageSize = r.size(uint64(s.Bytes.Len()-s.Middle.To) >> s.IDs.PageBits)
 		}
-		sorted = sorted && (i == 0 || sections[i-1].Tenant < s.Tenant)
+		valid = valid && s.IDs.Valid() && (i == 0 || sections[i-1].Tenant < s.Tenant)
 	}
-	if !r.Whole() || !sorted || at != size || size > math.MaxInt32 {
+	if !r.Whole() || !valid || at != size || size > math.MaxInt32 {
 		return nil, fmt.Errorf("%w: bad table of contents of a shared object", ErrCorrupt)
 	}
 	return sections, nil

@@ -50,11 +50,16 @@ func TestSharedObject(t *testing.T) {
 func FuzzOpenShared(f *testing.F) {
 	data, size := EncodeShared(twoTenants())
 	f.Add(data[:size-4], int64(len(data)))
+	// The bundle of this row has an ID table of two pages, and then of two pages that are too small for a checksum.
+	for _, pageSize := range []string{"\x08", "\x03"} {
+		contents := sharedFront + "\x01" + "\x01a\x04\x0a\x00\x3e\x10\x00" + "\x20\x01" + pageSize
+		f.Add([]byte(contents), int64(len(contents)+4+0x3e+0x10))
+	}
 	f.Fuzz(func(t *testing.T, contents []byte, size int64) {
 		sections, _ := OpenShared(binary.BigEndian.AppendUint32(slices.Clip(contents), sumOf(contents)), size)
 		for _, s := range sections {
 			require.LessOrEqual(t, int64(s.Bytes.To), size)
-			require.LessOrEqual(t, s.Middle.To, s.Bytes.Len())
+			requireWithin(t, s.BundleLayout, s.Bytes.Len())
 		}
 	})
 }
