@@ -3,7 +3,8 @@ GO      ?= go
 BIN     := $(CURDIR)/bin
 override VERSION := $(or $(VERSION),$(shell ./scripts/version.sh))
 LDFLAGS := -s -w -X main.version=$(VERSION) -X main.revision=$(shell git rev-parse --short HEAD 2>/dev/null) -X main.branch=$(shell git rev-parse --abbrev-ref HEAD 2>/dev/null)
-FUZZTIME ?= 2s
+# How long make fuzz and make soak search for new inputs of each fuzz target.
+FUZZTIME ?= 1m
 # How long make soak draws new histories for the model test.
 MODELTIME ?= 2h
 # All tools, tests and the binary are compiled with the same flags, so that each package is compiled once. Without the checkout's path in
@@ -55,7 +56,7 @@ unit: ## tests beside the code
 race: ## the concurrent packages under the race detector
 	./scripts/race.sh
 
-fuzz: ## every fuzz target for a few seconds
+fuzz: ## searches for new inputs of every fuzz target; no part of make test, whose unit tests run the saved inputs
 	./scripts/fuzz.sh $(FUZZTIME)
 
 manifests: ## lints the Helm chart and renders deploy/kubernetes and the test cases from it; the first time builds Helm, some minutes, unless HELM names one
@@ -126,12 +127,13 @@ overhead: build ## CPU time of three members for a line, against one member; wan
 month: build ## round trips of three members, and costs of 100 GB of lines, for a month in S3; 15 minutes and 15 GB of disk, less with LOGSTORE_DAY=300MB
 	LOGSTORE_BIN=$(BIN)/logstore LOGSTORE_SOAK=1 $(GO) test -v -count 1 -timeout 1h -run '(TestRoundTrips|TestWholeMonth)$$' ./integration/soak
 
-soak: build ## the long forms of the tests
+soak: build ## the long forms of the tests, with new seeds and new fuzz inputs
 	LOGSTORE_SOAK=10m $(GO) test -timeout 1h -run AgainstPlain ./pkg/logql/engine ./pkg/querier
 	LOGSTORE_SOAK=$(MODELTIME) $(TEST) -v -timeout 0 -run 'TestModel$$' ./integration/model
 	LOGSTORE_BIN=$(BIN)/logstore LOGSTORE_SOAK=1 ./scripts/integration.sh serial -timeout 4h
 	LOGSTORE_BIN=$(BIN)/logstore LOGSTORE_SOAK=1 ./scripts/integration.sh parallel -timeout 4h
 	LOGSTORE_BIN=$(BIN)/logstore LOGSTORE_SOAK=1 ./scripts/rolling-upgrade.sh
+	./scripts/fuzz.sh $(FUZZTIME)
 
 .PHONY: fresh-checkout-test
 fresh-checkout-test: ## the commands of the README and the documents on a fresh clone in a root of its own; as root

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs every fuzz target of the module for a short time, as many at once as there are processors: fuzz.sh [DURATION [DIRECTORY]]
+# Searches for new inputs of every fuzz target of the module, as many at once as there are processors: fuzz.sh [DURATION [DIRECTORY]]
 set -euo pipefail
 cd "$(dirname "$0")/.."
 export duration=${1:-3s}
@@ -36,7 +36,9 @@ fuzz() {
 		echo "fuzz ./$1 $2"
 	else
 		printf 'fuzz ./%s %s failed:\n%s\n' "$1" "$2" "$(cat "$(log "$@")")"
-		return 255 # xargs starts no more
+		# A workflow keeps its log, but not the file with the input.
+		sed -n 's/.*Failing input written to //p' "$(log "$@")" | while read -r input; do cat "$1/$input"; done
+		return 1
 	fi
 }
 export -f log run outOfTime fuzz

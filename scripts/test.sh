@@ -4,7 +4,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-all='lint deploy-check model integration-serial integration-parallel unit race fuzz'
+all='lint deploy-check model integration-serial integration-parallel unit race'
 parts=${PARTS:-$all}
 for target in $parts; do
 	[[ " $all " == *" $target "* ]] || { echo "make test: unknown part $target: expected some of $all" >&2 && exit 2; }
@@ -42,13 +42,12 @@ left_to_race=
 if chosen race; then left_to_race=$(./scripts/race.sh -list-whole) || true; fi
 part unit env EXCEPT="$left_to_race"
 part race
-part fuzz
 
 echo
 cat "$TEST_RESULTS/times"
 printf '%-21s %d s elapsed\n' all "$SECONDS"
 status=0
-# lint and fuzz leave no results of tests.
+# lint leaves no results of tests.
 if compgen -G "$TEST_RESULTS/tests.*" >/dev/null; then
 	cat "$TEST_RESULTS"/tests.* | go run ./integration/harness/testsummary || status=1
 fi

@@ -19,7 +19,7 @@ jobs:
       matrix:
         # race skips the long tests that unit runs, so the two share a job.
         parts:
-          - lint deploy-check model fuzz
+          - lint deploy-check model
           - integration-serial
           - integration-parallel
           - unit race
