@@ -3,7 +3,6 @@ package pipeline
 import (
 	"encoding/binary"
 	"math/bits"
-	"strings"
 	"unicode"
 	"unicode/utf8"
 )
@@ -335,7 +334,7 @@ func newScan(lits []literal) *scan {
 			return nil
 		}
 		it := newSearcher(l.text)
-		if l.fold && strings.ToLower(l.text) != strings.ToUpper(l.text) {
+		if l.fold && !caseless(l.text) {
 			it = newFoldSearcher(l.text)
 		}
 		s.items = append(s.items, it)

@@ -34,7 +34,7 @@ func newValueMatcher(m *labels.Matcher) valueMatcher {
 		return cpupool.CompileRegexp("^(?s:" + m.Value + ")$")
 	})
 	tree, err := syntax.Parse(m.Value, syntax.Perl)
-	noShortcut := err == nil && beyondWildcards(tree)
+	noShortcut := err == nil && (beyondWildcards(tree) || ignoresCase(tree))
 	return func(cpu *cpupool.Slot, value string) bool {
 		if noShortcut || len(value) > shortValue {
 			if re, err := compile(); err == nil && (noShortcut || !re.Short(len(value))) {
@@ -55,4 +55,13 @@ func beyondWildcards(re *syntax.Regexp) bool {
 		return true
 	}
 	return slices.ContainsFunc(re.Sub, beyondWildcards)
+}
+
+// ignoresCase reports whether an expression has a literal that matches in any case. A labels.Matcher looks up long
+// lists of such literals by a normal form that differs from the simple case folding of package regexp.
+func ignoresCase(re *syntax.Regexp) bool {
+	if re.Op == syntax.OpLiteral && re.Flags&syntax.FoldCase != 0 {
+		return true
+	}
+	return slices.ContainsFunc(re.Sub, ignoresCase)
 }
