@@ -97,6 +97,7 @@ func TestStrictReads(t *testing.T) {
 		expect(path, accepting, http.StatusOK)
 		expect(path, logcli, http.StatusServiceUnavailable)
 		expect(path, http.Header{"User-Agent": {"loki-canary/3.7.6"}}, http.StatusServiceUnavailable)
+		expect(path, http.Header{"User-Agent": {"Grafana/7.5.17"}}, http.StatusServiceUnavailable)
 		expect(path, http.Header{"Fromalert": {"true"}}, http.StatusServiceUnavailable)
 		expect(path, http.Header{"X-Rule-Uid": {"a1"}}, http.StatusServiceUnavailable)
 	}

@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"net/http"
+	"strconv"
 	"strings"
 
 	"logstore/pkg/cluster/completeness"
@@ -25,8 +26,25 @@ func (a *API) whyStrict(r *http.Request) string {
 	case r.Header.Get("FromAlert") == "true", r.Header.Get("X-Rule-Uid") != "":
 		// Which of the two headers arrives depends on the version of Grafana.
 		return "Grafana's rules ignore warnings"
+	case isOldGrafana(agent):
+		return "Grafana before version 9 shows no warnings; to get the lines that are there, add the header " +
+			"X-Query-Tags: " + acceptsIncomplete + " to its data source"
 	}
 	return ""
+}
+
+// isOldGrafana reports whether a User-Agent names a version of Grafana, or of its fork Plutono, that shows no warnings.
+// Version 9.0 began to run Loki's queries in its backend, whose parser keeps the warnings. Before that, the browser
+// read the response through Grafana's proxy, which sends "Grafana/VERSION". A version that is no number is unknown.
+func isOldGrafana(agent string) bool {
+	const firstWithWarnings = 9
+	product, version, _ := strings.Cut(agent, "/")
+	if product != "Grafana" && product != "Plutono" {
+		return false
+	}
+	digits, _, _ := strings.Cut(version, ".")
+	major, err := strconv.Atoi(digits)
+	return err == nil && major > 0 && major < firstWithWarnings
 }
 
 // strictContext returns the context for one answer to a request.
