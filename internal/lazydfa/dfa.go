@@ -3,7 +3,11 @@ package lazydfa
 import (
 	"sync"
 	"sync/atomic"
+
+	"logstore/internal/shortcut"
 )
+
+var automataMade = shortcut.New("regular expression: matched by an automaton")
 
 // Meter is told the cost of a search as it goes on, in bytes and instructions.
 type Meter interface {
@@ -81,5 +85,6 @@ func (d *DFA) begin() *automaton {
 	bytes := a.bytes
 	d.current.Store(a)
 	d.budget.charge(a, bytes)
+	automataMade.Taken(1)
 	return a
 }

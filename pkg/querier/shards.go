@@ -76,6 +76,7 @@ func (r *request) execSubexpr(ctx context.Context, l *engine.Subexpr, p engine.P
 	parts := make([]engine.Matrix, held.parts(shards))
 	if len(parts) > 1 {
 		p.Checkpoint = nil // All parts must have the same steps.
+		joinedAggregations.Taken(1)
 	}
 	warnings := make([][]string, len(parts))
 	err := r.execParts(ctx, p, lim, shards, held, func(k int, res engine.Result) error {
@@ -127,6 +128,7 @@ func (r *request) execShardedLogs(ctx context.Context, p engine.Params) (engine.
 	}
 	results := make([]engine.Result, held.parts(shards))
 	r.noteShards(len(results))
+	joinedLogs.Taken(1)
 	part := p
 	part.Origins = true
 	err := r.execParts(ctx, part, r.engine, shards, held, func(k int, res engine.Result) error {

@@ -9,6 +9,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/internal/cpupool"
+	"logstore/internal/shortcut"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/blockplan"
@@ -20,6 +21,8 @@ import (
 // Filter pushdown: a member applies the filters of a query to its memory, and sends the matches in place of its
 // chunks. Matches are entries as they are stored, and the caller runs the whole query over them. So duplicates among
 // replicas, delete requests and the lookback are handled as for any other chunk.
+
+var filtersPushedDown = shortcut.New("members: filter pushed down")
 
 // filterQuery returns a query with the leading stages of a selection that a member can apply, or "" if they filter
 // nothing. Its selector has no meaning.
@@ -191,6 +194,7 @@ func (c *matchedChunk) Bounds() (first, last int64) { return c.first, c.last }
 
 // Open implements logql.LazyChunk.
 func (c *matchedChunk) Open(context.Context) (*chunk.Chunk, error) {
+	filtersPushedDown.Taken(1)
 	matches, err := chunk.OpenTransfer(c.content)
 	if err != nil {
 		return nil, fmt.Errorf("cannot read recent logs of member %s: %w", c.member, err)

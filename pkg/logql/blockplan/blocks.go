@@ -32,22 +32,26 @@ func (p *Planner) planBlocks(in *chunkFacts, index logql.BlockIndex) Plan {
 	// A catalogue counts the values of a field over the whole chunk, so one hidden line shows in that of every block.
 	allMasked := p.needs.Detail == Fields && touchesAny(in.mask, blocks)
 	var words skipindex.WordReader
+	var skipped [skipReasons]int
 
 	for i := range blocks {
 		b := &blocks[i]
-		switch p.whySkipped(in, i, b) {
+		why := p.whySkipped(in, i, b)
+		skipped[why]++
+		switch why {
 		case skippedUnwanted:
 			continue
 		case skippedHidden:
 			plan.Hidden++
 			continue
-		case skippedByFilters:
+		case skippedByFilters, skippedByBounds:
 			plan.RuledOut++
 			continue
 		}
 
 		s := Step{First: b.MinTime, Last: b.MaxTime, Number: i, Index: index, Described: b}
 		if !p.askVocabulary(&words, &s) {
+			skipped[skippedByVocabulary]++
 			plan.RuledOut++
 			continue
 		}
@@ -78,6 +82,7 @@ func (p *Planner) planBlocks(in *chunkFacts, index logql.BlockIndex) Plan {
 		// Columns that do not answer a search may still rule it out. Like Bloom filters they do so under a mask.
 		needsLines := s.Access == Lines || s.Reason == Undecided
 		if needsLines && p.fields != 0 && p.needs.Columns.Refutes(nil, in.stream, b) {
+			skipped[skippedByColumns]++
 			plan.RuledOut++
 			continue
 		}
@@ -90,6 +95,7 @@ func (p *Planner) planBlocks(in *chunkFacts, index logql.BlockIndex) Plan {
 	if p.needs.Detail == Sizes {
 		plan.shareTexts()
 	}
+	countPlan(plan.Steps, &skipped)
 	return plan
 }
 
@@ -107,7 +113,16 @@ const (
 	skippedUnwanted
 	skippedHidden
 	skippedByFilters
+	skippedByBounds
+	skippedByVocabulary
+	skippedByColumns
+	// skipReasons is the number of reasons.
+	skipReasons
 )
+
+func (r skipReason) String() string {
+	return [skipReasons]string{"", "time", "its mask", "filters", "bounds", "the vocabulary", "columns"}[r]
+}
 
 // whySkipped tests a block against the time range, the mask, the Bloom filters and the bounds of its fields.
 func (p *Planner) whySkipped(in *chunkFacts, number int, b *skipindex.Block) skipReason {
@@ -116,8 +131,10 @@ func (p *Planner) whySkipped(in *chunkFacts, number int, b *skipindex.Block) ski
 		return skippedUnwanted
 	case in.mask != nil && in.mask.Covers(b.MinTime, b.MaxTime):
 		return skippedHidden
-	case !b.MayContain(in.predicates), p.compares && p.needs.Pipeline.OutOfBounds(in.stream, b):
+	case !b.MayContain(in.predicates):
 		return skippedByFilters
+	case p.compares && p.needs.Pipeline.OutOfBounds(in.stream, b):
+		return skippedByBounds
 	}
 	return notSkipped
 }
@@ -244,6 +261,7 @@ func (p *Planner) useHeader(stream labels.Labels, s *Step) {
 	}
 	if suffices {
 		s.Access, s.Reason = Stats, NoReason
+		blocksByHeader.Taken(1)
 	}
 }
 

@@ -29,6 +29,7 @@ func (p *Planner) SummarizeChunk(stream labels.Labels, c *Chunk, t *Total) (s St
 	if mayRepeat && !p.needs.Extreme || !p.summarize(stream, &s) {
 		return s, 0
 	}
+	chunksSummarized.Taken(1)
 	return s, whole.Blocks
 }
 

@@ -135,6 +135,7 @@ func (c *ColumnSource) find(stream labels.Labels, s *Step) ([]columns.Encoded, R
 		if found[i].Data, ok = c.Stored(i, d); ok {
 			if found[i].Data != nil {
 				c.cache.CountStored()
+				columnsStored.Taken(1)
 			}
 			continue
 		}
@@ -144,6 +145,7 @@ func (c *ColumnSource) find(stream labels.Labels, s *Step) ([]columns.Encoded, R
 		if found[i], ok = c.cache.Get(&id, c.Columns[i].ID); !ok {
 			return nil, ColumnMissing
 		}
+		columnsOnDemand.Taken(1)
 	}
 	return found, NoReason
 }

@@ -26,7 +26,11 @@ func (p *Planner) lacksIDs(
 	if search == nil {
 		return 0, false
 	}
-	return c.LacksIDs(ctx, search, next)
+	blocks, ok = c.LacksIDs(ctx, search, next)
+	if ok {
+		chunksSkippedByIDs.Taken(1)
+	}
+	return blocks, ok
 }
 
 // LacksIDs reports whether a chunk is ruled out without its skip index, because the query seeks an ID that it lacks.

@@ -71,6 +71,7 @@ func (s *Step) FallBack(why Reason) { s.Access, s.Reason = Lines, why }
 // merge makes a step part of a merge. It keeps a reason that would remain without the overlap.
 func (s *Step) merge() {
 	s.Access = Merge
+	byAccess[Merge].Taken(1)
 	if s.Reason != Shape && s.Reason != Masked {
 		s.Reason = Overlap
 	}

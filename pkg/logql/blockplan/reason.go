@@ -16,10 +16,12 @@ const (
 	Lines
 	// Merge decompresses the block together with the blocks that overlap it, and drops duplicates.
 	Merge
+	// accesses is the number of accesses.
+	accesses
 )
 
 func (a Access) String() string {
-	return [...]string{"skip", "stats", "bounds", "columns", "lines", "merge"}[a]
+	return [accesses]string{"skip", "stats", "bounds", "columns", "lines", "merge"}[a]
 }
 
 // Reason says why the lines of a block are needed. Members exchange counts in the order of these constants, so a new

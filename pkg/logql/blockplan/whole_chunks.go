@@ -18,6 +18,7 @@ func (p *Planner) Excludes(stream labels.Labels, chunks []Chunk) (left []Chunk, 
 		predicates = p.textTest(stream).Predicates()
 	}
 	left = chunks[:0]
+	byBounds := 0
 	for i := range chunks {
 		c := &chunks[i]
 		if len(predicates) > 0 || p.surrounds(c) {
@@ -28,10 +29,13 @@ func (p *Planner) Excludes(stream labels.Labels, chunks []Chunk) (left []Chunk, 
 		}
 		if blocks, ok := p.outOfBounds(stream, c); ok {
 			ruledOut += blocks
+			byBounds++
 			continue
 		}
 		left = append(left, *c)
 	}
+	chunksSkippedByBounds.Taken(byBounds)
+	chunksSkippedByFilters.Taken(len(chunks) - len(left) - byBounds)
 	return left, ruledOut
 }
 

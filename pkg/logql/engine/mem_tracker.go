@@ -61,6 +61,7 @@ func (a *memTracker) load(b *chunk.Batch, s *blockplan.Step) error {
 	}
 	a.blocks.Add(1)
 	a.reasons[s.Reason].Add(1)
+	s.Reason.CountRead()
 	a.bytes.Add(int64(len(b.Buf)))
 	return a.lim.Budget.Read(int64(len(b.Buf)), a.lim)
 }

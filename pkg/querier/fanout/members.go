@@ -144,6 +144,7 @@ func (m *Members) ask(ctx context.Context, span model.Interval, fn func(ctx cont
 	asked, skipped := narrow(ctx, members, span)
 	errs := cluster.Each(ctx, asked, one)
 	m.skipped.Add(float64(len(skipped)))
+	skippedMembers.Taken(len(skipped))
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}

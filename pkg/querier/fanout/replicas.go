@@ -255,6 +255,7 @@ func (x *replicatedIndex) add(r replica, known map[chunk.BlockID]int, isPart fun
 				}
 			}
 			x.others[k] = append(x.others[k], at)
+			equalReplicas.Taken(1)
 			continue
 		}
 		if isPart(id) {
@@ -264,6 +265,7 @@ func (x *replicatedIndex) add(r replica, known map[chunk.BlockID]int, isPart fun
 		if !b.Unique && id.Sealed { // its member has not described it
 			if d, ok := x.described.of(id); ok {
 				b = d
+				cachedDescriptions.Taken(1)
 			}
 		}
 		x.blocks = append(x.blocks, b)

@@ -55,6 +55,7 @@ func (m *Members) Shares(
 		own, _ := rpc.SizesOf(ctx, m.deps.Own, sel) // The query reports the error.
 		maps.Copy(sizes[""], own)
 	}
+	sharedQueries.Taken(1)
 	return divide(sizes, spread)
 }
 
