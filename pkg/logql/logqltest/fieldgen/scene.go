@@ -28,6 +28,10 @@ type Scene struct {
 	forms []string
 	// metadata is the share of entries with metadata, in quarters.
 	metadata int
+	// Searches makes half of the queries begin with a search. Truncates makes some lines end early, as a limit on
+	// their length does; the reference evaluator does not know what a parser finds in them.
+	Searches  bool
+	Truncates bool
 }
 
 // NewScene returns a Scene that generates the same for the same seed.
@@ -80,6 +84,9 @@ func (s *Scene) Streams(n int) []labels.Labels {
 // Entry returns an entry. The names of its metadata are sorted and unique, as the distributor leaves them.
 func (s *Scene) Entry(timestamp int64) model.Entry {
 	e := model.Entry{Timestamp: timestamp, Line: s.line()}
+	if s.Truncates && s.IntN(8) == 0 {
+		e.Line = e.Line[:s.IntN(len(e.Line)+1)]
+	}
 	if s.IntN(4) >= s.metadata {
 		return e
 	}

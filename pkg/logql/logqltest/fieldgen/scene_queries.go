@@ -58,11 +58,20 @@ func (s *Scene) lineStage() string {
 		"| label_format y=`{{ __timestamp__ | unixEpoch }}`", "| line_format `{{.y}}` |= `7`")
 }
 
+// searchTerm returns a word or a term of a search.
+func (s *Scene) searchTerm() string {
+	term := s.Of("word", "extracted", `"`+s.value()+`"`, s.name()+":"+s.value(), s.name()+":*", s.name()+">1")
+	return s.Of("", "", "-") + term
+}
+
 // stages returns a log query. Most have a shape that columns answer, the others miss one by a stage.
 func (s *Scene) stages() string {
 	stages := []string{`{app="a"}`, ""}
 	if s.IntN(3) == 0 {
 		stages[1] = s.Of(`|= "7"`, `!= "7"`, `|= "7" or "2"`, `|= "7" |= "2"`, `|~ "7"`)
+	}
+	if s.Searches && s.IntN(2) == 0 {
+		stages = append(stages, "| __search__=~`? "+s.searchTerm()+s.Of("", "", " "+s.searchTerm())+"`")
 	}
 	if s.IntN(3) == 0 { // stages that remove labels may free a name of the stream for the parser
 		stages = append(stages, s.Of(s.labelStage(), s.labelStage(), "| drop pod", "| label_format z=pod"))

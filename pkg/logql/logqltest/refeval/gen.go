@@ -23,6 +23,8 @@ type Random struct {
 	// form is the format of most lines, or with pure of all.
 	form string
 	pure bool
+	// searches is set by WithSearches.
+	searches bool
 }
 
 var allNames = []string{
@@ -200,9 +202,13 @@ func (r Random) json(depth int) string {
 	return "{" + strings.Join(parts, r.of(",", ", ")) + "}"
 }
 
-// Selector returns a stream selector.
+// Selector returns a stream selector. See also WithSearches.
 func (r Random) Selector() string {
-	return r.of("{app=`a`}", "{app=~`.+`}", "{app=`b`, env!=`prod`}", "{app=~`a|b`, level=~`err.*|`}", "{i=~`[0-3]`}", "{app=~`.+`}")
+	selector := r.of("{app=`a`}", "{app=~`.+`}", "{app=`b`, env!=`prod`}", "{app=~`a|b`, level=~`err.*|`}", "{i=~`[0-3]`}", "{app=~`.+`}")
+	if r.searches && r.IntN(2) == 0 {
+		return selector + " " + r.Search()
+	}
+	return selector
 }
 
 // Stages returns up to n stages.

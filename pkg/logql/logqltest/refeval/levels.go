@@ -80,6 +80,8 @@ func readByStages(stages []syntax.Stage) (read []string) {
 		switch s := s.(type) {
 		case *syntax.LabelFilterStage, *syntax.LineFormat, *syntax.Keep:
 			read = append(read, s.String())
+		case *syntax.Search:
+			read = append(read, logline.DetectedLevel)
 		case *syntax.LabelFormat:
 			for _, op := range s.Ops {
 				read = append(read, op.Value)

@@ -24,6 +24,8 @@ type Line struct {
 	Labels map[string]string
 	// time is the timestamp of the entry.
 	time int64
+	// entry is the entry as it is stored, which searches read.
+	entry *Entry
 	// own are the labels of the stream and of structured metadata that were not removed.
 	own map[string]bool
 	// Unsure is set for invalid JSON: the documentation does not say which fields before the error count.
@@ -40,7 +42,7 @@ const (
 )
 
 func newLine(e *Entry) *Line {
-	l := &Line{Text: e.Line, time: e.Timestamp, Labels: e.Stream.Map(), own: map[string]bool{}}
+	l := &Line{Text: e.Line, time: e.Timestamp, entry: e, Labels: e.Stream.Map(), own: map[string]bool{}}
 	for _, m := range e.Metadata {
 		name := m.Name
 		if e.Stream.Has(name) {
@@ -81,6 +83,8 @@ func (l *Line) stage(s syntax.Stage) bool {
 		return slices.ContainsFunc(s.Alternatives, func(m syntax.LineMatch) bool { return contains(l.Text, s.Op, m) }) != s.Op.Negated()
 	case *syntax.LabelFilterStage:
 		return l.holds(s.Filter)
+	case *syntax.Search:
+		return l.matchesAll(s.Nodes)
 	case *syntax.JSONParser:
 		if len(s.Extractions) > 0 {
 			l.jsonFields(s.Extractions)

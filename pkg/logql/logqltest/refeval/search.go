@@ -1,0 +1,156 @@
+package refeval
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+
+	"logstore/pkg/format/logline"
+	"logstore/pkg/format/skipindex"
+	"logstore/pkg/logql/searchexpr"
+)
+
+// This file evaluates searches as docs/search.md describes them, for the tests that Random.Search draws: words, values,
+// wildcards, comparisons and the usual levels. It takes the fields, the request and the level of a line from package
+// logline, which has tests of its own.
+
+func (l *Line) matchesAll(nodes []*searchexpr.Node) bool {
+	return !slices.ContainsFunc(nodes, func(n *searchexpr.Node) bool { return !l.matches(n) })
+}
+
+func (l *Line) matches(n *searchexpr.Node) bool {
+	switch {
+	case n.Words != nil:
+		return slices.ContainsFunc(n.Words, l.hasWord) != n.Not
+	case n.Term != nil:
+		return l.hasTerm(n.Term) != n.Not
+	case n.Or:
+		return slices.ContainsFunc(n.Children, l.matches) != n.Not
+	}
+	return l.matchesAll(n.Children) != n.Not
+}
+
+// hasWord looks at the line, at the line without its escapes, and at the values of attributes.
+func (l *Line) hasWord(word searchexpr.Word) bool {
+	texts := []string{l.Text, string(logline.AppendDecoded(nil, []byte(l.Text)))}
+	for _, pair := range l.entry.Metadata {
+		if skipindex.IsAttribute(pair.Name) {
+			texts = append(texts, pair.Value)
+		}
+	}
+	return slices.ContainsFunc(texts, regexp.MustCompile("(?i)"+word.Regexp()).MatchString)
+}
+
+// found is a value that an entry has under a name.
+type found struct {
+	text string
+	// object is set for a JSON object, and inText for a value in a line of plain text.
+	object bool
+	inText bool
+}
+
+func (l *Line) hasTerm(t *searchexpr.Term) bool {
+	values := l.valuesOf(&t.Name)
+	switch t.Kind {
+	case searchexpr.StreamLabel:
+		values = nonEmpty(l.entry.Stream.Get(t.Label))
+	case searchexpr.Service:
+		values = append(values, nonEmpty(searchexpr.ServiceOf(l.entry.Stream))...)
+	case searchexpr.Level:
+		// The level of a line of text is known without its pairs, which may be a part of its message.
+		values = append(slices.DeleteFunc(values, func(v found) bool { return v.inText }), l.levels()...)
+	case searchexpr.Severity:
+		if len(values) == 0 {
+			values = l.levels()
+		}
+	}
+	return slices.ContainsFunc(values, func(v found) bool {
+		return slices.ContainsFunc(t.Tests, func(test searchexpr.Test) bool { return passes(t, &test, v) })
+	})
+}
+
+func nonEmpty(text string) []found {
+	if text == "" {
+		return nil
+	}
+	return []found{{text: text}}
+}
+
+// valuesOf returns the values in the first place that has a name: the stream, the metadata, the line, the request.
+func (l *Line) valuesOf(name *searchexpr.Name) (values []found) {
+	stored := cmp.Or(l.entry.Stream.Get(name.Label), l.metadata(name.Label))
+	if stored == "" && l.entry.Stream.Has(name.Key) {
+		stored = l.metadata(name.Key)
+	}
+	if stored != "" {
+		return nonEmpty(stored)
+	}
+
+	inText := logline.FormatOf([]byte(l.Text)) == logline.Text
+	new(logline.Reader).Lookup([]byte(l.Text), name.Key, func(f *logline.Field) bool {
+		values = append(values, found{text: string(f.Value), object: f.Object, inText: inText})
+		return true
+	})
+	if part := logline.PartNamed(name.Key); len(values) == 0 && part != logline.NoPart {
+		request := l.requestInMetadata(part)
+		return nonEmpty(string(request.AppendValue(nil, part)))
+	}
+	return values
+}
+
+func (l *Line) metadata(name string) string {
+	for _, pair := range l.entry.Metadata {
+		if pair.Name == name {
+			return pair.Value
+		}
+	}
+	return ""
+}
+
+func (l *Line) requestInMetadata(part logline.Part) logline.Request {
+	fields := logline.RequestFields{Last: part, Pathless: true}
+	for _, pair := range l.entry.Metadata {
+		fields.Add([]byte(pair.Name), []byte(pair.Value))
+	}
+	request, _ := fields.Request()
+	return request
+}
+
+// levels returns the level of the entry. A response of 5xx is an error besides, and its level is never unknown.
+func (l *Line) levels() []found {
+	d, e := logline.DefaultDetector, l.entry
+	level := cmp.Or(e.Stream.Get(logline.DetectedLevel), l.metadata(logline.DetectedLevel),
+		d.OfStream(e.Stream), d.OfMetadata(e.Metadata), d.OfLine([]byte(l.Text)).String())
+
+	inLine, _ := new(logline.Reader).Request([]byte(l.Text), logline.Status)
+	failed := cmp.Or(inLine.Status, l.requestInMetadata(logline.Status).Status)/100 == 5
+	switch {
+	case !failed || logline.LevelOfName([]byte(level)).IsError():
+		return nonEmpty(level)
+	case level == "unknown":
+		return nonEmpty("error")
+	}
+	return []found{{text: level}, {text: "error"}}
+}
+
+func passes(t *searchexpr.Term, test *searchexpr.Test, v found) bool {
+	aboutLevel := t.Kind == searchexpr.Level || t.Kind == searchexpr.Severity
+	switch {
+	case test.Any:
+		return true
+	case v.object:
+		return v.text == test.Text
+	case test.Pattern != "":
+		return regexp.MustCompile("^(?s:" + test.Pattern + ")$").MatchString(v.text)
+	case test.Bounds != nil:
+		quantity, ok := searchexpr.ParseQuantity(v.text)
+		violated := func(b searchexpr.Bound) bool { return !b.Holds(quantity, t.Scale()) }
+		return ok && !slices.ContainsFunc(test.Bounds, violated)
+	case test.Number != nil:
+		number, ok := searchexpr.ParseDecimal(v.text)
+		return ok && number == *test.Number
+	case aboutLevel && logline.LevelOfName([]byte(test.Text)) != logline.NoLevel:
+		return logline.LevelOfName([]byte(v.text)).Class() == logline.LevelOfName([]byte(test.Text)).Class()
+	}
+	return v.text == test.Text
+}
