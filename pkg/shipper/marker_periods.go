@@ -13,7 +13,8 @@ import (
 
 // spreadMarker gives the marker object to the buckets of all periods. The object is looked for in the bucket of the
 // newest period, and that bucket must not pass for an emptied one because a period was added or taken back. The local
-// file names the bucket that has the object: only that bucket and the newest one vouch for the others.
+// file names the bucket that has the object: only that bucket and the newest one vouch for the others. So does the
+// bucket of today's period, under any name: the buckets of later periods have had no logs that they could lack.
 //
 // spreadMarker reports whether it has found or put the object in the newest bucket. It sends no request if there is
 // only the bucket that the local file names.
@@ -31,10 +32,11 @@ func (s *Shipper) spreadMarker(ctx context.Context) bool {
 	}
 
 	ctx = objstore.WithUnavailableTimeout(ctx, objstore.ShortUnavailableTimeout)
+	current := s.bucket(s.periods.At(s.now().UnixMilli()))
 	found, vouched := make([]error, len(buckets)), false
 	for i, b := range buckets {
 		_, found[i] = b.Stat(ctx, markerKey)
-		mayVouch := b == newest || b.Name() == markedName
+		mayVouch := b == newest || b == current || b.Name() == markedName
 		vouched = vouched || mayVouch && found[i] == nil
 	}
 	for i, b := range buckets {

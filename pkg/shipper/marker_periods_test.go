@@ -26,11 +26,13 @@ func TestMarkerFollowsThePeriods(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		cfg := w.forStore(w.config())
+		// The last period begins so long after now.
+		lastBegins := -24 * time.Hour
 		open := func(buckets ...objstore.Bucket) *Shipper {
 			var periods schema.Periods
 			for i := range buckets {
 				periods = append(periods, w.periods[0])
-				periods[i].From = periods[i].From.Add(time.Duration(i) * 24 * time.Hour)
+				periods[i].From = time.Now().Add(lastBegins - time.Duration(len(buckets)-1-i)*48*time.Hour)
 			}
 			s, err := New(cfg, Deps{
 				Periods: periods,
@@ -56,5 +58,11 @@ func TestMarkerFollowsThePeriods(t *testing.T) {
 		require.False(t, warns(first), "the period was taken back")
 		require.False(t, warns(first, third), "a period was added")
 		require.False(t, warns(third), "the first period was removed")
+
+		moved := namedBucket{third, "third, at another path"}
+		require.True(t, warns(moved, bucket("fourth")), "the bucket of today is unknown")
+		lastBegins = 24 * time.Hour
+		require.True(t, warns(bucket("third"), bucket("fourth")), "the bucket of today was emptied")
+		require.False(t, warns(moved, bucket("fourth")), "a period was added, and the old bucket has another name")
 	})
 }
