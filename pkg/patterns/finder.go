@@ -11,6 +11,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/logql/sample"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -110,7 +111,7 @@ func (f *Finder) Find(ctx context.Context, req Request) (Result, error) {
 
 // fromIngest returns the saved patterns of a plain selector.
 func (f *Finder) fromIngest(ctx context.Context, req Request) ([]Pattern, error) {
-	if f.Ingest == nil || len(req.Query.Stages) > 0 || req.Compare {
+	if f.Ingest == nil || len(pipeline.Effective(req.Query.Stages)) > 0 || req.Compare {
 		return nil, nil
 	}
 	oldest, err := f.Querier.OldestVisible(ctx)

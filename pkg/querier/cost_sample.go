@@ -38,7 +38,9 @@ type reading struct {
 }
 
 // plain reports whether the query counts all lines or their bytes.
-func (r reading) plain() bool { return r.agg != nil && len(r.query.Stages) == 0 && r.agg.Unwrap == nil }
+func (r reading) plain() bool {
+	return r.agg != nil && len(pipeline.Effective(r.query.Stages)) == 0 && r.agg.Unwrap == nil
+}
 
 // String is equal for readings that cost the same.
 func (r reading) String() string {

@@ -9,6 +9,7 @@ import (
 
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/logql/syntax"
 )
 
@@ -36,7 +37,7 @@ var typeNames = map[skipindex.FieldKind]string{
 // it, or removes a field.
 func keepsFields(expr syntax.Expr) bool {
 	query, ok := expr.(*syntax.LogQuery)
-	return ok && !slices.ContainsFunc(query.Stages, func(st syntax.Stage) bool {
+	return ok && !slices.ContainsFunc(pipeline.Effective(query.Stages), func(st syntax.Stage) bool {
 		switch st := st.(type) {
 		case *syntax.JSONParser, *syntax.LogfmtParser, *syntax.PatternParser, *syntax.RegexpParser:
 			return false

@@ -19,8 +19,8 @@ func (e *evaluation) vectorAggregation(ctx context.Context, agg *syntax.VectorAg
 	if err != nil {
 		return nil, err
 	}
-	if inner, ok := agg.Expr.(*syntax.RangeAggregation); ok && e.plans[inner].summed && e.q.p.Precomputed[inner] == nil {
-		return m, nil // added up while the range was read
+	if inner, ok := agg.Expr.(*syntax.RangeAggregation); ok && e.plans[inner].final() && e.q.p.Precomputed[inner] == nil {
+		return m, nil // aggregated while the range was read
 	}
 	switch agg.Op {
 	case syntax.OpSort, syntax.OpSortDesc:

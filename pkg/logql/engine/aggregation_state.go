@@ -112,6 +112,13 @@ func (s *windowAccumulator[C]) merge(other accumulator) int64 {
 	return grown
 }
 
+// reset removes all samples, and keeps the memory.
+func (s *windowAccumulator[C]) reset() {
+	for i := range s.pages {
+		s.pages[i].has = 0
+	}
+}
+
 // get returns the cell of bucket j.
 func (s *windowAccumulator[C]) get(j int) (c C, has bool) {
 	p := &s.pages[j/pageBuckets]
@@ -146,11 +153,12 @@ func (s *windowAccumulator[C]) run(from, to int) (sum maybe[C]) {
 }
 
 func (s *windowAccumulator[C]) evaluate(b *buckets, out []float64, has []bool) {
-	window := func(k int) maybe[C] { return s.run(b.from[k], b.to[k]) }
-	if b.shared {
+	first, end := s.filled()
+	window := func(k int) maybe[C] { return s.run(max(first, b.from[k]), min(end, b.to[k])) }
+	if b.shared && end-first > 1 {
 		window = s.slide(b)
 	}
-	from, to := b.stepsOver(s.filled())
+	from, to := b.stepsOver(first, end)
 	for k := from; k < to; k++ {
 		if w := window(k); w.has {
 			out[k], has[k] = s.kind.value(w.cell), true

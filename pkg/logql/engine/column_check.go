@@ -84,7 +84,7 @@ func (e *evaluation) checkPart(ctx context.Context, plan *rangePlan) (field Fiel
 		Matchers: written.Matchers,
 		Stages:   slices.DeleteFunc(slices.Clone(written.Stages), isLineFilter),
 	}
-	restPlan, err := newRangePlan(&rest, plan.group, e.q.p.Levels)
+	restPlan, err := newRangePlan(&rest, plan.pushdown, e.q.p.Levels)
 	if err != nil {
 		return field, false, err
 	}

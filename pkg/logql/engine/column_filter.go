@@ -22,7 +22,7 @@ func (q *query) newColumnFilter(ctx context.Context, expr *syntax.LogQuery) *col
 		return nil
 	}
 	count := &syntax.RangeAggregation{Op: syntax.OpCountOverTime, Query: expr, Range: 1}
-	plan, err := newRangePlan(count, &syntax.Grouping{}, q.p.Levels)
+	plan, err := newRangePlan(count, pushdown{placement: summedInScan, group: &syntax.Grouping{}}, q.p.Levels)
 	if err != nil {
 		return nil // running the query returns the error
 	}

@@ -182,7 +182,7 @@ func (q *query) runLog(ctx context.Context, expr *syntax.LogQuery) (Value, error
 
 // filters reports whether some stage may drop lines.
 func filters(stages []syntax.Stage) bool {
-	return slices.ContainsFunc(stages, func(s syntax.Stage) bool {
+	return slices.ContainsFunc(pipeline.Effective(stages), func(s syntax.Stage) bool {
 		switch s.(type) {
 		case *syntax.LineFilter, *syntax.LabelFilterStage, *syntax.Search:
 			return true

@@ -1,6 +1,8 @@
 package engine
 
 import (
+	"fmt"
+
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/pkg/logql/pipeline"
@@ -11,11 +13,9 @@ import (
 type rangePlan struct {
 	agg  *syntax.RangeAggregation
 	pipe *pipeline.Pipeline
-	// group selects the labels of the series: those of the aggregation's own grouping, or of a sum around it. nil keeps
-	// all.
-	group *syntax.Grouping
-	// summed is set if the series are those of the sum around the aggregation, see sumInScan.
-	summed bool
+	// The group of pushdown selects the labels of the series: those of the aggregation's own grouping, or of the vector
+	// aggregation around it. nil keeps all.
+	pushdown
 	// absent plans need no labels.
 	absent bool
 	// newAccumulator returns the accumulator of a series.
@@ -37,17 +37,16 @@ type rangePlan struct {
 // plans compiles all range aggregations of an expression, so that what is wrong with any of them is found before the
 // first one runs.
 func plans(expr syntax.SampleExpr, levels pipeline.Levels) (map[*syntax.RangeAggregation]*rangePlan, error) {
-	pushed := map[*syntax.RangeAggregation]*syntax.Grouping{}
+	pushed := map[*syntax.RangeAggregation]pushdown{}
+	counted := map[syntax.SampleExpr]bool{}
 	all := map[*syntax.RangeAggregation]*rangePlan{}
 	var failed error
 	syntax.Walk(expr, func(e syntax.Expr) {
 		switch e := e.(type) {
 		case *syntax.VectorAggregation:
-			if agg, ok := sumInScan(e); ok {
-				pushed[agg] = e.Grouping
-				if e.Grouping == nil {
-					pushed[agg] = &syntax.Grouping{}
-				}
+			counted[e.Expr] = e.Op == syntax.OpCount
+			if agg, ok := e.Expr.(*syntax.RangeAggregation); ok {
+				pushed[agg] = pushdownOf(e, counted[e])
 			}
 		case *syntax.RangeAggregation:
 			if failed != nil {
@@ -59,23 +58,55 @@ func plans(expr syntax.SampleExpr, levels pipeline.Levels) (map[*syntax.RangeAgg
 	return all, failed
 }
 
-func newRangePlan(agg *syntax.RangeAggregation, pushed *syntax.Grouping, levels pipeline.Levels) (*rangePlan, error) {
-	p := &rangePlan{agg: agg, group: agg.Grouping, per: 1, absent: agg.Op == syntax.OpAbsentOverTime}
-	if pushed != nil {
-		p.group, p.summed = pushed, true
+func newRangePlan(agg *syntax.RangeAggregation, pushed pushdown, levels pipeline.Levels) (*rangePlan, error) {
+	p := &rangePlan{agg: agg, pushdown: pushed, per: 1, absent: agg.Op == syntax.OpAbsentOverTime}
+	if p.placement == afterScan {
+		p.group = agg.Grouping
 	}
 	if p.absent {
 		p.group = &syntax.Grouping{}
 	}
-	pipe, err := pipeline.BuildSample(agg, p.group)
+	pipe, err := p.buildPipeline()
 	if err != nil {
 		return nil, buildError(err)
 	}
 	p.pipe = pipe.WithLevels(levels)
-	p.key = agg.String()
+	p.key = fmt.Sprint(agg, " ", p.placement, " ", p.outer)
 	if p.group != nil {
 		p.key += " " + p.group.String()
 	}
+	p.chooseAccumulator()
+	if p.placement == nestedInScan {
+		n := &nesting{inner: p.newAccumulator, per: p.per, outer: vectorAccumulators[p.outer]}
+		p.newAccumulator, p.per = n.newAccumulator, 1
+		p.additive, p.extreme = false, false
+	}
+	return p, nil
+}
+
+func (p *rangePlan) buildPipeline() (*pipeline.Pipeline, error) {
+	switch p.placement {
+	case mergedInScan:
+		return pipeline.BuildMerged(p.agg, p.group)
+	case nestedInScan:
+		return pipeline.BuildIdentified(p.agg, p.group.Labels)
+	}
+	return pipeline.BuildSample(p.agg, p.group)
+}
+
+// vectorAccumulators has the accumulators of the vector aggregations that yield one value for each group.
+var vectorAccumulators = map[string]func(b *buckets) accumulator{
+	syntax.OpSum:    cells(&totals),
+	syntax.OpCount:  cells(&counts),
+	syntax.OpMin:    cells(&minima),
+	syntax.OpMax:    cells(&maxima),
+	syntax.OpAvg:    cells(&means),
+	syntax.OpStddev: cells(&deviations),
+	syntax.OpStdvar: cells(&variances),
+}
+
+func (p *rangePlan) chooseAccumulator() {
+	agg := p.agg
 	switch agg.Op {
 	case syntax.OpRate, syntax.OpBytesRate:
 		p.per = agg.Range.Seconds()
@@ -104,7 +135,6 @@ func newRangePlan(agg *syntax.RangeAggregation, pushed *syntax.Grouping, levels 
 	default:
 		p.useSums()
 	}
-	return p, nil
 }
 
 func (p *rangePlan) useSums() {
@@ -141,4 +171,6 @@ func (p *rangePlan) fixed(stream labels.Labels, metadata bool) bool {
 
 // keyed reports whether the series of the plan are found by the keys of their groups, whatever streams entries come
 // from.
-func (p *rangePlan) keyed() bool { return p.pipe.Grouped() && !p.pipe.Trivial() }
+func (p *rangePlan) keyed() bool {
+	return p.placement == nestedInScan || (p.pipe.Grouped() && !p.pipe.Trivial())
+}

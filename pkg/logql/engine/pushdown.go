@@ -1,8 +1,10 @@
 package engine
 
 import (
+	"cmp"
 	"slices"
 
+	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/logql/syntax"
 )
 
@@ -10,7 +12,78 @@ import (
 //
 //   - Subexprs: which parts of a metric query are evaluated for each shard of the streams, or each slice of the window, on
 //     any member.
-//   - sumInScan: which sums are computed while a range aggregation reads its entries.
+//   - pushdownOf: which vector aggregations are computed while a range aggregation reads its entries.
+
+// placement says how a scan takes over the work of the vector aggregation around its range aggregation.
+type placement uint8
+
+const (
+	// afterScan: it does not. The scan yields the series of the range aggregation.
+	afterScan placement = iota
+	// summedInScan: the scan adds up the samples of each group, see sumInScan.
+	summedInScan
+	// mergedInScan: the scan treats each group as one series, on which the vector aggregation then runs.
+	mergedInScan
+	// nestedInScan: the scan computes both aggregations, and tells the series apart by their IDs (nested.go).
+	nestedInScan
+)
+
+// pushdown is what a scan takes over from the vector aggregation around its range aggregation.
+type pushdown struct {
+	placement placement
+	group     *syntax.Grouping
+	// outer is the operator of a nested vector aggregation.
+	outer string
+}
+
+// final reports whether the scan yields the result of the vector aggregation.
+func (p *pushdown) final() bool { return p.placement == summedInScan || p.placement == nestedInScan }
+
+// pushdownOf decides on a vector aggregation. counted is set if it is the operand of a count, which only asks whether
+// a group has a value.
+func pushdownOf(e *syntax.VectorAggregation, counted bool) pushdown {
+	group := cmp.Or(e.Grouping, &syntax.Grouping{})
+	if _, ok := sumInScan(e); ok {
+		return pushdown{placement: summedInScan, group: group}
+	}
+	inner, ok := e.Expr.(*syntax.RangeAggregation)
+	if !ok || inner.Grouping != nil || vectorAccumulators[e.Op] == nil {
+		return pushdown{}
+	}
+	if inner.Op == syntax.OpAbsentOverTime || inner.Op == syntax.OpApproxCountDistinct {
+		return pushdown{}
+	}
+	if inner.Unwrap != nil && !group.Without {
+		// The series of the range aggregation do not have the label that is unwrapped.
+		unwrapped := func(name string) bool { return name == inner.Unwrap.Label }
+		group = &syntax.Grouping{Labels: slices.DeleteFunc(slices.Clone(group.Labels), unwrapped)}
+	}
+
+	// A range aggregation that groups by errors would handle them.
+	byErrors := !group.Without && slices.ContainsFunc(group.Labels, pipeline.IsErrorLabel)
+	// Each other range aggregation has a value wherever it has a sample.
+	presenceSuffices := counted && inner.Op != syntax.OpRateCounter
+	if !byErrors && (presenceSuffices || sameExtreme(e, inner)) {
+		return pushdown{placement: mergedInScan, group: group}
+	}
+	// Statistics and columns may answer other range aggregations, whose series are mostly those of their streams.
+	readsLines := inner.Unwrap != nil || slices.ContainsFunc(inner.Query.Stages, pipeline.Parses)
+	if readsLines && !group.Without {
+		return pushdown{placement: nestedInScan, group: group, outer: e.Op}
+	}
+	return pushdown{}
+}
+
+// sameExtreme reports whether an aggregation is a maximum of maxima, or a minimum of minima. Both levels pass over NaN.
+func sameExtreme(outer *syntax.VectorAggregation, inner *syntax.RangeAggregation) bool {
+	switch outer.Op {
+	case syntax.OpMax:
+		return inner.Op == syntax.OpMaxOverTime
+	case syntax.OpMin:
+		return inner.Op == syntax.OpMinOverTime
+	}
+	return false
+}
 
 // Subexpr is a part of a metric query that is evaluated for parts of the streams, or of the window, on its own. Their results
 // are combined, and the rest of the query is evaluated over them.
@@ -106,7 +179,7 @@ func vectorSubexprs(e *syntax.VectorAggregation) []Subexpr {
 		return []Subexpr{{Expr: &sum, At: e, Combine: CombineSum, Per: per, Window: counted}}
 	}
 	if !ofOneStream(e.Expr) {
-		return Subexprs(e.Expr)
+		return spanningSubexprs(e)
 	}
 	switch e.Op {
 	case syntax.OpSum, syntax.OpCount:
@@ -122,12 +195,51 @@ func vectorSubexprs(e *syntax.VectorAggregation) []Subexpr {
 	return Subexprs(e.Expr)
 }
 
+// spanningSubexprs is vectorSubexprs for an operand whose series may have entries of several streams. Where the scan
+// takes over the vector aggregation, that stays with its range aggregation, or each part would return all series.
+func spanningSubexprs(e *syntax.VectorAggregation) []Subexpr {
+	if counted, ok := e.Expr.(*syntax.VectorAggregation); ok && e.Op == syntax.OpCount {
+		if pushdownOf(counted, true).placement == mergedInScan {
+			// Each part returns 1 for the groups that it has.
+			groups := &syntax.VectorAggregation{Op: syntax.OpCount, Expr: counted, Grouping: counted.Grouping}
+			window := counted.Expr.(*syntax.RangeAggregation)
+			return []Subexpr{{Expr: groups, At: counted, Combine: CombineMax, Per: 1, Window: window}}
+		}
+	}
+
+	inner, ok := e.Expr.(*syntax.RangeAggregation)
+	if !ok {
+		return Subexprs(e.Expr)
+	}
+	part := rangeSubexpr(inner)
+	switch pushdownOf(e, false).placement {
+	case mergedInScan:
+		part.Expr, part.At = e, e
+	case nestedInScan:
+		if part.Combine == CombineNone || slices.ContainsFunc(inner.Query.Stages, extractsAll) {
+			part = Subexpr{Expr: e, At: e, Combine: CombineNone, Per: 1}
+		}
+	}
+	return []Subexpr{part}
+}
+
+// extractsAll reports whether a stage makes labels of all fields, and so perhaps a series of each line.
+func extractsAll(s syntax.Stage) bool {
+	switch s := s.(type) {
+	case *syntax.JSONParser:
+		return len(s.Extractions) == 0
+	case *syntax.LogfmtParser:
+		return len(s.Extractions) == 0
+	}
+	return false
+}
+
 // ofOneStream reports whether all entries of a series of the expression are of one stream, whatever the lines are:
 // nothing in it may remove or rewrite a label of a stream. A range aggregation with a grouping has an unwrap, too.
 func ofOneStream(e syntax.SampleExpr) bool {
 	switch e := e.(type) {
 	case *syntax.RangeAggregation:
-		return e.Unwrap == nil && e.Op != syntax.OpAbsentOverTime && !slices.ContainsFunc(e.Query.Stages, rewrites)
+		return e.Unwrap == nil && e.Op != syntax.OpAbsentOverTime && !slices.ContainsFunc(pipeline.Effective(e.Query.Stages), rewrites)
 	case *syntax.BinaryExpr:
 		if _, ok := e.Right.(*syntax.Literal); ok {
 			return ofOneStream(e.Left)

@@ -22,6 +22,12 @@ func TestSubexprs(t *testing.T) {
 		`absent_over_time({x="y"}[1m])`:                           {`absent_over_time({x="y"}[1m]) whole`},
 		`quantile_over_time(0.5, {x="y"} | unwrap b [1m])`:        {`quantile_over_time(0.5,{x="y"} | unwrap b[1m]) whole`},
 		`min_over_time({x="y"} | unwrap b [1m]) by (a)`:           {`min_over_time({x="y"} | unwrap b[1m]) by (a) minima`},
+
+		`max by (a) (max_over_time({x="y"} | unwrap b [1m]))`: {`max by (a)(max_over_time({x="y"} | unwrap b[1m])) maxima`},
+		`avg by (a) (avg_over_time({x="y"} | unwrap b [1m]))`: {`avg by (a)(avg_over_time({x="y"} | unwrap b[1m])) whole`},
+		`count by (a) (rate({x="y"} | json [1m]))`:            {`count by (a)(rate({x="y"} | json[1m])) whole`},
+		`count by (a) (rate({x="y"} | json a [1m]))`:          {`count_over_time({x="y"} | json a="a"[1m]) sums`},
+		`count(count by (a) (rate({x="y"} | json [1m])))`:     {`count by (a)(count by (a)(rate({x="y"} | json[1m]))) maxima`},
 	} {
 		e, err := syntax.Parse(query)
 		require.NoError(t, err)

@@ -14,14 +14,19 @@ func (l *Subexpr) Over(length int64) *Subexpr {
 	agg.Range, agg.Offset = time.Duration(length), 0
 	out := *l
 	out.Window = &agg
-	if sum, ok := l.Expr.(*syntax.VectorAggregation); ok {
-		around := *sum
-		around.Expr = &agg
-		out.Expr = &around
-	} else {
-		out.Expr = &agg
-	}
+	out.Expr = withInnermost(l.Expr, &agg)
 	return &out
+}
+
+// withInnermost returns nested vector aggregations with another range aggregation inside.
+func withInnermost(expr syntax.SampleExpr, agg *syntax.RangeAggregation) syntax.SampleExpr {
+	vector, ok := expr.(*syntax.VectorAggregation)
+	if !ok {
+		return agg
+	}
+	around := *vector
+	around.Expr = withInnermost(vector.Expr, agg)
+	return &around
 }
 
 // Join combines the results of the parts of a subexpression, not yet divided. Points of the parts are not changed.

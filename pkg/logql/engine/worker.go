@@ -114,8 +114,8 @@ func (w *worker) flush() error {
 // newAccumulator returns the accumulator of a new series.
 func (w *worker) newAccumulator() accumulator {
 	s := w.plan.newAccumulator(w.buckets)
-	if q, ok := s.(*quantileAccumulator); ok && w.scarce {
-		w.grown += q.shrink()
+	if w.scarce {
+		w.grown += shrink(s)
 	}
 	return s
 }
@@ -123,9 +123,7 @@ func (w *worker) newAccumulator() accumulator {
 // shrink reduces the memory of all accumulators that can.
 func (w *worker) shrink() {
 	for _, r := range w.series.all {
-		if q, ok := r.accumulator.(*quantileAccumulator); ok {
-			w.grown += q.shrink()
-		}
+		w.grown += shrink(r.accumulator)
 	}
 }
 
@@ -327,6 +325,9 @@ func (w *worker) addEntry(b *binding, batch *chunk.Batch, i, j int) error {
 		w.meta = batch.Metadata(i, w.meta)
 		w.pairs += metaBytes(w.meta)
 	}
+	if w.plan.placement == nestedInScan {
+		return w.addNested(b, j, batch.Ts[i], batch.Line(i))
+	}
 	v, series, ok, err := w.sample(b, b.lines(w), batch.Ts[i], batch.Line(i))
 	if !ok {
 		return nil
@@ -353,11 +354,7 @@ func (w *worker) sample(b *binding, pipe *pipeline.Stream, ts int64, line []byte
 		if !ok || err != nil {
 			return 0, nil, ok, err
 		}
-		if b.lastKeyed == nil || string(key) != string(b.lastKey) {
-			b.lastKey = append(b.lastKey[:0], key...)
-			b.lastKeyed = w.seriesOfKey(key)
-		}
-		return v, b.lastKeyed, true, nil
+		return v, w.groupOf(b, key), true, nil
 	}
 	v, res, ok, err := pipe.Sample(ts, line, w.meta)
 	if !ok || err != nil {
@@ -367,6 +364,15 @@ func (w *worker) sample(b *binding, pipe *pipeline.Stream, ts int64, line []byte
 		b.last, b.lastSeries = res, w.seriesOf(res.Labels)
 	}
 	return v, b.lastSeries, true, nil
+}
+
+// groupOf is seriesOfKey for the entries of a stream, which often have the key of the entry before.
+func (w *worker) groupOf(b *binding, key []byte) *rangeSeries {
+	if b.lastKeyed == nil || string(key) != string(b.lastKey) {
+		b.lastKey = append(b.lastKey[:0], key...)
+		b.lastKeyed = w.seriesOfKey(key)
+	}
+	return b.lastKeyed
 }
 
 // seriesOfKey returns the series of a group's key.

@@ -50,6 +50,8 @@ type slot struct {
 	excluded bool
 	// pinned is set if the slot is among the pinned ones.
 	pinned bool
+	// nameID is zero until the ID of a series needs it.
+	nameID SeriesID
 
 	// seq is the line for which the fields below hold; in other lines the slot has its base value.
 	seq     uint64

@@ -30,6 +30,7 @@ func (l *Levels) needLines(stages []syntax.Stage) bool {
 // StagesForSource returns the stages by which a source may leave out entries. A source knows only the stored levels,
 // and those that searches detect by default.
 func (l *Levels) StagesForSource(stages []syntax.Stage) []syntax.Stage {
+	stages = Effective(stages)
 	if !l.Detects() {
 		return stages
 	}

@@ -11,6 +11,7 @@ import (
 // stage sees the line and the labels as the stage before it left them, so whatever is done ahead of its place, or not
 // done at all, must give the same answer:
 //
+//   - a stage that keeps and leaves alone every entry is left out (Effective);
 //   - a line filter moves ahead of stages that leave the line alone (hoist); those that get to the very front see the
 //     line as it is stored, and are searched for in whole blocks and in skip indexes;
 //   - a parser tries a label filter behind it on the values that it finds, if the label still has that value when the

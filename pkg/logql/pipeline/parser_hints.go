@@ -71,13 +71,15 @@ type hints struct {
 	final   needs
 	grouped bool
 	bytes   bool
+	// allErrors is set if no parser may stop early.
+	allErrors bool
 	// required are the labels that a grouped query needs: those of its result and those that stages read.
 	required needs
 }
 
 // newHints collects what a query needs. final is what its result and an unwrap need.
 func (p *Pipeline) newHints(stages []syntax.Stage, final needs, unwrap *syntax.Unwrap) (hints, error) {
-	h := hints{stages: stages, final: final, grouped: p.grouped, bytes: p.bytes || !p.sample}
+	h := hints{stages: stages, final: final, grouped: p.grouped, bytes: p.bytes || !p.sample, allErrors: p.allErrors}
 	if unwrap != nil {
 		h.behind = unwrap.Filters
 	}
@@ -133,8 +135,10 @@ func (h *hints) forStage(i int) parserHints {
 	}
 	if h.grouped && !h.required.all {
 		p.want = h.required
-		p.nothing = len(h.required.names) == 0
-		p.stop = h.enough()
+		if !h.allErrors {
+			p.nothing = len(h.required.names) == 0
+			p.stop = h.enough()
+		}
 	}
 	return p
 }

@@ -29,6 +29,10 @@ type Pipeline struct {
 	exclude []string
 	// byError is set if results are grouped by the error label, so that errors are a part of the answer.
 	byError bool
+	// allErrors is set if parsers must find the errors that they would find without a grouping.
+	allErrors bool
+	// identified is set by BuildIdentified. groupBy then has the labels of the vector aggregation.
+	identified bool
 
 	// texts and guards are the predicates on blocks.
 	texts   []skipindex.Predicate
@@ -71,7 +75,19 @@ func Build(stages []syntax.Stage) (*Pipeline, error) {
 // With a by clause the results hold the grouping labels only, so it must be one whose series may be merged before the
 // range is aggregated: that of the range aggregation itself, or of a sum around a count, a rate, bytes or a sum.
 func BuildSample(agg *syntax.RangeAggregation, groupBy *syntax.Grouping) (*Pipeline, error) {
+	return compileSample(agg, groupBy, false)
+}
+
+// BuildMerged is BuildSample for a grouping that the query does not have at this place: the optimizer has moved it
+// there. So parsers do not stop early, and the same lines have errors as without the grouping. It must not name the
+// labels of errors.
+func BuildMerged(agg *syntax.RangeAggregation, groupBy *syntax.Grouping) (*Pipeline, error) {
+	return compileSample(agg, groupBy, true)
+}
+
+func compileSample(agg *syntax.RangeAggregation, groupBy *syntax.Grouping, allErrors bool) (*Pipeline, error) {
 	p := &Pipeline{sample: true, bytes: agg.Op == "bytes_over_time" || agg.Op == "bytes_rate", regexps: &regexpCache{}}
+	p.allErrors = allErrors
 	var stages []syntax.Stage
 	if agg.Query != nil {
 		stages = agg.Query.Stages
@@ -115,7 +131,7 @@ func (p *Pipeline) compile(stages []syntax.Stage, final needs, unwrap *syntax.Un
 	if len(stages) > maxStages {
 		return fmt.Errorf("the pipeline has %d stages, %d are allowed", len(stages), maxStages)
 	}
-	stages = hoist(stages)
+	stages = hoist(Effective(stages))
 	hints, err := p.newHints(stages, final, unwrap)
 	if err != nil {
 		return err

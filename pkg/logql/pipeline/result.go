@@ -51,7 +51,7 @@ func (s *Stream) result() *Result {
 	c := &s.results
 	c.key = c.key[:0]
 	if s.groups != nil {
-		s.groupKey()
+		s.appendKey(s.groups)
 	} else {
 		s.touchKey()
 	}
@@ -67,10 +67,10 @@ func (s *Stream) result() *Result {
 	return r
 }
 
-// groupKey writes the values of the grouping labels.
-func (s *Stream) groupKey() {
+// appendKey writes the values of the grouping labels.
+func (s *Stream) appendKey(groups []*slot) {
 	c := &s.results
-	for _, sl := range s.groups {
+	for _, sl := range groups {
 		v, _ := s.get(sl)
 		if v == "" { // as good as no label
 			c.key = append(c.key, 0)

@@ -23,8 +23,10 @@ type Stream struct {
 	// unwrap returns the value of the line; nil if no label is unwrapped.
 	unwrap func() (float64, bool)
 	// groups are the labels of a by clause; nil if results hold all labels.
-	groups  []*slot
-	results resultCache
+	groups []*slot
+	// outerGroups are the labels of the by clause of BuildIdentified.
+	outerGroups []*slot
+	results     resultCache
 	// plain is set if the labels of entries differ from the stream's only by metadata.
 	plain bool
 	// levels is nil if each entry has its stored level.
@@ -49,6 +51,11 @@ func newStream(p *Pipeline, stream labels.Labels) *Stream {
 			s.groups = append(s.groups, s.pin(name))
 		}
 		s.closed = p.closed()
+	}
+	if p.identified {
+		for _, name := range p.groupBy {
+			s.outerGroups = append(s.outerGroups, s.pin(name))
+		}
 	}
 	for _, name := range p.exclude {
 		s.pin(name).excluded = true
@@ -149,7 +156,7 @@ func (s *Stream) SampleKey(ts int64, line []byte, meta []model.Pair) (value floa
 		return 0, nil, false, nil
 	}
 	s.results.key = s.results.key[:0]
-	s.groupKey()
+	s.appendKey(s.groups)
 	key = s.results.key
 	if s.failed() {
 		err = s.failure(s.p.GroupLabels(&labels.ScratchBuilder{}, key))

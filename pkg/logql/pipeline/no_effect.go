@@ -1,0 +1,175 @@
+package pipeline
+
+import (
+	resyntax "regexp/syntax"
+	"slices"
+
+	"github.com/prometheus/prometheus/model/labels"
+
+	"logstore/pkg/logql/syntax"
+)
+
+// Effective returns the stages without those that keep and leave alone every entry. Grafana sends many of them: its
+// query builder begins with an empty line filter, an empty search box becomes |~ "(?i)", a variable that is set to
+// "All" becomes | host=~".*", and dashboards filter or drop errors where no stage can fail. Each of them would make a
+// query read lines or columns that it does not need. The argument is not changed.
+func Effective(stages []syntax.Stage) []syntax.Stage {
+	out := make([]syntax.Stage, 0, len(stages))
+	mayHaveFailed := false
+	for _, st := range stages {
+		if st = effectOf(st, mayHaveFailed); st != nil {
+			out = append(out, st)
+			mayHaveFailed = mayHaveFailed || canFail(st) || comparesNumbers(st)
+		}
+	}
+	return out
+}
+
+// Parses reports whether a stage takes labels from the line.
+func Parses(st syntax.Stage) bool { return parses(st) }
+
+// IsErrorLabel reports whether a label carries the error of a stage, or its details.
+func IsErrorLabel(name string) bool { return isErrorLabel(name) }
+
+// effectOf returns the part of a stage that has an effect, or nil. mayHaveFailed is set if entries may have an error.
+func effectOf(st syntax.Stage, mayHaveFailed bool) syntax.Stage {
+	switch st := st.(type) {
+	case *syntax.LineFilter:
+		if keepsEveryLine(st) {
+			return nil
+		}
+	case *syntax.LabelFilterStage:
+		rest := effectiveFilter(st.Filter, mayHaveFailed || comparesNumbers(st))
+		if rest == nil {
+			return nil
+		}
+		if rest != st.Filter {
+			return &syntax.LabelFilterStage{Filter: rest}
+		}
+	case *syntax.Drop:
+		dropsOthers := slices.ContainsFunc(st.Items, func(item syntax.LabelItem) bool { return !isErrorLabel(item.Name) })
+		if !dropsOthers && !mayHaveFailed {
+			return nil
+		}
+	}
+	return st
+}
+
+// effectiveFilter returns a label filter without the conditions that always hold, or nil if no other is left.
+func effectiveFilter(f syntax.LabelFilter, mayHaveFailed bool) syntax.LabelFilter {
+	switch f := f.(type) {
+	case *syntax.StringFilter:
+		if holdsAlways(f.Matcher, mayHaveFailed) {
+			return nil
+		}
+	case *syntax.AndFilter:
+		left, right := effectiveFilter(f.Left, mayHaveFailed), effectiveFilter(f.Right, mayHaveFailed)
+		switch {
+		case left == nil:
+			return right
+		case right == nil:
+			return left
+		case left != f.Left || right != f.Right:
+			return &syntax.AndFilter{Left: left, Right: right}
+		}
+	case *syntax.OrFilter:
+		if effectiveFilter(f.Left, mayHaveFailed) == nil {
+			return nil
+		}
+		// The left side runs first, and may set the error of an entry or handle it.
+		touchesErrors := hasNumberFilter(f.Left) || slices.ContainsFunc(filterNames(f.Left), isErrorLabel)
+		if !touchesErrors && effectiveFilter(f.Right, mayHaveFailed) == nil {
+			return nil
+		}
+	}
+	return f
+}
+
+// holdsAlways reports whether the matcher of a label filter keeps every entry, and handles no error.
+func holdsAlways(m *labels.Matcher, mayHaveFailed bool) bool {
+	if !m.Matches("") {
+		return false
+	}
+	if isErrorLabel(m.Name) {
+		return !mayHaveFailed
+	}
+	if m.Type != labels.MatchRegexp {
+		return false
+	}
+	re, err := parseRegexp(m.Value)
+	return err == nil && matchesEveryText(re)
+}
+
+// comparesNumbers reports whether a stage is a label filter that may fail to read a number.
+func comparesNumbers(st syntax.Stage) bool {
+	f, ok := st.(*syntax.LabelFilterStage)
+	return ok && hasNumberFilter(f.Filter)
+}
+
+func hasNumberFilter(f syntax.LabelFilter) bool {
+	switch f := f.(type) {
+	case *syntax.AndFilter:
+		return hasNumberFilter(f.Left) || hasNumberFilter(f.Right)
+	case *syntax.OrFilter:
+		return hasNumberFilter(f.Left) || hasNumberFilter(f.Right)
+	}
+	_, ok := f.(*syntax.NumberFilter)
+	return ok
+}
+
+// keepsEveryLine reports whether one alternative of a line filter is found in every line.
+func keepsEveryLine(f *syntax.LineFilter) bool {
+	return slices.ContainsFunc(f.Alternatives, func(alt syntax.LineMatch) bool {
+		switch {
+		case alt.IP:
+			return false
+		case f.Op == syntax.LineContains:
+			return alt.Text == ""
+		case f.Op == syntax.LineMatches:
+			re, err := parseRegexp(alt.Text)
+			return err == nil && (matchesEmptyAnywhere(re) || matchesEveryText(re))
+		}
+		return false
+	})
+}
+
+// parseRegexp parses the expression of a filter, whose dot matches newlines, too.
+func parseRegexp(expr string) (*resyntax.Regexp, error) {
+	re, err := resyntax.Parse(expr, resyntax.Perl|resyntax.DotNL)
+	if err != nil {
+		return nil, err
+	}
+	return stripCaptures(re), nil
+}
+
+// matchesEmptyAnywhere reports whether an expression matches the empty text at every position.
+func matchesEmptyAnywhere(re *resyntax.Regexp) bool {
+	switch re.Op {
+	case resyntax.OpAlternate:
+		return slices.ContainsFunc(re.Sub, matchesEmptyAnywhere)
+	case resyntax.OpConcat:
+		return !slices.ContainsFunc(re.Sub, func(sub *resyntax.Regexp) bool { return !matchesEmptyAnywhere(sub) })
+	}
+	return optional(re)
+}
+
+// matchesEveryText reports whether an expression matches every text as a whole.
+func matchesEveryText(re *resyntax.Regexp) bool {
+	switch re.Op {
+	case resyntax.OpStar:
+		return re.Sub[0].Op == resyntax.OpAnyChar
+	case resyntax.OpAlternate:
+		return slices.ContainsFunc(re.Sub, matchesEveryText)
+	case resyntax.OpConcat:
+		parts := re.Sub
+		if parts[0].Op == resyntax.OpBeginText {
+			parts = parts[1:]
+		}
+		if last := len(parts) - 1; last >= 0 && parts[last].Op == resyntax.OpEndText {
+			parts = parts[:last]
+		}
+		return slices.ContainsFunc(parts, matchesEveryText) &&
+			matchesEmptyAnywhere(&resyntax.Regexp{Op: resyntax.OpConcat, Sub: parts})
+	}
+	return false
+}

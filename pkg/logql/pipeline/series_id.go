@@ -1,0 +1,80 @@
+package pipeline
+
+import (
+	"hash/maphash"
+	"math/bits"
+	"slices"
+
+	"logstore/pkg/logql/syntax"
+	"logstore/pkg/model"
+)
+
+// SeriesID stands for all labels of a sample within this process. It is a hash of 128 bits with secret seeds, so
+// senders cannot choose labels that collide. It does not depend on the order of the labels, or on their origin.
+type SeriesID [2]uint64
+
+var seriesSeeds = [2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()}
+
+func idOfText(s string) SeriesID {
+	s = model.LabelText(s)
+	return SeriesID{maphash.String(seriesSeeds[0], s), maphash.String(seriesSeeds[1], s)}
+}
+
+// add adds a label. The product binds the value to its name: a plain sum would not change if two labels swapped values.
+func (id *SeriesID) add(name SeriesID, value string) {
+	if value == "" {
+		return // A sample has no empty labels.
+	}
+	v := idOfText(value)
+	for i := range id {
+		high, low := bits.Mul64(name[i]|1, v[i])
+		id[i] += high ^ low
+	}
+}
+
+// BuildIdentified is BuildSample for a range aggregation that keeps all labels, inside a vector aggregation by some of
+// them. That needs to tell the series apart, but not their labels. The pipeline is run with Stream.SampleID.
+func BuildIdentified(agg *syntax.RangeAggregation, by []string) (*Pipeline, error) {
+	p, err := BuildSample(agg, nil)
+	if err != nil {
+		return nil, err
+	}
+	p.identified, p.shape = true, noShape
+	p.groupBy = slices.Compact(slices.Sorted(slices.Values(by)))
+	return p, nil
+}
+
+// SampleID is SampleKey for a pipeline of BuildIdentified. It also returns the ID of the entry's series.
+func (s *Stream) SampleID(
+	ts int64, line []byte, meta []model.Pair,
+) (value float64, key []byte, id SeriesID, ok bool, err error) {
+	if value, ok = s.sample(ts, line, meta); !ok {
+		return 0, nil, id, false, nil
+	}
+	defer s.release()
+	if s.failed() {
+		return 0, nil, id, true, s.failure(s.result().Labels)
+	}
+	s.results.key = s.results.key[:0]
+	s.appendKey(s.outerGroups)
+	return value, s.results.key, s.seriesID(), true, nil
+}
+
+// seriesID returns the ID of the labels that buildResult would return.
+func (s *Stream) seriesID() (id SeriesID) {
+	add := func(sl *slot, _ category, value string) {
+		if sl.excluded {
+			return
+		}
+		if sl.nameID == (SeriesID{}) {
+			sl.nameID = idOfText(sl.name)
+		}
+		id.add(sl.nameID, value)
+	}
+	s.eachLabel(add)
+	if s.err != "" || s.details != "" {
+		add(s.pin(errorLabel), catParsed, s.err)
+		add(s.pin(errorDetailsLabel), catParsed, s.details)
+	}
+	return id
+}
