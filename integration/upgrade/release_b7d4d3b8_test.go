@@ -81,7 +81,7 @@ func lastB7d4d3b8(s *store) {
 }
 
 // resumeFollower starts a follower on the positions in the directory follow, and asks for the lines that it sends.
-func (s *store) resumeFollower() {
+func (s *store) resumeFollower(flags ...string) {
 	s.t.Helper()
 	dir := filepath.Join(s.dir, "follow")
 	text, err := os.ReadFile(filepath.Join(dir, "positions.json"))
@@ -89,8 +89,9 @@ func (s *store) resumeFollower() {
 	positions := harness.WriteFile(s.t, dir, "positions.json", strings.ReplaceAll(string(text), "/srv/data", s.dir))
 
 	// With another tenant, lines that are sent again are not hidden as duplicates.
-	follower := harness.NewBareProcess(s.t, dir, "push", "-follow", "-addr="+s.URL, "-org-id=resumed",
-		"-bearer-token="+operator, "-label=app=followed", "-positions="+positions, filepath.Join(dir, "app.log"))
+	args := append([]string{"push", "-follow", "-addr=" + s.URL, "-org-id=resumed", "-bearer-token=" + operator,
+		"-label=app=followed", "-positions=" + positions}, flags...)
+	follower := harness.NewBareProcess(s.t, dir, append(args, filepath.Join(dir, "app.log"))...)
 	follower.Launch()
 	resumed := caller{operator, "resumed"}
 	harness.Eventually(s.t, time.Minute, "the follower has sent the last line", func() bool {
