@@ -48,6 +48,7 @@ func TestMatches(t *testing.T) {
 		if older {
 			m.mu.Lock()
 			delete(m.handlers, selectMatches)
+			delete(m.handlers, selectReplica)
 			m.mu.Unlock()
 		}
 		ctx, cancel := context.WithCancel(tenant.Inject(t.Context(), "acme"))

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -25,6 +26,7 @@ const (
 	selectName      = "select"
 	selectBlocks    = "select-blocks"
 	selectMatches   = "select-matches"
+	selectReplica   = "select-replica"
 	openName        = "open"
 	openBlocks      = "open-blocks"
 	labelNamesName  = "label-names"
@@ -103,11 +105,11 @@ func (s *Server) HandleSource(src logql.Queryable) {
 	open := &selections{byID: map[uint64][]heldChunk{}}
 	// A query may outlast a restart of this member. Its ID must not name a selection of the new process.
 	open.last.Store(rand.Uint64() >> 2)
-	for _, name := range []string{selectName, selectBlocks, selectMatches} {
+	for _, name := range []string{selectName, selectBlocks, selectMatches, selectReplica} {
 		s.HandleStream(name, func(ctx context.Context, req []byte, send func([]byte) error) error {
 			d := newDecoder(req)
 			sel := d.selection()
-			if name == selectMatches {
+			if name == selectMatches || name == selectReplica {
 				sel.Stages, sel.Share = filterStages(d.Text()), ReadShare(&d.Buf)
 			}
 			if err := d.end(); err != nil {
@@ -117,6 +119,7 @@ func (s *Server) HandleSource(src logql.Queryable) {
 				ctx:        enter(ctx),
 				send:       send,
 				identify:   name != selectName,
+				symbolSums: name == selectReplica,
 				finder:     newMatchFinder(sel),
 				hasReplica: sel.Share != nil,
 			})
@@ -219,6 +222,8 @@ type selectEncoder struct {
 	send func([]byte) error
 	// identify is set if the caller requests the block IDs of large chunks.
 	identify bool
+	// symbolSums is set if the caller can read IDs that cover the texts of metadata.
+	symbolSums bool
 	// finder is nil if the caller has sent no filters.
 	finder *matchFinder
 	// hasReplica is set if the caller holds most of the streams itself. It then gets the block IDs of small chunks, too.
@@ -282,7 +287,7 @@ func (e *selectEncoder) chunk(stream labels.Labels, p logql.LazyChunk) error {
 		e.head(kind, p)
 		e.chunks = binary.AppendUvarint(e.chunks, uint64(len(e.later)))
 		if held.index != nil {
-			e.chunks = appendBlockIDs(e.chunks, held.index, e.hasReplica)
+			e.chunks = appendBlockIDs(e.chunks, held.index, e.symbolSums)
 		}
 		e.later = append(e.later, held)
 		return nil
@@ -345,20 +350,22 @@ func (s *RemoteQuerier) Select(ctx context.Context, sel logql.Selection) ([]logq
 		return nil, err
 	}
 	req := appendSelection([]byte{formatVersion}, sel)
-	if filter := filterQuery(sel); filter != "" || sel.Share != nil {
-		streams, err := s.selectBy(ctx, selectMatches, id, AppendShare(decbuf.AppendString(req, filter), sel.Share))
-		if !errors.Is(err, ErrUnknown) {
-			return streams, err
+	filtered := AppendShare(decbuf.AppendString(slices.Clip(req), filterQuery(sel)), sel.Share)
+	// A member of an earlier release knows only the later ones of these calls.
+	calls := []struct {
+		name    string
+		request []byte
+	}{{selectReplica, filtered}, {selectMatches, filtered}, {selectBlocks, req}, {selectName, req}}
+	var streams []logql.Stream
+	for _, call := range calls {
+		if streams, err = s.selectBy(ctx, call.name, id, call.request); !errors.Is(err, ErrUnknown) {
+			break
 		}
-	}
-	streams, err := s.selectBy(ctx, selectBlocks, id, req)
-	if errors.Is(err, ErrUnknown) { // a member of an older version
-		return s.selectBy(ctx, selectName, id, req)
 	}
 	return streams, err
 }
 
-// selectBy queries the tenant's streams by one of the two calls for that.
+// selectBy queries the tenant's streams by one of the calls for that.
 func (s *RemoteQuerier) selectBy(ctx context.Context, name, tenant string, req []byte) ([]logql.Stream, error) {
 	messages, err := s.pool.Stream(ctx, s.member, name, req)
 	if err != nil {

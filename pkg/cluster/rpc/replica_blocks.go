@@ -16,30 +16,29 @@ type identifiedBlock struct {
 	size int
 }
 
-// The states of an identified block.
+// The flags of an identified block.
 const (
-	blockRaw byte = iota
-	blockSealed
-	blockRawWithSymbolSum
+	blockSealed byte = 1 << iota
+	blockHasSymbolSum
 )
 
-// appendBlockIDs writes the IDs and sizes of a chunk's blocks. symbolSums is for callers with a share: earlier
-// releases cannot read them.
+// appendBlockIDs writes the IDs and sizes of a chunk's blocks. Earlier releases cannot read symbolSums.
 func appendBlockIDs(b []byte, index logql.ReplicaIndex, symbolSums bool) []byte {
 	n := len(index.Blocks())
 	b = binary.AppendUvarint(b, uint64(n))
 	for i := range n {
 		id := index.ID(i)
-		state := blockRaw
+		var flags byte
 		if id.Sealed {
-			state = blockSealed
-		} else if symbolSums {
-			state = blockRawWithSymbolSum
+			flags |= blockSealed
+		}
+		if symbolSums {
+			flags |= blockHasSymbolSum
 		}
 		b = binary.AppendVarint(b, id.MinTime)
 		b = binary.AppendUvarint(b, uint64(id.MaxTime-id.MinTime))
-		b = binary.LittleEndian.AppendUint32(append(b, state), id.Sum)
-		if state == blockRawWithSymbolSum {
+		b = binary.LittleEndian.AppendUint32(append(b, flags), id.Sum)
+		if symbolSums {
 			b = binary.LittleEndian.AppendUint32(b, id.SymbolSum)
 		}
 		for _, v := range []int{id.Entries, id.Length, id.Symbols, id.Texts, index.Size(i)} {
@@ -57,9 +56,9 @@ func (d *decoder) blockIDs() []identifiedBlock {
 		b := &blocks[i]
 		b.id.MinTime = d.Varint()
 		b.id.MaxTime = b.id.MinTime + int64(d.Uvarint())
-		state := d.Byte()
-		b.id.Sealed, b.id.Sum = state == blockSealed, d.Le32()
-		if state == blockRawWithSymbolSum {
+		flags := d.Byte()
+		b.id.Sealed, b.id.Sum = flags&blockSealed != 0, d.Le32()
+		if flags&blockHasSymbolSum != 0 {
 			b.id.SymbolSum = d.Le32()
 		}
 		for _, v := range []*int{&b.id.Entries, &b.id.Length, &b.id.Symbols, &b.id.Texts, &b.size} {

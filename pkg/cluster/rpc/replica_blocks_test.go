@@ -60,6 +60,8 @@ func TestReplicaBlocks(t *testing.T) {
 		if older {
 			m.mu.Lock()
 			delete(m.handlers, selectBlocks)
+			delete(m.handlers, selectMatches)
+			delete(m.handlers, selectReplica)
 			m.mu.Unlock()
 		}
 		ctx, cancel := context.WithCancel(tenant.Inject(t.Context(), "acme"))
@@ -73,9 +75,8 @@ func TestReplicaBlocks(t *testing.T) {
 			want := held.ID(i)
 			got := index.ID(i)
 			if older { // symbols are sent once for all blocks
-				want.Symbols, want.Texts = got.Symbols, got.Texts
+				want.Symbols, want.Texts, want.SymbolSum = got.Symbols, got.Texts, got.SymbolSum
 			}
-			want.SymbolSum = got.SymbolSum // Only a caller with a share gets it.
 			require.Equal(t, want, got)
 			require.Equal(t, held.Size(i), index.Size(i))
 			require.Equal(t, int64(10*i), index.Blocks()[i].MinTime)

@@ -2,8 +2,8 @@ package chunk
 
 import "hash/crc32"
 
-// BlockID identifies a block of a stream without decompressing it. Replicas that got the same pushes have blocks with
-// the same IDs.
+// BlockID identifies a block among those of one stream, without decompressing it. It covers neither tenant nor labels.
+// Replicas that got the same pushes have blocks with the same IDs.
 type BlockID struct {
 	MinTime, MaxTime int64
 	Entries          int
@@ -13,9 +13,13 @@ type BlockID struct {
 	Sum    uint32
 	// Symbols is the number of strings to which metadata may refer, and Texts their length.
 	Symbols, Texts int
-	// SymbolSum is the checksum of these strings, if the block is not sealed. It is 0 if it is unknown.
+	// SymbolSum is the checksum of these strings. It is 0 if there are none, or if it is unknown.
 	SymbolSum uint32
 }
+
+// CoversMetadata reports whether the ID tells blocks apart that differ only in the texts of their metadata. The IDs
+// that members of earlier releases send may not, and say nothing about a block then.
+func (id BlockID) CoversMetadata() bool { return id.Symbols == 0 || id.SymbolSum != 0 }
 
 // ID returns the block's ID. It computes the checksum of a block that is not sealed.
 func (b *Block) ID() BlockID {
@@ -25,8 +29,6 @@ func (b *Block) ID() BlockID {
 	}
 	if b.Symbols != nil {
 		id.Symbols, id.Texts = b.Symbols.Len(), b.Symbols.texts
-	}
-	if b.raw {
 		id.SymbolSum = b.symbolSum(id.Symbols)
 	}
 	return id

@@ -18,7 +18,7 @@ func (b *Block) Continues(id BlockID) bool {
 	return crc32.Checksum(b.data[:id.Length], castagnoli) == id.Sum && b.symbolSum(id.Symbols) == id.SymbolSum
 }
 
-// symbolSum returns the checksum of the first symbols of a raw block. The block's bytes have only the numbers of the
+// symbolSum returns the checksum of the first symbols of a block. The block's bytes have only the numbers of the
 // symbols, which may be equal for entries that differ in a value of their metadata.
 func (b *Block) symbolSum(symbols int) uint32 {
 	var texts []byte

@@ -92,18 +92,21 @@ func NewColumnSource(ctx context.Context, pipe *pipeline.Pipeline, cache *column
 func (c *ColumnSource) blockID(
 	stream labels.Labels, first, last int64, entries int, sum uint32, length int,
 ) columns.BlockID {
-	id := columns.BlockID{
-		Tenant:  c.tenant,
+	tenantHash := c.tenant
+	if of := stream.Get(model.TenantLabel); of != "" && c.tenant == 0 {
+		tenantHash = xxhash.Sum64String(of)
+	}
+	// Only in a query of several tenants does a stream have the label of its tenant.
+	var scratch [512]byte
+	streamHash, _ := stream.HashWithoutLabels(scratch[:0], model.TenantLabel)
+	return columns.BlockID{
+		Stream:  columns.StreamID(tenantHash, streamHash),
 		MinTime: first,
 		MaxTime: last,
 		Entries: uint32(entries),
 		Sum:     sum,
 		Length:  uint32(length),
 	}
-	if of := stream.Get(model.TenantLabel); of != "" && c.tenant == 0 {
-		id.Tenant = xxhash.Sum64String(of)
-	}
-	return id
 }
 
 // find returns the columns of a described block, from its skip index or else from the cache. Those that its stream

@@ -26,7 +26,7 @@ func each(t *testing.T, limit int64, fn func(t *testing.T, c *Cache)) {
 }
 
 func blockOf(i int) *BlockID {
-	return &BlockID{Tenant: 1, MinTime: int64(i), MaxTime: int64(i) + 9, Entries: 4, Length: 100, Sum: 7}
+	return &BlockID{Stream: 1, MinTime: int64(i), MaxTime: int64(i) + 9, Entries: 4, Length: 100, Sum: 7}
 }
 
 // column returns a column with the values a, none, b and a, with a prefix.
@@ -78,7 +78,7 @@ func TestColumns(t *testing.T) {
 			require.Len(t, col.Values, different)
 			require.Equal(t, want, values(col))
 			other := *id
-			other.Tenant++
+			other.Stream++
 			require.Nil(t, get(t, c, &other), "a block of another tenant")
 		}
 	})

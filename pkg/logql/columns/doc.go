@@ -4,8 +4,8 @@
 //
 // Terms:
 //
-//   - BlockID: identifies a compressed block by its content, both in the memory of an ingester and in the bucket. So
-//     the columns of a block stay valid when its chunk is flushed.
+//   - BlockID: identifies a compressed block by its stream and its content, both in the memory of an ingester and in
+//     the bucket. So the columns of a block stay valid when its chunk is flushed.
 //   - Column: the values that one field has in the entries of a block, dictionary-encoded.
 //   - Cache: the columns of many blocks, in mapped files (package mapped), with eviction of those that were not used
 //     lately.

@@ -9,19 +9,22 @@ import (
 
 // BlockID identifies a compressed block.
 type BlockID struct {
-	// Tenant is the hash of the block's tenant, which isolates tenants from each other.
-	Tenant uint64
+	// Stream is the StreamID of the block. A checksum of 32 bits must not be all that keeps streams apart.
+	Stream uint64
 	// MinTime and MaxTime are the first and the last timestamp in nanoseconds.
 	MinTime, MaxTime int64
 	// Entries is the number of entries, Length that of compressed bytes, and Sum their checksum.
 	Entries, Length, Sum uint32
 }
 
+// StreamID combines the hash of a tenant with the hash of the labels of one of its streams.
+func StreamID(tenant, labels uint64) uint64 { return mix(tenant, labels) }
+
 const blockIDSize = 36
 
 func (id *BlockID) append(dst []byte) []byte {
 	le := binary.LittleEndian
-	dst = le.AppendUint64(dst, id.Tenant)
+	dst = le.AppendUint64(dst, id.Stream)
 	dst = le.AppendUint64(dst, uint64(id.MinTime))
 	dst = le.AppendUint64(dst, uint64(id.MaxTime))
 	dst = le.AppendUint32(dst, id.Entries)
@@ -31,7 +34,7 @@ func (id *BlockID) append(dst []byte) []byte {
 
 // hash returns the hash of a column of the block.
 func (id *BlockID) hash(column ID) uint64 {
-	h := mix(id.Tenant^uint64(column), uint64(id.MinTime))
+	h := mix(id.Stream^uint64(column), uint64(id.MinTime))
 	h = mix(h^uint64(id.MaxTime), uint64(id.Entries)<<32|uint64(id.Length))
 	return mix(h, uint64(id.Sum))
 }

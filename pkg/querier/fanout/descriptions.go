@@ -3,6 +3,8 @@ package fanout
 import (
 	"sync"
 
+	"github.com/prometheus/prometheus/model/labels"
+
 	"logstore/internal/background"
 	"logstore/internal/lru"
 	"logstore/internal/membudget"
@@ -30,7 +32,15 @@ type descriptions struct {
 	queue    *background.Queue
 
 	mu    sync.Mutex
-	known *lru.Cache[chunk.BlockID, skipindex.Block]
+	known *lru.Cache[blockKey, skipindex.Block]
+}
+
+// blockKey identifies a block among those of all tenants.
+type blockKey struct {
+	tenant string
+	// stream is labels.Labels.Bytes of the block's stream.
+	stream string
+	id     chunk.BlockID
 }
 
 func newDescriptions(describe DescribeBlock) *descriptions {
@@ -40,28 +50,48 @@ func newDescriptions(describe DescribeBlock) *descriptions {
 	return &descriptions{
 		describe: describe,
 		queue:    background.NewQueue(maxUndescribed),
-		known:    lru.New[chunk.BlockID, skipindex.Block](membudget.Scaled(describedBytes)),
+		known:    lru.New[blockKey, skipindex.Block](membudget.Scaled(describedBytes)),
 	}
+}
+
+// streamDescriptions are the descriptions of the blocks of one stream.
+type streamDescriptions struct {
+	all    *descriptions
+	tenant string
+	stream labels.Labels
+}
+
+func (s streamDescriptions) key(id chunk.BlockID) (_ blockKey, ok bool) {
+	if s.all == nil || s.tenant == "" || !id.CoversMetadata() {
+		return blockKey{}, false
+	}
+	return blockKey{tenant: s.tenant, stream: string(s.stream.Bytes(nil)), id: id}, true
 }
 
 // of returns the description of a block, if there is one.
-func (d *descriptions) of(id chunk.BlockID) (skipindex.Block, bool) {
-	if d == nil {
-		return skipindex.Block{}, false
+func (s streamDescriptions) of(id chunk.BlockID) (skipindex.Block, bool) {
+	if key, ok := s.key(id); ok {
+		return s.all.get(key)
 	}
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return d.known.Get(id)
+	return skipindex.Block{}, false
 }
 
 // later queues a block to be described, unless the queue is full.
-func (d *descriptions) later(id chunk.BlockID, block *chunk.Block) {
-	if d == nil {
-		return
+func (s streamDescriptions) later(id chunk.BlockID, block *chunk.Block) {
+	if key, ok := s.key(id); ok {
+		s.all.add(key, *block)
 	}
-	held := *block
+}
+
+func (d *descriptions) get(key blockKey) (skipindex.Block, bool) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.known.Get(key)
+}
+
+func (d *descriptions) add(key blockKey, held chunk.Block) {
 	d.queue.Add(func() {
-		if _, ok := d.of(id); ok {
+		if _, ok := d.get(key); ok {
 			return
 		}
 		batch := chunk.GetBatch()
@@ -69,9 +99,9 @@ func (d *descriptions) later(id chunk.BlockID, block *chunk.Block) {
 		if batch.Decompress(&held) != nil || batch.Decode() != nil {
 			return // the query that reads the block reports it
 		}
-		b := d.describe(batch, id.Length)
+		b := d.describe(batch, key.id.Length)
 		d.mu.Lock()
 		defer d.mu.Unlock()
-		d.known.Put(id, b, int64(describedBlock+b.Memory()))
+		d.known.Put(key, b, int64(describedBlock+len(key.stream)+b.Memory()))
 	})
 }

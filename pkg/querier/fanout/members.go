@@ -18,6 +18,7 @@ import (
 	"logstore/pkg/cluster/rpc"
 	"logstore/pkg/logql"
 	"logstore/pkg/model"
+	"logstore/pkg/model/tenant"
 	"logstore/pkg/ring"
 )
 
@@ -188,8 +189,10 @@ func (m *Members) Select(ctx context.Context, sel logql.Selection) ([]logql.Stre
 		return nil, err
 	}
 	streams := joinStreams(lists)
+	id, _ := tenant.ID(ctx) // Without a tenant, no description is cached.
 	for i := range streams {
-		streams[i].Chunks = m.joinReplicas(streams[i].Chunks)
+		described := streamDescriptions{all: m.described, tenant: id, stream: streams[i].Labels}
+		streams[i].Chunks = joinReplicas(streams[i].Chunks, described)
 	}
 	return streams, nil
 }

@@ -21,7 +21,7 @@ type replicatedChunk struct {
 	chunks      []logql.LazyChunk
 	// stored is the chunk in the bucket, if it is there.
 	stored    logql.LazyChunk
-	described *descriptions
+	described streamDescriptions
 
 	mu    sync.Mutex
 	index *replicatedIndex
@@ -30,7 +30,7 @@ type replicatedChunk struct {
 var _ logql.LazyChunk = (*replicatedChunk)(nil)
 
 // joinReplicas merges the chunks of other members with the replicas in this process to chunks with a block index.
-func (m *Members) joinReplicas(chunks []logql.LazyChunk) []logql.LazyChunk {
+func joinReplicas(chunks []logql.LazyChunk, described streamDescriptions) []logql.LazyChunk {
 	if !slices.ContainsFunc(chunks, isRemote) {
 		return chunks
 	}
@@ -41,7 +41,7 @@ func (m *Members) joinReplicas(chunks []logql.LazyChunk) []logql.LazyChunk {
 		case !isReplica(p) || !isRemote(p) && p.Key() != "":
 			left = append(left, p)
 		case p.Key() != "":
-			joined := &replicatedChunk{key: p.Key(), described: m.described}
+			joined := &replicatedChunk{key: p.Key(), described: described}
 			joined.add(p)
 			for _, other := range p.(*memberChunk).others {
 				joined.AddOther(other)
@@ -63,7 +63,7 @@ func (m *Members) joinReplicas(chunks []logql.LazyChunk) []logql.LazyChunk {
 	})
 	for len(keyless) > 0 {
 		n := countReplicas(keyless)
-		joined := &replicatedChunk{described: m.described}
+		joined := &replicatedChunk{described: described}
 		for _, p := range keyless[:n] {
 			joined.add(p)
 		}
@@ -226,7 +226,7 @@ type replicatedIndex struct {
 	places    []blockPlace
 	others    map[int][]blockPlace
 	stored    logql.LazyChunk
-	described *descriptions
+	described streamDescriptions
 }
 
 // onlyStored reports whether the chunk is in the bucket, and no member has it in memory any more: they have stopped
@@ -242,9 +242,7 @@ func (x *replicatedIndex) add(r replica, known map[chunk.BlockID]int, isPart fun
 			continue
 		}
 		id, at := r.ID(i), blockPlace{n, i}
-		key := id
-		key.SymbolSum = 0 // Not all members send it.
-		if k, ok := known[key]; ok {
+		if k, ok := known[id]; ok && id.CoversMetadata() {
 			if x.others == nil {
 				x.others = map[int][]blockPlace{}
 			}
@@ -261,7 +259,7 @@ func (x *replicatedIndex) add(r replica, known map[chunk.BlockID]int, isPart fun
 		if isPart(id) {
 			continue
 		}
-		known[key] = len(x.blocks)
+		known[id] = len(x.blocks)
 		if !b.Unique && id.Sealed { // its member has not described it
 			if d, ok := x.described.of(id); ok {
 				b = d

@@ -21,6 +21,7 @@ import (
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql"
 	"logstore/pkg/model"
+	"logstore/pkg/model/tenant"
 	"logstore/pkg/ring"
 )
 
@@ -102,7 +103,7 @@ func chunkOf(t *testing.T, lines []int, cut int) *memoryChunk {
 
 // selectOf returns the chunks that a query of the members gets. The first member is this process.
 func selectOf(t *testing.T, m *Members, f *logql.FetchStats) []logql.LazyChunk {
-	streams, err := m.Select(logql.WithFetchStats(t.Context(), f), logql.Selection{})
+	streams, err := m.Select(logql.WithFetchStats(tenant.Inject(t.Context(), "acme"), f), logql.Selection{})
 	require.NoError(t, err)
 	require.Len(t, streams, 1)
 	return streams[0].Chunks
