@@ -37,7 +37,7 @@ const (
 func TestAgainstPlain(t *testing.T) {
 	var total engine.Stats
 	for seed := range difftest.Seeds(t, "PLAIN_SEED", 60) {
-		r := refeval.NewRandom(seed)
+		r := refeval.NewRandom(seed).WithSearches()
 		entries := r.Entries(50+r.IntN(300), plainBegin, plainSpan)
 		n := randomNode(t, r, entries)
 		src := logql.Queryable(n.Ingester)
@@ -66,7 +66,7 @@ func TestAgainstPlain(t *testing.T) {
 // them as often, as queries that open whole chunks.
 func TestTiesAgainstWholeChunks(t *testing.T) {
 	for seed := range difftest.Seeds(t, "PLAIN_SEED", 24) {
-		r := refeval.NewRandom(seed)
+		r := refeval.NewRandom(seed).WithSearches()
 		entries := r.Entries(50+r.IntN(300), plainBegin, plainSpan)
 		for k := range entries {
 			entries[k].Timestamp -= entries[k].Timestamp % int64(time.Minute)
@@ -279,7 +279,7 @@ func (c wholeChunk) Open(ctx context.Context) (*chunk.Chunk, error) { return c.o
 // TestSizesAgainstWholeChunks compares what a volume takes from a block index with the assembled chunk.
 func TestSizesAgainstWholeChunks(t *testing.T) {
 	for seed := range difftest.Seeds(t, "PLAIN_SEED", 24) {
-		r := refeval.NewRandom(seed)
+		r := refeval.NewRandom(seed).WithSearches()
 		n := randomNode(t, r, r.Entries(50+r.IntN(300), plainBegin, plainSpan))
 		n.sealed()
 		n.manyStreams = 1

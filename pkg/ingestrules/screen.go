@@ -37,7 +37,7 @@ type screen struct {
 	// verdicts has a row for each line, with a verdict for each rule.
 	verdicts []verdict
 	batch    chunk.Batch
-	selected []int32
+	selected []pipeline.Selected
 	// unescaped has the indexes of the window's lines that have no escape.
 	unescaped []int
 }

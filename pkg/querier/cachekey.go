@@ -33,21 +33,16 @@ func (q *Querier) cacheKey(ids []string) string {
 	if asked := q.deps.Peers.Asked; asked != nil {
 		b = decbuf.AppendString(b, asked())
 	}
-	// Members of earlier releases do not enforce the lookback in parts. Their keys lack it, so they refuse these parts.
 	if back := q.strictest(ids).MaxQueryLookback; back > 0 {
 		b = decbuf.AppendString(b, back.String())
 	}
 	return string(b)
 }
 
-// partKey is the cacheKey for a part of a query that another member runs. Members of releases up to 0.5.0 cannot run a
-// search. With this key they refuse the part, which then runs elsewhere.
+// partKey is the cacheKey for a part of a query that another member runs. A member whose release answers differently
+// has another key. It refuses the part, which then runs elsewhere.
 func (q *Querier) partKey(ids []string, p *engine.Params) string {
-	key := q.cacheKey(ids)
-	if syntax.SearchAddition(p.Expr) != "" {
-		key += "search"
-	}
-	return key + levelsKey(ids, &p.Levels)
+	return meaning + q.cacheKey(ids) + levelsKey(ids, &p.Levels)
 }
 
 // clock matches the template function that returns the time.

@@ -46,7 +46,7 @@ func useLevels(t *testing.T, f *front, store refeval.Levels) {
 func TestLevelsAgainstPlain(t *testing.T) {
 	const span = 3 * time.Hour
 	for seed := range difftest.Seeds(t, "PLAIN_SEED", 4) {
-		r, f := refeval.NewRandom(seed).AboutLevels(), newFront(t, nil)
+		r, f := refeval.NewRandom(seed).AboutLevels().WithSearches(), newFront(t, nil)
 		begin := f.now.Add(-span).UnixNano()
 		entries := r.Entries(200, begin, span)
 		r.StoreLevels(entries)

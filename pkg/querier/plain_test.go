@@ -28,7 +28,7 @@ func TestAgainstPlain(t *testing.T) {
 
 func againstPlain(t *testing.T, seed uint64) (queries int) {
 	t.Helper()
-	r := refeval.NewRandom(seed)
+	r := refeval.NewRandom(seed).WithSearches()
 	w := newWorld(t, r.IntN(3), func(l *limits.Limits, _ *querier.Config, _ *querier.Deps) {
 		// The logs are small, but are split and sharded all the same.
 		if r.IntN(3) > 0 {

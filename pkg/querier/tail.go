@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"hash/maphash"
 	"slices"
 	"sync"
@@ -14,6 +13,7 @@ import (
 
 	"logstore/internal/cpupool"
 	"logstore/pkg/cluster/completeness"
+	"logstore/pkg/format/chunk"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/labelpolicy"
 	"logstore/pkg/logql/pipeline"
@@ -107,8 +107,6 @@ func (t *tails) done(id string) {
 
 // tail is one reader.
 type tail struct {
-	// beforeV13 is Config.BeforeV13.
-	beforeV13 model.Intervals
 	// several is set if there are several tenants, so that streams have the label of theirs.
 	several  bool
 	matchers []*labels.Matcher
@@ -148,6 +146,8 @@ type tail struct {
 	// They began at recentSince and olderSince.
 	recent, older           map[uint64]struct{}
 	recentSince, olderSince time.Time
+	// identity is scratch memory of repeatedLocked.
+	identity []byte
 	// missedSince is since when entries were missed that can be asked for by now; zero: none were.
 	missedSince time.Time
 	// streams are those that were received, by tenant and text.
@@ -216,7 +216,7 @@ func (q *Querier) Tail(ctx context.Context, r TailRequest, send func(*TailFrame)
 	t := &tail{
 		several: len(ids) > 1, matchers: query.Matchers, pipe: pipe, request: r,
 		streams: map[tailKey]*tailStream{}, past: map[uint64]struct{}{}, seed: maphash.MakeSeed(),
-		begun: time.Now(), policy: labelpolicy.From(ctx), beforeV13: q.cfg.BeforeV13,
+		begun: time.Now(), policy: labelpolicy.From(ctx),
 		oldestVisible: func() int64 { return oldestVisible(lim, q.now()) },
 	}
 	_, ctx, done := q.registry.add(ctx, ids, Running{
@@ -257,15 +257,17 @@ type tailEntry struct {
 	entry  engine.LogEntry
 }
 
-func (t *tail) hash(lbs labels.Labels, e *engine.LogEntry) uint64 {
+// hash identifies an entry of a stream by its result, which is all that a query returns of it.
+func (t *tail) hash(stream labels.Labels, e *tailEntry) uint64 {
+	var pairs []model.Pair
+	for _, set := range []labels.Labels{e.labels, e.entry.Metadata, e.entry.Parsed} {
+		set.Range(func(l labels.Label) { pairs = append(pairs, model.Pair{Name: l.Name, Value: l.Value}) })
+	}
 	var h maphash.Hash
 	h.SetSeed(t.seed)
-	_, _ = h.Write(lbs.Bytes(nil)) // never fails
-	_, _ = h.WriteString(e.Line)
-	_, _ = fmt.Fprint(&h, e.Timestamp)
-	for _, extra := range []labels.Labels{e.Metadata, e.Parsed} {
-		_, _ = h.Write(extra.Bytes(nil))
-	}
+	maphash.WriteComparable(&h, e.entry.Timestamp)
+	maphash.WriteComparable(&h, string(stream.Bytes(nil)))
+	_, _ = h.Write(chunk.AppendIdentity(nil, []byte(e.entry.Line), pairs)) // never fails
 	return h.Sum64()
 }
 
@@ -390,14 +392,8 @@ func (t *tail) repeatedLocked(key tailKey, e *wire.PushEntry) bool {
 	h.SetSeed(t.seed)
 	maphash.WriteComparable(&h, e.Timestamp)
 	maphash.WriteComparable(&h, key)
-	maphash.WriteComparable(&h, len(e.Line))
-	_, _ = h.Write(e.Line) // never fails
-	for i := range e.Metadata {
-		// An entry that fetchMissed has found may have a level that its push lacks.
-		if e.Metadata[i].Name != levelField || !t.beforeV13.Contains(e.Timestamp) {
-			maphash.WriteComparable(&h, e.Metadata[i])
-		}
-	}
+	t.identity = chunk.AppendIdentity(t.identity[:0], e.Line, e.Metadata)
+	_, _ = h.Write(t.identity) // never fails
 	sum := h.Sum64()
 	if _, ok := t.recent[sum]; ok {
 		return true
@@ -475,9 +471,6 @@ func (t *tail) process(arrived []waitingEntry) {
 
 // result runs an entry through the pipeline. It drops an entry that was among the past ones.
 func (t *tail) result(w *waitingEntry) (e tailEntry, ok bool) {
-	if !t.pipe.MatchLine(t.cpu, w.line, w.metadata...) {
-		return e, false
-	}
 	if w.stream.pipe == nil {
 		w.stream.pipe = t.pipe.ForStream(w.stream.labels).WithSlot(t.cpu)
 	}
@@ -490,7 +483,7 @@ func (t *tail) result(w *waitingEntry) (e tailEntry, ok bool) {
 		e.labels, e.entry.Metadata, e.entry.Parsed = res.Stream, res.Metadata, res.Parsed
 	}
 	if len(t.past) > 0 || t.catchingUp {
-		h := t.hash(e.labels, &e.entry)
+		h := t.hash(w.stream.labels, &e)
 		if _, seen := t.past[h]; seen {
 			return e, false
 		}

@@ -86,7 +86,7 @@ func (q *Querier) findPast(ctx context.Context, t *tail, start int64, limit int)
 // hold has found entries wait for their turn, unless they were found before.
 func (t *tail) hold(found []tailEntry) {
 	for i := range found {
-		h := t.hash(found[i].labels, &found[i].entry)
+		h := t.hash(found[i].entry.Origin.Stream, &found[i])
 		if _, seen := t.past[h]; !seen {
 			t.past[h] = struct{}{}
 			t.held = append(t.held, found[i])

@@ -165,7 +165,7 @@ func (f *matchFinder) search(slot *cpupool.Slot, stream labels.Labels, b *chunk.
 	for _, index := range pipe.Select(slot, b, from, max(from, to), nil) {
 		i := int(index)
 		metadata = b.Metadata(i, metadata[:0])
-		if !stages.Keeps(b.Ts[i], b.Line(i), metadata) {
+		if !stages.After(index).Keeps(b.Ts[i], b.Line(i), metadata) {
 			continue
 		}
 		if err := dst.Append(b.Ts[i], b.Line(i), metadata); err != nil {

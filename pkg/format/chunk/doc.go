@@ -9,7 +9,7 @@
 //
 // Readers treat all Chunks alike. They Decompress a block into a Batch and search Buf as a whole. If something was
 // found, they Decode the block into columns. Iterate and Merge go over the entries of several chunks in order, with
-// deduplication: equal entries are returned once.
+// deduplication: equal entries are returned once. Only identity.go says which entries are equal.
 //
 // The package does no I/O, has no clock and starts no goroutine.
 //

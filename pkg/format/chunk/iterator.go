@@ -1,28 +1,23 @@
 package chunk
 
 import (
-	"bytes"
 	"cmp"
 	"container/heap"
-	"encoding/binary"
 	"math"
 	"slices"
 
 	"logstore/pkg/model"
 )
 
-// Iterator merges the entries of one or more chunks of a stream, sorted by timestamp and deduplicated: of entries with
-// equal timestamp, line and metadata it returns one. Entries with equal timestamps are in the order of the chunks
+// Iterator merges the entries of one or more chunks of a stream, sorted by timestamp and deduplicated: of the copies of
+// an entry (identity.go) it returns the first. Entries with equal timestamps are in the order of the chunks
 // given, then of their blocks, then of arrival. Blocks are decompressed when their first entry is due, so that few are
 // in memory at once.
 type Iterator struct {
 	waiting []blockCursor
 	open    cursorHeap
 	now     []*blockCursor // exhausted sources whose batches seen may refer to
-	seen    []seenEntry
-	// known has the content of the entries with the current timestamp, once there are more than a few.
-	known   map[string]struct{}
-	key     []byte
+	seen    Duplicates
 	cur     *blockCursor
 	pairs   []model.Pair
 	err     error
@@ -34,12 +29,6 @@ type Iterator struct {
 type blockCursor struct {
 	block *Block
 	order int
-	batch *Batch
-	at    int
-}
-
-// seenEntry is an entry with the current timestamp. Its batch is kept until the next timestamp.
-type seenEntry struct {
 	batch *Batch
 	at    int
 }
@@ -72,7 +61,7 @@ func (it *Iterator) Next() bool {
 			it.ts, it.started = ts, true
 		}
 		it.cur = s
-		if !it.isDuplicate() {
+		if !it.seen.Repeated(s.batch, s.at) {
 			return true
 		}
 	}
@@ -117,59 +106,9 @@ func (it *Iterator) pull() bool {
 	return len(it.open) > 0
 }
 
-// isDuplicate reports whether the current entry is a duplicate, and records it if not.
-func (it *Iterator) isDuplicate() bool {
-	s := it.cur
-	if len(it.seen) < fewEqual {
-		for _, e := range it.seen {
-			if bytes.Equal(e.batch.Line(e.at), s.batch.Line(s.at)) && samePairs(e.batch, e.at, s.batch, s.at) {
-				return true
-			}
-		}
-		it.seen = append(it.seen, seenEntry{s.batch, s.at})
-		return false
-	}
-	if len(it.known) == 0 {
-		if it.known == nil {
-			it.known = map[string]struct{}{}
-		}
-		for _, e := range it.seen {
-			it.known[string(it.content(e.batch, e.at))] = struct{}{}
-		}
-	}
-	key := it.content(s.batch, s.at)
-	if _, ok := it.known[string(key)]; ok {
-		return true
-	}
-	it.known[string(key)] = struct{}{}
-	return false
-}
-
-// content returns an unambiguous encoding of an entry's line and metadata. It is valid until the next call.
-func (it *Iterator) content(b *Batch, i int) []byte {
-	it.key = it.key[:0]
-	it.pairs = b.Metadata(i, it.pairs[:0])
-	for _, p := range it.pairs {
-		it.key = append(binary.AppendUvarint(it.key, uint64(len(p.Name))+1), p.Name...)
-		it.key = append(binary.AppendUvarint(it.key, uint64(len(p.Value))), p.Value...)
-	}
-	it.key = append(it.key, 0)
-	it.key = append(it.key, b.Line(i)...)
-	return it.key
-}
-
-func samePairs(a *Batch, i int, b *Batch, j int) bool {
-	if (a.Meta == nil || a.Buf[a.Meta[i]] == 0) && (b.Meta == nil || b.Buf[b.Meta[j]] == 0) {
-		return true
-	}
-	var x, y [8]model.Pair
-	return slices.Equal(a.Metadata(i, x[:0]), b.Metadata(j, y[:0]))
-}
-
 // release returns the batches of the previous timestamp to the pool.
 func (it *Iterator) release() {
-	it.seen = it.seen[:0]
-	clear(it.known)
+	it.seen.Reset()
 	for _, s := range it.now {
 		PutBatch(s.batch)
 	}

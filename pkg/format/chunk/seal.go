@@ -14,8 +14,8 @@ type scratch struct{ compressed, plain []byte }
 
 var scratches = sync.Pool{New: func() any { return new(scratch) }}
 
-// Seal compresses a block that Builder.Cut returned. Entries are sorted by timestamp, and duplicates with the same
-// timestamp, line and metadata are dropped. The result depends only on the block, and Seal may run in any goroutine. A
+// Seal compresses a block that Builder.Cut returned. Entries are sorted by timestamp, and duplicates
+// (identity.go) are dropped. The result depends only on the block, and Seal may run in any goroutine. A
 // compressed block is returned unchanged if it has that encoding, and recompressed otherwise.
 func Seal(raw Block, enc compress.Encoding) (Block, error) {
 	return seal(raw, Options{Encoding: enc})
@@ -76,58 +76,6 @@ func (b *Batch) inOrder() bool {
 		}
 	}
 	return true
-}
-
-// duplicates marks the entries that are equal to an earlier one; nil if there are none. Only entries with the same
-// timestamp are compared.
-func (b *Batch) duplicates() []bool {
-	var drop []bool
-	for i := 0; i < len(b.Ts); {
-		j := i + 1
-		for j < len(b.Ts) && b.Ts[j] == b.Ts[i] {
-			j++
-		}
-		if j-i > 1 {
-			drop = b.duplicatesOf(i, j, drop)
-		}
-		i = j
-	}
-	return drop
-}
-
-// fewEqual is how many entries with the same timestamp are compared pairwise; if there are more, a map is used.
-const fewEqual = 16
-
-// duplicatesOf marks duplicates among the entries [i, j), which have the same timestamp.
-func (b *Batch) duplicatesOf(i, j int, drop []bool) []bool {
-	mark := func(k int) {
-		if drop == nil {
-			drop = make([]bool, len(b.Ts))
-		}
-		drop[k] = true
-	}
-	if j-i <= fewEqual {
-		for k := i + 1; k < j; k++ {
-			for m := i; m < k; m++ {
-				if bytes.Equal(b.Line(m), b.Line(k)) && bytes.Equal(b.metaBytes(m), b.metaBytes(k)) {
-					mark(k)
-					break
-				}
-			}
-		}
-		return drop
-	}
-	type content struct{ line, meta string }
-	seen := make(map[content]struct{}, j-i)
-	for k := i; k < j; k++ {
-		c := content{string(b.Line(k)), string(b.metaBytes(k))}
-		if _, ok := seen[c]; ok {
-			mark(k)
-			continue
-		}
-		seen[c] = struct{}{}
-	}
-	return drop
 }
 
 // metaBytes returns the encoded symbol references of entry i, the number of pairs first; nil if it has none.

@@ -7,8 +7,8 @@ import (
 	"logstore/pkg/model"
 )
 
-// Subtract copies the entries of c that none of the other chunks has into a new builder, as Merge does. Entries are
-// equal if their timestamps, lines and metadata are. Subtract also returns the number of entries that it has left out.
+// Subtract copies the entries of c that none of the other chunks has into a new builder, as Merge does. It also
+// returns the number of entries that it has left out.
 func Subtract(opts MergeOptions, c *Chunk, others ...*Chunk) (rest *Builder, dropped int, err error) {
 	first, last, _ := c.Bounds()
 	overlapping := &Chunk{}
@@ -37,7 +37,7 @@ type subtrahend struct {
 	it *Iterator
 	// more is set while the iterator is at an entry.
 	more bool
-	// equal has the encoded entries with the timestamp ts.
+	// equal has the identities of the entries with the timestamp ts.
 	equal map[string]struct{}
 	ts    int64
 	key   []byte
@@ -50,14 +50,14 @@ func (s *subtrahend) has(ts int64, line []byte, metadata []model.Pair) bool {
 	}
 	for ; s.more && s.it.Timestamp() <= ts; s.more = s.it.Next() {
 		if s.it.Timestamp() == ts {
-			s.key = AppendEntryWithMetadata(s.key[:0], ts, s.it.Line(), s.it.Metadata())
+			s.key = AppendIdentity(s.key[:0], s.it.Line(), s.it.Metadata())
 			s.equal[string(s.key)] = struct{}{}
 		}
 	}
 	if len(s.equal) == 0 {
 		return false
 	}
-	s.key = AppendEntryWithMetadata(s.key[:0], ts, line, metadata)
+	s.key = AppendIdentity(s.key[:0], line, metadata)
 	_, found := s.equal[string(s.key)]
 	return found
 }

@@ -276,6 +276,9 @@ func (r *reader) rows(o *ChunkIndex, version byte, sums []rowSum) []rowSum {
 		b.MaxTime = b.MinTime + int64(span)
 		b.Entries = r.size(maxEntries)
 		b.LineBytes, b.MetaBytes = int64(r.size(math.MaxInt64)), int64(r.size(math.MaxInt64))
+		if version <= version5 && b.MetaBytes > 0 {
+			b.Unique = false // The writer took copies of an entry with different levels for different entries.
+		}
 		p.Offset, p.Length, p.Size = r.size(math.MaxUint32), r.size(math.MaxUint32), r.size(math.MaxUint32)
 		p.Sum = r.Be32()
 		sums[i].columns = r.size(math.MaxInt32)

@@ -253,6 +253,10 @@ func (p *Planner) useHeader(stream labels.Labels, s *Step) {
 		return // Only hidden entries of the block were in the time range.
 	}
 
+	if d := s.Described; d != nil && d.MetaBytes > 0 && !d.Unique {
+		return // Earlier releases have sealed blocks with two copies of an entry, if their levels differed.
+	}
+
 	suffices := b.Size > 0
 	if p.needs.Detail == Samples {
 		// A block that is not sealed may have duplicates. The size in a header includes the metadata.

@@ -20,7 +20,7 @@ type entry struct {
 	ts     int64
 	// place orders entries of one stream that have the same time.
 	place entryPosition
-	// hash is that of the stored line and metadata, to find repeats.
+	// hash is that of the stored entry's identity, to find repeats.
 	hash uint64
 	// lineHash is the hash of the stored line alone (cutBlocks).
 	lineHash uint64
@@ -107,14 +107,21 @@ type repeatKey struct {
 // firstPositions finds duplicates. It has the first position of each entry, whichever copy was read first: copies are read
 // concurrently, and the order of entries of one timestamp would otherwise differ from run to run.
 type firstPositions struct {
-	first map[repeatKey]entryPosition
+	first map[repeatKey]firstCopy
 	// moved is set once the place of an entry changed, until settle.
 	moved bool
 	// repeated is set once there was a duplicate.
 	repeated bool
 }
 
-func newPlaces() firstPositions { return firstPositions{first: map[repeatKey]entryPosition{}} }
+// firstCopy is the position of an entry's first copy, and its result. That of another copy may have another level.
+type firstCopy struct {
+	place entryPosition
+	line  string
+	res   *pipeline.Result
+}
+
+func newPlaces() firstPositions { return firstPositions{first: map[repeatKey]firstCopy{}} }
 
 func (e *entry) repeatKey() repeatKey { return repeatKey{e.stream, e.ts, e.hash} }
 
@@ -123,8 +130,8 @@ func (p *firstPositions) repeat(e *entry) bool {
 	key := e.repeatKey()
 	first, repeat := p.first[key]
 	p.repeated = p.repeated || repeat
-	if !repeat || e.place.compare(first) < 0 {
-		p.first[key] = e.place
+	if !repeat || e.place.compare(first.place) < 0 {
+		p.first[key] = firstCopy{place: e.place, line: e.line, res: e.res}
 		p.moved = p.moved || repeat
 	}
 	return repeat
@@ -133,13 +140,15 @@ func (p *firstPositions) repeat(e *entry) bool {
 // drop removes an entry.
 func (p *firstPositions) drop(e *entry) { delete(p.first, e.repeatKey()) }
 
-// settle sets the first place of entries, which must be all that are collected.
+// settle makes entries their first copies, which must be all that are collected.
 func (p *firstPositions) settle(entries []entry) {
 	if !p.moved {
 		return
 	}
 	for i := range entries {
-		entries[i].place = p.first[entries[i].repeatKey()]
+		e := &entries[i]
+		first := p.first[e.repeatKey()]
+		e.place, e.line, e.res = first.place, first.line, first.res
 	}
 	p.moved = false
 }

@@ -81,6 +81,7 @@ func TestColumnsAgainstPlain(t *testing.T) {
 	queries, failed, byFields, byMetadata := 0, 0, 0, 0
 	for seed := range difftest.Seeds(t, "COLUMN_SEED", 60) {
 		s, asker := fieldgen.NewScene(seed), newColumnAsker()
+		s.Searches, s.Truncates = true, seed%2 == 0
 		views := sceneViews(s, entries)
 		for range 25 {
 			p, err := difftest.SceneParams(s, sceneBegin, entries*time.Second)

@@ -440,13 +440,16 @@ func (w *worker) addLines(ctx context.Context, b *binding, s *blockplan.Step) er
 	if err := w.batch.Decode(); err != nil {
 		return err
 	}
+	if int(lines[len(lines)-1]) >= w.batch.Len() {
+		return nil // the block is lost, and the result has a warning
+	}
 	w.q.acct.lines.Add(int64(len(lines)))
-	for _, i := range lines {
-		if int(i) >= w.batch.Len() {
-			break // the block is lost, and the result has a warning
-		}
-		if j, _ := w.bucketAt(w.batch.Ts[i]); w.buckets.wanted(j) {
-			if err := w.addEntry(b, w.batch, int(i), j); err != nil {
+	w.dupes.Reset()
+	// The columns have left all filters open for these entries.
+	w.sel = w.plan.pipe.SelectAmong(w.slot, w.batch, lines, w.sel[:0])
+	for _, e := range w.sel {
+		if j, _ := w.bucketAt(w.batch.Ts[e]); w.buckets.wanted(j) {
+			if err := w.addOnce(b, w.batch, e, j); err != nil {
 				return err
 			}
 		}

@@ -37,7 +37,7 @@ func TestLevelsAgainstPlain(t *testing.T) {
 		logline.NewDetector([]string{"detected_level"}, 1), nil,
 	}
 	for seed := range difftest.Seeds(t, "PLAIN_SEED", 30) {
-		r := refeval.NewRandom(seed).AboutLevels()
+		r := refeval.NewRandom(seed).AboutLevels().WithSearches()
 		entries := r.Entries(20+r.IntN(100), sceneBegin, span)
 		r.StoreLevels(entries)
 		store := refeval.Levels{
@@ -67,6 +67,51 @@ func TestLevelsAgainstPlain(t *testing.T) {
 					return asker.ask(t.Context(), src, p)
 				})
 				require.Empty(t, diff, "PLAIN_SEED=%d, run %d: %s", seed, run, p.Text)
+			}
+		}
+	}
+}
+
+// TestCopiesWithOtherLevelsCountOnce sends lines again, which get another level or none. A query has each entry once,
+// if one of its copies passes, wherever the copies are stored.
+func TestCopiesWithOtherLevelsCountOnce(t *testing.T) {
+	stream := labels.FromStrings("app", "a")
+	for name, layout := range map[string]enginetest.Options{
+		"one head":   {Live: true},
+		"two blocks": {BlockEntries: 20, Described: sharply},
+		"two chunks": {BlockEntries: 7, ChunkEntries: 20, Described: sharply},
+	} {
+		src := enginetest.New(layout)
+		for _, level := range []string{"unknown", "error"} {
+			for i := range 20 {
+				e := model.Entry{Timestamp: sceneBegin + int64(i/12+1)*1e9, Line: fmt.Sprint("Traceback ", i)}
+				e.Metadata = []model.Pair{{Name: "detected_level", Value: level}}
+				src.Add(stream, e)
+			}
+		}
+		asker := newColumnAsker()
+		ask := func(text string, direction model.Direction) engine.Value {
+			expr, err := syntax.Parse(text)
+			require.NoError(t, err)
+			p := engine.Params{Text: text, Expr: expr, Start: sceneBegin, End: sceneBegin + 9e9, Direction: direction}
+			if _, metric := expr.(syntax.SampleExpr); metric {
+				p.Start, p.Instant = p.End, true
+			}
+			value, err := asker.ask(t.Context(), src, p)
+			require.NoError(t, err)
+			return value
+		}
+		for _, filter := range []string{"", `| detected_level="error"`, `| detected_level!="error"`} {
+			query := `{app="a"} ` + filter
+			count := ask("sum(count_over_time("+query+" [1m]))", model.Forward).(engine.Vector)
+			require.Len(t, count, 1, "%s: %s", name, query)
+			require.EqualValues(t, 20, count[0].Points[0].V, "%s: %s", name, query)
+			for _, direction := range []model.Direction{model.Forward, model.Backward} {
+				streams := ask(query, direction).(engine.Streams)
+				require.Len(t, streams, 1, "%s: %s", name, query)
+				require.Len(t, streams[0].Entries, 20, "%s: %s", name, query)
+				isError := streams[0].Labels.Get("detected_level") == "error"
+				require.Equal(t, filter == `| detected_level="error"`, isError, "%s: %s", name, query)
 			}
 		}
 	}
@@ -136,7 +181,7 @@ func TestCountingErrors(t *testing.T) {
 }
 
 // TestEntryWithAndWithoutItsLevel has lines that a client sent again across an upgrade, so that only their first copies
-// have a stored level. From v13 on, a level makes another entry.
+// have a stored level. They count once in each schema.
 func TestEntryWithAndWithoutItsLevel(t *testing.T) {
 	const lines = 12 // More entries of one timestamp than the engine compares one by one.
 	src := enginetest.New(enginetest.Options{BlockEntries: lines, ChunkEntries: lines, Described: sharply})
@@ -147,7 +192,7 @@ func TestEntryWithAndWithoutItsLevel(t *testing.T) {
 		}
 	}
 
-	for v13From, want := range map[int64]int{math.MaxInt64: lines, 0: 2 * lines} {
+	for _, v13From := range []int64{math.MaxInt64, 0} {
 		ask := func(query string, p engine.Params) engine.Value {
 			var err error
 			p.Expr, err = syntax.Parse(query)
@@ -158,9 +203,9 @@ func TestEntryWithAndWithoutItsLevel(t *testing.T) {
 			return value
 		}
 		count := ask(`count_over_time({app="a"} [1h])`, engine.Params{End: sceneBegin, Instant: true})
-		require.InDelta(t, want, count.(engine.Vector)[0].Points[0].V, 0)
+		require.InDelta(t, lines, count.(engine.Vector)[0].Points[0].V, 0)
 		found := ask(`{app="a"}`, engine.Params{Start: sceneBegin, End: sceneBegin + 1})
-		require.Len(t, found.(engine.Streams)[0].Entries, want)
+		require.Len(t, found.(engine.Streams)[0].Entries, lines)
 	}
 }
 

@@ -22,8 +22,8 @@ type logReader struct {
 	slot    *cpupool.Slot
 	batch   *chunk.Batch
 	bound   bindings[*pipeline.Stream]
-	dupes   deduper
-	sel     []int32
+	dupes   chunk.Duplicates
+	sel     []pipeline.Selected
 	meta    []model.Pair
 	entries []entry
 	// distinct counts the entries without their copies.
@@ -47,7 +47,6 @@ func newLogReader(run *logRun) *logReader {
 		run:     run,
 		bound:   bindings[*pipeline.Stream]{},
 		counted: map[*pipeline.Result]struct{}{},
-		dupes:   deduper{beforeV13: run.q.p.Levels.BeforeV13},
 	}
 }
 
@@ -93,7 +92,7 @@ func (r *logReader) read(ctx context.Context, item logItem) ([]entry, error) {
 	from, to := r.bounds(r.batch.Ts)
 	acct.lines.Add(int64(to - from))
 	r.entries = r.entries[:0]
-	r.dupes.reset()
+	r.dupes.Reset()
 	limit := r.run.collector.perBlock()
 	if item.allTies {
 		limit = math.MaxInt // The threshold ends the reading.
@@ -167,7 +166,7 @@ func (r *logReader) take(item logItem, limit int) (stopped int, err error) {
 			return i, nil
 		}
 		// A backward query meets the first copy last, and the collector needs the position of that copy.
-		repeat := r.dupes.repeated(r.batch, i)
+		repeat := r.dupes.Repeated(r.batch, i)
 		if repeat && !backward {
 			continue
 		}
@@ -176,8 +175,11 @@ func (r *logReader) take(item logItem, limit int) (stopped int, err error) {
 			r.meta = r.batch.Metadata(i, r.meta)
 			r.run.q.acct.pairs.Add(metaBytes(r.meta))
 		}
-		line, res, ok := bound.Process(ts, r.batch.Line(i), r.meta)
+		line, res, ok := bound.After(index).Process(ts, r.batch.Line(i), r.meta)
 		if !ok {
+			if !repeat {
+				r.dupes.Forget() // A copy with another level may pass.
+			}
 			continue
 		}
 		size := r.sizeOf(line, res)
@@ -188,8 +190,8 @@ func (r *logReader) take(item logItem, limit int) (stopped int, err error) {
 			r.held, r.made = r.held+r.made, 0
 		}
 		r.entries = append(r.entries, entry{
-			stream: item.stream, ts: ts, place: entryPosition{item.position, int32(item.steps[0].Number), index},
-			hash: r.dupes.hash(entryRef{r.batch, i}), line: string(line), res: res, size: size,
+			stream: item.stream, ts: ts, place: entryPosition{item.position, int32(item.steps[0].Number), int32(index)},
+			hash: r.dupes.Hash(r.batch, i), line: string(line), res: res, size: size,
 			lineHash: xxhash.Sum64(r.batch.Line(i)),
 		})
 		if !repeat {

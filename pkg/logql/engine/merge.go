@@ -5,13 +5,14 @@ import (
 
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/logql/blockplan"
+	"logstore/pkg/logql/pipeline"
 )
 
 // cursor reads one block of a merge.
 type cursor struct {
 	batch *chunk.Batch
 	// sel are the entries that passed the line filters; at is the next of them.
-	sel []int32
+	sel []pipeline.Selected
 	at  int
 }
 
@@ -27,9 +28,8 @@ func (w *worker) merge(b *binding, t task) error {
 			chunk.PutBatch(c.batch)
 		}
 	}()
-	w.dupes.reset()
+	w.dupes.Reset()
 	blocks := t.blocks
-	var group []entryRef
 	for len(open) > 0 || len(blocks) > 0 {
 		for len(blocks) > 0 && (len(open) == 0 || blocks[0].First <= earliestOf(open)) {
 			c, err := w.openCursor(&blocks[0], t)
@@ -49,8 +49,7 @@ func (w *worker) merge(b *binding, t task) error {
 		if len(blocks) > 0 {
 			until = blocks[0].First
 		}
-		var err error
-		if group, err = w.step(b, open, until, group[:0]); err != nil {
+		if err := w.step(b, open, until); err != nil {
 			return err
 		}
 		open = closeEnded(open)
@@ -88,7 +87,7 @@ func (w *worker) openCursor(s *blockplan.Step, t task) (*cursor, error) {
 
 // step adds the entries of the next timestamp. If only one cursor has entries there, it continues to the next timestamp
 // of another one, or to until.
-func (w *worker) step(b *binding, open []*cursor, until int64, group []entryRef) ([]entryRef, error) {
+func (w *worker) step(b *binding, open []*cursor, until int64) error {
 	first, second := open[0], int64(math.MaxInt64)
 	for _, c := range open[1:] {
 		switch ts := c.next(); {
@@ -101,29 +100,24 @@ func (w *worker) step(b *binding, open []*cursor, until int64, group []entryRef)
 	}
 	until = min(until, second)
 	if first.next() < until {
-		return group, w.addAlone(b, first, until)
+		return w.addAlone(b, first, until)
 	}
 	now := first.next()
+	j := w.buckets.index(now)
+	wanted := w.buckets.wanted(j)
 	for _, c := range open {
 		for ; c.at < len(c.sel) && c.next() == now; c.at++ {
-			group = append(group, entryRef{c.batch, int(c.sel[c.at])})
-		}
-	}
-	j := w.buckets.index(now)
-	if !w.buckets.wanted(j) {
-		return group, nil
-	}
-	for _, e := range group {
-		if w.dupes.repeated(e.batch, e.i) {
-			continue
-		}
-		if err := w.addEntry(b, e.batch, e.i, j); err != nil {
-			return group, err
+			if !wanted {
+				continue
+			}
+			if err := w.addOnce(b, c.batch, c.sel[c.at], j); err != nil {
+				return err
+			}
 		}
 	}
 	// The batches may be released before the next timestamp.
-	w.dupes.reset()
-	return group, nil
+	w.dupes.Reset()
+	return nil
 }
 
 // addAlone adds the cursor's entries before until.
@@ -139,15 +133,14 @@ func (w *worker) addAlone(b *binding, c *cursor, until int64) error {
 			j, high = w.bucketAt(ts)
 			wanted = w.buckets.wanted(j)
 		}
-		i := int(c.sel[c.at])
-		if !wanted || w.dupes.repeated(c.batch, i) {
+		if !wanted {
 			continue
 		}
-		if err := w.addEntry(b, c.batch, i, j); err != nil {
+		if err := w.addOnce(b, c.batch, c.sel[c.at], j); err != nil {
 			return err
 		}
 	}
-	w.dupes.reset()
+	w.dupes.Reset()
 	return nil
 }
 

@@ -170,8 +170,8 @@ func (a *nestedAccumulator) evaluate(b *buckets, out []float64, has []bool) {
 }
 
 // addNested is addEntry for a nested aggregation.
-func (w *worker) addNested(b *binding, j int, ts int64, line []byte) error {
-	v, key, id, ok, err := b.lines(w).SampleID(ts, line, w.meta)
+func (w *worker) addNested(b *binding, pipe *pipeline.Stream, j int, ts int64, line []byte) error {
+	v, key, id, ok, err := pipe.SampleID(ts, line, w.meta)
 	if !ok {
 		return nil
 	}
@@ -181,9 +181,6 @@ func (w *worker) addNested(b *binding, j int, ts int64, line []byte) error {
 	group := w.groupOf(b, key).accumulator.(*nestedAccumulator)
 	w.passed++
 	w.grown += group.addTo(id, j, ts, v)
-	if w.grown > countAt {
-		return w.flush()
-	}
 	return nil
 }
 

@@ -36,7 +36,7 @@ func TestAgainstPlain(t *testing.T) {
 		if rounds++; failed == 20 {
 			break
 		}
-		r := refeval.NewRandom(seed)
+		r := refeval.NewRandom(seed).WithSearches()
 		begin, span := int64(1_700_000_000e9), 10*time.Minute
 		entries := r.Entries(20+r.IntN(100), begin, span)
 		cached := engine.Engine{Columns: columns.New(columns.Config{MemoryBytes: 8 << 20, QueueBytes: 64 << 20}, nil)}
@@ -59,7 +59,7 @@ func TestAgainstPlain(t *testing.T) {
 				return res.Value, err
 			})
 			// The second query builds columns, the others read them.
-			for k := 0; k < 3 && diff == "" && rounds%4 == 1; k++ {
+			for k := 0; k < 3 && diff == "" && rounds%2 == 1; k++ {
 				diff = difftest.Diff(entries, p, func(p engine.Params) (engine.Value, error) {
 					res, err := cached.Run(t.Context(), src, p, engine.Limits{})
 					cached.Columns.Wait()

@@ -26,6 +26,8 @@ type rangePlan struct {
 	extreme bool
 	// timed plans need the exact times of their samples, not just the bucket.
 	timed bool
+	// readsLevel is set if the stages may drop one copy of an entry and keep another one, whose level differs.
+	readsLevel bool
 	// per is what window values are divided by: a product with its inverse differs in the last digit.
 	per float64
 	// exact is the memory for the exact sets of a count of distinct values.
@@ -70,7 +72,7 @@ func newRangePlan(agg *syntax.RangeAggregation, pushed pushdown, levels pipeline
 	if err != nil {
 		return nil, buildError(err)
 	}
-	p.pipe = pipe.WithLevels(levels)
+	p.pipe, p.readsLevel = pipe.WithLevels(levels), pipeline.NamesLevel(agg.Query)
 	p.key = fmt.Sprint(agg, " ", p.placement, " ", p.outer)
 	if p.group != nil {
 		p.key += " " + p.group.String()

@@ -6,6 +6,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/model"
 )
 
@@ -35,10 +36,10 @@ func (r *logReader) thin(s *stream) {
 
 	oneIn, least := r.run.q.p.Thinning.Entries(s.labels)
 	ofStream, ts := s.labels.Hash(), r.batch.Ts
-	r.sel = slices.DeleteFunc(r.sel, func(index int32) bool {
+	r.sel = slices.DeleteFunc(r.sel, func(index pipeline.Selected) bool {
 		i, hash := int(index), ofStream
 		if i > 0 && ts[i-1] == ts[i] || i+1 < len(ts) && ts[i+1] == ts[i] {
-			hash += r.dupes.hash(entryRef{r.batch, i})
+			hash += r.dupes.Hash(r.batch, i)
 		}
 		if !isDrawn(hash, ts[i], least) {
 			return true

@@ -27,8 +27,8 @@ type worker struct {
 	bound   *binding // of the stream of the current task; the tasks of a stream follow each other
 	groups  *grouper
 	batch   *chunk.Batch
-	dupes   deduper
-	sel     []int32
+	dupes   chunk.Duplicates
+	sel     []pipeline.Selected
 	meta    []model.Pair
 	columns columnReader
 	totals  []blockplan.Total
@@ -47,7 +47,6 @@ func newWorker(ctx context.Context, s *scan) *worker {
 		slot:   cpupool.NewSlot(ctx),
 		groups: newGrouper(s.plan.group),
 		keyed:  s.plan.keyed(),
-		dupes:  deduper{beforeV13: s.q.p.Levels.BeforeV13},
 	}
 }
 
@@ -199,7 +198,7 @@ func (w *worker) addBlock(ctx context.Context, t task, s *blockplan.Step) error 
 	low, high := t.part(s)
 	from, to := clip(w.batch.Ts, low, high)
 	w.q.acct.lines.Add(int64(to - from))
-	w.dupes.reset()
+	w.dupes.Reset()
 	if w.plan.fixed(t.stream.labels, s.Block.Symbols != nil) {
 		w.addFixed(b, from, to)
 		return nil
@@ -283,7 +282,7 @@ func (w *worker) addFixed(b *binding, from, to int) {
 			flush()
 			j, high = w.bucketAt(ts[i])
 		}
-		if w.dupes.repeated(w.batch, i) {
+		if w.dupes.Repeated(w.batch, i) {
 			continue
 		}
 		has = true
@@ -303,32 +302,50 @@ func (w *worker) addEach(b *binding, from, to int) error {
 	j, high := -1, int64(math.MinInt64)
 	wanted := false
 	for _, index := range w.sel {
-		i := int(index)
-		if ts := w.batch.Ts[i]; ts > high {
+		if ts := w.batch.Ts[index]; ts > high {
 			j, high = w.bucketAt(ts)
 			wanted = w.buckets.wanted(j)
 		}
-		if !wanted || w.dupes.repeated(w.batch, i) {
+		if !wanted {
 			continue
 		}
-		if err := w.addEntry(b, w.batch, i, j); err != nil {
+		if err := w.addOnce(b, w.batch, index, j); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
+// addOnce adds the sample of an entry to bucket j, unless a copy of the entry was added before.
+func (w *worker) addOnce(b *binding, batch *chunk.Batch, e pipeline.Selected, j int) error {
+	if w.dupes.Repeated(batch, int(e)) {
+		return nil
+	}
+	passed := w.passed
+	if err := w.addEntry(b, batch, e, j); err != nil {
+		return err
+	}
+	if w.passed == passed && w.plan.readsLevel {
+		w.dupes.Forget() // A copy with another level may pass.
+	}
+	if w.grown > countAt {
+		return w.flush()
+	}
+	return nil
+}
+
 // addEntry runs one entry through the pipeline and adds its sample to bucket j.
-func (w *worker) addEntry(b *binding, batch *chunk.Batch, i, j int) error {
+func (w *worker) addEntry(b *binding, batch *chunk.Batch, e pipeline.Selected, j int) error {
+	i, pipe := int(e), b.lines(w).After(e)
 	w.meta = w.meta[:0]
 	if batch.Meta != nil {
 		w.meta = batch.Metadata(i, w.meta)
 		w.pairs += metaBytes(w.meta)
 	}
 	if w.plan.placement == nestedInScan {
-		return w.addNested(b, j, batch.Ts[i], batch.Line(i))
+		return w.addNested(b, pipe, j, batch.Ts[i], batch.Line(i))
 	}
-	v, series, ok, err := w.sample(b, b.lines(w), batch.Ts[i], batch.Line(i))
+	v, series, ok, err := w.sample(b, pipe, batch.Ts[i], batch.Line(i))
 	if !ok {
 		return nil
 	}
@@ -340,9 +357,6 @@ func (w *worker) addEntry(b *binding, batch *chunk.Batch, i, j int) error {
 		w.grown += sum.add(j, batch.Ts[i], v)
 	} else {
 		w.grown += series.accumulator.add(j, batch.Ts[i], v)
-	}
-	if w.grown > countAt {
-		return w.flush()
 	}
 	return nil
 }

@@ -107,11 +107,31 @@ func (p *Pipeline) MayMatchLine(line []byte, meta ...model.Pair) bool {
 	return true
 }
 
+// Selected is the index of an entry in a batch that has passed the leading filters. Only Select and SelectAmong
+// make one.
+type Selected int32
+
 // Select appends to dst the indexes of the entries in [from, to) of the decoded batch that pass the leading line
-// filters, ascending. Process need not (and does not) apply those filters again to what Select returned.
-func (p *Pipeline) Select(cpu *cpupool.Slot, b *chunk.Batch, from, to int, dst []int32) []int32 {
+// filters, ascending. With Stream.After, these filters do not run again.
+func (p *Pipeline) Select(cpu *cpupool.Slot, b *chunk.Batch, from, to int, dst []Selected) []Selected {
 	have := len(dst)
-	dst = p.selectLines(cpu, b, from, to, dst)
+	return p.selectEntries(cpu, b, p.selectLines(cpu, b, from, to, dst), have)
+}
+
+// SelectAmong is Select for the entries with some indexes, which ascend.
+func (p *Pipeline) SelectAmong(cpu *cpupool.Slot, b *chunk.Batch, indexes []int32, dst []Selected) []Selected {
+	have := len(dst)
+	for _, i := range indexes {
+		drops := func(f *lineMatcher) bool { return !f.keeps(cpu, b.Line(int(i))) }
+		if !slices.ContainsFunc(p.leading.filters, drops) {
+			dst = append(dst, Selected(i))
+		}
+	}
+	return p.selectEntries(cpu, b, dst, have)
+}
+
+// selectEntries removes the entries from dst[have:] that the filters of searches drop.
+func (p *Pipeline) selectEntries(cpu *cpupool.Slot, b *chunk.Batch, dst []Selected, have int) []Selected {
 	for _, f := range p.leading.entries {
 		if len(dst) > have {
 			dst = dst[:have+len(f.narrow(cpu, b, dst[have:]))]
@@ -121,11 +141,11 @@ func (p *Pipeline) Select(cpu *cpupool.Slot, b *chunk.Batch, from, to int, dst [
 }
 
 // selectLines is Select without the filters of searches.
-func (p *Pipeline) selectLines(cpu *cpupool.Slot, b *chunk.Batch, from, to int, dst []int32) []int32 {
+func (p *Pipeline) selectLines(cpu *cpupool.Slot, b *chunk.Batch, from, to int, dst []Selected) []Selected {
 	filters := p.leading.filters
 	if len(filters) == 0 {
 		for i := from; i < to; i++ {
-			dst = append(dst, int32(i))
+			dst = append(dst, Selected(i))
 		}
 		return dst
 	}
@@ -139,7 +159,7 @@ func (p *Pipeline) selectLines(cpu *cpupool.Slot, b *chunk.Batch, from, to int, 
 	} else {
 		for i := from; i < to; i++ {
 			if first.keeps(cpu, b.Buf[b.Start[i]:b.End[i]]) {
-				dst = append(dst, int32(i))
+				dst = append(dst, Selected(i))
 			}
 		}
 	}
@@ -169,7 +189,7 @@ func ascending(b *chunk.Batch, from, to int) bool {
 
 // search looks for the filter's literals in the buffer as a whole and maps what it finds to lines. Between the lines
 // there are bytes of other things: a hit counts only if it lies in a line.
-func (m *lineMatcher) search(cpu *cpupool.Slot, b *chunk.Batch, from, to int, dst []int32) []int32 {
+func (m *lineMatcher) search(cpu *cpupool.Slot, b *chunk.Batch, from, to int, dst []Selected) []Selected {
 	buf := b.Buf[:b.End[to-1]]
 	run := scanRun{s: m.scan}
 	pos := int(b.Start[from])
@@ -200,16 +220,16 @@ func (m *lineMatcher) search(cpu *cpupool.Slot, b *chunk.Batch, from, to int, ds
 		}
 		if m.negate {
 			for ; next < i; next++ {
-				dst = append(dst, int32(next))
+				dst = append(dst, Selected(next))
 			}
 			next = i + 1
 		} else {
-			dst = append(dst, int32(i))
+			dst = append(dst, Selected(i))
 		}
 	}
 	if m.negate {
 		for ; next < to; next++ {
-			dst = append(dst, int32(next))
+			dst = append(dst, Selected(next))
 		}
 	}
 	return dst

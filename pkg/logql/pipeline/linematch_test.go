@@ -187,14 +187,14 @@ func TestSelectAgreesWithEachLine(t *testing.T) {
 		require.NoError(t, err)
 		from := rng.IntN(len(lines) + 1)
 		to := from + rng.IntN(len(lines)-from+1)
-		var want []int32
+		var want []Selected
 		for i := from; i < to; i++ {
 			if plainly(t, q.Stages, lines[i]) {
-				want = append(want, int32(i))
+				want = append(want, Selected(i))
 				require.True(t, p.MatchLine(nil, []byte(lines[i])), "%s on %q", query, lines[i])
 			}
 		}
-		require.Equal(t, append([]int32{-1}, want...), p.Select(nil, b, from, to, []int32{-1}), "round %d of seed %d: %s on %q", round, seed, query, lines)
+		require.Equal(t, append([]Selected{-1}, want...), p.Select(nil, b, from, to, []Selected{-1}), "round %d of seed %d: %s on %q", round, seed, query, lines)
 		if len(want) > 0 {
 			require.True(t, p.MayMatch(nil, b), query)
 		}
@@ -202,13 +202,13 @@ func TestSelectAgreesWithEachLine(t *testing.T) {
 		slices.Reverse(b.Start)
 		slices.Reverse(b.End)
 		slices.Reverse(lines)
-		want = []int32{-1}
+		want = []Selected{-1}
 		for i := range lines {
 			if plainly(t, q.Stages, lines[i]) {
-				want = append(want, int32(i))
+				want = append(want, Selected(i))
 			}
 		}
-		require.Equal(t, want, p.Select(nil, b, 0, len(lines), []int32{-1}), query)
+		require.Equal(t, want, p.Select(nil, b, 0, len(lines), []Selected{-1}), query)
 	}
 }
 
@@ -282,7 +282,7 @@ func BenchmarkSelect(b *testing.B) {
 		b.Run(name, func(b *testing.B) {
 			b.SetBytes(int64(len(blk.Buf)))
 			b.ReportAllocs()
-			var dst []int32
+			var dst []Selected
 			for b.Loop() {
 				if p.MayMatch(nil, blk) {
 					dst = p.Select(nil, blk, 0, len(lines), dst[:0])

@@ -112,7 +112,7 @@ func (f leadingFilter) mayMatch(cpu *cpupool.Slot, b *chunk.Batch) bool {
 }
 
 // narrow removes the entries that the filter drops from a selection of a block, which is not empty.
-func (f leadingFilter) narrow(cpu *cpupool.Slot, b *chunk.Batch, selected []int32) []int32 {
+func (f leadingFilter) narrow(cpu *cpupool.Slot, b *chunk.Batch, selected []Selected) []Selected {
 	from := int(selected[0])
 	to := int(selected[len(selected)-1]) + 1
 	metadata := f.mayBeInMetadata(cpu, b)
@@ -125,7 +125,7 @@ func (f leadingFilter) narrow(cpu *cpupool.Slot, b *chunk.Batch, selected []int3
 	}
 
 	var meta []model.Pair
-	return slices.DeleteFunc(selected, func(i int32) bool {
+	return slices.DeleteFunc(selected, func(i Selected) bool {
 		if metadata {
 			meta = b.Metadata(int(i), meta[:0])
 		}

@@ -29,6 +29,8 @@ type Stream struct {
 	results     resultCache
 	// plain is set if the labels of entries differ from the stream's only by metadata.
 	plain bool
+	// selected is set if the next entry has passed the leading filters already.
+	selected bool
 	// levels is nil if each entry has its stored level.
 	levels *streamLevels
 }
@@ -85,11 +87,28 @@ func (p *Pipeline) closed() bool {
 	})
 }
 
-// Process runs the stages after the leading line filters on one entry. The returned line is valid until the next call
+// After says that Select has returned the next entry, which spares that entry the leading filters. Any other entry
+// meets them here, so a caller cannot leave them out by mistake.
+func (s *Stream) After(Selected) *Stream {
+	s.selected = true
+	return s
+}
+
+// passesLeading runs the leading filters on the next entry, unless Select has done that.
+func (s *Stream) passesLeading(line []byte, meta []model.Pair) bool {
+	selected := s.selected
+	s.selected = false
+	return selected || s.p.MatchLine(s.cpu, line, meta...)
+}
+
+// Process runs all stages on one entry. The returned line is valid until the next call
 // (it is line itself unless a stage changed it). Results whose labels were set in the same order are the same pointer
 // for as long as the Stream lives (within a bounded cache), so that its address can be a key of a fast path.
 func (s *Stream) Process(ts int64, line []byte, meta []model.Pair) (out []byte, res *Result, ok bool) {
 	if s.plain && len(meta) == 0 && s.results.last != nil && len(s.results.lastKey) == 0 && s.groups == nil {
+		if !s.passesLeading(line, meta) {
+			return nil, nil, false
+		}
 		return line, s.results.last, true
 	}
 	line, ok = s.run(ts, line, meta)
@@ -101,7 +120,7 @@ func (s *Stream) Process(ts int64, line []byte, meta []model.Pair) (out []byte, 
 	return line, res, true
 }
 
-// Keeps reports whether the stages after the leading line filters keep an entry. It is Process without a result.
+// Keeps reports whether the stages keep an entry. It is Process without a result.
 func (s *Stream) Keeps(ts int64, line []byte, meta []model.Pair) bool {
 	_, ok := s.run(ts, line, meta)
 	return ok
@@ -117,6 +136,9 @@ func (s *Stream) WithSlot(cpu *cpupool.Slot) *Stream {
 const stageCost = 32
 
 func (s *Stream) run(ts int64, line []byte, meta []model.Pair) ([]byte, bool) {
+	if !s.passesLeading(line, meta) {
+		return nil, false
+	}
 	if s.levels != nil {
 		meta = s.levels.apply(ts, line, meta)
 	}

@@ -221,7 +221,7 @@ func TestDivergedReplicasAgainstPlain(t *testing.T) {
 	for seed := range difftest.Seeds(t, "PLAIN_SEED", 20) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			const span, begin = time.Hour, int64(1_700_000_000e9)
-			r := refeval.NewRandom(seed)
+			r := refeval.NewRandom(seed).WithSearches()
 			entries, cut := r.Entries(200+r.IntN(400), begin, span), 5+r.IntN(100)
 			var memories []*heldStreams
 			for _, held := range drawReplicas(r, entries) {

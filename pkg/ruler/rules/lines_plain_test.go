@@ -21,7 +21,7 @@ func TestLinesAgainstPlain(t *testing.T) {
 	annotation := fmt.Sprintf(`{{ range lines %d }}{{ .Time.UnixNano }} {{ end }}`, limit)
 	compared := 0
 	for seed := range difftest.Seeds(t, "PLAIN_SEED", 60) {
-		r := refeval.NewRandom(seed)
+		r := refeval.NewRandom(seed).WithSearches()
 		entries := r.Entries(40, epoch.Add(-4*time.Minute).UnixNano(), 4*time.Minute)
 		source := enginetest.New(enginetest.Options{})
 		for i := range entries {

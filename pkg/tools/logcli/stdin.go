@@ -65,10 +65,9 @@ func (q *query) filter(out *cli.IO, text string, limit int, p *printer) error {
 			}
 			return err
 		}
-		if read := time.Now().UnixNano(); run.MatchLine(nil, e.Text) {
-			if text, res, ok := stream.Process(read, e.Text, nil); ok {
-				page = append(page, client.Entry{Timestamp: read, Labels: res.Labels.Map(), Line: string(text)})
-			}
+		read := time.Now().UnixNano()
+		if text, res, ok := stream.Process(read, e.Text, nil); ok {
+			page = append(page, client.Entry{Timestamp: read, Labels: res.Labels.Map(), Line: string(text)})
 		}
 		full := limit > 0 && p.count+len(page) >= limit
 		if full || !in.Buffered() || len(page) >= q.batch {
