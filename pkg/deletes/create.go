@@ -1,7 +1,6 @@
 package deletes
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -79,7 +78,11 @@ func (s *Store) plan(tenant string, p Params, now time.Time) (Params, []timeRang
 	if err := s.Allowed(tenant); err != nil {
 		return p, nil, err
 	}
-	p.Query = spareFailedLines(p.Query)
+	query, err := s.spareLinesWithoutLevel(tenant, p)
+	if err != nil {
+		return p, nil, err
+	}
+	p.Query = spareFailedLines(query)
 	parts, err := s.check(p, now)
 	return p, parts, err
 }
@@ -156,7 +159,7 @@ func (s *Store) check(p Params, now time.Time) ([]timeRange, error) {
 	if err != nil {
 		return nil, refuse("invalid query expression: %s", err)
 	}
-	if err := cmp.Or(refuseSearch(q), s.refuseDetectedLevel(q, p)); err != nil {
+	if err := refuseSearch(q); err != nil {
 		return nil, err
 	}
 	length := time.Duration(p.End - p.Start)

@@ -22,8 +22,15 @@ type Filter struct {
 	pipe *pipeline.Pipeline
 }
 
-// NewFilter compiles a part.
-func NewFilter(p Part) (*Filter, error) {
+// NewFilter compiles a part that sees only the levels that are stored. A Store also gives its filters the others.
+func NewFilter(p Part) (*Filter, error) { return newFilter(p, storedLevels) }
+
+// levelRules returns the rule of levels for a tenant (levels.go).
+type levelRules func(tenant string) pipeline.Levels
+
+func storedLevels(string) pipeline.Levels { return pipeline.Levels{} }
+
+func newFilter(p Part, levels levelRules) (*Filter, error) {
 	q, err := syntax.ParseStoredLog(p.Query)
 	if err != nil {
 		return nil, fmt.Errorf("cannot read the query of delete request %s: %w", p.Name(), err)
@@ -33,6 +40,9 @@ func NewFilter(p Part) (*Filter, error) {
 	if len(q.Stages) > 0 {
 		if f.pipe, err = pipeline.Build(q.Stages); err != nil {
 			return nil, fmt.Errorf("cannot read the query of delete request %s: %w", p.Name(), err)
+		}
+		if pipeline.NamesLevel(q) {
+			f.pipe = f.pipe.WithLevels(levels(p.Tenant))
 		}
 	}
 	return f, nil
@@ -76,16 +86,7 @@ func (m *Matcher) Match(ts int64, line []byte, metadata []model.Pair) bool {
 		if ts < f.First || ts > f.Last {
 			continue
 		}
-		if f.pipe == nil {
-			return true
-		}
-		if !f.pipe.MatchLine(m.cpu, line) {
-			continue
-		}
-		if f.pipe.Trivial() {
-			return true
-		}
-		if _, _, ok := m.streams[i].WithSlot(m.cpu).Process(ts, line, metadata); ok {
+		if f.pipe == nil || m.streams[i].WithSlot(m.cpu).Keeps(ts, line, metadata) {
 			return true
 		}
 	}

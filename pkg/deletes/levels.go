@@ -1,17 +1,66 @@
 package deletes
 
 import (
+	"slices"
+
+	"github.com/prometheus/prometheus/model/labels"
+
+	"logstore/pkg/format/logline"
 	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 )
 
-// refuseDetectedLevel refuses a request that depends on levels which queries show, but which are not stored. Loki and
-// the compactor find no level in such lines, so | detected_level!="error" would delete the errors, too.
-func (s *Store) refuseDetectedLevel(q *syntax.LogQuery, p Params) error {
-	if !s.cfg.BeforeV13.Overlaps(model.Interval{Start: p.Start, End: p.End + 1}) || !pipeline.NamesLevel(q) {
-		return nil
+// A request deletes the lines that its query returns. Before schema v13 most lines are stored without a level, and a
+// query that names detected_level gets the level that is detected when it runs (pipeline.Levels). So does a request.
+//
+// Loki and earlier releases find no level in these lines. For them, | detected_level!="error" would delete the errors,
+// too. So a new request begins with a filter that spares each line without a level.
+
+// levelsOf returns the rule of levels for a tenant's requests that name the level.
+func (s *Store) levelsOf(tenant string) pipeline.Levels {
+	return pipeline.Levels{
+		Asked:     true,
+		BeforeV13: s.cfg.BeforeV13,
+		Tenants:   map[string]pipeline.TenantLevels{tenant: {Detector: pipeline.LevelDetector(s.limits.For(tenant))}},
 	}
-	return refuse("invalid query: lines are stored without detected_level in periods before schema v13, so a delete " +
-		`request for that time must not name it. Filter by the line instead, such as | logfmt | level="debug"`)
+}
+
+// spareLinesWithoutLevel returns the query of a new request, with the filter that other programs need.
+func (s *Store) spareLinesWithoutLevel(tenant string, p Params) (string, error) {
+	q, err := syntax.ParseLog(p.Query)
+	if err != nil || syntax.SearchAddition(q) != "" {
+		return p.Query, nil //nolint:nilerr // check refuses these queries in the words of the client.
+	}
+	levels := s.levelsOf(tenant).Within(model.Interval{Start: p.Start, End: p.End + 1})
+	if !levels.Detects() || !pipeline.NamesLevel(q) {
+		return p.Query, nil
+	}
+
+	if other := pipeline.OtherLevelLabel(q); other != "" {
+		// Whether a line has that label depends on its stream and its fields, so no one filter can require it.
+		return "", refuse("invalid query: before schema v13, Loki and earlier releases would read %s differently, "+
+			"and could delete other lines. Give the field a name of its own instead, as in "+
+			`| logfmt field_level="%s" | field_level="debug"`, other, logline.DetectedLevel)
+	}
+	if requiresLevel(q.Stages) {
+		return p.Query, nil
+	}
+	hasLevel := &syntax.StringFilter{Matcher: labels.MustNewMatcher(labels.MatchNotEqual, logline.DetectedLevel, "")}
+	first := []syntax.Stage{&syntax.LabelFilterStage{Filter: hasLevel}}
+	return syntax.InsertStages(p.Query, map[int][]syntax.Stage{syntax.AfterSelector: first})
+}
+
+// requiresLevel reports whether the first stage that is no line filter drops each line without a level.
+func requiresLevel(stages []syntax.Stage) bool {
+	i := slices.IndexFunc(stages, func(st syntax.Stage) bool {
+		_, filtersLines := st.(*syntax.LineFilter)
+		return !filtersLines
+	})
+	stage, ok := stages[i].(*syntax.LabelFilterStage) // Some stage names the level, so there is one.
+	if !ok {
+		return false
+	}
+	filter, ok := stage.Filter.(*syntax.StringFilter)
+	return ok && filter.Matcher.Name == logline.DetectedLevel && !filter.Matcher.Matches("")
 }

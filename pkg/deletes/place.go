@@ -22,6 +22,7 @@ type place struct {
 	cfg    *Config
 	logger *slog.Logger
 	now    func() time.Time
+	levels levelRules
 
 	// object is the encoded table, and stored its contents.
 	object []byte
@@ -43,6 +44,7 @@ func newPlace(b objstore.Bucket, cfg *Config, logger *slog.Logger, now func() ti
 		cfg:      cfg,
 		logger:   logger,
 		now:      now,
+		levels:   storedLevels,
 		stored:   newTable(),
 		events:   map[string]*event{},
 		replaced: map[string]*rewrite{},
@@ -70,7 +72,7 @@ func (p *place) read(ctx context.Context, first bool) (changed bool, err error) 
 		// The newer contents of the table still exist as events.
 		stored, object = p.stored, p.object
 	}
-	replaced, err := readNew(ctx, p.bucket, replacedPrefix, p.replaced, parseRewrite, bad)
+	replaced, err := readNew(ctx, p.bucket, replacedPrefix, p.replaced, p.parseRewrite, bad)
 	if err != nil {
 		return false, fmt.Errorf("cannot read delete requests: %w", err)
 	}

@@ -76,7 +76,7 @@ func hashSet(hashes []byte) map[uint64]struct{} {
 }
 
 // ready initializes the fields that are not stored.
-func (r *rewrite) ready() error {
+func (r *rewrite) ready(levels levelRules) error {
 	if len(r.Parts) == 0 || len(r.Chunks)%8 != 0 || len(r.Emptied)%8 != 0 {
 		return fmt.Errorf("%w: object %s names no chunks of a request", ErrTable, r.key)
 	}
@@ -85,7 +85,7 @@ func (r *rewrite) ready() error {
 	r.set = newFilterIndex()
 	for i := range r.Parts {
 		r.Parts[i].Tenant, r.Parts[i].State = r.Tenant, Processed
-		f, err := NewFilter(r.Parts[i])
+		f, err := newFilter(r.Parts[i], levels)
 		if err != nil {
 			return err
 		}
@@ -106,7 +106,7 @@ func (s *Store) RecordRewritten(ctx context.Context, parts []Part, contentKeys, 
 	r.Chunks = HashChunks(contentKeys)
 	r.Emptied = HashChunks(emptied)
 	r.key = fmt.Sprintf("%s%s/%016x-%s-%d.json", replacedPrefix, r.Tenant, r.Created, parts[0].ID, parts[0].Number)
-	if err := r.ready(); err != nil {
+	if err := r.ready(s.levelsOf); err != nil {
 		return err
 	}
 	body, err := json.Marshal(r)
@@ -179,12 +179,12 @@ func (s *Store) Forget(ctx context.Context, before time.Time) error {
 	return nil
 }
 
-func parseRewrite(key string, body []byte) (*rewrite, error) {
+func (p *place) parseRewrite(key string, body []byte) (*rewrite, error) {
 	r := &rewrite{key: key}
 	if err := json.Unmarshal(body, r); err != nil || !strings.HasPrefix(key, replacedPrefix+r.Tenant+"/") {
 		return nil, fmt.Errorf("%w: object %s names no chunks of a request", ErrTable, key)
 	}
-	return r, r.ready()
+	return r, r.ready(p.levels)
 }
 
 // readers is how many small objects are read concurrently.

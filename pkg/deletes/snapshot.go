@@ -54,7 +54,7 @@ func (p *place) take(text []byte) (err error) {
 	events, replaced := map[string]*event{}, map[string]*rewrite{}
 	for _, key := range slices.Sorted(maps.Keys(k.Objects)) {
 		if strings.HasPrefix(key, replacedPrefix) {
-			if replaced[key], err = parseRewrite(key, k.Objects[key]); err != nil {
+			if replaced[key], err = p.parseRewrite(key, k.Objects[key]); err != nil {
 				return err
 			}
 			continue

@@ -179,6 +179,7 @@ func New(cfg Config, deps Deps) (*Store, error) {
 		s.logger = slog.New(slog.DiscardHandler)
 	}
 	s.place = newPlace(deps.Bucket, &s.cfg, s.logger, s.now)
+	s.place.levels = s.levelsOf
 	return s, nil
 }
 
@@ -469,7 +470,7 @@ func (s *Store) compileLocked(name string, p Part) *Filter {
 	if f, ok := s.compiled[name]; ok {
 		return f
 	}
-	f, err := NewFilter(p)
+	f, err := newFilter(p, s.levelsOf)
 	if err != nil {
 		s.logger.Error("cannot apply delete request", "tenant", p.Tenant, "request", name, "err", err)
 		f = nil

@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"logstore/pkg/format/logline"
-	"logstore/pkg/limits"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/logql/syntax"
@@ -27,19 +25,11 @@ func (q *Querier) levelsOf(ids []string, asked bool) pipeline.Levels {
 		lim := q.deps.Limits.For(id)
 		t := pipeline.TenantLevels{Disallowed: !lim.AllowStructuredMetadata}
 		if asked && len(l.BeforeV13) > 0 {
-			t.Detector = LevelDetector(lim)
+			t.Detector = pipeline.LevelDetector(lim)
 		}
 		l.Tenants[id] = t
 	}
 	return l
-}
-
-// LevelDetector returns the detector of a tenant's levels, and nil if its lines get no levels.
-func LevelDetector(lim *limits.Limits) *logline.Detector {
-	if !lim.DiscoverLogLevels {
-		return nil
-	}
-	return logline.DetectorFor(lim.LogLevelFields, lim.LogLevelFromJSONMaxDepth)
 }
 
 // levelsAsked ends the levelsKey of a query that asks for levels. The text of a part need not show that its query does.
@@ -65,3 +55,6 @@ func levelsKey(ids []string, l *pipeline.Levels) string {
 	}
 	return string(key)
 }
+
+// LevelDetector is pipeline.LevelDetector.
+var LevelDetector = pipeline.LevelDetector

@@ -8,6 +8,7 @@ import (
 
 	"logstore/pkg/format/logline"
 	"logstore/pkg/format/skipindex"
+	"logstore/pkg/limits"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 )
@@ -42,6 +43,14 @@ type TenantLevels struct {
 	Disallowed bool
 	// Detector is nil if the tenant has no levels.
 	Detector *logline.Detector
+}
+
+// LevelDetector returns the detector of a tenant's levels, and nil if its lines get no levels.
+func LevelDetector(lim *limits.Limits) *logline.Detector {
+	if !lim.DiscoverLogLevels {
+		return nil
+	}
+	return logline.DetectorFor(lim.LogLevelFields, lim.LogLevelFromJSONMaxDepth)
 }
 
 // of returns the settings for a stream. Only in a query of several tenants does a stream name its tenant.
@@ -88,6 +97,17 @@ func NamesLevel(expr syntax.Expr) (names bool) {
 		names = names || slices.ContainsFunc(labelsReadBy(e), isLevelLabel)
 	})
 	return names
+}
+
+// OtherLevelLabel returns a label such as detected_level_extracted that a query reads, or "". A field named
+// detected_level gets that label only if the entry has a level.
+func OtherLevelLabel(q *syntax.LogQuery) string {
+	for _, name := range labelsReadBy(q) {
+		if isLevelLabel(name) && name != logline.DetectedLevel {
+			return name
+		}
+	}
+	return ""
 }
 
 func isLevelLabel(name string) bool { return rootOf(name) == logline.DetectedLevel }

@@ -16,8 +16,9 @@ type logParts struct {
 	offset      time.Duration
 	unwrap      *Unwrap
 	unwrapToken token
-	// stageEnds has the offset in the text at which each stage ends.
-	stageEnds []int
+	// selectorEnd and stageEnds are the offsets in the text at which the selector and each stage end.
+	selectorEnd int
+	stageEnds   []int
 }
 
 // addStage adds the stage that was read last.
@@ -37,7 +38,7 @@ func (p *parser) parseLogParts() (*logParts, error) {
 	if err != nil {
 		return nil, err
 	}
-	parts.query = &LogQuery{Matchers: matchers}
+	parts.query, parts.selectorEnd = &LogQuery{Matchers: matchers}, p.tokens[p.at-1].end
 	if err := p.parseRange(parts); err != nil {
 		return nil, err
 	}
