@@ -93,6 +93,7 @@ type Querier interface {
 	WithTimeout(ctx context.Context, fn func(context.Context) error) error
 	LabelNames(ctx context.Context, r querier.LabelRequest) ([]string, error)
 	LabelValues(ctx context.Context, name string, r querier.LabelRequest) ([]string, error)
+	LabelOrMetadataValues(ctx context.Context, name string, r querier.LabelRequest) ([]string, error)
 	DetectedFields(ctx context.Context, p engine.Params, limit int, opts querier.FieldOptions) ([]querier.Field, error)
 	DetectedFieldValues(ctx context.Context, p engine.Params, name string, limit int, opts querier.FieldOptions) ([]string, error)
 	DetectedLabels(ctx context.Context, r querier.LabelRequest) ([]querier.DetectedLabel, error)

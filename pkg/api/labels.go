@@ -61,7 +61,7 @@ func (a *API) labelValues(r *http.Request) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	return a.deps.Querier.LabelValues(r.Context(), r.PathValue("name"), req)
+	return a.deps.Querier.LabelOrMetadataValues(r.Context(), r.PathValue("name"), req)
 }
 
 func (a *API) series(w http.ResponseWriter, r *http.Request) error {

@@ -111,6 +111,8 @@ export function completion(scope: () => Scope) {
       const value = /([A-Za-z_][\w]*)\s*(=~|!~|!=|=)\s*"([^"]*)$/.exec(inside);
       if (value) {
         const query = others(inside);
+        // The store also lists the values of structured metadata, which no selector matches.
+        if (!(await once(`n ${query}`, () => labelNames(start, end, query))).includes(value[1])) return null;
         const [values, sizes] = await Promise.all([
           once(`v ${value[1]} ${query}`, () => labelValues(value[1], start, end, query)), Promise.race([once(`s ${value[1]} ${query}`, () => sizesOf(value[1], query, start, end)), wait(pause)]).catch(() => undefined),
         ]).then(([values, sizes]) => [values, sizes ?? new Map<string, number>()] as const);
