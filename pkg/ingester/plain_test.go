@@ -37,7 +37,7 @@ const (
 func TestAgainstPlain(t *testing.T) {
 	var total engine.Stats
 	for seed := range difftest.Seeds(t, "PLAIN_SEED", 60) {
-		r := refeval.NewRandom(seed).WithSearches()
+		r := refeval.NewRandom(seed)
 		entries := r.Entries(50+r.IntN(300), plainBegin, plainSpan)
 		n := randomNode(t, r, entries)
 		src := logql.Queryable(n.Ingester)
@@ -46,7 +46,7 @@ func TestAgainstPlain(t *testing.T) {
 		}
 
 		for range 30 {
-			p := randomQuery(t, r, entries)
+			p := randomQuery(t, r.WithSearches(), entries)
 			diff := difftest.Diff(entries, p, func(p engine.Params) (engine.Value, error) {
 				res, err := ask(t, src, p)
 				total.BlocksSkipped += res.Stats.BlocksSkipped

@@ -11,7 +11,6 @@ import (
 
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/pipeline"
-	"logstore/pkg/model"
 	"logstore/pkg/push/wire"
 )
 
@@ -59,7 +58,6 @@ func TestMissedEntryWithDetectedLevel(t *testing.T) {
 	pipe, err := pipeline.Build(nil)
 	assert.NoError(t, err)
 	reader := &tail{pipe: pipe, streams: map[tailKey]*tailStream{}, seed: maphash.MakeSeed()}
-	reader.beforeV13 = model.Intervals{{Start: 0, End: 1}}
 	for _, metadata := range []labels.Labels{labels.EmptyLabels(), labels.FromStrings(levelField, "unknown")} {
 		found := engine.Streams{{Entries: []engine.LogEntry{{Line: "a", Metadata: metadata}}}}
 		_, err = reader.showMissed(t.Context(), "x", found, 2, 10)

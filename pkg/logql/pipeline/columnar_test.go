@@ -79,7 +79,7 @@ func TestColumnarSamples(t *testing.T) {
 		lines, over := p.ForStream(stream), c.ForStream(stream)
 		kept := map[int32]bool{}
 		for _, i := range p.Select(nil, b, 0, b.Len(), nil) {
-			kept[i] = true
+			kept[int32(i)] = true
 		}
 		for i := range b.Len() {
 			var meta []model.Pair

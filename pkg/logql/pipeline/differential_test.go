@@ -106,7 +106,7 @@ func agree(t *testing.T, c *choices, what string) {
 	selected := map[int32]bool{}
 	if log.MayMatch(nil, blk) {
 		for _, i := range log.Select(nil, blk, 0, len(lines), nil) {
-			selected[i] = true
+			selected[int32(i)] = true
 		}
 	}
 	ls, bs := log.ForStream(labels.FromMap(stream)), by.ForStream(labels.FromMap(stream))
