@@ -47,30 +47,53 @@ func (r *request) scanVolumes(
 	}
 	defer reader.reads.Close()
 
-	// A scan has two numbers for each step, and a plan for each chunk.
-	const stepBytes, chunkBytes = 16, 1 << 10
 	var mu sync.Mutex
-	idle := sync.Pool{New: func() any { return newVolumeScan(v.Interval, v.Step) }}
-	for i := range streams {
-		ticket := &blockplan.Ticket{}
-		bytes := stepBytes*len(grid.bytes) + chunkBytes*len(streams[i].Chunks)
-		if err := scans.Enter(ticket, int64(bytes), true); err != nil {
-			return cmp.Or(g.Wait(), err)
+	count := func(t *volumeScan, job volumeJob) error {
+		defer scans.Leave(job.ticket)
+		t.reset(r.engine)
+		if err := reader.stream(ctx, t, job.stream); err != nil {
+			return err
 		}
-		g.Go(func() error {
-			defer scans.Leave(ticket)
-			t := idle.Get().(*volumeScan)
-			defer idle.Put(t)
-			t.reset(r.engine)
-			if err := reader.stream(ctx, t, &streams[i]); err != nil {
+		mu.Lock()
+		defer mu.Unlock()
+		return fn(job.stream, t)
+	}
+
+	// A worker goes on with further streams, because growing a new stack takes as long as counting a small stream.
+	jobs := make(chan volumeJob)
+	work := func(job volumeJob) error {
+		t := newVolumeScan(v.Interval, v.Step)
+		for more := true; more; job, more = <-jobs {
+			if err := count(t, job); err != nil {
 				return err
 			}
-			mu.Lock()
-			defer mu.Unlock()
-			return fn(&streams[i], t)
-		})
+		}
+		return nil
 	}
-	return g.Wait()
+
+	// A scan has two numbers for each step, and a plan for each chunk.
+	const stepBytes, chunkBytes = 16, 1 << 10
+	var err error
+	for i := range streams {
+		job := volumeJob{stream: &streams[i], ticket: &blockplan.Ticket{}}
+		bytes := stepBytes*len(grid.bytes) + chunkBytes*len(streams[i].Chunks)
+		if err = scans.Enter(job.ticket, int64(bytes), true); err != nil {
+			break
+		}
+		select {
+		case jobs <- job:
+		default:
+			g.Go(func() error { return work(job) })
+		}
+	}
+	close(jobs)
+	return cmp.Or(g.Wait(), err)
+}
+
+// volumeJob is a stream that the window of scans has admitted.
+type volumeJob struct {
+	stream *logql.Stream
+	ticket *blockplan.Ticket
 }
 
 // stream counts a stream, each entry once, but for what an index says of chunks.
