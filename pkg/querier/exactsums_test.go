@@ -29,10 +29,12 @@ func TestSumsAreExactInParts(t *testing.T) {
 			w.add(fmt.Sprint("app", i%23), end.UnixNano()-int64(i)*int64(7*time.Second), fmt.Sprintf("n=%v m=1", v))
 		}
 		want, _ := sum.Float64()
+		average, _ := sum.Quo(sum, big.NewRat(500, 1)).Float64()
 		for text, want := range map[string]float64{
 			`sum(sum_over_time({app=~".+"} | logfmt | unwrap n [1h]))`:              want,
 			`sum by (m) (rate({app=~".+"} | logfmt | unwrap n [1h]))`:               want / 3600,
 			`sum_over_time({app=~".+"} | logfmt | drop app | unwrap n [1h])`:        want,
+			`avg_over_time({app=~".+"} | logfmt | unwrap n [1h]) by (m)`:            average,
 			`avg(sum by (m) (sum_over_time({app=~".+"} | logfmt | unwrap n [1h])))`: want,
 		} {
 			expr, err := syntax.Parse(text)

@@ -8,6 +8,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 )
@@ -73,6 +74,7 @@ func (r *request) execSubexpr(ctx context.Context, l *engine.Subexpr, p engine.P
 		lim.MaxSeries = 0 // that of the result counts, not that of what it is made of
 	} // else the first series of the result are among the first ones of each part
 	p.Expr, p.Text, p.Rests = l.Expr, "", l.Combine == engine.CombineSum
+	p.Counts = l.Combine == engine.CombineAverage
 	parts := make([]engine.Matrix, held.parts(shards))
 	if len(parts) > 1 {
 		p.Checkpoint = nil // All parts must have the same steps.
@@ -115,12 +117,13 @@ func (r *request) execShardedLogs(ctx context.Context, p engine.Params) (engine.
 		return r.execLocal(ctx, p, r.engine)
 	}
 	shards := 1
-	if len(query.Stages) > 0 {
+	hasStages := len(pipeline.Effective(query.Stages)) > 0
+	if hasStages {
 		w := r.estimateCost(ctx, reading{query: query}, model.Interval{Start: p.Start, End: p.End})
 		shards = r.workers.shards(r.partsOf(w), 1, w.streams)
 	}
 	held := r.sharesOf(ctx, p)
-	if len(query.Stages) == 0 && held == nil {
+	if !hasStages && held == nil {
 		return r.execLocal(ctx, p, r.engine)
 	}
 	if shards <= 1 && held == nil {

@@ -70,6 +70,7 @@ func TestSharesRunOnTheirMembers(t *testing.T) {
 		w.crew.fails = func(string) error { return failure }
 		for _, p := range []engine.Params{
 			{Text: `sum by (app) (count_over_time({app=~".+"}[5m]))`, Instant: true, Start: end, End: end},
+			{Text: `avg_over_time({app=~".+"} | label_format n="7" | unwrap n [5m]) by ()`, Instant: true, Start: end, End: end},
 			{Text: `{app=~".+"}`, Start: begin, End: end, Limit: 50},
 		} {
 			var err error

@@ -50,6 +50,8 @@ type Params struct {
 	Precomputed map[syntax.Expr]Matrix
 	// Rests fills Series.Rests if Expr is a sum, so that others can be added to it.
 	Rests bool
+	// Counts makes an average yield its sums and their counts (averages.go). It excludes a Checkpoint.
+	Counts bool
 	// Origins fills LogEntry.Origin.
 	Origins bool
 	// Catalogue makes a log query yield the Catalogue of its streams in place of entries.

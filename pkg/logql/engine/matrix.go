@@ -22,6 +22,8 @@ type column struct {
 	has    []bool
 	// rests are the rests of sums (see Sum); nil if they are not requested.
 	rests []float64
+	// counts are set if the values are the sums of averages (averages.go).
+	counts []float64
 }
 
 // columnBytes is what one step of a column takes.

@@ -95,6 +95,9 @@ func (e *evaluation) value(expr syntax.SampleExpr, m *matrix) (Value, error) {
 		e.q.acct.returned += int64(len(points))
 		series = append(series, Series{Labels: c.labels, Points: points, Rests: c.restsOf()})
 	}
+	if e.q.p.Counts {
+		series = appendCounts(series, m, e.steps)
+	}
 	if e.q.p.Instant {
 		return Vector(series), nil
 	}

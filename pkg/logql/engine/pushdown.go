@@ -110,6 +110,8 @@ const (
 	CombineSum
 	CombineMin
 	CombineMax
+	// CombineAverage: the parts are run with Params.Counts.
+	CombineAverage
 )
 
 // Subexprs splits a query into subexpressions. Literals have no subexpression; every range aggregation is in just one.
@@ -137,6 +139,8 @@ func rangeSubexpr(e *syntax.RangeAggregation) Subexpr {
 		return Subexpr{Expr: e, At: e, Combine: CombineMin, Per: 1, Window: e}
 	case syntax.OpMaxOverTime:
 		return Subexpr{Expr: e, At: e, Combine: CombineMax, Per: 1, Window: e}
+	case syntax.OpAvgOverTime:
+		return Subexpr{Expr: e, At: e, Combine: CombineAverage, Per: 1}
 	}
 	return Subexpr{Expr: e, At: e, Combine: CombineNone, Per: 1}
 }
@@ -216,7 +220,7 @@ func spanningSubexprs(e *syntax.VectorAggregation) []Subexpr {
 	case mergedInScan:
 		part.Expr, part.At = e, e
 	case nestedInScan:
-		if part.Combine == CombineNone || slices.ContainsFunc(inner.Query.Stages, extractsAll) {
+		if part.Window == nil || slices.ContainsFunc(inner.Query.Stages, extractsAll) {
 			part = Subexpr{Expr: e, At: e, Combine: CombineNone, Per: 1}
 		}
 	}

@@ -23,6 +23,7 @@ func TestSubexprs(t *testing.T) {
 		`quantile_over_time(0.5, {x="y"} | unwrap b [1m])`:        {`quantile_over_time(0.5,{x="y"} | unwrap b[1m]) whole`},
 		`min_over_time({x="y"} | unwrap b [1m]) by (a)`:           {`min_over_time({x="y"} | unwrap b[1m]) by (a) minima`},
 
+		`avg_over_time({x="y"} | unwrap b [1m]) by (a)`:       {`avg_over_time({x="y"} | unwrap b[1m]) by (a) averages`},
 		`max by (a) (max_over_time({x="y"} | unwrap b [1m]))`: {`max by (a)(max_over_time({x="y"} | unwrap b[1m])) maxima`},
 		`avg by (a) (avg_over_time({x="y"} | unwrap b [1m]))`: {`avg by (a)(avg_over_time({x="y"} | unwrap b[1m])) whole`},
 		`count by (a) (rate({x="y"} | json [1m]))`:            {`count by (a)(rate({x="y"} | json[1m])) whole`},
@@ -33,7 +34,7 @@ func TestSubexprs(t *testing.T) {
 		require.NoError(t, err)
 		var got []string
 		for _, l := range Subexprs(e.(syntax.SampleExpr)) {
-			got = append(got, l.Expr.String()+" "+map[Combination]string{CombineNone: "whole", CombineAppend: "apart", CombineSum: "sums", CombineMin: "minima", CombineMax: "maxima"}[l.Combine])
+			got = append(got, l.Expr.String()+" "+map[Combination]string{CombineNone: "whole", CombineAppend: "apart", CombineSum: "sums", CombineMin: "minima", CombineMax: "maxima", CombineAverage: "averages"}[l.Combine])
 		}
 		require.Equal(t, want, got, query)
 	}

@@ -125,6 +125,9 @@ func (s *scan) evaluate(set *seriesSet) (*matrix, error) {
 			c.rests = make([]float64, m.steps)
 			(&windowAccumulator[Sum]{kind: &rests, pages: sums.pages, width: sums.width}).evaluate(s.buckets, c.rests, c.has)
 		}
+		if averages, ok := series.accumulator.(*windowAccumulator[mean]); ok && s.q.p.Counts {
+			c.splitMeans(averages, s.buckets)
+		}
 		if !slices.Contains(c.has, true) {
 			continue
 		}

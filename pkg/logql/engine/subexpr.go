@@ -31,6 +31,9 @@ func withInnermost(expr syntax.SampleExpr, agg *syntax.RangeAggregation) syntax.
 
 // Join combines the results of the parts of a subexpression, not yet divided. Points of the parts are not changed.
 func (l *Subexpr) Join(parts []Matrix) Matrix {
+	if l.Combine == CombineAverage {
+		return joinAverages(parts)
+	}
 	var out Matrix
 	if l.Combine == CombineNone || l.Combine == CombineAppend {
 		for _, p := range parts {
