@@ -220,9 +220,14 @@ func RandomParams(r refeval.Random, begin int64, span time.Duration) (engine.Par
 	metric := r.IntN(2) == 0
 	if p.Text = r.LogQuery(); metric {
 		p.Text = r.MetricQuery(r.IntN(1 + r.IntN(4)))
-		if r.IntN(8) == 0 {
+		switch r.IntN(8) {
+		case 0:
 			p.Text = r.Ranked()
+		case 1:
+			p.Text, _ = r.Panel()
 		}
+	} else if r.IntN(8) == 0 {
+		p.Text += " " + r.IdleStage()
 	}
 	var err error
 	if p.Expr, err = syntax.Parse(p.Text); err != nil {

@@ -2,8 +2,8 @@ package refeval
 
 // This file draws queries as dashboards write them, which the optimizer rewrites.
 
-// idleStage returns a stage that keeps and leaves alone every entry, or one that only looks as if it did.
-func (r Random) idleStage() string {
+// IdleStage returns a stage that keeps and leaves alone every entry, or one that only looks as if it did.
+func (r Random) IdleStage() string {
 	name := r.name()
 	all := name + "=~`" + r.of(".*", "(?i).*", "^(.*)$", ".*.*", "a|.*", "(?-s:.*)", "(?i)", ".*7?", "a*", "^.*$.") + "`"
 	other := r.of(r.valueFilter(r.name()), "n > 5", "__error__!=``", "__error__=``")
@@ -27,8 +27,8 @@ func (r Random) idleStage() string {
 // Panel returns a vector aggregation, and the range aggregation that it has once in its text.
 func (r Random) Panel() (query, inner string) {
 	r = r.about()
-	inner = r.Selector() + r.some(2, " "+r.idleStage()) + r.of(" "+r.parser(), " "+r.parser(), r.Stages(3))
-	inner += r.some(4, " | keep n, app, "+r.name()) + r.some(2, " "+r.idleStage())
+	inner = r.Selector() + r.some(2, " "+r.IdleStage()) + r.of(" "+r.parser(), " "+r.parser(), r.Stages(3))
+	inner += r.some(4, " | keep n, app, "+r.name()) + r.some(2, " "+r.IdleStage())
 	errors := r.of("", " | __error__=``", " | __error__=``")
 	window := " [" + r.of("30s", "1m", "5m", "10m") + "])"
 
