@@ -142,6 +142,9 @@ func (c *ColumnSource) find(stream labels.Labels, s *Step) ([]columns.Encoded, R
 			}
 			continue
 		}
+		if c.Unused(i, found, d) {
+			continue
+		}
 		if !sealed {
 			return nil, Undescribed
 		}

@@ -1,0 +1,41 @@
+package pipeline
+
+import (
+	"slices"
+
+	"logstore/pkg/format/skipindex"
+	"logstore/pkg/logql/columns"
+)
+
+// Unused reports whether the field of column i can fill no required label in any entry of a block, so that the column
+// may be left empty. found has the columns before it.
+//
+// Logs Drilldown puts | json | logfmt into its queries. A block of JSON has no columns of logfmt, and a line with an
+// equals sign may yield any field. But a label keeps its first value, and no stage before a parser removes a label
+// (column_shape.go). So the field does not matter if each entry has its label already.
+func (c *Columnar) Unused(i int, found []columns.Encoded, b *skipindex.Block) bool {
+	spec := &c.Columns[i]
+	if spec.kind != fieldColumn {
+		return false
+	}
+	for k, earlier := range c.Columns[:i] {
+		if earlier.kind == fieldColumn && earlier.field == spec.field && found[k].Data != nil {
+			var column skipindex.Column
+			if counts, ok := column.Tally(found[k].Data, b.Entries, nil); ok && counts[0] == 0 {
+				return true
+			}
+		}
+	}
+	return c.hiddenByMetadata(spec.field, b)
+}
+
+// hiddenByMetadata reports whether each entry has metadata with the name of a field. The field then gets the suffix of
+// parsed labels, and matters only if that label is required.
+func (c *Columnar) hiddenByMetadata(field string, b *skipindex.Block) bool {
+	mayLoseLevel := c.from.levels != nil && !c.from.levels.Asked
+	if b.MetaBytes == 0 || mayLoseLevel || c.from.hints.required.has(field+extractedSuffix) {
+		return false
+	}
+	metadata, _ := b.Columns(nil, func(name string) bool { return name == field })
+	return len(metadata) == 1 && !slices.Contains(metadata[0].Index, 0) && !slices.Contains(metadata[0].Values, "")
+}
