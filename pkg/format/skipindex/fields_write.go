@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/binary"
 	"slices"
+	"strings"
 	"unique"
 
 	"logstore/pkg/format/compress"
@@ -30,6 +31,8 @@ type chunkField struct {
 	FieldName
 	kind          FieldKind
 	lines, values int
+	// least is the least number in the first block that has the field.
+	least float64
 	// blocks has an element for each block, nil for the blocks that lack the field.
 	blocks []*builtField
 	// frames have the columns and the bounds. A frame is nil if it is not stored.
@@ -133,7 +136,7 @@ func (o *ChunkIndex) mergeFields() (fields []*chunkField) {
 					o.Blocks[i].coverage[name.Parser] = o.Blocks[i].coverage[name.Parser].WithoutSome()
 					continue
 				}
-				f = &chunkField{FieldName: name, blocks: make([]*builtField, len(o.Blocks))}
+				f = &chunkField{FieldName: name, least: b.extremes[0], blocks: make([]*builtField, len(o.Blocks))}
 				byName[b.name], fields = f, append(fields, f)
 			}
 			f.blocks[i], f.kind = b, f.kind.With(b.kind)
@@ -177,22 +180,33 @@ func compareProblems(x, y *chunkField) int {
 	return cmp.Compare(min(len(x.Name), 1), min(len(y.Name), 1))
 }
 
-// ComparePrices orders columns by their bytes for each line with a value, the cheapest first. Numbers count a quarter,
-// because queries aggregate them although they have many values.
+// ComparePrices orders columns by their bytes for each line with a value, the cheapest first. Measurements count half,
+// because queries aggregate them although they have many values. With a smaller part, the dozen measurements of an access
+// log would leave no room for a country or a browser.
 func ComparePrices(x, y ColumnPrice) int { return cmp.Compare(x.perLine(), y.perLine()) }
 
 // ColumnPrice has what decides whether a field gets a column.
 type ColumnPrice struct {
 	Bytes, Lines int
-	Kind         FieldKind
+	Measurement  bool
 }
 
 func (p ColumnPrice) perLine() float64 {
 	price := float64(p.Bytes) / float64(max(1, p.Lines))
-	if p.Kind.IsNumber() {
-		price /= 4
+	if p.Measurement {
+		price /= 2
 	}
 	return price
+}
+
+// leastTimestamp is September 2001 in seconds.
+const leastTimestamp = 1e9
+
+// IsMeasurement reports whether a field has numbers that are worth adding up, unlike ports and timestamps. least is the
+// least of its values in some block.
+func IsMeasurement(name string, kind FieldKind, least float64) bool {
+	isPort := strings.HasSuffix(name, "_port") || strings.HasSuffix(name, "Port") || name == "port"
+	return kind.IsNumber() && !isPort && least < leastTimestamp
 }
 
 // IsNumber reports whether values of the kind can be unwrapped.
@@ -210,7 +224,9 @@ func chooseColumns(fields []*chunkField, room, plain int) {
 			f.frames[columnFrame] = appendFrame(nil, scratch, plain)
 		}
 	}
-	price := func(f *chunkField) ColumnPrice { return ColumnPrice{len(f.frames[columnFrame]), f.lines, f.kind} }
+	price := func(f *chunkField) ColumnPrice {
+		return ColumnPrice{len(f.frames[columnFrame]), f.lines, IsMeasurement(f.Name, f.kind, f.least)}
+	}
 	for _, f := range slices.SortedStableFunc(slices.Values(fields), func(x, y *chunkField) int {
 		return cmp.Or(compareProblems(x, y), ComparePrices(price(x), price(y)))
 	}) {

@@ -25,6 +25,9 @@ const (
 	logfmtShare = 8
 	// A field of text loses its column once it has identifierValues values, and nearly each line has brought a new one.
 	identifierValues = 128
+	// pricedValueBytes is the most that a value adds to the price of its column. Long values, such as the names of
+	// browsers, mostly recur in the other blocks of the chunk, and compression then removes them.
+	pricedValueBytes = 32
 )
 
 // Catalogue runs the parsers json and logfmt on the entries [from, to) of a decoded block, and returns the fields that
@@ -255,21 +258,27 @@ func (c *collector) finish(entries int, coverage [skipindex.Parsers]skipindex.Co
 			f.decimals = f.values.Decimals(entries)
 		}
 	}
-	price := func(f *collected) skipindex.ColumnPrice {
+	size := func(f *collected, dictionary int) int {
 		if f.Name == skipindex.Problems {
-			return skipindex.ColumnPrice{}
+			return 0
 		}
-		size := f.values.DictionaryBytes() + f.Lines*bits.Len(uint(f.values.Values()-1))/8 + entries/64
 		if f.decimals != nil {
-			size = len(f.decimals)
+			return len(f.decimals)
 		}
-		return skipindex.ColumnPrice{Bytes: size, Lines: f.Lines, Kind: f.Kind}
+		return dictionary + f.Lines*bits.Len(uint(f.values.Values()-1))/8 + entries/64
+	}
+	price := func(f *collected) skipindex.ColumnPrice {
+		return skipindex.ColumnPrice{
+			Bytes:       size(f, min(f.values.DictionaryBytes(), pricedValueBytes*f.values.Values())),
+			Lines:       f.Lines,
+			Measurement: skipindex.IsMeasurement(f.Name, f.Kind, f.Extremes[0]),
+		}
 	}
 	slices.SortStableFunc(fields, func(x, y *collected) int { return skipindex.ComparePrices(price(x), price(y)) })
 	out, room := make([]skipindex.Field, len(fields)), c.room
 	for i, f := range fields {
 		f.Values = f.values.Values()
-		if !f.closed && f.Values > 0 && price(f).Bytes <= room {
+		if !f.closed && f.Values > 0 && size(f, f.values.DictionaryBytes()) <= room {
 			if f.Column = f.decimals; f.Column == nil {
 				c.column = f.values.Append(c.column[:0], entries)
 				f.Column = bytes.Clone(c.column)

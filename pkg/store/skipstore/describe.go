@@ -36,7 +36,7 @@ type Config struct {
 }
 
 // DefaultConfig writes skip indexes of about a tenth of a chunk, and of a quarter if its lines have fields.
-var DefaultConfig = Config{Enabled: true, FilterBits: 6, MaxShare: 0.08, FieldShare: 0.15, MinChunk: 16 << 10, CacheBytes: 64 << 20}
+var DefaultConfig = Config{Enabled: true, FilterBits: 6, MaxShare: 0.08, FieldShare: 0.2, MinChunk: 16 << 10, CacheBytes: 64 << 20}
 
 // Validate returns an error if a setting is invalid.
 func (c Config) Validate() error {

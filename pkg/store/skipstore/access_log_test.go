@@ -1,0 +1,57 @@
+package skipstore
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/compress"
+	"logstore/pkg/format/skipindex"
+)
+
+// accessLine returns a line with more fields than have room for a column.
+func accessLine(dst []byte, r *rand.Rand, i int) []byte {
+	dst = fmt.Appendf(dst, `{"ts":%d.%06d,"remote_port":%d,"id":"%016x%016x"`,
+		1_700_000_000+i/10, r.IntN(1e6), r.IntN(1<<16), r.Uint64(), r.Uint64())
+	for n := range 12 {
+		dst = fmt.Appendf(dst, `,"measured_%d":%d`, n, r.IntN(1<<16))
+	}
+	for n := range 6 {
+		dst = fmt.Appendf(dst, `,"page_%d":"/articles/of/the/year/%d"`, n, r.IntN(400))
+	}
+	browser := strings.Repeat("Mozilla ", 25)
+	return fmt.Appendf(dst, `,"country":"c%d","browser":"%s%d"}`, r.IntN(60), browser, r.IntN(60))
+}
+
+// TestWideLinesKeepColumnsToGroupBy checks that numbers do not take all the room from texts with few values.
+func TestWideLinesKeepColumnsToGroupBy(t *testing.T) {
+	r, index, size := rand.New(rand.NewPCG(1, 1)), &skipindex.ChunkIndex{}, 0
+	for block := range 4 {
+		b := &chunk.Batch{}
+		for i := 700 * block; i < 700*(block+1); i++ {
+			b.Ts, b.Start = append(b.Ts, Midnight+int64(i)*1e8), append(b.Start, uint32(len(b.Buf)))
+			b.Buf = accessLine(b.Buf, r, i)
+			b.End = append(b.End, uint32(len(b.Buf)))
+		}
+		compressed, err := compress.Zstd.AppendCompress(nil, b.Buf)
+		require.NoError(t, err)
+		index.Blocks = append(index.Blocks, DefaultConfig.DescribeBlock(b, len(compressed)))
+		size += len(compressed)
+	}
+	index.BuildFields(DefaultConfig.fieldRoom(size))
+
+	for name, want := range map[string]bool{
+		"country":     true,
+		"browser":     true,
+		"measured_0":  true,
+		"remote_port": false,
+		"ts":          false,
+	} {
+		f, _ := index.Blocks[0].Field(skipindex.JSON, name)
+		require.Equal(t, want, f.Column != nil, name)
+	}
+}
