@@ -13,6 +13,7 @@ import (
 type cacheClient struct {
 	cache.Noop
 	values  *sync.Map
+	name    string
 	prefix  string
 	process *process
 }
@@ -22,6 +23,7 @@ func (c *cacheClient) Get(_ context.Context, keys ...string) [][]byte {
 	for i, key := range keys {
 		if value, ok := c.values.Load(c.prefix + key); ok {
 			out[i] = value.([]byte)
+			c.process.world.countHits(c.name, 1)
 		}
 	}
 	return out
@@ -34,8 +36,10 @@ func (c *cacheClient) Put(key string, value []byte) {
 }
 
 func (p *process) newCache(cfg cache.Config, deps cache.Deps) (cache.Cache, error) {
+	p.world.countHits(cfg.Name, 0)
 	if cfg.Redis.Endpoint == "" {
+		p.localCaches = append(p.localCaches, cfg.Name)
 		return cache.New(cfg, deps)
 	}
-	return &cacheClient{values: &p.world.redis, prefix: cfg.Prefix, process: p}, nil
+	return &cacheClient{values: &p.world.redis, name: cfg.Name, prefix: cfg.Prefix, process: p}, nil
 }

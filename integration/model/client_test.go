@@ -16,6 +16,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/pkg/format/logline"
 	"logstore/pkg/logql/engine"
 )
 
@@ -71,7 +72,7 @@ type jsonStream struct {
 	Values [][]any           `json:"values"`
 }
 
-func pushBody(lines []*line) []byte {
+func pushBody(lines []*line, variant string) []byte {
 	var streams []*jsonStream
 	byLabels := map[string]*jsonStream{}
 	for _, l := range lines {
@@ -83,6 +84,9 @@ func pushBody(lines []*line) []byte {
 		metadata := map[string]string{}
 		for _, p := range l.Metadata {
 			metadata[p.Name] = p.Value
+		}
+		if variant == asRelease070 {
+			metadata[logline.DetectedLevel] = detectLevel(&l.Entry, variant)
 		}
 		s.Values = append(s.Values, []any{strconv.FormatInt(l.Timestamp, 10), l.Line, metadata})
 	}

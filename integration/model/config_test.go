@@ -28,6 +28,10 @@ type Config struct {
 	Latency time.Duration
 
 	Index string
+	// Schema is the schema of the first period. Without one it is v13.
+	Schema string `json:",omitempty"`
+	// Levels is limits_config.discover_log_levels.
+	Levels bool `json:",omitempty"`
 	// Bucket is "s3", "shared" for a directory that all members mount, or "local" for a directory on the disk of
 	// the only member.
 	Bucket        string
@@ -89,7 +93,8 @@ var cacheKeys = []struct{ name, block, enable string }{
 
 func oneOf[T any](r *rand.Rand, list ...T) T { return list[r.IntN(len(list))] }
 
-func drawConfig(r *rand.Rand) Config {
+// drawConfig draws a configuration. Every third seed gets that of takeOldShape.
+func drawConfig(r *rand.Rand, seed uint64) Config {
 	c := Config{
 		Members:       oneOf(r, 1, 1, 1, 2, 2, 3, 3, 3, 4, 5),
 		Procs:         oneOf(r, 1, 1, 1, 2),
@@ -134,7 +139,24 @@ func drawConfig(r *rand.Rand) Config {
 		}
 	}
 	c.Latency = oneOf(r, 0, 0, time.Millisecond, 10*time.Millisecond)
+
+	shape := rand.New(rand.NewPCG(seed, 7))
+	c.Levels = shape.IntN(4) > 0
+	if seed%3 == 1 {
+		c.takeOldShape(shape)
+	}
 	return c
+}
+
+// takeOldShape gives a configuration the shape of a cluster that has run Loki since 2021: schema v11 on
+// boltdb-shipper and S3, two replicas, and Redis.
+func (c *Config) takeOldShape(r *rand.Rand) {
+	c.Schema, c.Index, c.Bucket, c.Levels = schemaV11, "boltdb-shipper", "s3", true
+	c.Members, c.Settings = oneOf(r, 2, 3), Settings{Replicas: 2}
+	c.MaxBytes, c.MaxDiskPercent = "", 0
+	for _, name := range []string{"results", "chunks", "written", "index"} {
+		c.Caches[name] = "redis"
+	}
 }
 
 func (s Settings) zone(member int) int {
@@ -217,7 +239,7 @@ func (c *Config) keys(dir, bucketDir string) map[string]any {
 		"logstore.all_tenants_queries":                  true,
 		"querier.multi_tenant_queries_enabled":          true,
 		"limits_config.discover_service_name":           []string{},
-		"limits_config.discover_log_levels":             false,
+		"limits_config.discover_log_levels":             c.Levels,
 		"limits_config.max_query_series":                100000,
 		"limits_config.max_entries_limit_per_query":     allLines,
 		"limits_config.max_cache_freshness_per_query":   time.Minute,

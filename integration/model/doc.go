@@ -24,8 +24,14 @@
 // or restores a backup into the running cluster (backup_test.go). The store of an earlier period is emptied, or another
 // cluster shares it (old_bucket_test.go).
 //
-// Some queries are repeated under a label policy or for all tenants, or are followed by a count of distinct values or
-// by alerts with lines (viewer_test.go, alert_test.go).
+// Every third seed has schema v11 on boltdb-shipper, two replicas and Redis. Blocks mix lines with and without
+// metadata, and whole and truncated JSON (shop_test.go). Some pushes are stored as release 0.7.0 stored them, and are
+// repeated (levels_test.go). Tenants, streams and diverged replicas get the same lines with other metadata
+// (draw_twins_test.go).
+//
+// Half of the queries have a search. A query is asked until the columns that are built on demand have answered it, and
+// then the results cache (repeat_test.go). Some queries are repeated under a label policy or for all tenants, or are
+// followed by a count of distinct values or by alerts with lines (viewer_test.go, alert_test.go).
 //
 // All members are real instances of package app. They run in one process on virtual time (testing/synctest), so a
 // wait of minutes costs little. Their network, their bucket and their Redis are in memory. Each disk is a tmpfs.
@@ -42,6 +48,8 @@
 //
 //   - An answer equals that of the reference evaluator over the required lines, or it is marked as incomplete by a
 //     warning or a status 5xx. Where lines are optional, it agrees with the lines that the same member lists.
+//   - A repeated count of the same lines has the same result, also where the reference evaluator has none.
+//   - A line counts once, with any of the levels that were detected for it.
 //   - Even an answer with a warning has the flushed lines, as long as the bucket can be read.
 //   - No answer has a forbidden line, and no change of settings makes a member forget a delete request.
 //   - Each member lists exactly the rule groups, saved queries and delete requests that the clients have made, and not
@@ -58,6 +66,16 @@
 //   - At the end one process on an empty disk finds the same lines and state in the bucket, and the compactor finishes
 //     its work. Then no chunk, skip index or index file has a trace of a forbidden line (traces_test.go), and every
 //     chunk is indexed or marked for deletion, except for those of interrupted flushes (objects_test.go).
+//
+// # Shortcuts
+//
+// The test counts how often each optimization of queries has answered, on schema v11 and on v13, and prints the table
+// with -v. If all fixed seeds have run, it fails for a shortcut that was never taken. These join the table by
+// themselves: the planner's accesses and reasons, the kinds of blocks that explain=true reports, and the caches of a
+// member. Any other optimization declares a counter with package internal/shortcut.
+//
+// The histories of TestModel/shortcuts have enough regular lines for all of them. Give a new shortcut a query in
+// draw_shortcuts_test.go that takes it several times, because the order of goroutines changes the counts.
 //
 // # Running it
 //

@@ -24,7 +24,7 @@ type changeDrawer struct {
 
 func drawChanges(seed uint64) *History {
 	r := rand.New(rand.NewPCG(seed, 5))
-	h := &History{Seed: seed, Config: drawConfig(r)}
+	h := &History{Seed: seed, Config: drawConfig(r, seed)}
 	c := &h.Config
 	c.Members = min(c.Members, 3)
 	c.Start = c.Start.Truncate(day).Add(12 * time.Hour)

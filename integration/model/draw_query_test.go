@@ -10,7 +10,7 @@ import (
 
 var rangeSelector = regexp.MustCompile(`\[\d+[sm]\]`)
 
-// query draws a query of any kind.
+// query draws a query of any kind. Half of the log and metric queries have searches before their other stages.
 func (d *drawer) query() *Query {
 	q := &Query{Tenant: d.tenant(), Window: d.window()}
 	switch k := d.IntN(20); {
@@ -31,11 +31,23 @@ func (d *drawer) query() *Query {
 		q.Text = d.logql.Selector()
 		return q
 	}
+	if d.variety.IntN(2) == 0 {
+		q.Text = selectorPattern.ReplaceAllStringFunc(q.Text, func(s string) string { return s + " " + d.search() })
+	}
 	// The reference evaluator does not know that keep leaves the label __tenant_id__.
 	if d.IntN(10) == 0 && !strings.Contains(q.Text, "| keep") {
 		q.Tenant = strings.Join(tenants, "|")
 	}
 	return q
+}
+
+// search draws a stage with a search, for the words and fields of the generator's lines or of the shop's.
+func (d *drawer) search() string {
+	if d.variety.IntN(3) > 0 {
+		return d.variety.Search()
+	}
+	text := oneOf(d.variety.Rand, "refused", "-placed", "level:error refused", "order -level:info", "shop:s1 OR t1")
+	return "| __search__=~`? " + text + "`"
 }
 
 // countQuery counts all lines of a window.

@@ -35,12 +35,13 @@ type stateDrawer struct {
 
 func drawState(seed uint64) *History {
 	r := rand.New(rand.NewPCG(seed, 6))
-	h := &History{Seed: seed, Config: drawConfig(r)}
+	h := &History{Seed: seed, Config: drawConfig(r, seed)}
 	c := &h.Config
-	c.Members = min(c.Members, oneOf(r, 1, 2, 3))
+	if members, bucket := oneOf(r, 1, 2, 3), oneOf(r, "s3", "shared"); c.Schema != schemaV11 {
+		c.Members, c.Bucket = min(c.Members, members), bucket
+	}
 	c.Replicas, c.Zones = min(c.Replicas, c.Members), false
 	c.Start = c.Start.Truncate(day).Add(12 * time.Hour)
-	c.Bucket = oneOf(r, "s3", "shared")
 	c.Caches["results"] = cmp.Or(c.Caches["results"], "local")
 	c.Expiry = Expiry{MaxBytes: oneOf(r, "", "1GB", "1GB")} // This bound is never reached.
 	c.ShortenAfter, c.DeleteDelay, c.CancelPeriod = expireAfter, removeAfter, oneOf(r, 0, cancelWithin, cancelWithin)

@@ -14,8 +14,10 @@ import (
 // same mechanisms meet often enough within it.
 type drawer struct {
 	*rand.Rand
-	cfg     *Config
-	logql   refeval.Random
+	cfg   *Config
+	logql refeval.Random
+	// variety draws searches, and the contents and variants of pushes. So the faults of a seed do not depend on them.
+	variety refeval.Random
 	ops     []Op
 	windows []int
 	batches []*Batch
@@ -30,6 +32,8 @@ type drawer struct {
 // newDrawer chooses the windows, the panels and the kinds of faults of a history.
 func newDrawer(r *rand.Rand, h *History) *drawer {
 	d := &drawer{Rand: r, cfg: &h.Config, logql: refeval.NewRandom(h.Seed), deletes: r.IntN(3) > 0}
+	d.variety = refeval.NewRandom(h.Seed)
+	d.variety.Rand = rand.New(rand.NewPCG(h.Seed, 9))
 	d.windows = r.Perm(windows)[:2+r.IntN(2)]
 	d.windows = append(d.windows, 4+r.IntN(2))
 	for range 6 {
@@ -56,7 +60,7 @@ func newDrawer(r *rand.Rand, h *History) *drawer {
 
 func drawHistory(seed uint64) *History {
 	r := rand.New(rand.NewPCG(seed, 2))
-	h := &History{Seed: seed, Config: drawConfig(r)}
+	h := &History{Seed: seed, Config: drawConfig(r, seed)}
 	d := newDrawer(r, h)
 	if d.cfg.Members == 1 && d.cfg.ColumnsDisk != "" && r.IntN(2) == 0 {
 		d.squeeze()
@@ -102,6 +106,7 @@ func drawHistory(seed uint64) *History {
 	if d.cfg.Bucket != "local" && d.IntN(4) == 0 {
 		d.lostDisk()
 	}
+	d.lookAlikes()
 	h.Ops = d.ops
 	addTargets(h)
 	return h
@@ -167,6 +172,7 @@ func (d *drawer) batch(tenant string, window int) *Batch {
 		Lines:    oneOf(d.Rand, 1, 10, 40, 40, maxBatch),
 		Shuffled: d.IntN(4) == 0,
 		Edges:    d.IntN(6) == 0,
+		Content:  oneOf(d.variety.Rand, "", "", "", "", contentShop, contentShop, contentCrashes),
 	}
 	if d.IntN(8) > 0 {
 		b.Minute = d.minutes[window]%int(windowSpan/time.Minute) + 1
@@ -177,14 +183,17 @@ func (d *drawer) batch(tenant string, window int) *Batch {
 }
 
 func (d *drawer) push() {
+	variant := oneOf(d.variety.Rand, "", "", asRelease070)
 	if len(d.batches) > 0 && d.IntN(6) == 0 {
-		d.add(Op{Kind: opPush, Members: d.one(), Batch: oneOf(d.Rand, d.batches...)})
+		d.add(Op{Kind: opPush, Members: d.one(), Batch: oneOf(d.Rand, d.batches...), Fault: variant})
 		return
 	}
-	d.add(Op{Kind: opPush, Members: d.one(), Batch: d.batch(d.tenant(), d.window())})
+	d.add(Op{Kind: opPush, Members: d.one(), Batch: d.batch(d.tenant(), d.window()), Fault: variant})
 }
 
-func (d *drawer) ask(q *Query) { d.add(Op{Kind: opAsk, Members: d.one(), Query: q, N: 2 + d.IntN(3)}) }
+func (d *drawer) ask(q *Query) {
+	d.add(Op{Kind: opAsk, Members: d.one(), Query: q, N: 2 + d.IntN(3), Fault: untilCached})
+}
 
 // lateLine asks one member the same query before and after a push, which may go to the other members alone.
 func (d *drawer) lateLine() {

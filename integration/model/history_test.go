@@ -22,6 +22,7 @@ const (
 	opPush    = "push"    // a batch of lines; a batch that was pushed before is repeated
 	opAsk     = "ask"     // a query, several times
 	opTail    = "tail"    // a push while a client follows the streams
+	opAlert   = "alert"   // rules with searches, whose alerts are judged after several evaluations
 	opCheck   = "check"   // every member lists all lines
 	opDelete  = "delete"  // a delete request
 	opSqueeze = "squeeze" // queries for many columns on a disk with little room, and then a push
@@ -93,6 +94,9 @@ type Batch struct {
 	Shuffled bool `json:",omitempty"`
 	// Edges puts the lines on the edges of ranges, or a nanosecond beside them. So many lines have equal timestamps.
 	Edges bool `json:",omitempty"`
+	// Content is the kind of the lines (shop_test.go).
+	Content string `json:",omitempty"`
+	Twin    *Twin  `json:",omitempty"`
 }
 
 // The kinds of queries.
@@ -106,6 +110,8 @@ const (
 	kindVolume  = "volume"
 	kindStats   = "stats"
 	kindFields  = "fields"
+	// kindCatalogue lists the names of the logfmt fields.
+	kindCatalogue = "catalogue"
 )
 
 // Query is a request that reads, or the selection of a delete request.
@@ -114,8 +120,8 @@ type Query struct {
 	// Tenant is a viewer: one or several tenants, and perhaps a label policy.
 	Tenant string
 	Text   string
-	// Window is the time that the query covers, or allWindows. Skip is left out at its beginning. A log
-	// query or a delete request ends at Until after the beginning of the window, unless Until is 0.
+	// Window is the time that the query covers, or allWindows. Skip is left out at its beginning. A log query, a
+	// catalogue or a delete request ends at Until after the beginning of the window, unless Until is 0.
 	Window   int
 	Skip     time.Duration `json:",omitempty"`
 	Until    time.Duration `json:",omitempty"`
@@ -168,6 +174,7 @@ func (o Op) String() string {
 	}
 	if b := o.Batch; b != nil {
 		parts = append(parts, fmt.Sprintf("batch %d: %d lines of %s in window %d", b.ID, b.Lines, b.Tenant, b.Window))
+		parts = append(parts, b.Content)
 	}
 	if q := o.Query; q != nil {
 		parts = append(parts, fmt.Sprintf("%s of %s in window %d: %s", q.Kind, q.Tenant, q.Window, q.Text))

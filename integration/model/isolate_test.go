@@ -35,6 +35,9 @@ type Result struct {
 	Op        int
 	Message   string
 	Counts    map[string]int
+	// Shortcuts has how often each shortcut was taken on Schema. Both are empty if the history had two schemas.
+	Shortcuts map[string]int
+	Schema    string
 }
 
 func (r Result) String() string {

@@ -14,10 +14,12 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/pkg/cluster/completeness"
+	"logstore/pkg/format/logline"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/syntax"
 	pkgmodel "logstore/pkg/model"
+	"logstore/pkg/querier"
 )
 
 // The guarantees that a history can violate.
@@ -60,6 +62,10 @@ func (w *world) isComplete(m *member, params url.Values, r response, demanded bo
 	warnings := slices.DeleteFunc(r.warnings(), w.isAboutLateRows)
 	if slices.Equal(warnings, []string{completeness.WarnLostMore}) {
 		warnings = nil // All chunks that are named have late rows.
+	}
+	if params.Has("catalogue") {
+		// A catalogue leaves out names that are too long, and says so.
+		warnings = slices.DeleteFunc(warnings, func(warning string) bool { return warning == querier.PartialCatalogue })
 	}
 	w.trace("%s answers %s with %d, warnings %q", m, params["query"], r.status, r.warnings())
 	if !r.unavailable() && len(warnings) == 0 {
@@ -149,6 +155,10 @@ func (w *world) returned(m *member, viewer string, streams engine.Streams, deman
 			if demand(l) == forbidden {
 				w.fail(resurrected, "%s returns %s, deleted by %s", m, l, w.oracle.deletes[l.deletedBy].query)
 			}
+			// The comparison with the reference evaluator finds any other level.
+			if level := lbls.Get(logline.DetectedLevel); slices.Contains(l.levels, level) {
+				l.level = level
+			}
 			lines = append(lines, l)
 		}
 	}
@@ -209,7 +219,8 @@ func (w *world) judgeListing(m *member, q listing, r response, demand func(*line
 		w.fail(wrong, "%s does not list the lines: %s", m, r)
 	}
 	visible := w.returned(m, q.viewer, value.(engine.Streams), demand)
-	if diff := difftest.Diff(entriesOf(visible, q.viewer), q.params, answerOf(r)); diff != "" {
+	entries := w.oracle.entriesOf(visible, q.viewer, q.params.Expr)
+	if diff := difftest.Diff(entries, q.params, answerOf(r)); diff != "" {
 		w.fail(wrong, "%s lists a line twice or out of range: %s", m, diff)
 	}
 	var missing []*line
@@ -268,48 +279,66 @@ func (w *world) certain(m *member, q *Query) (lines []*line, ok bool) {
 	return lines, true
 }
 
-// ask asks a query several times, since caches and columns answer it from the second and third time on. Each answer
-// is marked as incomplete, or equals that of the reference evaluator.
+// ask asks a query several times, since caches and columns answer it from the second and third time on.
 func (w *world) ask(m *member, q *Query, times int) {
+	var last repetition
 	for range times {
-		if !m.serving() {
-			return
-		}
-		lines, ok := w.certain(m, q)
-		if !ok {
-			w.askUncertain(m, q)
-		} else if diff := w.compare(m, q, lines); diff != "" {
-			// Retention may have begun while the query ran. Otherwise a listing names the missing lines best.
-			if _, ok := w.certain(m, q); ok {
-				w.list(m, q.Tenant, q.Window)
-				w.fail(wrong, "%s answers %s: %s", m, q.Text, diff)
-			}
-		}
-		time.Sleep(20 * time.Millisecond)
+		w.askOnce(m, q, &last)
 	}
 }
 
+// askOnce demands that an answer is marked as incomplete, or equals that of the reference evaluator.
+func (w *world) askOnce(m *member, q *Query, last *repetition) {
+	last.explanation = querier.Explanation{}
+	if !m.serving() {
+		return
+	}
+	lines, ok := w.certain(m, q)
+	if !ok {
+		w.askUncertain(m, q, last)
+	} else if diff := w.compare(m, q, lines, last); diff != "" {
+		// Retention may have begun while the query ran. Otherwise a listing names the missing lines best.
+		if _, ok := w.certain(m, q); ok {
+			w.list(m, q.Tenant, q.Window)
+			w.fail(wrong, "%s answers %s: %s", m, q.Text, diff)
+		}
+	}
+	time.Sleep(20 * time.Millisecond)
+}
+
 // compare asks a query once. It returns how a complete answer differs from the reference evaluator's over some lines.
-func (w *world) compare(m *member, q *Query, lines []*line) string {
+func (w *world) compare(m *member, q *Query, lines []*line, last *repetition) string {
 	p, path, values := w.params(q)
+	values.Set("explain", "true")
 	r, complete := w.read(m, q.Tenant, path, values)
 	if q.Kind == kindLogs && r.status == http.StatusOK {
 		value, err := r.value()
 		w.must(err)
 		w.judgeTimestamps(m, q.Tenant, value.(engine.Streams), w.demandOf(m, complete))
 	}
-	if !complete {
+	if !complete || w.oracle.dependsOnCopy(lines, p.Expr) {
 		return ""
 	}
+
 	w.count("answers compared")
-	return difftest.Diff(entriesOf(lines, q.Tenant), p, answerOf(r))
+	if hasSearch(q.Text) {
+		w.count("answers to searches compared")
+	}
+	answer := w.explainedOf(r)
+	last.explanation = answer.Explain
+	return last.judge(p, lines, answer.Result, func() string {
+		return difftest.Diff(w.oracle.entriesOf(lines, q.Tenant, p.Expr), p, answerOf(r))
+	})
 }
 
+func hasSearch(query string) bool { return strings.Contains(query, "__search__") }
+
 // askUncertain judges a query over optional lines by the lines that the member lists before and after it.
-func (w *world) askUncertain(m *member, q *Query) {
+func (w *world) askUncertain(m *member, q *Query, last *repetition) {
 	w.eventually(stale, func() string {
 		before, complete := w.list(m, q.Tenant, q.Window)
-		diff := w.compare(m, q, before)
+		last.result = nil // The lines may have changed between the last listing and its answer.
+		diff := w.compare(m, q, before, last)
 		if diff == "" || !complete {
 			return ""
 		}

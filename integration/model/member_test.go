@@ -73,6 +73,8 @@ type process struct {
 	stopping bool
 	// ended is closed when the process has ended or was killed.
 	ended chan struct{}
+	// localCaches are the names of the caches in the process.
+	localCaches []string
 	// frozenAt and thawedAt are the ends of the last freeze.
 	frozenAt, thawedAt time.Time
 }

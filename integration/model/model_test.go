@@ -29,23 +29,20 @@ const (
 
 // The numbers of fixed seeds.
 const (
-	historiesOfFaults  = 40
-	historiesOfChanges = 10
-	historiesOfState   = 10
+	historiesOfFaults    = 40
+	historiesOfChanges   = 10
+	historiesOfState     = 10
+	historiesOfShortcuts = 6
 )
 
 // watchedMetrics show that histories reach the mechanisms whose work the answers do not show.
 var watchedMetrics = []string{
-	"logstore_columns_built_total",
-	"logstore_columns_skipindex_hits_total",
 	"logstore_compactor_delegated_tasks_total",
 	`loki_ingester_chunks_flushed_total{reason="peer"}`,
 	"logstore_ingester_covered_entries_total",
 	"logstore_compactor_delegated_chunk_tasks_total",
 	"logstore_compactor_chunks_merged_total",
 	"logstore_compactor_chunks_deleted_total",
-	"loki_cache_hits",
-	"logstore_querier_skipped_members_total",
 }
 
 // TestModel runs random histories and judges every answer.
@@ -53,10 +50,19 @@ func TestModel(t *testing.T) {
 	if os.Getenv(envHistory) != "" {
 		t.Skip("TestHistory runs the file")
 	}
+	shortcuts := &shortcutTable{rows: map[string]map[string]int{}}
+	t.Cleanup(func() {
+		shortcuts.check(t, historiesOfFaults+historiesOfChanges+historiesOfState+historiesOfShortcuts)
+	})
+
+	t.Run("shortcuts", func(t *testing.T) {
+		runSeeds(t, shortcuts, historiesOfShortcuts, drawShortcuts, []string{"evaluations of searches judged"})
+	})
 	t.Run("faults", func(t *testing.T) {
-		runSeeds(t, historiesOfFaults, drawHistory, append([]string{
+		runSeeds(t, shortcuts, historiesOfFaults, drawHistory, append([]string{
 			"shared objects",
 			"answers compared", "answers marked as incomplete", "lists of names judged", "tails judged",
+			"answers to searches compared", "evaluations of searches judged",
 			"delete requests processed", "lines seen expired", "traps sprung",
 			"queries with a label policy", "queries of all tenants", "alerts judged",
 			"readers started", "results recalled",
@@ -68,14 +74,14 @@ func TestModel(t *testing.T) {
 		}, watchedMetrics...))
 	})
 	t.Run("changes", func(t *testing.T) {
-		runSeeds(t, historiesOfChanges, drawChanges, []string{
+		runSeeds(t, shortcuts, historiesOfChanges, drawChanges, []string{
 			"operations: " + opExpiry, "lines seen expired", "lines seen back after an expiry",
 			"operations: " + opAddPeriod, "delete requests listed after a change",
 			"operations: " + opWrongBucket, "warnings of the wrong bucket",
 		})
 	})
 	t.Run("state", func(t *testing.T) {
-		runSeeds(t, historiesOfState, drawState, []string{
+		runSeeds(t, shortcuts, historiesOfState, drawState, []string{
 			"states judged", "delete requests cancelled", "operations: " + opDropPeriod,
 			"old stores emptied", "other clusters started",
 			"backups restored", "lines seen back after an expiry",
@@ -87,7 +93,7 @@ func TestModel(t *testing.T) {
 var slots = make(chan struct{}, runtime.GOMAXPROCS(0))
 
 // runSeeds runs the histories of some seeds. Together they must reach all that is listed.
-func runSeeds(t *testing.T, histories int, draw func(seed uint64) *History, mustReach []string) {
+func runSeeds(t *testing.T, shortcuts *shortcutTable, histories int, draw func(seed uint64) *History, mustReach []string) {
 	t.Parallel()
 	var (
 		mu     sync.Mutex
@@ -103,6 +109,7 @@ func runSeeds(t *testing.T, histories int, draw func(seed uint64) *History, must
 			if result.Violation != "" {
 				report(t, h, result)
 			}
+			shortcuts.add(result)
 			mu.Lock()
 			defer mu.Unlock()
 			counts["histories"]++

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/prometheus/prometheus/model/labels"
@@ -16,6 +17,7 @@ import (
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/logqltest/refeval"
 	"logstore/pkg/logql/syntax"
+	"logstore/pkg/querier"
 )
 
 // nameQuery is a route whose answer is judged as a set of names. The index answers most of these routes by chunks and
@@ -103,6 +105,29 @@ var nameQueries = map[string]nameQuery{
 		},
 		readsLines: true,
 	},
+	kindCatalogue: {
+		path: "detected_fields",
+		params: func(selector string) url.Values {
+			return url.Values{"query": {selector}, "line_limit": {"1"}, "catalogue": {"true"}}
+		},
+		decode: decodeAs(func(body struct{ Fields []querier.Field }) (names []string) {
+			for _, f := range body.Fields {
+				if slices.Contains(f.Parsers, "logfmt") && f.Label != overlongName {
+					names = append(names, f.Label)
+				}
+			}
+			return names
+		}),
+		namesOf: func(l *line) (names []string) {
+			for field := range strings.FieldsSeq(l.Line) {
+				if name, _, ok := strings.Cut(field, "="); ok && name != overlongName {
+					names = append(names, name)
+				}
+			}
+			return names
+		},
+		readsLines: true,
+	},
 }
 
 // askNames asks for names several times, and compares them with those of a query that no cache has seen.
@@ -130,6 +155,9 @@ func (w *world) names(m *member, q *Query, selector string) (got []string, compl
 	route := nameQueries[q.Kind]
 	from, to := w.cfg.window(q.Window)
 	from, to = from.Truncate(day), to.Truncate(day).Add(day-time.Second)
+	if q.Kind == kindCatalogue {
+		from, to = w.cfg.bounds(q)
+	}
 	params := route.params(selector)
 	params.Set("start", nanos(from))
 	params.Set("end", nanos(to))

@@ -11,6 +11,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/pkg/format/logline"
 	"logstore/pkg/logql/logqltest/refeval"
 	"logstore/pkg/logql/syntax"
 	pkgmodel "logstore/pkg/model"
@@ -64,6 +65,9 @@ type line struct {
 	astray bool
 	// firstTerm is the first term that may have expired the line. A restore makes up for the terms before it.
 	firstTerm int
+	// levels are the detected levels with which the line was pushed. level is the one that was last pushed or returned.
+	levels []string
+	level  string
 }
 
 // identityOf returns the text and the labels with which a query without stages returns an entry.
@@ -72,7 +76,10 @@ func identityOf(e *refeval.Entry) string {
 	return identity(l.Text, labels.FromMap(l.Labels))
 }
 
-func identity(text string, lbls labels.Labels) string { return lbls.WithoutEmpty().String() + text }
+// identity leaves out the detected level, which depends on the release that has stored the line.
+func identity(text string, lbls labels.Labels) string {
+	return labels.NewBuilder(lbls).Del(logline.DetectedLevel).Labels().String() + text
+}
 
 // deleteRequest is a delete request that a client has sent.
 type deleteRequest struct {
@@ -137,7 +144,12 @@ func (o *oracle) linesOf(b *Batch) []*line {
 	if lines := o.batches[b.ID]; lines != nil {
 		return lines
 	}
-	r := rand.New(rand.NewPCG(uint64(b.ID), 3))
+	seed := b.ID
+	if b.Twin != nil {
+		seed = b.Twin.Seed
+	}
+	r := rand.New(rand.NewPCG(uint64(seed), 3))
+	nextEntry := o.entrySource(r, b)
 	from, to := o.cfg.window(b.Window)
 	if b.Window == liveWindow {
 		from, to = to.Add(-4*time.Second), to.Add(-time.Second)
@@ -149,8 +161,8 @@ func (o *oracle) linesOf(b *Batch) []*line {
 	for i := range b.Lines {
 		// The nanoseconds make the timestamp unique, and keep it away from the full seconds where ranges begin and end.
 		at := from.Add(time.Duration(r.Int64N(int64(to.Sub(from))))).Truncate(time.Second)
-		unique := time.Duration(2+r.IntN(996))*time.Millisecond + time.Duration(b.ID*maxBatch+i)
-		e := oneOf(r, o.pool...)
+		unique := time.Duration(2+r.IntN(996))*time.Millisecond + time.Duration(seed*maxBatch+i)
+		e := nextEntry()
 		e.Timestamp = at.Add(unique).UnixNano()
 		if b.Edges {
 			// Another batch may have the same entry on the edge. No batch becomes empty for that.
@@ -279,15 +291,4 @@ func (o *oracle) within(tenant string, from, to time.Time) []*line {
 	}
 	slices.SortFunc(lines, byTime)
 	return lines
-}
-
-// entriesOf returns lines as a query of one tenant, or of several tenants, sees them.
-func entriesOf(lines []*line, tenant string) []refeval.Entry {
-	entries := make([]refeval.Entry, len(lines))
-	for i, l := range lines {
-		if entries[i] = l.Entry; seesSeveral(tenant) {
-			entries[i].Stream = labels.NewBuilder(l.Stream).Set(tenantLabel, l.tenant).Labels()
-		}
-	}
-	return entries
 }

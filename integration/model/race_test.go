@@ -82,6 +82,7 @@ func (w *world) startRace(op Op) {
 		from := op.Members[i%len(op.Members)]
 		push := &racingRequest{member: w.writer(from), lines: w.oracle.linesOf(b)}
 		list := &racingRequest{member: w.serving(from + 1), listing: w.newListing(b.Tenant, b.Window)}
+		w.oracle.sending(push.lines, "")
 		r.pushes, r.listings = append(r.pushes, push), append(r.listings, list)
 		w.episode.mayHoldAlone[push.member.index] = true
 	}
@@ -92,7 +93,7 @@ func (w *world) startRace(op Op) {
 		return w.send(m, tenant, http.MethodGet, "/loki/api/v1/"+path, values, nil)
 	}
 	r.each(r.pushes, func(q *racingRequest) {
-		q.response = w.send(q.member, tenant, http.MethodPost, "/loki/api/v1/push", nil, pushBody(q.lines))
+		q.response = w.send(q.member, tenant, http.MethodPost, "/loki/api/v1/push", nil, pushBody(q.lines, ""))
 		r.pushed.Add(1)
 	})
 	r.each(r.listings, func(q *racingRequest) {

@@ -27,6 +27,12 @@ const (
 	neighbourBucket = "staging"
 )
 
+// The values of schema.
+const (
+	schemaV11 = "v11"
+	schemaV13 = "v13"
+)
+
 // rulesSuffix makes the name of the directory of rules from that of the directory of logs.
 const rulesSuffix = "-rules"
 
@@ -36,11 +42,15 @@ type Period struct {
 	From  time.Time `json:",omitzero"`
 	Index string
 	Store string
+	// Schema is empty for v13.
+	Schema string `json:",omitempty"`
 	// TakesDeletes makes the store of the period the delete_request_store.
 	TakesDeletes bool `json:",omitempty"`
 	// TakesRules makes it the store of the ruler.
 	TakesRules bool `json:",omitempty"`
 }
+
+func (p Period) schema() string { return cmp.Or(p.Schema, schemaV13) }
 
 // periods returns all periods, the oldest first.
 func (c *Config) periods() []Period {
@@ -48,6 +58,7 @@ func (c *Config) periods() []Period {
 		From:         time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC),
 		Index:        c.Index,
 		Store:        storeDirectory,
+		Schema:       c.Schema,
 		TakesDeletes: true,
 		TakesRules:   true,
 	}
@@ -75,7 +86,7 @@ func (c *Config) addStoreKeys(keys map[string]any, bucketDir string) {
 		periods = append(periods, map[string]any{
 			"from":         p.From.Format(time.DateOnly),
 			"store":        p.Index,
-			"schema":       "v13",
+			"schema":       p.schema(),
 			"object_store": p.Store,
 			"index":        map[string]any{"prefix": "index_", "period": "24h"},
 		})

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 
+	"logstore/pkg/format/logline"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/objstore"
@@ -69,6 +70,10 @@ func (o *oracle) traceIn(index *skipindex.ChunkIndex, block *skipindex.Block) (t
 		for _, pair := range l.Metadata {
 			values[pair.Value] = true
 		}
+		for _, level := range l.levels {
+			values[level] = true
+		}
+		values[logline.DefaultDetector.OfLine([]byte(l.Line)).String()] = true // for skipindex.LineLevels
 	}
 
 	if !slices.Contains(times, block.MinTime) || !slices.Contains(times, block.MaxTime) {

@@ -70,8 +70,11 @@ func (w *world) askVariant(m *member, op Op) {
 	case choice < 10 && q.Kind != kindLogs && q.Window != allWindows:
 		field := []string{"n", "trace", "level"}[choice-7]
 		q.Text = "approx_count_distinct(" + field + ", {app=~`.+`} | logfmt | __error__=`` [10m]) by (app)"
+	case choice < 12 && !seesSeveral(q.Tenant) && hasSearch(q.Text):
+		w.alert(m, q.Tenant, searchRules)
+		return
 	case choice < 12 && !seesSeveral(q.Tenant):
-		w.alert(m, q.Tenant)
+		w.alert(m, q.Tenant, alertExprs)
 		return
 	default:
 		return
@@ -79,6 +82,6 @@ func (w *world) askVariant(m *member, op Op) {
 	if isNames {
 		w.askNames(m, &q, op.N)
 	} else {
-		w.ask(m, &q, op.N)
+		w.askAs(m, &q, op)
 	}
 }

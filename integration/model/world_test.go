@@ -37,7 +37,8 @@ type world struct {
 	// finish reports the result and ends the process.
 	finish func(Result)
 
-	result Result
+	result    Result
+	shortcuts shortcutCounts
 	// disturbed is when a fault began or ended last.
 	disturbed time.Time
 	episode   episode
@@ -113,6 +114,7 @@ func run(h *History, dir string, finish func(Result)) {
 	w.trace("== the bucket alone")
 	w.checkBucket()
 	w.result.Counts["virtual seconds"] = int(time.Since(w.cfg.Start).Seconds())
+	w.reportShortcuts()
 	finish(w.result)
 }
 
@@ -169,7 +171,7 @@ func (w *world) apply(op Op) {
 		w.checkAll()
 	case opCheckState:
 		w.checkState()
-	case opPush, opAsk, opTail, opDelete, opSqueeze, opSave, opCancel:
+	case opPush, opAsk, opAlert, opTail, opDelete, opSqueeze, opSave, opCancel:
 		w.request(op)
 	case opStart:
 		w.startMembers(op.Members)
@@ -215,9 +217,11 @@ func (w *world) request(op Op) {
 	switch {
 	case m == nil, writer == nil && (op.Kind == opPush || op.Kind == opTail):
 	case op.Kind == opPush:
-		w.push(writer, op.Batch)
+		w.pushAs(writer, op.Batch, op.Fault)
 	case op.Kind == opTail:
 		w.tail(m, writer, op.Batch)
+	case op.Kind == opAlert:
+		w.alert(m, tenants[0], searchRules)
 	case op.Kind == opSqueeze:
 		w.squeeze(m, op.Batch)
 	case op.Kind == opDelete:
@@ -227,7 +231,7 @@ func (w *world) request(op Op) {
 	case op.Kind == opCancel:
 		w.cancel(m)
 	case op.Query.Kind == kindLogs || op.Query.Kind == kindRange || op.Query.Kind == kindInstant:
-		w.ask(m, op.Query, op.N)
+		w.askAs(m, op.Query, op)
 		w.askVariant(m, op)
 	default:
 		w.askNames(m, op.Query, op.N)
@@ -444,6 +448,9 @@ func (w *world) collectMetrics(indexes []int) {
 		page := w.send(m, "", http.MethodGet, "/metrics", nil, nil).body
 		for _, name := range watchedMetrics {
 			w.result.Counts[name] += metric(page, name)
+		}
+		for _, name := range m.process.localCaches {
+			w.countHits(name, metric(page, fmt.Sprintf("loki_cache_hits{name=%q}", name)))
 		}
 	}
 }

@@ -13,10 +13,17 @@ import (
 )
 
 // push sends a batch, and returns its lines if the push is acknowledged.
-func (w *world) push(m *member, b *Batch) []*line {
+func (w *world) push(m *member, b *Batch) []*line { return w.pushAs(m, b, "") }
+
+// pushAs is push with a variant, such as asRelease070.
+func (w *world) pushAs(m *member, b *Batch, variant string) []*line {
 	lines, wasCalm, demanded := w.oracle.linesOf(b), w.calm(), w.mustAccept(m)
 	w.flushed = false
-	r := w.send(m, b.Tenant, http.MethodPost, "/loki/api/v1/push", nil, pushBody(lines))
+	if !w.cfg.Levels {
+		variant = "" // Then no release has stored levels.
+	}
+	w.oracle.sending(lines, variant)
+	r := w.send(m, b.Tenant, http.MethodPost, "/loki/api/v1/push", nil, pushBody(lines, variant))
 	if len(w.net.partition.cutOff) > 0 || !m.serving() {
 		w.episode.mayHoldAlone[m.index] = true
 	}
