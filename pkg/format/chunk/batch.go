@@ -40,6 +40,7 @@ type Batch struct {
 	// lastName, unless it is empty, is the label name of the symbol lastSymbol.
 	lastName   string
 	lastSymbol byte
+	reader     MetadataReader
 }
 
 // row is an entry while a block is being sorted.
@@ -59,7 +60,7 @@ func GetBatch() *Batch { return batches.Get().(*Batch) }
 // PutBatch returns a batch to the pool. Neither it nor anything it returned may be used afterwards.
 func PutBatch(b *Batch) {
 	b.Buf, b.Symbols, b.Meta = nil, nil, nil
-	b.lastName = ""
+	b.lastName, b.reader.table = "", nil
 	b.Ts, b.Start, b.End = b.Ts[:0], b.Start[:0], b.End[:0]
 	if cap(b.own) > keptBatch || cap(b.Ts) > keptBatch/16 {
 		return
@@ -242,6 +243,9 @@ func pairsAt(buf []byte, pos int, known uint64) (begin, end int) {
 	if at <= 0 || pairs > size {
 		return 0, -1
 	}
+	if surelyBelow(part[at:], 2*pairs, known) {
+		return begin, end
+	}
 	// Every varint ends with a byte below 0x80. The references are decoded and counted in one pass.
 	refs, shift, value := uint64(0), 0, uint64(0)
 	for _, c := range part[at:] {
@@ -292,6 +296,23 @@ func (b *Batch) sort() {
 // Len returns the number of decoded entries.
 func (b *Batch) Len() int { return len(b.Ts) }
 
+// Size returns Block.Size of the decoded entries.
+func (b *Batch) Size() (size int) {
+	for i := range b.Ts {
+		size += int(b.End[i]-b.Start[i]) + 8*b.PairCount(i)
+	}
+	return size
+}
+
+// PairCount returns the number of pairs that are stored with entry i.
+func (b *Batch) PairCount(i int) int {
+	if b.Meta == nil {
+		return 0
+	}
+	n, _ := refAt(b.Buf, int(b.Meta[i]))
+	return int(n)
+}
+
 // Plain reports whether the block has the layout of the versions 1 to 3, without a place for metadata.
 func (b *Batch) Plain() bool { return !b.pairs }
 
@@ -311,20 +332,7 @@ func (b *Batch) Metadata(i int, dst []model.Pair) []model.Pair {
 		}
 		return append(dst, model.Pair{Name: b.lastName, Value: b.Symbols.strings[p[2]]})
 	}
-	begin := len(dst)
-	for name, value := range b.refs(i) {
-		p := model.Pair{Name: b.Symbols.name(name), Value: b.Symbols.strings[value]}
-		at := len(dst)
-		for at > begin && dst[at-1].Name > p.Name {
-			at--
-		}
-		if at > begin && dst[at-1].Name == p.Name {
-			dst[at-1] = p
-			continue
-		}
-		dst = slices.Insert(dst, at, p)
-	}
-	return dst
+	return b.reader.Read(b, i, dst)
 }
 
 // stored appends entry i's metadata to dst without sanitizing names.

@@ -21,9 +21,22 @@ func (b *Block) Continues(id BlockID) bool {
 // symbolSum returns the checksum of the first symbols of a block. The block's bytes have only the numbers of the
 // symbols, which may be equal for entries that differ in a value of their metadata.
 func (b *Block) symbolSum(symbols int) uint32 {
+	if symbols == 0 {
+		return 0
+	}
+	s := b.Symbols
+	if symbols < len(s.strings) {
+		return sumOfTexts(s.strings[:symbols])
+	}
+	// All blocks of a chunk share the table.
+	s.summed.Do(func() { s.textSum = sumOfTexts(s.strings) })
+	return s.textSum
+}
+
+func sumOfTexts(symbols []string) uint32 {
 	var texts []byte
-	for i := range symbols {
-		texts = decbuf.AppendString(texts, b.Symbols.strings[i])
+	for _, symbol := range symbols {
+		texts = decbuf.AppendString(texts, symbol)
 	}
 	return crc32.Checksum(texts, castagnoli)
 }

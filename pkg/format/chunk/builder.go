@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 	"unsafe"
 
 	"logstore/pkg/model"
@@ -21,6 +22,8 @@ type Builder struct {
 	head   head
 	blocks []Block
 	table  *symbolTable
+	// refs are the symbols of the last entry with metadata, name and value in turn.
+	refs []uint32
 	// min, max, entries, size and bytes are sums over the closed blocks.
 	min, max             int64
 	entries, size, bytes int
@@ -60,41 +63,43 @@ func (b *Builder) Append(ts int64, line []byte, metadata []model.Pair) error {
 		b.head.recycle()
 		b.head = newHead(true)
 	}
-	var few [32]uint32
-	refs := few[:0]
-	if sortedPairs(metadata) {
-		refs = b.intern(refs, metadata)
-	} else {
-		sorted := slices.Clone(metadata)
-		slices.SortStableFunc(sorted, func(x, y model.Pair) int {
-			switch {
-			case x.Name < y.Name:
-				return -1
-			case x.Name > y.Name:
-				return 1
-			}
-			return 0
-		})
-		refs = b.intern(refs, sorted)
+	if !b.hasLastNames(metadata) && !slices.IsSortedFunc(metadata, byName) {
+		metadata = slices.Clone(metadata)
+		slices.SortStableFunc(metadata, byName)
 	}
-	b.head.append(ts, line, refs)
+	b.intern(metadata)
+	b.head.append(ts, line, b.refs)
 	return nil
 }
 
-func (b *Builder) intern(refs []uint32, metadata []model.Pair) []uint32 {
-	for _, p := range metadata {
-		refs = append(refs, b.table.intern(p.Name), b.table.intern(p.Value))
-	}
-	return refs
-}
+func byName(x, y model.Pair) int { return strings.Compare(x.Name, y.Name) }
 
-func sortedPairs(p []model.Pair) bool {
-	for i := 1; i < len(p); i++ {
-		if p[i].Name < p[i-1].Name {
+// hasLastNames reports whether metadata has the names of the last entry, which are sorted.
+func (b *Builder) hasLastNames(metadata []model.Pair) bool {
+	if len(b.refs) != 2*len(metadata) {
+		return false
+	}
+	for i := range metadata {
+		if metadata[i].Name != b.table.strings[b.refs[2*i]] {
 			return false
 		}
 	}
 	return true
+}
+
+// intern sets refs to the symbols of sorted metadata. Most texts are those of the last entry, and need no hash.
+func (b *Builder) intern(metadata []model.Pair) {
+	last, t := b.refs, b.table
+	b.refs = slices.Grow(last[:0], 2*len(metadata))[:2*len(metadata)]
+	for i := range metadata {
+		for k, text := range [...]string{metadata[i].Name, metadata[i].Value} {
+			if at := 2*i + k; at < len(last) && t.strings[last[at]] == text {
+				b.refs[at] = last[at]
+			} else {
+				b.refs[at] = t.intern(text)
+			}
+		}
+	}
 }
 
 // AppendEncoded adds a batch of entries that AppendEntry encoded; the bytes are copied. If one of them is invalid, none
@@ -126,6 +131,11 @@ func (b *Builder) HasSymbol(test func(symbol []byte) bool) bool {
 	})
 }
 
+// HasText reports whether a text is a name or a value of the chunk's metadata.
+func (b *Builder) HasText(text string) bool {
+	return b.table != nil && b.table.slots[b.table.slotOf(text)] != 0
+}
+
 // HeadBounds returns the time range of the head block, both inclusive. If it is empty, first is after last.
 func (b *Builder) HeadBounds() (first, last int64) { return b.head.min, b.head.max }
 
@@ -142,7 +152,7 @@ func (b *Builder) Stored() int { return b.bytes + len(b.head.buf) }
 // Memory returns the number of bytes that the builder holds.
 func (b *Builder) Memory() int {
 	const block, self = 160, 256
-	return self + cap(b.head.buf) + b.bytes + block*cap(b.blocks) + b.table.memory()
+	return self + cap(b.head.buf) + b.bytes + block*cap(b.blocks) + 4*cap(b.refs) + b.table.memory()
 }
 
 // Blocks returns the number of closed blocks.

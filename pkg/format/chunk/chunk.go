@@ -117,6 +117,14 @@ func (b *Block) Compressed() bool { return !b.raw }
 // Bytes returns how many bytes of memory the block's data takes.
 func (b *Block) Bytes() int { return len(b.data) }
 
+// Part returns the entries between two offsets of a block that is not compressed. The offsets are lengths that the
+// block has had. The caller corrects the bounds, the number of entries and the size.
+func (b *Block) Part(from, to int) Block {
+	part := *b
+	part.data = b.data[from:to:to]
+	return part
+}
+
 // Placeholder returns a chunk of n blocks without entries, which replaces a lost one.
 func Placeholder(n int) *Chunk {
 	c := &Chunk{Blocks: make([]Block, n)}

@@ -47,6 +47,10 @@ func ReadPairs(b []byte, pairs []model.Pair) (all []model.Pair, rest []byte, err
 	}
 	rest = b[size:]
 	for ; n > 0; n-- {
+		if name, value, size := shortPairAt(rest); size > 0 {
+			pairs, rest = append(pairs, model.Pair{Name: name, Value: value}), rest[size:]
+			continue
+		}
 		var p model.Pair
 		for _, s := range [...]*string{&p.Name, &p.Value} {
 			l, size := binary.Uvarint(rest)
@@ -59,6 +63,18 @@ func ReadPairs(b []byte, pairs []model.Pair) (all []model.Pair, rest []byte, err
 		pairs = append(pairs, p)
 	}
 	return pairs, rest, nil
+}
+
+// shortPairAt decodes the pair at the beginning of b if its two lengths take a byte each. Otherwise size is 0.
+func shortPairAt(b []byte) (name, value string, size int) {
+	if len(b) == 0 || b[0] >= 0x80 || int(b[0])+1 >= len(b) {
+		return "", "", 0
+	}
+	at := int(b[0]) + 1
+	if size = at + 1 + int(b[at]); b[at] >= 0x80 || size > len(b) {
+		return "", "", 0
+	}
+	return borrow(b[1:at]), borrow(b[at+1 : size]), size
 }
 
 // borrow returns b as a string that aliases it.

@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
+	"math/bits"
+	"slices"
 
 	"logstore/internal/bufpool"
 )
@@ -61,20 +63,21 @@ func appendRefs(dst []byte, refs []uint32) []byte {
 		n += uvarintLen(r)
 	}
 	dst = binary.AppendUvarint(dst, uint64(n))
-	dst = binary.AppendUvarint(dst, uint64(len(refs)/2))
+	at := len(dst)
+	dst = slices.Grow(dst, n)[:at+n]
+	at += binary.PutUvarint(dst[at:], uint64(len(refs)/2))
 	for _, r := range refs {
-		dst = binary.AppendUvarint(dst, uint64(r))
+		for ; r >= 0x80; r >>= 7 {
+			dst[at] = byte(r) | 0x80
+			at++
+		}
+		dst[at] = byte(r)
+		at++
 	}
 	return dst
 }
 
-func uvarintLen(v uint32) int {
-	n := 1
-	for ; v >= 0x80; v >>= 7 {
-		n++
-	}
-	return n
-}
+func uvarintLen(v uint32) int { return (bits.Len32(v|1) + 6) / 7 }
 
 // appendEncoded adds entries that AppendEntry encoded, unchanged if the layout allows. If one of them is invalid, it
 // adds none.

@@ -26,6 +26,8 @@ func seal(raw Block, opts Options) (Block, error) {
 	enc, appendCompressed := opts.Encoding, opts.Encoding.AppendCompress
 	if opts.Dense {
 		appendCompressed = enc.AppendDense
+	} else if raw.hasManyPairs() {
+		appendCompressed = enc.AppendThorough // This pays for the columns of the metadata.
 	}
 	if !raw.raw && raw.enc == enc {
 		return raw, nil
@@ -61,6 +63,13 @@ func seal(raw Block, opts Options) (Block, error) {
 	}
 	out.sum = crc32.Checksum(out.data, castagnoli)
 	return out, nil
+}
+
+// hasManyPairs reports whether the entries of a block that is not compressed have about ten pairs of metadata or more.
+// Size counts 8 bytes for a pair, which takes two or three.
+func (b *Block) hasManyPairs() bool {
+	const surplus = 40
+	return b.raw && b.Size-len(b.data) >= surplus*b.Entries
 }
 
 // CanBeDenser reports whether the blocks of an opened chunk would be smaller with Options.Dense in their encoding.
@@ -117,15 +126,7 @@ func (b *Batch) appendUnique(dst []byte, drop []bool) (out []byte, entries, size
 		}
 		dst = append(dst, b.Buf[b.End[i]:b.Meta[i]]...)
 		dst = append(dst, meta...)
-		size += 8 * b.pairCount(i)
+		size += 8 * b.PairCount(i)
 	}
 	return dst, entries, size
-}
-
-func (b *Batch) pairCount(i int) int {
-	n := 0
-	for range b.refs(i) {
-		n++
-	}
-	return n
 }

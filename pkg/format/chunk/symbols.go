@@ -24,6 +24,9 @@ type Symbols struct {
 	strings []string
 	// texts is the length of the strings together.
 	texts int
+	// textSum is the checksum of the strings, once a BlockID has needed it.
+	summed  sync.Once
+	textSum uint32
 	// names caches the sanitized names of symbols that are not valid label names.
 	names sync.Map
 }
@@ -195,17 +198,24 @@ func (t *symbolTable) intern(s string) uint32 {
 	if 4*len(t.strings) >= 3*len(t.slots) {
 		t.rehash()
 	}
-	mask := uint64(len(t.slots) - 1)
-	at := maphash.String(tableSeed, s) & mask
-	for ; t.slots[at] != 0; at = (at + 1) & mask {
-		if i := t.slots[at] - 1; t.strings[i] == s {
-			return i
-		}
+	at := t.slotOf(s)
+	if t.slots[at] != 0 {
+		return t.slots[at] - 1
 	}
 	t.strings = append(t.strings, t.copy(s))
 	t.texts += len(s)
 	t.slots[at] = uint32(len(t.strings))
 	return uint32(len(t.strings) - 1)
+}
+
+// slotOf returns the slot that has the symbol of s, or that is free for it.
+func (t *symbolTable) slotOf(s string) uint64 {
+	mask := uint64(len(t.slots) - 1)
+	at := maphash.String(tableSeed, s) & mask
+	for t.slots[at] != 0 && t.strings[t.slots[at]-1] != s {
+		at = (at + 1) & mask
+	}
+	return at
 }
 
 func (t *symbolTable) rehash() {

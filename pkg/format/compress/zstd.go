@@ -16,6 +16,7 @@ var zstdDecoder, uncheckedZstdDecoder = newZstdDecoder(false), newZstdDecoder(tr
 
 var (
 	defaultWriters = sync.Pool{New: func() any { return newZstdWriter() }}
+	betterWriters  = sync.Pool{New: func() any { return newZstdWriter(zstd.WithEncoderLevel(zstd.SpeedBetterCompression)) }}
 	fastestWriters = sync.Pool{New: func() any { return newZstdWriter(zstd.WithEncoderLevel(zstd.SpeedFastest)) }}
 )
 
@@ -29,6 +30,15 @@ func zstdWritersFor(src []byte) *sync.Pool {
 		return &defaultWriters
 	}
 	return &fastestWriters
+}
+
+// AppendThorough is AppendCompress for a text with many short repeats. With zstd it takes up to twice the time, and
+// saves about a fifteenth.
+func (e Encoding) AppendThorough(dst, src []byte) ([]byte, error) {
+	if e != Zstd || len(src) < shortText {
+		return e.AppendCompress(dst, src)
+	}
+	return appendZstd(&betterWriters, dst, src)
 }
 
 func newZstdWriter(opts ...zstd.EOption) *zstdWriter {
