@@ -61,14 +61,24 @@ func EntryTestOf(ctx context.Context) *EntryTest {
 
 // Describe builds the skip index of a block that was decompressed and decoded.
 func Describe(b *chunk.Batch, opts skipindex.Options) skipindex.Block {
-	in := skipindex.Input{Repeats: b.HasDuplicates(), Buf: b.Buf, Ts: b.Ts, Start: b.Start, End: b.End}
-	in.Levels = b.Plain()
-	if b.Meta != nil {
-		in.Metadata = b.Metadata
-	}
+	in := inputOf(b)
 	if opts.FieldBytes > 0 {
 		in.Catalogue = pipeline.Catalogue(nil, b, 0, b.Len(), opts.FieldBytes)
 		in.Catalogue.Fields = append(in.Catalogue.Fields, pipeline.Outlines(b))
 	}
 	return skipindex.Build(in, opts)
+}
+
+// DescribeColumns is Describe for the statistics and the columns of times and metadata alone.
+func DescribeColumns(b *chunk.Batch, columnBytes int) skipindex.Block {
+	return skipindex.BuildColumns(inputOf(b), columnBytes)
+}
+
+func inputOf(b *chunk.Batch) skipindex.Input {
+	in := skipindex.Input{Repeats: b.HasDuplicates(), Buf: b.Buf, Ts: b.Ts, Start: b.Start, End: b.End}
+	in.Levels = b.Plain()
+	if b.Meta != nil {
+		in.Metadata = b.Metadata
+	}
+	return in
 }

@@ -73,7 +73,7 @@ type attributeKeys struct {
 func (a *attributeKeys) collect(names *nameTable, opts Options) bool {
 	a.text = a.text[:0]
 	for _, v := range names.names {
-		if v.stored || !IsAttribute(v.name) {
+		if v.stored() || !IsAttribute(v.name) {
 			continue
 		}
 		if len(a.text) == 0 {

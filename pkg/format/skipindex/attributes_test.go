@@ -13,7 +13,7 @@ import (
 	"logstore/pkg/model"
 )
 
-var withAttributes = Options{BitsPerKey: 6, MaxBytes: 1 << 20, AttributeShare: 0.18}
+var withAttributes = Options{BitsPerKey: 6, MaxBytes: 1 << 20, AttributeShare: 0.18, ColumnBytes: 4000}
 
 // inAttribute returns the predicates for a text in any case in an attribute.
 func inAttribute(text string) []Predicate {
@@ -123,7 +123,7 @@ func TestAttributesLeaveTheLinesAlone(t *testing.T) {
 func TestAttributesGolden(t *testing.T) {
 	s := traced(rand.New(rand.NewPCG(7, 8)), 8)
 	opts := withAttributes
-	opts.ColumnBytes = 100
+	opts.ColumnBytes = 56 // only the names
 	o := testObject()
 	o.Metas, o.Blocks = o.Metas[:1], []Block{Build(s.input(), opts)}
 	golden(t, "testdata/attributes-version6.hex", o.Append(nil))

@@ -45,6 +45,8 @@ type Options struct {
 	MaxBytes int
 	// ColumnBytes, unless it is 0, also bounds the columns.
 	ColumnBytes int
+	// AttributeBytes, unless it is 0, gives more room to the columns of a block with much metadata: see attributeRoom.
+	AttributeBytes int
 	// FineBytes, unless it is 0, bounds the timestamps in milliseconds together with the line lengths. If they exceed
 	// it, the lengths are omitted, and timestamps that take more than a quarter of it are rounded to seconds.
 	FineBytes int
@@ -58,6 +60,15 @@ type Options struct {
 	// AttributeShare bounds the keys of the attributes without a column, relative to the bytes of their distinct
 	// values. They come on top of MaxBytes. With 0, the filter lacks these keys.
 	AttributeShare float64
+}
+
+// columnRoom returns the part of MaxBytes that the columns may take.
+func (o *Options) columnRoom() int {
+	room := o.MaxBytes - o.MaxBytes/3
+	if o.ColumnBytes > 0 {
+		return min(room, o.ColumnBytes)
+	}
+	return room
 }
 
 // Input is a block of a chunk in the order of time. Build does not retain it.
@@ -102,7 +113,7 @@ func Build(in Input, opts Options) Block {
 	b := bd.statistics(in)
 	var front, names []byte
 	if b.Unique {
-		front, names = bd.columns(in, opts)
+		front, names = bd.columns(in, &b, opts)
 	}
 	if names != nil {
 		b.columns = slices.Concat(front, names)
@@ -110,6 +121,9 @@ func Build(in Input, opts Options) Block {
 	b.fields, b.coverage = newFieldTable(in.Catalogue.Fields), in.Catalogue.Coverage
 	if opts.BitsPerKey <= 0 {
 		return b
+	}
+	if in.Metadata != nil {
+		bd.addPairKeys()
 	}
 	bd.keys.runs.begin(opts.VocabularyBytes)
 	bd.keys.text(in.Buf, in.Start, in.End)
@@ -123,7 +137,7 @@ func Build(in Input, opts Options) Block {
 	}
 	plan := planFilter(&bd.keys, opts.BitsPerKey, b.LineBytes)
 	base := newProfile(bd.keys.longestID, bd.keys.longestNumber, false) | flagsOf(&in)
-	b.filter = plan.fill(&bd.keys, base, opts.MaxBytes-len(b.columns), attributes)
+	b.filter = plan.fill(&bd.keys, base, opts.MaxBytes-min(len(b.columns), opts.columnRoom()), attributes)
 	if attributes != nil && b.filter.size > 0 {
 		b.columns = bytes.Clone(attributes.appendNames(front, len(bd.names.names), names))
 	}
@@ -155,35 +169,36 @@ func foldsBeyondASCII(text []byte) bool {
 	return bytes.Contains(text, []byte("\u017f")) || bytes.Contains(text, []byte("\u212a"))
 }
 
-// metadata fills the table of names and adds the keys of pairs and names. It returns the total length of names and values.
+// metadata fills the table of names. It returns the total length of names and values.
 func (bd *builder) metadata(in Input) (size int64) {
 	for i := range in.Ts {
 		bd.pairs = in.Metadata(i, bd.pairs[:0])
-		for _, p := range bd.pairs {
-			size += int64(len(p.Name) + len(p.Value))
-			if bd.names.add(i, p) {
-				key := pairKey(p.Name, p.Value)
-				bd.keys.keys[kindPair] = append(bd.keys.keys[kindPair], key)
-				bd.value = append(bd.value[:0], p.Value...)
-				bd.ids.addPair(bd.value, key)
-			}
-		}
-	}
-	for _, v := range bd.names.names {
-		bd.keys.keys[kindPair] = append(bd.keys.keys[kindPair], pairKey(v.name, ""))
+		size += bd.names.add(i, bd.pairs)
 	}
 	clear(bd.pairs[:cap(bd.pairs)])
 	return size
 }
 
+// addPairKeys adds the keys of the pairs and names in the table of names, and the IDs in their values.
+func (bd *builder) addPairKeys() {
+	keys := &bd.keys.keys[kindPair]
+	for _, v := range bd.names.names {
+		for number := 1; number <= v.column.Values(); number++ {
+			value := v.column.Value(number)
+			key := pairKey(v.name, value)
+			*keys = append(*keys, key)
+			bd.value = append(bd.value[:0], value...)
+			bd.ids.addPair(bd.value, key)
+		}
+		*keys = append(*keys, pairKey(v.name, ""))
+	}
+}
+
 // columns returns the columns of a block, or only some if they do not fit. front has the times and the lengths, and is
 // valid until the next call. names is nil if there is no room for both: then front is stored only to carry the profile
 // of attributes.
-func (bd *builder) columns(in Input, opts Options) (front, names []byte) {
-	room := opts.MaxBytes - opts.MaxBytes/3
-	if opts.ColumnBytes > 0 {
-		room = min(room, opts.ColumnBytes)
-	}
+func (bd *builder) columns(in Input, b *Block, opts Options) (front, names []byte) {
+	room := max(opts.columnRoom(), bd.attributeRoom(b, opts.AttributeBytes))
 	flags := unitOf(in.Ts)
 	times := bd.times(in.Ts, unit(flags))
 	bd.numbers = bd.numbers[:0]
@@ -202,19 +217,27 @@ func (bd *builder) columns(in Input, opts Options) (front, names []byte) {
 	if len(bd.out)+2 > room {
 		return appendSection(bd.out, nil), nil
 	}
-	before := len(bd.out)
-	bd.out = appendSection(bd.out, lengths)
-	names = bd.names.appendTo(nil, len(in.Ts), true)
-	if len(bd.out)+len(names) > room {
-		bd.out = appendSection(bd.out[:before], nil)
-		if len(bd.out)+len(names) > room {
-			names = bd.names.appendTo(nil, len(in.Ts), false)
-		}
+	names = bd.names.encode(len(in.Ts), room-len(bd.out)-1, opts.columnRoom()-len(bd.out)-1)
+	if withLengths := appendSection(bd.out, lengths); names != nil && len(withLengths)+len(names) <= opts.columnRoom() {
+		bd.out = withLengths
+		return bd.out, names
 	}
-	if len(bd.out)+len(names) > room {
-		return bd.out, nil
+	return appendSection(bd.out, nil), names
+}
+
+// manyPairs is the number of pairs of an average entry from which on a block gets all of Options.AttributeBytes.
+const manyPairs = 32
+
+// attributeRoom returns the room that the columns of a block get for its metadata. Names and constant values take as
+// much for one entry as for many, so there is room for the metadata of an average entry, and half as much again for
+// lengths and short dictionaries. In addition, each of its pairs brings a part of most.
+func (bd *builder) attributeRoom(b *Block, most int) int {
+	if most == 0 || len(bd.names.names) < 2 {
+		return 0
 	}
-	return bd.out, names
+	entries := int64(b.Entries)
+	pairs := min(bd.names.pairs/entries, manyPairs)
+	return int(3*b.MetaBytes/entries/2 + int64(most)*pairs/manyPairs)
 }
 
 // The first byte of columns: the unit of timestamps as a power of ten of nanoseconds, and whether all are multiples of
@@ -278,6 +301,10 @@ func appendSection(dst, section []byte) []byte {
 
 // cutSection returns the section at the beginning of b and the rest.
 func cutSection(b []byte) (section, rest []byte, ok bool) {
+	if len(b) > 0 && b[0] < 0x80 && int(b[0]) < len(b) { // Most names and values are short.
+		end := 1 + int(b[0])
+		return b[1:end:end], b[end:], true
+	}
 	n, k := binary.Uvarint(b)
 	if k <= 0 || n > uint64(len(b)-k) {
 		return nil, nil, false

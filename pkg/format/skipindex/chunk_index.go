@@ -100,13 +100,15 @@ func (o *ChunkIndex) Append(dst []byte) []byte {
 	dst = o.filter.appendFields(dst)
 	dst = o.fields.appendDirectory(dst)
 	dst = binary.AppendUvarint(dst, uint64(len(o.Blocks)))
+	columns := make([][]byte, len(o.Blocks))
 	for i := range o.Blocks {
-		dst = appendRow(dst, &o.Metas[i], &o.Blocks[i])
+		columns[i] = o.Blocks[i].storedColumns()
+		dst = appendRow(dst, &o.Metas[i], &o.Blocks[i], columns[i])
 	}
 	binary.BigEndian.PutUint32(dst[start+5:], uint32(len(dst)-start-frontSize))
 	dst = binary.BigEndian.AppendUint32(dst, sumOf(dst[start:]))
-	for i := range o.Blocks {
-		dst = append(dst, o.Blocks[i].columns...)
+	for _, stored := range columns {
+		dst = append(dst, stored...)
 	}
 	for z := range Zones {
 		from := len(dst)
@@ -157,15 +159,15 @@ func (b *Block) setFlags(flags byte) {
 	b.coverage = [Parsers]Coverage{JSON: Coverage(flags >> 1 & 3), Logfmt: Coverage(flags >> 3 & 3)}
 }
 
-func appendRow(dst []byte, p *BlockMeta, b *Block) []byte {
+func appendRow(dst []byte, p *BlockMeta, b *Block, columns []byte) []byte {
 	dst = binary.AppendVarint(append(dst, b.flags()), b.MinTime)
 	dst = binary.AppendUvarint(dst, uint64(b.MaxTime-b.MinTime))
 	for _, n := range []int{b.Entries, int(b.LineBytes), int(b.MetaBytes), p.Offset, p.Length, p.Size} {
 		dst = binary.AppendUvarint(dst, uint64(n))
 	}
 	dst = binary.BigEndian.AppendUint32(dst, p.Sum)
-	dst = binary.AppendUvarint(dst, uint64(len(b.columns)))
-	dst = binary.BigEndian.AppendUint32(dst, sumOf(b.columns))
+	dst = binary.AppendUvarint(dst, uint64(len(columns)))
+	dst = binary.BigEndian.AppendUint32(dst, sumOf(columns))
 	return b.filter.appendFields(dst)
 }
 

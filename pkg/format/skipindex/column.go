@@ -60,7 +60,11 @@ func (c *Column) decodeDictionary(data []byte) (rest []byte, ok bool) {
 
 // ConstantColumn returns the encoded column of so many entries that all have one value.
 func ConstantColumn(value string, entries int) []byte {
-	dst := appendSection([]byte{1}, []byte(value))
+	return appendConstantColumn(nil, value, entries)
+}
+
+func appendConstantColumn(dst []byte, value string, entries int) []byte {
+	dst = appendSection(append(dst, 1), []byte(value))
 	for ; entries > 0; entries -= packedGroup {
 		dst = append(dst, 1, 0) // the least number, and no bits
 	}

@@ -154,6 +154,7 @@ func (d *Decoder) attachColumns(rest []byte) error {
 			return fmt.Errorf("%w: checksum of the columns of block %d", ErrCorrupt, i)
 		}
 		d.index.Blocks[i].columns, rest = rest[:row.columns:row.columns], rest[row.columns:]
+		d.index.Blocks[i].expandColumns()
 	}
 	return nil
 }

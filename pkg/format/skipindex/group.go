@@ -54,6 +54,9 @@ func (g *GroupBuilder) Reset(buf []byte) {
 // columns of fields about fieldBytes.
 func (g *GroupBuilder) Add(in Input, columnBytes, fieldBytes int) {
 	b := g.builder.withoutFilter(in, columnBytes, g.group.columns)
+	if in.Metadata != nil {
+		g.builder.addPairKeys()
+	}
 	g.group.columns = b.columns
 	g.group.members = append(g.group.members, groupMember{
 		minTime:    b.MinTime,
@@ -106,7 +109,6 @@ func (f *filter) memory() int { return int(unsafe.Sizeof(strips{})) + Zones*int(
 func BuildColumns(in Input, columnBytes int) Block {
 	bd := builders.Get().(*builder)
 	defer builders.Put(bd)
-	bd.keys.keys[kindPair] = bd.keys.keys[kindPair][:0]
 	return bd.withoutFilter(in, columnBytes, nil)
 }
 
@@ -117,7 +119,8 @@ func (bd *builder) withoutFilter(in Input, columnBytes int, dst []byte) Block {
 	if !b.Unique {
 		return b
 	}
-	if front, names := bd.columns(in, Options{MaxBytes: 2 * columnBytes, ColumnBytes: columnBytes}); names != nil {
+	opts := Options{MaxBytes: 2 * columnBytes, ColumnBytes: columnBytes, AttributeBytes: columnBytes}
+	if front, names := bd.columns(in, &b, opts); names != nil {
 		b.columns = append(append(dst, front...), names...)
 	}
 	return b

@@ -16,7 +16,7 @@ const LineLevels = "level 2"
 func (bd *builder) addLevels(in Input) {
 	for i := range in.Start {
 		level := logline.DefaultDetector.OfLine(in.Buf[in.Start[i]:in.End[i]])
-		bd.names.add(i, model.Pair{Name: LineLevels, Value: level.String()})
+		bd.names.add(i, []model.Pair{{Name: LineLevels, Value: level.String()}})
 	}
 }
 

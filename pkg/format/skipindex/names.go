@@ -6,67 +6,7 @@ import (
 	"slices"
 	"strings"
 	"unsafe"
-
-	"logstore/pkg/model"
 )
-
-// maxValues is the maximum cardinality of a metadata name in a block that is stored as a column.
-const maxValues = 255
-
-// nameTable collects the metadata of a block for Build.
-type nameTable struct {
-	names  []*nameValues
-	byName map[string]*nameValues
-}
-
-// nameValues are the values of one name.
-type nameValues struct {
-	name   string
-	column ColumnBuilder
-	// next is the entry behind the last one that has the name.
-	next int
-	// stored is set if the encoded names have the column.
-	stored bool
-}
-
-func (t *nameTable) reset() {
-	t.names = t.names[:0]
-	clear(t.byName)
-}
-
-// add adds the pair of entry i. It reports whether the pair is new.
-func (t *nameTable) add(i int, p model.Pair) bool {
-	v := t.byName[p.Name]
-	if v == nil {
-		if t.byName == nil {
-			t.byName = map[string]*nameValues{}
-		}
-		v = &nameValues{name: p.Name}
-		t.byName[p.Name] = v
-		t.names = append(t.names, v)
-	}
-	if v.next > i && p.Value == "" {
-		return false // The entry has the name twice. As in queries, the last value that is not empty counts.
-	}
-	v.next = i + 1
-	return v.column.Set(i, p.Value)
-}
-
-// appendTo encodes the names: uv number of names, and for each one a section with the name and a section with its
-// column, which is empty if there is none.
-func (t *nameTable) appendTo(dst []byte, entries int, columns bool) []byte {
-	dst = binary.AppendUvarint(dst, uint64(len(t.names)))
-	var column []byte
-	for _, v := range t.names {
-		dst = appendSection(dst, []byte(v.name))
-		column = column[:0]
-		if v.stored = columns && v.column.Values() <= maxValues; v.stored {
-			column = v.column.Append(column, entries)
-		}
-		dst = appendSection(dst, column)
-	}
-	return dst
-}
 
 // Columns decodes the columns of the names that want accepts, all if it is nil. complete is false if one of them is not
 // stored as a column, or if the block has no columns. It reuses the memory of earlier columns. The values, and the
@@ -83,7 +23,7 @@ func (b *Block) Columns(reused []Column, want func(name string) bool) (columns [
 		if c.Name != view(name) {
 			c.Name = string(name)
 		}
-		return c.Decode(section, b.Entries) && len(c.Values) <= maxValues
+		return c.Decode(section, b.Entries)
 	})
 	if !complete {
 		return nil, false

@@ -16,6 +16,8 @@ type Probe struct {
 	ids []uint32
 	// version3 replaces terms and fragments for a filter of that version.
 	version3 []term
+	// value is the value of a probe of Pair.
+	value string
 	// folded is set for text that is searched case-insensitively.
 	folded bool
 	// verbatim is set if the keys are only required in a block of verbatim lines (verbatim.go).
@@ -212,6 +214,7 @@ func phasesOf(text []byte, begins bool) (phases [][]uint64) {
 func Pair(name, value string) Probe {
 	key := pairKey(name, value)
 	p := Probe{terms: []term{{key: key, kind: kindPair}}, version3: []term{{key: key, kind: kindWord}}}
+	p.value = value
 	eachPairHash([]byte(value), key, func(hash uint32, _ []byte) { p.ids = append(p.ids, hash) })
 	return p
 }

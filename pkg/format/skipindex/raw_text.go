@@ -43,6 +43,21 @@ func TextMayContain(text []byte, predicates []Predicate, byValues bool) bool {
 	return true
 }
 
+// MayHavePairs reports whether the predicates may hold for entries whose values of metadata a function knows. Only
+// predicates that consist of probes of Pair count.
+func MayHavePairs(predicates []Predicate, mayHave func(value string) bool) bool {
+	for _, d := range predicates {
+		found := len(d) == 0
+		for i := 0; i < len(d) && !found; i++ {
+			found = d[i].value == "" || mayHave(d[i].value)
+		}
+		if !found {
+			return false
+		}
+	}
+	return true
+}
+
 // TextFilter is the Bloom filter of a text that has lines in any encoding which keeps their bytes. The bytes between
 // the lines add needless keys but take none away, because a probe of Text allows for any bytes around its text. The
 // filter knows nothing of metadata, and exists only in memory.

@@ -229,16 +229,8 @@ func checkColumns(t *testing.T, s *sample, b *Block) {
 	}
 	require.Equal(t, sum, b.LineBytes)
 	require.Equal(t, meta, b.MetaBytes)
-	distinct := map[string]bool{}
-	for _, pairs := range s.meta {
-		for _, p := range pairs {
-			if p.Name == "trace_id" {
-				distinct[p.Value] = true
-			}
-		}
-	}
 	_, complete = b.Columns(nil, nil)
-	require.Equal(t, len(distinct) <= maxValues, complete)
+	require.True(t, complete)
 }
 
 func TestRoom(t *testing.T) {

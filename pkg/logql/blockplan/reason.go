@@ -59,7 +59,7 @@ var reasons = [Reasons]struct{ name, text string }{
 	Overlap:               {"overlap", "they overlap other blocks, which may have the same entries"},
 	ColumnMissing:         {"column_missing", "a field or a line filter has no column yet"},
 	NoColumnCache:         {"no_column_cache", "the cache of columns is turned off"},
-	MetadataWithoutColumn: {"metadata", "their structured metadata has too many values for a column"},
+	MetadataWithoutColumn: {"metadata", "their skip index has no column for a name of structured metadata"},
 	RoundedTimes:          {"timestamps", "their skip index lacks timestamps that are exact enough"},
 	NoLengths:             {"lengths", "their skip index lacks the lengths of the lines"},
 	Undecided:             {"undecided", "columns leave some of their lines undecided"},

@@ -71,6 +71,9 @@ const (
 	// minColumnBytes is the least room for the columns of a small block with metadata or levels. The names take as
 	// much for one line as for many. Without their columns, a count by level takes a request for each tiny chunk.
 	minColumnBytes = 96
+	// The columns of a block with dozens of attributes get attributeEntryBytes for each entry, up to attributeColumns
+	// times MaxShare. That leaves out little more than IDs. They are stored compressed.
+	attributeEntryBytes, attributeColumns = 7, 4
 	// fineShare is the part of MaxShare that milliseconds and line lengths may take. They serve only queries of bytes
 	// over time and of steps below a second.
 	fineShare = 0.7
@@ -124,6 +127,7 @@ func (c Config) DescribeBlock(b *chunk.Batch, size int) skipindex.Block {
 		ChunkBytes:  1 + int(max(chunkShare*float64(size), small/2)),
 		FieldBytes:  fieldSlack * c.fieldRoom(size),
 
+		AttributeBytes:  min(attributeEntryBytes*b.Len(), int(attributeColumns*c.MaxShare*float64(size))),
 		AttributeShare:  attributeShare * scale,
 		VocabularyBytes: vocabulary,
 	})
