@@ -22,7 +22,6 @@ type volumeScan struct {
 	// with a byte of the blocks that are being counted.
 	texts   []float64
 	density float64
-	pairs   []model.Pair
 	columns columnMemory
 	// limits bound what all tallies of a request read.
 	limits engine.Limits
@@ -139,11 +138,7 @@ func (t *volumeScan) lines(blk *chunk.Block) error {
 		return err
 	}
 	for i, ts := range b.Ts {
-		size := int(b.End[i] - b.Start[i])
-		if b.Meta != nil {
-			t.pairs = b.Metadata(i, t.pairs[:0])
-			size += pairSize * len(t.pairs)
-		}
+		size := int(b.End[i]-b.Start[i]) + pairSize*b.PairCount(i)
 		t.add(ts, size)
 	}
 	return nil

@@ -50,7 +50,7 @@ func New(needs Needs) *Planner {
 		p.fields = needs.Columns.parts
 	}
 	if needs.Detail == Samples {
-		p.metadataOnly = needs.Additive && needs.Pipeline.MetadataOnly()
+		p.metadataOnly = needs.Pipeline.MetadataOnly()
 		p.lengths = needs.Pipeline.ValueIsLength()
 		p.summarizes = p.fields != 0 && (needs.Extreme || needs.Additive && !p.lengths)
 		p.finestBound = finest(needs.Bounds)

@@ -305,10 +305,13 @@ func (c *cataloguer) addBlock(slot *cpupool.Slot, st *stream, s *blockplan.Step,
 		c.add(st, &found.Fields[i])
 	}
 	values := map[string]map[string]bool{}
-	var pairs []model.Pair
+	var pairs, before []model.Pair
 	for i := from; i < to && batch.Meta != nil; i++ {
-		pairs = batch.Metadata(i, pairs[:0])
-		for _, p := range pairs {
+		pairs, before = batch.Metadata(i, before[:0]), pairs
+		for k, p := range pairs {
+			if k < len(before) && before[k] == p {
+				continue // Most attributes are those of the entry before.
+			}
 			if values[p.Name] == nil {
 				values[p.Name] = map[string]bool{}
 			}

@@ -26,6 +26,8 @@ type logReader struct {
 	sel     []pipeline.Selected
 	meta    []model.Pair
 	entries []entry
+	// filter is nil if the query does not begin with label filters.
+	filter *pipeline.MetadataFilter
 	// distinct counts the entries without their copies.
 	distinct int
 	// unreadTies has the hashes of the lines that share the timestamp of the last entry, and that a backward query
@@ -46,6 +48,7 @@ func newLogReader(run *logRun) *logReader {
 	return &logReader{
 		run:     run,
 		bound:   bindings[*pipeline.Stream]{},
+		filter:  run.pipe.NewMetadataFilter(),
 		counted: map[*pipeline.Result]struct{}{},
 	}
 }
@@ -156,6 +159,7 @@ func (r *logReader) take(item logItem, limit int) (stopped int, err error) {
 		kept = item.kept[s.Number]
 	}
 	backward := model.Direction(r.run.order) == model.Backward
+	mayPass := r.filter.ForBatch(r.slot, item.stream.labels, r.batch)
 	for _, index := range r.sel {
 		i := int(index)
 		if !kept.has(i) {
@@ -164,6 +168,9 @@ func (r *logReader) take(item logItem, limit int) (stopped int, err error) {
 		ts := r.batch.Ts[i]
 		if r.run.order.better(threshold, ts) {
 			return i, nil
+		}
+		if mayPass != nil && !mayPass(i) {
+			continue
 		}
 		// A backward query meets the first copy last, and the collector needs the position of that copy.
 		repeat := r.dupes.Repeated(r.batch, i)

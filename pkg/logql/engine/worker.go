@@ -32,6 +32,8 @@ type worker struct {
 	meta    []model.Pair
 	columns columnReader
 	totals  []blockplan.Total
+	// pairReader reads the metadata that matters to the pipeline.
+	pairReader chunk.MetadataReader
 	// linePipes and columnPipes are the pipelines of bindings.
 	linePipes   pipeline.SharedStreams
 	columnPipes pipeline.SharedStreams
@@ -43,10 +45,11 @@ type worker struct {
 
 func newWorker(ctx context.Context, s *scan) *worker {
 	return &worker{
-		scan:   s,
-		slot:   cpupool.NewSlot(ctx),
-		groups: newGrouper(s.plan.group),
-		keyed:  s.plan.keyed(),
+		pairReader: s.plan.pipe.MetadataReader(),
+		scan:       s,
+		slot:       cpupool.NewSlot(ctx),
+		groups:     newGrouper(s.plan.group),
+		keyed:      s.plan.keyed(),
 	}
 }
 
@@ -339,7 +342,7 @@ func (w *worker) addEntry(b *binding, batch *chunk.Batch, e pipeline.Selected, j
 	i, pipe := int(e), b.lines(w).After(e)
 	w.meta = w.meta[:0]
 	if batch.Meta != nil {
-		w.meta = batch.Metadata(i, w.meta)
+		w.meta = w.pairReader.Read(batch, i, w.meta)
 		w.pairs += metaBytes(w.meta)
 	}
 	if w.plan.placement == nestedInScan {

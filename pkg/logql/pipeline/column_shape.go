@@ -17,7 +17,7 @@ import (
 // A label stage is a label filter, a drop, a keep, or a label_format whose templates read nothing but labels. The
 // shapes are these, after the optimizer has moved line filters to the front and removed stages without effect:
 //
-//	metadataShape   (label filter | drop | keep)*
+//	metadataShape   (label filter | drop | keep)*  unwrap?
 //	lineShape       line filter*  (label filter | parser)*  label stage*  unwrap?
 //
 // A pipeline with a parser must group by a list of labels, and its templates must name the labels that they read. So
@@ -73,7 +73,7 @@ func (p *Pipeline) columnShape() shape {
 	if !p.sample {
 		return noShape
 	}
-	if p.unwrap == nil && len(skipStages(p.written, selectsLabels)) == 0 {
+	if len(skipStages(p.written, selectsLabels)) == 0 {
 		return metadataShape
 	}
 	rest := skipStages(p.written, isLineFilter)
@@ -215,9 +215,8 @@ func (p *Pipeline) MetadataOnly() bool { return p.shape == metadataShape }
 // WantsMetadata reports whether the metadata of a name can matter to the result of a pipeline that is MetadataOnly or
 // has a Columnar. A label that is dropped under a condition is read by another stage, or does not matter.
 func (p *Pipeline) WantsMetadata(name string) bool {
-	required, root := &p.hints.required, rootOf(name)
-	return !p.grouped || required.all || p.searchReadsMetadata(name) ||
-		slices.ContainsFunc(required.names, func(label string) bool { return rootOf(label) == root })
+	return !p.grouped || p.hints.required.all || slices.Contains(p.hints.roots, rootOf(name)) ||
+		(len(p.searchedNames) > 0 && p.searchReadsMetadata(name))
 }
 
 // LabelOf returns the label that a field or metadata of a name becomes in a stream.

@@ -75,6 +75,8 @@ type hints struct {
 	allErrors bool
 	// required are the labels that a grouped query needs: those of its result and those that stages read.
 	required needs
+	// roots are these labels without the suffixes of parsed labels.
+	roots []string
 }
 
 // newHints collects what a query needs. final is what its result and an unwrap need.
@@ -97,6 +99,9 @@ func (p *Pipeline) newHints(stages []syntax.Stage, final needs, unwrap *syntax.U
 	}
 	slices.Sort(names)
 	h.required = needs{all: all, names: slices.Compact(names)}
+	for _, name := range h.required.names {
+		h.roots = append(h.roots, rootOf(name))
+	}
 	return h, nil
 }
 
