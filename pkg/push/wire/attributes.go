@@ -62,6 +62,36 @@ func separate(attrs []attribute) (_ []attribute, allocated int) {
 
 func compareNames(a, b attribute) int { return strings.Compare(a.name, b.name) }
 
+// attributeMerger does the work of separate for the usual attributes, whose names all differ. It sorts only those that
+// are not sorted yet, and moves none.
+type attributeMerger struct{ order []int32 }
+
+// merge fills out with the pairs of both lists, sorted by name. It reports false, having cleared out, if two of them
+// have the same name.
+func (m *attributeMerger) merge(out []model.Pair, sorted, others []attribute) bool {
+	m.order = m.order[:0]
+	for i := range others {
+		m.order = append(m.order, int32(i))
+	}
+	slices.SortFunc(m.order, func(a, b int32) int { return strings.Compare(others[a].name, others[b].name) })
+
+	order := m.order
+	for i := range out {
+		var next *attribute
+		if len(order) == 0 || (len(sorted) > 0 && sorted[0].name < others[order[0]].name) {
+			next, sorted = &sorted[0], sorted[1:]
+		} else {
+			next, order = &others[order[0]], order[1:]
+		}
+		if i > 0 && out[i-1].Name == next.name {
+			clear(out)
+			return false
+		}
+		out[i] = model.Pair{Name: next.name, Value: next.value}
+	}
+	return true
+}
+
 // rename gives attributes with different keys different names, and sorts them by these names.
 func rename(attrs []attribute) (_ []attribute, allocated int) {
 	slices.SortFunc(attrs, func(a, b attribute) int {
@@ -107,21 +137,25 @@ func isASCII(s string) bool {
 
 // MetadataCleaner brings structured metadata into the form in which it is stored. The zero value is ready to use.
 type MetadataCleaner struct {
-	attrs []attribute
+	attrs  []attribute
+	merger attributeMerger
 	// names is the arena of the names that had to be cleaned.
 	names []byte
+	// known are the names of the last metadata that needed no cleaning. The next entry mostly has the same.
+	known []string
 }
 
 // Reset ends the use of all metadata that Clean has returned.
 func (c *MetadataCleaner) Reset() {
 	clear(c.attrs[:cap(c.attrs)])
-	c.names = c.names[:0]
+	clear(c.known[:cap(c.known)])
+	c.names, c.known = c.names[:0], c.known[:0]
 }
 
 // Clean returns metadata with clean, unique and ascending names. It works in place, and removes pairs without a name or
 // a value. Of pairs with the same name the last one counts. Different names stay different.
 func (c *MetadataCleaner) Clean(meta []model.Pair) []model.Pair {
-	if isClean(meta) {
+	if c.isClean(meta) {
 		return meta
 	}
 	c.attrs = c.attrs[:0]
@@ -133,16 +167,25 @@ func (c *MetadataCleaner) Clean(meta []model.Pair) []model.Pair {
 	if len(c.attrs) == 0 {
 		return nil
 	}
+	if out := meta[:len(c.attrs)]; c.merger.merge(out, nil, c.attrs) {
+		return out
+	}
 	attrs, _ := separate(c.attrs)
 	return appendPairs(meta[:0], attrs)
 }
 
 // isClean reports whether the names are clean and ascending and no value is empty.
-func isClean(meta []model.Pair) bool {
-	for i := range meta {
+func (c *MetadataCleaner) isClean(meta []model.Pair) bool {
+	same := 0
+	for same < min(len(meta), len(c.known)) && meta[same].Name == c.known[same] && meta[same].Value != "" {
+		same++
+	}
+	c.known = c.known[:same]
+	for i := same; i < len(meta); i++ {
 		if meta[i].Value == "" || !IsCleanName(meta[i].Name) || i > 0 && meta[i-1].Name >= meta[i].Name {
 			return false
 		}
+		c.known = append(c.known, meta[i].Name)
 	}
 	return true
 }

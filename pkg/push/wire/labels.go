@@ -88,7 +88,17 @@ func AppendLabels(dst []byte, set []labels.Label) []byte {
 			dst = append(dst, ", "...)
 		}
 		dst = append(append(dst, l.Name...), '=')
-		dst = strconv.AppendQuote(dst, l.Value)
+		dst = appendQuoted(dst, l.Value)
 	}
 	return append(dst, '}')
+}
+
+// appendQuoted is strconv.AppendQuote, which is slow for the usual value that needs no escape.
+func appendQuoted(dst []byte, value string) []byte {
+	for i := range len(value) {
+		if c := value[i]; c < ' ' || c > '~' || c == '"' || c == '\\' {
+			return strconv.AppendQuote(dst, value)
+		}
+	}
+	return append(append(append(dst, '"'), value...), '"')
 }

@@ -1,7 +1,6 @@
 package wire
 
 import (
-	"cmp"
 	"encoding/hex"
 	"fmt"
 	"io"
@@ -55,6 +54,9 @@ type otlpDecoder struct {
 
 	// labels and meta are those of the resource, then also those of the scope, and then also those of a record.
 	labels, meta []attribute
+	// resourceMeta is the number of the resource's attributes in meta. They are sorted by name.
+	resourceMeta int
+	merger       attributeMerger
 	// separated is the copy of labels or meta that is sorted for one record.
 	separated []attribute
 	// streamOf is the stream of each entry of the resource, byText maps label texts to streams, texts streams to label
@@ -111,10 +113,12 @@ func (d *otlpDecoder) emit() error {
 		a := &d.resource.attrs[i]
 		d.place(d.rules.Resource(a.key), resourceAttribute, "", a)
 	}
-	resourceMeta, resourceLabels := len(d.meta), len(d.labels)
+	slices.SortStableFunc(d.meta, compareNames)
+	d.resourceMeta = len(d.meta)
+	resourceLabels := len(d.labels)
 	for i := range d.resource.scopes {
 		s := &d.resource.scopes[i]
-		d.meta, d.labels = d.meta[:resourceMeta], d.labels[:resourceLabels]
+		d.meta, d.labels = d.meta[:d.resourceMeta], d.labels[:resourceLabels]
 		for j := range s.attrs {
 			d.place(d.rules.Scope(s.attrs[j].key), scopeAttribute, "", &s.attrs[j])
 		}
@@ -248,19 +252,26 @@ func (d *otlpDecoder) record(rec *otlpRecord, shared *int32) error {
 	d.field(recordField, "trace_id", d.hex(rec.traceID))
 	d.field(recordField, "span_id", d.hex(rec.spanID))
 	d.field(recordField, "event_name", str(rec.eventName))
-	meta, err := d.separate(d.meta)
-	if err = cmp.Or(d.failed, err); err != nil {
-		return err
+	if d.failed != nil {
+		return d.failed
 	}
 	from := len(r.meta)
-	if n := len(meta); cap(r.meta)-from < n {
+	if n := len(d.meta); cap(r.meta)-from < n {
 		// Each record has all of the resource's attributes.
 		if err := r.reserve(int64(from+n) * pairSize); err != nil {
 			return err
 		}
 		r.meta = slices.Grow(r.meta, from+n)
 	}
-	r.meta = appendPairs(r.meta, meta)
+	if out := r.meta[from : from+len(d.meta)]; d.merger.merge(out, d.meta[:d.resourceMeta], d.meta[d.resourceMeta:]) {
+		r.meta = r.meta[:from+len(out)]
+	} else {
+		meta, err := d.separate(d.meta)
+		if err != nil {
+			return err
+		}
+		r.meta = appendPairs(r.meta, meta)
+	}
 	e.Metadata = r.cutMeta(from)
 	if err := add(r, &r.entries, e); err != nil {
 		return err
