@@ -52,11 +52,10 @@ func (v *chunkView) BlockIndex(ctx context.Context, want skipindex.Parts) (logql
 // manyStreams is the default of Ingester.manyStreams.
 const manyStreams = 64
 
-// CachedBlockIndex implements logql.LazyChunk. If a query of many streams wants only columns, the batches that are not
-// spilled get theirs: that spares a fetch for each stream. Other queries read the batches.
+// CachedBlockIndex implements logql.LazyChunk.
 func (v *chunkView) CachedBlockIndex(want skipindex.Parts) logql.BlockIndex {
 	onlyColumns := want.Has(skipindex.Columns) && want&skipindex.Fields == 0
-	return newMemIndex(v.p, v.oneOfMany && onlyColumns)
+	return v.i.newMemIndex(v.p, onlyColumns, v.oneOfMany)
 }
 
 // CanSkip implements logql.LazyChunk. It searches the head where it is, which costs less than a plan for it.

@@ -13,6 +13,7 @@
 //     largest of the small chunks are spilled into pages. The part of one chunk is a fragment, which can be read alone.
 //   - section: some consecutive fragments of a page, which share a Bloom filter.
 //   - head: the entries of a chunk that are neither spilled nor in a closed block.
+//   - piece: some consecutive entries of a head, which have columns.
 //   - cover: a chunk that a peer has stored, and whose time range overlaps a chunk in memory.
 //   - checkpoint: the entries of a larger chunk, written again because only old segments have them.
 //
@@ -45,9 +46,9 @@
 // statistics and columns of a fragment answer counts, also by its cheapest fields, and the filter of its section rules
 // it out of searches (spill_index.go). These skip indexes exist only in memory, and a replay builds them again.
 //
-// A head has no skip index. A search scans it in place, except for the runs that their filters rule out
+// A head has no whole skip index. A search scans it in place, except for the runs that their filters rule out
 // (head_filters.go). So does a filter of a field, which seeks the text of its value. Parsers read the lines that are
-// left. The head of a small chunk gets its columns of times and metadata when a count of many streams asks for them.
+// left. A head gets its columns of times and metadata when a count asks for them, and keeps them (head_columns.go).
 //
 // # Drain
 //

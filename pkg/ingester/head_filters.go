@@ -1,11 +1,13 @@
 package ingester
 
 import (
+	"bytes"
 	"slices"
 	"sync"
 	"time"
 	"unicode/utf8"
 
+	"logstore/internal/shortcut"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/model"
@@ -110,6 +112,10 @@ func (i *Ingester) filterHead(p *memChunk, h *headFilters) {
 // headMayContainLocked reports whether the head may have an entry from the time first on that meets the predicates.
 func (p *memChunk) headMayContainLocked(predicates []skipindex.Predicate, first int64) bool {
 	text, _ := p.headLocked()
+	if !skipindex.MayHavePairs(predicates, p.headMayHaveValueLocked) {
+		byAbsentValue.Taken(1)
+		return false
+	}
 	byValues, from := p.headHasValuesLocked(predicates), 0
 	if h := p.headFiltersLocked(); h != nil {
 		for k := range h.runs {
@@ -123,6 +129,16 @@ func (p *memChunk) headMayContainLocked(predicates []skipindex.Predicate, first 
 	}
 	from = max(from, p.smallMarks.olderThan(first))
 	return from < len(text) && skipindex.TextMayContain(text[from:], predicates, byValues)
+}
+
+var byAbsentValue = shortcut.New("head: skipped for lack of a value of metadata")
+
+// headMayHaveValueLocked reports whether an entry of the head may have metadata with a value.
+func (p *memChunk) headMayHaveValueLocked(value string) bool {
+	if p.b != nil {
+		return p.b.HasText(value)
+	}
+	return bytes.Contains(p.small, []byte(value))
 }
 
 // headHasValuesLocked reports whether the bytes of the head show all values that the predicates seek. They do not if a

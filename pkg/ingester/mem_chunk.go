@@ -65,6 +65,10 @@ type chunkContent struct {
 
 	// filters are those of small or of the head block; see headFiltersLocked.
 	filters *headFilters
+	// columns are those of small or of the head block; see headColumnsLocked.
+	columns *headColumns
+	// attributed is set once a batch has begun with more metadata than a level.
+	attributed bool
 	// verbatim is set as long as all lines of the heads have been verbatim (skipindex.IsVerbatim).
 	verbatim bool
 

@@ -33,12 +33,17 @@ type unspilledBatches struct {
 	blockSize int
 }
 
-// newMemIndex returns the block index of a chunk. Batches that are not spilled get columns if describe is set.
-func newMemIndex(p *memChunk, describe bool) *memIndex {
+// newMemIndex returns the block index of a chunk. If the query wants only columns, a head with attributes gets them.
+// So do the batches of any small chunk in a query of many streams: that spares a fetch for each stream.
+func (i *Ingester) newMemIndex(p *memChunk, onlyColumns, oneOfMany bool) *memIndex {
 	p.stream.mu.Lock()
 	content := p.contentLocked()
 	small := skipindex.Block{MinTime: p.smallOldest, MaxTime: p.smallNewest, Entries: p.smallEntries}
 	verbatim, marks := p.verbatim, p.smallMarks
+	var head headToDescribe
+	if onlyColumns && (p.attributed || (oneOfMany && p.b == nil)) {
+		head = p.headToDescribeLocked()
+	}
 	p.stream.mu.Unlock()
 
 	x := &memIndex{p: p, fragments: content.fragments, built: content.blocks, verbatim: verbatim}
@@ -48,13 +53,14 @@ func newMemIndex(p *memChunk, describe bool) *memIndex {
 		f := &x.fragments[k]
 		x.blocks = append(x.blocks, f.section.index.Block(int(f.number)))
 	}
-	if len(content.spilling) > 0 {
-		x.addDescribed(content.spilling)
+	if n := len(content.spilling); n > 0 {
+		x.addBatches(content.spilling, []headPiece{describeBatches(content.spilling, 0, n)})
 	}
 	switch {
 	case len(content.small) == 0:
-	case describe:
-		x.addDescribed(content.small)
+	case head.owner != nil:
+		describe := func(from, to int) headPiece { return describeBatches(content.small, from, to) }
+		x.addBatches(content.small, i.describeHead(p, head, describe))
 	default:
 		batches := unspilledBatches{data: content.small, marks: marks, blockSize: len(content.small)}
 		x.unspilled = append(x.unspilled, batches)
@@ -63,19 +69,30 @@ func newMemIndex(p *memChunk, describe bool) *memIndex {
 	for k := range x.built {
 		x.blocks = append(x.blocks, content.description(k))
 	}
+	if head.owner != nil && len(x.built) > 0 {
+		block := x.built[len(x.built)-1]
+		describe := func(from, to int) headPiece { return describeHeadBlock(&block, from, to) }
+		x.splitHeadBlock(&block, i.describeHead(p, head, describe))
+	}
 	return x
 }
 
-// addDescribed adds batches that are not spilled, with their statistics and columns.
-func (x *memIndex) addDescribed(batches []byte) {
-	entries := entryLists.Get().(*entryList)
-	defer entries.release()
-	if err := entries.decode(batches, 0); err != nil {
-		// They were encoded by this process, or decoded by the replay.
-		panic("BUG: cannot read back batches: " + err.Error())
+// addBatches adds the pieces of batches that are not spilled.
+func (x *memIndex) addBatches(batches []byte, pieces []headPiece) {
+	for k := range pieces {
+		piece := &pieces[k]
+		x.unspilled = append(x.unspilled, unspilledBatches{data: batches[piece.from:piece.to], blockSize: piece.blockSize})
+		x.blocks = append(x.blocks, piece.index)
 	}
-	x.unspilled = append(x.unspilled, unspilledBatches{data: batches, blockSize: entries.blockSize})
-	x.blocks = append(x.blocks, skipindex.BuildColumns(entries.input(), columnRoom(len(batches))))
+}
+
+// splitHeadBlock replaces the last block with its pieces.
+func (x *memIndex) splitHeadBlock(head *chunk.Block, pieces []headPiece) {
+	x.built, x.blocks = x.built[:len(x.built)-1], x.blocks[:len(x.blocks)-1]
+	for k := range pieces {
+		x.built = append(x.built, pieces[k].blockOf(head))
+		x.blocks = append(x.blocks, pieces[k].index)
+	}
 }
 
 // Blocks implements logql.BlockIndex.

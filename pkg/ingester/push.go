@@ -15,6 +15,7 @@ import (
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/limits"
 	"logstore/pkg/model"
+	"logstore/pkg/push/wire"
 	"logstore/pkg/push/writeapi"
 	"logstore/pkg/wal"
 )
@@ -292,7 +293,9 @@ func (i *Ingester) appendBatchLocked(s *stream, id uint64, r entryBatch, data []
 		p = i.openLocked(s, id, r.Oldest, r.Newest, now)
 	}
 	p.verbatim = p.verbatim && isVerbatimBatch(r.Kind(), data, pairs)
-	if p.b == nil && len(p.small)+len(data) <= i.smallChunk() {
+	first := wire.PushEntry{Metadata: firstMetadata(r.Kind(), data, pairs)}
+	p.attributed = p.attributed || len(first.Metadata) > 1
+	if p.b == nil && i.staysSmall(len(p.small)+len(data), first.Size()) {
 		p.appendSmall(r.Kind(), data, r.Entries, r.Oldest, r.Newest)
 	} else {
 		if p.b == nil {

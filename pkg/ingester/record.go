@@ -163,6 +163,15 @@ func appendBatch(b *chunk.Builder, kind byte, data []byte, pairs *[]model.Pair) 
 	return nil
 }
 
+// firstMetadata returns the metadata of the first entry of a batch, in the scratch memory pairs.
+func firstMetadata(kind byte, data []byte, pairs *[]model.Pair) []model.Pair {
+	if kind == writeapi.KindPlain {
+		return nil
+	}
+	_, _, *pairs, _, _ = chunk.ReadEntryWithMetadata(data, (*pairs)[:0]) // Appending the batch reports an error.
+	return *pairs
+}
+
 // readPush calls define for each definition and then take for each batch of a push record (without its type). Batches
 // refer to the bytes of the record.
 func readPush(b []byte, define func(definition), take func(id uint64, r entryBatch)) error {

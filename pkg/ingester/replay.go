@@ -422,6 +422,7 @@ func (i *Ingester) appendChunkLocked(p *memChunk, c *chunk.Chunk) (entries int) 
 		if len(meta) > 0 {
 			i.beforeBatchLocked(p, writeapi.KindWithMetadata)
 		}
+		p.attributed = p.attributed || len(meta) > 1
 		p.verbatim = p.verbatim && skipindex.IsVerbatim(it.Line())
 		if err := p.b.Append(it.Timestamp(), it.Line(), meta); err != nil {
 			i.log.Error("BUG: cannot append checkpoint entry", "stream", p.stream.labels.String(), "err", err)

@@ -100,6 +100,9 @@ func (i *Ingester) accountLocked(p *memChunk) {
 		if h := p.headFiltersLocked(); h != nil {
 			memory += int64(h.memory)
 		}
+		if h := p.headColumnsLocked(); h != nil {
+			memory += int64(h.memory)
+		}
 		if p.b != nil {
 			memory += int64(p.b.Memory() + p.descriptionBytes + descriptionMemory*cap(p.descriptions))
 			head += int64(p.b.HeadSize())

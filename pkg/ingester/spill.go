@@ -26,6 +26,22 @@ var smallBuffers = bufpool.New(256, 9)
 // builder is too large.
 func (i *Ingester) smallChunk() int { return i.cfg.BlockSize / 4 }
 
+// A builder has each text of metadata once, and batches repeat it for each entry. From heavyMetadata bytes for an entry
+// and leastPromoted bytes of batches on, a builder is the smaller of the two.
+const (
+	heavyMetadata = 256
+	leastPromoted = 4 << 10
+)
+
+// staysSmall reports whether a small chunk keeps its batches at a size. metadata is the size of the metadata of its
+// newest batch's first entry. Only batches can be spilled, so no chunk is promoted early while memory is short.
+func (i *Ingester) staysSmall(size, metadata int) bool {
+	if metadata >= heavyMetadata && size > leastPromoted && i.memory.Load() < i.softLimit()/2 {
+		return false
+	}
+	return size <= i.smallChunk()
+}
+
 // spillItem is the part of a page that belongs to one chunk.
 type spillItem struct {
 	p        *memChunk
@@ -54,6 +70,7 @@ func (w *spill) takeLocked(p *memChunk) {
 	w.items = append(w.items, spillItem{p: p, seqs: p.fresh, fragment: f})
 	p.spilling, p.spillingShared = p.small, p.smallShared
 	p.small, p.smallShared, p.smallEntries, p.smallMarks, p.filters = nil, false, 0, nil, nil
+	p.columns = nil
 	p.fresh, p.checkpointing, p.segment = nil, p.segment, 0
 }
 
