@@ -206,6 +206,7 @@ func (a *App) newIngester() error {
 		Identity:    a.walIdentity,
 		Registry:    a.registry, Log: a.logger.With("component", "ingester"),
 	}
+	deps.BarEarlierReleases = a.barEarlierReleases
 	if a.set.Store.SkipIndexes.Enabled {
 		deps.SkipIndexes = a.store.SkipIndexes()
 	}

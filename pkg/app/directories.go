@@ -100,7 +100,8 @@ func (a *App) lockWAL() error {
 	if dir == "" {
 		return nil
 	}
-	held, _, err := fileutil.Flock(filepath.Join(dir, "lock"))
+	path, _ := walLockPath(dir)
+	held, _, err := fileutil.Flock(path)
 	switch {
 	case err == nil:
 		a.unlock = held.Release

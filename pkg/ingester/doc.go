@@ -21,7 +21,7 @@
 //
 // There are three write-ahead logs. FORMAT.md describes their records. Their directories are:
 //
-//   - data: one record for each push.
+//   - data: one record for each push, compressed if much of it is metadata (compressed_push.go).
 //   - parts: checkpoints and pages. They have the unflushed entries of old segments of data, so that these segments can
 //     be removed.
 //   - marks: the sequence numbers that were flushed.

@@ -74,6 +74,8 @@ type Deps struct {
 	LogsLost func()
 	// LogsDamaged, if not nil, is called before the ingester serves if the replay has skipped a part of the logs.
 	LogsDamaged func(ctx context.Context)
+	// BarEarlierReleases, if not nil, makes releases up to 0.8.0 refuse to start on the logs, or lets them again.
+	BarEarlierReleases func(barred bool) error
 	// Identity is opened and closed with the logs. It may be nil.
 	Identity *wal.Identity
 	// FS is the file system of the logs; nil: wal.OS.
@@ -156,6 +158,7 @@ type Ingester struct {
 	observers sync.Map
 	disk      disk
 	drain     drain
+	bar       rollbackBar
 
 	state atomic.Int32
 	// keepUnflushed is set if a shutdown must not flush.
@@ -209,6 +212,7 @@ func New(cfg Config, deps Deps) (*Ingester, error) {
 		i.local = func(n int) int { return n }
 	}
 	i.manyStreams = manyStreams
+	i.bar.set = deps.BarEarlierReleases
 	if i.skipIndexes != nil && i.skipIndexes.HasFields() {
 		i.fieldShare = fieldShare
 	}
@@ -384,6 +388,7 @@ func (i *Ingester) closeLogs() error {
 		return nil
 	}
 	i.truncateLogs()
+	i.admitEarlierReleases()
 	defer i.identity.Close()
 	return errors.Join(i.data.Close(), i.checkpoints.Close(), i.flushed.Close())
 }

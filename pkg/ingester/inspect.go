@@ -102,6 +102,7 @@ func InspectLog(ctx context.Context, dir string, each func(log string, segment u
 type logViewer struct {
 	report  *LogReport
 	streams map[uint64]string // tenants by number of a stream
+	buffer  []byte
 }
 
 func (v *logViewer) define(def definition) {
@@ -126,10 +127,15 @@ func (v *logViewer) record(b []byte) (string, error) {
 	if len(b) == 0 {
 		return "empty", errRecord
 	}
+	whole := b
 	kind, b := b[0], b[1:]
 	switch kind {
-	case recordPush:
-		return v.push(b)
+	case recordPush, recordCompressedPush:
+		push, err := pushOf(whole, &v.buffer)
+		if err != nil {
+			return "push", err
+		}
+		return v.push(push)
 	case recordCheckpoint:
 		def, _, object, err := readCheckpoint(b)
 		if err != nil {

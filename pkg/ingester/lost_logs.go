@@ -47,6 +47,9 @@ func (i *Ingester) noticeLostSegments() bool {
 	if i.logsLost != nil {
 		i.logsLost()
 	}
+	if err := i.bar.restore(); err != nil {
+		i.log.Warn("cannot bar earlier releases from the WAL", "dir", i.cfg.WALDir, "err", err)
+	}
 	i.identity.Reopen()
 	return true
 }

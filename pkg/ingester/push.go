@@ -29,6 +29,8 @@ type pushState struct {
 	items      []pushItem
 	rejections []writeapi.Rejection
 	pairs      []model.Pair
+	// compressed is the record of a push that is logged compressed.
+	compressed []byte
 }
 
 // pushItem is a stream of a push with accepted entries.
@@ -46,7 +48,7 @@ func (ps *pushState) release() {
 	clear(ps.pairs[:cap(ps.pairs)])
 	ps.items, ps.rejections, ps.enc.batches = ps.items[:0], ps.rejections[:0], ps.enc.batches[:0]
 	if cap(ps.enc.buf) > maxPooledRecord {
-		ps.enc.buf = nil
+		ps.enc.buf, ps.compressed = nil, nil
 	}
 	pushStates.Put(ps)
 }
@@ -198,10 +200,11 @@ func (i *Ingester) logPush(ps *pushState) (uint64, error) {
 			}
 		}
 		ps.enc.buf = binary.LittleEndian.AppendUint32(ps.enc.buf, uint32(len(ps.enc.buf)-body))
-		at, err := i.data.Append(ps.enc.buf, seg)
+		record := i.recordOf(ps)
+		at, err := i.data.Append(record, seg)
 		if err == nil {
 			i.logWorks()
-			i.logged(len(ps.enc.buf))
+			i.logged(len(record))
 			break
 		}
 		i.inflight.end(seg)

@@ -22,6 +22,8 @@ const (
 	recordCheckpoint byte = 2
 	recordFlushed    byte = 3
 	recordSpill      byte = 4
+
+	recordCompressedPush byte = 5
 )
 
 // errRecord is wrapped by all decoding errors.

@@ -67,7 +67,7 @@ type replayer struct {
 	marks   map[uint64]seqSet
 	highest uint64
 	pairs   []model.Pair
-	// page is the buffer for a decompressed page.
+	// page is the buffer for a decompressed page or push.
 	page []byte
 
 	orphans      []orphan
@@ -310,10 +310,15 @@ func (r *replayer) takeFragment(item *pageItem, seg uint64, now int64) {
 }
 
 func (r *replayer) readPush(b []byte, at wal.Position) error {
-	if b[0] != recordPush {
-		return fmt.Errorf("%w: type %d", errRecord, b[0])
+	if b[0] == recordCompressedPush {
+		if err := r.i.bar.raise(); err != nil {
+			r.i.log.Warn("cannot bar earlier releases from the WAL", "dir", r.i.cfg.WALDir, "err", err)
+		}
 	}
-	b = b[1:]
+	b, err := pushOf(b, &r.page)
+	if err != nil {
+		return err
+	}
 	return readPush(b, func(d definition) { r.define(d) }, func(id uint64, run entryBatch) {
 		if rs := r.known[id]; rs != nil {
 			r.take(rs, run, b[run.lo:run.hi], at.Segment)
