@@ -54,3 +54,10 @@ func Lease(ctx context.Context, n int64) error {
 	}
 	return nil
 }
+
+// LeaseHalf is Lease for memory whose size others decide, such as what peers send. It counts only until the request
+// holds half of its limit. So concurrent requests wait for each other, but the memory alone fails no request.
+func LeaseHalf(ctx context.Context, n int64) error {
+	account := Of(ctx)
+	return Lease(ctx, min(n, account.Limit()/2-account.Held()))
+}

@@ -41,6 +41,7 @@ import (
 	"logstore/pkg/ingester"
 	"logstore/pkg/ingestrules"
 	"logstore/pkg/limits"
+	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/objstore"
 	"logstore/pkg/patterns"
 	"logstore/pkg/push/discards"
@@ -263,7 +264,7 @@ func (a *App) newPatterns() (err error) {
 			return !ok || owner.Self
 		},
 		Counts: func(tenant string) bool { return a.limits.For(tenant).MetricAggregationEnabled }, Push: pusher{a}.Push,
-		Detector: func(tenant string) *logline.Detector { return querier.LevelDetector(a.limits.For(tenant)) },
+		Detector: func(tenant string) *logline.Detector { return pipeline.LevelDetector(a.limits.For(tenant)) },
 	})
 	return err
 }

@@ -3,9 +3,11 @@ package ingester
 import (
 	"context"
 
+	"logstore/internal/membudget"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql"
+	"logstore/pkg/model"
 )
 
 // chunkView is a lazy chunk of a query.
@@ -17,6 +19,15 @@ type chunkView struct {
 	first int64
 	last  int64
 	size  int
+	// digest is memChunk.digestLocked at the time of Select.
+	digest    uint64
+	selection *viewSelection
+}
+
+// viewSelection is what the chunks of one Select have in common.
+type viewSelection struct {
+	// wanted has the entries that the query may read.
+	wanted model.Interval
 	// oneOfMany is set if the query has selected many streams.
 	oneOfMany bool
 }
@@ -31,6 +42,9 @@ func (v *chunkView) Bounds() (first, last int64) { return v.first, v.last }
 
 // Size returns the approximate size of the entries in bytes.
 func (v *chunkView) Size() int { return v.size }
+
+// Digest is equal for replicas that had the same entries at the time of Select. It is 0 if it is unknown.
+func (v *chunkView) Digest() uint64 { return v.digest }
 
 // Open returns a snapshot of the chunk. Blocks are not copied; the lines of a small chunk are.
 func (v *chunkView) Open(ctx context.Context) (*chunk.Chunk, error) {
@@ -55,7 +69,7 @@ const manyStreams = 64
 // CachedBlockIndex implements logql.LazyChunk.
 func (v *chunkView) CachedBlockIndex(want skipindex.Parts) logql.BlockIndex {
 	onlyColumns := want.Has(skipindex.Columns) && want&skipindex.Fields == 0
-	return v.i.newMemIndex(v.p, onlyColumns, v.oneOfMany)
+	return v.i.newMemIndex(v.p, onlyColumns, v.selection.oneOfMany)
 }
 
 // CanSkip implements logql.LazyChunk. It searches the head where it is, which costs less than a plan for it.
@@ -98,14 +112,19 @@ func (v *chunkView) CanSkip(predicates []skipindex.Predicate, first, last int64)
 	return blocks + 1, !p.headMayContainLocked(predicates, first)
 }
 
-// ReplicaIndex implements logql.ReplicaChunk. Replicas spill at different times, so it has the assembled blocks.
-func (v *chunkView) ReplicaIndex(context.Context) (logql.ReplicaIndex, error) {
-	all, err := v.i.assemble(v.p)
+// ReplicaIndex implements logql.ReplicaChunk. Replicas spill at different times, so it assembles blocks of
+// the batches that the query may read. These count against the memory of the query.
+func (v *chunkView) ReplicaIndex(ctx context.Context) (logql.ReplicaIndex, error) {
+	all, err := v.i.assembleWithin(v.p, v.selection.wanted)
 	if err != nil {
 		return nil, err
 	}
+	copied := chunk.Chunk{Blocks: all.Blocks[:len(all.Blocks)-len(all.content.blocks)]}
+	if err := membudget.LeaseHalf(ctx, int64(copied.Bytes())); err != nil {
+		return nil, err
+	}
 	x := &memIndex{p: v.p, built: all.Blocks, blocks: make([]skipindex.Block, 0, len(all.Blocks))}
-	for k := range len(all.Blocks) - len(all.content.blocks) {
+	for k := range copied.Blocks {
 		x.blocks = append(x.blocks, boundsOf(&all.Blocks[k]))
 	}
 	for k := range all.content.blocks {

@@ -71,7 +71,9 @@
 // out the entries that a peer has stored (covers.go), and the member with most of a chunk stores it first (offer.go).
 //
 // The first replica also builds the skip index of each block when it is sealed (skipindex_build.go). The others do that
-// only if they have to store the chunk themselves.
+// only if a query reads the block, or if they have to store the chunk themselves.
+//
+// Each chunk has a digest of its batches (digest.go). By it a query sees that replicas agree, and reads only one.
 //
 // # Caveats
 //

@@ -14,6 +14,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/internal/background"
 	"logstore/internal/diskbudget"
 	"logstore/pkg/cache/dataversion"
 	"logstore/pkg/format/chunk"
@@ -144,8 +145,10 @@ type Ingester struct {
 	streams *streamMap
 	nextID  atomic.Uint64
 	seals   *queue[sealJob]
-	flushes *flushQueue
-	rows    chan *memChunk
+	// undescribed has the jobs of describeLater.
+	undescribed *background.Queue
+	flushes     *flushQueue
+	rows        chan *memChunk
 	// computing has a value for each flusher that compresses or describes entries: see compute.
 	computing chan struct{}
 	// secondaryRank is the OfferedChunk.Rank of the streams whose first replica is another member. It is random.
@@ -201,8 +204,8 @@ func New(cfg Config, deps Deps) (*Ingester, error) {
 	i := &Ingester{
 		cfg: cfg.withDefaults(deps.IsSecondary != nil), store: deps.Store, skipIndexes: deps.SkipIndexes, limits: deps.Limits, periods: deps.Periods, local: deps.LocalStreams,
 		changes: deps.Changes, answering: deps.Answering, transfer: deps.Transfer, isSecondary: deps.IsSecondary, keys: deps.Keys,
-		replicas: deps.Replicas,
-		budget:   deps.Disk, logsLost: deps.LogsLost,
+		replicas: deps.Replicas, undescribed: background.NewQueue(maxUndescribed),
+		budget: deps.Disk, logsLost: deps.LogsLost,
 		logsDamaged: deps.LogsDamaged,
 		identity:    deps.Identity,
 		log:         deps.Log, streams: newStreamMap(), seals: newQueue[sealJob](), flushes: newFlushQueue(),

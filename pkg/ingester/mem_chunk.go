@@ -49,6 +49,8 @@ type chunkContent struct {
 	// first and last bound the entries in nanoseconds, both inclusive; size is the encoded size of all batches.
 	first, last int64
 	size        int
+	// digest covers the batches, if the member has replicas.
+	digest contentDigest
 
 	// small has the batches as they were pushed. Spilled ones are in fragments, and in spilling while their page is
 	// being written. Written bytes never change.

@@ -15,6 +15,8 @@ import (
 type memIndex struct {
 	p      *memChunk
 	blocks []skipindex.Block
+	// describer gets the sealed blocks that are read and have no skip index. It may be nil.
+	describer *Ingester
 
 	fragments []fragment
 	unspilled []unspilledBatches
@@ -46,7 +48,7 @@ func (i *Ingester) newMemIndex(p *memChunk, onlyColumns, oneOfMany bool) *memInd
 	}
 	p.stream.mu.Unlock()
 
-	x := &memIndex{p: p, fragments: content.fragments, built: content.blocks, verbatim: verbatim}
+	x := &memIndex{p: p, describer: i, fragments: content.fragments, built: content.blocks, verbatim: verbatim}
 	x.unspilled = x.room[:0]
 	x.blocks = make([]skipindex.Block, 0, len(x.fragments)+1+len(x.built))
 	for k := range x.fragments {
@@ -193,6 +195,9 @@ func (x *memIndex) Read(ctx context.Context, blocks []int) (*chunk.Chunk, error)
 	for k, block := range blocks {
 		if b := x.builtBlock(block); b != nil {
 			out.Blocks[k] = *b
+			if x.describer != nil && b.Compressed() && !x.blocks[block].Unique {
+				x.describer.describeLater(x.p, block-len(x.fragments)-len(x.unspilled), *b)
+			}
 			continue
 		}
 		batches, err := x.batches(reader, block)

@@ -326,6 +326,9 @@ func (i *Ingester) appendBatchLocked(s *stream, id uint64, r entryBatch, data []
 	}
 	p.first, p.last = min(p.first, r.Oldest), max(p.last, r.Newest)
 	p.size += len(data)
+	if i.replicas != nil {
+		p.digest.add(r.Kind(), data)
+	}
 	i.appendedLocked(p, now)
 }
 

@@ -36,7 +36,7 @@ func (i *Ingester) find(ctx context.Context, sel logql.Selection) ([]*stream, er
 }
 
 // selectedStreamBytes is about what a stream takes in the result of Select, with the one chunk that most have.
-const selectedStreamBytes = 160
+const selectedStreamBytes = 168
 
 // Select returns the streams with entries in memory, in closed and open chunks.
 func (i *Ingester) Select(ctx context.Context, sel logql.Selection) ([]logql.Stream, error) {
@@ -53,13 +53,17 @@ func (i *Ingester) Select(ctx context.Context, sel logql.Selection) ([]logql.Str
 	out := make([]logql.Stream, 0, len(found))
 	// Few allocations for all, since there may be very many streams of one chunk.
 	views, chunks := make([]chunkView, 0, len(found)), make([]logql.LazyChunk, 0, len(found))
+	shared := &viewSelection{wanted: sel.Interval, oneOfMany: len(found) >= i.manyStreams}
+	if sel.WholeBlocks {
+		shared.wanted = allTime
+	}
 	for _, s := range found {
 		begin := len(views)
 		if views = i.appendViews(views, s, sel); len(views) == begin {
 			continue
 		}
 		for k := begin; k < len(views); k++ {
-			views[k].oneOfMany = len(found) >= i.manyStreams
+			views[k].selection = shared
 			chunks = append(chunks, &views[k])
 		}
 		out = append(out, logql.Stream{Labels: s.whole(), Chunks: slices.Clip(chunks[begin:])})
@@ -92,7 +96,15 @@ func (i *Ingester) appendViews(out []chunkView, s *stream, sel logql.Selection) 
 	defer s.mu.Unlock()
 	s.chunksLocked(func(p *memChunk) {
 		if sel.Interval.Overlaps(p.first, p.last) {
-			out = append(out, chunkView{i: i, p: p, key: p.key, first: p.first, last: p.last, size: p.size})
+			out = append(out, chunkView{
+				i:      i,
+				p:      p,
+				key:    p.key,
+				first:  p.first,
+				last:   p.last,
+				size:   p.size,
+				digest: p.digestLocked(),
+			})
 		}
 	})
 	return out

@@ -9,7 +9,7 @@ import (
 
 // buildsSkipIndex reports whether the skip index of the stream's blocks is built when they are sealed. Only the first
 // replica does that, since it stores the chunks. The others build skip indexes only for chunks that they store because
-// the first replica did not. Package fanout builds those of blocks that queries read from them.
+// the first replica did not, and for blocks that queries read (describeLater).
 func (i *Ingester) buildsSkipIndex(s *stream) bool {
 	if i.skipIndexes == nil {
 		return false
@@ -38,6 +38,36 @@ func (i *Ingester) describe(raw, sealed *chunk.Block) skipindex.Block {
 		return skipindex.Block{}
 	}
 	return i.skipIndexes.DescribeBlock(b, sealed.Bytes())
+}
+
+// maxUndescribed is how many blocks may wait for describeLater. The next query that reads the others queues them again.
+const maxUndescribed = 256
+
+// describeLater builds the skip index of a sealed block of the builder in the background, for the next query.
+func (i *Ingester) describeLater(p *memChunk, index int, sealed chunk.Block) {
+	if i.skipIndexes == nil {
+		return
+	}
+	s := p.stream
+	isNeededLocked := func() bool {
+		return !p.unlinked && (index >= len(p.descriptions) || p.descriptions[index].Entries == 0)
+	}
+	i.undescribed.Add(func() {
+		s.mu.Lock()
+		needed := isNeededLocked()
+		s.mu.Unlock()
+		if !needed {
+			return
+		}
+
+		description := i.describe(&sealed, &sealed)
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		if isNeededLocked() {
+			p.keepDescriptionLocked(index, description)
+			i.accountLocked(p)
+		}
+	})
 }
 
 // keepDescriptionLocked stores the skip index of a closed block of the builder.

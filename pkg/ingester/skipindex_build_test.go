@@ -209,9 +209,8 @@ func described(o logql.BlockIndex) (done, left []int) {
 	return done, left
 }
 
-// TestSecondDescribesNothing checks that a secondary replica describes no blocks: package fanout describes those that queries
-// read.
-func TestSecondDescribesNothing(t *testing.T) {
+// TestSecondDescribesWhatIsRead checks that a secondary replica describes only the blocks that queries read.
+func TestSecondDescribesWhatIsRead(t *testing.T) {
 	descriptions := &memSkipIndexes{stored: map[model.ChunkRef][]skipindex.Block{}}
 	var second atomic.Bool
 	second.Store(true)
@@ -223,6 +222,7 @@ func TestSecondDescribesNothing(t *testing.T) {
 	require.Empty(t, done)
 	require.Greater(t, len(left), 3)
 	require.InDelta(t, len(left), value(t, n, "logstore_ingester_skipindex_blocks_skipped_total"), 0)
+	require.Zero(t, descriptions.count())
 	c, err := o.Read(t.Context(), left[1:3])
 	require.NoError(t, err)
 	require.Len(t, c.Blocks, 2)
@@ -231,7 +231,11 @@ func TestSecondDescribesNothing(t *testing.T) {
 	for k, b := range c.Blocks {
 		require.Equal(t, replica.ID(left[1+k]), b.ID())
 	}
-	require.Zero(t, descriptions.count())
+	require.Eventually(t, func() bool {
+		done, _ = described(n.blockIndex())
+		return len(done) >= 2
+	}, waitLong, waitShort)
+	require.Equal(t, left[1:3], done)
 	n.end()
 }
 

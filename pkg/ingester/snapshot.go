@@ -1,6 +1,8 @@
 package ingester
 
 import (
+	"math"
+
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/model"
@@ -49,12 +51,17 @@ type assembled struct {
 }
 
 // assemble returns a snapshot of all entries of a chunk, with tenant and labels.
-func (i *Ingester) assemble(p *memChunk) (assembled, error) {
+func (i *Ingester) assemble(p *memChunk) (assembled, error) { return i.assembleWithin(p, allTime) }
+
+var allTime = model.Interval{Start: math.MinInt64, End: math.MaxInt64}
+
+// assembleWithin is assemble without the batches that have no entry in an interval. It does not read their pages.
+func (i *Ingester) assembleWithin(p *memChunk, within model.Interval) (assembled, error) {
 	p.stream.mu.Lock()
 	content := p.contentLocked()
 	p.stream.mu.Unlock()
 
-	blocks, err := i.assembleBlocks(p, &content)
+	blocks, err := i.assembleBlocks(p, &content, within)
 	if err != nil {
 		return assembled{}, err
 	}
@@ -67,35 +74,61 @@ func (p *memChunk) withBlocks(blocks []chunk.Block) *chunk.Chunk {
 }
 
 // assembleBlocks builds blocks of the batches of a snapshot, and appends the blocks of its builder.
-func (i *Ingester) assembleBlocks(p *memChunk, content *contentSnapshot) ([]chunk.Block, error) {
+func (i *Ingester) assembleBlocks(
+	p *memChunk, content *contentSnapshot, within model.Interval,
+) ([]chunk.Block, error) {
 	if len(content.fragments) == 0 && len(content.spilling) == 0 && len(content.small) == 0 {
 		return content.blocks, nil
 	}
 	b := chunk.NewBuilder(p.version)
 	withMetadata := p.version >= chunk.Version4
-	before := func(kind byte) {
+	var pairs []model.Pair
+	admit := func(kind byte, batch []byte) bool {
+		if within != allTime && !hasEntryWithin(kind, batch, within, &pairs) {
+			return false
+		}
 		if b.HeadSize() >= i.cfg.BlockSize || kind == writeapi.KindWithMetadata && !withMetadata {
 			b.Cut()
 			withMetadata = withMetadata || kind == writeapi.KindWithMetadata
 		}
+		return true
 	}
 
-	var pairs []model.Pair
 	reader := fragmentReaders.Get().(*fragmentReader)
 	defer fragmentReaders.Put(reader)
 	for k := range content.fragments {
-		data, err := reader.read(&content.fragments[k])
+		f := &content.fragments[k]
+		if !within.Overlaps(f.oldest, f.newest) {
+			continue
+		}
+		data, err := reader.read(f)
 		if err != nil {
 			return nil, err
 		}
-		if err := i.appendSmallBatches(b, data, &pairs, before); err != nil {
+		if err := i.appendSmallBatches(b, data, &pairs, admit); err != nil {
 			return nil, err
 		}
 	}
 	for _, data := range [...][]byte{content.spilling, content.small} {
-		if err := i.appendSmallBatches(b, data, &pairs, before); err != nil {
+		if err := i.appendSmallBatches(b, data, &pairs, admit); err != nil {
 			return nil, err
 		}
 	}
 	return append(b.Chunk().Blocks, content.blocks...), nil
+}
+
+// hasEntryWithin reports whether a batch has an entry in an interval. pairs is scratch memory. A damaged batch counts
+// as having one, so that appending it reports the error.
+func hasEntryWithin(kind byte, batch []byte, within model.Interval, pairs *[]model.Pair) bool {
+	for len(batch) > 0 {
+		ts, _, rest, err := chunk.ReadEntry(batch)
+		if err == nil && kind == writeapi.KindWithMetadata {
+			*pairs, rest, err = chunk.ReadPairs(rest, (*pairs)[:0])
+		}
+		if err != nil || within.Contains(ts) {
+			return true
+		}
+		batch = rest
+	}
+	return false
 }

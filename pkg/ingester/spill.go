@@ -248,7 +248,11 @@ func (i *Ingester) promoteLocked(p *memChunk, pairs *[]model.Pair) {
 	p.withMetadata = p.version >= chunk.Version4
 	small, shared := p.small, p.smallShared
 	p.small, p.smallShared, p.smallEntries, p.smallMarks = nil, false, 0, nil
-	if err := i.appendSmallBatches(p.b, small, pairs, func(kind byte) { i.beforeBatchLocked(p, kind) }); err != nil {
+	admit := func(kind byte, _ []byte) bool {
+		i.beforeBatchLocked(p, kind)
+		return true
+	}
+	if err := i.appendSmallBatches(p.b, small, pairs, admit); err != nil {
 		i.log.Error("BUG: cannot read back batch", "stream", p.stream.labels.String(), "err", err)
 		i.metrics.lostBatches.Inc()
 	}
@@ -257,16 +261,20 @@ func (i *Ingester) promoteLocked(p *memChunk, pairs *[]model.Pair) {
 	}
 }
 
-// appendSmallBatches appends the encoded batches of a small chunk to a builder. before is called before each batch.
-func (i *Ingester) appendSmallBatches(b *chunk.Builder, data []byte, pairs *[]model.Pair, before func(kind byte)) error {
+// appendSmallBatches appends the encoded batches of a small chunk to a builder. admit is called before each batch, and
+// says whether it is appended.
+func (i *Ingester) appendSmallBatches(
+	b *chunk.Builder, data []byte, pairs *[]model.Pair, admit func(kind byte, batch []byte) bool,
+) error {
 	for len(data) > 0 {
 		kind, run, rest, err := readSmallBatch(data)
 		if err != nil {
 			return err
 		}
-		before(kind)
-		if err := appendBatch(b, kind, run, pairs); err != nil {
-			return err
+		if admit(kind, run) {
+			if err := appendBatch(b, kind, run, pairs); err != nil {
+				return err
+			}
 		}
 		data = rest
 	}

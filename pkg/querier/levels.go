@@ -55,6 +55,3 @@ func levelsKey(ids []string, l *pipeline.Levels) string {
 	}
 	return string(key)
 }
-
-// LevelDetector is pipeline.LevelDetector.
-var LevelDetector = pipeline.LevelDetector

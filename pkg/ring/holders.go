@@ -9,6 +9,12 @@ func (r *Ring) IsReplica(token uint32) bool {
 	return v == nil || slices.ContainsFunc(v.replicas(make([]Member, 0, 4), token), isSelf)
 }
 
+// IsReplicaOfAll reports whether there are so few members that this one is in the replica set of every token.
+func (r *Ring) IsReplicaOfAll() bool {
+	v := r.snapshot.Load()
+	return len(v.members) <= v.factor && slices.ContainsFunc(v.members, isSelf)
+}
+
 func isSelf(m Member) bool { return m.Self }
 
 // Holders returns the members that are likely to have entries of a token's streams: the replica set, and the members

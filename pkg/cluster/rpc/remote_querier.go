@@ -112,10 +112,15 @@ func (s *Server) HandleSource(src logql.Queryable) {
 			if name == selectMatches || name == selectReplica {
 				sel.Stages, sel.Share = filterStages(d.Text()), ReadShare(&d.Buf)
 			}
+			var held digestSet
+			if name == selectReplica {
+				held = d.digests()
+			}
 			if err := d.end(); err != nil {
 				return err
 			}
 			return serveSelect(ctx, src, open, sel, &selectEncoder{
+				held:       held,
 				ctx:        enter(ctx),
 				send:       send,
 				identify:   name != selectName,
@@ -189,7 +194,7 @@ func serveSelect(ctx context.Context, src logql.Queryable, open *selections, sel
 	if err != nil {
 		return err
 	}
-	streams = sel.Share.Keep(streams)
+	streams = sel.Share.Keep(e.held.removeFrom(streams))
 	for i := range streams {
 		if err := e.stream(&streams[i]); err != nil {
 			return err
@@ -220,6 +225,8 @@ const (
 type selectEncoder struct {
 	ctx  context.Context
 	send func([]byte) error
+	// held are the chunks that the caller has itself.
+	held digestSet
 	// identify is set if the caller requests the block IDs of large chunks.
 	identify bool
 	// symbolSums is set if the caller can read IDs that cover the texts of metadata.
@@ -345,17 +352,23 @@ func (p *Pool) RemoteQuerier(member string, bucket func(model.ChunkRef) logql.La
 // Select queries the member's streams. Chunks can be opened until ctx ends. The caller must cancel it, since the member
 // holds the chunks until then.
 func (s *RemoteQuerier) Select(ctx context.Context, sel logql.Selection) ([]logql.Stream, error) {
+	return s.SelectOthers(ctx, sel, nil)
+}
+
+// SelectOthers is Select for a caller that holds some chunks. The member may leave these out.
+func (s *RemoteQuerier) SelectOthers(ctx context.Context, sel logql.Selection, held Digests) ([]logql.Stream, error) {
 	id, err := tenant.ID(ctx)
 	if err != nil {
 		return nil, err
 	}
 	req := appendSelection([]byte{formatVersion}, sel)
 	filtered := AppendShare(decbuf.AppendString(slices.Clip(req), filterQuery(sel)), sel.Share)
+	digested := decbuf.AppendString(slices.Clip(filtered), []byte(held))
 	// A member of an earlier release knows only the later ones of these calls.
 	calls := []struct {
 		name    string
 		request []byte
-	}{{selectReplica, filtered}, {selectMatches, filtered}, {selectBlocks, req}, {selectName, req}}
+	}{{selectReplica, digested}, {selectMatches, filtered}, {selectBlocks, req}, {selectName, req}}
 	var streams []logql.Stream
 	for _, call := range calls {
 		if streams, err = s.selectBy(ctx, call.name, id, call.request); !errors.Is(err, ErrUnknown) {
@@ -411,13 +424,11 @@ type selectReader struct {
 // remoteStreamBytes is about what a decoded stream with one chunk takes, besides the message that it refers to.
 const remoteStreamBytes = 256
 
-// lease counts a decoded message against the query's memory, so that concurrent queries wait for each other. It counts
-// up to half of the query's limit: the peers decide how many chunks they send along, and that must not fail a query.
+// lease counts a decoded message against the query's memory, so that concurrent queries wait for each other.
 func (r *selectReader) lease(ctx context.Context, messageBytes int) error {
 	bytes := int64(messageBytes + (len(r.streams)-r.leased)*remoteStreamBytes)
 	r.leased = len(r.streams)
-	memory := membudget.Of(ctx)
-	return membudget.Lease(ctx, min(bytes, memory.Limit()/2-memory.Held()))
+	return membudget.LeaseHalf(ctx, bytes)
 }
 
 func (r *selectReader) message(b []byte) error {

@@ -19,9 +19,10 @@
 //
 // # Answers in place of lines
 //
-// Shares (shares.go) lets the querier evaluate each stream on a member that holds it. That member gets only the IDs of
-// the blocks of other replicas, and fetches the blocks that it lacks (replicas.go). Apart from that, members apply the
-// filters of a query to their memory, and send the matches (package rpc).
+// Shares (shares.go) lets the querier evaluate each stream on a member that holds it. Other replicas leave out the
+// chunks that equal its own, by their digests (package rpc). Of the other chunks it gets only the IDs of the blocks, and
+// fetches the blocks that it lacks (replicas.go). Apart from that, members apply the filters of a query to their
+// memory, and send the matches.
 //
 // # Surveys
 //

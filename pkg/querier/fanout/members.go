@@ -41,6 +41,8 @@ type MembersDeps struct {
 	Remote func(ring.Member) logql.Queryable
 	// Readable appends the members with lines.
 	Readable func(dst []ring.Member) []ring.Member
+	// HasAll reports whether this member is a replica of every stream. It may be nil.
+	HasAll func() bool
 	// PeerState returns the state of the member at an address.
 	PeerState func(ctx context.Context, addr string) rpc.PeerState
 	// Ledger says which members a read must query, and decides what an answer may lack.
@@ -77,6 +79,8 @@ type read struct {
 	// ctx is the context of the query, which outlasts the calls that open chunks.
 	ctx    context.Context
 	report *completeness.Read
+	// readsSelf is set if this member is among those that are asked.
+	readsSelf bool
 
 	mu sync.Mutex
 	// lacking are the members that the query continues without.
@@ -143,6 +147,7 @@ func (m *Members) ask(ctx context.Context, span model.Interval, fn func(ctx cont
 		return err
 	}
 	asked, skipped := narrow(ctx, members, span)
+	r.readsSelf = slices.ContainsFunc(asked, func(member ring.Member) bool { return member.Self })
 	errs := cluster.Each(ctx, asked, one)
 	m.skipped.Add(float64(len(skipped)))
 	skippedMembers.Taken(len(skipped))
@@ -158,24 +163,55 @@ func (m *Members) ask(ctx context.Context, span model.Interval, fn func(ctx cont
 	return errors.Join(errs...)
 }
 
+// replicaSource is the source of another member that leaves out the chunks which the caller holds.
+type replicaSource interface {
+	SelectOthers(ctx context.Context, sel logql.Selection, held rpc.Digests) ([]logql.Stream, error)
+}
+
 // Select returns the streams of all members. Replicas of a chunk, which have equal keys, are merged into one chunk, and
 // so are those of a stream that have no key yet.
 func (m *Members) Select(ctx context.Context, sel logql.Selection) ([]logql.Stream, error) {
 	var mu sync.Mutex
 	var lists [][]logql.Stream
+	// This member is read first, so that the others can leave out what it has.
+	own := sync.OnceValues(func() ([]logql.Stream, error) {
+		streams, err := m.deps.Own.Select(ctx, sel)
+		if err != nil {
+			return nil, err
+		}
+		streams = sel.Share.Keep(streams)
+		mu.Lock()
+		defer mu.Unlock()
+		lists = append(lists, streams)
+		return streams, nil
+	})
+	held := sync.OnceValue(func() rpc.Digests {
+		streams, _ := own() // After an error, this member has nothing.
+		return rpc.DigestsOf(streams)
+	})
 	// The chunks of other members are open as long as the context of the query.
 	err := m.ask(ctx, model.Covering(sel.Interval.Start, max(sel.Interval.Start, sel.Interval.End-1), 1), func(ctx context.Context, r *read, member ring.Member, src logql.Queryable) error {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		streams, err := src.Select(ctx, sel)
+		if member.Self {
+			_, err := own()
+			return err
+		}
+		var streams []logql.Stream
+		var err error
+		if peer, ok := src.(replicaSource); ok && r.readsSelf {
+			streams, err = peer.SelectOthers(ctx, sel, held())
+		} else {
+			streams, err = src.Select(ctx, sel)
+		}
 		if err != nil {
 			return err
 		}
 		for i := range streams {
 			for k, p := range streams[i].Chunks {
-				// Chunks in the bucket and in this process do not fail with the member.
-				if replica, ok := p.(logql.ReplicaChunk); ok && !member.Self {
+				// Chunks in the bucket do not fail with the member.
+				if replica, ok := p.(logql.ReplicaChunk); ok {
 					streams[i].Chunks[k] = &memberChunk{ReplicaChunk: replica, read: r, member: member}
 				}
 			}

@@ -37,6 +37,9 @@ func (m *Members) Shares(
 	if m.deps.Own == nil || len(selections) == 0 {
 		return nil
 	}
+	if !spread && m.deps.HasAll != nil && m.deps.HasAll() {
+		return nil // This member would get all streams.
+	}
 	members, _ := narrow(ctx, m.deps.Readable(nil), selections[0].Interval)
 	members = slices.DeleteFunc(members, func(member ring.Member) bool {
 		return member.Self || !slices.Contains(runners, member.Addr)

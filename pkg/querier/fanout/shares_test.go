@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/cespare/xxhash/v2"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
@@ -36,13 +37,17 @@ import (
 type heldStreams struct {
 	logql.Queryable
 	streams map[labels.Labels]*chunk.Chunk
+	digests map[labels.Labels]uint64
 }
 
 // sizedMemoryChunk is a memoryChunk that knows its size, as the chunks of an ingester do.
 type sizedMemoryChunk struct {
 	logql.ReplicaChunk
-	size int
+	size   int
+	digest uint64
 }
+
+func (c sizedMemoryChunk) Digest() uint64 { return c.digest }
 
 func (c sizedMemoryChunk) Size() int { return c.size }
 
@@ -56,7 +61,8 @@ func (h *heldStreams) Select(_ context.Context, sel logql.Selection) (found []lo
 			b := &c.Blocks[i]
 			p.blocks = append(p.blocks, skipindex.Block{MinTime: b.MinTime, MaxTime: b.MaxTime, Entries: b.Entries})
 		}
-		found = append(found, logql.Stream{Labels: stream, Chunks: []logql.LazyChunk{sizedMemoryChunk{p, c.Bytes()}}})
+		held := sizedMemoryChunk{p, c.Bytes(), h.digests[stream]}
+		found = append(found, logql.Stream{Labels: stream, Chunks: []logql.LazyChunk{held}})
 	}
 	return found, nil
 }
@@ -64,7 +70,9 @@ func (h *heldStreams) Select(_ context.Context, sel logql.Selection) (found []lo
 // hold returns a memory with entries, in blocks of cut entries.
 func hold(t *testing.T, entries []refeval.Entry, cut int) *heldStreams {
 	builders := map[labels.Labels]*chunk.Builder{}
+	digests := map[labels.Labels]uint64{}
 	for _, e := range entries {
+		digests[e.Stream] += xxhash.Sum64String(fmt.Sprint(e))
 		b := builders[e.Stream]
 		if b == nil {
 			b = chunk.NewBuilder(chunk.Version4)
@@ -78,7 +86,7 @@ func hold(t *testing.T, entries []refeval.Entry, cut int) *heldStreams {
 			b.Replace(index, sealed)
 		}
 	}
-	h := &heldStreams{streams: map[labels.Labels]*chunk.Chunk{}}
+	h := &heldStreams{streams: map[labels.Labels]*chunk.Chunk{}, digests: digests}
 	for stream, b := range builders {
 		h.streams[stream] = b.Chunk()
 	}
@@ -241,6 +249,32 @@ func TestDivergedReplicasAgainstPlain(t *testing.T) {
 				require.Empty(t, diff, "PLAIN_SEED=%d: %s", seed, p.Text)
 			}
 		})
+	}
+}
+
+// TestEqualReplicasSendNothing has two members with the same streams, of which one differs in its last entry.
+func TestEqualReplicasSendNothing(t *testing.T) {
+	var held [2][]refeval.Entry
+	for pod := range 20 {
+		stream := labels.FromStrings("app", "shop", "pod", strconv.Itoa(pod))
+		for member := range held {
+			held[member] = append(held[member], refeval.Entry{Stream: stream, Entry: model.Entry{Line: "started"}})
+		}
+	}
+	held[1][7].Line = "stopped"
+	c := startMembers(t, []*heldStreams{hold(t, held[0], 10), hold(t, held[1], 10)})
+	ctx, cancel := context.WithCancel(logql.WithFetchStats(tenant.Inject(t.Context(), "t"), &logql.FetchStats{}))
+	defer cancel()
+	streams, err := c.members[0].Select(ctx, logql.Selection{Interval: model.Interval{End: 1}})
+	require.NoError(t, err)
+	require.Len(t, streams, 20)
+	for _, s := range streams {
+		_, isOwn := s.Chunks[0].(sizedMemoryChunk)
+		if s.Labels.Get("pod") == "7" {
+			require.ElementsMatch(t, []string{"started", "stopped"}, linesOf(t, s.Chunks))
+		} else {
+			require.True(t, isOwn && len(s.Chunks) == 1, s.Labels)
+		}
 	}
 }
 

@@ -1,0 +1,84 @@
+package rpc
+
+import (
+	"encoding/binary"
+
+	"logstore/internal/shortcut"
+	"logstore/pkg/logql"
+)
+
+// Replicas that agree prove it without reading a line. The caller sends the digests of the chunks that it has selected
+// in its own memory, and the member leaves out each chunk with one of these digests. The caller then plans its own
+// copy by its skip indexes, as a single process does. Only the chunks that differ are compared block by block.
+
+var agreedChunks = shortcut.New("members: chunk left out by its digest")
+
+// digestedChunk is a chunk in the memory of a member that has a digest.
+type digestedChunk interface {
+	// Digest is equal for chunks with the same stream and the same entries at the time of Select. It is 0 if unknown.
+	Digest() uint64
+}
+
+func digestOf(c logql.LazyChunk) uint64 {
+	if digested, ok := c.(digestedChunk); ok {
+		return digested.Digest()
+	}
+	return 0
+}
+
+// Digests are the encoded digests of some chunks of one tenant.
+type Digests []byte
+
+// DigestsOf returns the digests of the chunks of some streams.
+func DigestsOf(streams []logql.Stream) Digests {
+	digests := make(Digests, 0, digestBytes*len(streams))
+	for i := range streams {
+		for _, c := range streams[i].Chunks {
+			if digest := digestOf(c); digest != 0 {
+				digests = binary.LittleEndian.AppendUint64(digests, digest)
+			}
+		}
+	}
+	return digests
+}
+
+const digestBytes = 8
+
+// digestSet has the digests that a caller has sent.
+type digestSet map[uint64]struct{}
+
+func (d *decoder) digests() digestSet {
+	encoded := d.Section()
+	if len(encoded)%digestBytes != 0 {
+		d.Fail("a digest is cut off")
+		return nil
+	}
+	set := make(digestSet, len(encoded)/digestBytes)
+	for ; len(encoded) > 0; encoded = encoded[digestBytes:] {
+		set[binary.LittleEndian.Uint64(encoded)] = struct{}{}
+	}
+	delete(set, 0)
+	return set
+}
+
+// removeFrom removes the chunks that the caller has, and the streams that are left without a chunk, in place.
+func (s digestSet) removeFrom(streams []logql.Stream) []logql.Stream {
+	if len(s) == 0 {
+		return streams
+	}
+	left, removed := streams[:0], 0
+	for _, stream := range streams {
+		chunks := stream.Chunks[:0]
+		for _, c := range stream.Chunks {
+			if _, held := s[digestOf(c)]; !held {
+				chunks = append(chunks, c)
+			}
+		}
+		removed += len(stream.Chunks) - len(chunks)
+		if stream.Chunks = chunks; len(chunks) > 0 {
+			left = append(left, stream)
+		}
+	}
+	agreedChunks.Taken(removed)
+	return left
+}

@@ -1,0 +1,103 @@
+package ingester
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"logstore/pkg/logql"
+	"logstore/pkg/model"
+	"logstore/pkg/model/tenant"
+	"logstore/pkg/push/writeapi"
+)
+
+// silentPeers makes an ingester a replica. It is never called, because nothing is flushed.
+type silentPeers struct{ Replicas }
+
+func (silentPeers) Owns(string, uint64) bool { return true }
+
+func startReplica(t *testing.T, dir string) *node {
+	n := build(t, testConfig(dir), newMemStore(), nil)
+	n.replicas = silentPeers{}
+	n.run()
+	require.Eventually(t, func() bool { return n.Ready() == nil }, waitLong, waitShort)
+	return n
+}
+
+func (n *node) spillAll() {
+	require.NoError(n.t, n.spillChunks(n.t.Context(), func(*memChunk) bool { return true }))
+}
+
+func (n *node) digest() uint64 { return n.chunks()[0].(*chunkView).Digest() }
+
+func TestDigestsAreEqualForTheSameBatches(t *testing.T) {
+	first, second := app("a", at(1, "one", "pod", "web-1")), app("a", at(2, "two"))
+	digestOf := func(spill bool, pushes ...writeapi.Stream) uint64 {
+		n := startReplica(t, "")
+		defer n.end()
+		for _, pushed := range pushes {
+			if n.push("t", pushed); spill {
+				n.spillAll()
+			}
+		}
+		return n.digest()
+	}
+	want := digestOf(false, first, second)
+	require.NotZero(t, want)
+	require.Equal(t, want, digestOf(true, second, first), "another order, and in pages")
+
+	for name, pushes := range map[string][]writeapi.Stream{
+		"a batch is missing": {first},
+		"other metadata":     {app("a", at(1, "one", "pod", "web-2")), second},
+		"another timestamp":  {first, app("a", at(3, "two"))},
+		"another stream":     {app("b", first.Entries...), app("b", second.Entries...)},
+	} {
+		require.NotEqual(t, want, digestOf(false, pushes...), name)
+	}
+}
+
+// TestDigestsAfterAReplay requires that a digest covers all entries of its chunk, or is unknown.
+func TestDigestsAfterAReplay(t *testing.T) {
+	dir := t.TempDir()
+	n := startReplica(t, dir)
+	n.push("t", app("a", at(1, "one")))
+	want := n.digest()
+	n.end()
+
+	n = startReplica(t, dir)
+	require.Equal(t, want, n.digest())
+	n.spillAll()
+	n.end()
+
+	n = startReplica(t, dir)
+	defer n.end()
+	n.push("t", app("a", at(2, "two")))
+	require.Zero(t, n.digest(), "the first entry comes from a page")
+}
+
+// TestReplicasAssembleOnlyWhatIsWanted has replicas that spill at different times. Their blocks have the same IDs.
+func TestReplicasAssembleOnlyWhatIsWanted(t *testing.T) {
+	var indexes []logql.ReplicaIndex
+	for _, spillEvery := range []int{3, 7} {
+		n := startReplica(t, "")
+		defer n.end()
+		for k := range 20 {
+			n.push("t", app("a", at(int64(k), fmt.Sprint("line ", k), "n", fmt.Sprint(k))))
+			if k%spillEvery == 0 {
+				n.spillAll()
+			}
+		}
+		ctx := tenant.Inject(t.Context(), "t")
+		all := n.chunks()[0].(*chunkView)
+		wanted := model.Interval{Start: all.first + 11, End: all.first + 16}
+		streams, err := n.Select(ctx, logql.Selection{Interval: wanted})
+		require.NoError(t, err)
+		index, err := streams[0].Chunks[0].(logql.ReplicaChunk).ReplicaIndex(ctx)
+		require.NoError(t, err)
+		require.Len(t, index.Blocks(), 1)
+		require.Equal(t, 5, index.Blocks()[0].Entries)
+		indexes = append(indexes, index)
+	}
+	require.Equal(t, indexes[0].ID(0), indexes[1].ID(0))
+}
