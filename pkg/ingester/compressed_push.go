@@ -108,9 +108,6 @@ func pushOf(record []byte, buffer *[]byte) (push []byte, err error) {
 // admitEarlierReleases leaves the logs so that earlier releases can replay them, and lifts the bar. It is called when
 // nothing else writes to the logs any more. If a checkpoint fails, the bar stays.
 func (i *Ingester) admitEarlierReleases() {
-	if i.replayed.Load() == nil {
-		return // The rest of the logs is unknown.
-	}
 	if i.bar.raised.Load() {
 		i.data.Cut()
 		i.checkpoint(context.Background(), i.data.Segment())

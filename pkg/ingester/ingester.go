@@ -390,8 +390,11 @@ func (i *Ingester) closeLogs() error {
 	if i.data == nil {
 		return nil
 	}
-	i.truncateLogs()
-	i.admitEarlierReleases()
+	// After a replay that has failed or was stopped, no chunk refers to the segments that it has not read.
+	if i.replayed.Load() != nil {
+		i.truncateLogs()
+		i.admitEarlierReleases()
+	}
 	defer i.identity.Close()
 	return errors.Join(i.data.Close(), i.checkpoints.Close(), i.flushed.Close())
 }
