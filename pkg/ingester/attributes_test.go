@@ -53,7 +53,7 @@ func attributedEntry(r refeval.Random, pod, n int) refeval.Entry {
 
 	e := refeval.Entry{Stream: labels.FromStrings("app", "shop-"+strconv.Itoa(pod/2), "pod", strconv.Itoa(pod))}
 	e.Timestamp = plainBegin + int64(n)*1e9 + r.Int64N(1e9)
-	e.Line = fmt.Sprintf("order=%d route=%s status=%s", n, oneOf(r, "/a", "/z"), oneOf(r, "200", "503"))
+	e.Line = fmt.Sprintf("order=%d user=u1 route=%s status=%s", n, oneOf(r, "/a", "/z"), oneOf(r, "200", "503"))
 	for _, name := range slices.Sorted(maps.Keys(pairs)) {
 		e.Metadata = append(e.Metadata, model.Pair{Name: name, Value: pairs[name]})
 	}
@@ -74,6 +74,7 @@ func queryOfAttributes(t *testing.T, r refeval.Random, entries []refeval.Entry) 
 			`| user="u1" or user="u41" `, `| user="u41" or status>=500 `, `| status>=500 `, `| route!="" `, `| node="" `,
 			`| app_extracted="other" `, `| route=~"/a|/z" `, `| detected_level="error" `, `| drop route `, `| keep took, node `,
 			`| logfmt `, `|= "/z" `,
+			fmt.Sprintf("| __search__=~`? %s` ", oneOf(r, "user:u1", "-user:u1", "route:/z", "order:7 OR version:1.1")),
 		)
 	}
 	by := oneOf(r, "", "detected_level", "app", "node, route", "app_extracted", "route_extracted", "version", "span_id")
@@ -193,4 +194,32 @@ func TestHeadsWithAttributesAreAnsweredByColumns(t *testing.T) {
 		}
 		n.end()
 	}
+}
+
+// Plain text has no columns of fields. A search needs none for a name that each entry has as metadata.
+func TestSearchOfAnAttributeReadsNoSealedLine(t *testing.T) {
+	cfg := testConfig("")
+	cfg.BlockSize = 64 << 10
+	n := build(t, cfg, newMemStore(), nil)
+	n.skipIndexes = &memSkipIndexes{}
+	n.run()
+	defer n.end()
+	require.Eventually(t, func() bool { return n.Ready() == nil }, waitLong, waitShort)
+	r := refeval.NewRandom(1)
+	for k := range 1000 {
+		line := fmt.Sprintf("order %x%x of customer=ann", r.Uint64(), r.Uint64())
+		n.push("t", app("shop", at(plainBegin+int64(k+1)*1e8, line, "customer", []string{"ann", "bob"}[k%2], "node", "n1")))
+	}
+	n.eachChunk(n.cutLocked)
+	n.sealed()
+
+	p := engine.Params{Text: "sum(count_over_time({app=`shop`} | __search__=~`? customer:ann` [10m]))", Instant: true}
+	p.Start, p.End = plainBegin+int64(plainSpan), plainBegin+int64(plainSpan)
+	var err error
+	p.Expr, err = syntax.Parse(p.Text)
+	require.NoError(t, err)
+	res, err := ask(t, n.Ingester, p)
+	require.NoError(t, err)
+	require.EqualValues(t, 500, res.Stats.PostFilterLines)
+	require.Zero(t, res.Stats.LinesProcessed)
 }

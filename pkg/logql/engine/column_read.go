@@ -118,9 +118,21 @@ func (w *worker) addColumns(ctx context.Context, b *binding, s *blockplan.Step) 
 				return true, err
 			}
 		}
-		i = end
+		i = r.skipDropped(end)
 	}
 	return true, w.addLines(ctx, b, s)
+}
+
+// skipDropped returns the first entry from i on that the pipeline is not known to drop. With a selective filter most
+// buckets have no other entry.
+func (r *columnReader) skipDropped(i int) int {
+	for ; i < len(r.numbers) && len(r.table) > 0; i++ {
+		k := r.table[r.numbers[i]]
+		if o := &r.outcomes[k]; k == 0 || o.series != nil || o.line || o.err != nil {
+			break
+		}
+	}
+	return i
 }
 
 // refusesAll reports whether the distinct values of a block's columns show that it has no result.

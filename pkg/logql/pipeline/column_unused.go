@@ -15,6 +15,9 @@ import (
 // (column_shape.go). So the field does not matter if each entry has its label already.
 func (c *Columnar) Unused(i int, found []columns.Encoded, b *skipindex.Block) bool {
 	spec := &c.Columns[i]
+	if spec.answer != nil {
+		return spec.answer.hiddenByMetadata(b)
+	}
 	if spec.kind != fieldColumn {
 		return false
 	}
@@ -36,6 +39,25 @@ func (c *Columnar) hiddenByMetadata(field string, b *skipindex.Block) bool {
 	if b.MetaBytes == 0 || mayLoseLevel || c.from.hints.required.has(field+extractedSuffix) {
 		return false
 	}
-	metadata, _ := b.Columns(nil, func(name string) bool { return name == field })
+	return eachEntryHas(b, field)
+}
+
+// hiddenByMetadata reports whether each entry has metadata for all terms that read the column. A search takes the
+// values of the first place that has a name, and metadata comes before the line (entryReader.values).
+func (a *answer) hiddenByMetadata(b *skipindex.Block) bool {
+	if a.extracted || len(a.terms) == 0 || b.MetaBytes == 0 {
+		return false
+	}
+	for _, t := range a.terms {
+		if !eachEntryHas(b, t.Label) {
+			return false
+		}
+	}
+	return true
+}
+
+// eachEntryHas reports whether a column shows that each entry of a block has a value of metadata under a name.
+func eachEntryHas(b *skipindex.Block, name string) bool {
+	metadata, _ := b.Columns(nil, func(other string) bool { return other == name })
 	return len(metadata) == 1 && !slices.Contains(metadata[0].Index, 0) && !slices.Contains(metadata[0].Values, "")
 }

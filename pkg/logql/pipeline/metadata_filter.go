@@ -1,6 +1,8 @@
 package pipeline
 
 import (
+	"slices"
+
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/internal/cpupool"
@@ -30,7 +32,9 @@ type MetadataFilter struct {
 	filters *Pipeline
 	reader  chunk.MetadataReader
 	streams SharedStreams
-	pairs   []model.Pair
+	// pairs are those of the last entry, and before those of the entry before it.
+	pairs  []model.Pair
+	before []model.Pair
 }
 
 // NewMetadataFilter returns nil if the pipeline does not begin with label filters, apart from line filters.
@@ -64,8 +68,13 @@ func (f *MetadataFilter) ForBatch(cpu *cpupool.Slot, stream labels.Labels, b *ch
 	}
 	byMetadataFilter.Taken(1)
 	s := f.streams.For(f.filters, stream, f.filters.ForStream).WithSlot(cpu)
+	// The lines of a request follow each other, and label filters read neither line nor time. The rule for levels does.
+	known, kept := false, false
 	return func(i int) bool {
-		f.pairs = f.reader.Read(b, i, f.pairs[:0])
-		return s.Keeps(b.Ts[i], b.Line(i), f.pairs)
+		f.pairs, f.before = f.reader.Read(b, i, f.before[:0]), f.pairs
+		if !known || !slices.Equal(f.pairs, f.before) {
+			known, kept = f.filters.levels == nil, s.Keeps(b.Ts[i], b.Line(i), f.pairs)
+		}
+		return kept
 	}
 }

@@ -34,6 +34,8 @@ type resultCache struct {
 	lastKey []byte
 	last    *Result
 	sorted  []resultLabel
+	// spare is scratch memory for sort.
+	spare   []resultLabel
 	builder labels.ScratchBuilder
 }
 
@@ -151,7 +153,7 @@ func (s *Stream) buildResult() *Result {
 	if s.details != "" && !s.pin(errorDetailsLabel).excluded {
 		c.sorted = append(c.sorted, resultLabel{errorDetailsLabel, s.details, catParsed})
 	}
-	slices.SortFunc(c.sorted, func(a, b resultLabel) int { return strings.Compare(a.name, b.name) })
+	c.sort()
 	c.sorted = slices.CompactFunc(c.sorted, func(a, b resultLabel) bool { return a.name == b.name })
 	r := &Result{Labels: c.build(func(category) bool { return true })}
 	if s.p.sample {
@@ -162,6 +164,34 @@ func (s *Stream) buildResult() *Result {
 	r.Metadata = c.build(func(k category) bool { return k == catMetadata })
 	r.Parsed = c.build(func(k category) bool { return k == catParsed })
 	return r
+}
+
+// sort sorts the labels by name. The metadata of an entry is sorted already, so much of it is merged with the rest.
+func (c *resultCache) sort() {
+	const leastMerged = 8
+	byName := func(a, b resultLabel) int { return strings.Compare(a.name, b.name) }
+	from := max(0, slices.IndexFunc(c.sorted, func(l resultLabel) bool { return l.cat == catMetadata }))
+	to := min(from+1, len(c.sorted))
+	for to < len(c.sorted) && c.sorted[to-1].name < c.sorted[to].name {
+		to++
+	}
+	if to-from < leastMerged {
+		slices.SortFunc(c.sorted, byName)
+		return
+	}
+
+	c.spare = append(append(c.spare[:0], c.sorted[:from]...), c.sorted[to:]...)
+	slices.SortFunc(c.spare, byName)
+	// The run moves to the front, and the merge goes backward, so that it overwrites nothing that it still needs.
+	run := c.sorted[:copy(c.sorted, c.sorted[from:to])]
+	for rest := c.spare; len(rest) > 0; {
+		at := len(run) + len(rest) - 1
+		if len(run) > 0 && run[len(run)-1].name > rest[len(rest)-1].name {
+			c.sorted[at], run = run[len(run)-1], run[:len(run)-1]
+		} else {
+			c.sorted[at], rest = rest[len(rest)-1], rest[:len(rest)-1]
+		}
+	}
 }
 
 // build copies the sorted labels of some categories. The builder copies the bytes, so that nothing of the line stays.
