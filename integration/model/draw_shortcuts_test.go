@@ -29,6 +29,9 @@ var dashboard = []string{
 	"last_over_time({source=`logfmt`} | logfmt | unwrap n [1m]) by (shop)",
 	"{source=`logfmt`} | logfmt | status=`404` | shop=`s1`",
 	"sum(count_over_time({source=`logfmt`} | line_format `{{.app}} {{__line__}}` |= `b level=i` [10m]))",
+	// Aggregations that the scan computes, and stages without effect
+	"max by (shop) (max_over_time({source=`logfmt`} |= `` | logfmt | unwrap n [10m]))",
+	"avg by (shop) (avg_over_time({source=`logfmt`} | logfmt | shop=~`.*` | unwrap n [10m]))",
 	// Searches, also with stages behind them
 	"{app=~`.+`} | __search__=~`? level:warn status:404`",
 	"sum(count_over_time({app=~`.+`} | __search__=~`? level:error refused` [10m]))",

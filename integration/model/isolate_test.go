@@ -28,6 +28,9 @@ const (
 	hangsAfter = 5 * time.Minute
 )
 
+// cpuTime is among the counts of a Result.
+const cpuTime = "milliseconds of CPU time"
+
 // Result is the outcome of a history.
 type Result struct {
 	// Violation is the guarantee that was violated by the operation with the index Op. It is empty if all of them held.
@@ -91,7 +94,7 @@ func runIsolated(t *testing.T, h *History) Result {
 		return Result{Violation: crashed, Op: len(h.Ops), Message: fmt.Sprintf("%v\n%s%s", err, &stdout, &stderr)}
 	}
 	used := cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
-	result.Counts["milliseconds of CPU time"] = int(used.Milliseconds())
+	result.Counts[cpuTime] = int(used.Milliseconds())
 	return result
 }
 

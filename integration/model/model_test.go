@@ -109,6 +109,7 @@ func runSeeds(t *testing.T, shortcuts *shortcutTable, histories int, draw func(s
 			if result.Violation != "" {
 				report(t, h, result)
 			}
+			t.Logf("seed %d: %d ms of CPU time", seed, result.Counts[cpuTime])
 			shortcuts.add(result)
 			mu.Lock()
 			defer mu.Unlock()

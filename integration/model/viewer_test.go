@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/prometheus/prometheus/model/labels"
+
 	"logstore/pkg/logql/logqltest/refeval"
 	"logstore/pkg/logql/syntax"
 )
@@ -22,6 +24,9 @@ var policies = []string{
 	`{env!="prod"}`,
 	`{app="b", i=~"[0-3]"}` + where + `{env=""}`,
 }
+
+// parsedPolicies spares parsing a policy for each line. Only the goroutine that judges answers uses it.
+var parsedPolicies = map[string][]*labels.Matcher{}
 
 // headersOf returns the headers of a viewer's requests.
 func headersOf(viewer string) http.Header {
@@ -41,8 +46,10 @@ func sees(viewer string, l *line) bool {
 		return false
 	}
 	return len(parts) == 1 || l.tenant != tenants[0] || slices.ContainsFunc(parts[1:], func(selector string) bool {
-		matchers, _ := syntax.ParseMatchers(selector)
-		return len(refeval.Select([]refeval.Entry{l.Entry}, matchers)) > 0
+		if parsedPolicies[selector] == nil {
+			parsedPolicies[selector], _ = syntax.ParseMatchers(selector)
+		}
+		return len(refeval.Select([]refeval.Entry{l.Entry}, parsedPolicies[selector])) > 0
 	})
 }
 

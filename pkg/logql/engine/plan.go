@@ -77,6 +77,7 @@ func newRangePlan(agg *syntax.RangeAggregation, pushed pushdown, levels pipeline
 	if p.group != nil {
 		p.key += " " + p.group.String()
 	}
+	p.countRewrites()
 	p.chooseAccumulator()
 	if p.placement == nestedInScan {
 		n := &nesting{inner: p.newAccumulator, per: p.per, outer: vectorAccumulators[p.outer]}

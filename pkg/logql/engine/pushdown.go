@@ -26,6 +26,8 @@ const (
 	mergedInScan
 	// nestedInScan: the scan computes both aggregations, and tells the series apart by their IDs (nested.go).
 	nestedInScan
+	// placements is the number of placements.
+	placements
 )
 
 // pushdown is what a scan takes over from the vector aggregation around its range aggregation.
