@@ -41,10 +41,12 @@ func TestUnusedColumnsAgainstPlain(t *testing.T) {
 		text := "sum by (" + by + ") (count_over_time({app=`a`} | json | logfmt | drop __error__ [1m]))"
 		asker := newColumnAsker()
 		p := rangeParams(t, text, sceneBegin, time.Minute)
-		diff := difftest.Diff(entries, p, func(p engine.Params) (engine.Value, error) {
-			return asker.ask(t.Context(), src, p)
-		})
-		require.Empty(t, diff, text)
-		require.Equal(t, readsLines, asker.last.BlocksDecompressed > 0, text)
+		for asked := range 3 { // The third query finds the other columns in the cache.
+			diff := difftest.Diff(entries, p, func(p engine.Params) (engine.Value, error) {
+				return asker.ask(t.Context(), src, p)
+			})
+			require.Empty(t, diff, text)
+			require.Equal(t, readsLines && asked < 2, asker.last.BlocksDecompressed > 0, text)
+		}
 	}
 }

@@ -55,6 +55,21 @@ func TestPanelsAgainstPlain(t *testing.T) {
 	}
 }
 
+// TestMergedGroupsKeepErrors has a line that is malformed behind all labels that the queries need.
+func TestMergedGroupsKeepErrors(t *testing.T) {
+	const begin = int64(1_700_000_000e9)
+	src := enginetest.New(enginetest.Options{})
+	src.Add(labels.FromStrings("app", "a"), model.Entry{Timestamp: begin, Line: `{"host":"h","n":7,"cut":`})
+	for _, text := range []string{
+		"max by (host) (max_over_time({app=`a`} | json | unwrap n [1m]))",
+		"max by (__error__) (max_over_time({app=`a`} | json | unwrap n [1m]))",
+		"count(count(count_over_time({app=`a`} | json [1m])))",
+	} {
+		_, err := new(engine.Engine).Run(t.Context(), src, rangeParams(t, text, begin, time.Minute), engine.Limits{})
+		require.ErrorContains(t, err, "JSONParserErr", text)
+	}
+}
+
 // TestNestedSeriesAgainstPlain has inner series with one sample, with a few and with many, in several streams and in
 // several spellings.
 func TestNestedSeriesAgainstPlain(t *testing.T) {
