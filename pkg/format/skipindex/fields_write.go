@@ -68,7 +68,7 @@ func (o *ChunkIndex) BuildFields(room int) {
 	boundsRoom := min(room-size, room/boundsShare)
 	whole := o.appendChunkBounds(nil, fields, boundsRoom/2)
 	size += len(whole) + chooseBounds(fields, boundsRoom-len(whole), plain)
-	chooseColumns(fields, room-size, plain)
+	o.chooseColumns(fields, room-size, plain)
 	s := &storedFields{parts: make(groupParts, FieldGroups)}
 	s.parts[0] = appendFrame(whole, appendCatalogue(nil, fields), plainCatalogue)
 	for _, f := range fields {
@@ -216,12 +216,23 @@ func (k FieldKind) IsNumber() bool { return k == Int || k == Float || k == Durat
 const columnOverhead = 6
 
 // chooseColumns gives the cheapest fields that fit into room their frames.
-func chooseColumns(fields []*chunkField, room, plain int) {
+func (o *ChunkIndex) chooseColumns(fields []*chunkField, room, plain int) {
 	var scratch []byte
+	total := 0
 	for _, f := range fields {
 		var some bool
 		if scratch, some = f.appendSections(scratch[:0], columnFrame); some {
 			f.frames[columnFrame] = appendFrame(nil, scratch, plain)
+			total += len(f.frames[columnFrame]) + columnOverhead
+		}
+	}
+	// Compressing the texts a second time pays only if some column would be left out.
+	for _, f := range fields {
+		if total > room && len(o.Blocks) > 1 && f.kind == String && f.frames[columnFrame] != nil {
+			scratch = f.appendOrderedColumns(scratch[:0], o.Blocks)
+			if frame := appendFrame(nil, scratch, plain); len(frame) < len(f.frames[columnFrame]) {
+				f.frames[columnFrame] = frame
+			}
 		}
 	}
 	price := func(f *chunkField) ColumnPrice {

@@ -27,6 +27,17 @@ func accessLine(dst []byte, r *rand.Rand, i int) []byte {
 	return fmt.Appendf(dst, `,"country":"c%d","browser":"%s%d"}`, r.IntN(60), browser, r.IntN(60))
 }
 
+func valuesOfEntries(t *testing.T, b *skipindex.Block, name string) (values []string) {
+	t.Helper()
+	f, _ := b.Field(skipindex.JSON, name)
+	var c skipindex.Column
+	require.True(t, c.Decode(f.Column, b.Entries), name)
+	for _, number := range c.Index {
+		values = append(values, strings.Clone(c.Values[number-1]))
+	}
+	return values
+}
+
 // TestWideLinesKeepColumnsToGroupBy checks that numbers do not take all the room from texts with few values.
 func TestWideLinesKeepColumnsToGroupBy(t *testing.T) {
 	r, index, size := rand.New(rand.NewPCG(1, 1)), &skipindex.ChunkIndex{}, 0
@@ -42,7 +53,18 @@ func TestWideLinesKeepColumnsToGroupBy(t *testing.T) {
 		index.Blocks = append(index.Blocks, DefaultConfig.DescribeBlock(b, len(compressed)))
 		size += len(compressed)
 	}
+	last := &index.Blocks[len(index.Blocks)-1]
+	countries := valuesOfEntries(t, last, "country")
 	index.BuildFields(DefaultConfig.fieldRoom(size))
+	require.Equal(t, countries, valuesOfEntries(t, last, "country"))
+
+	// Room is short, so all dictionaries list their values in one order.
+	var dictionaries [2]skipindex.Column
+	for i := range dictionaries {
+		f, _ := index.Blocks[i].Field(skipindex.JSON, "country")
+		require.True(t, dictionaries[i].DecodeValues(f.Column))
+	}
+	require.Equal(t, dictionaries[0].Values, dictionaries[1].Values)
 
 	for name, want := range map[string]bool{
 		"country":     true,
