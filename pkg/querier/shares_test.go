@@ -66,11 +66,12 @@ func TestSharesRunOnTheirMembers(t *testing.T) {
 	end := w.now.UnixNano()
 	begin := end - int64(time.Minute)
 	w.spreadData(rand.New(rand.NewPCG(1, 1)), "t", begin, end, 500)
+	const average = `avg_over_time({app=~".+"} | label_format n="7" | unwrap n [5m]) by ()`
 	for _, failure := range []error{nil, errors.New("the member has gone")} {
 		w.crew.fails = func(string) error { return failure }
 		for _, p := range []engine.Params{
 			{Text: `sum by (app) (count_over_time({app=~".+"}[5m]))`, Instant: true, Start: end, End: end},
-			{Text: `avg_over_time({app=~".+"} | label_format n="7" | unwrap n [5m]) by ()`, Instant: true, Start: end, End: end},
+			{Text: average, Instant: true, Start: end, End: end},
 			{Text: `{app=~".+"}`, Start: begin, End: end, Limit: 50},
 		} {
 			var err error

@@ -181,8 +181,8 @@ func compareProblems(x, y *chunkField) int {
 }
 
 // ComparePrices orders columns by their bytes for each line with a value, the cheapest first. Measurements count half,
-// because queries aggregate them although they have many values. With a smaller part, the dozen measurements of an access
-// log would leave no room for a country or a browser.
+// because queries aggregate them although they have many values. With a smaller part, the dozen measurements of an
+// access log would leave no room for a country or a browser.
 func ComparePrices(x, y ColumnPrice) int { return cmp.Compare(x.perLine(), y.perLine()) }
 
 // ColumnPrice has what decides whether a field gets a column.

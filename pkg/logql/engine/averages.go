@@ -7,8 +7,8 @@ import (
 )
 
 // Averages of parts cannot be combined, but their sums and counts can. With Params.Counts the result of avg_over_time
-// has each series twice: first all series with their sums, as the cells of averages scale them, and then all series with
-// their counts. Both are sums, so members exchange and add them like any other.
+// has each series twice: first all series with their sums, as the cells of averages scale them, and then all series
+// with their counts. Both are sums, so members exchange and add them like any other.
 
 // IsAverage reports whether an expression may be run with Params.Counts.
 func IsAverage(expr syntax.Expr) bool {

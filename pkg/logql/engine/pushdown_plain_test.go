@@ -93,7 +93,8 @@ func TestNestedSeriesAgainstPlain(t *testing.T) {
 		"count(last_over_time({app=`a`} | logfmt | unwrap n [1m]))",
 		"max by (n) (rate({app=`a`} | logfmt [1m]))",
 	} {
-		diff := difftest.Diff(entries, rangeParams(t, text, begin, 3*time.Minute), func(p engine.Params) (engine.Value, error) {
+		p := rangeParams(t, text, begin, 3*time.Minute)
+		diff := difftest.Diff(entries, p, func(p engine.Params) (engine.Value, error) {
 			res, err := new(engine.Engine).Run(t.Context(), src, p, engine.Limits{})
 			return res.Value, err
 		})

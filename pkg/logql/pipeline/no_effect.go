@@ -47,8 +47,8 @@ func effectOf(st syntax.Stage, mayHaveFailed bool) syntax.Stage {
 			return &syntax.LabelFilterStage{Filter: rest}
 		}
 	case *syntax.Drop:
-		dropsOthers := slices.ContainsFunc(st.Items, func(item syntax.LabelItem) bool { return !isErrorLabel(item.Name) })
-		if !dropsOthers && !mayHaveFailed {
+		isOther := func(item syntax.LabelItem) bool { return !isErrorLabel(item.Name) }
+		if !mayHaveFailed && !slices.ContainsFunc(st.Items, isOther) {
 			return nil
 		}
 	}

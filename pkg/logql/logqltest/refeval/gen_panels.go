@@ -5,7 +5,8 @@ package refeval
 // IdleStage returns a stage that keeps and leaves alone every entry, or one that only looks as if it did.
 func (r Random) IdleStage() string {
 	name := r.name()
-	all := name + "=~`" + r.of(".*", "(?i).*", "^(.*)$", ".*.*", "a|.*", "(?-s:.*)", "(?i)", ".*7?", "a*", "^.*$.") + "`"
+	expression := r.of(".*", "(?i).*", "^(.*)$", ".*.*", "a|.*", "(?-s:.*)", "(?i)", ".*7?", "a*", "^.*$.")
+	all := name + "=~`" + expression + "`"
 	other := r.of(r.valueFilter(r.name()), "n > 5", "__error__!=``", "__error__=``")
 	switch r.IntN(6) {
 	case 0:
