@@ -95,6 +95,20 @@ def running(command, ready_path):
             server.kill()
 
 
+@contextlib.contextmanager
+def both_stores(logstore, victorialogs, *our_flags):
+    """Runs logstore without rate limits and without a results cache, and VictoriaLogs with its defaults."""
+    our_command = [os.path.abspath(logstore),
+                   "-server.http-listen-address=127.0.0.1", "-server.http-listen-port=PORT",
+                   "-server.grpc-listen-address=127.0.0.1", "-server.grpc-listen-port=0",
+                   "-distributor.ingestion-rate-limit-mb=1000", "-distributor.ingestion-burst-size-mb=1000",
+                   "-ingester.per-stream-rate-limit=1GB", "-ingester.per-stream-rate-limit-burst=1GB",
+                   "-ingester.max-global-streams-per-user=0", "-querier.cache-results=false", *our_flags]
+    their_command = [os.path.abspath(victorialogs), "-httpListenAddr=127.0.0.1:PORT"]
+    with running(our_command, "/ready") as ours, running(their_command, "/health") as theirs:
+        yield ours, theirs
+
+
 def as_json(line):
     """Returns a line as the message of a JSON object, whose other fields have few, 100, 5,000 and unique values."""
     level = re.search(r"\b(DEBUG|INFO|WARN|ERROR)\b", line)
@@ -301,14 +315,7 @@ def main():
     args = parser.parse_args()
 
     streams = make_streams(args.logs, args.streams, args.megabytes, args.json)
-    our_command = [os.path.abspath(args.logstore),
-                   "-server.http-listen-address=127.0.0.1", "-server.http-listen-port=PORT",
-                   "-server.grpc-listen-address=127.0.0.1", "-server.grpc-listen-port=0",
-                   "-distributor.ingestion-rate-limit-mb=1000", "-distributor.ingestion-burst-size-mb=1000",
-                   "-ingester.per-stream-rate-limit=1GB", "-ingester.per-stream-rate-limit-burst=1GB",
-                   "-ingester.max-global-streams-per-user=0", "-querier.cache-results=false"]
-    their_command = [os.path.abspath(args.victorialogs), "-httpListenAddr=127.0.0.1:PORT"]
-    with running(our_command, "/ready") as ours, running(their_command, "/health") as theirs:
+    with both_stores(args.logstore, args.victorialogs) as (ours, theirs):
         measure(ours, theirs, streams, args)
 
 
