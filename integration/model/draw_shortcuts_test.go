@@ -55,9 +55,10 @@ var boundsDashboard = []string{
 	"{source=~`json|logfmt`} | __search__=~`? msg:s1 placed`",
 }
 
-// shopWindow is the window of the lines that the dashboards read. Names are cached only for days like that of pastWindow.
 const (
+	// shopWindow is the window of the lines that the dashboards read.
 	shopWindow = 1
+	// pastWindow is old enough for its names to be cached.
 	pastWindow = 4
 )
 

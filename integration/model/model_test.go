@@ -93,7 +93,9 @@ func TestModel(t *testing.T) {
 var slots = make(chan struct{}, runtime.GOMAXPROCS(0))
 
 // runSeeds runs the histories of some seeds. Together they must reach all that is listed.
-func runSeeds(t *testing.T, shortcuts *shortcutTable, histories int, draw func(seed uint64) *History, mustReach []string) {
+func runSeeds(
+	t *testing.T, shortcuts *shortcutTable, histories int, draw func(seed uint64) *History, mustReach []string,
+) {
 	t.Parallel()
 	var (
 		mu     sync.Mutex
