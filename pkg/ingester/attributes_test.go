@@ -71,9 +71,9 @@ func queryOfAttributes(t *testing.T, r refeval.Random, entries []refeval.Entry) 
 	for range r.IntN(3) {
 		stages += oneOf(r,
 			fmt.Sprintf("| %s=%q ", pair.Name, pair.Value), fmt.Sprintf("| %s!=%q ", pair.Name, pair.Value),
-			`| user="u1" or user="u41" `, `| user="u41" or status>=500 `, `| status>=500 `, `| route!="" `, `| node="" `,
-			`| app_extracted="other" `, `| route=~"/a|/z" `, `| detected_level="error" `, `| drop route `, `| keep took, node `,
-			`| logfmt `, `|= "/z" `,
+			`| user="u1" or user="u41" `, `| user="u41" or status>=500 `, `| status>=500 `, `| route!="" `,
+			`| node="" `, `| app_extracted="other" `, `| route=~"/a|/z" `, `| detected_level="error" `,
+			`| drop route `, `| keep took, node `, `| logfmt `, `|= "/z" `,
 			fmt.Sprintf("| __search__=~`? %s` ", oneOf(r, "user:u1", "-user:u1", "route:/z", "order:7 OR version:1.1")),
 		)
 	}
@@ -84,7 +84,8 @@ func queryOfAttributes(t *testing.T, r refeval.Random, entries []refeval.Entry) 
 			fmt.Sprintf("sum by (%s) (count_over_time(%s[1m]))", by, stages),
 			fmt.Sprintf("sum by (%s) (count_over_time(%s[1m]))", by, stages),
 			fmt.Sprintf("sum by (%s) (bytes_over_time(%s[90s]))", by, stages),
-			fmt.Sprintf(`%s_over_time(%s| unwrap took | __error__="" [1m]) by (%s)`, oneOf(r, "avg", "max", "last"), stages, by),
+			fmt.Sprintf(`%s_over_time(%s| unwrap took | __error__="" [1m]) by (%s)`,
+				oneOf(r, "avg", "max", "last"), stages, by),
 			fmt.Sprintf(`max by (%s) (max_over_time(%s| unwrap took | __error__="" [2m]))`, by, stages),
 		),
 		Start:     plainBegin + r.Int64N(100)*1e9,
@@ -208,7 +209,8 @@ func TestSearchOfAnAttributeReadsNoSealedLine(t *testing.T) {
 	r := refeval.NewRandom(1)
 	for k := range 1000 {
 		line := fmt.Sprintf("order %x%x of customer=ann", r.Uint64(), r.Uint64())
-		n.push("t", app("shop", at(plainBegin+int64(k+1)*1e8, line, "customer", []string{"ann", "bob"}[k%2], "node", "n1")))
+		customer := []string{"ann", "bob"}[k%2]
+		n.push("t", app("shop", at(plainBegin+int64(k+1)*1e8, line, "customer", customer, "node", "n1")))
 	}
 	n.eachChunk(n.cutLocked)
 	n.sealed()

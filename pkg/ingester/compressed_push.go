@@ -13,7 +13,7 @@ import (
 )
 
 // A batch repeats the attributes of a pod for each line, and the pods of a push have much in common. So a push that is
-// mostly metadata is logged compressed, which takes less time than writing it whole. Other pushes are logged as they are.
+// mostly metadata is logged compressed, which takes less time than writing it whole. Other pushes are not compressed.
 //
 // Releases up to 0.8.0 would skip a compressed push, and then remove its segment. So they are barred from the directory
 // before the first one is logged. A clean stop lifts the bar, after it has turned what is unflushed into checkpoints
@@ -59,8 +59,8 @@ func (b *rollbackBar) restore() error {
 	return b.raise()
 }
 
-// isMostlyMetadata reports whether at least a third of a push is metadata other than levels. It takes the first entry of
-// each batch for all its entries.
+// isMostlyMetadata reports whether at least a third of a push is metadata other than levels. It takes the first entry
+// of each batch for all its entries.
 func isMostlyMetadata(enc *batchEncoder, pairs *[]model.Pair) bool {
 	size := 0
 	for k := range enc.batches {

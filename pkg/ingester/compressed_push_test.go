@@ -21,8 +21,8 @@ func attributedPush() (s writeapi.Stream, size int) {
 	s = app("shop")
 	for k := range 50 {
 		e := attributedEntry(r, 4, k)
-		s.Entries = append(s.Entries, wire.PushEntry{Timestamp: e.Timestamp, Line: []byte(e.Line), Metadata: e.Metadata})
-		size += s.Entries[k].Size()
+		pushed := wire.PushEntry{Timestamp: e.Timestamp, Line: []byte(e.Line), Metadata: e.Metadata}
+		s.Entries, size = append(s.Entries, pushed), size+pushed.Size()
 	}
 	return s, size
 }

@@ -83,7 +83,8 @@ func (i *Ingester) newMemIndex(p *memChunk, onlyColumns, oneOfMany bool) *memInd
 func (x *memIndex) addBatches(batches []byte, pieces []headPiece) {
 	for k := range pieces {
 		piece := &pieces[k]
-		x.unspilled = append(x.unspilled, unspilledBatches{data: batches[piece.from:piece.to], blockSize: piece.blockSize})
+		data := batches[piece.from:piece.to]
+		x.unspilled = append(x.unspilled, unspilledBatches{data: data, blockSize: piece.blockSize})
 		x.blocks = append(x.blocks, piece.index)
 	}
 }
