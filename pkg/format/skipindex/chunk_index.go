@@ -195,6 +195,8 @@ func (l *Layout) strip() int { return (l.Filters - l.Columns) / Zones }
 type rowSum struct {
 	columns int
 	sum     uint32
+	// mayBeUnique is set if the columns decide whether the block is Unique (earlier_duplicates.go).
+	mayBeUnique bool
 }
 
 // Bytes are the encoded parts of a skip index.
@@ -278,8 +280,8 @@ func (r *reader) rows(o *ChunkIndex, version byte, sums []rowSum) []rowSum {
 		b.MaxTime = b.MinTime + int64(span)
 		b.Entries = r.size(maxEntries)
 		b.LineBytes, b.MetaBytes = int64(r.size(math.MaxInt64)), int64(r.size(math.MaxInt64))
-		if version <= version5 && b.MetaBytes > 0 {
-			b.Unique = false // The writer took copies of an entry with different levels for different entries.
+		if b.Unique && version <= version5 && b.MetaBytes > 0 {
+			b.Unique, sums[i].mayBeUnique = false, true
 		}
 		p.Offset, p.Length, p.Size = r.size(math.MaxUint32), r.size(math.MaxUint32), r.size(math.MaxUint32)
 		p.Sum = r.Be32()

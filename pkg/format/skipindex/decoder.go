@@ -155,6 +155,9 @@ func (d *Decoder) attachColumns(rest []byte) error {
 		}
 		d.index.Blocks[i].columns, rest = rest[:row.columns:row.columns], rest[row.columns:]
 		d.index.Blocks[i].expandColumns()
+		if row.mayBeUnique {
+			d.index.Blocks[i].Unique = d.index.Blocks[i].tiesHaveOneLevel()
+		}
 	}
 	return nil
 }
