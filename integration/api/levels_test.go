@@ -91,6 +91,11 @@ func TestLevelsWithSchemaV11(t *testing.T) {
 		form := url.Values{"query": {query}, "start": {fmt.Sprint(begin/1e9 - 1)}}
 		return harness.Request(t, p, http.MethodPost, "/loki/api/v1/delete?"+form.Encode(), "", want)
 	}
-	require.Contains(t, remove(`{app="shop"} | detected_level!="error"`, http.StatusBadRequest), "before schema v13")
+	refusal := remove(`{app="shop"} | logfmt | detected_level_extracted!="error"`, http.StatusBadRequest)
+	require.Contains(t, refusal, "before schema v13")
+	remove(`{app="shop"} | detected_level!="error"`, http.StatusNoContent)
+	left := ask("query_range", `{app="shop"}`)
+	require.Equal(t, 30, strings.Count(left, "level=error n="))
+	require.Equal(t, 30, strings.Count(left, " n="))
 	remove(`{app="shop"} | logfmt | level!="error"`, http.StatusNoContent)
 }
