@@ -141,8 +141,8 @@ type maskedIndex struct {
 }
 
 // Read implements logql.BlockIndex.
-func (x *maskedIndex) Read(ctx context.Context, blocks []int) (*chunk.Chunk, error) {
-	stored, err := x.BlockIndex.Read(ctx, blocks)
+func (x *maskedIndex) Read(ctx context.Context, blocks []int, opts logql.ReadOptions) (*chunk.Chunk, error) {
+	stored, err := x.BlockIndex.Read(ctx, blocks, opts)
 	if err != nil {
 		return nil, err
 	}

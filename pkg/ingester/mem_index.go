@@ -192,11 +192,11 @@ func (x *memIndex) addTextsOfEntries(texts map[string]struct{}, block int) error
 }
 
 // Read implements logql.BlockIndex.
-func (x *memIndex) Read(ctx context.Context, blocks []int) (*chunk.Chunk, error) {
+func (x *memIndex) Read(_ context.Context, blocks []int, opts logql.ReadOptions) (*chunk.Chunk, error) {
 	out := x.p.withBlocks(chunk.Placeholder(len(blocks)).Blocks)
 	reader := fragmentReaders.Get().(*fragmentReader)
 	defer fragmentReaders.Put(reader)
-	builder := batchBuilder{test: logql.EntryTestOf(ctx)}
+	builder := batchBuilder{test: opts.Test}
 
 	for k, block := range blocks {
 		if b := x.builtBlock(block); b != nil {

@@ -223,7 +223,7 @@ func TestSecondDescribesWhatIsRead(t *testing.T) {
 	require.Greater(t, len(left), 3)
 	require.InDelta(t, len(left), value(t, n, "logstore_ingester_skipindex_blocks_skipped_total"), 0)
 	require.Zero(t, descriptions.count())
-	c, err := o.Read(t.Context(), left[1:3])
+	c, err := o.Read(t.Context(), left[1:3], logql.ReadOptions{})
 	require.NoError(t, err)
 	require.Len(t, c.Blocks, 2)
 	replica, err := n.chunks()[0].(logql.ReplicaChunk).ReplicaIndex(t.Context())
@@ -345,6 +345,6 @@ func readAll(ctx context.Context, p logql.LazyChunk) error {
 	for k := range all {
 		all[k] = k
 	}
-	_, err = o.Read(ctx, all)
+	_, err = o.Read(ctx, all, logql.ReadOptions{})
 	return err
 }

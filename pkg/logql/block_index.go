@@ -22,20 +22,19 @@ type BlockIndex interface {
 	// Texts returns about what chunk.Chunk.Texts returns for all blocks together.
 	Texts() int
 	// Read returns a chunk of the blocks with the given numbers, ascending, in that order. A block that is
-	// lost, or all entries of which are hidden, has no entries. See also WithSequence and WithEntryTest.
-	Read(ctx context.Context, blocks []int) (*chunk.Chunk, error)
+	// lost, or all entries of which are hidden, has no entries.
+	Read(ctx context.Context, blocks []int, opts ReadOptions) (*chunk.Chunk, error)
 }
 
-type sequenceKey struct{}
-
-// WithSequence makes BlockIndex.Read return the Sequence of the chunk. Otherwise it may be 0, because it is in the
-// header of the object, and only chunks with equal bounds need it.
-func WithSequence(ctx context.Context) context.Context {
-	return context.WithValue(ctx, sequenceKey{}, true)
+// ReadOptions say what a caller of BlockIndex.Read needs. The zero value reads all entries of the blocks.
+type ReadOptions struct {
+	// Sequence asks for the Sequence of the chunk. Otherwise it may be 0, because it is in the header of the object,
+	// and only chunks with equal bounds need it.
+	Sequence bool
+	// Test allows a source to leave out the entries that the test rules out. A source that has to build its blocks for
+	// the query then builds only what may match. Compressed blocks stay whole. Test may be nil.
+	Test *EntryTest
 }
-
-// WantsSequence reports whether a context comes from WithSequence.
-func WantsSequence(ctx context.Context) bool { return ctx.Value(sequenceKey{}) != nil }
 
 // EntryTest rules out entries that a query does not want.
 type EntryTest struct {
@@ -43,20 +42,6 @@ type EntryTest struct {
 	// First and Last bound the wanted entries, both inclusive.
 	First int64
 	Last  int64
-}
-
-type entryTestKey struct{}
-
-// WithEntryTest allows BlockIndex.Read to leave out the entries that a test rules out. A source that has to build its
-// blocks for the query then builds only what may match. Compressed blocks stay whole.
-func WithEntryTest(ctx context.Context, test *EntryTest) context.Context {
-	return context.WithValue(ctx, entryTestKey{}, test)
-}
-
-// EntryTestOf returns the test of WithEntryTest, or nil.
-func EntryTestOf(ctx context.Context) *EntryTest {
-	test, _ := ctx.Value(entryTestKey{}).(*EntryTest)
-	return test
 }
 
 // Describe builds the skip index of a block that was decompressed and decoded.

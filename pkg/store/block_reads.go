@@ -119,9 +119,9 @@ const (
 
 // Read implements logql.BlockIndex. A few blocks are read by range requests. If it is more than half of the chunk, or
 // if the skip index turns out to be wrong, the whole chunk is read.
-func (o *blockReads) Read(ctx context.Context, blocks []int) (*chunk.Chunk, error) {
+func (o *blockReads) Read(ctx context.Context, blocks []int, opts logql.ReadOptions) (*chunk.Chunk, error) {
 	if o.few(blocks) {
-		c, err := o.readRanges(ctx, blocks)
+		c, err := o.readRanges(ctx, blocks, opts.Sequence)
 		if err == nil || ctx.Err() != nil {
 			return c, err
 		}
@@ -160,7 +160,7 @@ func (o *blockReads) few(blocks []int) bool {
 type byteRange struct{ offset, end int }
 
 // readRanges reads the blocks, and the symbols, with as few range requests as their offsets allow.
-func (o *blockReads) readRanges(ctx context.Context, blocks []int) (*chunk.Chunk, error) {
+func (o *blockReads) readRanges(ctx context.Context, blocks []int, withSequence bool) (*chunk.Chunk, error) {
 	co := chunk.BlockIndex{
 		Version: o.object.Version, Encoding: compress.Encoding(o.object.Encoding),
 		Symbols: chunk.ByteRange{Offset: o.object.SymbolsOffset, Length: o.object.SymbolsLength}, Blocks: make([]chunk.BlockMeta, len(o.object.Blocks)),
@@ -175,7 +175,7 @@ func (o *blockReads) readRanges(ctx context.Context, blocks []int) (*chunk.Chunk
 	if co.Symbols.Length > 0 {
 		extents = append(extents, co.Symbols)
 	}
-	withHeader := len(blocks) > 0 && logql.WantsSequence(ctx)
+	withHeader := len(blocks) > 0 && withSequence
 	if withHeader {
 		extents = append(extents, chunk.ByteRange{Length: o.object.Metas[0].Offset})
 	}

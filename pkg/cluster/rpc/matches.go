@@ -114,7 +114,6 @@ func (f *matchFinder) find(ctx context.Context, stream labels.Labels, lazy logql
 	if len(chunks) == 0 || f.pipe.Refuses(stream) {
 		return &chunk.Chunk{}
 	}
-	ctx = logql.WithSequence(ctx)
 	plan, err := f.planner.Plan(ctx, stream, &chunks[0], nil)
 	if err == nil && plan.Index == nil {
 		err = f.planner.Fetch(ctx, stream, &chunks[0], &plan)
@@ -129,7 +128,7 @@ func (f *matchFinder) find(ctx context.Context, stream labels.Labels, lazy logql
 	matches, searched, sequence := chunk.NewBuilder(chunk.Version4), 0, uint64(0)
 	for i := range plan.Steps {
 		// Blocks are read one by one, so that a filter which keeps most lines is given up early.
-		steps, err := f.planner.Read(ctx, stream, plan.Steps[i:i+1])
+		steps, err := f.planner.ReadWithSequence(ctx, stream, plan.Steps[i:i+1])
 		if err != nil {
 			return nil
 		}

@@ -91,7 +91,7 @@ func (s *selections) serveBlocks(ctx context.Context, req []byte) ([]byte, error
 			return nil, fmt.Errorf("%w: there is no block %d", errMessage, number)
 		}
 	}
-	c, err := p.index.Read(ctx, numbers)
+	c, err := p.index.Read(ctx, numbers, logql.ReadOptions{})
 	if err != nil {
 		return nil, err
 	}
@@ -154,7 +154,7 @@ func (x *remoteIndex) Texts() (n int) {
 }
 
 // Read implements logql.BlockIndex.
-func (x *remoteIndex) Read(ctx context.Context, blocks []int) (*chunk.Chunk, error) {
+func (x *remoteIndex) Read(ctx context.Context, blocks []int, _ logql.ReadOptions) (*chunk.Chunk, error) {
 	if x.content != nil {
 		c := &chunk.Chunk{Blocks: make([]chunk.Block, len(blocks)), Sequence: x.content.Sequence}
 		for k, i := range blocks {

@@ -31,7 +31,7 @@ func (p *replicaChunk) Blocks() []skipindex.Block {
 	return make([]skipindex.Block, len(p.content.Blocks))
 }
 func (p *replicaChunk) ReplicaIndex(context.Context) (logql.ReplicaIndex, error) { return p, nil }
-func (p *replicaChunk) Read(_ context.Context, blocks []int) (*chunk.Chunk, error) {
+func (p *replicaChunk) Read(_ context.Context, blocks []int, _ logql.ReadOptions) (*chunk.Chunk, error) {
 	p.asked = append(p.asked, blocks)
 	c := &chunk.Chunk{}
 	for _, i := range blocks {
@@ -81,7 +81,7 @@ func TestReplicaBlocks(t *testing.T) {
 			require.Equal(t, held.Size(i), index.Size(i))
 			require.Equal(t, int64(10*i), index.Blocks()[i].MinTime)
 		}
-		c, err := index.Read(ctx, []int{1, 3})
+		c, err := index.Read(ctx, []int{1, 3}, logql.ReadOptions{})
 		require.NoError(t, err)
 		require.Len(t, c.Blocks, 2)
 		require.Equal(t, int64(10), c.Blocks[0].MinTime)
@@ -91,7 +91,7 @@ func TestReplicaBlocks(t *testing.T) {
 			continue
 		}
 		require.Equal(t, [][]int{{1, 3}}, held.asked)
-		_, err = index.Read(ctx, []int{4})
+		_, err = index.Read(ctx, []int{4}, logql.ReadOptions{})
 		require.ErrorContains(t, err, "there is no block 4")
 	}
 }

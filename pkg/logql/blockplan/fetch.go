@@ -94,9 +94,20 @@ func (s *Step) narrow(c *Chunk) bool {
 // Read reads the blocks of the steps that are Unread, with one call for each chunk. It removes the steps of blocks that
 // turn out to be empty: all their entries are hidden, or they are lost and the result has a warning.
 func (p *Planner) Read(ctx context.Context, stream labels.Labels, steps []Step) ([]Step, error) {
+	return p.read(ctx, stream, steps, logql.ReadOptions{})
+}
+
+// ReadWithSequence is Read, and also sets Step.Sequence. That may cost another request for the header of each chunk.
+func (p *Planner) ReadWithSequence(ctx context.Context, stream labels.Labels, steps []Step) ([]Step, error) {
+	return p.read(ctx, stream, steps, logql.ReadOptions{Sequence: true})
+}
+
+func (p *Planner) read(
+	ctx context.Context, stream labels.Labels, steps []Step, opts logql.ReadOptions,
+) ([]Step, error) {
 	for i := range steps {
 		if steps[i].Unread() {
-			if err := p.readChunk(ctx, stream, steps[i:]); err != nil {
+			if err := p.readChunk(ctx, stream, steps[i:], opts); err != nil {
 				return nil, err
 			}
 		}
@@ -105,7 +116,7 @@ func (p *Planner) Read(ctx context.Context, stream labels.Labels, steps []Step) 
 }
 
 // readChunk reads the unread blocks that belong to the chunk of the first step.
-func (p *Planner) readChunk(ctx context.Context, stream labels.Labels, steps []Step) error {
+func (p *Planner) readChunk(ctx context.Context, stream labels.Labels, steps []Step, opts logql.ReadOptions) error {
 	index := steps[0].Index
 	unread := make([]*Step, 0, 8)
 	for i := range steps {
@@ -120,7 +131,7 @@ func (p *Planner) readChunk(ctx context.Context, stream labels.Labels, steps []S
 	}
 
 	if test := p.textTest(stream); test != nil {
-		ctx = logql.WithEntryTest(ctx, &logql.EntryTest{TextTest: test, First: p.needs.First, Last: p.needs.Last})
+		opts.Test = &logql.EntryTest{TextTest: test, First: p.needs.First, Last: p.needs.Last}
 		for _, s := range unread {
 			// Columns refer to entries by their places, which change if the test leaves some out.
 			if s.Access == Columns && !isSealed(index, s.Number) {
@@ -128,7 +139,7 @@ func (p *Planner) readChunk(ctx context.Context, stream labels.Labels, steps []S
 			}
 		}
 	}
-	c, err := index.Read(ctx, numbers)
+	c, err := index.Read(ctx, numbers, opts)
 	if err != nil {
 		return err
 	}
@@ -149,7 +160,7 @@ func (p *Planner) readChunk(ctx context.Context, stream labels.Labels, steps []S
 
 // Read reads the block of a step that has fallen back to its lines. The block may be empty.
 func (s *Step) Read(ctx context.Context) error {
-	c, err := s.Index.Read(ctx, []int{s.Number})
+	c, err := s.Index.Read(ctx, []int{s.Number}, logql.ReadOptions{})
 	if err != nil {
 		return err
 	}

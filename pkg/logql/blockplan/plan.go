@@ -50,7 +50,8 @@ type Step struct {
 	texts float64
 	// Block is nil until the block is read.
 	Block *chunk.Block
-	// Sequence is the sequence number of the chunk (logql.WithSequence), once the planner has read the block.
+	// Sequence is the sequence number of the chunk, once Planner.ReadWithSequence has read the block, or Planner.Fetch
+	// has opened the chunk.
 	Sequence uint64
 }
 

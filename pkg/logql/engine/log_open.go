@@ -7,7 +7,6 @@ import (
 	"slices"
 	"unsafe"
 
-	"logstore/pkg/logql"
 	"logstore/pkg/logql/blockplan"
 )
 
@@ -15,11 +14,12 @@ import (
 // item that is ahead and has no memory for it.
 func (r *logRun) open(ctx context.Context, item logItem) logOutcome {
 	o, stream := logOutcome{item: item}, item.stream.labels
-	if item.needsSequence {
-		ctx = logql.WithSequence(ctx)
-	}
 	if item.steps != nil {
-		o.plan.Steps, o.err = r.planner.Read(ctx, stream, item.steps)
+		if item.needsSequence {
+			o.plan.Steps, o.err = r.planner.ReadWithSequence(ctx, stream, item.steps)
+		} else {
+			o.plan.Steps, o.err = r.planner.Read(ctx, stream, item.steps)
+		}
 		return o
 	}
 	if !item.whole {

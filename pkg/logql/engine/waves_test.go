@@ -91,9 +91,9 @@ func (x *distantIndex) Sum(block int) (sum uint32, length int, ok bool) {
 	return sum, max(length, x.source.blockBytes), ok
 }
 
-func (x *distantIndex) Read(ctx context.Context, blocks []int) (*chunk.Chunk, error) {
+func (x *distantIndex) Read(ctx context.Context, blocks []int, opts logql.ReadOptions) (*chunk.Chunk, error) {
 	x.source.fetch()
-	return x.BlockIndex.Read(ctx, blocks)
+	return x.BlockIndex.Read(ctx, blocks, opts)
 }
 
 // TestWaves counts the sequential round trips and the fetches of queries over 600 streams of one chunk, on one worker.

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"logstore/pkg/format/chunk"
+	"logstore/pkg/logql"
 )
 
 // readElsewhere reads a block whose member has failed from another replica, or from the bucket. It reports false if
@@ -11,10 +12,12 @@ import (
 //
 // The failure of each copy must be known, because the ledger assumes that one missing member costs no line. So a member
 // that fails is reported to the ledger, and a failure of the bucket is an error.
-func (x *replicatedIndex) readElsewhere(ctx context.Context, block int, b *chunk.Block) (bool, error) {
+func (x *replicatedIndex) readElsewhere(
+	ctx context.Context, block int, opts logql.ReadOptions, b *chunk.Block,
+) (bool, error) {
 	for _, at := range x.others[block] {
 		r := x.replicas[at.replica]
-		c, err := r.Read(ctx, []int{at.block})
+		c, err := r.Read(ctx, []int{at.block}, opts)
 		if err == nil {
 			*b = c.Blocks[0]
 			return true, nil

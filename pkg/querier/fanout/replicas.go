@@ -145,7 +145,7 @@ func (p *replicatedChunk) Open(ctx context.Context) (*chunk.Chunk, error) {
 	for i := range all {
 		all[i] = i
 	}
-	return x.Read(ctx, all)
+	return x.Read(ctx, all, logql.ReadOptions{})
 }
 
 // BlockIndex implements logql.LazyChunk.
@@ -202,7 +202,7 @@ func continuedHere(ctx context.Context, replicas []replica, id chunk.BlockID) bo
 		if b := &r.Blocks()[head]; b.Entries <= id.Entries || b.MinTime > id.MinTime || b.MaxTime < id.MaxTime {
 			continue
 		}
-		if c, err := r.Read(ctx, []int{head}); err == nil && c.Blocks[0].Continues(id) {
+		if c, err := r.Read(ctx, []int{head}, logql.ReadOptions{}); err == nil && c.Blocks[0].Continues(id) {
 			return true
 		}
 	}
@@ -296,7 +296,7 @@ func (x *replicatedIndex) Texts() (n int) {
 
 // Read implements logql.BlockIndex. If a member fails, its blocks are read from other replicas; blocks without another
 // replica are empty, and the answer has a warning.
-func (x *replicatedIndex) Read(ctx context.Context, blocks []int) (*chunk.Chunk, error) {
+func (x *replicatedIndex) Read(ctx context.Context, blocks []int, opts logql.ReadOptions) (*chunk.Chunk, error) {
 	out := chunk.Placeholder(len(blocks))
 	out.Sequence = chunk.LastSequence
 	for n, r := range x.replicas {
@@ -309,7 +309,7 @@ func (x *replicatedIndex) Read(ctx context.Context, blocks []int) (*chunk.Chunk,
 		if len(numbers) == 0 {
 			continue
 		}
-		c, err := r.Read(ctx, numbers)
+		c, err := r.Read(ctx, numbers, opts)
 		switch {
 		case err == nil:
 			out.Sequence = min(out.Sequence, c.Sequence)
@@ -324,7 +324,7 @@ func (x *replicatedIndex) Read(ctx context.Context, blocks []int) (*chunk.Chunk,
 		default:
 			missing := false
 			for _, i := range at {
-				found, err := x.readElsewhere(ctx, blocks[i], &out.Blocks[i])
+				found, err := x.readElsewhere(ctx, blocks[i], opts, &out.Blocks[i])
 				if err != nil {
 					return nil, err
 				}

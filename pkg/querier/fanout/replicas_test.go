@@ -69,7 +69,7 @@ func (p *memoryChunk) Sum(i int) (sum uint32, length int, ok bool) {
 	return b.Sum(), b.Bytes(), b.Compressed()
 }
 
-func (p *memoryChunk) Read(_ context.Context, blocks []int) (*chunk.Chunk, error) {
+func (p *memoryChunk) Read(_ context.Context, blocks []int, _ logql.ReadOptions) (*chunk.Chunk, error) {
 	if p.fails {
 		return nil, errors.New("the member fails")
 	}

@@ -118,7 +118,7 @@ func (d *describedChunk) Sum(block int) (sum uint32, length int, ok bool) {
 func (d *describedChunk) Texts() int { return d.chunk.Texts() }
 
 // Read implements logql.BlockIndex.
-func (d *describedChunk) Read(ctx context.Context, blocks []int) (*chunk.Chunk, error) {
+func (d *describedChunk) Read(ctx context.Context, blocks []int, _ logql.ReadOptions) (*chunk.Chunk, error) {
 	d.source.Reads.Add(1)
 	d.source.Read.Add(int64(len(blocks)))
 	out := *d.chunk
