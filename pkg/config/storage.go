@@ -5,6 +5,7 @@ import (
 
 	"logstore/internal/blocks"
 	"logstore/pkg/objstore"
+	"logstore/pkg/objstore/cloud"
 )
 
 // Storage is the block `storage_config`. Config.ObjectStore resolves the names in a period's object_store.
@@ -37,10 +38,10 @@ type NamedStores struct {
 
 // S3 is a bucket (or several, separated by commas) of S3 or of an S3-compatible server.
 type S3 struct {
-	S3               string `loki:"s3,url"` // s3://key:secret@host:port/bucket or s3://key:secret@region/bucket; objstore reads it
+	S3               string `loki:"s3,url"` // s3://key:secret@host:port/bucket or s3://key:secret@region/bucket; package cloud reads it
 	S3ForcePathStyle bool   `loki:"s3forcepathstyle"`
 	BucketNames      string `loki:"bucketnames"`
-	objstore.S3Keys
+	cloud.S3Keys
 	ChunkDelimiter   string `loki:"chunk_delimiter"`
 	SSEEncryption    bool   `loki:"sse_encryption"` // the old key of sse.type: SSE-S3
 	DisableDualstack bool   `loki:"disable_dualstack"`
@@ -89,20 +90,20 @@ type ThanosFilesystem struct {
 
 // ThanosS3 is a bucket of S3 with the keys of Thanos.
 type ThanosS3 struct {
-	Endpoint             string               `loki:"endpoint,url"`
-	Region               string               `loki:"region"`
-	BucketName           string               `loki:"bucket_name"`
-	AccessKeyID          string               `loki:"access_key_id"`
-	SecretAccessKey      string               `loki:"secret_access_key,secret"`
-	SessionToken         string               `loki:"session_token,secret"`
-	Insecure             bool                 `loki:"insecure"`
-	BucketLookupType     string               `loki:"bucket_lookup_type" allow:"auto|path|virtual-hosted" default:"auto"`
-	DualstackEnabled     bool                 `loki:"dualstack_enabled" default:"true"`
-	StorageClass         string               `loki:"storage_class"`
-	MaxRetries           int                  `loki:"max_retries" default:"10"`
-	NativeAWSAuthEnabled bool                 `loki:"native_aws_auth_enabled"`
-	SSE                  objstore.S3SSEConfig `loki:"sse"`
-	HTTP                 ThanosS3HTTP         `loki:"http"`
+	Endpoint             string            `loki:"endpoint,url"`
+	Region               string            `loki:"region"`
+	BucketName           string            `loki:"bucket_name"`
+	AccessKeyID          string            `loki:"access_key_id"`
+	SecretAccessKey      string            `loki:"secret_access_key,secret"`
+	SessionToken         string            `loki:"session_token,secret"`
+	Insecure             bool              `loki:"insecure"`
+	BucketLookupType     string            `loki:"bucket_lookup_type" allow:"auto|path|virtual-hosted" default:"auto"`
+	DualstackEnabled     bool              `loki:"dualstack_enabled" default:"true"`
+	StorageClass         string            `loki:"storage_class"`
+	MaxRetries           int               `loki:"max_retries" default:"10"`
+	NativeAWSAuthEnabled bool              `loki:"native_aws_auth_enabled"`
+	SSE                  cloud.S3SSEConfig `loki:"sse"`
+	HTTP                 ThanosS3HTTP      `loki:"http"`
 }
 
 // ThanosS3HTTP is the HTTP client of a ThanosS3.
@@ -149,7 +150,7 @@ func (t ThanosS3) plain() S3 {
 	if t.StorageClass != "" {
 		s.StorageClass = t.StorageClass
 	}
-	s.HTTP = objstore.S3HTTPConfig{
+	s.HTTP = cloud.S3HTTPConfig{
 		IdleConnTimeout:       t.HTTP.IdleConnTimeout,
 		ResponseHeaderTimeout: t.HTTP.ResponseHeaderTimeout,
 		InsecureSkipVerify:    t.HTTP.InsecureSkipVerify,

@@ -65,7 +65,7 @@ type unwrappers interface{ UnwrapAll() []Bucket }
 // Sync returns when everything put into the bucket before is on stable storage. It does nothing for buckets that store
 // synchronously.
 func Sync(ctx context.Context, b Bucket) error {
-	return eachInner(b, func(inner Bucket) error {
+	return EachInner(b, func(inner Bucket) error {
 		if s, ok := inner.(interface{ Sync(context.Context) error }); ok {
 			return s.Sync(ctx)
 		}
@@ -75,7 +75,7 @@ func Sync(ctx context.Context, b Bucket) error {
 
 // Close closes the bucket's idle connections. A bucket that is used again afterwards opens new ones.
 func Close(b Bucket) error {
-	return eachInner(b, func(inner Bucket) error {
+	return EachInner(b, func(inner Bucket) error {
 		if c, ok := inner.(io.Closer); ok {
 			return c.Close()
 		}
@@ -83,31 +83,31 @@ func Close(b Bucket) error {
 	})
 }
 
-// eachInner calls fn for each undecorated bucket in b and joins the errors.
-func eachInner(b Bucket, fn func(Bucket) error) error {
+// EachInner calls fn for each undecorated bucket in b and joins the errors.
+func EachInner(b Bucket, fn func(Bucket) error) error {
 	switch d := b.(type) {
 	case unwrapper:
-		return eachInner(d.Unwrap(), fn)
+		return EachInner(d.Unwrap(), fn)
 	case unwrappers:
 		var errs []error
 		for _, inner := range d.UnwrapAll() {
-			errs = append(errs, eachInner(inner, fn))
+			errs = append(errs, EachInner(inner, fn))
 		}
 		return errors.Join(errs...)
 	}
 	return fn(b)
 }
 
-// checkRange returns an error if offset or length is negative.
-func checkRange(offset, length int64) error {
+// CheckRange returns an error if offset or length is negative.
+func CheckRange(offset, length int64) error {
 	if offset < 0 || length < 0 {
 		return fmt.Errorf("range of %d bytes from %d: must not be negative", length, offset)
 	}
 	return nil
 }
 
-// clip returns how many of length bytes from offset an object of size bytes has.
-func clip(offset, length, size int64) int64 {
+// ClipRange returns how many of length bytes from offset an object of size bytes has.
+func ClipRange(offset, length, size int64) int64 {
 	if offset >= size {
 		return 0
 	}

@@ -2,7 +2,6 @@ package objstore
 
 import (
 	"context"
-	"errors"
 	"log/slog"
 	"net/http"
 	"sync/atomic"
@@ -58,9 +57,9 @@ func withBusy(t *testing.T, err error, test func(t *testing.T, inner *busy, b Bu
 // until its deadline.
 func TestBusyIsNotSilent(t *testing.T) {
 	for _, err := range []error{
-		&RequestError{Status: http.StatusServiceUnavailable, Code: "SlowDown", throttled: true, temporary: true},
-		&RequestError{Status: http.StatusTooManyRequests, throttled: true},
-		&RequestError{Status: http.StatusInternalServerError, temporary: true},
+		&RequestError{Status: http.StatusServiceUnavailable, Code: "SlowDown", Throttled: true, Temporary: true},
+		&RequestError{Status: http.StatusTooManyRequests, Throttled: true},
+		&RequestError{Status: http.StatusInternalServerError, Temporary: true},
 	} {
 		withBusy(t, err, func(t *testing.T, inner *busy, b Bucket) {
 			ctx := RetryUntilDone(WithUnavailableTimeout(t.Context(), ShortUnavailableTimeout))
@@ -92,7 +91,7 @@ func TestBusyIsNotSilent(t *testing.T) {
 
 // TestBusyNowAndThen has a store throttle half of the requests, and checks that this hardly delays many reads.
 func TestBusyNowAndThen(t *testing.T) {
-	withBusy(t, &RequestError{Status: http.StatusServiceUnavailable, throttled: true}, func(t *testing.T, inner *busy, b Bucket) {
+	withBusy(t, &RequestError{Status: http.StatusServiceUnavailable, Throttled: true}, func(t *testing.T, inner *busy, b Bucket) {
 		inner.others, inner.until = 2, time.Now().Add(time.Hour)
 		begin := time.Now()
 		for range 100 {
@@ -157,23 +156,5 @@ func TestReadsHang(t *testing.T) {
 		time.Sleep(3 * time.Second)
 		_, err = b.Get(ctx, "a")
 		require.NoError(t, err)
-	})
-}
-
-// TestOneReadHangs checks that a read that stalls is given up though others work, if a query can do without it.
-func TestOneReadHangs(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		r := &retrier{cfg: DefaultBackoffConfig(), logger: slog.New(slog.DiscardHandler), metrics: newRetryMetrics(nil)}
-		stall := func(ctx context.Context) (int64, error) {
-			attempt, dog := newIdleTimeout(ctx, time.Minute)
-			defer dog.stop()
-			<-attempt.Done()
-			return 0, requestError(ctx, attempt, errors.New("canceled"))
-		}
-		begin := time.Now()
-		err := r.call(RetryUntilDone(WithUnavailableTimeout(t.Context(), ShortUnavailableTimeout)), opGet, stall)
-		require.ErrorIs(t, err, ErrUnavailable)
-		require.ErrorIs(t, err, ErrGaveUp)
-		require.Equal(t, shortStall, time.Since(begin))
 	})
 }

@@ -1,10 +1,6 @@
 package objstore
 
-import (
-	"net/http"
-	"sync/atomic"
-	"time"
-)
+import "time"
 
 // MaxClockSkew is how far a clock may be off before that matters.
 const MaxClockSkew = 5 * time.Minute
@@ -13,7 +9,7 @@ const MaxClockSkew = 5 * time.Minute
 // their responses; ok is false if there was none yet. Of several stores, the greatest difference is returned.
 func ClockSkew(buckets ...Bucket) (off time.Duration, ok bool) {
 	for _, b := range buckets {
-		_ = eachInner(b, func(inner Bucket) error {
+		_ = EachInner(b, func(inner Bucket) error {
 			if c, is := inner.(interface{ ClockSkew() (time.Duration, bool) }); is {
 				if d, known := c.ClockSkew(); known && (!ok || d.Abs() > off.Abs()) {
 					off, ok = d, true
@@ -23,31 +19,4 @@ func ClockSkew(buckets ...Bucket) (off time.Duration, ok bool) {
 		})
 	}
 	return off, ok
-}
-
-// clockWatch is a transport that compares the header Date of each response with the local clock.
-type clockWatch struct {
-	*http.Transport
-	off atomic.Pointer[time.Duration]
-}
-
-// RoundTrip implements http.RoundTripper.
-func (w *clockWatch) RoundTrip(r *http.Request) (*http.Response, error) {
-	answer, err := w.Transport.RoundTrip(r)
-	if err != nil || answer.Header.Get("Age") != "" { // a cached response has the Date of the original one
-		return answer, err
-	}
-	if date, err := http.ParseTime(answer.Header.Get("Date")); err == nil {
-		off := time.Since(date)
-		w.off.Store(&off)
-	}
-	return answer, nil
-}
-
-// ClockSkew returns the clock skew by the last response with a Date; ok is false if there was none.
-func (w *clockWatch) ClockSkew() (time.Duration, bool) {
-	if off := w.off.Load(); off != nil {
-		return *off, true
-	}
-	return 0, false
 }

@@ -1,4 +1,4 @@
-package objstore
+package objstore_test
 
 import (
 	"context"
@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"logstore/pkg/objstore"
 )
 
 // conditionalServer is an S3 server that answers the first conditional puts with an error.
@@ -75,7 +77,7 @@ func TestHasConditionalPut(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			c.server.objects = map[string]bool{}
-			has, err := HasConditionalPut(t.Context(), odd(t, nil, c.server.ServeHTTP), "probe")
+			has, err := objstore.HasConditionalPut(t.Context(), newS3Server(t, c.server.ServeHTTP), "probe")
 			if c.err != "" {
 				require.ErrorContains(t, err, c.err)
 				return
@@ -88,7 +90,7 @@ func TestHasConditionalPut(t *testing.T) {
 }
 
 // withoutLinks is a directory on a file system that has no hard links.
-type withoutLinks struct{ Bucket }
+type withoutLinks struct{ objstore.Bucket }
 
 func (withoutLinks) Create(context.Context, string, []byte) error {
 	return &os.LinkError{Op: "link", Err: syscall.EPERM}
@@ -96,10 +98,10 @@ func (withoutLinks) Create(context.Context, string, []byte) error {
 
 func TestHasConditionalPutInDirectory(t *testing.T) {
 	t.Parallel()
-	dir, err := NewFilesystem(FilesystemConfig{Directory: t.TempDir()})
+	dir, err := objstore.NewFilesystem(objstore.FilesystemConfig{Directory: t.TempDir()})
 	require.NoError(t, err)
-	for want, b := range map[bool]Bucket{true: dir, false: withoutLinks{dir}} {
-		has, err := HasConditionalPut(t.Context(), b, "probe")
+	for want, b := range map[bool]objstore.Bucket{true: dir, false: withoutLinks{dir}} {
+		has, err := objstore.HasConditionalPut(t.Context(), b, "probe")
 		require.NoError(t, err)
 		require.Equal(t, want, has)
 	}

@@ -27,13 +27,13 @@ func TestDecoratorsKeepThePromises(t *testing.T) {
 	quiet := slog.New(slog.DiscardHandler)
 	f("prefixed", objstore.Prefixed(objstoretest.NewMemory(), "a/prefix-"))
 	f("retried", objstore.Retried(objstoretest.NewMemory(), objstore.DefaultBackoffConfig(), quiet, nil))
-	f("limited", objstore.Metered(objstoretest.NewMemory(), "memory", 1, nil))
-	f("metered", objstore.Metered(objstoretest.NewMemory(), "memory", 0, prometheus.NewRegistry()))
+	f("limited", objstore.Metered(objstoretest.NewMemory(), objstore.StoreKind{Name: "memory"}, 1, nil))
+	f("metered", objstore.Metered(objstoretest.NewMemory(), objstore.StoreKind{Name: "memory"}, 0, prometheus.NewRegistry()))
 	spread, err := objstore.Sharded([]objstore.Bucket{objstoretest.NewMemory(), objstoretest.NewMemory(), objstoretest.NewMemory()})
 	require.NoError(t, err)
 	f("spread", spread)
 	files, _ := newFilesystem(t)
-	all := objstore.Metered(objstore.Prefixed(files, "p/"), "filesystem", 2, nil)
+	all := objstore.Metered(objstore.Prefixed(files, "p/"), objstore.StoreKind{Name: "filesystem"}, 2, nil)
 	f("all", objstore.Retried(all, objstore.DefaultBackoffConfig(), quiet, nil))
 }
 
@@ -180,7 +180,7 @@ func TestLimited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		inner := &blocking{Bucket: objstoretest.NewMemory()}
 		require.NoError(t, inner.Put(t.Context(), "a", nil))
-		b := objstore.Metered(inner, "memory", 3, nil)
+		b := objstore.Metered(inner, objstore.StoreKind{Name: "memory"}, 3, nil)
 		start := time.Now()
 		errs := make(chan error)
 		for range 10 {
@@ -211,8 +211,9 @@ func TestLimited(t *testing.T) {
 
 func TestMetered(t *testing.T) {
 	reg := prometheus.NewRegistry()
-	b := objstore.Metered(objstoretest.NewMemory(), "s3", 0, reg)
-	again := objstore.Metered(objstoretest.NewMemory(), "s3", 0, reg)
+	kind := objstore.StoreKind{Name: "s3", OperationPrefix: "S3.", DurationMetric: "loki_s3_request_duration_seconds"}
+	b := objstore.Metered(objstoretest.NewMemory(), kind, 0, reg)
+	again := objstore.Metered(objstoretest.NewMemory(), kind, 0, reg)
 	require.NoError(t, b.Put(t.Context(), "a", []byte("12345")))
 	_, err := b.Get(t.Context(), "a")
 	require.NoError(t, err)

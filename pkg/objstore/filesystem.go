@@ -59,7 +59,7 @@ func NewFilesystem(cfg FilesystemConfig) (*Filesystem, error) {
 
 // IsDirectory reports whether the objects of a bucket are files.
 func IsDirectory(b Bucket) (is bool) {
-	_ = eachInner(b, func(inner Bucket) error {
+	_ = EachInner(b, func(inner Bucket) error {
 		_, is = inner.(*Filesystem)
 		return nil
 	})
@@ -157,7 +157,7 @@ func (f *Filesystem) Get(ctx context.Context, key string) ([]byte, error) {
 
 // GetRange implements Bucket.
 func (f *Filesystem) GetRange(ctx context.Context, key string, offset, length int64) ([]byte, error) {
-	err := checkRange(offset, length)
+	err := CheckRange(offset, length)
 	var body []byte
 	if err == nil {
 		body, err = f.read(ctx, key, offset, length)
@@ -178,7 +178,7 @@ func (f *Filesystem) read(ctx context.Context, key string, offset, length int64)
 	if length < 0 {
 		length = size
 	}
-	body := make([]byte, clip(offset, length, size))
+	body := make([]byte, ClipRange(offset, length, size))
 	if _, err := file.ReadAt(body, offset); err != nil && len(body) > 0 {
 		if errors.Is(err, io.EOF) {
 			err = io.ErrUnexpectedEOF // The file was truncated concurrently.

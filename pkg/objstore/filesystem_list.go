@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -25,7 +26,7 @@ func (e dirEntry) isDir() bool { return strings.HasSuffix(e.name, "/") }
 // List implements Bucket. Objects that are put or deleted concurrently may be listed or not. An unreadable
 // directory fails the listing, unless it is lost+found, or the context is one of SkipUnreadable.
 func (f *Filesystem) List(ctx context.Context, prefix string, fn func(ObjectInfo) error) error {
-	dir, rest := splitPrefix(prefix)
+	dir, rest := path.Split(prefix)
 	return f.walk(ctx, dir, rest, fn, func(_ string, err error) error { return err })
 }
 
@@ -86,7 +87,7 @@ func (f *Filesystem) info(dir string, e dirEntry) (ObjectInfo, error) {
 
 // ListDirs implements Bucket. A directory without any object in it is not shown, as S3 would not.
 func (f *Filesystem) ListDirs(ctx context.Context, prefix string, fn func(dir string) error) error {
-	dir, rest := splitPrefix(prefix)
+	dir, rest := path.Split(prefix)
 	entries, err := f.readDir(ctx, dir, rest)
 	if err != nil {
 		return fmt.Errorf("cannot list directories under %q: %w", prefix, err)
@@ -136,7 +137,7 @@ func (f *Filesystem) readDir(ctx context.Context, dir, rest string) ([]dirEntry,
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	if !possiblePrefix(dir) {
+	if !PossiblePrefix(dir) {
 		return nil, nil
 	}
 	found, err := readNames(f.dirPath(dir))

@@ -16,7 +16,7 @@ import (
 func TestUnreadableDirectories(t *testing.T) {
 	objstoretest.DropRoot(t)
 	fs, root := newFilesystem(t)
-	b := objstore.FailWhenUnavailable(objstore.Metered(fs, "filesystem", 0, nil))
+	b := objstore.FailWhenUnavailable(objstore.Metered(fs, objstore.StoreKind{Name: "filesystem"}, 0, nil))
 	for _, key := range []string{"a/1", "b/x/2", "c/3"} {
 		require.NoError(t, b.Put(t.Context(), key, nil))
 	}

@@ -3,6 +3,7 @@ package objstore
 import (
 	"errors"
 	"fmt"
+	"path"
 	"strings"
 	"unicode/utf8"
 )
@@ -39,14 +40,8 @@ func validName(name string) bool {
 		!strings.ContainsFunc(name, func(r rune) bool { return r < 0x20 || r == 0x7f || r == 0xfffe || r == 0xffff })
 }
 
-// possiblePrefix reports whether any key may begin with prefix.
-func possiblePrefix(prefix string) bool {
-	dir, _ := splitPrefix(prefix)
+// PossiblePrefix reports whether any key may begin with prefix.
+func PossiblePrefix(prefix string) bool {
+	dir, _ := path.Split(prefix)
 	return dir == "" || CheckKey(dir[:len(dir)-1]) == nil
-}
-
-// splitPrefix cuts a prefix behind its last slash.
-func splitPrefix(prefix string) (dir, rest string) {
-	i := strings.LastIndexByte(prefix, '/') + 1
-	return prefix[:i], prefix[i:]
 }

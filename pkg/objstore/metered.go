@@ -12,19 +12,27 @@ import (
 	"golang.org/x/sync/semaphore"
 )
 
-// storeS3 is the name under which Metered keeps Loki's series.
-const storeS3 = "s3"
+// StoreKind says under which names the requests to one kind of store are counted. All buckets of a kind and a
+// registerer are counted together.
+type StoreKind struct {
+	// Name is the value of the label store.
+	Name string
+	// OperationPrefix begins the values of the label operation.
+	OperationPrefix string
+	// DurationMetric and DurationHelp describe Loki's histogram of the requests, if Loki has one for the kind.
+	DurationMetric string
+	DurationHelp   string
+}
 
-// Metered counts and times the requests to a store: "s3", "filesystem" or another short name, under which all buckets
-// of the registerer are counted together. At most limit of them are under way at once, 0 for no bound; the others wait for
-// their turn or for the end of their context. It belongs inside Retried, so that each attempt counts.
-func Metered(b Bucket, store string, limit int, reg prometheus.Registerer) Bucket {
+// Metered counts and times the requests to a store. At most limit of them are under way at once, 0 for no bound; the
+// others wait for their turn or for the end of their context. It belongs inside Retried, so that each attempt counts.
+func Metered(b Bucket, kind StoreKind, limit int, reg prometheus.Registerer) Bucket {
 	m := &meter{
-		name: b.Name(), limit: limit, places: semaphore.NewWeighted(cmp.Or(int64(limit), math.MaxInt64)),
-		metrics: newRequestMetrics(reg, store),
-	}
-	if store == storeS3 {
-		m.prefix = "S3."
+		name:    b.Name(),
+		limit:   limit,
+		places:  semaphore.NewWeighted(cmp.Or(int64(limit), math.MaxInt64)),
+		metrics: newRequestMetrics(reg, kind),
+		prefix:  kind.OperationPrefix,
 	}
 	return &middleware{inner: pagerOf(b), call: m.call}
 }

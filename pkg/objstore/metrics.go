@@ -19,21 +19,16 @@ type requestMetrics struct {
 // thanosNames are the values of the label operation in these series.
 var thanosNames = map[operation]string{opPut: "upload", opGet: "get", opStat: "exists", opDelete: "delete", opList: "iter"}
 
-func newRequestMetrics(reg prometheus.Registerer, store string) *requestMetrics {
+func newRequestMetrics(reg prometheus.Registerer, kind StoreKind) *requestMetrics {
 	duration := prometheus.HistogramOpts{
 		Name:        "logstore_objstore_request_duration_seconds",
 		Help:        "Duration of requests to the object store in seconds; each attempt counts.",
-		ConstLabels: prometheus.Labels{"store": store},
+		ConstLabels: prometheus.Labels{"store": kind.Name},
 		Buckets:     []float64{.05, .5, 5},
 	}
 	// Loki's series, which its dashboards show.
-	switch store {
-	case storeS3:
-		duration.Name, duration.Help, duration.ConstLabels = "loki_s3_request_duration_seconds", "Time spent doing S3 requests.", nil
-	case storeGCS:
-		duration.Name, duration.Help, duration.ConstLabels = "loki_gcs_request_duration_seconds", "Time spent doing GCS requests.", nil
-	case storeAzure:
-		duration.Name, duration.Help, duration.ConstLabels = "loki_azure_blob_request_duration_seconds", "Time spent doing Azure blob requests.", nil
+	if kind.DurationMetric != "" {
+		duration.Name, duration.Help, duration.ConstLabels = kind.DurationMetric, kind.DurationHelp, nil
 	}
 	return &requestMetrics{
 		duration: register(reg, prometheus.NewHistogramVec(duration, []string{"operation", "status_code"})),
@@ -50,7 +45,7 @@ func newRequestMetrics(reg prometheus.Registerer, store string) *requestMetrics 
 		bytes: register(reg, prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name:        "logstore_objstore_bytes_total",
 			Help:        "Total number of bytes of objects uploaded to and downloaded from the object store.",
-			ConstLabels: prometheus.Labels{"store": store},
+			ConstLabels: prometheus.Labels{"store": kind.Name},
 		}, []string{"operation"})),
 	}
 }

@@ -19,7 +19,7 @@ type request func(ctx context.Context) (int64, error)
 // middleware is a bucket whose every request passes through call. The decorators that treat all requests alike are a call
 // function each, and nothing else.
 type middleware struct {
-	inner pager
+	inner Pager
 	call  func(ctx context.Context, op operation, do request) error
 }
 
@@ -76,17 +76,18 @@ func (a *middleware) Delete(ctx context.Context, key string) error {
 
 // List implements Bucket.
 func (a *middleware) List(ctx context.Context, prefix string, fn func(ObjectInfo) error) error {
-	return listByPages(ctx, a, prefix, fn)
+	return ListByPages(ctx, a, prefix, fn)
 }
 
 // ListDirs implements Bucket.
 func (a *middleware) ListDirs(ctx context.Context, prefix string, fn func(dir string) error) error {
-	return listDirsByPages(ctx, a, prefix, fn)
+	return ListDirsByPages(ctx, a, prefix, fn)
 }
 
-func (a *middleware) listPage(ctx context.Context, l listing) (listPage, error) {
-	return answerTo(ctx, a, opList, func(ctx context.Context) (listPage, int, error) {
-		found, err := a.inner.listPage(ctx, l)
+// ListPage implements Pager.
+func (a *middleware) ListPage(ctx context.Context, l PageRequest) (Page, error) {
+	return answerTo(ctx, a, opList, func(ctx context.Context) (Page, int, error) {
+		found, err := a.inner.ListPage(ctx, l)
 		return found, 0, err
 	})
 }

@@ -6,31 +6,32 @@ import (
 	"fmt"
 )
 
-// listPage is a part of a listing: objects or directories, and the token of the next page. It is the last page if next is
+// Page is a part of a listing: objects or directories, and the token of the next page. It is the last page if Next is
 // empty.
-type listPage struct {
-	objects []ObjectInfo
-	dirs    []string
-	next    string
+type Page struct {
+	Objects []ObjectInfo
+	Dirs    []string
+	Next    string
 }
 
-// listing describes a page to list.
-type listing struct {
-	prefix string
-	dirs   bool // directories as ListDirs shows them, instead of objects
-	token  string
+// PageRequest describes a page to list.
+type PageRequest struct {
+	Prefix string
+	Dirs   bool // directories as ListDirs shows them, instead of objects
+	Token  string
 }
 
-// pager is a bucket that lists by pages. Decorators that repeat, count or limit requests work on pages, since they
+// Pager is a bucket that lists by pages. Decorators that repeat, count or limit requests work on pages, since they
 // must neither repeat nor hold up the callback of a whole List.
-type pager interface {
+type Pager interface {
 	Bucket
-	listPage(ctx context.Context, l listing) (listPage, error)
+	// ListPage sends one request of a listing.
+	ListPage(ctx context.Context, l PageRequest) (Page, error)
 }
 
 // pagerOf returns the bucket itself if it can list by pages.
-func pagerOf(b Bucket) pager {
-	if p, ok := b.(pager); ok {
+func pagerOf(b Bucket) Pager {
+	if p, ok := b.(Pager); ok {
 		return p
 	}
 	return pagedBucket{b}
@@ -45,20 +46,20 @@ type glanceKey struct{}
 func Glance(ctx context.Context) context.Context { return context.WithValue(ctx, glanceKey{}, true) }
 
 // nextPage requests the next page of a listing, and makes it the last one where a glance ends.
-func nextPage(ctx context.Context, p pager, l listing) (listPage, error) {
-	found, err := p.listPage(ctx, l)
-	glance := l.dirs && ctx.Value(glanceKey{}) != nil
+func nextPage(ctx context.Context, p Pager, l PageRequest) (Page, error) {
+	found, err := p.ListPage(ctx, l)
+	glance := l.Dirs && ctx.Value(glanceKey{}) != nil
 	if glance && IsDenied(err) {
-		return listPage{}, nil
+		return Page{}, nil
 	}
-	if glance && len(found.dirs) == 0 {
-		found.next = ""
+	if glance && len(found.Dirs) == 0 {
+		found.Next = ""
 	}
 	return found, err
 }
 
 // eachPage calls fn for every page of a listing.
-func eachPage(ctx context.Context, p pager, l listing, fn func(listPage) error) error {
+func eachPage(ctx context.Context, p Pager, l PageRequest, fn func(Page) error) error {
 	for {
 		found, err := nextPage(ctx, p, l)
 		if err != nil {
@@ -67,20 +68,20 @@ func eachPage(ctx context.Context, p pager, l listing, fn func(listPage) error) 
 		if err := fn(found); err != nil {
 			return err
 		}
-		if found.next == "" {
+		if found.Next == "" {
 			return nil
 		}
-		if found.next == l.token {
-			return fmt.Errorf("cannot list objects under %q: the store gives the same page again and again", l.prefix)
+		if found.Next == l.Token {
+			return fmt.Errorf("cannot list objects under %q: the store gives the same page again and again", l.Prefix)
 		}
-		l.token = found.next
+		l.Token = found.Next
 	}
 }
 
-// listByPages implements List for a pager.
-func listByPages(ctx context.Context, p pager, prefix string, fn func(ObjectInfo) error) error {
-	return eachPage(ctx, p, listing{prefix: prefix}, func(found listPage) error {
-		for _, object := range found.objects {
+// ListByPages implements List for a Pager.
+func ListByPages(ctx context.Context, p Pager, prefix string, fn func(ObjectInfo) error) error {
+	return eachPage(ctx, p, PageRequest{Prefix: prefix}, func(found Page) error {
+		for _, object := range found.Objects {
 			if err := fn(object); err != nil {
 				return err
 			}
@@ -89,10 +90,10 @@ func listByPages(ctx context.Context, p pager, prefix string, fn func(ObjectInfo
 	})
 }
 
-// listDirsByPages implements ListDirs for a pager.
-func listDirsByPages(ctx context.Context, p pager, prefix string, fn func(string) error) error {
-	return eachPage(ctx, p, listing{prefix: prefix, dirs: true}, func(found listPage) error {
-		for _, dir := range found.dirs {
+// ListDirsByPages implements ListDirs for a Pager.
+func ListDirsByPages(ctx context.Context, p Pager, prefix string, fn func(string) error) error {
+	return eachPage(ctx, p, PageRequest{Prefix: prefix, Dirs: true}, func(found Page) error {
+		for _, dir := range found.Dirs {
 			if err := fn(dir); err != nil {
 				return err
 			}
@@ -110,20 +111,21 @@ const firstDirs = 1000
 
 var errPageFull = errors.New("the page is full")
 
-func (b pagedBucket) listPage(ctx context.Context, l listing) (listPage, error) {
-	var p listPage
-	if l.token != "" && !l.dirs {
+// ListPage implements Pager.
+func (b pagedBucket) ListPage(ctx context.Context, l PageRequest) (Page, error) {
+	var p Page
+	if l.Token != "" && !l.Dirs {
 		return p, errors.New("BUG: a token for a listing of one page")
 	}
 	var err error
-	if l.dirs {
-		err = b.ListDirs(ctx, l.prefix, func(dir string) error {
-			if l.token == "" && len(p.dirs) == firstDirs {
-				p.next = dir
+	if l.Dirs {
+		err = b.ListDirs(ctx, l.Prefix, func(dir string) error {
+			if l.Token == "" && len(p.Dirs) == firstDirs {
+				p.Next = dir
 				return errPageFull
 			}
-			if dir >= l.token {
-				p.dirs = append(p.dirs, dir)
+			if dir >= l.Token {
+				p.Dirs = append(p.Dirs, dir)
 			}
 			return nil
 		})
@@ -131,8 +133,8 @@ func (b pagedBucket) listPage(ctx context.Context, l listing) (listPage, error) 
 			err = nil
 		}
 	} else {
-		err = b.List(ctx, l.prefix, func(o ObjectInfo) error {
-			p.objects = append(p.objects, o)
+		err = b.List(ctx, l.Prefix, func(o ObjectInfo) error {
+			p.Objects = append(p.Objects, o)
 			return nil
 		})
 	}

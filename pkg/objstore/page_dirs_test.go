@@ -17,9 +17,9 @@ func TestFirstPageOfDirectories(t *testing.T) {
 		require.NoError(t, files.Put(t.Context(), want[i]+"chunk", nil))
 	}
 
-	first, err := pagedBucket{files}.listPage(t.Context(), listing{prefix: "fake/", dirs: true})
+	first, err := pagedBucket{files}.ListPage(t.Context(), PageRequest{Prefix: "fake/", Dirs: true})
 	require.NoError(t, err)
-	require.Equal(t, want[:firstDirs], first.dirs)
+	require.Equal(t, want[:firstDirs], first.Dirs)
 
 	var got []string
 	require.NoError(t, FailWhenUnavailable(files).ListDirs(t.Context(), "fake/", func(dir string) error {

@@ -68,6 +68,22 @@ func hasObjects(ctx context.Context, b Bucket, prefix string, markers []string) 
 	return false, nil
 }
 
+// KeyPrefix returns what the decorators of a bucket put before its keys.
+func KeyPrefix(ctx context.Context, b Bucket) (string, error) {
+	switch d := b.(type) {
+	case *prefixed:
+		own, err := d.prefix(ctx)
+		if err != nil {
+			return "", err
+		}
+		inner, err := KeyPrefix(ctx, d.inner)
+		return inner + own, err
+	case unwrapper:
+		return KeyPrefix(ctx, d.Unwrap())
+	}
+	return "", nil
+}
+
 type prefixed struct {
 	routed
 	inner  Bucket

@@ -1,4 +1,4 @@
-package objstore
+package objstore_test
 
 import (
 	"fmt"
@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"logstore/pkg/objstore"
 )
 
 // A listing that fails does not choose a prefix, unless the permissions cover only the present prefix.
@@ -23,7 +25,7 @@ func TestFormerPrefixCannotBeListed(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			statuses, puts := map[string]int{"pindex/": c.former, "p/index/": c.present}, make(chan string, 2)
-			inner := odd(t, nil, func(w http.ResponseWriter, r *http.Request) {
+			inner := newS3Server(t, func(w http.ResponseWriter, r *http.Request) {
 				prefix := r.URL.Query().Get("prefix")
 				switch status := statuses[prefix]; {
 				case r.Method == http.MethodPut:
@@ -34,8 +36,8 @@ func TestFormerPrefixCannotBeListed(t *testing.T) {
 					fmt.Fprintf(w, "<ListBucketResult><Contents><Key>%sf</Key></Contents></ListBucketResult>", prefix)
 				}
 			})
-			former := FormerPrefix{Prefix: "p", Markers: []string{"index/"}}
-			b := PrefixedUnless(inner, "p/", former, slog.New(slog.DiscardHandler))
+			former := objstore.FormerPrefix{Prefix: "p", Markers: []string{"index/"}}
+			b := objstore.PrefixedUnless(inner, "p/", former, slog.New(slog.DiscardHandler))
 			err := b.Put(t.Context(), "k", []byte("x"))
 			require.Equal(t, c.fails, err != nil, err)
 			clear(statuses)

@@ -43,8 +43,8 @@ func QuarantineCopy(ctx context.Context, b Bucket, key string) (to string, err e
 // readDamaged is Get for an object that may differ from what was put.
 func readDamaged(ctx context.Context, b Bucket, key string) ([]byte, error) {
 	body, err := b.Get(ctx, key)
-	if damaged, ok := errors.AsType[*corruptError](err); ok {
-		return damaged.body, nil
+	if damaged, ok := errors.AsType[*CorruptError](err); ok {
+		return damaged.Body, nil
 	}
 	return body, err
 }

@@ -22,9 +22,13 @@ type RequestError struct {
 	// Err is the cause if there was no response or it could not be parsed, and ErrArchived for an archived object.
 	Err error
 
-	temporary, throttled bool
-	// outdated is set if the store has refused credentials that may have been renewed since.
-	outdated bool
+	// Temporary is set if the same request may succeed later, and Throttled if the store has asked for fewer requests.
+	Temporary bool
+	Throttled bool
+	// Unauthenticated is set if the store may have refused the credentials themselves, rather than the request.
+	Unauthenticated bool
+	// Outdated is set if the store has refused credentials that may have been renewed since.
+	Outdated bool
 }
 
 // Error implements error. The causes name the end point, which may hold a token.
@@ -58,21 +62,37 @@ var (
 	ErrCorrupt = errors.New("object differs from what was put")
 )
 
+// CorruptError is an ErrCorrupt with the received body.
+type CorruptError struct {
+	Body []byte
+	// Got is the checksum of Body, and Want the checksum that was stored with the object.
+	Got  string
+	Want string
+}
+
+// Error implements error.
+func (e *CorruptError) Error() string {
+	return fmt.Sprintf("%v: got %s, want %s", ErrCorrupt, e.Got, e.Want)
+}
+
+// Unwrap makes it an ErrCorrupt.
+func (e *CorruptError) Unwrap() error { return ErrCorrupt }
+
 // ErrArchived is returned for an object that the store has archived, and that must be restored before it can be read.
 var ErrArchived = errors.New("object is archived")
 
-// errStalled ends a request in which no byte was transferred for too long.
-var errStalled = errors.New("no byte moved for too long")
+// ErrStalled ends a request in which no byte was transferred for too long.
+var ErrStalled = errors.New("no byte moved for too long")
 
 // retryable reports whether the same request may succeed when it is retried.
 func retryable(err error) bool {
 	if e, ok := errors.AsType[*RequestError](err); ok {
-		return e.temporary || e.throttled
+		return e.Temporary || e.Throttled
 	}
 	switch {
 	case errors.Is(err, ErrNotFound), errors.Is(err, ErrBadKey), errors.Is(err, context.Canceled):
 		return false
-	case errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, ErrCorrupt), errors.Is(err, errStalled):
+	case errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, ErrCorrupt), errors.Is(err, ErrStalled):
 		return true
 	}
 	_, ok := errors.AsType[net.Error](err)
@@ -83,35 +103,35 @@ func retryable(err error) bool {
 // of the store once the retries are used up.
 func outdated(err error) bool {
 	e, ok := errors.AsType[*RequestError](err)
-	return ok && e.outdated
+	return ok && e.Outdated
 }
 
 // IsBusy reports whether the store answered that it cannot serve the request now: it throttles, or one of its servers
 // failed. Such a store is up, and will serve the request later.
 func IsBusy(err error) bool {
 	e, ok := errors.AsType[*RequestError](err)
-	return ok && (e.throttled || e.temporary && (e.Status >= 500 || e.Status == http.StatusRequestTimeout))
+	return ok && (e.Throttled || e.Temporary && (e.Status >= 500 || e.Status == http.StatusRequestTimeout))
 }
 
 // IsDenied reports whether the store has refused a request that the credentials do not allow.
 func IsDenied(err error) bool {
 	e, ok := errors.AsType[*RequestError](err)
-	return ok && e.Status == http.StatusForbidden && !e.mayBeOutdated()
+	return ok && e.Status == http.StatusForbidden && !e.Unauthenticated
 }
 
 // isUnreachable reports whether a request got no response at all.
 func isUnreachable(err error) bool {
 	e, ok := errors.AsType[*RequestError](err)
-	return ok && e.temporary && e.Status == 0
+	return ok && e.Temporary && e.Status == 0
 }
 
 // stalled reports whether a request ended because no byte moved for too long.
-func stalled(err error) bool { return errors.Is(err, errStalled) }
+func stalled(err error) bool { return errors.Is(err, ErrStalled) }
 
 // throttled reports whether the store asked for fewer requests.
 func throttled(err error) bool {
 	e, ok := errors.AsType[*RequestError](err)
-	return ok && e.throttled
+	return ok && e.Throttled
 }
 
 // statusOf returns the value of the label status_code for a request that ended with err.

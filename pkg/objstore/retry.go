@@ -96,7 +96,7 @@ func (r *retrier) call(ctx context.Context, op operation, do request) error {
 			r.noteThrottled(op, err)
 		}
 		last = err
-		if stalled(err) && canDoWithout(ctx) {
+		if stalled(err) && CanDoWithout(ctx) {
 			return fmt.Errorf("%w: %w (%w)", ErrUnavailable, err, ErrGaveUp)
 		}
 		if !untilDone || !IsBusy(err) && !isUnreachable(err) {

@@ -47,9 +47,9 @@ func (s *sharded) UnwrapAll() []Bucket { return s.buckets }
 
 // List implements Bucket. An object in another bucket than its own cannot be read, so it is not listed.
 func (s *sharded) List(ctx context.Context, prefix string, fn func(ObjectInfo) error) error {
-	cursors := s.cursors(listing{prefix: prefix})
-	return merge(ctx, cursors, func(c *cursor) string { return c.page.objects[c.at].Key }, func(c *cursor) error {
-		object := c.page.objects[c.at]
+	cursors := s.cursors(PageRequest{Prefix: prefix})
+	return merge(ctx, cursors, func(c *cursor) string { return c.page.Objects[c.at].Key }, func(c *cursor) error {
+		object := c.page.Objects[c.at]
 		if s.home(object.Key) != c.number {
 			return nil
 		}
@@ -60,9 +60,9 @@ func (s *sharded) List(ctx context.Context, prefix string, fn func(ObjectInfo) e
 // ListDirs implements Bucket.
 func (s *sharded) ListDirs(ctx context.Context, prefix string, fn func(dir string) error) error {
 	seen := map[string]bool{}
-	cursors := s.cursors(listing{prefix: prefix, dirs: true})
-	return merge(ctx, cursors, func(c *cursor) string { return c.page.dirs[c.at] }, func(c *cursor) error {
-		dir := c.page.dirs[c.at]
+	cursors := s.cursors(PageRequest{Prefix: prefix, Dirs: true})
+	return merge(ctx, cursors, func(c *cursor) string { return c.page.Dirs[c.at] }, func(c *cursor) error {
+		dir := c.page.Dirs[c.at]
 		if seen[dir] {
 			return nil
 		}
@@ -73,15 +73,15 @@ func (s *sharded) ListDirs(ctx context.Context, prefix string, fn func(dir strin
 
 // cursor is a position in a bucket's listing.
 type cursor struct {
-	pager   pager
+	pager   Pager
 	number  int
-	listing listing
-	page    listPage
+	listing PageRequest
+	page    Page
 	at      int
 	last    bool // there is no page after this one
 }
 
-func (s *sharded) cursors(l listing) []*cursor {
+func (s *sharded) cursors(l PageRequest) []*cursor {
 	cursors := make([]*cursor, len(s.buckets))
 	for i, b := range s.buckets {
 		cursors[i] = &cursor{pager: pagerOf(b), number: i, listing: l}
@@ -91,7 +91,7 @@ func (s *sharded) cursors(l listing) []*cursor {
 
 // ready requests the next page if the cursor is at the end of one, and returns false at the listing's end.
 func (c *cursor) ready(ctx context.Context) (bool, error) {
-	for c.at == len(c.page.objects)+len(c.page.dirs) {
+	for c.at == len(c.page.Objects)+len(c.page.Dirs) {
 		if c.last {
 			return false, nil
 		}
@@ -99,7 +99,7 @@ func (c *cursor) ready(ctx context.Context) (bool, error) {
 		if err != nil {
 			return false, err
 		}
-		c.page, c.at, c.listing.token, c.last = found, 0, found.next, found.next == ""
+		c.page, c.at, c.listing.Token, c.last = found, 0, found.Next, found.Next == ""
 	}
 	return true, nil
 }

@@ -10,7 +10,7 @@ import (
 )
 
 func TestTrafficCountsTheRequestsOfItsContext(t *testing.T) {
-	b := objstore.Metered(objstoretest.NewMemory(), "memory", 0, nil)
+	b := objstore.Metered(objstoretest.NewMemory(), objstore.StoreKind{Name: "memory"}, 0, nil)
 	require.NoError(t, b.Put(t.Context(), "key", []byte("0123456789")))
 
 	var traffic objstore.Traffic

@@ -27,8 +27,8 @@ func WithUnavailableTimeout(ctx context.Context, timeout time.Duration) context.
 	return context.WithValue(ctx, unavailableTimeoutKey{}, timeout)
 }
 
-// canDoWithout reports whether a query continues without the results of the context's requests.
-func canDoWithout(ctx context.Context) bool {
+// CanDoWithout reports whether a query continues without the results of the context's requests.
+func CanDoWithout(ctx context.Context) bool {
 	timeout, ok := ctx.Value(unavailableTimeoutKey{}).(time.Duration)
 	return ok && timeout <= ShortUnavailableTimeout
 }
@@ -81,7 +81,7 @@ type unavailableGuard struct {
 // so that the timeout ends its pauses too.
 func FailWhenUnavailable(b Bucket) Bucket {
 	w := &unavailableGuard{health: newHealthCheck(b.Name()), reads: newHealthCheck(b.Name()), apart: IsDirectory(b)}
-	_ = eachInner(b, func(inner Bucket) error {
+	_ = EachInner(b, func(inner Bucket) error {
 		w.health.ask = func(ctx context.Context) error {
 			_, err := inner.Stat(ctx, askKey)
 			return err

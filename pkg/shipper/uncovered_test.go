@@ -13,6 +13,7 @@ import (
 
 	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
+	"logstore/pkg/objstore/cloud"
 )
 
 // TestFindUncoveredDoesNotListChunks has a tenant with many pages of chunks in one directory, as in schema v11.
@@ -38,10 +39,10 @@ func TestFindUncoveredDoesNotListChunks(t *testing.T) {
 				_, _ = fmt.Fprintf(w, "<ListBucketResult>%s</ListBucketResult>", page)
 			}))
 			defer server.Close()
-			cfg := objstore.DefaultS3Config()
+			cfg := cloud.DefaultS3Config()
 			cfg.Endpoint, cfg.Region, cfg.BucketNames = server.URL, "us-east-1", buckets
 			cfg.AccessKeyID, cfg.SecretAccessKey = "key", "secret"
-			b, err := objstore.NewS3(cfg, slog.New(slog.DiscardHandler), nil)
+			b, err := cloud.NewS3(cfg, slog.New(slog.DiscardHandler), nil)
 			require.NoError(t, err)
 
 			periods := schema.Periods{schema.DefaultPeriod}

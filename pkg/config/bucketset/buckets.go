@@ -15,6 +15,7 @@ import (
 	"logstore/pkg/config/componentconfig"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
+	"logstore/pkg/objstore/cloud"
 	"logstore/pkg/store"
 )
 
@@ -123,11 +124,11 @@ func (b *Buckets) build(name string, where config.ObjectStore) (objstore.Bucket,
 	}
 	switch where.Kind {
 	case config.KindS3:
-		return objstore.NewS3(componentconfig.S3(where.S3), b.logger, reg)
+		return cloud.NewS3(componentconfig.S3(where.S3), b.logger, reg)
 	case config.KindGCS:
-		return objstore.NewGCS(componentconfig.GCS(where.GCS), b.logger, reg)
+		return cloud.NewGCS(componentconfig.GCS(where.GCS), b.logger, reg)
 	case config.KindAzure:
-		return objstore.NewAzure(componentconfig.Azure(where.Azure), b.logger, reg)
+		return cloud.NewAzure(componentconfig.Azure(where.Azure), b.logger, reg)
 	}
 	if _, err := os.Stat(where.Directory); err != nil && b.cfg.Logstore.ReadOnly {
 		return nil, fmt.Errorf("a read-only store must see the directory in which Loki keeps its objects: %w", err)
@@ -136,7 +137,7 @@ func (b *Buckets) build(name string, where config.ObjectStore) (objstore.Bucket,
 	if err != nil {
 		return nil, err
 	}
-	return objstore.FailWhenUnavailable(objstore.Metered(fs, "filesystem", 0, reg)), nil
+	return objstore.FailWhenUnavailable(objstore.Metered(fs, objstore.StoreKind{Name: "filesystem"}, 0, reg)), nil
 }
 
 // Chunks returns the store of the chunks for each object_store that a period names.

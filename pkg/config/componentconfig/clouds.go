@@ -5,12 +5,12 @@ import (
 
 	"logstore/internal/httpclient"
 	"logstore/pkg/config"
-	"logstore/pkg/objstore"
+	"logstore/pkg/objstore/cloud"
 )
 
-// GCS converts the block to objstore.GCSConfig.
-func GCS(c config.GCS) objstore.GCSConfig {
-	g := objstore.DefaultGCSConfig()
+// GCS converts the block to cloud.GCSConfig.
+func GCS(c config.GCS) cloud.GCSConfig {
+	g := cloud.DefaultGCSConfig()
 	g.Bucket, g.ServiceAccount, g.Endpoint, g.HTTP2 = c.BucketName, c.ServiceAccount, c.Endpoint, c.EnableHTTP2
 	g.Backoff.MaxRetries = c.MaxRetries()
 	if c.RequestTimeout > 0 {
@@ -26,9 +26,9 @@ const (
 	lokiMaxRetryDelay = 500 * time.Millisecond
 )
 
-// Azure converts the block to objstore.AzureConfig.
-func Azure(c config.Azure) objstore.AzureConfig {
-	a := objstore.DefaultAzureConfig()
+// Azure converts the block to cloud.AzureConfig.
+func Azure(c config.Azure) cloud.AzureConfig {
+	a := cloud.DefaultAzureConfig()
 	a.Account, a.AccountKey, a.ConnectionString, a.Container = c.AccountName, c.AccountKey, c.ConnectionString, c.ContainerName
 	a.Environment, a.EndpointSuffix = c.Environment, c.EndpointSuffix
 	if a.Backoff.MaxRetries = c.MaxRetries; c.MinRetryDelay != lokiMinRetryDelay || c.MaxRetryDelay != lokiMaxRetryDelay {

@@ -9,7 +9,7 @@ import (
 	"logstore/internal/membudget"
 	"logstore/pkg/config"
 	"logstore/pkg/format/schema"
-	"logstore/pkg/objstore"
+	"logstore/pkg/objstore/cloud"
 	"logstore/pkg/shipper"
 	"logstore/pkg/store/skipstore"
 )
@@ -18,9 +18,9 @@ import (
 type Bucket struct {
 	Kind string
 	// Only the one of Kind is set.
-	S3        *objstore.S3Config
-	GCS       *objstore.GCSConfig
-	Azure     *objstore.AzureConfig
+	S3        *cloud.S3Config
+	GCS       *cloud.GCSConfig
+	Azure     *cloud.AzureConfig
 	Directory string
 	// Prefix is prepended to every key. Delimiter replaces the colons in the keys of chunks.
 	Prefix, Delimiter string
@@ -162,12 +162,12 @@ func (m *builder) indexes() {
 	m.check("storage_config", c.Validate())
 }
 
-// S3 converts the block to objstore.S3Config.
-func S3(c config.S3) objstore.S3Config {
-	s := objstore.DefaultS3Config()
+// S3 converts the block to cloud.S3Config.
+func S3(c config.S3) cloud.S3Config {
+	s := cloud.DefaultS3Config()
 	s.URL, s.S3Keys = c.S3, c.S3Keys
 	if c.BucketNames != "" {
-		s.BucketNames = objstore.SplitBucketNames(c.BucketNames)
+		s.BucketNames = cloud.SplitBucketNames(c.BucketNames)
 	}
 	if c.S3ForcePathStyle {
 		pathStyle := true

@@ -16,6 +16,7 @@ import (
 	"logstore/pkg/config/componentconfig"
 	"logstore/pkg/model/tenant"
 	"logstore/pkg/objstore"
+	"logstore/pkg/objstore/cloud"
 	"logstore/pkg/retention"
 	"logstore/pkg/store"
 )
@@ -46,7 +47,7 @@ func (c *lifecycleCheck) warnings(ctx context.Context, timeout time.Duration) (w
 	}
 	c.policy = c.set.Compactor.Policy(overrides)
 
-	for _, a := range objstore.LifecycleActions(ctx, c.bucket) {
+	for _, a := range cloud.LifecycleActions(ctx, c.bucket) {
 		losses := slices.Concat(c.lostState(&a), c.lostLogs(ctx, &a))
 		if len(losses) > 0 {
 			warnings = append(warnings, fmt.Sprintf("%s: %s. Limit the rule to the chunks of one tenant, "+
@@ -67,7 +68,7 @@ func (c *lifecycleCheck) alsoHasLogs() bool {
 	return false
 }
 
-func describeAction(a *objstore.LifecycleAction) string {
+func describeAction(a *cloud.LifecycleAction) string {
 	rule, effect, when := "a lifecycle rule", "removes objects", "after "+blocks.FormatDuration(a.Age)
 	if a.Rule != "" {
 		rule = "the lifecycle rule " + strconv.Quote(a.Rule)
@@ -85,7 +86,7 @@ func describeAction(a *objstore.LifecycleAction) string {
 func overlaps(a, b string) bool { return strings.HasPrefix(a, b) || strings.HasPrefix(b, a) }
 
 // lostState describes the state that an action takes. State is needed at any age.
-func (c *lifecycleCheck) lostState(a *objstore.LifecycleAction) []string {
+func (c *lifecycleCheck) lostState(a *cloud.LifecycleAction) []string {
 	prefixes := bucketset.StateListings(c.cfg, c.where)
 	if len(prefixes) > 0 {
 		// The store's other records are kept beside its state.
@@ -104,7 +105,7 @@ func (c *lifecycleCheck) lostState(a *objstore.LifecycleAction) []string {
 }
 
 // lostLogs describes the index files and chunks that an action takes before the retention does.
-func (c *lifecycleCheck) lostLogs(ctx context.Context, a *objstore.LifecycleAction) (losses []string) {
+func (c *lifecycleCheck) lostLogs(ctx context.Context, a *cloud.LifecycleAction) (losses []string) {
 	add := func(objects string, period int, kept time.Duration) {
 		periodExpired := kept > 0 && period+1 < len(c.set.Periods) && time.Since(c.set.Periods[period+1].From) > kept
 		if periodExpired || kept > 0 && a.Age >= kept {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"logstore/pkg/objstore"
+	"logstore/pkg/objstore/cloud"
 )
 
 // versionWarnings returns a warning for each bucket in b that may keep deleted lines. key names an object of b, and
@@ -17,7 +18,7 @@ func versionWarnings(ctx context.Context, b objstore.Bucket, prefix, key string)
 		defer cancel()
 	}
 	var warnings []string
-	for _, v := range objstore.KeptVersions(ctx, b, prefix, key) {
+	for _, v := range cloud.KeptVersions(ctx, b, prefix, key) {
 		problem := "no lifecycle rule expires all noncurrent versions"
 		if v.Err != nil {
 			problem = "its lifecycle rules cannot be read (" + v.Err.Error() + ")"

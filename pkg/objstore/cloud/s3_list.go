@@ -1,0 +1,128 @@
+package cloud
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/aws/aws-sdk-go-v2/service/s3/types"
+
+	"logstore/pkg/objstore"
+)
+
+// afterMark begins the token of a page that is requested by the last key of the one before, as in version 1 of
+// ListObjects. Servers that support only this version respond to requests of version 2 as if they were of version 1.
+const afterMark = "after\x00"
+
+func (b *s3Bucket) ListPage(ctx context.Context, l objstore.PageRequest) (objstore.Page, error) {
+	if !objstore.PossiblePrefix(l.Prefix) {
+		return objstore.Page{}, ctx.Err() // Some servers normalize such a prefix and then find objects.
+	}
+	if after, ok := strings.CutPrefix(l.Token, afterMark); ok || b.first.Load() {
+		return b.listFirst(ctx, l, after)
+	}
+	attempt, dog := newIdleTimeout(ctx, b.stallTimeout)
+	defer dog.stop()
+	in := &s3.ListObjectsV2Input{Bucket: &b.bucket, Prefix: &l.Prefix}
+	if l.Dirs {
+		in.Delimiter = aws.String("/")
+	}
+	if l.Token != "" {
+		in.ContinuationToken = &l.Token
+	}
+	out, err := b.client.ListObjectsV2(attempt, in, b.home.option)
+	if err != nil {
+		err = b.failed(ctx, attempt, err)
+		if e, ok := errors.AsType[*objstore.RequestError](err); ok && l.Token == "" && refusesKind(e) {
+			if found, err := b.listFirst(ctx, l, ""); err == nil {
+				b.first.Store(true)
+				return found, nil
+			}
+		}
+		return objstore.Page{}, fmt.Errorf("cannot list objects under %q: %w", l.Prefix, err)
+	}
+	return pageOf(listed{out.Contents, out.CommonPrefixes, out.EncodingType, aws.ToBool(out.IsTruncated), aws.ToString(out.NextContinuationToken)}, l)
+}
+
+// refusesKind reports whether the server may not support this kind of request.
+func refusesKind(e *objstore.RequestError) bool {
+	return e.Status == http.StatusNotImplemented || e.Status == http.StatusMethodNotAllowed || e.Status == http.StatusBadRequest && !e.Temporary && !e.Outdated
+}
+
+// listFirst requests a page with version 1 of ListObjects.
+func (b *s3Bucket) listFirst(ctx context.Context, l objstore.PageRequest, after string) (objstore.Page, error) {
+	attempt, dog := newIdleTimeout(ctx, b.stallTimeout)
+	defer dog.stop()
+	in := &s3.ListObjectsInput{Bucket: &b.bucket, Prefix: &l.Prefix}
+	if l.Dirs {
+		in.Delimiter = aws.String("/")
+	}
+	if after != "" {
+		in.Marker = &after
+	}
+	out, err := b.client.ListObjects(attempt, in, b.home.option)
+	if err != nil {
+		return objstore.Page{}, fmt.Errorf("cannot list objects under %q: %w", l.Prefix, b.failed(ctx, attempt, err))
+	}
+	return pageOf(listed{out.Contents, out.CommonPrefixes, out.EncodingType, aws.ToBool(out.IsTruncated), ""}, l)
+}
+
+// listed is a page of either version as the server returned it.
+type listed struct {
+	contents []types.Object
+	prefixes []types.CommonPrefix
+	encoding types.EncodingType
+	cut      bool
+	next     string
+}
+
+// text decodes a key. Some servers encode keys unrequested, and set the encoding type.
+func (p *listed) text(key *string) string {
+	if p.encoding != types.EncodingTypeUrl {
+		return aws.ToString(key)
+	}
+	decoded, err := url.QueryUnescape(aws.ToString(key))
+	if err != nil {
+		return aws.ToString(key)
+	}
+	return decoded
+}
+
+func pageOf(out listed, l objstore.PageRequest) (objstore.Page, error) {
+	p := objstore.Page{Next: out.next}
+	last := ""
+	if l.Dirs {
+		for _, d := range out.prefixes {
+			dir := out.text(d.Prefix)
+			p.Dirs = append(p.Dirs, dir)
+			// A name after all keys of the directory: some servers would continue with the rest of these.
+			last = max(last, strings.TrimSuffix(dir, "/")+"0")
+		}
+	} else {
+		p.Objects = make([]objstore.ObjectInfo, 0, len(out.contents))
+	}
+	for _, o := range out.contents {
+		key := out.text(o.Key)
+		if !l.Dirs || key > last {
+			last = key // The server knows its own order, in which the last key need not be the greatest.
+		}
+		// Consoles create objects whose key ends with a slash as directories.
+		if !l.Dirs && !strings.HasSuffix(key, "/") {
+			p.Objects = append(p.Objects, objstore.ObjectInfo{Key: key, Size: aws.ToInt64(o.Size), ModTime: aws.ToTime(o.LastModified)})
+		}
+	}
+	switch {
+	case !out.cut:
+		p.Next = ""
+	case p.Next == "" && last == "":
+		return objstore.Page{}, fmt.Errorf("cannot list objects under %q: a cut listing has neither a token for its next page nor a key", l.Prefix)
+	case p.Next == "":
+		p.Next = afterMark + last
+	}
+	return p, nil
+}
