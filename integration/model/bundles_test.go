@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"logstore/pkg/objstore"
+	"logstore/pkg/objstore/filesystem"
 	"logstore/pkg/store/skipstore"
 )
 
@@ -81,7 +82,7 @@ func (w *world) loseBundles() {
 	var bucket objstore.Bucket = w.s3[rightBucket]
 	if w.cfg.Bucket != "s3" {
 		var err error
-		bucket, err = objstore.NewFilesystem(objstore.FilesystemConfig{Directory: w.bucketDir(w.members[0])})
+		bucket, err = filesystem.New(filesystem.Config{Directory: w.bucketDir(w.members[0])})
 		w.must(err)
 	}
 	ctx := context.Background()

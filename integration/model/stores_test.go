@@ -12,6 +12,7 @@ import (
 
 	"logstore/pkg/config"
 	"logstore/pkg/objstore"
+	"logstore/pkg/objstore/filesystem"
 )
 
 // The values of object_store.
@@ -136,7 +137,7 @@ func (w *world) openBucket(where config.ObjectStore) (objstore.Bucket, error) {
 	if where.Kind != config.KindFilesystem {
 		return w.s3[where.S3.BucketNames], nil
 	}
-	return objstore.NewFilesystem(objstore.FilesystemConfig{Directory: where.Directory})
+	return filesystem.New(filesystem.Config{Directory: where.Directory})
 }
 
 func (p *process) openBucket(where config.ObjectStore) (objstore.Bucket, error) {

@@ -4,7 +4,7 @@ import (
 	"path/filepath"
 
 	"logstore/internal/diskbudget"
-	"logstore/pkg/objstore"
+	"logstore/pkg/objstore/filesystem"
 	"logstore/pkg/retention"
 )
 
@@ -18,7 +18,7 @@ const pendingDirectory = "pending-index"
 // newDisk builds the budget of the disks, and puts it into the settings of the components that follow.
 func (a *App) newDisk() error {
 	a.disk = diskbudget.New(diskbudget.Deps{
-		Space:      objstore.DiskSpace,
+		Space:      filesystem.DiskSpace,
 		Registerer: a.registry,
 		Logger:     a.logger.With("component", "disk"),
 	})

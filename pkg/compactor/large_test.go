@@ -22,6 +22,7 @@ import (
 	"logstore/pkg/limits"
 	"logstore/pkg/model"
 	"logstore/pkg/objstore"
+	"logstore/pkg/objstore/filesystem"
 )
 
 // The largest day that is tested, with LOGSTORE_SOAK: the number of its index files and of its chunks. Other runs have a
@@ -43,7 +44,7 @@ func TestLargeDay(t *testing.T) {
 		files, chunks = largeFiles, largeChunks
 	}
 	dir := t.TempDir()
-	bucket, err := objstore.NewFilesystem(objstore.FilesystemConfig{Directory: filepath.Join(dir, "bucket")})
+	bucket, err := filesystem.New(filesystem.Config{Directory: filepath.Join(dir, "bucket")})
 	require.NoError(t, err)
 	periods := schema.Periods{schema.DefaultPeriod}
 	day := schema.Day(time.Now().UnixMilli()) - 1

@@ -18,6 +18,7 @@ import (
 	"logstore/pkg/format/tsdb"
 	"logstore/pkg/limits"
 	"logstore/pkg/objstore"
+	"logstore/pkg/objstore/filesystem"
 )
 
 // BenchmarkLargeTSDBDay measures a pass that adds one upload to the compacted index of one tenant's day, which has a
@@ -27,7 +28,7 @@ func BenchmarkLargeTSDBDay(b *testing.B) {
 	if os.Getenv("LOGSTORE_SOAK") != "" {
 		streams *= 20
 	}
-	bucket, err := objstore.NewFilesystem(objstore.FilesystemConfig{Directory: b.TempDir()})
+	bucket, err := filesystem.New(filesystem.Config{Directory: b.TempDir()})
 	require.NoError(b, err)
 	p := schema.DefaultPeriod
 	p.Store = schema.StoreTSDB

@@ -18,6 +18,7 @@ import (
 	"logstore/pkg/format/schema"
 	"logstore/pkg/limits"
 	"logstore/pkg/objstore"
+	"logstore/pkg/objstore/filesystem"
 	"logstore/pkg/objstore/objstoretest"
 )
 
@@ -106,7 +107,7 @@ func TestUnreadableChunkHoldsUpOnlyItsDeleteRequests(t *testing.T) {
 func newDirectoryWorld(t *testing.T) (w *world, root string) {
 	objstoretest.DropRoot(t)
 	root = t.TempDir()
-	b, err := objstore.NewFilesystem(objstore.FilesystemConfig{Directory: root})
+	b, err := filesystem.New(filesystem.Config{Directory: root})
 	require.NoError(t, err)
 	objstoretest.Forbid(t, filepath.Join(root, "lost+found"))
 	objstoretest.Forbid(t, filepath.Join(root, ".snapshots"))

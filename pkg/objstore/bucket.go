@@ -83,6 +83,16 @@ func Close(b Bucket) error {
 	})
 }
 
+// IsDirectory reports whether the objects of a bucket are files.
+func IsDirectory(b Bucket) (is bool) {
+	_ = EachInner(b, func(inner Bucket) error {
+		d, ok := inner.(interface{ IsDirectory() bool })
+		is = ok && d.IsDirectory()
+		return nil
+	})
+	return is
+}
+
 // EachInner calls fn for each undecorated bucket in b and joins the errors.
 func EachInner(b Bucket, fn func(Bucket) error) error {
 	switch d := b.(type) {

@@ -1,4 +1,4 @@
-package objstore
+package objstore_test
 
 import (
 	"context"
@@ -10,11 +10,13 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"logstore/pkg/objstore"
 )
 
 // busy is a bucket that returns errors for some time.
 type busy struct {
-	Bucket
+	objstore.Bucket
 	until  time.Time
 	err    error
 	others int // every n-th request succeeds all the same; 0: none
@@ -36,20 +38,20 @@ func (b *busy) Get(ctx context.Context, key string) ([]byte, error) {
 	return b.Bucket.Get(ctx, key)
 }
 
-func (b *busy) Stat(ctx context.Context, key string) (ObjectInfo, error) {
+func (b *busy) Stat(ctx context.Context, key string) (objstore.ObjectInfo, error) {
 	if err := b.refuse(); err != nil {
-		return ObjectInfo{}, err
+		return objstore.ObjectInfo{}, err
 	}
 	return b.Bucket.Stat(ctx, key)
 }
 
-func withBusy(t *testing.T, err error, test func(t *testing.T, inner *busy, b Bucket)) {
+func withBusy(t *testing.T, err error, test func(t *testing.T, inner *busy, b objstore.Bucket)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		inner := &busy{Bucket: directory(t), err: err}
 		require.NoError(t, inner.Put(t.Context(), "a", []byte("body")))
 		defer time.Sleep(time.Minute)
-		test(t, inner, FailWhenUnavailable(Retried(inner, DefaultBackoffConfig(), slog.New(slog.DiscardHandler), nil)))
+		test(t, inner, objstore.FailWhenUnavailable(objstore.Retried(inner, objstore.DefaultBackoffConfig(), slog.New(slog.DiscardHandler), nil)))
 	})
 }
 
@@ -57,20 +59,20 @@ func withBusy(t *testing.T, err error, test func(t *testing.T, inner *busy, b Bu
 // until its deadline.
 func TestBusyIsNotSilent(t *testing.T) {
 	for _, err := range []error{
-		&RequestError{Status: http.StatusServiceUnavailable, Code: "SlowDown", Throttled: true, Temporary: true},
-		&RequestError{Status: http.StatusTooManyRequests, Throttled: true},
-		&RequestError{Status: http.StatusInternalServerError, Temporary: true},
+		&objstore.RequestError{Status: http.StatusServiceUnavailable, Code: "SlowDown", Throttled: true, Temporary: true},
+		&objstore.RequestError{Status: http.StatusTooManyRequests, Throttled: true},
+		&objstore.RequestError{Status: http.StatusInternalServerError, Temporary: true},
 	} {
-		withBusy(t, err, func(t *testing.T, inner *busy, b Bucket) {
-			ctx := RetryUntilDone(WithUnavailableTimeout(t.Context(), ShortUnavailableTimeout))
+		withBusy(t, err, func(t *testing.T, inner *busy, b objstore.Bucket) {
+			ctx := objstore.RetryUntilDone(objstore.WithUnavailableTimeout(t.Context(), objstore.ShortUnavailableTimeout))
 			inner.until = time.Now().Add(30 * time.Second)
 			begin := time.Now()
 			body, got := b.Get(ctx, "a")
 			require.NoError(t, got)
 			require.Equal(t, "body", string(body))
-			require.LessOrEqual(t, time.Since(begin), 30*time.Second+maxQueryPause, "it is asked again soon after it has recovered")
+			require.LessOrEqual(t, time.Since(begin), 30*time.Second+objstore.MaxQueryPause, "it is asked again soon after it has recovered")
 			require.Less(t, inner.calls.Load(), int32(100))
-			require.False(t, Unavailable(b))
+			require.False(t, objstore.Unavailable(b))
 
 			inner.until = time.Now().Add(time.Hour)
 			late, cancel := context.WithTimeout(ctx, time.Minute)
@@ -78,12 +80,12 @@ func TestBusyIsNotSilent(t *testing.T) {
 			_, got = b.Get(late, "a")
 			require.ErrorIs(t, got, context.DeadlineExceeded)
 			require.ErrorContains(t, got, err.Error(), "it says why it took so long")
-			require.True(t, IsBusy(got))
+			require.True(t, objstore.IsBusy(got))
 
 			begin = time.Now()
 			_, got = b.Get(t.Context(), "a")
-			require.ErrorIs(t, got, ErrGaveUp, "who asks for no query has pauses of his own")
-			require.True(t, IsBusy(got))
+			require.ErrorIs(t, got, objstore.ErrGaveUp, "who asks for no query has pauses of his own")
+			require.True(t, objstore.IsBusy(got))
 			require.Less(t, time.Since(begin), 10*time.Second)
 		})
 	}
@@ -91,11 +93,11 @@ func TestBusyIsNotSilent(t *testing.T) {
 
 // TestBusyNowAndThen has a store throttle half of the requests, and checks that this hardly delays many reads.
 func TestBusyNowAndThen(t *testing.T) {
-	withBusy(t, &RequestError{Status: http.StatusServiceUnavailable, Throttled: true}, func(t *testing.T, inner *busy, b Bucket) {
+	withBusy(t, &objstore.RequestError{Status: http.StatusServiceUnavailable, Throttled: true}, func(t *testing.T, inner *busy, b objstore.Bucket) {
 		inner.others, inner.until = 2, time.Now().Add(time.Hour)
 		begin := time.Now()
 		for range 100 {
-			_, err := b.Get(RetryUntilDone(t.Context()), "a")
+			_, err := b.Get(objstore.RetryUntilDone(t.Context()), "a")
 			require.NoError(t, err)
 		}
 		require.Less(t, time.Since(begin), 30*time.Second)
@@ -104,17 +106,17 @@ func TestBusyNowAndThen(t *testing.T) {
 
 // TestDamageIsNotBusy gives up an object that arrives damaged each time after the usual retries, and not at the query's end.
 func TestDamageIsNotBusy(t *testing.T) {
-	withBusy(t, ErrCorrupt, func(t *testing.T, inner *busy, b Bucket) {
+	withBusy(t, objstore.ErrCorrupt, func(t *testing.T, inner *busy, b objstore.Bucket) {
 		inner.until = time.Now().Add(time.Hour)
-		_, err := b.Get(RetryUntilDone(t.Context()), "a")
-		require.ErrorIs(t, err, ErrGaveUp)
-		require.EqualValues(t, 1+DefaultBackoffConfig().MaxRetries, inner.calls.Load())
+		_, err := b.Get(objstore.RetryUntilDone(t.Context()), "a")
+		require.ErrorIs(t, err, objstore.ErrGaveUp)
+		require.EqualValues(t, 1+objstore.DefaultBackoffConfig().MaxRetries, inner.calls.Load())
 	})
 }
 
 // hangingReads is a bucket that lists objects, but hangs when they are read.
 type hangingReads struct {
-	Bucket
+	objstore.Bucket
 	hang atomic.Bool
 }
 
@@ -131,11 +133,11 @@ func TestReadsHang(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		inner := &hangingReads{Bucket: directory(t)}
 		require.NoError(t, inner.Put(t.Context(), "a", []byte("body")))
-		b := FailWhenUnavailable(Retried(inner, DefaultBackoffConfig(), slog.New(slog.DiscardHandler), nil))
+		b := objstore.FailWhenUnavailable(objstore.Retried(inner, objstore.DefaultBackoffConfig(), slog.New(slog.DiscardHandler), nil))
 		defer time.Sleep(time.Minute)
-		ctx := RetryUntilDone(WithUnavailableTimeout(t.Context(), ShortUnavailableTimeout))
+		ctx := objstore.RetryUntilDone(objstore.WithUnavailableTimeout(t.Context(), objstore.ShortUnavailableTimeout))
 		inner.hang.Store(true)
-		list := func() error { return b.List(ctx, "", func(ObjectInfo) error { return nil }) }
+		list := func() error { return b.List(ctx, "", func(objstore.ObjectInfo) error { return nil }) }
 		go func() {
 			for range 20 {
 				_ = list()
@@ -144,11 +146,11 @@ func TestReadsHang(t *testing.T) {
 		}()
 		begin := time.Now()
 		_, err := b.Get(ctx, "a")
-		require.ErrorIs(t, err, ErrUnavailable)
+		require.ErrorIs(t, err, objstore.ErrUnavailable)
 		require.Less(t, time.Since(begin), 2*time.Second)
-		require.True(t, Unavailable(b))
+		require.True(t, objstore.Unavailable(b))
 		require.NoError(t, list())
-		writing, done := WhileAnswering(t.Context(), b, ShortUnavailableTimeout)
+		writing, done := objstore.WhileAnswering(t.Context(), b, objstore.ShortUnavailableTimeout)
 		defer done()
 		time.Sleep(10 * time.Second)
 		require.NoError(t, writing.Err(), "who writes is not concerned")

@@ -98,8 +98,7 @@ func (withoutLinks) Create(context.Context, string, []byte) error {
 
 func TestHasConditionalPutInDirectory(t *testing.T) {
 	t.Parallel()
-	dir, err := objstore.NewFilesystem(objstore.FilesystemConfig{Directory: t.TempDir()})
-	require.NoError(t, err)
+	dir := directory(t)
 	for want, b := range map[bool]objstore.Bucket{true: dir, false: withoutLinks{dir}} {
 		has, err := objstore.HasConditionalPut(t.Context(), b, "probe")
 		require.NoError(t, err)

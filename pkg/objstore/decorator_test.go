@@ -32,7 +32,7 @@ func TestDecoratorsKeepThePromises(t *testing.T) {
 	spread, err := objstore.Sharded([]objstore.Bucket{objstoretest.NewMemory(), objstoretest.NewMemory(), objstoretest.NewMemory()})
 	require.NoError(t, err)
 	f("spread", spread)
-	files, _ := newFilesystem(t)
+	files := directory(t)
 	all := objstore.Metered(objstore.Prefixed(files, "p/"), objstore.StoreKind{Name: "filesystem"}, 2, nil)
 	f("all", objstore.Retried(all, objstore.DefaultBackoffConfig(), quiet, nil))
 }

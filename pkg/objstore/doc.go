@@ -1,8 +1,10 @@
-// Package objstore stores immutable objects under keys with slashes: in S3, in Google Cloud Storage, in Azure Blob
-// Storage, or in a directory.
+// Package objstore defines a store of immutable objects under keys with slashes, and what all such stores share.
 //
-// A Bucket is such a store. Filesystem and the clients of package cloud implement it. All of them pass
-// objstoretest.AcceptanceTest. Tests use objstoretest.Memory.
+// A Bucket is such a store. Package cloud implements it for S3, Google Cloud Storage and Azure Blob Storage, and
+// package filesystem for a directory. All of them pass objstoretest.AcceptanceTest. Tests use objstoretest.Memory.
+//
+// An implementation checks its arguments with CheckKey, PossiblePrefix and CheckRange. If it sends requests, it
+// describes their failures by a RequestError, and is a Pager, so that the decorators retry single pages of a listing.
 //
 // NewReader reads an object that may be too large for the memory, part by part. Other features are decorators around a
 // bucket:
@@ -19,12 +21,6 @@
 // others a few times. A store that does not respond at all is unavailable (ErrUnavailable): requests with
 // WithUnavailableTimeout give up soon. Reads have a health check apart from other requests, since they may hang while
 // listings work.
-//
-// Caveats:
-//
-//   - In a directory, and on S3 servers that keep plain files, a key cannot be an object and also a parent of others
-//     ("a/b" and "a/b/c"). A name between two slashes has at most 255 bytes.
-//   - Filesystem does not wait for the disk. Sync(ctx, bucket) does that for all earlier writes at once.
 //
 // Locks: the mutexes of the health checks and the metrics are innermost locks. None is held over I/O or over a callback.
 package objstore

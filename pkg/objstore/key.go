@@ -26,16 +26,16 @@ func CheckKey(key string) error {
 		return fmt.Errorf("%w: %q is not UTF-8", ErrBadKey, key)
 	}
 	for name := range strings.SplitSeq(key, "/") {
-		if !validName(name) {
+		if !ValidName(name) {
 			return fmt.Errorf("%w: %q has the name %q between its slashes", ErrBadKey, key, name)
 		}
 	}
 	return nil
 }
 
-// validName reports whether a key may hold the name between slashes. U+FFFE and U+FFFF cannot be written in XML, in
+// ValidName reports whether a key may hold the name between slashes. U+FFFE and U+FFFF cannot be written in XML, in
 // which S3 lists its keys.
-func validName(name string) bool {
+func ValidName(name string) bool {
 	return name != "" && name != "." && name != ".." &&
 		!strings.ContainsFunc(name, func(r rune) bool { return r < 0x20 || r == 0x7f || r == 0xfffe || r == 0xffff })
 }

@@ -1,4 +1,4 @@
-package objstore
+package objstore_test
 
 import (
 	"cmp"
@@ -12,11 +12,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/internal/backoff"
+	"logstore/pkg/objstore"
 )
 
 // moody is a bucket that accepts requests and does not respond while it is mute. Gets are slow in any case.
 type moody struct {
-	Bucket
+	objstore.Bucket
 	unanswered atomic.Bool
 	stats      atomic.Int32
 }
@@ -30,17 +31,17 @@ func (b *moody) wait(ctx context.Context) error {
 	return nil
 }
 
-func (b *moody) Stat(ctx context.Context, key string) (ObjectInfo, error) {
+func (b *moody) Stat(ctx context.Context, key string) (objstore.ObjectInfo, error) {
 	b.stats.Add(1)
 	if err := b.wait(ctx); err != nil {
-		return ObjectInfo{}, err
+		return objstore.ObjectInfo{}, err
 	}
 	return b.Bucket.Stat(ctx, key)
 }
 
 func (b *moody) Get(ctx context.Context, key string) ([]byte, error) {
 	long := time.Minute
-	if key == askKey {
+	if key == objstore.AskKey {
 		long = 0
 	}
 	if err := cmp.Or(backoff.Sleep(ctx, long), b.wait(ctx)); err != nil {
@@ -50,22 +51,22 @@ func (b *moody) Get(ctx context.Context, key string) ([]byte, error) {
 }
 
 // withMoody runs a test in a synctest bubble, and ends when the bucket gets no more requests.
-func withMoody(t *testing.T, test func(t *testing.T, inner *moody, b Bucket)) {
+func withMoody(t *testing.T, test func(t *testing.T, inner *moody, b objstore.Bucket)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		inner := &moody{Bucket: directory(t)}
 		require.NoError(t, inner.Put(t.Context(), "a", []byte("body")))
 		defer time.Sleep(time.Minute)
 		defer inner.unanswered.Store(false)
-		test(t, inner, FailWhenUnavailable(Retried(inner, DefaultBackoffConfig(), slog.New(slog.DiscardHandler), nil)))
+		test(t, inner, objstore.FailWhenUnavailable(objstore.Retried(inner, objstore.DefaultBackoffConfig(), slog.New(slog.DiscardHandler), nil)))
 	})
 }
 
 // TestUnavailableTimeout checks that callers wait for a slow store, and give up one that hangs. Later callers then fail at once, until it
 // responds again.
 func TestUnavailableTimeout(t *testing.T) {
-	withMoody(t, func(t *testing.T, inner *moody, b Bucket) {
-		short, long := WithUnavailableTimeout(t.Context(), ShortUnavailableTimeout), WithUnavailableTimeout(t.Context(), UnavailableTimeout)
+	withMoody(t, func(t *testing.T, inner *moody, b objstore.Bucket) {
+		short, long := objstore.WithUnavailableTimeout(t.Context(), objstore.ShortUnavailableTimeout), objstore.WithUnavailableTimeout(t.Context(), objstore.UnavailableTimeout)
 		get := func(ctx context.Context) (time.Duration, error) {
 			begin := time.Now()
 			_, err := b.Get(ctx, "a")
@@ -80,12 +81,12 @@ func TestUnavailableTimeout(t *testing.T) {
 		for _, c := range []struct {
 			ctx         context.Context
 			least, most time.Duration
-		}{{short, ShortUnavailableTimeout, 2 * time.Second}, {short, 0, 0}, {long, 3 * time.Second, 4 * time.Second}, {long, 0, 0}} {
+		}{{short, objstore.ShortUnavailableTimeout, 2 * time.Second}, {short, 0, 0}, {long, 3 * time.Second, 4 * time.Second}, {long, 0, 0}} {
 			took, err = get(c.ctx)
-			require.ErrorIs(t, err, ErrUnavailable)
-			require.ErrorIs(t, err, ErrGaveUp)
+			require.ErrorIs(t, err, objstore.ErrUnavailable)
+			require.ErrorIs(t, err, objstore.ErrGaveUp)
 			require.NotContains(t, err.Error(), "not found", "that was the answer to an earlier probe")
-			require.True(t, IsTemporary(err))
+			require.True(t, objstore.IsTemporary(err))
 			require.GreaterOrEqual(t, took, c.least)
 			require.LessOrEqual(t, took, c.most)
 		}
@@ -106,18 +107,18 @@ func TestUnavailableTimeout(t *testing.T) {
 		time.Sleep(10 * time.Minute)
 		require.Equal(t, asked, inner.stats.Load(), "nobody wants anything")
 		took, err = get(long)
-		require.ErrorIs(t, err, ErrUnavailable)
+		require.ErrorIs(t, err, objstore.ErrUnavailable)
 		require.GreaterOrEqual(t, took, 5*time.Second, "that was long ago")
 	})
 }
 
 // TestUnavailableTimeoutSharesProbes has many callers wait for a slow store: it gets as many probes as for one.
 func TestUnavailableTimeoutSharesProbes(t *testing.T) {
-	withMoody(t, func(t *testing.T, inner *moody, b Bucket) {
+	withMoody(t, func(t *testing.T, inner *moody, b objstore.Bucket) {
 		errs := make(chan error)
 		for range 100 {
 			go func() {
-				_, err := b.Get(WithUnavailableTimeout(t.Context(), ShortUnavailableTimeout), "a")
+				_, err := b.Get(objstore.WithUnavailableTimeout(t.Context(), objstore.ShortUnavailableTimeout), "a")
 				errs <- err
 			}()
 		}
@@ -130,17 +131,17 @@ func TestUnavailableTimeoutSharesProbes(t *testing.T) {
 
 // TestWhileAnswering checks that the context of a caller that waits for the requests of others ends when the store hangs.
 func TestWhileAnswering(t *testing.T) {
-	withMoody(t, func(t *testing.T, inner *moody, b Bucket) {
-		ctx, done := WhileAnswering(t.Context(), Prefixed(b, "p/"), UnavailableTimeout)
+	withMoody(t, func(t *testing.T, inner *moody, b objstore.Bucket) {
+		ctx, done := objstore.WhileAnswering(t.Context(), objstore.Prefixed(b, "p/"), objstore.UnavailableTimeout)
 		time.Sleep(10 * time.Minute)
 		require.NoError(t, ctx.Err())
 		inner.unanswered.Store(true)
 		begin := time.Now()
 		<-ctx.Done()
-		require.ErrorIs(t, context.Cause(ctx), ErrUnavailable)
+		require.ErrorIs(t, context.Cause(ctx), objstore.ErrUnavailable)
 		require.InDelta(t, 5, time.Since(begin).Seconds(), 1)
 		done()
-		ctx, done = WhileAnswering(t.Context(), directory(t), time.Second)
+		ctx, done = objstore.WhileAnswering(t.Context(), directory(t), time.Second)
 		defer done()
 		time.Sleep(10 * time.Minute)
 		require.NoError(t, ctx.Err(), "nothing is known of it")
@@ -149,19 +150,20 @@ func TestWhileAnswering(t *testing.T) {
 
 // TestUnavailableTimeoutWithDirectories has the file server of a directory hang, where requests cannot be interrupted.
 func TestUnavailableTimeoutWithDirectories(t *testing.T) {
-	withMoody(t, func(t *testing.T, inner *moody, _ Bucket) {
-		b := FailWhenUnavailable(deaf{inner}).(*unavailableGuard)
-		b.apart = true
+	withMoody(t, func(t *testing.T, inner *moody, _ objstore.Bucket) {
+		b := objstore.FailWhenUnavailable(deaf{inner})
 		inner.unanswered.Store(true)
 		begin := time.Now()
-		_, err := b.Get(WithUnavailableTimeout(t.Context(), ShortUnavailableTimeout), "a")
-		require.ErrorIs(t, err, ErrUnavailable)
+		_, err := b.Get(objstore.WithUnavailableTimeout(t.Context(), objstore.ShortUnavailableTimeout), "a")
+		require.ErrorIs(t, err, objstore.ErrUnavailable)
 		require.LessOrEqual(t, time.Since(begin), 2*time.Second)
 	})
 }
 
-// deaf is a bucket that ignores its context.
-type deaf struct{ Bucket }
+// deaf is a directory that ignores its context.
+type deaf struct{ objstore.Bucket }
+
+func (deaf) IsDirectory() bool { return true }
 
 func (b deaf) Get(ctx context.Context, key string) ([]byte, error) {
 	return b.Bucket.Get(context.WithoutCancel(ctx), key)

@@ -17,6 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/pkg/objstore"
+	"logstore/pkg/objstore/filesystem"
 	"logstore/pkg/objstore/objstoretest"
 	"logstore/pkg/ruler/rules"
 )
@@ -168,7 +169,7 @@ func TestFileThatBecomesBadGoesOn(t *testing.T) {
 
 func TestDirectoryThatTheAPIWrites(t *testing.T) {
 	dir := t.TempDir()
-	b, err := objstore.NewFilesystem(objstore.FilesystemConfig{Directory: dir})
+	b, err := filesystem.New(filesystem.Config{Directory: dir})
 	require.NoError(t, err)
 	s, err := NewDirectory(dir, b, true)
 	require.NoError(t, err)

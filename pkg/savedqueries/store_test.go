@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/objstore"
+	"logstore/pkg/objstore/filesystem"
 	"logstore/pkg/objstore/objstoretest"
 )
 
@@ -72,7 +72,7 @@ func TestViewIsKeptInVersion1(t *testing.T) {
 }
 
 func TestProcessesShareQueriesAndTenantsDoNot(t *testing.T) {
-	bucket, err := objstore.NewFilesystem(objstore.FilesystemConfig{Directory: t.TempDir()})
+	bucket, err := filesystem.New(filesystem.Config{Directory: t.TempDir()})
 	require.NoError(t, err)
 	one, other := New(roomy, bucket), New(roomy, bucket)
 	require.Empty(t, listed(t, one, "a"))

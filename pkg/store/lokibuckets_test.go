@@ -29,6 +29,7 @@ import (
 	"logstore/pkg/model"
 	"logstore/pkg/model/tenant"
 	"logstore/pkg/objstore"
+	"logstore/pkg/objstore/filesystem"
 	"logstore/pkg/objstore/objstoretest"
 	"logstore/pkg/shipper"
 )
@@ -59,8 +60,8 @@ func caseStore(t *testing.T, c *lokibuckets.Case) (*Store, schema.Periods, Objec
 	periods := casePeriods(t, c)
 	o := ObjectStore{Filesystem: periods[0].ObjectStore == schema.Filesystem}
 	if o.Filesystem {
-		cfg := objstore.FilesystemConfig{Directory: c.Bucket}
-		fsBucket, err := objstore.NewFilesystem(cfg)
+		cfg := filesystem.Config{Directory: c.Bucket}
+		fsBucket, err := filesystem.New(cfg)
 		require.NoError(t, err)
 		o.Bucket = fsBucket
 	} else {

@@ -16,6 +16,7 @@ import (
 	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
 	"logstore/pkg/objstore/cloud"
+	"logstore/pkg/objstore/filesystem"
 	"logstore/pkg/store"
 )
 
@@ -133,7 +134,7 @@ func (b *Buckets) build(name string, where config.ObjectStore) (objstore.Bucket,
 	if _, err := os.Stat(where.Directory); err != nil && b.cfg.Logstore.ReadOnly {
 		return nil, fmt.Errorf("a read-only store must see the directory in which Loki keeps its objects: %w", err)
 	}
-	fs, err := objstore.NewFilesystem(objstore.FilesystemConfig{Directory: where.Directory})
+	fs, err := filesystem.New(filesystem.Config{Directory: where.Directory})
 	if err != nil {
 		return nil, err
 	}

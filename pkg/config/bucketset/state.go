@@ -11,6 +11,7 @@ import (
 	"logstore/pkg/config/componentconfig"
 	"logstore/pkg/deletes"
 	"logstore/pkg/objstore"
+	"logstore/pkg/objstore/filesystem"
 	"logstore/pkg/objstore/home"
 	"logstore/pkg/ruler"
 	"logstore/pkg/savedqueries"
@@ -225,7 +226,7 @@ func (b *Buckets) emptyDirectory() string { return filepath.Join(b.Scratch, "emp
 
 // openDirectory opens a directory as a bucket, and creates it if it is missing.
 func (b *Buckets) openDirectory(path string) (objstore.Bucket, error) {
-	directory, err := objstore.NewFilesystem(objstore.FilesystemConfig{Directory: path})
+	directory, err := filesystem.New(filesystem.Config{Directory: path})
 	if err != nil {
 		return nil, err
 	}

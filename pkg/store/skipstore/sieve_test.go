@@ -15,6 +15,7 @@ import (
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/model"
 	"logstore/pkg/objstore"
+	"logstore/pkg/objstore/filesystem"
 	"logstore/pkg/store/skipstore"
 )
 
@@ -106,7 +107,7 @@ func searchForAnIDSiftsBundles(t *testing.T) {
 	require.Zero(t, d.bundleRequests("ids"))
 
 	// In a directory a round trip costs little.
-	directory, err := objstore.NewFilesystem(objstore.FilesystemConfig{Directory: t.TempDir()})
+	directory, err := filesystem.New(filesystem.Config{Directory: t.TempDir()})
 	require.NoError(t, err)
 	memory := d.Bucket
 	d.Bucket = asDirectory{Bucket: memory, directory: directory}

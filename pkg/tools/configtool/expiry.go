@@ -17,6 +17,7 @@ import (
 	"logstore/pkg/config/componentconfig"
 	"logstore/pkg/limits"
 	"logstore/pkg/objstore"
+	"logstore/pkg/objstore/filesystem"
 	"logstore/pkg/retention"
 	"logstore/pkg/store"
 	"logstore/pkg/tools/cli"
@@ -61,7 +62,7 @@ func previewExpiry(ctx context.Context, cfg *config.Config) (*compactor.Expiry, 
 		return nil, err
 	}
 	defer os.RemoveAll(set.Compactor.Directory)
-	budget := diskbudget.New(diskbudget.Deps{Space: objstore.DiskSpace})
+	budget := diskbudget.New(diskbudget.Deps{Space: filesystem.DiskSpace})
 	c, err := compactor.New(set.Compactor, compactor.Deps{
 		Periods: set.Periods,
 		Bucket:  func(period int) objstore.Bucket { return index[period] },

@@ -1,4 +1,4 @@
-package objstore_test
+package filesystem_test
 
 import (
 	"slices"

@@ -1,6 +1,6 @@
 //go:build !unix
 
-package objstore
+package filesystem
 
 import "os"
 

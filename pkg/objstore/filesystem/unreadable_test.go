@@ -1,6 +1,6 @@
 //go:build unix
 
-package objstore_test
+package filesystem_test
 
 import (
 	"os"

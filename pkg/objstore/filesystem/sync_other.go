@@ -1,6 +1,6 @@
 //go:build !linux
 
-package objstore
+package filesystem
 
 import (
 	"cmp"

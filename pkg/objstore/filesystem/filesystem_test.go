@@ -1,4 +1,4 @@
-package objstore_test
+package filesystem_test
 
 import (
 	"context"
@@ -12,13 +12,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/pkg/objstore"
+	"logstore/pkg/objstore/filesystem"
 	"logstore/pkg/objstore/objstoretest"
 )
 
-func newFilesystem(t testing.TB) (*objstore.Filesystem, string) {
+func newFilesystem(t testing.TB) (*filesystem.Bucket, string) {
 	t.Helper()
 	root := filepath.Join(t.TempDir(), "made", "by", "new")
-	b, err := objstore.NewFilesystem(objstore.FilesystemConfig{Directory: root})
+	b, err := filesystem.New(filesystem.Config{Directory: root})
 	require.NoError(t, err)
 	return b, root
 }
@@ -121,11 +122,11 @@ func TestFilesystemPruneRace(t *testing.T) {
 }
 
 func TestFilesystemConfig(t *testing.T) {
-	_, err := objstore.NewFilesystem(objstore.FilesystemConfig{})
+	_, err := filesystem.New(filesystem.Config{})
 	require.ErrorContains(t, err, "must not be empty")
 	file := filepath.Join(t.TempDir(), "file")
 	require.NoError(t, os.WriteFile(file, nil, 0o600))
-	_, err = objstore.NewFilesystem(objstore.FilesystemConfig{Directory: file})
+	_, err = filesystem.New(filesystem.Config{Directory: file})
 	require.ErrorContains(t, err, "cannot open the filesystem store")
 }
 

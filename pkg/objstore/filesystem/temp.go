@@ -1,4 +1,4 @@
-package objstore
+package filesystem
 
 import (
 	"errors"
@@ -24,11 +24,11 @@ func tempOf(path string) string {
 }
 
 // createTemp creates the temporary file of an object, under a unique name if another writer has the usual one.
-func (f *Filesystem) createTemp(path string) (*os.File, error) {
+func (b *Bucket) createTemp(path string) (*os.File, error) {
 	temp, dir := tempOf(path), filepath.Dir(path)
-	file, err := f.create(temp, dir)
+	file, err := b.create(temp, dir)
 	if errors.Is(err, fs.ErrExist) {
-		return f.create(fmt.Sprintf("%s-%x-%x", temp, f.run, f.temps.Add(1)), dir)
+		return b.create(fmt.Sprintf("%s-%x-%x", temp, b.run, b.temps.Add(1)), dir)
 	}
 	return file, err
 }

@@ -1,4 +1,4 @@
-package objstore
+package filesystem
 
 import (
 	"cmp"

@@ -1,4 +1,4 @@
-package objstore
+package filesystem
 
 import (
 	"os"
@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/internal/diskbudget"
+	"logstore/pkg/objstore"
 )
 
 // A listing counts the blocks of each object, and those of a directory with its last object.
@@ -23,7 +24,7 @@ func TestListingCountsBlocks(t *testing.T) {
 	}
 	require.NoError(t, f.Sync(t.Context()))
 	var got []int64
-	require.NoError(t, f.List(t.Context(), "", func(o ObjectInfo) error {
+	require.NoError(t, f.List(t.Context(), "", func(o objstore.ObjectInfo) error {
 		got = append(got, o.Occupied)
 		return nil
 	}))

@@ -1,4 +1,4 @@
-package objstore
+package filesystem
 
 import (
 	"os"
@@ -14,7 +14,7 @@ import (
 func TestDeleteRemovesAbandonedTemp(t *testing.T) {
 	for _, writtenAgain := range []bool{false, true} {
 		root := t.TempDir()
-		b, err := NewFilesystem(FilesystemConfig{Directory: root})
+		b, err := New(Config{Directory: root})
 		require.NoError(t, err)
 		temp := ""
 		require.NoError(t, b.place(filepath.Join(root, "a", "chunk"), []byte("secret"), func(name, _ string) error {

@@ -11,7 +11,16 @@ import (
 
 	"logstore/pkg/objstore"
 	"logstore/pkg/objstore/cloud"
+	"logstore/pkg/objstore/filesystem"
 )
+
+// directory returns an empty bucket.
+func directory(t *testing.T) objstore.Bucket {
+	t.Helper()
+	b, err := filesystem.New(filesystem.Config{Directory: t.TempDir()})
+	require.NoError(t, err)
+	return b
+}
 
 // newS3Server starts a server and returns an S3 client for its bucket b.
 func newS3Server(t *testing.T, answer http.HandlerFunc) objstore.Bucket {

@@ -1,4 +1,4 @@
-package objstore
+package filesystem
 
 import (
 	"testing"
@@ -9,9 +9,9 @@ import (
 )
 
 // directory returns an empty bucket.
-func directory(t *testing.T) *Filesystem {
+func directory(t *testing.T) *Bucket {
 	t.Helper()
-	f, err := NewFilesystem(FilesystemConfig{Directory: t.TempDir()})
+	f, err := New(Config{Directory: t.TempDir()})
 	require.NoError(t, err)
 	return f
 }

@@ -1,4 +1,4 @@
-package objstore
+package filesystem
 
 import (
 	"context"
@@ -13,6 +13,7 @@ import (
 	"unicode/utf8"
 
 	"logstore/internal/diskbudget"
+	"logstore/pkg/objstore"
 )
 
 // dirEntry is one name in a directory.
@@ -23,26 +24,26 @@ type dirEntry struct {
 
 func (e dirEntry) isDir() bool { return strings.HasSuffix(e.name, "/") }
 
-// List implements Bucket. Objects that are put or deleted concurrently may be listed or not. An unreadable
-// directory fails the listing, unless it is lost+found, or the context is one of SkipUnreadable.
-func (f *Filesystem) List(ctx context.Context, prefix string, fn func(ObjectInfo) error) error {
+// List implements objstore.Bucket. Objects that are put or deleted concurrently may be listed or not. An unreadable
+// directory fails the listing, unless it is lost+found, or the context is one of objstore.SkipUnreadable.
+func (b *Bucket) List(ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error) error {
 	dir, rest := path.Split(prefix)
-	return f.walk(ctx, dir, rest, fn, func(_ string, err error) error { return err })
+	return b.walk(ctx, dir, rest, fn, func(_ string, err error) error { return err })
 }
 
 // walk lists the objects below dir, which is empty or ends with a slash, whose next name begins with rest. If dir cannot
 // be read, walk returns what failed makes of the error.
-func (f *Filesystem) walk(
-	ctx context.Context, dir, rest string, fn func(ObjectInfo) error, failed func(dir string, err error) error,
+func (b *Bucket) walk(
+	ctx context.Context, dir, rest string, fn func(objstore.ObjectInfo) error, failed func(dir string, err error) error,
 ) error {
-	entries, err := f.readDir(ctx, dir, rest)
+	entries, err := b.readDir(ctx, dir, rest)
 	if err != nil {
 		return failed(dir, fmt.Errorf("cannot list objects under %q: %w", dir+rest, err))
 	}
 	skipBelow := func(dir string, err error) error { return skip(ctx, dir, err) }
 	for k, e := range entries {
 		if e.isDir() {
-			if err := f.walk(ctx, dir+e.name, "", fn, skipBelow); err != nil {
+			if err := b.walk(ctx, dir+e.name, "", fn, skipBelow); err != nil {
 				return err
 			}
 			continue
@@ -50,15 +51,15 @@ func (f *Filesystem) walk(
 		if err := ctx.Err(); err != nil {
 			return fmt.Errorf("cannot list objects under %q: %w", dir+rest, err)
 		}
-		info, err := f.info(dir, e)
+		info, err := b.info(dir, e)
 		if err != nil {
-			if errors.Is(err, ErrNotFound) {
+			if errors.Is(err, objstore.ErrNotFound) {
 				continue
 			}
 			return failed(dir, fmt.Errorf("cannot list objects under %q: %w", dir+rest, err))
 		}
 		if k == len(entries)-1 && dir != "" && rest == "" {
-			if own, err := os.Stat(f.dirPath(dir)); err == nil {
+			if own, err := os.Stat(b.dirPath(dir)); err == nil {
 				info.Occupied += diskbudget.Occupied(own)
 			}
 		}
@@ -69,15 +70,30 @@ func (f *Filesystem) walk(
 	return nil
 }
 
-func (f *Filesystem) info(dir string, e dirEntry) (ObjectInfo, error) {
+// skip returns nil if a listing may go on without a directory, and otherwise the error of that directory.
+func skip(ctx context.Context, dir string, err error) error {
+	if !objstore.IsUnreadable(err) {
+		return err
+	}
+	if isLostAndFound(dir) {
+		return nil
+	}
+	return objstore.SkipDirectory(ctx, dir, err)
+}
+
+// isLostAndFound reports whether a directory is the one that a file system keeps at the root of a volume. Only root
+// may read it, and it never holds objects.
+func isLostAndFound(dir string) bool { return path.Base(dir) == "lost+found" }
+
+func (b *Bucket) info(dir string, e dirEntry) (objstore.ObjectInfo, error) {
 	info, err := e.Info()
 	if err == nil && info.Mode()&fs.ModeSymlink != 0 {
-		info, err = os.Stat(f.dirPath(dir + e.name))
+		info, err = os.Stat(b.dirPath(dir + e.name))
 	}
 	if err != nil {
-		return ObjectInfo{}, absent(err)
+		return objstore.ObjectInfo{}, absent(err)
 	}
-	return ObjectInfo{
+	return objstore.ObjectInfo{
 		Key:      dir + e.name,
 		Size:     info.Size(),
 		ModTime:  info.ModTime(),
@@ -85,10 +101,10 @@ func (f *Filesystem) info(dir string, e dirEntry) (ObjectInfo, error) {
 	}, nil
 }
 
-// ListDirs implements Bucket. A directory without any object in it is not shown, as S3 would not.
-func (f *Filesystem) ListDirs(ctx context.Context, prefix string, fn func(dir string) error) error {
+// ListDirs implements objstore.Bucket. A directory without any object in it is not shown, as S3 would not.
+func (b *Bucket) ListDirs(ctx context.Context, prefix string, fn func(dir string) error) error {
 	dir, rest := path.Split(prefix)
-	entries, err := f.readDir(ctx, dir, rest)
+	entries, err := b.readDir(ctx, dir, rest)
 	if err != nil {
 		return fmt.Errorf("cannot list directories under %q: %w", prefix, err)
 	}
@@ -96,7 +112,7 @@ func (f *Filesystem) ListDirs(ctx context.Context, prefix string, fn func(dir st
 		if !e.isDir() {
 			continue
 		}
-		switch used, err := f.holdsObject(ctx, dir+e.name); {
+		switch used, err := b.holdsObject(ctx, dir+e.name); {
 		case err != nil:
 			return fmt.Errorf("cannot list directories under %q: %w", prefix, err)
 		case !used:
@@ -111,9 +127,9 @@ func (f *Filesystem) ListDirs(ctx context.Context, prefix string, fn func(dir st
 
 // holdsObject reports whether there is any object in dir or below. An unreadable directory may hold one: it is shown,
 // so that only its own listing fails.
-func (f *Filesystem) holdsObject(ctx context.Context, dir string) (bool, error) {
-	entries, err := f.readDir(ctx, dir, "")
-	if IsUnreadable(err) {
+func (b *Bucket) holdsObject(ctx context.Context, dir string) (bool, error) {
+	entries, err := b.readDir(ctx, dir, "")
+	if objstore.IsUnreadable(err) {
 		return !isLostAndFound(dir), nil
 	}
 	if err != nil {
@@ -123,7 +139,7 @@ func (f *Filesystem) holdsObject(ctx context.Context, dir string) (bool, error) 
 		return true, nil
 	}
 	for _, e := range entries {
-		if used, err := f.holdsObject(ctx, dir+e.name); used || err != nil {
+		if used, err := b.holdsObject(ctx, dir+e.name); used || err != nil {
 			return used, err
 		}
 	}
@@ -133,14 +149,14 @@ func (f *Filesystem) holdsObject(ctx context.Context, dir string) (bool, error) 
 // readDir returns the directories and objects of dir whose name begins with rest, in the order of keys. Temporary
 // files, names that no key may have, and anything but files and directories are left out; a missing directory has no
 // entries.
-func (f *Filesystem) readDir(ctx context.Context, dir, rest string) ([]dirEntry, error) {
+func (b *Bucket) readDir(ctx context.Context, dir, rest string) ([]dirEntry, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	if !PossiblePrefix(dir) {
+	if !objstore.PossiblePrefix(dir) {
 		return nil, nil
 	}
-	found, err := readNames(f.dirPath(dir))
+	found, err := readNames(b.dirPath(dir))
 	if err != nil {
 		return nil, err
 	}
@@ -150,27 +166,27 @@ func (f *Filesystem) readDir(ctx context.Context, dir, rest string) ([]dirEntry,
 		if !strings.HasPrefix(name, rest) && !strings.HasPrefix(name+"/", rest) {
 			continue
 		}
-		if strings.HasPrefix(e.Name(), tempPrefix) || !validName(name) || !utf8.ValidString(name) {
+		if strings.HasPrefix(e.Name(), tempPrefix) || !objstore.ValidName(name) || !utf8.ValidString(name) {
 			continue
 		}
-		switch mode := f.mode(dir, e); {
+		switch mode := b.mode(dir, e); {
 		case mode.IsDir():
 			entries = append(entries, dirEntry{name + "/", e.DirEntry})
 		case mode.IsRegular():
 			entries = append(entries, dirEntry{name, e.DirEntry})
 		}
 	}
-	slices.SortFunc(entries, func(a, b dirEntry) int { return strings.Compare(a.name, b.name) })
+	slices.SortFunc(entries, func(x, y dirEntry) int { return strings.Compare(x.name, y.name) })
 	return entries, nil
 }
 
 // mode returns the type of an entry, or of what it links to.
-func (f *Filesystem) mode(dir string, e foundEntry) fs.FileMode {
+func (b *Bucket) mode(dir string, e foundEntry) fs.FileMode {
 	if e.Type()&fs.ModeSymlink == 0 {
 		return e.Type()
 	}
-	info, err := os.Stat(f.dirPath(dir + e.name))
-	if IsUnreadable(err) {
+	info, err := os.Stat(b.dirPath(dir + e.name))
+	if objstore.IsUnreadable(err) {
 		return fs.ModeDir // The link may lead to a directory of objects, which must not seem empty.
 	}
 	if err != nil {
@@ -179,6 +195,6 @@ func (f *Filesystem) mode(dir string, e foundEntry) fs.FileMode {
 	return info.Mode().Type()
 }
 
-func (f *Filesystem) dirPath(dir string) string {
-	return filepath.Join(f.root, localPath(dir))
+func (b *Bucket) dirPath(dir string) string {
+	return filepath.Join(b.root, localPath(dir))
 }

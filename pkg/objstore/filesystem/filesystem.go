@@ -1,4 +1,4 @@
-package objstore
+package filesystem
 
 import (
 	"cmp"
@@ -13,37 +13,39 @@ import (
 	"strings"
 	"sync/atomic"
 	"syscall"
+
+	"logstore/pkg/objstore"
 )
 
 // tempPrefix begins the name of a file that is still being written. No key may have a name that begins so.
 const tempPrefix = ".logstore-tmp-"
 
-// FilesystemConfig configures a bucket in a directory.
-type FilesystemConfig struct {
+// Config configures a bucket in a directory.
+type Config struct {
 	// Directory is the root: the object with the key "a/b" is the file Directory/a/b.
 	Directory string
 }
 
 // Validate checks the configuration.
-func (c FilesystemConfig) Validate() error {
+func (c Config) Validate() error {
 	if c.Directory == "" {
 		return errors.New("directory of the filesystem store must not be empty")
 	}
 	return nil
 }
 
-// Filesystem is a bucket in a directory. Each object is a file with its key as path (filesystem_names.go has the
+// Bucket is a bucket in a directory. Each object is a file with its key as path (names.go has the
 // exception). Keys cannot lead out of the directory; a symbolic link inside it is followed, so that parts of it may
 // lie on other disks. An object survives a crash of the process as soon as Put returns, and a crash of the machine
 // once Sync has returned.
-type Filesystem struct {
+type Bucket struct {
 	root  string
 	run   uint64 // distinguishes the temporary files of processes that share the directory
 	temps atomic.Uint64
 }
 
-// NewFilesystem opens a bucket and creates its directory if that is missing.
-func NewFilesystem(cfg FilesystemConfig) (*Filesystem, error) {
+// New opens a bucket and creates its directory if that is missing.
+func New(cfg Config) (*Bucket, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
@@ -54,27 +56,21 @@ func NewFilesystem(cfg FilesystemConfig) (*Filesystem, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cannot open the filesystem store: %w", err)
 	}
-	return &Filesystem{root: root, run: rand.Uint64()}, nil
+	return &Bucket{root: root, run: rand.Uint64()}, nil
 }
 
-// IsDirectory reports whether the objects of a bucket are files.
-func IsDirectory(b Bucket) (is bool) {
-	_ = EachInner(b, func(inner Bucket) error {
-		_, is = inner.(*Filesystem)
-		return nil
-	})
-	return is
-}
+// IsDirectory makes objstore.IsDirectory true for the bucket and its decorators.
+func (b *Bucket) IsDirectory() bool { return true }
 
-// Name implements Bucket.
-func (f *Filesystem) Name() string { return "filesystem " + f.root }
+// Name implements objstore.Bucket.
+func (b *Bucket) Name() string { return "filesystem " + b.root }
 
-// Put implements Bucket. The body is written to a temporary file in the object's directory, which is then renamed, so
+// Put implements objstore.Bucket. The body is written to a temporary file in the object's directory, which is then renamed, so
 // that no reader ever sees half an object.
-func (f *Filesystem) Put(ctx context.Context, key string, body []byte) error {
-	path, err := f.path(ctx, key)
+func (b *Bucket) Put(ctx context.Context, key string, body []byte) error {
+	path, err := b.path(ctx, key)
 	if err == nil {
-		err = f.put(path, body)
+		err = b.put(path, body)
 	}
 	if err != nil {
 		return fmt.Errorf("cannot put object %s: %w", key, err)
@@ -82,14 +78,14 @@ func (f *Filesystem) Put(ctx context.Context, key string, body []byte) error {
 	return nil
 }
 
-// Create implements Bucket.
-func (f *Filesystem) Create(ctx context.Context, key string, body []byte) error {
-	path, err := f.path(ctx, key)
+// Create implements objstore.Bucket.
+func (b *Bucket) Create(ctx context.Context, key string, body []byte) error {
+	path, err := b.path(ctx, key)
 	if err == nil {
-		err = f.place(path, body, linkNew)
+		err = b.place(path, body, linkNew)
 	}
 	if errors.Is(err, fs.ErrExist) {
-		err = ErrExists
+		err = objstore.ErrExists
 	}
 	if err != nil {
 		return fmt.Errorf("cannot create object %s: %w", key, err)
@@ -105,12 +101,12 @@ func linkNew(temp, path string) error {
 	return os.Remove(temp)
 }
 
-func (f *Filesystem) put(path string, body []byte) error { return f.place(path, body, renameObject) }
+func (b *Bucket) put(path string, body []byte) error { return b.place(path, body, renameObject) }
 
 // place writes the body to a temporary file and gives it its name with a function that does so atomically: a rename
 // replaces an existing file, a link does not.
-func (f *Filesystem) place(path string, body []byte, name func(temp, path string) error) error {
-	file, err := f.createTemp(path)
+func (b *Bucket) place(path string, body []byte, name func(temp, path string) error) error {
+	file, err := b.createTemp(path)
 	if err != nil {
 		return err
 	}
@@ -129,7 +125,7 @@ func (f *Filesystem) place(path string, body []byte, name func(temp, path string
 // create creates the temporary file. The directory exists nearly always, so it is only created when opening the file
 // fails: that is cheaper than a check each time, and no cache of existing directories can become stale. A Delete may
 // remove the directory again before the file is in it, hence the loop.
-func (f *Filesystem) create(temp, dir string) (*os.File, error) {
+func (b *Bucket) create(temp, dir string) (*os.File, error) {
 	const attempts = 100
 	for attempt := 1; ; attempt++ {
 		file, err := openObject(temp, os.O_WRONLY|os.O_CREATE|os.O_EXCL)
@@ -146,21 +142,21 @@ func (f *Filesystem) create(temp, dir string) (*os.File, error) {
 	}
 }
 
-// Get implements Bucket.
-func (f *Filesystem) Get(ctx context.Context, key string) ([]byte, error) {
-	body, err := f.read(ctx, key, 0, -1)
+// Get implements objstore.Bucket.
+func (b *Bucket) Get(ctx context.Context, key string) ([]byte, error) {
+	body, err := b.read(ctx, key, 0, -1)
 	if err != nil {
 		return nil, fmt.Errorf("cannot get object %s: %w", key, err)
 	}
 	return body, nil
 }
 
-// GetRange implements Bucket.
-func (f *Filesystem) GetRange(ctx context.Context, key string, offset, length int64) ([]byte, error) {
-	err := CheckRange(offset, length)
+// GetRange implements objstore.Bucket.
+func (b *Bucket) GetRange(ctx context.Context, key string, offset, length int64) ([]byte, error) {
+	err := objstore.CheckRange(offset, length)
 	var body []byte
 	if err == nil {
-		body, err = f.read(ctx, key, offset, length)
+		body, err = b.read(ctx, key, offset, length)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("cannot get a part of object %s: %w", key, err)
@@ -169,8 +165,8 @@ func (f *Filesystem) GetRange(ctx context.Context, key string, offset, length in
 }
 
 // read returns length bytes from offset, or all bytes if length is negative.
-func (f *Filesystem) read(ctx context.Context, key string, offset, length int64) ([]byte, error) {
-	file, size, err := f.open(ctx, key)
+func (b *Bucket) read(ctx context.Context, key string, offset, length int64) ([]byte, error) {
+	file, size, err := b.open(ctx, key)
 	if err != nil {
 		return nil, err
 	}
@@ -178,7 +174,7 @@ func (f *Filesystem) read(ctx context.Context, key string, offset, length int64)
 	if length < 0 {
 		length = size
 	}
-	body := make([]byte, ClipRange(offset, length, size))
+	body := make([]byte, objstore.ClipRange(offset, length, size))
 	if _, err := file.ReadAt(body, offset); err != nil && len(body) > 0 {
 		if errors.Is(err, io.EOF) {
 			err = io.ErrUnexpectedEOF // The file was truncated concurrently.
@@ -188,27 +184,27 @@ func (f *Filesystem) read(ctx context.Context, key string, offset, length int64)
 	return body, nil
 }
 
-// Stat implements Bucket.
-func (f *Filesystem) Stat(ctx context.Context, key string) (ObjectInfo, error) {
-	path, err := f.path(ctx, key)
+// Stat implements objstore.Bucket.
+func (b *Bucket) Stat(ctx context.Context, key string) (objstore.ObjectInfo, error) {
+	path, err := b.path(ctx, key)
 	var info fs.FileInfo
 	if err == nil {
 		info, err = os.Stat(path)
 	}
 	if err == nil && !info.Mode().IsRegular() {
-		err = ErrNotFound
+		err = objstore.ErrNotFound
 	}
 	if err != nil {
-		return ObjectInfo{}, fmt.Errorf("cannot stat object %s: %w", key, absent(err))
+		return objstore.ObjectInfo{}, fmt.Errorf("cannot stat object %s: %w", key, absent(err))
 	}
-	return ObjectInfo{Key: key, Size: info.Size(), ModTime: info.ModTime()}, nil
+	return objstore.ObjectInfo{Key: key, Size: info.Size(), ModTime: info.ModTime()}, nil
 }
 
-// Delete implements Bucket. Directories that it leaves empty are removed as well.
-func (f *Filesystem) Delete(ctx context.Context, key string) error {
-	path, err := f.path(ctx, key)
+// Delete implements objstore.Bucket. Directories that it leaves empty are removed as well.
+func (b *Bucket) Delete(ctx context.Context, key string) error {
+	path, err := b.path(ctx, key)
 	if err == nil {
-		err = f.remove(path)
+		err = b.remove(path)
 	}
 	if err != nil {
 		return fmt.Errorf("cannot delete object %s: %w", key, err)
@@ -218,15 +214,15 @@ func (f *Filesystem) Delete(ctx context.Context, key string) error {
 
 // remove uses separate system calls for files and for directories, since os.Remove tries both: it would take an empty
 // directory for the object, or another object for an empty directory.
-func (f *Filesystem) remove(path string) error {
-	if err := absent(syscall.Unlink(path)); err != nil && !errors.Is(err, ErrNotFound) {
+func (b *Bucket) remove(path string) error {
+	if err := absent(syscall.Unlink(path)); err != nil && !errors.Is(err, objstore.ErrNotFound) {
 		if info, statErr := os.Stat(path); statErr == nil && info.IsDir() {
 			return nil // A directory is no object.
 		}
 		return &fs.PathError{Op: "remove", Path: path, Err: err}
 	}
 	removeAbandoned(path)
-	for dir := filepath.Dir(path); dir != f.root; dir = filepath.Dir(dir) {
+	for dir := filepath.Dir(path); dir != b.root; dir = filepath.Dir(dir) {
 		if syscall.Rmdir(dir) != nil {
 			break // It is not empty, or no longer there.
 		}
@@ -236,34 +232,34 @@ func (f *Filesystem) remove(path string) error {
 
 // Sync returns when all objects put before are on the disk. It waits for everything else that was written to the same file
 // system too.
-func (f *Filesystem) Sync(ctx context.Context) error {
+func (b *Bucket) Sync(ctx context.Context) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	if err := syncFilesystem(f.root); err != nil {
+	if err := syncFilesystem(b.root); err != nil {
 		return fmt.Errorf("cannot sync the filesystem store: %w", err)
 	}
 	return nil
 }
 
 // path returns the object's file. The key's check is what keeps it inside the root.
-func (f *Filesystem) path(ctx context.Context, key string) (string, error) {
-	if err := cmp.Or(ctx.Err(), CheckKey(key)); err != nil {
+func (b *Bucket) path(ctx context.Context, key string) (string, error) {
+	if err := cmp.Or(ctx.Err(), objstore.CheckKey(key)); err != nil {
 		return "", err
 	}
 	local := filepath.FromSlash(key)
 	if !filepath.IsLocal(local) {
-		return "", fmt.Errorf("%w: %q is not a path below a directory", ErrBadKey, key)
+		return "", fmt.Errorf("%w: %q is not a path below a directory", objstore.ErrBadKey, key)
 	}
 	if strings.HasPrefix(key, tempPrefix) || strings.Contains(key, "/"+tempPrefix) {
-		return "", fmt.Errorf("%w: %q has a temporary file's name", ErrBadKey, key)
+		return "", fmt.Errorf("%w: %q has a temporary file's name", objstore.ErrBadKey, key)
 	}
-	return f.root + string(filepath.Separator) + localPath(key), nil
+	return b.root + string(filepath.Separator) + localPath(key), nil
 }
 
 // open returns the object's file and size.
-func (f *Filesystem) open(ctx context.Context, key string) (*os.File, int64, error) {
-	path, err := f.path(ctx, key)
+func (b *Bucket) open(ctx context.Context, key string) (*os.File, int64, error) {
+	path, err := b.path(ctx, key)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -273,7 +269,7 @@ func (f *Filesystem) open(ctx context.Context, key string) (*os.File, int64, err
 	}
 	info, err := file.Stat()
 	if err == nil && !info.Mode().IsRegular() {
-		err = ErrNotFound
+		err = objstore.ErrNotFound
 	}
 	if err != nil {
 		_ = file.Close()
@@ -286,14 +282,14 @@ func (f *Filesystem) open(ctx context.Context, key string) (*os.File, int64, err
 // is one of them: that file is another object.
 func absent(err error) error {
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) {
-		return ErrNotFound
+		return objstore.ErrNotFound
 	}
 	return err
 }
 
 // ignoreAbsent returns err, or nil if it is that of a file which was removed concurrently.
 func ignoreAbsent(err error) error {
-	if errors.Is(absent(err), ErrNotFound) {
+	if errors.Is(absent(err), objstore.ErrNotFound) {
 		return nil
 	}
 	return err

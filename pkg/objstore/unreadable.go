@@ -6,7 +6,6 @@ import (
 	"io/fs"
 	"maps"
 	"net/http"
-	"path"
 	"slices"
 	"strings"
 	"sync"
@@ -21,10 +20,6 @@ func IsUnreadable(err error) bool {
 	}
 	return errors.Is(err, ErrArchived) || errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EIO)
 }
-
-// isLostAndFound reports whether a directory is the one that a file system keeps at the root of a volume. Only root
-// may read it, and it never holds objects.
-func isLostAndFound(dir string) bool { return path.Base(dir) == "lost+found" }
 
 // Skipped has the directories that listings have left out. It is safe for concurrent use.
 type Skipped struct {
@@ -41,14 +36,9 @@ func SkipUnreadable(ctx context.Context) (context.Context, *Skipped) {
 	return context.WithValue(ctx, skippedKey{}, s), s
 }
 
-// skip returns nil if a listing may go on without a directory, and otherwise the error of that directory.
-func skip(ctx context.Context, dir string, err error) error {
-	if !IsUnreadable(err) {
-		return err
-	}
-	if isLostAndFound(dir) {
-		return nil
-	}
+// SkipDirectory is called by a bucket for an unreadable directory. It returns nil if the listing may go on without the
+// directory, and otherwise err.
+func SkipDirectory(ctx context.Context, dir string, err error) error {
 	s, ok := ctx.Value(skippedKey{}).(*Skipped)
 	if !ok {
 		return err
