@@ -4,9 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"sync"
+	"time"
 
 	"logstore/pkg/compactor/leader"
+	"logstore/pkg/deletes"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/model"
@@ -17,9 +20,24 @@ import (
 // maxEncoders are uncompressed at a time, and maxDenseEncoders more for the best level, which takes much CPU time.
 const rewriteWorkers, maxEncoders, maxDenseEncoders = 32, 4, 1
 
+// writerDeps holds the dependencies of all chunk writers. It is immutable, so MergeFor may use it during a pass.
+type writerDeps struct {
+	cfg     *Config
+	periods schema.Periods
+	chunks  Chunks
+	// requests may be nil.
+	requests *deletes.Store
+	logger   *slog.Logger
+	metrics  *metrics
+	now      func() time.Time
+}
+
+// newDue returns the due time of deletion marks that are written now.
+func (d *writerDeps) newDue() time.Time { return d.now().Add(d.cfg.chunkDelay()) }
+
 // chunkWriter reads the chunks of a table, and writes the chunks that replace them. It is safe for concurrent use.
 type chunkWriter struct {
-	c     *Compactor
+	deps  *writerDeps
 	table string
 	// bucket has the index of the table.
 	bucket objstore.Bucket
@@ -42,9 +60,9 @@ type chunkWriter struct {
 	warnOnce sync.Once
 }
 
-func (c *Compactor) newChunkWriter(table string, b objstore.Bucket, term *leader.Term) *chunkWriter {
+func newChunkWriter(deps *writerDeps, table string, b objstore.Bucket, term *leader.Term) *chunkWriter {
 	return &chunkWriter{
-		c:             c,
+		deps:          deps,
 		table:         table,
 		bucket:        b,
 		term:          term,
@@ -98,10 +116,10 @@ func (w *chunkWriter) encoder(ctx context.Context, dense bool) (release func(), 
 // open fetches a chunk. It returns nil without an error if the chunk is missing or damaged: this is logged, and stops
 // neither the table nor the request, because no reader could use the chunk.
 func (w *chunkWriter) open(ctx context.Context, name schema.ChunkName) (*chunk.Chunk, error) {
-	c, err := w.c.deps.Chunks.OpenChunk(ctx, name)
+	c, err := w.deps.chunks.OpenChunk(ctx, name)
 	if isLost(err) {
-		w.c.metrics.badChunks.Inc()
-		w.c.logger.Error("cannot read chunk, keeping it", "table", w.table, "chunk", name.Key(), "err", err)
+		w.deps.metrics.badChunks.Inc()
+		w.deps.logger.Error("cannot read chunk, keeping it", "table", w.table, "chunk", name.Key(), "err", err)
 		return nil, nil
 	}
 	return c, w.unread.tolerate(ctx, err)
@@ -116,12 +134,12 @@ func isLost(err error) bool {
 func (w *chunkWriter) encode(
 	like *chunk.Chunk, b *chunk.Builder, opts chunk.Options,
 ) ([]byte, schema.ChunkName, error) {
-	opts.BlockSize = w.c.cfg.BlockSize
+	opts.BlockSize = w.deps.cfg.BlockSize
 	object, ref, err := chunk.MarshalAvoiding(b.Replacing(like), opts, w.isKeyTaken)
 	if err != nil {
 		return nil, schema.ChunkName{}, fmt.Errorf("cannot write a new chunk for %s: %w", like.Tenant, err)
 	}
-	name := schema.ChunkName{ChunkRef: ref, Layout: w.c.periods.LayoutOf(ref.From)}
+	name := schema.ChunkName{ChunkRef: ref, Layout: w.deps.periods.LayoutOf(ref.From)}
 	if written, err := chunk.OpenRef(object, ref); err == nil {
 		name.KB, name.Entries = written.IndexSize()
 		name.Sized = true
@@ -132,6 +150,6 @@ func (w *chunkWriter) encode(
 // isKeyTaken reports whether a key is that of a condemned chunk, or of one in which a delete request hides lines.
 func (w *chunkWriter) isKeyTaken(ref model.ChunkRef) bool {
 	key := schema.ContentKey(ref)
-	rewritten := w.c.deps.Deletes != nil && w.c.deps.Deletes.WasRewritten(ref.Tenant, key)
+	rewritten := w.deps.requests != nil && w.deps.requests.WasRewritten(ref.Tenant, key)
 	return rewritten || (w.term != nil && w.term.Condemned(key))
 }

@@ -18,7 +18,7 @@ var errClock = errors.New("the clock of this machine and that of the object stor
 
 // askClock requests the time of each bucket, and compares it with the clock of this machine.
 func (c *Compactor) askClock(ctx context.Context) error {
-	for _, b := range c.buckets() {
+	for _, b := range c.buckets.all() {
 		// The result does not matter: any response has a Date header.
 		_, _ = b.Stat(ctx, leader.ProbePrefix+"clock")
 	}
@@ -27,7 +27,7 @@ func (c *Compactor) askClock(ctx context.Context) error {
 
 // checkClock returns errClock if there is a clock skew between a bucket and this machine.
 func (c *Compactor) checkClock() error {
-	off, _ := objstore.ClockSkew(c.buckets()...)
+	off, _ := objstore.ClockSkew(c.buckets.all()...)
 	c.metrics.clockOff.Set(off.Seconds())
 	if off.Abs() <= objstore.MaxClockSkew {
 		return nil

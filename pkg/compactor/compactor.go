@@ -4,10 +4,6 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"os"
-	"path/filepath"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -97,56 +93,27 @@ type Deps struct {
 // request was processed, so delete requests wait until it responds or is removed from the ring.
 var ErrUnresponsive = errors.New("a member does not answer")
 
-// Compactor runs compaction, retention and delete requests. It keeps the caches and the schedules that outlast a
-// pass. Only Status, Report, OnBehalfOf and MergeFor may be called concurrently.
+// Compactor runs compaction, retention and delete requests. It holds the lock and decides when a pass runs and in which
+// order its steps run (pass.go). The caches and schedules that outlast a pass belong to its parts (doc.go). Only
+// Status, Report, OnBehalfOf and MergeFor may be called concurrently.
 type Compactor struct {
-	cfg     Config
+	// cfg is shared with the parts, and is immutable.
+	cfg     *Config
 	deps    Deps
-	periods schema.Periods
-	logger  *slog.Logger
+	buckets indexBuckets
 	metrics *metrics
-	now     func() time.Time
+	status  *status
 	lock    *leader.Lock
-	status  status
+	next    *nextPass
+	writers *writerDeps
 
-	// seen caches what earlier passes found in tables, by the tenant of the files.
-	seen map[tableID]map[string]*seenFiles
-	// backlog has the tables that need work.
-	backlog *Backlog
-	// bad are index files that cannot be read.
-	bad badFiles
-	// carried has the tables to which delete requests were applied, with their state at that time, by Part.Name.
-	carried map[string]map[tableID]string
-	// late is the state of eraseLate.
-	late lateBundles
-	// waits is true while delete requests wait for an unresponsive member.
-	waits bool
-	// sweepWaits is true while the removal of chunks waits for a member.
-	sweepWaits bool
-	// claims find the other clusters on each bucket.
-	claims []*retention.Claims
-	// conflicts are the other clusters that disagree, and conflictsLogged is when the log has last named them.
-	conflicts       []OtherCluster
-	conflictsLogged time.Time
-	// stored is the retention in force, and lastForecast says what its next change will delete.
-	stored       storedRetention
-	lastForecast cachedForecast
-	// steady says how long the retention in force has lasted.
-	steady steadyPolicies
-	// arrivals recognizes the marks of a restored backup.
-	arrivals markArrivals
-	// heldUntil has the delete requests that wait for the rows of orphans, by name.
-	heldUntil map[string]time.Time
-	// unmeasured are the unreadable directories that the log has last named.
-	unmeasured []string
-	// meter has the history of the disks.
-	meter retention.Meter
-	// freedUntil is the end of the days that this process has removed from a disk while their rows were in the index.
-	freedUntil int64
-	// lastRetention is when retention was applied last.
-	lastRetention time.Time
-	// next is when a pass is due before the interval has passed; zero if none is.
-	next time.Time
+	tables     *tableStore
+	marks      *markStore
+	superseded *supersededFiles
+	retention  *retentionState
+	deletes    *deleteState
+	compaction *tableCompactor
+	garbage    *garbageCollector
 }
 
 // New returns a compactor. Working directories of earlier runs are removed.
@@ -154,55 +121,43 @@ func New(cfg Config, deps Deps) (*Compactor, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
+	deps.setDefaults()
+	m := newMetrics(deps.Registerer)
 	c := &Compactor{
-		cfg: cfg, deps: deps, periods: deps.Periods, logger: deps.Logger, metrics: newMetrics(deps.Registerer), now: deps.Now,
-		seen: map[tableID]map[string]*seenFiles{}, carried: map[string]map[tableID]string{},
+		cfg:     &cfg,
+		deps:    deps,
+		buckets: indexBuckets{periods: deps.Periods, of: deps.Bucket},
+		metrics: m,
+		status:  &status{metrics: m},
+		next:    &nextPass{},
 	}
-	if deps.Retention == nil {
-		c.deps.Retention = deps.Bucket(len(deps.Periods) - 1)
-	}
-	if deps.Unsettled == nil {
-		c.deps.Unsettled = func() error { return nil }
-	}
-	if c.now == nil {
-		c.now = time.Now
-	}
-	if c.logger == nil {
-		c.logger = slog.New(slog.DiscardHandler)
-	}
-	c.bad.now = c.now
-	c.heldUntil = map[string]time.Time{}
-	c.arrivals = markArrivals{delay: cfg.chunkDelay(), listings: map[objstore.Bucket]marksListing{}}
-	c.backlog = NewBacklog("index", c.now, deps.Registerer)
-	c.status.metrics = c.metrics
 	c.lock = leader.NewLock(cfg.Leader(), leader.Deps{
-		Bucket:     c.lockBucket(),
+		Bucket:     c.buckets.newest(),
 		CheckClock: c.checkClock,
-		Quarantine: c.quarantine,
-		Logger:     c.logger,
-		Now:        c.now,
+		Quarantine: func(ctx context.Context, b objstore.Bucket, key string, why error) error {
+			return quarantine(ctx, deps.Logger, b, key, why)
+		},
+		Logger: deps.Logger,
+		Now:    deps.Now,
 	})
-	self := retention.Claimant{Cluster: cfg.Cluster, Member: cfg.Member, ID: cfg.ID, Directory: cfg.Directory, Addrs: deps.Addrs}
-	for _, b := range c.buckets() {
-		c.claims = append(c.claims, retention.NewClaims(b, self))
-	}
-	return c, c.removeWork()
+	c.buildParts()
+	return c, c.tables.removeWork()
 }
 
-// removeWork removes what a crash left in the working directory.
-func (c *Compactor) removeWork() error {
-	entries, err := os.ReadDir(c.cfg.Directory)
-	if err != nil {
-		return nil // It is made when it is needed.
+// setDefaults fills in the optional dependencies that the parts use without a check.
+func (d *Deps) setDefaults() {
+	if d.Retention == nil {
+		d.Retention = d.Bucket(len(d.Periods) - 1)
 	}
-	for _, e := range entries {
-		if strings.HasPrefix(e.Name(), workPrefix) {
-			if err := os.RemoveAll(filepath.Join(c.cfg.Directory, e.Name())); err != nil {
-				return err
-			}
-		}
+	if d.Unsettled == nil {
+		d.Unsettled = func() error { return nil }
 	}
-	return nil
+	if d.Now == nil {
+		d.Now = time.Now
+	}
+	if d.Logger == nil {
+		d.Logger = slog.New(slog.DiscardHandler)
+	}
 }
 
 // firstRun is the longest time before the first pass.
@@ -213,7 +168,7 @@ const firstRun = 15 * time.Second
 func (c *Compactor) Run(ctx context.Context) error {
 	timer := time.NewTimer(min(firstRun, c.cfg.Interval))
 	defer timer.Stop()
-	disks := c.newDiskWatch()
+	disks := newDiskWatch(c.cfg, c.deps.Disks, &c.retention.room.meter, c.deps.Now)
 	defer disks.stop()
 	for {
 		select {
@@ -222,13 +177,13 @@ func (c *Compactor) Run(ctx context.Context) error {
 			defer cancel()
 			if c.deps.Alone != nil && c.deps.Alone() {
 				if err := c.leave(last); err != nil {
-					c.logger.Warn("superseded index files not removed, Loki would read them, too", "err", err)
+					c.deps.Logger.Warn("superseded index files not removed, Loki would read them, too", "err", err)
 				}
 			}
 			c.foldLast(last)
 			c.metrics.holdsLock(0)
 			if err := c.lock.Release(last); err != nil {
-				c.logger.Warn("cannot release the compactor's lock, the next leader waits until it expires", "err", err)
+				c.deps.Logger.Warn("cannot release the compactor's lock, the next leader waits until it expires", "err", err)
 			}
 			return nil
 		case <-timer.C:
@@ -238,7 +193,7 @@ func (c *Compactor) Run(ctx context.Context) error {
 			}
 		}
 		if err := c.RunOnce(ctx); err != nil && ctx.Err() == nil {
-			c.logger.Error("compaction partly failed, retrying", "err", err)
+			c.deps.Logger.Error("compaction partly failed, retrying", "err", err)
 		}
 		timer.Reset(c.pause())
 	}
@@ -246,6 +201,40 @@ func (c *Compactor) Run(ctx context.Context) error {
 
 // stopTime bounds the work on shutdown.
 const stopTime = 15 * time.Second
+
+// leave removes all superseded files, even if they are not due yet. It is called on shutdown of the last member, when
+// there are no readers: a Loki that is started on the bucket would count their lines twice, and return deleted lines.
+func (c *Compactor) leave(ctx context.Context) error {
+	for _, b := range c.buckets.all() {
+		all, err := readManifests(ctx, b)
+		if err != nil {
+			return err
+		}
+		files := 0
+		for _, m := range all {
+			if m.Removed == 0 {
+				m.Due = min(m.Due, c.deps.Now().UnixMilli())
+				files++
+			}
+		}
+		term, err := c.lock.Observe(ctx, b)
+		if err != nil {
+			return err
+		}
+		if files+len(term.Revoked) == 0 {
+			continue
+		}
+		if held, err := c.lock.Acquire(ctx); err != nil || !held {
+			return errors.Join(err, leader.ErrLost)
+		}
+		work := c.lock.Guard(ctx)
+		_, err = c.superseded.removeFrom(work, term, b, all)
+		if err := errors.Join(err, term.RemoveRevoked(work)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
 
 // foldLast merges the events of delete requests into their table before the process ends, unless another member does
 // so: Loki may be the next to read the table, and does not read events. The second call removes the events.
@@ -260,7 +249,7 @@ func (c *Compactor) foldLast(ctx context.Context) {
 		}
 	}
 	if err != nil {
-		c.logger.Warn("delete requests not merged, retrying at the next start", "err", err)
+		c.deps.Logger.Warn("delete requests not merged, retrying at the next start", "err", err)
 	}
 }
 
@@ -268,12 +257,12 @@ func (c *Compactor) foldLast(ctx context.Context) {
 func (c *Compactor) pause() time.Duration {
 	d := c.cfg.Interval
 	if c.deps.Deletes != nil {
-		if at, ok := c.deps.Deletes.NextDue(); ok && at.After(c.now()) {
-			d = min(d, at.Sub(c.now()))
+		if at, ok := c.deps.Deletes.NextDue(); ok && at.After(c.deps.Now()) {
+			d = min(d, at.Sub(c.deps.Now()))
 		}
 	}
-	if !c.next.IsZero() {
-		d = min(d, c.next.Sub(c.now()))
+	if !c.next.at.IsZero() {
+		d = min(d, c.next.at.Sub(c.deps.Now()))
 	}
 	return max(d, min(time.Second, c.cfg.Interval))
 }
@@ -282,7 +271,7 @@ func (c *Compactor) pause() time.Duration {
 func (c *Compactor) RunOnce(ctx context.Context) error {
 	if c.deps.Owner != nil && !c.deps.Owner() {
 		c.follow()
-		c.resignClaim(ctx)
+		c.retention.claims.resign(ctx)
 		return c.lock.Release(ctx)
 	}
 	if err := c.askClock(ctx); err != nil {
@@ -290,12 +279,22 @@ func (c *Compactor) RunOnce(ctx context.Context) error {
 		c.status.update(func(s *Status) { s.LastError = err.Error() })
 		return err
 	}
-	others := c.exchangeClaims(ctx)
+	others := c.retention.exchangeClaims(ctx)
 	err := c.lead(ctx, others)
 	if diskbudget.IsFull(err) && c.freeRoomWithoutLock(ctx, others) {
 		err = c.lead(ctx, others)
 	}
 	return err
+}
+
+// freeRoomWithoutLock frees room when the disk is too full for the writes of a pass. No other member can take or renew
+// the lock on that disk either, and any leader would remove the same chunks.
+func (c *Compactor) freeRoomWithoutLock(ctx context.Context, others otherClaims) (freed bool) {
+	term, err := c.lock.Observe(ctx, c.buckets.all()...)
+	if err != nil {
+		return false // The error of the pass is reported.
+	}
+	return c.retention.freeRoom(ctx, term, others)
 }
 
 // lead runs one pass if this member gets the lock.
@@ -311,23 +310,23 @@ func (c *Compactor) lead(ctx context.Context, others otherClaims) error {
 	}
 	c.metrics.holdsLock(1)
 	work, stop := c.lock.Keep(ctx)
-	began := c.now()
+	began := c.deps.Now()
 	err = c.runPass(work, others)
 	stop()
 	if cause := context.Cause(work); errors.Is(cause, leader.ErrLost) {
 		err = errors.Join(leader.ErrLost, err)
 	}
-	c.metrics.duration.Set(c.now().Sub(began).Seconds())
+	c.metrics.duration.Set(c.deps.Now().Sub(began).Seconds())
 	c.metrics.runs.WithLabelValues(statusOf(err)).Inc()
 	if err == nil {
-		c.metrics.lastSuccess.Set(float64(c.now().Unix()))
+		c.metrics.lastSuccess.Set(float64(c.deps.Now().Unix()))
 	}
 	c.status.update(func(s *Status) {
 		s.LastRun, s.LastError = began, ""
 		if err != nil {
 			s.LastError = err.Error()
 		} else {
-			s.LastSuccess = c.now()
+			s.LastSuccess = c.deps.Now()
 		}
 	})
 	return err
@@ -336,10 +335,9 @@ func (c *Compactor) lead(ctx context.Context, others otherClaims) error {
 // follow resets what only the leader reports.
 func (c *Compactor) follow() {
 	c.metrics.holdsLock(0)
-	c.backlog.Set()
-	c.late = lateBundles{}
-	c.meter, c.lastForecast, c.steady = retention.Meter{}, cachedForecast{}, steadyPolicies{}
-	c.metrics.showForecast(nil)
+	c.compaction.follow()
+	c.deletes.follow()
+	c.retention.follow()
 	if c.deps.NotLeader != nil {
 		c.deps.NotLeader()
 	}
@@ -351,24 +349,3 @@ func statusOf(err error) string {
 	}
 	return "success"
 }
-
-// wake schedules the next pass for the given time at the latest.
-func (c *Compactor) wake(at time.Time) {
-	if c.next.IsZero() || at.Before(c.next) {
-		c.next = at
-	}
-}
-
-// buckets returns the distinct buckets of index tables.
-func (c *Compactor) buckets() []objstore.Bucket {
-	var out []objstore.Bucket
-	for i := range c.periods {
-		if b := c.deps.Bucket(i); !slices.Contains(out, b) {
-			out = append(out, b)
-		}
-	}
-	return out
-}
-
-// lockBucket returns the bucket of the newest period, which has the lock.
-func (c *Compactor) lockBucket() objstore.Bucket { return c.deps.Bucket(len(c.periods) - 1) }

@@ -11,8 +11,8 @@ import (
 // maxAnnounced is about the greatest number of chunks that are announced at a time. Each member holds their hashes.
 const maxAnnounced = 1 << 20
 
-// sweep is an object of marks whose chunks are announced.
-type sweep struct {
+// announcedMarks is an object of marks whose chunks are announced.
+type announcedMarks struct {
 	marks  marks.Object
 	notice *leader.Notice
 	// err is the error if the marks could not be announced. No chunk may be removed then.
@@ -21,22 +21,24 @@ type sweep struct {
 
 // announce announces the chunks of the first objects of marks, at least of one object, and waits until all members
 // have read the notices.
-func (s *garbageCollector) announce(ctx context.Context, objects []marks.Object) ([]sweep, error) {
-	var sweeps []sweep
+func (g *garbageCollector) announce(
+	ctx context.Context, c *collection, objects []marks.Object,
+) ([]announcedMarks, error) {
+	var all []announcedMarks
 	count := 0
 	for _, o := range objects {
 		if count >= maxAnnounced {
 			break
 		}
 		var announced *leader.Notice
-		proposed, err := s.read(ctx, o)
+		proposed, err := g.read(ctx, c, o)
 		if err == nil {
-			announced, err = s.pass.term.Condemn(ctx, o.Bucket, o.Key, contentKeysOf(proposed.chunks))
+			announced, err = c.term.Condemn(ctx, o.Bucket, o.Key, contentKeysOf(proposed.chunks))
 		}
-		sweeps = append(sweeps, sweep{marks: o, notice: announced, err: err})
+		all = append(all, announcedMarks{marks: o, notice: announced, err: err})
 		count += len(proposed.chunks)
 	}
-	return sweeps, s.pass.term.AwaitReaders(ctx)
+	return all, c.term.AwaitReaders(ctx)
 }
 
 func contentKeysOf(chunks []marks.Mark) []string {
@@ -49,11 +51,11 @@ func contentKeysOf(chunks []marks.Mark) []string {
 
 // sweep removes the chunks of an announced object of marks, and then the notice. After an error the notice stays, since
 // a removal may still take effect. again is true if some chunks must wait.
-func (s *garbageCollector) sweep(ctx context.Context, announced sweep) (again bool, err error) {
+func (g *garbageCollector) sweep(ctx context.Context, c *collection, announced announcedMarks) (again bool, err error) {
 	if announced.err != nil {
 		return false, announced.err
 	}
-	if again, err = s.object(ctx, announced.marks); err != nil {
+	if again, err = g.object(ctx, c, announced.marks); err != nil {
 		return again, err
 	}
 	return again, announced.notice.Remove(ctx)

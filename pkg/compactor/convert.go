@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"logstore/pkg/compactor/leader"
 	"logstore/pkg/compactor/marks"
@@ -57,8 +58,8 @@ func (t *table) isMerged(f schema.IndexFile) bool {
 // newStamp returns the timestamp for the names of new files. It is later than that of every compacted file that the
 // table had when it was listed, even if the clock is behind: readers fetch a name once, and a file must not supersede
 // itself.
-func (c *Compactor) newStamp(t *table, merged bool) int64 {
-	stamp := max(c.now().UnixNano(), t.stamp+1, t.revokedStamp()+1)
+func (t *table) newStamp(now time.Time, merged bool) int64 {
+	stamp := max(now.UnixNano(), t.stamp+1, t.revokedStamp()+1)
 	if t.isTSDB() {
 		stamp = (stamp + nanosPerMilli - 1) / nanosPerMilli * nanosPerMilli
 		if merged {
@@ -101,12 +102,12 @@ const tenantMark = "/"
 
 // toRows converts a fetched file to rows, unless the table's compaction groups can use it as it is. In a table of store
 // tsdb the rows of each tenant get a bucket of their own, because each becomes a file.
-func (c *Compactor) toRows(o *openTable, f schema.IndexFile, path string) error {
+func toRows(periods schema.Periods, o *openTable, f schema.IndexFile, path string) error {
 	isTSDB := tsdb.IsFile(f.Name)
 	if !isTSDB && !o.isTSDB() {
 		return nil
 	}
-	s := &splitter{o: o, periods: c.periods, f: f, path: path, buckets: map[string]*schema.RowBuffer{}}
+	s := &splitter{o: o, periods: periods, f: f, path: path, buckets: map[string]*schema.RowBuffer{}}
 	var err error
 	if isTSDB {
 		err = s.readTSDB()
@@ -234,10 +235,10 @@ func (w *chunkWriter) copyChunks(ctx context.Context, moved map[string]marks.Mar
 	old := slices.Collect(maps.Values(moved))
 	copies := slices.Clone(old)
 	for i := range copies {
-		copies[i].Name.Layout = w.c.periods.LayoutOf(copies[i].Name.From)
+		copies[i].Name.Layout = w.deps.periods.LayoutOf(copies[i].Name.From)
 	}
 	return w.writeMarked(ctx, copies, func(ctx context.Context, i int) error {
-		if err := w.c.deps.Chunks.CopyChunk(ctx, old[i].Name); !errors.Is(err, objstore.ErrNotFound) {
+		if err := w.deps.chunks.CopyChunk(ctx, old[i].Name); !errors.Is(err, objstore.ErrNotFound) {
 			return err
 		}
 		return nil // It is missing under either key.

@@ -16,12 +16,12 @@ func (c *Compactor) OnBehalfOf(ctx context.Context, fence uint64) context.Contex
 // MergeFor runs a task for a leader, with a context of OnBehalfOf. When it returns without a failure, the new chunks
 // are durable. MergeFor may be called concurrently.
 func (c *Compactor) MergeFor(ctx context.Context, task *MergeTask) MergeResult {
-	period, _, ok := c.periods.FindTable(task.Table)
+	period, _, ok := c.deps.Periods.FindTable(task.Table)
 	if !ok {
 		return MergeResult{Failure: fmt.Sprintf("the schema of this member has no table %q", task.Table)}
 	}
 	m := &merger{
-		chunkWriter: c.newChunkWriter(task.Table, c.deps.Bucket(period), nil),
+		chunkWriter: newChunkWriter(c.writers, task.Table, c.deps.Bucket(period), nil),
 		spent:       &atomic.Int64{},
 		budget:      task.Budget,
 	}

@@ -4,98 +4,152 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"maps"
 	"slices"
 	"time"
 
+	"logstore/pkg/compactor/leader"
 	"logstore/pkg/compactor/marks"
 	"logstore/pkg/deletes"
+	"logstore/pkg/format/schema"
 )
 
-// dueRequests reads the delete requests and adds those that are due to the pass. Entries that are still in memory
-// could reach the bucket after the tables were rewritten, so they are flushed first.
-func (p *pass) dueRequests(ctx context.Context) error {
-	if !p.cfg.RetentionEnabled || p.deps.Deletes == nil {
-		return nil
+// deleteState carries out delete requests. It chooses those of a pass, which the jobs apply to the tables. It then
+// applies them to what is outside the index, and marks them as processed.
+type deleteState struct {
+	cfg     *Config
+	periods schema.Periods
+	buckets indexBuckets
+	// requests and flush are Deps.Deletes and Deps.Flush. Both may be nil.
+	requests *deletes.Store
+	flush    func(ctx context.Context) error
+	chunks   Chunks
+	tables   *tableStore
+	marks    *markStore
+	writers  *writerDeps
+	next     *nextPass
+	logger   *slog.Logger
+	now      func() time.Time
+
+	// applied has the tables to which delete requests were applied, with their state at that time, by Part.Name. While
+	// the jobs of the tables run, it belongs to their dueRequests.
+	applied map[string]map[tableID]string
+	// heldUntil has the delete requests that wait for the rows of orphans, by Part.Name.
+	heldUntil map[string]time.Time
+	// waitsForPeer is true while delete requests wait for an unresponsive member.
+	waitsForPeer bool
+	// late is the state of eraseLate.
+	late lateBundles
+}
+
+// follow forgets which bundles were examined, because another leader may write further ones.
+func (d *deleteState) follow() { d.late = lateBundles{} }
+
+// prepare returns the delete requests that a pass applies. The result is empty after an error, and never nil.
+func (d *deleteState) prepare(ctx context.Context, term *leader.Term, began time.Time) (*dueRequests, error) {
+	due := &dueRequests{
+		at:           began,
+		maxChunkSpan: d.cfg.MaxChunkSpan,
+		byTenant:     map[string][]*deletes.Filter{},
+		applied:      d.applied,
+	}
+	filters, err := d.readDue(ctx, term)
+	for _, f := range filters {
+		due.add(f)
+	}
+	return due, err
+}
+
+// readDue reads the delete requests and returns those that are due. Entries that are still in memory could reach the
+// bucket after the tables were rewritten, so they are flushed first.
+func (d *deleteState) readDue(ctx context.Context, term *leader.Term) ([]*deletes.Filter, error) {
+	if !d.cfg.RetentionEnabled || d.requests == nil {
+		return nil, nil
 	}
 	// The home of the requests may fall into doubt, or leave it, while they are read. So both ends are checked.
-	if err := p.deps.Deletes.Unsettled(); err != nil {
-		return fmt.Errorf("no delete request is carried out: %w", err)
+	if err := d.requests.Unsettled(); err != nil {
+		return nil, fmt.Errorf("no delete request is carried out: %w", err)
 	}
-	if err := p.restoreRewrites(ctx); err != nil {
-		return err
+	if err := d.restoreRewrites(ctx, term); err != nil {
+		return nil, err
 	}
-	if err := p.deps.Deletes.MergeEvents(ctx, nil, p.term.CheckHeld); err != nil {
-		return err
+	if err := d.requests.MergeEvents(ctx, nil, term.CheckHeld); err != nil {
+		return nil, err
 	}
-	if err := p.deps.Deletes.Unsettled(); err != nil {
-		return fmt.Errorf("no delete request is carried out: %w", err)
+	if err := d.requests.Unsettled(); err != nil {
+		return nil, fmt.Errorf("no delete request is carried out: %w", err)
 	}
-	batch := p.cfg.DeleteBatch
+	batch := d.cfg.DeleteBatch
 	if batch > 0 {
-		batch += len(p.heldUntil) // Requests that only wait take no place from the others.
+		batch += len(d.heldUntil) // Requests that only wait take no place from the others.
 	}
-	due := p.deps.Deletes.Due(batch)
+	due := d.requests.Due(batch)
 	known := map[string]bool{}
 	fresh := false
 	for _, f := range due {
 		name := f.Part.Name()
 		known[name] = true
-		if p.carried[name] == nil {
+		if d.applied[name] == nil {
 			fresh = true
 		}
 	}
-	for name := range p.carried {
+	for name := range d.applied {
 		if !known[name] {
-			delete(p.carried, name)
-			delete(p.heldUntil, name)
+			delete(d.applied, name)
+			delete(d.heldUntil, name)
 		}
 	}
-	if fresh && p.deps.Flush != nil {
-		err := p.deps.Flush(ctx)
+	if fresh && d.flush != nil {
+		err := d.flush(ctx)
 		away := errors.Is(err, ErrUnresponsive)
-		if away && !p.waits {
-			p.logger.Warn("peer unresponsive, delaying delete requests", "err", err)
+		if away && !d.waitsForPeer {
+			d.logger.Warn("peer unresponsive, delaying delete requests", "err", err)
 		}
-		p.waits = away
+		d.waitsForPeer = away
 		if away {
-			return nil
+			return nil, nil
 		}
 		if err != nil {
-			return fmt.Errorf("cannot flush before delete requests are processed: %w", err)
+			return nil, fmt.Errorf("cannot flush before delete requests are processed: %w", err)
 		}
 	}
-	for _, f := range due {
-		if p.carried[f.Part.Name()] == nil {
-			p.carried[f.Part.Name()] = map[tableID]string{}
-		}
-		p.filters[f.Part.Tenant] = append(p.filters[f.Part.Tenant], f)
-	}
-	return nil
+	return due, nil
 }
 
-// finishRequests applies the delete requests that are done in all of their tables to the chunks outside the index, and
+// finish applies the delete requests that are done in all of their tables to the chunks outside the index, and
 // marks them as processed. A request that may concern an unread chunk stays pending, and holds up no other.
-func (p *pass) finishRequests(ctx context.Context) error {
+func (d *deleteState) finish(ctx context.Context, term *leader.Term, tables []*table, due *dueRequests) error {
 	var errs []error
 	finished := map[string][]*deletes.Filter{}
-	for tenant, filters := range p.filters {
+	for tenant, filters := range due.byTenant {
 		filters = slices.DeleteFunc(slices.Clone(filters), func(f *deletes.Filter) bool {
-			return !p.isDone(f) || p.isHeld(f)
+			return !due.isDone(f, tables) || d.isHeld(f, due.at)
 		})
 		if len(filters) > 0 {
 			var err error
-			finished[tenant], err = p.deleteFromOrphans(ctx, tenant, filters)
+			finished[tenant], err = d.deleteFromOrphans(ctx, term, tables, due, tenant, filters)
 			errs = append(errs, err)
 		}
 	}
-	finished, err := p.deleteFromExpired(ctx, finished)
-	return errors.Join(append(errs, err, p.markProcessed(ctx, finished))...)
+	finished, err := d.deleteFromExpired(ctx, term, finished)
+	return errors.Join(append(errs, err, d.markProcessed(ctx, term, tables, due, finished))...)
+}
+
+// cleanUp forgets the rewritten chunks that no reader finds any more, and erases the skip indexes that came late.
+// oldestChange is the time of the oldest table change that readers may not see yet.
+func (d *deleteState) cleanUp(ctx context.Context, tables []*table, oldestChange time.Time) error {
+	if d.requests == nil {
+		return nil
+	}
+	return errors.Join(d.requests.Forget(ctx, oldestChange), d.eraseLate(ctx, tables))
 }
 
 // markProcessed marks delete requests, by tenant, as processed. Readers may still find the replaced chunks for a while:
 // these are recorded, so that the requests still hide lines in them, and only in them.
-func (p *pass) markProcessed(ctx context.Context, finished map[string][]*deletes.Filter) error {
+func (d *deleteState) markProcessed(
+	ctx context.Context, term *leader.Term, tables []*table, due *dueRequests, finished map[string][]*deletes.Filter,
+) error {
 	maps.DeleteFunc(finished, func(_ string, filters []*deletes.Filter) bool { return len(filters) == 0 })
 	var done []deletes.Part
 	for _, filters := range finished {
@@ -106,33 +160,33 @@ func (p *pass) markProcessed(ctx context.Context, finished map[string][]*deletes
 	if len(done) == 0 {
 		return nil
 	}
-	if err := p.eraseSkipIndexes(ctx, finished, map[string]bool{}); err != nil {
+	if err := d.eraseSkipIndexes(ctx, tables, finished, map[string]bool{}); err != nil {
 		return err
 	}
-	if err := p.recordRewritten(ctx, p.filters, done, true); err != nil {
+	if err := d.recordRewritten(ctx, term, tables, due.byTenant, done, true); err != nil {
 		return err
 	}
 	if err := pointRequests.Hit(); err != nil {
 		return err
 	}
-	if err := p.deps.Deletes.MergeEvents(ctx, done, p.term.CheckHeld); err != nil {
+	if err := d.requests.MergeEvents(ctx, done, term.CheckHeld); err != nil {
 		return err
 	}
 	for _, part := range done {
-		delete(p.carried, part.Name())
-		delete(p.heldUntil, part.Name())
-		p.logger.Info("delete request processed", "tenant", part.Tenant, "request", part.Name())
+		delete(d.applied, part.Name())
+		delete(d.heldUntil, part.Name())
+		d.logger.Info("delete request processed", "tenant", part.Tenant, "request", part.Name())
 	}
 	return nil
 }
 
 // restoreRewrites replaces damaged records of rewritten chunks. The new ones are for all processed requests, because
 // those of the damaged records are unknown.
-func (p *pass) restoreRewrites(ctx context.Context) error {
+func (d *deleteState) restoreRewrites(ctx context.Context, term *leader.Term) error {
 	filters := map[string][]*deletes.Filter{}
 	var parts []deletes.Part
-	for _, tenant := range p.deps.Deletes.DamagedRewrites(ctx) {
-		filters[tenant] = p.deps.Deletes.Processed(tenant)
+	for _, tenant := range d.requests.DamagedRewrites(ctx) {
+		filters[tenant] = d.requests.Processed(tenant)
 		for _, f := range filters[tenant] {
 			parts = append(parts, f.Part)
 		}
@@ -140,13 +194,14 @@ func (p *pass) restoreRewrites(ctx context.Context) error {
 	if len(parts) == 0 {
 		return nil
 	}
-	return p.recordRewritten(ctx, filters, parts, false)
+	return d.recordRewritten(ctx, term, nil, filters, parts, false)
 }
 
 // recordRewritten records for each tenant the replaced chunks with deletion marks that overlap its delete requests.
-// With withEmptied, it also records which of these chunks are emptied.
-func (p *pass) recordRewritten(
-	ctx context.Context, filters map[string][]*deletes.Filter, done []deletes.Part, withEmptied bool,
+// With withEmptied, it also records which of these chunks are emptied; only that needs the tables.
+func (d *deleteState) recordRewritten(
+	ctx context.Context, term *leader.Term, tables []*table, filters map[string][]*deletes.Filter, done []deletes.Part,
+	withEmptied bool,
 ) error {
 	parts := map[string][]deletes.Part{}
 	for _, part := range done {
@@ -156,14 +211,14 @@ func (p *pass) recordRewritten(
 	// The rest of an orphan has no row, so the tables cannot tell whether an orphan is emptied. An expired chunk is
 	// not emptied either: it may come back.
 	indexed := map[string][]marks.Mark{}
-	for _, b := range p.buckets() {
+	for _, b := range d.buckets.all() {
 		objects, err := marks.List(ctx, b, marks.Replaced, marks.Orphan, marks.Expired)
 		if err != nil {
 			return err
 		}
 		for _, o := range objects {
 			marked, err := o.Read(ctx)
-			if isDamaged(err) && !o.Due.After(p.now()) {
+			if isDamaged(err) && !o.Due.After(d.now()) {
 				err = nil // Readers no longer find those chunks. Until then the requests hide lines in all.
 			}
 			if err != nil {
@@ -186,49 +241,16 @@ func (p *pass) recordRewritten(
 		var emptied []marks.Mark
 		if withEmptied {
 			var err error
-			if emptied, err = p.emptiedChunks(ctx, tenant, indexed[tenant]); err != nil {
+			if emptied, err = d.emptiedChunks(ctx, tables, tenant, indexed[tenant]); err != nil {
 				return err
 			}
 		}
-		if err := p.term.CheckHeld(); err != nil {
+		if err := term.CheckHeld(); err != nil {
 			return err
 		}
-		if err := p.recordAnnounced(ctx, list, contentKeysOf(chunks[tenant]), contentKeysOf(emptied)); err != nil {
+		err := d.recordAnnounced(ctx, term, list, contentKeysOf(chunks[tenant]), contentKeysOf(emptied))
+		if err != nil {
 			return err
-		}
-	}
-	return nil
-}
-
-// isDone reports whether a delete request was applied to all of its tables in their current state.
-func (p *pass) isDone(f *deletes.Filter) bool {
-	on := p.carried[f.Part.Name()]
-	for _, t := range p.tables {
-		if !p.concerns(f, t.day) {
-			continue
-		}
-		// The chunks of a damaged index file reappear when the index is rebuilt.
-		if state, ok := on[tableID{t.period, t.day}]; !ok || state != t.state() || t.damaged > 0 {
-			return false
-		}
-	}
-	return true
-}
-
-// concerns reports whether a delete request may touch a chunk that has a row in the table of a day. A chunk over
-// midnight has its row in each of its days' tables, also in those of days that the request does not overlap; all of
-// them must reference the chunk that replaces it, or deleted lines are found again through the others.
-func (c *Compactor) concerns(f *deletes.Filter, day int64) bool {
-	around := int64((c.cfg.MaxChunkSpan + 24*time.Hour - 1) / (24 * time.Hour))
-	return f.Overlaps((day-around)*dayNanos, (day+around+1)*dayNanos-1)
-}
-
-// filtersOn returns the delete requests of a tenant if one of them concerns the table of a day: a chunk is rewritten to
-// the same bytes in each of its tables, so that all of them count.
-func (p *pass) filtersOn(tenant string, day int64) []*deletes.Filter {
-	for _, f := range p.filters[tenant] {
-		if p.concerns(f, day) {
-			return p.filters[tenant]
 		}
 	}
 	return nil
@@ -236,12 +258,14 @@ func (p *pass) filtersOn(tenant string, day int64) []*deletes.Filter {
 
 // recordAnnounced records the chunks that were rewritten for the parts of one tenant while a notice condemns them. A
 // record that arrives late would otherwise hide lines that were pushed again.
-func (p *pass) recordAnnounced(ctx context.Context, parts []deletes.Part, contentKeys, emptied []string) error {
-	announced, err := p.term.Condemn(ctx, p.lockBucket(), "", contentKeys)
+func (d *deleteState) recordAnnounced(
+	ctx context.Context, term *leader.Term, parts []deletes.Part, contentKeys, emptied []string,
+) error {
+	announced, err := term.Condemn(ctx, d.buckets.newest(), "", contentKeys)
 	if err != nil {
 		return err
 	}
-	if err := p.deps.Deletes.RecordRewritten(ctx, parts, contentKeys, emptied); err != nil {
+	if err := d.requests.RecordRewritten(ctx, parts, contentKeys, emptied); err != nil {
 		return err
 	}
 	return announced.Remove(ctx)

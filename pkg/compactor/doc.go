@@ -5,7 +5,7 @@
 //
 // Terms:
 //
-//   - pass: one run of the leader over all tables. It owns what it has read (pass.go).
+//   - pass: one run of the leader over all tables. It holds what it has read (pass.go).
 //   - verdict: which chunks the retention keeps. A pass has one only if it could read all inputs (verdict.go).
 //   - lock: an object in the bucket that names the leader. The ring proposes a member; the lock decides (leader
 //     election). Each holder has a fencing token, the fence, and a lease that it renews (package leader).
@@ -19,6 +19,22 @@
 //   - manifest: an object that lists the index files which new files supersede, and when the old ones may be removed.
 //   - deletion marks: an object that lists chunks whose rows were removed or are not written yet, and when the chunk
 //     objects may be removed unless a table references them (package marks).
+//
+// # Who owns what
+//
+// Compactor holds the lock, and calls its parts in the order of a pass (pass.go). No part knows the Compactor: each
+// gets its dependencies when it is built (parts.go), and what the pass has read as arguments.
+//
+//   - supersededFiles removes the index files of manifests that are due.
+//   - retentionState owns the schedule, the forecast, the claims of other clusters and the history of the disks. It
+//     gives a pass its verdict and its tableExpiry.
+//   - deleteState owns the progress of delete requests. It gives a pass its dueRequests, and finishes them.
+//   - tableCompactor owns the backlog and what earlier passes found in the tables. It runs a tableJob for each table
+//     that needs work.
+//   - garbageCollector removes the chunks of deletion marks that are due.
+//
+// These steps share two stores. tableStore lists, fetches and publishes tables, and owns the working directory and the
+// list of unreadable index files. markStore lists and reads deletion marks, and owns their last listing.
 //
 // # What a pass costs
 //
@@ -53,9 +69,9 @@
 //
 // # Retention
 //
-// Package retention decides what expires. Each pass advances its schedule (retention_state.go) with the claims of other
-// clusters (other_clusters.go), and publishes what a waiting change will delete (preview.go). Expired chunks come back
-// if the retention is corrected before their removal (undo.go). A full disk is the one exception to the two phases
+// Package retention decides what expires. Each pass advances its schedule (retention_schedule.go) with the claims of
+// other clusters (other_clusters.go), and publishes what a waiting change will delete (preview.go). Expired chunks come
+// back if the retention is corrected before their removal (undo.go). A full disk is the one exception to the two phases
 // (disk_room.go).
 //
 // # A pass whose lease has ended
@@ -121,6 +137,9 @@
 // chunks for some time after that. These chunks are recorded, and the request still hides lines in them, and only in
 // them (package deletes).
 //
-// Locks: passes do not overlap, so the state of a pass needs a lock only where its jobs share it. The mutex of the
-// status is taken before that of the leader's lock. Neither is held over I/O.
+// # Locks
+//
+// Passes do not overlap, and the steps of a pass run one after the other, so the parts need no lock. What the jobs of
+// the tables share has a mutex of its own: seenTables, dueRequests, badFiles, Backlog and the status. The mutex of the
+// status is taken before that of the leader's lock. None is held over I/O.
 package compactor

@@ -35,16 +35,16 @@ type lateBundles struct {
 }
 
 // eraseLate applies all processed requests to the bundles that this leader has not examined, twice in a chunk delay.
-func (p *pass) eraseLate(ctx context.Context) error {
-	began := p.now()
-	if began.Sub(p.late.searched) < p.cfg.chunkDelay()/2 {
+func (d *deleteState) eraseLate(ctx context.Context, tables []*table) error {
+	began := d.now()
+	if began.Sub(d.late.searched) < d.cfg.chunkDelay()/2 {
 		return nil
 	}
 
 	filters := map[string][]*deletes.Filter{}
-	for _, r := range p.deps.Deletes.Requests("") {
+	for _, r := range d.requests.Requests("") {
 		if _, ok := filters[r.Tenant]; !ok {
-			filters[r.Tenant] = p.deps.Deletes.Processed(r.Tenant)
+			filters[r.Tenant] = d.requests.Processed(r.Tenant)
 		}
 	}
 	maps.DeleteFunc(filters, func(_ string, processed []*deletes.Filter) bool { return len(processed) == 0 })
@@ -52,31 +52,36 @@ func (p *pass) eraseLate(ctx context.Context) error {
 		return nil
 	}
 
-	if p.late.clean == nil {
-		p.late.clean = map[string]bool{}
+	if d.late.clean == nil {
+		d.late.clean = map[string]bool{}
 	}
-	if err := p.eraseSkipIndexes(ctx, filters, p.late.clean); err != nil {
+	if err := d.eraseSkipIndexes(ctx, tables, filters, d.late.clean); err != nil {
 		return err
 	}
-	p.late.searched = began
+	d.late.searched = began
 	return nil
 }
 
 // eraseSkipIndexes applies the delete requests of some tenants to all bundles but the clean ones.
-func (p *pass) eraseSkipIndexes(
-	ctx context.Context, filters map[string][]*deletes.Filter, clean map[string]bool,
+func (d *deleteState) eraseSkipIndexes(
+	ctx context.Context, tables []*table, filters map[string][]*deletes.Filter, clean map[string]bool,
 ) error {
 	census := &chunkCensus{
-		pass:       p,
+		periods:    d.periods,
+		buckets:    d.buckets,
+		chunks:     d.chunks,
+		workers:    d.cfg.DeleteWorkers,
+		store:      d.tables,
+		tables:     tables,
 		tenants:    slices.Sorted(maps.Keys(filters)),
 		referenced: map[int64]chunkSet{},
 	}
-	err := p.deps.Chunks.EraseSkipIndexes(ctx, &skipstore.Erasure{
+	err := d.chunks.EraseSkipIndexes(ctx, &skipstore.Erasure{
 		Tenants: census.tenants,
 		Overlaps: func(tenant string, first, last int64) bool {
 			return slices.ContainsFunc(filters[tenant], func(f *deletes.Filter) bool { return f.Overlaps(first, last) })
 		},
-		MaxChunkSpan: p.cfg.MaxChunkSpan,
+		MaxChunkSpan: d.cfg.MaxChunkSpan,
 		Gone:         census.gone,
 		Clean:        clean,
 	})
@@ -110,8 +115,15 @@ func (s *chunkSet) hasKey(name schema.ChunkName) bool {
 
 // chunkCensus tells which chunks of some tenants stay in the bucket. It reads tables and marks on first use.
 type chunkCensus struct {
-	pass    *pass
+	periods schema.Periods
+	buckets indexBuckets
+	chunks  Chunks
+	// workers bounds the chunks that are looked for at a time.
+	workers int
+	store   *tableStore
+	tables  []*table
 	tenants []string
+
 	// referenced has the chunks of the tables, by day.
 	referenced map[int64]chunkSet
 	marked     chunkSet
@@ -133,7 +145,7 @@ func (s *chunkCensus) gone(ctx context.Context, refs []model.ChunkRef) (map[mode
 
 	if len(unreferenced) > 0 && s.marked == nil {
 		s.marked = chunkSet{}
-		err := marks.Each(ctx, s.pass.buckets(), func(_ marks.Object, m marks.Mark) { s.marked.add(m.Name) })
+		err := marks.Each(ctx, s.buckets.all(), func(_ marks.Object, m marks.Mark) { s.marked.add(m.Name) })
 		if err != nil {
 			return nil, err
 		}
@@ -143,12 +155,12 @@ func (s *chunkCensus) gone(ctx context.Context, refs []model.ChunkRef) (map[mode
 	var mu sync.Mutex
 	gone := map[model.ChunkRef]bool{}
 	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(s.pass.cfg.DeleteWorkers)
+	group.SetLimit(s.workers)
 	for _, ref := range unreferenced {
 		group.Go(func() error {
 			if !s.marked.has(ref) {
-				name := schema.ChunkName{ChunkRef: ref, Layout: s.pass.periods.LayoutOf(ref.From)}
-				if _, err := s.pass.deps.Chunks.StatChunk(ctx, name); !errors.Is(err, objstore.ErrNotFound) {
+				name := schema.ChunkName{ChunkRef: ref, Layout: s.periods.LayoutOf(ref.From)}
+				if _, err := s.chunks.StatChunk(ctx, name); !errors.Is(err, objstore.ErrNotFound) {
 					return err
 				}
 			}
@@ -169,11 +181,11 @@ func (s *chunkCensus) referencedOn(ctx context.Context, day int64) (chunkSet, er
 		return set, nil
 	}
 
-	for _, t := range s.pass.tables {
+	for _, t := range s.tables {
 		if t.day != day {
 			continue
 		}
-		if err := s.pass.eachReferenced(ctx, t, s.tenants, func(m marks.Mark) { set.add(m.Name) }); err != nil {
+		if err := s.store.eachReferenced(ctx, t, s.tenants, func(m marks.Mark) { set.add(m.Name) }); err != nil {
 			return nil, err
 		}
 	}

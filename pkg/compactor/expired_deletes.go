@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"logstore/pkg/compactor/leader"
 	"logstore/pkg/compactor/marks"
 	"logstore/pkg/deletes"
 	"logstore/pkg/format/schema"
@@ -48,11 +49,11 @@ type rescue struct {
 	removed *removals
 }
 
-func (p *pass) newRescue(record marks.Object, gone *replacedChunks) *rescue {
+func newRescue(writers *writerDeps, term *leader.Term, record marks.Object, gone *replacedChunks) *rescue {
 	// The marks must count as later than the record, even if the delay was lowered meanwhile.
-	due := slices.MaxFunc([]time.Time{p.newDue(), record.Due}, time.Time.Compare)
+	due := slices.MaxFunc([]time.Time{writers.newDue(), record.Due}, time.Time.Compare)
 	return &rescue{
-		writer:  p.newChunkWriter(marks.OrphansTable, record.Bucket, p.term),
+		writer:  newChunkWriter(writers, marks.OrphansTable, record.Bucket, term),
 		gone:    gone,
 		due:     record.Due,
 		removed: newRemovals(record.Bucket, marks.OrphansTable, due),
@@ -75,7 +76,7 @@ func (r *rescue) clean(
 	if err := r.gone.load(ctx); err != nil {
 		return nil, err
 	}
-	c, result := r.writer.c, &cleaned{}
+	deps, result := r.writer.deps, &cleaned{}
 	var mu sync.Mutex
 	err := r.writer.each(ctx, len(chunks), func(ctx context.Context, i int) error {
 		e := chunks[i]
@@ -83,10 +84,11 @@ func (r *rescue) clean(
 			return nil
 		}
 		var rest *substitute
-		object, err := c.deps.Chunks.StatChunk(ctx, e.Name)
+		object, err := deps.chunks.StatChunk(ctx, e.Name)
 		absent := errors.Is(err, objstore.ErrNotFound)
 		if err == nil {
-			rest, err = r.replace(ctx, e, slices.Concat(due[e.Name.Tenant], c.missedRequests(e.Name, object)))
+			missed := missedRequests(deps.requests, e.Name, object)
+			rest, err = r.replace(ctx, e, slices.Concat(due[e.Name.Tenant], missed))
 		} else if !absent {
 			err = r.writer.unread.tolerate(ctx, err)
 		}
@@ -150,21 +152,21 @@ func (r *rescue) commit(ctx context.Context) error {
 
 // deleteFromExpired applies delete requests, by tenant, to the expired chunks. It returns the requests that have
 // reached all of these chunks, also with an error.
-func (p *pass) deleteFromExpired(
-	ctx context.Context, filters map[string][]*deletes.Filter,
+func (d *deleteState) deleteFromExpired(
+	ctx context.Context, term *leader.Term, filters map[string][]*deletes.Filter,
 ) (map[string][]*deletes.Filter, error) {
 	if len(filters) == 0 {
 		return nil, nil
 	}
-	records, err := p.listExpired(ctx)
+	records, err := d.marks.listExpired(ctx)
 	if err != nil {
 		return nil, err
 	}
 	var errs []error
-	gone, finished := &replacedChunks{buckets: p.buckets()}, maps.Clone(filters)
+	gone, finished := &replacedChunks{buckets: d.buckets.all()}, maps.Clone(filters)
 	for _, record := range records {
-		r := p.newRescue(record, gone)
-		if err := r.deleteFrom(ctx, record, filters); err != nil {
+		r := newRescue(d.writers, term, record, gone)
+		if err := r.deleteFrom(ctx, d.marks, record, filters); err != nil {
 			return nil, fmt.Errorf("cannot apply delete requests to expired chunks: %w", err)
 		}
 		for tenant := range finished {
@@ -175,8 +177,10 @@ func (p *pass) deleteFromExpired(
 	return finished, errors.Join(errs...)
 }
 
-func (r *rescue) deleteFrom(ctx context.Context, record marks.Object, filters map[string][]*deletes.Filter) error {
-	chunks, err := r.writer.c.readExpired(ctx, record)
+func (r *rescue) deleteFrom(
+	ctx context.Context, store *markStore, record marks.Object, filters map[string][]*deletes.Filter,
+) error {
+	chunks, err := store.readExpired(ctx, record)
 	chunks = slices.DeleteFunc(chunks, func(e marks.ExpiredChunk) bool {
 		return len(concerning(e, filters[e.Name.Tenant])) == 0
 	})

@@ -245,11 +245,11 @@ func freezeAt(t *testing.T, index string, n int, early bool) []string {
 	former, ended := w.member("leader", f), make(chan struct{})
 	go func() {
 		defer close(ended)
-		for former.RunOnce(t.Context()) == nil && !closed(f.frozen) && !former.next.IsZero() {
+		for former.RunOnce(t.Context()) == nil && !closed(f.frozen) && !former.next.at.IsZero() {
 			select {
 			case <-f.frozen:
 				return
-			case <-time.After(max(time.Until(former.next), time.Second)):
+			case <-time.After(max(time.Until(former.next.at), time.Second)):
 			}
 		}
 	}()

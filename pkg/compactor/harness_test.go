@@ -168,10 +168,10 @@ func (w *world) settle() {
 	w.t.Helper()
 	for end := time.Now().Add(maxRestore + 24*time.Hour); time.Now().Before(end); {
 		w.run()
-		if w.comp.next.IsZero() {
+		if w.comp.next.at.IsZero() {
 			return
 		}
-		time.Sleep(max(time.Until(w.comp.next), time.Second))
+		time.Sleep(max(time.Until(w.comp.next.at), time.Second))
 	}
 	w.t.Fatal("the compactor does not come to rest")
 }
@@ -261,7 +261,7 @@ func (w *world) rows(day int64) []string {
 	p := &w.periods[0]
 	tb := &table{day: day, name: p.Table(day), p: p, bucket: w.bucket}
 	require.NoError(w.t, tb.list(context.Background(), nil))
-	o, err := w.comp.open(context.Background(), tb, allTenants(tb))
+	o, err := w.comp.tables.open(context.Background(), tb, allTenants(tb))
 	require.NoError(w.t, err)
 	defer o.close()
 	for _, c := range o.copies {
@@ -294,7 +294,7 @@ func (w *world) check() {
 		}
 		tb := &table{day: day, name: p.Table(day), p: p, bucket: w.bucket}
 		require.NoError(w.t, tb.list(context.Background(), nil))
-		o, err := w.comp.open(context.Background(), tb, allTenants(tb))
+		o, err := w.comp.tables.open(context.Background(), tb, allTenants(tb))
 		require.NoError(w.t, err)
 		defer o.close()
 		for _, c := range o.copies {

@@ -3,6 +3,7 @@ package compactor
 import (
 	"context"
 	"errors"
+	"time"
 
 	"logstore/pkg/compactor/leader"
 	"logstore/pkg/objstore"
@@ -10,8 +11,25 @@ import (
 
 // tableJob is the work on one table in a pass.
 type tableJob struct {
-	*pass
+	cfg     *Config
+	store   *tableStore
+	seen    *seenTables
+	writers *writerDeps
+	// compacted is Deps.Compacted, and may be nil.
+	compacted func(day int64)
+	metrics   *metrics
+	now       func() time.Time
+
+	// The jobs of a pass share these fields.
+	term   *leader.Term
+	began  time.Time
+	expiry *tableExpiry
+	due    *dueRequests
+	merges *mergePool
+
 	t *table
+	// manifests are those of the table's bucket.
+	manifests manifests
 	// compact is set if the table may be compacted in this pass.
 	compact bool
 	// damaged are the manifests of the table that cannot be read: the table is rewritten.
@@ -24,8 +42,7 @@ type tableJob struct {
 
 // run lists the table and does the work that it needs.
 func (j *tableJob) run(ctx context.Context) (err error) {
-	ms := j.manifests[j.t.bucket]
-	if err := j.t.list(ctx, ms); err != nil {
+	if err := j.t.list(ctx, j.manifests); err != nil {
 		return err
 	}
 	for _, key := range j.t.late {
@@ -33,7 +50,7 @@ func (j *tableJob) run(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	j.damaged = ms.unread(j.t.p, j.t.name)
+	j.damaged = j.manifests.unread(j.t.p, j.t.name)
 	for _, m := range j.damaged {
 		if !isDamaged(m.unread) {
 			return m.unread
@@ -44,17 +61,15 @@ func (j *tableJob) run(ctx context.Context) (err error) {
 			m.repaired = err == nil
 		}
 	}()
-	j.mu.Lock()
 	n := j.needs()
-	j.mu.Unlock()
 	if len(n.tenants) == 0 {
 		// No file can have rows of the tenants whose delete requests are due.
 		j.noteSeen(nil, nil, false)
-		j.carry(&unreadChunks{})
+		j.due.noteApplied(j.t, &unreadChunks{})
 		return nil
 	}
 	began := j.now()
-	o, err := j.open(ctx, j.t, n.tenants, j.restored...)
+	o, err := j.store.open(ctx, j.t, n.tenants, j.restored...)
 	if errors.Is(err, objstore.ErrNotFound) {
 		return nil // A file was removed concurrently: the next pass lists the table again.
 	}
@@ -66,7 +81,7 @@ func (j *tableJob) run(ctx context.Context) (err error) {
 		defer func() { j.metrics.markSeconds.WithLabelValues(statusOf(err)).Observe(j.now().Sub(began).Seconds()) }()
 	}
 	j.metrics.bytesFetched.Add(float64(o.bytes))
-	writer := j.newChunkWriter(o.name, o.bucket, j.term)
+	writer := newChunkWriter(j.writers, o.name, o.bucket, j.term)
 	if err := writer.copyChunks(ctx, o.moved); err != nil {
 		return err
 	}
@@ -84,17 +99,17 @@ func (j *tableJob) run(ctx context.Context) (err error) {
 		return err
 	}
 	if j.published = len(outputs) > 0; j.published {
-		j.logTable(o, outputs, plans, began)
+		j.store.logTable(o, outputs, plans, began)
 		j.metrics.tables.WithLabelValues("written").Inc()
 	} else {
 		j.metrics.tables.WithLabelValues("unchanged").Inc()
 	}
 	j.noteSeen(o.groups, plans, merged)
 	if len(plans) > 0 || len(o.groups) == 0 {
-		j.carry(&writer.unread)
+		j.due.noteApplied(j.t, &writer.unread)
 	}
-	if (n.compact || n.merge) && len(outputs) > 0 && j.deps.Compacted != nil {
-		j.deps.Compacted(j.t.day)
+	if (n.compact || n.merge) && len(outputs) > 0 && j.compacted != nil {
+		j.compacted(j.t.day)
 	}
 	return errors.Join(withdrawMarks(ctx, o.bucket, append(writer.marksKeys, o.helpersMarks...)), writer.unread.err)
 }
@@ -105,10 +120,10 @@ func (j *tableJob) plan(ctx context.Context, o *openTable, writer *chunkWriter, 
 	if !n.expire && !n.requests && !n.merge && !n.again {
 		return plans, nil
 	}
-	merges := j.newMergeQueue(ctx, o, writer)
+	merges := j.merges.newQueue(ctx, o, writer)
 	var err error
 	for _, u := range o.groups {
-		if plans[u], err = newPlan(ctx, merges, u, j.pass, n); err != nil {
+		if plans[u], err = newPlan(ctx, merges, u, j.expiry, j.due, n); err != nil {
 			break
 		}
 	}
@@ -130,7 +145,7 @@ func (j *tableJob) write(ctx context.Context, o *openTable, plans map[*compactio
 	for u, p := range plans {
 		dirt = dirt || (u.dirty && p.changes())
 	}
-	removed := newRemovals(o.bucket, o.name, j.newDue())
+	removed := newRemovals(o.bucket, o.name, j.writers.newDue())
 	var outputs []*output
 	for i, u := range o.groups {
 		if err := ctx.Err(); err != nil {
@@ -141,7 +156,7 @@ func (j *tableJob) write(ctx context.Context, o *openTable, plans map[*compactio
 		if !(u.dirty && dirt) && !(p != nil && p.changes()) && !n.merge {
 			continue
 		}
-		out, err := j.writeGroup(o, u, p, i, removed)
+		out, err := writeGroup(o, u, p, i, removed)
 		if err != nil {
 			return nil, err
 		}
@@ -160,21 +175,8 @@ func (j *tableJob) write(ctx context.Context, o *openTable, plans map[*compactio
 	if err := j.term.AnnounceHorizon(ctx, expired); err != nil {
 		return nil, err
 	}
-	if err := j.publish(ctx, o, outputs, merged, removed, j.damaged); err != nil {
+	if err := j.store.publish(ctx, j.term, o, outputs, merged, removed, j.damaged); err != nil {
 		return nil, err
 	}
 	return outputs, nil
-}
-
-// carry records that the delete requests of this pass were applied to the table, unless an unread chunk holds them up.
-func (j *tableJob) carry(unread *unreadChunks) {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	for _, filters := range j.filters {
-		for _, f := range filters {
-			if j.concerns(f, j.t.day) && !unread.holdsUp(f) {
-				j.carried[f.Part.Name()][tableID{j.t.period, j.t.day}] = j.t.state()
-			}
-		}
-	}
 }

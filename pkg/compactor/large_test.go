@@ -68,7 +68,7 @@ func TestLargeDay(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, tb.list(t.Context(), ms))
 	require.Len(t, tb.files, 1)
-	o, err := c.open(t.Context(), tb, allTenants(tb))
+	o, err := c.tables.open(t.Context(), tb, allTenants(tb))
 	require.NoError(t, err)
 	defer o.close()
 	found := 0

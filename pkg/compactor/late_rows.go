@@ -8,7 +8,6 @@ import (
 
 	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
-	"logstore/pkg/retention"
 )
 
 // ReuseFor returns the age up to which a writer may add an index row for a chunk without writing its object again. A
@@ -25,35 +24,33 @@ func (c *Config) ReuseFor() time.Duration { return c.chunkDelay() / 4 }
 //
 // A store above its size limit asks for the rows too, but does not wait for a member that fails: a full disk would be
 // worse. findSwept removes the rows that such a member uploads later.
-func (p *pass) maySweep(ctx context.Context) bool {
-	if p.deps.UploadIndexes == nil {
+func (g *garbageCollector) maySweep(ctx context.Context, exceedsSize bool) bool {
+	if g.uploadIndexes == nil {
 		return true
 	}
-	err := p.deps.UploadIndexes(ctx, p.cfg.chunkDelay()/2)
-	if p.sizeCutoff() != retention.Never {
+	err := g.uploadIndexes(ctx, g.cfg.chunkDelay()/2)
+	if exceedsSize {
 		err = nil
 	}
-	if err != nil && !p.sweepWaits && ctx.Err() == nil {
-		p.logger.Warn("peer has index files to upload, delaying the removal of chunks", "err", err)
+	if err != nil && !g.waitsForPeer && ctx.Err() == nil {
+		g.logger.Warn("peer has index files to upload, delaying the removal of chunks", "err", err)
 	}
-	p.sweepWaits = err != nil
+	g.waitsForPeer = err != nil
 	return err == nil
 }
 
 // findSwept notes the rows of chunks that retention by size has removed from the store already. It looks only at the
 // days that retention by size has removed, and asks for each chunk, because lines may have been pushed anew for such a
 // day. A chunk is stored before its row, so a chunk that is missing here is not on its way.
-func (p *plan) findSwept(ctx context.Context) error {
-	if !p.pass.mayHaveSwept(p.o.table) {
+func (p *plan) findSwept(ctx context.Context, chunks Chunks) error {
+	if !p.expiry.mayHaveSwept(p.o.table) {
 		return nil
 	}
 	return p.eachChunk(func(id streamID, key []byte, name schema.ChunkName) error {
-		c := p.pass
-		onDisk := c.deps.Chunks.InDirectory(c.periods.At(name.From))
-		if !onDisk || name.Through >= p.pass.sizeHorizon || p.cutoff(id).Expires(name) {
+		if !p.expiry.mayBeSwept(name) || p.cutoff(id).Expires(name) {
 			return nil
 		}
-		_, err := c.deps.Chunks.StatChunk(ctx, name)
+		_, err := chunks.StatChunk(ctx, name)
 		if errors.Is(err, objstore.ErrNotFound) {
 			p.swept[string(key)] = true
 		} else if err != nil && !objstore.IsUnreadable(err) {

@@ -156,6 +156,19 @@ func readManifests(ctx context.Context, b objstore.Bucket) (manifests, error) {
 	return out, nil
 }
 
+// bucketManifests are the manifests of each bucket.
+type bucketManifests map[objstore.Bucket]manifests
+
+func readAllManifests(ctx context.Context, buckets indexBuckets) (all bucketManifests, err error) {
+	all = bucketManifests{}
+	for _, b := range buckets.all() {
+		if all[b], err = readManifests(ctx, b); err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
+}
+
 // unreadManifest returns what can be derived from the key of a manifest.
 func unreadManifest(key string, why error) *manifest {
 	m := &manifest{key: key, unread: why}
@@ -213,155 +226,4 @@ func Superseded(ctx context.Context, b objstore.Bucket) (map[string]bool, error)
 		}
 	}
 	return gone, nil
-}
-
-// removeSuperseded removes the files that are due, and later, when no reader can have them in a listing any more, their
-// manifests. It returns the remaining manifests. The files are removed only if those that replace them exist: a bucket
-// that was restored from a backup may lack them.
-func (p *pass) removeSuperseded(ctx context.Context, b objstore.Bucket, all manifests) (manifests, error) {
-	var left manifests
-	var errs []error
-	for _, m := range all {
-		done := false
-		if m.unread == nil && (p.isRevoked(m) || !left.holdBack(m) && m.isDue(p.cfg.Staleness, p.now())) {
-			var err error
-			done, err = p.apply(ctx, b, m, all)
-			errs = append(errs, err) // A failure does not stop the others.
-		}
-		if !done {
-			left = append(left, m)
-		}
-	}
-	return left, errors.Join(errs...)
-}
-
-// apply removes the superseded files of a manifest that is due, or the manifest. It reports whether the manifest was
-// removed.
-func (p *pass) apply(ctx context.Context, b objstore.Bucket, m *manifest, all manifests) (gone bool, err error) {
-	if err := errors.Join(ctx.Err(), p.term.CheckHeld()); err != nil {
-		return false, err
-	}
-	remove := m.Removed > 0 || p.isRevoked(m)
-	if !remove {
-		missing, err := p.missing(ctx, b, m, all)
-		if err != nil {
-			return false, err
-		}
-		if missing != "" {
-			p.logger.Error("compacted index file missing, merging its sources again", "key", missing, "table", m.Table)
-			remove = true
-		}
-	}
-	if remove {
-		if err := b.Delete(ctx, m.key); err != nil {
-			return false, fmt.Errorf("cannot remove a manifest: %w", err)
-		}
-		return true, nil
-	}
-	if err := p.removeFiles(ctx, b, m); err != nil {
-		return false, err
-	}
-	m.Removed = p.now().UnixMilli()
-	return false, m.write(ctx, b)
-}
-
-// leave removes all superseded files, even if they are not due yet. It is called on shutdown of the last member, when
-// there are no readers: a Loki that is started on the bucket would count their lines twice, and return deleted lines.
-func (c *Compactor) leave(ctx context.Context) error {
-	for _, b := range c.buckets() {
-		all, err := readManifests(ctx, b)
-		if err != nil {
-			return err
-		}
-		files := 0
-		for _, m := range all {
-			if m.Removed == 0 {
-				m.Due = min(m.Due, c.now().UnixMilli())
-				files++
-			}
-		}
-		term, err := c.lock.Observe(ctx, b)
-		if err != nil {
-			return err
-		}
-		if files+len(term.Revoked) == 0 {
-			continue
-		}
-		if held, err := c.lock.Acquire(ctx); err != nil || !held {
-			return errors.Join(err, leader.ErrLost)
-		}
-		work := c.lock.Guard(ctx)
-		_, err = c.newPass(term).removeSuperseded(work, b, all)
-		if err := errors.Join(err, term.RemoveRevoked(work)); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (p *pass) removeFiles(ctx context.Context, b objstore.Bucket, m *manifest) error {
-	err := objstore.EachKey(ctx, m.Superseded, func(ctx context.Context, key string) error {
-		if err := p.term.CheckHeld(); err != nil {
-			return err
-		}
-		if err := b.Delete(ctx, key); err != nil {
-			return fmt.Errorf("cannot remove a superseded index file: %w", err)
-		}
-		p.metrics.filesRemoved.Inc()
-		return pointFileRemoved.Hit()
-	})
-	if err != nil {
-		return err
-	}
-	p.logger.Info("superseded index files deleted", "table", m.Table, "files", len(m.Superseded),
-		"after", time.Duration(p.now().UnixMilli()-m.Created)*time.Millisecond)
-	return nil
-}
-
-// missing returns a published file of the manifest whose rows are not in the bucket. A file that a later manifest
-// supersedes may be gone, unless that manifest lacks a file, too.
-func (c *Compactor) missing(ctx context.Context, b objstore.Bucket, m *manifest, all manifests) (string, error) {
-	gone, err := objstore.Absent(ctx, b, m.Published)
-	if err != nil {
-		return "", err
-	}
-	others := slices.DeleteFunc(slices.Clone(all), func(other *manifest) bool { return other == m })
-	complete := map[*manifest]bool{}
-	for _, key := range gone {
-		i := slices.IndexFunc(others, func(other *manifest) bool { return slices.Contains(other.Superseded, key) })
-		if i < 0 {
-			return key, nil
-		}
-		if later := others[i]; !complete[later] {
-			if key, err := c.missing(ctx, b, later, others); key != "" || err != nil {
-				return key, err
-			}
-			complete[later] = true
-		}
-	}
-	return "", nil
-}
-
-// repairManifests quarantines the damaged manifests whose tables were rewritten or do not exist.
-func (p *pass) repairManifests(ctx context.Context) error {
-	var errs []error
-	for b, ms := range p.manifests {
-		for _, m := range ms {
-			there := slices.ContainsFunc(p.tables, func(t *table) bool { return t.bucket == b && m.concerns(t.p, t.name) })
-			switch {
-			case m.unread == nil:
-			case !isDamaged(m.unread):
-				errs = append(errs, m.unread)
-			case m.repaired || !there:
-				errs = append(errs, p.quarantine(ctx, b, m.key, m.unread))
-			}
-		}
-	}
-	return errors.Join(errs...)
-}
-
-// isRevoked reports whether a manifest publishes a revoked file. That takes two leaders at the same time, such as two
-// processes with one ID. The manifest is void then, and the files that it supersedes still count.
-func (p *pass) isRevoked(m *manifest) bool {
-	return slices.ContainsFunc(m.Published, func(key string) bool { return p.term.Revoked[key] })
 }

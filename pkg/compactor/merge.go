@@ -94,7 +94,7 @@ func (m *merger) leavesOut(err error) bool {
 	if !objstore.IsUnreadable(err) {
 		return false
 	}
-	m.warnOnce.Do(func() { m.c.logger.Warn("chunks unreadable, not merging them", "table", m.table, "err", err) })
+	m.warnOnce.Do(func() { m.deps.logger.Warn("chunks unreadable, not merging them", "table", m.table, "err", err) })
 	return true
 }
 
@@ -116,10 +116,10 @@ func (m *merger) mergeStream(ctx context.Context, stream int, keys []string) err
 		if err != nil {
 			return err
 		}
-		object, err := m.c.deps.Chunks.StatChunk(ctx, name)
+		object, err := m.deps.chunks.StatChunk(ctx, name)
 		if errors.Is(err, objstore.ErrNotFound) {
-			m.c.metrics.badChunks.Inc()
-			m.c.logger.Error("indexed chunk missing in the bucket", "table", m.table, "chunk", key)
+			m.deps.metrics.badChunks.Inc()
+			m.deps.logger.Error("indexed chunk missing in the bucket", "table", m.table, "chunk", key)
 			continue
 		}
 		if m.leavesOut(err) {
@@ -136,7 +136,7 @@ func (m *merger) mergeStream(ctx context.Context, stream int, keys []string) err
 			return err
 		}
 		merged := map[schema.ChunkName]bool{}
-		for _, group := range groupSmall(all, int64(m.c.cfg.ChunkTarget)) {
+		for _, group := range groupSmall(all, int64(m.deps.cfg.ChunkTarget)) {
 			for _, c := range group {
 				merged[c.name] = true
 			}
@@ -253,7 +253,7 @@ func (m *merger) mergeOpened(
 	if err := m.replace(ctx, stream, keys, chunks, dense); err != nil {
 		return err
 	}
-	m.c.metrics.chunksMerged.Add(float64(len(keys)))
+	m.deps.metrics.chunksMerged.Add(float64(len(keys)))
 	return nil
 }
 
@@ -264,12 +264,12 @@ func (m *merger) replace(ctx context.Context, stream int, keys []string, chunks 
 		return err
 	}
 	defer release()
-	b, err := chunk.Merge(chunk.MergeOptions{BlockSize: m.c.cfg.BlockSize}, chunks...)
+	b, err := chunk.Merge(chunk.MergeOptions{BlockSize: m.deps.cfg.BlockSize}, chunks...)
 	if err != nil {
 		return fmt.Errorf("cannot merge chunks of %s: %w", keys[0], err)
 	}
 	object, name, err := m.encode(chunks[0], b, chunk.Options{
-		Encoding: m.c.cfg.ChunkEncoding,
+		Encoding: m.deps.cfg.ChunkEncoding,
 		Dense:    dense,
 		Version4: slices.ContainsFunc(chunks, func(c *chunk.Chunk) bool { return c.Version >= chunk.Version4 }),
 	})

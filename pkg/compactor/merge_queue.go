@@ -4,8 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 	"sync"
+	"sync/atomic"
+
+	"github.com/prometheus/client_golang/prometheus"
 
 	"logstore/pkg/compactor/marks"
 	"logstore/pkg/format/schema"
@@ -24,13 +28,28 @@ const (
 // MergeHelper is another member that calls Compactor.MergeFor for the leader.
 type MergeHelper = Helper[MergeTask, MergeResult]
 
+// mergePool has the places where the merges of one pass run, and the budget that all of its tables share.
+type mergePool struct {
+	cfg *Config
+	// helpers may be nil. They get tasks while the backlog lags.
+	helpers   func() []MergeHelper
+	backlog   *Backlog
+	logger    *slog.Logger
+	delegated prometheus.Counter
+
+	// recompressed is the size of the chunks that were compressed again.
+	recompressed atomic.Int64
+}
+
 // mergeQueue turns the streams of all plans of a table into tasks, and runs these in the background: in this process,
 // and on helpers when the leader is behind. One goroutine calls add and finish.
 type mergeQueue struct {
-	pass    *pass
 	writer  *chunkWriter
 	o       *openTable
 	workers *Workers[mergeJob, MergeResult]
+	// spent is what all queues of the pass have compressed again. It counts against budget.
+	spent  *atomic.Int64
+	budget int64
 	// ctx is canceled with the first error.
 	ctx     context.Context
 	cancel  context.CancelCauseFunc
@@ -58,21 +77,21 @@ type replacement struct {
 	sources []string
 }
 
-func (p *pass) newMergeQueue(ctx context.Context, o *openTable, writer *chunkWriter) *mergeQueue {
-	q := &mergeQueue{pass: p, writer: writer, o: o, next: &mergeJob{}}
+func (p *mergePool) newQueue(ctx context.Context, o *openTable, writer *chunkWriter) *mergeQueue {
+	q := &mergeQueue{writer: writer, o: o, spent: &p.recompressed, budget: p.cfg.RecompressBytes, next: &mergeJob{}}
 	q.ctx, q.cancel = context.WithCancelCause(ctx)
 	cfg := WorkersConfig[mergeJob, MergeResult]{
 		Local: func(ctx context.Context, job *mergeJob) (MergeResult, error) {
-			m := &merger{chunkWriter: writer, spent: &p.recompressed, budget: p.cfg.RecompressBytes}
+			m := &merger{chunkWriter: writer, spent: q.spent, budget: q.budget}
 			return m.run(ctx, &job.task)
 		},
 		LocalTasks: localMerges,
 		Behind:     func() bool { return p.backlog.Lag() >= p.cfg.SpreadAfter() },
-		Delegated:  p.metrics.delegated,
+		Delegated:  p.delegated,
 		Logger:     p.logger,
 	}
-	if p.deps.Helpers != nil {
-		for _, h := range p.deps.Helpers() {
+	if p.helpers != nil {
+		for _, h := range p.helpers() {
 			merge := func(ctx context.Context, job *mergeJob) (MergeResult, error) { return q.delegate(ctx, h, job) }
 			cfg.Helpers = append(cfg.Helpers, Helper[mergeJob, MergeResult]{Name: h.Name, Merge: merge})
 		}
@@ -101,7 +120,7 @@ func (q *mergeQueue) start() {
 	job, helper := q.next, q.workers.Acquire()
 	q.next, q.chunks = &mergeJob{}, 0
 	job.task.Table = q.o.name
-	job.task.Budget = min(q.pass.cfg.RecompressBytes-q.pass.recompressed.Load(), maxHelperBudget)
+	job.task.Budget = min(q.budget-q.spent.Load(), maxHelperBudget)
 	q.running.Go(func() {
 		result, err := q.workers.Run(q.ctx, helper, job)
 		done, invalid := job.replacements(&result)
@@ -140,7 +159,7 @@ func (q *mergeQueue) delegate(ctx context.Context, helper MergeHelper, job *merg
 	q.o.mu.Lock()
 	defer q.o.mu.Unlock()
 	q.o.helpersMarks = append(q.o.helpersMarks, result.Marks...)
-	q.pass.recompressed.Add(result.Spent)
+	q.spent.Add(result.Spent)
 	return result, nil
 }
 

@@ -1,6 +1,9 @@
 package compactor
 
-import "slices"
+import (
+	"slices"
+	"sync"
+)
 
 // need is the work that a table needs.
 type need struct {
@@ -34,33 +37,45 @@ type seenFiles struct {
 	merged bool
 }
 
-// needs returns the work that the table needs. The caller holds j.mu.
+// seenTables caches what earlier passes found in tables. It is safe for concurrent use.
+type seenTables struct {
+	mu sync.Mutex
+	// files are by table and by the tenant of the files. The map of a table is replaced, and never changed.
+	files map[tableID]map[string]*seenFiles
+}
+
+func (s *seenTables) get(id tableID) map[string]*seenFiles {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.files[id]
+}
+
+func (s *seenTables) set(id tableID, byTenant map[string]*seenFiles) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.files[id] = byTenant
+}
+
+// needs returns the work that the table needs.
 func (j *tableJob) needs() need {
 	t := j.t
-	id := tableID{t.period, t.day}
-	n := need{again: len(j.damaged) > 0, tenants: map[string]bool{}}
-	for _, filters := range j.filters {
-		for _, f := range filters {
-			if j.concerns(f, t.day) && j.carried[f.Part.Name()][id] != t.state() {
-				n.requests = true
-			}
-		}
-	}
+	n := need{requests: j.due.pendingOn(t), again: len(j.damaged) > 0, tenants: map[string]bool{}}
 	n.compact = n.again
 	if len(j.restored) > 0 {
 		// Only a plan applies the delete requests that are due to the restored rows.
 		n.compact, n.expire, n.tenants[""] = true, true, true
 	}
 	now := j.began.UnixMilli()
-	mayExpire := j.mayExpire(t)
+	mayExpire := j.expiry.mayExpire(t)
 	old := j.cfg.MergesDay(t.day, j.began)
+	earlier := j.seen.get(t.id())
 	for tenant, files := range t.byTenant() {
-		seen := j.seen[id][tenant]
+		seen := earlier[tenant]
 		same := seen != nil && seen.state == stateOf(files) && !n.again
 		compact := j.compact && (len(files) > 1 || !t.isCompacted(files[0]))
-		expire := mayExpire && (!same || seen.rules != j.fingerprint(seen.tenants) || now >= seen.nextExpiry)
+		expire := mayExpire && (!same || seen.rules != j.expiry.fingerprint(seen.tenants) || now >= seen.nextExpiry)
 		merge := j.compact && old && !t.allMerged(files) && (!same || !seen.merged)
-		requests := n.requests && (tenant == "" || len(j.filtersOn(tenant, t.day)) > 0)
+		requests := n.requests && (tenant == "" || len(j.due.filtersOn(tenant, t.day)) > 0)
 		if compact || expire || merge || requests || n.again {
 			n.tenants[tenant] = true
 		}
@@ -71,12 +86,10 @@ func (j *tableJob) needs() need {
 
 // noteSeen caches the result of this pass for the current files of the opened groups.
 func (j *tableJob) noteSeen(groups []*compactionGroup, plans map[*compactionGroup]*plan, merged bool) {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	id, files := tableID{j.t.period, j.t.day}, j.t.byTenant()
+	earlier, files := j.seen.get(j.t.id()), j.t.byTenant()
 	all := map[string]*seenFiles{}
 	for tenant := range files {
-		all[tenant] = j.seen[id][tenant]
+		all[tenant] = earlier[tenant]
 	}
 	for _, u := range groups {
 		seen := &seenFiles{state: stateOf(files[u.tenant]), nextExpiry: maxMilli, merged: merged}
@@ -93,9 +106,9 @@ func (j *tableJob) noteSeen(groups []*compactionGroup, plans map[*compactionGrou
 		slices.Sort(seen.tenants)
 		seen.tenants = slices.Compact(seen.tenants)
 		if len(plans) > 0 {
-			seen.rules = j.fingerprint(seen.tenants)
+			seen.rules = j.expiry.fingerprint(seen.tenants)
 		}
 		all[u.tenant] = seen
 	}
-	j.seen[id] = all
+	j.seen.set(j.t.id(), all)
 }

@@ -72,7 +72,7 @@ func TestIdlePassDoesNotGrowWithDays(t *testing.T) {
 		recorder.requests = nil
 		w.run()
 		require.Len(t, recorder.requestsWith("index/index_"), 1)
-		require.Zero(t, w.comp.backlog.Len())
+		require.Zero(t, w.comp.compaction.backlog.Len())
 	})
 }
 
@@ -87,10 +87,10 @@ func TestLagGrowsWhileWorkWaits(t *testing.T) {
 		go func() { done <- w.comp.RunOnce(t.Context()) }()
 		<-recorder.frozen
 		time.Sleep(time.Minute)
-		require.Equal(t, time.Minute, w.comp.backlog.Lag())
+		require.Equal(t, time.Minute, w.comp.compaction.backlog.Lag())
 		close(recorder.thawed)
 		require.NoError(t, <-done)
-		require.Zero(t, w.comp.backlog.Lag())
+		require.Zero(t, w.comp.compaction.backlog.Lag())
 	})
 }
 

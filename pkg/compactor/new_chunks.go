@@ -63,16 +63,16 @@ func (w *chunkWriter) flush(ctx context.Context) error {
 	if err := w.store(ctx, last); err != nil || len(w.marksKeys) == 0 {
 		return err
 	}
-	return w.c.deps.Chunks.SyncObjects(ctx)
+	return w.deps.chunks.SyncObjects(ctx)
 }
 
 func (w *chunkWriter) store(ctx context.Context, b chunkBatch) error {
 	return w.writeMarked(ctx, b.marks, func(ctx context.Context, i int) error {
-		if _, err := w.c.deps.Chunks.PutObject(ctx, b.marks[i].Name.ChunkRef, b.objects[i]); err != nil {
+		if _, err := w.deps.chunks.PutObject(ctx, b.marks[i].Name.ChunkRef, b.objects[i]); err != nil {
 			return err
 		}
-		w.c.metrics.chunksWritten.Inc()
-		w.c.metrics.bytesWritten.Add(float64(len(b.objects[i])))
+		w.deps.metrics.chunksWritten.Inc()
+		w.deps.metrics.bytesWritten.Add(float64(len(b.objects[i])))
 		return pointChunkWritten.Hit()
 	})
 }
@@ -85,7 +85,7 @@ func (w *chunkWriter) writeMarked(
 	if len(chunks) == 0 {
 		return nil
 	}
-	marked := marks.NewWriter(w.bucket, marks.New, w.table, w.c.newDue())
+	marked := marks.NewWriter(w.bucket, marks.New, w.table, w.deps.newDue())
 	marked.Add(chunks...)
 	if err := marked.Finish(ctx); err != nil {
 		return err
@@ -126,12 +126,12 @@ func withdrawMarks(ctx context.Context, b objstore.Bucket, keys []string) error 
 //
 // Another pass has mostly published the same chunks meanwhile. Kept marks concern only the objects that were written
 // since their last sweep. Otherwise they would remove published chunks if an index file were lost.
-func (s *garbageCollector) keep(ctx context.Context, o marks.Object, chunks []marks.Mark) error {
-	age, delay := s.began.Sub(o.FirstDue), s.pass.cfg.chunkDelay()
+func (g *garbageCollector) keep(ctx context.Context, c *collection, o marks.Object, chunks []marks.Mark) error {
+	age, delay := c.began.Sub(o.FirstDue), g.cfg.chunkDelay()
 	if !precedesChunks(o) || age >= leader.FrozenDoubt {
 		return nil
 	}
-	kept := o.Keep(s.began.Add(max(age/4, delay)), s.began.Add(-delay))
+	kept := o.Keep(c.began.Add(max(age/4, delay)), c.began.Add(-delay))
 	kept.Add(chunks...)
 	return kept.Finish(ctx)
 }

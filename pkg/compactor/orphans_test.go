@@ -37,7 +37,7 @@ func (w *world) storedTexts() (texts []string) {
 func (w *world) endOrphanWait() {
 	require.NoError(w.t, w.deletes.Refresh(w.t.Context()))
 	for _, f := range w.deletes.Due(0) {
-		w.comp.heldUntil[f.Part.Name()] = time.Time{}
+		w.comp.deletes.heldUntil[f.Part.Name()] = time.Time{}
 	}
 }
 

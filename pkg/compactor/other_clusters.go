@@ -3,9 +3,13 @@ package compactor
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"slices"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
+	"logstore/pkg/objstore"
 	"logstore/pkg/retention"
 )
 
@@ -25,14 +29,37 @@ type OtherCluster struct {
 // otherClaims is the result of an exchange of claims.
 type otherClaims struct {
 	claims []*retention.Claim
+	// conflicts are the clusters among them that disagree.
+	conflicts []OtherCluster
 	// err is set if the claims are unknown. There is no verdict then.
 	err error
 }
 
-// exchangeClaims publishes the retention of this cluster and reads those of others. The member that the ring has
+// clusterClaims exchanges claims with the other clusters on the buckets, and reports those that disagree.
+type clusterClaims struct {
+	// claims find the other clusters on each bucket.
+	claims         []*retention.Claims
+	logger         *slog.Logger
+	conflictsGauge prometheus.Gauge
+
+	// conflicts are the other clusters that disagree, and conflictsLogged is when the log has last named them.
+	conflicts       []OtherCluster
+	conflictsLogged time.Time
+}
+
+func newClusterClaims(
+	buckets []objstore.Bucket, self retention.Claimant, logger *slog.Logger, conflicts prometheus.Gauge,
+) *clusterClaims {
+	c := &clusterClaims{logger: logger, conflictsGauge: conflicts}
+	for _, b := range buckets {
+		c.claims = append(c.claims, retention.NewClaims(b, self))
+	}
+	return c
+}
+
+// exchange publishes the retention of this cluster and reads those of others. The member that the ring has
 // elected does so whether it gets the lock or not, because the leader may belong to another cluster.
-func (c *Compactor) exchangeClaims(ctx context.Context) otherClaims {
-	own, now := c.policy(), c.now()
+func (c *clusterClaims) exchange(ctx context.Context, own retention.Policy, now time.Time) otherClaims {
 	var others []*retention.Claim
 	// After a new period, a cluster may share only its older bucket with another one.
 	for _, claims := range c.claims {
@@ -51,17 +78,17 @@ func (c *Compactor) exchangeClaims(ctx context.Context) otherClaims {
 		}
 	}
 	c.noteConflicts(others, own, now)
-	return otherClaims{claims: others}
+	return otherClaims{claims: others, conflicts: c.conflicts}
 }
 
 // noteConflicts reports the clusters that have another retention.
-func (c *Compactor) noteConflicts(others []*retention.Claim, own retention.Policy, now time.Time) {
+func (c *clusterClaims) noteConflicts(others []*retention.Claim, own retention.Policy, now time.Time) {
 	disagreeing := slices.DeleteFunc(slices.Clone(others), func(o *retention.Claim) bool { return !o.Disagrees(own) })
 	var conflicts []OtherCluster
 	for _, o := range disagreeing {
 		conflicts = append(conflicts, OtherCluster{o.Cluster, o.Member, o.Policy.String(), o.Key})
 	}
-	c.metrics.conflicts.Set(float64(len(conflicts)))
+	c.conflictsGauge.Set(float64(len(conflicts)))
 	if slices.Equal(conflicts, c.conflicts) && now.Sub(c.conflictsLogged) < conflictLogInterval {
 		return
 	}
@@ -73,13 +100,13 @@ func (c *Compactor) noteConflicts(others []*retention.Claim, own retention.Polic
 	}
 }
 
-// resignClaim notes that the ring has elected another member.
-func (c *Compactor) resignClaim(ctx context.Context) {
+// resign notes that the ring has elected another member.
+func (c *clusterClaims) resign(ctx context.Context) {
 	for _, claims := range c.claims {
 		if err := claims.Resign(ctx); err != nil && ctx.Err() == nil {
 			c.logger.Warn("cannot remove the retention of this cluster's former name, retrying", "err", err)
 		}
 	}
 	c.conflicts = nil
-	c.metrics.conflicts.Set(0)
+	c.conflictsGauge.Set(0)
 }

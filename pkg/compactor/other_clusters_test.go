@@ -40,7 +40,7 @@ func (w *world) cluster(label, member string, period time.Duration) *testCluster
 
 func (c *testCluster) restart(t *testing.T) {
 	var err error
-	c.Compactor, err = New(c.cfg, c.deps)
+	c.Compactor, err = New(*c.cfg, c.deps)
 	require.NoError(t, err)
 }
 

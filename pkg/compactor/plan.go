@@ -18,9 +18,12 @@ import (
 
 // plan is what a pass removes from a compaction group and adds to it.
 type plan struct {
-	o    *openTable
-	u    *compactionGroup
-	pass *pass
+	o       *openTable
+	u       *compactionGroup
+	periods schema.Periods
+	expiry  *tableExpiry
+	due     *dueRequests
+
 	// retention is by tenant.
 	retention map[string]*retention.Tenant
 	// cutoffs are by stream, for tenants whose streams may have different ones.
@@ -72,17 +75,31 @@ const dayNanos = int64(24 * time.Hour)
 
 // newPlan returns the plan of a compaction group. It writes new chunks, but no index. The plan is ready for complete
 // when the queue of merges has finished.
-func newPlan(ctx context.Context, merges *mergeQueue, u *compactionGroup, pass *pass, n need) (*plan, error) {
+func newPlan(
+	ctx context.Context, merges *mergeQueue, u *compactionGroup, expiry *tableExpiry, due *dueRequests, n need,
+) (*plan, error) {
+	deps := merges.writer.deps
 	p := &plan{
-		o: merges.o, u: u, pass: pass, retention: map[string]*retention.Tenant{}, cutoffs: map[streamID]retention.Cutoffs{}, removed: map[string]reason{},
-		addedTo: map[streamID]int{}, dead: map[streamID]bool{}, count: map[reason]int{}, nextExpiry: maxMilli,
-		swept: map[string]bool{}, expiring: map[streamID]labels.Labels{},
+		o:          merges.o,
+		u:          u,
+		periods:    deps.periods,
+		expiry:     expiry,
+		due:        due,
+		retention:  map[string]*retention.Tenant{},
+		cutoffs:    map[streamID]retention.Cutoffs{},
+		expiring:   map[streamID]labels.Labels{},
+		removed:    map[string]reason{},
+		swept:      map[string]bool{},
+		addedTo:    map[streamID]int{},
+		dead:       map[streamID]bool{},
+		nextExpiry: maxMilli,
+		count:      map[reason]int{},
 	}
 	lbls, err := p.readSeries(n.again)
 	if err != nil {
 		return nil, err
 	}
-	if err := p.findSwept(ctx); err != nil {
+	if err := p.findSwept(ctx, deps.chunks); err != nil {
 		return nil, err
 	}
 	return p, p.planChunks(ctx, merges, lbls, n)
@@ -127,7 +144,7 @@ func (p *plan) findDeadSeries() error {
 
 // addChunk adds the row of a new chunk of a stream.
 func (p *plan) addChunk(id streamID, name schema.ChunkName) {
-	for _, span := range p.pass.periods.DayRanges(name.From, name.Through) {
+	for _, span := range p.periods.DayRanges(name.From, name.Through) {
 		// The rows of another day are added when that day's table has its turn: its chunk is rewritten to the same
 		// bytes.
 		if span.Period == p.o.period && span.Day == p.o.day {
@@ -148,8 +165,8 @@ func (p *plan) readSeries(all bool) (map[streamID]labels.Labels, error) {
 		if _, known := wanted[string(name)]; !known {
 			tenant := string(name)
 			p.tenants = append(p.tenants, tenant)
-			p.retention[tenant] = p.pass.expiry.Tenant(tenant)
-			wanted[tenant] = all || p.retention[tenant].ByStream() || len(p.pass.filtersOn(tenant, p.o.day)) > 0
+			p.retention[tenant] = p.expiry.decision.Tenant(tenant)
+			wanted[tenant] = all || p.retention[tenant].ByStream() || len(p.due.filtersOn(tenant, p.o.day)) > 0
 		}
 		return wanted[string(name)]
 	})
@@ -222,7 +239,7 @@ func (p *plan) cutoff(id streamID) retention.Cutoffs {
 // goes reports whether the row of a chunk is removed, and why.
 func (p *plan) goes(id streamID, key []byte, name schema.ChunkName) (reason, bool) {
 	if p.cutoff(id).Expires(name) {
-		if p.pass.expiry.ExpiresBySize(name) {
+		if p.expiry.decision.ExpiresBySize(name) {
 			return reasonSize, true
 		}
 		return reasonRetention, true
@@ -239,7 +256,7 @@ func (p *plan) planChunks(ctx context.Context, merges *mergeQueue, lbls map[stre
 	filters := map[string][]*deletes.Filter{}
 	deleting := false
 	for _, tenant := range p.tenants {
-		filters[tenant] = p.pass.filtersOn(tenant, p.o.day)
+		filters[tenant] = p.due.filtersOn(tenant, p.o.day)
 		deleting = deleting || len(filters[tenant]) > 0
 	}
 	if !deleting && !n.merge && !n.again {
@@ -252,7 +269,7 @@ func (p *plan) planChunks(ctx context.Context, merges *mergeQueue, lbls map[stre
 		filters:     filters,
 		labels:      lbls,
 		merge:       n.merge,
-		again:       n.again && p.pass.deps.Deletes != nil,
+		again:       n.again && merges.writer.deps.requests != nil,
 	}
 	err := p.eachChunk(func(id streamID, key []byte, name schema.ChunkName) error {
 		if p.cutoff(id).Expires(name) || p.swept[string(key)] {
@@ -295,7 +312,7 @@ func (p *plan) countChunks() error {
 		p.kept++
 		if cutoff := p.cutoff(id).For(name); cutoff != retention.Never {
 			// The chunk expires when the cutoff has moved past its end.
-			p.nextExpiry = min(p.nextExpiry, p.pass.began.UnixMilli()+name.Through-cutoff+1)
+			p.nextExpiry = min(p.nextExpiry, p.expiry.at.UnixMilli()+name.Through-cutoff+1)
 		}
 		return nil
 	})

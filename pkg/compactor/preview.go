@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"logstore/pkg/compactor/leader"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
 	"logstore/pkg/retention"
@@ -40,23 +41,25 @@ type Expiry struct {
 // Preview returns what the settings of this compactor would expire if they were in force now. It takes no lock and
 // changes nothing in the bucket. It ignores the claims of other clusters, which may end.
 func (c *Compactor) Preview(ctx context.Context) (*Expiry, error) {
-	now, schedule := c.now(), retention.Schedule{Current: []retention.Policy{c.policy()}}
-	usage, err := c.measure(ctx, schedule.Current, now)
+	now, schedule := c.deps.Now(), retention.Schedule{Current: []retention.Policy{c.retention.policy()}}
+	usage, err := c.retention.room.measure(ctx, schedule.Current, now)
 	if err != nil {
 		return nil, err
 	}
-	term, err := c.lock.Observe(ctx, c.buckets()...)
+	term, err := c.lock.Observe(ctx, c.buckets.all()...)
 	if err != nil {
 		return nil, err
 	}
-	p := c.newPass(term)
-	if p.manifests, err = c.readAllManifests(ctx); err != nil {
+	all, err := readAllManifests(ctx, c.buckets)
+	if err != nil {
 		return nil, err
 	}
-	if p.tables, err = p.listTables(ctx); err != nil {
+	tables, err := c.tables.list(ctx, term)
+	if err != nil {
 		return nil, err
 	}
-	expiry, err := p.compare(ctx, retention.KeepAll(c.periods), schedule.Outlook(now, usage))
+	before, after := retention.KeepAll(c.deps.Periods), schedule.Outlook(now, usage)
+	expiry, err := c.retention.compare(ctx, tables, all, before, after)
 	if err != nil {
 		return nil, err
 	}
@@ -69,20 +72,22 @@ func (c *Compactor) Preview(ctx context.Context) (*Expiry, error) {
 const auditedTables = 3
 
 // compare returns the indexed chunks that one decision keeps and the other one expires.
-func (p *pass) compare(ctx context.Context, before, after *retention.Decision) (*Expiry, error) {
+func (r *retentionState) compare(
+	ctx context.Context, tables []*table, all bucketManifests, before, after *retention.Decision,
+) (*Expiry, error) {
 	t := &lossTally{
 		before:  before,
 		after:   after,
 		tenants: map[string]*tenantTally{},
-		audit:   retention.NewAudit(p.policy()),
+		audit:   retention.NewAudit(r.policy()),
 	}
 	var unreadable error
-	for i, listed := range p.tables {
+	for i, listed := range tables {
 		audited := i < auditedTables && t.audit.Open()
 		if !audited && !mayLose(listed, after) {
 			continue
 		}
-		err := t.addTable(ctx, p.Compactor, p.newTable(listed.id()), p.manifests[listed.bucket])
+		err := t.addTable(ctx, r.tables, r.tables.newTable(listed.id(), listed.revoked), all[listed.bucket])
 		if objstore.IsUnreadable(err) {
 			unreadable = err
 		} else if err != nil {
@@ -90,7 +95,7 @@ func (p *pass) compare(ctx context.Context, before, after *retention.Decision) (
 		}
 	}
 	listing, skipped := objstore.SkipUnreadable(ctx)
-	losses, err := t.losses(listing, p.deps.Chunks)
+	losses, err := t.losses(listing, r.chunks)
 	for tenant := range t.tenants {
 		unreadable = cmp.Or(unreadable, skipped.Within(tenant))
 	}
@@ -132,7 +137,7 @@ func (t *lossTally) tenant(name string) *tenantTally {
 	return t.tenants[name]
 }
 
-func (t *lossTally) addTable(ctx context.Context, c *Compactor, tb *table, ms manifests) error {
+func (t *lossTally) addTable(ctx context.Context, store *tableStore, tb *table, ms manifests) error {
 	if err := tb.list(ctx, ms); err != nil {
 		return err
 	}
@@ -140,7 +145,7 @@ func (t *lossTally) addTable(ctx context.Context, c *Compactor, tb *table, ms ma
 	for _, f := range tb.files {
 		tenants[f.Tenant] = true
 	}
-	o, err := c.open(ctx, tb, tenants)
+	o, err := store.open(ctx, tb, tenants)
 	if err != nil {
 		return err
 	}
@@ -230,55 +235,59 @@ type cachedForecast struct {
 }
 
 // forecast publishes what is about to expire, in the log, the metrics and the status.
-func (p *pass) forecast(ctx context.Context, v *verdict) error {
-	f, err := p.newForecast(ctx, v)
+func (r *retentionState) forecast(
+	ctx context.Context, term *leader.Term, v *verdict, tables []*table, all bucketManifests,
+) error {
+	f, err := r.newForecast(ctx, v, tables, all)
 	if err != nil {
 		return fmt.Errorf("cannot tell which logs are about to expire: %w", err)
 	}
-	p.metrics.showForecast(f)
-	p.stored.Forecast = f
-	return p.saveRetention(ctx)
+	r.metrics.showForecast(f)
+	r.stored.Forecast = f
+	return r.saveSchedule(ctx, term)
 }
 
 // newForecast returns nil if nothing waits.
-func (p *pass) newForecast(ctx context.Context, v *verdict) (*Forecast, error) {
-	f := &Forecast{From: v.schedule.NextChange(p.cfg.ShortenAfter)}
+func (r *retentionState) newForecast(
+	ctx context.Context, v *verdict, tables []*table, all bucketManifests,
+) (*Forecast, error) {
+	f := &Forecast{From: v.schedule.NextChange(r.cfg.ShortenAfter)}
 	for _, old := range v.schedule.Replaced {
 		f.Changes = append(f.Changes, v.schedule.Current[0].Shortens(old.Policy)...)
 	}
 	if f.From.IsZero() {
 		if v.outlook.Fingerprint(nil) == v.inForce.Fingerprint(nil) {
-			p.lastForecast = cachedForecast{}
+			r.lastForecast = cachedForecast{}
 			return nil, nil
 		}
 		f.From = v.usage.SettlesAt()
-		p.wake(f.From)
+		r.next.wake(f.From)
 	}
 	f.From = f.From.UTC()
 
 	before, after := v.schedule.Decide(f.From, v.usage), v.schedule.Outlook(f.From, v.usage)
-	losing := slices.DeleteFunc(slices.Clone(p.tables), func(t *table) bool { return !mayLose(t, after) })
+	losing := slices.DeleteFunc(slices.Clone(tables), func(t *table) bool { return !mayLose(t, after) })
 	key := fmt.Sprintln(len(losing), before.FingerprintAll(), after.FingerprintAll())
-	if last := p.lastForecast; last.key == key && v.at.Sub(last.at) < forecastValidity {
+	if last := r.lastForecast; last.key == key && v.at.Sub(last.at) < forecastValidity {
 		f.Expiry = *last.expiry
 		return f, nil
 	}
 
-	expiry, err := p.compare(ctx, before, after)
+	expiry, err := r.compare(ctx, tables, all, before, after)
 	if err != nil {
 		return nil, err
 	}
-	last := p.lastForecast
-	p.lastForecast, f.Expiry = cachedForecast{key: key, at: v.at, expiry: expiry}, *expiry
+	last := r.lastForecast
+	r.lastForecast, f.Expiry = cachedForecast{key: key, at: v.at, expiry: expiry}, *expiry
 	if v.at.Sub(last.at) < forecastValidity && reflect.DeepEqual(last.expiry, expiry) {
 		return f, nil
 	}
 	for _, l := range f.Losses {
-		p.logger.Warn("logs are about to expire", "tenant", l.Tenant, "from", f.From.Format(time.RFC3339),
+		r.logger.Warn("logs are about to expire", "tenant", l.Tenant, "from", f.From.Format(time.RFC3339),
 			"days", l.Days, "first_day", l.FirstDay, "last_day", l.LastDay, "streams", l.Streams, "bytes", l.Bytes)
 	}
 	for _, warning := range f.Warnings {
-		p.logger.Warn("retention setting matches no stored logs", "warning", warning)
+		r.logger.Warn("retention setting matches no stored logs", "warning", warning)
 	}
 	return f, nil
 }

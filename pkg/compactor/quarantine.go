@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 	"strings"
 	"sync"
@@ -25,19 +26,19 @@ func isDamaged(err error) bool {
 }
 
 // quarantine moves a damaged object to damagedPrefix.
-func (c *Compactor) quarantine(ctx context.Context, b objstore.Bucket, key string, why error) error {
+func quarantine(ctx context.Context, logger *slog.Logger, b objstore.Bucket, key string, why error) error {
 	to, err := objstore.Quarantine(ctx, b, key)
 	if err == nil && to != "" {
-		c.logger.Error("object damaged, quarantined", "key", key, "to", to, "err", why)
+		logger.Error("object damaged, quarantined", "key", key, "to", to, "err", why)
 	}
 	return err
 }
 
 // countDamaged updates the metric and the status of damaged objects: quarantined ones, until they are removed by hand,
 // and damaged index files.
-func (c *Compactor) countDamaged(ctx context.Context) error {
+func (s *tableStore) countDamaged(ctx context.Context) error {
 	var keys []string
-	for _, b := range c.buckets() {
+	for _, b := range s.buckets.all() {
 		err := b.List(ctx, damagedPrefix, func(o objstore.ObjectInfo) error {
 			if !foreign.IsFile(o.Key) {
 				keys = append(keys, o.Key)
@@ -48,9 +49,9 @@ func (c *Compactor) countDamaged(ctx context.Context) error {
 			return fmt.Errorf("cannot list damaged objects: %w", err)
 		}
 	}
-	keys = append(keys, c.bad.damaged()...)
-	c.metrics.damaged.Set(float64(len(keys)))
-	c.status.update(func(s *Status) { s.Damaged = keys })
+	keys = append(keys, s.bad.damaged()...)
+	s.metrics.damaged.Set(float64(len(keys)))
+	s.status.update(func(status *Status) { status.Damaged = keys })
 	return nil
 }
 
@@ -131,7 +132,7 @@ func (b *badFiles) damaged() []string {
 
 // without records an index file that is missing or damaged, so that the table is compacted without it. It returns the
 // error if a retry may help.
-func (c *Compactor) without(ctx context.Context, t *table, f schema.IndexFile, err error) error {
+func (s *tableStore) without(ctx context.Context, t *table, f schema.IndexFile, err error) error {
 	key := f.Key(t.p.TableKey(t.name))
 	gone := errors.Is(err, objstore.ErrNotFound)
 	if gone {
@@ -141,12 +142,12 @@ func (c *Compactor) without(ctx context.Context, t *table, f schema.IndexFile, e
 	} else if !isDamaged(err) {
 		return err
 	}
-	c.bad.add(t.bucket, t.objects[f], gone)
+	s.bad.add(t.bucket, t.objects[f], gone)
 	if gone {
-		c.logger.Warn("index file listed but missing, skipping", "key", key)
+		s.logger.Warn("index file listed but missing, skipping", "key", key)
 		return nil
 	}
 	t.damaged++
-	c.logger.Error("index file damaged, skipping; run logstore rebuild-index", "key", key, "err", err)
+	s.logger.Error("index file damaged, skipping; run logstore rebuild-index", "key", key, "err", err)
 	return nil
 }

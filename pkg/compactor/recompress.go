@@ -33,11 +33,11 @@ func (c *Config) recompresses() bool {
 
 // due reports whether chunks may be replaced by a dense one in this pass, as far as their sizes and times tell.
 func (m *merger) due(chunks ...sizedChunk) bool {
-	if !m.c.cfg.recompresses() || sizeOf(chunks) < minRecompressed {
+	if !m.deps.cfg.recompresses() || sizeOf(chunks) < minRecompressed {
 		return false
 	}
 	// Chunks of an old day are young during a backfill, whose pushes need the CPU more.
-	young := func(c sizedChunk) bool { return m.c.now().Sub(c.written).Abs() < m.c.cfg.Interval }
+	young := func(c sizedChunk) bool { return m.deps.now().Sub(c.written).Abs() < m.deps.cfg.Interval }
 	if slices.ContainsFunc(chunks, young) {
 		m.note(func(r *MergeResult) { r.Young = true })
 		return false

@@ -70,7 +70,7 @@ func (r *rewriter) chunk(ctx context.Context, id streamID, name schema.ChunkName
 		return ctx.Err()
 	}
 	// A chunk over midnight has rows in two tables. It is not merged, so that each table can be compacted by itself.
-	if r.merge && len(r.c.periods.DayRanges(name.From, name.Through)) == 1 {
+	if r.merge && len(r.deps.periods.DayRanges(name.From, name.Through)) == 1 {
 		r.run = append(r.run, name)
 	}
 	return ctx.Err()
@@ -82,7 +82,7 @@ func (r *rewriter) touching(id streamID, name schema.ChunkName) []*deletes.Filte
 	var out []*deletes.Filter
 	filters := r.filters[id.tenant]
 	if r.again {
-		filters = append(slices.Clip(filters), r.c.deps.Deletes.PastFilters(id.tenant, schema.ContentKey(name.ChunkRef))...)
+		filters = append(slices.Clip(filters), r.deps.requests.PastFilters(id.tenant, schema.ContentKey(name.ChunkRef))...)
 	}
 	for _, f := range filters {
 		if f.Overlaps(first, last) && f.MatchStream(r.labels[id]) {
@@ -97,7 +97,7 @@ func (r *rewriter) endStream() error {
 	run := r.run
 	r.run = r.run[:0]
 	// The index may tell that a single chunk is too small to be compressed again.
-	large := len(run) == 1 && r.c.cfg.recompresses() && (!run[0].Sized || run[0].KB >= 2*minRecompressed/1024)
+	large := len(run) == 1 && r.deps.cfg.recompresses() && (!run[0].Sized || run[0].KB >= 2*minRecompressed/1024)
 	if len(run) > 1 || large {
 		return r.merges.add(r.p, r.stream, run)
 	}
@@ -129,7 +129,7 @@ func (r *rewriter) rewrite(ctx context.Context, t touchedChunk) error {
 	if rest == nil || err != nil {
 		return err
 	}
-	r.c.metrics.linesDeleted.WithLabelValues(t.id.tenant).Add(float64(rest.gone))
+	r.deps.metrics.linesDeleted.WithLabelValues(t.id.tenant).Add(float64(rest.gone))
 
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -207,6 +207,6 @@ func (w *chunkWriter) without(c *chunk.Chunk, filters []*deletes.Filter) (rest *
 		}
 		return !match
 	}
-	rest, err = chunk.Merge(chunk.MergeOptions{BlockSize: w.c.cfg.BlockSize, Keep: keep}, c)
+	rest, err = chunk.Merge(chunk.MergeOptions{BlockSize: w.deps.cfg.BlockSize, Keep: keep}, c)
 	return rest, gone, err
 }

@@ -13,7 +13,7 @@ import (
 // lack them. A sweep waits only for these chunks, because a table that gets new files all day always has a manifest.
 //
 // A row leaves a table only with a deletion mark, and the manifest of that change names the marks. The manifest
-// outlasts all earlier ones of its table (removeSuperseded), whose superseded files may have the row, too.
+// outlasts all earlier ones of its table (supersededFiles), whose superseded files may have the row, too.
 type staleRows struct {
 	// unknown is set if any chunk may have such a row.
 	unknown bool

@@ -1,6 +1,7 @@
 package compactor
 
 import (
+	"context"
 	"maps"
 	"slices"
 	"sync"
@@ -91,6 +92,19 @@ func (c *Compactor) Status() Status {
 	out.Marked, out.Deleted = maps.Clone(out.Marked), maps.Clone(out.Deleted)
 	out.Fence, out.Owner = c.lock.State()
 	return out
+}
+
+// Report is Status with the retention, which a member that is not the leader reads from the bucket.
+func (c *Compactor) Report(ctx context.Context) Status {
+	status := c.Status()
+	if status.Owner {
+		return status
+	}
+	// Without the object, the status has what this member knew last.
+	if stored, ok := c.retention.readStatus(ctx); ok {
+		status.Retention = stored
+	}
+	return status
 }
 
 func dayText(day int64) string {

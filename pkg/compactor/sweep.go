@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"log/slog"
 	"maps"
 	"slices"
 	"sync"
@@ -13,93 +14,141 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"logstore/internal/monotime"
+	"logstore/pkg/compactor/leader"
 	"logstore/pkg/compactor/marks"
 	"logstore/pkg/format/boltindex"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/objstore"
 )
 
-// collectGarbage removes the chunks of deletion marks that are due, unless a table references them or the retention
+// garbageCollector removes the chunks whose deletion marks are due.
+type garbageCollector struct {
+	cfg     *Config
+	periods schema.Periods
+	buckets indexBuckets
+	chunks  Chunks
+	tables  *tableStore
+	marks   *markStore
+	// uploadIndexes is Deps.UploadIndexes, and may be nil.
+	uploadIndexes func(ctx context.Context, age time.Duration) error
+	next          *nextPass
+	logger        *slog.Logger
+	metrics       *metrics
+	status        *status
+	now           func() time.Time
+
+	// waitsForPeer is true while the removal of chunks waits for a member.
+	waitsForPeer bool
+}
+
+// collection is what the garbage collection of one bucket knows in one pass. It caches the tables that it has opened.
+type collection struct {
+	term *leader.Term
+	// verdict is nil if the pass has none.
+	verdict *verdict
+	// exceedsSize is set if the store is above a size bound.
+	exceedsSize bool
+	manifests   manifests
+	// began is when the members were asked for their index rows. The age of a chunk counts up to then.
+	began time.Time
+
+	opened map[tableID]*openTable
+	// expired has the marks of expired chunks. It is read on first use.
+	expired *marks.Dues
+}
+
+func (c *collection) closeTables() {
+	for _, o := range c.opened {
+		o.close()
+	}
+	c.opened = nil
+}
+
+// collectAll removes the chunks whose deletion marks are due. It returns the time of the oldest table change
+// that readers may not see yet, which is zero if it is unknown.
+func (g *garbageCollector) collectAll(
+	ctx context.Context, term *leader.Term, v *verdict, exceedsSize bool,
+) (oldestChange time.Time, _ error) {
+	var errs []error
+	oldestChange = g.now()
+	g.metrics.markFiles.Set(0)
+	for _, b := range g.buckets.all() {
+		// The pass has published further manifests.
+		ms, err := readManifests(ctx, b)
+		if err != nil {
+			oldestChange, errs = time.Time{}, append(errs, err)
+			continue
+		}
+		c := &collection{term: term, verdict: v, exceedsSize: exceedsSize, manifests: ms}
+		errs = append(errs, g.collect(ctx, c, b))
+		g.next.wakeFor(ms, g.cfg.Staleness, g.now())
+		for _, m := range ms {
+			if since := m.since(); since.Before(oldestChange) {
+				oldestChange = since
+			}
+		}
+	}
+	return oldestChange, errors.Join(errs...)
+}
+
+// collect removes the chunks of deletion marks that are due, unless a table references them or the retention
 // keeps them. It lists the marks afresh, because helpers write marks during a pass.
-func (p *pass) collectGarbage(ctx context.Context, b objstore.Bucket, ms manifests) error {
-	defer p.metrics.sweepTime.Set(0)
-	objects, err := p.arrivals.list(ctx, b, p.now())
+func (g *garbageCollector) collect(ctx context.Context, c *collection, b objstore.Bucket) error {
+	defer g.metrics.sweepTime.Set(0)
+	objects, err := g.marks.list(ctx, b)
 	if err != nil {
 		return err
 	}
-	s := &garbageCollector{pass: p, manifests: ms, began: p.now()}
-	defer s.close()
-	due := s.selectDue(objects)
-	retry := s.began.Add(max(p.cfg.Grace, time.Second))
-	if len(due) > 0 && !p.maySweep(ctx) {
-		p.wake(retry)
+	c.began = g.now()
+	defer c.closeTables()
+	due := g.selectDue(c, objects)
+	retry := c.began.Add(max(g.cfg.Grace, time.Second))
+	if len(due) > 0 && !g.maySweep(ctx, c.exceedsSize) {
+		g.next.wake(retry)
 		return nil
 	}
 
 	var errs []error
-	var announced []sweep
+	var announced []announcedMarks
 	for i := range due {
 		if len(announced) == 0 {
-			announced, err = s.announce(ctx, due[i:])
+			announced, err = g.announce(ctx, c, due[i:])
 		}
-		if err := errors.Join(err, ctx.Err(), p.term.CheckHeld()); err != nil {
+		if err := errors.Join(err, ctx.Err(), c.term.CheckHeld()); err != nil {
 			return errors.Join(append(errs, err)...)
 		}
-		p.metrics.sweepTime.Set(float64(p.now().Unix()))
-		again, err := s.sweep(ctx, announced[0])
+		g.metrics.sweepTime.Set(float64(g.now().Unix()))
+		again, err := g.sweep(ctx, c, announced[0])
 		announced = announced[1:]
 		errs = append(errs, err) // A failure does not stop the others.
 		if again {
-			p.wake(retry)
+			g.next.wake(retry)
 		}
 	}
 	return errors.Join(errs...)
 }
 
 // selectDue returns the objects that are swept now, and schedules a pass for the others.
-func (s *garbageCollector) selectDue(objects []marks.Object) (due []marks.Object) {
+func (g *garbageCollector) selectDue(c *collection, objects []marks.Object) (due []marks.Object) {
 	for _, o := range objects {
 		// A regular pass is soon enough for the kinds that have no chunk to remove as a rule.
 		waiting := o.Kind != marks.Kept && o.Kind != marks.LoneRecord
 		if waiting {
-			s.pass.metrics.markFiles.Inc()
+			g.metrics.markFiles.Inc()
 		}
-		at, delay := s.pass.arrivals.due(o), s.pass.cfg.chunkDelay()
-		ahead := at.After(s.began)
+		at, delay := g.marks.arrivals.due(o), g.cfg.chunkDelay()
+		ahead := at.After(c.began)
 		// Steps of the clock neither shorten nor prolong the delay. But the other kinds may have a longer one.
-		hasWaited := monotime.Passed(at.Add(-delay), delay, s.began) && (waiting || !ahead)
+		hasWaited := monotime.Passed(at.Add(-delay), delay, c.began) && (waiting || !ahead)
 		switch {
-		case o.HasRecord() && s.pass.retention == nil: // The retention may keep any of these chunks.
+		case o.HasRecord() && c.verdict == nil: // The retention may keep any of these chunks.
 		case hasWaited:
 			due = append(due, o)
 		case waiting && ahead:
-			s.pass.wake(at)
+			g.next.wake(at)
 		}
 	}
 	return due
-}
-
-// garbageCollector removes marked chunks. It caches the tables that it opens.
-type garbageCollector struct {
-	pass      *pass
-	manifests manifests
-	tables    map[tableID]*openTable
-	// began is when the members were asked for their index rows. The age of a chunk counts up to then.
-	began time.Time
-	// expired has the marks of expired chunks. It is read on first use.
-	expired *marks.Dues
-}
-
-type tableID struct {
-	period int
-	day    int64
-}
-
-func (s *garbageCollector) close() {
-	for _, o := range s.tables {
-		o.close()
-	}
-	s.tables = nil
 }
 
 // proposal is the content of an object of marks.
@@ -114,7 +163,7 @@ type proposal struct {
 
 // read returns the chunks that an object proposes for removal. Marks of expired chunks only say that some retention has
 // expired these chunks. It may have been corrected since, or the marks may come from a backup.
-func (s *garbageCollector) read(ctx context.Context, o marks.Object) (proposal, error) {
+func (g *garbageCollector) read(ctx context.Context, c *collection, o marks.Object) (proposal, error) {
 	chunks, damage := o.Read(ctx)
 	if damage != nil && !isDamaged(damage) {
 		return proposal{}, damage
@@ -123,13 +172,13 @@ func (s *garbageCollector) read(ctx context.Context, o marks.Object) (proposal, 
 		return proposal{chunks: chunks, damage: damage}, nil
 	}
 
-	expired, err := s.pass.readExpired(ctx, o)
+	expired, err := g.marks.readExpired(ctx, o)
 	if err != nil {
 		return proposal{}, err
 	}
 	kept := map[string]bool{}
 	for _, e := range expired {
-		if !s.pass.retention.inForce.expires(e) {
+		if !c.verdict.inForce.expires(e) {
 			kept[e.Name.Key()] = true
 		}
 	}
@@ -139,25 +188,25 @@ func (s *garbageCollector) read(ctx context.Context, o marks.Object) (proposal, 
 
 // object removes the chunks of one object of marks. again is true if some must wait: files that are not removed yet may
 // reference them, they were written again recently, or the undo has yet to restore them.
-func (s *garbageCollector) object(ctx context.Context, o marks.Object) (again bool, err error) {
-	proposed, err := s.read(ctx, o)
+func (g *garbageCollector) object(ctx context.Context, c *collection, o marks.Object) (again bool, err error) {
+	proposed, err := g.read(ctx, c, o)
 	if err != nil {
 		return false, err
 	}
 	// An index that is still to be restored cannot save a chunk that the retention expires.
-	restoring := !o.HasRecord() && s.pass.arrivals.restoring(o, s.began)
-	free, waiting, err := s.unnamed(ctx, proposed.chunks, restoring)
+	restoring := !o.HasRecord() && g.marks.arrivals.restoring(o, c.began)
+	free, waiting, err := g.unnamed(ctx, c, proposed.chunks, restoring)
 	if err != nil {
 		return false, err
 	}
-	if s.expired == nil && len(free) > 0 {
-		if s.expired, err = marks.ReadDues(ctx, marks.Expired, o.Bucket); err != nil {
+	if c.expired == nil && len(free) > 0 {
+		if c.expired, err = marks.ReadDues(ctx, marks.Expired, o.Bucket); err != nil {
 			return false, err
 		}
 	}
 	// A chunk that has expired since it got this mark may still come back. Its later mark removes it.
-	free = slices.DeleteFunc(free, func(m marks.Mark) bool { return s.expired.Latest(m.Name).After(o.Due) })
-	young, err := s.remove(ctx, free, o)
+	free = slices.DeleteFunc(free, func(m marks.Mark) bool { return c.expired.Latest(m.Name).After(o.Due) })
+	young, err := g.remove(ctx, c, free, o)
 	if err != nil {
 		return false, err
 	}
@@ -168,21 +217,23 @@ func (s *garbageCollector) object(ctx context.Context, o marks.Object) (again bo
 		return false, err
 	}
 	if proposed.damage != nil {
-		return false, s.pass.quarantine(ctx, o.Bucket, o.Key, proposed.damage)
+		return false, quarantine(ctx, g.logger, o.Bucket, o.Key, proposed.damage)
 	}
-	if err := s.keep(ctx, o, proposed.chunks); err != nil {
+	if err := g.keep(ctx, c, o, proposed.chunks); err != nil {
 		return false, err
 	}
-	return false, s.pass.arrivals.remove(ctx, o)
+	return false, g.marks.arrivals.remove(ctx, o)
 }
 
 // unnamed returns the marks of chunks that no index file references. waiting counts those that a superseded or damaged
 // file may still reference. Chunks that a readable file references are kept. While a backup is being restored, a
 // chunk also waits if its table has no file of its tenant yet.
-func (s *garbageCollector) unnamed(ctx context.Context, chunks []marks.Mark, restoring bool) (free []marks.Mark, waiting int, err error) {
+func (g *garbageCollector) unnamed(
+	ctx context.Context, c *collection, chunks []marks.Mark, restoring bool,
+) (free []marks.Mark, waiting int, err error) {
 	byTable := map[tableID][]int{}
 	for i, m := range chunks {
-		for _, span := range s.pass.periods.DayRanges(m.Name.From, m.Name.Through) {
+		for _, span := range g.periods.DayRanges(m.Name.From, m.Name.Through) {
 			id := tableID{span.Period, span.Day}
 			byTable[id] = append(byTable[id], i)
 		}
@@ -193,13 +244,13 @@ func (s *garbageCollector) unnamed(ctx context.Context, chunks []marks.Mark, res
 		for _, i := range byTable[id] {
 			tenants[chunks[i].Name.Tenant] = true
 		}
-		o, err := s.table(ctx, id, tenants)
+		o, err := g.table(ctx, c, id, tenants)
 		if err != nil {
 			return nil, 0, err
 		}
 		files := o.byTenant()
 		for _, i := range byTable[id] {
-			found, err := o.names(s.pass.periods, chunks[i])
+			found, err := o.names(g.periods, chunks[i])
 			if err != nil {
 				return nil, 0, err
 			}
@@ -223,38 +274,42 @@ func (s *garbageCollector) unnamed(ctx context.Context, chunks []marks.Mark, res
 }
 
 // table returns a table that is open for some tenants, from the cache if it is there.
-func (s *garbageCollector) table(ctx context.Context, id tableID, tenants map[string]bool) (*openTable, error) {
-	if o, ok := s.tables[id]; ok {
-		if maps.Copy(tenants, o.tenants); len(tenants) == len(o.tenants) {
+func (g *garbageCollector) table(
+	ctx context.Context, c *collection, id tableID, tenants map[string]bool,
+) (*openTable, error) {
+	if o, ok := c.opened[id]; ok {
+		// A table that is opened again must still serve its earlier tenants.
+		maps.Copy(tenants, o.tenants)
+		if len(tenants) == len(o.tenants) {
 			return o, nil
 		}
 		o.close()
-		delete(s.tables, id)
+		delete(c.opened, id)
 	}
-	t := s.pass.newTable(id)
-	if err := t.list(ctx, s.manifests); err != nil {
+	t := g.tables.newTable(id, c.term.Revoked)
+	if err := t.list(ctx, c.manifests); err != nil {
 		return nil, err
 	}
-	stale, err := readStaleRows(ctx, t, s.manifests)
+	stale, err := readStaleRows(ctx, t, c.manifests)
 	if err != nil {
 		return nil, err
 	}
-	o, err := s.pass.open(ctx, t, tenants)
+	o, err := g.tables.open(ctx, t, tenants)
 	if err != nil {
 		return nil, err
 	}
 	o.stale = stale
-	if len(s.tables) >= maxSwept {
-		s.close()
+	if len(c.opened) >= maxSwept {
+		c.closeTables()
 	}
-	if s.tables == nil {
-		s.tables = map[tableID]*openTable{}
+	if c.opened == nil {
+		c.opened = map[tableID]*openTable{}
 	}
-	s.tables[id] = o
+	c.opened[id] = o
 	return o, nil
 }
 
-// maxSwept bounds the tables that a garbageCollector holds open.
+// maxSwept bounds the tables that a collection holds open.
 const maxSwept = 8
 
 // names reports whether a file of the table has a row for the chunk.
@@ -286,9 +341,11 @@ func (o *openTable) names(ps schema.Periods, m marks.Mark) (bool, error) {
 
 // remove removes chunk objects, except for young ones, which it counts: their lines were pushed again, and the rows may
 // not be in the bucket yet.
-func (s *garbageCollector) remove(ctx context.Context, chunks []marks.Mark, of marks.Object) (young int, err error) {
+func (g *garbageCollector) remove(
+	ctx context.Context, c *collection, chunks []marks.Mark, of marks.Object,
+) (young int, err error) {
 	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(s.pass.cfg.DeleteWorkers)
+	group.SetLimit(g.cfg.DeleteWorkers)
 	var mu sync.Mutex
 	var refused error
 	days := map[int64]int{}
@@ -297,7 +354,7 @@ func (s *garbageCollector) remove(ctx context.Context, chunks []marks.Mark, of m
 			break
 		}
 		group.Go(func() error {
-			removed, isYoung, err := s.removeChunk(ctx, m.Name, of)
+			removed, isYoung, err := g.removeChunk(ctx, c, m.Name, of)
 			mu.Lock()
 			defer mu.Unlock()
 			if isYoung {
@@ -315,32 +372,34 @@ func (s *garbageCollector) remove(ctx context.Context, chunks []marks.Mark, of m
 	}
 	err = group.Wait()
 	for day, n := range days {
-		s.pass.status.deleted(dayText(day), n)
-		s.pass.logger.Info("unreferenced chunks deleted", "day", dayText(day), "chunks", n)
+		g.status.deleted(dayText(day), n)
+		g.logger.Info("unreferenced chunks deleted", "day", dayText(day), "chunks", n)
 	}
 	return young, cmp.Or(err, refused)
 }
 
-func (s *garbageCollector) removeChunk(ctx context.Context, name schema.ChunkName, of marks.Object) (removed, young bool, err error) {
-	if err := s.pass.term.CheckHeld(); err != nil {
+func (g *garbageCollector) removeChunk(
+	ctx context.Context, c *collection, name schema.ChunkName, of marks.Object,
+) (removed, young bool, err error) {
+	if err := c.term.CheckHeld(); err != nil {
 		return false, false, err
 	}
-	began := s.pass.now()
-	object, err := s.pass.deps.Chunks.StatChunk(ctx, name)
+	began := g.now()
+	object, err := g.chunks.StatChunk(ctx, name)
 	if err == nil && of.Kind == marks.Kept && object.ModTime.Before(of.Since) {
 		return false, false, nil
 	}
-	if err == nil && !monotime.Passed(object.ModTime, s.pass.cfg.chunkDelay(), s.began) {
+	if err == nil && !monotime.Passed(object.ModTime, g.cfg.chunkDelay(), c.began) {
 		return false, true, nil
 	}
 	absent := errors.Is(err, objstore.ErrNotFound)
 	if err == nil || absent {
-		err = s.pass.deps.Chunks.DeleteChunk(ctx, name)
+		err = g.chunks.DeleteChunk(ctx, name)
 	}
-	s.pass.metrics.sweepSeconds.WithLabelValues(statusOf(err)).Observe(s.pass.now().Sub(began).Seconds())
+	g.metrics.sweepSeconds.WithLabelValues(statusOf(err)).Observe(g.now().Sub(began).Seconds())
 	if neverWritten := absent && precedesChunks(of); err != nil || neverWritten {
 		return false, false, err
 	}
-	s.pass.metrics.chunksDeleted.Inc()
+	g.metrics.chunksDeleted.Inc()
 	return true, false, pointChunkRemoved.Hit()
 }

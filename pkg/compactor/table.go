@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -12,18 +11,16 @@ import (
 	"strings"
 	"sync"
 
-	"golang.org/x/sync/errgroup"
-
 	"logstore/pkg/compactor/marks"
 	"logstore/pkg/format/boltindex"
 	"logstore/pkg/format/schema"
-	"logstore/pkg/format/tsdb"
 	"logstore/pkg/objstore"
-	"logstore/pkg/shipper"
 )
 
-// maxOpen is how many files are merged at a time; more are merged in steps.
-const maxOpen = 256
+type tableID struct {
+	period int
+	day    int64
+}
 
 // table is the index of one day in the bucket.
 type table struct {
@@ -44,39 +41,6 @@ type table struct {
 	// revoked are the keys of the index files that do not count, and late those of them that were listed.
 	revoked map[string]bool
 	late    []string
-}
-
-// newTable returns a table whose files are not listed yet.
-func (p *pass) newTable(id tableID) *table {
-	period := &p.periods[id.period]
-	return &table{
-		period:  id.period,
-		day:     id.day,
-		name:    period.Table(id.day),
-		p:       period,
-		bucket:  p.deps.Bucket(id.period),
-		bad:     &p.bad,
-		revoked: p.term.Revoked,
-	}
-}
-
-// listTables returns the tables of all periods, newest first.
-func (p *pass) listTables(ctx context.Context) ([]*table, error) {
-	var out []*table
-	for i := range p.periods {
-		b := p.deps.Bucket(i)
-		err := shipper.EachTable(ctx, p.periods, i, b, func(day int64, name string) error {
-			t := p.newTable(tableID{i, day})
-			t.name = name
-			out = append(out, t)
-			return nil
-		})
-		if err != nil {
-			return nil, fmt.Errorf("cannot list index tables in %s: %w", b.Name(), err)
-		}
-	}
-	slices.SortFunc(out, func(a, b *table) int { return int(b.day - a.day) })
-	return out, nil
 }
 
 func (t *table) id() tableID { return tableID{t.period, t.day} }
@@ -199,138 +163,6 @@ type compactionGroup struct {
 	dirty bool
 }
 
-// workPrefix begins the names of directories that are of no use after a restart.
-const workPrefix = "work-"
-
-// downloads bounds the files that are fetched at a time.
-const downloads = 8
-
-// open fetches the common files of a table, the files of the given tenants, and the files of the tenants whose rows
-// will move out of the common files. more are local files with rows that count like a common file.
-func (c *Compactor) open(ctx context.Context, t *table, tenants map[string]bool, more ...string) (_ *openTable, err error) {
-	o := &openTable{table: t, tenants: maps.Clone(tenants), moved: map[string]marks.Mark{}}
-	if err := os.MkdirAll(c.cfg.Directory, 0o777); err != nil {
-		return nil, fmt.Errorf("cannot open table %s: %w", t.name, err)
-	}
-	if o.dir, err = os.MkdirTemp(c.cfg.Directory, workPrefix+t.name+"-"); err != nil {
-		return nil, fmt.Errorf("cannot open table %s: %w", t.name, err)
-	}
-	defer func() {
-		if err != nil {
-			o.close()
-		}
-	}()
-	byTenant := t.byTenant()
-	if err := c.fetchInSteps(ctx, o, byTenant[""]); err != nil {
-		return nil, err
-	}
-	for _, path := range more {
-		file, err := boltindex.Open(path)
-		if err != nil {
-			return nil, err
-		}
-		o.copies = append(o.copies, fileCopy{file: file})
-	}
-	if err := o.findGroups(); err != nil {
-		return nil, err
-	}
-	for _, u := range o.groups {
-		o.tenants[u.tenant] = true
-	}
-	var together []schema.IndexFile
-	for _, tenant := range slices.Sorted(maps.Keys(o.tenants)) {
-		switch files := byTenant[tenant]; {
-		case tenant == "":
-		case len(files) <= maxOpen:
-			together = append(together, files...)
-		default:
-			if err := c.fetchInSteps(ctx, o, files); err != nil {
-				return nil, err
-			}
-		}
-	}
-	copies, err := c.fetchAll(ctx, o, together)
-	if o.copies = append(o.copies, copies...); err != nil {
-		return nil, err
-	}
-	t.files = slices.DeleteFunc(t.files, func(f schema.IndexFile) bool {
-		bad, _ := c.bad.find(t.bucket, t.objects[f])
-		return bad
-	})
-	if err := o.findGroups(); err != nil {
-		return nil, err
-	}
-	return o, nil
-}
-
-// fetchInSteps fetches the files of one tenant, or the common files. It merges the copies if there are too many.
-func (c *Compactor) fetchInSteps(ctx context.Context, o *openTable, files []schema.IndexFile) error {
-	for batch := range slices.Chunk(files, maxOpen) {
-		copies, err := c.fetchAll(ctx, o, batch)
-		o.copies = append(o.copies, copies...)
-		if err == nil && len(batch) < len(files) && len(copies) > 1 {
-			err = o.mergeCopies(len(copies))
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// fetchAll fetches and opens files.
-func (c *Compactor) fetchAll(ctx context.Context, o *openTable, files []schema.IndexFile) ([]fileCopy, error) {
-	paths := make([]string, len(files))
-	failed := make([]error, len(files))
-	group, groupCtx := errgroup.WithContext(ctx)
-	group.SetLimit(downloads)
-	for i, f := range files {
-		paths[i] = filepath.Join(o.dir, f.Tenant+strconv.Itoa(len(o.copies))+"-"+strconv.Itoa(i))
-		group.Go(func() error {
-			failed[i] = c.fetchRows(groupCtx, o, f, paths[i])
-			if failed[i] != nil && !isDamaged(failed[i]) && !errors.Is(failed[i], objstore.ErrNotFound) {
-				return failed[i]
-			}
-			return nil
-		})
-	}
-	if err := group.Wait(); err != nil {
-		return nil, err
-	}
-	var out []fileCopy
-	for i, f := range files {
-		if failed[i] != nil {
-			if err := c.without(ctx, o.table, f, failed[i]); err != nil {
-				return out, err
-			}
-			continue
-		}
-		file, err := boltindex.Open(paths[i])
-		if err != nil {
-			return out, err
-		}
-		out = append(out, fileCopy{f.Tenant, o.isCompacted(f), file})
-		o.bytes += o.objects[f].Size
-	}
-	return out, nil
-}
-
-// fetchAttempts is how often an index file is fetched that arrives damaged, before it counts as damaged.
-const fetchAttempts = 3
-
-// fetchRows fetches a file and converts it to rows.
-func (c *Compactor) fetchRows(ctx context.Context, o *openTable, f schema.IndexFile, path string) (err error) {
-	for range fetchAttempts {
-		if err = fetch(ctx, o.table, f, path); err == nil {
-			err = c.toRows(o, f, path)
-		}
-		if !isDamaged(err) || ctx.Err() != nil {
-			break
-		}
-	}
-	return err
-}
-
 // mergeCopies merges the last n copies into one, so that the number of open files is bounded.
 func (o *openTable) mergeCopies(n int) error {
 	at := len(o.copies) - n
@@ -353,23 +185,6 @@ func (o *openTable) mergeCopies(n int) error {
 		return err
 	}
 	o.copies = append(o.copies[:at], fileCopy{tenant: o.copies[at].tenant, file: file})
-	return nil
-}
-
-// fetch copies an object to the disk.
-func fetch(ctx context.Context, t *table, f schema.IndexFile, path string) error {
-	key := f.Key(t.p.TableKey(t.name))
-	r, err := objstore.NewReader(ctx, t.bucket, key)
-	if err != nil {
-		return fmt.Errorf("cannot fetch index file %s: %w", key, err)
-	}
-	check := boltindex.Check
-	if tsdb.IsFile(f.Name) {
-		check = func(string) error { return nil } // it is read whole, and checked with that
-	}
-	if err = boltindex.UnpackWith(path, r, f.Compressed(), check); err != nil {
-		return fmt.Errorf("cannot fetch index file %s: %w", key, err)
-	}
 	return nil
 }
 

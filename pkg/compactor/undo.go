@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
 
+	"logstore/pkg/compactor/leader"
 	"logstore/pkg/compactor/marks"
 	"logstore/pkg/format/boltindex"
 	"logstore/pkg/format/schema"
@@ -30,7 +32,17 @@ import (
 
 // undo is the state of the undo in one pass.
 type undo struct {
-	pass *pass
+	// workDir is Config.Directory, in which dir is made on first use.
+	workDir string
+	periods schema.Periods
+	buckets indexBuckets
+	marks   *markStore
+	writers *writerDeps
+	logger  *slog.Logger
+	metrics *metrics
+	status  *status
+	term    *leader.Term
+
 	// records are those of which chunks come back.
 	records []*undoneRecord
 	// rows are the local index files that are not published yet, by table.
@@ -52,13 +64,11 @@ type undoneRecord struct {
 // undoBatch bounds the chunks whose rows are in memory at a time.
 const undoBatch = 16 << 10
 
-func (p *pass) newUndo() *undo { return &undo{pass: p, rows: map[tableID][]string{}} }
-
 // plan prepares the rows of the expired chunks that come back. The undo can go on after an error.
 func (u *undo) plan(ctx context.Context, v *verdict) error {
-	records, err := u.pass.listExpired(ctx)
+	records, err := u.marks.listExpired(ctx)
 	errs := []error{err}
-	gone := &replacedChunks{buckets: u.pass.buckets()}
+	gone := &replacedChunks{buckets: u.buckets.all()}
 	for _, r := range records {
 		if err := u.planRecord(ctx, v, r, gone); err != nil {
 			errs = append(errs, fmt.Errorf("cannot restore expired chunks: %w", err))
@@ -68,14 +78,14 @@ func (u *undo) plan(ctx context.Context, v *verdict) error {
 }
 
 func (u *undo) planRecord(ctx context.Context, v *verdict, record marks.Object, gone *replacedChunks) error {
-	all, err := u.pass.readExpired(ctx, record)
+	all, err := u.marks.readExpired(ctx, record)
 	kept := slices.DeleteFunc(slices.Clone(all), v.outlook.expires)
 	if err != nil || len(kept) == 0 {
 		return err
 	}
 	r := &undoneRecord{
 		Object: record,
-		rescue: u.pass.newRescue(record, gone),
+		rescue: newRescue(u.writers, u.term, record, gone),
 		rest:   record.Rest(),
 		tables: map[tableID]bool{},
 	}
@@ -84,7 +94,7 @@ func (u *undo) planRecord(ctx context.Context, v *verdict, record marks.Object, 
 		return err
 	}
 	waiting := result.unread
-	if u.pass.arrivals.restoring(record, v.at) {
+	if u.marks.arrivals.restoring(record, v.at) {
 		waiting = append(waiting, result.absent...)
 	}
 	if len(waiting) == len(kept) {
@@ -113,8 +123,8 @@ func (u *undo) writeRows(r *undoneRecord, chunks []marks.ExpiredChunk) error {
 	hasLabels := map[streamInTable]bool{}
 	tables := map[tableID]map[string]*schema.RowBuffer{}
 	for _, e := range chunks {
-		for _, span := range u.pass.periods.DayRanges(e.Name.From, e.Name.Through) {
-			id, p := tableID{span.Period, span.Day}, &u.pass.periods[span.Period]
+		for _, span := range u.periods.DayRanges(e.Name.From, e.Name.Through) {
+			id, p := tableID{span.Period, span.Day}, &u.periods[span.Period]
 			bucket := boltindex.SharedBucket
 			if p.Store == schema.StoreTSDB {
 				bucket = tenantMark + e.Name.Tenant
@@ -146,10 +156,10 @@ func (u *undo) writeRows(r *undoneRecord, chunks []marks.ExpiredChunk) error {
 
 func (u *undo) writeFile(id tableID, buckets map[string]*schema.RowBuffer) (err error) {
 	if u.dir == "" {
-		if err := os.MkdirAll(u.pass.cfg.Directory, 0o777); err != nil {
+		if err := os.MkdirAll(u.workDir, 0o777); err != nil {
 			return err
 		}
-		if u.dir, err = os.MkdirTemp(u.pass.cfg.Directory, workPrefix+"undo-"); err != nil {
+		if u.dir, err = os.MkdirTemp(u.workDir, workPrefix+"undo-"); err != nil {
 			return err
 		}
 	}
@@ -157,7 +167,7 @@ func (u *undo) writeFile(id tableID, buckets map[string]*schema.RowBuffer) (err 
 	for name, b := range buckets {
 		rows[name] = b.Rows
 	}
-	path := filepath.Join(u.dir, u.pass.periods[id.period].Table(id.day)+"-"+strconv.Itoa(len(u.rows[id])))
+	path := filepath.Join(u.dir, u.periods[id.period].Table(id.day)+"-"+strconv.Itoa(len(u.rows[id])))
 	if err := boltindex.Build(path, rows); err != nil {
 		return err
 	}
@@ -166,10 +176,10 @@ func (u *undo) writeFile(id tableID, buckets map[string]*schema.RowBuffer) (err 
 }
 
 // withTables adds the tables that get rows back, but have no file any more. The newest table stays first.
-func (u *undo) withTables(tables []*table) []*table {
+func (u *undo) withTables(store *tableStore, tables []*table) []*table {
 	for id := range u.rows {
 		if !slices.ContainsFunc(tables, func(t *table) bool { return t.id() == id }) {
-			tables = append(tables, u.pass.newTable(id))
+			tables = append(tables, store.newTable(id, u.term.Revoked))
 		}
 	}
 	slices.SortStableFunc(tables, func(a, b *table) int { return int(b.day - a.day) })
@@ -200,10 +210,10 @@ func (u *undo) finish(ctx context.Context) error {
 
 	if restored > 0 {
 		sorted := slices.Sorted(maps.Keys(days))
-		u.pass.logger.Info("retention keeps expired logs again, restored", "chunks", restored,
+		u.logger.Info("retention keeps expired logs again, restored", "chunks", restored,
 			"first_day", dayText(sorted[0]), "last_day", dayText(sorted[len(sorted)-1]))
-		u.pass.metrics.chunksRestored.Add(float64(restored))
-		u.pass.status.update(func(s *Status) { s.Restored += restored })
+		u.metrics.chunksRestored.Add(float64(restored))
+		u.status.update(func(s *Status) { s.Restored += restored })
 	}
 	return errors.Join(errs...)
 }
@@ -216,7 +226,7 @@ func (u *undo) withdraw(ctx context.Context, r *undoneRecord) error {
 	if err := r.rest.Finish(ctx); err != nil {
 		return err
 	}
-	if err := u.pass.arrivals.remove(ctx, r.Object, r.rest.Keys()...); err != nil {
+	if err := u.marks.arrivals.remove(ctx, r.Object, r.rest.Keys()...); err != nil {
 		return err
 	}
 	return objstore.Sync(ctx, r.Bucket)

@@ -9,6 +9,8 @@ import (
 	"slices"
 
 	"golang.org/x/sync/errgroup"
+
+	"logstore/pkg/compactor/leader"
 )
 
 // maxBatchRows bounds the rows of the files that are encoded and in memory together. A larger file is encoded alone.
@@ -31,12 +33,12 @@ func batches(outputs []*output, n int) iter.Seq[[]*output] {
 }
 
 // uploadFiles uploads the new files of a table, up to Config.UploadParallelism at a time, and returns their keys.
-func (p *pass) uploadFiles(
-	ctx context.Context, o *openTable, outputs []*output, stamp int64, merged bool,
+func (s *tableStore) uploadFiles(
+	ctx context.Context, term *leader.Term, o *openTable, outputs []*output, stamp int64, merged bool,
 ) (published []string, err error) {
 	// If nothing is left of a compaction group, no file replaces the superseded ones.
 	outputs = slices.DeleteFunc(slices.Clone(outputs), func(out *output) bool { return out.rows == 0 })
-	for batch := range batches(outputs, p.cfg.UploadParallelism) {
+	for batch := range batches(outputs, s.cfg.UploadParallelism) {
 		objects := make([][]byte, len(batch))
 		var group errgroup.Group
 		for i, out := range batch {
@@ -55,7 +57,7 @@ func (p *pass) uploadFiles(
 			}
 		}
 		objects = slices.DeleteFunc(objects, func(object []byte) bool { return object == nil })
-		if err := p.uploadAnnounced(ctx, o, keys, objects); err != nil {
+		if err := s.uploadAnnounced(ctx, term, o, keys, objects); err != nil {
 			return nil, err
 		}
 		published = append(published, keys...)
@@ -65,11 +67,13 @@ func (p *pass) uploadFiles(
 
 // uploadAnnounced uploads index files while a notice names them. After an error the notice stays, and the next pass
 // revokes the files that are missing.
-func (p *pass) uploadAnnounced(ctx context.Context, o *openTable, keys []string, objects [][]byte) error {
+func (s *tableStore) uploadAnnounced(
+	ctx context.Context, term *leader.Term, o *openTable, keys []string, objects [][]byte,
+) error {
 	if len(keys) == 0 {
 		return nil
 	}
-	announced, err := p.term.AnnounceUpload(ctx, o.bucket, keys)
+	announced, err := term.AnnounceUpload(ctx, o.bucket, keys)
 	if err != nil {
 		return err
 	}
@@ -79,7 +83,7 @@ func (p *pass) uploadAnnounced(ctx context.Context, o *openTable, keys []string,
 			if err := o.bucket.Put(groupCtx, key, objects[i]); err != nil {
 				return fmt.Errorf("cannot upload %s: %w", key, err)
 			}
-			p.metrics.bytesUploaded.Add(float64(len(objects[i])))
+			s.metrics.bytesUploaded.Add(float64(len(objects[i])))
 			return pointUploaded.Hit()
 		})
 	}

@@ -21,11 +21,10 @@ type verdict struct {
 	outlook *judge
 }
 
-// decide returns the verdict of this pass, or nil with an error. It writes nothing.
-func (p *pass) decide(ctx context.Context, schedule retention.Schedule) (*verdict, error) {
-	now := p.began
-	p.steady.note(schedule.InForce(), now)
-	usage, err := p.measure(ctx, schedule.InForce(), now)
+// decide returns the verdict of a pass, or nil with an error. It writes nothing.
+func (r *retentionState) decide(ctx context.Context, schedule retention.Schedule, now time.Time) (*verdict, error) {
+	r.room.steady.note(schedule.InForce(), now)
+	usage, err := r.room.measure(ctx, schedule.InForce(), now)
 	if err != nil {
 		return nil, err
 	}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"logstore/pkg/compactor/leader"
 	"logstore/pkg/compactor/marks"
 	"logstore/pkg/format/boltindex"
 	"logstore/pkg/format/schema"
@@ -52,12 +53,9 @@ func (r *removals) keys() []string {
 	return append(append([]string{}, r.replaced.Keys()...), r.expired.Keys()...)
 }
 
-// newDue returns the due time of marks that are written now.
-func (c *Compactor) newDue() time.Time { return c.now().Add(c.cfg.chunkDelay()) }
-
 // writeGroup writes the rows of a compaction group according to the plan, and adds the chunks whose rows are removed to
 // the marks. A nil plan keeps all rows.
-func (c *Compactor) writeGroup(o *openTable, u *compactionGroup, p *plan, number int, removed *removals) (out *output, err error) {
+func writeGroup(o *openTable, u *compactionGroup, p *plan, number int, removed *removals) (out *output, err error) {
 	out = &output{group: u, path: filepath.Join(o.dir, fmt.Sprintf("out-%d", number))}
 	b, err := boltindex.NewBuilder(out.path)
 	if err != nil {
@@ -72,7 +70,7 @@ func (c *Compactor) writeGroup(o *openTable, u *compactionGroup, p *plan, number
 	if err := b.Bucket(boltindex.SharedBucket); err != nil {
 		return nil, err
 	}
-	w := &groupWriter{c: c, o: o, p: p, b: b, removed: removed, out: out}
+	w := &groupWriter{o: o, p: p, b: b, removed: removed, out: out}
 	if p != nil {
 		w.added = p.added
 	}
@@ -89,7 +87,6 @@ func (c *Compactor) writeGroup(o *openTable, u *compactionGroup, p *plan, number
 
 // groupWriter copies rows from the sources to the builder.
 type groupWriter struct {
-	c       *Compactor
 	o       *openTable
 	p       *plan
 	b       *boltindex.Builder
@@ -165,10 +162,13 @@ func (w *groupWriter) addBefore(key []byte) error {
 
 // publish uploads the new files, the deletion marks, and the manifest that supersedes the old files and replaces
 // damaged manifests.
-func (p *pass) publish(ctx context.Context, o *openTable, outputs []*output, merged bool, removed *removals, insteadOf manifests) error {
-	stamp := p.newStamp(o.table, merged)
-	m := &manifest{PathPrefix: o.p.PathPrefix, Table: o.name, Created: p.now().UnixMilli()}
-	m.Due = m.Created + p.cfg.Grace.Milliseconds()
+func (s *tableStore) publish(
+	ctx context.Context, term *leader.Term, o *openTable, outputs []*output, merged bool, removed *removals,
+	insteadOf manifests,
+) error {
+	stamp := o.newStamp(s.now(), merged)
+	m := &manifest{PathPrefix: o.p.PathPrefix, Table: o.name, Created: s.now().UnixMilli()}
+	m.Due = m.Created + s.cfg.Grace.Milliseconds()
 	m.name(stamp)
 	for _, damaged := range insteadOf {
 		m.Since = min(cmp.Or(m.Since, m.Created), damaged.Created)
@@ -177,7 +177,7 @@ func (p *pass) publish(ctx context.Context, o *openTable, outputs []*output, mer
 		m.Superseded = append(m.Superseded, o.superseded(out.group)...)
 	}
 	var err error
-	if m.Published, err = p.uploadFiles(ctx, o, outputs, stamp, merged); err != nil {
+	if m.Published, err = s.uploadFiles(ctx, term, o, outputs, stamp, merged); err != nil {
 		return err
 	}
 	if err := objstore.Sync(ctx, o.bucket); err != nil {
@@ -195,7 +195,7 @@ func (p *pass) publish(ctx context.Context, o *openTable, outputs []*output, mer
 	if err := pointMarked.Hit(); err != nil {
 		return err
 	}
-	if err := p.term.CheckHeld(); err != nil {
+	if err := term.CheckHeld(); err != nil {
 		return err
 	}
 	if err := m.write(ctx, o.bucket); err != nil {
@@ -221,13 +221,13 @@ func (out *output) file() schema.IndexFile {
 }
 
 // logTable logs what was done with a table, and updates its metrics.
-func (c *Compactor) logTable(o *openTable, outputs []*output, plans map[*compactionGroup]*plan, began time.Time) {
+func (s *tableStore) logTable(o *openTable, outputs []*output, plans map[*compactionGroup]*plan, began time.Time) {
 	day := time.UnixMilli(o.day * schema.MillisPerDay).UTC().Format(time.DateOnly)
 	count := map[reason]int{}
 	for _, p := range plans {
 		for why, n := range p.count {
 			count[why] += n
-			c.metrics.chunksMarked.WithLabelValues(string(why)).Add(float64(n))
+			s.metrics.chunksMarked.WithLabelValues(string(why)).Add(float64(n))
 		}
 	}
 	rows := 0
@@ -235,15 +235,15 @@ func (c *Compactor) logTable(o *openTable, outputs []*output, plans map[*compact
 		rows += out.rows
 	}
 	if gone := count[reasonRetention] + count[reasonSize] + count[reasonDelete]; gone > 0 {
-		c.metrics.mark(o.name, gone, rows)
+		s.metrics.mark(o.name, gone, rows)
 	}
 	args := []any{"table", o.name, "day", day, "files_before", len(o.copies), "files", len(o.files), "rows", rows,
-		"bytes_fetched", o.bytes, "duration", c.now().Sub(began)}
+		"bytes_fetched", o.bytes, "duration", s.now().Sub(began)}
 	for _, why := range []reason{reasonRetention, reasonSize, reasonDelete, reasonMerge} {
 		if n := count[why]; n > 0 {
 			args = append(args, "chunks_"+string(why), n)
-			c.status.marked(day, why, n)
+			s.status.marked(day, why, n)
 		}
 	}
-	c.logger.Info("index table compacted", args...)
+	s.logger.Info("index table compacted", args...)
 }

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"logstore/pkg/compactor/leader"
 	"logstore/pkg/objstore"
 	"logstore/pkg/retention"
 )
@@ -102,45 +103,44 @@ type storedRetention struct {
 	unsaved bool
 }
 
-// policy returns the retention that this member is configured with.
-func (c *Compactor) policy() retention.Policy { return c.cfg.Policy(c.deps.Limits) }
-
 // advanceSchedule reads the schedule and adds the current policies of all clusters. It writes nothing.
-func (p *pass) advanceSchedule(ctx context.Context, others otherClaims) (retention.Schedule, error) {
-	s, now := &p.stored, p.began
+func (r *retentionState) advanceSchedule(
+	ctx context.Context, term *leader.Term, now time.Time, others otherClaims,
+) (retention.Schedule, error) {
+	s := &r.stored
 	if others.err != nil {
 		return retention.Schedule{}, others.err
 	}
-	if err := cmp.Or(p.readRetention(ctx), p.deps.Unsettled()); err != nil {
+	if err := cmp.Or(r.readSchedule(ctx, term), r.unsettled()); err != nil {
 		return retention.Schedule{}, fmt.Errorf("cannot read which retention was in force: %w", err)
 	}
 
-	own := p.policy()
+	own := r.policy()
 	current := []retention.Policy{own}
 	for _, other := range others.claims {
 		current = append(current, other.Policy)
 	}
 	var replaced []retention.Policy
-	s.Schedule, replaced = s.Advance(current, now, p.cfg.ShortenAfter)
-	s.Others, s.unsaved = p.conflicts, true
+	s.Schedule, replaced = s.Advance(current, now, r.cfg.ShortenAfter)
+	s.Others, s.unsaved = others.conflicts, true
 	var changes []retention.Change
 	for _, old := range replaced {
 		changes = append(changes, own.Shortens(old)...)
 	}
 	if len(changes) > 0 {
-		p.logShortening(ctx, changes, now.Add(p.cfg.ShortenAfter))
+		r.logShortening(ctx, term, changes, now.Add(r.cfg.ShortenAfter))
 	}
-	if at := s.NextChange(p.cfg.ShortenAfter); at.After(now) {
-		p.wake(at)
+	if at := s.NextChange(r.cfg.ShortenAfter); at.After(now) {
+		r.next.wake(at)
 	}
 	return s.Schedule, nil
 }
 
-// readRetention reads the object. If it is absent or damaged, or its write was not finished, the schedule is empty:
+// readSchedule reads the object. If it is absent or damaged, or its write was not finished, the schedule is empty:
 // all chunks are then kept for Config.ShortenAfter.
-func (p *pass) readRetention(ctx context.Context) error {
-	s := &p.stored
-	body, err := p.deps.Retention.Get(ctx, retentionKey)
+func (r *retentionState) readSchedule(ctx context.Context, term *leader.Term) error {
+	s := &r.stored
+	body, err := r.bucket.Get(ctx, retentionKey)
 	absent := errors.Is(err, objstore.ErrNotFound)
 	if err != nil && !absent && !isDamaged(err) {
 		return err
@@ -157,17 +157,17 @@ func (p *pass) readRetention(ctx context.Context) error {
 		s.retentionObject, s.damage = parseRetention(body)
 	}
 	// The write may have been late, and have replaced a newer object.
-	if p.term.DoubtsRetention(s.Writer) {
+	if term.DoubtsRetention(s.Writer) {
 		s.retentionObject = retentionObject{}
 	}
 	return nil
 }
 
-// saveRetention writes the object if it has changed. The pass must have advanced the schedule.
-func (p *pass) saveRetention(ctx context.Context) error {
-	s, b := &p.stored, p.deps.Retention
+// saveSchedule writes the object if it has changed. The pass must have advanced the schedule.
+func (r *retentionState) saveSchedule(ctx context.Context, term *leader.Term) error {
+	s, b := &r.stored, r.bucket
 	if s.damage != nil {
-		if err := p.quarantine(ctx, b, retentionKey, s.damage); err != nil {
+		if err := quarantine(ctx, r.logger, b, retentionKey, s.damage); err != nil {
 			return err
 		}
 		s.body, s.damage = nil, nil
@@ -175,7 +175,7 @@ func (p *pass) saveRetention(ctx context.Context) error {
 
 	inForce := s.InForce()
 	s.Version, s.Defaults, s.Tenants = retentionVersion, inForce[0].Defaults, inForce[0].Tenants
-	p.status.update(func(status *Status) { status.Retention = s.status() })
+	r.status.update(func(status *Status) { status.Retention = s.status() })
 	body, err := json.Marshal(&s.retentionObject)
 	if err != nil {
 		return err
@@ -186,11 +186,11 @@ func (p *pass) saveRetention(ctx context.Context) error {
 		return nil
 	}
 
-	s.Writer = p.term.Writer()
+	s.Writer = term.Writer()
 	if body, err = json.Marshal(&s.retentionObject); err != nil {
 		return err
 	}
-	announced, err := p.term.AnnounceRetention(ctx)
+	announced, err := term.AnnounceRetention(ctx)
 	if err != nil {
 		return err
 	}
@@ -202,12 +202,14 @@ func (p *pass) saveRetention(ctx context.Context) error {
 }
 
 // logShortening warns of settings that will delete more. A new store has nothing to lose, and gets no warning.
-func (p *pass) logShortening(ctx context.Context, changes []retention.Change, from time.Time) {
-	if tables, err := p.listTables(ctx); err == nil && len(tables) == 0 {
+func (r *retentionState) logShortening(
+	ctx context.Context, term *leader.Term, changes []retention.Change, from time.Time,
+) {
+	if tables, err := r.tables.list(ctx, term); err == nil && len(tables) == 0 {
 		return
 	}
 	for _, change := range changes {
-		p.logger.Warn("retention shortened, older logs will be deleted", "tenant", change.Tenant,
+		r.logger.Warn("retention shortened, older logs will be deleted", "tenant", change.Tenant,
 			"before", change.Before, "now", change.Now, "from", from.UTC().Format(time.RFC3339))
 	}
 }
@@ -232,17 +234,15 @@ func (o *retentionObject) status() RetentionStatus {
 	return status
 }
 
-// Report is Status with the retention, which a member that is not the leader reads from the bucket.
-func (c *Compactor) Report(ctx context.Context) Status {
-	status := c.Status()
-	if status.Owner {
-		return status
+// readStatus returns the status that the leader has stored, and reports whether it could be read.
+func (r *retentionState) readStatus(ctx context.Context) (RetentionStatus, bool) {
+	body, err := r.bucket.Get(ctx, retentionKey)
+	if err != nil {
+		return RetentionStatus{}, false
 	}
-	// Without the object, the status has what this member knew last.
-	if body, err := c.deps.Retention.Get(ctx, retentionKey); err == nil {
-		if o, err := parseRetention(body); err == nil {
-			status.Retention = o.status()
-		}
+	o, err := parseRetention(body)
+	if err != nil {
+		return RetentionStatus{}, false
 	}
-	return status
+	return o.status(), true
 }
