@@ -9,8 +9,8 @@ import (
 
 // announceAdopted calls Deps.Adopting with the chunks of those files that an earlier run has left. Each file counts
 // once, however often its upload fails. The caller holds uploadTurn.
-func (s *Shipper) announceAdopted(ctx context.Context, files []*localFile) {
-	if s.adopting == nil {
+func (u *uploader) announceAdopted(ctx context.Context, files []*localFile) {
+	if u.adopting == nil {
 		return
 	}
 	var chunks []schema.ChunkName
@@ -23,13 +23,13 @@ func (s *Shipper) announceAdopted(ctx context.Context, files []*localFile) {
 		_ = f.eachChunk(func(name schema.ChunkName) { chunks = append(chunks, name) })
 	}
 	if len(chunks) > 0 {
-		s.adopting(ctx, chunks)
+		u.adopting(ctx, chunks)
 	}
 }
 
 // eachChunk calls fn with the chunks that the rows of a file name.
 func (f *localFile) eachChunk(fn func(schema.ChunkName)) error {
-	period := &f.s.periods[f.period]
+	period := &f.dirs.periods[f.period]
 	return f.eachRow(func(row schema.Row) error {
 		parsed, err := period.ParseRow(row.Key, row.Value)
 		if err != nil || parsed.Kind != schema.KindChunk {
@@ -45,7 +45,7 @@ func (f *localFile) eachChunk(fn func(schema.ChunkName)) error {
 // eachRow calls fn with the rows of all segments of a file. A row is valid during the call.
 func (f *localFile) eachRow(fn func(schema.Row) error) error {
 	for _, p := range *f.segments.Load() {
-		file, release, err := p.open(f.s.pool)
+		file, release, err := p.open(f.dirs.pool)
 		if err != nil {
 			return err
 		}

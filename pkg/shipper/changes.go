@@ -54,42 +54,50 @@ func (p *positions) setLocked(at Position) {
 // Apply makes lookups see the files of a change. It returns true if it could not tell which listings are out of date,
 // and has outdated all of them.
 func (s *Shipper) Apply(c Change) (all bool) {
-	s.seen.mu.Lock()
-	defer s.seen.mu.Unlock()
-	seq, known := s.seen.byRun[c.Run]
+	return s.remote.apply(c)
+}
+
+func (x *remoteIndex) apply(c Change) (all bool) {
+	x.seen.mu.Lock()
+	defer x.seen.mu.Unlock()
+	seq, known := x.seen.byRun[c.Run]
 	if all = len(c.Files) == 0 || !known || c.Seq > seq+1; all {
-		s.Refresh()
+		x.outdate()
 	}
 	for i := range c.Files {
-		s.applyFile(&c.Files[i])
+		x.applyFile(&c.Files[i])
 	}
-	s.seen.setLocked(Position{Run: c.Run, Seq: max(seq, c.Seq)})
+	x.seen.setLocked(Position{Run: c.Run, Seq: max(seq, c.Seq)})
 	return all
 }
 
 // Observe makes lookups see all files that a process had announced at a position. It returns true if announcements
 // were missed.
 func (s *Shipper) Observe(at Position) (missed bool) {
-	s.seen.mu.Lock()
-	defer s.seen.mu.Unlock()
-	if seq, known := s.seen.byRun[at.Run]; known && seq >= at.Seq {
+	return s.remote.observe(at)
+}
+
+func (x *remoteIndex) observe(at Position) (missed bool) {
+	x.seen.mu.Lock()
+	defer x.seen.mu.Unlock()
+	if seq, known := x.seen.byRun[at.Run]; known && seq >= at.Seq {
 		return false
 	}
-	s.Refresh()
-	s.seen.setLocked(at)
+	x.outdate()
+	x.seen.setLocked(at)
 	return true
 }
 
-func (s *Shipper) applyFile(f *ChangedFile) {
-	period, day, ok := s.periods.FindTable(f.Table)
+func (x *remoteIndex) applyFile(f *ChangedFile) {
+	period, day, ok := x.periods.FindTable(f.Table)
 	if !ok {
 		return
 	}
-	s.recent.add([]upload{f.upload}, true)
-	if t := s.known(tableKey{period, day}); t != nil {
+	x.recent.add([]upload{f.upload}, true)
+	if t := x.known(tableKey{period, day}); t != nil {
 		t.outdateFor(f.Tenants)
 	}
-	names := &s.copies.names[period]
+	names := &x.copies.names[period]
 	names.mu.Lock()
 	defer names.mu.Unlock()
 	if !names.names[f.Table] {
@@ -98,11 +106,8 @@ func (s *Shipper) applyFile(f *ChangedFile) {
 }
 
 // known returns a table in the bucket, nil if no lookup has used it.
-func (s *Shipper) known(key tableKey) *remoteTable {
-	c := s.copies
-	if s.isTSDB(key) {
-		c = s.tsdb
-	}
+func (x *remoteIndex) known(key tableKey) *remoteTable {
+	c := x.downloadsOf(key)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.tables[key]
@@ -128,11 +133,11 @@ func (l *bucketListing) need(tenant string) {
 	l.stale = l.stale || l.staleFor[tenant] || tenant == "" && len(l.staleFor) > 0
 }
 
-// noteTenants records the hours of the chunks whose rows are about to be written to the file.
-func (f *localFile) noteTenants(entries []headEntry) {
+// noteTenants records the hours of the chunks whose rows are about to be written to a file.
+func (l *localFiles) noteTenants(f *localFile, entries []headEntry) {
 	const ms = int64(time.Millisecond)
-	f.s.local.mu.Lock()
-	defer f.s.local.mu.Unlock()
+	l.mu.Lock()
+	defer l.mu.Unlock()
 	if f.tenants == nil {
 		f.tenants = map[string]model.Interval{}
 	}
@@ -148,20 +153,20 @@ func (f *localFile) noteTenants(entries []headEntry) {
 
 // announce tells this and the other members of uploaded files, or without files of any change. The caller holds
 // uploadTurn.
-func (s *Shipper) announce(files []*localFile, uploads []upload) {
-	s.local.mu.Lock()
-	c := Change{Position: Position{Run: s.local.announced.Run, Seq: s.local.announced.Seq + 1}}
+func (u *uploader) announce(files []*localFile, uploads []upload) {
+	u.local.mu.Lock()
+	c := Change{Position: Position{Run: u.local.announced.Run, Seq: u.local.announced.Seq + 1}}
 	for i, f := range files {
 		c.Files = append(c.Files, ChangedFile{upload: uploads[i], Tenants: slices.Sorted(maps.Keys(f.tenants))})
 	}
-	s.local.mu.Unlock()
-	s.Apply(c)
-	if s.uploaded != nil {
-		s.uploaded(c)
+	u.local.mu.Unlock()
+	u.remote.apply(c)
+	if u.uploaded != nil {
+		u.uploaded(c)
 	}
-	s.local.mu.Lock()
-	defer s.local.mu.Unlock()
-	s.local.announced = c.Position
+	u.local.mu.Lock()
+	defer u.local.mu.Unlock()
+	u.local.announced = c.Position
 	for _, f := range files {
 		f.announced = true
 	}
@@ -171,13 +176,17 @@ func (s *Shipper) announce(files []*localFile, uploads []upload) {
 // the position of this process. A day of which this member has lost a file counts, too: its lookups have the warning.
 // So do the hours of lines in another bucket, until the other members know of them.
 func (s *Shipper) Unannounced(tenant string) (held model.Intervals, at Position) {
-	held = s.deliveries.Unpublished(tenant)
-	for _, lost := range s.losses.all() {
+	return s.uploader.unannounced(tenant)
+}
+
+func (u *uploader) unannounced(tenant string) (held model.Intervals, at Position) {
+	held = u.deliveries.Unpublished(tenant)
+	for _, lost := range u.local.losses.all() {
 		held = append(held, wholeOfDay(lost.key.day))
 	}
-	s.local.mu.Lock()
-	defer s.local.mu.Unlock()
-	for _, f := range s.local.files {
+	u.local.mu.Lock()
+	defer u.local.mu.Unlock()
+	for _, f := range u.local.files {
 		switch hours, has := f.tenants[tenant]; {
 		case f.announced:
 		case f.tenants == nil: // The file is from an earlier run or from another member.
@@ -186,7 +195,7 @@ func (s *Shipper) Unannounced(tenant string) (held model.Intervals, at Position)
 			held = append(held, hours)
 		}
 	}
-	return held, s.local.announced
+	return held, u.local.announced
 }
 
 func wholeOfDay(day int64) model.Interval {

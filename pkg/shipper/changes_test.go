@@ -13,7 +13,7 @@ func TestAnnouncements(t *testing.T) { inBothStores(t, testAnnouncements) }
 func testAnnouncements(t *testing.T, store string) {
 	w := newWorldIn(t, store)
 	writer, s := w.open(w.config()), w.open(w.config())
-	writer.uploaded = func(c Change) {
+	writer.uploader.uploaded = func(c Change) {
 		held, _ := writer.Unannounced(c.Files[0].Tenants[0])
 		require.NotEmpty(t, held, "a file is held until all members have been told")
 		require.False(t, s.Apply(c))
@@ -47,7 +47,7 @@ func testAnnouncements(t *testing.T, store string) {
 	// A missed announcement shows in the position, and in the version.
 	late := w.open(w.config())
 	require.Len(t, find(t, late, "acme", wholeDay), 1)
-	writer.uploaded = nil
+	writer.uploader.uploaded = nil
 	put(t, writer, chunkOf("acme", 3, stream(3)))
 	require.NoError(t, writer.Flush(t.Context()))
 	require.Len(t, find(t, s, "acme", wholeDay), 1)

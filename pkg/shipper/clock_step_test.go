@@ -14,9 +14,9 @@ func TestUploadAfterTheClockWasSetBack(t *testing.T) {
 	s := w.open(w.config())
 	names := map[string]bool{}
 	for i, ahead := range []time.Duration{8 * time.Hour, time.Hour, 8 * time.Hour} {
-		s.now = func() time.Time { return monotimetest.Stepped(time.Now(), ahead) }
+		setClock(s, func() time.Time { return monotimetest.Stepped(time.Now(), ahead) })
 		put(t, s, chunkOf("acme", 1, stream(i)))
-		for _, table := range s.active {
+		for _, table := range s.uploader.active {
 			require.False(t, names[table.file.name], "a name is never used again")
 			names[table.file.name] = true
 		}

@@ -24,57 +24,57 @@ const uploadedFile = "uploaded"
 
 // recordUploaded replaces the list. A file that is missing in it because of a crash is uploaded again, like one that was
 // never uploaded. This is harmless while its chunks exist.
-func (s *Shipper) recordUploaded() {
+func (l *localFiles) recordUploaded() {
 	// One writer at a time, so the newest list is written last.
-	s.noting <- struct{}{}
-	defer func() { <-s.noting }()
+	l.noting <- struct{}{}
+	defer func() { <-l.noting }()
 	var names []string
-	for _, f := range s.local.expired(s.now().Add(time.Hour)) {
+	for _, f := range l.expired(l.now().Add(time.Hour)) {
 		for _, p := range *f.segments.Load() {
 			names = append(names, filepath.ToSlash(filepath.Join(f.table, filepath.Base(p.path))))
 		}
 	}
 	slices.Sort(names)
-	if err := atomicfile.Replace(s.uploadedPath(), []byte(strings.Join(names, "\n")), 0o644); err != nil {
-		if failed := s.markUploaded(names); failed != nil {
-			s.logger.Warn("cannot record uploaded index files", "err", errors.Join(err, failed))
+	if err := atomicfile.Replace(l.dirs.uploadedPath(), []byte(strings.Join(names, "\n")), 0o644); err != nil {
+		if failed := l.dirs.markUploaded(names); failed != nil {
+			l.logger.Warn("cannot record uploaded index files", "err", errors.Join(err, failed))
 		}
 	}
 }
 
-func (s *Shipper) uploadedPath() string {
-	return filepath.Join(s.dirs[0], uploaderDirectory, uploadedFile)
+func (d *activeDirs) uploadedPath() string {
+	return filepath.Join(d.uploaderDir(), uploadedFile)
 }
 
 // dropRecorded removes the files that an earlier run recorded as uploaded. The valid names of a damaged list are used;
 // files that it lacks are uploaded again.
-func (s *Shipper) dropRecorded() {
+func (d *activeDirs) dropRecorded() {
 	var names []string
-	atomicfile.Load(s.uploadedPath(), s.logger, func(text []byte) (err error) {
-		names, err = s.parseUploaded(string(text))
+	atomicfile.Load(d.uploadedPath(), d.logger, func(text []byte) (err error) {
+		names, err = d.parseUploaded(string(text))
 		return err
 	})
-	for _, name := range append(names, s.markedUploaded()...) {
-		path := filepath.Join(s.tableDir(filepath.Dir(name)), filepath.Base(name))
-		s.unmarkPending(filepath.Dir(name), path)
+	for _, name := range append(names, d.markedUploaded()...) {
+		path := filepath.Join(d.tableDir(filepath.Dir(name)), filepath.Base(name))
+		d.unmarkPending(filepath.Dir(name), path)
 		if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			s.logger.Warn("cannot delete uploaded index file, uploading it again", "path", path, "err", err)
+			d.logger.Warn("cannot delete uploaded index file, uploading it again", "path", path, "err", err)
 		}
-		s.unmarkUploaded(filepath.Dir(name), path)
+		d.unmarkUploaded(filepath.Dir(name), path)
 		_ = os.Remove(filepath.Dir(path)) // It succeeds if the directory is empty.
 	}
 }
 
 // parseUploaded returns the names in a list of uploaded files, each a table and a file. The error is about the first
 // invalid line; names has the valid ones.
-func (s *Shipper) parseUploaded(text string) (names []string, err error) {
+func (d *activeDirs) parseUploaded(text string) (names []string, err error) {
 	for line := range strings.Lines(text) {
 		line = strings.TrimSpace(line)
 		if line == "" {
 			continue
 		}
 		table, file, _ := strings.Cut(line, "/")
-		_, _, ok := s.periods.FindTable(table)
+		_, _, ok := d.periods.FindTable(table)
 		// The tables of a period that is no longer in the configuration have names of the same kind.
 		if !ok && !isTableName(table) || !isPlainName(file) {
 			err = cmp.Or(err, fmt.Errorf("%s is no index file", truncate.Short(line)))
@@ -100,9 +100,9 @@ func isTableName(name string) bool {
 
 // dropCompacted removes the local files of a table whose uploads the compactor has replaced, so that lookups no longer
 // find what it removed. listed is when the listing began; files that were uploaded shortly before it are kept.
-func (s *Shipper) dropCompacted(key tableKey, found map[schema.IndexFile]bool, listed time.Time) {
+func (l *localFiles) dropCompacted(key tableKey, found map[schema.IndexFile]bool, listed time.Time) {
 	var gone []*localFile
-	for _, f := range s.local.expired(listed.Add(-s.cfg.ResyncInterval)) {
+	for _, f := range l.expired(listed.Add(-l.cfg.ResyncInterval)) {
 		if f.period == key.period && f.day == key.day && !found[f.object()] {
 			gone = append(gone, f)
 		}
@@ -110,7 +110,7 @@ func (s *Shipper) dropCompacted(key tableKey, found map[schema.IndexFile]bool, l
 	if len(gone) == 0 {
 		return
 	}
-	if err := s.drop(gone); err != nil {
-		s.logger.Warn("cannot delete compacted local index files", "err", err)
+	if err := l.drop(gone); err != nil {
+		l.logger.Warn("cannot delete compacted local index files", "err", err)
 	}
 }

@@ -14,6 +14,25 @@ import (
 // fileKey identifies the content of one tenant in a file.
 type fileKey struct{ path, tenant string }
 
+// decodedFiles caches what lookups have decoded of local files and of copies.
+type decodedFiles struct {
+	sets *decodedCache[decodedStreams]
+	rows *decodedCache[*wholeRows]
+}
+
+func newDecodedFiles(cfg *Config, m *metrics) *decodedFiles {
+	return &decodedFiles{
+		sets: newDecodedCache[decodedStreams](cfg.SeriesCacheBytes, m.seriesBytes),
+		rows: newDecodedCache[*wholeRows](cfg.RowCacheBytes, m.rowBytes),
+	}
+}
+
+// forget removes the decoded content of a file.
+func (d *decodedFiles) forget(path string) {
+	d.sets.forget(path)
+	d.rows.forget(path)
+}
+
 // decodedCache is an LRU cache of the decoded content of immutable files, bounded in bytes. Its values are shared and
 // must not be changed.
 //

@@ -90,11 +90,11 @@ func TestRowCacheAnswersTheSame(t *testing.T) {
 	}
 	plain := w.open(config(0))
 	want := lookups(t, plain, seed, 200)
-	require.Zero(t, plain.rows.values.Len())
+	require.Zero(t, plain.decoded.rows.values.Len())
 	for _, bytes := range []int64{1, 4000, 30_000, DefaultConfig.RowCacheBytes} {
 		s := w.open(config(bytes))
 		require.Equal(t, want, lookups(t, s, seed, 200), "with %d bytes", bytes)
-		checkRows(t, s.rows)
+		checkRows(t, s.decoded.rows)
 		if bytes == DefaultConfig.RowCacheBytes {
 			read := rowsRead(s)
 			require.Equal(t, want, lookups(t, s, seed, 200))
@@ -127,10 +127,10 @@ func TestRowCacheTogether(t *testing.T) {
 	}
 	group.Go(func() {
 		for range 20 {
-			for _, table := range s.copies.all() {
+			for _, table := range s.remote.copies.all() {
 				table.mu.Lock()
 				for _, file := range table.files {
-					s.rows.forget(file.path)
+					s.decoded.rows.forget(file.path)
 				}
 				table.mu.Unlock()
 			}
@@ -138,7 +138,7 @@ func TestRowCacheTogether(t *testing.T) {
 		}
 	})
 	group.Wait()
-	checkRows(t, s.rows)
+	checkRows(t, s.decoded.rows)
 }
 
 // replace replaces all index objects by one file with the given chunks.
@@ -152,7 +152,7 @@ func (w *world) replace(t *testing.T, name string, entries ...schema.IndexEntry)
 	for _, f := range writer.local.of(0, testDay) {
 		parts = append(parts, *f.segments.Load()...)
 	}
-	require.NoError(t, writer.mergeFiles(path, parts))
+	require.NoError(t, writer.local.dirs.mergeFiles(path, parts))
 	object, err := boltindex.Compress(path)
 	require.NoError(t, err)
 	require.NoError(t, w.bucket.Put(t.Context(), "index/index_20464/"+name+".gz", object))
@@ -174,20 +174,20 @@ func TestRowCacheAfterCompaction(t *testing.T) {
 		require.Equal(t, []string{"1 1", "1 2", "2 3"}, find(t, s, "acme", wholeDay))
 		require.Equal(t, []string{"1 1", "1 2", "2 3"}, find(t, s, "acme", wholeDay))
 		require.Equal(t, 2, rowsRead(s))
-		before := s.rows.values.Bytes()
+		before := s.decoded.rows.values.Bytes()
 
 		w.replace(t, "compactor-1", chunkOf("acme", 2, stream(1)), chunkOf("acme", 4, stream(2)))
 		time.Sleep(cfg.ResyncInterval + 1)
 		require.Equal(t, []string{"1 2", "2 4"}, find(t, s, "acme", wholeDay))
-		require.Less(t, s.rows.values.Bytes(), before)
-		require.Equal(t, 1, s.rows.values.Len(), "the rows of a file go with it")
-		checkRows(t, s.rows)
+		require.Less(t, s.decoded.rows.values.Bytes(), before)
+		require.Equal(t, 1, s.decoded.rows.values.Len(), "the rows of a file go with it")
+		checkRows(t, s.decoded.rows)
 
 		// The rows of a table are removed when it is not used any more.
 		time.Sleep(cfg.CacheTTL + time.Minute)
-		s.copies.resync(t.Context())
-		require.Zero(t, s.rows.values.Len())
-		checkRows(t, s.rows)
+		s.remote.copies.resync(t.Context())
+		require.Zero(t, s.decoded.rows.values.Len())
+		checkRows(t, s.decoded.rows)
 	})
 }
 
@@ -245,7 +245,7 @@ func TestRowCacheKeepsWhatFilesKnow(t *testing.T) {
 		read := rowsRead(s)
 		look()
 		require.Equal(t, read, rowsRead(s), "what was read once is not read again")
-		return s.rows.values.Bytes(), allocs
+		return s.decoded.rows.values.Bytes(), allocs
 	}
 	bytes, allocs := measure(1000)
 	moreBytes, moreAllocs := measure(10_000)
@@ -266,7 +266,7 @@ func TestOwnRows(t *testing.T) {
 		for _, f := range s.local.of(0, testDay) {
 			segments += len(*f.segments.Load())
 		}
-		require.Equal(t, segments, s.rows.values.Len())
-		checkRows(t, s.rows)
+		require.Equal(t, segments, s.decoded.rows.values.Len())
+		checkRows(t, s.decoded.rows)
 	}
 }

@@ -82,7 +82,7 @@ func (c *downloads) openCache() error {
 			return nil // no period has this store
 		}
 	}
-	c.account = c.s.disk.Cache(diskbudget.IndexCopies, c.cfg.CacheLocation, c.shrink)
+	c.account = c.budget.Cache(diskbudget.IndexCopies, c.cfg.CacheLocation, c.shrink)
 	err := os.MkdirAll(c.cfg.CacheLocation, 0o777)
 	if isFull(err) {
 		return nil // The first download that finds room creates the directory.

@@ -20,6 +20,17 @@
 //     (singleflight, inflight_call.go). Above the limit of open files, unused ones are closed. An open file is a memory
 //     mapping, and has no file descriptor.
 //
+// # Who owns what
+//
+// Shipper runs the lookups, and has five parts. No part knows the Shipper, and each uses only those above it:
+//
+//   - activeDirs owns the names and the marker files in the active index directories.
+//   - localFiles owns the list of local files, the state of their uploads, and their losses.
+//   - remoteIndex owns the listings, the copies, the notes and announcements of uploads, and the lineages.
+//   - bucketMarker notices a bucket that was emptied.
+//   - uploader owns the head tables and the files of earlier runs. It writes, repairs, uploads and transfers the local
+//     files, and tells package deliveries of them.
+//
 // # Disk cache
 //
 // Each index store has its own cache location. If the index store of a day was changed, its table has files of both
@@ -67,10 +78,14 @@
 //
 // # Locks
 //
+// Shipper has no lock of its own. uploader.mu guards the head tables' map and the beginning of the shutdown, and
+// localFiles.mu the list of files and the state of their uploads. Three semaphores serialize I/O: uploader.uploadTurn
+// the uploads and announcements, localFiles.noting the list of uploaded files, and headTable.turn the commits of a
+// table. turn also guards the fields of a headTable that describe its file.
+//
 // Lock order: the mutex of a remote table, then that of downloads, then that of the pool. The mutexes of lineages and
 // recentUploads come after a remote table's, too. That of adoptedFiles is taken before those of the local files and of
 // package deliveries. All other mutexes are taken alone, or within localFile.writing, the only one that is held during
 // I/O, on the local disk. Long operations, such as a commit, a download or a listing, are only registered under the
-// mutex, and other goroutines wait for their results. The fields of a headTable that describe its file are guarded by
-// its semaphore turn.
+// mutex, and other goroutines wait for their results.
 package shipper

@@ -8,7 +8,6 @@ import (
 	"io/fs"
 	"log/slog"
 	"maps"
-	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -90,7 +89,18 @@ type downloads struct {
 	metrics *downloadMetrics
 	now     func() time.Time
 	pool    *pool
-	s       *Shipper
+	decoded *decodedFiles
+	budget  *diskbudget.Budget
+	// withoutLost is Config.WithoutLost.
+	withoutLost bool
+	// Both index stores share the next four. opening is a semaphore for the goroutines that download or open copies,
+	// which need file descriptors.
+	opening   chan struct{}
+	recent    *recentUploads
+	lineages  *lineages
+	emptiness *emptiness
+	// local is told of each listing, which may show that the compactor has replaced uploads of this process.
+	local *localFiles
 	// unpack writes an object to a file, and checks and syncs it.
 	unpack func(object schema.IndexFile, path string, r io.Reader, admit func(bytes int) error) error
 	// account has the bytes of the copies in the budget of the disk.
@@ -112,14 +122,6 @@ type downloads struct {
 	memoryBytes, warnedFull atomic.Int64
 	// swept is set while the cache location has no quarantined copies.
 	swept atomic.Bool
-}
-
-func newDownloads(cfg CacheConfig, store string, s *Shipper, deps Deps, p *pool, m *downloadMetrics) *downloads {
-	return &downloads{
-		cfg: cfg, store: store, periods: deps.Periods, bucket: deps.Bucket, logger: s.logger, metrics: m, now: time.Now, pool: p,
-		s: s, unpack: unpackIndex, names: make([]tableNames, len(deps.Periods)), tables: make(map[tableKey]*remoteTable),
-		disk: lru.New[string, int64](math.MaxInt64), inFlight: newDownloadRoom(),
-	}
 }
 
 func (c *downloads) table(key tableKey) *remoteTable {
@@ -144,7 +146,7 @@ func (c *downloads) untrack(path string) int64 {
 	c.disk.Remove(path)
 	c.metrics.bytes.Set(float64(c.disk.Bytes()))
 	c.mu.Unlock()
-	c.s.forgetDecoded(path)
+	c.decoded.forget(path)
 	return bytes
 }
 

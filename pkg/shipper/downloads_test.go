@@ -70,7 +70,7 @@ func testCacheBound(t *testing.T, store string) {
 			bytes, files := cachedBytes(t, cfg.CacheLocation)
 			require.LessOrEqual(t, bytes, cfg.CacheBytes)
 			require.LessOrEqual(t, files, 3)
-			require.Equal(t, bytes, s.copies.disk.Bytes()+s.tsdb.disk.Bytes())
+			require.Equal(t, bytes, s.remote.copies.disk.Bytes()+s.remote.tsdb.disk.Bytes())
 		}
 	}
 	require.EqualValues(t, 12, w.bucket.reads.Load(), "one was there already")
@@ -297,8 +297,8 @@ func TestNewTableIsInUse(t *testing.T) {
 	put(t, writer, chunkOf("acme", 1, stream(1)))
 	require.NoError(t, writer.Flush(t.Context()))
 	s := w.open(w.config())
-	table := s.remote(tableKey{0, 20464})
+	table := s.remote.use(tableKey{0, 20464})
 	require.NoError(t, table.refresh(t.Context(), time.Hour))
-	s.resync(t.Context())
+	s.remote.resync(t.Context())
 	require.Len(t, table.filesOf(func(schema.IndexFile) bool { return true }), 1)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"sync"
@@ -50,48 +51,69 @@ func (e *emptiness) awaitsRestore(now time.Time) bool {
 	return now.Sub(e.lastGone) < restoreTime
 }
 
-func (s *Shipper) markedPath() string { return filepath.Join(s.dirs[0], uploaderDirectory, markedFile) }
+// bucketMarker writes and checks the marker object and its local file. It is safe for concurrent use.
+type bucketMarker struct {
+	// dir is uploaderDirectory.
+	dir      string
+	readOnly bool
+	periods  schema.Periods
+	// bucket returns the bucket of a period. The object is looked for in newest.
+	bucket func(period int) objstore.Bucket
+	newest objstore.Bucket
+	// remote caches the result of the last check, and lists its tables again when the logs are back.
+	remote *remoteIndex
+	logger *slog.Logger
+	now    func() time.Time
+}
+
+// checkAtStart marks a bucket that has logs, and logs if the bucket was emptied.
+func (m *bucketMarker) checkAtStart(ctx context.Context) {
+	m.markOld(ctx)
+	m.warnIfEmptied(ctx, m.now())
+}
+
+func (m *bucketMarker) markedPath() string { return filepath.Join(m.dir, markedFile) }
 
 // wasMarked reports whether the marker object was written or seen before.
-func (s *Shipper) wasMarked() bool {
-	_, err := os.Stat(s.markedPath())
+func (m *bucketMarker) wasMarked() bool {
+	_, err := os.Stat(m.markedPath())
 	return !errors.Is(err, fs.ErrNotExist)
 }
 
 // mark writes the marker object and the local file, unless that was done before.
-func (s *Shipper) mark(ctx context.Context) {
-	if s.wasMarked() {
+func (m *bucketMarker) mark(ctx context.Context) {
+	if m.wasMarked() {
 		return
 	}
 	// The marker's store may be that of a future period. If it does not respond, uploads to other stores must go on.
 	bounded := objstore.WithUnavailableTimeout(ctx, objstore.UnavailableTimeout)
-	err := s.recent.bucket.Put(bounded, markerKey, []byte(marker))
+	err := m.newest.Put(bounded, markerKey, []byte(marker))
 	if err == nil {
-		err = atomicfile.Replace(s.markedPath(), []byte(s.recent.bucket.Name()+"\n"), 0o644)
+		err = atomicfile.Replace(m.markedPath(), []byte(m.newest.Name()+"\n"), 0o644)
 	}
 	if err != nil && ctx.Err() == nil {
-		s.logger.Warn("cannot write marker file, an emptied object store will not be noticed", "err", err)
+		m.logger.Warn("cannot write marker file, an emptied object store will not be noticed", "err", err)
 	}
-	s.spreadMarker(ctx)
+	m.spreadMarker(ctx)
 }
 
 // markOld calls mark for a bucket with logs that were written without a marker object.
-func (s *Shipper) markOld(ctx context.Context) {
-	if s.cfg.ReadOnly {
+func (m *bucketMarker) markOld(ctx context.Context) {
+	if m.readOnly {
 		return
 	}
-	s.spreadMarker(ctx)
-	if !s.wasMarked() && s.hasTables(ctx, func(int64) bool { return true }) {
-		s.mark(ctx)
+	m.spreadMarker(ctx)
+	if !m.wasMarked() && m.hasTables(ctx, func(int64) bool { return true }) {
+		m.mark(ctx)
 	}
 }
 
 // hasTables reports whether the buckets have the table of a day that of accepts. It returns false if they cannot be
 // listed.
-func (s *Shipper) hasTables(ctx context.Context, of func(day int64) bool) bool {
+func (m *bucketMarker) hasTables(ctx context.Context, of func(day int64) bool) bool {
 	found := errors.New("found")
-	for i := range s.periods {
-		err := EachTable(ctx, s.periods, i, s.bucket(i), func(day int64, _ string) error {
+	for i := range m.periods {
+		err := EachTable(ctx, m.periods, i, m.bucket(i), func(day int64, _ string) error {
 			if of(day) {
 				return found
 			}
@@ -106,17 +128,17 @@ func (s *Shipper) hasTables(ctx context.Context, of func(day int64) bool) bool {
 
 // hasOldTables reports whether the buckets have a table from before yesterday. Newer tables prove nothing about a
 // bucket: this process may have written them.
-func (s *Shipper) hasOldTables(ctx context.Context) bool {
-	return s.hasTables(ctx, func(day int64) bool { return day < schema.Day(s.now().UnixMilli())-1 })
+func (m *bucketMarker) hasOldTables(ctx context.Context) bool {
+	return m.hasTables(ctx, func(day int64) bool { return day < schema.Day(m.now().UnixMilli())-1 })
 }
 
 // warnIfEmptied adds a warning to a query's result if the bucket was emptied. It is called for empty listings; listed
 // is when the listing began.
-func (s *Shipper) warnIfEmptied(ctx context.Context, listed time.Time) {
-	e := &s.emptiness
+func (m *bucketMarker) warnIfEmptied(ctx context.Context, listed time.Time) {
+	e := m.remote.emptiness
 	_ = doOrWait(ctx, &e.mu, func() (**inflightCall, bool) {
-		return &e.asking, !e.gone && !e.checked.Before(listed) && !e.checked.IsZero() || e.gone && s.now().Sub(e.checked) < emptiedRest
-	}, s.lookForMarker)
+		return &e.asking, !e.gone && !e.checked.Before(listed) && !e.checked.IsZero() || e.gone && m.now().Sub(e.checked) < emptiedRest
+	}, m.lookForMarker)
 	e.mu.Lock()
 	gone := e.gone
 	e.mu.Unlock()
@@ -125,42 +147,58 @@ func (s *Shipper) warnIfEmptied(ctx context.Context, listed time.Time) {
 	}
 }
 
-func (s *Shipper) lookForMarker(ctx context.Context) error {
-	if !s.unreadNotes.lastFailure().IsZero() {
+func (m *bucketMarker) lookForMarker(ctx context.Context) error {
+	if !m.remote.recent.unread.lastFailure().IsZero() {
 		return nil // The bucket of the marker does not answer, and results have a warning about that.
 	}
-	if len(s.periods) > 1 {
+	if len(m.periods) > 1 {
 		var cancel context.CancelFunc
 		ctx, cancel = briefly(ctx) // The query may be about another period.
 		defer cancel()
 	}
 	gone := false
-	if s.wasMarked() {
-		_, err := s.recent.bucket.Stat(objstore.WithUnavailableTimeout(ctx, objstore.ShortUnavailableTimeout), markerKey)
+	if m.wasMarked() {
+		_, err := m.newest.Stat(objstore.WithUnavailableTimeout(ctx, objstore.ShortUnavailableTimeout), markerKey)
 		if err != nil && !errors.Is(err, objstore.ErrNotFound) {
 			return err // The index lookup reports the error.
 		}
-		gone = err != nil && !s.spreadMarker(ctx)
+		gone = err != nil && !m.spreadMarker(ctx)
 	}
-	if gone && s.hasOldTables(ctx) {
+	if gone && m.hasOldTables(ctx) {
 		// The logs were copied without the marker object.
-		gone = s.recent.bucket.Put(ctx, markerKey, []byte(marker)) != nil
+		gone = m.newest.Put(ctx, markerKey, []byte(marker)) != nil
 	}
-	e := &s.emptiness
+	e := m.remote.emptiness
 	e.mu.Lock()
 	before := e.gone
-	e.checked, e.gone = s.now(), gone
+	e.checked, e.gone = m.now(), gone
 	if gone {
 		e.lastGone = e.checked
 	}
 	e.mu.Unlock()
 	switch {
 	case gone && !before:
-		s.logger.Error("object store is empty, unmounted or another one; if that is right, remove the marker file and restart",
-			"bucket", s.recent.bucket.Name(), "marker_file", s.markedPath())
+		m.logger.Error("object store is empty, unmounted or another one; if that is right, remove the marker file and restart",
+			"bucket", m.newest.Name(), "marker_file", m.markedPath())
 	case before && !gone:
-		s.logger.Info("object store has its logs again", "bucket", s.recent.bucket.Name())
-		s.Refresh()
+		m.logger.Info("object store has its logs again", "bucket", m.newest.Name())
+		m.remote.outdate()
 	}
 	return nil
+}
+
+// wasUnmarked reports whether the marker file is missing from a directory that an earlier run has used.
+func (m *bucketMarker) wasUnmarked() bool {
+	_, err := os.Stat(filepath.Join(m.dir, uploaderFile))
+	return err == nil && !m.wasMarked()
+}
+
+// hadLogs reports whether the bucket had logs before this disk came to it. A disk that is marked already does not
+// write the marker object to an empty bucket.
+func (m *bucketMarker) hadLogs(ctx context.Context) (bool, error) {
+	_, err := m.newest.Stat(ctx, markerKey)
+	if errors.Is(err, objstore.ErrNotFound) {
+		return m.hasOldTables(ctx), nil
+	}
+	return err == nil, err
 }

@@ -38,7 +38,7 @@ func testEmptiedBucket(t *testing.T, store string) {
 		require.Empty(t, lost)
 		put(t, s, chunkOf("acme", 1, stream(1)))
 		require.NoError(t, s.Flush(t.Context()))
-		require.NoError(t, s.dropAllUploaded())
+		require.NoError(t, s.local.dropAllUploaded())
 		full := w.bucket.Bucket
 
 		for range 2 {

@@ -22,7 +22,7 @@ const commitEntries = 16 << 10
 // headTable receives the rows of one day, with group commit: entries that arrive during a commit are written together
 // by the next one.
 type headTable struct {
-	s      *Shipper
+	local  *localFiles
 	period int
 	day    int64
 	name   string
@@ -81,7 +81,7 @@ func (t *headTable) commitPending() {
 	t.pending, t.waiting = nil, nil
 	t.mu.Unlock()
 	if c != nil {
-		c.err = t.fileFor(t.s.now()).write(entries)
+		c.err = t.local.write(t.fileFor(t.local.now()), entries)
 		close(c.done)
 	}
 }
@@ -93,20 +93,20 @@ func (t *headTable) fileFor(now time.Time) *localFile {
 		return t.file
 	}
 	if t.file != nil {
-		t.file.seal()
+		t.local.seal(t.file)
 		t.file = nil
 	}
 	// Files of an earlier run and flushed files are never reopened, and no name is reused, because readers download a
 	// name once. The slot is the name of the first file in it, if the process started before the slot. Other files are
 	// named by their time in nanoseconds.
 	name := strconv.FormatInt(slot, 10)
-	if slot <= max(t.last, t.s.started.Unix()) {
-		name = t.s.uniqueNumber()
+	if slot <= max(t.last, t.local.started.Unix()) {
+		name = t.local.dirs.uniqueNumber()
 	}
 	t.last = max(t.last, slot) // The clock may have been set back.
-	t.file = newLocalFile(t.s, t.period, t.day, t.name, name)
+	t.file = newLocalFile(t.local.dirs, t.period, t.day, t.name, name)
 	t.file.slot, t.file.slotBegan = slot, monotime.Of(now)-int64(now.Sub(time.Unix(slot, 0)))
-	t.s.local.add(t.file)
+	t.local.add(t.file)
 	return t.file
 }
 
@@ -119,17 +119,17 @@ func (t *headTable) seal(ctx context.Context, before int64) error {
 		return ctx.Err()
 	}
 	if t.file != nil && t.file.slotBegan <= before {
-		t.file.seal()
+		t.local.seal(t.file)
 		t.file = nil
 	}
 	return nil
 }
 
-// write commits entries to the file, at most commitEntries at a time.
-func (f *localFile) write(entries []headEntry) error {
+// write commits entries to a file, at most commitEntries at a time.
+func (l *localFiles) write(f *localFile, entries []headEntry) error {
 	for len(entries) > 0 {
 		n := min(len(entries), commitEntries)
-		if err := f.commit(entries[:n]); err != nil {
+		if err := l.commit(f, entries[:n]); err != nil {
 			return err
 		}
 		entries = entries[n:]
@@ -138,11 +138,11 @@ func (f *localFile) write(entries []headEntry) error {
 }
 
 // commit writes the rows of entries and makes them visible to lookups.
-func (f *localFile) commit(entries []headEntry) error {
+func (l *localFiles) commit(f *localFile, entries []headEntry) error {
 	start := time.Now()
 	rows, count := f.rows(entries)
-	f.noteTenants(entries)
-	room := f.s.roomToRemember()
+	l.noteTenants(f, entries)
+	room := l.roomToRemember()
 	f.writing.Lock()
 	defer f.writing.Unlock()
 	err := f.putRows(rows)
@@ -150,14 +150,14 @@ func (f *localFile) commit(entries []headEntry) error {
 		f.rememberLocked(entries, room)
 		err = pointWritten.Hit()
 	}
-	f.s.metrics.commits.WithLabelValues(status(err)).Inc()
-	f.s.metrics.commitDuration.Observe(time.Since(start).Seconds())
+	l.metrics.commits.WithLabelValues(status(err)).Inc()
+	l.metrics.commitDuration.Observe(time.Since(start).Seconds())
 	if err != nil {
 		return fmt.Errorf("cannot write table %s: %w", f.table, err)
 	}
-	f.s.metrics.writtenRows.Add(float64(count))
+	l.metrics.writtenRows.Add(float64(count))
 	for range entries {
-		f.s.metrics.rowsOfChunks.Observe(float64(count) / float64(len(entries)))
+		l.metrics.rowsOfChunks.Observe(float64(count) / float64(len(entries)))
 	}
 	return nil
 }
@@ -171,11 +171,11 @@ func (f *localFile) rows(entries []headEntry) (rows map[string][]schema.Row, cou
 	}
 	known := make(map[stream]bool, len(entries))
 	buffers := make(map[string]*schema.RowBuffer)
-	p := &f.s.periods[f.period]
+	p := &f.dirs.periods[f.period]
 	for i := range entries {
 		e := &entries[i]
 		tenant, bucket := e.chunk.Tenant, boltindex.SharedBucket
-		if f.s.cfg.BuildPerTenantIndex {
+		if f.dirs.cfg.BuildPerTenantIndex {
 			bucket = tenant
 		}
 		b := buffers[bucket]

@@ -25,9 +25,9 @@ func (w *world) openLogged(cfg Config) (*Shipper, *bytes.Buffer) {
 	var out bytes.Buffer
 	s, err := New(w.forStore(cfg), Deps{Periods: w.periods, Bucket: func(int) objstore.Bucket { return w.bucket }, Logger: slog.New(slog.NewTextHandler(&out, nil))})
 	require.NoError(w.t, err)
-	s.now = func() time.Time { return time.Now().Add(w.ahead) }
-	s.started = s.now()
-	w.t.Cleanup(func() { _ = errors.Join(s.pool.close(), s.tsdb.pool.close()) })
+	setClock(s, func() time.Time { return time.Now().Add(w.ahead) })
+	s.local.started = s.local.now()
+	w.t.Cleanup(func() { _ = errors.Join(s.pool.close(), s.remote.tsdb.pool.close()) })
 	return s, &out
 }
 
@@ -49,8 +49,8 @@ func testDamagedHelperFiles(t *testing.T, store string) {
 			put(t, s, chunkOf("acme", 1, stream(1)))
 			require.NoError(t, s.Flush(t.Context()))
 			put(t, s, chunkOf("acme", 2, stream(2)))
-			require.NoError(t, s.sealBefore(t.Context(), math.MaxInt64))
-			directory := filepath.Join(s.dirs[0], uploaderDirectory)
+			require.NoError(t, s.uploader.sealBefore(t.Context(), math.MaxInt64))
+			directory := filepath.Join(s.local.dirs.paths[0], uploaderDirectory)
 			for _, file := range []string{uploaderFile, uploadedFile} {
 				text, err := os.ReadFile(filepath.Join(directory, file))
 				require.NoError(t, err)
@@ -110,7 +110,7 @@ func TestUnreadableNotes(t *testing.T) {
 				put(t, s, chunkOf("acme", 2, stream(2)))
 				require.NoError(t, s.shutdown(t.Context()))
 				b.err = nil
-				files, err := s.recent.read(t.Context(), noteKey("me"))
+				files, err := s.remote.recent.read(t.Context(), noteKey("me"))
 				require.NoError(t, err)
 				require.NotEmpty(t, files)
 			})

@@ -30,12 +30,16 @@ func (l *lineages) end(day int64) {
 	l.ended[day]++
 }
 
+func (l *lineages) of(day int64) uint64 {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.first + l.ended[day]
+}
+
 // Lineage identifies the lineage of a day in this process. While it stays the same, the day's index has gained only
 // lines that were pushed to running members. Lineage lists nothing, so call Versions for the day first.
 func (s *Shipper) Lineage(day int64) uint64 {
-	s.lineages.mu.Lock()
-	defer s.lineages.mu.Unlock()
-	return s.lineages.first + s.lineages.ended[day]
+	return s.remote.lineages.of(day)
 }
 
 // continuesLineageLocked reports whether a file that the table's last listing lacked is an upload of a running member,
@@ -44,7 +48,7 @@ func (t *remoteTable) continuesLineageLocked(f schema.IndexFile) bool {
 	// The compactor keeps its input for two resync intervals. After that, its output may have rows of unseen files.
 	sawInput := t.c.now().Sub(t.listed) < 2*t.c.cfg.ResyncInterval
 	justCompacted := sawInput && compactedAt(f).After(t.listed)
-	return justCompacted || t.c.s.recent.wasAnnounced(t.key, f)
+	return justCompacted || t.c.recent.wasAnnounced(t.key, f)
 }
 
 // compactedAt returns the time in the name of a file of the compactor. It returns 1970 for any other file.

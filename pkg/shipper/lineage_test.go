@@ -34,7 +34,7 @@ func (w *world) takeAway(keys ...string) (restore func()) {
 func (w *world) upload(s *Shipper, n int) {
 	put(w.t, s, chunkOf("acme", n, stream(n)))
 	require.NoError(w.t, s.Flush(w.t.Context()))
-	require.NoError(w.t, s.dropAllUploaded())
+	require.NoError(w.t, s.local.dropAllUploaded())
 }
 
 // putCompacted writes an object with the name that the compactor gives a file at a time.
@@ -53,7 +53,7 @@ func testLineage(t *testing.T, store string) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorldIn(t, store)
 		writer, s := w.open(w.config()), w.open(w.config())
-		writer.uploaded = func(c Change) { s.Apply(c) }
+		writer.uploader.uploaded = func(c Change) { s.Apply(c) }
 		var last uint64
 		endedAfter := func(pause time.Duration) bool {
 			time.Sleep(pause + time.Second)
@@ -82,7 +82,7 @@ func testLineage(t *testing.T, store string) {
 
 		stopped := w.open(w.config())
 		w.upload(stopped, 2)
-		stopped.recent.noteUploads(t.Context())
+		stopped.remote.recent.noteUploads(t.Context(), stopped.uploader.lossesToPublish)
 		s.Refresh()
 		require.True(t, endedAfter(0), "an upload that only a note names")
 	})

@@ -1,6 +1,7 @@
 package shipper
 
 import (
+	"log/slog"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -12,7 +13,7 @@ import (
 
 // localFile is a table file that this process wrote or that an earlier run left. It is uploaded as one object.
 type localFile struct {
-	s      *Shipper
+	dirs   *activeDirs
 	period int
 	day    int64
 	table  string
@@ -50,29 +51,36 @@ type localFile struct {
 	tenants map[string]model.Interval
 }
 
-func newLocalFile(s *Shipper, period int, day int64, table, name string) *localFile {
-	f := &localFile{s: s, period: period, day: day, table: table, name: name}
+func newLocalFile(dirs *activeDirs, period int, day int64, table, name string) *localFile {
+	f := &localFile{dirs: dirs, period: period, day: day, table: table, name: name}
 	f.segments.Store(&[]*segment{})
 	return f
 }
 
 // object returns the name under which the file is uploaded.
 func (f *localFile) object() schema.IndexFile {
-	if f.s.periods[f.period].Store == schema.StoreTSDB {
-		return schema.IndexFile{Name: tsdbName(f.name, f.s.uploader, f.day)}
+	if f.dirs.periods[f.period].Store == schema.StoreTSDB {
+		return schema.IndexFile{Name: tsdbName(f.name, f.dirs.uploaderName, f.day)}
 	}
-	return schema.IndexFile{Name: f.s.uploader + "-" + f.name + ".gz"}
+	return schema.IndexFile{Name: f.dirs.uploaderName + "-" + f.name + ".gz"}
 }
 
-// seal makes the file ready for its upload. The caller must not write to it any more.
-func (f *localFile) seal() {
-	f.s.local.mu.Lock()
-	defer f.s.local.mu.Unlock()
-	f.sealed = true
-}
-
-// localFiles are the files in the active index directories.
+// localFiles are the files in the active index directories, from their first row or their adoption until their
+// removal. It sends no request, and is safe for concurrent use.
 type localFiles struct {
+	cfg     *Config
+	periods schema.Periods
+	dirs    *activeDirs
+	logger  *slog.Logger
+	metrics *metrics
+	now     func() time.Time
+	// started is when this process has opened the directories.
+	started time.Time
+	// noting is a semaphore for writing the list of uploaded files.
+	noting chan struct{}
+	// losses are the segments whose rows are gone.
+	losses losses
+
 	mu    sync.Mutex
 	files []*localFile
 	// announced is the position of this process.
@@ -89,6 +97,13 @@ func (l *localFiles) remove(f *localFile) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.files = slices.DeleteFunc(l.files, func(x *localFile) bool { return x == f })
+}
+
+// seal makes a file ready for its upload. The caller must not write to it any more.
+func (l *localFiles) seal(f *localFile) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	f.sealed = true
 }
 
 // filter returns the files that fn accepts.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
+	"runtime/debug"
 	"slices"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 	"logstore/internal/membudget"
 	"logstore/pkg/format/boltindex"
 	"logstore/pkg/format/schema"
+	"logstore/pkg/format/tsdb"
 	"logstore/pkg/logql"
 )
 
@@ -34,6 +36,61 @@ type tableView struct {
 	// copies are the paths of the files that are copies of objects.
 	copies  []string
 	release func()
+}
+
+// readTable calls fn with the open files of a table. If a file on the local disk turns out to be damaged or gone, it is
+// replaced, and fn is called once more.
+func (s scope) readTable(ctx context.Context, key tableKey, tenant string, fn func(*tableView) error) error {
+	copies, err := s.tryReadTable(ctx, key, tenant, fn)
+	if !isDamage(err) || ctx.Err() != nil {
+		return err
+	}
+	files := s.local.of(key.period, key.day)
+	if len(copies) == 0 && len(files) == 0 {
+		return err // The damage is in the bucket.
+	}
+	if len(copies) > 0 {
+		s.logger.Warn("index lookup failed, downloading the files of its table again", "err", err)
+	}
+	for _, path := range copies {
+		s.remote.use(key).c.forget(path)
+	}
+	for _, f := range files {
+		if failed := s.uploader.repair(f); failed != nil {
+			return errors.Join(err, failed)
+		}
+	}
+	_, err = s.tryReadTable(ctx, key, tenant, fn)
+	return err
+}
+
+// tryReadTable calls fn with the open files of a table, and returns the paths of the copies among them. A mapped file
+// that was cut causes a memory fault, which becomes an error.
+func (s scope) tryReadTable(
+	ctx context.Context, key tableKey, tenant string, fn func(*tableView) error,
+) (copies []string, err error) {
+	v, err := s.openTable(ctx, key, tenant)
+	if err != nil {
+		return nil, err
+	}
+	defer v.release()
+	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
+	defer func() {
+		switch p := recover().(type) {
+		case nil:
+		case interface{ Addr() uintptr }:
+			copies, err = v.copies, fmt.Errorf("cannot read a mapped index file: %w: %v", boltindex.ErrCorrupt, p)
+		default:
+			panic(p)
+		}
+	}()
+	err = fn(v)
+	for i := range v.tsdbFiles {
+		if f := &v.tsdbFiles[i]; f.readEnds() != f.ends {
+			err = v.tsdbError(i, fmt.Errorf("%w: it was changed while it was open", tsdb.ErrCorrupt))
+		}
+	}
+	return v.copies, err
 }
 
 // openTable opens all files of a table that may have rows of a tenant.
@@ -57,7 +114,7 @@ func (s scope) tryOpenTable(ctx context.Context, key tableKey, tenant string) (*
 	}
 	// The listing is refreshed first: it removes local files whose uploads the compactor has replaced.
 	if !s.own {
-		s.remote(key).need(tenant)
+		s.remote.use(key).need(tenant)
 	}
 	if err := s.refresh(ctx, key); err != nil {
 		return nil, err
@@ -78,7 +135,7 @@ func (s scope) tryOpenTable(ctx context.Context, key tableKey, tenant string) (*
 	if s.own {
 		return v, nil
 	}
-	remote, r, err := s.remote(key).open(ctx, func(f schema.IndexFile) bool {
+	remote, r, err := s.remote.use(key).open(ctx, func(f schema.IndexFile) bool {
 		return (f.Tenant == "" || f.Tenant == tenant) && !own[f] // the others are uploads of local files
 	})
 	if err != nil {
@@ -109,27 +166,13 @@ func (s scope) tryOpenTable(ctx context.Context, key tableKey, tenant string) (*
 // isTSDB reports whether the index store of a table is tsdb.
 func (s *Shipper) isTSDB(key tableKey) bool { return s.periods[key.period].Store == schema.StoreTSDB }
 
-// remote returns a table in the bucket and marks it as used, so that it is not dropped between its first listing and
-// the lookup.
-func (s *Shipper) remote(key tableKey) *remoteTable {
-	c := s.copies
-	if s.isTSDB(key) {
-		c = s.tsdb
-	}
-	t := c.table(key)
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.used = later(t.used, c.now())
-	return t
-}
-
 // refresh lists a table if its listing has expired. For lookups of local files alone, errors of the bucket are ignored.
 func (s scope) refresh(ctx context.Context, key tableKey) error {
-	t := s.remote(key)
+	t := s.remote.use(key)
 	if !s.own {
 		err := t.refresh(ctx, t.c.cfg.ResyncInterval)
 		if listed, empty := t.empty(); err == nil && empty {
-			s.warnIfEmptied(ctx, listed)
+			s.marker.warnIfEmptied(ctx, listed)
 		}
 		return err
 	}
@@ -145,7 +188,7 @@ func (v *tableView) sets(ctx context.Context) ([]*seriesSet, error) {
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
-		set, err := v.s.sets.get(fileKey{f.path, v.tenant}, func() (decodedStreams, error) {
+		set, err := v.s.decoded.sets.get(fileKey{f.path, v.tenant}, func() (decodedStreams, error) {
 			v.s.metrics.decodes.Inc()
 			return decodeSeries(f.file, p, v.tenant, v.key.day)
 		})
@@ -199,7 +242,7 @@ func (v *tableView) chunks(f tableFile, from, through int64, series []schema.Ser
 		return nil
 	}
 	key, source := fileKey{f.path, v.tenant}, "cached"
-	rows, ok := v.s.rows.find(key)
+	rows, ok := v.s.decoded.rows.find(key)
 	if !ok {
 		source = "read"
 	}
@@ -207,7 +250,7 @@ func (v *tableView) chunks(f tableFile, from, through int64, series []schema.Ser
 	if !ok {
 		size, err := f.file.Size()
 		if err == nil && size <= min(smallFile+manyOf*fileStreamBytes*int64(len(series)), rowShare*v.s.cfg.RowCacheBytes) {
-			rows, err = v.s.rows.get(key, func() (*wholeRows, error) {
+			rows, err = v.s.decoded.rows.get(key, func() (*wholeRows, error) {
 				return readWhole(f.file, v.tenant, v.key.day)
 			})
 		}
@@ -265,9 +308,9 @@ func (s scope) withTables(ctx context.Context, spans []schema.DayRange) ([]schem
 	if s.own {
 		return s.ownSpans(spans), nil
 	}
-	found, err := s.copies.existing(ctx, spans, s.local.tables())
+	found, err := s.remote.existing(ctx, spans, s.local.tables())
 	if err == nil && len(found) < len(spans) {
-		s.warnIfEmptied(ctx, s.copies.namesListed(spans))
+		s.marker.warnIfEmptied(ctx, s.remote.copies.namesListed(spans))
 	}
 	return found, err
 }

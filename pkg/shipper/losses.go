@@ -72,71 +72,76 @@ func (l *losses) forgetUnmarked() {
 	}
 }
 
-func (s *Shipper) pendingDir() string {
-	if s.cfg.PendingDirectory != "" {
-		return s.cfg.PendingDirectory
+func (d *activeDirs) pendingDir() string {
+	if d.cfg.PendingDirectory != "" {
+		return d.cfg.PendingDirectory
 	}
-	return filepath.Join(s.dirs[0], uploaderDirectory, pendingDirectory)
+	return filepath.Join(d.uploaderDir(), pendingDirectory)
 }
 
-func (s *Shipper) markerPath(table, segmentPath string) string {
-	return filepath.Join(s.pendingDir(), table+markerSeparator+filepath.Base(segmentPath))
+func (d *activeDirs) markerPath(table, segmentPath string) string {
+	return filepath.Join(d.pendingDir(), table+markerSeparator+filepath.Base(segmentPath))
 }
 
 // markPending writes the marker of a segment, and reports whether it could. The rows are safe without it.
-func (s *Shipper) markPending(table, segmentPath string) bool {
-	path := s.markerPath(table, segmentPath)
+func (d *activeDirs) markPending(table, segmentPath string) bool {
+	path := d.markerPath(table, segmentPath)
 	err := os.WriteFile(path, nil, 0o600)
 	if errors.Is(err, fs.ErrNotExist) {
-		err = errors.Join(os.MkdirAll(s.pendingDir(), 0o750), os.WriteFile(path, nil, 0o600))
+		err = errors.Join(os.MkdirAll(d.pendingDir(), 0o750), os.WriteFile(path, nil, 0o600))
 	}
 	if err != nil {
-		s.logger.Warn("cannot write marker file, the loss of an index file would not be noticed", "err", err)
+		d.logger.Warn("cannot write marker file, the loss of an index file would not be noticed", "err", err)
 	}
 	return err == nil
 }
 
 // unmarkPending removes the marker of a segment whose rows are elsewhere by now.
-func (s *Shipper) unmarkPending(table, segmentPath string) {
-	if err := os.Remove(s.markerPath(table, segmentPath)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		s.logger.Warn("cannot delete the marker file of an index file", "err", err)
+func (d *activeDirs) unmarkPending(table, segmentPath string) {
+	if err := os.Remove(d.markerPath(table, segmentPath)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		d.logger.Warn("cannot delete the marker file of an index file", "err", err)
 	}
 }
 
 // findLosses records the markers of earlier runs whose segments were not adopted.
-func (s *Shipper) findLosses() {
-	entries, err := os.ReadDir(s.pendingDir())
+func (l *localFiles) findLosses() {
+	entries, err := os.ReadDir(l.dirs.pendingDir())
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		s.logger.Warn("cannot read the marker files of index files", "err", err)
+		l.logger.Warn("cannot read the marker files of index files", "err", err)
 	}
 	for _, e := range entries {
 		table, name, isMarker := strings.Cut(e.Name(), markerSeparator)
-		if period, day, ok := s.periods.FindTable(table); isMarker && ok && !s.local.has(table, name) {
-			s.recordLoss(tableKey{period, day}, table, filepath.Join(s.tableDir(table), name))
+		if period, day, ok := l.periods.FindTable(table); isMarker && ok && !l.has(table, name) {
+			l.recordLoss(tableKey{period, day}, table, filepath.Join(l.dirs.tableDir(table), name))
 		}
 	}
 }
 
 // recordLoss records that the rows of a segment are gone.
-func (s *Shipper) recordLoss(key tableKey, table, segmentPath string) {
-	path, lost := s.markerPath(table, segmentPath), loss{key, table, s.markPending(table, segmentPath)}
-	s.logger.Error("index file lost, chunks may be unindexed; run logstore check and logstore rebuild-index",
+func (l *localFiles) recordLoss(key tableKey, table, segmentPath string) {
+	path, lost := l.dirs.markerPath(table, segmentPath), loss{key, table, l.dirs.markPending(table, segmentPath)}
+	l.logger.Error("index file lost, chunks may be unindexed; run logstore check and logstore rebuild-index",
 		"path", segmentPath, "day", dayTime(key.day).Format(time.DateOnly), "then_remove", path)
-	s.losses.mu.Lock()
-	defer s.losses.mu.Unlock()
-	if s.losses.markers == nil {
-		s.losses.markers = map[string]loss{}
+	l.losses.mu.Lock()
+	defer l.losses.mu.Unlock()
+	if l.losses.markers == nil {
+		l.losses.markers = map[string]loss{}
 	}
-	s.losses.markers[path] = lost
+	l.losses.markers[path] = lost
+}
+
+// lostTables returns the tables of which this or another member has lost a local file.
+func (s *Shipper) lostTables() []string {
+	return append(s.local.losses.tables(), s.remote.recent.lostByPeers()...)
 }
 
 // warnOfLosses adds a warning to the query's result for each of the days of which a member has lost a local file. It
 // returns an error instead if reads are strict.
 func (s scope) warnOfLosses(ctx context.Context, spans []schema.DayRange) error {
 	if !s.own {
-		s.warnOfUnreadNotes(ctx)
+		s.remote.warnOfUnreadNotes(ctx)
 	}
-	for _, table := range append(s.losses.tables(), s.recent.lostByPeers()...) {
+	for _, table := range s.lostTables() {
 		period, day, ok := s.periods.FindTable(table)
 		ofTable := func(r schema.DayRange) bool { return r.Period == period && r.Day == day }
 		if !ok || !slices.ContainsFunc(spans, ofTable) {
@@ -154,17 +159,17 @@ func (s scope) warnOfLosses(ctx context.Context, spans []schema.DayRange) error 
 
 // lossesToPublish returns the tables that the note of this member names as lost. A visitor names none, because the
 // readers of its note may belong to another installation. Its peers learn of the losses by asking it.
-func (s *Shipper) lossesToPublish() []string {
-	if s.deliveries.IsVisitor() {
+func (u *uploader) lossesToPublish() []string {
+	if u.deliveries.IsVisitor() {
 		return nil
 	}
-	return s.losses.tables()
+	return u.local.losses.tables()
 }
 
 // publishLosses writes the note of this member if the losses in it are out of date.
-func (s *Shipper) publishLosses(ctx context.Context) {
-	s.losses.forgetUnmarked()
-	r, tables := s.recent, s.lossesToPublish()
+func (u *uploader) publishLosses(ctx context.Context) {
+	u.local.losses.forgetUnmarked()
+	r, tables := u.remote.recent, u.lossesToPublish()
 	r.mu.Lock()
 	old := len(tables) > 0 && r.now().Sub(r.noted) >= republishPeriod
 	due := old || !slices.Equal(tables, r.lost[noteKey(r.member)])
@@ -172,14 +177,14 @@ func (s *Shipper) publishLosses(ctx context.Context) {
 	if !due {
 		return
 	}
-	done, err := acquire(ctx, s.uploadTurn)
+	done, err := acquire(ctx, u.uploadTurn)
 	if err != nil {
 		return
 	}
 	defer done()
-	s.Refresh() // The operator may have uploaded a rebuilt index.
-	r.note(ctx)
-	s.announce(nil, nil)
+	u.remote.outdate() // The operator may have uploaded a rebuilt index.
+	r.note(ctx, u.lossesToPublish)
+	u.announce(nil, nil)
 }
 
 // takeLosses records the lost tables of a note.

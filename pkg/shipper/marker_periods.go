@@ -18,12 +18,12 @@ import (
 //
 // spreadMarker reports whether it has found or put the object in the newest bucket. It sends no request if there is
 // only the bucket that the local file names.
-func (s *Shipper) spreadMarker(ctx context.Context) bool {
-	text, err := os.ReadFile(s.markedPath())
-	newest, markedName := s.recent.bucket, strings.TrimSpace(string(text))
+func (m *bucketMarker) spreadMarker(ctx context.Context) bool {
+	text, err := os.ReadFile(m.markedPath())
+	newest, markedName := m.newest, strings.TrimSpace(string(text))
 	buckets := []objstore.Bucket{newest}
-	for i := range s.periods {
-		if b := s.bucket(i); !slices.Contains(buckets, b) {
+	for i := range m.periods {
+		if b := m.bucket(i); !slices.Contains(buckets, b) {
 			buckets = append(buckets, b)
 		}
 	}
@@ -32,7 +32,7 @@ func (s *Shipper) spreadMarker(ctx context.Context) bool {
 	}
 
 	ctx = objstore.WithUnavailableTimeout(ctx, objstore.ShortUnavailableTimeout)
-	current := s.bucket(s.periods.At(s.now().UnixMilli()))
+	current := m.bucket(m.periods.At(m.now().UnixMilli()))
 	found, vouched := make([]error, len(buckets)), false
 	for i, b := range buckets {
 		_, found[i] = b.Stat(ctx, markerKey)
@@ -45,7 +45,7 @@ func (s *Shipper) spreadMarker(ctx context.Context) bool {
 		}
 	}
 	if found[0] == nil && newest.Name() != markedName {
-		_ = atomicfile.Replace(s.markedPath(), []byte(newest.Name()+"\n"), 0o644) // The next start tries again.
+		_ = atomicfile.Replace(m.markedPath(), []byte(newest.Name()+"\n"), 0o644) // The next start tries again.
 	}
 	return found[0] == nil
 }

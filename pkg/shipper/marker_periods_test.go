@@ -40,19 +40,19 @@ func TestMarkerFollowsThePeriods(t *testing.T) {
 				Logger:  slog.New(slog.DiscardHandler),
 			})
 			require.NoError(t, err)
-			t.Cleanup(func() { _ = errors.Join(s.pool.close(), s.tsdb.pool.close()) })
+			t.Cleanup(func() { _ = errors.Join(s.pool.close(), s.remote.tsdb.pool.close()) })
 			return s
 		}
 		warns := func(buckets ...objstore.Bucket) bool {
 			s, facts := open(buckets...), &logql.FetchStats{}
-			s.markOld(t.Context())
-			s.warnIfEmptied(logql.WithFetchStats(t.Context(), facts), s.now())
+			s.marker.markOld(t.Context())
+			s.marker.warnIfEmptied(logql.WithFetchStats(t.Context(), facts), s.local.now())
 			return facts.Missing.Load() > 0
 		}
 		bucket := func(name string) objstore.Bucket { return namedBucket{objstoretest.NewMemory(), name} }
 
 		first, second, third := bucket("first"), bucket("second"), bucket("third")
-		open(first, second).mark(t.Context())
+		open(first, second).marker.mark(t.Context())
 		require.True(t, warns(first, bucket("second")), "the newest bucket was emptied")
 		require.True(t, warns(first, bucket("mistyped")), "the newest bucket is another one")
 		require.False(t, warns(first), "the period was taken back")

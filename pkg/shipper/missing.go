@@ -21,7 +21,7 @@ const lostRest = time.Minute
 func (t *remoteTable) lose(ctx context.Context, f *remoteFile, err error, last bool) bool {
 	gone := errors.Is(err, objstore.ErrNotFound)
 	damaged := isCorrupt(err) || errors.Is(err, objstore.ErrCorrupt)
-	if !t.c.s.cfg.WithoutLost || ctx.Err() != nil || isFull(err) || !(gone && last || damaged) {
+	if !t.c.withoutLost || ctx.Err() != nil || isFull(err) || !(gone && last || damaged) {
 		return false
 	}
 	why := "it is damaged"

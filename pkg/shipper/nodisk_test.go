@@ -31,14 +31,14 @@ func testFullCacheDisk(t *testing.T, store string) {
 	cfg := w.config()
 	reader, log := w.openLogged(cfg)
 	full := true
-	reader.copies.unpack = func(object schema.IndexFile, path string, r io.Reader, admit func(int) error) error {
+	reader.remote.copies.unpack = func(object schema.IndexFile, path string, r io.Reader, admit func(int) error) error {
 		if full && strings.HasPrefix(path, cfg.CacheLocation) {
 			return fmt.Errorf("cannot write: %w", syscall.ENOSPC)
 		}
 		return unpackIndex(object, path, r, admit)
 	}
-	reader.tsdb.unpack = reader.copies.unpack
-	inMemory := func() int64 { return reader.copies.memoryBytes.Load() + reader.tsdb.memoryBytes.Load() }
+	reader.remote.tsdb.unpack = reader.remote.copies.unpack
+	inMemory := func() int64 { return reader.remote.copies.memoryBytes.Load() + reader.remote.tsdb.memoryBytes.Load() }
 	files := func() (found []string) {
 		for _, dir := range []string{elsewhere, cfg.CacheLocation} {
 			require.NoError(t, filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
@@ -55,14 +55,14 @@ func testFullCacheDisk(t *testing.T, store string) {
 		require.Equal(t, []string{"1 1"}, find(t, reader, "acme", wholeDay))
 		require.Positive(t, w.bucket.reads.Load()-reads)
 		require.Zero(t, inMemory())
-		require.Empty(t, reader.copies.pool.files)
-		require.Empty(t, reader.tsdb.pool.files)
+		require.Empty(t, reader.remote.copies.pool.files)
+		require.Empty(t, reader.remote.tsdb.pool.files)
 		require.Empty(t, files())
 	}
 	require.Equal(t, 1, strings.Count(log.String(), "index cache disk full"), log)
 
 	// There is no room in memory either: the error has the reason.
-	reader.copies.cfg.MemoryBytes, reader.tsdb.cfg.MemoryBytes = 10, 10
+	reader.remote.copies.cfg.MemoryBytes, reader.remote.tsdb.cfg.MemoryBytes = 10, 10
 	_, err := trySelect(t.Context(), reader, "acme", wholeDay)
 	require.ErrorIs(t, err, syscall.ENOSPC)
 	require.True(t, errors.Is(err, errNoMemory), err)

@@ -84,15 +84,16 @@ func decodeNote(b []byte) ([]upload, error) {
 // recentUploads are the files of all notes.
 type recentUploads struct {
 	periods schema.Periods
-	bucket  objstore.Bucket
-	member  string
-	cluster string
-	logger  *slog.Logger
-	now     func() time.Time
-	// ownLost returns the tables of which this member has lost local files.
-	ownLost func() []string
+	// bucket has the notes, and bucketOf returns the bucket of a period.
+	bucket   objstore.Bucket
+	bucketOf func(period int) objstore.Bucket
+	member   string
+	cluster  string
+	logger   *slog.Logger
+	now      func() time.Time
 	// deliveries reads the strays, which are listed together with the notes.
 	deliveries *deliveries.Tracker
+	unread     unreadNotes
 
 	mu sync.Mutex
 	// fresh is set if the notes were read since the last announced upload. again is when notes that could not be read
@@ -122,7 +123,7 @@ type recentUpload struct {
 func newRecentUploads(member string, deps Deps, logger *slog.Logger) *recentUploads {
 	return &recentUploads{
 		periods: deps.Periods, bucket: deps.Bucket(len(deps.Periods) - 1), member: member, logger: logger, now: time.Now, files: make(map[tableKey]map[schema.IndexFile]recentUpload), named: make(map[string]bool),
-		cluster: deps.Cluster, lost: make(map[string][]string), ownLost: func() []string { return nil },
+		cluster: deps.Cluster, lost: make(map[string][]string), bucketOf: deps.Bucket,
 	}
 }
 
@@ -138,17 +139,19 @@ func (r *recentUploads) addOwn(uploaded []upload) {
 }
 
 // noteUploads writes the note of this member if the process has uploaded files.
-func (r *recentUploads) noteUploads(ctx context.Context) {
+func (r *recentUploads) noteUploads(ctx context.Context, lost func() []string) {
 	r.mu.Lock()
 	some := len(r.own) > 0
 	r.mu.Unlock()
 	if some {
-		r.note(objstore.WithUnavailableTimeout(ctx, objstore.ShortUnavailableTimeout)) // A stop does not wait long.
+		// A stop does not wait long.
+		r.note(objstore.WithUnavailableTimeout(ctx, objstore.ShortUnavailableTimeout), lost)
 	}
 }
 
-// note writes the note of this member. It keeps the recent files of earlier runs.
-func (r *recentUploads) note(ctx context.Context) {
+// note writes the note of this member. It keeps the recent files of earlier runs. lost returns the tables of which
+// this member has lost local files.
+func (r *recentUploads) note(ctx context.Context, lost func() []string) {
 	r.mu.Lock()
 	own := slices.Clone(r.own)
 	r.mu.Unlock()
@@ -156,7 +159,7 @@ func (r *recentUploads) note(ctx context.Context) {
 	var b []byte
 	if err == nil {
 		before = slices.DeleteFunc(before, func(u upload) bool { return slices.Contains(own, u) })
-		b, err = encodeNote(before, own, r.now().Add(-maxLag).UnixMilli(), r.cluster, r.ownLost()...)
+		b, err = encodeNote(before, own, r.now().Add(-maxLag).UnixMilli(), r.cluster, lost()...)
 	}
 	if err == nil {
 		err = r.bucket.Put(ctx, noteKey(r.member), b)

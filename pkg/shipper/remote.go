@@ -105,7 +105,7 @@ func (t *remoteTable) list(ctx context.Context) error {
 	for object := range found {
 		if t.files[object] == nil {
 			if !t.continuesLineageLocked(object) {
-				t.c.s.lineages.end(t.key.day)
+				t.c.lineages.end(t.key.day)
 			}
 			t.compared = nil
 			t.files[object] = &remoteFile{object: object, path: t.localPath(object)}
@@ -117,7 +117,7 @@ func (t *remoteTable) list(ctx context.Context) error {
 	for _, f := range gone {
 		t.c.forget(f.path)
 	}
-	t.c.s.dropCompacted(t.key, found, began)
+	t.c.local.dropCompacted(t.key, found, began)
 	return nil
 }
 
@@ -133,8 +133,8 @@ func later(a, b time.Time) time.Time {
 // found: a stale listing would leave a gap in every result until the next one. began is when the listing began.
 func (t *remoteTable) confirmGone(ctx context.Context, found map[schema.IndexFile]bool, began time.Time) error {
 	var recent map[schema.IndexFile]time.Time
-	err := t.c.s.withNotes(ctx, t.key.period, func(ctx context.Context) (err error) {
-		recent, err = t.c.s.recent.of(ctx, t.key)
+	err := t.c.recent.withNotes(ctx, t.key.period, func(ctx context.Context) (err error) {
+		recent, err = t.c.recent.of(ctx, t.key)
 		return err
 	})
 	if err != nil {
@@ -158,7 +158,7 @@ func (t *remoteTable) confirmGone(ctx context.Context, found map[schema.IndexFil
 		_, err := t.bucket().Stat(ctx, missing[i].Key(t.keyPrefix()))
 		there[i] = err == nil
 		if errors.Is(err, objstore.ErrNotFound) {
-			t.c.s.recent.forget(t.key, missing[i])
+			t.c.recent.forget(t.key, missing[i])
 			return nil
 		}
 		return err
@@ -171,7 +171,7 @@ func (t *remoteTable) confirmGone(ctx context.Context, found map[schema.IndexFil
 			found[object] = true
 			// A file that was uploaded during the listing does not make it stale.
 			if at, ok := recent[object]; !ok || at.Add(time.Second).Before(began) {
-				t.c.s.recent.lags(object.Key(t.keyPrefix()))
+				t.c.recent.lags(object.Key(t.keyPrefix()))
 			}
 		}
 	}
@@ -255,7 +255,7 @@ func (t *remoteTable) openFile(ctx context.Context, f *remoteFile) (file io.Clos
 // openCopy opens the copy of a file, and downloads it if there is none. A damaged copy is quarantined and downloaded
 // again.
 func (t *remoteTable) openCopy(ctx context.Context, f *remoteFile) (openedFile, error) {
-	done, err := acquire(ctx, t.c.s.opening)
+	done, err := acquire(ctx, t.c.opening)
 	if err != nil {
 		return openedFile{}, err
 	}

@@ -84,7 +84,7 @@ func TestLostLocalFileWarns(t *testing.T) {
 		harm(cfg.ActiveIndexDirectory)
 		w.open(cfg)
 		s, peer := w.open(cfg), w.open(peerCfg)
-		s.publishLosses(t.Context())
+		s.uploader.publishLosses(t.Context())
 		const day = schema.MillisPerDay * 1e6
 		for _, member := range []*Shipper{s, peer} {
 			_, lost := findWithLosses(t, member, model.Interval{Start: wholeDay.Start - 30*day, End: wholeDay.End})
@@ -97,7 +97,7 @@ func TestLostLocalFileWarns(t *testing.T) {
 		require.ErrorContains(t, err, "was lost before its upload")
 
 		require.NoError(t, os.RemoveAll(cfg.PendingDirectory))
-		s.publishLosses(t.Context())
+		s.uploader.publishLosses(t.Context())
 		peer.Refresh()
 		for _, member := range []*Shipper{s, peer} {
 			_, lost := findWithLosses(t, member, wholeDay)
@@ -121,11 +121,11 @@ func TestNoLossWithoutCause(t *testing.T) {
 		put(t, s, chunkOf("acme", n, stream(n)))
 	}
 	s = w.open(cfg)
-	require.Empty(t, s.losses.all())
+	require.Empty(t, s.local.losses.all())
 	require.NoError(t, s.Flush(t.Context()))
 	require.NoError(t, os.RemoveAll(filepath.Join(cfg.ActiveIndexDirectory, "index_20464")))
 	require.Len(t, find(t, s, "acme", wholeDay), segmentFanIn+1)
-	require.Empty(t, w.open(cfg).losses.all())
+	require.Empty(t, w.open(cfg).local.losses.all())
 }
 
 // A copy that is lost while it is mapped is downloaded again.
@@ -152,7 +152,7 @@ func TestOpenFilesHaveNoDescriptors(t *testing.T) {
 		s := w.open(cfg)
 		put(t, s, chunkOf("acme", 2, stream(2)))
 		require.Len(t, find(t, s, "acme", wholeDay), 2)
-		require.Equal(t, 2, len(s.pool.files)+len(s.tsdb.pool.files))
+		require.Equal(t, 2, len(s.pool.files)+len(s.remote.tsdb.pool.files))
 		links, err := filepath.Glob("/proc/self/fd/*")
 		require.NoError(t, err)
 		for _, link := range links {
@@ -169,12 +169,12 @@ func TestUploadIsRecordedWithoutTheList(t *testing.T) {
 	cfg := w.config()
 	s := w.open(cfg)
 	put(t, s, chunkOf("acme", 1, stream(1)))
-	require.NoError(t, os.MkdirAll(filepath.Join(s.uploadedPath(), "in the way"), 0o700))
+	require.NoError(t, os.MkdirAll(filepath.Join(s.local.dirs.uploadedPath(), "in the way"), 0o700))
 	require.NoError(t, s.Flush(t.Context()))
 	s = w.open(cfg)
 	require.Zero(t, s.local.waiting())
-	require.Empty(t, s.losses.all())
-	markers, err := os.ReadDir(s.pendingDir())
+	require.Empty(t, s.local.losses.all())
+	markers, err := os.ReadDir(s.local.dirs.pendingDir())
 	require.NoError(t, err)
 	require.Empty(t, markers)
 }
@@ -189,7 +189,7 @@ func TestLossOfAnotherCluster(t *testing.T) {
 		cfg := w.config()
 		cfg.WithoutLost = true
 		s := w.open(cfg)
-		s.recent.cluster = cluster
+		s.remote.recent.cluster = cluster
 		_, lost := findWithLosses(t, s, wholeDay)
 		require.Len(t, lost, want, cluster)
 	}

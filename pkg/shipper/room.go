@@ -79,18 +79,18 @@ func (t *remoteTable) fetchAnywhere(ctx context.Context, f *remoteFile) (openedF
 	return file, err
 }
 
-// putAnywhere is put for a disk that may be full. The write-ahead log cannot be truncated before the rows of its chunks
-// are safe, so rows that the disk does not take go to the bucket at once.
-func (t *headTable) putAnywhere(ctx context.Context, entries []headEntry) error {
+// putAnywhere is headTable.put for a disk that may be full. The write-ahead log cannot be truncated before the rows of
+// its chunks are safe, so rows that the disk does not take go to the bucket at once.
+func (u *uploader) putAnywhere(ctx context.Context, t *headTable, entries []headEntry) error {
 	err := t.put(ctx, entries)
-	if isFull(err) && t.s.disk.Evacuate(t.s.tableDir(t.name)) {
+	if isFull(err) && u.disk.Evacuate(u.dirs.tableDir(t.name)) {
 		err = t.put(ctx, entries)
 	}
 	if !isFull(err) {
 		return err
 	}
 	for part := range slices.Chunk(entries, commitEntries) {
-		if failed := t.uploadFromMemory(ctx, part); failed != nil {
+		if failed := u.uploadFromMemory(ctx, t, part); failed != nil {
 			return fmt.Errorf("%w; its upload from memory has failed, too: %w", err, failed)
 		}
 	}
@@ -99,35 +99,34 @@ func (t *headTable) putAnywhere(ctx context.Context, entries []headEntry) error 
 
 // uploadFromMemory builds a local file in memory and uploads it. Like other local files, it stays until all members
 // have had time to list the upload. The garbage collector frees its memory then.
-func (t *headTable) uploadFromMemory(ctx context.Context, entries []headEntry) error {
-	s := t.s
-	f := newLocalFile(s, t.period, t.day, t.name, s.uniqueNumber())
+func (u *uploader) uploadFromMemory(ctx context.Context, t *headTable, entries []headEntry) error {
+	f := newLocalFile(u.dirs, t.period, t.day, t.name, u.dirs.uniqueNumber())
 	memory, err := newMemoryFile()
 	if err != nil {
 		return err
 	}
 	f.setSegments([]*segment{{path: f.nextSegment(), memory: memory}})
 	rows, _ := f.rows(entries)
-	f.noteTenants(entries)
+	u.local.noteTenants(f, entries)
 	if err := boltindex.BuildInPlace(memory.path, rows); err != nil {
 		return errors.Join(err, memory.Close())
 	}
-	done, err := acquire(ctx, s.uploadTurn)
+	done, err := acquire(ctx, u.uploadTurn)
 	if err != nil {
 		return errors.Join(err, memory.Close())
 	}
 	defer done()
-	if s.uploading != nil {
-		s.uploading(ctx)
+	if u.uploading != nil {
+		u.uploading(ctx)
 	}
-	err = s.uploadFile(ctx, f)
-	s.metrics.uploads[s.periods[f.period].Store].WithLabelValues(status(err)).Inc()
+	err = u.uploadFile(ctx, f)
+	u.metrics.uploads[u.periods[f.period].Store].WithLabelValues(status(err)).Inc()
 	if err != nil {
-		s.forget((*f.segments.Load())[0].path)
+		u.dirs.forget((*f.segments.Load())[0].path)
 		return errors.Join(err, memory.Close())
 	}
-	f.sealed, f.uploaded = true, s.now()
-	s.local.add(f)
-	s.publish(ctx, []*localFile{f})
+	f.sealed, f.uploaded = true, u.now()
+	u.local.add(f)
+	u.publish(ctx, []*localFile{f})
 	return nil
 }

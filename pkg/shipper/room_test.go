@@ -57,7 +57,7 @@ func TestCopiesGiveWay(t *testing.T) {
 		used.Store(95 << 20)
 		budget.Trim()
 		require.Zero(t, lookup(), "the file is read into memory")
-		s.copies.cfg.MemoryBytes, s.tsdb.cfg.MemoryBytes = 0, 0
+		s.remote.copies.cfg.MemoryBytes, s.remote.tsdb.cfg.MemoryBytes = 0, 0
 		require.Positive(t, lookup(), "a lookup counts for more than the budget")
 		require.NoError(t, s.shutdown(t.Context()))
 	})
@@ -78,11 +78,11 @@ func TestCacheLocationIsAFile(t *testing.T) {
 func TestRowsBypassAFullDisk(t *testing.T) {
 	withMemoryFiles(t, func(t *testing.T, w *world) {
 		s := w.open(w.config())
-		head, entries := s.headTable(tableKey{0, testDay}), []schema.IndexEntry{chunkOf("acme", 2, stream(2))}
+		head, entries := s.uploader.headTable(tableKey{0, testDay}), []schema.IndexEntry{chunkOf("acme", 2, stream(2))}
 		// The next segment is written to a device that is always full.
 		fill := func() {
-			require.NoError(t, s.makeDirectory(head.name))
-			require.NoError(t, os.Symlink("/dev/full", head.fileFor(s.now()).nextSegment()+tempSuffix))
+			require.NoError(t, s.local.dirs.makeDirectory(head.name))
+			require.NoError(t, os.Symlink("/dev/full", head.fileFor(s.local.now()).nextSegment()+tempSuffix))
 		}
 		fill()
 		w.bucket.failPut.Store(true)

@@ -68,11 +68,7 @@ func (s scope) ownSpans(spans []schema.DayRange) []schema.DayRange {
 
 // Refresh makes the next lookup of each table list it again. It is called after another member has uploaded files, so
 // the bucket is available.
-func (s *Shipper) Refresh() {
-	s.recent.outdate()
-	s.copies.outdate()
-	s.tsdb.outdate()
-}
+func (s *Shipper) Refresh() { s.remote.outdate() }
 
 // outdate makes the next lookup of each table list it again.
 func (c *downloads) outdate() {

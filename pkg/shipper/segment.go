@@ -52,17 +52,17 @@ func (p *segment) open(from *pool) (file *boltindex.File, release func(), err er
 func (f *localFile) nextSegment() string {
 	name := f.name
 	if len(*f.segments.Load()) > 0 || f.partial {
-		name = f.s.uniqueNumber()
+		name = f.dirs.uniqueNumber()
 	}
-	return filepath.Join(f.s.tableDir(f.table), name)
+	return filepath.Join(f.dirs.tableDir(f.table), name)
 }
 
 // uniqueNumber returns the time in nanoseconds as a name, never the same twice.
-func (s *Shipper) uniqueNumber() string {
+func (d *activeDirs) uniqueNumber() string {
 	for {
-		last := s.lastNumber.Load()
-		next := max(last+1, s.now().UnixNano())
-		if s.lastNumber.CompareAndSwap(last, next) {
+		last := d.lastNumber.Load()
+		next := max(last+1, d.now().UnixNano())
+		if d.lastNumber.CompareAndSwap(last, next) {
 			return strconv.FormatInt(next, 10)
 		}
 	}
@@ -71,13 +71,13 @@ func (s *Shipper) uniqueNumber() string {
 // putRows writes rows to a new segment, which is on disk when it returns. The caller holds writing.
 func (f *localFile) putRows(buckets map[string][]schema.Row) error {
 	p := &segment{path: f.nextSegment()}
-	if err := f.s.makeDirectory(f.table); err != nil {
+	if err := f.dirs.makeDirectory(f.table); err != nil {
 		return err
 	}
 	if err := boltindex.Build(p.path, buckets); err != nil {
 		return err
 	}
-	f.s.markPending(f.table, p.path)
+	f.dirs.markPending(f.table, p.path)
 	f.setSegments(append(slices.Clone(*f.segments.Load()), p))
 	f.mergeSegments()
 	return nil
@@ -101,25 +101,25 @@ func (f *localFile) mergeSegments() {
 			return
 		}
 		merged := &segment{path: f.nextSegment(), level: level + 1}
-		if err := f.s.mergeFiles(merged.path, full); err != nil {
+		if err := f.dirs.mergeFiles(merged.path, full); err != nil {
 			// The rows are on disk and visible without the merge.
-			f.s.logger.Error("cannot merge parts of index file", "table", f.table, "file", f.name, "err", err)
+			f.dirs.logger.Error("cannot merge parts of index file", "table", f.table, "file", f.name, "err", err)
 			return
 		}
-		f.s.markPending(f.table, merged.path)
+		f.dirs.markPending(f.table, merged.path)
 		f.setSegments(append(rest, merged))
 		for _, p := range full {
-			f.s.unmarkPending(f.table, p.path)
-			f.s.forget(p.path)
+			f.dirs.unmarkPending(f.table, p.path)
+			f.dirs.forget(p.path)
 		}
 	}
 }
 
 // mergeFiles merges segments into a new file.
-func (s *Shipper) mergeFiles(path string, parts []*segment) error {
+func (d *activeDirs) mergeFiles(path string, parts []*segment) error {
 	files := make([]*boltindex.File, 0, len(parts))
 	for _, p := range parts {
-		file, release, err := p.open(s.pool)
+		file, release, err := p.open(d.pool)
 		if err != nil {
 			return err
 		}
@@ -135,10 +135,10 @@ func (f *localFile) marshalBolt() ([]byte, error) {
 	if len(parts) == 1 {
 		return boltindex.Compress(parts[0].source())
 	}
-	temp := filepath.Join(f.s.tableDir(f.table), f.name+packSuffix)
-	if err := f.s.mergeFiles(temp, parts); err != nil {
+	temp := filepath.Join(f.dirs.tableDir(f.table), f.name+packSuffix)
+	if err := f.dirs.mergeFiles(temp, parts); err != nil {
 		return nil, err
 	}
-	defer f.s.forget(temp)
+	defer f.dirs.forget(temp)
 	return boltindex.Compress(temp)
 }

@@ -34,7 +34,7 @@ func benchShipper(b *testing.B, store string, bucket objstore.Bucket) *Shipper {
 	p.Store = store
 	s, err := New(cfg, Deps{Periods: schema.Periods{p}, Bucket: func(int) objstore.Bucket { return bucket }})
 	require.NoError(b, err)
-	b.Cleanup(func() { _ = errors.Join(s.pool.close(), s.tsdb.pool.close()) })
+	b.Cleanup(func() { _ = errors.Join(s.pool.close(), s.remote.tsdb.pool.close()) })
 	return s
 }
 

@@ -217,7 +217,7 @@ func testReadYourWrites(t *testing.T, store string) {
 			schema.StoreTSDB:   `^index/index_20464/\d{10}-me-\d{19}(-\d{19})?\.tsdb\.gz$`,
 		}[store], w.keys()[0])
 		put(t, s, chunkOf("acme", 5, stream(1)))
-		require.NoError(t, s.remote(tableKey{0, testDay}).refresh(t.Context(), 0))
+		require.NoError(t, s.remote.use(tableKey{0, testDay}).refresh(t.Context(), 0))
 		require.Equal(t, []string{"1 1", "1 3", "1 5", "2 4"}, find(t, s, "acme", wholeDay))
 		require.Zero(t, w.bucket.reads.Load(), "an own upload is not fetched")
 		require.NoError(t, s.Flush(t.Context()))
@@ -243,7 +243,7 @@ func testReadYourWrites(t *testing.T, store string) {
 func TestFileCountsUntilItsUpload(t *testing.T) {
 	w := newWorld(t)
 	s := w.open(w.config())
-	gauge := newWaitingFiles(nil, &s.local)
+	gauge := newWaitingFiles(nil, s.local)
 	put(t, s, chunkOf("acme", 1, stream(1)))
 	require.EqualValues(t, 1, testutil.ToFloat64(gauge))
 	require.NoError(t, s.Flush(t.Context()))
@@ -322,7 +322,7 @@ func testCrash(t *testing.T, store string) {
 	cfg := w.config()
 	s := w.open(cfg)
 	put(t, s, chunkOf("acme", 1, stream(1)))
-	uploader := s.uploader
+	uploader := s.local.dirs.uploaderName
 	require.NoError(t, s.pool.close())
 	dir := filepath.Join(cfg.ActiveIndexDirectory, "index_20464")
 	old, err := os.ReadDir(dir)
@@ -340,7 +340,7 @@ func testCrash(t *testing.T, store string) {
 
 	cfg.WithoutLost = true // The damaged file would fail strict lookups.
 	s = w.open(cfg)
-	require.Equal(t, uploader, s.uploader)
+	require.Equal(t, uploader, s.local.dirs.uploaderName)
 	require.Equal(t, []string{"1 1"}, find(t, s, "acme", wholeDay), "before the upload")
 	put(t, s, chunkOf("acme", 2, stream(2)))
 	require.NoError(t, s.Flush(t.Context()))
@@ -489,9 +489,9 @@ func testRemote(t *testing.T, store string) {
 
 		// Copies of tables that are not used any more are removed.
 		time.Sleep(cfg.CacheTTL + time.Minute)
-		s.resync(t.Context())
-		require.Empty(t, s.copies.tables)
-		require.Empty(t, s.tsdb.tables)
+		s.remote.resync(t.Context())
+		require.Empty(t, s.remote.copies.tables)
+		require.Empty(t, s.remote.tsdb.tables)
 		left, err := os.ReadDir(cfg.CacheLocation)
 		require.NoError(t, err)
 		require.Len(t, left, 1) // the file in quarantine keeps its directory
@@ -568,7 +568,7 @@ func testConcurrent(t *testing.T, store string) {
 	}
 	for _, work := range []func(){
 		func() { require.NoError(t, s.Flush(t.Context())) },
-		func() { s.resync(t.Context()); s.dropUploaded() },
+		func() { s.remote.resync(t.Context()); s.local.dropUploaded() },
 		func() {
 			mu.Lock()
 			want := len(done)
@@ -659,4 +659,9 @@ func TestDirectoriesThatCannotBe(t *testing.T) {
 	}
 	f(func(cfg *Config, path string) { cfg.ActiveIndexDirectory = path }, "cannot open active index directory")
 	f(func(cfg *Config, path string) { cfg.CacheLocation = path }, "cannot open cache location of the index")
+}
+
+// setClock replaces the clock of the parts that write.
+func setClock(s *Shipper, now func() time.Time) {
+	s.local.dirs.now, s.local.now, s.marker.now, s.uploader.now = now, now, now, now
 }

@@ -56,15 +56,15 @@ type tableNames struct {
 
 // existing returns the spans whose tables are in the bucket or in local. Its listings are refreshed like those of
 // tables. It returns all spans if there are at most manySpans.
-func (c *downloads) existing(ctx context.Context, spans []schema.DayRange, local map[tableKey]bool) ([]schema.DayRange, error) {
+func (x *remoteIndex) existing(ctx context.Context, spans []schema.DayRange, local map[tableKey]bool) ([]schema.DayRange, error) {
 	if len(spans) <= manySpans {
 		return spans, nil
 	}
-	defer c.relistKnown(ctx, spans)()
+	defer x.relistKnown(ctx, spans)()
 	out := make([]schema.DayRange, 0, manySpans)
 	for len(spans) > 0 {
 		period := spans[0].Period
-		names, err := c.tablesOf(ctx, period)
+		names, err := x.copies.tablesOf(ctx, period)
 		if err != nil {
 			return nil, err
 		}
@@ -72,7 +72,7 @@ func (c *downloads) existing(ctx context.Context, spans []schema.DayRange, local
 			span := spans[0]
 			// The table's own listing counts, too, so that long and short lookups find the same files.
 			key := tableKey{period, span.Day}
-			if names[c.periods[period].Table(span.Day)] || local[key] || c.s.known(key).hasFiles() {
+			if names[x.periods[period].Table(span.Day)] || local[key] || x.known(key).hasFiles() {
 				out = append(out, span)
 			}
 			spans = spans[1:]
@@ -83,7 +83,8 @@ func (c *downloads) existing(ctx context.Context, spans []schema.DayRange, local
 
 // relistKnown starts renewing the listings of the spans' tables that are in use, if the names of tables have to be
 // listed again. The lookup would otherwise wait for one kind of listing after the other. The caller calls wait.
-func (c *downloads) relistKnown(ctx context.Context, spans []schema.DayRange) (wait func()) {
+func (x *remoteIndex) relistKnown(ctx context.Context, spans []schema.DayRange) (wait func()) {
+	c := x.copies
 	names := &c.names[spans[len(spans)-1].Period]
 	names.mu.Lock()
 	outdated := !names.listed.IsZero() && (names.stale || c.now().Sub(names.listed) > c.cfg.ResyncInterval)
@@ -96,7 +97,7 @@ func (c *downloads) relistKnown(ctx context.Context, spans []schema.DayRange) (w
 	var listing sync.WaitGroup
 	listing.Go(func() {
 		_ = forEach(ctx, len(spans), c.cfg.Parallelism, func(ctx context.Context, i int) error {
-			if t := c.s.known(tableKey{spans[i].Period, spans[i].Day}); t != nil {
+			if t := x.known(tableKey{spans[i].Period, spans[i].Day}); t != nil {
 				return t.refresh(ctx, t.c.cfg.ResyncInterval)
 			}
 			return nil
@@ -121,7 +122,7 @@ func (c *downloads) namesListed(spans []schema.DayRange) (newest time.Time) {
 // ingesters may have the listed lines in memory.
 func (c *downloads) relist(ctx context.Context, l *bucketListing, period int, name string, recent bool, maxAge time.Duration, list func(context.Context) error) error {
 	asked := c.now()
-	if c.s.emptiness.awaitsRestore(asked) {
+	if c.emptiness.awaitsRestore(asked) {
 		maxAge = min(maxAge, restoreListingAge)
 	}
 	var lastErr error
@@ -179,8 +180,8 @@ func (c *downloads) tablesOf(ctx context.Context, period int) (map[string]bool, 
 		})
 		var recent []string
 		if err == nil {
-			err = c.s.withNotes(ctx, period, func(ctx context.Context) (err error) {
-				recent, err = c.s.recent.tables(ctx, period)
+			err = c.recent.withNotes(ctx, period, func(ctx context.Context) (err error) {
+				recent, err = c.recent.tables(ctx, period)
 				return err
 			})
 		}

@@ -22,7 +22,7 @@ func (s scope) Tenants(ctx context.Context, spans []schema.DayRange) ([]string, 
 	found, err := forTables(ctx, s, "", spans, func(_ context.Context, v *tableView) (map[string]struct{}, error) {
 		ids := map[string]struct{}{}
 		if !s.own {
-			s.remote(v.key).filesOf(func(f schema.IndexFile) bool {
+			s.remote.use(v.key).filesOf(func(f schema.IndexFile) bool {
 				ids[f.Tenant] = struct{}{}
 				return false
 			})

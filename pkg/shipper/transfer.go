@@ -44,27 +44,27 @@ func ParseTransferred(b []byte) (Transferred, error) {
 }
 
 // transferOut transfers the files that are not uploaded to peers. Those that a peer has accepted count as uploaded.
-func (s *Shipper) transferOut(ctx context.Context) {
-	done, left, begin := 0, 0, s.now()
-	for _, f := range s.local.due(s.now(), true) {
-		err := s.transferFile(ctx, f)
+func (u *uploader) transferOut(ctx context.Context) {
+	done, left, begin := 0, 0, u.now()
+	for _, f := range u.local.due(u.now(), true) {
+		err := u.transferFile(ctx, f)
 		if err != nil {
 			if left++; left == 1 {
-				s.logger.Warn("cannot transfer index file to peer", "table", f.table, "file", f.name, "err", err)
+				u.logger.Warn("cannot transfer index file to peer", "table", f.table, "file", f.name, "err", err)
 			}
 			continue
 		}
-		s.local.uploadEnded(f, s.now(), nil)
+		u.local.uploadEnded(f, u.now(), nil)
 		f.delivered()
-		s.recordUploaded()
+		u.local.recordUploaded()
 		done++
 	}
-	s.metrics.handedOver.Add(float64(done))
-	s.logger.Info("transferred index files to peers", "files", done, "left", left, "duration", s.now().Sub(begin))
+	u.metrics.handedOver.Add(float64(done))
+	u.logger.Info("transferred index files to peers", "files", done, "left", left, "duration", u.now().Sub(begin))
 }
 
-func (s *Shipper) transferFile(ctx context.Context, f *localFile) error {
-	if err := f.repair(); err != nil || len(*f.segments.Load()) == 0 {
+func (u *uploader) transferFile(ctx context.Context, f *localFile) error {
+	if err := u.repair(f); err != nil || len(*f.segments.Load()) == 0 {
 		return err
 	}
 	object, err := f.marshalBolt()
@@ -72,31 +72,35 @@ func (s *Shipper) transferFile(ctx context.Context, f *localFile) error {
 		return err
 	}
 	name := strings.TrimSuffix(strings.TrimSuffix(f.object().Name, tsdb.Suffix), ".gz")
-	return s.transfer(ctx, Transferred{Table: f.table, Name: name, Object: object})
+	return u.transfer(ctx, Transferred{Table: f.table, Name: name, Object: object})
 }
 
 // TransferIn receives a file from a leaving member. When it returns nil, the file is on disk and visible to lookups. It
 // is uploaded like a local one. TransferIn is idempotent.
 func (s *Shipper) TransferIn(h Transferred) error {
-	period, day, ok := s.periods.FindTable(h.Table)
+	return s.uploader.transferIn(h)
+}
+
+func (u *uploader) transferIn(h Transferred) error {
+	period, day, ok := u.periods.FindTable(h.Table)
 	if !ok {
 		return fmt.Errorf("cannot take over an index file of %q: it is no table of any period", h.Table)
 	}
 	if h.Name == "" || h.Name != filepath.Base(h.Name) || strings.HasPrefix(h.Name, ".") || len(h.Name) > 200 {
 		return fmt.Errorf("cannot take over an index file: its name %.200q is no name", h.Name)
 	}
-	if err := s.begin(); err != nil {
+	if err := u.begin(); err != nil {
 		return err
 	}
-	defer s.work.Done()
+	defer u.work.Done()
 
-	if s.local.has(h.Table, h.Name) {
+	if u.local.has(h.Table, h.Name) {
 		return nil
 	}
-	if err := s.makeDirectory(h.Table); err != nil {
+	if err := u.dirs.makeDirectory(h.Table); err != nil {
 		return err
 	}
-	path := filepath.Join(s.tableDir(h.Table), h.Name)
+	path := filepath.Join(u.dirs.tableDir(h.Table), h.Name)
 	temp, err := os.CreateTemp(filepath.Dir(path), h.Name+".*"+tempSuffix)
 	if err != nil {
 		return fmt.Errorf("cannot take over an index file: %w", err)
@@ -109,11 +113,11 @@ func (s *Shipper) TransferIn(h Transferred) error {
 		_ = os.Remove(temp.Name()) // The next start removes it if this fails.
 		return fmt.Errorf("cannot take over index file %s of table %s: %w", h.Name, h.Table, err)
 	}
-	f := newLocalFile(s, period, day, h.Table, h.Name)
+	f := newLocalFile(u.dirs, period, day, h.Table, h.Name)
 	f.sealed, f.partial = true, true
-	s.markPending(h.Table, path)
+	u.dirs.markPending(h.Table, path)
 	f.setSegments([]*segment{{path: path}})
-	s.local.add(f)
-	s.logger.Info("received index file from leaving peer", "table", h.Table, "file", h.Name, "bytes", len(h.Object))
+	u.local.add(f)
+	u.logger.Info("received index file from leaving peer", "table", h.Table, "file", h.Name, "bytes", len(h.Object))
 	return nil
 }

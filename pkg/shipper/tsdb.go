@@ -200,7 +200,7 @@ func tsdbName(local, uploader string, day int64) string {
 
 // marshalTSDB returns a sealed file as an object of store tsdb, nil if it has no chunks.
 func (f *localFile) marshalTSDB() ([]byte, error) {
-	rows := tsdb.NewRows(&f.s.periods[f.period])
+	rows := tsdb.NewRows(&f.dirs.periods[f.period])
 	if err := f.eachRow(rows.Add); err != nil {
 		return nil, fmt.Errorf("cannot make a TSDB index file of table %s: %w", f.table, err)
 	}

@@ -87,7 +87,7 @@ func (s *tsdbStreams) bytes() int64 {
 
 // cachedStreams returns the cached streams of a tenant in a TSDB file.
 func (s *Shipper) cachedStreams(key fileKey) *tsdbStreams {
-	value, _ := s.sets.find(key)
+	value, _ := s.decoded.sets.find(key)
 	streams, _ := value.(*tsdbStreams)
 	return streams
 }
@@ -100,6 +100,6 @@ func (s *Shipper) keepStreams(key fileKey, decoded *tsdbStreams) {
 	}
 	s.metrics.decodes.Inc()
 	if cached := s.cachedStreams(key); decoded.len() >= cached.len()/newStreamsShare {
-		s.sets.put(key, cached.union(decoded))
+		s.decoded.sets.put(key, cached.union(decoded))
 	}
 }

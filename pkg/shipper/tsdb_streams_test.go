@@ -44,7 +44,7 @@ func TestCachedTSDBStreamsAnswerTheSame(t *testing.T) {
 	cfg.SeriesCacheBytes = 0
 	plain := w.open(cfg)
 	want := lookUp(plain)
-	require.Zero(t, plain.sets.values.Len())
+	require.Zero(t, plain.decoded.sets.values.Len())
 
 	s := w.open(w.config())
 	require.Equal(t, want, lookUp(s))

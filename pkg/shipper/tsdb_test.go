@@ -74,7 +74,7 @@ func TestTSDBTorn(t *testing.T) {
 	good, err := os.ReadFile(copies[0])
 	require.NoError(t, err)
 	for _, bad := range [][]byte{nil, good[:len(good)/2], append(bytes.Clone(good), 1), bytes.Repeat([]byte{7}, len(good))} {
-		require.NoError(t, x.tsdb.pool.close())
+		require.NoError(t, x.remote.tsdb.pool.close())
 		require.NoError(t, os.WriteFile(copies[0], bad, 0o666))
 		x = w.open(cfg)
 		require.Equal(t, want, selectTSDB(t, x, logql.Selection{}))

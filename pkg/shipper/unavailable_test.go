@@ -19,8 +19,8 @@ import (
 
 // rested sets the clock of a shipper forward, so that it sends requests to the bucket again after a failure.
 func rested(s *Shipper) {
-	s.copies.now = func() time.Time { return time.Now().Add(outageRest) }
-	s.tsdb.now = s.copies.now
+	s.remote.copies.now = func() time.Time { return time.Now().Add(outageRest) }
+	s.remote.tsdb.now = s.remote.copies.now
 }
 
 // day returns the whole day that was the given number of days ago.
@@ -59,7 +59,7 @@ func testBucketAwayFromTheStart(t *testing.T, store string) {
 			require.Positive(t, fetches.Missing.Load(), "it is not kept")
 		}
 		require.EqualValues(t, 1, w.bucket.lists.Load())
-		require.InDelta(t, 5, testutil.ToFloat64(s.copies.metrics.incomplete)+testutil.ToFloat64(s.tsdb.metrics.incomplete), 0)
+		require.InDelta(t, 5, testutil.ToFloat64(s.remote.copies.metrics.incomplete)+testutil.ToFloat64(s.remote.tsdb.metrics.incomplete), 0)
 		time.Sleep(outageRest)
 		_, _, err := lookAt(t, s, day(0))
 		require.NoError(t, err)

@@ -29,18 +29,18 @@ func (u *unreadNotes) lastFailure() time.Time {
 }
 
 // withNotes runs read, which reads the notes for a listing of a period.
-func (s *Shipper) withNotes(ctx context.Context, period int, read func(context.Context) error) error {
-	if s.bucket(period) == s.recent.bucket {
+func (r *recentUploads) withNotes(ctx context.Context, period int, read func(context.Context) error) error {
+	if r.bucketOf(period) == r.bucket {
 		return read(ctx)
 	}
-	s.tryNotes(ctx, read)
+	r.tryNotes(ctx, read)
 	return ctx.Err()
 }
 
 // tryNotes runs read unless the notes have just failed, and reports whether it has succeeded.
-func (s *Shipper) tryNotes(ctx context.Context, read func(context.Context) error) bool {
-	u := &s.unreadNotes
-	if failed := u.lastFailure(); !failed.IsZero() && s.now().Sub(failed) < unreadNotesRest {
+func (r *recentUploads) tryNotes(ctx context.Context, read func(context.Context) error) bool {
+	u := &r.unread
+	if failed := u.lastFailure(); !failed.IsZero() && r.now().Sub(failed) < unreadNotesRest {
 		return false
 	}
 	brief, cancel := briefly(ctx)
@@ -51,7 +51,7 @@ func (s *Shipper) tryNotes(ctx context.Context, read func(context.Context) error
 	if ctx.Err() == nil {
 		u.mu.Lock()
 		defer u.mu.Unlock()
-		u.failed = s.now()
+		u.failed = r.now()
 	}
 	return false
 }
@@ -68,15 +68,15 @@ func briefly(ctx context.Context) (context.Context, context.CancelFunc) {
 }
 
 // warnOfUnreadNotes adds a warning to the query's result if its listings may have been made without the notes.
-func (s *Shipper) warnOfUnreadNotes(ctx context.Context) {
-	u := &s.unreadNotes
+func (x *remoteIndex) warnOfUnreadNotes(ctx context.Context) {
+	u := &x.recent.unread
 	if u.lastFailure().IsZero() {
 		return
 	}
-	logql.FetchStatsOf(ctx).Lose(s.recent.bucket.Name() + " does not answer: it has no lines of these days, " +
+	logql.FetchStatsOf(ctx).Lose(x.recent.bucket.Name() + " does not answer: it has no lines of these days, " +
 		"but tells of index files that were lost or just uploaded")
-	if s.tryNotes(ctx, s.recent.refresh) {
-		s.Refresh()
+	if x.recent.tryNotes(ctx, x.recent.refresh) {
+		x.outdate()
 		u.mu.Lock()
 		defer u.mu.Unlock()
 		u.failed = time.Time{}

@@ -12,25 +12,25 @@ import (
 const uploadedSuffix = markerSeparator + "uploaded"
 
 // markUploaded writes markers for the lines of a list of uploaded files.
-func (s *Shipper) markUploaded(names []string) error {
+func (d *activeDirs) markUploaded(names []string) error {
 	var errs []error
 	for _, name := range names {
-		errs = append(errs, os.WriteFile(s.markerPath(filepath.Dir(name), name)+uploadedSuffix, nil, 0o600))
+		errs = append(errs, os.WriteFile(d.markerPath(filepath.Dir(name), name)+uploadedSuffix, nil, 0o600))
 	}
 	return errors.Join(errs...)
 }
 
 // unmarkUploaded removes the marker of a segment that is gone. Most segments have none.
-func (s *Shipper) unmarkUploaded(table, segmentPath string) {
-	_ = os.Remove(s.markerPath(table, segmentPath) + uploadedSuffix)
+func (d *activeDirs) unmarkUploaded(table, segmentPath string) {
+	_ = os.Remove(d.markerPath(table, segmentPath) + uploadedSuffix)
 }
 
 // markedUploaded returns the files with such a marker, as parseUploaded does.
-func (s *Shipper) markedUploaded() (names []string) {
-	entries, _ := os.ReadDir(s.pendingDir()) // findLosses logs the error.
+func (d *activeDirs) markedUploaded() (names []string) {
+	entries, _ := os.ReadDir(d.pendingDir()) // findLosses logs the error.
 	for _, e := range entries {
 		if marker, ok := strings.CutSuffix(e.Name(), uploadedSuffix); ok {
-			valid, _ := s.parseUploaded(strings.Replace(marker, markerSeparator, "/", 1))
+			valid, _ := d.parseUploaded(strings.Replace(marker, markerSeparator, "/", 1))
 			names = append(names, valid...)
 		}
 	}

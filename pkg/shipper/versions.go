@@ -25,7 +25,7 @@ func (s *Shipper) Versions(ctx context.Context, tenant string, span model.Interv
 	spans := s.periods.DayRangesOf(span)
 	versions := make(map[int64]uint64, len(spans))
 	s.deliveries.Prepare(ctx, tenant, spans)
-	existing, err := s.copies.existing(ctx, spans, s.local.tables())
+	existing, err := s.remote.existing(ctx, spans, s.local.tables())
 	current := err == nil && logql.FetchStatsOf(ctx).Missing.Load() == 0
 	for _, r := range spans {
 		if versions[r.Day] = 0; current {
@@ -37,7 +37,7 @@ func (s *Shipper) Versions(ctx context.Context, tenant string, span model.Interv
 	}
 	sums := make([]uint64, len(existing))
 	err = forEach(ctx, len(existing), s.cfg.Parallelism, func(ctx context.Context, i int) error {
-		t := s.remote(tableKey{existing[i].Period, existing[i].Day})
+		t := s.remote.use(tableKey{existing[i].Period, existing[i].Day})
 		t.need(tenant)
 		err := t.refresh(ctx, t.c.cfg.ResyncInterval)
 		sums[i] = t.sumOfNames(tenant)
@@ -57,7 +57,7 @@ func (s *Shipper) Versions(ctx context.Context, tenant string, span model.Interv
 			versions[day] = 0
 		}
 	}
-	for _, table := range append(s.losses.tables(), s.recent.lostByPeers()...) {
+	for _, table := range s.lostTables() {
 		if _, day, ok := s.periods.FindTable(table); ok && versions[day] != 0 {
 			versions[day] = 0
 		}
@@ -89,7 +89,7 @@ func (s *Shipper) CatchUp(ctx context.Context, tenant string, span model.Interva
 		return theirs[r.Day] == 0 || theirs[r.Day] == own[r.Day]
 	})
 	for _, r := range differing {
-		t, names := s.remote(tableKey{r.Period, r.Day}), &s.copies.names[r.Period]
+		t, names := s.remote.use(tableKey{r.Period, r.Day}), &s.remote.copies.names[r.Period]
 		t.mu.Lock()
 		if version := theirs[r.Day]; !slices.Contains(t.compared, version) {
 			t.compared, t.stale = append(t.compared[max(0, len(t.compared)-maxCompared):], version), true
