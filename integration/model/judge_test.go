@@ -105,11 +105,11 @@ func (w *world) fresh(selector string) string {
 }
 
 // params returns a query as the engine and as the API take it.
-func (w *world) params(q *Query) (p engine.Params, path string, values url.Values) {
+func (w *world) params(q *Query) (p difftest.Params, path string, values url.Values) {
 	from, to := w.cfg.window(q.Window)
 	expr, err := syntax.Parse(q.Text)
 	w.must(err)
-	p = engine.Params{Text: q.Text, Expr: expr, Limit: q.Limit, Step: q.Step, Direction: pkgmodel.Forward}
+	p = difftest.Params{Text: q.Text, Expr: expr, Limit: q.Limit, Step: q.Step, Direction: pkgmodel.Forward}
 	path, values = "query_range", url.Values{"query": {q.Text}}
 	switch q.Kind {
 	case kindLogs:
@@ -192,7 +192,7 @@ func (w *world) demandOf(m *member, complete bool) func(*line) presence {
 // listing is a query for all lines of a window that no cache has seen.
 type listing struct {
 	viewer string
-	params engine.Params
+	params difftest.Params
 	path   string
 	values url.Values
 }
@@ -248,7 +248,7 @@ func (w *world) judgeListing(m *member, q listing, r response, demand func(*line
 }
 
 func answerOf(r response) difftest.Answer {
-	return func(engine.Params) (engine.Value, error) { return r.value() }
+	return func(difftest.Params) (engine.Value, error) { return r.value() }
 }
 
 // checkAll lets every member list every window that has lines.

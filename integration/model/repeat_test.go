@@ -11,7 +11,7 @@ import (
 	"slices"
 
 	"logstore/pkg/logql/blockplan"
-	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/querier"
 )
 
@@ -105,7 +105,7 @@ func (w *world) explainedOf(r response) explained {
 // judge returns how a result differs from the right one. reference compares it with that of the reference evaluator,
 // which is slow, and which has no answer if it must parse truncated JSON. Then the counts of the same lines must at
 // least stay the same.
-func (r *repetition) judge(p engine.Params, lines []*line, result json.RawMessage, reference func() string) string {
+func (r *repetition) judge(p difftest.Params, lines []*line, result json.RawMessage, reference func() string) string {
 	isRepeated := r.result != nil && result != nil && r.start == p.Start && r.end == p.End &&
 		slices.Equal(r.lines, lines)
 	if isRepeated && bytes.Equal(r.result, result) {

@@ -87,15 +87,15 @@ type Distributor interface {
 
 // Querier runs the requests of the read endpoints. *querier.Querier implements it.
 type Querier interface {
-	Query(ctx context.Context, p engine.Params) (engine.Result, error)
-	Scan(ctx context.Context, p engine.Params) (engine.Result, error)
+	Query(ctx context.Context, req engine.Request) (engine.Result, error)
+	Scan(ctx context.Context, req engine.Request) (engine.Result, error)
 	OldestVisible(ctx context.Context) (int64, error)
 	WithTimeout(ctx context.Context, fn func(context.Context) error) error
 	LabelNames(ctx context.Context, r querier.LabelRequest) ([]string, error)
 	LabelValues(ctx context.Context, name string, r querier.LabelRequest) ([]string, error)
 	LabelOrMetadataValues(ctx context.Context, name string, r querier.LabelRequest) ([]string, error)
-	DetectedFields(ctx context.Context, p engine.Params, limit int, opts querier.FieldOptions) ([]querier.Field, error)
-	DetectedFieldValues(ctx context.Context, p engine.Params, name string, limit int, opts querier.FieldOptions) ([]string, error)
+	DetectedFields(ctx context.Context, p engine.LogRequest, limit int, opts querier.FieldOptions) ([]querier.Field, error)
+	DetectedFieldValues(ctx context.Context, p engine.LogRequest, name string, limit int, opts querier.FieldOptions) ([]string, error)
 	DetectedLabels(ctx context.Context, r querier.LabelRequest) ([]querier.DetectedLabel, error)
 	Volume(ctx context.Context, r querier.VolumeRequest) ([]querier.Volume, error)
 	IndexStats(ctx context.Context, matchers []*labels.Matcher, interval model.Interval) (querier.IndexStats, error)

@@ -29,7 +29,7 @@ type slowQuerier struct {
 	err   error
 }
 
-func (q slowQuerier) Query(ctx context.Context, _ engine.Params) (engine.Result, error) {
+func (q slowQuerier) Query(ctx context.Context, _ engine.Request) (engine.Result, error) {
 	select {
 	case <-ctx.Done():
 		return engine.Result{}, ctx.Err()

@@ -14,39 +14,33 @@ const defaultFieldLimit = 1000
 
 // fieldParams reads the parameters of the field endpoints: a log query over the newest line_limit lines. A request
 // that does not choose this limit gets the catalogue of the whole time range as well, unless it says otherwise.
-func (a *API) fieldParams(r *http.Request) (p engine.Params, limit int, err error) {
+func (a *API) fieldParams(r *http.Request) (p engine.LogRequest, limit int, opts querier.FieldOptions, err error) {
 	in := a.params(r)
 	p.Text = r.Form.Get("query")
 	p.Start, p.End = in.bounds(defaultSince)
 	p.Limit = in.limit("line_limit", defaultLimit)
-	p.Catalogue = r.Form.Get("line_limit") == ""
+	opts.Catalogue = r.Form.Get("line_limit") == ""
 	if value := r.Form.Get("catalogue"); value != "" {
-		if p.Catalogue, err = strconv.ParseBool(value); err != nil {
+		if opts.Catalogue, err = strconv.ParseBool(value); err != nil {
 			in.fail(badRequest("catalogue must be true or false"))
 		}
 	}
 	limit = in.limit("limit", in.int("field_limit", defaultFieldLimit))
 	p.Step, p.Expr = in.step(p.Start, p.End), in.expr()
-	return p, limit, in.err
-}
-
-// fieldOptions reads the parameters that Loki lacks.
-func fieldOptions(r *http.Request) (opts querier.FieldOptions, err error) {
+	if in.err != nil {
+		return p, 0, opts, in.err
+	}
 	if opts.Arrays, err = strconv.ParseBool(cmp.Or(r.Form.Get("arrays"), "false")); err != nil {
-		return opts, badRequest("arrays must be true or false")
+		return p, 0, opts, badRequest("arrays must be true or false")
 	}
 	if opts.AsSearch, err = strconv.ParseBool(cmp.Or(r.Form.Get("as_search"), "false")); err != nil {
-		return opts, badRequest("as_search must be true or false")
+		return p, 0, opts, badRequest("as_search must be true or false")
 	}
-	return opts, nil
+	return p, limit, opts, nil
 }
 
 func (a *API) detectedFields(w http.ResponseWriter, r *http.Request) error {
-	p, limit, err := a.fieldParams(r)
-	if err != nil {
-		return err
-	}
-	opts, err := fieldOptions(r)
+	p, limit, opts, err := a.fieldParams(r)
 	if err != nil {
 		return err
 	}
@@ -59,11 +53,7 @@ func (a *API) detectedFields(w http.ResponseWriter, r *http.Request) error {
 }
 
 func (a *API) detectedFieldValues(w http.ResponseWriter, r *http.Request) error {
-	p, limit, err := a.fieldParams(r)
-	if err != nil {
-		return err
-	}
-	opts, err := fieldOptions(r)
+	p, limit, opts, err := a.fieldParams(r)
 	if err != nil {
 		return err
 	}

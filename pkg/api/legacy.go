@@ -18,7 +18,7 @@ func (a *API) legacyQuery(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	if _, ok := p.Expr.(*syntax.LogQuery); !ok {
+	if _, ok := p.Common().Expr.(*syntax.LogQuery); !ok {
 		return badRequest("legacy endpoints only support streams result type")
 	}
 	res, err := a.deps.Querier.Query(r.Context(), p)

@@ -233,7 +233,7 @@ func (p *params) expr() syntax.Expr {
 }
 
 // parse parses the text of a query.
-func (p *params) parse(query *engine.Params) {
+func (p *params) parse(query *engine.Query) {
 	if err := query.Parse(); err != nil {
 		p.fail(err)
 	}

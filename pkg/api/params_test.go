@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"logstore/pkg/logql/engine"
 	"logstore/pkg/model"
 	"logstore/pkg/querier"
 )
@@ -96,7 +97,8 @@ func TestRangeParams(t *testing.T) {
 			return
 		}
 		require.NoError(t, err)
-		check(p.Start, p.End, p.Step)
+		lines := p.(engine.LogRequest)
+		check(lines.Start, lines.End, lines.Step)
 	}
 	q := `query={a="b"}&`
 	f(q, "", func(start, end int64, step time.Duration) {
@@ -181,7 +183,7 @@ func TestTimesOfAllNumbers(t *testing.T) {
 			"query_range":     func() error { _, err := a.rangeParams(r); return err },
 			"labels":          func() error { _, err := a.labelRequest(r); return err },
 			"series":          func() error { p := a.params(r); p.seriesInterval(); return p.err },
-			"detected_fields": func() error { _, _, err := a.fieldParams(r); return err },
+			"detected_fields": func() error { _, _, _, err := a.fieldParams(r); return err },
 			"volume_range":    func() error { return a.volumeRange(httptest.NewRecorder(), r) },
 			"patterns":        func() error { _, err := a.patternRequest(r); return err },
 		}

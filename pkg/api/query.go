@@ -38,43 +38,55 @@ func (a *API) queryRange(w http.ResponseWriter, r *http.Request) error {
 	return a.runQuery(w, r, p)
 }
 
-func (a *API) rangeParams(r *http.Request) (engine.Params, error) {
-	in, p := a.params(r), engine.Params{Text: r.Form.Get("query")}
-	p.Start, p.End = in.bounds(defaultSince)
-	p.Limit, p.Direction = in.limit("limit", defaultLimit), in.direction()
-	p.Step, p.Interval = in.step(p.Start, p.End), in.duration("interval", 0)
-	if p.Interval < 0 {
+// rangeParams checks the parameters of both kinds of queries, as Loki does, and returns those of the query's kind.
+func (a *API) rangeParams(r *http.Request) (engine.Request, error) {
+	in, query := a.params(r), engine.Query{Text: r.Form.Get("query")}
+	query.Start, query.End = in.bounds(defaultSince)
+	limit, direction := in.limit("limit", defaultLimit), in.direction()
+	step, interval := in.step(query.Start, query.End), in.duration("interval", 0)
+	if interval < 0 {
 		in.fail(badRequest("interval must be >= 0"))
 	}
-	in.parse(&p)
-	if _, metric := p.Expr.(syntax.SampleExpr); !metric && p.Start == p.End {
-		p.End++ // equal bounds select that one timestamp
+	in.parse(&query)
+	if _, metric := query.Expr.(syntax.SampleExpr); metric {
+		return engine.MetricRequest{Query: query, Step: step}, in.err
 	}
-	return p, in.err
+
+	if query.Start == query.End {
+		query.End++ // equal bounds select that one timestamp
+	}
+	_, categorize := encodingFlags(r)
+	return engine.LogRequest{
+		Query:      query,
+		Direction:  direction,
+		Limit:      limit,
+		Interval:   interval,
+		Categorize: categorize,
+		Step:       step,
+	}, in.err
 }
 
 // queryInstant answers a metric query at one time with a vector or a scalar.
 func (a *API) queryInstant(w http.ResponseWriter, r *http.Request) error {
-	in, p := a.params(r), engine.Params{Text: r.Form.Get("query"), Instant: true}
+	in, p := a.params(r), engine.Query{Text: r.Form.Get("query")}
 	p.End = in.time("time", in.now)
 	p.Start = p.End
-	p.Limit, p.Direction = in.limit("limit", defaultLimit), in.direction()
+	_, _ = in.limit("limit", defaultLimit), in.direction() // They have no effect, but must be valid.
 	if in.parse(&p); in.err != nil {
 		return in.err
 	}
 	if _, ok := p.Expr.(*syntax.LogQuery); ok {
 		return badRequest("log queries are not supported as an instant query type, please change your query to a range query type")
 	}
-	return a.runQuery(w, r, p)
+	return a.runQuery(w, r, engine.MetricRequest{Query: p, Instant: true})
 }
 
-func (a *API) runQuery(w http.ResponseWriter, r *http.Request, p engine.Params) error {
+func (a *API) runQuery(w http.ResponseWriter, r *http.Request, p engine.Request) error {
 	explain, err := explains(r)
 	if err != nil {
 		return err
 	}
 	flags, categorize := encodingFlags(r)
-	p.Categorize = categorize
 	res, err := a.deps.Querier.Query(r.Context(), p)
 	if err != nil {
 		return err
@@ -82,7 +94,7 @@ func (a *API) runQuery(w http.ResponseWriter, r *http.Request, p engine.Params) 
 	if !explain {
 		return writeResult(w, res, flags, categorize, nil)
 	}
-	run := func(p engine.Params) (engine.Result, error) { return a.deps.Querier.Query(r.Context(), p) }
+	run := func(p engine.Request) (engine.Result, error) { return a.deps.Querier.Query(r.Context(), p) }
 	return writeResult(w, res, flags, categorize, querier.Explain(p, &res.Stats, run))
 }
 

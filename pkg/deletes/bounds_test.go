@@ -50,8 +50,8 @@ func newNumberScene(seed uint64) *numberScene {
 	return s
 }
 
-func (s *numberScene) params(t *testing.T) engine.Params {
-	p := engine.Params{Text: s.Query(), Start: numbersBegin, End: numbersBegin + numberEntries*1e9}
+func (s *numberScene) params(t *testing.T) difftest.Params {
+	p := difftest.Params{Text: s.Query(), Start: numbersBegin, End: numbersBegin + numberEntries*1e9}
 	var err error
 	p.Expr, err = syntax.Parse(p.Text)
 	require.NoError(t, err, p.Text)
@@ -95,16 +95,17 @@ func TestBoundsAgainstPlain(t *testing.T) {
 			if deleted {
 				described, bare, want = QueryFilter(described, hide), QueryFilter(bare, hide), left
 			}
-			got, err := cached.Run(logql.WithFetchStats(ctx, &logql.FetchStats{}), described, p, engine.Limits{})
+			counted := logql.WithFetchStats(ctx, &logql.FetchStats{})
+			got, err := cached.Run(counted, described, p.Request(), engine.Limits{})
 			cached.Columns.Wait()
 			round := fmt.Sprintf("COLUMN_SEED=%d, deleted (%t) %s, asked %s", seed, deleted, query, p.Text)
 
-			lines, linesErr := new(engine.Engine).Run(ctx, bare, p, engine.Limits{})
+			lines, linesErr := new(engine.Engine).Run(ctx, bare, p.Request(), engine.Limits{})
 			const differs = "the answer differs from the lines: %s"
 			require.Equal(t, linesErr != nil, err != nil, differs, round)
 			require.Equal(t, fmt.Sprint(lines.Value), fmt.Sprint(got.Value), differs, round)
 			if !s.Malformed && (sure || !deleted) {
-				answer := func(engine.Params) (engine.Value, error) { return got.Value, err }
+				answer := func(difftest.Params) (engine.Value, error) { return got.Value, err }
 				require.Empty(t, difftest.Diff(want, p, answer), round)
 			}
 

@@ -48,9 +48,9 @@ func TestDeletedColumnsAgainstPlain(t *testing.T) {
 				if deleted {
 					source, want = hidden, left
 				}
-				diff := difftest.Diff(want, p, func(p engine.Params) (engine.Value, error) {
+				diff := difftest.Diff(want, p, func(p difftest.Params) (engine.Value, error) {
 					ctx := logql.WithFetchStats(tenant.Inject(t.Context(), "acme"), &logql.FetchStats{})
-					res, err := cached.Run(ctx, source, p, engine.Limits{})
+					res, err := cached.Run(ctx, source, p.Request(), engine.Limits{})
 					cached.Columns.Wait()
 					columnar += res.Stats.BlocksColumnar
 					return res.Value, err

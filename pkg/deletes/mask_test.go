@@ -14,6 +14,7 @@ import (
 	"logstore/pkg/logql/blockplan"
 	"logstore/pkg/logql/columns"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/logqltest/enginetest"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -55,8 +56,8 @@ func TestMaskCostsOnlyItsBlocks(t *testing.T) {
 				expr, err := syntax.Parse(query)
 				require.NoError(t, err)
 				src.Read.Store(0)
-				p := engine.Params{Expr: expr, End: 2000e9, Instant: true}
-				res, err := e.Run(tenant.Inject(t.Context(), "acme"), c.source, p, engine.Limits{})
+				p := difftest.Params{Expr: expr, End: 2000e9, Instant: true}
+				res, err := e.Run(tenant.Inject(t.Context(), "acme"), c.source, p.Request(), engine.Limits{})
 				require.NoError(t, err)
 				require.Equal(t, c.lines, res.Value.(engine.Vector)[0].Points[0].V, query)
 				require.Equal(t, c.read, src.Read.Load(), query)
@@ -74,7 +75,7 @@ func TestMaskedCatalogueAgainstPlain(t *testing.T) {
 	expr, err := syntax.Parse(`{app="a"}`)
 	require.NoError(t, err)
 	fieldsOf := func(src logql.Queryable) map[string]engine.CatalogueField {
-		found, err := ask(t, src, engine.Params{Expr: expr, End: 100e9, Catalogue: true})
+		found, err := evaluate(t, src, engine.CatalogueRequest{Query: engine.Query{Expr: expr, End: 100e9}})
 		require.NoError(t, err)
 		fields := map[string]engine.CatalogueField{}
 		for _, f := range found.(engine.Catalogue).Fields {

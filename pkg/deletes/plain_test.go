@@ -64,18 +64,18 @@ func TestDeletesAgainstPlain(t *testing.T) {
 			p, err := difftest.RandomParams(r, begin, span)
 			require.NoError(t, err)
 			if k < len(countsWithoutLines) {
-				p = engine.Params{Text: countsWithoutLines[k], Start: begin, End: begin + int64(span), Step: span / 2}
+				p = difftest.Params{Text: countsWithoutLines[k], Start: begin, End: begin + int64(span), Step: span / 2}
 				p.Expr, err = syntax.Parse(p.Text)
 				require.NoError(t, err)
 			}
-			diff := difftest.Diff(left, p, func(p engine.Params) (engine.Value, error) {
+			diff := difftest.Diff(left, p, func(p difftest.Params) (engine.Value, error) {
 				return ask(t, hidden, p)
 			})
 			require.Empty(t, diff, "seed %d, deleted:\n%s, asked %s", seed+n, queries, p.Text)
 		}
 		all, err := syntax.Parse("{app=~`.+`}")
 		require.NoError(t, err)
-		diff := difftest.Diff(left, engine.Params{Expr: all, Start: begin, End: begin + int64(span)}, func(p engine.Params) (engine.Value, error) {
+		diff := difftest.Diff(left, difftest.Params{Expr: all, Start: begin, End: begin + int64(span)}, func(p difftest.Params) (engine.Value, error) {
 			return ask(t, hidden, p)
 		})
 		require.Empty(t, diff, "seed %d, deleted:\n%s", seed+n, queries)
@@ -103,9 +103,13 @@ func (s since) Select(ctx context.Context, sel logql.Selection) ([]logql.Stream,
 	return streams, err
 }
 
-func ask(t *testing.T, src logql.Queryable, p engine.Params) (engine.Value, error) {
+func ask(t *testing.T, src logql.Queryable, p difftest.Params) (engine.Value, error) {
+	return evaluate(t, src, p.Request())
+}
+
+func evaluate(t *testing.T, src logql.Queryable, req engine.Request) (engine.Value, error) {
 	e := engine.Engine{Columns: columns.New(columns.Config{MemoryBytes: 1 << 20, QueueBytes: 1 << 20}, nil)}
-	res, err := e.Run(tenant.Inject(t.Context(), "acme"), src, p, engine.Limits{})
+	res, err := e.Run(tenant.Inject(t.Context(), "acme"), src, req, engine.Limits{})
 	return res.Value, err
 }
 

@@ -127,12 +127,13 @@ func TestWordsAgainstPlain(t *testing.T) {
 		hidden := QueryFilter(src, func(string) Filters { return hiding(f) })
 
 		for range 25 {
-			p := engine.Params{Text: s.query(), Start: begin, End: begin + count*int64(time.Second), Step: time.Minute}
+			p := difftest.Params{Text: s.query(), Start: begin, Step: time.Minute}
+			p.End = begin + count*int64(time.Second)
 			p.Expr, err = syntax.Parse(p.Text)
 			require.NoError(t, err, p.Text)
-			diff := difftest.Diff(left, p, func(p engine.Params) (engine.Value, error) {
+			diff := difftest.Diff(left, p, func(p difftest.Params) (engine.Value, error) {
 				e := engine.Engine{Columns: columns.New(columns.Config{MemoryBytes: 1 << 20, QueueBytes: 1 << 20}, nil)}
-				res, err := e.Run(tenant.Inject(t.Context(), "acme"), hidden, p, engine.Limits{})
+				res, err := e.Run(tenant.Inject(t.Context(), "acme"), hidden, p.Request(), engine.Limits{})
 				total.Add(res.Stats)
 				return res.Value, err
 			})

@@ -61,7 +61,7 @@ func attributedEntry(r refeval.Random, pod, n int) refeval.Entry {
 }
 
 // queryOfAttributes returns a query that filters, groups or unwraps by the metadata of attributedEntry.
-func queryOfAttributes(t *testing.T, r refeval.Random, entries []refeval.Entry) engine.Params {
+func queryOfAttributes(t *testing.T, r refeval.Random, entries []refeval.Entry) difftest.Params {
 	t.Helper()
 	pair := model.Pair{Name: "user", Value: "nobody"}
 	if pairs := entries[r.IntN(len(entries))].Metadata; len(pairs) > 0 {
@@ -78,7 +78,7 @@ func queryOfAttributes(t *testing.T, r refeval.Random, entries []refeval.Entry) 
 		)
 	}
 	by := oneOf(r, "", "detected_level", "app", "node, route", "app_extracted", "route_extracted", "version", "span_id")
-	p := engine.Params{
+	p := difftest.Params{
 		Text: oneOf(r,
 			stages,
 			fmt.Sprintf("sum by (%s) (count_over_time(%s[1m]))", by, stages),
@@ -142,7 +142,7 @@ func TestAttributesAgainstPlain(t *testing.T) {
 					BeforeV13: model.Intervals{{Start: math.MinInt64, End: store.V13From}},
 					Tenants:   map[string]pipeline.TenantLevels{"t": {Detector: store.Detector}},
 				}.Within(model.Interval{Start: 0, End: math.MaxInt64})
-				diff := difftest.Diff(store.Seen(entries, p.Expr), p, func(p engine.Params) (engine.Value, error) {
+				diff := difftest.Diff(store.Seen(entries, p.Expr), p, func(p difftest.Params) (engine.Value, error) {
 					res, err := ask(t, n.Ingester, p)
 					return res.Value, err
 				})
@@ -187,7 +187,7 @@ func TestHeadsWithAttributesAreAnsweredByColumns(t *testing.T) {
 			`sum by (node) (count_over_time({app=~".+"} | status>=500 [1m]))`,
 			`avg_over_time({app=~".+"} | unwrap status [1m]) by (route)`,
 		} {
-			p := engine.Params{Text: text, Start: plainBegin, End: plainBegin + int64(plainSpan), Step: time.Minute}
+			p := difftest.Params{Text: text, Start: plainBegin, End: plainBegin + int64(plainSpan), Step: time.Minute}
 			var err error
 			p.Expr, err = syntax.Parse(text)
 			require.NoError(t, err)
@@ -218,7 +218,7 @@ func TestSearchOfAnAttributeReadsNoSealedLine(t *testing.T) {
 	n.eachChunk(n.cutLocked)
 	n.sealed()
 
-	p := engine.Params{Text: "sum(count_over_time({app=`shop`} | __search__=~`? customer:ann` [10m]))", Instant: true}
+	p := difftest.Params{Text: "sum(count_over_time({app=`shop`} | __search__=~`? customer:ann` [10m]))", Instant: true}
 	p.Start, p.End = plainBegin+int64(plainSpan), plainBegin+int64(plainSpan)
 	var err error
 	p.Expr, err = syntax.Parse(p.Text)

@@ -28,7 +28,7 @@ func TestFieldsAgainstPlain(t *testing.T) {
 		for range 30 {
 			p, err := difftest.SceneParams(scene, plainBegin, time.Duration(count)*time.Second)
 			require.NoError(t, err, p.Text)
-			diff := difftest.Diff(entries, p, func(p engine.Params) (engine.Value, error) {
+			diff := difftest.Diff(entries, p, func(p difftest.Params) (engine.Value, error) {
 				res, err := ask(t, n.Ingester, p)
 				columnar += res.Stats.BlocksColumnar
 				return res.Value, err

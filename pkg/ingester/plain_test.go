@@ -47,7 +47,7 @@ func TestAgainstPlain(t *testing.T) {
 
 		for range 30 {
 			p := randomQuery(t, r.WithSearches(), entries)
-			diff := difftest.Diff(entries, p, func(p engine.Params) (engine.Value, error) {
+			diff := difftest.Diff(entries, p, func(p difftest.Params) (engine.Value, error) {
 				res, err := ask(t, src, p)
 				total.BlocksSkipped += res.Stats.BlocksSkipped
 				total.BlocksDescribed += res.Stats.BlocksDescribed
@@ -90,9 +90,9 @@ func TestTiesAgainstWholeChunks(t *testing.T) {
 // withColumns reads columns of fields. Its cache stays empty, because it has no queue.
 var withColumns = engine.Engine{Columns: columns.New(columns.Config{MemoryBytes: 1 << 20}, nil)}
 
-func ask(t *testing.T, src logql.Queryable, p engine.Params) (engine.Result, error) {
+func ask(t *testing.T, src logql.Queryable, p difftest.Params) (engine.Result, error) {
 	t.Helper()
-	return withColumns.Run(tenant.Inject(t.Context(), "t"), src, p, engine.Limits{})
+	return withColumns.Run(tenant.Inject(t.Context(), "t"), src, p.Request(), engine.Limits{})
 }
 
 // randomNode returns an ingester that holds the entries in a random layout.
@@ -213,7 +213,7 @@ func partOfLine(r refeval.Random, entries []refeval.Entry) string {
 	return string(line[from:min(len(line), from+4+r.IntN(16))])
 }
 
-func randomQuery(t *testing.T, r refeval.Random, entries []refeval.Entry) engine.Params {
+func randomQuery(t *testing.T, r refeval.Random, entries []refeval.Entry) difftest.Params {
 	t.Helper()
 	if r.IntN(2) == 0 {
 		return queryOfText(t, r, entries)
@@ -224,7 +224,7 @@ func randomQuery(t *testing.T, r refeval.Random, entries []refeval.Entry) engine
 }
 
 // queryOfText returns one of the queries that filters and columns answer. Few random queries are like that.
-func queryOfText(t *testing.T, r refeval.Random, entries []refeval.Entry) engine.Params {
+func queryOfText(t *testing.T, r refeval.Random, entries []refeval.Entry) difftest.Params {
 	t.Helper()
 	text, other := partOfLine(r, entries), partOfLine(r, entries)
 	stages := []string{
@@ -243,7 +243,7 @@ func queryOfText(t *testing.T, r refeval.Random, entries []refeval.Entry) engine
 		"sum by (level) (count_over_time(%s [90s]))",
 		"sum(bytes_over_time(%s [5m]))",
 	}
-	p := engine.Params{
+	p := difftest.Params{
 		Text:      fmt.Sprintf(forms[r.IntN(len(forms))], `{app=~".+"} `+stages[r.IntN(len(stages))]),
 		Start:     plainBegin + r.Int64N(300)*1e9,
 		End:       plainBegin + (301+r.Int64N(300))*1e9,

@@ -14,6 +14,7 @@ import (
 	"logstore/internal/testshort"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 	"logstore/pkg/push/writeapi"
@@ -45,11 +46,11 @@ func (f countingFile) ReadAt(b []byte, offset int64) (int, error) {
 }
 
 // queryOfMinutes returns a query from the minute from up to the minute to, after plainBegin.
-func queryOfMinutes(t *testing.T, text string, from, to int) engine.Params {
+func queryOfMinutes(t *testing.T, text string, from, to int) difftest.Params {
 	t.Helper()
 	expr, err := syntax.Parse(text)
 	require.NoError(t, err)
-	return engine.Params{
+	return difftest.Params{
 		Text:      text,
 		Expr:      expr,
 		Start:     plainBegin + int64(from)*int64(time.Minute),

@@ -31,7 +31,7 @@ var noon = time.Date(2026, 3, 14, 12, 0, 0, 0, time.UTC).UnixNano()
 
 func newShop() *shop { return &shop{lines: enginetest.New(enginetest.Options{})} }
 
-func (s *shop) Query(ctx context.Context, p engine.Params) (engine.Result, error) {
+func (s *shop) Query(ctx context.Context, p engine.Request) (engine.Result, error) {
 	res, err := new(engine.Engine).Run(ctx, s.lines, p, engine.Limits{})
 	streams, _ := res.Value.(engine.Streams)
 	for _, stream := range streams {

@@ -74,7 +74,7 @@ func TestRunningOnAllMembers(t *testing.T) {
 	span := model.Interval{Start: members[0].now.UnixNano() - 3600*second, End: members[0].now.UnixNano()}
 	for kind, ask := range map[string]func(q *querier.Querier) error{
 		"limited": func(q *querier.Querier) error {
-			_, err := q.Query(ctx, params(t, `{app="a"}`, span.Start, span.End))
+			_, err := q.Query(ctx, params(t, `{app="a"}`, span.Start, span.End).Request())
 			return err
 		},
 		"labels": func(q *querier.Querier) error {
@@ -161,7 +161,7 @@ func TestQueuedRequestsSaySo(t *testing.T) {
 	ctx, cancel := context.WithCancel(ofTenant(t))
 	span := model.Interval{Start: f.now.UnixNano() - 3600*second, End: f.now.UnixNano()}
 	var wg sync.WaitGroup
-	wg.Go(func() { _, _ = f.q.Query(ctx, params(t, `{app="a"}`, span.Start, span.End)) })
+	wg.Go(func() { _, _ = f.q.Query(ctx, params(t, `{app="a"}`, span.Start, span.End).Request()) })
 	<-asked
 	wg.Go(func() {
 		_, _ = f.q.Volume(ctx, querier.VolumeRequest{Matchers: selector(t, `{app="a"}`), Interval: span})
@@ -215,7 +215,7 @@ func TestRunningSaysWhatWasRead(t *testing.T) {
 	for _, text := range []string{`{app=~".+"} |= "x"`, `count_over_time({app=~".+"} |= "x" [1m])`} {
 		ctx, cancel := context.WithCancel(ofTenant(t))
 		var wg sync.WaitGroup
-		wg.Go(func() { _, _ = f.q.Query(ctx, params(t, text, f.now.UnixNano()-60*second, f.now.UnixNano())) })
+		wg.Go(func() { _, _ = f.q.Query(ctx, params(t, text, f.now.UnixNano()-60*second, f.now.UnixNano()).Request()) })
 		require.Eventually(t, func() bool {
 			list, err := f.q.Running(ctx)
 			require.NoError(t, err)

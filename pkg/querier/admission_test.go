@@ -63,7 +63,7 @@ func TestRulesAndShortQueriesPassLongOnes(t *testing.T) {
 				search := params(t, `{app="old"}`, now-tc.span, now)
 				search.Step = time.Hour
 				for range tc.searches {
-					wg.Go(func() { _, _ = f.q.Query(client, search) })
+					wg.Go(func() { _, _ = f.q.Query(client, search.Request()) })
 				}
 				synctest.Wait()
 				require.Equal(t, tc.begun, src.stalled.Load())
@@ -74,7 +74,7 @@ func TestRulesAndShortQueriesPassLongOnes(t *testing.T) {
 				require.Len(t, samples, 1)
 				require.Zero(t, time.Since(began))
 
-				res, err := f.q.Query(ctx, params(t, `{app="web"}`, now-5*minute, now))
+				res, err := f.q.Query(ctx, params(t, `{app="web"}`, now-5*minute, now).Request())
 				require.NoError(t, err)
 				require.EqualValues(t, 1, res.Stats.EntriesReturned)
 				require.Equal(t, tc.shortWaits, time.Since(began))

@@ -5,6 +5,7 @@ import (
 
 	"logstore/internal/decbuf"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/logql/syntax"
 )
 
@@ -41,9 +42,14 @@ func (q *Querier) cacheKey(ids []string) string {
 
 // partKey is the cacheKey for a part of a query that another member runs. A member whose release answers differently
 // has another key. It refuses the part, which then runs elsewhere.
-func (q *Querier) partKey(ids []string, p *engine.Params) string {
-	key := meaning + q.cacheKey(ids) + levelsKey(ids, &p.Levels)
-	if p.Samples {
+// p is nil for a part of a request for volumes.
+func (q *Querier) partKey(ids []string, p engine.Request) string {
+	var levels pipeline.Levels
+	if p != nil {
+		levels = p.Common().Levels
+	}
+	key := meaning + q.cacheKey(ids) + levelsKey(ids, &levels)
+	if metric, ok := p.(engine.MetricRequest); ok && metric.Samples {
 		return "samples " + key // A member that ignores the request for samples would answer with quantiles.
 	}
 	return key

@@ -11,7 +11,7 @@ import (
 
 	"logstore/pkg/limits"
 	"logstore/pkg/logql"
-	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 	"logstore/pkg/querier"
@@ -55,7 +55,7 @@ func TestTheFirstQueryOfSmallRecentChunksIsNotSplit(t *testing.T) {
 		e, err := syntax.Parse(`sum(count_over_time({app=~".+"} |= "x" [1m]))`)
 		require.NoError(t, err)
 		now := f.now.UnixNano()
-		res := f.query(t, engine.Params{Expr: e, Start: now, End: now + int64(time.Minute), Step: time.Minute})
+		res := f.query(t, difftest.Params{Expr: e, Start: now, End: now + int64(time.Minute), Step: time.Minute})
 		require.Equal(t, split, res.Stats.Shards > 1, "chunks of %d bytes", size)
 	}
 }

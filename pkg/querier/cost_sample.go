@@ -130,7 +130,7 @@ func (r *request) sampleBytes(
 	if err != nil {
 		return 0 // The query reports the error.
 	}
-	pipe = pipe.WithLevels(r.p.Levels.Within(span))
+	pipe = pipe.WithLevels(r.query.Levels.Within(span))
 	planner := blockplan.New(blockplan.Needs{First: span.Start, Last: span.End - 1, Pipeline: pipe})
 	var bytes, chunks float64
 	for i := range sample {

@@ -13,7 +13,7 @@ import (
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/limits"
 	"logstore/pkg/logql"
-	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 	"logstore/pkg/querier"
@@ -88,7 +88,8 @@ func TestOnlyLinesAreShared(t *testing.T) {
 			e, err := syntax.Parse(`sum(count_over_time({app=~".+"} ` + c.stages + ` [1h]))`)
 			require.NoError(t, err)
 			start := f.now.AddDate(0, 0, -7)
-			p := engine.Params{Expr: e, Start: start.UnixNano(), End: f.now.Add(time.Hour).UnixNano(), Step: time.Hour}
+			p := difftest.Params{Expr: e, Step: time.Hour}
+			p.Start, p.End = start.UnixNano(), f.now.Add(time.Hour).UnixNano()
 			res := f.query(t, p)
 			require.Empty(t, sameValue(f.plain(t, p), res.Value))
 			require.Equal(t, c.shared, members.total() > 0)

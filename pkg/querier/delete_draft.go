@@ -91,10 +91,9 @@ func (q *Querier) findDrafted(ctx context.Context, draft deletes.Request, asked 
 		return out, nil
 	}
 
-	res, err := run.Run(ctx, q.sourceOf(ids), engine.Params{
-		Expr:       stored,
-		Start:      draft.First,
-		End:        draft.Last + 1, // The end belongs to a delete request, but not to a log query.
+	end := draft.Last + 1 // The end belongs to a delete request, but not to a log query.
+	res, err := run.Run(ctx, q.sourceOf(ids), engine.LogRequest{
+		Query:      engine.Query{Expr: stored, Start: draft.First, End: end},
 		Direction:  model.Backward,
 		Limit:      maxDraftExamples,
 		Categorize: true,

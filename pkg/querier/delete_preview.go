@@ -103,8 +103,9 @@ func countLines(
 	}
 	// A window is open at its beginning.
 	window := &syntax.RangeAggregation{Op: "count_over_time", Query: counted, Range: time.Duration(r.Last - r.First + 1)}
-	res, err := e.Run(ctx, source, engine.Params{
-		Expr: &syntax.VectorAggregation{Op: "sum", Expr: window}, Start: r.Last, End: r.Last, Instant: true,
+	res, err := e.Run(ctx, source, engine.MetricRequest{
+		Query:   engine.Query{Expr: &syntax.VectorAggregation{Op: "sum", Expr: window}, Start: r.Last, End: r.Last},
+		Instant: true,
 	}, lim)
 	n := int64(0)
 	if v, ok := res.Value.(engine.Vector); ok {

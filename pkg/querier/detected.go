@@ -194,14 +194,14 @@ func (p *paths) take(keys int, prefix string) bool {
 	return p.left >= 0
 }
 
-// detect runs the log query of p and gathers the fields of its lines. If p asks for the catalogue and the time range
+// detect runs the log query of p and gathers the fields of its lines. If opts asks for the catalogue and the time range
 // may have further lines, it also applies the widening, which may be nil.
-func (q *Querier) detect(ctx context.Context, p engine.Params, more widening, opts FieldOptions) (*fieldSet, error) {
+func (q *Querier) detect(ctx context.Context, p engine.LogRequest, more widening, opts FieldOptions) (*fieldSet, error) {
 	if _, ok := p.Expr.(*syntax.LogQuery); !ok {
 		return nil, limitError("only log selector is supported")
 	}
-	whole := p.Catalogue && more != nil
-	p.Categorize, p.Catalogue = true, false
+	whole := opts.Catalogue && more != nil
+	p.Categorize = true
 	ctx, memory, leave := q.deps.Memory.Enter(ctx)
 	defer leave()
 	res, err := q.Query(ctx, p)
@@ -216,7 +216,7 @@ func (q *Querier) detect(ctx context.Context, p engine.Params, more widening, op
 	}
 	set.asSearch = opts.AsSearch
 	if n, _ := countEntries(streams); whole && n == p.Limit {
-		q.widen(ctx, p, set, more) // The newest lines come last, and so decide the types.
+		q.widen(ctx, p.Query, set, more) // The newest lines come last, and so decide the types.
 	}
 	for i := range streams {
 		if err := set.stream(ctx, &streams[i]); err != nil {
@@ -226,10 +226,10 @@ func (q *Querier) detect(ctx context.Context, p engine.Params, more widening, op
 	return set, completeness.Refusal(ctx)
 }
 
-// DetectedFields returns the fields of the newest p.Limit lines, at most limit of them. With p.Catalogue, the fields of
+// DetectedFields returns the fields of the newest p.Limit lines, at most limit of them. With opts.Catalogue, the fields of
 // the other lines in the time range follow as far as the limit allows.
 // A sample takes the place of the catalogue for a query that filters or rewrites lines.
-func (q *Querier) DetectedFields(ctx context.Context, p engine.Params, limit int, opts FieldOptions) ([]Field, error) {
+func (q *Querier) DetectedFields(ctx context.Context, p engine.LogRequest, limit int, opts FieldOptions) ([]Field, error) {
 	more := (*fieldSet).addSample
 	if keepsFields(p.Expr) {
 		more = nil
@@ -243,7 +243,7 @@ func (q *Querier) DetectedFields(ctx context.Context, p engine.Params, limit int
 		fields = append(fields, Field{Label: name, Type: d.kind, Cardinality: len(d.values), Parsers: d.parsers, JSONPath: d.jsonPath})
 	}
 	slices.SortFunc(fields, byLabel)
-	others, arrays := q.catalogue(ctx, p)
+	others, arrays := q.catalogue(ctx, p.Query, opts)
 	if opts.AsSearch {
 		spell(others)
 	}
@@ -255,10 +255,10 @@ func (q *Querier) DetectedFields(ctx context.Context, p engine.Params, limit int
 }
 
 // DetectedFieldValues returns the values of one field within the newest p.Limit lines, at most limit of them. Sizes are
-// written in one way. With p.Catalogue, it adds the values in a sample of the time range, or all levels, and looks for
+// written in one way. With opts.Catalogue, it adds the values in a sample of the time range, or all levels, and looks for
 // lines with the field if none of the newest lines has it.
 func (q *Querier) DetectedFieldValues(
-	ctx context.Context, p engine.Params, name string, limit int, opts FieldOptions,
+	ctx context.Context, p engine.LogRequest, name string, limit int, opts FieldOptions,
 ) ([]string, error) {
 	more := (*fieldSet).addSample
 	if name == levelField {
@@ -270,7 +270,7 @@ func (q *Querier) DetectedFieldValues(
 	}
 	d := set.fields[name]
 	if d == nil || d.older { // A sample has only a few of the lines with a rare field.
-		searched, err := q.detectField(ctx, p, name, opts.AsSearch)
+		searched, err := q.detectField(ctx, p, name, opts)
 		d = cmp.Or(d, searched)
 		if err != nil || d == nil {
 			return nil, err

@@ -49,13 +49,13 @@ func keepsFields(expr syntax.Expr) bool {
 }
 
 // catalogue returns the fields of all entries in the time range, sorted by name, and apart from them the arrays whose
-// names no field has. It returns none unless p asks for the catalogue, and its query keeps the fields of its streams.
+// names no field has. It returns none unless opts asks for them, and the query keeps the fields of its streams.
 // A failure becomes a warning, because the caller has the fields of the newest lines.
-func (q *Querier) catalogue(ctx context.Context, p engine.Params) (fields, arrays []Field) {
-	if !p.Catalogue || !keepsFields(p.Expr) {
+func (q *Querier) catalogue(ctx context.Context, p engine.Query, opts FieldOptions) (fields, arrays []Field) {
+	if !opts.Catalogue || !keepsFields(p.Expr) {
 		return nil, nil
 	}
-	res, err := q.Query(ctx, p)
+	res, err := q.Query(ctx, engine.CatalogueRequest{Query: p})
 	if err != nil {
 		Warn(ctx, noCatalogue)
 		return nil, nil
@@ -94,12 +94,14 @@ func (q *Querier) catalogue(ctx context.Context, p engine.Params) (fields, array
 func byLabel(a, b Field) int { return strings.Compare(a.Label, b.Label) }
 
 // detectField gathers a field from the newest lines that have it. It returns nil if these cannot be searched for.
-func (q *Querier) detectField(ctx context.Context, p engine.Params, name string, asSearch bool) (*detected, error) {
+func (q *Querier) detectField(
+	ctx context.Context, p engine.LogRequest, name string, opts FieldOptions,
+) (*detected, error) {
 	var stages []syntax.Stage
-	if asSearch {
-		stages = searchForField(p, name)
+	if opts.AsSearch {
+		stages = searchForField(p.Expr, name, opts)
 	} else {
-		stages = q.parseField(ctx, p, name)
+		stages = q.parseField(ctx, p.Query, name, opts)
 	}
 	if stages == nil {
 		return nil, nil
@@ -107,7 +109,7 @@ func (q *Querier) detectField(ctx context.Context, p engine.Params, name string,
 
 	query := &syntax.LogQuery{Matchers: p.Expr.(*syntax.LogQuery).Matchers, Stages: stages}
 	p.Expr, p.Text = query, query.String()
-	set, err := q.detect(ctx, p, nil, FieldOptions{AsSearch: asSearch})
+	set, err := q.detect(ctx, p, nil, opts)
 	if err != nil {
 		return nil, err
 	}
@@ -115,12 +117,13 @@ func (q *Querier) detectField(ctx context.Context, p engine.Params, name string,
 }
 
 // parseField returns the parsers and the filter for the lines that have a field, or nil if the catalogue lacks it.
-func (q *Querier) parseField(ctx context.Context, p engine.Params, name string) (stages []syntax.Stage) {
-	fields, _ := q.catalogue(ctx, p)
+func (q *Querier) parseField(ctx context.Context, p engine.Query, name string, opts FieldOptions) []syntax.Stage {
+	fields, _ := q.catalogue(ctx, p, opts)
 	i := slices.IndexFunc(fields, func(f Field) bool { return f.Label == name })
 	if i < 0 {
 		return nil
 	}
+	var stages []syntax.Stage
 	if slices.Contains(fields[i].Parsers, "json") {
 		stages = append(stages, &syntax.JSONParser{})
 	}

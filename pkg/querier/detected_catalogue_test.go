@@ -31,9 +31,9 @@ func TestFieldsOfOlderLines(t *testing.T) {
 	q, ctx := newQuerier(t, &pushes{}, nil, src), tenant.Inject(t.Context(), "x")
 	fields := func(query string, catalogue bool, limit int) (names, warnings []string) {
 		p := params(t, query, 0, 3000*second)
-		p.Limit, p.Catalogue = 100, catalogue
+		p.Limit = 100
 		ctx, gathered := querier.WithWarnings(ctx)
-		found, err := q.DetectedFields(ctx, p, limit, querier.FieldOptions{})
+		found, err := q.DetectedFields(ctx, p.Log(), limit, querier.FieldOptions{Catalogue: catalogue})
 		require.NoError(t, err)
 		for _, f := range found {
 			names = append(names, fmt.Sprint(f.Label, " ", f.Type, f.Parsers, f.JSONPath))
@@ -54,12 +54,12 @@ func TestFieldsOfOlderLines(t *testing.T) {
 	require.Equal(t, []string{querier.PartialCatalogue}, warnings)
 
 	p := params(t, `{app="a"}`, 0, 3000*second)
-	p.Limit, p.Catalogue = 100, true
-	values, err := q.DetectedFieldValues(ctx, p, "err_type", 10, querier.FieldOptions{})
+	p.Limit = 100
+	values, err := q.DetectedFieldValues(ctx, p.Log(), "err_type", 10, querier.FieldOptions{Catalogue: true})
 	require.NoError(t, err)
 	require.Equal(t, []string{"Upstream"}, values)
 
-	found, err := q.DetectedFields(ctx, p, 1000, querier.FieldOptions{Arrays: true})
+	found, err := q.DetectedFields(ctx, p.Log(), 1000, querier.FieldOptions{Catalogue: true, Arrays: true})
 	require.NoError(t, err)
 	require.Len(t, found, 3)
 	tags := querier.Field{Label: "tags", Type: "array", Parsers: []string{"json"}, JSONPath: []string{"tags"}}
@@ -71,9 +71,10 @@ func TestFieldsWithoutCatalogue(t *testing.T) {
 	src := &failingAfterOne{Queryable: enginetest.New(enginetest.Options{})}
 	src.Add(labels.FromStrings("app", "a"), model.Entry{Timestamp: second, Line: "a=1"})
 	p := params(t, `{app="a"}`, 0, 100*second)
-	p.Limit, p.Catalogue = 100, true
+	p.Limit = 100
 	ctx, gathered := querier.WithWarnings(tenant.Inject(t.Context(), "x"))
-	found, err := newQuerier(t, &pushes{}, nil, src).DetectedFields(ctx, p, 10, querier.FieldOptions{})
+	q := newQuerier(t, &pushes{}, nil, src)
+	found, err := q.DetectedFields(ctx, p.Log(), 10, querier.FieldOptions{Catalogue: true})
 	require.NoError(t, err)
 	require.Len(t, found, 1)
 	require.Len(t, gathered.List(), 1)

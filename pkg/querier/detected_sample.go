@@ -23,7 +23,7 @@ const (
 type widening func(*fieldSet, context.Context, *sample.Source, *syntax.LogQuery, model.Interval) error
 
 // widen applies a widening to an empty set. A failure becomes a warning, because the caller has the newest lines.
-func (q *Querier) widen(ctx context.Context, p engine.Params, set *fieldSet, add widening) {
+func (q *Querier) widen(ctx context.Context, p engine.Query, set *fieldSet, add widening) {
 	source := &sample.Source{Querier: q}
 	within := model.Interval{Start: p.Start, End: p.End}
 	if add(set, WithInternalQueries(ctx, p.Text), source, p.Expr.(*syntax.LogQuery), within) != nil {

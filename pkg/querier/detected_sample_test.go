@@ -49,8 +49,8 @@ func TestValuesOfTheWholeRange(t *testing.T) {
 	q, ctx := newQuerier(t, &pushes{}, nil, src), tenant.Inject(t.Context(), "x")
 	values := func(stages, name string, whole bool) []string {
 		p := params(t, `{app="a"}`+stages, 0, second)
-		p.Limit, p.Catalogue = 100, whole
-		found, err := q.DetectedFieldValues(ctx, p, name, 100, querier.FieldOptions{})
+		p.Limit = 100
+		found, err := q.DetectedFieldValues(ctx, p.Log(), name, 100, querier.FieldOptions{Catalogue: whole})
 		require.NoError(t, err)
 		return found
 	}
@@ -65,8 +65,8 @@ func TestValuesOfTheWholeRange(t *testing.T) {
 	require.Equal(t, []string{"2"}, values("", "version", false))
 
 	p := params(t, `{app="a"} |= "version"`, 0, second)
-	p.Limit, p.Catalogue = 100, true
-	fields, err := q.DetectedFields(ctx, p, 100, querier.FieldOptions{})
+	p.Limit = 100
+	fields, err := q.DetectedFields(ctx, p.Log(), 100, querier.FieldOptions{Catalogue: true})
 	require.NoError(t, err)
 	require.Equal(t, "cause", fields[0].Label)
 }

@@ -15,6 +15,8 @@ import (
 
 // FieldOptions are the additions to Loki's detection of fields.
 type FieldOptions struct {
+	// Catalogue adds what the rest of the time range has to the fields of the newest lines.
+	Catalogue bool
 	// Arrays adds the JSON arrays.
 	Arrays bool
 	// AsSearch gives the names and values that searches find, in place of those of the parsers of LogQL.
@@ -70,9 +72,9 @@ func spell(fields []Field) {
 }
 
 // searchForField returns the search for the lines that have a field, or nil if the query or the name allows none.
-func searchForField(p engine.Params, name string) []syntax.Stage {
+func searchForField(expr syntax.Expr, name string, opts FieldOptions) []syntax.Stage {
 	present, problem := searchexpr.Parse(searchexpr.Phrase(name)+":*", 0)
-	if problem != nil || !p.Catalogue || !keepsFields(p.Expr) {
+	if problem != nil || !opts.Catalogue || !keepsFields(expr) {
 		return nil
 	}
 	return []syntax.Stage{&syntax.Search{Search: present}}

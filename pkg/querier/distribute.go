@@ -64,7 +64,7 @@ func (r *request) openWorkers() *workers {
 		members = append(members, peers.Self)
 	}
 	parallel := lim.MaxQueryParallelism
-	if peers.TSDB != nil && peers.TSDB(r.p.End) {
+	if peers.TSDB != nil && peers.TSDB(r.query.End) {
 		parallel = lim.TSDBMaxQueryParallelism
 	}
 	capacity := int(math.Ceil(lim.MaxQueryCapacity * float64(len(members))))
@@ -85,7 +85,7 @@ func (r *request) openWorkers() *workers {
 		members = members[:most]
 	}
 	sharded := r.q.cfg.Shards
-	if back := lim.MinShardingLookback; back > 0 && r.p.End > r.q.now().Add(-back).UnixNano() {
+	if back := lim.MinShardingLookback; back > 0 && r.query.End > r.q.now().Add(-back).UnixNano() {
 		sharded = false
 	}
 	s := newWorkers(peers.Self, r.q.placement.of(members), sharded)
@@ -96,12 +96,12 @@ func (r *request) openWorkers() *workers {
 // slotOf returns the slot of a part. A shard of a query that is cut by stream has the same slot in all queries of the
 // tenant. Other parts take consecutive slots by their time, from one that depends on the selector: most queries have
 // one part.
-func (r *request) slotOf(p *engine.Params) uint64 {
+func (r *request) slotOf(p *engine.Query, timePart uint64) uint64 {
 	slot := xxhash.Sum64String(strings.Join(r.ids, "|")) + p.ShardIndex
 	if p.ShardCount > 0 && p.ShardCount%uint64(len(r.workers.choices)) == 0 {
 		return slot
 	}
-	return slot + selectorHash(p.Expr) + p.Part*max(1, p.ShardCount)
+	return slot + selectorHash(p.Expr) + timePart*max(1, p.ShardCount)
 }
 
 // selectorHash is that of the first selector in a query.
@@ -120,16 +120,20 @@ func selectorHash(expr syntax.Expr) uint64 {
 
 // execShard runs a part of the query, such as a shard, on a free worker. A part that fails elsewhere is run again on another member, and
 // at last here; parts change nothing, so that it does not matter how far it came.
-func (r *request) execShard(ctx context.Context, p engine.Params, lim engine.Limits) (engine.Result, error) {
+func (r *request) execShard(
+	ctx context.Context, p engine.Request, timePart uint64, lim engine.Limits,
+) (engine.Result, error) {
 	if r.workers == nil || r.workers.unneeded {
 		return r.execLocal(ctx, p, lim)
 	}
-	return r.execOn(ctx, p, lim, func() (string, error) { return r.workers.take(ctx, r.slotOf(&p), p.Start) })
+	query := p.Common()
+	take := func() (string, error) { return r.workers.take(ctx, r.slotOf(&query, timePart), query.Start) }
+	return r.execOn(ctx, p, lim, take)
 }
 
 // execOn runs a part on the worker that take returns, and on the next one if that worker fails.
 func (r *request) execOn(
-	ctx context.Context, p engine.Params, lim engine.Limits, take func() (string, error),
+	ctx context.Context, p engine.Request, lim engine.Limits, take func() (string, error),
 ) (engine.Result, error) {
 	return onWorker(ctx, r, take,
 		func() (engine.Result, error) { return r.execLocal(ctx, p, lim) },
@@ -178,12 +182,12 @@ var errAnswer = errors.New("cannot read the answer to a part of a query")
 var errRefused = errors.New("the member knows something else")
 
 // execRemote runs a part on another member.
-func (r *request) execRemote(ctx context.Context, member string, p engine.Params, lim engine.Limits) (engine.Result, error) {
-	a, err := r.call(ctx, member, &subquery{params: p, limits: lim})
+func (r *request) execRemote(ctx context.Context, member string, p engine.Request, lim engine.Limits) (engine.Result, error) {
+	a, err := r.call(ctx, member, &subquery{query: p, limits: lim})
 	if err != nil {
 		return engine.Result{}, err
 	}
-	if p.Counts && !seriesOf(a.result.Value).HasCounts() {
+	if metric, ok := p.(engine.MetricRequest); ok && metric.Counts && !seriesOf(a.result.Value).HasCounts() {
 		return engine.Result{}, fmt.Errorf("%w: the sums of an average lack their counts", errAnswer)
 	}
 	return a.result, nil
@@ -195,7 +199,7 @@ func (r *request) call(ctx context.Context, member string, sub *subquery) (*answ
 		lim.MaxBytesRead = max(1, lim.MaxBytesRead-r.engine.Budget.BytesRead())
 	}
 	_, read := sub.reads()
-	sub.cacheKey, sub.surveys = r.q.partKey(r.ids, &sub.params), fanout.Delegate(ctx, r.ids, read)
+	sub.cacheKey, sub.surveys = r.q.partKey(r.ids, sub.query), fanout.Delegate(ctx, r.ids, read)
 	sub.policy, sub.rule = labelpolicy.From(ctx), isRule(ctx)
 	answer, err := r.q.deps.Peers.Call(ctx, member, appendSubquery(nil, sub))
 	if err != nil {
@@ -229,10 +233,13 @@ func (q *Querier) Serve(ctx context.Context, req []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	var query engine.Query
 	if sub.volume == nil {
-		sub.params.Levels = q.levelsOf(ids, strings.HasSuffix(sub.cacheKey, levelsAsked))
+		query = sub.query.Common()
+		query.Levels = q.levelsOf(ids, strings.HasSuffix(sub.cacheKey, levelsAsked))
+		sub.query = sub.query.With(query)
 	}
-	if sub.cacheKey != q.partKey(ids, &sub.params) {
+	if sub.cacheKey != q.partKey(ids, sub.query) {
 		return appendAnswer(nil, &answer{refused: true}), nil
 	}
 	if sub.rule {
@@ -241,20 +248,28 @@ func (q *Querier) Serve(ctx context.Context, req []byte) ([]byte, error) {
 	ctx, _, leave := q.deps.Memory.Enter(labelpolicy.Inject(ctx, sub.policy))
 	defer leave()
 	ctx, addTraffic := countTraffic(ctx)
-	p := sub.params
 	selectors, read := sub.reads()
 	if ctx, err = q.deps.Surveys.Adopt(q.withMemory(ctx, ids, selectors, read), sub.surveys); err != nil {
 		return nil, err
 	}
-	r := &request{q: q, ctx: ctx, ids: ids, lim: q.strictest(ids), p: p, src: q.sourceOf(ids), noCache: true}
+	r := &request{
+		q:       q,
+		ctx:     ctx,
+		ids:     ids,
+		lim:     q.strictest(ids),
+		query:   query,
+		read:    read,
+		src:     q.sourceOf(ids),
+		noCache: true,
+	}
 	r.engine = q.engineLimits(ctx, r.lim)
 	r.engine.MaxSeries, r.engine.PartialSeries = sub.limits.MaxSeries, sub.limits.PartialSeries
 	r.engine.MaxBytesRead, r.engine.Budget = sub.limits.MaxBytesRead, &engine.Budget{}
 	var a answer
 	if sub.volume != nil {
-		a, err = r.serveTally(*sub.volume, p.Share)
+		a, err = r.serveTally(*sub.volume, sub.volumeShare)
 	} else {
-		a.result, err = r.execLocal(ctx, p, r.engine)
+		a.result, err = r.execLocal(ctx, sub.query, r.engine)
 	}
 	q.metrics.subqueries.WithLabelValues("served").Inc()
 	a.result.Stats = r.stats

@@ -24,6 +24,7 @@ import (
 	"logstore/pkg/limits"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 	"logstore/pkg/model/tenant"
@@ -204,7 +205,7 @@ func spreadRound(t *testing.T, rnd *rand.Rand) int {
 	begin, end := w.now.Add(-3*time.Hour).UnixNano(), w.now.UnixNano()
 	w.spreadData(rnd, "t", begin, end, 3000)
 	w.spreadData(rnd, "u", begin, end, 500)
-	var asked []engine.Params
+	var asked []difftest.Params
 	for range 40 {
 		if rnd.IntN(4) == 0 {
 			w.turn(t, rnd, begin)
@@ -221,7 +222,7 @@ func spreadRound(t *testing.T, rnd *rand.Rand) int {
 	return w.crew.total()
 }
 
-func spreadParams(t *testing.T, rnd *rand.Rand, begin, end int64) engine.Params {
+func spreadParams(t *testing.T, rnd *rand.Rand, begin, end int64) difftest.Params {
 	shapes := spreadQueries
 	if rnd.IntN(4) == 0 {
 		shapes = spreadLogs
@@ -240,7 +241,7 @@ func spreadParams(t *testing.T, rnd *rand.Rand, begin, end int64) engine.Params 
 	text = strings.ReplaceAll(text, "<1>", "$1")
 	e, err := syntax.Parse(text)
 	require.NoError(t, err, text)
-	p := engine.Params{Text: text, Expr: e, Limit: []int{1, 7, 100, 5000}[rnd.IntN(4)], Categorize: rnd.IntN(3) == 0, Direction: model.Backward}
+	p := difftest.Params{Text: text, Expr: e, Limit: []int{1, 7, 100, 5000}[rnd.IntN(4)], Categorize: rnd.IntN(3) == 0, Direction: model.Backward}
 	p.Start = (begin + rnd.Int64N(end-begin)) / 1e6 * 1e6
 	p.End = p.Start + rnd.Int64N(end-p.Start+int64(time.Minute))
 	p.Step = []time.Duration{15 * time.Second, time.Minute, 5 * time.Minute}[rnd.IntN(3)]
@@ -273,14 +274,14 @@ func TestSpreadOfSeveralTenants(t *testing.T) {
 	for _, text := range []string{`{app=~".+"} |= "1"`, `count_over_time({app=~".+"}[5m])`, `topk(3, rate({app=~".+"}[5m]))`, `sum by (__tenant_id__) (rate({app=~".+"}[5m]))`} {
 		e, err := syntax.Parse(text)
 		require.NoError(t, err)
-		p := engine.Params{Text: text, Expr: e, Start: f.now.Add(-time.Hour).UnixNano(), End: f.now.UnixNano() + 1e6, Step: time.Minute, Limit: 30}
+		p := difftest.Params{Text: text, Expr: e, Start: f.now.Add(-time.Hour).UnixNano(), End: f.now.UnixNano() + 1e6, Step: time.Minute, Limit: 30}
 		bare := newFront(t, func(l *limits.Limits, cfg *querier.Config, d *querier.Deps) {
 			cfg.MultiTenantQueries = true
 			d.Sources = []logql.Queryable{f.src}
 		})
-		want, err := bare.q.Query(ctx, p)
+		want, err := bare.q.Query(ctx, p.Request())
 		require.NoError(t, err)
-		got, err := f.q.Query(ctx, p)
+		got, err := f.q.Query(ctx, p.Request())
 		require.NoError(t, err)
 		require.Empty(t, sameValue(want.Value, got.Value), text)
 		require.Greater(t, got.Stats.Shards, int64(1), text)
@@ -341,7 +342,7 @@ func TestIncompleteResultsSaySo(t *testing.T) {
 				if _, metric := e.(syntax.SampleExpr); instant && !metric {
 					continue
 				}
-				p := engine.Params{Text: text, Expr: e, Start: f.now.Add(-time.Hour).UnixNano(), End: f.now.UnixNano(), Step: time.Minute, Limit: 1000, Instant: instant}
+				p := difftest.Params{Text: text, Expr: e, Start: f.now.Add(-time.Hour).UnixNano(), End: f.now.UnixNano(), Step: time.Minute, Limit: 1000, Instant: instant}
 				if instant {
 					p.Start = p.End
 				}
@@ -368,7 +369,15 @@ func TestSpreadErrors(t *testing.T) {
 	ask := func(text string) (engine.Result, error) {
 		e, err := syntax.Parse(text)
 		require.NoError(t, err)
-		return f.q.Query(ofTenant(t), engine.Params{Text: text, Expr: e, Start: f.now.Add(-time.Hour).UnixNano(), End: f.now.UnixNano() + 1e6, Step: time.Minute})
+		return f.q.Query(ofTenant(t), engine.MetricRequest{
+			Query: engine.Query{
+				Text:  text,
+				Expr:  e,
+				Start: f.now.Add(-time.Hour).UnixNano(),
+				End:   f.now.UnixNano() + 1e6,
+			},
+			Step: time.Minute,
+		})
 	}
 	_, err := ask(`sum by (app) (count_over_time({app=~".+"} | json [5m]))`)
 	require.ErrorIs(t, err, engine.ErrPipeline)
@@ -403,7 +412,7 @@ func TestSpreadWithoutMembers(t *testing.T) {
 	}
 	e, err := syntax.Parse(`sum(count_over_time({app=~".+"} |= "x" [5m]))`)
 	require.NoError(t, err)
-	p := engine.Params{Expr: e, Start: f.now.UnixNano() / 1e6 * 1e6, End: f.now.UnixNano()/1e6*1e6 + 60e9, Step: time.Minute}
+	p := difftest.Params{Expr: e, Start: f.now.UnixNano() / 1e6 * 1e6, End: f.now.UnixNano()/1e6*1e6 + 60e9, Step: time.Minute}
 	res := f.query(t, p)
 	require.InDelta(t, 300, res.Value.(engine.Matrix)[0].Points[0].V, 0)
 	require.LessOrEqual(t, c.total(), 3, "a member that failed is not asked again by the query")
@@ -425,7 +434,7 @@ func TestSpreadWithoutMembers(t *testing.T) {
 		<-called
 		cancel()
 	}()
-	_, err = f.q.Query(ctx, p)
+	_, err = f.q.Query(ctx, p.Request())
 	require.ErrorIs(t, err, context.Canceled)
 }
 
@@ -446,7 +455,7 @@ func TestEstimatesAreKept(t *testing.T) {
 	require.NoError(t, err)
 	ask := func() {
 		t.Helper()
-		p := engine.Params{Expr: e, Start: f.now.Add(-time.Hour).UnixNano(), End: f.now.UnixNano(), Step: time.Minute}
+		p := difftest.Params{Expr: e, Start: f.now.Add(-time.Hour).UnixNano(), End: f.now.UnixNano(), Step: time.Minute}
 		res := f.query(t, p)
 		require.Empty(t, sameValue(f.plain(t, p), res.Value))
 	}
@@ -476,7 +485,7 @@ func TestYoungEstimatesAreNotKept(t *testing.T) {
 		index.asked.Store(0)
 		end := f.now.Add(-age)
 		for range 3 {
-			f.query(t, engine.Params{Expr: e, Start: end.Add(-time.Hour).UnixNano(), End: end.UnixNano(), Step: time.Minute})
+			f.query(t, difftest.Params{Expr: e, Start: end.Add(-time.Hour).UnixNano(), End: end.UnixNano(), Step: time.Minute})
 		}
 		want := 3
 		if age > 24*time.Hour {
@@ -500,7 +509,7 @@ func TestEmptyEstimatesExpire(t *testing.T) {
 	end := f.now.Add(-30 * time.Hour)
 	lookups := func() int64 {
 		f.now = f.now.Add(6 * time.Minute)
-		f.query(t, engine.Params{Expr: e, Start: end.Add(-time.Hour).UnixNano(), End: end.UnixNano(), Step: time.Minute})
+		f.query(t, difftest.Params{Expr: e, Start: end.Add(-time.Hour).UnixNano(), End: end.UnixNano(), Step: time.Minute})
 		return index.asked.Swap(0)
 	}
 	require.EqualValues(t, 1, lookups())

@@ -10,6 +10,7 @@ import (
 
 	"logstore/pkg/limits"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/querier"
 )
@@ -40,12 +41,12 @@ func TestSumsAreExactInParts(t *testing.T) {
 			expr, err := syntax.Parse(text)
 			require.NoError(t, err)
 			for _, instant := range []bool{true, false} {
-				p := engine.Params{Text: text, Expr: expr, Instant: instant, Start: end.UnixNano(), End: end.UnixNano(), Step: time.Minute}
+				p := difftest.Params{Text: text, Expr: expr, Instant: instant, Start: end.UnixNano(), End: end.UnixNano(), Step: time.Minute}
 				if !instant {
 					p.End += int64(time.Minute) / 2
 				}
 				for range 2 {
-					res, err := w.q.Query(ofTenant(t), p)
+					res, err := w.q.Query(ofTenant(t), p.Request())
 					require.NoError(t, err)
 					var series []engine.Series
 					switch v := res.Value.(type) {

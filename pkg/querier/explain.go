@@ -89,11 +89,12 @@ func explainReasons(p *engine.PartStats) (reasons []ExplainedReason) {
 
 // Explain describes how the parts of a query were answered, in their order in the query. If a line filter may be the
 // cost of a part, it calls run once to look at the skip indexes.
-func Explain(params engine.Params, s *engine.Stats, run func(engine.Params) (engine.Result, error)) Explanation {
-	expr := params.Expr
+func Explain(req engine.Request, s *engine.Stats, run func(engine.Request) (engine.Result, error)) Explanation {
+	expr := req.Common().Expr
 	check := sync.OnceValue(func() engine.ColumnCheck {
-		params.CheckColumns = true
-		res, _ := run(params) // The answer stands without this advice.
+		step, instant := timingOf(req)
+		// The answer stands without this advice.
+		res, _ := run(engine.ColumnCheckRequest{Query: req.Common(), Step: step, Instant: instant})
 		found, _ := res.Value.(engine.ColumnCheck)
 		return found
 	})

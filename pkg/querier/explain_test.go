@@ -12,6 +12,7 @@ import (
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql/columns"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/logqltest/enginetest"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -30,10 +31,13 @@ func TestExplain(t *testing.T) {
 	require.NoError(t, err)
 	e := engine.Engine{Columns: columns.New(columns.Config{MemoryBytes: 1 << 20, QueueBytes: 64 << 20}, nil)}
 	run := func() querier.Explanation {
-		res, err := e.Run(t.Context(), src, engine.Params{Expr: expr, End: begin + 2000e9, Instant: true}, engine.Limits{})
+		res, err := e.Run(t.Context(), src, engine.MetricRequest{
+			Query:   engine.Query{Expr: expr, End: begin + 2000e9},
+			Instant: true,
+		}, engine.Limits{})
 		require.NoError(t, err)
 		e.Columns.Wait()
-		return querier.Explain(engine.Params{Expr: expr}, &res.Stats, nil)
+		return querier.Explain(difftest.Params{Expr: expr}.Request(), &res.Stats, nil)
 	}
 	first := run()
 	require.Len(t, first.Parts, 2)
@@ -87,16 +91,17 @@ func TestExplainLineFilter(t *testing.T) {
 		expr, err := syntax.Parse(query)
 		require.NoError(t, err)
 		e := engine.Engine{Columns: columns.New(columns.Config{MemoryBytes: 1 << 20}, nil)}
-		run := func(p engine.Params) (engine.Result, error) {
-			res, err := e.Run(t.Context(), src, p, engine.Limits{})
+		run := func(req engine.Request) (engine.Result, error) {
+			res, err := e.Run(t.Context(), src, req, engine.Limits{})
 			require.NoError(t, err)
-			require.False(t, p.CheckColumns && res.Stats.BlocksDecompressed > 0, "the check reads no line")
+			_, isCheck := req.(engine.ColumnCheckRequest)
+			require.False(t, isCheck && res.Stats.BlocksDecompressed > 0, "the check reads no line")
 			return res, nil
 		}
 
-		p := engine.Params{Expr: expr, End: begin + 2000e9, Instant: true}
-		res, _ := run(p)
-		advice := strings.Join(querier.Explain(p, &res.Stats, run).Parts[0].Advice, " ")
+		p := difftest.Params{Expr: expr, End: begin + 2000e9, Instant: true}
+		res, _ := run(p.Request())
+		advice := strings.Join(querier.Explain(p.Request(), &res.Stats, run).Parts[0].Advice, " ")
 		require.Equal(t, want == "", advice == "", "%s: %s", query, advice)
 		require.Contains(t, advice, want, query)
 	}

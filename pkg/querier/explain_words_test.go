@@ -9,6 +9,7 @@ import (
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql/columns"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/logqltest/enginetest"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -25,10 +26,10 @@ func TestExplainNamesTheVocabulary(t *testing.T) {
 	require.NoError(t, err)
 
 	e := engine.Engine{Columns: columns.New(columns.Config{MemoryBytes: 1 << 20, QueueBytes: 1 << 20}, nil)}
-	params := engine.Params{Expr: expr, End: 60e9, Instant: true}
-	res, err := e.Run(t.Context(), src, params, engine.Limits{})
+	params := difftest.Params{Expr: expr, End: 60e9, Instant: true}
+	res, err := e.Run(t.Context(), src, params.Request(), engine.Limits{})
 	require.NoError(t, err)
-	part := querier.Explain(params, &res.Stats, nil).Parts[0]
+	part := querier.Explain(params.Request(), &res.Stats, nil).Parts[0]
 	require.Equal(t, querier.ExplainedBlock{Vocabulary: 2, RuledOut: 1}, part.Blocks)
 	require.Zero(t, part.BytesRead)
 }

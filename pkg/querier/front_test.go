@@ -28,6 +28,7 @@ import (
 	"logstore/pkg/limits"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/logqltest/enginetest"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -109,16 +110,16 @@ func (f *front) add(app string, ts int64, line string) {
 func ofTenant(t testing.TB) context.Context { return tenant.Inject(t.Context(), "t") }
 
 // plain evaluates the query with the engine alone, which reads all chunks.
-func (f *front) plain(t testing.TB, p engine.Params) engine.Value {
+func (f *front) plain(t testing.TB, p difftest.Params) engine.Value {
 	t.Helper()
-	res, err := new(engine.Engine).Run(ofTenant(t), bare{f.src}, p, engine.Limits{})
+	res, err := new(engine.Engine).Run(ofTenant(t), bare{f.src}, p.Request(), engine.Limits{})
 	require.NoError(t, err)
 	return res.Value
 }
 
-func (f *front) query(t testing.TB, p engine.Params) engine.Result {
+func (f *front) query(t testing.TB, p difftest.Params) engine.Result {
 	t.Helper()
-	res, err := f.q.Query(ofTenant(t), p)
+	res, err := f.q.Query(ofTenant(t), p.Request())
 	require.NoError(t, err)
 	return res
 }
@@ -184,7 +185,7 @@ func metamorph(t *testing.T, rnd *rand.Rand) {
 		}
 	}
 	add(begin, w.now.UnixNano(), 2000)
-	var asked []engine.Params
+	var asked []difftest.Params
 	for range 50 {
 		switch rnd.IntN(8) {
 		case 0: // time passes, and entries arrive
@@ -197,7 +198,7 @@ func metamorph(t *testing.T, rnd *rand.Rand) {
 		case 2, 3:
 			w.turn(t, rnd, begin)
 		}
-		var p engine.Params
+		var p difftest.Params
 		if len(asked) > 0 && rnd.IntN(3) > 0 {
 			p = asked[rnd.IntN(len(asked))]
 			if d := int64(rnd.IntN(5)) * int64(p.Step); rnd.IntN(2) == 0 {
@@ -222,7 +223,7 @@ func TestAligned(t *testing.T) {
 			t.Helper()
 			e, err := syntax.Parse(text)
 			require.NoError(t, err)
-			res := f.query(t, engine.Params{Text: text, Expr: e, Start: at + start, End: at + end, Step: time.Minute})
+			res := f.query(t, difftest.Params{Text: text, Expr: e, Start: at + start, End: at + end, Step: time.Minute})
 			for _, p := range res.Value.(engine.Matrix)[0].Points {
 				points = append(points, (p.T*int64(time.Millisecond)-at)/minute)
 			}
@@ -240,7 +241,7 @@ func TestAligned(t *testing.T) {
 		// No point is a day ahead.
 		e, err := syntax.Parse(`vector(1)`)
 		require.NoError(t, err)
-		res := f.query(t, engine.Params{Text: e.String(), Expr: e, Start: at - 72*60*minute, End: at, Step: 24 * time.Hour})
+		res := f.query(t, difftest.Params{Text: e.String(), Expr: e, Start: at - 72*60*minute, End: at, Step: 24 * time.Hour})
 		require.Len(t, res.Value.(engine.Matrix)[0].Points, 4)
 	}
 }
@@ -254,7 +255,7 @@ func TestStartBetweenMilliseconds(t *testing.T) {
 	}
 	e, err := syntax.Parse(`count_over_time({app="a"}[5m])`)
 	require.NoError(t, err)
-	p := engine.Params{Text: e.String(), Expr: e, Start: begin, End: begin + 5*3600e9, Step: time.Minute}
+	p := difftest.Params{Text: e.String(), Expr: e, Start: begin, End: begin + 5*3600e9, Step: time.Minute}
 	aligned := p
 	require.False(t, f.aligned(&aligned))
 	want := f.plain(t, aligned)
@@ -271,8 +272,8 @@ type exact struct{ *enginetest.Queryable }
 
 // Series implements logql.Queryable.
 func (e exact) Series(ctx context.Context, sel logql.Selection) ([]labels.Labels, error) {
-	p := engine.Params{Expr: &syntax.LogQuery{Matchers: sel.Matchers}, Start: sel.Interval.Start, End: sel.Interval.End}
-	res, err := new(engine.Engine).Run(ctx, e.Queryable, p, engine.Limits{})
+	p := difftest.Params{Expr: &syntax.LogQuery{Matchers: sel.Matchers}, Start: sel.Interval.Start, End: sel.Interval.End}
+	res, err := new(engine.Engine).Run(ctx, e.Queryable, p.Request(), engine.Limits{})
 	if err != nil {
 		return nil, err
 	}
@@ -421,7 +422,7 @@ func (f *front) hits(t *testing.T) float64 {
 }
 
 // aligned aligns the parameters as the querier is configured to; it reports whether the interval is then empty.
-func (f *front) aligned(p *engine.Params) bool {
+func (f *front) aligned(p *difftest.Params) bool {
 	if _, metric := p.Expr.(syntax.SampleExpr); metric && !p.Instant {
 		step := int64(p.Step)
 		if !f.q.Config().AlignStep && p.Step < 24*time.Hour {
@@ -433,11 +434,11 @@ func (f *front) aligned(p *engine.Params) bool {
 	return p.End < p.Start
 }
 
-func randomParams(t *testing.T, rnd *rand.Rand, begin, now int64) engine.Params {
+func randomParams(t *testing.T, rnd *rand.Rand, begin, now int64) difftest.Params {
 	text := frontQueries[rnd.IntN(len(frontQueries))]
 	e, err := syntax.Parse(text)
 	require.NoError(t, err)
-	p := engine.Params{Text: text, Expr: e, Limit: []int{1, 10, 100, 5000}[rnd.IntN(4)]}
+	p := difftest.Params{Text: text, Expr: e, Limit: []int{1, 10, 100, 5000}[rnd.IntN(4)]}
 	grain := []int64{1, int64(time.Millisecond), int64(time.Second), int64(time.Minute)}[rnd.IntN(4)]
 	p.Start = (begin + rnd.Int64N(now-begin)) / grain * grain
 	p.End = (p.Start + 1 + rnd.Int64N(now-p.Start+int64(time.Minute))) / grain * grain

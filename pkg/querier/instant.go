@@ -14,35 +14,31 @@ import (
 
 // instant evaluates a metric query at one time. A long window is cut into slices if these may be cached, or if there is
 // so much to read that other members run parts.
-func (r *request) instant() (engine.Result, error) {
+func (r *request) instant(p engine.MetricRequest, expr syntax.SampleExpr) (engine.Result, error) {
 	r.stats.Splits = 1
-	expr, metric := r.p.Expr.(syntax.SampleExpr)
-	if !metric {
-		return r.execLocal(r.ctx, r.p, r.engine)
-	}
 	var w cost
 	if r.workers != nil {
-		w = r.estimateMetricCost(r.ctx, expr, r.p.End, r.p.End)
+		w = r.estimateMetricCost(r.ctx, expr, p.End, p.End)
 	}
 	parts := r.partsOf(w)
 	subexprs := engine.Subexprs(expr)
 	windows := make([]*window, len(subexprs))
 	sliced := false
 	for i := range subexprs {
-		windows[i] = r.sliceWindow(&subexprs[i], parts > 1)
+		windows[i] = r.sliceWindow(p, &subexprs[i], parts > 1)
 		sliced = sliced || windows[i] != nil
 	}
 	read := r.stats.BytesProcessed
 	defer func() { w.learn(r.stats.BytesProcessed - read) }()
 	shards := r.workers.shards(parts, 1, w.streams)
 	if !sliced {
-		return r.execSharded(r.ctx, r.p, shards)
+		return r.execSharded(r.ctx, p, division{shards: shards})
 	}
-	return r.execSubexprs(r.ctx, r.p, subexprs, func(ctx context.Context, i int) (engine.Matrix, []string, error) {
+	return r.execSubexprs(r.ctx, p, subexprs, func(ctx context.Context, i int) (engine.Matrix, []string, error) {
 		if v := windows[i]; v != nil {
 			return v.value(ctx, parts, w.streams)
 		}
-		return r.execSubexpr(ctx, &subexprs[i], r.p, shards, r.sharesOf(ctx, r.p))
+		return r.execSubexpr(ctx, &subexprs[i], p, division{shards: shards, held: r.sharesOf(ctx, p)})
 	})
 }
 
@@ -52,6 +48,7 @@ const minSlices = 2
 // window is the window of a subexpression of an instant query, cut at the multiples of a length: a head, whole slices, a tail.
 type window struct {
 	*request
+	p       engine.MetricRequest
 	subexpr *engine.Subexpr
 	cache   *resultsCache
 	// The window is (begin, end], its whole slices are those of numbers [first, last): slice n is (n*length,
@@ -63,14 +60,14 @@ type window struct {
 }
 
 // sliceWindow returns the slices of a subexpression's window, or nil if it is evaluated as it is.
-func (r *request) sliceWindow(l *engine.Subexpr, large bool) *window {
+func (r *request) sliceWindow(p engine.MetricRequest, l *engine.Subexpr, large bool) *window {
 	const ms = 1e6
 	length := int64(r.lim.SplitInstantMetricQueriesByInterval)
 	if l.Window == nil || length <= 0 || length%ms != 0 {
 		return nil
 	}
-	end := r.p.End - int64(l.Window.Offset)
-	w := &window{request: r, subexpr: l, length: length, begin: end - int64(l.Window.Range), end: end}
+	end := p.End - int64(l.Window.Offset)
+	w := &window{request: r, p: p, subexpr: l, length: length, begin: end - int64(l.Window.Range), end: end}
 	w.first, w.last = -model.FloorDiv(-w.begin, length), model.FloorDiv(end, length)
 	if w.last-w.first < minSlices {
 		return nil
@@ -117,11 +114,12 @@ func (w *window) value(ctx context.Context, parts, streams int) (engine.Matrix, 
 		p := w.p
 		p.Instant, p.Step = false, time.Duration(w.length)
 		p.Start, p.End, p.Checkpoint = w.endOf(run.from), w.endOf(run.to-1), checkpoint
-		if parts > 1 {
-			p.Part = uint64(model.FloorDiv(w.first+int64(run.from), int64(length)))
-		}
 		slice := w.subexpr.Over(w.length)
-		return w.execSubexpr(ctx, slice, p, shards, w.sharesFor(ctx, slice, p))
+		cut := division{shards: shards, held: w.sharesFor(ctx, slice, p)}
+		if parts > 1 {
+			cut.timePart = uint64(model.FloorDiv(w.first+int64(run.from), int64(length)))
+		}
+		return w.execSubexpr(ctx, slice, p, cut)
 	}
 
 	var finished []finishedRun
@@ -159,20 +157,20 @@ func (w *window) value(ctx context.Context, parts, streams int) (engine.Matrix, 
 }
 
 // sharesFor returns the shares of a run of the subexpression over a part of the window.
-func (w *window) sharesFor(ctx context.Context, part *engine.Subexpr, p engine.Params) shares {
+func (w *window) sharesFor(ctx context.Context, part *engine.Subexpr, p engine.MetricRequest) shares {
 	p.Expr = part.Expr
 	return w.sharesOf(ctx, p)
 }
 
 // edge evaluates the subexpression over the head or the tail. They are short, so they run here, unless other members
 // hold their lines.
-func (w *window) edge(ctx context.Context, length int64, p engine.Params) (engine.Matrix, []string, error) {
+func (w *window) edge(ctx context.Context, length int64, p engine.MetricRequest) (engine.Matrix, []string, error) {
 	lim := w.engine
 	lim.MaxSeries = 0
 	part := w.subexpr.Over(length)
 	p.Expr, p.Text, p.Rests = part.Expr, "", w.subexpr.Combine == engine.CombineSum
 	if held := w.sharesOf(ctx, p); held != nil {
-		return w.execSubexpr(ctx, part, p, 1, held)
+		return w.execSubexpr(ctx, part, p, division{shards: 1, held: held})
 	}
 	res, err := w.execLocal(ctx, p, lim)
 	if err != nil {

@@ -8,6 +8,7 @@ import (
 
 	"logstore/pkg/limits"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/querier"
 )
@@ -26,7 +27,7 @@ func TestInstantSlicesAreKept(t *testing.T) {
 		require.NoError(t, err)
 		ask := func() engine.Stats {
 			t.Helper()
-			p := engine.Params{Text: query, Expr: e, Start: f.now.UnixNano(), End: f.now.UnixNano(), Instant: true}
+			p := difftest.Params{Text: query, Expr: e, Start: f.now.UnixNano(), End: f.now.UnixNano(), Instant: true}
 			res := f.query(t, p)
 			require.Empty(t, sameValue(f.plain(t, p), res.Value))
 			return res.Stats

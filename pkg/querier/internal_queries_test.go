@@ -58,10 +58,10 @@ func TestLimitsOfInternalQueries(t *testing.T) {
 			p := params(t, c.query, 0, int64(time.Minute))
 			p.Step = time.Second
 
-			_, err := q.Query(querier.WithInternalQueries(ctx, c.subject), p)
+			_, err := q.Query(querier.WithInternalQueries(ctx, c.subject), p.Request())
 			require.Equal(t, c.binds, err != nil, "%v", err)
 
-			_, err = q.Query(ctx, p)
+			_, err = q.Query(ctx, p.Request())
 			require.Error(t, err, "the limit binds the user's own query")
 		})
 	}
@@ -71,7 +71,8 @@ func TestLimitsOfInternalQueries(t *testing.T) {
 		require.NoError(t, err)
 		q := newQuerier(t, &pushes{}, func(*limits.Limits) {}, src)
 
-		res, err := q.Query(querier.WithInternalQueries(labelpolicy.Inject(ctx, policy), ""), params(t, filter, 0, 100))
+		restricted := querier.WithInternalQueries(labelpolicy.Inject(ctx, policy), "")
+		res, err := q.Query(restricted, params(t, filter, 0, 100).Request())
 		require.NoError(t, err)
 		require.Len(t, res.Value.(engine.Streams), 1)
 	})

@@ -5,17 +5,16 @@ import (
 	"fmt"
 	"slices"
 
-	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/logql/syntax"
 )
 
 // asksForLevels reports whether a query gets levels where Loki has none (pipeline.Levels). Categorized lines do, as
 // their levels split no stream: the page, the commands and Grafana ask for those.
-func asksForLevels(ctx context.Context, p *engine.Params) bool {
-	_, lines := p.Expr.(*syntax.LogQuery)
+func asksForLevels(ctx context.Context, expr syntax.Expr, categorize bool) bool {
+	_, lines := expr.(*syntax.LogQuery)
 	internal := ctx.Value(internalKey{}) != nil
-	return lines && (p.Categorize || internal) || pipeline.NamesLevel(p.Expr)
+	return lines && (categorize || internal) || pipeline.NamesLevel(expr)
 }
 
 // levelsOf returns the rule of levels for a query of the tenants.

@@ -56,7 +56,7 @@ func TestLevelsAgainstPlain(t *testing.T) {
 		}
 		f.log.RecordWrite("t", begin, begin+int64(span))
 
-		var asked []engine.Params
+		var asked []difftest.Params
 		for range testshort.Rounds(15) {
 			p, err := difftest.RandomParams(r, begin, span)
 			require.NoError(t, err, p.Text)
@@ -64,7 +64,7 @@ func TestLevelsAgainstPlain(t *testing.T) {
 		}
 		// These have the same subexpression, whose text does not show whether its query names the level.
 		for _, around := range []string{"max", "max by (detected_level)", "max without (detected_level)"} {
-			p := engine.Params{Text: around + ` (max_over_time({app=~".+"} | unwrap i [2h]))`, Instant: true}
+			p := difftest.Params{Text: around + ` (max_over_time({app=~".+"} | unwrap i [2h]))`, Instant: true}
 			p.Start, p.End = f.now.UnixNano(), f.now.UnixNano()
 			p.Expr, _ = syntax.Parse(p.Text)
 			asked = append(asked, p)
@@ -78,8 +78,8 @@ func TestLevelsAgainstPlain(t *testing.T) {
 					p.Step = 10 * time.Minute
 					p.Start, p.End = p.Start-p.Start%int64(p.Step), p.End-p.End%int64(p.Step)
 				}
-				diff := difftest.Diff(store.Seen(entries, p.Expr), p, func(p engine.Params) (engine.Value, error) {
-					res, err := f.q.Query(tenant.Inject(t.Context(), "t"), p)
+				diff := difftest.Diff(store.Seen(entries, p.Expr), p, func(p difftest.Params) (engine.Value, error) {
+					res, err := f.q.Query(tenant.Inject(t.Context(), "t"), p.Request())
 					return res.Value, err
 				})
 				require.Empty(t, diff, "PLAIN_SEED=%d: %s in %v", seed, p.Text, store.V13From)
@@ -97,8 +97,8 @@ func TestCategorizedLinesHaveLevels(t *testing.T) {
 	require.NoError(t, err)
 
 	for categorize, metadata := range map[bool]string{true: `{detected_level="warn"}`, false: "{}"} {
-		p := engine.Params{Expr: expr, Start: f.now.UnixNano() - 1, End: f.now.UnixNano(), Categorize: categorize}
-		res, err := f.q.Query(tenant.Inject(t.Context(), "t"), p)
+		p := difftest.Params{Expr: expr, Start: f.now.UnixNano() - 1, End: f.now.UnixNano(), Categorize: categorize}
+		res, err := f.q.Query(tenant.Inject(t.Context(), "t"), p.Request())
 		require.NoError(t, err)
 		stream := res.Value.(engine.Streams)[0]
 		require.Equal(t, labels.FromStrings("app", "a"), stream.Labels)

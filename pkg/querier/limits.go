@@ -71,19 +71,24 @@ type exceeded struct{ text string }
 func (e *exceeded) Error() string { return e.text }
 func (e *exceeded) Unwrap() error { return ErrLimit }
 
-// checkQuery holds a query against the limits.
-func checkQuery(p *engine.Params, lim *limits.Limits, now time.Time) error {
-	_, metric := p.Expr.(syntax.SampleExpr)
-	if !metric && lim.MaxEntriesLimitPerQuery > 0 && p.Limit > lim.MaxEntriesLimitPerQuery {
-		return limitError("max entries limit per query exceeded, limit > max_entries_limit_per_query (%d > %d)", p.Limit, lim.MaxEntriesLimitPerQuery)
+// checkEntries holds the limit of a log query against max_entries_limit_per_query.
+func checkEntries(wanted int, lim *limits.Limits) error {
+	if lim.MaxEntriesLimitPerQuery > 0 && wanted > lim.MaxEntriesLimitPerQuery {
+		return limitError("max entries limit per query exceeded, limit > max_entries_limit_per_query (%d > %d)", wanted, lim.MaxEntriesLimitPerQuery)
 	}
-	span := logmodel.Interval{Start: p.Start, End: p.End}
-	if !p.Instant {
-		if err := checkPoints(span, int64(p.Step)); err != nil {
+	return nil
+}
+
+// checkQuery holds the steps, the ranges and the length of a query against the limits.
+func checkQuery(req engine.Request, lim *limits.Limits, now time.Time) error {
+	query := req.Common()
+	span := logmodel.Interval{Start: query.Start, End: query.End}
+	if step, instant := timingOf(req); !instant {
+		if err := checkPoints(span, int64(step)); err != nil {
 			return err
 		}
 	}
-	if err := checkRanges(p.Expr, lim.MaxQueryRange); err != nil {
+	if err := checkRanges(query.Expr, lim.MaxQueryRange); err != nil {
 		return err
 	}
 	return checkLength(span, 0, lim, now)

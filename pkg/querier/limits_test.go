@@ -56,7 +56,10 @@ func TestLongestIntervals(t *testing.T) {
 	whole := model.Interval{Start: math.MinInt64 + 1, End: math.MaxInt64 - 1}
 	e, err := syntax.Parse(`count_over_time({app="a"}[5m])`)
 	require.NoError(t, err)
-	_, err = q.Query(ctx, engine.Params{Expr: e, Start: whole.Start, End: whole.End, Step: time.Minute})
+	_, err = q.Query(ctx, engine.MetricRequest{
+		Query: engine.Query{Expr: e, Start: whole.Start, End: whole.End},
+		Step:  time.Minute,
+	})
 	require.ErrorIs(t, err, ErrLimit)
 	_, err = q.LabelNames(ctx, LabelRequest{Interval: whole})
 	require.ErrorIs(t, err, ErrLimit)

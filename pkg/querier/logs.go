@@ -31,16 +31,18 @@ const (
 // logs evaluates a log query split by split in the order of its direction, until the limit is reached: at first one
 // split, then as many as the lines so far suggest (nextBatch). Splits that are empty according to the cache are
 // skipped. A query that thins out its lines is not split, since each line that it leaves depends on the one before.
-func (r *request) logs() (engine.Result, error) {
-	query, ok := r.p.Expr.(*syntax.LogQuery)
-	if !ok || r.p.End <= r.p.Start || r.p.Interval > 0 {
-		return r.execLocal(r.ctx, r.p, r.engine)
+func (r *request) logs(p engine.LogRequest) (engine.Result, error) {
+	query, ok := p.Expr.(*syntax.LogQuery)
+	// Neither the results cache nor other members know Thinning.
+	inOnePiece := p.Unsplit || p.Interval > 0 || p.Thinning != nil
+	if !ok || p.End <= p.Start || inOnePiece {
+		return r.execLocal(r.ctx, p, r.engine)
 	}
-	span := model.Interval{Start: r.p.Start, End: r.p.End}
+	span := model.Interval{Start: p.Start, End: p.End}
 	interval := logInterval(splitLength(int64(r.lim.SplitQueriesByInterval)), span)
-	splits := splitInterval(span, interval, r.p.Direction)
+	splits := splitInterval(span, interval, p.Direction)
 	r.stats.Splits = int64(len(splits))
-	l := &logRun{request: r, splits: splits, left: r.p.Limit}
+	l := &logRun{request: r, p: p, splits: splits, left: p.Limit}
 	first, last := splits[0], splits[len(splits)-1]
 	l.cache = r.openResultsCache(r.q.deps.Caches.Results, model.Interval{
 		Start: min(first.number, last.number) * interval, End: (max(first.number, last.number) + 1) * interval,
@@ -51,6 +53,7 @@ func (r *request) logs() (engine.Result, error) {
 // logRun is a log query under way.
 type logRun struct {
 	*request
+	p      engine.LogRequest
 	cache  *resultsCache
 	splits []timeSplit
 	// left is how many entries are still wanted; zero means all.
@@ -203,10 +206,10 @@ func (l *logRun) stretch(splits []timeSplit) (engine.Result, error) {
 	p := l.p
 	first, last := splits[0], splits[len(splits)-1]
 	p.Start, p.End = min(first.from, last.from), max(first.to, last.to)
-	p.Part = uint64(min(first.number, last.number)) // the same time is read by the same member
+	timePart := uint64(min(first.number, last.number)) // the same time is read by the same member
 	p.Limit = l.left
 	l.cache.prepare(l.ctx, p.Start, p.End-1)
-	return l.execShardedLogs(l.ctx, p)
+	return l.execShardedLogs(l.ctx, p, timePart)
 }
 
 // keepEmpty caches which of the splits have no line at all, after they were read to their end.

@@ -161,12 +161,12 @@ func TestLookbackOfSeveralTenantsIsTheShortest(t *testing.T) {
 	require.NoError(t, f.limits.Set("u", short))
 	f.add("a", f.now.Add(-2*time.Hour).UnixNano(), "old")
 	for id, want := range map[string]int{"t": 1, "u": 0, "t|u": 0} {
-		res, err := f.q.Query(tenant.Inject(t.Context(), id), f.paramsOf(t, `{app="a"}`, 3*time.Hour, 0))
+		res, err := f.q.Query(tenant.Inject(t.Context(), id), f.paramsOf(t, `{app="a"}`, 3*time.Hour, 0).Request())
 		require.NoError(t, err)
 		require.Equal(t, want, lines(t, res), id)
 
 		// Hidden time does not count against max_query_length.
-		_, err = f.q.Query(tenant.Inject(t.Context(), id), f.paramsOf(t, `{app="a"}`, 30*time.Hour, 0))
+		_, err = f.q.Query(tenant.Inject(t.Context(), id), f.paramsOf(t, `{app="a"}`, 30*time.Hour, 0).Request())
 		require.Equal(t, id == "t", err != nil, id)
 	}
 }

@@ -61,7 +61,7 @@ func TestManyStreams(t *testing.T) {
 	f("lines", func(q *querier.Querier) int64 {
 		p := params(t, `10 * sum(count_over_time({app="a"}[5s]))`, 5*second, 5*second)
 		p.Instant = true
-		res, err := q.Query(ctx, p)
+		res, err := q.Query(ctx, p.Request())
 		require.NoError(t, err)
 		return int64(res.Value.(engine.Vector)[0].Points[0].V)
 	})
@@ -82,7 +82,7 @@ func TestNeedleInSlowStreams(t *testing.T) {
 	for _, d := range []model.Direction{model.Backward, model.Forward} {
 		p := params(t, `{app="a"} |= "absent"`, 0, 36_000*second)
 		p.Direction, p.Limit = d, 100
-		res, err := q.Query(tenant.Inject(t.Context(), "acme"), p)
+		res, err := q.Query(tenant.Inject(t.Context(), "acme"), p.Request())
 		require.NoError(t, err)
 		require.EqualValues(t, 10, res.Stats.Splits)
 		require.LessOrEqual(t, res.Stats.ChunksOpened, int64(2*chunks))

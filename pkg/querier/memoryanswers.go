@@ -56,7 +56,8 @@ func touching(span model.Interval) func(logql.LazyChunk) bool {
 }
 
 // readBy returns the selectors of a query, and the interval of all that it reads.
-func readBy(p *engine.Params) (selectors [][]*labels.Matcher, span model.Interval) {
+func readBy(req engine.Request) (selectors [][]*labels.Matcher, span model.Interval) {
+	p := req.Common()
 	before, ahead, _ := reach(p.Expr)
 	syntax.Walk(p.Expr, func(e syntax.Expr) {
 		if query, ok := e.(*syntax.LogQuery); ok {
@@ -64,7 +65,7 @@ func readBy(p *engine.Params) (selectors [][]*labels.Matcher, span model.Interva
 		}
 	})
 	start := p.Start
-	if p.Instant {
+	if _, instant := timingOf(req); instant {
 		start = p.End
 	}
 	return selectors, model.Interval{Start: start - int64(before), End: p.End + int64(ahead) + 1}

@@ -45,7 +45,7 @@ func TestMemoryAnswers(t *testing.T) {
 	f := func(q *querier.Querier, query string, from, to time.Duration, want bool) {
 		t.Helper()
 		store.asked.Store(false)
-		_, err := q.Query(ofTenant(t), params(t, query, at(from), at(to)))
+		_, err := q.Query(ofTenant(t), params(t, query, at(from), at(to)).Request())
 		require.NoError(t, err)
 		require.True(t, store.asked.Load())
 		require.Equal(t, want, store.answers.Load())

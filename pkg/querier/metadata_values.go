@@ -119,11 +119,8 @@ func (s *metadataSearch) run(ctx context.Context, within model.Interval) error {
 // addNewest adds the values of the newest lines. It returns the time of the newest line, and the time from which on all
 // lines have been seen.
 func (s *metadataSearch) addNewest(ctx context.Context, within model.Interval) (newest, seenFrom int64, err error) {
-	res, err := s.q.Query(ctx, engine.Params{
-		Expr:       s.query,
-		Text:       s.query.String(),
-		Start:      within.Start,
-		End:        within.End,
+	res, err := s.q.Query(ctx, engine.LogRequest{
+		Query:      engine.Query{Expr: s.query, Text: s.query.String(), Start: within.Start, End: within.End},
 		Limit:      newestWithMetadata,
 		Direction:  model.Backward,
 		Categorize: true,
@@ -158,7 +155,10 @@ func (s *metadataSearch) addCounted(ctx context.Context, within model.Interval) 
 		return err
 	}
 	last := within.End - 1
-	res, err := s.q.Query(ctx, engine.Params{Expr: expr, Text: text, Start: last, End: last, Instant: true})
+	res, err := s.q.Query(ctx, engine.MetricRequest{
+		Query:   engine.Query{Expr: expr, Text: text, Start: last, End: last},
+		Instant: true,
+	})
 	if err != nil {
 		return err
 	}

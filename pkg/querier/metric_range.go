@@ -19,15 +19,11 @@ const wholeQueries = int64(24 * 3600e9)
 
 // metricRange evaluates a metric query over a range: cached extents are taken from the cache, and each gap between them
 // is one run.
-func (r *request) metricRange() (engine.Result, error) {
-	g, ok := stepRangeOf(&r.p)
-	expr, metric := r.p.Expr.(syntax.SampleExpr)
-	if !ok || !metric {
-		return r.execLocal(r.ctx, r.p, r.engine)
-	}
+func (r *request) metricRange(p engine.MetricRequest, expr syntax.SampleExpr) (engine.Result, error) {
+	g, ok := stepRangeOf(&p)
 	before, ahead, reads := reach(expr)
-	if !reads {
-		return r.execLocal(r.ctx, r.p, r.engine)
+	if !ok || !reads {
+		return r.execLocal(r.ctx, p, r.engine)
 	}
 	interval := stepInterval(splitLength(int64(r.lim.SplitQueriesByInterval)), g.step)
 	splits := g.split(interval)
@@ -40,7 +36,7 @@ func (r *request) metricRange() (engine.Result, error) {
 	if k != nil {
 		k.before, k.ahead, k.step = int64(before), int64(ahead), g.step
 	}
-	m := &rangeRun{request: r, grid: g, cache: k, interval: interval, splits: splits, window: int64(before + ahead)}
+	m := &rangeRun{request: r, p: p, grid: g, cache: k, interval: interval, splits: splits, window: int64(before + ahead)}
 	return m.result()
 }
 
@@ -55,7 +51,7 @@ func number(n int64) string { return strconv.FormatInt(n, 10) }
 
 // stepRangeOf returns the steps of a query. ok is false if two may be in one of the milliseconds that results have, or if
 // there is but one.
-func stepRangeOf(p *engine.Params) (stepRange, bool) {
+func stepRangeOf(p *engine.MetricRequest) (stepRange, bool) {
 	const ms = 1e6
 	step := int64(p.Step)
 	if step <= 0 || p.End <= p.Start || step%ms != 0 {
@@ -67,6 +63,7 @@ func stepRangeOf(p *engine.Params) (stepRange, bool) {
 // rangeRun is a metric range query under way.
 type rangeRun struct {
 	*request
+	p        engine.MetricRequest
 	grid     stepRange
 	cache    *resultsCache
 	interval int64
@@ -110,10 +107,11 @@ func (m *rangeRun) result() (engine.Result, error) {
 	runner.exec = func(ctx context.Context, run gap, checkpoint *engine.Checkpoint) (engine.Matrix, []string, error) {
 		p := m.p
 		p.Start, p.End, p.Checkpoint = m.grid.at(run.from), m.grid.at(run.to-1), checkpoint
+		cut := division{shards: shards}
 		if parts > 1 {
-			p.Part = uint64(model.FloorDiv(p.Start, int64(steps)*m.grid.step))
+			cut.timePart = uint64(model.FloorDiv(p.Start, int64(steps)*m.grid.step))
 		}
-		res, err := m.execSharded(ctx, p, shards)
+		res, err := m.execSharded(ctx, p, cut)
 		return seriesOf(res.Value), res.Warnings, err
 	}
 	finished, err := runner.run(m.ctx, runs)

@@ -66,12 +66,12 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 }
 
 // observe counts a finished query and writes it to the query log if it took long.
-func (q *Querier) observe(ctx context.Context, p engine.Params, res engine.Result, err error, took time.Duration) {
+func (q *Querier) observe(ctx context.Context, req engine.Request, res engine.Result, err error, took time.Duration) {
 	status := "ok"
 	if err != nil {
 		status = "error"
 	}
-	q.metrics.seconds.WithLabelValues(kindOf(p), status).Observe(took.Seconds())
+	q.metrics.seconds.WithLabelValues(kindOf(req), status).Observe(took.Seconds())
 	q.metrics.bytes.Add(float64(res.Stats.BytesProcessed))
 	q.metrics.lines.Add(float64(res.Stats.LinesProcessed))
 	q.metrics.chunks.Add(float64(res.Stats.ChunksOpened))
@@ -81,8 +81,9 @@ func (q *Querier) observe(ctx context.Context, p engine.Params, res engine.Resul
 		return
 	}
 	id, _ := tenant.Raw(ctx) // a query without tenant was refused before
+	p := req.Common()
 	attrs := []slog.Attr{
-		slog.String("tenant", id), slog.String("query", p.Text), slog.String("type", kindOf(p)),
+		slog.String("tenant", id), slog.String("query", p.Text), slog.String("type", kindOf(req)),
 		slog.Duration("duration", took), slog.Duration("length", time.Duration(p.End-p.Start)),
 		slog.Int64("bytes", res.Stats.BytesProcessed), slog.Int64("lines", res.Stats.LinesProcessed),
 		slog.Int64("chunks", res.Stats.ChunksOpened), slog.String("status", status),
@@ -102,24 +103,26 @@ func (q *Querier) observe(ctx context.Context, p engine.Params, res engine.Resul
 	q.deps.Logger.LogAttrs(ctx, slog.LevelInfo, "query", attrs...)
 }
 
-func kindOf(p engine.Params) string {
-	_, metric := p.Expr.(syntax.SampleExpr)
+func kindOf(req engine.Request) string {
+	_, metric := req.Common().Expr.(syntax.SampleExpr)
+	_, instant := timingOf(req)
 	switch {
 	case !metric:
 		return "limited"
-	case p.Instant:
+	case instant:
 		return "instant"
 	}
 	return "range"
 }
 
 // traceQuery ends the span of a query, or of a part of one, with what it took.
-func traceQuery(span *trace.Span, p *engine.Params, res *engine.Result, err error) {
+func traceQuery(span *trace.Span, req engine.Request, res *engine.Result, err error) {
 	if span == nil {
 		return
 	}
+	p := req.Common()
 	span.Text("logstore.query", p.Text)
-	span.Text("logstore.query.type", kindOf(*p))
+	span.Text("logstore.query.type", kindOf(req))
 	span.Int("logstore.query.start", p.Start)
 	span.Int("logstore.query.end", p.End)
 	span.Int("logstore.bytes", res.Stats.BytesProcessed)

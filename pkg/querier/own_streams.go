@@ -45,11 +45,11 @@ func namesService(expr syntax.Expr) (found bool) {
 
 // evaluateOwnStreams evaluates a query that a limit has refused, without the streams of other services. It returns the
 // refusal if no stream has the service.
-func (r *request) evaluateOwnStreams(refusal error) (engine.Result, error) {
+func (r *request) evaluateOwnStreams(req engine.Request, refusal error) (engine.Result, error) {
 	own := &ownStreams{Queryable: r.src}
 	// Neither other members nor the keys of the cache know of the restriction.
 	r.src, r.workers, r.noCache = own, nil, true
-	res, err := r.evaluate()
+	res, err := r.evaluate(req)
 	if err == nil && !own.found.Load() {
 		return engine.Result{Stats: res.Stats}, refusal
 	}

@@ -11,6 +11,7 @@ import (
 	"logstore/internal/testshort"
 	"logstore/pkg/limits"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 	"logstore/pkg/querier"
@@ -42,18 +43,18 @@ func TestDrilldownGetsTheFirstSeries(t *testing.T) {
 			for _, instant := range []bool{false, true} {
 				expr, err := syntax.Parse(text)
 				require.NoError(t, err)
-				p := engine.Params{Text: text, Expr: expr, Instant: instant, Step: time.Minute, Start: f.now.Add(-time.Hour).UnixNano(), End: f.now.UnixNano()}
+				p := difftest.Params{Text: text, Expr: expr, Instant: instant, Step: time.Minute, Start: f.now.Add(-time.Hour).UnixNano(), End: f.now.UnixNano()}
 				if instant {
 					p.Start = p.End
 				}
 				ctx := querier.WithSource(ofTenant(t), "grafana-lokiexplore-app")
 				for range 2 { // the second time, parts may come from the cache
-					res, err := f.q.Query(ctx, p)
+					res, err := f.q.Query(ctx, p.Request())
 					require.NoError(t, err, text)
 					require.Equal(t, []string{engine.SeriesWarning(limit)}, res.Warnings, text)
 					require.Empty(t, sameValue(firstSeries(f.plain(t, p), limit), res.Value), "%d members, instant %v: %s", members, instant, text)
 				}
-				_, err = f.q.Query(ofTenant(t), p)
+				_, err = f.q.Query(ofTenant(t), p.Request())
 				require.ErrorIs(t, err, engine.ErrMaxSeries, text)
 			}
 		}
@@ -78,7 +79,10 @@ func TestDrilldownWithFewSeries(t *testing.T) {
 	text := `sum by (app) (count_over_time({app="a"}[5m]))`
 	expr, err := syntax.Parse(text)
 	require.NoError(t, err)
-	res, err := f.q.Query(querier.WithSource(ofTenant(t), "grafana-lokiexplore-app"), engine.Params{Text: text, Expr: expr, Instant: true, End: f.now.UnixNano()})
+	res, err := f.q.Query(querier.WithSource(ofTenant(t), "grafana-lokiexplore-app"), engine.MetricRequest{
+		Query:   engine.Query{Text: text, Expr: expr, End: f.now.UnixNano()},
+		Instant: true,
+	})
 	require.NoError(t, err)
 	require.Len(t, res.Value, 1)
 	require.Empty(t, res.Warnings)

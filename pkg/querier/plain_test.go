@@ -50,7 +50,7 @@ func againstPlain(t *testing.T, seed uint64) (queries int) {
 	}
 	there := len(entries) / 2
 	write(entries[:there])
-	var asked []engine.Params
+	var asked []difftest.Params
 	for n := range 36 {
 		if r.IntN(5) == 0 && there < len(entries) {
 			more := min(len(entries), there+r.IntN(100))
@@ -81,8 +81,8 @@ func againstPlain(t *testing.T, seed uint64) (queries int) {
 			}
 		}
 		queries++
-		diff := difftest.Diff(entries[:there], p, func(p engine.Params) (engine.Value, error) {
-			res, err := w.q.Query(tenant.Inject(t.Context(), "t"), p)
+		diff := difftest.Diff(entries[:there], p, func(p difftest.Params) (engine.Value, error) {
+			res, err := w.q.Query(tenant.Inject(t.Context(), "t"), p.Request())
 			return res.Value, err
 		})
 		require.Empty(t, diff, "PLAIN_SEED=%d: %s limit %d direction %v step %s instant %v", seed, p.Text, p.Limit, p.Direction, p.Step, p.Instant)

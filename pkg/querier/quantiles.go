@@ -18,13 +18,14 @@ func (r *request) sendsSamples(l engine.Subexpr) bool {
 // execQuantile evaluates a quantile from the samples of the shares. If these exceed the memory of a member, one run
 // reads all lines, since such a run can fall back on sketches.
 func (r *request) execQuantile(
-	ctx context.Context, l *engine.Subexpr, p engine.Params, held shares,
+	ctx context.Context, l *engine.Subexpr, p engine.MetricRequest, cut division,
 ) (engine.Matrix, []string, error) {
+	cut.shards = 1
 	part := p
 	part.Expr, part.Text, part.Samples, part.Checkpoint = l.Expr, "", true, nil
-	parts, warnings := make([]engine.Matrix, len(held)), make([][]string, len(held))
+	parts, warnings := make([]engine.Matrix, len(cut.held)), make([][]string, len(cut.held))
 	var taken atomic.Int64
-	err := r.execParts(ctx, part, r.engine, 1, held, func(k int, res engine.Result) error {
+	err := r.execParts(ctx, part, r.engine, cut, func(k int, res engine.Result) error {
 		parts[k], warnings[k] = seriesOf(res.Value), res.Warnings
 		// Joining copies the samples of one series at a time, which may be all of them.
 		bytes := 2 * matrixBytes(parts[k])
@@ -37,7 +38,8 @@ func (r *request) execQuantile(
 	if errors.Is(err, engine.ErrMaxMemory) {
 		clear(parts)
 		r.engine.Memory.Give(taken.Load())
-		return r.execSubexpr(ctx, l, p, 1, nil)
+		cut.held = nil
+		return r.execSubexpr(ctx, l, p, cut)
 	}
 	defer r.engine.Memory.Give(taken.Load())
 	if err != nil {

@@ -14,6 +14,7 @@ import (
 	"logstore/internal/testshort"
 	"logstore/pkg/limits"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 	"logstore/pkg/querier"
@@ -40,7 +41,7 @@ func TestQuantilesOfShares(t *testing.T) {
 	} {
 		expr, err := syntax.Parse(text)
 		require.NoError(t, err)
-		for _, p := range []engine.Params{{Start: begin, Step: time.Minute}, {Start: end, Instant: true}} {
+		for _, p := range []difftest.Params{{Start: begin, Step: time.Minute}, {Start: end, Instant: true}} {
 			p.Text, p.Expr, p.End = text, expr, end
 			before := joinedQuantiles()
 			w.compare(t, "t", p)
@@ -66,7 +67,7 @@ func TestQuantileOfTooManySamples(t *testing.T) {
 	expr, err := syntax.Parse(`quantile_over_time(0.5, {app=~".+"} | logfmt | unwrap n [5m]) by ()`)
 	require.NoError(t, err)
 	before := joinedQuantiles()
-	res := w.query(t, engine.Params{Expr: expr, Instant: true, Start: end, End: end})
+	res := w.query(t, difftest.Params{Expr: expr, Instant: true, Start: end, End: end})
 	require.InEpsilon(t, 500, res.Value.(engine.Vector)[0].Points[0].V, 0.01)
 	require.Positive(t, w.crew.total())
 	require.Equal(t, before, joinedQuantiles())

@@ -23,7 +23,6 @@ import (
 	"logstore/pkg/logql/columns"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/labelpolicy"
-	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 	"logstore/pkg/model/tenant"
 	"logstore/pkg/objstore"
@@ -164,17 +163,17 @@ func New(cfg Config, deps Deps) (*Querier, error) {
 	}, nil
 }
 
-// Query evaluates p for the tenant or tenants of the context.
-func (q *Querier) Query(ctx context.Context, p engine.Params) (engine.Result, error) {
-	return q.query(ctx, p, false)
+// Query evaluates a request for the tenant or tenants of the context.
+func (q *Querier) Query(ctx context.Context, req engine.Request) (engine.Result, error) {
+	return q.query(ctx, req, false)
 }
 
 // Scan is Query for a user's query whose entries the caller bounds itself: max_entries_limit_per_query does not hold.
-func (q *Querier) Scan(ctx context.Context, p engine.Params) (engine.Result, error) {
-	return q.query(ctx, p, true)
+func (q *Querier) Scan(ctx context.Context, req engine.Request) (engine.Result, error) {
+	return q.query(ctx, req, true)
 }
 
-func (q *Querier) query(ctx context.Context, p engine.Params, scan bool) (engine.Result, error) {
+func (q *Querier) query(ctx context.Context, req engine.Request, scan bool) (engine.Result, error) {
 	ids, err := q.tenantIDs(ctx)
 	if err != nil {
 		return engine.Result{}, err
@@ -182,49 +181,47 @@ func (q *Querier) query(ctx context.Context, p engine.Params, scan bool) (engine
 	ctx, _, leave := q.deps.Memory.Enter(ctx)
 	defer leave()
 	lim := q.limitsOf(ctx, ids)
-	if err := q.checkWording(ctx, p.Text, p.Expr, ids); err != nil {
+	if req, err = q.prepare(ctx, ids, lim, req, scan); err != nil {
 		return engine.Result{}, err
 	}
-	limit := p.Limit
-	if scan {
-		p.Limit = 0
-	}
-	if err := checkQuery(&p, lim, q.now()); err != nil {
-		return engine.Result{}, err
-	}
-	p.Limit = limit
-	if len(ids) > 1 {
-		if p.Expr, err = keepTenant(p.Expr); err != nil {
-			return engine.Result{}, err
-		}
-	}
-	align(&p, q.cfg.AlignStep)
-	p.Levels = q.levelsOf(ids, asksForLevels(ctx, &p))
+	query := req.Common()
 	ctx, cancel := timed(ctx, lim)
 	defer cancel()
 	start := q.now()
 	run, inner, done := q.registry.add(ctx, ids, Running{
-		Query: p.Text, Type: kindOf(p), Start: time.Unix(0, p.Start).UTC(), End: time.Unix(0, p.End).UTC(),
+		Query: query.Text,
+		Type:  kindOf(req),
+		Start: time.Unix(0, query.Start).UTC(),
+		End:   time.Unix(0, query.End).UTC(),
 	}, start)
 	defer done()
 	var res engine.Result
-	selectors, read := readBy(&p)
+	selectors, read := readBy(req)
 	traced, span := trace.Start(inner, "query")
 	var r *request
 	begin := func(ctx context.Context) *request {
-		r = &request{q: q, ids: ids, lim: lim, p: p, src: q.sourceOf(ids), engine: q.engineLimits(ctx, lim), running: run}
+		r = &request{
+			q:       q,
+			ids:     ids,
+			lim:     lim,
+			query:   query,
+			read:    read,
+			src:     q.sourceOf(ids),
+			engine:  q.engineLimits(ctx, lim),
+			running: run,
+		}
 		r.engine.Budget = run.begin()
 		r.workers = r.openWorkers()
 		r.ctx = q.deps.Surveys.Begin(q.withMemory(ctx, ids, selectors, read), model.Interval{})
 		return r
 	}
 	err = q.inTurn(traced, run, func(ctx context.Context) (err error) {
-		res, err = begin(ctx).evaluate()
+		res, err = begin(ctx).evaluate(req)
 		return err
 	})
-	if refusal := err; exceededCostLimit(refusal) != "" && namesService(p.Expr) {
+	if refusal := err; exceededCostLimit(refusal) != "" && namesService(query.Expr) {
 		err = q.inTurn(traced, run, func(ctx context.Context) (err error) {
-			res, err = begin(ctx).evaluateOwnStreams(refusal)
+			res, err = begin(ctx).evaluateOwnStreams(req, refusal)
 			return err
 		})
 	}
@@ -237,9 +234,51 @@ func (q *Querier) query(ctx context.Context, p engine.Params, scan bool) (engine
 	if errors.Is(err, ErrTimeout) && r != nil {
 		err = fmt.Errorf("%w%s", err, r.progress.advice())
 	}
-	traceQuery(span, &p, &res, err)
-	q.observe(ctx, p, res, err, res.Stats.ExecTime)
+	traceQuery(span, req, &res, err)
+	q.observe(ctx, req, res, err, res.Stats.ExecTime)
 	return res, err
+}
+
+// prepare checks a request against the limits, and returns it as it is to be evaluated.
+func (q *Querier) prepare(
+	ctx context.Context, ids []string, lim *limits.Limits, req engine.Request, scan bool,
+) (_ engine.Request, err error) {
+	query := req.Common()
+	if err := q.checkWording(ctx, query.Text, query.Expr, ids); err != nil {
+		return nil, err
+	}
+	lines, isLog := req.(engine.LogRequest)
+	if isLog && !scan {
+		if err := checkEntries(lines.Limit, lim); err != nil {
+			return nil, err
+		}
+	}
+	if err := checkQuery(req, lim, q.now()); err != nil {
+		return nil, err
+	}
+	if len(ids) > 1 {
+		if query.Expr, err = keepTenant(query.Expr); err != nil {
+			return nil, err
+		}
+	}
+	if step, instant := timingOf(req); !isLog && !instant && step > 0 {
+		align(&query, step, q.cfg.AlignStep)
+	}
+	query.Levels = q.levelsOf(ids, asksForLevels(ctx, query.Expr, lines.Categorize))
+	return req.With(query), nil
+}
+
+// timingOf returns the step of a request, or zero, and whether the request is evaluated at its end only.
+func timingOf(req engine.Request) (step time.Duration, instant bool) {
+	switch req := req.(type) {
+	case engine.LogRequest:
+		return req.Step, false
+	case engine.MetricRequest:
+		return req.Step, req.Instant
+	case engine.ColumnCheckRequest:
+		return req.Step, req.Instant
+	}
+	return 0, false
 }
 
 // WithTimeout runs fn, which answers something else than a query, under the query_timeout of the context's tenants.
@@ -295,16 +334,12 @@ const longStep = 24 * time.Hour
 
 // align puts a metric range query on multiples of the step, counted from 1970, so that a moving window shows the same
 // points again: the start is rounded down, the end up, or down, too.
-func align(p *engine.Params, endDown bool) {
-	if _, ok := p.Expr.(syntax.SampleExpr); !ok || p.Instant || p.Step <= 0 {
-		return
-	}
-	step := int64(p.Step)
-	p.Start -= mod(p.Start, step)
-	if rest := mod(p.End, step); rest > 0 {
-		p.End -= rest
-		if !endDown && p.Step < longStep {
-			p.End += step
+func align(query *engine.Query, step time.Duration, endDown bool) {
+	query.Start -= mod(query.Start, int64(step))
+	if rest := mod(query.End, int64(step)); rest > 0 {
+		query.End -= rest
+		if !endDown && step < longStep {
+			query.End += int64(step)
 		}
 	}
 }

@@ -20,6 +20,7 @@ import (
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/columns"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/logqltest/enginetest"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -123,11 +124,11 @@ func fill(s *enginetest.Queryable, app string, from, n int) {
 	}
 }
 
-func params(t *testing.T, query string, start, end int64) engine.Params {
+func params(t *testing.T, query string, start, end int64) difftest.Params {
 	t.Helper()
 	e, err := syntax.Parse(query)
 	require.NoError(t, err)
-	return engine.Params{Text: query, Expr: e, Start: start, End: end, Limit: 1000, Step: time.Minute}
+	return difftest.Params{Text: query, Expr: e, Start: start, End: end, Limit: 1000, Step: time.Minute}
 }
 
 func lines(t *testing.T, res engine.Result) int {
@@ -149,7 +150,7 @@ func TestUnion(t *testing.T) {
 	fill(memory, "b", 0, 5)
 	q := newQuerier(t, &pushes{}, nil, memory, bucket)
 	ctx := tenant.Inject(t.Context(), "x")
-	res, err := q.Query(ctx, params(t, `{app=~".+"}`, 0, 1000*second))
+	res, err := q.Query(ctx, params(t, `{app=~".+"}`, 0, 1000*second).Request())
 	require.NoError(t, err)
 	require.Equal(t, 105, lines(t, res))
 	stats, err := q.IndexStats(ctx, selector(t, `{app="a"}`), model.Interval{Start: 0, End: 1000 * second})
@@ -176,7 +177,7 @@ func TestTenants(t *testing.T) {
 		t.Helper()
 		p := params(t, query, 0, 100*second)
 		p.Instant = true
-		res, err := q.Query(tenant.Inject(t.Context(), header), p)
+		res, err := q.Query(tenant.Inject(t.Context(), header), p.Request())
 		require.NoError(t, err)
 		vector, ok := res.Value.(engine.Vector)
 		require.True(t, ok)
@@ -199,21 +200,21 @@ func TestLimits(t *testing.T) {
 	src := enginetest.New(enginetest.Options{})
 	fill(src, "a", 0, 10)
 	ctx := tenant.Inject(t.Context(), "x")
-	f := func(query string, change func(*limits.Limits), edit func(*engine.Params), want string) {
+	f := func(query string, change func(*limits.Limits), edit func(*difftest.Params), want string) {
 		t.Helper()
 		p := params(t, query, 0, 3600*second)
 		if edit != nil {
 			edit(&p)
 		}
-		_, err := newQuerier(t, &pushes{}, change, src).Query(ctx, p)
+		_, err := newQuerier(t, &pushes{}, change, src).Query(ctx, p.Request())
 		require.ErrorIs(t, err, querier.ErrLimit)
 		require.ErrorContains(t, err, want)
 	}
-	f(`{app="a"}`, nil, func(p *engine.Params) { p.Limit = 5001 }, "max entries limit per query exceeded, limit > max_entries_limit_per_query (5001 > 5000)")
+	f(`{app="a"}`, nil, func(p *difftest.Params) { p.Limit = 5001 }, "max entries limit per query exceeded, limit > max_entries_limit_per_query (5001 > 5000)")
 	f(`{app="a"}`, func(l *limits.Limits) { l.MaxQueryLength = time.Minute }, nil, "the query time range exceeds the limit (query length: 1h0m0s, limit: 1m)")
 	f(`rate({app="a"}[1h])`, func(l *limits.Limits) { l.MaxQueryRange = 5 * time.Minute }, nil, "[interval] value exceeds limit: [1h] > [5m]")
 	f(`sum(rate({app="a"}[1h])) / 2`, func(l *limits.Limits) { l.MaxQueryRange = 5 * time.Minute }, nil, "[interval] value exceeds limit")
-	f(`rate({app="a"}[1m])`, nil, func(p *engine.Params) { p.Step = 100 * time.Millisecond }, "11,000 points")
+	f(`rate({app="a"}[1m])`, nil, func(p *difftest.Params) { p.Step = 100 * time.Millisecond }, "11,000 points")
 
 	q := newQuerier(t, &pushes{}, func(l *limits.Limits) { l.MaxQueryLength = time.Hour }, src)
 	for _, extra := range []int64{1, int64(time.Millisecond)} { // as callers round the end up
@@ -226,14 +227,14 @@ func TestLimits(t *testing.T) {
 	require.ErrorIs(t, err, querier.ErrLimit)
 
 	q = newQuerier(t, &pushes{}, func(l *limits.Limits) { l.MaxQueryLookback = time.Hour }, src)
-	res, err := q.Query(ctx, params(t, `{app="a"}`, 0, 3600*second))
+	res, err := q.Query(ctx, params(t, `{app="a"}`, 0, 3600*second).Request())
 	require.NoError(t, err)
 	require.Zero(t, lines(t, res), "what is older than max_query_lookback is cut off in silence")
 }
 
 func TestTimeout(t *testing.T) {
 	q := newQuerier(t, &pushes{}, func(l *limits.Limits) { l.QueryTimeout = time.Nanosecond }, slow{enginetest.New(enginetest.Options{})})
-	_, err := q.Query(tenant.Inject(t.Context(), "x"), params(t, `{app="a"}`, 0, second))
+	_, err := q.Query(tenant.Inject(t.Context(), "x"), params(t, `{app="a"}`, 0, second).Request())
 	require.ErrorIs(t, err, querier.ErrTimeout)
 	require.ErrorContains(t, err, "query_timeout")
 
@@ -332,7 +333,7 @@ func TestTenantLabelInStages(t *testing.T) {
 	ctx := tenant.Inject(t.Context(), "a|b")
 	lines := func(query string, want ...string) {
 		t.Helper()
-		res, err := q.Query(ctx, params(t, query, 0, 100*second))
+		res, err := q.Query(ctx, params(t, query, 0, 100*second).Request())
 		require.NoError(t, err)
 		var got []string
 		for _, s := range res.Value.(engine.Streams) {
@@ -365,7 +366,7 @@ func TestTenantLabelInStages(t *testing.T) {
 		t.Helper()
 		p := params(t, query, 0, 0)
 		p.Start, p.End, p.Instant = 10*second, 10*second, true
-		res, err := q.Query(ctx, p)
+		res, err := q.Query(ctx, p.Request())
 		require.NoError(t, err)
 		got := map[string]float64{}
 		for _, s := range res.Value.(engine.Vector) {
@@ -401,7 +402,7 @@ func TestUnreadDeletes(t *testing.T) {
 	q := newQuerier(t, &pushes{}, nil, deletes.QueryFilter(src, func(string) deletes.Filters { return deletes.Filters{Unread: true} }))
 	ctx := tenant.Inject(t.Context(), "x")
 	for _, query := range []string{`{app="a"}`, `count_over_time({app="a"}[1m])`} {
-		res, err := q.Query(ctx, params(t, query, 0, 100*second))
+		res, err := q.Query(ctx, params(t, query, 0, 100*second).Request())
 		require.NoError(t, err)
 		require.Len(t, res.Warnings, 1)
 		require.Contains(t, res.Warnings[0], "the delete requests cannot be read")
@@ -628,7 +629,7 @@ func TestDetected(t *testing.T) {
 	}
 	q := newQuerier(t, &pushes{}, nil, src)
 	ctx := tenant.Inject(t.Context(), "x")
-	fields, err := q.DetectedFields(ctx, params(t, `{app="a"}`, 0, 100*second), 100, querier.FieldOptions{})
+	fields, err := q.DetectedFields(ctx, params(t, `{app="a"}`, 0, 100*second).Log(), 100, querier.FieldOptions{})
 	require.NoError(t, err)
 	got := map[string]string{}
 	for _, f := range fields {
@@ -645,7 +646,7 @@ func TestDetected(t *testing.T) {
 		`{app="a"} | regexp "^(?P<first>.)" | drop level`:            {"first": "string3[logfmt json][]", "took": "duration1[logfmt][]", "level": "string2[json logfmt][level]"},
 		`{app="a"} | line_format "a=1 trace=2" | label_format b="x"`: {"a": "int1[logfmt][]", "b": "string1[logfmt][]", "trace": "int2[logfmt][]", "took": ""},
 	} {
-		fields, err = q.DetectedFields(ctx, params(t, query, 0, 100*second), 100, querier.FieldOptions{})
+		fields, err = q.DetectedFields(ctx, params(t, query, 0, 100*second).Log(), 100, querier.FieldOptions{})
 		require.NoError(t, err)
 		clear(got)
 		for _, f := range fields {
@@ -655,7 +656,7 @@ func TestDetected(t *testing.T) {
 			require.Equal(t, field, got[name], "%s of %s", name, query)
 		}
 	}
-	values, err := q.DetectedFieldValues(ctx, params(t, `{app="a"}`, 0, 100*second), "size", 10, querier.FieldOptions{})
+	values, err := q.DetectedFieldValues(ctx, params(t, `{app="a"}`, 0, 100*second).Log(), "size", 10, querier.FieldOptions{})
 	require.NoError(t, err)
 	require.Equal(t, []string{"5.0kB"}, values)
 	detected, err := q.DetectedLabels(ctx, querier.LabelRequest{Interval: model.Interval{End: 100 * second}})

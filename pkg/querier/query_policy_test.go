@@ -21,7 +21,7 @@ func TestGuard(t *testing.T) {
 	f := func(query, want string, set func(*limits.Limits)) {
 		t.Helper()
 		q := newQuerier(t, &pushes{}, set, src)
-		_, err := q.Query(ctx, params(t, query, 0, 100))
+		_, err := q.Query(ctx, params(t, query, 0, 100).Request())
 		if want == "" {
 			require.NoError(t, err)
 			return

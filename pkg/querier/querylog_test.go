@@ -35,7 +35,7 @@ func TestQueryLog(t *testing.T) {
 		ask := func(ctx context.Context) string {
 			out.Reset()
 			p := params(t, `{app="a"}`, f.now.UnixNano()-60*second, f.now.UnixNano())
-			_, err := f.q.Query(ctx, p)
+			_, err := f.q.Query(ctx, p.Request())
 			require.NoError(t, err)
 			return out.String()
 		}

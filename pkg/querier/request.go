@@ -26,8 +26,10 @@ type request struct {
 	ctx context.Context
 	ids []string
 	lim *limits.Limits
-	p   engine.Params
-	src logql.Queryable
+	// query is the whole query, and read the time range of all that it reads. Other requests have no expression.
+	query engine.Query
+	read  model.Interval
+	src   logql.Queryable
 	// engine bounds all runs together.
 	engine engine.Limits
 	// running is the query's place in the list; nil for what is not in it.
@@ -47,26 +49,35 @@ type request struct {
 }
 
 // evaluate runs the whole query.
-func (r *request) evaluate() (engine.Result, error) {
+func (r *request) evaluate(req engine.Request) (engine.Result, error) {
 	var res engine.Result
 	var err error
 	var addTraffic func(*engine.Stats)
 	r.ctx, addTraffic = countTraffic(r.ctx)
-	_, metric := r.p.Expr.(syntax.SampleExpr)
-	switch {
-	case r.p.CheckColumns, !metric && (r.p.Catalogue || r.p.Thinning != nil || r.p.Unsplit):
-		res, err = r.execLocal(r.ctx, r.p, r.engine) // Neither the results cache nor other members know these.
-	case !metric:
-		res, err = r.logs()
-	case r.p.Instant:
-		res, err = r.instant()
+	switch req := req.(type) {
+	case engine.LogRequest:
+		res, err = r.logs(req)
+	case engine.MetricRequest:
+		res, err = r.metric(req)
 	default:
-		res, err = r.metricRange()
+		res, err = r.execLocal(r.ctx, req, r.engine) // Neither the results cache nor other members know these.
 	}
 	r.stats.EntriesReturned = entriesOf(res.Value) // those of the whole, not of its parts
 	res.Stats = r.stats
 	addTraffic(&res.Stats)
 	return res, err
+}
+
+// metric evaluates a metric query.
+func (r *request) metric(p engine.MetricRequest) (engine.Result, error) {
+	expr, ok := p.Expr.(syntax.SampleExpr)
+	switch {
+	case !ok:
+		return r.execLocal(r.ctx, p, r.engine) // The engine says what is wrong.
+	case p.Instant:
+		return r.instant(p, expr)
+	}
+	return r.metricRange(p, expr)
 }
 
 // entriesOf counts lines or points.
@@ -86,12 +97,13 @@ func entriesOf(v engine.Value) int64 {
 }
 
 // execLocal runs a part of the query here, when the queue lets it, and again after a temporary error.
-func (r *request) execLocal(ctx context.Context, p engine.Params, lim engine.Limits) (res engine.Result, err error) {
-	_, within := readBy(&p)
-	p.Levels = p.Levels.Within(within)
+func (r *request) execLocal(ctx context.Context, p engine.Request, lim engine.Limits) (res engine.Result, err error) {
+	_, within := readBy(p)
+	query := p.Common()
+	query.Levels = query.Levels.Within(within)
+	p = p.With(query)
 	err = r.q.retry(ctx, func() error {
-		_, read := readBy(&r.p)
-		ctx, release, err := r.acquire(ctx, read)
+		ctx, release, err := r.acquire(ctx, r.read)
 		if err != nil {
 			return err
 		}
@@ -108,7 +120,7 @@ func (r *request) execLocal(ctx context.Context, p engine.Params, lim engine.Lim
 		res.Stats.Chunks = fetchStats(fetches)
 		verdict := completeness.Of(fetches)
 		res.Warnings = append(res.Warnings, verdict.Warnings...)
-		traceQuery(span, &p, &res, err)
+		traceQuery(span, p, &res, err)
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		r.stats.Add(res.Stats)

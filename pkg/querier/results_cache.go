@@ -99,13 +99,11 @@ const meaning = "7"
 // openResultsCache prepares the use of the cache for a query over data in span. It returns nil if results cannot be
 // kept: there is no cache, a member did not return its write counters, or the query reads the clock.
 func (r *request) openResultsCache(c cache.Cache, span model.Interval, freshness time.Duration, parts ...string) *resultsCache {
-	if !cache.Enabled(c) || r.q.deps.Changes == nil || r.noCache || span.End <= span.Start || readsClock(r.p.Expr) {
+	if !cache.Enabled(c) || r.q.deps.Changes == nil || r.noCache || span.End <= span.Start || readsClock(r.query.Expr) {
 		return nil
 	}
-	if r.p.Expr != nil {
-		if _, read := readBy(&r.p); read.Start > r.q.now().Add(-freshness).UnixNano() {
-			return nil // Nothing so fresh is cached, so the members need not be asked.
-		}
+	if r.query.Expr != nil && r.read.Start > r.q.now().Add(-freshness).UnixNano() {
+		return nil // Nothing so fresh is cached, so the members need not be asked.
 	}
 	var states []dataversion.State
 	for _, id := range r.ids {
@@ -121,7 +119,7 @@ func (r *request) openResultsCache(c cache.Cache, span model.Interval, freshness
 	add(string(rune(extentsVersion))) // Members of two releases do not overwrite each other's values.
 	add(string(r.q.hidden(r.ids)))
 	add(labelpolicy.From(r.ctx).Text())
-	add(limitsKey(r.lim) + levelsKey(r.ids, &r.p.Levels))
+	add(limitsKey(r.lim) + levelsKey(r.ids, &r.query.Levels))
 	for _, p := range parts {
 		add(p)
 	}

@@ -13,7 +13,7 @@ import (
 	"logstore/pkg/deletes"
 	"logstore/pkg/limits"
 	"logstore/pkg/logql"
-	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/logqltest/enginetest"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -22,11 +22,11 @@ import (
 )
 
 // paramsOf returns the parameters of a query over an interval before now.
-func (f *front) paramsOf(t testing.TB, text string, from, to time.Duration) engine.Params {
+func (f *front) paramsOf(t testing.TB, text string, from, to time.Duration) difftest.Params {
 	t.Helper()
 	e, err := syntax.Parse(text)
 	require.NoError(t, err)
-	return engine.Params{Text: text, Expr: e, Start: f.now.Add(-from).UnixNano(), End: f.now.Add(-to).UnixNano(), Step: time.Minute, Limit: 100}
+	return difftest.Params{Text: text, Expr: e, Start: f.now.Add(-from).UnixNano(), End: f.now.Add(-to).UnixNano(), Step: time.Minute, Limit: 100}
 }
 
 // keptKinds returns requests of every kind whose results are cached, over an interval two days ago.
@@ -38,7 +38,7 @@ func (f *front) keptKinds(t testing.TB) map[string]func(context.Context) error {
 			p.Start = p.End
 		}
 		return func(ctx context.Context) error {
-			_, err := f.q.Query(ctx, p)
+			_, err := f.q.Query(ctx, p.Request())
 			return err
 		}
 	}
@@ -218,7 +218,7 @@ func TestQueriesThatKnowTheTime(t *testing.T) {
 		`{app="a"} |= "x" | line_format "{{ now }}"`:                                                      true,
 	} {
 		p := f.paramsOf(t, text, 50*time.Hour, 40*time.Hour)
-		ask := func(ctx context.Context) error { _, err := f.q.Query(ctx, p); return err }
+		ask := func(ctx context.Context) error { _, err := f.q.Query(ctx, p.Request()); return err }
 		require.Positive(t, src.asks(t, ofTenant(t), ask), text)
 		require.Equal(t, kept, src.asks(t, ofTenant(t), ask) == 0, text)
 	}

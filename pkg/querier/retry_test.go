@@ -64,7 +64,7 @@ func askAll(t *testing.T, f *front) map[string]func() error {
 	span := model.Interval{Start: f.now.UnixNano() - 3600*second, End: f.now.UnixNano() + 1}
 	return map[string]func() error{
 		"lines": func() error {
-			res, err := f.q.Query(ctx, params(t, `{app="a"}`, span.Start, span.End))
+			res, err := f.q.Query(ctx, params(t, `{app="a"}`, span.Start, span.End).Request())
 			if err == nil {
 				require.Equal(t, 1, lines(t, res))
 			}

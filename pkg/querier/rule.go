@@ -22,7 +22,7 @@ func isRule(ctx context.Context) bool { return ctx.Value(ruleKey{}) != nil }
 // QueryRule evaluates the query of a rule as the API would. A result with warnings comes with a *rules.IncompleteError.
 func (q *Querier) QueryRule(ctx context.Context, query string, ts time.Time) ([]rules.Sample, error) {
 	at := ts.UnixNano()
-	p := engine.Params{Text: query, Start: at, End: at, Instant: true}
+	p := engine.MetricRequest{Query: engine.Query{Text: query, Start: at, End: at}, Instant: true}
 	if err := p.Parse(); err != nil {
 		return nil, err
 	}
@@ -47,6 +47,6 @@ func (q *Querier) QueryRule(ctx context.Context, query string, ts time.Time) ([]
 }
 
 // QueryRuleLines runs a log query of an alert's template.
-func (q *Querier) QueryRuleLines(ctx context.Context, p engine.Params) (engine.Result, error) {
+func (q *Querier) QueryRuleLines(ctx context.Context, p engine.LogRequest) (engine.Result, error) {
 	return q.Scan(asRule(ctx), p)
 }

@@ -15,6 +15,7 @@ import (
 	"logstore/pkg/limits"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/logqltest/enginetest"
 	"logstore/pkg/querier"
 )
@@ -93,7 +94,7 @@ func slowFront(t *testing.T, members int, change func(*limits.Limits)) (*front, 
 }
 
 // slowQuery returns a query over the days of slowFront. Without a step it is an instant query.
-func (f *front) slowQuery(t *testing.T, text string, step time.Duration) engine.Params {
+func (f *front) slowQuery(t *testing.T, text string, step time.Duration) difftest.Params {
 	p := f.paramsOf(t, text, (slowDays+1)*oneDay, oneDay)
 	p.Step = step
 	if step == 0 {
@@ -139,7 +140,7 @@ func TestInterruptedQueriesKeepTheirWork(t *testing.T) {
 				ask := func() (engine.Result, error) {
 					ctx, cancel := context.WithTimeout(ofTenant(t), 16500*time.Millisecond)
 					defer cancel()
-					return f.q.Query(ctx, p)
+					return f.q.Query(ctx, p.Request())
 				}
 
 				res, err := ask()
@@ -161,8 +162,8 @@ func TestTimeoutPromisesNothingInVain(t *testing.T) {
 		src.lacking.Store(true)
 		p := f.slowQuery(t, `sum(count_over_time({app=~".+"} |= "n" [1h]))`, time.Hour)
 		whole := f.slowQuery(t, `quantile_over_time(0.5, {app=~".+"} | logfmt | unwrap n [20d])`, 0)
-		for _, p := range []engine.Params{p, p, p, p, whole} {
-			_, err := f.q.Query(ofTenant(t), p)
+		for _, p := range []difftest.Params{p, p, p, p, whole} {
+			_, err := f.q.Query(ofTenant(t), p.Request())
 			require.EqualError(t, err, "query timed out after 15.5s (limit query_timeout)")
 		}
 	})

@@ -13,24 +13,41 @@ import (
 	"logstore/pkg/model"
 )
 
+// division says how a query over one range of time is cut into parts, and where these belong.
+type division struct {
+	// timePart numbers the range of time among those of the query, so that the same time is read by the same member.
+	timePart uint64
+	// shards is the number of parts that are wanted.
+	shards int
+	// held is nil unless the members that hold unflushed lines evaluate them.
+	held shares
+}
+
+// parts returns the number of parts.
+func (d division) parts() int { return max(1, len(d.held)) * d.shardsEach() }
+
+// shardsEach returns into how many shards each share is cut.
+func (d division) shardsEach() int { return (d.shards-1)/max(1, len(d.held)) + 1 }
+
 // execSharded is query sharding, the job of Loki's shard mapper: it evaluates a metric query, its subexpressions in shards of the streams.
-func (r *request) execSharded(ctx context.Context, p engine.Params, shards int) (engine.Result, error) {
+// It finds the shares itself.
+func (r *request) execSharded(ctx context.Context, p engine.MetricRequest, cut division) (engine.Result, error) {
 	expr, _ := p.Expr.(syntax.SampleExpr)
 	subexprs := engine.Subexprs(expr)
 	if !shardable(expr) {
 		if !slices.ContainsFunc(subexprs, r.sendsSamples) {
-			return r.execShard(ctx, p, r.engine)
+			return r.execShard(ctx, p, cut.timePart, r.engine)
 		}
-		shards = 1
+		cut.shards = 1
 	}
-	held := r.sharesOf(ctx, p)
-	if shards <= 1 && held == nil {
-		return r.execShard(ctx, p, r.engine)
+	cut.held = r.sharesOf(ctx, p)
+	if cut.shards <= 1 && cut.held == nil {
+		return r.execShard(ctx, p, cut.timePart, r.engine)
 	}
 	p.Checkpoint = nil // All subexpressions must have the same steps.
-	r.noteShards(held.parts(shards))
+	r.noteShards(cut.parts())
 	return r.execSubexprs(ctx, p, subexprs, func(ctx context.Context, i int) (engine.Matrix, []string, error) {
-		return r.execSubexpr(ctx, &subexprs[i], p, shards, held)
+		return r.execSubexpr(ctx, &subexprs[i], p, cut)
 	})
 }
 
@@ -40,7 +57,7 @@ func shardable(expr syntax.SampleExpr) bool {
 }
 
 // execSubexprs evaluates a metric query whose subexpressions are evaluated by exec, and the rest here.
-func (r *request) execSubexprs(ctx context.Context, p engine.Params, subexprs []engine.Subexpr, exec func(ctx context.Context, i int) (engine.Matrix, []string, error)) (engine.Result, error) {
+func (r *request) execSubexprs(ctx context.Context, p engine.MetricRequest, subexprs []engine.Subexpr, exec func(ctx context.Context, i int) (engine.Matrix, []string, error)) (engine.Result, error) {
 	values := make([]engine.Matrix, len(subexprs))
 	warnings := make([][]string, len(subexprs))
 	eg, inner := errgroup.WithContext(ctx)
@@ -68,12 +85,12 @@ func (r *request) execSubexprs(ctx context.Context, p engine.Params, subexprs []
 }
 
 // execSubexpr runs the shards of a subexpression and joins their results, not yet divided.
-func (r *request) execSubexpr(ctx context.Context, l *engine.Subexpr, p engine.Params, shards int, held shares) (engine.Matrix, []string, error) {
-	if held != nil && r.sendsSamples(*l) {
-		return r.execQuantile(ctx, l, p, held)
+func (r *request) execSubexpr(ctx context.Context, l *engine.Subexpr, p engine.MetricRequest, cut division) (engine.Matrix, []string, error) {
+	if cut.held != nil && r.sendsSamples(*l) {
+		return r.execQuantile(ctx, l, p, cut)
 	}
 	if l.Combine == engine.CombineNone {
-		shards, held = 1, nil
+		cut.shards, cut.held = 1, nil
 	}
 	lim := r.engine
 	if !lim.PartialSeries || l.At != p.Expr {
@@ -81,13 +98,13 @@ func (r *request) execSubexpr(ctx context.Context, l *engine.Subexpr, p engine.P
 	} // else the first series of the result are among the first ones of each part
 	p.Expr, p.Text, p.Rests = l.Expr, "", l.Combine == engine.CombineSum
 	p.Counts = l.Combine == engine.CombineAverage
-	parts := make([]engine.Matrix, held.parts(shards))
+	parts := make([]engine.Matrix, cut.parts())
 	if len(parts) > 1 {
 		p.Checkpoint = nil // All parts must have the same steps.
 		joinedAggregations.Taken(1)
 	}
 	warnings := make([][]string, len(parts))
-	err := r.execParts(ctx, p, lim, shards, held, func(k int, res engine.Result) error {
+	err := r.execParts(ctx, p, lim, cut, func(k int, res engine.Result) error {
 		parts[k], warnings[k] = seriesOf(res.Value), res.Warnings
 		return r.engine.Hold(matrixBytes(parts[k]))
 	})
@@ -117,30 +134,30 @@ func (r *request) noteShards(n int) {
 
 // execShardedLogs runs a log query over a stretch of time, in the shares of the members that hold its lines, and in
 // shards if it filters lines of which there are very many.
-func (r *request) execShardedLogs(ctx context.Context, p engine.Params) (engine.Result, error) {
+func (r *request) execShardedLogs(ctx context.Context, p engine.LogRequest, timePart uint64) (engine.Result, error) {
 	query, _ := p.Expr.(*syntax.LogQuery)
 	if r.workers == nil || !r.workers.sharded || query == nil || p.Interval > 0 {
 		return r.execLocal(ctx, p, r.engine)
 	}
-	shards := 1
+	cut := division{timePart: timePart, shards: 1}
 	hasStages := len(pipeline.Effective(query.Stages)) > 0
 	if hasStages {
 		w := r.estimateCost(ctx, reading{query: query}, model.Interval{Start: p.Start, End: p.End})
-		shards = r.workers.shards(r.partsOf(w), 1, w.streams)
+		cut.shards = r.workers.shards(r.partsOf(w), 1, w.streams)
 	}
-	held := r.sharesOf(ctx, p)
-	if !hasStages && held == nil {
+	cut.held = r.sharesOf(ctx, p)
+	if !hasStages && cut.held == nil {
 		return r.execLocal(ctx, p, r.engine)
 	}
-	if shards <= 1 && held == nil {
-		return r.execShard(ctx, p, r.engine)
+	if cut.shards <= 1 && cut.held == nil {
+		return r.execShard(ctx, p, timePart, r.engine)
 	}
-	results := make([]engine.Result, held.parts(shards))
+	results := make([]engine.Result, cut.parts())
 	r.noteShards(len(results))
 	joinedLogs.Taken(1)
 	part := p
 	part.Origins = true
-	err := r.execParts(ctx, part, r.engine, shards, held, func(k int, res engine.Result) error {
+	err := r.execParts(ctx, part, r.engine, cut, func(k int, res engine.Result) error {
 		results[k] = res
 		streams, _ := res.Value.(engine.Streams)
 		_, bytes := countEntries(streams)
@@ -160,7 +177,7 @@ type shardEntry struct {
 
 // joinShards puts the lines of shards in order and keeps as many as are wanted, just those that a query of all streams
 // had kept.
-func joinShards(results []engine.Result, p *engine.Params) engine.Result {
+func joinShards(results []engine.Result, p *engine.LogRequest) engine.Result {
 	var out engine.Result
 	var all []shardEntry
 	for i := range results {

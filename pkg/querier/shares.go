@@ -24,8 +24,8 @@ type shares map[string]*logql.Share
 
 // sharesOf divides the streams of a run among the members that hold their unflushed lines, so that these members send
 // results in place of lines. It returns nil if that does not pay, or if the query may not be sharded.
-func (r *request) sharesOf(ctx context.Context, p engine.Params) shares {
-	selectors, read := readBy(&p)
+func (r *request) sharesOf(ctx context.Context, p engine.Request) shares {
+	selectors, read := readBy(p)
 	return r.sharesOfSelectors(ctx, selectors, read)
 }
 
@@ -59,33 +59,28 @@ func (r *request) sharesOfSelectors(ctx context.Context, selectors [][]*labels.M
 	return held
 }
 
-// shardsEach returns into how many shards each share is cut, for a query that wants so many parts.
-func (s shares) shardsEach(parts int) int { return (parts-1)/max(1, len(s)) + 1 }
-
-// parts returns the number of parts of a query that wants so many.
-func (s shares) parts(wanted int) int { return max(1, len(s)) * s.shardsEach(wanted) }
-
 // execParts runs a query for each shard of each share, and passes the results to a function, concurrently. The parts
-// are numbered from 0 up to held.parts(wanted).
+// are numbered from 0 up to cut.parts().
 func (r *request) execParts(
-	ctx context.Context, p engine.Params, lim engine.Limits, wanted int, held shares,
+	ctx context.Context, p engine.Request, lim engine.Limits, cut division,
 	take func(part int, res engine.Result) error,
 ) error {
-	shards, holders := held.shardsEach(wanted), slices.Sorted(maps.Keys(held))
+	shards, holders := cut.shardsEach(), slices.Sorted(maps.Keys(cut.held))
 	eg, ctx := errgroup.WithContext(ctx)
-	for n := range held.parts(wanted) {
+	for n := range cut.parts() {
 		eg.Go(func() (err error) {
-			part := p
+			part := p.Common()
 			if shards > 1 {
 				part.ShardIndex, part.ShardCount = uint64(n%shards), uint64(shards)
 			}
 			var res engine.Result
-			if held == nil {
-				res, err = r.execShard(ctx, part, lim)
+			if cut.held == nil {
+				res, err = r.execShard(ctx, p.With(part), cut.timePart, lim)
 			} else {
 				holder := holders[n/shards]
-				part.Share = held[holder]
-				res, err = r.execOn(ctx, part, lim, func() (string, error) { return r.workers.takeHolder(ctx, holder) })
+				part.Share = cut.held[holder]
+				takeHolder := func() (string, error) { return r.workers.takeHolder(ctx, holder) }
+				res, err = r.execOn(ctx, p.With(part), lim, takeHolder)
 			}
 			if err != nil {
 				return err

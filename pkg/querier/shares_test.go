@@ -13,7 +13,7 @@ import (
 	"logstore/internal/membudget"
 	"logstore/pkg/limits"
 	"logstore/pkg/logql"
-	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/querier"
 )
@@ -103,7 +103,7 @@ func TestSharesOfAReader(t *testing.T) {
 		w.spreadData(rand.New(rand.NewPCG(1, 1)), "t", end-int64(time.Minute), end, 500)
 		expr, err := syntax.Parse(`sum by (app) (count_over_time({app=~".+"} |= "7" [5m]))`)
 		require.NoError(t, err)
-		w.compare(t, "t", engine.Params{Expr: expr, Instant: true, Start: end, End: end})
+		w.compare(t, "t", difftest.Params{Expr: expr, Instant: true, Start: end, End: end})
 		require.Equal(t, test.calls, w.crew.total(), name)
 	}
 }
@@ -123,7 +123,7 @@ func TestShareExceedsTheMemoryOfAnIngester(t *testing.T) {
 	w.spreadData(rand.New(rand.NewPCG(1, 1)), "t", end-int64(time.Minute), end, 500)
 	expr, err := syntax.Parse(`count_over_time({app=~".+"} [5m])`)
 	require.NoError(t, err)
-	w.compare(t, "t", engine.Params{Expr: expr, Instant: true, Start: end, End: end})
+	w.compare(t, "t", difftest.Params{Expr: expr, Instant: true, Start: end, End: end})
 	require.Equal(t, 2, small.total())
 }
 
@@ -141,7 +141,7 @@ func TestSharesRunOnTheirMembers(t *testing.T) {
 	const quantile = `quantile_over_time(0.9, {app=~".+"} | logfmt | unwrap n [5m]) by (app)`
 	for _, failure := range []error{nil, errors.New("the member has gone")} {
 		w.crew.fails = func(string) error { return failure }
-		for _, p := range []engine.Params{
+		for _, p := range []difftest.Params{
 			{Text: `sum by (app) (count_over_time({app=~".+"}[5m]))`, Instant: true, Start: end, End: end},
 			{Text: quantile, Instant: true, Start: end, End: end},
 			{Text: average, Instant: true, Start: end, End: end},

@@ -32,14 +32,14 @@ func smallWorld(t *testing.T, lines int) (w *world, entries []refeval.Entry, beg
 }
 
 // againstPlain requires the result of the reference evaluator, and returns the number of shards of the query.
-func (w *world) againstPlain(t *testing.T, entries []refeval.Entry, p engine.Params) (shards int64) {
+func (w *world) againstPlain(t *testing.T, entries []refeval.Entry, p difftest.Params) (shards int64) {
 	t.Helper()
 	var err error
 	p.Expr, err = syntax.Parse(p.Text)
 	require.NoError(t, err)
 	require.False(t, w.aligned(&p))
-	diff := difftest.Diff(entries, p, func(p engine.Params) (engine.Value, error) {
-		res, err := w.q.Query(tenant.Inject(t.Context(), "t"), p)
+	diff := difftest.Diff(entries, p, func(p difftest.Params) (engine.Value, error) {
+		res, err := w.q.Query(tenant.Inject(t.Context(), "t"), p.Request())
 		shards = res.Stats.Shards
 		return res.Value, err
 	})
@@ -62,9 +62,9 @@ func TestShardsAgainstPlain(t *testing.T) {
 		"max(bytes_over_time({app=`a`} | label_format m=n | drop m [1h]))",
 		"count(absent_over_time({app=`a`} |= `i=33` [1h]))",
 	} {
-		w.againstPlain(t, entries, engine.Params{Text: query, Start: end, End: end, Instant: true})
+		w.againstPlain(t, entries, difftest.Params{Text: query, Start: end, End: end, Instant: true})
 	}
-	shards := w.againstPlain(t, entries, engine.Params{Text: "max(count_over_time({app=`a`} [1h]))", Start: end, End: end, Instant: true})
+	shards := w.againstPlain(t, entries, difftest.Params{Text: "max(count_over_time({app=`a`} [1h]))", Start: end, End: end, Instant: true})
 	require.Greater(t, shards, int64(1))
 }
 
@@ -73,7 +73,8 @@ func TestShardsKeepOrigins(t *testing.T) {
 	w, entries, begin := smallWorld(t, 160)
 	expr, err := syntax.Parse("{app=`a`} |= `i=7` | drop n")
 	require.NoError(t, err)
-	p := engine.Params{Expr: expr, Start: begin, End: begin + int64(time.Hour), Limit: 100, Origins: true}
+	p := engine.LogRequest{Limit: 100, Origins: true}
+	p.Query = engine.Query{Expr: expr, Start: begin, End: begin + int64(time.Hour)}
 	res, err := w.q.Query(tenant.Inject(t.Context(), "t"), p)
 	require.NoError(t, err)
 	require.Greater(t, res.Stats.Shards, int64(1))
@@ -88,7 +89,7 @@ func TestShardsKeepOrigins(t *testing.T) {
 // used for another.
 func TestKeptAnswersAgainstPlain(t *testing.T) {
 	w, entries, begin := smallWorld(t, 600)
-	for _, p := range []engine.Params{
+	for _, p := range []difftest.Params{
 		{Text: "count_over_time({app=`a`} [1m])", Step: time.Minute},
 		{Text: "count_over_time({app=`a`} [1m])", Step: 2 * time.Minute},
 		{Text: "count_over_time({app=`a`} [2m])", Step: time.Minute},

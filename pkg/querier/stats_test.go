@@ -65,7 +65,7 @@ func TestQueueTime(t *testing.T) {
 		e.Start, e.Instant = e.End, true
 		stats := make(chan engine.Stats, 2)
 		ask := func() {
-			res, err := f.q.Query(ofTenant(t), e)
+			res, err := f.q.Query(ofTenant(t), e.Request())
 			if err == nil {
 				stats <- res.Stats
 			}

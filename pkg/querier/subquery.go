@@ -11,8 +11,10 @@ import (
 
 	"logstore/internal/decbuf"
 	"logstore/pkg/cluster/rpc"
+	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/labelpolicy"
+	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 )
 
@@ -41,7 +43,8 @@ var errSubquery = errors.New("cannot read a part of a query")
 
 // subquery is what a member is to run, and the bounds that are left to it: MaxSeries, PartialSeries and MaxBytesRead.
 type subquery struct {
-	params engine.Params
+	// query is an engine.LogRequest or an engine.MetricRequest.
+	query  engine.Request
 	limits engine.Limits
 	// cacheKey is that of the calling member.
 	cacheKey string
@@ -51,8 +54,9 @@ type subquery struct {
 	policy *labelpolicy.Policy
 	// rule is set for a part of the query of a rule.
 	rule bool
-	// volume, if it is set, is counted in place of a query. Of params only the share then counts.
-	volume *VolumeRequest
+	// volume, if it is set, is counted in place of a query, over the streams of volumeShare.
+	volume      *VolumeRequest
+	volumeShare *logql.Share
 }
 
 // reads returns the selectors of a subquery, and the interval that it reads.
@@ -60,15 +64,28 @@ func (q *subquery) reads() ([][]*labels.Matcher, model.Interval) {
 	if q.volume != nil {
 		return [][]*labels.Matcher{q.volume.Matchers}, q.volume.Interval
 	}
-	return readBy(&q.params)
+	return readBy(q.query)
 }
 
 func appendSubquery(b []byte, q *subquery) []byte {
-	p, lim := &q.params, &q.limits
+	// The message has the fields of both kinds of queries. The fields of the other kind are zero.
+	lines, _ := q.query.(engine.LogRequest)
+	metric, _ := q.query.(engine.MetricRequest)
+	step, _ := timingOf(q.query)
+	p, lim := engine.Query{Share: q.volumeShare}, &q.limits
+	if q.volume == nil {
+		p = q.query.Common()
+	}
 	flags := byte(0)
 	for flag, on := range map[byte]bool{
-		flagInstant: p.Instant, flagBackward: p.Direction == model.Backward, flagCategorize: p.Categorize, flagOrigins: p.Origins,
-		flagRests: p.Rests || p.Counts || p.Samples, flagSurveys: len(q.surveys) > 0, flagRule: q.rule, flagShare: p.Share != nil,
+		flagInstant:    metric.Instant,
+		flagBackward:   lines.Direction == model.Backward,
+		flagCategorize: lines.Categorize,
+		flagOrigins:    lines.Origins,
+		flagRests:      metric.Rests || metric.Counts || metric.Samples,
+		flagSurveys:    len(q.surveys) > 0,
+		flagRule:       q.rule,
+		flagShare:      p.Share != nil,
 	} {
 		if on {
 			flags |= flag
@@ -84,7 +101,8 @@ func appendSubquery(b []byte, q *subquery) []byte {
 		b = decbuf.AppendString(append(b, subqueryVersion, flags), p.Expr.String())
 	}
 	for _, n := range []int64{
-		p.Start, p.End, int64(p.Step), int64(p.Interval), int64(p.Limit), int64(p.ShardIndex), int64(p.ShardCount), series, lim.MaxBytesRead,
+		p.Start, p.End, int64(step), int64(lines.Interval), int64(lines.Limit),
+		int64(p.ShardIndex), int64(p.ShardCount), series, lim.MaxBytesRead,
 	} {
 		b = binary.AppendVarint(b, n)
 	}
@@ -107,7 +125,7 @@ func decodeSubquery(b []byte) (*subquery, error) {
 		return nil, fmt.Errorf("%w: unknown version", errSubquery)
 	}
 	q := &subquery{}
-	p, lim := &q.params, &q.limits
+	p, lim := engine.Query{}, &q.limits
 	flags := b[1]
 	d := decoderOf(b[2:])
 	if b[0] == volumeVersion {
@@ -115,12 +133,9 @@ func decodeSubquery(b []byte) (*subquery, error) {
 	} else {
 		p.Text = d.Text()
 	}
-	p.Instant, p.Categorize, p.Origins, p.Rests = flags&flagInstant != 0, flags&flagCategorize != 0, flags&flagOrigins != 0, flags&flagRests != 0
-	if p.Direction = model.Forward; flags&flagBackward != 0 {
-		p.Direction = model.Backward
-	}
-	p.Start, p.End, p.Step, p.Interval = d.Varint(), d.Varint(), time.Duration(d.Varint()), time.Duration(d.Varint())
-	p.Limit, p.ShardIndex, p.ShardCount = int(d.Varint()), uint64(d.Varint()), uint64(d.Varint())
+	p.Start, p.End = d.Varint(), d.Varint()
+	step, interval, limit := time.Duration(d.Varint()), time.Duration(d.Varint()), int(d.Varint())
+	p.ShardIndex, p.ShardCount = uint64(d.Varint()), uint64(d.Varint())
 	lim.MaxSeries, lim.MaxBytesRead = int(d.Varint()), d.Varint()
 	if lim.MaxSeries < 0 {
 		lim.MaxSeries, lim.PartialSeries = -lim.MaxSeries, true
@@ -138,24 +153,48 @@ func decodeSubquery(b []byte) (*subquery, error) {
 			return nil, errSubquery
 		}
 	}
-	if !d.Whole() || p.Limit < 0 || p.Step < 0 || p.Interval < 0 || p.ShardCount > 0 && p.ShardIndex >= p.ShardCount {
+	if !d.Whole() || limit < 0 || step < 0 || interval < 0 || p.ShardCount > 0 && p.ShardIndex >= p.ShardCount {
 		return nil, errSubquery
 	}
 	if q.volume != nil {
+		q.volumeShare = p.Share
 		return q, nil
 	}
 	if err = p.Parse(); err != nil {
 		// Not the query's fault: another member may read it, and this one's caller can.
 		return nil, fmt.Errorf("%w: %s", errSubquery, err.Error())
 	}
-	// The flag asks for what joining the parts needs.
-	switch {
-	case engine.IsAverage(p.Expr):
-		p.Counts, p.Rests = p.Rests, false
-	case engine.IsQuantile(p.Expr):
-		p.Samples, p.Rests = p.Rests, false
+	if _, lines := p.Expr.(*syntax.LogQuery); lines && flags&flagInstant == 0 {
+		q.query = withLogFlags(engine.LogRequest{Query: p, Limit: limit, Interval: interval, Step: step}, flags)
+	} else {
+		q.query = withMetricFlags(engine.MetricRequest{Query: p, Step: step}, flags)
 	}
 	return q, nil
+}
+
+// withLogFlags completes a log query with the flags of its subquery.
+func withLogFlags(p engine.LogRequest, flags byte) engine.LogRequest {
+	p.Categorize, p.Origins = flags&flagCategorize != 0, flags&flagOrigins != 0
+	p.Direction = model.Forward
+	if flags&flagBackward != 0 {
+		p.Direction = model.Backward
+	}
+	return p
+}
+
+// withMetricFlags completes a metric query with the flags of its subquery.
+func withMetricFlags(p engine.MetricRequest, flags byte) engine.MetricRequest {
+	p.Instant = flags&flagInstant != 0
+	// The flag asks for what joining the parts needs.
+	switch joined := flags&flagRests != 0; {
+	case engine.IsAverage(p.Expr):
+		p.Counts = joined
+	case engine.IsQuantile(p.Expr):
+		p.Samples = joined
+	default:
+		p.Rests = joined
+	}
+	return p
 }
 
 // answer is what a part of a query yielded.

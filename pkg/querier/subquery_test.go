@@ -16,13 +16,26 @@ import (
 	"logstore/pkg/model"
 )
 
-func sampleSubquery(t testing.TB) *subquery {
-	e, err := syntax.Parse(`topk(2, rate({app="a"} |= "x" [5m] offset -1m))`)
-	require.NoError(t, err)
-	return &subquery{params: engine.Params{
-		Text: e.String(), Expr: e, Start: -5, End: 1 << 60, Step: time.Minute, Interval: time.Second, Limit: 7, Instant: true, Categorize: true,
-		Origins: true, Rests: true, Direction: model.Backward, ShardIndex: 2, ShardCount: 3,
-	}, limits: engine.Limits{MaxSeries: 500, PartialSeries: true, MaxBytesRead: 1 << 40}, cacheKey: "one and two", rule: true}
+// sampleSubqueries returns a subquery of each kind.
+func sampleSubqueries(t testing.TB) []*subquery {
+	of := func(text string, req engine.Request) *subquery {
+		e, err := syntax.Parse(text)
+		require.NoError(t, err)
+		return &subquery{
+			query:    req.With(engine.Query{Text: e.String(), Expr: e, Start: -5, End: 1 << 60, ShardIndex: 2, ShardCount: 3}),
+			limits:   engine.Limits{MaxSeries: 500, PartialSeries: true, MaxBytesRead: 1 << 40},
+			cacheKey: "one and two",
+			rule:     true,
+		}
+	}
+	lines := engine.LogRequest{Step: time.Minute, Interval: time.Second, Limit: 7, Categorize: true, Origins: true}
+	return []*subquery{
+		of(`topk(2, rate({app="a"} |= "x" [5m] offset -1m))`, engine.MetricRequest{Step: time.Minute, Instant: true, Rests: true}),
+		of(`avg_over_time({app="a"} | unwrap x [5m])`, engine.MetricRequest{Step: time.Minute, Counts: true}),
+		of(`quantile_over_time(0.5, {app="a"} | unwrap x [5m])`, engine.MetricRequest{Step: time.Minute, Samples: true}),
+		of(`{app="a"} |= "x"`, lines),
+		of(`{app="a"}`, engine.LogRequest{Direction: model.Forward}),
+	}
 }
 
 func sampleAnswers() []*answer {
@@ -45,19 +58,23 @@ func sampleAnswers() []*answer {
 }
 
 func TestSubqueryMessages(t *testing.T) {
-	want := sampleSubquery(t)
-	b := appendSubquery(nil, want)
-	got, err := decodeSubquery(b)
-	require.NoError(t, err)
-	require.Equal(t, want.params.Expr.String(), got.params.Expr.String())
-	got.params.Expr = want.params.Expr
-	want.params.SmallRegexps = true // It is not sent, but found by the parser.
-	require.Equal(t, want, got)
-	for n := range b {
-		_, err := decodeSubquery(b[:n])
-		require.Error(t, err)
+	for _, want := range sampleSubqueries(t) {
+		b := appendSubquery(nil, want)
+		got, err := decodeSubquery(b)
+		require.NoError(t, err)
+		query := want.query.Common()
+		require.Equal(t, query.Expr.String(), got.query.Common().Expr.String())
+		query.Expr = got.query.Common().Expr
+		query.SmallRegexps = true // It is not sent, but found by the parser.
+		want.query = want.query.With(query)
+		require.Equal(t, want, got)
+		for n := range b {
+			_, err := decodeSubquery(b[:n])
+			require.Error(t, err)
+		}
 	}
-	_, err = decodeSubquery(bytes.Replace(b, []byte("topk"), []byte("tops"), 1))
+	b := appendSubquery(nil, sampleSubqueries(t)[0])
+	_, err := decodeSubquery(bytes.Replace(b, []byte("topk"), []byte("tops"), 1))
 	require.ErrorIs(t, err, errSubquery)
 	require.False(t, engine.IsBadQuery(err), "a query that only this member cannot read is run by another")
 	for _, a := range sampleAnswers() {
@@ -77,7 +94,9 @@ func TestSubqueryMessages(t *testing.T) {
 }
 
 func FuzzSubquery(f *testing.F) {
-	f.Add(appendSubquery(nil, sampleSubquery(f)))
+	for _, q := range sampleSubqueries(f) {
+		f.Add(appendSubquery(nil, q))
+	}
 	f.Add(appendSubquery(nil, &subquery{volume: &VolumeRequest{Step: 1, TargetLabels: []string{"app"}}}))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		q, err := decodeSubquery(b)
@@ -85,8 +104,8 @@ func FuzzSubquery(f *testing.F) {
 			return
 		}
 		again, err := decodeSubquery(appendSubquery(nil, q))
-		if err != nil || q.volume == nil && again.params.Expr.String() != q.params.Expr.String() {
-			t.Fatalf("%q is not read back: %v", q.params.Expr, err)
+		if err != nil || q.volume == nil && again.query.Common().Expr.String() != q.query.Common().Expr.String() {
+			t.Fatalf("%q is not read back: %v", q.query.Common().Expr, err)
 		}
 	})
 }

@@ -219,7 +219,7 @@ func (q *Querier) Tail(ctx context.Context, r TailRequest, send func(*TailFrame)
 	if err != nil {
 		return err
 	}
-	pipe = pipe.WithLevels(q.levelsOf(ids, asksForLevels(ctx, &engine.Params{Expr: query, Categorize: r.Categorize})))
+	pipe = pipe.WithLevels(q.levelsOf(ids, asksForLevels(ctx, query, r.Categorize)))
 	lim := q.strictest(ids)
 	t := &tail{
 		several: len(ids) > 1, matchers: query.Matchers, pipe: pipe, request: r,

@@ -109,9 +109,17 @@ func (q *Querier) fetchMissed(ctx context.Context, t *tail, since time.Time) err
 		if bound := q.deps.Limits.For(id).MaxEntriesLimitPerQuery; bound > 0 {
 			most = min(most, bound)
 		}
-		res, err := q.Query(tenant.Inject(ctx, id), engine.Params{
-			Text: query.String(), Expr: query, Start: since.UnixNano(), End: q.now().UnixNano() + 1, Step: time.Minute,
-			Direction: model.Backward, Limit: most, Categorize: true,
+		res, err := q.Query(tenant.Inject(ctx, id), engine.LogRequest{
+			Query: engine.Query{
+				Text:  query.String(),
+				Expr:  query,
+				Start: since.UnixNano(),
+				End:   q.now().UnixNano() + 1,
+			},
+			Step:       time.Minute,
+			Direction:  model.Backward,
+			Limit:      most,
+			Categorize: true,
 		})
 		if err != nil {
 			return err

@@ -57,9 +57,13 @@ func (q *Querier) findPast(ctx context.Context, t *tail, start int64, limit int)
 		}
 		end = max(end, ahead)
 	}
-	res, err := q.Query(ctx, engine.Params{
-		Text: t.request.Text, Expr: t.request.Expr, Start: start, End: max(end, start+1), Step: time.Minute, Direction: model.Backward,
-		Limit: limit, Categorize: t.request.Categorize, Origins: true,
+	res, err := q.Query(ctx, engine.LogRequest{
+		Query:      engine.Query{Text: t.request.Text, Expr: t.request.Expr, Start: start, End: max(end, start+1)},
+		Step:       time.Minute,
+		Direction:  model.Backward,
+		Limit:      limit,
+		Categorize: t.request.Categorize,
+		Origins:    true,
 	})
 	if err != nil {
 		return nil, nil, err

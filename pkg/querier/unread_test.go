@@ -60,7 +60,7 @@ func TestResultsWithoutTheBucketAreNotKept(t *testing.T) {
 		ctx, matchers := ofTenant(t), selector(t, `{app="a"}`)
 		for name, ask := range map[string]func() error{
 			"metric": func() error {
-				res, err := f.q.Query(ctx, params(t, `count_over_time({app="a"}[1m])`, span.Start, span.End-60e9))
+				res, err := f.q.Query(ctx, params(t, `count_over_time({app="a"}[1m])`, span.Start, span.End-60e9).Request())
 				if away {
 					require.Equal(t, []string{"the object store is unavailable: lines that are only there may be missing"}, res.Warnings)
 				}

@@ -100,7 +100,7 @@ func count[T any](
 		ctx = q.withMemory(ctx, ids, [][]*labels.Matcher{v.Matchers}, v.Interval)
 		return q.retry(ctx, func() error {
 			r := &request{q: q, ctx: ctx, ids: ids, lim: lim, engine: q.engineLimits(ctx, lim), running: run}
-			r.p.Start, r.p.End, r.engine.Budget = v.Interval.Start, v.Interval.End, run.begin()
+			r.query.Start, r.query.End, r.engine.Budget = v.Interval.Start, v.Interval.End, run.begin()
 			sums, err := attempt(r, v)
 			if err == nil {
 				result = sums

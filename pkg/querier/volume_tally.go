@@ -117,9 +117,7 @@ func (r *request) tallyLocal(ctx context.Context, v VolumeRequest, share *logql.
 
 // tallyRemote has a member count a share, and reports the member's verdict as if the share had been read here.
 func (r *request) tallyRemote(ctx context.Context, member string, v VolumeRequest, share *logql.Share) (*tally, error) {
-	sub := &subquery{volume: &v, limits: r.engine}
-	sub.params.Share = share
-	a, err := r.call(ctx, member, sub)
+	a, err := r.call(ctx, member, &subquery{volume: &v, volumeShare: share, limits: r.engine})
 	if err != nil {
 		return nil, err
 	}

@@ -16,6 +16,7 @@ import (
 	"logstore/pkg/limits"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/logqltest/enginetest"
 	"logstore/pkg/model"
 	"logstore/pkg/model/tenant"
@@ -153,19 +154,19 @@ func (w *world) turn(t testing.TB, rnd *rand.Rand, begin int64) {
 }
 
 // compare requires the result of the bare engine for one tenant, and that of the querier without caches for two.
-func (w *world) compare(t testing.TB, ids string, p engine.Params) {
+func (w *world) compare(t testing.TB, ids string, p difftest.Params) {
 	t.Helper()
 	ctx := tenant.Inject(t.Context(), ids)
 	plain := p
 	if w.aligned(&plain) {
 		return
 	}
-	want, err := w.uncached.Query(ctx, p)
+	want, err := w.uncached.Query(ctx, p.Request())
 	if !strings.Contains(ids, "|") {
-		want, err = new(engine.Engine).Run(ctx, bare{w.seen(w.here.Filters)}, plain, engine.Limits{})
+		want, err = new(engine.Engine).Run(ctx, bare{w.seen(w.here.Filters)}, plain.Request(), engine.Limits{})
 	}
 	require.NoError(t, err)
-	got, err := w.q.Query(ctx, p)
+	got, err := w.q.Query(ctx, p.Request())
 	require.NoError(t, err)
 	if diff := sameValue(want.Value, got.Value); diff != "" {
 		t.Fatalf("%s: %s from %d to %d step %s instant %v limit %d: %s", ids, p.Text, p.Start, p.End, p.Step, p.Instant, p.Limit, diff)

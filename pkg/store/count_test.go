@@ -107,7 +107,10 @@ func TestCountsFromIndex(t *testing.T) {
 		expr, err := syntax.Parse(c.query)
 		require.NoError(t, err)
 		before, at := bucket.n.Load(), midnight+1999*int64(time.Second)
-		res, err := new(engine.Engine).Run(ctx, s, engine.Params{Text: c.query, Expr: expr, Start: at, End: at, Instant: true}, engine.Limits{})
+		res, err := new(engine.Engine).Run(ctx, s, engine.MetricRequest{
+			Query:   engine.Query{Text: c.query, Expr: expr, Start: at, End: at},
+			Instant: true,
+		}, engine.Limits{})
 		require.NoError(t, err)
 		require.Len(t, res.Value, 1, c.query)
 		require.InDelta(t, c.want, res.Value.(engine.Vector)[0].Points[0].V, 1e-9, c.query)

@@ -35,7 +35,10 @@ func TestManyStreams(t *testing.T) {
 		require.NoError(t, err)
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
-		result, err := new(engine.Engine).Run(ctx, r.store, engine.Params{Text: text, Expr: expr, Start: midnight + 1e9, End: midnight + 1e9, Instant: true}, engine.Limits{})
+		result, err := new(engine.Engine).Run(ctx, r.store, engine.MetricRequest{
+			Query:   engine.Query{Text: text, Expr: expr, Start: midnight + 1e9, End: midnight + 1e9},
+			Instant: true,
+		}, engine.Limits{})
 		runtime.ReadMemStats(&after)
 		require.NoError(t, err)
 		counted := 0.0

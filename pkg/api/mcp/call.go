@@ -146,11 +146,12 @@ func (c *call) logQuery(ctx context.Context, span model.Interval) (*syntax.LogQu
 }
 
 // evaluate runs a query and keeps its warnings. The tools bound their results themselves, so it is a scan.
-func (c *call) evaluate(ctx context.Context, p engine.Params) (engine.Value, error) {
-	if p.Text == "" {
-		p.Text = p.Expr.String()
+func (c *call) evaluate(ctx context.Context, req engine.Request) (engine.Value, error) {
+	query := req.Common()
+	if query.Text == "" {
+		query.Text = query.Expr.String()
 	}
-	res, err := c.deps.Querier.Scan(ctx, p)
+	res, err := c.deps.Querier.Scan(ctx, req.With(query))
 	querier.Warn(ctx, res.Warnings...)
 	return res.Value, err
 }
@@ -163,10 +164,8 @@ func (c *call) entries(
 	if span.Empty() {
 		return nil, nil
 	}
-	value, err := c.evaluate(ctx, engine.Params{
-		Expr:       query,
-		Start:      span.Start,
-		End:        span.End,
+	value, err := c.evaluate(ctx, engine.LogRequest{
+		Query:      engine.Query{Expr: query, Start: span.Start, End: span.End},
 		Direction:  direction,
 		Limit:      limit,
 		Categorize: true,
@@ -206,7 +205,10 @@ func (c *call) frequent(ctx context.Context, query *syntax.LogQuery, label strin
 		return nil, err
 	}
 	// A window includes its end, but not its start.
-	value, err := c.evaluate(ctx, engine.Params{Expr: expr, Start: c.span.End - 1, End: c.span.End - 1, Instant: true})
+	value, err := c.evaluate(ctx, engine.MetricRequest{
+		Query:   engine.Query{Expr: expr, Start: c.span.End - 1, End: c.span.End - 1},
+		Instant: true,
+	})
 	vector, _ := value.(engine.Vector)
 	counts := make([]valueCount, len(vector))
 	for i, series := range vector {

@@ -92,9 +92,10 @@ type guarded struct {
 }
 
 // Query refuses a lookup that is too costly.
-func (g guarded) Query(ctx context.Context, p engine.Params) (engine.Result, error) {
+func (g guarded) Query(ctx context.Context, req engine.Request) (engine.Result, error) {
+	p := req.Common()
 	if err := g.call.afford(ctx, p.Expr, widen(model.Interval{Start: p.Start, End: p.End}, p.Expr)); err != nil {
 		return engine.Result{}, err
 	}
-	return g.Querier.Query(ctx, p)
+	return g.Querier.Query(ctx, req)
 }

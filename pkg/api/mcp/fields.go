@@ -86,15 +86,11 @@ func (c *call) focus(ctx context.Context, query *syntax.LogQuery) (*syntax.LogQu
 }
 
 func (c *call) detectedFields(ctx context.Context, query *syntax.LogQuery) ([]querier.Field, error) {
-	return c.deps.Querier.DetectedFields(ctx, engine.Params{
-		Text:      query.String(),
-		Expr:      query,
-		Start:     c.span.Start,
-		End:       c.span.End,
+	return c.deps.Querier.DetectedFields(ctx, engine.LogRequest{
+		Query:     engine.Query{Text: query.String(), Expr: query, Start: c.span.Start, End: c.span.End},
 		Direction: model.Backward,
 		Limit:     fieldLines,
-		Catalogue: true,
-	}, maxCounted+1, querier.FieldOptions{Arrays: true, AsSearch: true})
+	}, maxCounted+1, querier.FieldOptions{Catalogue: true, Arrays: true, AsSearch: true})
 }
 
 // fieldValues lists the most frequent values of a label or a field.

@@ -33,9 +33,11 @@ type Config struct {
 // implements it.
 type Querier interface {
 	search.Querier
-	Scan(ctx context.Context, p engine.Params) (engine.Result, error)
+	Scan(ctx context.Context, req engine.Request) (engine.Result, error)
 	WithTimeout(ctx context.Context, fn func(context.Context) error) error
-	DetectedFields(ctx context.Context, p engine.Params, limit int, opts querier.FieldOptions) ([]querier.Field, error)
+	DetectedFields(
+		ctx context.Context, p engine.LogRequest, limit int, opts querier.FieldOptions,
+	) ([]querier.Field, error)
 	IndexStats(ctx context.Context, matchers []*labels.Matcher, interval model.Interval) (querier.IndexStats, error)
 }
 

@@ -216,7 +216,10 @@ func (c *call) evaluateSeries(
 		r.Offset += time.Duration(shift + 1)
 	}
 	first, last := evaluated.Start+shift, evaluated.End+shift
-	value, err := c.evaluate(ctx, engine.Params{Text: text, Expr: expr, Start: first, End: last, Step: fine})
+	value, err := c.evaluate(ctx, engine.MetricRequest{
+		Query: engine.Query{Text: text, Expr: expr, Start: first, End: last},
+		Step:  fine,
+	})
 	matrix, _ := value.(engine.Matrix)
 	all := make([]series, len(matrix))
 	for i, found := range matrix {

@@ -85,13 +85,13 @@ func TestResultSaysHowManyRowsItHas(t *testing.T) {
 // warner is a querier that misses a member.
 type warner struct{ Querier }
 
-func (w warner) Scan(ctx context.Context, p engine.Params) (engine.Result, error) {
+func (w warner) Scan(ctx context.Context, p engine.Request) (engine.Result, error) {
 	res, err := w.Querier.Scan(ctx, p)
 	res.Warnings = append(res.Warnings, "member 2 did not answer")
 	return res, err
 }
 
-func (w warner) Query(ctx context.Context, p engine.Params) (engine.Result, error) {
+func (w warner) Query(ctx context.Context, p engine.Request) (engine.Result, error) {
 	res, err := w.Querier.Query(ctx, p)
 	res.Warnings = append(res.Warnings, "member 2 did not answer")
 	return res, err

@@ -19,7 +19,7 @@ func (e *evaluation) vectorAggregation(ctx context.Context, agg *syntax.VectorAg
 	if err != nil {
 		return nil, err
 	}
-	if inner, ok := agg.Expr.(*syntax.RangeAggregation); ok && e.plans[inner].final() && e.q.p.Precomputed[inner] == nil {
+	if inner, ok := agg.Expr.(*syntax.RangeAggregation); ok && e.plans[inner].final() && e.req.Precomputed[inner] == nil {
 		return m, nil // aggregated while the range was read
 	}
 	switch agg.Op {
@@ -35,7 +35,7 @@ func (e *evaluation) vectorAggregation(ctx context.Context, agg *syntax.VectorAg
 		}
 		return best, err
 	}
-	return aggregate(m, agg, &e.q.acct, e.q.p.Rests)
+	return aggregate(m, agg, &e.q.acct, e.req.Rests)
 }
 
 // grouper makes the labels of a column's group.

@@ -6,11 +6,11 @@ import (
 	"logstore/pkg/logql/syntax"
 )
 
-// Averages of parts cannot be combined, but their sums and counts can. With Params.Counts the result of avg_over_time
-// has each series twice: first all series with their sums, as the cells of averages scale them, and then all series
-// with their counts. Both are sums, so members exchange and add them like any other.
+// Averages of parts cannot be combined, but their sums and counts can. With MetricRequest.Counts the result of
+// avg_over_time has each series twice: first all series with their sums, as the cells of averages scale them, and then
+// all series with their counts. Both are sums, so members exchange and add them like any other.
 
-// IsAverage reports whether an expression may be run with Params.Counts.
+// IsAverage reports whether an expression may be run with MetricRequest.Counts.
 func IsAverage(expr syntax.Expr) bool {
 	agg, ok := expr.(*syntax.RangeAggregation)
 	return ok && agg.Op == syntax.OpAvgOverTime
@@ -38,7 +38,7 @@ func appendCounts(series []Series, m *matrix, s steps) []Series {
 	return series
 }
 
-// joinAverages returns the averages of parts that were run with Params.Counts.
+// joinAverages returns the averages of parts that were run with MetricRequest.Counts.
 func joinAverages(parts []Matrix) Matrix {
 	var sumsOfParts, countsOfParts []Matrix
 	for _, part := range parts {
@@ -56,7 +56,7 @@ func joinAverages(parts []Matrix) Matrix {
 	return out
 }
 
-// HasCounts reports whether a result has the layout of Params.Counts.
+// HasCounts reports whether a result has the layout of MetricRequest.Counts.
 func (m Matrix) HasCounts() bool {
 	sameTime := func(a, b Point) bool { return a.T == b.T }
 	return slices.EqualFunc(m[:len(m)/2], m[len(m)/2:], func(sums, counts Series) bool {

@@ -15,6 +15,7 @@ import (
 	"logstore/pkg/format/compress"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/logqltest/enginetest"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -79,11 +80,11 @@ func BenchmarkQuery(b *testing.B) {
 		b.Run(bench.name, func(b *testing.B) {
 			expr, err := syntax.Parse(bench.query)
 			require.NoError(b, err)
-			p := engine.Params{Expr: expr, Start: benchStart, End: end, Step: bench.step, Limit: bench.limit, Instant: bench.limit+int(bench.step) == 0}
+			p := difftest.Params{Expr: expr, Start: benchStart, End: end, Step: bench.step, Limit: bench.limit, Instant: bench.limit+int(bench.step) == 0}
 			b.ReportAllocs()
 			b.SetBytes(bytes)
 			for b.Loop() {
-				if _, err := e.Run(context.Background(), src, p, engine.Limits{}); err != nil {
+				if _, err := e.Run(context.Background(), src, p.Request(), engine.Limits{}); err != nil {
 					b.Fatal(err)
 				}
 			}
@@ -96,10 +97,10 @@ func BenchmarkPanelOfIDs(b *testing.B) {
 	src, bytes := benchSource(b)
 	expr, err := syntax.Parse(`sum by (trace_id) (count_over_time({app="web", level="error"} | logfmt [1m]))`)
 	require.NoError(b, err)
-	p := engine.Params{Expr: expr, Start: benchStart, End: benchStart + benchSpan, Step: time.Minute}
+	p := difftest.Params{Expr: expr, Start: benchStart, End: benchStart + benchSpan, Step: time.Minute}
 	b.SetBytes(bytes / 4)
 	for b.Loop() {
-		_, err := new(engine.Engine).Run(b.Context(), src, p, engine.Limits{MaxSeries: 500, PartialSeries: true})
+		_, err := new(engine.Engine).Run(b.Context(), src, p.Request(), engine.Limits{MaxSeries: 500, PartialSeries: true})
 		require.NoError(b, err)
 	}
 }
@@ -121,10 +122,10 @@ func BenchmarkManyStreams(b *testing.B) {
 			expr, err := syntax.Parse(query)
 			require.NoError(b, err)
 			_, metric := expr.(syntax.SampleExpr)
-			p := engine.Params{Expr: expr, Start: benchStart, End: benchStart + benchSpan, Limit: 100, Instant: metric}
+			p := difftest.Params{Expr: expr, Start: benchStart, End: benchStart + benchSpan, Limit: 100, Instant: metric}
 			b.ReportAllocs()
 			for b.Loop() {
-				if _, err := new(engine.Engine).Run(context.Background(), src, p, engine.Limits{}); err != nil {
+				if _, err := new(engine.Engine).Run(context.Background(), src, p.Request(), engine.Limits{}); err != nil {
 					b.Fatal(err)
 				}
 			}

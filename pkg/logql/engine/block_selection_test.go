@@ -9,6 +9,7 @@ import (
 
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/logqltest/enginetest"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -46,7 +47,7 @@ func TestPartsOfFieldFilters(t *testing.T) {
 		expr, err := syntax.Parse(`sum(count_over_time({app="a"} | ` + c.filter + ` [2h]))`)
 		require.NoError(t, err)
 		asker := newColumnAsker()
-		got, err := asker.ask(t.Context(), src, engine.Params{Expr: expr, End: sceneBegin + 4000e9, Instant: true})
+		got, err := asker.ask(t.Context(), src, difftest.Params{Expr: expr, End: sceneBegin + 4000e9, Instant: true})
 		require.NoError(t, err)
 
 		require.EqualValues(t, min(2, c.perTimestamp), got.(engine.Vector)[0].Points[0].V, "%+v", c)

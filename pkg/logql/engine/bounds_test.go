@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/pkg/format/skipindex"
-	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/logqltest/enginetest"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -19,10 +19,10 @@ import (
 var unfiltered = &skipindex.Options{MaxBytes: 1 << 20, FieldBytes: 1 << 20}
 
 // instantOf returns the parameters of a query over the hour from sceneBegin on.
-func instantOf(t testing.TB, text string) engine.Params {
+func instantOf(t testing.TB, text string) difftest.Params {
 	expr, err := syntax.Parse(text)
 	require.NoError(t, err)
-	p := engine.Params{Text: text, Expr: expr, Start: sceneBegin - 1, End: sceneBegin + 3599e9}
+	p := difftest.Params{Text: text, Expr: expr, Start: sceneBegin - 1, End: sceneBegin + 3599e9}
 	if _, logs := expr.(*syntax.LogQuery); !logs {
 		p.Start, p.Instant = p.End, true
 	}

@@ -47,7 +47,7 @@ type CatalogueField struct {
 	Arrays bool
 	// Values estimates the number of distinct values. It is the greatest number in a block.
 	Values int
-	// Group is the value of the label Params.NumbersBy.
+	// Group is the value of the label CatalogueRequest.NumbersBy.
 	Group string
 }
 
@@ -58,7 +58,7 @@ const (
 	// maxCatalogueRead bounds the bytes of lines that are parsed, because their blocks have no catalogue or reach
 	// beyond the time range.
 	maxCatalogueRead = 32 << 20
-	// maxGroupRead is the same for each group of Params.NumbersBy.
+	// maxGroupRead is the same for each group of CatalogueRequest.NumbersBy.
 	maxGroupRead = 1 << 20
 	// catalogueRoom bounds the values that are counted in such a block.
 	catalogueRoom = 64 << 10
@@ -71,9 +71,11 @@ const sourceMetadata = skipindex.Parsers
 
 // cataloguer merges the catalogues of blocks.
 type cataloguer struct {
-	q       *query
-	span    model.Interval
-	planner *blockplan.Planner
+	q *query
+	// numbersBy is CatalogueRequest.NumbersBy.
+	numbersBy string
+	span      model.Interval
+	planner   *blockplan.Planner
 	// readable is the number of bytes that may still be parsed, for each group.
 	readable map[string]*atomic.Int64
 	partial  atomic.Bool
@@ -99,11 +101,11 @@ type unlistedChunk struct {
 //
 // It first merges the catalogues of the blocks within the time range. Then it parses, the newest first, the blocks
 // that may add to them.
-func (q *query) runCatalogue(ctx context.Context, expr *syntax.LogQuery) (Value, error) {
-	c := &cataloguer{q: q, fields: map[catalogueKey]*skipindex.Field{}}
-	c.span = model.Interval{Start: q.p.Start, End: max(q.p.End, min(q.p.Start, math.MaxInt64-1)+1)}
+func (q *query) runCatalogue(ctx context.Context, expr *syntax.LogQuery, numbersBy string) (Value, error) {
+	c := &cataloguer{q: q, numbersBy: numbersBy, fields: map[catalogueKey]*skipindex.Field{}}
+	c.span = model.Interval{Start: q.common.Start, End: max(q.common.End, min(q.common.Start, math.MaxInt64-1)+1)}
 	selector := &syntax.LogQuery{Matchers: expr.Matchers}
-	streams, err := q.selectStreams(ctx, selector, c.span, func(int64, int64) bool { return true })
+	streams, err := q.selectStreams(ctx, selector, c.span, func(int64, int64) bool { return true }, false)
 	if err != nil {
 		return nil, err
 	}
@@ -179,7 +181,7 @@ func (c *cataloguer) allot(streams []*stream) {
 	}
 
 	each := int64(maxCatalogueRead)
-	if c.q.p.NumbersBy != "" {
+	if c.numbersBy != "" {
 		each = maxGroupRead
 	}
 	for _, left := range c.readable {
@@ -187,7 +189,7 @@ func (c *cataloguer) allot(streams []*stream) {
 	}
 }
 
-func (c *cataloguer) groupOf(st *stream) string { return st.labels.Get(c.q.p.NumbersBy) }
+func (c *cataloguer) groupOf(st *stream) string { return st.labels.Get(c.numbersBy) }
 
 // list merges the catalogues of a chunk's blocks, and notes the blocks for which these do not suffice.
 func (c *cataloguer) list(ctx context.Context, u *unlistedChunk, fetched func()) (err error) {
@@ -326,7 +328,7 @@ func (c *cataloguer) addBlock(slot *cpupool.Slot, st *stream, s *blockplan.Step,
 
 // keyOf returns false for an entry of a block's catalogue that is no field of the streams.
 func (c *cataloguer) keyOf(st *stream, f *skipindex.Field) (catalogueKey, bool) {
-	if c.q.p.NumbersBy != "" && !f.Kind.IsNumber() {
+	if c.numbersBy != "" && !f.Kind.IsNumber() {
 		return catalogueKey{}, false
 	}
 	listed := f.Kind != skipindex.NoKind && f.Kind != skipindex.Object

@@ -17,6 +17,7 @@ import (
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/logqltest/enginetest"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -29,7 +30,7 @@ func catalogueOf(t *testing.T, src logql.Queryable, from, to int, lim engine.Lim
 	t.Helper()
 	expr, err := syntax.Parse(`{app="a"}`)
 	require.NoError(t, err)
-	p := engine.Params{Expr: expr, Catalogue: true}
+	p := engine.CatalogueRequest{Query: engine.Query{Expr: expr}}
 	p.Start, p.End = sceneBegin+int64(from)*1e9, sceneBegin+int64(to)*1e9
 	res, err := new(engine.Engine).Run(t.Context(), src, p, lim)
 	require.NoError(t, err)
@@ -140,12 +141,12 @@ func TestFirstQueriesOfFields(t *testing.T) {
 	} {
 		expr, err := syntax.Parse(text)
 		require.NoError(t, err)
-		p := engine.Params{Text: text, Expr: expr, Start: sceneBegin, End: sceneBegin + 1000e9, Step: time.Minute}
+		p := difftest.Params{Text: text, Expr: expr, Start: sceneBegin, End: sceneBegin + 1000e9, Step: time.Minute}
 		asker := newColumnAsker()
 		got, err := asker.ask(t.Context(), src, p)
 		require.NoError(t, err, text)
 		require.Equal(t, blocks, asker.last.BlocksDecompressed, text)
-		want, err := new(engine.Engine).Run(t.Context(), serviceLines(nil), p, engine.Limits{})
+		want, err := new(engine.Engine).Run(t.Context(), serviceLines(nil), p.Request(), engine.Limits{})
 		require.Empty(t, diffValues(want.Value, got, err, nil), text)
 	}
 }

@@ -43,7 +43,7 @@ type earlyEnd struct {
 // newEarlyEnd returns nil if the scan must read all steps. Only one scan of a query ends early: a second one would
 // discard the work of the first.
 func (e *evaluation) newEarlyEnd(agg *syntax.RangeAggregation) *earlyEnd {
-	if c := e.q.p.Checkpoint; c != nil && c.Steps == 0 {
+	if c := e.req.Checkpoint; c != nil && c.Steps == 0 {
 		return &earlyEnd{checkpoint: c, steps: e.steps, agg: agg}
 	}
 	return nil

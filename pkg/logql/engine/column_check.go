@@ -55,12 +55,17 @@ func storedParsers(part *syntax.LogQuery) map[skipindex.Parser]bool {
 	return parsers
 }
 
-// checkColumns returns the ColumnCheck of a metric query.
-func (e *evaluation) checkColumns(ctx context.Context) (ColumnCheck, error) {
+// runColumnCheck plans a metric query as if it were to be evaluated, and returns its ColumnCheck.
+func (q *query) runColumnCheck(ctx context.Context, expr syntax.SampleExpr, req *ColumnCheckRequest) (Value, error) {
+	e, err := q.newEvaluation(expr, &MetricRequest{Query: req.Query, Step: req.Step, Instant: req.Instant})
+	if err != nil {
+		return nil, err
+	}
+
 	out := ColumnCheck{}
 	refused := map[uint64]bool{} // Several aggregations may share a part.
 	for agg, plan := range e.plans {
-		if e.q.columns == nil || e.steps.n == 0 || !FiltersLinesAndParses(agg.Query) || plan.pipe.Columnar() == nil {
+		if q.columns == nil || e.steps.n == 0 || !FiltersLinesAndParses(agg.Query) || plan.pipe.Columnar() == nil {
 			continue
 		}
 		field, ok, err := e.checkPart(ctx, plan)
@@ -84,7 +89,7 @@ func (e *evaluation) checkPart(ctx context.Context, plan *rangePlan) (field Fiel
 		Matchers: written.Matchers,
 		Stages:   slices.DeleteFunc(slices.Clone(written.Stages), isLineFilter),
 	}
-	restPlan, err := newRangePlan(&rest, plan.pushdown, e.q.p.Levels)
+	restPlan, err := newRangePlan(&rest, plan.pushdown, e.req.Levels)
 	if err != nil {
 		return field, false, err
 	}

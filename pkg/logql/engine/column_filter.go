@@ -22,11 +22,11 @@ func (q *query) newColumnFilter(ctx context.Context, expr *syntax.LogQuery) *col
 		return nil
 	}
 	count := &syntax.RangeAggregation{Op: syntax.OpCountOverTime, Query: expr, Range: 1}
-	plan, err := newRangePlan(count, pushdown{placement: summedInScan, group: &syntax.Grouping{}}, q.p.Levels)
+	plan, err := newRangePlan(count, pushdown{placement: summedInScan, group: &syntax.Grouping{}}, q.common.Levels)
 	if err != nil {
 		return nil // running the query returns the error
 	}
-	s := &scan{q: q, plan: plan, buckets: newBuckets(steps{start: q.p.End, step: 1, n: 1}, 1, 0)}
+	s := &scan{q: q, plan: plan, buckets: newBuckets(steps{start: q.common.End, step: 1, n: 1}, 1, 0)}
 	if s.fields = blockplan.NewColumnSource(ctx, plan.pipe, q.columns, q.builds); s.fields == nil {
 		return nil
 	}

@@ -37,8 +37,8 @@ func newColumnAsker() *columnAsker {
 }
 
 // ask runs a query as a request of its own, and waits for the columns that it causes to be built.
-func (a *columnAsker) ask(ctx context.Context, src logql.Queryable, p engine.Params) (engine.Value, error) {
-	res, err := a.engine.Run(logql.WithFetchStats(ctx, &logql.FetchStats{}), src, p, engine.Limits{})
+func (a *columnAsker) ask(ctx context.Context, src logql.Queryable, p difftest.Params) (engine.Value, error) {
+	res, err := a.engine.Run(logql.WithFetchStats(ctx, &logql.FetchStats{}), src, p.Request(), engine.Limits{})
 	a.engine.Columns.Wait()
 	a.last = res.Stats
 	return res.Value, err
@@ -107,9 +107,9 @@ func TestColumnsAgainstPlain(t *testing.T) {
 }
 
 // diffRepeated asks a query until columns answer it, and returns the first difference.
-func diffRepeated(ctx context.Context, asker *columnAsker, view sceneView, p engine.Params) string {
+func diffRepeated(ctx context.Context, asker *columnAsker, view sceneView, p difftest.Params) string {
 	ctx = tenant.Inject(ctx, view.tenant)
-	lines, linesErr := new(engine.Engine).Run(ctx, view.source, p, engine.Limits{})
+	lines, linesErr := new(engine.Engine).Run(ctx, view.source, p.Request(), engine.Limits{})
 	var got engine.Value
 	var err error
 	for run := range 3 {
@@ -121,11 +121,11 @@ func diffRepeated(ctx context.Context, asker *columnAsker, view sceneView, p eng
 	if tiesMatter(view, p) {
 		return ""
 	}
-	return difftest.Diff(view.entries, p, func(engine.Params) (engine.Value, error) { return got, err })
+	return difftest.Diff(view.entries, p, func(difftest.Params) (engine.Value, error) { return got, err })
 }
 
 // tiesMatter reports whether the answer depends on the order of entries of several tenants with equal timestamps.
-func tiesMatter(view sceneView, p engine.Params) bool {
+func tiesMatter(view sceneView, p difftest.Params) bool {
 	if _, several := view.source.(tenants); !several {
 		return false
 	}
@@ -175,7 +175,7 @@ func TestDashboardsReadColumns(t *testing.T) {
 	} {
 		expr, err := syntax.Parse(text)
 		require.NoError(t, err)
-		p := engine.Params{Text: text, Expr: expr, Start: sceneBegin, End: sceneBegin + 300e9, Step: time.Minute}
+		p := difftest.Params{Text: text, Expr: expr, Start: sceneBegin, End: sceneBegin + 300e9, Step: time.Minute}
 		asker := newColumnAsker()
 		for range 3 {
 			_, err = asker.ask(t.Context(), src, p)

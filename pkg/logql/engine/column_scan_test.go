@@ -70,7 +70,7 @@ func TestColumnsAgainstLines(t *testing.T) {
 			if err != nil {
 				continue
 			}
-			p := engine.Params{Text: text, Expr: expr, Start: begin, End: begin + 150e9, Step: 30 * time.Second}
+			p := difftest.Params{Text: text, Expr: expr, Start: begin, End: begin + 150e9, Step: 30 * time.Second}
 			_, logs := expr.(*syntax.LogQuery)
 			if p.Instant = !logs && r.IntN(2) == 0; r.IntN(2) == 0 {
 				p.End = begin + 3600e9
@@ -82,12 +82,12 @@ func TestColumnsAgainstLines(t *testing.T) {
 				p.Limit, p.Direction = r.IntN(20), []model.Direction{model.Forward, model.Backward}[r.IntN(2)]
 			}
 			queries++
-			want, wantErr := new(engine.Engine).Run(t.Context(), src, p, engine.Limits{})
+			want, wantErr := new(engine.Engine).Run(t.Context(), src, p.Request(), engine.Limits{})
 			if wantErr == nil && resultSize(want.Value) > 0 {
 				answers++
 			}
 			for k := range 3 {
-				got, err := cached.Run(logql.WithFetchStats(t.Context(), &logql.FetchStats{}), src, p, engine.Limits{})
+				got, err := cached.Run(logql.WithFetchStats(t.Context(), &logql.FetchStats{}), src, p.Request(), engine.Limits{})
 				cached.Columns.Wait()
 				columnar += got.Stats.BlocksColumnar
 				if diff := diffValues(want.Value, got.Value, wantErr, err); diff != "" {
@@ -171,7 +171,10 @@ func TestLastOfAMillisecond(t *testing.T) {
 	require.NoError(t, err)
 	cached := engine.Engine{Columns: columns.New(columns.Config{MemoryBytes: 1 << 20, QueueBytes: 1 << 20}, nil)}
 	for range 3 {
-		res, err := cached.Run(t.Context(), src, engine.Params{Expr: expr, End: begin + 1e9, Instant: true}, engine.Limits{})
+		res, err := cached.Run(t.Context(), src, engine.MetricRequest{
+			Query:   engine.Query{Expr: expr, End: begin + 1e9},
+			Instant: true,
+		}, engine.Limits{})
 		require.NoError(t, err)
 		cached.Columns.Wait()
 		require.Len(t, res.Value, 20)

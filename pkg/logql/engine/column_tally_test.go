@@ -9,7 +9,6 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/logqltest/enginetest"
 	"logstore/pkg/logql/logqltest/fieldgen"
@@ -64,7 +63,7 @@ func TestTalliesAgainstPlain(t *testing.T) {
 			expr, err := syntax.Parse(text)
 			require.NoError(t, err)
 
-			p := engine.Params{Text: text, Expr: expr, End: sceneBegin + (entries-1)*1e9, Step: 150 * time.Second}
+			p := difftest.Params{Text: text, Expr: expr, End: sceneBegin + (entries-1)*1e9, Step: 150 * time.Second}
 			p.Start = p.End - r.Int64N(2)*int64(p.Step)
 			require.Empty(t, diffRepeated(t.Context(), newColumnAsker(), view, p), "COLUMN_SEED=%d: %s", seed, text)
 		}

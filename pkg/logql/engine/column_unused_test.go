@@ -42,7 +42,7 @@ func TestUnusedColumnsAgainstPlain(t *testing.T) {
 		asker := newColumnAsker()
 		p := rangeParams(t, text, sceneBegin, time.Minute)
 		for asked := range 3 { // The third query finds the other columns in the cache.
-			diff := difftest.Diff(entries, p, func(p engine.Params) (engine.Value, error) {
+			diff := difftest.Diff(entries, p, func(p difftest.Params) (engine.Value, error) {
 				return asker.ask(t.Context(), src, p)
 			})
 			require.Empty(t, diff, text)

@@ -26,6 +26,7 @@ import (
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/logqltest/enginetest"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -148,7 +149,7 @@ func answer(c *conformance.Case, all tenants) (status int, body []byte) {
 	} else if all[ids[0]] != nil {
 		src = all[ids[0]]
 	}
-	res, err := new(engine.Engine).Run(context.Background(), src, p, engine.Limits{MaxSeries: 5000, MaxParallelism: 2})
+	res, err := new(engine.Engine).Run(context.Background(), src, p.Request(), engine.Limits{MaxSeries: 5000, MaxParallelism: 2})
 	switch {
 	case engine.IsBadQuery(err):
 		return 400, []byte(err.Error())
@@ -158,12 +159,12 @@ func answer(c *conformance.Case, all tenants) (status int, body []byte) {
 	return 200, encode(res.Value, p.Categorize)
 }
 
-func params(path string, v url.Values) (engine.Params, error) {
+func params(path string, v url.Values) (difftest.Params, error) {
 	expr, err := syntax.Parse(v.Get("query"))
 	if err != nil {
-		return engine.Params{}, err
+		return difftest.Params{}, err
 	}
-	p := engine.Params{Text: v.Get("query"), Expr: expr, Limit: 100, Instant: strings.HasSuffix(path, "/query")}
+	p := difftest.Params{Text: v.Get("query"), Expr: expr, Limit: 100, Instant: strings.HasSuffix(path, "/query")}
 	if p.Instant {
 		p.End, err = instant(v.Get("time"))
 		return p, err

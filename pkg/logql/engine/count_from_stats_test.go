@@ -13,6 +13,7 @@ import (
 	"logstore/internal/testshort"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/logqltest/enginetest"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -77,10 +78,10 @@ func TestTotalsAgree(t *testing.T) {
 		}
 		for _, query := range counts {
 			p, length := countParams(t, r, query, span)
-			want, err := new(engine.Engine).Run(context.Background(), plain, p, engine.Limits{})
+			want, err := new(engine.Engine).Run(context.Background(), plain, p.Request(), engine.Limits{})
 			require.NoError(t, err)
 			before := counted.Outlined.Load()
-			got, err := new(engine.Engine).Run(context.Background(), counted, p, engine.Limits{})
+			got, err := new(engine.Engine).Run(context.Background(), counted, p.Request(), engine.Limits{})
 			require.NoError(t, err)
 			require.Equal(t, text(want.Value), text(got.Value), "%s of %s from %d to %d step %d instant %v, %+v", query, length, p.Start, p.End, p.Step, p.Instant, opts)
 			opened := counted.Outlined.Load() - before
@@ -95,7 +96,7 @@ func TestTotalsAgree(t *testing.T) {
 
 // countParams returns a query with a random window and range; span is the length of the data. The windows are set
 // directly, as they may be shorter than LogQL can express.
-func countParams(t *testing.T, r *rand.Rand, query string, span int64) (p engine.Params, length time.Duration) {
+func countParams(t *testing.T, r *rand.Rand, query string, span int64) (p difftest.Params, length time.Duration) {
 	expr, err := syntax.Parse(query)
 	require.NoError(t, err)
 	length = time.Duration(1 + r.Int64N(span)>>r.IntN(8))
@@ -104,7 +105,7 @@ func countParams(t *testing.T, r *rand.Rand, query string, span int64) (p engine
 			agg.Range = length
 		}
 	})
-	p = engine.Params{Expr: expr, Start: r.Int64N(span), Instant: r.IntN(2) == 0, Step: max(1, time.Duration(r.Int64N(span))>>r.IntN(6))}
+	p = difftest.Params{Expr: expr, Start: r.Int64N(span), Instant: r.IntN(2) == 0, Step: max(1, time.Duration(r.Int64N(span))>>r.IntN(6))}
 	p.End = p.Start + r.Int64N(span)
 	return p, length
 }
@@ -125,7 +126,7 @@ func TestTotalsNeedNoBlockIndexes(t *testing.T) {
 		{`sum(count_over_time({app="a"}[7000s] offset 10s))`, 2, 7000},
 	} {
 		before := src.Outlined.Load()
-		res := run(t, src, c.query, engine.Params{End: 10000e9, Instant: true})
+		res := run(t, src, c.query, difftest.Params{End: 10000e9, Instant: true})
 		require.Equal(t, c.opened, src.Outlined.Load()-before, c.query)
 		require.Equal(t, c.lines, res.Stats.PostFilterLines, c.query)
 	}
@@ -145,10 +146,10 @@ func BenchmarkTotals(b *testing.B) {
 		b.Run(query, func(b *testing.B) {
 			expr, err := syntax.Parse(query)
 			require.NoError(b, err)
-			p := engine.Params{Expr: expr, End: benchStart + benchSpan, Instant: true}
+			p := difftest.Params{Expr: expr, End: benchStart + benchSpan, Instant: true}
 			b.ReportAllocs()
 			for b.Loop() {
-				if _, err := new(engine.Engine).Run(context.Background(), src, p, engine.Limits{}); err != nil {
+				if _, err := new(engine.Engine).Run(context.Background(), src, p.Request(), engine.Limits{}); err != nil {
 					b.Fatal(err)
 				}
 			}

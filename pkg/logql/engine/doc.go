@@ -3,7 +3,7 @@
 //
 // Terms:
 //
-//   - query: one call of Run.
+//   - query: one call of Run. Its Request asks for lines, samples, a catalogue of fields or a check of columns.
 //   - chunk and block: a stream of the Queryable has chunks. An open chunk has blocks. A block is loaded as a whole into a
 //     chunk.Batch.
 //   - steps: the evaluation times of a metric query.

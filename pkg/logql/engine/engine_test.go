@@ -21,6 +21,7 @@ import (
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/logqltest/enginetest"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -28,20 +29,20 @@ import (
 
 func TestMain(m *testing.M) { leaktest.Main(m) }
 
-func run(t testing.TB, src logql.Queryable, query string, p engine.Params) engine.Result {
+func run(t testing.TB, src logql.Queryable, query string, p difftest.Params) engine.Result {
 	t.Helper()
 	res, err := tryRun(src, query, p, engine.Limits{})
 	require.NoError(t, err, query)
 	return res
 }
 
-func tryRun(src logql.Queryable, query string, p engine.Params, lim engine.Limits) (engine.Result, error) {
+func tryRun(src logql.Queryable, query string, p difftest.Params, lim engine.Limits) (engine.Result, error) {
 	expr, err := syntax.Parse(query)
 	if err != nil {
 		return engine.Result{}, err
 	}
 	p.Text, p.Expr = query, expr
-	return new(engine.Engine).Run(context.Background(), src, p, lim)
+	return new(engine.Engine).Run(context.Background(), src, p.Request(), lim)
 }
 
 // text formats a value canonically.
@@ -151,10 +152,10 @@ func TestMetricLayoutsAgree(t *testing.T) {
 				agg.Range = time.Duration(1 + r.Int64N(400))
 			}
 		})
-		p := engine.Params{Expr: expr, Start: 900, End: last + 100, Step: time.Duration(1 + r.Int64N(300))}
+		p := difftest.Params{Expr: expr, Start: 900, End: last + 100, Step: time.Duration(1 + r.Int64N(300))}
 		want := ""
 		for name, src := range sources {
-			res, err := new(engine.Engine).Run(context.Background(), src, p, engine.Limits{})
+			res, err := new(engine.Engine).Run(context.Background(), src, p.Request(), engine.Limits{})
 			require.NoError(t, err)
 			got := text(res.Value)
 			if want == "" {
@@ -174,7 +175,7 @@ func TestLogLayoutsAgree(t *testing.T) {
 	sources := layouts(entries, streams)
 	last := entries[len(entries)-1].Timestamp
 	for _, query := range []string{`{app="a"}`, `{app="a"} |= "timeout"`, `{app="a"} | trace="1"`, `{app="a"} | logfmt | n > 40`} {
-		for _, p := range []engine.Params{
+		for _, p := range []difftest.Params{
 			{Limit: 17}, {Limit: 17, Direction: model.Forward}, {Limit: 100000}, {Limit: 40, Interval: 25}, {Limit: 40, Interval: 25, Direction: model.Forward},
 		} {
 			p.Start, p.End = 1000+r.Int64N(500), last-r.Int64N(500)
@@ -195,7 +196,7 @@ func TestLogLayoutsAgree(t *testing.T) {
 
 // sortedLines removes what may differ between layouts: which of several lines with equal timestamps are the last ones
 // within the limit.
-func sortedLines(text string, p engine.Params) string {
+func sortedLines(text string, p difftest.Params) string {
 	lines := strings.Split(text, "\n")
 	if p.Limit < 1000 {
 		lines = slices.DeleteFunc(lines, func(l string) bool { return !strings.HasPrefix(l, "  ") })
@@ -213,9 +214,9 @@ func TestCounts(t *testing.T) {
 	for i := range 1000 {
 		src.Add(labels.FromStrings("app", "a", "pod", fmt.Sprint(i%2)), model.Entry{Timestamp: int64(i) * 1e9, Line: "x"})
 	}
-	res := run(t, src, `sum by (pod) (count_over_time({app="a"}[100s]))`, engine.Params{Start: 99e9, End: 999e9, Step: 300 * time.Second})
+	res := run(t, src, `sum by (pod) (count_over_time({app="a"}[100s]))`, difftest.Params{Start: 99e9, End: 999e9, Step: 300 * time.Second})
 	require.Equal(t, "{pod=\"0\"} 99000:50 399000:50 699000:50 999000:50\n{pod=\"1\"} 99000:50 399000:50 699000:50 999000:50\n", text(res.Value))
-	res = run(t, src, `count_over_time({app="a", pod="1"}[1s])`, engine.Params{Start: 0, End: 3e9, Step: time.Second})
+	res = run(t, src, `count_over_time({app="a", pod="1"}[1s])`, difftest.Params{Start: 0, End: 3e9, Step: time.Second})
 	require.Equal(t, "{app=\"a\", pod=\"1\"} 1000:1 3000:1\n", text(res.Value))
 }
 
@@ -225,7 +226,7 @@ func TestRateIsAQuotient(t *testing.T) {
 	for i := range int64(60) {
 		src.Add(labels.FromStrings("app", "x"), model.Entry{Timestamp: (i + 1) * int64(time.Second), Line: fmt.Sprint("line ", i)})
 	}
-	res := run(t, src, `rate({app="x"}[1m])`, engine.Params{Start: int64(time.Second), End: int64(time.Minute), Step: time.Second})
+	res := run(t, src, `rate({app="x"}[1m])`, difftest.Params{Start: int64(time.Second), End: int64(time.Minute), Step: time.Second})
 	points := res.Value.(engine.Matrix)[0].Points
 	require.Len(t, points, 60)
 	for i, p := range points {
@@ -241,12 +242,12 @@ func TestRepeatsInLiveBlocks(t *testing.T) {
 			src.Add(labels.FromStrings("app", "a"), model.Entry{Timestamp: int64(i / 2), Line: fmt.Sprint("line ", i)})
 		}
 	}
-	p := engine.Params{End: 10, Instant: true}
+	p := difftest.Params{End: 10, Instant: true}
 	require.Equal(t, "{} 0:10\n", text(run(t, src, `sum(count_over_time({app="a"}[1h]))`, p).Value))
 	require.Equal(t, "{} 0:60\n", text(run(t, src, `sum(bytes_over_time({app="a"}[1h]))`, p).Value))
 	require.Equal(t, "{} 0:10\n", text(run(t, src, `sum(count_over_time({app="a"} |= "line" [1h]))`, p).Value))
 	require.Equal(t, "{} 0:10\n", text(run(t, src, `count(count_over_time({app="a"} | regexp "(?P<x>.$)" [1h]))`, p).Value))
-	res := run(t, src, `{app="a"}`, engine.Params{End: 10, Limit: 5})
+	res := run(t, src, `{app="a"}`, difftest.Params{End: 10, Limit: 5})
 	require.Equal(t, int64(5), res.Stats.EntriesReturned)
 }
 
@@ -258,7 +259,7 @@ func TestTailReadsLittle(t *testing.T) {
 	for i := range streams * perStream {
 		src.Add(labels.FromStrings("app", "a", "pod", fmt.Sprint(i%streams)), model.Entry{Timestamp: int64(i) * 1e6, Line: fmt.Sprint("line ", i)})
 	}
-	p := engine.Params{Start: 0, End: streams * perStream * 1e6, Limit: 100}
+	p := difftest.Params{Start: 0, End: streams * perStream * 1e6, Limit: 100}
 	for _, direction := range []model.Direction{model.Backward, model.Forward} {
 		p.Direction = direction
 		src.Opened.Store(0)
@@ -290,7 +291,7 @@ func TestLogOrder(t *testing.T) {
 	for _, e := range []model.Entry{{Timestamp: 10, Line: "a"}, {Timestamp: 20, Line: "b"}, {Timestamp: 20, Line: "c"}, {Timestamp: 20, Line: "d"}, {Timestamp: 30, Line: "e"}} {
 		src.Add(labels.FromStrings("app", "a"), e)
 	}
-	f := func(p engine.Params, want ...string) {
+	f := func(p difftest.Params, want ...string) {
 		t.Helper()
 		var got []string
 		for _, s := range run(t, src, `{app="a"}`, p).Value.(engine.Streams) {
@@ -300,11 +301,11 @@ func TestLogOrder(t *testing.T) {
 		}
 		require.Equal(t, want, got)
 	}
-	f(engine.Params{Start: 10, End: 31, Limit: 10}, "e", "d", "c", "b", "a")
-	f(engine.Params{Start: 10, End: 30, Limit: 10, Direction: model.Forward}, "a", "b", "c", "d")
-	f(engine.Params{Start: 11, End: 31, Limit: 2, Direction: model.Forward}, "b", "c")
-	f(engine.Params{Start: 20, End: 20, Limit: 10}, "d", "c", "b")
-	f(engine.Params{Start: 10, End: 31}, "e", "d", "c", "b", "a")
+	f(difftest.Params{Start: 10, End: 31, Limit: 10}, "e", "d", "c", "b", "a")
+	f(difftest.Params{Start: 10, End: 30, Limit: 10, Direction: model.Forward}, "a", "b", "c", "d")
+	f(difftest.Params{Start: 11, End: 31, Limit: 2, Direction: model.Forward}, "b", "c")
+	f(difftest.Params{Start: 20, End: 20, Limit: 10}, "d", "c", "b")
+	f(difftest.Params{Start: 10, End: 31}, "e", "d", "c", "b", "a")
 }
 
 func TestInterval(t *testing.T) {
@@ -316,7 +317,7 @@ func TestInterval(t *testing.T) {
 	f := func(d model.Direction, limit int, want ...int64) {
 		t.Helper()
 		var got []int64
-		for _, s := range run(t, src, `{app="a"}`, engine.Params{Start: hour, End: 3 * hour, Limit: limit, Interval: 25 * time.Minute, Direction: d}).Value.(engine.Streams) {
+		for _, s := range run(t, src, `{app="a"}`, difftest.Params{Start: hour, End: 3 * hour, Limit: limit, Interval: 25 * time.Minute, Direction: d}).Value.(engine.Streams) {
 			for _, e := range s.Entries {
 				got = append(got, (e.Timestamp-hour)/60e9)
 			}
@@ -335,7 +336,7 @@ func TestLimits(t *testing.T) {
 	for i := range 5000 {
 		src.Add(labels.FromStrings("app", "a", "pod", fmt.Sprint(i%7)), model.Entry{Timestamp: int64(i), Line: fmt.Sprintf("id=%d", i)})
 	}
-	p := engine.Params{Start: 0, End: 10000, Instant: true}
+	p := difftest.Params{Start: 0, End: 10000, Instant: true}
 	f := func(query string, lim engine.Limits, sentinel error) {
 		t.Helper()
 		_, err := tryRun(src, query, p, lim)
@@ -369,7 +370,7 @@ func TestQueryErrors(t *testing.T) {
 	}
 	f := func(query string, sentinel error) {
 		t.Helper()
-		_, err := tryRun(src, query, engine.Params{End: 100, Instant: true}, engine.Limits{})
+		_, err := tryRun(src, query, difftest.Params{End: 100, Instant: true}, engine.Limits{})
 		require.ErrorIs(t, err, sentinel)
 		require.True(t, engine.IsBadQuery(err))
 	}
@@ -378,7 +379,7 @@ func TestQueryErrors(t *testing.T) {
 	f(`sum(count_over_time({app="nope"} | pattern "" [1s]))`, engine.ErrPipeline) // even if nothing is read
 	f(`count_over_time({app="a"}[1s]) + on (app) count_over_time({app="a"}[1s])`, engine.ErrManyToMany)
 	f(`label_replace(count_over_time({app="a"}[1s]), "pod", "", "pod", ".*")`, engine.ErrDuplicateSeries)
-	_, err := tryRun(src, `{app="a"} | pattern ""`, engine.Params{End: 100}, engine.Limits{})
+	_, err := tryRun(src, `{app="a"} | pattern ""`, difftest.Params{End: 100}, engine.Limits{})
 	require.ErrorIs(t, err, engine.ErrPipeline)
 }
 
@@ -403,7 +404,7 @@ func TestEmptyLabels(t *testing.T) {
 		`label_replace(` + count + `, "y", "", "app", "a")`:     full,
 		`count_over_time({app="a"} | json x="y" | drop __error__, __error_details__ [1s])`: `{app="a"}`,
 	} {
-		require.Equal(t, want+" 0:2\n", text(run(t, src, query, engine.Params{End: 100, Instant: true}).Value), query)
+		require.Equal(t, want+" 0:2\n", text(run(t, src, query, difftest.Params{End: 100, Instant: true}).Value), query)
 	}
 }
 
@@ -422,7 +423,7 @@ func TestAbsenceOfErrors(t *testing.T) {
 		`absent_over_time({app="a"} | logfmt | unwrap n [1s])`:                true,
 		`absent_over_time({app="a"} | logfmt | n > 1 or n=` + "``" + ` [1s])`: true,
 	} {
-		res, err := tryRun(src, query, engine.Params{End: 100, Instant: true}, engine.Limits{})
+		res, err := tryRun(src, query, difftest.Params{End: 100, Instant: true}, engine.Limits{})
 		if fails {
 			require.ErrorIs(t, err, engine.ErrPipeline, query)
 			continue
@@ -468,7 +469,7 @@ func TestOpenFails(t *testing.T) {
 	broken := errors.New("bucket is gone")
 	src := brokenSource{bigSource(), func(context.Context) (*chunk.Chunk, error) { return nil, broken }}
 	for _, query := range shapes {
-		_, err := tryRun(src, query, engine.Params{Start: 0, End: 1e6, Step: time.Second, Limit: 10}, engine.Limits{})
+		_, err := tryRun(src, query, difftest.Params{Start: 0, End: 1e6, Step: time.Second, Limit: 10}, engine.Limits{})
 		require.ErrorIs(t, err, broken, query)
 		require.False(t, engine.IsBadQuery(err))
 	}
@@ -485,7 +486,7 @@ func TestCancel(t *testing.T) {
 		}}
 		expr, err := syntax.Parse(query)
 		require.NoError(t, err)
-		_, err = new(engine.Engine).Run(ctx, src, engine.Params{Expr: expr, Start: 0, End: 1e6, Step: time.Second, Limit: 10}, engine.Limits{})
+		_, err = new(engine.Engine).Run(ctx, src, difftest.Params{Expr: expr, Start: 0, End: 1e6, Step: time.Second, Limit: 10}.Request(), engine.Limits{})
 		require.Equal(t, context.Canceled, err, query)
 		require.False(t, engine.IsBadQuery(err))
 		cancel()
@@ -498,20 +499,20 @@ func TestTenants(t *testing.T) {
 		all[id] = enginetest.New(enginetest.Options{})
 		all[id].Add(labels.FromStrings("app", "a"), model.Entry{Timestamp: 5, Line: "line of " + id})
 	}
-	p := engine.Params{End: 100, Instant: true}
+	p := difftest.Params{End: 100, Instant: true}
 	require.Equal(t, "{__tenant_id__=\"x\", app=\"a\"} 0:1\n{__tenant_id__=\"y\", app=\"a\"} 0:1\n", text(run(t, all, `count_over_time({app="a"}[1s])`, p).Value))
 	require.Equal(t, "{} 0:2\n", text(run(t, all, `sum(count_over_time({app="a"}[1s]))`, p).Value))
 	require.Equal(t, "{__tenant_id__=\"x\"} 0:1\n{__tenant_id__=\"y\"} 0:1\n", text(run(t, all, `sum by (__tenant_id__) (count_over_time({app="a"}[1s]))`, p).Value))
 	require.Equal(t, "{app=\"a\"} 0:2\n", text(run(t, all, `sum without (__tenant_id__) (count_over_time({app="a"}[1s]))`, p).Value))
-	require.Equal(t, "{__tenant_id__=\"y\", app=\"a\"}\n  5 \"line of y\"\n", text(run(t, all, `{app="a", __tenant_id__="y"}`, engine.Params{End: 100}).Value))
+	require.Equal(t, "{__tenant_id__=\"y\", app=\"a\"}\n  5 \"line of y\"\n", text(run(t, all, `{app="a", __tenant_id__="y"}`, difftest.Params{End: 100}).Value))
 }
 
 // TestEqualRangesRunOnce checks that a range aggregation that a query has several times is evaluated once.
 func TestEqualRangesRunOnce(t *testing.T) {
 	src := bigSource()
-	run(t, src, `sum(count_over_time({app="a"}[1h]))`, engine.Params{End: 1e6, Instant: true})
+	run(t, src, `sum(count_over_time({app="a"}[1h]))`, difftest.Params{End: 1e6, Instant: true})
 	once := src.Opened.Swap(0)
-	res := run(t, src, `sum(count_over_time({app="a"}[1h])) / (sum(count_over_time({app="a"}[1h])) + sum(count_over_time({app="a"}[1h])))`, engine.Params{End: 1e6, Instant: true})
+	res := run(t, src, `sum(count_over_time({app="a"}[1h])) / (sum(count_over_time({app="a"}[1h])) + sum(count_over_time({app="a"}[1h])))`, difftest.Params{End: 1e6, Instant: true})
 	require.Equal(t, "{} 1:0.5\n", text(res.Value))
 	require.Equal(t, once, src.Opened.Load())
 }
@@ -522,10 +523,10 @@ func TestCountsNeedNoBlocks(t *testing.T) {
 	for i := range 20000 {
 		src.Add(labels.FromStrings("app", "a", "pod", fmt.Sprint(i%20)), model.Entry{Timestamp: int64(i), Line: "line"})
 	}
-	res := run(t, src, `sum by (pod) (count_over_time({app="a"}[1h]))`, engine.Params{End: 1e6, Instant: true})
+	res := run(t, src, `sum by (pod) (count_over_time({app="a"}[1h]))`, difftest.Params{End: 1e6, Instant: true})
 	require.Zero(t, res.Stats.BlocksDecompressed)
 	require.Contains(t, text(res.Value), `{pod="7"} 1:1000`)
-	res = run(t, src, `sum by (pod) (bytes_over_time({app="a"}[1h]))`, engine.Params{End: 1e6, Instant: true})
+	res = run(t, src, `sum by (pod) (bytes_over_time({app="a"}[1h]))`, difftest.Params{End: 1e6, Instant: true})
 	require.Zero(t, res.Stats.BlocksDecompressed)
 	require.Contains(t, text(res.Value), `{pod="7"} 1:4000`)
 }
@@ -535,7 +536,7 @@ func TestApproxTopK(t *testing.T) {
 	r := newSeed(t)
 	entries, streams := randomEntries(r)
 	src := layouts(entries, streams)["fine"]
-	p := engine.Params{End: entries[len(entries)-1].Timestamp, Instant: true}
+	p := difftest.Params{End: entries[len(entries)-1].Timestamp, Instant: true}
 	const inner = `sum by (word) (count_over_time({app="a"} | logfmt [1h]))`
 	want := text(run(t, src, `topk(3, `+inner+`)`, p).Value)
 	require.Equal(t, 3, strings.Count(want, "word="))
@@ -554,7 +555,10 @@ func TestQuantileWithinMemory(t *testing.T) {
 	ask := func(memory int64) float64 {
 		expr, err := syntax.Parse(`quantile_over_time(0.5, {app="a"} | logfmt | unwrap v [1h]) by (app)`)
 		require.NoError(t, err)
-		res, err := new(engine.Engine).Run(context.Background(), src, engine.Params{Expr: expr, End: n, Instant: true}, engine.Limits{Memory: holding(memory)})
+		res, err := new(engine.Engine).Run(context.Background(), src, engine.MetricRequest{
+			Query:   engine.Query{Expr: expr, End: n},
+			Instant: true,
+		}, engine.Limits{Memory: holding(memory)})
 		require.NoError(t, err)
 		return res.Value.(engine.Vector)[0].Points[0].V
 	}

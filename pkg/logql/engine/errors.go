@@ -10,7 +10,7 @@ import (
 
 // Errors of a query. All of them are the query's own fault; so are those of parsing and those that wrap ErrPipeline.
 var (
-	// ErrInstantLog is returned for a log query with Params.Instant.
+	// ErrInstantLog is returned for an instant MetricRequest whose expression is a log query.
 	ErrInstantLog = errors.New("log queries are not supported as an instant query type, please change your query to a range query type")
 	// ErrPipeline is wrapped by errors that stages leave in an entry of a metric query, and by stages that cannot be
 	// compiled.

@@ -10,6 +10,7 @@ import (
 
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/logqltest/enginetest"
 	"logstore/pkg/model"
 )
@@ -59,7 +60,7 @@ func TestGrowingChunks(t *testing.T) {
 		}
 		src := withGrown{whole, grown, 6e9, 10e9}
 		for _, query := range []string{`sum(count_over_time({app="a"}[20s]))`, `sum(count_over_time({app="a"} |= "line"[20s]))`, `count_over_time({app="a"} | logfmt [20s])`} {
-			v, ok := run(t, src, query, engine.Params{End: 15e9, Instant: true}).Value.(engine.Vector)
+			v, ok := run(t, src, query, difftest.Params{End: 15e9, Instant: true}).Value.(engine.Vector)
 			require.True(t, ok)
 			require.Equal(t, 10.0, v[0].Points[0].V, "%s, live: %t", query, live)
 		}

@@ -63,7 +63,7 @@ func TestLevelsAgainstPlain(t *testing.T) {
 			require.NoError(t, err, p.Text)
 			p.Levels = ruleOf(store, p.Expr)
 			for run := range 3 { // The second query builds columns, and the third reads them.
-				diff := difftest.Diff(store.Seen(entries, p.Expr), p, func(p engine.Params) (engine.Value, error) {
+				diff := difftest.Diff(store.Seen(entries, p.Expr), p, func(p difftest.Params) (engine.Value, error) {
 					return asker.ask(t.Context(), src, p)
 				})
 				require.Empty(t, diff, "PLAIN_SEED=%d, run %d: %s", seed, run, p.Text)
@@ -93,7 +93,7 @@ func TestCopiesWithOtherLevelsCountOnce(t *testing.T) {
 		ask := func(text string, direction model.Direction) engine.Value {
 			expr, err := syntax.Parse(text)
 			require.NoError(t, err)
-			p := engine.Params{Text: text, Expr: expr, Start: sceneBegin, End: sceneBegin + 9e9, Direction: direction}
+			p := difftest.Params{Text: text, Expr: expr, Start: sceneBegin, End: sceneBegin + 9e9, Direction: direction}
 			if _, metric := expr.(syntax.SampleExpr); metric {
 				p.Start, p.Instant = p.End, true
 			}
@@ -142,7 +142,7 @@ func TestLevelsOfPlainLinesNeedNoLines(t *testing.T) {
 		`{app="a"} | __search__=~"? level:error"`:                            {oneError, 10},
 		`{app="a"} | __search__=~"? detected_level:error"`:                   {oneError, 100},
 	} {
-		p := engine.Params{Start: sceneBegin, End: sceneBegin + int64(time.Hour)}
+		p := difftest.Params{Start: sceneBegin, End: sceneBegin + int64(time.Hour)}
 		var err error
 		p.Expr, err = syntax.Parse(query)
 		require.NoError(t, err, query)
@@ -173,7 +173,8 @@ func TestCountingErrors(t *testing.T) {
 	for _, around := range []string{"%s", "max(%s)", "sum without (pod) (%s)", "topk(1, %s)", "sum by (pod) (%s)"} {
 		expr, err := syntax.Parse(fmt.Sprintf(around, count))
 		require.NoError(t, err)
-		value, err := newColumnAsker().ask(t.Context(), src, engine.Params{Expr: expr, End: sceneBegin, Instant: true})
+		p := difftest.Params{Expr: expr, End: sceneBegin, Instant: true}
+		value, err := newColumnAsker().ask(t.Context(), src, p)
 		require.NoError(t, err, around)
 		require.Len(t, value, 1, around)
 		require.InDelta(t, 2, value.(engine.Vector)[0].Points[0].V, 0, around)
@@ -193,7 +194,7 @@ func TestEntryWithAndWithoutItsLevel(t *testing.T) {
 	}
 
 	for _, v13From := range []int64{math.MaxInt64, 0} {
-		ask := func(query string, p engine.Params) engine.Value {
+		ask := func(query string, p difftest.Params) engine.Value {
 			var err error
 			p.Expr, err = syntax.Parse(query)
 			require.NoError(t, err)
@@ -202,9 +203,9 @@ func TestEntryWithAndWithoutItsLevel(t *testing.T) {
 			require.NoError(t, err)
 			return value
 		}
-		count := ask(`count_over_time({app="a"} [1h])`, engine.Params{End: sceneBegin, Instant: true})
+		count := ask(`count_over_time({app="a"} [1h])`, difftest.Params{End: sceneBegin, Instant: true})
 		require.InDelta(t, lines, count.(engine.Vector)[0].Points[0].V, 0)
-		found := ask(`{app="a"}`, engine.Params{Start: sceneBegin, End: sceneBegin + 1})
+		found := ask(`{app="a"}`, difftest.Params{Start: sceneBegin, End: sceneBegin + 1})
 		require.Len(t, found.(engine.Streams)[0].Entries, lines)
 	}
 }
@@ -219,7 +220,7 @@ func TestLevelsOfSeveralTenants(t *testing.T) {
 	}
 	expr, err := syntax.Parse(`sum without (app) (count_over_time({app="a"} [1h]))`)
 	require.NoError(t, err)
-	p := engine.Params{Expr: expr, End: sceneBegin, Instant: true}
+	p := difftest.Params{Expr: expr, End: sceneBegin, Instant: true}
 	p.Levels.Tenants = map[string]pipeline.TenantLevels{"a": {Disallowed: true}, "b": {}}
 
 	value, err := newColumnAsker().ask(tenant.Inject(t.Context(), "a|b"), all, p)

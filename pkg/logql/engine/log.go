@@ -74,6 +74,7 @@ func (q *logQueue) edge() int64 {
 // logRun is a running log query.
 type logRun struct {
 	q         *query
+	req       *LogRequest
 	order     order
 	span      model.Interval
 	pipe      *pipeline.Pipeline
@@ -107,34 +108,34 @@ type logOutcome struct {
 	err     error
 }
 
-func (q *query) runLog(ctx context.Context, expr *syntax.LogQuery) (Value, error) {
+func (q *query) runLog(ctx context.Context, expr *syntax.LogQuery, req *LogRequest) (Value, error) {
 	pipe, err := pipeline.Build(expr.Stages)
 	if err != nil {
 		return nil, buildError(err)
 	}
-	pipe = pipe.WithLevels(q.p.Levels)
-	span := model.Interval{Start: q.p.Start, End: q.p.End}
+	pipe = pipe.WithLevels(req.Levels)
+	span := model.Interval{Start: req.Start, End: req.End}
 	if span.Start == span.End && span.End < math.MaxInt64 {
 		span.End++
 	}
-	streams, err := q.selectStreams(ctx, expr, span, func(int64, int64) bool { return true })
+	streams, err := q.selectStreams(ctx, expr, span, func(int64, int64) bool { return true }, req.Thinning != nil)
 	if err != nil {
 		return nil, err
 	}
-	limit := q.p.Limit
+	limit := req.Limit
 	if limit <= 0 {
 		limit = math.MaxInt
 	}
-	o := order(q.p.Direction)
+	o := order(req.Direction)
 	r := &logRun{
-		q: q, order: o, span: span, pipe: pipe, eager: filters(expr.Stages) || q.p.Thinning != nil,
+		q: q, req: req, order: o, span: span, pipe: pipe, eager: filters(expr.Stages) || req.Thinning != nil,
 		chunks: logQueue{order: o}, blocks: logQueue{order: o}, outcomes: make(chan logOutcome),
 		columns: q.newColumnFilter(ctx, expr),
 	}
 	top := newTopEntries(o, limit, &q.acct)
 	r.collector = top
-	if q.p.Interval > 0 {
-		r.collector = newIntervalSampler(o, limit, q.p.Interval, &q.acct)
+	if req.Interval > 0 {
+		r.collector = newIntervalSampler(o, limit, req.Interval, &q.acct)
 	}
 	r.planner = blockplan.New(blockplan.Needs{
 		Detail:   blockplan.Entries,
@@ -389,7 +390,7 @@ func (r *logRun) value(entries []*entry) Streams {
 		at, known := byResult[e.res]
 		if !known {
 			l := e.res.Labels
-			if r.q.p.Categorize {
+			if r.req.Categorize {
 				l = e.res.Stream
 			}
 			if at, known = numbers.Of(l); !known {
@@ -399,10 +400,10 @@ func (r *logRun) value(entries []*entry) Streams {
 		}
 		s := &streams[at]
 		out := LogEntry{Timestamp: e.ts, Line: e.line}
-		if r.q.p.Categorize {
+		if r.req.Categorize {
 			out.Metadata, out.Parsed = e.res.Metadata, e.res.Parsed
 		}
-		if r.q.p.Origins {
+		if r.req.Origins {
 			out.Origin = Origin{Stream: e.stream.labels, Rank: i}
 		}
 		s.Entries = append(s.Entries, out)

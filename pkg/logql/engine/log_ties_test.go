@@ -12,6 +12,7 @@ import (
 	"logstore/internal/testshort"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/logqltest/enginetest"
 	"logstore/pkg/model"
 )
@@ -50,7 +51,7 @@ func TestTiesKeepTheirOrder(t *testing.T) {
 
 			for _, direction := range []model.Direction{model.Forward, model.Backward} {
 				for limit := 1; limit <= len(want); limit++ {
-					res := run(t, src, `{app="a"}`, engine.Params{End: 9e9, Direction: direction, Limit: limit})
+					res := run(t, src, `{app="a"}`, difftest.Params{End: 9e9, Direction: direction, Limit: limit})
 					var got []string
 					for _, e := range res.Value.(engine.Streams)[0].Entries {
 						got = append(got, e.Line)
@@ -71,7 +72,7 @@ func TestTiesOfLosingStreamsAreNotRead(t *testing.T) {
 		stream := labels.FromStrings("app", "a", "n", strconv.Itoa(n/lines))
 		src.Add(stream, model.Entry{Timestamp: 1e9, Line: strconv.Itoa(n)})
 	}
-	res := run(t, src, `{app="a"}`, engine.Params{End: 9e9, Limit: lines})
+	res := run(t, src, `{app="a"}`, difftest.Params{End: 9e9, Limit: lines})
 	require.Equal(t, "0", res.Value.(engine.Streams)[0].Labels.Get("n"))
 	require.Less(t, res.Stats.LinesProcessed, int64(streams*lines))
 }

@@ -13,6 +13,7 @@ import (
 	"logstore/internal/membudget"
 	"logstore/internal/testshort"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/logqltest/enginetest"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -32,7 +33,7 @@ func TestRefusedInTime(t *testing.T) {
 		require.NoError(t, err)
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
-		_, err = new(engine.Engine).Run(context.Background(), src, engine.Params{Expr: expr, End: n + 1, Instant: instant, Categorize: true}, lim)
+		_, err = new(engine.Engine).Run(context.Background(), src, difftest.Params{Expr: expr, End: n + 1, Instant: instant, Categorize: true}.Request(), lim)
 		runtime.ReadMemStats(&after)
 		require.ErrorIs(t, err, want, query)
 		require.Less(t, after.TotalAlloc-before.TotalAlloc, uint64(20*bound), query)

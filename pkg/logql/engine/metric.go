@@ -15,6 +15,7 @@ import (
 // evaluation evaluates one metric query.
 type evaluation struct {
 	q     *query
+	req   *MetricRequest
 	steps steps
 	plans map[*syntax.RangeAggregation]*rangePlan
 	// ranges caches the results of range aggregations, for those that occur several times in a query.
@@ -28,35 +29,38 @@ type operand struct {
 	matrix *matrix
 }
 
-func (q *query) runMetric(ctx context.Context, expr syntax.SampleExpr) (Value, error) {
-	s, err := newSteps(q.p)
+func (q *query) newEvaluation(expr syntax.SampleExpr, req *MetricRequest) (*evaluation, error) {
+	s, err := newSteps(req)
 	if err != nil {
 		return nil, err
 	}
-	e := &evaluation{q: q, steps: s, ranges: map[string]*matrix{}}
-	if e.plans, err = plans(expr, q.p.Levels); err != nil {
+	e := &evaluation{q: q, req: req, steps: s, ranges: map[string]*matrix{}}
+	e.plans, err = plans(expr, req.Levels)
+	return e, err
+}
+
+func (q *query) runMetric(ctx context.Context, expr syntax.SampleExpr, req *MetricRequest) (Value, error) {
+	e, err := q.newEvaluation(expr, req)
+	if err != nil {
 		return nil, err
 	}
-	if q.p.CheckColumns {
-		return e.checkColumns(ctx)
-	}
-	if q.p.Samples {
+	if req.Samples {
 		return e.samples(ctx, expr.(*syntax.RangeAggregation))
 	}
-	if q.p.Checkpoint != nil {
-		q.p.Checkpoint.Steps = 0 // A failed run may have set it.
+	if req.Checkpoint != nil {
+		req.Checkpoint.Steps = 0 // A failed run may have set it.
 	}
 	o, err := e.evaluate(ctx, expr)
 	if errors.Is(err, errCheckpoint) {
-		e.shorten(q.p.Checkpoint.Steps)
+		e.shorten(req.Checkpoint.Steps)
 		o, err = e.evaluate(ctx, expr)
 	}
 	if err != nil {
 		return nil, err
 	}
 	if o.number {
-		if q.p.Instant {
-			return Scalar{T: model.FloorDiv(q.p.End, 1e6), V: o.value}, nil
+		if req.Instant {
+			return Scalar{T: model.FloorDiv(req.End, 1e6), V: o.value}, nil
 		}
 		o.matrix = constant(e.steps.n, o.value)
 	}
@@ -98,10 +102,10 @@ func (e *evaluation) value(expr syntax.SampleExpr, m *matrix) (Value, error) {
 		e.q.acct.returned += int64(len(points))
 		series = append(series, Series{Labels: c.labels, Points: points, Rests: c.restsOf()})
 	}
-	if e.q.p.Counts {
+	if e.req.Counts {
 		series = appendCounts(series, m, e.steps)
 	}
-	if e.q.p.Instant {
+	if e.req.Instant {
 		return Vector(series), nil
 	}
 	return Matrix(series), nil
@@ -119,7 +123,7 @@ func (e *evaluation) evaluate(ctx context.Context, expr syntax.SampleExpr) (oper
 	if err := ctx.Err(); err != nil {
 		return operand{}, err
 	}
-	if known, ok := e.q.p.Precomputed[expr]; ok {
+	if known, ok := e.req.Precomputed[expr]; ok {
 		return operand{matrix: fromSeries(known, e.steps)}, nil
 	}
 	var m *matrix
@@ -173,7 +177,7 @@ func (e *evaluation) rangeAggregation(ctx context.Context, agg *syntax.RangeAggr
 		if err != nil {
 			return nil, err
 		}
-		if m, err = s.evaluate(set); err != nil {
+		if m, err = s.evaluate(set, e.req); err != nil {
 			return nil, err
 		}
 	}

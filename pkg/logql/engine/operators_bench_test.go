@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/syntax"
 )
 
@@ -59,11 +60,11 @@ func BenchmarkOperators(b *testing.B) {
 		b.Run(op.name, func(b *testing.B) {
 			expr, err := syntax.Parse(strings.ReplaceAll(op.query, "%", `{app="web"}`))
 			require.NoError(b, err)
-			p := engine.Params{Expr: expr, Start: benchStart + int64(5*time.Minute), End: benchStart + benchSpan, Step: 5 * time.Minute}
+			p := difftest.Params{Expr: expr, Start: benchStart + int64(5*time.Minute), End: benchStart + benchSpan, Step: 5 * time.Minute}
 			b.ReportAllocs()
 			b.SetBytes(bytes)
 			for b.Loop() {
-				if _, err := new(engine.Engine).Run(context.Background(), src, p, engine.Limits{}); err != nil {
+				if _, err := new(engine.Engine).Run(context.Background(), src, p.Request(), engine.Limits{}); err != nil {
 					b.Fatal(err)
 				}
 			}

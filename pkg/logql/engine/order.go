@@ -12,7 +12,7 @@ import (
 // ordered reports whether the columns of an expression have an order that a sort has given them. As in PromQL, only
 // instant queries have such an order, and it outlasts the operations that pass series on one by one.
 func (e *evaluation) ordered(expr syntax.SampleExpr) bool {
-	if !e.q.p.Instant {
+	if !e.req.Instant {
 		return false
 	}
 	switch expr := expr.(type) {

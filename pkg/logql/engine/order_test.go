@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/logqltest/enginetest"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -45,7 +46,7 @@ func TestOrderOfSortOutlastsOperations(t *testing.T) {
 	} {
 		expanded := strings.ReplaceAll(query, "N", `sum by (pod) (count_over_time({app="a"}[5m]))`)
 		got := ""
-		for _, s := range run(t, src, expanded, engine.Params{End: 100, Instant: true}).Value.(engine.Vector) {
+		for _, s := range run(t, src, expanded, difftest.Params{End: 100, Instant: true}).Value.(engine.Vector) {
 			got += s.Labels.Get("pod")
 		}
 		require.Equal(t, want, got, query)
@@ -62,8 +63,8 @@ func TestPartialResultIsTheBeginningOfTheWholeResult(t *testing.T) {
 	run := func(query string, lim engine.Limits) (engine.Result, error) {
 		expr, err := syntax.Parse(query)
 		require.NoError(t, err)
-		p := engine.Params{Expr: expr, Start: 1e9, End: 1e9, Instant: true}
-		return new(engine.Engine).Run(t.Context(), src, p, lim)
+		p := difftest.Params{Expr: expr, Start: 1e9, End: 1e9, Instant: true}
+		return new(engine.Engine).Run(t.Context(), src, p.Request(), lim)
 	}
 	const byID = `sum by (id) (count_over_time({app="a"} | logfmt [1s]))`
 	whole, err := run(byID, engine.Limits{})

@@ -54,14 +54,14 @@ func TestAgainstPlain(t *testing.T) {
 			p, err := difftest.RandomParams(r, begin, span)
 			require.NoError(t, err, p.Text)
 			queries++
-			diff := difftest.Diff(entries, p, func(p engine.Params) (engine.Value, error) {
-				res, err := new(engine.Engine).Run(t.Context(), src, p, engine.Limits{})
+			diff := difftest.Diff(entries, p, func(p difftest.Params) (engine.Value, error) {
+				res, err := new(engine.Engine).Run(t.Context(), src, p.Request(), engine.Limits{})
 				return res.Value, err
 			})
 			// The second query builds columns, the others read them.
 			for k := 0; k < 3 && diff == "" && rounds%2 == 1; k++ {
-				diff = difftest.Diff(entries, p, func(p engine.Params) (engine.Value, error) {
-					res, err := cached.Run(t.Context(), src, p, engine.Limits{})
+				diff = difftest.Diff(entries, p, func(p difftest.Params) (engine.Value, error) {
+					res, err := cached.Run(t.Context(), src, p.Request(), engine.Limits{})
 					cached.Columns.Wait()
 					columnar += res.Stats.BlocksColumnar
 					return res.Value, err

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/internal/testshort"
-	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/logqltest/enginetest"
 	"logstore/pkg/model"
 )
@@ -64,7 +64,7 @@ func TestDescribedBlocksAreNotRead(t *testing.T) {
 	} {
 		described.Read.Store(0)
 		described.Opened.Store(0)
-		p := engine.Params{Start: 0, End: 10000e9, Step: 45 * time.Second, Limit: 100}
+		p := difftest.Params{Start: 0, End: 10000e9, Step: 45 * time.Second, Limit: 100}
 		want, got := run(t, plain, c.query, p), run(t, described, c.query, p)
 		require.Equal(t, text(want.Value), text(got.Value), c.query)
 		require.LessOrEqual(t, described.Read.Load(), c.most, c.query)
@@ -78,7 +78,7 @@ func TestDescribedBlocksAreNotRead(t *testing.T) {
 // its 20 blocks.
 func TestReplicasAreReadAtOnce(t *testing.T) {
 	src := filled(enginetest.Options{Described: described, Replicas: 2}, -1)
-	res := run(t, src, `sum by (level) (count_over_time({app="a"}[10000s]))`, engine.Params{End: 10000e9, Instant: true})
+	res := run(t, src, `sum by (level) (count_over_time({app="a"}[10000s]))`, difftest.Params{End: 10000e9, Instant: true})
 	require.Greater(t, src.Read.Load(), int64(100), text(res.Value))
 	require.LessOrEqual(t, src.Reads.Load(), src.Outlined.Load())
 }
@@ -88,7 +88,7 @@ func TestReplicasAreReadAtOnce(t *testing.T) {
 func TestTailOfDescribed(t *testing.T) {
 	for query, most := range map[string]int64{`{app="a"}`: 8, `{app="a"} |= "done"`: 20} {
 		src := filled(enginetest.Options{Described: described}, -1)
-		res := run(t, src, query, engine.Params{Start: 0, End: 10000e9, Limit: 50})
+		res := run(t, src, query, difftest.Params{Start: 0, End: 10000e9, Limit: 50})
 		require.EqualValues(t, 50, res.Stats.EntriesReturned)
 		require.LessOrEqual(t, src.Read.Load(), most, query)
 	}
@@ -119,7 +119,7 @@ func TestManySlowStreams(t *testing.T) {
 		{`sum by (app) (count_over_time({app=~".+"} |= "done" [10s]))`, 5500, 5509, 10},
 		{fmt.Sprintf(`{app=~".+"} |= "%016x"`, idOf(4321)), 0, 10000, 1},
 	} {
-		p := engine.Params{Start: c.start * 1e9, End: c.end * 1e9, Step: time.Minute, Limit: 100}
+		p := difftest.Params{Start: c.start * 1e9, End: c.end * 1e9, Step: time.Minute, Limit: 100}
 		if strings.HasPrefix(c.query, "sum") {
 			p.Start, p.Instant = p.End, true
 		}
@@ -135,7 +135,7 @@ func TestManySlowStreams(t *testing.T) {
 // and only chunks that are in two buckets need them.
 func TestColumnsOfFewChunks(t *testing.T) {
 	plain, fresh := filled(enginetest.Options{}, -1), filled(enginetest.Options{Described: described, Fresh: true}, -1)
-	p := engine.Params{Start: 5000e9, End: 10000e9, Step: 5000 * time.Second}
+	p := difftest.Params{Start: 5000e9, End: 10000e9, Step: 5000 * time.Second}
 	for _, c := range []struct {
 		query string
 		most  int64 // of the 5 chunks

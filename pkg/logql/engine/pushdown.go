@@ -112,7 +112,7 @@ const (
 	CombineSum
 	CombineMin
 	CombineMax
-	// CombineAverage: the parts are run with Params.Counts.
+	// CombineAverage: the parts are run with MetricRequest.Counts.
 	CombineAverage
 )
 

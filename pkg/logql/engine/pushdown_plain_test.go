@@ -18,11 +18,11 @@ import (
 	"logstore/pkg/model"
 )
 
-func rangeParams(t *testing.T, text string, begin int64, span time.Duration) engine.Params {
+func rangeParams(t *testing.T, text string, begin int64, span time.Duration) difftest.Params {
 	t.Helper()
 	expr, err := syntax.Parse(text)
 	require.NoError(t, err, text)
-	return engine.Params{Text: text, Expr: expr, Start: begin, End: begin + int64(span), Step: time.Minute}
+	return difftest.Params{Text: text, Expr: expr, Start: begin, End: begin + int64(span), Step: time.Minute}
 }
 
 // TestPanelsAgainstPlain compares aggregations that the scan takes over with the reference evaluator. That comparison
@@ -37,8 +37,8 @@ func TestPanelsAgainstPlain(t *testing.T) {
 		for _, e := range entries {
 			src.Add(e.Stream, e.Entry)
 		}
-		answer := func(p engine.Params) (engine.Value, error) {
-			res, err := new(engine.Engine).Run(t.Context(), src, p, engine.Limits{})
+		answer := func(p difftest.Params) (engine.Value, error) {
+			res, err := new(engine.Engine).Run(t.Context(), src, p.Request(), engine.Limits{})
 			return res.Value, err
 		}
 
@@ -66,7 +66,8 @@ func TestMergedGroupsKeepErrors(t *testing.T) {
 		"max by (__error__) (max_over_time({app=`a`} | json | unwrap n [1m]))",
 		"count(count(count_over_time({app=`a`} | json [1m])))",
 	} {
-		_, err := new(engine.Engine).Run(t.Context(), src, rangeParams(t, text, begin, time.Minute), engine.Limits{})
+		req := rangeParams(t, text, begin, time.Minute).Request()
+		_, err := new(engine.Engine).Run(t.Context(), src, req, engine.Limits{})
 		require.ErrorContains(t, err, "JSONParserErr", text)
 	}
 }
@@ -96,8 +97,8 @@ func TestNestedSeriesAgainstPlain(t *testing.T) {
 		"max by (n) (rate({app=`a`} | logfmt [1m]))",
 	} {
 		p := rangeParams(t, text, begin, 3*time.Minute)
-		diff := difftest.Diff(entries, p, func(p engine.Params) (engine.Value, error) {
-			res, err := new(engine.Engine).Run(t.Context(), src, p, engine.Limits{})
+		diff := difftest.Diff(entries, p, func(p difftest.Params) (engine.Value, error) {
+			res, err := new(engine.Engine).Run(t.Context(), src, p.Request(), engine.Limits{})
 			return res.Value, err
 		})
 		require.Empty(t, diff, text)
@@ -121,7 +122,7 @@ func TestNoSeriesOfEachLine(t *testing.T) {
 		"count(count by (host) (count_over_time({app=`a`} | logfmt [1m])))": true,
 	} {
 		lim := engine.Limits{Memory: holding(1 << 20)}
-		_, err := new(engine.Engine).Run(t.Context(), src, rangeParams(t, text, begin, time.Hour), lim)
+		_, err := new(engine.Engine).Run(t.Context(), src, rangeParams(t, text, begin, time.Hour).Request(), lim)
 		if fits {
 			require.NoError(t, err, text)
 		} else {

@@ -11,11 +11,12 @@ import (
 	"logstore/pkg/logql/syntax"
 )
 
-// Quantiles of parts cannot be combined, but their samples can. With Params.Samples the result of quantile_over_time
-// has a point for each sample, whose T is the number of its bucket. The steps and the window define the buckets, so
-// all members number them alike. Such a run makes no sketches: it fails if its samples exceed its memory.
+// Quantiles of parts cannot be combined, but their samples can. With MetricRequest.Samples the result of
+// quantile_over_time has a point for each sample, whose T is the number of its bucket. The steps and the window define
+// the buckets, so all members number them alike. Such a run makes no sketches: it fails if its samples exceed its
+// memory.
 
-// IsQuantile reports whether an expression may be run with Params.Samples.
+// IsQuantile reports whether an expression may be run with MetricRequest.Samples.
 func IsQuantile(expr syntax.Expr) bool {
 	agg, ok := expr.(*syntax.RangeAggregation)
 	return ok && agg.Op == syntax.OpQuantileOverTime
@@ -57,10 +58,10 @@ func (e *evaluation) samples(ctx context.Context, agg *syntax.RangeAggregation) 
 	return out, nil
 }
 
-// JoinSamples returns the quantiles of parts that were run with p, which has Samples set. The result counts against
+// JoinSamples returns the quantiles of parts that were run with req, which has Samples set. The result counts against
 // lim.Memory.
-func JoinSamples(ctx context.Context, p Params, lim Limits, parts []Matrix) (Matrix, error) {
-	s, err := newSteps(p)
+func JoinSamples(ctx context.Context, req MetricRequest, lim Limits, parts []Matrix) (Matrix, error) {
+	s, err := newSteps(&req)
 	if err != nil || s.n == 0 {
 		return nil, err
 	}
@@ -74,7 +75,7 @@ func JoinSamples(ctx context.Context, p Params, lim Limits, parts []Matrix) (Mat
 		groups[n] = append(groups[n], series)
 	}
 
-	agg := p.Expr.(*syntax.RangeAggregation)
+	agg := req.Expr.(*syntax.RangeAggregation)
 	b := newBuckets(s, agg.Range, agg.Offset)
 	all, c := sampleAccumulator{value: quantileOf(*agg.Param)}, newMatrix(s.n).newColumn(labels.EmptyLabels())
 	out := make(Matrix, 0, len(groups))

@@ -11,20 +11,20 @@ import (
 
 // Parse sets Expr to the query in Text. The parser finds the cost of the regular expressions anyway, which spares the
 // runs of an ordinary query, one for each split and shard, parsing them again.
-func (p *Params) Parse() (err error) {
+func (q *Query) Parse() (err error) {
 	var budget syntax.Budget
-	p.Expr, err = budget.Parse(p.Text)
-	p.SmallRegexps = err == nil && budget.Cost().Bytes(1) == 0
+	q.Expr, err = budget.Parse(q.Text)
+	q.SmallRegexps = err == nil && budget.Cost().Bytes(1) == 0
 	return err
 }
 
 // runWithRegexps is run, with the memory of the query's regular expressions counted.
-func (q *query) runWithRegexps(ctx context.Context) (Value, error) {
+func (q *query) runWithRegexps(ctx context.Context, req Request) (Value, error) {
 	if err := q.holdRegexps(); err != nil {
 		return nil, err
 	}
 	ctx, end := cpupool.CountRegexps(ctx)
-	value, err := q.run(ctx)
+	value, err := q.run(ctx, req)
 	switch refusal := end(); {
 	case errors.Is(refusal, membudget.ErrTooLarge):
 		return nil, regexpsTooLarge()
@@ -37,10 +37,10 @@ func (q *query) runWithRegexps(ctx context.Context) (Value, error) {
 // holdRegexps takes the memory of the query's regular expressions before they are compiled. Each worker needs its own
 // memory for a match, so large expressions get fewer workers.
 func (q *query) holdRegexps() error {
-	if q.p.SmallRegexps {
+	if q.common.SmallRegexps {
 		return nil
 	}
-	cost := syntax.RegexpCost(q.p.Expr)
+	cost := syntax.RegexpCost(q.common.Expr)
 	for q.workers > 1 && cost.Bytes(q.workers) > q.lim.Memory.Limit()/2 {
 		q.workers--
 	}

@@ -31,11 +31,12 @@ func TestRegularExpressionsCountAsMemory(t *testing.T) {
 				ctx, memory, leave := budget.Enter(t.Context())
 				defer leave()
 				text := strings.Replace(query, "RE", expr, 1)
-				p := slowParams(t, text)
+				req := slowParams(t, text).Request()
+				p := req.Common()
 				p.Text = text
 				require.NoError(t, p.Parse())
 				require.True(t, p.SmallRegexps || expr == large, "an ordinary query parses its expressions again")
-				_, err := new(engine.Engine).Run(ctx, src, p, engine.Limits{Memory: memory})
+				_, err := new(engine.Engine).Run(ctx, src, req.With(p), engine.Limits{Memory: memory})
 				return err
 			}
 			require.NoError(t, run("[ab]{999}"), query)

@@ -58,7 +58,7 @@ func (q *query) newScan(ctx context.Context, plan *rangePlan, b *buckets) *scan 
 func (s *scan) selectStreams(ctx context.Context) ([]*stream, error) {
 	first, last := s.buckets.span()
 	span := model.Interval{Start: first, End: last + 1}
-	return s.q.selectStreams(ctx, s.plan.agg.Query, span, s.buckets.touches)
+	return s.q.selectStreams(ctx, s.plan.agg.Query, span, s.buckets.touches, false)
 }
 
 // run reads all that the plan needs and returns the series of all workers.
@@ -113,7 +113,7 @@ func (s *scan) read(ctx context.Context, streams []*stream) (*seriesSet, error) 
 }
 
 // evaluate makes a matrix of the windows of the series.
-func (s *scan) evaluate(set *seriesSet) (*matrix, error) {
+func (s *scan) evaluate(set *seriesSet, req *MetricRequest) (*matrix, error) {
 	all := set.all
 	m := newMatrix(len(s.buckets.from))
 	cells := len(all) * m.steps
@@ -129,11 +129,11 @@ func (s *scan) evaluate(set *seriesSet) (*matrix, error) {
 		c.values, values = values[:m.steps:m.steps], values[m.steps:]
 		c.has, has = has[:m.steps:m.steps], has[m.steps:]
 		series.accumulator.evaluate(s.buckets, c.values, c.has)
-		if sums, ok := series.accumulator.(*windowAccumulator[Sum]); ok && s.q.p.Rests && s.plan.per == 1 {
+		if sums, ok := series.accumulator.(*windowAccumulator[Sum]); ok && req.Rests && s.plan.per == 1 {
 			c.rests = make([]float64, m.steps)
 			(&windowAccumulator[Sum]{kind: &rests, pages: sums.pages, width: sums.width}).evaluate(s.buckets, c.rests, c.has)
 		}
-		if averages, ok := series.accumulator.(*windowAccumulator[mean]); ok && s.q.p.Counts {
+		if averages, ok := series.accumulator.(*windowAccumulator[mean]); ok && req.Counts {
 			c.splitMeans(averages, s.buckets)
 		}
 		if !slices.Contains(c.has, true) {

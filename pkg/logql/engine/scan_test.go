@@ -14,6 +14,7 @@ import (
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/logqltest/enginetest"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -88,11 +89,11 @@ func TestDescriptionsOfADayAreReadOnce(t *testing.T) {
 	} {
 		expr, err := syntax.Parse(query)
 		require.NoError(t, err)
-		p := engine.Params{Expr: expr, Start: int64(288 * time.Hour), End: int64(288 * time.Hour), Instant: true}
-		want, err := new(engine.Engine).Run(t.Context(), plain, p, engine.Limits{})
+		p := difftest.Params{Expr: expr, Start: int64(288 * time.Hour), End: int64(288 * time.Hour), Instant: true}
+		want, err := new(engine.Engine).Run(t.Context(), plain, p.Request(), engine.Limits{})
 		require.NoError(t, err)
 		mapped := &mapped{}
-		got, err := new(engine.Engine).Run(t.Context(), shelved{src, mapped}, p, engine.Limits{})
+		got, err := new(engine.Engine).Run(t.Context(), shelved{src, mapped}, p.Request(), engine.Limits{})
 		require.NoError(t, err)
 		require.NotEqual(t, "[]", text(got.Value))
 		require.Equal(t, text(want.Value), text(got.Value), query)
@@ -142,10 +143,10 @@ func TestRepeatsAcrossDays(t *testing.T) {
 		} {
 			expr, err := syntax.Parse(query)
 			require.NoError(t, err)
-			p := engine.Params{Expr: expr, Start: int64(192 * time.Hour), End: int64(192 * time.Hour), Instant: true}
-			want, err := new(engine.Engine).Run(t.Context(), source(1000, nil), p, engine.Limits{})
+			p := difftest.Params{Expr: expr, Start: int64(192 * time.Hour), End: int64(192 * time.Hour), Instant: true}
+			want, err := new(engine.Engine).Run(t.Context(), source(1000, nil), p.Request(), engine.Limits{})
 			require.NoError(t, err)
-			got, err := new(engine.Engine).Run(t.Context(), src, p, engine.Limits{})
+			got, err := new(engine.Engine).Run(t.Context(), src, p.Request(), engine.Limits{})
 			require.NoError(t, err)
 			require.Equal(t, text(want.Value), text(got.Value), "%s of pieces of %v", query, sizes)
 		}

@@ -112,11 +112,11 @@ func TestShortcutsAgainstPlain(t *testing.T) {
 			if err != nil {
 				t.Fatal(query, err)
 			}
-			p := engine.Params{Text: query, Expr: expr, End: c.end}
+			p := difftest.Params{Text: query, Expr: expr, End: c.end}
 			_, log := expr.(*syntax.LogQuery)
 			p.Instant = !log
-			diff := difftest.Diff(c.entries, p, func(p engine.Params) (engine.Value, error) {
-				res, err := new(engine.Engine).Run(t.Context(), src, p, engine.Limits{})
+			diff := difftest.Diff(c.entries, p, func(p difftest.Params) (engine.Value, error) {
+				res, err := new(engine.Engine).Run(t.Context(), src, p.Request(), engine.Limits{})
 				return res.Value, err
 			})
 			if diff != "" {
@@ -134,7 +134,7 @@ func TestTiesAtTheLimit(t *testing.T) {
 		src.Add(labels.FromStrings("app", "a", "i", fmt.Sprint(999-i)), model.Entry{Timestamp: 1e9, Line: "x"})
 	}
 	for _, d := range []model.Direction{model.Forward, model.Backward} {
-		res := run(t, src, "{app=`a`}", engine.Params{End: 2e9, Limit: 1, Direction: d})
+		res := run(t, src, "{app=`a`}", difftest.Params{End: 2e9, Limit: 1, Direction: d})
 		streams := res.Value.(engine.Streams)
 		require.Len(t, streams, 1)
 		require.Equal(t, "800", streams[0].Labels.Get("i"))

@@ -18,6 +18,7 @@ import (
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/columns"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/logqltest/enginetest"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -38,12 +39,12 @@ func slowSource() *enginetest.Queryable {
 	return src
 }
 
-func slowParams(t *testing.T, query string) engine.Params {
+func slowParams(t *testing.T, query string) difftest.Params {
 	t.Helper()
 	expr, err := syntax.Parse(query)
 	require.NoError(t, err)
 	_, isLog := expr.(*syntax.LogQuery)
-	return engine.Params{Expr: expr, End: int64(time.Minute), Instant: !isLog, Limit: 5000}
+	return difftest.Params{Expr: expr, End: int64(time.Minute), Instant: !isLog, Limit: 5000}
 }
 
 // requireEnds fails the test if a function does not return. The slow work of these tests would take many minutes.
@@ -87,14 +88,14 @@ func TestSlowQueryYieldsAndEnds(t *testing.T) {
 				defer cancel()
 				slow, ended := slowParams(t, fmt.Sprintf(form, stages)), make(chan error, 1)
 				go func() {
-					_, err := e.Run(ctx, src, slow, engine.Limits{})
+					_, err := e.Run(ctx, src, slow.Request(), engine.Limits{})
 					ended <- err
 				}()
 				var err error
 				requireEnds(t, "the small queries", func() {
 					for i := 0; i < 20 && err == nil; i++ {
 						time.Sleep(10 * time.Millisecond)
-						_, err = e.Run(t.Context(), src, small, engine.Limits{})
+						_, err = e.Run(t.Context(), src, small.Request(), engine.Limits{})
 					}
 				})
 				require.NoError(t, err)
@@ -115,7 +116,7 @@ func TestSlowColumnsAreGivenUp(t *testing.T) {
 	for range 3 {
 		ctx, cancel := context.WithTimeout(logql.WithFetchStats(t.Context(), &logql.FetchStats{}), 300*time.Millisecond)
 		var err error
-		requireEnds(t, "the query", func() { _, err = e.Run(ctx, src, p, engine.Limits{}) })
+		requireEnds(t, "the query", func() { _, err = e.Run(ctx, src, p.Request(), engine.Limits{}) })
 		cancel()
 		require.ErrorIs(t, err, context.DeadlineExceeded)
 	}

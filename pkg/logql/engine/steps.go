@@ -18,21 +18,21 @@ type steps struct {
 }
 
 // newSteps returns the steps of a metric query.
-func newSteps(p Params) (steps, error) {
-	if p.Instant || p.Start == p.End {
-		return steps{start: p.End, step: 1, n: 1}, nil
+func newSteps(req *MetricRequest) (steps, error) {
+	if req.Instant || req.Start == req.End {
+		return steps{start: req.End, step: 1, n: 1}, nil
 	}
-	if p.Step <= 0 {
-		return steps{}, queryErrorf(ErrStep, "%s, it is %s", ErrStep, p.Step)
+	if req.Step <= 0 {
+		return steps{}, queryErrorf(ErrStep, "%s, it is %s", ErrStep, req.Step)
 	}
-	if p.End < p.Start {
-		return steps{start: p.Start, step: int64(p.Step)}, nil
+	if req.End < req.Start {
+		return steps{start: req.Start, step: int64(req.Step)}, nil
 	}
-	n := (p.End-p.Start)/int64(p.Step) + 1
+	n := (req.End-req.Start)/int64(req.Step) + 1
 	if n > maxSteps {
 		return steps{}, queryErrorf(ErrStep, "the query has %d steps, %d are allowed", n, maxSteps)
 	}
-	return steps{start: p.Start, step: int64(p.Step), n: int(n)}, nil
+	return steps{start: req.Start, step: int64(req.Step), n: int(n)}, nil
 }
 
 // at returns the time of step k.

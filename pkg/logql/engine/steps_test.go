@@ -50,21 +50,21 @@ func TestBuckets(t *testing.T) {
 }
 
 func TestSteps(t *testing.T) {
-	s, err := newSteps(Params{Start: 100, End: 130, Step: 10})
+	s, err := newSteps(&MetricRequest{Query: Query{Start: 100, End: 130}, Step: 10})
 	require.NoError(t, err)
 	require.Equal(t, steps{start: 100, step: 10, n: 4}, s)
-	s, err = newSteps(Params{Start: 100, End: 139, Step: 10})
+	s, err = newSteps(&MetricRequest{Query: Query{Start: 100, End: 139}, Step: 10})
 	require.NoError(t, err)
 	require.Equal(t, 4, s.n)
-	s, err = newSteps(Params{Start: 5, End: 139, Instant: true})
+	s, err = newSteps(&MetricRequest{Query: Query{Start: 5, End: 139}, Instant: true})
 	require.NoError(t, err)
 	require.Equal(t, 1, s.n)
 	require.Equal(t, int64(139), s.at(0))
-	s, err = newSteps(Params{Start: 100, End: 99, Step: 10})
+	s, err = newSteps(&MetricRequest{Query: Query{Start: 100, End: 99}, Step: 10})
 	require.NoError(t, err)
 	require.Zero(t, s.n)
-	_, err = newSteps(Params{Start: 100, End: 101})
+	_, err = newSteps(&MetricRequest{Query: Query{Start: 100, End: 101}})
 	require.ErrorIs(t, err, ErrStep)
-	_, err = newSteps(Params{Start: 0, End: 1 << 60, Step: 1})
+	_, err = newSteps(&MetricRequest{Query: Query{Start: 0, End: 1 << 60}, Step: 1})
 	require.ErrorIs(t, err, ErrStep)
 }

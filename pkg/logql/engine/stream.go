@@ -29,21 +29,23 @@ const (
 )
 
 // selectStreams selects streams from the Queryable and drops chunks that hold the same entries as another one or that
-// keep rejects by their bounds.
-func (q *query) selectStreams(ctx context.Context, query *syntax.LogQuery, span model.Interval, keep func(first, last int64) bool) ([]*stream, error) {
+// keep rejects by their bounds. wholeBlocks is logql.Selection.WholeBlocks.
+func (q *query) selectStreams(
+	ctx context.Context, query *syntax.LogQuery, span model.Interval, keep func(first, last int64) bool, wholeBlocks bool,
+) ([]*stream, error) {
 	matchers := query.Selection()
 	if slices.ContainsFunc(matchers, syntax.IsAllStreams) {
 		// Loki's counts of the lines of other streams are no logs.
 		matchers = append(slices.Clip(matchers), labels.MustNewMatcher(labels.MatchEqual, model.AggregatedMetricLabel, ""))
 	}
 	found, err := q.src.Select(ctx, logql.Selection{
-		Matchers: matchers, Interval: span, ShardIndex: q.p.ShardIndex, ShardCount: q.p.ShardCount,
-		Stages: q.p.Levels.StagesForSource(query.Stages), WholeBlocks: q.p.Thinning != nil, Share: q.p.Share,
+		Matchers: matchers, Interval: span, ShardIndex: q.common.ShardIndex, ShardCount: q.common.ShardCount,
+		Stages: q.common.Levels.StagesForSource(query.Stages), WholeBlocks: wholeBlocks, Share: q.common.Share,
 	})
 	if err != nil {
 		return nil, err
 	}
-	found = q.p.Share.Keep(found)
+	found = q.common.Share.Keep(found)
 	total := 0
 	for i := range found {
 		total += len(found[i].Chunks)

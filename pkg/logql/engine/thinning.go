@@ -22,7 +22,7 @@ type Thinning interface {
 
 // skipsBlock reports whether thinning leaves out a block, given its number in its chunk and its first timestamp.
 func (r *logRun) skipsBlock(stream labels.Labels, number int, first int64) bool {
-	thinning := r.q.p.Thinning
+	thinning := r.req.Thinning
 	return thinning != nil && !thinning.Block(stream, drawLot(stream.Hash()^scramble(uint64(number)), first))
 }
 
@@ -30,11 +30,11 @@ func (r *logRun) skipsBlock(stream labels.Labels, number int, first int64) bool 
 // neither their lines nor their metadata are looked at. Only if the end of a block separates entries of one timestamp
 // can two replicas give an entry different lots.
 func (r *logReader) thin(s *stream) {
-	if r.run.q.p.Thinning == nil {
+	if r.run.req.Thinning == nil {
 		return
 	}
 
-	oneIn, least := r.run.q.p.Thinning.Entries(s.labels)
+	oneIn, least := r.run.req.Thinning.Entries(s.labels)
 	ofStream, ts := s.labels.Hash(), r.batch.Ts
 	r.sel = slices.DeleteFunc(r.sel, func(index pipeline.Selected) bool {
 		i, hash := int(index), ofStream

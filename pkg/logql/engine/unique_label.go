@@ -63,7 +63,7 @@ func (s *scan) readByUniqueLabel(ctx context.Context, streams []*stream) (*serie
 	if err != nil || names == nil {
 		return nil, err
 	}
-	plan, err := s.plan.withUniqueLabels(names, s.q.p.Levels)
+	plan, err := s.plan.withUniqueLabels(names, s.q.common.Levels)
 	if err != nil {
 		return nil, err
 	}

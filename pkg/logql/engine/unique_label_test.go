@@ -139,10 +139,11 @@ func TestWrongGuessIsNotCharged(t *testing.T) {
 	entries[399].Line = entries[398].Line
 	src, p := storeOfRequests(entries), rangeParams(t, averageOfAverages, sceneBegin, 7*time.Minute)
 	apart := rangeParams(t, strings.Replace(averageOfAverages, "])", "]) * 1", 1), sceneBegin, 7*time.Minute)
-	once, err := new(engine.Engine).Run(t.Context(), src, apart, engine.Limits{})
+	once, err := new(engine.Engine).Run(t.Context(), src, apart.Request(), engine.Limits{})
 	require.NoError(t, err)
 
-	res, err := new(engine.Engine).Run(t.Context(), src, p, engine.Limits{MaxBytesRead: once.Stats.BytesProcessed})
+	onePass := engine.Limits{MaxBytesRead: once.Stats.BytesProcessed}
+	res, err := new(engine.Engine).Run(t.Context(), src, p.Request(), onePass)
 	require.NoError(t, err)
 	require.Greater(t, res.Stats.BytesProcessed, once.Stats.BytesProcessed)
 }
@@ -160,7 +161,7 @@ func TestErrorsBehindRequiredLabels(t *testing.T) {
 	const byID = "sum by (id) (count_over_time({app=`a`} | json | __error__=`` [1m]))"
 	p := rangeParams(t, byID, sceneBegin, 7*time.Minute)
 	for range 3 {
-		require.Empty(t, difftest.Diff(valid, p, func(p engine.Params) (engine.Value, error) {
+		require.Empty(t, difftest.Diff(valid, p, func(p difftest.Params) (engine.Value, error) {
 			return asker.ask(t.Context(), src, p)
 		}))
 	}

@@ -18,12 +18,12 @@ type LogStream struct {
 	Entries []LogEntry
 }
 
-// LogEntry is one line of a result. Metadata and Parsed are filled only with Params.Categorize.
+// LogEntry is one line of a result. Metadata and Parsed are filled only with LogRequest.Categorize.
 type LogEntry struct {
 	Timestamp        int64
 	Line             string
 	Metadata, Parsed labels.Labels
-	// Origin is filled only with Params.Origins.
+	// Origin is filled only with LogRequest.Origins.
 	Origin Origin
 }
 
@@ -60,7 +60,7 @@ type Series struct {
 	Labels labels.Labels
 	Points []Point
 	// Rests are the rounding errors of Points, as in Sum: one for each, or none if all are zero. They are set only with
-	// Params.Rests.
+	// MetricRequest.Rests.
 	Rests []float64
 }
 

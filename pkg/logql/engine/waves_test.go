@@ -18,6 +18,7 @@ import (
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/logqltest/enginetest"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -146,13 +147,17 @@ func TestWaves(t *testing.T) {
 			expr, err := syntax.Parse(c.query)
 			require.NoError(t, err)
 			_, metric := expr.(syntax.SampleExpr)
-			p := engine.Params{Expr: expr, End: 5000e9, Limit: 100, Instant: metric, Catalogue: c.catalogue}
+			p := difftest.Params{Expr: expr, End: 5000e9, Limit: 100, Instant: metric}
+			req := p.Request()
+			if c.catalogue {
+				req = engine.CatalogueRequest{Query: p.Query()}
+			}
 			lim := engine.Limits{MaxParallelism: 1, MaxOpen: 150}
 			lim.Memory = membudget.New(1<<30, cmp.Or(c.memory, 1<<30)).Open()
 
 			synctest.Test(t, func(t *testing.T) {
 				far, begin := &distant{Queryable: src, blockBytes: c.blockBytes}, time.Now()
-				res, err := new(engine.Engine).Run(t.Context(), far, p, lim)
+				res, err := new(engine.Engine).Run(t.Context(), far, req, lim)
 				require.NoError(t, err)
 
 				got := int(res.Stats.EntriesReturned)
@@ -178,7 +183,7 @@ func TestWaves(t *testing.T) {
 func TestPlansCountAgainstMemory(t *testing.T) {
 	src := manySlow(enginetest.Options{})
 	for _, query := range []string{`{app=~".+"} |= "absent"`, `sum(count_over_time({app=~".+"} |= "absent" [1h]))`} {
-		p := engine.Params{End: 10000e9, Step: 10000 * time.Second, Limit: 1}
+		p := difftest.Params{End: 10000e9, Step: 10000 * time.Second, Limit: 1}
 		_, err := tryRun(src, query, p, engine.Limits{Memory: membudget.New(1<<30, 50<<10).Open()})
 		require.ErrorIs(t, err, engine.ErrMaxMemory, query)
 		_, err = tryRun(src, query, p, engine.Limits{Memory: membudget.New(1<<30, 500<<10).Open()})

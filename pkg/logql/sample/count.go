@@ -19,7 +19,7 @@ const (
 // Querier runs queries, so that limits, label policies and delete requests apply. The caller marks the context with
 // querier.WithInternalQueries.
 type Querier interface {
-	Query(ctx context.Context, p engine.Params) (engine.Result, error)
+	Query(ctx context.Context, req engine.Request) (engine.Result, error)
 }
 
 // Source runs the queries of one request, and keeps their warnings. It is not safe for concurrent use.
@@ -30,15 +30,16 @@ type Source struct {
 	bytesRead int64
 }
 
-// Query runs a query. It parses p.Text if p.Expr is nil.
-func (s *Source) Query(ctx context.Context, p engine.Params) (res engine.Result, err error) {
-	if p.Expr == nil {
-		if p.Expr, err = syntax.Parse(p.Text); err != nil {
+// Query runs a query. It parses the text of a request that has no expression.
+func (s *Source) Query(ctx context.Context, req engine.Request) (res engine.Result, err error) {
+	query := req.Common()
+	if query.Expr == nil {
+		if query.Expr, err = syntax.Parse(query.Text); err != nil {
 			return res, err
 		}
 	}
 
-	res, err = s.Querier.Query(ctx, p)
+	res, err = s.Querier.Query(ctx, req.With(query))
 	s.warnings = append(s.warnings, res.Warnings...)
 	s.bytesRead += res.Stats.BytesProcessed
 	return res, err
@@ -92,7 +93,10 @@ func (s *Source) sum(
 	}
 	// The range of a metric query includes its end, but not its start. The offset reverses that.
 	text := fmt.Sprintf("sum by (%s) (%s(%s [%dns] offset 1ns))", by, function, lines, within.End-within.Start)
-	res, err := s.Query(ctx, engine.Params{Text: text, Start: within.End, End: within.End, Instant: true})
+	res, err := s.Query(ctx, engine.MetricRequest{
+		Query:   engine.Query{Text: text, Start: within.End, End: within.End},
+		Instant: true,
+	})
 
 	vector, _ := res.Value.(engine.Vector)
 	for _, one := range vector {

@@ -75,11 +75,11 @@ func (p *Plan) drawLimited(ctx context.Context, part model.Interval, counts Coun
 
 // survey finds the blocks of a part without decompressing them, and returns the queries that reach them. A query with
 // too many chunks is halved, by time and by streams in turn. The newer half comes first.
-func (p *Plan) survey(ctx context.Context, part model.Interval, blocks *blockSurvey) ([]engine.Params, error) {
-	var lookups []engine.Params
+func (p *Plan) survey(ctx context.Context, part model.Interval, blocks *blockSurvey) ([]engine.LogRequest, error) {
+	var lookups []engine.LogRequest
 	surveys := 0
-	var visit func(query engine.Params, byTime bool) error
-	visit = func(query engine.Params, byTime bool) error {
+	var visit func(query engine.LogRequest, byTime bool) error
+	visit = func(query engine.LogRequest, byTime bool) error {
 		if surveys++; surveys > maxSurveys || len(lookups) == maxLookups {
 			return nil
 		}
@@ -117,7 +117,7 @@ func (p *Plan) survey(ctx context.Context, part model.Interval, blocks *blockSur
 //
 // The size of a block is not known before it is read, so the quota of blocks starts at one and doubles. All rounds
 // together then read a small multiple of the limit, however much the time range has.
-func (p *Plan) drawBlocks(ctx context.Context, lookups []engine.Params, blocks *blockSurvey) ([]Line, error) {
+func (p *Plan) drawBlocks(ctx context.Context, lookups []engine.LogRequest, blocks *blockSurvey) ([]Line, error) {
 	var best []Line
 	var oneIn map[string]int64
 	lastRound := false

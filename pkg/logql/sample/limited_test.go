@@ -25,7 +25,7 @@ type limitedStore struct {
 	maxChunks int
 }
 
-func (s limitedStore) Query(ctx context.Context, p engine.Params) (engine.Result, error) {
+func (s limitedStore) Query(ctx context.Context, p engine.Request) (engine.Result, error) {
 	return new(engine.Engine).Run(ctx, s, p, engine.Limits{MaxBytesRead: s.maxBytes})
 }
 

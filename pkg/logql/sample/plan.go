@@ -126,7 +126,11 @@ func (p *Plan) measureRange(ctx context.Context, within model.Interval) (lines, 
 	// The querier must see the whole range once: max_query_length refuses neither counts nor short parts.
 	selector := &syntax.LogQuery{Matchers: p.req.Query.Matchers}
 	// One run opens the index and the skip indexes of all its days together, which the counts need next.
-	probe := engine.Params{Text: selector.String(), Start: within.Start, End: within.End, Limit: 1, Unsplit: true}
+	probe := engine.LogRequest{
+		Query:   engine.Query{Text: selector.String(), Start: within.Start, End: within.End},
+		Limit:   1,
+		Unsplit: true,
+	}
 	if _, err := p.source.Query(ctx, probe); err != nil && !p.fallsBack(err) {
 		return nil, nil, err
 	}

@@ -89,7 +89,7 @@ func (p *Plan) read(
 
 // draw returns the sample of a part.
 func (p *Plan) draw(ctx context.Context, part model.Interval, counts Counts, limit int64) ([]Line, error) {
-	queries := []engine.Params{p.params(part, limit)}
+	queries := []engine.LogRequest{p.params(part, limit)}
 	// Without stages, the count of the lines bounds the work, and each split would wait for the bucket again.
 	queries[0].Unsplit = len(p.req.Query.Stages) == 0
 	thins := p.overall > 1
@@ -108,11 +108,9 @@ func (p *Plan) draw(ctx context.Context, part model.Interval, counts Counts, lim
 }
 
 // params returns the query for all lines of a part.
-func (p *Plan) params(part model.Interval, limit int64) engine.Params {
-	return engine.Params{
-		Text:       p.text(),
-		Start:      part.Start,
-		End:        part.End,
+func (p *Plan) params(part model.Interval, limit int64) engine.LogRequest {
+	return engine.LogRequest{
+		Query:      engine.Query{Text: p.text(), Start: part.Start, End: part.End},
 		Direction:  p.req.Direction,
 		Limit:      int(limit),
 		Categorize: true,
@@ -120,10 +118,10 @@ func (p *Plan) params(part model.Interval, limit int64) engine.Params {
 }
 
 // thinned returns the queries that draw the sample of a query's lines.
-func (p *Plan) thinned(params engine.Params, counts Counts) []engine.Params {
+func (p *Plan) thinned(params engine.LogRequest, counts Counts) []engine.LogRequest {
 	t := p.thinningOf(counts)
 	params.Thinning = t
-	queries := []engine.Params{params}
+	queries := []engine.LogRequest{params}
 	if len(t.blocks) > 0 { // The blocks that a frequent level leaves out may have the lines of a rare level.
 		queries = nil
 		for _, t.level = range counts.Levels() {
@@ -147,7 +145,7 @@ func (p *Plan) text(filters ...syntax.Stage) string {
 }
 
 // lines returns the lines of log queries, each with the weight 1. full is set if a query has reached its Limit.
-func (s *Source) lines(ctx context.Context, queries ...engine.Params) (batch []Line, full bool, _ error) {
+func (s *Source) lines(ctx context.Context, queries ...engine.LogRequest) (batch []Line, full bool, _ error) {
 	for i := range queries {
 		res, err := s.Query(ctx, queries[i])
 		if err != nil {

@@ -38,12 +38,13 @@ func newStore(opts enginetest.Options) *store {
 	return &store{Queryable: enginetest.New(opts), kinds: map[string]int64{}}
 }
 
-func (s *store) Query(ctx context.Context, p engine.Params) (engine.Result, error) {
+func (s *store) Query(ctx context.Context, p engine.Request) (engine.Result, error) {
 	res, err := new(engine.Engine).Run(ctx, s.Queryable, p, engine.Limits{})
-	if !p.Instant {
+	lines, isLog := p.(engine.LogRequest)
+	if isLog {
 		s.scanned += res.Stats.LinesProcessed
 	}
-	if !p.Instant && !p.Unsplit && p.Thinning == nil {
+	if isLog && !lines.Unsplit && lines.Thinning == nil {
 		s.splittable++
 	}
 	return res, err

@@ -203,10 +203,11 @@ func (s inShares) Select(ctx context.Context, sel logql.Selection) (all []logql.
 	return all, nil
 }
 
-func evaluate(t *testing.T, src logql.Queryable, p engine.Params) (engine.Value, error) {
+func evaluate(t *testing.T, src logql.Queryable, p difftest.Params) (engine.Value, error) {
 	ctx, cancel := context.WithCancel(tenant.Inject(t.Context(), "t"))
 	defer cancel()
-	res, err := new(engine.Engine).Run(logql.WithFetchStats(ctx, &logql.FetchStats{}), src, p, engine.Limits{})
+	ctx = logql.WithFetchStats(ctx, &logql.FetchStats{})
+	res, err := new(engine.Engine).Run(ctx, src, p.Request(), engine.Limits{})
 	return res.Value, err
 }
 
@@ -264,7 +265,7 @@ func TestDivergedReplicasAgainstPlain(t *testing.T) {
 			for i := range 40 {
 				p, err := difftest.RandomParams(r, begin, span)
 				require.NoError(t, err, p.Text)
-				diff := difftest.Diff(entries, p, func(p engine.Params) (engine.Value, error) {
+				diff := difftest.Diff(entries, p, func(p difftest.Params) (engine.Value, error) {
 					return evaluate(t, sources[i%len(sources)], p)
 				})
 				require.Empty(t, diff, "PLAIN_SEED=%d: %s", seed, p.Text)
@@ -350,7 +351,7 @@ func TestMembersSendAnswers(t *testing.T) {
 		expr, err := syntax.Parse(`sum(count_over_time({app="shop"} ` + test.stages + ` [1h]))`)
 		require.NoError(t, err)
 		before, at := c.sent.Load(), int64(time.Hour)
-		value, err := evaluate(t, test.src, engine.Params{Expr: expr, Instant: true, Start: at, End: at})
+		value, err := evaluate(t, test.src, difftest.Params{Expr: expr, Instant: true, Start: at, End: at})
 		require.NoError(t, err)
 		require.Equal(t, test.want, value.(engine.Vector)[0].Points[0].V, test.stages)
 		require.Less(t, c.sent.Load()-before, int64(logged/30), test.stages)

@@ -22,7 +22,7 @@ import (
 // querier runs queries on lines in memory.
 type querier struct{ src *enginetest.Queryable }
 
-func (q querier) Query(ctx context.Context, p engine.Params) (engine.Result, error) {
+func (q querier) Query(ctx context.Context, p engine.Request) (engine.Result, error) {
 	return new(engine.Engine).Run(ctx, q.src, p, engine.Limits{})
 }
 
@@ -109,7 +109,10 @@ func differences(t *testing.T, total int, plant func(*event)) []*Row {
 		if r.Kind != kindNumber && total <= maxLines { // the query of each row finds its lines
 			expr, err := syntax.ParseLog(r.LogQL)
 			require.NoError(t, err, r.LogQL)
-			res, err := querier{src}.Query(t.Context(), engine.Params{Text: r.LogQL, Expr: expr, Start: req.Now.Start, End: req.Now.End, Limit: usual})
+			res, err := querier{src}.Query(t.Context(), engine.LogRequest{
+				Query: engine.Query{Text: r.LogQL, Expr: expr, Start: req.Now.Start, End: req.Now.End},
+				Limit: usual,
+			})
 			require.NoError(t, err)
 			var n int64
 			for _, s := range res.Value.(engine.Streams) {

@@ -53,7 +53,11 @@ func (t *table) findRecurring(ctx context.Context, q *sampler.Source, sampled bo
 	}
 	for _, query := range queries {
 		for _, span := range spans {
-			p := engine.Params{Text: query, Start: span.Start, End: span.End, Limit: maxEarlier, Categorize: true}
+			p := engine.LogRequest{
+				Query:      engine.Query{Text: query, Start: span.Start, End: span.End},
+				Limit:      maxEarlier,
+				Categorize: true,
+			}
 			p.Unsplit = span.length() <= int64(maxUnsplit)
 			res, err := q.Query(ctx, p)
 			// Other errors are ignored: the earlier time may be beyond the tenant's limits.

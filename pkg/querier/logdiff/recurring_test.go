@@ -21,9 +21,9 @@ type searchRecorder struct {
 	unsplit []bool
 }
 
-func (q *searchRecorder) Query(ctx context.Context, p engine.Params) (engine.Result, error) {
-	if strings.Contains(p.Text, wrongLevels) {
-		q.unsplit = append(q.unsplit, p.Unsplit)
+func (q *searchRecorder) Query(ctx context.Context, p engine.Request) (engine.Result, error) {
+	if strings.Contains(p.Common().Text, wrongLevels) {
+		q.unsplit = append(q.unsplit, p.(engine.LogRequest).Unsplit)
 	}
 	return q.querier.Query(ctx, p)
 }

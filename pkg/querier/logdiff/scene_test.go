@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/logqltest/enginetest"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -109,8 +110,8 @@ func (s *scene) value(query string, at int64) float64 {
 	s.t.Helper()
 	expr, err := syntax.Parse(query)
 	require.NoError(s.t, err, query)
-	params := engine.Params{Text: query, Expr: expr, Start: at, End: at, Instant: true}
-	res, err := querier{s.src}.Query(s.t.Context(), params)
+	params := difftest.Params{Text: query, Expr: expr, Start: at, End: at, Instant: true}
+	res, err := querier{s.src}.Query(s.t.Context(), params.Request())
 	require.NoError(s.t, err, query)
 	for _, series := range res.Value.(engine.Vector) {
 		return series.Points[0].V

@@ -15,7 +15,7 @@ import (
 // incompleteQuerier adds a warning to the result of each query.
 type incompleteQuerier struct{ querier }
 
-func (q incompleteQuerier) Query(ctx context.Context, p engine.Params) (engine.Result, error) {
+func (q incompleteQuerier) Query(ctx context.Context, p engine.Request) (engine.Result, error) {
 	res, err := q.querier.Query(ctx, p)
 	res.Warnings = append(res.Warnings, "a member is missing")
 	return res, err

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/pkg/format/skipindex"
-	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/logqltest/enginetest"
 )
 
@@ -62,7 +62,7 @@ func TestWordsAmongTraceIDs(t *testing.T) {
 	} {
 		query := s.translate(text).LogQL
 		require.Equal(t, 1, s.count(query), name)
-		res := s.run(engine.Params{Text: query, Start: s.interval.Start, End: s.interval.End, Limit: 100})
+		res := s.run(difftest.Params{Text: query, Start: s.interval.Start, End: s.interval.End, Limit: 100})
 		require.EqualValues(t, 1, res.Stats.BlocksDecompressed, name)
 	}
 }
@@ -75,7 +75,7 @@ func TestShortValuesSkipBlocks(t *testing.T) {
 	}
 
 	query := s.translate("user:u0077").LogQL
-	res := s.run(engine.Params{Text: query, Start: s.interval.Start, End: s.interval.End, Limit: 100})
+	res := s.run(difftest.Params{Text: query, Start: s.interval.Start, End: s.interval.End, Limit: 100})
 	require.Len(t, res.Value, 1)
 	require.Less(t, res.Stats.BlocksDecompressed, int64(5), "of 20")
 }

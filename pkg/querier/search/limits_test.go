@@ -11,6 +11,7 @@ import (
 	"logstore/pkg/limits"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model/tenant"
@@ -35,8 +36,8 @@ func (s *store) fail(text string) error {
 	query := s.translate(text).LogQL
 	expr, err := syntax.Parse(query)
 	require.NoError(s.t, err)
-	p := engine.Params{Text: query, Expr: expr, Start: s.interval.Start, End: s.interval.End, Limit: 5000}
-	_, err = s.querier.Query(s.ctx, p)
+	p := difftest.Params{Text: query, Expr: expr, Start: s.interval.Start, End: s.interval.End, Limit: 5000}
+	_, err = s.querier.Query(s.ctx, p.Request())
 	return err
 }
 

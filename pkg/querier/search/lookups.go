@@ -20,7 +20,7 @@ import (
 
 // Querier answers the lookups for notes. *querier.Querier implements it.
 type Querier interface {
-	Query(ctx context.Context, p engine.Params) (engine.Result, error)
+	Query(ctx context.Context, req engine.Request) (engine.Result, error)
 	LabelNames(ctx context.Context, r querier.LabelRequest) ([]string, error)
 	LabelValues(ctx context.Context, name string, r querier.LabelRequest) ([]string, error)
 	Volume(ctx context.Context, r querier.VolumeRequest) ([]querier.Volume, error)
@@ -48,17 +48,20 @@ func (l *lookups) query(terms ...string) *syntax.LogQuery {
 	return query
 }
 
-func (l *lookups) run(query *syntax.LogQuery, p engine.Params) engine.Value {
+// newest returns the newest lines of a query.
+func (l *lookups) newest(query *syntax.LogQuery, limit int) engine.Streams {
+	streams, _ := l.run(query, engine.LogRequest{Direction: model.Backward, Limit: limit}).(engine.Streams)
+	return streams
+}
+
+// run completes a request with a query over the time range, and runs it.
+func (l *lookups) run(query *syntax.LogQuery, req engine.Request) engine.Value {
 	if l.err != nil {
 		return nil
 	}
-	p.Text = query.String()
-	p.Expr = query
-	p.Start = l.interval.Start
-	p.End = l.interval.End
-	p.Direction = model.Backward
+	req = req.With(engine.Query{Text: query.String(), Expr: query, Start: l.interval.Start, End: l.interval.End})
 
-	res, err := l.querier.Query(l.ctx, p)
+	res, err := l.querier.Query(l.ctx, req)
 	l.err = err
 	querier.Warn(l.ctx, res.Warnings...)
 	return res.Value
@@ -66,7 +69,7 @@ func (l *lookups) run(query *syntax.LogQuery, p engine.Params) engine.Value {
 
 // finds reports whether some line matches all terms. It ends at the first such line.
 func (l *lookups) finds(terms ...string) bool {
-	streams, _ := l.run(l.query(terms...), engine.Params{Limit: 1}).(engine.Streams)
+	streams := l.newest(l.query(terms...), 1)
 	return len(streams) > 0
 }
 
@@ -99,7 +102,7 @@ func (l *lookups) firstLines(search *searchexpr.Search) firstLines {
 
 	out := firstLines{values: map[string][]string{}, labels: map[string]bool{}, searched: l.interval}
 	oldest := l.interval.End
-	streams, _ := l.run(query, engine.Params{Limit: limit}).(engine.Streams)
+	streams := l.newest(query, limit)
 	for _, stream := range streams {
 		for name, label := range labelOf {
 			if value := stream.Labels.Get(label); value != "" {
@@ -126,7 +129,7 @@ func isField(t *searchexpr.Term) bool { return t != nil && t.Kind == searchexpr.
 func (l *lookups) lineWith(expr string, terms ...string) string {
 	re, err := regexp.Compile(expr)
 	l.err = cmp.Or(l.err, err)
-	streams, _ := l.run(l.query(terms...), engine.Params{Limit: sampleLines}).(engine.Streams)
+	streams := l.newest(l.query(terms...), sampleLines)
 	for _, stream := range streams {
 		for i := range stream.Entries {
 			if line := stream.Entries[i].Line; re.MatchString(line) {
@@ -140,7 +143,7 @@ func (l *lookups) lineWith(expr string, terms ...string) string {
 // sample returns the values of a name in the newest lines that match some terms.
 func (l *lookups) sample(name string, lines int, terms ...string) (values []string) {
 	query, label := Field(l.query(terms...), name)
-	streams, _ := l.run(query, engine.Params{Limit: lines}).(engine.Streams)
+	streams := l.newest(query, lines)
 	for _, stream := range streams {
 		if value := stream.Labels.Get(label); value != "" {
 			values = append(values, value)
@@ -166,7 +169,7 @@ func (l *lookups) names() (names []string) {
 	}
 	names = slices.Concat([]string{"service", "level"}, names)
 
-	catalogue, _ := l.run(all, engine.Params{Limit: 1, Catalogue: true}).(engine.Catalogue)
+	catalogue, _ := l.run(all, engine.CatalogueRequest{}).(engine.Catalogue)
 	for _, field := range catalogue.Fields {
 		names = append(names, cmp.Or(strings.Join(field.Path, "."), field.Name))
 	}

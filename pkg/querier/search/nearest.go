@@ -146,11 +146,8 @@ func (w *walk) firstLine(ctx context.Context, queries []*syntax.LogQuery, window
 	var first int64
 	for _, query := range queries {
 		text := query.String()
-		res, err := w.querier.Query(querier.WithInternalQueries(ctx, text), engine.Params{
-			Text:      text,
-			Expr:      query,
-			Start:     window.Start,
-			End:       window.End,
+		res, err := w.querier.Query(querier.WithInternalQueries(ctx, text), engine.LogRequest{
+			Query:     engine.Query{Text: text, Expr: query, Start: window.Start, End: window.End},
 			Direction: w.direction,
 			Limit:     1,
 			// The empty splits of decades would flood the results cache.

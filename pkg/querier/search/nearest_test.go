@@ -95,9 +95,9 @@ type costlyFilters struct {
 	delay time.Duration
 }
 
-func (c costlyFilters) Query(ctx context.Context, p engine.Params) (engine.Result, error) {
+func (c costlyFilters) Query(ctx context.Context, p engine.Request) (engine.Result, error) {
 	res, err := c.Querier.Query(ctx, p)
-	if len(p.Expr.(*syntax.LogQuery).Stages) > 0 {
+	if len(p.Common().Expr.(*syntax.LogQuery).Stages) > 0 {
 		res.Stats.BytesProcessed += c.bytes
 		time.Sleep(c.delay)
 	}

@@ -10,7 +10,7 @@ import (
 	"logstore/internal/testshort"
 	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/limits"
-	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/searchexpr"
 )
 
@@ -68,7 +68,7 @@ func TestSearchOfOwnStreamsSaysSo(t *testing.T) {
 		s.addMentions("app")
 
 		query := s.translate("service:web timeout").LogQL
-		res := s.run(engine.Params{Text: query, Start: s.interval.Start, End: s.interval.End, Limit: 100})
+		res := s.run(difftest.Params{Text: query, Start: s.interval.Start, End: s.interval.End, Limit: 100})
 		require.Len(t, res.Value, want)
 		if limit == 0 {
 			require.Empty(t, res.Warnings)

@@ -209,7 +209,7 @@ type brokenQuerier struct{ Querier }
 
 var errBroken = errors.New("the bucket is down")
 
-func (brokenQuerier) Query(context.Context, engine.Params) (engine.Result, error) {
+func (brokenQuerier) Query(context.Context, engine.Request) (engine.Result, error) {
 	return engine.Result{}, errBroken
 }
 

@@ -20,6 +20,7 @@ import (
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/columns"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/logqltest/enginetest"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -112,26 +113,26 @@ func (s *store) advise(text string) Translation {
 	return out
 }
 
-func (s *store) run(p engine.Params) engine.Result {
+func (s *store) run(p difftest.Params) engine.Result {
 	s.t.Helper()
 	var err error
 	p.Expr, err = syntax.Parse(p.Text)
 	require.NoError(s.t, err, p.Text)
-	res, err := s.querier.Query(s.ctx, p)
+	res, err := s.querier.Query(s.ctx, p.Request())
 	require.NoError(s.t, err, p.Text)
 	return res
 }
 
 func (s *store) instant(query string) engine.Result {
 	end := s.interval.Start + int64(time.Hour)
-	return s.run(engine.Params{Text: query, Start: end, End: end, Instant: true})
+	return s.run(difftest.Params{Text: query, Start: end, End: end, Instant: true})
 }
 
 // find returns the numbers of the entries of a log query, and requires that a metric query counts as many.
 func (s *store) find(query string) (numbers []int) {
 	s.t.Helper()
 	start := s.interval.Start
-	res := s.run(engine.Params{Text: query, Start: start, End: start + int64(time.Hour), Limit: 5000})
+	res := s.run(difftest.Params{Text: query, Start: start, End: start + int64(time.Hour), Limit: 5000})
 	for _, stream := range res.Value.(engine.Streams) {
 		for _, e := range stream.Entries {
 			numbers = append(numbers, int((e.Timestamp-start)/int64(time.Second))-1)

@@ -38,7 +38,7 @@ const (
 // addLatencies tries three sources, each for the services that those before it leave without a latency: the catalogue,
 // the requests, and the pairs in the newest lines of plain text.
 func (r *reader) addLatencies(ctx context.Context, names []string) error {
-	value, err := r.lines(ctx, names, engine.Params{Limit: 1, Catalogue: true, NumbersBy: r.label})
+	value, err := r.lookUp(ctx, names, engine.CatalogueRequest{NumbersBy: r.label})
 	if err != nil {
 		return err
 	}
@@ -126,16 +126,12 @@ func unwrapping(f engine.CatalogueField) string {
 	return "| " + f.Source + " " + stages
 }
 
-// lines runs a log query for some services.
-func (r *reader) lines(ctx context.Context, names []string, p engine.Params) (engine.Value, error) {
-	span := r.lookupRange(0)
-	p.Expr = r.selector(names)
-	p.Text = p.Expr.String()
-	p.Start = span.Start
-	p.End = span.End
-	p.Direction = model.Backward
+// lookUp completes a request with the log query for some services, and runs it.
+func (r *reader) lookUp(ctx context.Context, names []string, req engine.Request) (engine.Value, error) {
+	span, selector := r.lookupRange(0), r.selector(names)
+	req = req.With(engine.Query{Text: selector.String(), Expr: selector, Start: span.Start, End: span.End})
 
-	res, err := r.querier.Query(ctx, p)
+	res, err := r.querier.Query(ctx, req)
 	querier.Warn(ctx, res.Warnings...)
 	return res.Value, err
 }
@@ -143,7 +139,8 @@ func (r *reader) lines(ctx context.Context, names []string, p engine.Params) (en
 // pairsOf returns the fields of a service's newest lines that are plain text.
 func (r *reader) pairsOf(ctx context.Context, name string) ([]engine.CatalogueField, error) {
 	const newest = 100
-	value, err := r.lines(ctx, []string{name}, engine.Params{Limit: newest, Categorize: true})
+	req := engine.LogRequest{Direction: model.Backward, Limit: newest, Categorize: true}
+	value, err := r.lookUp(ctx, []string{name}, req)
 	streams, _ := value.(engine.Streams)
 
 	var lineReader logline.Reader

@@ -236,12 +236,14 @@ func (r *reader) eachPoint(ctx context.Context, text string, add func(s *Service
 	}
 
 	for first, shifts := range queries {
-		p := engine.Params{
-			Text:  text,
-			Expr:  expr,
-			Start: r.Range.Start + int64(r.Step-shifts[0]),
-			End:   r.Range.End - int64(shifts[len(shifts)-1]),
-			Step:  r.Step,
+		p := engine.MetricRequest{
+			Query: engine.Query{
+				Text:  text,
+				Expr:  expr,
+				Start: r.Range.Start + int64(r.Step-shifts[0]),
+				End:   r.Range.End - int64(shifts[len(shifts)-1]),
+			},
+			Step: r.Step,
 		}
 		res, err := r.querier.Query(ctx, p)
 		if err != nil {

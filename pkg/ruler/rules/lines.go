@@ -28,7 +28,7 @@ const (
 var errLookups = errors.New("the lookups of lines have used up their share of the evaluation")
 
 // LogsFunc runs a log query. Its result is valid if the error is nil.
-type LogsFunc func(ctx context.Context, p engine.Params) (engine.Result, error)
+type LogsFunc func(ctx context.Context, p engine.LogRequest) (engine.Result, error)
 
 // Line is a log line in a template.
 type Line struct {
@@ -127,7 +127,11 @@ func (f *lineFinder) newest(ctx context.Context, sources []lineSource, at time.T
 // checked. If one has a label that no key has, the query is repeated with a filter for the absence of that label.
 func (f *lineFinder) read(ctx context.Context, s *lineSource, at time.Time, limit int) ([]Line, error) {
 	end := at.Add(-s.offset).UnixNano() + 1 // a window includes its end and not its start
-	p := engine.Params{Start: end - int64(s.window), End: end, Direction: model.Backward, Limit: limit}
+	p := engine.LogRequest{
+		Query:     engine.Query{Start: end - int64(s.window), End: end},
+		Direction: model.Backward,
+		Limit:     limit,
+	}
 	for names := s.labelNames(); ; {
 		p.Expr = s.filtered(names)
 		p.Text = p.Expr.String()

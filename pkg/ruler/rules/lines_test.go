@@ -30,18 +30,20 @@ func ruleWith(expr, annotation string) string {
 // other members do.
 func evalOver(t *testing.T, source *enginetest.Queryable, expr, annotation string) (outcome, string) {
 	t.Helper()
-	run := func(ctx context.Context, p engine.Params) (_ engine.Result, err error) {
+	run := func(ctx context.Context, req engine.Request) (_ engine.Result, err error) {
+		p := req.Common()
 		if p.Expr, err = syntax.Parse(p.Text); err != nil {
 			t.Errorf("%s: %v", p.Text, err)
 			return engine.Result{}, err
 		}
-		return new(engine.Engine).Run(ctx, source, p, engine.Limits{})
+		return new(engine.Engine).Run(ctx, source, req.With(p), engine.Limits{})
 	}
 	var log strings.Builder
 	b := newBench(t, ruleWith(expr, annotation))
-	b.e.opts.Logs, b.e.opts.Logger = run, slog.New(slog.NewTextHandler(&log, nil))
+	b.e.opts.Logs = func(ctx context.Context, p engine.LogRequest) (engine.Result, error) { return run(ctx, p) }
+	b.e.opts.Logger = slog.New(slog.NewTextHandler(&log, nil))
 	query := func(ctx context.Context, text string, ts time.Time) ([]Sample, error) {
-		res, err := run(ctx, engine.Params{Text: text, End: ts.UnixNano(), Instant: true})
+		res, err := run(ctx, engine.MetricRequest{Query: engine.Query{Text: text, End: ts.UnixNano()}, Instant: true})
 		if err != nil {
 			return nil, err
 		}
@@ -219,7 +221,7 @@ func TestLookupsDoNotHoldUpAlerts(t *testing.T) {
 				b.vector = append(b.vector, Sample{Labels: labels.FromStrings("app", fmt.Sprint(i))})
 			}
 			lookups, begin := 0, time.Now()
-			b.e.opts.Logs = func(ctx context.Context, _ engine.Params) (engine.Result, error) {
+			b.e.opts.Logs = func(ctx context.Context, _ engine.LogRequest) (engine.Result, error) {
 				lookups++
 				return engine.Result{}, c.answer(ctx)
 			}

@@ -21,6 +21,7 @@ import (
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
+	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 	"logstore/pkg/model/tenant"
@@ -155,8 +156,8 @@ func (d *described) run(query string, limit int) string {
 	d.t.Helper()
 	expr, err := syntax.Parse(query)
 	require.NoError(d.t, err)
-	p := engine.Params{Text: query, Expr: expr, Start: midnight, End: at(describedLines), Step: 5 * time.Minute, Limit: limit, Direction: model.Backward}
-	res, err := new(engine.Engine).Run(d.ctx, d.store, p, engine.Limits{})
+	p := difftest.Params{Text: query, Expr: expr, Start: midnight, End: at(describedLines), Step: 5 * time.Minute, Limit: limit, Direction: model.Backward}
+	res, err := new(engine.Engine).Run(d.ctx, d.store, p.Request(), engine.Limits{})
 	require.NoError(d.t, err)
 	d.store.SkipIndexes().AwaitListings() // A query does not wait for the list of a day without chunks.
 	return fmt.Sprint(res.Value)
@@ -219,8 +220,8 @@ func TestSpoiledChunkBehindSkipIndex(t *testing.T) {
 	d.open()
 	expr, err := syntax.Parse(queries[0])
 	require.NoError(t, err)
-	p := engine.Params{Text: queries[0], Expr: expr, Start: midnight, End: at(describedLines), Limit: 10, Direction: model.Backward}
-	_, err = new(engine.Engine).Run(d.ctx, d.store, p, engine.Limits{})
+	p := difftest.Params{Text: queries[0], Expr: expr, Start: midnight, End: at(describedLines), Limit: 10, Direction: model.Backward}
+	_, err = new(engine.Engine).Run(d.ctx, d.store, p.Request(), engine.Limits{})
 	require.ErrorIs(t, err, chunk.ErrCorrupt)
 	require.ErrorContains(t, err, "acme/")
 }

@@ -286,7 +286,10 @@ func (b *testbench) query(ctx context.Context, query string, ts time.Time) ([]ru
 		return nil, err
 	}
 	at := ts.UnixNano()
-	res, err := (&engine.Engine{}).Run(ctx, b.source, engine.Params{Text: query, Expr: expr, Start: at, End: at, Instant: true}, engine.Limits{})
+	res, err := (&engine.Engine{}).Run(ctx, b.source, engine.MetricRequest{
+		Query:   engine.Query{Text: query, Expr: expr, Start: at, End: at},
+		Instant: true,
+	}, engine.Limits{})
 	if err != nil {
 		return nil, err
 	}
@@ -294,7 +297,7 @@ func (b *testbench) query(ctx context.Context, query string, ts time.Time) ([]ru
 }
 
 // logs is a rules.LogsFunc over the lines.
-func (b *testbench) logs(ctx context.Context, p engine.Params) (engine.Result, error) {
+func (b *testbench) logs(ctx context.Context, p engine.LogRequest) (engine.Result, error) {
 	return (&engine.Engine{}).Run(ctx, b.source, p, engine.Limits{})
 }
 

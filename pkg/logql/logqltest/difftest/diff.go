@@ -18,11 +18,11 @@ import (
 )
 
 // Answer runs a query on the implementation under test.
-type Answer func(p engine.Params) (engine.Value, error)
+type Answer func(p Params) (engine.Value, error)
 
 // DiffLogs runs a log query, also on the reference evaluator. It returns the difference between the results, "" if
 // there is none.
-func DiffLogs(entries []refeval.Entry, p engine.Params, answer Answer) string {
+func DiffLogs(entries []refeval.Entry, p Params, answer Answer) string {
 	q := p.Expr.(*syntax.LogQuery)
 	value, err := answer(p)
 	if err != nil {
@@ -101,7 +101,7 @@ func show(l map[string]string) string {
 }
 
 // DiffMetric is DiffLogs for a metric query.
-func DiffMetric(entries []refeval.Entry, p engine.Params, answer Answer) string {
+func DiffMetric(entries []refeval.Entry, p Params, answer Answer) string {
 	m := &refeval.Metric{Entries: entries}
 	expr := p.Expr.(syntax.SampleExpr)
 	if p.Instant {
@@ -215,8 +215,8 @@ func points(v engine.Value) map[string]float64 {
 }
 
 // RandomParams returns a random query over lines that start at begin and cover span.
-func RandomParams(r refeval.Random, begin int64, span time.Duration) (engine.Params, error) {
-	p := engine.Params{Start: begin, End: begin + int64(span)}
+func RandomParams(r refeval.Random, begin int64, span time.Duration) (Params, error) {
+	p := Params{Start: begin, End: begin + int64(span)}
 	metric := r.IntN(2) == 0
 	if p.Text = r.LogQuery(); metric {
 		p.Text = r.MetricQuery(r.IntN(1 + r.IntN(4)))
@@ -248,7 +248,7 @@ func RandomParams(r refeval.Random, begin int64, span time.Duration) (engine.Par
 }
 
 // Diff runs a query of either kind.
-func Diff(entries []refeval.Entry, p engine.Params, answer Answer) string {
+func Diff(entries []refeval.Entry, p Params, answer Answer) string {
 	if _, ok := p.Expr.(*syntax.LogQuery); ok {
 		return DiffLogs(entries, p, answer)
 	}

@@ -3,7 +3,6 @@ package difftest
 import (
 	"time"
 
-	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/logqltest/fieldgen"
 	"logstore/pkg/logql/logqltest/refeval"
 	"logstore/pkg/logql/syntax"
@@ -21,8 +20,8 @@ func SceneEntries(s *fieldgen.Scene, n int, begin int64) []refeval.Entry {
 }
 
 // SceneParams returns a random query of the scene over entries that start at begin and cover span.
-func SceneParams(s *fieldgen.Scene, begin int64, span time.Duration) (p engine.Params, err error) {
-	p = engine.Params{Text: s.Query(), Start: begin, End: begin + int64(span)}
+func SceneParams(s *fieldgen.Scene, begin int64, span time.Duration) (p Params, err error) {
+	p = Params{Text: s.Query(), Start: begin, End: begin + int64(span)}
 	if p.Expr, err = syntax.Parse(p.Text); err != nil {
 		return p, err
 	}
