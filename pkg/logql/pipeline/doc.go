@@ -12,8 +12,8 @@
 //   - slot: holds the value of one label name. A Stream has a slot for each name that it has met.
 //
 // A Stream runs all stages on an entry: the leading filters, then the others in the order in which they are written.
-// It leaves out the leading filters only for an entry that Select has returned (Stream.After). Select searches for two
-// bytes of a literal at a time: by AVX2 where the processor has it, otherwise in words of eight bytes.
+// It leaves out the leading filters only for an entry that Select has returned (Stream.After). Package linematch does
+// the searching.
 //
 // Filters and stages report their work to a cpupool.Slot, always named cpu, which lets queries take turns and ends them.
 // So an expression that comes from a query is a cpupool.Regexp. Once the query has ended, results are wrong.

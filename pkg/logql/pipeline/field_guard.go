@@ -10,6 +10,7 @@ import (
 
 	"logstore/pkg/format/logline"
 	"logstore/pkg/format/skipindex"
+	"logstore/pkg/logql/linematch"
 	"logstore/pkg/logql/syntax"
 )
 
@@ -35,7 +36,7 @@ type alternative struct {
 }
 
 // maxAlternatives bounds the alternatives of a guard that is used after a parser.
-const maxAlternatives = maxLiterals
+const maxAlternatives = linematch.MaxLiterals
 
 // guardsOf returns guards that hold for each entry that passes a filter.
 func guardsOf(f syntax.LabelFilter) []guard {
@@ -67,15 +68,14 @@ func guardOf(m *labels.Matcher) (g guard) {
 	for _, v := range values {
 		g = append(g, alternative{name: m.Name, value: v, whole: true})
 	}
-	plan, err := planRegexp(m.Value)
-	if len(g) > 0 || err != nil {
+	if len(g) > 0 {
 		return g
 	}
-	for _, l := range bestOf(append(plan.required, usable(plan.exact))) {
-		if l.fold {
+	for _, l := range linematch.RequiredLiterals(m.Value) {
+		if l.Fold {
 			return nil // Letters beyond ASCII fold to k and s, and may be escaped.
 		}
-		g = append(g, alternative{name: m.Name, value: l.text})
+		g = append(g, alternative{name: m.Name, value: l.Text})
 	}
 	return g
 }
@@ -139,7 +139,7 @@ type labelGuard struct {
 	// levels are the alternatives that a detected level may satisfy.
 	levels []alternative
 	// texts finds one text for each alternative in a verbatim line. It is nil if no parser precedes the filter.
-	texts *scan
+	texts *linematch.Scan
 	// test rules out lines in memory. It may be nil.
 	test *skipindex.TextTest
 }
@@ -164,12 +164,12 @@ func (g guard) compile(parsed, delimited bool) (out labelGuard, ok bool) {
 	if len(g) > maxAlternatives {
 		return out, false
 	}
-	runs, longest, most := make([][]run, len(g)), make([]literal, len(g)), 0
+	runs, longest, most := make([][]run, len(g)), make([]linematch.Literal, len(g)), 0
 	for i, a := range g {
 		if runs[i] = a.runs(delimited); len(runs[i]) == 0 {
 			return out, false
 		}
-		longest[i].text, most = runs[i][0].text, max(most, len(runs[i]))
+		longest[i].Text, most = runs[i][0].text, max(most, len(runs[i]))
 	}
 	for k := range min(most, runsPerValue) {
 		d := slices.Clone(inMetadata)
@@ -180,7 +180,7 @@ func (g guard) compile(parsed, delimited bool) (out labelGuard, ok bool) {
 			out.predicates = append(out.predicates, d)
 		}
 	}
-	out.texts = newScan(longest)
+	out.texts = linematch.NewScan(longest)
 	if out.texts == nil || len(out.levels) > 0 { // A level may be detected, and then is in no text.
 		return out, true
 	}
@@ -193,22 +193,22 @@ func (g guard) compile(parsed, delimited bool) (out labelGuard, ok bool) {
 
 // withSlashes sharpens the search for the runs of the values. The runs of a path are short and common. But few encoders
 // escape slashes, and a verbatim line without such an escape has the runs together with the slashes between them.
-func (g guard) withSlashes(runs *scan) func(text []byte) bool {
+func (g guard) withSlashes(runs *linematch.Scan) func(text []byte) bool {
 	endsPath := func(r rune) bool { return r != '/' && (r >= utf8.RuneSelf || !skipindex.IsVerbatimByte(byte(r))) }
 	byLength := func(x, y string) int { return cmp.Compare(len(x), len(y)) }
-	paths, hasSlash := make([]literal, len(g)), false
+	paths, hasSlash := make([]linematch.Literal, len(g)), false
 	for i, a := range g {
-		paths[i].text = slices.MaxFunc(strings.FieldsFunc(a.value, endsPath), byLength)
-		hasSlash = hasSlash || strings.Contains(paths[i].text, "/")
+		paths[i].Text = slices.MaxFunc(strings.FieldsFunc(a.value, endsPath), byLength)
+		hasSlash = hasSlash || strings.Contains(paths[i].Text, "/")
 	}
 	if !hasSlash {
-		return runs.in
+		return runs.In
 	}
-	whole := newScan(paths)
-	return func(text []byte) bool { return whole.in(text) || (escapedSlashes.in(text) && runs.in(text)) }
+	whole := linematch.NewScan(paths)
+	return func(text []byte) bool { return whole.In(text) || (escapedSlashes.In(text) && runs.In(text)) }
 }
 
-var escapedSlashes = newScan([]literal{{text: `\/`}, {text: `\u002`}})
+var escapedSlashes = linematch.NewScan([]linematch.Literal{{Text: `\/`}, {Text: `\u002`}})
 
 // maxGuards bounds the guards of a pipeline.
 const maxGuards = 16
@@ -247,6 +247,6 @@ func (g *labelGuard) stage(s *Stream) boundStage {
 		slots[i] = s.pin(name)
 	}
 	return func(line []byte) ([]byte, bool) {
-		return line, slices.ContainsFunc(slots, s.has) || g.texts.in(line) || !skipindex.IsVerbatim(line)
+		return line, slices.ContainsFunc(slots, s.has) || g.texts.In(line) || !skipindex.IsVerbatim(line)
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"logstore/internal/bytesize"
 	"logstore/internal/truncate"
+	"logstore/pkg/logql/linematch"
 	"logstore/pkg/logql/syntax"
 )
 
@@ -24,7 +25,7 @@ func newCondition(f syntax.LabelFilter) (condition, error) {
 	case *syntax.NumberFilter:
 		return numericCondition(f), nil
 	case *syntax.IPFilter:
-		m, err := newIPMatcher(f.Pattern)
+		m, err := linematch.NewIPMatcher(f.Pattern)
 		if err != nil {
 			return nil, err
 		}
@@ -161,11 +162,11 @@ func numericCondition(f *syntax.NumberFilter) condition {
 }
 
 // ipCondition keeps labels that are an address within the pattern, or with not those that are none of it.
-func ipCondition(name string, m *ipMatcher, not bool) condition {
+func ipCondition(name string, m *linematch.IPMatcher, not bool) condition {
 	return func(s *Stream) func() bool {
 		sl := s.pin(name)
 		holds := func(v string) bool {
-			return v != "" && s.cpu.Work(len(v)) && m.matchLine(raw(v)) != not // an empty label is none
+			return v != "" && s.cpu.Work(len(v)) && m.MatchLine(raw(v)) != not // an empty label is none
 		}
 		return s.eachElement(sl, not, holds, func() bool {
 			v, _ := s.get(sl)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"fmt"
+	"math/bits"
 	"regexp"
 	"unicode/utf8"
 
@@ -269,7 +270,7 @@ func skipWord(b []byte, i int) int {
 	for ; i+8 <= len(b); i += 8 {
 		w := binary.LittleEndian.Uint64(b[i:])
 		if m := (w - blanks) &^ w & highBits; m != 0 {
-			return i + trailingBytes(m)
+			return i + bits.TrailingZeros64(m)>>3
 		}
 	}
 	for i < len(b) && b[i] > ' ' {

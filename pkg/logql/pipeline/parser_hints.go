@@ -7,6 +7,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/internal/cpupool"
+	"logstore/pkg/logql/linematch"
 	"logstore/pkg/logql/syntax"
 )
 
@@ -207,10 +208,10 @@ func newTrial(f syntax.LabelFilter) (trial, bool) {
 			return err != nil || compare(f, n), err == nil
 		}}, true
 	case *syntax.IPFilter:
-		m, err := newIPMatcher(f.Pattern)
+		m, err := linematch.NewIPMatcher(f.Pattern)
 		not := f.Op == syntax.CompareNotEqual
 		return trial{name: f.Name, ok: func(_ *cpupool.Slot, v string) (keep, certain bool) {
-			return v != "" && m.matchLine(raw(v)) != not, true
+			return v != "" && m.MatchLine(raw(v)) != not, true
 		}}, err == nil
 	}
 	return trial{}, false

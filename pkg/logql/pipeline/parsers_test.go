@@ -6,6 +6,8 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
+
+	"logstore/pkg/logql/syntax"
 )
 
 func TestRegexpParser(t *testing.T) {
@@ -50,24 +52,19 @@ func FuzzPattern(f *testing.F) {
 	f.Add("<a> - <_> [<b>]", "x - y [z]")
 	f.Add("a<b>c", "abc")
 	f.Fuzz(func(t *testing.T, pattern, line string) {
-		parts, err := parsePattern(pattern)
+		parts, err := syntax.SplitPattern(pattern)
 		if err != nil {
 			return
 		}
 		back := ""
 		for _, p := range parts {
-			if p.capture {
-				back += "<" + p.name + ">"
+			if p.Capture {
+				back += "<" + p.Name + ">"
 			} else {
-				back += p.literal
+				back += p.Literal
 			}
 		}
 		require.Equal(t, pattern, back)
-		if m, err := newLinePattern(pattern); err == nil && m.match(nil, []byte(line)) {
-			for _, p := range m.parts {
-				require.Contains(t, line, string(p.literal))
-			}
-		}
 		if len(parts) == 0 {
 			return
 		}

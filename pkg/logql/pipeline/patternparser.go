@@ -12,7 +12,7 @@ import (
 // patternParser extracts the text between literals.
 type patternParser struct {
 	hints parserHints
-	parts []patternPart
+	parts []syntax.PatternPart
 }
 
 type boundPattern struct {
@@ -28,19 +28,19 @@ type boundPart struct {
 }
 
 func newPatternParser(st *syntax.PatternParser, h parserHints) (stage, error) {
-	parts, err := parsePattern(st.Pattern)
+	parts, err := syntax.SplitPattern(st.Pattern)
 	if err != nil {
 		return nil, err
 	}
 	seen := map[string]bool{}
 	for _, part := range parts {
-		if !part.capture || part.name == "_" {
+		if !part.Capture || part.Name == "_" {
 			continue
 		}
-		if seen[part.name] {
-			return nil, fmt.Errorf("duplicate capture name (%s)", truncate.Short(part.name))
+		if seen[part.Name] {
+			return nil, fmt.Errorf("duplicate capture name (%s)", truncate.Short(part.Name))
 		}
-		seen[part.name] = true
+		seen[part.Name] = true
 	}
 	if len(seen) == 0 {
 		return nil, errors.New("at least one capture is required")
@@ -55,11 +55,11 @@ func (p *patternParser) bind(s *Stream) boundStage {
 	b := &boundPattern{extractor: extractor{s: s, hints: &p.hints}, idle: true}
 	last := 0
 	for _, part := range p.parts {
-		bp := boundPart{literal: []byte(part.literal), capture: part.capture}
-		if part.capture && part.name != "_" {
-			if k := b.key(part.name); !k.skip {
-				s.pin(part.name)
-				s.pin(part.name + extractedSuffix)
+		bp := boundPart{literal: []byte(part.Literal), capture: part.Capture}
+		if part.Capture && part.Name != "_" {
+			if k := b.key(part.Name); !k.skip {
+				s.pin(part.Name)
+				s.pin(part.Name + extractedSuffix)
 				bp.key = &k
 				b.idle = false
 				last = len(b.parts) + 1

@@ -7,6 +7,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/pkg/format/skipindex"
+	"logstore/pkg/logql/linematch"
 	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
 )
@@ -187,12 +188,12 @@ func (p *Pipeline) compile(stages []syntax.Stage, final needs, unwrap *syntax.Un
 func compileStage(st syntax.Stage, h parserHints) (stage, error) {
 	switch st := st.(type) {
 	case *syntax.LineFilter:
-		m, err := newLineMatcher(st)
+		m, err := linematch.NewFilter(st)
 		if err != nil {
 			return nil, err
 		}
 		return func(s *Stream) boundStage {
-			return func(line []byte) ([]byte, bool) { return line, m.keeps(s.cpu, line) }
+			return func(line []byte) ([]byte, bool) { return line, m.Keeps(s.cpu, line) }
 		}, nil
 	case *syntax.LabelFilterStage:
 		holds, err := newCondition(st.Filter)

@@ -12,21 +12,18 @@ import (
 func (f *filterSet) textPredicates() []skipindex.Predicate {
 	var out []skipindex.Predicate
 	for _, m := range f.filters {
-		if m.negate {
-			continue
-		}
 		first := len(out)
-		for _, group := range m.groups {
+		for _, group := range m.RequiredGroups() {
 			d := make(skipindex.Predicate, 0, len(group))
 			for _, l := range group {
-				d = append(d, skipindex.Text(l.text, l.fold))
+				d = append(d, skipindex.Text(l.Text, l.Fold))
 			}
 			if len(d) > 0 && !d.Blind() {
 				out = append(out, d)
 			}
 		}
-		if len(out) > first && m.scan != nil {
-			out[first].SetTextTest(&skipindex.TextTest{Holds: m.scan.in})
+		if required := m.Required(); len(out) > first && required != nil {
+			out[first].SetTextTest(&skipindex.TextTest{Holds: required.In})
 		}
 	}
 	return out
@@ -36,8 +33,8 @@ func (f *filterSet) textPredicates() []skipindex.Predicate {
 // required.
 func (p *Pipeline) TextTest(stream labels.Labels) *skipindex.TextTest {
 	for _, m := range p.leading.filters {
-		if !m.negate && m.scan != nil {
-			return &skipindex.TextTest{Holds: m.scan.in}
+		if required := m.Required(); required != nil {
+			return &skipindex.TextTest{Holds: required.In}
 		}
 	}
 	for i := range p.guards {

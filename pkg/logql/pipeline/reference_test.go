@@ -199,7 +199,7 @@ func referenceRegexp(pattern, line string) map[string]string {
 
 // pattern returns the captures: each has the text up to the next literal, or all of the rest if that is missing.
 func (r *referenceLine) pattern(expr string) map[string]string {
-	parts, err := parsePattern(expr)
+	parts, err := syntax.SplitPattern(expr)
 	require.NoError(r.t, err)
 	fields := map[string]string{}
 	if r.line == "" {
@@ -207,21 +207,21 @@ func (r *referenceLine) pattern(expr string) map[string]string {
 	}
 	rest := r.line
 	for i, part := range parts {
-		if !part.capture {
-			if i == 0 && !strings.HasPrefix(rest, part.literal) {
+		if !part.Capture {
+			if i == 0 && !strings.HasPrefix(rest, part.Literal) {
 				return nil
 			}
 			if i == 0 {
-				rest = rest[len(part.literal):]
+				rest = rest[len(part.Literal):]
 			}
 			continue // removed together with the capture before it
 		}
 		value, found := rest, false
 		if i+1 < len(parts) {
-			value, rest, found = strings.Cut(rest, parts[i+1].literal)
+			value, rest, found = strings.Cut(rest, parts[i+1].Literal)
 		}
-		if part.name != "_" {
-			fields[part.name] = value
+		if part.Name != "_" {
+			fields[part.Name] = value
 		}
 		if !found {
 			break

@@ -6,6 +6,7 @@ import (
 
 	"logstore/internal/cpupool"
 	"logstore/internal/truncate"
+	"logstore/pkg/logql/linematch"
 	"logstore/pkg/logql/syntax"
 )
 
@@ -15,7 +16,7 @@ type regexpParser struct {
 	re    *cpupool.Regexp
 	names []string
 	// required is in every line that matches; nil if there is no such thing.
-	required *scan
+	required *linematch.Scan
 }
 
 type boundRegexp struct {
@@ -58,11 +59,14 @@ func newRegexpParser(st *syntax.RegexpParser, h parserHints) (stage, error) {
 	if h.nothing {
 		return nil, nil
 	}
-	plan, err := planLineRegexp(st.Pattern)
+	filter, err := linematch.NewFilter(&syntax.LineFilter{
+		Op:           syntax.LineMatches,
+		Alternatives: []syntax.LineMatch{{Text: st.Pattern}},
+	})
 	if err != nil {
 		return nil, err
 	}
-	p.required = newScan(plan.lits)
+	p.required = filter.Required()
 	return p.bind, nil
 }
 
@@ -87,7 +91,7 @@ func (r *boundRegexp) process(line []byte) ([]byte, bool) {
 	if len(r.groups) == 0 || r.done() {
 		return line, true
 	}
-	if r.p.required != nil && !r.p.required.in(line) {
+	if r.p.required != nil && !r.p.required.In(line) {
 		return line, true
 	}
 	m := r.p.re.Find(r.s.cpu, line)

@@ -9,6 +9,7 @@ import (
 
 	"logstore/pkg/format/logline"
 	"logstore/pkg/format/skipindex"
+	"logstore/pkg/logql/linematch"
 	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
 )
@@ -19,16 +20,16 @@ type clue struct {
 	probes skipindex.Predicate
 	// filter finds one of the texts in the entry. It is nil if the clue is only for Bloom filters.
 	filter *entryFilter
-	texts  []literal
+	texts  []linematch.Literal
 	// ofLevel is set if the clue presumes that detected_level is stored.
 	ofLevel bool
 }
 
 // withFilter sets the filter. Metadata of the names may hold the value in place of the line.
 func (c *clue) withFilter(names func(string) bool) *clue {
-	if s := newScan(c.texts); s != nil {
+	if hasText := linematch.ContainsAny(c.texts); hasText != nil {
 		c.filter = &entryFilter{
-			text:     &lineMatcher{matcher: scanMatcher{s}, scan: s, exact: true},
+			text:     hasText,
 			verbatim: true,
 			names:    names,
 			anyValue: true,
@@ -64,7 +65,7 @@ func (t *term) findClue() *clue {
 			}
 
 			c.probes = append(c.probes, lineProbes(runs, append(a.runs(false), key...))...)
-			c.texts = append(c.texts, literal{text: runs[0].text})
+			c.texts = append(c.texts, linematch.Literal{Text: runs[0].text})
 
 			for _, a.name = range slices.Compact([]string{t.Label, t.Key}) {
 				c.probes = append(c.probes, a.metadata())

@@ -9,6 +9,7 @@ import (
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/logline"
 	"logstore/pkg/format/skipindex"
+	"logstore/pkg/logql/linematch"
 	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -19,7 +20,7 @@ import (
 type entryFilter struct {
 	// name identifies the words of a search.
 	name string
-	text *lineMatcher
+	text *linematch.Filter
 	// verbatim is set if the text has only bytes that encoders do not escape.
 	verbatim bool
 	// names accepts the metadata that counts. If anyValue is set, its value need not have the text.
@@ -52,16 +53,16 @@ func newWordFilter(words []searchexpr.Word) (*entryFilter, error) {
 
 	var err error
 	f.name = stage.String()
-	f.text, err = newLineMatcher(stage)
+	f.text, err = linematch.NewFilter(stage)
 	return f, err
 }
 
 // finds reports whether an entry has the text.
 func (f *entryFilter) finds(cpu *cpupool.Slot, line []byte, meta []model.Pair) bool {
-	return f.text.keeps(cpu, line) || f.inDecoded(cpu, line) || f.inMetadata(cpu, meta)
+	return f.text.Keeps(cpu, line) || f.inDecoded(cpu, line) || f.inMetadata(cpu, meta)
 }
 
-func (f *entryFilter) inValue(value string) bool { return f.text.keeps(nil, raw(value)) }
+func (f *entryFilter) inValue(value string) bool { return f.text.Keeps(nil, raw(value)) }
 
 var decodedLines = sync.Pool{New: func() any { return new([]byte) }}
 
@@ -73,7 +74,7 @@ func (f *entryFilter) inDecoded(cpu *cpupool.Slot, line []byte) bool {
 	defer decodedLines.Put(decoded)
 
 	*decoded = logline.AppendDecoded((*decoded)[:0], line)
-	return f.text.keeps(cpu, *decoded)
+	return f.text.Keeps(cpu, *decoded)
 }
 
 // mayBeEscaped reports whether a line or a block has an escape that may stand for a part of the text.
@@ -84,7 +85,7 @@ func (f *entryFilter) mayBeEscaped(b []byte) bool {
 
 func (f *entryFilter) inMetadata(cpu *cpupool.Slot, meta []model.Pair) bool {
 	for _, p := range meta {
-		if f.names(p.Name) && (f.anyValue || f.text.keeps(cpu, raw(p.Value))) {
+		if f.names(p.Name) && (f.anyValue || f.text.Keeps(cpu, raw(p.Value))) {
 			return true
 		}
 	}
@@ -96,7 +97,7 @@ func (f *entryFilter) mayBeInMetadata(cpu *cpupool.Slot, b *chunk.Batch) bool {
 	if f.anyValue {
 		return b.Symbols.MayHave(f.names)
 	}
-	return b.Symbols.MayHave(func(symbol string) bool { return f.text.keeps(cpu, raw(symbol)) })
+	return b.Symbols.MayHave(func(symbol string) bool { return f.text.Keeps(cpu, raw(symbol)) })
 }
 
 // leadingFilter is an entryFilter that runs before all stages.
@@ -107,8 +108,11 @@ type leadingFilter struct {
 
 // mayMatch reports whether the filter may keep some entry of a block that is not decoded yet.
 func (f leadingFilter) mayMatch(cpu *cpupool.Slot, b *chunk.Batch) bool {
-	return f.not || f.text.scan == nil ||
-		cpu.Work(len(b.Buf)) && (f.text.scan.in(b.Buf) || f.mayBeEscaped(b.Buf) || f.mayBeInMetadata(cpu, b))
+	required := f.text.Required()
+	if f.not || required == nil {
+		return true
+	}
+	return cpu.Work(len(b.Buf)) && (required.In(b.Buf) || f.mayBeEscaped(b.Buf) || f.mayBeInMetadata(cpu, b))
 }
 
 // narrow removes the entries that the filter drops from a selection of a block, which is not empty.
@@ -117,11 +121,13 @@ func (f leadingFilter) narrow(cpu *cpupool.Slot, b *chunk.Batch, selected []Sele
 	to := int(selected[len(selected)-1]) + 1
 	metadata := f.mayBeInMetadata(cpu, b)
 
-	if !metadata && len(selected) == to-from && f.text.scan != nil && ascending(b, from, to) &&
+	if !metadata && len(selected) == to-from && linematch.CanSearch(f.text, b, from, to) &&
 		!f.mayBeEscaped(b.Buf[b.Start[from]:b.End[to-1]]) {
-		plain := *f.text
-		plain.negate = f.not
-		return plain.search(cpu, b, from, to, selected[:0])
+		plain := f.text
+		if f.not {
+			plain = plain.Inverse()
+		}
+		return linematch.Search(cpu, plain, b, from, to, selected[:0])
 	}
 
 	var meta []model.Pair

@@ -132,7 +132,7 @@ func (s *Stream) WithSlot(cpu *cpupool.Slot) *Stream {
 	return s
 }
 
-// stageCost is the cost of a stage or a line filter, apart from the bytes that it reads.
+// stageCost is the cost of a stage, apart from the bytes that it reads.
 const stageCost = 32
 
 func (s *Stream) run(ts int64, line []byte, meta []model.Pair) ([]byte, bool) {

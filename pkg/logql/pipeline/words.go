@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"logstore/pkg/format/skipindex"
+	"logstore/pkg/logql/linematch"
 )
 
 // Words is what the vocabularies of skip indexes can tell of the leading line filters.
@@ -22,10 +23,8 @@ func (p *Pipeline) Words() *Words {
 			continue
 		}
 		w.Exact = false
-		if !m.negate {
-			for _, group := range m.groups {
-				w.addRequired(group)
-			}
+		for _, group := range m.RequiredGroups() {
+			w.addRequired(group)
 		}
 	}
 	if w.Empty() {
@@ -36,37 +35,37 @@ func (p *Pipeline) Words() *Words {
 
 // addExactly adds a filter that only looks for literals, each of which is one run. It reports whether the filter is
 // such. The runs are searched by the code that searches lines.
-func (w *Words) addExactly(m *lineMatcher) bool {
-	if !m.exact {
+func (w *Words) addExactly(m *linematch.Filter) bool {
+	if !m.Exact() {
 		return false
 	}
 	var needles []skipindex.Needle
-	for _, s := range m.scan.items {
-		if !slices.Equal(skipindex.RunsOf(s.lit, s.fold), []string{s.lit}) {
+	for _, l := range m.Literals() {
+		if !slices.Equal(skipindex.RunsOf(l.Text, l.Fold), []string{l.Text}) {
 			return false
 		}
-		needles = append(needles, skipindex.Needle{Text: s.lit, Find: s.find})
+		needles = append(needles, needleOf(l.Text, l.Fold))
 	}
-	return w.Require(needles, m.negate)
+	return w.Require(needles, m.Negated())
 }
 
 // addRequired adds what a line has if it has one of some literals: each run of a single literal, or else the longest
 // run of one of them. What does not fit into the test is left out, which only makes it weaker.
-func (w *Words) addRequired(literals []literal) {
+func (w *Words) addRequired(literals []linematch.Literal) {
 	var longest []skipindex.Needle
 	for _, l := range literals {
-		runs := skipindex.RunsOf(l.text, l.fold)
+		runs := skipindex.RunsOf(l.Text, l.Fold)
 		if len(runs) == 0 {
 			return
 		}
 		if len(literals) == 1 {
 			for _, run := range runs {
-				w.Require([]skipindex.Needle{needleOf(run, l.fold)}, false)
+				w.Require([]skipindex.Needle{needleOf(run, l.Fold)}, false)
 			}
 			return
 		}
 		run := slices.MaxFunc(runs, func(x, y string) int { return len(x) - len(y) })
-		longest = append(longest, needleOf(run, l.fold))
+		longest = append(longest, needleOf(run, l.Fold))
 	}
 	if len(longest) > 0 {
 		w.Require(longest, false)
@@ -74,10 +73,7 @@ func (w *Words) addRequired(literals []literal) {
 }
 
 func needleOf(text string, fold bool) skipindex.Needle {
-	if fold {
-		return skipindex.Needle{Text: text, Find: newFoldSearcher(text).find}
-	}
-	return skipindex.Needle{Text: text, Find: newSearcher(text).find}
+	return skipindex.Needle{Text: text, Find: linematch.Literal{Text: text, Fold: fold}.Finder()}
 }
 
 // OfLineFilters reports whether the column has the lines that the line filters keep.

@@ -11,7 +11,7 @@
 //   - that each selector has a matcher that does not accept the empty string
 //   - that regular expressions compile
 //
-// Templates, patterns and JSON expressions are checked by package pipeline when it compiles the stages.
+// Templates, patterns and JSON expressions are checked when package pipeline compiles the stages.
 //
 // The parser computes operations between number literals at once. So an expression without streams and without vector()
 // always becomes one Literal. A minus sign belongs to the literal after it, so -2^2 is 4.

@@ -1,4 +1,4 @@
-package pipeline
+package linematch
 
 import (
 	"bytes"
@@ -79,7 +79,7 @@ func TestPairIndex(t *testing.T) {
 }
 
 func TestScanFindsTheFirst(t *testing.T) {
-	s := newScan([]literal{{text: "bb"}, {text: "C", fold: true}, {text: "ddd"}})
+	s := NewScan([]Literal{{Text: "bb"}, {Text: "C", Fold: true}, {Text: "ddd"}})
 	text := []byte("a ddd c bb ddd C")
 	run := scanRun{s: s}
 	var got []int
@@ -92,9 +92,9 @@ func TestScanFindsTheFirst(t *testing.T) {
 		from = end
 	}
 	require.Equal(t, []int{2, 6, 8, 11, 15}, got)
-	require.Nil(t, newScan(nil))
-	require.Nil(t, newScan([]literal{{}}))
-	require.Nil(t, newScan(make([]literal, maxLiterals+1)))
+	require.Nil(t, NewScan(nil))
+	require.Nil(t, NewScan([]Literal{{}}))
+	require.Nil(t, NewScan(make([]Literal, MaxLiterals+1)))
 }
 
 func FuzzSearcher(f *testing.F) {
@@ -146,7 +146,7 @@ func BenchmarkSearch(b *testing.B) {
 	run("literal", func() int { return lit.index(text) })
 	run("fold", func() int { return fold.index(text) })
 	run("words", func() int { return lit.pair.indexWords(text, 0) })
-	s := newScan([]literal{{text: "refused"}, {text: "reset by peer"}, {text: "broken pipe"}})
+	s := NewScan([]Literal{{Text: "refused"}, {Text: "reset by peer"}, {Text: "broken pipe"}})
 	run("alternation", func() int { r := scanRun{s: s}; at, _ := r.find(text, 0); return at })
 	run("bytes.Index", func() int { return bytes.Index(text, []byte("deadline")) })
 }

@@ -1,4 +1,4 @@
-package pipeline
+package linematch
 
 import "golang.org/x/sys/cpu"
 

@@ -1,4 +1,4 @@
-package pipeline
+package linematch
 
 import (
 	"regexp/syntax"
@@ -8,14 +8,23 @@ import (
 	"logstore/internal/regexpcost"
 )
 
-// literal is text that is looked for, with fold in any case.
-type literal struct {
-	text string
-	fold bool
+// Literal is text that is looked for, with Fold in any case.
+type Literal struct {
+	Text string
+	Fold bool
+}
+
+// Finder returns a function that finds the literal. It returns the bounds of the first occurrence that begins at from
+// or later; start is -1 if there is none.
+func (l Literal) Finder() func(b []byte, from int) (start, end int) {
+	if l.Fold {
+		return newFoldSearcher(l.Text).find
+	}
+	return newSearcher(l.Text).find
 }
 
 // maxExpanded bounds the literals that a regular expression is expanded to.
-const maxExpanded = maxLiterals
+const maxExpanded = MaxLiterals
 
 // maxRequired bounds the groups of required literals. Each takes memory, and [ab]{999} would have hundreds.
 const maxRequired = 16
@@ -25,11 +34,11 @@ type regexpPlan struct {
 	// always is set if every line matches.
 	always bool
 	// exact are literals one of which is in every matching line, and in no other unless anchored.
-	exact []literal
+	exact []Literal
 	// begin and end anchor the exact literals at the line's bounds.
 	begin, end bool
 	// required are groups of literals: every matching line has one of each group.
-	required [][]literal
+	required [][]Literal
 }
 
 // planRegexp analyses an expression for the ways to match it without running it. The dot matches newlines, too.
@@ -57,6 +66,16 @@ func planRegexp(expr string) (regexpPlan, error) {
 	}
 	p.required = requiredOf(parts)
 	return p, nil
+}
+
+// RequiredLiterals returns literals of which each match of a regular expression has one. It returns nil if there are
+// none that are worth a search, or if the expression is invalid.
+func RequiredLiterals(expr string) []Literal {
+	plan, err := planRegexp(expr)
+	if err != nil {
+		return nil
+	}
+	return bestOf(append(plan.required, usable(plan.exact)))
 }
 
 // trimParts removes what may match nothing at the ends, and anchors.
@@ -115,15 +134,15 @@ func stripCaptures(re *syntax.Regexp) *syntax.Regexp {
 }
 
 // expand returns the literals that an expression matches, if they are few.
-func expand(re *syntax.Regexp) ([]literal, bool) {
+func expand(re *syntax.Regexp) ([]Literal, bool) {
 	switch re.Op {
 	case syntax.OpLiteral:
 		if slices.Contains(re.Rune, unicode.ReplacementChar) {
 			return nil, false
 		}
-		return []literal{{string(re.Rune), re.Flags&syntax.FoldCase != 0}}, true
+		return []Literal{{string(re.Rune), re.Flags&syntax.FoldCase != 0}}, true
 	case syntax.OpCharClass:
-		var out []literal
+		var out []Literal
 		for i := 0; i < len(re.Rune); i += 2 {
 			if re.Rune[i+1]-re.Rune[i] >= maxExpanded {
 				return nil, false
@@ -132,14 +151,14 @@ func expand(re *syntax.Regexp) ([]literal, bool) {
 				if r == unicode.ReplacementChar {
 					return nil, false // It also matches each invalid byte.
 				}
-				out = append(out, literal{string(r), false})
+				out = append(out, Literal{string(r), false})
 			}
 		}
 		return out, len(out) > 0 && len(out) <= maxExpanded
 	case syntax.OpConcat:
 		return expandConcat(re.Sub)
 	case syntax.OpAlternate:
-		var out []literal
+		var out []Literal
 		for _, sub := range re.Sub {
 			lits, ok := expand(sub)
 			if !ok || len(out)+len(lits) > maxExpanded {
@@ -149,32 +168,32 @@ func expand(re *syntax.Regexp) ([]literal, bool) {
 		}
 		return out, true
 	case syntax.OpEmptyMatch:
-		return []literal{{}}, true
+		return []Literal{{}}, true
 	case syntax.OpQuest:
 		lits, ok := expand(re.Sub[0])
 		if !ok {
 			return nil, false
 		}
-		return append(lits, literal{}), true
+		return append(lits, Literal{}), true
 	}
 	return nil, false
 }
 
 // expandConcat is the product of the literals of the parts.
-func expandConcat(parts []*syntax.Regexp) ([]literal, bool) {
+func expandConcat(parts []*syntax.Regexp) ([]Literal, bool) {
 	out, n := expandPrefix(parts)
 	return out, n == len(parts)
 }
 
 // expandPrefix is expandConcat for as many of the first parts as have few literals. It returns their number, too.
-func expandPrefix(parts []*syntax.Regexp) (out []literal, n int) {
-	out = []literal{{}}
+func expandPrefix(parts []*syntax.Regexp) (out []Literal, n int) {
+	out = []Literal{{}}
 	for i, part := range parts {
 		lits, ok := expand(part)
 		if !ok || len(out)*len(lits) > maxExpanded {
 			return out, i
 		}
-		var next []literal
+		var next []Literal
 		for _, a := range out {
 			for _, b := range lits {
 				l, ok := joinLiterals(a, b)
@@ -190,16 +209,16 @@ func expandPrefix(parts []*syntax.Regexp) (out []literal, n int) {
 }
 
 // joinLiterals appends b to a. One that ignores case can be joined only with text that has none.
-func joinLiterals(a, b literal) (literal, bool) {
+func joinLiterals(a, b Literal) (Literal, bool) {
 	switch {
-	case a.fold == b.fold || b.text == "":
-		return literal{a.text + b.text, a.fold}, true
-	case a.text == "":
+	case a.Fold == b.Fold || b.Text == "":
+		return Literal{a.Text + b.Text, a.Fold}, true
+	case a.Text == "":
 		return b, true
-	case a.fold && caseless(b.text) || b.fold && caseless(a.text):
-		return literal{a.text + b.text, true}, true
+	case a.Fold && caseless(b.Text) || b.Fold && caseless(a.Text):
+		return Literal{a.Text + b.Text, true}, true
 	}
-	return literal{}, false
+	return Literal{}, false
 }
 
 func caseless(s string) bool {
@@ -212,8 +231,8 @@ func caseless(s string) bool {
 }
 
 // requiredOf returns groups of literals: every match of the parts has one of each group.
-func requiredOf(parts []*syntax.Regexp) [][]literal {
-	var out [][]literal
+func requiredOf(parts []*syntax.Regexp) [][]Literal {
+	var out [][]Literal
 	for len(parts) > 0 && len(out) < maxRequired {
 		run, n := expandPrefix(parts)
 		if n == 0 {
@@ -226,7 +245,7 @@ func requiredOf(parts []*syntax.Regexp) [][]literal {
 	return out[:min(len(out), maxRequired)]
 }
 
-func requiredIn(re *syntax.Regexp) [][]literal {
+func requiredIn(re *syntax.Regexp) [][]Literal {
 	switch re.Op {
 	case syntax.OpConcat, syntax.OpPlus:
 		return requiredOf(re.Sub)
@@ -235,7 +254,7 @@ func requiredIn(re *syntax.Regexp) [][]literal {
 			return requiredOf(re.Sub)
 		}
 	case syntax.OpAlternate:
-		var out []literal
+		var out []Literal
 		for _, sub := range re.Sub {
 			best := bestOf(requiredOf([]*syntax.Regexp{sub}))
 			if len(best) == 0 || len(out)+len(best) > maxExpanded {
@@ -243,14 +262,14 @@ func requiredIn(re *syntax.Regexp) [][]literal {
 			}
 			out = append(out, best...)
 		}
-		return [][]literal{out}
+		return [][]Literal{out}
 	}
 	return nil
 }
 
 // bestOf returns the most selective group.
-func bestOf(groups [][]literal) []literal {
-	var best []literal
+func bestOf(groups [][]Literal) []Literal {
+	var best []Literal
 	for _, g := range groups {
 		if worth(g) > worth(best) {
 			best = g
@@ -261,17 +280,17 @@ func bestOf(groups [][]literal) []literal {
 
 // worth estimates the selectivity of literals: it is high for few and long ones. Those that nearly every line holds are
 // worth nothing.
-func worth(lits []literal) int {
+func worth(lits []Literal) int {
 	if len(lits) == 0 {
 		return 0
 	}
 	shortest := 1 << 20
 	for _, l := range lits {
 		n := 0
-		for i := 0; i < len(l.text); i++ {
-			n += 1 + int(255-byteRank[l.text[i]])/64
+		for i := 0; i < len(l.Text); i++ {
+			n += 1 + int(255-byteRank[l.Text[i]])/64
 		}
-		if len(l.text) == 0 {
+		if len(l.Text) == 0 {
 			n = 0
 		}
 		shortest = min(shortest, n)

@@ -1,6 +1,6 @@
 //go:build !amd64
 
-package pipeline
+package linematch
 
 // wideVectors is set if indexPairWide may be called.
 const wideVectors = false

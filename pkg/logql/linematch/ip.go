@@ -1,36 +1,37 @@
-package pipeline
+package linematch
 
 import (
 	"fmt"
 	"net/netip"
 	"strconv"
 	"strings"
+	"unsafe"
 
 	"logstore/internal/truncate"
 )
 
-// ipMatcher finds addresses in text that are one address, within a range or within a CIDR.
-type ipMatcher struct {
+// IPMatcher finds addresses in text that are one address, within a range or within a CIDR.
+type IPMatcher struct {
 	first, last netip.Addr
 }
 
-// newIPMatcher reads 10.0.0.1, 10.0.0.1-10.0.0.9 or 10.0.0.0/8, or their like in IPv6.
-func newIPMatcher(pattern string) (*ipMatcher, error) {
+// NewIPMatcher reads 10.0.0.1, 10.0.0.1-10.0.0.9 or 10.0.0.0/8, or their like in IPv6.
+func NewIPMatcher(pattern string) (*IPMatcher, error) {
 	if pattern == "" {
 		return nil, fmt.Errorf("ip: empty pattern")
 	}
 	if addr, err := netip.ParseAddr(pattern); err == nil {
-		return &ipMatcher{addr, addr}, nil
+		return &IPMatcher{addr, addr}, nil
 	}
 	if prefix, err := netip.ParsePrefix(pattern); err == nil {
 		prefix = prefix.Masked()
-		return &ipMatcher{prefix.Addr(), lastOf(prefix)}, nil
+		return &IPMatcher{prefix.Addr(), lastOf(prefix)}, nil
 	}
 	if from, to, ok := strings.Cut(pattern, "-"); ok {
 		first, err1 := netip.ParseAddr(from)
 		last, err2 := netip.ParseAddr(to)
 		if err1 == nil && err2 == nil && first.Is4() == last.Is4() && !last.Less(first) {
-			return &ipMatcher{first, last}, nil
+			return &IPMatcher{first, last}, nil
 		}
 	}
 	return nil, fmt.Errorf("ip: invalid pattern: %s", truncate.Short(pattern))
@@ -53,13 +54,13 @@ func lastOf(p netip.Prefix) netip.Addr {
 	return a
 }
 
-func (m *ipMatcher) contains(a netip.Addr) bool {
+func (m *IPMatcher) contains(a netip.Addr) bool {
 	return a.Compare(m.first) >= 0 && a.Compare(m.last) <= 0
 }
 
 // literal returns text that every address of the pattern begins with as it is usually written, "" if there is none: the
 // leading numbers that the bounds have in common. IPv6 has too many ways to write an address.
-func (m *ipMatcher) literal() string {
+func (m *IPMatcher) literal() string {
 	if !m.first.Is4() {
 		return ""
 	}
@@ -92,9 +93,9 @@ var ipClass = func() (t [256]byte) {
 	return t
 }()
 
-// matchLine reports whether the text has an address that matches. Addresses are the longest runs of digits and points,
+// MatchLine reports whether the text has an address that matches. Addresses are the longest runs of digits and points,
 // or of hexadecimal digits, colons and points, that can be read as one.
-func (m *ipMatcher) matchLine(line []byte) bool {
+func (m *IPMatcher) MatchLine(line []byte) bool {
 	for i := 0; i < len(line); {
 		if ipClass[line[i]] == 0 {
 			i++
@@ -114,8 +115,8 @@ func (m *ipMatcher) matchLine(line []byte) bool {
 }
 
 // matchRun looks for addresses in a run of hexadecimal digits, colons and points.
-func (m *ipMatcher) matchRun(run []byte) bool {
-	if a, err := netip.ParseAddr(text(run)); err == nil {
+func (m *IPMatcher) matchRun(run []byte) bool {
+	if a, err := netip.ParseAddr(view(run)); err == nil {
 		return m.contains(a)
 	}
 	// Not an address as a whole, for example the colon before it belongs to the text: try its parts.
@@ -128,9 +129,12 @@ func (m *ipMatcher) matchRun(run []byte) bool {
 		for i < len(run) && (ipClass[run[i]]&ipDigit != 0 || run[i] == '.') {
 			i++
 		}
-		if a, err := netip.ParseAddr(text(run[start:i])); err == nil && m.contains(a) {
+		if a, err := netip.ParseAddr(view(run[start:i])); err == nil && m.contains(a) {
 			return true
 		}
 	}
 	return false
 }
+
+// view returns the bytes as a string that shares their memory.
+func view(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b)) }

@@ -1,4 +1,4 @@
-package pipeline
+package linematch
 
 import (
 	"slices"
@@ -12,29 +12,32 @@ type matcher interface {
 	match(cpu *cpupool.Slot, line []byte) bool
 }
 
-// lineMatcher is a compiled line filter.
-type lineMatcher struct {
+// Filter is a compiled line filter. It is immutable.
+type Filter struct {
 	matcher
 	negate bool
 	// scan finds what every line that matches contains; nil if there is no such thing.
-	scan *scan
+	scan *Scan
 	// exact is set if every line that contains it matches.
 	exact bool
 	// groups are groups of literals: every line that matches has one of each group.
-	groups [][]literal
+	groups [][]Literal
 }
 
-// keeps reports whether the filter keeps the line.
-func (m *lineMatcher) keeps(cpu *cpupool.Slot, line []byte) bool {
-	return cpu.Work(stageCost+len(line)) && m.matcher.match(cpu, line) != m.negate
+// filterCost is the cost of a filter or of one of its alternatives, apart from the bytes that it reads.
+const filterCost = 32
+
+// Keeps reports whether the filter keeps the line.
+func (m *Filter) Keeps(cpu *cpupool.Slot, line []byte) bool {
+	return cpu.Work(filterCost+len(line)) && m.matcher.match(cpu, line) != m.negate
 }
 
 type (
 	constMatcher   bool
-	scanMatcher    struct{ s *scan }
+	scanMatcher    struct{ s *Scan }
 	regexpMatcher  struct{ re *cpupool.Regexp }
 	guardedMatcher struct {
-		guards []*scan
+		guards []*Scan
 		matcher
 	}
 	anyMatcher []matcher
@@ -42,13 +45,13 @@ type (
 
 func (m constMatcher) match(*cpupool.Slot, []byte) bool { return bool(m) }
 
-func (m scanMatcher) match(_ *cpupool.Slot, line []byte) bool { return m.s.in(line) }
+func (m scanMatcher) match(_ *cpupool.Slot, line []byte) bool { return m.s.In(line) }
 
 func (m regexpMatcher) match(cpu *cpupool.Slot, line []byte) bool { return m.re.Match(cpu, line) }
 
 func (m *guardedMatcher) match(cpu *cpupool.Slot, line []byte) bool {
 	for _, g := range m.guards {
-		if !cpu.Work(len(line)) || !g.in(line) {
+		if !cpu.Work(len(line)) || !g.In(line) {
 			return false
 		}
 	}
@@ -57,15 +60,15 @@ func (m *guardedMatcher) match(cpu *cpupool.Slot, line []byte) bool {
 
 func (m anyMatcher) match(cpu *cpupool.Slot, line []byte) bool {
 	for _, sub := range m {
-		if cpu.Work(stageCost+len(line)) && sub.match(cpu, line) {
+		if cpu.Work(filterCost+len(line)) && sub.match(cpu, line) {
 			return true
 		}
 	}
 	return false
 }
 
-// in reports whether one of the literals is in b.
-func (s *scan) in(b []byte) bool {
+// In reports whether one of the literals is in b.
+func (s *Scan) In(b []byte) bool {
 	for _, it := range s.items {
 		if at, _ := it.find(b, 0); at >= 0 {
 			return true
@@ -74,9 +77,9 @@ func (s *scan) in(b []byte) bool {
 	return false
 }
 
-// newLineMatcher compiles a line filter.
-func newLineMatcher(f *syntax.LineFilter) (*lineMatcher, error) {
-	out := &lineMatcher{negate: f.Op.Negated()}
+// NewFilter compiles a line filter.
+func NewFilter(f *syntax.LineFilter) (*Filter, error) {
+	out := &Filter{negate: f.Op.Negated()}
 	plans := make([]matchPlan, len(f.Alternatives))
 	for i, alt := range f.Alternatives {
 		var err error
@@ -91,19 +94,35 @@ func newLineMatcher(f *syntax.LineFilter) (*lineMatcher, error) {
 	return out, nil
 }
 
+// ContainsAny returns the filter that keeps the lines with one of the literals. It returns nil where NewScan does.
+func ContainsAny(lits []Literal) *Filter {
+	s := NewScan(lits)
+	if s == nil {
+		return nil
+	}
+	return &Filter{matcher: scanMatcher{s}, scan: s, exact: true, groups: [][]Literal{lits}}
+}
+
+// Inverse returns the filter that keeps the lines that m drops.
+func (m *Filter) Inverse() *Filter {
+	inverse := *m
+	inverse.negate = !m.negate
+	return &inverse
+}
+
 // matchPlan is how one alternative is matched.
 type matchPlan struct {
 	matcher matcher
 	// lits are literals one of which is in every matching line; exact is set if they also suffice.
-	lits  []literal
+	lits  []Literal
 	exact bool
 	// groups are all such groups of literals that were found; nil if lits is all.
-	groups [][]literal
+	groups [][]Literal
 }
 
 // combine makes one matcher of the alternatives.
-func (m *lineMatcher) combine(plans []matchPlan) {
-	var lits []literal
+func (m *Filter) combine(plans []matchPlan) {
+	var lits []Literal
 	all := anyMatcher{}
 	exact, scannable := true, true
 	for _, p := range plans {
@@ -113,8 +132,8 @@ func (m *lineMatcher) combine(plans []matchPlan) {
 		all = append(all, p.matcher)
 	}
 	if scannable {
-		m.scan = newScan(lits)
-		m.groups = [][]literal{lits}
+		m.scan = NewScan(lits)
+		m.groups = [][]Literal{lits}
 	}
 	if len(plans) == 1 && len(plans[0].groups) > 0 {
 		m.groups = plans[0].groups
@@ -141,8 +160,8 @@ func planAlternative(op syntax.LineFilterOp, alt syntax.LineMatch) (matchPlan, e
 		if text == "" {
 			return matchPlan{matcher: constMatcher(true)}, nil
 		}
-		lits := []literal{{text: text}}
-		return matchPlan{matcher: scanMatcher{newScan(lits)}, lits: lits, exact: true}, nil
+		lits := []Literal{{Text: text}}
+		return matchPlan{matcher: scanMatcher{NewScan(lits)}, lits: lits, exact: true}, nil
 	case syntax.LinePattern, syntax.LineNotPattern:
 		p, err := newLinePattern(text)
 		if err != nil {
@@ -150,7 +169,7 @@ func planAlternative(op syntax.LineFilterOp, alt syntax.LineMatch) (matchPlan, e
 		}
 		out := matchPlan{matcher: p}
 		for i := range p.parts {
-			lit := []literal{{text: string(p.parts[i].literal)}}
+			lit := []Literal{{Text: string(p.parts[i].literal)}}
 			out.groups = append(out.groups, lit)
 			if worth(lit) > worth(out.lits) {
 				out.lits = lit
@@ -163,13 +182,13 @@ func planAlternative(op syntax.LineFilterOp, alt syntax.LineMatch) (matchPlan, e
 
 // planAddress plans the match of an address, a range or a CIDR.
 func planAddress(pattern string) (matchPlan, error) {
-	m, err := newIPMatcher(pattern)
+	m, err := NewIPMatcher(pattern)
 	if err != nil {
 		return matchPlan{}, err
 	}
 	p := matchPlan{matcher: &lineIPMatcher{m}}
 	if lit := m.literal(); lit != "" {
-		p.lits = []literal{{text: lit}}
+		p.lits = []Literal{{Text: lit}}
 	}
 	return p, nil
 }
@@ -196,14 +215,14 @@ func planLineRegexp(expr string) (matchPlan, error) {
 	case len(p.exact) > maxCommonLiterals && worth(p.exact) == 0:
 		// One pass of the automaton is faster than a search for each literal, as for [0-9].
 	case len(p.exact) > 0:
-		if s := newScan(p.exact); s != nil {
+		if s := NewScan(p.exact); s != nil {
 			return matchPlan{matcher: scanMatcher{s}, lits: p.exact, exact: true}, nil
 		}
 	}
 	out := matchPlan{matcher: regexpMatcher{re}, lits: bestOf(p.required), groups: p.required}
-	var guards []*scan
+	var guards []*Scan
 	for _, g := range p.required {
-		if s := newScan(g); s != nil {
+		if s := NewScan(g); s != nil {
 			guards = append(guards, s)
 		}
 	}
@@ -214,7 +233,7 @@ func planLineRegexp(expr string) (matchPlan, error) {
 }
 
 // usable returns the literals if all of them are selective enough to search for.
-func usable(lits []literal) []literal {
+func usable(lits []Literal) []Literal {
 	if worth(lits) == 0 {
 		return nil
 	}
@@ -222,6 +241,6 @@ func usable(lits []literal) []literal {
 }
 
 // lineIPMatcher looks for addresses in lines.
-type lineIPMatcher struct{ m *ipMatcher }
+type lineIPMatcher struct{ m *IPMatcher }
 
-func (m *lineIPMatcher) match(_ *cpupool.Slot, line []byte) bool { return m.m.matchLine(line) }
+func (m *lineIPMatcher) match(_ *cpupool.Slot, line []byte) bool { return m.m.MatchLine(line) }

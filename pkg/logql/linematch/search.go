@@ -1,4 +1,4 @@
-package pipeline
+package linematch
 
 import (
 	"encoding/binary"
@@ -27,6 +27,12 @@ type bytePair struct {
 	m0, m1 uint64
 	dist   int
 }
+
+// The lowest and the highest bit of each byte of a word.
+const (
+	lowBits  = 0x0101010101010101
+	highBits = 0x8080808080808080
+)
 
 // byteRank is how often a byte occurs in log lines, from 0 (hardly ever) to 255.
 var byteRank = func() (t [256]uint8) {
@@ -290,16 +296,16 @@ func (p *bytePair) indexWords(b []byte, i int) int {
 	return -1
 }
 
-// maxLiterals bounds the literals that are searched for together.
-const maxLiterals = 16
+// MaxLiterals bounds the literals that are searched for together.
+const MaxLiterals = 16
 
-// scan looks for the first of several literals.
-type scan struct{ items []*searcher }
+// Scan looks for the first of several literals.
+type Scan struct{ items []*searcher }
 
 // scanRun is a scan over one text. Each literal's next occurrence is cached, so that the text is read once for each.
 type scanRun struct {
-	s    *scan
-	next [maxLiterals][2]int
+	s    *Scan
+	next [MaxLiterals][2]int
 	init bool
 }
 
@@ -323,19 +329,19 @@ func (r *scanRun) find(b []byte, from int) (start, end int) {
 	return start, end
 }
 
-// newScan returns nil if there are too many literals or an empty one.
-func newScan(lits []literal) *scan {
-	if len(lits) == 0 || len(lits) > maxLiterals {
+// NewScan returns nil if there are too many literals or an empty one.
+func NewScan(lits []Literal) *Scan {
+	if len(lits) == 0 || len(lits) > MaxLiterals {
 		return nil
 	}
-	s := &scan{}
+	s := &Scan{}
 	for _, l := range lits {
-		if l.text == "" {
+		if l.Text == "" {
 			return nil
 		}
-		it := newSearcher(l.text)
-		if l.fold && !caseless(l.text) {
-			it = newFoldSearcher(l.text)
+		it := newSearcher(l.Text)
+		if l.Fold && !caseless(l.Text) {
+			it = newFoldSearcher(l.Text)
 		}
 		s.items = append(s.items, it)
 	}

@@ -1,4 +1,4 @@
-package pipeline
+package linematch
 
 import (
 	"bytes"
@@ -6,6 +6,7 @@ import (
 
 	"logstore/internal/cpupool"
 	"logstore/internal/truncate"
+	"logstore/pkg/logql/syntax"
 )
 
 // linePattern is the pattern of |> and !>: literals with wildcards between them. Each wildcard matches at least one
@@ -22,20 +23,20 @@ type linePart struct {
 }
 
 func newLinePattern(expr string) (*linePattern, error) {
-	parts, err := parsePattern(expr)
+	parts, err := syntax.SplitPattern(expr)
 	if err != nil {
 		return nil, err
 	}
 	p := &linePattern{}
 	wild := false
 	for _, part := range parts {
-		if !part.capture {
-			p.parts = append(p.parts, linePart{literal: []byte(part.literal), wild: wild})
+		if !part.Capture {
+			p.parts = append(p.parts, linePart{literal: []byte(part.Literal), wild: wild})
 			wild = false
 			continue
 		}
-		if part.name != "_" {
-			return nil, fmt.Errorf("named captures are not allowed in pattern filters: <%s>", truncate.Short(part.name))
+		if part.Name != "_" {
+			return nil, fmt.Errorf("named captures are not allowed in pattern filters: <%s>", truncate.Short(part.Name))
 		}
 		wild = true
 	}
