@@ -30,9 +30,9 @@ func (f *collected) setBounds(entries int) {
 	case skipindex.Int:
 		b.Readings |= skipindex.AsBytes // Digits alone are also a size.
 	case skipindex.Duration:
-		b.Readings, convert = skipindex.AsDuration, parseSeconds
+		b.Readings, convert = skipindex.AsDuration, syntax.ParseSeconds
 	case skipindex.ByteSize:
-		b.Readings, convert = skipindex.AsBytes, parseSize
+		b.Readings, convert = skipindex.AsBytes, syntax.ParseSize
 	}
 
 	var least, greatest float64

@@ -8,6 +8,7 @@ import (
 
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql/syntax"
+	"logstore/pkg/logql/templatefunc"
 )
 
 // This file decides which pipelines columns may answer. It is an allow list: a pipeline with any other stage, or with
@@ -142,17 +143,11 @@ func selectsLabels(st syntax.Stage) bool {
 func isLabelStage(st syntax.Stage) bool {
 	if format, ok := st.(*syntax.LabelFormat); ok {
 		return !slices.ContainsFunc(format.Ops, func(op syntax.LabelFormatOp) bool {
-			return !op.Rename && readsEntry(op.Value)
+			return !op.Rename && templatefunc.ReadsEntry(op.Value)
 		})
 	}
 	_, extracts := st.(*syntax.Extract)
 	return extracts || selectsLabels(st)
-}
-
-// readsEntry reports whether a template may read the line, its timestamp or the clock.
-func readsEntry(template string) bool {
-	return templateReadsLine(template) || strings.Contains(template, "__timestamp__") ||
-		strings.Contains(template, "now")
 }
 
 // rootOf returns a name without the suffixes of parsed labels.

@@ -88,7 +88,7 @@ func (c *Columnar) readsNumbers(i int) {
 
 // convertColumn converts the values of a column to numbers, if all of them are of one kind.
 func convertColumn(b *columns.Builder) {
-	_ = b.Convert(columns.Floats, parseNumber) || b.Convert(columns.Durations, parseSeconds)
+	_ = b.Convert(columns.Floats, parseNumber) || b.Convert(columns.Durations, syntax.ParseSeconds)
 }
 
 // fold finds out whether column i is folded.

@@ -8,6 +8,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/pkg/logql/syntax"
+	"logstore/pkg/logql/templatefunc"
 )
 
 // ErrorGuards returns the stages to insert into a pipeline, so that no line passes a filter merely because a parser, a
@@ -192,7 +193,7 @@ func (in *filterInputs) addFilter(f syntax.LabelFilter) (converts bool) {
 func (in *filterInputs) addTemplate(text string) {
 	read, err := templateNeeds("", text)
 	in.allLabels = in.allLabels || read.all || err != nil
-	in.line = in.line || templateReadsLine(text)
+	in.line = in.line || templatefunc.ReadsLine(text)
 	for _, name := range read.names {
 		in.labels[name] |= inTemplate
 	}

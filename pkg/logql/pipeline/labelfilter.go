@@ -3,13 +3,9 @@ package pipeline
 import (
 	"fmt"
 	"strconv"
-	"strings"
-	"time"
 
 	"github.com/prometheus/prometheus/model/labels"
 
-	"logstore/internal/bytesize"
-	"logstore/internal/truncate"
 	"logstore/pkg/logql/linematch"
 	"logstore/pkg/logql/syntax"
 )
@@ -97,29 +93,11 @@ func stringCondition(m *labels.Matcher) condition {
 // conversions read labels as numbers, for label filters and unwrap. Durations are in seconds.
 var conversions = map[string]func(string) (float64, error){
 	"":                 parseNumber,
-	"bytes":            parseSize,
-	"duration":         parseSeconds,
-	"duration_seconds": parseSeconds,
+	"bytes":            syntax.ParseSize,
+	"duration":         syntax.ParseSeconds,
+	"duration_seconds": syntax.ParseSeconds,
 
 	syntax.ConversionHash: hashSample,
-}
-
-// parseSize reads a size such as 1.5KB, 3 MiB or 1,024 in bytes.
-func parseSize(s string) (float64, error) {
-	n, err := bytesize.Parse(s)
-	if err != nil && strings.Contains(s, ",") {
-		unit := strings.TrimLeft(s, "0123456789.,")
-		n, err = bytesize.Parse(strings.ReplaceAll(strings.TrimSuffix(s, unit), ",", "") + unit)
-	}
-	if err != nil {
-		return 0, fmt.Errorf("cannot read size %q: %w", truncate.Short(s), err)
-	}
-	return float64(n), nil
-}
-
-func parseSeconds(s string) (float64, error) {
-	d, err := time.ParseDuration(s)
-	return d.Seconds(), err
 }
 
 // compare reports whether the filter keeps a number.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"logstore/pkg/logql/syntax"
+	"logstore/pkg/logql/templatefunc"
 )
 
 // labelFormat renames labels and fills them from templates, in the order written.
@@ -12,7 +13,7 @@ type labelFormat struct{ ops []formatOp }
 type formatOp struct {
 	name string
 	from string
-	f    *formatter
+	f    *templatefunc.Template
 	// wanted is set if the query needs the label, so that parsers have one less to find.
 	wanted bool
 }
@@ -28,7 +29,7 @@ type boundLabelFormat struct {
 
 type boundOp struct {
 	slot, from *slot
-	f          *boundFormatter
+	f          *boundTemplate
 	wanted     bool
 }
 
@@ -45,7 +46,7 @@ func newLabelFormat(st *syntax.LabelFormat, h parserHints) (stage, error) {
 			out.ops = append(out.ops, formatOp{name: op.Name, from: op.Value, wanted: wanted})
 			continue
 		}
-		f, err := newFormatter("label", op.Value)
+		f, err := templatefunc.Parse("label", op.Value)
 		if err != nil {
 			return nil, fmt.Errorf("invalid template for label '%s': %w", op.Name, err)
 		}
@@ -61,8 +62,8 @@ func (l *labelFormat) bind(s *Stream) boundStage {
 		if op.f == nil {
 			bo.from = s.pin(op.from)
 		} else {
-			bo.f = op.f.bind(s)
-			b.snapshot = b.snapshot || !op.f.simple
+			bo.f = bindTemplate(s, op.f)
+			b.snapshot = b.snapshot || !bo.f.simple()
 		}
 		b.ops = append(b.ops, bo)
 	}
@@ -97,7 +98,7 @@ func (l *boundLabelFormat) process(line []byte) ([]byte, bool) {
 		}
 	}
 	clear(l.values)
-	if l.s.made > keptBytes {
+	if l.s.templates.Made() > keptBytes {
 		clear(l.data)
 	}
 	return line, true

@@ -5,6 +5,7 @@ import (
 
 	"logstore/internal/cpupool"
 	"logstore/internal/truncate"
+	"logstore/pkg/logql/templatefunc"
 	"logstore/pkg/model"
 )
 
@@ -94,8 +95,8 @@ type lineState struct {
 	touched []*slot
 	// arena holds values that are not part of the line.
 	arena []byte
-	// made is how much text templates made of this line, what they dropped included, and steps how many they took.
-	made, steps int
+	// templates counts the text and the steps of all templates for this line.
+	templates templatefunc.Budget
 	// cpu is told of all work; it may be nil.
 	cpu *cpupool.Slot
 	// err and details are the error labels.
@@ -154,7 +155,7 @@ func (s *lineState) begin(ts int64, meta []model.Pair) {
 	s.touched = s.touched[:0]
 	s.arena = s.arena[:0]
 	s.err, s.details, s.seen, s.irregular = "", "", false, false
-	s.found, s.made, s.steps = 0, 0, 0
+	s.found, s.templates = 0, templatefunc.Budget{}
 	for i := range meta {
 		s.addMetadata(i, &meta[i])
 	}

@@ -4,12 +4,13 @@ import (
 	"fmt"
 
 	"logstore/pkg/logql/syntax"
+	"logstore/pkg/logql/templatefunc"
 )
 
 // boundLineFormat replaces the line by what a template prints.
 type boundLineFormat struct {
 	s    *Stream
-	f    *boundFormatter
+	f    *boundTemplate
 	data map[string]string
 	out  []byte
 	// field is set for a template of a single label.
@@ -17,13 +18,13 @@ type boundLineFormat struct {
 }
 
 func newLineFormat(st *syntax.LineFormat) (stage, error) {
-	f, err := newFormatter("line", st.Template)
+	f, err := templatefunc.Parse("line", st.Template)
 	if err != nil {
 		return nil, fmt.Errorf("invalid line template: %w", err)
 	}
 	return func(s *Stream) boundStage {
-		b := &boundLineFormat{s: s, f: f.bind(s), data: map[string]string{}}
-		if segs := b.f.segments; f.simple && len(segs) == 1 {
+		b := &boundLineFormat{s: s, f: bindTemplate(s, f), data: map[string]string{}}
+		if segs := b.f.segments; b.f.simple() && len(segs) == 1 {
 			b.field = segs[0].slot
 		}
 		return b.process
@@ -35,11 +36,11 @@ func (l *boundLineFormat) process(line []byte) ([]byte, bool) {
 		v, _ := l.s.get(l.field)
 		return raw(v), true
 	}
-	if !l.f.f.simple {
+	if !l.f.simple() {
 		l.s.labelMap(l.data)
 	}
 	out, err := l.f.append(l.out[:0], line, l.data)
-	if l.s.made > keptBytes {
+	if l.s.templates.Made() > keptBytes {
 		clear(l.data)
 	}
 	if err != nil {

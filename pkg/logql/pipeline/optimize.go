@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"logstore/pkg/logql/syntax"
+	"logstore/pkg/logql/templatefunc"
 )
 
 // This file has the rewrite rules of the optimizer: filter pushdown, early exit, removal of stages without effect. Each
@@ -92,7 +93,7 @@ func readsLine(st syntax.Stage) bool {
 	case *syntax.LineFilter, *syntax.LineFormat, *syntax.Decolorize, *syntax.Search, *syntax.Extract:
 		return true
 	case *syntax.LabelFormat:
-		return slices.ContainsFunc(st.Ops, func(op syntax.LabelFormatOp) bool { return !op.Rename && templateReadsLine(op.Value) })
+		return slices.ContainsFunc(st.Ops, func(op syntax.LabelFormatOp) bool { return !op.Rename && templatefunc.ReadsLine(op.Value) })
 	}
 	return parses(st)
 }

@@ -10,6 +10,7 @@ import (
 	"logstore/pkg/logql/linematch"
 	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
+	"logstore/pkg/logql/templatefunc"
 )
 
 // Pipeline is a compiled list of stages. It is immutable and safe for concurrent use.
@@ -55,7 +56,7 @@ type Pipeline struct {
 	detects         bool
 	levelsFromLines bool
 	// regexps are the regular expressions of templates, which are known only when a template runs.
-	regexps *regexpCache
+	regexps *templatefunc.RegexpCache
 
 	// written are the stages in the order in which they run, and hints what they need; Columnar compiles them anew.
 	written []syntax.Stage
@@ -70,7 +71,7 @@ type boundStage func(line []byte) ([]byte, bool)
 
 // Build compiles the stages of a log query. The pipeline keeps all labels.
 func Build(stages []syntax.Stage) (*Pipeline, error) {
-	p := &Pipeline{regexps: &regexpCache{}}
+	p := &Pipeline{regexps: &templatefunc.RegexpCache{}}
 	if err := p.compile(stages, needs{all: true}, nil); err != nil {
 		return nil, err
 	}
@@ -93,7 +94,7 @@ func BuildMerged(agg *syntax.RangeAggregation, groupBy *syntax.Grouping) (*Pipel
 }
 
 func compileSample(agg *syntax.RangeAggregation, groupBy *syntax.Grouping, allErrors bool) (*Pipeline, error) {
-	p := &Pipeline{sample: true, bytes: agg.Op == "bytes_over_time" || agg.Op == "bytes_rate", regexps: &regexpCache{}}
+	p := &Pipeline{sample: true, bytes: agg.Op == "bytes_over_time" || agg.Op == "bytes_rate", regexps: &templatefunc.RegexpCache{}}
 	p.allErrors = allErrors
 	var stages []syntax.Stage
 	if agg.Query != nil {

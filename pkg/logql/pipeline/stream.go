@@ -144,7 +144,7 @@ func (s *Stream) run(ts int64, line []byte, meta []model.Pair) ([]byte, bool) {
 	}
 	s.begin(ts, meta)
 	for _, st := range s.stages {
-		if !s.cpu.Work(stageCost + len(line) + s.made) {
+		if !s.cpu.Work(stageCost + len(line) + s.templates.Made()) {
 			return nil, false
 		}
 		var ok bool

@@ -1,9 +1,8 @@
-package pipeline
+package templatefunc
 
 import (
 	"testing"
 
-	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 )
 
@@ -12,9 +11,9 @@ func TestTemplateNumbers(t *testing.T) {
 	line := `{"order":72059002787201137,"at":1735689600,"n":1000000,"f":1.5,"price":12.50,"exp":1e21,"neg":-0.000001,"zero":0,"long":123456789012345678901234567890,"nested":{"list":[2500000,"x",null]}}`
 	f := func(template, want string) {
 		t.Helper()
-		out, r, ok := build(t, "| line_format `"+template+"`").ForStream(labels.EmptyLabels()).Process(1, []byte(line), nil)
-		require.True(t, ok)
-		require.Equal(t, want, string(out), "%s: %s", template, r.Labels.Get(errorDetailsLabel))
+		out, err := printOnce(t, template, Entry{Line: []byte(line)})
+		require.NoError(t, err, template)
+		require.Equal(t, want, out, template)
 	}
 	const with = "{{ $l := fromJson __line__ }}"
 	f(with+"{{ $l.order }} {{ $l.at }} {{ $l.n }} {{ $l.f }} {{ $l.price }} {{ $l.exp }} {{ $l.neg }} {{ $l.zero }} {{ $l.long }} {{ $l.nested }}",

@@ -1,4 +1,4 @@
-package pipeline
+package templatefunc
 
 import (
 	"errors"
@@ -10,13 +10,13 @@ import (
 	"logstore/pkg/logql/syntax"
 )
 
-// maxRegexps bounds the number of regular expressions in a regexpCache.
+// maxRegexps bounds the number of regular expressions in a RegexpCache.
 const maxRegexps = 64
 
-// regexpCache compiles the regular expressions of templates once for all streams of a pipeline. A template may compute
+// RegexpCache compiles the regular expressions of templates once for all streams of a pipeline. A template may compute
 // an expression, so the parser cannot bound it. The cache holds no more than the regular expressions of one query may
-// take, and refuses an expression that takes more by itself.
-type regexpCache struct {
+// take, and refuses an expression that takes more by itself. The zero value is an empty cache.
+type RegexpCache struct {
 	mu       sync.RWMutex
 	compiled map[string]compiledRegexp
 	budget   syntax.Budget
@@ -29,7 +29,7 @@ type compiledRegexp struct {
 	err error
 }
 
-func (c *regexpCache) get(cpu *cpupool.Slot, expr string) (*cpupool.Regexp, error) {
+func (c *RegexpCache) get(cpu *cpupool.Slot, expr string) (*cpupool.Regexp, error) {
 	c.mu.RLock()
 	found, ok := c.compiled[expr]
 	c.mu.RUnlock()
@@ -39,7 +39,7 @@ func (c *regexpCache) get(cpu *cpupool.Slot, expr string) (*cpupool.Regexp, erro
 	return found.re, found.err
 }
 
-func (c *regexpCache) add(cpu *cpupool.Slot, expr string) compiledRegexp {
+func (c *RegexpCache) add(cpu *cpupool.Slot, expr string) compiledRegexp {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	found, ok := c.compiled[expr]

@@ -1,8 +1,7 @@
-package pipeline
+package templatefunc
 
 import (
 	"encoding/base64"
-	"errors"
 	"fmt"
 	"net/url"
 	"reflect"
@@ -15,31 +14,13 @@ import (
 // This file has the functions of templates that can make text longer. Each checks how long its result can become before
 // it makes it, and counts what it made: a short template can produce very long text.
 
-const (
-	// maxOutput bounds one text that a template makes, in bytes.
-	maxOutput = 4 << 20
-	// maxMade bounds all text that the stages of a query make of one line.
-	maxMade = 16 << 20
-)
-
-var errOutput = errors.New("the template makes too much text: at most 4 MiB at a time and 16 MiB of one line are possible")
-
-// take counts n bytes of text that a template made. What is refused was made, too.
-func (s *lineState) take(n int) error {
-	s.made += n
-	if n > maxOutput || s.made > maxMade {
-		return errOutput
-	}
-	return nil
-}
-
 // grown runs a function whose result has at most so many bytes.
-func (b *boundFormatter) grown(most int, f func() string) (string, error) {
-	if most > maxMade-b.s.made {
-		return "", errOutput
+func (r *Runner) grown(most int, f func() string) (string, error) {
+	if most > maxMade-r.budget.made {
+		return "", ErrOutput
 	}
 	out := f()
-	return out, b.s.take(len(out))
+	return out, r.budget.take(len(out))
 }
 
 // growth has the functions of one text, and how many bytes they can make of one.
@@ -68,64 +49,64 @@ var printers = map[string]struct {
 	"urlquery": {template.URLQueryEscaper, 3},
 }
 
-func (b *boundFormatter) addTextFuncs(m template.FuncMap) {
+func (r *Runner) addTextFuncs(m template.FuncMap) {
 	for name, g := range growth {
-		m[name] = func(s string) (string, error) { return b.grown(g.factor*len(s), func() string { return g.f(s) }) }
+		m[name] = func(s string) (string, error) { return r.grown(g.factor*len(s), func() string { return g.f(s) }) }
 	}
 	for name, p := range printers {
 		m[name] = func(v ...any) (string, error) {
-			return b.grown(p.factor*sizeOf(v).bytes, func() string { return p.f(v...) })
+			return r.grown(p.factor*sizeOf(v).bytes, func() string { return p.f(v...) })
 		}
 	}
 	m["printf"] = func(format string, v ...any) (string, error) {
-		return b.grown(formatted(format, v), func() string { return fmt.Sprintf(format, v...) })
+		return r.grown(formatted(format, v), func() string { return fmt.Sprintf(format, v...) })
 	}
-	m["Replace"] = b.replace
-	m["replace"] = func(old, with, s string) (string, error) { return b.replace(s, old, with, -1) }
-	m["regexReplaceAll"] = b.replaceMatches
-	m["regexReplaceAllLiteral"] = b.replaceMatchesLiterally
-	m["repeat"] = b.repeat
-	m["indent"] = func(n int, s string) (string, error) { return b.indent("", n, s) }
-	m["nindent"] = func(n int, s string) (string, error) { return b.indent("\n", n, s) }
-	m["alignLeft"] = func(count int, s string) (string, error) { return b.align(count, s, false) }
-	m["alignRight"] = func(count int, s string) (string, error) { return b.align(count, s, true) }
-	m["date"] = b.date
-	m["toString"] = b.toString
-	m["fromJson"] = b.fromJSON
+	m["Replace"] = r.replace
+	m["replace"] = func(old, with, s string) (string, error) { return r.replace(s, old, with, -1) }
+	m["regexReplaceAll"] = r.replaceMatches
+	m["regexReplaceAllLiteral"] = r.replaceMatchesLiterally
+	m["repeat"] = r.repeat
+	m["indent"] = func(n int, s string) (string, error) { return r.indent("", n, s) }
+	m["nindent"] = func(n int, s string) (string, error) { return r.indent("\n", n, s) }
+	m["alignLeft"] = func(count int, s string) (string, error) { return r.align(count, s, false) }
+	m["alignRight"] = func(count int, s string) (string, error) { return r.align(count, s, true) }
+	m["date"] = r.date
+	m["toString"] = r.toString
+	m["fromJson"] = r.fromJSON
 }
 
-func (b *boundFormatter) replace(s, old, with string, n int) (string, error) {
+func (r *Runner) replace(s, old, with string, n int) (string, error) {
 	count := strings.Count(s, old)
 	if n >= 0 {
 		count = min(count, n)
 	}
-	return b.grown(len(s)+count*max(0, len(with)-len(old)), func() string { return strings.Replace(s, old, with, n) })
+	return r.grown(len(s)+count*max(0, len(with)-len(old)), func() string { return strings.Replace(s, old, with, n) })
 }
 
 // repeat returns s n times.
-func (b *boundFormatter) repeat(n int, s string) (string, error) {
+func (r *Runner) repeat(n int, s string) (string, error) {
 	if n <= 0 || s == "" {
 		return "", nil
 	}
 	if n > maxMade/len(s) {
-		return "", errOutput
+		return "", ErrOutput
 	}
-	return b.grown(n*len(s), func() string { return strings.Repeat(s, n) })
+	return r.grown(n*len(s), func() string { return strings.Repeat(s, n) })
 }
 
 // indent puts first before s, and n blanks before each line.
-func (b *boundFormatter) indent(first string, n int, s string) (string, error) {
-	pad, err := b.repeat(n, " ")
+func (r *Runner) indent(first string, n int, s string) (string, error) {
+	pad, err := r.repeat(n, " ")
 	if err != nil {
 		return "", err
 	}
-	return b.grown(len(first)+len(s)+len(pad)*(1+strings.Count(s, "\n")), func() string {
+	return r.grown(len(first)+len(s)+len(pad)*(1+strings.Count(s, "\n")), func() string {
 		return first + pad + strings.ReplaceAll(s, "\n", "\n"+pad)
 	})
 }
 
 // align pads or cuts s on the left or the right to count characters.
-func (b *boundFormatter) align(count int, s string, onLeft bool) (string, error) {
+func (r *Runner) align(count int, s string, onLeft bool) (string, error) {
 	missing := count - utf8.RuneCountInString(s)
 	switch {
 	case count < 0:
@@ -135,11 +116,11 @@ func (b *boundFormatter) align(count int, s string, onLeft bool) (string, error)
 	case missing <= 0:
 		return s[:characters(s, count)], nil
 	}
-	pad, err := b.repeat(missing, " ")
+	pad, err := r.repeat(missing, " ")
 	if err != nil {
 		return "", err
 	}
-	return b.grown(len(s)+missing, func() string {
+	return r.grown(len(s)+missing, func() string {
 		if onLeft {
 			return pad + s
 		}
@@ -148,20 +129,20 @@ func (b *boundFormatter) align(count int, s string, onLeft bool) (string, error)
 }
 
 // date prints a time in the time zone of the process.
-func (b *boundFormatter) date(layout string, v any) (string, error) {
+func (r *Runner) date(layout string, v any) (string, error) {
 	t, err := timeOf(v)
 	if err != nil {
 		return "", err
 	}
-	return b.grown(3*len(layout), func() string { return t.Local().Format(layout) })
+	return r.grown(3*len(layout), func() string { return t.Local().Format(layout) })
 }
 
 // toString returns a value as it is printed; what is missing is the empty text.
-func (b *boundFormatter) toString(v any) (string, error) {
+func (r *Runner) toString(v any) (string, error) {
 	if v == nil {
 		return "", nil
 	}
-	return b.grown(sizeOf([]any{v}).bytes, func() string { return fmt.Sprint(v) })
+	return r.grown(sizeOf([]any{v}).bytes, func() string { return fmt.Sprint(v) })
 }
 
 // characters returns how many bytes the first n characters have; all of them for a negative n.

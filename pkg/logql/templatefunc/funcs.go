@@ -1,4 +1,4 @@
-package pipeline
+package templatefunc
 
 import (
 	"encoding/base64"
@@ -7,8 +7,11 @@ import (
 	"strings"
 	"text/template"
 	"time"
+	"unsafe"
 
 	"github.com/Masterminds/sprig/v3"
+
+	"logstore/pkg/logql/syntax"
 )
 
 // staticFuncs are the functions that depend on their arguments only and make no text longer.
@@ -51,62 +54,62 @@ var staticFuncs = func() template.FuncMap {
 	return m
 }()
 
-// templateFuncs returns the functions that belong to b's line; for a nil b, where a template is only read, all
+// templateFuncs returns the functions that belong to r's line; for a nil r, where a template is only read, all
 // functions.
-func templateFuncs(b *boundFormatter) template.FuncMap {
+func templateFuncs(r *Runner) template.FuncMap {
 	m := template.FuncMap{}
-	if b == nil {
-		b = &boundFormatter{}
+	if r == nil {
+		r = &Runner{}
 		for name, f := range staticFuncs {
 			m[name] = f
 		}
 	}
-	m["__line__"] = b.currentLine
-	m["__timestamp__"] = b.currentTime
-	m["count"] = b.countMatches
-	b.addTextFuncs(m)
-	b.addGuards(m)
-	if b.f != nil && b.f.json {
+	m["__line__"] = r.currentLine
+	m["__timestamp__"] = r.currentTime
+	m["count"] = r.countMatches
+	r.addTextFuncs(m)
+	r.addGuards(m)
+	if r.template != nil && r.template.json {
 		maps.Copy(m, comparisons)
 	}
 	return m
 }
 
-func (b *boundFormatter) countMatches(expr, s string) (int, error) {
-	re, err := b.s.p.regexps.get(b.s.cpu, expr)
+func (r *Runner) countMatches(expr, s string) (int, error) {
+	re, err := r.regexps.get(r.cpu, expr)
 	if err != nil {
 		return 0, err
 	}
 	n := 0
-	for range re.All(b.s.cpu, raw(s)) {
+	for range re.All(r.cpu, raw(s)) {
 		n++
 	}
 	return n, nil
 }
 
 // replaceMatches puts an expression such as "$1" in place of each match.
-func (b *boundFormatter) replaceMatches(expr, s, with string) (string, error) {
-	return b.substitute(expr, s, with, strings.Count(with, "$"))
+func (r *Runner) replaceMatches(expr, s, with string) (string, error) {
+	return r.substitute(expr, s, with, strings.Count(with, "$"))
 }
 
-func (b *boundFormatter) replaceMatchesLiterally(expr, s, with string) (string, error) {
-	return b.substitute(expr, s, with, 0)
+func (r *Runner) replaceMatchesLiterally(expr, s, with string) (string, error) {
+	return r.substitute(expr, s, with, 0)
 }
 
 // substitute puts a text in place of each match. The text has at most so many references to groups.
-func (b *boundFormatter) substitute(expr, s, with string, references int) (string, error) {
-	re, err := b.s.p.regexps.get(b.s.cpu, expr)
+func (r *Runner) substitute(expr, s, with string, references int) (string, error) {
+	re, err := r.regexps.get(r.cpu, expr)
 	if err != nil {
 		return "", err
 	}
 	var out []byte
 	end := 0
-	for match := range re.All(b.s.cpu, raw(s)) {
+	for match := range re.All(r.cpu, raw(s)) {
 		out, end = append(out, s[end:match[0]]...), match[1]
 		// A group is at most the whole match.
-		if len(out)+len(with)+references*(end-match[0]) > maxMade-b.s.made {
-			b.s.made += len(out)
-			return "", errOutput
+		if len(out)+len(with)+references*(end-match[0]) > maxMade-r.budget.made {
+			r.budget.made += len(out)
+			return "", ErrOutput
 		}
 		if references == 0 {
 			out = append(out, with...)
@@ -115,7 +118,7 @@ func (b *boundFormatter) substitute(expr, s, with string, references int) (strin
 		}
 	}
 	out = append(out, s[end:]...)
-	return text(out), b.s.take(len(out))
+	return text(out), r.budget.take(len(out))
 }
 
 // noJSON is what fromJson returns for a text that is no JSON: it prints nothing, has no fields, and a range over it is
@@ -125,11 +128,11 @@ type noJSON map[string]any
 func (noJSON) String() string { return "" }
 
 // fromJSON decodes a document. Decoded it takes several times the memory of its text.
-func (b *boundFormatter) fromJSON(s string) (any, error) {
-	if b.s.made+4*len(s) > maxMade {
-		return nil, errOutput
+func (r *Runner) fromJSON(s string) (any, error) {
+	if r.budget.made+4*len(s) > maxMade {
+		return nil, ErrOutput
 	}
-	b.s.made += 4 * len(s)
+	r.budget.made += 4 * len(s)
 	v, err := readJSON(s)
 	if err != nil {
 		return noJSON{}, nil
@@ -143,11 +146,17 @@ func decodeBase64(s string) (string, error) {
 }
 
 func bytesOf(s string) (number, error) {
-	v, err := parseSize(s)
+	v, err := syntax.ParseSize(s)
 	return number(v), err
 }
 
 func secondsOf(s string) (number, error) {
-	v, err := parseSeconds(s)
+	v, err := syntax.ParseSeconds(s)
 	return number(v), err
 }
+
+// text returns the bytes as a string that shares their memory.
+func text(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b)) }
+
+// raw returns the string's bytes, which must not be written to.
+func raw(s string) []byte { return unsafe.Slice(unsafe.StringData(s), len(s)) }

@@ -1,4 +1,4 @@
-package pipeline
+package templatefunc
 
 import (
 	"errors"
@@ -36,31 +36,31 @@ const (
 	guardWork  = "__work__"
 )
 
-func (b *boundFormatter) addGuards(m template.FuncMap) {
-	m[guardStep] = func() (string, error) { return "", b.s.step() }
-	m[guardWork] = func() (string, error) { return "", b.s.work() }
+func (r *Runner) addGuards(m template.FuncMap) {
+	m[guardStep] = func() (string, error) { return "", r.step() }
+	m[guardWork] = func() (string, error) { return "", r.work() }
 	m[guardEnter] = func() (string, error) {
-		if b.depth++; b.depth > maxDepth {
+		if r.depth++; r.depth > maxDepth {
 			return "", errSteps
 		}
-		return "", b.s.step()
+		return "", r.step()
 	}
-	m[guardLeave] = func() string { b.depth--; return "" }
-	m[guardKeep] = func(v any) (any, error) { return v, b.s.take(sizeOf([]any{v}).bytes) }
+	m[guardLeave] = func() string { r.depth--; return "" }
+	m[guardKeep] = func(v any) (any, error) { return v, r.budget.take(sizeOf([]any{v}).bytes) }
 }
 
 // step counts a step of a template.
-func (s *lineState) step() error {
-	if s.steps >= maxSteps {
+func (r *Runner) step() error {
+	if r.budget.steps >= maxSteps {
 		return errSteps
 	}
-	s.steps++
-	return s.work()
+	r.budget.steps++
+	return r.work()
 }
 
 // work reports the cost of a step of a template, or of actionsPerWork actions.
-func (s *lineState) work() error {
-	if !s.cpu.Work(stepCost + s.made) {
+func (r *Runner) work() error {
+	if !r.cpu.Work(stepCost + r.budget.made) {
 		return errEnded
 	}
 	return nil

@@ -1,0 +1,40 @@
+package templatefunc
+
+import "errors"
+
+const (
+	// maxOutput bounds one text that a template makes, in bytes.
+	maxOutput = 4 << 20
+	// maxMade bounds all text that the stages of a query make of one line.
+	maxMade = 16 << 20
+)
+
+// ErrOutput is the error of a template whose text does not fit into the budget.
+var ErrOutput = errors.New(
+	"the template makes too much text: at most 4 MiB at a time and 16 MiB of one line are possible")
+
+// Budget counts what all templates of a query do for one line. The zero value is an unused budget.
+type Budget struct {
+	// made is how much text the templates have made, including what they dropped.
+	made int
+	// steps counts the rounds of loops and the calls of templates.
+	steps int
+}
+
+// Made returns how many bytes of text have been made.
+func (b *Budget) Made() int { return b.made }
+
+// Room returns how many bytes the next text may have. It is negative once the budget is exceeded.
+func (b *Budget) Room() int { return min(maxOutput, maxMade-b.made) }
+
+// Add counts n bytes of text that the caller has made of Segments.
+func (b *Budget) Add(n int) { b.made += n }
+
+// take counts n bytes of text that a template made. What is refused was made, too.
+func (b *Budget) take(n int) error {
+	b.made += n
+	if n > maxOutput || b.made > maxMade {
+		return ErrOutput
+	}
+	return nil
+}
