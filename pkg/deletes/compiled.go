@@ -2,6 +2,7 @@ package deletes
 
 import (
 	"logstore/internal/bytesize"
+	"logstore/internal/regexpcost"
 	"logstore/pkg/logql/syntax"
 )
 
@@ -10,8 +11,6 @@ const (
 	maxPendingMemory = 512 << 20
 	// partBytes is for the row of a part, its filter and its places in the indexes.
 	partBytes = 512
-	// bytesPerQueryByte is for the syntax tree and the stages of a query.
-	bytesPerQueryByte = 32
 )
 
 // compiledParts holds the filters of parts, and counts their memory. The parts of a request share one compiled query,
@@ -51,8 +50,12 @@ func (c *compiledParts) get(name string, p Part, levels levelRules) (f *Filter, 
 	key := requestKey{p.Tenant, p.ID, p.Query}
 	q := c.queries[key]
 	if q == nil {
-		q = &compiledQuery{key: key, bytes: queryMemory(p.Query)}
-		q.first, err = newFilter(p, levels)
+		var parsed *syntax.LogQuery
+		parsed, err = parseQuery(p)
+		q = &compiledQuery{key: key, bytes: queryMemory(p.Query, parsed)}
+		if err == nil {
+			q.first, err = compileFilter(p, parsed, levels)
+		}
 		c.queries[key] = q
 		c.bytes += q.bytes
 	}
@@ -86,18 +89,20 @@ func (c *compiledParts) forget(name string) *Filter {
 // partMemory counts the query, because each row of the table has a copy.
 func partMemory(query string) int64 { return partBytes + int64(len(query)) }
 
-func queryMemory(query string) int64 {
-	bytes := int64(len(query)) * bytesPerQueryByte
-	if q, err := syntax.ParseStoredLog(query); err == nil {
-		bytes += syntax.RegexpCost(q).Program
+// queryMemory estimates the memory of a compiled query. parsed is nil if the query is invalid.
+func queryMemory(query string, parsed *syntax.LogQuery) int64 {
+	var regexps regexpcost.Cost
+	if parsed != nil {
+		regexps = syntax.RegexpCost(parsed)
 	}
-	return bytes
+	return syntax.QueryBytes(query, regexps)
 }
 
 // admit refuses a new request that does not fit into memory beside the pending ones. Stored requests are applied
 // whatever they take.
 func (s *Store) admit(query string, parts int) error {
-	needed := queryMemory(query) + int64(parts)*partMemory(query)
+	parsed, _ := syntax.ParseStoredLog(query) // Validation reports an invalid query.
+	needed := queryMemory(query, parsed) + int64(parts)*partMemory(query)
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	if s.compiled.bytes+needed <= s.maxMemory {

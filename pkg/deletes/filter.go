@@ -31,13 +31,27 @@ type levelRules func(tenant string) pipeline.Levels
 func storedLevels(string) pipeline.Levels { return pipeline.Levels{} }
 
 func newFilter(p Part, levels levelRules) (*Filter, error) {
+	q, err := parseQuery(p)
+	if err != nil {
+		return nil, err
+	}
+	return compileFilter(p, q, levels)
+}
+
+func parseQuery(p Part) (*syntax.LogQuery, error) {
 	q, err := syntax.ParseStoredLog(p.Query)
 	if err != nil {
 		return nil, fmt.Errorf("cannot read the query of delete request %s: %w", p.Name(), err)
 	}
+	return q, nil
+}
+
+// compileFilter compiles a part whose query is q.
+func compileFilter(p Part, q *syntax.LogQuery, levels levelRules) (*Filter, error) {
 	f := &Filter{Part: p, matchers: q.Matchers}
 	f.First, f.Last = p.Bounds()
 	if len(q.Stages) > 0 {
+		var err error
 		if f.pipe, err = pipeline.Build(q.Stages); err != nil {
 			return nil, fmt.Errorf("cannot read the query of delete request %s: %w", p.Name(), err)
 		}

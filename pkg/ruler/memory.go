@@ -15,8 +15,7 @@ const (
 	// groupBytes is for the runner of a group and its metrics, and ruleBytes for a rule without its texts.
 	groupBytes = 16 << 10
 	ruleBytes  = 2 << 10
-	// bytesPerExprByte is for the syntax tree of an expression, and bytesPerTextByte for the copies of other texts.
-	bytesPerExprByte = 32
+	// bytesPerTextByte is for the copies of the texts of a rule other than its expression.
 	bytesPerTextByte = 4
 )
 
@@ -78,7 +77,7 @@ func groupMemory(g *rules.Group, ofExpr func(string) int64) int64 {
 func exprMemory(expr string) int64 {
 	var budget syntax.Budget
 	_, _ = budget.Parse(expr) // Validation reports an invalid expression.
-	return int64(len(expr))*bytesPerExprByte + budget.Cost().Program
+	return syntax.QueryBytes(expr, budget.Cost())
 }
 
 func textBytes(pairs map[string]string) (n int) {

@@ -34,6 +34,15 @@ func RegexpCost(expr Expr) regexpcost.Cost {
 	return b.cost
 }
 
+// bytesPerQueryByte is for the syntax tree and the stages of a query.
+const bytesPerQueryByte = 32
+
+// QueryBytes estimates the memory of a query that is kept parsed while it does not run. regexps is the cost of its
+// regular expressions, from RegexpCost or from the Budget that has parsed it.
+func QueryBytes(query string, regexps regexpcost.Cost) int64 {
+	return int64(len(query))*bytesPerQueryByte + regexps.Program
+}
+
 // MatcherBytes returns the memory of the label matchers in a request's texts, which the parser compiles. It compiles
 // nothing, so that the request can take this memory first. The texts may be invalid.
 func MatcherBytes(texts ...string) int64 {
