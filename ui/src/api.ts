@@ -85,6 +85,8 @@ export async function json<T>(path: string, params: Params = {}, signal?: AbortS
   return res.json() as Promise<T>;
 }
 
+export type Direction = 'backward' | 'forward';
+
 // start and end are milliseconds, or nanoseconds as text.
 export interface QueryParams { query: string; start: number | string; end: number | string; limit?: number; direction?: string; step?: string }
 export interface QueryAnswer { kind: 'logs' | 'series'; entries: Entry[]; series: Series[]; stats: any; explain?: Explain; warnings: string[] }

@@ -1,7 +1,7 @@
 // What was on the screen at each entry of the browser's history, so that Back returns to the same place. The address
 // cannot hold it: "the last hour" has other lines a minute later.
 import type { Entry } from './api';
-import type { Shown } from './explore/answer';
+import type { Shown } from './explore/shown';
 
 export interface Visit {
   // linked is true if a link led here, and not a control of the page.

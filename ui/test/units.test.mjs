@@ -12,3 +12,4 @@ import './droprule.mjs';
 import './largest.mjs';
 import './licences.mjs';
 import './scope.mjs';
+import './imports.mjs';

@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks';
 import { useFeatures } from '../features';
 import { Icon } from '../icons/icon';
 import { Notice } from '../parts';
-import { openAlert } from '../saved/alert';
+import { openAlert } from '../saved/openalert';
 import { changeRule, type ListedRule, ruleName, whyReadOnly } from '../saved/rulestore';
 import { loadHistory } from '../store';
 import { ago, never } from '../time';

@@ -1,5 +1,5 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { translate, LokiError, queryRange, type QueryAnswer, type QueryParams } from '../api';
+import { translate, LokiError, queryRange, type QueryParams } from '../api';
 import { isMetric, logPart } from '../logql';
 import { levelsOf, logqlOf, searchOf, withLevels, type Search } from '../search/refine';
 import { isSearch } from '../search/terms';
@@ -9,21 +9,10 @@ import { understood } from '../when';
 import type { Visit } from '../visit';
 import type { Asked } from './asked';
 import { allLevels } from './fields/levels';
-import { loadBars, type Bar } from './charts/bars';
+import { loadBars } from './charts/bars';
 import { identityOf, linesAround, spanOf, type Load } from './lines/pages';
+import type { Counts, Shown } from './shown';
 import { loadTrace } from './trace/query';
-
-// Shown is an answer and what it was asked for. left says that there are more lines behind those that it has, and skipped that
-// there are more before them. request is equal for addresses that ask for the same. typed is the text in the bar, a search or LogQL;
-// asked is its LogQL, and query is that LogQL with the step filled in.
-export interface Shown {
-  typed: string; search: Search | null;
-  tag: string; request: string; asked: string; query: string; start: number; end: number; step: number; limit: number; direction: Asked['direction']; trace: string;
-  answer: QueryAnswer; took: number; left: boolean; skipped: boolean; counts: Counts;
-}
-
-// Counts are the bars of the histogram. They come before or after their answer: bars is undefined until then, and null if there are none.
-interface Counts { bars?: Bar[] | null; error?: string; running: boolean }
 
 // Run is a query under way: tag is in what the server says of it, since when it runs, in milliseconds.
 export interface Run { tag: string; query: string; start: number; end: number; since: number; stop: () => void }

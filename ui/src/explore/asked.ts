@@ -1,4 +1,5 @@
 // What the address asks the page for queries to show.
+import type { Direction } from '../api';
 import { asSearch } from '../search/refine';
 import type { Range } from '../time';
 import { go, type Place } from '../url';
@@ -8,7 +9,7 @@ export interface Asked {
   query: string;
   range: Range;
   limit: number;
-  direction: 'backward' | 'forward';
+  direction: Direction;
   tab: string;
   // versus is the time that is drawn over this one; trace is an identifier whose lines stand on one time axis.
   versus: '' | 'before' | 'yesterday';

@@ -8,7 +8,7 @@ import { logqlOf, withoutTerm } from '../search/refine';
 import { spanText } from '../span';
 import type { Range } from '../time';
 import { count } from '../units';
-import type { Shown } from './answer';
+import type { Shown } from './shown';
 import { useLoad } from './load';
 
 // Wider is a query without one of its filters.

@@ -8,11 +8,11 @@ import { Axis, Notice, Spark } from '../parts';
 import { setSort, sortOf } from '../sort';
 import { spanText } from '../span';
 import { bytes, count } from '../units';
-import type { Shown } from './answer';
 import { change } from './charts/compare';
 import { Waiting } from './load';
 import { type Choice, Menu, type MenuAt } from './menu';
 import { patternQuery } from './patternquery';
+import type { Shown } from './shown';
 import './patterns.css';
 
 const DropDialog = later(() => import('./dropdialog').then((m) => m.DropDialog));

@@ -1,7 +1,7 @@
 import { json, ns, type Explain } from '../api';
 import { selectorOf } from '../logql';
 import { bytes, count, seconds } from '../units';
-import type { Shown } from './answer';
+import type { Shown } from './shown';
 import { Panel } from './lines/linepanel';
 import { useLoad } from './load';
 

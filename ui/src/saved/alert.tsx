@@ -1,14 +1,9 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { later } from '../later';
-import type { Asked } from './alertform';
+import { alertWanted, type Asked } from './openalert';
 import './saved.css';
 
 const Form = later(() => import('./alertform').then((m) => m.AlertForm));
-
-const wanted = 'logstore-alert';
-
-// openAlert opens the panel that makes an alert of a query, or edits a rule.
-export const openAlert = (asked: Asked) => dispatchEvent(new CustomEvent(wanted, { detail: asked }));
 
 // AlertPanel stands at the right side of the page when openAlert was called.
 export function AlertPanel() {
@@ -16,8 +11,8 @@ export function AlertPanel() {
   const before = useRef<Element | null>(null);
   useEffect(() => {
     const on = (e: Event) => { before.current = document.activeElement; setAsked((e as CustomEvent<Asked>).detail); };
-    addEventListener(wanted, on);
-    return () => removeEventListener(wanted, on);
+    addEventListener(alertWanted, on);
+    return () => removeEventListener(alertWanted, on);
   }, []);
   return asked && <Form key={JSON.stringify(asked)} {...asked} close={() => { setAsked(null); (before.current as HTMLElement | null)?.focus?.(); }} />;
 }

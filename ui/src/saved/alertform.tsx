@@ -7,12 +7,12 @@ import { anyError } from '../level';
 import { isMetric } from '../logql';
 import { Loading, Locked, Notice } from '../parts';
 import { logqlOf, withWorseLevels } from '../search/refine';
-import { niceStep, type Range, resolveRange } from '../time';
-import { openAlert } from './alert';
+import { niceStep, resolveRange } from '../time';
 import { Trial } from './alerttrial';
 import { copy } from './copy';
 import { asFile, numberOf } from './export';
 import { GroupBy, useLabels } from './groupby';
+import { type Asked, openAlert } from './openalert';
 import {
   asTyped,
   type Condition,
@@ -35,13 +35,6 @@ import {
 import { proposeName } from './rulename';
 import { changeRule, type ListedRule, listRules, ruleName, whyReadOnly } from './rulestore';
 import { TestAlert } from './testalert';
-
-export interface Asked {
-  query: string;
-  range: Range;
-  // edit is the rule to edit; without it the form makes a new one.
-  edit?: ListedRule;
-}
 
 // Input is what the user has entered. The form proposes a name and a threshold until there are some. The query
 // may be a search or a log query, whose lines are then counted within the window, for each value of the labels in by.

@@ -5,7 +5,7 @@ import { fixedRange, linkTo } from '../links';
 import type { Settings } from '../store';
 import type { Range } from '../time';
 import { param } from '../url';
-import { openAlert } from './alert';
+import { openAlert } from './openalert';
 import { copy } from './copy';
 import { command, grafanaPanel } from './export';
 import { paramsOf, save, useSaved, type Saved } from './saved';

@@ -3,7 +3,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { queryRange, type Series } from '../../api';
 import { logPart } from '../../logql';
 import { spanText } from '../../span';
-import type { Shown } from '../answer';
+import type { Shown } from '../shown';
 import type { Asked } from '../asked';
 import { loadBars, type Bar } from './bars';
 import { allLevels } from '../fields/levels';

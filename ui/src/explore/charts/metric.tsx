@@ -6,7 +6,7 @@ import { Name } from '../../parts';
 import { SortHead, sortOf } from '../../sort';
 import { local } from '../../time';
 import { amend, param } from '../../url';
-import type { Shown } from '../answer';
+import type { Shown } from '../shown';
 import type { Field } from '../fields/catalogue';
 import { Chart, colorOf, labelsOf, maxLines, seriesName } from './chart';
 import { change } from './compare';

@@ -3,7 +3,7 @@ import { LineFilter, PipelineStage, Selector } from '@grafana/lezer-logql';
 import { storedAs, toLevel, type Level } from '../../level';
 import { parse } from '../../logql';
 import { levelsOf, levelTerm, withLevels } from '../../search/refine';
-import type { Shown } from '../answer';
+import type { Shown } from '../shown';
 
 const stage = /^\|\s*(?:detected_level|level)\s*(?:=~?)\s*["`]([a-zA-Z|]+)["`]$/;
 

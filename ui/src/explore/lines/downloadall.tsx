@@ -2,7 +2,7 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { queryRange } from '../../api';
 import { Notice } from '../../parts';
 import { count } from '../../units';
-import type { Shown } from '../answer';
+import type { Shown } from '../shown';
 import { download, type Form, headerOf, rowsOf, saveParts } from './download';
 import { allLines, type Load, spanOf } from './pages';
 

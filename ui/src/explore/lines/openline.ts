@@ -2,8 +2,8 @@ import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { Entry } from '../../api';
 import { linkedLine } from '../../links';
 import { type Visit, visit } from '../../visit';
-import type { Shown } from '../answer';
 import type { Asked } from '../asked';
+import type { Shown } from '../shown';
 
 // useOpenLine holds the line that stands beside the list. It stays open while filters are added, as long as it is
 // among the results. A link closes it, and Back opens the line that was open there.

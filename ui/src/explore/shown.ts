@@ -1,0 +1,36 @@
+// What the page for queries has on the screen. A visit keeps it, so this module must not import the address.
+import type { Direction, QueryAnswer } from '../api';
+import type { Search } from '../search/refine';
+import type { Bar } from './charts/bars';
+
+// Shown is an answer and what it was asked for.
+export interface Shown {
+  // typed is the text in the bar, a search or LogQL. asked is its LogQL, and query has the step filled in.
+  typed: string;
+  asked: string;
+  query: string;
+  search: Search | null;
+  tag: string;
+  // request is equal for addresses that ask for the same.
+  request: string;
+  start: number;
+  end: number;
+  step: number;
+  limit: number;
+  direction: Direction;
+  trace: string;
+  answer: QueryAnswer;
+  took: number;
+  // left says that there are more lines behind those of the answer, and skipped that there are more before them.
+  left: boolean;
+  skipped: boolean;
+  counts: Counts;
+}
+
+// Counts are the bars of the histogram. They come before or after their answer: bars is undefined until then, and null
+// if there are none.
+export interface Counts {
+  bars?: Bar[] | null;
+  error?: string;
+  running: boolean;
+}
