@@ -6,7 +6,6 @@ import (
 	"runtime"
 	"slices"
 	"sync"
-	"weak"
 
 	"logstore/internal/diskbudget"
 )
@@ -17,10 +16,8 @@ const (
 	firstFile = 1 << 20
 	// heapSegments is the number of segments on the heap while the disk has no room.
 	heapSegments = 16
-	// cheapCopy is the size of evicted segments up to which a copy in memory costs less than a garbage collection, and
-	// maxCopy bounds the copies of segments that are still being read after a collection.
-	cheapCopy = 32 << 20
-	maxCopy   = 256 << 20
+	// maxCopy bounds the pinned segments that are copied to memory when the disk needs their blocks.
+	maxCopy = 256 << 20
 )
 
 // errNoRoom is returned if neither the disk nor the heap has room for a segment.
@@ -38,7 +35,7 @@ type mappedFile struct {
 	unmapped bool
 }
 
-// free unmaps and closes the file. Its segment must be unreachable.
+// free unmaps and closes the file. Its segment must have no pins, or be unreachable.
 func (f *mappedFile) free() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -73,19 +70,15 @@ func (f *mappedFile) state() (occupies, isMapped bool) {
 	return !f.closed, !f.unmapped
 }
 
-// retiredFile is the file of an evicted segment.
-type retiredFile struct {
-	*mappedFile
-	segment weak.Pointer[Segment]
-}
-
 // retireLocked remembers the file of an evicted segment, and forgets the files that were freed.
 func (r *Ring) retireLocked(seg *Segment) {
-	r.retired = slices.DeleteFunc(r.retired, func(f retiredFile) bool {
+	r.retired = slices.DeleteFunc(r.retired, func(f *mappedFile) bool {
 		_, isMapped := f.state()
 		return !isMapped
 	})
-	r.retired = append(r.retired, retiredFile{seg.file, weak.Make(seg)})
+	r.retired = append(r.retired, seg.file)
+	r.evicted = append(r.evicted, seg)
+	r.evictedBytes.Add(int64(len(seg.Data)))
 }
 
 // newSegment returns a segment with room for size bytes: in a new file if the disk has room, else on the heap. The
@@ -102,7 +95,9 @@ func (r *Ring) newSegment(size int) (*Segment, error) {
 		var f mappedFile
 		if f.file, f.data, err = mapFile(r.dir, fileSize); err == nil {
 			f.account = r.account
-			seg := &Segment{Data: f.data, file: &f}
+			seg := &Segment{Data: f.data, file: &f, ring: r}
+			seg.pin()
+			// A ring is never closed. This frees the files of one that is no longer used.
 			runtime.AddCleanup(seg, (*mappedFile).free, &f)
 			return seg, nil
 		}
@@ -113,7 +108,7 @@ func (r *Ring) newSegment(size int) (*Segment, error) {
 		return nil, err
 	}
 	r.Lock()
-	defer r.Unlock()
+	defer r.unlockAndFree()
 	for r.heap+int64(size) > r.heapLimit {
 		r.removeLocked(onHeap)
 	}
@@ -142,7 +137,7 @@ func (r *Ring) Clear() {
 	for len(r.order) > 0 {
 		r.removeLocked(anySegment)
 	}
-	r.Unlock()
+	r.unlockAndFree()
 	r.shrink(0)
 }
 
@@ -164,27 +159,16 @@ func (r *Ring) shrink(bytes int64) {
 		bytes -= size
 	}
 	retired := slices.Clone(r.retired)
-	r.Unlock()
-	release(retired)
-}
+	r.unlockAndFree()
 
-// release frees the blocks of evicted segments. Readers hold no lock, so only the garbage collector knows whether a
-// segment is still being read. The segments that it has not found unreachable are moved to memory.
-func release(retired []retiredFile) {
-	reachable := int64(0)
-	for _, f := range retired {
-		if _, isMapped := f.state(); isMapped {
-			reachable += int64(len(f.data))
-		}
-	}
-	if reachable > cheapCopy || runtime.GOOS != "linux" {
-		runtime.GC()
-	}
+	// What is still mapped now is pinned. The disk cannot wait for the end of a query.
 	copied := int64(0)
 	for _, f := range retired {
-		if f.segment.Value() == nil {
-			f.free()
-		} else if copied += int64(len(f.data)); copied <= maxCopy {
+		if occupies, _ := f.state(); !occupies {
+			continue
+		}
+		copied += int64(len(f.data))
+		if copied <= maxCopy {
 			f.leaveDisk()
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"os"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -55,16 +54,18 @@ func occupied(dir string) (size int64) {
 }
 
 // put appends a record of equal bytes, and returns a function that reports whether it is still readable.
-func (d *smallDisk) put(t *testing.T, b byte) (intact func() bool) {
+func (d *smallDisk) put(t *testing.T, pins *Pins, b byte) (intact func() bool) {
 	record := bytes.Repeat([]byte{b}, recordSize)
-	require.NoError(t, d.Append(record, nil, func(_ uint32, seg *Segment, at int) {
-		intact = func() bool {
-			defer runtime.KeepAlive(seg)
-			return bytes.Equal(record, seg.Data[at:at+recordSize])
-		}
+	var seg *Segment
+	var stored []byte
+	require.NoError(t, d.Append(record, nil, func(number uint32, at int) {
+		seg = d.Pin(number)
+		stored = seg.Data[at : at+recordSize]
 	}))
-	require.NotNil(t, intact)
-	return intact
+	require.NotNil(t, seg)
+	defer seg.Unpin()
+	kept := pins.Keep(seg, stored)
+	return func() bool { return bytes.Equal(record, kept) }
 }
 
 // A ring stays within the allowance, and its old records make room for new ones.
@@ -72,7 +73,7 @@ func TestRingTakesOnlyWhatIsFree(t *testing.T) {
 	d := newSmallDisk(t)
 	d.others.Store(diskSize / 4)
 	for k := range 2 * diskSize / recordSize {
-		require.True(t, d.put(t, byte(k))())
+		require.True(t, d.put(t, nil, byte(k))())
 	}
 	require.InDelta(t, diskSize/2-d.SegmentSize()/2, occupied(d.dir), float64(d.SegmentSize()/2))
 	require.Zero(t, d.heap)
@@ -81,9 +82,11 @@ func TestRingTakesOnlyWhatIsFree(t *testing.T) {
 // The disk gets all its blocks back at once, while a reader goes on reading. New records are on the heap then.
 func TestRingGivesBlocksBackUnderReaders(t *testing.T) {
 	d := newSmallDisk(t)
+	var pins Pins
+	defer pins.Release()
 	var records []func() bool
 	for k := range 100 {
-		records = append(records, d.put(t, byte(k)))
+		records = append(records, d.put(t, &pins, byte(k)))
 	}
 	require.Positive(t, occupied(d.dir))
 	var reader sync.WaitGroup
@@ -107,7 +110,7 @@ func TestRingGivesBlocksBackUnderReaders(t *testing.T) {
 	require.Zero(t, cached)
 
 	for k := range 100 {
-		require.True(t, d.put(t, byte(k))())
+		require.True(t, d.put(t, nil, byte(k))())
 		require.LessOrEqual(t, d.Bytes(), int64(heapBytes))
 	}
 	require.Zero(t, occupied(d.dir))
@@ -119,7 +122,7 @@ func TestRingWithoutItsDirectory(t *testing.T) {
 	require.NoError(t, os.Remove(d.dir))
 	require.NoError(t, os.WriteFile(d.dir, nil, 0o600))
 	d.others.Store(1 << 20)
-	require.True(t, d.put(t, 1)())
+	require.True(t, d.put(t, nil, 1)())
 	_, cached, _, err := d.budget.Space(d.dir)
 	require.NoError(t, err)
 	require.Zero(t, cached)

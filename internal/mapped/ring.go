@@ -3,6 +3,7 @@ package mapped
 import (
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"logstore/internal/diskbudget"
 	"logstore/internal/membudget"
@@ -14,6 +15,8 @@ const (
 	// The owner of a ring keeps about positionBytes on the heap for each record. These positions may take
 	// 1/positionsShare of the memory: gigabytes of tiny records on the disk would otherwise fill a small process.
 	positionBytes, positionsShare = 100, 16
+	// evictedShare limits evicted segments that queries still pin to this fraction of the ring. See overdrawn.
+	evictedShare = 4
 )
 
 // Ring is a ring buffer of records with a size limit. When it is full, it evicts a segment that was not used lately,
@@ -39,8 +42,11 @@ type Ring struct {
 	records  int
 	// heap is the part of bytes that is on the heap.
 	heap int64
-	// retired are the files of evicted segments that may still be mapped.
-	retired []retiredFile
+	// retired are the files of evicted segments that may still be mapped, and evictedBytes is the size of those that are.
+	retired      []*mappedFile
+	evictedBytes atomic.Int64
+	// evicted are the segments whose pin the ring gives up in unlockAndFree.
+	evicted []*Segment
 	// writing is the segment that records are appended to, and number is its number.
 	writing *Segment
 	number  uint32
@@ -74,8 +80,34 @@ func NewRing(cfg Config, dropped func(number uint32, hashes []uint64)) *Ring {
 	return r
 }
 
-// Segment returns the segment with a number that Append has passed to placed. The caller holds the lock.
-func (r *Ring) Segment(number uint32) *Segment { return r.segments[number] }
+// Pin returns the segment with a number that Append has passed to placed. It stays mapped until Segment.Unpin. The
+// caller holds the lock. What is needed for longer than a lookup goes through Pins.Keep.
+func (r *Ring) Pin(number uint32) *Segment {
+	seg := r.segments[number]
+	seg.pin()
+	return seg
+}
+
+// Use marks the segment with a number as recently used, which delays its eviction. The caller holds the lock.
+func (r *Ring) Use(number uint32) {
+	if used := &r.segments[number].used; !used.Load() {
+		used.Store(true)
+	}
+}
+
+// overdrawn reports whether queries pin so many evicted segments that further records must be copied. Otherwise a query
+// that reads more than the ring holds would keep all of it on the disk.
+func (r *Ring) overdrawn() bool { return r.evictedBytes.Load() > r.limit/evictedShare }
+
+// unlockAndFree releases the write lock, and then unpins the segments that were evicted under it. Unmapping is I/O.
+func (r *Ring) unlockAndFree() {
+	evicted := r.evicted
+	r.evicted = nil
+	r.Unlock()
+	for _, seg := range evicted {
+		seg.Unpin()
+	}
+}
 
 // Limit returns the maximum size of all segments in bytes.
 func (r *Ring) Limit() int64 { return r.limit }
@@ -94,7 +126,7 @@ func (r *Ring) SegmentSize() int {
 
 // Append writes consecutive records and then calls placed, with the lock held, with the position of the first one.
 // hashes are those of the records. Data that would take more than half of the ring is not kept.
-func (r *Ring) Append(data []byte, hashes []uint64, placed func(number uint32, seg *Segment, at int)) error {
+func (r *Ring) Append(data []byte, hashes []uint64, placed func(number uint32, at int)) error {
 	if int64(len(data)) > r.limit/2 {
 		return nil
 	}
@@ -102,15 +134,16 @@ func (r *Ring) Append(data []byte, hashes []uint64, placed func(number uint32, s
 	if err != nil {
 		return err
 	}
+	defer seg.Unpin()
 	if err := seg.write(data, at); err != nil {
 		return err
 	}
 	r.Lock()
-	defer r.Unlock()
+	defer r.unlockAndFree()
 	if r.segments[number] != seg {
 		return nil // evicted meanwhile
 	}
-	placed(number, seg, at)
+	placed(number, at)
 	seg.hashes = append(seg.hashes, hashes...)
 	for r.records += len(hashes); r.records > r.maxRecords; {
 		r.removeLocked(anySegment)
@@ -118,7 +151,7 @@ func (r *Ring) Append(data []byte, hashes []uint64, placed func(number uint32, s
 	return nil
 }
 
-// reserve allocates size bytes in a segment.
+// reserve allocates size bytes in a segment, and pins it.
 func (r *Ring) reserve(size int) (number uint32, seg *Segment, at int, err error) {
 	if number, seg, at = r.take(size, nil); seg != nil {
 		return number, seg, at, nil
@@ -139,7 +172,7 @@ func (r *Ring) reserve(size int) (number uint32, seg *Segment, at int, err error
 // take allocates size bytes in the segment that is being written. If they do not fit, next replaces it.
 func (r *Ring) take(size int, next *Segment) (number uint32, seg *Segment, at int) {
 	r.Lock()
-	defer r.Unlock()
+	defer r.unlockAndFree()
 	if next != nil || r.writing == nil || r.writing.end+size > len(r.writing.Data) {
 		if next == nil {
 			return 0, nil, 0
@@ -147,6 +180,7 @@ func (r *Ring) take(size int, next *Segment) (number uint32, seg *Segment, at in
 		r.openLocked(next)
 	}
 	seg = r.writing
+	seg.pin()
 	at = seg.end
 	seg.end += size
 	return r.number, seg, at
@@ -172,7 +206,7 @@ func (r *Ring) openLocked(seg *Segment) {
 }
 
 // removeLocked evicts a segment for which wanted returns true: the oldest one that was not used since it was last
-// skipped here. It returns the size of the segment, 0 if there is none.
+// skipped here. It returns the size of the segment, 0 if there is none. The caller unlocks with unlockAndFree.
 func (r *Ring) removeLocked(wanted func(*Segment) bool) int64 {
 	// Readers may mark segments at any time, so the second round takes one whether it was used or not.
 	for step, n := 0, len(r.order); step < 2*n; step++ {

@@ -17,7 +17,7 @@ func TestRingBoundsItsRecords(t *testing.T) {
 	r.maxRecords = 2000
 	const records = 10_000
 	for hash := range uint64(records) {
-		placed := func(uint32, *Segment, int) { positions[hash] = true }
+		placed := func(uint32, int) { positions[hash] = true }
 		require.NoError(t, r.Append(make([]byte, 8), []uint64{hash}, placed))
 		require.LessOrEqual(t, len(positions), r.maxRecords)
 	}

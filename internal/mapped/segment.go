@@ -2,12 +2,16 @@ package mapped
 
 import "sync/atomic"
 
-// Segment is memory for consecutive records. Written records never change. A file is unmapped when its Segment is
-// unreachable, so readers of a record hold a reference to the Segment.
+// Segment is memory for consecutive records. Written records never change. A file is unmapped when its ring has evicted
+// it and its last reader has unpinned it.
 type Segment struct {
-	// Data is the whole memory. If it is a mapped file, it is read-only.
+	// Data is the whole memory, and may be read only while the segment is pinned. A mapped file is read-only.
 	Data []byte
+	// file and ring are nil for a segment on the heap, which needs no pins.
 	file *mappedFile
+	ring *Ring
+	// pins counts the readers and writers of a file, and the ring itself until it evicts the segment.
+	pins atomic.Int32
 	used atomic.Bool
 
 	// The lock of the Ring guards the rest. end is the number of allocated bytes, hashes are those of the records.
@@ -15,10 +19,24 @@ type Segment struct {
 	hashes []uint64
 }
 
-// Use marks the segment as recently used, which delays its eviction.
-func (s *Segment) Use() {
-	if !s.used.Load() {
-		s.used.Store(true)
+// pin adds a pin. The caller holds another one, or the lock of the ring that has the segment.
+func (s *Segment) pin() {
+	if s.file != nil {
+		s.pins.Add(1)
+	}
+}
+
+// Unpin ends a Ring.Pin. It may unmap the segment, so the caller must not hold the lock of the ring.
+func (s *Segment) Unpin() {
+	if s.file == nil {
+		return
+	}
+	switch pins := s.pins.Add(-1); {
+	case pins == 0:
+		s.file.free()
+		s.ring.evictedBytes.Add(-int64(len(s.Data)))
+	case pins < 0:
+		panic("BUG: a segment was unpinned twice")
 	}
 }
 

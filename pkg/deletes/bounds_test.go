@@ -67,7 +67,7 @@ func (s *numberScene) hasDecimals(t *testing.T) bool {
 	selection.Interval.Start, selection.Interval.End = numbersBegin, numbersBegin+1
 	streams, err := s.described.Select(t.Context(), selection)
 	require.NoError(t, err)
-	index, err := streams[0].Chunks[0].BlockIndex(t.Context(), skipindex.Whole)
+	index, err := streams[0].Chunks[0].BlockIndex(t.Context(), nil, skipindex.Whole)
 	require.NoError(t, err)
 	f, _ := index.Blocks()[0].Field(skipindex.JSON, "n")
 	return skipindex.IsDecimals(f.Column)

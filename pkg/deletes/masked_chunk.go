@@ -6,6 +6,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/internal/mapped"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql"
@@ -79,8 +80,10 @@ func (c *maskedChunk) Open(ctx context.Context) (*chunk.Chunk, error) {
 }
 
 // BlockIndex implements logql.LazyChunk.
-func (c *maskedChunk) BlockIndex(ctx context.Context, want skipindex.Parts) (logql.BlockIndex, error) {
-	index, err := c.stored.BlockIndex(ctx, want)
+func (c *maskedChunk) BlockIndex(
+	ctx context.Context, pins *mapped.Pins, want skipindex.Parts,
+) (logql.BlockIndex, error) {
+	index, err := c.stored.BlockIndex(ctx, pins, want)
 	if index == nil || err != nil {
 		return nil, err
 	}
@@ -88,8 +91,8 @@ func (c *maskedChunk) BlockIndex(ctx context.Context, want skipindex.Parts) (log
 }
 
 // CachedBlockIndex implements logql.LazyChunk.
-func (c *maskedChunk) CachedBlockIndex(want skipindex.Parts) logql.BlockIndex {
-	index := c.stored.CachedBlockIndex(want)
+func (c *maskedChunk) CachedBlockIndex(pins *mapped.Pins, want skipindex.Parts) logql.BlockIndex {
+	index := c.stored.CachedBlockIndex(pins, want)
 	if index == nil {
 		return nil
 	}
@@ -105,7 +108,7 @@ func (c *maskedChunk) IndexSize() (kb, entries uint32, ok bool) { return 0, 0, f
 func (c *maskedChunk) Count() (entries int, ok bool) { return 0, false }
 
 // AsBlock implements logql.LazyChunk. The planner finds the blocks that the mask misses, and uses their bounds.
-func (c *maskedChunk) AsBlock() *skipindex.AsBlock { return nil }
+func (c *maskedChunk) AsBlock(*mapped.Pins) *skipindex.AsBlock { return nil }
 
 // BlockStats implements logql.LazyChunk, if the skip index in memory shows that the mask misses the chunk.
 func (c *maskedChunk) BlockStats() (skipindex.Stats, bool) {

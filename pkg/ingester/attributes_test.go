@@ -176,7 +176,7 @@ func TestHeadsWithAttributesAreAnsweredByColumns(t *testing.T) {
 				continue
 			}
 			pushEntry(n, &e)
-			index := n.chunks()[0].CachedBlockIndex(skipindex.Columns)
+			index := n.chunks()[0].CachedBlockIndex(nil, skipindex.Columns)
 			most = max(most, len(index.Blocks()))
 		}
 		require.Greater(t, most, 1, "the head was described as a whole for each query")

@@ -68,7 +68,7 @@ func TestRecountAgainstPlainReading(t *testing.T) {
 				kind := "at once"
 				totals, ok := c.(logql.TotalledChunk).Totals()
 				if !ok {
-					c.CachedBlockIndex(skipindex.Columns).Texts()
+					c.CachedBlockIndex(nil, skipindex.Columns).Texts()
 					kind = "after a plan"
 					totals, ok = c.(logql.TotalledChunk).Totals()
 				}

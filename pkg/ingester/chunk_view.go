@@ -3,6 +3,7 @@ package ingester
 import (
 	"context"
 
+	"logstore/internal/mapped"
 	"logstore/internal/membudget"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/skipindex"
@@ -56,18 +57,18 @@ func (v *chunkView) Open(ctx context.Context) (*chunk.Chunk, error) {
 }
 
 // BlockIndex implements logql.LazyChunk.
-func (v *chunkView) BlockIndex(ctx context.Context, want skipindex.Parts) (logql.BlockIndex, error) {
+func (v *chunkView) BlockIndex(ctx context.Context, pins *mapped.Pins, want skipindex.Parts) (logql.BlockIndex, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	return v.CachedBlockIndex(want), nil
+	return v.CachedBlockIndex(pins, want), nil
 }
 
 // manyStreams is the default of Ingester.manyStreams.
 const manyStreams = 64
 
 // CachedBlockIndex implements logql.LazyChunk.
-func (v *chunkView) CachedBlockIndex(want skipindex.Parts) logql.BlockIndex {
+func (v *chunkView) CachedBlockIndex(_ *mapped.Pins, want skipindex.Parts) logql.BlockIndex {
 	onlyColumns := want.Has(skipindex.Columns) && want&skipindex.Fields == 0
 	return v.i.newMemIndex(v.p, onlyColumns, v.selection.oneOfMany)
 }

@@ -289,7 +289,7 @@ func TestSizesAgainstWholeChunks(t *testing.T) {
 		for _, c := range n.chunks() {
 			whole, err := c.Open(t.Context())
 			require.NoError(t, err)
-			index, want, got := c.CachedBlockIndex(skipindex.Columns), 0, 0
+			index, want, got := c.CachedBlockIndex(nil, skipindex.Columns), 0, 0
 			for k := range whole.Blocks {
 				want += whole.Blocks[k].Size
 			}

@@ -191,7 +191,7 @@ func (n *node) blockIndex() logql.BlockIndex {
 	require.NoError(n.t, err)
 	require.Len(n.t, streams, 1)
 	require.Len(n.t, streams[0].Chunks, 1)
-	o, err := streams[0].Chunks[0].BlockIndex(ctx, skipindex.Whole)
+	o, err := streams[0].Chunks[0].BlockIndex(ctx, nil, skipindex.Whole)
 	require.NoError(n.t, err)
 	return o
 }
@@ -337,7 +337,7 @@ func TestDescribedOnceUnderLoad(t *testing.T) {
 
 // readAll reads all blocks of a chunk as a query does.
 func readAll(ctx context.Context, p logql.LazyChunk) error {
-	o, err := p.BlockIndex(ctx, skipindex.Columns)
+	o, err := p.BlockIndex(ctx, nil, skipindex.Columns)
 	if err != nil || o == nil {
 		return err
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/internal/mapped"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql/syntax"
@@ -57,6 +58,9 @@ type Stream struct {
 
 // LazyChunk is a part of a stream that is read when a query needs it: a chunk in the bucket, or what an ingester holds
 // in memory. Package blockplan decides which of its methods answer a query.
+//
+// Skip indexes may point into the mapped memory of a cache. They are valid until the pins that were passed for them
+// are released. With nil pins they are copies.
 type LazyChunk interface {
 	// Key identifies the content: two chunks of equal, non-empty key hold the same entries. Chunks that exist (or
 	// will exist) in the bucket have their object key without tenant and layout, "<fp>/<from>:<through>:<sum>" in hex;
@@ -69,7 +73,7 @@ type LazyChunk interface {
 	Open(ctx context.Context) (*chunk.Chunk, error)
 	// BlockIndex returns the block index, or nil if there is none. It has the wanted parts of the blocks' skip indexes,
 	// if there are any, and may lack the others. Like Open it may fetch.
-	BlockIndex(ctx context.Context, want skipindex.Parts) (BlockIndex, error)
+	BlockIndex(ctx context.Context, pins *mapped.Pins, want skipindex.Parts) (BlockIndex, error)
 	// LacksIDs reports whether no entry matches a search, without the block index, and how many blocks the chunk then has.
 	// It may fetch. Otherwise the caller asks for the block index next, with the wanted parts.
 	LacksIDs(ctx context.Context, search skipindex.IDSearch, want skipindex.Parts) (blocks int, ok bool)
@@ -93,9 +97,9 @@ type LazyChunk interface {
 	// by their bounds. It may search lines that are in memory (skipindex.TextTest).
 	CanSkip(predicates []skipindex.Predicate, first, last int64) (blocks int, ok bool)
 	// AsBlock returns the chunk as one block with the bounds of its fields. It is also nil under a mask.
-	AsBlock() *skipindex.AsBlock
+	AsBlock(pins *mapped.Pins) *skipindex.AsBlock
 	// CachedBlockIndex returns what BlockIndex would. It spares the caller a goroutine for an answer from memory.
-	CachedBlockIndex(want skipindex.Parts) BlockIndex
+	CachedBlockIndex(pins *mapped.Pins, want skipindex.Parts) BlockIndex
 	// Prefetch loads what BlockStats of some chunks will read, and CanSkip of them with the predicates, into the CPU's
 	// cache. There may be very many chunks, whose skip indexes lie all over the memory: loading one after the other
 	// takes most of the time of a query that reads hardly anything else.

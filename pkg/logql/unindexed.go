@@ -3,6 +3,7 @@ package logql
 import (
 	"context"
 
+	"logstore/internal/mapped"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/model"
 )
@@ -16,7 +17,9 @@ type Unindexed struct{}
 func (Unindexed) Mask() Mask { return nil }
 
 // BlockIndex implements LazyChunk.
-func (Unindexed) BlockIndex(context.Context, skipindex.Parts) (BlockIndex, error) { return nil, nil }
+func (Unindexed) BlockIndex(context.Context, *mapped.Pins, skipindex.Parts) (BlockIndex, error) {
+	return nil, nil
+}
 
 // LacksIDs implements LazyChunk.
 func (Unindexed) LacksIDs(context.Context, skipindex.IDSearch, skipindex.Parts) (blocks int, ok bool) {
@@ -24,7 +27,7 @@ func (Unindexed) LacksIDs(context.Context, skipindex.IDSearch, skipindex.Parts) 
 }
 
 // CachedBlockIndex implements LazyChunk.
-func (Unindexed) CachedBlockIndex(skipindex.Parts) BlockIndex { return nil }
+func (Unindexed) CachedBlockIndex(*mapped.Pins, skipindex.Parts) BlockIndex { return nil }
 
 // Ref implements LazyChunk.
 func (Unindexed) Ref() (ref model.ChunkRef, ok bool) { return ref, false }
@@ -39,7 +42,7 @@ func (Unindexed) Count() (entries int, ok bool) { return 0, false }
 func (Unindexed) BlockStats() (t skipindex.Stats, ok bool) { return t, false }
 
 // AsBlock implements LazyChunk.
-func (Unindexed) AsBlock() *skipindex.AsBlock { return nil }
+func (Unindexed) AsBlock(*mapped.Pins) *skipindex.AsBlock { return nil }
 
 // CanSkip implements LazyChunk.
 func (Unindexed) CanSkip([]skipindex.Predicate, int64, int64) (blocks int, ok bool) { return 0, false }

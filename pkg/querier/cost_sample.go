@@ -7,6 +7,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/internal/mapped"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/blockplan"
@@ -144,7 +145,9 @@ func (r *request) sampleBytes(
 	for i := range sample {
 		refs[i] = sample[i].ref
 	}
-	for i, index := range load(ctx, refs, pipe.Filters()) {
+	var pins mapped.Pins
+	defer pins.Release()
+	for i, index := range load(ctx, &pins, refs, pipe.Filters()) {
 		first, last := refs[i].Bounds()
 		part := share(first, last, span)
 		switch {

@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
+	"logstore/internal/mapped"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/limits"
 	"logstore/pkg/logql"
@@ -69,7 +70,7 @@ func TestOnlyLinesAreShared(t *testing.T) {
 			f.use(t, func(_ *limits.Limits, _ *querier.Config, d *querier.Deps) {
 				d.Peers = members.peers(storedSource{f.src})
 				d.Peers.SkipIndexes = func(
-					_ context.Context, refs []model.ChunkRef, _ skipindex.Parts,
+					_ context.Context, _ *mapped.Pins, refs []model.ChunkRef, _ skipindex.Parts,
 				) []*skipindex.ChunkIndex {
 					sampled += len(refs)
 					out := make([]*skipindex.ChunkIndex, len(refs))

@@ -12,6 +12,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
+	"logstore/internal/mapped"
 	"logstore/internal/rendezvous"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql"
@@ -44,7 +45,7 @@ type Peers struct {
 	Recent, Stored logql.Queryable
 	// SkipIndexes returns the skip indexes of chunks of Stored with some parts, nil for a chunk that has none. Without
 	// it the sizes of chunks are guessed.
-	SkipIndexes func(ctx context.Context, refs []model.ChunkRef, want skipindex.Parts) []*skipindex.ChunkIndex
+	SkipIndexes func(ctx context.Context, pins *mapped.Pins, refs []model.ChunkRef, want skipindex.Parts) []*skipindex.ChunkIndex
 	// Asked names the members that a run here queries for their recent logs; nil means that there are no others.
 	Asked func() string
 	// Copies is how many members have each recent entry.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	"logstore/internal/mapped"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/logql"
 	"logstore/pkg/model"
@@ -29,13 +30,15 @@ type ChunkSizes map[string]int64
 
 // Answer answers from the skip indexes in memory. chunk returns a chunk of the bucket, without fetching it.
 func (q SizeQuestion) Answer(chunk func(model.ChunkRef) logql.LazyChunk) (ChunkSizes, error) {
+	var pins mapped.Pins
+	defer pins.Release()
 	sizes := ChunkSizes{}
 	for _, key := range q.Keys {
 		name, err := schema.ParseChunkKey(key)
 		if err != nil {
 			return nil, err
 		}
-		index := chunk(name.ChunkRef).CachedBlockIndex(0)
+		index := chunk(name.ChunkRef).CachedBlockIndex(&pins, 0)
 		if index == nil {
 			continue
 		}

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"logstore/internal/cpupool"
+	"logstore/internal/mapped"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/blockplan"
 )
@@ -34,10 +35,13 @@ func (r *request) scanVolumes(
 	scans := blockplan.NewWindow(ctx, r.engine.Memory, least, most)
 	defer scans.Close()
 
+	var pins mapped.Pins
+	defer pins.Release()
 	grid := newVolumeScan(v.Interval, v.Step)
 	reader := volumeReader{
 		planner: blockplan.New(blockplan.Needs{
 			Detail: blockplan.Sizes,
+			Pins:   &pins,
 			First:  v.Interval.Start,
 			Last:   v.Interval.End - 1,
 			Bucket: grid.bucket,

@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"logstore/internal/mapped"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/compress"
 	"logstore/pkg/format/schema"
@@ -23,8 +24,8 @@ import (
 var _ logql.LazyChunk = (*chunkRef)(nil)
 
 // BlockIndex implements logql.LazyChunk by the chunk's skip index.
-func (p *chunkRef) BlockIndex(ctx context.Context, want skipindex.Parts) (logql.BlockIndex, error) {
-	o, err := p.store.skipIndexes.Read(ctx, p.name.ChunkRef, want, p.queryBatch)
+func (p *chunkRef) BlockIndex(ctx context.Context, pins *mapped.Pins, want skipindex.Parts) (logql.BlockIndex, error) {
+	o, err := p.store.skipIndexes.Read(ctx, pins, p.name.ChunkRef, want, p.queryBatch)
 	if err != nil {
 		return nil, err
 	}
@@ -36,8 +37,8 @@ func (p *chunkRef) BlockIndex(ctx context.Context, want skipindex.Parts) (logql.
 }
 
 // CachedBlockIndex implements logql.LazyChunk.
-func (p *chunkRef) CachedBlockIndex(want skipindex.Parts) logql.BlockIndex {
-	if o := p.store.skipIndexes.Known(p.name.ChunkRef, want); o != nil {
+func (p *chunkRef) CachedBlockIndex(pins *mapped.Pins, want skipindex.Parts) logql.BlockIndex {
+	if o := p.store.skipIndexes.Known(pins, p.name.ChunkRef, want); o != nil {
 		return &blockReads{lc: p, object: o}
 	}
 	return nil
@@ -73,7 +74,9 @@ func (p *chunkRef) BlockStats() (skipindex.Stats, bool) {
 }
 
 // AsBlock implements logql.LazyChunk.
-func (p *chunkRef) AsBlock() *skipindex.AsBlock { return p.store.skipIndexes.AsBlock(&p.name.ChunkRef) }
+func (p *chunkRef) AsBlock(pins *mapped.Pins) *skipindex.AsBlock {
+	return p.store.skipIndexes.AsBlock(pins, &p.name.ChunkRef)
+}
 
 // blockReads reads blocks of a chunk in the bucket by its skip index.
 type blockReads struct {

@@ -7,6 +7,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"logstore/internal/mapped"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/model"
 	"logstore/pkg/objstore"
@@ -40,7 +41,9 @@ func (s *Store) RestoreSkipIndexes(ctx context.Context, names []schema.ChunkName
 			byRef[name.ChunkRef], refs = name, append(refs, name.ChunkRef)
 		}
 	}
-	found := s.skipIndexes.ReadAll(ctx, refs, 0)
+	var pins mapped.Pins
+	defer pins.Release()
+	found := s.skipIndexes.ReadAll(ctx, &pins, refs, 0)
 
 	var built atomic.Int64
 	readers, ctx := errgroup.WithContext(ctx)

@@ -351,7 +351,7 @@ func (w *world) reader(t *testing.T) *store.Store {
 func (w *world) reads(t *testing.T, s *store.Store, refs map[model.ChunkRef]bool) {
 	t.Helper()
 	for ref := range refs {
-		o, err := s.Chunk(ref).BlockIndex(t.Context(), skipindex.Filters)
+		o, err := s.Chunk(ref).BlockIndex(t.Context(), nil, skipindex.Filters)
 		require.NoError(t, err)
 		require.NotNil(t, o, "%+v", ref)
 	}

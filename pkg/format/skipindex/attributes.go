@@ -3,7 +3,6 @@ package skipindex
 import (
 	"bytes"
 	"encoding/binary"
-	"runtime"
 	"slices"
 	"strings"
 
@@ -159,7 +158,6 @@ func (n Probe) salted() Probe {
 
 // MayHaveAttribute reports whether the block may have what a probe of Attributes looks for.
 func (b *Block) MayHaveAttribute(n *Probe) bool {
-	defer runtime.KeepAlive(b)
 	return n.metadata.mayBeIn(&b.filter, b)
 }
 

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"encoding/binary"
 	"math"
-	"runtime"
 	"slices"
 	"sync"
 
@@ -32,8 +31,6 @@ type Block struct {
 	coverage [Parsers]Coverage
 	// chunkKeys are for the filter of the chunk. Only a Block that Build has returned has them.
 	chunkKeys *chunkKeys
-	// owner keeps the mapped memory alive into which the block points. Methods that read it call runtime.KeepAlive.
-	owner any
 }
 
 // Options bound the size of a Block.
@@ -327,7 +324,6 @@ func (b *Block) Memory() int { return b.Bytes() + b.chunkKeys.bytes() + b.fields
 
 // MayContain reports whether the block may match all predicates.
 func (b *Block) MayContain(predicates []Predicate) bool {
-	defer runtime.KeepAlive(b)
 	return (b.filter.chunk == nil || b.filter.chunk.mayContain(predicates, nil)) && b.filter.mayContain(predicates, b)
 }
 
@@ -381,7 +377,6 @@ func (b *Block) HasTimes() bool { return len(b.columns) > 0 }
 
 // Exact reports whether the block has a column of timestamps that are not rounded.
 func (b *Block) Exact() bool {
-	defer runtime.KeepAlive(b)
 	return len(b.columns) > 0 && b.columns[0]&flagExact != 0
 }
 
@@ -391,7 +386,6 @@ func (b *Block) Clean(instant int64) bool {
 	if len(b.columns) == 0 {
 		return false
 	}
-	defer runtime.KeepAlive(b)
 	flags := b.columns[0]
 	return flags&flagExact != 0 || unit(flags) > 0 && instant%unit(flags) == 0
 }
@@ -401,7 +395,6 @@ func (b *Block) Times(t *Times) bool {
 	if len(b.columns) == 0 {
 		return false
 	}
-	defer runtime.KeepAlive(b)
 	t.Unit, t.Exact = unit(b.columns[0]), b.columns[0]&flagExact != 0
 	section, _, ok := cutSection(b.columns[1:])
 	first, n := binary.Varint(section)
@@ -433,13 +426,11 @@ var (
 
 // HasLengths reports whether the block has a column of line lengths.
 func (b *Block) HasLengths() bool {
-	defer runtime.KeepAlive(b)
 	return len(b.lengths()) > 0
 }
 
 // Lengths appends the lengths of the lines to dst. It returns false if the block has none, or invalid ones.
 func (b *Block) Lengths(dst []uint64) ([]uint64, bool) {
-	defer runtime.KeepAlive(b)
 	section := b.lengths()
 	if len(section) == 0 {
 		return dst, false

@@ -3,7 +3,6 @@ package skipindex
 import (
 	"encoding/binary"
 	"math"
-	"runtime"
 	"slices"
 
 	"logstore/internal/decbuf"
@@ -51,7 +50,6 @@ func DecodeBounds(data []byte, entries int) Bounds {
 
 // FieldBounds is Field with the bounds of the field in place of its column. It needs only FieldCatalogue.
 func (b *Block) FieldBounds(p Parser, name string) (Field, Presence) {
-	defer runtime.KeepAlive(b)
 	return b.field(p, name, boundsFrame)
 }
 

@@ -68,8 +68,8 @@ func TestChunkAsBlock(t *testing.T) {
 		}
 	}
 	require.Nil(t, withBounds(1<<20, Problems).AsBlock())
-	require.Nil(t, OpenCached(AppendCached(nil, &o.Ref, testObject(), Whole, 0), nil).AsBlock())
-	require.Nil(t, OpenCached(AppendCached(nil, &o.Ref, nil, Whole, 0), nil).AsBlock())
+	require.Nil(t, OpenCached(AppendCached(nil, &o.Ref, testObject(), Whole, 0)).AsBlock())
+	require.Nil(t, OpenCached(AppendCached(nil, &o.Ref, nil, Whole, 0)).AsBlock())
 }
 
 // partsOf returns the head of a skip index and some groups of its fields.
@@ -89,7 +89,7 @@ func FuzzBounds(f *testing.F) {
 	catalogue, frames, _ := cutFrame(group)
 	f.Add(whole, catalogue, frames)
 	f.Fuzz(func(t *testing.T, whole, catalogue, frames []byte) {
-		if a := newAsBlock(appendSection([]byte{0}, whole), nil); a != nil {
+		if a := newAsBlock(appendSection([]byte{0}, whole)); a != nil {
 			a.MetaBytes = 1
 			a.MayHaveMetadata(func(string) bool { return false }, nil)
 			field, _ := a.FieldBounds(JSON, "ccc")

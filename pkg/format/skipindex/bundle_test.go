@@ -119,7 +119,7 @@ func TestPackParts(t *testing.T) {
 			}
 			rest, err := OpenParts(b, Whole&^parts, ref)
 			require.NoError(t, err)
-			require.True(t, rest.Join(OpenCached(AppendCached(nil, &ref, o, parts, 0), nil)))
+			require.True(t, rest.Join(OpenCached(AppendCached(nil, &ref, o, parts, 0))))
 			require.Equal(t, whole.Append(nil), rest.Append(nil))
 			require.Equal(t, parts.Has(Columns), o.Blocks[0].HasTimes(), "it is not changed")
 			checkDamage(t, b, parts, ref)

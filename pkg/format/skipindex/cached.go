@@ -2,7 +2,6 @@ package skipindex
 
 import (
 	"encoding/binary"
-	"runtime"
 	"slices"
 
 	"logstore/pkg/model"
@@ -11,12 +10,8 @@ import (
 // Cached is the record of a skip index in the cache of a process: the parts that were read, in a form that is queried
 // without decoding. Only the process that writes records reads them, so they have no version and no checksum.
 //
-// A record may be in mapped memory, which is unmapped when its owner is garbage collected. The record and its
-// ChunkIndex have a reference to the owner.
-type Cached struct {
-	b     []byte
-	owner any
-}
+// A record may be in mapped memory. Whatever is decoded from it points into it, so the caller keeps that memory pinned.
+type Cached struct{ b []byte }
 
 // Offsets of the fields of a record, in little-endian order. They are followed by the tenant, the rows of the blocks,
 // their columns, the zones that were read, each for all blocks, and the fields.
@@ -61,7 +56,6 @@ func AppendCached(dst []byte, ref *model.ChunkRef, o *ChunkIndex, parts Parts, m
 	start := len(dst)
 	dst = append(slices.Grow(dst, o.recordSize(parts)), make([]byte, recordHead)...)
 	dst = padded(append(dst, ref.Tenant...), start)
-	defer runtime.KeepAlive(o)
 	flags := uint32(parts &^ Fields)
 	parts |= o.EmptyGroups()
 	if o == nil {
@@ -172,16 +166,17 @@ func putRow(row []byte, p *BlockMeta, b *Block, strip uint32) {
 	le.PutUint64(row[72:], uint64(b.filter.profile))
 }
 
-// OpenCached returns the record at the beginning of b, as written by AppendCached. The bytes are valid as long as owner
-// is referenced.
-func OpenCached(b []byte, owner any) Cached {
+// OpenCached returns the record at the beginning of b, as written by AppendCached.
+func OpenCached(b []byte) Cached {
 	size := le.Uint32(b)
-	return Cached{b[:size:size], owner}
+	return Cached{b[:size:size]}
 }
+
+// Bytes returns the record.
+func (r Cached) Bytes() []byte { return r.b }
 
 // Is reports whether r is the record of a chunk.
 func (r Cached) Is(ref *model.ChunkRef) bool {
-	defer runtime.KeepAlive(r.owner)
 	return len(r.b) >= recordHead && le.Uint64(r.b[atFingerprint:]) == ref.Fingerprint && int64(le.Uint64(r.b[atFrom:])) == ref.From &&
 		int64(le.Uint64(r.b[atThrough:])) == ref.Through && le.Uint32(r.b[atChecksum:]) == ref.Checksum && string(r.tenant()) == ref.Tenant
 }
@@ -190,19 +185,16 @@ func (r Cached) tenant() []byte { return r.b[recordHead:][:le.Uint16(r.b[atTenan
 
 // Parts returns the parts of the skip index that the record has. It returns all parts for a chunk without a skip index.
 func (r Cached) Parts() Parts {
-	defer runtime.KeepAlive(r.owner)
 	return Parts(le.Uint32(r.b[atParts:]))&(Whole&^Fields) | Parts(le.Uint64(r.b[atGroups:]))
 }
 
 // None reports whether the chunk has no skip index, and when that was recorded, in ms.
 func (r Cached) None() (made int64, none bool) {
-	defer runtime.KeepAlive(r.owner)
 	return int64(le.Uint64(r.b[atMade:])), le.Uint32(r.b[atParts:])&flagNone != 0
 }
 
 // Totals returns the result of StatsOf for the blocks.
 func (r Cached) Totals() (t Stats, ok bool) {
-	defer runtime.KeepAlive(r.owner)
 	if le.Uint32(r.b[atParts:])&flagCounted == 0 {
 		return t, false
 	}
@@ -270,7 +262,6 @@ func (r Cached) columns(row []byte) []byte {
 // CanSkip reports whether no entry between first and last can match the predicates. count is the number of blocks that
 // overlap this time range.
 func (r Cached) CanSkip(predicates []Predicate, first, last int64) (count int, ok bool) {
-	defer runtime.KeepAlive(r.owner)
 	if le.Uint32(r.b[atParts:])&flagNone != 0 {
 		return 0, false
 	}
@@ -321,7 +312,6 @@ func (r Cached) touches(row []byte, first, last int64) bool {
 
 // Object returns the skip index with the parts in the record, nil if the chunk has none. It points into the record.
 func (r Cached) Object() *ChunkIndex {
-	defer runtime.KeepAlive(r.owner)
 	if le.Uint32(r.b[atParts:])&flagNone != 0 {
 		return nil
 	}
@@ -343,7 +333,6 @@ func (r Cached) Object() *ChunkIndex {
 		row := r.b[at+i*recordRow:][:recordRow]
 		b := &o.Blocks[i]
 		r.block(b, row, &own.strips)
-		b.owner = r.owner
 		b.columns = r.columns(row)
 		o.Metas[i] = BlockMeta{Offset: int(le.Uint32(row[40:])), Length: int(le.Uint32(row[44:])), Size: int(le.Uint32(row[48:])), Sum: le.Uint32(row[52:])}
 	}

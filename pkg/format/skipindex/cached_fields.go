@@ -1,7 +1,5 @@
 package skipindex
 
-import "runtime"
-
 // The fields in a record are the u32 sum that identifies them, a u64 bitmap of the groups that are not empty, and the
 // groups that were read: each has its u8 number, its u32 length and its bytes. noGroup follows the last one.
 const (
@@ -57,7 +55,6 @@ func (r Cached) firstGroup() []byte {
 
 // Unparsed reports whether the skip index was written without fields.
 func (r Cached) Unparsed() bool {
-	defer runtime.KeepAlive(r.owner)
 	at, count := r.rows()
 	if count == 0 {
 		return false

@@ -15,7 +15,7 @@ func TestRecords(t *testing.T) {
 	for _, parts := range []Parts{Whole, Columns, Zone(3) | Zone(9), 0} {
 		data = AppendCached(data, &o.Ref, o, parts, 77)
 		require.Zero(t, (len(data)-begin)%RecordAlign)
-		r := OpenCached(data[begin:], data)
+		r := OpenCached(data[begin:])
 		begin = len(data)
 		require.True(t, r.Is(&o.Ref))
 		other := o.Ref
@@ -67,7 +67,7 @@ func TestRecords(t *testing.T) {
 		require.True(t, out, "no block is so old")
 		require.Zero(t, count)
 	}
-	r := OpenCached(AppendCached(nil, &o.Ref, nil, Whole, 77), nil)
+	r := OpenCached(AppendCached(nil, &o.Ref, nil, Whole, 77))
 	made, none := r.None()
 	require.True(t, none)
 	require.EqualValues(t, 77, made)

@@ -2,7 +2,6 @@ package skipindex
 
 import (
 	"encoding/binary"
-	"runtime"
 	"slices"
 
 	"logstore/internal/decbuf"
@@ -143,14 +142,14 @@ type AsBlock struct {
 }
 
 // newAsBlock returns nil if group 0 has no bounds of the chunk. The caller adds the blocks.
-func newAsBlock(group []byte, owner any) *AsBlock {
+func newAsBlock(group []byte) *AsBlock {
 	bounds, _ := cutChunkBounds(group)
 	names, fields, ok := cutSection(bounds)
 	if !ok {
 		return nil
 	}
 	a := &AsBlock{table: fieldTable{whole: fields}}
-	a.Unique, a.columns, a.fields, a.owner = true, names, &a.table, owner
+	a.Unique, a.columns, a.fields = true, names, &a.table
 	a.coverage = [Parsers]Coverage{Partial, Partial}
 	return a
 }
@@ -176,7 +175,7 @@ func (o *ChunkIndex) AsBlock() *AsBlock {
 	if o.fields == nil || len(o.Blocks) == 0 {
 		return nil
 	}
-	a := newAsBlock(o.fields.parts.get(0), o.Blocks[0].owner)
+	a := newAsBlock(o.fields.parts.get(0))
 	for i := 0; a != nil && i < len(o.Blocks); i++ {
 		a.add(&o.Blocks[i])
 	}
@@ -185,8 +184,7 @@ func (o *ChunkIndex) AsBlock() *AsBlock {
 
 // AsBlock returns the same as ChunkIndex.AsBlock, without decoding the record.
 func (r Cached) AsBlock() *AsBlock {
-	defer runtime.KeepAlive(r.owner)
-	a := newAsBlock(r.firstGroup(), r.owner)
+	a := newAsBlock(r.firstGroup())
 	at, count := r.rows()
 	var b Block
 	for i := 0; a != nil && i < count; i++ {

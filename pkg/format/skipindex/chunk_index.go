@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"hash/crc32"
 	"math"
-	"runtime"
 	"slices"
 
 	"logstore/internal/decbuf"
@@ -84,7 +83,6 @@ type ChunkIndex struct {
 // Append appends the encoded object: front, directory and their checksum, the columns of all blocks, the filters of all
 // blocks zone by zone, the groups of fields. o must have all of its parts.
 func (o *ChunkIndex) Append(dst []byte) []byte {
-	defer runtime.KeepAlive(o)
 	start := len(dst)
 	dst = slices.Grow(dst, o.size())
 	dst = append(append(dst, magic...), Version, 0, 0, 0, 0)

@@ -1,7 +1,6 @@
 package skipindex
 
 import (
-	"runtime"
 	"unique"
 )
 
@@ -214,7 +213,6 @@ const (
 
 // Field looks up a field. It needs FieldParts(name). The column is valid as long as the block is referenced.
 func (b *Block) Field(p Parser, name string) (Field, Presence) {
-	defer runtime.KeepAlive(b)
 	return b.field(p, name, columnFrame)
 }
 
@@ -258,7 +256,6 @@ func (t *fieldTable) find(p Parser, name string, block int, kind frameKind) (Fie
 // EachField calls fn with each entry of the block's catalogue, perhaps without its column. The names are valid during
 // the call, which must not use the block's chunk. It reports false if the catalogue was not read or is damaged.
 func (b *Block) EachField(fn func(*Field)) bool {
-	defer runtime.KeepAlive(b)
 	switch t := b.fields; {
 	case t == nil:
 	case t.stored != nil:

@@ -132,7 +132,7 @@ func TestFieldsOfABundle(t *testing.T) {
 	read := func(parts Parts) Cached {
 		o, err := OpenParts(cutParts(data, at), parts, ref)
 		require.NoError(t, err)
-		return OpenCached(AppendCached(nil, &ref, o, parts, 0), nil)
+		return OpenCached(AppendCached(nil, &ref, o, parts, 0))
 	}
 	_, presence := read(Columns).Object().Blocks[0].Field(JSON, "other")
 	require.Equal(t, Unknown, presence, "the catalogue was not read")

@@ -42,7 +42,7 @@ func requireFound(t *testing.T, o *ChunkIndex, record Cached, block int, text st
 	}
 }
 
-func recordOf(o *ChunkIndex) Cached { return OpenCached(AppendCached(nil, &o.Ref, o, Whole, 0), nil) }
+func recordOf(o *ChunkIndex) Cached { return OpenCached(AppendCached(nil, &o.Ref, o, Whole, 0)) }
 
 // randomIDs returns a short line of digits, hex digits and separators, in which IDs of all kinds overlap.
 func randomIDs(rng *rand.Rand) string {
@@ -136,7 +136,7 @@ func TestAbsentIDsAreRuledOut(t *testing.T) {
 		read, passed := 0, 0
 		for range tries {
 			predicates := []Predicate{{Text(idKinds[name](rng), false)}}
-			part := OpenCached(AppendCached(nil, &o.Ref, o, Wanted(predicates), 0), nil).Object()
+			part := OpenCached(AppendCached(nil, &o.Ref, o, Wanted(predicates), 0)).Object()
 			for i := range part.Blocks {
 				if part.Blocks[i].MayContain(predicates) {
 					read++
@@ -256,7 +256,7 @@ func TestFixtures(t *testing.T) {
 			if version == version3 {
 				zones = Filters // as package skipstore reads them
 			}
-			record := OpenCached(AppendCached(nil, &o.Ref, o, zones, 0), nil)
+			record := OpenCached(AppendCached(nil, &o.Ref, o, zones, 0))
 			_, ok := record.CanSkip(predicates, 0, math.MaxInt64)
 			require.True(t, ok, "%s in %s", text, file)
 		}

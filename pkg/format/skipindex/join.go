@@ -1,11 +1,8 @@
 package skipindex
 
-import "runtime"
-
 // Join adds the parts in a record to a skip index that a Decoder has returned, before it is shared. It reports false,
 // having added nothing, if the record is of another skip index.
 func (o *ChunkIndex) Join(r Cached) bool {
-	defer runtime.KeepAlive(r.owner)
 	if !o.matches(r) {
 		return false
 	}
@@ -14,7 +11,6 @@ func (o *ChunkIndex) Join(r Cached) bool {
 	at, _ := r.rows()
 	for i := range o.Blocks {
 		b := &o.Blocks[i]
-		b.owner = r.owner
 		if len(b.columns) == 0 {
 			b.columns = r.columns(r.b[at+i*recordRow:])
 		}

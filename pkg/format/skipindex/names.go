@@ -2,7 +2,6 @@ package skipindex
 
 import (
 	"encoding/binary"
-	"runtime"
 	"slices"
 	"strings"
 	"unsafe"
@@ -12,7 +11,6 @@ import (
 // stored as a column, or if the block has no columns. It reuses the memory of earlier columns. The values, and the
 // argument of want, point into the block.
 func (b *Block) Columns(reused []Column, want func(name string) bool) (columns []Column, complete bool) {
-	defer runtime.KeepAlive(b)
 	columns = reused[:0]
 	complete = b.eachName(func(name, section []byte) bool {
 		if want != nil && !want(view(name)) {
@@ -34,14 +32,12 @@ func (b *Block) Columns(reused []Column, want func(name string) bool) (columns [
 
 // HasColumns reports whether the metadata of the names that want accepts is stored as columns; see Columns.
 func (b *Block) HasColumns(want func(name string) bool) bool {
-	defer runtime.KeepAlive(b)
 	return b.eachName(func(name, section []byte) bool { return len(section) > 0 || want != nil && !want(view(name)) })
 }
 
 // EachMetadata calls fn with each name of metadata and its column, which is valid during the call. Its values are nil if
 // the name has no column. It reports false if the block does not have the names.
 func (b *Block) EachMetadata(fn func(*Column)) bool {
-	defer runtime.KeepAlive(b)
 	return b.eachName(func(name, section []byte) bool {
 		c := Column{Name: string(name)}
 		if _, ok := c.decodeDictionary(section); !ok {

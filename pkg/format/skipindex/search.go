@@ -1,7 +1,6 @@
 package skipindex
 
 import (
-	"runtime"
 	"slices"
 )
 
@@ -99,7 +98,6 @@ func Metadata(name, value func(string) bool) Probe {
 
 // MayHaveMetadata reports whether the block may have what the probe Metadata looks for.
 func (b *Block) MayHaveMetadata(name, value func(string) bool) bool {
-	defer runtime.KeepAlive(b)
 	m := metadataTest{name: name, value: value}
 	return m.mayBeIn(&b.filter, b)
 }
@@ -124,7 +122,6 @@ func OutlinesName(version string) FieldName {
 
 // Outlines returns the column of OutlinesName, or nil. It needs the part FieldCatalogue.
 func (b *Block) Outlines(version string) []byte {
-	defer runtime.KeepAlive(b)
 	if f, _ := b.fields.find(Logfmt, Problems, int(b.number), columnFrame); f.Path == version {
 		return f.Column
 	}

@@ -3,7 +3,6 @@ package skipindex
 import (
 	"math"
 	"math/bits"
-	"runtime"
 )
 
 // Summary has the fields of a record that most queries need, in few bytes: queries over very many chunks are bound by
@@ -41,7 +40,6 @@ type partitions struct{ at, strip uint32 }
 
 // Summary returns the summary of the record.
 func (r Cached) Summary() Summary {
-	defer runtime.KeepAlive(r.owner)
 	d := Summary{parts: le.Uint32(r.b[atParts:]), checksum: le.Uint32(r.b[atChecksum:])}
 	if d.parts&flagNone != 0 {
 		d.first = int64(le.Uint64(r.b[atMade:]))
@@ -80,26 +78,23 @@ func (d *Summary) Totals() (t Stats, ok bool) {
 	}, true
 }
 
-// CanSkip returns the same as Cached.CanSkip for the record of d, which is at the beginning of record. The bytes are
-// valid as long as owner is referenced. For a chunk with a single block, it reads hardly more than the bits of the
-// filter.
-func (d *Summary) CanSkip(record []byte, owner any, predicates []Predicate, first, last int64) (count int, ok bool) {
+// CanSkip returns the same as Cached.CanSkip for the record of d, which is at the beginning of record. For a chunk
+// with a single block, it reads hardly more than the bits of the filter.
+func (d *Summary) CanSkip(record []byte, predicates []Predicate, first, last int64) (count int, ok bool) {
 	if d.parts&flagSingle != 0 {
 		if d.last < first || d.first > last {
 			return 0, true
 		}
 		f, zones := d.single(), d.zones(record)
 		f.stored = &zones
-		may := f.mayContain(predicates, nil)
-		runtime.KeepAlive(owner)
-		if !may {
+		if !f.mayContain(predicates, nil) {
 			return 1, true
 		}
 		if (d.first >= first || d.last <= last) && !probesMetadata(predicates) {
 			return 0, false
 		}
 	}
-	return OpenCached(record, owner).CanSkip(predicates, first, last)
+	return OpenCached(record).CanSkip(predicates, first, last)
 }
 
 // storedPartitions are the zones of filters in a record.

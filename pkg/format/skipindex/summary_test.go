@@ -32,7 +32,7 @@ func TestDigests(t *testing.T) {
 		o := object(blocks)
 		for _, parts := range []Parts{Whole, Columns, Filters, Zone(3) | Zone(9), 0} {
 			data := AppendCached(nil, &o.Ref, o, parts, 77)
-			r := OpenCached(data, nil)
+			r := OpenCached(data)
 			d := r.Summary()
 			require.True(t, d.Of(o.Ref.Checksum))
 			_, none := d.None()
@@ -44,7 +44,7 @@ func TestDigests(t *testing.T) {
 			for i, predicates := range needles {
 				for _, span := range spans {
 					count, out := r.CanSkip(predicates, span[0], span[1])
-					gotCount, gotOut := d.CanSkip(append(data, 1, 2, 3), nil, predicates, span[0], span[1])
+					gotCount, gotOut := d.CanSkip(append(data, 1, 2, 3), predicates, span[0], span[1])
 					require.Equal(t, out, gotOut, "%d blocks, parts %x, needle %d, span %v", blocks, parts, i, span)
 					require.Equal(t, count, gotCount)
 					if out {
@@ -57,7 +57,7 @@ func TestDigests(t *testing.T) {
 	}
 	require.Greater(t, excluded, 50)
 
-	d := OpenCached(AppendCached(nil, &object(1).Ref, nil, Whole, 77), nil).Summary()
+	d := OpenCached(AppendCached(nil, &object(1).Ref, nil, Whole, 77)).Summary()
 	made, none := d.None()
 	require.True(t, none)
 	require.EqualValues(t, 77, made)
@@ -69,7 +69,7 @@ func TestDigests(t *testing.T) {
 func TestLargeNumbers(t *testing.T) {
 	b := Block{MaxTime: 9, Entries: 3, Unique: true, LineBytes: 1 << 33}
 	o := &ChunkIndex{Metas: make([]BlockMeta, 1), Blocks: []Block{b}}
-	r := OpenCached(AppendCached(nil, &o.Ref, o, Whole, 0), nil)
+	r := OpenCached(AppendCached(nil, &o.Ref, o, Whole, 0))
 	d := r.Summary()
 	_, ok := d.Totals()
 	require.False(t, ok)

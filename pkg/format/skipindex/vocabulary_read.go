@@ -2,7 +2,6 @@ package skipindex
 
 import (
 	"bytes"
-	"runtime"
 	"slices"
 )
 
@@ -106,7 +105,6 @@ type WordReader struct {
 // Answer applies a test to a block. It needs the part Vocabulary. With SomePass and withColumn it returns a column
 // in which exactly the lines that pass have a value.
 func (r *WordReader) Answer(test *WordTest, b *Block, withColumn bool) (answer WordAnswer, column []byte) {
-	defer runtime.KeepAlive(b)
 	if !b.HasVocabulary() {
 		return SomeMayPass, nil
 	}

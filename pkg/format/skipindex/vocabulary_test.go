@@ -202,7 +202,7 @@ func TestVocabularyIsAPartOfItsOwn(t *testing.T) {
 	for read, want := range map[Parts]WordAnswer{0: SomeMayPass, Vocabulary: SomePass} {
 		opened, err := OpenParts(&parts, read, o.Ref)
 		require.NoError(t, err)
-		record := OpenCached(AppendCached(nil, &o.Ref, opened, read, 0), nil)
+		record := OpenCached(AppendCached(nil, &o.Ref, opened, read, 0))
 		require.Equal(t, read, record.Parts()&Vocabulary)
 		b := &record.Object().Blocks[0]
 		require.True(t, b.HasVocabulary())

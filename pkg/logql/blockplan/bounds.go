@@ -20,7 +20,7 @@ func (p *Planner) summarize(stream labels.Labels, s *Step) (ok bool) {
 // SummarizeChunk returns one step with the access Bounds for all blocks of a chunk, if its skip index is in memory and
 // answers it. t is the chunk's result of Count. blocks is 0 if the chunk needs a plan.
 func (p *Planner) SummarizeChunk(stream labels.Labels, c *Chunk, t *Total) (s Step, blocks int) {
-	whole := c.AsBlock()
+	whole := c.AsBlock(p.needs.Pins)
 	if whole == nil {
 		return s, 0
 	}
@@ -38,7 +38,7 @@ func (p *Planner) outOfBounds(stream labels.Labels, c *Chunk) (blocks int, ok bo
 	if !p.compares {
 		return 0, false
 	}
-	if whole := c.AsBlock(); whole != nil && p.needs.Pipeline.OutOfBounds(stream, &whole.Block) {
+	if whole := c.AsBlock(p.needs.Pins); whole != nil && p.needs.Pipeline.OutOfBounds(stream, &whole.Block) {
 		return whole.Blocks, true
 	}
 	return 0, false

@@ -2,13 +2,13 @@ package blockplan
 
 import (
 	"context"
-	"runtime"
 	"time"
 
 	"github.com/cespare/xxhash/v2"
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/internal/cpupool"
+	"logstore/internal/mapped"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql"
@@ -23,6 +23,7 @@ import (
 type ColumnSource struct {
 	*pipeline.Columnar
 	cache         *columns.Cache
+	pins          *mapped.Pins
 	wantsMetadata func(name string) bool
 	// sources are what extracts the columns, each once.
 	sources []columns.ID
@@ -45,8 +46,11 @@ type Builds struct {
 	Stop    context.CancelFunc
 }
 
-// NewColumnSource returns nil for a pipeline that needs the lines, and without a cache.
-func NewColumnSource(ctx context.Context, pipe *pipeline.Pipeline, cache *columns.Cache, builds Builds) *ColumnSource {
+// NewColumnSource returns nil for a pipeline that needs the lines, and without a cache. pins hold the columns that
+// it finds.
+func NewColumnSource(
+	ctx context.Context, pipe *pipeline.Pipeline, cache *columns.Cache, pins *mapped.Pins, builds Builds,
+) *ColumnSource {
 	if cache == nil {
 		return nil
 	}
@@ -57,6 +61,7 @@ func NewColumnSource(ctx context.Context, pipe *pipeline.Pipeline, cache *column
 	c := &ColumnSource{
 		Columnar:      columnar,
 		cache:         cache,
+		pins:          pins,
 		wantsMetadata: pipe.WantsMetadata,
 		request:       logql.FetchStatsOf(ctx).Request(),
 		builds:        builds,
@@ -149,7 +154,7 @@ func (c *ColumnSource) find(stream labels.Labels, s *Step) ([]columns.Encoded, R
 		if !sealed {
 			return nil, Undescribed
 		}
-		if found[i], ok = c.cache.Get(&id, c.Columns[i].ID); !ok {
+		if found[i], ok = c.cache.Get(c.pins, &id, c.Columns[i].ID); !ok {
 			return nil, ColumnMissing
 		}
 		columnsOnDemand.Taken(1)
@@ -170,7 +175,6 @@ func (c *ColumnSource) readsLines(s *Step) bool {
 // RefusesAll reports whether a filter refuses each value of a folded column, and the entries without one. Such a block
 // has no result, which its distinct values show without a look at its entries.
 func (c *ColumnSource) RefusesAll(slot *cpupool.Slot, scratch *columns.Column, stream labels.Labels, s *Step) bool {
-	defer runtime.KeepAlive(s.Described)
 	refused := func(k int) bool {
 		// Decimals take as long to decode without their entries as with them, and their bounds have had their say.
 		cheap := !skipindex.IsDecimals(s.Columns[k].Data)

@@ -32,7 +32,7 @@ func (p *Planner) MayMatch(
 	if _, ok := p.lacksIDs(ctx, stream, c, p.filters|searches.Parts()); ok {
 		return false, nil
 	}
-	index, err := c.BlockIndex(ctx, p.filters|searches.Parts())
+	index, err := c.BlockIndex(ctx, p.needs.Pins, p.filters|searches.Parts())
 	if index == nil || err != nil {
 		return true, err
 	}

@@ -3,6 +3,7 @@ package blockplan
 import (
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/internal/mapped"
 	"logstore/pkg/logql/pipeline"
 )
 
@@ -23,6 +24,9 @@ const (
 // Needs describes a query to a Planner. Its functions are called concurrently.
 type Needs struct {
 	Detail Detail
+	// Pins hold the skip indexes of the plans, which are valid until the pins are released. Without them, the planner
+	// gets copies.
+	Pins *mapped.Pins
 	// First and Last bound the wanted entries, both inclusive.
 	First int64
 	Last  int64

@@ -121,7 +121,7 @@ func (p *Planner) Cached(stream labels.Labels, c *Chunk, shared Shared) (plan Pl
 		return Plan{}, false
 	}
 	plan, _ = p.plan(stream, c, shared, func(parts skipindex.Parts) (logql.BlockIndex, error) {
-		return c.CachedBlockIndex(parts), nil
+		return c.CachedBlockIndex(p.needs.Pins, parts), nil
 	})
 	return plan, plan.Index != nil
 }
@@ -132,7 +132,7 @@ func (p *Planner) Plan(ctx context.Context, stream labels.Labels, c *Chunk, shar
 		return withoutSteps(blocks), nil
 	}
 	return p.plan(stream, c, shared, func(parts skipindex.Parts) (logql.BlockIndex, error) {
-		return c.BlockIndex(ctx, parts)
+		return c.BlockIndex(ctx, p.needs.Pins, parts)
 	})
 }
 
@@ -140,7 +140,7 @@ func (p *Planner) Plan(ctx context.Context, stream labels.Labels, c *Chunk, shar
 // It shows what columns could answer.
 func (p *Planner) Survey(ctx context.Context, stream labels.Labels, c *Chunk) (Plan, error) {
 	in := chunkFacts{chunk: c, stream: stream, mask: c.Mask()}
-	index, err := c.BlockIndex(ctx, skipindex.Columns|skipindex.Fields|in.maskParts())
+	index, err := c.BlockIndex(ctx, p.needs.Pins, skipindex.Columns|skipindex.Fields|in.maskParts())
 	if index == nil || err != nil {
 		return Plan{}, err
 	}
@@ -150,7 +150,7 @@ func (p *Planner) Survey(ctx context.Context, stream labels.Labels, c *Chunk) (P
 // PlanBlocks is Plan for a caller that reads only some of the blocks. It has no steps if the chunk has no block index.
 func (p *Planner) PlanBlocks(ctx context.Context, stream labels.Labels, c *Chunk) (Plan, error) {
 	in := chunkFacts{chunk: c, stream: stream, predicates: p.predicates(stream), mask: c.Mask()}
-	index, err := c.BlockIndex(ctx, p.filters|in.maskParts())
+	index, err := c.BlockIndex(ctx, p.needs.Pins, p.filters|in.maskParts())
 	if index == nil || err != nil {
 		return Plan{}, err
 	}

@@ -85,7 +85,7 @@ func needsOf(t *testing.T, query string, width int64) blockplan.Needs {
 	needs.Detail, needs.Additive, needs.Bounds = blockplan.Samples, true, []int64{0, width}
 	needs.OneSeries = func(labels.Labels, bool) bool { return needs.Pipeline.Trivial() }
 	cache := columns.New(columns.Config{MemoryBytes: 1 << 20, QueueBytes: 1 << 20}, nil)
-	needs.Columns = blockplan.NewColumnSource(t.Context(), needs.Pipeline, cache, blockplan.Builds{})
+	needs.Columns = blockplan.NewColumnSource(t.Context(), needs.Pipeline, cache, nil, blockplan.Builds{})
 	return needs
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"logstore/internal/mapped"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/blockplan"
@@ -20,9 +21,11 @@ type watchedChunk struct {
 	asked skipindex.Parts
 }
 
-func (c *watchedChunk) BlockIndex(ctx context.Context, want skipindex.Parts) (logql.BlockIndex, error) {
+func (c *watchedChunk) BlockIndex(
+	ctx context.Context, pins *mapped.Pins, want skipindex.Parts,
+) (logql.BlockIndex, error) {
 	c.asked |= want
-	return c.LazyChunk.BlockIndex(ctx, want)
+	return c.LazyChunk.BlockIndex(ctx, pins, want)
 }
 
 func TestPlansWithVocabulary(t *testing.T) {

@@ -107,8 +107,9 @@ func (c *Cache) Has(column ID) bool {
 	return c.byColumn[column] > 0
 }
 
-// Get returns a column of a block. ok is false if it is not cached, or was refused.
-func (c *Cache) Get(block *BlockID, column ID) (col Encoded, ok bool) {
+// Get returns a column of a block, which is valid until pins are released. ok is false if it is not cached, or was
+// refused.
+func (c *Cache) Get(pins *mapped.Pins, block *BlockID, column ID) (col Encoded, ok bool) {
 	h := block.hash(column)
 	c.ring.RLock()
 	p, ok := c.places[h]
@@ -116,10 +117,11 @@ func (c *Cache) Get(block *BlockID, column ID) (col Encoded, ok bool) {
 		c.ring.RUnlock()
 		return col, false
 	}
-	seg := c.ring.Segment(p.segment)
+	c.ring.Use(p.segment)
+	seg := c.ring.Pin(p.segment)
 	c.ring.RUnlock()
-	seg.Use()
-	return open(seg.Data[int(p.at)*recordAlign:], block, column, seg)
+	defer seg.Unpin()
+	return open(pins, seg, int(p.at)*recordAlign, block, column)
 }
 
 // CountStored counts a column that a query has found in a skip index, and so does not look up.
@@ -136,7 +138,7 @@ func (c *Cache) has(block *BlockID, column ID) bool {
 // put stores the record of a column. Write errors are only counted.
 func (c *Cache) put(block *BlockID, column ID, data []byte) {
 	h := block.hash(column)
-	err := c.ring.Append(data, []uint64{h}, func(number uint32, _ *mapped.Segment, at int) {
+	err := c.ring.Append(data, []uint64{h}, func(number uint32, at int) {
 		if old, ok := c.places[h]; ok {
 			c.removeLocked(h, old)
 		}

@@ -40,7 +40,7 @@ func column(prefix string) *Builder {
 
 // get returns the decoded column 5 of a block, nil if the cache does not have it.
 func get(t *testing.T, c *Cache, id *BlockID) *Column {
-	encoded, ok := c.Get(id, 5)
+	encoded, ok := c.Get(nil, id, 5)
 	if !ok {
 		return nil
 	}
@@ -122,7 +122,7 @@ func TestWhatIsUsedStays(t *testing.T) {
 		}
 		left := 0
 		for i := range 5000 {
-			if _, known := c.Get(blockOf(i), 5); known {
+			if _, known := c.Get(nil, blockOf(i), 5); known {
 				left++
 			}
 		}

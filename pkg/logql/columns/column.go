@@ -5,6 +5,7 @@ import (
 	"math"
 	"strconv"
 
+	"logstore/internal/mapped"
 	"logstore/pkg/format/skipindex"
 )
 
@@ -15,12 +16,10 @@ type Encoded struct {
 	// kind is the kind of numbers, which the cache has beside the values.
 	kind    Kind
 	numbers []byte
-	// owner keeps the memory of the cache reachable.
-	owner any
 }
 
-// Column is a decoded column. Its strings are valid as long as the Column is reachable, and the skip index from which
-// it may have come.
+// Column is a decoded column. Its strings point into the encoded column, and are valid until the query
+// releases its pins.
 type Column struct {
 	skipindex.Column
 	Encoded
@@ -62,7 +61,7 @@ func (c *Column) OpenNumbers(e Encoded, entries int) bool {
 	if c.floats, ok = c.DecodeNumbers(e.Data, entries, c.floats); !ok {
 		return c.Open(e, entries)
 	}
-	c.Encoded = Encoded{Data: e.Data, kind: Floats, owner: e.owner}
+	c.Encoded = Encoded{Data: e.Data, kind: Floats}
 	return true
 }
 
@@ -137,10 +136,10 @@ func appendHeader(dst []byte, block *BlockID, column ID, numbers, data uint32, k
 	return le.AppendUint32(dst, uint32(kind))
 }
 
-// open returns the column in the record at the beginning of data. ok is false if the column was refused, or if the
+// open returns the column in a record of a pinned segment. ok is false if the column was refused, or if the
 // record is that of another column, after a hash collision.
-func open(data []byte, block *BlockID, column ID, owner any) (e Encoded, ok bool) {
-	le := binary.LittleEndian
+func open(pins *mapped.Pins, seg *mapped.Segment, at int, block *BlockID, column ID) (e Encoded, ok bool) {
+	le, data := binary.LittleEndian, seg.Data[at:]
 	var scratch [blockIDSize]byte
 	if ID(le.Uint64(data)) != column || string(data[8:8+blockIDSize]) != string(block.append(scratch[:0])) {
 		return e, false
@@ -150,6 +149,6 @@ func open(data []byte, block *BlockID, column ID, owner any) (e Encoded, ok bool
 	if size == noColumn {
 		return e, false
 	}
-	rest = data[headerSize:]
-	return Encoded{Data: rest[numbers:][:size], kind: kind, numbers: rest[:numbers], owner: owner}, true
+	rest = pins.Keep(seg, data[headerSize:][:numbers+size])
+	return Encoded{Data: rest[numbers:][:size], kind: kind, numbers: rest[:numbers]}, true
 }

@@ -1,8 +1,6 @@
 package engine
 
 import (
-	"runtime"
-
 	"logstore/pkg/logql/blockplan"
 	"logstore/pkg/logql/pipeline"
 )
@@ -26,7 +24,6 @@ func (s *scan) summarizeStream(w *worker, st *stream) {
 // addSummary adds a block that lies in one bucket by the bounds of a field. It reports false, having added nothing, if
 // the lines must be read.
 func (w *worker) addSummary(b *binding, s *blockplan.Step) bool {
-	defer runtime.KeepAlive(s)
 	j, summary, r := w.buckets.index(s.First), &s.Summary, &w.columns
 	if !w.buckets.wanted(j) {
 		return true

@@ -109,7 +109,12 @@ func (q *query) runCatalogue(ctx context.Context, expr *syntax.LogQuery, numbers
 	if err != nil {
 		return nil, err
 	}
-	c.planner = blockplan.New(blockplan.Needs{Detail: blockplan.Fields, First: c.span.Start, Last: c.span.End - 1})
+	c.planner = blockplan.New(blockplan.Needs{
+		Detail: blockplan.Fields,
+		Pins:   q.pins,
+		First:  c.span.Start,
+		Last:   c.span.End - 1,
+	})
 	c.allot(streams)
 	var chunks []unlistedChunk
 	for _, st := range streams {

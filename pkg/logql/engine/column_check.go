@@ -3,7 +3,6 @@ package engine
 import (
 	"context"
 	"maps"
-	"runtime"
 	"slices"
 	"strings"
 
@@ -150,7 +149,6 @@ func sampleChunks(streams []*stream) []sampledChunk {
 
 // lookIn looks for the text of a part's first line filter in the columns of a block. A whole value is preferred.
 func (v *FieldValue) lookIn(b *skipindex.Block, st *stream, part *syntax.LogQuery) {
-	defer runtime.KeepAlive(b)
 	filter := part.Stages[slices.IndexFunc(part.Stages, isLineFilter)].(*syntax.LineFilter)
 	match := filter.Alternatives[0]
 	if filter.Op != syntax.LineContains || len(filter.Alternatives) > 1 || match.IP || match.Text == "" {

@@ -2,7 +2,6 @@ package engine
 
 import (
 	"context"
-	"runtime"
 	"slices"
 
 	"logstore/pkg/logql/blockplan"
@@ -27,7 +26,7 @@ func (q *query) newColumnFilter(ctx context.Context, expr *syntax.LogQuery) *col
 		return nil // running the query returns the error
 	}
 	s := &scan{q: q, plan: plan, buckets: newBuckets(steps{start: q.common.End, step: 1, n: 1}, 1, 0)}
-	if s.fields = blockplan.NewColumnSource(ctx, plan.pipe, q.columns, q.builds); s.fields == nil {
+	if s.fields = blockplan.NewColumnSource(ctx, plan.pipe, q.columns, q.pins, q.builds); s.fields == nil {
 		return nil
 	}
 	return &columnFilter{w: newWorker(ctx, s), bound: bindings[*binding]{}}
@@ -48,7 +47,6 @@ func (s entrySet) has(i int) bool { return s == nil || s[i/64]>>(i%64)&1 != 0 }
 
 // kept returns the entries of a block that may pass. ok is false if its columns cannot be used.
 func (f *columnFilter) kept(st *stream, a *blockplan.Step) (kept entrySet, ok bool) {
-	defer runtime.KeepAlive(a)
 	defer f.w.slot.Release()
 	b := f.bound.get(st, func() *binding { return &binding{stream: st} })
 	r := &f.w.columns

@@ -3,7 +3,6 @@ package engine
 import (
 	"context"
 	"math"
-	"runtime"
 	"slices"
 	"sort"
 
@@ -74,7 +73,6 @@ const maxTable = 1 << 14
 
 // addColumns adds a block by its columns. It reports false, having added nothing, if these cannot be decoded.
 func (w *worker) addColumns(ctx context.Context, b *binding, s *blockplan.Step) (bool, error) {
-	defer runtime.KeepAlive(s)
 	described, r := s.Described, &w.columns
 	j := w.buckets.index(s.First)
 	one := j == w.buckets.index(s.Last)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"logstore/internal/cpupool"
+	"logstore/internal/mapped"
 	"logstore/internal/membudget"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/blockplan"
@@ -45,6 +46,8 @@ type Engine struct {
 type query struct {
 	src     logql.Queryable
 	columns *columns.Cache
+	// pins hold the cached skip indexes and columns that the run reads. Its result must not point into them.
+	pins    *mapped.Pins
 	common  Query
 	lim     Limits
 	acct    memTracker
@@ -68,6 +71,8 @@ func (e *Engine) Run(ctx context.Context, src logql.Queryable, req Request, lim 
 	started := time.Now()
 	defer e.Columns.Enter()()
 	q := &query{src: src, columns: e.Columns, common: req.Common(), lim: lim, workers: runtime.GOMAXPROCS(0)}
+	q.pins = new(mapped.Pins)
+	defer q.pins.Release()
 	ctx = e.Pool.Enter(ctx)
 	q.builds.Context, q.builds.Stop = context.WithCancel(e.Pool.Enter(context.Background()))
 	if lim.MaxParallelism > 0 {

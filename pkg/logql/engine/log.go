@@ -138,6 +138,7 @@ func (q *query) runLog(ctx context.Context, expr *syntax.LogQuery, req *LogReque
 		r.collector = newIntervalSampler(o, limit, req.Interval, &q.acct)
 	}
 	r.planner = blockplan.New(blockplan.Needs{
+		Pins:     q.pins,
 		Detail:   blockplan.Entries,
 		First:    span.Start,
 		Last:     span.End - 1,

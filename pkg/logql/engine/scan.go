@@ -33,11 +33,12 @@ func (q *query) newScan(ctx context.Context, plan *rangePlan, b *buckets) *scan 
 		q:       q,
 		plan:    plan,
 		buckets: b,
-		fields:  blockplan.NewColumnSource(ctx, plan.pipe, q.columns, q.builds),
+		fields:  blockplan.NewColumnSource(ctx, plan.pipe, q.columns, q.pins, q.builds),
 		lengths: plan.pipe.ValueIsLength(),
 	}
 	first, last := b.span()
 	s.planner = blockplan.New(blockplan.Needs{
+		Pins:       q.pins,
 		Detail:     blockplan.Samples,
 		First:      first,
 		Last:       last,

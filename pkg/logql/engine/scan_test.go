@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
+	"logstore/internal/mapped"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
@@ -20,14 +21,14 @@ import (
 	"logstore/pkg/model"
 )
 
-// mapped is a cache for the skip indexes of two days; those of a day are loaded at once.
-type mapped struct {
+// dayCache is a cache for the skip indexes of two days; those of a day are loaded at once.
+type dayCache struct {
 	mu    sync.Mutex
 	days  []int64
 	reads int
 }
 
-func (s *mapped) want(day int64) {
+func (s *dayCache) want(day int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if slices.Contains(s.days, day) {
@@ -39,31 +40,31 @@ func (s *mapped) want(day int64) {
 	}
 }
 
-// shelved is a source whose skip indexes are loaded into a mapped.
+// shelved is a source whose skip indexes are loaded into a dayCache.
 type shelved struct {
 	logql.Queryable
-	mapped *mapped
+	cache *dayCache
 }
 
 type shelvedChunk struct {
 	logql.LazyChunk
-	mapped *mapped
+	cache *dayCache
 }
 
 func (s shelved) Select(ctx context.Context, sel logql.Selection) ([]logql.Stream, error) {
 	streams, err := s.Queryable.Select(ctx, sel)
 	for _, st := range streams {
 		for i, p := range st.Chunks {
-			st.Chunks[i] = shelvedChunk{p, s.mapped}
+			st.Chunks[i] = shelvedChunk{p, s.cache}
 		}
 	}
 	return streams, err
 }
 
-func (p shelvedChunk) BlockIndex(ctx context.Context, want skipindex.Parts) (logql.BlockIndex, error) {
+func (p shelvedChunk) BlockIndex(ctx context.Context, pins *mapped.Pins, want skipindex.Parts) (logql.BlockIndex, error) {
 	first, _ := p.Bounds()
-	p.mapped.want(first / int64(24*time.Hour))
-	return p.LazyChunk.BlockIndex(ctx, want)
+	p.cache.want(first / int64(24*time.Hour))
+	return p.LazyChunk.BlockIndex(ctx, pins, want)
 }
 
 // TestDescriptionsOfADayAreReadOnce counts over many days of streams, with a cache that has room for the skip indexes
@@ -92,12 +93,12 @@ func TestDescriptionsOfADayAreReadOnce(t *testing.T) {
 		p := difftest.Params{Expr: expr, Start: int64(288 * time.Hour), End: int64(288 * time.Hour), Instant: true}
 		want, err := new(engine.Engine).Run(t.Context(), plain, p.Request(), engine.Limits{})
 		require.NoError(t, err)
-		mapped := &mapped{}
-		got, err := new(engine.Engine).Run(t.Context(), shelved{src, mapped}, p.Request(), engine.Limits{})
+		cache := &dayCache{}
+		got, err := new(engine.Engine).Run(t.Context(), shelved{src, cache}, p.Request(), engine.Limits{})
 		require.NoError(t, err)
 		require.NotEqual(t, "[]", text(got.Value))
 		require.Equal(t, text(want.Value), text(got.Value), query)
-		require.Equal(t, days, mapped.reads, query)
+		require.Equal(t, days, cache.reads, query)
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
+	"logstore/internal/mapped"
 	"logstore/internal/membudget"
 	"logstore/internal/testshort"
 	"logstore/pkg/format/chunk"
@@ -69,16 +70,18 @@ func (c distantChunk) Open(ctx context.Context) (*chunk.Chunk, error) {
 	return c.LazyChunk.Open(ctx)
 }
 
-func (c distantChunk) BlockIndex(ctx context.Context, want skipindex.Parts) (logql.BlockIndex, error) {
-	index, err := c.LazyChunk.BlockIndex(ctx, want)
+func (c distantChunk) BlockIndex(
+	ctx context.Context, pins *mapped.Pins, want skipindex.Parts,
+) (logql.BlockIndex, error) {
+	index, err := c.LazyChunk.BlockIndex(ctx, pins, want)
 	if index == nil {
 		return nil, err
 	}
 	return &distantIndex{index, c.source}, err
 }
 
-func (c distantChunk) CachedBlockIndex(want skipindex.Parts) logql.BlockIndex {
-	index, _ := c.BlockIndex(context.Background(), want)
+func (c distantChunk) CachedBlockIndex(pins *mapped.Pins, want skipindex.Parts) logql.BlockIndex {
+	index, _ := c.BlockIndex(context.Background(), pins, want)
 	return index
 }
 

@@ -1,7 +1,6 @@
 package pipeline
 
 import (
-	"runtime"
 	"slices"
 	"strings"
 
@@ -103,6 +102,5 @@ func (p *Pipeline) ComparesFields() bool { return len(p.boundsGuards) > 0 }
 
 // OutOfBounds reports whether the bounds of a block's fields show that a comparison drops all its entries.
 func (p *Pipeline) OutOfBounds(stream labels.Labels, b *skipindex.Block) bool {
-	defer runtime.KeepAlive(b)
 	return slices.ContainsFunc(p.boundsGuards, func(refuses boundsGuard) bool { return refuses(stream, b) })
 }

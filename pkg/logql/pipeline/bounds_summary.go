@@ -1,7 +1,6 @@
 package pipeline
 
 import (
-	"runtime"
 	"slices"
 
 	"github.com/prometheus/prometheus/model/labels"
@@ -50,7 +49,6 @@ func (c *Columnar) summarized(stream labels.Labels) (column int, ok bool) {
 
 // Summarize returns the summary of a block of a stream for which MaySummarize holds. It reads BoundsParts.
 func (c *Columnar) Summarize(stream labels.Labels, b *skipindex.Block) (s Summary, ok bool) {
-	defer runtime.KeepAlive(b)
 	k, _ := c.summarized(stream)
 	spec := &c.Columns[k]
 	bounds, _ := spec.stored.bounds(b)

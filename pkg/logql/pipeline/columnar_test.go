@@ -89,7 +89,7 @@ func TestColumnarSamples(t *testing.T) {
 			values := make([]ColumnValue, len(c.Columns))
 			for k := range values {
 				var col columns.Column
-				encoded, known := cache.Get(id, wanted[k])
+				encoded, known := cache.Get(nil, id, wanted[k])
 				require.True(t, known && col.Open(encoded, b.Len()))
 				if at := col.Index[i]; at > 0 && c.Needs(k, stream) {
 					values[k] = ColumnValue{Text: col.Values[at-1], Present: true}

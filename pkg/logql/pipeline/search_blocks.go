@@ -1,7 +1,6 @@
 package pipeline
 
 import (
-	"runtime"
 	"slices"
 
 	"github.com/prometheus/prometheus/model/labels"
@@ -76,7 +75,6 @@ func (c *Columnar) Refutes(cpu *cpupool.Slot, stream labels.Labels, b *skipindex
 	if !slices.ContainsFunc(n.questions, func(q question) bool { return q.kind != hasWords }) {
 		return n.verdict == no // Bloom filters have said all that is known about words.
 	}
-	defer runtime.KeepAlive(b)
 
 	metadata, complete := b.Columns(nil, c.from.searchReadsMetadata)
 	if !complete && b.MetaBytes > 0 && n.rest.mayReadMetadata(b) {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/internal/mapped"
 	"logstore/pkg/limits"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/blockplan"
@@ -43,9 +44,11 @@ func (b limited) Select(ctx context.Context, sel logql.Selection) ([]logql.Strea
 	if filter == nil || err != nil {
 		return nil, cmp.Or(err, exceeded)
 	}
+	var pins mapped.Pins
+	defer pins.Release()
 	s := &sifter{
 		filter:  filter,
-		planner: blockplan.New(blockplan.Needs{First: sel.Interval.Start, Last: sel.Interval.End - 1}),
+		planner: blockplan.New(blockplan.Needs{Pins: &pins, First: sel.Interval.Start, Last: sel.Interval.End - 1}),
 		check:   func(streams, chunks int) error { return b.check(ctx, streams, chunks) },
 	}
 	return s.sift(ctx, streams)

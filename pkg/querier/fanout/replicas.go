@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync"
 
+	"logstore/internal/mapped"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql"
@@ -149,7 +150,7 @@ func (p *replicatedChunk) Open(ctx context.Context) (*chunk.Chunk, error) {
 }
 
 // BlockIndex implements logql.LazyChunk.
-func (p *replicatedChunk) BlockIndex(ctx context.Context, want skipindex.Parts) (logql.BlockIndex, error) {
+func (p *replicatedChunk) BlockIndex(ctx context.Context, pins *mapped.Pins, want skipindex.Parts) (logql.BlockIndex, error) {
 	x, err := p.open(ctx)
 	if err != nil {
 		return nil, err
@@ -157,7 +158,7 @@ func (p *replicatedChunk) BlockIndex(ctx context.Context, want skipindex.Parts) 
 	if !x.onlyStored() {
 		return x, nil
 	}
-	return p.stored.BlockIndex(ctx, want)
+	return p.stored.BlockIndex(ctx, pins, want)
 }
 
 // open builds the index of the blocks, once.

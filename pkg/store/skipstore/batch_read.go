@@ -7,6 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"logstore/internal/mapped"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/model"
@@ -128,32 +129,32 @@ func (s *Store) wantedWith(ref model.ChunkRef, f *QueryBatch) *wantedBundles {
 }
 
 // readFromBundles returns a skip index from a bundle, nil if none has it. Damaged bundles do not cause an error.
-func (s *Store) readFromBundles(ctx context.Context, ref model.ChunkRef, want skipindex.Parts, f *QueryBatch) (*skipindex.ChunkIndex, error) {
+func (s *Store) readFromBundles(ctx context.Context, pins *mapped.Pins, ref model.ChunkRef, want skipindex.Parts, f *QueryBatch) (*skipindex.ChunkIndex, error) {
 	if f != nil {
-		if o, err := s.readWithBatch(ctx, ref, want, f); o != nil || err != nil {
+		if o, err := s.readWithBatch(ctx, pins, ref, want, f); o != nil || err != nil {
 			return o, err
 		}
 	}
 	// It may have been cached when the batch was planned, and evicted since.
-	return s.readWithBatch(ctx, ref, want, NewQueryBatch(slices.Values([]model.ChunkRef{ref})))
+	return s.readWithBatch(ctx, pins, ref, want, NewQueryBatch(slices.Values([]model.ChunkRef{ref})))
 }
 
 // readWithBatch reads a skip index together with others of the batch. It returns nil if the skip index was cached
 // when the batch was planned, or if it was read and evicted since.
-func (s *Store) readWithBatch(ctx context.Context, ref model.ChunkRef, want skipindex.Parts, f *QueryBatch) (*skipindex.ChunkIndex, error) {
+func (s *Store) readWithBatch(ctx context.Context, pins *mapped.Pins, ref model.ChunkRef, want skipindex.Parts, f *QueryBatch) (*skipindex.ChunkIndex, error) {
 	w := s.wantedWith(ref, f)
 	if w == nil {
 		return nil, nil
 	}
-	if o, err := s.readWanted(ctx, ref, want, w); o != nil || err != nil || s.suspended() {
+	if o, err := s.readWanted(ctx, pins, ref, want, w); o != nil || err != nil || s.suspended() {
 		return o, err
 	}
-	return s.readWanted(ctx, ref, want, w.sharedOn(schema.Day(ref.From)))
+	return s.readWanted(ctx, pins, ref, want, w.sharedOn(schema.Day(ref.From)))
 }
 
 // readWanted returns a skip index from one of the wanted bundles, nil if none has it.
 func (s *Store) readWanted(
-	ctx context.Context, ref model.ChunkRef, want skipindex.Parts, w *wantedBundles,
+	ctx context.Context, pins *mapped.Pins, ref model.ChunkRef, want skipindex.Parts, w *wantedBundles,
 ) (*skipindex.ChunkIndex, error) {
 	if err := s.findBundles(ctx, w); err != nil {
 		return nil, err
@@ -166,7 +167,7 @@ func (s *Store) readWanted(
 			if bundle = bundle.narrowedTo(ref); bundle == nil {
 				continue
 			}
-			o, err := s.readFromBundle(ctx, bundle, ref, want)
+			o, err := s.readFromBundle(ctx, pins, bundle, ref, want)
 			if o != nil || err != nil {
 				return o, err
 			}

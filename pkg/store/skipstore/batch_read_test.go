@@ -35,7 +35,7 @@ func TestSingleChunk(t *testing.T) {
 	blockIndex := func(i int) bool {
 		t.Helper()
 		d.Reset()
-		o, err := d.store.Chunk(d.refs[i]).BlockIndex(d.ctx, skipindex.Filters)
+		o, err := d.store.Chunk(d.refs[i]).BlockIndex(d.ctx, nil, skipindex.Filters)
 		require.NoError(t, err)
 		return o != nil
 	}
@@ -51,14 +51,14 @@ func TestSingleChunk(t *testing.T) {
 // TestForgottenSkipIndexes reads skip indexes from their bundle that were evicted from memory after a query began.
 func TestForgottenSkipIndexes(t *testing.T) {
 	d := newPacked(t)
-	known, _ := d.store.Chunk(d.refs[4]).BlockIndex(d.ctx, skipindex.Filters)
+	known, _ := d.store.Chunk(d.refs[4]).BlockIndex(d.ctx, nil, skipindex.Filters)
 	require.NotNil(t, known)
 	streams, err := d.store.Select(d.ctx, logql.Selection{Interval: model.Interval{Start: midnight, End: at(describedLines)}})
 	require.NoError(t, err)
 	for range 2 {
 		for _, s := range streams {
 			for _, p := range s.Chunks {
-				o, err := p.BlockIndex(d.ctx, skipindex.Filters)
+				o, err := p.BlockIndex(d.ctx, nil, skipindex.Filters)
 				require.NoError(t, err)
 				require.NotNil(t, o)
 				for _, ref := range d.refs {

@@ -63,7 +63,7 @@ func (a *asker) again(parts skipindex.Parts, want ...int) {
 	g.SetLimit(a.atOnce)
 	for _, i := range want {
 		g.Go(func() error {
-			o, err := a.store.Read(a.t.Context(), a.refs[i], parts, family)
+			o, err := a.store.Read(a.t.Context(), nil, a.refs[i], parts, family)
 			if err != nil || !a.none && (o == nil || o.Ref != a.refs[i]) {
 				return fmt.Errorf("chunk %d: %w", i, err)
 			}
@@ -234,7 +234,7 @@ func TestBundleAmongManyChunks(t *testing.T) {
 
 	batch := NewQueryBatch(slices.Values(all))
 	for _, ref := range refs[:100] {
-		o, err := d.store.Read(t.Context(), ref, skipindex.Zone(3), batch)
+		o, err := d.store.Read(t.Context(), nil, ref, skipindex.Zone(3), batch)
 		require.NoError(t, err)
 		require.True(t, sound(o, skipindex.Zone(3)))
 	}
@@ -257,7 +257,7 @@ func TestSmallFiltersAreReadOnce(t *testing.T) {
 	r.reopen()
 
 	for _, z := range []int{3, 9} {
-		o, err := r.store.Read(t.Context(), refs[7], skipindex.Zone(z), NewQueryBatch(slices.Values(refs)))
+		o, err := r.store.Read(t.Context(), nil, refs[7], skipindex.Zone(z), NewQueryBatch(slices.Values(refs)))
 		require.NoError(t, err)
 		require.NotNil(t, o)
 		require.EqualValues(t, 1, r.bundleRequests("sidecars"))

@@ -369,7 +369,7 @@ func TestPacksAtOnce(t *testing.T) {
 		for _, s := range streams {
 			for _, p := range s.Chunks {
 				wg.Go(func() {
-					o, err := p.BlockIndex(ctx, skipindex.Whole)
+					o, err := p.BlockIndex(ctx, nil, skipindex.Whole)
 					if i%4 > 0 && (err != nil || o == nil) {
 						t.Errorf("%v, %v", o, err)
 					}

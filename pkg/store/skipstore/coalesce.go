@@ -7,6 +7,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"logstore/internal/mapped"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/model"
 	"logstore/pkg/objstore"
@@ -204,7 +205,9 @@ func (s *Store) unpack(p *wantedBundle, run *bundleRun, read *runBytes) {
 
 	// Each record is written at once, while the bytes of its skip index are in the processor's cache.
 	now, decoded := s.millis(), 0
-	d := runDecoder{store: s, bundle: p.bundleInfo, read: read}
+	var pins mapped.Pins
+	defer pins.Release()
+	d := runDecoder{store: s, pins: &pins, bundle: p.bundleInfo, read: read}
 	for i := range refs {
 		if o, parts := d.decode(&refs[i]); o != nil {
 			s.cache.add(b, &refs[i], o, parts, now)
@@ -220,7 +223,9 @@ func (s *Store) unpack(p *wantedBundle, run *bundleRun, read *runBytes) {
 
 // runDecoder decodes the skip indexes of a run.
 type runDecoder struct {
-	store  *Store
+	store *Store
+	// pins hold the cached parts that are joined with those of the run.
+	pins   *mapped.Pins
 	bundle *bundleInfo
 	read   *runBytes
 
@@ -243,7 +248,7 @@ func (d *runDecoder) decode(ref *model.ChunkRef) (*skipindex.ChunkIndex, skipind
 		return nil, 0
 	}
 
-	if r, none, ok := d.store.find(ref, 0); ok && !none && o.Join(r) {
+	if r, none, ok := d.store.find(d.pins, ref, 0); ok && !none && o.Join(r) {
 		parts |= r.Parts()
 	}
 	return o, parts

@@ -45,7 +45,7 @@ func (r *rig) putFields(cfg Config, state string) (BundleName, []model.ChunkRef)
 func (r *rig) hasColumns(refs []model.ChunkRef, name string) bool {
 	batch := NewQueryBatch(slices.Values(refs))
 	return !slices.ContainsFunc(refs, func(ref model.ChunkRef) bool {
-		o, err := r.store.Read(r.t.Context(), ref, skipindex.FieldParts(name), batch)
+		o, err := r.store.Read(r.t.Context(), nil, ref, skipindex.FieldParts(name), batch)
 		require.NoError(r.t, err)
 		f, _ := o.Blocks[0].Field(skipindex.Logfmt, name)
 		return f.Column == nil

@@ -22,7 +22,7 @@ func (r *rig) buffer(ref model.ChunkRef) {
 
 func (r *rig) finds(ref model.ChunkRef) bool {
 	r.t.Helper()
-	o, err := r.store.Read(r.t.Context(), ref, skipindex.Whole, nil)
+	o, err := r.store.Read(r.t.Context(), nil, ref, skipindex.Whole, nil)
 	require.NoError(r.t, err)
 	return o != nil && o.Ref == ref
 }

@@ -37,28 +37,50 @@ func (s *mmapCache) hash(ref *model.ChunkRef) uint64 {
 	return max(mix(h, maphash.String(s.seed, ref.Tenant)^uint64(ref.Through)), 1)
 }
 
-// slot returns the slot of a chunk's record. seg is nil if there is none.
-func (s *mmapCache) slot(ref *model.ChunkRef) (found slot, seg *mapped.Segment) {
+// slotLocked returns the slot of a chunk's record, or nil, and marks the record as used.
+func (s *mmapCache) slotLocked(hash uint64, ref *model.ChunkRef) *slot {
+	p := s.places.find(hash)
+	if p == nil || !p.summary.Of(ref.Checksum) {
+		return nil
+	}
+	s.ring.Use(p.segment)
+	return p
+}
+
+// summary returns the summary of a chunk's record, if there is one.
+func (s *mmapCache) summary(ref *model.ChunkRef) (found skipindex.Summary, ok bool) {
 	h := s.hash(ref)
 	s.ring.RLock()
-	if p := s.places.find(h); p != nil && p.summary.Of(ref.Checksum) {
-		found, seg = *p, s.ring.Segment(p.segment)
+	if p := s.slotLocked(h, ref); p != nil {
+		found, ok = p.summary, true
 	}
 	s.ring.RUnlock()
-	if seg != nil {
-		seg.Use()
+	return found, ok
+}
+
+// pin returns the slot of a chunk's record, and its segment, which the caller must unpin. seg is nil if there is none.
+func (s *mmapCache) pin(ref *model.ChunkRef) (found slot, seg *mapped.Segment) {
+	h := s.hash(ref)
+	s.ring.RLock()
+	if p := s.slotLocked(h, ref); p != nil {
+		found, seg = *p, s.ring.Pin(p.segment)
 	}
+	s.ring.RUnlock()
 	return found, seg
 }
 
-// find returns the record of a chunk, if there is one.
-func (s *mmapCache) find(ref *model.ChunkRef) (r skipindex.Cached, ok bool) {
-	p, seg := s.slot(ref)
+// find returns the record of a chunk, if there is one. It is valid until pins are released.
+func (s *mmapCache) find(pins *mapped.Pins, ref *model.ChunkRef) (r skipindex.Cached, ok bool) {
+	p, seg := s.pin(ref)
 	if seg == nil {
 		return r, false
 	}
-	r = skipindex.OpenCached(p.record(seg), seg)
-	return r, r.Is(ref)
+	defer seg.Unpin()
+	record := skipindex.OpenCached(p.record(seg))
+	if !record.Is(ref) {
+		return r, false
+	}
+	return skipindex.OpenCached(pins.Keep(seg, record.Bytes())), true
 }
 
 // recordBatch has records to be added to the cache.
@@ -93,10 +115,10 @@ func (s *mmapCache) keep(b *recordBatch) error {
 
 // write writes records to one segment. ends are the ends of the records in data, plus from.
 func (s *mmapCache) write(data []byte, hashes []uint64, ends []int, from int) error {
-	return s.ring.Append(data, hashes, func(number uint32, _ *mapped.Segment, at int) {
+	return s.ring.Append(data, hashes, func(number uint32, at int) {
 		begin := 0
 		for i, h := range hashes {
-			record := skipindex.OpenCached(data[begin:], nil)
+			record := skipindex.OpenCached(data[begin:])
 			s.places.set(slot{hash: h, segment: number, at: uint32((at + begin) / skipindex.RecordAlign), summary: record.Summary()})
 			begin = ends[i] - from
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"logstore/internal/mapped"
 	"logstore/internal/testshort"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/model"
@@ -64,13 +65,13 @@ func TestMmapCacheKeepsWhatIsUsed(t *testing.T) {
 			require.LessOrEqual(t, s.ring.Bytes(), s.ring.Limit())
 			for k := range min(i, 5) {
 				used, _ := shelved(k)
-				_, ok := s.find(&used)
+				_, ok := s.find(nil, &used)
 				require.True(t, ok, "%d after %d", k, i)
 			}
 		}
 		for i := range 2000 {
 			ref, _ := shelved(i)
-			if r, ok := s.find(&ref); ok {
+			if r, ok := s.find(nil, &ref); ok {
 				require.Equal(t, ref, r.Object().Ref)
 				n++
 			}
@@ -80,7 +81,7 @@ func TestMmapCacheKeepsWhatIsUsed(t *testing.T) {
 		require.Equal(t, n, s.places.count())
 		ref, _ := shelved(0)
 		s.drop(&ref)
-		_, ok := s.find(&ref)
+		_, ok := s.find(nil, &ref)
 		require.False(t, ok)
 	})
 }
@@ -93,7 +94,7 @@ func TestMmapCacheLargeRecords(t *testing.T) {
 			o.Metas, o.Blocks = append(o.Metas, o.Metas...), append(o.Blocks, o.Blocks...)
 		}
 		s.put(t, ref, o)
-		r, ok := s.find(&ref)
+		r, ok := s.find(nil, &ref)
 		require.True(t, ok)
 		require.Len(t, r.Object().Blocks, 64)
 		for range 6 {
@@ -102,7 +103,7 @@ func TestMmapCacheLargeRecords(t *testing.T) {
 		other := ref
 		other.Checksum++
 		s.put(t, other, o)
-		_, ok = s.find(&other)
+		_, ok = s.find(nil, &other)
 		require.False(t, ok)
 	})
 }
@@ -124,6 +125,7 @@ func TestReadersKeepSegments(t *testing.T) {
 		for range 2 {
 			wg.Go(func() {
 				var held []*skipindex.ChunkIndex
+				pins := &mapped.Pins{}
 				for i := 0; ; i++ {
 					select {
 					case <-done:
@@ -131,7 +133,7 @@ func TestReadersKeepSegments(t *testing.T) {
 					default:
 					}
 					ref, _ := shelved(i % 1000)
-					if r, ok := s.find(&ref); ok {
+					if r, ok := s.find(pins, &ref); ok {
 						held = append(held, r.Object())
 					}
 					if len(held) < 50 {
@@ -144,7 +146,8 @@ func TestReadersKeepSegments(t *testing.T) {
 							return
 						}
 					}
-					held = held[:0]
+					pins.Release()
+					held, pins = held[:0], &mapped.Pins{}
 				}
 			})
 		}
@@ -171,11 +174,11 @@ func TestMemoryJoinsParts(t *testing.T) {
 	predicate := []skipindex.Predicate{{skipindex.Text(" needle-zzzzzzzzz ", false)}}
 
 	c.put(ref, nil)
-	o, known := c.get(ref, skipindex.Whole)
+	o, known := c.get(nil, ref, skipindex.Whole)
 	require.True(t, known)
 	require.Nil(t, o)
 	now = now.Add(negativeFor + time.Second)
-	_, known = c.get(ref, 0)
+	_, known = c.get(nil, ref, 0)
 	require.False(t, known)
 
 	w := skipindex.BundleWriter{Tenant: ref.Tenant}
@@ -188,11 +191,11 @@ func TestMemoryJoinsParts(t *testing.T) {
 	}
 
 	read(skipindex.Columns)
-	o, known = c.get(ref, skipindex.Columns)
+	o, known = c.get(nil, ref, skipindex.Columns)
 	require.True(t, known)
 	require.True(t, o.Blocks[0].HasTimes())
 	require.True(t, o.Blocks[0].MayContain(predicate), "the filters were not read")
-	parts, known := c.lacks(ref, skipindex.Whole, false)
+	parts, known := c.lacks(nil, ref, skipindex.Whole, false)
 	require.False(t, known)
 	require.Equal(t, skipindex.Filters, parts)
 	totals, ok := c.Totals(&ref)
@@ -200,14 +203,14 @@ func TestMemoryJoinsParts(t *testing.T) {
 	require.Equal(t, 1, totals.Entries)
 
 	read(skipindex.Filters)
-	o, known = c.get(ref, skipindex.Whole)
+	o, known = c.get(nil, ref, skipindex.Whole)
 	require.True(t, known)
 	require.Equal(t, whole.Append(nil), o.Append(nil))
 	require.False(t, o.Blocks[0].MayContain(predicate))
 	c.put(ref, nil) // by a reader that has looked for it in vain meanwhile
-	o, _ = c.get(ref, skipindex.Whole)
+	o, _ = c.get(nil, ref, skipindex.Whole)
 	require.NotNil(t, o)
 	c.cache.drop(&ref)
-	_, known = c.get(ref, 0)
+	_, known = c.get(nil, ref, 0)
 	require.False(t, known)
 }

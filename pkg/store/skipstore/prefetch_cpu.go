@@ -2,7 +2,6 @@ package skipstore
 
 import (
 	"iter"
-	"runtime"
 
 	"logstore/internal/mapped"
 	"logstore/pkg/format/skipindex"
@@ -37,20 +36,27 @@ func (s *mmapCache) prefetch(predicates []skipindex.Predicate, refs iter.Seq[*mo
 		}
 	}
 	_ = readSlots(list[:n])
-	found := 0
+	found, pinned := 0, 0
+	var number uint32
 	for i := range list[:n] {
 		// Only slots that are at home, as most are.
 		if p := list[i].home; len(predicates) > 0 && p.hash == list[i].hash {
-			seg := s.ring.Segment(p.segment)
-			if b := p.summary.Nearest(p.record(seg), predicates); b != nil {
-				segments[found], bytes[found] = seg, b
+			// Neighbours are mostly in one segment, and share its pin.
+			if pinned == 0 || p.segment != number {
+				number, segments[pinned] = p.segment, s.ring.Pin(p.segment)
+				pinned++
+			}
+			if b := p.summary.Nearest(p.record(segments[pinned-1]), predicates); b != nil {
+				bytes[found] = b
 				found++
 			}
 		}
 	}
 	s.ring.RUnlock()
 	_ = readBytes(bytes[:found])
-	runtime.KeepAlive(&segments)
+	for _, seg := range segments[:pinned] {
+		seg.Unpin()
+	}
 }
 
 // readSlots is not inlined and returns a result, so that the compiler does not remove the loads, and the CPU executes

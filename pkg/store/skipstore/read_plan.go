@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"logstore/internal/mapped"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/model"
 )
@@ -27,7 +28,7 @@ type readPlan struct {
 const maxExtra = 2
 
 // readFromBundle returns a skip index from a bundle, nil if the bundle does not have it, or if it was read and evicted since.
-func (s *Store) readFromBundle(ctx context.Context, p *wantedBundle, ref model.ChunkRef, want skipindex.Parts) (*skipindex.ChunkIndex, error) {
+func (s *Store) readFromBundle(ctx context.Context, pins *mapped.Pins, p *wantedBundle, ref model.ChunkRef, want skipindex.Parts) (*skipindex.ChunkIndex, error) {
 	plan, err := s.planFor(ctx, p, want)
 	if err == nil && !plan.asked.Has(want) {
 		s.awaitRuns(ctx, p, plan)
@@ -46,12 +47,12 @@ func (s *Store) readFromBundle(ctx context.Context, p *wantedBundle, ref model.C
 		}
 		break
 	}
-	if o, _ := s.get(ref, want); o != nil || read == nil {
+	if o, _ := s.get(pins, ref, want); o != nil || read == nil {
 		return o, nil
 	}
 
 	// The cache has not kept it.
-	d := runDecoder{store: s, bundle: p.bundleInfo, read: read}
+	d := runDecoder{store: s, pins: pins, bundle: p.bundleInfo, read: read}
 	if o, parts := d.decode(&ref); parts.Has(want) {
 		return o, nil
 	}
@@ -120,13 +121,15 @@ func (s *Store) newReadPlan(
 		return plan, ctx.Err()
 	}
 
+	var pins mapped.Pins
 	missing := slices.DeleteFunc(candidates(refs, plan.directory), func(ref model.ChunkRef) bool {
-		parts, known := s.lacks(ref, asked, p.roomy)
+		parts, known := s.lacks(&pins, ref, asked, p.roomy)
 		if !known {
 			plan.want |= parts
 		}
 		return known
 	})
+	pins.Release()
 	fewFilters := plan.directory != nil && plan.directory.FilterBytes() <= smallFilters*len(missing)
 	if plan.want.Zones() > 0 && (p.roomy && fewFilters || strings.HasPrefix(p.State, stateOfVersion3)) {
 		plan.want |= skipindex.Filters

@@ -25,7 +25,7 @@ func TestMoreOfSome(t *testing.T) {
 			if i%c.every == 1 {
 				want = skipindex.Columns
 			}
-			o, err := d.store.Read(t.Context(), ref, want, family)
+			o, err := d.store.Read(t.Context(), nil, ref, want, family)
 			require.NoError(t, err)
 			require.Equal(t, ref, o.Ref)
 			require.True(t, sound(o, want))

@@ -54,7 +54,7 @@ func (r *rig) readEach(ctx context.Context, refs []model.ChunkRef, want skipinde
 	r.t.Helper()
 	return objstoretest.RoundTrips(func() {
 		for _, ref := range refs {
-			o, err := r.store.Read(ctx, ref, want, batch)
+			o, err := r.store.Read(ctx, nil, ref, want, batch)
 			require.NoError(r.t, err)
 			require.NotNil(r.t, o)
 			require.Equal(r.t, ref, o.Ref)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"logstore/internal/cpupool"
+	"logstore/internal/mapped"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/format/skipindex"
@@ -32,7 +33,9 @@ func (s *Store) Rebuild(ctx context.Context, ref model.ChunkRef, object []byte) 
 	}
 
 	// A whole bucket would evict what queries need. So the cache only replaces its records, also negative ones.
-	if _, cached := s.cache.find(&ref); cached {
+	var pins mapped.Pins
+	defer pins.Release()
+	if _, cached := s.cache.find(&pins, &ref); cached {
 		s.put(ref, o)
 	}
 	return o.Append(nil), nil

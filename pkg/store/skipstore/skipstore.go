@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"logstore/internal/background"
+	"logstore/internal/mapped"
 	"logstore/internal/monotime"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/schema"
@@ -95,17 +96,17 @@ func (s *Store) PutDescribed(ctx context.Context, ref model.ChunkRef, object []b
 }
 
 // Read returns the skip index of a chunk with at least the wanted parts, nil if there is none that can be used. batch
-// has the chunks that the query needs besides.
-func (s *Store) Read(ctx context.Context, ref model.ChunkRef, want skipindex.Parts, batch *QueryBatch) (*skipindex.ChunkIndex, error) {
+// has the chunks that the query needs besides. The result is valid until pins are released.
+func (s *Store) Read(ctx context.Context, pins *mapped.Pins, ref model.ChunkRef, want skipindex.Parts, batch *QueryBatch) (*skipindex.ChunkIndex, error) {
 	if !s.Enabled() {
 		return nil, nil
 	}
-	if o, known := s.get(ref, want); known || s.suspended() {
+	if o, known := s.get(pins, ref, want); known || s.suspended() {
 		return o, nil
 	}
 	// A query can continue without it, and waits longer for the chunk itself.
 	ctx = objstore.WithUnavailableTimeout(ctx, objstore.ShortUnavailableTimeout)
-	o, err := s.readFromBundles(ctx, ref, want, batch)
+	o, err := s.readFromBundles(ctx, pins, ref, want, batch)
 	if err == nil {
 		err = ctx.Err()
 	}
@@ -118,13 +119,13 @@ func (s *Store) Read(ctx context.Context, ref model.ChunkRef, want skipindex.Par
 }
 
 // ReadAll returns the skip indexes of some chunks with at least the wanted parts, nil for those that cannot be read.
-func (s *Store) ReadAll(ctx context.Context, refs []model.ChunkRef, want skipindex.Parts) []*skipindex.ChunkIndex {
+func (s *Store) ReadAll(ctx context.Context, pins *mapped.Pins, refs []model.ChunkRef, want skipindex.Parts) []*skipindex.ChunkIndex {
 	out := make([]*skipindex.ChunkIndex, len(refs))
 	batch := NewQueryBatch(slices.Values(refs))
 	var missing []int
 	for i, ref := range refs {
 		var known bool
-		if out[i], known = s.get(ref, want); !known {
+		if out[i], known = s.get(pins, ref, want); !known {
 			missing = append(missing, i)
 		}
 	}
@@ -134,7 +135,7 @@ func (s *Store) ReadAll(ctx context.Context, refs []model.ChunkRef, want skipind
 	for part := range slices.Chunk(missing, len(missing)/rangesAtOnce+1) {
 		readers.Go(func() {
 			for _, i := range part {
-				out[i], _ = s.Read(ctx, refs[i], want, batch)
+				out[i], _ = s.Read(ctx, pins, refs[i], want, batch)
 			}
 		})
 	}
@@ -167,7 +168,9 @@ const maxUndescribed = 16
 // once, others in the background.
 func (s *Store) Remember(c *chunk.Chunk, size int, ref model.ChunkRef) {
 	remember := func() {
-		if s.Known(ref, skipindex.Whole) != nil {
+		var pins mapped.Pins
+		defer pins.Release()
+		if s.Known(&pins, ref, skipindex.Whole) != nil {
 			return
 		}
 		o, err := s.cfg.describeOpened(c, size, ref, nil)

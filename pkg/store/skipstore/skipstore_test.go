@@ -290,7 +290,7 @@ func TestSmallChunksAreRemembered(t *testing.T) {
 	d.run(queries[0], 5000)
 	read := d.ChunkBytes
 	require.Eventually(t, func() bool {
-		return !slices.ContainsFunc(d.refs, func(ref model.ChunkRef) bool { return d.store.SkipIndexes().Known(ref, skipindex.Whole) == nil })
+		return !slices.ContainsFunc(d.refs, func(ref model.ChunkRef) bool { return d.store.SkipIndexes().Known(nil, ref, skipindex.Whole) == nil })
 	}, time.Minute, time.Millisecond, "larger ones are described in the background")
 	d.Reset()
 	require.Equal(t, want[0], d.run(queries[0], 5000))

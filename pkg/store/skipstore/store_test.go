@@ -52,14 +52,14 @@ func TestBucketAway(t *testing.T) {
 	here := r.Requests.Bucket
 	r.Requests.Bucket = awayBucket{here}
 	for range 5 {
-		o, err := r.store.Read(t.Context(), ref, skipindex.Whole, nil)
+		o, err := r.store.Read(t.Context(), nil, ref, skipindex.Whole, nil)
 		require.NoError(t, err)
 		require.Nil(t, o)
 	}
 	require.Equal(t, 1, r.Lists+r.Whole+r.Ranges)
 	r.Requests.Bucket = here
 	now = now.Add(failedFor + time.Second)
-	o, err := r.store.Read(t.Context(), ref, skipindex.Whole, nil)
+	o, err := r.store.Read(t.Context(), nil, ref, skipindex.Whole, nil)
 	require.NoError(t, err)
 	require.NotNil(t, o)
 }

@@ -47,7 +47,7 @@ func (r *rig) keep(i int) {
 func (r *rig) readAll(n int) (found int) {
 	r.t.Helper()
 	for i := range n {
-		o, err := r.store.Read(r.t.Context(), freshRef(i), skipindex.Whole, nil)
+		o, err := r.store.Read(r.t.Context(), nil, freshRef(i), skipindex.Whole, nil)
 		require.NoError(r.t, err)
 		if o != nil {
 			require.Equal(r.t, freshRef(i), o.Ref)

@@ -3,6 +3,7 @@ package enginetest
 import (
 	"context"
 
+	"logstore/internal/mapped"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/skipindex"
 	"logstore/pkg/logql"
@@ -65,7 +66,7 @@ func (d *describedChunk) BlockStats() (t skipindex.Stats, ok bool) {
 }
 
 // AsBlock implements logql.LazyChunk.
-func (d *describedChunk) AsBlock() *skipindex.AsBlock {
+func (d *describedChunk) AsBlock(*mapped.Pins) *skipindex.AsBlock {
 	if d.source.opts.Fresh {
 		return nil
 	}
@@ -91,7 +92,7 @@ func (d *describedChunk) CanSkip(predicates []skipindex.Predicate, first, last i
 }
 
 // BlockIndex implements logql.LazyChunk.
-func (d *describedChunk) BlockIndex(ctx context.Context, want skipindex.Parts) (logql.BlockIndex, error) {
+func (d *describedChunk) BlockIndex(ctx context.Context, _ *mapped.Pins, want skipindex.Parts) (logql.BlockIndex, error) {
 	d.source.Outlined.Add(1)
 	if want.Has(skipindex.Columns) {
 		d.source.Columns.Add(1)
