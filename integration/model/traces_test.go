@@ -11,6 +11,7 @@ import (
 	"logstore/pkg/format/logline"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/format/skipindex"
+	"logstore/pkg/format/skipindex/column"
 	"logstore/pkg/objstore"
 	"logstore/pkg/store/fsck"
 	"logstore/pkg/store/skipstore"
@@ -82,7 +83,7 @@ func (o *oracle) traceIn(index *skipindex.ChunkIndex, block *skipindex.Block) (t
 	if block.Unique && block.Entries > len(times) {
 		return fmt.Sprintf("%d lines where %d are left", block.Entries, len(times))
 	}
-	block.EachMetadata(func(c *skipindex.Column) {
+	block.EachMetadata(func(c *column.Column) {
 		for _, value := range c.Values {
 			if !values[value] {
 				trace = fmt.Sprintf("the deleted metadata %s=%q", c.Name, value)

@@ -168,3 +168,17 @@ func AppendString[T string | []byte](b []byte, s T) []byte {
 
 // UvarintLen returns the number of bytes that binary.AppendUvarint appends for v.
 func UvarintLen[T int | uint32](v T) int { return (bits.Len64(uint64(v)|1) + 6) / 7 }
+
+// CutSection returns the section at the beginning of b and the rest. It is Buf.Section for a decoder without a Buf.
+func CutSection(b []byte) (section, rest []byte, ok bool) {
+	if len(b) > 0 && b[0] < 0x80 && int(b[0]) < len(b) { // Most names and values are short.
+		end := 1 + int(b[0])
+		return b[1:end:end], b[end:], true
+	}
+	n, k := binary.Uvarint(b)
+	if k <= 0 || n > uint64(len(b)-k) {
+		return nil, nil, false
+	}
+	end := k + int(n)
+	return b[k:end:end], b[end:], true
+}

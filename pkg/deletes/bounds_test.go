@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/pkg/format/skipindex"
+	"logstore/pkg/format/skipindex/column"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/columns"
 	"logstore/pkg/logql/engine"
@@ -70,7 +71,7 @@ func (s *numberScene) hasDecimals(t *testing.T) bool {
 	index, err := streams[0].Chunks[0].BlockIndex(t.Context(), nil, skipindex.Whole)
 	require.NoError(t, err)
 	f, _ := index.Blocks()[0].Field(skipindex.JSON, "n")
-	return skipindex.IsDecimals(f.Column)
+	return column.IsDecimals(f.Column)
 }
 
 // TestBoundsAgainstPlain compares the answers of bounds and of decimals with the reference evaluator, with and without

@@ -6,6 +6,7 @@ import (
 
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/skipindex"
+	"logstore/pkg/format/skipindex/column"
 	"logstore/pkg/logql"
 )
 
@@ -157,7 +158,7 @@ func addTextsOfColumns(texts map[string]struct{}, b *skipindex.Block) bool {
 		return true
 	}
 	complete := true
-	listed := b.EachMetadata(func(c *skipindex.Column) {
+	listed := b.EachMetadata(func(c *column.Column) {
 		complete = complete && c.Values != nil
 		texts[c.Name] = struct{}{}
 		for _, value := range c.Values {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"logstore/internal/decbuf"
 	"logstore/pkg/format/logline"
 )
 
@@ -50,8 +51,8 @@ func isAttributeProfile(section []byte) bool { return len(section) > 0 && sectio
 func (b *Block) attributeProfile() (attributeProfile, bool) {
 	rest, _ := b.nameSection()
 	_, n := binary.Uvarint(rest)
-	_, rest, _ = cutSection(rest[max(n, 0):])
-	section, _, _ := cutSection(rest)
+	_, rest, _ = decbuf.CutSection(rest[max(n, 0):])
+	section, _, _ := decbuf.CutSection(rest)
 	if n <= 0 || !isAttributeProfile(section) || len(section) != attributeProfileSize {
 		return attributeProfile{}, false
 	}

@@ -9,7 +9,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"logstore/internal/decbuf"
 	"logstore/internal/testshort"
+	"logstore/pkg/format/skipindex/column"
 	"logstore/pkg/model"
 )
 
@@ -88,7 +90,7 @@ func TestAttributesRuleOut(t *testing.T) {
 	cramped.ColumnBytes = 30
 	for name, opts := range map[string]Options{"with names": withAttributes, "without names": cramped} {
 		b := Build(traced(rng, 1000).input(), opts)
-		require.Equal(t, opts != cramped, b.EachMetadata(func(*Column) {}), name)
+		require.Equal(t, opts != cramped, b.EachMetadata(func(*column.Column) {}), name)
 		require.True(t, b.MayContain(inAttribute("arctic")), name)
 
 		for kind, draw := range texts {
@@ -139,8 +141,8 @@ func TestAttributesGolden(t *testing.T) {
 	var names, withoutColumn []string
 	for rest = rest[1:]; len(rest) > 0; {
 		var name, section []byte
-		name, rest, _ = cutSection(rest)
-		section, rest, _ = cutSection(rest)
+		name, rest, _ = decbuf.CutSection(rest)
+		section, rest, _ = decbuf.CutSection(rest)
 		if names = append(names, string(name)); len(section) == 0 {
 			withoutColumn = append(withoutColumn, string(name))
 		}

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"sync"
 
+	"logstore/internal/decbuf"
+	"logstore/pkg/format/skipindex/column"
 	"logstore/pkg/model"
 )
 
@@ -202,7 +204,7 @@ func (bd *builder) columns(in Input, b *Block, opts Options) (front, names []byt
 	for i := range in.Start {
 		bd.numbers = append(bd.numbers, uint64(in.End[i]-in.Start[i]))
 	}
-	lengths := appendPacked(nil, bd.numbers)
+	lengths := column.AppendPacked(nil, bd.numbers)
 	if opts.FineBytes > 0 && len(times)+len(lengths) > opts.FineBytes {
 		lengths = nil
 		if flags&expMask != expSeconds && len(times) > opts.FineBytes/4 {
@@ -280,7 +282,7 @@ func (bd *builder) times(ts []int64, unit int64) []byte {
 		bd.numbers = append(bd.numbers, uint64(now-last))
 		last = now
 	}
-	return appendPacked(binary.AppendVarint(nil, first), bd.numbers)
+	return column.AppendPacked(binary.AppendVarint(nil, first), bd.numbers)
 }
 
 func ceilDiv(a, b int64) int64 {
@@ -294,20 +296,6 @@ func ceilDiv(a, b int64) int64 {
 func appendSection(dst, section []byte) []byte {
 	dst = binary.AppendUvarint(dst, uint64(len(section)))
 	return append(dst, section...)
-}
-
-// cutSection returns the section at the beginning of b and the rest.
-func cutSection(b []byte) (section, rest []byte, ok bool) {
-	if len(b) > 0 && b[0] < 0x80 && int(b[0]) < len(b) { // Most names and values are short.
-		end := 1 + int(b[0])
-		return b[1:end:end], b[end:], true
-	}
-	n, k := binary.Uvarint(b)
-	if k <= 0 || n > uint64(len(b)-k) {
-		return nil, nil, false
-	}
-	end := k + int(n)
-	return b[k:end:end], b[end:], true
 }
 
 // Bytes returns the size of those parts of columns and filter that were read.
@@ -396,14 +384,14 @@ func (b *Block) Times(t *Times) bool {
 		return false
 	}
 	t.Unit, t.Exact = unit(b.columns[0]), b.columns[0]&flagExact != 0
-	section, _, ok := cutSection(b.columns[1:])
+	section, _, ok := decbuf.CutSection(b.columns[1:])
 	first, n := binary.Varint(section)
 	if !ok || n <= 0 || t.Unit == 0 {
 		return false
 	}
 	numbers := scratchNumbers.Get().(*[]uint64)
 	defer scratchNumbers.Put(numbers)
-	*numbers, ok = readPacked((*numbers)[:0], section[n:], b.Entries)
+	*numbers, ok = column.ReadPacked((*numbers)[:0], section[n:], b.Entries)
 	if !ok {
 		return false
 	}
@@ -435,14 +423,14 @@ func (b *Block) Lengths(dst []uint64) ([]uint64, bool) {
 	if len(section) == 0 {
 		return dst, false
 	}
-	return readPacked(dst, section, b.Entries)
+	return column.ReadPacked(dst, section, b.Entries)
 }
 
 // lengths returns the column of lengths, nil if there is none.
 func (b *Block) lengths() (section []byte) {
 	if len(b.columns) > 0 {
-		if _, rest, ok := cutSection(b.columns[1:]); ok {
-			section, _, _ = cutSection(rest)
+		if _, rest, ok := decbuf.CutSection(b.columns[1:]); ok {
+			section, _, _ = decbuf.CutSection(rest)
 		}
 	}
 	return section

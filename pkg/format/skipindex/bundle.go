@@ -237,7 +237,7 @@ func OpenBundle(middle []byte, tenant string) (*Bundle, error) {
 	if err != nil {
 		return nil, err
 	}
-	owner, rest, ok := cutSection(directory)
+	owner, rest, ok := decbuf.CutSection(directory)
 	if ok && string(owner) != tenant {
 		return nil, fmt.Errorf("%w: bundle of tenant %q", ErrForeign, owner)
 	}

@@ -45,7 +45,7 @@ func (o *ChunkIndex) appendChunkBounds(dst []byte, fields []*chunkField, room in
 		}
 		data = longer
 	}
-	if _, entries, _ := cutSection(data); len(entries) == 0 {
+	if _, entries, _ := decbuf.CutSection(data); len(entries) == 0 {
 		return dst
 	}
 	return appendSection(append(dst, 0), data)
@@ -111,7 +111,7 @@ func cutChunkBounds(group []byte) (bounds, rest []byte) {
 	if len(group) == 0 || group[0] != 0 {
 		return nil, group
 	}
-	bounds, rest, _ = cutSection(group[1:])
+	bounds, rest, _ = decbuf.CutSection(group[1:])
 	return bounds, rest
 }
 
@@ -144,7 +144,7 @@ type AsBlock struct {
 // newAsBlock returns nil if group 0 has no bounds of the chunk. The caller adds the blocks.
 func newAsBlock(group []byte) *AsBlock {
 	bounds, _ := cutChunkBounds(group)
-	names, fields, ok := cutSection(bounds)
+	names, fields, ok := decbuf.CutSection(bounds)
 	if !ok {
 		return nil
 	}

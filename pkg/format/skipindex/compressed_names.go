@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"encoding/binary"
 	"slices"
+
+	"logstore/internal/decbuf"
 )
 
 // The names of many attributes, their constant values and their dictionaries are text that shrinks to half. So they are
@@ -42,7 +44,7 @@ func (b *Block) storedColumns() []byte {
 func (b *Block) expandColumns() {
 	list, _ := b.nameSection()
 	entry, isMarked := bytes.CutPrefix(list, []byte(compressedNamesMark))
-	section, _, _ := cutSection(entry)
+	section, _, _ := decbuf.CutSection(entry)
 	frame, isFrame := bytes.CutPrefix(section, []byte(frameMark))
 	if size, _ := binary.Uvarint(frame); !isMarked || !isFrame || size > maxCompressedNames {
 		return

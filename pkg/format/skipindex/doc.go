@@ -10,7 +10,7 @@
 //     requires at least one of several probes.
 //   - zone: one of the partitions of a Bloom filter. A query reads only those of its keys.
 //   - Field: a label that the parser json or logfmt makes of the lines. The catalogue of a block has the names and kinds
-//     of its fields, and some of them have a Column (fields.go). Package pipeline finds them.
+//     of its fields, and some of them have a column (fields.go, package column). Package pipeline finds them.
 //   - Bounds: the least and the greatest value of a numeric field, in a block or in a whole chunk (AsBlock).
 //   - group: one of the partitions of a chunk's fields. A query reads only those of its fields.
 //   - vocabulary: the runs of letters in a chunk, and which of them each line has (vocabulary.go). A WordReader finds

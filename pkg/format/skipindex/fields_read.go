@@ -281,7 +281,7 @@ func (s *storedFields) sectionsOf(cells []byte, group, at, size int) [][]byte {
 		if cells[i] == 0 {
 			continue
 		}
-		if sections[i], data, ok = cutSection(data); len(sections[i]) == 0 {
+		if sections[i], data, ok = decbuf.CutSection(data); len(sections[i]) == 0 {
 			sections[i] = nil
 		}
 	}
@@ -311,7 +311,7 @@ func cutFrame(b []byte) (data, rest []byte, ok bool) {
 	if n <= 0 || size > maxFrame {
 		return nil, nil, false
 	}
-	if data, rest, ok = cutSection(b[n:]); !ok || len(data) >= int(size) {
+	if data, rest, ok = decbuf.CutSection(b[n:]); !ok || len(data) >= int(size) {
 		return data, rest, ok
 	}
 	// The group has a checksum of its own.

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/internal/testshort"
+	"logstore/pkg/format/skipindex/column"
 	"logstore/pkg/model"
 )
 
@@ -19,7 +20,7 @@ const fieldEntries = 200
 
 // fieldOf returns a field with a column. value returns "" for entries without the field.
 func fieldOf(name string, kind FieldKind, value func(entry int) string) Field {
-	var b ColumnBuilder
+	var b column.Builder
 	f := Field{FieldName: FieldName{Name: name}, Kind: kind}
 	for i := range fieldEntries {
 		if v := value(i); v != "" {
@@ -60,10 +61,10 @@ func withFields(room int) *ChunkIndex {
 	return o
 }
 
-func valuesOf(t *testing.T, column []byte) (values []string) {
+func valuesOf(t *testing.T, encoded []byte) (values []string) {
 	t.Helper()
-	var c Column
-	require.True(t, c.Decode(column, fieldEntries))
+	var c column.Column
+	require.True(t, c.Decode(encoded, fieldEntries))
 	for _, number := range c.Index {
 		values = append(values, append([]string{""}, c.Values...)[number])
 	}
@@ -198,24 +199,6 @@ func TestFieldsOfAChunkAreBounded(t *testing.T) {
 	require.NotNil(t, level.Column)
 }
 
-func TestColumnBuilder(t *testing.T) {
-	var b ColumnBuilder
-	for _, distinct := range []int{1, linearValues + 1, 129, 5000} {
-		b.Reset()
-		for i := range 3 * distinct {
-			require.Equal(t, i < distinct, b.Set(2*i, fmt.Sprint(i%distinct)))
-		}
-		var c Column
-		require.True(t, c.Decode(b.Append(nil, 6*distinct), 6*distinct))
-		require.Len(t, c.Values, distinct)
-		for i := range 3 * distinct {
-			require.Equal(t, fmt.Sprint(i%distinct), c.Values[c.Index[2*i]-1])
-			require.Zero(t, c.Index[2*i+1])
-		}
-	}
-	require.Equal(t, fieldOf("", String, func(int) string { return "x" }).Column, ConstantColumn("x", fieldEntries))
-}
-
 // TestVerbatim checks that a block with a line that may hide a value is never ruled out for it.
 func TestVerbatim(t *testing.T) {
 	absent := []Predicate{{Verbatim(" quetzal "), MetadataName("bird")}}
@@ -294,7 +277,7 @@ func FuzzFields(f *testing.F) {
 			s.each(block, func(f *Field) { fields = append(fields, *f) })
 			for _, f := range fields {
 				found, _ := s.field(f.Parser, f.Name, block, columnFrame)
-				new(Column).Decode(found.Column, fieldEntries)
+				new(column.Column).Decode(found.Column, fieldEntries)
 			}
 		}
 	})

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"unique"
 	"unsafe"
+
+	"logstore/internal/decbuf"
 )
 
 // groupFields has the catalogues and the columns of fields of the blocks of a Group. The blocks are small and have
@@ -104,7 +106,7 @@ type groupCursor struct {
 }
 
 func (g *groupFields) cursor(block int) groupCursor {
-	entries, columns, _ := cutSection(g.data[g.starts[block]:])
+	entries, columns, _ := decbuf.CutSection(g.data[g.starts[block]:])
 	return groupCursor{names: g.names, entries: entries, columns: columns}
 }
 

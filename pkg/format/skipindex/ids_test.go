@@ -283,22 +283,3 @@ func TestCoarseColumns(t *testing.T) {
 		require.Equal(t, ceilDiv(ts, 1e9), times.Ticks[i])
 	}
 }
-
-// TestPackedExceptions checks that a few large numbers do not widen the others.
-func TestPackedExceptions(t *testing.T) {
-	v := make([]uint64, 1000)
-	for i := range v {
-		if v[i] = uint64(5 + i%4); i%50 == 7 {
-			v[i] = math.MaxUint64 >> (i % 64)
-		}
-	}
-	packed := appendPacked(nil, v)
-	require.Less(t, len(packed), 500)
-	got, ok := readPacked(nil, packed, len(v))
-	require.True(t, ok)
-	require.Equal(t, v, got)
-	for n := range len(packed) {
-		_, ok := readPacked(nil, packed[:n], len(v))
-		require.False(t, ok)
-	}
-}

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"logstore/pkg/format/logline"
+	"logstore/pkg/format/skipindex/column"
 	"logstore/pkg/model"
 )
 
@@ -26,7 +27,7 @@ func (b *Block) Levels() (levels []string, ok bool) {
 	if b.MetaBytes > 0 {
 		return nil, false
 	}
-	b.EachMetadata(func(c *Column) {
+	b.EachMetadata(func(c *column.Column) {
 		if c.Name != LineLevels {
 			return
 		}

@@ -8,6 +8,7 @@ import (
 
 	"logstore/internal/decbuf"
 	"logstore/pkg/format/logline"
+	"logstore/pkg/format/skipindex/column"
 	"logstore/pkg/model"
 )
 
@@ -27,7 +28,7 @@ type nameTable struct {
 // nameValues are the values of one name.
 type nameValues struct {
 	name   string
-	column ColumnBuilder
+	column column.Builder
 	// next is the entry behind the last one that has the name.
 	next int
 	// constant is set as long as the entries before next all have the same value. Only the first of them is in column.
@@ -112,8 +113,8 @@ func (v *nameValues) set(i int, value string) {
 
 // expand gives the column the entries that were only counted.
 func (v *nameValues) expand() {
-	for i := 1; v.constant && i < v.next; i++ {
-		v.column.cells = append(v.column.cells, cell{uint32(i), 1})
+	if v.constant {
+		v.column.Repeat(1, v.next, 1)
 	}
 	v.constant = false
 }
@@ -121,7 +122,7 @@ func (v *nameValues) expand() {
 // encodeColumn encodes the column of a block with so many entries.
 func (v *nameValues) encodeColumn(entries int) {
 	if v.constant && v.next == entries {
-		v.encoded = appendConstantColumn(v.encoded[:0], v.first, entries)
+		v.encoded = column.AppendConstant(v.encoded[:0], v.first, entries)
 		return
 	}
 	v.expand()
@@ -187,7 +188,5 @@ func (v *nameValues) holdsIDs(entries int) bool {
 	if v.column.Values() <= max(fewValues, entries/repeats) {
 		return false
 	}
-	var form [1 + maxUnit]byte
-	_, _, isNumber := splitDecimal(form[:0], v.column.Value(1))
-	return !isNumber || len(v.column.Value(1)) > longestMeasurement
+	return !column.FitsDecimals(v.column.Value(1)) || len(v.column.Value(1)) > longestMeasurement
 }

@@ -5,12 +5,15 @@ import (
 	"slices"
 	"strings"
 	"unsafe"
+
+	"logstore/internal/decbuf"
+	"logstore/pkg/format/skipindex/column"
 )
 
 // Columns decodes the columns of the names that want accepts, all if it is nil. complete is false if one of them is not
 // stored as a column, or if the block has no columns. It reuses the memory of earlier columns. The values, and the
 // argument of want, point into the block.
-func (b *Block) Columns(reused []Column, want func(name string) bool) (columns []Column, complete bool) {
+func (b *Block) Columns(reused []column.Column, want func(name string) bool) (columns []column.Column, complete bool) {
 	columns = reused[:0]
 	complete = b.eachName(func(name, section []byte) bool {
 		if want != nil && !want(view(name)) {
@@ -26,7 +29,7 @@ func (b *Block) Columns(reused []Column, want func(name string) bool) (columns [
 	if !complete {
 		return nil, false
 	}
-	slices.SortFunc(columns, func(x, y Column) int { return strings.Compare(x.Name, y.Name) })
+	slices.SortFunc(columns, func(x, y column.Column) int { return strings.Compare(x.Name, y.Name) })
 	return columns, true
 }
 
@@ -37,10 +40,10 @@ func (b *Block) HasColumns(want func(name string) bool) bool {
 
 // EachMetadata calls fn with each name of metadata and its column, which is valid during the call. Its values are nil if
 // the name has no column. It reports false if the block does not have the names.
-func (b *Block) EachMetadata(fn func(*Column)) bool {
+func (b *Block) EachMetadata(fn func(*column.Column)) bool {
 	return b.eachName(func(name, section []byte) bool {
-		c := Column{Name: string(name)}
-		if _, ok := c.decodeDictionary(section); !ok {
+		c := column.Column{Name: string(name)}
+		if !c.DecodeValues(section) {
 			c.Values = nil
 		}
 		fn(&c)
@@ -59,8 +62,8 @@ func (b *Block) eachName(fn func(name, section []byte) bool) bool {
 	rest = rest[n:]
 	for range count {
 		var name, section []byte
-		if name, rest, ok = cutSection(rest); ok {
-			section, rest, ok = cutSection(rest)
+		if name, rest, ok = decbuf.CutSection(rest); ok {
+			section, rest, ok = decbuf.CutSection(rest)
 		}
 		if !ok || !isAttributeProfile(section) && !fn(name, section) {
 			return false
@@ -77,9 +80,9 @@ func (b *Block) nameSection() ([]byte, bool) {
 	if len(b.columns) == 0 {
 		return nil, false
 	}
-	_, rest, ok := cutSection(b.columns[1:])
+	_, rest, ok := decbuf.CutSection(b.columns[1:])
 	if ok {
-		_, rest, ok = cutSection(rest)
+		_, rest, ok = decbuf.CutSection(rest)
 	}
 	return rest, ok
 }

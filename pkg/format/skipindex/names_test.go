@@ -5,6 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"logstore/pkg/format/skipindex/column"
 	"logstore/pkg/model"
 )
 
@@ -23,5 +24,5 @@ func TestNameTwiceInAnEntry(t *testing.T) {
 	}, Options{MaxBytes: 1 << 10})
 	columns, complete := b.Columns(nil, nil)
 	require.True(t, complete)
-	require.Equal(t, []Column{{Name: "n", Values: []string{"a", "b", "c"}, Index: []uint64{2, 3, 0}}}, columns)
+	require.Equal(t, []column.Column{{Name: "n", Values: []string{"a", "b", "c"}, Index: []uint64{2, 3, 0}}}, columns)
 }

@@ -2,6 +2,8 @@ package skipindex
 
 import (
 	"slices"
+
+	"logstore/pkg/format/skipindex/column"
 )
 
 // This file has what searches ask of a skip index beyond what LogQL does.
@@ -81,8 +83,8 @@ func (m *metadataTest) mayBeIn(f *filter, b *Block) bool {
 	found := false
 	complete := b.eachName(func(name, section []byte) bool {
 		if m.name(view(name)) && (len(section) > 0 || !filtered) {
-			var c Column
-			_, ok := c.decodeDictionary(section)
+			var c column.Column
+			ok := c.DecodeValues(section)
 			found = !ok || m.value == nil || slices.ContainsFunc(c.Values, m.value)
 		}
 		return !found

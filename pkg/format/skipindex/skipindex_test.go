@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"encoding/hex"
 	"fmt"
-	"math"
 	"math/rand/v2"
 	"os"
 	"slices"
@@ -244,28 +243,6 @@ func TestRoom(t *testing.T) {
 		require.Equal(t, 1000, b.Entries)
 	}
 	require.Zero(t, Build(Input{}, wide))
-}
-
-func TestPacked(t *testing.T) {
-	rng := rand.New(rand.NewPCG(5, 5))
-	for width := range 65 {
-		for _, n := range []int{0, 1, 2, 127, 128, 129, 300} {
-			v := make([]uint64, n)
-			low := rng.Uint64() >> rng.IntN(64)
-			for i := range v {
-				v[i] = low
-				if width > 0 {
-					v[i] += rng.Uint64() >> (64 - width)
-				}
-				if v[i] < low {
-					v[i] = math.MaxUint64
-				}
-			}
-			got, ok := readPacked(nil, appendPacked(nil, v), n)
-			require.True(t, ok)
-			require.True(t, slices.Equal(v, got), "width %d, %d numbers", width, n)
-		}
-	}
 }
 
 func testObject() *ChunkIndex {

@@ -138,6 +138,9 @@ func (s *runSet) flush(dst []byte) []byte {
 	return append(dst, 0)
 }
 
+// span is a range of numbers of runs.
+type span struct{ from, to uint32 }
+
 // cutSet appends the ranges of the first of some sets to dst, and returns the other sets. It reports false unless the
 // set is valid and all its numbers are below count.
 func cutSet(dst []span, sets []byte, count int) (ranges []span, rest []byte, ok bool) {

@@ -3,6 +3,8 @@ package skipindex
 import (
 	"encoding/binary"
 	"math"
+
+	"logstore/pkg/format/skipindex/column"
 )
 
 // maxBlockRuns bounds the runs of a block, and their lists, whose numbers have 16 bits.
@@ -17,17 +19,17 @@ type runCollector struct {
 	wanted bool
 	// room bounds the bytes of the vocabulary.
 	room int
-	runs ColumnBuilder
+	runs column.Builder
 	// lists has the runs of words, as 16-bit numbers.
-	lists ColumnBuilder
+	lists column.Builder
 	// found has the 16-bit number of the list of each word with runs, in the order of the text. lineEnds has the end
 	// of each line in it.
 	found    []byte
 	lineEnds []uint32
 	// sequences has the distinct parts of found that lines have, and setOf the set of each.
-	sequences ColumnBuilder
+	sequences column.Builder
 	setOf     []uint32
-	sets      ColumnBuilder
+	sets      column.Builder
 	set       runSet
 	scratch   []byte
 	lines     []byte
@@ -47,14 +49,14 @@ func (c *runCollector) listOf(word []byte) uint16 {
 	}
 	c.scratch = c.scratch[:0]
 	for run := range runsOf(word) {
-		c.scratch = le.AppendUint16(c.scratch, uint16(c.runs.numberOf(view(run))-1))
+		c.scratch = le.AppendUint16(c.scratch, uint16(c.runs.Number(view(run))-1))
 	}
 	if len(c.scratch) == 0 {
 		return 0
 	}
 	// Prose and random tokens have so many runs that their sets would not fit. Giving up early spares ingest the work.
 	c.wanted = c.runs.DictionaryBytes() <= c.room/2 && max(c.runs.Values(), c.lists.Values()) < maxBlockRuns
-	return uint16(c.lists.numberOf(view(c.scratch)))
+	return uint16(c.lists.Number(view(c.scratch)))
 }
 
 // lineEnd returns where the line ends whose words are being collected. ends has the ends of all lines in the text.
@@ -77,7 +79,7 @@ func (c *runCollector) finish() *vocabulary {
 	from := uint32(0)
 	for _, to := range c.lineEnds {
 		sequence := c.found[from:to]
-		number := int(c.sequences.numberOf(view(sequence))) - 1
+		number := int(c.sequences.Number(view(sequence))) - 1
 		if number == len(c.setOf) {
 			c.setOf = append(c.setOf, c.numberOfSet(sequence))
 		}
@@ -89,8 +91,8 @@ func (c *runCollector) finish() *vocabulary {
 	}
 
 	v := &vocabulary{states: []byte{listsAllRuns}, lines: appendSection(nil, c.lines)}
-	v.runs = c.runs.join(string(runEnd))
-	v.sets = c.sets.join("")
+	v.runs = joinValues(&c.runs, string(runEnd))
+	v.sets = joinValues(&c.sets, "")
 	return v
 }
 
@@ -103,11 +105,11 @@ func (c *runCollector) numberOfSet(sequence []byte) uint32 {
 		}
 	}
 	c.scratch = c.set.flush(c.scratch[:0])
-	return c.sets.numberOf(view(c.scratch)) - 1
+	return c.sets.Number(view(c.scratch)) - 1
 }
 
-// join returns the values, each followed by end.
-func (b *ColumnBuilder) join(end string) []byte {
+// joinValues returns the values of a dictionary, each followed by end.
+func joinValues(b *column.Builder, end string) []byte {
 	out := make([]byte, 0, b.DictionaryBytes())
 	for i := range b.Values() {
 		out = append(append(out, b.Value(i+1)...), end...)

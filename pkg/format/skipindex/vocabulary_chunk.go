@@ -4,6 +4,9 @@ import (
 	"bytes"
 	"encoding/binary"
 	"slices"
+
+	"logstore/internal/decbuf"
+	"logstore/pkg/format/skipindex/column"
 )
 
 const (
@@ -56,7 +59,7 @@ func (v *vocabulary) encode() []byte {
 
 // vocabularyMerger has the vocabularies of the blocks of a chunk.
 type vocabularyMerger struct {
-	runs ColumnBuilder
+	runs column.Builder
 	// uses has an element for each run.
 	uses   []runUse
 	blocks []mergedBlock
@@ -99,7 +102,7 @@ func (m *vocabularyMerger) add(v *vocabulary) {
 	}
 	b := mergedBlock{sets: v.sets}
 	for run := range bytes.Lines(v.runs) {
-		number := m.runs.numberOf(view(run[:len(run)-1])) - 1
+		number := m.runs.Number(view(run[:len(run)-1])) - 1
 		if int(number) == len(m.uses) {
 			m.uses = append(m.uses, runUse{})
 		}
@@ -108,7 +111,7 @@ func (m *vocabularyMerger) add(v *vocabulary) {
 	}
 
 	// The block was built by this process, so its vocabulary is valid. It has no more sets than lines.
-	section, _, _ := cutSection(v.lines)
+	section, _, _ := decbuf.CutSection(v.lines)
 	b.lines, _ = readLines(nil, section, len(section))
 	linesOfSet := make([]int, slices.Max(b.lines)+1)
 	for _, set := range b.lines {
@@ -185,14 +188,14 @@ func (m *vocabularyMerger) merge(listed []bool) *vocabulary {
 	}
 	// Runs that occur together are in as many lines. This order makes them neighbours, so sets have few ranges.
 	slices.SortStableFunc(order, func(x, y int) int { return m.uses[y].lines - m.uses[x].lines })
-	numberOf := make([]uint32, len(listed))
+	Number := make([]uint32, len(listed))
 	for number, run := range order {
-		numberOf[run] = uint32(number)
+		Number[run] = uint32(number)
 		v.runs = append(append(v.runs, m.runs.Value(run+1)...), runEnd)
 	}
 
 	var (
-		sets    ColumnBuilder
+		sets    column.Builder
 		set     runSet
 		setOf   []uint32
 		scratch []byte
@@ -206,12 +209,12 @@ func (m *vocabularyMerger) merge(listed []bool) *vocabulary {
 			for _, r := range m.ranges {
 				for _, run := range b.runs[r.from:r.to] {
 					if listed[run] {
-						set.add(numberOf[run])
+						set.add(Number[run])
 					}
 				}
 			}
 			scratch = set.flush(scratch[:0])
-			setOf = append(setOf, sets.numberOf(view(scratch))-1)
+			setOf = append(setOf, sets.Number(view(scratch))-1)
 		}
 
 		scratch = scratch[:0]
@@ -220,6 +223,6 @@ func (m *vocabularyMerger) merge(listed []bool) *vocabulary {
 		}
 		v.lines = appendSection(v.lines, scratch)
 	}
-	v.sets = sets.join("")
+	v.sets = joinValues(&sets, "")
 	return v
 }

@@ -3,6 +3,9 @@ package skipindex
 import (
 	"bytes"
 	"slices"
+
+	"logstore/internal/decbuf"
+	"logstore/pkg/format/skipindex/column"
 )
 
 // maxNeedles bounds the needles of a WordTest, each of which has a bit in a mask.
@@ -104,7 +107,7 @@ type WordReader struct {
 
 // Answer applies a test to a block. It needs the part Vocabulary. With SomePass and withColumn it returns a column
 // in which exactly the lines that pass have a value.
-func (r *WordReader) Answer(test *WordTest, b *Block, withColumn bool) (answer WordAnswer, column []byte) {
+func (r *WordReader) Answer(test *WordTest, b *Block, withColumn bool) (answer WordAnswer, encoded []byte) {
 	if !b.HasVocabulary() {
 		return SomeMayPass, nil
 	}
@@ -133,7 +136,7 @@ func (r *WordReader) Answer(test *WordTest, b *Block, withColumn bool) (answer W
 	case known != r.knownIn(listsAllRuns):
 		return SomeMayPass, nil
 	case withColumn:
-		return SomePass, columnOfPasses(r.numbers, passes)
+		return SomePass, column.OfPasses(r.numbers, passes)
 	}
 	return SomePass, nil
 }
@@ -261,30 +264,9 @@ func (r *WordReader) readSets() (ok bool) {
 
 	r.sections = make([][]byte, len(r.states))
 	for i, rest := 0, r.lines; i < len(r.sections); i++ {
-		if r.sections[i], rest, ok = cutSection(rest); !ok {
+		if r.sections[i], rest, ok = decbuf.CutSection(rest); !ok {
 			return false
 		}
 	}
 	return true
-}
-
-// columnOfPasses returns the column in which the lines of the sets that pass have the empty value.
-func columnOfPasses(sets []uint32, passes []byte) []byte {
-	dst := make([]byte, 0, 8+len(sets)/8+2*len(sets)/packedGroup)
-	dst = appendSection(append(dst, 1), nil)
-	for group := range slices.Chunk(sets, packedGroup) {
-		dst = append(dst, 0, 1) // the least number, and one bit for each line
-		for ; len(group) >= 8; group = group[8:] {
-			dst = append(dst, passes[group[0]]|passes[group[1]]<<1|passes[group[2]]<<2|passes[group[3]]<<3|
-				passes[group[4]]<<4|passes[group[5]]<<5|passes[group[6]]<<6|passes[group[7]]<<7)
-		}
-		if len(group) > 0 {
-			last := byte(0)
-			for i, set := range group {
-				last |= passes[set] << i
-			}
-			dst = append(dst, last)
-		}
-	}
-	return dst
 }

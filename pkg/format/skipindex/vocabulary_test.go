@@ -12,6 +12,7 @@ import (
 
 	"logstore/internal/testseed"
 	"logstore/internal/testshort"
+	"logstore/pkg/format/skipindex/column"
 )
 
 var withVocabulary = Options{BitsPerKey: 6, MaxBytes: 1 << 20, VocabularyBytes: 1 << 20}
@@ -51,13 +52,13 @@ func requireRightAnswer(t *testing.T, r *WordReader, b *Block, lines []string, t
 			want[i] = 1
 		}
 	}
-	answer, column := r.Answer(testFor(text, negate), b, true)
+	answer, encoded := r.Answer(testFor(text, negate), b, true)
 	if answer != SomeMayPass {
 		require.Equal(t, slices.Contains(want, 1), answer == SomePass, "%q in %q", text, lines)
 	}
 	if answer == SomePass {
-		var c Column
-		require.True(t, c.Decode(column, len(lines)))
+		var c column.Column
+		require.True(t, c.Decode(encoded, len(lines)))
 		require.Equal(t, want, c.Index, "%q in %q", text, lines)
 	}
 	return answer
@@ -229,8 +230,8 @@ func FuzzVocabulary(f *testing.F) {
 		var r WordReader
 		for _, test := range []*WordTest{testFor("timeout", false), testFor("done", true)} {
 			for i := range o.Blocks {
-				if answer, column := r.Answer(test, &o.Blocks[i], true); answer == SomePass {
-					require.True(t, new(Column).Decode(column, o.Blocks[i].Entries))
+				if answer, encoded := r.Answer(test, &o.Blocks[i], true); answer == SomePass {
+					require.True(t, new(column.Column).Decode(encoded, o.Blocks[i].Entries))
 				}
 			}
 		}

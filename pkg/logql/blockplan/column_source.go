@@ -11,6 +11,7 @@ import (
 	"logstore/internal/mapped"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/skipindex"
+	"logstore/pkg/format/skipindex/column"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/columns"
 	"logstore/pkg/logql/pipeline"
@@ -177,7 +178,7 @@ func (c *ColumnSource) readsLines(s *Step) bool {
 func (c *ColumnSource) RefusesAll(slot *cpupool.Slot, scratch *columns.Column, stream labels.Labels, s *Step) bool {
 	refused := func(k int) bool {
 		// Decimals take as long to decode without their entries as with them, and their bounds have had their say.
-		cheap := !skipindex.IsDecimals(s.Columns[k].Data)
+		cheap := !column.IsDecimals(s.Columns[k].Data)
 		if !cheap || !c.Folds(k, nil) || !c.Needs(k, stream) || !scratch.OpenValues(s.Columns[k]) {
 			return false
 		}

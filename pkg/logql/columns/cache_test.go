@@ -30,7 +30,7 @@ func blockOf(i int) *BlockID {
 }
 
 // column returns a column with the values a, none, b and a, with a prefix.
-func column(prefix string) *Builder {
+func columnOf(prefix string) *Builder {
 	var b Builder
 	b.Set(0, prefix+"a")
 	b.Set(2, prefix+"b")
@@ -93,14 +93,14 @@ func TestNumbers(t *testing.T) {
 		}
 		return float64(len(value)), nil
 	}
-	b := column("y")
+	b := columnOf("y")
 	require.True(t, b.Convert(Floats, length))
 	c.Put(blockOf(1), 5, b, 1000)
 	col := get(t, c, blockOf(1))
 	require.Equal(t, Floats, col.Kind())
 	require.EqualValues(t, 2, col.Number(2))
 	require.Equal(t, []string{"ya", "-", "yb", "ya"}, values(col))
-	b = column("xx")
+	b = columnOf("xx")
 	require.False(t, b.Convert(Floats, length))
 	c.Put(blockOf(2), 5, b, 1000)
 	col = get(t, c, blockOf(2))
@@ -112,7 +112,7 @@ func TestWhatIsUsedStays(t *testing.T) {
 	const limit = 128 << 10
 	each(t, limit, func(t *testing.T, c *Cache) {
 		for i := range 5000 {
-			c.Put(blockOf(i), 5, column(fmt.Sprint(i)), 1000)
+			c.Put(blockOf(i), 5, columnOf(fmt.Sprint(i)), 1000)
 			require.LessOrEqual(t, c.ring.Bytes(), int64(limit))
 			for k := range min(i, 3) {
 				col := get(t, c, blockOf(k))
@@ -162,7 +162,7 @@ func TestSecondQueryBuilds(t *testing.T) {
 		<-hold
 		built <- wanted
 		for _, name := range wanted {
-			c.Put(id, name, column(""), 1000)
+			c.Put(id, name, columnOf(""), 1000)
 		}
 	}
 	c.Build(id, []ID{5, 6}, 10, build)

@@ -6,7 +6,7 @@ import (
 	"strconv"
 
 	"logstore/internal/mapped"
-	"logstore/pkg/format/skipindex"
+	"logstore/pkg/format/skipindex/column"
 )
 
 // Encoded is the column of a field in a block, from the cache or from a skip index.
@@ -21,7 +21,7 @@ type Encoded struct {
 // Column is a decoded column. Its strings point into the encoded column, and are valid until the query
 // releases its pins.
 type Column struct {
-	skipindex.Column
+	column.Column
 	Encoded
 	// floats are the numbers of a column that OpenNumbers has decoded.
 	floats []float64
@@ -79,7 +79,7 @@ func (c *Column) OpenValues(e Encoded) bool {
 	return e.Data == nil || c.DecodeValues(e.Data)
 }
 
-// OpenTally is OpenValues that also counts the entries of each value: see skipindex.Column.Tally. e must have data.
+// OpenTally is OpenValues that also counts the entries of each value: see column.Column.Tally. e must have data.
 func (c *Column) OpenTally(e Encoded, entries int, counts []uint32) ([]uint32, bool) {
 	c.Encoded = e
 	return c.Tally(e.Data, entries, counts)
@@ -98,7 +98,7 @@ func (c *Column) Number(i int) float64 {
 
 // Builder builds a column for the cache.
 type Builder struct {
-	skipindex.ColumnBuilder
+	column.Builder
 	// kind is the kind of numbers.
 	kind    Kind
 	numbers []byte

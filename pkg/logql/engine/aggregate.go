@@ -99,7 +99,7 @@ func accumulate[C any](m *matrix, agg *syntax.VectorAggregation, acct *memTracke
 	out := newMatrix(m.steps)
 	groups := columnSet{m: out, acct: acct}
 	g := newGrouper(agg.Grouping)
-	cells := map[*column][]C{}
+	cells := map[*matrixColumn][]C{}
 	held := int64(0)
 	defer func() { _ = acct.hold(-held) }() // releasing never fails
 	for _, c := range m.columns {
@@ -136,7 +136,7 @@ func accumulate[C any](m *matrix, agg *syntax.VectorAggregation, acct *memTracke
 }
 
 // each calls fn for the steps that have a value.
-func (c *column) each(fn func(k int, v float64)) {
+func (c *matrixColumn) each(fn func(k int, v float64)) {
 	for k, has := range c.has {
 		if has {
 			fn(k, c.values[k])
@@ -149,7 +149,7 @@ func (c *column) each(fn func(k int, v float64)) {
 func topK(m *matrix, agg *syntax.VectorAggregation, acct *memTracker) (*matrix, error) {
 	h := &rankHeap{largest: agg.Op != syntax.OpBottomK, columns: m.columns}
 	limit := int(*agg.Param)
-	kept := map[int]*column{}
+	kept := map[int]*matrixColumn{}
 	out := newMatrix(m.steps)
 	for _, group := range groupColumns(m, agg.Grouping) {
 		for k := range m.steps {
@@ -160,13 +160,13 @@ func topK(m *matrix, agg *syntax.VectorAggregation, acct *memTracker) (*matrix, 
 				}
 			}
 			for _, r := range h.items {
-				c := kept[r.column]
+				c := kept[r.matrixColumn]
 				if c == nil {
 					if err := acct.hold(int64(m.steps) * columnBytes); err != nil {
 						return nil, err
 					}
-					c = out.newColumn(m.columns[r.column].labels)
-					kept[r.column] = c
+					c = out.newColumn(m.columns[r.matrixColumn].labels)
+					kept[r.matrixColumn] = c
 				}
 				c.set(k, r.value)
 			}
@@ -203,15 +203,15 @@ func groupColumns(m *matrix, by *syntax.Grouping) [][]int {
 
 // ranked is a value and its column.
 type ranked struct {
-	value  float64
-	column int
+	value        float64
+	matrixColumn int
 }
 
 // rankHeap keeps the best values, the worst of them on top. NaN is worse than any number; of equal values that with the
 // first labels is the best.
 type rankHeap struct {
 	largest bool
-	columns []*column
+	columns []*matrixColumn
 	items   []ranked
 }
 
@@ -220,7 +220,7 @@ func (h *rankHeap) worse(a, b ranked) bool {
 	case math.IsNaN(a.value) != math.IsNaN(b.value):
 		return math.IsNaN(a.value)
 	case a.value == b.value || math.IsNaN(a.value):
-		return labels.Compare(h.columns[a.column].labels, h.columns[b.column].labels) > 0
+		return labels.Compare(h.columns[a.matrixColumn].labels, h.columns[b.matrixColumn].labels) > 0
 	case h.largest:
 		return a.value < b.value
 	}

@@ -17,7 +17,7 @@ func IsAverage(expr syntax.Expr) bool {
 }
 
 // splitMeans replaces the averages of a column by their sums, and gives it the counts.
-func (c *column) splitMeans(a *windowAccumulator[mean], b *buckets) {
+func (c *matrixColumn) splitMeans(a *windowAccumulator[mean], b *buckets) {
 	c.rests, c.counts = make([]float64, len(c.values)), make([]float64, len(c.values))
 	evaluate := func(out []float64, value func(mean) float64) {
 		kind := means
@@ -32,7 +32,7 @@ func (c *column) splitMeans(a *windowAccumulator[mean], b *buckets) {
 // appendCounts appends a series with the counts of each column.
 func appendCounts(series []Series, m *matrix, s steps) []Series {
 	for _, c := range m.columns {
-		counts := column{values: c.counts, has: c.has}
+		counts := matrixColumn{values: c.counts, has: c.has}
 		series = append(series, Series{Labels: c.labels, Points: counts.points(s)})
 	}
 	return series

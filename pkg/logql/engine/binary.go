@@ -122,8 +122,8 @@ func (m *matching) signature(l labels.Labels) string {
 }
 
 // bySignature groups the columns of a matrix.
-func (m *matching) bySignature(in *matrix) map[string][]*column {
-	out := make(map[string][]*column, len(in.columns))
+func (m *matching) bySignature(in *matrix) map[string][]*matrixColumn {
+	out := make(map[string][]*matrixColumn, len(in.columns))
 	for _, c := range in.columns {
 		s := m.signature(c.labels)
 		out[s] = append(out[s], c)
@@ -235,12 +235,12 @@ func (o *operation) vectors(ctx context.Context, left, right *matrix) (*matrix, 
 }
 
 // alone returns an error if two of the columns, which match each other, have a value at the same step.
-func (o *operation) alone(columns []*column, side, hint string) error {
+func (o *operation) alone(columns []*matrixColumn, side, hint string) error {
 	if len(columns) < 2 {
 		return nil
 	}
 	for k := range columns[0].has {
-		var seen *column
+		var seen *matrixColumn
 		for _, c := range columns {
 			if !c.has[k] {
 				continue
@@ -257,7 +257,7 @@ func (o *operation) alone(columns []*column, side, hint string) error {
 
 // pair writes the results of two columns. used marks the steps at which their signature had a result, if there may be
 // one only; else a step of the result must not be written twice.
-func (o *operation) pair(many, one, to *column, used []bool) error {
+func (o *operation) pair(many, one, to *matrixColumn, used []bool) error {
 	for k, has := range many.has {
 		if !has || !one.has[k] {
 			continue

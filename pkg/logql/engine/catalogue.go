@@ -16,6 +16,7 @@ import (
 	"logstore/internal/cpupool"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/skipindex"
+	"logstore/pkg/format/skipindex/column"
 	"logstore/pkg/logql/blockplan"
 	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/logql/syntax"
@@ -230,7 +231,7 @@ func eachListed(b *skipindex.Block, fn func(*skipindex.Field)) bool {
 	if b.MetaBytes == 0 {
 		return all
 	}
-	return b.EachMetadata(func(c *skipindex.Column) {
+	return b.EachMetadata(func(c *column.Column) {
 		f := metadataField(c.Name, c.Values...)
 		if c.Values == nil {
 			f.Kind = skipindex.String // It has too many values for a column.

@@ -84,7 +84,7 @@ func (e *evaluation) shorten(n int) {
 	for _, m := range e.ranges {
 		m.steps = n
 		for i, c := range m.columns {
-			m.columns[i] = &column{
+			m.columns[i] = &matrixColumn{
 				labels: c.labels,
 				values: c.values[:n],
 				has:    c.has[:n],

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"logstore/pkg/format/skipindex"
+	"logstore/pkg/format/skipindex/column"
 	"logstore/pkg/logql/blockplan"
 	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/logql/syntax"
@@ -163,15 +164,15 @@ func (v *FieldValue) lookIn(b *skipindex.Block, st *stream, part *syntax.LogQuer
 		}
 	})
 
-	var column skipindex.Column
+	var decoded column.Column
 	for _, name := range names {
 		f, _ := b.Field(name.Parser, name.Name)
-		if v.Whole || !column.DecodeValues(f.Column) {
+		if v.Whole || !decoded.DecodeValues(f.Column) {
 			continue
 		}
-		whole := slices.Contains(column.Values, match.Text)
+		whole := slices.Contains(decoded.Values, match.Text)
 		within := func(value string) bool { return strings.Contains(value, match.Text) }
-		if whole || v.Label == "" && slices.ContainsFunc(column.Values, within) {
+		if whole || v.Label == "" && slices.ContainsFunc(decoded.Values, within) {
 			*v = FieldValue{Label: pipeline.LabelOf(st.labels, name.Name), Text: match.Text, Whole: whole}
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"sort"
 
 	"logstore/pkg/format/skipindex"
+	"logstore/pkg/format/skipindex/column"
 	"logstore/pkg/logql/blockplan"
 	"logstore/pkg/logql/columns"
 	"logstore/pkg/logql/pipeline"
@@ -22,7 +23,7 @@ type columnReader struct {
 	times   skipindex.Times
 	lengths []uint64
 	// metadata and fields are the columns of the current block.
-	metadata []skipindex.Column
+	metadata []column.Column
 	fields   []columns.Column
 	// numbers has the combination of each entry. outcomes are found by table if there are few combinations, else by
 	// byNumber; number 0 is none.
@@ -229,7 +230,7 @@ func (w *worker) open(c *columns.Column, k int, s *blockplan.Step) bool {
 }
 
 // addValues adds the values of a column to the numbers of the combinations, and returns how many values there are.
-func (r *columnReader) addValues(c *skipindex.Column) float64 {
+func (r *columnReader) addValues(c *column.Column) float64 {
 	n, numbers := uint64(len(c.Values)+1), r.numbers[:len(c.Index)]
 	for i, v := range c.Index {
 		numbers[i] = numbers[i]*n + v
@@ -238,7 +239,7 @@ func (r *columnReader) addValues(c *skipindex.Column) float64 {
 }
 
 // addClasses is addValues with the class of each value, one of count, instead of the value.
-func (r *columnReader) addClasses(c *skipindex.Column, count int) float64 {
+func (r *columnReader) addClasses(c *column.Column, count int) float64 {
 	n, numbers, classes := uint64(count), r.numbers[:len(c.Index)], r.classes
 	for i, v := range c.Index {
 		numbers[i] = numbers[i]*n + uint64(classes[v])
@@ -406,7 +407,7 @@ func (r *columnReader) valuesOf(w *worker, i int) {
 }
 
 // metadataOf appends the metadata of entry i, by name.
-func metadataOf(dst []model.Pair, columns []skipindex.Column, i int) []model.Pair {
+func metadataOf(dst []model.Pair, columns []column.Column, i int) []model.Pair {
 	for k := range columns {
 		if c := &columns[k]; c.Index[i] > 0 {
 			dst = append(dst, model.Pair{Name: c.Name, Value: c.Values[c.Index[i]-1]})

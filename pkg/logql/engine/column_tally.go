@@ -1,7 +1,7 @@
 package engine
 
 import (
-	"logstore/pkg/format/skipindex"
+	"logstore/pkg/format/skipindex/column"
 	"logstore/pkg/logql/blockplan"
 	"logstore/pkg/logql/pipeline"
 )
@@ -11,7 +11,7 @@ import (
 // the entries must be visited one by one.
 func (w *worker) addTally(b *binding, s *blockplan.Step, j int) bool {
 	k, ok := w.onlyColumn(s)
-	if ok && w.fields.Columns[k].ReadsFloats() && skipindex.IsDecimals(s.Columns[k].Data) {
+	if ok && w.fields.Columns[k].ReadsFloats() && column.IsDecimals(s.Columns[k].Data) {
 		return false // Finding the distinct values would take longer than visiting the entries.
 	}
 	r := &w.columns

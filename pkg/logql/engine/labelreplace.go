@@ -46,7 +46,7 @@ func (e *evaluation) labelReplace(ctx context.Context, r *syntax.LabelReplace) (
 		}
 		builder.Reset(c.labels)
 		builder.Set(r.Dst, string(value)) // an empty value deletes
-		m.columns[i] = &column{labels: builder.Labels(), values: c.values, has: c.has}
+		m.columns[i] = &matrixColumn{labels: builder.Labels(), values: c.values, has: c.has}
 		_ = e.q.acct.hold(-most) // giving back never fails
 	}
 	return m, slot.Err()

@@ -12,11 +12,11 @@ import (
 // equal labels have a value at the same step; only the final result is checked for that.
 type matrix struct {
 	steps   int
-	columns []*column
+	columns []*matrixColumn
 }
 
-// column is one series: a value and its presence for each step. A value that is not present is zero.
-type column struct {
+// matrixColumn is one series: a value and its presence for each step. A value that is not present is zero.
+type matrixColumn struct {
 	labels labels.Labels
 	values []float64
 	has    []bool
@@ -32,8 +32,8 @@ const columnBytes = 9
 func newMatrix(steps int) *matrix { return &matrix{steps: steps} }
 
 // newColumn makes a column that is not part of the matrix yet.
-func (m *matrix) newColumn(l labels.Labels) *column {
-	return &column{labels: l, values: make([]float64, m.steps), has: make([]bool, m.steps)}
+func (m *matrix) newColumn(l labels.Labels) *matrixColumn {
+	return &matrixColumn{labels: l, values: make([]float64, m.steps), has: make([]bool, m.steps)}
 }
 
 // constant returns a matrix with one column without labels that has the value at every step.
@@ -48,7 +48,7 @@ func constant(steps int, v float64) *matrix {
 }
 
 // set gives the column a value at step k.
-func (c *column) set(k int, v float64) { c.values[k], c.has[k] = v, true }
+func (c *matrixColumn) set(k int, v float64) { c.values[k], c.has[k] = v, true }
 
 // LabelNumbers numbers label sets in the order in which they are first seen.
 type LabelNumbers struct{ numbers map[labels.Labels]int }
@@ -74,7 +74,7 @@ type columnSet struct {
 }
 
 // get returns the column of the labels, or adds it to the matrix if there is memory for it.
-func (s *columnSet) get(l labels.Labels) (*column, error) {
+func (s *columnSet) get(l labels.Labels) (*matrixColumn, error) {
 	n, known := s.numbers.Of(l)
 	if known {
 		return s.m.columns[n], nil
@@ -88,7 +88,7 @@ func (s *columnSet) get(l labels.Labels) (*column, error) {
 
 // compact drops the columns that have no value at all.
 func (m *matrix) compact() {
-	m.columns = slices.DeleteFunc(m.columns, func(c *column) bool { return !slices.Contains(c.has, true) })
+	m.columns = slices.DeleteFunc(m.columns, func(c *matrixColumn) bool { return !slices.Contains(c.has, true) })
 }
 
 // pointBytes is what a Point takes.
@@ -103,7 +103,7 @@ func (m *matrix) present() int {
 	return n
 }
 
-func (c *column) present() int {
+func (c *matrixColumn) present() int {
 	n := 0
 	for _, has := range c.has {
 		if has {
@@ -114,7 +114,7 @@ func (c *column) present() int {
 }
 
 // points returns the column as a series.
-func (c *column) points(s steps) []Point {
+func (c *matrixColumn) points(s steps) []Point {
 	points := make([]Point, 0, c.present())
 	for k, has := range c.has {
 		if has {
@@ -125,7 +125,7 @@ func (c *column) points(s steps) []Point {
 }
 
 // restsOf returns the rests of the column's points, nil if all are zero.
-func (c *column) restsOf() []float64 {
+func (c *matrixColumn) restsOf() []float64 {
 	if !slices.ContainsFunc(c.rests, func(v float64) bool { return v != 0 }) {
 		return nil
 	}

@@ -213,7 +213,7 @@ func absence(m *matrix, matchers []*labels.Matcher) *matrix {
 	out := newMatrix(m.steps)
 	c := out.newColumn(b.Labels())
 	for k := range c.has {
-		if !slices.ContainsFunc(m.columns, func(c *column) bool { return c.has[k] }) {
+		if !slices.ContainsFunc(m.columns, func(c *matrixColumn) bool { return c.has[k] }) {
 			c.set(k, 1)
 		}
 	}

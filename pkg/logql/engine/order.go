@@ -39,14 +39,14 @@ func (e *evaluation) ordered(expr syntax.SampleExpr) bool {
 }
 
 func (m *matrix) sortByLabels() {
-	slices.SortFunc(m.columns, func(a, b *column) int { return labels.Compare(a.labels, b.labels) })
+	slices.SortFunc(m.columns, func(a, b *matrixColumn) int { return labels.Compare(a.labels, b.labels) })
 }
 
 // keepFirst keeps the n columns that are first by their labels, in that order. Most other columns cost one comparison.
 func (m *matrix) keepFirst(n int) {
 	all := m.columns
 	m.columns = nil
-	var last *column // of the n first columns so far
+	var last *matrixColumn // of the n first columns so far
 	for _, c := range all {
 		if last != nil && labels.Compare(c.labels, last.labels) >= 0 {
 			continue
@@ -64,7 +64,7 @@ func (m *matrix) keepFirst(n int) {
 func (m *matrix) sortByValue(descending bool) {
 	m.compact()
 	m.sortByLabels()
-	slices.SortStableFunc(m.columns, func(a, b *column) int {
+	slices.SortStableFunc(m.columns, func(a, b *matrixColumn) int {
 		x, y := a.values[0], b.values[0]
 		if math.IsNaN(x) || math.IsNaN(y) {
 			return boolToInt(math.IsNaN(x)) - boolToInt(math.IsNaN(y))

@@ -122,8 +122,8 @@ func (s *scan) evaluate(set *seriesSet, req *MetricRequest) (*matrix, error) {
 		return nil, err
 	}
 	// One allocation for all columns: there may be very many of few steps.
-	columns, values, has := make([]column, len(all)), make([]float64, cells), make([]bool, cells)
-	m.columns = make([]*column, 0, len(all))
+	columns, values, has := make([]matrixColumn, len(all)), make([]float64, cells), make([]bool, cells)
+	m.columns = make([]*matrixColumn, 0, len(all))
 	var builder labels.ScratchBuilder
 	for i, series := range all {
 		c := &columns[i]

@@ -13,6 +13,7 @@ import (
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/logline"
 	"logstore/pkg/format/skipindex"
+	"logstore/pkg/format/skipindex/column"
 )
 
 const (
@@ -102,7 +103,7 @@ var collectors = sync.Pool{New: func() any { return &collector{byName: map[strin
 type collected struct {
 	skipindex.Field
 	slot   *slot
-	values skipindex.ColumnBuilder
+	values column.Builder
 	// decimals is the encoded column, if decimals are shorter than the dictionary.
 	decimals []byte
 	// located is set once Path is known.

@@ -13,6 +13,7 @@ import (
 	"logstore/internal/testshort"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/skipindex"
+	"logstore/pkg/format/skipindex/column"
 	"logstore/pkg/logql/logqltest/fieldgen"
 	"logstore/pkg/logql/syntax"
 )
@@ -187,11 +188,11 @@ func storedValues(t *testing.T, c *Columnar, b *skipindex.Block) [][]ColumnValue
 		if !ok {
 			return nil
 		}
-		column := skipindex.Column{Index: make([]uint64, b.Entries)}
-		require.True(t, data == nil || column.Decode(data, b.Entries))
-		for i, number := range column.Index {
+		decoded := column.Column{Index: make([]uint64, b.Entries)}
+		require.True(t, data == nil || decoded.Decode(data, b.Entries))
+		for i, number := range decoded.Index {
 			if values[i] = append(values[i], ColumnValue{}); number > 0 {
-				values[i][k] = ColumnValue{Text: column.Values[number-1], Present: true}
+				values[i][k] = ColumnValue{Text: decoded.Values[number-1], Present: true}
 			}
 		}
 	}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
-	"logstore/pkg/format/skipindex"
+	"logstore/pkg/format/skipindex/column"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/logql/templatefunc"
 )
@@ -182,15 +182,15 @@ func (c *Columnar) foldable(i int) bool {
 }
 
 // Folds reports whether column i is folded in a block with these columns of metadata.
-func (c *Columnar) Folds(i int, metadata []skipindex.Column) bool {
+func (c *Columnar) Folds(i int, metadata []column.Column) bool {
 	spec := &c.Columns[i]
 	if spec.answer != nil {
 		t := spec.answer.foldedTerm()
-		return t != nil && !slices.ContainsFunc(metadata, func(m skipindex.Column) bool {
+		return t != nil && !slices.ContainsFunc(metadata, func(m column.Column) bool {
 			return m.Name == t.Label || m.Name == t.Key
 		})
 	}
-	return spec.folded && !slices.ContainsFunc(metadata, func(m skipindex.Column) bool { return m.Name == spec.field })
+	return spec.folded && !slices.ContainsFunc(metadata, func(m column.Column) bool { return m.Name == spec.field })
 }
 
 // Needs reports whether column i matters to the entries of a stream. A field that is named like a label of the stream

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"logstore/pkg/format/skipindex"
+	"logstore/pkg/format/skipindex/column"
 	"logstore/pkg/logql/syntax"
 )
 
@@ -88,7 +89,7 @@ func (spec *ColumnSpec) Parts() skipindex.Parts {
 func (spec *ColumnSpec) Optional() bool { return spec.kind == fieldColumn || spec.kind == answerColumn }
 
 // fromSkipIndex is Columnar.Stored for the column of a parser.
-func (spec *ColumnSpec) fromSkipIndex(b *skipindex.Block) (column []byte, ok bool) {
+func (spec *ColumnSpec) fromSkipIndex(b *skipindex.Block) (encoded []byte, ok bool) {
 	want := spec.stored
 	switch {
 	case want == nil:
@@ -96,9 +97,9 @@ func (spec *ColumnSpec) fromSkipIndex(b *skipindex.Block) (column []byte, ok boo
 	case want.Parser == skipindex.JSON && b.Coverage(skipindex.JSON) == skipindex.Listed:
 		// No line is an object. An expression also looks into arrays, and the block may have some.
 		if spec.kind == problemColumn {
-			column = skipindex.ConstantColumn(problemAtOnce, b.Entries)
+			encoded = column.AppendConstant(nil, problemAtOnce, b.Entries)
 		}
-		return column, !want.byPath
+		return encoded, !want.byPath
 	case want.byPath:
 		// Only the stored column of problems marks the lines in which a path leads elsewhere.
 		if f, presence := b.Field(skipindex.JSON, skipindex.Problems); presence != skipindex.Absent && f.Column == nil {
@@ -127,6 +128,6 @@ func (spec *ColumnSpec) ReadsLines(column []byte) bool {
 
 // readsLines reports whether a column of problems has a line that must be read. want may be nil.
 func (want *storedField) readsLines(problems []byte) bool {
-	var c skipindex.Column
+	var c column.Column
 	return !c.DecodeValues(problems) || slices.ContainsFunc(c.Values, want.readsLine)
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"logstore/pkg/format/skipindex"
+	"logstore/pkg/format/skipindex/column"
 	"logstore/pkg/logql/columns"
 )
 
@@ -23,8 +24,8 @@ func (c *Columnar) Unused(i int, found []columns.Encoded, b *skipindex.Block) bo
 	}
 	for k, earlier := range c.Columns[:i] {
 		if earlier.kind == fieldColumn && earlier.field == spec.field && found[k].Data != nil {
-			var column skipindex.Column
-			if counts, ok := column.Tally(found[k].Data, b.Entries, nil); ok && counts[0] == 0 {
+			var decoded column.Column
+			if counts, ok := decoded.Tally(found[k].Data, b.Entries, nil); ok && counts[0] == 0 {
 				return true
 			}
 		}

@@ -8,6 +8,7 @@ import (
 
 	"logstore/pkg/format/logline"
 	"logstore/pkg/format/skipindex"
+	"logstore/pkg/format/skipindex/column"
 	"logstore/pkg/logql/searchexpr"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -47,7 +48,7 @@ func (l *Levels) StagesForSource(stages []syntax.Stage) []syntax.Stage {
 
 // MetadataColumns returns the columns of a block that take the place of metadata. ok is false if one is missing. It
 // reuses the memory of earlier columns.
-func (p *Pipeline) MetadataColumns(columns []skipindex.Column, b *skipindex.Block) (_ []skipindex.Column, ok bool) {
+func (p *Pipeline) MetadataColumns(columns []column.Column, b *skipindex.Block) (_ []column.Column, ok bool) {
 	columns = columns[:0]
 	if b.MetaBytes > 0 {
 		return b.Columns(columns, p.WantsMetadata)

@@ -4,6 +4,7 @@ import (
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/logline"
 	"logstore/pkg/format/skipindex"
+	"logstore/pkg/format/skipindex/column"
 )
 
 // outline is what skip indexes keep of the reading of a line: the letter of its format, and the status of its request
@@ -88,17 +89,17 @@ type blockOutline struct {
 }
 
 func outlineOf(b *skipindex.Block) (out blockOutline) {
-	var c skipindex.Column
-	column := b.Outlines(outlineVersion)
-	marked := column != nil
-	for i := 0; column == nil && i < len(unmarkedVersions); i++ {
-		column = b.Outlines(unmarkedVersions[i])
+	var c column.Column
+	encoded := b.Outlines(outlineVersion)
+	marked := encoded != nil
+	for i := 0; encoded == nil && i < len(unmarkedVersions); i++ {
+		encoded = b.Outlines(unmarkedVersions[i])
 	}
-	if !c.DecodeValues(column) {
+	if !c.DecodeValues(encoded) {
 		return out
 	}
 
-	out.column = column
+	out.column = encoded
 	for _, value := range c.Values {
 		o := outline(value)
 		out.json = out.json || o.is(logline.JSON)

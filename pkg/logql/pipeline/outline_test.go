@@ -9,6 +9,7 @@ import (
 
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/skipindex"
+	"logstore/pkg/format/skipindex/column"
 )
 
 // storedOutlines returns lines and their column, as skip indexes of a version store it.
@@ -51,12 +52,12 @@ func TestStoredOutlines(t *testing.T) {
 func TestUnmarkedOutlines(t *testing.T) {
 	for version, line := range map[string]string{"1": "user=ann,took=5", "2": "user=ann，took=5"} {
 		t.Run("they give formats and statuses", func(t *testing.T) {
-			b, column := storedOutlines(t, version)
-			require.Equal(t, column, outlineOf(blockWithOutlines(b, version, column)).column)
+			b, encoded := storedOutlines(t, version)
+			require.Equal(t, encoded, outlineOf(blockWithOutlines(b, version, encoded)).column)
 		})
 
 		t.Run("they do not vouch for the columns of logfmt", func(t *testing.T) {
-			block := blockWithOutlines(batchOfLines(line), version, skipindex.ConstantColumn("l", 1))
+			block := blockWithOutlines(batchOfLines(line), version, column.AppendConstant(nil, "l", 1))
 			_, ok := storedAnswer(block, question{valueOfKey, "took"})
 			require.False(t, ok)
 			require.True(t, mayJoinValues(block))

@@ -8,6 +8,7 @@ import (
 	"logstore/internal/cpupool"
 	"logstore/pkg/format/logline"
 	"logstore/pkg/format/skipindex"
+	"logstore/pkg/format/skipindex/column"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 )
@@ -84,7 +85,7 @@ func (c *Columnar) Refutes(cpu *cpupool.Slot, stream labels.Labels, b *skipindex
 	s := &Stream{stream: stream}
 	s.cpu = cpu
 	s.columns = make([]ColumnValue, len(c.Columns))
-	answers := make([]skipindex.Column, len(c.Columns))
+	answers := make([]column.Column, len(c.Columns))
 	for i := range c.Columns {
 		a := c.Columns[i].answer
 		if a == nil || !slices.Contains(n.questions, a.question) {
@@ -139,7 +140,7 @@ func (t *term) inMetadata() skipindex.Predicate {
 	return skipindex.Predicate{skipindex.MetadataName(t.Label), skipindex.MetadataName(t.Key)}
 }
 
-func valueAt(c *skipindex.Column, entry int) ColumnValue {
+func valueAt(c *column.Column, entry int) ColumnValue {
 	if number := c.Index[entry]; number > 0 {
 		return ColumnValue{Text: c.Values[number-1], Present: true}
 	}
@@ -147,9 +148,9 @@ func valueAt(c *skipindex.Column, entry int) ColumnValue {
 }
 
 // distinctEntries yields at least one entry for each combination of values that some columns have.
-func distinctEntries(columns []skipindex.Column, entries int) func(yield func(int) bool) {
+func distinctEntries(columns []column.Column, entries int) func(yield func(int) bool) {
 	const remembered = 1 << 12
-	columns = slices.DeleteFunc(columns, func(c skipindex.Column) bool { return c.Index == nil })
+	columns = slices.DeleteFunc(columns, func(c column.Column) bool { return c.Index == nil })
 	combinations := 1
 	for i := range columns {
 		combinations = min(combinations*(len(columns[i].Values)+1), remembered+1)

@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/pkg/format/skipindex"
+	"logstore/pkg/format/skipindex/column"
 	"logstore/pkg/logql/syntax"
 )
 
@@ -28,7 +29,7 @@ func TestSearchesReadTheZonesOfTheirIDs(t *testing.T) {
 // TestLargeBlocksOfUnreadValuesAreRead requires that the size of a block does not hide that its lines are needed.
 func TestLargeBlocksOfUnreadValuesAreRead(t *testing.T) {
 	a := &answer{question: question{valueOfKey, "status"}}
-	require.True(t, a.readsLines(skipindex.ConstantColumn(unread, 5000)))
-	require.False(t, a.readsLines(skipindex.ConstantColumn("200", 5000)))
+	require.True(t, a.readsLines(column.AppendConstant(nil, unread, 5000)))
+	require.False(t, a.readsLines(column.AppendConstant(nil, "200", 5000)))
 	require.False(t, a.readsLines(nil))
 }

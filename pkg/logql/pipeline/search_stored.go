@@ -8,6 +8,7 @@ import (
 
 	"logstore/pkg/format/logline"
 	"logstore/pkg/format/skipindex"
+	"logstore/pkg/format/skipindex/column"
 )
 
 // The columns of json and logfmt in a skip index also answer searches. Package logline finds the same value under a
@@ -123,14 +124,14 @@ func spelledName(path string) string {
 }
 
 // valuesOfText is storedAnswer for a block without columns of fields. Its outlines may suffice for most lines.
-func valuesOfText(b *skipindex.Block, q question) (column []byte, ok bool) {
+func valuesOfText(b *skipindex.Block, q question) (encoded []byte, ok bool) {
 	o := outlineOf(b)
 	isStatus := q.name == logline.Status.String()
 	switch {
 	case !o.text || q.kind == valueOfKey && (!isStatus || !o.requests):
 		return nil, false
 	case o.json || o.logfmt || isStatus && o.others:
-		return skipindex.ConstantColumn(unread, b.Entries), true
+		return column.AppendConstant(nil, unread, b.Entries), true
 	}
 	return nil, true
 }
@@ -150,14 +151,14 @@ func mayBeInArray(b *skipindex.Block, name string) bool {
 }
 
 // readsLines reports whether a stored column is likely to leave some lines of its block open.
-func (a *answer) readsLines(column []byte) bool {
+func (a *answer) readsLines(encoded []byte) bool {
 	switch a.kind {
 	case isExempt:
-		return column != nil
+		return encoded != nil
 	case outlineOfLine:
 		return false
 	}
-	value, ok := skipindex.ConstantValue(column)
+	value, ok := column.ConstantValue(encoded)
 	return ok && value == unread
 }
 

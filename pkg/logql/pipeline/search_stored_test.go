@@ -9,6 +9,7 @@ import (
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/logline"
 	"logstore/pkg/format/skipindex"
+	"logstore/pkg/format/skipindex/column"
 )
 
 // FuzzParsersReadAsSearchesDo requires that a stored column that answers a search has the values of package logline.
@@ -53,9 +54,9 @@ func FuzzParsersReadAsSearchesDo(f *testing.F) {
 				return true
 			})
 			if data, ok := storedAnswer(&block, question{valueOfKey, name}); ok {
-				var column skipindex.Column
-				column.DecodeValues(data)
-				require.ElementsMatch(t, want, column.Values, name)
+				var decoded column.Column
+				decoded.DecodeValues(data)
+				require.ElementsMatch(t, want, decoded.Values, name)
 			}
 		}
 	})

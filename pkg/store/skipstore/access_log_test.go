@@ -12,6 +12,7 @@ import (
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/compress"
 	"logstore/pkg/format/skipindex"
+	"logstore/pkg/format/skipindex/column"
 )
 
 // accessLine returns a line with more fields than have room for a column.
@@ -31,7 +32,7 @@ func accessLine(dst []byte, r *rand.Rand, i int) []byte {
 func valuesOfEntries(t *testing.T, b *skipindex.Block, name string) (values []string) {
 	t.Helper()
 	f, _ := b.Field(skipindex.JSON, name)
-	var c skipindex.Column
+	var c column.Column
 	require.True(t, c.Decode(f.Column, b.Entries), name)
 	for _, number := range c.Index {
 		values = append(values, strings.Clone(c.Values[number-1]))
@@ -61,7 +62,7 @@ func TestWideLinesKeepColumnsToGroupBy(t *testing.T) {
 	require.Equal(t, countries, valuesOfEntries(t, last, "country"))
 
 	// Room is short, so all dictionaries list their values in one order.
-	var dictionaries [2]skipindex.Column
+	var dictionaries [2]column.Column
 	for i := range dictionaries {
 		f, _ := index.Blocks[i].Field(skipindex.JSON, "country")
 		require.True(t, dictionaries[i].DecodeValues(f.Column))

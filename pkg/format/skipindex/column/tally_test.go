@@ -1,4 +1,4 @@
-package skipindex
+package column
 
 import (
 	"math/rand/v2"
@@ -14,7 +14,7 @@ func FuzzTally(f *testing.F) {
 	for _, values := range []int{1, 2, 3, 4, 5, 300} {
 		for _, rarity := range []int{0, 5, 200} {
 			const entries = 3*packedGroup + 5
-			var b ColumnBuilder
+			var b Builder
 			for i := range entries {
 				if rarity == 0 || rng.IntN(rarity) > 0 {
 					b.Set(i, strconv.Itoa(rng.IntN(values)+rarity/200*rng.IntN(101)/100*i))

@@ -1,4 +1,4 @@
-package skipindex
+package column
 
 import (
 	"encoding/binary"
@@ -12,10 +12,10 @@ const packedGroup = 128
 // flagPatched is set in the width of a group with exceptions.
 const flagPatched = 1 << 7
 
-// appendPacked encodes integers by patched frame of reference and bit packing, in groups: uv minimum, u8 width in bits,
+// AppendPacked encodes integers by patched frame of reference and bit packing, in groups: uv minimum, u8 width in bits,
 // and the differences to the minimum as a stream of bits, lowest first, padded to a whole byte. The upper bits of the
 // few differences that exceed the width follow as exceptions, so one long pause does not widen all times of a group.
-func appendPacked(dst []byte, v []uint64) []byte {
+func AppendPacked(dst []byte, v []uint64) []byte {
 	for g := range slices.Chunk(v, packedGroup) {
 		low := slices.Min(g)
 		width, exceptions := bestWidth(g, low)
@@ -132,9 +132,9 @@ func appendBits(dst []byte, g []uint64, low uint64, width int) []byte {
 	return dst[:end]
 }
 
-// readPacked appends to dst n integers that appendPacked has encoded. ok is false if src is invalid or has trailing
+// ReadPacked appends to dst n integers that AppendPacked has encoded. ok is false if src is invalid or has trailing
 // bytes.
-func readPacked(dst []uint64, src []byte, n int) (out []uint64, ok bool) {
+func ReadPacked(dst []uint64, src []byte, n int) (out []uint64, ok bool) {
 	// A group has at least two bytes.
 	if n < 0 || n > len(src)/2*packedGroup {
 		return dst, false

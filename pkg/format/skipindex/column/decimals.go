@@ -1,4 +1,4 @@
-package skipindex
+package column
 
 import (
 	"encoding/binary"
@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+
+	"logstore/internal/decbuf"
 )
 
 // Nearly each line has another duration, size or time, so a dictionary of their texts saves nothing. A column of
@@ -21,10 +23,19 @@ const (
 	maxUnit = 8
 	// The first byte of a form has the number of digits after the point, and formNegative.
 	formNegative = 1 << 7
+	// maxEntries is the maximum number of entries of a valid block, as in package chunk.
+	maxEntries = 256 << 20
 )
 
 // IsDecimals reports whether an encoded column is one of decimals. The empty dictionary begins with two zeros.
 func IsDecimals(column []byte) bool { return len(column) > 1 && column[0] == 0 && column[1] != 0 }
+
+// FitsDecimals reports whether a column of decimals can hold a value.
+func FitsDecimals(value string) bool {
+	var form [1 + maxUnit]byte
+	_, _, ok := splitDecimal(form[:0], value)
+	return ok
+}
 
 // splitDecimal appends the form of a value. ok is false if appendDecimal would not restore the value.
 func splitDecimal(dst []byte, value string) (form []byte, digits uint64, ok bool) {
@@ -84,7 +95,7 @@ type decimal struct{ digits, form uint64 }
 
 // decimalScratch has the reusable memory for encoding and decoding decimals.
 type decimalScratch struct {
-	builder ColumnBuilder
+	builder Builder
 	forms   Column
 	// values are the distinct values, and table is a hash table of their numbers.
 	values []decimal
@@ -98,7 +109,7 @@ var decimalScratches = sync.Pool{New: func() any { return new(decimalScratch) }}
 // Decimals returns the column as one of decimals, in a block with so many entries. It returns nil if some value is no
 // decimal, or if the dictionary is likely to be shorter once it is compressed. Set must have been called at most once
 // for each entry, in their order.
-func (b *ColumnBuilder) Decimals(entries int) []byte {
+func (b *Builder) Decimals(entries int) []byte {
 	const repeats, compression = 8, 2
 	if b.Values() <= linearValues || b.Values()*repeats < len(b.cells) {
 		return nil
@@ -112,7 +123,7 @@ func (b *ColumnBuilder) Decimals(entries int) []byte {
 		if s.bytes = form; !ok {
 			return nil
 		}
-		s.values = append(s.values, decimal{digits, uint64(s.builder.numberOf(view(form)))})
+		s.values = append(s.values, decimal{digits, uint64(s.builder.Number(view(form)))})
 	}
 	for _, c := range b.cells {
 		v := s.values[c.number-1]
@@ -122,8 +133,8 @@ func (b *ColumnBuilder) Decimals(entries int) []byte {
 
 	s.bytes = s.builder.Append(s.bytes[:0], entries)
 	forms := len(s.bytes)
-	s.bytes = appendSection(binary.AppendUvarint(append(s.bytes, 0), uint64(entries)), s.bytes[:forms])
-	s.bytes = appendPacked(s.bytes, s.digits)
+	s.bytes = decbuf.AppendString(binary.AppendUvarint(append(s.bytes, 0), uint64(entries)), s.bytes[:forms])
+	s.bytes = AppendPacked(s.bytes, s.digits)
 	if len(s.bytes)-forms > b.DictionaryBytes()/compression+len(b.cells)*bits.Len(uint(b.Values()))/8 {
 		return nil
 	}
@@ -132,6 +143,11 @@ func (b *ColumnBuilder) Decimals(entries int) []byte {
 
 // decimalSeed keeps senders from choosing numbers that collide.
 var decimalSeed = rand.Uint64() //nolint:gosec // It is not observable.
+
+func (d decimal) hash() uint64 {
+	high, low := bits.Mul64(d.digits^bits.Reverse64(d.form)^decimalSeed, 0xe7037ed1a0b428db)
+	return high ^ low
+}
 
 // decodeDecimals decodes a column of decimals, and reports whether it is valid.
 func (c *Column) decodeDecimals(data []byte) bool {
@@ -196,7 +212,7 @@ func (s *decimalScratch) read(data []byte) bool {
 	if n <= 0 || entries > maxEntries {
 		return false
 	}
-	forms, digits, ok := cutSection(data[1+n:])
+	forms, digits, ok := decbuf.CutSection(data[1+n:])
 	if !ok || IsDecimals(forms) || !s.forms.Decode(forms, int(entries)) {
 		return false
 	}
@@ -207,7 +223,7 @@ func (s *decimalScratch) read(data []byte) bool {
 	for _, form := range s.forms.Index {
 		count += int(min(form, 1))
 	}
-	s.digits, ok = readPacked(s.digits[:0], digits, count)
+	s.digits, ok = ReadPacked(s.digits[:0], digits, count)
 	return ok
 }
 
@@ -223,7 +239,7 @@ func (s *decimalScratch) number(index []uint64) []uint64 {
 		}
 		v := decimal{digits[0], form}
 		digits = digits[1:]
-		place := mix(v.digits^bits.Reverse64(form)^decimalSeed) & mask
+		place := v.hash() & mask
 		for s.table[place] != 0 && s.values[s.table[place]-1] != v {
 			place = (place + 1) & mask
 		}

@@ -1,6 +1,9 @@
-package skipindex
+package column
 
-import "math/bits"
+import (
+	"encoding/binary"
+	"math/bits"
+)
 
 // Tally decodes the values of a column of so many entries, and returns the number of entries with each value. Element
 // 0 counts the entries without a value. It reuses counts, and reports whether the column is valid.
@@ -48,7 +51,7 @@ func (g *group) tallyNarrow(counts []uint32) bool {
 	const even = 0x5555555555555555
 	var found [4]int
 	for i := range g.width * packedGroup / 64 {
-		low, high := le.Uint64(g.bits[8*i:]), uint64(0)
+		low, high := binary.LittleEndian.Uint64(g.bits[8*i:]), uint64(0)
 		if g.width == 2 {
 			low, high = low&even, low>>1&even
 		}

@@ -1,9 +1,11 @@
-package skipindex
+package column
 
 import (
+	"encoding/hex"
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,8 +15,8 @@ import (
 )
 
 // builderOf returns the column of some values. An empty one is none.
-func builderOf(values []string) *ColumnBuilder {
-	b := new(ColumnBuilder)
+func builderOf(values []string) *Builder {
+	b := new(Builder)
 	for i, v := range values {
 		if v != "" {
 			b.Set(i, v)
@@ -35,7 +37,7 @@ func durations(count int) []string {
 }
 
 // requireLikeDictionary requires that a column of decimals decodes as the dictionary of the same values does.
-func requireLikeDictionary(t *testing.T, b *ColumnBuilder, decimals []byte, entries int) {
+func requireLikeDictionary(t *testing.T, b *Builder, decimals []byte, entries int) {
 	t.Helper()
 	var want, got Column
 	require.True(t, want.Decode(b.Append(nil, entries), entries))
@@ -92,7 +94,9 @@ func TestDecodeNumbers(t *testing.T) {
 
 func TestDecimalsGolden(t *testing.T) {
 	values := append(durations(40), "-1.5ms", "7")
-	golden(t, "testdata/decimals.hex", builderOf(values).Decimals(len(values)))
+	golden, err := os.ReadFile("testdata/decimals.hex")
+	require.NoError(t, err)
+	require.Equal(t, strings.TrimSpace(string(golden)), hex.EncodeToString(builderOf(values).Decimals(len(values))))
 }
 
 // FuzzDecimals checks that values return as they were written, and that damaged columns cause no panic.
