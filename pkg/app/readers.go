@@ -60,7 +60,7 @@ func (w oneWriter) Select(ctx context.Context, sel logql.Selection) ([]logql.Str
 	ctx, cancel := context.WithTimeout(ctx, estimateTimeout)
 	defer cancel()
 	writer := &writers[uint64(sel.Interval.End/int64(time.Second))%uint64(len(writers))]
-	sizes, err := w.a.peers.RemoteQuerier(writer.Addr, w.a.store.Chunk).StreamSizes(ctx, sel)
+	sizes, err := w.a.remoteQuerier(writer.Addr).StreamSizes(ctx, sel)
 	last := min(sel.Interval.End, time.Now().UnixNano())
 	streams := make([]logql.Stream, 0, len(sizes))
 	for _, size := range sizes {

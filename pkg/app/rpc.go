@@ -7,6 +7,7 @@ import (
 
 	"logstore/internal/network"
 	"logstore/pkg/cluster"
+	"logstore/pkg/cluster/remotequery"
 	"logstore/pkg/cluster/rpc"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/skipindex"
@@ -86,10 +87,15 @@ func (a *App) recentLogs() logql.Queryable {
 		Own: own, PeerState: a.peers.PeerState, Ledger: a.ledger, Readable: a.ring.Readable,
 		NonReplicas: a.ring.NonReplicas,
 		Owns:        replicas{a}.Owns,
-		Remote:      func(m ring.Member) logql.Queryable { return a.peers.RemoteQuerier(m.Addr, a.store.Chunk) },
+		Remote:      func(m ring.Member) logql.Queryable { return a.remoteQuerier(m.Addr) },
 		Describe:    func(b *chunk.Batch, size int) skipindex.Block { return a.store.SkipIndexes().DescribeBlock(b, size) },
 		Logger:      a.logger.With("component", "querier"), Registerer: a.registry,
 	})
+}
+
+// remoteQuerier returns a querier for the recent logs of the member at an address.
+func (a *App) remoteQuerier(addr string) *remotequery.Querier {
+	return remotequery.New(addr, remotequery.Deps{Pool: a.peers, BucketChunk: a.store.Chunk, OnUploaded: a.peerUp})
 }
 
 // serveMembers registers the handlers for the calls that other members make to a member with lines.
@@ -98,13 +104,13 @@ func (a *App) serveMembers() {
 	a.rpcServer.HandleTransfer(a.ingester.TransferIn)
 	replicas{a}.serve()
 	// Memory is read first: chunks that are flushed meanwhile are then in the local index.
-	a.rpcServer.HandleSource(rpc.UploadingSource{
-		Queryable:  fanout.Union(a.ingester, a.store.Over(a.shipper.Own())),
+	remotequery.Serve(a.rpcServer, remotequery.Source{
+		Logs:       fanout.Union(a.ingester, a.store.Over(a.shipper.Own())),
 		Uploaded:   a.shipper.Closing,
 		HandedOver: a.watermarks.HandedOver,
 		Enter:      func(ctx context.Context) context.Context { return a.cpu.Enter(ctx) },
 	})
-	a.rpcServer.HandleObserve(a.observe)
+	remotequery.ServeObserve(a.rpcServer, a.observe)
 	callIndexFile.Serve(a.rpcServer, func(_ context.Context, file shipper.Transferred) (cluster.None, error) {
 		return cluster.None{}, a.shipper.TransferIn(file)
 	})

@@ -7,6 +7,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/pkg/cluster/remotequery"
 	"logstore/pkg/cluster/rpc"
 	"logstore/pkg/push/writeapi"
 	"logstore/pkg/ring"
@@ -113,7 +114,7 @@ func (s *subscription) follow(ctx context.Context, g *gap) {
 		if m.pool.Health(addr) != rpc.Unavailable {
 			timer := time.NewTimer(settleTime)
 			ended := make(chan error, 1)
-			go func() { ended <- m.pool.Observe(ctx, addr, s.matchers, s.f.Pushed) }()
+			go func() { ended <- remotequery.Observe(ctx, m.pool, addr, s.matchers, s.f.Pushed) }()
 			var err error
 			select {
 			case <-timer.C:

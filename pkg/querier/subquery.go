@@ -10,7 +10,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/internal/decbuf"
-	"logstore/pkg/cluster/rpc"
+	"logstore/pkg/cluster/remotequery"
 	"logstore/pkg/logql"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/labelpolicy"
@@ -111,7 +111,7 @@ func appendSubquery(b []byte, q *subquery) []byte {
 		b = decbuf.AppendString(b, q.surveys)
 	}
 	if p.Share != nil {
-		b = rpc.AppendShare(b, p.Share) // a member that knows no shares cannot read the message
+		b = remotequery.AppendShare(b, p.Share) // a member that knows no shares cannot read the message
 	}
 	if q.policy != nil {
 		b = decbuf.AppendString(b, q.policy.Text()) // a member that knows no policies cannot read the message
@@ -145,7 +145,7 @@ func decodeSubquery(b []byte) (*subquery, error) {
 		q.surveys = d.Section()
 	}
 	if flags&flagShare != 0 {
-		p.Share = rpc.ReadShare(&d.Buf)
+		p.Share = remotequery.ReadShare(&d.Buf)
 	}
 	var err error
 	if !d.Whole() {

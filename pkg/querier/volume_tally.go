@@ -12,7 +12,7 @@ import (
 	"logstore/internal/decbuf"
 	"logstore/internal/membudget"
 	"logstore/pkg/cluster/completeness"
-	"logstore/pkg/cluster/rpc"
+	"logstore/pkg/cluster/remotequery"
 	"logstore/pkg/logql"
 )
 
@@ -146,7 +146,7 @@ func (r *request) serveTally(v VolumeRequest, share *logql.Share) (a answer, err
 }
 
 func appendVolumeRequest(b []byte, v *VolumeRequest) []byte {
-	b = rpc.AppendMatchers(b, v.Matchers)
+	b = remotequery.AppendMatchers(b, v.Matchers)
 	b = binary.AppendVarint(binary.AppendVarint(b, v.Interval.Start), v.Interval.End)
 	b = appendFlag(appendFlag(binary.AppendVarint(b, v.Step), v.ByLabel), v.totalsOnly)
 	b = binary.AppendUvarint(b, uint64(len(v.TargetLabels)))
@@ -158,7 +158,7 @@ func appendVolumeRequest(b []byte, v *VolumeRequest) []byte {
 
 // volumeRequest is the inverse of appendVolumeRequest.
 func (d *decoder) volumeRequest() *VolumeRequest {
-	v := &VolumeRequest{Matchers: rpc.ReadMatchers(&d.Buf)}
+	v := &VolumeRequest{Matchers: remotequery.ReadMatchers(&d.Buf)}
 	v.Interval.Start, v.Interval.End, v.Step = d.Varint(), d.Varint(), d.Varint()
 	v.ByLabel, v.totalsOnly = d.Byte() != 0, d.Byte() != 0
 	for range d.Count(1) {

@@ -19,26 +19,34 @@ import (
 // Call runs the handler of that name on a member and returns its answer, which belongs to the caller. req must not be
 // modified, even after Call has returned: an abandoned call may still be sending it.
 func (p *Pool) Call(ctx context.Context, member, name string, req []byte) ([]byte, error) {
+	answer, _, err := p.CallWithHeader(ctx, member, name, req)
+	return answer, err
+}
+
+// CallWithHeader is Call, and also returns the header of the response. A call of this member has none.
+func (p *Pool) CallWithHeader(ctx context.Context, member, name string, req []byte) ([]byte, Header, error) {
 	if member == p.self {
-		return p.local.call(ctx, name, req)
+		answer, err := p.local.call(ctx, name, req)
+		return answer, nil, err
 	}
 	m, err := p.peer(member)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	ctx, span := trace.StartCall(ctx, "call "+name)
 	span.Text("server.address", member)
 	begin := time.Now()
 	bound, err := p.begin(ctx, m)
 	var answer []byte
+	var header Header
 	if err == nil {
-		answer, err = p.exchange(bound.ctx, m, connCall, name, req)
+		answer, header, err = p.exchange(bound.ctx, m, connCall, name, req)
 		err = p.classifyError(ctx, bound, m, err)
 		bound.end()
 	}
 	p.metrics.observe(name, err, time.Since(begin))
 	span.End(err)
-	return answer, err
+	return answer, header, err
 }
 
 // begin returns a binding for a call, which ends when the member goes down. It fails at once if the member is down.
@@ -144,19 +152,18 @@ func (p *Pool) listens(ctx context.Context, addr string) bool {
 }
 
 // exchange sends a request and waits for the one answer.
-func (p *Pool) exchange(ctx context.Context, m *peer, l connClass, name string, req []byte) ([]byte, error) {
+func (p *Pool) exchange(ctx context.Context, m *peer, l connClass, name string, req []byte) ([]byte, Header, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel() // gRPC releases a stream only when it or its context ends
 	stream, err := p.open(ctx, m, l, name, req)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	answer, err := receiveMessage(stream, p.cfg.MaxMessage, nil)
 	if err != nil {
-		return nil, p.ended(ctx, m, stream, err)
+		return nil, nil, p.ended(ctx, m, stream, err)
 	}
-	p.takeHeader(ctx, stream)
-	return answer, nil
+	return answer, headerOf(stream), nil
 }
 
 // ended returns the error with which the member ended a call.
@@ -172,12 +179,16 @@ func (p *Pool) ended(ctx context.Context, m *peer, stream grpc.ClientStream, err
 
 // Messages iterates over the answers of a stream. It is not safe for concurrent use.
 type Messages struct {
-	next  func() ([]byte, error)
-	close func()
+	stream grpc.ClientStream
+	next   func() ([]byte, error)
+	close  func()
 }
 
 // Next returns the next message, which belongs to the caller, and io.EOF after the last one.
 func (s *Messages) Next() ([]byte, error) { return s.next() }
+
+// Header returns the header of the response. Next must have returned a message before.
+func (s *Messages) Header() Header { return headerOf(s.stream) }
 
 // Close ends the stream, if it has not ended: the handler's context is cancelled. It may be called several times.
 func (s *Messages) Close() { s.close() }
@@ -205,17 +216,12 @@ func (p *Pool) Stream(ctx context.Context, member, name string, req []byte) (*Me
 		span.End(err)
 		return nil, err
 	}
-	begun := false
 	next := func() ([]byte, error) {
 		message, err := receiveMessage(stream, p.cfg.MaxMessage, nil)
 		if err != nil {
 			return nil, p.classifyError(ctx, bound, m, p.ended(bound.ctx, m, stream, err))
 		}
-		if !begun {
-			begun = true
-			p.takeHeader(ctx, stream)
-		}
 		return message, nil
 	}
-	return &Messages{next: next, close: sync.OnceFunc(func() { bound.end(); span.End(nil) })}, nil
+	return &Messages{stream: stream, next: next, close: sync.OnceFunc(func() { bound.end(); span.End(nil) })}, nil
 }

@@ -1,7 +1,6 @@
 package rpc
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"math"
@@ -42,33 +41,6 @@ func (d *decoder) end() error { return d.End(errMessage) }
 
 func (d *decoder) int() int { return int(d.Upto(math.MaxInt32)) }
 
-func appendLabels(b []byte, lbls labels.Labels) []byte {
-	b = binary.AppendUvarint(b, uint64(lbls.Len()))
-	lbls.Range(func(l labels.Label) {
-		b = decbuf.AppendString(b, l.Name)
-		b = decbuf.AppendString(b, l.Value)
-	})
-	return b
-}
-
-func (d *decoder) labels() labels.Labels {
-	n := d.Count(1)
-	b := labels.NewScratchBuilder(n)
-	last := ""
-	for i := range n {
-		name, value := d.Text(), d.Text()
-		if i > 0 && name <= last && !d.Failed() {
-			d.Fail("labels do not ascend")
-		}
-		if d.Failed() {
-			return labels.EmptyLabels()
-		}
-		b.Add(name, value)
-		last = name
-	}
-	return b.Labels()
-}
-
 // pushDecoder decodes pushes. It is pooled with its arenas.
 type pushDecoder struct {
 	streams []writeapi.Stream
@@ -78,6 +50,18 @@ type pushDecoder struct {
 }
 
 var pushDecoders = sync.Pool{New: func() any { return new(pushDecoder) }}
+
+// DecodePush calls fn with the streams of a message of EncodePush. They are valid until fn returns, except for their
+// labels, which may be retained.
+func DecodePush(message []byte, fn func(streams []writeapi.Stream)) error {
+	d := pushDecoders.Get().(*pushDecoder)
+	if err := d.decode(message, peerLabels()); err != nil {
+		return err
+	}
+	fn(d.streams)
+	d.release()
+	return nil
+}
 
 // maxPooledEntries bounds the arenas that are returned to the pool.
 const maxPooledEntries = 1 << 16

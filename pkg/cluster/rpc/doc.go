@@ -1,5 +1,6 @@
 // Package rpc implements the calls between members over gRPC: a server with named handlers, a pool of connections to
-// the other members, and the failure detector. No other package uses gRPC.
+// the other members, and the failure detector. No other package uses gRPC. Of the calls, this package knows only
+// pings and pushes; package remotequery has those that read a member's memory.
 //
 // Terms:
 //

@@ -48,7 +48,7 @@ func (p *Pool) ping(ctx context.Context, m *peer) {
 func (p *Pool) pingOnce(ctx context.Context, m *peer) error {
 	ctx, cancel := context.WithTimeout(ctx, p.cfg.Client.PingTimeout)
 	defer cancel()
-	_, err := p.exchange(ctx, m, connPush, pingName, nil)
+	_, _, err := p.exchange(ctx, m, connPush, pingName, nil)
 	switch {
 	case err == nil:
 		p.up(m)

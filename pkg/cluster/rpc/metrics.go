@@ -10,20 +10,26 @@ import (
 
 var buckets = []float64{.005, .05, 1}
 
-// measured are the calls with series of their own: those of pushes and queries. The value is true if there are series
-// for the callers, too. All other calls share one name.
-var measured = map[string]bool{
-	pushName: true, transferName: true, selectName: true, openName: true, "query.part": true,
-	labelNamesName: false, labelValuesName: false, seriesName: false,
+// Operation says how a call is measured.
+type Operation struct {
+	// Name is the value of the label. Several versions of a call may share it.
+	Name string
+	// ServerOnly is set if the series of the callers count the call among the other ones.
+	ServerOnly bool
 }
 
-// operationOf returns the name under which a call is measured: all versions of select are one operation.
-func operationOf(name string) string {
-	if name == selectBlocks || name == selectMatches {
-		return selectName
-	}
-	return name
+// otherOperation is the name under which all calls without series of their own are measured.
+const otherOperation = "other"
+
+// operations has the calls with series of their own, by name: those of pushes and queries.
+var operations = map[string]Operation{
+	pushName:     {Name: pushName},
+	transferName: {Name: transferName},
+	"query.part": {Name: "query.part"},
 }
+
+// RegisterOperation gives a call series of its own. It must be called during initialization.
+func RegisterOperation(call string, op Operation) { operations[call] = op }
 
 type serverMetrics struct{ duration *prometheus.HistogramVec }
 
@@ -34,11 +40,11 @@ func newServerMetrics(reg prometheus.Registerer) *serverMetrics {
 }
 
 func (m *serverMetrics) observe(name string, err error, d time.Duration) {
-	name = operationOf(name)
-	if _, ok := measured[name]; !ok {
-		name = "other"
+	op, ok := operations[name]
+	if !ok {
+		op.Name = otherOperation
 	}
-	m.duration.WithLabelValues(name, statusOf(err)).Observe(d.Seconds())
+	m.duration.WithLabelValues(op.Name, statusOf(err)).Observe(d.Seconds())
 }
 
 type poolMetrics struct {
@@ -71,11 +77,11 @@ func newPoolMetrics(reg prometheus.Registerer, p *Pool) *poolMetrics {
 }
 
 func (m *poolMetrics) observe(name string, err error, d time.Duration) {
-	name = operationOf(name)
-	if !measured[name] {
-		name = "other"
+	op, ok := operations[name]
+	if !ok || op.ServerOnly {
+		op.Name = otherOperation
 	}
-	m.duration.WithLabelValues(name, statusOf(err)).Observe(d.Seconds())
+	m.duration.WithLabelValues(op.Name, statusOf(err)).Observe(d.Seconds())
 }
 
 func statusOf(err error) string {

@@ -58,9 +58,8 @@ func NewPool(cfg Config, self string, local *Server, reg prometheus.Registerer, 
 	return p, nil
 }
 
-// OnBack sets a function that is called when a member that was down answers again, before the pool marks it as up, and
-// when a member answers that has given up its index files (UploadingSource). In both cases the bucket may have files
-// that this member was not told of. OnBack must be called before Run, and fn must not block.
+// OnBack sets a function that is called when a member that was down answers again, before the pool marks it as up.
+// OnBack must be called before Run, and fn must not block.
 func (p *Pool) OnBack(fn func()) { p.back = fn }
 
 // Self returns the address of this member.

@@ -12,7 +12,7 @@
 //
 // A Select of the engine passes them in this order; app.newQuerier connects them:
 //
-//	Tenants -> Union -+-> deletes.QueryFilter -> Members -> ingester, rpc.RemoteQuerier
+//	Tenants -> Union -+-> deletes.QueryFilter -> Members -> ingester, remotequery.Querier
 //	                  +-> deletes.QueryFilter -> Limited -> store -> shipper
 //
 // Two more types gather what is stored on all members: Tailer for tails, and DataVersions.
@@ -21,9 +21,9 @@
 //
 // Shares (shares.go) lets the querier evaluate each stream on a member that holds it. It asks the members for the sizes
 // of their streams, unless the ring tells that this member and any peer hold all. Other replicas leave out the chunks
-// that equal the evaluating member's, by their digests (package rpc). Of the other chunks that member gets only the IDs
-// of the blocks, and fetches the blocks that it lacks (replicas.go). Apart from that, members apply the filters of a
-// query to their memory, and send the matches.
+// that equal the evaluating member's, by their digests (package remotequery). Of the other chunks that member gets only
+// the IDs of the blocks, and fetches the blocks that it lacks (replicas.go). Apart from that, members apply the filters
+// of a query to their memory, and send the matches.
 //
 // # Surveys
 //

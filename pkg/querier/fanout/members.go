@@ -15,6 +15,7 @@ import (
 	"logstore/internal/membudget"
 	"logstore/pkg/cluster"
 	"logstore/pkg/cluster/completeness"
+	"logstore/pkg/cluster/remotequery"
 	"logstore/pkg/cluster/rpc"
 	"logstore/pkg/logql"
 	"logstore/pkg/model"
@@ -167,7 +168,7 @@ func (m *Members) ask(ctx context.Context, span model.Interval, fn func(ctx cont
 
 // replicaSource is the source of another member that leaves out the chunks which the caller holds.
 type replicaSource interface {
-	SelectOthers(ctx context.Context, sel logql.Selection, held rpc.Digests) ([]logql.Stream, error)
+	SelectOthers(ctx context.Context, sel logql.Selection, held remotequery.Digests) ([]logql.Stream, error)
 }
 
 // Select returns the streams of all members. Replicas of a chunk, which have equal keys, are merged into one chunk, and
@@ -186,9 +187,9 @@ func (m *Members) Select(ctx context.Context, sel logql.Selection) ([]logql.Stre
 		lists = append(lists, streams)
 		return streams, nil
 	})
-	held := sync.OnceValue(func() rpc.Digests {
+	held := sync.OnceValue(func() remotequery.Digests {
 		streams, _ := own() // After an error, this member has nothing.
-		return rpc.DigestsOf(streams)
+		return remotequery.DigestsOf(streams)
 	})
 	// The chunks of other members are open as long as the context of the query.
 	err := m.ask(ctx, model.Covering(sel.Interval.Start, max(sel.Interval.Start, sel.Interval.End-1), 1), func(ctx context.Context, r *read, member ring.Member, src logql.Queryable) error {

@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/pkg/cluster"
+	"logstore/pkg/cluster/remotequery"
 	"logstore/pkg/cluster/rpc"
 	"logstore/pkg/logql"
 	"logstore/pkg/model/tenant"
@@ -33,7 +34,7 @@ const (
 
 // sizedSource is the source of another member that tells the sizes of its streams.
 type sizedSource interface {
-	StreamSizes(ctx context.Context, sel logql.Selection) (rpc.StreamSizes, error)
+	StreamSizes(ctx context.Context, sel logql.Selection) (remotequery.StreamSizes, error)
 }
 
 // Shares divides all streams among this member and some runners, so that each gets streams that it holds. The result
@@ -104,7 +105,7 @@ func (m *Members) ownedStreams(ctx context.Context, selections []logql.Selection
 				return nil
 			}
 			hashes = append(hashes, logql.ShareHash(hash))
-			total += rpc.SizeOf(&streams[i])
+			total += remotequery.SizeOf(&streams[i])
 		}
 	}
 	slices.Sort(hashes)
@@ -120,18 +121,18 @@ func divideInTwo(owned []uint32, peer string) map[string]*logql.Share {
 }
 
 // ownSizes returns the sizes of the selected streams in the memory of this member.
-func (m *Members) ownSizes(ctx context.Context, selections []logql.Selection) (sizes rpc.StreamSizes) {
+func (m *Members) ownSizes(ctx context.Context, selections []logql.Selection) (sizes remotequery.StreamSizes) {
 	if m.deps.Own == nil {
 		return nil
 	}
 	for _, sel := range selections {
-		found, _ := rpc.SizesOf(ctx, m.deps.Own, sel) // The query reports the error.
+		found, _ := remotequery.SizesOf(ctx, m.deps.Own, sel) // The query reports the error.
 		sizes = joinSizes(sizes, found)
 	}
 	return sizes
 }
 
-func totalOf(sizes map[string]rpc.StreamSizes) (total int64) {
+func totalOf(sizes map[string]remotequery.StreamSizes) (total int64) {
 	for _, held := range sizes {
 		for _, size := range held {
 			total += size
@@ -143,17 +144,17 @@ func totalOf(sizes map[string]rpc.StreamSizes) (total int64) {
 // remoteSizes returns the sizes of the selected streams by the addresses of the members that answer.
 func (m *Members) remoteSizes(
 	ctx context.Context, members []ring.Member, selections []logql.Selection,
-) map[string]rpc.StreamSizes {
+) map[string]remotequery.StreamSizes {
 	ctx, cancel := context.WithTimeout(ctx, sizesTimeout)
 	defer cancel()
 	var mu sync.Mutex
-	sizes := map[string]rpc.StreamSizes{}
+	sizes := map[string]remotequery.StreamSizes{}
 	cluster.Each(ctx, members, func(ctx context.Context, member ring.Member) error {
 		src, ok := m.deps.Remote(member).(sizedSource)
 		if !ok || m.deps.PeerState(ctx, member.Addr) != rpc.Up {
 			return nil
 		}
-		var held rpc.StreamSizes
+		var held remotequery.StreamSizes
 		for _, sel := range selections {
 			found, err := src.StreamSizes(ctx, sel)
 			if err != nil {
@@ -170,7 +171,7 @@ func (m *Members) remoteSizes(
 }
 
 // joinSizes returns the sizes of both arguments, and may change the first one. Most queries have one selector.
-func joinSizes(sizes, more rpc.StreamSizes) rpc.StreamSizes {
+func joinSizes(sizes, more remotequery.StreamSizes) remotequery.StreamSizes {
 	if len(sizes) == 0 {
 		return more
 	}
@@ -181,7 +182,7 @@ func joinSizes(sizes, more rpc.StreamSizes) rpc.StreamSizes {
 // divide gives each stream to a member that holds at least half as much of it as any other. With spread that is the
 // member with the least work so far, and otherwise the first one. This member is the first of all, and also gets the
 // streams that nobody has named.
-func divide(sizes map[string]rpc.StreamSizes, spread bool) map[string]*logql.Share {
+func divide(sizes map[string]remotequery.StreamSizes, spread bool) map[string]*logql.Share {
 	members := slices.Sorted(maps.Keys(sizes))
 	var hashes []uint32
 	for _, held := range sizes {

@@ -20,6 +20,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
+	"logstore/pkg/cluster/remotequery"
 	"logstore/pkg/cluster/rpc"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/compress"
@@ -125,10 +126,10 @@ func (c countingConn) Write(b []byte) (int, error) {
 }
 
 // patientRemote waits for the sizes of streams beyond sizesTimeout, so that a busy machine costs no member its share.
-type patientRemote struct{ *rpc.RemoteQuerier }
+type patientRemote struct{ *remotequery.Querier }
 
-func (r patientRemote) StreamSizes(ctx context.Context, sel logql.Selection) (rpc.StreamSizes, error) {
-	return r.RemoteQuerier.StreamSizes(context.WithoutCancel(ctx), sel)
+func (r patientRemote) StreamSizes(ctx context.Context, sel logql.Selection) (remotequery.StreamSizes, error) {
+	return r.Querier.StreamSizes(context.WithoutCancel(ctx), sel)
 }
 
 func startMembers(t *testing.T, memories []*heldStreams) *calledMembers {
@@ -147,7 +148,7 @@ func startMembers(t *testing.T, memories []*heldStreams) *calledMembers {
 	for i, memory := range memories {
 		s, err := rpc.NewServer(cfg, prometheus.NewRegistry(), logger)
 		require.NoError(t, err)
-		s.HandleSource(memory)
+		remotequery.Serve(s, remotequery.Source{Logs: memory})
 		running.Go(func() { _ = s.Serve(t.Context(), countingListener{listeners[c.addrs[i]], &c.sent}) })
 	}
 	pool, err := rpc.NewPool(cfg, "", nil, prometheus.NewRegistry(), logger)
@@ -165,8 +166,10 @@ func startMembers(t *testing.T, memories []*heldStreams) *calledMembers {
 			return dst
 		}
 		c.members = append(c.members, NewMembers(MembersDeps{
-			Own:        memory,
-			Remote:     func(m ring.Member) logql.Queryable { return patientRemote{pool.RemoteQuerier(m.Addr, nil)} },
+			Own: memory,
+			Remote: func(m ring.Member) logql.Queryable {
+				return patientRemote{remotequery.New(m.Addr, remotequery.Deps{Pool: pool})}
+			},
 			Readable:   readable,
 			PeerState:  func(context.Context, string) rpc.PeerState { return rpc.Up },
 			Ledger:     cmp.Or(ledgerOf(readable), readerLedgerOf(readable)),
@@ -250,12 +253,16 @@ func TestDivergedReplicasAgainstPlain(t *testing.T) {
 			for _, held := range drawReplicas(r, entries) {
 				memories = append(memories, hold(t, held, cut))
 			}
-			c, sizes := startMembers(t, memories), map[string]rpc.StreamSizes{}
+			c, sizes := startMembers(t, memories), map[string]remotequery.StreamSizes{}
 			for i, addr := range []string{"", c.addrs[1], c.addrs[2]} {
-				sizes[addr], _ = rpc.SizesOf(t.Context(), memories[i], logql.Selection{})
+				sizes[addr], _ = remotequery.SizesOf(t.Context(), memories[i], logql.Selection{})
 			}
 			owned := slices.Sorted(maps.Keys(sizes[""]))
-			ofReader := map[string]rpc.StreamSizes{"": nil, c.addrs[0]: sizes[""], c.addrs[1]: sizes[c.addrs[1]]}
+			ofReader := map[string]remotequery.StreamSizes{
+				"":         nil,
+				c.addrs[0]: sizes[""],
+				c.addrs[1]: sizes[c.addrs[1]],
+			}
 			sources := []logql.Queryable{
 				c.members[0],
 				inShares{cluster: c, shares: divide(sizes, seed%2 == 0)},

@@ -1,4 +1,4 @@
-package rpc
+package remotequery
 
 import (
 	"context"
@@ -8,6 +8,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/internal/membudget"
+	"logstore/pkg/cluster/rpc"
 	"logstore/pkg/logql"
 	"logstore/pkg/model/tenant"
 	"logstore/pkg/push/writeapi"
@@ -64,9 +65,9 @@ func (q *pushQueue) close() {
 // errBehind ends the stream of a reader that is too slow.
 var errBehind = errors.New("the reader does not keep up with the pushes")
 
-// HandleObserve streams the pushes of a tenant to other members. observe must call fn for each stored push until cancel
+// ServeObserve streams the pushes of a tenant to other members. observe must call fn for each stored push until cancel
 // is called; fn does not block and retains nothing.
-func (s *Server) HandleObserve(observe func(fn func(tenant string, streams []writeapi.Stream)) (cancel func())) {
+func ServeObserve(s *rpc.Server, observe func(fn func(tenant string, streams []writeapi.Stream)) (cancel func())) {
 	backlog := membudget.NewBacklog(membudget.ForClients(observeBytes))
 	s.HandleStream(observeName, func(ctx context.Context, req []byte, send func([]byte) error) error {
 		id, err := tenant.ID(ctx)
@@ -95,7 +96,7 @@ func (s *Server) HandleObserve(observe func(fn func(tenant string, streams []wri
 			if len(wanted) == 0 {
 				return
 			}
-			if !queue.add(EncodePush(wanted)) {
+			if !queue.add(rpc.EncodePush(wanted)) {
 				end(errBehind)
 			}
 		})()
@@ -115,7 +116,7 @@ func (s *Server) HandleObserve(observe func(fn func(tenant string, streams []wri
 
 // Observe calls fn for each push of the context's tenant that a member stores, one after the other, until the context
 // ends or the member fails. The streams are valid until fn returns, except for their labels, which may be retained.
-func (p *Pool) Observe(ctx context.Context, member string, matchers []*labels.Matcher, fn func(streams []writeapi.Stream)) error {
+func Observe(ctx context.Context, p *rpc.Pool, member string, matchers []*labels.Matcher, fn func(streams []writeapi.Stream)) error {
 	messages, err := p.Stream(ctx, member, observeName, appendSelection([]byte{formatVersion}, logql.Selection{Matchers: matchers}))
 	if err != nil {
 		return err
@@ -126,11 +127,8 @@ func (p *Pool) Observe(ctx context.Context, member string, matchers []*labels.Ma
 		if err != nil {
 			return err
 		}
-		d := pushDecoders.Get().(*pushDecoder)
-		if err := d.decode(message, peerLabels()); err != nil {
+		if err := rpc.DecodePush(message, fn); err != nil {
 			return errors.Join(err, ctx.Err())
 		}
-		fn(d.streams)
-		d.release()
 	}
 }

@@ -1,4 +1,4 @@
-package rpc
+package remotequery
 
 import (
 	"context"
@@ -27,9 +27,9 @@ func (lossySource) LabelNames(ctx context.Context, _ logql.Selection) ([]string,
 
 // TestLossesOfPeers checks that the member that asks learns what its peer could not read.
 func TestLossesOfPeers(t *testing.T) {
-	m := startMember(t, testConfig())
-	m.HandleSource(lossySource{})
-	remote := startPool(t, testConfig(), nil).RemoteQuerier(m.addr, nil)
+	m := startMember(t)
+	Serve(m.server, Source{Logs: lossySource{}})
+	remote := m.querier()
 	fetches := &logql.FetchStats{}
 	ctx := logql.WithFetchStats(tenant.Inject(t.Context(), "acme"), fetches)
 	_, err := remote.Select(ctx, logql.Selection{})
@@ -42,13 +42,13 @@ func TestLossesOfPeers(t *testing.T) {
 
 // TestHandedOverSource checks that a member does not answer for lines that it may have given away during the read.
 func TestHandedOverSource(t *testing.T) {
-	m := startMember(t, testConfig())
-	m.HandleSource(UploadingSource{
-		Queryable:  lossySource{},
+	m := startMember(t)
+	Serve(m.server, Source{
+		Logs:       lossySource{},
 		Uploaded:   func() bool { return false },
 		HandedOver: func() error { return errors.New("given to peers") },
 	})
-	remote := startPool(t, testConfig(), nil).RemoteQuerier(m.addr, nil)
+	remote := m.querier()
 	_, err := remote.Select(tenant.Inject(t.Context(), "acme"), logql.Selection{})
 	require.ErrorContains(t, err, "given to peers")
 }
@@ -57,14 +57,11 @@ func TestHandedOverSource(t *testing.T) {
 func TestUploadedSource(t *testing.T) {
 	var uploaded atomic.Bool
 	var told atomic.Int32
-	m := startMember(t, testConfig())
-	m.HandleSource(UploadingSource{Queryable: lossySource{}, Uploaded: uploaded.Load})
-	cfg := testConfig()
-	cfg.Client.HealthCheck = false
-	p := startPool(t, cfg, nil)
-	p.OnBack(func() { told.Add(1) })
+	m := startMember(t)
+	Serve(m.server, Source{Logs: lossySource{}, Uploaded: uploaded.Load})
+	remote := New(m.addr, Deps{Pool: m.pool, OnUploaded: func() { told.Add(1) }})
 	for want := range int32(2) {
-		_, err := p.RemoteQuerier(m.addr, nil).Select(tenant.Inject(t.Context(), "acme"), logql.Selection{})
+		_, err := remote.Select(tenant.Inject(t.Context(), "acme"), logql.Selection{})
 		require.NoError(t, err)
 		require.Equal(t, want, told.Load())
 		uploaded.Store(true)

@@ -1,4 +1,4 @@
-package rpc
+package remotequery
 
 import (
 	"encoding/binary"
@@ -57,6 +57,33 @@ func ReadMatchers(d *decbuf.Buf) (matchers []*labels.Matcher) {
 		matchers = append(matchers, m)
 	}
 	return matchers
+}
+
+func appendLabels(b []byte, lbls labels.Labels) []byte {
+	b = binary.AppendUvarint(b, uint64(lbls.Len()))
+	lbls.Range(func(l labels.Label) {
+		b = decbuf.AppendString(b, l.Name)
+		b = decbuf.AppendString(b, l.Value)
+	})
+	return b
+}
+
+func (d *decoder) labels() labels.Labels {
+	n := d.Count(1)
+	b := labels.NewScratchBuilder(n)
+	last := ""
+	for i := range n {
+		name, value := d.Text(), d.Text()
+		if i > 0 && name <= last && !d.Failed() {
+			d.Fail("labels do not ascend")
+		}
+		if d.Failed() {
+			return labels.EmptyLabels()
+		}
+		b.Add(name, value)
+		last = name
+	}
+	return b.Labels()
 }
 
 func appendRef(b []byte, ref model.ChunkRef) []byte {

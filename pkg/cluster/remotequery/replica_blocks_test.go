@@ -1,4 +1,4 @@
-package rpc
+package remotequery
 
 import (
 	"context"
@@ -54,19 +54,15 @@ func TestReplicaBlocks(t *testing.T) {
 		}
 	}
 	for _, older := range []bool{false, true} {
-		m := startMember(t, testConfig())
+		m := startMember(t)
 		held := &replicaChunk{content: b.Chunk()}
-		m.HandleSource(&memorySource{streams: []logql.Stream{{Labels: labels.FromStrings("app", "x"), Chunks: []logql.LazyChunk{held}}}})
+		Serve(m.server, Source{Logs: &memorySource{streams: []logql.Stream{{Labels: labels.FromStrings("app", "x"), Chunks: []logql.LazyChunk{held}}}}})
 		if older {
-			m.mu.Lock()
-			delete(m.handlers, selectBlocks)
-			delete(m.handlers, selectMatches)
-			delete(m.handlers, selectReplica)
-			m.mu.Unlock()
+			m.forget(selectBlocks, selectMatches, selectReplica)
 		}
 		ctx, cancel := context.WithCancel(tenant.Inject(t.Context(), "acme"))
 		defer cancel()
-		streams, err := startPool(t, testConfig(), nil).RemoteQuerier(m.addr, nil).Select(ctx, testSelection())
+		streams, err := m.querier().Select(ctx, testSelection())
 		require.NoError(t, err)
 		index, err := streams[0].Chunks[0].(logql.ReplicaChunk).ReplicaIndex(ctx)
 		require.NoError(t, err)

@@ -1,4 +1,4 @@
-package rpc
+package remotequery
 
 import (
 	"context"
@@ -42,18 +42,15 @@ func TestMatches(t *testing.T) {
 		Stages:   filterStages(`{a="b"} |= "error"`),
 	}
 	for older, want := range map[bool]int{false: 1, true: 4} {
-		m := startMember(t, testConfig())
+		m := startMember(t)
 		stream := logql.Stream{Labels: labels.FromStrings("app", "x"), Chunks: []logql.LazyChunk{held}}
-		m.HandleSource(&memorySource{streams: []logql.Stream{stream}})
+		Serve(m.server, Source{Logs: &memorySource{streams: []logql.Stream{stream}}})
 		if older {
-			m.mu.Lock()
-			delete(m.handlers, selectMatches)
-			delete(m.handlers, selectReplica)
-			m.mu.Unlock()
+			m.forget(selectMatches, selectReplica)
 		}
 		ctx, cancel := context.WithCancel(tenant.Inject(t.Context(), "acme"))
 		t.Cleanup(cancel)
-		streams, err := startPool(t, testConfig(), nil).RemoteQuerier(m.addr, nil).Select(ctx, sel)
+		streams, err := m.querier().Select(ctx, sel)
 		require.NoError(t, err)
 		c, err := streams[0].Chunks[0].Open(ctx)
 		require.NoError(t, err)

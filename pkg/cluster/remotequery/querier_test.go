@@ -1,4 +1,4 @@
-package rpc
+package remotequery
 
 import (
 	"context"
@@ -116,7 +116,7 @@ func lines(t *testing.T, ctx context.Context, p logql.LazyChunk) []string {
 }
 
 func TestRemoteSelectionCountsAgainstMemory(t *testing.T) {
-	m := startMember(t, testConfig())
+	m := startMember(t)
 	src := &memorySource{}
 	for i := range 1000 {
 		src.streams = append(src.streams, logql.Stream{
@@ -124,8 +124,8 @@ func TestRemoteSelectionCountsAgainstMemory(t *testing.T) {
 			Chunks: []logql.LazyChunk{&memoryChunk{source: src, n: 3, size: 100}},
 		})
 	}
-	m.HandleSource(src)
-	remote := startPool(t, testConfig(), nil).RemoteQuerier(m.addr, nil)
+	Serve(m.server, Source{Logs: src})
+	remote := m.querier()
 	heldWith := func(limit int64) int64 {
 		ctx, account, leave := membudget.New(limit, limit).Enter(tenant.Inject(t.Context(), "acme"))
 		defer leave()
@@ -141,7 +141,7 @@ func TestRemoteSelectionCountsAgainstMemory(t *testing.T) {
 }
 
 func TestSource(t *testing.T) {
-	m := startMember(t, testConfig())
+	m := startMember(t)
 	src := &memorySource{}
 	ref := model.ChunkRef{Tenant: "acme", Fingerprint: 1 << 63, From: -1, Through: 5, Checksum: 1 << 31}
 	for i := range 2000 {
@@ -152,13 +152,12 @@ func TestSource(t *testing.T) {
 	}
 	src.streams[7].Chunks = append(src.streams[7].Chunks,
 		&memoryChunk{source: src, n: 50_000, size: 2 << 20, key: "some:key"}, &bucketChunk{ref: ref}, &memoryChunk{source: src, n: -1, size: 1 << 20})
-	m.HandleSource(src)
-	p := startPool(t, testConfig(), nil)
+	Serve(m.server, Source{Logs: src})
 	var got model.ChunkRef
-	remote := p.RemoteQuerier(m.addr, func(r model.ChunkRef) logql.LazyChunk {
+	remote := New(m.addr, Deps{Pool: m.pool, BucketChunk: func(r model.ChunkRef) logql.LazyChunk {
 		got = r
 		return &bucketChunk{ref: r}
-	})
+	}})
 	ctx, cancel := context.WithCancel(tenant.Inject(t.Context(), "acme"))
 	defer cancel()
 	streams, err := remote.Select(ctx, testSelection())
@@ -207,7 +206,7 @@ func FuzzSelect(f *testing.F) {
 	f.Add([]byte{1, messageStreams, 1, 1, 'a', 1, 'b', 1, chunkInline, 0, 0, 0, 1, 1})
 	f.Add(appendSelection([]byte{1}, testSelection()))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		r := &selectReader{source: &RemoteQuerier{bucket: func(model.ChunkRef) logql.LazyChunk { return &bucketChunk{} }}, selection: &remoteSelection{}}
+		r := &selectReader{source: New("", Deps{BucketChunk: func(model.ChunkRef) logql.LazyChunk { return &bucketChunk{} }}), selection: &remoteSelection{}}
 		_ = r.message(b) // it must not panic
 		d := newDecoder(b)
 		_ = d.selection()

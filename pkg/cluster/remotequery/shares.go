@@ -1,4 +1,4 @@
-package rpc
+package remotequery
 
 import (
 	"context"
@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"logstore/internal/decbuf"
+	"logstore/pkg/cluster/rpc"
 	"logstore/pkg/logql"
 )
 
@@ -38,7 +39,7 @@ func SizeOf(stream *logql.Stream) (size int64) {
 	return size
 }
 
-func (s *Server) handleStreamSizes(src logql.Queryable) {
+func handleStreamSizes(s *rpc.Server, src logql.Queryable) {
 	s.Handle(streamSizesName, func(ctx context.Context, req []byte) ([]byte, error) {
 		d := newDecoder(req)
 		sel := d.selection()
@@ -58,10 +59,10 @@ func (s *Server) handleStreamSizes(src logql.Queryable) {
 }
 
 // StreamSizes returns the sizes of the selected streams in the memory of the member.
-func (s *RemoteQuerier) StreamSizes(ctx context.Context, sel logql.Selection) (StreamSizes, error) {
-	b, err := s.pool.Call(ctx, s.member, streamSizesName, appendSelection([]byte{formatVersion}, sel))
+func (q *Querier) StreamSizes(ctx context.Context, sel logql.Selection) (StreamSizes, error) {
+	b, err := q.call(ctx, streamSizesName, appendSelection([]byte{formatVersion}, sel))
 	if err != nil {
-		return nil, fmt.Errorf("cannot ask member %s for the sizes of its streams: %w", s.member, err)
+		return nil, fmt.Errorf("cannot ask member %s for the sizes of its streams: %w", q.member, err)
 	}
 	d := newDecoder(b)
 	count := d.Count(4 + 1)

@@ -1,4 +1,4 @@
-package rpc
+package remotequery
 
 import (
 	"context"
@@ -9,15 +9,16 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/pkg/model/tenant"
+	"logstore/pkg/push/wire"
 	"logstore/pkg/push/writeapi"
 )
 
 // TestObserve checks that an observer gets the pushes of its tenant's matching streams, until its context ends.
 func TestObserve(t *testing.T) {
-	m := startMember(t, testConfig())
+	m := startMember(t)
 	var mu sync.Mutex
 	var watching func(string, []writeapi.Stream)
-	m.HandleObserve(func(fn func(string, []writeapi.Stream)) func() {
+	ServeObserve(m.server, func(fn func(string, []writeapi.Stream)) func() {
 		mu.Lock()
 		defer mu.Unlock()
 		watching = fn
@@ -32,21 +33,21 @@ func TestObserve(t *testing.T) {
 		defer mu.Unlock()
 		return watching
 	}
-	p := startPool(t, testConfig(), nil)
 	ctx, cancel := context.WithCancel(tenant.Inject(t.Context(), "acme"))
 	got, done := make(chan string, 100), make(chan error, 1)
 	go func() {
-		done <- p.Observe(ctx, m.addr, []*labels.Matcher{labels.MustNewMatcher(labels.MatchRegexp, "app", "c|d")}, func(streams []writeapi.Stream) {
+		done <- Observe(ctx, m.pool, m.addr, []*labels.Matcher{labels.MustNewMatcher(labels.MatchRegexp, "app", "c|d")}, func(streams []writeapi.Stream) {
 			for i := range streams {
 				got <- streams[i].Labels.Get("app") + string(streams[i].Entries[0].Line)
 			}
 		})
 	}()
 	require.Eventually(t, func() bool { return watched() != nil }, eventually, tick)
-	var streams []writeapi.Stream
-	for _, s := range pushStreams()[1:3] {
-		streams = append(streams, *s)
+	stream := func(app, line string) writeapi.Stream {
+		lbls, entries := labels.FromStrings("app", app), []wire.PushEntry{{Timestamp: 1, Line: []byte(line)}}
+		return writeapi.Stream{Labels: lbls, Text: lbls.String(), Hash: labels.StableHash(lbls), Entries: entries}
 	}
+	streams := []writeapi.Stream{stream("b", "x"), stream("c", "plain")}
 	watched()("other", streams)
 	watched()("acme", streams)
 	require.Equal(t, "cplain", <-got)

@@ -1,0 +1,139 @@
+package remotequery
+
+import (
+	"context"
+	"encoding/binary"
+
+	"github.com/prometheus/prometheus/model/labels"
+
+	"logstore/internal/decbuf"
+	"logstore/pkg/format/chunk"
+	"logstore/pkg/logql"
+)
+
+const (
+	// inlineBytes is the size up to which a chunk is sent with the selection: a call for it would take longer.
+	inlineBytes = 16 << 10
+	// inlineTotal bounds the bytes of such chunks in one selection.
+	inlineTotal = 32 << 20
+	// selectMessage is the approximate size of a message of streams.
+	selectMessage = 256 << 10
+)
+
+// sizedChunk is a LazyChunk with an estimate of the bytes that Open returns.
+type sizedChunk interface {
+	Size() int
+}
+
+// selectEncoder gathers streams into messages.
+type selectEncoder struct {
+	ctx  context.Context
+	send func([]byte) error
+	// held are the chunks that the caller has itself.
+	held digestSet
+	// identify is set if the caller requests the block IDs of large chunks.
+	identify bool
+	// symbolSums is set if the caller can read IDs that cover the texts of metadata.
+	symbolSums bool
+	// finder is nil if the caller has sent no filters.
+	finder *matchFinder
+	// hasReplica is set if the caller holds most of the streams itself. It then gets the block IDs of small chunks,
+	// too.
+	hasReplica bool
+
+	b      []byte
+	chunks []byte // of the current stream
+	inline int
+	later  []heldChunk
+}
+
+func (e *selectEncoder) stream(s *logql.Stream) error {
+	e.chunks = e.chunks[:0]
+	count := 0
+	for _, p := range s.Chunks {
+		before := len(e.chunks)
+		if err := e.chunk(s.Labels, p); err != nil {
+			return err
+		}
+		if len(e.chunks) > before {
+			count++
+		}
+	}
+	if count == 0 && e.finder != nil {
+		return e.ctx.Err()
+	}
+	if len(e.b) == 0 {
+		e.b = append(e.b, formatVersion, messageStreams)
+	}
+	e.b = binary.AppendUvarint(appendLabels(e.b, s.Labels), uint64(count))
+	if e.b = append(e.b, e.chunks...); len(e.b) >= selectMessage {
+		return e.flush()
+	}
+	return nil
+}
+
+// chunk appends a chunk of a stream to e.chunks, unless it has no matches.
+func (e *selectEncoder) chunk(stream labels.Labels, p logql.LazyChunk) error {
+	if ref, ok := p.Ref(); ok {
+		e.chunks = appendRef(append(e.chunks, chunkRef), ref)
+		return nil
+	}
+	if e.finder != nil && e.inline <= inlineTotal {
+		if matches := e.finder.find(e.ctx, stream, p); matches != nil {
+			// A key is sent even without matches, so that the caller does not search the chunk in the bucket.
+			if len(matches.Blocks) == 0 && p.Key() == "" {
+				return nil
+			}
+			return e.content(chunkMatches, p, matches)
+		}
+	}
+	if sized, ok := p.(sizedChunk); !ok || sized.Size() > inlineBytes || e.inline > inlineTotal || e.hasReplica {
+		held := heldChunk{LazyChunk: p}
+		if r, ok := p.(logql.ReplicaChunk); ok && e.identify {
+			held.index, _ = r.ReplicaIndex(e.ctx) // opening the chunk returns the error again
+		}
+		kind := chunkLater
+		if held.index != nil {
+			kind = chunkBlocks
+		}
+		e.head(kind, p)
+		e.chunks = binary.AppendUvarint(e.chunks, uint64(len(e.later)))
+		if held.index != nil {
+			e.chunks = appendBlockIDs(e.chunks, held.index, e.symbolSums)
+		}
+		e.later = append(e.later, held)
+		return nil
+	}
+	c, err := p.Open(e.ctx)
+	if err != nil {
+		return err
+	}
+	return e.content(chunkInline, p, c)
+}
+
+func (e *selectEncoder) head(kind byte, p logql.LazyChunk) {
+	first, last := p.Bounds()
+	e.chunks = decbuf.AppendString(append(e.chunks, kind), p.Key())
+	e.chunks = binary.AppendVarint(binary.AppendVarint(e.chunks, first), last)
+}
+
+// content appends a chunk together with its entries.
+func (e *selectEncoder) content(kind byte, p logql.LazyChunk, c *chunk.Chunk) error {
+	content, err := chunk.AppendTransfer(nil, c)
+	if err != nil {
+		return err
+	}
+	e.head(kind, p)
+	e.chunks = decbuf.AppendString(e.chunks, content)
+	e.inline += len(content)
+	return nil
+}
+
+func (e *selectEncoder) flush() error {
+	if len(e.b) == 0 {
+		return nil
+	}
+	b := e.b
+	e.b = nil
+	return e.send(b)
+}
