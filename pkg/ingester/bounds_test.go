@@ -17,7 +17,7 @@ func TestChunksAreIdleByTheMonotonicClock(t *testing.T) {
 	defer n.end()
 	n.push("t", app("a", at(1, "x")))
 	isOpen := func() (open bool) {
-		n.eachChunk(func(p *memChunk) { open = open || p.state == chunkOpen })
+		n.streams.eachChunk(func(p *memChunk) { open = open || p.state == chunkOpen })
 		return open
 	}
 	n.flushDue(monotimetest.Stepped(time.Now(), 8*time.Hour))
@@ -30,11 +30,11 @@ func TestLongLabelsCountAsMemory(t *testing.T) {
 	n := start(t, testConfig(t.TempDir()), newMemStore(), nil)
 	defer n.end()
 	n.push("t", app(strings.Repeat("a", 30_000), at(1, "x")))
-	require.Greater(t, n.memory.Load(), int64(30_000))
+	require.Greater(t, n.memory.used.Load(), int64(30_000))
 
 	n.push("t", app("short", at(1, "x")))
 	require.NoError(t, n.FlushWait(t.Context()))
-	n.removeLongLabels()
+	n.streams.removeLongLabels()
 	require.Len(t, n.streams.tenant("t").index.all, 1, "what is not counted any more is not kept")
 }
 

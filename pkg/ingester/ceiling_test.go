@@ -30,7 +30,7 @@ func TestReplayMemoryCeiling(t *testing.T) {
 			cfg.BlockSize = 16 << 10
 			n := start(t, cfg, newMemStore(), nil)
 			want := pushNoise(n, 400)
-			require.Greater(t, n.memory.Load(), int64(3*ceiling), "it needs more than the ceiling")
+			require.Greater(t, n.memory.used.Load(), int64(3*ceiling), "it needs more than the ceiling")
 			n.end()
 
 			cfg.ReplayMemory, cfg.ChunkRetain = c.ceiling, c.retain
@@ -39,7 +39,7 @@ func TestReplayMemoryCeiling(t *testing.T) {
 			var peak atomic.Int64
 			store.putObject = func(context.Context, model.ChunkRef) error {
 				if n.State() == Starting {
-					peak.Store(max(peak.Load(), n.memory.Load()))
+					peak.Store(max(peak.Load(), n.memory.used.Load()))
 				}
 				return nil
 			}

@@ -92,7 +92,7 @@ func (i *Ingester) cutoff(size int64) uint64 {
 
 // truncateLogs is the WAL truncation: it removes the segments that neither chunks nor pushes in flight need.
 func (i *Ingester) truncateLogs() {
-	if i.metrics.chunks.Load() == 0 && i.inflight.idle() {
+	if i.streams.unflushedChunks.Load() == 0 && i.inflight.idle() {
 		// Everything is flushed, so that the current segments can be removed, too.
 		i.data.Cut()
 		i.checkpoints.Cut()
@@ -102,7 +102,7 @@ func (i *Ingester) truncateLogs() {
 	data, parts := i.data.Segment(), i.checkpoints.Segment()
 	// The same applies to checkpoints and pages that are being written.
 	data, parts = i.inflight.lowest(data), i.inflightCheckpoints.lowest(parts)
-	i.eachChunk(func(p *memChunk) {
+	i.streams.eachChunk(func(p *memChunk) {
 		if seg := p.oldestSegmentLocked(); seg != 0 {
 			data = min(data, seg)
 		}
@@ -144,46 +144,11 @@ func (i *Ingester) holdCheckpoints() (release func()) {
 	return func() { i.inflightCheckpoints.end(seg) }
 }
 
-// eachChunk calls fn for all chunks under their streams' locks.
-func (i *Ingester) eachChunk(fn func(*memChunk)) {
-	for k := range stripeCount {
-		i.eachChunkOf(k, fn)
-	}
-}
-
-// eachChunkOf is eachChunk for the streams of one stripe.
-func (i *Ingester) eachChunkOf(stripe int, fn func(*memChunk)) {
-	i.streams.each(stripe, func(s *stream) {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		s.chunksLocked(fn)
-	})
-}
-
-// chunksLocked calls fn, which may close them, for the stream's chunks, oldest first.
-func (s *stream) chunksLocked(fn func(*memChunk)) {
-	for _, p := range s.others {
-		fn(p)
-	}
-	if s.open != nil {
-		fn(s.open)
-	}
-}
-
-// openChunksLocked calls fn, which may close them, for the stream's chunks that take entries.
-func (s *stream) openChunksLocked(fn func(*memChunk)) {
-	s.chunksLocked(func(p *memChunk) {
-		if p.state == chunkOpen {
-			fn(p)
-		}
-	})
-}
-
 // checkpoint writes pages and checkpoints of all chunks with entries that are only in data segments below seg.
 func (i *Ingester) checkpoint(ctx context.Context, seg uint64) {
 	begin := time.Now()
 	var chunks []*memChunk
-	i.eachChunk(func(p *memChunk) {
+	i.streams.eachChunk(func(p *memChunk) {
 		if p.state != chunkIndexed && p.segment != 0 && p.segment < seg {
 			chunks = append(chunks, p)
 		}
@@ -282,7 +247,7 @@ func (i *Ingester) flushOldCheckpoints() {
 		return
 	}
 	middle := i.checkpoints.Oldest() + (i.checkpoints.Segment()-i.checkpoints.Oldest())/2
-	i.eachChunk(func(p *memChunk) {
+	i.streams.eachChunk(func(p *memChunk) {
 		if p.state == chunkOpen && p.checkpoint != 0 && p.checkpoint <= middle {
 			i.closeChunkLocked(p, reasonWAL)
 		}

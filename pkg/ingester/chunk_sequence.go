@@ -27,7 +27,7 @@ func (i *Ingester) nextSequenceLocked(s *stream, oldest, now int64) uint64 {
 	switch {
 	case s.hadChunk && continues(s.newest):
 		s.chunkSequence += sequenceStep
-	case s.hadChunk || !continues(i.newestForgotten.Load()):
+	case s.hadChunk || !continues(i.streams.newestForgotten.Load()):
 		s.chunkSequence = 0
 	case i.replicas == nil:
 		s.chunkSequence = uint64(time.Now().UnixNano())

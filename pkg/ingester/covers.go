@@ -162,7 +162,7 @@ func (i *Ingester) coversToRead(p *memChunk, whole *object) []StoredChunk {
 		}
 		entries += int(covers[k].Entries)
 	}
-	if entries*leastCoverShare < whole.chunk.Entries() || i.memory.Load() > i.memoryLimit() {
+	if entries*leastCoverShare < whole.chunk.Entries() || i.memory.used.Load() > i.memory.limit() {
 		return nil
 	}
 	return covers

@@ -318,7 +318,7 @@ func TestStreamsThatLeaveAndComeAgain(t *testing.T) {
 	require.NoError(t, n.FlushWait(context.Background()))
 	requireAll(t, store.all(t), want)
 	n.flushDue(time.Now())
-	require.Zero(t, n.countStreams())
+	require.Zero(t, n.streams.count())
 	n.end()
 	require.Zero(t, n.logBytes())
 }

@@ -145,7 +145,7 @@ func (i *Ingester) drainStreamLocked(s *stream, waiting []*memChunk) []*memChunk
 	// A flushed chunk that is retained in memory keeps the files of its pages open, and so their blocks.
 	for _, p := range slices.Backward(s.others) {
 		if p.state == chunkIndexed && len(p.fragments) > 0 {
-			i.unlinkLocked(s, p)
+			i.memory.unlinkLocked(s, p)
 		}
 	}
 	return waiting

@@ -3,7 +3,6 @@ package ingester
 import (
 	"context"
 	"encoding/binary"
-	"slices"
 	"time"
 
 	"logstore/internal/backoff"
@@ -82,7 +81,7 @@ func (i *Ingester) enqueueLocked(p *memChunk) {
 // Flush closes all chunks and returns; they are stored asynchronously. Failed chunks are retried at once. Chunks that
 // wait for a promised cover go on waiting, unless the ingester is stopping.
 func (i *Ingester) Flush() {
-	i.eachChunk(func(p *memChunk) {
+	i.streams.eachChunk(func(p *memChunk) {
 		if p.state == chunkOpen {
 			i.closeChunkLocked(p, reasonForced)
 		}
@@ -228,12 +227,12 @@ func (i *Ingester) indexed(batch []*memChunk) {
 		// Its entries are in the bucket, so it needs no segments of the logs any more.
 		p.segment, p.unlogged, p.checkpoint, p.fresh = 0, 0, 0, nil
 		if !i.retains(p) {
-			i.unlinkLocked(s, p)
+			i.memory.unlinkLocked(s, p)
 		}
 		s.mu.Unlock()
 		i.metrics.flushed(p.reason)
 	}
-	i.metrics.chunks.Add(-int64(len(batch)))
+	i.streams.unflushedChunks.Add(-int64(len(batch)))
 	if i.flushes.outstanding.Add(-int64(len(batch))) == 0 {
 		notify(i.walSignal)
 	}
@@ -246,18 +245,6 @@ func (i *Ingester) retains(p *memChunk) bool {
 		return false
 	}
 	return i.cfg.ChunkRetain > 0 && !p.trimmed
-}
-
-// unlinkLocked removes an indexed chunk from its stream. Running queries keep their reference to it.
-func (i *Ingester) unlinkLocked(s *stream, p *memChunk) {
-	if k := slices.Index(s.others, p); k >= 0 {
-		s.others = slices.Delete(s.others, k, k+1)
-	}
-	if len(s.others) == 0 {
-		s.others = nil
-	}
-	p.unlinked = true
-	i.accountLocked(p)
 }
 
 // logFlushed logs the flushed sequence numbers. If that fails, a crash may store these entries again, and queries drop

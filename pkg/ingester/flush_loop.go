@@ -30,55 +30,9 @@ const keepLimited = 10 * time.Minute
 func (i *Ingester) flushDue(now time.Time) (standIns []*memChunk) {
 	i.checkpointsLong.Store(i.checkpoints != nil && i.checkpoints.Size() > i.cfg.WALSize)
 	nanos := monotime.Of(now)
-	i.removeStreams(func(s *stream) bool { return i.flushDueStream(s, nanos, &standIns) })
+	i.streams.removeStreams(func(s *stream) bool { return i.flushDueStream(s, nanos, &standIns) })
 	i.streams.removeEmptyTenants()
 	return standIns
-}
-
-// removeLongLabels removes empty streams with long labels, whose memory was counted only while they had chunks.
-func (i *Ingester) removeLongLabels() {
-	now := monotime.Now()
-	i.removeStreams(func(s *stream) bool {
-		if s.labels.ByteSize() <= usualLabelBytes {
-			return false
-		}
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		return s.emptyLocked() && now > s.keepUntil
-	})
-}
-
-// removeStreams calls isDue for each stream, and removes those that it names unless they have got a chunk since.
-func (i *Ingester) removeStreams(isDue func(*stream) bool) {
-	var empty []*stream
-	for k := range stripeCount {
-		empty = empty[:0]
-		i.streams.each(k, func(s *stream) {
-			if isDue(s) {
-				empty = append(empty, s)
-			}
-		})
-		if len(empty) == 0 {
-			continue
-		}
-		sh := &i.streams.stripes[k]
-		sh.mu.Lock()
-		for _, s := range empty {
-			s.mu.Lock()
-			if s.emptyLocked() {
-				i.newestForgotten.Store(max(i.newestForgotten.Load(), s.newest))
-				s.dead.Store(true)
-				sh.removeLocked(s)
-				i.metrics.streamsRemoved.WithLabelValues(s.tenant.name).Inc()
-			}
-			s.mu.Unlock()
-		}
-		sh.mu.Unlock()
-	}
-}
-
-func (s *stream) emptyLocked() bool {
-	return s.open == nil && len(s.others) == 0 && s.pins == 0 && !s.dead.Load()
 }
 
 func (i *Ingester) flushDueStream(s *stream, now int64, standIns *[]*memChunk) (empty bool) {
@@ -103,7 +57,7 @@ func (i *Ingester) flushDueStream(s *stream, now int64, standIns *[]*memChunk) (
 	})
 	for k := 0; k < len(s.others); {
 		if p := s.others[k]; p.state == chunkIndexed && now-p.indexed >= int64(i.cfg.ChunkRetain) {
-			i.unlinkLocked(s, p)
+			i.memory.unlinkLocked(s, p)
 			continue
 		}
 		k++

@@ -268,7 +268,7 @@ func TestRetainedChunksLeaveLater(t *testing.T) {
 		require.Zero(t, value(t, n, "loki_ingester_memory_chunks"))
 		time.Sleep(time.Hour + time.Minute)
 		require.Empty(t, inMemory(t, n.Ingester, "t"))
-		require.Zero(t, n.memory.Load())
+		require.Zero(t, n.memory.used.Load())
 		n.end()
 	})
 }
@@ -327,7 +327,7 @@ func TestMemoryLimit(t *testing.T) {
 	require.ErrorIs(t, refused, ErrMemory)
 	require.ErrorIs(t, refused, writeapi.ErrUnavailable)
 	require.ErrorContains(t, refused, "memory_limit is 2097152")
-	require.Less(t, n.memory.Load(), int64(3<<20))
+	require.Less(t, n.memory.used.Load(), int64(3<<20))
 	require.Equal(t, sorted(want), sorted(inMemory(t, n.Ingester, "t")))
 	hang.Store(false)
 	require.Eventually(t, func() bool { return pushOne(5000) == nil }, waitLong, waitShort)
@@ -366,7 +366,7 @@ func TestMemoryIsShared(t *testing.T) {
 		for _, s := range n.streams.tenants {
 			sum += s.memory.Load()
 		}
-		return sum == n.memory.Load()
+		return sum == n.memory.used.Load()
 	}, waitLong, waitShort)
 	n.end()
 }
@@ -435,7 +435,7 @@ func TestPushesQueriesAndFlushesTogether(t *testing.T) {
 	require.Equal(t, len(want), len(distinct(store.all(t))))
 	n.end()
 	require.Zero(t, n.logBytes())
-	require.InDelta(t, 0, n.heads.Load(), 0)
+	require.InDelta(t, 0, n.memory.heads.Load(), 0)
 }
 
 // TestRowsTogether stores many chunks slowly, and checks that their index rows are still written in few calls.

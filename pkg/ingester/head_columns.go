@@ -100,7 +100,7 @@ func (i *Ingester) describeHead(p *memChunk, head headToDescribe, describe func(
 		for k := range pieces {
 			h.memory += pieceMemory + pieces[k].index.Memory()
 		}
-		i.accountLocked(p)
+		i.memory.accountLocked(p)
 	}
 	return pieces
 }

@@ -106,7 +106,7 @@ func (i *Ingester) filterHead(p *memChunk, h *headFilters) {
 	defer s.mu.Unlock()
 	h.runs, h.queued = append(h.runs, run), false
 	h.memory += run.filter.Memory()
-	i.accountLocked(p)
+	i.memory.accountLocked(p)
 }
 
 // headMayContainLocked reports whether the head may have an entry from the time first on that meets the predicates.

@@ -85,25 +85,6 @@ type Deps struct {
 	Log      *slog.Logger
 }
 
-// State is a state in the lifecycle of an ingester.
-type State int32
-
-// The states, in order.
-const (
-	// Starting: the log is being replayed. Pushes and queries are rejected.
-	Starting State = iota
-	// Running: pushes and queries are served.
-	Running
-	// Stopping: pushes are rejected, queries are served, memory is being flushed.
-	Stopping
-	// Stopped: Run has returned.
-	Stopped
-)
-
-func (s State) String() string {
-	return [...]string{"starting", "running", "stopping", "stopped"}[s]
-}
-
 // Errors of pushes and queries. All of them wrap writeapi.ErrUnavailable.
 var (
 	// ErrNotReady is returned before Run has replayed the log, and by pushes once it ends.
@@ -133,6 +114,8 @@ type Ingester struct {
 	logsDamaged func(context.Context)
 	identity    *wal.Identity
 	log         *slog.Logger
+	lifecycle   *lifecycle
+	memory      *memoryAccount
 	metrics     *metrics
 	// manyStreams is the number of selected streams from which on a query describes heads (chunkView.CachedBlockIndex).
 	manyStreams int
@@ -143,7 +126,6 @@ type Ingester struct {
 	data, checkpoints, flushed *wal.Log
 
 	streams *streamMap
-	nextID  atomic.Uint64
 	seals   *queue[sealJob]
 	// undescribed has the jobs of describeLater.
 	undescribed *background.Queue
@@ -163,7 +145,6 @@ type Ingester struct {
 	drain     drain
 	bar       rollbackBar
 
-	state atomic.Int32
 	// keepUnflushed is set if a shutdown must not flush.
 	keepUnflushed atomic.Bool
 	// hurryAt is set during the flush of a shutdown. From that time on, chunks are stored as they are.
@@ -173,16 +154,10 @@ type Ingester struct {
 	// walErrorLogged is the time of the last message about a failed write, in nanoseconds, 0 if the log is writable;
 	// walFailedAt is the time of the last failure.
 	walErrorLogged, walFailedAt atomic.Int64
-	// memory is the size of all entries in memory, heads the part of it that is not compressed.
-	memory, heads atomic.Int64
-	// notify on these channels wakes runMemory and runWALTruncator.
-	memorySignal, walSignal chan struct{}
+	// walSignal wakes runWALTruncator.
+	walSignal chan struct{}
 	// checkpointsLong is set if the log of checkpoints exceeds WALSize.
 	checkpointsLong atomic.Bool
-	// newestForgotten is the newest timestamp of the streams that have left memory. Only the flush loop raises it.
-	newestForgotten atomic.Int64
-	// hand is the stripe at which the next search for chunks to spill or flush begins (clock algorithm).
-	hand atomic.Int64
 
 	// spilling is held while pages are written; it guards spill and the file. It is held during I/O, and is the
 	// outermost lock.
@@ -202,19 +177,34 @@ func New(cfg Config, deps Deps) (*Ingester, error) {
 		return nil, fmt.Errorf("cannot configure the ingester: %w", err)
 	}
 	i := &Ingester{
-		cfg: cfg.withDefaults(deps.IsSecondary != nil), store: deps.Store, skipIndexes: deps.SkipIndexes, limits: deps.Limits, periods: deps.Periods, local: deps.LocalStreams,
-		changes: deps.Changes, answering: deps.Answering, transfer: deps.Transfer, isSecondary: deps.IsSecondary, keys: deps.Keys,
-		replicas: deps.Replicas, undescribed: background.NewQueue(maxUndescribed),
-		budget: deps.Disk, logsLost: deps.LogsLost,
+		cfg:         cfg.withDefaults(deps.IsSecondary != nil),
+		store:       deps.Store,
+		skipIndexes: deps.SkipIndexes,
+		limits:      deps.Limits,
+		periods:     deps.Periods,
+		local:       deps.LocalStreams,
+		changes:     deps.Changes,
+		answering:   deps.Answering,
+		transfer:    deps.Transfer,
+		isSecondary: deps.IsSecondary,
+		keys:        deps.Keys,
+		replicas:    deps.Replicas,
+		undescribed: background.NewQueue(maxUndescribed),
+		budget:      deps.Disk,
+		logsLost:    deps.LogsLost,
 		logsDamaged: deps.LogsDamaged,
 		identity:    deps.Identity,
-		log:         deps.Log, streams: newStreamMap(), seals: newQueue[sealJob](), flushes: newFlushQueue(),
-		rows: make(chan *memChunk, 1024), memorySignal: make(chan struct{}, 1), walSignal: make(chan struct{}, 1),
+		log:         deps.Log,
+		manyStreams: manyStreams,
+		lifecycle:   new(lifecycle),
+		seals:       newQueue[sealJob](),
+		flushes:     newFlushQueue(),
+		rows:        make(chan *memChunk, 1024),
+		walSignal:   make(chan struct{}, 1),
 	}
 	if i.local == nil {
 		i.local = func(n int) int { return n }
 	}
-	i.manyStreams = manyStreams
 	i.bar.set = deps.BarEarlierReleases
 	if i.skipIndexes != nil && i.skipIndexes.HasFields() {
 		i.fieldShare = fieldShare
@@ -224,7 +214,9 @@ func New(cfg Config, deps Deps) (*Ingester, error) {
 	i.drain.requests, i.drain.stopped = make(chan drainRequest), make(chan struct{})
 	i.inflight.init()
 	i.inflightCheckpoints.init()
-	i.newestForgotten.Store(newestOfEarlierRuns(cfg.WALDir))
+	i.metrics = &metrics{targetSize: i.cfg.TargetSize}
+	i.streams = newStreamMap(newestOfEarlierRuns(cfg.WALDir), i.metrics)
+	i.memory = newMemoryAccount(&i.cfg, i.lifecycle, i.metrics)
 	fs := deps.FS
 	if fs == nil {
 		fs = wal.OS
@@ -234,7 +226,7 @@ func New(cfg Config, deps Deps) (*Ingester, error) {
 			return nil, err
 		}
 	}
-	i.metrics = newMetrics(deps.Registry, i)
+	i.metrics.register(deps.Registry, i)
 	return i, nil
 }
 
@@ -269,13 +261,16 @@ func (i *Ingester) openLogs(fs wal.FS) error {
 }
 
 // State returns the current state.
-func (i *Ingester) State() State { return State(i.state.Load()) }
+func (i *Ingester) State() State { return i.lifecycle.state() }
 
 // HasLogged reports whether the logs have entries, which may be flushed.
 func (i *Ingester) HasLogged() bool { return i.data != nil && i.data.Size()+i.checkpoints.Size() > 0 }
 
+// Streams returns the number of streams in memory by tenant.
+func (i *Ingester) Streams() map[string]int64 { return i.streams.countByTenant() }
+
 // StopPushes makes a running ingester reject pushes; it still serves queries. It returns false if it was not running.
-func (i *Ingester) StopPushes() bool { return i.state.CompareAndSwap(int32(Running), int32(Stopping)) }
+func (i *Ingester) StopPushes() bool { return i.lifecycle.stopRunning() }
 
 // KeepUnflushed disables the flush on shutdown: what is in memory stays in the log.
 func (i *Ingester) KeepUnflushed() { i.keepUnflushed.Store(true) }
@@ -323,10 +318,10 @@ func (i *Ingester) Run(ctx context.Context) error {
 	err := i.replay(ctx)
 	if err == nil {
 		i.replayed.Store(new(time.Now()))
-		i.state.Store(int32(Running))
+		i.lifecycle.enter(Running)
 		i.serve(ctx)
 	}
-	i.state.Store(int32(Stopping))
+	i.lifecycle.enter(Stopping)
 	i.inflight.close()
 	if err == nil && i.cfg.FlushOnShutdown && !i.keepUnflushed.Load() && ctx.Err() != nil {
 		err = i.flushBeforeStop()
@@ -341,7 +336,7 @@ func (i *Ingester) Run(ctx context.Context) error {
 		err = i.transferOut()
 	}
 	closing := i.closeLogs()
-	i.state.Store(int32(Stopped))
+	i.lifecycle.enter(Stopped)
 	if err != nil && ctx.Err() != nil && errors.Is(err, context.Cause(ctx)) {
 		err = nil
 	}

@@ -104,8 +104,8 @@ func TestLateEntries(t *testing.T) {
 					require.LessOrEqual(t, ref.Through-ref.From, day/int64(time.Millisecond))
 				}
 				n.end()
-				require.Zero(t, n.memory.Load())
-				require.Zero(t, n.metrics.chunks.Load())
+				require.Zero(t, n.memory.used.Load())
+				require.Zero(t, n.streams.unflushedChunks.Load())
 			})
 		}
 	}
@@ -134,7 +134,7 @@ func TestLateChunksAreBounded(t *testing.T) {
 		n.push("t", app("a", at(noon-(d+1)*day, "late")))
 	}
 	open := 0
-	n.eachChunk(func(p *memChunk) {
+	n.streams.eachChunk(func(p *memChunk) {
 		if p.state == chunkOpen {
 			open++
 		}
@@ -163,7 +163,7 @@ func TestLateEntriesCountAsMemory(t *testing.T) {
 			require.Eventually(t, func() bool { return n.Push(t.Context(), "t", in) == nil }, waitLong, waitShort)
 		}
 	}
-	require.Less(t, n.memory.Load(), cfg.MemoryLimit+cfg.MemoryLimit/reserveShare)
+	require.Less(t, n.memory.used.Load(), cfg.MemoryLimit+cfg.MemoryLimit/reserveShare)
 	require.NoError(t, n.FlushWait(t.Context()))
 	require.Len(t, store.all(t), streams*days)
 }
@@ -178,7 +178,7 @@ func TestLateEntriesAreFlushedWhenIdle(t *testing.T) {
 	n.flushDue(now)
 	require.Zero(t, n.flushes.outstanding.Load())
 	n.push("t", app("a", at(noon+1, "newest")))
-	n.eachChunk(func(p *memChunk) {
+	n.streams.eachChunk(func(p *memChunk) {
 		if p == p.stream.open {
 			p.appended = now.UnixNano()
 		}

@@ -16,7 +16,7 @@ type memChunk struct {
 	sequence uint64
 	// opened and appended are clock times in nanoseconds.
 	opened, appended int64
-	// memory and head are the chunk's part of Ingester.memory and Ingester.heads.
+	// memory and head are the chunk's part of memoryAccount.used and memoryAccount.heads.
 	memory, head int64
 	// unlinked is set when the stream has removed the chunk.
 	unlinked bool

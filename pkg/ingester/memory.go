@@ -3,17 +3,48 @@ package ingester
 import (
 	"context"
 	"fmt"
+	"slices"
+	"sync/atomic"
 	"time"
 
 	"logstore/internal/backoff"
 )
 
-// memoryLimit returns the current memory limit of entries.
-func (i *Ingester) memoryLimit() int64 {
-	if c := i.cfg.ReplayMemory; c > 0 && i.State() == Starting {
-		return min(c, i.cfg.MemoryLimit)
+// memoryAccount counts the memory of all chunks, and holds pushes back at the limits. It frees nothing itself, but
+// signals a shortage to runMemory. It has no lock.
+type memoryAccount struct {
+	// These are Config.MemoryLimit, Config.ReplayMemory and Config.HeadLimit.
+	configuredLimit int64
+	replayLimit     int64
+	headLimit       int64
+
+	lifecycle *lifecycle
+	metrics   *metrics
+	// signal is notified while memory is short.
+	signal chan struct{}
+
+	// used is the size of all entries in memory, and heads the part of it that is not compressed.
+	used  atomic.Int64
+	heads atomic.Int64
+}
+
+func newMemoryAccount(cfg *Config, lifecycle *lifecycle, metrics *metrics) *memoryAccount {
+	return &memoryAccount{
+		configuredLimit: cfg.MemoryLimit,
+		replayLimit:     cfg.ReplayMemory,
+		headLimit:       cfg.HeadLimit,
+		lifecycle:       lifecycle,
+		metrics:         metrics,
+		signal:          make(chan struct{}, 1),
 	}
-	return i.cfg.MemoryLimit
+}
+
+// limit returns the current memory limit of entries.
+func (m *memoryAccount) limit() int64 {
+	if c := m.replayLimit; c > 0 && m.lifecycle.state() == Starting {
+		return min(c, m.configuredLimit)
+	}
+	return m.configuredLimit
 }
 
 // A tenant with at most 1/smallShare of the memory limit is rejected only when the limit is exceeded by 1/reserveShare:
@@ -23,13 +54,13 @@ const (
 	reserveShare = 4
 )
 
-// checkMemory is the backpressure: it rejects the push of a tenant, nil for a new one, beyond the memory limit.
-func (i *Ingester) checkMemory(t *tenantState) error {
-	used, limit := i.memory.Load(), i.memoryLimit()
+// check is the backpressure: it rejects the push of a tenant, nil for a new one, beyond the memory limit.
+func (m *memoryAccount) check(t *tenantState) error {
+	used, limit := m.used.Load(), m.limit()
 	if used <= limit {
 		return nil
 	}
-	notify(i.memorySignal)
+	notify(m.signal)
 	own := int64(0)
 	if t != nil {
 		own = t.memory.Load()
@@ -37,36 +68,20 @@ func (i *Ingester) checkMemory(t *tenantState) error {
 	if own <= limit/smallShare && used <= limit+limit/reserveShare {
 		return nil
 	}
-	i.metrics.memoryRejected.Inc()
-	return fmt.Errorf("%w: %d bytes of entries wait to be flushed, %d of them of this tenant; memory_limit is %d", ErrMemory, used, own, i.cfg.MemoryLimit)
+	m.metrics.memoryRejected.Inc()
+	return fmt.Errorf("%w: %d bytes of entries wait to be flushed, %d of them of this tenant; memory_limit is %d", ErrMemory, used, own, m.configuredLimit)
 }
 
 // softLimit returns the memory beyond which chunks are flushed early.
-func (i *Ingester) softLimit() int64 { return i.memoryLimit() / 4 * 3 }
-
-// runMemory frees memory when memorySignal is notified: it compresses head blocks, spills small chunks and closes large
-// ones.
-func (i *Ingester) runMemory(ctx context.Context) {
-	for {
-		select {
-		case <-i.memorySignal:
-		case <-ctx.Done():
-			return
-		}
-		i.sealHeads(ctx)
-		i.closeForMemory()
-		// It takes effect asynchronously, in the sealers and flushers.
-		_ = backoff.Sleep(ctx, 2*time.Millisecond)
-	}
-}
+func (m *memoryAccount) softLimit() int64 { return m.limit() / 4 * 3 }
 
 // waitHeads delays a push while too many bytes are uncompressed, so that compression can keep up.
-func (i *Ingester) waitHeads(ctx context.Context, t *tenantState) error {
-	for i.heads.Load() > i.cfg.HeadLimit+i.cfg.HeadLimit/4 {
-		if err := i.checkMemory(t); err != nil {
+func (m *memoryAccount) waitHeads(ctx context.Context, t *tenantState) error {
+	for m.heads.Load() > m.headLimit+m.headLimit/4 {
+		if err := m.check(t); err != nil {
 			return err
 		}
-		notify(i.memorySignal)
+		notify(m.signal)
 		if err := backoff.Sleep(ctx, time.Millisecond); err != nil {
 			return err
 		}
@@ -74,94 +89,60 @@ func (i *Ingester) waitHeads(ctx context.Context, t *tenantState) error {
 	return nil
 }
 
-// sealHeads spills small chunks and cuts head blocks that are larger than the average until the uncompressed bytes are
-// well below their limit.
-func (i *Ingester) sealHeads(ctx context.Context) {
-	over := i.heads.Load() - i.cfg.HeadLimit
-	if over <= 0 {
-		return
-	}
-	want := over + i.cfg.HeadLimit/3
-	live, count := i.liveHeads()
-	want -= i.heads.Load() - live // what is in compression already
-	if want <= 0 || count == 0 {
-		return
-	}
-	average := int(live / count)
-	if err := i.spillChunks(ctx, func(p *memChunk) bool {
-		if want <= 0 || len(p.small) < average {
-			return false
-		}
-		want -= int64(len(p.small))
-		return true
-	}); err != nil || want <= 0 {
-		return
-	}
-	from := int(i.hand.Load())
-	for k := range stripeCount {
-		if want <= 0 || ctx.Err() != nil {
-			return
-		}
-		i.eachChunkOf((from+k)%stripeCount, func(p *memChunk) {
-			if p.state != chunkOpen || p.b == nil || p.b.HeadSize() < average || want <= 0 {
-				return
-			}
-			want -= int64(p.b.HeadSize())
-			i.metrics.earlySeals.Inc()
-			i.cutLocked(p)
-			i.accountLocked(p)
-		})
+// signalIfShort wakes runMemory if heads or all entries take more than they should.
+func (m *memoryAccount) signalIfShort() {
+	if m.heads.Load() > m.headLimit || m.used.Load() > m.softLimit() {
+		notify(m.signal)
 	}
 }
 
-// liveHeads returns the size and the number of head blocks and of small chunks, closed ones included: they may wait
-// long for the store.
-func (i *Ingester) liveHeads() (bytes, count int64) {
-	i.eachChunk(func(p *memChunk) {
-		n := len(p.small)
+// unlinkLocked removes an indexed chunk from its stream, and its memory from the account. Running queries keep their
+// reference to it.
+func (m *memoryAccount) unlinkLocked(s *stream, p *memChunk) {
+	if k := slices.Index(s.others, p); k >= 0 {
+		s.others = slices.Delete(s.others, k, k+1)
+	}
+	if len(s.others) == 0 {
+		s.others = nil
+	}
+	p.unlinked = true
+	m.accountLocked(p)
+}
+
+// accountLocked updates the memory accounting of the chunk, its tenant and the ingester.
+func (m *memoryAccount) accountLocked(p *memChunk) {
+	memory, head := int64(0), int64(0)
+	if !p.unlinked {
+		memory = int64(cap(p.small)+cap(p.spilling)) + chunkMemory + fragmentMemory*int64(cap(p.fragments)) + spanMemory*int64(cap(p.seqs)+cap(p.fresh))
+		memory += max(0, int64(p.stream.labels.ByteSize())-usualLabelBytes)
+		head = int64(len(p.small) + p.rawBytes)
+		memory += int64(p.fragmentBytes + markMemory*cap(p.smallMarks))
+		if h := p.headFiltersLocked(); h != nil {
+			memory += int64(h.memory)
+		}
+		if h := p.headColumnsLocked(); h != nil {
+			memory += int64(h.memory)
+		}
 		if p.b != nil {
-			n = p.b.HeadSize()
+			memory += int64(p.b.Memory() + p.descriptionBytes + descriptionMemory*cap(p.descriptions))
+			head += int64(p.b.HeadSize())
 		}
-		if n > 0 {
-			bytes += int64(n)
-			count++
-		}
-	})
-	return bytes, count
+	}
+	m.used.Add(memory - p.memory)
+	p.stream.tenant.memory.Add(memory - p.memory)
+	m.heads.Add(head - p.head)
+	p.memory, p.head = memory, head
 }
 
-// closeForMemory closes chunks that are larger than the average until the rest is well below the limit.
-func (i *Ingester) closeForMemory() {
-	used := i.memory.Load()
-	if used <= i.softLimit() {
-		return
-	}
-	i.removeLongLabels()
-	var open, count, closed int64
-	i.eachChunk(func(p *memChunk) {
-		if p.state == chunkOpen {
-			open += p.memory
-			count++
-		} else {
-			closed += p.memory
-		}
-	})
-	want := used - closed - i.memoryLimit()/2
-	if want <= 0 || count == 0 {
-		return
-	}
-	average, from := open/count, int(i.hand.Load())
-	for k := range stripeCount {
-		stripe := (from + k) % stripeCount
-		i.eachChunkOf(stripe, func(p *memChunk) {
-			if p.state == chunkOpen && p.memory >= average && want > 0 {
-				want -= p.memory
-				i.closeChunkLocked(p, reasonMemory)
-			}
-		})
-		if want <= 0 {
-			i.hand.Store(int64(stripe) + 1)
-			return
-		}
-	}
-}
+// usualLabelBytes is the size of the labels that chunkMemory includes.
+const usualLabelBytes = 512
+
+// Estimated overhead in bytes of a chunk with its stream, a fragment, a mark, a block's skip index, and a range of sequence
+// numbers.
+const (
+	chunkMemory       = 1000
+	fragmentMemory    = 56
+	markMemory        = 16
+	descriptionMemory = 112
+	spanMemory        = 16
+)

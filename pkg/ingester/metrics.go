@@ -2,7 +2,6 @@ package ingester
 
 import (
 	"errors"
-	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -16,9 +15,6 @@ import (
 
 // metrics has the metrics of the ingester. Those with Loki's names have the same meaning.
 type metrics struct {
-	// chunks is the number of chunks in memory that are not stored and indexed.
-	chunks atomic.Int64
-
 	streamsCreated, streamsRemoved                          *tenantmetric.Counter // by tenant
 	chunksCreated                                           prometheus.Counter
 	entriesAppended, bytesAppended, lateEntries             prometheus.Counter
@@ -43,15 +39,13 @@ type metrics struct {
 	replayActive, replaySeconds                      prometheus.Gauge
 }
 
-func newMetrics(reg prometheus.Registerer, i *Ingester) *metrics {
-	m := &metrics{}
+// register creates the metrics. New calls it last, so that a failed New registers nothing.
+func (m *metrics) register(reg prometheus.Registerer, i *Ingester) {
 	c := promauto.With(reg)
-	m.targetSize = i.cfg.TargetSize
 	m.ofPushes(c)
 	m.ofFlushes(c)
 	m.ofLogs(c, i)
 	m.ofState(c, i)
-	return m
 }
 
 func (m *metrics) ofPushes(c promauto.Factory) {
@@ -133,23 +127,13 @@ func (m *metrics) ofState(c promauto.Factory, i *Ingester) {
 		}
 		return 0
 	})
-	c.NewGaugeFunc(prometheus.GaugeOpts{Name: "loki_ingester_memory_chunks", Help: "Current number of chunks in memory that are not flushed."}, func() float64 { return float64(m.chunks.Load()) })
-	c.NewGaugeFunc(prometheus.GaugeOpts{Name: "loki_ingester_memory_streams", Help: "Current number of streams in memory."}, func() float64 { return float64(i.countStreams()) })
-	c.NewGaugeFunc(prometheus.GaugeOpts{Name: "logstore_ingester_memory_bytes", Help: "Current memory usage of entries in bytes."}, func() float64 { return float64(i.memory.Load()) })
-	c.NewGaugeFunc(prometheus.GaugeOpts{Name: "logstore_ingester_memory_head_bytes", Help: "Current memory usage of uncompressed entries (head blocks) in bytes."}, func() float64 { return float64(i.heads.Load()) })
+	c.NewGaugeFunc(prometheus.GaugeOpts{Name: "loki_ingester_memory_chunks", Help: "Current number of chunks in memory that are not flushed."}, func() float64 { return float64(i.streams.unflushedChunks.Load()) })
+	c.NewGaugeFunc(prometheus.GaugeOpts{Name: "loki_ingester_memory_streams", Help: "Current number of streams in memory."}, func() float64 { return float64(i.streams.count()) })
+	c.NewGaugeFunc(prometheus.GaugeOpts{Name: "logstore_ingester_memory_bytes", Help: "Current memory usage of entries in bytes."}, func() float64 { return float64(i.memory.used.Load()) })
+	c.NewGaugeFunc(prometheus.GaugeOpts{Name: "logstore_ingester_memory_head_bytes", Help: "Current memory usage of uncompressed entries (head blocks) in bytes."}, func() float64 { return float64(i.memory.heads.Load()) })
 	c.NewGaugeFunc(prometheus.GaugeOpts{Name: "logstore_ingester_memory_limit_bytes", Help: "Memory limit of entries in bytes."}, func() float64 { return float64(i.cfg.MemoryLimit) })
 	c.NewGaugeFunc(prometheus.GaugeOpts{Name: "loki_ingester_flush_queue_length", Help: "Current number of closed chunks that are not flushed."}, func() float64 { return float64(i.flushes.outstanding.Load()) })
 	c.NewGaugeFunc(prometheus.GaugeOpts{Name: "loki_ingester_wal_bytes_in_use", Help: "Current size of the WAL and its checkpoints on disk in bytes."}, func() float64 { return float64(i.logBytes()) })
-}
-
-func (i *Ingester) countStreams() int {
-	n := 0
-	i.streams.mu.RLock()
-	defer i.streams.mu.RUnlock()
-	for _, t := range i.streams.tenants {
-		n += int(t.streams.Load())
-	}
-	return n
 }
 
 func (i *Ingester) logBytes() int64 {

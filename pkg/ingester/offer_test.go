@@ -42,7 +42,7 @@ func TestForcedFlushOfEqualReplicas(t *testing.T) {
 				for round := 1; round <= 2; round++ {
 					c.push(100)
 					if second := c.running()[1]; cutEarly {
-						second.eachChunk(second.cutLocked)
+						second.streams.eachChunk(second.cutLocked)
 					}
 					c.push(100)
 					c.flush()
@@ -76,7 +76,7 @@ func TestOverlapClosesNoChunk(t *testing.T) {
 		c.push(100)
 		n := c.running()[0]
 		var earlier OfferedChunk
-		n.eachChunk(func(p *memChunk) { earlier = n.offeredLocked(p) })
+		n.streams.eachChunk(func(p *memChunk) { earlier = n.offeredLocked(p) })
 		earlier.First, earlier.Last = earlier.First-1, earlier.Last-1
 		for _, forced := range []bool{false, true} {
 			earlier.Forced = forced

@@ -151,7 +151,7 @@ func pushEntry(n *node, e *refeval.Entry) {
 // filterHeads builds a filter for the new bytes of each head, however few they are.
 func (n *node) filterHeads() {
 	due := map[*memChunk]*headFilters{}
-	n.eachChunk(func(p *memChunk) {
+	n.streams.eachChunk(func(p *memChunk) {
 		text, block := p.headLocked()
 		if p.headFiltersLocked() == nil {
 			p.filters = &headFilters{block: block, since: time.Now().UnixNano()}

@@ -71,13 +71,13 @@ func (i *Ingester) push(ctx context.Context, tenant string, streams []writeapi.S
 		return err
 	}
 	t := i.streams.tenant(tenant)
-	if err := i.checkMemory(t); err != nil {
+	if err := i.memory.check(t); err != nil {
 		return err
 	}
 	if err := i.checkDisk(); err != nil {
 		return err
 	}
-	if err := i.waitHeads(ctx, t); err != nil {
+	if err := i.memory.waitHeads(ctx, t); err != nil {
 		return err
 	}
 	ps := pushStates.Get().(*pushState)
@@ -152,7 +152,7 @@ func (i *Ingester) pinStream(t *tenantState, in *writeapi.Stream, lim *limits.Li
 		s := i.streams.find(t, in.Hash, in.Labels)
 		if s == nil {
 			var ok bool
-			s, ok = i.streams.add(newStream(i.nextID.Add(1), t, in.Labels, in.Hash), func() bool {
+			s, ok = i.streams.add(newStream(i.streams.nextID.Add(1), t, in.Labels, in.Hash), func() bool {
 				if n := t.streams.Add(1); i.tooMany(n, lim) && !in.Labels.Has(writeapi.ShardLabel) {
 					t.streams.Add(-1)
 					return false
@@ -259,9 +259,7 @@ func (i *Ingester) appendPush(ps *pushState, seg uint64) {
 		s.mu.Unlock()
 	}
 	i.metrics.appended(entries, bytes, late)
-	if i.heads.Load() > i.cfg.HeadLimit || i.memory.Load() > i.softLimit() {
-		notify(i.memorySignal)
-	}
+	i.memory.signalIfShort()
 }
 
 // recordWrites records the time ranges of the written entries, which invalidates cached results. Queries can read them
@@ -358,7 +356,7 @@ func (i *Ingester) appendedLocked(p *memChunk, now int64) {
 		}
 	}
 	i.filterHeadLocked(p, now)
-	i.accountLocked(p)
+	i.memory.accountLocked(p)
 }
 
 // openLocked returns the open chunk of a stream for entries from oldest through newest. It closes the previous one if
@@ -400,7 +398,7 @@ func (i *Ingester) newChunk(s *stream, id uint64, ts, now int64) *memChunk {
 		version = chunk.Version4
 	}
 	i.metrics.chunksCreated.Inc()
-	i.metrics.chunks.Add(1)
+	i.streams.unflushedChunks.Add(1)
 	return &memChunk{
 		stream: s, id: id, opened: now, appended: now,
 		chunkContent: chunkContent{version: version, first: math.MaxInt64, last: math.MinInt64, blockStart: ts, verbatim: true},

@@ -128,7 +128,7 @@ func (i *Ingester) replay(ctx context.Context) error {
 // finish sets the next stream and sequence numbers.
 func (r *replayer) finish(begin time.Time) {
 	i := r.i
-	i.nextID.Store(r.highest)
+	i.streams.nextID.Store(r.highest)
 	for id, rs := range r.known {
 		if rs.s != nil && rs.s.id == id {
 			rs.s.lastSeq = max(rs.s.lastSeq, rs.seen.last())
@@ -378,14 +378,12 @@ func (r *replayer) adoptOrphans() {
 // waitMemory applies the memory limits of pushes to the replay: it waits until enough was compressed and flushed.
 func (r *replayer) waitMemory(ctx context.Context) error {
 	i := r.i
-	if i.heads.Load() > i.cfg.HeadLimit || i.memory.Load() > i.softLimit() {
-		notify(i.memorySignal)
-	}
-	if err := i.waitHeads(ctx, nil); err != nil && !errors.Is(err, ErrMemory) {
+	i.memory.signalIfShort()
+	if err := i.memory.waitHeads(ctx, nil); err != nil && !errors.Is(err, ErrMemory) {
 		return err
 	}
-	for i.memory.Load() > i.memoryLimit() {
-		notify(i.memorySignal)
+	for i.memory.used.Load() > i.memory.limit() {
+		notify(i.memory.signal)
 		if err := backoff.Sleep(ctx, 5*time.Millisecond); err != nil {
 			return err
 		}

@@ -47,7 +47,7 @@ func (i *Ingester) seal(j sealJob) {
 		j.p.keepDescriptionLocked(j.index, description)
 		i.metrics.blockRatio(j.raw.Bytes(), sealed.Bytes())
 	}
-	i.accountLocked(j.p)
+	i.memory.accountLocked(j.p)
 	if j.p.state == chunkClosed && j.p.sealing == 0 {
 		i.enqueueLocked(j.p)
 	}
@@ -78,52 +78,14 @@ func (i *Ingester) closeChunkLocked(p *memChunk, reason flushReason) {
 		}
 	}
 	if p.size == 0 {
-		i.metrics.chunks.Add(-1)
+		i.streams.unflushedChunks.Add(-1)
 		p.state = chunkIndexed // the flush loop removes it
 		return
 	}
 	p.state, p.reason = chunkClosed, reason
 	i.flushes.outstanding.Add(1)
-	i.accountLocked(p)
+	i.memory.accountLocked(p)
 	if p.sealing == 0 {
 		i.enqueueLocked(p)
 	}
 }
-
-// accountLocked updates the memory accounting of the chunk, its tenant and the ingester.
-func (i *Ingester) accountLocked(p *memChunk) {
-	memory, head := int64(0), int64(0)
-	if !p.unlinked {
-		memory = int64(cap(p.small)+cap(p.spilling)) + chunkMemory + fragmentMemory*int64(cap(p.fragments)) + spanMemory*int64(cap(p.seqs)+cap(p.fresh))
-		memory += max(0, int64(p.stream.labels.ByteSize())-usualLabelBytes)
-		head = int64(len(p.small) + p.rawBytes)
-		memory += int64(p.fragmentBytes + markMemory*cap(p.smallMarks))
-		if h := p.headFiltersLocked(); h != nil {
-			memory += int64(h.memory)
-		}
-		if h := p.headColumnsLocked(); h != nil {
-			memory += int64(h.memory)
-		}
-		if p.b != nil {
-			memory += int64(p.b.Memory() + p.descriptionBytes + descriptionMemory*cap(p.descriptions))
-			head += int64(p.b.HeadSize())
-		}
-	}
-	i.memory.Add(memory - p.memory)
-	p.stream.tenant.memory.Add(memory - p.memory)
-	i.heads.Add(head - p.head)
-	p.memory, p.head = memory, head
-}
-
-// usualLabelBytes is the size of the labels that chunkMemory includes.
-const usualLabelBytes = 512
-
-// Estimated overhead in bytes of a chunk with its stream, a fragment, a mark, a block's skip index, and a range of sequence
-// numbers.
-const (
-	chunkMemory       = 1000
-	fragmentMemory    = 56
-	markMemory        = 16
-	descriptionMemory = 112
-	spanMemory        = 16
-)

@@ -65,7 +65,7 @@ func (i *Ingester) describeLater(p *memChunk, index int, sealed chunk.Block) {
 		defer s.mu.Unlock()
 		if isNeededLocked() {
 			p.keepDescriptionLocked(index, description)
-			i.accountLocked(p)
+			i.memory.accountLocked(p)
 		}
 	})
 }

@@ -178,7 +178,7 @@ func (n *node) sealed() {
 	n.t.Helper()
 	require.Eventually(n.t, func() bool {
 		sealing := 0
-		n.eachChunk(func(p *memChunk) { sealing += p.sealing })
+		n.streams.eachChunk(func(p *memChunk) { sealing += p.sealing })
 		return sealing == 0
 	}, waitLong, waitShort)
 }

@@ -36,7 +36,7 @@ const (
 // staysSmall reports whether a small chunk keeps its batches at a size. metadata is the size of the metadata of its
 // newest batch's first entry. Only batches can be spilled, so no chunk is promoted early while memory is short.
 func (i *Ingester) staysSmall(size, metadata int) bool {
-	if metadata >= heavyMetadata && size > leastPromoted && i.memory.Load() < i.softLimit()/2 {
+	if metadata >= heavyMetadata && size > leastPromoted && i.memory.used.Load() < i.memory.softLimit()/2 {
 		return false
 	}
 	return size <= i.smallChunk()
@@ -112,16 +112,16 @@ type spillCandidate struct {
 // lines, so that the filter of a section has few words and rules out many searches.
 func (i *Ingester) chooseForSpill(wanted func(*memChunk) bool) []spillCandidate {
 	var chosen []spillCandidate
-	from := int(i.hand.Load())
+	from := int(i.streams.hand.Load())
 	for k := range stripeCount {
 		stripe, before := (from+k)%stripeCount, len(chosen)
-		i.eachChunkOf(stripe, func(p *memChunk) {
+		i.streams.eachChunkOf(stripe, func(p *memChunk) {
 			if p.canSpillLocked() && wanted(p) {
 				chosen = append(chosen, spillCandidate{p: p, service: searchexpr.ServiceOf(p.stream.labels)})
 			}
 		})
 		if len(chosen) > before {
-			i.hand.Store(int64(stripe) + 1)
+			i.streams.hand.Store(int64(stripe) + 1)
 		}
 	}
 
@@ -162,7 +162,7 @@ func (i *Ingester) writeSpill(w *spill) error {
 			smallBuffers.Put(p.spilling)
 		}
 		p.spilling, p.checkpointing = nil, 0
-		i.accountLocked(p)
+		i.memory.accountLocked(p)
 		s.mu.Unlock()
 	}
 	clear(w.items)

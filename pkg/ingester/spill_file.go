@@ -189,6 +189,6 @@ func (i *Ingester) dropDamaged(p *memChunk) error {
 	// Copy on write: readers may hold the slice.
 	p.fragments = slices.DeleteFunc(slices.Clone(p.fragments), func(f fragment) bool { return bad[f] })
 	p.digest, p.totals, p.recounted = contentDigest{}, chunkTotals{}, nil // They have covered the lost entries.
-	i.accountLocked(p)
+	i.memory.accountLocked(p)
 	return nil
 }

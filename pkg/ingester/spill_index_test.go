@@ -140,18 +140,18 @@ func TestPageOfOneStreamOfFrames(t *testing.T) {
 		want = append(want, expect("t", s)...)
 	}
 	w := &spill{}
-	n.eachChunk(func(p *memChunk) { w.takeLocked(p) })
+	n.streams.eachChunk(func(p *memChunk) { w.takeLocked(p) })
 	require.Len(t, w.items, 40)
 	require.Greater(t, len(w.data), 4*maxFrame)
 	record, err := pageEncoding.AppendCompress(appendPage(nil, w), w.data)
 	require.NoError(t, err)
 	_, err = n.checkpoints.Append(record, wal.AnySegment)
 	require.NoError(t, err)
-	n.eachChunk(func(p *memChunk) { p.checkpoint = n.checkpoints.Segment() })
+	n.streams.eachChunk(func(p *memChunk) { p.checkpoint = n.checkpoints.Segment() })
 	n.end()
 
 	n = start(t, testConfig(dir), newMemStore(), nil)
-	n.eachChunk(func(p *memChunk) { require.Len(t, p.fragments, 1) })
+	n.streams.eachChunk(func(p *memChunk) { require.Len(t, p.fragments, 1) })
 	require.Equal(t, sorted(want), sorted(inMemory(t, n.Ingester, "t")))
 	n.end()
 }

@@ -47,7 +47,7 @@ func manyConfig(dir string) Config {
 // requireFewHeads waits until the latest entries are spilled.
 func requireFewHeads(n *node) {
 	n.t.Helper()
-	require.Eventually(n.t, func() bool { return n.heads.Load() < 192<<10 }, waitLong, waitShort)
+	require.Eventually(n.t, func() bool { return n.memory.heads.Load() < 192<<10 }, waitLong, waitShort)
 }
 
 // TestPagesOfSmallStreams has far more streams than head blocks fit into memory. It queries them, restarts, queries them
@@ -84,7 +84,7 @@ func TestPagesOfSmallStreams(t *testing.T) {
 	}
 	require.Equal(t, want, sorted(again))
 	n.end()
-	require.Zero(t, n.memory.Load())
+	require.Zero(t, n.memory.used.Load())
 }
 
 func TestPagesWithoutALog(t *testing.T) {
@@ -173,5 +173,5 @@ func TestDamagedPage(t *testing.T) {
 	require.EqualValues(t, len(want), float64(len(stored))+value(t, n, "logstore_ingester_lost_entries_total"))
 	require.Eventually(t, func() bool { return n.logBytes() == 0 }, waitLong, waitShort)
 	n.end()
-	require.Zero(t, n.memory.Load())
+	require.Zero(t, n.memory.used.Load())
 }

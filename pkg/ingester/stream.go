@@ -77,6 +77,29 @@ func (s *stream) value(name string) string {
 	return s.labels.Get(name)
 }
 
+// chunksLocked calls fn, which may close them, for the stream's chunks, oldest first.
+func (s *stream) chunksLocked(fn func(*memChunk)) {
+	for _, p := range s.others {
+		fn(p)
+	}
+	if s.open != nil {
+		fn(s.open)
+	}
+}
+
+// openChunksLocked calls fn, which may close them, for the stream's chunks that take entries.
+func (s *stream) openChunksLocked(fn func(*memChunk)) {
+	s.chunksLocked(func(p *memChunk) {
+		if p.state == chunkOpen {
+			fn(p)
+		}
+	})
+}
+
+func (s *stream) emptyLocked() bool {
+	return s.open == nil && len(s.others) == 0 && s.pins == 0 && !s.dead.Load()
+}
+
 // encodeLocked encodes the accepted entries of a pushed stream, and returns the rejected ones, of which it lists the
 // first named. The entries of a batch are at most window nanoseconds apart, so that each batch fits into one chunk.
 func (s *stream) encodeLocked(enc *batchEncoder, in *writeapi.Stream, index int, lim *limits.Limits, window, now int64, named int) *writeapi.Rejection {

@@ -8,6 +8,8 @@ import (
 	"sync/atomic"
 
 	"github.com/prometheus/prometheus/model/labels"
+
+	"logstore/internal/monotime"
 )
 
 // stripeCount is the number of stripes of the map of streams (lock striping).
@@ -17,7 +19,7 @@ const stripeCount = 256
 type tenantState struct {
 	name    string
 	streams atomic.Int64
-	// memory is the tenant's part of Ingester.memory.
+	// memory is the tenant's part of memoryAccount.used.
 	memory atomic.Int64
 	// pins counts the pushes under way, during which the tenant must not be removed.
 	pins  atomic.Int64
@@ -35,16 +37,27 @@ type stripe struct {
 	streams map[streamKey]*stream
 }
 
-// streamMap has all streams of all tenants.
+// streamMap has all streams of all tenants, and through them all chunks.
 type streamMap struct {
+	metrics *metrics
 	stripes [stripeCount]stripe
+
+	// nextID is the highest number of a stream so far.
+	nextID atomic.Uint64
+	// unflushedChunks is the number of chunks that are not stored and indexed.
+	unflushedChunks atomic.Int64
+	// newestForgotten is the newest timestamp of the streams that have left memory. Only removeStreams raises it.
+	newestForgotten atomic.Int64
+	// hand is the stripe at which the next search for chunks to spill or flush begins (clock algorithm).
+	hand atomic.Int64
 
 	mu      sync.RWMutex
 	tenants map[string]*tenantState
 }
 
-func newStreamMap() *streamMap {
-	m := &streamMap{tenants: map[string]*tenantState{}}
+func newStreamMap(newestForgotten int64, metrics *metrics) *streamMap {
+	m := &streamMap{metrics: metrics, tenants: map[string]*tenantState{}}
+	m.newestForgotten.Store(newestForgotten)
 	for i := range m.stripes {
 		m.stripes[i].streams = map[streamKey]*stream{}
 	}
@@ -144,12 +157,91 @@ func (m *streamMap) each(i int, fn func(*stream)) {
 	}
 }
 
-// Streams returns the number of streams in memory by tenant.
-func (i *Ingester) Streams() map[string]int64 {
-	i.streams.mu.RLock()
-	defer i.streams.mu.RUnlock()
-	out := make(map[string]int64, len(i.streams.tenants))
-	for name, t := range i.streams.tenants {
+// eachChunk calls fn for all chunks under their streams' locks.
+func (m *streamMap) eachChunk(fn func(*memChunk)) {
+	for k := range stripeCount {
+		m.eachChunkOf(k, fn)
+	}
+}
+
+// eachChunkOf is eachChunk for the streams of one stripe.
+func (m *streamMap) eachChunkOf(stripe int, fn func(*memChunk)) {
+	m.each(stripe, func(s *stream) {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.chunksLocked(fn)
+	})
+}
+
+// unflushed returns the chunks of a stripe that are not indexed.
+func (m *streamMap) unflushed(stripe int) []*memChunk {
+	var out []*memChunk
+	m.eachChunkOf(stripe, func(p *memChunk) {
+		if p.state != chunkIndexed {
+			out = append(out, p)
+		}
+	})
+	return out
+}
+
+// removeLongLabels removes empty streams with long labels, whose memory was counted only while they had chunks.
+func (m *streamMap) removeLongLabels() {
+	now := monotime.Now()
+	m.removeStreams(func(s *stream) bool {
+		if s.labels.ByteSize() <= usualLabelBytes {
+			return false
+		}
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		return s.emptyLocked() && now > s.keepUntil
+	})
+}
+
+// removeStreams calls isDue for each stream, and removes those that it names unless they have got a chunk since.
+func (m *streamMap) removeStreams(isDue func(*stream) bool) {
+	var empty []*stream
+	for k := range stripeCount {
+		empty = empty[:0]
+		m.each(k, func(s *stream) {
+			if isDue(s) {
+				empty = append(empty, s)
+			}
+		})
+		if len(empty) == 0 {
+			continue
+		}
+		sh := &m.stripes[k]
+		sh.mu.Lock()
+		for _, s := range empty {
+			s.mu.Lock()
+			if s.emptyLocked() {
+				m.newestForgotten.Store(max(m.newestForgotten.Load(), s.newest))
+				s.dead.Store(true)
+				sh.removeLocked(s)
+				m.metrics.streamsRemoved.WithLabelValues(s.tenant.name).Inc()
+			}
+			s.mu.Unlock()
+		}
+		sh.mu.Unlock()
+	}
+}
+
+func (m *streamMap) count() int {
+	n := 0
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	for _, t := range m.tenants {
+		n += int(t.streams.Load())
+	}
+	return n
+}
+
+// countByTenant returns the number of streams in memory by tenant.
+func (m *streamMap) countByTenant() map[string]int64 {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	out := make(map[string]int64, len(m.tenants))
+	for name, t := range m.tenants {
 		if n := t.streams.Load(); n > 0 {
 			out[name] = n
 		}

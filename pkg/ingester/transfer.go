@@ -39,7 +39,7 @@ func (i *Ingester) transferOut() error {
 	defer cancel()
 	begin, done, left := time.Now(), 0, 0
 	for k := range stripeCount {
-		for _, p := range i.unflushed(k) {
+		for _, p := range i.streams.unflushed(k) {
 			err := ctx.Err()
 			if err == nil {
 				err = i.transferChunk(ctx, p)
@@ -63,17 +63,6 @@ func (i *Ingester) transferOut() error {
 	return nil
 }
 
-// unflushed returns the chunks of a stripe that are not indexed.
-func (i *Ingester) unflushed(stripe int) []*memChunk {
-	var out []*memChunk
-	i.eachChunkOf(stripe, func(p *memChunk) {
-		if p.state != chunkIndexed {
-			out = append(out, p)
-		}
-	})
-	return out
-}
-
 // HasUnflushed reports whether there may be entries that are neither in the bucket nor transferred, including those of a
 // log that was not replayed completely.
 func (i *Ingester) HasUnflushed() bool {
@@ -81,7 +70,7 @@ func (i *Ingester) HasUnflushed() bool {
 		return true
 	}
 	for k := range stripeCount {
-		if len(i.unflushed(k)) > 0 {
+		if len(i.streams.unflushed(k)) > 0 {
 			return true
 		}
 	}
@@ -93,7 +82,7 @@ func (i *Ingester) HasUnflushed() bool {
 func (i *Ingester) FlushedBefore() time.Time {
 	opened := monotime.Now()
 	for k := range stripeCount {
-		for _, p := range i.unflushed(k) {
+		for _, p := range i.streams.unflushed(k) {
 			opened = min(opened, p.opened)
 		}
 	}
