@@ -109,7 +109,7 @@ func TestAttributesAgainstPlain(t *testing.T) {
 		cfg := testConfig("")
 		cfg.BlockSize, cfg.SyncPeriod = []int{8 << 10, 256 << 10, 256 << 10}[r.IntN(3)], 0
 		n := build(t, cfg, newMemStore(), nil)
-		n.skipIndexes = &memSkipIndexes{}
+		n.describer.skipIndexes = &memSkipIndexes{}
 		n.run()
 		require.Eventually(t, func() bool { return n.Ready() == nil }, waitLong, waitShort)
 
@@ -205,7 +205,7 @@ func TestSearchOfAnAttributeReadsNoSealedLine(t *testing.T) {
 	cfg := testConfig("")
 	cfg.BlockSize = 64 << 10
 	n := build(t, cfg, newMemStore(), nil)
-	n.skipIndexes = &memSkipIndexes{}
+	n.describer.skipIndexes = &memSkipIndexes{}
 	n.run()
 	defer n.end()
 	require.Eventually(t, func() bool { return n.Ready() == nil }, waitLong, waitShort)

@@ -107,21 +107,3 @@ func (i *Ingester) isFullLocked(p *memChunk, from, next int64) bool {
 	size := int(float64(stored) / float64(plain) * float64(p.b.Size()))
 	return size >= i.cfg.TargetSize || size >= i.cfg.TargetSize*3/4 && passes(from, next, p.last-p.first)
 }
-
-// secondaryDelay is the time that other replicas wait before they store a chunk, so that they find the object of the
-// first replica, and need not write it again.
-const secondaryDelay = 5 * time.Second
-
-// delaysFlush reports whether another replica should store the chunk first.
-func (i *Ingester) delaysFlush(p *memChunk) bool {
-	switch p.reason {
-	case reasonFull, reasonIdle, reasonAge, reasonSynced, reasonLate:
-		return i.isSecondaryReplica(p.stream) && !p.promised && !p.isCoveredLocked()
-	}
-	return false
-}
-
-// isSecondaryReplica reports whether another member is the first replica of the stream, in the view of this member.
-func (i *Ingester) isSecondaryReplica(s *stream) bool {
-	return i.isSecondary != nil && i.State() == Running && i.isSecondary(s.tenant.name, s.hash)
-}

@@ -29,7 +29,7 @@ func (i *Ingester) nextSequenceLocked(s *stream, oldest, now int64) uint64 {
 		s.chunkSequence += sequenceStep
 	case s.hadChunk || !continues(i.streams.newestForgotten.Load()):
 		s.chunkSequence = 0
-	case i.replicas == nil:
+	case !i.peers.exist():
 		s.chunkSequence = uint64(time.Now().UnixNano())
 	default:
 		wall := time.Now().UnixNano()

@@ -14,7 +14,6 @@ import (
 // chunkView is a lazy chunk of a query.
 type chunkView struct {
 	logql.Unindexed
-	i     *Ingester
 	p     *memChunk
 	key   string
 	first int64
@@ -31,6 +30,9 @@ type viewSelection struct {
 	wanted model.Interval
 	// oneOfMany is set if the query has selected many streams.
 	oneOfMany bool
+	// blockSize is Config.BlockSize.
+	blockSize int
+	describer *describer
 }
 
 var _ logql.ReplicaChunk = (*chunkView)(nil)
@@ -52,7 +54,7 @@ func (v *chunkView) Open(ctx context.Context) (*chunk.Chunk, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	c, err := v.i.assemble(v.p)
+	c, err := v.p.assemble(v.selection.blockSize)
 	return c.Chunk, err
 }
 
@@ -70,7 +72,7 @@ const manyStreams = 64
 // CachedBlockIndex implements logql.LazyChunk.
 func (v *chunkView) CachedBlockIndex(_ *mapped.Pins, want skipindex.Parts) logql.BlockIndex {
 	onlyColumns := want.Has(skipindex.Columns) && want&skipindex.Fields == 0
-	return v.i.newMemIndex(v.p, onlyColumns, v.selection.oneOfMany)
+	return v.selection.describer.newMemIndex(v.p, onlyColumns, v.selection.oneOfMany)
 }
 
 // CanSkip implements logql.LazyChunk. It searches the head where it is, which costs less than a plan for it.
@@ -116,7 +118,7 @@ func (v *chunkView) CanSkip(predicates []skipindex.Predicate, first, last int64)
 // ReplicaIndex implements logql.ReplicaChunk. Replicas spill at different times, so it assembles blocks of
 // the batches that the query may read. These count against the memory of the query.
 func (v *chunkView) ReplicaIndex(ctx context.Context) (logql.ReplicaIndex, error) {
-	all, err := v.i.assembleWithin(v.p, v.selection.wanted)
+	all, err := v.p.assembleWithin(v.selection.blockSize, v.selection.wanted)
 	if err != nil {
 		return nil, err
 	}

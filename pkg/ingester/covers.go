@@ -64,7 +64,7 @@ const (
 // AddCovers handles the announcement of a peer. An open chunk within the time range of its covers is closed, so that
 // the replicas begin their next chunks at the same entry.
 func (i *Ingester) AddCovers(stored []StoredChunk) {
-	if i.replicas == nil {
+	if !i.peers.exist() {
 		return // The peer has a higher replication factor than this member.
 	}
 	spanOf := func(k int) *Span { return &stored[k].Span }
@@ -192,7 +192,7 @@ func (i *Ingester) withoutCovered(
 	var rows []indexRow
 	for k := range covers {
 		ref := covers[k].ref(c.Fingerprint)
-		cover, err := i.replicas.OpenCover(ctx, ref)
+		cover, err := i.peers.replicas.OpenCover(ctx, ref)
 		if err == nil && labels.Equal(cover.Labels, c.Labels) && !followsInSequence(cover, c) {
 			opened, rows = append(opened, cover), append(rows, newIndexRow(ref, c.Labels, cover))
 		} else {
@@ -246,7 +246,7 @@ func (i *Ingester) whileUnhurried(ctx context.Context) (context.Context, context
 
 // announce tells the peers of the indexed chunks that this member has stored, or has promised to a peer.
 func (i *Ingester) announce(ctx context.Context, batch []*memChunk) {
-	if i.replicas == nil {
+	if !i.peers.exist() {
 		return
 	}
 	var stored []StoredChunk
@@ -270,6 +270,6 @@ func (i *Ingester) announce(ctx context.Context, batch []*memChunk) {
 		}
 	}
 	if len(stored) > 0 {
-		i.replicas.Announce(ctx, stored)
+		i.peers.replicas.Announce(ctx, stored)
 	}
 }

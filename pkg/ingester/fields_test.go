@@ -104,7 +104,7 @@ func TestFieldsReadNoPages(t *testing.T) {
 	dir, fs := t.TempDir(), &countingFS{FS: wal.OS}
 	for run := range 2 {
 		n := build(t, testConfig(dir), newMemStore(), fs)
-		n.skipIndexes, n.fieldShare = &memSkipIndexes{}, fieldShare
+		n.describer.skipIndexes, n.fieldShare = &memSkipIndexes{}, fieldShare
 		n.run()
 		require.Eventually(t, func() bool { return n.Ready() == nil }, waitLong, waitShort)
 		if run == 0 {

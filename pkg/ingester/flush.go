@@ -71,7 +71,7 @@ const (
 // enqueueLocked queues a chunk without blocks in compression for the flushers.
 func (i *Ingester) enqueueLocked(p *memChunk) {
 	p.state = chunkQueued
-	if i.delaysFlush(p) {
+	if i.peers.delaysFlush(p) {
 		i.flushes.later(p, secondaryDelay)
 		return
 	}

@@ -49,7 +49,7 @@ func (i *Ingester) flushDueStream(s *stream, now int64, standIns *[]*memChunk) (
 				s.keepUntil = max(s.keepUntil, p.appended+int64(i.cfg.ChunkIdle))
 			}
 		case now-p.appended <= int64(i.cfg.ChunkIdle):
-		case i.isStandIn(s):
+		case i.peers.isStandIn(s):
 			*standIns = append(*standIns, p)
 		default:
 			i.closeChunkLocked(p, reasonIdle)

@@ -40,10 +40,10 @@ var objects = sync.Pool{New: func() any { return new([]byte) }}
 // that make all of its entries findable.
 func (i *Ingester) storeObject(ctx context.Context, p *memChunk) error {
 	s := p.stream
-	c, err := i.assemble(p)
+	c, err := p.assemble(i.cfg.BlockSize)
 	if isDamage(err) && p.attempts+1 >= damagedAttempts {
 		if err = i.dropDamaged(p); err == nil {
-			c, err = i.assemble(p)
+			c, err = p.assemble(i.cfg.BlockSize)
 		}
 	}
 	if err != nil || len(c.Blocks) == 0 { // Without blocks, all of it was damaged.

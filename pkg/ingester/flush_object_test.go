@@ -46,7 +46,7 @@ func TestFewFlushersCompute(t *testing.T) {
 		cfg.ConcurrentFlushes = 32
 		held := &heldSkipIndexes{release: make(chan struct{})}
 		n := build(t, cfg, newMemStore(), nil)
-		n.skipIndexes = held
+		n.describer.skipIndexes = held
 		n.run()
 		defer n.end()
 		require.Eventually(t, func() bool { return n.Ready() == nil }, waitLong, waitShort)

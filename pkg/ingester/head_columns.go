@@ -70,7 +70,7 @@ func (p *memChunk) headToDescribeLocked() headToDescribe {
 }
 
 // describeHead returns the pieces of a whole head, and keeps them for the next query. describe builds one piece.
-func (i *Ingester) describeHead(p *memChunk, head headToDescribe, describe func(from, to int) headPiece) []headPiece {
+func (d *describer) describeHead(p *memChunk, head headToDescribe, describe func(from, to int) headPiece) []headPiece {
 	kept := head.pieces
 	if describedBytes(kept) == head.size {
 		byKeptHeadColumns.Taken(1)
@@ -100,7 +100,7 @@ func (i *Ingester) describeHead(p *memChunk, head headToDescribe, describe func(
 		for k := range pieces {
 			h.memory += pieceMemory + pieces[k].index.Memory()
 		}
-		i.memory.accountLocked(p)
+		d.memory.accountLocked(p)
 	}
 	return pieces
 }

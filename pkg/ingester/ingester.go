@@ -14,7 +14,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/prometheus/model/labels"
 
-	"logstore/internal/background"
 	"logstore/internal/diskbudget"
 	"logstore/pkg/cache/dataversion"
 	"logstore/pkg/format/chunk"
@@ -99,15 +98,12 @@ var (
 type Ingester struct {
 	cfg         Config
 	store       ChunkStore
-	skipIndexes SkipIndexes
 	limits      *limits.Overrides
 	periods     schema.Periods
 	local       func(int) int
 	changes     *dataversion.WriteCounters
 	answering   func(context.Context) (context.Context, func())
 	transfer    Transfer
-	replicas    Replicas
-	isSecondary func(tenant string, hash uint64) bool
 	keys        KeyCheck
 	budget      *diskbudget.Budget
 	logsLost    func()
@@ -116,6 +112,8 @@ type Ingester struct {
 	log         *slog.Logger
 	lifecycle   *lifecycle
 	memory      *memoryAccount
+	peers       *peers
+	describer   *describer
 	metrics     *metrics
 	// manyStreams is the number of selected streams from which on a query describes heads (chunkView.CachedBlockIndex).
 	manyStreams int
@@ -127,10 +125,8 @@ type Ingester struct {
 
 	streams *streamMap
 	seals   *queue[sealJob]
-	// undescribed has the jobs of describeLater.
-	undescribed *background.Queue
-	flushes     *flushQueue
-	rows        chan *memChunk
+	flushes *flushQueue
+	rows    chan *memChunk
 	// computing has a value for each flusher that compresses or describes entries: see compute.
 	computing chan struct{}
 	// secondaryRank is the OfferedChunk.Rank of the streams whose first replica is another member. It is random.
@@ -179,17 +175,13 @@ func New(cfg Config, deps Deps) (*Ingester, error) {
 	i := &Ingester{
 		cfg:         cfg.withDefaults(deps.IsSecondary != nil),
 		store:       deps.Store,
-		skipIndexes: deps.SkipIndexes,
 		limits:      deps.Limits,
 		periods:     deps.Periods,
 		local:       deps.LocalStreams,
 		changes:     deps.Changes,
 		answering:   deps.Answering,
 		transfer:    deps.Transfer,
-		isSecondary: deps.IsSecondary,
 		keys:        deps.Keys,
-		replicas:    deps.Replicas,
-		undescribed: background.NewQueue(maxUndescribed),
 		budget:      deps.Disk,
 		logsLost:    deps.LogsLost,
 		logsDamaged: deps.LogsDamaged,
@@ -206,7 +198,7 @@ func New(cfg Config, deps Deps) (*Ingester, error) {
 		i.local = func(n int) int { return n }
 	}
 	i.bar.set = deps.BarEarlierReleases
-	if i.skipIndexes != nil && i.skipIndexes.HasFields() {
+	if deps.SkipIndexes != nil && deps.SkipIndexes.HasFields() {
 		i.fieldShare = fieldShare
 	}
 	i.computing = make(chan struct{}, i.cfg.SealWorkers)
@@ -226,6 +218,8 @@ func New(cfg Config, deps Deps) (*Ingester, error) {
 			return nil, err
 		}
 	}
+	i.peers = &peers{replicas: deps.Replicas, isSecondary: deps.IsSecondary, lifecycle: i.lifecycle}
+	i.describer = newDescriber(deps.SkipIndexes, i.peers, i.memory, i.metrics)
 	i.metrics.register(deps.Registry, i)
 	return i, nil
 }

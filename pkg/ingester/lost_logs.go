@@ -74,7 +74,7 @@ func (i *Ingester) relogChunk(p *memChunk) error {
 	if skip {
 		return nil
 	}
-	c, err := i.assemble(p)
+	c, err := p.assemble(i.cfg.BlockSize)
 	if err != nil || len(c.Blocks) == 0 {
 		return nil //nolint:nilerr // The flush reports a damaged page, and the other chunks are not affected.
 	}

@@ -19,7 +19,7 @@ type memIndex struct {
 	// size is memChunk.size of the snapshot, or 0 if the index has only a part of the chunk.
 	size int
 	// describer gets the sealed blocks that are read and have no skip index. It may be nil.
-	describer *Ingester
+	describer *describer
 
 	fragments []fragment
 	unspilled []unspilledBatches
@@ -40,7 +40,7 @@ type unspilledBatches struct {
 
 // newMemIndex returns the block index of a chunk. If the query wants only columns, a head with attributes gets them.
 // So do the batches of any small chunk in a query of many streams: that spares a fetch for each stream.
-func (i *Ingester) newMemIndex(p *memChunk, onlyColumns, oneOfMany bool) *memIndex {
+func (d *describer) newMemIndex(p *memChunk, onlyColumns, oneOfMany bool) *memIndex {
 	p.stream.mu.Lock()
 	content := p.contentLocked()
 	small := skipindex.Block{MinTime: p.smallOldest, MaxTime: p.smallNewest, Entries: p.smallEntries}
@@ -51,7 +51,7 @@ func (i *Ingester) newMemIndex(p *memChunk, onlyColumns, oneOfMany bool) *memInd
 	}
 	p.stream.mu.Unlock()
 
-	x := &memIndex{p: p, describer: i, fragments: content.fragments, built: content.blocks, verbatim: verbatim}
+	x := &memIndex{p: p, describer: d, fragments: content.fragments, built: content.blocks, verbatim: verbatim}
 	x.size, x.unspilled = size, x.room[:0]
 	x.blocks = make([]skipindex.Block, 0, len(x.fragments)+1+len(x.built))
 	for k := range x.fragments {
@@ -65,7 +65,7 @@ func (i *Ingester) newMemIndex(p *memChunk, onlyColumns, oneOfMany bool) *memInd
 	case len(content.small) == 0:
 	case head.owner != nil:
 		describe := func(from, to int) headPiece { return describeBatches(content.small, from, to) }
-		x.addBatches(content.small, i.describeHead(p, head, describe))
+		x.addBatches(content.small, d.describeHead(p, head, describe))
 	default:
 		batches := unspilledBatches{data: content.small, marks: marks, blockSize: len(content.small)}
 		x.unspilled = append(x.unspilled, batches)
@@ -77,7 +77,7 @@ func (i *Ingester) newMemIndex(p *memChunk, onlyColumns, oneOfMany bool) *memInd
 	if head.owner != nil && len(x.built) > 0 {
 		block := x.built[len(x.built)-1]
 		describe := func(from, to int) headPiece { return describeHeadBlock(&block, from, to) }
-		x.splitHeadBlock(&block, i.describeHead(p, head, describe))
+		x.splitHeadBlock(&block, d.describeHead(p, head, describe))
 	}
 	return x
 }

@@ -43,7 +43,7 @@ const (
 
 func (i *Ingester) offeredLocked(p *memChunk) OfferedChunk {
 	c := OfferedChunk{Span: p.uncoveredLocked(), Size: p.size, Forced: p.reason == reasonForced}
-	if i.isSecondaryReplica(p.stream) {
+	if i.peers.isSecondaryReplica(p.stream) {
 		c.Rank = i.secondaryRank
 	}
 	return c
@@ -86,7 +86,7 @@ func (i *Ingester) coverForLocked(s *stream, offered OfferedChunk) *memChunk {
 
 // AnswerOffer handles the offer of a peer. It returns the indexes of the chunks for which it promises a cover.
 func (i *Ingester) AnswerOffer(offer Offer) (promised []int) {
-	if i.replicas == nil {
+	if !i.peers.exist() {
 		return nil // This member announces no chunk.
 	}
 	spanOf := func(k int) *Span { return &offer.Chunks[k].Span }
@@ -111,15 +111,10 @@ func (i *Ingester) AnswerOffer(offer Offer) (promised []int) {
 	return promised
 }
 
-// isStandIn reports whether this member holds a stream of which it is no replica.
-func (i *Ingester) isStandIn(s *stream) bool {
-	return i.replicas != nil && !i.replicas.Owns(s.tenant.name, s.hash)
-}
-
 // shouldOffer reports whether a chunk is offered before its flush. A flush that frees memory or disk, or that precedes
 // a shutdown, waits for nobody.
 func (i *Ingester) shouldOffer(p *memChunk) bool {
-	if i.replicas == nil || i.State() != Running {
+	if !i.peers.exist() || i.State() != Running {
 		return false
 	}
 	p.stream.mu.Lock()
@@ -131,7 +126,7 @@ func (i *Ingester) shouldOffer(p *memChunk) bool {
 	case p.offers > 1:
 		return p.awaitsCover && p.offers <= maxOffers
 	}
-	return p.reason == reasonForced || p.firstOfStream || i.isStandIn(p.stream)
+	return p.reason == reasonForced || p.firstOfStream || i.peers.isStandIn(p.stream)
 }
 
 // runOfferer offers closed chunks in batches, and returns them to the flushers, until the queue is closed.
@@ -144,7 +139,7 @@ func (i *Ingester) runOfferer(ctx context.Context) {
 		}
 		offer := i.offerOf(batch)
 		offer.Now = true
-		for k, promised := range i.replicas.Offer(ctx, offer) {
+		for k, promised := range i.peers.replicas.Offer(ctx, offer) {
 			p := batch[k]
 			p.stream.mu.Lock()
 			// The cover may have arrived before the promise.
@@ -172,7 +167,7 @@ func (i *Ingester) offerOf(chunks []*memChunk) (offer Offer) {
 func (i *Ingester) closeUnpromised(ctx context.Context, idle []*memChunk) {
 	for batch := range slices.Chunk(idle, offerBatch) {
 		offer := i.offerOf(batch)
-		for k, promised := range i.replicas.Offer(ctx, offer) {
+		for k, promised := range i.peers.replicas.Offer(ctx, offer) {
 			p := batch[k]
 			p.stream.mu.Lock()
 			if !promised && p.state == chunkOpen && p.size == offer.Chunks[k].Size {

@@ -106,7 +106,7 @@ func randomNode(t *testing.T, r refeval.Random, entries []refeval.Entry) *node {
 	cfg.SyncPeriod = 0
 	open := func() *node {
 		n := build(t, cfg, newMemStore(), nil)
-		n.skipIndexes = &memSkipIndexes{}
+		n.describer.skipIndexes = &memSkipIndexes{}
 		if r.IntN(4) > 0 {
 			n.manyStreams = 1
 		}

@@ -326,7 +326,7 @@ func (i *Ingester) appendBatchLocked(s *stream, id uint64, r entryBatch, data []
 	p.countBatchLocked(&r, data, pairs)
 	p.first, p.last = min(p.first, r.Oldest), max(p.last, r.Newest)
 	p.size += len(data)
-	if i.replicas != nil {
+	if i.peers.exist() {
 		p.digest.add(r.Kind(), data)
 	}
 	i.appendedLocked(p, now)

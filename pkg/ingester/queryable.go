@@ -60,13 +60,18 @@ func (i *Ingester) Select(ctx context.Context, sel logql.Selection) ([]logql.Str
 	}
 	out := make([]logql.Stream, 0, expected)
 	views, chunks := make([]chunkView, 0, expected), make([]logql.LazyChunk, 0, expected)
-	shared := &viewSelection{wanted: sel.Interval, oneOfMany: len(found) >= i.manyStreams}
+	shared := &viewSelection{
+		wanted:    sel.Interval,
+		oneOfMany: len(found) >= i.manyStreams,
+		blockSize: i.cfg.BlockSize,
+		describer: i.describer,
+	}
 	if sel.WholeBlocks {
 		shared.wanted = allTime
 	}
 	for _, s := range found {
 		begin := len(views)
-		if views = i.appendViews(views, s, &sel); len(views) == begin {
+		if views = appendViews(views, s, &sel); len(views) == begin {
 			continue
 		}
 		for k := begin; k < len(views); k++ {
@@ -98,7 +103,7 @@ func mergeShards(streams []logql.Stream) []logql.Stream {
 }
 
 // appendViews appends the chunks that may have entries in the interval.
-func (i *Ingester) appendViews(out []chunkView, s *stream, sel *logql.Selection) []chunkView {
+func appendViews(out []chunkView, s *stream, sel *logql.Selection) []chunkView {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.chunksLocked(func(p *memChunk) {
@@ -111,7 +116,6 @@ func (i *Ingester) appendViews(out []chunkView, s *stream, sel *logql.Selection)
 			return
 		}
 		out = append(out, chunkView{
-			i:      i,
 			p:      p,
 			key:    p.key,
 			first:  p.first,

@@ -44,7 +44,7 @@ func TestPageIsCompleteWhenChunksHaveIt(t *testing.T) {
 		p = streams[0].open
 		return p != nil
 	}, waitLong, waitShort)
-	c, err := n.assemble(p)
+	c, err := p.assemble(n.cfg.BlockSize)
 	second.mu.Unlock()
 	require.NoError(t, err)
 	require.Equal(t, expect("t", app("first", wire.PushEntry{Timestamp: 1, Line: []byte("first")})), entriesOf(t, "t", c.Labels, c.Chunk))

@@ -68,7 +68,7 @@ func (c *trio) start(m int) {
 		change(&cfg)
 	}
 	n := build(c.t, cfg, c.bucket, nil, trioMember{c, m})
-	n.replicas, n.isSecondary = trioMember{c, m}, func(string, uint64) bool { return m != 0 }
+	n.peers.replicas, n.peers.isSecondary = trioMember{c, m}, func(string, uint64) bool { return m != 0 }
 	n.run()
 	require.Eventually(c.t, func() bool { return n.Ready() == nil }, waitLong, waitShort)
 	c.mu.Lock()

@@ -32,8 +32,8 @@ func (i *Ingester) seal(j sealJob) {
 	sealed, err := chunk.Seal(j.raw, i.cfg.Encoding)
 	s := j.p.stream
 	var description skipindex.Block
-	if err == nil && i.buildsSkipIndex(s) {
-		description = i.describe(&j.raw, &sealed)
+	if err == nil && i.describer.buildsSkipIndex(s) {
+		description = i.describer.describe(&j.raw, &sealed)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

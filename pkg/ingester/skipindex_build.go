@@ -3,28 +3,50 @@ package ingester
 import (
 	"context"
 
+	"logstore/internal/background"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/skipindex"
 )
 
+// describer builds the skip indexes of blocks and heads in memory, and keeps them in their chunks.
+type describer struct {
+	// skipIndexes is Deps.SkipIndexes, which may be nil.
+	skipIndexes SkipIndexes
+	peers       *peers
+	memory      *memoryAccount
+	metrics     *metrics
+	// undescribed has the jobs of describeLater.
+	undescribed *background.Queue
+}
+
+func newDescriber(skipIndexes SkipIndexes, peers *peers, memory *memoryAccount, metrics *metrics) *describer {
+	return &describer{
+		skipIndexes: skipIndexes,
+		peers:       peers,
+		memory:      memory,
+		metrics:     metrics,
+		undescribed: background.NewQueue(maxUndescribed),
+	}
+}
+
 // buildsSkipIndex reports whether the skip index of the stream's blocks is built when they are sealed. Only the first
 // replica does that, since it stores the chunks. The others build skip indexes only for chunks that they store because
 // the first replica did not, and for blocks that queries read (describeLater).
-func (i *Ingester) buildsSkipIndex(s *stream) bool {
-	if i.skipIndexes == nil {
+func (d *describer) buildsSkipIndex(s *stream) bool {
+	if d.skipIndexes == nil {
 		return false
 	}
-	if i.isSecondaryReplica(s) {
-		i.metrics.undescribed.Inc()
+	if d.peers.isSecondaryReplica(s) {
+		d.metrics.undescribed.Inc()
 		return false
 	}
-	i.metrics.described.Inc()
+	d.metrics.described.Inc()
 	return true
 }
 
 // describe builds the skip index of a block that was just sealed, from its uncompressed data if possible. After an
 // error it is empty.
-func (i *Ingester) describe(raw, sealed *chunk.Block) skipindex.Block {
+func (d *describer) describe(raw, sealed *chunk.Block) skipindex.Block {
 	source := raw
 	if raw.Entries != sealed.Entries {
 		source = sealed // duplicates were dropped
@@ -37,22 +59,22 @@ func (i *Ingester) describe(raw, sealed *chunk.Block) skipindex.Block {
 	if err := b.Decode(); err != nil {
 		return skipindex.Block{}
 	}
-	return i.skipIndexes.DescribeBlock(b, sealed.Bytes())
+	return d.skipIndexes.DescribeBlock(b, sealed.Bytes())
 }
 
 // maxUndescribed is how many blocks may wait for describeLater. The next query that reads the others queues them again.
 const maxUndescribed = 256
 
 // describeLater builds the skip index of a sealed block of the builder in the background, for the next query.
-func (i *Ingester) describeLater(p *memChunk, index int, sealed chunk.Block) {
-	if i.skipIndexes == nil {
+func (d *describer) describeLater(p *memChunk, index int, sealed chunk.Block) {
+	if d.skipIndexes == nil {
 		return
 	}
 	s := p.stream
 	isNeededLocked := func() bool {
 		return !p.unlinked && (index >= len(p.descriptions) || p.descriptions[index].Entries == 0)
 	}
-	i.undescribed.Add(func() {
+	d.undescribed.Add(func() {
 		s.mu.Lock()
 		needed := isNeededLocked()
 		s.mu.Unlock()
@@ -60,12 +82,12 @@ func (i *Ingester) describeLater(p *memChunk, index int, sealed chunk.Block) {
 			return
 		}
 
-		description := i.describe(&sealed, &sealed)
+		description := d.describe(&sealed, &sealed)
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		if isNeededLocked() {
 			p.keepDescriptionLocked(index, description)
-			i.memory.accountLocked(p)
+			d.memory.accountLocked(p)
 		}
 	})
 }
@@ -85,14 +107,14 @@ func (p *memChunk) keepDescriptionLocked(index int, description skipindex.Block)
 
 // storeSkipIndex stores the skip index of a chunk. Errors are not fatal: queries then read the chunk.
 func (i *Ingester) storeSkipIndex(ctx context.Context, p *memChunk, o *object) {
-	if i.skipIndexes == nil {
+	if i.describer.skipIndexes == nil {
 		return
 	}
 	known := p.knownBlocks()
-	err := i.skipIndexes.PutDescribed(ctx, o.row.entry.Ref, o.data, func(b *chunk.Block) (skipindex.Block, bool) {
+	err := i.describer.skipIndexes.PutDescribed(ctx, o.row.entry.Ref, o.data, func(b *chunk.Block) (skipindex.Block, bool) {
 		if raw := o.sourceOf(b); raw != nil {
 			defer i.compute()()
-			description := i.describe(raw, b)
+			description := i.describer.describe(raw, b)
 			return description, description.Entries > 0
 		}
 		description, ok := known[b.ID()]

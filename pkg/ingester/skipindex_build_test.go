@@ -93,7 +93,7 @@ func skipIndexNode(t *testing.T, store *memStore, descriptions *memSkipIndexes) 
 	cfg.BlockSize = 1 << 10
 	n := build(t, cfg, store, nil)
 	if descriptions != nil {
-		n.skipIndexes = descriptions
+		n.describer.skipIndexes = descriptions
 	}
 	n.run()
 	require.Eventually(t, func() bool { return n.Ready() == nil }, waitLong, waitShort)
@@ -166,8 +166,8 @@ func heldSecond(t *testing.T, store *memStore, descriptions *memSkipIndexes, sec
 	cfg := testConfig(t.TempDir())
 	cfg.BlockSize = 1 << 10
 	n := build(t, cfg, store, nil)
-	n.skipIndexes = descriptions
-	n.isSecondary = func(string, uint64) bool { return second.Load() }
+	n.describer.skipIndexes = descriptions
+	n.peers.isSecondary = func(string, uint64) bool { return second.Load() }
 	n.run()
 	require.Eventually(t, func() bool { return n.Ready() == nil }, waitLong, waitShort)
 	return n

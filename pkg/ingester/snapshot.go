@@ -50,18 +50,20 @@ type assembled struct {
 	content contentSnapshot
 }
 
-// assemble returns a snapshot of all entries of a chunk, with tenant and labels.
-func (i *Ingester) assemble(p *memChunk) (assembled, error) { return i.assembleWithin(p, allTime) }
+// assemble returns a snapshot of all entries of a chunk, with tenant and labels. blockSize is Config.BlockSize.
+func (p *memChunk) assemble(blockSize int) (assembled, error) {
+	return p.assembleWithin(blockSize, allTime)
+}
 
 var allTime = model.Interval{Start: math.MinInt64, End: math.MaxInt64}
 
 // assembleWithin is assemble without the batches that have no entry in an interval. It does not read their pages.
-func (i *Ingester) assembleWithin(p *memChunk, within model.Interval) (assembled, error) {
+func (p *memChunk) assembleWithin(blockSize int, within model.Interval) (assembled, error) {
 	p.stream.mu.Lock()
 	content := p.contentLocked()
 	p.stream.mu.Unlock()
 
-	blocks, err := i.assembleBlocks(p, &content, within)
+	blocks, err := p.assembleBlocks(&content, blockSize, within)
 	if err != nil {
 		return assembled{}, err
 	}
@@ -74,8 +76,8 @@ func (p *memChunk) withBlocks(blocks []chunk.Block) *chunk.Chunk {
 }
 
 // assembleBlocks builds blocks of the batches of a snapshot, and appends the blocks of its builder.
-func (i *Ingester) assembleBlocks(
-	p *memChunk, content *contentSnapshot, within model.Interval,
+func (p *memChunk) assembleBlocks(
+	content *contentSnapshot, blockSize int, within model.Interval,
 ) ([]chunk.Block, error) {
 	if len(content.fragments) == 0 && len(content.spilling) == 0 && len(content.small) == 0 {
 		return content.blocks, nil
@@ -87,7 +89,7 @@ func (i *Ingester) assembleBlocks(
 		if within != allTime && !hasEntryWithin(kind, batch, within, &pairs) {
 			return false
 		}
-		if b.HeadSize() >= i.cfg.BlockSize || kind == writeapi.KindWithMetadata && !withMetadata {
+		if b.HeadSize() >= blockSize || kind == writeapi.KindWithMetadata && !withMetadata {
 			b.Cut()
 			withMetadata = withMetadata || kind == writeapi.KindWithMetadata
 		}
@@ -105,12 +107,12 @@ func (i *Ingester) assembleBlocks(
 		if err != nil {
 			return nil, err
 		}
-		if err := i.appendSmallBatches(b, data, &pairs, admit); err != nil {
+		if err := appendSmallBatches(b, data, &pairs, admit); err != nil {
 			return nil, err
 		}
 	}
 	for _, data := range [...][]byte{content.spilling, content.small} {
-		if err := i.appendSmallBatches(b, data, &pairs, admit); err != nil {
+		if err := appendSmallBatches(b, data, &pairs, admit); err != nil {
 			return nil, err
 		}
 	}

@@ -252,7 +252,7 @@ func (i *Ingester) promoteLocked(p *memChunk, pairs *[]model.Pair) {
 		i.beforeBatchLocked(p, kind)
 		return true
 	}
-	if err := i.appendSmallBatches(p.b, small, pairs, admit); err != nil {
+	if err := appendSmallBatches(p.b, small, pairs, admit); err != nil {
 		i.log.Error("BUG: cannot read back batch", "stream", p.stream.labels.String(), "err", err)
 		i.metrics.lostBatches.Inc()
 	}
@@ -263,7 +263,7 @@ func (i *Ingester) promoteLocked(p *memChunk, pairs *[]model.Pair) {
 
 // appendSmallBatches appends the encoded batches of a small chunk to a builder. admit is called before each batch, and
 // says whether it is appended.
-func (i *Ingester) appendSmallBatches(
+func appendSmallBatches(
 	b *chunk.Builder, data []byte, pairs *[]model.Pair, admit func(kind byte, batch []byte) bool,
 ) error {
 	for len(data) > 0 {

@@ -95,7 +95,7 @@ func (i *Ingester) FlushedBefore() time.Time {
 
 // transferChunk sends the entries of a chunk.
 func (i *Ingester) transferChunk(ctx context.Context, p *memChunk) error {
-	c, err := i.assemble(p)
+	c, err := p.assemble(i.cfg.BlockSize)
 	if err != nil {
 		return err
 	}
