@@ -215,7 +215,7 @@ func TestSearchOfAnAttributeReadsNoSealedLine(t *testing.T) {
 		customer := []string{"ann", "bob"}[k%2]
 		n.push("t", app("shop", at(plainBegin+int64(k+1)*1e8, line, "customer", customer, "node", "n1")))
 	}
-	n.streams.eachChunk(n.cutLocked)
+	n.streams.eachChunk(n.sealer.cutLocked)
 	n.sealed()
 
 	p := difftest.Params{Text: "sum(count_over_time({app=`shop`} | __search__=~`? customer:ann` [10m]))", Instant: true}

@@ -195,7 +195,7 @@ func (i *Ingester) writeCheckpoint(p *memChunk) error {
 	p.fresh, p.checkpointing, p.segment = nil, p.segment, 0
 	s.mu.Unlock()
 	if cut {
-		i.seal(sealJob{p: p, index: index, raw: raw})
+		i.sealer.seal(sealJob{p: p, index: index, raw: raw})
 	}
 	defer i.holdCheckpoints()()
 	seg, err := i.logCheckpoint(p, seqs, from, to)
@@ -249,7 +249,7 @@ func (i *Ingester) flushOldCheckpoints() {
 	middle := i.checkpoints.Oldest() + (i.checkpoints.Segment()-i.checkpoints.Oldest())/2
 	i.streams.eachChunk(func(p *memChunk) {
 		if p.state == chunkOpen && p.checkpoint != 0 && p.checkpoint <= middle {
-			i.closeChunkLocked(p, reasonWAL)
+			i.sealer.closeChunkLocked(p, reasonWAL)
 		}
 	})
 }

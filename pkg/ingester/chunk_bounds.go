@@ -76,7 +76,7 @@ func (i *Ingester) shouldCutBlockLocked(p *memChunk, newest int64) bool {
 // is full.
 func (i *Ingester) endBlockLocked(p *memChunk, next int64) bool {
 	size := p.b.HeadSize()
-	i.cutLocked(p)
+	i.sealer.cutLocked(p)
 	from := p.blockStart
 	p.blockStart = p.last
 	if i.isFullLocked(p, from, next) {

@@ -76,7 +76,7 @@ func (i *Ingester) AddCovers(stored []StoredChunk) {
 		for _, p := range covered {
 			switch {
 			case p.state == chunkOpen && p.isCoveredLocked():
-				i.closeChunkLocked(p, reasonPeer)
+				i.sealer.closeChunkLocked(p, reasonPeer)
 			case p.state == chunkQueued && (p.awaitsCover || p.isCoveredLocked()):
 				i.flushes.hurry(p)
 			}

@@ -138,7 +138,7 @@ func (i *Ingester) drainStreamLocked(s *stream, waiting []*memChunk) []*memChunk
 			return
 		}
 		if p.state == chunkOpen {
-			i.closeChunkLocked(p, reasonWAL)
+			i.sealer.closeChunkLocked(p, reasonWAL)
 		}
 		waiting = append(waiting, p)
 	})

@@ -17,9 +17,9 @@ import (
 //
 //	closeChunkLocked      called by pushes, runFlushLoop, runMemory, runWALTruncator, Flush
 //	   |
-//	   | Ingester.seals   blocks to compress; an open chunk has its full blocks here as well
+//	   | sealer.jobs      blocks to compress; an open chunk has its full blocks here as well
 //	   v
-//	runSealer             several; the one that seals the last block of a closed chunk passes the chunk on
+//	sealer.run            several; the one that seals the last block of a closed chunk passes the chunk on
 //	   |
 //	   | flushQueue.ready <-- timers <-------- flushQueue.waiting <-- failed chunks (retry), secondary replicas (delaysFlush)
 //	   |                  <-- runOfferer <---- flushQueue.offers <--- runFlusher, if a peer may have more (offer.go)
@@ -68,22 +68,12 @@ const (
 	rowsMany      = 256
 )
 
-// enqueueLocked queues a chunk without blocks in compression for the flushers.
-func (i *Ingester) enqueueLocked(p *memChunk) {
-	p.state = chunkQueued
-	if i.peers.delaysFlush(p) {
-		i.flushes.later(p, secondaryDelay)
-		return
-	}
-	i.flushes.ready.put(p)
-}
-
 // Flush closes all chunks and returns; they are stored asynchronously. Failed chunks are retried at once. Chunks that
 // wait for a promised cover go on waiting, unless the ingester is stopping.
 func (i *Ingester) Flush() {
 	i.streams.eachChunk(func(p *memChunk) {
 		if p.state == chunkOpen {
-			i.closeChunkLocked(p, reasonForced)
+			i.sealer.closeChunkLocked(p, reasonForced)
 		}
 		if !p.awaitsCover || i.State() != Running {
 			i.flushes.hurry(p)

@@ -43,7 +43,7 @@ func (i *Ingester) flushDueStream(s *stream, now int64, standIns *[]*memChunk) (
 		switch {
 		case p == s.open && p.last-p.first > age || now-p.opened > age:
 			// The next entry would close it as well, see shouldCloseChunk. This closes chunks of slow streams.
-			i.closeChunkLocked(p, reasonAge)
+			i.sealer.closeChunkLocked(p, reasonAge)
 			if i.cfg.SmallChunkAge > i.cfg.MaxChunkAge {
 				// The stream stays until it is idle, so that its next chunk does not count as its first (maxAge).
 				s.keepUntil = max(s.keepUntil, p.appended+int64(i.cfg.ChunkIdle))
@@ -52,7 +52,7 @@ func (i *Ingester) flushDueStream(s *stream, now int64, standIns *[]*memChunk) (
 		case i.peers.isStandIn(s):
 			*standIns = append(*standIns, p)
 		default:
-			i.closeChunkLocked(p, reasonIdle)
+			i.sealer.closeChunkLocked(p, reasonIdle)
 		}
 	})
 	for k := 0; k < len(s.others); {

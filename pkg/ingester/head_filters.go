@@ -70,7 +70,7 @@ func (p *memChunk) headFiltersLocked() *headFilters {
 }
 
 // filterHeadLocked queues the head of a chunk for the sealers if its next filter is due.
-func (i *Ingester) filterHeadLocked(p *memChunk, now int64) {
+func (sl *sealer) filterHeadLocked(p *memChunk, now int64) {
 	text, block := p.headLocked()
 	switch h := p.headFiltersLocked(); {
 	case len(text) < runSize:
@@ -78,14 +78,14 @@ func (i *Ingester) filterHeadLocked(p *memChunk, now int64) {
 		p.filters = &headFilters{block: block, since: now}
 	case !h.queued && now-h.since >= filterDelay && len(text)-h.filtered() >= runSize:
 		h.queued = true
-		i.seals.put(sealJob{p: p, filters: h})
+		sl.jobs.put(sealJob{p: p, filters: h})
 	}
 }
 
 var runBuffers = sync.Pool{New: func() any { return new([]byte) }}
 
 // filterHead builds the next filter of a head, unless the head is gone.
-func (i *Ingester) filterHead(p *memChunk, h *headFilters) {
+func (sl *sealer) filterHead(p *memChunk, h *headFilters) {
 	buffer := runBuffers.Get().(*[]byte)
 	defer runBuffers.Put(buffer)
 
@@ -106,7 +106,7 @@ func (i *Ingester) filterHead(p *memChunk, h *headFilters) {
 	defer s.mu.Unlock()
 	h.runs, h.queued = append(h.runs, run), false
 	h.memory += run.filter.Memory()
-	i.memory.accountLocked(p)
+	sl.memory.accountLocked(p)
 }
 
 // headMayContainLocked reports whether the head may have an entry from the time first on that meets the predicates.

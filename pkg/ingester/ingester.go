@@ -114,6 +114,7 @@ type Ingester struct {
 	memory      *memoryAccount
 	peers       *peers
 	describer   *describer
+	sealer      *sealer
 	metrics     *metrics
 	// manyStreams is the number of selected streams from which on a query describes heads (chunkView.CachedBlockIndex).
 	manyStreams int
@@ -124,7 +125,6 @@ type Ingester struct {
 	data, checkpoints, flushed *wal.Log
 
 	streams *streamMap
-	seals   *queue[sealJob]
 	flushes *flushQueue
 	rows    chan *memChunk
 	// computing has a value for each flusher that compresses or describes entries: see compute.
@@ -189,7 +189,6 @@ func New(cfg Config, deps Deps) (*Ingester, error) {
 		log:         deps.Log,
 		manyStreams: manyStreams,
 		lifecycle:   new(lifecycle),
-		seals:       newQueue[sealJob](),
 		flushes:     newFlushQueue(),
 		rows:        make(chan *memChunk, 1024),
 		walSignal:   make(chan struct{}, 1),
@@ -220,6 +219,17 @@ func New(cfg Config, deps Deps) (*Ingester, error) {
 	}
 	i.peers = &peers{replicas: deps.Replicas, isSecondary: deps.IsSecondary, lifecycle: i.lifecycle}
 	i.describer = newDescriber(deps.SkipIndexes, i.peers, i.memory, i.metrics)
+	i.sealer = &sealer{
+		encoding:  i.cfg.Encoding,
+		streams:   i.streams,
+		memory:    i.memory,
+		peers:     i.peers,
+		describer: i.describer,
+		flushes:   i.flushes,
+		metrics:   i.metrics,
+		log:       i.log,
+		jobs:      newQueue[sealJob](),
+	}
 	i.metrics.register(deps.Registry, i)
 	return i, nil
 }
@@ -296,7 +306,7 @@ func (i *Ingester) Run(ctx context.Context) error {
 	defer stopWork()
 	var sealers, flushers sync.WaitGroup
 	for range i.cfg.SealWorkers {
-		sealers.Go(i.runSealer)
+		sealers.Go(i.sealer.run)
 	}
 	for range i.cfg.ConcurrentFlushes {
 		flushers.Go(func() { i.runFlusher(work) })
@@ -321,7 +331,7 @@ func (i *Ingester) Run(ctx context.Context) error {
 		err = i.flushBeforeStop()
 	}
 	// Pending blocks need no compression any more: their entries are in the log.
-	i.seals.close()
+	i.sealer.stop()
 	sealers.Wait()
 	stopWork()
 	i.flushes.close()

@@ -44,7 +44,7 @@ func (i *Ingester) addLateLocked(s *stream, p *memChunk) {
 		}
 	}
 	if open >= maxLateChunks {
-		i.closeChunkLocked(oldest, reasonLate)
+		i.sealer.closeChunkLocked(oldest, reasonLate)
 	}
 	s.others = append(s.others, p)
 }

@@ -57,7 +57,7 @@ func (i *Ingester) sealHeads(ctx context.Context) {
 			}
 			want -= int64(p.b.HeadSize())
 			i.metrics.earlySeals.Inc()
-			i.cutLocked(p)
+			i.sealer.cutLocked(p)
 			i.memory.accountLocked(p)
 		})
 	}
@@ -105,7 +105,7 @@ func (i *Ingester) closeForMemory() {
 		i.streams.eachChunkOf(stripe, func(p *memChunk) {
 			if p.state == chunkOpen && p.memory >= average && want > 0 {
 				want -= p.memory
-				i.closeChunkLocked(p, reasonMemory)
+				i.sealer.closeChunkLocked(p, reasonMemory)
 			}
 		})
 		if want <= 0 {

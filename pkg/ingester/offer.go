@@ -102,9 +102,9 @@ func (i *Ingester) AnswerOffer(offer Offer) (promised []int) {
 			case cover.state != chunkOpen:
 				i.flushes.hurry(cover)
 			case offer.Chunks[k].Forced:
-				i.closeChunkLocked(cover, reasonForced) // It is offered in turn, since a third replica may have more.
+				i.sealer.closeChunkLocked(cover, reasonForced) // It is offered in turn, since a third replica may have more.
 			default:
-				i.closeChunkLocked(cover, reasonPeer)
+				i.sealer.closeChunkLocked(cover, reasonPeer)
 			}
 		}
 	})
@@ -171,7 +171,7 @@ func (i *Ingester) closeUnpromised(ctx context.Context, idle []*memChunk) {
 			p := batch[k]
 			p.stream.mu.Lock()
 			if !promised && p.state == chunkOpen && p.size == offer.Chunks[k].Size {
-				i.closeChunkLocked(p, reasonIdle)
+				i.sealer.closeChunkLocked(p, reasonIdle)
 			}
 			p.stream.mu.Unlock()
 		}

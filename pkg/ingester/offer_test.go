@@ -42,7 +42,7 @@ func TestForcedFlushOfEqualReplicas(t *testing.T) {
 				for round := 1; round <= 2; round++ {
 					c.push(100)
 					if second := c.running()[1]; cutEarly {
-						second.streams.eachChunk(second.cutLocked)
+						second.streams.eachChunk(second.sealer.cutLocked)
 					}
 					c.push(100)
 					c.flush()

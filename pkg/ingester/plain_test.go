@@ -161,7 +161,7 @@ func (n *node) filterHeads() {
 		}
 	})
 	for p, h := range due {
-		n.filterHead(p, h)
+		n.sealer.filterHead(p, h)
 	}
 }
 

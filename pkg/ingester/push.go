@@ -292,7 +292,7 @@ func (i *Ingester) recordWrites(tenant string, ps *pushState) {
 func (i *Ingester) appendBatchLocked(s *stream, id uint64, r entryBatch, data []byte, seg uint64, now int64, pairs *[]model.Pair) {
 	p := i.openLocked(s, id, r.Oldest, r.Newest, now)
 	if i.shouldCutBlockLocked(p, r.Newest) && i.endBlockLocked(p, r.Newest) {
-		i.closeChunkLocked(p, reasonFull)
+		i.sealer.closeChunkLocked(p, reasonFull)
 		p = i.openLocked(s, id, r.Oldest, r.Newest, now)
 	}
 	p.verbatim = p.verbatim && isVerbatimBatch(r.Kind(), data, pairs)
@@ -305,7 +305,7 @@ func (i *Ingester) appendBatchLocked(s *stream, id uint64, r entryBatch, data []
 		}
 		if p.replayed {
 			// New entries must not be in the same block as those that are in a checkpoint already.
-			i.cutLocked(p)
+			i.sealer.cutLocked(p)
 			p.checkpointed, p.replayed = p.b.Blocks(), false
 		}
 		i.beforeBatchLocked(p, r.Kind())
@@ -335,7 +335,7 @@ func (i *Ingester) appendBatchLocked(s *stream, id uint64, r entryBatch, data []
 // beforeBatchLocked cuts the head block where the builder would do so by itself, without sending it to the sealers.
 func (i *Ingester) beforeBatchLocked(p *memChunk, kind byte) {
 	if kind == writeapi.KindWithMetadata && !p.withMetadata {
-		i.cutLocked(p)
+		i.sealer.cutLocked(p)
 		p.withMetadata = true
 	}
 }
@@ -348,14 +348,14 @@ func (i *Ingester) appendedLocked(p *memChunk, now int64) {
 	switch {
 	case p.b == nil:
 		if p.size >= 4*i.cfg.TargetSize {
-			i.closeChunkLocked(p, reasonFull)
+			i.sealer.closeChunkLocked(p, reasonFull)
 		}
 	case p.b.HeadSize() >= p.b.BlockSize(i.cfg.BlockSize):
 		if i.endBlockLocked(p, p.last) {
-			i.closeChunkLocked(p, reasonFull)
+			i.sealer.closeChunkLocked(p, reasonFull)
 		}
 	}
-	i.filterHeadLocked(p, now)
+	i.sealer.filterHeadLocked(p, now)
 	i.memory.accountLocked(p)
 }
 
@@ -375,10 +375,10 @@ func (i *Ingester) openLocked(s *stream, id uint64, oldest, newest, now int64) *
 		case reason == reasonAge && (oldest-p.last > i.lateAfter() || i.mayBeLateLocked(p)):
 			i.keepAsLateLocked(s)
 		default:
-			i.closeChunkLocked(p, reason)
+			i.sealer.closeChunkLocked(p, reason)
 		}
 	} else if p != nil {
-		i.closeChunkLocked(p, reasonForced)
+		i.sealer.closeChunkLocked(p, reasonForced)
 	}
 	p = i.newChunk(s, id, oldest, now)
 	p.sequence = i.nextSequenceLocked(s, oldest, now)

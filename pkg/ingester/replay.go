@@ -436,7 +436,7 @@ func (i *Ingester) appendChunkLocked(p *memChunk, c *chunk.Chunk) (entries int) 
 		}
 		entries++
 		if p.b.HeadSize() >= p.b.BlockSize(i.cfg.BlockSize) {
-			i.cutLocked(p)
+			i.sealer.cutLocked(p)
 		}
 	}
 	if err := it.Err(); err != nil {

@@ -1,9 +1,27 @@
 package ingester
 
 import (
+	"log/slog"
+
 	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/compress"
 	"logstore/pkg/format/skipindex"
 )
+
+// sealer ends blocks and chunks. It cuts head blocks, compresses them in a pool of workers, and puts a closed chunk into
+// the flush queue when its last block is compressed. The workers also build the filters of heads.
+type sealer struct {
+	encoding  compress.Encoding
+	streams   *streamMap
+	memory    *memoryAccount
+	peers     *peers
+	describer *describer
+	flushes   *flushQueue
+	metrics   *metrics
+	log       *slog.Logger
+
+	jobs *queue[sealJob]
+}
 
 // sealJob is a block that waits for compression, or a head that waits for the next of its filters.
 type sealJob struct {
@@ -13,27 +31,30 @@ type sealJob struct {
 	filters *headFilters
 }
 
-// runSealer compresses blocks until the queue is closed.
-func (i *Ingester) runSealer() {
+// run is a worker. It compresses blocks until stop is called.
+func (sl *sealer) run() {
 	for {
-		j, ok := i.seals.get()
+		j, ok := sl.jobs.get()
 		if !ok {
 			return
 		}
 		if j.filters != nil {
-			i.filterHead(j.p, j.filters)
+			sl.filterHead(j.p, j.filters)
 		} else {
-			i.seal(j)
+			sl.seal(j)
 		}
 	}
 }
 
-func (i *Ingester) seal(j sealJob) {
-	sealed, err := chunk.Seal(j.raw, i.cfg.Encoding)
+// stop ends the workers. The blocks that still wait for them stay uncompressed.
+func (sl *sealer) stop() { sl.jobs.close() }
+
+func (sl *sealer) seal(j sealJob) {
+	sealed, err := chunk.Seal(j.raw, sl.encoding)
 	s := j.p.stream
 	var description skipindex.Block
-	if err == nil && i.describer.buildsSkipIndex(s) {
-		description = i.describer.describe(&j.raw, &sealed)
+	if err == nil && sl.describer.buildsSkipIndex(s) {
+		description = sl.describer.describe(&j.raw, &sealed)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -41,20 +62,20 @@ func (i *Ingester) seal(j sealJob) {
 	j.p.rawBytes -= j.raw.Bytes()
 	if err != nil {
 		// The block stays uncompressed, and is compressed again when the chunk is stored.
-		i.log.Error("cannot compress block", "stream", s.labels.String(), "err", err)
+		sl.log.Error("cannot compress block", "stream", s.labels.String(), "err", err)
 	} else {
 		j.p.b.Replace(j.index, sealed)
 		j.p.keepDescriptionLocked(j.index, description)
-		i.metrics.blockRatio(j.raw.Bytes(), sealed.Bytes())
+		sl.metrics.blockRatio(j.raw.Bytes(), sealed.Bytes())
 	}
-	i.memory.accountLocked(j.p)
+	sl.memory.accountLocked(j.p)
 	if j.p.state == chunkClosed && j.p.sealing == 0 {
-		i.enqueueLocked(j.p)
+		sl.enqueueLocked(j.p)
 	}
 }
 
 // cutLocked cuts the head block of a chunk and queues it for compression.
-func (i *Ingester) cutLocked(p *memChunk) {
+func (sl *sealer) cutLocked(p *memChunk) {
 	if p.b == nil {
 		return
 	}
@@ -64,13 +85,23 @@ func (i *Ingester) cutLocked(p *memChunk) {
 	}
 	p.sealing++
 	p.rawBytes += raw.Bytes()
-	i.seals.put(sealJob{p: p, index: index, raw: raw})
+	sl.jobs.put(sealJob{p: p, index: index, raw: raw})
+}
+
+// enqueueLocked queues a chunk without blocks in compression for the flushers.
+func (sl *sealer) enqueueLocked(p *memChunk) {
+	p.state = chunkQueued
+	if sl.peers.delaysFlush(p) {
+		sl.flushes.later(p, secondaryDelay)
+		return
+	}
+	sl.flushes.ready.put(p)
 }
 
 // closeChunkLocked closes an open chunk, which starts its flush.
-func (i *Ingester) closeChunkLocked(p *memChunk, reason flushReason) {
+func (sl *sealer) closeChunkLocked(p *memChunk, reason flushReason) {
 	s := p.stream
-	i.cutLocked(p)
+	sl.cutLocked(p)
 	if s.open == p {
 		s.open = nil
 		if p.size > 0 {
@@ -78,14 +109,14 @@ func (i *Ingester) closeChunkLocked(p *memChunk, reason flushReason) {
 		}
 	}
 	if p.size == 0 {
-		i.streams.unflushedChunks.Add(-1)
+		sl.streams.unflushedChunks.Add(-1)
 		p.state = chunkIndexed // the flush loop removes it
 		return
 	}
 	p.state, p.reason = chunkClosed, reason
-	i.flushes.outstanding.Add(1)
-	i.memory.accountLocked(p)
+	sl.flushes.outstanding.Add(1)
+	sl.memory.accountLocked(p)
 	if p.sealing == 0 {
-		i.enqueueLocked(p)
+		sl.enqueueLocked(p)
 	}
 }
