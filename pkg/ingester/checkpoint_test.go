@@ -38,11 +38,11 @@ func TestPageStaysWhileItIsWritten(t *testing.T) {
 	done := make(chan error, 1)
 	go func() { done <- n.spillChunks(t.Context(), func(*memChunk) bool { return true }) }()
 	<-disk.opened
-	n.checkpoints.Cut()
+	n.logs.checkpoints.Cut()
 	n.truncateLogs()
 	close(disk.goOn)
 	require.NoError(t, <-done)
-	n.data.Cut()
+	n.logs.data.Cut()
 	n.push("t", other)
 	n.end()
 

@@ -70,7 +70,7 @@ func isMostlyMetadata(enc *batchEncoder) bool {
 }
 
 // recordOf returns the record to log for the push in the encoder.
-func (i *Ingester) recordOf(ps *pushState) []byte {
+func (l *logs) recordOf(ps *pushState) []byte {
 	whole := ps.enc.buf
 	if !isMostlyMetadata(&ps.enc) {
 		return whole
@@ -81,8 +81,8 @@ func (i *Ingester) recordOf(ps *pushState) []byte {
 	if err != nil || 4*len(ps.compressed) > 3*len(whole) {
 		return whole
 	}
-	if err := i.bar.raise(); err != nil {
-		i.log.Debug("cannot bar earlier releases from the WAL, logging a push uncompressed", "err", err)
+	if err := l.bar.raise(); err != nil {
+		l.log.Debug("cannot bar earlier releases from the WAL, logging a push uncompressed", "err", err)
 		return whole
 	}
 	return ps.compressed
@@ -105,19 +105,19 @@ func pushOf(record []byte, buffer *[]byte) (push []byte, err error) {
 // admitEarlierReleases leaves the logs so that earlier releases can replay them, and lifts the bar. It is called when
 // nothing else writes to the logs any more. If a checkpoint fails, the bar stays.
 func (i *Ingester) admitEarlierReleases() {
-	if i.bar.raised.Load() {
-		i.data.Cut()
-		i.checkpoint(context.Background(), i.data.Segment())
+	if i.logs.bar.raised.Load() {
+		i.logs.data.Cut()
+		i.checkpoint(context.Background(), i.logs.data.Segment())
 		i.truncateLogs()
-		if i.data.Size() > 0 {
+		if i.logs.data.Size() > 0 {
 			i.log.Warn("WAL keeps compressed pushes, releases up to 0.8.0 will not start on it", "dir", i.cfg.WALDir)
 			return
 		}
 	}
-	if i.bar.set == nil {
+	if i.logs.bar.set == nil {
 		return
 	}
-	if err := i.bar.set(false); err != nil {
+	if err := i.logs.bar.set(false); err != nil {
 		i.log.Warn("cannot admit earlier releases to the WAL", "dir", i.cfg.WALDir, "err", err)
 	}
 }

@@ -31,7 +31,7 @@ func attributedPush() (s writeapi.Stream, size int) {
 func startBarring(t *testing.T, dir string, barred *atomic.Bool) *node {
 	t.Helper()
 	n := build(t, testConfig(dir), newMemStore(), nil)
-	n.bar.set = func(now bool) error {
+	n.logs.bar.set = func(now bool) error {
 		barred.Store(now)
 		return nil
 	}
@@ -49,9 +49,9 @@ func TestCompressedPushesAreReplayedAndBarEarlierReleases(t *testing.T) {
 	require.False(t, barred.Load(), "plain lines need no new record")
 
 	attributed, size := attributedPush()
-	before := n.data.Size()
+	before := n.logs.data.Size()
 	n.push("t", attributed)
-	require.Less(t, n.data.Size()-before, int64(size/4))
+	require.Less(t, n.logs.data.Size()-before, int64(size/4))
 	require.True(t, barred.Load())
 	copyDirConsistently(t, n.Ingester, dir, crashed)
 	n.end()
@@ -64,20 +64,20 @@ func TestCompressedPushesAreReplayedAndBarEarlierReleases(t *testing.T) {
 	for _, dir := range []string{dir, crashed, crashed} {
 		require.False(t, barred.Load())
 		n = startBarring(t, dir, &barred)
-		require.Equal(t, n.data.Size() > 0, barred.Load())
+		require.Equal(t, n.logs.data.Size() > 0, barred.Load())
 		require.Equal(t, sorted(expect("t", plain, attributed)), sorted(inMemory(t, n.Ingester, "t")))
 		n.end()
-		require.Zero(t, n.data.Size())
+		require.Zero(t, n.logs.data.Size())
 	}
 }
 
 func TestPushIsLoggedWholeIfEarlierReleasesCannotBeBarred(t *testing.T) {
 	n := start(t, testConfig(t.TempDir()), newMemStore(), nil)
 	defer n.end()
-	n.bar.set = func(bool) error { return errors.New("no space left on device") }
+	n.logs.bar.set = func(bool) error { return errors.New("no space left on device") }
 	attributed, size := attributedPush()
 	n.push("t", attributed)
-	require.Greater(t, n.data.Size(), int64(size))
+	require.Greater(t, n.logs.data.Size(), int64(size))
 }
 
 // What was logged once must stay readable.

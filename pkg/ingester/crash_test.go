@@ -76,7 +76,7 @@ func TestReplay(t *testing.T) {
 	require.NoError(t, n.FlushWait(context.Background()))
 	require.Equal(t, want, sorted(store.all(t)))
 	n.end()
-	require.Zero(t, n.logBytes(), "everything was flushed")
+	require.Zero(t, n.logs.size(), "everything was flushed")
 	n = start(t, testConfig(dir), store, nil)
 	require.Empty(t, inMemory(t, n.Ingester, "t", "u"))
 	n.end()
@@ -183,7 +183,7 @@ func TestCrashAtRandomMoments(t *testing.T) {
 	requireAll(t, store.all(t), acked)
 	require.Equal(t, len(acked), len(store.all(t)))
 	n.end()
-	require.Zero(t, n.logBytes())
+	require.Zero(t, n.logs.size())
 }
 
 // requireAll requires that have contains each entry of want.
@@ -208,8 +208,8 @@ func requireAll(t testing.TB, have, want []entry) {
 // copyDirConsistently copies the logs while no segment is being removed.
 func copyDirConsistently(t testing.TB, i *Ingester, from, to string) {
 	t.Helper()
-	i.truncator.hold.Lock()
-	defer i.truncator.hold.Unlock()
+	i.logs.removing.Lock()
+	defer i.logs.removing.Unlock()
 	copyDir(t, from, to)
 }
 
@@ -231,12 +231,12 @@ func TestCheckpointsBoundTheLog(t *testing.T) {
 			want = append(want, expect("t", slow)...)
 		}
 		if k%20 == 0 {
-			require.Eventually(t, func() bool { return n.data.Size() <= cfg.WALSize }, waitLong, waitShort)
+			require.Eventually(t, func() bool { return n.logs.data.Size() <= cfg.WALSize }, waitLong, waitShort)
 		}
-		most = max(most, n.data.Size())
+		most = max(most, n.logs.data.Size())
 	}
 	require.Less(t, most, int64(300<<10), "600 KB were pushed")
-	require.Positive(t, n.checkpoints.Size())
+	require.Positive(t, n.logs.checkpoints.Size())
 	require.Eventually(t, func() bool { return n.flushes.outstanding.Load() == 0 }, waitLong, waitShort)
 	n.end()
 	// Chunks that are replayed from checkpoints reach their size at other entries than before, so that the replay may end
@@ -259,7 +259,7 @@ func TestCheckpointsBoundTheLog(t *testing.T) {
 	require.Equal(t, 24, slow, "the slow stream was never flushed")
 	require.NoError(t, again.FlushWait(context.Background()))
 	again.end()
-	require.Zero(t, again.logBytes())
+	require.Zero(t, again.logs.size())
 	require.Equal(t, sorted(want), sorted(store.all(t)))
 }
 
@@ -273,8 +273,8 @@ func TestPartsOfFlushedChunks(t *testing.T) {
 		n := start(t, cfg, store, nil)
 		flushed, kept := app("flushed", at(1, strings.Repeat("f", size))), app("kept", at(1, strings.Repeat("k", size)))
 		n.push("t", flushed, kept)
-		n.checkpoint(context.Background(), n.data.Segment()+1)
-		require.Positive(t, n.checkpoints.Size())
+		n.checkpoint(context.Background(), n.logs.data.Segment()+1)
+		require.Positive(t, n.logs.checkpoints.Size())
 		n.truncateLogs()
 		store.set(func() {
 			store.putObject = func(ctx context.Context, ref model.ChunkRef) error {
@@ -320,7 +320,7 @@ func TestStreamsThatLeaveAndComeAgain(t *testing.T) {
 	n.flushDue(time.Now())
 	require.Zero(t, n.streams.count())
 	n.end()
-	require.Zero(t, n.logBytes())
+	require.Zero(t, n.logs.size())
 }
 
 // TestPushMeetsDeadStream removes a stream after a push has looked it up and before the push locks it.
@@ -441,7 +441,7 @@ func TestFullDisk(t *testing.T) {
 	require.Equal(t, expect("t", kept), inMemory(t, n.Ingester, "t"))
 	require.ErrorIs(t, n.Push(context.Background(), "t", []writeapi.Stream{app("a", at(2, "refused"))}), wal.ErrNoSpace)
 	store.set(func() { store.putObject = nil })
-	require.Eventually(t, func() bool { return n.logBytes() == 0 && !n.drain.active.Load() }, waitLong, waitShort)
+	require.Eventually(t, func() bool { return n.logs.size() == 0 && !n.logs.draining.Load() }, waitLong, waitShort)
 	require.Equal(t, expect("t", kept), store.all(t))
 	store.set(func() { store.putObject = bucketIsDown })
 	disk.full.Store(false)

@@ -57,11 +57,18 @@ func (c *Config) DiskLimit() diskbudget.Limit {
 	return diskbudget.Limit{Share: c.DiskFull, Spare: c.DiskSpare}
 }
 
-// LogBytes returns the size of the logs.
-func (i *Ingester) LogBytes() int64 { return i.logBytes() }
+// hasDiskBudget reports whether there are logs whose disk can be checked.
+func (l *logs) hasDiskBudget() bool { return l.enabled() && l.budget != nil }
+
+// evacuateCaches makes the caches on the disk of the logs give up their space.
+func (l *logs) evacuateCaches() {
+	if l.enabled() {
+		l.budget.Evacuate(l.cfg.WALDir)
+	}
+}
 
 // runDisk checks the disk and the files of the logs periodically until ctx ends.
-func (i *Ingester) runDisk(ctx context.Context) {
+func (l *logs) runDisk(ctx context.Context) {
 	ticker := time.NewTicker(diskCheck)
 	defer ticker.Stop()
 	for tick := 1; ; tick++ {
@@ -70,57 +77,57 @@ func (i *Ingester) runDisk(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		i.readDiskUsage()
+		l.readDiskUsage()
 		if tick%verifyTicks == 0 {
-			i.verifyLogs()
+			l.verify()
 		}
-		if i.drain.active.Load() || i.drain.wanted.Load() || i.lostSegments() > i.drain.lostSeen.Load() {
-			notify(i.walSignal)
+		if l.draining.Load() || l.drainWanted.Load() || l.lostSegments() > l.lostSeen.Load() {
+			notify(l.signal)
 		}
 	}
 }
 
 // logged counts the bytes of a push, and checks the disk if that is due.
-func (i *Ingester) logged(bytes int) {
-	if left := i.disk.unchecked.Add(-int64(bytes)); left < 0 && left+int64(bytes) >= 0 {
-		i.readDiskUsage()
+func (l *logs) logged(bytes int) {
+	if left := l.disk.unchecked.Add(-int64(bytes)); left < 0 && left+int64(bytes) >= 0 {
+		l.readDiskUsage()
 	}
 }
 
 // readDiskUsage updates the disk usage, and asks for a drain if the logs are short of room. Caches are no reason to
 // reject a push: they are asked for their space, and do not count. It returns false if the system reports no usage.
-func (i *Ingester) readDiskUsage() bool {
-	i.disk.reading.Lock()
-	defer i.disk.reading.Unlock()
-	i.disk.at.Store(monotime.Now())
-	used, cached, size, err := i.budget.Space(i.cfg.WALDir)
+func (l *logs) readDiskUsage() bool {
+	l.disk.reading.Lock()
+	defer l.disk.reading.Unlock()
+	l.disk.at.Store(monotime.Now())
+	used, cached, size, err := l.budget.Space(l.cfg.WALDir)
 	if err != nil {
-		i.disk.full.Store(false)
-		i.disk.unchecked.Store(math.MaxInt64)
+		l.disk.full.Store(false)
+		l.disk.unchecked.Store(math.MaxInt64)
 		return false
 	}
-	limit := i.cfg.DiskLimit().Bytes(size)
+	limit := l.cfg.DiskLimit().Bytes(size)
 	room := limit - (used - cached)
-	i.disk.unchecked.Store(max(room/checkShare, leastCheck))
+	l.disk.unchecked.Store(max(room/checkShare, leastCheck))
 	if cached > 0 && limit-used < room/checkShare+leastCheck {
-		i.budget.Trim()
+		l.budget.Trim()
 	}
-	i.disk.used.Store(math.Float64bits(float64(used) / float64(size)))
+	l.disk.used.Store(math.Float64bits(float64(used) / float64(size)))
 	share, free := float64(used-cached)/float64(size), size-used+cached
-	i.disk.free.Store(free)
-	was := i.disk.full.Load()
-	full := i.cfg.isFull(was, share, free)
-	i.disk.full.Store(full)
-	if logs := i.logBytes(); full && logs > 0 || logs > max(room, size/leastDrainShare) {
-		i.wantDrain()
+	l.disk.free.Store(free)
+	was := l.disk.full.Load()
+	full := l.cfg.isFull(was, share, free)
+	l.disk.full.Store(full)
+	if logged := l.size(); (full && logged > 0) || logged > max(room, size/leastDrainShare) {
+		l.wantDrain()
 	}
 	switch {
 	case full && !was:
-		i.log.Error("WAL disk nearly full, rejecting pushes",
-			"dir", i.cfg.WALDir, "used", percent(share), "free_mb", free>>20, "disk_full_threshold", i.cfg.DiskFull)
+		l.log.Error("WAL disk nearly full, rejecting pushes",
+			"dir", l.cfg.WALDir, "used", percent(share), "free_mb", free>>20, "disk_full_threshold", l.cfg.DiskFull)
 	case was && !full:
-		i.flushes.now() // Flushes that failed for lack of space need not wait for the end of their backoff.
-		i.log.Info("WAL disk has space again, accepting pushes", "dir", i.cfg.WALDir,
+		l.flushes.now() // Flushes that failed for lack of space need not wait for the end of their backoff.
+		l.log.Info("WAL disk has space again, accepting pushes", "dir", l.cfg.WALDir,
 			"used", percent(share), "free_mb", free>>20)
 	}
 	return true
@@ -129,17 +136,17 @@ func (i *Ingester) readDiskUsage() bool {
 func percent(share float64) string { return fmt.Sprintf("%.1f %%", 100*share) }
 
 // checkDisk rejects a push while the disk is nearly full.
-func (i *Ingester) checkDisk() error {
-	if !i.disk.full.Load() {
+func (l *logs) checkDisk() error {
+	if !l.disk.full.Load() {
 		return nil
 	}
-	if last := i.disk.at.Load(); monotime.Now()-last > int64(diskCheckFull) && i.disk.at.CompareAndSwap(last, monotime.Now()) {
-		i.readDiskUsage()
-		if !i.disk.full.Load() {
+	if last := l.disk.at.Load(); monotime.Now()-last > int64(diskCheckFull) && l.disk.at.CompareAndSwap(last, monotime.Now()) {
+		l.readDiskUsage()
+		if !l.disk.full.Load() {
 			return nil
 		}
 	}
-	i.metrics.diskFull.Inc()
+	l.metrics.diskFull.Inc()
 	return fmt.Errorf("%w: %w: %s of the disk are used and %d MB are free; pushes are refused before there is no space left on device, "+
-		"ingester.wal.disk_full_threshold is %g", ErrLog, wal.ErrNoSpace, percent(i.disk.usedShare()), i.disk.free.Load()>>20, i.cfg.DiskFull)
+		"ingester.wal.disk_full_threshold is %g", ErrLog, wal.ErrNoSpace, percent(l.disk.usedShare()), l.disk.free.Load()>>20, l.cfg.DiskFull)
 }

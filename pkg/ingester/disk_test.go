@@ -111,7 +111,7 @@ func TestDiskThreshold(t *testing.T) {
 		synctest.Wait()
 		require.Contains(t, append(inMemory(t, n.Ingester, "t"), store.all(t)...), expect("t", kept)[0], "reads go on")
 		used.Store(89)
-		require.True(t, n.readDiskUsage())
+		require.True(t, n.logs.readDiskUsage())
 		require.Error(t, more(), "hardly better")
 		used.Store(70)
 		time.Sleep(2 * diskCheckFull)

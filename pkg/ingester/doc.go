@@ -82,6 +82,6 @@
 // storing a chunk and logging that, the replay restores the chunk, and it is stored again. Queries drop the duplicates.
 //
 // Lock order: spilling, stripe.mu, stream.mu, index.mu, flushQueue.mu. The mutexes of queues, inflightAppends,
-// walTruncator and the logs are innermost locks. Only three locks are held during I/O or compression: spilling, which
-// serializes the writers of pages, walTruncator.hold, and disk.reading.
+// flushedRefs and the logs are innermost locks. Only three locks are held during I/O or compression: spilling, which
+// serializes the writers of pages, logs.removing, and disk.reading.
 package ingester

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"runtime"
 	"slices"
-	"sync/atomic"
 	"time"
 )
 
@@ -17,11 +16,6 @@ const leastDrainShare = 100
 // are removed. Pushes go on meanwhile, into new segments and chunks. A drain that cannot end, because the bucket is
 // unavailable, is not followed by another one: so it does not cut the new chunks into small ones.
 type drain struct {
-	// wanted asks for a drain, and active is set during one.
-	wanted atomic.Bool
-	active atomic.Bool
-	// lostSeen is the number of lost segments for which a drain was begun.
-	lostSeen atomic.Int64
 	// requests takes the calls of Drain to runWALTruncator, and stopped is closed when that has returned.
 	requests chan drainRequest
 	stopped  chan struct{}
@@ -49,11 +43,11 @@ const drainPoll = 100 * time.Millisecond
 // Drain is FlushWait, and also waits until no segment of the logs has an entry that was acknowledged before the call.
 // Pushes go on meanwhile.
 func (i *Ingester) Drain(ctx context.Context) error {
-	if i.data == nil || i.Replayed() != nil {
+	if !i.logs.enabled() || i.Replayed() != nil {
 		return i.FlushWait(ctx)
 	}
 	// The cut precedes the flush, so that the chunks which are opened meanwhile need no old segment, and stay open.
-	request := drainRequest{data: i.data.Cut(), ended: make(chan struct{})}
+	request := drainRequest{data: i.logs.data.Cut(), ended: make(chan struct{})}
 	if err := i.FlushWait(ctx); err != nil {
 		return err
 	}
@@ -65,7 +59,7 @@ func (i *Ingester) Drain(ctx context.Context) error {
 		case requests <- request:
 			requests = nil
 		case <-poll.C:
-			notify(i.walSignal)
+			notify(i.logs.signal)
 		case <-request.ended:
 			return nil
 		case <-i.drain.stopped:
@@ -81,11 +75,11 @@ func (i *Ingester) Drain(ctx context.Context) error {
 func (i *Ingester) beginRequestedDrain(r drainRequest) {
 	d := &i.drain
 	i.spilling.Lock()
-	d.parts = i.checkpoints.Cut()
+	d.parts = i.logs.checkpoints.Cut()
 	i.spilling.Unlock()
-	i.flushed.Cut()
+	i.logs.flushed.Cut()
 	d.data, d.awaited = max(d.data, r.data), append(d.awaited, r.ended)
-	d.active.Store(true)
+	i.logs.draining.Store(true)
 }
 
 // waitsForLocked reports whether a chunk keeps a segment that the drain is to remove.
@@ -94,28 +88,21 @@ func (d *drain) waitsForLocked(p *memChunk) bool {
 	return data != 0 && data < d.data || p.checkpoint != 0 && p.checkpoint < d.parts
 }
 
-// wantDrain asks for a drain, unless one is running.
-func (i *Ingester) wantDrain() {
-	if !i.drain.active.Load() && !i.drain.wanted.Swap(true) {
-		notify(i.walSignal)
-	}
-}
-
 // continueDrain begins a drain if one is due, and closes the chunks that the running drain waits for. That is repeated
 // until the drain ends, since a push that was in flight at its beginning may open a chunk later.
 func (i *Ingester) continueDrain(ctx context.Context) {
 	d := &i.drain
-	lost := i.noticeLostSegments()
-	if lost || !d.active.Load() && d.wanted.Load() && i.logBytes() > 0 {
-		d.active.Store(true)
-		d.data, d.parts, d.relog = i.data.Cut(), i.checkpoints.Cut(), d.relog || lost
-		i.flushed.Cut()
+	lost := i.logs.noticeLostSegments()
+	if lost || i.logs.isDrainDue() {
+		i.logs.draining.Store(true)
+		d.data, d.parts = i.logs.cutAll()
+		d.relog = d.relog || lost
 		if !lost {
-			i.log.Info("WAL is short of disk space, flushing all chunks", "bytes", i.logBytes())
+			i.log.Info("WAL is short of disk space, flushing all chunks", "bytes", i.logs.size())
 		}
 	}
-	d.wanted.Store(false)
-	if !d.active.Load() {
+	i.logs.drainWanted.Store(false)
+	if !i.logs.draining.Load() {
 		return
 	}
 	var waiting []*memChunk
@@ -154,14 +141,14 @@ func (i *Ingester) drainStreamLocked(s *stream, waiting []*memChunk) []*memChunk
 // endDrain ends the drain if its segments are removed.
 func (i *Ingester) endDrain() {
 	d := &i.drain
-	if !d.active.Load() || i.data.Oldest() < d.data || i.checkpoints.Oldest() < d.parts {
+	if !i.logs.draining.Load() || i.logs.data.Oldest() < d.data || i.logs.checkpoints.Oldest() < d.parts {
 		return
 	}
 	if d.relog {
 		i.log.Info("entries of the lost WAL segments are flushed or logged again")
 	}
 	d.relog = false
-	d.active.Store(false)
+	i.logs.draining.Store(false)
 	for _, ended := range d.awaited {
 		close(ended)
 	}
@@ -171,7 +158,7 @@ func (i *Ingester) endDrain() {
 // releasePages drops the references to removed segments of the log of checkpoints. Their files keep their blocks until
 // the garbage collector closes them, for which a drain does not wait.
 func (i *Ingester) releasePages() {
-	oldest := i.checkpoints.Oldest()
+	oldest := i.logs.checkpoints.Oldest()
 	if oldest == i.drain.pagesFrom {
 		return
 	}
@@ -182,7 +169,7 @@ func (i *Ingester) releasePages() {
 		i.lastFile = nil
 	}
 	i.spilling.Unlock()
-	if hasPages && i.drain.active.Load() {
+	if hasPages && i.logs.draining.Load() {
 		runtime.GC()
 	}
 }

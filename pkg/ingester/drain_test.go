@@ -135,7 +135,7 @@ func TestCachesRejectNoPush(t *testing.T) {
 		disk := &smallDisk{dir: t.TempDir()}
 		n := disk.start(t, newMemStore())
 		var account *diskbudget.Account
-		account = n.budget.Cache(diskbudget.Columns, disk.dir, func(int64) { account.Return(disk.cached.Swap(0)) })
+		account = n.logs.budget.Cache(diskbudget.Columns, disk.dir, func(int64) { account.Return(disk.cached.Swap(0)) })
 		require.True(t, account.Take(smallDiskSize/2))
 		disk.cached.Store(smallDiskSize / 2)
 		disk.foreign.Store(smallDiskSize / 2)
@@ -165,7 +165,7 @@ func TestDrainClosesRemovedSegments(t *testing.T) {
 	require.NoError(t, n.spillChunks(t.Context(), func(*memChunk) bool { return true }))
 	require.Len(t, inMemory(t, n.Ingester, "t"), 2)
 	require.Equal(t, 3, open())
-	n.wantDrain()
+	n.logs.wantDrain()
 	require.Eventually(t, func() bool { return open() == 0 }, waitLong, waitShort)
 	require.Len(t, n.store.all(t), 2)
 	n.end()
@@ -185,7 +185,7 @@ func TestRemovedLogsAreWrittenAgain(t *testing.T) {
 			}
 			n.push("t", pushes[0], pushes[1])
 			n.push("t", pushes[2])
-			n.checkpoint(t.Context(), n.data.Cut())
+			n.checkpoint(t.Context(), n.logs.data.Cut())
 			n.truncateLogs()
 			n.push("t", pushes[3], pushes[4])
 			require.NoError(t, os.RemoveAll(filepath.Join(disk.dir, name)))

@@ -2,7 +2,6 @@ package ingester
 
 import (
 	"context"
-	"encoding/binary"
 	"time"
 
 	"logstore/internal/backoff"
@@ -10,7 +9,6 @@ import (
 	"logstore/internal/failpoint"
 	"logstore/internal/monotime"
 	"logstore/pkg/format/schema"
-	"logstore/pkg/wal"
 )
 
 // The flush pipeline: queues on the arrows, functions between them. Functions named run... are goroutines.
@@ -134,8 +132,8 @@ func (i *Ingester) retry(ctx context.Context, p *memChunk, what string, err erro
 	if ctx.Err() != nil {
 		return
 	}
-	if diskbudget.IsFull(err) && i.data != nil {
-		i.budget.Evacuate(i.cfg.WALDir) // The bucket may be a directory that shares a quota with the caches.
+	if diskbudget.IsFull(err) {
+		i.logs.evacuateCaches() // The bucket may be a directory that shares a quota with the caches.
 	}
 	p.attempts++
 	p.stream.mu.Lock()
@@ -207,7 +205,7 @@ func (i *Ingester) collect(ctx context.Context, batch []*memChunk) []*memChunk {
 
 // indexed marks chunks as flushed, first in the log, and removes them from their streams after the retain period.
 func (i *Ingester) indexed(batch []*memChunk) {
-	i.logFlushed(batch)
+	i.logs.logFlushed(batch)
 	_ = pointMarked.Hit() // it cannot fail any more
 	now := monotime.Now()
 	for _, p := range batch {
@@ -224,7 +222,7 @@ func (i *Ingester) indexed(batch []*memChunk) {
 	}
 	i.streams.unflushedChunks.Add(-int64(len(batch)))
 	if i.flushes.outstanding.Add(-int64(len(batch))) == 0 {
-		notify(i.walSignal)
+		notify(i.logs.signal)
 	}
 }
 
@@ -235,27 +233,4 @@ func (i *Ingester) retains(p *memChunk) bool {
 		return false
 	}
 	return i.cfg.ChunkRetain > 0 && !p.trimmed
-}
-
-// logFlushed logs the flushed sequence numbers. If that fails, a crash may store these entries again, and queries drop
-// the duplicates.
-func (i *Ingester) logFlushed(batch []*memChunk) {
-	if i.flushed == nil {
-		return
-	}
-	record := make([]byte, wal.HeaderSize, wal.HeaderSize+32*len(batch)+1)
-	record = append(record, recordFlushed)
-	for _, p := range batch {
-		p.stream.mu.Lock()
-		record = binary.AppendUvarint(record, p.id)
-		record = p.seqs.appendTo(record)
-		p.stream.mu.Unlock()
-	}
-	at, err := i.flushed.Append(record, wal.AnySegment)
-	if err != nil {
-		i.logFailed(err)
-		i.log.Warn("cannot log flushed chunks, a crash may store them twice", "chunks", len(batch), "err", err)
-		return
-	}
-	i.noteFlushed(at.Segment)
 }

@@ -28,7 +28,7 @@ const keepLimited = 10 * time.Minute
 // flushDue closes chunks that are old or idle, removes flushed ones after the retain period, and removes empty streams.
 // It returns the idle chunks of streams for which this member stands in, and leaves these open.
 func (i *Ingester) flushDue(now time.Time) (standIns []*memChunk) {
-	i.checkpointsLong.Store(i.checkpoints != nil && i.checkpoints.Size() > i.cfg.WALSize)
+	i.checkpointsLong.Store(i.logs.hasLongCheckpoints())
 	nanos := monotime.Of(now)
 	i.streams.removeStreams(func(s *stream) bool { return i.flushDueStream(s, nanos, &standIns) })
 	i.streams.removeEmptyTenants()

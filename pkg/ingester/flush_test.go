@@ -137,7 +137,7 @@ func TestShutdown(t *testing.T) {
 		n.push("t", a)
 		n.end()
 		require.Equal(t, expect("t", a), store.all(t))
-		require.Zero(t, n.logBytes())
+		require.Zero(t, n.logs.size())
 
 		// A store that hangs does not delay the end of the process: what is not stored is in the WAL.
 		store.set(func() {
@@ -434,7 +434,7 @@ func TestPushesQueriesAndFlushesTogether(t *testing.T) {
 	requireAll(t, store.all(t), want)
 	require.Equal(t, len(want), len(distinct(store.all(t))))
 	n.end()
-	require.Zero(t, n.logBytes())
+	require.Zero(t, n.logs.size())
 	require.InDelta(t, 0, n.memory.heads.Load(), 0)
 }
 

@@ -1,12 +1,12 @@
 package ingester
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
-	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -105,24 +105,19 @@ type Ingester struct {
 	answering   func(context.Context) (context.Context, func())
 	transfer    Transfer
 	keys        KeyCheck
-	budget      *diskbudget.Budget
-	logsLost    func()
 	logsDamaged func(context.Context)
-	identity    *wal.Identity
 	log         *slog.Logger
 	lifecycle   *lifecycle
 	memory      *memoryAccount
 	peers       *peers
 	describer   *describer
 	sealer      *sealer
+	logs        *logs
 	metrics     *metrics
 	// manyStreams is the number of selected streams from which on a query describes heads (chunkView.CachedBlockIndex).
 	manyStreams int
 	// fieldShare bounds the fields of a fragment relative to its size. It is 0 if skip indexes have no fields.
 	fieldShare float64
-
-	// The logs; nil without one.
-	data, checkpoints, flushed *wal.Log
 
 	streams *streamMap
 	flushes *flushQueue
@@ -131,15 +126,9 @@ type Ingester struct {
 	computing chan struct{}
 	// secondaryRank is the OfferedChunk.Rank of the streams whose first replica is another member. It is random.
 	secondaryRank uint32
-	inflight      inflightAppends
-	// inflightCheckpoints counts writes to the log of checkpoints that no chunk refers to yet.
-	inflightCheckpoints inflightAppends
-	truncator           walTruncator
 	// observers has an *Observer for each subscriber of pushes.
 	observers sync.Map
-	disk      disk
 	drain     drain
-	bar       rollbackBar
 
 	// keepUnflushed is set if a shutdown must not flush.
 	keepUnflushed atomic.Bool
@@ -147,11 +136,6 @@ type Ingester struct {
 	hurryAt atomic.Pointer[time.Time]
 	// replayed is the time at which the replay has finished, nil before.
 	replayed atomic.Pointer[time.Time]
-	// walErrorLogged is the time of the last message about a failed write, in nanoseconds, 0 if the log is writable;
-	// walFailedAt is the time of the last failure.
-	walErrorLogged, walFailedAt atomic.Int64
-	// walSignal wakes runWALTruncator.
-	walSignal chan struct{}
 	// checkpointsLong is set if the log of checkpoints exceeds WALSize.
 	checkpointsLong atomic.Bool
 
@@ -182,38 +166,28 @@ func New(cfg Config, deps Deps) (*Ingester, error) {
 		answering:   deps.Answering,
 		transfer:    deps.Transfer,
 		keys:        deps.Keys,
-		budget:      deps.Disk,
-		logsLost:    deps.LogsLost,
 		logsDamaged: deps.LogsDamaged,
-		identity:    deps.Identity,
 		log:         deps.Log,
 		manyStreams: manyStreams,
 		lifecycle:   new(lifecycle),
 		flushes:     newFlushQueue(),
 		rows:        make(chan *memChunk, 1024),
-		walSignal:   make(chan struct{}, 1),
 	}
 	if i.local == nil {
 		i.local = func(n int) int { return n }
 	}
-	i.bar.set = deps.BarEarlierReleases
 	if deps.SkipIndexes != nil && deps.SkipIndexes.HasFields() {
 		i.fieldShare = fieldShare
 	}
 	i.computing = make(chan struct{}, i.cfg.SealWorkers)
 	i.secondaryRank = rand.Uint32() | 1
 	i.drain.requests, i.drain.stopped = make(chan drainRequest), make(chan struct{})
-	i.inflight.init()
-	i.inflightCheckpoints.init()
 	i.metrics = &metrics{targetSize: i.cfg.TargetSize}
 	i.streams = newStreamMap(newestOfEarlierRuns(cfg.WALDir), i.metrics)
 	i.memory = newMemoryAccount(&i.cfg, i.lifecycle, i.metrics)
-	fs := deps.FS
-	if fs == nil {
-		fs = wal.OS
-	}
+	i.logs = newLogs(&i.cfg, &deps, i.flushes, i.metrics)
 	if cfg.WALDir != "" {
-		if err := i.openLogs(fs); err != nil {
+		if err := i.logs.open(cmp.Or(deps.FS, wal.OS)); err != nil {
 			return nil, err
 		}
 	}
@@ -230,45 +204,18 @@ func New(cfg Config, deps Deps) (*Ingester, error) {
 		log:       i.log,
 		jobs:      newQueue[sealJob](),
 	}
-	i.metrics.register(deps.Registry, i)
+	i.metrics.register(deps.Registry, i.streams, i.memory, i.flushes, i.logs)
 	return i, nil
-}
-
-func (i *Ingester) openLogs(fs wal.FS) error {
-	for _, l := range []struct {
-		name string
-		size int64
-		log  **wal.Log
-	}{
-		{"data", i.cfg.WALSegmentSize, &i.data},
-		{"parts", i.cfg.WALSegmentSize / 4, &i.checkpoints},
-		{"marks", max(i.cfg.WALSegmentSize/64, 4096), &i.flushed},
-	} {
-		w, err := wal.Open(wal.Config{
-			Dir:         filepath.Join(i.cfg.WALDir, l.name),
-			SegmentSize: max(l.size, 4096),
-			Sync:        i.cfg.WALSync,
-			MakeRoom:    i.budget.Evacuate,
-			Identity:    i.identity,
-		}, fs)
-		if err != nil {
-			return fmt.Errorf("cannot open the log %q: %w", l.name, err)
-		}
-		for _, d := range w.Repairs() {
-			i.log.Warn("WAL ended in a torn record, truncated", "file", d.File, "offset", d.Offset, "bytes", d.Length, "reason", d.Reason)
-		}
-		*l.log = w
-	}
-	i.identity.Open(i.logs()...)
-	i.truncator.init(i)
-	return nil
 }
 
 // State returns the current state.
 func (i *Ingester) State() State { return i.lifecycle.state() }
 
 // HasLogged reports whether the logs have entries, which may be flushed.
-func (i *Ingester) HasLogged() bool { return i.data != nil && i.data.Size()+i.checkpoints.Size() > 0 }
+func (i *Ingester) HasLogged() bool { return i.logs.hasEntries() }
+
+// LogBytes returns the size of the logs.
+func (i *Ingester) LogBytes() int64 { return i.logs.size() }
 
 // Streams returns the number of streams in memory by tenant.
 func (i *Ingester) Streams() map[string]int64 { return i.streams.countByTenant() }
@@ -314,9 +261,9 @@ func (i *Ingester) Run(ctx context.Context) error {
 	flushers.Go(func() { i.runOfferer(work) })
 	flushers.Go(func() { i.runIndexer(work) })
 	flushers.Go(func() { i.runMemory(work) })
-	if i.data != nil && i.budget != nil {
-		i.readDiskUsage()
-		flushers.Go(func() { i.runDisk(work) })
+	if i.logs.hasDiskBudget() {
+		i.logs.readDiskUsage()
+		flushers.Go(func() { i.logs.runDisk(work) })
 	}
 
 	err := i.replay(ctx)
@@ -326,7 +273,7 @@ func (i *Ingester) Run(ctx context.Context) error {
 		i.serve(ctx)
 	}
 	i.lifecycle.enter(Stopping)
-	i.inflight.close()
+	i.logs.inflight.close()
 	if err == nil && i.cfg.FlushOnShutdown && !i.keepUnflushed.Load() && ctx.Err() != nil {
 		err = i.flushBeforeStop()
 	}
@@ -351,7 +298,7 @@ func (i *Ingester) Run(ctx context.Context) error {
 func (i *Ingester) serve(ctx context.Context) {
 	var wg sync.WaitGroup
 	wg.Go(func() { i.runFlushLoop(ctx) })
-	if i.data != nil {
+	if i.logs.enabled() {
 		wg.Go(func() { i.runWALTruncator(ctx) })
 	}
 	<-ctx.Done()
@@ -366,7 +313,7 @@ func (i *Ingester) flushBeforeStop() error {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
-	if i.answering != nil && i.data != nil { // Without a log there is no alternative to the bucket.
+	if i.answering != nil && i.logs.enabled() { // Without a log there is no alternative to the bucket.
 		var done func()
 		ctx, done = i.answering(ctx)
 		defer done()
@@ -375,7 +322,7 @@ func (i *Ingester) flushBeforeStop() error {
 	i.hurryAt.Store(new(begin.Add(timeout / 3)))
 	if err := i.FlushWait(ctx); err != nil {
 		left := i.flushes.outstanding.Load()
-		if i.data == nil && i.transfer == nil {
+		if !i.logs.enabled() && i.transfer == nil {
 			return fmt.Errorf("cannot flush everything before the stop: there is no write-ahead log, so %d chunks are lost: %w", left, err)
 		}
 		i.log.Warn("flush on shutdown incomplete, the rest stays in the WAL", "chunks", left, "err", err)
@@ -386,7 +333,7 @@ func (i *Ingester) flushBeforeStop() error {
 }
 
 func (i *Ingester) closeLogs() error {
-	if i.data == nil {
+	if !i.logs.enabled() {
 		return nil
 	}
 	// After a replay that has failed or was stopped, no chunk refers to the segments that it has not read.
@@ -394,8 +341,7 @@ func (i *Ingester) closeLogs() error {
 		i.truncateLogs()
 		i.admitEarlierReleases()
 	}
-	defer i.identity.Close()
-	return errors.Join(i.data.Close(), i.checkpoints.Close(), i.flushed.Close())
+	return i.logs.close()
 }
 
 // newStream returns a stream with a new number. It retains the labels.

@@ -85,7 +85,7 @@ func TestLateEntries(t *testing.T) {
 					n.push("t", s...)
 					want = append(want, expect("t", s...)...)
 					if how == "small heads" && k%50 == 1 {
-						n.checkpoint(t.Context(), n.data.Segment()+1)
+						n.checkpoint(t.Context(), n.logs.data.Segment()+1)
 						n.truncateLogs()
 					}
 				}

@@ -3,54 +3,45 @@ package ingester
 import (
 	"context"
 	"slices"
-
-	"logstore/pkg/wal"
 )
 
 // verifyTicks is the number of checks of the disk between two comparisons of the logs with their directories. Each
 // write checks the segment that it goes to.
 const verifyTicks = 2
 
-func (i *Ingester) logs() []*wal.Log {
-	if i.data == nil {
-		return nil
-	}
-	return []*wal.Log{i.data, i.checkpoints, i.flushed}
-}
-
-// verifyLogs looks for segments that somebody else has removed or cut.
-func (i *Ingester) verifyLogs() {
-	for _, l := range i.logs() {
-		if err := l.Verify(); err != nil {
-			i.log.Debug("cannot compare the WAL with its directory", "err", err)
+// verify looks for segments that somebody else has removed or cut.
+func (l *logs) verify() {
+	for _, w := range l.all() {
+		if err := w.Verify(); err != nil {
+			l.log.Debug("cannot compare the WAL with its directory", "err", err)
 		}
 	}
 }
 
 // lostSegments returns the number of segments that were lost since the start.
-func (i *Ingester) lostSegments() (n int64) {
-	for _, l := range i.logs() {
-		n += l.Stats().Lost
+func (l *logs) lostSegments() (n int64) {
+	for _, w := range l.all() {
+		n += w.Stats().Lost
 	}
 	return n
 }
 
 // noticeLostSegments reports whether segments were lost since its last call, and logs that.
-func (i *Ingester) noticeLostSegments() bool {
-	if i.lostSegments() == i.drain.lostSeen.Load() {
+func (l *logs) noticeLostSegments() bool {
+	if l.lostSegments() == l.lostSeen.Load() {
 		return false
 	}
-	i.verifyLogs() // The others may be gone as well, and one drain serves them all.
-	lost := i.lostSegments()
-	i.log.Error("WAL segments were removed or replaced, logging and flushing their entries again",
-		"dir", i.cfg.WALDir, "segments", lost-i.drain.lostSeen.Swap(lost))
-	if i.logsLost != nil {
-		i.logsLost()
+	l.verify() // The others may be gone as well, and one drain serves them all.
+	lost := l.lostSegments()
+	l.log.Error("WAL segments were removed or replaced, logging and flushing their entries again",
+		"dir", l.cfg.WALDir, "segments", lost-l.lostSeen.Swap(lost))
+	if l.onLost != nil {
+		l.onLost()
 	}
-	if err := i.bar.restore(); err != nil {
-		i.log.Warn("cannot bar earlier releases from the WAL", "dir", i.cfg.WALDir, "err", err)
+	if err := l.bar.restore(); err != nil {
+		l.log.Warn("cannot bar earlier releases from the WAL", "dir", l.cfg.WALDir, "err", err)
 	}
-	i.identity.Reopen()
+	l.identity.Reopen()
 	return true
 }
 
@@ -78,7 +69,7 @@ func (i *Ingester) relogChunk(p *memChunk) error {
 	if err != nil || len(c.Blocks) == 0 {
 		return nil //nolint:nilerr // The flush reports a damaged page, and the other chunks are not affected.
 	}
-	defer i.holdCheckpoints()()
+	defer i.logs.holdCheckpoints()()
 	seg, err := i.logBlocks(p, seqs, c.Chunk)
 	if err != nil {
 		return err

@@ -1,13 +1,11 @@
 package ingester
 
 import (
-	"errors"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
 
-	"logstore/internal/monotime"
 	"logstore/internal/tenantmetric"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/wal"
@@ -40,12 +38,14 @@ type metrics struct {
 }
 
 // register creates the metrics. New calls it last, so that a failed New registers nothing.
-func (m *metrics) register(reg prometheus.Registerer, i *Ingester) {
+func (m *metrics) register(
+	reg prometheus.Registerer, streams *streamMap, memory *memoryAccount, flushes *flushQueue, logs *logs,
+) {
 	c := promauto.With(reg)
 	m.ofPushes(c)
 	m.ofFlushes(c)
-	m.ofLogs(c, i)
-	m.ofState(c, i)
+	m.ofLogs(c, logs)
+	m.ofState(c, streams, memory, flushes, logs)
 }
 
 func (m *metrics) ofPushes(c promauto.Factory) {
@@ -87,7 +87,7 @@ func (m *metrics) ofFlushes(c promauto.Factory) {
 	m.storedBytes = c.NewCounter(prometheus.CounterOpts{Name: "loki_ingester_chunk_stored_bytes_total", Help: "Total number of bytes of chunk objects stored."})
 }
 
-func (m *metrics) ofLogs(c promauto.Factory, i *Ingester) {
+func (m *metrics) ofLogs(c promauto.Factory, logs *logs) {
 	m.diskFull = c.NewCounter(prometheus.CounterOpts{Name: "loki_ingester_wal_disk_full_failures_total", Help: "Total number of writes to the WAL that failed because the disk was full or nearly full."})
 	m.logFailures = c.NewCounter(prometheus.CounterOpts{Name: "logstore_ingester_wal_write_failures_total", Help: "Total number of writes to the WAL that failed for other reasons than a full disk."})
 	m.segmentsRemoved = c.NewCounter(prometheus.CounterOpts{Name: "logstore_ingester_wal_segments_removed_total", Help: "Total number of WAL segments removed by truncation."})
@@ -103,10 +103,10 @@ func (m *metrics) ofLogs(c promauto.Factory, i *Ingester) {
 	m.replaySeconds = c.NewGauge(prometheus.GaugeOpts{Name: "loki_ingester_wal_replay_duration_seconds", Help: "Duration of the WAL replay in seconds."})
 	stat := func(name, help string, of func(wal.Stats) int64) {
 		c.NewCounterFunc(prometheus.CounterOpts{Name: name, Help: help}, func() float64 {
-			if i.data == nil {
+			if !logs.enabled() {
 				return 0
 			}
-			return float64(of(i.data.Stats()))
+			return float64(of(logs.data.Stats()))
 		})
 	}
 	stat("loki_ingester_wal_records_logged_total", "Total number of records written to the WAL, one for each push.", func(s wal.Stats) int64 { return s.Records })
@@ -114,59 +114,26 @@ func (m *metrics) ofLogs(c promauto.Factory, i *Ingester) {
 	c.NewCounterFunc(prometheus.CounterOpts{
 		Name: "logstore_ingester_wal_lost_segments_total",
 		Help: "Total number of WAL segments that somebody else removed, replaced or cut while the process ran.",
-	}, func() float64 { return float64(i.lostSegments()) })
+	}, func() float64 { return float64(logs.lostSegments()) })
 	stat("logstore_ingester_wal_writes_total", "Total number of group commits to the WAL: write calls, each with the records of concurrent pushes.", func(s wal.Stats) int64 { return s.Writes })
 }
 
 // ofState registers the gauges of memory and disk.
-func (m *metrics) ofState(c promauto.Factory, i *Ingester) {
-	c.NewGaugeFunc(prometheus.GaugeOpts{Name: "loki_ingester_wal_disk_usage_percent", Help: "Used share of the disk with the WAL, 0 to 1."}, i.disk.usedShare)
+func (m *metrics) ofState(c promauto.Factory, streams *streamMap, memory *memoryAccount, flushes *flushQueue, logs *logs) {
+	c.NewGaugeFunc(prometheus.GaugeOpts{Name: "loki_ingester_wal_disk_usage_percent", Help: "Used share of the disk with the WAL, 0 to 1."}, logs.disk.usedShare)
 	c.NewGaugeFunc(prometheus.GaugeOpts{Name: "logstore_ingester_wal_disk_full", Help: "Whether pushes are rejected because the disk with the WAL is nearly full."}, func() float64 {
-		if i.disk.full.Load() {
+		if logs.disk.full.Load() {
 			return 1
 		}
 		return 0
 	})
-	c.NewGaugeFunc(prometheus.GaugeOpts{Name: "loki_ingester_memory_chunks", Help: "Current number of chunks in memory that are not flushed."}, func() float64 { return float64(i.streams.unflushedChunks.Load()) })
-	c.NewGaugeFunc(prometheus.GaugeOpts{Name: "loki_ingester_memory_streams", Help: "Current number of streams in memory."}, func() float64 { return float64(i.streams.count()) })
-	c.NewGaugeFunc(prometheus.GaugeOpts{Name: "logstore_ingester_memory_bytes", Help: "Current memory usage of entries in bytes."}, func() float64 { return float64(i.memory.used.Load()) })
-	c.NewGaugeFunc(prometheus.GaugeOpts{Name: "logstore_ingester_memory_head_bytes", Help: "Current memory usage of uncompressed entries (head blocks) in bytes."}, func() float64 { return float64(i.memory.heads.Load()) })
-	c.NewGaugeFunc(prometheus.GaugeOpts{Name: "logstore_ingester_memory_limit_bytes", Help: "Memory limit of entries in bytes."}, func() float64 { return float64(i.cfg.MemoryLimit) })
-	c.NewGaugeFunc(prometheus.GaugeOpts{Name: "loki_ingester_flush_queue_length", Help: "Current number of closed chunks that are not flushed."}, func() float64 { return float64(i.flushes.outstanding.Load()) })
-	c.NewGaugeFunc(prometheus.GaugeOpts{Name: "loki_ingester_wal_bytes_in_use", Help: "Current size of the WAL and its checkpoints on disk in bytes."}, func() float64 { return float64(i.logBytes()) })
-}
-
-func (i *Ingester) logBytes() int64 {
-	if i.data == nil {
-		return 0
-	}
-	return i.data.Size() + i.checkpoints.Size() + i.flushed.Size()
-}
-
-// walErrorPeriod is the minimum time between two messages about failed writes.
-const walErrorPeriod = 30 * time.Second
-
-// logFailed counts a failed write to the log, and logs it at a limited rate.
-func (i *Ingester) logFailed(err error) {
-	if errors.Is(err, wal.ErrNoSpace) {
-		i.metrics.diskFull.Inc()
-		i.wantDrain()
-	} else {
-		i.metrics.logFailures.Inc()
-	}
-	now, logged := monotime.Now(), i.walErrorLogged.Load()
-	i.walFailedAt.Store(now)
-	if (logged == 0 || now-logged > int64(walErrorPeriod)) && i.walErrorLogged.CompareAndSwap(logged, now) {
-		i.log.Error("cannot write WAL, rejecting pushes", "err", err)
-	}
-}
-
-// logWorks is called after a successful write, and logs the recovery if there was no failure for a while.
-func (i *Ingester) logWorks() {
-	logged := i.walErrorLogged.Load()
-	if logged != 0 && monotime.Now()-i.walFailedAt.Load() > int64(5*time.Second) && i.walErrorLogged.CompareAndSwap(logged, 0) {
-		i.log.Info("WAL writable again, accepting pushes")
-	}
+	c.NewGaugeFunc(prometheus.GaugeOpts{Name: "loki_ingester_memory_chunks", Help: "Current number of chunks in memory that are not flushed."}, func() float64 { return float64(streams.unflushedChunks.Load()) })
+	c.NewGaugeFunc(prometheus.GaugeOpts{Name: "loki_ingester_memory_streams", Help: "Current number of streams in memory."}, func() float64 { return float64(streams.count()) })
+	c.NewGaugeFunc(prometheus.GaugeOpts{Name: "logstore_ingester_memory_bytes", Help: "Current memory usage of entries in bytes."}, func() float64 { return float64(memory.used.Load()) })
+	c.NewGaugeFunc(prometheus.GaugeOpts{Name: "logstore_ingester_memory_head_bytes", Help: "Current memory usage of uncompressed entries (head blocks) in bytes."}, func() float64 { return float64(memory.heads.Load()) })
+	c.NewGaugeFunc(prometheus.GaugeOpts{Name: "logstore_ingester_memory_limit_bytes", Help: "Memory limit of entries in bytes."}, func() float64 { return float64(memory.configuredLimit) })
+	c.NewGaugeFunc(prometheus.GaugeOpts{Name: "loki_ingester_flush_queue_length", Help: "Current number of closed chunks that are not flushed."}, func() float64 { return float64(flushes.outstanding.Load()) })
+	c.NewGaugeFunc(prometheus.GaugeOpts{Name: "loki_ingester_wal_bytes_in_use", Help: "Current size of the WAL and its checkpoints on disk in bytes."}, func() float64 { return float64(logs.size()) })
 }
 
 func (m *metrics) appended(entries, bytes, late int) {

@@ -102,7 +102,8 @@ func (i *Ingester) AnswerOffer(offer Offer) (promised []int) {
 			case cover.state != chunkOpen:
 				i.flushes.hurry(cover)
 			case offer.Chunks[k].Forced:
-				i.sealer.closeChunkLocked(cover, reasonForced) // It is offered in turn, since a third replica may have more.
+				// It is offered in turn, since a third replica may have more.
+				i.sealer.closeChunkLocked(cover, reasonForced)
 			default:
 				i.sealer.closeChunkLocked(cover, reasonPeer)
 			}

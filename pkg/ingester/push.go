@@ -2,13 +2,10 @@ package ingester
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"math"
 	"sync"
 	"time"
-
-	"encoding/binary"
 
 	"logstore/internal/monotime"
 	"logstore/internal/trace"
@@ -74,7 +71,7 @@ func (i *Ingester) push(ctx context.Context, tenant string, streams []writeapi.S
 	if err := i.memory.check(t); err != nil {
 		return err
 	}
-	if err := i.checkDisk(); err != nil {
+	if err := i.logs.checkDisk(); err != nil {
 		return err
 	}
 	if err := i.memory.waitHeads(ctx, t); err != nil {
@@ -86,7 +83,7 @@ func (i *Ingester) push(ctx context.Context, tenant string, streams []writeapi.S
 	defer t.unpin()
 	i.encode(ps, t, streams, lim)
 	_, span := trace.Start(ctx, "write-ahead log")
-	seg, err := i.logPush(ps)
+	seg, err := i.logs.logPush(ps)
 	span.Int("logstore.bytes", int64(len(ps.enc.buf)))
 	span.End(err)
 	if err != nil {
@@ -95,7 +92,7 @@ func (i *Ingester) push(ctx context.Context, tenant string, streams []writeapi.S
 	}
 	i.appendPush(ps, seg)
 	i.recordWrites(tenant, ps)
-	i.inflight.end(seg)
+	i.logs.inflight.end(seg)
 	if lim != transferLimits {
 		i.notifyObservers(tenant, streams)
 	}
@@ -180,53 +177,6 @@ func (i *Ingester) tooMany(n int64, lim *limits.Limits) bool {
 	}
 	l := lim.MaxGlobalStreamsPerUser
 	return l > 0 && n > int64(i.local(l))
-}
-
-// logPush writes the record and returns its segment, which is marked as in flight.
-func (i *Ingester) logPush(ps *pushState) (uint64, error) {
-	if len(ps.items) == 0 || i.data == nil {
-		// There is nothing to log; 0 is not a segment.
-		return 0, i.inflight.begin(0)
-	}
-	body := len(ps.enc.buf)
-	seg := i.data.Segment()
-	for {
-		if err := i.inflight.begin(seg); err != nil {
-			return 0, err
-		}
-		ps.enc.buf = ps.enc.buf[:body]
-		for k := range ps.items {
-			if s := ps.items[k].s; s.defined.Load() != seg {
-				d := definition{id: s.id, tenant: s.tenant.name, labels: s.labels}
-				ps.enc.buf = d.appendTo(ps.enc.buf)
-			}
-		}
-		ps.enc.buf = binary.LittleEndian.AppendUint32(ps.enc.buf, uint32(len(ps.enc.buf)-body))
-		record := i.recordOf(ps)
-		at, err := i.data.Append(record, seg)
-		if err == nil {
-			i.logWorks()
-			i.logged(len(record))
-			break
-		}
-		i.inflight.end(seg)
-		if !errors.Is(err, wal.ErrRotated) {
-			i.logFailed(err)
-			return 0, fmt.Errorf("%w: %w", ErrLog, err)
-		}
-		seg = at.Segment
-		notify(i.walSignal)
-	}
-	for k := range ps.items {
-		// A concurrent push may have defined the stream in a later segment already.
-		for s := ps.items[k].s; ; {
-			was := s.defined.Load()
-			if was >= seg || s.defined.CompareAndSwap(was, seg) {
-				break
-			}
-		}
-	}
-	return seg, nil
 }
 
 // unpin unpins the streams of a push that was not logged.
@@ -317,7 +267,7 @@ func (i *Ingester) appendBatchLocked(s *stream, id uint64, r entryBatch, data []
 		}
 	}
 	p.seqs.add(r.seq)
-	if i.data != nil {
+	if i.logs.enabled() {
 		p.fresh.add(r.seq)
 		if p.segment == 0 || seg < p.segment {
 			p.segment = seg

@@ -98,21 +98,21 @@ type orphan struct {
 
 // replay restores the entries that were logged and not flushed.
 func (i *Ingester) replay(ctx context.Context) error {
-	if i.data == nil {
+	if !i.logs.enabled() {
 		return nil
 	}
 	i.metrics.replayActive.Set(1)
 	defer i.metrics.replayActive.Set(0)
 	begin := time.Now()
 	i.progress.begin.Store(monotime.Of(begin))
-	i.progress.total.Store(i.data.Size() + i.checkpoints.Size() + i.flushed.Size())
+	i.progress.total.Store(i.logs.size())
 	r := &replayer{i: i, known: map[uint64]*replayStream{}, marks: map[uint64]seqSet{}, lastProgress: begin}
-	err := r.read(ctx, i.flushed, r.readMarks)
+	err := r.read(ctx, i.logs.flushed, r.readMarks)
 	if err == nil {
-		err = r.read(ctx, i.checkpoints, r.readCheckpoint)
+		err = r.read(ctx, i.logs.checkpoints, r.readCheckpoint)
 	}
 	if err == nil {
-		err = r.read(ctx, i.data, r.readPush)
+		err = r.read(ctx, i.logs.data, r.readPush)
 	}
 	if err != nil {
 		return fmt.Errorf("cannot replay the log: %w", err)
@@ -313,7 +313,7 @@ func (r *replayer) takeFragment(item *pageItem, seg uint64, now int64) {
 
 func (r *replayer) readPush(b []byte, at wal.Position) error {
 	if b[0] == recordCompressedPush {
-		if err := r.i.bar.raise(); err != nil {
+		if err := r.i.logs.bar.raise(); err != nil {
 			r.i.log.Warn("cannot bar earlier releases from the WAL", "dir", r.i.cfg.WALDir, "err", err)
 		}
 	}

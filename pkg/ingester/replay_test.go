@@ -30,7 +30,7 @@ func TestPageIsCompleteWhenChunksHaveIt(t *testing.T) {
 	}
 	record, err := pageEncoding.AppendCompress(appendPage(nil, w), w.data)
 	require.NoError(t, err)
-	at, err := n.checkpoints.Append(record, wal.AnySegment)
+	at, err := n.logs.checkpoints.Append(record, wal.AnySegment)
 	require.NoError(t, err)
 
 	second := streams[1]

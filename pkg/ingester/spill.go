@@ -140,7 +140,7 @@ func (i *Ingester) writeSpill(w *spill) error {
 	if len(w.items) == 0 {
 		return nil
 	}
-	defer i.holdCheckpoints()()
+	defer i.logs.holdCheckpoints()()
 	seg, err := i.writePage(w)
 	if err != nil {
 		i.log.Error("cannot spill to disk, entries stay in memory", "err", err)
@@ -183,7 +183,7 @@ func (i *Ingester) writePage(w *spill) (seg uint64, err error) {
 	i.metrics.spilled(len(w.items), len(w.data))
 
 	var place pagePlace
-	if i.checkpoints != nil {
+	if i.logs.enabled() {
 		place, seg, err = i.logPage(w.record, head)
 	}
 	if seg == 0 {
@@ -197,12 +197,12 @@ func (i *Ingester) writePage(w *spill) (seg uint64, err error) {
 
 // logPage writes the record of a page, whose frames begin at the offset head.
 func (i *Ingester) logPage(record []byte, head int) (place pagePlace, seg uint64, err error) {
-	at, err := i.checkpoints.Append(record, wal.AnySegment)
+	at, err := i.logs.checkpoints.Append(record, wal.AnySegment)
 	if err == nil {
 		place.file, err = i.segmentFile(at.Segment)
 	}
 	if err != nil {
-		i.logFailed(err)
+		i.logs.writeFailed(err)
 		return pagePlace{}, 0, err
 	}
 	place.offset = at.Offset + int64(head)
@@ -214,7 +214,7 @@ func (i *Ingester) segmentFile(seg uint64) (*segmentFile, error) {
 	if i.lastFile != nil && i.lastFileSegment == seg {
 		return i.lastFile, nil
 	}
-	f, err := i.checkpoints.OpenSegment(seg)
+	f, err := i.logs.checkpoints.OpenSegment(seg)
 	if err != nil {
 		return nil, err
 	}

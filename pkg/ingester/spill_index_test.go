@@ -116,7 +116,7 @@ func TestQueriesReadFewPages(t *testing.T) {
 			fs.bytes.Store(0)
 			got, err := ask(t, n.Ingester, p)
 			require.NoError(t, err)
-			require.LessOrEqual(t, float64(fs.bytes.Load()), c.share*float64(n.checkpoints.Size()), c.query)
+			require.LessOrEqual(t, float64(fs.bytes.Load()), c.share*float64(n.logs.checkpoints.Size()), c.query)
 
 			want, err := ask(t, wholeChunks{n.Ingester}, p)
 			require.NoError(t, err)
@@ -145,9 +145,9 @@ func TestPageOfOneStreamOfFrames(t *testing.T) {
 	require.Greater(t, len(w.data), 4*maxFrame)
 	record, err := pageEncoding.AppendCompress(appendPage(nil, w), w.data)
 	require.NoError(t, err)
-	_, err = n.checkpoints.Append(record, wal.AnySegment)
+	_, err = n.logs.checkpoints.Append(record, wal.AnySegment)
 	require.NoError(t, err)
-	n.streams.eachChunk(func(p *memChunk) { p.checkpoint = n.checkpoints.Segment() })
+	n.streams.eachChunk(func(p *memChunk) { p.checkpoint = n.logs.checkpoints.Segment() })
 	n.end()
 
 	n = start(t, testConfig(dir), newMemStore(), nil)

@@ -73,7 +73,7 @@ func TestPagesOfSmallStreams(t *testing.T) {
 	require.NoError(t, n.FlushWait(context.Background()))
 	require.Equal(t, want, sorted(store.all(t)))
 	require.Equal(t, 501, store.count())
-	require.Eventually(t, func() bool { return n.logBytes() == 0 }, waitLong, waitShort)
+	require.Eventually(t, func() bool { return n.logs.size() == 0 }, waitLong, waitShort)
 	var again []entry
 	for _, s := range found {
 		for _, p := range s.Chunks {
@@ -115,7 +115,7 @@ func TestPagesOnAFullDisk(t *testing.T) {
 	disk.full.Store(false)
 	for round := range 4 {
 		want = append(want, pushMany(n, 310, 8+4*round, 4)...)
-		n.checkpoint(context.Background(), n.data.Segment()+1)
+		n.checkpoint(context.Background(), n.logs.data.Segment()+1)
 		n.truncateLogs()
 	}
 	n.end()
@@ -171,7 +171,7 @@ func TestDamagedPage(t *testing.T) {
 	requireAll(t, want, stored)
 	require.Positive(t, value(t, n, "logstore_ingester_lost_entries_total"))
 	require.EqualValues(t, len(want), float64(len(stored))+value(t, n, "logstore_ingester_lost_entries_total"))
-	require.Eventually(t, func() bool { return n.logBytes() == 0 }, waitLong, waitShort)
+	require.Eventually(t, func() bool { return n.logs.size() == 0 }, waitLong, waitShort)
 	n.end()
 	require.Zero(t, n.memory.used.Load())
 }

@@ -57,7 +57,7 @@ func (i *Ingester) transferOut() error {
 	}
 	i.metrics.transferred.Add(float64(done))
 	i.log.Info("transferred unflushed chunks to peers", "chunks", done, "left", left, "duration", time.Since(begin))
-	if left > 0 && i.data == nil {
+	if left > 0 && !i.logs.enabled() {
 		return fmt.Errorf("cannot flush or transfer everything: there is no write-ahead log, so %d chunks are lost", left)
 	}
 	return nil
