@@ -131,7 +131,7 @@ func TestAttributesAgainstPlain(t *testing.T) {
 				entries = append(entries, e)
 			}
 			if r.IntN(6) == 0 {
-				require.NoError(t, n.spillChunks(t.Context(), func(*memChunk) bool { return true }))
+				require.NoError(t, n.spiller.spillChunks(t.Context(), func(*memChunk) bool { return true }))
 			}
 
 			slices.SortFunc(entries, func(a, b refeval.Entry) int { return int(a.Timestamp - b.Timestamp) })

@@ -74,7 +74,7 @@ func (i *Ingester) checkpoint(ctx context.Context, seg uint64) {
 	}
 	i.metrics.checkpoints.Inc()
 	before := i.logs.checkpoints.Stats().Bytes
-	if err := i.spillChunks(ctx, func(p *memChunk) bool { return p.segment != 0 && p.segment < seg }); err != nil {
+	if err := i.spiller.spillChunks(ctx, func(p *memChunk) bool { return p.segment != 0 && p.segment < seg }); err != nil {
 		i.metrics.checkpointFailures.Inc()
 		return
 	}

@@ -36,7 +36,7 @@ func TestPageStaysWhileItIsWritten(t *testing.T) {
 	kept, other := app("a", at(1, "kept")), app("b", at(1, "other"))
 	n.push("t", kept)
 	done := make(chan error, 1)
-	go func() { done <- n.spillChunks(t.Context(), func(*memChunk) bool { return true }) }()
+	go func() { done <- n.spiller.spillChunks(t.Context(), func(*memChunk) bool { return true }) }()
 	<-disk.opened
 	n.logs.checkpoints.Cut()
 	n.truncateLogs()

@@ -26,7 +26,7 @@ func startReplica(t *testing.T, dir string) *node {
 }
 
 func (n *node) spillAll() {
-	require.NoError(n.t, n.spillChunks(n.t.Context(), func(*memChunk) bool { return true }))
+	require.NoError(n.t, n.spiller.spillChunks(n.t.Context(), func(*memChunk) bool { return true }))
 }
 
 func (n *node) digest() uint64 { return n.chunks()[0].(*chunkView).Digest() }

@@ -81,7 +81,7 @@
 // retries forever, and the chunk stays readable; the memory limit rejects pushes meanwhile. After a crash between
 // storing a chunk and logging that, the replay restores the chunk, and it is stored again. Queries drop the duplicates.
 //
-// Lock order: spilling, stripe.mu, stream.mu, index.mu, flushQueue.mu. The mutexes of queues, inflightAppends,
-// flushedRefs and the logs are innermost locks. Only three locks are held during I/O or compression: spilling, which
-// serializes the writers of pages, logs.removing, and disk.reading.
+// Lock order: spiller.mu, stripe.mu, stream.mu, index.mu, flushQueue.mu. The mutexes of queues, inflightAppends,
+// flushedRefs and the logs are innermost locks. Only three locks are held during I/O or compression: spiller.mu,
+// which serializes the writers of pages, logs.removing, and disk.reading.
 package ingester

@@ -74,9 +74,7 @@ func (i *Ingester) Drain(ctx context.Context) error {
 // now, after the flush and between two pages: until then, entries of the flushed chunks could still be written to it.
 func (i *Ingester) beginRequestedDrain(r drainRequest) {
 	d := &i.drain
-	i.spilling.Lock()
-	d.parts = i.logs.checkpoints.Cut()
-	i.spilling.Unlock()
+	d.parts = i.spiller.cutBetweenPages()
 	i.logs.flushed.Cut()
 	d.data, d.awaited = max(d.data, r.data), append(d.awaited, r.ended)
 	i.logs.draining.Store(true)
@@ -163,12 +161,7 @@ func (i *Ingester) releasePages() {
 		return
 	}
 	i.drain.pagesFrom = oldest
-	i.spilling.Lock()
-	hasPages := i.lastFileSegment != 0
-	if i.lastFileSegment < oldest {
-		i.lastFile = nil
-	}
-	i.spilling.Unlock()
+	hasPages := i.spiller.releaseFileBefore(oldest)
 	if hasPages && i.logs.draining.Load() {
 		runtime.GC()
 	}

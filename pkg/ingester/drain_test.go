@@ -162,7 +162,7 @@ func TestDrainClosesRemovedSegments(t *testing.T) {
 		return count
 	}
 	n.push("t", app("a", at(1, "one")), app("b", at(1, "two")))
-	require.NoError(t, n.spillChunks(t.Context(), func(*memChunk) bool { return true }))
+	require.NoError(t, n.spiller.spillChunks(t.Context(), func(*memChunk) bool { return true }))
 	require.Len(t, inMemory(t, n.Ingester, "t"), 2)
 	require.Equal(t, 3, open())
 	n.logs.wantDrain()

@@ -104,12 +104,12 @@ func TestFieldsReadNoPages(t *testing.T) {
 	dir, fs := t.TempDir(), &countingFS{FS: wal.OS}
 	for run := range 2 {
 		n := build(t, testConfig(dir), newMemStore(), fs)
-		n.describer.skipIndexes, n.fieldShare = &memSkipIndexes{}, fieldShare
+		n.describer.skipIndexes, n.spiller.fieldShare = &memSkipIndexes{}, fieldShare
 		n.run()
 		require.Eventually(t, func() bool { return n.Ready() == nil }, waitLong, waitShort)
 		if run == 0 {
 			pushJSON(n)
-			require.NoError(t, n.spillChunks(t.Context(), func(*memChunk) bool { return true }))
+			require.NoError(t, n.spiller.spillChunks(t.Context(), func(*memChunk) bool { return true }))
 		}
 
 		for _, text := range []string{
@@ -159,7 +159,7 @@ func TestValuesInHeads(t *testing.T) {
 			n.push("t", s)
 			switch layout {
 			case "fragment":
-				require.NoError(t, n.spillChunks(t.Context(), func(*memChunk) bool { return true }))
+				require.NoError(t, n.spiller.spillChunks(t.Context(), func(*memChunk) bool { return true }))
 			case "replayed":
 				n.end()
 				n = start(t, cfg, newMemStore(), nil)

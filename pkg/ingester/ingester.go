@@ -113,11 +113,10 @@ type Ingester struct {
 	describer   *describer
 	sealer      *sealer
 	logs        *logs
+	spiller     *spiller
 	metrics     *metrics
 	// manyStreams is the number of selected streams from which on a query describes heads (chunkView.CachedBlockIndex).
 	manyStreams int
-	// fieldShare bounds the fields of a fragment relative to its size. It is 0 if skip indexes have no fields.
-	fieldShare float64
 
 	streams *streamMap
 	flushes *flushQueue
@@ -139,13 +138,7 @@ type Ingester struct {
 	// checkpointsLong is set if the log of checkpoints exceeds WALSize.
 	checkpointsLong atomic.Bool
 
-	// spilling is held while pages are written; it guards spill and the file. It is held during I/O, and is the
-	// outermost lock.
-	spilling        sync.Mutex
-	spill           spill
-	lastFile        *segmentFile
-	lastFileSegment uint64
-	progress        progress
+	progress progress
 }
 
 // New opens the logs and truncates torn records. It starts nothing and replays nothing.
@@ -176,9 +169,6 @@ func New(cfg Config, deps Deps) (*Ingester, error) {
 	if i.local == nil {
 		i.local = func(n int) int { return n }
 	}
-	if deps.SkipIndexes != nil && deps.SkipIndexes.HasFields() {
-		i.fieldShare = fieldShare
-	}
 	i.computing = make(chan struct{}, i.cfg.SealWorkers)
 	i.secondaryRank = rand.Uint32() | 1
 	i.drain.requests, i.drain.stopped = make(chan drainRequest), make(chan struct{})
@@ -203,6 +193,17 @@ func New(cfg Config, deps Deps) (*Ingester, error) {
 		metrics:   i.metrics,
 		log:       i.log,
 		jobs:      newQueue[sealJob](),
+	}
+	i.spiller = &spiller{
+		workers: i.cfg.SealWorkers,
+		streams: i.streams,
+		memory:  i.memory,
+		logs:    i.logs,
+		metrics: i.metrics,
+		log:     i.log,
+	}
+	if deps.SkipIndexes != nil && deps.SkipIndexes.HasFields() {
+		i.spiller.fieldShare = fieldShare
 	}
 	i.metrics.register(deps.Registry, i.streams, i.memory, i.flushes, i.logs)
 	return i, nil

@@ -37,7 +37,7 @@ func (i *Ingester) sealHeads(ctx context.Context) {
 		return
 	}
 	average := int(live / count)
-	if err := i.spillChunks(ctx, func(p *memChunk) bool {
+	if err := i.spiller.spillChunks(ctx, func(p *memChunk) bool {
 		if want <= 0 || len(p.small) < average {
 			return false
 		}

@@ -111,7 +111,7 @@ func randomNode(t *testing.T, r refeval.Random, entries []refeval.Entry) *node {
 			n.manyStreams = 1
 		}
 		// The fragments are small, so only a large share gives them columns of fields.
-		n.fieldShare = []float64{fieldShare, 0.5, 4, 4}[r.IntN(4)]
+		n.spiller.fieldShare = []float64{fieldShare, 0.5, 4, 4}[r.IntN(4)]
 		n.run()
 		require.Eventually(t, func() bool { return n.Ready() == nil }, waitLong, waitShort)
 		return n
@@ -129,7 +129,7 @@ func randomNode(t *testing.T, r refeval.Random, entries []refeval.Entry) *node {
 			pushEntry(n, &entries[order[max(0, at-r.IntN(20))]])
 		}
 		if r.IntN(spillEvery) == 0 {
-			require.NoError(t, n.spillChunks(t.Context(), func(*memChunk) bool { return r.IntN(4) > 0 }))
+			require.NoError(t, n.spiller.spillChunks(t.Context(), func(*memChunk) bool { return r.IntN(4) > 0 }))
 		}
 		if r.IntN(40) == 0 {
 			n.filterHeads()

@@ -151,8 +151,8 @@ func indexedPage(items []pageItem, frames []byte, size int) ([]*fragment, error)
 	for k := range items {
 		fragments = append(fragments, &items[k].fragment)
 	}
-	i := &Ingester{cfg: Config{SealWorkers: 1}}
-	return fragments, i.indexPage(pagePlace{memory: frames}, frames, data, fragments)
+	sp := &spiller{workers: 1}
+	return fragments, sp.indexPage(pagePlace{memory: frames}, frames, data, fragments)
 }
 
 func FuzzRecords(f *testing.F) {

@@ -274,16 +274,14 @@ func (r *replayer) readPage(b []byte, at wal.Position) error {
 
 // indexPage completes the fragments of a page. The log does not have the skip indexes, so they are built again.
 func (r *replayer) indexPage(seg uint64, offset int64, frames []byte, size int, fragments []*fragment) error {
-	r.i.spilling.Lock()
-	file, err := r.i.segmentFile(seg)
-	r.i.spilling.Unlock()
+	file, err := r.i.spiller.segmentFile(seg)
 	if err != nil {
 		return err
 	}
 	if r.page, err = pageEncoding.AppendDecompress(r.page[:0], frames, size, size); err != nil {
 		return err
 	}
-	return r.i.indexPage(pagePlace{file: file, offset: offset}, frames, r.page, fragments)
+	return r.i.spiller.indexPage(pagePlace{file: file, offset: offset}, frames, r.page, fragments)
 }
 
 // takeFragment adds a fragment of a page to its chunk, unless that was flushed or replayed before.

@@ -39,13 +39,13 @@ func filterRoom(size int) int { return filterExtra + int(filterShare*float64(siz
 func columnRoom(size int) int { return columnExtra + int(columnShare*float64(size)) }
 
 // indexPage completes the fragments of a page: it finds their frames, and builds the skip indexes of their sections.
-func (i *Ingester) indexPage(place pagePlace, compressed, data []byte, fragments []*fragment) error {
+func (sp *spiller) indexPage(place pagePlace, compressed, data []byte, fragments []*fragment) error {
 	if err := findFrames(compressed, fragments); err != nil {
 		return err
 	}
 
 	var group errgroup.Group
-	group.SetLimit(i.cfg.SealWorkers)
+	group.SetLimit(sp.workers)
 	for len(fragments) > 0 {
 		n, size := 0, 0
 		for ; n < len(fragments) && size < sectionSize; n++ {
@@ -55,7 +55,7 @@ func (i *Ingester) indexPage(place pagePlace, compressed, data []byte, fragments
 			return cmp.Or(group.Wait(), fmt.Errorf("%w: the page is shorter than its fragments", errRecord))
 		}
 		part, members := data[:size], fragments[:n]
-		group.Go(func() error { return i.indexSection(place, part, members) })
+		group.Go(func() error { return sp.indexSection(place, part, members) })
 		data, fragments = data[size:], fragments[n:]
 	}
 	return group.Wait()
@@ -72,7 +72,7 @@ func catalogueOf(in *skipindex.Input, room int) skipindex.Catalogue {
 var groupBuilders = sync.Pool{New: func() any { return new(skipindex.GroupBuilder) }}
 
 // indexSection makes a section of consecutive fragments, whose batches are data.
-func (i *Ingester) indexSection(place pagePlace, data []byte, fragments []*fragment) error {
+func (sp *spiller) indexSection(place pagePlace, data []byte, fragments []*fragment) error {
 	builder := groupBuilders.Get().(*skipindex.GroupBuilder)
 	defer groupBuilders.Put(builder)
 	entries := entryLists.Get().(*entryList)
@@ -85,7 +85,7 @@ func (i *Ingester) indexSection(place pagePlace, data []byte, fragments []*fragm
 		if err := entries.decode(data[:to], from); err != nil {
 			return err
 		}
-		in, fieldRoom := entries.input(), int(i.fieldShare*float64(f.size))
+		in, fieldRoom := entries.input(), int(sp.fieldShare*float64(f.size))
 		if fieldRoom >= minFieldRoom {
 			in.Catalogue = catalogueOf(&in, fieldRoom)
 		}

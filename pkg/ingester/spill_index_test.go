@@ -83,7 +83,7 @@ func pushSlowStreams(n *node) {
 		}
 		n.push("t", push...)
 		if minute%10 == 9 {
-			require.NoError(n.t, n.spillChunks(n.t.Context(), func(*memChunk) bool { return true }))
+			require.NoError(n.t, n.spiller.spillChunks(n.t.Context(), func(*memChunk) bool { return true }))
 		}
 	}
 }
@@ -175,7 +175,7 @@ func TestCountIgnoresEntriesAfterSelect(t *testing.T) {
 	n.push("t", app("a", at(plainBegin+1, "before")))
 	src := selected{streams: []logql.Stream{{Labels: app("a").Labels, Chunks: n.chunks()}}}
 	n.push("t", app("a", at(plainBegin+2, "after, in the same fragment")))
-	require.NoError(t, n.spillChunks(t.Context(), func(*memChunk) bool { return true }))
+	require.NoError(t, n.spiller.spillChunks(t.Context(), func(*memChunk) bool { return true }))
 	n.push("t", app("a", at(plainBegin+3, "after, in the head")))
 
 	res, err := ask(t, src, queryOfMinutes(t, `count_over_time({app="a"}[1m])`, 1, 1))

@@ -139,14 +139,14 @@ func TestDamagedPage(t *testing.T) {
 	n := start(t, manyConfig(dir), store, nil)
 	want := pushMany(n, 500, 0, 12)
 	name := filepath.Join(dir, "parts", "00000001.wal")
-	n.spilling.Lock() // no page is written meanwhile
+	n.spiller.mu.Lock() // no page is written meanwhile
 	b, err := os.ReadFile(name)
 	require.NoError(t, err)
 	for k := 200; k < len(b); k += 2000 {
 		b[k] ^= 1
 	}
 	require.NoError(t, os.WriteFile(name, b, 0o644))
-	n.spilling.Unlock()
+	n.spiller.mu.Unlock()
 	ctx := tenant.Inject(context.Background(), "t")
 	found, err := n.Select(ctx, logql.Selection{Interval: model.Interval{Start: 0, End: 1 << 40}})
 	require.NoError(t, err)
