@@ -39,7 +39,7 @@ func TestPageStaysWhileItIsWritten(t *testing.T) {
 	go func() { done <- n.spiller.spillChunks(t.Context(), func(*memChunk) bool { return true }) }()
 	<-disk.opened
 	n.logs.checkpoints.Cut()
-	n.truncateLogs()
+	n.truncator.truncate()
 	close(disk.goOn)
 	require.NoError(t, <-done)
 	n.logs.data.Cut()

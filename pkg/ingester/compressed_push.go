@@ -104,20 +104,20 @@ func pushOf(record []byte, buffer *[]byte) (push []byte, err error) {
 
 // admitEarlierReleases leaves the logs so that earlier releases can replay them, and lifts the bar. It is called when
 // nothing else writes to the logs any more. If a checkpoint fails, the bar stays.
-func (i *Ingester) admitEarlierReleases() {
-	if i.logs.bar.raised.Load() {
-		i.logs.data.Cut()
-		i.checkpoint(context.Background(), i.logs.data.Segment())
-		i.truncateLogs()
-		if i.logs.data.Size() > 0 {
-			i.log.Warn("WAL keeps compressed pushes, releases up to 0.8.0 will not start on it", "dir", i.cfg.WALDir)
+func (t *walTruncator) admitEarlierReleases() {
+	if t.logs.bar.raised.Load() {
+		t.logs.data.Cut()
+		t.checkpoint(context.Background(), t.logs.data.Segment())
+		t.truncate()
+		if t.logs.data.Size() > 0 {
+			t.log.Warn("WAL keeps compressed pushes, releases up to 0.8.0 will not start on it", "dir", t.cfg.WALDir)
 			return
 		}
 	}
-	if i.logs.bar.set == nil {
+	if t.logs.bar.set == nil {
 		return
 	}
-	if err := i.logs.bar.set(false); err != nil {
-		i.log.Warn("cannot admit earlier releases to the WAL", "dir", i.cfg.WALDir, "err", err)
+	if err := t.logs.bar.set(false); err != nil {
+		t.log.Warn("cannot admit earlier releases to the WAL", "dir", t.cfg.WALDir, "err", err)
 	}
 }

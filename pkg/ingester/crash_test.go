@@ -273,9 +273,9 @@ func TestPartsOfFlushedChunks(t *testing.T) {
 		n := start(t, cfg, store, nil)
 		flushed, kept := app("flushed", at(1, strings.Repeat("f", size))), app("kept", at(1, strings.Repeat("k", size)))
 		n.push("t", flushed, kept)
-		n.checkpoint(context.Background(), n.logs.data.Segment()+1)
+		n.truncator.checkpoint(context.Background(), n.logs.data.Segment()+1)
 		require.Positive(t, n.logs.checkpoints.Size())
-		n.truncateLogs()
+		n.truncator.truncate()
 		store.set(func() {
 			store.putObject = func(ctx context.Context, ref model.ChunkRef) error {
 				if ref.Fingerprint == schema.Fingerprint(kept.Labels) {

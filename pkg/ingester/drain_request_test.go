@@ -40,7 +40,7 @@ func TestDrainRemovesEarlierEntriesFromTheLogs(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				dir, store := t.TempDir(), newMemStore()
 				n := start(t, testConfig(dir), store, nil)
-				spill := func() { n.checkpoint(t.Context(), n.logs.data.Segment()+1) }
+				spill := func() { n.truncator.checkpoint(t.Context(), n.logs.data.Segment()+1) }
 				early, late := app("Zq7-Kx41", at(1, "Zq7-Kx41")), app("other", at(2, "late"))
 				n.push("t", early)
 				require.Contains(t, logsWith(t, dir, "Zq7-Kx41"), "data")

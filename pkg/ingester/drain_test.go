@@ -185,8 +185,8 @@ func TestRemovedLogsAreWrittenAgain(t *testing.T) {
 			}
 			n.push("t", pushes[0], pushes[1])
 			n.push("t", pushes[2])
-			n.checkpoint(t.Context(), n.logs.data.Cut())
-			n.truncateLogs()
+			n.truncator.checkpoint(t.Context(), n.logs.data.Cut())
+			n.truncator.truncate()
 			n.push("t", pushes[3], pushes[4])
 			require.NoError(t, os.RemoveAll(filepath.Join(disk.dir, name)))
 			n.push("t", pushes[5])

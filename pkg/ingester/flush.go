@@ -13,7 +13,7 @@ import (
 
 // The flush pipeline: queues on the arrows, functions between them. Functions named run... are goroutines.
 //
-//	closeChunkLocked      called by pushes, runFlushLoop, runMemory, runWALTruncator, Flush
+//	closeChunkLocked      called by pushes, runFlushLoop, runMemory, walTruncator, Flush
 //	   |
 //	   | sealer.jobs      blocks to compress; an open chunk has its full blocks here as well
 //	   v

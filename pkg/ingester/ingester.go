@@ -114,6 +114,7 @@ type Ingester struct {
 	sealer      *sealer
 	logs        *logs
 	spiller     *spiller
+	truncator   *walTruncator
 	metrics     *metrics
 	// manyStreams is the number of selected streams from which on a query describes heads (chunkView.CachedBlockIndex).
 	manyStreams int
@@ -127,7 +128,6 @@ type Ingester struct {
 	secondaryRank uint32
 	// observers has an *Observer for each subscriber of pushes.
 	observers sync.Map
-	drain     drain
 
 	// keepUnflushed is set if a shutdown must not flush.
 	keepUnflushed atomic.Bool
@@ -171,7 +171,6 @@ func New(cfg Config, deps Deps) (*Ingester, error) {
 	}
 	i.computing = make(chan struct{}, i.cfg.SealWorkers)
 	i.secondaryRank = rand.Uint32() | 1
-	i.drain.requests, i.drain.stopped = make(chan drainRequest), make(chan struct{})
 	i.metrics = &metrics{targetSize: i.cfg.TargetSize}
 	i.streams = newStreamMap(newestOfEarlierRuns(cfg.WALDir), i.metrics)
 	i.memory = newMemoryAccount(&i.cfg, i.lifecycle, i.metrics)
@@ -204,6 +203,18 @@ func New(cfg Config, deps Deps) (*Ingester, error) {
 	}
 	if deps.SkipIndexes != nil && deps.SkipIndexes.HasFields() {
 		i.spiller.fieldShare = fieldShare
+	}
+	i.truncator = &walTruncator{
+		cfg:      &i.cfg,
+		streams:  i.streams,
+		memory:   i.memory,
+		sealer:   i.sealer,
+		spiller:  i.spiller,
+		logs:     i.logs,
+		metrics:  i.metrics,
+		log:      i.log,
+		requests: make(chan drainRequest),
+		stopped:  make(chan struct{}),
 	}
 	i.metrics.register(deps.Registry, i.streams, i.memory, i.flushes, i.logs)
 	return i, nil
@@ -245,6 +256,20 @@ func (i *Ingester) Replayed() error {
 		return nil
 	}
 	return i.Ready()
+}
+
+// Drain is FlushWait, and also waits until no segment of the logs has an entry that was acknowledged before the call.
+// Pushes go on meanwhile.
+func (i *Ingester) Drain(ctx context.Context) error {
+	if !i.logs.enabled() || i.Replayed() != nil {
+		return i.FlushWait(ctx)
+	}
+	// The cut precedes the flush, so that the chunks which are opened meanwhile need no old segment, and stay open.
+	request := drainRequest{data: i.logs.data.Cut(), ended: make(chan struct{})}
+	if err := i.FlushWait(ctx); err != nil {
+		return err
+	}
+	return i.truncator.awaitDrain(ctx, request)
 }
 
 // Run replays the log, serves until ctx ends, and then flushes if configured. It returns when all goroutines that it
@@ -300,7 +325,7 @@ func (i *Ingester) serve(ctx context.Context) {
 	var wg sync.WaitGroup
 	wg.Go(func() { i.runFlushLoop(ctx) })
 	if i.logs.enabled() {
-		wg.Go(func() { i.runWALTruncator(ctx) })
+		wg.Go(func() { i.truncator.run(ctx) })
 	}
 	<-ctx.Done()
 	wg.Wait()
@@ -339,8 +364,8 @@ func (i *Ingester) closeLogs() error {
 	}
 	// After a replay that has failed or was stopped, no chunk refers to the segments that it has not read.
 	if i.replayed.Load() != nil {
-		i.truncateLogs()
-		i.admitEarlierReleases()
+		i.truncator.truncate()
+		i.truncator.admitEarlierReleases()
 	}
 	return i.logs.close()
 }

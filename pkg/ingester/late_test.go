@@ -85,8 +85,8 @@ func TestLateEntries(t *testing.T) {
 					n.push("t", s...)
 					want = append(want, expect("t", s...)...)
 					if how == "small heads" && k%50 == 1 {
-						n.checkpoint(t.Context(), n.logs.data.Segment()+1)
-						n.truncateLogs()
+						n.truncator.checkpoint(t.Context(), n.logs.data.Segment()+1)
+						n.truncator.truncate()
 					}
 				}
 				require.Equal(t, sorted(want), sorted(inMemory(t, n.Ingester, "t")))

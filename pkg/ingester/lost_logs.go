@@ -47,9 +47,9 @@ func (l *logs) noticeLostSegments() bool {
 
 // relog writes each of the closed chunks to the log of checkpoints as a whole, unless its flush comes first. The next
 // round of the drain has the chunks that are left.
-func (i *Ingester) relog(ctx context.Context, chunks []*memChunk) {
+func (t *walTruncator) relog(ctx context.Context, chunks []*memChunk) {
 	for _, p := range chunks {
-		if ctx.Err() != nil || i.relogChunk(p) != nil {
+		if ctx.Err() != nil || t.relogChunk(p) != nil {
 			return
 		}
 	}
@@ -57,7 +57,7 @@ func (i *Ingester) relog(ctx context.Context, chunks []*memChunk) {
 
 // relogChunk writes a checkpoint with all entries of a closed chunk, which then needs no older segment. If a replay
 // also finds some of the entries in an older segment, they are duplicates, which queries and flushes drop.
-func (i *Ingester) relogChunk(p *memChunk) error {
+func (t *walTruncator) relogChunk(p *memChunk) error {
 	s := p.stream
 	s.mu.Lock()
 	skip, seqs := p.state == chunkIndexed || p.checkpointing != 0, slices.Clone(p.seqs)
@@ -65,12 +65,12 @@ func (i *Ingester) relogChunk(p *memChunk) error {
 	if skip {
 		return nil
 	}
-	c, err := p.assemble(i.cfg.BlockSize)
+	c, err := p.assemble(t.cfg.BlockSize)
 	if err != nil || len(c.Blocks) == 0 {
 		return nil //nolint:nilerr // The flush reports a damaged page, and the other chunks are not affected.
 	}
-	defer i.logs.holdCheckpoints()()
-	seg, err := i.logBlocks(p, seqs, c.Chunk)
+	defer t.logs.holdCheckpoints()()
+	seg, err := t.logBlocks(p, seqs, c.Chunk)
 	if err != nil {
 		return err
 	}

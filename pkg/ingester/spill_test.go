@@ -115,8 +115,8 @@ func TestPagesOnAFullDisk(t *testing.T) {
 	disk.full.Store(false)
 	for round := range 4 {
 		want = append(want, pushMany(n, 310, 8+4*round, 4)...)
-		n.checkpoint(context.Background(), n.logs.data.Segment()+1)
-		n.truncateLogs()
+		n.truncator.checkpoint(context.Background(), n.logs.data.Segment()+1)
+		n.truncator.truncate()
 	}
 	n.end()
 	n = start(t, manyConfig(dir), store, nil)
