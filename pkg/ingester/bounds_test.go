@@ -20,9 +20,9 @@ func TestChunksAreIdleByTheMonotonicClock(t *testing.T) {
 		n.streams.eachChunk(func(p *memChunk) { open = open || p.state == chunkOpen })
 		return open
 	}
-	n.flushDue(monotimetest.Stepped(time.Now(), 8*time.Hour))
+	n.flusher.flushDue(monotimetest.Stepped(time.Now(), 8*time.Hour))
 	require.True(t, isOpen())
-	n.flushDue(monotimetest.Stepped(time.Now().Add(cfg.ChunkIdle+time.Second), -8*time.Hour))
+	n.flusher.flushDue(monotimetest.Stepped(time.Now().Add(cfg.ChunkIdle+time.Second), -8*time.Hour))
 	require.False(t, isOpen())
 }
 
@@ -46,7 +46,7 @@ func TestTenantsWithoutStreamsAreRemoved(t *testing.T) {
 	n.push("kept", app("a", at(1, "x")))
 	pushing := n.streams.pinTenant("pushing")
 	defer pushing.unpin()
-	n.flushDue(time.Now())
+	n.flusher.flushDue(time.Now())
 	require.Nil(t, n.streams.tenant("gone"))
 	require.NotNil(t, n.streams.tenant("kept"))
 	require.Same(t, pushing, n.streams.tenant("pushing"))

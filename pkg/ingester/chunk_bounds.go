@@ -2,6 +2,7 @@ package ingester
 
 import (
 	"math/bits"
+	"sync/atomic"
 	"time"
 
 	"logstore/pkg/model"
@@ -18,19 +19,26 @@ import (
 // in content-defined chunking). At the latest they converge at the next multiple of sync_period. Until then each
 // stores only what the others have not stored (covers.go).
 
+// chunkBounds decides where blocks and chunks end, for pushes and for the flush loop.
+type chunkBounds struct {
+	cfg *Config
+	// checkpointsLong is set if the log of checkpoints exceeds WALSize. The flush loop updates it.
+	checkpointsLong atomic.Bool
+}
+
 // shouldCloseChunk reports whether an open chunk must be closed before a batch with these timestamps, and why. A chunk
 // for late entries may cover its whole day (late.go).
-func (i *Ingester) shouldCloseChunk(p *memChunk, oldest, newest int64) (flushReason, bool) {
+func (b *chunkBounds) shouldCloseChunk(p *memChunk, oldest, newest int64) (flushReason, bool) {
 	if p.size == 0 {
 		return "", false
 	}
 	if p == p.stream.open {
-		if first, last := min(p.first, oldest), max(p.last, newest); last-first > i.maxAge(p, first, last) {
+		if first, last := min(p.first, oldest), max(p.last, newest); last-first > b.maxAge(p, first, last) {
 			return reasonAge, true
 		}
 	}
-	period := int64(i.cfg.SyncPeriod)
-	if period <= 0 || newest <= p.last || float64(p.size) < i.cfg.SyncMinUtilization*float64(i.cfg.TargetSize) {
+	period := int64(b.cfg.SyncPeriod)
+	if period <= 0 || newest <= p.last || float64(p.size) < b.cfg.SyncMinUtilization*float64(b.cfg.TargetSize) {
 		return "", false
 	}
 	// The offset spreads the flushes of streams over the period.
@@ -45,11 +53,11 @@ func (i *Ingester) shouldCloseChunk(p *memChunk, oldest, newest int64) (flushRea
 // It also ends with its day, so that the compactor can merge it with the stream's earlier chunks of that day. The first
 // chunk of a stream has no earlier ones, and cutting it would double the objects of short-lived streams. Replicas
 // that disagree on which chunk is the first, after a restart of one, diverge until the next day.
-func (i *Ingester) maxAge(p *memChunk, first, last int64) int64 {
-	age := int64(i.cfg.MaxChunkAge)
+func (b *chunkBounds) maxAge(p *memChunk, first, last int64) int64 {
+	age := int64(b.cfg.MaxChunkAge)
 	endsWithDay := !p.firstOfStream && model.FloorDiv(first, day) != model.FloorDiv(last, day)
-	if p.size < i.cfg.BlockSize && !i.checkpointsLong.Load() && !endsWithDay {
-		age = max(age, int64(i.cfg.SmallChunkAge))
+	if p.size < b.cfg.BlockSize && !b.checkpointsLong.Load() && !endsWithDay {
+		age = max(age, int64(b.cfg.SmallChunkAge))
 	}
 	return age
 }
@@ -67,8 +75,8 @@ func passes(from, to, span int64) bool {
 }
 
 // shouldCutBlockLocked reports whether the head block of a chunk must be cut before a batch with this newest timestamp.
-func (i *Ingester) shouldCutBlockLocked(p *memChunk, newest int64) bool {
-	return p.b != nil && p.b.HeadSize() >= p.b.BlockSize(i.cfg.BlockSize)*3/4 &&
+func (b *chunkBounds) shouldCutBlockLocked(p *memChunk, newest int64) bool {
+	return p.b != nil && p.b.HeadSize() >= p.b.BlockSize(b.cfg.BlockSize)*3/4 &&
 		passes(p.last, newest, p.last-p.blockStart)
 }
 
@@ -79,7 +87,7 @@ func (i *Ingester) endBlockLocked(p *memChunk, next int64) bool {
 	i.sealer.cutLocked(p)
 	from := p.blockStart
 	p.blockStart = p.last
-	if i.isFullLocked(p, from, next) {
+	if i.bounds.isFullLocked(p, from, next) {
 		return true
 	}
 	if p.appended-p.opened < int64(p.b.Blocks())*busyBlock && p.b.HeadSize() == 0 {
@@ -94,16 +102,16 @@ const busyBlock = int64(5 * time.Second)
 
 // isFullLocked reports whether the chunk has its target size, or three quarters of it and the last block passes a
 // multiple as above.
-func (i *Ingester) isFullLocked(p *memChunk, from, next int64) bool {
-	if p.b.Size() < i.cfg.TargetSize*3/4 {
+func (b *chunkBounds) isFullLocked(p *memChunk, from, next int64) bool {
+	if p.b.Size() < b.cfg.TargetSize*3/4 {
 		return false
 	}
 	// The compression ratio is that of the first half of the blocks: others may still be in compression, on one replica
 	// and not on the other.
 	stored, plain := p.b.Sealed(p.b.Blocks() / 2)
 	if plain == 0 {
-		return p.b.Size() >= 8*i.cfg.TargetSize
+		return p.b.Size() >= 8*b.cfg.TargetSize
 	}
 	size := int(float64(stored) / float64(plain) * float64(p.b.Size()))
-	return size >= i.cfg.TargetSize || size >= i.cfg.TargetSize*3/4 && passes(from, next, p.last-p.first)
+	return size >= b.cfg.TargetSize || size >= b.cfg.TargetSize*3/4 && passes(from, next, p.last-p.first)
 }

@@ -129,7 +129,7 @@ func TestSmallChunksWait(t *testing.T) {
 			cfg.SyncPeriod = 0
 			n := start(t, cfg, store, nil)
 			defer n.end()
-			n.checkpointsLong.Store(c.long)
+			n.bounds.checkpointsLong.Store(c.long)
 			for _, ts := range c.times {
 				n.push("t", app("a", at(ts, strings.Repeat("x", c.line+1))))
 			}

@@ -61,14 +61,14 @@ const (
 	leastCoverShare = 8
 )
 
-// AddCovers handles the announcement of a peer. An open chunk within the time range of its covers is closed, so that
+// addCovers handles the announcement of a peer. An open chunk within the time range of its covers is closed, so that
 // the replicas begin their next chunks at the same entry.
-func (i *Ingester) AddCovers(stored []StoredChunk) {
-	if !i.peers.exist() {
+func (f *flusher) addCovers(stored []StoredChunk) {
+	if !f.peers.exist() {
 		return // The peer has a higher replication factor than this member.
 	}
 	spanOf := func(k int) *Span { return &stored[k].Span }
-	i.eachNamedStream(len(stored), spanOf, func(s *stream, indexes []int) {
+	f.eachNamedStream(len(stored), spanOf, func(s *stream, indexes []int) {
 		var covered []*memChunk
 		for _, k := range indexes {
 			covered = s.addCoverLocked(&stored[k], covered)
@@ -76,16 +76,16 @@ func (i *Ingester) AddCovers(stored []StoredChunk) {
 		for _, p := range covered {
 			switch {
 			case p.state == chunkOpen && p.isCoveredLocked():
-				i.sealer.closeChunkLocked(p, reasonPeer)
+				f.sealer.closeChunkLocked(p, reasonPeer)
 			case p.state == chunkQueued && (p.awaitsCover || p.isCoveredLocked()):
-				i.flushes.hurry(p)
+				f.flushes.hurry(p)
 			}
 		}
 	})
 }
 
 // eachNamedStream calls fn with the lock of each stream that one of n spans names, and with the indexes of its spans.
-func (i *Ingester) eachNamedStream(n int, spanOf func(int) *Span, fn func(s *stream, indexes []int)) {
+func (f *flusher) eachNamedStream(n int, spanOf func(int) *Span, fn func(s *stream, indexes []int)) {
 	type name struct {
 		tenant string
 		hash   uint64
@@ -98,10 +98,10 @@ func (i *Ingester) eachNamedStream(n int, spanOf func(int) *Span, fn func(s *str
 		stripes[span.Stream%stripeCount] = true
 	}
 	for stripe, wanted := range stripes {
-		if !wanted || i.State() == Starting {
+		if !wanted || f.lifecycle.state() == Starting {
 			continue
 		}
-		i.streams.each(stripe, func(s *stream) {
+		f.streams.each(stripe, func(s *stream) {
 			if indexes := named[name{s.tenant.name, s.hash}]; indexes != nil {
 				s.mu.Lock()
 				defer s.mu.Unlock()
@@ -151,7 +151,7 @@ func (p *memChunk) isCoveredLocked() bool { return p.uncoveredLocked().First > p
 
 // coversToRead returns the covers that are worth reading for the flush of a chunk. There are none if one of them is
 // the object whole, which has all of the chunk, or if memory is short.
-func (i *Ingester) coversToRead(p *memChunk, whole *object) []StoredChunk {
+func (f *flusher) coversToRead(p *memChunk, whole *object) []StoredChunk {
 	p.stream.mu.Lock()
 	covers := p.covers
 	p.stream.mu.Unlock()
@@ -162,7 +162,7 @@ func (i *Ingester) coversToRead(p *memChunk, whole *object) []StoredChunk {
 		}
 		entries += int(covers[k].Entries)
 	}
-	if entries*leastCoverShare < whole.chunk.Entries() || i.memory.used.Load() > i.memory.limit() {
+	if entries*leastCoverShare < whole.chunk.Entries() || f.memory.used.Load() > f.memory.limit() {
 		return nil
 	}
 	return covers
@@ -180,54 +180,54 @@ func (c *StoredChunk) ref(fingerprint uint64) model.ChunkRef {
 
 // withoutCovered returns the entries of a chunk that its covers lack, and the index rows of the covers. It returns c
 // itself and no rows if the covers have none of its entries, or cannot be used.
-func (i *Ingester) withoutCovered(
+func (f *flusher) withoutCovered(
 	ctx context.Context, p *memChunk, c *chunk.Chunk, covers []StoredChunk,
 ) (*chunk.Chunk, []indexRow) {
 	if len(covers) == 0 {
 		return c, nil
 	}
-	ctx, cancel := i.whileUnhurried(ctx)
+	ctx, cancel := f.whileUnhurried(ctx)
 	defer cancel()
 	var opened []*chunk.Chunk
 	var rows []indexRow
 	for k := range covers {
 		ref := covers[k].ref(c.Fingerprint)
-		cover, err := i.peers.replicas.OpenCover(ctx, ref)
+		cover, err := f.peers.replicas.OpenCover(ctx, ref)
 		if err == nil && labels.Equal(cover.Labels, c.Labels) && !followsInSequence(cover, c) {
 			opened, rows = append(opened, cover), append(rows, newIndexRow(ref, c.Labels, cover))
 		} else {
-			i.log.Debug("chunk of a peer not used", "chunk", schema.ContentKey(ref), "err", err)
+			f.log.Debug("chunk of a peer not used", "chunk", schema.ContentKey(ref), "err", err)
 		}
 	}
 	if len(opened) == 0 {
 		return c, nil
 	}
-	rest, dropped, err := i.subtract(ctx, p, c, opened)
+	rest, dropped, err := f.subtract(ctx, p, c, opened)
 	if err != nil || dropped == 0 {
-		i.log.Debug("chunk is stored whole", "stream", c.Labels.String(), "tenant", c.Tenant, "err", err)
+		f.log.Debug("chunk is stored whole", "stream", c.Labels.String(), "tenant", c.Tenant, "err", err)
 		return c, nil
 	}
-	i.metrics.coveredEntries.Add(float64(dropped))
+	f.metrics.coveredEntries.Add(float64(dropped))
 	return rest, rows
 }
 
 // subtract returns the entries of c that the covers lack, in compressed blocks, and the number of the others.
-func (i *Ingester) subtract(
+func (f *flusher) subtract(
 	ctx context.Context, p *memChunk, c *chunk.Chunk, covers []*chunk.Chunk,
 ) (rest *chunk.Chunk, dropped int, err error) {
 	select {
-	case i.computing <- struct{}{}: // This also bounds the uncompressed chunks in memory.
-		defer func() { <-i.computing }()
+	case f.computing <- struct{}{}: // This also bounds the uncompressed chunks in memory.
+		defer func() { <-f.computing }()
 	case <-ctx.Done():
 		return nil, 0, ctx.Err()
 	}
-	b, dropped, err := chunk.Subtract(chunk.MergeOptions{BlockSize: i.cfg.BlockSize, Version: p.version}, c, covers...)
+	b, dropped, err := chunk.Subtract(chunk.MergeOptions{BlockSize: f.cfg.BlockSize, Version: p.version}, c, covers...)
 	if err != nil || dropped == 0 {
 		return nil, 0, err
 	}
 	rest = &chunk.Chunk{Labels: c.Labels, Tenant: c.Tenant, Fingerprint: c.Fingerprint, Sequence: c.Sequence + 1}
 	for _, raw := range b.Chunk().Blocks {
-		sealed, err := chunk.Seal(raw, i.cfg.Encoding)
+		sealed, err := chunk.Seal(raw, f.cfg.Encoding)
 		if err != nil {
 			return nil, 0, fmt.Errorf("cannot compress block: %w", err)
 		}
@@ -237,16 +237,16 @@ func (i *Ingester) subtract(
 }
 
 // whileUnhurried returns the context for work that saves a chunk or some bytes, and that a flush can do without.
-func (i *Ingester) whileUnhurried(ctx context.Context) (context.Context, context.CancelFunc) {
-	if at := i.hurryAt.Load(); at != nil {
+func (f *flusher) whileUnhurried(ctx context.Context) (context.Context, context.CancelFunc) {
+	if at := f.hurryAt.Load(); at != nil {
 		return context.WithDeadline(ctx, *at)
 	}
-	return context.WithTimeout(ctx, min(i.cfg.FlushTimeout, time.Minute))
+	return context.WithTimeout(ctx, min(f.cfg.FlushTimeout, time.Minute))
 }
 
 // announce tells the peers of the indexed chunks that this member has stored, or has promised to a peer.
-func (i *Ingester) announce(ctx context.Context, batch []*memChunk) {
-	if !i.peers.exist() {
+func (f *flusher) announce(ctx context.Context, batch []*memChunk) {
+	if !f.peers.exist() {
 		return
 	}
 	var stored []StoredChunk
@@ -270,6 +270,6 @@ func (i *Ingester) announce(ctx context.Context, batch []*memChunk) {
 		}
 	}
 	if len(stored) > 0 {
-		i.peers.replicas.Announce(ctx, stored)
+		f.peers.replicas.Announce(ctx, stored)
 	}
 }

@@ -237,7 +237,7 @@ func TestCheckpointsBoundTheLog(t *testing.T) {
 	}
 	require.Less(t, most, int64(300<<10), "600 KB were pushed")
 	require.Positive(t, n.logs.checkpoints.Size())
-	require.Eventually(t, func() bool { return n.flushes.outstanding.Load() == 0 }, waitLong, waitShort)
+	require.Eventually(t, func() bool { return n.flusher.flushes.outstanding.Load() == 0 }, waitLong, waitShort)
 	n.end()
 	// Chunks that are replayed from checkpoints reach their size at other entries than before, so that the replay may end
 	// one that was open. Nothing is stored while memory and store are compared, because a chunk that is being flushed is
@@ -285,7 +285,7 @@ func TestPartsOfFlushedChunks(t *testing.T) {
 			}
 		})
 		n.Flush()
-		require.Eventually(t, func() bool { return n.flushes.outstanding.Load() == 1 }, waitLong, waitShort)
+		require.Eventually(t, func() bool { return n.flusher.flushes.outstanding.Load() == 1 }, waitLong, waitShort)
 		copyDirConsistently(t, n.Ingester, dir, crashed)
 		n.end()
 		cfg.WALDir = crashed
@@ -304,7 +304,7 @@ func TestStreamsThatLeaveAndComeAgain(t *testing.T) {
 	wg.Go(func() {
 		for !stop.Load() {
 			n.Flush()
-			n.flushDue(time.Now())
+			n.flusher.flushDue(time.Now())
 		}
 	})
 	var want []entry
@@ -317,7 +317,7 @@ func TestStreamsThatLeaveAndComeAgain(t *testing.T) {
 	wg.Wait()
 	require.NoError(t, n.FlushWait(context.Background()))
 	requireAll(t, store.all(t), want)
-	n.flushDue(time.Now())
+	n.flusher.flushDue(time.Now())
 	require.Zero(t, n.streams.count())
 	n.end()
 	require.Zero(t, n.logs.size())

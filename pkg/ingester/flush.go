@@ -2,6 +2,7 @@ package ingester
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"logstore/internal/backoff"
@@ -20,11 +21,11 @@ import (
 //	sealer.run            several; the one that seals the last block of a closed chunk passes the chunk on
 //	   |
 //	   | flushQueue.ready <-- timers <-------- flushQueue.waiting <-- failed chunks (retry), secondary replicas (delaysFlush)
-//	   |                  <-- runOfferer <---- flushQueue.offers <--- runFlusher, if a peer may have more (offer.go)
+//	   |                  <-- runOfferer <---- flushQueue.offers <--- runWorker, if a peer may have more (offer.go)
 //	   v
-//	runFlusher            several; stores the chunk object and its skip index in the bucket
+//	runWorker             several; stores the chunk object and its skip index in the bucket
 //	   |
-//	   | Ingester.rows
+//	   | flusher.rows
 //	   v
 //	runIndexer            writes the index entries of many chunks at once, and announces them (covers.go)
 //	   |
@@ -66,27 +67,22 @@ const (
 	rowsMany      = 256
 )
 
-// Flush closes all chunks and returns; they are stored asynchronously. Failed chunks are retried at once. Chunks that
-// wait for a promised cover go on waiting, unless the ingester is stopping.
-func (i *Ingester) Flush() {
-	i.streams.eachChunk(func(p *memChunk) {
+// flushAll closes all chunks, and ends the pauses of those that wait: see Ingester.Flush.
+func (f *flusher) flushAll() {
+	f.streams.eachChunk(func(p *memChunk) {
 		if p.state == chunkOpen {
-			i.sealer.closeChunkLocked(p, reasonForced)
+			f.sealer.closeChunkLocked(p, reasonForced)
 		}
-		if !p.awaitsCover || i.State() != Running {
-			i.flushes.hurry(p)
+		if !p.awaitsCover || f.lifecycle.state() != Running {
+			f.flushes.hurry(p)
 		}
 	})
 }
 
-// FlushWait closes all chunks and waits until every closed chunk is stored and indexed. It fails until the replay has
-// finished, because the log has lines that are in no chunk yet.
-func (i *Ingester) FlushWait(ctx context.Context) error {
-	if err := i.Replayed(); err != nil {
-		return err
-	}
-	i.Flush()
-	for i.flushes.outstanding.Load() > 0 {
+// flushAllAndWait is flushAll, and waits until every closed chunk is stored and indexed.
+func (f *flusher) flushAllAndWait(ctx context.Context) error {
+	f.flushAll()
+	for f.flushes.outstanding.Load() > 0 {
 		if backoff.Sleep(ctx, 5*time.Millisecond) != nil {
 			return context.Cause(ctx)
 		}
@@ -94,33 +90,60 @@ func (i *Ingester) FlushWait(ctx context.Context) error {
 	return nil
 }
 
-// FlushFailedSince returns the error of the last attempt to flush a chunk that has failed after a time, or nil.
-func (i *Ingester) FlushFailedSince(since time.Time) error {
-	if last := i.flushes.lastFailure.Load(); last != nil && !last.at.Before(since) {
+// flushBeforeStop flushes everything, up to a timeout. The rest stays in the log; without a log it is lost.
+func (f *flusher) flushBeforeStop() error {
+	timeout := f.cfg.ShutdownTimeout
+	if f.transfer != nil {
+		timeout = timeout * 2 / 3 // the rest is for the transfer of what is left
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	defer cancel()
+	if f.answering != nil && f.logs.enabled() { // Without a log there is no alternative to the bucket.
+		var done func()
+		ctx, done = f.answering(ctx)
+		defer done()
+	}
+	begin := time.Now()
+	f.hurryAt.Store(new(begin.Add(timeout / 3)))
+	if err := f.flushAllAndWait(ctx); err != nil {
+		left := f.flushes.outstanding.Load()
+		if !f.logs.enabled() && f.transfer == nil {
+			return fmt.Errorf("cannot flush everything before the stop: there is no write-ahead log, so %d chunks are lost: %w", left, err)
+		}
+		f.log.Warn("flush on shutdown incomplete, the rest stays in the WAL", "chunks", left, "err", err)
+		return nil
+	}
+	f.log.Info("flush on shutdown finished", "duration", time.Since(begin))
+	return nil
+}
+
+// failedSince returns the error of the last attempt to flush a chunk that has failed after a time, or nil.
+func (f *flusher) failedSince(since time.Time) error {
+	if last := f.flushes.lastFailure.Load(); last != nil && !last.at.Before(since) {
 		return last.err
 	}
 	return nil
 }
 
-func (i *Ingester) runFlusher(ctx context.Context) {
+func (f *flusher) runWorker(ctx context.Context) {
 	for {
-		p, ok := i.flushes.ready.get()
+		p, ok := f.flushes.ready.get()
 		if !ok {
 			return
 		}
-		if i.shouldOffer(p) {
-			i.flushes.offers.put(p)
+		if f.shouldOffer(p) {
+			f.flushes.offers.put(p)
 			continue
 		}
 		if !p.stored {
-			if err := i.storeObject(ctx, p); err != nil {
-				i.retry(ctx, p, "cannot store chunk, retrying", err)
+			if err := f.storeObject(ctx, p); err != nil {
+				f.retry(ctx, p, "cannot store chunk, retrying", err)
 				continue
 			}
 			p.stored = true
 		}
 		select {
-		case i.rows <- p:
+		case f.rows <- p:
 		case <-ctx.Done():
 			return
 		}
@@ -128,71 +151,71 @@ func (i *Ingester) runFlusher(ctx context.Context) {
 }
 
 // retry schedules the next attempt after a backoff.
-func (i *Ingester) retry(ctx context.Context, p *memChunk, what string, err error) {
+func (f *flusher) retry(ctx context.Context, p *memChunk, what string, err error) {
 	if ctx.Err() != nil {
 		return
 	}
 	if diskbudget.IsFull(err) {
-		i.logs.evacuateCaches() // The bucket may be a directory that shares a quota with the caches.
+		f.logs.evacuateCaches() // The bucket may be a directory that shares a quota with the caches.
 	}
 	p.attempts++
 	p.stream.mu.Lock()
 	p.awaitsCover = false
 	p.stream.mu.Unlock()
-	i.metrics.flushFailures.Inc()
-	i.flushes.lastFailure.Store(&flushFailure{at: time.Now(), err: err})
-	pause := backoff.Delay(i.cfg.MinBackoff, i.cfg.MaxBackoff, p.attempts-1)
-	i.log.Warn(what, "stream", p.stream.labels.String(), "tenant", p.stream.tenant.name, "attempt", p.attempts, "next", pause, "err", err)
-	i.flushes.later(p, pause)
+	f.metrics.flushFailures.Inc()
+	f.flushes.lastFailure.Store(&flushFailure{at: time.Now(), err: err})
+	pause := backoff.Delay(f.cfg.MinBackoff, f.cfg.MaxBackoff, p.attempts-1)
+	f.log.Warn(what, "stream", p.stream.labels.String(), "tenant", p.stream.tenant.name, "attempt", p.attempts, "next", pause, "err", err)
+	f.flushes.later(p, pause)
 }
 
 // runIndexer writes the index rows of stored chunks in batches.
-func (i *Ingester) runIndexer(ctx context.Context) {
+func (f *flusher) runIndexer(ctx context.Context) {
 	var batch []*memChunk
 	for {
 		clear(batch) // Flushed chunks would keep the files of their pages open.
 		batch = batch[:0]
 		select {
-		case p := <-i.rows:
+		case p := <-f.rows:
 			batch = append(batch, p)
 		case <-ctx.Done():
 			return
 		}
-		batch = i.collect(ctx, batch)
+		batch = f.collect(ctx, batch)
 		entries := make([]schema.IndexEntry, 0, len(batch))
 		for _, p := range batch {
 			for k := range p.rows {
 				entries = append(entries, p.rows[k].entry)
 			}
 		}
-		attempt, cancel := context.WithTimeout(ctx, i.cfg.FlushTimeout)
-		err := i.store.PutIndex(attempt, entries)
+		attempt, cancel := context.WithTimeout(ctx, f.cfg.FlushTimeout)
+		err := f.store.PutIndex(attempt, entries)
 		cancel()
 		if err == nil {
 			err = pointIndexed.Hit()
 		}
 		if err != nil {
 			for _, p := range batch {
-				i.retry(ctx, p, "cannot index chunk, retrying", err)
+				f.retry(ctx, p, "cannot index chunk, retrying", err)
 			}
 			continue
 		}
-		i.announce(ctx, batch)
-		i.indexed(batch)
+		f.announce(ctx, batch)
+		f.indexed(batch)
 	}
 }
 
 // collect waits briefly for more chunks.
-func (i *Ingester) collect(ctx context.Context, batch []*memChunk) []*memChunk {
+func (f *flusher) collect(ctx context.Context, batch []*memChunk) []*memChunk {
 	longest := time.Now().Add(rowsLongPause)
 	pause := time.NewTimer(rowsPause)
 	defer pause.Stop()
 	for len(batch) < rowsBatch {
 		select {
-		case p := <-i.rows:
+		case p := <-f.rows:
 			batch = append(batch, p)
 		case <-pause.C:
-			if i.flushes.outstanding.Load() < int64(len(batch)+rowsMany) || !time.Now().Before(longest) {
+			if f.flushes.outstanding.Load() < int64(len(batch)+rowsMany) || !time.Now().Before(longest) {
 				return batch
 			}
 			pause.Reset(rowsPause)
@@ -204,8 +227,8 @@ func (i *Ingester) collect(ctx context.Context, batch []*memChunk) []*memChunk {
 }
 
 // indexed marks chunks as flushed, first in the log, and removes them from their streams after the retain period.
-func (i *Ingester) indexed(batch []*memChunk) {
-	i.logs.logFlushed(batch)
+func (f *flusher) indexed(batch []*memChunk) {
+	f.logs.logFlushed(batch)
 	_ = pointMarked.Hit() // it cannot fail any more
 	now := monotime.Now()
 	for _, p := range batch {
@@ -214,23 +237,23 @@ func (i *Ingester) indexed(batch []*memChunk) {
 		p.state, p.indexed = chunkIndexed, now
 		// Its entries are in the bucket, so it needs no segments of the logs any more.
 		p.segment, p.unlogged, p.checkpoint, p.fresh = 0, 0, 0, nil
-		if !i.retains(p) {
-			i.memory.unlinkLocked(s, p)
+		if !f.retains(p) {
+			f.memory.unlinkLocked(s, p)
 		}
 		s.mu.Unlock()
-		i.metrics.flushed(p.reason)
+		f.metrics.flushed(p.reason)
 	}
-	i.streams.unflushedChunks.Add(-int64(len(batch)))
-	if i.flushes.outstanding.Add(-int64(len(batch))) == 0 {
-		notify(i.logs.signal)
+	f.streams.unflushedChunks.Add(-int64(len(batch)))
+	if f.flushes.outstanding.Add(-int64(len(batch))) == 0 {
+		notify(f.logs.signal)
 	}
 }
 
 // retains reports whether a chunk stays readable after its flush. A processed delete request hides lines only in
 // chunks with the keys of rewritten objects, so a chunk that is not stored under its own key must go.
-func (i *Ingester) retains(p *memChunk) bool {
-	if i.State() == Starting { // A replay waits for the memory, and there are no queries yet.
+func (f *flusher) retains(p *memChunk) bool {
+	if f.lifecycle.state() == Starting { // A replay waits for the memory, and there are no queries yet.
 		return false
 	}
-	return i.cfg.ChunkRetain > 0 && !p.trimmed
+	return f.cfg.ChunkRetain > 0 && !p.trimmed
 }

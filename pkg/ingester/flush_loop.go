@@ -8,13 +8,13 @@ import (
 )
 
 // runFlushLoop checks all streams periodically.
-func (i *Ingester) runFlushLoop(ctx context.Context) {
-	ticker := time.NewTicker(i.cfg.FlushCheck)
+func (f *flusher) runFlushLoop(ctx context.Context) {
+	ticker := time.NewTicker(f.cfg.FlushCheck)
 	defer ticker.Stop()
 	for {
 		select {
 		case <-ticker.C:
-			i.closeUnpromised(ctx, i.flushDue(time.Now()))
+			f.closeUnpromised(ctx, f.flushDue(time.Now()))
 		case <-ctx.Done():
 			return
 		}
@@ -27,37 +27,37 @@ const keepLimited = 10 * time.Minute
 
 // flushDue closes chunks that are old or idle, removes flushed ones after the retain period, and removes empty streams.
 // It returns the idle chunks of streams for which this member stands in, and leaves these open.
-func (i *Ingester) flushDue(now time.Time) (standIns []*memChunk) {
-	i.checkpointsLong.Store(i.logs.hasLongCheckpoints())
+func (f *flusher) flushDue(now time.Time) (standIns []*memChunk) {
+	f.bounds.checkpointsLong.Store(f.logs.hasLongCheckpoints())
 	nanos := monotime.Of(now)
-	i.streams.removeStreams(func(s *stream) bool { return i.flushDueStream(s, nanos, &standIns) })
-	i.streams.removeEmptyTenants()
+	f.streams.removeStreams(func(s *stream) bool { return f.flushDueStream(s, nanos, &standIns) })
+	f.streams.removeEmptyTenants()
 	return standIns
 }
 
-func (i *Ingester) flushDueStream(s *stream, now int64, standIns *[]*memChunk) (empty bool) {
+func (f *flusher) flushDueStream(s *stream, now int64, standIns *[]*memChunk) (empty bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.openChunksLocked(func(p *memChunk) {
-		age := i.maxAge(p, p.first, p.last)
+		age := f.bounds.maxAge(p, p.first, p.last)
 		switch {
 		case p == s.open && p.last-p.first > age || now-p.opened > age:
 			// The next entry would close it as well, see shouldCloseChunk. This closes chunks of slow streams.
-			i.sealer.closeChunkLocked(p, reasonAge)
-			if i.cfg.SmallChunkAge > i.cfg.MaxChunkAge {
+			f.sealer.closeChunkLocked(p, reasonAge)
+			if f.cfg.SmallChunkAge > f.cfg.MaxChunkAge {
 				// The stream stays until it is idle, so that its next chunk does not count as its first (maxAge).
-				s.keepUntil = max(s.keepUntil, p.appended+int64(i.cfg.ChunkIdle))
+				s.keepUntil = max(s.keepUntil, p.appended+int64(f.cfg.ChunkIdle))
 			}
-		case now-p.appended <= int64(i.cfg.ChunkIdle):
-		case i.peers.isStandIn(s):
+		case now-p.appended <= int64(f.cfg.ChunkIdle):
+		case f.peers.isStandIn(s):
 			*standIns = append(*standIns, p)
 		default:
-			i.sealer.closeChunkLocked(p, reasonIdle)
+			f.sealer.closeChunkLocked(p, reasonIdle)
 		}
 	})
 	for k := 0; k < len(s.others); {
-		if p := s.others[k]; p.state == chunkIndexed && now-p.indexed >= int64(i.cfg.ChunkRetain) {
-			i.memory.unlinkLocked(s, p)
+		if p := s.others[k]; p.state == chunkIndexed && now-p.indexed >= int64(f.cfg.ChunkRetain) {
+			f.memory.unlinkLocked(s, p)
 			continue
 		}
 		k++

@@ -38,12 +38,12 @@ var objects = sync.Pool{New: func() any { return new([]byte) }}
 
 // storeObject stores the entries of a chunk that no peer has stored as an object in the bucket, and sets the index rows
 // that make all of its entries findable.
-func (i *Ingester) storeObject(ctx context.Context, p *memChunk) error {
+func (f *flusher) storeObject(ctx context.Context, p *memChunk) error {
 	s := p.stream
-	c, err := p.assemble(i.cfg.BlockSize)
+	c, err := p.assemble(f.cfg.BlockSize)
 	if isDamage(err) && p.attempts+1 >= damagedAttempts {
-		if err = i.dropDamaged(p); err == nil {
-			c, err = p.assemble(i.cfg.BlockSize)
+		if err = f.dropDamaged(p); err == nil {
+			c, err = p.assemble(f.cfg.BlockSize)
 		}
 	}
 	if err != nil || len(c.Blocks) == 0 { // Without blocks, all of it was damaged.
@@ -51,7 +51,7 @@ func (i *Ingester) storeObject(ctx context.Context, p *memChunk) error {
 	}
 	buffer := objects.Get().(*[]byte)
 	c.Fingerprint = schema.Fingerprint(s.whole())
-	o, err := i.encodeObject(ctx, p, c.Chunk, *buffer)
+	o, err := f.encodeObject(ctx, p, c.Chunk, *buffer)
 	if err != nil {
 		return err
 	}
@@ -59,15 +59,15 @@ func (i *Ingester) storeObject(ctx context.Context, p *memChunk) error {
 	p.key = schema.ContentKey(o.row.entry.Ref)
 	s.mu.Unlock()
 
-	rest, rows := i.withoutCovered(ctx, p, c.Chunk, i.coversToRead(p, o))
+	rest, rows := f.withoutCovered(ctx, p, c.Chunk, f.coversToRead(p, o))
 	p.trimmed = rest != c.Chunk
 	if len(rest.Blocks) > 0 {
 		if p.trimmed {
-			if o, err = i.encodeObject(ctx, p, rest, o.data); err != nil {
+			if o, err = f.encodeObject(ctx, p, rest, o.data); err != nil {
 				return err
 			}
 		}
-		if err := i.putObject(ctx, p, o); err != nil {
+		if err := f.putObject(ctx, p, o); err != nil {
 			return err // The buffer is not reused, since the client may still be sending it.
 		}
 		rows = append(rows, o.row)
@@ -78,32 +78,32 @@ func (i *Ingester) storeObject(ctx context.Context, p *memChunk) error {
 }
 
 // putObject stores an object and its skip index, unless another replica has stored them.
-func (i *Ingester) putObject(ctx context.Context, p *memChunk, o *object) (err error) {
+func (f *flusher) putObject(ctx context.Context, p *memChunk, o *object) (err error) {
 	if err := pointSealed.Hit(); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, i.cfg.FlushTimeout)
+	ctx, cancel := context.WithTimeout(ctx, f.cfg.FlushTimeout)
 	defer cancel()
 	begin := time.Now()
-	if p.written, err = i.store.PutObject(ctx, o.row.entry.Ref, o.data); err != nil {
+	if p.written, err = f.store.PutObject(ctx, o.row.entry.Ref, o.data); err != nil {
 		return err
 	}
 	if err := pointStored.Hit(); err != nil {
 		return err
 	}
-	i.metrics.stored(o.chunk, len(o.data), time.Since(begin))
+	f.metrics.stored(o.chunk, len(o.data), time.Since(begin))
 	if p.written {
-		i.storeSkipIndex(ctx, p, o)
+		f.storeSkipIndex(ctx, p, o)
 	}
 	return nil
 }
 
 // encodeObject encodes entries of p into the buffer.
-func (i *Ingester) encodeObject(ctx context.Context, p *memChunk, c *chunk.Chunk, buffer []byte) (*object, error) {
-	data, ref, err := i.marshal(ctx, p, c, chunk.Options{
-		Encoding:  i.cfg.Encoding,
-		Version4:  i.metadataAt(p.first),
-		BlockSize: i.cfg.BlockSize,
+func (f *flusher) encodeObject(ctx context.Context, p *memChunk, c *chunk.Chunk, buffer []byte) (*object, error) {
+	data, ref, err := f.marshal(ctx, p, c, chunk.Options{
+		Encoding:  f.cfg.Encoding,
+		Version4:  metadataAt(f.periods, p.first),
+		BlockSize: f.cfg.BlockSize,
 		Buffer:    buffer,
 	})
 	if err != nil {
@@ -119,22 +119,22 @@ func (i *Ingester) encodeObject(ctx context.Context, p *memChunk, c *chunk.Chunk
 // marshal encodes a chunk. If deleted lines are pushed again, the chunk could get the same key as the one that they
 // were deleted from. Then it is encoded with another codec, and so gets another key. If no key is known to be free, the
 // chunk gets a salt, which is the same in each attempt.
-func (i *Ingester) marshal(
+func (f *flusher) marshal(
 	ctx context.Context, p *memChunk, c *chunk.Chunk, opts chunk.Options,
 ) (data []byte, ref model.ChunkRef, err error) {
-	if i.keys == nil {
-		defer i.compute()()
+	if f.keys == nil {
+		defer f.compute()()
 		return chunk.Marshal(c, opts)
 	}
-	ctx, cancel := context.WithTimeout(ctx, i.cfg.FlushTimeout)
+	ctx, cancel := context.WithTimeout(ctx, f.cfg.FlushTimeout)
 	defer cancel()
-	known, err := i.keys.Prepare(ctx, i.periods.At(p.first/int64(time.Millisecond)))
+	known, err := f.keys.Prepare(ctx, f.periods.At(p.first/int64(time.Millisecond)))
 	if err != nil {
 		return nil, ref, err
 	}
-	defer i.compute()()
+	defer f.compute()()
 	if known {
-		taken := func(ref model.ChunkRef) bool { return i.keys.Taken(c.Tenant, schema.ContentKey(ref)) }
+		taken := func(ref model.ChunkRef) bool { return f.keys.Taken(c.Tenant, schema.ContentKey(ref)) }
 		if data, ref, err = chunk.MarshalAvoiding(c, opts, taken); err != nil || !taken(ref) {
 			return data, ref, err
 		}
@@ -146,9 +146,9 @@ func (i *Ingester) marshal(
 // compute waits until a flusher may do work that needs only a processor, and returns the function that ends it. There
 // are many flushers, because they mostly wait for the bucket. If all computed at once, each other goroutine would wait
 // for a time slice of each, and the member would take its peers and its caches for unavailable.
-func (i *Ingester) compute() (done func()) {
-	i.computing <- struct{}{}
-	return func() { <-i.computing }
+func (f *flusher) compute() (done func()) {
+	f.computing <- struct{}{}
+	return func() { <-f.computing }
 }
 
 // KeyCheck knows the keys that a new chunk must not get; *leader.KeyCheck implements it.

@@ -165,7 +165,7 @@ func TestShutdownWithSilentBucket(t *testing.T) {
 		cfg := testConfig(t.TempDir())
 		cfg.FlushOnShutdown, cfg.ShutdownTimeout = true, time.Hour
 		n := build(t, cfg, store, nil)
-		n.answering = func(ctx context.Context) (context.Context, func()) {
+		n.flusher.answering = func(ctx context.Context) (context.Context, func()) {
 			ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 			return ctx, cancel
 		}
@@ -287,7 +287,7 @@ func TestFullChunks(t *testing.T) {
 			n.sealed() // a chunk is longer if the sealers do not keep up
 		}
 	}
-	require.Eventually(t, func() bool { return store.count() > 0 && n.flushes.outstanding.Load() == 0 }, waitLong, waitShort)
+	require.Eventually(t, func() bool { return store.count() > 0 && n.flusher.flushes.outstanding.Load() == 0 }, waitLong, waitShort)
 	require.Positive(t, flushedBecause(t, n, "full"))
 	for ref := range store.objects {
 		require.InDelta(t, 80<<10, len(store.objects[ref]), 32<<10)

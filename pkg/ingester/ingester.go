@@ -97,14 +97,10 @@ var (
 // Ingester holds the recent entries of all tenants. It is safe for concurrent use.
 type Ingester struct {
 	cfg         Config
-	store       ChunkStore
 	limits      *limits.Overrides
 	periods     schema.Periods
 	local       func(int) int
 	changes     *dataversion.WriteCounters
-	answering   func(context.Context) (context.Context, func())
-	transfer    Transfer
-	keys        KeyCheck
 	logsDamaged func(context.Context)
 	log         *slog.Logger
 	lifecycle   *lifecycle
@@ -115,28 +111,20 @@ type Ingester struct {
 	logs        *logs
 	spiller     *spiller
 	truncator   *walTruncator
+	bounds      *chunkBounds
+	flusher     *flusher
 	metrics     *metrics
 	// manyStreams is the number of selected streams from which on a query describes heads (chunkView.CachedBlockIndex).
 	manyStreams int
 
 	streams *streamMap
-	flushes *flushQueue
-	rows    chan *memChunk
-	// computing has a value for each flusher that compresses or describes entries: see compute.
-	computing chan struct{}
-	// secondaryRank is the OfferedChunk.Rank of the streams whose first replica is another member. It is random.
-	secondaryRank uint32
 	// observers has an *Observer for each subscriber of pushes.
 	observers sync.Map
 
 	// keepUnflushed is set if a shutdown must not flush.
 	keepUnflushed atomic.Bool
-	// hurryAt is set during the flush of a shutdown. From that time on, chunks are stored as they are.
-	hurryAt atomic.Pointer[time.Time]
 	// replayed is the time at which the replay has finished, nil before.
 	replayed atomic.Pointer[time.Time]
-	// checkpointsLong is set if the log of checkpoints exceeds WALSize.
-	checkpointsLong atomic.Bool
 
 	progress progress
 }
@@ -151,30 +139,23 @@ func New(cfg Config, deps Deps) (*Ingester, error) {
 	}
 	i := &Ingester{
 		cfg:         cfg.withDefaults(deps.IsSecondary != nil),
-		store:       deps.Store,
 		limits:      deps.Limits,
 		periods:     deps.Periods,
 		local:       deps.LocalStreams,
 		changes:     deps.Changes,
-		answering:   deps.Answering,
-		transfer:    deps.Transfer,
-		keys:        deps.Keys,
 		logsDamaged: deps.LogsDamaged,
 		log:         deps.Log,
 		manyStreams: manyStreams,
 		lifecycle:   new(lifecycle),
-		flushes:     newFlushQueue(),
-		rows:        make(chan *memChunk, 1024),
 	}
 	if i.local == nil {
 		i.local = func(n int) int { return n }
 	}
-	i.computing = make(chan struct{}, i.cfg.SealWorkers)
-	i.secondaryRank = rand.Uint32() | 1
 	i.metrics = &metrics{targetSize: i.cfg.TargetSize}
 	i.streams = newStreamMap(newestOfEarlierRuns(cfg.WALDir), i.metrics)
 	i.memory = newMemoryAccount(&i.cfg, i.lifecycle, i.metrics)
-	i.logs = newLogs(&i.cfg, &deps, i.flushes, i.metrics)
+	flushes := newFlushQueue()
+	i.logs = newLogs(&i.cfg, &deps, flushes, i.metrics)
 	if cfg.WALDir != "" {
 		if err := i.logs.open(cmp.Or(deps.FS, wal.OS)); err != nil {
 			return nil, err
@@ -188,7 +169,7 @@ func New(cfg Config, deps Deps) (*Ingester, error) {
 		memory:    i.memory,
 		peers:     i.peers,
 		describer: i.describer,
-		flushes:   i.flushes,
+		flushes:   flushes,
 		metrics:   i.metrics,
 		log:       i.log,
 		jobs:      newQueue[sealJob](),
@@ -216,7 +197,30 @@ func New(cfg Config, deps Deps) (*Ingester, error) {
 		requests: make(chan drainRequest),
 		stopped:  make(chan struct{}),
 	}
-	i.metrics.register(deps.Registry, i.streams, i.memory, i.flushes, i.logs)
+	i.bounds = &chunkBounds{cfg: &i.cfg}
+	i.flusher = &flusher{
+		cfg:           &i.cfg,
+		periods:       deps.Periods,
+		store:         deps.Store,
+		keys:          deps.Keys,
+		transfer:      deps.Transfer,
+		answering:     deps.Answering,
+		lifecycle:     i.lifecycle,
+		streams:       i.streams,
+		memory:        i.memory,
+		peers:         i.peers,
+		bounds:        i.bounds,
+		describer:     i.describer,
+		sealer:        i.sealer,
+		logs:          i.logs,
+		metrics:       i.metrics,
+		log:           i.log,
+		secondaryRank: rand.Uint32() | 1,
+		flushes:       flushes,
+		rows:          make(chan *memChunk, 1024),
+		computing:     make(chan struct{}, i.cfg.SealWorkers),
+	}
+	i.metrics.register(deps.Registry, i.streams, i.memory, flushes, i.logs)
 	return i, nil
 }
 
@@ -258,20 +262,6 @@ func (i *Ingester) Replayed() error {
 	return i.Ready()
 }
 
-// Drain is FlushWait, and also waits until no segment of the logs has an entry that was acknowledged before the call.
-// Pushes go on meanwhile.
-func (i *Ingester) Drain(ctx context.Context) error {
-	if !i.logs.enabled() || i.Replayed() != nil {
-		return i.FlushWait(ctx)
-	}
-	// The cut precedes the flush, so that the chunks which are opened meanwhile need no old segment, and stay open.
-	request := drainRequest{data: i.logs.data.Cut(), ended: make(chan struct{})}
-	if err := i.FlushWait(ctx); err != nil {
-		return err
-	}
-	return i.truncator.awaitDrain(ctx, request)
-}
-
 // Run replays the log, serves until ctx ends, and then flushes if configured. It returns when all goroutines that it
 // started have ended. What could not be flushed in time stays in the log, and is not an error.
 func (i *Ingester) Run(ctx context.Context) error {
@@ -281,11 +271,7 @@ func (i *Ingester) Run(ctx context.Context) error {
 	for range i.cfg.SealWorkers {
 		sealers.Go(i.sealer.run)
 	}
-	for range i.cfg.ConcurrentFlushes {
-		flushers.Go(func() { i.runFlusher(work) })
-	}
-	flushers.Go(func() { i.runOfferer(work) })
-	flushers.Go(func() { i.runIndexer(work) })
+	flushers.Go(func() { i.flusher.run(work) })
 	flushers.Go(func() { i.runMemory(work) })
 	if i.logs.hasDiskBudget() {
 		i.logs.readDiskUsage()
@@ -301,16 +287,16 @@ func (i *Ingester) Run(ctx context.Context) error {
 	i.lifecycle.enter(Stopping)
 	i.logs.inflight.close()
 	if err == nil && i.cfg.FlushOnShutdown && !i.keepUnflushed.Load() && ctx.Err() != nil {
-		err = i.flushBeforeStop()
+		err = i.flusher.flushBeforeStop()
 	}
 	// Pending blocks need no compression any more: their entries are in the log.
 	i.sealer.stop()
 	sealers.Wait()
 	stopWork()
-	i.flushes.close()
+	i.flusher.stop()
 	flushers.Wait()
 	if err == nil && i.cfg.FlushOnShutdown && !i.keepUnflushed.Load() && ctx.Err() != nil {
-		err = i.transferOut()
+		err = i.flusher.transferOut()
 	}
 	closing := i.closeLogs()
 	i.lifecycle.enter(Stopped)
@@ -323,39 +309,12 @@ func (i *Ingester) Run(ctx context.Context) error {
 // serve runs the flush loop and the WAL truncation until ctx ends.
 func (i *Ingester) serve(ctx context.Context) {
 	var wg sync.WaitGroup
-	wg.Go(func() { i.runFlushLoop(ctx) })
+	wg.Go(func() { i.flusher.runFlushLoop(ctx) })
 	if i.logs.enabled() {
 		wg.Go(func() { i.truncator.run(ctx) })
 	}
 	<-ctx.Done()
 	wg.Wait()
-}
-
-// flushBeforeStop flushes everything, up to a timeout. The rest stays in the log; without a log it is lost.
-func (i *Ingester) flushBeforeStop() error {
-	timeout := i.cfg.ShutdownTimeout
-	if i.transfer != nil {
-		timeout = timeout * 2 / 3 // the rest is for the transfer of what is left
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), timeout)
-	defer cancel()
-	if i.answering != nil && i.logs.enabled() { // Without a log there is no alternative to the bucket.
-		var done func()
-		ctx, done = i.answering(ctx)
-		defer done()
-	}
-	begin := time.Now()
-	i.hurryAt.Store(new(begin.Add(timeout / 3)))
-	if err := i.FlushWait(ctx); err != nil {
-		left := i.flushes.outstanding.Load()
-		if !i.logs.enabled() && i.transfer == nil {
-			return fmt.Errorf("cannot flush everything before the stop: there is no write-ahead log, so %d chunks are lost: %w", left, err)
-		}
-		i.log.Warn("flush on shutdown incomplete, the rest stays in the WAL", "chunks", left, "err", err)
-		return nil
-	}
-	i.log.Info("flush on shutdown finished", "duration", time.Since(begin))
-	return nil
 }
 
 func (i *Ingester) closeLogs() error {

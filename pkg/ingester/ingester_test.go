@@ -125,7 +125,7 @@ func TestStreamLimit(t *testing.T) {
 
 	// Streams that were removed from memory no longer count.
 	require.NoError(t, n.FlushWait(context.Background()))
-	n.flushDue(time.Now())
+	n.flusher.flushDue(time.Now())
 	n.push("t", app("c", at(1, "x")), app("d", at(1, "x")))
 }
 
@@ -140,7 +140,7 @@ func TestPushAboveTheStreamBurstPassesLater(t *testing.T) {
 		var refused *writeapi.RejectedError
 		require.ErrorAs(t, n.Push(t.Context(), "t", []writeapi.Stream{large}), &refused)
 		time.Sleep(time.Minute)
-		n.flushDue(time.Now())
+		n.flusher.flushDue(time.Now())
 		require.NoError(t, n.Push(t.Context(), "t", []writeapi.Stream{large}))
 	})
 }
@@ -230,7 +230,7 @@ func TestSource(t *testing.T) {
 
 	// Streams that were removed from memory are not found, and those that return are.
 	require.NoError(t, n.FlushWait(context.Background()))
-	n.flushDue(time.Now())
+	n.flusher.flushDue(time.Now())
 	f(0, everything)
 	n.push("t", app("lonely", at(0, "x")))
 	f(1, everything)

@@ -175,15 +175,15 @@ func TestLateEntriesAreFlushedWhenIdle(t *testing.T) {
 	defer n.end()
 	n.push("t", app("a", at(noon, "newest")), app("a", at(noon-day, "late")))
 	now := time.Now().Add(cfg.ChunkIdle - time.Minute)
-	n.flushDue(now)
-	require.Zero(t, n.flushes.outstanding.Load())
+	n.flusher.flushDue(now)
+	require.Zero(t, n.flusher.flushes.outstanding.Load())
 	n.push("t", app("a", at(noon+1, "newest")))
 	n.streams.eachChunk(func(p *memChunk) {
 		if p == p.stream.open {
 			p.appended = now.UnixNano()
 		}
 	})
-	n.flushDue(now.Add(2 * time.Minute))
+	n.flusher.flushDue(now.Add(2 * time.Minute))
 	require.Eventually(t, func() bool { return store.count() == 1 }, waitLong, waitShort)
 	require.Equal(t, expect("t", app("a", at(noon-day, "late"))), store.all(t))
 }

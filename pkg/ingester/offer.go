@@ -41,10 +41,10 @@ const (
 	maxOffers   = 6
 )
 
-func (i *Ingester) offeredLocked(p *memChunk) OfferedChunk {
+func (f *flusher) offeredLocked(p *memChunk) OfferedChunk {
 	c := OfferedChunk{Span: p.uncoveredLocked(), Size: p.size, Forced: p.reason == reasonForced}
-	if i.peers.isSecondaryReplica(p.stream) {
-		c.Rank = i.secondaryRank
+	if f.peers.isSecondaryReplica(p.stream) {
+		c.Rank = f.secondaryRank
 	}
 	return c
 }
@@ -63,11 +63,11 @@ func (c OfferedChunk) precedes(other OfferedChunk) bool {
 // coverForLocked returns the chunk of a stream that is to be stored before an offered one, or nil. That chunk must span
 // all of the offered chunk. In a forced flush a closed chunk need only overlap it. An open chunk must never do so:
 // replicas with different bounds would then close each other's next chunk in turn, for as long as pushes arrive.
-func (i *Ingester) coverForLocked(s *stream, offered OfferedChunk) *memChunk {
+func (f *flusher) coverForLocked(s *stream, offered OfferedChunk) *memChunk {
 	var cover *memChunk
 	hasEqual := false
 	s.chunksLocked(func(p *memChunk) {
-		own := i.offeredLocked(p)
+		own := f.offeredLocked(p)
 		equal := own.Span == offered.Span
 		if equal && !hasEqual {
 			// The replicas have not diverged, so the neighbours of this chunk cover nothing: see addCoverLocked.
@@ -84,15 +84,15 @@ func (i *Ingester) coverForLocked(s *stream, offered OfferedChunk) *memChunk {
 	return cover
 }
 
-// AnswerOffer handles the offer of a peer. It returns the indexes of the chunks for which it promises a cover.
-func (i *Ingester) AnswerOffer(offer Offer) (promised []int) {
-	if !i.peers.exist() {
+// answerOffer handles the offer of a peer. It returns the indexes of the chunks for which it promises a cover.
+func (f *flusher) answerOffer(offer Offer) (promised []int) {
+	if !f.peers.exist() {
 		return nil // This member announces no chunk.
 	}
 	spanOf := func(k int) *Span { return &offer.Chunks[k].Span }
-	i.eachNamedStream(len(offer.Chunks), spanOf, func(s *stream, indexes []int) {
+	f.eachNamedStream(len(offer.Chunks), spanOf, func(s *stream, indexes []int) {
 		for _, k := range indexes {
-			cover := i.coverForLocked(s, offer.Chunks[k])
+			cover := f.coverForLocked(s, offer.Chunks[k])
 			if cover == nil {
 				continue
 			}
@@ -100,12 +100,12 @@ func (i *Ingester) AnswerOffer(offer Offer) (promised []int) {
 			switch {
 			case !offer.Now || cover.awaitsCover:
 			case cover.state != chunkOpen:
-				i.flushes.hurry(cover)
+				f.flushes.hurry(cover)
 			case offer.Chunks[k].Forced:
 				// It is offered in turn, since a third replica may have more.
-				i.sealer.closeChunkLocked(cover, reasonForced)
+				f.sealer.closeChunkLocked(cover, reasonForced)
 			default:
-				i.sealer.closeChunkLocked(cover, reasonPeer)
+				f.sealer.closeChunkLocked(cover, reasonPeer)
 			}
 		}
 	})
@@ -114,8 +114,8 @@ func (i *Ingester) AnswerOffer(offer Offer) (promised []int) {
 
 // shouldOffer reports whether a chunk is offered before its flush. A flush that frees memory or disk, or that precedes
 // a shutdown, waits for nobody.
-func (i *Ingester) shouldOffer(p *memChunk) bool {
-	if !i.peers.exist() || i.State() != Running {
+func (f *flusher) shouldOffer(p *memChunk) bool {
+	if !f.peers.exist() || f.lifecycle.state() != Running {
 		return false
 	}
 	p.stream.mu.Lock()
@@ -127,37 +127,37 @@ func (i *Ingester) shouldOffer(p *memChunk) bool {
 	case p.offers > 1:
 		return p.awaitsCover && p.offers <= maxOffers
 	}
-	return p.reason == reasonForced || p.firstOfStream || i.peers.isStandIn(p.stream)
+	return p.reason == reasonForced || p.firstOfStream || f.peers.isStandIn(p.stream)
 }
 
 // runOfferer offers closed chunks in batches, and returns them to the flushers, until the queue is closed.
-func (i *Ingester) runOfferer(ctx context.Context) {
+func (f *flusher) runOfferer(ctx context.Context) {
 	for {
 		n := 0
-		batch := i.flushes.offers.take(func(*memChunk) bool { n++; return n <= offerBatch })
+		batch := f.flushes.offers.take(func(*memChunk) bool { n++; return n <= offerBatch })
 		if len(batch) == 0 {
 			return
 		}
-		offer := i.offerOf(batch)
+		offer := f.offerOf(batch)
 		offer.Now = true
-		for k, promised := range i.peers.replicas.Offer(ctx, offer) {
+		for k, promised := range f.peers.replicas.Offer(ctx, offer) {
 			p := batch[k]
 			p.stream.mu.Lock()
 			// The cover may have arrived before the promise.
-			if p.awaitsCover = promised && i.offeredLocked(p) == offer.Chunks[k]; p.awaitsCover {
-				i.flushes.later(p, promiseTime)
+			if p.awaitsCover = promised && f.offeredLocked(p) == offer.Chunks[k]; p.awaitsCover {
+				f.flushes.later(p, promiseTime)
 			} else {
-				i.flushes.ready.put(p)
+				f.flushes.ready.put(p)
 			}
 			p.stream.mu.Unlock()
 		}
 	}
 }
 
-func (i *Ingester) offerOf(chunks []*memChunk) (offer Offer) {
+func (f *flusher) offerOf(chunks []*memChunk) (offer Offer) {
 	for _, p := range chunks {
 		p.stream.mu.Lock()
-		offer.Chunks = append(offer.Chunks, i.offeredLocked(p))
+		offer.Chunks = append(offer.Chunks, f.offeredLocked(p))
 		p.stream.mu.Unlock()
 	}
 	return offer
@@ -165,14 +165,14 @@ func (i *Ingester) offerOf(chunks []*memChunk) (offer Offer) {
 
 // closeUnpromised closes the idle chunks of a stand-in for which no replica promises a cover. A stream that is idle on
 // a stand-in goes on at its replicas, so the other chunks stay open until their covers arrive, or until they are old.
-func (i *Ingester) closeUnpromised(ctx context.Context, idle []*memChunk) {
+func (f *flusher) closeUnpromised(ctx context.Context, idle []*memChunk) {
 	for batch := range slices.Chunk(idle, offerBatch) {
-		offer := i.offerOf(batch)
-		for k, promised := range i.peers.replicas.Offer(ctx, offer) {
+		offer := f.offerOf(batch)
+		for k, promised := range f.peers.replicas.Offer(ctx, offer) {
 			p := batch[k]
 			p.stream.mu.Lock()
 			if !promised && p.state == chunkOpen && p.size == offer.Chunks[k].Size {
-				i.sealer.closeChunkLocked(p, reasonIdle)
+				f.sealer.closeChunkLocked(p, reasonIdle)
 			}
 			p.stream.mu.Unlock()
 		}

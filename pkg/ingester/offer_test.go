@@ -76,7 +76,7 @@ func TestOverlapClosesNoChunk(t *testing.T) {
 		c.push(100)
 		n := c.running()[0]
 		var earlier OfferedChunk
-		n.streams.eachChunk(func(p *memChunk) { earlier = n.offeredLocked(p) })
+		n.streams.eachChunk(func(p *memChunk) { earlier = n.flusher.offeredLocked(p) })
 		earlier.First, earlier.Last = earlier.First-1, earlier.Last-1
 		for _, forced := range []bool{false, true} {
 			earlier.Forced = forced

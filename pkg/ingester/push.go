@@ -10,6 +10,7 @@ import (
 	"logstore/internal/monotime"
 	"logstore/internal/trace"
 	"logstore/pkg/format/chunk"
+	"logstore/pkg/format/schema"
 	"logstore/pkg/limits"
 	"logstore/pkg/model"
 	"logstore/pkg/push/writeapi"
@@ -57,6 +58,12 @@ func (i *Ingester) Push(ctx context.Context, tenant string, streams []writeapi.S
 	err := i.push(ctx, tenant, streams, i.limits.For(tenant))
 	span.End(err)
 	return err
+}
+
+// TransferIn stores entries that another member transfers. It is Push without the tenant's limits and without
+// observers, since these are not new lines.
+func (i *Ingester) TransferIn(ctx context.Context, tenant string, streams []writeapi.Stream) error {
+	return i.push(ctx, tenant, streams, transferLimits)
 }
 
 // push is Push with explicit limits.
@@ -241,7 +248,7 @@ func (i *Ingester) recordWrites(tenant string, ps *pushState) {
 // appendBatchLocked appends a batch to the open chunk of a stream for its timestamps.
 func (i *Ingester) appendBatchLocked(s *stream, id uint64, r entryBatch, data []byte, seg uint64, now int64, pairs *[]model.Pair) {
 	p := i.openLocked(s, id, r.Oldest, r.Newest, now)
-	if i.shouldCutBlockLocked(p, r.Newest) && i.endBlockLocked(p, r.Newest) {
+	if i.bounds.shouldCutBlockLocked(p, r.Newest) && i.endBlockLocked(p, r.Newest) {
 		i.sealer.closeChunkLocked(p, reasonFull)
 		p = i.openLocked(s, id, r.Oldest, r.Newest, now)
 	}
@@ -318,7 +325,7 @@ func (i *Ingester) openLocked(s *stream, id uint64, oldest, newest, now int64) *
 		p = s.lateChunkLocked(oldest)
 	}
 	if p != nil && p.id == id {
-		reason, ends := i.shouldCloseChunk(p, oldest, newest)
+		reason, ends := i.bounds.shouldCloseChunk(p, oldest, newest)
 		switch {
 		case !ends:
 			return p
@@ -344,7 +351,7 @@ func (i *Ingester) openLocked(s *stream, id uint64, oldest, newest, now int64) *
 // newChunk returns a new chunk with the version of the period of its first entry.
 func (i *Ingester) newChunk(s *stream, id uint64, ts, now int64) *memChunk {
 	version := byte(chunk.Version3)
-	if i.metadataAt(ts) {
+	if metadataAt(i.periods, ts) {
 		version = chunk.Version4
 	}
 	i.metrics.chunksCreated.Inc()
@@ -356,6 +363,6 @@ func (i *Ingester) newChunk(s *stream, id uint64, ts, now int64) *memChunk {
 }
 
 // metadataAt reports whether chunks at that time have the layout with metadata.
-func (i *Ingester) metadataAt(ts int64) bool {
-	return i.periods[i.periods.At(ts/int64(time.Millisecond))].Schema >= 13
+func metadataAt(periods schema.Periods, ts int64) bool {
+	return periods[periods.At(ts/int64(time.Millisecond))].Schema >= 13
 }

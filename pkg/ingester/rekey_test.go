@@ -31,10 +31,10 @@ func TestLinesThatWereDeletedBefore(t *testing.T) {
 	c.Tenant, c.Labels = "a", labels.FromStrings("app", "x")
 	replaced := map[string]bool{}
 	keys := &takenKeys{keys: replaced}
-	i := &Ingester{keys: keys, computing: make(chan struct{}, 1)}
+	f := &flusher{cfg: &Config{}, keys: keys, computing: make(chan struct{}, 1)}
 	for n := range 12 {
 		keys.unknown = n >= 8
-		data, ref, err := i.marshal(t.Context(), &memChunk{opened: 1e18 + int64(n)*1e9}, c, chunk.Options{Encoding: compress.Zstd, Version4: true})
+		data, ref, err := f.marshal(t.Context(), &memChunk{opened: 1e18 + int64(n)*1e9}, c, chunk.Options{Encoding: compress.Zstd, Version4: true})
 		require.NoError(t, err)
 		require.False(t, replaced[schema.ContentKey(ref)])
 		replaced[schema.ContentKey(ref)] = true

@@ -106,23 +106,23 @@ func (p *memChunk) keepDescriptionLocked(index int, description skipindex.Block)
 }
 
 // storeSkipIndex stores the skip index of a chunk. Errors are not fatal: queries then read the chunk.
-func (i *Ingester) storeSkipIndex(ctx context.Context, p *memChunk, o *object) {
-	if i.describer.skipIndexes == nil {
+func (f *flusher) storeSkipIndex(ctx context.Context, p *memChunk, o *object) {
+	if f.describer.skipIndexes == nil {
 		return
 	}
 	known := p.knownBlocks()
-	err := i.describer.skipIndexes.PutDescribed(ctx, o.row.entry.Ref, o.data, func(b *chunk.Block) (skipindex.Block, bool) {
+	err := f.describer.skipIndexes.PutDescribed(ctx, o.row.entry.Ref, o.data, func(b *chunk.Block) (skipindex.Block, bool) {
 		if raw := o.sourceOf(b); raw != nil {
-			defer i.compute()()
-			description := i.describer.describe(raw, b)
+			defer f.compute()()
+			description := f.describer.describe(raw, b)
 			return description, description.Entries > 0
 		}
 		description, ok := known[b.ID()]
 		return description, ok
 	})
 	if err != nil && ctx.Err() == nil {
-		i.metrics.skipIndexFailures.Inc()
-		i.log.Warn("cannot store skip index, queries read the whole chunk", "stream", p.stream.labels.String(), "tenant", p.stream.tenant.name, "err", err)
+		f.metrics.skipIndexFailures.Inc()
+		f.log.Warn("cannot store skip index, queries read the whole chunk", "stream", p.stream.labels.String(), "tenant", p.stream.tenant.name, "err", err)
 	}
 }
 

@@ -1,14 +1,10 @@
 package ingester
 
 import (
-	"errors"
 	"fmt"
-	"io"
-	"math"
 	"runtime"
 	"slices"
 	"sync"
-	"time"
 
 	"logstore/pkg/format/compress"
 	"logstore/pkg/format/skipindex"
@@ -143,52 +139,4 @@ func (r *fragmentReader) readFrames(f *fragment) ([]byte, error) {
 	_, err := place.file.ReadAt(r.frames, place.offset+int64(f.from))
 	runtime.KeepAlive(place.file)
 	return r.frames, err
-}
-
-// damagedAttempts is the number of attempts to flush a chunk with a damaged page. Then the rest is stored without that
-// page: otherwise the chunk would keep its memory and log segments forever.
-const damagedAttempts = 4
-
-// isDamage reports whether an error is caused by damaged data, so that retries are pointless.
-func isDamage(err error) bool {
-	return errors.Is(err, errRecord) || errors.Is(err, io.EOF)
-}
-
-// dropDamaged removes the fragments of a closed chunk whose pages are damaged, and logs what is lost. It returns an
-// error if a page cannot be read for another reason.
-func (i *Ingester) dropDamaged(p *memChunk) error {
-	s := p.stream
-	s.mu.Lock()
-	fragments := p.fragments
-	s.mu.Unlock()
-	bad := map[fragment]bool{}
-	var entries uint64
-	var why error
-	oldest, newest := int64(math.MaxInt64), int64(math.MinInt64)
-	var r fragmentReader
-	for _, f := range fragments {
-		_, err := r.read(&f)
-		if err == nil {
-			continue
-		}
-		if !isDamage(err) {
-			return err
-		}
-		bad[f], why = true, err
-		entries += uint64(f.entries)
-		oldest, newest = min(oldest, f.oldest), max(newest, f.newest)
-	}
-	if len(bad) == 0 {
-		return nil
-	}
-	i.metrics.lostEntries.Add(float64(entries))
-	i.log.Error("spilled entries lost, page damaged", "stream", s.labels.String(), "tenant", s.tenant.name,
-		"lines", entries, "from", time.Unix(0, oldest).UTC(), "through", time.Unix(0, newest).UTC(), "err", why)
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	// Copy on write: readers may hold the slice.
-	p.fragments = slices.DeleteFunc(slices.Clone(p.fragments), func(f fragment) bool { return bad[f] })
-	p.digest, p.totals, p.recounted = contentDigest{}, chunkTotals{}, nil // They have covered the lost entries.
-	i.memory.accountLocked(p)
-	return nil
 }

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"logstore/internal/monotime"
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/limits"
 	"logstore/pkg/model"
@@ -23,79 +22,43 @@ const transferBytes = 1 << 20
 // transferLimits are the limits of transferred entries, which were validated when they were pushed.
 var transferLimits = &limits.Limits{UnorderedWrites: true}
 
-// TransferIn stores entries that another member transfers. It is Push without the tenant's limits and without
-// observers, since these are not new lines.
-func (i *Ingester) TransferIn(ctx context.Context, tenant string, streams []writeapi.Stream) error {
-	return i.push(ctx, tenant, streams, transferLimits)
-}
-
 // transferOut transfers the chunks that could not be flushed to other members, up to a timeout. Transferred chunks are
 // marked as flushed; the rest stays in the log. All flushers have ended. It fails if there is no log for the rest.
-func (i *Ingester) transferOut() error {
-	if i.transfer == nil || i.flushes.outstanding.Load() == 0 {
+func (f *flusher) transferOut() error {
+	if f.transfer == nil || f.flushes.outstanding.Load() == 0 {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), i.cfg.ShutdownTimeout-i.cfg.ShutdownTimeout*2/3)
+	ctx, cancel := context.WithTimeout(context.Background(), f.cfg.ShutdownTimeout-f.cfg.ShutdownTimeout*2/3)
 	defer cancel()
 	begin, done, left := time.Now(), 0, 0
 	for k := range stripeCount {
-		for _, p := range i.streams.unflushed(k) {
+		for _, p := range f.streams.unflushed(k) {
 			err := ctx.Err()
 			if err == nil {
-				err = i.transferChunk(ctx, p)
+				err = f.transferChunk(ctx, p)
 			}
 			if err != nil {
 				if left == 0 {
-					i.log.Warn("cannot transfer chunk to peer", "tenant", p.stream.tenant.name, "stream", p.stream.labels.String(), "err", err)
+					f.log.Warn("cannot transfer chunk to peer", "tenant", p.stream.tenant.name, "stream", p.stream.labels.String(), "err", err)
 				}
 				left++
 				continue
 			}
-			i.indexed([]*memChunk{p})
+			f.indexed([]*memChunk{p})
 			done++
 		}
 	}
-	i.metrics.transferred.Add(float64(done))
-	i.log.Info("transferred unflushed chunks to peers", "chunks", done, "left", left, "duration", time.Since(begin))
-	if left > 0 && !i.logs.enabled() {
+	f.metrics.transferred.Add(float64(done))
+	f.log.Info("transferred unflushed chunks to peers", "chunks", done, "left", left, "duration", time.Since(begin))
+	if left > 0 && !f.logs.enabled() {
 		return fmt.Errorf("cannot flush or transfer everything: there is no write-ahead log, so %d chunks are lost", left)
 	}
 	return nil
 }
 
-// HasUnflushed reports whether there may be entries that are neither in the bucket nor transferred, including those of a
-// log that was not replayed completely.
-func (i *Ingester) HasUnflushed() bool {
-	if i.replayed.Load() == nil {
-		return true
-	}
-	for k := range stripeCount {
-		if len(i.streams.unflushed(k)) > 0 {
-			return true
-		}
-	}
-	return false
-}
-
-// FlushedBefore returns a time before which the chunks of all pushes that have returned are flushed. It returns the
-// zero time unless the ingester is running and the chunks of the replay are flushed, which have lines of any age.
-func (i *Ingester) FlushedBefore() time.Time {
-	opened := monotime.Now()
-	for k := range stripeCount {
-		for _, p := range i.streams.unflushed(k) {
-			opened = min(opened, p.opened)
-		}
-	}
-	oldest := monotime.Time(opened)
-	if replayed := i.replayed.Load(); replayed == nil || !oldest.After(*replayed) || i.State() != Running {
-		return time.Time{}
-	}
-	return oldest
-}
-
 // transferChunk sends the entries of a chunk.
-func (i *Ingester) transferChunk(ctx context.Context, p *memChunk) error {
-	c, err := p.assemble(i.cfg.BlockSize)
+func (f *flusher) transferChunk(ctx context.Context, p *memChunk) error {
+	c, err := p.assemble(f.cfg.BlockSize)
 	if err != nil {
 		return err
 	}
@@ -106,7 +69,7 @@ func (i *Ingester) transferChunk(ctx context.Context, p *memChunk) error {
 		if len(out[0].Entries) == 0 {
 			return nil
 		}
-		if err := i.transfer(ctx, s.tenant.name, out); err != nil {
+		if err := f.transfer(ctx, s.tenant.name, out); err != nil {
 			return err
 		}
 		out[0].Entries, size = out[0].Entries[:0], 0

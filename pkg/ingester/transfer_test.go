@@ -27,7 +27,7 @@ func TestHandOver(t *testing.T) {
 		defer other.end()
 		n := build(t, cfg, away, nil)
 		calls := 0
-		n.Ingester.transfer = func(ctx context.Context, tenant string, streams []writeapi.Stream) error {
+		n.flusher.transfer = func(ctx context.Context, tenant string, streams []writeapi.Stream) error {
 			calls++
 			return other.TransferIn(ctx, tenant, streams)
 		}
@@ -63,7 +63,7 @@ func TestHandOverFails(t *testing.T) {
 		away := newMemStore()
 		away.putObject = func(context.Context, model.ChunkRef) error { return errors.New("the store is away") }
 		n := build(t, cfg, away, nil)
-		n.Ingester.transfer = func(context.Context, string, []writeapi.Stream) error { return writeapi.ErrUnavailable }
+		n.flusher.transfer = func(context.Context, string, []writeapi.Stream) error { return writeapi.ErrUnavailable }
 		n.run()
 		require.Eventually(t, func() bool { return n.Ready() == nil }, waitLong, waitShort)
 		n.push("t1", app("a", at(1, "one")))
@@ -82,7 +82,7 @@ func TestHandOverFailsWithoutALog(t *testing.T) {
 		away := newMemStore()
 		away.putObject = func(context.Context, model.ChunkRef) error { return errors.New("the store is away") }
 		n := build(t, cfg, away, nil)
-		n.Ingester.transfer = func(context.Context, string, []writeapi.Stream) error { return writeapi.ErrUnavailable }
+		n.flusher.transfer = func(context.Context, string, []writeapi.Stream) error { return writeapi.ErrUnavailable }
 
 		ctx, stop := context.WithCancel(t.Context())
 		ended := make(chan error)
