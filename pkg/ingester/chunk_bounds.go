@@ -80,26 +80,6 @@ func (b *chunkBounds) shouldCutBlockLocked(p *memChunk, newest int64) bool {
 		passes(p.last, newest, p.last-p.blockStart)
 }
 
-// endBlockLocked cuts the head block of a chunk, before entries with the timestamp next, and reports whether the chunk
-// is full.
-func (i *Ingester) endBlockLocked(p *memChunk, next int64) bool {
-	size := p.b.HeadSize()
-	i.sealer.cutLocked(p)
-	from := p.blockStart
-	p.blockStart = p.last
-	if i.bounds.isFullLocked(p, from, next) {
-		return true
-	}
-	if p.appended-p.opened < int64(p.b.Blocks())*busyBlock && p.b.HeadSize() == 0 {
-		p.b.Reserve(size)
-	}
-	return false
-}
-
-// busyBlock is the time in which a stream must fill a block, in nanoseconds, to get the memory of a whole block at
-// once: the buffers of other streams grow gradually, since there may be very many of them.
-const busyBlock = int64(5 * time.Second)
-
 // isFullLocked reports whether the chunk has its target size, or three quarters of it and the last block passes a
 // multiple as above.
 func (b *chunkBounds) isFullLocked(p *memChunk, from, next int64) bool {

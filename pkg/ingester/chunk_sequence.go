@@ -22,14 +22,14 @@ const (
 )
 
 // nextSequenceLocked returns the sequence number of a new chunk, given the oldest timestamp of its first batch.
-func (i *Ingester) nextSequenceLocked(s *stream, oldest, now int64) uint64 {
+func (a *appender) nextSequenceLocked(s *stream, oldest, now int64) uint64 {
 	continues := func(newest int64) bool { return oldest-int64(time.Millisecond) < newest }
 	switch {
 	case s.hadChunk && continues(s.newest):
 		s.chunkSequence += sequenceStep
-	case s.hadChunk || !continues(i.streams.newestForgotten.Load()):
+	case s.hadChunk || !continues(a.streams.newestForgotten.Load()):
 		s.chunkSequence = 0
-	case !i.peers.exist():
+	case !a.peers.exist():
 		s.chunkSequence = uint64(time.Now().UnixNano())
 	default:
 		wall := time.Now().UnixNano()

@@ -88,6 +88,13 @@ func (l *logs) recordOf(ps *pushState) []byte {
 	return ps.compressed
 }
 
+// barEarlierReleases raises the bar for a compressed push that is in the log already.
+func (l *logs) barEarlierReleases() {
+	if err := l.bar.raise(); err != nil {
+		l.log.Warn("cannot bar earlier releases from the WAL", "dir", l.cfg.WALDir, "err", err)
+	}
+}
+
 // pushOf returns the content of a record of either kind of push, as readPush takes it. buffer is scratch memory.
 func pushOf(record []byte, buffer *[]byte) (push []byte, err error) {
 	switch record[0] {

@@ -153,7 +153,7 @@ func TestValuesInHeads(t *testing.T) {
 			n := start(t, cfg, newMemStore(), nil)
 			filler := 10
 			if layout == "builder" {
-				filler = n.smallChunk()
+				filler = n.appender.smallChunk()
 			}
 			s := app("a", at(plainBegin+1, strings.Repeat("x", filler)), at(plainBegin+2, c.line, c.metadata...))
 			n.push("t", s)

@@ -98,7 +98,6 @@ var (
 type Ingester struct {
 	cfg         Config
 	limits      *limits.Overrides
-	periods     schema.Periods
 	local       func(int) int
 	changes     *dataversion.WriteCounters
 	logsDamaged func(context.Context)
@@ -113,6 +112,7 @@ type Ingester struct {
 	truncator   *walTruncator
 	bounds      *chunkBounds
 	flusher     *flusher
+	appender    *appender
 	metrics     *metrics
 	// manyStreams is the number of selected streams from which on a query describes heads (chunkView.CachedBlockIndex).
 	manyStreams int
@@ -126,7 +126,7 @@ type Ingester struct {
 	// replayed is the time at which the replay has finished, nil before.
 	replayed atomic.Pointer[time.Time]
 
-	progress progress
+	progress *progress
 }
 
 // New opens the logs and truncates torn records. It starts nothing and replays nothing.
@@ -140,12 +140,12 @@ func New(cfg Config, deps Deps) (*Ingester, error) {
 	i := &Ingester{
 		cfg:         cfg.withDefaults(deps.IsSecondary != nil),
 		limits:      deps.Limits,
-		periods:     deps.Periods,
 		local:       deps.LocalStreams,
 		changes:     deps.Changes,
 		logsDamaged: deps.LogsDamaged,
 		log:         deps.Log,
 		manyStreams: manyStreams,
+		progress:    new(progress),
 		lifecycle:   new(lifecycle),
 	}
 	if i.local == nil {
@@ -220,6 +220,19 @@ func New(cfg Config, deps Deps) (*Ingester, error) {
 		rows:          make(chan *memChunk, 1024),
 		computing:     make(chan struct{}, i.cfg.SealWorkers),
 	}
+	i.appender = &appender{
+		cfg:       &i.cfg,
+		periods:   deps.Periods,
+		hasLogs:   i.logs.enabled(),
+		lifecycle: i.lifecycle,
+		streams:   i.streams,
+		memory:    i.memory,
+		peers:     i.peers,
+		bounds:    i.bounds,
+		sealer:    i.sealer,
+		metrics:   i.metrics,
+		log:       i.log,
+	}
 	i.metrics.register(deps.Registry, i.streams, i.memory, flushes, i.logs)
 	return i, nil
 }
@@ -254,6 +267,9 @@ func (i *Ingester) Ready() error {
 	}
 }
 
+// Progress returns the progress of the replay, the final one after its end.
+func (i *Ingester) Progress() Progress { return i.progress.snapshot() }
+
 // Replayed returns the error of Ready until the replay has finished.
 func (i *Ingester) Replayed() error {
 	if i.replayed.Load() != nil {
@@ -278,7 +294,7 @@ func (i *Ingester) Run(ctx context.Context) error {
 		flushers.Go(func() { i.logs.runDisk(work) })
 	}
 
-	err := i.replay(ctx)
+	err := i.newReplayer().run(ctx)
 	if err == nil {
 		i.replayed.Store(new(time.Now()))
 		i.lifecycle.enter(Running)
@@ -304,6 +320,22 @@ func (i *Ingester) Run(ctx context.Context) error {
 		err = nil
 	}
 	return errors.Join(err, closing)
+}
+
+func (i *Ingester) newReplayer() *replayer {
+	return &replayer{
+		streams:     i.streams,
+		memory:      i.memory,
+		appender:    i.appender,
+		spiller:     i.spiller,
+		logs:        i.logs,
+		progress:    i.progress,
+		onDamage:    i.logsDamaged,
+		metrics:     i.metrics,
+		log:         i.log,
+		known:       map[uint64]*replayStream{},
+		flushedSeqs: map[uint64]seqSet{},
+	}
 }
 
 // serve runs the flush loop and the WAL truncation until ctx ends.

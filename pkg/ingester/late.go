@@ -14,10 +14,10 @@ import "logstore/pkg/model"
 const maxLateChunks = 32
 
 // lateAfter returns the age, relative to the newest entry of the stream, beyond which an entry is late, in nanoseconds.
-func (i *Ingester) lateAfter() int64 { return int64(i.cfg.MaxChunkAge / 2) }
+func (a *appender) lateAfter() int64 { return int64(a.cfg.MaxChunkAge / 2) }
 
 // isLateLocked reports whether a batch with this newest timestamp is late.
-func (i *Ingester) isLateLocked(s *stream, newest int64) bool { return newest < s.newest-i.lateAfter() }
+func (a *appender) isLateLocked(s *stream, newest int64) bool { return newest < s.newest-a.lateAfter() }
 
 // lateChunkLocked returns the open chunk for late entries of the day of a timestamp, nil if there is none.
 func (s *stream) lateChunkLocked(ts int64) *memChunk {
@@ -30,7 +30,7 @@ func (s *stream) lateChunkLocked(ts int64) *memChunk {
 }
 
 // addLateLocked adds an open chunk for late entries.
-func (i *Ingester) addLateLocked(s *stream, p *memChunk) {
+func (a *appender) addLateLocked(s *stream, p *memChunk) {
 	var oldest *memChunk
 	open := 0
 	for _, q := range s.others {
@@ -44,21 +44,21 @@ func (i *Ingester) addLateLocked(s *stream, p *memChunk) {
 		}
 	}
 	if open >= maxLateChunks {
-		i.sealer.closeChunkLocked(oldest, reasonLate)
+		a.sealer.closeChunkLocked(oldest, reasonLate)
 	}
 	s.others = append(s.others, p)
 }
 
 // keepAsLateLocked turns the open chunk of a stream, which is followed by much newer entries, into one for late
 // entries: the first entries of a stream, or of a replay, may be late ones, and others may follow them.
-func (i *Ingester) keepAsLateLocked(s *stream) {
+func (a *appender) keepAsLateLocked(s *stream) {
 	p := s.open
 	s.open = nil
-	i.addLateLocked(s, p)
+	a.addLateLocked(s, p)
 }
 
 // mayBeLateLocked reports whether the open chunk may be one for late entries although newer ones follow it closely: a
 // replay reads pages and checkpoints first, which have the chunks of a stream in any order.
-func (i *Ingester) mayBeLateLocked(open *memChunk) bool {
-	return open.checkpoint != 0 && i.State() == Starting
+func (a *appender) mayBeLateLocked(open *memChunk) bool {
+	return open.checkpoint != 0 && a.lifecycle.state() == Starting
 }

@@ -9,8 +9,6 @@ import (
 
 	"logstore/internal/monotime"
 	"logstore/internal/trace"
-	"logstore/pkg/format/chunk"
-	"logstore/pkg/format/schema"
 	"logstore/pkg/limits"
 	"logstore/pkg/model"
 	"logstore/pkg/push/writeapi"
@@ -131,7 +129,7 @@ func (i *Ingester) encode(ps *pushState, t *tenantState, streams []writeapi.Stre
 		}
 		// pinStream returned with the stream locked.
 		lo := len(ps.enc.batches)
-		refused := s.encodeLocked(&ps.enc, in, k, lim, i.lateAfter(), now, i.cfg.NamedErrors)
+		refused := s.encodeLocked(&ps.enc, in, k, lim, i.appender.lateAfter(), now, i.cfg.NamedErrors)
 		if lo == len(ps.enc.batches) {
 			s.pins--
 		}
@@ -205,10 +203,10 @@ func (i *Ingester) appendPush(ps *pushState, seg uint64) {
 		s := item.s
 		s.mu.Lock()
 		for _, r := range ps.enc.batches[item.lo:item.hi] {
-			if i.isLateLocked(s, r.Newest) {
+			if i.appender.isLateLocked(s, r.Newest) {
 				late += r.Entries
 			}
-			i.appendBatchLocked(s, s.id, r, ps.enc.buf[r.lo:r.hi], seg, now, &ps.pairs)
+			i.appender.appendBatchLocked(s, s.id, r, ps.enc.buf[r.lo:r.hi], seg, now, &ps.pairs)
 			entries += r.Entries
 			bytes += r.hi - r.lo
 		}
@@ -243,126 +241,4 @@ func (i *Ingester) recordWrites(tenant string, ps *pushState) {
 	if first <= last {
 		i.changes.RecordWrite(tenant, first, last)
 	}
-}
-
-// appendBatchLocked appends a batch to the open chunk of a stream for its timestamps.
-func (i *Ingester) appendBatchLocked(s *stream, id uint64, r entryBatch, data []byte, seg uint64, now int64, pairs *[]model.Pair) {
-	p := i.openLocked(s, id, r.Oldest, r.Newest, now)
-	if i.bounds.shouldCutBlockLocked(p, r.Newest) && i.endBlockLocked(p, r.Newest) {
-		i.sealer.closeChunkLocked(p, reasonFull)
-		p = i.openLocked(s, id, r.Oldest, r.Newest, now)
-	}
-	p.verbatim = p.verbatim && isVerbatimBatch(r.Kind(), data, pairs)
-	p.attributed = p.attributed || r.attributed
-	if p.b == nil && i.staysSmall(len(p.small)+len(data), r.metadataBytes) {
-		p.appendSmall(r.Kind(), data, r.Entries, r.Oldest, r.Newest)
-	} else {
-		if p.b == nil {
-			i.promoteLocked(p, pairs)
-		}
-		if p.replayed {
-			// New entries must not be in the same block as those that are in a checkpoint already.
-			i.sealer.cutLocked(p)
-			p.checkpointed, p.replayed = p.b.Blocks(), false
-		}
-		i.beforeBatchLocked(p, r.Kind())
-		if err := appendBatch(p.b, r.Kind(), data, pairs); err != nil {
-			// The push was encoded by this process, or its checksum was valid.
-			i.log.Error("BUG: cannot append logged batch", "stream", s.labels.String(), "err", err)
-			i.metrics.lostBatches.Inc()
-			return
-		}
-	}
-	p.seqs.add(r.seq)
-	if i.logs.enabled() {
-		p.fresh.add(r.seq)
-		if p.segment == 0 || seg < p.segment {
-			p.segment = seg
-		}
-	}
-	p.countBatchLocked(&r, data, pairs)
-	p.first, p.last = min(p.first, r.Oldest), max(p.last, r.Newest)
-	p.size += len(data)
-	if i.peers.exist() {
-		p.digest.add(r.Kind(), data)
-	}
-	i.appendedLocked(p, now)
-}
-
-// beforeBatchLocked cuts the head block where the builder would do so by itself, without sending it to the sealers.
-func (i *Ingester) beforeBatchLocked(p *memChunk, kind byte) {
-	if kind == writeapi.KindWithMetadata && !p.withMetadata {
-		i.sealer.cutLocked(p)
-		p.withMetadata = true
-	}
-}
-
-// appendedLocked updates a chunk after an append: it cuts the head block or closes the chunk if it is large enough.
-func (i *Ingester) appendedLocked(p *memChunk, now int64) {
-	s := p.stream
-	p.appended = now
-	s.newest = max(s.newest, p.last)
-	switch {
-	case p.b == nil:
-		if p.size >= 4*i.cfg.TargetSize {
-			i.sealer.closeChunkLocked(p, reasonFull)
-		}
-	case p.b.HeadSize() >= p.b.BlockSize(i.cfg.BlockSize):
-		if i.endBlockLocked(p, p.last) {
-			i.sealer.closeChunkLocked(p, reasonFull)
-		}
-	}
-	i.sealer.filterHeadLocked(p, now)
-	i.memory.accountLocked(p)
-}
-
-// openLocked returns the open chunk of a stream for entries from oldest through newest. It closes the previous one if
-// these entries must not be added to it.
-func (i *Ingester) openLocked(s *stream, id uint64, oldest, newest, now int64) *memChunk {
-	p := s.open
-	late := i.isLateLocked(s, newest) && (p == nil || oldest < p.first)
-	if late {
-		p = s.lateChunkLocked(oldest)
-	}
-	if p != nil && p.id == id {
-		reason, ends := i.bounds.shouldCloseChunk(p, oldest, newest)
-		switch {
-		case !ends:
-			return p
-		case reason == reasonAge && (oldest-p.last > i.lateAfter() || i.mayBeLateLocked(p)):
-			i.keepAsLateLocked(s)
-		default:
-			i.sealer.closeChunkLocked(p, reason)
-		}
-	} else if p != nil {
-		i.sealer.closeChunkLocked(p, reasonForced)
-	}
-	p = i.newChunk(s, id, oldest, now)
-	p.sequence = i.nextSequenceLocked(s, oldest, now)
-	p.firstOfStream, s.hadChunk = !s.hadChunk, true
-	if late {
-		i.addLateLocked(s, p)
-	} else {
-		s.open = p
-	}
-	return p
-}
-
-// newChunk returns a new chunk with the version of the period of its first entry.
-func (i *Ingester) newChunk(s *stream, id uint64, ts, now int64) *memChunk {
-	version := byte(chunk.Version3)
-	if metadataAt(i.periods, ts) {
-		version = chunk.Version4
-	}
-	i.metrics.chunksCreated.Inc()
-	i.streams.unflushedChunks.Add(1)
-	return &memChunk{
-		stream: s, id: id, opened: now, appended: now,
-		chunkContent: chunkContent{version: version, first: math.MaxInt64, last: math.MinInt64, blockStart: ts, verbatim: true},
-	}
-}
-
-// metadataAt reports whether chunks at that time have the layout with metadata.
-func metadataAt(periods schema.Periods, ts int64) bool {
-	return periods[periods.At(ts/int64(time.Millisecond))].Schema >= 13
 }

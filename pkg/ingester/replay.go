@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -13,9 +14,7 @@ import (
 	"logstore/internal/backoff"
 	"logstore/internal/monotime"
 	"logstore/pkg/format/chunk"
-	"logstore/pkg/format/skipindex"
 	"logstore/pkg/model"
-	"logstore/pkg/push/writeapi"
 	"logstore/pkg/wal"
 )
 
@@ -51,23 +50,33 @@ type progress struct {
 	done, total, entries, begin atomic.Int64
 }
 
-// Progress returns the progress of the replay, the final one after its end.
-func (i *Ingester) Progress() Progress {
-	p := Progress{Done: i.progress.done.Load(), Total: i.progress.total.Load(), Entries: i.progress.entries.Load()}
-	if b := i.progress.begin.Load(); b != 0 {
-		p.Elapsed = time.Duration(monotime.Now() - b)
+func (p *progress) snapshot() Progress {
+	now := Progress{Done: p.done.Load(), Total: p.total.Load(), Entries: p.entries.Load()}
+	if b := p.begin.Load(); b != 0 {
+		now.Elapsed = time.Duration(monotime.Now() - b)
 	}
-	return p
+	return now
 }
 
 // replayer reads the logs and appends their entries to streams. Most of the work of a replay is compression, which the
 // sealers do concurrently.
 type replayer struct {
-	i       *Ingester
-	known   map[uint64]*replayStream
-	marks   map[uint64]seqSet
-	highest uint64
-	pairs   []model.Pair
+	streams  *streamMap
+	memory   *memoryAccount
+	appender *appender
+	spiller  *spiller
+	logs     *logs
+	progress *progress
+	// onDamage is Deps.LogsDamaged.
+	onDamage func(context.Context)
+	metrics  *metrics
+	log      *slog.Logger
+
+	known map[uint64]*replayStream
+	// flushedSeqs has the flushed sequence numbers of each stream.
+	flushedSeqs map[uint64]seqSet
+	highest     uint64
+	pairs       []model.Pair
 	// page is the buffer for a decompressed page or push.
 	page []byte
 
@@ -96,54 +105,53 @@ type orphan struct {
 	seg  uint64
 }
 
-// replay restores the entries that were logged and not flushed.
-func (i *Ingester) replay(ctx context.Context) error {
-	if !i.logs.enabled() {
+// run restores the entries that were logged and not flushed.
+func (r *replayer) run(ctx context.Context) error {
+	if !r.logs.enabled() {
 		return nil
 	}
-	i.metrics.replayActive.Set(1)
-	defer i.metrics.replayActive.Set(0)
+	r.metrics.replayActive.Set(1)
+	defer r.metrics.replayActive.Set(0)
 	begin := time.Now()
-	i.progress.begin.Store(monotime.Of(begin))
-	i.progress.total.Store(i.logs.size())
-	r := &replayer{i: i, known: map[uint64]*replayStream{}, marks: map[uint64]seqSet{}, lastProgress: begin}
-	err := r.read(ctx, i.logs.flushed, r.readMarks)
+	r.progress.begin.Store(monotime.Of(begin))
+	r.progress.total.Store(r.logs.size())
+	r.lastProgress = begin
+	err := r.read(ctx, r.logs.flushed, r.readMarks)
 	if err == nil {
-		err = r.read(ctx, i.logs.checkpoints, r.readCheckpoint)
+		err = r.read(ctx, r.logs.checkpoints, r.readCheckpoint)
 	}
 	if err == nil {
-		err = r.read(ctx, i.logs.data, r.readPush)
+		err = r.read(ctx, r.logs.data, r.readPush)
 	}
 	if err != nil {
 		return fmt.Errorf("cannot replay the log: %w", err)
 	}
 	r.adoptOrphans()
 	r.finish(begin)
-	if r.damages+r.lost > 0 && i.logsDamaged != nil {
-		i.logsDamaged(ctx)
+	if r.damages+r.lost > 0 && r.onDamage != nil {
+		r.onDamage(ctx)
 	}
 	return nil
 }
 
 // finish sets the next stream and sequence numbers.
 func (r *replayer) finish(begin time.Time) {
-	i := r.i
-	i.streams.nextID.Store(r.highest)
+	r.streams.nextID.Store(r.highest)
 	for id, rs := range r.known {
 		if rs.s != nil && rs.s.id == id {
 			rs.s.lastSeq = max(rs.s.lastSeq, rs.seen.last())
 		}
 	}
 	took := time.Since(begin)
-	i.progress.done.Store(i.progress.total.Load())
-	i.metrics.replaySeconds.Set(took.Seconds())
-	i.metrics.recoveredEntries.Add(float64(i.progress.entries.Load()))
+	r.progress.done.Store(r.progress.total.Load())
+	r.metrics.replaySeconds.Set(took.Seconds())
+	r.metrics.recoveredEntries.Add(float64(r.progress.entries.Load()))
 	if r.lost > 0 {
-		i.log.Error("WAL corrupt, batches of unknown streams lost", "batches", r.lost)
-		i.metrics.lostBatches.Add(float64(r.lost))
+		r.log.Error("WAL corrupt, batches of unknown streams lost", "batches", r.lost)
+		r.metrics.lostBatches.Add(float64(r.lost))
 	}
-	if i.progress.total.Load() > 0 {
-		i.log.Info("WAL replay finished", "bytes", i.progress.total.Load(), "entries", i.progress.entries.Load(), "streams", r.recovered,
+	if r.progress.total.Load() > 0 {
+		r.log.Info("WAL replay finished", "bytes", r.progress.total.Load(), "entries", r.progress.entries.Load(), "streams", r.recovered,
 			"flushed_batches", r.left, "damages", r.damages, "duration", took)
 	}
 }
@@ -159,8 +167,8 @@ func (r *replayer) read(ctx context.Context, log *wal.Log, fn func(b []byte, at 
 		seg, offset := reader.Position()
 		if err := fn(reader.Record(), wal.Position{Segment: seg, Offset: offset}); err != nil {
 			r.damages++
-			r.i.metrics.corruptions.Inc()
-			r.i.log.Error("unknown WAL record, skipping", "segment", seg, "offset", offset, "err", err)
+			r.metrics.corruptions.Inc()
+			r.log.Error("unknown WAL record, skipping", "segment", seg, "offset", offset, "err", err)
 		}
 		done, _ := reader.Progress()
 		r.report(r.base + done)
@@ -169,18 +177,18 @@ func (r *replayer) read(ctx context.Context, log *wal.Log, fn func(b []byte, at 
 	r.base += done
 	for _, d := range reader.Damages() {
 		r.damages++
-		r.i.metrics.corruptions.Inc()
-		r.i.log.Error("WAL corrupt, skipping the damaged part", "file", d.File, "offset", d.Offset, "bytes", d.Length, "reason", d.Reason)
+		r.metrics.corruptions.Inc()
+		r.log.Error("WAL corrupt, skipping the damaged part", "file", d.File, "offset", d.Offset, "bytes", d.Length, "reason", d.Reason)
 	}
 	return reader.Err()
 }
 
 func (r *replayer) report(done int64) {
-	r.i.progress.done.Store(done)
+	r.progress.done.Store(done)
 	if now := time.Now(); now.Sub(r.lastProgress) >= progressPeriod {
 		r.lastProgress = now
-		p := r.i.Progress()
-		r.i.log.Info("replaying WAL", "percent", 100*p.Done/max(p.Total, 1), "bytes", p.Total, "entries", p.Entries, "elapsed", p.Elapsed.Round(time.Second))
+		p := r.progress.snapshot()
+		r.log.Info("replaying WAL", "percent", 100*p.Done/max(p.Total, 1), "bytes", p.Total, "entries", p.Entries, "elapsed", p.Elapsed.Round(time.Second))
 	}
 }
 
@@ -190,8 +198,8 @@ func (r *replayer) readMarks(b []byte, _ wal.Position) error {
 	}
 	return readMarks(b[1:], func(id uint64, seqs seqSet) {
 		r.highest = max(r.highest, id)
-		seqs.union(r.marks[id])
-		r.marks[id] = seqs
+		seqs.union(r.flushedSeqs[id])
+		r.flushedSeqs[id] = seqs
 	})
 }
 
@@ -199,7 +207,7 @@ func (r *replayer) readMarks(b []byte, _ wal.Position) error {
 func (r *replayer) define(def definition) *replayStream {
 	rs := r.known[def.id]
 	if rs == nil {
-		rs = &replayStream{def: def, seen: slices.Clone(r.marks[def.id])}
+		rs = &replayStream{def: def, seen: slices.Clone(r.flushedSeqs[def.id])}
 		r.known[def.id] = rs
 		r.highest = max(r.highest, def.id)
 	}
@@ -211,15 +219,15 @@ func (r *replayer) stream(rs *replayStream) {
 	if rs.s != nil {
 		return
 	}
-	t := r.i.streams.pinTenant(rs.def.tenant)
+	t := r.streams.pinTenant(rs.def.tenant)
 	defer t.unpin()
 	s := newStream(rs.def.id, t, rs.def.labels, labels.StableHash(rs.def.labels))
-	rs.s, _ = r.i.streams.add(s, func() bool { return true })
+	rs.s, _ = r.streams.add(s, func() bool { return true })
 	if rs.s == s {
 		t.streams.Add(1)
 		r.recovered++
-		r.i.metrics.streamsCreated.WithLabelValues(t.name).Inc()
-		r.i.metrics.recoveredStreams.Inc()
+		r.metrics.streamsCreated.WithLabelValues(t.name).Inc()
+		r.metrics.recoveredStreams.Inc()
 	}
 }
 
@@ -237,7 +245,7 @@ func (r *replayer) readCheckpoint(b []byte, at wal.Position) error {
 	rs := r.define(def)
 	if rs.seen.containsAll(seqs) {
 		r.left++
-		r.i.metrics.duplicates.Inc()
+		r.metrics.duplicates.Inc()
 		return nil
 	}
 	rs.seen.union(seqs)
@@ -274,14 +282,14 @@ func (r *replayer) readPage(b []byte, at wal.Position) error {
 
 // indexPage completes the fragments of a page. The log does not have the skip indexes, so they are built again.
 func (r *replayer) indexPage(seg uint64, offset int64, frames []byte, size int, fragments []*fragment) error {
-	file, err := r.i.spiller.segmentFile(seg)
+	file, err := r.spiller.segmentFile(seg)
 	if err != nil {
 		return err
 	}
 	if r.page, err = pageEncoding.AppendDecompress(r.page[:0], frames, size, size); err != nil {
 		return err
 	}
-	return r.i.spiller.indexPage(pagePlace{file: file, offset: offset}, frames, r.page, fragments)
+	return r.spiller.indexPage(pagePlace{file: file, offset: offset}, frames, r.page, fragments)
 }
 
 // takeFragment adds a fragment of a page to its chunk, unless that was flushed or replayed before.
@@ -289,16 +297,16 @@ func (r *replayer) takeFragment(item *pageItem, seg uint64, now int64) {
 	rs, f := r.define(item.def), item.fragment
 	if rs.seen.containsAll(item.seqs) {
 		r.left++
-		r.i.metrics.duplicates.Inc()
+		r.metrics.duplicates.Inc()
 		return
 	}
 	rs.seen.union(item.seqs)
 	r.stream(rs)
-	r.i.progress.entries.Add(int64(f.entries))
+	r.progress.entries.Add(int64(f.entries))
 	s := rs.s
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	p := r.i.openLocked(s, rs.def.id, f.oldest, f.newest, now)
+	p := r.appender.openLocked(s, rs.def.id, f.oldest, f.newest, now)
 	p.addFragmentLocked(f)
 	p.seqs.union(item.seqs)
 	p.first, p.last = min(p.first, f.oldest), max(p.last, f.newest)
@@ -306,14 +314,12 @@ func (r *replayer) takeFragment(item *pageItem, seg uint64, now int64) {
 	if p.checkpoint == 0 || seg < p.checkpoint {
 		p.checkpoint = seg
 	}
-	r.i.appendedLocked(p, now)
+	r.appender.appendedLocked(p, now)
 }
 
 func (r *replayer) readPush(b []byte, at wal.Position) error {
 	if b[0] == recordCompressedPush {
-		if err := r.i.logs.bar.raise(); err != nil {
-			r.i.log.Warn("cannot bar earlier releases from the WAL", "dir", r.i.cfg.WALDir, "err", err)
-		}
+		r.logs.barEarlierReleases()
 	}
 	b, err := pushOf(b, &r.page)
 	if err != nil {
@@ -330,25 +336,24 @@ func (r *replayer) readPush(b []byte, at wal.Position) error {
 
 // take appends a batch to its stream, unless it was flushed or replayed before.
 func (r *replayer) take(rs *replayStream, run entryBatch, data []byte, seg uint64) {
-	i := r.i
 	if rs.seen.contains(run.seq) {
 		r.left++
-		i.metrics.duplicates.Inc()
+		r.metrics.duplicates.Inc()
 		return
 	}
 	rs.seen.add(run.seq)
 	r.stream(rs)
 	if err := run.Scan(data); err != nil {
-		i.log.Error("cannot read WAL batch, skipping", "stream", rs.def.labels.String(), "segment", seg, "err", err)
-		i.metrics.lostBatches.Inc()
+		r.log.Error("cannot read WAL batch, skipping", "stream", rs.def.labels.String(), "segment", seg, "err", err)
+		r.metrics.lostBatches.Inc()
 		return
 	}
 	run.inspect(data, &r.pairs)
 	rs.s.mu.Lock()
-	i.appendBatchLocked(rs.s, rs.def.id, run, data, seg, monotime.Now(), &r.pairs)
+	r.appender.appendBatchLocked(rs.s, rs.def.id, run, data, seg, monotime.Now(), &r.pairs)
 	rs.s.mu.Unlock()
-	i.progress.entries.Add(int64(run.Entries))
-	i.metrics.recoveredBytes.Add(float64(len(data)))
+	r.progress.entries.Add(int64(run.Entries))
+	r.metrics.recoveredBytes.Add(float64(len(data)))
 }
 
 func (r *replayer) orphan(id uint64, run entryBatch, data []byte, seg uint64) {
@@ -366,7 +371,7 @@ func (r *replayer) adoptOrphans() {
 	for _, o := range r.orphans {
 		if rs := r.known[o.id]; rs != nil {
 			r.take(rs, o.run, o.data, o.seg)
-		} else if !r.marks[o.id].contains(o.run.seq) {
+		} else if !r.flushedSeqs[o.id].contains(o.run.seq) {
 			r.lost++
 		}
 	}
@@ -375,17 +380,16 @@ func (r *replayer) adoptOrphans() {
 
 // waitMemory applies the memory limits of pushes to the replay: it waits until enough was compressed and flushed.
 func (r *replayer) waitMemory(ctx context.Context) error {
-	i := r.i
-	i.memory.signalIfShort()
-	if err := i.memory.waitHeads(ctx, nil); err != nil && !errors.Is(err, ErrMemory) {
+	r.memory.signalIfShort()
+	if err := r.memory.waitHeads(ctx, nil); err != nil && !errors.Is(err, ErrMemory) {
 		return err
 	}
-	for i.memory.used.Load() > i.memory.limit() {
-		notify(i.memory.signal)
+	for r.memory.used.Load() > r.memory.limit() {
+		notify(r.memory.signal)
 		if err := backoff.Sleep(ctx, 5*time.Millisecond); err != nil {
 			return err
 		}
-		r.report(i.progress.done.Load())
+		r.report(r.progress.done.Load())
 	}
 	return nil
 }
@@ -394,52 +398,25 @@ func (r *replayer) waitMemory(ctx context.Context) error {
 func (r *replayer) appendCheckpoint(rs *replayStream, seqs seqSet, object []byte, seg uint64) error {
 	c, err := chunk.Open(object)
 	if err != nil {
-		r.i.metrics.lostBatches.Inc()
+		r.metrics.lostBatches.Inc()
 		return err
 	}
-	i, s, now := r.i, rs.s, monotime.Now()
+	s, now := rs.s, monotime.Now()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	first, last, _ := c.Bounds()
-	p := i.openLocked(s, rs.def.id, first, last, now)
+	p := r.appender.openLocked(s, rs.def.id, first, last, now)
 	if p.b == nil {
-		i.promoteLocked(p, &r.pairs)
+		r.appender.promoteLocked(p, &r.pairs)
 	}
 	p.replayed = true
-	i.progress.entries.Add(int64(i.appendChunkLocked(p, c)))
+	r.progress.entries.Add(int64(r.appender.appendChunkLocked(p, c)))
 	p.seqs.union(seqs)
 	p.first, p.last = min(p.first, first), max(p.last, last)
 	p.size += c.Bytes() + 1
 	if p.checkpoint == 0 || seg < p.checkpoint {
 		p.checkpoint = seg
 	}
-	i.appendedLocked(p, now)
+	r.appender.appendedLocked(p, now)
 	return nil
-}
-
-// appendChunkLocked appends the entries of c to p.
-func (i *Ingester) appendChunkLocked(p *memChunk, c *chunk.Chunk) (entries int) {
-	it := chunk.Iterate(c)
-	defer it.Close()
-	for it.Next() {
-		meta := it.Metadata()
-		if len(meta) > 0 {
-			i.beforeBatchLocked(p, writeapi.KindWithMetadata)
-		}
-		p.attributed = p.attributed || hasAttributes(meta)
-		p.verbatim = p.verbatim && skipindex.IsVerbatim(it.Line())
-		if err := p.b.Append(it.Timestamp(), it.Line(), meta); err != nil {
-			i.log.Error("BUG: cannot append checkpoint entry", "stream", p.stream.labels.String(), "err", err)
-			i.metrics.lostBatches.Inc()
-		}
-		entries++
-		if p.b.HeadSize() >= p.b.BlockSize(i.cfg.BlockSize) {
-			i.sealer.cutLocked(p)
-		}
-	}
-	if err := it.Err(); err != nil {
-		i.log.Error("cannot read checkpoint to its end", "stream", p.stream.labels.String(), "err", err)
-		i.metrics.lostBatches.Inc()
-	}
-	return entries
 }

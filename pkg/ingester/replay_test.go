@@ -15,7 +15,7 @@ import (
 // flush does if the replay closes a chunk.
 func TestPageIsCompleteWhenChunksHaveIt(t *testing.T) {
 	n := build(t, testConfig(t.TempDir()), newMemStore(), nil)
-	r := &replayer{i: n.Ingester, known: map[uint64]*replayStream{}}
+	r := n.newReplayer()
 	var streams []*stream
 	w := &spill{}
 	for k, name := range []string{"first", "second"} {

@@ -14,7 +14,7 @@ var smallBuffers = bufpool.New(256, 9)
 // smallChunk returns the size up to which a chunk keeps its batches as they were pushed: a quarter of a block. Beyond
 // it they are moved to a builder. Tenants with very many streams have few entries in each, for which the overhead of a
 // builder is too large.
-func (i *Ingester) smallChunk() int { return i.cfg.BlockSize / 4 }
+func (a *appender) smallChunk() int { return a.cfg.BlockSize / 4 }
 
 // A builder has each text of metadata once, and batches repeat it for each entry. From heavyMetadata bytes for an entry
 // and leastPromoted bytes of batches on, a builder is the smaller of the two.
@@ -25,11 +25,11 @@ const (
 
 // staysSmall reports whether a small chunk keeps its batches at a size. metadata is the size of the metadata of its
 // newest batch's first entry. Only batches can be spilled, so no chunk is promoted early while memory is short.
-func (i *Ingester) staysSmall(size, metadata int) bool {
-	if metadata >= heavyMetadata && size > leastPromoted && i.memory.used.Load() < i.memory.softLimit()/2 {
+func (a *appender) staysSmall(size, metadata int) bool {
+	if metadata >= heavyMetadata && size > leastPromoted && a.memory.used.Load() < a.memory.softLimit()/2 {
 		return false
 	}
-	return size <= i.smallChunk()
+	return size <= a.smallChunk()
 }
 
 // appendSmall appends a batch to a small chunk.
@@ -52,18 +52,18 @@ func (p *memChunk) appendSmall(kind byte, data []byte, entries int, oldest, newe
 }
 
 // promoteLocked moves the batches of a small chunk to a builder.
-func (i *Ingester) promoteLocked(p *memChunk, pairs *[]model.Pair) {
+func (a *appender) promoteLocked(p *memChunk, pairs *[]model.Pair) {
 	p.b = chunk.NewBuilder(p.version)
 	p.withMetadata = p.version >= chunk.Version4
 	small, shared := p.small, p.smallShared
 	p.small, p.smallShared, p.smallEntries, p.smallMarks = nil, false, 0, nil
 	admit := func(kind byte, _ []byte) bool {
-		i.beforeBatchLocked(p, kind)
+		a.beforeBatchLocked(p, kind)
 		return true
 	}
 	if err := appendSmallBatches(p.b, small, pairs, admit); err != nil {
-		i.log.Error("BUG: cannot read back batch", "stream", p.stream.labels.String(), "err", err)
-		i.metrics.lostBatches.Inc()
+		a.log.Error("BUG: cannot read back batch", "stream", p.stream.labels.String(), "err", err)
+		a.metrics.lostBatches.Inc()
 	}
 	if !shared {
 		smallBuffers.Put(small)
