@@ -129,7 +129,7 @@ func TestSmallChunksWait(t *testing.T) {
 			cfg.SyncPeriod = 0
 			n := start(t, cfg, store, nil)
 			defer n.end()
-			n.bounds.checkpointsLong.Store(c.long)
+			n.flusher.bounds.checkpointsLong.Store(c.long)
 			for _, ts := range c.times {
 				n.push("t", app("a", at(ts, strings.Repeat("x", c.line+1))))
 			}
@@ -196,7 +196,7 @@ func TestSecondWaits(t *testing.T) {
 		cfg.MaxChunkAge, cfg.SmallChunkAge = time.Hour, 0
 		store := newMemStore()
 		n := start(t, cfg, store, nil)
-		n.peers.isSecondary = func(_ string, hash uint64) bool { return hash == app("b").Hash }
+		n.flusher.peers.isSecondary = func(_ string, hash uint64) bool { return hash == app("b").Hash }
 		for _, name := range []string{"a", "b"} {
 			n.push("t", app(name, at(0, "x"), at(int64(40*time.Minute), "x")))
 			n.push("t", app(name, at(int64(70*time.Minute), "y")))

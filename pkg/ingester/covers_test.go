@@ -140,7 +140,7 @@ func TestStandInStoresItsLines(t *testing.T) {
 func TestCoversWithOneReplica(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newTrio(t)
-		c.running()[1].peers.replicas = nil
+		c.running()[1].flusher.peers.replicas = nil
 		c.push(100)
 		c.push(1, 1)
 		c.stop(0)

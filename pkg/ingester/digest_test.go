@@ -19,7 +19,7 @@ func (silentPeers) Owns(string, uint64) bool { return true }
 
 func startReplica(t *testing.T, dir string) *node {
 	n := build(t, testConfig(dir), newMemStore(), nil)
-	n.peers.replicas = silentPeers{}
+	n.flusher.peers.replicas = silentPeers{}
 	n.run()
 	require.Eventually(t, func() bool { return n.Ready() == nil }, waitLong, waitShort)
 	return n

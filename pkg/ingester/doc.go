@@ -17,6 +17,24 @@
 //   - cover: a chunk that a peer has stored, and whose time range overlaps a chunk in memory.
 //   - checkpoint: the entries of a larger chunk, written again because only old segments have them.
 //
+// # Parts
+//
+// Ingester takes pushes and queries, frees memory when it is short (memory_pressure.go), and starts and stops its parts
+// (parts.go). No part knows the Ingester, and each uses only the parts above it in this list:
+//
+//   - logs: the three write-ahead logs, the writes in flight, and the usage of their disk.
+//   - describer: builds the skip indexes of blocks and heads in memory.
+//   - sealer: cuts and compresses blocks, closes chunks, and puts them into the flushQueue.
+//   - spiller: moves the batches of small chunks into pages.
+//   - walTruncator: decides which segments can be removed; writes checkpoints, and drains the logs.
+//   - flusher: stores closed chunks, agrees with the other replicas on who stores what, and transfers at a shutdown.
+//   - appender: adds batches to the chunks of a stream.
+//   - replayer: reads the logs at the start, and hands their batches to the appender.
+//
+// They share the streams with their chunks (streamMap), the count of memory (memoryAccount), the State (lifecycle), the
+// closed chunks (flushQueue), the rules for the ends of blocks and chunks (chunkBounds), and the view of the other
+// replicas (peers).
+//
 // # Logs
 //
 // There are three write-ahead logs. FORMAT.md describes their records. Their directories are:
@@ -75,13 +93,30 @@
 //
 // Each chunk has a digest of its batches (digest.go). By it a query sees that replicas agree, and reads only one.
 //
+// # Locks
+//
+// These locks are taken in this order:
+//
+//	spiller.mu      the page that is being collected, and the file of the last page
+//	stripe.mu       the streams of one stripe of the streamMap
+//	stream.mu       a stream and its chunks, except for the fields that belong to the running flush (flushState)
+//	index.mu        the label index of a tenant
+//	flushQueue.mu   the chunks that wait for their next attempt
+//
+// These are taken without any of those:
+//
+//	streamMap.mu    the map of tenants
+//	logs.removing   serializes the removal of segments; it precedes flushedRefs.mu
+//	flushedRefs.mu  the segments that the records of flushes refer to
+//	disk.reading    serializes the checks of the disk; it precedes flushQueue.mu
+//	rollbackBar.mu  serializes the changes of the bar against earlier releases
+//
+// The mutexes of a queue, of inflightAppends and of a wal.Log are innermost. Only spiller.mu, logs.removing,
+// disk.reading and rollbackBar.mu are held during I/O or compression. All other shared state is atomic.
+//
 // # Caveats
 //
 // A replay does not enforce limits. If the object or the index entries of a chunk cannot be stored, the ingester
 // retries forever, and the chunk stays readable; the memory limit rejects pushes meanwhile. After a crash between
 // storing a chunk and logging that, the replay restores the chunk, and it is stored again. Queries drop the duplicates.
-//
-// Lock order: spiller.mu, stripe.mu, stream.mu, index.mu, flushQueue.mu. The mutexes of queues, inflightAppends,
-// flushedRefs and the logs are innermost locks. Only three locks are held during I/O or compression: spiller.mu,
-// which serializes the writers of pages, logs.removing, and disk.reading.
 package ingester

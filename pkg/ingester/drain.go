@@ -66,7 +66,9 @@ func (t *walTruncator) beginRequestedDrain(r drainRequest) {
 // waitsForLocked reports whether a chunk keeps a segment that the drain is to remove.
 func (d *drain) waitsForLocked(p *memChunk) bool {
 	data := p.oldestSegmentLocked()
-	return data != 0 && data < d.data || p.checkpoint != 0 && p.checkpoint < d.parts
+	keepsData := data != 0 && data < d.data
+	keepsParts := p.checkpoint != 0 && p.checkpoint < d.parts
+	return keepsData || keepsParts
 }
 
 // continueDrain begins a drain if one is due, and closes the chunks that the running drain waits for. That is repeated

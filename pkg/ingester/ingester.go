@@ -1,12 +1,10 @@
 package ingester
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
-	"math/rand/v2"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -94,39 +92,39 @@ var (
 	ErrLog = fmt.Errorf("%w: cannot write the log", writeapi.ErrUnavailable)
 )
 
-// Ingester holds the recent entries of all tenants. It is safe for concurrent use.
+// Ingester holds the recent entries of all tenants. It takes pushes and queries, and starts and stops its parts, which
+// the package comment lists. It is safe for concurrent use.
 type Ingester struct {
-	cfg         Config
+	cfg         *Config
 	limits      *limits.Overrides
 	local       func(int) int
 	changes     *dataversion.WriteCounters
 	logsDamaged func(context.Context)
 	log         *slog.Logger
-	lifecycle   *lifecycle
-	memory      *memoryAccount
-	peers       *peers
-	describer   *describer
-	sealer      *sealer
-	logs        *logs
-	spiller     *spiller
-	truncator   *walTruncator
-	bounds      *chunkBounds
-	flusher     *flusher
-	appender    *appender
 	metrics     *metrics
 	// manyStreams is the number of selected streams from which on a query describes heads (chunkView.CachedBlockIndex).
 	manyStreams int
 
-	streams *streamMap
+	// This is the state that the parts share.
+	lifecycle *lifecycle
+	progress  *progress
+	streams   *streamMap
+	memory    *memoryAccount
+
+	logs      *logs
+	describer *describer
+	sealer    *sealer
+	spiller   *spiller
+	truncator *walTruncator
+	flusher   *flusher
+	appender  *appender
+
 	// observers has an *Observer for each subscriber of pushes.
 	observers sync.Map
-
 	// keepUnflushed is set if a shutdown must not flush.
 	keepUnflushed atomic.Bool
 	// replayed is the time at which the replay has finished, nil before.
 	replayed atomic.Pointer[time.Time]
-
-	progress *progress
 }
 
 // New opens the logs and truncates torn records. It starts nothing and replays nothing.
@@ -137,103 +135,22 @@ func New(cfg Config, deps Deps) (*Ingester, error) {
 	if err := deps.Periods.Validate(); err != nil {
 		return nil, fmt.Errorf("cannot configure the ingester: %w", err)
 	}
+	cfg = cfg.withDefaults(deps.IsSecondary != nil)
 	i := &Ingester{
-		cfg:         cfg.withDefaults(deps.IsSecondary != nil),
+		cfg:         &cfg,
 		limits:      deps.Limits,
 		local:       deps.LocalStreams,
 		changes:     deps.Changes,
 		logsDamaged: deps.LogsDamaged,
 		log:         deps.Log,
 		manyStreams: manyStreams,
-		progress:    new(progress),
-		lifecycle:   new(lifecycle),
 	}
 	if i.local == nil {
 		i.local = func(n int) int { return n }
 	}
-	i.metrics = &metrics{targetSize: i.cfg.TargetSize}
-	i.streams = newStreamMap(newestOfEarlierRuns(cfg.WALDir), i.metrics)
-	i.memory = newMemoryAccount(&i.cfg, i.lifecycle, i.metrics)
-	flushes := newFlushQueue()
-	i.logs = newLogs(&i.cfg, &deps, flushes, i.metrics)
-	if cfg.WALDir != "" {
-		if err := i.logs.open(cmp.Or(deps.FS, wal.OS)); err != nil {
-			return nil, err
-		}
+	if err := i.buildParts(&deps); err != nil {
+		return nil, err
 	}
-	i.peers = &peers{replicas: deps.Replicas, isSecondary: deps.IsSecondary, lifecycle: i.lifecycle}
-	i.describer = newDescriber(deps.SkipIndexes, i.peers, i.memory, i.metrics)
-	i.sealer = &sealer{
-		encoding:  i.cfg.Encoding,
-		streams:   i.streams,
-		memory:    i.memory,
-		peers:     i.peers,
-		describer: i.describer,
-		flushes:   flushes,
-		metrics:   i.metrics,
-		log:       i.log,
-		jobs:      newQueue[sealJob](),
-	}
-	i.spiller = &spiller{
-		workers: i.cfg.SealWorkers,
-		streams: i.streams,
-		memory:  i.memory,
-		logs:    i.logs,
-		metrics: i.metrics,
-		log:     i.log,
-	}
-	if deps.SkipIndexes != nil && deps.SkipIndexes.HasFields() {
-		i.spiller.fieldShare = fieldShare
-	}
-	i.truncator = &walTruncator{
-		cfg:      &i.cfg,
-		streams:  i.streams,
-		memory:   i.memory,
-		sealer:   i.sealer,
-		spiller:  i.spiller,
-		logs:     i.logs,
-		metrics:  i.metrics,
-		log:      i.log,
-		requests: make(chan drainRequest),
-		stopped:  make(chan struct{}),
-	}
-	i.bounds = &chunkBounds{cfg: &i.cfg}
-	i.flusher = &flusher{
-		cfg:           &i.cfg,
-		periods:       deps.Periods,
-		store:         deps.Store,
-		keys:          deps.Keys,
-		transfer:      deps.Transfer,
-		answering:     deps.Answering,
-		lifecycle:     i.lifecycle,
-		streams:       i.streams,
-		memory:        i.memory,
-		peers:         i.peers,
-		bounds:        i.bounds,
-		describer:     i.describer,
-		sealer:        i.sealer,
-		logs:          i.logs,
-		metrics:       i.metrics,
-		log:           i.log,
-		secondaryRank: rand.Uint32() | 1,
-		flushes:       flushes,
-		rows:          make(chan *memChunk, 1024),
-		computing:     make(chan struct{}, i.cfg.SealWorkers),
-	}
-	i.appender = &appender{
-		cfg:       &i.cfg,
-		periods:   deps.Periods,
-		hasLogs:   i.logs.enabled(),
-		lifecycle: i.lifecycle,
-		streams:   i.streams,
-		memory:    i.memory,
-		peers:     i.peers,
-		bounds:    i.bounds,
-		sealer:    i.sealer,
-		metrics:   i.metrics,
-		log:       i.log,
-	}
-	i.metrics.register(deps.Registry, i.streams, i.memory, flushes, i.logs)
 	return i, nil
 }
 
@@ -320,22 +237,6 @@ func (i *Ingester) Run(ctx context.Context) error {
 		err = nil
 	}
 	return errors.Join(err, closing)
-}
-
-func (i *Ingester) newReplayer() *replayer {
-	return &replayer{
-		streams:     i.streams,
-		memory:      i.memory,
-		appender:    i.appender,
-		spiller:     i.spiller,
-		logs:        i.logs,
-		progress:    i.progress,
-		onDamage:    i.logsDamaged,
-		metrics:     i.metrics,
-		log:         i.log,
-		known:       map[uint64]*replayStream{},
-		flushedSeqs: map[uint64]seqSet{},
-	}
 }
 
 // serve runs the flush loop and the WAL truncation until ctx ends.

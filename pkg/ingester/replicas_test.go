@@ -68,7 +68,8 @@ func (c *trio) start(m int) {
 		change(&cfg)
 	}
 	n := build(c.t, cfg, c.bucket, nil, trioMember{c, m})
-	n.peers.replicas, n.peers.isSecondary = trioMember{c, m}, func(string, uint64) bool { return m != 0 }
+	n.flusher.peers.replicas = trioMember{c, m}
+	n.flusher.peers.isSecondary = func(string, uint64) bool { return m != 0 }
 	n.run()
 	require.Eventually(c.t, func() bool { return n.Ready() == nil }, waitLong, waitShort)
 	c.mu.Lock()

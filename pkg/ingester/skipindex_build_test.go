@@ -167,7 +167,7 @@ func heldSecond(t *testing.T, store *memStore, descriptions *memSkipIndexes, sec
 	cfg.BlockSize = 1 << 10
 	n := build(t, cfg, store, nil)
 	n.describer.skipIndexes = descriptions
-	n.peers.isSecondary = func(string, uint64) bool { return second.Load() }
+	n.flusher.peers.isSecondary = func(string, uint64) bool { return second.Load() }
 	n.run()
 	require.Eventually(t, func() bool { return n.Ready() == nil }, waitLong, waitShort)
 	return n
