@@ -101,3 +101,23 @@ func TestReplicasAssembleOnlyWhatIsWanted(t *testing.T) {
 	}
 	require.Equal(t, indexes[0].ID(0), indexes[1].ID(0))
 }
+
+// TestDigestAfterADamagedPage requires that a chunk which has lost a page no longer passes for its intact replicas.
+func TestDigestAfterADamagedPage(t *testing.T) {
+	n := startReplica(t, "")
+	defer n.end()
+	n.push("t", app("a", at(1, "lost")))
+	n.spillAll()
+	kept := app("a", at(2, "kept"))
+	n.push("t", kept)
+	p, intact := n.chunks()[0].(*chunkView).p, n.digest()
+	require.NotZero(t, intact)
+	require.NoError(t, n.flusher.dropDamaged(p))
+	require.Equal(t, intact, n.digest(), "no page is damaged yet")
+
+	frames := p.fragments[0].section.memory // Without a log, pages stay in memory.
+	frames[len(frames)-1] ^= 1
+	require.NoError(t, n.flusher.dropDamaged(p))
+	require.Equal(t, expect("t", kept), inMemory(t, n.Ingester, "t"))
+	require.Zero(t, n.digest())
+}
