@@ -118,33 +118,14 @@ func (l *entryList) decodeBatch(kind byte, batch []byte, batchEnd int) error {
 func (l *entryList) line(e *listedEntry) []byte { return l.buf[e.start:e.end] }
 
 // texts returns chunk.Chunk.Texts of the entries: the length of all names and values of metadata, each counted once.
-func (l *entryList) texts() (size int) {
+func (l *entryList) texts() int {
 	if l.seen == nil {
 		l.seen = map[string]struct{}{}
 	}
 	defer clear(l.seen)
-	add := func(text string) {
-		known := len(l.seen)
-		if l.seen[text] = struct{}{}; len(l.seen) > known {
-			size += len(text)
-		}
-	}
-
-	// Most names and values are those of the entry before, and a comparison costs less than a lookup.
-	var previous []model.Pair
-	for k := range l.entries {
-		pairs := l.pairs[l.entries[k].firstPair:l.entries[k].endPair]
-		for i, p := range pairs {
-			if i >= len(previous) || p.Name != previous[i].Name {
-				add(p.Name)
-			}
-			if i >= len(previous) || p.Value != previous[i].Value {
-				add(p.Value)
-			}
-		}
-		previous = pairs
-	}
-	return size
+	texts := textSet{seen: l.seen}
+	texts.addEntries(l, false)
+	return texts.size
 }
 
 // mayPass reports whether a test leaves an entry. verbatim is set if its line is known to be.

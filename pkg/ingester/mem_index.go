@@ -2,7 +2,6 @@ package ingester
 
 import (
 	"context"
-	"strings"
 
 	"logstore/pkg/format/chunk"
 	"logstore/pkg/format/skipindex"
@@ -134,7 +133,7 @@ func (x *memIndex) Sum(block int) (sum uint32, length int, ok bool) {
 // Texts implements logql.BlockIndex. The columns of fragments and batches mostly have their names and values. If not,
 // the entries are read.
 func (x *memIndex) Texts() int {
-	texts, exact := map[string]struct{}{}, true
+	texts, exact := &textSet{seen: map[string]struct{}{}}, true
 	for k := range len(x.fragments) + len(x.unspilled) {
 		if addTextsOfColumns(texts, &x.blocks[k]) {
 			continue
@@ -142,34 +141,30 @@ func (x *memIndex) Texts() int {
 		// After an error the result is an estimate. A query that reads the damaged block reports it.
 		exact = x.addTextsOfEntries(texts, k) == nil && exact
 	}
-	size := 0
-	for text := range texts {
-		size += len(text)
-	}
 	if exact && x.size > 0 && len(x.fragments) > 0 {
-		x.p.keepBatchTexts(x.size, size)
+		x.p.keepBatchTexts(x.size, texts.size)
 	}
-	return size + (&chunk.Chunk{Blocks: x.built}).Texts()
+	return texts.size + (&chunk.Chunk{Blocks: x.built}).Texts()
 }
 
 // addTextsOfColumns adds the names and values of a block's metadata to a set, and reports whether these are all.
-func addTextsOfColumns(texts map[string]struct{}, b *skipindex.Block) bool {
+func addTextsOfColumns(texts *textSet, b *skipindex.Block) bool {
 	if b.Unique && b.MetaBytes == 0 {
 		return true
 	}
 	complete := true
 	listed := b.EachMetadata(func(c *column.Column) {
 		complete = complete && c.Values != nil
-		texts[c.Name] = struct{}{}
+		texts.add(c.Name)
 		for _, value := range c.Values {
-			texts[value] = struct{}{}
+			texts.add(value)
 		}
 	})
 	return listed && complete
 }
 
 // addTextsOfEntries adds the names and values of the metadata in a fragment or in batches to a set.
-func (x *memIndex) addTextsOfEntries(texts map[string]struct{}, block int) error {
+func (x *memIndex) addTextsOfEntries(texts *textSet, block int) error {
 	reader := fragmentReaders.Get().(*fragmentReader)
 	defer fragmentReaders.Put(reader)
 	entries := entryLists.Get().(*entryList)
@@ -182,13 +177,7 @@ func (x *memIndex) addTextsOfEntries(texts map[string]struct{}, block int) error
 	if err := entries.decode(batches, 0); err != nil {
 		return err
 	}
-	for _, p := range entries.pairs {
-		for _, text := range [...]string{p.Name, p.Value} {
-			if _, known := texts[text]; !known {
-				texts[strings.Clone(text)] = struct{}{}
-			}
-		}
-	}
+	texts.addEntries(entries, true)
 	return nil
 }
 
