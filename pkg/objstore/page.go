@@ -37,31 +37,10 @@ func pagerOf(b Bucket) Pager {
 	return pagedBucket{b}
 }
 
-type glanceKey struct{}
-
-// Glance returns a context in which ListDirs ends at the first page without a directory, and so may miss later
-// directories. A store pages through the objects beside the directories, too, which the caller of ListDirs never sees:
-// a directory of a million objects would cost a thousand requests. A glance also misses the directories that a policy
-// does not allow to be listed.
-func Glance(ctx context.Context) context.Context { return context.WithValue(ctx, glanceKey{}, true) }
-
-// nextPage requests the next page of a listing, and makes it the last one where a glance ends.
-func nextPage(ctx context.Context, p Pager, l PageRequest) (Page, error) {
-	found, err := p.ListPage(ctx, l)
-	glance := l.Dirs && ctx.Value(glanceKey{}) != nil
-	if glance && IsDenied(err) {
-		return Page{}, nil
-	}
-	if glance && len(found.Dirs) == 0 {
-		found.Next = ""
-	}
-	return found, err
-}
-
 // eachPage calls fn for every page of a listing.
 func eachPage(ctx context.Context, p Pager, l PageRequest, fn func(Page) error) error {
 	for {
-		found, err := nextPage(ctx, p, l)
+		found, err := p.ListPage(ctx, l)
 		if err != nil {
 			return err
 		}

@@ -17,9 +17,13 @@ func Sharded(buckets []Bucket) (Bucket, error) {
 	case 1:
 		return buckets[0], nil
 	}
+	return newSharded(buckets), nil
+}
+
+func newSharded(buckets []Bucket) *sharded {
 	s := &sharded{buckets: buckets}
 	s.routed = func(_ context.Context, key string) (Bucket, string, error) { return buckets[s.home(key)], key, nil }
-	return s, nil
+	return s
 }
 
 type sharded struct {
@@ -95,7 +99,7 @@ func (c *cursor) ready(ctx context.Context) (bool, error) {
 		if c.last {
 			return false, nil
 		}
-		found, err := nextPage(ctx, c.pager, c.listing)
+		found, err := c.pager.ListPage(ctx, c.listing)
 		if err != nil {
 			return false, err
 		}

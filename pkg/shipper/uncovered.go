@@ -75,7 +75,7 @@ func uncoveredIn(ctx context.Context, periods schema.Periods, b objstore.Bucket,
 	for n := 0; n < len(directories); n++ {
 		directory, others := directories[n], 0
 		// Up to schema v11 the chunks of a tenant are objects in one directory, so a glance has to be enough.
-		err := b.ListDirs(objstore.Glance(ctx), directory, func(dir string) error {
+		err := objstore.GlanceDirs(ctx, b, directory, func(dir string) error {
 			name := strings.TrimSuffix(strings.TrimPrefix(dir, directory), "/")
 			day, prefix, ok := dayOfTable(name)
 			switch {
