@@ -357,7 +357,9 @@ func (b *bucketClient) unlistable() (prefix string, ok bool) {
 	return strings.CutPrefix(fault, bucketNoListing)
 }
 
-func (b *bucketClient) List(ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error) error {
+func (b *bucketClient) List(
+	ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error, opts ...objstore.ListOption,
+) error {
 	bad, fails := b.unlistable()
 	fails = fails && (strings.HasPrefix(prefix, bad) || strings.HasPrefix(bad, prefix))
 	keyOf := func(o objstore.ObjectInfo) string { return o.Key }
@@ -367,7 +369,7 @@ func (b *bucketClient) List(ctx context.Context, prefix string, fn func(objstore
 				return nil
 			}
 			return add(b.stamp(info))
-		})
+		}, opts...)
 	})
 	if err == nil && fails {
 		return errBucket

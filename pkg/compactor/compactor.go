@@ -36,11 +36,14 @@ type Chunks interface {
 	SyncObjects(ctx context.Context) error
 	DeleteChunk(ctx context.Context, name schema.ChunkName) error
 	// EachChunk walks through the chunks of directories.
-	EachChunk(ctx context.Context, fn func(name schema.ChunkName, size int64) error) error
+	EachChunk(ctx context.Context, fn func(name schema.ChunkName, size int64) error, opts ...objstore.ListOption) error
 	// InDirectory reports whether the chunks of a period are in a directory.
 	InDirectory(period int) bool
 	// EachChunkOf lists the chunk objects of some tenants, which are in ascending order, in all stores.
-	EachChunkOf(ctx context.Context, tenants []string, fn func(schema.ChunkName, objstore.ObjectInfo) error) error
+	EachChunkOf(
+		ctx context.Context, tenants []string, fn func(schema.ChunkName, objstore.ObjectInfo) error,
+		opts ...objstore.ListOption,
+	) error
 	// EraseSkipIndexes removes skip indexes from the bundles in all stores.
 	EraseSkipIndexes(ctx context.Context, e *skipstore.Erasure) error
 }

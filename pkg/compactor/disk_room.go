@@ -53,11 +53,11 @@ func (r *diskRoom) measure(ctx context.Context, policies []retention.Policy, now
 		return usage, nil
 	}
 	// The chunks of an unreadable directory cannot be removed, so they count like the files of other programs.
-	listing, skipped := objstore.SkipUnreadable(ctx)
-	err := r.chunks.EachChunk(listing, func(name schema.ChunkName, size int64) error {
+	skip, skipped := objstore.SkipUnreadable()
+	err := r.chunks.EachChunk(ctx, func(name schema.ChunkName, size int64) error {
 		usage.Add(name, size)
 		return nil
-	})
+	}, skip)
 	if err != nil {
 		return nil, err
 	}
@@ -184,13 +184,13 @@ func (r *diskRoom) removeSelected(
 ) (freed bool, err error) {
 	var names []schema.ChunkName
 	var bytes, end int64
-	listing, _ := objstore.SkipUnreadable(ctx)
-	err = r.chunks.EachChunk(listing, func(name schema.ChunkName, size int64) error {
+	skip, _ := objstore.SkipUnreadable()
+	err = r.chunks.EachChunk(ctx, func(name schema.ChunkName, size int64) error {
 		if selected(name) {
 			names, bytes, end = append(names, name), bytes+size, max(end, name.Through+1)
 		}
 		return nil
-	})
+	}, skip)
 	if err != nil || len(names) == 0 {
 		return false, err
 	}

@@ -72,11 +72,13 @@ func (g *gatedReads) Stat(ctx context.Context, key string) (objstore.ObjectInfo,
 	return g.Bucket.Stat(ctx, key)
 }
 
-func (g *gatedReads) List(ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error) error {
+func (g *gatedReads) List(
+	ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error, opts ...objstore.ListOption,
+) error {
 	if err := g.check("list", prefix); err != nil {
 		return err
 	}
-	return g.Bucket.List(ctx, prefix, fn)
+	return g.Bucket.List(ctx, prefix, fn, opts...)
 }
 
 func (g *gatedReads) ListDirs(ctx context.Context, prefix string, fn func(string) error) error {

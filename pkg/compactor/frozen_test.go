@@ -96,8 +96,10 @@ func (f *freezer) Stat(ctx context.Context, key string) (objstore.ObjectInfo, er
 	return f.Bucket.Stat(f.begin(ctx, "stat", key), key)
 }
 
-func (f *freezer) List(ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error) error {
-	return f.Bucket.List(f.begin(ctx, "list", prefix), prefix, fn)
+func (f *freezer) List(
+	ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error, opts ...objstore.ListOption,
+) error {
+	return f.Bucket.List(f.begin(ctx, "list", prefix), prefix, fn, opts...)
 }
 
 func (f *freezer) ListDirs(ctx context.Context, prefix string, fn func(string) error) error {

@@ -54,8 +54,8 @@ func (d *deleteState) deleteFromOrphans(
 		orphans[name] = marksDue
 		return nil
 	}
-	listing, skipped := objstore.SkipUnreadable(ctx)
-	err = d.chunks.EachChunkOf(listing, []string{tenant}, clean)
+	skip, skipped := objstore.SkipUnreadable()
+	err = d.chunks.EachChunkOf(ctx, []string{tenant}, clean, skip)
 	if err == nil {
 		err = w.flush(ctx)
 	}

@@ -94,8 +94,8 @@ func (r *retentionState) compare(
 			return nil, err
 		}
 	}
-	listing, skipped := objstore.SkipUnreadable(ctx)
-	losses, err := t.losses(listing, r.chunks)
+	skip, skipped := objstore.SkipUnreadable()
+	losses, err := t.losses(ctx, r.chunks, skip)
 	for tenant := range t.tenants {
 		unreadable = cmp.Or(unreadable, skipped.Within(tenant))
 	}
@@ -179,7 +179,7 @@ func (t *lossTally) addTable(ctx context.Context, store *tableStore, tb *table, 
 }
 
 // losses counts the chunks in a listing, because only that has their sizes. It so leaves out the chunks that are gone.
-func (t *lossTally) losses(ctx context.Context, chunks Chunks) ([]Loss, error) {
+func (t *lossTally) losses(ctx context.Context, chunks Chunks, opts ...objstore.ListOption) ([]Loss, error) {
 	maps.DeleteFunc(t.tenants, func(_ string, tally *tenantTally) bool { return len(tally.chunks) == 0 })
 	for _, tally := range t.tenants {
 		slices.Sort(tally.chunks)
@@ -190,7 +190,7 @@ func (t *lossTally) losses(ctx context.Context, chunks Chunks) ([]Loss, error) {
 			tally.count(name, o.Size)
 		}
 		return nil
-	})
+	}, opts...)
 
 	losses := []Loss{}
 	for _, name := range tenants {

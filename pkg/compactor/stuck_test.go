@@ -18,7 +18,7 @@ type unlistedBucket struct{ objstore.Bucket }
 
 var errUnlisted = errors.New("no listing")
 
-func (unlistedBucket) List(context.Context, string, func(objstore.ObjectInfo) error) error {
+func (unlistedBucket) List(context.Context, string, func(objstore.ObjectInfo) error, ...objstore.ListOption) error {
 	return errUnlisted
 }
 

@@ -19,9 +19,11 @@ type listCounter struct {
 	lists atomic.Int64
 }
 
-func (b *listCounter) List(ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error) error {
+func (b *listCounter) List(
+	ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error, opts ...objstore.ListOption,
+) error {
 	b.lists.Add(1)
-	return b.Bucket.List(ctx, prefix, fn)
+	return b.Bucket.List(ctx, prefix, fn, opts...)
 }
 
 // TestIdleMemberPollsSeldom has an idle member miss the broadcast of a request. Its first query knows the request.

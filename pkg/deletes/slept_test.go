@@ -19,9 +19,11 @@ type slowBucket struct {
 	pause atomic.Int64
 }
 
-func (b *slowBucket) List(ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error) error {
+func (b *slowBucket) List(
+	ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error, opts ...objstore.ListOption,
+) error {
 	time.Sleep(time.Duration(b.pause.Load()))
-	return b.Bucket.List(ctx, prefix, fn)
+	return b.Bucket.List(ctx, prefix, fn, opts...)
 }
 
 // TestSlept has a member miss its polls, as if the process had been suspended: until the next poll, its results are marked,

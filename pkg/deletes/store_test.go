@@ -426,9 +426,11 @@ func (b *counting) Put(ctx context.Context, key string, body []byte) error {
 	return b.Bucket.Put(ctx, key, body)
 }
 
-func (b *counting) List(ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error) error {
+func (b *counting) List(
+	ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error, opts ...objstore.ListOption,
+) error {
 	b.calls++
-	return b.Bucket.List(ctx, prefix, fn)
+	return b.Bucket.List(ctx, prefix, fn, opts...)
 }
 
 // looks returns the number of filters that are compared to find those of a stream up to an instant.

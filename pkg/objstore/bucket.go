@@ -47,7 +47,7 @@ type Bucket interface {
 	Delete(ctx context.Context, key string) error
 	// List calls fn for each object whose key begins with prefix. The objects of one directory come in ascending
 	// order. The order across directories depends on the server. An error of fn ends the listing and is returned.
-	List(ctx context.Context, prefix string, fn func(ObjectInfo) error) error
+	List(ctx context.Context, prefix string, fn func(ObjectInfo) error, opts ...ListOption) error
 	// ListDirs calls fn for each distinct beginning of a key up to the next slash behind prefix, in any order. Both
 	// prefix and that slash are part of dir: with an object "index/day_1/f.gz", ListDirs of "index/" gives
 	// "index/day_1/".

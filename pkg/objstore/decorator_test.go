@@ -97,7 +97,9 @@ func (b *failing) Get(ctx context.Context, key string) ([]byte, error) {
 }
 
 // List lists one object before it fails.
-func (b *failing) List(ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error) error {
+func (b *failing) List(
+	ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error, opts ...objstore.ListOption,
+) error {
 	err := b.next()
 	listed := 0
 	return errors.Join(b.Bucket.List(ctx, prefix, func(o objstore.ObjectInfo) error {
@@ -106,7 +108,7 @@ func (b *failing) List(ctx context.Context, prefix string, fn func(objstore.Obje
 		}
 		listed++
 		return fn(o)
-	}))
+	}, opts...))
 }
 
 func TestRetriedPauses(t *testing.T) {

@@ -10,7 +10,9 @@ import (
 // ListDirectories returns the objects below each of the directories, whose names end with a slash. It lists their
 // common prefix once, which takes a request for each thousand objects instead of one for each directory. So there
 // should be few other objects below that prefix.
-func ListDirectories(ctx context.Context, b Bucket, dirs []string) (map[string][]ObjectInfo, error) {
+func ListDirectories(
+	ctx context.Context, b Bucket, dirs []string, opts ...ListOption,
+) (map[string][]ObjectInfo, error) {
 	found := make(map[string][]ObjectInfo, len(dirs))
 	if len(dirs) == 0 {
 		return found, nil
@@ -26,7 +28,7 @@ func ListDirectories(ctx context.Context, b Bucket, dirs []string) (map[string][
 			found[dirs[i]] = append(found[dirs[i]], o)
 		}
 		return nil
-	})
+	}, opts...)
 	if err != nil {
 		return nil, err
 	}

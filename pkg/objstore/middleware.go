@@ -75,8 +75,8 @@ func (a *middleware) Delete(ctx context.Context, key string) error {
 }
 
 // List implements Bucket.
-func (a *middleware) List(ctx context.Context, prefix string, fn func(ObjectInfo) error) error {
-	return ListByPages(ctx, a, prefix, fn)
+func (a *middleware) List(ctx context.Context, prefix string, fn func(ObjectInfo) error, opts ...ListOption) error {
+	return ListByPages(ctx, a, prefix, fn, opts...)
 }
 
 // ListDirs implements Bucket.

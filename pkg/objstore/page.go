@@ -19,6 +19,8 @@ type PageRequest struct {
 	Prefix string
 	Dirs   bool // directories as ListDirs shows them, instead of objects
 	Token  string
+	// Options are those of List.
+	Options []ListOption
 }
 
 // Pager is a bucket that lists by pages. Decorators that repeat, count or limit requests work on pages, since they
@@ -58,8 +60,8 @@ func eachPage(ctx context.Context, p Pager, l PageRequest, fn func(Page) error) 
 }
 
 // ListByPages implements List for a Pager.
-func ListByPages(ctx context.Context, p Pager, prefix string, fn func(ObjectInfo) error) error {
-	return eachPage(ctx, p, PageRequest{Prefix: prefix}, func(found Page) error {
+func ListByPages(ctx context.Context, p Pager, prefix string, fn func(ObjectInfo) error, opts ...ListOption) error {
+	return eachPage(ctx, p, PageRequest{Prefix: prefix, Options: opts}, func(found Page) error {
 		for _, object := range found.Objects {
 			if err := fn(object); err != nil {
 				return err
@@ -115,7 +117,7 @@ func (b pagedBucket) ListPage(ctx context.Context, l PageRequest) (Page, error) 
 		err = b.List(ctx, l.Prefix, func(o ObjectInfo) error {
 			p.Objects = append(p.Objects, o)
 			return nil
-		})
+		}, l.Options...)
 	}
 	return p, err
 }

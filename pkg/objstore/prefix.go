@@ -110,7 +110,7 @@ func (p *prefixed) Name() string { return p.inner.Name() + " under " + p.name }
 func (p *prefixed) Unwrap() Bucket { return p.inner }
 
 // List implements Bucket.
-func (p *prefixed) List(ctx context.Context, prefix string, fn func(ObjectInfo) error) error {
+func (p *prefixed) List(ctx context.Context, prefix string, fn func(ObjectInfo) error, opts ...ListOption) error {
 	before, err := p.prefix(ctx)
 	if err != nil {
 		return err
@@ -118,7 +118,7 @@ func (p *prefixed) List(ctx context.Context, prefix string, fn func(ObjectInfo) 
 	return p.inner.List(ctx, before+prefix, func(info ObjectInfo) error {
 		info.Key = info.Key[len(before):]
 		return fn(info)
-	})
+	}, opts...)
 }
 
 // ListDirs implements Bucket.

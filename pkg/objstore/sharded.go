@@ -50,8 +50,8 @@ func (s *sharded) Name() string {
 func (s *sharded) UnwrapAll() []Bucket { return s.buckets }
 
 // List implements Bucket. An object in another bucket than its own cannot be read, so it is not listed.
-func (s *sharded) List(ctx context.Context, prefix string, fn func(ObjectInfo) error) error {
-	cursors := s.cursors(PageRequest{Prefix: prefix})
+func (s *sharded) List(ctx context.Context, prefix string, fn func(ObjectInfo) error, opts ...ListOption) error {
+	cursors := s.cursors(PageRequest{Prefix: prefix, Options: opts})
 	return merge(ctx, cursors, func(c *cursor) string { return c.page.Objects[c.at].Key }, func(c *cursor) error {
 		object := c.page.Objects[c.at]
 		if s.home(object.Key) != c.number {

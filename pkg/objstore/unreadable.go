@@ -1,7 +1,6 @@
 package objstore
 
 import (
-	"context"
 	"errors"
 	"io/fs"
 	"maps"
@@ -27,26 +26,32 @@ type Skipped struct {
 	dirs map[string]error
 }
 
-type skippedKey struct{}
+// ListOption changes what List does. A decorator passes the options on.
+type ListOption struct{ skipped *Skipped }
 
-// SkipUnreadable returns a context in which List leaves out the unreadable directories below its prefix, instead of
+// SkipUnreadable returns an option with which List leaves out the unreadable directories below its prefix, instead of
 // failing. The caller must not take these directories for empty.
-func SkipUnreadable(ctx context.Context) (context.Context, *Skipped) {
+func SkipUnreadable() (ListOption, *Skipped) {
 	s := &Skipped{dirs: map[string]error{}}
-	return context.WithValue(ctx, skippedKey{}, s), s
+	return ListOption{skipped: s}, s
 }
 
-// SkipDirectory is called by a bucket for an unreadable directory. It returns nil if the listing may go on without the
-// directory, and otherwise err.
-func SkipDirectory(ctx context.Context, dir string, err error) error {
-	s, ok := ctx.Value(skippedKey{}).(*Skipped)
-	if !ok {
-		return err
+// SkipDirectory is called by a bucket for an unreadable directory. It returns nil if the options let the listing go on
+// without the directory, and otherwise err.
+func SkipDirectory(opts []ListOption, dir string, err error) error {
+	for _, o := range opts {
+		if o.skipped != nil {
+			o.skipped.add(dir, err)
+			return nil
+		}
 	}
+	return err
+}
+
+func (s *Skipped) add(dir string, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.dirs[dir] = err
-	return nil
 }
 
 // Dirs returns the skipped directories in ascending order.

@@ -96,7 +96,9 @@ func (f *directory) Name() string {
 
 // List calls fn for each rule file. ModTime is the time of the call, so that files are never cached: a file may be replaced
 // by an older one of the same size.
-func (f *directory) List(ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error) error {
+func (f *directory) List(
+	ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error, _ ...objstore.ListOption,
+) error {
 	return f.walk("", 0, func(rel string) error {
 		if key := GroupsPrefix + rel; ctx.Err() == nil && strings.HasPrefix(key, prefix) && f.wants(rel) {
 			return fn(objstore.ObjectInfo{Key: key, ModTime: time.Now()})

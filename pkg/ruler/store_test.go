@@ -248,7 +248,7 @@ func TestNamesReadNoGroups(t *testing.T) {
 // deadBucket fails all listings.
 type deadBucket struct{ objstore.Bucket }
 
-func (deadBucket) List(context.Context, string, func(objstore.ObjectInfo) error) error {
+func (deadBucket) List(context.Context, string, func(objstore.ObjectInfo) error, ...objstore.ListOption) error {
 	return errors.New("connection refused")
 }
 

@@ -174,13 +174,15 @@ type lateBucket struct {
 	hidden map[string]bool
 }
 
-func (b *lateBucket) List(ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error) error {
+func (b *lateBucket) List(
+	ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error, opts ...objstore.ListOption,
+) error {
 	return b.Bucket.List(ctx, prefix, func(o objstore.ObjectInfo) error {
 		if b.hidden[o.Key] {
 			return nil
 		}
 		return fn(o)
-	})
+	}, opts...)
 }
 
 // TestListingThatLagsBehind checks that a file is not forgotten if a listing omits it though it exists.

@@ -20,13 +20,15 @@ type laggingBucket struct {
 	stats atomic.Int32
 }
 
-func (b *laggingBucket) List(ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error) error {
+func (b *laggingBucket) List(
+	ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error, opts ...objstore.ListOption,
+) error {
 	return b.Bucket.List(ctx, prefix, func(o objstore.ObjectInfo) error {
 		if !b.seen[o.Key] {
 			return nil
 		}
 		return fn(o)
-	})
+	}, opts...)
 }
 
 func (b *laggingBucket) ListDirs(context.Context, string, func(string) error) error { return nil }

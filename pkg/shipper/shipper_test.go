@@ -47,14 +47,16 @@ func (b *brokenBucket) Put(ctx context.Context, key string, body []byte) error {
 	return b.Bucket.Put(ctx, key, body)
 }
 
-func (b *brokenBucket) List(ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error) error {
+func (b *brokenBucket) List(
+	ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error, opts ...objstore.ListOption,
+) error {
 	if prefix != notesPrefix {
 		b.lists.Add(1)
 	}
 	if b.failList.Load() {
 		return errBroken
 	}
-	return b.Bucket.List(ctx, prefix, fn)
+	return b.Bucket.List(ctx, prefix, fn, opts...)
 }
 
 func (b *brokenBucket) ListDirs(ctx context.Context, prefix string, fn func(string) error) error {

@@ -67,7 +67,9 @@ func (s *Store) SyncObjects(ctx context.Context) error {
 
 // EachChunk calls fn with all chunks in the directories of filesystem stores and the bytes that their objects
 // occupy there, whether an index references them or not. A copy of a chunk that belongs to another store is left out.
-func (s *Store) EachChunk(ctx context.Context, fn func(name schema.ChunkName, size int64) error) error {
+func (s *Store) EachChunk(
+	ctx context.Context, fn func(name schema.ChunkName, size int64) error, opts ...objstore.ListOption,
+) error {
 	done := map[objstore.Bucket]bool{}
 	for i, o := range s.stores {
 		if done[o.Bucket] || !o.Filesystem {
@@ -83,7 +85,7 @@ func (s *Store) EachChunk(ctx context.Context, fn func(name schema.ChunkName, si
 				return nil //nolint:nilerr // It is another object.
 			}
 			return fn(name, cmp.Or(info.Occupied, info.Size))
-		})
+		}, opts...)
 		if err != nil {
 			return fmt.Errorf("cannot list chunks in %s: %w", o.Bucket.Name(), err)
 		}
@@ -97,6 +99,7 @@ func (s *Store) InDirectory(period int) bool { return s.stores[period].Filesyste
 // EachChunkOf calls fn with all chunk objects of some tenants, which must be in ascending order.
 func (s *Store) EachChunkOf(
 	ctx context.Context, tenants []string, fn func(schema.ChunkName, objstore.ObjectInfo) error,
+	opts ...objstore.ListOption,
 ) error {
 	done := map[objstore.Bucket]bool{}
 	for _, o := range s.stores {
@@ -120,7 +123,7 @@ func (s *Store) EachChunkOf(
 					return nil //nolint:nilerr // It is another object.
 				}
 				return fn(name, info)
-			})
+			}, opts...)
 			if err != nil {
 				return fmt.Errorf("cannot list chunks in %s: %w", o.Bucket.Name(), err)
 			}

@@ -296,7 +296,9 @@ func (m *testMember) Put(ctx context.Context, key string, body []byte) error {
 	return m.Bucket.Put(ctx, key, body)
 }
 
-func (m *testMember) List(ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error) error {
+func (m *testMember) List(
+	ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error, opts ...objstore.ListOption,
+) error {
 	lag, err := m.request()
 	if err != nil {
 		return err
@@ -306,5 +308,5 @@ func (m *testMember) List(ctx context.Context, prefix string, fn func(objstore.O
 			return nil
 		}
 		return fn(o)
-	})
+	}, opts...)
 }

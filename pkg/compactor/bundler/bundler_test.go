@@ -79,13 +79,15 @@ func (h *hooked) Put(ctx context.Context, key string, body []byte) error {
 	})
 }
 
-func (h *hooked) List(ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error) error {
+func (h *hooked) List(
+	ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error, opts ...objstore.ListOption,
+) error {
 	return h.Bucket.List(ctx, prefix, func(o objstore.ObjectInfo) error {
 		if at, ok := h.dates.Load(o.Key); ok {
 			o.ModTime = at.(time.Time)
 		}
 		return fn(o)
-	})
+	}, opts...)
 }
 
 func (h *hooked) Delete(ctx context.Context, key string) error {
@@ -102,9 +104,11 @@ func (c *counting) Get(ctx context.Context, key string) ([]byte, error) {
 	return c.Bucket.Get(ctx, key)
 }
 
-func (c *counting) List(ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error) error {
+func (c *counting) List(
+	ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error, opts ...objstore.ListOption,
+) error {
 	c.lists.Add(1)
-	return c.hooked.List(ctx, prefix, fn)
+	return c.hooked.List(ctx, prefix, fn, opts...)
 }
 
 // world is a recorded bucket in which skip indexes are built.

@@ -94,8 +94,8 @@ func (s *Bundler) listTables(ctx context.Context, days fsck.Days) (tables []*pas
 	if err != nil {
 		return nil, err
 	}
-	listing, skipped := objstore.SkipUnreadable(ctx)
-	listed, err := s.Bucket.Tables(listing, days)
+	skip, skipped := objstore.SkipUnreadable()
+	listed, err := s.Bucket.Tables(ctx, days, skip)
 	if err != nil {
 		return nil, err
 	}

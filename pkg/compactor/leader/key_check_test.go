@@ -28,9 +28,11 @@ type refusingBucket struct {
 	down     atomic.Bool
 }
 
-func (b *refusingBucket) List(ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error) error {
+func (b *refusingBucket) List(
+	ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error, opts ...objstore.ListOption,
+) error {
 	if !b.refusing.Load() || !strings.HasPrefix(prefix, b.prefix) {
-		return b.Bucket.List(ctx, prefix, fn)
+		return b.Bucket.List(ctx, prefix, fn, opts...)
 	}
 	if b.hang {
 		select {

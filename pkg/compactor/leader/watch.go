@@ -143,14 +143,16 @@ func (b watchedBucket) Unwrap() objstore.Bucket { return b.Bucket }
 // List implements objstore.Bucket. A file is revoked before it appears, so the notices count that were read after the
 // listing. A recent reading without an upload will do as well: an upload is announced for at least half of the lock's
 // TTL before a successor revokes it.
-func (b watchedBucket) List(ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error) error {
+func (b watchedBucket) List(
+	ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error, opts ...objstore.ListOption,
+) error {
 	var listed []objstore.ObjectInfo
 	compacted := false
 	err := b.Bucket.List(ctx, prefix, func(o objstore.ObjectInfo) error {
 		listed = append(listed, o)
 		compacted = compacted || strings.Contains(o.Key[strings.LastIndexByte(o.Key, '/')+1:], FilePrefix)
 		return nil
-	})
+	}, opts...)
 	if err != nil {
 		return err
 	}

@@ -127,8 +127,10 @@ func (b remoteBucket) Delete(ctx context.Context, key string) error {
 }
 
 // List implements Bucket.
-func (b remoteBucket) List(ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error) error {
-	return objstore.ListByPages(ctx, b, prefix, fn)
+func (b remoteBucket) List(
+	ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error, opts ...objstore.ListOption,
+) error {
+	return objstore.ListByPages(ctx, b, prefix, fn, opts...)
 }
 
 // ListDirs implements Bucket.

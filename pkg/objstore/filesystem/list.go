@@ -25,25 +25,28 @@ type dirEntry struct {
 func (e dirEntry) isDir() bool { return strings.HasSuffix(e.name, "/") }
 
 // List implements objstore.Bucket. Objects that are put or deleted concurrently may be listed or not. An unreadable
-// directory fails the listing, unless it is lost+found, or the context is one of objstore.SkipUnreadable.
-func (b *Bucket) List(ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error) error {
+// directory fails the listing, unless it is lost+found, or opts have objstore.SkipUnreadable.
+func (b *Bucket) List(
+	ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error, opts ...objstore.ListOption,
+) error {
 	dir, rest := path.Split(prefix)
-	return b.walk(ctx, dir, rest, fn, func(_ string, err error) error { return err })
+	return b.walk(ctx, dir, rest, fn, opts, func(_ string, err error) error { return err })
 }
 
 // walk lists the objects below dir, which is empty or ends with a slash, whose next name begins with rest. If dir cannot
 // be read, walk returns what failed makes of the error.
 func (b *Bucket) walk(
-	ctx context.Context, dir, rest string, fn func(objstore.ObjectInfo) error, failed func(dir string, err error) error,
+	ctx context.Context, dir, rest string, fn func(objstore.ObjectInfo) error, opts []objstore.ListOption,
+	failed func(dir string, err error) error,
 ) error {
 	entries, err := b.readDir(ctx, dir, rest)
 	if err != nil {
 		return failed(dir, fmt.Errorf("cannot list objects under %q: %w", dir+rest, err))
 	}
-	skipBelow := func(dir string, err error) error { return skip(ctx, dir, err) }
+	skipBelow := func(dir string, err error) error { return skip(opts, dir, err) }
 	for k, e := range entries {
 		if e.isDir() {
-			if err := b.walk(ctx, dir+e.name, "", fn, skipBelow); err != nil {
+			if err := b.walk(ctx, dir+e.name, "", fn, opts, skipBelow); err != nil {
 				return err
 			}
 			continue
@@ -71,14 +74,14 @@ func (b *Bucket) walk(
 }
 
 // skip returns nil if a listing may go on without a directory, and otherwise the error of that directory.
-func skip(ctx context.Context, dir string, err error) error {
+func skip(opts []objstore.ListOption, dir string, err error) error {
 	if !objstore.IsUnreadable(err) {
 		return err
 	}
 	if isLostAndFound(dir) {
 		return nil
 	}
-	return objstore.SkipDirectory(ctx, dir, err)
+	return objstore.SkipDirectory(opts, dir, err)
 }
 
 // isLostAndFound reports whether a directory is the one that a file system keeps at the root of a volume. Only root

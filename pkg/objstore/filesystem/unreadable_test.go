@@ -34,11 +34,12 @@ func TestUnreadableDirectories(t *testing.T) {
 	require.Equal(t, []string{"a/", "b/", "c/", "link/"}, objstoretest.Dirs(t, b, ""))
 
 	keys = nil
-	ctx, skipped := objstore.SkipUnreadable(t.Context())
-	require.NoError(t, b.List(ctx, "", collect))
+	skip, skipped := objstore.SkipUnreadable()
+	require.NoError(t, b.List(t.Context(), "", collect, skip))
 	require.Equal(t, []string{"a/1", "c/3"}, keys)
 	require.Equal(t, []string{"b/x/", "link/"}, skipped.Dirs())
 	require.ErrorIs(t, skipped.Within("b"), os.ErrPermission)
 	require.NoError(t, skipped.Within("a"))
-	require.ErrorIs(t, b.List(ctx, "b/x/", collect), os.ErrPermission, "the listed directory itself")
+	require.ErrorIs(t, b.List(t.Context(), "b/x/", collect, skip), os.ErrPermission, "the listed directory itself")
+	require.NoError(t, objstore.Prefixed(b, "b/").List(t.Context(), "", collect, skip), "a prefix keeps the option")
 }

@@ -87,11 +87,13 @@ func (c client) Get(ctx context.Context, key string) ([]byte, error) {
 	return c.Memory.Get(ctx, key)
 }
 
-func (c client) List(ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error) error {
+func (c client) List(
+	ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error, opts ...objstore.ListOption,
+) error {
 	if err := c.request(false); err != nil {
 		return err
 	}
-	return c.Memory.List(ctx, prefix, fn)
+	return c.Memory.List(ctx, prefix, fn, opts...)
 }
 
 // installation is a store that runs alone, or a cluster.

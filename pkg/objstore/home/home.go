@@ -261,8 +261,10 @@ func (h *Home) Stat(ctx context.Context, key string) (objstore.ObjectInfo, error
 }
 
 // List implements objstore.Bucket.
-func (h *Home) List(ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error) error {
-	_, err := read(ctx, h, func(b objstore.Bucket) (any, error) { return nil, b.List(ctx, prefix, fn) })
+func (h *Home) List(
+	ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error, opts ...objstore.ListOption,
+) error {
+	_, err := read(ctx, h, func(b objstore.Bucket) (any, error) { return nil, b.List(ctx, prefix, fn, opts...) })
 	return err
 }
 

@@ -113,7 +113,9 @@ func (m *Memory) object(ctx context.Context, key string) (memoryObject, error) {
 }
 
 // List implements objstore.Bucket. It lists the bucket as it was when the call began.
-func (m *Memory) List(ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error) error {
+func (m *Memory) List(
+	ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error, _ ...objstore.ListOption,
+) error {
 	m.mu.RLock()
 	var all []objstore.ObjectInfo
 	for key, object := range m.objects {

@@ -43,9 +43,11 @@ func (s *Slow) GetRange(ctx context.Context, key string, offset, length int64) (
 }
 
 // List implements objstore.Bucket.
-func (s *Slow) List(ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error) error {
+func (s *Slow) List(
+	ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error, opts ...objstore.ListOption,
+) error {
 	time.Sleep(roundTrip)
-	return s.Bucket.List(ctx, prefix, fn)
+	return s.Bucket.List(ctx, prefix, fn, opts...)
 }
 
 // ListDirs implements objstore.Bucket.

@@ -76,7 +76,7 @@ func (f *File) TSDB() bool { return tsdb.IsFile(f.Name) }
 
 // Tables lists the tables of the days, oldest first. A table may have files of both index stores, if that of its period
 // was changed.
-func (b *Bucket) Tables(ctx context.Context, days Days) ([]Table, error) {
+func (b *Bucket) Tables(ctx context.Context, days Days, opts ...objstore.ListOption) ([]Table, error) {
 	var out []Table
 	for i := range b.Periods {
 		begin := len(out)
@@ -87,7 +87,7 @@ func (b *Bucket) Tables(ctx context.Context, days Days) ([]Table, error) {
 			return nil
 		})
 		if err == nil {
-			err = b.listFiles(ctx, i, out[begin:])
+			err = b.listFiles(ctx, i, out[begin:], opts...)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("cannot list index tables in %s: %w", b.Index[i].Name(), err)
@@ -98,12 +98,12 @@ func (b *Bucket) Tables(ctx context.Context, days Days) ([]Table, error) {
 }
 
 // listFiles sets the files of some tables of a period.
-func (b *Bucket) listFiles(ctx context.Context, period int, tables []Table) error {
+func (b *Bucket) listFiles(ctx context.Context, period int, tables []Table, opts ...objstore.ListOption) error {
 	prefixes := make([]string, len(tables))
 	for i := range tables {
 		prefixes[i] = b.Periods[period].TableKey(tables[i].Name)
 	}
-	listed, err := objstore.ListDirectories(ctx, b.Index[period], prefixes)
+	listed, err := objstore.ListDirectories(ctx, b.Index[period], prefixes, opts...)
 	for i, prefix := range prefixes {
 		for _, o := range listed[prefix] {
 			if f, ok := schema.ParseIndexKey(prefix, o.Key); ok {

@@ -48,12 +48,14 @@ type tenantListing struct {
 func (l *tenantListing) Unwrap() objstore.Bucket { return l.Bucket }
 
 // List implements objstore.Bucket.
-func (l *tenantListing) List(ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error) error {
+func (l *tenantListing) List(
+	ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error, opts ...objstore.ListOption,
+) error {
 	begun := false
 	err := l.Bucket.List(ctx, prefix, func(o objstore.ObjectInfo) error {
 		begun = true
 		return fn(o)
-	})
+	}, opts...)
 	if prefix != "" || begun || !objstore.IsDenied(err) {
 		return err
 	}
@@ -70,7 +72,7 @@ func (l *tenantListing) List(ctx context.Context, prefix string, fn func(objstor
 	}
 	slices.Sort(prefixes)
 	for _, prefix := range slices.Compact(prefixes) {
-		err := l.Bucket.List(ctx, prefix, fn)
+		err := l.Bucket.List(ctx, prefix, fn, opts...)
 		id := strings.TrimSuffix(prefix, "/")
 		wrongGuess := objstore.IsDenied(err) && !tenants[id] && slices.Contains(l.guessed, id)
 		if err != nil && !wrongGuess {

@@ -298,7 +298,7 @@ func TestPackLists(t *testing.T) {
 
 type failingLists struct{ objstore.Bucket }
 
-func (failingLists) List(context.Context, string, func(objstore.ObjectInfo) error) error {
+func (failingLists) List(context.Context, string, func(objstore.ObjectInfo) error, ...objstore.ListOption) error {
 	return fmt.Errorf("no list today")
 }
 

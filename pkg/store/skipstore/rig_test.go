@@ -80,11 +80,13 @@ func (r *Requests) GetRange(ctx context.Context, key string, offset, length int6
 	return b, err
 }
 
-func (r *Requests) List(ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error) error {
+func (r *Requests) List(
+	ctx context.Context, prefix string, fn func(objstore.ObjectInfo) error, opts ...objstore.ListOption,
+) error {
 	r.mu.Lock()
 	r.Lists++
 	r.mu.Unlock()
-	return r.Bucket.List(ctx, prefix, fn)
+	return r.Bucket.List(ctx, prefix, fn, opts...)
 }
 
 func (r *Requests) Unwrap() objstore.Bucket { return r.Bucket }

@@ -36,7 +36,7 @@ func (awayBucket) Get(context.Context, string) ([]byte, error) { return nil, obj
 func (awayBucket) GetRange(context.Context, string, int64, int64) ([]byte, error) {
 	return nil, objstore.ErrGaveUp
 }
-func (awayBucket) List(context.Context, string, func(objstore.ObjectInfo) error) error {
+func (awayBucket) List(context.Context, string, func(objstore.ObjectInfo) error, ...objstore.ListOption) error {
 	return objstore.ErrGaveUp
 }
 
