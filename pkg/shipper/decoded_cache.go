@@ -9,21 +9,28 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"logstore/internal/lru"
+	"logstore/pkg/shipper/series"
 )
 
 // fileKey identifies the content of one tenant in a file.
 type fileKey struct{ path, tenant string }
 
+// decodedStreams is a value of the cache of series: a *series.Set of a bbolt file, or the *series.TSDBStreams of a
+// TSDB file.
+type decodedStreams interface{ Bytes() int64 }
+
 // decodedFiles caches what lookups have decoded of local files and of copies.
 type decodedFiles struct {
-	sets *decodedCache[decodedStreams]
-	rows *decodedCache[*wholeRows]
+	sets    *decodedCache[decodedStreams]
+	rows    *decodedCache[*series.ChunkRows]
+	metrics *metrics
 }
 
 func newDecodedFiles(cfg *Config, m *metrics) *decodedFiles {
 	return &decodedFiles{
-		sets: newDecodedCache[decodedStreams](cfg.SeriesCacheBytes, m.seriesBytes),
-		rows: newDecodedCache[*wholeRows](cfg.RowCacheBytes, m.rowBytes),
+		sets:    newDecodedCache[decodedStreams](cfg.SeriesCacheBytes, m.seriesBytes),
+		rows:    newDecodedCache[*series.ChunkRows](cfg.RowCacheBytes, m.rowBytes),
+		metrics: m,
 	}
 }
 
@@ -33,12 +40,38 @@ func (d *decodedFiles) forget(path string) {
 	d.rows.forget(path)
 }
 
+// A lookup adds the streams that it decoded to the cache if they are at least minNewStreams, and at least one in
+// newStreamsShare of those that are cached. Fewer streams are not worth a copy of the cached ones.
+const (
+	minNewStreams   = 64
+	newStreamsShare = 32
+)
+
+// cachedStreams returns the cached streams of a tenant in a TSDB file.
+func (d *decodedFiles) cachedStreams(key fileKey) *series.TSDBStreams {
+	value, _ := d.sets.find(key)
+	streams, _ := value.(*series.TSDBStreams)
+	return streams
+}
+
+// keepStreams adds the streams that a lookup has decoded to the cache. If two lookups do so at the same time, the
+// streams of one may be lost, and a later lookup adds them.
+func (d *decodedFiles) keepStreams(key fileKey, decoded *series.TSDBStreams) {
+	if decoded.Len() < minNewStreams {
+		return
+	}
+	d.metrics.decodes.Inc()
+	if cached := d.cachedStreams(key); decoded.Len() >= cached.Len()/newStreamsShare {
+		d.sets.put(key, cached.Union(decoded))
+	}
+}
+
 // decodedCache is an LRU cache of the decoded content of immutable files, bounded in bytes. Its values are shared and
 // must not be changed.
 //
 // A new value evicts only those that were unused for decodedRest. So a query over more files than fit does not thrash
 // the cache: some files stay, and others are decoded each time.
-type decodedCache[V interface{ bytes() int64 }] struct {
+type decodedCache[V interface{ Bytes() int64 }] struct {
 	limit int64
 	size  prometheus.Gauge
 	// decoding deduplicates concurrent decodes of a value.
@@ -63,7 +96,7 @@ const (
 	decodedBytes = 256
 )
 
-func newDecodedCache[V interface{ bytes() int64 }](limit int64, size prometheus.Gauge) *decodedCache[V] {
+func newDecodedCache[V interface{ Bytes() int64 }](limit int64, size prometheus.Gauge) *decodedCache[V] {
 	return &decodedCache[V]{
 		limit:    limit,
 		size:     size,
@@ -103,7 +136,7 @@ func (c *decodedCache[V]) get(key fileKey, decode func() (V, error)) (V, error) 
 func (c *decodedCache[V]) put(key fileKey, value V) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	bytes, now := decodedBytes+value.bytes(), time.Now()
+	bytes, now := decodedBytes+value.Bytes(), time.Now()
 	for c.values.Bytes()+bytes > c.limit {
 		if _, oldest, ok := c.values.Oldest(); !ok || now.Sub(oldest.used) < decodedRest {
 			return

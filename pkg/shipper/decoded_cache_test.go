@@ -28,13 +28,13 @@ func rowsRead(s *Shipper) int {
 }
 
 // checkRows checks that the cache counts its contents, and is within its limit.
-func checkRows(t *testing.T, c *decodedCache[*wholeRows]) {
+func checkRows[V interface{ Bytes() int64 }](t *testing.T, c *decodedCache[V]) {
 	t.Helper()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	bytes := int64(0)
 	for _, rows := range c.values.All() {
-		bytes += decodedBytes + rows.value.bytes()
+		bytes += decodedBytes + rows.value.Bytes()
 	}
 	require.Equal(t, bytes, c.values.Bytes())
 	require.LessOrEqual(t, bytes, c.limit)
@@ -191,17 +191,22 @@ func TestRowCacheAfterCompaction(t *testing.T) {
 	})
 }
 
+// sizedValue is a value of a decodedCache that has so many bytes.
+type sizedValue int64
+
+func (v sizedValue) Bytes() int64 { return int64(v) }
+
 // TestDecodedCacheOfManyFiles repeatedly reads more files than there is room for: half of them stay, and are not evicted by
 // the others. These replace them once the first are not read any more.
 func TestDecodedCacheOfManyFiles(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		const files = 8
-		c := newDecodedCache[*wholeRows](files/2*(decodedBytes+wholeStreamBytes), prometheus.NewGauge(prometheus.GaugeOpts{}))
+		const files, size = 8, 47
+		c := newDecodedCache[sizedValue](files/2*(decodedBytes+size), prometheus.NewGauge(prometheus.GaugeOpts{}))
 		decodings := func(tenant string) (n int) {
 			for i := range files {
-				_, err := c.get(fileKey{fmt.Sprint(i), tenant}, func() (*wholeRows, error) {
+				_, err := c.get(fileKey{fmt.Sprint(i), tenant}, func() (sizedValue, error) {
 					n++
-					return &wholeRows{ids: make([]schema.SeriesID, 1)}, nil
+					return size, nil
 				})
 				require.NoError(t, err)
 			}

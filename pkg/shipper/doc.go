@@ -2,8 +2,8 @@
 // index files and uploads them. It downloads the files of other members, and runs lookups over all files.
 //
 // There are two index stores, boltdb-shipper and tsdb. Their files in the bucket differ, and so do the file names.
-// Matchers are evaluated in the same way on both (match.go). The local files are the same for both: bbolt files with
-// rows. For tsdb they are converted to TSDB files for the upload.
+// Matchers are evaluated in the same way on both (package series). The local files are the same for both: bbolt files
+// with rows. For tsdb they are converted to TSDB files for the upload.
 //
 // Terms:
 //
@@ -15,7 +15,7 @@
 //   - segment: an immutable part of a local file. Segments are merged as in an LSM tree (segment.go).
 //   - copies: local copies of the files in the bucket, in the cache location.
 //   - remote table: a table in the bucket: its listing and its files.
-//   - series set: the decoded streams of one tenant in a file: ids, labels, and postings by label. It is immutable.
+//   - series set: the decoded streams of one tenant in a file: ids, labels, and postings by label (series.Set).
 //   - pool: the open files, with reference counts. Concurrent lookups share an open file, and its download
 //     (singleflight, inflight_call.go). Above the limit of open files, unused ones are closed. An open file is a memory
 //     mapping, and has no file descriptor.
@@ -56,7 +56,7 @@
 // Files are immutable. The series set of a file is decoded at the first lookup. Its chunk rows are decoded, too, if a
 // lookup needs many of them. Otherwise the lookup seeks them in the file by the ids of the matching streams. Sets and rows
 // are kept in LRU caches (decoded_cache.go), and removed with the file. A TSDB file has postings of its own: of it,
-// the cache of sets keeps only the ids and labels that wide lookups have decoded (tsdb_streams.go).
+// the cache of sets keeps only the ids and labels that wide lookups have decoded (series.TSDBStreams).
 //
 // # Lookups
 //

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/prometheus/prometheus/model/labels"
 	"golang.org/x/sync/errgroup"
 
 	"logstore/internal/membudget"
@@ -17,6 +18,7 @@ import (
 	"logstore/pkg/format/schema"
 	"logstore/pkg/format/tsdb"
 	"logstore/pkg/logql"
+	"logstore/pkg/shipper/series"
 )
 
 // tableFile is an open file of a table.
@@ -27,10 +29,12 @@ type tableFile struct {
 
 // tableView is the set of open files that a lookup reads of a table.
 type tableView struct {
-	s      *Shipper
-	key    tableKey
-	tenant string
-	files  []tableFile
+	periods schema.Periods
+	decoded *decodedFiles
+	metrics *metrics
+	key     tableKey
+	tenant  string
+	files   []tableFile
 	// tsdbFiles are the files of store tsdb.
 	tsdbFiles []tenantTSDB
 	// copies are the paths of the files that are copies of objects.
@@ -105,7 +109,7 @@ func (s scope) openTable(ctx context.Context, key tableKey, tenant string) (*tab
 }
 
 func (s scope) tryOpenTable(ctx context.Context, key tableKey, tenant string) (*tableView, error) {
-	v := &tableView{s: s.Shipper, key: key, tenant: tenant}
+	v := &tableView{periods: s.periods, decoded: s.decoded, metrics: s.metrics, key: key, tenant: tenant}
 	var releases []func()
 	v.release = func() {
 		for _, r := range releases {
@@ -149,13 +153,12 @@ func (s scope) tryOpenTable(ctx context.Context, key tableKey, tenant string) (*
 			v.files = append(v.files, tableFile{f.path, file})
 		case *tsdbFile:
 			streamsKey := fileKey{f.path, tenant}
+			cached := s.decoded.cachedStreams(streamsKey)
 			v.tsdbFiles = append(v.tsdbFiles, tenantTSDB{
 				tsdbFile: file,
 				object:   f.object,
-				tenant:   tenant,
-				reader:   file.NewReader(),
 				key:      streamsKey,
-				cached:   s.cachedStreams(streamsKey),
+				reader:   series.NewTSDBReader(file.Index, tenant, f.object.Tenant == "", cached),
 			})
 		}
 	}
@@ -181,45 +184,41 @@ func (s scope) refresh(ctx context.Context, key tableKey) error {
 }
 
 // sets returns the decoded streams of each file.
-func (v *tableView) sets(ctx context.Context) ([]*seriesSet, error) {
-	out := make([]*seriesSet, 0, len(v.files))
-	p := &v.s.periods[v.key.period]
+func (v *tableView) sets(ctx context.Context) ([]*series.Set, error) {
+	out := make([]*series.Set, 0, len(v.files))
+	p := &v.periods[v.key.period]
 	for _, f := range v.files {
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
-		set, err := v.s.decoded.sets.get(fileKey{f.path, v.tenant}, func() (decodedStreams, error) {
-			v.s.metrics.decodes.Inc()
-			return decodeSeries(f.file, p, v.tenant, v.key.day)
+		set, err := v.decoded.sets.get(fileKey{f.path, v.tenant}, func() (decodedStreams, error) {
+			v.metrics.decodes.Inc()
+			return series.DecodeSet(f.file, p, v.tenant, v.key.day)
 		})
 		if err != nil {
 			return nil, err
 		}
-		out = append(out, set.(*seriesSet))
+		out = append(out, set.(*series.Set))
 	}
 	return out, nil
 }
 
 // find returns the matching streams of all files, without chunks.
-func (v *tableView) find(ctx context.Context, q query) ([]schema.Series, error) {
+func (v *tableView) find(ctx context.Context, q series.Query) ([]schema.Series, error) {
 	sets, err := v.sets(ctx)
 	if err != nil {
 		return nil, err
 	}
 	lists := make([][]schema.Series, 0, len(sets))
 	for _, s := range sets {
-		matched, err := match(s, q)
+		matched, err := s.Match(q)
 		if err != nil {
 			return nil, err
 		}
 		if err := leaseSeries(ctx, len(matched)); err != nil {
 			return nil, err
 		}
-		list := make([]schema.Series, len(matched))
-		for i, n := range matched {
-			list[i] = schema.Series{ID: s.ids[n], Labels: s.labels[n]}
-		}
-		lists = append(lists, list)
+		lists = append(lists, s.At(matched))
 	}
 	return schema.MergeSeries(lists...), nil
 }
@@ -235,23 +234,23 @@ const (
 	rowShare = 4
 )
 
-// chunks adds to series, ascending by id, their chunks in a file that overlap the milliseconds [from, through]. The
+// chunks adds to streams, ascending by id, their chunks in a file that overlap the milliseconds [from, through]. The
 // lists may be shared with other lookups.
-func (v *tableView) chunks(f tableFile, from, through int64, series []schema.Series) error {
-	if len(series) == 0 {
+func (v *tableView) chunks(f tableFile, from, through int64, streams []schema.Series) error {
+	if len(streams) == 0 {
 		return nil
 	}
 	key, source := fileKey{f.path, v.tenant}, "cached"
-	rows, ok := v.s.decoded.rows.find(key)
+	rows, ok := v.decoded.rows.find(key)
 	if !ok {
 		source = "read"
 	}
-	v.s.metrics.rowStreams.WithLabelValues(source).Add(float64(len(series)))
+	v.metrics.rowStreams.WithLabelValues(source).Add(float64(len(streams)))
 	if !ok {
 		size, err := f.file.Size()
-		if err == nil && size <= min(smallFile+manyOf*fileStreamBytes*int64(len(series)), rowShare*v.s.cfg.RowCacheBytes) {
-			rows, err = v.s.decoded.rows.get(key, func() (*wholeRows, error) {
-				return readWhole(f.file, v.tenant, v.key.day)
+		if err == nil && size <= min(smallFile+manyOf*fileStreamBytes*int64(len(streams)), rowShare*v.decoded.rows.limit) {
+			rows, err = v.decoded.rows.get(key, func() (*series.ChunkRows, error) {
+				return series.ReadChunkRows(f.file, v.tenant, v.key.day)
 			})
 		}
 		if err != nil {
@@ -259,10 +258,10 @@ func (v *tableView) chunks(f tableFile, from, through int64, series []schema.Ser
 		}
 	}
 	if rows != nil {
-		rows.addTo(series, from, through)
+		rows.AddTo(streams, from, through)
 		return nil
 	}
-	return lookupChunks(f.file, v.tenant, v.key.day, from, through, series)
+	return series.LookupChunks(f.file, v.tenant, v.key.day, from, through, streams)
 }
 
 // forTables calls fn concurrently for the existing tables of spans, and returns the results.
@@ -315,8 +314,8 @@ func (s scope) withTables(ctx context.Context, spans []schema.DayRange) ([]schem
 	return found, err
 }
 
-func queryOf(sel logql.Selection) query {
-	return query{matchers: sel.Matchers, shardIndex: sel.ShardIndex, shardCount: sel.ShardCount}
+func queryOf(sel logql.Selection) series.Query {
+	return series.Query{Matchers: sel.Matchers, ShardIndex: sel.ShardIndex, ShardCount: sel.ShardCount}
 }
 
 // Select implements Shipper.Select and Own.Select.
@@ -362,8 +361,8 @@ func (s scope) selectSpans(ctx context.Context, tenant string, sel logql.Selecti
 
 // series returns the matching streams that have chunks which overlap the milliseconds [from, through], with these
 // chunks.
-func (v *tableView) series(ctx context.Context, q query, from, through int64) ([]schema.Series, error) {
-	series, err := v.find(ctx, q)
+func (v *tableView) series(ctx context.Context, q series.Query, from, through int64) ([]schema.Series, error) {
+	found, err := v.find(ctx, q)
 	if err != nil {
 		return nil, err
 	}
@@ -371,29 +370,29 @@ func (v *tableView) series(ctx context.Context, q query, from, through int64) ([
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
-		if err := v.chunks(f, from, through, series); err != nil {
+		if err := v.chunks(f, from, through, found); err != nil {
 			return nil, err
 		}
 	}
-	series = slices.DeleteFunc(series, func(s schema.Series) bool { return len(s.Chunks) == 0 })
+	found = slices.DeleteFunc(found, func(s schema.Series) bool { return len(s.Chunks) == 0 })
 	if len(v.tsdbFiles) == 0 {
-		return series, nil
+		return found, nil
 	}
-	lists := [][]schema.Series{series}
+	lists := [][]schema.Series{found}
 	for i := range v.tsdbFiles {
-		var decoded tsdbStreams
-		list, err := v.tsdbFiles[i].series(ctx, q, from, through, v.s.periods, &decoded)
+		var decoded series.TSDBStreams
+		list, err := v.tsdbFiles[i].reader.Select(ctx, q, from, through, v.periods, &decoded)
 		if err != nil {
 			return nil, v.tsdbError(i, err)
 		}
-		v.s.keepStreams(v.tsdbFiles[i].key, &decoded)
+		v.decoded.keepStreams(v.tsdbFiles[i].key, &decoded)
 		lists = append(lists, list)
 	}
 	return schema.MergeSeries(lists...), nil
 }
 
 func (v *tableView) tsdbError(i int, err error) error {
-	p := &v.s.periods[v.key.period]
+	p := &v.periods[v.key.period]
 	return fmt.Errorf("cannot read TSDB index file %s: %w", v.tsdbFiles[i].object.Key(p.TableKey(p.Table(v.key.day))), err)
 }
 
@@ -417,13 +416,13 @@ func (s scope) LabelNames(ctx context.Context, tenant string, sel logql.Selectio
 			exact = append(exact, span)
 		}
 	}
-	series, err := s.Select(ctx, tenant, sel, exact)
+	streams, err := s.Select(ctx, tenant, sel, exact)
 	if err != nil {
 		return nil, err
 	}
 	names := make(map[string]struct{})
-	for i := range series {
-		addNames(names, series[i].Labels)
+	for i := range streams {
+		streams[i].Labels.Range(func(l labels.Label) { names[l.Name] = struct{}{} })
 	}
 	found, err := forTables(ctx, s, tenant, daily, func(ctx context.Context, v *tableView) (map[string]struct{}, error) {
 		return v.texts(ctx, sel, "")
@@ -445,28 +444,24 @@ func (s scope) LabelValues(ctx context.Context, tenant, name string, sel logql.S
 	return sortedKeys(found...), nil
 }
 
-// texts merges the results of labelTexts for all files. As in Loki, boltdb-shipper tables return only streams that have
+// texts merges the results of AddLabels for all files. As in Loki, boltdb-shipper tables return only streams that have
 // the label of each matcher. TSDB files evaluate every matcher.
 func (v *tableView) texts(ctx context.Context, sel logql.Selection, name string) (map[string]struct{}, error) {
 	q := queryOf(sel)
-	q.present = !v.s.isTSDB(v.key)
+	q.Present = v.periods[v.key.period].Store != schema.StoreTSDB
 	sets, err := v.sets(ctx)
 	if err != nil {
 		return nil, err
 	}
 	found := make(map[string]struct{})
 	for _, set := range sets {
-		if err := labelTexts(set, q, name, found); err != nil {
+		if err := set.AddLabels(q, name, found); err != nil {
 			return nil, err
 		}
 	}
 	from, through := millis(sel)
 	for i := range v.tsdbFiles {
-		f := &v.tsdbFiles[i]
-		if !f.touches(from, through) {
-			continue
-		}
-		if err := labelTexts(f, f.query(q), name, found); err != nil {
+		if err := v.tsdbFiles[i].reader.AddLabels(q, name, from, through, found); err != nil {
 			return nil, v.tsdbError(i, err)
 		}
 	}

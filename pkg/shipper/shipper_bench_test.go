@@ -3,6 +3,7 @@ package shipper
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"syscall"
 	"testing"
 	"time"
@@ -19,10 +20,16 @@ import (
 const benchStreams = 100_000
 
 func benchEntries() []schema.IndexEntry {
-	set := bigSet(benchStreams)
-	entries := make([]schema.IndexEntry, len(set.labels))
-	for i, l := range set.labels {
-		entries[i] = chunkOf("acme", i%80000, l)
+	streams := make([]schema.Series, benchStreams)
+	for i := range streams {
+		l := labels.FromStrings("cluster", "prod", "namespace", fmt.Sprintf("ns-%d", i%40), "app", fmt.Sprintf("app-%d", i%200),
+			"pod", fmt.Sprintf("app-%d-%x", i%200, i*7919), "container", "main", "level", "info", "region", "eu")
+		streams[i] = schema.Series{ID: schema.SeriesIDOf(l), Labels: l}
+	}
+	slices.SortFunc(streams, func(a, b schema.Series) int { return a.ID.Compare(&b.ID) })
+	entries := make([]schema.IndexEntry, len(streams))
+	for i := range streams {
+		entries[i] = chunkOf("acme", i%80000, streams[i].Labels)
 	}
 	return entries
 }

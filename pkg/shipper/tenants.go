@@ -38,7 +38,7 @@ func (s scope) Tenants(ctx context.Context, spans []schema.DayRange) ([]string, 
 func (v *tableView) addTenants(ids map[string]struct{}) error {
 	for _, f := range v.files {
 		err := f.file.ViewBuckets(func(_ string, c *boltindex.Cursor) error {
-			addTenantsOfRows(ids, &v.s.periods[v.key.period], c)
+			addTenantsOfRows(ids, &v.periods[v.key.period], c)
 			return nil
 		})
 		if err != nil {

@@ -1,21 +1,19 @@
 package shipper
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
-	"slices"
 	"strconv"
 	"strings"
 
-	"github.com/prometheus/prometheus/model/labels"
 	"github.com/prometheus/prometheus/tsdb/fileutil"
 
 	"logstore/pkg/format/boltindex"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/format/tsdb"
+	"logstore/pkg/shipper/series"
 )
 
 // tsdbFile is a memory-mapped TSDB file.
@@ -101,87 +99,9 @@ func checkTSDB(object schema.IndexFile, path string) error {
 type tenantTSDB struct {
 	*tsdbFile
 	object schema.IndexFile
-	tenant string
-	reader *tsdb.Reader
-	// last is the stream that was read last.
-	last tsdb.Series
-	// key is that of the file's streams in the cache of series, and cached is what the cache had of them.
+	// key is that of the file's streams in the cache of series.
 	key    fileKey
-	cached *tsdbStreams
-}
-
-// query adds a matcher for the tenant if the file has all tenants.
-func (f *tenantTSDB) query(q query) query {
-	if f.object.Tenant == "" {
-		tenant := labels.MustNewMatcher(labels.MatchEqual, tsdb.TenantLabel, f.tenant)
-		q.matchers = append([]*labels.Matcher{tenant}, q.matchers...)
-	}
-	return q
-}
-
-func (f *tenantTSDB) labelsOf(ref uint32) (labels.Labels, error) {
-	if stream := f.cached.find(ref); stream != nil {
-		return stream.labels, nil
-	}
-	if err := f.reader.Series(ref, &f.last); err != nil {
-		return labels.EmptyLabels(), err
-	}
-	lbls, _, err := f.last.Labels()
-	return lbls, err
-}
-
-func (f *tenantTSDB) stableHash(_ uint32, lbls labels.Labels) uint64 { return labels.StableHash(lbls) }
-
-// touches reports whether the time range of the file overlaps the milliseconds [from, through].
-func (f *tenantTSDB) touches(from, through int64) bool {
-	first, last := f.Bounds()
-	return first <= through && last >= from
-}
-
-// series returns the streams with a chunk that overlaps the milliseconds [from, through], ascending by id. It adds
-// those that were not cached to decoded.
-func (f *tenantTSDB) series(
-	ctx context.Context, q query, from, through int64, periods schema.Periods, decoded *tsdbStreams,
-) ([]schema.Series, error) {
-	if !f.touches(from, through) {
-		return nil, nil
-	}
-	refs, err := match(f, f.query(q))
-	if err != nil {
-		return nil, err
-	}
-	var out []schema.Series
-	for i, ref := range refs {
-		if i%1024 == 0 && ctx.Err() != nil {
-			return nil, ctx.Err()
-		}
-		if err := f.reader.Series(ref, &f.last); err != nil {
-			return nil, err
-		}
-		var found schema.Series
-		err = f.last.Chunks(from, through, func(c tsdb.Chunk) error {
-			found.Chunks = append(found.Chunks, c.Name(f.tenant, f.last.Fingerprint, periods))
-			return nil
-		})
-		if err != nil {
-			return nil, err
-		}
-		if len(found.Chunks) == 0 {
-			continue
-		}
-		if stream := f.cached.find(ref); stream != nil {
-			found.ID, found.Labels = stream.id, stream.labels
-		} else {
-			if found.Labels, _, err = f.last.Labels(); err != nil {
-				return nil, err
-			}
-			found.ID = schema.SeriesIDOf(found.Labels)
-			decoded.add(ref, tsdbStream{id: found.ID, labels: found.Labels})
-		}
-		out = append(out, found)
-	}
-	slices.SortFunc(out, func(a, b schema.Series) int { return a.ID.Compare(&b.ID) })
-	return out, nil
+	reader series.TSDBReader
 }
 
 // tsdbName returns the object name for a local file: the time in seconds, and the uploader. The name of the local file

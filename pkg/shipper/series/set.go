@@ -1,4 +1,4 @@
-package shipper
+package series
 
 import (
 	"maps"
@@ -10,9 +10,9 @@ import (
 	"logstore/pkg/format/schema"
 )
 
-// seriesSet holds the streams of one tenant in a file, with postings by label. It is immutable. The first lookup builds
+// Set holds the streams of one tenant in a file, with postings by label. It is immutable. The first lookup builds
 // the postings.
-type seriesSet struct {
+type Set struct {
 	// ids ascend; labels are parallel to them.
 	ids    []schema.SeriesID
 	labels []labels.Labels
@@ -33,18 +33,36 @@ type postings struct {
 	series  []uint32
 }
 
-// newSeriesSet returns a set of series, which must not have duplicates. It sorts them in place.
-func newSeriesSet(series []schema.Series) *seriesSet {
+// newSet returns a set of series, which must not have duplicates. It sorts them in place.
+func newSet(series []schema.Series) *Set {
 	slices.SortFunc(series, func(a, b schema.Series) int { return a.ID.Compare(&b.ID) })
-	s := &seriesSet{ids: make([]schema.SeriesID, len(series)), labels: make([]labels.Labels, len(series))}
+	s := &Set{ids: make([]schema.SeriesID, len(series)), labels: make([]labels.Labels, len(series))}
 	for i := range series {
 		s.ids[i], s.labels[i] = series[i].ID, series[i].Labels
 	}
 	return s
 }
 
+// Match returns the numbers of the streams that a query selects, ascending. The result may be shared with the set.
+func (s *Set) Match(q Query) ([]uint32, error) { return match(s, q) }
+
+// At returns the streams with the numbers that Match has returned, without chunks. They ascend by id.
+func (s *Set) At(numbers []uint32) []schema.Series {
+	list := make([]schema.Series, len(numbers))
+	for i, n := range numbers {
+		list[i] = schema.Series{ID: s.ids[n], Labels: s.labels[n]}
+	}
+	return list
+}
+
+// AddLabels adds to found the label names of the streams that a query selects, or the values of the label name if it
+// is not empty.
+func (s *Set) AddLabels(q Query, name string, found map[string]struct{}) error {
+	return labelTexts(s, q, name, found)
+}
+
 // postings returns the postings of each label.
-func (s *seriesSet) postings() map[string]*postings {
+func (s *Set) postings() map[string]*postings {
 	s.postingsOnce.Do(func() {
 		all := make(map[string]map[string][]uint32) // by name and value
 		for i := range s.labels {
@@ -75,7 +93,7 @@ func (s *seriesSet) postings() map[string]*postings {
 func (p *postings) at(i int) []uint32 { return p.series[p.offsets[i]:p.offsets[i+1]] }
 
 // All implements streams.
-func (s *seriesSet) All() ([]uint32, error) {
+func (s *Set) All() ([]uint32, error) {
 	out := make([]uint32, len(s.ids))
 	for i := range out {
 		out[i] = uint32(i)
@@ -84,7 +102,7 @@ func (s *seriesSet) All() ([]uint32, error) {
 }
 
 // Equal implements streams.
-func (s *seriesSet) Equal(name, value string) ([]uint32, error) {
+func (s *Set) Equal(name, value string) ([]uint32, error) {
 	if p := s.postings()[name]; p != nil {
 		if i, ok := slices.BinarySearch(p.values, value); ok {
 			return p.at(i), nil
@@ -94,7 +112,7 @@ func (s *seriesSet) Equal(name, value string) ([]uint32, error) {
 }
 
 // Matching implements streams.
-func (s *seriesSet) Matching(name string, ok func(value string) bool) (lists [][]uint32, err error) {
+func (s *Set) Matching(name string, ok func(value string) bool) (lists [][]uint32, err error) {
 	if p := s.postings()[name]; p != nil {
 		for i, value := range p.values {
 			if ok(value) {
@@ -106,15 +124,15 @@ func (s *seriesSet) Matching(name string, ok func(value string) bool) (lists [][
 }
 
 // LabelNames implements streams.
-func (s *seriesSet) LabelNames(fn func(name string)) {
+func (s *Set) LabelNames(fn func(name string)) {
 	for name := range s.postings() {
 		fn(name)
 	}
 }
 
-func (s *seriesSet) labelsOf(n uint32) (labels.Labels, error) { return s.labels[n], nil }
+func (s *Set) labelsOf(n uint32) (labels.Labels, error) { return s.labels[n], nil }
 
-func (s *seriesSet) stableHash(n uint32, _ labels.Labels) uint64 {
+func (s *Set) stableHash(n uint32, _ labels.Labels) uint64 {
 	s.hashOnce.Do(func() {
 		s.hashes = make([]uint64, len(s.labels))
 		for i := range s.labels {
@@ -124,8 +142,8 @@ func (s *seriesSet) stableHash(n uint32, _ labels.Labels) uint64 {
 	return s.hashes[n]
 }
 
-// bytes estimates the memory of the set.
-func (s *seriesSet) bytes() int64 {
+// Bytes estimates the memory of the set.
+func (s *Set) Bytes() int64 {
 	n := int64(len(s.ids)) * int64(len(schema.SeriesID{})+16+8)
 	var buf []byte
 	for i := range s.labels {

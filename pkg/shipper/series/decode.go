@@ -1,4 +1,4 @@
-package shipper
+package series
 
 import (
 	"bytes"
@@ -10,8 +10,8 @@ import (
 	"logstore/pkg/format/tsdb"
 )
 
-// decodeSeries decodes the streams of a tenant from the series and label rows of a file.
-func decodeSeries(f *boltindex.File, p *schema.PeriodConfig, tenant string, day int64) (*seriesSet, error) {
+// DecodeSet decodes the streams of a tenant from the series and label rows of a file.
+func DecodeSet(f *boltindex.File, p *schema.PeriodConfig, tenant string, day int64) (*Set, error) {
 	var series []schema.Series
 	err := f.View(tenant, func(c *boltindex.Cursor) error {
 		for _, prefix := range p.SeriesPrefixes(tenant, day) {
@@ -33,12 +33,12 @@ func decodeSeries(f *boltindex.File, p *schema.PeriodConfig, tenant string, day 
 	if err != nil {
 		return nil, fmt.Errorf("cannot read series of %s in %s: %w", tenant, f.Path(), err)
 	}
-	return newSeriesSet(series), nil
+	return newSet(series), nil
 }
 
-// lookupChunks adds to series, ascending by id, their chunks in a file that overlap the milliseconds [from, through].
+// LookupChunks adds to series, ascending by id, their chunks in a file that overlap the milliseconds [from, through].
 // Both the ids and the rows ascend, so the cursor seeks only if the next row does not match.
-func lookupChunks(f *boltindex.File, tenant string, day, from, through int64, series []schema.Series) error {
+func LookupChunks(f *boltindex.File, tenant string, day, from, through int64, series []schema.Series) error {
 	err := f.View(tenant, func(c *boltindex.Cursor) error {
 		var seek, key, value []byte
 		var found []schema.ChunkName

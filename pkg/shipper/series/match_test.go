@@ -1,4 +1,4 @@
-package shipper
+package series
 
 import (
 	"fmt"
@@ -15,7 +15,7 @@ import (
 )
 
 // setOf returns a set of the streams.
-func setOf(lbls ...labels.Labels) *seriesSet {
+func setOf(lbls ...labels.Labels) *Set {
 	seen := map[schema.SeriesID]bool{}
 	var series []schema.Series
 	for _, l := range lbls {
@@ -24,7 +24,7 @@ func setOf(lbls ...labels.Labels) *seriesSet {
 			series = append(series, schema.Series{ID: id, Labels: l})
 		}
 	}
-	return newSeriesSet(series)
+	return newSet(series)
 }
 
 func randomLabels(rng *rand.Rand) labels.Labels {
@@ -56,20 +56,20 @@ func TestMatch(t *testing.T) {
 			lbls[i] = randomLabels(rng)
 		}
 		s := setOf(lbls...)
-		q := query{present: rng.IntN(3) == 0}
+		q := Query{Present: rng.IntN(3) == 0}
 		for range rng.IntN(4) {
-			q.matchers = append(q.matchers, randomMatcher(rng))
+			q.Matchers = append(q.Matchers, randomMatcher(rng))
 		}
 		if rng.IntN(3) == 0 {
-			q.shardCount = uint64(rng.IntN(4))
-			q.shardIndex = uint64(rng.IntN(3))
+			q.ShardCount = uint64(rng.IntN(4))
+			q.ShardIndex = uint64(rng.IntN(3))
 		}
 		var want []uint32
 		for i := range s.ids {
-			ok := q.shardCount <= 1 || labels.StableHash(s.labels[i])%q.shardCount == q.shardIndex
-			for _, m := range q.matchers {
+			ok := q.ShardCount <= 1 || labels.StableHash(s.labels[i])%q.ShardCount == q.ShardIndex
+			for _, m := range q.Matchers {
 				value := s.labels[i].Get(m.Name)
-				ok = ok && m.Matches(value) && (!q.present || value != "")
+				ok = ok && m.Matches(value) && (!q.Present || value != "")
 			}
 			if ok {
 				want = append(want, uint32(i))
@@ -79,15 +79,15 @@ func TestMatch(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, len(want), len(got), "%v of %v", q, s.labels)
 		require.True(t, slices.Equal(want, got), "%v of %v", q, s.labels)
-		if q.shardCount <= 1 {
-			got, err = tsdb.Select(s, q.matchers, q.present)
+		if q.ShardCount <= 1 {
+			got, err = tsdb.Select(s, q.Matchers, q.Present)
 			require.NoError(t, err)
 			require.True(t, slices.Equal(want, got), "by postings: %v of %v", q, s.labels)
 		}
 	}
 }
 
-func bigSet(n int) *seriesSet {
+func bigSet(n int) *Set {
 	lbls := make([]labels.Labels, n)
 	for i := range lbls {
 		lbls[i] = labels.FromStrings("cluster", "prod", "namespace", fmt.Sprintf("ns-%d", i%40), "app", fmt.Sprintf("app-%d", i%200),
@@ -107,7 +107,7 @@ func BenchmarkMatch(b *testing.B) {
 	} {
 		b.Run(m.String(), func(b *testing.B) {
 			for b.Loop() {
-				found, err := match(s, query{matchers: []*labels.Matcher{m}})
+				found, err := match(s, Query{Matchers: []*labels.Matcher{m}})
 				require.NoError(b, err)
 				require.NotEmpty(b, found)
 			}
@@ -115,7 +115,7 @@ func BenchmarkMatch(b *testing.B) {
 	}
 	b.Run("postings", func(b *testing.B) {
 		for b.Loop() {
-			(&seriesSet{ids: s.ids, labels: s.labels}).postings()
+			(&Set{ids: s.ids, labels: s.labels}).postings()
 		}
 	})
 }

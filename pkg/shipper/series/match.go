@@ -1,4 +1,4 @@
-package shipper
+package series
 
 import (
 	"slices"
@@ -8,13 +8,14 @@ import (
 	"logstore/pkg/format/tsdb"
 )
 
-// query selects streams by matchers and query shard.
-type query struct {
-	matchers []*labels.Matcher
-	// present excludes streams that lack a matcher's label, even if the matcher matches the empty string. It is set for
+// Query selects streams by matchers and query shard.
+type Query struct {
+	Matchers []*labels.Matcher
+	// Present excludes streams that lack a matcher's label, even if the matcher matches the empty string. It is set for
 	// lookups of label names and values in boltdb-shipper tables, as in Loki.
-	present                bool
-	shardIndex, shardCount uint64
+	Present    bool
+	ShardIndex uint64
+	ShardCount uint64
 }
 
 // streams are the streams of an index file, of either store.
@@ -32,21 +33,21 @@ type streams interface {
 const few = 1000
 
 // match returns the numbers of the streams that a query selects, ascending.
-func match(s streams, q query) ([]uint32, error) {
+func match(s streams, q Query) ([]uint32, error) {
 	var equal, rest []*labels.Matcher
-	for _, m := range q.matchers {
+	for _, m := range q.Matchers {
 		if m.Type == labels.MatchEqual && m.Value != "" {
 			equal = append(equal, m)
 		} else {
 			rest = append(rest, m)
 		}
 	}
-	found, err := tsdb.Select(s, equal, q.present)
+	found, err := tsdb.Select(s, equal, q.Present)
 	if err == nil && len(rest) > 0 && len(found) > few {
-		found, err = tsdb.Select(s, q.matchers, q.present)
+		found, err = tsdb.Select(s, q.Matchers, q.Present)
 		rest = nil
 	}
-	if err != nil || len(rest) == 0 && q.shardCount <= 1 {
+	if err != nil || len(rest) == 0 && q.ShardCount <= 1 {
 		return found, err
 	}
 	var kept []uint32
@@ -57,9 +58,9 @@ func match(s streams, q query) ([]uint32, error) {
 		}
 		refused := slices.ContainsFunc(rest, func(m *labels.Matcher) bool {
 			value := lbls.Get(m.Name)
-			return !m.Matches(value) || q.present && value == ""
+			return !m.Matches(value) || q.Present && value == ""
 		})
-		if !refused && (q.shardCount <= 1 || s.stableHash(n, lbls)%q.shardCount == q.shardIndex) {
+		if !refused && (q.ShardCount <= 1 || s.stableHash(n, lbls)%q.ShardCount == q.ShardIndex) {
 			kept = append(kept, n)
 		}
 	}
@@ -67,8 +68,8 @@ func match(s streams, q query) ([]uint32, error) {
 }
 
 // labelTexts adds to found the label names of the selected streams, or the values of the label name if it is not empty.
-func labelTexts(s streams, q query, name string, found map[string]struct{}) error {
-	if len(q.matchers) == 0 && q.shardCount <= 1 {
+func labelTexts(s streams, q Query, name string, found map[string]struct{}) error {
+	if len(q.Matchers) == 0 && q.ShardCount <= 1 {
 		if name == "" {
 			s.LabelNames(func(name string) { found[name] = struct{}{} })
 			return nil

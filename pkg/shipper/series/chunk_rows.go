@@ -1,4 +1,4 @@
-package shipper
+package series
 
 import (
 	"fmt"
@@ -9,8 +9,8 @@ import (
 	"logstore/pkg/model"
 )
 
-// wholeRows are all chunk rows of a tenant in a file, by stream. Streams ascend by id. It is immutable.
-type wholeRows struct {
+// ChunkRows are all chunk rows of a tenant in a file, by stream. Streams ascend by id. It is immutable.
+type ChunkRows struct {
 	tenant string
 	ids    []schema.SeriesID
 	// ends are the offsets in chunks after the last chunk of each stream. The chunks of a stream are in the order of
@@ -35,20 +35,21 @@ const (
 	chunkRowBytes    = 40
 )
 
-func (w *wholeRows) bytes() int64 {
+// Bytes estimates the memory of the rows.
+func (w *ChunkRows) Bytes() int64 {
 	return wholeStreamBytes*int64(len(w.ids)) + chunkRowBytes*int64(len(w.chunks))
 }
 
-func (w *wholeRows) name(r *chunkRow) schema.ChunkName {
+func (w *ChunkRows) name(r *chunkRow) schema.ChunkName {
 	return schema.ChunkName{
 		ChunkRef: model.ChunkRef{Tenant: w.tenant, Fingerprint: r.fingerprint, From: r.from, Through: r.through, Checksum: r.checksum},
 		Layout:   r.layout, Sized: r.sized, KB: r.kb, Entries: r.entries,
 	}
 }
 
-// readWhole reads the chunk rows of a tenant and day in a file.
-func readWhole(f *boltindex.File, tenant string, day int64) (*wholeRows, error) {
-	w := &wholeRows{tenant: tenant}
+// ReadChunkRows reads the chunk rows of a tenant and day in a file.
+func ReadChunkRows(f *boltindex.File, tenant string, day int64) (*ChunkRows, error) {
+	w := &ChunkRows{tenant: tenant}
 	var chunks []schema.ChunkName // of the last stream
 	end := func() {
 		if len(chunks) == 0 {
@@ -93,9 +94,9 @@ func readWhole(f *boltindex.File, tenant string, day int64) (*wholeRows, error) 
 // tight returns a copy without spare capacity.
 func tight[T any](s []T) []T { return append(make([]T, 0, len(s)), s...) }
 
-// addTo adds to series, ascending by id, their chunks that overlap the milliseconds [from, through]. It intersects the
+// AddTo adds to series, ascending by id, their chunks that overlap the milliseconds [from, through]. It intersects the
 // two sorted lists of streams by galloping search.
-func (w *wholeRows) addTo(series []schema.Series, from, through int64) {
+func (w *ChunkRows) AddTo(series []schema.Series, from, through int64) {
 	var slab []schema.ChunkName
 	for i, k := 0, 0; ; i, k = i+1, k+1 {
 		for {
