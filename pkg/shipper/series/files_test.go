@@ -42,7 +42,8 @@ func newTestFiles(t *testing.T) *testFiles {
 		for second := range int64(3) {
 			from := dayStart + 1000*second
 			name := schema.ChunkName{Layout: f.periods.LayoutOf(from), Sized: true, KB: 1, Entries: 1}
-			name.Tenant, name.Fingerprint, name.From, name.Through = tenant, schema.Fingerprint(s.Labels), from, from+999
+			name.Tenant, name.Fingerprint = tenant, schema.Fingerprint(s.Labels)
+			name.From, name.Through = from, from+999
 			period.AppendChunk(&rows, f.periods.DayRanges(from, name.Through)[0], s.ID, name)
 			s.Chunks = append(s.Chunks, name)
 		}
