@@ -19,6 +19,7 @@ import (
 	"logstore/pkg/objstore/home"
 	"logstore/pkg/push/writeapi"
 	"logstore/pkg/querier"
+	"logstore/pkg/querier/schedule"
 )
 
 // statusClientClosed is the status that proxies log when a client disconnects before its answer.
@@ -119,7 +120,7 @@ func statusOf(r *http.Request, err error) (int, string) {
 		return http.StatusBadRequest, err.Error()
 	case errors.Is(err, querier.ErrVolumeDisabled):
 		return http.StatusNotFound, err.Error()
-	case errors.Is(err, querier.ErrQueued), errors.Is(err, querier.ErrOutstanding):
+	case errors.Is(err, querier.ErrQueued), errors.Is(err, schedule.ErrOutstanding):
 		return http.StatusTooManyRequests, err.Error()
 	case errors.Is(err, querier.ErrStopped):
 		return http.StatusUnprocessableEntity, err.Error()

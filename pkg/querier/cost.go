@@ -21,6 +21,7 @@ import (
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 	"logstore/pkg/querier/fanout"
+	"logstore/pkg/querier/schedule"
 )
 
 // perChunk is a moving average of the bytes that queries read per chunk. Zero means that there was none yet.
@@ -72,7 +73,7 @@ func (r *request) estimateCost(ctx context.Context, read reading, span model.Int
 	if peers.Recent != nil {
 		// Each of the others has as much.
 		recent := r.countChunks(ctx, peers.Recent, sel, nil)
-		writers := r.workers.size
+		writers := len(r.spread.members)
 		if peers.Writers != nil {
 			writers = peers.Writers()
 		}
@@ -122,7 +123,7 @@ func (r *request) countChunks(
 	found, err := src.Select(ctx, sel)
 	if errors.Is(err, membudget.ErrTooLarge) {
 		// The number of chunks is unknown. The selections of enough shards may fit.
-		chunks := float64(minSlots * membudget.Of(ctx).Limit() / runBytesPerChunk)
+		chunks := float64(schedule.MinSlots * membudget.Of(ctx).Limit() / runBytesPerChunk)
 		return chunkCount{chunks: chunks, streams: maxParts, most: math.Inf(1), failed: true}
 	}
 	if err != nil {
@@ -241,7 +242,7 @@ const maxParts = 128
 
 // parts returns how many parts a query of that weight is best cut into: so many that all members have work till the
 // end, as long as it pays, and none is larger than tsdb_max_bytes_per_shard.
-func (q *Querier) parts(s *workers, lim *limits.Limits, w cost) int {
+func (q *Querier) parts(s *spread, lim *limits.Limits, w cost) int {
 	if s == nil || s.isAlone() || w.bytes <= 0 {
 		return 1
 	}
@@ -249,7 +250,7 @@ func (q *Querier) parts(s *workers, lim *limits.Limits, w cost) int {
 	if most > 0 {
 		paying = min(paying, most)
 	}
-	n := min(w.bytes/paying, 2*int64(s.size))
+	n := min(w.bytes/paying, 2*int64(len(s.members)))
 	if most > 0 {
 		n = max(n, (w.bytes+most-1)/most)
 	}
@@ -260,8 +261,8 @@ func (q *Querier) parts(s *workers, lim *limits.Limits, w cost) int {
 // so that not every part has to ask all of them. A single part stays here after a sample: this member has the index
 // and some skip indexes now, and the home of the part would have to read them again.
 func (r *request) partsOf(w cost) int {
-	parts := r.q.parts(r.workers, r.lim, w)
-	if s := r.workers; s != nil {
+	parts := r.q.parts(r.spread, r.lim, w)
+	if s := r.spread; s != nil {
 		fitting := 1 + w.chunks*runBytesPerChunk/float64(membudget.Of(r.ctx).Limit())
 		parts = max(parts, int(min(fitting, maxParts)))
 		s.unneeded = parts == 1 && w.sampled && s.runsHere() && !s.isAlone()

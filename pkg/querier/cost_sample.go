@@ -116,7 +116,7 @@ func (r *request) sampleBytes(
 		return 0
 	}
 	// Each sample is a round trip. That of an earlier run of a log query will do if it is far from suggesting parts.
-	if each := r.workers.bytesEach; read.agg == nil && each > 0 {
+	if each := r.spread.bytesEach; read.agg == nil && each > 0 {
 		most := float64(smaller(int(payingBytes), r.lim.TSDBMaxBytesPerShard)) / 4
 		if each*float64(chunksIn(streams)) < most {
 			return each
@@ -163,7 +163,7 @@ func (r *request) sampleBytes(
 	}
 	each := chunkOverhead + bytes/chunks
 	if read.agg == nil {
-		r.workers.bytesEach = each
+		r.spread.bytesEach = each
 	}
 	return each
 }

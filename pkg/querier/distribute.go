@@ -54,8 +54,8 @@ type Peers struct {
 	TSDB func(at int64) bool
 }
 
-// openWorkers returns the workers for the query's parts, or nil if all run here.
-func (r *request) openWorkers() *workers {
+// newSpread returns the members for the query's parts, or nil if all run here.
+func (r *request) newSpread() *spread {
 	if r.q.deps.Peers.List == nil {
 		return nil
 	}
@@ -89,9 +89,13 @@ func (r *request) openWorkers() *workers {
 	if back := lim.MinShardingLookback; back > 0 && r.query.End > r.q.now().Add(-back).UnixNano() {
 		sharded = false
 	}
-	s := newWorkers(peers.Self, r.q.placement.of(members), sharded)
-	s.ingesters = ingesters
-	return s
+	return &spread{
+		workers:   r.q.placer.Workers(peers.Self, members),
+		self:      peers.Self,
+		members:   members,
+		ingesters: ingesters,
+		sharded:   sharded,
+	}
 }
 
 // slotOf returns the slot of a part. A shard of a query that is cut by stream has the same slot in all queries of the
@@ -99,7 +103,7 @@ func (r *request) openWorkers() *workers {
 // one part.
 func (r *request) slotOf(p *engine.Query, timePart uint64) uint64 {
 	slot := xxhash.Sum64String(strings.Join(r.ids, "|")) + p.ShardIndex
-	if p.ShardCount > 0 && p.ShardCount%uint64(len(r.workers.choices)) == 0 {
+	if p.ShardCount > 0 && p.ShardCount%uint64(r.spread.workers.Slots()) == 0 {
 		return slot
 	}
 	return slot + selectorHash(p.Expr) + timePart*max(1, p.ShardCount)
@@ -124,11 +128,11 @@ func selectorHash(expr syntax.Expr) uint64 {
 func (r *request) execShard(
 	ctx context.Context, p engine.Request, timePart uint64, lim engine.Limits,
 ) (engine.Result, error) {
-	if r.workers == nil || r.workers.unneeded {
+	if r.spread == nil || r.spread.unneeded {
 		return r.execLocal(ctx, p, lim)
 	}
 	query := p.Common()
-	take := func() (string, error) { return r.workers.take(ctx, r.slotOf(&query, timePart), query.Start) }
+	take := func() (string, error) { return r.spread.workers.Take(ctx, r.slotOf(&query, timePart), query.Start) }
 	return r.execOn(ctx, p, lim, take)
 }
 
@@ -153,19 +157,19 @@ func onWorker[T any](
 		if err != nil {
 			return none, err
 		}
-		if member == r.workers.self {
+		if member == r.spread.self {
 			res, err := local()
-			r.workers.give(member)
+			r.spread.workers.Give(member)
 			return res, err
 		}
 		res, err := remote(member)
 		// An ingester may have much less memory for queries than a reader.
-		mayFitHere := errors.Is(err, engine.ErrMaxMemory) && slices.Contains(r.workers.ingesters, member)
+		mayFitHere := errors.Is(err, engine.ErrMaxMemory) && slices.Contains(r.spread.ingesters, member)
 		if err == nil || ctx.Err() != nil || (engine.IsBadQuery(err) && !mayFitHere) {
-			r.workers.give(member)
+			r.spread.workers.Give(member)
 			return res, err
 		}
-		r.workers.drop(member)
+		r.spread.workers.Drop(member)
 		if errors.Is(err, errRefused) {
 			r.q.metrics.subqueries.WithLabelValues("refused").Inc()
 			continue

@@ -15,7 +15,7 @@
 //   - An instant query with a long window is cut into slices of the window. Their results are cached, too (instant.go).
 //
 // Runs wait in a queue if very many have begun, except those of rules. It serves the tenant that has computed the least
-// so far (fair queuing, queue.go). Package cpupool decides which of the runs compute. A run that failed
+// so far (package schedule). Package cpupool decides which of the runs compute. A run that failed
 // with a temporary error is retried (retry.go). All requests that run, on any member, can be listed and stopped
 // (active_queries.go). A request that finds the memory budget taken waits and runs again as a whole (memory.go).
 //
@@ -39,7 +39,7 @@
 // # Other members
 //
 // If there are other members, a large query is divided into parts, and the readers run them, or all members if there
-// are no readers (distribute.go). Each part has a home, the same for all queries (placement.go). A part is
+// are no readers (distribute.go). Each part has a home, the same for all queries (package schedule). A part is
 // one run, or one shard of the streams by their hash (shards.go). Each member reads the same data. It runs one part of
 // a query at a time, in turn with its own queries. If a part fails, another member runs it. The same happens if a
 // member does not have the same delete requests or the same members yet. A tenant can be limited to a subset of the
@@ -57,7 +57,7 @@
 //
 // Unflushed lines are evaluated by the members that hold them, whatever their target: each gets a share of the streams
 // (shares.go). For a quantile they send samples (quantiles.go). A query that mostly reads the bucket gives shares only
-// to the members that run all parts (workers.holders).
+// to the members that run all parts (spread.holders).
 //
 // An estimate of the bytes of lines to read decides how many parts there are (cost.go). It comes from the skip indexes
 // of a sample of the chunks (cost_sample.go). A small query is one run on this member, and so is one that skip indexes

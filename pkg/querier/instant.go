@@ -17,7 +17,7 @@ import (
 func (r *request) instant(p engine.MetricRequest, expr syntax.SampleExpr) (engine.Result, error) {
 	r.stats.Splits = 1
 	var w cost
-	if r.workers != nil {
+	if r.spread != nil {
 		w = r.estimateMetricCost(r.ctx, expr, p.End, p.End)
 	}
 	parts := r.partsOf(w)
@@ -30,7 +30,7 @@ func (r *request) instant(p engine.MetricRequest, expr syntax.SampleExpr) (engin
 	}
 	read := r.stats.BytesProcessed
 	defer func() { w.learn(r.stats.BytesProcessed - read) }()
-	shards := r.workers.shards(parts, 1, w.streams)
+	shards := r.spread.shards(parts, 1, w.streams)
 	if !sliced {
 		return r.execSharded(r.ctx, p, division{shards: shards})
 	}
@@ -101,8 +101,8 @@ func (w *window) value(ctx context.Context, parts, streams int) (engine.Matrix, 
 	if len(runs) > 0 {
 		w.cache.prepare(ctx, w.endOf(runs[0].from)-w.length+1, w.endOf(runs[len(runs)-1].to-1))
 	}
-	runs, length := cutAligned(runs, w.workers.timeParts(parts, streams), 1, w.first)
-	shards := w.workers.shards(parts, len(runs), streams)
+	runs, length := cutAligned(runs, w.spread.timeParts(parts, streams), 1, w.first)
+	shards := w.spread.shards(parts, len(runs), streams)
 	runner := &gapRunner{
 		request: w.request,
 		cache:   w.cache,
@@ -125,7 +125,7 @@ func (w *window) value(ctx context.Context, parts, streams int) (engine.Matrix, 
 	var finished []finishedRun
 	found, warnings := make([]engine.Matrix, 2), make([][]string, 2) // of the head and the tail
 	eg, inner := errgroup.WithContext(ctx)
-	eg.SetLimit(w.workers.parallel())
+	eg.SetLimit(w.spread.parallel())
 	eg.Go(func() (err error) {
 		finished, err = runner.run(inner, runs)
 		return err

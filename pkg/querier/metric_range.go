@@ -89,10 +89,10 @@ func (m *rangeRun) result() (engine.Result, error) {
 	parts := m.partsOf(w)
 	timeParts := parts
 	if expr, _ := m.p.Expr.(syntax.SampleExpr); shardable(expr) {
-		timeParts = m.workers.timeParts(parts, w.streams)
+		timeParts = m.spread.timeParts(parts, w.streams)
 	}
 	runs, steps := m.cut(gaps, parts, timeParts)
-	shards := m.workers.shards(parts, len(runs), w.streams)
+	shards := m.spread.shards(parts, len(runs), w.streams)
 	if len(gaps) > 0 {
 		m.cache.prepare(m.ctx, m.grid.at(gaps[0].from), m.grid.at(gaps[len(gaps)-1].to-1))
 	}
@@ -171,7 +171,7 @@ func (g stepRange) index(at int64) int { return int(model.FloorDiv(at-g.start, g
 
 // weighGaps estimates how much the gaps have to read; nothing is asked if it does not matter.
 func (m *rangeRun) weighGaps(gaps []gap) cost {
-	if m.workers == nil || len(gaps) == 0 {
+	if m.spread == nil || len(gaps) == 0 {
 		return cost{}
 	}
 	expr, _ := m.p.Expr.(syntax.SampleExpr) // it is one
@@ -181,7 +181,7 @@ func (m *rangeRun) weighGaps(gaps []gap) cost {
 // cut cuts the gaps of a query of some parts into about timeParts runs, of so many steps at most. Each run reads the
 // window before its first step once more, so a run is much longer than a window.
 func (m *rangeRun) cut(gaps []gap, parts, timeParts int) (runs []gap, steps int) {
-	if m.workers != nil && m.workers.unneeded {
+	if m.spread != nil && m.spread.unneeded {
 		return gaps, m.grid.n // The query is short, and each further run would wait for the bucket again.
 	}
 	if parts <= 1 {

@@ -25,7 +25,6 @@ type metrics struct {
 
 	retries      prometheus.Counter
 	memoryWaits  prometheus.Counter
-	waiting      prometheus.Gauge
 	queueSeconds prometheus.Histogram
 	subqueries   *prometheus.CounterVec
 }
@@ -53,8 +52,6 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 			Name: "logstore_query_memory_waits_total",
 			Help: "Total number of times that a query waited for memory which other requests held.",
 		}),
-		waiting: f.NewGauge(prometheus.GaugeOpts{
-			Name: "loki_query_scheduler_queue_length", Help: "Current number of subqueries in the queue."}),
 		subqueries: f.NewCounterVec(prometheus.CounterOpts{
 			Name: "logstore_query_parts_total",
 			Help: "Total number of subqueries by outcome: executed by other members (remote), failed there (failed), rejected by them (refused), or executed for them (served)."}, []string{"outcome"}),

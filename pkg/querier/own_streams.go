@@ -48,7 +48,7 @@ func namesService(expr syntax.Expr) (found bool) {
 func (r *request) evaluateOwnStreams(req engine.Request, refusal error) (engine.Result, error) {
 	own := &ownStreams{Queryable: r.src}
 	// Neither other members nor the keys of the cache know of the restriction.
-	r.src, r.workers, r.noCache = own, nil, true
+	r.src, r.spread, r.noCache = own, nil, true
 	res, err := r.evaluate(req)
 	if err == nil && !own.found.Load() {
 		return engine.Result{Stats: res.Stats}, refusal

@@ -12,7 +12,7 @@ import (
 // sendsSamples reports whether a subexpression is a quantile for which the members with shares send their samples. Over
 // much of the bucket these would seldom fit into memory, and no member would have to copy those lines anyway.
 func (r *request) sendsSamples(l engine.Subexpr) bool {
-	return engine.IsQuantile(l.Expr) && r.workers != nil && !r.workers.mostlyStored
+	return engine.IsQuantile(l.Expr) && r.spread != nil && !r.spread.mostlyStored
 }
 
 // execQuantile evaluates a quantile from the samples of the shares. If these exceed the memory of a member, one run

@@ -27,6 +27,7 @@ import (
 	"logstore/pkg/model/tenant"
 	"logstore/pkg/objstore"
 	"logstore/pkg/querier/fanout"
+	"logstore/pkg/querier/schedule"
 )
 
 // Errors of a query. The HTTP API maps them to status codes.
@@ -35,6 +36,8 @@ var (
 	ErrLimit = errors.New("limit exceeded")
 	// ErrTimeout is returned when a query ran longer than query_timeout.
 	ErrTimeout = errors.New("query timed out")
+	// ErrQueued is returned when a query waited for its turn until its time was over.
+	ErrQueued = errors.New("too many queries are running: the query waited for its turn until its time was over")
 )
 
 // Config holds the querier's settings; limits of tenants are in package limits.
@@ -136,11 +139,11 @@ type Querier struct {
 	metrics  *metrics
 	now      func() time.Time
 	tails    tails
-	queue    *queue
+	queue    *schedule.Queue
 	registry *activeQueries
 	// costs is of chunks whose lines are read, and of those that are only counted.
-	costs     [2]perChunk
-	placement lastPlacement
+	costs  [2]perChunk
+	placer schedule.Placer
 	// surveyed is set by surveyFirst.
 	surveyed atomic.Bool
 }
@@ -154,12 +157,17 @@ func New(cfg Config, deps Deps) (*Querier, error) {
 	if now == nil {
 		now = time.Now
 	}
-	m := newMetrics(deps.Registerer)
 	deps.Pool.LimitLong(cfg.MaxConcurrent)
 	return &Querier{
-		cfg: cfg, deps: deps, queue: newQueue(queueSlots(cfg.MaxConcurrent, deps.Memory), cfg.MaxWaiting, m), source: labelpolicy.Restrict(fanout.Union(deps.Sources...)),
-		engine: &engine.Engine{Columns: columns.New(cfg.Columns, deps.Registerer), Pool: deps.Pool}, metrics: m, now: now, registry: newActiveQueries(),
-		tails: tails{backlog: membudget.NewBacklog(membudget.ForClients(tailsBytes))},
+		cfg:      cfg,
+		deps:     deps,
+		source:   labelpolicy.Restrict(fanout.Union(deps.Sources...)),
+		engine:   &engine.Engine{Columns: columns.New(cfg.Columns, deps.Registerer), Pool: deps.Pool},
+		metrics:  newMetrics(deps.Registerer),
+		now:      now,
+		queue:    schedule.NewQueue(cfg.MaxConcurrent, cfg.MaxWaiting, deps.Memory, deps.Registerer),
+		registry: newActiveQueries(),
+		tails:    tails{backlog: membudget.NewBacklog(membudget.ForClients(tailsBytes))},
 	}, nil
 }
 
@@ -211,7 +219,7 @@ func (q *Querier) query(ctx context.Context, req engine.Request, scan bool) (eng
 			running: run,
 		}
 		r.engine.Budget = run.begin()
-		r.workers = r.openWorkers()
+		r.spread = r.newSpread()
 		r.ctx = q.deps.Surveys.Begin(q.withMemory(ctx, ids, selectors, read), model.Interval{})
 		return r
 	}

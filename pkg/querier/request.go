@@ -18,6 +18,7 @@ import (
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
+	"logstore/pkg/querier/schedule"
 )
 
 // request is one query under way, made of runs of the engine.
@@ -34,8 +35,8 @@ type request struct {
 	engine engine.Limits
 	// running is the query's place in the list; nil for what is not in it.
 	running *runningQuery
-	// workers is where parts may run; nil if only here.
-	workers *workers
+	// spread is where parts may run; nil if only here.
+	spread *spread
 	// noCache neither reads nor fills the caches.
 	noCache bool
 	id      logql.RequestID
@@ -153,7 +154,7 @@ func (r *request) acquire(ctx context.Context, read model.Interval) (inner conte
 	first := r.stats.Subqueries == 0
 	r.stats.QueueTime += waited
 	r.mu.Unlock()
-	if first && errors.Is(err, errWaited) && errors.Is(context.Cause(ctx), ErrTimeout) {
+	if first && errors.Is(err, schedule.ErrWaited) && errors.Is(context.Cause(ctx), ErrTimeout) {
 		return nil, nil, fmt.Errorf("%w (waited %s, limit query_timeout)", ErrQueued, waited.Round(time.Millisecond))
 	}
 	return inner, release, err
@@ -174,7 +175,7 @@ func (q *Querier) admit(
 	if span < 0 {
 		span = math.MaxInt64 // The difference has overflowed.
 	}
-	end, err := q.queue.acquire(ctx, tenant, span)
+	end, err := q.queue.Acquire(ctx, tenant, span)
 	if err != nil {
 		return nil, nil, err
 	}

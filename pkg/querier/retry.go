@@ -10,6 +10,7 @@ import (
 	"logstore/pkg/cluster/completeness"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/objstore"
+	"logstore/pkg/querier/schedule"
 )
 
 // retry calls fn, and retries it after temporary errors, at most MaxRetries times.
@@ -34,8 +35,8 @@ func (q *Querier) retry(ctx context.Context, fn func() error) error {
 // if the bucket refused the request, the error is final.
 func mayPass(err error) bool {
 	for _, final := range []error{
-		ErrLimit, ErrOutstanding, membudget.ErrTooLarge, objstore.ErrGaveUp, completeness.ErrIncomplete,
-		context.Canceled, context.DeadlineExceeded,
+		ErrLimit, schedule.ErrOutstanding, membudget.ErrTooLarge, objstore.ErrGaveUp,
+		completeness.ErrIncomplete, context.Canceled, context.DeadlineExceeded,
 	} {
 		if errors.Is(err, final) {
 			return false

@@ -77,9 +77,9 @@ func (g *gapRunner) run(ctx context.Context, runs []gap) ([]finishedRun, error) 
 	daySteps := int(max(1, max(time.Duration(day), engine.LeastRun(g.window, g.step))/g.step))
 	days := cutGaps(runs, daySteps)
 	divisible := g.cache != nil && len(days) > len(runs)
-	parallel := g.workers.parallel()
+	parallel := g.spread.parallel()
 	if divisible && g.cache.notedAsSlow(ctx, began) {
-		runs, parallel, divisible = days, g.workers.parallelDays(), false
+		runs, parallel, divisible = days, g.spread.parallelDays(), false
 	}
 
 	pieces := make([][]finishedRun, len(runs))

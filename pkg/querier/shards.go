@@ -61,7 +61,7 @@ func (r *request) execSubexprs(ctx context.Context, p engine.MetricRequest, sube
 	values := make([]engine.Matrix, len(subexprs))
 	warnings := make([][]string, len(subexprs))
 	eg, inner := errgroup.WithContext(ctx)
-	eg.SetLimit(r.workers.parallel())
+	eg.SetLimit(r.spread.parallel())
 	for i := range subexprs {
 		eg.Go(func() (err error) {
 			values[i], warnings[i], err = exec(inner, i)
@@ -136,14 +136,14 @@ func (r *request) noteShards(n int) {
 // shards if it filters lines of which there are very many.
 func (r *request) execShardedLogs(ctx context.Context, p engine.LogRequest, timePart uint64) (engine.Result, error) {
 	query, _ := p.Expr.(*syntax.LogQuery)
-	if r.workers == nil || !r.workers.sharded || query == nil || p.Interval > 0 {
+	if r.spread == nil || !r.spread.sharded || query == nil || p.Interval > 0 {
 		return r.execLocal(ctx, p, r.engine)
 	}
 	cut := division{timePart: timePart, shards: 1}
 	hasStages := len(pipeline.Effective(query.Stages)) > 0
 	if hasStages {
 		w := r.estimateCost(ctx, reading{query: query}, model.Interval{Start: p.Start, End: p.End})
-		cut.shards = r.workers.shards(r.partsOf(w), 1, w.streams)
+		cut.shards = r.spread.shards(r.partsOf(w), 1, w.streams)
 	}
 	cut.held = r.sharesOf(ctx, p)
 	if !hasStages && cut.held == nil {

@@ -31,7 +31,7 @@ func (r *request) sharesOf(ctx context.Context, p engine.Request) shares {
 
 // sharesOfSelectors is sharesOf for what a run reads.
 func (r *request) sharesOfSelectors(ctx context.Context, selectors [][]*labels.Matcher, read model.Interval) shares {
-	s, divide := r.workers, r.q.deps.Peers.Shares
+	s, divide := r.spread, r.q.deps.Peers.Shares
 	if divide == nil || s == nil || !s.sharded {
 		return nil
 	}
@@ -79,7 +79,7 @@ func (r *request) execParts(
 			} else {
 				holder := holders[n/shards]
 				part.Share = cut.held[holder]
-				takeHolder := func() (string, error) { return r.workers.takeHolder(ctx, holder) }
+				takeHolder := func() (string, error) { return r.spread.workers.TakeHolder(ctx, holder) }
 				res, err = r.execOn(ctx, p.With(part), lim, takeHolder)
 			}
 			if err != nil {

@@ -76,7 +76,7 @@ func (t *tally) merge(other *tally) {
 
 // tally counts the streams of a request. Members that hold unflushed lines count their shares, and send the sums.
 func (r *request) tally(v VolumeRequest) (*tally, error) {
-	r.workers = r.openWorkers()
+	r.spread = r.newSpread()
 	held := r.sharesOfSelectors(r.ctx, [][]*labels.Matcher{v.Matchers}, v.Interval)
 	if held == nil {
 		return r.tallyLocal(r.ctx, v, nil)
@@ -86,7 +86,7 @@ func (r *request) tally(v VolumeRequest) (*tally, error) {
 	eg, ctx := errgroup.WithContext(r.ctx)
 	for holder, share := range held {
 		eg.Go(func() error {
-			take := func() (string, error) { return r.workers.takeHolder(ctx, holder) }
+			take := func() (string, error) { return r.spread.workers.TakeHolder(ctx, holder) }
 			part, err := onWorker(ctx, r, take,
 				func() (*tally, error) { return r.tallyLocal(ctx, v, share) },
 				func(member string) (*tally, error) { return r.tallyRemote(ctx, member, v, share) })

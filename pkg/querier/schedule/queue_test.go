@@ -1,7 +1,6 @@
-package querier
+package schedule
 
 import (
-	"bytes"
 	"context"
 	"slices"
 	"sync"
@@ -10,22 +9,20 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
 	"logstore/internal/membudget"
-	"logstore/pkg/logql/engine"
 )
 
 // TestQueueServesTheOneThatUsedLeast checks that a tenant with few requests does not wait for one with many.
 func TestQueueServesTheOneThatUsedLeast(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		q := newQueue(2, 0, newMetrics(prometheus.NewRegistry()))
+		q := newQueue(2, 0, prometheus.NewRegistry())
 		var mu sync.Mutex
 		var order []string
 		ask := func(tenant string, takes time.Duration) {
 			go func() {
-				release, err := q.acquire(t.Context(), tenant, 0)
+				release, err := q.Acquire(t.Context(), tenant, 0)
 				if err != nil {
 					return
 				}
@@ -58,12 +55,12 @@ func TestQueueServesTheOneThatUsedLeast(t *testing.T) {
 // TestQueueLetsOthersPassLongRuns fills the slots with runs that do not end.
 func TestQueueLetsOthersPassLongRuns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		q := newQueue(2, 0, newMetrics(prometheus.NewRegistry()))
+		q := newQueue(2, 0, prometheus.NewRegistry())
 		ask := func(tenant string) (release func(time.Duration), waited time.Duration) {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()
 			began := time.Now()
-			release, _ = q.acquire(ctx, tenant, 0) // An error shows as a wait of a minute.
+			release, _ = q.Acquire(ctx, tenant, 0) // An error shows as a wait of a minute.
 			return release, time.Since(began)
 		}
 		ask("slow")
@@ -86,9 +83,9 @@ func TestQueueLetsOthersPassLongRuns(t *testing.T) {
 // TestQueueChargesOnlyComputing lets one tenant wait for the bucket, while another one computes for less time.
 func TestQueueChargesOnlyComputing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		q := newQueue(4, 0, newMetrics(prometheus.NewRegistry()))
+		q := newQueue(4, 0, prometheus.NewRegistry())
 		ask := func(tenant string) func(time.Duration) {
-			release, err := q.acquire(t.Context(), tenant, 0)
+			release, err := q.Acquire(t.Context(), tenant, 0)
 			require.NoError(t, err)
 			return release
 		}
@@ -115,46 +112,30 @@ func TestQueueSlotsFollowMemory(t *testing.T) {
 
 func TestQueueWaitsAndGivesUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		q := newQueue(1, 2, newMetrics(prometheus.NewRegistry()))
-		release, err := q.acquire(t.Context(), "a", 0)
+		q := newQueue(1, 2, prometheus.NewRegistry())
+		release, err := q.Acquire(t.Context(), "a", 0)
 		require.NoError(t, err)
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		failed := make(chan error, 2)
 		for range 2 {
 			go func() {
-				_, err := q.acquire(ctx, "a", 0)
+				_, err := q.Acquire(ctx, "a", 0)
 				failed <- err
 			}()
 		}
 		synctest.Wait()
-		_, err = q.acquire(t.Context(), "a", 0)
+		_, err = q.Acquire(t.Context(), "a", 0)
 		require.ErrorIs(t, err, ErrOutstanding)
 		for range 2 {
 			err := <-failed
-			require.ErrorIs(t, err, errWaited)
+			require.ErrorIs(t, err, ErrWaited)
 			require.ErrorIs(t, err, context.DeadlineExceeded)
 		}
 		release(0)
-		release, err = q.acquire(t.Context(), "b", 0)
+		release, err = q.Acquire(t.Context(), "b", 0)
 		require.NoError(t, err, "those who gave up hold nothing")
 		release(0)
 		require.Empty(t, q.tenants)
-	})
-}
-
-func FuzzDecodeExtents(f *testing.F) {
-	series := engine.Matrix{{Labels: labels.FromStrings("a", "b"), Points: []engine.Point{{T: 5, V: 1}, {T: 9, V: 2}}}}
-	f.Add(appendExtents(nil, []extent{{first: -5, last: 7, local: 3, series: series}, {first: 9, last: 9}}))
-	f.Add([]byte{extentsVersion, 200, 1})
-	f.Fuzz(func(t *testing.T, data []byte) {
-		list := decodeExtents(data)
-		if list == nil {
-			return
-		}
-		again := decodeExtents(appendExtents(nil, list))
-		if !bytes.Equal(appendExtents(nil, again), appendExtents(nil, list)) {
-			t.Fatalf("%v becomes %v", list, again)
-		}
 	})
 }

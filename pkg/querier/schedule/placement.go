@@ -1,4 +1,4 @@
-package querier
+package schedule
 
 import (
 	"slices"
@@ -8,8 +8,11 @@ import (
 	"logstore/internal/rendezvous"
 )
 
-// minSlots is the least number of slots.
-const minSlots = 8
+// MinSlots and maxSlots bound the number of slots of a placement.
+const (
+	MinSlots = 8
+	maxSlots = 128
+)
 
 // placement assigns slots to members. A part of a query runs on the home of its slot, so that the same lines are read
 // by the same member, whichever member is asked and whatever the range or the selector of the query is. The caches of
@@ -25,8 +28,8 @@ type placement struct {
 }
 
 func newPlacement(members []string) *placement {
-	slots := minSlots
-	for slots < 2*len(members) && slots < maxParts {
+	slots := MinSlots
+	for slots < 2*len(members) && slots < maxSlots {
 		slots *= 2
 	}
 	p := &placement{members: members, choices: make([][]string, slots)}
@@ -44,16 +47,23 @@ func newPlacement(members []string) *placement {
 	return p
 }
 
-// lastPlacement keeps the placement of the last query, since members change seldom.
-type lastPlacement struct{ atomic.Pointer[placement] }
+// Placer makes the Workers of queries. It keeps the placement of the last query, since members change seldom. Its zero
+// value is ready, and it is safe for concurrent use.
+type Placer struct{ last atomic.Pointer[placement] }
+
+// Workers returns the workers of one query. It sorts and keeps members, which must not be empty. self is the name of
+// this process, which need not be among them.
+func (p *Placer) Workers(self string, members []string) *Workers {
+	return newWorkers(self, p.of(members))
+}
 
 // of returns the placement for members, which it sorts and keeps.
-func (l *lastPlacement) of(members []string) *placement {
+func (p *Placer) of(members []string) *placement {
 	slices.Sort(members)
-	p := l.Load()
-	if p == nil || !slices.Equal(p.members, members) {
-		p = newPlacement(members)
-		l.Store(p)
+	last := p.last.Load()
+	if last == nil || !slices.Equal(last.members, members) {
+		last = newPlacement(members)
+		p.last.Store(last)
 	}
-	return p
+	return last
 }

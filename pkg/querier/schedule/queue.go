@@ -1,4 +1,4 @@
-package querier
+package schedule
 
 import (
 	"context"
@@ -9,20 +9,20 @@ import (
 	"sync"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promauto"
+
 	"logstore/internal/membudget"
 )
 
 var (
-	// ErrQueued is returned when a query waited for its turn until its time was over.
-	ErrQueued = errors.New("too many queries are running: the query waited for its turn until its time was over")
 	// ErrOutstanding is returned when more queries of a tenant wait than may.
 	ErrOutstanding = errors.New("too many outstanding requests")
+	// ErrWaited is wrapped by the error of a run whose time was over while it waited.
+	ErrWaited = errors.New("no turn in time")
 )
 
-// errWaited is wrapped by the error of a run whose time was over while it waited.
-var errWaited = errors.New("no turn in time")
-
-// queue bounds the runs that have begun, because each of them takes some memory that no budget counts. It has several
+// Queue bounds the runs that have begun, because each of them takes some memory that no budget counts. It has several
 // slots for each of max_concurrent, since most runs wait for the bucket most of the time: the pool of processors decides
 // which of them compute (package cpupool). The runs of rules do not enter the queue; the ruler bounds them.
 //
@@ -32,11 +32,12 @@ var errWaited = errors.New("no turn in time")
 // A run keeps its slot to its end, so slow runs could take all slots for minutes. A waiter is therefore favoured if its
 // tenant runs nothing, or only queries of much longer time ranges. It passes the other waiters of its tenant, and while
 // all runs are older than longRun, it may start beyond the slots, up to twice their number.
-type queue struct {
+type Queue struct {
 	slots int
 	// maxWaiting bounds the queries of one tenant that wait; zero means no bound.
 	maxWaiting int
-	metrics    *metrics
+	// length counts the waiters of all tenants.
+	length prometheus.Gauge
 
 	mu sync.Mutex
 	// running has the times at which the runs began, ascending.
@@ -91,13 +92,27 @@ func queueSlots(maxConcurrent int, memory *membudget.Budget) int {
 	return max(maxConcurrent, min(slotsPerConcurrent*maxConcurrent, affordable))
 }
 
-func newQueue(slots, maxWaiting int, m *metrics) *queue {
-	return &queue{slots: slots, maxWaiting: maxWaiting, metrics: m, tenants: map[string]*tenantQueue{}}
+// NewQueue returns a queue with the slots for max_concurrent that the memory affords. At most maxWaiting queries of a
+// tenant may wait; zero means no bound. memory and reg may be nil.
+func NewQueue(maxConcurrent, maxWaiting int, memory *membudget.Budget, reg prometheus.Registerer) *Queue {
+	return newQueue(queueSlots(maxConcurrent, memory), maxWaiting, reg)
 }
 
-// acquire waits for a turn for a query whose time range has the length span. When the run has ended, the caller calls
+func newQueue(slots, maxWaiting int, reg prometheus.Registerer) *Queue {
+	return &Queue{
+		slots:      slots,
+		maxWaiting: maxWaiting,
+		length: promauto.With(reg).NewGauge(prometheus.GaugeOpts{
+			Name: "loki_query_scheduler_queue_length",
+			Help: "Current number of subqueries in the queue.",
+		}),
+		tenants: map[string]*tenantQueue{},
+	}
+}
+
+// Acquire waits for a turn for a query whose time range has the length span. When the run has ended, the caller calls
 // release with the time for which it has computed.
-func (q *queue) acquire(ctx context.Context, tenant string, span int64) (release func(time.Duration), err error) {
+func (q *Queue) Acquire(ctx context.Context, tenant string, span int64) (release func(time.Duration), err error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
@@ -120,21 +135,21 @@ func (q *queue) acquire(ctx context.Context, tenant string, span int64) (release
 		return nil, fmt.Errorf("%w: %d queries of the tenant wait already (max_outstanding_per_tenant)", ErrOutstanding, n)
 	}
 	t.waiting = append(t.waiting, w)
-	q.metrics.waiting.Inc()
+	q.length.Inc()
 	q.dispatchLocked()
 	q.mu.Unlock()
-	defer q.metrics.waiting.Dec()
+	defer q.length.Dec()
 	select {
 	case <-w.ready:
 		return release, nil
 	case <-ctx.Done():
 		q.leave(tenant, w)
-		return nil, fmt.Errorf("%w: %w", errWaited, ctx.Err())
+		return nil, fmt.Errorf("%w: %w", ErrWaited, ctx.Err())
 	}
 }
 
 // tenantLocked returns the tenant's queue; a new one begins where the least served of the others is.
-func (q *queue) tenantLocked(id string) *tenantQueue {
+func (q *Queue) tenantLocked(id string) *tenantQueue {
 	t := q.tenants[id]
 	if t != nil {
 		return t
@@ -150,7 +165,7 @@ func (q *queue) tenantLocked(id string) *tenantQueue {
 	return t
 }
 
-func (q *queue) startLocked(t *tenantQueue, w *waiter) {
+func (q *Queue) startLocked(t *tenantQueue, w *waiter) {
 	w.began = time.Now()
 	q.running = append(q.running, w.began)
 	t.running = append(t.running, w)
@@ -158,7 +173,7 @@ func (q *queue) startLocked(t *tenantQueue, w *waiter) {
 }
 
 // leave takes a waiter out whose time is over. If its turn came at the same moment, the turn goes on to the next.
-func (q *queue) leave(tenant string, w *waiter) {
+func (q *Queue) leave(tenant string, w *waiter) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	t := q.tenants[tenant]
@@ -172,7 +187,7 @@ func (q *queue) leave(tenant string, w *waiter) {
 }
 
 // endLocked charges the tenant for a run and gives its slot to the next tenant.
-func (q *queue) endLocked(tenant string, w *waiter, computed time.Duration) {
+func (q *Queue) endLocked(tenant string, w *waiter, computed time.Duration) {
 	t := q.tenants[tenant]
 	t.used += computed.Seconds() - guess
 	t.running = slices.DeleteFunc(t.running, func(run *waiter) bool { return run == w })
@@ -183,7 +198,7 @@ func (q *queue) endLocked(tenant string, w *waiter, computed time.Duration) {
 }
 
 // dispatchLocked starts the runs whose turn it is.
-func (q *queue) dispatchLocked() {
+func (q *Queue) dispatchLocked() {
 	for len(q.running) < 2*q.slots {
 		beyond := len(q.running) >= q.slots
 		next := q.nextLocked(beyond)
@@ -199,7 +214,7 @@ func (q *queue) dispatchLocked() {
 }
 
 // stalledLocked reports whether all runs are long ones. If they are not, it has the queue look again when they may be.
-func (q *queue) stalledLocked() bool {
+func (q *Queue) stalledLocked() bool {
 	left := longRun - time.Since(q.running[len(q.running)-1])
 	switch {
 	case left <= 0:
@@ -216,7 +231,7 @@ func (q *queue) stalledLocked() bool {
 	return false
 }
 
-func (q *queue) forgetLocked(id string, t *tenantQueue) {
+func (q *Queue) forgetLocked(id string, t *tenantQueue) {
 	if len(t.running) == 0 && len(t.waiting) == 0 {
 		delete(q.tenants, id)
 	}
@@ -224,7 +239,7 @@ func (q *queue) forgetLocked(id string, t *tenantQueue) {
 
 // nextLocked returns the tenant that has used the least of those that wait; with beyond, of those that have a favoured
 // waiter.
-func (q *queue) nextLocked(beyond bool) *tenantQueue {
+func (q *Queue) nextLocked(beyond bool) *tenantQueue {
 	var next *tenantQueue
 	for _, t := range q.tenants {
 		if len(t.waiting) > 0 && (next == nil || t.used < next.used) && (!beyond || t.favoured() >= 0) {

@@ -1,4 +1,4 @@
-package querier
+package schedule
 
 import (
 	"context"
@@ -18,7 +18,7 @@ func memberNames(n int) (names []string) {
 }
 
 func TestPlacementIsEvenAndStable(t *testing.T) {
-	var last lastPlacement
+	var last Placer
 	before, after := last.of(memberNames(10)), last.of(memberNames(11))
 	moved, load := 0, map[string]int{}
 	for slot, choices := range after.choices {
@@ -37,15 +37,15 @@ func TestPlacementIsEvenAndStable(t *testing.T) {
 
 func TestPartsWaitForTheirHome(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := newWorkers("self", newPlacement(memberNames(2)), true)
+		s := newWorkers("self", newPlacement(memberNames(2)))
 		take := func() (string, time.Duration) {
 			began := time.Now()
-			member, err := s.take(t.Context(), 0, 0)
+			member, err := s.Take(t.Context(), 0, 0)
 			require.NoError(t, err)
 			return member, time.Since(began)
 		}
 		home, _ := take()
-		time.AfterFunc(stealAfter/2, func() { s.give(home) })
+		time.AfterFunc(stealAfter/2, func() { s.Give(home) })
 		member, waited := take()
 		require.Equal(t, home, member, "although the other member is idle")
 		require.Equal(t, stealAfter/2, waited)
@@ -56,16 +56,16 @@ func TestPartsWaitForTheirHome(t *testing.T) {
 
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
-		_, err := s.take(ctx, 0, 0)
+		_, err := s.Take(ctx, 0, 0)
 		require.ErrorIs(t, err, context.DeadlineExceeded)
 		require.Empty(t, s.waiting)
 
-		s.give(thief)
-		s.drop(home)
+		s.Give(thief)
+		s.Drop(home)
 		member, waited = take()
 		require.Equal(t, thief, member)
 		require.Zero(t, waited)
-		s.drop(thief)
+		s.Drop(thief)
 		member, _ = take()
 		require.Equal(t, "self", member)
 	})
@@ -73,30 +73,21 @@ func TestPartsWaitForTheirHome(t *testing.T) {
 
 func TestEarlierPartsGoFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := newWorkers("self", newPlacement(memberNames(1)), true)
-		member, err := s.take(t.Context(), 0, 0)
+		s := newWorkers("self", newPlacement(memberNames(1)))
+		member, err := s.Take(t.Context(), 0, 0)
 		require.NoError(t, err)
 		var order []int64
 		for _, start := range []int64{3, 1, 2, 1} {
 			go func() {
-				if member, err := s.take(t.Context(), 0, start); err == nil {
+				if member, err := s.Take(t.Context(), 0, start); err == nil {
 					order = append(order, start)
-					s.give(member)
+					s.Give(member)
 				}
 			}()
 			synctest.Wait()
 		}
-		s.give(member)
+		s.Give(member)
 		synctest.Wait()
 		require.Equal(t, []int64{1, 1, 2, 3}, order)
 	})
-}
-
-func TestMovedQueryKeepsItsRuns(t *testing.T) {
-	runs, length := cutAligned([]gap{{0, 100}}, 5, 3, 1000)
-	require.Equal(t, 12, length)
-	moved, _ := cutAligned([]gap{{0, 100}}, 5, 3, 1001)
-	for i := 1; i < len(runs)-1; i++ {
-		require.Equal(t, runs[i], gap{moved[i].from + 1, moved[i].to + 1})
-	}
 }
