@@ -20,6 +20,7 @@ import (
 	"logstore/pkg/logql/syntax"
 	pkgmodel "logstore/pkg/model"
 	"logstore/pkg/querier"
+	"logstore/pkg/querier/detected"
 )
 
 // The guarantees that a history can violate.
@@ -65,7 +66,7 @@ func (w *world) isComplete(m *member, params url.Values, r response, demanded bo
 	}
 	if params.Has("catalogue") {
 		// A catalogue leaves out names that are too long, and says so.
-		warnings = slices.DeleteFunc(warnings, func(warning string) bool { return warning == querier.PartialCatalogue })
+		warnings = slices.DeleteFunc(warnings, func(w string) bool { return w == detected.PartialCatalogue })
 	}
 	w.trace("%s answers %s with %d, warnings %q", m, params["query"], r.status, r.warnings())
 	if !r.unavailable() && len(warnings) == 0 {

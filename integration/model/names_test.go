@@ -17,7 +17,7 @@ import (
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/logqltest/refeval"
 	"logstore/pkg/logql/syntax"
-	"logstore/pkg/querier"
+	"logstore/pkg/querier/detected"
 )
 
 // nameQuery is a route whose answer is judged as a set of names. The index answers most of these routes by chunks and
@@ -110,7 +110,7 @@ var nameQueries = map[string]nameQuery{
 		params: func(selector string) url.Values {
 			return url.Values{"query": {selector}, "line_limit": {"1"}, "catalogue": {"true"}}
 		},
-		decode: decodeAs(func(body struct{ Fields []querier.Field }) (names []string) {
+		decode: decodeAs(func(body struct{ Fields []detected.Field }) (names []string) {
 			for _, f := range body.Fields {
 				if slices.Contains(f.Parsers, "logfmt") && f.Label != overlongName {
 					names = append(names, f.Label)

@@ -7,14 +7,19 @@ import (
 
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/querier"
+	"logstore/pkg/querier/detected"
 )
 
 // defaultFieldLimit is how many fields, or values of one, are returned.
 const defaultFieldLimit = 1000
 
+func (a *API) detector() detected.Finder {
+	return detected.Finder{Querier: a.deps.Querier, Memory: a.deps.Memory}
+}
+
 // fieldParams reads the parameters of the field endpoints: a log query over the newest line_limit lines. A request
 // that does not choose this limit gets the catalogue of the whole time range as well, unless it says otherwise.
-func (a *API) fieldParams(r *http.Request) (p engine.LogRequest, limit int, opts querier.FieldOptions, err error) {
+func (a *API) fieldParams(r *http.Request) (p engine.LogRequest, limit int, opts detected.Options, err error) {
 	in := a.params(r)
 	p.Text = r.Form.Get("query")
 	p.Start, p.End = in.bounds(defaultSince)
@@ -45,7 +50,7 @@ func (a *API) detectedFields(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	r, warnings := withWarnings(r)
-	fields, err := a.deps.Querier.DetectedFields(r.Context(), p, limit, opts)
+	fields, err := a.detector().Fields(r.Context(), p, limit, opts)
 	if err != nil {
 		return err
 	}
@@ -58,7 +63,7 @@ func (a *API) detectedFieldValues(w http.ResponseWriter, r *http.Request) error 
 		return err
 	}
 	r, warnings := withWarnings(r)
-	values, err := a.deps.Querier.DetectedFieldValues(r.Context(), p, r.PathValue("name"), limit, opts)
+	values, err := a.detector().FieldValues(r.Context(), p, r.PathValue("name"), limit, opts)
 	if err != nil {
 		return err
 	}
@@ -67,10 +72,10 @@ func (a *API) detectedFieldValues(w http.ResponseWriter, r *http.Request) error 
 
 // fieldAnswer is the JSON of fields, or of the values of one.
 type fieldAnswer struct {
-	Fields   []querier.Field `json:"fields,omitempty"`
-	Values   []string        `json:"values,omitempty"`
-	Limit    int             `json:"limit,omitempty"`
-	Warnings []string        `json:"warnings,omitempty"`
+	Fields   []detected.Field `json:"fields,omitempty"`
+	Values   []string         `json:"values,omitempty"`
+	Limit    int              `json:"limit,omitempty"`
+	Warnings []string         `json:"warnings,omitempty"`
 }
 
 // writeFields answers with n fields or values. Without any there is no limit either, as in Loki.
@@ -88,12 +93,12 @@ func (a *API) detectedLabels(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	r, warnings := withWarnings(r)
-	found, err := a.deps.Querier.DetectedLabels(r.Context(), req)
+	found, err := a.detector().Labels(r.Context(), req)
 	if err != nil {
 		return err
 	}
 	type answer struct {
-		DetectedLabels []querier.DetectedLabel `json:"detectedLabels,omitempty"`
+		DetectedLabels []detected.Label `json:"detectedLabels,omitempty"`
 
 		Warnings []string `json:"warnings,omitempty"`
 	}

@@ -33,6 +33,7 @@ func (a *API) mcpRoutes() {
 	}
 	deps := mcp.Deps{
 		Querier:    a.deps.Querier,
+		Detector:   a.detector(),
 		Patterns:   a.deps.Patterns,
 		Version:    a.deps.Build.Version,
 		Logger:     a.deps.Logger,

@@ -11,6 +11,8 @@ import (
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/labelpolicy"
 	"logstore/pkg/logql/logqltest/enginetest"
+	"logstore/pkg/logql/sample"
+	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 	"logstore/pkg/model/tenant"
 	"logstore/pkg/querier"
@@ -76,4 +78,18 @@ func TestLimitsOfInternalQueries(t *testing.T) {
 		require.NoError(t, err)
 		require.Len(t, res.Value.(engine.Streams), 1)
 	})
+}
+
+func TestLengthOfASample(t *testing.T) {
+	short := func(l *limits.Limits) { l.MaxQueryLength = time.Minute }
+	source := sample.Source{Querier: newQuerier(t, &pushes{}, short, enginetest.New(enginetest.Options{}))}
+	query, err := syntax.ParseLog(`{app="a"}`)
+	require.NoError(t, err)
+	req := sample.Request{Query: query, Ranges: []model.Interval{{End: int64(time.Hour)}}, Size: 10}
+	ctx := querier.WithInternalQueries(tenant.Inject(t.Context(), "x"), "")
+
+	_, err = source.Plan(ctx, req)
+	require.ErrorContains(t, err, "exceeds the limit")
+	_, err = source.Plan(querier.WithLeastLength(ctx, time.Hour), req)
+	require.NoError(t, err)
 }

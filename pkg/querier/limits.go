@@ -61,8 +61,8 @@ func smaller[T ~int | ~int64 | ~float64](a, b T) T {
 	return a
 }
 
-// limitError is an error that names a limit.
-func limitError(format string, args ...any) error {
+// LimitError returns an error that names a limit. It wraps ErrLimit, without its text.
+func LimitError(format string, args ...any) error {
 	return &exceeded{text: fmt.Sprintf(format, args...)}
 }
 
@@ -74,7 +74,7 @@ func (e *exceeded) Unwrap() error { return ErrLimit }
 // checkEntries holds the limit of a log query against max_entries_limit_per_query.
 func checkEntries(wanted int, lim *limits.Limits) error {
 	if lim.MaxEntriesLimitPerQuery > 0 && wanted > lim.MaxEntriesLimitPerQuery {
-		return limitError("max entries limit per query exceeded, limit > max_entries_limit_per_query (%d > %d)", wanted, lim.MaxEntriesLimitPerQuery)
+		return LimitError("max entries limit per query exceeded, limit > max_entries_limit_per_query (%d > %d)", wanted, lim.MaxEntriesLimitPerQuery)
 	}
 	return nil
 }
@@ -98,7 +98,7 @@ func checkQuery(req engine.Request, lim *limits.Limits, now time.Time) error {
 func checkPoints(span logmodel.Interval, step int64) error {
 	length := span.End - span.Start
 	if length < 0 && span.End > span.Start || step > 0 && length/step > MaxPoints {
-		return limitError("exceeded maximum resolution of 11,000 points per time series. Try decreasing the query resolution (?step=XX)")
+		return LimitError("exceeded maximum resolution of 11,000 points per time series. Try decreasing the query resolution (?step=XX)")
 	}
 	return nil
 }
@@ -107,11 +107,11 @@ func checkPoints(span logmodel.Interval, step int64) error {
 // and neither does slack, by which the end may have been rounded up.
 func checkLength(span logmodel.Interval, slack time.Duration, lim *limits.Limits, now time.Time) error {
 	if span.End-span.Start < 0 && span.End > span.Start {
-		return limitError("the query time range is too long: more than 292 years")
+		return LimitError("the query time range is too long: more than 292 years")
 	}
 	length := time.Duration(span.End - max(span.Start, min(span.End, oldestVisible(lim, now))))
 	if limit := lim.MaxQueryLength; limit > 0 && length-slack > limit {
-		return limitError("the query time range exceeds the limit (query length: %s, limit: %s)", length, blocks.FormatDuration(limit))
+		return LimitError("the query time range exceeds the limit (query length: %s, limit: %s)", length, blocks.FormatDuration(limit))
 	}
 	return nil
 }
@@ -124,7 +124,7 @@ func checkRanges(e syntax.Expr, limit time.Duration) error {
 	var err error
 	syntax.Walk(e, func(e syntax.Expr) {
 		if agg, ok := e.(*syntax.RangeAggregation); ok && agg.Range > limit && err == nil {
-			err = limitError("[interval] value exceeds limit: [%s] > [%s]", model.Duration(agg.Range), model.Duration(limit))
+			err = LimitError("[interval] value exceeds limit: [%s] > [%s]", model.Duration(agg.Range), model.Duration(limit))
 		}
 	})
 	return err

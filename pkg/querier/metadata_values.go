@@ -173,6 +173,9 @@ func (s *metadataSearch) addCounted(ctx context.Context, within model.Interval) 
 	return nil
 }
 
+// valueBytes is about what a value takes besides its text.
+const valueBytes = 48
+
 func (s *metadataSearch) add(value string) error {
 	if _, known := s.values[value]; known || value == "" {
 		return nil

@@ -28,6 +28,7 @@ import (
 	"logstore/pkg/push/wire"
 	"logstore/pkg/push/writeapi"
 	"logstore/pkg/querier"
+	"logstore/pkg/querier/detected"
 )
 
 func TestMain(m *testing.M) { leaktest.Main(m) }
@@ -313,9 +314,9 @@ func TestTenantLabel(t *testing.T) {
 		values, err := q.LabelValues(ctx, model.TenantLabel, r)
 		require.NoError(t, err)
 		require.Equal(t, want, values)
-		offered, err := q.DetectedLabels(ctx, r)
+		offered, err := detected.Finder{Querier: q}.Labels(ctx, r)
 		require.NoError(t, err)
-		require.Equal(t, []querier.DetectedLabel{{Label: "app", Cardinality: 1}}, offered)
+		require.Equal(t, []detected.Label{{Label: "app", Cardinality: 1}}, offered)
 	}
 }
 
@@ -618,48 +619,4 @@ func TestTailSlowReader(t *testing.T) {
 	})
 	require.Equal(t, pushed, total+dropped)
 	require.InDelta(t, 7, total, 1)
-}
-
-func TestDetected(t *testing.T) {
-	src := enginetest.New(enginetest.Options{})
-	for i, line := range []string{
-		`level=warn took=12ms size=5KB n=1 rate=0.5 ok=true`, `{"level":"info","user":{"id":7,"plan":"free"},"tags":[1],"none":null}`, `plain text`,
-	} {
-		src.Add(labels.FromStrings("app", "a", "level", "x", "id", "123"), model.Entry{Timestamp: int64(i) * second, Line: line, Metadata: []model.Pair{{Name: "trace", Value: "tr-1"}}})
-	}
-	q := newQuerier(t, &pushes{}, nil, src)
-	ctx := tenant.Inject(t.Context(), "x")
-	fields, err := q.DetectedFields(ctx, params(t, `{app="a"}`, 0, 100*second).Log(), 100, querier.FieldOptions{})
-	require.NoError(t, err)
-	got := map[string]string{}
-	for _, f := range fields {
-		got[f.Label] = fmt.Sprintf("%s%d%v%v", f.Type, f.Cardinality, f.Parsers, f.JSONPath)
-	}
-	require.Equal(t, map[string]string{
-		"level_extracted": "string2[json logfmt][level]", "took": "duration1[logfmt][]", "size": "bytes1[logfmt][]", "n": "int1[logfmt][]",
-		"rate": "float1[logfmt][]", "ok": "boolean1[logfmt][]", "user_id": "int1[json][user id]", "user_plan": "string1[json][user plan]",
-		"trace": "string1[][]",
-	}, got)
-	// Fields from the query's own stages are added, with the parser that reads the line as these stages leave it.
-	for query, want := range map[string]map[string]string{
-		`{app="a"} | json`: {"user_id": "int1[json][user id]", "took": "duration1[logfmt][]", "level_extracted": "string2[json logfmt][level]"},
-		`{app="a"} | regexp "^(?P<first>.)" | drop level`:            {"first": "string3[logfmt json][]", "took": "duration1[logfmt][]", "level": "string2[json logfmt][level]"},
-		`{app="a"} | line_format "a=1 trace=2" | label_format b="x"`: {"a": "int1[logfmt][]", "b": "string1[logfmt][]", "trace": "int2[logfmt][]", "took": ""},
-	} {
-		fields, err = q.DetectedFields(ctx, params(t, query, 0, 100*second).Log(), 100, querier.FieldOptions{})
-		require.NoError(t, err)
-		clear(got)
-		for _, f := range fields {
-			got[f.Label] = fmt.Sprintf("%s%d%v%v", f.Type, f.Cardinality, f.Parsers, f.JSONPath)
-		}
-		for name, field := range want {
-			require.Equal(t, field, got[name], "%s of %s", name, query)
-		}
-	}
-	values, err := q.DetectedFieldValues(ctx, params(t, `{app="a"}`, 0, 100*second).Log(), "size", 10, querier.FieldOptions{})
-	require.NoError(t, err)
-	require.Equal(t, []string{"5.0kB"}, values)
-	detected, err := q.DetectedLabels(ctx, querier.LabelRequest{Interval: model.Interval{End: 100 * second}})
-	require.NoError(t, err)
-	require.Equal(t, []querier.DetectedLabel{{Label: "app", Cardinality: 1}, {Label: "level", Cardinality: 1}}, detected)
 }

@@ -42,7 +42,7 @@ func (q *Querier) checkBlocked(text string, expr syntax.Expr, ids []string) erro
 	for _, id := range ids {
 		if blocked(text, expr, q.deps.Limits.For(id).BlockedQueries) {
 			q.metrics.blocked.WithLabelValues(id).Inc()
-			return limitError("query blocked by policy")
+			return LimitError("query blocked by policy")
 		}
 	}
 	return nil
@@ -51,7 +51,7 @@ func (q *Querier) checkBlocked(text string, expr syntax.Expr, ids []string) erro
 // checkMatchers holds a selector against the limits on its matchers.
 func checkMatchers(matchers []*labels.Matcher, lim *limits.Limits) error {
 	if limit := lim.MaxStreamsMatchersPerQuery; limit > 0 && len(matchers) > limit {
-		return limitError("max streams matchers per query exceeded, matchers-count > limit (%d > %d)", len(matchers), limit)
+		return LimitError("max streams matchers per query exceeded, matchers-count > limit (%d > %d)", len(matchers), limit)
 	}
 	names := make([]string, 0, len(matchers))
 	for _, m := range matchers {
@@ -65,10 +65,10 @@ func checkMatchers(matchers []*labels.Matcher, lim *limits.Limits) error {
 	}
 	present := strings.Join(names, ", ")
 	if len(missing) > 0 {
-		return limitError("stream selector is missing required matchers [%s], labels present in the query were [%s]", strings.Join(missing, ", "), present)
+		return LimitError("stream selector is missing required matchers [%s], labels present in the query were [%s]", strings.Join(missing, ", "), present)
 	}
 	if least := lim.MinimumLabelsNumber; len(names) < least {
-		return limitError("stream selector has less label matchers than required: (present: [%s], number_present: %d, required_number_label_matchers: %d)",
+		return LimitError("stream selector has less label matchers than required: (present: [%s], number_present: %d, required_number_label_matchers: %d)",
 			present, len(names), least)
 	}
 	return nil

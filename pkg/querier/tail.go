@@ -89,7 +89,7 @@ func (t *tails) add(id string, limit int) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if n := t.count[id] + 1; limit > 0 && n > limit {
-		return limitError("max concurrent tail requests limit exceeded, count > limit (%d > %d)", n, limit)
+		return LimitError("max concurrent tail requests limit exceeded, count > limit (%d > %d)", n, limit)
 	}
 	if t.count == nil {
 		t.count = map[string]int{}
@@ -335,7 +335,7 @@ func (q *Querier) sendLive(ctx context.Context, t *tail, send func(*TailFrame) e
 		select {
 		case <-ctx.Done():
 			if errors.Is(context.Cause(ctx), errTailDuration) {
-				return limitError("%s", errTailDuration)
+				return LimitError("%s", errTailDuration)
 			}
 			return ctx.Err()
 		case found := <-caughtUp:

@@ -58,7 +58,7 @@ func TestMissedEntryWithDetectedLevel(t *testing.T) {
 	pipe, err := pipeline.Build(nil)
 	assert.NoError(t, err)
 	reader := &tail{pipe: pipe, streams: map[tailKey]*tailStream{}, seed: maphash.MakeSeed(), memory: ampleTailMemory()}
-	for _, metadata := range []labels.Labels{labels.EmptyLabels(), labels.FromStrings(levelField, "unknown")} {
+	for _, metadata := range []labels.Labels{labels.EmptyLabels(), labels.FromStrings("detected_level", "unknown")} {
 		found := engine.Streams{{Entries: []engine.LogEntry{{Line: "a", Metadata: metadata}}}}
 		_, err = reader.showMissed(t.Context(), "x", found, 2, 10)
 		assert.NoError(t, err)

@@ -30,7 +30,7 @@ func (q *Querier) EstimateStreams(ctx context.Context, interval model.Interval) 
 	}
 	lim := q.strictest(ids)
 	if !lim.VolumeEnabled {
-		return nil, limitError("volumes are disabled (limits_config.volume_enabled)")
+		return nil, LimitError("volumes are disabled (limits_config.volume_enabled)")
 	}
 	if err := checkLength(interval, 0, lim, q.now()); err != nil {
 		return nil, err

@@ -11,6 +11,7 @@ import (
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 	"logstore/pkg/querier"
+	"logstore/pkg/querier/detected"
 	"logstore/pkg/querier/search"
 )
 
@@ -85,12 +86,12 @@ func (c *call) focus(ctx context.Context, query *syntax.LogQuery) (*syntax.LogQu
 	return focused, err
 }
 
-func (c *call) detectedFields(ctx context.Context, query *syntax.LogQuery) ([]querier.Field, error) {
-	return c.deps.Querier.DetectedFields(ctx, engine.LogRequest{
+func (c *call) detectedFields(ctx context.Context, query *syntax.LogQuery) ([]detected.Field, error) {
+	return c.deps.Detector.Fields(ctx, engine.LogRequest{
 		Query:     engine.Query{Text: query.String(), Expr: query, Start: c.span.Start, End: c.span.End},
 		Direction: model.Backward,
 		Limit:     fieldLines,
-	}, maxCounted+1, querier.FieldOptions{Catalogue: true, Arrays: true, AsSearch: true})
+	}, maxCounted+1, detected.Options{Catalogue: true, Arrays: true, AsSearch: true})
 }
 
 // fieldValues lists the most frequent values of a label or a field.

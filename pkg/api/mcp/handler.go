@@ -19,6 +19,7 @@ import (
 	"logstore/pkg/model"
 	"logstore/pkg/patterns"
 	"logstore/pkg/querier"
+	"logstore/pkg/querier/detected"
 	"logstore/pkg/querier/search"
 	"logstore/pkg/ruler/rules"
 )
@@ -35,15 +36,13 @@ type Querier interface {
 	search.Querier
 	Scan(ctx context.Context, req engine.Request) (engine.Result, error)
 	WithTimeout(ctx context.Context, fn func(context.Context) error) error
-	DetectedFields(
-		ctx context.Context, p engine.LogRequest, limit int, opts querier.FieldOptions,
-	) ([]querier.Field, error)
 	IndexStats(ctx context.Context, matchers []*labels.Matcher, interval model.Interval) (querier.IndexStats, error)
 }
 
 // Deps are what the tools call.
 type Deps struct {
 	Querier  Querier
+	Detector detected.Finder
 	Patterns *patterns.Finder
 	// Rules returns the rule groups of the context's tenant, and warnings. It is nil if the API has no rules.
 	Rules      func(ctx context.Context) ([]rules.GroupStatus, []string, error)

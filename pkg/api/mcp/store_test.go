@@ -22,6 +22,7 @@ import (
 	"logstore/pkg/model/tenant"
 	"logstore/pkg/patterns"
 	"logstore/pkg/querier"
+	"logstore/pkg/querier/detected"
 )
 
 // The default time range of a call begins at eight, and ends an hour later.
@@ -54,6 +55,7 @@ func newStore(t testing.TB) *store {
 	require.NoError(t, err)
 	s.deps = Deps{
 		Querier:  q,
+		Detector: detected.Finder{Querier: q},
 		Patterns: &patterns.Finder{Config: patterns.DefaultConfig(), Querier: q},
 		Logger:   logger,
 		Now:      now,

@@ -1,4 +1,4 @@
-package querier
+package detected
 
 import (
 	"context"
@@ -11,6 +11,7 @@ import (
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/logql/syntax"
+	"logstore/pkg/querier"
 )
 
 // PartialCatalogue is the warning of a list of fields that may be incomplete.
@@ -51,19 +52,19 @@ func keepsFields(expr syntax.Expr) bool {
 // catalogue returns the fields of all entries in the time range, sorted by name, and apart from them the arrays whose
 // names no field has. It returns none unless opts asks for them, and the query keeps the fields of its streams.
 // A failure becomes a warning, because the caller has the fields of the newest lines.
-func (q *Querier) catalogue(ctx context.Context, p engine.Query, opts FieldOptions) (fields, arrays []Field) {
+func (f Finder) catalogue(ctx context.Context, p engine.Query, opts Options) (fields, arrays []Field) {
 	if !opts.Catalogue || !keepsFields(p.Expr) {
 		return nil, nil
 	}
-	res, err := q.Query(ctx, engine.CatalogueRequest{Query: p})
+	res, err := f.Querier.Query(ctx, engine.CatalogueRequest{Query: p})
 	if err != nil {
-		Warn(ctx, noCatalogue)
+		querier.Warn(ctx, noCatalogue)
 		return nil, nil
 	}
-	Warn(ctx, res.Warnings...)
+	querier.Warn(ctx, res.Warnings...)
 	found, _ := res.Value.(engine.Catalogue)
 	if found.Partial {
-		Warn(ctx, PartialCatalogue)
+		querier.Warn(ctx, PartialCatalogue)
 	}
 	for _, c := range found.Fields {
 		if c.Kind == skipindex.Array {
@@ -76,13 +77,13 @@ func (q *Querier) catalogue(ctx context.Context, p engine.Query, opts FieldOptio
 		if n := len(fields); n == 0 || fields[n-1].Label != c.Name {
 			fields = append(fields, Field{Label: c.Name, Type: typeNames[c.Kind]})
 		}
-		f := &fields[len(fields)-1]
-		f.Cardinality = max(f.Cardinality, c.Values, 1)
+		field := &fields[len(fields)-1]
+		field.Cardinality = max(field.Cardinality, c.Values, 1)
 		if c.Source != "" {
-			f.Parsers = append(f.Parsers, c.Source)
+			field.Parsers = append(field.Parsers, c.Source)
 		}
 		if c.Path != nil {
-			f.JSONPath = c.Path
+			field.JSONPath = c.Path
 		}
 	}
 	return fields, slices.DeleteFunc(arrays, func(array Field) bool {
@@ -94,14 +95,14 @@ func (q *Querier) catalogue(ctx context.Context, p engine.Query, opts FieldOptio
 func byLabel(a, b Field) int { return strings.Compare(a.Label, b.Label) }
 
 // detectField gathers a field from the newest lines that have it. It returns nil if these cannot be searched for.
-func (q *Querier) detectField(
-	ctx context.Context, p engine.LogRequest, name string, opts FieldOptions,
-) (*detected, error) {
+func (f Finder) detectField(
+	ctx context.Context, p engine.LogRequest, name string, opts Options,
+) (*seenField, error) {
 	var stages []syntax.Stage
 	if opts.AsSearch {
 		stages = searchForField(p.Expr, name, opts)
 	} else {
-		stages = q.parseField(ctx, p.Query, name, opts)
+		stages = f.parseField(ctx, p.Query, name, opts)
 	}
 	if stages == nil {
 		return nil, nil
@@ -109,7 +110,7 @@ func (q *Querier) detectField(
 
 	query := &syntax.LogQuery{Matchers: p.Expr.(*syntax.LogQuery).Matchers, Stages: stages}
 	p.Expr, p.Text = query, query.String()
-	set, err := q.detect(ctx, p, nil, opts)
+	set, err := f.detect(ctx, p, nil, opts)
 	if err != nil {
 		return nil, err
 	}
@@ -117,9 +118,9 @@ func (q *Querier) detectField(
 }
 
 // parseField returns the parsers and the filter for the lines that have a field, or nil if the catalogue lacks it.
-func (q *Querier) parseField(ctx context.Context, p engine.Query, name string, opts FieldOptions) []syntax.Stage {
-	fields, _ := q.catalogue(ctx, p, opts)
-	i := slices.IndexFunc(fields, func(f Field) bool { return f.Label == name })
+func (f Finder) parseField(ctx context.Context, p engine.Query, name string, opts Options) []syntax.Stage {
+	fields, _ := f.catalogue(ctx, p, opts)
+	i := slices.IndexFunc(fields, func(field Field) bool { return field.Label == name })
 	if i < 0 {
 		return nil
 	}

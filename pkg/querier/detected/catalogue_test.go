@@ -1,4 +1,4 @@
-package querier_test
+package detected_test
 
 import (
 	"context"
@@ -15,6 +15,7 @@ import (
 	"logstore/pkg/model"
 	"logstore/pkg/model/tenant"
 	"logstore/pkg/querier"
+	"logstore/pkg/querier/detected"
 )
 
 // TestFieldsOfOlderLines checks that the catalogue adds the fields that the newest lines lack.
@@ -28,12 +29,11 @@ func TestFieldsOfOlderLines(t *testing.T) {
 		src.Add(labels.FromStrings("app", "a"), model.Entry{Timestamp: int64(i) * second, Line: line})
 	}
 	src.Add(labels.FromStrings("app", "b"), model.Entry{Timestamp: second, Line: wideLine(2000)})
-	q, ctx := newQuerier(t, &pushes{}, nil, src), tenant.Inject(t.Context(), "x")
+	finder, ctx := newFinder(t, src), tenant.Inject(t.Context(), "x")
 	fields := func(query string, catalogue bool, limit int) (names, warnings []string) {
-		p := params(t, query, 0, 3000*second)
-		p.Limit = 100
+		p := newest(t, query, 3000*second)
 		ctx, gathered := querier.WithWarnings(ctx)
-		found, err := q.DetectedFields(ctx, p.Log(), limit, querier.FieldOptions{Catalogue: catalogue})
+		found, err := finder.Fields(ctx, p, limit, detected.Options{Catalogue: catalogue})
 		require.NoError(t, err)
 		for _, f := range found {
 			names = append(names, fmt.Sprint(f.Label, " ", f.Type, f.Parsers, f.JSONPath))
@@ -51,18 +51,17 @@ func TestFieldsOfOlderLines(t *testing.T) {
 	names, _ = fields(`{app="a"} |= "info"`, true, 1000)
 	require.Equal(t, []string{level}, names, "no line with the field passes")
 	_, warnings = fields(`{app="b"}`, true, 1000)
-	require.Equal(t, []string{querier.PartialCatalogue}, warnings)
+	require.Equal(t, []string{detected.PartialCatalogue}, warnings)
 
-	p := params(t, `{app="a"}`, 0, 3000*second)
-	p.Limit = 100
-	values, err := q.DetectedFieldValues(ctx, p.Log(), "err_type", 10, querier.FieldOptions{Catalogue: true})
+	p := newest(t, `{app="a"}`, 3000*second)
+	values, err := finder.FieldValues(ctx, p, "err_type", 10, detected.Options{Catalogue: true})
 	require.NoError(t, err)
 	require.Equal(t, []string{"Upstream"}, values)
 
-	found, err := q.DetectedFields(ctx, p.Log(), 1000, querier.FieldOptions{Catalogue: true, Arrays: true})
+	found, err := finder.Fields(ctx, p, 1000, detected.Options{Catalogue: true, Arrays: true})
 	require.NoError(t, err)
 	require.Len(t, found, 3)
-	tags := querier.Field{Label: "tags", Type: "array", Parsers: []string{"json"}, JSONPath: []string{"tags"}}
+	tags := detected.Field{Label: "tags", Type: "array", Parsers: []string{"json"}, JSONPath: []string{"tags"}}
 	require.Equal(t, tags, found[2])
 }
 
@@ -70,11 +69,10 @@ func TestFieldsOfOlderLines(t *testing.T) {
 func TestFieldsWithoutCatalogue(t *testing.T) {
 	src := &failingAfterOne{Queryable: enginetest.New(enginetest.Options{})}
 	src.Add(labels.FromStrings("app", "a"), model.Entry{Timestamp: second, Line: "a=1"})
-	p := params(t, `{app="a"}`, 0, 100*second)
-	p.Limit = 100
+	p := newest(t, `{app="a"}`, 100*second)
 	ctx, gathered := querier.WithWarnings(tenant.Inject(t.Context(), "x"))
-	q := newQuerier(t, &pushes{}, nil, src)
-	found, err := q.DetectedFields(ctx, p.Log(), 10, querier.FieldOptions{Catalogue: true})
+	finder := newFinder(t, src)
+	found, err := finder.Fields(ctx, p, 10, detected.Options{Catalogue: true})
 	require.NoError(t, err)
 	require.Len(t, found, 1)
 	require.Len(t, gathered.List(), 1)

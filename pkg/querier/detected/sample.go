@@ -1,4 +1,4 @@
-package querier
+package detected
 
 import (
 	"context"
@@ -8,6 +8,7 @@ import (
 	"logstore/pkg/logql/sample"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
+	"logstore/pkg/querier"
 )
 
 const (
@@ -23,13 +24,13 @@ const (
 type widening func(*fieldSet, context.Context, *sample.Source, *syntax.LogQuery, model.Interval) error
 
 // widen applies a widening to an empty set. A failure becomes a warning, because the caller has the newest lines.
-func (q *Querier) widen(ctx context.Context, p engine.Query, set *fieldSet, add widening) {
-	source := &sample.Source{Querier: q}
+func (f Finder) widen(ctx context.Context, p engine.Query, set *fieldSet, add widening) {
+	source := &sample.Source{Querier: f.Querier}
 	within := model.Interval{Start: p.Start, End: p.End}
-	if add(set, WithInternalQueries(ctx, p.Text), source, p.Expr.(*syntax.LogQuery), within) != nil {
-		Warn(ctx, noSample)
+	if add(set, querier.WithInternalQueries(ctx, p.Text), source, p.Expr.(*syntax.LogQuery), within) != nil {
+		querier.Warn(ctx, noSample)
 	}
-	Warn(ctx, source.Warnings()...)
+	querier.Warn(ctx, source.Warnings()...)
 
 	for _, d := range set.fields {
 		d.older = true

@@ -1,13 +1,11 @@
-package querier
+package detected
 
 import (
 	"cmp"
 	"context"
 	"encoding/json"
 	"maps"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/prometheus/prometheus/model/labels"
@@ -18,7 +16,7 @@ import (
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/pipeline"
 	"logstore/pkg/logql/syntax"
-	"logstore/pkg/model"
+	"logstore/pkg/querier"
 )
 
 // Field is a field that some lines of a query have.
@@ -32,8 +30,8 @@ type Field struct {
 	JSONPath []string `json:"jsonPath,omitempty"`
 }
 
-// detected gathers what was seen of one field.
-type detected struct {
+// seenField gathers what was seen of one field.
+type seenField struct {
 	values   map[string]struct{}
 	parsers  []string
 	jsonPath []string
@@ -44,11 +42,11 @@ type detected struct {
 
 // fieldSet gathers fields over lines.
 type fieldSet struct {
-	fields       map[string]*detected
+	fields       map[string]*seenField
 	json, logfmt *pipeline.Pipeline
 	// memory is what names and values draw on.
 	memory *membudget.Account
-	// asSearch is FieldOptions.AsSearch.
+	// asSearch is Options.AsSearch.
 	asSearch bool
 }
 
@@ -58,7 +56,7 @@ func newFieldSet(memory *membudget.Account) (*fieldSet, error) {
 		return nil, err
 	}
 	logfmt, err := pipeline.Build([]syntax.Stage{&syntax.LogfmtParser{}})
-	return &fieldSet{fields: map[string]*detected{}, json: json, logfmt: logfmt, memory: memory}, err
+	return &fieldSet{fields: map[string]*seenField{}, json: json, logfmt: logfmt, memory: memory}, err
 }
 
 // fieldBytes is about what a field takes besides its name, and valueBytes a value besides its text.
@@ -77,7 +75,7 @@ func (f *fieldSet) add(name, value, parser string, path []string) error {
 		if err := f.memory.Take(int64(len(name)) + fieldBytes + 16*int64(len(path))); err != nil {
 			return err
 		}
-		d = &detected{values: map[string]struct{}{}}
+		d = &seenField{values: map[string]struct{}{}}
 		f.fields[name] = d
 	}
 	if parser != "" && !slices.Contains(d.parsers, parser) {
@@ -196,27 +194,31 @@ func (p *paths) take(keys int, prefix string) bool {
 
 // detect runs the log query of p and gathers the fields of its lines. If opts asks for the catalogue and the time range
 // may have further lines, it also applies the widening, which may be nil.
-func (q *Querier) detect(ctx context.Context, p engine.LogRequest, more widening, opts FieldOptions) (*fieldSet, error) {
+func (f Finder) detect(ctx context.Context, p engine.LogRequest, more widening, opts Options) (*fieldSet, error) {
 	if _, ok := p.Expr.(*syntax.LogQuery); !ok {
-		return nil, limitError("only log selector is supported")
+		return nil, querier.LimitError("only log selector is supported")
 	}
 	whole := opts.Catalogue && more != nil
 	p.Categorize = true
-	ctx, memory, leave := q.deps.Memory.Enter(ctx)
+	ctx, memory, leave := f.Memory.Enter(ctx)
 	defer leave()
-	res, err := q.Query(ctx, p)
+	res, err := f.Querier.Query(ctx, p)
 	if err != nil {
 		return nil, err
 	}
-	Warn(ctx, res.Warnings...)
+	querier.Warn(ctx, res.Warnings...)
 	streams, _ := res.Value.(engine.Streams)
 	set, err := newFieldSet(memory)
 	if err != nil {
 		return nil, err
 	}
 	set.asSearch = opts.AsSearch
-	if n, _ := countEntries(streams); whole && n == p.Limit {
-		q.widen(ctx, p.Query, set, more) // The newest lines come last, and so decide the types.
+	lines := 0
+	for i := range streams {
+		lines += len(streams[i].Entries)
+	}
+	if whole && lines == p.Limit {
+		f.widen(ctx, p.Query, set, more) // The newest lines come last, and so decide the types.
 	}
 	for i := range streams {
 		if err := set.stream(ctx, &streams[i]); err != nil {
@@ -226,15 +228,15 @@ func (q *Querier) detect(ctx context.Context, p engine.LogRequest, more widening
 	return set, completeness.Refusal(ctx)
 }
 
-// DetectedFields returns the fields of the newest p.Limit lines, at most limit of them. With opts.Catalogue, the fields of
+// Fields returns the fields of the newest p.Limit lines, at most limit of them. With opts.Catalogue, the fields of
 // the other lines in the time range follow as far as the limit allows.
 // A sample takes the place of the catalogue for a query that filters or rewrites lines.
-func (q *Querier) DetectedFields(ctx context.Context, p engine.LogRequest, limit int, opts FieldOptions) ([]Field, error) {
+func (f Finder) Fields(ctx context.Context, p engine.LogRequest, limit int, opts Options) ([]Field, error) {
 	more := (*fieldSet).addSample
 	if keepsFields(p.Expr) {
 		more = nil
 	}
-	set, err := q.detect(ctx, p, more, opts)
+	set, err := f.detect(ctx, p, more, opts)
 	if err != nil {
 		return nil, err
 	}
@@ -243,34 +245,34 @@ func (q *Querier) DetectedFields(ctx context.Context, p engine.LogRequest, limit
 		fields = append(fields, Field{Label: name, Type: d.kind, Cardinality: len(d.values), Parsers: d.parsers, JSONPath: d.jsonPath})
 	}
 	slices.SortFunc(fields, byLabel)
-	others, arrays := q.catalogue(ctx, p.Query, opts)
+	others, arrays := f.catalogue(ctx, p.Query, opts)
 	if opts.AsSearch {
 		spell(others)
 	}
 	if opts.Arrays {
 		others = append(others, arrays...)
 	}
-	fields = append(fields, slices.DeleteFunc(others, func(f Field) bool { return set.fields[f.Label] != nil })...)
+	fields = append(fields, slices.DeleteFunc(others, func(other Field) bool { return set.fields[other.Label] != nil })...)
 	return slices.SortedFunc(slices.Values(fields[:min(limit, len(fields))]), byLabel), nil
 }
 
-// DetectedFieldValues returns the values of one field within the newest p.Limit lines, at most limit of them. Sizes are
+// FieldValues returns the values of one field within the newest p.Limit lines, at most limit of them. Sizes are
 // written in one way. With opts.Catalogue, it adds the values in a sample of the time range, or all levels, and looks for
 // lines with the field if none of the newest lines has it.
-func (q *Querier) DetectedFieldValues(
-	ctx context.Context, p engine.LogRequest, name string, limit int, opts FieldOptions,
+func (f Finder) FieldValues(
+	ctx context.Context, p engine.LogRequest, name string, limit int, opts Options,
 ) ([]string, error) {
 	more := (*fieldSet).addSample
 	if name == levelField {
 		more = (*fieldSet).addLevels
 	}
-	set, err := q.detect(ctx, p, more, opts)
+	set, err := f.detect(ctx, p, more, opts)
 	if err != nil {
 		return nil, err
 	}
 	d := set.fields[name]
 	if d == nil || d.older { // A sample has only a few of the lines with a rare field.
-		searched, err := q.detectField(ctx, p, name, opts)
+		searched, err := f.detectField(ctx, p, name, opts)
 		d = cmp.Or(d, searched)
 		if err != nil || d == nil {
 			return nil, err
@@ -292,52 +294,3 @@ func (q *Querier) DetectedFieldValues(
 
 // isErrorName reports whether a label is one of those that stages set after an error.
 func isErrorName(name string) bool { return strings.HasPrefix(name, "__error") }
-
-// DetectedLabel is a label and how many values it has.
-type DetectedLabel struct {
-	Label       string `json:"label"`
-	Cardinality int    `json:"cardinality"`
-}
-
-// alwaysShown are labels that are offered whatever their values are.
-var alwaysShown = map[string]bool{"cluster": true, "namespace": true, "instance": true, "pod": true}
-
-// DetectedLabels returns the labels that are worth offering to a person: those whose values are ids are left out, and
-// that of tenants.
-func (q *Querier) DetectedLabels(ctx context.Context, r LabelRequest) ([]DetectedLabel, error) {
-	series, err := q.Series(ctx, [][]*labels.Matcher{r.Matchers}, r.Interval)
-	if err != nil {
-		return nil, err
-	}
-	values := map[string]map[string]struct{}{}
-	for _, s := range series {
-		s.Range(func(l labels.Label) {
-			if values[l.Name] == nil {
-				values[l.Name] = map[string]struct{}{}
-			}
-			values[l.Name][l.Value] = struct{}{}
-		})
-	}
-	var out []DetectedLabel
-	for name, set := range values {
-		if name != model.TenantLabel && (alwaysShown[name] || !allIDs(set)) {
-			out = append(out, DetectedLabel{Label: name, Cardinality: len(set)})
-		}
-	}
-	slices.SortFunc(out, func(a, b DetectedLabel) int { return strings.Compare(a.Label, b.Label) })
-	return out, nil
-}
-
-var uuid = regexp.MustCompile(`^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$`)
-
-// allIDs reports whether all values are numbers or UUIDs; 0 and 1 alone are a flag.
-func allIDs(values map[string]struct{}) bool {
-	flag := true
-	for v := range values {
-		flag = flag && (v == "0" || v == "1")
-		if _, err := strconv.ParseFloat(v, 64); err != nil && !uuid.MatchString(v) {
-			return false
-		}
-	}
-	return !flag
-}

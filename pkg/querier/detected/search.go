@@ -1,4 +1,4 @@
-package querier
+package detected
 
 import (
 	"cmp"
@@ -13,8 +13,8 @@ import (
 	"logstore/pkg/logql/syntax"
 )
 
-// FieldOptions are the additions to Loki's detection of fields.
-type FieldOptions struct {
+// Options are the additions to Loki's detection of fields.
+type Options struct {
 	// Catalogue adds what the rest of the time range has to the fields of the newest lines.
 	Catalogue bool
 	// Arrays adds the JSON arrays.
@@ -29,7 +29,7 @@ const searchParser = "search"
 // maxLineFields bounds the fields that are taken from one line.
 const maxLineFields = 1024
 
-// streamAsSearch is stream for FieldOptions.AsSearch.
+// streamAsSearch is stream for Options.AsSearch.
 func (f *fieldSet) streamAsSearch(ctx context.Context, s *engine.LogStream) (err error) {
 	var reader logline.Reader
 	for i := 0; i < len(s.Entries) && err == nil; i++ {
@@ -72,7 +72,7 @@ func spell(fields []Field) {
 }
 
 // searchForField returns the search for the lines that have a field, or nil if the query or the name allows none.
-func searchForField(expr syntax.Expr, name string, opts FieldOptions) []syntax.Stage {
+func searchForField(expr syntax.Expr, name string, opts Options) []syntax.Stage {
 	present, problem := searchexpr.Parse(searchexpr.Phrase(name)+":*", 0)
 	if problem != nil || !opts.Catalogue || !keepsFields(expr) {
 		return nil
