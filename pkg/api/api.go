@@ -28,6 +28,7 @@ import (
 	"logstore/pkg/push/discards"
 	"logstore/pkg/push/wire"
 	"logstore/pkg/querier"
+	"logstore/pkg/querier/tail"
 	"logstore/pkg/querier/usage"
 	"logstore/pkg/ring"
 	"logstore/pkg/ruler"
@@ -98,8 +99,12 @@ type Querier interface {
 	IndexStats(ctx context.Context, matchers []*labels.Matcher, interval model.Interval) (querier.IndexStats, error)
 	Running(ctx context.Context) ([]querier.Running, error)
 	Stop(ctx context.Context, id string) (bool, error)
-	Tail(ctx context.Context, r querier.TailRequest, send func(*querier.TailFrame) error) error
 	Series(ctx context.Context, selectors [][]*labels.Matcher, interval model.Interval) ([]labels.Labels, error)
+}
+
+// Tailer streams live lines. *tail.Server implements it.
+type Tailer interface {
+	Tail(ctx context.Context, r tail.Request, send func(*tail.Frame) error) error
 }
 
 // BuildInfo describes the binary.
@@ -116,6 +121,7 @@ type BuildInfo struct {
 type Deps struct {
 	Distributor Distributor
 	Querier     Querier
+	Tailer      Tailer
 	Limits      *limits.Overrides
 	// Memory is the memory budget of all requests; nil is unlimited.
 	Memory *membudget.Budget

@@ -28,6 +28,7 @@ import (
 	"logstore/pkg/model/tenant"
 	"logstore/pkg/push/writeapi"
 	"logstore/pkg/querier"
+	"logstore/pkg/querier/tail"
 )
 
 const testdata = "../../integration/testdata/conformance/"
@@ -156,16 +157,18 @@ func TestConformance(t *testing.T) {
 			overrides, err := limits.New(lim)
 			require.NoError(t, err)
 			deps := querier.Deps{
-				Sources: []logql.Queryable{sources}, Observe: func(string, []*labels.Matcher, func([]writeapi.Stream), func(time.Time, bool)) func() {
-					return func() {}
-				},
-				Limits: overrides, Logger: slog.New(slog.DiscardHandler), Registerer: reg,
+				Sources: []logql.Queryable{sources},
+				Limits:  overrides, Logger: slog.New(slog.DiscardHandler), Registerer: reg,
 			}
 			set(&cfg, &lim, &deps)
 			require.NoError(t, overrides.Replace(lim, nil))
 			q, err := querier.New(cfg, deps)
 			require.NoError(t, err)
+			noPushes := func(string, []*labels.Matcher, func([]writeapi.Stream), func(time.Time, bool)) func() {
+				return func() {}
+			}
 			server := httptest.NewServer(api.New(api.DefaultConfig, api.Deps{
+				Tailer:  tail.New(tail.Config{}, tail.Deps{Querier: q, Observe: noPushes, Limits: overrides, Logger: deps.Logger}),
 				Querier: q, Limits: overrides, Logger: slog.New(slog.DiscardHandler), Registerer: reg, Gatherer: reg, LogLevel: new(slog.LevelVar),
 			}))
 			defer server.Close()

@@ -20,6 +20,7 @@ import (
 	"logstore/pkg/push/writeapi"
 	"logstore/pkg/querier"
 	"logstore/pkg/querier/schedule"
+	"logstore/pkg/querier/tail"
 )
 
 // statusClientClosed is the status that proxies log when a client disconnects before its answer.
@@ -130,7 +131,7 @@ func statusOf(r *http.Request, err error) (int, string) {
 		return http.StatusGatewayTimeout, err.Error()
 	case errors.Is(err, membudget.ErrTooLarge):
 		return http.StatusRequestEntityTooLarge, err.Error()
-	case errors.Is(err, writeapi.ErrUnavailable), errors.Is(err, querier.ErrUndeleted), errors.Is(err, membudget.ErrFull),
+	case errors.Is(err, writeapi.ErrUnavailable), errors.Is(err, tail.ErrUndeleted), errors.Is(err, membudget.ErrFull),
 		errors.Is(err, completeness.ErrIncomplete), errors.Is(err, home.ErrUnsettled):
 		return http.StatusServiceUnavailable, err.Error()
 	}

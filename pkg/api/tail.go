@@ -17,7 +17,7 @@ import (
 	"logstore/internal/truncate"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/model/tenant"
-	"logstore/pkg/querier"
+	"logstore/pkg/querier/tail"
 )
 
 const (
@@ -51,7 +51,7 @@ func (a *API) tail(legacy bool) handlerFunc {
 		if err != nil {
 			return nil //nolint:nilerr // Accept has answered
 		}
-		a.serveTail(r, conn, req, func(e *encoder, f *querier.TailFrame) {
+		a.serveTail(r, conn, req, func(e *encoder, f *tail.Frame) {
 			if legacy {
 				e.legacyFrame(f)
 				return
@@ -63,8 +63,8 @@ func (a *API) tail(legacy bool) handlerFunc {
 	}
 }
 
-func (a *API) tailRequest(r *http.Request) (querier.TailRequest, error) {
-	req := querier.TailRequest{Text: r.Form.Get("query")}
+func (a *API) tailRequest(r *http.Request) (tail.Request, error) {
+	req := tail.Request{Text: r.Form.Get("query")}
 	ids, err := tenant.IDs(r.Context())
 	if err != nil {
 		return req, err
@@ -88,7 +88,7 @@ func (a *API) tailRequest(r *http.Request) (querier.TailRequest, error) {
 
 // serveTail runs the tail until the client disconnects, the process stops or the tail fails. The close frame has the
 // error of a failure. When the process stops, the connection is dropped without one, because then clients reconnect.
-func (a *API) serveTail(r *http.Request, conn *websocket.Conn, req querier.TailRequest, encode func(*encoder, *querier.TailFrame)) {
+func (a *API) serveTail(r *http.Request, conn *websocket.Conn, req tail.Request, encode func(*encoder, *tail.Frame)) {
 	defer conn.CloseNow() //nolint:errcheck // may be closed already
 	var pings sync.WaitGroup
 	defer pings.Wait()
@@ -110,7 +110,7 @@ func (a *API) serveTail(r *http.Request, conn *websocket.Conn, req querier.TailR
 		}
 	})()
 	e := &encoder{}
-	err := a.deps.Querier.Tail(query, req, func(f *querier.TailFrame) error {
+	err := a.deps.Tailer.Tail(query, req, func(f *tail.Frame) error {
 		e.buf = e.buf[:0]
 		encode(e, f)
 		write, done := context.WithTimeout(ctx, tailWrite)
@@ -158,7 +158,7 @@ func keepAlive(ctx context.Context, conn *websocket.Conn) {
 // CloseTails ends all tails; new ones end at once.
 func (a *API) CloseTails() { a.closeTails() }
 
-func (e *encoder) frame(f *querier.TailFrame, flags []string, categorize bool) {
+func (e *encoder) frame(f *tail.Frame, flags []string, categorize bool) {
 	e.raw(`{"streams":`)
 	e.streams(f.Streams, categorize)
 	if len(f.Dropped) > 0 {
@@ -172,7 +172,7 @@ func (e *encoder) frame(f *querier.TailFrame, flags []string, categorize bool) {
 	e.raw("}")
 }
 
-func (e *encoder) dropped(entries []querier.DroppedEntry, lbs func(labels.Labels)) {
+func (e *encoder) dropped(entries []tail.DroppedEntry, lbs func(labels.Labels)) {
 	e.raw("[")
 	for i, d := range entries {
 		e.comma(i)
@@ -185,7 +185,7 @@ func (e *encoder) dropped(entries []querier.DroppedEntry, lbs func(labels.Labels
 	e.raw("]")
 }
 
-func (e *encoder) legacyFrame(f *querier.TailFrame) {
+func (e *encoder) legacyFrame(f *tail.Frame) {
 	e.raw(`{"streams":[`)
 	for i := range f.Streams {
 		e.comma(i)

@@ -46,6 +46,7 @@ import (
 	"logstore/pkg/patterns"
 	"logstore/pkg/push/discards"
 	"logstore/pkg/querier"
+	"logstore/pkg/querier/tail"
 	"logstore/pkg/ring"
 	"logstore/pkg/ruler"
 	"logstore/pkg/ruler/alertmanager"
@@ -102,6 +103,7 @@ type App struct {
 	ingester    *ingester.Ingester
 	distributor *distributor.Distributor
 	querier     *querier.Querier
+	tails       *tail.Server
 	notifiers   *alertmanager.Tenants
 	remote      *remotewrite.Writers
 	ruler       *ruler.Cluster
@@ -288,6 +290,7 @@ func (a *App) newAPI() error {
 		Missing:       a.ledger.Missing,
 		Usage:         a.newUsageReporter(),
 		Discards:      &a.discards,
+		Tailer:        a.tails,
 		PreviewDelete: a.querier.PreviewDelete,
 		Distributor:   pusher{a}, Querier: a.querier, Limits: a.limits, Memory: a.memory,
 		Flush: a.flush, Ready: a.ready, Services: a.states.All,

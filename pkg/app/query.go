@@ -17,6 +17,7 @@ import (
 	"logstore/pkg/push/writeapi"
 	"logstore/pkg/querier"
 	"logstore/pkg/querier/fanout"
+	"logstore/pkg/querier/tail"
 )
 
 func (a *App) newQuerier() error {
@@ -53,10 +54,11 @@ func (a *App) newQuerier() error {
 	if a.cacheVersions(written) != nil {
 		surveys = written
 	}
+	logger := a.logger.With("component", "querier")
 	var err error
 	a.querier, err = querier.New(a.set.Querier, querier.Deps{
 		PeerSizes: a.peerSizes,
-		Sources:   a.hideDeleted(read), Limits: a.limits, Observe: pushes.Observe, Logger: a.logger.With("component", "querier"), Registerer: a.registry,
+		Sources:   a.hideDeleted(read), Limits: a.limits, Logger: logger, Registerer: a.registry,
 		Changes: a.cacheVersions(written), Surveys: surveys, Generation: a.requests.Generation, NoRetention: a.deletes == nil,
 		Horizon: a.notices.Horizon,
 		Caches: querier.Caches{
@@ -66,6 +68,15 @@ func (a *App) newQuerier() error {
 		Peers: peers, Others: a.listRemoteQueries, Memory: a.memory, Pool: pool,
 	})
 	if err == nil {
+		a.tails = tail.New(a.set.Tail, tail.Deps{
+			Querier: a.querier,
+			Observe: pushes.Observe,
+			Peers:   peers.List,
+			Limits:  a.limits,
+			Memory:  a.memory,
+			Pool:    pool,
+			Logger:  logger,
+		})
 		callPart.Serve(a.rpcServer, func(ctx context.Context, part []byte) ([]byte, error) {
 			result, err := a.querier.Serve(ctx, part)
 			return result, cmp.Or(err, a.watermarks.HandedOver())

@@ -157,6 +157,13 @@ func (q *Querier) attend(ctx context.Context, ids []string, what Running, fn fun
 	})
 }
 
+// Register lists a request of tenants that the caller answers itself, until done is called. If the request is stopped,
+// the returned context ends with the cause ErrStopped.
+func (q *Querier) Register(ctx context.Context, ids []string, what Running) (inner context.Context, done func()) {
+	_, inner, done = q.registry.add(ctx, ids, what, q.now())
+	return inner, done
+}
+
 // Running returns the requests under way of the context's tenants, on all members that answer, the oldest first.
 // Under a label policy they are those with the same policy: the text of a query may name what the policy hides.
 func (q *Querier) Running(ctx context.Context) ([]Running, error) {

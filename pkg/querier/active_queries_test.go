@@ -20,6 +20,7 @@ import (
 	"logstore/pkg/model/tenant"
 	"logstore/pkg/push/writeapi"
 	"logstore/pkg/querier"
+	"logstore/pkg/querier/tail"
 )
 
 // hangingSource signals each call on a channel and blocks until the context ends.
@@ -57,9 +58,6 @@ func TestRunningOnAllMembers(t *testing.T) {
 		members[i] = newFront(t, nil)
 		members[i].use(t, func(_ *limits.Limits, _ *querier.Config, d *querier.Deps) {
 			d.Caches = querier.Caches{}
-			d.Observe = func(string, []*labels.Matcher, func([]writeapi.Stream), func(time.Time, bool)) func() {
-				return func() {}
-			}
 			d.Others = func(ctx context.Context, req []byte) [][]byte {
 				answer, err := members[1-i].q.ServeRunning(ctx, req)
 				if err != nil {
@@ -95,7 +93,15 @@ func TestRunningOnAllMembers(t *testing.T) {
 		},
 		"tail": func(q *querier.Querier) error {
 			p := params(t, `{app="a"}`, 0, 0)
-			return q.Tail(ctx, querier.TailRequest{Text: p.Text, Expr: p.Expr, Start: span.Start, Limit: 10}, func(*querier.TailFrame) error { return nil })
+			overrides, err := limits.New(limits.DefaultLimits())
+			if err != nil {
+				return err
+			}
+			noPushes := func(string, []*labels.Matcher, func([]writeapi.Stream), func(time.Time, bool)) func() {
+				return func() {}
+			}
+			tails := tail.New(tail.Config{}, tail.Deps{Querier: q, Observe: noPushes, Limits: overrides, Logger: discard})
+			return tails.Tail(ctx, tail.Request{Text: p.Text, Expr: p.Expr, Start: span.Start, Limit: 10}, func(*tail.Frame) error { return nil })
 		},
 	} {
 		t.Run(kind, func(t *testing.T) {

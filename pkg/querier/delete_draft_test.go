@@ -27,7 +27,7 @@ func TestPreviewDeleteAgainstFilter(t *testing.T) {
 		entries[i].Timestamp = begin + int64(i)
 		src.Add(entries[i].Stream, entries[i].Entry)
 	}
-	q := newQuerier(t, &pushes{}, nil, src)
+	q := newQuerier(t, nil, src)
 
 	for range testshort.Rounds(300) {
 		draft := deletes.Request{Tenant: "acme", Query: r.LogQuery(), First: begin + 5, Last: begin + 50}
@@ -56,7 +56,7 @@ func TestPreviewDeleteAndLimits(t *testing.T) {
 	}
 	short := func(l *limits.Limits) { l.MaxQueryLookback, l.MaxQueryLength = time.Hour, time.Hour }
 	unread := func(string) deletes.Filters { return deletes.Filters{Unread: true} }
-	q := newQuerier(t, &pushes{}, short, deletes.QueryFilter(src, unread))
+	q := newQuerier(t, short, deletes.QueryFilter(src, unread))
 
 	draft := deletes.Request{Tenant: "acme", Query: `{app="a"}`, Last: now.UnixNano()}
 	draft.First = now.Add(-200 * time.Hour).UnixNano()

@@ -6,6 +6,9 @@
 // is older than max_query_lookback (lookback.go). A search that names a service and exceeds a limit runs again over
 // the streams of that service (own_streams.go).
 //
+// Packages detected, logdiff, search, services and tail are clients of the querier. Tails evaluate pushed lines
+// themselves, by the rules of a LiveQuery (live.go).
+//
 // # How a request is split
 //
 //   - A metric query over a range is cut into splits of time, at multiples of a fixed length. The cache may have

@@ -56,7 +56,7 @@ func TestLimitsOfInternalQueries(t *testing.T) {
 		}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			q := newQuerier(t, &pushes{}, c.set, src)
+			q := newQuerier(t, c.set, src)
 			p := params(t, c.query, 0, int64(time.Minute))
 			p.Step = time.Second
 
@@ -71,7 +71,7 @@ func TestLimitsOfInternalQueries(t *testing.T) {
 	t.Run("label policy", func(t *testing.T) {
 		policy, err := labelpolicy.New([]string{`{app="a"}`})
 		require.NoError(t, err)
-		q := newQuerier(t, &pushes{}, func(*limits.Limits) {}, src)
+		q := newQuerier(t, func(*limits.Limits) {}, src)
 
 		restricted := querier.WithInternalQueries(labelpolicy.Inject(ctx, policy), "")
 		res, err := q.Query(restricted, params(t, filter, 0, 100).Request())
@@ -82,7 +82,7 @@ func TestLimitsOfInternalQueries(t *testing.T) {
 
 func TestLengthOfASample(t *testing.T) {
 	short := func(l *limits.Limits) { l.MaxQueryLength = time.Minute }
-	source := sample.Source{Querier: newQuerier(t, &pushes{}, short, enginetest.New(enginetest.Options{}))}
+	source := sample.Source{Querier: newQuerier(t, short, enginetest.New(enginetest.Options{}))}
 	query, err := syntax.ParseLog(`{app="a"}`)
 	require.NoError(t, err)
 	req := sample.Request{Query: query, Ranges: []model.Interval{{End: int64(time.Hour)}}, Size: 10}

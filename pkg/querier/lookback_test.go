@@ -170,27 +170,3 @@ func TestLookbackOfSeveralTenantsIsTheShortest(t *testing.T) {
 		require.Equal(t, id == "t", err != nil, id)
 	}
 }
-
-func TestLookbackHidesLatePushesFromTails(t *testing.T) {
-	stream, now := labels.FromStrings("app", "a"), time.Now()
-	src, hub := enginetest.New(enginetest.Options{}), &pushes{}
-	src.Add(stream, model.Entry{Timestamp: now.UnixNano(), Line: "past"})
-	q := newQuerier(t, hub, func(l *limits.Limits) { l.MaxQueryLookback = time.Hour }, src)
-	ctx, cancel := context.WithCancel(ofTenant(t))
-	defer cancel()
-	var got []string
-	p := params(t, `{app="a"}`, now.UnixNano(), 0)
-	err := q.Tail(ctx, querier.TailRequest{Expr: p.Expr, Start: p.Start, Limit: 10}, func(f *querier.TailFrame) error {
-		for _, e := range f.Streams[0].Entries {
-			if got = append(got, e.Line); e.Line == "past" {
-				hub.push("t", stream, now.Add(-2*time.Hour).UnixNano(), "too old")
-				hub.push("t", stream, now.UnixNano()+1, "live")
-			} else if e.Line == "live" {
-				cancel()
-			}
-		}
-		return nil
-	})
-	require.ErrorIs(t, err, context.Canceled)
-	require.Equal(t, []string{"past", "live"}, got)
-}

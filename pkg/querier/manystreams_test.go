@@ -34,7 +34,7 @@ func TestManyStreams(t *testing.T) {
 					bucket.Add(lbls, e)
 				}
 			}
-			q := newQuerier(t, &pushes{}, func(l *limits.Limits) { l.VolumeMaxSeries = 10_000 }, memory, bucket)
+			q := newQuerier(t, func(l *limits.Limits) { l.VolumeMaxSeries = 10_000 }, memory, bucket)
 			var before, after runtime.MemStats
 			runtime.ReadMemStats(&before)
 			sum := ask(q)
@@ -78,7 +78,7 @@ func TestNeedleInSlowStreams(t *testing.T) {
 		src.Add(lbls, model.Entry{Timestamp: second, Line: "first"})
 		src.Add(lbls, model.Entry{Timestamp: 36_000*second - 1, Line: "last"})
 	}
-	q := newQuerier(t, &pushes{}, nil, src)
+	q := newQuerier(t, nil, src)
 	for _, d := range []model.Direction{model.Backward, model.Forward} {
 		p := params(t, `{app="a"} |= "absent"`, 0, 36_000*second)
 		p.Direction, p.Limit = d, 100

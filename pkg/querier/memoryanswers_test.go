@@ -40,8 +40,8 @@ func TestMemoryAnswers(t *testing.T) {
 	now := time.Now()
 	at := func(ago time.Duration) int64 { return now.Add(-ago).UnixNano() }
 	memory.Add(labels.FromStrings("app", "a"), model.Entry{Timestamp: at(time.Hour), Line: "x"})
-	both := newQuerier(t, &pushes{}, nil, memory, store)
-	alone := newQuerier(t, &pushes{}, nil, store)
+	both := newQuerier(t, nil, memory, store)
+	alone := newQuerier(t, nil, store)
 	f := func(q *querier.Querier, query string, from, to time.Duration, want bool) {
 		t.Helper()
 		store.asked.Store(false)

@@ -68,7 +68,7 @@ func TestValuesOfMetadata(t *testing.T) {
 	src.Add(labels.FromStrings("app", "c", "pod", "label"), model.Entry{Timestamp: 20 * second, Line: "x"})
 
 	// The limits on the form of queries and on the size of their results do not bind a lookup of labels.
-	q := newQuerier(t, &pushes{}, func(l *limits.Limits) {
+	q := newQuerier(t, func(l *limits.Limits) {
 		l.MaxQuerySeries, l.MaxEntriesLimitPerQuery, l.RequiredLabels = 1, 1, []string{"team"}
 	}, src)
 	for _, c := range []struct {
@@ -107,7 +107,7 @@ func TestValuesOfMetadataAtOneTime(t *testing.T) {
 		}
 		src.addWithMetadata("a", second, pairs...)
 	}
-	q := newQuerier(t, &pushes{}, nil, src)
+	q := newQuerier(t, nil, src)
 	for _, name := range names {
 		values, warnings := valuesOf(t, q, name, "", 0, 2*second)
 		require.Equal(t, 1100, len(values), name)
@@ -122,14 +122,14 @@ func TestValuesOfMetadataAreBounded(t *testing.T) {
 		src.addWithMetadata("a", i*step, "trace_id", fmt.Sprint(i))
 	}
 
-	values, warnings := valuesOf(t, newQuerier(t, &pushes{}, nil, src), "trace_id", "", 0, lines*step)
+	values, warnings := valuesOf(t, newQuerier(t, nil, src), "trace_id", "", 0, lines*step)
 	require.Len(t, values, 10_000)
 	require.Contains(t, values, fmt.Sprint(lines-1))
 	require.Len(t, warnings, 1)
 	require.Contains(t, warnings[0], "more than 10000 values")
 	require.Greater(t, src.lastStart.Load(), lines*step/3, "the oldest lines were counted")
 
-	q := newQuerier(t, &pushes{}, func(l *limits.Limits) { l.MaxQueryBytesRead = 100 }, src)
+	q := newQuerier(t, func(l *limits.Limits) { l.MaxQueryBytesRead = 100 }, src)
 	_, warnings = valuesOf(t, q, "trace_id", "", 0, lines*step)
 	require.Len(t, warnings, 1)
 	require.Contains(t, warnings[0], "the limit of bytes")

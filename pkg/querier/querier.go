@@ -51,8 +51,6 @@ type Config struct {
 	MaxConcurrent int
 	// MaxFetches bounds the chunks that one run fetches at a time; zero leaves it to the engine.
 	MaxFetches int
-	// TailMaxDuration ends a tail after so long; zero never does.
-	TailMaxDuration time.Duration
 	// Shards lets large queries be cut into shards of the streams, besides parts of time, where there are members to
 	// run them.
 	Shards bool
@@ -73,7 +71,7 @@ type Config struct {
 }
 
 // DefaultConfig holds Loki's defaults.
-var DefaultConfig = Config{MaxConcurrent: 4, Shards: true, MaxRetries: 5, MaxWaiting: 2048, TailMaxDuration: time.Hour}
+var DefaultConfig = Config{MaxConcurrent: 4, Shards: true, MaxRetries: 5, MaxWaiting: 2048}
 
 // Validate reports the first impossible setting.
 func (c Config) Validate() error {
@@ -105,9 +103,7 @@ type Deps struct {
 	// PeerSizes returns the sizes of the chunks whose skip indexes other members have in memory. It may be nil.
 	PeerSizes func(ctx context.Context, q SizeQuestion) ChunkSizes
 	// Others returns what ServeRunning of each other member answers that is up; nil means that there never are any.
-	Others func(ctx context.Context, req []byte) [][]byte
-	// Observe subscribes to pushes, for tails.
-	Observe    Observe
+	Others     func(ctx context.Context, req []byte) [][]byte
 	Limits     *limits.Overrides
 	Logger     *slog.Logger
 	Registerer prometheus.Registerer
@@ -138,7 +134,6 @@ type Querier struct {
 	engine   *engine.Engine
 	metrics  *metrics
 	now      func() time.Time
-	tails    tails
 	queue    *schedule.Queue
 	registry *activeQueries
 	// costs is of chunks whose lines are read, and of those that are only counted.
@@ -167,7 +162,6 @@ func New(cfg Config, deps Deps) (*Querier, error) {
 		now:      now,
 		queue:    schedule.NewQueue(cfg.MaxConcurrent, cfg.MaxWaiting, deps.Memory, deps.Registerer),
 		registry: newActiveQueries(),
-		tails:    tails{backlog: membudget.NewBacklog(membudget.ForClients(tailsBytes))},
 	}, nil
 }
 

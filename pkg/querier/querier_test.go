@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -25,8 +23,6 @@ import (
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 	"logstore/pkg/model/tenant"
-	"logstore/pkg/push/wire"
-	"logstore/pkg/push/writeapi"
 	"logstore/pkg/querier"
 	"logstore/pkg/querier/detected"
 )
@@ -60,46 +56,7 @@ func (p perTenant) Series(ctx context.Context, sel logql.Selection) ([]labels.La
 	return p.of(ctx).Series(ctx, sel)
 }
 
-// pushes passes pushes to observers.
-type pushes struct {
-	mu  sync.Mutex
-	fns map[int]func(string, []writeapi.Stream)
-	n   int
-	// missed is the callback of the last observer.
-	missed func(time.Time, bool)
-}
-
-func (p *pushes) observe(tenant string, _ []*labels.Matcher, fn func([]writeapi.Stream), missed func(time.Time, bool)) func() {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.fns == nil {
-		p.fns = map[int]func(string, []writeapi.Stream){}
-	}
-	p.n++
-	n := p.n
-	p.missed = missed
-	p.fns[n] = func(who string, streams []writeapi.Stream) {
-		if who == tenant {
-			fn(streams)
-			fn(streams) // the second replica
-		}
-	}
-	return func() {
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		delete(p.fns, n)
-	}
-}
-
-func (p *pushes) push(id string, lbs labels.Labels, ts int64, line string) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	for _, fn := range p.fns {
-		fn(id, []writeapi.Stream{{Labels: lbs, Text: lbs.String(), Entries: []wire.PushEntry{{Timestamp: ts, Line: []byte(line)}}}})
-	}
-}
-
-func newQuerier(t *testing.T, hub *pushes, change func(*limits.Limits), sources ...logql.Queryable) *querier.Querier {
+func newQuerier(t *testing.T, change func(*limits.Limits), sources ...logql.Queryable) *querier.Querier {
 	t.Helper()
 	lim := limits.DefaultLimits()
 	if change != nil {
@@ -111,7 +68,7 @@ func newQuerier(t *testing.T, hub *pushes, change func(*limits.Limits), sources 
 	cfg.MultiTenantQueries, cfg.AlignStep = true, true
 	cfg.Columns = columns.Config{MemoryBytes: 4 << 20, QueueBytes: 4 << 20}
 	q, err := querier.New(cfg, querier.Deps{
-		Sources: sources, Observe: hub.observe, Limits: overrides, Logger: slog.New(slog.NewTextHandler(io.Discard, nil)), Registerer: prometheus.NewRegistry(),
+		Sources: sources, Limits: overrides, Logger: slog.New(slog.NewTextHandler(io.Discard, nil)), Registerer: prometheus.NewRegistry(),
 	})
 	require.NoError(t, err)
 	return q
@@ -149,7 +106,7 @@ func TestUnion(t *testing.T) {
 	fill(bucket, "a", 0, 60)
 	fill(memory, "a", 40, 60)
 	fill(memory, "b", 0, 5)
-	q := newQuerier(t, &pushes{}, nil, memory, bucket)
+	q := newQuerier(t, nil, memory, bucket)
 	ctx := tenant.Inject(t.Context(), "x")
 	res, err := q.Query(ctx, params(t, `{app=~".+"}`, 0, 1000*second).Request())
 	require.NoError(t, err)
@@ -173,7 +130,7 @@ func TestTenants(t *testing.T) {
 	src := perTenant{"a": enginetest.New(enginetest.Options{}), "b": enginetest.New(enginetest.Options{})}
 	fill(src["a"], "web", 0, 3)
 	fill(src["b"], "web", 0, 4)
-	q := newQuerier(t, &pushes{}, nil, src)
+	q := newQuerier(t, nil, src)
 	f := func(header, query string, want map[string]float64) {
 		t.Helper()
 		p := params(t, query, 0, 100*second)
@@ -207,7 +164,7 @@ func TestLimits(t *testing.T) {
 		if edit != nil {
 			edit(&p)
 		}
-		_, err := newQuerier(t, &pushes{}, change, src).Query(ctx, p.Request())
+		_, err := newQuerier(t, change, src).Query(ctx, p.Request())
 		require.ErrorIs(t, err, querier.ErrLimit)
 		require.ErrorContains(t, err, want)
 	}
@@ -217,7 +174,7 @@ func TestLimits(t *testing.T) {
 	f(`sum(rate({app="a"}[1h])) / 2`, func(l *limits.Limits) { l.MaxQueryRange = 5 * time.Minute }, nil, "[interval] value exceeds limit")
 	f(`rate({app="a"}[1m])`, nil, func(p *difftest.Params) { p.Step = 100 * time.Millisecond }, "11,000 points")
 
-	q := newQuerier(t, &pushes{}, func(l *limits.Limits) { l.MaxQueryLength = time.Hour }, src)
+	q := newQuerier(t, func(l *limits.Limits) { l.MaxQueryLength = time.Hour }, src)
 	for _, extra := range []int64{1, int64(time.Millisecond)} { // as callers round the end up
 		_, err := q.Series(ctx, nil, model.Interval{Start: 0, End: 3600*second + extra})
 		require.NoError(t, err)
@@ -227,14 +184,14 @@ func TestLimits(t *testing.T) {
 	_, err = q.LabelNames(ctx, querier.LabelRequest{Interval: model.Interval{Start: 0, End: 3600*second + 1}})
 	require.ErrorIs(t, err, querier.ErrLimit)
 
-	q = newQuerier(t, &pushes{}, func(l *limits.Limits) { l.MaxQueryLookback = time.Hour }, src)
+	q = newQuerier(t, func(l *limits.Limits) { l.MaxQueryLookback = time.Hour }, src)
 	res, err := q.Query(ctx, params(t, `{app="a"}`, 0, 3600*second).Request())
 	require.NoError(t, err)
 	require.Zero(t, lines(t, res), "what is older than max_query_lookback is cut off in silence")
 }
 
 func TestTimeout(t *testing.T) {
-	q := newQuerier(t, &pushes{}, func(l *limits.Limits) { l.QueryTimeout = time.Nanosecond }, slow{enginetest.New(enginetest.Options{})})
+	q := newQuerier(t, func(l *limits.Limits) { l.QueryTimeout = time.Nanosecond }, slow{enginetest.New(enginetest.Options{})})
 	_, err := q.Query(tenant.Inject(t.Context(), "x"), params(t, `{app="a"}`, 0, second).Request())
 	require.ErrorIs(t, err, querier.ErrTimeout)
 	require.ErrorContains(t, err, "query_timeout")
@@ -251,7 +208,7 @@ func TestTimeout(t *testing.T) {
 		require.ErrorIs(t, err, querier.ErrTimeout)
 		require.ErrorContains(t, err, "query_timeout")
 	}
-	q = newQuerier(t, &pushes{}, nil, slow{enginetest.New(enginetest.Options{})})
+	q = newQuerier(t, nil, slow{enginetest.New(enginetest.Options{})})
 	require.NoError(t, q.WithTimeout(ctx, func(context.Context) error { return nil }))
 }
 
@@ -271,7 +228,7 @@ func TestVolume(t *testing.T) {
 			src.Add(labels.FromStrings("app", "small"), model.Entry{Timestamp: int64(i) * second, Line: "01234", Metadata: []model.Pair{{Name: "a", Value: "b"}}})
 		}
 	}
-	q := newQuerier(t, &pushes{}, func(l *limits.Limits) { l.VolumeEnabled = true }, src)
+	q := newQuerier(t, func(l *limits.Limits) { l.VolumeEnabled = true }, src)
 	ctx := tenant.Inject(t.Context(), "x")
 	matchers, span := `{app=~".+"}`, model.Interval{End: 1000 * second}
 	f := func(r querier.VolumeRequest, want string) {
@@ -307,7 +264,7 @@ func TestVolume(t *testing.T) {
 func TestTenantLabel(t *testing.T) {
 	src := enginetest.New(enginetest.Options{})
 	src.Add(labels.FromStrings("app", "a"), model.Entry{Line: "1"})
-	q := newQuerier(t, &pushes{}, nil, src)
+	q := newQuerier(t, nil, src)
 	r := querier.LabelRequest{Interval: model.Interval{End: second}}
 	for header, want := range map[string][]string{"x": {"x"}, "y|x": {"x", "y"}} {
 		ctx := tenant.Inject(t.Context(), header)
@@ -330,7 +287,7 @@ func TestTenantLabelInStages(t *testing.T) {
 		sources[id] = src
 	}
 	sources["b"].Add(labels.FromStrings("app", "odd", model.TenantLabel, "a"), model.Entry{Timestamp: second, Line: "k=2 of=odd"})
-	q := newQuerier(t, &pushes{}, nil, sources)
+	q := newQuerier(t, nil, sources)
 	ctx := tenant.Inject(t.Context(), "a|b")
 	lines := func(query string, want ...string) {
 		t.Helper()
@@ -396,11 +353,11 @@ func TestTenantLabelInStages(t *testing.T) {
 }
 
 // TestUnreadDeletes checks that results have a warning if the delete requests cannot be read, as deleted lines may be
-// in them. Tails are refused, since they have no warnings.
+// in them.
 func TestUnreadDeletes(t *testing.T) {
 	src := enginetest.New(enginetest.Options{})
 	fill(src, "a", 0, 10)
-	q := newQuerier(t, &pushes{}, nil, deletes.QueryFilter(src, func(string) deletes.Filters { return deletes.Filters{Unread: true} }))
+	q := newQuerier(t, nil, deletes.QueryFilter(src, func(string) deletes.Filters { return deletes.Filters{Unread: true} }))
 	ctx := tenant.Inject(t.Context(), "x")
 	for _, query := range []string{`{app="a"}`, `count_over_time({app="a"}[1m])`} {
 		res, err := q.Query(ctx, params(t, query, 0, 100*second).Request())
@@ -408,215 +365,4 @@ func TestUnreadDeletes(t *testing.T) {
 		require.Len(t, res.Warnings, 1)
 		require.Contains(t, res.Warnings[0], "the delete requests cannot be read")
 	}
-	e, err := syntax.Parse(`{app="a"}`)
-	require.NoError(t, err)
-	require.ErrorIs(t, q.Tail(ctx, querier.TailRequest{Expr: e, Start: time.Now().Add(-time.Minute).UnixNano(), Limit: 1}, nil), querier.ErrUndeleted)
-}
-
-// TestTailOfTenants tails three tenants at once, one of which the query excludes.
-func TestTailOfTenants(t *testing.T) {
-	lbs := labels.FromStrings("app", "web")
-	now := time.Now().UnixNano()
-	sources := perTenant{}
-	for _, id := range []string{"a", "b", "c"} {
-		src := enginetest.New(enginetest.Options{})
-		src.Add(lbs, model.Entry{Timestamp: now, Line: "past"})
-		sources[id] = src
-	}
-	hub := &pushes{}
-	q := newQuerier(t, hub, nil, sources)
-	ctx, cancel := context.WithTimeout(tenant.Inject(t.Context(), "a|b|c"), time.Minute)
-	defer cancel()
-	e, err := syntax.Parse("{app=`web`, __tenant_id__!=`c`} | line_format `{{.__tenant_id__}} {{__line__}}` | keep app")
-	require.NoError(t, err)
-	var got []string
-	err = q.Tail(ctx, querier.TailRequest{Text: e.String(), Expr: e, Start: now - second, Limit: 10}, func(f *querier.TailFrame) error {
-		for _, s := range f.Streams {
-			for _, e := range s.Entries {
-				got = append(got, s.Labels.String()+" "+e.Line)
-			}
-		}
-		switch len(got) {
-		case 2:
-			for _, id := range []string{"a", "b", "c"} {
-				hub.push(id, lbs, now+1, "live")
-			}
-		case 4:
-			cancel()
-		}
-		return nil
-	})
-	require.ErrorIs(t, err, context.Canceled)
-	require.ElementsMatch(t, []string{
-		`{__tenant_id__="a", app="web"} a past`, `{__tenant_id__="b", app="web"} b past`, `{__tenant_id__="a", app="web"} a live`, `{__tenant_id__="b", app="web"} b live`,
-	}, got)
-}
-
-// TestTail checks that past entries are sent oldest first, then live ones, each once, and that tails beyond
-// max_concurrent_tail_requests are refused.
-func TestTail(t *testing.T) {
-	src := enginetest.New(enginetest.Options{})
-	lbs := labels.FromStrings("app", "a")
-	base := time.Now().Add(-time.Minute).UnixNano()
-	for i := range 5 {
-		src.Add(lbs, model.Entry{Timestamp: base + int64(i), Line: fmt.Sprint("past ", i)})
-	}
-	hub := &pushes{}
-	q := newQuerier(t, hub, func(l *limits.Limits) { l.MaxConcurrentTailRequests = 1 }, src)
-	ctx, cancel := context.WithCancel(tenant.Inject(t.Context(), "x"))
-	e, err := syntax.Parse(`{app="a"} != "skip"`)
-	require.NoError(t, err)
-	req := querier.TailRequest{Text: e.String(), Expr: e, Start: base, Limit: 3}
-	frames := make(chan *querier.TailFrame, 100)
-	done := make(chan error, 1)
-	go func() {
-		done <- q.Tail(ctx, req, func(f *querier.TailFrame) error { frames <- f; return nil })
-	}()
-	next := func() []string {
-		t.Helper()
-		select {
-		case f := <-frames:
-			var out []string
-			for _, s := range f.Streams {
-				for _, e := range s.Entries {
-					out = append(out, e.Line)
-				}
-			}
-			return out
-		case <-time.After(time.Minute):
-			t.Fatal("no frame")
-			return nil
-		}
-	}
-	require.Equal(t, []string{"past 2", "past 3", "past 4"}, next())
-	require.ErrorContains(t, q.Tail(ctx, req, nil), "max concurrent tail requests limit exceeded, count > limit (2 > 1)")
-
-	hub.push("other", lbs, base+10, "another tenant's")
-	hub.push("x", labels.FromStrings("app", "b"), base+10, "another stream's")
-	hub.push("x", lbs, base+4, "past 4")
-	hub.push("x", lbs, base+10, "skip this")
-	hub.push("x", lbs, base+11, "live")
-	require.Equal(t, []string{"live"}, next())
-	for i := range 2000 {
-		hub.push("x", lbs, base+int64(20+i), "many")
-	}
-	total, dropped := 0, 0
-	gather := func(want int) {
-		t.Helper()
-		for total, dropped = 0, 0; total+dropped < want; {
-			select {
-			case f := <-frames:
-				for _, s := range f.Streams {
-					total += len(s.Entries)
-				}
-				dropped += len(f.Dropped)
-			case <-time.After(time.Minute):
-				t.Fatalf("%d sent and %d dropped of %d", total, dropped, want)
-			}
-		}
-	}
-	gather(2000)
-	require.Zero(t, dropped, "a reader that keeps up loses nothing")
-	cancel()
-	require.ErrorIs(t, <-done, context.Canceled)
-}
-
-// TestTailMissed loses the pushes of a member for a time. The reader is notified. Once they can be queried, it gets the
-// newest missed entries up to its limit, and the timestamps of the others.
-func TestTailMissed(t *testing.T) {
-	src := enginetest.New(enginetest.Options{})
-	lbs := labels.FromStrings("app", "a")
-	hub := &pushes{}
-	q := newQuerier(t, hub, nil, src)
-	ctx, cancel := context.WithCancel(tenant.Inject(t.Context(), "x"))
-	defer cancel()
-	e, err := syntax.Parse(`{app="a"} != "skip" | line_format "<{{__line__}}>"`)
-	require.NoError(t, err)
-	begin := time.Now()
-	frames, done := make(chan *querier.TailFrame, 100), make(chan error, 1)
-	go func() {
-		done <- q.Tail(ctx, querier.TailRequest{Text: e.String(), Expr: e, Start: begin.UnixNano(), Limit: 3}, func(f *querier.TailFrame) error { frames <- f; return nil })
-	}()
-	next := func() (lines []string, dropped []querier.DroppedEntry) {
-		t.Helper()
-		select {
-		case f := <-frames:
-			for _, s := range f.Streams {
-				for _, e := range s.Entries {
-					lines = append(lines, e.Line)
-				}
-			}
-			return lines, f.Dropped
-		case <-time.After(time.Minute):
-			t.Fatal("no frame")
-			return nil, nil
-		}
-	}
-	require.Eventually(t, func() bool { hub.mu.Lock(); defer hub.mu.Unlock(); return hub.missed != nil }, time.Minute, time.Millisecond)
-	hub.missed(time.Now(), false)
-	lines, dropped := next()
-	require.Empty(t, lines)
-	require.Len(t, dropped, 1)
-	require.Equal(t, lbs, dropped[0].Labels, "those that the selector names")
-
-	now := time.Now().UnixNano()
-	for i := range 6 {
-		src.Add(lbs, model.Entry{Timestamp: now + int64(i), Line: fmt.Sprint(i)})
-	}
-	src.Add(lbs, model.Entry{Timestamp: now + 6, Line: "skip"})
-	hub.push("x", lbs, now+4, "4") // another member has stored it as well
-	lines, _ = next()
-	require.Equal(t, []string{"<4>"}, lines)
-	hub.missed(begin, true)
-	lines, dropped = next()
-	require.Equal(t, []string{"<2>", "<3>", "<5>"}, lines)
-	require.Len(t, dropped, 2)
-	require.Equal(t, now+1, dropped[0].Timestamp)
-	hub.push("x", lbs, now+5, "5")
-	hub.push("x", lbs, now+9, "9")
-	lines, dropped = next()
-	require.Equal(t, []string{"<9>"}, lines)
-	require.Empty(t, dropped)
-	cancel()
-	require.ErrorIs(t, <-done, context.Canceled)
-}
-
-// TestTailSlowReader checks that a reader for which too many entries are queued gets a list of those that it missed.
-func TestTailSlowReader(t *testing.T) {
-	src := enginetest.New(enginetest.Options{})
-	lbs := labels.FromStrings("app", "a")
-	now := time.Now().UnixNano()
-	src.Add(lbs, model.Entry{Timestamp: now - 1e9, Line: "past"})
-	hub := &pushes{}
-	q := newQuerier(t, hub, nil, src)
-	ctx, cancel := context.WithCancel(tenant.Inject(t.Context(), "x"))
-	defer cancel()
-	e, err := syntax.Parse(`{app="a"}`)
-	require.NoError(t, err)
-	release := make(chan struct{})
-	first := true
-	total, dropped := 0, 0
-	const pushed = 20
-	_ = q.Tail(ctx, querier.TailRequest{Text: e.String(), Expr: e, Start: now - 1e10, Limit: 3}, func(f *querier.TailFrame) error {
-		if first {
-			first = false
-			go func() {
-				for i := range pushed {
-					hub.push("x", lbs, now+int64(i), strings.Repeat("z", 1<<20))
-				}
-				close(release)
-			}()
-			<-release
-			return nil
-		}
-		for _, s := range f.Streams {
-			total += len(s.Entries)
-		}
-		if dropped += len(f.Dropped); total+dropped == pushed {
-			cancel()
-		}
-		return nil
-	})
-	require.Equal(t, pushed, total+dropped)
-	require.InDelta(t, 7, total, 1)
 }

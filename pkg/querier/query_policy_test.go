@@ -20,7 +20,7 @@ func TestGuard(t *testing.T) {
 	ctx := tenant.Inject(t.Context(), "x")
 	f := func(query, want string, set func(*limits.Limits)) {
 		t.Helper()
-		q := newQuerier(t, &pushes{}, set, src)
+		q := newQuerier(t, set, src)
 		_, err := q.Query(ctx, params(t, query, 0, 100).Request())
 		if want == "" {
 			require.NoError(t, err)
@@ -53,7 +53,7 @@ func TestGuard(t *testing.T) {
 		func(l *limits.Limits) { l.MinimumLabelsNumber = 2 })
 	f(`{app="a", env="b"}`, "matchers-count > limit (2 > 1)", func(l *limits.Limits) { l.MaxStreamsMatchersPerQuery = 1 })
 
-	q := newQuerier(t, &pushes{}, func(l *limits.Limits) { l.VolumeMaxSeries = 1 }, src)
+	q := newQuerier(t, func(l *limits.Limits) { l.VolumeMaxSeries = 1 }, src)
 	volumes, err := q.Volume(ctx, querier.VolumeRequest{Interval: model.Interval{End: 100}, Limit: 100, ByLabel: true})
 	require.NoError(t, err)
 	require.Len(t, volumes, 1)

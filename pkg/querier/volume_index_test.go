@@ -61,7 +61,7 @@ func TestStatsOfSizedChunks(t *testing.T) {
 			if tc.beside != nil {
 				sources = append(sources, tc.beside)
 			}
-			q := newQuerier(t, &pushes{}, nil, sources...)
+			q := newQuerier(t, nil, sources...)
 			stats, err := q.IndexStats(tenant.Inject(t.Context(), "x"), selector(t, `{app="a"}`), model.Interval{Start: 0, End: 2000 * second})
 			require.NoError(t, err)
 			require.Equal(t, int64(1000), stats.Entries)
@@ -80,7 +80,7 @@ func TestVolumesOfSizedChunks(t *testing.T) {
 		fill(src, "bursts", 0, 1000)
 		fill(src, "bursts", 86000, 1000)
 		fill(src, "tiny", 0, 3)
-		plain, sized := newQuerier(t, &pushes{}, nil, src), newQuerier(t, &pushes{}, nil, sizedSource{src})
+		plain, sized := newQuerier(t, nil, src), newQuerier(t, nil, sizedSource{src})
 		r := querier.VolumeRequest{Matchers: all, Interval: days, Step: 20 * second}
 		want, err := plain.Volume(ctx, r)
 		require.NoError(t, err)

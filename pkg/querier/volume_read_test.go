@@ -62,8 +62,8 @@ func TestMaskedVolumesAgainstPlain(t *testing.T) {
 				left.Add(app, e)
 			}
 		}
-		want := newQuerier(t, &pushes{}, volumes, left)
-		got := newQuerier(t, &pushes{}, volumes, deletes.QueryFilter(sizedSource{stored}, requests.Filters))
+		want := newQuerier(t, volumes, left)
+		got := newQuerier(t, volumes, deletes.QueryFilter(sizedSource{stored}, requests.Filters))
 
 		v := querier.VolumeRequest{
 			Matchers: selector(t, `{app="a"}`),

@@ -44,9 +44,9 @@ func TestTallyOfDescriptions(t *testing.T) {
 		}
 	}
 	volumes := func(l *limits.Limits) { l.VolumeEnabled = true }
-	want := newQuerier(t, &pushes{}, volumes, plain)
-	got := newQuerier(t, &pushes{}, volumes, described)
-	twice := newQuerier(t, &pushes{}, volumes, replicas)
+	want := newQuerier(t, volumes, plain)
+	got := newQuerier(t, volumes, described)
+	twice := newQuerier(t, volumes, replicas)
 	ctx := tenant.Inject(t.Context(), "x")
 	for range testshort.Rounds(40) {
 		iv := model.Interval{Start: rnd.Int64N(1e12), End: 15e11 + rnd.Int64N(16e11)}
@@ -125,7 +125,7 @@ func TestTallyOfIdentifiers(t *testing.T) {
 					{Name: "region", Value: "north"}, {Name: "trace_id", Value: fmt.Sprintf("%032x", i)},
 				}})
 			}
-			q := newQuerier(t, &pushes{}, func(l *limits.Limits) { l.VolumeEnabled = true }, s)
+			q := newQuerier(t, func(l *limits.Limits) { l.VolumeEnabled = true }, s)
 			ctx := tenant.Inject(t.Context(), "x")
 			const want = entries*(40+2*8+32) + len("region"+"north"+"trace_id")
 			stats, err := q.IndexStats(ctx, selector(t, `{app="a"}`), model.Interval{End: entries * second})

@@ -136,7 +136,7 @@ func TestVolumeReusesItsSteps(t *testing.T) {
 		entry := model.Entry{Timestamp: int64(i) * second, Line: "x", Metadata: []model.Pair{{Name: "a", Value: "b"}}}
 		src.Add(labels.FromStrings("app", "a", "id", fmt.Sprint(i)), entry)
 	}
-	q := newQuerier(t, &pushes{}, func(l *limits.Limits) { l.VolumeEnabled = true }, src)
+	q := newQuerier(t, func(l *limits.Limits) { l.VolumeEnabled = true }, src)
 
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)

@@ -61,7 +61,7 @@ func TestVolumesOfTotalsAgainstPlainReading(t *testing.T) {
 				src.Add(stream, model.Entry{Timestamp: (begin + i) * second, Line: fmt.Sprint(rnd.Uint64())})
 			}
 		}
-		plain, totalled := newQuerier(t, &pushes{}, enable, src), newQuerier(t, &pushes{}, enable, totalledSource{src})
+		plain, totalled := newQuerier(t, enable, src), newQuerier(t, enable, totalledSource{src})
 
 		for range testshort.Rounds(30) {
 			v := querier.VolumeRequest{

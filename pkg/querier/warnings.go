@@ -2,15 +2,11 @@ package querier
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"sync"
 
 	"logstore/pkg/cluster/completeness"
 )
-
-// ErrUndeleted refuses a tail, which cannot show that warning.
-var ErrUndeleted = errors.New("the delete requests cannot be read, and lines that are to be deleted might be shown; try again later")
 
 // Warnings gathers what is to be said with an answer that has no place for it: labels, series, sizes and fields. It is
 // safe for concurrent use.

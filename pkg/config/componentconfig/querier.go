@@ -17,7 +17,7 @@ func (m *builder) querier() {
 	c := querier.DefaultConfig
 	c.MultiTenantQueries, c.AlignStep = q.MultiTenantQueriesEnabled || m.cfg.Logstore.AllTenantsQueries, r.AlignQueriesWithStep
 	c.MaxConcurrent = q.MaxConcurrent
-	c.TailMaxDuration = q.TailMaxDuration
+	m.Tail.MaxDuration = q.TailMaxDuration
 	if c.LogLongerThan = f.LogQueriesLongerThan; f.QueryStatsEnabled {
 		c.LogLongerThan = -1
 	}

@@ -20,6 +20,7 @@ import (
 	"logstore/pkg/objstore"
 	"logstore/pkg/patterns"
 	"logstore/pkg/querier"
+	"logstore/pkg/querier/tail"
 	"logstore/pkg/ring"
 	"logstore/pkg/ruler"
 	"logstore/pkg/ruler/alertmanager"
@@ -91,6 +92,7 @@ type Settings struct {
 	Patterns    *patterns.Config // nil: off
 	Syslog      *Syslog          // nil: off
 	Querier     querier.Config
+	Tail        tail.Config
 	Sources     Sources
 
 	SavedQueries savedqueries.Config

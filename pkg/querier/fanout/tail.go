@@ -26,7 +26,7 @@ type Tailer struct {
 	Ledger *completeness.Ledger
 }
 
-// Observe calls see for what is stored of a tenant until cancel is called. querier.Observe describes see and missed.
+// Observe calls see for what is stored of a tenant until cancel is called. tail.Observe describes see and missed.
 func (p *Tailer) Observe(id string, matchers []*labels.Matcher, see func([]writeapi.Stream), missed func(time.Time, bool)) (cancel func()) {
 	fn := func(streams []writeapi.Stream) { see(writeapi.StreamsWithoutShard(streams)) }
 	stopOwn := p.Own(func(who string, streams []writeapi.Stream) {

@@ -1,4 +1,4 @@
-package querier_test
+package tail_test
 
 import (
 	"errors"
@@ -13,7 +13,7 @@ import (
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 	"logstore/pkg/model/tenant"
-	"logstore/pkg/querier"
+	"logstore/pkg/querier/tail"
 )
 
 // TestStrictTailEndsWhenItMissesLines loses a member after the tail has sent its past lines.
@@ -25,8 +25,8 @@ func TestStrictTailEndsWhenItMissesLines(t *testing.T) {
 	require.NoError(t, err)
 
 	ctx := completeness.WithStrictReads(tenant.Inject(t.Context(), "x"), "a test")
-	request := querier.TailRequest{Text: expr.String(), Expr: expr, Start: past, Limit: 1}
-	err = newQuerier(t, hub, nil, src).Tail(ctx, request, func(f *querier.TailFrame) error {
+	request := tail.Request{Text: expr.String(), Expr: expr, Start: past, Limit: 1}
+	err = newServer(t, hub, nil, src).Tail(ctx, request, func(f *tail.Frame) error {
 		if len(f.Dropped) > 0 {
 			return errors.New("the tail has gone on")
 		}

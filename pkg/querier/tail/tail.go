@@ -1,4 +1,4 @@
-package querier
+package tail
 
 import (
 	"cmp"
@@ -24,6 +24,7 @@ import (
 	"logstore/pkg/model/tenant"
 	"logstore/pkg/push/wire"
 	"logstore/pkg/push/writeapi"
+	"logstore/pkg/querier"
 	"logstore/pkg/querier/fanout"
 )
 
@@ -38,14 +39,17 @@ const (
 	tailTick = 50 * time.Millisecond
 )
 
-// ErrTailMetric is returned for a tail of a metric query.
-var ErrTailMetric = errors.New("only log queries can be tailed: a metric query has no lines")
+// ErrMetric is returned for a tail of a metric query.
+var ErrMetric = errors.New("only log queries can be tailed: a metric query has no lines")
+
+// ErrUndeleted refuses a tail, which cannot show completeness.WarnUndeleted.
+var ErrUndeleted = errors.New("the delete requests cannot be read, and lines that are to be deleted might be shown; try again later")
 
 // errTailDuration ends a tail after querier.tail_max_duration.
 var errTailDuration = errors.New("reached tail max duration limit")
 
-// TailRequest is a request for the newest past entries of a query and for those that arrive from now on.
-type TailRequest struct {
+// Request is a request for the newest past entries of a query and for those that arrive from now on.
+type Request struct {
 	Text string
 	Expr syntax.Expr
 	// Start and Limit bound the past entries; live ones are not bounded.
@@ -64,17 +68,11 @@ type DroppedEntry struct {
 	Timestamp int64
 }
 
-// TailFrame is a part of a tail: entries in the order of their times.
-type TailFrame struct {
+// Frame is a part of a tail: entries in the order of their times.
+type Frame struct {
 	Streams engine.Streams
 	Dropped []DroppedEntry
 }
-
-// Observe has fn called for the pushes of a tenant that were stored, on any member, until cancel is called. Streams
-// that the matchers do not accept may be among them, and a push comes once from each replica. missed is called when
-// pushes may have been missed since a time: at first while a member is not subscribed to, with over false, and once it
-// is again. Neither may block nor keep anything; they may be called by several goroutines.
-type Observe func(tenant string, matchers []*labels.Matcher, fn func(streams []writeapi.Stream), missed func(since time.Time, over bool)) (cancel func())
 
 // tails counts the tails of each tenant.
 type tails struct {
@@ -89,7 +87,7 @@ func (t *tails) add(id string, limit int) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if n := t.count[id] + 1; limit > 0 && n > limit {
-		return LimitError("max concurrent tail requests limit exceeded, count > limit (%d > %d)", n, limit)
+		return querier.LimitError("max concurrent tail requests limit exceeded, count > limit (%d > %d)", n, limit)
 	}
 	if t.count == nil {
 		t.count = map[string]int{}
@@ -112,10 +110,12 @@ type tail struct {
 	several  bool
 	matchers []*labels.Matcher
 	pipe     *pipeline.Pipeline
-	request  TailRequest
+	request  Request
 	policy   *labelpolicy.Policy
 	// oldestVisible returns the timestamp before which max_query_lookback hides entries, also if they are pushed now.
 	oldestVisible func() int64
+	// maxEntries is max_entries_limit_per_query.
+	maxEntries int
 	// endIfStrict ends the tail of a strict request, because it has missed entries.
 	endIfStrict func()
 
@@ -189,27 +189,24 @@ type delayedEntry struct {
 
 // Tail sends past entries and then live ones to send, one frame after the other, until ctx ends, send fails or
 // querier.tail_max_duration passes. It never returns nil.
-func (q *Querier) Tail(ctx context.Context, r TailRequest, send func(*TailFrame) error) error {
-	ids, err := q.tenantIDs(ctx)
+func (s *Server) Tail(ctx context.Context, r Request, send func(*Frame) error) error {
+	prepared, err := s.deps.Querier.PrepareLive(ctx, r.Expr, r.Categorize)
 	if err != nil {
 		return err
 	}
-	if len(ids) > 1 {
-		if r.Expr, err = keepTenant(r.Expr); err != nil {
-			return err
-		}
-	}
+	ids := prepared.Tenants
+	r.Expr = prepared.Expr
 	query, ok := r.Expr.(*syntax.LogQuery)
 	if !ok {
-		return ErrTailMetric
+		return ErrMetric
 	}
 	for _, id := range tenant.Real(ids) {
-		if err := q.tails.add(id, q.deps.Limits.For(id).MaxConcurrentTailRequests); err != nil {
+		if err := s.tails.add(id, s.deps.Limits.For(id).MaxConcurrentTailRequests); err != nil {
 			return err
 		}
-		defer q.tails.done(id)
+		defer s.tails.done(id)
 	}
-	ctx, account, leave := q.deps.Memory.Enter(ctx)
+	ctx, account, leave := s.deps.Memory.Enter(ctx)
 	defer leave()
 	// The pipeline lives as long as the tail.
 	if err := account.Take(syntax.RegexpCost(query).Bytes(1)); err != nil {
@@ -219,19 +216,19 @@ func (q *Querier) Tail(ctx context.Context, r TailRequest, send func(*TailFrame)
 	if err != nil {
 		return err
 	}
-	pipe = pipe.WithLevels(q.levelsOf(ids, asksForLevels(ctx, query, r.Categorize)))
-	lim := q.strictest(ids)
+	pipe = pipe.WithLevels(prepared.Levels)
 	t := &tail{
 		several: len(ids) > 1, matchers: query.Matchers, pipe: pipe, request: r,
 		streams: map[tailKey]*tailStream{}, past: map[uint64]struct{}{}, seed: maphash.MakeSeed(),
 		begun: time.Now(), policy: labelpolicy.From(ctx),
-		oldestVisible: func() int64 { return oldestVisible(lim, q.now()) },
-		memory:        tailMemory{backlog: q.tails.backlog},
+		oldestVisible: func() int64 { return prepared.OldestVisible(time.Now()) },
+		maxEntries:    prepared.Limits.MaxEntriesLimitPerQuery,
+		memory:        tailMemory{backlog: s.tails.backlog},
 	}
 	defer t.close()
-	_, ctx, done := q.registry.add(ctx, ids, Running{
-		Query: r.Text, Type: "tail", Start: time.Unix(0, r.Start).UTC(), End: q.now().UTC(),
-	}, q.now())
+	ctx, done := s.deps.Querier.Register(ctx, ids, querier.Running{
+		Query: r.Text, Type: "tail", Start: time.Unix(0, r.Start).UTC(), End: time.Now().UTC(),
+	})
 	defer done()
 	ctx, end := context.WithCancelCause(ctx)
 	defer end(nil)
@@ -249,16 +246,16 @@ func (q *Querier) Tail(ctx context.Context, r TailRequest, send func(*TailFrame)
 	for _, id := range ids {
 		if fanout.AcceptAll(onTenant, id) {
 			t.tenants = append(t.tenants, id)
-			defer q.deps.Observe(id, stored, func(streams []writeapi.Stream) { t.observe(id, streams) }, t.missed)()
+			defer s.deps.Observe(id, stored, func(streams []writeapi.Stream) { t.observe(id, streams) }, t.missed)()
 		}
 	}
-	if err = q.sendPast(ctx, t, send); err == nil {
+	if err = s.sendPast(ctx, t, send); err == nil {
 		live, endLive := cpupool.CountRegexps(ctx)
-		err = q.sendLive(live, t, send)
+		err = s.sendLive(live, t, send)
 		err = cmp.Or(endLive(), err)
 	}
-	if errors.Is(context.Cause(ctx), ErrStopped) {
-		return ErrStopped
+	if errors.Is(context.Cause(ctx), querier.ErrStopped) {
+		return querier.ErrStopped
 	}
 	return cmp.Or(completeness.Refusal(ctx), err)
 }
@@ -284,10 +281,10 @@ func (t *tail) hash(stream labels.Labels, e *tailEntry) uint64 {
 }
 
 // sendEntries cuts entries into frames; the first one names what was dropped.
-func sendEntries(entries []tailEntry, dropped []DroppedEntry, send func(*TailFrame) error) error {
+func sendEntries(entries []tailEntry, dropped []DroppedEntry, send func(*Frame) error) error {
 	for len(entries) > 0 || len(dropped) > 0 {
 		n := frameLength(entries)
-		f := &TailFrame{Dropped: dropped}
+		f := &Frame{Dropped: dropped}
 		for _, e := range entries[:n] {
 			last := len(f.Streams) - 1
 			if last >= 0 && labels.Equal(f.Streams[last].Labels, e.labels) {
@@ -317,25 +314,25 @@ func frameLength(entries []tailEntry) (n int) {
 }
 
 // sendLive sends what has waited for long enough, again and again.
-func (q *Querier) sendLive(ctx context.Context, t *tail, send func(*TailFrame) error) error {
+func (s *Server) sendLive(ctx context.Context, t *tail, send func(*Frame) error) error {
 	tick := time.NewTicker(tailTick)
 	defer tick.Stop()
-	fetch := &tailFetch{q: q, tail: t}
+	fetch := &tailFetch{tail: t}
 	defer fetch.done.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	if q.cfg.TailMaxDuration > 0 {
+	if s.cfg.MaxDuration > 0 {
 		var stop context.CancelFunc
-		ctx, stop = context.WithTimeoutCause(ctx, q.cfg.TailMaxDuration, errTailDuration)
+		ctx, stop = context.WithTimeoutCause(ctx, s.cfg.MaxDuration, errTailDuration)
 		defer stop()
 	}
-	t.cpu = cpupool.NewSlot(q.deps.Pool.Enter(ctx))
-	caughtUp := q.catchUp(ctx, t, &fetch.done)
+	t.cpu = cpupool.NewSlot(s.deps.Pool.Enter(ctx))
+	caughtUp := s.catchUp(ctx, t, &fetch.done)
 	for {
 		select {
 		case <-ctx.Done():
 			if errors.Is(context.Cause(ctx), errTailDuration) {
-				return LimitError("%s", errTailDuration)
+				return querier.LimitError("%s", errTailDuration)
 			}
 			return ctx.Err()
 		case found := <-caughtUp:
@@ -344,7 +341,7 @@ func (q *Querier) sendLive(ctx context.Context, t *tail, send func(*TailFrame) e
 			continue
 		case <-tick.C:
 		}
-		fetch.start(ctx)
+		s.startFetch(ctx, fetch)
 		arrived, dropped, now := t.take()
 		t.process(arrived)
 		if ctx.Err() != nil {

@@ -1,4 +1,4 @@
-package querier
+package tail
 
 import (
 	"cmp"
@@ -69,14 +69,13 @@ func (t *tail) takeMissed() (since time.Time, ok bool) {
 
 // tailFetch fetches what a tail has missed, concurrently with what it sends.
 type tailFetch struct {
-	q    *Querier
 	tail *tail
 	done sync.WaitGroup
 	busy chan struct{}
 }
 
-// start fetches what was missed, if there is something and none of it is under way.
-func (f *tailFetch) start(ctx context.Context) {
+// startFetch fetches what was missed, if there is something and none of it is under way.
+func (s *Server) startFetch(ctx context.Context, f *tailFetch) {
 	if f.busy == nil {
 		f.busy = make(chan struct{}, 1)
 	}
@@ -92,8 +91,8 @@ func (f *tailFetch) start(ctx context.Context) {
 	}
 	f.done.Go(func() {
 		defer func() { <-f.busy }()
-		if err := f.q.fetchMissed(ctx, f.tail, since); err != nil && ctx.Err() == nil {
-			f.q.deps.Logger.LogAttrs(ctx, slog.LevelWarn, "cannot fetch missed entries of a tail", slog.Any("err", err))
+		if err := s.fetchMissed(ctx, f.tail, since); err != nil && ctx.Err() == nil {
+			s.deps.Logger.LogAttrs(ctx, slog.LevelWarn, "cannot fetch missed entries of a tail", slog.Any("err", err))
 			f.tail.missed(since, false)
 		}
 	})
@@ -101,20 +100,20 @@ func (f *tailFetch) start(ctx context.Context) {
 
 // fetchMissed asks for the newest entries since a time, and lets those that did not come take their turn: as many as
 // the reader's limit says. The others are named as dropped.
-func (q *Querier) fetchMissed(ctx context.Context, t *tail, since time.Time) error {
+func (s *Server) fetchMissed(ctx context.Context, t *tail, since time.Time) error {
 	query := &syntax.LogQuery{Matchers: t.stored}
 	limit := max(t.request.Limit, 1)
 	for _, id := range t.tenants {
 		most := limit + maxDropped
-		if bound := q.deps.Limits.For(id).MaxEntriesLimitPerQuery; bound > 0 {
+		if bound := s.deps.Limits.For(id).MaxEntriesLimitPerQuery; bound > 0 {
 			most = min(most, bound)
 		}
-		res, err := q.Query(tenant.Inject(ctx, id), engine.LogRequest{
+		res, err := s.deps.Querier.Query(tenant.Inject(ctx, id), engine.LogRequest{
 			Query: engine.Query{
 				Text:  query.String(),
 				Expr:  query,
 				Start: since.UnixNano(),
-				End:   q.now().UnixNano() + 1,
+				End:   time.Now().UnixNano() + 1,
 			},
 			Step:       time.Minute,
 			Direction:  model.Backward,
@@ -131,7 +130,7 @@ func (q *Querier) fetchMissed(ctx context.Context, t *tail, since time.Time) err
 			t.missed(since, false)
 		}
 		streams, _ := res.Value.(engine.Streams)
-		if limit, err = t.showMissed(q.deps.Pool.Enter(ctx), id, streams, limit, most); err != nil {
+		if limit, err = t.showMissed(s.deps.Pool.Enter(ctx), id, streams, limit, most); err != nil {
 			return err
 		}
 	}

@@ -1,4 +1,4 @@
-package querier
+package tail
 
 import (
 	"cmp"
@@ -28,8 +28,8 @@ const (
 
 // sendPast sends the newest entries from start on, oldest first. Those that are younger than the delay are held back as
 // live ones are.
-func (q *Querier) sendPast(ctx context.Context, t *tail, send func(*TailFrame) error) error {
-	found, warnings, err := q.findPast(ctx, t, t.request.Start, t.request.Limit)
+func (s *Server) sendPast(ctx context.Context, t *tail, send func(*Frame) error) error {
+	found, warnings, err := s.findPast(ctx, t, t.request.Start, t.request.Limit)
 	if err != nil {
 		return err
 	}
@@ -47,17 +47,17 @@ func (q *Querier) sendPast(ctx context.Context, t *tail, send func(*TailFrame) e
 }
 
 // findPast returns the newest entries from start on, oldest first, those of clocks that are ahead included.
-func (q *Querier) findPast(ctx context.Context, t *tail, start int64, limit int) ([]tailEntry, []string, error) {
-	end := q.now().UnixNano() + 1
+func (s *Server) findPast(ctx context.Context, t *tail, start int64, limit int) ([]tailEntry, []string, error) {
+	end := time.Now().UnixNano() + 1
 	for _, id := range t.tenants {
-		lim := q.deps.Limits.For(id)
-		ahead := q.now().Add(lim.CreationGracePeriod).UnixNano()
+		lim := s.deps.Limits.For(id)
+		ahead := time.Now().Add(lim.CreationGracePeriod).UnixNano()
 		if most := int64(lim.MaxQueryLength); most > 0 && start <= math.MaxInt64-most {
 			ahead = min(ahead, start+most)
 		}
 		end = max(end, ahead)
 	}
-	res, err := q.Query(ctx, engine.LogRequest{
+	res, err := s.deps.Querier.Query(ctx, engine.LogRequest{
 		Query:      engine.Query{Text: t.request.Text, Expr: t.request.Expr, Start: start, End: max(end, start+1)},
 		Step:       time.Minute,
 		Direction:  model.Backward,
@@ -121,9 +121,8 @@ func sortByTime(list []tailEntry) {
 
 // catchUp searches once more when all other members report what they store: until then entries may have come in that
 // only members have which did not report yet. The result is what it finds, much of it known already.
-func (q *Querier) catchUp(ctx context.Context, t *tail, running *sync.WaitGroup) <-chan []tailEntry {
-	ids, err := q.tenantIDs(ctx)
-	if err != nil || q.deps.Peers.List == nil || len(q.deps.Peers.List()) == 0 {
+func (s *Server) catchUp(ctx context.Context, t *tail, running *sync.WaitGroup) <-chan []tailEntry {
+	if s.deps.Peers == nil || len(s.deps.Peers()) == 0 {
 		return nil
 	}
 	// With as many entries as were wanted, older ones may be missing on purpose.
@@ -131,7 +130,7 @@ func (q *Querier) catchUp(ctx context.Context, t *tail, running *sync.WaitGroup)
 	if t.request.Limit > 0 && t.found >= t.request.Limit {
 		start = max(start, t.oldest+1)
 	}
-	limit := smaller(catchUpLimit, q.strictest(ids).MaxEntriesLimitPerQuery)
+	limit := min(catchUpLimit, cmp.Or(t.maxEntries, catchUpLimit))
 	t.catchingUp = true
 	out := make(chan []tailEntry, 1)
 	running.Go(func() {
@@ -142,9 +141,9 @@ func (q *Querier) catchUp(ctx context.Context, t *tail, running *sync.WaitGroup)
 		}
 		search, cancel := context.WithTimeout(ctx, catchUpTimeout)
 		defer cancel()
-		found, warnings, err := q.findPast(search, t, start, limit)
+		found, warnings, err := s.findPast(search, t, start, limit)
 		if err != nil && ctx.Err() == nil {
-			q.deps.Logger.LogAttrs(ctx, slog.LevelWarn, "cannot fetch first entries of a tail", slog.Any("err", err))
+			s.deps.Logger.LogAttrs(ctx, slog.LevelWarn, "cannot fetch first entries of a tail", slog.Any("err", err))
 		}
 		if err != nil || len(warnings) > 0 || len(found) >= limit && !slices.ContainsFunc(found, func(e tailEntry) bool { return e.entry.Timestamp < t.begun.UnixNano() }) {
 			t.missed(t.begun, false)

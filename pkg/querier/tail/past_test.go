@@ -1,4 +1,4 @@
-package querier_test
+package tail_test
 
 import (
 	"context"
@@ -7,21 +7,18 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
-	"logstore/pkg/limits"
-	"logstore/pkg/logql"
 	"logstore/pkg/logql/logqltest/enginetest"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 	"logstore/pkg/model/tenant"
-	"logstore/pkg/querier"
+	"logstore/pkg/querier/tail"
 )
 
 // tailLines runs a tail in a synctest bubble until it has sent the wanted number of lines, and ten seconds longer.
-func tailLines(t *testing.T, q *querier.Querier, r querier.TailRequest, want int, live func(shown []string)) []string {
+func tailLines(t *testing.T, server *tail.Server, r tail.Request, want int, live func(shown []string)) []string {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(tenant.Inject(t.Context(), "x"), time.Minute)
 	defer cancel()
@@ -29,7 +26,7 @@ func tailLines(t *testing.T, q *querier.Querier, r querier.TailRequest, want int
 	r.Expr, err = syntax.Parse(r.Text)
 	require.NoError(t, err)
 	var got []string
-	err = q.Tail(ctx, r, func(f *querier.TailFrame) error {
+	err = server.Tail(ctx, r, func(f *tail.Frame) error {
 		for _, s := range f.Streams {
 			for _, e := range s.Entries {
 				got = append(got, e.Line)
@@ -55,13 +52,13 @@ func TestTailDelayKeepsYoungLines(t *testing.T) {
 	for _, delay := range []time.Duration{0, 2 * time.Second} {
 		synctest.Test(t, func(t *testing.T) {
 			src, hub := enginetest.New(enginetest.Options{}), &pushes{}
-			q := newQuerier(t, hub, nil, src)
+			server := newServer(t, hub, nil, src)
 			now := time.Now()
 			for i, age := range []time.Duration{time.Minute, 1900 * time.Millisecond, 500 * time.Millisecond, 0, -time.Minute} {
 				src.Add(lbs, model.Entry{Timestamp: now.Add(-age).UnixNano(), Line: strconv.Itoa(i)})
 			}
 			pushed := false
-			got := tailLines(t, q, querier.TailRequest{Text: `{app="a"}`, Start: now.Add(-time.Hour).UnixNano(), Limit: 10, Delay: delay}, 6, func([]string) {
+			got := tailLines(t, server, tail.Request{Text: `{app="a"}`, Start: now.Add(-time.Hour).UnixNano(), Limit: 10, Delay: delay}, 6, func([]string) {
 				if !pushed {
 					pushed = true
 					hub.push("x", lbs, now.UnixNano(), "3")
@@ -83,19 +80,13 @@ func TestTailDelayKeepsYoungLines(t *testing.T) {
 func TestTailCatchesUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		src, hub := enginetest.New(enginetest.Options{}), &pushes{}
-		lim, err := limits.New(limits.DefaultLimits())
-		require.NoError(t, err)
-		q, err := querier.New(querier.DefaultConfig, querier.Deps{
-			Sources: []logql.Queryable{src}, Observe: hub.observe, Limits: lim, Logger: discard, Registerer: prometheus.NewRegistry(),
-			Peers: newCrew(t, 2, src).peers(src),
-		})
-		require.NoError(t, err)
+		server := newServer(t, hub, nil, src, "member-0", "member-1")
 		lbs := labels.FromStrings("app", "a")
 		now := time.Now().UnixNano()
 		for i := range 5 {
 			src.Add(lbs, model.Entry{Timestamp: now - int64(10-i)*int64(time.Second), Line: "past " + strconv.Itoa(i)})
 		}
-		got := tailLines(t, q, querier.TailRequest{Text: `{app="a"}`, Start: now - int64(time.Hour), Limit: 3}, 5, func(shown []string) {
+		got := tailLines(t, server, tail.Request{Text: `{app="a"}`, Start: now - int64(time.Hour), Limit: 3}, 5, func(shown []string) {
 			if len(shown) == 3 {
 				src.Add(lbs, model.Entry{Timestamp: now, Line: "unreported"})
 				src.Add(lbs, model.Entry{Timestamp: now + 1, Line: "reported"})

@@ -1,4 +1,4 @@
-package querier_test
+package tail_test
 
 import (
 	"context"
@@ -12,22 +12,22 @@ import (
 	"logstore/pkg/logql/logqltest/enginetest"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model/tenant"
-	"logstore/pkg/querier"
+	"logstore/pkg/querier/tail"
 )
 
 // TestSlowTailHoldsNoPush pushes a line for which the filter of a tail needs many minutes. The push does not wait for
 // the filter, and the tail ends in the middle of the line when its client has gone.
 func TestSlowTailHoldsNoPush(t *testing.T) {
 	hub := &pushes{}
-	q := newQuerier(t, hub, nil, enginetest.New(enginetest.Options{}))
+	server := newServer(t, hub, nil, enginetest.New(enginetest.Options{}))
 	e, err := syntax.Parse("{app=`a`} !~ `" + strings.Repeat(`(?:\w+\s*){1000}`, 20) + "[x-z]`")
 	require.NoError(t, err)
 	ctx, cancel := context.WithCancel(tenant.Inject(t.Context(), "x"))
 	defer cancel()
 	ended := make(chan error, 1)
 	go func() {
-		request := querier.TailRequest{Text: e.String(), Expr: e, Start: time.Now().UnixNano(), Limit: 1}
-		ended <- q.Tail(ctx, request, func(*querier.TailFrame) error {
+		request := tail.Request{Text: e.String(), Expr: e, Start: time.Now().UnixNano(), Limit: 1}
+		ended <- server.Tail(ctx, request, func(*tail.Frame) error {
 			t.Error("the tail has sent a line that its filter has not read to the end")
 			return nil
 		})
