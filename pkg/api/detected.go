@@ -31,7 +31,7 @@ func (a *API) fieldParams(r *http.Request) (p engine.LogRequest, limit int, opts
 		}
 	}
 	limit = in.limit("limit", in.int("field_limit", defaultFieldLimit))
-	p.Step, p.Expr = in.step(p.Start, p.End), in.expr()
+	p.Step, p.Expr = in.step(p.Start, p.End), in.query().Expr
 	if in.err != nil {
 		return p, 0, opts, in.err
 	}

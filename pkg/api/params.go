@@ -224,19 +224,13 @@ func (p *params) step(start, end int64) time.Duration {
 	return step
 }
 
-func (p *params) expr() syntax.Expr {
-	expr, err := syntax.Parse(p.form.Get("query"))
-	if err != nil {
-		p.fail(err)
-	}
-	return expr
-}
-
-// parse parses the text of a query.
-func (p *params) parse(query *engine.Query) {
+// query parses the parameter of that name. The result has no time range yet.
+func (p *params) query() engine.Query {
+	query := engine.Query{Text: p.form.Get("query")}
 	if err := query.Parse(); err != nil {
 		p.fail(err)
 	}
+	return query
 }
 
 func (p *params) selector() []*labels.Matcher {

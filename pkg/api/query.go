@@ -40,14 +40,15 @@ func (a *API) queryRange(w http.ResponseWriter, r *http.Request) error {
 
 // rangeParams checks the parameters of both kinds of queries, as Loki does, and returns those of the query's kind.
 func (a *API) rangeParams(r *http.Request) (engine.Request, error) {
-	in, query := a.params(r), engine.Query{Text: r.Form.Get("query")}
-	query.Start, query.End = in.bounds(defaultSince)
+	in := a.params(r)
+	start, end := in.bounds(defaultSince)
 	limit, direction := in.limit("limit", defaultLimit), in.direction()
-	step, interval := in.step(query.Start, query.End), in.duration("interval", 0)
+	step, interval := in.step(start, end), in.duration("interval", 0)
 	if interval < 0 {
 		in.fail(badRequest("interval must be >= 0"))
 	}
-	in.parse(&query)
+	query := in.query()
+	query.Start, query.End = start, end
 	if _, metric := query.Expr.(syntax.SampleExpr); metric {
 		return engine.MetricRequest{Query: query, Step: step}, in.err
 	}
@@ -68,17 +69,18 @@ func (a *API) rangeParams(r *http.Request) (engine.Request, error) {
 
 // queryInstant answers a metric query at one time with a vector or a scalar.
 func (a *API) queryInstant(w http.ResponseWriter, r *http.Request) error {
-	in, p := a.params(r), engine.Query{Text: r.Form.Get("query")}
-	p.End = in.time("time", in.now)
-	p.Start = p.End
+	in := a.params(r)
+	at := in.time("time", in.now)
 	_, _ = in.limit("limit", defaultLimit), in.direction() // They have no effect, but must be valid.
-	if in.parse(&p); in.err != nil {
+	query := in.query()
+	query.Start, query.End = at, at
+	if in.err != nil {
 		return in.err
 	}
-	if _, ok := p.Expr.(*syntax.LogQuery); ok {
+	if _, ok := query.Expr.(*syntax.LogQuery); ok {
 		return badRequest("log queries are not supported as an instant query type, please change your query to a range query type")
 	}
-	return a.runQuery(w, r, engine.MetricRequest{Query: p, Instant: true})
+	return a.runQuery(w, r, engine.MetricRequest{Query: query, Instant: true})
 }
 
 func (a *API) runQuery(w http.ResponseWriter, r *http.Request, p engine.Request) error {

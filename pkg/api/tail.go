@@ -73,7 +73,7 @@ func (a *API) tailRequest(r *http.Request) (tail.Request, error) {
 		return req, tenant.ErrTooManyOrgIDs
 	}
 	in := a.params(r)
-	req.Expr, req.Limit = in.expr(), in.limit("limit", defaultLimit)
+	req.Expr, req.Limit = in.query().Expr, in.limit("limit", defaultLimit)
 	req.Start = in.time("start", in.now-int64(defaultSince))
 	seconds := in.int("delay_for", 0)
 	if seconds > maxTailDelay {
