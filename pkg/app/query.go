@@ -109,7 +109,7 @@ func (a *App) queryPeers() querier.Peers {
 	if !a.set.Clustered {
 		return querier.Peers{}
 	}
-	var recent logql.Queryable = oneWriter{a: a}
+	var recent logql.Queryable
 	if a.writes() {
 		recent = a.ingester
 	}
@@ -121,6 +121,7 @@ func (a *App) queryPeers() querier.Peers {
 		},
 		Ingesters: func() []string { return a.members.Addrs(cluster.Quick) },
 		Recent:    recent, Stored: a.store, Copies: a.set.Copies,
+		WriterSize:  a.writerSize,
 		SkipIndexes: a.store.SkipIndexes().ReadAll,
 		TSDB: func(at int64) bool {
 			p := a.cfg.Schema.At(time.Unix(0, at))

@@ -70,9 +70,9 @@ func (r *request) estimateCost(ctx context.Context, read reading, span model.Int
 		w.cost = &r.q.costs[1]
 	}
 	guess := w.cost.get()
-	if peers.Recent != nil {
+	if peers.Recent != nil || peers.WriterSize != nil {
 		// Each of the others has as much.
-		recent := r.countChunks(ctx, peers.Recent, sel, nil)
+		recent := r.recentChunks(ctx, sel)
 		writers := len(r.spread.members)
 		if peers.Writers != nil {
 			writers = peers.Writers()
@@ -121,13 +121,8 @@ func (r *request) countChunks(
 	ctx, end := membudget.Scope(ctx)
 	defer end()
 	found, err := src.Select(ctx, sel)
-	if errors.Is(err, membudget.ErrTooLarge) {
-		// The number of chunks is unknown. The selections of enough shards may fit.
-		chunks := float64(schedule.MinSlots * membudget.Of(ctx).Limit() / runBytesPerChunk)
-		return chunkCount{chunks: chunks, streams: maxParts, most: math.Inf(1), failed: true}
-	}
 	if err != nil {
-		return chunkCount{failed: true} // the query reports the error
+		return failedCount(ctx, err)
 	}
 	for i := range found {
 		for _, p := range found[i].Chunks {
@@ -144,6 +139,47 @@ func (r *request) countChunks(
 	count.streams = len(found)
 	if sample != nil {
 		count.bytesEach = sample(ctx, found, sel.Interval)
+	}
+	return count
+}
+
+// failedCount returns what is known of a selection that has failed.
+func failedCount(ctx context.Context, err error) chunkCount {
+	if errors.Is(err, membudget.ErrTooLarge) {
+		// The number of chunks is unknown. The selections of enough shards may fit.
+		chunks := float64(schedule.MinSlots * membudget.Of(ctx).Limit() / runBytesPerChunk)
+		return chunkCount{chunks: chunks, streams: maxParts, most: math.Inf(1), failed: true}
+	}
+	return chunkCount{failed: true} // the query reports the error
+}
+
+// recentChunks returns the size of a selection in the memory of one member. Another member tells only sizes, so each of
+// its streams counts as one chunk of the last hour of the selection.
+func (r *request) recentChunks(ctx context.Context, sel logql.Selection) chunkCount {
+	peers := &r.q.deps.Peers
+	if peers.Recent != nil {
+		return r.countChunks(ctx, peers.Recent, sel, nil)
+	}
+	ctx, end := membudget.Scope(ctx)
+	defer end()
+	last := min(sel.Interval.End, r.q.now().UnixNano())
+	part := share(last-hour, last, sel.Interval)
+	var count chunkCount
+	add := func(ctx context.Context, sel logql.Selection) error {
+		streams, bytes, err := peers.WriterSize(ctx, sel)
+		count.streams += streams
+		count.chunks += part * float64(streams)
+		count.most += part * float64(bytes)
+		return err
+	}
+	var err error
+	if len(r.ids) > 1 {
+		err = fanout.EachTenant(ctx, r.ids, sel, add)
+	} else {
+		err = add(ctx, sel)
+	}
+	if err != nil {
+		return failedCount(ctx, err)
 	}
 	return count
 }

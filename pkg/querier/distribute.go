@@ -43,6 +43,9 @@ type Peers struct {
 	// Recent and Stored are used to estimate how much there is to read: the memory of one member, and the bucket's
 	// index.
 	Recent, Stored logql.Queryable
+	// WriterSize takes the place of a nil Recent, on a member without lines. It returns the streams of a selection that
+	// one other member holds for the tenant of the context, and all their bytes.
+	WriterSize func(ctx context.Context, sel logql.Selection) (streams int, bytes int64, err error)
 	// SkipIndexes returns the skip indexes of chunks of Stored with some parts, nil for a chunk that has none. Without
 	// it the sizes of chunks are guessed.
 	SkipIndexes func(ctx context.Context, pins *mapped.Pins, refs []model.ChunkRef, want skipindex.Parts) []*skipindex.ChunkIndex

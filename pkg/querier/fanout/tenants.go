@@ -55,6 +55,15 @@ func SplitMatchers(matchers []*labels.Matcher) (onTenant, stored []*labels.Match
 	return onTenant, stored
 }
 
+// EachTenant divides a selection of several tenants as the source of Tenants does.
+func EachTenant(
+	ctx context.Context, ids []string, sel logql.Selection, ask func(context.Context, logql.Selection) error,
+) error {
+	return tenants{ids: ids}.each(ctx, sel, func(ctx context.Context, _ string, sel logql.Selection) error {
+		return ask(ctx, sel)
+	})
+}
+
 // each calls ask for every tenant that the matchers on model.TenantLabel accept, with a context of that tenant and the
 // other matchers.
 func (t tenants) each(ctx context.Context, sel logql.Selection, ask func(context.Context, string, logql.Selection) error) error {
