@@ -1,15 +1,12 @@
 // The page of a store that wants a password, as the browser's own prompt asks for it. UI_URL is the store's address; ann, who may read and
-// write, has the password in UI_PASSWORD. CHROMIUM is the browser.
+// write, has the password in UI_PASSWORD.
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
-import { chromium } from 'playwright-core';
+import { before, test } from 'node:test';
+import { newPage, store } from './browser.mjs';
 
-const store = process.env.UI_URL;
 const ann = { username: 'ann', password: process.env.UI_PASSWORD };
-let browser;
 
 before(async () => {
-  browser = await chromium.launch({ executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium', args: ['--no-sandbox', '--disable-gpu', '--no-first-run', '--disable-background-networking'] });
   const entry = [`${Date.now()}000000`, 'level=info msg="behind a password"'];
   const res = await fetch(store + '/loki/api/v1/push', {
     method: 'POST', headers: { 'Content-Type': 'application/json', Authorization: 'Basic ' + btoa(`${ann.username}:${ann.password}`) },
@@ -18,13 +15,9 @@ before(async () => {
   assert.equal(res.status, 204, await res.text());
 });
 
-after(() => browser?.close());
-
 // pageOf opens the page as somebody; the answer is that of the page itself.
 async function pageOf(who, hash) {
-  const context = await browser.newContext({ httpCredentials: who });
-  const page = await context.newPage();
-  page.setDefaultTimeout(60000);
+  const page = await newPage({ httpCredentials: who });
   const answer = await page.goto(`${store}/ui/#/${hash}`);
   return { page, status: answer.status(), challenge: answer.headers()['www-authenticate'] };
 }

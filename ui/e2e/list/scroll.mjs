@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { page, search, shot, written } from '../lines.mjs';
 
-const many = 100000;
+const many = process.env.LOGSTORE_SOAK ? 100000 : 10000;
 
 // answer gives the page these lines for every query for lines, until the test ends. Their number comes when counted is fulfilled.
 // It must agree with the lines: a histogram without lines leaves the page, and the list then moves up.
@@ -23,7 +23,7 @@ async function answer(t, lines, counted) {
 
 // The frames of a browser on a busy machine say little. What makes them long is how much of the list is in the document, and
 // how much of that is made anew for each step.
-test('100,000 lines scroll with few rows in the document', async (t) => {
+test('many lines scroll with few rows in the document', async (t) => {
   await answer(t, Array.from({ length: many }, (_, i) => (i % 9 ? `{"level":"info","msg":"request ${i}"}` : `line ${i} ${'long '.repeat(i % 100)}`)));
   await search('{app="x"}', `&limit=${many}`);
   await page.locator('.row').first().waitFor();
