@@ -144,7 +144,8 @@ func (p *Process) PeakMemory() int64 {
 // Metric returns the sum of a metric's series that contain all of the given texts, such as `reason="idle"`.
 func (p *Process) Metric(name string, with ...string) float64 {
 	p.T.Helper()
-	status, body, err := p.Get("/metrics")
+	// Tests poll metrics, and compression would double the cost of each poll.
+	status, body, err := p.get("/metrics", http.Header{"Accept-Encoding": {"identity"}})
 	if err != nil || status != http.StatusOK {
 		p.T.Fatalf("cannot read metrics: %d %v\n%s", status, err, p.Log())
 	}
@@ -198,13 +199,16 @@ func (p *Process) WaitReady(timeout time.Duration) {
 }
 
 // Get requests a path, and returns the status and the body.
-func (p *Process) Get(path string) (int, string, error) {
+func (p *Process) Get(path string) (int, string, error) { return p.get(path, http.Header{}) }
+
+func (p *Process) get(path string, header http.Header) (int, string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, p.URL+path, nil)
 	if err != nil {
 		return 0, "", err
 	}
+	req.Header = header
 	resp, err := http.DefaultClient.Do(req)
 	if err != nil {
 		return 0, "", err
