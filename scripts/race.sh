@@ -40,6 +40,7 @@ elif [[ $* == -list-whole ]]; then
 	done
 else
 	# By default each test binary sleeps for a second before it exits.
-	GORACE="atexit_sleep_ms=0 ${GORACE:-}" CGO_ENABLED=1 TEST_REUSE=1 \
+	# And the detector maps the shadow of each large allocation anew, which costs more page faults than clearing it.
+	GORACE="atexit_sleep_ms=0 clear_shadow_mmap_threshold=$((32 << 20)) ${GORACE:-}" CGO_ENABLED=1 TEST_REUSE=1 \
 		./scripts/go-test.sh -race -short "$@" "${packages[@]}"
 fi
