@@ -128,6 +128,7 @@ month: build ## round trips of three members, and costs of 100 GB of lines, for 
 	LOGSTORE_BIN=$(BIN)/logstore LOGSTORE_SOAK=1 $(GO) test -v -count 1 -timeout 1h -run '(TestRoundTrips|TestWholeMonth)$$' ./integration/soak
 
 soak: build ## the long forms of the tests, with new seeds and new fuzz inputs
+	LOGSTORE_SOAK=1 $(TEST) -timeout 4h ./cmd/... ./internal/... ./pkg/...
 	LOGSTORE_SOAK=10m $(GO) test -timeout 1h -run AgainstPlain ./pkg/logql/engine ./pkg/querier
 	LOGSTORE_SOAK=$(MODELTIME) $(TEST) -v -timeout 0 -run 'TestModel$$' ./integration/model
 	LOGSTORE_BIN=$(BIN)/logstore LOGSTORE_SOAK=1 ./scripts/integration.sh serial -timeout 4h
