@@ -79,6 +79,10 @@ func TestConformanceCached(t *testing.T) {
 		require.NoError(t, err)
 		cases, err := conformance.ReadDir("../testdata/conformance/cases", "*.jsonl")
 		require.NoError(t, err)
+		if c.redis == "" && !harness.Soak() {
+			// The run with Redis has all queries. This one keeps the other cases, which fill the caches of metadata.
+			cases = withSomeQueries(cases)
+		}
 		replay := func(name string) {
 			t.Run(c.split+" "+name, func(t *testing.T) { report(t, cases, runCases(p.URL, cases)) })
 		}
@@ -115,6 +119,19 @@ func some(cases []conformance.Case) []conformance.Case {
 		out = append(out, cases[i])
 	}
 	return out
+}
+
+// withSomeQueries returns the cases of the HTTP API, and then some of the others.
+func withSomeQueries(cases []conformance.Case) []conformance.Case {
+	var api, queries []conformance.Case
+	for _, c := range cases {
+		if strings.HasPrefix(c.ID, "api-") {
+			api = append(api, c)
+		} else {
+			queries = append(queries, c)
+		}
+	}
+	return append(api, some(queries)...)
 }
 
 // TestCachesInMemcached runs a store with all caches in memcached, and checks that results come from there, and that
