@@ -3,6 +3,7 @@ package skipstore
 import (
 	"fmt"
 	"slices"
+	"sync"
 	"testing"
 	"time"
 
@@ -18,6 +19,20 @@ import (
 // largePack stores a bundle that is too large to be read whole, and returns its name, its bytes and its chunks.
 func (r *rig) largePack() (BundleName, []byte, []model.ChunkRef) {
 	r.t.Helper()
+	b := largeBundle()
+	require.NoError(r.t, r.Put(r.t.Context(), b.name.Key(), b.data))
+	return b.name, b.data, slices.Clone(b.refs)
+}
+
+// builtBundle is a bundle with its chunks. Tests share it, and must not change its bytes.
+type builtBundle struct {
+	name BundleName
+	data []byte
+	refs []model.ChunkRef
+}
+
+// largeBundle builds the bundle of largePack once for all tests.
+var largeBundle = sync.OnceValue(func() builtBundle {
 	day := Midnight / int64(time.Millisecond)
 	var refs []model.ChunkRef
 	in := skipindex.Input{Buf: make([]byte, 0, 1<<14)}
@@ -36,9 +51,8 @@ func (r *rig) largePack() (BundleName, []byte, []model.ChunkRef) {
 	}
 	data, layout := w.Bytes()
 	n := BundleName{Tenant: "acme", Table: TableOf(refs[0]), State: "feed", First: w.First(), Last: w.Last(), BundleLayout: layout}
-	require.NoError(r.t, r.Put(r.t.Context(), n.Key(), data))
-	return n, data, refs
-}
+	return builtBundle{name: n, data: data, refs: refs}
+})
 
 // asker reads skip indexes of a large bundle in goroutines.
 type asker struct {

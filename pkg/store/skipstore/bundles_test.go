@@ -51,17 +51,32 @@ func (d *described) results(result string) float64 {
 	return d.metric("logstore_store_skipindex_cache_misses_total", result)
 }
 
+// skipIndexes has the results of skipIndex, by configuration and chunk. Most tests have the same chunks.
+var skipIndexes sync.Map
+
+// skipIndex returns the encoded skip index of a stored chunk.
+func (d *described) skipIndex(ref model.ChunkRef) []byte {
+	d.t.Helper()
+	key := [2]any{d.cfg, ref}
+	if known, ok := skipIndexes.Load(key); ok {
+		return known.([]byte)
+	}
+	object, err := d.Bucket.Get(d.ctx, schema.ChunkName{ChunkRef: ref, Layout: schema.Nested}.Key())
+	require.NoError(d.t, err)
+	o, err := d.cfg.Describe(object, ref, nil)
+	require.NoError(d.t, err)
+	encoded := o.Append(nil)
+	skipIndexes.Store(key, encoded)
+	return encoded
+}
+
 // bundle stores the skip indexes of chunks in a bundle and returns its name. part is its number.
 func (d *described) bundle(part int, refs ...model.ChunkRef) skipstore.BundleName {
 	d.t.Helper()
 	refs = skipstore.SortRefs(slices.Clone(refs))
 	w := &skipindex.BundleWriter{Tenant: "acme"}
 	for _, ref := range refs {
-		object, err := d.Bucket.Get(d.ctx, schema.ChunkName{ChunkRef: ref, Layout: schema.Nested}.Key())
-		require.NoError(d.t, err)
-		o, err := d.cfg.Describe(object, ref, nil)
-		require.NoError(d.t, err)
-		w.Add(ref, o.Append(nil))
+		w.Add(ref, d.skipIndex(ref))
 	}
 	data, layout := w.Bytes()
 	n := skipstore.BundleName{Tenant: "acme", Table: skipstore.TableOf(refs[0]), State: "feed", Part: part, First: w.First(), Last: w.Last(), BundleLayout: layout}

@@ -96,6 +96,25 @@ func newDescribed(t *testing.T) *described {
 	d.ship, err = shipper.New(cfg, shipper.Deps{Periods: schema.Periods{p}, Bucket: func(int) objstore.Bucket { return d.Bucket }})
 	require.NoError(t, err)
 	d.open()
+	chunks, err := describedChunks()
+	require.NoError(t, err)
+	for _, c := range chunks {
+		require.NoError(t, d.store.PutChunk(d.ctx, c.ref, slices.Clone(c.object), c.labels))
+		d.refs = append(d.refs, c.ref)
+	}
+	d.open()
+	return d
+}
+
+// marshalled is a chunk as it is stored.
+type marshalled struct {
+	ref    model.ChunkRef
+	object []byte
+	labels labels.Labels
+}
+
+// describedChunks builds the chunks of newDescribed once for all tests.
+var describedChunks = sync.OnceValues(func() (chunks []marshalled, _ error) {
 	rnd := rand.New(rand.NewPCG(1, 1))
 	ballast := make([]byte, 1000)
 	for i := range ballast {
@@ -110,7 +129,9 @@ func newDescribed(t *testing.T) *described {
 				if stream == 1 && i == 1234 {
 					line = needleLine
 				}
-				require.NoError(t, b.Append(at(i), []byte(line), []model.Pair{{Name: "user", Value: fmt.Sprint("user-", i/300)}}))
+				if err := b.Append(at(i), []byte(line), []model.Pair{{Name: "user", Value: fmt.Sprint("user-", i/300)}}); err != nil {
+					return nil, err
+				}
 				if b.HeadSize() > 32<<10 {
 					b.Cut()
 				}
@@ -118,14 +139,14 @@ func newDescribed(t *testing.T) *described {
 			c := b.Chunk()
 			c.Labels, c.Tenant, c.Fingerprint = lbls, "acme", schema.Fingerprint(lbls)
 			object, ref, err := chunk.Marshal(c, chunk.Options{Encoding: compress.Snappy, Version4: true, BlockSize: 32 << 10})
-			require.NoError(t, err)
-			require.NoError(t, d.store.PutChunk(d.ctx, ref, object, lbls))
-			d.refs = append(d.refs, ref)
+			if err != nil {
+				return nil, err
+			}
+			chunks = append(chunks, marshalled{ref: ref, object: object, labels: lbls})
 		}
 	}
-	d.open()
-	return d
-}
+	return chunks, nil
+})
 
 const midnight = skipstore.Midnight
 
