@@ -6,12 +6,14 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"logstore/internal/testshort"
 )
 
 // TestHoldersHaveTheStandIns takes one replica out of random rings. The new replica set is among the former holders.
 func TestHoldersHaveTheStandIns(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(5, 6))
-	for range 2000 {
+	for range testshort.Rounds(2000) {
 		v, cfg := randomView(rnd)
 		token := rnd.Uint32()
 		holders := v.holders(token)

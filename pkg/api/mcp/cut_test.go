@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"logstore/internal/testshort"
 )
 
 func (s *store) text(tool string, a args) string {
@@ -17,6 +19,7 @@ func (s *store) text(tool string, a args) string {
 func nameOf(i int) string { return fmt.Sprintf("%cu%ca", 'a'+i%26, 'a'+i/26%26) }
 
 func TestNewErrorsAreNotCrowdedOut(t *testing.T) {
+	testshort.Skip(t)
 	s := newStore(t)
 	for at := -3600; at < 3600; at += 30 {
 		took := 20 + (at+3600)%7
@@ -99,6 +102,7 @@ func TestMetricKeepsSpikesAndDrops(t *testing.T) {
 }
 
 func TestSearchKeepsTheCluesOfALine(t *testing.T) {
+	testshort.Skip(t)
 	frames := strings.Repeat("\tat shop.Step.run(Step.java:1)\n", 40)
 	s := newStore(t)
 	for i := range 10 {

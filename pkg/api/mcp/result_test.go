@@ -72,6 +72,7 @@ func TestHostileTextKeepsToItsQuotesAndToTheBudget(t *testing.T) {
 }
 
 func TestResultSaysHowManyRowsItHas(t *testing.T) {
+	testshort.Skip(t)
 	s := newStore(t)
 	for i := range maxCounted + 50 {
 		s.add(service(fmt.Sprint("service-", i)), 1, "info", "served")

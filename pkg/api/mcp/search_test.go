@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"logstore/internal/testshort"
 )
 
 var cursorInResult = regexp.MustCompile(`cursor="([^"]+)"`)
@@ -28,6 +30,7 @@ func TestSearch(t *testing.T) {
 
 // TestCursorReturnsEachLineOnce pages through streams with many equal timestamps, which the query merges.
 func TestCursorReturnsEachLineOnce(t *testing.T) {
+	testshort.Skip(t)
 	s, rnd, number := newStore(t), rand.New(rand.NewPCG(1, 2)), regexp.MustCompile(`"(line \d+)`)
 	var want []string
 	for i := range 300 {

@@ -12,6 +12,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/stretchr/testify/require"
 
+	"logstore/internal/testshort"
 	"logstore/pkg/ruler/rules"
 )
 
@@ -179,6 +180,7 @@ func TestAlerts(t *testing.T) {
 }
 
 func TestEmptyResultNamesTheNearestValues(t *testing.T) {
+	testshort.Skip(t)
 	s := newShop(t)
 	for query, want := range map[string]string{
 		`service:catr`:                     `nearest values: "cart", `,

@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"math/rand/v2"
 	"net"
+	"os"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -138,9 +139,13 @@ func TestCalls(t *testing.T) {
 	handlers(a.Server)
 	handlers(b.Server)
 	p := startPool(t, testConfig(), a)
+	manyFrames := 5 * maxFrame // more than gRPC allows a message by default
+	if os.Getenv("LOGSTORE_SOAK") != "" {
+		manyFrames = 20 * maxFrame
+	}
 	for _, addr := range []string{a.addr, b.addr} {
 		t.Run(fmt.Sprint("own=", addr == a.addr), func(t *testing.T) {
-			for _, size := range []int{0, 1, maxFrame - 64, maxFrame, 20<<20 + 7} {
+			for _, size := range []int{0, 1, maxFrame - 64, maxFrame, manyFrames + 7} {
 				req := make([]byte, size)
 				_, _ = rand.NewChaCha8([32]byte{}).Read(req)
 				got, err := p.Call(t.Context(), addr, "echo", req)

@@ -454,6 +454,7 @@ func TestRecordedBuckets(t *testing.T) {
 
 // TestUnreadableChunks checks that chunks that cannot be read are skipped, and do not delay the others.
 func TestUnreadableChunks(t *testing.T) {
+	testshort.Skip(t)
 	w := newWorld(t, "l29-v12-raw", 3)
 	var keys []string
 	require.NoError(t, w.Bucket.List(t.Context(), "", func(o objstore.ObjectInfo) error {
