@@ -185,6 +185,9 @@ func TestDocsNames(t *testing.T) {
 				}
 			}
 		}
+		if name == "ARCHITECTURE.md" {
+			continue // Its names with dots are Go's, and internal/lint checks them.
+		}
 		for _, m := range regexp.MustCompile("`([a-z_]+(?:\\.[a-z_0-9]+)+)(?::[^`]*)?`").FindAllStringSubmatch(withoutBlocks(page), -1) {
 			keys[m[1]] = name
 		}
