@@ -43,7 +43,8 @@ func TestBallast(t *testing.T) {
 	const child = "LOGSTORE_TEST_BALLAST"
 	if os.Getenv(child) == "" {
 		cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestBallast$", "-test.count=1")
-		cmd.Env = append(os.Environ(), child+"=1", "GOGC=")
+		// With the options of make race, the detector's own memory for the ballast would be resident.
+		cmd.Env = append(os.Environ(), child+"=1", "GOGC=", "GORACE=atexit_sleep_ms=0")
 		out, err := cmd.CombinedOutput()
 		require.NoError(t, err, string(out))
 		return
