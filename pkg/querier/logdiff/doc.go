@@ -4,7 +4,7 @@
 //
 // A comparison has five steps:
 //
-//  1. Read (read.go, strata.go). Up to 100,000 lines are read completely. Of more lines an evenly distributed sample
+//  1. Read (read.go). Up to 100,000 lines are read completely. Of more lines an evenly distributed sample
 //     is read (stratified sampling), plus the warnings, the errors and the lines of small services. All lines come from
 //     the Querier, so that limits, delete requests and access rules apply.
 //  2. Extract (table.go, fields.go, access.go, quantities.go, patterns.go, traces.go). Each line gets its features:
