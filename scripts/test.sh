@@ -30,12 +30,14 @@ part tools
 part build
 [[ ! -e $TEST_RESULTS/failed ]] || exit 1
 
-# The serial integration tests mostly wait, but must get a processor at once when they need one. The parts beside them
-# take only the idle time, and do not depend on the clock. A pipe joins the two sides, so that Ctrl-C ends both.
+# The serial integration tests mostly wait, but must get a processor at once when they need one. So only lint runs beside
+# them, with a low priority. On a busy machine, a long test would starve there until it times out.
+# A pipe joins the two sides, so that Ctrl-C ends both.
 {
-	for target in lint deploy-check model; do part "$target" nice -n 19; done >&3 | part integration-serial
+	for target in lint deploy-check; do part "$target" nice -n 10; done >&3 | part integration-serial
 } 3>&1
 
+part model
 part integration-parallel
 # A package whose tests all run whole under the race detector does not run a second time without it.
 left_to_race=
