@@ -113,7 +113,7 @@ planted-bugs: ## shows that the model test finds each bug in integration/model/t
 .NOTPARALLEL:
 integration: integration-serial integration-parallel ## whole processes, real servers
 integration-serial integration-parallel: integration-%: build
-	LOGSTORE_BIN=$(BIN)/logstore ./scripts/integration.sh $* -timeout 25m
+	LOGSTORE_BIN=$(BIN)/logstore ./scripts/integration.sh $*
 
 released: build ## only those integration tests that open the data of released versions and compare names and behaviour with theirs
 	LOGSTORE_BIN=$(BIN)/logstore $(TEST) -parallel 4 -run Release ./integration/upgrade
