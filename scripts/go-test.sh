@@ -12,7 +12,7 @@
 set -euo pipefail
 scripts=$(dirname "$0")
 # One more package than processors runs at a time, because some tests wait.
-# The timeout leaves room for a busy machine, on which the tests of the web page take twice their quarter of an hour.
+# The timeout leaves room for a slow or busy machine: the tests of the web page take a quarter of an hour on an idle one.
 flags=(-vet=off '-ldflags=-s -w' -timeout=45m -p $(($(getconf _NPROCESSORS_ONLN) + 1)))
 reuses() { [[ -n ${TEST_REUSE:-} && -z ${CI:-} ]]; }
 reuses || flags+=(-count=1)
