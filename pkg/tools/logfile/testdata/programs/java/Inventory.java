@@ -63,7 +63,12 @@ public class Inventory extends AbstractHandler {
         switch (kind) {
             case "port" -> {
                 var other = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"));
-                new Server((InetSocketAddress) other.getLocalSocketAddress()).start();
+                var server = new Server((InetSocketAddress) other.getLocalSocketAddress());
+                try {
+                    server.start();
+                } finally {
+                    server.stop();
+                }
             }
             case "driver" -> Class.forName("org.postgresql.Driver");
             case "future" -> CompletableFuture.runAsync(() -> reserve(1)).get();
