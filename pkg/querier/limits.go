@@ -2,7 +2,6 @@ package querier
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/prometheus/common/model"
@@ -18,7 +17,7 @@ import (
 // MaxPoints is how many steps a range query may have, so that each series has enough points for any screen and no more.
 const MaxPoints = 11000
 
-// strictest returns the limits of one tenant, or for several the strictest of each limit that queries obey.
+// strictest returns the limits of one tenant, or those of several tenants, combined as the tag of each limit says.
 func (q *Querier) strictest(ids []string) *limits.Limits {
 	if len(ids) > 1 {
 		ids = tenant.Real(ids)
@@ -29,26 +28,7 @@ func (q *Querier) strictest(ids []string) *limits.Limits {
 	}
 	m := *lim
 	for _, id := range ids[1:] {
-		o := q.deps.Limits.For(id)
-		m.MaxQuerySeries = smaller(m.MaxQuerySeries, o.MaxQuerySeries)
-		m.MaxEntriesLimitPerQuery = smaller(m.MaxEntriesLimitPerQuery, o.MaxEntriesLimitPerQuery)
-		m.MaxQueryParallelism = smaller(m.MaxQueryParallelism, o.MaxQueryParallelism)
-		m.TSDBMaxQueryParallelism = smaller(m.TSDBMaxQueryParallelism, o.TSDBMaxQueryParallelism)
-		m.MaxQueriersPerTenant = smaller(m.MaxQueriersPerTenant, o.MaxQueriersPerTenant)
-		m.MaxQueryCapacity = smaller(m.MaxQueryCapacity, o.MaxQueryCapacity)
-		m.VolumeEnabled = m.VolumeEnabled && o.VolumeEnabled
-		m.MaxQueryLength = smaller(m.MaxQueryLength, o.MaxQueryLength)
-		m.MaxQueryRange = smaller(m.MaxQueryRange, o.MaxQueryRange)
-		m.MaxQueryLookback = smaller(m.MaxQueryLookback, o.MaxQueryLookback)
-		m.MaxQueryBytesRead = smaller(m.MaxQueryBytesRead, o.MaxQueryBytesRead)
-		m.MaxQuerierBytesRead = smaller(m.MaxQuerierBytesRead, o.MaxQuerierBytesRead)
-		m.QueryTimeout = smaller(m.QueryTimeout, o.QueryTimeout)
-		m.VolumeMaxSeries = smaller(m.VolumeMaxSeries, o.VolumeMaxSeries)
-		m.RetentionPeriod = smaller(m.RetentionPeriod, o.RetentionPeriod)
-		m.RetentionStream = slices.Concat(m.RetentionStream, o.RetentionStream)
-		m.MaxCacheFreshnessPerQuery = max(m.MaxCacheFreshnessPerQuery, o.MaxCacheFreshnessPerQuery)
-		m.MaxStatsCacheFreshness = max(m.MaxStatsCacheFreshness, o.MaxStatsCacheFreshness)
-		m.MaxMetadataCacheFreshness = max(m.MaxMetadataCacheFreshness, o.MaxMetadataCacheFreshness)
+		m.Combine(q.deps.Limits.For(id))
 	}
 	return &m
 }
