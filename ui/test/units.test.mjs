@@ -6,6 +6,7 @@ import './rows.mjs';
 import './trace.mjs';
 import './times.mjs';
 import './queries.mjs';
+import './rangeops.mjs';
 import './marks.mjs';
 import './rules.mjs';
 import './droprule.mjs';

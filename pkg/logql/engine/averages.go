@@ -13,7 +13,7 @@ import (
 // IsAverage reports whether an expression may be run with MetricRequest.Counts.
 func IsAverage(expr syntax.Expr) bool {
 	agg, ok := expr.(*syntax.RangeAggregation)
-	return ok && agg.Op == syntax.OpAvgOverTime
+	return ok && agg.Properties().Parts == syntax.PartsAverage
 }
 
 // splitMeans replaces the averages of a column by their sums, and gives it the counts.

@@ -131,7 +131,7 @@ func tiesMatter(view sceneView, p difftest.Params) bool {
 	}
 	_, ordered := p.Expr.(*syntax.LogQuery)
 	if agg, ok := p.Expr.(*syntax.RangeAggregation); ok {
-		ordered = agg.Op == syntax.OpFirstOverTime || agg.Op == syntax.OpLastOverTime
+		ordered = !agg.Properties().IgnoresTimes
 	}
 	return ordered
 }

@@ -63,7 +63,15 @@ func plans(expr syntax.SampleExpr, levels pipeline.Levels) (map[*syntax.RangeAgg
 }
 
 func newRangePlan(agg *syntax.RangeAggregation, pushed pushdown, levels pipeline.Levels) (*rangePlan, error) {
-	p := &rangePlan{agg: agg, pushdown: pushed, per: 1, absent: agg.Op == syntax.OpAbsentOverTime}
+	setAccumulator, ok := rangeAccumulators[agg.Op]
+	if !ok {
+		return nil, fmt.Errorf("cannot evaluate %s: it has no accumulator", agg.Op)
+	}
+	op := agg.Properties()
+	p := &rangePlan{agg: agg, pushdown: pushed, per: 1, absent: op.Absence, timed: !op.IgnoresTimes}
+	if op.PerSecond {
+		p.per = agg.Range.Seconds()
+	}
 	if p.placement == afterScan {
 		p.group = agg.Grouping
 	}
@@ -80,7 +88,7 @@ func newRangePlan(agg *syntax.RangeAggregation, pushed pushdown, levels pipeline
 		p.key += " " + p.group.String()
 	}
 	p.countRewrites()
-	p.chooseAccumulator()
+	setAccumulator(p)
 	if p.placement == nestedInScan {
 		p.nesting = &nesting{inner: p.newAccumulator, per: p.per, outer: vectorAccumulators[p.outer]}
 		p.newAccumulator, p.per = p.nesting.newAccumulator, 1
@@ -108,47 +116,6 @@ var vectorAccumulators = map[string]func(b *buckets) accumulator{
 	syntax.OpAvg:    cells(&means),
 	syntax.OpStddev: cells(&deviations),
 	syntax.OpStdvar: cells(&variances),
-}
-
-func (p *rangePlan) chooseAccumulator() {
-	agg := p.agg
-	switch agg.Op {
-	case syntax.OpRate, syntax.OpBytesRate:
-		p.per = agg.Range.Seconds()
-		p.useSums()
-	case syntax.OpMinOverTime:
-		p.newAccumulator, p.extreme = cells(&minima), true
-	case syntax.OpMaxOverTime:
-		p.newAccumulator, p.extreme = cells(&maxima), true
-	case syntax.OpAvgOverTime:
-		p.newAccumulator = cells(&means)
-	case syntax.OpStddevOverTime:
-		p.newAccumulator = cells(&deviations)
-	case syntax.OpStdvarOverTime:
-		p.newAccumulator = cells(&variances)
-	case syntax.OpFirstOverTime:
-		p.newAccumulator, p.timed = cells(&earliest), true
-	case syntax.OpLastOverTime:
-		p.newAccumulator, p.timed = cells(&latest), true
-	case syntax.OpQuantileOverTime:
-		q := *agg.Param
-		p.newAccumulator = func(b *buckets) accumulator { return newQuantileAccumulator(q, b) }
-	case syntax.OpApproxCountDistinct:
-		p.newAccumulator = func(*buckets) accumulator { return &distinctAccumulator{room: &p.exact} }
-	case syntax.OpRateCounter:
-		p.newAccumulator, p.timed = func(*buckets) accumulator { return &sampleAccumulator{value: counterRate} }, true
-	default:
-		p.useSums()
-	}
-}
-
-func (p *rangePlan) useSums() {
-	if p.agg.Unwrap != nil {
-		p.newAccumulator = cells(&totals)
-		return
-	}
-	p.additive = true
-	p.newAccumulator = cells(&sums)
 }
 
 func cells[C any](kind *cellKind[C]) func(b *buckets) accumulator {

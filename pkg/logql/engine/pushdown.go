@@ -49,10 +49,7 @@ func pushdownOf(e *syntax.VectorAggregation, counted bool) pushdown {
 		return pushdown{placement: summedInScan, group: group}
 	}
 	inner, ok := e.Expr.(*syntax.RangeAggregation)
-	if !ok || inner.Grouping != nil || vectorAccumulators[e.Op] == nil {
-		return pushdown{}
-	}
-	if inner.Op == syntax.OpAbsentOverTime || inner.Op == syntax.OpApproxCountDistinct {
+	if !ok || !allowsPushdown(inner) || vectorAccumulators[e.Op] == nil {
 		return pushdown{}
 	}
 	if inner.Unwrap != nil && !group.Without {
@@ -63,9 +60,11 @@ func pushdownOf(e *syntax.VectorAggregation, counted bool) pushdown {
 
 	// A range aggregation that groups by errors would handle them.
 	byErrors := !group.Without && slices.ContainsFunc(group.Labels, pipeline.IsErrorLabel)
-	// Each other range aggregation has a value wherever it has a sample.
-	presenceSuffices := counted && inner.Op != syntax.OpRateCounter
-	if !byErrors && (presenceSuffices || sameExtreme(e, inner)) {
+	op := inner.Properties()
+	presenceSuffices := counted && op.KeepsSeries()
+	// A maximum of maxima, or a minimum of minima. Both levels pass over NaN.
+	sameExtreme := e.Op == op.MergedBy()
+	if !byErrors && (presenceSuffices || sameExtreme) {
 		return pushdown{placement: mergedInScan, group: group}
 	}
 	// Statistics and columns may answer other range aggregations, whose series are mostly those of their streams.
@@ -76,15 +75,9 @@ func pushdownOf(e *syntax.VectorAggregation, counted bool) pushdown {
 	return pushdown{}
 }
 
-// sameExtreme reports whether an aggregation is a maximum of maxima, or a minimum of minima. Both levels pass over NaN.
-func sameExtreme(outer *syntax.VectorAggregation, inner *syntax.RangeAggregation) bool {
-	switch outer.Op {
-	case syntax.OpMax:
-		return inner.Op == syntax.OpMaxOverTime
-	case syntax.OpMin:
-		return inner.Op == syntax.OpMinOverTime
-	}
-	return false
+// allowsPushdown reports whether the vector aggregation around a range aggregation may be pushed down at all.
+func allowsPushdown(e *syntax.RangeAggregation) bool {
+	return e.Grouping == nil && e.Properties().Pushdown
 }
 
 // Subexpr is a part of a metric query that is evaluated for parts of the streams, or of the window, on its own. Their results
@@ -136,12 +129,12 @@ func rangeSubexpr(e *syntax.RangeAggregation) Subexpr {
 	if counted, per, ok := addends(e); ok {
 		return Subexpr{Expr: counted, At: e, Combine: CombineSum, Per: per, Window: counted}
 	}
-	switch e.Op {
-	case syntax.OpMinOverTime:
+	switch e.Properties().Parts {
+	case syntax.PartsMin:
 		return Subexpr{Expr: e, At: e, Combine: CombineMin, Per: 1, Window: e}
-	case syntax.OpMaxOverTime:
+	case syntax.PartsMax:
 		return Subexpr{Expr: e, At: e, Combine: CombineMax, Per: 1, Window: e}
-	case syntax.OpAvgOverTime:
+	case syntax.PartsAverage:
 		return Subexpr{Expr: e, At: e, Combine: CombineAverage, Per: 1}
 	}
 	return Subexpr{Expr: e, At: e, Combine: CombineNone, Per: 1}
@@ -150,18 +143,18 @@ func rangeSubexpr(e *syntax.RangeAggregation) Subexpr {
 // addends returns the aggregation whose values, added up over streams and parts of the window and divided by per, are
 // those of e.
 func addends(e *syntax.RangeAggregation) (counted *syntax.RangeAggregation, per float64, ok bool) {
-	c := *e
-	switch e.Op {
-	case syntax.OpCountOverTime, syntax.OpBytesOverTime, syntax.OpSumOverTime:
-		return &c, 1, true
-	case syntax.OpBytesRate:
-		c.Op = syntax.OpBytesOverTime
-	case syntax.OpRate:
-		if c.Op = syntax.OpCountOverTime; e.Unwrap != nil {
-			c.Op = syntax.OpSumOverTime
-		}
-	default:
+	op, c := e.Properties(), *e
+	switch {
+	case op.Parts != syntax.PartsSum:
 		return nil, 0, false
+	case !op.PerSecond:
+		return &c, 1, true
+	case op.LineLength:
+		c.Op = syntax.OpBytesOverTime
+	case e.Unwrap != nil:
+		c.Op = syntax.OpSumOverTime
+	default:
+		c.Op = syntax.OpCountOverTime
 	}
 	return &c, e.Range.Seconds(), true
 }
@@ -169,11 +162,8 @@ func addends(e *syntax.RangeAggregation) (counted *syntax.RangeAggregation, per 
 // sumInScan reports whether a vector aggregation is a sum whose range aggregation adds up the series while it reads. As in
 // Loki, such a sum may group by the label that is unwrapped, which the series of other aggregations do not have.
 func sumInScan(e *syntax.VectorAggregation) (inner *syntax.RangeAggregation, ok bool) {
-	if inner, ok = e.Expr.(*syntax.RangeAggregation); ok && e.Op == syntax.OpSum {
-		_, _, ok = addends(inner)
-		return inner, ok
-	}
-	return nil, false
+	inner, ok = e.Expr.(*syntax.RangeAggregation)
+	return inner, ok && e.Op == syntax.OpSum && allowsPushdown(inner) && inner.Properties().Parts == syntax.PartsSum
 }
 
 // vectorSubexprs are the subexpressions of sum, topk and the like.
@@ -241,11 +231,11 @@ func extractsAll(s syntax.Stage) bool {
 }
 
 // ofOneStream reports whether all entries of a series of the expression are of one stream, whatever the lines are:
-// nothing in it may remove or rewrite a label of a stream. A range aggregation with a grouping has an unwrap, too.
+// nothing in it may remove or rewrite a label of a stream.
 func ofOneStream(e syntax.SampleExpr) bool {
 	switch e := e.(type) {
 	case *syntax.RangeAggregation:
-		return e.Unwrap == nil && e.Op != syntax.OpAbsentOverTime && !slices.ContainsFunc(pipeline.Effective(e.Query.Stages), rewrites)
+		return e.Unwrap == nil && allowsPushdown(e) && !slices.ContainsFunc(pipeline.Effective(e.Query.Stages), rewrites)
 	case *syntax.BinaryExpr:
 		if _, ok := e.Right.(*syntax.Literal); ok {
 			return ofOneStream(e.Left)

@@ -19,7 +19,7 @@ import (
 // IsQuantile reports whether an expression may be run with MetricRequest.Samples.
 func IsQuantile(expr syntax.Expr) bool {
 	agg, ok := expr.(*syntax.RangeAggregation)
-	return ok && agg.Op == syntax.OpQuantileOverTime
+	return ok && agg.Properties().Parts == syntax.PartsQuantile
 }
 
 // samples returns the samples of a quantile.

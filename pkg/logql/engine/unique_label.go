@@ -48,12 +48,7 @@ func (p *rangePlan) mayUseUniqueLabel() bool {
 	if p.placement != nestedInScan || slices.ContainsFunc(p.group.Labels, pipeline.IsErrorLabel) {
 		return false
 	}
-	switch p.agg.Op {
-	case syntax.OpCountOverTime, syntax.OpRate, syntax.OpBytesOverTime, syntax.OpBytesRate, syntax.OpSumOverTime,
-		syntax.OpAvgOverTime, syntax.OpMinOverTime, syntax.OpMaxOverTime, syntax.OpFirstOverTime, syntax.OpLastOverTime:
-		return true
-	}
-	return false
+	return p.agg.Properties().OneSample == syntax.YieldsSample
 }
 
 // readByUniqueLabel is read for a plan that mayUseUniqueLabel. If the scan has no such label, it returns nil and the

@@ -15,6 +15,7 @@ import (
 	"logstore/pkg/logql/logqltest/difftest"
 	"logstore/pkg/logql/logqltest/enginetest"
 	"logstore/pkg/logql/logqltest/fieldgen"
+	"logstore/pkg/logql/logqltest/rangegen"
 	"logstore/pkg/logql/logqltest/refeval"
 	"logstore/pkg/model"
 )
@@ -59,10 +60,9 @@ func nestedQuery(r fieldgen.Random) string {
 	stages := "{app=`a`} " + r.Of("", "", "!= `k2` ") + "| json " + r.Of("", "", "", "| kind!=`k1`", "| id!=``",
 		"| id!~`1.*`", "| drop id", "| drop kind", "| keep id, n, host", "| label_format other=id", "| __error__=``")
 	window := r.Of(" [1m])", " [5m])", " [2m] offset 1m)")
-	inner := r.Of("avg_over_time", "avg_over_time", "sum_over_time", "rate", "min_over_time", "max_over_time",
-		"first_over_time", "last_over_time", "stddev_over_time") + "(" + stages + " | unwrap n" + window
+	inner := rangegen.Open(r.Rand, rangegen.Unwrapped...) + stages + " | unwrap n" + window
 	if r.IntN(3) == 0 {
-		inner = r.Of("count_over_time", "rate", "bytes_rate") + "(" + stages + " | drop n" + window
+		inner = rangegen.Open(r.Rand, rangegen.Sums...) + stages + " | drop n" + window
 	}
 	outer := r.Of("avg", "avg", "count", "count", "sum", "min", "max", "stddev")
 	return outer + r.Of("", " by (host)", " by (kind, app)", " by (id)") + " (" + inner + ")"

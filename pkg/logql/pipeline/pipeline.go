@@ -94,7 +94,7 @@ func BuildMerged(agg *syntax.RangeAggregation, groupBy *syntax.Grouping) (*Pipel
 }
 
 func compileSample(agg *syntax.RangeAggregation, groupBy *syntax.Grouping, allErrors bool) (*Pipeline, error) {
-	p := &Pipeline{sample: true, bytes: agg.Op == "bytes_over_time" || agg.Op == "bytes_rate", regexps: &templatefunc.RegexpCache{}}
+	p := &Pipeline{sample: true, bytes: agg.Properties().LineLength, regexps: &templatefunc.RegexpCache{}}
 	p.allErrors = allErrors
 	var stages []syntax.Stage
 	if agg.Query != nil {

@@ -69,7 +69,7 @@ func formatRangeAggregation(b *strings.Builder, e *RangeAggregation, indent stri
 	if e.Param != nil {
 		b.WriteString(deeper + formatNumber(*e.Param) + ",\n")
 	}
-	if e.Op == OpApproxCountDistinct {
+	if e.Properties().Field {
 		b.WriteString(deeper + e.Unwrap.Label + ",\n")
 	}
 	formatLog(b, e.Query, deeper)

@@ -1,26 +1,5 @@
 package syntax
 
-// The names of the range aggregations.
-const (
-	OpCountOverTime    = "count_over_time"
-	OpRate             = "rate"
-	OpRateCounter      = "rate_counter"
-	OpBytesOverTime    = "bytes_over_time"
-	OpBytesRate        = "bytes_rate"
-	OpAbsentOverTime   = "absent_over_time"
-	OpSumOverTime      = "sum_over_time"
-	OpAvgOverTime      = "avg_over_time"
-	OpMinOverTime      = "min_over_time"
-	OpMaxOverTime      = "max_over_time"
-	OpStddevOverTime   = "stddev_over_time"
-	OpStdvarOverTime   = "stdvar_over_time"
-	OpQuantileOverTime = "quantile_over_time"
-	OpFirstOverTime    = "first_over_time"
-	OpLastOverTime     = "last_over_time"
-
-	OpApproxCountDistinct = "approx_count_distinct"
-)
-
 // The names of the vector aggregations.
 const (
 	OpSum        = "sum"
@@ -45,34 +24,6 @@ const (
 	optional
 	required
 )
-
-// rangeOp describes a range aggregation.
-type rangeOp struct {
-	unwrap   need
-	grouping bool
-	param    bool
-}
-
-// rangeOps are the range aggregations by name.
-var rangeOps = map[string]rangeOp{
-	OpCountOverTime:    {},
-	OpRate:             {unwrap: optional},
-	OpRateCounter:      {unwrap: required},
-	OpBytesOverTime:    {},
-	OpBytesRate:        {},
-	OpAbsentOverTime:   {unwrap: optional},
-	OpSumOverTime:      {unwrap: required},
-	OpAvgOverTime:      {unwrap: required, grouping: true},
-	OpMinOverTime:      {unwrap: required, grouping: true},
-	OpMaxOverTime:      {unwrap: required, grouping: true},
-	OpStddevOverTime:   {unwrap: required, grouping: true},
-	OpStdvarOverTime:   {unwrap: required, grouping: true},
-	OpQuantileOverTime: {unwrap: required, grouping: true, param: true},
-	OpFirstOverTime:    {unwrap: required, grouping: true},
-	OpLastOverTime:     {unwrap: required, grouping: true},
-
-	OpApproxCountDistinct: {grouping: true},
-}
 
 // vectorOp describes a vector aggregation.
 type vectorOp struct {

@@ -8,7 +8,7 @@ const ConversionHash = "hash"
 
 // parseCountedField reads the field that approx_count_distinct takes first. It returns nil for other functions.
 func (p *parser) parseCountedField(function string) (*Unwrap, error) {
-	if function != OpApproxCountDistinct {
+	if !rangeOps[function].Field {
 		return nil, nil
 	}
 	if p.peek().kind != tokIdent {
@@ -24,7 +24,7 @@ func (p *parser) parseCountedField(function string) (*Unwrap, error) {
 // checkCountedGrouping refuses to group by the counted field: each group would have one value.
 func (p *parser) checkCountedGrouping(at token, agg *RangeAggregation) error {
 	g := agg.Grouping
-	if agg.Op != OpApproxCountDistinct || g == nil || g.Without || !slices.Contains(g.Labels, agg.Unwrap.Label) {
+	if !agg.Properties().Field || g == nil || g.Without || !slices.Contains(g.Labels, agg.Unwrap.Label) {
 		return nil
 	}
 	return p.fail(at, agg.Op+" cannot be grouped by the field that it counts", "did you mean by ()?")

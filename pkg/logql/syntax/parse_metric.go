@@ -161,7 +161,7 @@ func (p *parser) parseSigned() (SampleExpr, error) {
 }
 
 // functions are the names of all functions.
-var functions = slices.Concat(slices.Sorted(maps.Keys(rangeOps)), slices.Sorted(maps.Keys(vectorOps)), []string{fnLabelReplace, fnVector})
+var functions = slices.Concat(RangeOpNames(), slices.Sorted(maps.Keys(vectorOps)), []string{fnLabelReplace, fnVector})
 
 // parseFunction reads a range or vector aggregation, label_replace or vector.
 func (p *parser) parseFunction() (SampleExpr, error) {
@@ -288,9 +288,9 @@ func (p *parser) parseRangeAggregation(name string) (SampleExpr, error) {
 		return nil, err
 	}
 	switch {
-	case op.unwrap == required && parts.unwrap == nil:
+	case op.NeedsUnwrap() && parts.unwrap == nil:
 		return nil, p.fail(function, name+" needs an unwrap", "did you mean | unwrap label before the range?")
-	case op.unwrap == forbidden && parts.unwrap != nil:
+	case !op.AllowsUnwrap() && parts.unwrap != nil:
 		return nil, p.fail(parts.unwrapToken, name+" takes no unwrap", "did you mean sum_over_time?")
 	}
 	agg.Query, agg.Unwrap, agg.Range, agg.Offset = parts.query, parts.unwrap, parts.interval, parts.offset
@@ -301,16 +301,16 @@ func (p *parser) parseRangeAggregation(name string) (SampleExpr, error) {
 	if agg.Grouping, err = p.parseGrouping(); err != nil {
 		return nil, err
 	}
-	if agg.Grouping != nil && !op.grouping {
+	if agg.Grouping != nil && !op.Grouping {
 		return nil, p.fail(t, name+" cannot be grouped", "did you mean sum by (...) ("+name+"(...))?")
 	}
 	return agg, p.checkCountedGrouping(t, agg)
 }
 
 // parseQuantile reads the number that quantile_over_time takes first.
-func (p *parser) parseQuantile(op rangeOp, agg *RangeAggregation) error {
+func (p *parser) parseQuantile(op RangeOp, agg *RangeAggregation) error {
 	t := p.peek()
-	if !op.param {
+	if !op.Param {
 		if t.kind == tokNumber {
 			return p.fail(t, agg.Op+" takes no number", "")
 		}

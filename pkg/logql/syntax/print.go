@@ -55,7 +55,7 @@ func (s *printer) expr(expr Expr) {
 	case *RangeAggregation:
 		s.WriteString(e.Op + "(")
 		s.param(e.Param)
-		if e.Op == OpApproxCountDistinct {
+		if e.Properties().Field {
 			s.WriteString(e.Unwrap.Label + ",")
 		}
 		s.expr(e.Query)

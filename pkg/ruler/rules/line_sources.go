@@ -43,7 +43,7 @@ func (d derivation) sources(expr syntax.Expr, sel selection) ([]lineSource, erro
 func countsLines(expr syntax.Expr) bool {
 	switch e := expr.(type) {
 	case *syntax.RangeAggregation:
-		return e.Op != syntax.OpAbsentOverTime
+		return !e.Properties().Absence
 	case *syntax.VectorAggregation:
 		return countsLines(e.Expr)
 	case *syntax.LabelReplace:
@@ -75,7 +75,7 @@ func (d derivation) explicit(expr syntax.SampleExpr, sel selection) (selection, 
 }
 
 func (d derivation) rangeSources(e *syntax.RangeAggregation, sel selection) (_ []lineSource, err error) {
-	if e.Op == syntax.OpRateCounter { // It drops the series that have a single line.
+	if !e.Properties().KeepsSeries() { // The lines of the series that it drops were not counted.
 		if sel, err = d.explicit(e, sel); err != nil || len(sel.keys) == 0 {
 			return nil, err
 		}

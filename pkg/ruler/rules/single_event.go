@@ -86,7 +86,9 @@ func anyLineWindow(expr syntax.Expr) time.Duration {
 func positiveWindow(expr syntax.Expr, onlyCounts bool) time.Duration {
 	switch e := expr.(type) {
 	case *syntax.RangeAggregation:
-		if e.Op == syntax.OpCountOverTime || (!onlyCounts && e.Op != syntax.OpAbsentOverTime) {
+		op := e.Properties()
+		isCount := op.SumsLines() && e.Unwrap == nil && !op.LineLength && !op.PerSecond
+		if isCount || (!onlyCounts && !op.Absence) {
 			return e.Range
 		}
 	case *syntax.VectorAggregation:

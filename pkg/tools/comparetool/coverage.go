@@ -51,7 +51,7 @@ func answersWithoutLines(expr syntax.Expr) bool {
 		case *syntax.Vector:
 			invents = true
 		case *syntax.RangeAggregation:
-			invents = invents || part.Op == syntax.OpAbsentOverTime
+			invents = invents || part.Properties().Absence
 		}
 	})
 	return invents || !selects

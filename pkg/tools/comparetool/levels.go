@@ -152,26 +152,14 @@ func sensitivityToLevels(expr syntax.Expr) func(a, b string) bool {
 	}
 }
 
-// mergers names, for a range aggregation, the aggregation whose result does not depend on how lines are spread over
-// series.
-var mergers = map[string]string{
-	syntax.OpCountOverTime: syntax.OpSum,
-	syntax.OpRate:          syntax.OpSum,
-	syntax.OpBytesOverTime: syntax.OpSum,
-	syntax.OpBytesRate:     syntax.OpSum,
-	syntax.OpSumOverTime:   syntax.OpSum,
-	syntax.OpMaxOverTime:   syntax.OpMax,
-	syntax.OpMinOverTime:   syntax.OpMin,
-}
-
 // splitsByLevel reports whether the answer depends on a series for each level, as that of count_over_time without a
 // sum does. mergedBy is the aggregation around expr that merges such series, if there is one.
 func splitsByLevel(expr syntax.Expr, mergedBy string) bool {
 	switch e := expr.(type) {
 	case *syntax.RangeAggregation:
-		hasLevel := e.Op != syntax.OpAbsentOverTime && !slices.ContainsFunc(e.Query.Stages, removesLevel) &&
+		hasLevel := !e.Properties().Absence && !slices.ContainsFunc(e.Query.Stages, removesLevel) &&
 			(e.Grouping == nil || keepsLevel(e.Grouping))
-		return hasLevel && (mergedBy == "" || mergedBy != mergers[e.Op])
+		return hasLevel && (mergedBy == "" || mergedBy != e.Properties().MergedBy())
 	case *syntax.VectorAggregation:
 		if e.Grouping != nil && keepsLevel(e.Grouping) {
 			return splitsByLevel(e.Expr, "")

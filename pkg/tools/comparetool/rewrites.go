@@ -54,7 +54,7 @@ func spellOutLineFilters(part syntax.Expr) {
 // requireUnwrappedLabel drops the lines that have no value for an average.
 func requireUnwrappedLabel(part syntax.Expr) {
 	e, ok := part.(*syntax.RangeAggregation)
-	if !ok || e.Op != syntax.OpAvgOverTime {
+	if !ok || e.Unwrap == nil || e.Properties().Parts != syntax.PartsAverage {
 		return
 	}
 	present := &syntax.StringFilter{Matcher: labels.MustNewMatcher(labels.MatchNotEqual, e.Unwrap.Label, "")}

@@ -1,8 +1,10 @@
 // What tells a search from LogQL. The store parses both; docs/search.md has the syntax of a search.
+import { rangeOpNames } from '../rangeops';
 
 const strings = /"(?:[^"\\]|\\.)*"|`[^`]*`/g;
 const aggregation = 'sum|avg|min|max|count|stddev|stdvar|topk|bottomk|approx_\\w+|sort|sort_desc|label_replace|vector';
-const ranged = '\\w+_over_time|rate|rate_counter|bytes_rate';
+// A misspelt function is LogQL, too, so that the store can suggest the right name.
+const ranged = ['\\w+_over_time', ...rangeOpNames].join('|');
 const call = new RegExp(`^[-\\d.+*/(\\s]*(${aggregation}|${ranged})(\\s*\\(|\\s+(by|without)\\s*\\()`);
 const arithmetic = /^[\d.()\s]+(([+*^%]|\s[-/]\s)[\d.()\s]+)+$/;
 const selector = /^[(\s]*\{(?!\s*")|\{\s*\w+\s*[=!]/;

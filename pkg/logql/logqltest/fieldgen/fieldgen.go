@@ -5,6 +5,9 @@ import (
 	"math/rand/v2"
 	"strconv"
 	"strings"
+
+	"logstore/pkg/logql/logqltest/rangegen"
+	"logstore/pkg/logql/syntax"
 )
 
 // Random generates lines and queries that reveal what a column lacks: names that the stream, metadata and the line
@@ -88,7 +91,7 @@ func (r Random) Query() string {
 	}
 	by := " by (" + r.Of("status", "path", "pod", "level", "pod_extracted, status", "user", "a_b, path", "__error__", "app", "x", "", "took") + ")"
 	if r.IntN(3) > 0 {
-		return "sum" + by + " (" + r.Of("count_over_time", "count_over_time", "rate", "bytes_over_time") + "(" + q + r.Of(" [1m]", " [150s]", " [1h]") + "))"
+		return "sum" + by + " (" + rangegen.Open(r.Rand, rangegen.Sums...) + q + r.Of(" [1m]", " [150s]", " [1h]") + "))"
 	}
 	if field := r.Of("took", "size", "status", "level", "user", "pod", "a_b"); r.IntN(4) == 0 && !strings.Contains(by, field) {
 		return "approx_count_distinct(" + field + ", " + q + r.Of(" [1m])", " [150s])", " [1h])") + by
@@ -97,13 +100,9 @@ func (r Random) Query() string {
 		q += " | " + r.Of("took", "size", "status") + " > 0" // which keeps only numbers
 	}
 	unwrapped := " | unwrap " + r.Of("took", "size", "status", "duration(took)", "bytes(size)", "level", "a_b") + r.Of("", "", ` | __error__=""`, " | took > 1", ` | status != ""`)
-	op := r.Of("sum_over_time", "avg_over_time", "max_over_time", "min_over_time", "first_over_time", "last_over_time", "stddev_over_time", "quantile_over_time")
-	if op == "quantile_over_time" {
-		op += "(0.9, "
-	} else {
-		op += "("
-	}
-	if strings.HasPrefix(op, "sum") && r.IntN(2) == 0 {
+	name := r.Of(rangegen.Unwrapped...)
+	op := rangegen.Open(r.Rand, name)
+	if !syntax.RangeOpOf(name).Grouping {
 		return "sum" + by + " (" + op + q + unwrapped + " [2m]))"
 	}
 	return op + q + unwrapped + " [2m])" + strings.ReplaceAll(by, "by ()", "by (app)")

@@ -8,6 +8,7 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/pkg/logql/logqltest/rangegen"
 	"logstore/pkg/model"
 )
 
@@ -140,7 +141,7 @@ func (n *Numbers) Query() string {
 	case 0:
 		return q + n.Of("", " | line_format `{{.m}}`")
 	case 1, 2, 3:
-		return "sum " + by + " (" + n.Of("count_over_time", "rate", "bytes_over_time") + "(" + q + end + ")"
+		return "sum " + by + " (" + rangegen.Open(n.Rand, rangegen.Sums...) + q + end + ")"
 	}
 	q += " | unwrap " + fmt.Sprintf(n.Of(n.conversion, n.conversion, n.conversion, "bytes(%s)"), "n")
 	if n.IntN(8) == 0 {

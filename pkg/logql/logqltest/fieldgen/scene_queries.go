@@ -3,6 +3,8 @@ package fieldgen
 import (
 	"fmt"
 	"strings"
+
+	"logstore/pkg/logql/logqltest/rangegen"
 )
 
 // parser returns a parser, mostly one that can read the lines.
@@ -104,11 +106,11 @@ func (s *Scene) Query() string {
 	}
 	end := s.Of("", ` | __error__=""`) + s.Of(" [1m])", " [1h])")
 	if s.IntN(2) == 0 {
-		return "sum " + by + " (" + s.Of("count_over_time", "rate", "bytes_over_time") + "(" + q + end + ")"
+		return "sum " + by + " (" + rangegen.Open(s.Rand, rangegen.Sums...) + q + end + ")"
 	}
 	q += " | unwrap " + fmt.Sprintf(s.conversion, s.name()) + s.Of("", "", "", " | "+s.filter()) + end
 	if s.IntN(2) == 0 {
 		return "sum " + by + " (sum_over_time(" + q + ")"
 	}
-	return s.Of("avg", "max", "min", "first", "last") + "_over_time(" + q + " " + by
+	return rangegen.Open(s.Rand, rangegen.Grouped...) + q + " " + by
 }

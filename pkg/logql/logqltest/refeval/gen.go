@@ -10,6 +10,8 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
+	"logstore/pkg/logql/logqltest/rangegen"
+	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
 )
 
@@ -355,8 +357,7 @@ var mayFail = regexp.MustCompile("json|unpack|strict|duration|[=<>] *[0-9]")
 
 func (r Random) rangeQuery() string {
 	if r.IntN(5) == 0 { // so simple that blocks need not be read
-		op := r.of("count_over_time", "bytes_over_time", "rate")
-		return op + "(" + r.Selector() + r.of("", " "+r.lineFilter(), " | "+r.valueFilter(r.name()), " | label_format x="+r.name(), " | keep "+r.name()) + " [" + r.of("5m", "10m", "1m") + "])"
+		return rangegen.Open(r.Rand, rangegen.Sums...) + r.Selector() + r.of("", " "+r.lineFilter(), " | "+r.valueFilter(r.name()), " | label_format x="+r.name(), " | keep "+r.name()) + " [" + r.of("5m", "10m", "1m") + "])"
 	}
 	window := "[" + r.of("30s", "1m", "90s", "3m", "5m", "5m", "10m", "17s") + "]" + r.some(5, " offset "+r.of("20s", "1m", "-30s"))
 	stages := r.Stages(r.IntN(7))
@@ -366,21 +367,16 @@ func (r Random) rangeQuery() string {
 		errors = r.of(" | __error__=``", " | __error__=``", wanted, "")
 	}
 	if r.IntN(2) == 0 {
-		return r.of("count_over_time", "rate", "bytes_over_time", "bytes_rate", "absent_over_time", "count_over_time") + "(" + r.Selector() + stages + errors + " " + window + ")"
+		return rangegen.Open(r.Rand, rangegen.OfLines...) + r.Selector() + stages + errors + " " + window + ")"
 	}
 	unwrap := " | unwrap " + r.of("n", strings.NewReplacer("took", "duration(took)", "size", "bytes(size)").Replace(r.of(r.names...)), "duration_seconds(took)", "n")
 	unwrap += strings.TrimSuffix(errors, " | drop __error_details__")
-	in := "(" + r.Selector() + r.of(" "+r.parser(), " "+r.parser(), stages+" "+r.parser(), "") + r.some(2, stages) + unwrap + " " + window + ")"
-	switch op := r.of("sum", "rate", "rate_counter", "avg", "min", "max", "first", "last", "stddev", "stdvar", "quantile"); op {
-	case "rate", "rate_counter":
-		return op + in
-	case "sum":
-		return "sum_over_time" + in
-	case "quantile":
-		return "quantile_over_time(" + r.of("0.5", "0.9", "0", "1") + ", " + in[1:] + r.some(2, r.grouping())
-	default:
-		return op + "_over_time" + in + r.some(2, r.grouping())
+	in := r.Selector() + r.of(" "+r.parser(), " "+r.parser(), stages+" "+r.parser(), "") + r.some(2, stages) + unwrap + " " + window + ")"
+	name := r.of(rangegen.Unwrapped...)
+	if syntax.RangeOpOf(name).Grouping {
+		in += r.some(2, r.grouping())
 	}
+	return rangegen.Open(r.Rand, name) + in
 }
 
 // threshold returns a comparison with a value that samples have, as in alerts. It compares exact sums and averages

@@ -1,5 +1,7 @@
 package refeval
 
+import "logstore/pkg/logql/logqltest/rangegen"
+
 // This file draws queries as dashboards write them, which the optimizer rewrites.
 
 // IdleStage returns a stage that keeps and leaves alone every entry, or one that only looks as if it did.
@@ -36,10 +38,9 @@ func (r Random) Panel() (query, inner string) {
 	op := r.of("max", "min", "avg", "sum", "count", "stddev")
 	switch r.IntN(5) {
 	case 0:
-		inner = r.of("count_over_time(", "rate(", "bytes_over_time(") + inner + errors + window
+		inner = rangegen.Open(r.Rand, rangegen.OfLines...) + inner + errors + window
 	case 1:
-		ops := []string{"avg_over_time(", "rate(", "last_over_time(", "rate_counter(", "quantile_over_time(0.9, "}
-		inner = r.of(ops...) + inner + " | unwrap n" + errors + window
+		inner = rangegen.Open(r.Rand, rangegen.Unwrapped...) + inner + " | unwrap n" + errors + window
 	default:
 		op = r.of("max", "min", "avg")
 		inner = r.of(op, op, op, "max") + "_over_time(" + inner + " | unwrap n" + errors + window

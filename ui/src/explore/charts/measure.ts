@@ -1,6 +1,7 @@
 // Which unit the values of a metric query have, as far as the query says it.
 import type { SyntaxNode } from '@lezer/common';
 import { parse } from '../../logql';
+import { rangeOps, rangeOpsIn } from '../../rangeops';
 import { bytes, number, seconds, short } from '../../units';
 
 export type Unit = '' | 's' | 'ms' | 'us' | 'ns' | 'B' | '/s' | 'B/s';
@@ -54,8 +55,8 @@ function unit(node: SyntaxNode, query: string): Unit | typeof plain {
 // countsLines tells whether a series without a value at some time had no lines then, and so is zero there.
 export function countsLines(query: string): boolean {
   const text = query.replace(/"(?:[^"\\]|\\.)*"|`[^`]*`/g, '').replace(/\{[^\]]*\]/g, '');
-  const calls = text.match(/\b\w+_over_time\b|\b(?:bytes_)?rate(?:_counter)?\b/g) ?? [];
-  return calls.length > 0 && calls.every((c) => /^(count_over_time|bytes_over_time|rate|bytes_rate)$/.test(c)) && !/\bunwrap\b|approx_count_distinct/.test(query) && !/[<>/%^]|[=!]=|\b(topk|bottomk|and|or|unless|label_replace)\b/.test(text);
+  const calls = rangeOpsIn(text);
+  return calls.length > 0 && calls.every((c) => rangeOps[c].sumsLines) && !/\bunwrap\b/.test(query) && !/[<>/%^]|[=!]=|\b(topk|bottomk|and|or|unless|label_replace)\b/.test(text);
 }
 
 export function unitOf(query: string): Unit { return unit(parse(query).topNode, query) ?? ''; }

@@ -1,6 +1,7 @@
 // What the controls of a chart make of its query: one series for each value of a field, or another function.
 import type { SyntaxNode } from '@lezer/common';
 import { addStage, parse } from '../../logql';
+import { rangeOpNames, rangeOps } from '../../rangeops';
 import { type Field, withoutErrors, withParsers } from '../fields/catalogue';
 import { aggregate, type Figure } from './figures';
 
@@ -20,7 +21,7 @@ function groupingOf(query: string): SyntaxNode | null {
 
 export const canSplit = (query: string) => groupingOf(query) !== null;
 
-const ungroupable = /^(count_over_time|rate|rate_counter|bytes_over_time|bytes_rate|sum_over_time|absent_over_time)\b/;
+const ungroupable = new RegExp(`^(${rangeOpNames.filter((name) => !rangeOps[name].grouping).join('|')})\\b`);
 
 // splitBy groups a query by a field in the place of its grouping. Without a field it leaves one series.
 export function splitBy(query: string, field: Field | null): string {

@@ -1,15 +1,17 @@
 // What a metric query shows, in a few words. Where that is not plain, the query speaks for itself.
-const functions: Record<string, string> = {
+import { type RangeOpName, rangeOpsIn } from '../../rangeops';
+
+const functions: Record<RangeOpName, string> = {
   count_over_time: 'Lines', rate: 'Lines per second', bytes_over_time: 'Bytes', bytes_rate: 'Bytes per second', avg_over_time: 'Average of', sum_over_time: 'Sum of', min_over_time: 'Minimum of', max_over_time: 'Maximum of',
   first_over_time: 'First', last_over_time: 'Last', stddev_over_time: 'Standard deviation of', stdvar_over_time: 'Variance of', rate_counter: 'Increase per second of', absent_over_time: 'Periods without lines',
-  approx_count_distinct: 'Unique values of',
+  approx_count_distinct: 'Unique values of', quantile_over_time: 'Percentile of',
 };
 const kinds: Record<string, string> = { error: 'Errors', warn: 'Warnings', critical: 'Critical errors' };
 const nth = (n: number) => `${n}${n % 10 === 1 && n % 100 !== 11 ? 'st' : n % 10 === 2 && n % 100 !== 12 ? 'nd' : n % 10 === 3 && n % 100 !== 13 ? 'rd' : 'th'}`;
 
 export function titleOf(query: string): string {
   const text = query.replace(/"(?:[^"\\]|\\.)*"|`[^`]*`/g, '""');
-  const calls = text.match(/\b\w+_over_time\b|\bapprox_count_distinct\b|\b(?:bytes_)?rate(?:_counter)?\b/g) ?? [];
+  const calls = rangeOpsIn(text);
   if (calls.length !== 1 || /[)\]]\s*(?:[-+*/%^]|[<>=!]=|[<>]|and\b|or\b|unless\b)/.test(text)) return '';
   const unwrap = /\|\s*unwrap\s+(?:\w+\()?(\w+)/.exec(text)?.[1] ?? /approx_count_distinct\s*\(\s*(\w+)/.exec(text)?.[1] ?? '';
   const share = /quantile_over_time\s*\(\s*([\d.]+)/.exec(text)?.[1];
@@ -17,5 +19,5 @@ export function titleOf(query: string): string {
   const by = /\bby\s*\(([^)]+)\)/.exec(text)?.[1].trim();
   const level = /detected_level\s*=~?\s*["`](\w+)/.exec(query)?.[1];
   const top = /\b(top|bottom)k\s*\(\s*(\d+)/.exec(text);
-  return [what?.replace('Lines', (level && kinds[level]) || 'Lines'), unwrap, by && `by ${by.replaceAll(/\s*,\s*/g, ' and ')}`, top && `(${top[1]} ${top[2]})`].filter(Boolean).join(' ');
+  return [what.replace('Lines', (level && kinds[level]) || 'Lines'), unwrap, by && `by ${by.replaceAll(/\s*,\s*/g, ' and ')}`, top && `(${top[1]} ${top[2]})`].filter(Boolean).join(' ');
 }

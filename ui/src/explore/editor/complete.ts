@@ -5,6 +5,7 @@ import { detectedFields, labelNames, labelValues } from '../../api';
 import { readChanged, type Row } from '../../changed/read';
 import { acrossLevels } from './kinds';
 import { logPart } from '../../logql';
+import { rangeOpNames, rangeOps } from '../../rangeops';
 import { logqlOf } from '../../search/refine';
 import { isSearch } from '../../search/terms';
 import { phrase } from '../../search/write';
@@ -15,8 +16,7 @@ import { once } from './once';
 import type { Scope } from './props';
 
 const call = (label: string, detail: string): Completion => ({ label, detail, type: 'function', apply: label + '(' });
-const range = 'count_over_time rate bytes_over_time bytes_rate rate_counter sum_over_time avg_over_time min_over_time max_over_time first_over_time last_over_time stddev_over_time stdvar_over_time quantile_over_time absent_over_time'
-  .split(' ').map((n) => call(n, 'over a range'));
+const range = rangeOpNames.filter((n) => !rangeOps[n].field).map((n) => call(n, 'over a range'));
 const vector = 'sum avg min max count stddev stdvar topk bottomk sort sort_desc'.split(' ').map((n) => call(n, 'aggregate series'));
 const other = [call('approx_count_distinct', 'distinct values of a field: (field, {…} [5m])'), call('label_replace', 'set a label from a regular expression'), call('vector', 'a constant series')];
 const stages: Completion[] = [

@@ -1,0 +1,57 @@
+package engine
+
+import "logstore/pkg/logql/syntax"
+
+// rangeAccumulators has, for each range aggregation, the function that gives a plan its accumulator. There is no
+// default, which would answer a forgotten function with the values of another one.
+var rangeAccumulators = map[string]func(p *rangePlan){
+	syntax.OpCountOverTime:       useSums,
+	syntax.OpRate:                useSums,
+	syntax.OpRateCounter:         useSamples(counterRate),
+	syntax.OpBytesOverTime:       useSums,
+	syntax.OpBytesRate:           useSums,
+	syntax.OpAbsentOverTime:      useSums,
+	syntax.OpSumOverTime:         useSums,
+	syntax.OpAvgOverTime:         useCells(&means),
+	syntax.OpMinOverTime:         useExtremes(&minima),
+	syntax.OpMaxOverTime:         useExtremes(&maxima),
+	syntax.OpStddevOverTime:      useCells(&deviations),
+	syntax.OpStdvarOverTime:      useCells(&variances),
+	syntax.OpQuantileOverTime:    useQuantile,
+	syntax.OpFirstOverTime:       useCells(&earliest),
+	syntax.OpLastOverTime:        useCells(&latest),
+	syntax.OpApproxCountDistinct: useDistinct,
+}
+
+// useSamples keeps all samples, which suits any function.
+func useSamples(value func(window []timed, start, end int64, scratch []float64) (float64, bool)) func(*rangePlan) {
+	return func(p *rangePlan) {
+		p.newAccumulator = func(*buckets) accumulator { return &sampleAccumulator{value: value} }
+	}
+}
+
+// useCells keeps one cell for each bucket, however many samples there are.
+func useCells[C any](kind *cellKind[C]) func(*rangePlan) {
+	return func(p *rangePlan) { p.newAccumulator = cells(kind) }
+}
+
+func useExtremes(kind *cellKind[float64]) func(*rangePlan) {
+	return func(p *rangePlan) { p.newAccumulator, p.extreme = cells(kind), true }
+}
+
+func useSums(p *rangePlan) {
+	if p.agg.Unwrap != nil {
+		p.newAccumulator = cells(&totals)
+		return
+	}
+	p.newAccumulator, p.additive = cells(&sums), true
+}
+
+func useQuantile(p *rangePlan) {
+	q := *p.agg.Param
+	p.newAccumulator = func(b *buckets) accumulator { return newQuantileAccumulator(q, b) }
+}
+
+func useDistinct(p *rangePlan) {
+	p.newAccumulator = func(*buckets) accumulator { return &distinctAccumulator{room: &p.exact} }
+}
