@@ -10,6 +10,7 @@ import (
 	"net/url"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -39,10 +40,12 @@ type observer struct {
 }
 
 func newObserver(t *testing.T) *observer {
+	dir, err := filepath.EvalSymlinks(t.TempDir()) // Commands print their directory without links.
+	require.NoError(t, err)
 	return &observer{
 		t:      t,
 		seen:   behaviour{},
-		dir:    t.TempDir(),
+		dir:    dir,
 		begin:  time.Now().Truncate(time.Minute).Add(-5 * time.Minute),
 		header: http.Header{},
 	}
@@ -179,6 +182,7 @@ func (o *observer) run(args []string) (facts []string, out []byte) {
 	if err != nil && unknownArgument.Match(notes.Bytes()) {
 		return []string{notOffered}, nil
 	}
+	out = bytes.ReplaceAll(out, []byte(o.dir), []byte("$DIR"))
 	return []string{fmt.Sprint("exit ", cmd.ProcessState.ExitCode())}, out
 }
 

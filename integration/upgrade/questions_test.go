@@ -99,6 +99,9 @@ func (s *store) span(params ...string) []string {
 	return append([]string{"start", seconds(s.release.start), "end", seconds(s.release.end)}, params...)
 }
 
+// deliveryWarning matches the comments about undelivered alerts in a listing of rules. They depend on the present time.
+var deliveryWarning = regexp.MustCompile(`(?m)^# Warning: notifications (are|were) not delivered .*\n`)
+
 // ask writes the status of a response to the transcript, and the part of the body that the filter selects.
 func (s *store) ask(name string, who caller, filter, path string, params ...string) {
 	s.t.Helper()
@@ -107,7 +110,7 @@ func (s *store) ask(name string, who caller, filter, path string, params ...stri
 	switch filter {
 	case statusOnly:
 	case wholeText:
-		s.transcript.WriteString(body + "\n")
+		s.transcript.WriteString(deliveryWarning.ReplaceAllString(body, "") + "\n")
 	default:
 		s.filtered(filter, body, func(result string) string { return result })
 	}

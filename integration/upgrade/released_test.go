@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -21,7 +22,7 @@ var update = flag.Bool("update", false, "record the answers and offers anew; see
 // releases are the released versions, the oldest first.
 var releases = []*release{
 	&release285862c, &releaseF2c1d9f, &releaseD2aed71c, &releaseD5b5dc58, &releaseB7d4d3b8, &release9a8a8bb8,
-	&release3105c58e, &release040bda7a,
+	&release3105c58e, &release040bda7a, &release5ba9b0f4,
 }
 
 // release is a released version, with the questions about the data that it left in testdata.
@@ -32,7 +33,7 @@ type release struct {
 	end   int64
 	// restartEnv has the additional environment variables of the second start.
 	restartEnv []string
-	// harmless is a text of logged errors that do not fail the test, or empty.
+	// harmless is a regular expression for logged errors that do not fail the test, or empty.
 	harmless string
 	// questions are asked after the first start and after a restart.
 	questions func(*store)
@@ -110,7 +111,7 @@ func TestReleasedData(t *testing.T) {
 		assert.Equal(t, want, first+once, "other answers than the release gave")
 		assert.Equal(t, first, second, "other answers after a restart")
 		for line := range strings.Lines(s.logs()) {
-			if r.harmless == "" || !strings.Contains(line, r.harmless) {
+			if r.harmless == "" || !regexp.MustCompile(r.harmless).MatchString(line) {
 				assert.NotRegexp(t, `level=error|panic`, line)
 			}
 		}

@@ -7,6 +7,8 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"os"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -27,6 +29,9 @@ var scenes = []scene{
 	{"alerts", &release3105c58e, playAlerts},
 	{"lone-member", &release285862c, playLoneMember},
 	{"cluster", &release285862c, playCluster},
+	{"metadata", &release5ba9b0f4, playMetadata},
+	{"strict-reads", &release5ba9b0f4, playStrictReads},
+	{"unsettled-state", &release5ba9b0f4, playUnsettledState},
 }
 
 const (
@@ -401,4 +406,79 @@ func playCluster(o *observer) {
 	degraded.get("query_range", allStreams, "limit=200")
 	degraded.get("label/team/values")
 	degraded.push()
+}
+
+// playMetadata asks for the values of structured metadata and for ranges of levels, before and after a flush.
+func playMetadata(o *observer) {
+	o.start(oneTenant)
+	o.push()
+	const push = `{"streams":[{"stream":{"app":"cart"},"values":[["%d","added",{"user":"ann"}]]}]}`
+	o.with("metadata").send(http.MethodPost, "push", fmt.Sprintf(push, o.begin.UnixNano()))
+	read := func(o *observer) {
+		o.get("labels")
+		o.get("label/user/values")
+		o.get("label/user/values", shopStream)
+		o.get("/logstore/api/v1/search", "q=level>=error")
+		o.command("labels", "user")
+		o.command("search", "-output=raw", "level>=warn")
+	}
+	read(o)
+	o.send(http.MethodPost, "/flush", "", "wait=maybe")
+	o.send(http.MethodPost, "/flush", "", "wait=true")
+	read(o.with("flushed"))
+}
+
+const twoStoresConfig = `auth_enabled: false
+common: {path_prefix: data}
+storage_config: {named_stores: {filesystem: {second: {directory: %s}}}}
+schema_config:
+  configs: [{from: 2024-01-01, store: tsdb, object_store: %s, schema: v13, index: {prefix: i_, period: 24h}}]
+compactor: {retention_enabled: true, delete_request_store: %s}
+`
+
+// playStrictReads reads from a store whose lines are in another directory.
+func playStrictReads(o *observer) {
+	p := o.start(fmt.Sprintf(twoStoresConfig, "wrong", "second", "filesystem"))
+	o.push()
+	require.NoError(o.t, p.Stop(), p.Log())
+
+	config := fmt.Sprintf(twoStoresConfig, "right", "second", "filesystem")
+	p = o.start(config)
+	o.await(".warnings list", "query_range", allStreams)
+	logcli := o.with("logcli", "User-Agent", "loki-logcli/3.5.0")
+	for _, client := range []*observer{
+		o,
+		logcli,
+		logcli.with("incomplete", "X-Query-Tags", "incomplete=ok"),
+		o.with("Grafana 7", "User-Agent", "Grafana/7.5.17"),
+		o.with("Grafana 11", "User-Agent", "Grafana/11.0.0"),
+		o.with("Grafana's rule", "FromAlert", "true"),
+	} {
+		client.get("query_range", allStreams)
+	}
+	require.NoError(o.t, p.Stop(), p.Log())
+
+	o.start(config + "logstore: {strict_reads: true}")
+	o.await("status 503", "query_range", allStreams)
+	o.with("strict_reads", "X-Query-Tags", "incomplete=ok").get("query_range", allStreams)
+}
+
+// playUnsettledState loses the store of the delete requests, and makes another store their home.
+func playUnsettledState(o *observer) {
+	settle := func(o *observer, flags ...string) {
+		o.command(append([]string{"settle-state", "-config.file=config.yaml", "-json"}, flags...)...)
+	}
+	p := o.start(fmt.Sprintf(twoStoresConfig, "lost", "filesystem", "second"))
+	o.send(http.MethodPost, "delete", "", shopStream)
+	require.NoError(o.t, p.Stop(), p.Log())
+	settle(o.with("before"))
+
+	require.NoError(o.t, os.RemoveAll(filepath.Join(o.dir, "lost")))
+	config := fmt.Sprintf(twoStoresConfig, "new", "filesystem", "second")
+	harness.WriteFile(o.t, o.dir, "config.yaml", config)
+	o.exitCode("settle-state", "-config.file=config.yaml")
+	settle(o)
+	o.exitCode("settle-state", "-config.file=config.yaml", "-from=none")
+	settle(o, "-write")
+	settle(o.with("settled"))
 }

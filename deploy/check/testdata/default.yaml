@@ -7,16 +7,15 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.8.0
+    helm.sh/chart: logstore-0.9.0
 spec:
   maxUnavailable: 1
   selector:
     matchLabels:
       app.kubernetes.io/name: logstore
       app.kubernetes.io/instance: logs
-
 ---
 # Source: logstore/templates/policy.yaml
 apiVersion: v1
@@ -26,9 +25,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.8.0
+    helm.sh/chart: logstore-0.9.0
 ---
 # Source: logstore/templates/config.yaml
 apiVersion: v1
@@ -38,9 +37,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.8.0
+    helm.sh/chart: logstore-0.9.0
 type: Opaque
 stringData:
   S3_ENDPOINT: "http://minio.minio.svc:9000"
@@ -48,7 +47,6 @@ stringData:
   S3_REGION: "us-east-1"
   S3_ACCESS_KEY: "AKIA: with # and spaces"
   S3_SECRET_KEY: "*quotes \" and / + $ ={S3_BUCKET}"
-
 ---
 # Source: logstore/templates/config.yaml
 apiVersion: v1
@@ -58,9 +56,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.8.0
+    helm.sh/chart: logstore-0.9.0
 data:
   loki.yaml: |
     auth_enabled: false
@@ -118,9 +116,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.8.0
+    helm.sh/chart: logstore-0.9.0
 spec:
   type: ClusterIP
   selector:
@@ -138,9 +136,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.8.0
+    helm.sh/chart: logstore-0.9.0
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -151,7 +149,6 @@ spec:
     - {name: gossip-tcp, port: 7946, targetPort: gossip-tcp}
     - {name: gossip-udp, port: 7946, targetPort: gossip-udp, protocol: UDP}
     - {name: grpc, port: 9095, targetPort: grpc}
-
 ---
 # Source: logstore/templates/statefulset.yaml
 apiVersion: apps/v1
@@ -161,9 +158,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.8.0
+    helm.sh/chart: logstore-0.9.0
 spec:
   replicas: 3
   serviceName: logs-logstore-gossip
@@ -197,7 +194,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: logstore
-          image: "logstore:0.8.0"
+          image: "logstore:0.9.0"
           imagePullPolicy: IfNotPresent
           args:
             - -config.file=/etc/logstore/loki.yaml

@@ -7,16 +7,15 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.8.0
+    helm.sh/chart: logstore-0.9.0
 spec:
   maxUnavailable: 1
   selector:
     matchLabels:
       app.kubernetes.io/name: logstore
       app.kubernetes.io/instance: logs
-
 ---
 # Source: logstore/templates/policy.yaml
 apiVersion: v1
@@ -26,9 +25,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.8.0
+    helm.sh/chart: logstore-0.9.0
 ---
 # Source: logstore/templates/config.yaml
 apiVersion: v1
@@ -38,9 +37,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.8.0
+    helm.sh/chart: logstore-0.9.0
 data:
   loki.yaml: |
     auth_enabled: false
@@ -106,14 +105,13 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.8.0
+    helm.sh/chart: logstore-0.9.0
 data:
   S3_ENDPOINT: "https://s3.example.com"
   S3_BUCKET: "company-logs"
   S3_REGION: "eu-central-1"
-
 ---
 # Source: logstore/templates/extra.yaml
 apiVersion: v1
@@ -123,7 +121,6 @@ data:
 kind: ConfigMap
 metadata:
   name: 'logs-overrides'
-
 ---
 # Source: logstore/templates/service.yaml
 apiVersion: v1
@@ -133,9 +130,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.8.0
+    helm.sh/chart: logstore-0.9.0
 spec:
   type: ClusterIP
   selector:
@@ -153,9 +150,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.8.0
+    helm.sh/chart: logstore-0.9.0
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -166,7 +163,6 @@ spec:
     - {name: gossip-tcp, port: 7946, targetPort: gossip-tcp}
     - {name: gossip-udp, port: 7946, targetPort: gossip-udp, protocol: UDP}
     - {name: grpc, port: 9095, targetPort: grpc}
-
 ---
 # Source: logstore/templates/statefulset.yaml
 apiVersion: apps/v1
@@ -176,9 +172,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.8.0
+    helm.sh/chart: logstore-0.9.0
 spec:
   replicas: 3
   serviceName: logs-logstore-gossip
@@ -212,7 +208,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: logstore
-          image: "logstore:0.8.0"
+          image: "logstore:0.9.0"
           imagePullPolicy: IfNotPresent
           args:
             - -config.file=/etc/logstore/loki.yaml
@@ -309,7 +305,6 @@ spec:
         - name: authority
           secret:
             secretName: private-ca
-
 ---
 # Source: logstore/templates/ingress.yaml
 apiVersion: networking.k8s.io/v1
@@ -319,9 +314,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.8.0
+    helm.sh/chart: logstore-0.9.0
   annotations:
     alb.ingress.kubernetes.io/healthcheck-path: /ready
     alb.ingress.kubernetes.io/target-type: ip

@@ -7,16 +7,15 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.8.0
+    helm.sh/chart: logstore-0.9.0
 spec:
   maxUnavailable: 1
   selector:
     matchLabels:
       app.kubernetes.io/name: logstore
       app.kubernetes.io/instance: logs
-
 ---
 # Source: logstore/templates/policy.yaml
 apiVersion: v1
@@ -26,9 +25,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.8.0
+    helm.sh/chart: logstore-0.9.0
 ---
 # Source: logstore/templates/config.yaml
 apiVersion: v1
@@ -38,9 +37,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.8.0
+    helm.sh/chart: logstore-0.9.0
 data:
   loki.yaml: |
     auth_enabled: false
@@ -99,14 +98,13 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.8.0
+    helm.sh/chart: logstore-0.9.0
 data:
   S3_ENDPOINT: ""
   S3_BUCKET: "logs"
   S3_REGION: "us-east-1"
-
 ---
 # Source: logstore/templates/service.yaml
 apiVersion: v1
@@ -116,9 +114,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.8.0
+    helm.sh/chart: logstore-0.9.0
 spec:
   type: ClusterIP
   selector:
@@ -136,9 +134,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.8.0
+    helm.sh/chart: logstore-0.9.0
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -149,7 +147,6 @@ spec:
     - {name: gossip-tcp, port: 7946, targetPort: gossip-tcp}
     - {name: gossip-udp, port: 7946, targetPort: gossip-udp, protocol: UDP}
     - {name: grpc, port: 9095, targetPort: grpc}
-
 ---
 # Source: logstore/templates/statefulset.yaml
 apiVersion: apps/v1
@@ -159,9 +156,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.8.0
+    helm.sh/chart: logstore-0.9.0
 spec:
   replicas: 3
   serviceName: logs-logstore-gossip
@@ -195,7 +192,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: logstore
-          image: "logstore:0.8.0"
+          image: "logstore:0.9.0"
           imagePullPolicy: IfNotPresent
           args:
             - -config.file=/etc/logstore/loki.yaml
@@ -277,7 +274,6 @@ spec:
         resources:
           requests:
             storage: 20Gi
-
 ---
 # Source: logstore/templates/monitoring.yaml
 apiVersion: monitoring.coreos.com/v1
@@ -287,9 +283,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.8.0
+    helm.sh/chart: logstore-0.9.0
     release: prometheus
 spec:
   # Alert rules for Prometheus. Each says what a person has to do.
@@ -485,8 +481,6 @@ spec:
           annotations:
             summary: "Lines of {{ $labels.tenant }} are refused: {{ $labels.reason }}"
             description: The tenant has reached a limit, or sends what cannot be stored. Its clients are told.
-  
-
 ---
 # Source: logstore/templates/monitoring.yaml
 apiVersion: monitoring.coreos.com/v1
@@ -496,9 +490,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.8.0
+    helm.sh/chart: logstore-0.9.0
     release: prometheus
 spec:
   selector:

@@ -8,9 +8,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.8.0
+    helm.sh/chart: logstore-0.9.0
 spec:
   podSelector:
     matchExpressions:
@@ -35,7 +35,6 @@ spec:
               - logstore-read
             matchLabels:
               app.kubernetes.io/instance: logs
-
 ---
 # Source: logstore/templates/policy.yaml
 apiVersion: policy/v1
@@ -45,9 +44,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.8.0
+    helm.sh/chart: logstore-0.9.0
 spec:
   maxUnavailable: 1
   selector:
@@ -63,9 +62,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.8.0
+    helm.sh/chart: logstore-0.9.0
 ---
 # Source: logstore/templates/config.yaml
 apiVersion: v1
@@ -75,9 +74,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.8.0
+    helm.sh/chart: logstore-0.9.0
 data:
   loki.yaml: |
     auth_enabled: false
@@ -136,14 +135,13 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.8.0
+    helm.sh/chart: logstore-0.9.0
 data:
   S3_ENDPOINT: ""
   S3_BUCKET: "logs"
   S3_REGION: "us-east-1"
-
 ---
 # Source: logstore/templates/gateway.yaml
 apiVersion: v1
@@ -153,9 +151,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.8.0
+    helm.sh/chart: logstore-0.9.0
 data:
   nginx.conf: |
     worker_processes auto;
@@ -215,14 +213,13 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.8.0
+    helm.sh/chart: logstore-0.9.0
     app.kubernetes.io/component: gateway
 spec:
   selector: {app.kubernetes.io/name: logstore-gateway, app.kubernetes.io/instance: logs}
   ports: [{name: http, port: 80, targetPort: http}]
-
 ---
 # Source: logstore/templates/readers.yaml
 apiVersion: v1
@@ -232,9 +229,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.8.0
+    helm.sh/chart: logstore-0.9.0
 spec:
   selector:
     app.kubernetes.io/name: logstore-read
@@ -250,9 +247,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.8.0
+    helm.sh/chart: logstore-0.9.0
 spec:
   type: ClusterIP
   selector:
@@ -270,9 +267,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.8.0
+    helm.sh/chart: logstore-0.9.0
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -283,7 +280,6 @@ spec:
     - {name: gossip-tcp, port: 7946, targetPort: gossip-tcp}
     - {name: gossip-udp, port: 7946, targetPort: gossip-udp, protocol: UDP}
     - {name: grpc, port: 9095, targetPort: grpc}
-
 ---
 # Source: logstore/templates/gateway.yaml
 apiVersion: apps/v1
@@ -293,9 +289,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.8.0
+    helm.sh/chart: logstore-0.9.0
 spec:
   replicas: 2
   selector:
@@ -341,9 +337,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.8.0
+    helm.sh/chart: logstore-0.9.0
 spec:
   selector:
     matchLabels:
@@ -369,7 +365,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: logstore
-          image: "logstore:0.8.0"
+          image: "logstore:0.9.0"
           imagePullPolicy: IfNotPresent
           args:
             - -config.file=/etc/logstore/loki.yaml
@@ -453,9 +449,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.8.0
+    helm.sh/chart: logstore-0.9.0
 spec:
   scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: logs-logstore-read}
   minReplicas: 2
@@ -465,7 +461,6 @@ spec:
       resource:
         name: cpu
         target: {type: Utilization, averageUtilization: 70}
-
 ---
 # Source: logstore/templates/statefulset.yaml
 apiVersion: apps/v1
@@ -475,9 +470,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.8.0
+    helm.sh/chart: logstore-0.9.0
 spec:
   replicas: 3
   serviceName: logs-logstore-gossip
@@ -511,7 +506,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: logstore
-          image: "logstore:0.8.0"
+          image: "logstore:0.9.0"
           imagePullPolicy: IfNotPresent
           args:
             - -config.file=/etc/logstore/loki.yaml
@@ -591,7 +586,6 @@ spec:
         resources:
           requests:
             storage: 20Gi
-
 ---
 # Source: logstore/templates/monitoring.yaml
 apiVersion: monitoring.coreos.com/v1
@@ -601,9 +595,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.8.0
+    helm.sh/chart: logstore-0.9.0
 spec:
   selector:
     matchLabels:

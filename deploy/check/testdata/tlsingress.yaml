@@ -7,16 +7,15 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.8.0
+    helm.sh/chart: logstore-0.9.0
 spec:
   maxUnavailable: 1
   selector:
     matchLabels:
       app.kubernetes.io/name: logstore
       app.kubernetes.io/instance: logs
-
 ---
 # Source: logstore/templates/policy.yaml
 apiVersion: v1
@@ -26,9 +25,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.8.0
+    helm.sh/chart: logstore-0.9.0
 ---
 # Source: logstore/templates/config.yaml
 apiVersion: v1
@@ -38,9 +37,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.8.0
+    helm.sh/chart: logstore-0.9.0
 data:
   loki.yaml: |
     auth_enabled: false
@@ -119,14 +118,13 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.8.0
+    helm.sh/chart: logstore-0.9.0
 data:
   S3_ENDPOINT: ""
   S3_BUCKET: "logs"
   S3_REGION: "us-east-1"
-
 ---
 # Source: logstore/templates/readers.yaml
 apiVersion: v1
@@ -136,9 +134,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.8.0
+    helm.sh/chart: logstore-0.9.0
   annotations:
     traefik.ingress.kubernetes.io/service.serversscheme: https
 spec:
@@ -147,7 +145,6 @@ spec:
     app.kubernetes.io/instance: logs
   ports:
     - {name: http, port: 3100, targetPort: http, appProtocol: https}
-
 ---
 # Source: logstore/templates/service.yaml
 apiVersion: v1
@@ -157,9 +154,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.8.0
+    helm.sh/chart: logstore-0.9.0
   annotations:
     traefik.ingress.kubernetes.io/service.serversscheme: https
 spec:
@@ -179,9 +176,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.8.0
+    helm.sh/chart: logstore-0.9.0
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -192,7 +189,6 @@ spec:
     - {name: gossip-tcp, port: 7946, targetPort: gossip-tcp}
     - {name: gossip-udp, port: 7946, targetPort: gossip-udp, protocol: UDP}
     - {name: grpc, port: 9095, targetPort: grpc}
-
 ---
 # Source: logstore/templates/readers.yaml
 apiVersion: apps/v1
@@ -202,9 +198,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.8.0
+    helm.sh/chart: logstore-0.9.0
 spec:
   replicas: 2
   selector:
@@ -231,7 +227,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: logstore
-          image: "logstore:0.8.0"
+          image: "logstore:0.9.0"
           imagePullPolicy: IfNotPresent
           args:
             - -config.file=/etc/logstore/loki.yaml
@@ -318,9 +314,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.8.0
+    helm.sh/chart: logstore-0.9.0
 spec:
   replicas: 3
   serviceName: logs-logstore-gossip
@@ -354,7 +350,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: logstore
-          image: "logstore:0.8.0"
+          image: "logstore:0.9.0"
           imagePullPolicy: IfNotPresent
           args:
             - -config.file=/etc/logstore/loki.yaml
@@ -439,7 +435,6 @@ spec:
         resources:
           requests:
             storage: 20Gi
-
 ---
 # Source: logstore/templates/ingress.yaml
 apiVersion: networking.k8s.io/v1
@@ -449,9 +444,9 @@ metadata:
   labels:
     app.kubernetes.io/name: logstore
     app.kubernetes.io/instance: logs
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: logstore-0.8.0
+    helm.sh/chart: logstore-0.9.0
   annotations:
     alb.ingress.kubernetes.io/backend-protocol: HTTPS
     alb.ingress.kubernetes.io/healthcheck-path: /ready
