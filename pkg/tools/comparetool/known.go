@@ -19,8 +19,9 @@ const (
 type inquiry struct {
 	judge *judge
 	query query
-	// forLoki is the query with the rewrites so far.
-	forLoki syntax.Expr
+	// forLoki and forLogstore are the query with the rewrites so far.
+	forLoki     syntax.Expr
+	forLogstore string
 	// loki and logstore are the answers without the differences that were found so far.
 	loki     answer
 	logstore answer
@@ -38,7 +39,9 @@ var knownDifferences = []struct {
 	{"label-regexp", rewrite(anchorLabelFilters)},
 	{"line-regexp", rewrite(spellOutLineFilters)},
 	{"average", rewrite(requireUnwrappedLabel)},
+	{"extracted-metadata", preferFields},
 	{"levels", mergeLevels},
+	{"level-duplicates", dropLevelDuplicates},
 	{"levels", dropFromLines(levelLabel)},
 	{"error-details", dropFromLines("__error_details__")},
 	{"empty-labels", dropEmptyLabels},
@@ -54,7 +57,7 @@ func (j *judge) explain(ctx context.Context, q query, loki, logstore answer, r *
 		return
 	}
 
-	in := &inquiry{judge: j, query: q, forLoki: expr, loki: loki, logstore: logstore}
+	in := &inquiry{judge: j, query: q, forLoki: expr, forLogstore: q.text, loki: loki, logstore: logstore}
 	for _, known := range knownDifferences {
 		a, b := known.remove(ctx, in)
 		if !a.complete() || !b.complete() || distance(a, b) == distance(in.loki, in.logstore) {
@@ -125,7 +128,7 @@ func mergeLevels(ctx context.Context, in *inquiry) (loki, logstore answer) {
 			q.Stages = append(q.Stages, &syntax.Drop{Items: []syntax.LabelItem{{Name: levelLabel}}})
 		}
 	}
-	forLogstore, _ := syntax.Parse(in.query.text) // It has been parsed before.
+	forLogstore, _ := syntax.Parse(in.forLogstore) // It has been parsed before.
 	syntax.Walk(forLogstore, dropLevel)
 	if selector == nil || !in.ask(ctx, in.judge.loki, selector).hasLabel(levelLabel) {
 		return in.loki, in.logstore
