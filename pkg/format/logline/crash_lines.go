@@ -34,7 +34,8 @@ const maxSourcePlace = 256
 
 var (
 	// nodeSource and pythonSource match the places that precede the quoted source of a script.
-	nodeSource   = regexp.MustCompile(`^(?:\S+\.[cm]?[jt]sx?|node:[\w/]+|\[eval\]|\[stdin\]):\d+$`)
+	nodeSource = regexp.MustCompile(
+		`^(?:\S+\.[cm]?[jt]sx?|\S*/bin/[\w-]+|node:[\w/]+|\[eval\]|\[stdin\]|\S*<anonymous\w*>|undefined):\d+$`)
 	pythonSource = regexp.MustCompile(`^  File "[^"]+", line \d+$`)
 )
 

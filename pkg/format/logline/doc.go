@@ -7,6 +7,7 @@
 //	which of them can be clicked?  Reader.Offers
 //	which level has the entry?     Detector, LevelOfName, Level.Class
 //	does it report a crash?        IsCrash, ReportLineOf
+//	is it a part of a trace?       IsFrame, IsCause
 //	which request has the line?    Reader.Request, RequestFields
 //	what does a name measure?      IsLatencyName, UnitOfName, BytesOfName
 //
