@@ -136,7 +136,7 @@ func tableOf(records [][]byte, sep byte, order DateOrder) *table {
 		header, rows = rows[0], rows[1:]
 	}
 	t.layout = t.timeColumn(header, rows, order)
-	if !t.named && (t.layout.place == nowhere || sep == '\t' || t.cutsFraction(rows)) {
+	if !t.named && (t.layout.place == nowhere || sep == '\t' || t.cutsFraction(rows, order)) {
 		return nil
 	}
 	return t
@@ -194,11 +194,14 @@ func (t *table) timeColumn(header []byte, rows [][]byte, order DateOrder) (best 
 }
 
 // cutsFraction reports whether the separator after the times is rather their decimal comma: three digits follow it in
-// each row, and they are not the status codes of HTTP.
-func (t *table) cutsFraction(rows [][]byte) bool {
+// each row with a time, and they are not the status codes of HTTP.
+func (t *table) cutsFraction(rows [][]byte, order DateOrder) bool {
 	statuses := true
 	for _, row := range rows {
 		cell, rest := cellAt(row, t.sep, t.layout.count)
+		if !scanCell(row, t.sep, t.layout.count, order, new(logline.Stamp)) {
+			continue // A line of a trace may have a comma, too.
+		}
 		next, _ := cellAt(rest, t.sep, 0)
 		digits := len(next) - len(bytes.TrimLeft(next, "0123456789"))
 		if t.sep != ',' || digits != 3 || bytes.HasSuffix(cell, []byte("Z")) {
