@@ -70,7 +70,7 @@ func randomContainerLog(random *rand.Rand) (c *containerLog, texts []string) {
 		if len(rest[stream]) == 0 && n < 30 {
 			rest[stream] = []string{fmt.Sprintf("2025-03-14 08:15:01 WARN %d", n)}
 			for i := range random.IntN(4) {
-				rest[stream] = append(rest[stream], fmt.Sprintf("frame %d of %d", i, n))
+				rest[stream] = append(rest[stream], fmt.Sprintf("\tat frame %d of %d", i, n))
 			}
 			texts = append(texts, strings.Join(rest[stream], "\n"))
 		}

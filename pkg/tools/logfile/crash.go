@@ -152,13 +152,14 @@ func hasHeader(line []byte) bool {
 
 // nextRawOrCrash is nextRaw, but returns all lines of a crash report together. No other line waits for the next one.
 func (r *Reader) nextRawOrCrash() (Entry, error) {
+	begin := r.lines.offset
 	e, err := r.nextRaw()
 	if err != nil {
 		return e, err
 	}
 
 	crash := newReport(e.Text, logline.ReportLineOf(e.Text))
-	for blank := 0; crash.begun; {
+	for blank := 0; crash.begun && !r.isDue(begin); {
 		line, err := r.lines.next()
 		if err != nil {
 			break // The next call gets the error again.

@@ -34,6 +34,8 @@ var crashReports = map[string]string{
 	"Node.js":         "/app/a.js:3\nuser.name\n     ^\n\n" + nodeTrace + "\n\nNode.js v22.1.0",
 	"Node.js, text":   "/app/a.js:1\nthrow 'x'\n^\nx\n(Use `node --trace-uncaught ...`)\n\nNode.js v22.1.0",
 	"Node.js, object": "/app/a.js:1\nfail({a: 1})\n^\n{ a: 1 }\n\nNode.js v22.1.0",
+	"Node.js, JSON": "<anonymous_script>:1\n<html>\n^\n\nSyntaxError: Unexpected token\n" +
+		"    at JSON.parse (<anonymous>)\n\nNode.js v20.20.2",
 	"Node.js, heap": "<--- Last few GCs --->\n\n[1:0x5a]  812 ms: Mark-Compact 15.1\n\n<--- JS stacktrace --->\n\n" +
 		"FATAL ERROR: Reached heap limit\n 9: 0xb7a940 node::Abort() [node]\n10: 0xa8e823  [node]",
 	"Rust":    "thread 'main' panicked at src/main.rs:4:5:\nno user\nnote: run with `RUST_BACKTRACE=1`",
@@ -45,7 +47,7 @@ var crashReports = map[string]string{
 }
 
 // wrappers write a line as it stands in a file.
-var wrappers = map[string]func(at time.Time, stream, line string) string{
+var wrappers = map[string]wrapper{
 	"plain": func(_ time.Time, _, line string) string { return line + "\n" },
 	"kubelet": func(at time.Time, stream, line string) string {
 		return fmt.Sprintf("%s %s F %s\n", at.Format(time.RFC3339Nano), stream, line)
@@ -68,15 +70,40 @@ func textsOf(t *testing.T, text string, opts Options) (texts []string) {
 	return texts
 }
 
-// checkEverywhere checks that the lines of some entries are joined to these entries in each kind of file.
-func checkEverywhere(t *testing.T, want ...string) {
-	t.Helper()
-	for name, wrap := range wrappers {
-		var file strings.Builder
-		for i, line := range strings.Split(strings.Join(want, "\n"), "\n") {
-			file.WriteString(wrap(containerStart.Add(time.Duration(i)), "stderr", line))
+// restartTime is the pause that the text restart stands for.
+const (
+	restartTime = 100 * time.Millisecond
+	restart     = "(restart)"
+)
+
+// fileOf returns a file with the lines of some entries, which follow each other at once, and these entries.
+func fileOf(wrap wrapper, stream string, texts []string) (file string, entries []string) {
+	at := containerStart
+	for _, text := range texts {
+		if text == restart {
+			at = at.Add(restartTime)
+			continue
 		}
-		assert.Equal(t, want, textsOf(t, file.String(), Options{}), name)
+		for line := range strings.SplitSeq(text, "\n") {
+			at = at.Add(time.Microsecond)
+			file += wrap(at, stream, line)
+		}
+		entries = append(entries, text)
+	}
+	return file, entries
+}
+
+// checkIn checks that the lines of some entries are joined to these entries in a kind of file.
+func checkIn(t *testing.T, kind string, texts ...string) {
+	t.Helper()
+	file, want := fileOf(wrappers[kind], stderr, texts)
+	assert.Equal(t, want, textsOf(t, file, Options{}), kind)
+}
+
+func checkEverywhere(t *testing.T, texts ...string) {
+	t.Helper()
+	for kind := range wrappers {
+		checkIn(t, kind, texts...)
 	}
 }
 
@@ -86,13 +113,15 @@ func TestACrashIsOneEntryAndAnError(t *testing.T) {
 			assert.True(t, logline.DefaultDetector.OfLine([]byte(crash)).IsError())
 			for _, line := range []string{
 				"2025-03-14 08:15:01 INFO handled",
+				"2025-03-14 08:15:01,080 INFO root handled",
 				"INFO:root:handled",
 				"time=2025-03-14T08:15:01Z level=info msg=handled",
 				`{"time":"2025-03-14T08:15:01Z","level":"info"}`,
 				`::1 - - [14/Mar/2025:08:15:01 +0000] "GET / HTTP/1.1" 200 2`,
 				"handled a job",
 			} {
-				checkEverywhere(t, line, line, crash, line, line)
+				later := strings.Replace(line, ",080", ",180", 1)
+				checkEverywhere(t, line, line, crash, restart, later, later)
 			}
 			if !strings.HasPrefix(crash, " ") {
 				checkEverywhere(t, "started", crash, crash, crash)
@@ -108,9 +137,17 @@ func TestALoggedTraceStaysWithItsMessage(t *testing.T) {
 	const info, warn, failed = "2025-03-14 08:15:01 INFO a", "2025-03-14 08:15:01 WARN b", "2025-03-14 08:15:01 ERROR c"
 	for _, trace := range []string{javaTrace, pythonTrace, nodeTrace} {
 		checkEverywhere(t, info, warn+"\n"+trace, failed+"\n"+trace, info+":\n"+trace, info)
-		checkEverywhere(t, "a", "b", "WARNING: retrying\n"+trace, "c", "d")
+		checkEverywhere(t, "a", "b", "WARNING: retrying\n"+trace, "INFO c")
+		checkIn(t, "plain", "a", "b", "WARNING: retrying\n"+trace, "c", "d")
+
+		const debug, next = "2025-03-14 08:15:01.100 DEBUG a", "2025-03-14 08:15:01.101 INFO b"
+		checkEverywhere(t, debug+"\n"+trace, next)
 	}
-	checkEverywhere(t, info+"\n"+javaTrace, info+"\nState: up\nError: disk is slow")
+	for _, trace := range []string{pythonTrace, crashReports["Java, printed"]} {
+		checkEverywhere(t, "2025-03-14 08:15:01.100 INFO a\n"+trace, "2025-03-14 08:15:01.101 INFO b")
+	}
+	checkEverywhere(t, info+"\n"+javaTrace, info)
+	checkIn(t, "plain", info+"\n"+javaTrace, info+"\nState: up\nError: disk is slow")
 	checkEverywhere(t, failed+", it said:\npanic: no user", info)
 
 	// A warning does not hide the crash after it.

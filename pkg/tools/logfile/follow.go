@@ -45,6 +45,8 @@ type Position struct {
 	// has lines on both sides of a line of the other stream.
 	StdoutEnd int64 `json:"stdout_end,omitempty"`
 	StderrEnd int64 `json:"stderr_end,omitempty"`
+	// SourceEnds has the same for the names in the prefixes of Compose and kubectl. The map is immutable.
+	SourceEnds *map[string]int64 `json:"source_ends,omitempty"`
 	// KeepsUTF8 is set if the decoded text has the lines in UTF-8 as they are, although an encoding is named.
 	KeepsUTF8 bool `json:"keeps_utf8,omitempty"`
 	// Line, Time and Order are what the reader knew at End.

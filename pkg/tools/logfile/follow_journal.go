@@ -6,6 +6,7 @@ import (
 	"maps"
 	"os"
 	"os/exec"
+	"slices"
 	"time"
 )
 
@@ -46,9 +47,16 @@ type JournalFollower struct {
 	updates chan journalUpdate
 
 	position JournalPosition
-	// head has the updates whose entry is to be taken next, and following is the update after them, if it has arrived.
-	head      *journalGroup
-	following *journalUpdate
+	// waiting has the updates that have not been applied. The first headLength of them are the lines of head, which is
+	// to be taken next. The entries of the others are in the joiner. Only the last update can be without an entry.
+	waiting    []journalUpdate
+	head       *FollowedEntry
+	headLength int
+	joiner     joiner
+	// received counts the updates, and grown is when the last one arrived.
+	received int64
+	grown    time.Time
+	deadline deadline
 }
 
 // journalUpdate is a change of the position, which may depend on an entry being taken.
@@ -60,8 +68,8 @@ type journalUpdate struct {
 }
 
 // NewJournalFollower returns a follower of the entries after a position. problem is called by Run with the messages
-// and the failures of journalctl.
-func NewJournalFollower(from JournalPosition, problem func(error)) (*JournalFollower, error) {
+// and the failures of journalctl. singleLines is as in Options.
+func NewJournalFollower(from JournalPosition, singleLines bool, problem func(error)) (*JournalFollower, error) {
 	program, err := exec.LookPath("journalctl")
 	if err == nil && from.Directory != "" {
 		_, err = os.ReadDir(from.Directory)
@@ -74,7 +82,8 @@ func NewJournalFollower(from JournalPosition, problem func(error)) (*JournalFoll
 	scanner := newJournalScanner(journalctl(program), from, updates, problem)
 	from.Since = scanner.start.Since
 	from.Files = maps.Clone(scanner.files)
-	return &JournalFollower{scanner: scanner, updates: updates, position: from}, nil
+	joiner := newJoiner(&Options{MaxText: defaultMaxText, SingleLines: singleLines})
+	return &JournalFollower{scanner: scanner, updates: updates, position: from, joiner: joiner}, nil
 }
 
 // Position returns the position after the entries that have been taken.
@@ -92,52 +101,65 @@ const journalTurn = 20 * time.Millisecond
 
 // Read passes entries as Follower.Read does.
 func (j *JournalFollower) Read(take func(FollowedEntry) Verdict) (more bool) {
-	if j.head == nil && j.following == nil && len(j.updates) == 0 {
+	if len(j.waiting) == 0 && len(j.updates) == 0 {
 		return false
 	}
 
 	end := time.After(journalTurn)
 	for range turnSize {
-		if !j.completeHead(end) {
-			return j.head == nil || len(j.updates) > 0
+		if j.headLength == 0 && !j.completeHead(end) {
+			return time.Since(j.grown) <= 2*journalTurn || len(j.updates) > 0
 		}
-		if e := j.head.entry; e != nil {
-			if verdict := take(*e); verdict != Taken {
+		if j.head != nil {
+			if verdict := take(*j.head); verdict != Taken {
 				return verdict == Full
 			}
 		}
-		for _, update := range j.head.updates {
-			j.position.apply(update)
+		for i := range j.headLength {
+			j.position.apply(&j.waiting[i])
 		}
-		j.head = nil
+		j.waiting = slices.Delete(j.waiting, 0, j.headLength)
+		j.head, j.headLength = nil, 0
 	}
 	return true
 }
 
-// completeHead adds updates to the head until its entry is complete. It reports false if end comes first.
+// completeHead receives updates until the oldest entry is complete, and makes it the head. It reports false if end
+// comes first.
 func (j *JournalFollower) completeHead(end <-chan time.Time) bool {
-	for j.head == nil || j.head.open {
-		if j.following == nil {
-			if j.head != nil && len(j.updates) == 0 && time.Since(j.head.grown) >= quietTime {
-				j.head.open = false
-				break
+	for !j.isOldestComplete() {
+		select {
+		case update := <-j.updates:
+			j.waiting, j.grown = append(j.waiting, update), time.Now()
+			j.received++
+			if update.entry != nil {
+				j.joiner.addOfJournal(&update.entry.Entry)
 			}
-			select {
-			case update := <-j.updates:
-				j.following = &update
-			case <-end:
-				return false
-			}
+		case <-end:
+			return false
 		}
+	}
 
-		if j.head == nil {
-			j.head = newJournalGroup(j.following)
-		} else if !j.head.add(j.following) {
-			break
-		}
-		j.following = nil
+	j.headLength = 1
+	if first := j.waiting[0].entry; first != nil {
+		before := len(j.joiner.queue)
+		j.head = new(*first)
+		j.head.Entry = j.joiner.pop()
+		j.headLength = before - len(j.joiner.queue)
 	}
 	return true
+}
+
+func (j *JournalFollower) isOldestComplete() bool {
+	switch {
+	case len(j.waiting) == 0:
+		return false
+	case j.waiting[len(j.waiting)-1].entry == nil || j.joiner.isReady():
+		return true
+	case len(j.updates) > 0:
+		return false
+	}
+	return time.Since(j.grown) >= quietTime || j.deadline.hasPassed(j.received-int64(len(j.waiting)), j.received)
 }
 
 func (p *JournalPosition) apply(update *journalUpdate) {

@@ -67,7 +67,7 @@ func (f *Follower) resume(t *followed) (*resumedReader, error) {
 	}
 	r.restoreClock(t.Time)
 	r.parts = t.carriedLines()
-	r.container.skipTo(max(t.End, t.StdoutEnd), max(t.End, t.StderrEnd))
+	r.joiner.resumed = new(t.Position)
 	rest := newLines(nil, int(min(max(t.Content.Size-t.Offset, 4<<10), sampleSize)), false)
 	rest.offset, rest.number, rest.skipZeros, rest.binary, rest.cut = t.Offset, t.Line, r.lines.skipZeros, true, true
 	if t.hasEnded() {
@@ -216,7 +216,8 @@ func (r *resumedReader) isPendingComplete() bool {
 	if !r.hasPending() || r.position < r.limit {
 		return false
 	}
-	return !r.expectsMore() || r.cutOff || time.Since(r.of.changed) >= quietTime
+	return !r.expectsMore() || r.cutOff || time.Since(r.of.changed) >= quietTime ||
+		r.of.deadline.hasPassed(r.oldestOffset(), r.lines.offset)
 }
 
 // covers reports whether an entry was taken before.
@@ -230,11 +231,8 @@ func (r *resumedReader) advance(p *Position) {
 	}
 	p.End, p.Offset, p.Time, p.Order = max(p.End, e.End), e.End, e.Time, r.order
 	p.Line = e.Line + bytes.Count(e.Text, []byte{'\n'})
-	if r.pending.Text != nil {
-		p.Offset = min(p.Offset, r.pending.begin)
-	}
-	for _, queued := range r.container.queue {
-		p.Offset = min(p.Offset, queued.begin)
+	if r.hasPending() {
+		p.Offset = min(p.Offset, r.oldestOffset())
 	}
 	for _, part := range r.parts {
 		p.Offset = min(p.Offset, part.begin)
@@ -245,18 +243,5 @@ func (r *resumedReader) advance(p *Position) {
 	if p.Offset > 0 {
 		p.Carried = nil
 	}
-	p.advanceStreams(e)
-}
-
-// advanceStreams notes how far the stream of an entry is ahead of End.
-func (p *Position) advanceStreams(e *Entry) {
-	ends := [...]*int64{stdout: &p.StdoutEnd, stderr: &p.StderrEnd}
-	if e.streamEnd > 0 {
-		*ends[streamIndex(e)] = e.streamEnd
-	}
-	for _, end := range ends {
-		if *end <= p.End {
-			*end = 0
-		}
-	}
+	p.advanceSources(e)
 }

@@ -36,7 +36,10 @@ func (r *Reader) nextOfJournal() (Entry, error) {
 	fields := journalEntry{}
 	found := false
 	for {
-		line, err := r.lines.wait()
+		line, err := r.lines.next()
+		if errors.Is(err, errQuiet) && found {
+			continue
+		}
 		if errors.Is(err, io.EOF) && found {
 			line, err = nil, nil
 		}

@@ -43,13 +43,14 @@ func (r *Reader) addPart(part Entry, role lineRole) {
 	}
 
 	line.Text = r.toUTF8(line.Text)
-	s := r.streamOf(&line)
-	if r.container.add(s, &line, part.begin) {
-		r.guesses.Joined++
+	line.source = stdout
+	if line.Metadata[0].Value == stderr {
+		line.source = stderr
 	}
-	if role == partialLine {
-		s.close() // The rest of a line that was too long must not follow a line feed.
-	}
+	whole := newSourceLine(&line, 0, line.Time)
+	whole.place = part.begin
+	whole.endsEntry = role == partialLine // The rest of a line that was too long must not follow a line feed.
+	r.joiner.add(whole)
 }
 
 // pop returns a line whose last part is missing at the end of the text.

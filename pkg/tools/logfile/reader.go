@@ -30,12 +30,13 @@ type Entry struct {
 	// Object is set if the text is a JSON object.
 	Object bool
 	// Line is the number of its first line, from 1, and End the offset of the entry's end in the decompressed text. If
-	// a container's other stream has begun an entry within this one, End is the beginning of that entry.
+	// another source has begun an entry within this one, End is the beginning of that entry.
 	Line int
 	End  int64
-	// streamEnd is the end of the last line of a container's entry.
+	// source names a container's stream, or the container in a prefix. streamEnd is the end of the entry's last line.
+	source    string
 	streamEnd int64
-	// begin is the offset of the entry's first line, if the text consists of lines.
+	// begin is the offset from which this entry and the later ones can be read again, if the text consists of lines.
 	begin int64
 	// orphan is set for a container's line that lacks its last part. It may have the End of the entry before it.
 	orphan bool
@@ -46,6 +47,9 @@ type Entry struct {
 	// cursor is the place of the entry in the journal of systemd.
 	cursor string
 }
+
+// EndsAfter reports whether the entry has a line that ends beyond an offset.
+func (e *Entry) EndsAfter(offset int64) bool { return max(e.End, e.streamEnd) > offset }
 
 // Options configure a Reader, and what it infers.
 type Options struct {
@@ -61,8 +65,10 @@ type Options struct {
 	// MaxText limits a multiline entry, in bytes; 0 is 256 KiB, what Loki stores as one line.
 	MaxText int
 	// Grows is set if the text is still being written: Next waits for more. An entry is complete when the next one begins,
-	// or after a second without data.
+	// after a second without data, or a few seconds after its first line.
 	Grows bool
+	// SingleLines makes each line an entry with its timestamp. The records of tables and of JSON stay whole.
+	SingleLines bool
 	// Raw makes each line an entry, unchanged and without a timestamp.
 	Raw bool
 	// JoinCrashes makes an exception to Raw: the lines of a crash report are one entry.
@@ -117,9 +123,16 @@ type Reader struct {
 	blank   int   // blank lines after pending
 	report  report
 	parts   partialLines
-	// container has the entries of a container's streams. nested is set for the Reader of one such stream.
-	container container
-	nested    bool
+	// message is the entry before pending, while that is a trace that may belong to it (logged_trace.go).
+	message          Entry
+	blankBeforeTrace int
+	// complete has the entries before these two, until they are returned.
+	complete []Entry
+	// joiner has the waiting lines of containers and of the journal. It is empty while there is a pending entry.
+	joiner joiner
+	// prefixed is set for the output of docker compose logs or kubectl logs.
+	prefixed bool
+	deadline deadline
 	// openRecord has the lines of a table's record whose last cell goes on, and openNumber is the number of the first.
 	openRecord []byte
 	openNumber int
@@ -174,6 +187,7 @@ func NewReader(r io.Reader, opts Options) (*Reader, error) {
 	y, m, d := cmp.Or(opts.firstDay, opts.Latest.In(opts.Zone)).Date()
 	out := &Reader{lines: newLines(text, sampleSize, opts.Grows), opts: opts, clock: clock{zone: opts.Zone, latest: opts.Latest, day: time.Date(y, m, d, 0, 0, 0, 0, time.UTC)}}
 	out.lines.binary = opts.Binary
+	out.joiner = newJoiner(&opts)
 	out.order, out.keyRanks = opts.Order, map[string]int{}
 	out.clock.yearsBack = opts.yearsBack
 	if opts.Grows {
@@ -184,7 +198,7 @@ func NewReader(r io.Reader, opts Options) (*Reader, error) {
 	}
 	if opts.Raw {
 		out.read = out.nextRaw
-		if opts.JoinCrashes {
+		if opts.JoinCrashes && !opts.SingleLines {
 			out.read = out.nextRawOrCrash
 		}
 		return out, nil
@@ -220,13 +234,11 @@ func (r *Reader) detect() error {
 	case formatObjects:
 		r.headed = true
 	case formatJournal:
-		r.read, r.lines.skipZeros = r.nextOfJournal, false
+		r.lines.skipZeros = false
 		return nil
 	case formatText:
 		lines = r.detectLayout(lines)
-	}
-	if r.format == formatCRI || r.format == formatObjects {
-		r.detectStreams(lines)
+		r.prefixed = r.table == nil && hasPrefixes(lines)
 	}
 	return r.detectDates(lines)
 }
@@ -418,9 +430,6 @@ func (r *Reader) object(line []byte) (e Entry, role lineRole, ok bool) {
 	if end := jsonscan.ValueEnd(line, 0); end < 0 || jsonscan.Blanks(line, end) < len(line) {
 		return Entry{}, 0, false
 	}
-	if r.nested { // The runtime has the time, and an object that the program prints is no wrapper.
-		return Entry{Object: true, Text: bytes.Clone(line)}, wholeLine, true
-	}
 	var s logline.Stamp
 	dated := r.objectStamp(line, &s)
 	if dated {
@@ -432,9 +441,10 @@ func (r *Reader) object(line []byte) (e Entry, role lineRole, ok bool) {
 	unwrapped, docker := e.unwrap(line)
 	if !unwrapped {
 		e.Text, e.Metadata = bytes.Clone(line), nil
-	}
-	if !unwrapped || !docker {
 		return e, wholeLine, true
+	}
+	if !docker {
+		return e, journalLine, true
 	}
 	if !bytes.HasSuffix(e.Text, []byte{'\n'}) && (r.dockerLineEnds || len(e.Text) >= dockerPartSize) {
 		return e, partialLine, true
@@ -529,6 +539,7 @@ type Guesses struct {
 // Guesses returns what was inferred so far.
 func (r *Reader) Guesses() Guesses {
 	g := r.guesses
+	g.Joined += r.joiner.joined
 	g.Year, g.Time = r.clock.yearGuessed, r.last == 0 && !r.opts.Raw
 	if r.clock.dayGuessed && !r.clock.restored {
 		g.Day, g.DayNamed = !r.opts.dayNamed, r.opts.dayNamed

@@ -26,6 +26,8 @@ const (
 	// lastPart is a line of a container, or its last part, and partialLine is another part.
 	lastPart
 	partialLine
+	// journalLine is an entry of the journal.
+	journalLine
 )
 
 // nextText returns a line, together with the lines that continue it.
@@ -34,93 +36,176 @@ func (r *Reader) nextText() (Entry, error) {
 		if e, ok := r.nextOverdue(); ok {
 			return e, nil
 		}
-		if r.container.isReady() {
-			return r.container.pop(), nil
+		if len(r.complete) > 0 || r.joiner.isReady() || r.hasPending() && r.isDue(r.oldestOffset()) {
+			e, _ := r.flush()
+			return e, nil
 		}
-		begin := r.lines.offset
-		line, number, err := r.nextRecord()
-		if err != nil {
-			quiet, end := errors.Is(err, errQuiet), errors.Is(err, io.EOF)
-			if e, ok := r.flush(); ok {
-				return e, nil // The next call gets the error again.
-			}
-			if quiet {
-				continue
-			}
-			if e, ok := r.parts.pop(r.lines.offset); ok && end {
-				return e, nil
-			}
-			return Entry{}, err
-		}
-		if r.format != formatCRI { // Its parts may end within a character.
-			line = r.decodeLine(line)
-		}
-		if isBlank(line) {
-			r.blank++
+		err := r.readLine()
+		if err == nil {
 			continue
 		}
 
-		e, role := r.parseLine(line)
-		e.Line, e.begin, e.End = number, begin, r.lines.offset
-		var before Entry
-		if role == lastPart || role == partialLine {
-			r.addPart(e, role)
-			before, _ = r.takePending()
-		} else {
-			r.container.closeAll()
-			before, _ = r.join(e, role)
+		quiet, end := errors.Is(err, errQuiet), errors.Is(err, io.EOF)
+		r.completeAll()
+		if quiet || len(r.complete) > 0 {
+			continue // The next read gets an error again.
 		}
-		if before.Text != nil {
-			return before, nil
+		if e, ok := r.parts.pop(r.lines.offset); ok && end {
+			return e, nil
 		}
+		return Entry{}, err
 	}
+}
+
+// readLine reads a line, and passes it to the joiner if it has a source, or else to the pending entry.
+func (r *Reader) readLine() error {
+	begin := r.lines.offset
+	if r.format == formatJournal {
+		e, err := r.nextOfJournal()
+		if err == nil {
+			e.begin = begin
+			r.joiner.addOfJournal(&e)
+		}
+		return err
+	}
+
+	line, number, err := r.nextRecord()
+	if err != nil {
+		return err
+	}
+	if r.format != formatCRI { // Its parts may end within a character.
+		line = r.decodeLine(line)
+	}
+	if isBlank(line) {
+		r.blank++
+		return nil
+	}
+
+	e, role := r.parseLine(line)
+	e.Line, e.begin, e.End = number, begin, r.lines.offset
+	var prefix linePrefix
+	if r.prefixed {
+		prefix = prefixOf(line)
+	}
+	switch {
+	case role == lastPart || role == partialLine:
+		r.endPending(&e)
+		r.addPart(e, role)
+	case role == journalLine:
+		r.endPending(&e)
+		r.joiner.addOfJournal(&e)
+	case prefix.length > 0:
+		r.endPending(&e)
+		r.addPrefixed(&e, prefix)
+	default:
+		r.takeBack(line)
+		r.join(&e, role)
+	}
+	return nil
 }
 
 func isBlank(line []byte) bool { return len(bytes.TrimSpace(line)) == 0 }
 
-// join adds a line to the pending entry, or makes it the pending entry. In the second case it returns the entry before,
-// if there is one. The lines of a file, and those of each stream of a container, all pass here.
-func (r *Reader) join(line Entry, role lineRole) (before Entry, joined bool) {
+// join adds a line of a plain text to the pending entry, or makes it the pending entry.
+func (r *Reader) join(line *Entry, role lineRole) {
 	var begun report
 	if role == untimedLine || role == continuingLine {
 		text := plain(line.Text, &r.plain)
 		kind := logline.ReportLineOf(text)
-		if r.appendToPending(&line, role == continuingLine || r.belongsToPending(text, kind)) {
+		if r.appendToPending(line, role == continuingLine || r.belongsToPending(text, kind)) {
 			r.report.add(text, kind)
-			return Entry{}, true
+			return
 		}
 		begun = newReport(text, kind)
 		line.Text = bytes.Clone(line.Text)
+		if !r.opts.SingleLines && mayHaveLogged(&r.pending, text, kind) {
+			r.message, r.blankBeforeTrace = r.pending, r.blank
+			r.pending, r.sealed, r.report, r.blank = *line, false, begun, 0
+			return
+		}
 	}
 
-	before, _ = r.takePending()
-	r.pending, r.sealed, r.report = line, role == wholeLine, begun
-	return before, false
+	r.endPending(line)
+	r.pending, r.sealed, r.report = *line, role == wholeLine, begun
 }
 
-// takePending returns the pending entry, which is then complete.
-func (r *Reader) takePending() (Entry, bool) {
-	e := r.pending
-	r.pending, r.blank, r.report = Entry{}, 0, report{}
-	return e, e.Text != nil
+// endPending completes the pending entry, if there is one. next is the line after it, or nil.
+func (r *Reader) endPending(next *Entry) {
+	if r.message.Text != nil && next != nil {
+		r.joinLoggedTrace(next)
+	}
+	if r.message.Text != nil {
+		r.complete, r.message = append(r.complete, r.message), Entry{}
+	}
+	if r.pending.Text != nil {
+		r.complete, r.pending = append(r.complete, r.pending), Entry{}
+	}
+	r.blank, r.report = 0, report{}
 }
 
-// flush returns the oldest entry that waits for more lines, as it is.
+// completeAll completes all entries that wait for more lines.
+func (r *Reader) completeAll() {
+	r.endPending(nil)
+	for !r.joiner.isEmpty() {
+		r.complete = append(r.complete, r.popJoined())
+	}
+}
+
+func (r *Reader) popJoined() Entry {
+	e := r.joiner.pop()
+	if r.prefixed && e.borrowed && e.Time != 0 {
+		r.guesses.Untimed++
+	}
+	return e
+}
+
+// flush returns the oldest entry as it is, even if it waits for more lines.
 func (r *Reader) flush() (Entry, bool) {
-	if len(r.container.queue) > 0 {
-		return r.container.pop(), true
+	if len(r.complete) == 0 && !r.joiner.isEmpty() {
+		return r.popJoined(), true
 	}
-	return r.takePending()
+	if len(r.complete) == 0 {
+		r.endPending(nil)
+	}
+	if len(r.complete) == 0 {
+		return Entry{}, false
+	}
+
+	e := r.complete[0]
+	if len(r.complete) == 1 {
+		r.complete = r.complete[:0] // The usual case needs no allocation.
+	} else {
+		r.complete = r.complete[1:]
+	}
+	return e, true
 }
 
-func (r *Reader) hasPending() bool { return r.pending.Text != nil || len(r.container.queue) > 0 }
+func (r *Reader) hasPending() bool {
+	return r.pending.Text != nil || len(r.complete) > 0 || !r.joiner.isEmpty()
+}
 
-// expectsMore reports whether more lines of the oldest waiting entry are likely. In a text without headers, only a
-// crash has several lines.
+// oldestOffset returns the offset from which the entries that have not been returned can be read again. There must be
+// such an entry.
+func (r *Reader) oldestOffset() int64 {
+	switch {
+	case len(r.complete) > 0:
+		return r.complete[0].begin
+	case !r.joiner.isEmpty():
+		return r.joiner.resumeOffset()
+	case r.message.Text != nil:
+		return r.message.begin
+	}
+	return r.pending.begin
+}
+
+// expectsMore reports whether more lines of the oldest waiting entry are likely. In a plain text without headers, only
+// a crash has several lines.
 func (r *Reader) expectsMore() bool {
-	if len(r.container.queue) > 0 {
-		head := r.container.queue[0]
-		return head.isOpen() && head.stream.text.expectsMore()
+	switch {
+	case len(r.complete) > 0:
+		return false
+	case !r.joiner.isEmpty():
+		return !r.joiner.isReady()
 	}
 	hasHeaders := r.format != formatText || r.last != 0 || r.headed
 	return !r.sealed && (hasHeaders || r.report.begun)
@@ -238,7 +323,7 @@ func (r *Reader) applyNamedZone(line []byte, s *logline.Stamp) {
 
 // belongsToPending reports whether a line without a time is a part of the pending entry.
 func (r *Reader) belongsToPending(line []byte, kind logline.ReportLine) bool {
-	if r.pending.Text == nil || r.sealed {
+	if r.pending.Text == nil || r.sealed || r.opts.SingleLines && !r.isInObject() {
 		return false
 	}
 	if len(line) > 0 && (r.table == nil || !r.table.isRow(line)) {

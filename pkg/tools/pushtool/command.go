@@ -22,6 +22,7 @@ type pushFlags struct {
 	quiet            bool
 	labels, metadata map[string]string
 	input            string
+	join             bool
 	zone, dateOrder  string
 	encodingName     string
 	follow, restart  bool
@@ -57,7 +58,9 @@ func Command() *cli.Command {
 are found without configuration. In a file whose entries begin with a header (a time or a level), a line without a header belongs to
 the entry before it, but a request of an access log is an entry by itself. Where the times end sentences, such as "Log started: TIME", each
 line that is not indented is an entry with the last such time. A crash is an entry by itself, but a trace stays with its warning or error.
-A container's stdout and stderr are joined separately, and so are the lines of a table's record and of a JSON object.
+The lines of a table's record and of a JSON object are joined, too. In the logs of containers, in the journal, and in the saved output of
+docker compose logs and kubectl logs --timestamps, a line is an entry unless it follows at once and is evidently a part of a trace, a crash
+or an object. An entry that the store refuses for its size is sent again in parts.
 The summary names each file, and what was assumed for its times and its encoding.
 Times without a date get the day in the name of the file or of its directory, as in info.2025-03-14.log, or else that of the last change.
 
@@ -108,6 +111,7 @@ func (p *pushFlags) register(set *flag.FlagSet) {
 	set.Func("label", "`NAME=VALUE` of the stream; may be repeated", cli.Pairs(p.labels))
 	set.Func("metadata", "`NAME=VALUE` of structured metadata of each line; may be repeated", cli.Pairs(p.metadata))
 	set.StringVar(&p.input, "input", inputAuto, "`FORM` of the input: log (times are found), raw (each line as it is, at the time of reading), jsonl, or auto: log for files, and for the standard input raw with each crash as one entry")
+	set.BoolVar(&p.join, "join", true, "join the lines of a message, a trace or a crash; with -join=false each line is an entry, and keeps its time")
 	set.StringVar(&p.zone, "timezone", "", "`ZONE` of times that name none, such as Europe/Berlin, UTC or UTC+02:00; default is that of the machine")
 	set.StringVar(&p.dateOrder, "date-order", "", "`ORDER` of dates such as 03/04/2025: dmy, mdy or ymd; needed only where the dates do not tell")
 	set.StringVar(&p.encodingName, "encoding", "", "character `ENCODING` of the input, such as windows-1251, gbk or shift_jis, except for lines in UTF-8; default is UTF-8 or UTF-16, and Windows-1252 for other bytes")

@@ -110,7 +110,15 @@ func (s *pushSource) options(f logfile.Found) logfile.Options {
 
 func (p *pushFlags) options(latest time.Time) logfile.Options {
 	raw := p.input == inputRaw
-	return logfile.Options{Zone: p.location, Order: p.order, Encoding: p.encoding, Latest: latest, Raw: raw, Binary: raw}
+	return logfile.Options{
+		Zone:        p.location,
+		Order:       p.order,
+		Encoding:    p.encoding,
+		Latest:      latest,
+		Raw:         raw,
+		Binary:      raw,
+		SingleLines: !p.join,
+	}
 }
 
 func (s *pushSource) run(ctx context.Context) error {

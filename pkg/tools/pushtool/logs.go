@@ -155,7 +155,7 @@ func (s *pushSource) read(ctx context.Context, c *logConverter, r *logfile.Reade
 		if err != nil {
 			return errors.Join(err, s.send(ctx, items)) // the entries before it are valid
 		}
-		if item.file = c.file; e.End > c.done {
+		if item.file = c.file; e.EndsAfter(c.done) {
 			items = append(items, item)
 		}
 		c.summary.entries++

@@ -20,7 +20,10 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 LEVELS = {"debug", "info", "warn", "error", "crash", "none"}
 SILENCE_LIMIT_SECONDS = 120
-JARS = "slf4j-api logback-core logback-classic servlet-api jetty9-server jetty9-http jetty9-io jetty9-util".split()
+JARS = """
+    slf4j-api logback-core logback-classic log4j-api log4j-core
+    servlet-api jetty9-server jetty9-http jetty9-io jetty9-util
+""".split()
 
 
 @dataclass(eq=False)

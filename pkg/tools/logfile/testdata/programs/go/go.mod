@@ -2,10 +2,14 @@ module example.com/app
 
 go 1.26.8
 
-require go.uber.org/zap v1.28.0
+require (
+	github.com/go-chi/chi/v5 v5.5.0
+	github.com/pkg/errors v0.9.1
+	github.com/sirupsen/logrus v1.10.2
+	go.uber.org/zap v1.28.0
+)
 
 require (
-	github.com/stretchr/testify v1.12.1 // indirect
 	go.uber.org/multierr v1.10.0 // indirect
-	go.yaml.in/yaml/v3 v3.0.5 // indirect
+	golang.org/x/sys v0.13.0 // indirect
 )

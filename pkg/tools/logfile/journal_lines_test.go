@@ -1,6 +1,7 @@
 package logfile
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -14,6 +15,7 @@ import (
 func TestJournalJoinsTheLinesOfACrash(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		j := &JournalFollower{updates: make(chan journalUpdate, 256)}
+		j.joiner = newJoiner(&Options{MaxText: defaultMaxText})
 		j.position.Files = map[string]JournalFilePosition{}
 		var number uint64
 		write := func(pid, text string) {
@@ -37,21 +39,35 @@ func TestJournalJoinsTheLinesOfACrash(t *testing.T) {
 		}
 
 		node, warning := crashReports["Node.js"], "WARN retrying\n"+javaTrace
-		write("7", "INFO up\n"+pythonTrace+"\nstarted\n"+warning+"\n"+node)
+		write("7", "INFO up\n"+pythonTrace)
+		time.Sleep(restartTime)
+		write("7", "started\n"+warning+"\n"+node)
 		write("8", "\tanother process")
 		require.Equal(t, []string{
 			"info INFO up", "error " + pythonTrace, "info started", "warn " + warning, "error " + node,
 			"info \tanother process",
-		}, read(PollInterval, Taken))
+		}, read(2*quietTime, Taken))
 
 		// The position stays before a crash until all of it is taken.
 		before := number
 		write("7", "panic: no user")
-		require.Empty(t, read(2*PollInterval, Taken))
+		require.Empty(t, read(PollInterval, Taken))
 		write("7", "goroutine 1 [running]:")
 		require.NotEmpty(t, read(2*quietTime, Later))
 		require.Equal(t, before, j.Position().Files["a"].Number)
 		require.Equal(t, []string{"error panic: no user\ngoroutine 1 [running]:"}, read(PollInterval, Taken))
 		require.Equal(t, number, j.Position().Files["a"].Number)
 	})
+}
+
+func TestFilesOfTheJournalAreJoined(t *testing.T) {
+	for _, form := range []string{
+		"__REALTIME_TIMESTAMP=%d\n_PID=%s\nMESSAGE=%s\n\n",
+		`{"__REALTIME_TIMESTAMP":"%d","_PID":%q,"MESSAGE":%q}` + "\n",
+	} {
+		wrap := func(at time.Time, pid, line string) string { return fmt.Sprintf(form, at.UnixMicro(), pid, line) }
+		file, want := fileOf(wrap, "7", []string{infoLine, "  step 1", errorLine + "\n" + javaTrace})
+		file += wrap(containerStart, "8", endlessFrame)
+		require.Equal(t, append(want, endlessFrame), textsOf(t, file, Options{}))
+	}
 }

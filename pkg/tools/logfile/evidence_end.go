@@ -1,0 +1,100 @@
+package logfile
+
+import (
+	"time"
+
+	"logstore/pkg/format/logline"
+)
+
+// A traceback looks the same whether a logger has written it or the program has died of it, and nothing marks the end
+// of its message. What follows tells more: a program that has handled an exception logs on, and a dead one is silent.
+
+// maxLastMessage is the number of lines that the message at the end of a traceback can have.
+const maxLastMessage = 40
+
+// length returns the number of the entry's lines. No line that the source writes later counts.
+func (e *evidence) length(lines []*sourceLine) int {
+	var next *sourceLine
+	if e.examined < len(lines) && !lines[e.examined].beginsEntry {
+		next = lines[e.examined]
+	}
+
+	switch {
+	case e.trace != nil && e.sure > e.loggerLines && !e.isTraceOfLogger(lines, next):
+		return e.loggerLines
+	case e.trace == nil && e.doubts && e.endsWithMessage(lines, next):
+		n := e.examined
+		for lines[n-1] != e.last {
+			n--
+		}
+		return n
+	}
+	return e.sure
+}
+
+// isTraceOfLogger reports whether the trace after a message belongs to the message, and so keeps its level.
+func (e *evidence) isTraceOfLogger(lines []*sourceLine, next *sourceLine) bool {
+	mayBePrinted := !e.trace.isIn(stdout)
+	switch {
+	case e.announced:
+		return false
+	case mayBePrinted && !e.head.level().IsError() && !isOneWrite(lines[:e.sure], e.loggerLines+1):
+		return false
+	case e.head.isWarningOrError():
+		mayBeCrash := e.atTop && mayBePrinted && e.trace.seen != 0 && !e.logsOn(lines[0], next)
+		// On a busy machine a crash, too, can look like one write. It must not be hidden in a warning then.
+		return !mayBeCrash || e.head.level().IsError() && isOneWrite(lines[:e.sure], e.sure)
+	case e.logsOn(lines[0], next):
+		return true
+	}
+
+	// Java announces its crashes, but a program may print a trace to stderr and exit. It adds no blank line then.
+	isOfJava := e.trace.kind != logline.ErrorClass && hasQualifiedClass(e.trace.trimmed())
+	endsWithBlank := !e.doubts && e.afterBlank
+	mayBeLastWords := !endsWithBlank && (e.trace.isIn(stderr) || e.trace.seen == 0)
+	return isOfJava && !mayBeLastWords
+}
+
+// logsOn reports whether the program has logged the next line at once after the trace.
+func (e *evidence) logsOn(first, next *sourceLine) bool {
+	switch {
+	case next == nil:
+		return false
+	case e.last.seen != 0 && next.seen != 0:
+		isAlive := next.kind == logline.Traceback || next.kind < logline.Preamble && next.isOfLogger()
+		return isAlive && next.gapAfter(e.last) <= atOnce
+	case first.borrowed || next.borrowed:
+		return false
+	}
+
+	// Whole seconds do not rule out a crash and a restart. That doubt counts unless the program is being debugged.
+	from, to := findClock(first.Text)
+	isPrecise := to-from > len("08:15:01.") || first.Time%int64(time.Second) != 0
+	return time.Duration(next.Time-first.Time).Abs() <= atOnce && (isPrecise || e.head.level() < logline.Info)
+}
+
+// endsWithMessage reports whether the lines in doubt are the rest of the message of which Python has died.
+func (e *evidence) endsWithMessage(lines []*sourceLine, next *sourceLine) bool {
+	mayBeCrash := e.section == afterTraceback && e.atTop && !e.announced && !e.head.isIn(stdout)
+	isSilent := next == nil || next.gapAfter(e.last) > atOnce
+	if !mayBeCrash || !isSilent || e.examined-e.sure > maxLastMessage {
+		return false
+	}
+	// A handler that prints a traceback often adds one indented remark.
+	isRemark := lines[e.sure] == e.last && hasPrefix(e.last.text, " ")
+	return !isRemark || endsWithColon(lines[e.sure-1].text)
+}
+
+// isOneWrite reports whether the first n of some lines may have been written together. The shortest gap of all shows
+// how long the runtime needs for a line.
+func isOneWrite(lines []*sourceLine, n int) bool {
+	shortest, longest := maxGap, time.Duration(0)
+	for i := 1; i < len(lines); i++ {
+		gap := lines[i].gapAfter(lines[i-1])
+		shortest = min(shortest, gap)
+		if i < n {
+			longest = max(longest, gap)
+		}
+	}
+	return longest <= shortest+writeGap
+}

@@ -1,0 +1,65 @@
+package logfile
+
+import (
+	"bytes"
+	"slices"
+
+	"logstore/pkg/format/logline"
+	"logstore/pkg/model"
+)
+
+// addOfJournal adds an entry of the journal, since journald makes an entry of each line that a service prints.
+//
+// The journal is one source, so only entries that directly follow each other are joined. A position in the journal then
+// never lies within a joined entry.
+func (j *joiner) addOfJournal(e *Entry) {
+	line := newSourceLine(e, 0, e.Time)
+	line.ofJournal = true
+	// A sender that passes several lines at once needs no help.
+	line.endsEntry = bytes.IndexByte(e.Text, '\n') >= 0
+	line.beginsEntry = line.endsEntry || j.newest == nil || !hasSameSender(j.newest.Metadata, e.Metadata) ||
+		hasHigherPriority(e, &j.newest.Entry)
+	j.add(line)
+}
+
+// hasHigherPriority reports whether the sender has made an entry an error, but not the entry before it.
+func hasHigherPriority(e, before *Entry) bool {
+	return priorityOf(e).IsError() && !priorityOf(before).IsError() && !logline.DefaultDetector.OfLine(e.Text).IsError()
+}
+
+func priorityOf(e *Entry) logline.Level {
+	if i := slices.IndexFunc(e.Metadata, isLevel); i >= 0 {
+		return logline.LevelOfName([]byte(e.Metadata[i].Value))
+	}
+	return logline.NoLevel
+}
+
+// raiseLevel gives a joined entry the level of its text, if its first line had only the priority info. A later line
+// may name the crash, or have the level.
+func raiseLevel(e *Entry) {
+	if priorityOf(e) != logline.Info {
+		return
+	}
+	if level := logline.DefaultDetector.OfLine(e.Text); level == logline.Warn || level.IsError() {
+		e.Metadata = slices.Clone(e.Metadata)
+		e.Metadata[slices.IndexFunc(e.Metadata, isLevel)].Value = level.String()
+	}
+}
+
+func isLevel(p model.Pair) bool { return p.Name == "level" }
+
+// hasSameSender reports whether two entries differ in no metadata but their levels.
+func hasSameSender(a, b []model.Pair) bool {
+	for {
+		if len(a) > 0 && isLevel(a[0]) {
+			a = a[1:]
+		}
+		if len(b) > 0 && isLevel(b[0]) {
+			b = b[1:]
+		}
+		if len(a) == 0 || len(b) == 0 || a[0] != b[0] {
+			return len(a) == 0 && len(b) == 0
+		}
+		a, b = a[1:], b[1:]
+	}
+}

@@ -1,0 +1,116 @@
+package logfile
+
+import (
+	"bytes"
+	"regexp"
+	"time"
+
+	"logstore/pkg/format/logline"
+)
+
+// docker compose logs and kubectl logs print a prefix before each line of a container: its name, its time, or both.
+//
+//	shop-1  | 2025-03-14T08:15:01.123456789Z text
+//	[pod/shop-1/web] 2025-03-14T08:15:01.123456789Z text
+//
+// Each name is a source. An entry keeps the prefix of its first line, and its other lines lose theirs.
+//
+// A logger's header may look the same. So a line without a prefix is read as in any other text, and may continue the
+// entry before it.
+
+// linePrefix is what precedes the text of a container's line.
+type linePrefix struct {
+	// name is empty if the line has only a time.
+	name []byte
+	time []byte
+	// length is 0 if the line has no prefix.
+	length int
+}
+
+func prefixOf(line []byte) (p linePrefix) {
+	p.name, p.length = composeName(line)
+	if hasPrefix(line, "[pod/") {
+		p.name, _, _ = bytes.Cut(line, []byte{' '})
+		p.length = min(len(p.name)+1, len(line))
+	}
+
+	word, _, _ := bytes.Cut(line[p.length:], []byte{' '})
+	if len(word) >= len("2025-03-14T08:15:01Z") && len(word) <= len(time.RFC3339Nano) && word[4] == '-' &&
+		word[10] == 'T' {
+		p.time, p.length = word, min(p.length+len(word)+1, len(line))
+	}
+	return p
+}
+
+// composeName returns the name in "shop-1  | ", which may have colors, and the length of that prefix.
+func composeName(line []byte) (name []byte, length int) {
+	start := logline.ColorLen(line)
+	end := start
+	for end < len(line) && isKeyByte(line[end]) {
+		end++
+	}
+	rest := bytes.TrimLeft(line[end:], " ")
+	isPadded := end+len(rest) < len(line)
+	if end == start || !isLetter(line[start]) || !isPadded || !hasPrefix(rest, "|") ||
+		logline.LevelOfName(line[start:end]) != logline.NoLevel {
+		return nil, 0
+	}
+
+	rest = rest[1:]
+	rest = bytes.TrimPrefix(rest[logline.ColorLen(rest):], []byte{' '})
+	if start > 0 {
+		rest = bytes.TrimPrefix(rest, []byte("\x1b[0m"))
+	}
+	return line[start:end], len(line) - len(rest)
+}
+
+// hasPrefixes reports whether a sample is the output of docker compose logs or kubectl logs. Many loggers begin their
+// lines with such a time, too. But they seldom write nanoseconds, and write no time before a frame.
+func hasPrefixes(sample [][]byte) bool {
+	lines, prefixed, isEvident := 0, 0, false
+	for _, line := range sample[:min(len(sample), maxVoters)] {
+		if !isBlank(line) {
+			lines++
+		}
+		if p := prefixOf(line); p.length > 0 {
+			prefixed++
+			from, to := findClock(p.time)
+			hasNanoseconds := to-from == len("08:15:01.123456789")
+			isEvident = isEvident || p.name != nil || hasNanoseconds || logline.IsFrame(line[p.length:])
+		}
+	}
+	return isEvident && 2*prefixed >= lines
+}
+
+// addPrefixed passes a line with a prefix on to its source.
+func (r *Reader) addPrefixed(e *Entry, p linePrefix) {
+	var seen int64
+	if p.time != nil {
+		var at time.Time
+		if at.UnmarshalText(p.time) == nil {
+			seen = at.UnixNano()
+		}
+	}
+	if e.borrowed {
+		e.Text = bytes.Clone(e.Text) // See parseLine.
+	}
+	e.source = string(p.name)
+	r.joiner.add(newSourceLine(e, p.length, seen))
+}
+
+// composeStatus matches the lines that Compose itself prints between those of the containers.
+var composeStatus = regexp.MustCompile(`^\S+ exited with code \d+`)
+
+// takeBack completes the entries of the joiner, before a line that has no source. If that line directly follows an
+// entry with a prefix, this entry becomes the pending one.
+func (r *Reader) takeBack(line []byte) {
+	for !r.joiner.isEmpty() {
+		e := r.popJoined()
+		isLast := r.joiner.isEmpty() && e.streamEnd == r.joiner.newest.End
+		if r.prefixed && isLast && !composeStatus.Match(line) {
+			r.pending, r.sealed = e, false
+		} else {
+			r.complete = append(r.complete, e)
+		}
+	}
+}
