@@ -11,6 +11,7 @@ import (
 // The answer to a push names each reason for a refusal once, with the first entry or stream and with their number.
 var (
 	reasonCount = regexp.MustCompile(`(?:^|; )(\d+) errors like: `)
+	maxLineSize = regexp.MustCompile(`[Mm]ax entry size '(\d+)' bytes exceeded`)
 	tooNew      = regexp.MustCompile(`has timestamp too new: ([\dTZ:+-]+)`)
 	tooOld      = regexp.MustCompile(
 		`(?:too old: \S+ oldest acceptable timestamp is:|first period of schema_config begins at) ([\dTZ:+-]+)`)
@@ -28,6 +29,16 @@ func (e *StatusError) DefersStreams() bool {
 func (e *StatusError) RefusesAll(streams int) bool {
 	counts := reasonCount.FindAllStringSubmatch(e.Message, 2)
 	return e.Stored <= 0 && len(counts) == 1 && counts[0][1] == strconv.Itoa(streams)
+}
+
+// MaxLineSize returns the size of the longest line that the store takes, if it has refused a longer one.
+func (e *StatusError) MaxLineSize() (size int, ok bool) {
+	m := maxLineSize.FindStringSubmatch(e.Message)
+	if m == nil || !e.RejectsLines() {
+		return 0, false
+	}
+	size, err := strconv.Atoi(m[1])
+	return size, err == nil
 }
 
 // OldestAccepted returns the oldest time that the store takes, rounded down to a second, if it has refused older lines.

@@ -61,6 +61,10 @@ func (s *shipper) settle(ctx context.Context, parcels []*parcel) error {
 			return nil
 		}
 	}
+	if refused != nil && s.queueParts(parcels, refused) {
+		s.save()
+		return nil
+	}
 
 	if err := s.count(request, err); err != nil {
 		return err

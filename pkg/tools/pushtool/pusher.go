@@ -43,6 +43,9 @@ type pusher struct {
 	summaries               pushSummaries
 	stored, bytes, requests int
 	refused                 refusals
+	// parts has the recent parts of entries that were too large.
+	parts       map[partIdentity]bool
+	toldCutting bool
 }
 
 func newPusher(p *pushFlags, cl *client.Client, io *cli.IO) *pusher {
@@ -210,6 +213,11 @@ func (p *pusher) send(ctx context.Context, streams []wire.PushStream) error {
 				return err
 			}
 			return p.send(ctx, b)
+		}
+	}
+	if refused != nil {
+		if sent, err := p.sendInParts(ctx, streams, refused); sent {
+			return err
 		}
 	}
 	return p.count(streams, err)
