@@ -3,6 +3,7 @@ package config
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"reflect"
 	"time"
 
@@ -42,6 +43,9 @@ func (c *Config) CheckUsers() error {
 	}
 	s := c.Users()
 	text, err := s.Read()
+	if os.IsNotExist(err) && !filepath.IsAbs(s.Name) {
+		err = fmt.Errorf("%w (the path is relative to the working directory, not to the configuration file)", err)
+	}
 	if err == nil {
 		var users auth.File
 		if users, err = s.Parse(text); err == nil {

@@ -62,7 +62,7 @@ func newDecoder(file string) *decoder {
 
 func (d *decoder) fail(n *yaml.Node, path, format string, args ...any) {
 	if len(d.errs) == maxErrors {
-		format, args, path = "there are more mistakes after this one", nil, ""
+		format, args, path = "there are more errors after this one", nil, ""
 	}
 	if len(d.errs) > maxErrors {
 		return
@@ -151,7 +151,7 @@ func (d *decoder) pairs(n *yaml.Node, path string, do func(name string, key, val
 		if k.Kind != yaml.ScalarNode {
 			d.fail(k, path, "a key must be a plain word")
 		} else if first := seen[k.Value]; first != nil {
-			d.fail(k, joinPath(path, k.Value), "the key stands twice, first in line %d", first.Line)
+			d.fail(k, joinPath(path, k.Value), "duplicate key, first in line %d", first.Line)
 		} else {
 			seen[k.Value] = k
 			do(k.Value, k, n.Content[i+1])

@@ -33,8 +33,33 @@ func (c *Config) orphanedPeriods() string {
 		return ""
 	}
 	first, last := slices.MinFunc(left, time.Time.Compare), slices.MaxFunc(left, time.Time.Compare)
-	return fmt.Sprintf("the directory %s has logs from %s to %s, and schema_config looks for those days elsewhere: no query finds them. A period with object_store: filesystem "+
-		"that begins on the first of these days shows them, if the next period begins after the last", dir, first.Format(time.DateOnly), last.Format(time.DateOnly))
+
+	// Only the other store knows whether it has a copy, and loading a configuration opens no store.
+	warning := fmt.Sprintf("the directory %s has logs from %s to %s, and schema_config looks for those days "+
+		"elsewhere. Unless logstore migrate has copied them, run it, or add a period with object_store: filesystem "+
+		"for these days", dir, first.Format(time.DateOnly), last.Format(time.DateOnly))
+	if !c.storesIn(dir) {
+		warning += ". Once the store runs on a verified copy, move the directory away: " +
+			"retention and deletion no longer reach it"
+	}
+	return warning
+}
+
+// storesIn reports whether the configuration keeps logs, delete requests or rules in a directory or below it.
+func (c *Config) storesIn(dir string) bool {
+	inside := func(o ObjectStore) bool {
+		rel, err := filepath.Rel(dir, o.Directory)
+		return o.Directory != "" && (err != nil || filepath.IsLocal(rel))
+	}
+	names := append(c.Schema.stores(),
+		c.Storage.BoltDBShipper.SharedStore, c.Storage.TSDBShipper.SharedStore, c.Compactor.DeleteRequestStore)
+	for _, name := range names {
+		if o, err := c.ObjectStore(name); err == nil && inside(o) {
+			return true
+		}
+	}
+	rules, _, err := c.RulerStore()
+	return err == nil && inside(rules)
 }
 
 // leadsTo reports whether the period of a day uses a directory.

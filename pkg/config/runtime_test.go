@@ -57,7 +57,7 @@ func TestBadOverrides(t *testing.T) {
 	f("override: {}", "o.yaml:1:1: override: unknown key, did you mean overrides?")
 	f("# the wrong file\nruntime_config: {file: o.yaml}\nserver: {}\nlimits_config: {}",
 		"o.yaml:3:1: server: this is a key of the main configuration file: a runtime file has the limits of single tenants, below overrides")
-	f("overrides: {a: {}, a: {}}", "o.yaml:1:20: overrides.a: the key stands twice, first in line 1")
+	f("overrides: {a: {}, a: {}}", "o.yaml:1:20: overrides.a: duplicate key, first in line 1")
 }
 
 func newRuntime(t *testing.T, period time.Duration, files ...string) (*Runtime, *limits.Overrides, *lockedLog) {

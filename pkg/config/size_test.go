@@ -58,7 +58,7 @@ func TestLongFiles(t *testing.T) {
 	f(load, "memberlist:\n  join_members:", "  - h#:7946", "")
 	f(load, "bloom_build:", "  a#: {b: {c: {d: 1}}}", "")
 	f(load, "auth_enabled: false", "serve#: 1", "did you mean server?")
-	f(load, "auth_enabled: false", "auth_enabled: false", "the key stands twice")
+	f(load, "auth_enabled: false", "auth_enabled: false", "duplicate key")
 	f(load, "limits_config:", "  ingestion_rate_m#: 1", "did you mean ingestion_rate_mb?")
 	f(overrides, "overrides:", "  t#: {ingestion_rate_mb: 7, retention_stream: [{selector: '{a=\"#\"}', period: 24h, priority: 1}]}", "")
 	f(overrides, "overrides:", "  t#: {ingestion_rate_m: 7}", "did you mean ingestion_rate_mb?")

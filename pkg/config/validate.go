@@ -182,6 +182,10 @@ func (c *Config) warnings(isSet func(path string) bool) []string {
 	if gossip && c.Storage.usesDirectory(c) {
 		warn("the ring has several members, and the object store is a directory: all members must share it")
 	}
+	if gossip && c.onlyDeletesUseDirectory() {
+		warn("compactor.delete_request_store is a directory: members that do not share it show deleted lines. " +
+			"Save the output of logstore delete list for each member, remove the key, and repeat any missing request")
+	}
 	if !c.Compactor.RetentionEnabled && (c.Limits.RetentionPeriod > 0 || len(c.Limits.RetentionStream) > 0) {
 		warn("limits_config.retention_period and retention_stream delete nothing while compactor.retention_enabled is false")
 	}
@@ -202,6 +206,12 @@ func (c *Config) warnings(isSet func(path string) bool) []string {
 		warn("ruler.enable_sharding with ruler.ring in memory: each member would evaluate all rules; they are shared by the members' ring")
 	}
 	return w
+}
+
+// onlyDeletesUseDirectory reports whether delete requests are kept in a directory although all logs are in buckets.
+func (c *Config) onlyDeletesUseDirectory() bool {
+	store, err := c.ObjectStore(c.Compactor.DeleteRequestStore)
+	return err == nil && store.Kind == KindFilesystem && !c.Storage.usesDirectory(c)
 }
 
 func (s *Storage) usesDirectory(c *Config) bool {

@@ -127,7 +127,9 @@ func (s *Settings) checkSchemaHistory(now time.Time) error {
 		}
 		if is == nil || then.String() != is.String() {
 			return fmt.Errorf("there are logs from %s on that were written with %s, and would no longer be found. Leave that period as it was, and let the new one begin "+
-				"tomorrow (from: %s). If the logs were moved or are not wanted, remove the file %s", d.Format(time.DateOnly), then, today.Add(day).Format(time.DateOnly), s.schemaHistoryFile())
+				"tomorrow (from: %s), or copy the logs with logstore migrate. "+
+				"If the logs were moved or are not wanted, remove the file %s",
+				d.Format(time.DateOnly), then, today.Add(day).Format(time.DateOnly), s.schemaHistoryFile())
 		}
 	}
 	return nil

@@ -45,7 +45,7 @@ func copyRequests(
 	}
 	if len(requests) > 0 && from.cfg.Compactor.RetentionEnabled && !to.cfg.Compactor.RetentionEnabled {
 		return 0, fmt.Errorf("%s cannot go along, and deleted lines could come back: the new configuration has no "+
-			"delete requests; set compactor.retention_enabled and compactor.delete_request_store",
+			"delete requests; set compactor.retention_enabled",
 			plural(int64(len(requests)), "delete request"))
 	}
 	source, _ := from.buckets.State() // requestsOf has opened it.

@@ -111,8 +111,10 @@ func (c *check) run(ctx context.Context, io *cli.IO, args []string) error {
 	switch err := io.Result(c.json, r, r.write); {
 	case err != nil:
 		return err
-	case len(e.Errors) > 0:
-		return cli.Usagef("%s: the store would not start: %d mistakes", args[0], len(e.Errors))
+	case len(e.Errors) == 1:
+		return cli.Usagef("%s: the store would not start: 1 error", args[0])
+	case len(e.Errors) > 1:
+		return cli.Usagef("%s: the store would not start: %d errors", args[0], len(e.Errors))
 	}
 	return cli.Findings(nil, failed, "%d of %d tries failed", failed, len(r.Tried))
 }

@@ -24,12 +24,12 @@ func deleteCommand() *cli.Command {
 func explainDelete(err error) error {
 	var refused *client.StatusError
 	if errors.As(err, &refused) && refused.Status == http.StatusNotFound && strings.Contains(refused.Message, "page not found") {
-		return errors.New("the store takes no delete requests: set compactor.retention_enabled and compactor.delete_request_store in its configuration")
+		return errors.New("the store takes no delete requests: set compactor.retention_enabled in its configuration")
 	}
 	return err
 }
 
-const deleteHelp = "The store must have delete requests enabled: compactor.retention_enabled and compactor.delete_request_store.\n\n"
+const deleteHelp = "The store must have delete requests enabled: compactor.retention_enabled.\n\n"
 
 func deleteListCommand() *cli.Command {
 	var c conn
