@@ -16,4 +16,3 @@ limits_config:
 #   retention_period: 30d
 # compactor:
 #   retention_enabled: true
-#   delete_request_store: filesystem

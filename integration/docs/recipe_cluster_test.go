@@ -19,7 +19,7 @@ func growToThree(r *recipe) {
 	r.run(codeBlocks(r.T, alertsPage, errorsRecipe)[0])
 	r.stop()
 	r.run("cp logstore.yaml old.yaml")
-	r.merge(startS3(r, codeBlocks(r.T, recipesPage, s3Recipe)[0]))
+	r.merge(startS3(r, codeBlocks(r.T, recipesPage, s3Recipe)[1]))
 	r.run(r.next())
 	r.configure(r.next("logs-1, logs-2, logs-3", "'127.0.0.1:7946', '127.0.0.1:7947', '127.0.0.1:7948'"))
 	config, err := os.ReadFile(filepath.Join(r.store.Dir, "logstore.yaml"))

@@ -51,6 +51,7 @@ func startS3(r *recipe, settings string) string {
 }
 
 func storeInS3(r *recipe) {
+	r.next() // TestPackagedRecipes gives the key to the service.
 	r.configure(startS3(r, r.next()))
 	r.store.Start()
 	r.push("app=shop", time.Minute, "order paid")
@@ -85,11 +86,11 @@ func backUp(r *recipe) {
 	r.run(codeBlocks(r.T, alertsPage, errorsRecipe)[0])
 	harness.Request(r.T, r.store, "PUT", saved, `{"name":"payments","query":"paid"}`, 204)
 	r.stop()
-	r.run(r.next())
+	r.run(r.next("-C / var/lib/logstore etc/logstore", "data *.yaml"))
 
 	r.run("rm -r data *.yaml; mkdir restored")
 	r.store.Dir = filepath.Join(r.store.Dir, "restored")
-	require.Contains(r, r.run(r.next()), "no problem found")
+	require.Contains(r, r.run(r.next("~/", "../", " -C /", "")), "no problem found")
 	r.store.Start()
 	out := r.run("logstore query paid; logstore rules list")
 	require.Contains(r, out, "order paid")
@@ -107,6 +108,7 @@ func upgrade(r *recipe) {
 	r.store.Bin = filepath.Join(r.bin, "logstore")
 	r.run(fmt.Sprintf("mv %q .", r.store.Bin))
 
+	r.next() // TestPackagedRecipes installs the package.
 	r.run(r.next("/usr/local/bin", r.bin))
 	r.store.Launch()
 	r.run(r.next())

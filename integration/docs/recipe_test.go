@@ -2,11 +2,11 @@ package docs
 
 import (
 	"context"
-	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -25,6 +25,26 @@ const (
 	patience = 3 * time.Minute
 )
 
+// These are the headings that several tests use.
+const (
+	changeRecipe    = "Change a setting"
+	retentionRecipe = "Keep logs for 30 days"
+	sizeRecipe      = "Limit the size"
+	passwordsRecipe = "Add passwords or sign-in"
+	tlsRecipe       = "Enable TLS"
+	growRecipe      = "Grow from one process to three"
+	backupRecipe    = "A single store"
+	exportRecipe    = "Export all logs"
+	upgradeRecipe   = "Upgrade"
+)
+
+const packagedBucket = "/var/lib/logstore/chunks"
+
+// withoutPackages changes a block as the recipes say for a store that no package has installed.
+var withoutPackages = strings.NewReplacer(
+	"/etc/logstore/", "", "/var/lib/logstore", "data", "chgrp logstore", ":", "~/", "",
+)
+
 // recipe is a section of the recipes, with a store that has the README's first configuration.
 type recipe struct {
 	*testing.T
@@ -33,7 +53,7 @@ type recipe struct {
 	store  *harness.Process
 	// bin is the first directory of the commands' PATH.
 	bin    string
-	config map[string]any
+	config string
 }
 
 // codeBlocks returns the code blocks of a page's section.
@@ -53,14 +73,16 @@ func codeBlocks(t *testing.T, page, heading string) (blocks []string) {
 // recipes are the tests of the sections that follow the README's first configuration, by page and heading.
 var recipes = map[string]map[string]func(*recipe){
 	recipesPage: {
-		"Keep logs for 30 days":          keepLogs,
-		s3Recipe:                         storeInS3,
-		"Grow from one process to three": growToThree,
+		retentionRecipe: keepLogs,
+		s3Recipe:        storeInS3,
+		growRecipe:      growToThree,
 		"Ship a host's files, journal and Docker logs": shipHost,
 		"Send from an OpenTelemetry SDK":               sendFromSDK,
 		slackRecipe:                                    alertInSlack,
-		"Add passwords or sign-in":                     signIn,
-		"Upgrade":                                      upgrade,
+		passwordsRecipe:                                signIn,
+		"Monitor the store":                            monitor,
+		exportRecipe:                                   exportLogs,
+		upgradeRecipe:                                  upgrade,
 	},
 	alertsPage: {
 		errorsRecipe:                      alertOnErrors,
@@ -69,11 +91,12 @@ var recipes = map[string]map[string]func(*recipe){
 	},
 	retentionPage: {
 		"Different retentions by stream": hastily(retainByStream),
+		sizeRecipe:                       limitSize,
 		"Undo an expiry":                 hastily(undoExpiry),
 		"Remove one customer's lines":    hastily(removeCustomer),
 	},
 	"docs/performance.md": {"Find out why a query is slow": explainQuery},
-	backupPage:            {"A single store": backUp},
+	backupPage:            {backupRecipe: backUp},
 }
 
 // TestRecipes follows each recipe in a network of its own, so that the ports are those of the page. A page fails if
@@ -84,6 +107,9 @@ func TestRecipes(t *testing.T) {
 		tested := 0
 		if page == backupPage {
 			tested = len(rehearsedSections)
+		}
+		if page == recipesPage {
+			tested = 3 // Only TestPackagedRecipes follows changeRecipe and tlsRecipe.
 		}
 		for heading, test := range tests {
 			tested += len(codeBlocks(t, page, heading))
@@ -106,7 +132,6 @@ func newRecipe(t *testing.T, page, heading string) *recipe {
 		blocks: codeBlocks(t, page, heading),
 		store:  harness.NewBareProcess(t, t.TempDir(), "-config.file=logstore.yaml"),
 		bin:    t.TempDir(),
-		config: map[string]any{},
 	}
 	r.store.URL = "http://localhost:3100"
 	r.store.Env = []string{"PATH=" + r.bin + ":" + os.Getenv("PATH"), "XDG_STATE_HOME=" + t.TempDir(), "TZ=UTC"}
@@ -124,7 +149,7 @@ func (r *recipe) next(pairs ...string) string {
 	for i := 0; i < len(pairs); i += 2 {
 		require.Contains(r, block, pairs[i])
 	}
-	return strings.NewReplacer(pairs...).Replace(block)
+	return withoutPackages.Replace(strings.NewReplacer(pairs...).Replace(block))
 }
 
 // configure merges settings into the blocks of logstore.yaml, and checks the file.
@@ -137,22 +162,49 @@ func (r *recipe) configure(text string) {
 // merge is configure without the check.
 func (r *recipe) merge(text string) {
 	r.Helper()
-	var settings map[string]yaml.Node
-	require.NoError(r, yaml.Unmarshal([]byte(text), &settings))
-	for key, value := range settings {
-		var block map[string]yaml.Node
-		if value.Decode(&block) != nil {
-			r.config[key] = &value
-		} else if known, ok := r.config[key].(map[string]yaml.Node); ok {
-			maps.Copy(known, block)
+	r.config = mergedYAML(r.T, r.config, text)
+	r.write("logstore.yaml", r.config)
+}
+
+// mergedYAML returns a configuration with settings merged into its blocks.
+func mergedYAML(t *testing.T, config, settings string) string {
+	t.Helper()
+	if config == "" {
+		return settings
+	}
+	var into, from yaml.Node
+	require.NoError(t, yaml.Unmarshal([]byte(config), &into))
+	require.NoError(t, yaml.Unmarshal([]byte(settings), &from))
+	mergeNodes(into.Content[0], from.Content[0])
+	merged, err := yaml.Marshal(&into)
+	require.NoError(t, err)
+	return string(merged)
+}
+
+func mergeNodes(into, from *yaml.Node) {
+	if into.Kind != yaml.MappingNode {
+		*into = *from
+		return
+	}
+	values := map[string]*yaml.Node{}
+	for pair := range slices.Chunk(into.Content, 2) {
+		values[pair[0].Value] = pair[1]
+	}
+	for pair := range slices.Chunk(from.Content, 2) {
+		if value := values[pair[0].Value]; value != nil {
+			mergeNodes(value, pair[1])
 		} else {
-			r.config[key] = block
+			into.Content = append(into.Content, pair...)
 		}
 	}
+}
 
-	merged, err := yaml.Marshal(r.config)
-	require.NoError(r, err)
-	r.write("logstore.yaml", string(merged))
+// checkoutFile returns the text of a file of the repository.
+func checkoutFile(t *testing.T, name string) string {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join(harness.Root, name))
+	require.NoError(t, err)
+	return string(text)
 }
 
 // write writes a file below the store's directory.

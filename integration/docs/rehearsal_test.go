@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"logstore/integration/harness"
 )
 
 // rehearsedSections are the sections of the page on backups, by their marks in the script of the rehearsal.
@@ -25,6 +27,7 @@ func TestRehearsal(t *testing.T) {
 		require.Contains(t, script, mark)
 		script = strings.Replace(script, mark, codeBlocks(t, backupPage, heading)[0], 1)
 	}
+	script = harness.Expand(script, packagedBucket, "bucket", "~/backup", "backup")
 
 	dir := t.TempDir()
 	out := inOwnNetwork(t, dir, "set -e\n"+withBinary(t, dir, script))

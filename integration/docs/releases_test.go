@@ -31,7 +31,7 @@ func TestManualNamesNoRelease(t *testing.T) {
 	t.Parallel()
 	for name, page := range documents(t) {
 		inManual := name == "README.md" || strings.HasPrefix(name, "docs/") || strings.HasPrefix(name, "deploy/")
-		aboutReleases := name == "docs/upgrade.md" || name == "docs/formats.md"
+		aboutReleases := strings.HasPrefix(name, "docs/upgrade") || name == "docs/formats.md"
 		if !inManual || aboutReleases {
 			continue
 		}
