@@ -29,14 +29,14 @@ var clouds = []cloud{
 	{"gcs", func(t testing.TB, buckets ...string) (string, func(string) string) {
 		s := testservers.StartFakeGCS(t, buckets...)
 		return s.Address, func(bucket string) string {
-			return "{bucket_name: " + bucket + ", endpoint: 'http://{{CLOUD}}', request_timeout: 1s}"
+			return "{bucket_name: " + bucket + ", endpoint: 'http://{{CLOUD}}'}"
 		}
 	}},
 	{"azure", func(t testing.TB, buckets ...string) (string, func(string) string) {
 		s := testservers.StartAzurite(t, buckets...)
 		connection := strings.Replace(s.ConnectionString(), s.Address, "{{CLOUD}}", 1)
 		return s.Address, func(bucket string) string {
-			return "{container_name: " + bucket + ", connection_string: '" + connection + "', request_timeout: 1s}"
+			return "{container_name: " + bucket + ", connection_string: '" + connection + "'}"
 		}
 	}},
 }
@@ -148,7 +148,10 @@ func TestCrashOnClouds(t *testing.T) {
 	onClouds(t, "gcs", func(t *testing.T, on cloud) {
 		address, settings := on.start(t, "chunks")
 		proxy := faultproxy.Start(t, address, 1)
-		config := on.instead(harness.OnS3, settings("chunks"))
+		// The proxy lets some requests hang. The other tests keep the default timeout: an emulator on a busy machine takes
+		// over a second for the requests of three members, and then every attempt would time out.
+		impatient := strings.TrimSuffix(settings("chunks"), "}") + ", request_timeout: 1s}"
+		config := on.instead(harness.OnS3, impatient)
 		dir := t.TempDir()
 		p := harness.NewProcess(t, dir, "-config.file="+harness.WriteConfig(t, dir, config, "{{CLOUD}}", proxy.Address))
 		w := harness.NewWorkload(4)
