@@ -146,6 +146,12 @@ func TestDoubtChangesNothingUntilItIsSettled(t *testing.T) {
 			put(t, next, "of-loki")
 		}, "", []string{"a", "of-loki"}},
 		{"the state is in old, but next has state of its own", func(t *testing.T, m *member, old, next *server) {
+			m.restart(old)
+			m.put("a")
+			// The keys are the same, so only the contents show that a move would overwrite something.
+			require.NoError(t, next.Put(t.Context(), kind.Prefix+"a", []byte("b")))
+		}, "next", []string{"a"}},
+		{"the state is in old, but next has state of its own", func(t *testing.T, m *member, old, next *server) {
 			m.restart(next)
 			m.restart(old, next)
 			m.put("a")
