@@ -65,7 +65,7 @@ func TestPinsOfALongQueryAreBounded(t *testing.T) {
 	require.Equal(t, d.Bytes(), occupied(d.dir))
 }
 
-func TestReleasedRecordsArePoisonedUnderTheRaceDetector(t *testing.T) {
+func TestReleasedRecordsArePoisonedOnlyInCheckingBuilds(t *testing.T) {
 	var pins Pins
 	d := newSmallRing(t)
 	defer d.Clear()
