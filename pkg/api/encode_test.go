@@ -80,7 +80,7 @@ func TestSmallAnswersAreCheap(t *testing.T) {
 // TestLargeAnswersStream encodes results of tens of megabytes and checks that they are written in chunks, and that the
 // memory that the encoder allocates does not depend on their size.
 func TestLargeAnswersStream(t *testing.T) {
-	testshort.Skip(t)
+	testshort.SkipMeasurement(t)
 	line := strings.Repeat("a line of a log, \"quoted\"\t", 40)
 	var streams engine.Streams
 	for range 20 {

@@ -152,7 +152,7 @@ func TestRedisSlowWithValues(t *testing.T) {
 // TestRedisLargeValuesSideBySide reads many values of a megabyte concurrently over a link of one gigabit. If all were
 // requested at once, all would be late.
 func TestRedisLargeValuesSideBySide(t *testing.T) {
-	testshort.Skip(t)
+	testshort.SkipMeasurement(t)
 	var log lockedLog
 	f := &fakeRedis{value: seal("key", make([]byte, 1<<20)), lc: time.Second / 120 / 16}
 	runFake(t, f, &log, func(t *testing.T, r *Redis) {

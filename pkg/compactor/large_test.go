@@ -17,6 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/integration/harness/needs"
+	"logstore/internal/testshort"
 	"logstore/pkg/format/boltindex"
 	"logstore/pkg/format/schema"
 	"logstore/pkg/limits"
@@ -36,9 +37,7 @@ const (
 
 // TestLargeDay compacts a day with many files, and checks how much memory that takes.
 func TestLargeDay(t *testing.T) {
-	if testing.Short() {
-		t.Skip("takes much CPU time, and has no concurrency that the short tests lack")
-	}
+	testshort.SkipMeasurement(t)
 	files, chunks := largeFiles/20, largeChunks/20
 	if os.Getenv("LOGSTORE_SOAK") != "" {
 		files, chunks = largeFiles, largeChunks

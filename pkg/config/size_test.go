@@ -10,14 +10,14 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"logstore/internal/testshort"
 )
 
 // TestLongFiles reads files with many items of one kind: ten times as many take about ten times the memory, also if they are
 // invalid.
 func TestLongFiles(t *testing.T) {
-	if testing.Short() {
-		t.Skip("takes much CPU time, and has no concurrency that the short tests lack")
-	}
+	testshort.SkipMeasurement(t)
 	file := filepath.Join(t.TempDir(), "config.yaml")
 	load := func(text string) error {
 		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))

@@ -16,7 +16,7 @@ import (
 
 // TestManyStreams counts lines of ten times as many streams, and checks that this takes about ten times the memory.
 func TestManyStreams(t *testing.T) {
-	testshort.Skip(t)
+	testshort.SkipMeasurement(t)
 	cfg := testConfig(t.TempDir())
 	cfg.MemoryLimit, cfg.HeadLimit = 1<<30, 1<<30
 	n := start(t, cfg, newMemStore(), nil)

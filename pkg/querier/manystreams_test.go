@@ -20,7 +20,7 @@ import (
 // TestManyStreams requests volumes and counts lines of ten times as many streams, half of which are in two sources:
 // that takes about ten times the memory.
 func TestManyStreams(t *testing.T) {
-	testshort.Skip(t)
+	testshort.SkipMeasurement(t)
 	ctx := tenant.Inject(t.Context(), "acme")
 	// f measures the memory of ask, which returns ten for each stream.
 	f := func(name string, ask func(q *querier.Querier) int64) {

@@ -129,7 +129,7 @@ func TestWaitingVolumeHoldsNoMemory(t *testing.T) {
 // TestVolumeReusesItsSteps checks that many streams with many steps make little garbage. A collector that is short of
 // CPU time cannot keep up with a gigabyte a second, and the process then outgrows its memory limit.
 func TestVolumeReusesItsSteps(t *testing.T) {
-	testshort.Skip(t)
+	testshort.SkipMeasurement(t)
 	const streams, steps = 2000, 10_000
 	src := enginetest.New(enginetest.Options{})
 	for i := range streams {

@@ -228,7 +228,7 @@ func TestDecodedCacheOfManyFiles(t *testing.T) {
 // TestRowCacheKeepsWhatFilesKnow looks up one and ten times as many streams in ten files each: the cached rows take about ten
 // times the memory, and a lookup of all of them makes about ten times the allocations.
 func TestRowCacheKeepsWhatFilesKnow(t *testing.T) {
-	testshort.Skip(t)
+	testshort.SkipMeasurement(t)
 	measure := func(streams int) (bytes int64, allocs float64) {
 		w := newWorld(t)
 		for n := range 10 {

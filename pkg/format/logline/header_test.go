@@ -6,6 +6,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"logstore/internal/testshort"
 )
 
 // describe returns the fields of a header other than time and message.
@@ -199,9 +201,7 @@ func TestTruncatedLines(t *testing.T) {
 }
 
 func TestNoAllocations(t *testing.T) {
-	if testing.Short() {
-		t.Skip("counts allocations")
-	}
+	testshort.SkipMeasurement(t)
 	var lines [][]byte
 	for _, c := range headers {
 		lines = append(lines, []byte(strings.Replace(c.line, "▸", "", 1)))

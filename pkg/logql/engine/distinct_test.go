@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/internal/membudget"
+	"logstore/internal/testshort"
 )
 
 // distinctWorkers returns the accumulators of two workers, for a query with a memory limit.
@@ -62,9 +63,7 @@ func TestDistinctAgainstSets(t *testing.T) {
 }
 
 func TestDistinctOfMillions(t *testing.T) {
-	if testing.Short() {
-		t.Skip("counts allocations")
-	}
+	testshort.SkipMeasurement(t)
 	for values, tolerance := range map[int]float64{1_000_000: 0, 10_000_000: 0.025} {
 		b := newBuckets(steps{start: 1000, step: 1, n: 1}, 100, 0)
 		workers := distinctWorkers(8 << 30)

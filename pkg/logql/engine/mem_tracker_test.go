@@ -21,7 +21,7 @@ import (
 
 // TestRefusedInTime runs queries that expand small data, and measures what they allocate until they are refused.
 func TestRefusedInTime(t *testing.T) {
-	testshort.Skip(t)
+	testshort.SkipMeasurement(t)
 	src := enginetest.New(enginetest.Options{BlockEntries: 5000, ChunkEntries: 50_000})
 	const n, bound = 20_000, 4 << 20
 	for i := range n {

@@ -50,7 +50,7 @@ func TestStreamsShareTheRegexpsOfTemplates(t *testing.T) {
 // TestStagesTakeBoundedMemory runs stages that expand small data together: a result that would be too long is an
 // error, and is not built.
 func TestStagesTakeBoundedMemory(t *testing.T) {
-	testshort.Skip(t)
+	testshort.SkipMeasurement(t)
 	run := func(stages string, failed bool) {
 		t.Helper()
 		p := build(t, stages)
@@ -113,7 +113,7 @@ func TestNobodyWaits(t *testing.T) {
 // TestStreamsKeepLittle runs a large text through many Streams, and checks that they do not retain it: the engine may
 // keep them for later lines.
 func TestStreamsKeepLittle(t *testing.T) {
-	testshort.Skip(t)
+	testshort.SkipMeasurement(t)
 	p := build(t, "| line_format `{{ repeat 100000 __line__ }}` | line_format `{{__line__}}{{__line__}}` "+
 		"| label_format a=`{{__line__}}`, b=`{{ __line__ | upper }}`")
 	heap := func() uint64 {

@@ -143,9 +143,7 @@ func TestTemplateReadsDatesAndNumbers(t *testing.T) {
 // TestTemplatesTakeBoundedMemory runs templates that expand small data: a result that would be too long is an error,
 // and is not built.
 func TestTemplatesTakeBoundedMemory(t *testing.T) {
-	if testing.Short() {
-		t.Skip("takes much CPU time, and has no concurrency that the short tests lack")
-	}
+	testshort.SkipMeasurement(t)
 	run := func(template string) {
 		t.Helper()
 		r := newTestRunner(t, template)

@@ -49,7 +49,7 @@ func liveHeap() int64 {
 }
 
 func TestStalledTailsShareOneBound(t *testing.T) {
-	testshort.Skip(t)
+	testshort.SkipMeasurement(t)
 	const limit = 8 << 20
 	long, app := strings.Repeat("x", 10_000), labels.FromStrings("app", "a")
 	for name, c := range map[string]struct {

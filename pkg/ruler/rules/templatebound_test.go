@@ -11,6 +11,8 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/prometheus/prometheus/template"
 	"github.com/stretchr/testify/require"
+
+	"logstore/internal/testshort"
 )
 
 func testExpander() *expander {
@@ -43,9 +45,7 @@ func TestMeteredTemplatesPrintTheSame(t *testing.T) {
 
 // TestTemplatesOfAlertsAreBounded has short templates with a huge output: each fails soon.
 func TestTemplatesOfAlertsAreBounded(t *testing.T) {
-	if testing.Short() {
-		t.Skip("counts allocations, which the race detector multiplies")
-	}
+	testshort.SkipMeasurement(t)
 	const big = `{{ $a := printf "%1000000d" 1 }}`
 	for _, text := range []string{
 		big + `{{ reReplaceAll "" $a $a }}`, big + `{{ range 1000000 }}{{ $a }}{{ end }}`, `{{ range 100000000 }}{{ end }}`, `{{ range 60000 }}` + strings.Repeat("x", 1000) + `{{ end }}`,

@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"logstore/internal/testshort"
 )
 
 const (
@@ -128,9 +130,7 @@ func TestUnreadablePartsAreReported(t *testing.T) {
 }
 
 func TestMemoryOfLargeDashboard(t *testing.T) {
-	if testing.Short() {
-		t.Skip("the race detector makes sync.Pool drop its items, which are then allocated again")
-	}
+	testshort.SkipMeasurement(t)
 	panel := `{"title": "P", "gridPos": {"h": 8, "w": 12, "x": 0, "y": 0}, "targets": [{"expr": "{a=\"1\"}"}]},` + "\n"
 	text := `{"panels": [` + strings.Repeat(panel, 10000) + `{}]}`
 
