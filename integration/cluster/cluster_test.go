@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"os"
 	"path/filepath"
 	"testing"
 	"time"
@@ -9,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"logstore/integration/harness"
+	"logstore/integration/harness/needs"
 	"logstore/integration/harness/testservers"
 )
 
@@ -21,7 +21,9 @@ func TestClusterFile(t *testing.T) {
 	s3 := testservers.StartVersityGW(t, "loki-chunks", "loki-rules")
 	file, err := filepath.Abs(harness.ClusterFile)
 	require.NoError(t, err)
-	p := harness.NewProcess(t, t.TempDir(), append(clusterDirectories(t), "-config.file="+file, "-config.expand-env=true")...)
+	root := t.TempDir()
+	p := harness.NewProcess(t, t.TempDir(), "-config.file="+file, "-config.expand-env=true")
+	p.Through = withOwnLokiDirectory(t, root)
 	p.Env = []string{
 		"S3_ACCESS_KEY=" + s3.AccessKeyID, "S3_SECRET_KEY=" + s3.SecretAccessKey, "S3_URL=" + s3.Address,
 		"S3_BUCKET=loki-chunks", "S3_RULES_BUCKET=loki-rules", "ALERTMANAGER_URL=http://127.0.0.1:9/",
@@ -36,6 +38,7 @@ func TestClusterFile(t *testing.T) {
 	chunks, indexes := harness.BucketKeys(t, s3.Directory("loki-chunks"))
 	require.NotZero(t, chunks)
 	require.NotZero(t, indexes)
+	require.DirExists(t, filepath.Join(root, "loki/index"))
 	w.Check(t, p.URL)
 	_, config, err := p.Get("/config")
 	require.NoError(t, err)
@@ -45,17 +48,17 @@ func TestClusterFile(t *testing.T) {
 	w.Check(t, p.URL)
 }
 
-// clusterDirectories creates the file's directory /loki for this test if it is permitted, and else returns flags that
-// set other directories.
-func clusterDirectories(t *testing.T) []string {
+// withOwnLokiDirectory returns the beginning of a command line that runs a program in a mount namespace with another
+// root. This root has the machine's directories, except /loki, which the file names.
+func withOwnLokiDirectory(t *testing.T, root string) []string {
 	t.Helper()
-	if err := os.Mkdir("/loki", 0o755); err == nil {
-		t.Cleanup(func() { require.NoError(t, os.RemoveAll("/loki")) })
-		return nil
-	}
-	dir := t.TempDir()
-	t.Logf("cannot make /loki, so its directories are in %s", dir)
-	return []string{"-boltdb.shipper.active-index-directory=" + dir + "/index", "-boltdb.shipper.cache-location=" + dir + "/boltdb-cache"}
+	needs.Program(t, "mount")
+	const script = `set -e
+		for dir in /*; do
+			if [ -d "$dir" ] && [ "$dir" != /loki ]; then mkdir -p "$0$dir" && mount --rbind "$dir" "$0$dir"; fi
+		done
+		exec unshare --root="$0" --wd="$PWD" "$@"`
+	return []string{needs.Program(t, "unshare"), "--mount", "--propagation=private", "sh", "-c", script, root}
 }
 
 // TestClusterFileNeedsItsEnvironment starts without the environment variables, and checks that the empty address of the
@@ -68,6 +71,7 @@ func TestClusterFileNeedsItsEnvironment(t *testing.T) {
 	file, err := filepath.Abs(harness.ClusterFile)
 	require.NoError(t, err)
 	p := harness.NewProcess(t, t.TempDir(), "-config.file="+file, "-config.expand-env=true")
+	p.Through = withOwnLokiDirectory(t, t.TempDir())
 	p.Launch()
 	require.Equal(t, 1, p.Wait(time.Minute), p.Log())
 	require.Contains(t, p.Log(), "storage_config.aws: ")
