@@ -52,6 +52,8 @@ type Cluster struct {
 	Bin string
 	// Cables connect the members if each has its own network namespace. If nil, all are on the loopback network.
 	Cables *cables
+	// WithoutRedis starts no Redis, for a File that names none.
+	WithoutRedis bool
 }
 
 // NewCluster starts an S3 server, Redis, and size members, and waits until all are in the ring. args are appended to
@@ -87,8 +89,11 @@ func NewCabledCluster(t testing.TB, size int, args ...string) *Cluster {
 func (c *Cluster) Start() {
 	c.T.Helper()
 	needs.LoopbackNetwork(c.T)
-	c.Redis = testservers.StartRedis(c.T)
-	s3, redis := c.Way.Address, c.Redis.Address
+	s3, redis := c.Way.Address, ""
+	if !c.WithoutRedis {
+		c.Redis = testservers.StartRedis(c.T)
+		redis = c.Redis.Address
+	}
 	if c.Cables != nil {
 		s3, redis = c.Cables.serve(s3), c.Cables.serve(redis)
 	}
