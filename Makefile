@@ -1,4 +1,4 @@
-# make test installs what it can, runs every test that can run, and lists the others. .ci/run calls it.
+# make test needs only Go, make and git. make test-all is the whole suite. Only make tools installs system packages.
 GO      ?= go
 BIN     := $(CURDIR)/bin
 override VERSION := $(or $(VERSION),$(shell ./scripts/version.sh))
@@ -15,6 +15,7 @@ export GOFLAGS := $(filter-out $(COMPILE),$(shell $(GO) env GOFLAGS)) $(COMPILE)
 export CGO_ENABLED ?= 0
 # The compiler, the linters and the tests spend less time collecting garbage. The stores that tests start keep their own setting.
 tools build check lint unit race fuzz deploy-check model integration-serial integration-parallel: export GOGC ?= 400
+quick-tools local-tools short comparisons model-short smoke planted-bugs: export GOGC ?= 400
 lint: export GOMEMLIMIT ?= 4GiB
 TEST := $(CURDIR)/scripts/go-test.sh
 # The newest that Go 1.26 builds.
@@ -34,18 +35,29 @@ pictures: build ## takes the pictures of the web page for the README and the man
 	LOGSTORE_BIN=$(BIN)/logstore LOGSTORE_PICTURES=1 $(TEST) -run TestUIPictures ./integration/ui
 
 .PHONY: package install build test check tools lint unit race fuzz integration released bench overhead month soak clean manifests deploy-check
+.PHONY: test-all quick-tools local-tools short comparisons model-short smoke race-whole
 
 build: ## the binary, static
 	CGO_ENABLED=0 $(GO) build -trimpath -ldflags '$(LDFLAGS)' -o $(BIN)/logstore ./cmd/logstore
 
-test: ## everything, or some PARTS="unit race"; the last lines have the time of each part, and the tests that were skipped
-	@./scripts/test.sh
+test: ## the quick suite; the last lines have the time of each part, and what is left to make test-all
+	@./scripts/test.sh quick
+
+test-all: ## the whole suite, or some PARTS="unit race"; the last lines list the tests that this machine cannot run
+	@./scripts/test.sh all
 
 check: ## lint and tests of what differs from main, and of the packages that import it
 	./scripts/check.sh
 
-tools: ## what the tests need that Go does not bring
-	./scripts/install-test-tools.sh
+tools: ## all that make test-all needs, as root also Debian packages; DOCKER=1 adds Docker, for make deploy-test
+	./scripts/install-test-tools.sh system $(if $(DOCKER),dockerd=docker.io)
+
+quick-tools local-tools: %-tools:
+	./scripts/install-test-tools.sh $*
+
+smoke: build
+short comparisons model-short smoke: ## the parts of make test
+	LOGSTORE_BIN=$(BIN)/logstore ./scripts/quick.sh $@
 
 lint: ## formatters, linters and the type check of the page; new files get more checks than old ones
 	./scripts/lint.sh
@@ -56,7 +68,10 @@ unit: ## tests beside the code
 race: ## the concurrent packages under the race detector
 	./scripts/race.sh
 
-fuzz: ## searches for new inputs of every fuzz target; no part of make test, whose unit tests run the saved inputs
+race-whole: ## the same without -short; a part of make soak
+	./scripts/race.sh -short=false -timeout 4h
+
+fuzz: ## searches for new inputs of every fuzz target; no part of make test-all, whose unit tests run the saved inputs
 	./scripts/fuzz.sh $(FUZZTIME)
 
 manifests: ## lints the Helm chart and renders deploy/kubernetes and the test cases from it; the first time builds Helm, some minutes, unless HELM names one
@@ -66,11 +81,11 @@ deploy-check: ## the Kubernetes objects against their types; a module of its own
 	cd deploy/check && $(GO) vet ./... && $(TEST) ./...
 
 .PHONY: deploy-test
-deploy-test: build ## the image, Compose, the gateways and the chart beside Docker, nginx, oauth2-proxy, MinIO and Kubernetes; as root, no part of make test
+deploy-test: build ## the image, Compose, the gateways and the chart beside Docker, nginx, oauth2-proxy, MinIO and Kubernetes; as root, no part of make test-all
 	LOGSTORE_BIN=$(BIN)/logstore ./scripts/deploy-test.sh
 
 .PHONY: clients-test
-clients-test: build ## a cluster with Loki's clients, through faults and both moves; takes LOKI=PATH PROMTAIL=PATH LOGCLI=PATH CANARY=PATH, no part of make test
+clients-test: build ## a cluster with Loki's clients, through faults and both moves; takes LOKI=PATH PROMTAIL=PATH LOGCLI=PATH CANARY=PATH, no part of make test-all
 	LOGSTORE_BIN=$(BIN)/logstore LOGSTORE_CLIENTS=1 LOKI="$(abspath $(LOKI))" PROMTAIL="$(abspath $(PROMTAIL))" LOGCLI="$(abspath $(LOGCLI))" CANARY="$(abspath $(CANARY))" \
 		$(TEST) -v -timeout 15m ./integration/clients
 
@@ -106,8 +121,8 @@ release-snapshot: ## a whole release without publishing; needs docker and syft
 model: ## the model test of the whole store, with fixed seeds
 	$(TEST) ./integration/model
 
-planted-bugs: ## shows that the model test finds each bug in integration/model/testdata/planted; no part of make test
-	./scripts/planted-bugs.sh
+planted-bugs: ## shows that the model test finds each bug in integration/model/testdata/planted; no part of make test-all
+	./scripts/planted-bugs.sh $(if $(QUICK),-quick)
 
 .PHONY: integration-serial integration-parallel
 .NOTPARALLEL:
@@ -129,12 +144,13 @@ month: build ## round trips of three members, and costs of 100 GB of lines, for 
 
 soak: build ## the long forms of the tests, with new seeds and new fuzz inputs
 	LOGSTORE_SOAK=1 $(TEST) -timeout 4h ./cmd/... ./internal/... ./pkg/...
-	LOGSTORE_SOAK=10m $(GO) test -timeout 1h -run AgainstPlain ./pkg/logql/engine ./pkg/querier
+	LOGSTORE_SOAK=10m $(GO) test -timeout 1h -tags invariants -run AgainstPlain ./pkg/logql/engine ./pkg/querier
 	LOGSTORE_SOAK=$(MODELTIME) $(TEST) -v -timeout 0 -run 'TestModel$$' ./integration/model
 	LOGSTORE_BIN=$(BIN)/logstore LOGSTORE_SOAK=1 ./scripts/integration.sh serial -timeout 4h
 	LOGSTORE_BIN=$(BIN)/logstore LOGSTORE_SOAK=1 ./scripts/integration.sh parallel -timeout 4h
 	LOGSTORE_BIN=$(BIN)/logstore LOGSTORE_SOAK=1 ./scripts/rolling-upgrade.sh
 	./scripts/fuzz.sh $(FUZZTIME)
+	$(MAKE) race-whole
 
 .PHONY: fresh-checkout-test
 fresh-checkout-test: ## the commands of the README and the documents on a fresh clone in a root of its own; as root

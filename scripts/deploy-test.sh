@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Runs the image, Compose, the gateways and the chart beside the real programs: deploy-test.sh [PART...]. As root.
 #
-# The parts are image, compose, gateway, signin, minio, seaweedfs and chart. The script installs Docker and nginx from
-# Debian. Where there is micromamba, it installs the other programs from conda-forge into bin/deploy-tools, or into
+# The parts are image, compose, gateway, signin, minio, seaweedfs and chart. make tools DOCKER=1 installs Docker and
+# nginx. Where there is micromamba, this script installs the other programs from conda-forge into bin/deploy-tools, or into
 # $DEPLOY_TOOLS. Each part runs in a network of its own, which reaches no other host. The last lines say what passed,
 # failed or was skipped.
 set -euo pipefail
@@ -30,7 +30,7 @@ conda() {
 # Debian's nginx is too old for the gateway of Compose.
 [[ ${parts[*]} == seaweedfs ]] || conda proxies 'nginx>=1.28' oauth2-proxy
 if [[ ${parts[*]} != signin && ${parts[*]} != seaweedfs ]]; then
-	./scripts/install-test-tools.sh dockerd=docker.io
+	./scripts/install-test-tools.sh local
 	conda new docker-compose minio-server minio-client etcd kubernetes-server 'kubernetes-helm>=4'
 	# The oldest Kubernetes that the chart allows.
 	conda old kubernetes-server=1.25 kubernetes-helm=3

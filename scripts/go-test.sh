@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# Runs go test as all parts of make test do: go-test.sh [FLAG...] PACKAGE...
+# Runs go test as all parts of make test and make test-all do: go-test.sh [FLAG...] PACKAGE...
 #
 # lint has done what go vet does. Without debug information and symbols, which stack traces do not need, a test binary
-# links faster. If TEST_RESULTS names a directory, the results go there for the summary of make test.
+# links faster. If TEST_RESULTS names a directory, the results go there for the summary.
 #
 # TEST_REUSE=1 reuses the results of unchanged packages, unless CI is set. It is not for integration tests: go test does
 # not know that they depend on the binary.

@@ -46,7 +46,7 @@ has_lists() { command -v apt-cache >/dev/null && compgen -G '/var/lib/apt/lists/
 has_candidate() { [[ $(LC_ALL=C apt-cache policy "$1") == *'Candidate: '[0-9]* ]]; }
 
 advise() {
-	local packages command='sudo apt-get install --no-install-recommends' where=' on Debian or Ubuntu'
+	local packages command='sudo scripts/install-debian-packages.sh' where=' on Debian or Ubuntu'
 	if [[ $system == Darwin ]]; then
 		packages=$(missing 2) command='brew install' where=
 	else

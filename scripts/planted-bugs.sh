@@ -1,8 +1,10 @@
 #!/usr/bin/env bash
-# Shows that the random tests find each planted bug, or the named ones: planted-bugs.sh [NAME...]
+# Shows that the random tests find each planted bug, or the named ones: planted-bugs.sh [-quick] [NAME...]
 # A bug is a patch in integration/model/testdata/planted. The head of the patch names a history and the violation that
 # the history must report. Or it names a package and its random comparison with the reference evaluator, which must
 # fail with the violation. The patched files are copies, which the compiler reads in place of the originals.
+#
+# With -quick it counts the bugs that make test finds by itself, and a bug that is not found is no failure.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 root=$PWD
@@ -12,8 +14,8 @@ runs=10
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
-# build PATCH DIRECTORY PACKAGE builds the tests of a package with the patch, as DIRECTORY/planted.test.
-build() {
+# plant PATCH DIRECTORY writes the patched files, and DIRECTORY/overlay.json for the compiler.
+plant() {
 	local file entries=()
 	while read -r file; do
 		mkdir -p "$2/$(dirname "$file")" && cp "$file" "$2/$file" || return
@@ -21,6 +23,11 @@ build() {
 	done < <(sed -n 's|^+++ b/||p' "$1")
 	(cd "$2" && GIT_CEILING_DIRECTORIES=$work git apply "$1") || return
 	(IFS=, && echo "{\"Replace\": {${entries[*]}}}") >"$2/overlay.json"
+}
+
+# build PATCH DIRECTORY PACKAGE builds the tests of a package with the patch, as DIRECTORY/planted.test.
+build() {
+	plant "$1" "$2" || return
 	go test -c -vet=off -ldflags=-w -overlay "$2/overlay.json" -o "$2/planted.test" "$3"
 }
 
@@ -53,13 +60,60 @@ try() {
 	return 1
 }
 
+# quick_step FLAGS PART [PACKAGE...] runs a part of make test with more flags of go test, up to its first failure.
+quick_step() (
+	GOFLAGS="$(go env GOFLAGS) -failfast $1"
+	export GOFLAGS LOGSTORE_BIN=$work/logstore LOGSTORE_SHRINK=0s
+	[[ $2 != smoke ]] || go build -ldflags '-s -w' -o "$LOGSTORE_BIN" ./cmd/logstore || exit
+	./scripts/quick.sh "${@:2}"
+)
+
+# try_quick NAME prints which test of make test finds a bug, and fails if none does. Cheap and likely tests come first.
+try_quick() {
+	local patch=$model/testdata/planted/$1.patch dir=$work/$1 file history package test affected step steps=() failed
+	plant "$patch" "$dir" || { echo "BROKEN     $1: the patch does not apply" && return 1; }
+	file=$(sed -n 's|^+++ b/||p' "$patch" | head -n 1)
+	history=$(sed -n 's|^History: .*/||p' "$patch")
+	read -r package test <<<"$(sed -n 's/^Test: //p' "$patch")"
+	affected=$(./scripts/affected-packages.sh "$file" | paste -s -d ' ' -)
+	# The first word of a step selects tests.
+	[[ $test != *AgainstPlain* ]] || steps+=(". comparisons ./$package")
+	steps+=(". short ./${file%/*}")
+	[[ -z $history ]] || steps+=("TestKeptHistories/$history model-short")
+	steps+=(". model-short" ". short $affected" ". comparisons $affected" ". smoke")
+
+	# shellcheck disable=SC2086 # The other words are the part and its packages.
+	for step in "${steps[@]}"; do
+		if quick_step "-overlay=$dir/overlay.json -run=${step%% *}" ${step#* } >"$dir/log" 2>&1; then continue; fi
+		failed=$(awk '/^--- FAIL: / { print $3; exit }' "$dir/log")
+		if grep -qE '\[(build|setup) failed\]' "$dir/log"; then
+			echo "BROKEN     $1: the patch does not compile"
+			return 1
+		fi
+		# On a busy machine, a test may fail for another reason than the bug.
+		if ! quick_step "-run=${step%% *}" ${step#* } >/dev/null 2>&1; then
+			echo "UNKNOWN    $1: ${step#* } fails without the bug, too"
+			return 1
+		fi
+		echo "found      $1: $(awk '/^FAIL\t/ { print $2; exit }' "$dir/log") ${failed:-panics}"
+		return
+	done
+	echo "NOT FOUND  $1"
+	return 1
+}
+
+attempt=try
+if [[ ${1:-} == -quick ]]; then
+	attempt=try_quick
+	shift
+fi
 if (($# == 0)); then
 	for patch in "$model"/testdata/planted/*.patch; do set -- "$@" "$(basename "$patch" .patch)"; done
 fi
 found=0
 for name; do
-	if try "$name"; then found=$((found + 1)); fi
+	if "$attempt" "$name"; then found=$((found + 1)); fi
 	rm -rf "${work:?}/$name"
 done
 echo "$found of $# planted bugs found"
-((found == $#))
+[[ $attempt == try_quick ]] || ((found == $#))

@@ -4,7 +4,8 @@
 #
 # A package is concurrent if its code or its tests start a goroutine or a server, or have a lock or an atomic variable.
 # A concurrent package without tests is covered by the tests of the packages that import it.
-# The tests run with -short. A test that takes much CPU time has a short form: see internal/testshort.
+# The tests run with -short, unless a flag is -short=false. A test that takes much CPU time has a short form:
+# see internal/testshort.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 

@@ -1,24 +1,36 @@
 #!/usr/bin/env bash
-# Runs the parts of make test: all, or those that PARTS names. The last lines have the time of each part, the tests that
-# have not run, and the command that installs what they need.
+# Runs the parts of make test or of make test-all, or those that PARTS names: test.sh quick|all
+# The last lines have the time of each part, and the tests that have not run.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-all='lint deploy-check model integration-serial integration-parallel unit race'
-parts=${PARTS:-$all}
+quick='short comparisons model-short smoke'
+all='lint deploy-check model comparisons integration-serial integration-parallel unit race'
+case ${1:-} in
+quick) parts=${PARTS:-$quick} ;;
+all) parts=${PARTS:-$all} ;;
+*) echo "usage: test.sh quick|all" >&2 && exit 2 ;;
+esac
+
+only_quick=true tools=quick-tools
 for target in $parts; do
-	[[ " $all " == *" $target "* ]] || { echo "make test: unknown part $target: expected some of $all" >&2 && exit 2; }
+	if [[ " $quick $all " != *" $target "* ]]; then
+		echo "unknown part $target: make test has $quick, and make test-all has $all" >&2
+		exit 2
+	fi
+	[[ " $quick " == *" $target "* ]] || only_quick=false tools=local-tools
 done
 
 TEST_RESULTS=$(mktemp -d)
 export TEST_RESULTS
 trap 'rm -rf "$TEST_RESULTS"' EXIT
 
-chosen() { [[ " tools build $parts " == *" $1 "* ]]; }
+chosen() { [[ " $tools build $parts " == *" $1 "* ]]; }
 
 # part TARGET [COMMAND...] makes a target, through the command if there is one, and records its time and its failure.
 part() {
 	chosen "$1" || return 0
+	echo "== $1, after $SECONDS s"
 	local TIMEFORMAT
 	TIMEFORMAT="$(printf '%-21s' "$1") %0R s elapsed, %0U s user, %0S s system"
 	if ! { time "${@:2}" make --no-print-directory "$1" 2>&1; } 2>>"$TEST_RESULTS/times"; then
@@ -26,9 +38,11 @@ part() {
 	fi
 }
 
-part tools
+part "$tools"
 part build
 [[ ! -e $TEST_RESULTS/failed ]] || exit 1
+
+for target in $quick; do part "$target"; done
 
 # The serial integration tests mostly wait, but must get a processor at once when they need one. So only lint runs beside
 # them, with a low priority. On a busy machine, a long test would starve there until it times out.
@@ -48,14 +62,18 @@ part race
 echo
 cat "$TEST_RESULTS/times"
 printf '%-21s %d s elapsed\n' all "$SECONDS"
+if $only_quick; then
+	echo "Left to make test-all: lint, the race detector, the long forms of these tests, the other integration tests,"
+	echo "the web page, and all tests that need root or a program such as Redis. make tools installs these programs."
+fi
 status=0
 # lint leaves no results of tests.
 if compgen -G "$TEST_RESULTS/tests.*" >/dev/null; then
-	cat "$TEST_RESULTS"/tests.* | go run ./integration/harness/testsummary || status=1
+	cat "$TEST_RESULTS"/tests.* | go run ./integration/harness/testsummary -quick="$only_quick" || status=1
 fi
 if [[ -e $TEST_RESULTS/failed ]]; then
 	cat "$TEST_RESULTS/failed"
 	status=1
 fi
-./scripts/missing-tools.sh advice
+$only_quick || ./scripts/missing-tools.sh advice
 exit "$status"

@@ -26,7 +26,7 @@ jobs:
     name: ${{ inputs.command }}
     runs-on: ${{ inputs.runner }}
     timeout-minutes: ${{ inputs.minutes }}
-    # The tests install Debian's packages, create network namespaces and mount small disks. So they run as root, in a
+    # make tools installs Debian's packages, and the tests create namespaces and mount disks. So they run as root, in a
     # privileged container. Ubuntu has Chromium only as a snap. Overlay mounts need a /tmp that is not an overlay itself.
     container:
       image: golang:1.26-bookworm

@@ -18,7 +18,7 @@ jobs:
   deploy-test:
     uses: ./.github/workflows/make.yaml
     with:
-      command: make deploy-test
+      command: make tools deploy-test DOCKER=1
       micromamba: true
   planted-bugs:
     uses: ./.github/workflows/make.yaml

@@ -13,13 +13,17 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
+  quick:
+    uses: ./.github/workflows/make.yaml
+    with:
+      command: make test
   test:
     strategy:
       fail-fast: false
       matrix:
         # race skips the long tests that unit runs, so the two share a job.
         parts:
-          - lint deploy-check model
+          - lint deploy-check model comparisons
           - integration-serial
           - integration-parallel
           - unit race
@@ -44,4 +48,4 @@ jobs:
           check-latest: true
       - run: brew install redis memcached
       # Some tests need Linux, so skips are allowed here.
-      - run: env -u CI make test PARTS=unit
+      - run: env -u CI make test-all PARTS=unit

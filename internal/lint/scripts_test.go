@@ -62,7 +62,7 @@ func TestAdviceForMissingTools(t *testing.T) {
 	const present = "# A comment.\nsh dash -\nshell dash - no-such-shell /bin/s[h]\n"
 	const absent = "no-such-server server,tools formula\nno-such-daemon daemon linux\nno-such-browser browser -\n"
 	for name, tc := range map[string]struct{ system, table, want string }{
-		"Linux":       {"Linux", present + absent, `\n  sudo apt-get install \S+ browser daemon server tools &&`},
+		"Linux":       {"Linux", present + absent, `\n  sudo \S+-packages.sh browser daemon server tools &&`},
 		"macOS":       {"Darwin", present + absent, `\n  brew install formula &&`},
 		"none absent": {"Linux", present, `^$`},
 	} {

@@ -13,6 +13,15 @@ import (
 //go:embed programs.txt
 var programs string
 
+// WholeSuite skips the test under make test, even if the machine has what the test needs. So make test runs the same
+// tests for every user, whatever is installed.
+func WholeSuite(tb testing.TB, need string) {
+	tb.Helper()
+	if os.Getenv("TEST_QUICK") != "" {
+		tb.Skip("left to make test-all: needs " + need)
+	}
+}
+
 // Program returns the path of a program, or skips the test. The program must have a row in programs.txt, so that
 // make tools installs it.
 func Program(tb testing.TB, name string) string {
@@ -26,6 +35,7 @@ func Program(tb testing.TB, name string) string {
 		if len(columns) < 3 || columns[0] != name {
 			continue
 		}
+		WholeSuite(tb, name)
 		if columns[2] == "linux" {
 			Linux(tb, name)
 		}
@@ -90,6 +100,7 @@ func LoopbackNetwork(tb testing.TB) {
 // Root skips the test unless it runs as root.
 func Root(tb testing.TB) {
 	tb.Helper()
+	WholeSuite(tb, "root")
 	if os.Geteuid() != 0 {
 		tb.Skip("needs root")
 	}
@@ -99,6 +110,7 @@ func Root(tb testing.TB) {
 // what is permitted: root in a container may not mount, and Ubuntu lets users create namespaces but not use them.
 func Permission(tb testing.TB, action string, probe *exec.Cmd) {
 	tb.Helper()
+	WholeSuite(tb, "permission to "+action)
 	if out, err := probe.CombinedOutput(); err != nil {
 		tb.Logf("%s: %v: %s", probe, err, out)
 		tb.Skip("needs permission to " + action)

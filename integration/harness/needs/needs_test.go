@@ -32,6 +32,7 @@ func TestNeeds(t *testing.T) {
 	dir := t.TempDir()
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "node"), nil, 0o700))
 	t.Setenv("PATH", dir)
+	t.Setenv("TEST_QUICK", "")
 	defer func(table string) { programs = table }(programs)
 	programs = "node a -\nabsent a -\nalias a - absent node\npattern a - " + dir + "/n*\n"
 
@@ -40,6 +41,12 @@ func TestNeeds(t *testing.T) {
 	}
 	probe := func(script string) func(testing.TB) {
 		return func(tb testing.TB) { Permission(tb, "mount", exec.Command("/bin/sh", "-c", script)) }
+	}
+	quick := func(ask func(testing.TB)) func(testing.TB) {
+		return func(tb testing.TB) {
+			tb.Setenv("TEST_QUICK", "1")
+			ask(tb)
+		}
 	}
 	for name, c := range map[string]struct {
 		ask  func(testing.TB)
@@ -53,6 +60,9 @@ func TestNeeds(t *testing.T) {
 		"no npm packages":  {func(tb testing.TB) { Node(tb, dir) }, "needs the npm packages"},
 		"permitted":        {probe("exit 0"), "runs"},
 		"forbidden":        {probe("exit 1"), "needs permission to mount"},
+		"quick, installed": {quick(program("node")), "left to make test-all"},
+		"quick, permitted": {quick(probe("exit 0")), "left to make test-all"},
+		"quick, root":      {quick(Root), "left to make test-all"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := &recorder{TB: t, outcome: "runs"}

@@ -11,6 +11,8 @@ import (
 	"path/filepath"
 	"sync"
 	"testing"
+
+	"logstore/integration/harness/needs"
 )
 
 // FakeGCS is a running emulator of Google Cloud Storage. It keeps objects in memory.
@@ -23,6 +25,7 @@ type FakeGCS struct {
 // StartFakeGCS starts a server with the buckets. It is killed when the test ends.
 func StartFakeGCS(tb testing.TB, buckets ...string) *FakeGCS {
 	tb.Helper()
+	needs.WholeSuite(tb, "fakegcs, which takes minutes to build")
 	path, err := findFakeGCS()
 	if err != nil {
 		tb.Fatal(err)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
+	"flag"
 	"fmt"
 	"io"
 	"maps"
@@ -33,8 +34,30 @@ type result struct {
 	reason string
 }
 
+// rules say how skipped tests count.
+type rules struct {
+	// quick is set for make test, which skips tests on purpose.
+	quick bool
+	// skipsFail makes a skip a failure, unless another target runs the test.
+	skipsFail bool
+}
+
+// targetFor returns the target that runs a test which was skipped for a reason, or "" if this run should have run it.
+func (r rules) targetFor(reason string) string {
+	if m := otherTarget.FindStringSubmatch(reason); m != nil {
+		return m[1]
+	}
+	machineLacksSomething := strings.HasPrefix(reason, "needs ")
+	if r.quick && !machineLacksSomething {
+		return "make test-all"
+	}
+	return ""
+}
+
 func main() {
-	if err := summarize(os.Stdout, os.Stdin, os.Getenv("CI") != ""); err != nil {
+	quick := flag.Bool("quick", false, "count the tests that make test leaves out as tests of make test-all")
+	flag.Parse()
+	if err := summarize(os.Stdout, os.Stdin, rules{quick: *quick, skipsFail: os.Getenv("CI") != ""}); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
@@ -69,7 +92,7 @@ func readResults(events io.Reader) (map[testID]result, error) {
 }
 
 // summarize prints the summary, and returns an error if the run has failed.
-func summarize(w io.Writer, events io.Reader, skipsFail bool) error {
+func summarize(w io.Writer, events io.Reader, run rules) error {
 	results, err := readResults(events)
 	if err != nil {
 		return err
@@ -85,8 +108,8 @@ func summarize(w io.Writer, events io.Reader, skipsFail bool) error {
 		case "fail":
 			failed = append(failed, id)
 		case "skip":
-			if m := otherTarget.FindStringSubmatch(r.reason); m != nil {
-				elsewhere[m[1]]++
+			if target := run.targetFor(r.reason); target != "" {
+				elsewhere[target]++
 				continue
 			}
 			skipped[r.reason] = append(skipped[r.reason], id)
@@ -95,7 +118,7 @@ func summarize(w io.Writer, events io.Reader, skipsFail bool) error {
 	}
 
 	for _, target := range slices.Sorted(maps.Keys(elsewhere)) {
-		fmt.Fprintf(w, "tests that only %s runs: %d\n", target, elsewhere[target])
+		fmt.Fprintf(w, "tests of these parts that only %s runs: %d\n", target, elsewhere[target])
 	}
 	for _, reason := range slices.Sorted(maps.Keys(skipped)) {
 		printTests(w, fmt.Sprintf("SKIPPED %d: %s", len(skipped[reason]), reason), skipped[reason])
@@ -108,7 +131,7 @@ func summarize(w io.Writer, events io.Reader, skipsFail bool) error {
 	switch {
 	case len(failed) > 0:
 		return errors.New("some tests have failed")
-	case len(skipped) > 0 && skipsFail:
+	case len(skipped) > 0 && run.skipsFail:
 		return errors.New("a skipped test is a failure when CI is set")
 	case len(counts) == 0:
 		return errors.New("no test has run")

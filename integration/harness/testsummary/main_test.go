@@ -20,25 +20,30 @@ func TestSummary(t *testing.T) {
 	passed := events("TestA", "pass", "")
 	lacking := passed + events("TestB", "skip", "needs root") + events("TestA/disk", "skip", "needs root")
 	linter := `{"Action":"skip","Package":"make lint","Test":"tsc","Output":"needs node"}`
+	left := passed + events("TestB", "skip", "left to make test-all: needs root") + events("TestC", "skip", "slow")
+	local, ci, quick := rules{}, rules{skipsFail: true}, rules{quick: true, skipsFail: true}
 
 	for name, c := range map[string]struct {
-		ci     bool
+		run    rules
 		events string
 		want   string
 		passes bool
 	}{
-		"skip":         {false, lacking, "SKIPPED 2: needs root\n  p: TestA/disk TestB\n1 passed, 0 failed, 2 s", true},
-		"skip in CI":   {true, lacking, "1 passed, 0 failed, 2 skipped\n", false},
-		"linter":       {false, linter, "SKIPPED 1: needs node\n  make lint: tsc\n", true},
-		"another part": {true, passed + events("TestA", "skip", "slow"), "1 passed, 0 failed, 0 skipped\n", true},
-		"soak":         {true, passed + events("TestB", "skip", "make soak runs it"), "make soak runs: 1\n", true},
-		"failure":      {false, events("TestA", "fail", "") + passed, "FAILED p TestA\n0 passed, 1 failed", false},
-		"no test":      {false, "", "0 passed, 0 failed, 0 skipped\n", false},
-		"cut off":      {false, passed + `{"Action":`, "", false},
+		"skip":         {local, lacking, "SKIPPED 2: needs root\n  p: TestA/disk TestB\n1 passed, 0 failed, 2 s", true},
+		"skip in CI":   {ci, lacking, "1 passed, 0 failed, 2 skipped\n", false},
+		"linter":       {local, linter, "SKIPPED 1: needs node\n  make lint: tsc\n", true},
+		"another part": {ci, passed + events("TestA", "skip", "slow"), "1 passed, 0 failed, 0 skipped\n", true},
+		"soak":         {ci, passed + events("TestB", "skip", "make soak runs it"), "make soak runs: 1\n", true},
+		"failure":      {local, events("TestA", "fail", "") + passed, "FAILED p TestA\n0 passed, 1 failed", false},
+		"quick":        {quick, left, "make test-all runs: 2\n1 passed, 0 failed, 0 skipped\n", true},
+		"quick lacks":  {quick, lacking, "SKIPPED 2: needs root", false},
+		"left in CI":   {ci, left, "1 passed, 0 failed, 2 skipped\n", false},
+		"no test":      {local, "", "0 passed, 0 failed, 0 skipped\n", false},
+		"cut off":      {local, passed + `{"Action":`, "", false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var out strings.Builder
-			err := summarize(&out, strings.NewReader(c.events), c.ci)
+			err := summarize(&out, strings.NewReader(c.events), c.run)
 			require.Contains(t, out.String(), c.want)
 			require.Equal(t, c.passes, err == nil, err)
 		})

@@ -1,0 +1,41 @@
+#!/usr/bin/env bash
+# Runs one part of make test, for all its packages or for some: quick.sh PART [PACKAGE...]
+#
+#   short        the tests beside the code, with -short
+#   comparisons  the whole random comparisons, with the check for reads after mapped.Pins.Release
+#   model-short  a few random histories of the model test, and all saved histories
+#   smoke        the binary: Loki's recorded answers, a restart, kill -9 on an S3 server, and three members
+set -euo pipefail
+cd "$(dirname "$0")/.."
+part=${1:-}
+shift || true
+
+# Package needs then skips each test that asks for a program or for root, so that all machines run the same tests.
+export TEST_QUICK=1
+
+smoke_tests='TestConformance|TestConformanceFromBucket|TestCrashS3|TestStopAndRestart|TestThreeMembers'
+
+# packages_with PATTERN [PACKAGE...] prints the packages that have a matching test. The others need not be linked.
+packages_with() {
+	local package
+	for package in $("${GO:-go}" list "${@:2}"); do
+		if grep -qsE "^func ($1)\(" "${package#*/}"/*_test.go; then echo "$package"; fi
+	done
+}
+
+case $part in
+short) GOFLAGS="$("${GO:-go}" env GOFLAGS) -short" ./scripts/unit.sh "$@" ;;
+comparisons)
+	(($# > 0)) || set -- ./pkg/... ./internal/...
+	packages=$(packages_with 'Test.*AgainstPlain.*' "$@")
+	# Only the importers of package mapped are compiled again for the tag.
+	# shellcheck disable=SC2086 # Each word is a package.
+	[[ -z $packages ]] || TEST_REUSE=1 ./scripts/go-test.sh -tags invariants -run AgainstPlain $packages
+	;;
+model-short) ./scripts/go-test.sh -short ./integration/model ;;
+smoke)
+	# shellcheck disable=SC2046 # Each word is a package.
+	./scripts/go-test.sh -run "^($smoke_tests)\$" $(packages_with "$smoke_tests" ./integration/...)
+	;;
+*) echo "usage: quick.sh short|comparisons|model-short|smoke [PACKAGE...]" >&2 && exit 2 ;;
+esac
