@@ -49,7 +49,9 @@ func MayLayCables(t *testing.T) bool {
 	if deadline, ok := t.Deadline(); ok {
 		limit = time.Until(deadline) - 5*time.Second
 	}
-	cmd := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$", "-test.v", "-test.timeout="+limit.String())
+	// go test matches each level of a name by itself.
+	onlyThisTest := "^" + strings.ReplaceAll(t.Name(), "/", "$/^") + "$"
+	cmd := exec.Command(os.Args[0], "-test.run="+onlyThisTest, "-test.v", "-test.timeout="+limit.String())
 	cmd.Env = append(os.Environ(), ownNetwork+"="+t.Name(), "LOGSTORE_BIN="+Binary(t))
 	cmd.SysProcAttr = attr
 	runtime.LockOSThread() // the kernel kills the process when the thread that started it exits
