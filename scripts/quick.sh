@@ -12,6 +12,9 @@ shift || true
 
 # Package needs then skips each test that asks for a program or for root, so that all machines run the same tests.
 export TEST_QUICK=1
+# A slow logstore push saves its progress in the user's cache directory. Go's own cache must not move with it.
+GOCACHE=$("${GO:-go}" env GOCACHE)
+export GOCACHE XDG_CACHE_HOME=$PWD/bin/test/cache
 
 smoke_tests='TestConformance|TestConformanceFromBucket|TestCrashS3|TestStopAndRestart|TestThreeMembers'
 
