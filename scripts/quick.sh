@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Runs one part of make test, for all its packages or for some: quick.sh PART [PACKAGE...]
 #
-#   short        the tests beside the code, with -short
+#   short        the tests beside the code with -short, except the random comparisons
 #   comparisons  the whole random comparisons, with the check for reads after mapped.Pins.Release
 #   model-short  a few random histories of the model test, and all saved histories
 #   smoke        the binary: Loki's recorded answers, a restart, kill -9 on an S3 server, and three members
@@ -27,9 +27,9 @@ packages_with() {
 }
 
 case $part in
-short) GOFLAGS="$("${GO:-go}" env GOFLAGS) -short" ./scripts/unit.sh "$@" ;;
+short) GOFLAGS="$("${GO:-go}" env GOFLAGS) -short -skip=AgainstPlain" ./scripts/unit.sh "$@" ;;
 comparisons)
-	(($# > 0)) || set -- ./pkg/... ./internal/...
+	(($# > 0)) || set -- ./pkg/... ./internal/... ./cmd/...
 	packages=$(packages_with 'Test.*AgainstPlain.*' "$@")
 	# Only the importers of package mapped are compiled again for the tag.
 	# shellcheck disable=SC2086 # Each word is a package.

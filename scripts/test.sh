@@ -42,11 +42,13 @@ part "$tools"
 part build
 [[ ! -e $TEST_RESULTS/failed ]] || exit 1
 
-for target in $quick; do part "$target"; done
+# Two sides of similar length keep the processors busy while a test waits. A pipe joins them, so that Ctrl-C ends both.
+{
+	for target in smoke comparisons model-short; do part "$target"; done >&3 | part short
+} 3>&1
 
 # The serial integration tests mostly wait, but must get a processor at once when they need one. So only lint runs beside
 # them, with a low priority. On a busy machine, a long test would starve there until it times out.
-# A pipe joins the two sides, so that Ctrl-C ends both.
 {
 	for target in lint deploy-check; do part "$target" nice -n 10; done >&3 | part integration-serial
 } 3>&1
