@@ -11,9 +11,6 @@ import (
 var (
 	// sourcePlace matches a file with a line number, or an address.
 	sourcePlace = regexp.MustCompile(`\w\.[a-z]{1,5}(?::| line | on line )\d|:\d+:\d+\)|\b0x[\da-f]+\b`)
-	// calledAt matches the text after "at " where no qualified name begins a call, as in JavaScript and Rust.
-	calledAt = regexp.MustCompile(
-		`[A-Za-z\]>]\S*:\d+:\d+\)?(?: \{|,)?$|^\S+\.rs:\d+|<anonymous>|\((?:native|index \d+)\)`)
 	// numberedFrame matches the frames of PHP, of debuggers and of native backtraces.
 	numberedFrame = regexp.MustCompile(
 		`^(?:#\d+ +(?:0x|\{main\}|\[internal |\S+\(\d+\): )|\d+: +(?:0x[\da-f]{6}|\S+::))`)
@@ -43,7 +40,7 @@ func IsFrame(line []byte) bool {
 	switch {
 	case indented && hasPrefixAt(text, 0, "at "):
 		place := text[len("at "):]
-		return line[0] == '\t' && !isDigit(at(place, 0)) || isCall(place) || calledAt.Match(place)
+		return line[0] == '\t' && !isDigit(at(place, 0)) || isCall(place) || endsWithPlace(place)
 	case indented && hasPrefixAt(text, 0, `File "`), hasPrefixAt(text, 0, `> File "`):
 		return bytes.Contains(text, []byte(`", line `)) && bytes.Contains(text, []byte(" in "))
 	case first == '#', beginsWithNumber(text):
@@ -64,6 +61,23 @@ func IsFrame(line []byte) bool {
 func isCall(text []byte) bool {
 	name, _, ok := bytes.Cut(text, []byte{'('})
 	return ok && bytes.IndexByte(name, '.') > 0 && bytes.IndexByte(name, ' ') < 0 && !isDigit(name[0])
+}
+
+// endsWithPlace reports whether the text after "at " ends as a frame of JavaScript or Rust does: with a file, a line
+// and a column, or with what stands for them.
+func endsWithPlace(text []byte) bool {
+	text = bytes.TrimRight(text, "){, ")
+	file, numbers := text, 0
+	for {
+		colon := bytes.LastIndexByte(file, ':')
+		if colon < 0 || !isNumber(file[colon+1:]) {
+			break
+		}
+		file, numbers = file[:colon], numbers+1
+	}
+	isTimeOfDay := isDigit(at(file, len(file)-1))
+	return numbers == 2 && !isTimeOfDay || bytes.Contains(text, []byte(".rs:")) ||
+		bytes.HasSuffix(text, []byte("<anonymous>")) || bytes.HasSuffix(text, []byte("(native"))
 }
 
 // beginsWithNumber reports whether a text begins like "12: ".

@@ -34,6 +34,8 @@ type joiner struct {
 	newest *sourceLine
 	// joined counts the lines that have continued an entry.
 	joined int
+	// spare has zeroed lines for newLine.
+	spare []*sourceLine
 }
 
 type source struct {
@@ -42,6 +44,9 @@ type source struct {
 
 // maxIdleSources is the number of sources beyond which one without waiting lines is forgotten.
 const maxIdleSources = 64
+
+// maxSpareLines bounds the memory that an idle file keeps.
+const maxSpareLines = 32
 
 func newJoiner(opts *Options) joiner {
 	return joiner{maxText: opts.MaxText, singleLines: opts.SingleLines, sources: map[string]*source{}}
@@ -63,12 +68,13 @@ func (j *joiner) add(line *sourceLine) {
 
 	// A line with a prefix stays open for lines without one (see takeBack).
 	line.endsEntry = line.endsEntry || j.singleLines || line.prefix == 0 && line.isObject()
+	line.waitsIn = s
 	s.lines = append(s.lines, line)
 	j.queue = append(j.queue, line)
 }
 
 // isFiller reports whether a line is blank, and is stored only within an entry.
-func (l *sourceLine) isFiller() bool { return !l.ofJournal && isBlank(l.Text) }
+func (l *sourceLine) isFiller() bool { return len(l.text) == 0 && !l.ofJournal && isBlank(l.Text) }
 
 func (j *joiner) isEmpty() bool { return len(j.queue) == 0 }
 
@@ -78,7 +84,7 @@ func (j *joiner) isReady() bool {
 		return false
 	}
 	first := j.queue[0]
-	j.oldest.examine(j.sources[first.source].lines, j.maxText)
+	j.oldest.examine(first.waitsIn.lines, j.maxText)
 	if j.oldest.complete {
 		return true
 	}
@@ -90,7 +96,7 @@ func (j *joiner) isReady() bool {
 // pop ends the oldest entry and returns it. The queue must not be empty.
 func (j *joiner) pop() Entry {
 	first := j.queue[0]
-	s := j.sources[first.source]
+	s := first.waitsIn
 	j.oldest.examine(s.lines, j.maxText)
 	n := j.oldest.length(s.lines)
 
@@ -124,12 +130,19 @@ func (j *joiner) remove(s *source, n int) {
 		n++
 	}
 	for _, line := range s.lines[:n] {
-		line.gone = true
+		line.waitsIn = nil
 	}
 	if n == len(s.lines) && len(j.sources) > maxIdleSources {
 		delete(j.sources, s.lines[0].source)
 	}
 	s.lines = withoutGone(s.lines)
+	for _, line := range j.queue {
+		if line.waitsIn != nil || line == j.newest || len(j.spare) == maxSpareLines {
+			break
+		}
+		*line = sourceLine{}
+		j.spare = append(j.spare, line)
+	}
 	j.queue = withoutGone(j.queue)
 	j.oldest = evidence{}
 }
@@ -137,7 +150,7 @@ func (j *joiner) remove(s *source, n int) {
 // withoutGone removes the lines at the beginning that have left.
 func withoutGone(lines []*sourceLine) []*sourceLine {
 	n := 0
-	for n < len(lines) && lines[n].gone {
+	for n < len(lines) && lines[n].waitsIn == nil {
 		n++
 	}
 	if len(lines) <= 2*n { // Mostly one line stays. Moving it spares the next append an allocation.
@@ -150,6 +163,9 @@ func withoutGone(lines []*sourceLine) []*sourceLine {
 // resumeOffset returns the offset from which the waiting lines can be read again. The queue must not be empty.
 func (j *joiner) resumeOffset() int64 {
 	offset := j.queue[0].begin
+	if j.queue[0].prefix > 0 {
+		return offset
+	}
 	for _, stream := range []string{stdout, stderr} { // Their lines may have parts, which begin earlier.
 		if s := j.sources[stream]; s != nil && len(s.lines) > 0 {
 			offset = min(offset, s.lines[0].begin)

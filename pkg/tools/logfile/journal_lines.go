@@ -13,7 +13,7 @@ import (
 // The journal is one source, so only entries that directly follow each other are joined. A position in the journal then
 // never lies within a joined entry.
 func (j *joiner) addOfJournal(e *Entry) {
-	line := newSourceLine(e, 0, e.Time)
+	line := j.newLine(e, 0, e.Time)
 	line.ofJournal = true
 	// A sender that passes several lines at once needs no help.
 	line.endsEntry = bytes.IndexByte(e.Text, '\n') >= 0

@@ -60,9 +60,39 @@ var halvesOfDay = []struct{ word, english string }{
 // inEnglish returns a line in which the month and the half of the day of the first timestamp are in English.
 func inEnglish(line []byte) []byte {
 	from, to := findClock(line)
-	if to == 0 {
+	if to == 0 || isInDigits(line[:from], line[to:]) {
 		return line
 	}
+	return translateAround(line, from, to)
+}
+
+// isInDigits reports whether a time of day follows a date such as 2025-03-14, and cannot precede one of halvesOfDay.
+// Most logs have such times, and searching them for words would take a fifth of the time of reading.
+func isInDigits(before, after []byte) bool {
+	const length = len("2025-03-14T")
+	if len(before) < length {
+		return false
+	}
+	for i, c := range before[len(before)-length:] {
+		switch {
+		case i == 4 || i == 7:
+			if c != '-' && c != '/' {
+				return false
+			}
+		case i == length-1:
+			if c != 'T' && c != ' ' {
+				return false
+			}
+		case !isDigit(c):
+			return false
+		}
+	}
+	after = bytes.TrimPrefix(after, []byte{' '})
+	return len(after) < 2 || after[0] < utf8.RuneSelf && after[1] != '.'
+}
+
+// translateAround is inEnglish for a line whose time of day is line[from:to].
+func translateAround(line []byte, from, to int) []byte {
 	before, half, after := cutHalfOfDay(line[:from], line[to:])
 	if before, changed := withEnglishMonth(before); changed || half != "" {
 		return slices.Concat(before, line[from:to], []byte(half), after)

@@ -31,9 +31,9 @@ func (r *Reader) joinLoggedTrace(next *Entry) {
 
 	var lines []*sourceLine
 	for text := range bytes.SplitSeq(whole.Text, []byte{'\n'}) {
-		lines = append(lines, newSourceLine(&Entry{Time: whole.Time, Text: text}, 0, 0))
+		lines = append(lines, r.joiner.newLine(&Entry{Time: whole.Time, Text: text}, 0, 0))
 	}
-	lines = append(lines, newSourceLine(next, 0, 0))
+	lines = append(lines, r.joiner.newLine(next, 0, 0))
 	var e evidence
 	e.examine(lines, r.opts.MaxText)
 	if e.length(lines) == len(lines)-1 {

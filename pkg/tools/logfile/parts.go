@@ -47,7 +47,7 @@ func (r *Reader) addPart(part Entry, role lineRole) {
 	if line.Metadata[0].Value == stderr {
 		line.source = stderr
 	}
-	whole := newSourceLine(&line, 0, line.Time)
+	whole := r.joiner.newLine(&line, 0, line.Time)
 	whole.place = part.begin
 	whole.endsEntry = role == partialLine // The rest of a line that was too long must not follow a line feed.
 	r.joiner.add(whole)

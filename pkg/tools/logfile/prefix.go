@@ -45,14 +45,16 @@ func prefixOf(line []byte) (p linePrefix) {
 // composeName returns the name in "shop-1  | ", which may have colors, and the length of that prefix.
 func composeName(line []byte) (name []byte, length int) {
 	start := logline.ColorLen(line)
+	if start == len(line) || !isLetter(line[start]) {
+		return nil, 0
+	}
 	end := start
 	for end < len(line) && isKeyByte(line[end]) {
 		end++
 	}
 	rest := bytes.TrimLeft(line[end:], " ")
 	isPadded := end+len(rest) < len(line)
-	if end == start || !isLetter(line[start]) || !isPadded || !hasPrefix(rest, "|") ||
-		logline.LevelOfName(line[start:end]) != logline.NoLevel {
+	if !isPadded || !hasPrefix(rest, "|") || logline.LevelOfName(line[start:end]) != logline.NoLevel {
 		return nil, 0
 	}
 
@@ -85,17 +87,17 @@ func hasPrefixes(sample [][]byte) bool {
 // addPrefixed passes a line with a prefix on to its source.
 func (r *Reader) addPrefixed(e *Entry, p linePrefix) {
 	var seen int64
-	if p.time != nil {
-		var at time.Time
-		if at.UnmarshalText(p.time) == nil {
-			seen = at.UnixNano()
-		}
-	}
 	if e.borrowed {
-		e.Text = bytes.Clone(e.Text) // See parseLine.
+		e.Text = bytes.Clone(e.Text) // parseLine copies only a line with a time.
+	} else if p.time != nil {
+		seen = e.Time
 	}
-	e.source = string(p.name)
-	r.joiner.add(newSourceLine(e, p.length, seen))
+	if last := r.joiner.newest; last != nil && last.source == string(p.name) {
+		e.source = last.source
+	} else {
+		e.source = string(p.name)
+	}
+	r.joiner.add(r.joiner.newLine(e, p.length, seen))
 }
 
 // composeStatus matches the lines that Compose itself prints between those of the containers.

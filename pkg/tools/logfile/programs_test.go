@@ -4,11 +4,13 @@ import (
 	"encoding/json"
 	"flag"
 	"io"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -176,5 +178,26 @@ func TestPrograms(t *testing.T) {
 	}
 	for name := range crashes {
 		assert.GreaterOrEqual(t, 100*wholeCrashes[name], 95*crashes[name], "%s: whole crashes", name)
+	}
+}
+
+func BenchmarkPrograms(b *testing.B) {
+	formats := maps.Clone(wrappers)
+	formats["kubectl"], formats["Compose"] = asKubectl, asCompose
+	for _, name := range slices.Sorted(maps.Keys(formats)) {
+		var file strings.Builder
+		for _, r := range loadRecordings(b, "*") {
+			file.WriteString(strings.Repeat(r.file(formats[name]), 50))
+		}
+		b.Run(name, func(b *testing.B) {
+			b.SetBytes(int64(file.Len()))
+			for b.Loop() {
+				r, err := NewReader(strings.NewReader(file.String()), Options{})
+				for err == nil {
+					_, err = r.Next()
+				}
+				require.ErrorIs(b, err, io.EOF)
+			}
+		})
 	}
 }

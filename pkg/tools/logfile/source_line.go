@@ -37,8 +37,9 @@ type sourceLine struct {
 	// place is the offset at which the line's last part begins.
 	place int64
 
-	// text is the program's text without colors. The next three fields describe it.
+	// text is the program's text without colors. It begins with blanks bytes of white space.
 	text    []byte
+	blanks  int
 	kind    logline.ReportLine
 	isFrame bool
 	isCause bool
@@ -48,14 +49,27 @@ type sourceLine struct {
 	endsEntry   bool
 	// ofJournal is set for an entry of the journal.
 	ofJournal bool
-	// gone is set when the line has left the joiner.
-	gone bool
+	// waitsIn is the line's source while the line is in the joiner.
+	waitsIn *source
 }
 
-func newSourceLine(e *Entry, prefix int, seen int64) *sourceLine {
-	l := &sourceLine{Entry: *e, prefix: prefix, seen: seen, place: e.begin}
+// newLine returns a line that is not added yet.
+func (j *joiner) newLine(e *Entry, prefix int, seen int64) *sourceLine {
+	var l *sourceLine
+	if n := len(j.spare); n > 0 {
+		l, j.spare = j.spare[n-1], j.spare[:n-1]
+	} else {
+		l = new(sourceLine)
+	}
+	l.Entry, l.prefix, l.seen, l.place = *e, prefix, seen, e.begin
 	l.streamEnd = e.End
-	l.text = bytes.TrimRight(withoutColors(e.Text[prefix:], new([]byte)), " \t\r")
+	l.text = withoutColors(e.Text[prefix:], new([]byte))
+	for len(l.text) > 0 && l.text[len(l.text)-1] <= ' ' {
+		l.text = l.text[:len(l.text)-1]
+	}
+	for l.blanks < len(l.text) && (l.text[l.blanks] == ' ' || l.text[l.blanks] == '\t') {
+		l.blanks++
+	}
 	l.kind = logline.ReportLineOf(l.text)
 	l.isFrame = logline.IsFrame(l.text)
 	l.isCause = logline.IsCause(l.text)
@@ -72,11 +86,10 @@ func (l *sourceLine) gapAfter(earlier *sourceLine) time.Duration {
 
 // indent returns the width of the white space before the text. A tab has eight columns.
 func (l *sourceLine) indent() int {
-	blanks := l.text[:len(l.text)-len(l.trimmed())]
-	return len(blanks) + 7*bytes.Count(blanks, []byte{'\t'})
+	return l.blanks + 7*bytes.Count(l.text[:l.blanks], []byte{'\t'})
 }
 
-func (l *sourceLine) trimmed() []byte { return bytes.TrimLeft(l.text, " \t") }
+func (l *sourceLine) trimmed() []byte { return l.text[l.blanks:] }
 
 func (l *sourceLine) level() logline.Level { return logline.DefaultDetector.OfLine(l.text) }
 
@@ -109,11 +122,18 @@ func quotesException(text []byte) bool {
 
 // leadingName returns the name that is the whole text or precedes its first colon, such as "shop.NoStock", or nil.
 func leadingName(text []byte) []byte {
-	name, _, _ := bytes.Cut(text, []byte{':'})
-	if len(name) == 0 || isDigit(name[0]) || bytes.ContainsAny(name, " \t=/[{") {
+	if len(text) == 0 || isDigit(text[0]) || text[0] == ':' {
 		return nil
 	}
-	return name
+	for i, c := range text {
+		switch c {
+		case ':':
+			return text[:i]
+		case ' ', '\t', '=', '/', '[', '{':
+			return nil
+		}
+	}
+	return text
 }
 
 // hasQualifiedClass reports whether a text begins like "a.Shop$Gone: 7", as the traces of Java and .NET do.
