@@ -49,6 +49,8 @@ func IsFrame(line []byte) bool {
 		return omittedFrames.Match(text)
 	case indented && hasPrefixAt(text, 0, "thrown in "): // PHP
 		return true
+	case at(line, 0) == '\t' && isDigit(last) && bytes.Contains(text, []byte(" called at ")): // Perl
+		return true
 	case last == ':':
 		return stackHeading.Match(text)
 	case last == '\'':

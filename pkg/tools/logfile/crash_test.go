@@ -15,6 +15,7 @@ import (
 
 const (
 	pythonTrace = "Traceback (most recent call last):\n  File \"a.py\", line 3, in <module>\n    f()\nshop.NoStock: 17"
+	caughtTrace = "Traceback (most recent call last):\n  File \"a.py\", line 3, in pay\n    f()\nshop.NoStock: 17"
 	javaTrace   = "java.io.IOException: closed\n\tat a.Shop.run(Shop.java:7)\nCaused by: a.Gone\n\t... 1 more"
 	nodeTrace   = "TypeError: no name\n    at main (/app/a.js:3:8) {\n  code: 7\n}"
 )
@@ -135,18 +136,22 @@ func TestACrashIsOneEntryAndAnError(t *testing.T) {
 
 func TestALoggedTraceStaysWithItsMessage(t *testing.T) {
 	const info, warn, failed = "2025-03-14 08:15:01 INFO a", "2025-03-14 08:15:01 WARN b", "2025-03-14 08:15:01 ERROR c"
+	for _, trace := range []string{javaTrace, caughtTrace, nodeTrace} {
+		checkEverywhere(t, info+":\n"+trace, info)
+	}
 	for _, trace := range []string{javaTrace, pythonTrace, nodeTrace} {
-		checkEverywhere(t, info, warn+"\n"+trace, failed+"\n"+trace, info+":\n"+trace, info)
+		checkEverywhere(t, info, warn+"\n"+trace, failed+"\n"+trace, info)
+		checkIn(t, "plain", info+":\n"+trace, info)
 		checkEverywhere(t, "a", "b", "WARNING: retrying\n"+trace, "INFO c")
 		checkIn(t, "plain", "a", "b", "WARNING: retrying\n"+trace, "c", "d")
 
 		const debug, next = "2025-03-14 08:15:01.100 DEBUG a", "2025-03-14 08:15:01.101 INFO b"
 		checkEverywhere(t, debug+"\n"+trace, next)
 	}
-	for _, trace := range []string{pythonTrace, crashReports["Java, printed"]} {
+	for _, trace := range []string{caughtTrace, crashReports["Java, printed"]} {
 		checkEverywhere(t, "2025-03-14 08:15:01.100 INFO a\n"+trace, "2025-03-14 08:15:01.101 INFO b")
 	}
-	checkEverywhere(t, info+"\n"+javaTrace, info)
+	checkEverywhere(t, info+"\n"+javaTrace, warn)
 	checkIn(t, "plain", info+"\n"+javaTrace, info+"\nState: up\nError: disk is slow")
 	checkEverywhere(t, failed+", it said:\npanic: no user", info)
 

@@ -286,10 +286,10 @@ func (e *evidence) judgeAfterMessage(line *sourceLine) finding {
 	beginsTrace := line.kind == logline.Traceback || isClass(line.kind) || hasQualifiedClass(text) ||
 		indented && isClass(logline.ReportLineOf(text))
 	switch {
+	case beginsTrace && line.gapAfter(e.last) <= atOnce:
+		return e.judgeTrace(line)
 	case line.gapAfter(e.last) > messageGap:
 		return outside
-	case beginsTrace:
-		return e.judgeTrace(line)
 	case line.kind >= logline.Preamble:
 		// A warning or an error may quote the crash of another process.
 		if e.doubts || !endsWithColon(e.head.text) || !e.head.isWarningOrError() {
@@ -334,7 +334,8 @@ func (e *evidence) judgeInReport(line *sourceLine) finding {
 		e.awaitsException = true
 		return inside
 	case line.kind >= logline.Preamble:
-		return outside
+		// The message of Node's exception may quote another one.
+		return findingIf(e.head.kind == logline.Preamble && e.section == inMessage && isClass(line.kind), inDoubt)
 	case line.indent() > 0:
 		return e.judgeIndented(line)
 	case e.awaitsException && !line.isOfLogger(): // The message of a panic, or a value that was thrown.
@@ -386,7 +387,8 @@ func (e *evidence) mayBeMessage(line *sourceLine) bool {
 		return line.gapAfter(e.last) <= atOnce
 	}
 	framesAreDue := e.trace != nil && hasQualifiedClass(e.trace.trimmed())
-	return line.gapAfter(e.last) <= messageGap && (framesAreDue || !quotesException(line.text))
+	mayBeLater := line.seen == 0 && line.indent() == 0 && e.section != afterTraceback
+	return line.gapAfter(e.last) <= messageGap && (framesAreDue || !mayBeLater && !quotesException(line.text))
 }
 
 // hasQualifiedException tells "a.Gone:" from a function of Go, such as "a.Run".

@@ -1,7 +1,10 @@
 package logfile
 
 import (
+	"bytes"
+	"slices"
 	"time"
+	"unicode"
 
 	"logstore/pkg/format/logline"
 )
@@ -34,18 +37,28 @@ func (e *evidence) length(lines []*sourceLine) int {
 
 // isTraceOfLogger reports whether the trace after a message belongs to the message, and so keeps its level.
 func (e *evidence) isTraceOfLogger(lines []*sourceLine, next *sourceLine) bool {
+	// Runtimes and handlers print traces to stderr. A logger may write to either stream.
 	mayBePrinted := !e.trace.isIn(stdout)
+	mayBeCrash := e.atTop && mayBePrinted
+	level, logsOn := e.head.level(), e.logsOn(lines[0], next)
+	pauseBefore := longestPause(lines[:e.sure], e.loggerLines+1)
+	isOneWrite := longestPause(lines[:e.sure], e.sure) <= writeGap
 	switch {
-	case e.announced:
+	case e.announced, pauseBefore > messageGap:
 		return false
-	case mayBePrinted && !e.head.level().IsError() && !isOneWrite(lines[:e.sure], e.loggerLines+1):
+	case level.IsError():
+		return !mayBeCrash || logsOn || isOneWrite
+	case mayBePrinted && pauseBefore > writeGap:
 		return false
-	case e.head.isWarningOrError():
-		mayBeCrash := e.atTop && mayBePrinted && e.trace.seen != 0 && !e.logsOn(lines[0], next)
-		// On a busy machine a crash, too, can look like one write. It must not be hidden in a warning then.
-		return !mayBeCrash || e.head.level().IsError() && isOneWrite(lines[:e.sure], e.sure)
-	case e.logsOn(lines[0], next):
+	case mayBeCrash:
+		// On a busy machine a crash, too, can look like one write, and an exit handler may log after it. Most crashes
+		// follow an info line, and few info lines have a trace.
+		return logsOn && isOneWrite && level != logline.Info
+	case level == logline.Warn:
 		return true
+	case logsOn:
+		// A loop that logs each job, and prints the traces of those that fail, repeats its message.
+		return !mayBePrinted || !differOnlyInNumbers(e.head.text, next.text)
 	}
 
 	// Java announces its crashes, but a program may print a trace to stderr and exit. It adds no blank line then.
@@ -67,10 +80,18 @@ func (e *evidence) logsOn(first, next *sourceLine) bool {
 		return false
 	}
 
-	// Whole seconds do not rule out a crash and a restart. That doubt counts unless the program is being debugged.
+	// The program's own times do not show when it wrote the trace. An info line must leave it no time for other work.
+	gap := time.Duration(next.Time - first.Time).Abs()
+	if e.head.level() != logline.Info {
+		return gap <= atOnce
+	}
 	from, to := findClock(first.Text)
-	isPrecise := to-from > len("08:15:01.") || first.Time%int64(time.Second) != 0
-	return time.Duration(next.Time-first.Time).Abs() <= atOnce && (isPrecise || e.head.level() < logline.Info)
+	hasFraction := to-from > len("08:15:01.") || first.Time%int64(time.Second) != 0
+	return hasFraction && gap <= messageGap
+}
+
+func differOnlyInNumbers(a, b []byte) bool {
+	return slices.EqualFunc(bytes.FieldsFunc(a, unicode.IsDigit), bytes.FieldsFunc(b, unicode.IsDigit), bytes.Equal)
 }
 
 // endsWithMessage reports whether the lines in doubt are the rest of the message of which Python has died.
@@ -80,14 +101,17 @@ func (e *evidence) endsWithMessage(lines []*sourceLine, next *sourceLine) bool {
 	if !mayBeCrash || !isSilent || e.examined-e.sure > maxLastMessage {
 		return false
 	}
+	if e.last.seen == 0 && e.last.indent() == 0 {
+		return false // Without a clock, only the layout tells a message from the lines of a later minute.
+	}
 	// A handler that prints a traceback often adds one indented remark.
 	isRemark := lines[e.sure] == e.last && hasPrefix(e.last.text, " ")
 	return !isRemark || endsWithColon(lines[e.sure-1].text)
 }
 
-// isOneWrite reports whether the first n of some lines may have been written together. The shortest gap of all shows
-// how long the runtime needs for a line.
-func isOneWrite(lines []*sourceLine, n int) bool {
+// longestPause returns the program's longest pause between the first n of some lines. The shortest gap of all the lines
+// does not count, since it shows how long the runtime needs for a line.
+func longestPause(lines []*sourceLine, n int) time.Duration {
 	shortest, longest := maxGap, time.Duration(0)
 	for i := 1; i < len(lines); i++ {
 		gap := lines[i].gapAfter(lines[i-1])
@@ -96,5 +120,5 @@ func isOneWrite(lines []*sourceLine, n int) bool {
 			longest = max(longest, gap)
 		}
 	}
-	return longest <= shortest+writeGap
+	return longest - shortest
 }

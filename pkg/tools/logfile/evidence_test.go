@@ -66,9 +66,15 @@ func TestTheClockSeparatesEntries(t *testing.T) {
 	checkIn(t, "kubelet", warningLine, pythonTrace, restart, infoLine, javaTrace, restart, infoLine)
 
 	// A trace that is printed after an info line takes a write of its own.
-	printed, _ := fileOf(wrappers["kubelet"], stderr, []string{pythonTrace, infoLine})
+	printed, _ := fileOf(wrappers["kubelet"], stderr, []string{caughtTrace, warningLine})
 	file := wrappers["kubelet"](containerStart.Add(-time.Millisecond), stderr, infoLine) + printed
-	assert.Equal(t, []string{infoLine, pythonTrace, infoLine}, textsOf(t, file, Options{}))
+	assert.Equal(t, []string{infoLine, caughtTrace, warningLine}, textsOf(t, file, Options{}))
+}
+
+func TestLoggingOnDoesNotHideAnError(t *testing.T) {
+	const at = "2025-03-14 08:15:01.100 INFO "
+	checkEverywhere(t, at+"reading the settings", pythonTrace, at+"shutting down")
+	checkEverywhere(t, at+"job 9", caughtTrace, at+"job 10")
 }
 
 func TestSingleLines(t *testing.T) {

@@ -66,22 +66,56 @@ func composeName(line []byte) (name []byte, length int) {
 	return line[start:end], len(line) - len(rest)
 }
 
-// hasPrefixes reports whether a sample is the output of docker compose logs or kubectl logs. Many loggers begin their
-// lines with such a time, too. But they seldom write nanoseconds, and write no time before a frame.
-func hasPrefixes(sample [][]byte) bool {
-	lines, prefixed, isEvident := 0, 0, false
+// prefixKind says which prefixes the lines of a text have.
+type prefixKind uint8
+
+const (
+	noPrefix prefixKind = iota
+	onlyTime
+	withName
+)
+
+func (p *linePrefix) kind() prefixKind {
+	switch {
+	case p.name != nil:
+		return withName
+	case p.time != nil:
+		return onlyTime
+	}
+	return noPrefix
+}
+
+// generatedName matches the names that Compose and kubectl make. Any other name may be a cell of a table.
+var generatedName = regexp.MustCompile(`[-_]\d+$|^\[pod/`)
+
+// prefixKindOf detects the output of docker compose logs and kubectl logs. Many loggers begin their lines with such a
+// time, too. But they seldom write nanoseconds, and write no time before a frame.
+func prefixKindOf(sample [][]byte) prefixKind {
+	var counts [withName + 1]int
+	hasGeneratedName, hasRuntimeTime := false, false
 	for _, line := range sample[:min(len(sample), maxVoters)] {
-		if !isBlank(line) {
-			lines++
-		}
-		if p := prefixOf(line); p.length > 0 {
-			prefixed++
+		p := prefixOf(line)
+		switch {
+		case isBlank(line) || p.length == 0 && isComposeStatus(line):
+			continue
+		case p.kind() == withName:
+			hasGeneratedName = hasGeneratedName || generatedName.Match(p.name)
+		case p.kind() == onlyTime:
 			from, to := findClock(p.time)
 			hasNanoseconds := to-from == len("08:15:01.123456789")
-			isEvident = isEvident || p.name != nil || hasNanoseconds || logline.IsFrame(line[p.length:])
+			hasRuntimeTime = hasRuntimeTime || hasNanoseconds || logline.IsFrame(line[p.length:])
 		}
+		counts[p.kind()]++
 	}
-	return isEvident && 2*prefixed >= lines
+
+	named, others := counts[withName], counts[noPrefix]+counts[onlyTime]
+	switch {
+	case named > 20*others, named > others && hasGeneratedName:
+		return withName
+	case hasRuntimeTime && counts[onlyTime] >= counts[noPrefix]+named:
+		return onlyTime
+	}
+	return noPrefix
 }
 
 // addPrefixed passes a line with a prefix on to its source.
@@ -100,8 +134,11 @@ func (r *Reader) addPrefixed(e *Entry, p linePrefix) {
 	r.joiner.add(r.joiner.newLine(e, p.length, seen))
 }
 
-// composeStatus matches the lines that Compose itself prints between those of the containers.
-var composeStatus = regexp.MustCompile(`^\S+ exited with code \d+`)
+// isComposeStatus reports whether Compose itself has printed a line between those of the containers.
+func isComposeStatus(line []byte) bool {
+	_, rest, _ := bytes.Cut(line, []byte{' '})
+	return hasPrefix(rest, "exited with code ") || hasPrefix(line, "Attaching to ")
+}
 
 // takeBack completes the entries of the joiner, before a line that has no source. If that line directly follows an
 // entry with a prefix, this entry becomes the pending one.
@@ -109,7 +146,7 @@ func (r *Reader) takeBack(line []byte) {
 	for !r.joiner.isEmpty() {
 		e := r.popJoined()
 		isLast := r.joiner.isEmpty() && e.streamEnd == r.joiner.newest.End
-		if r.prefixed && isLast && !composeStatus.Match(line) {
+		if r.prefixes != noPrefix && isLast && !isComposeStatus(line) {
 			r.pending, r.sealed = e, false
 		} else {
 			r.complete = append(r.complete, e)

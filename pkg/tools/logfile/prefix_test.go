@@ -37,3 +37,24 @@ func TestAHeaderThatLooksLikeAPrefixKeepsItsLines(t *testing.T) {
 		checkIn(t, "plain", info, info, info, info, info, header+"ERROR failed\nsee\n\nabove\n"+javaTrace, info)
 	}
 }
+
+func TestWithoutAClockLaterLinesStayEntries(t *testing.T) {
+	for _, texts := range [][]string{
+		{warningLine, pythonTrace, "2025-03-14 08:15:04 INFO up"},
+		{pythonTrace, "the migration has failed", "starting anyway"},
+		{"Error: no stock", "order 7 paid", "cannot pay" + nodeFrames},
+	} {
+		file, want := fileOf(asCompose, "", texts)
+		for i := range want {
+			want[i] = "shop-1  | " + want[i]
+		}
+		assert.Equal(t, want, textsOf(t, file, Options{}))
+	}
+}
+
+func TestATableInAMessageHasNoPrefixes(t *testing.T) {
+	const table = "\nname  | id\nalice | 1\nbob   | 2\ncarol | 3"
+	checkIn(t, "plain", infoLine+table, infoLine)
+	const info = runtimeStamp + "INFO up"
+	checkIn(t, "plain", info, info, info, info+table, info)
+}

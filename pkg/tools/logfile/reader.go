@@ -130,8 +130,8 @@ type Reader struct {
 	complete []Entry
 	// joiner has the waiting lines of containers and of the journal. It is empty while there is a pending entry.
 	joiner joiner
-	// prefixed is set for the output of docker compose logs or kubectl logs.
-	prefixed bool
+	// prefixes is set for the output of docker compose logs or kubectl logs.
+	prefixes prefixKind
 	deadline deadline
 	// openRecord has the lines of a table's record whose last cell goes on, and openNumber is the number of the first.
 	openRecord []byte
@@ -238,7 +238,9 @@ func (r *Reader) detect() error {
 		return nil
 	case formatText:
 		lines = r.detectLayout(lines)
-		r.prefixed = r.table == nil && hasPrefixes(lines)
+		if r.table == nil {
+			r.prefixes = prefixKindOf(lines)
+		}
 	}
 	return r.detectDates(lines)
 }
@@ -417,7 +419,16 @@ func (r *Reader) Next() (Entry, error) {
 	return e, nil
 }
 
-// Buffered reports whether Next returns without blocking.
+// BeforeWaiting makes Next call f before each read of the input, which may block.
+func (r *Reader) BeforeWaiting(f func()) {
+	input := r.lines.r
+	r.lines.r = readerFunc(func(p []byte) (int, error) {
+		f()
+		return input.Read(p)
+	})
+}
+
+// Buffered reports whether a further line has been read, so that Next of a raw text returns without blocking.
 func (r *Reader) Buffered() bool { return r.lines.buffered() }
 
 func (r *Reader) nextRaw() (Entry, error) {

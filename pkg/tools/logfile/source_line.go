@@ -117,7 +117,8 @@ func isClass(kind logline.ReportLine) bool {
 
 // quotesException reports whether a message has the first line of a trace in it, as "cannot pay: TypeError: x" has.
 func quotesException(text []byte) bool {
-	return bytes.Contains(text, []byte("Error: ")) || bytes.Contains(text, []byte("Exception: "))
+	return bytes.Contains(text, []byte("Error: ")) || bytes.Contains(text, []byte("Error [")) ||
+		bytes.Contains(text, []byte("Exception: "))
 }
 
 // leadingName returns the name that is the whole text or precedes its first colon, such as "shop.NoStock", or nil.

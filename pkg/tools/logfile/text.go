@@ -84,7 +84,7 @@ func (r *Reader) readLine() error {
 	e, role := r.parseLine(line)
 	e.Line, e.begin, e.End = number, begin, r.lines.offset
 	var prefix linePrefix
-	if r.prefixed {
+	if r.prefixes != noPrefix {
 		prefix = prefixOf(line)
 	}
 	switch {
@@ -94,7 +94,7 @@ func (r *Reader) readLine() error {
 	case role == journalLine:
 		r.endPending(&e)
 		r.joiner.addOfJournal(&e)
-	case prefix.length > 0:
+	case prefix.length > 0 && prefix.kind() == r.prefixes:
 		r.endPending(&e)
 		r.addPrefixed(&e, prefix)
 	default:
@@ -153,7 +153,7 @@ func (r *Reader) completeAll() {
 
 func (r *Reader) popJoined() Entry {
 	e := r.joiner.pop()
-	if r.prefixed && e.borrowed && e.Time != 0 {
+	if r.prefixes != noPrefix && e.borrowed && e.Time != 0 {
 		r.guesses.Untimed++
 	}
 	return e

@@ -142,8 +142,19 @@ func (s *pushSource) readGrowing(ctx context.Context, c *logConverter, text io.R
 // read sends the entries of r in groups, and an incomplete group before it waits for more.
 func (s *pushSource) read(ctx context.Context, c *logConverter, r *logfile.Reader) error {
 	items := make([]pushItem, 0, groupSize)
+	var stopped error
+	send := func() {
+		if len(items) > 0 && stopped == nil {
+			stopped = s.send(ctx, items)
+			items = make([]pushItem, 0, groupSize)
+		}
+	}
+	r.BeforeWaiting(send)
 	for {
 		e, err := r.Next()
+		if stopped != nil {
+			return stopped
+		}
 		if errors.Is(err, io.EOF) {
 			s.finish(c, r.Guesses())
 			return s.send(ctx, items)
@@ -159,11 +170,8 @@ func (s *pushSource) read(ctx context.Context, c *logConverter, r *logfile.Reade
 			items = append(items, item)
 		}
 		c.summary.entries++
-		if len(items) == groupSize || !r.Buffered() {
-			if err := s.send(ctx, items); err != nil {
-				return err
-			}
-			items = make([]pushItem, 0, groupSize)
+		if len(items) == groupSize {
+			send()
 		}
 	}
 }

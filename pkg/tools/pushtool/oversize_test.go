@@ -170,7 +170,8 @@ func TestJoinedLinesArriveOnceAndInOrder(t *testing.T) {
 			_ = h.stop()
 
 			for _, line := range s.linesByTime() {
-				i := slices.IndexFunc(format.sources, func(name string) bool { return strings.Contains(line, name+"_") })
+				wroteLine := func(source string) bool { return strings.Contains(line, source+"_") }
+				i := slices.IndexFunc(format.sources, wroteLine)
 				require.GreaterOrEqual(s, i, 0, "round %d: %q", round, line)
 				due := want[format.sources[i]]
 				require.True(s, len(due) > 0 && strings.HasSuffix(line, due[0]), "round %d: %q", round, line)
