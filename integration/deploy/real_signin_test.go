@@ -125,8 +125,7 @@ func startSignInRecipe(t *testing.T) http.RoundTripper {
 		pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})...)))
 
 	listen := fmt.Sprintf("listen 8080 ssl; ssl_certificate %s; ssl_certificate_key %[1]s;", file)
-	shipped := projectFile(t, "deploy/nginx/sign-in.conf")
-	config := strings.NewReplacer("TOKEN", token, "listen 8080;", listen).Replace(shipped)
+	config := strings.NewReplacer("TOKEN", token, "listen 8080;", listen).Replace(blockWith(t, page, "auth_request"))
 	testservers.StartNginx(t, "127.0.0.1:8080", config)
 	return lender.Client().Transport
 }

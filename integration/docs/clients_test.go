@@ -27,7 +27,7 @@ func TestDaemonSet(t *testing.T) {
 			}
 		}
 	}
-	require.NoError(t, yaml.Unmarshal([]byte(codeBlocks(t, "docs/kubernetes-logs.md", "With logstore push")[0]), &set))
+	require.NoError(t, yaml.Unmarshal([]byte(checkoutFile(t, "deploy/push-daemonset.yaml")), &set))
 	store, machine := harness.NewProcess(t, t.TempDir()), t.TempDir()
 	store.Start()
 	args := set.Spec.Template.Spec.Containers[0].Args

@@ -34,8 +34,7 @@ func signIn(r *recipe) {
 		}
 	}))
 	defer sessions.Close()
-	local := strings.NewReplacer("TOKEN", secrets[0], "http://127.0.0.1:4180", sessions.URL)
-	testservers.StartNginx(r, "127.0.0.1:8080", local.Replace(checkoutFile(r.T, "deploy/nginx/sign-in.conf")))
+	testservers.StartNginx(r, "127.0.0.1:8080", r.next("TOKEN", secrets[0], "http://127.0.0.1:4180", sessions.URL))
 
 	const forged = "logstore labels app -header=Remote-User:ann -header=Remote-Groups:dev -addr=http://127.0.0.1:"
 	require.Contains(r, r.run(forged+"8080 -header=Cookie:dev"), "shop")
