@@ -39,8 +39,9 @@ func (c *Config) orphanedPeriods() string {
 		"elsewhere. Unless logstore migrate has copied them, run it, or add a period with object_store: filesystem "+
 		"for these days", dir, first.Format(time.DateOnly), last.Format(time.DateOnly))
 	if !c.storesIn(dir) {
-		warning += ". Once the store runs on a verified copy, move the directory away: " +
-			"retention and deletion no longer reach it"
+		// The running store may still keep its delete requests there. A start with this configuration copies them.
+		warning += ". Retention and deletion no longer reach it. After a verified copy, restart all members with " +
+			"this configuration, check that logstore delete list is complete, and only then move the directory away"
 	}
 	return warning
 }
