@@ -77,8 +77,8 @@ try_quick() {
 	read -r package test <<<"$(sed -n 's/^Test: //p' "$patch")"
 	affected=$(./scripts/affected-packages.sh "$file" | paste -s -d ' ' -)
 	# The first word of a step selects tests.
-	[[ $test != *AgainstPlain* ]] || steps+=(". comparisons ./$package")
-	steps+=(". short ./${file%/*}")
+	[[ -z $test ]] || steps+=(". comparisons ./$package")
+	steps+=(". short ./${file%/*}" ". comparisons ./${file%/*}")
 	[[ -z $history ]] || steps+=("TestKeptHistories/$history model-short")
 	steps+=(". model-short" ". short $affected" ". comparisons $affected" ". smoke")
 

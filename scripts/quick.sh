@@ -16,6 +16,7 @@ export TEST_QUICK=1
 GOCACHE=$("${GO:-go}" env GOCACHE)
 export GOCACHE XDG_CACHE_HOME=$PWD/bin/test/cache
 
+comparisons='Test.*(Against(Plain|Lines|WholeChunks)|AgreesWith|RandomSearches).*'
 smoke_tests='TestConformance|TestConformanceFromBucket|TestCrashS3|TestStopAndRestart|TestThreeMembers'
 
 # packages_with PATTERN [PACKAGE...] prints the packages that have a matching test. The others need not be linked.
@@ -27,13 +28,13 @@ packages_with() {
 }
 
 case $part in
-short) GOFLAGS="$("${GO:-go}" env GOFLAGS) -short -skip=AgainstPlain" ./scripts/unit.sh "$@" ;;
+short) GOFLAGS="$("${GO:-go}" env GOFLAGS) -short -skip=$comparisons" ./scripts/unit.sh "$@" ;;
 comparisons)
 	(($# > 0)) || set -- ./pkg/... ./internal/... ./cmd/...
-	packages=$(packages_with 'Test.*AgainstPlain.*' "$@")
+	packages=$(packages_with "$comparisons" "$@")
 	# Only the importers of package mapped are compiled again for the tag.
 	# shellcheck disable=SC2086 # Each word is a package.
-	[[ -z $packages ]] || TEST_REUSE=1 ./scripts/go-test.sh -tags invariants -run AgainstPlain $packages
+	[[ -z $packages ]] || TEST_REUSE=1 ./scripts/go-test.sh -tags invariants -run "$comparisons" $packages
 	;;
 model-short) ./scripts/go-test.sh -short ./integration/model ;;
 smoke)
