@@ -67,7 +67,7 @@ func TestPackagedRecipes(t *testing.T) {
 	}
 
 	in := &installation{T: t, s3: testservers.StartVersityGW(t, "my-logs", "transfer")}
-	harness.WriteFile(t, in.s3.Directory("transfer"), "logstore_1.deb", deb)
+	harness.WriteFile(t, in.s3.Directory("transfer"), "NEW.deb", deb)
 	machines := bootMachines(t, in.s3.Directory(""))
 	in.balancer, in.first, in.members = machines[0], machines[1], machines[1:]
 	for _, m := range machines {
