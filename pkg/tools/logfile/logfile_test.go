@@ -223,6 +223,7 @@ func TestLogName(t *testing.T) {
 func FuzzReader(f *testing.F) {
 	for _, text := range []string{
 		"2025-03-14 08:15:01 a\n b\n", "{\"time\":1}\n", "[{\"a\":[}]", "__CURSOR=x\nMESSAGE\n\x01\x00\x00\x00\x00\x00\x00\x00a\n\n", "a,b\n1,2025-03-14 08:15:01\n",
+		"a-1 | Error: x\nb-1 | y\na-1 | \tat z\nrest", "[pod/a/b] 2025-03-14T08:15:01.123456789Z panic: x",
 		"08:15:01 a\n07:15:01 b", "Mar 14 08:15:01 x", "2025-03-14T08:15:01Z stdout P a", "{\"Records\":[{}", "14/Mar/2025:08:15:01 +0100",
 	} {
 		f.Add([]byte(text))

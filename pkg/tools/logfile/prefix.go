@@ -27,13 +27,18 @@ type linePrefix struct {
 	length int
 }
 
-func prefixOf(line []byte) (p linePrefix) {
+// nameOf returns the prefix of a line up to its time.
+func nameOf(line []byte) (p linePrefix) {
 	p.name, p.length = composeName(line)
 	if hasPrefix(line, "[pod/") {
 		p.name, _, _ = bytes.Cut(line, []byte{' '})
 		p.length = min(len(p.name)+1, len(line))
 	}
+	return p
+}
 
+func prefixOf(line []byte) linePrefix {
+	p := nameOf(line)
 	word, _, _ := bytes.Cut(line[p.length:], []byte{' '})
 	if len(word) >= len("2025-03-14T08:15:01Z") && len(word) <= len(time.RFC3339Nano) && word[4] == '-' &&
 		word[10] == 'T' {
@@ -72,13 +77,31 @@ type prefixKind uint8
 const (
 	noPrefix prefixKind = iota
 	onlyTime
-	withName
+	onlyName
+	nameAndTime
 )
+
+// find returns the prefix of a line in a text of this kind.
+func (k prefixKind) find(line []byte) linePrefix {
+	switch k {
+	case noPrefix:
+		return linePrefix{}
+	case onlyName: // A time that follows is the program's text.
+		return nameOf(line)
+	}
+	p := prefixOf(line)
+	if hasName := p.name != nil; hasName != (k == nameAndTime) {
+		return linePrefix{}
+	}
+	return p
+}
 
 func (p *linePrefix) kind() prefixKind {
 	switch {
+	case p.name != nil && p.time != nil:
+		return nameAndTime
 	case p.name != nil:
-		return withName
+		return onlyName
 	case p.time != nil:
 		return onlyTime
 	}
@@ -91,14 +114,14 @@ var generatedName = regexp.MustCompile(`[-_]\d+$|^\[pod/`)
 // prefixKindOf detects the output of docker compose logs and kubectl logs. Many loggers begin their lines with such a
 // time, too. But they seldom write nanoseconds, and write no time before a frame.
 func prefixKindOf(sample [][]byte) prefixKind {
-	var counts [withName + 1]int
+	var counts [nameAndTime + 1]int
 	hasGeneratedName, hasRuntimeTime := false, false
 	for _, line := range sample[:min(len(sample), maxVoters)] {
 		p := prefixOf(line)
 		switch {
 		case isBlank(line) || p.length == 0 && isComposeStatus(line):
 			continue
-		case p.kind() == withName:
+		case p.name != nil:
 			hasGeneratedName = hasGeneratedName || generatedName.Match(p.name)
 		case p.kind() == onlyTime:
 			from, to := findClock(p.time)
@@ -108,10 +131,13 @@ func prefixKindOf(sample [][]byte) prefixKind {
 		counts[p.kind()]++
 	}
 
-	named, others := counts[withName], counts[noPrefix]+counts[onlyTime]
+	named, others := counts[onlyName]+counts[nameAndTime], counts[noPrefix]+counts[onlyTime]
+	hasNames := named > 20*others || named > others && hasGeneratedName
 	switch {
-	case named > 20*others, named > others && hasGeneratedName:
-		return withName
+	case hasNames && counts[nameAndTime] > 20*counts[onlyName]:
+		return nameAndTime
+	case hasNames:
+		return onlyName
 	case hasRuntimeTime && counts[onlyTime] >= counts[noPrefix]+named:
 		return onlyTime
 	}

@@ -5,6 +5,7 @@ import (
 	"flag"
 	"io"
 	"maps"
+	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -17,6 +18,9 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"logstore/internal/testseed"
+	"logstore/internal/testshort"
 )
 
 var (
@@ -178,6 +182,33 @@ func TestPrograms(t *testing.T) {
 	}
 	for name := range crashes {
 		assert.GreaterOrEqual(t, 100*wholeCrashes[name], 95*crashes[name], "%s: whole crashes", name)
+	}
+}
+
+// Threads and processes interrupt each other's reports at any line, and a crash cuts lines short.
+func TestScrambledRecordingsKeepEachLine(t *testing.T) {
+	var lines []recordedLine
+	for _, r := range loadRecordings(t, "*") {
+		lines = append(lines, r.lines...)
+	}
+	random := rand.New(rand.NewPCG(testseed.Of(t), 0))
+	for range testshort.Rounds(20) {
+		r, at, next := recording{name: "scrambled"}, containerStart, 0
+		for range 2000 {
+			if next++; next == len(lines) || random.IntN(4) == 0 {
+				next = random.IntN(len(lines))
+			}
+			line := lines[next]
+			if random.IntN(10) == 0 {
+				line.text = strings.ToValidUTF8(line.text[:random.IntN(len(line.text)+1)], "")
+			}
+			at = at.Add(time.Microsecond << random.IntN(1+random.IntN(21)))
+			line.at = at
+			r.lines = append(r.lines, line)
+		}
+		for _, wrap := range []wrapper{wrappers["kubelet"], asCompose, asKubectl} {
+			r.align(t, byReader(wrap)(t, &r))
+		}
 	}
 }
 

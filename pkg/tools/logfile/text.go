@@ -83,10 +83,7 @@ func (r *Reader) readLine() error {
 
 	e, role := r.parseLine(line)
 	e.Line, e.begin, e.End = number, begin, r.lines.offset
-	var prefix linePrefix
-	if r.prefixes != noPrefix {
-		prefix = prefixOf(line)
-	}
+	prefix := r.prefixes.find(line)
 	switch {
 	case role == lastPart || role == partialLine:
 		r.endPending(&e)
@@ -94,7 +91,7 @@ func (r *Reader) readLine() error {
 	case role == journalLine:
 		r.endPending(&e)
 		r.joiner.addOfJournal(&e)
-	case prefix.length > 0 && prefix.kind() == r.prefixes:
+	case prefix.length > 0:
 		r.endPending(&e)
 		r.addPrefixed(&e, prefix)
 	default:
