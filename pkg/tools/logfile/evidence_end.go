@@ -80,14 +80,15 @@ func (e *evidence) logsOn(first, next *sourceLine) bool {
 		return false
 	}
 
-	// The program's own times do not show when it wrote the trace. An info line must leave it no time for other work.
 	gap := time.Duration(next.Time - first.Time).Abs()
-	if e.head.level() != logline.Info {
-		return gap <= atOnce
-	}
 	from, to := findClock(first.Text)
 	hasFraction := to-from > len("08:15:01.") || first.Time%int64(time.Second) != 0
-	return hasFraction && gap <= messageGap
+	if e.head.level() == logline.Info {
+		// The program's own times do not show when it wrote the trace, so they must leave no time for other work.
+		return hasFraction && gap <= messageGap
+	}
+	mayHaveRestarted := e.atTop && !hasFraction // A crash and a restart fit into one second.
+	return gap <= atOnce && !mayHaveRestarted
 }
 
 func differOnlyInNumbers(a, b []byte) bool {

@@ -75,6 +75,8 @@ func TestLoggingOnDoesNotHideAnError(t *testing.T) {
 	const at = "2025-03-14 08:15:01.100 INFO "
 	checkEverywhere(t, at+"reading the settings", pythonTrace, at+"shutting down")
 	checkEverywhere(t, at+"job 9", caughtTrace, at+"job 10")
+	// Whole seconds do not show the restart.
+	checkEverywhere(t, "2025-03-14 08:15:01 DEBUG connecting", pythonTrace, restart, infoLine)
 }
 
 func TestSingleLines(t *testing.T) {
