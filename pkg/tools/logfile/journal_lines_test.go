@@ -2,6 +2,7 @@ package logfile
 
 import (
 	"fmt"
+	"io"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -70,4 +71,16 @@ func TestFilesOfTheJournalAreJoined(t *testing.T) {
 		file += wrap(containerStart, "8", endlessFrame)
 		require.Equal(t, append(want, endlessFrame), textsOf(t, file, Options{}))
 	}
+}
+
+func TestAnExportThatIsCutShortFailsAfterItsEntries(t *testing.T) {
+	const at = "__REALTIME_TIMESTAMP=1741940101000000\n"
+	const export = "__CURSOR=a\n" + at + "MESSAGE=up\n\n" + at + "MESSAGE\n\x40\x00\x00\x00\x00\x00\x00\x00order=7"
+	r, err := NewReader(strings.NewReader(export), Options{})
+	require.NoError(t, err)
+	e, err := r.Next()
+	require.NoError(t, err)
+	require.Equal(t, "up", string(e.Text))
+	_, err = r.Next()
+	require.ErrorIs(t, err, io.ErrUnexpectedEOF)
 }

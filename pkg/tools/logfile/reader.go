@@ -130,6 +130,8 @@ type Reader struct {
 	complete []Entry
 	// joiner has the waiting lines of containers and of the journal. It is empty while there is a pending entry.
 	joiner joiner
+	// journalErr has ended an export of the journal. A further read would go on within the damaged entry.
+	journalErr error
 	// prefixes is set for the output of docker compose logs or kubectl logs.
 	prefixes prefixKind
 	deadline deadline

@@ -61,10 +61,15 @@ func (r *Reader) nextText() (Entry, error) {
 func (r *Reader) readLine() error {
 	begin := r.lines.offset
 	if r.format == formatJournal {
+		if r.journalErr != nil {
+			return r.journalErr
+		}
 		e, err := r.nextOfJournal()
 		if err == nil {
 			e.begin = begin
 			r.joiner.addOfJournal(&e)
+		} else if !errors.Is(err, errQuiet) {
+			r.journalErr = err
 		}
 		return err
 	}
