@@ -5,5 +5,5 @@
 //
 // Queries wait instead of failing: InTurn repeats them with a reservation (turn.go). Code that allocates for its caller
 // leases the memory from a scope (scope.go). Caches are outside of the budget, and scale with the memory (scale.go).
-// So does the memory for slow readers (backlog.go).
+// So does the memory for slow readers (backlog.go), and for what tenants store (quota.go).
 package membudget
