@@ -7,6 +7,8 @@ import (
 	"math"
 	"sync"
 	"sync/atomic"
+
+	"golang.org/x/sync/semaphore"
 )
 
 // The sentinels of Error.
@@ -46,6 +48,8 @@ type Budget struct {
 	first chan struct{}
 	// waiting is the sum of line, for readers without the mutex.
 	waiting atomic.Int64
+	// lasting admits the requests that call TakeLasting.
+	lasting *semaphore.Weighted
 
 	mu sync.Mutex
 	// line counts the waiting queries of each request.
@@ -54,7 +58,9 @@ type Budget struct {
 
 // New returns a budget of so many bytes for all requests, and for one of them.
 func New(all, one int64) *Budget {
-	return &Budget{all: all, one: min(one, all), first: make(chan struct{}, 1), line: map[*holdings]int{}}
+	b := &Budget{all: all, one: min(one, all), first: make(chan struct{}, 1), line: map[*holdings]int{}}
+	b.lasting = semaphore.NewWeighted(b.lastingBound())
+	return b
 }
 
 // Used returns how much the open accounts have taken.

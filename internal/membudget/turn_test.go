@@ -177,3 +177,31 @@ func TestReservationIsNotHeldForAWait(t *testing.T) {
 		require.NoError(t, next.reserve(t.Context(), 64<<20))
 	})
 }
+
+func TestLastingBytesWaitTheirTurn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := New(128*mib, 64*mib)
+		var requests sync.WaitGroup
+		for i := range 40 {
+			requests.Go(func() {
+				ctx, _, leave := b.Enter(t.Context())
+				done, err := TakeLasting(ctx, int64(i%4)*10*mib, ignoreWait)
+				if err == nil {
+					defer done()
+					err = InTurn(ctx, ignoreWait, func(ctx context.Context) error { return grow(ctx, 33) })
+				}
+				leave()
+				if err != nil {
+					t.Errorf("request %d: %v", i, err)
+				}
+			})
+		}
+		requests.Wait()
+		require.Zero(t, b.Used())
+
+		ctx, _, leave := b.Enter(t.Context())
+		defer leave()
+		_, err := TakeLasting(ctx, 65*mib, ignoreWait)
+		require.ErrorIs(t, err, ErrTooLarge)
+	})
+}
