@@ -1,0 +1,170 @@
+package meaning
+
+import (
+	"bytes"
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"unsafe"
+
+	"github.com/prometheus/prometheus/model/labels"
+
+	"logstore/pkg/format/logline"
+)
+
+// maxFields bounds the fields with a role that are kept of a line. An array may have any number.
+const maxFields = 100
+
+// Field is a field of a line, or structured metadata. Without a name it is the line itself.
+type Field struct {
+	// Name is the name in LogQL.
+	Name       string
+	Value      string
+	InMetadata bool
+
+	naming
+}
+
+// Entry is what a line and its metadata say. It points into both.
+type Entry struct {
+	// Message is the message field of a line in JSON or logfmt, the name of an event that has no message, or else the
+	// whole line.
+	Message   Field
+	Exception Exception
+	// Error is the field that says why something failed, unless the exception says the same.
+	Error Field
+
+	line     string
+	metadata labels.Labels
+	// fields are those with a role or with several lines.
+	fields []Field
+	// request is nil until it is asked for.
+	request *Request
+}
+
+var readers = sync.Pool{New: func() any { return new(logline.Reader) }}
+
+// bytesOf returns the bytes of a string for a function that only reads them.
+func bytesOf(s string) []byte { return unsafe.Slice(unsafe.StringData(s), len(s)) }
+
+// Read reads an entry. The metadata may include the labels of its stream.
+func Read(line string, metadata labels.Labels) *Entry {
+	e := &Entry{line: line, metadata: metadata}
+	eachField(line, func(f *logline.Field) bool {
+		k := known(f.Name)
+		if k.role != noRole && k.role != roleBackground || bytes.IndexByte(f.Value, '\n') >= 0 {
+			e.fields = append(e.fields, Field{Name: k.name, Value: string(f.Value), naming: k.naming})
+		}
+		return len(e.fields) < maxFields
+	})
+	metadata.Range(func(l labels.Label) {
+		k := known(bytesOf(l.Name))
+		matters := k.role != noRole || strings.Contains(l.Value, "\n")
+		if matters && k.role != roleBackground && l.Value != "" {
+			e.fields = append(e.fields, Field{Name: l.Name, Value: l.Value, InMetadata: true, naming: k.naming})
+		}
+	})
+	e.Message = e.findMessage()
+	e.findFailure()
+	return e
+}
+
+// eachField yields the fields of a line. Further lines of plain text have none: a stack trace quotes source code.
+func eachField(line string, yield func(*logline.Field) bool) {
+	reader := readers.Get().(*logline.Reader)
+	defer readers.Put(reader)
+
+	line = withoutTime(line)
+	format := logline.FormatOf(bytesOf(line))
+	if format != logline.JSON {
+		line, _, _ = strings.Cut(line, "\n")
+	}
+	// Plain text may end with its fields in JSON, as zap's console format does. Other printed objects are data.
+	endsWithObject := format == logline.Text && strings.HasSuffix(line, "}")
+	reader.Fields(bytesOf(line), func(f *logline.Field) bool {
+		isOwn := !f.Aside || endsWithObject && line[f.Key] == '"'
+		return !isOwn || yield(f)
+	})
+}
+
+// runtimePrefix matches what a container runtime writes between its time and the line.
+var runtimePrefix = regexp.MustCompile(`^ +(?:std(?:out|err) [FP] )?`)
+
+// withoutTime removes the time that kubectl or a container runtime writes before a line.
+func withoutTime(line string) string {
+	var stamp logline.Stamp
+	if n := stamp.Scan(bytesOf(line), logline.OrderUnknown); n > 0 {
+		return line[n+len(runtimePrefix.FindString(line[n:])):]
+	}
+	return line
+}
+
+// best returns the accepted field of a role that has the best name, or no field.
+func (e *Entry) best(r role, accept func(Field) bool) (found Field) {
+	for _, f := range e.fields {
+		if f.role == r && (found.Name == "" || f.rank < found.rank) && accept(f) {
+			found = f
+		}
+	}
+	return found
+}
+
+// HasBody reports whether the line has any text. An event of OpenTelemetry often has none.
+func (e *Entry) HasBody() bool { return strings.TrimSpace(e.line) != "" }
+
+// Event returns the name of the event, or "".
+func (e *Entry) Event() string { return e.metadata.Get(EventName) }
+
+func (e *Entry) findMessage() Field {
+	var event Field
+	if name := e.Event(); name != "" {
+		event = Field{Name: EventName, Value: name, InMetadata: true}
+	}
+	line := Field{Value: e.line}
+	if !e.HasBody() {
+		return cmp.Or(event, e.best(roleMessage, func(Field) bool { return true }), line)
+	}
+	if logline.FormatOf(bytesOf(withoutTime(e.line))) == logline.Text {
+		return line
+	}
+	return cmp.Or(
+		e.best(roleMessage, func(f Field) bool { return !f.InMetadata }),
+		event,
+		e.best(roleErrorText, func(f Field) bool { return !f.InMetadata && f.Name == f.owner && saysSomething(f) }),
+		line,
+	)
+}
+
+// Attributes returns the names of the metadata that add something to the message, the failure, the request and the
+// duration. They leave out who wrote the record. The IDs of traces and requests come last.
+func (e *Entry) Attributes() []string {
+	if e.metadata.IsEmpty() {
+		return nil
+	}
+	shown := slices.Concat(
+		[]string{e.Message.Name, e.Error.Name, e.Duration().Name}, e.Exception.Fields(), e.Request().Fields)
+	shown = slices.DeleteFunc(shown, e.differsInLine)
+
+	var own, ids []string
+	e.metadata.Range(func(l labels.Label) {
+		r := known(bytesOf(l.Name)).role
+		isOutput := (l.Name == "stream" || l.Name == "log_iostream") && (l.Value == "stdout" || l.Value == "stderr")
+		switch {
+		case r == roleBackground || isOutput || l.Value == "" || slices.Contains(shown, l.Name):
+		case r == roleTraceID || r == roleRequestID || l.Name == "span_id":
+			ids = append(ids, l.Name)
+		default:
+			own = append(own, l.Name)
+		}
+	})
+	return append(own, ids...)
+}
+
+// differsInLine reports whether the line has another value under a name than the metadata.
+func (e *Entry) differsInLine(name string) bool {
+	return slices.ContainsFunc(e.fields, func(f Field) bool {
+		return f.Name == name && f.Value != e.metadata.Get(name)
+	})
+}

@@ -1,0 +1,194 @@
+package meaning
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+	"unicode/utf8"
+
+	"github.com/prometheus/prometheus/model/labels"
+	"github.com/stretchr/testify/require"
+)
+
+func read(line string, metadata ...string) *Entry { return Read(line, labels.FromStrings(metadata...)) }
+
+// crash is the report of a runtime, with the lines of its exception.
+type crash struct {
+	text  string
+	lines []string
+}
+
+func crashes(depth int) map[string]crash {
+	python := tracebackHeading + "\n" + strings.Repeat("  File \"/app/größe.py\", line 7, in pay\n    f(err=x)\n", depth)
+	java := strings.Repeat("\tat shop.Pay.run(Pay.java:7)\n", depth)
+	node := strings.Repeat("    at pay (/app/pay.js:7:3)\n", depth)
+	return map[string]crash{
+		"python": {python + "KeyError: 'zip'", []string{"KeyError: 'zip'"}},
+		"python with further lines": {
+			python + "db.Conflict: duplicate key\n" + strings.Repeat("[SQL: insert]\n", depth),
+			[]string{"db.Conflict: duplicate key"},
+		},
+		"python chain": {
+			python + "KeyError: 'zip'\n\nDuring handling of the above exception, another exception occurred:\n\n" +
+				python + "shop.NoRate: no rate",
+			[]string{"shop.NoRate: no rate", "While handling KeyError: 'zip'"},
+		},
+		"java": {
+			"shop.Refused: no\n" + java + "Caused by: a.BException: b\n" + java + "Caused by: java.io.IOException: full\n" +
+				java + "\tSuppressed: a.CException\n\tCaused by: a.DException\n" + java,
+			[]string{"shop.Refused: no", "Caused by java.io.IOException: full"},
+		},
+		"node": {
+			"/app/pay.js:7\n  await fetch(u)\n  ^\n\nTypeError: fetch failed\n" + node + "  [cause]: Error: refused\n" + node,
+			[]string{"TypeError: fetch failed", "Caused by Error: refused"},
+		},
+		"pino": {
+			"Error: no stock\n" + node + "caused by: RangeError: -1\n" + node,
+			[]string{"Error: no stock", "Caused by RangeError: -1"},
+		},
+		".NET": {
+			"System.Exception: no\n ---> System.IO.IOException: full\n" + strings.Repeat("   at Shop.Pay()\n", depth),
+			[]string{"System.Exception: no", "Caused by System.IO.IOException: full"},
+		},
+		"go": {
+			"panic: nil map\n\ngoroutine 1 [running]:\n" + strings.Repeat("main.pay()\n\t/app/pay.go:7 +0x1d\n", depth),
+			[]string{"panic: nil map"},
+		},
+		"rust": {
+			"thread 'main' panicked at src/pay.rs:7:3:\nno rate\nnote: run with a backtrace",
+			[]string{"thread 'main' panicked at src/pay.rs:7:3: no rate"},
+		},
+		"anyhow": {"Error: no rate\n\nCaused by:\n    0: open\n    1: full", []string{"Error: no rate", "Caused by full"}},
+	}
+}
+
+func TestExceptionIsFoundWhereverItStands(t *testing.T) {
+	for name, c := range crashes(3) {
+		for i, e := range []*Entry{
+			read(c.text),
+			read("08:00:00 ERROR failed\r\n" + strings.ReplaceAll(c.text, "\n", "\r\n")),
+			read("\x1b[31m" + c.text + "\x1b[0m"),
+			read("level=error msg=failed\n" + c.text),
+			read(fmt.Sprintf(`{"msg":"failed","exc_info":%q}`, c.text)),
+			read(fmt.Sprintf(`{"log":%q}`, c.text)),
+			read("failed", "exception_stacktrace", c.text),
+			read("", "stack", c.text),
+		} {
+			require.Equal(t, c.lines, e.Exception.Lines(), "%s in form %d", name, i)
+			require.Empty(t, e.Error.Name, "%s in form %d", name, i)
+		}
+	}
+	for _, line := range []string{"two\nlines", "report\nErrors: 0", `{"msg":"got","answer":"a\nError: b"}`} {
+		require.Empty(t, read(line).Exception.Lines(), line)
+	}
+}
+
+func TestShortenKeepsTheCause(t *testing.T) {
+	for name, c := range crashes(2000) {
+		for _, limit := range []int{2048, 30_000} {
+			short := Shorten(c.text, limit)
+			require.LessOrEqual(t, len(short), limit, name)
+			require.GreaterOrEqual(t, len(short), min(len(c.text), limit*8/10), name)
+			require.Equal(t, c.text[:30], short[:30], name)
+			require.Equal(t, c.lines, read(short).Exception.Lines(), name)
+
+			root := read(c.text).Exception.root
+			require.Contains(t, Shorten(`{"exc":`+strconv.Quote(c.text)+"}", limit), root, name)
+		}
+	}
+	require.Contains(t, Shorten(`{"exc":`+strconv.Quote(crashes(99)["python"].text)+"}", 500), "KeyError: 'zip'")
+	require.Equal(t, "a\nb…", Shorten("a\nbcdefgh", 6))
+}
+
+func TestTitle(t *testing.T) {
+	f := func(want, line string, metadata ...string) {
+		t.Helper()
+		require.Equal(t, want, read(line, metadata...).Title())
+	}
+	python := crashes(1)["python"].text
+	f("KeyError: 'zip'", python)
+	f("KeyError: 'zip' · failed", "2026-03-17 14:05:09,120 ERROR [trace_id=4bf92f3577b34da6] failed\n"+python)
+	f("shop.Refused: no · Caused by java.io.IOException: full", crashes(1)["java"].text)
+	f("panic: nil map", crashes(1)["go"].text)
+	f("two", `level=info msg="two\nlines"`)
+	f("paid", `2026-03-17T14:05:09.120345678Z stderr F {"text":"a","msg":"paid","err":null,"errors":0}`)
+	f("failed: declined", `{"msg":"failed","lastError":"full","error":"declined"}`)
+	f("failed: declined", `{"msg":"failed","errors":[{"message":"declined"}]}`)
+	f("declined", `{"error":"declined"}`)
+	f("TypeError: no · failed", `{"msg":"failed","err":{"type":"TypeError","message":"no"}}`)
+	f("declined · failed", "failed", "exception_type", "*errors.errorString", "exception_message", "declined")
+	f("TypeError: no · pay.failed", "",
+		EventName, "pay.failed", "error_type", "other", "exception_type", "TypeError", "exception_message", "no")
+	f("502 GET /cart", `10.0.0.7 - - [14/Mar/2026:08:00:00 +0000] "GET /cart HTTP/1.1" 502 512`)
+	f("served · 200 GET /cart", "msg=served status=200",
+		"code_file_path", "/a.go", "http_request_method", "GET", "process_executable_path", "/bin/a", "url_path", "/cart")
+
+	long := read(strings.Repeat("word ", 999)+"\n"+python, "error", strings.Repeat("other ", 999)).Title()
+	require.LessOrEqual(t, len(long), maxTitle)
+	require.Contains(t, long, "KeyError: 'zip'")
+	require.Equal(t, "full", read("2026-03-17T14:05:09Z\tERROR\tpay.go:7\tfailed\t{\"error\": \"full\"}").ErrorText())
+}
+
+func TestQuote(t *testing.T) {
+	for _, line := range []string{`{"msg":"failed","error":"a \"b\""}`, crashes(2)["java"].text, "failed\n"} {
+		require.Equal(t, line, read(line).Quote(2048))
+	}
+	require.Equal(t, "failed · TypeError: no · GET /cart", read("failed", "exception_type", "TypeError",
+		"exception_message", "no", "http_request_method", "GET", "url_path", "/cart").Quote(2048))
+	require.Regexp(t, "… · full$", read(`{"body":"`+strings.Repeat("x", 3000)+`","error":"full"}`).Quote(2048))
+}
+
+func TestDurationHasNoGuessedUnit(t *testing.T) {
+	f := func(want Duration, line string, metadata ...string) {
+		t.Helper()
+		require.Equal(t, want, read(line, metadata...).Duration())
+	}
+	const byConvention = "http_server_request_duration"
+	f(Duration{Name: "duration", Value: "638686598"}, "served", "duration", "638686598")
+	f(Duration{Name: byConvention, Value: "638686598"}, "served", byConvention, "638686598")
+	f(Duration{byConvention, "2", 2 * time.Second, true}, "took=1s", byConvention, "2")
+	f(Duration{"duration_ms", "7", 7 * time.Millisecond, true}, "db_duration_ms=3 duration_ms=7")
+	f(Duration{"took", "1m2s", 62 * time.Second, true}, "took=1m2s")
+	f(Duration{}, "max_duration=5s duration=long")
+}
+
+func TestAttributesAreThoseOfTheRecord(t *testing.T) {
+	e := read("served", "duration_ms", "7", "exception_message", "no", "host_name", "a", "http_request_method", "GET",
+		"scope_name", "b", "service_fee", "3", "trace_id", "4bf92f3577b34da6", "url_path", "/", "user", "ann")
+	require.Equal(t, []string{"service_fee", "user", "trace_id"}, e.Attributes())
+}
+
+func TestTrace(t *testing.T) {
+	const id = "4bf92f3577b34da6a3ce929d0e0e4736"
+	for _, format := range []string{
+		"ERROR [main] traceId=%s failed\n\tat a.B.c(B.java:1)",
+		"INFO [traceId=%s,spanId=00f067aa0ba902b7] done",
+		"INFO TraceID: %s SpanID: 00f067aa0ba902b7 request_id=abcdefgh1",
+		"INFO [shop,%s,00f067aa0ba902b7] done",
+		"header traceparent: 00-%s-00f067aa0ba902b7-01",
+		`{"parent_trace_id":"00f067aa0ba902b7","traceId":"%s"}`,
+	} {
+		require.Equal(t, id, read(fmt.Sprintf(format, id)).Trace().Value, format)
+	}
+	require.Equal(t, id, read("hello", "trace_id", id).Trace().Value)
+	require.Empty(t, read("trace_id=00000000000000000000000000000000").Trace().Name)
+}
+
+func FuzzRead(f *testing.F) {
+	for _, c := range crashes(9) {
+		f.Add(c.text, uint16(200))
+		f.Add(`{"err":`+strconv.Quote(c.text)+"}", uint16(90))
+	}
+	f.Fuzz(func(t *testing.T, text string, limit uint16) {
+		short := Shorten(text, int(limit))
+		require.LessOrEqual(t, len(short), int(limit))
+		require.True(t, utf8.ValidString(short) || !utf8.ValidString(text))
+		for _, e := range []*Entry{read(text), read("", "error", text)} {
+			require.LessOrEqual(t, len(e.Title()), maxTitle)
+			require.LessOrEqual(t, len(e.Quote(int(limit))), int(limit))
+			_, _, _, _ = e.SameError(), e.Attributes(), e.Trace(), e.Reasons()
+		}
+	})
+}

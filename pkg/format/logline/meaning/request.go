@@ -1,0 +1,155 @@
+package meaning
+
+import (
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/prometheus/prometheus/model/labels"
+
+	"logstore/pkg/format/logline"
+)
+
+// Request is the HTTP request during which an entry was written. Unlike a logline.Request it may lack a part, as the
+// status before the response.
+type Request struct {
+	Method string
+	Path   string
+	Status string
+	// Fields are the names of the fields that have these parts, and nothing else.
+	Fields []string
+	// InText is set if the parts are words of the message, and InMetadata if the line lacks any of them.
+	InText     bool
+	InMetadata bool
+
+	// duration is that of a request in the text.
+	duration Duration
+}
+
+// String returns the method, the path and the status.
+func (r *Request) String() string { return strings.Join(nonEmpty(r.Method, r.Path, r.Status), " ") }
+
+// Request returns the request of the line, or else the one that its fields and the metadata make up together. It is
+// empty if there is none.
+func (e *Entry) Request() *Request {
+	if e.request == nil {
+		e.request = e.findRequest()
+	}
+	return e.request
+}
+
+// requestOf copies the parts of a request.
+func requestOf(a *logline.Request) *Request {
+	r := &Request{Method: string(a.Method), Path: string(a.Path), Status: strconv.Itoa(a.Status), InText: a.InText}
+	if a.InText && a.HasDuration {
+		r.duration = Duration{Value: a.Duration.String(), Length: a.Duration, HasUnit: true}
+	}
+	return r
+}
+
+func (e *Entry) findRequest() *Request {
+	// Package logline ranks the names, so that a row shows the request that a search sees.
+	ranking := logline.RequestFields{Last: logline.Path, Pathless: true}
+	var taken []Field
+	var parts [logline.Parts]string
+	add := func(f Field) {
+		if part := ranking.Add(bytesOf(f.Name), bytesOf(f.Value)); part != logline.NoPart {
+			taken = append(taken, f)
+			parts[part] = f.Value
+		}
+	}
+	eachField(e.line, func(f *logline.Field) bool {
+		if !f.InArray {
+			add(Field{Name: known(f.Name).name, Value: string(f.Value)})
+		}
+		return len(taken) < maxFields
+	})
+	e.metadata.Range(func(l labels.Label) {
+		isFile := strings.HasPrefix(l.Name, "code_") || strings.HasPrefix(l.Name, "log_file_")
+		if !isFile && !NamesBackground(l.Name) {
+			add(Field{Name: l.Name, Value: l.Value, InMetadata: true})
+		}
+	})
+
+	reader := readers.Get().(*logline.Reader)
+	defer readers.Put(reader)
+	r := &Request{}
+	ofLine, inLine := reader.Request(bytesOf(e.line), logline.Duration)
+	ofFields, inFields := ranking.Request()
+	switch {
+	case inLine:
+		r = requestOf(&ofLine)
+	case inFields:
+		r = requestOf(&ofFields)
+	case parts[logline.Path] != "" && (parts[logline.Method] != "" || e.metadata.Has("url_path")):
+		r.Method, r.Status = parts[logline.Method], parts[logline.Status]
+		r.Path, _, _ = strings.Cut(strings.TrimPrefix(parts[logline.Path], r.Method+" "), "?")
+	}
+
+	for _, f := range taken {
+		if slices.Contains([]string{r.Method, r.Path, r.Status}, f.Value) && !slices.Contains(r.Fields, f.Name) {
+			r.Fields = append(r.Fields, f.Name)
+			r.InMetadata = r.InMetadata || f.InMetadata && !inLine
+		}
+	}
+	return r
+}
+
+// Duration is how long the work of an entry took. The zero value is no duration.
+type Duration struct {
+	// Name is that of the field, if there is one. Value is the duration as it is written there.
+	Name  string
+	Value string
+	// Length is known if the value, the name or a convention has a unit. Loggers of Go write a bare number for
+	// nanoseconds or seconds, and those of Node.js for milliseconds.
+	Length  time.Duration
+	HasUnit bool
+}
+
+// conventionalUnits has the durations of the semantic conventions, and the one of the Elastic Common Schema.
+var conventionalUnits = map[string]time.Duration{
+	"http_server_request_duration": time.Second,
+	"http_client_request_duration": time.Second,
+	"db_client_operation_duration": time.Second,
+	"messaging_process_duration":   time.Second,
+	"http_server_duration":         time.Millisecond,
+	"http_client_duration":         time.Millisecond,
+	"rpc_server_duration":          time.Millisecond,
+	"rpc_client_duration":          time.Millisecond,
+	"event_duration":               time.Nanosecond,
+}
+
+// Duration returns the duration of the request in the text, or else of the field with the best name.
+func (e *Entry) Duration() Duration {
+	if d := e.Request().duration; d.HasUnit {
+		return d
+	}
+	return durationOf(e.best(roleDuration, func(f Field) bool { return durationOf(f).Value != "" }))
+}
+
+func durationOf(f Field) Duration {
+	if f.Value == "" || f.Value[0] < '0' || f.Value[0] > '9' {
+		return Duration{}
+	}
+	d := Duration{Name: f.Name, Value: f.Value}
+	number, err := strconv.ParseFloat(f.Value, 64)
+	if err != nil {
+		if d.Length, err = time.ParseDuration(strings.ReplaceAll(f.Value, " ", "")); err != nil {
+			return Duration{}
+		}
+		d.HasUnit = true
+		return d
+	}
+
+	unit, longest := logline.UnitOfName(bytesOf(f.Name)), time.Duration(math.MaxInt64)
+	if unit == 0 {
+		// A logger may write its own unit under the name of a convention, as slog does with nanoseconds.
+		unit, longest = conventionalUnits[f.Name], time.Hour
+	}
+	if nanos := number * float64(unit); unit != 0 && nanos < float64(longest) {
+		d.Length, d.HasUnit = time.Duration(math.Round(nanos)), true
+	}
+	return d
+}

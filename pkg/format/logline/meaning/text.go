@@ -1,0 +1,147 @@
+package meaning
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"logstore/pkg/format/logline"
+)
+
+const (
+	// maxOneLine bounds the result of OneLine, and maxTitle a title.
+	maxOneLine = 2000
+	maxTitle   = 400
+	// partSeparator stands between the parts of a title.
+	partSeparator = " · "
+	// tracebackHeading is how Python announces its frames.
+	tracebackHeading = "Traceback (most recent call last):"
+)
+
+// escapes matches the escape sequences of terminals, as ECMA-48 and ECMA-35 define them. The stage decolorize gives
+// Loki's answers instead, which leave parts of links behind.
+var escapes = regexp.MustCompile(`(?:\x1b\[|\x{9b})[\x30-\x3f]*[\x20-\x2f]*[\x40-\x7e]` + // colours and the like
+	`|\x1b[\]PX^_][^\x07\x1b\x{9c}\n]*(?:\x07|\x1b\\|\x{9c})` + // control strings, such as titles and links
+	`|\x1b[\x21-\x2f]*[\x30-\x5a\x5c\x5e-\x7e]`) // all others, such as the choice of a character set
+
+// WithoutEscapes removes colours and the other escape sequences of terminals.
+func WithoutEscapes(text string) string {
+	if strings.Contains(text, "\x1b") || strings.Contains(text, "\u009b") {
+		return escapes.ReplaceAllLiteralString(text, "")
+	}
+	return text
+}
+
+// OneLine returns the beginning of a text without colours, and with single blanks for its white space.
+func OneLine(text string) string {
+	return strings.Join(strings.Fields(cut(WithoutEscapes(text), maxOneLine)), " ")
+}
+
+func firstLine(text string) string {
+	line, _, _ := strings.Cut(strings.TrimSpace(text), "\n")
+	return strings.TrimSpace(line)
+}
+
+// ErrorText returns the error in one line, or "".
+func (e *Entry) ErrorText() string { return OneLine(withoutFrames(e.Error.Value)) }
+
+// Title says in one line what the entry is about: its exception, its message without a header, its error, its root
+// cause and its request. Of an access log it is the request alone.
+func (e *Entry) Title() string {
+	message := WithoutEscapes(e.Message.Value)
+	if e.Message.InMetadata || firstLine(message) == e.Exception.thrown {
+		message = firstLine(message)
+	} else {
+		message = firstLine(string(logline.Parse(bytesOf(message)).Message))
+	}
+
+	request := e.Request()
+	target := strings.Join(nonEmpty(request.Status, request.Method, request.Path), " ")
+	onlyFields := e.Message.Name == "" && logline.FormatOf(bytesOf(e.line)) == logline.JSON
+	switch {
+	case request.InText && strings.Contains(message, ` HTTP/`) && e.Exception.Head() == "":
+		message, target = target, ""
+	case onlyFields && target+e.Exception.Head()+e.Error.Name != "":
+		message = ""
+	case request.Path != "" && strings.Contains(message, request.Path):
+		target = ""
+	}
+	return Title{
+		Exception: e.Exception.Head(),
+		Message:   OneLine(message),
+		Error:     e.ErrorText(),
+		Root:      e.Exception.Root(),
+		Request:   target,
+	}.String()
+}
+
+// Title has the parts of the title of an entry or of a pattern. Any of them may be empty.
+type Title struct {
+	Exception string
+	Message   string
+	Error     string
+	Root      string
+	Request   string
+}
+
+// String joins the parts without repetitions. It shortens the longest parts, so that none crowds out the cause.
+func (t Title) String() string {
+	if t.Exception != "" {
+		if before, ok := strings.CutSuffix(t.Message, tracebackHeading); ok {
+			t.Message = strings.TrimRight(strings.TrimSuffix(before, "Exception Group "), " +")
+		}
+		if strings.Contains(t.Exception, t.Message) {
+			t.Message = ""
+		}
+	}
+	if strings.Contains(cut(t.Message, maxTitle/2), t.Error) {
+		t.Error = ""
+	}
+
+	parts := []*string{&t.Exception, &t.Message, &t.Error, &t.Root, &t.Request}
+	slices.SortStableFunc(parts, func(a, b *string) int { return len(*a) - len(*b) })
+	room := maxTitle - len(partSeparator)*(len(parts)-1)
+	for i, part := range parts {
+		*part = cut(*part, room/(len(parts)-i))
+		room -= len(*part)
+	}
+	message := strings.Join(nonEmpty(t.Message, t.Error), ": ")
+	return strings.Join(nonEmpty(t.Exception, message, t.Root, t.Request), partSeparator)
+}
+
+// Quote returns the line in at most limit bytes, without colours. What the metadata says about the failure and the
+// request follows it, and so does a failure that was cut off. The name of an event stands for a missing body.
+func (e *Entry) Quote(limit int) string {
+	line := WithoutEscapes(e.line)
+	if !e.HasBody() {
+		line = OneLine(e.Message.Value)
+	}
+	const parts = 4
+	kept := line
+	if len(line) > limit/2 {
+		kept = Shorten(line, limit/2) // This much stays, whatever is added.
+	}
+
+	var added []string
+	add := func(text string, inMetadata bool) {
+		if (inMetadata || len(line) > limit) && !strings.Contains(kept, text) {
+			added = append(added, cut(text, limit/2/parts-len(partSeparator)))
+		}
+	}
+	x := &e.Exception
+	add(x.Head(), x.InMetadata())
+	if !strings.Contains(kept, x.root) {
+		add(x.Root(), x.Stack.InMetadata)
+	}
+	add(e.ErrorText(), e.Error.InMetadata)
+	if request := e.Request(); request.InMetadata && !strings.Contains(line, request.Path) {
+		add(request.String(), true)
+	}
+
+	rest := strings.Join(nonEmpty(added...), partSeparator)
+	if rest == "" {
+		return Shorten(line, limit)
+	}
+	line = Shorten(strings.TrimSpace(line), limit-len(rest)-len(partSeparator))
+	return strings.Join(nonEmpty(line, rest), partSeparator)
+}

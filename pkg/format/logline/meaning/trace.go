@@ -1,0 +1,70 @@
+package meaning
+
+import (
+	"regexp"
+	"strings"
+
+	"logstore/internal/truncate"
+)
+
+const (
+	// minID is the least length of the ID of a trace or a request.
+	minID = 8
+	// maxSearched is the number of bytes of a line in which an ID is looked for that is no field.
+	maxSearched = 2000
+)
+
+var traceparent = regexp.MustCompile(`^00-([0-9a-f]{32})-[0-9a-f]{16}-`)
+
+// tracesInText are the forms of an ID that is no field. Each expression is tried only where its hint occurs.
+var tracesInText = []struct {
+	hint string
+	expr *regexp.Regexp
+}{
+	{"race", regexp.MustCompile(`^race[_.-]?[Ii][Dd][\\"=: ]+([\w-]+)`)},
+	{"RACE", regexp.MustCompile(`^RACE[_.-]?ID[\\"=: ]+([\w-]+)`)},
+	{"00-", traceparent},
+	{"[", regexp.MustCompile(`^\[[\w.-]*,([0-9a-f]{16,32}),[0-9a-f]{16}`)}, // Spring's [service,trace,span]
+}
+
+// idIn returns the ID in a value, or "".
+func idIn(value string) string {
+	if m := traceparent.FindStringSubmatch(value); m != nil {
+		value = m[1]
+	}
+	if end := strings.IndexAny(value, ",;])"); end >= 0 {
+		value = value[:end]
+	}
+	if len(value) < minID || strings.Trim(value, "0-") == "" || value == "undefined" || strings.ContainsAny(value, " \n") {
+		return ""
+	}
+	return value
+}
+
+func (e *Entry) bestID(r role) Field {
+	f := e.best(r, func(f Field) bool { return idIn(f.Value) != "" })
+	f.Value = idIn(f.Value)
+	return f
+}
+
+// Trace returns the ID of the entry's trace, or no field. An ID in the text has the name trace_id.
+func (e *Entry) Trace() Field {
+	if f := e.bestID(roleTraceID); f.Name != "" {
+		return f
+	}
+	for _, form := range tracesInText {
+		rest := truncate.Prefix(e.line, maxSearched)
+		for i := strings.Index(rest, form.hint); i >= 0; i = strings.Index(rest, form.hint) {
+			m := form.expr.FindStringSubmatch(rest[i:])
+			// Without a digit it is a word of a sentence about trace IDs.
+			if m != nil && idIn(m[1]) != "" && strings.ContainsAny(m[1], "0123456789") {
+				return Field{Name: "trace_id", Value: m[1]}
+			}
+			rest = rest[i+len(form.hint):]
+		}
+	}
+	return Field{}
+}
+
+// RequestID returns the ID that follows a request through services that have no traces, or no field.
+func (e *Entry) RequestID() Field { return e.bestID(roleRequestID) }
