@@ -216,7 +216,7 @@ func (e *encoder) streams(streams engine.Streams, categorize bool) {
 		e.raw(`,"values":[`)
 		for j := range streams[i].Entries {
 			e.comma(j)
-			e.entry(&streams[i].Entries[j], categorize)
+			e.entry(streams[i].Labels, &streams[i].Entries[j], categorize)
 			e.flushIfFull()
 		}
 		e.raw("]}")
@@ -224,7 +224,7 @@ func (e *encoder) streams(streams engine.Streams, categorize bool) {
 	e.raw("]")
 }
 
-func (e *encoder) entry(en *engine.LogEntry, categorize bool) {
+func (e *encoder) entry(stream labels.Labels, en *engine.LogEntry, categorize bool) {
 	e.buf = append(e.buf, '[', '"')
 	e.buf = strconv.AppendInt(e.buf, en.Timestamp, 10)
 	e.buf = append(e.buf, '"', ',')
@@ -243,7 +243,7 @@ func (e *encoder) entry(en *engine.LogEntry, categorize bool) {
 			e.labels(en.Parsed)
 		}
 		if e.requests {
-			e.reading(en)
+			e.reading(stream, en)
 		}
 		e.raw("}")
 	}

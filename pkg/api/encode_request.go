@@ -12,18 +12,19 @@ import (
 	"logstore/pkg/model"
 )
 
-// flagRequests adds the request and the pairs of each entry to its categorized labels, so that the page need not read
-// access logs and plain text.
+// flagRequests adds the meaning, the request and the pairs of each entry to its categorized labels, so that the page
+// need not read access logs and plain text.
 const flagRequests = "read-requests"
 
 // maxPairs bounds the pairs that are sent with an entry.
 const maxPairs = 200
 
 // reading appends the members of flagRequests to the open object of an entry's categorized labels.
-func (e *encoder) reading(en *engine.LogEntry) {
+func (e *encoder) reading(stream labels.Labels, en *engine.LogEntry) {
 	var reader logline.Reader
 	line := []byte(en.Line)
 	follows := !en.Metadata.IsEmpty() || !en.Parsed.IsEmpty()
+	follows = e.meaning(stream, en, follows) || follows
 	follows = e.request(&reader, line, en.Metadata, follows) || follows
 	e.pairs(&reader, line, follows)
 }

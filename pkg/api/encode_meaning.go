@@ -1,0 +1,93 @@
+package api
+
+import (
+	"cmp"
+	"encoding/json"
+
+	"github.com/prometheus/prometheus/model/labels"
+
+	"logstore/pkg/format/logline/meaning"
+	"logstore/pkg/logql/engine"
+)
+
+// entryMeaning is the member "meaning" of an entry. It leaves out the message and the title if they equal the line.
+type entryMeaning struct {
+	Message      string `json:"message,omitempty"`
+	MessageField string `json:"message_field,omitempty"`
+	Title        string `json:"title,omitempty"`
+	Exception    struct {
+		Lines      []string `json:"lines"`
+		Fields     []string `json:"fields,omitempty"`
+		StackField string   `json:"stack_field,omitempty"`
+	} `json:"exception,omitzero"`
+	Error struct {
+		Field string `json:"field"`
+		Text  string `json:"text"`
+	} `json:"error,omitzero"`
+	SameError string `json:"same_error,omitempty"`
+	Duration  struct {
+		Field   string   `json:"field,omitempty"`
+		Value   string   `json:"value"`
+		Seconds *float64 `json:"seconds,omitempty"`
+	} `json:"duration,omitzero"`
+	Request struct {
+		Method string   `json:"method,omitempty"`
+		Path   string   `json:"path,omitempty"`
+		Status string   `json:"status,omitempty"`
+		Fields []string `json:"fields,omitempty"`
+	} `json:"request,omitzero"`
+	Trace struct {
+		Field string `json:"field"`
+		ID    string `json:"id"`
+	} `json:"trace,omitzero"`
+	Attributes []string `json:"attributes,omitempty"`
+}
+
+func meaningOf(stream labels.Labels, en *engine.LogEntry) *entryMeaning {
+	e := meaning.Read(en.Line, en.Metadata)
+	m := &entryMeaning{MessageField: e.Message.Name, SameError: e.SameError(), Attributes: e.Attributes()}
+	if e.Message.Name != "" {
+		m.Message = e.Message.Value
+	}
+	if title := e.Title(); title != en.Line {
+		m.Title = title
+	}
+	if x := &e.Exception; x.Head() != "" {
+		m.Exception.Lines = x.Lines()
+		if x.Stack != e.Message {
+			m.Exception.Fields, m.Exception.StackField = x.Fields(), x.Stack.Name
+		}
+	}
+	if e.Error != e.Message {
+		m.Error.Field, m.Error.Text = e.Error.Name, e.ErrorText()
+	}
+
+	r := e.Request()
+	m.Request.Method, m.Request.Path, m.Request.Status, m.Request.Fields = r.Method, r.Path, r.Status, r.Fields
+
+	// A query may have parsed fields that its line_format has then removed from the line.
+	parsed, labelled := meaning.Read("", en.Parsed), meaning.Read("", stream)
+	d := cmp.Or(e.Duration(), parsed.Duration())
+	m.Duration.Field, m.Duration.Value = d.Name, d.Value
+	if d.HasUnit {
+		m.Duration.Seconds = new(d.Length.Seconds())
+	}
+	id := cmp.Or(e.Trace(), parsed.Trace(), labelled.Trace(), e.RequestID(), parsed.RequestID(), labelled.RequestID())
+	m.Trace.Field, m.Trace.ID = id.Name, id.Value
+	return m
+}
+
+// meaning appends the member "meaning" unless it is empty, and reports whether it did. follows is set if the object has
+// a member already.
+func (e *encoder) meaning(stream labels.Labels, en *engine.LogEntry, follows bool) bool {
+	text, _ := json.Marshal(meaningOf(stream, en)) // It has only strings and a finite number.
+	if string(text) == "{}" {
+		return false
+	}
+	if follows {
+		e.raw(",")
+	}
+	e.raw(`"meaning":`)
+	e.buf = append(e.buf, text...)
+	return true
+}
