@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"logstore/internal/truncate"
+	"logstore/pkg/format/logline/meaning"
 	"logstore/pkg/logql/engine"
 	"logstore/pkg/logql/syntax"
 	"logstore/pkg/model"
@@ -36,10 +37,12 @@ type Line struct {
 	Time time.Time
 	// Labels are those of the stream, the structured metadata, and those that the query has parsed.
 	Labels map[string]string
+
+	quote string
 }
 
-// String returns the text, so that a template can print a Line.
-func (l Line) String() string { return l.Line }
+// String returns what a template prints for a Line: its text, with the exception and the request of its metadata.
+func (l Line) String() string { return l.quote }
 
 // lineFinder looks up lines for the templates of one evaluation of a group.
 type lineFinder struct {
@@ -167,7 +170,12 @@ func linesOf(streams engine.Streams) []Line {
 		}
 		for i := range stream.Entries {
 			e := &stream.Entries[i]
-			lines = append(lines, Line{Line: plainText(e.Line), Time: time.Unix(0, e.Timestamp).UTC(), Labels: set})
+			lines = append(lines, Line{
+				Line:   plainText(e.Line),
+				Time:   time.Unix(0, e.Timestamp).UTC(),
+				Labels: set,
+				quote:  plainText(meaning.Read(e.Line, stream.Labels).Quote(maxLineBytes)),
+			})
 		}
 	}
 	return lines
